@@ -149,7 +149,11 @@ static void expect_works_under(const void *name, size_t len, const struct redloc
 	ck_assert_int_eq(redlock_lock_new(&lock, rig.client, name, len, own), REDLOCK_OK);
 	rig_acquire(lock);
 	token = redlock_lock_token(lock, &token_len);
-	reply = server_command(&rig.servers.at[0], "GET %b", name, len);
+	/* It may be the last one to get the key. */
+	while ((reply = server_command(&rig.servers.at[0], "GET %b", name, len))->str == NULL) {
+		freeReplyObject(reply);
+		loop_run_ms(&rig.loop, 1);
+	}
 	ck_assert_uint_eq(reply->len, token_len);
 	ck_assert_mem_eq(reply->str, token, token_len);
 	freeReplyObject(reply);
