@@ -40,8 +40,8 @@ static const struct rule ours[] = {
 
 	/* How the server is. */
 	{"node, votes in",
-	 "if no lock was ever taken with this list of nodes, 'redlock admit' with the same options "
-	 "lets them vote at once"},
+	 "if no lock was ever acquired with this list of nodes, 'redlock admit' with the same "
+	 "options lets them vote at once"},
 	{"is a replica", "list its master instead"},
 	{"same server", "list each server once"},
 	{"unexpected reply", WHICH_SERVER},
@@ -92,7 +92,7 @@ static const struct rule theirs[] = {
 	{"TRYAGAIN", RUNS_ALONE},
 	{"CLUSTERDOWN", RUNS_ALONE},
 	{"cluster", RUNS_ALONE},
-	{"unknown command", "allow this command there: is it taken away by rename-command, or by "
+	{"unknown command", "allow this command there: is it disabled by rename-command, or by "
 			    "the service?"},
 	{"Protocol error", WHICH_SERVER},
 

@@ -116,25 +116,25 @@ static void one(struct page *page, const char *name, const char *type, const cha
 
 static void put_client(struct page *page, const struct redlock_stats *stats)
 {
-	one(page, "attempts_total", "counter", "Votes on taking a lease.", stats->attempts);
-	one(page, "grants_total", "counter", "Leases taken.", stats->grants);
-	head(page, "refusals_total", "counter", "Votes lost, by reason.");
+	one(page, "attempts_total", "counter", "Attempts to acquire a lease.", stats->attempts);
+	one(page, "grants_total", "counter", "Leases acquired.", stats->grants);
+	head(page, "refusals_total", "counter", "Attempts that failed, by reason.");
 	line(page, "refusals_total", NULL, "reason", "held", stats->refused_held);
 	line(page, "refusals_total", NULL, "reason", "no_quorum", stats->refused_no_quorum);
 	line(page, "refusals_total", NULL, "reason", "late", stats->refused_late);
-	head(page, "waits_total", "counter", "Acquires that have waited, by way.");
+	head(page, "waits_total", "counter", "Acquires that have waited, by how they waited.");
 	line(page, "waits_total", NULL, "way", "client", stats->waits_client);
 	line(page, "waits_total", NULL, "way", "line", stats->waits_line);
 	line(page, "waits_total", NULL, "way", "pauses", stats->waits_pauses);
-	one(page, "called_total", "counter", "Leases taken since a node called.", stats->called);
-	one(page, "handed_on_total", "counter", "Leases handed on within the client.",
+	one(page, "called_total", "counter", "Leases acquired after a notification from a node.",
+	    stats->called);
+	one(page, "handed_on_total", "counter", "Leases handed over within the client.",
 	    stats->handed_on);
 	head(page, "renewals_total", "counter", "Extends, by outcome.");
 	line(page, "renewals_total", NULL, "outcome", "ok", stats->renewals);
 	line(page, "renewals_total", NULL, "outcome", "failed", stats->renewals_failed);
-	one(page, "releases_total", "counter", "Leases given back.", stats->releases);
-	one(page, "losses_total", "counter", "Leases that ended without being given back.",
-	    stats->losses);
+	one(page, "releases_total", "counter", "Leases released.", stats->releases);
+	one(page, "losses_total", "counter", "Leases that ended without a release.", stats->losses);
 	one(page, "locks", "gauge", "Lock objects.", stats->locks_now);
 	one(page, "locks_held", "gauge", "Leases that are valid.", stats->held_now);
 	one(page, "locks_waiting", "gauge", "Acquires under way.", stats->waiting_now);
@@ -158,7 +158,7 @@ static const struct {
 	COLUMN("node_connects_total", "counter", connects, "Connections that were of use."),
 	COLUMN("node_disconnects_total", "counter", disconnects, "Connections that ended."),
 	COLUMN("node_in_flight", "gauge", in_flight_now, "Commands not answered yet."),
-	COLUMN("node_debts", "gauge", debts_now, "Releases that it has not confirmed."),
+	COLUMN("node_debts", "gauge", debts_now, "Releases that the node has not confirmed."),
 #undef COLUMN
 };
 
@@ -195,7 +195,7 @@ static void put_gauges(struct page *page, const struct redlock_client *client)
 	for (votes = 0; votes < 2; votes++) {
 		const char *name = votes ? "node_can_vote" : "node_up";
 		head(page, name, "gauge",
-		     votes ? "1: it grants locks, as far as is known."
+		     votes ? "1: the node grants locks, as far as is known."
 			   : "1: connected, answering, and its votes count.");
 		for (i = 0; i < count; i++) {
 			redlock_client_node_stats(client, i, &node);

@@ -37,7 +37,7 @@ void rlk_guard_set(struct rlk_node *node, const struct rlk_enrolment *enrolment,
 	/* Its clock may run faster than ours: wait by ours a little longer. */
 	left_us = rlk_later(left_us, left_us * config->drift_ppm / 1000000 + 2000);
 	node->guard_until_us = rlk_later(now_us, left_us);
-	rlk_trace(node->cluster, "node %u: vote withheld for %" PRIu64 " ms", node->index + 1,
+	rlk_trace(node->cluster, "node %u: does not vote for %" PRIu64 " ms", node->index + 1,
 		  left_us / 1000);
 }
 

@@ -328,7 +328,7 @@ void rlk_node_connected(struct rlk_node *node, const struct rlk_enrolment *enrol
 				      : RLK_NEVER;
 	node->up_since_us = node->heard_us = now_us;
 	rlk_trace(node->cluster, "node %u: up%s%s", node->index + 1,
-		  node->barred ? ", barred: " : "", node->error);
+		  node->barred ? ", cannot vote: " : "", node->error);
 	if (enrolment->enrolled) {
 		node->tells_time = true;
 		node->clock_ahead_us = enrolment->node_now_us - now_us;
@@ -447,7 +447,7 @@ static void call_silent(struct rlk_node *node, struct rlk_request *request, uint
 	if (!node->suspect) {
 		node->suspect = true;
 		node->suspect_since_us = now_us;
-		rlk_trace(node->cluster, "node %u: silent for %" PRIu32 " ms", node->index + 1,
+		rlk_trace(node->cluster, "node %u: no answer for %" PRIu32 " ms", node->index + 1,
 			  node->cluster->config.node_timeout_ms);
 		if (node->cluster->ports->doubt != NULL) {
 			node->cluster->ports->doubt(node->cluster->world, node->index);

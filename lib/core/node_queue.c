@@ -89,7 +89,7 @@ static void subscribe_to_all(struct rlk_cluster *cluster)
 
 void rlk_node_unsubscribed(struct rlk_node *node, bool for_good, const char *why)
 {
-	rlk_trace(node->cluster, "node %u: does not call: %s", node->index + 1,
+	rlk_trace(node->cluster, "node %u: has no queue for this client: %s", node->index + 1,
 		  why != NULL ? why : "connection lost");
 	snprintf(node->no_queue_why, sizeof node->no_queue_why, "%s", why != NULL ? why : "");
 	node->subscription = for_good ? RLK_MAY_NOT_SUBSCRIBE : RLK_NOT_SUBSCRIBED;
@@ -221,7 +221,7 @@ void rlk_node_queue_join(struct rlk_lock *lock)
 /* Too few nodes let us wait in their queues: leave them all, and try again in growing pauses. */
 static struct rlk_step leave_queues(const struct rlk_lock *lock)
 {
-	rlk_trace(lock->cluster, "too few nodes would call: waiting in pauses");
+	rlk_trace(lock->cluster, "too few nodes have a queue: polling");
 	return rlk_step(RLK_BACK_OFF, 0);
 }
 

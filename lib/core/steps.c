@@ -550,7 +550,7 @@ static bool hand_over(struct rlk_lock *lock, uint64_t now_us)
 	atomic_store(&lock->valid_until_us, 0); /* Before another lock may be told. */
 	missing = rlk_copies_missing(lock);
 	be_idle(lock);
-	rlk_trace(lock->cluster, "handed on to the next of this client");
+	rlk_trace(lock->cluster, "handed over to the next lock of this client");
 	next->attempt = lock->attempt;
 	lock->attempt = NULL;
 	rlk_attempt_pass(next->attempt, next, next->config.ttl_ms);

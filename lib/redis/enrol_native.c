@@ -109,7 +109,7 @@ static void on_written(redisAsyncContext *ac, void *r, void *data)
 	} else if (reply->type == REDIS_REPLY_NIL && link->login.looks < LOOKS_MAX) {
 		rlk_enrol_native(link);
 	} else {
-		rlk_link_fail(link, "unexpected reply while enrolling without scripts");
+		rlk_link_fail(link, "unexpected reply to SET at log-in");
 	}
 }
 
@@ -138,7 +138,7 @@ static void note_found(struct rlk_link *link, const redisReply *reply)
 	if (login->found) {
 		snprintf(login->was, sizeof login->was, "%s", reply->str);
 		if (strlen(login->was) != (size_t)reply->len) {
-			rlk_link_fail(link, "the incarnation key is none");
+			rlk_link_fail(link, "the key redlock:incarnation has an invalid value");
 			return;
 		}
 	}

@@ -39,7 +39,7 @@ void rlk_enrol_told(struct rlk_link *link, const redisReply *reply)
 	if (reply->type != REDIS_REPLY_ARRAY || reply->elements < 2 ||
 	    !rlk_wire_number(reply->element[0], &born_us) ||
 	    !rlk_wire_number(reply->element[1], &now_us) || born_us == 0 || now_us == 0) {
-		rlk_link_fail(link, "unexpected reply to the enrol script");
+		rlk_link_fail(link, "unexpected reply to the log-in script");
 		return;
 	}
 	if (reply->elements > 2 && reply->element[2]->type == REDIS_REPLY_STRING) {

@@ -66,7 +66,7 @@ static void decode_set(const redisReply *reply, struct rlk_answer *answer)
 
 static void decode_fenced(enum rlk_op op, const redisReply *reply, struct rlk_answer *answer)
 {
-	static const char unborn[] = "not enrolled, so it cannot vote for a fencing token";
+	static const char unborn[] = "start time unknown: it cannot vote for a fencing token";
 	uint64_t number;
 	bool is_number;
 

@@ -89,7 +89,7 @@ static void list_names(struct names *names, X509 *cert)
 	snprintf(names->text + names->len, sizeof names->text - names->len, "%s%s",
 		 names->cut && names->len > 0 ? ", " : "",
 		 names->cut	   ? "..."
-		 : names->len == 0 ? "nobody"
+		 : names->len == 0 ? "no host"
 				   : "");
 }
 
@@ -189,7 +189,7 @@ static const char *in_words(unsigned long error)
 	case SSL_R_SSLV3_ALERT_CERTIFICATE_EXPIRED:
 	case SSL_R_SSLV3_ALERT_CERTIFICATE_REVOKED:
 	case SSL_R_SSLV3_ALERT_CERTIFICATE_UNKNOWN:
-		return "the server does not accept our certificate (tls_cert_file)";
+		return "the server does not accept the client certificate (tls_cert_file)";
 	default:
 		return reason == NULL ? "failed" : reason;
 	}

@@ -101,7 +101,7 @@ static void trace_release(const struct rlk_operation *operation, int status)
 {
 	if (status != 0) {
 		rlk_trace(&rlk_blocking_client(operation->call.client)->cluster,
-			  "given back, and not heard by a quorum: %s", redlock_strerror(status));
+			  "release not confirmed by a majority: %s", redlock_strerror(status));
 	}
 }
 

@@ -57,7 +57,7 @@ static const struct hostility refusals[] = {
 	LOGIN(AT_ENROL, "NOSCRIPT", MANNER = SAYS("-NOSCRIPT\r\n"), TELLS("NOSCRIPT")),
 };
 
-#define ODD_AGE TELLS("unexpected reply to the enrol script")
+#define ODD_AGE TELLS("unexpected reply to the log-in script")
 
 /* Up to the lines of other clients. */
 #define ENROLLED "*5\r\n$1\r\n1\r\n$16\r\n1790000000000000\r\n$0\r\n\r\n$1\r\n0\r\n"

@@ -67,7 +67,7 @@ static const struct {
 	{ASKS, NULL, NULL, "the server asks for a client certificate (tls_cert_file)"},
 	{ASKS OLD, NULL, NULL, "the server asks for a client certificate (tls_cert_file)"},
 	{ASKS, "client-strange.crt", "client-strange.key",
-	 "the server does not accept our certificate (tls_cert_file)"},
+	 "the server does not accept the client certificate (tls_cert_file)"},
 	{"tls-auth-clients optional\n", NULL, NULL, NULL},
 };
 
