@@ -1,3 +1,14 @@
+# docs/man/meson.build has the same list.
+help_files = []
+foreach name : ['redlock', 'run', 'lock', 'extend', 'unlock', 'status', 'admit', 'cluster']
+  help_files += files('help' / name + '.txt')
+endforeach
+help_pages = custom_target('help_pages.c',
+  input: help_files,
+  output: 'help_pages.c',
+  command: [find_program('python3'), files('embed_help.py'), '@INPUT@'],
+  capture: true)
+
 redlock_tool = executable('redlock',
   'admit.c', 'args.c', 'child.c', 'clients.c', 'clocks.c', 'cluster.c', 'credentials.c', 'exporter.c', 'fleet.c', 'follow.c', 'grip.c', 'guardian.c', 'help.c', 'hold.c', 'holder.c',
   'json.c', 'leftover.c', 'lists.c', 'lock.c', 'main.c', 'mismatch.c', 'nodes.c', 'no_command.c', 'once.c', 'once_run.c', 'options.c', 'out.c', 'outcome.c', 'owner.c', 'process.c',
@@ -5,7 +16,7 @@ redlock_tool = executable('redlock',
   'ready.c', 'reason.c', 'run.c',
   'server.c', 'session.c', 'settings.c', 'signals.c', 'status.c', 'step.c', 'survey.c', 'survivor.c', 'table.c', 'terminal.c', 'token.c',
   'values.c', 'waiting.c', 'ward.c', 'watch.c', 'warnings.c',
-  redlock_text_sources,
+  help_pages, redlock_text_sources,
   c_args: ['-D_GNU_SOURCE'] + c_args_warn,
   dependencies: [redlock_dep, uv_dep],
   install_rpath: tool_rpath,

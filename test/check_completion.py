@@ -63,8 +63,17 @@ def bash_options(path, verb):
 
 
 def told(tool, verb):
+    """The options that have an entry in the help of a verb."""
     done = subprocess.run([tool, verb, "--help"], capture_output=True, text=True, check=True)
-    return set(OPTION.findall(done.stdout))
+    terms = re.findall(r"^  (-.*?)(?:  |$)", done.stdout, re.MULTILINE)
+    return set(OPTION.findall("\n".join(terms)))
+
+
+def accepts(tool, verb, option):
+    """The last word is wrong usage in any case, so the verb is never run."""
+    words = [tool, verb, option, "--no-such-option", "--no-such-option"]
+    done = subprocess.run(words, capture_output=True, text=True, check=False)
+    return "no option of" not in done.stderr and f"{option}: unknown option" not in done.stderr
 
 
 def option_faults(place, tool):
@@ -84,11 +93,17 @@ def option_faults(place, tool):
 
 
 def bash_faults(path, tool):
-    # The help of help is that of the whole tool.
+    everything = set().union(*(told(tool, verb) for verb in VERBS))
+    # The help of help is that of the whole tool, with the options that verbs have in common.
+    common = told(tool, "help")
     for verb in VERBS[:-1]:
-        wrong = bash_options(path, verb) ^ told(tool, verb)
+        accepted = {option for option in everything if accepts(tool, verb, option)}
+        wrong = bash_options(path, verb) ^ accepted
         if wrong:
-            yield f"{path.name}: {verb}: offered or told, and not both: {sorted(wrong)}"
+            yield f"{path.name}: {verb}: offered or accepted, and not both: {sorted(wrong)}"
+        wrong = told(tool, verb) ^ (accepted - common)
+        if wrong:
+            yield f"{verb}: in its help or accepted, and not both: {sorted(wrong)}"
     for words, wanted, how in BASH:
         done = subprocess.run(
             ["bash", "--norc", "-c", COMPLETE, "bash", path, *words],

@@ -15,7 +15,6 @@ import subprocess
 import sys
 
 HEADERS = ("redlock.h", "blocking.h", "completions.h", "semaphore.h")
-VERBS = ("run", "lock", "extend", "unlock", "status", "admit", "cluster", "help")
 OPTION = re.compile(r"(?<![\w-])(--[a-z][a-z-]*|-[A-Za-z])(?![\w-])")
 # scdoc ends each paragraph with an empty one.
 HARMLESS = "skipping paragraph macro"
@@ -52,7 +51,7 @@ def members(header):
 
 
 class Pages:
-    """Those that are written by hand, and those of the headers."""
+    """Those that are written by hand, and those made from the headers and the help."""
 
     def __init__(self, root):
         place = root / "docs/man"
@@ -60,6 +59,9 @@ class Pages:
         from_headers = importlib.import_module("from_headers")
         headers = sorted((root / "include/redlock").iterdir())
         self.text = {path.stem: path.read_text(encoding="utf-8") for path in place.glob("*.scd")}
+        self.text["redlock.1"] = importlib.import_module("from_help").source(
+            place / "redlock.1.scd", sorted((root / "cli/help").glob("*.txt"))
+        )
         for name, text in from_headers.sources(headers).items():
             self.text[f"{name}.3"] = text
 
@@ -94,26 +96,36 @@ def member_faults(pages, header):
             yield f"{name}: has no comment"
 
 
-def tool_faults(pages, tool):
+def source_faults(pages, root):
+    """Each option, verb and exit code of the tool's sources has an entry, and no other option."""
     page = pages.text["redlock.1"]
-    bold = set(re.findall(r"\*(-{1,2}[A-Za-z-]+)\*", page))
-    told = set()
-    for verb in VERBS:
-        done = subprocess.run([tool, verb, "--help"], capture_output=True, text=True, check=True)
-        told |= set(OPTION.findall(done.stdout))
-        if f"*{verb}*" not in page:
-            yield f"redlock.1: not there: {verb}"
-    usage = subprocess.run([tool, "help"], capture_output=True, text=True, check=True).stdout
-    for verb in set(re.findall(r"^  redlock (\w+)", usage, re.MULTILINE)) - set(VERBS):
-        yield f"{verb}: a verb that {pathlib.Path(__file__).name} does not know"
-    codes = set(re.findall(r"\b(\d\d\d?)   ", usage[usage.index("Exit codes:") :]))
-    for code in codes:
-        if f"*{code}*" not in page:
-            yield f"redlock.1: not there: exit code {code}"
-    for option in sorted(told - bold):
+    options, main, codes = (
+        (root / "cli" / name).read_text(encoding="utf-8")
+        for name in ("options.c", "main.c", "codes.h")
+    )
+    table = re.findall(r"""^\t\{"([a-z-]+)", (?:0|'(\w)'),""", options, re.MULTILINE)
+    real = {f"--{name}" for name, _ in table} | {f"-{letter}" for _, letter in table if letter}
+    terms = "\n".join(re.findall(r"^(\*.*)\n\t\S", page, re.MULTILINE))
+    entries = OPTION.findall("\n".join(re.findall(r"^\*-.*", terms, re.MULTILINE)))
+    for option in sorted(real - set(entries)):
         yield f"redlock.1: not there: {option}"
-    for option in sorted(bold - told - {"-vv"}):
+    for option in sorted(set(re.findall(r"\*(-{1,2}[A-Za-z-]+)\*", page)) - real - {"-vv"}):
         yield f"redlock.1: {option} is no option of the tool"
+    for verb in re.findall(r'\.name = "(\w+)"', main):
+        if f"*redlock* *{verb}*" not in page:
+            yield f"redlock.1: not there: {verb}"
+    for code in re.findall(r"CODE_\w+ = (\d+)", codes):
+        if not re.search(rf"^\*{code}\b", terms, re.MULTILINE):
+            yield f"redlock.1: not there: exit code {code}"
+
+
+def tool_faults(root, tool):
+    """The tool prints the files from which its page is made."""
+    for path in sorted((root / "cli/help").glob("*.txt")):
+        words = [] if path.stem == "redlock" else [path.stem]
+        done = subprocess.run([tool, *words, "--help"], capture_output=True, text=True, check=False)
+        if done.stdout != path.read_text(encoding="utf-8"):
+            yield f"{path.name}: the tool prints another text"
 
 
 def show_faults(pages, scdoc):
@@ -142,14 +154,14 @@ def show_faults(pages, scdoc):
 def main():
     root, scdoc = pathlib.Path(sys.argv[1]), sys.argv[2]
     pages = Pages(root)
-    faults = [*show_faults(pages, scdoc)]
+    faults = [*show_faults(pages, scdoc), *source_faults(pages, root)]
     count = 0
     for name in HEADERS:
         header = (root / "include/redlock" / name).read_text(encoding="utf-8")
         count += len(list(functions(header)))
         faults += [*function_faults(pages, header), *member_faults(pages, header)]
     if len(sys.argv) > 3:
-        faults += tool_faults(pages, sys.argv[3])
+        faults += tool_faults(root, sys.argv[3])
     print(*faults, sep="\n")
     print(f"{len(pages.text)} pages, {count} functions, {len(faults)} faults")
     sys.exit(1 if faults or not count else 0)

@@ -1,6 +1,6 @@
 # Manual pages, all by scdoc. Those of the library are made from the comments in its headers; the
-# functions that stand on a page lead to it. test/check_man.py holds them against the headers and
-# the tool.
+# functions that stand on a page lead to it. That of the tool is made from its help.
+# test/check_man.py holds them against the headers and the tool.
 
 headers = files('../../include/redlock/redlock.h', '../../include/redlock/blocking.h',
   '../../include/redlock/completions.h', '../../include/redlock/semaphore.h',
@@ -9,8 +9,18 @@ headers = files('../../include/redlock/redlock.h', '../../include/redlock/blocki
   '../../include/redlock/options.hpp')
 from_headers = [find_program('python3'), files('from_headers.py')]
 
-sources = {}
-foreach page : ['redlock.1', 'redlock.conf.5', 'redlock.7']
+# In the order of the page. The tool need not be built, so cli/meson.build has its own list.
+help_texts = []
+foreach name : ['redlock', 'run', 'lock', 'extend', 'unlock', 'status', 'admit', 'cluster']
+  help_texts += files('../../cli/help' / name + '.txt')
+endforeach
+
+sources = {'redlock.1': custom_target('redlock.1.whole.scd',
+  input: ['redlock.1.scd', help_texts],
+  output: 'redlock.1.whole.scd',
+  command: [find_program('python3'), files('from_help.py'), '@INPUT@'],
+  capture: true)}
+foreach page : ['redlock.conf.5', 'redlock.7']
   sources += {page: files(page + '.scd')}
 endforeach
 made = run_command(from_headers, 'names', headers, check: true).stdout().strip().split('\n')

@@ -136,8 +136,8 @@ def test_every_verb_has_a_help():
         assert (result.code, result.err) == (0, "")
         assert "Exit code" in result.out
         assert redlock(f"help {verb}").out == result.out
-    # It fits a terminal.
-    assert max(map(len, redlock("run --help").out.splitlines())) <= 90
+        # It fits a terminal.
+        assert max(map(len, result.out.splitlines())) <= 80
 
 
 def test_help_and_version_go_to_standard_output():

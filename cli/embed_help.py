@@ -1,0 +1,28 @@
+#!/usr/bin/env python3
+"""Print the C source of help_pages (see help.h), with the text of each file.
+
+usage: embed_help.py FILE...
+"""
+
+import pathlib
+import sys
+
+
+def literal(line: str) -> str:
+    """The line as a C string. Question marks are escaped, since two can begin a trigraph."""
+    for sign in '\\"?':
+        line = line.replace(sign, "\\" + sign)
+    return f'"{line}\\n"'
+
+
+def main() -> None:
+    print('/* Made from cli/help/ by embed_help.py. */\n#include "help.h"\n')
+    print("const struct help_page help_pages[] = {")
+    for path in map(pathlib.Path, sys.argv[1:]):
+        lines = path.read_text(encoding="ascii").splitlines()
+        print(f'\t{{"{path.stem}",', *map(literal, lines), sep="\n\t ", end="},\n")
+    print("\t{NULL, NULL},\n};")
+
+
+if __name__ == "__main__":
+    main()
