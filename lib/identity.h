@@ -1,8 +1,22 @@
-/* identity.h - how a client is found again by what it leaves on the nodes.
+/* identity.h - how to find out which client holds a lock, from what the client leaves on the nodes.
  *
- * An owner token begins with the mark of its client, and the time at which the client asked; the
- * rest is random. The connections of the client have names that end in the same mark, behind the
- * host, process, user and purpose of the client. So no key and no command is needed for it. */
+ * No command of a lock says which client sends it. But each client draws a random *mark* when it
+ * starts, and puts it into its owner tokens and into the name of its connections.
+ *
+ * An owner token is 32 letters from g to v, four bits each, the highest first:
+ *
+ *   10  the mark
+ *    6  when the client asked for the lock: the seconds of Unix time, modulo 2^24
+ *   16  random; the last eight may tell the TTL instead: core/told_ttl.h
+ *
+ * The name of a connection is the option client_name, and then
+ *
+ *   /host=web1/pid=4711/user=bob/for=report.sh/id=<mark>
+ *
+ * where all but letters, digits and -_.:@+, is written as %XX in each value. The script holders
+ * shows the first 16 letters of a token, and CLIENT LIST TYPE normal has the connection whose name
+ * ends in the same mark. Other libraries may draw their tokens as they like: their holders are
+ * shown without a name. */
 #ifndef RLK_IDENTITY_H
 #define RLK_IDENTITY_H
 

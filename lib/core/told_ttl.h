@@ -1,8 +1,14 @@
 /* told_ttl.h - the TTL in an owner token, for a process that goes on with the lease.
  *
- * Only the token goes from one process to the next, and the key on the nodes has no more than the
- * time that is left. So a lock with the option ttl_in_token has, in place of the last eight random
- * letters, a sign and the TTL to three digits. To all others the token is as random as ever. */
+ * Only the token goes from `redlock lock` to `redlock extend`, and the key on the nodes shows only
+ * the time that is left. So a lock with the option ttl_in_token has the TTL in ms, to three digits,
+ * in place of the last eight random letters (g is 0, v is 15):
+ *
+ *   4  "ttls"
+ *   1  how many zeros follow the number
+ *   3  the number, below 1000, with four bits in each letter
+ *
+ * "ttlsihpg" is 400 (hpg) with 2 zeros (i): 40,000 ms. To other clients it is as good as random. */
 #ifndef RLK_TOLD_TTL_H
 #define RLK_TOLD_TTL_H
 
@@ -11,7 +17,7 @@
 
 /* @token has RLK_TOKEN_LEN letters. */
 void rlk_told_ttl_write(char *token, uint32_t ttl_ms);
-/* 0: this token tells none. */
+/* 0: the token has no TTL in it. */
 uint32_t rlk_told_ttl_read(const char *token, size_t len);
 
 #endif

@@ -1,17 +1,17 @@
 /* admit.c - nodes that were never used for locks may vote at once: an administrator vouches for
  * them.
  *
- *   look at the incarnation           does it vote already, or was it restarted since it was first
- *                                     asked?
- *   look for locks among the keys     a thousand at a time, so that the server goes on serving
- *   wait for the other nodes          until each of them has been looked at, and looks new
+ *   look at the incarnation        does the node vote already, or was it restarted?
+ *   look for locks among the keys  a thousand at a time, so that the server goes on serving
+ *   wait for the other nodes       until each of them has been looked at, and looks new
  *   write an old incarnation
  *
- * For a log-in with REDLOCK_GUARD_NEW, in place of the enrol script. Nothing is written before all
- * nodes of the list look new: the nodes of a lock are made together, so an empty one beside others
- * that are in use has lost its data, locks included. What is written is what the enrol script would
- * have written two days ago, so every client of these nodes reads it. What speaks against the
- * administrator's word bars the node, for this client alone, and says why. */
+ * With REDLOCK_GUARD_NEW these steps replace the enrol script. Nothing is written before all nodes
+ * of the list look new: the nodes of a lock are set up together, so an empty node beside others
+ * that are in use has lost its data, locks included. The value that is written is what the enrol
+ * script would have written two days ago, so every client of these nodes understands it.
+ *
+ * If a node does not look new, this client does not count its votes, and says why. */
 #include <inttypes.h>
 #include <stdio.h>
 #include <string.h>
@@ -22,14 +22,16 @@
 
 /* Longer than any lease, with its drift. */
 #define AGE_US "172800000000"
-/* The name behind the key format; what is around it is around every lock's key, too. */
+/* The name of the key, before the key format is applied. What surrounds it in the key also
+ * surrounds the name of every lock. */
 #define INCARNATION "redlock:incarnation"
 
-/* ARGV cursor, what is in front of a name, and behind it. {next cursor, the key of a lock, or nil}:
- * an owner token of this library, the mark of readers, or a fencing token. */
+/* Look for a sign of use among the next keys: an owner token of this library, the value that stands
+ * for readers, or a fencing token. ARGV cursor, what the key format has before a name, and what
+ * behind it. Answers {next cursor [, the key of a lock]}. */
 static const char find_locks[] =
-	/* STRLEN below is refused for keys of other types, too: a user who has no right to it must
-	 * not be taken for one who finds no locks. */
+	/* STRLEN below also fails for keys of other types, so its errors are ignored. This call
+	 * makes the script fail, instead of finding no locks, if the user has no right to it. */
 	"redis.call('STRLEN', ARGV[2] .. '" INCARNATION "' .. ARGV[3])\n"
 	"local found = redis.call('SCAN', ARGV[1], 'COUNT', 1000)\n"
 	"for _, key in ipairs(found[2]) do\n"
@@ -64,7 +66,7 @@ static void bar(struct rlk_link *link, const char *why)
 
 static void decide(struct rlk_links *all);
 
-/* Then the others may not be vouched for either. */
+/* This node does not look new, so the other nodes are not admitted either. */
 static void refuse(struct rlk_link *link, const char *why)
 {
 	link->login.not_new = true;
@@ -72,8 +74,8 @@ static void refuse(struct rlk_link *link, const char *why)
 	decide(link->all);
 }
 
-/* The server's refusal, with the right that is missing. Before Redis 7.2 a server does not name it:
- * then it is one of @rights. */
+/* Report the server's refusal, with the missing right. Before Redis 7.2 a server does not name the
+ * right: then it is one of @rights. */
 static void refused(struct rlk_link *link, const redisReply *reply, const char *rights)
 {
 	char why[RLK_NODE_ERROR_MAX], text[RLK_NODE_ERROR_MAX], named[RLK_RIGHTS_MAX];
@@ -93,7 +95,7 @@ static void refused(struct rlk_link *link, const redisReply *reply, const char *
 
 static void on_judged(redisAsyncContext *ac, void *r, void *data);
 
-/* @age: how old the node is to become; "": it is only looked at. */
+/* @age: how far back to date born, in us; "": write nothing. */
 static void judge(struct rlk_link *link, const char *age)
 {
 	const struct rlk_config *config = &link->all->cluster->config;
@@ -217,7 +219,7 @@ static void look(struct rlk_link *link, const char *cursor)
 	const char *argv[] = {"EVAL", find_locks, "0", cursor, key, name + strlen(INCARNATION)};
 	size_t lens[] = {4, strlen(find_locks), 1, strlen(cursor), before, strlen(argv[5])};
 
-	/* Each answer earns the node as much time as the log-in had. */
+	/* After each answer the node has the whole connect timeout again. */
 	rlk_timer_set(&cluster->timers, &link->patience,
 		      rlk_later(rlk_now(cluster), rlk_us(cluster->config.connect_timeout_ms)));
 	rlk_link_ask(link, on_looked, 6, argv, lens);

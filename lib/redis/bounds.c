@@ -1,8 +1,8 @@
-/* bounds.c - an array is made as large as its header says, before anything of it has come.
+/* bounds.c - hiredis allocates an array as large as its header says, before any element has come.
  *
- * A dozen bytes, "*2000000000", would have hiredis take 16 GB, and look through
- * all of it to free it again. Here a reply that announces more than any that we
- * ask for has is one that there is no memory for, which ends the connection. */
+ * A dozen bytes, "*2000000000", would make hiredis allocate 16 GB, and walk through all of it to
+ * free it again. So a reply that announces more elements than any command of ours can get is
+ * treated as out of memory, which ends the connection. */
 #include "bounds.h"
 
 static void *create_array(const redisReadTask *task, rlk_array_len len)

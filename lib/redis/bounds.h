@@ -17,7 +17,7 @@ typedef int rlk_array_len;
 typedef size_t rlk_array_len;
 #endif
 
-/* hiredis's way of making replies, and what we put before it. */
+/* hiredis's functions that build replies, and ours that check the bounds first. */
 struct rlk_bounds {
 	redisReplyObjectFunctions functions;
 	redisReplyObjectFunctions unbounded;

@@ -21,13 +21,13 @@
 #include "../core/validity.h"
 #include "link.h"
 
-/* Where there is something else to try, the first thing gets this part of the time for connecting:
- * DNS if older addresses are known, and an address if there are more. */
+/* If there is a fallback, the first choice gets only this fraction of the connect timeout: DNS if
+ * older addresses are known, and an address if there are more. */
 #define PATIENCE_PART 4
 
 /* ---- One address ----------------------------------------------------------------------------- */
 
-/* From now on, so much of the time for connecting. */
+/* Set the timer to the connect timeout divided by @part. */
 static void set_patience(struct rlk_link *link, unsigned part)
 {
 	struct rlk_cluster *cluster = link->all->cluster;
@@ -47,7 +47,7 @@ static void on_connect(const redisAsyncContext *ac, int status)
 	if (status != REDIS_OK) {
 		link->ac = NULL; /* hiredis frees it. */
 	} else if (link->hurried) {
-		link->hurried = false; /* It answers: it has the whole time. */
+		link->hurried = false; /* The address answers: it gets the whole timeout. */
 		set_patience(link, 1);
 	}
 	if (!rlk_dial_done(link, ac, status, &link->tls, link->error, sizeof link->error)) {
@@ -85,8 +85,9 @@ static void on_disconnect(const redisAsyncContext *ac, int status)
 	rlk_credentials_drop(&link->credentials);
 }
 
-/* There must be one. Many names have an address that leads nowhere, of IPv6 mostly. While there are
- * others, such a one is left soon, and comes again when all have been tried. */
+/* Connect to the next address, which must exist. Many names have an address that leads nowhere,
+ * mostly of IPv6. So while others remain, an address gets a short timeout; it gets the whole
+ * timeout in a second pass. */
 static void connect_to_next(struct rlk_link *link)
 {
 	static const struct rlk_io_use use = {.ready = on_ready, .lists = rlk_link_heard_list};
@@ -117,7 +118,7 @@ static void connect_to_first(struct rlk_link *link, bool recalled)
 	connect_to_next(link);
 }
 
-/* DNS has no answer, or not yet. */
+/* DNS has not answered: use the addresses of the last look-up, if there was one. */
 static void recall(struct rlk_link *link, const char *why)
 {
 	if (link->address_count > 0 && link->node->run_id[0] != '\0') {
@@ -150,7 +151,7 @@ static void use_found(struct rlk_link *link, const struct rlk_found *found)
 }
 
 /* An answer that comes too late for one attempt to connect is used by the next one. While the node
- * is up there will be none for a while, and the answer would be old by then. */
+ * is up no attempt is due, so the answer is dropped: it would be stale by the next one. */
 static void on_lookups_answered(void *data)
 {
 	struct rlk_links *all = data;
@@ -210,7 +211,7 @@ static bool is_another_left(struct rlk_link *link)
 		link->second_time = true;
 		link->address = 0;
 	}
-	/* The last one has had its whole time at once. */
+	/* The second pass skips the last address, which has had the whole timeout already. */
 	return link->address + link->second_time < link->address_count;
 }
 

@@ -1,8 +1,8 @@
-/* credentials.c - who we are to a node, for one log-in: as its URL or a file says, or as the caller
- * is asked.
+/* credentials.c - user and password for one log-in: from the node's URL, from a file, or from the
+ * program's callback.
  *
- * What the caller gives lives from there to the node's answer, in one block that is overwritten
- * before it is given back. */
+ * Those from a file or the callback are kept until the node has answered, in one block that is
+ * overwritten before it is freed. */
 #include "credentials.h"
 
 #include <stdio.h>
@@ -65,7 +65,7 @@ int redlock_credentials_fail(struct redlock_credentials *credentials, const char
 	return REDLOCK_ECANCELED;
 }
 
-/* Returns 0, or anything else and says why. */
+/* Returns 0, or an error with the reason in credentials->why. */
 static int ask_file(struct redlock_credentials *credentials, const char *path)
 {
 	struct rlk_credentials_file file;

@@ -1,4 +1,4 @@
-/* credentials.h - who we are to a node, for one log-in. */
+/* credentials.h - user and password for one log-in to a node. */
 #ifndef RLK_CREDENTIALS_H
 #define RLK_CREDENTIALS_H
 
@@ -6,17 +6,17 @@
 
 #include "url.h"
 
-/* All zero: nobody. Texts are lent by the URL, or in a block of our own. */
+/* All zero: there are none. The texts point into the URL, or into block. */
 struct redlock_credentials {
 	const struct redlock_allocator *allocator;
-	const char *user, *password; /* "" and NULL, or "": the default user; without a password. */
+	const char *user, *password; /* "": the default user; no password. */
 	char *block;
 	size_t size;
-	char *why; /* While the caller is asked: where to say that there are none. */
+	char *why; /* While the callback runs: room for the reason of a failure. */
 	size_t why_size;
 };
 
-/* Who asks the caller, if he wants to be asked. */
+/* The program's callback for credentials, if it has set one. */
 struct rlk_credentials_source {
 	redlock_credentials_cb ask; /* NULL: what the files or the URLs say. */
 	void *data;
@@ -25,11 +25,11 @@ struct rlk_credentials_source {
 };
 
 /* Fill @credentials, which must be all zero or dropped. @file: of this node, or NULL. False: there
- * are none, and @why. */
+ * are none, and @why has the reason. */
 bool rlk_credentials_get(struct redlock_credentials *credentials,
 			 const struct rlk_credentials_source *source, const struct rlk_url *url,
 			 const char *file, char *why, size_t size);
-/* Overwrite what is ours; then it is all zero. */
+/* Overwrite and free the block; @credentials is all zero afterwards. */
 void rlk_credentials_drop(struct redlock_credentials *credentials);
 
 #endif

@@ -40,7 +40,7 @@ static int open_file(const char *path, const char **wrong)
 	return -1;
 }
 
-/* Find both in the text, which is changed. */
+/* Split the text in place into user and password. Returns NULL, or what is wrong. */
 static const char *split(struct rlk_credentials_file *file)
 {
 	size_t length = strlen(file->text);

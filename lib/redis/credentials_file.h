@@ -4,7 +4,7 @@
 
 #include <stddef.h>
 
-/* What is in one; all zero: nothing. */
+/* The contents of such a file; all zero: nothing was read. */
 struct rlk_credentials_file {
 	const char *user; /* "": the default one. */
 	const char *password;

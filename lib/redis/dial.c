@@ -1,4 +1,4 @@
-/* dial.c - a connection to the address at hand, and in what words it ends. */
+/* dial.c - connect to the current address of a link, and say why a connection has ended. */
 #include <errno.h>
 #include <stdio.h>
 #include <string.h>

@@ -1,5 +1,5 @@
-/* enrol.c - the last step of a login: tell the core since when the node has been remembering locks,
- * and whether it may vote. */
+/* enrol.c - the last step of a log-in: tell the core since when the node has kept its data, and
+ * whether it may vote. */
 #include <inttypes.h>
 #include <stdio.h>
 #include <string.h>
@@ -21,7 +21,7 @@ static void note_unseen(struct rlk_link *link)
 	}
 }
 
-/* As votes have it that are checked. */
+/* "run_id:born:replication id", which the scripts compare with node_may_change. */
 static void name_incarnation(const struct rlk_login *login, uint64_t born_us,
 			     char text[RLK_INCARNATION_MAX])
 {
@@ -48,7 +48,7 @@ void rlk_enrol_end(struct rlk_link *link, uint64_t born_us, uint64_t node_now_us
 	note_unseen(link);
 	rlk_timer_stop(&link->all->cluster->timers, &link->patience);
 	if (link->lookup != NULL && rlk_lookup_found(link->lookup) != NULL) {
-		rlk_link_forget_lookup(link); /* By the next time it would be old. */
+		rlk_link_forget_lookup(link); /* It would be stale by the next attempt. */
 	}
 	rlk_node_up(link->node, &enrolment);
 }
@@ -66,7 +66,7 @@ void rlk_enrol_exclude(struct rlk_link *link, const char *what, const redisReply
 
 /* ---- Can a vote be checked? ------------------------------------------------------------------ */
 
-/* It says what the server is doing, and not what it allows. */
+/* These errors are about a passing state of the server, not about rights. */
 bool rlk_enrol_may_pass(const char *error)
 {
 	return rlk_wire_is_error(error, "BUSY") || rlk_wire_is_error(error, "LOADING") ||
@@ -99,9 +99,9 @@ static void on_checked(redisAsyncContext *ac, void *r, void *data)
 	rlk_enrol_end(link, link->login.born_us, link->login.node_now_us);
 }
 
-/* There are servers whose users may ask INFO, but not in a script, as every vote does with
- * node_may_change. So the script of an extend is tried on a key that is no lock's: it looks at the
- * server first, and then says that the key is another owner's. */
+/* On some servers a user may run INFO, but not inside a script, as every vote does with
+ * node_may_change. So the script extend is tried on the incarnation key, which is no lock: it
+ * checks the server first, and then answers that the key has another owner. */
 static void check_a_vote(struct rlk_link *link)
 {
 	const char *key = link->all->incarnation_key;

@@ -1,11 +1,14 @@
 /* enrol_native.c - what the enrol script does, in steps, for users who may not run it.
  *
- *   TIME; SET key ? IFEQ ? GET     when is it, and what is there? It never is "?", so nothing is
- * set SET key new NX | IFEQ found    unless somebody was faster: then from the beginning
+ *   TIME                          the server's clock
+ *   SET incarnation ? IFEQ ? GET  reads the key: its value is never "?", so nothing is set
+ *   SET incarnation new NX        if there was no key
+ *   SET incarnation new IFEQ old  if the value has to change
  *
- * That is as good as one step. The time is told by the process that will vote, so it is later than
- * all that this process may have forgotten; and what is written takes the place of nothing but what
- * was looked at. A server without IFEQ says so at the first step, and is left as it was. */
+ * If another client has written the key in between, the steps are repeated. That is as good as one
+ * atomic step. The time comes from the process that will vote, so it is later than all that this
+ * process may have forgotten; and the write replaces only the value that was read. A server without
+ * IFEQ refuses the first SET, and is left as it was. */
 #include <inttypes.h>
 #include <stdio.h>
 #include <stdlib.h>
@@ -21,7 +24,7 @@ static bool is_synced(const struct rlk_link *link)
 	return rlk_facts_durable(link);
 }
 
-/* All is as after the script, but that none will be sent. */
+/* End the log-in as after the script, but note that this server gets no scripts. */
 static void end(struct rlk_link *link, uint64_t born_us)
 {
 	link->login.excluded = NULL;
@@ -29,7 +32,7 @@ static void end(struct rlk_link *link, uint64_t born_us)
 	rlk_enrol_end(link, born_us, link->login.node_now_us);
 }
 
-/* There is no such way here either. */
+/* The server cannot be used without scripts either. */
 static void give_up(struct rlk_link *link)
 {
 	rlk_enrol_end(link, 0, 0);
@@ -64,7 +67,7 @@ static bool read_incarnation(const char *text, struct incarnation *was)
 	return was->born_us != 0 && was->born_us < RLK_WIRE_NUMBER_END;
 }
 
-/* What the script does with it. True: it stays as it is. */
+/* Find born, as the script does. True: the key can stay as it is. */
 static bool judge(const struct rlk_link *link, uint64_t *born_us)
 {
 	const struct rlk_login *login = &link->login;
@@ -75,14 +78,13 @@ static bool judge(const struct rlk_link *link, uint64_t *born_us)
 	if (!login->found || !read_incarnation(login->was, &was)) {
 		return false;
 	}
-	future =
-		was.born_us > login->node_now_us; /* Of a clock that was ahead: it counts as now. */
+	future = was.born_us > login->node_now_us; /* The clock was ahead: it counts as now. */
 	same = was.run_len == strlen(login->run_id) &&
 	       memcmp(login->was, login->run_id, was.run_len) == 0;
 	if (!future && (same || (was.synced && is_synced(link) && rlk_facts_loaded_all(link)))) {
 		*born_us = was.born_us;
 	}
-	if (login->run_id[0] == '\0') { /* Whose it is cannot be told, so it is left alone. */
+	if (login->run_id[0] == '\0') { /* The process is unknown: leave the key alone. */
 		*born_us = future ? login->node_now_us : was.born_us;
 		return true;
 	}

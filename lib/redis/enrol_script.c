@@ -1,6 +1,4 @@
-/* enrol_script.c - ask a node since when it has been remembering locks: enrol_text.h has what it
- * runs.
- */
+/* enrol_script.c - ask a node since when it has kept its data; enrol_text.h has the script. */
 #include <stdio.h>
 
 #include "link.h"

@@ -1,41 +1,57 @@
-/* enrol_text.h - what a server runs when a client logs in: since when has it been remembering?
+/* enrol_text.h - the script of the log-in: since when has the server kept all its data?
  *
- * Two keys say it. The *incarnation* has the server process that clients have last logged in to,
- * since when it has been remembering (*born*), and whether every write was synced. Another process
- * begins anew, unless every write was synced before, still is, and this process has loaded all of
- * it.
+ * A server that has lost data may have forgotten leases. To *enrol* is to find that out at log-in.
+ * The key redlock:incarnation, in the key format, holds the *incarnation*,
+ * <run_id>:<born>:<synced>: the server process that clients last logged in to; *born*, the time
+ * since which the server has kept all its data, in us of its clock; and 1 if every write was on
+ * disk before its answer. The server's vote counts when its clock has passed born + max_ttl_ms +
+ * drift.
  *
- * The process may be the same, and its data not: a replica that is promoted has another server's
- * copy, and an old file may come back. So a second key lists the *lives* of the data: the processes
- * that clients have logged in to, with their promotions. It has the first life that has been
- * remembering everything since, how many lives there ever were, and the last eight. Two things make
- * the server begin anew, too:
- *   - this process was promoted after the life that is listed last, or none is listed;
+ * The process may be the same, and its data not: a promoted replica has another server's copy, and
+ * an old file may come back. So the same key with ":lives" behind it lists the *lives* of the data.
+ * A life is a process that clients have logged in to, with its promotion. The key has the first
+ * life since born, how many lives there ever were, and the last eight.
+ *
+ * The arguments of the script, whose one key is the incarnation:
+ *   run_id     from INFO; '' if the user may not see it
+ *   synced     '1' if every write is on disk before its answer, and the server was never a
+ *              replica, whose copy may have lagged behind; else '0'
+ *   loaded     '1' if the process has loaded all that was on disk: it still appends to the file
+ *              that it began with (aof_last_rewrite_time_sec:-1, and no rewrite under way or
+ *              scheduled), and INFO errorstats has no errorstat_NOPERM. When they load the file,
+ *              many versions skip transactions that the default user has no right to, and count
+ *              them there. Else '0'
+ *   promotion  '+' and 8 digits of master_replid if second_repl_offset is not -1; else ''
+ *   life       what the script answered this client the last time, or ''
+ * Three more may follow: see used.h. The answer is {born, the server's time, life}.
+ *
+ * born begins anew, at the server's time, if there is no incarnation, or if:
+ *   - the process is another one; unless every write was synced before, still is, and the process
+ *     has loaded all of them;
+ *   - the process was promoted after the life that is listed last, or no life is listed;
  *   - this client has seen a life of this data that is not listed: the data has gone back.
- * Whenever the server begins anew, so does the list, and other clients do not find the same again.
+ * The list then begins anew too, so that other clients do not find the same reason again. A born in
+ * the future was written while the clock was ahead, and counts as now.
  *
  * Clients of other versions know the first key alone, and leave the second one as it is.
  *
  * Both keys are set in one script, and so in one transaction of the server's file, as most locks
- * are: a server that leaves out transactions when it loads the file leaves out this one, too. */
+ * are: a server that skips transactions when it loads the file skips this one, too. */
 #ifndef RLK_ENROL_TEXT_H
 #define RLK_ENROL_TEXT_H
 
 /* clang-format off */
 
-/* The server's clock, in us; and what the clients of the server have left, if they are asked for. */
+/* Sets now to the server's clock in us, and shown to the same as text. Declares came and others for
+ * RLK_TEXT_CLIENTS. */
 #define RLK_TEXT_CLOCK \
 	"local t = redis.call('TIME')\n" \
 	"local now = t[1] * 1000000 + t[2]\n" \
 	"local shown, came, others = string.format('%.0f', now)\n"
 
-/* Clients that use the same, as used.h has it, share a line: when the line came; when a client with
- * it was seen last; then @ours, and the name of that client. A line that is fresh is left as it is,
- * so that most log-ins write nothing. At most eight are kept, in this order, for a day.
- *
- * @common: the key for all key formats, or '' if this user may not have a right to it. Sets came to
- * when our line came, and others to the lines of other clients, with a '?' at the end if some may
- * be missing. @ours may be '': then nothing is written. */
+/* Write this client's line of settings, and read the lines of other clients: used.h has the format,
+ * and calls the three arguments used, client and common. Sets came and others to the two answers. A
+ * line that is fresh is left as it is, so that most log-ins write nothing. */
 #define RLK_TEXT_CLIENTS(ours, name, common) \
 	"if " ours " then\n" \
 	"  local key, may = " common ", redis.acl_check_cmd\n" \
@@ -64,12 +80,8 @@
 	"  if not all then others = others .. '\\n?' end\n" \
 	"end\n"
 
-/* Sets born to since when the server has been remembering, and what there is to write. A time in
- * the future was written while the clock was ahead: it counts as now. A client that cannot know the
- * process leaves what is there.
- *
- * KEYS incarnation. ARGV run_id or '', '1' if every write is synced, '1' if all that was synced is
- * loaded, promotion or '', what this client was told here the last time or ''. */
+/* Sets born, and the lives that are to be written. A client that does not know the run_id leaves
+ * the incarnation as it is. KEYS and ARGV are those at the top of this file. */
 #define RLK_TEXT_JUDGE \
 	"local old = redis.call('GET', KEYS[1]) or ''\n" \
 	"local run, was, synced = string.match(old, '^(.-):(%d+):(%d)$')\n" \
@@ -97,8 +109,8 @@
 	"  if #lives > 8 then table.remove(lives, 1) end\n" \
 	"end\n"
 
-/* Writes it, unless it is there already. A full server keeps what it has, and is none the worse for
- * it: each client counts from its own log-in then. */
+/* Write both keys if they have changed, and answer. A server that is out of memory keeps the old
+ * values. That is safe: each client then counts from its own log-in. */
 #define RLK_TEXT_REMEMBER \
 	"local text = ARGV[1] .. ':' .. born .. ':' .. ARGV[2]\n" \
 	"local listed = first .. ' ' .. count .. ' ' .. table.concat(lives, ' ')\n" \
@@ -110,12 +122,14 @@
 	"end\n" \
 	"return {born, shown, allowed and first .. ' ' .. count .. ' ' .. life or '', came, others}"
 
-/* For nodes that an administrator vouches for. Nothing is written unless the node looks new: it has
- * never begun anew since a client first logged in, nor been promoted since this one did.
+/* Let a new server vote at once, because an administrator vouches for it. Nothing is written unless
+ * the server looks new: born has never begun anew since the first log-in of any client, and the
+ * server was not promoted since this client's log-in.
  *
- * ARGV as above, then: the longest life of a lease (us), and how old the node is to become (us), or
- * '' to look alone. {born, node time, what to say the next time}; or, in place of born, 'votes': it
- * does so already; 'used': it does not look new; 'new'. */
+ * ARGV the five of the log-in, then the longest life of a lease (us), and how far back to date born
+ * (us), or '' to write nothing. Answers {born, server time, life}; or, in place of born, 'votes':
+ * the server votes already; 'used': it does not look new; 'new': it does, and nothing was
+ * written. */
 #define RLK_TEXT_ADMIT \
 	RLK_TEXT_CLOCK \
 	RLK_TEXT_JUDGE \

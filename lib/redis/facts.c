@@ -51,9 +51,9 @@ static bool info_says(const char *info, const char *name, const char *expected)
 }
 
 /* Has this process loaded all that was synced? Not if its file was begun anew since: then it may
- * have started without one, from an older snapshot. Nor if it has refused anybody anything by then:
- * while a server loads its file, many versions leave out the transactions that the default user has
- * no right to, and that count is all that they say of it. */
+ * have started without one, from an older snapshot. Nor if it has counted a NOPERM error: when they
+ * load the file, many versions skip the transactions that the default user has no right to, and
+ * that count is the only sign of it. */
 static void note_start(struct rlk_login *login, const char *info)
 {
 	char word[RLK_WORD_MAX];
@@ -140,9 +140,9 @@ void rlk_facts_hello(struct rlk_link *link, const redisReply *reply)
 	}
 }
 
-/* Does it keep all that it has granted, whatever happens to it? Not one that took over from another
- * server, or may do so unseen: what it has is a copy. Nor one whose copies may take over from it.
- */
+/* Does the server keep all that it has granted, whatever happens to it? Not if it has taken over
+ * from another server, or may do so unnoticed, since its data is then a copy. Nor if it has
+ * replicas, which may take over from it. */
 bool rlk_facts_durable(const struct rlk_link *link)
 {
 	const struct rlk_login *login = &link->login;

@@ -5,8 +5,8 @@
 #include <hiredis/async.h>
 #include <stdbool.h>
 
-/* Look at a context that has just been made, before anything else does; NULL: none could be. False:
- * it is of another hiredis, and @why says what to do. */
+/* Check a context that has just been made, before any other use; @ac may be NULL. False: the
+ * context is of another hiredis, and @why says what to do. */
 bool rlk_hiredis_fits(const redisAsyncContext *ac, char *why, size_t size);
 
 #endif

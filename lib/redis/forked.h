@@ -7,10 +7,10 @@
 
 struct rlk_links;
 
-/* The process that made it. */
+/* The process that made the client. */
 struct rlk_process {
-	/* 1, and 0 in a forked child: the kernel sees to it. So it costs no system call to ask.
-	 * NULL: this system cannot do that. */
+	/* Points to 1, which the kernel turns into 0 in a forked child, so that the check needs no
+	 * system call. NULL: this system cannot do that. */
 	const volatile unsigned char *here;
 	pid_t pid;
 };

@@ -1,4 +1,5 @@
-/* greet.c - who we are: HELLO says it all in one command, older servers know AUTH alone. */
+/* greet.c - the first command of a log-in: HELLO with user, password and name, or AUTH for older
+ * servers. */
 #include <string.h>
 
 #include "link.h"

@@ -1,16 +1,15 @@
-/* inbox.c - replies as they come in, matched to who waits for them.
+/* inbox.c - replies as they come in, matched to the callbacks that wait for them.
  *
- * hiredis would do it, but aborts the program on a reply that nobody waits for,
- * and takes in replies of any size. A server may send anything: what is not a
- * reply to the oldest question, of a size that such a reply can have, is a
- * fault; unless the connection is there to be told things unasked.
+ * hiredis would do this, but it aborts the program on a reply that no command waits for, and
+ * accepts replies of any size. A server may send anything. So all is a fault that is not a reply to
+ * the oldest question, of a size that such a reply can have; except on the connection for
+ * notifications.
  *
- * So is a reply that was there before its question had left: no server can know
- * the answer, and one that is out of step would be believed. Questions are often
- * made while replies are handed out (the votes that waited for the log-in), and
- * what has been read by then is not for them. Where a part of what was queued
- * has left, all of it counts as sent: which questions the server has by now is
- * known to the socket alone, or to OpenSSL. */
+ * A reply that came before its question had left is a fault, too: the server is out of step, and
+ * must not be believed. This needs care, since questions are often queued while replies are handed
+ * out (the votes that waited for the log-in), and what has been read by then cannot answer them. If
+ * a part of the queued bytes has left, all count as sent: only the socket, or OpenSSL, knows which
+ * questions the server has. */
 #include "inbox.h"
 
 #include <ctype.h>
@@ -19,16 +18,16 @@
 #include <stdlib.h>
 #include <string.h>
 
-/* No reply that we ask for comes near it, but for a list. */
+/* The limit for one reply, except for the list of a server's connections. */
 #define BYTES_MAX 65536
 /* The list of a server's connections has about 350 bytes for each: room for 24,000 of them, where
  * servers allow 10,000 unless they are told otherwise. */
 #define LIST_MAX (8U << 20)
 /* "$", a length and the end of the line. */
 #define HEAD_MAX 24
-/* Room for more replies than that is given back when none is due. */
+/* A ring with room for more replies than this is freed when it is empty. */
 #define CAP_KEPT 4096
-/* Who waits for that one is fetched from memory while others get their replies. */
+/* The callback's data is prefetched this many replies ahead. */
 #define AHEAD 6
 
 void rlk_inbox_open(struct rlk_inbox *inbox, const struct redlock_allocator *allocator,
@@ -88,7 +87,7 @@ void rlk_inbox_sent(struct rlk_inbox *inbox)
 
 void rlk_inbox_came(struct rlk_inbox *inbox, size_t bytes)
 {
-	/* What began too early stays that, whenever it ends. */
+	/* A reply that began before its question had left stays a fault, whenever it ends. */
 	bool begun_ahead = inbox->bytes > 0 && inbox->answerable == 0;
 
 	inbox->bytes += bytes;
@@ -105,7 +104,7 @@ static bool is_push(const redisReply *reply)
 #endif
 }
 
-/* A server that has no room for us says so unasked. */
+/* The reason for a reply that was not asked for. A server that is full sends its error unasked. */
 static const char *unasked(struct rlk_inbox *inbox, const redisReply *reply)
 {
 	const char *why = inbox->count > 0 && !is_push(reply) ? "a reply ahead of its question"
@@ -118,8 +117,8 @@ static const char *unasked(struct rlk_inbox *inbox, const redisReply *reply)
 
 /* ---- Lists ----------------------------------------------------------------------------------- */
 
-/* Most servers have few connections, and some have very many. The connection is worth more than the
- * list: locks need it. So one that is too long is not kept, and the connection goes on. */
+/* Is the next reply a list of connections? Some servers have very many. Locks need the connection
+ * more than the list, so a list that is too long is dropped, and the connection stays. */
 
 static bool is_list_due(const struct rlk_inbox *inbox)
 {
@@ -127,13 +126,13 @@ static bool is_list_due(const struct rlk_inbox *inbox)
 	       inbox->due[inbox->first].cb == inbox->lists;
 }
 
-/* How much may come in before a reply is complete? What follows it comes in with it. */
+/* How many bytes may be buffered before a reply is complete? The next replies may be among them. */
 static size_t most(const struct rlk_inbox *inbox)
 {
 	return inbox->skip > 0 ? SIZE_MAX : is_list_due(inbox) ? LIST_MAX + BYTES_MAX : BYTES_MAX;
 }
 
-/* See how long a list will be, before hiredis begins to read it. False: that has not come yet. */
+/* Read the length of a list before hiredis reads the list. False: the length has not come yet. */
 static bool measure(struct rlk_inbox *inbox)
 {
 	const redisReader *reader = inbox->reader;
@@ -155,7 +154,7 @@ static bool measure(struct rlk_inbox *inbox)
 	return true;
 }
 
-/* Drop what has come of it; at its end, there is an error in its place. */
+/* Drop what has come of a list that is too long. At its end, return an error reply in its place. */
 static void *skip(struct rlk_inbox *inbox)
 {
 	static const char text[] = "too many connections to list";
@@ -176,7 +175,7 @@ static void *skip(struct rlk_inbox *inbox)
 
 /* ---- The next reply -------------------------------------------------------------------------- */
 
-/* False: it is no reply. Most are short, and are recognised at once. */
+/* False: the bytes are not a valid reply. Most replies are short, and are recognised at once. */
 static bool read_reply(struct rlk_inbox *inbox, void **built)
 {
 	redisReader *reader = inbox->reader;

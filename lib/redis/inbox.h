@@ -1,4 +1,4 @@
-/* inbox.h - the replies of one connection: who waits for the next, and when it is too much. */
+/* inbox.h - the replies of one connection: the callback for each, and limits on their size. */
 #ifndef RLK_INBOX_H
 #define RLK_INBOX_H
 
@@ -25,7 +25,7 @@ struct rlk_inbox {
 	redisCallbackFn *unasked; /* Gets what comes while none is due; NULL: that is a fault. */
 	redisCallbackFn *lists;	  /* The callback of questions for long lists. */
 	size_t bytes;		  /* Of the reply that is coming in. */
-	size_t skip;		  /* Of them, so many are still to come and to be dropped. */
+	size_t skip;		  /* Bytes of a too long list that are still to be dropped. */
 	char why[128];
 };
 
@@ -38,10 +38,10 @@ bool rlk_inbox_reserve(struct rlk_inbox *inbox);
 void rlk_inbox_expect(struct rlk_inbox *inbox, redisCallbackFn *cb, void *data);
 /* All questions so far are on their way, or may be in part. */
 void rlk_inbox_sent(struct rlk_inbox *inbox);
-/* The reader was given so many bytes, and what was sent before is all that they can answer. */
+/* The reader has got @bytes more. They can only answer questions that were sent before. */
 void rlk_inbox_came(struct rlk_inbox *inbox, size_t bytes);
-/* The next reply that is complete, or NULL in @reply, and who waits for it. Free the reply by
- * rlk_slots_free(). Returns NULL; or, if the server does not speak the protocol, in what way. */
+/* Set @reply to the next complete reply, or NULL, and @due to its callback. Free the reply by
+ * rlk_slots_free(). Returns NULL, or how the server has broken the protocol. */
 const char *rlk_inbox_next(struct rlk_inbox *inbox, redisReply **reply, struct rlk_due *due);
 
 #endif

@@ -5,7 +5,7 @@
  *   - poll errors count as readable and writable, so that hiredis finds the error on the socket;
  *   - writes raise no signal, and leave once per connection and loop phase, or sooner if it is
  * much;
- *   - replies are handed out here: hiredis would abort the program for one that nobody asked for;
+ *   - replies are handed out here: hiredis would abort the program for an unexpected one;
  *   - the handle stays readable, and is writable only while the socket is full: no epoll_ctl.
  *
  * Under TLS, hiredis does the writing, still once per connection and loop phase. Whether it waits
@@ -26,7 +26,7 @@
 #include "socket.h"
 #include "tls.h"
 
-/* So much is sent before the loop's phase is over: the server is to work while we do. */
+/* This many bytes are sent at once, so that the server works while the client does. */
 #define AT_ONCE_BYTES 8192
 /* SUBSCRIBE follows a log-in in one write. */
 #define SECRET_ROOM 256
@@ -39,7 +39,7 @@ struct rlk_io {
 	uv_poll_t poll;
 	int events;
 	bool dirty;
-	bool secret;			/* Something in the buffer, or what was there before, is. */
+	bool secret;			/* The buffer holds a secret, or has held one. */
 	const struct rlk_tls_peer *tls; /* NULL: plain. */
 	bool writing;			/* By hiredis, for TLS. */
 	struct rlk_inbox inbox;
@@ -66,7 +66,7 @@ static bool connected(const struct rlk_io *io)
 	return io->ac != NULL && (io->ac->c.flags & REDIS_CONNECTED) != 0;
 }
 
-/* The whole buffer: what has been sent of it was moved out of the way, not overwritten. */
+/* Wipe the whole buffer: sent bytes were only moved out of the way, not overwritten. */
 static void forget(struct rlk_io *io)
 {
 	redisContext *c = &io->ac->c;
@@ -78,7 +78,7 @@ static void forget(struct rlk_io *io)
 	io->secret = false;
 }
 
-/* As much as the socket takes. Returns 0, or why it takes nothing any more. */
+/* Write as much as the socket takes. Returns 0, or an errno value. */
 static int write_out(struct rlk_io *io)
 {
 	redisContext *c = &io->ac->c;
@@ -107,8 +107,8 @@ static bool is_full(const struct rlk_io *io)
 	return sdslen(io->ac->c.obuf) > 0 && rlk_tls_wants_room(io->tls);
 }
 
-/* hiredis gives its buffer back as it is, and remembers what it tried to write: what is secret
- * leaves without it. Returns whether there is nothing more to do for now. */
+/* Secrets bypass hiredis, which frees its buffer without wiping it and keeps a note of what it
+ * tried to write. Returns whether there is nothing more to do for now. */
 static bool write_secret(struct rlk_io *io)
 {
 	redisContext *c = &io->ac->c;
@@ -259,7 +259,7 @@ static void become_connected(struct rlk_io *io, int events)
 	} else if ((events & UV_WRITABLE) != 0) {
 		write_tls(io);
 	}
-	/* Is there anything to read already? (TLS begins now: before it, that is nobody's.) */
+	/* Read what the server may have sent already. Not with TLS, whose handshake begins now. */
 	if (connected(io) && io->tls == NULL) {
 		read_in(io);
 	}

@@ -14,32 +14,32 @@ struct rlk_tls_peer;
 /* All connections of a client: which have something to send, how many handles are open. */
 struct rlk_ios {
 	uv_loop_t *loop;
-	const struct rlk_process *process; /* That made the client. */
+	const struct rlk_process *process; /* The one that made the client. */
 	const struct redlock_allocator *allocator;
 	struct rlk_io *dirty;
 	unsigned open;
-	uint64_t reads;			     /* From all of them. */
+	uint64_t reads;			     /* Counted over all connections. */
 	void (*closed)(struct rlk_ios *ios); /* A handle has closed. */
 };
 
 /* What one connection is for. */
 struct rlk_io_use {
 	void (*ready)(redisAsyncContext *ac); /* It is connected. */
-	/* Gets what comes while no reply is due; as that of a command. NULL: it is a fault. */
+	/* Gets replies that come while none is due. NULL: such a reply is a fault. */
 	redisCallbackFn *unasked;
 	/* Commands with this callback ask for a long list. */
 	redisCallbackFn *lists;
 };
 
-/* Call only while ac->err is 0. @use must stay. @tls: what there will be of TLS, or NULL. Returns
- * false if it cannot be; then free @ac. */
+/* Call only while ac->err is 0. @use must outlive @ac. @tls: the TLS state of the connection, or
+ * NULL. Returns false on failure; then free @ac. */
 bool rlk_io_attach(struct rlk_ios *ios, redisAsyncContext *ac, const struct rlk_io_use *use,
 		   const struct rlk_tls_peer *tls);
 /* Queue a command; @cb gets its reply, unless the connection ends before. It may call
  * redisAsyncFree(). Returns false if memory is out, or the connection is about to end. */
 bool rlk_io_command(redisAsyncContext *ac, redisCallbackFn *cb, void *data, const char *bytes,
 		    size_t len);
-/* The same for what must not be found in memory once it has been sent, or never will be. */
+/* The same for a secret, which is wiped from memory once it is sent or the connection ends. */
 bool rlk_io_secret(redisAsyncContext *ac, redisCallbackFn *cb, void *data, const char *bytes,
 		   size_t len);
 /* Send what has been queued since the last time: one write for each connection. */

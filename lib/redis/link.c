@@ -7,7 +7,7 @@
 #include "../core/lock.h"
 #include "../core/validity.h"
 
-/* Nothing that is between us and a server forgets a connection sooner. */
+/* No firewall or load balancer forgets an idle connection sooner than this. */
 #define LONG_IDLE_US 5000000
 
 /* ---- The end --------------------------------------------------------------------------------- */
@@ -125,7 +125,8 @@ static bool forbids(const char *error, const char *command)
 	return rlk_wire_is_error(error, "NOPERM") && strstr(error, command) != NULL;
 }
 
-/* Does the error say that it does not know the digest, or that this user may not name one? */
+/* Does the error say that the server does not know the digest, or that this user may not run
+ * EVALSHA? */
 static bool wants_text(struct rlk_link *link, const redisReply *reply)
 {
 	if (forbids(reply->str, "'evalsha'")) {
@@ -135,15 +136,15 @@ static bool wants_text(struct rlk_link *link, const redisReply *reply)
 	return rlk_wire_is_error(reply->str, "NOSCRIPT");
 }
 
-/* The reply to one question is taken for that of another, or the server is none of ours: whatever
- * it says next is not to be believed. */
+/* Replies no longer match their questions, or the server is no Redis: its next replies cannot be
+ * believed. */
 static void out_of_step(struct rlk_link *link, const char *why)
 {
 	rlk_link_close(link);
 	rlk_link_lost(link, why);
 }
 
-/* When what is being read came in: one look at the clock for all of it. */
+/* When the bytes that are being read came in. The clock is read once for all their replies. */
 static uint64_t came_us(struct rlk_links *all)
 {
 	if (all->came_read != all->ios.reads) {
@@ -166,10 +167,10 @@ static void answer_error(struct rlk_link *link, struct rlk_request *request,
 	rlk_node_answer(link->node, request, given, came_us(link->all));
 }
 
-/* Its cluster has another master for this key, or has lost sight of it. A master that has handed
- * over in a planned failover keeps its connections and says so for ever, while its name leads to
- * the new one. But a node that has only a part of the slots says it, too, and then a new connection
- * is no better than this one: so not as long as this one is new. */
+/* Does the error say that the server's cluster has another master for this key, or none? After a
+ * planned failover the old master keeps its connections and answers so for ever, while its name
+ * leads to the new master. But a node that has only a part of the slots answers the same, and then
+ * a new connection does not help. So a connection that is still new is kept. */
 static bool has_handed_over(const struct rlk_link *link, const char *error)
 {
 	const struct rlk_node *node = link->node;
@@ -203,7 +204,7 @@ static void ask_again(struct rlk_link *link, struct rlk_request *request)
 	link->wire_node.loaded = 0;
 	request->again = true;
 	if (command.undone) {
-		/* Sent again it would come after its release: it has set nothing. */
+		/* Do not send it behind its release. It has set nothing. */
 		rlk_node_answer(link->node, request, &nothing, came_us(link->all));
 	} else {
 		encode(link, request, &command);
@@ -246,8 +247,8 @@ static void on_reply(redisAsyncContext *ac, void *r, void *data)
 	if (!makes_sense) {
 		out_of_step(link, "unexpected reply");
 	} else if (reply->type == REDIS_REPLY_ERROR && has_changed(link, reply->str)) {
-		/* Not what it was when it logged in: a replica now, starting over, or another; or
-		 * we have other rights. */
+		/* The server has changed since the log-in: it is a replica now, is loading, or is
+		 * another one; or the user's rights have changed. */
 		rlk_link_fail(link, link->node->error);
 	}
 }
@@ -257,7 +258,7 @@ void rlk_link_heard_list(redisAsyncContext *ac, void *reply, void *data)
 	on_reply(ac, reply, data);
 }
 
-/* Nothing was due on the connection for long, and this command alone is now. */
+/* Is this the first command after a long pause on the connection? */
 static bool was_idle(const struct rlk_node *node, const struct rlk_request *request)
 {
 	return node->first == request &&

@@ -26,7 +26,7 @@ struct rlk_links {
 	struct rlk_cluster *cluster;
 	const struct redlock_allocator *allocator;
 	struct rlk_wire wire;
-	uint64_t came_us, came_read; /* The clock at that one of ios.reads. */
+	uint64_t came_us, came_read; /* When read number came_read took place. */
 	struct rlk_tls tls;
 	struct rlk_link *links;	       /* One for each node, in its order. */
 	struct rlk_resolver *resolver; /* NULL: no name has been looked up. */
@@ -39,7 +39,7 @@ struct rlk_links {
 	uint32_t unseen_failovers; /* As reports have it: a bit for each node. */
 };
 
-/* Where a login is. */
+/* The state of a log-in. */
 struct rlk_login {
 	unsigned replies_due;
 	bool greeted; /* The server has said something. */
@@ -50,16 +50,16 @@ struct rlk_login {
 	bool was_replica;  /* Its data may be a copy that lags behind. */
 	bool has_replicas; /* Such copies are being made. */
 	bool first_file;   /* The server still adds to the file that it has loaded. */
-	bool has_refused;  /* Somebody lacked a right, or the server did when it loaded its file. */
+	bool has_refused;  /* The server has counted NOPERM: see facts.c. */
 	char replication_id[RLK_RUN_ID_MAX];
 	bool sees_config, has_info;
-	/* admit.c: it looks new, and waits for the others to be looked at; it does not look new. */
+	/* admit.c: the node looks new, and waits for the others; it does not look new. */
 	bool looks_new, not_new;
 	const char *excluded; /* Why the votes of this node cannot be counted; or NULL. */
 	char run_id[RLK_RUN_ID_MAX];
 	uint64_t uptime_s; /* Of the server process; 0: not known. For messages only. */
-	/* Enrolling in steps: when its incarnation began, and its time; without scripts, what was
-	 * found as its incarnation. */
+	/* While enrolling: born and the server's time. Without scripts also whether the incarnation
+	 * key was found, how often it was read, and its value. */
 	uint64_t born_us, node_now_us;
 	bool found;
 	unsigned looks;
@@ -78,11 +78,11 @@ struct rlk_link {
 	struct rlk_listener listener;
 	struct rlk_lookup *lookup; /* Under way, or over and not used yet. */
 	bool resolving;		   /* This attempt to connect waits for it. */
-	bool recalled;		   /* The addresses are of a look-up before. */
+	bool recalled;		   /* The addresses are from an earlier look-up. */
 	char addresses[RLK_ADDRESSES_MAX][RLK_ADDRESS_MAX];
 	unsigned address_count, address; /* The next to try; ac has the one before. */
-	bool hurried;			 /* That one is left soon if it does not answer. */
-	bool left_one, second_time;	 /* One was, and now all have their whole time. */
+	bool hurried;			 /* That address has a short timeout. */
+	bool left_one, second_time;	 /* One ran out of it; now is the second pass. */
 	struct rlk_timer patience;	 /* For one address, login included. */
 	bool failed;			 /* The alarm is to try the next address. */
 	struct rlk_login login;
@@ -99,7 +99,7 @@ struct rlk_link {
 
 /* connect.c: the core's ports that make and end connections. */
 void rlk_link_init(struct rlk_link *link, struct rlk_links *all, struct rlk_node *node);
-/* Its node has another server from now on, or the first one. No connection is there. */
+/* Point the link to a new server, or to its first one. It must not be connected. */
 void rlk_link_move(struct rlk_link *link, struct rlk_links *all, struct rlk_node *node,
 		   const struct rlk_url *url);
 void rlk_link_connect(struct rlk_link *link);
@@ -113,12 +113,13 @@ void rlk_link_send(struct rlk_link *link, struct rlk_request *request);
 void rlk_link_heard_list(redisAsyncContext *ac, void *reply, void *data);
 /* Send the bytes in all->wire; @cb as hiredis has it. */
 void rlk_link_write(struct rlk_link *link, redisCallbackFn *cb, void *data);
-/* The same, and leave nothing of them behind. */
+/* The same, and wipe the bytes afterwards. */
 void rlk_link_write_secret(struct rlk_link *link, redisCallbackFn *cb, void *data);
 /* A question of the login. Without @lens its arguments are texts. */
 void rlk_link_ask(struct rlk_link *link, redisCallbackFn *cb, int argc, const char *const *argv,
 		  const size_t *lens);
-/* At the beginning of its callback: the link, or NULL if the reply is of no use any more. */
+/* Call first in the callback of such a question. Returns the link, or NULL if the reply is of no
+ * use any more. */
 struct rlk_link *rlk_link_answered(redisAsyncContext *ac, const redisReply *reply);
 /* The server refuses for now: give up this login. */
 void rlk_link_refused(struct rlk_link *link, const redisReply *reply);
@@ -132,8 +133,8 @@ void rlk_link_lost(struct rlk_link *link, const char *why);
 /* What the look-up finds is of no use any more. */
 void rlk_link_forget_lookup(struct rlk_link *link);
 
-/* tell.c: what the server says, without what must not be shown; an error of its begins with the
- * right that it says is missing, which is noted. */
+/* tell.c: write the server's text to @out, without secrets. The next two functions also put the
+ * missing right in front of an error, and note it in link->lacks. */
 void rlk_tell(const struct rlk_link *link, char *out, size_t size, const char *text, size_t len);
 /* @script: what was run, or RLK_SCRIPTS. */
 void rlk_tell_refusal(struct rlk_link *link, char *out, size_t size, const redisReply *error,
@@ -141,32 +142,31 @@ void rlk_tell_refusal(struct rlk_link *link, char *out, size_t size, const redis
 /* In answer to @command. */
 void rlk_tell_error(struct rlk_link *link, char *out, size_t size, const char *text, size_t len,
 		    const struct rlk_command *command);
-/* Note that right, and say nothing. */
+/* Only note the missing right. */
 void rlk_tell_nobody(struct rlk_link *link, const redisReply *error, enum rlk_script_id script);
 
-/* dial.c: a connection to the address at hand, and in what words it ends. */
+/* dial.c: connect to the current address, and say why a connection has ended. */
 
-/* Begin; the callbacks of the context, and its data, are the caller's to set. NULL: it cannot be,
- * and
- * @why. @tls must outlive it. */
+/* Begin to connect; the caller sets the callbacks and the data of the context, which @tls must
+ * outlive. NULL: it has failed, and @why has the reason. */
 redisAsyncContext *rlk_dial(struct rlk_link *link, const struct rlk_io_use *use,
 			    struct rlk_tls_peer *tls, char *why, size_t size);
-/* In the connect callback. False: it has failed, and @why. */
+/* Call in the connect callback. False: the connection has failed, and @why has the reason. */
 bool rlk_dial_done(struct rlk_link *link, const redisAsyncContext *ac, int status,
 		   struct rlk_tls_peer *tls, char *why, size_t size);
-/* In the disconnect callback: @why. */
+/* Call in the disconnect callback: writes the reason to @why. */
 void rlk_dial_lost(const struct rlk_link *link, const redisAsyncContext *ac,
 		   const struct rlk_tls_peer *tls, bool logged_in, char *why, size_t size);
-/* Why a connection, or NULL, has not come to anything in time. */
+/* The reason for a connection that has timed out; @ac may be NULL. */
 const char *rlk_dial_silence(const redisAsyncContext *ac, const struct rlk_tls_peer *tls);
 
-/* greet.c: who we are, as a server wants to be told. They fill @argv, and return how much of it. */
+/* greet.c: the first command of a log-in. Both functions fill @argv, and return the count. */
 int rlk_greet_hello(const struct redlock_credentials *credentials, const char *client_name,
 		    const char *argv[RLK_GREETING_MAX]);
 /* Where there is no HELLO. 0: nothing needs to be said. */
 int rlk_greet_auth(const struct redlock_credentials *credentials,
 		   const char *argv[RLK_GREETING_MAX]);
-/* Does the reply to HELLO say that there is none? */
+/* Does the reply to HELLO say that the server has no such command? */
 bool rlk_greet_is_unknown(const redisReply *reply);
 
 /* facts.c: note what the replies to HELLO, INFO and CONFIG GET say. */
@@ -176,20 +176,20 @@ void rlk_facts_config(struct rlk_link *link, const redisReply *reply);
 bool rlk_facts_durable(const struct rlk_link *link);
 /* Has the process loaded all that was written before it started, if all of that was synced? */
 bool rlk_facts_loaded_all(const struct rlk_link *link);
-/* Why it cannot be seen which server process answers, and so neither its restart from an old copy
- * nor a failover behind a proxy; or NULL. */
+/* Why the client cannot see which server process answers, or NULL if it can. It then notices
+ * neither a restart from an old copy nor a failover behind a proxy. */
 const char *rlk_facts_unseen(const struct rlk_link *link);
 
 /* login.c: from a fresh connection to rlk_node_up() or rlk_link_fail(). */
 void rlk_login_start(struct rlk_link *link);
 
-/* enrol_script.c: ask a node since when it has been remembering. Ends in rlk_enrol_end(). */
+/* enrol_script.c: ask a node since when it has kept its data. Ends in rlk_enrol_end(). */
 void rlk_enrol_by_script(struct rlk_link *link);
 /* Run a script with RLK_TEXT_JUDGE; @more: @count more arguments, three at most. */
 void rlk_enrol_ask(struct rlk_link *link, redisCallbackFn *cb, const char *text,
 		   const char *const *more, int count);
-/* Go on with the reply of such a script: {born, node time[, life[, since, lines
- * of other clients]]}. */
+/* Go on with the reply of such a script: {born, node time[, life[, came, lines of other
+ * clients]]}. */
 void rlk_enrol_told(struct rlk_link *link, const redisReply *reply);
 
 /* enrol_native.c: find out the incarnation of a node where this user may run no scripts. If that is
@@ -197,7 +197,7 @@ void rlk_enrol_told(struct rlk_link *link, const redisReply *reply);
 void rlk_enrol_native(struct rlk_link *link);
 /* admit.c: have the node vote at once if all nodes of the list look new. */
 void rlk_admit(struct rlk_link *link);
-/* It has answered, and other nodes of the list have not. */
+/* Does this node look new, and wait for other nodes of the list? */
 bool rlk_admit_waits(const struct rlk_link *link);
 
 /* enrol.c: the end of a login, whichever way it went.

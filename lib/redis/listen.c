@@ -1,12 +1,12 @@
-/* listen.c - the connection of a node on which we hear that it is our turn.
+/* listen.c - the second connection to a node, on which notifications from its queues arrive.
  *
  *   HELLO 2 [AUTH u p] SETNAME n      as login.c has it; AUTH where that found no HELLO
- *   SUBSCRIBE redlock:wake:<caller>   in the same write: it fails by itself if we are not let in
- *   "message" channel payload         a call
+ *   SUBSCRIBE redlock:wake:<caller>   in the same write: it fails by itself if the log-in fails
+ *   "message" channel payload         a notification
  *
- * Lifetimes are as in connect.c. Whatever ends the connection is noted, and done and told by an
- * alarm at once, when nothing of hiredis is on the stack: the core may then open it again. If the
- * link's own connection goes first, nothing is told. */
+ * Lifetimes are as in connect.c. A failure is only noted at first. A timer that is due at once
+ * closes the connection and tells the core, when nothing of hiredis is on the stack: the core may
+ * then open it again. If the link's own connection ends first, the core is not told. */
 #include "listen.h"
 
 #include <assert.h>
@@ -44,7 +44,7 @@ void rlk_listener_close(struct rlk_listener *listener)
 	}
 }
 
-/* The first reason is the reason. */
+/* Only the first reason is kept. */
 static void fail(struct rlk_listener *listener, bool for_good, const char *why)
 {
 	if (listener->failed) {
@@ -66,7 +66,7 @@ static void on_patience(struct rlk_timer *timer, uint64_t now_us)
 	bool for_good = listener->failed && listener->for_good;
 
 	(void)now_us;
-	/* A copy: it may be opened again before this is over. */
+	/* Copy the reason: the core may open the listener again during the call below. */
 	snprintf(why, sizeof why, "%s",
 		 listener->failed ? listener->error
 				  : rlk_dial_silence(listener->ac, &listener->tls));
@@ -89,9 +89,9 @@ static void refused(struct rlk_listener *listener, bool for_good, const redisRep
 	fail(listener, for_good, listener->error);
 }
 
-/* ---- Calls ----------------------------------------------------------------------------------- */
+/* ---- Notifications --------------------------------------------------------------------------- */
 
-/* So many digits at @text, lower case. */
+/* Read @len digits at @text, in lower case. */
 static bool read_number(const char *text, size_t len, unsigned base, uint32_t *number)
 {
 	static const char digits[] = "0123456789abcdef";
@@ -137,7 +137,7 @@ static bool is_message(const redisReply *reply)
 	       reply->element[2]->type == REDIS_REPLY_STRING;
 }
 
-/* Anybody may write to the channel: what is no call is none of ours. */
+/* Any user may publish on the channel, so a message that is no notification is ignored. */
 static void on_unasked(redisAsyncContext *ac, void *r, void *data)
 {
 	struct rlk_listener *listener = listener_of(ac);
@@ -195,7 +195,7 @@ static void on_greeted(redisAsyncContext *ac, void *r, void *data)
 	}
 	plain = link_of(listener)->login.plain;
 	if (reply->type == REDIS_REPLY_ERROR) {
-		/* Not what logged us in: the next one is told by AUTH. */
+		/* This server has no HELLO after all: use AUTH the next time. */
 		link_of(listener)->login.plain |= rlk_greet_is_unknown(reply);
 		refused(listener, false, reply);
 	} else if (reply->type != (plain ? REDIS_REPLY_STATUS : REDIS_REPLY_ARRAY)) {
@@ -205,7 +205,7 @@ static void on_greeted(redisAsyncContext *ac, void *r, void *data)
 	rlk_credentials_drop(&listener->credentials);
 }
 
-/* No right to it, or no such command: it will not be otherwise a moment later. */
+/* The right or the command is missing: another try would fail, too. */
 static bool is_for_good(const redisReply *error)
 {
 	return strncmp(error->str, "NOPERM", 6) == 0 ||

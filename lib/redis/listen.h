@@ -1,4 +1,4 @@
-/* listen.h - the connection of a node on which we hear that it is our turn. */
+/* listen.h - the second connection to a node, on which notifications from its queues arrive. */
 #ifndef RLK_LISTEN_H
 #define RLK_LISTEN_H
 
@@ -10,7 +10,7 @@
 #include "credentials.h"
 #include "tls.h"
 
-/* The caller's name comes behind it. */
+/* The client's name, cluster->caller, follows. */
 #define RLK_CHANNEL "redlock:wake:"
 #define RLK_CHANNEL_MAX (sizeof RLK_CHANNEL + 12)
 
@@ -32,7 +32,7 @@ void rlk_listener_init(struct rlk_listener *listener);
 /* The port of the core: connect to where the link is connected to, and subscribe. It must not be
  * open. */
 void rlk_listener_open(struct rlk_link *link);
-/* If it is open; nothing more is heard of it. */
+/* Close it if it is open. The core is not told. */
 void rlk_listener_close(struct rlk_listener *listener);
 
 #endif

@@ -1,12 +1,12 @@
 /* login.c - from a fresh connection to a node that may vote.
  *
- *   HELLO 2 [AUTH u p] SETNAME n   who is it, and who are we? AUTH if it has no HELLO
+ *   HELLO 2 [AUTH u p] SETNAME n   log in, and ask for the version; AUTH if it has no HELLO
  *   SELECT, INFO, CONFIG GET       which process, which role, how durable?
- *   enrol script                   since when has it been remembering?
+ *   enrol script                   since when has it kept its data?
  *
- * A restart breaks every connection, so asking on each new one is enough to
- * notice it. What a server's ACL does not let us know is treated as bad news:
- * not durable, or, where the restart guard needs it, not to be believed. */
+ * A restart breaks every connection, so asking on each new one is enough to notice it. What a
+ * server's ACL does not let us know is treated as bad news: not durable, or, where the restart
+ * guard needs it, not to be believed. */
 #include <stdio.h>
 #include <string.h>
 
@@ -102,7 +102,8 @@ static bool makes_sense(struct rlk_link *link, const redisReply *reply, int type
 	return false;
 }
 
-/* What the server may tell later is no right that is missing: true, and the log-in is over. */
+/* Handle an error reply. True: the error may pass, and this log-in has failed. Otherwise a missing
+ * right is noted, and the log-in goes on. */
 static bool note_refusal(struct rlk_link *link, const redisReply *reply)
 {
 	if (is_error(reply) && rlk_enrol_may_pass(reply->str)) {
@@ -184,7 +185,7 @@ static void send_facts(struct rlk_link *link)
 	ask(link, on_config, 3, (const char *[]){"CONFIG", "GET", "*append*"});
 }
 
-/* ---- Who are we? ----------------------------------------------------------------------------- */
+/* ---- User and password ----------------------------------------------------------------------- */
 
 static void ask_secretly(struct rlk_link *link, redisCallbackFn *cb, int argc,
 			 const char *const *argv)

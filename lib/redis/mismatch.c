@@ -10,12 +10,12 @@
 #include "../text/percent.h"
 
 #define NOWHERE RLK_NODES_MAX
-/* So many servers that were replaced are named. */
+/* At most this many replaced servers are named. */
 #define NAMED_MAX 2
 
 /* ---- Words ----------------------------------------------------------------------------------- */
 
-/* What others have written may be anything: it must not end a line, or colour a terminal. */
+/* Text from other clients may hold anything: it must not end a line, or colour a terminal. */
 static void read_word(struct rlk_word word, char *text, size_t size)
 {
 	rlk_percent_read(word.at, word.at + word.len, text, size);
@@ -60,7 +60,7 @@ void rlk_other_name(char who[RLK_WHO_MAX], struct rlk_word name)
 	snprintf(who, RLK_WHO_MAX, "%s (%s, process %s of %s)", host, purpose, pid, user);
 }
 
-/* A line, or nothing of it. */
+/* Append a whole line, or nothing if it does not fit. */
 static void add_line(char *words, size_t size, const char *format, ...)
 	__attribute__((format(printf, 3, 4)));
 
@@ -93,8 +93,8 @@ static unsigned find_name(const struct rlk_used *used, struct rlk_word name)
 	return i < used->node_count ? i : NOWHERE;
 }
 
-/* Both ways, for each node of the one the place in the list of the other, or NOWHERE. Where they
- * have left their line counts for more than names. */
+/* For each node of one client, its position in the other client's list, or NOWHERE. The number in
+ * the line that the other client has left on a server counts for more than equal names. */
 struct pairs {
 	unsigned theirs[RLK_NODES_MAX], ours[RLK_NODES_MAX];
 };
@@ -125,8 +125,8 @@ static void pair_up(const struct rlk_used *ours, const struct rlk_other *other, 
 
 struct count {
 	unsigned ours, theirs; /* Nodes in the list. */
-	unsigned common;       /* In both, for sure... */
-	unsigned most;	       /* ...and at most. */
+	unsigned common;       /* Nodes that are surely in both lists. */
+	unsigned most;	       /* Nodes that may be in both lists. */
 };
 
 static bool is_in(const struct rlk_used *used, unsigned i, unsigned list)
@@ -157,7 +157,7 @@ static struct count count(const struct rlk_used *ours, unsigned list, const stru
 	return count;
 }
 
-/* By how many nodes two majorities overlap at least, if so many are in both lists. */
+/* The least overlap of two majorities, if @common nodes are in both lists. */
 static int overlap(const struct count *count, unsigned common)
 {
 	unsigned majorities = rlk_quorum(count->ours) + rlk_quorum(count->theirs);
@@ -219,7 +219,7 @@ static void tell_nodes(const struct rlk_used *ours, unsigned list, const struct 
 	}
 }
 
-/* The lists that come closest are spoken of. */
+/* If no lists fit, the message is about the two that come closest. */
 static enum rlk_match judge_nodes(const struct rlk_used *ours, const struct rlk_other *other,
 				  char *words, size_t size)
 {

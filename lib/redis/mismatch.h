@@ -1,11 +1,11 @@
 /* mismatch.h - can a client with other settings hold a lock that this one holds, too? pure.
  *
- * Not if both use the same key format, and there is a list of each whose majorities always meet: as
- * many servers are in both lists as that takes. So a list of three fits the same three and a fourth
- * server, and it fits a client that has this list and a new one.
+ * Not if both use the same key format, and each has a list such that the majorities of the two
+ * always meet. So a list of three fits the same three and a fourth server, and it fits a client
+ * that has this list and a new one.
  *
- * A server may have another name for the other client. So that one notes which number of its list
- * the server is on which it leaves its line. */
+ * Two clients may know one server by different names. So the line that a client leaves on a server
+ * says which number that server has in the client's list. */
 #ifndef RLK_MISMATCH_H
 #define RLK_MISMATCH_H
 
@@ -17,22 +17,22 @@
 /* Clients that have left the same line, as found on our nodes. */
 struct rlk_other {
 	struct rlk_used used;
-	char who[RLK_WHO_MAX]; /* The one that came last. */
-	/* For each of our nodes, by its number in our own line less 1: its number in their list; 0:
-	 * their line is not there. */
+	char who[RLK_WHO_MAX]; /* The one that was seen last. */
+	/* For each of our nodes, by its number in our line less 1: its number in the other client's
+	 * list; 0: the other client's line is not on that node. */
 	uint8_t number[RLK_NODES_MAX];
-	/* Our nodes, a bit for each, where their line is not yet to be expected: these may be in
-	 * their list under another name. */
+	/* A bit for each of our nodes where the other client's line cannot be expected yet: these
+	 * nodes may be in its list under another name. */
 	uint32_t open;
 };
 
 enum rlk_match { RLK_MATCHES, RLK_MAY_MATCH, RLK_MISMATCHES };
 
-/* In words: "host=web2/pid=4711/user=bob/for=backup.sh/id=...", as it stands behind a line. */
+/* Turn @name, "host=web2/pid=4711/user=bob/for=backup.sh/id=...", into words for people. */
 void rlk_other_name(char who[RLK_WHO_MAX], struct rlk_word name);
 
-/* Do they fit? If not, write to @words what differs, a line for each difference, as far as whole
- * lines have room. */
+/* Do the two clients fit? If not, write a line for each difference to @words, as many whole lines
+ * as have room. */
 enum rlk_match rlk_mismatch(const struct rlk_used *ours, const struct rlk_other *other, char *words,
 			    size_t size);
 

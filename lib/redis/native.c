@@ -1,13 +1,24 @@
-/* native.c - what a server does for us without a script, for users who have no right to any.
+/* native.c - the commands of a lock for users who may run no scripts.
  *
- * SET with IFEQ (Valkey 8.1, Redis 8.4) sets a key only if it has the value that is named: it takes
- * nobody's key, and creates none. So to set our token where our token is, with an end further on,
- * extends; with an end that has passed it deletes. One command, and a right that we must have
- * anyway. DELIFEQ and DELEX would delete as well, each on servers of its own and with a right of
- * its own; and DELEX, when the words behind it are lost, deletes whatever is there.
+ * SET with IFEQ (Valkey 8.1, Redis 8.4) sets a key only if it has the given value: it overwrites no
+ * other client's key, and creates none. That is enough for a plain lock:
  *
- * It cannot look at the key's end, so it is told one that is never earlier than what was promised
- * before. Nor can it pass the key on: who has no right to scripts has no right to the line. */
+ *   acquire  SET key token NX PX ttl             +OK: granted; nil: held
+ *   extend   SET key token IFEQ token PX ms GET  the token: extended; other text: another owner;
+ *                                                nil: no key
+ *   release  SET key token IFEQ token PXAT 1     +OK: deleted; nil: the key lacks this token
+ *
+ * Each is one command, with a right that the user needs anyway. DELIFEQ and DELEX would delete too,
+ * but each exists on some servers only and needs a right of its own; and DELEX deletes any value if
+ * the words behind it are lost. With the log-in (enrol_native.c), the user needs:
+ *
+ *   ACL SETUSER plain on >PASSWORD resetkeys ~lock:* resetchannels -@all
+ *       +set +get +pttl +time +info +config|get
+ *
+ * An extension cannot see how long the key lives. So ms is the longest TTL that the key may have
+ * been given, and nothing is shortened. A release cannot pass the key on, so such a user cannot
+ * wait in the queue. Nor can it see which client holds a lock. Where scripts may run, the client
+ * uses them: only a script can release a key and pass it on in one step. */
 #include <inttypes.h>
 #include <stdio.h>
 #include <string.h>
@@ -24,7 +35,7 @@ bool rlk_native_encode(struct rlk_wire *wire, const struct rlk_command *command)
 	char number[12];
 	int argc = 3, i;
 
-	/* With more than the key to look at, only a script is one step. */
+	/* These look at more than one key, which only a script does in one step. */
 	if (command->shared || command->several ||
 	    (rlk_is_vote(command->op) && (command->fence != 0 || command->checked))) {
 		return false;
@@ -53,7 +64,7 @@ bool rlk_native_encode(struct rlk_wire *wire, const struct rlk_command *command)
 	snprintf(number, sizeof number, "%" PRIu32, ttl_ms);
 	argv[argc++] = number;
 	if (command->op == RLK_OP_EXTEND) {
-		argv[argc++] = "GET"; /* No key, or another's? */
+		argv[argc++] = "GET"; /* Tells a missing key from another owner. */
 	}
 	for (i = 3; i < argc; i++) {
 		lens[i] = argv[i] == command->token ? command->token_len : strlen(argv[i]);

@@ -9,18 +9,19 @@
 #include "link.h"
 
 #define COMMON_KEY "redlock:incarnation:clients"
-/* No longer than this until one that has come first notices the next. */
+/* A running client notices a new one within this time. */
 #define PAUSE_MAX_US 20000000
 #define PAUSE_MIN_US 50000
-/* While some clients may not have come to all servers. */
+/* The pause while a new client may not have logged in to all servers yet. */
 #define PAUSE_EARLY_US 3000000
-/* A server keeps eight, and says '?' behind them. More are not its own words. */
+/* A server answers at most eight lines and a '?'. Further lines are not from the script. */
 #define LINES_MAX 9
 
 /* ---- What is sent ---------------------------------------------------------------------------- */
 
-/* All key formats meet under one key, where every client may use it: users with a name may have a
- * right to the keys of their format alone, and a cluster may have that key elsewhere. */
+/* Clients of all key formats share one key where that is possible. It is not for a named user, who
+ * may have a right to the keys of one format alone, nor in a cluster, where another server may have
+ * that key. */
 static const char *common_key(const struct rlk_link *link)
 {
 	return link->login.named || strcmp(link->mode, "cluster") == 0 ? "" : COMMON_KEY;
@@ -62,7 +63,7 @@ static void drop(const struct rlk_links *all, char *lines)
 	}
 }
 
-/* Each is compared with all others. Returns whether there were too many. */
+/* Limit the lines, since each is compared with all others. Returns whether there were too many. */
 static bool cut(char *lines)
 {
 	char *end = lines;
@@ -101,7 +102,7 @@ void rlk_others_told(struct rlk_link *link, uint64_t server_us, redisReply *cons
 		return;
 	}
 	keep_lines(link, reply[1]);
-	/* If our own line was gone, so may be others. */
+	/* If our own line was lost, the lines of other clients may be lost too. */
 	found->partial |= found->asks && came_us == server_us &&
 			  link->all->others.manner != REDLOCK_MISMATCH_LOOK;
 	found->heard_us = rlk_now(link->all->cluster);

@@ -8,9 +8,9 @@
 #include "../core/timers.h"
 #include "mismatch.h"
 
-/* As reports have it. */
+/* The room for this text in a report. */
 #define RLK_OTHERS_TEXT_MAX 2048
-/* The place of a server in our line, what is in the line, and their arguments. */
+/* used, client and common: see used.h. */
 #define RLK_OTHERS_ARGS 3
 #define RLK_OTHERS_NAMED 8
 /* A client that has logged in to one server has logged in to all that it can reach within this
@@ -28,8 +28,8 @@ struct rlk_others {
 	struct rlk_timer timer;		/* When to look again. */
 	char own[RLK_USED_MAX + 4];	/* Our line, as the last server had it. */
 	char text[RLK_OTHERS_TEXT_MAX]; /* What does not fit, in words. */
-	/* Of clients with the same line, one is named for as long as it does not fit, so that the
-	 * words stay the same. */
+	/* Of the clients with one line, the same one is named for as long as the line does not fit,
+	 * so that the message does not change. */
 	struct rlk_named {
 		uint64_t used; /* A digest of their line; 0: free. */
 		bool found;    /* It was there when we looked last. */
@@ -43,16 +43,16 @@ struct rlk_found_others {
 	bool asked;	    /* It has not answered yet. */
 	char *lines;	    /* Of other clients; NULL: it has never answered. */
 	bool partial;	    /* Some may be missing. */
-	uint64_t heard_us;  /* When they came... */
-	uint64_t server_us; /* ...and by the server's clock. */
+	uint64_t heard_us;  /* When the lines came, by our clock. */
+	uint64_t server_us; /* The same by the server's clock. */
 };
 
 /* others_lines.c
  *
- * What @link is to be told of us: the line begins with the number of that server in it. Returns
- * what is behind the number. Both are over with the next call. */
+ * Write our line for the server of @link into all->others.own; it begins with the number of that
+ * server. Returns what follows the number. Both are valid until the next call. */
 const char *rlk_others_write(struct rlk_links *all, const struct rlk_link *link);
-/* "host=web2/pid=...", behind what the program has chosen. */
+/* The name of our connections from "host=" on, without the option client_name. */
 const char *rlk_others_name(const struct rlk_links *all);
 /* See what does not fit, and say so. True: look again soon, since some clients have just come. */
 bool rlk_others_judge(struct rlk_links *all);
@@ -62,7 +62,7 @@ bool rlk_others_judge(struct rlk_links *all);
  * Fill @argv with the arguments for the scripts that leave our line and read the others. Returns
  * how many; 0: this client does neither. */
 int rlk_others_args(struct rlk_link *link, const char *argv[RLK_OTHERS_ARGS]);
-/* What the script answered: elements 0 and 1 of @reply, if they are there. */
+/* Note the script's answer: @reply[0] is came, @reply[1] the lines. */
 void rlk_others_told(struct rlk_link *link, uint64_t server_us, redisReply *const *reply);
 /* The server has answered at log-in: ask it again from time to time. */
 void rlk_others_stay(struct rlk_link *link);

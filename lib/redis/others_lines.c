@@ -11,8 +11,8 @@
 
 /* ---- Our line -------------------------------------------------------------------------------- */
 
-/* Which number a node has in it: those of the first list come first, then those of the second one
- * alone. 0: it is in none. */
+/* The number of @node in our line: the nodes of the first list come first, then those that are only
+ * in the second. 0: the node is in no list. */
 static unsigned number_of(const struct rlk_cluster *cluster, unsigned node)
 {
 	const uint32_t *lists = cluster->given.nodes;
@@ -81,7 +81,7 @@ static bool read_time(const char **at, uint64_t *number)
 	return true;
 }
 
-/* False: there is none any more. */
+/* Read the next line at *@at. False: there are no more. */
 static bool next_line(const char **at, struct line *line)
 {
 	uint64_t number;
@@ -117,14 +117,14 @@ static bool find_line(const struct rlk_found_others *found, struct rlk_word used
 	return false;
 }
 
-/* How long ago, by our clock. */
+/* How long ago the server's time @server_us was. */
 static uint64_t ago_us(const struct rlk_found_others *found, uint64_t server_us, uint64_t now_us)
 {
 	return rlk_later(rlk_until(now_us, found->heard_us),
 			 rlk_until(found->server_us, server_us));
 }
 
-/* Its data may have been lost, and the others may not have logged in again. */
+/* The server may just have lost its data, and other clients may not have logged in again. */
 static bool is_young(const struct rlk_link *link)
 {
 	return link->found.server_us < rlk_later(link->login.born_us, RLK_OTHERS_ARRIVAL_US);
@@ -133,7 +133,7 @@ static bool is_young(const struct rlk_link *link)
 struct search {
 	struct rlk_links *all;
 	uint64_t now_us;
-	bool early; /* They may not have come to all of our nodes yet. */
+	bool early; /* Some clients may not have logged in to all of our nodes yet. */
 };
 
 /* Gather the clients with the line @used. False: they are gone. */
@@ -221,7 +221,7 @@ static uint64_t digest(struct rlk_word word)
 	return hash | 1;
 }
 
-/* Go on naming the one that was named first. */
+/* Keep naming the client that was named first for this line. */
 static void keep_name(struct rlk_others *others, struct rlk_word used, struct rlk_other *other)
 {
 	uint64_t hash = digest(used);
@@ -253,7 +253,7 @@ static void forget_names(struct rlk_others *others)
 	}
 }
 
-/* A whole line, or nothing of it. */
+/* Append a whole line, or nothing if it does not fit. */
 static void add(char *text, const char *more)
 {
 	size_t len = strlen(text);
@@ -278,7 +278,7 @@ static void judge(struct search *search, const struct rlk_used *ours, struct rlk
 	add(text, words);
 }
 
-/* Was this line on a node before? */
+/* Is this line also on a node with a lower index? */
 static bool is_known(const struct rlk_links *all, unsigned node, struct rlk_word used)
 {
 	struct line line;

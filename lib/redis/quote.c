@@ -1,9 +1,8 @@
 /* quote.c - an error text is the server's, and may be anything.
  *
- * Servers repeat the arguments of a command that they do not know, and so would
- * show a password or an owner token to whoever reads a report. What they repeat
- * is left out, and a secret that is found elsewhere is starred. Bytes that are
- * not printable ASCII could end a line of a log, or colour a terminal. */
+ * Servers repeat the arguments of a command that they do not know, and so would show a password or
+ * an owner token in a report. What they repeat is left out, and a secret that is found elsewhere is
+ * starred. Bytes that are not printable ASCII could end a line of a log, or colour a terminal. */
 #define _GNU_SOURCE /* memmem */
 #include "quote.h"
 

@@ -239,7 +239,7 @@ bool rlk_wire_is_error(const char *text, const char *code)
 	return false;
 }
 
-/* Another kind of value under the key, as some locks use: somebody else's. */
+/* The key has another type, as the locks of some libraries do: another client holds it. */
 static bool is_wrong_type(const redisReply *reply)
 {
 	return rlk_wire_is_error(reply->str, "WRONGTYPE");
@@ -260,7 +260,7 @@ bool rlk_wire_decode(enum rlk_op op, const redisReply *reply, struct rlk_answer 
 	case RLK_OP_ACQUIRE:
 	case RLK_OP_REPAIR:
 	case RLK_OP_TRY:
-		if (reply->type == REDIS_REPLY_ARRAY) { /* To a fenced one. */
+		if (reply->type == REDIS_REPLY_ARRAY) { /* From a script. */
 			decode_fenced(op, reply, answer);
 		} else {
 			decode_set(reply, answer);
@@ -299,7 +299,8 @@ static void decode_native_extend(const struct rlk_command *command, const redisR
 	}
 }
 
-/* What only scripts set was not set by a user who may run none: there is nothing to delete. */
+/* A user who may run no scripts cannot have set a key that only scripts set: there is nothing to
+ * release. */
 static bool is_needless(const struct rlk_command *command, const redisReply *reply)
 {
 	return command->op == RLK_OP_RELEASE && reply->type == REDIS_REPLY_ERROR &&

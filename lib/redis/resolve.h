@@ -17,7 +17,7 @@ struct rlk_lookup;
 struct rlk_found {
 	char addresses[RLK_ADDRESSES_MAX][RLK_ADDRESS_MAX];
 	unsigned count;
-	char why[128]; /* There are none, or "". */
+	char why[128]; /* Why there is no address, or "". */
 	bool no_name;  /* The name does not exist: not just now, but as far as DNS knows. */
 };
 
@@ -28,18 +28,19 @@ bool rlk_is_address(const char *host);
  * NULL: out of memory. */
 struct rlk_resolver *rlk_resolver_open(struct rlk_ios *ios, void (*answered)(void *data),
 				       void *data);
-/* In a forked child, where the threads of the look-ups are not. False: one of them was at work on
- * it just then. It cannot be used nor closed, and does not keep the loop alive. */
+/* Call in a forked child, which has no threads for the look-ups. False: such a thread was using
+ * @resolver at the fork. Then @resolver can be neither used nor closed, and does not keep the loop
+ * alive. */
 bool rlk_resolver_forked(struct rlk_resolver *resolver);
 /* All look-ups must be dropped. */
 void rlk_resolver_close(struct rlk_resolver *resolver);
 
 /* Resolve @host. Returns 0, or an errno value. */
 int rlk_lookup_start(struct rlk_lookup **lookup, struct rlk_resolver *resolver, const char *host);
-/* What it has found; stays until it is dropped. NULL: it is still under way. */
+/* The result, valid until the look-up is dropped. NULL: the look-up is still under way. */
 const struct rlk_found *rlk_lookup_found(const struct rlk_lookup *lookup);
-/* Nobody wants to know any more; NULL is fine. Its thread ends when the system's resolver does,
- * whatever has gone by then. */
+/* The result is no longer needed; NULL is fine. The thread of the look-up ends when the system's
+ * resolver returns, even if the client is gone by then. */
 void rlk_lookup_drop(struct rlk_lookup *lookup);
 
 #endif

@@ -1,9 +1,8 @@
 /* rights.c - which right a user lacks, in the words of ACL SETUSER.
  *
- * Servers tell it in words of their own. Of a command that was sent they tell
- * the name, and of one inside a script since Redis 7.2; before, they tell the
- * line of the script, and the commands on it are looked up in its text. Of keys
- * and channels they only tell that one was not allowed. */
+ * Servers say it in different ways. They name a command that was sent directly. They name a command
+ * inside a script since Redis 7.2; older ones give the line of the script, and the commands of that
+ * line are looked up in its text. They do not say which key or channel was refused. */
 #include "rights.h"
 
 #include <ctype.h>
@@ -53,8 +52,8 @@ static bool is_listed(const char *list, const char *right)
 	return false;
 }
 
-/* What is called on one line of a script, by redis.call('X' or call('X'. What pcall() is refused
- * ends no script. */
+/* Name the commands that one line of a script runs by call('X'. Those of pcall() are left out,
+ * since their refusal does not end the script. */
 static void name_calls(char *out, const char *line, size_t len)
 {
 	static const char before[] = "call('";

@@ -1,10 +1,11 @@
-/* room.c - room for the bytes of a command, and nothing left of them. */
+/* room.c - the buffer for a command; it is wiped before it is freed. */
 #include <string.h>
 
 #include "../text/secret.h"
 #include "wire.h"
 
-/* Room for any script with a name of usual length: who runs out of memory can still give back. */
+/* Room for any script with a name of usual length, so that a client without memory can still
+ * release. */
 #define RESERVE_BYTES 4096
 
 void rlk_wire_wipe(struct rlk_wire *wire)

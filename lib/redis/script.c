@@ -1,21 +1,15 @@
-/* script.c - what the servers run for us; docs/protocol.md explains each.
+/* script.c - the Lua scripts that the servers run; script.h explains their words and reasons.
  *
- * Each script does one node's vote in one atomic step. The digests are checked
- * against the texts by a test. */
+ * Each script is one atomic step on one server. A test checks the digests against the texts. */
 #include "script.h"
 
 #include <redlock/redlock.h>
 
 #include "enrol_text.h"
 
-/* Give the key to the first in line who listens, for a moment, and call him; tell the two behind
- * him when to look for themselves, since he may be stopped. A ticket is token (32), caller (12), ms
- * to keep (4), name (8), number (8): 64 bytes, so that a short line stays a compact one. Who does
- * not listen is gone. What a user may not do is left out: then nobody is in line.
- *
- * PUBLISH also counts clients that have subscribed to a pattern, as monitoring tools do. Those hear
- * the channel of a client that does not exist, too: if as many hear that one, nobody else listens.
- */
+/* Pass @key on to the first waiting client that is subscribed, then run @heir. PUBLISH also counts
+ * subscribers of patterns, such as monitoring tools. WATCHERS counts those alone, on a channel that
+ * no client has: if both counts are equal, the waiting client is gone. */
 #define WATCHERS "redis.pcall('PUBLISH', 'redlock:wake:000000000000', '')"
 #define PASS_ON(key, heir)                                                                         \
 	"for _ = 1, 128 do\n"                                                                      \
@@ -34,9 +28,8 @@
 	"  end\n"                                                                                  \
 	"end\n"
 
-/* Of a key of ours, n says what came of deleting it: 2, the word that others wait for it has gone
- * with it; or an error. Sets done: 2 if the next in line has it now, else 1. The name of the key's
- * variable is passed on. */
+/* Finish a release. n is the result of the DEL of the lock and its marker: 2 or an error, or false
+ * if the key has another token. Sets done to 2 if the key was passed on, and to 1 if deleted. */
 /* clang-format off */
 #define GIVE_UP(heir_key)                                                                           \
 	"if n == 2 then\n"                                                                         \
@@ -52,9 +45,8 @@
 	"  redis.pcall('PSETEX', key .. ':line:on', life, '')\n"                                   \
 	"end\n"
 
-/* With node_may_change: is this the server that was logged in to? Its incarnation is the same, less
- * what it says of syncing, and so are its process, and the replication id that it has had since: it
- * may have been a replica meanwhile, and have another server's copy of that incarnation. */
+/* For node_may_change: fail with CHANGED unless run_id, born and the replication id are as at the
+ * log-in. The key is not enough: a server that was a replica has another server's copy of it. */
 #define CHECK(key, server) \
 	"local run, since, id = string.match(" server ", '^([^:]*):(%d+):?(.*)$')\n" \
 	"if string.match(redis.call('GET', " key ") or '', '^(.*):') ~= run .. ':' .. since\n" \
@@ -63,9 +55,8 @@
 	"  return redis.error_reply('CHANGED another server answers here')\n" \
 	"end\n"
 
-/* Readers stand in a set beside the key, each with the moment when its time is over; the key itself
- * is nobody's, and lives, like the set, until the last of these. In ms, by the server's clock; a
- * server may tell round ones with an exponent. */
+/* For readers: now, in ms; and let the lock and the set of readers expire with the last reader. The
+ * score is formatted anew, since a server may write a round number with an exponent. */
 #define NOW \
 	"local t = redis.call('TIME')\n" \
 	"local now = t[1] * 1000 + math.floor(t[2] / 1000)\n"
@@ -78,11 +69,9 @@
 	"end\n"
 
 const struct rlk_script rlk_scripts[RLK_SCRIPTS] = {
-	/* Delete the key if it is ours, or pass it on; and leave the line. Written for the case
-	 * that nobody is in line, as every release is: that somebody waits is seen by one more key
-	 * of the same DEL, which is there for as long as the line, instead of by a look of its own;
-	 * and it is not a key to send, parse and look up. Who has no right to it deletes the lock. KEYS lock. ARGV token
-	 * [, ticket]. 1: deleted; 2: passed on; 0: not ours. */
+	/* Delete the key or pass it on, if it has this token. With a ticket, leave the queue too.
+	 * KEYS lock. ARGV token [, ticket].
+	 * Answers 1: deleted; 2: passed on; 0: the key does not have this token. */
 	[RLK_SCRIPT_RELEASE] = {
 		"local key = KEYS[1]\n"
 		"local n = redis.call('GET', key) == ARGV[1] and redis.pcall('DEL', key, key .. ':line:on')\n"
@@ -94,9 +83,10 @@ const struct rlk_script rlk_scripts[RLK_SCRIPTS] = {
 		"return done",
 		"f8aa71b5f95d8157c116dd27d65edcfb24af9b47",
 	},
-	/* Lengthen the key's life if it is ours, never shorten it: an older promise must
-	 * hold. KEYS lock [, fence] [, incarnation]. ARGV token, ttl ms [, fence ttl ms or 0 [, run_id:born:replication id]].
-	 * 1: extended; 0: another owner; -1: no key; -CHANGED: another server. */
+	/* Extend the key if it has this token; with a fence ttl, extend the fence key too.
+	 * KEYS lock [, fence] [, incarnation].
+	 * ARGV token, ttl ms [, fence ttl ms or 0 [, run_id:born:replication id]].
+	 * Answers 1: extended; 0: another owner; -1: no key; error CHANGED: another server. */
 	[RLK_SCRIPT_EXTEND] = {
 		"if ARGV[4] then\n"
 		CHECK("KEYS[#KEYS]", "ARGV[4]")
@@ -109,20 +99,13 @@ const struct rlk_script rlk_scripts[RLK_SCRIPTS] = {
 		"return 1",
 		"252c90c30a9d74543e91a27d5ea561887425920e",
 	},
-	/* Set the key if it is free and the fencing token is above all that this node may have granted;
-	 * then remember it. What it has forgotten counts as the largest it can have granted: no token is
-	 * accepted further ahead of its clock than delta, so born + delta bounds what was lost in a restart,
-	 * be it all or the latest. Nor is one accepted further behind the clock than delta: what other
-	 * servers granted, before this one took their place, is older. That bound moves on with the clock, so
-	 * a client below it is told the clock, which stays above it. A token that it remembers may be further
-	 * ahead, if its clock was once: then the next ones follow from there, one by one. Strictly above,
-	 * even if the key is ours: it may be an own token, of an earlier owner. A repair may carry the stored
-	 * token again. To advance is to take another one for a key that is ours already, and nothing if it is
-	 * not there. Numbers travel as decimal strings, since Lua's tostring() keeps 14 digits. KEYS lock,
-	 * fence [, incarnation: see below]. ARGV token, ttl ms, T (us), born (us), delta (us), fence ttl ms,
-	 * '0' to acquire, '1' to repair, '2' to advance [, incarnation]. {1, ''}: granted; {0, pttl}: held;
-	 * {-1, floor}: T too low; {-2, now}: T too far ahead of this node's clock; {-3, ''}: when it was born
-	 * is not known; {-4, ''}: no key to advance. */
+	/* Set the key if it is free or has this token, and if the fencing token T is above the
+	 * floor; then store T. To advance is to get a new T for a key that has this token.
+	 * KEYS lock, fence [, incarnation].
+	 * ARGV token, ttl ms, T (us), born (us), delta (us), fence ttl ms, '0' to acquire or '1' to
+	 * repair or '2' to advance [, run_id:born:replication id].
+	 * Answers {1, ''}: granted; {0, pttl}: held; {-1, bound}: T is too low; {-2, now}: T is too
+	 * far ahead; {-3, ''}: born is 0; {-4, ''}: no key to advance; error CHANGED. */
 	[RLK_SCRIPT_FENCED] = {
 		"if KEYS[3] then\n"
 		CHECK("KEYS[3]", "ARGV[8]")
@@ -154,9 +137,9 @@ const struct rlk_script rlk_scripts[RLK_SCRIPTS] = {
 		"return {1, ''}",
 		"b5456dd4ff5e9b48c52af078a78df512ec991803",
 	},
-	/* Set the key if it is free, or kept for us, and if this is still the server that was logged in
-	 * to. KEYS lock, incarnation. ARGV token, ttl ms, run_id:born:replication id. {1, ''}: granted;
-	 * {0, pttl}: held; -CHANGED: another one. */
+	/* Set the key if it is free or has this token, and if the server is that of the log-in.
+	 * KEYS lock, incarnation. ARGV token, ttl ms, run_id:born:replication id.
+	 * Answers {1, ''}: granted; {0, pttl}: held; error CHANGED: another server. */
 	[RLK_SCRIPT_CHECKED] = {
 		CHECK("KEYS[2]", "ARGV[3]")
 		"if redis.call('SET', KEYS[1], ARGV[1], 'NX', 'PX', ARGV[2]) then return {1, ''} end\n"
@@ -165,21 +148,24 @@ const struct rlk_script rlk_scripts[RLK_SCRIPTS] = {
 		"return {1, ''}",
 		"b1abe10a364192f22a3eb5c12013dd865638422d",
 	},
-	/* KEYS incarnation. ARGV as RLK_TEXT_JUDGE has them [, and as RLK_TEXT_CLIENTS]. {born (us),
-	 * node time (us), what to say the next time [, since (us), lines of others]}. */
+	/* At log-in: since when has the server kept its data? enrol_text.h has the details.
+	 * KEYS incarnation. ARGV run_id, synced, loaded, promotion, life [, used, client, common].
+	 * Answers {born (us), server time (us), life [, came (us), lines of other clients]}. */
 	[RLK_SCRIPT_ENROL] = {
 		RLK_TEXT_CLOCK RLK_TEXT_CLIENTS("ARGV[6]", "ARGV[7]", "ARGV[8]")
 		RLK_TEXT_JUDGE RLK_TEXT_REMEMBER,
 		"6adfda4f736c7c05985829dcf2d0730cd5e625f9",
 	},
-	/* Later on. KEYS incarnation. ARGV the last three. {node time, since, lines of others}. */
+	/* Refresh this client's line of settings, and read those of other clients: see used.h.
+	 * KEYS incarnation. ARGV used, client, common. Answers {server time (us), came, lines}. */
 	[RLK_SCRIPT_CLIENTS] = {
 		RLK_TEXT_CLOCK RLK_TEXT_CLIENTS("ARGV[1]", "ARGV[2]", "ARGV[3]")
 		"return {shown, came, others}",
 		"5915bc545e3a5135efa8d00cc1bc6c4479de5479",
 	},
-	/* Who has the key, for how long, and how many stand in line for it (1000 at most)? KEYS lock,
-	 * line. {owner, 256 bytes of it at most, or nil; pttl; in line, or -1 if we have no right to}. */
+	/* Look at a lock. KEYS lock, queue.
+	 * Answers {the first 256 bytes of the owner token, or nil; pttl; the number of waiting
+	 * clients, at most 1000, or -1 if the user has no right to the queue}. */
 	[RLK_SCRIPT_INSPECT] = {
 		"local owner = redis.call('GET', KEYS[1])\n"
 		"local line = redis.pcall('ZRANGE', KEYS[2], 0, 999)\n"
@@ -188,12 +174,16 @@ const struct rlk_script rlk_scripts[RLK_SCRIPTS] = {
 		"  (line.err or type(call) ~= 'number') and -1 or #line}",
 		"eed2a9aedb52c5879b77cdbd1393048c89ccf93c",
 	},
-	/* All that hold the resource or wait for it: its lock, its readers, the permits of the semaphore of its
-	 * name, and the longest of their queues, since a client that waits for a permit waits for each. Of a
-	 * token no more is told than its head, and a piece of its digest to tell it from others. A line for each:
-	 * kind, number, ms, digest, head. The ms are what is left, and of waiting clients ('w') since when. The line 'n' has
-	 * how many readers, and how many in the queue. KEYS lock. ARGV length of what the key format has behind
-	 * the name. */
+	/* List the clients that hold the resource or wait for it. Of the queues of the lock and the
+	 * permits the longest counts, since a client that waits for a permit waits in each.
+	 * KEYS lock. ARGV the length of what the key format has behind the name. Answers lines:
+	 *   h 0 <ms left> <digest> <head>      the holder of the lock
+	 *   r 0 <ms left> <digest> <head>      a reader; at most 100 lines
+	 *   p <i> <ms left> <digest> <head>    the holder of permit i of the semaphore
+	 *   w 0 <since, us> <digest> <head>    a client in the queue; at most 100 lines
+	 *   n <readers> <waiting clients>      the totals; always the last line
+	 * No token is shown whole. The digest, 8 digits of its SHA-1, tells two leases apart. The
+	 * head is its first 16 letters (identity.h); of a foreign token, half of it, at most 8. */
 	[RLK_SCRIPT_HOLDERS] = {
 		"local out, queue, readers = {}, {}, 0\n"
 		"local function tell(kind, number, ms, token)\n"
@@ -230,12 +220,11 @@ const struct rlk_script rlk_scripts[RLK_SCRIPTS] = {
 		"return table.concat(out, '\\n')",
 		"2da5d93741910c9440ed86d7d261e2065be611c4",
 	},
-	/* Stand in line. If the key is free, the first in line gets it. The line lasts for as long
-	 * as the key, and a while longer: whoever stands in it comes back when the key must be
-	 * gone, which may be later for those who came earlier. Owners that are not 32 letters from g to v may
-	 * follow another protocol, and call nobody (readers do call); a key of another type certainly
-	 * does, and has no line. KEYS lock, line. ARGV ticket, since (us), ms longer. {1, ''}: kept for us; {0, 'pttl
-	 * rank foreign'}: in line. */
+	/* Join the queue. If the key is free, pass it on to the first waiting client.
+	 * KEYS lock, queue. ARGV ticket, since (us), ms by which the queue outlives the key.
+	 * Answers {1, ''}: reserved for this client; {0, 'pttl position foreign'}: it waits.
+	 * foreign is 1 if the release may notify no client: the owner is neither readers nor 32
+	 * letters from g to v, or the key has another type (then the client has not joined). */
 	[RLK_SCRIPT_JOIN] = {
 		"local line = KEYS[2]\n"
 		"local owner = redis.pcall('GET', KEYS[1])\n"
@@ -256,8 +245,9 @@ const struct rlk_script rlk_scripts[RLK_SCRIPTS] = {
 		"return {0, string.format('%.0f ', left) .. (redis.call('ZRANK', line, ARGV[1]) or 0) .. ' ' .. foreign}",
 		"e8c12887319596723d95dddc56fb08103be9f709",
 	},
-	/* Set the key if it is free, or kept for us: then for as long as was asked, and never
-	 * for less. KEYS lock, line. ARGV token, ttl ms, ticket. {1, ''}: granted; {0, pttl}: held. */
+	/* Set the key for the whole ttl, if it is free or reserved for this token.
+	 * KEYS lock, queue. ARGV token, ttl ms, ticket.
+	 * Answers {1, ''}: granted; {0, pttl}: held. */
 	[RLK_SCRIPT_CONFIRM] = {
 		"local owner = redis.call('GET', KEYS[1])\n"
 		"if owner and owner ~= ARGV[1] then return {0, tostring(redis.call('PTTL', KEYS[1]))} end\n"
@@ -270,9 +260,9 @@ const struct rlk_script rlk_scripts[RLK_SCRIPTS] = {
 		"return {1, ''}",
 		"2a96d8550c04bdab9bcbf086da6b34def39de8dc",
 	},
-	/* Set all keys or none: they are free, or, in a repair, ours. None of them is shortened. KEYS
-	 * locks. ARGV token, ttl ms, '0' to acquire, '1' to repair. {1, ''}: granted; {0, pttl}: held,
-	 * and the last of them for so long; below 0: for ever. */
+	/* Set all keys or none. Each must be free, or in a repair may have this token.
+	 * KEYS locks. ARGV token, ttl ms, '0' to acquire or '1' to repair.
+	 * Answers {1, ''}: granted; {0, pttl}: held, with the longest pttl of the held keys. */
 	[RLK_SCRIPT_TAKE_ALL] = {
 		"local left\n"
 		"for _, key in ipairs(KEYS) do\n"
@@ -288,8 +278,8 @@ const struct rlk_script rlk_scripts[RLK_SCRIPTS] = {
 		"return {1, ''}",
 		"2bd9ee7c72f8f95dde65bdedf66606b1c34ded84",
 	},
-	/* Lengthen the life of all keys if all are ours. KEYS locks. ARGV token, ttl ms. 1: extended;
-	 * 0: another owner has one of them; -1: nobody has one of them. */
+	/* Extend all keys if all have this token. KEYS locks. ARGV token, ttl ms.
+	 * Answers 1: extended; 0: one key has another owner; -1: one key is missing. */
 	[RLK_SCRIPT_EXTEND_ALL] = {
 		"local all = true\n"
 		"for _, key in ipairs(KEYS) do\n"
@@ -304,9 +294,10 @@ const struct rlk_script rlk_scripts[RLK_SCRIPTS] = {
 		"return 1",
 		"b97f33138464c78e6a1ce8c16f24e789f40a1b26",
 	},
-	/* Delete the keys that are ours, or pass them on, each to its own line. What is wrong with one
-	 * keeps no other: it is said when all have been given up. KEYS locks. ARGV token. 1: all were
-	 * ours, and are deleted; 2: the same, and one is passed on; 0: one was not ours. */
+	/* Delete each key that has this token, or pass it on to its own queue. An error at one key
+	 * is returned after the others are released.
+	 * KEYS locks. ARGV token.
+	 * Answers 1: all deleted; 2: all released, some passed on; 0: some lack this token. */
 	[RLK_SCRIPT_RELEASE_ALL] = {
 		"local answer, fault = 1, nil\n"
 		"for _, key in ipairs(KEYS) do\n"
@@ -323,14 +314,9 @@ const struct rlk_script rlk_scripts[RLK_SCRIPTS] = {
 		"return fault or answer",
 		"965f79ebe57de455cf134766b32288f54cd6c1fc",
 	},
-	/* Become a reader, beside others, unless somebody has the key for himself, or stands in line
-	 * for it: a stream of readers would keep him out for ever. If the key is free, it is passed on to the
-	 * first in line, who may have left and gives it back then. Else he is told when
-	 * the key must be gone, which shows whether he is there; whoever does not listen is gone, and
-	 * where that is not ours to know he counts as there. A reader
-	 * who is one already is refused as well, since its token may be another's of the same
-	 * name, unless it repairs; who repairs goes ahead of the line. KEYS lock,
-	 * readers. ARGV token, ttl ms, '0' to acquire, '1' to repair. {1, ''}: granted; {0, pttl}: refused. */
+	/* Add a reader, unless a writer holds the lock or waits for it.
+	 * KEYS lock, readers. ARGV token, ttl ms, '0' to acquire or '1' to repair.
+	 * Answers {1, ''}: granted; {0, pttl}: refused. */
 	[RLK_SCRIPT_SHARE] = {
 		"local key, set, line = KEYS[1], KEYS[2], KEYS[1] .. ':line'\n"
 		"local owner = redis.call('GET', key)\n"
@@ -359,10 +345,8 @@ const struct rlk_script rlk_scripts[RLK_SCRIPTS] = {
 		"return {1, ''}",
 		"fb139420da957a0046098b4ed9af47313854d542",
 	},
-	/* Lengthen a reader's time, never shorten it. Who is told that he is no reader is none from then
-	 * on, and be the clock set back. What is out of date is removed first, also since
-	 * a server without memory lets a script go on that has written. KEYS lock, readers. ARGV token, ttl ms. 1: extended; 0:
-	 * somebody has the key for himself; -1: no key, or no such reader. */
+	/* Extend the lease of a reader. KEYS lock, readers. ARGV token, ttl ms.
+	 * Answers 1: extended; 0: a writer holds the lock; -1: no key, or no such reader. */
 	[RLK_SCRIPT_SHARED_EXTEND] = {
 		"local key, set = KEYS[1], KEYS[2]\n"
 		"local owner = redis.call('GET', key)\n"
@@ -378,8 +362,8 @@ const struct rlk_script rlk_scripts[RLK_SCRIPTS] = {
 		"return 1",
 		"17760ad9ccc7a2b376134c23528f25fca0a03225",
 	},
-	/* Be no reader any more; the last one deletes the key, or passes it on. KEYS lock, readers. ARGV
-	 * token. 1: it was one; 2: and the key is passed on; 0: it was none. */
+	/* Remove a reader; the last one deletes the key or passes it on. KEYS lock, readers.
+	 * ARGV token. Answers 1: removed; 2: removed, and key passed on; 0: no such reader. */
 	[RLK_SCRIPT_SHARED_RELEASE] = {
 		"local key, set = KEYS[1], KEYS[2]\n"
 		NOW

@@ -33,7 +33,8 @@ static bool is_slot(const redisReply *reply)
 
 /* ---- hiredis's functions --------------------------------------------------------------------- */
 
-/* For a reply of its own, or an element of one in a slot. NULL: there is none, or it is in use. */
+/* The slot for a top-level reply, or for an element of a reply that is in a slot. NULL: there is no
+ * such slot, or it is in use. */
 static struct rlk_slot *slot_of(const redisReadTask *task)
 {
 	struct rlk_slots *slots = task->privdata;
@@ -124,7 +125,7 @@ redisReply *rlk_slots_read(struct rlk_slots *slots, redisReader *reader)
 	redisReply *reply = &slots->root.reply;
 
 	if (len < 4 || reader->ridx != -1 || reply->type != 0) {
-		return NULL; /* In the middle of another one, or that is still in use. */
+		return NULL; /* A reply is half read, or the slot is still in use. */
 	}
 	if (memcmp(at, ":1\r\n", 4) == 0) {
 		*reply = (redisReply){.type = REDIS_REPLY_INTEGER, .integer = 1};

@@ -6,7 +6,7 @@
 
 #include "url.h"
 
-/* A new socket, to the server of @url: no delay, an end that is noticed, and no signal. */
+/* Set up a new socket to the server of @url: no delay, a dead peer is noticed, and no SIGPIPE. */
 void rlk_socket_tune(int fd, const struct rlk_url *url);
 /* As send(), without a signal. */
 ssize_t rlk_socket_send(int fd, const void *bytes, size_t len);

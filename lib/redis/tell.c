@@ -1,5 +1,5 @@
-/* tell.c - what a server says, as it may be told: without secrets, and with the name of the right
- * that is missing in front. */
+/* tell.c - a server's error, made fit for users: without secrets, and with the name of the missing
+ * right in front. */
 #include <stdio.h>
 #include <string.h>
 

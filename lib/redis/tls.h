@@ -9,7 +9,7 @@
 
 enum rlk_tls_files { RLK_TLS_CA, RLK_TLS_CERT, RLK_TLS_KEY, RLK_TLS_FILES };
 
-/* By which it is seen that a file has changed; all zero: it is not there. */
+/* Shows whether a file has changed; all zero: the file does not exist. */
 struct rlk_tls_stamp {
 	uint64_t device, inode, size;
 	int64_t written_s, written_ns;
@@ -30,16 +30,16 @@ struct rlk_tls {
 
 /* The TLS side of one connection; all zero for a plain one. */
 struct rlk_tls_peer {
-	struct ssl_st *ssl; /* Ends with its hiredis context, and not before. */
-	const char *host;   /* As in the URL. */
-	bool asked;	    /* It wants a client certificate, and we have none for it. */
+	struct ssl_st *ssl;		/* Ends with its hiredis context, and not before. */
+	const char *host;		/* As in the URL. */
+	bool asked;			/* The server wants a client certificate; we have none. */
 	char fault[RLK_NODE_ERROR_MAX]; /* Why its certificate is refused, or "". */
 };
 
 enum rlk_tls_said { RLK_TLS_SAID, RLK_TLS_SAY_LATER, RLK_TLS_SAY_NEVER };
 
-/* What to say of a rediss:// URL in a build without TLS. One of those is inside the wheels for
- * Python, which load another library if they are told to: see tools/wheel.sh. */
+/* What to say of a rediss:// URL in a build without TLS. The wheels for Python have such a build,
+ * and can load another library instead: see tools/wheel.sh. */
 #define RLK_TLS_MISSING                                                                            \
 	"this build has no TLS (rediss://): install a libredlock that was built with "             \
 	"hiredis_ssl, such as its package for Debian 13" RLK_TLS_LOAD
@@ -60,13 +60,13 @@ bool rlk_tls_start(struct rlk_tls *tls, struct rlk_tls_peer *peer, const redisAs
 /* Go on with the handshake, and then write all of these bytes, or none yet: then call again, with
  * them first, whenever the socket can be used. */
 enum rlk_tls_said rlk_tls_say(const struct rlk_tls_peer *peer, const char *bytes, size_t len);
-/* Did the last thing done wait for room in the socket? */
+/* Is the last TLS operation waiting for room in the socket? */
 bool rlk_tls_wants_room(const struct rlk_tls_peer *peer);
 /* OpenSSL keeps errors by thread, and takes an old one for a new one: call before and after any
  * work of hiredis on a TLS connection. */
 void rlk_tls_forget_errors(void);
 
-/* How it writes to its socket; NULL: out of memory. */
+/* The method by which OpenSSL writes to a socket; NULL: out of memory. */
 struct bio_method_st *rlk_tls_socket(void);
 
 /* tls_files.c */
@@ -75,14 +75,14 @@ struct bio_method_st *rlk_tls_socket(void);
  * rlk_tls_close() what there is. */
 int rlk_tls_open(struct rlk_tls *tls, const struct redlock_options *options, char *why,
 		 size_t size);
-/* Before a connection: read the files again if they have changed, and go on with what there was if
- * that cannot be. False: they have not; else @news is for the trace. */
+/* Before a connection: read the files again if they have changed, and keep the old contents if that
+ * fails. True: they have changed, and @news has a line for the trace. */
 bool rlk_tls_renew(struct rlk_tls *tls, char *news, size_t size);
 void rlk_tls_close(struct rlk_tls *tls);
 
 /* tls_fault.c */
 
-/* In the disconnect callback of @ac: what TLS has to say to its end. False: nothing. */
+/* In the disconnect callback of @ac: write to @why what TLS knows of the cause. False: nothing. */
 bool rlk_tls_explain(const struct rlk_tls_peer *peer, const redisAsyncContext *ac, bool logged_in,
 		     char *why, size_t size);
 /* Is @ac connected, but still waiting for the other end of the handshake? */

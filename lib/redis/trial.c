@@ -10,7 +10,7 @@
  *   - Neither does: the server hangs, or is gone. The new one is closed, and there is no other
  * until the server has answered something: many clients must not make it worse.
  *
- * PING needs no log-in: the refusal of a stranger is an answer, too. */
+ * PING needs no log-in: NOAUTH is an answer, too. */
 #include "trial.h"
 
 #include <stddef.h>
@@ -66,7 +66,7 @@ void rlk_trial_end(struct rlk_link *link)
 
 /* ---- The new connection ---------------------------------------------------------------------- */
 
-/* A server that has no room for one more, or is busy, says so: then the old one is the better. */
+/* A server that is full or busy answers with another error: then the old connection is kept. */
 static bool would_serve(const redisReply *reply)
 {
 	return reply->type == REDIS_REPLY_STATUS ||
@@ -118,7 +118,7 @@ static void on_disconnect(const redisAsyncContext *ac, int status)
 	(void)status;
 	if (trial != NULL) {
 		trial->ac = NULL;   /* hiredis frees it. */
-		go_on_in(trial, 0); /* Even if it had answered, that stands. */
+		go_on_in(trial, 0); /* An answer that has come still counts. */
 	}
 }
 

@@ -12,9 +12,9 @@ struct rlk_link;
 enum rlk_trial_state {
 	RLK_TRIAL_NONE,
 	RLK_TRIAL_WAITS,    /* For an answer on the old connection, a little longer. */
-	RLK_TRIAL_ASKS,	    /* On a new one, too. */
-	RLK_TRIAL_ANSWERED, /* There, and there alone. */
-	RLK_TRIAL_IN_VAIN   /* It was no better: no other until the old one answers, or ends. */
+	RLK_TRIAL_ASKS,	    /* A new connection asks, too. */
+	RLK_TRIAL_ANSWERED, /* Only the new connection has answered. */
+	RLK_TRIAL_IN_VAIN   /* Neither has: no new trial until the old one answers or ends. */
 };
 
 /* A part of its link. */
@@ -26,11 +26,12 @@ struct rlk_trial {
 	void (*vanished)(struct rlk_link *link);
 };
 
-/* @vanished: the server answers, but not on the link's connection. It ends that, and the trial. */
+/* @vanished is called if the server answers, but not on the link's connection. It must end that
+ * connection and the trial. */
 void rlk_trial_init(struct rlk_trial *trial, void (*vanished)(struct rlk_link *link));
 /* The connection may have vanished. If it does not answer soon, ask on a new one. */
 void rlk_trial_begin(struct rlk_link *link);
-/* It answers, or has ended. */
+/* The link's connection has answered, or has ended. */
 void rlk_trial_end(struct rlk_link *link);
 
 #endif

@@ -244,8 +244,8 @@ static const struct {
 	{"valkeys://", RLK_URL_TLS}, {"unix://", RLK_URL_UNIX},
 };
 
-/* Passwords as machines make them have characters in them that end the part of a URL in which they
- * are. Then there is an '@' where none can be. */
+/* Generated passwords often hold '/', '?' or '#', which end that part of a URL. The sign of it is
+ * an '@' behind such a character. */
 static bool has_split_password(const struct rlk_url *url, const char *text)
 {
 	size_t len = strcspn(text, "/?#");

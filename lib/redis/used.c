@@ -74,7 +74,7 @@ char *rlk_used_add(char *end, char before, const char *address, const char *host
 
 /* ---- Reading --------------------------------------------------------------------------------- */
 
-/* The word at *@at, which moves on behind it and what ends it. */
+/* The word at *@at, which moves past the word and its delimiter. */
 static struct rlk_word next_word(const char **at, const char *end, const char *ends_it)
 {
 	struct rlk_word word = {.at = *at};

@@ -102,7 +102,7 @@ static void put_all(struct rlk_wire *wire, struct args *args)
 	}
 	wire->len = 0;
 	wire->for_all = false;
-	wire->made_for.round = 0; /* Of none, until the caller says so. */
+	wire->made_for.round = 0; /* For no round, until the caller sets one. */
 	wire->failed = !rlk_wire_reserve(wire, most);
 	if (wire->failed) {
 		return;
@@ -282,10 +282,9 @@ static void encode_several(struct rlk_wire *wire, const struct rlk_command *comm
 	put_all(wire, &args);
 }
 
-/* The command that acquires a lock, for a key that exists: the server says whether it would set a
- * key, and sets none. If the incarnation was deleted since the log-in, this value takes its place
- * for a millisecond. A client that logs in then reads no incarnation in it, as if there were none.
- */
+/* A trial acquire on the incarnation key, which exists: the server says whether it would set a key,
+ * and sets none. If the incarnation was deleted since the log-in, this value takes its place for a
+ * millisecond. A client that logs in then reads no incarnation in it, as if there were none. */
 static void encode_trial(struct rlk_wire *wire, enum rlk_script_id id, bool by_digest,
 			 const struct rlk_wire_node *node)
 {
@@ -313,7 +312,7 @@ static void encode_trial(struct rlk_wire *wire, enum rlk_script_id id, bool by_d
 
 /* ---- The same for all nodes ------------------------------------------------------------------ */
 
-/* There is nothing of the node in it. A repair may have a fencing token for this node alone. */
+/* Is the command the same for all nodes? A repair may have a fencing token for one node alone. */
 static bool is_for_all(const struct rlk_command *command)
 {
 	return command->op == RLK_OP_RELEASE || command->op == RLK_OP_JOIN ||
@@ -321,7 +320,7 @@ static bool is_for_all(const struct rlk_command *command)
 		!command->checked);
 }
 
-/* Has the node's connection seen the script? There is nothing to be seen of RLK_SCRIPTS. */
+/* Has the node's connection seen the script? False for RLK_SCRIPTS, which means no script. */
 static bool is_loaded(const struct rlk_wire_node *node, enum rlk_script_id id)
 {
 	return (node->loaded >> id & 1) != 0;

@@ -15,15 +15,15 @@
 #define RLK_FENCE_TTL_MS UINT64_C(86400000)
 /* Servers count in doubles. */
 #define RLK_WIRE_NUMBER_END (UINT64_C(1) << 53)
-/* A script and its digest, so many keys, token, TTL and one word more. */
+/* EVAL, the script and the number of keys; the keys; token, TTL and one more word. */
 #define RLK_WIRE_ARGS_MAX (3 + RLK_PARTS_MAX + 3)
 #define RLK_FENCE_SUFFIX ":fence"
 #define RLK_LINE_SUFFIX ":line"
 #define RLK_LINE_ON_SUFFIX ":line:on"
 #define RLK_READERS_SUFFIX ":readers"
-/* The line outlives the key by so much: by then, those in it have come back. */
+/* The queue outlives the key by this time, within which its waiting clients come back. */
 #define RLK_LINE_LIFE_MS 30000
-/* As text: token, caller, ms to keep the key for, name, number. */
+/* script.h has the parts of a ticket. */
 #define RLK_TICKET_LEN (RLK_TOKEN_LEN + 12 + 4 + 8 + 8)
 
 /* Bytes to send; grows as needed, kept for the next command. */
@@ -32,14 +32,14 @@ struct rlk_wire {
 	char *bytes;
 	size_t len, cap;
 	bool failed;		     /* Out of memory: the bytes are not complete. */
-	bool for_all;		     /* They serve the other nodes of the round, too... */
-	enum rlk_script_id script;   /* ...if those have seen this one. */
+	bool for_all;		     /* The bytes serve the round's other nodes too. */
+	enum rlk_script_id script;   /* Those must have seen this script. */
 	struct rlk_request made_for; /* A copy. */
 };
 
 /* What of the node goes into a command. */
 struct rlk_wire_node {
-	uint64_t born_us; /* 0: not enrolled. */
+	uint64_t born_us; /* 0: unknown. See enrol_text.h. */
 	unsigned loaded;  /* Scripts that its connection has seen: bit = id. */
 	bool text_only;	  /* It has no right to EVALSHA. */
 	bool native;	  /* It has no right to scripts, and does without: native.c. */
@@ -53,12 +53,12 @@ void rlk_wire_args(struct rlk_wire *wire, int argc, const char *const *argv, con
  * the script, as rlk_wire_script(). */
 enum rlk_script_id rlk_wire_encode(struct rlk_wire *wire, const struct rlk_command *command,
 				   const struct rlk_wire_node *node);
-/* Is that in it already which the node is to be sent for @request? */
+/* Does @wire already hold the command that @node is to be sent for @request? */
 bool rlk_wire_is_made(const struct rlk_wire *wire, const struct rlk_request *request,
 		      const struct rlk_wire_node *node);
 
 /* room.c */
-/* Have room for @len bytes; what was there is over. */
+/* Make room for @len bytes; the old contents may be lost. */
 bool rlk_wire_reserve(struct rlk_wire *wire, size_t len);
 /* Overwrite what is in it. */
 void rlk_wire_wipe(struct rlk_wire *wire);
