@@ -29,8 +29,8 @@
 
 /* ---- One node first -------------------------------------------------------------------------- */
 
-/* The first node that can be asked at all; none, where no quorum of such nodes is left: a refusal
- * from that node alone would be reported as "held by another owner". */
+/* The first node that can be asked. RLK_NODES_MAX if such nodes are no quorum: a refusal from the
+ * probe node would then report an outage as "held by another owner". */
 static unsigned probe_node_of(const struct rlk_lock *lock, uint64_t now_us)
 {
 	uint32_t voters =
@@ -64,7 +64,8 @@ static bool ask_probe_node(struct rlk_lock *lock)
 	}
 	lock->acquiring.probe_node = (uint8_t)probe;
 	lock->acquiring.probe_first = lock->acquiring.probe_open = true;
-	/* A short lease leaves less time than that, and the others need most of it. */
+	/* Wait for the probe node as long as a healthy node takes, but at most a quarter of the
+	 * round: with a short lease the other nodes need the rest. */
 	others_us = rlk_until(lock->round.until_us, lock->round.start_us) / 4;
 	if (rlk_nodes_patience_us(lock->cluster) < others_us) {
 		others_us = rlk_nodes_patience_us(lock->cluster);
@@ -73,9 +74,8 @@ static bool ask_probe_node(struct rlk_lock *lock)
 	return true;
 }
 
-/* An acquire that tries once and gets some of the votes may have met others of its kind, none of
- * which has got enough: for such a crowd there is a second round, which asks the probe node first
- * and so has a winner. */
+/* An acquire that tries once and gets only some votes may have split them with other such acquires.
+ * It gets a second round, which asks the probe node first and so has a winner. */
 static bool is_split(const struct rlk_lock *lock)
 {
 	return lock->acquiring.deadline_us == 0 && lock->round.yes != 0 && !lock->acquiring.retries;
@@ -99,9 +99,9 @@ static bool was_cut_off(const struct rlk_lock *lock)
 	       rlk_lists_agree(&lock->cluster->lists, rlk_nodes_voters(lock->cluster, start_us));
 }
 
-/* The client that has all votes of a quorum but one has got more than any other client, or as many
- * as one other. It comes back at once, and those with fewer votes pause. Once for each pause, since
- * what refuses it may be keys of dead clients. */
+/* A client that is one vote short of a quorum has more votes than any other client, or as many as
+ * one other. It tries again at once, while clients with fewer votes pause. It does so only once
+ * between two pauses, since the keys that refuse it may be those of dead clients. */
 bool rlk_acquire_has_most_votes(struct rlk_lock *lock)
 {
 	bool most = lock->round.yes != 0 && !lock->acquiring.preferred &&
@@ -156,7 +156,8 @@ static struct rlk_step win(struct rlk_lock *lock)
 		lock->round.no |=
 			lock->acquiring.may_notify; /* Their notifications may never come. */
 	} else {
-		lock->name->contended = false; /* A client in the queue would have it. */
+		lock->name->contended = false; /* Else a client in the queue would have got the
+						* key. */
 	}
 	lock->attempt->lists = lock->round.lists;
 	rlk_fence_won(lock);
@@ -165,7 +166,8 @@ static struct rlk_step win(struct rlk_lock *lock)
 	return rlk_step(RLK_HOLD, 0);
 }
 
-/* An outage is reported with what all nodes have to say, a refusal at once. */
+/* A refusal is reported at once. For an outage the lock waits a moment for the other nodes, so that
+ * the report has them all. */
 static struct rlk_step fail(struct rlk_lock *lock, int status)
 {
 	if (status == REDLOCK_ENOQUORUM && was_cut_off(lock)) {
@@ -177,14 +179,15 @@ static struct rlk_step fail(struct rlk_lock *lock, int status)
 	return rlk_step(RLK_LOSE, status);
 }
 
-/* The first attempt is always finished, with what it repeats at once; later ones end with the wait.
- */
+/* Does the deadline of the wait cut this attempt short? The first attempt, with its immediate
+ * repeats, is always finished. */
 static bool ends_with_wait(const struct rlk_lock *lock)
 {
 	return lock->acquiring.deadline_us != 0 && lock->acquiring.retries;
 }
 
-/* The wait is over, or a lease that was handed over: healthy nodes may not have answered yet. */
+/* Has the wait ended, or the lease that was handed over? Then healthy nodes may not have had time
+ * to answer. */
 static bool ends_too_early(const struct rlk_lock *lock, uint64_t now_us)
 {
 	return (ends_with_wait(lock) && now_us >= lock->acquiring.deadline_us) ||
@@ -269,7 +272,8 @@ struct rlk_step rlk_acquire_ask(struct rlk_lock *lock, enum rlk_op op)
 	return ask(lock, RLK_ALL_NODES, op, lock->round.start_us);
 }
 
-/* Each node tells at its log-in which other clients there are: cluster.h. */
+/* Must the lock wait for more votes? Each node tells at log-in which other clients it has seen: see
+ * hears_all in cluster.h. */
 static bool waits_for_all(struct rlk_lock *lock)
 {
 	struct rlk_cluster *cluster = lock->cluster;
@@ -282,7 +286,8 @@ static bool waits_for_all(struct rlk_lock *lock)
 struct rlk_step rlk_acquire_decide(struct rlk_lock *lock)
 {
 	if (lock->round.closed && lock->round.verdict != RLK_WON) {
-		/* Perhaps only what was still open has kept it from another fencing token. */
+		/* The time is up. A retry with another fencing token may have waited only for the
+		 * missing answers. */
 		return rlk_fence_mend(lock) ? rlk_step(RLK_TRY_OTHER_FENCE, 0)
 					    : rlk_step(RLK_LOSE, rlk_votes_why_refused(lock));
 	}
@@ -327,7 +332,7 @@ struct rlk_step rlk_acquire_alarm(struct rlk_lock *lock, uint64_t now_us)
 	}
 	if (step.next == RLK_STAY && now_us >= lock->round.until_us &&
 	    lock->round.verdict != RLK_NO_QUORUM && ends_too_early(lock, now_us)) {
-		/* This attempt found out nothing: the one before did. */
+		/* This attempt was cut short: report the outcome of the one before. */
 		return rlk_step(RLK_LOSE, now_us >= lock->acquiring.deadline_us
 						  ? lock->acquiring.last_status
 						  : REDLOCK_EEXPIRED);
@@ -381,15 +386,16 @@ static void ask_remaining(struct rlk_lock *lock)
 	lock->acquiring.query->heard = heard_remaining;
 	now_us = rlk_now(lock->cluster);
 	for (i = 0; i < lock->cluster->node_count; i++) {
-		/* Not of one that refused the fencing token alone: the report is to say so. */
+		/* Do not ask a node that refused only the fencing token: the answer would replace
+		 * that reason in the report. */
 		if (lock->votes[i].vote == REDLOCK_VOTE_HELD) {
 			rlk_attempt_ask(lock->acquiring.query, i, RLK_OP_REMAINING, 0, now_us);
 		}
 	}
 }
 
-/* A node that refuses a reader, or several resources, tells how long it will; others have to be
- * asked. */
+/* Does a refusal say how long the other lease lasts? It does for a reader and for several
+ * resources; other locks have to ask. */
 static bool is_told(const struct rlk_lock *lock)
 {
 	return lock->config.shared || rlk_is_several(lock->name);

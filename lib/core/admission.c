@@ -1,10 +1,10 @@
-/* admission.c - of very many locks that wait, so many ask at once.
+/* admission.c - limit how many waiting locks ask the nodes at the same time.
  *
  * A node answers some ten thousand scripts in a second. If a hundred thousand were sent at once,
  * the last one would be answered long after the node timeout, and healthy nodes would be taken for
  * silent ones. So a waiting lock begins a round only while no node has too much unanswered; the
- * others are looked after every millisecond, first come, first served. At least one of them begins
- * each time: other requests of this client must not keep them out.
+ * other locks are admitted in order, with a look every millisecond. At least one lock begins at
+ * each look, so that other requests of this client cannot starve them.
  *
  * Only the beginning of a round is held up, and only for locks that wait. An attempt that is made
  * once, a renewal, a confirmation and a release never wait behind a crowd. */
@@ -60,7 +60,8 @@ bool rlk_admission_wait(struct rlk_lock *lock)
 		if (cluster->paced.first == NULL && !rlk_admission_is_full(cluster)) {
 			return false;
 		}
-		/* It is not in its client's queue: it would not want to ask then. */
+		/* The lock is not in the local queue, whose links this queue shares: a lock there
+		 * does not ask. */
 		lock->acquiring.awaits_admission = true;
 		rlk_queue_append(&cluster->paced, lock);
 		rlk_admission_rearm(cluster, rlk_now(cluster));

@@ -8,13 +8,13 @@
 struct rlk_cluster;
 struct rlk_lock;
 
-/* While a node has so many unanswered requests, locks that wait ask nothing. */
+/* While a node has this many unanswered requests, waiting locks ask nothing. */
 #define RLK_PACE_MOST 512
 
 /* The lock, which is between two rounds, wants to ask all nodes. True: other locks want that, too,
  * and the lock has to wait behind them. */
 bool rlk_admission_wait(struct rlk_lock *lock);
-/* It does not want that any more, or begins. */
+/* The lock no longer waits for admission: it has given up, or begins its round. */
 void rlk_admission_leave(struct rlk_lock *lock);
 /* Must the next lock wait? */
 bool rlk_admission_is_full(const struct rlk_cluster *cluster);

@@ -7,9 +7,9 @@
  * answer proves that nothing will be set.
  *
  * An attempt that is lost releases its key on every node but those that clearly refused it. The
- * claim becomes a *debt* of the node, and the attempt lives on, without its lock, until every debt
- * is settled. The release follows the SET on the same connection, so the server's own order
- * guarantees that it comes second, however late both are.
+ * claim becomes a *debt*, a pending release on that node, and the attempt lives on, without its
+ * lock, until every debt is settled. The release follows the SET on the same connection, so the
+ * server's own order guarantees that it comes second, however late both are.
  *
  * If that connection breaks first, the order is gone: the release goes out on the next connection,
  * but the server may execute bytes of the dead one after it (a stopped server reads them when it
@@ -50,7 +50,7 @@ static inline void unpin(struct rlk_attempt *attempt, unsigned pins)
 	}
 }
 
-/* ---- Releases that a node owes us ------------------------------------------------------------ */
+/* ---- Debts: pending releases ----------------------------------------------------------------- */
 
 static void settle(struct rlk_node *node, struct rlk_claim *debt)
 {
@@ -103,7 +103,7 @@ static bool owe(struct rlk_node *node, struct rlk_claim *debt, uint32_t round, u
 	return ask_release(node, debt, round, now_us);
 }
 
-/* When a key that was, or may yet be, set by now is gone at the latest. */
+/* By when a key that is set now has expired at the latest. */
 static uint64_t dies_us(const struct rlk_node *node, const struct rlk_claim *debt, uint64_t now_us)
 {
 	uint64_t life_us = rlk_key_life_us(rlk_attempt_of(node, debt)->longest_ms,
@@ -118,7 +118,7 @@ static void release_answered(struct rlk_node *node, struct rlk_claim *debt, bool
 
 	debt->release_sent = false;
 	debt->answered = done;
-	/* Debts: what a dead connection may still set is not settled by an answer of another. */
+	/* Debts: an answer on this connection does not settle what a dead one may still set. */
 	if (done && !debt->stray) {
 		settle(node, debt);
 		return;
@@ -140,7 +140,8 @@ static bool is_undone(const struct rlk_attempt *attempt, const struct rlk_reques
 	       (attempt->owner == NULL || attempt->claims[request->node].owed);
 }
 
-/* It is no vote, and so need not be granted under the lease's own fencing token. */
+/* Is this a repair that only blocks other clients? It is no vote, so it need not carry the lease's
+ * own fencing token. */
 static bool is_to_block(const struct rlk_attempt *attempt, const struct rlk_request *request)
 {
 	return request->op == RLK_OP_REPAIR && attempt->claims[request->node].blocks;
@@ -155,7 +156,7 @@ static void describe(struct rlk_asker *asker, const struct rlk_request *request,
 	command->token = attempt->token;
 	command->token_len = attempt->token_len;
 	command->ttl_ms = attempt->ttl_ms;
-	/* Others may have the same token, and promised anything that is allowed. */
+	/* Other processes may have the same token, and may have set any TTL that is allowed. */
 	command->longest_ms =
 		attempt->own_token ? attempt->cluster->config.max_ttl_ms : attempt->longest_ms;
 	command->fence = is_to_block(attempt, request) ? attempt->claims[request->node].block_fence
@@ -174,7 +175,8 @@ static void describe(struct rlk_asker *asker, const struct rlk_request *request,
 static void note_set(struct rlk_claim *claim, const struct rlk_request *request,
 		     enum rlk_answer_kind kind, bool in_line)
 {
-	/* It never left. What is repaired may have been there before. */
+	/* An acquire that never left has set nothing. Before a repair the key may have been there
+	 * already. */
 	bool sets_nothing = !request->sent && request->op == RLK_OP_ACQUIRE && !in_line;
 
 	switch (kind) {
@@ -184,7 +186,7 @@ static void note_set(struct rlk_claim *claim, const struct rlk_request *request,
 	case RLK_NO:
 	case RLK_FENCE_LOW:
 	case RLK_FENCE_HIGH:
-		/* A repair may be refused because the key is there after all: ours. */
+		/* A repair may be refused because our own key is there after all. */
 		if (request->op == RLK_OP_ACQUIRE && !in_line) {
 			claim->state = RLK_CLAIM_NONE;
 		}
@@ -205,7 +207,8 @@ static void note_set(struct rlk_claim *claim, const struct rlk_request *request,
 	}
 }
 
-/* That several are not there does not say that none of them is. */
+/* @open: a refusal does not prove that no key is set. The lock is in the node's queue, or the node
+ * may still have some of its several keys. */
 static void note_extended(struct rlk_claim *claim, enum rlk_answer_kind kind, bool open)
 {
 	if (kind == RLK_YES) {
@@ -237,9 +240,8 @@ static void note(struct rlk_attempt *attempt, struct rlk_node *node,
 		break;
 	case RLK_OP_ADVANCE:
 		if (claim->blocks && answer->kind == RLK_YES && !claim->stray && !claim->owed) {
-			/* It has granted the new holder's token, and no command of the old one can
-			 * follow.
-			 */
+			/* The node has granted the new holder's fencing token, and no command of
+			 * the old holder can follow. */
 			claim->blocks = false;
 			claim->counted_until_us = 0;
 		}
@@ -276,7 +278,7 @@ static void heard(struct rlk_asker *asker, struct rlk_node *node, const struct r
 	/* A release is pinned by its debt. */
 	bool over = is_final(request, answer) && request->op != RLK_OP_RELEASE;
 
-	attempt->pins++; /* Stay until we are through. */
+	attempt->pins++; /* Keep it until this function ends. */
 	attempt->claims[node->index].unanswered =
 		(uint16_t)(attempt->claims[node->index].unanswered - over);
 	note(attempt, node, request, answer);
@@ -290,7 +292,7 @@ static const struct rlk_asker_kind kind = {describe, heard};
 
 /* ---- Life ------------------------------------------------------------------------------------ */
 
-/* All attempts are of one size, but for those with a long token of the caller. */
+/* All attempts have one size, except those with a long token from the program. */
 static struct rlk_attempt *take(struct rlk_cluster *cluster, size_t token_len)
 {
 	size_t at = sizeof(struct rlk_attempt) + cluster->room * sizeof(struct rlk_claim);
@@ -362,14 +364,15 @@ static void withdraw(struct rlk_attempt *attempt, unsigned node)
 	withdrawn = rlk_node_withdraw(at, &attempt->asker, &would_set);
 	attempt->pins -= withdrawn;
 	attempt->claims[node].unanswered = (uint16_t)(attempt->claims[node].unanswered - withdrawn);
-	/* A renewal says nothing of the key, which may be another process's doing; nor does a
-	 * confirmation, since the node may keep the key for us. */
+	/* Only a withdrawn acquire proves that no key is set. A renewal does not, since another
+	 * process may have set the key; nor does a confirmation, since the node may have reserved
+	 * the key for us. */
 	if (would_set && attempt->ticket.seq == 0) {
 		attempt->claims[node].state = RLK_CLAIM_NONE;
 	}
 }
 
-/* What is left of the claim, now that all that has not left is withdrawn. */
+/* Turn the claim into a debt, after its unsent requests have been withdrawn. */
 static enum rlk_answer_kind give_back(struct rlk_attempt *attempt, unsigned node, uint32_t round,
 				      uint64_t now_us)
 {

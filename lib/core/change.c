@@ -1,4 +1,4 @@
-/* change.c - other nodes, while everything runs.
+/* change.c - change the lists of nodes while the client runs.
  *
  *   added ----------> listed -----------------------> leaving -------------> left
  *      connects, and     votes   in no list any more     the last lease is      its place is free
@@ -19,7 +19,7 @@
 #include "lock.h"
 #include "validity.h"
 
-/* Which lists does the lease go by that the lock has, or may be about to have? NULL: none. */
+/* The lists that the lock's lease rests on, or its attempt under way. NULL: it has neither. */
 static const struct rlk_lists *lists_of(const struct rlk_lock *lock)
 {
 	if (lock->state == RLK_ACQUIRING || rlk_lock_is_adopting(lock)) {
@@ -28,7 +28,7 @@ static const struct rlk_lists *lists_of(const struct rlk_lock *lock)
 	return atomic_load(&lock->valid_until_us) != 0 ? &lock->attempt->lists : NULL;
 }
 
-/* Would any lease be one that a client with these lists cannot see? */
+/* Does this client have a lease that a client with @lists could miss? */
 static bool has_lease_beyond(const struct rlk_cluster *cluster, const struct rlk_lists *lists)
 {
 	const struct rlk_lists *of;
@@ -67,7 +67,7 @@ bool rlk_change_is_ready(const struct rlk_cluster *cluster, const struct rlk_lis
 	return rlk_change_can_vote(cluster, lists) && !has_lease_beyond(cluster, &next);
 }
 
-/* Locks that wait have asked the nodes of the lists before. */
+/* Wake the waiting locks: they have asked only the nodes of the old lists. */
 static void ask_again(struct rlk_cluster *cluster, uint64_t now_us)
 {
 	struct rlk_lock *lock;
@@ -103,7 +103,7 @@ void rlk_change_lists(struct rlk_cluster *cluster, const struct rlk_lists *lists
 }
 
 /* A server that has been given a new address goes on voting under the old one until that leaves.
- * Returns the new one, or RLK_NODES_MAX. */
+ * Returns the node of the new address, its *heir*, or RLK_NODES_MAX. */
 static unsigned find_heir(const struct rlk_node *node)
 {
 	const struct rlk_cluster *cluster = node->cluster;
@@ -131,8 +131,9 @@ static void inherit(struct rlk_lists *lists, unsigned node, unsigned heir)
 	}
 }
 
-/* Its keys have died: they were not lengthened since it left the lists. Or they are its heir's. Its
- * vote stays: a round may still be under way that goes by the lists before. */
+/* Forget the node in this lock. The node's keys have expired, since they were not extended after it
+ * left the lists; or they now count for its heir. Its vote in lock->round stays: that round may
+ * still go by the old lists. */
 static void forget(struct rlk_lock *lock, unsigned node, unsigned heir)
 {
 	uint32_t others = ~(UINT32_C(1) << node);

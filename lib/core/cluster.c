@@ -14,7 +14,8 @@
 
 /* ---- Events of nodes ------------------------------------------------------------------------- */
 
-/* Another address may vote now that was excluded for the same server: see guard.c. */
+/* Subscribe at all nodes: one that was barred as a second address of a server may vote now. See
+ * guard.c. */
 static void subscribe(struct rlk_cluster *cluster)
 {
 	unsigned i;

@@ -24,7 +24,7 @@ struct rlk_config {
 	uint32_t reconnect_min_ms, reconnect_max_ms;
 	uint32_t max_in_flight;
 	uint32_t pace;	   /* See admission.h. */
-	uint32_t hand_max; /* So often a lease passes from lock to lock before others have it. */
+	uint32_t hand_max; /* Handovers in a row, before other clients get a turn. */
 	bool in_pauses;	   /* Wait in growing pauses, never in a queue. */
 	bool guard;	   /* Withhold votes of nodes that may have forgotten grants. */
 	bool durable;	   /* Every node is vouched for: it loses nothing. */
@@ -37,34 +37,34 @@ struct rlk_cluster {
 	struct rlk_config config;
 	struct rlk_node *nodes;
 	unsigned node_count;
-	unsigned room;		/* So many can there be: each lock has room for their votes. */
-	struct rlk_lists given; /* Which of them have to agree, as the user has it... */
-	struct rlk_lists lists; /* ...and with the address that each server votes under: guard.c. */
+	unsigned room;		/* The most nodes there can be; locks have room for them. */
+	struct rlk_lists given; /* The lists of nodes, as the user has given them. */
+	struct rlk_lists lists; /* The same with the address that each server votes under. */
 	struct rlk_timers timers;
 	struct rlk_pool pool;
 	struct rlk_survey *surveys;
 	struct rlk_names names;
 	uint64_t names_seed;
-	uint64_t moved_us;	/* The latest of its nodes' times. */
-	uint64_t ready_us;	/* Since then, a quorum has been connected once; or RLK_NEVER. */
+	uint64_t moved_us;	/* The latest moved_us of its nodes. */
+	uint64_t ready_us;	/* When a quorum was first connected; or RLK_NEVER. */
 	uint32_t rounds;	/* Number of the last round of any lock. */
-	uint32_t tickets;	/* Number of the last one. */
-	char caller[13];	/* Names this client to the nodes that call it: 12 hex digits. */
-	bool listening;		/* Some lock wants to be called, or has wanted it. */
+	uint32_t tickets;	/* Number of the last ticket. */
+	char caller[13];	/* The name of this client's channel: 12 hex digits. */
+	bool listening;		/* A lock has asked for notifications. */
 	struct rlk_lock *locks; /* All of them. */
-	struct rlk_lock *news;	/* Those with callbacks due, first to last. */
+	struct rlk_lock *news;	/* Locks with callbacks due, first to last. */
 	struct rlk_lock *news_tail;
-	struct rlk_queue paced; /* Locks that want to ask, too: admission.c. */
+	struct rlk_queue paced; /* Locks that wait for admission: admission.c. */
 	struct rlk_timer pace;
 	uint64_t random;
 	uint64_t last_fence;	 /* Fencing tokens have to be above this. */
 	uint64_t proposed_fence; /* The last one of ours. */
-	uint64_t fence_floor;	 /* The highest within reach that a node wants them to be above. */
-	int64_t fence_skew_us;	 /* What to add to our wall clock to please the nodes. */
+	uint64_t fence_floor;	 /* The highest floor within reach that a node has named. */
+	int64_t fence_skew_us;	 /* Added to our wall clock to match the nodes' clocks. */
 	bool closing;
 	bool mismatched; /* Other clients could hold our locks, too: none is acquired. */
-	bool hears_all;	 /* That may be known when all nodes have logged in: so the first lock waits
-			  * for them. */
+	bool hears_all;	 /* The first lock waits until all nodes have logged in, since any of them
+			  * may show a mismatch. */
 	struct rlk_counts counts;
 };
 
@@ -72,8 +72,8 @@ struct rlk_cluster {
 void rlk_cluster_init(struct rlk_cluster *cluster, const struct rlk_ports *ports, void *world,
 		      const struct rlk_config *config, struct rlk_node *nodes, unsigned node_count,
 		      uint64_t seed);
-/* Before the first lock: have room for more nodes; and which of them are in which list. Else all
- * are in one, and there can be no more. */
+/* Call before the first lock: make room for @room nodes, and set the lists. Without this call all
+ * nodes are in one list, and none can be added. */
 void rlk_cluster_set_lists(struct rlk_cluster *cluster, unsigned room,
 			   const struct rlk_lists *lists);
 /* The first place for another node, from index @from on: that of a node that has left, or the next
@@ -90,9 +90,9 @@ void rlk_cluster_stop(struct rlk_cluster *cluster);
 /* Releases that no node has answered, on nodes that are connected, or about to be. */
 unsigned rlk_cluster_owed(const struct rlk_cluster *cluster);
 
-/* Events of a node, from the driver. It has logged in... */
+/* Events of a node, from the driver. The node has logged in. */
 void rlk_node_up(struct rlk_node *node, const struct rlk_enrolment *enrolment);
-/* ...or could not, or the connection is gone. @why: in words. */
+/* The log-in has failed, or the connection is gone. @why: in words. */
 void rlk_node_down(struct rlk_node *node, const char *why);
 
 /* Read fresh each time: the clock may have moved on since an event began. */

@@ -16,15 +16,16 @@
  * we would go on with a lease that is superseded. But our key may keep others out there. So it is
  * set under the node's own fencing token, and whatever the node says of it later is no vote.
  *
- * Nothing of this under a caller's own token: another process that goes on with the lease could not
- * know which nodes only keep others out, and could release it there without our knowing. */
+ * None of this is done under a program's own token: another process that goes on with the lease
+ * could not know which nodes only keep others out, and could release it there without our
+ * knowing. */
 #include "lock_parts.h"
 #include "parts.h"
 #include "validity.h"
 
-/* The first time so long after the win, where the nodes are near: the sooner, the shorter does a
- * lease hang on each of its nodes. Where many clients wait, a node may pass its key on among them
- * for a tenth of a second: so there are many times. */
+/* The first try comes this long after the win, if the nodes are near: the sooner, the shorter the
+ * lease depends on every one of its nodes. There are many tries, since a node may pass its key on
+ * among waiting clients for a tenth of a second. */
 #define FIRST_US UINT64_C(500)
 #define LATER_TIMES 3
 #define LATER_MOST_US UINT64_C(150000)
@@ -32,9 +33,8 @@
 /* Keys live a little longer than they say. */
 #define GONE_US 1000
 
-/* Those that have not said that they have the key. One that answers with an error would do so
- * again.
- */
+/* The nodes that have not said that they have the key, except those that answered with an error:
+ * they would do so again. */
 uint32_t rlk_copies_missing(const struct rlk_lock *lock)
 {
 	uint32_t nodes = 0;
@@ -48,8 +48,8 @@ uint32_t rlk_copies_missing(const struct rlk_lock *lock)
 	return nodes;
 }
 
-/* Those that refused or did not answer, and are still in a list. None, if another client may have
- * had the lease. */
+/* The nodes to ask: they refused or did not answer, and are still in a list. None, if another
+ * client may have had the lease. */
 static uint32_t wanting(const struct rlk_lock *lock)
 {
 	uint32_t asked =
@@ -58,8 +58,8 @@ static uint32_t wanting(const struct rlk_lock *lock)
 	return asked == 0 || lock->attempt->taken ? 0 : asked & rlk_copies_missing(lock);
 }
 
-/* In two round trips the refusal has come to us, and the releases of others have come to the node.
- * A node that was silent has been far away. */
+/* The time until the first try: within two round trips the refusal has reached us, and the releases
+ * of other clients have reached the node. The round trips of silent nodes do not count. */
 static uint64_t first_us(const struct rlk_lock *lock, uint32_t nodes)
 {
 	uint64_t us = FIRST_US, trips_us;
@@ -99,8 +99,8 @@ void rlk_copies_begin(struct rlk_lock *lock, uint64_t now_us)
 	plan(lock, now_us);
 }
 
-/* Another has the key there, and the node tells for how long. One that tells little again and again
- * does not make us ask all the time. */
+/* Plan a try for when the other client's key expires. A node that keeps naming short times must not
+ * make us ask all the time. */
 static void plan_for(struct rlk_lock *lock, int64_t remaining_ms, uint64_t now_us)
 {
 	uint64_t us = rlk_us((uint64_t)remaining_ms) + GONE_US;
@@ -144,13 +144,14 @@ bool rlk_copies_heard(struct rlk_lock *lock, unsigned node, const struct rlk_ans
 	}
 	if (answer->kind == RLK_FENCE_LOW && lock->attempt->claims[node].blocks &&
 	    lock->holding.copy_rounds < FILLS) {
-		lock->holding.copies_us = now_us; /* It is free, and may not be for long. */
+		lock->holding.copies_us = now_us; /* The key is free now, perhaps not for long. */
 	}
 	return lock->holding.copies_us != 0;
 }
 
-/* A plain repair is refused by our own key, if that is there after all. And where our key must be
- * there, a node that lost it has to say so before it is given the key again. */
+/* Ask by an extend in two cases. A plain repair would be refused by our own key, if that is there
+ * after all. And a node that must have our key has to report its loss before it gets the key
+ * again. */
 static enum rlk_op question(const struct rlk_lock *lock, unsigned node, uint64_t now_us)
 {
 	const struct rlk_attempt *attempt = lock->attempt;

@@ -10,11 +10,11 @@
 #define RLK_RTT_FIRST_US 64
 
 struct rlk_counts {
-	uint64_t rounds; /* For a vote on taking a lease. */
+	uint64_t rounds; /* Rounds to acquire a lease. */
 	uint64_t grants;
 	uint64_t refused_held, refused_no_quorum, refused_late;
 	uint64_t waits[4]; /* By enum redlock_way, of those that are over. */
-	uint64_t called;   /* Granted after a call. */
+	uint64_t called;   /* Granted after a notification. */
 	uint64_t handed;   /* From lock to lock of this client. */
 	uint64_t renewals, renewals_failed;
 	uint64_t released, lost;

@@ -61,7 +61,7 @@ static bool tell_all(struct rlk_lock *lock)
 			continue; /* The user has let go of the lease. */
 		}
 		if (lock->freed && status[news] == 0 && news != RLK_RELEASED) {
-			status[news] = REDLOCK_ECANCELED; /* It is not so any more. */
+			status[news] = REDLOCK_ECANCELED; /* The lock no longer holds it. */
 		}
 		lock->user->tell(lock, (enum rlk_event)news, status[news]);
 	}
@@ -73,8 +73,8 @@ bool rlk_cluster_deliver(struct rlk_cluster *cluster)
 	struct rlk_lock *lock, *last = cluster->news_tail;
 	bool told = false;
 
-	/* Not until the list is empty: a callback that tries again at once, and
-	 * fails at once, must not keep the loop from turning. */
+	/* Stop at the lock that is last now, not when the list is empty: a callback that tries
+	 * again at once, and fails at once, must not keep the loop from turning. */
 	while ((lock = cluster->news) != NULL) {
 		cluster->news = lock->next_event;
 		if (cluster->news == NULL) {

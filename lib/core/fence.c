@@ -1,9 +1,8 @@
 /* fence.c - which fencing token to propose.
  *
- * A node grants only a token above all that it has, or can have, granted; and
- * none too far ahead of its clock. So whatever a client proposes is safe, and
- * this file is only about being granted: by our wall clock first, and by what
- * the nodes say if that is refused. */
+ * A node grants only a token above its *floor*, the greatest token that it can have granted; and
+ * none too far ahead of its clock. So whatever a client proposes is safe, and this file is only
+ * about being granted: by our wall clock first, and by what the nodes say if that is refused. */
 #include <string.h>
 
 #include "lock_parts.h"
@@ -15,8 +14,8 @@
 #define FENCE_MAX (UINT64_C(1) << 53) /* Lua counts in doubles. */
 /* A floor so far ahead of our clock is that of a faulty node, or our clock is far behind. */
 #define FAR_US (UINT64_C(24) * 3600 * 1000000)
-/* So far ahead of our clock we follow a single node: no farther than what all others still grant,
- * if their clocks are not far apart. They grant 60 s. */
+/* We follow a single node's floor at most this far ahead of our clock, so that all other nodes
+ * still grant the token if their clocks are close. Nodes accept 60 s. */
 #define REACH_US (UINT64_C(50) * 1000000)
 
 static uint64_t clock_of(const struct rlk_cluster *cluster)
@@ -75,7 +74,7 @@ void rlk_fence_refused(struct rlk_lock *lock, unsigned node, const struct rlk_re
 {
 	struct rlk_vote_note *note = &lock->votes[node];
 
-	/* Above what a node can count in, it is no fencing token; and we may not have sent any. */
+	/* Treat it as an error if we sent no fencing token, or if the number is out of range. */
 	if (lock->attempt->fence == 0 || answer->fence == 0 || answer->fence >= FENCE_MAX) {
 		rlk_votes_note_failure(lock, node, RLK_ERROR, request);
 		return;
@@ -122,9 +121,9 @@ static uint64_t floor_of_quorum(const struct rlk_lock *lock, struct fence_count 
 	return rlk_lists_kth(lists, count->limits, count->yes | count->low);
 }
 
-/* The round is lost, but perhaps for its fencing token alone: what the others say tells how to
- * choose the next one. A floor that is out of all reach may be that of one faulty node, and is
- * taken up only if no other node is left that may say less. */
+/* Must the lost round wait for more answers? It may be lost only for its fencing token, and the
+ * other nodes' answers tell how to choose the next one. A floor that is far out of reach may be
+ * that of one faulty node, so it is followed only if no node is left that may name a lower one. */
 bool rlk_fence_is_open(const struct rlk_lock *lock)
 {
 	struct fence_count count;
@@ -154,10 +153,11 @@ static uint64_t clock_in_the_middle(const struct fence_count *count)
 	return rlk_kth(clocks, n, n / 2 + 1);
 }
 
-/* A quorum would have granted another fencing token: choose it, above the lowest floor that makes a
- * quorum, by the clock of a node in the middle. Not what fewer nodes ask for: one faulty node could
- * drive tokens out of reach of all others; as far as it is within reach, the next lease heeds it.
- * Returns false if that is not why the attempt was lost, or if it has been tried often enough. */
+/* If a quorum would have granted another fencing token, choose that: above the lowest floor that
+ * makes a quorum, or by the median clock of the nodes. The floor of a minority is not followed
+ * here, since one faulty node could drive tokens out of reach of all others; if it is within reach,
+ * the next lease heeds it. Returns false if the attempt was lost for another reason, or has been
+ * repeated often enough. */
 bool rlk_fence_mend(struct rlk_lock *lock)
 {
 	struct rlk_cluster *cluster = lock->cluster;
@@ -179,8 +179,8 @@ bool rlk_fence_mend(struct rlk_lock *lock)
 		cluster->fence_skew_us = (int64_t)(clock_in_the_middle(&count) -
 						   cluster->ports->wall_us(cluster->world));
 	}
-	/* A node that has granted this one owes a release of our own token, and would not be asked
-	 * at once: after a pause, it is. */
+	/* With a program's own token, a node that has granted this attempt has a pending release,
+	 * and is not asked until that is settled. So pause first. */
 	if (lock->config.token_len > 0 && lock->round.yes != 0 &&
 	    lock->acquiring.deadline_us != 0) {
 		return false;

@@ -1,14 +1,15 @@
 /* guard.c - may this node vote?
  *
  * The restart guard: a node that restarted may have forgotten grants. It must not vote for a new
- * lease until every lease that it may have granted is over: max_ttl, plus drift, after this
- * incarnation began. A restart breaks every connection, so each connection is judged anew.
+ * lease until every lease that it may have granted is over: max_ttl, plus drift, after *born*, the
+ * time since which the node has kept its data. A restart breaks every connection, so each
+ * connection is judged anew.
  *
  * One server under two addresses would vote twice: the later address is excluded for as long as the
- * same server answers under both. An address that is down excludes no other, since nobody knows
- * where it leads to now. If addresses change places while a round is under way, or the first one
- * goes down, the server that has voted under one may be asked again under the other: the first vote
- * is withdrawn (votes.c). */
+ * same server answers under both. An address that is down excludes no other, since it may lead
+ * elsewhere by now. If addresses change places while a round is under way, or the first one goes
+ * down, the server that has voted under one may be asked again under the other: the first vote is
+ * withdrawn (votes.c). */
 #include "guard.h"
 
 #include <inttypes.h>
@@ -48,7 +49,7 @@ static bool is_reachable(const struct rlk_node *node)
 	return node->state == RLK_UP || (node->state == RLK_CONNECTING && node->fresh);
 }
 
-/* The address that the same server votes under. */
+/* Another node under whose address the same server votes, or NULL. */
 static const struct rlk_node *find_duplicate(const struct rlk_node *node)
 {
 	const struct rlk_cluster *cluster = node->cluster;
@@ -64,7 +65,7 @@ static const struct rlk_node *find_duplicate(const struct rlk_node *node)
 	return NULL;
 }
 
-/* A list in which the server has no other address has its vote, too. */
+/* In each list that has only this address of the server, replace it by the address that votes. */
 static void put_in_place(struct rlk_lists *lists, const struct rlk_node *node)
 {
 	uint32_t bit = UINT32_C(1) << node->index, other = UINT32_C(1) << node->same_as;

@@ -45,7 +45,7 @@ static void rearm(struct rlk_lock *lock)
 	rlk_lock_wake_at(lock, at_us);
 }
 
-/* The longest time to hold, if holding began with the round. */
+/* When the lease must end by max_hold_ms, counted from the start of the round. */
 static uint64_t hold_until_us(const struct rlk_lock *lock)
 {
 	return lock->config.max_hold_ms == 0
@@ -87,7 +87,7 @@ bool rlk_lease_is_long_enough(const struct rlk_lock *lock, uint64_t left_us)
 	       left_us >= ttl_us / 100 * lock->cluster->config.min_validity_percent;
 }
 
-/* Once for each end. */
+/* Tell the user that the lease is at risk, once for each valid_until_us. */
 static void warn(struct rlk_lock *lock)
 {
 	uint64_t valid_us = atomic_load(&lock->valid_until_us);
@@ -151,7 +151,7 @@ struct rlk_step rlk_lease_prolong(struct rlk_lock *lock, uint64_t now_us)
 	if (rlk_later(now_us, RLK_EARLY_US) >= new_us) { /* As good as over. */
 		return rlk_step(RLK_NOT_RENEWED, REDLOCK_EEXPIRED);
 	}
-	/* Else it stands to its old end, by the lists that it was granted by. */
+	/* If the renewal gains no time, the lease keeps its old end and its old lists. */
 	if (new_us > old_us) {
 		lock->attempt->lists = lock->round.lists;
 		lock->attempt->adopted = false;
@@ -160,8 +160,9 @@ struct rlk_step rlk_lease_prolong(struct rlk_lock *lock, uint64_t now_us)
 	return rlk_step(RLK_STAY, 0);
 }
 
-/* A quorum that refuses a lease which is not known to be valid says that it is not. One that is
- * valid, and that no other client has had, may still be renewed: by nodes that did not answer. */
+/* If a quorum refuses an adopted lease, which is not known to be valid, the lease is lost. A valid
+ * lease that no other client has had may still be renewed later, by the nodes that did not
+ * answer. */
 static int why_not_renewed(const struct rlk_lock *lock)
 {
 	return rlk_lock_is_adopting(lock) && rlk_round_reason(&lock->round) == RLK_REFUSED
@@ -196,7 +197,8 @@ static struct rlk_step decide_renewal(struct rlk_lock *lock)
 	return rlk_step(RLK_STAY, 0);
 }
 
-/* Another process may have acquired the lease when it had one list of nodes, and ours are two. */
+/* Was the lease adopted while this client has two lists? The other process may have had only
+ * one. */
 static bool is_of_other_lists(const struct rlk_lock *lock)
 {
 	return lock->attempt->adopted && lock->round.lists.nodes[1] != 0;
@@ -218,7 +220,8 @@ static uint32_t find_missing(const struct rlk_lock *lock)
 }
 
 /* If a majority of one list has the key, the lease is ours: set it on the nodes of the other list,
- * too. If none has, those without it refuse, as they do with a single list. */
+ * too. If no list has such a majority, the nodes without the key count as refusals, as they do with
+ * a single list. */
 static void settle_missing(struct rlk_lock *lock, const struct rlk_request *request)
 {
 	bool ours = rlk_lists_any_agrees(&lock->round.lists, lock->round.yes);
@@ -247,7 +250,8 @@ static void heard_missing(struct rlk_lock *lock, unsigned node, const struct rlk
 	if (is_of_other_lists(lock)) {
 		return; /* See settle_missing(). */
 	}
-	/* Extend: what is not valid, or may be another's by now, is not created anew. */
+	/* Extend: a lease that is over, or that another client may have had, is not created
+	 * anew. */
 	if (valid && rlk_attempt_ask(lock->attempt, node, RLK_OP_REPAIR, request->round, now_us) ==
 			     RLK_YES) {
 		return; /* Its vote is the repair's answer. */
@@ -330,8 +334,8 @@ static uint32_t refusals(const struct rlk_lock *lock)
 	return nodes;
 }
 
-/* Another client may have had a lease that a majority of any list does not know. But if another
- * process has acquired it, the nodes of one list may never have heard of it. */
+/* If a majority of any list lacks our key, another client may have had the lease. For an adopted
+ * lease it takes a majority of each list, since one list may never have had the key. */
 static bool is_lost_by(const struct rlk_lock *lock, uint32_t refused)
 {
 	if (refused == 0) {
@@ -341,7 +345,7 @@ static bool is_lost_by(const struct rlk_lock *lock, uint32_t refused)
 				      : rlk_lists_any_agrees(&lock->round.lists, refused);
 }
 
-/* A quorum has answered. */
+/* A quorum has answered the release: was the lease still ours? */
 static struct rlk_step decide_whose(struct rlk_lock *lock)
 {
 	uint32_t refused = refusals(lock);
@@ -362,7 +366,8 @@ static struct rlk_step decide_release(struct rlk_lock *lock)
 						 : rlk_step(RLK_RELEASE_OVER, REDLOCK_ENOQUORUM);
 }
 
-/* The key is not ours. A node that forgot it in a restart has not granted it to another. */
+/* The vote of a node that does not have our key. Within its restart guard the node has forgotten
+ * the key, and has not granted it to another client. */
 static enum redlock_vote whose(const struct rlk_lock *lock, unsigned node)
 {
 	return rlk_node_guarded(&lock->cluster->nodes[node], rlk_now(lock->cluster))

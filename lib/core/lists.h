@@ -82,8 +82,8 @@ static inline bool rlk_lists_exclude(const struct rlk_lists *lists, uint32_t set
 	return !rlk_lists_any_agrees(lists, ~set);
 }
 
-/* Of the values of the nodes in @known, the one that is not exceeded by a majority of each list; or
- * by as many as there are, if there are fewer. 0: none is known. */
+/* Of the values of the nodes in @known, the smallest that a majority of each list does not exceed.
+ * If less than a majority of a list is known, all its known values count. 0: none is known. */
 static inline uint64_t rlk_lists_kth(const struct rlk_lists *lists, const uint64_t *values,
 				     uint32_t known)
 {
@@ -104,7 +104,7 @@ static inline uint64_t rlk_lists_kth(const struct rlk_lists *lists, const uint64
 	return most;
 }
 
-/* The same from the largest on: so much is had by a majority of each list. */
+/* The same from the other end: the largest value that a majority of each list reaches. */
 static inline uint64_t rlk_lists_kth_largest(const struct rlk_lists *lists, const uint64_t *values,
 					     uint32_t known)
 {
@@ -117,9 +117,8 @@ static inline uint64_t rlk_lists_kth_largest(const struct rlk_lists *lists, cons
 	return UINT64_MAX - rlk_lists_kth(lists, less, known);
 }
 
-/* The same for the list in which it is most: a client with one of two lists has its keys there
- * alone.
- */
+/* The largest value that a majority of any one list reaches: a client with one of two lists has its
+ * keys there alone. */
 static inline uint64_t rlk_lists_most(const struct rlk_lists *lists, const uint64_t *values,
 				      uint32_t known)
 {
@@ -154,7 +153,7 @@ static inline bool rlk_sets_meet(uint32_t a, uint32_t b)
 	return rlk_quorum(rlk_count(a)) + rlk_quorum(rlk_count(b)) > rlk_count(a | b);
 }
 
-/* May clients with either of them be at work at the same time? */
+/* May a client with the lists @a and one with the lists @b run at the same time? */
 static inline bool rlk_lists_fit(const struct rlk_lists *a, const struct rlk_lists *b)
 {
 	unsigned i, j;

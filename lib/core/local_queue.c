@@ -17,7 +17,8 @@
 #include "lock_parts.h"
 #include "validity.h"
 
-/* Clients that poll would hardly ever try within a round trip: from time to time they get more. */
+/* Clients that poll would hardly ever try within one round trip. So on every 64th yield this client
+ * stays away for longer. */
 #define LONG_YIELD_EVERY 64
 
 static void begin_anew(struct rlk_name *name, uint64_t now_us)
@@ -55,7 +56,7 @@ void rlk_local_queue_keep(struct rlk_lock *lock)
 	}
 }
 
-/* Hand on, but neither often nor long: others wait, too. */
+/* Hand over, but neither often nor long: other clients wait, too. */
 static bool is_spent(const struct rlk_lock *lock, uint64_t now_us)
 {
 	const struct rlk_name *name = lock->name;
@@ -126,9 +127,9 @@ struct rlk_lock *rlk_local_queue_succeed(struct rlk_lock *lock, uint64_t now_us)
 	    has_token_of_its_own(heir) || is_spent(heir, now_us)) {
 		return NULL;
 	}
-	/* Nor can a lease become longer than it has ever been: an extension that was sent before,
-	 * on a connection that has gone, may still come, and on a node without scripts it would
-	 * shorten the key. */
+	/* The next waiter's TTL must not exceed the longest that the lease has had: an old
+	 * extension from a broken connection may still arrive, and on a node without scripts it
+	 * would shorten the key. */
 	if (heir->config.ttl_ms > lock->attempt->longest_ms) {
 		return NULL;
 	}

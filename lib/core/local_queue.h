@@ -12,15 +12,15 @@ bool rlk_local_queue_join(struct rlk_lock *lock);
 void rlk_local_queue_keep(struct rlk_lock *lock);
 /* The lock neither has nor wants its resource any more. */
 void rlk_local_queue_leave(struct rlk_lock *lock);
-/* The resource has no keeper: the first lock that waits, which is there, becomes the keeper. */
+/* The resource has no keeper: the first waiting lock, which must exist, becomes the keeper. */
 struct rlk_lock *rlk_local_queue_next(struct rlk_name *name);
 /* The same, if @lock may hand over its lease to the next waiter; else NULL. */
 struct rlk_lock *rlk_local_queue_succeed(struct rlk_lock *lock, uint64_t now_us);
 /* Has the client of @lock, which is being released, kept the resource to itself for long enough?
  * Then the next waiter has to wait until the release is done. */
 bool rlk_local_queue_must_yield(const struct rlk_lock *lock);
-/* It is the turn of @lock. Until when must it stay away, so that clients that poll get a chance? 0:
- * it may try now. Clients in the queues of the nodes need no such pause: the release has notified
+/* Until when must @lock, whose turn it is, stay away, so that clients that poll get a chance? 0: it
+ * may try now. Clients in the queues of the nodes need no such pause: the release has notified
  * them. */
 uint64_t rlk_local_queue_away_until_us(const struct rlk_lock *lock);
 

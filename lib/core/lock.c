@@ -39,8 +39,8 @@ int rlk_lock_acquire(struct rlk_lock *lock, uint64_t wait_ms)
 	if (lock->cluster->closing) {
 		return REDLOCK_ECLOSED;
 	}
-	/* One after the other: refused until what was before it is told. The end of an earlier
-	 * lease must not be taken for that of this one. */
+	/* One after the other: refuse until the events of the last operation are delivered. The end
+	 * of an earlier lease must not be taken for the end of this one. */
 	if (lock->state != RLK_IDLE || rlk_event_is_due(lock, RLK_ACQUIRED) ||
 	    rlk_event_is_due(lock, RLK_RELEASED) || rlk_event_is_due(lock, RLK_LOST)) {
 		return REDLOCK_EBUSY;
@@ -55,7 +55,7 @@ int rlk_lock_acquire(struct rlk_lock *lock, uint64_t wait_ms)
 	return 0;
 }
 
-/* The clock may say so before the alarm does. */
+/* End the lease if the clock says that it is over: its alarm may not have fired yet. */
 static bool end_if_over(struct rlk_lock *lock, uint64_t now_us)
 {
 	uint64_t valid_us = atomic_load(&lock->valid_until_us);

@@ -34,9 +34,9 @@ struct rlk_vote_note {
 	uint8_t vote;	   /* enum redlock_vote */
 	uint8_t fence : 2; /* enum rlk_fence_word */
 	bool foreign : 1;  /* Its owner may be a client that notifies no other. */
-	bool left_out : 1; /* It had too much to do when it was to be joined. */
+	bool left_out : 1; /* The node was too busy for the lock to join its queue. */
 	bool failed : 1;   /* It answered with an error, or must not vote. */
-	uint16_t rank;	   /* So many are ahead in the queue. */
+	uint16_t rank;	   /* The position in the node's queue. */
 	uint32_t rtt_us;
 	union {
 		int64_t remaining_ms; /* If the fencing token is fine. */
@@ -75,12 +75,12 @@ struct rlk_acquiring {
 	uint32_t may_notify;	     /* Nodes that refused, and may notify us yet. */
 	uint32_t notified;	     /* Nodes that have notified us. */
 	uint8_t probe_node;
-	bool probe_first;	     /* The last round began with the probe node... */
-	bool probe_open;	     /* ...which has not answered yet: the others are not asked. */
-	uint8_t false_notifications; /* So often a notification came to nothing. */
+	bool probe_first;	     /* The last round began with the probe node. */
+	bool probe_open;	     /* It has not answered, so no other node is asked yet. */
+	uint8_t false_notifications; /* Notifications that came to nothing. */
 	uint8_t fence_retries;	     /* Attempts repeated at once for another fencing token. */
 	bool retries;		     /* The first attempt is over. */
-	bool left_queues;	     /* Those of the nodes: a vote is next. */
+	bool left_queues;	     /* It has left the nodes' queues: a vote is next. */
 	bool preferred;		     /* Came back at once, with most votes of a split. */
 	bool awaits_admission;	     /* Other locks want to ask, too: admission.c. */
 	int8_t last_status;	     /* Of the last attempt that was lost. */
@@ -90,20 +90,20 @@ struct rlk_acquiring {
 struct rlk_holding {
 	uint64_t hold_until_us; /* The longest time to hold. */
 	uint64_t renew_us;	/* RLK_NEVER: not to be renewed. */
-	uint64_t warned_of_us;	/* The end that at-risk was told of: once for each. */
+	uint64_t warned_of_us;	/* The end for which at-risk was reported. */
 	uint64_t copies_us;	/* Nodes without our key are asked again then; 0: no more. */
-	uint8_t copy_rounds;	/* So often that was done. */
+	uint8_t copy_rounds;	/* How often they were asked. */
 };
 
-/* A client may have a hundred thousand of them, most of which wait: they are small. What an answer
- * is about lies together at the end, beside the votes: with a thousand locks under way, each line
- * of memory more is a long wait. */
+/* A client may have a hundred thousand locks, most of which wait, so a lock is small. The members
+ * that an answer needs lie together at the end, beside the votes: with a thousand locks under way,
+ * each further cache line is a miss. */
 struct rlk_lock {
 	/* Callbacks that are due: events.c. */
 	const struct rlk_lock_user *user;
 	struct rlk_lock *next_event;
 	uint8_t events;
-	uint8_t delivered; /* Of those, taken up and not told yet. */
+	uint8_t delivered; /* Events that are being delivered, and not told yet. */
 	int8_t status[RLK_EVENT_KINDS];
 	bool in_events, freed, delivering;
 
@@ -174,8 +174,8 @@ void rlk_lock_end(struct rlk_lock *lock, int status);
 /* End, and call gone() when all events have been delivered. */
 void rlk_lock_free(struct rlk_lock *lock);
 
-/* The answers to the requests behind @request are next: what they are about is fetched from memory
- * meanwhile. With a thousand locks under way that is most of the time of an answer. */
+/* Prefetch the locks and attempts of the next requests, whose answers come next. With a thousand
+ * locks under way, cache misses are most of the time of an answer. */
 static inline void rlk_lock_look_ahead(const struct rlk_request *request)
 {
 	const struct rlk_request *next = request->next;
@@ -185,13 +185,13 @@ static inline void rlk_lock_look_ahead(const struct rlk_request *request)
 	if (next == NULL || rlk_is_look((enum rlk_op)next->op)) {
 		return; /* Of no lock. */
 	}
-	lock = ((const struct rlk_attempt *)next->asker)->owner; /* Fetched the last time. */
+	lock = ((const struct rlk_attempt *)next->asker)->owner; /* Prefetched by the last call. */
 	if (lock != NULL) {
 		__builtin_prefetch(&lock->round);
 		__builtin_prefetch(&lock->votes[next->node]);
 	}
 	if (next->next != NULL) {
-		attempt = (const struct rlk_attempt *)next->next->asker; /* Or something else. */
+		attempt = (const struct rlk_attempt *)next->next->asker; /* Or a survey. */
 		__builtin_prefetch(attempt);
 		__builtin_prefetch(&attempt->claims[next->next->node]);
 	}

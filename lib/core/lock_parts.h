@@ -1,7 +1,7 @@
 /* lock_parts.h - what the files of the lock share with each other, and with no other file.
  *
  * Calls go down: lock.c; steps.c; acquire.c and lease.c; node_queue.c and copies.c; fence.c;
- * votes.c and events.c. What lies above a file, the file returns as the next step. */
+ * votes.c and events.c. A file never calls one above it: it returns the next step instead. */
 #ifndef RLK_LOCK_PARTS_H
 #define RLK_LOCK_PARTS_H
 
@@ -27,7 +27,7 @@ static inline void rlk_queue_remove(struct rlk_queue *queue, struct rlk_lock *lo
 enum rlk_next {
 	RLK_STAY,
 	/* While it wants the lease: */
-	RLK_WANT,	     /* The user does: wait behind another lock of this client, or try. */
+	RLK_WANT,	     /* Wait behind another lock of this client, or try. */
 	RLK_TRY,	     /* Begin an attempt, as soon as not too many locks do. */
 	RLK_TRY_AGAIN,	     /* At once: the attempt was lost for this status, and by bad luck. */
 	RLK_TRY_OTHER_FENCE, /* At once, with another fencing token. */
@@ -84,25 +84,26 @@ bool rlk_event_is_due(const struct rlk_lock *lock, enum rlk_event news);
 void rlk_event_end(struct rlk_lock *lock);
 
 /* copies.c: set missing copies of the key. */
-/* Holding has just begun, or a renewal has ended: lock->holding.copies_us says when. */
+/* Plan the first try, after the lease was won or a renewal has ended: sets holding.copies_us. */
 void rlk_copies_begin(struct rlk_lock *lock, uint64_t now_us);
-/* An answer that came after that. Returns whether it was a refusal, or none, and
- * lock->holding.copies_us says something. */
+/* Note an answer that came after that. True: the node may lack the key, and holding.copies_us has
+ * the time of the next try. */
 bool rlk_copies_heard(struct rlk_lock *lock, unsigned node, const struct rlk_answer *answer);
 /* Nodes that have not said that they have the key, and may have it yet. */
 uint32_t rlk_copies_missing(const struct rlk_lock *lock);
-/* Ask, and say when next. */
+/* Ask these nodes, and plan the next try. */
 void rlk_copies_set(struct rlk_lock *lock, uint64_t now_us);
 
 /* fence.c: fencing tokens. */
 uint64_t rlk_fence_propose(struct rlk_cluster *cluster);
-/* A node grants none below that: so that the next lease has its vote, too. */
+/* Note a node's floor, so that the next lease gets that node's vote, too. */
 void rlk_fence_note_floor(struct rlk_cluster *cluster, uint64_t floor);
-/* The node has granted @fence, which is above that of the lease: it can only block from now on. */
+/* The node has granted @fence, which is above that of the lease: from now on our key there keeps
+ * other clients out, but is no vote. */
 void rlk_fence_blocks(struct rlk_lock *lock, unsigned node, uint64_t fence);
 void rlk_fence_refused(struct rlk_lock *lock, unsigned node, const struct rlk_request *request,
 		       const struct rlk_answer *answer);
-/* The lease is had: whatever is proposed later is above its token. */
+/* The lease is won: all later proposals are above its fencing token. */
 void rlk_fence_won(struct rlk_lock *lock);
 bool rlk_fence_is_open(const struct rlk_lock *lock);
 bool rlk_fence_mend(struct rlk_lock *lock);
@@ -125,12 +126,12 @@ void rlk_acquire_drop_query(struct rlk_lock *lock);
 /* lease.c: a lease that is held. */
 /* A quorum has granted it. */
 void rlk_lease_begin(struct rlk_lock *lock, uint64_t now_us);
-/* Is that much of a lease worth being handed over to @lock as it is? */
+/* Is @left_us long enough to hand a lease over to @lock without a renewal? */
 bool rlk_lease_is_long_enough(const struct rlk_lock *lock, uint64_t left_us);
 struct rlk_step rlk_lease_alarm(struct rlk_lock *lock, uint64_t now_us);
 /* Ask every node to lengthen our key. */
 void rlk_lease_renew(struct rlk_lock *lock);
-/* The same for an answer to a renewal or a release, and for its votes. */
+/* What an answer to a renewal or a release means as a vote, and what the votes lead to. */
 void rlk_lease_heard(struct rlk_lock *lock, unsigned node, const struct rlk_request *request,
 		     const struct rlk_answer *answer);
 struct rlk_step rlk_lease_decide(struct rlk_lock *lock);
@@ -139,9 +140,9 @@ void rlk_lease_note_missing(struct rlk_lock *lock, unsigned node, const struct r
 			    const struct rlk_answer *answer);
 /* A quorum has lengthened it: give it its new end, or say why that does not count. */
 struct rlk_step rlk_lease_prolong(struct rlk_lock *lock, uint64_t now_us);
-/* It goes on, with a new end... */
+/* The lease goes on with a new end. */
 void rlk_lease_go_on(struct rlk_lock *lock, uint64_t now_us);
-/* ...or with the old one. */
+/* The lease goes on with its old end. */
 void rlk_lease_not_renewed(struct rlk_lock *lock, int status);
 /* Ask every node that may have our key to release it. */
 void rlk_lease_release(struct rlk_lock *lock);
@@ -164,7 +165,7 @@ struct rlk_step rlk_node_queue_notified(struct rlk_lock *lock, unsigned node,
 void rlk_node_queue_confirm(struct rlk_lock *lock);
 /* The node refused in such a round: may it notify us yet, which would change its vote? */
 bool rlk_node_queue_may_notify_yet(struct rlk_lock *lock, unsigned node);
-/* No: what was refused until now is refused. */
+/* The time for such notifications is over: all refusals so far are final. */
 void rlk_node_queue_patience_over(struct rlk_lock *lock);
 
 #endif

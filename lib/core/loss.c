@@ -14,14 +14,14 @@
  * A node that restarted and forgot the key is another matter: its restart guard keeps other clients
  * out. So a lease outlives the restart of any number of nodes.
  *
- * Another client needs a quorum: of any list, where there are two. As long as all but a quorum less
- * one of the nodes have kept our key, no other client can have had the lease, and our key is set
+ * Another client needs a quorum: of any list, where there are two. As long as the nodes that have
+ * lost our key are fewer than a quorum, no other client can have had the lease, and our key is set
  * again where it is absent. Otherwise the lease is *taken*: nothing of it is renewed, set again or
  * handed over any more, and it stands to its end.
  *
- * That an absent key is there again says nothing of the time between. So once a key was deleted,
- * the votes of such nodes count in a renewal only beside those of the nodes that have kept theirs;
- * and a node has kept it again when a later renewal was won that found it there. */
+ * A key that was set again proves nothing about the time in which it was absent. So once a key was
+ * deleted, a renewal also needs enough nodes that have never lost it. A node counts among those
+ * again after a later renewal was won that found the key there. */
 #include "loss.h"
 
 #include "cluster.h"

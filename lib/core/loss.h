@@ -6,11 +6,11 @@
 
 /* The node has granted our key, which must still be there. */
 bool rlk_loss_is_granted(const struct rlk_attempt *attempt, unsigned node, uint64_t now_us);
-/* It says that our key is not there. */
+/* The node says that our key is not there. */
 void rlk_loss_missing(struct rlk_attempt *attempt, unsigned node);
 /* As far as is known, it has had our key all the time; or no key was deleted. */
 bool rlk_loss_had_key(const struct rlk_attempt *attempt, unsigned node);
-/* May another client have had the lease? Then it is so for good. */
+/* May another client have had the lease? Once true, this stays true. */
 bool rlk_loss_is_taken(struct rlk_attempt *attempt);
 /* Have enough of the nodes in @granted never lost our key, so that no other client can have had a
  * quorum? */

@@ -17,7 +17,7 @@ struct rlk_names {
 	struct rlk_name *few[RLK_NAMES_FEW];
 };
 
-/* The record of this resource: one that is known, and then @name is let go of, or @name itself.
+/* Returns the one record of this resource: a known one, and then @name is dropped, or else @name.
  * Takes over the reference to @name. */
 struct rlk_name *rlk_name_intern(struct rlk_cluster *cluster, struct rlk_name *name);
 /* The next record after @after (NULL: the first) whose hash ends in @hash, or NULL. */

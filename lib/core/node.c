@@ -24,7 +24,8 @@
 #include "sort.h"
 #include "validity.h"
 
-/* A connection that has lasted so long was not one that the server accepted only to close it. */
+/* A connection that has lasted this long has worked: the server did not just accept and close
+ * it. */
 #define PROVEN_US 500000
 /* How long a healthy node may take: four round trips, but at least this, on a busy machine. */
 #define PATIENCE_MIN_US 20000
@@ -102,7 +103,7 @@ static void detach(struct rlk_node *node, struct rlk_request *request)
 	node->in_flight--;
 }
 
-/* The last word on a request. */
+/* Give the request its final answer, and free it. */
 static void finish(struct rlk_node *node, struct rlk_request *request,
 		   const struct rlk_answer *answer)
 {
@@ -146,9 +147,9 @@ bool rlk_node_may_vote(const struct rlk_node *node, uint64_t now_us)
 }
 
 /* For a client that has just begun, the first connections take longer than answers do: names are
- * looked up, and each connection costs several round trips. What it asks waits for them, for as
- * long as connecting may take. But once a quorum is there, the other nodes have no more time than
- * that for an answer: one that is dead must cost nothing. */
+ * looked up, and each connection costs several round trips. So its requests wait for as long as
+ * connecting may take. But once a quorum is connected, the other nodes get only the node timeout: a
+ * dead node must cost nothing. */
 static uint64_t first_deadline_us(const struct rlk_node *node, uint64_t asked_us)
 {
 	const struct rlk_config *config = &node->cluster->config;
@@ -227,7 +228,8 @@ unsigned rlk_node_withdraw(struct rlk_node *node, struct rlk_asker *asker, bool 
 	return withdrawn;
 }
 
-/* It answers: it is trusted again once nothing is late any more, else it has more time. */
+/* A suspect node has answered. It is trusted again if no other request is late; else it gets more
+ * time before its connection is dropped. */
 static void note_progress(struct rlk_node *node, const struct rlk_request *answered,
 			  uint64_t now_us)
 {
@@ -274,7 +276,7 @@ void rlk_node_answer(struct rlk_node *node, struct rlk_request *request,
 	note_refusal(node, (enum rlk_op)request->op, answer);
 	if (answer->kind == RLK_ERROR) {
 		node->counts.errors++;
-		/* Why it is barred matters more than what comes of it. */
+		/* Keep the reason why the node is barred: it explains this error. */
 		if (!node->barred) {
 			snprintf(node->error, sizeof node->error, "%.*s", (int)answer->text_len,
 				 answer->text);
@@ -294,7 +296,8 @@ void rlk_node_connect(struct rlk_node *node)
 	node->cluster->ports->connect(node->cluster->world, node->index);
 }
 
-/* Is it the one that makes a quorum, for the first time? Then the others have less time. */
+/* Note when a quorum is connected for the first time. The other nodes have less time from then
+ * on. */
 static void note_ready(struct rlk_cluster *cluster, uint64_t now_us)
 {
 	uint32_t met = 0;
@@ -471,7 +474,7 @@ const char *rlk_node_why_log_in_anew(const struct rlk_node *node, uint64_t now_u
 	if (node->suspect && drop_us(node) <= now_us) {
 		return "no answer; connecting again";
 	}
-	/* Excluded for what it was when it logged in: look whether it still is. */
+	/* The node was barred at its log-in: log in anew to see whether the reason still holds. */
 	return node->look_again_us <= now_us ? node->error : NULL;
 }
 

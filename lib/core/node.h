@@ -24,7 +24,7 @@ struct rlk_request {
 	uint8_t place; /* In its block: pool.h. */
 	bool sent : 1;
 	bool again : 1; /* The driver has sent it a second time. */
-	bool late : 1;	/* Told to be silent; the answer, if any, only settles. */
+	bool late : 1;	/* Reported as silent: an answer only says whether the key is set. */
 };
 
 /* What asks a node: an attempt, or a survey. For each request that rlk_node_ask() accepted, heard()
@@ -69,7 +69,7 @@ struct rlk_enrolment {
 	bool durable;	      /* Writes every change to disk before it answers. */
 	bool enrolled;	      /* The next two are known. */
 	uint64_t node_now_us; /* Its clock at enrolment. */
-	uint64_t born_us;     /* Its clock when this incarnation began. */
+	uint64_t born_us;     /* Its clock when it began to keep its data. */
 };
 
 #define RLK_RUN_ID_MAX 64
@@ -80,8 +80,8 @@ struct rlk_node {
 	unsigned index;
 	enum rlk_node_state state;
 	bool fresh;	   /* The first connection is under way: asking may wait for it. */
-	bool suspect;	   /* Silent for longer than the timeout: not asked, not waited for. */
-	bool barred;	   /* Must not vote: see error. */
+	bool suspect;	   /* Did not answer in time: not asked, not waited for. */
+	bool barred;	   /* Must not vote on this connection: error says why. */
 	bool is_duplicate; /* Barred since another node is the same server. */
 	unsigned same_as;  /* That one. */
 	bool durable;
@@ -95,22 +95,22 @@ struct rlk_node {
 	struct rlk_request *first_awaited; /* The first that is not late. */
 	struct rlk_block *block;	   /* Has room for the next ones, or NULL. */
 	unsigned in_flight;
-	struct rlk_claim *debts; /* Keys that it must give up. */
+	struct rlk_claim *debts; /* Its pending releases: attempt.h. */
 	unsigned debt_count;
 	uint64_t sweep_us, sweep_pause_us; /* When to ask for debts again. */
 	uint64_t reconnect_us;
 	uint64_t leaves_us;	/* It is in no list any more: change.c. Else RLK_NEVER. */
-	bool left;		/* Nothing has to do with it any more. */
+	bool left;		/* It has left: no lock refers to it, and its place is free. */
 	uint64_t look_again_us; /* Barred: when to log in anew. */
 	struct rlk_retry reconnect;
 	enum rlk_subscription subscription;
-	bool joins_when_trusted; /* It may notify us again, but was suspect then: no lock joined. */
+	bool joins_when_trusted; /* Suspect when it subscribed: locks join once it answers. */
 	uint64_t join_us; /* Locks that could not join its queue try again then; or RLK_NEVER. */
-	uint64_t no_queue_until_us; /* It refused us in its queue. */
+	uint64_t no_queue_until_us; /* It refused a join: not joined again before then. */
 	struct rlk_retry listen;
-	uint64_t listen_us;	 /* When to listen again. */
-	bool tells_time;	 /* The next one is known. */
-	uint64_t clock_ahead_us; /* Of ours, modulo 2^64. */
+	uint64_t listen_us;	 /* When to subscribe again. */
+	bool tells_time;	 /* clock_ahead_us is known. */
+	uint64_t clock_ahead_us; /* Its clock less ours, modulo 2^64. */
 	struct rlk_timer alarm;
 	uint32_t rtt_us;
 	struct rlk_node_counts counts;
@@ -119,7 +119,7 @@ struct rlk_node {
 	char error[RLK_NODE_ERROR_MAX];	       /* Why it cannot vote, or its last error. */
 	char past_error[RLK_NODE_ERROR_MAX];   /* The one before it logged in anew. */
 	char no_queue_why[RLK_NODE_ERROR_MAX]; /* Why no client can wait in its queue. */
-	/* Why it has not set a lock's key when it was last asked to; "": it would have. */
+	/* The error with which it last refused to set a lock's key; "": it did not refuse. */
 	char refusal[RLK_NODE_ERROR_MAX];
 };
 
@@ -145,7 +145,7 @@ enum rlk_answer_kind rlk_node_ask(struct rlk_node *node, struct rlk_asker *asker
  * called for them. Returns how many; @would_set: one of them would have been the first to set the
  * key. */
 unsigned rlk_node_withdraw(struct rlk_node *node, struct rlk_asker *asker, bool *would_set);
-/* From the driver. @came_us: the clock when the answer was read, or not long after; for the books
+/* From the driver. @came_us: the clock when the answer was read, or not long after; for statistics
  * only. */
 void rlk_node_answer(struct rlk_node *node, struct rlk_request *request,
 		     const struct rlk_answer *answer, uint64_t came_us);

@@ -17,10 +17,10 @@
  * it notifies us; its refusal is final when our patience is over.
  *
  * A notification may be lost, wrong, or a lie. Without one, the client joins again when the other
- * lease must be over. After one that came to nothing, the client believes a quorum of them at once,
- * and fewer in growing pauses: then it joins again, to hear what all nodes say. But not every node
- * that votes has a queue for us. Where such nodes and those that keep the key are a quorum, nothing
- * short of a vote can tell, so there is one.
+ * lease must be over. After a notification that came to nothing, the client confirms at once only
+ * if a quorum notifies it. If fewer do, it waits for a growing pause, and then joins again to hear
+ * all nodes. But not every node that votes has a queue for us. Where such nodes and those that keep
+ * the key are a quorum, nothing short of a vote can tell, so there is one.
  *
  * Notifications come on a second connection to each node, which is opened when a lock wants to wait
  * in a queue for the first time, and again whenever it breaks. Without it the node cannot notify
@@ -39,17 +39,17 @@
 /* When a lease ends without a release, the clients in the queue do not come all at once. */
 #define RANK_US 25000
 #define RANK_MOST_US 15000000
-/* After a notification that came to nothing, the next one is looked after in twice of this; up
- * to... */
+/* After a false notification, the next one is followed up after this time, doubled for each false
+ * one, at most MISLED_MOST times. */
 #define MISLED_US 10000
 #define MISLED_MOST 7
-/* How long the other lease lasts is not known. */
+/* The wait before a new look, if it is not known how long the other lease lasts. */
 #define UNKNOWN_US 1000000
 /* A node that refuses us in its queue is asked for it again after this. */
 #define NO_LINE_US 10000000
 /* A node that had too much to do to be joined is tried again after this. */
 #define JOIN_AGAIN_US 100000
-/* A node keeps the key for us so long: enough to come and take it, on a busy machine, too. */
+/* How long a node reserves the key for us: enough to confirm, even on a busy machine. */
 #define KEEP_MIN_MS 100
 #define KEEP_MAX_MS 1000
 
@@ -116,7 +116,8 @@ static bool enough_notify(const struct rlk_cluster *cluster)
 
 /* ---- Joining --------------------------------------------------------------------------------- */
 
-/* Since when it has waited, by a clock that all clients share: that of the node in the middle. */
+/* Since when the lock has waited, by a clock that all clients share: the median of the nodes'
+ * clocks. */
 static uint64_t since_us(const struct rlk_lock *lock)
 {
 	const struct rlk_cluster *cluster = lock->cluster;
@@ -199,8 +200,9 @@ bool rlk_node_queue_is_open(const struct rlk_lock *lock)
 {
 	struct rlk_cluster *cluster = lock->cluster;
 
-	/* Under a caller's own token a notification could be meant for an earlier attempt; a client
-	 * that is notified has one key kept for it; readers go in together. */
+	/* These locks poll. Under a program's own token a notification could be meant for an
+	 * earlier attempt; a node reserves only one key, not several; and readers go in
+	 * together. */
 	if (lock->acquiring.deadline_us == 0 || cluster->config.in_pauses ||
 	    lock->config.token_len > 0 || rlk_is_several(lock->name) || lock->config.shared) {
 		return false;
@@ -225,7 +227,8 @@ static struct rlk_step leave_queues(const struct rlk_lock *lock)
 	return rlk_step(RLK_BACK_OFF, 0);
 }
 
-/* Nodes that can vote, and in whose queue the lock is not: they may be free without a word. */
+/* Nodes that can vote, and in whose queue the lock is not: they may be free without notifying
+ * us. */
 static uint32_t not_joined(const struct rlk_lock *lock)
 {
 	uint64_t now_us = rlk_now(lock->cluster);
@@ -288,7 +291,7 @@ void rlk_node_subscribed(struct rlk_node *node)
 	node->subscription = RLK_SUBSCRIBED;
 	node->no_queue_why[0] = '\0';
 	rlk_retry_reset(&node->listen);
-	/* Not asked before it answers again; and what it answers then may be older than this. */
+	/* A suspect node is not asked: the locks join once it answers again. */
 	node->joins_when_trusted = node->suspect;
 	/* Notifications that it sent before did not reach us. */
 	join_all(node, rlk_now(node->cluster));
@@ -296,8 +299,8 @@ void rlk_node_subscribed(struct rlk_node *node)
 
 /* ---- In the queue ---------------------------------------------------------------------------- */
 
-/* How many are ahead, as the node in the middle has it; and do most nodes say that the holder may
- * be a client that notifies no other? A single node that says anything else changes neither. */
+/* The lock's position in the queue, as the median of the nodes. @foreign: most nodes say that the
+ * holder may notify no client. A single node that says anything else changes neither. */
 static unsigned rank_of(const struct rlk_lock *lock, bool *foreign)
 {
 	uint64_t ranks[RLK_NODES_MAX];
@@ -322,9 +325,9 @@ static uint64_t look_after_call_us(const struct rlk_lock *lock)
 			 (uint64_t)MISLED_US << lock->acquiring.false_notifications);
 }
 
-/* A holder that follows another protocol releases without a notification. So the first in the queue
- * looks for itself, and those behind it do the less often the further behind they are: it may have
- * given up, or died. */
+/* A holder that follows another protocol releases without a notification. So the first client in
+ * the queue polls. The clients behind it poll too, since the first may have given up or died, but
+ * less often the further back they are. */
 static uint64_t look_us(const struct rlk_lock *lock, unsigned rank)
 {
 	uint64_t most_us = (rank + 1) * rlk_us(lock->cluster->config.retry_max_ms);
@@ -368,7 +371,8 @@ static void plan(struct rlk_lock *lock)
 	}
 	at_us = rlk_later(now_us, rlk_later(free_us, later_us));
 	after_call = lock->acquiring.notified != 0 && look_after_call_us(lock) < at_us;
-	at_us = after_call ? look_after_call_us(lock) : at_us; /* It came before the answers. */
+	/* A node notified us before the answers came. */
+	at_us = after_call ? look_after_call_us(lock) : at_us;
 	/* More answers can only make it sooner; and so can a notification. */
 	if (lock->alarm.at_us == lock->round.until_us || at_us < lock->alarm.at_us) {
 		lock->acquiring.false_notifications =
@@ -379,8 +383,8 @@ static void plan(struct rlk_lock *lock)
 	}
 }
 
-/* Believe it at once, unless a notification has come to nothing: then a quorum of them, or look
- * after a while. */
+/* A node has reserved the key: confirm at once. After a false notification, confirm only if a
+ * quorum has notified us, and else look again after a while. */
 static struct rlk_step consider(struct rlk_lock *lock)
 {
 	uint64_t at_us;
@@ -453,7 +457,7 @@ struct rlk_step rlk_node_queue_heard(struct rlk_lock *lock, unsigned node,
 void rlk_node_queue_confirm(struct rlk_lock *lock)
 {
 	lock->acquiring.notified = lock->acquiring.may_notify = 0;
-	/* So long for the releases to reach all the nodes. */
+	/* The time for the holder's release to reach all nodes. */
 	lock->acquiring.confirm_until_us =
 		rlk_later(rlk_now(lock->cluster), rlk_nodes_patience_us(lock->cluster));
 }
@@ -465,7 +469,8 @@ bool rlk_node_queue_may_notify_yet(struct rlk_lock *lock, unsigned node)
 	if (lock->acquiring.confirm_until_us == 0) {
 		return false;
 	}
-	if ((lock->acquiring.notified & bit) != 0) { /* While its refusal was on its way. */
+	if ((lock->acquiring.notified & bit) != 0) { /* It has notified us while its refusal was on
+						      * its way. */
 		lock->acquiring.notified &= ~bit;
 		rlk_votes_ask(lock, bit, RLK_OP_ACQUIRE, rlk_now(lock->cluster));
 	} else {
@@ -525,7 +530,7 @@ static struct rlk_step is_kept(struct rlk_lock *lock, unsigned node)
 		break;
 	case RLK_HELD:
 	case RLK_EXTENDING:
-		/* Not counted any more, but one node more that keeps others out. */
+		/* The vote is not needed any more, but one more node keeps other clients out. */
 		if (lock->attempt->claims[node].state != RLK_CLAIM_SET) {
 			rlk_attempt_ask(lock->attempt, node, RLK_OP_ACQUIRE, 0,
 					rlk_now(lock->cluster));
@@ -546,7 +551,7 @@ struct rlk_step rlk_node_queue_notified(struct rlk_lock *lock, unsigned node,
 		return is_kept(lock, node);
 	}
 	if (lock->state == RLK_WAITING) {
-		/* Nor can a node that notifies us again and again make us ask all the time. */
+		/* A node that notifies us again and again must not make us ask all the time. */
 		earliest_us =
 			rlk_later(lock->round.start_us, rlk_us(lock->attempt->ticket.keep_ms));
 		at_us = rlk_later(rlk_now(lock->cluster), rlk_us(call->in_ms));

@@ -6,18 +6,18 @@
 
 /* A notification from a node. */
 struct rlk_notification {
-	bool yours;	    /* The node keeps the key for us; else: we are next in the queue... */
+	bool yours;	    /* The key is reserved for us; else we are next in the queue. */
 	uint32_t name, seq; /* The end of the name's hash, and the ticket: as we gave them. */
-	uint32_t in_ms;	    /* ...and may look after this, if no notification came by then. */
+	uint32_t in_ms;	    /* If we are next: when to look, unless a notification comes first. */
 };
 
 /* From the driver. */
 void rlk_node_notified(struct rlk_cluster *cluster, unsigned node,
 		       const struct rlk_notification *call);
-/* The node's notifications are heard from now on. */
+/* The client is subscribed at the node from now on. */
 void rlk_node_subscribed(struct rlk_node *node);
-/* They are not, or not any more. @for_good: the node does not allow it, on this connection. @why:
- * in words, or NULL. */
+/* The subscription has failed or ended. @for_good: the node does not allow it on this connection.
+ * @why: in words, or NULL. */
 void rlk_node_unsubscribed(struct rlk_node *node, bool for_good, const char *why);
 
 /* Subscribe at a node that is up, if any lock wants to be notified. */

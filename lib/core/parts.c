@@ -1,8 +1,8 @@
 /* parts.c - several resources in the bytes of one name.
  *
- * Each has its length in front, so that no two sets have the same bytes; and
- * they stand in an order that does not depend on the order of the caller. So all that
- * goes by name (the line of a client's locks, handing on, debts) goes by set. */
+ * Each has its length in front, so that no two sets have the same bytes; and they stand in an order
+ * that does not depend on the order of the caller. So all that goes by name (the local queue,
+ * handovers, pending releases) goes by set. */
 #include "parts.h"
 
 #include <string.h>

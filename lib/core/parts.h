@@ -1,4 +1,4 @@
-/* parts.h - the resources behind one name: one, or several that are had all or none. */
+/* parts.h - the resources behind one name: one, or several that are locked all or none. */
 #ifndef RLK_PARTS_H
 #define RLK_PARTS_H
 

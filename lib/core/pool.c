@@ -1,8 +1,8 @@
-/* pool.c - memory of requests and attempts is used again, and after a crowd freed.
+/* pool.c - reuse the memory of requests and attempts, and free it after a burst.
  *
  * A client that has released ten thousand locks at once had fifty thousand requests under way, and
- * will hardly need them all again. So as long as there is more than a little, what is to spare
- * beyond that is looked at every second, and freed in portions. */
+ * will hardly need them all again. So while the pool is large, a timer looks at it every second,
+ * and frees unused pieces in portions. */
 #include "pool.h"
 
 #include <limits.h>
@@ -10,11 +10,11 @@
 #include "cluster.h"
 #include "validity.h"
 
-/* So many pieces of each kind stay. */
+/* This many pieces of each kind stay. */
 #define BLOCKS_KEPT 32
 #define ATTEMPTS_KEPT 256
 #define POOL_LOOK_US 1000000
-/* At most so many are freed at once; if there are more, soon again. */
+/* At most this many are freed at once; the next portion follows soon. */
 #define PORTION 2048
 #define POOL_SOON_US 50000
 
@@ -50,7 +50,7 @@ void *rlk_pool_take(struct rlk_cluster *cluster, struct rlk_spares *spares, size
 	return piece;
 }
 
-/* All but the first ones, which were used last, @most of them; returns how many. */
+/* Free at most @most unused pieces, but keep the @kept that were used last. Returns how many. */
 static unsigned trim(struct rlk_cluster *cluster, struct rlk_spares *spares, unsigned kept,
 		     unsigned most)
 {
@@ -76,7 +76,7 @@ static void on_alarm(struct rlk_timer *timer, uint64_t now_us)
 	unsigned blocks, attempts;
 
 	(void)now_us;
-	if (pool->has_grown) { /* The crowd is still here. */
+	if (pool->has_grown) { /* The burst is not over. */
 		pool->has_grown = false;
 		look_in(cluster, POOL_LOOK_US);
 		return;

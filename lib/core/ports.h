@@ -13,8 +13,9 @@
 #define RLK_NODES_MAX 32
 #define RLK_NEVER UINT64_MAX
 #define RLK_TOKEN_LEN 32
-/* What our own tokens are written in, four bits to a letter. No hexadecimal digits, as
- * other libraries have them: the release of such an owner notifies no client. */
+/* What our own tokens are written in, four bits to a letter. They differ from the hexadecimal
+ * digits of other libraries, so a waiting client can tell a holder whose release will not notify
+ * it. */
 #define RLK_TOKEN_LETTERS "ghijklmnopqrstuv"
 #define RLK_TOKEN_MAX 64
 
@@ -25,7 +26,7 @@ struct rlk_lock;
 enum rlk_op {
 	RLK_OP_ACQUIRE, /* Set the key if it is free. */
 	RLK_OP_EXTEND,	/* Lengthen the key's life if it is ours. */
-	RLK_OP_REPAIR,	/* Give the key back to a node that lost it. */
+	RLK_OP_REPAIR,	/* Set the key again on a node that lacks it. */
 	RLK_OP_ADVANCE, /* Lengthen it under another fencing token, if it is ours. */
 	RLK_OP_RELEASE, /* Delete the key if it is ours, or pass it on to the next client in the
 			   queue. */
@@ -61,22 +62,22 @@ struct rlk_name {
 	bool listed, passing;
 	uint8_t yields;	 /* How often its client has made room for others. */
 	bool contended;	 /* Other clients waited for it when we last heard of it. */
-	int8_t why;	 /* The keeper has lost its last attempt so; 0: won, or none yet. */
-	uint8_t several; /* So many resources, all or none: parts.h; 0: it is one. */
+	int8_t why;	 /* The status of the keeper's last lost attempt; 0: won, or none yet. */
+	uint8_t several; /* The number of resources, if there are several: parts.h. Else 0. */
 	/* The locks of this client that want it: local_queue.c. */
-	unsigned turns;		  /* How often it has passed to the next of them... */
-	uint64_t kept_since_us;	  /* ...since then. */
-	struct rlk_lock *keeper;  /* Holds it or tries for it. */
-	struct rlk_queue waiting; /* For the keeper's end. */
+	unsigned turns;		  /* How often it has passed to the next of them. */
+	uint64_t kept_since_us;	  /* When the count of turns began. */
+	struct rlk_lock *keeper;  /* The one lock that holds it or tries for it. */
+	struct rlk_queue waiting; /* The locks behind the keeper. */
 	size_t len;
 	char bytes[]; /* NUL-terminated for convenience; may hold NULs. */
 };
 
-/* A place in the queues of the nodes. It has a number: 0 is none. */
+/* A *ticket*: the place of a lock in the queues of the nodes. seq is its number; 0: no ticket. */
 struct rlk_ticket {
-	uint64_t since_us; /* They come in this order; by the nodes' clocks. */
+	uint64_t since_us; /* Orders the queue; by the nodes' clocks. */
 	uint32_t seq;
-	uint16_t keep_ms; /* How long a node keeps the key for us, once it has called us. */
+	uint16_t keep_ms; /* How long a node reserves the key once it has notified us. */
 };
 
 /* What INSPECT is about. */
@@ -92,7 +93,7 @@ struct rlk_command {
 	const char *token;
 	size_t token_len;
 	uint32_t ttl_ms;
-	uint32_t longest_ms; /* A key under this token may have been set for so long. */
+	uint32_t longest_ms; /* The longest TTL that a key with this token may have got. */
 	uint64_t fence;	     /* Fencing token to store; 0: no fencing. */
 	struct rlk_ticket ticket;
 	const char *caller; /* The client to notify. */
@@ -126,8 +127,8 @@ struct rlk_answer {
 	bool held;	      /* INSPECT: the key is there; text is its owner. Else any text. */
 	bool passed;	      /* RELEASE: the key went to the next client in the queue. */
 	bool foreign;	      /* JOIN: the owner may be a client that notifies no other. */
-	uint32_t rank;	      /* JOIN: so many are ahead in the queue. */
-	int32_t in_line;      /* INSPECT: so many wait in the queue; -1: not known. */
+	uint32_t rank;	      /* JOIN: the position in the queue. */
+	int32_t in_line;      /* INSPECT: the length of the queue; -1: not known. */
 	int64_t remaining_ms; /* -1: unknown, or for ever. */
 	uint64_t fence;
 	const char *text;
@@ -151,7 +152,7 @@ struct rlk_ports {
 	/* A node that is up is silent: find out whether it is the connection alone, and if so, end
 	 * it in rlk_node_down(). May be NULL. */
 	void (*doubt)(void *world, unsigned node);
-	/* Begin to listen to a node that is up; ends, later, in rlk_node_subscribed() or
+	/* Begin to subscribe at a node that is up; ends, later, in rlk_node_subscribed() or
 	 * rlk_node_unsubscribed(). Over when the node's connection goes. */
 	void (*listen)(void *world, unsigned node);
 	/* Send what rlk_request_describe() says; ends, later, in rlk_node_answer() unless the

@@ -105,7 +105,8 @@ static inline uint32_t rlk_round_open_votes(const struct rlk_round *round)
 	return rlk_lists_nodes(&round->lists) & ~(round->yes | round->no | round->fault);
 }
 
-/* Lost, with some nodes silent and others refusing, and not clear yet which it is for. */
+/* The round is lost, with some nodes silent and others refusing. Is it still open whether
+ * contention or an outage is the reason? */
 static inline bool rlk_round_is_open(const struct rlk_round *round)
 {
 	return round->verdict == RLK_REFUSED && round->fault != 0 &&

@@ -155,8 +155,8 @@ static void leave_attempt(struct rlk_lock *lock)
 
 /* ---- The next lock of this client ------------------------------------------------------------ */
 
-/* Not by recursion: a lock that fails at once makes room for the next one, and there may be
- * thousands. */
+/* Start the next lock of the local queue. This is a loop, not a recursion: a lock that fails at
+ * once makes room for the next one, and there may be thousands. */
 static void start_next(struct rlk_cluster *cluster, struct rlk_name *name)
 {
 	struct rlk_lock *next;
@@ -185,8 +185,8 @@ static void leave_local_queue(struct rlk_lock *lock)
 	start_next(lock->cluster, lock->name);
 }
 
-/* The lock had the lease. Another lock of this client may be trying for it, between two attempts.
- */
+/* The lock no longer has the lease. Wake another lock of this client that pauses between two
+ * attempts, or start the next waiter. */
 static void resource_is_free(struct rlk_lock *lock)
 {
 	struct rlk_lock *keeper = lock->name->keeper;
@@ -275,8 +275,9 @@ static bool wait_for_admission(struct rlk_lock *lock)
 	return true;
 }
 
-/* In the queue, if other clients are known to wait there; else by a vote. Also by a vote after it
- * has left the queue: a node that comes and goes could make it join and leave for ever. */
+/* Join the queues if other clients are known to wait there; else ask for votes. Also ask for votes
+ * just after leaving the queues: a node that comes and goes could make the lock join and leave for
+ * ever. */
 static struct rlk_step try_now(struct rlk_lock *lock)
 {
 	if (lock->state == RLK_WAITING) {
@@ -323,14 +324,14 @@ static struct rlk_step lose_attempt(struct rlk_lock *lock, int status)
 	lock->acquiring.probe_open = false;
 	lock->acquiring.last_status = (int8_t)status;
 	if (lock->name->keeper == lock) {
-		lock->name->why = lock->acquiring.last_status; /* For those behind. */
+		lock->name->why = lock->acquiring.last_status; /* For the local queue. */
 	}
 	lock->acquiring.false_notifications =
 		(uint8_t)(lock->acquiring.false_notifications +
 			  (was_notified && lock->acquiring.false_notifications == 0));
 	if (status == REDLOCK_EHELD && !was_notified && !is_wait_over(lock, now_us)) {
-		/* Before the keys of this attempt are released: so that each passes to the first
-		 * client in the queue, which may be this one. */
+		/* Join before the keys of this attempt are released, so that each key passes to the
+		 * first client in the queue, which may be this one. */
 		lock->name->contended = true;
 		queued = join_node_queue(lock);
 	}
@@ -352,7 +353,8 @@ static struct rlk_step lose_attempt(struct rlk_lock *lock, int status)
 	return rlk_step(RLK_STAY, 0);
 }
 
-/* A client that a node has notified keeps what the node keeps for it; any other begins anew. */
+/* A lock with a ticket keeps its attempt, and so the keys that are reserved for it. Any other lock
+ * begins a new attempt. */
 static struct rlk_step try_other_fence(struct rlk_lock *lock)
 {
 	if (lock->attempt->ticket.seq != 0) {
@@ -391,7 +393,7 @@ static void on_wait_alarm(struct rlk_lock *lock, uint64_t now_us)
 
 /* ---- From having the lease to its end -------------------------------------------------------- */
 
-/* Tell the user of the renewal that the user asked for, if that was so. */
+/* If the user asked for this renewal, report its outcome. */
 static void extend_is_over(struct rlk_lock *lock, int status)
 {
 	if (lock->user_extends) {
@@ -401,7 +403,7 @@ static void extend_is_over(struct rlk_lock *lock, int status)
 	}
 }
 
-/* The keys stay where another process may go on with the lease, or has it. */
+/* @keys_stay: do not release, since another process may go on with the lease, or has it. */
 static void stop_holding(struct rlk_lock *lock, bool keys_stay, int status)
 {
 	atomic_store(&lock->valid_until_us, 0); /* Before another party may be told. */
@@ -436,7 +438,7 @@ static struct rlk_step renew(struct rlk_lock *lock)
 	return decide(lock);
 }
 
-/* Not shown to be ours: delete nothing. */
+/* The lease was not shown to be ours: delete nothing. */
 static void stop_adopting(struct rlk_lock *lock)
 {
 	leave_attempt(lock);
@@ -506,7 +508,7 @@ static void released(struct rlk_lock *lock, int status)
 static void hold_at_once(struct rlk_lock *lock, uint32_t missing, uint64_t valid_us,
 			 uint64_t now_us)
 {
-	lock->attempt->fence = 0; /* The last holder's: two holders must not have the same. */
+	lock->attempt->fence = 0; /* Drop the last holder's: two holders must not have the same. */
 	rlk_votes_open(lock, now_us);
 	lock->round.no = missing & rlk_lists_nodes(&lock->round.lists);
 	lock->round.verdict = RLK_WON; /* No vote: answers to earlier questions mean nothing. */
@@ -530,7 +532,7 @@ static void hold_by_vote(struct rlk_lock *lock, uint64_t valid_us)
 		     ask_for_votes(lock, lock->config.fence ? RLK_OP_ADVANCE : RLK_OP_EXTEND));
 }
 
-/* False: no lock of this client can have it. */
+/* Hand the lease over to the next waiter. False: no lock of this client can have it. */
 static bool hand_over(struct rlk_lock *lock, uint64_t now_us)
 {
 	uint64_t valid_us = atomic_load(&lock->valid_until_us);
@@ -564,8 +566,8 @@ static bool hand_over(struct rlk_lock *lock, uint64_t now_us)
 
 /* ---- What the user asks for ------------------------------------------------------------------ */
 
-/* Between holding and not holding, or not told yet: neither extended nor released before that is
- * over. */
+/* Is the lock being acquired or released, or is its release not reported yet? Until that is over it
+ * can be neither extended nor released. */
 bool rlk_lock_is_in_transit(const struct rlk_lock *lock)
 {
 	return rlk_lock_wants(lock) || lock->state == RLK_RELEASING ||
@@ -587,7 +589,7 @@ static struct rlk_step want(struct rlk_lock *lock)
 	return waits && wait_for_admission(lock) ? rlk_step(RLK_STAY, 0) : new_round(lock);
 }
 
-/* No node was asked, and none will be on our behalf. */
+/* End the release of a lock that has handed its lease over: no node is asked for it. */
 static void handed_over(struct rlk_lock *lock)
 {
 	lock->cluster->counts.handed++;
@@ -607,7 +609,7 @@ static struct rlk_step release(struct rlk_lock *lock)
 		handed_over(lock);
 		return rlk_step(RLK_STAY, 0);
 	}
-	/* Release: not held from here on, whatever is told first. */
+	/* Release: the lock counts as not held from here on, before any event is reported. */
 	atomic_store(&lock->valid_until_us, 0);
 	extend_is_over(lock, REDLOCK_ECANCELED);
 	lock->state = RLK_RELEASING;

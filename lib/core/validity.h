@@ -8,8 +8,8 @@
 
 #include <stdint.h>
 
-/* Timers of event loops are coarse: what must not be late is done so much early. A lease that is
- * not longer than that is none. */
+/* Timers of event loops are coarse: what must not be late is done this much early. A lease with no
+ * more than this left counts as over. */
 #define RLK_EARLY_US 2000
 
 static inline uint64_t rlk_us(uint64_t ms)

@@ -152,8 +152,8 @@ void rlk_votes_note_ours(struct rlk_lock *lock, unsigned node, enum redlock_vote
 	}
 }
 
-/* Nodes that refuse the fencing token alone are no other owner. But where a lease that was handed
- * on is missing, another lock had it. */
+/* A refusal of the fencing token alone does not show another owner. A missing key does, in a lease
+ * that was handed over: another lock has had it. */
 int rlk_votes_why_refused(const struct rlk_lock *lock)
 {
 	unsigned i, held = 0;
@@ -204,15 +204,15 @@ uint64_t rlk_lock_backoff_us(struct rlk_lock *lock)
 	return pause_us;
 }
 
-/* A lock that waits behind another one of this client has asked no node: what did that one find?
- * But an outage may be over since, and then the other lock is what was in the way. */
+/* A lock in the local queue has asked no node, so it reports what the keeper found. But if that was
+ * an outage that is over now, it reports that the resource is held. */
 int rlk_votes_why_not_yet(const struct rlk_lock *lock)
 {
 	const struct rlk_cluster *cluster = lock->cluster;
 	bool enough = rlk_lists_agree(&cluster->lists, rlk_nodes_voters(cluster, rlk_now(cluster)));
 	int why = lock->name->why;
 
-	/* In the queue of the nodes, it has asked them when it joined, and not since. */
+	/* A lock in the nodes' queues has not asked them since it joined. */
 	if (lock->state == RLK_WAITING && !enough) {
 		return REDLOCK_ENOQUORUM;
 	}
@@ -234,7 +234,7 @@ bool rlk_votes_wait_for_rest(struct rlk_lock *lock)
 	if (rlk_round_open_votes(&lock->round) == 0) {
 		return false;
 	}
-	/* From the first time on; later ones would only put it off. */
+	/* Only the first call sets the time; later ones would put it off. */
 	if (until_us < lock->alarm.at_us) {
 		lock->round.until_us = until_us;
 		rlk_lock_wake_at(lock, until_us);
@@ -266,8 +266,8 @@ void rlk_votes_explain_outage(struct rlk_lock *lock)
 
 /* ---- Asking, and waiting for the answers ----------------------------------------------------- */
 
-/* Release: not what was granted, but what may be set, now or later. RLK_SILENT: it is asked, but
- * the round does not wait for it. */
+/* Release: ask wherever the key may be set, now or later, not only where it was granted.
+ * RLK_SILENT: the node is asked, but the round does not wait for it. */
 static enum rlk_answer_kind ask_release(struct rlk_lock *lock, unsigned node)
 {
 	const struct rlk_node *at = &lock->cluster->nodes[node];
@@ -320,7 +320,7 @@ uint32_t rlk_votes_ask(struct rlk_lock *lock, uint32_t nodes, enum rlk_op op, ui
 	return asked;
 }
 
-/* When what the lock waits for is over. */
+/* When the lock's wait or round ends. */
 static uint64_t over_us(const struct rlk_lock *lock)
 {
 	switch (lock->state) {

@@ -1,7 +1,7 @@
 /* votes.h - a lock's round: ask the nodes, and wait until their votes decide or the time is up.
  *
- * Acquiring, renewing and releasing have it in common. What an answer means, and what a verdict
- * leads to, is theirs. */
+ * Acquiring, renewing and releasing all use it. acquire.c and lease.c decide what an answer means,
+ * and what a verdict leads to. */
 #ifndef RLK_VOTES_H
 #define RLK_VOTES_H
 
@@ -28,7 +28,7 @@ void rlk_votes_note(struct rlk_lock *lock, unsigned node, enum rlk_vote ballot,
 /* The vote of a node that could not be asked, or did not answer. */
 void rlk_votes_note_failure(struct rlk_lock *lock, unsigned node, enum rlk_answer_kind kind,
 			    const struct rlk_request *request);
-/* How long the node's key lives; or it has no vote for so long. */
+/* Note how long the node's key lives, or how long the node does not vote. */
 void rlk_votes_note_remaining(struct rlk_lock *lock, unsigned node, int64_t remaining_ms);
 /* A node says in the round under way that the key is ours. If that is a vote for the lease, note
  * how long the key lives; returns whether it is. */
@@ -37,9 +37,9 @@ bool rlk_votes_count(struct rlk_lock *lock, unsigned node);
 void rlk_votes_note_ours(struct rlk_lock *lock, unsigned node, enum redlock_vote vote,
 			 const struct rlk_request *request);
 
-/* The round is lost, and others' refusals made it so: REDLOCK_EHELD, or REDLOCK_ENOQUORUM. */
+/* Why a round with the verdict RLK_REFUSED is lost: REDLOCK_EHELD or REDLOCK_ENOQUORUM. */
 int rlk_votes_why_refused(const struct rlk_lock *lock);
-/* What was in the way of a lock that waits until now, by the same words. */
+/* The same for a lock whose wait ends between two rounds. */
 int rlk_votes_why_not_yet(const struct rlk_lock *lock);
 /* How long until enough of the nodes that refused are free, if they said so; or RLK_NEVER. */
 uint64_t rlk_votes_free_again_us(const struct rlk_lock *lock);
