@@ -1,8 +1,8 @@
 /* client.c - wiring: nodes, links and locks on the caller's loop.
  *
- * One turn does all there is to do: tell the news, send what was queued. It runs before and after
- * the loop polls, so that whatever a phase of the loop caused leaves in one write for each node,
- * and no callback of the user ever runs inside hiredis. */
+ * One turn does all there is to do: make the callbacks that are due, send what was queued. It runs
+ * before and after the loop polls, so that whatever a phase of the loop caused leaves in one write
+ * for each node, and no callback of the user ever runs inside hiredis. */
 #include "client.h"
 
 #include <string.h>
@@ -14,7 +14,8 @@
 
 /* ---- Turning --------------------------------------------------------------------------------- */
 
-/* Also after callbacks, which may fork. */
+/* Check for a fork, and disown the client in the child. Call this after callbacks too, which may
+ * fork. */
 static bool is_forked(struct redlock_client *client)
 {
 	if (!rlk_is_forked(&client->process)) {
@@ -42,7 +43,7 @@ static bool turn(struct redlock_client *client)
 	return told;
 }
 
-/* Other threads that call meanwhile are refused. */
+/* While the loop sleeps, calls from other threads are refused. */
 static void fall_asleep(struct redlock_client *client)
 {
 	if (client->lets_loop_end) {
@@ -61,7 +62,8 @@ static void on_prepare(uv_prepare_t *prepare)
 	told = turn(client);
 	client->turning = false;
 	if (!client->stopped) {
-		/* Who turns the loop once to get a callback has got it: do not sleep on it. */
+		/* After a callback, do not sleep: the program may run the loop once and wait for
+		 * just that. */
 		rlk_client_set_timer(client, told);
 		fall_asleep(client);
 	}
@@ -75,7 +77,7 @@ static void on_check(uv_check_t *check)
 
 	atomic_store_explicit(&client->sleeping, false, memory_order_relaxed);
 	client->turning = true;
-	/* Before an alarm begins the next round: a report tells of the last one. */
+	/* Deliver before an alarm begins the next round, since a report is about the last round. */
 	rlk_cluster_deliver(&client->cluster);
 	if (is_forked(client)) {
 		return;
@@ -135,7 +137,7 @@ static int open_tls(struct redlock_client *client, struct redlock_error *error)
 		return 0;
 	}
 	status = rlk_tls_open(&client->links.tls, &client->options, why, sizeof why);
-	/* The caller's, and read. */
+	/* The paths belong to the program, and are not needed any more. */
 	client->options.tls_ca_file = NULL;
 	client->options.tls_cert_file = client->options.tls_key_file = NULL;
 	return status == 0 ? 0 : rlk_error(error, status, "%s", why);
@@ -157,7 +159,7 @@ static bool copy_options(struct redlock_client *client)
 	rlk_format_key(format, INCARNATION, strlen(INCARNATION), client->incarnation_key);
 	client->options.key_format = client->key_format;
 	client->options.client_name = client->client_name;
-	client->options.purpose = NULL; /* The caller's, and in that name. */
+	client->options.purpose = NULL; /* The program's text; client_name has a copy. */
 	client->options.allocator = &client->allocator;
 	return true;
 }
@@ -177,7 +179,7 @@ static void open_handles(struct redlock_client *client)
 	uv_unref((uv_handle_t *)&client->timer);
 }
 
-/* Room for those that may come while it runs, too. */
+/* Also make room for nodes that are added while the client runs. */
 static bool make_links(struct redlock_client *client, const struct rlk_given *given)
 {
 	unsigned i, room = given->count + RLK_ROOM_MORE;

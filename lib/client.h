@@ -1,4 +1,4 @@
-/* client.h - a client as its own rooms see it. */
+/* client.h - a client and its locks, as the files of lib/ see them. */
 #ifndef RLK_CLIENT_H
 #define RLK_CLIENT_H
 
@@ -23,7 +23,7 @@
 
 struct rlk_given;
 
-/* Hears that nothing is held any more: drain.c. */
+/* Waits until the client holds nothing any more: drain.c. */
 struct rlk_drain {
 	struct rlk_drain *next;
 	void (*over)(struct redlock_client *drained, struct rlk_drain *drain, int status);
@@ -33,7 +33,7 @@ enum rlk_quorum_state { RLK_UNKNOWN, RLK_ENOUGH, RLK_TOO_FEW };
 
 /* quorum.c */
 struct rlk_quorum_watch {
-	bool watched; /* Somebody wants to know. */
+	bool watched; /* on_quorum is set, or a lock has quorum_wait_ms. */
 	enum rlk_quorum_state state;
 	uint64_t since_us; /* It is so since then. */
 	uint64_t look_us;  /* A lock that waits may have to end then. */
@@ -42,7 +42,7 @@ struct rlk_quorum_watch {
 
 struct redlock_client {
 	uv_loop_t *loop;
-	struct rlk_process process; /* That made it. */
+	struct rlk_process process; /* The process that made the client. */
 	uv_prepare_t prepare;
 	uv_check_t check;
 	uv_timer_t timer;
@@ -59,21 +59,21 @@ struct redlock_client {
 	struct rlk_cluster cluster;
 	struct rlk_node nodes[REDLOCK_NODES_MAX];
 	struct rlk_links links;
-	struct rlk_link *link;		  /* One for each node... */
-	unsigned room;			  /* ...that there can be. */
+	struct rlk_link *link;		  /* One for each node that there can be. */
+	unsigned room;			  /* How many nodes there can be. */
 	uint8_t shown[REDLOCK_NODES_MAX]; /* Nodes that reports name, in this order: nodes.c. */
 	unsigned shown_count;
 	struct rlk_change *change; /* Other nodes are to take over: set_nodes.c. Or NULL. */
-	bool has_tls;		   /* Nodes may have it. */
+	bool has_tls;		   /* TLS is set up, so new nodes may use it. */
 
-	char token_head[RLK_TOKEN_HEAD_LEN]; /* The mark of this client, and the time... */
-	int64_t head_s;			     /* ...which is this. */
+	char token_head[RLK_TOKEN_HEAD_LEN]; /* This client's mark, and the time. */
+	int64_t head_s;			     /* That time, in Unix seconds. */
 	unsigned char entropy[RLK_TOKENS_AHEAD * RLK_TOKEN_RANDOM];
 	size_t entropy_left;
 
 	/* Lent to callbacks. */
 	struct redlock_node_report node_reports[REDLOCK_NODES_MAX];
-	char withheld[REDLOCK_NODES_MAX][RLK_WITHHELD_MAX]; /* Why a vote is withheld. */
+	char withheld[REDLOCK_NODES_MAX][RLK_WITHHELD_MAX]; /* Why a node does not vote yet. */
 	struct redlock_list list_reports[RLK_LISTS_MAX];
 	uint32_t reported[RLK_LISTS_MAX]; /* The nodes of list_reports. */
 	struct redlock_node_status node_statuses[REDLOCK_NODES_MAX];
@@ -98,12 +98,12 @@ struct redlock_lock {
 	struct rlk_wait *wait;	     /* NULL: the program does not ask to hear while it waits. */
 	struct rlk_taken *taken;     /* NULL: without the option unless_held. */
 	uint64_t quorum_wait_ms;     /* 0: no limit of its own. */
-	struct redlock_mutex *mutex; /* That it belongs to, or NULL. */
+	struct redlock_mutex *mutex; /* The mutex that it belongs to, or NULL. */
 	const char *resource;	     /* Behind the core. */
 	size_t resource_len;
 	redlock_lock_cb cb[RLK_EVENT_KINDS];
-	void *data[RLK_EVENT_KINDS - 1]; /* Who is told of risk and loss is the same. */
-	uint8_t cancelled;		 /* Operations, a bit for each, whose callback says so. */
+	void *data[RLK_EVENT_KINDS - 1]; /* At-risk and lost share one entry. */
+	uint8_t cancelled;		 /* A bit for each cancelled operation. */
 	bool abandoned;			 /* By a thread that has ended. */
 	bool dropped;			 /* Freed in a forked child, whose loop has not run yet. */
 	struct rlk_lock core;		 /* Last: it ends in an array. */
@@ -120,8 +120,8 @@ static inline size_t rlk_name_len(const void *name, size_t len)
 	return len == REDLOCK_TEXT && name != NULL ? strlen(name) : len;
 }
 
-/* Does another thread call, while the loop waits? Callbacks of the loop are on its own thread, and
- * a forked child has another answer. */
+/* Is this a call from another thread, while the loop sleeps? Callbacks run on the loop's own
+ * thread, and a forked child gets REDLOCK_EFORKED instead. */
 static inline bool rlk_is_elsewhere(const struct redlock_client *asked)
 {
 	uv_thread_t here;
@@ -149,7 +149,7 @@ int rlk_resource_refusal(const struct redlock_client *client, const void *resour
 			 size_t resource_len);
 
 /* credentials_files.c */
-/* Which file is whose, and can they be used? */
+/* Assign the files to the nodes, and check that they can be used. */
 int rlk_client_open_credentials(struct redlock_client *client, const struct rlk_given *given,
 				struct redlock_error *error);
 /* There is a file: REDLOCK_EINVAL if a URL has a user or a password, too. */
@@ -157,7 +157,7 @@ int rlk_credentials_check_urls(const struct rlk_given *given, struct redlock_err
 
 /* quorum.c */
 void rlk_quorum_open(struct redlock_client *client);
-/* If somebody wants to know: tell of changes, and end waits. Returns whether the program was called
+/* Call while quorum.watched: report changes, and end waits. Returns whether the program was called
  * back. */
 bool rlk_quorum_look(struct redlock_client *client);
 /* The lock has begun to wait. */
@@ -176,7 +176,7 @@ bool rlk_set_nodes_leave(struct redlock_client *client, const void *data,
 void rlk_drain_begin(struct redlock_client *client, struct rlk_drain *drain);
 /* Stop listening. */
 void rlk_drain_end(struct redlock_client *client, struct rlk_drain *drain);
-/* Is it so? Returns whether those that wait for it were told. */
+/* If nothing is held, end all drains. Returns whether they were ended. */
 bool rlk_drain_look(struct redlock_client *client);
 
 /* idle.c */
@@ -186,12 +186,11 @@ bool rlk_client_has_lease(const struct redlock_client *client);
 void rlk_client_keep_loop(struct redlock_client *client, bool busy);
 
 /* say.c */
-/* In words: the lock, unless @resource is NULL; the status; and what each node has against it. This
- * returns @status. */
+/* Write to @error: the lock, unless @resource is NULL; the status; and why each node has not
+ * granted. Returns @status. */
 int rlk_say(struct redlock_error *error, const char *resource, size_t len, int status,
 	    const struct redlock_report *report);
-/* A report in words, behind those that are there: what each node has against it, as far as there is
- * room. Both may be NULL. */
+/* Append to @error why each node has not granted, as far as there is room. Both may be NULL. */
 void rlk_error_add_report(struct redlock_error *error, const struct redlock_report *report);
 
 /* timer.c */
@@ -201,7 +200,7 @@ void rlk_client_set_timer(struct redlock_client *client, bool at_once);
 void rlk_client_wake(struct redlock_client *client);
 
 /* options.c */
-/* With defaults for what the program does not know. */
+/* Copy @given, with defaults for the members that an older program does not have. */
 int rlk_options_copy(struct redlock_options *options, const struct redlock_options *given,
 		     struct redlock_error *error);
 /* NULL, or what is wrong. */
@@ -209,7 +208,7 @@ const char *rlk_options_find_bad(const struct redlock_options *options);
 /* Both in one. */
 int rlk_options_import(struct redlock_options *options, const struct redlock_options *given,
 		       struct redlock_error *error);
-/* What is wrong with the options of a lock or a semaphore stands in options->error then. */
+/* These two write what is wrong to options->error. */
 int rlk_lock_options_import(struct redlock_lock_options *options,
 			    const struct redlock_lock_options *given);
 int rlk_semaphore_options_import(struct redlock_semaphore_options *options,
@@ -255,7 +254,7 @@ void rlk_lock_unmake(struct redlock_lock *lock);
 extern const struct rlk_lock_user rlk_front;
 /* What rlk_lock_make() has made becomes a lock of its client. */
 void rlk_front_enter(struct redlock_lock *lock);
-/* Note who is told of risk and loss. */
+/* Note the callbacks on_at_risk and on_lost. */
 void rlk_front_open(struct redlock_lock *lock, const struct redlock_lock_options *options);
 
 /* close.c */
@@ -263,7 +262,7 @@ void rlk_front_open(struct redlock_lock *lock, const struct redlock_lock_options
 void rlk_client_destroy(struct redlock_client *client);
 /* Free the client if it is closed and its last lock is gone. */
 void rlk_client_gone(struct redlock_client *client);
-/* Closing: go on, if nothing is left to be told or given back. */
+/* While closing: take the next step, if no callback is due and no release is pending. */
 void rlk_client_close_when_ready(struct redlock_client *client);
 void rlk_client_io_closed(struct rlk_ios *ios);
 /* A forked child runs the loop: end what it has of the client, without a word to the nodes. */

@@ -1,8 +1,8 @@
 /* close.c - the way out: a handshake.
  *
- * Operations end and are told; leases and debts are given back for at most a
- * node timeout; connections go; handles close; the caller is told; and the
- * memory goes with the last lock. */
+ * Operations end, and their callbacks run; leases are released, and pending releases get at most a
+ * node timeout; connections and handles close; the close callback runs; and the memory goes with
+ * the last lock. */
 #include <assert.h>
 
 #include "client.h"
@@ -44,7 +44,7 @@ static void all_closed(struct redlock_client *client)
 		return;
 	}
 	if (!client->closing) {
-		return; /* Disowned: the program has it yet. */
+		return; /* Disowned after a fork, and not closed by the program yet. */
 	}
 	if (cb != NULL) {
 		cb(client, 0, NULL, data);
@@ -99,13 +99,14 @@ void rlk_client_close_when_ready(struct redlock_client *client)
 /* ---- In a forked child ----------------------------------------------------------------------- */
 
 /* The child may have dropped the loop, or made another one in its memory. So the client is left as
- * it is until the child is seen to run the loop. What it has freed before is freed then. */
+ * it is until the child is seen to run the loop. Locks that the child has freed before are really
+ * freed then. */
 
 static void end_locks(struct rlk_cluster *cluster)
 {
 	struct rlk_lock *lock, *next;
 
-	cluster->closing = true; /* None begins anything. */
+	cluster->closing = true; /* So that no lock begins anything. */
 	for (lock = cluster->locks; lock != NULL; lock = next) {
 		next = lock->next;
 		if (rlk_lock_of(lock)->dropped) {
@@ -149,7 +150,7 @@ static void close_disowned(struct redlock_client *client)
 
 static void on_grace(struct rlk_timer *timer, uint64_t now_us)
 {
-	(void)timer, (void)now_us; /* It is not armed any more: that is all. */
+	(void)timer, (void)now_us; /* The timer only has to run out. */
 }
 
 int redlock_client_close(struct redlock_client *client, redlock_close_cb cb, void *data)

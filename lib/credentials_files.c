@@ -1,8 +1,7 @@
-/* credentials_files.c - options.credentials_file: which of the files is whose, and can they be
- * used?
+/* credentials_files.c - options.credentials_file: assign the files to the nodes, and check them.
  *
- * That they can is checked once, when the client is made: a wrong name is a slip, and is told as
- * one. Later a file may be away for a moment, which is the matter of a single log-in. */
+ * They are checked once, when the client is made, so that a wrong name is reported as a mistake. If
+ * a file is missing later, only that log-in fails. */
 #include <string.h>
 
 #include "client.h"

@@ -38,7 +38,7 @@ bool rlk_drain_look(struct redlock_client *client)
 	client->drains = NULL;
 	for (; drain != NULL; drain = next) {
 		next = drain->next;
-		/* The one before may have forked. */
+		/* The callback before may have forked. */
 		drain->over(client, drain,
 			    rlk_is_forked(&client->process) ? REDLOCK_EFORKED : status);
 	}

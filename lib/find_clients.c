@@ -15,7 +15,7 @@ struct search {
 	struct rlk_parties parties;
 };
 
-/* A look at all nodes. It outlives its result, and so the search. */
+/* A look at all nodes. It may outlive the search, since late answers refer to it. */
 struct look {
 	struct search *search;
 	struct redlock_client *client;
@@ -131,7 +131,7 @@ static void done_holders(struct rlk_survey *survey, bool closed)
 	}
 }
 
-/* How much of a key stands behind the name. */
+/* The length of what the key format has behind the name. */
 static uint16_t tail_len(const char *format)
 {
 	while (format[0] != '%' || format[1] != 's') {

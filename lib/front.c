@@ -18,7 +18,7 @@ static bool is_pending(const struct redlock_lock *lock, enum rlk_event operation
 	return lock->cb[operation] != NULL;
 }
 
-/* Whatever has become of it, its callback says that it was cancelled. */
+/* Its callback will say REDLOCK_ECANCELED, whatever the outcome was. */
 static void cancel_pending(struct redlock_lock *lock, enum rlk_event operation)
 {
 	if (is_pending(lock, operation)) {

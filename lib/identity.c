@@ -4,8 +4,9 @@
  *
  *   libredlock/host=web1/pid=4711/user=bob/for=report.sh/id=ghijklmnop
  *
- * may have printable ASCII alone, without spaces; everything else is written as %XX. What the
- * program has chosen as its client_name comes first, so a part counts where it stands last. */
+ * may have printable ASCII alone, without spaces; everything else is written as %XX. The option
+ * client_name comes first and may hold anything, so of two parts with the same key the last one
+ * counts. */
 #include "identity.h"
 
 #include <stdio.h>
@@ -18,14 +19,14 @@
 
 #define ID "/id="
 #define ID_LEN (sizeof ID - 1)
-/* Longer than what of the name is not the client_name. */
+/* Room for all of the name but client_name. */
 #define PARTS_MAX                                                                                  \
 	(3 * (RLK_TOLD_HOST_MAX + RLK_TOLD_USER_MAX + RLK_TOLD_PURPOSE_MAX) + RLK_MARK_LEN + 64)
 #define RECENT_S 60
 
 /* ---- This client ----------------------------------------------------------------------------- */
 
-/* From the file, since the system's functions may ask a directory server, and wait for it. */
+/* Read /etc/passwd directly: the system's functions may ask a directory server, and block. */
 static void find_user(char user[RLK_TOLD_USER_MAX + 1])
 {
 	char line[512], name[RLK_TOLD_USER_MAX + 1];

@@ -38,7 +38,7 @@ bool rlk_node_can_vote(const struct rlk_node *node)
 	       !rlk_node_guarded(node, rlk_now(node->cluster)) && node->refusal[0] == '\0';
 }
 
-/* @unanswered: it was asked for a key, and told an error instead. */
+/* @unanswered: the node was asked for a key, and answered with an error. */
 static const char *error_of(const struct rlk_node *node, bool unanswered)
 {
 	switch (rlk_node_state_of(node)) {
@@ -56,16 +56,16 @@ static const char *error_of(const struct rlk_node *node, bool unanswered)
 	return "";
 }
 
-/* What can be seen of its wall clock, from this machine's. */
+/* How far the node's wall clock is ahead of this machine's. */
 static int64_t clock_ahead_ms(const struct redlock_client *client, const struct rlk_node *node)
 {
-	/* Both clocks go on alike, so it is as it was at log-in. */
+	/* Both clocks run at the same rate, so the offset of the log-in still holds. */
 	uint64_t there_us = rlk_clock_us() + node->clock_ahead_us;
 
 	return (int64_t)(there_us - client->cluster.ports->wall_us(client->cluster.world)) / 1000;
 }
 
-/* Only a node that has logged in has said what it does not tell. */
+/* What the node does not let this client see. That is known only after its log-in. */
 static unsigned unseen_of(const struct rlk_link *link, const struct rlk_node *node)
 {
 	unsigned unseen = 0;

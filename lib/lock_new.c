@@ -47,8 +47,8 @@ static bool ends_with(const struct rlk_part *key, const char *end)
 	return key->len >= len && memcmp(key->bytes + key->len - len, end, len) == 0;
 }
 
-/* Helper keys that are written over, or deleted, without a look at what they are: nobody's lock
- * may be there. */
+/* Refuse a name whose key could be a helper key of another lock: scripts overwrite or delete those
+ * without a look at them. */
 static int check_keys(const struct rlk_name *name, struct redlock_error *error)
 {
 	static const char *const reserved[] = {RLK_FENCE_SUFFIX, RLK_LINE_ON_SUFFIX,
@@ -86,9 +86,9 @@ static int check_resources(const struct redlock_resource *resources, size_t coun
 	return 0;
 }
 
-/* What cannot be had where another server may come to answer; NULL: nothing. An old copy of the
- * node could have an earlier lease under the same token, and vote. Nor do the scripts of readers
- * and of several resources ask whether it is still the same. */
+/* The option that node_may_change does not support, or NULL. With a program's own token, an old
+ * copy of the node could have an earlier lease under that token, and vote. The scripts for readers
+ * and for several resources do not check that the server is still the same. */
 static const char *find_unsupported(const struct redlock_client *client, size_t count,
 				    const struct redlock_lock_options *options)
 {
@@ -121,7 +121,7 @@ static int check(const struct redlock_client *client, const struct redlock_resou
 	return status;
 }
 
-/* What there is of it. */
+/* Free a lock that is half made; both pointers may be NULL. */
 static void discard(struct redlock_client *client, struct redlock_lock *lock, struct rlk_name *name)
 {
 	if (lock != NULL) {
@@ -140,7 +140,7 @@ void rlk_lock_unmake(struct redlock_lock *lock)
 	discard(client, lock, lock->core.name);
 }
 
-/* Of several, ", " stands between them. Returns the length, and writes it if @out is not NULL. */
+/* Join the names with ", ". Returns the length, and writes the text if @out is not NULL. */
 static size_t write_names(char *out, const struct redlock_resource *resources, size_t count)
 {
 	size_t i, n = 0, between = 0;
@@ -156,7 +156,7 @@ static size_t write_names(char *out, const struct redlock_resource *resources, s
 	return n;
 }
 
-/* With its name behind it. */
+/* Allocate the lock, with its name behind it. */
 static struct redlock_lock *new_lock(struct redlock_client *client, size_t token_len,
 				     const struct redlock_resource *resources, size_t count)
 {
@@ -173,7 +173,7 @@ static struct redlock_lock *new_lock(struct redlock_client *client, size_t token
 	return lock;
 }
 
-/* @resources: sorted, and different. @first: of them, as the program named them. */
+/* @resources: sorted, without duplicates. @first: the one that the program named first. */
 static int lock_new(struct redlock_lock **out, struct redlock_client *client,
 		    const struct redlock_resource *resources, size_t count,
 		    const struct redlock_resource *first,
@@ -214,7 +214,7 @@ static int lock_new(struct redlock_lock **out, struct redlock_client *client,
 	return 0;
 }
 
-/* A fencing token is of one resource, and so are readers. */
+/* Fencing tokens and readers work with one resource only. */
 static const char *find_bad(size_t count, const struct redlock_lock_options *options)
 {
 	if (count > 1 && options->fence) {

@@ -13,7 +13,7 @@
 
 /* ---- What a program gives -------------------------------------------------------------------- */
 
-/* given->count: @url is not there. */
+/* The index of @url, or given->count if it is not there. */
 static unsigned find(const struct rlk_given *given, const struct rlk_url *url)
 {
 	unsigned i = 0;
@@ -24,7 +24,8 @@ static unsigned find(const struct rlk_given *given, const struct rlk_url *url)
 	return i;
 }
 
-/* It is at @index already. */
+/* The server is at @index already. That is an error, unless this is the same URL in the other
+ * list. */
 static int refuse_again(const struct rlk_given *given, unsigned list, unsigned index,
 			const struct rlk_url *url, unsigned number, struct redlock_error *error)
 {

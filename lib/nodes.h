@@ -4,7 +4,7 @@
 
 #include "client.h"
 
-/* So many nodes can come beside those that a client is made with. */
+/* Room for this many nodes beyond those that a client is made with. */
 #define RLK_ROOM_MORE 8
 
 /* What a program has given: each server once, and in which lists it is. */

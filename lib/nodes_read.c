@@ -36,7 +36,7 @@ static struct redlock_nodes *copy(const struct rlk_node_list *list)
 	return nodes;
 }
 
-/* @wrong: with the list, or NULL; @source: what has it. Frees the list. */
+/* @wrong: what is wrong with the list, or NULL. @source: where the list is from. Frees the list. */
 static int finish(struct redlock_nodes **nodes, struct rlk_node_list *list, const char *source,
 		  const char *wrong, struct redlock_error *error)
 {

@@ -236,7 +236,7 @@ int rlk_options_import(struct redlock_options *options, const struct redlock_opt
 	return bad == NULL ? status : rlk_error(error, REDLOCK_EINVAL, "%s", bad);
 }
 
-/* Whoever had this for an owner token would be taken for readers. */
+/* A holder with this owner token would be mistaken for readers. */
 static bool is_marker(const void *token, size_t len)
 {
 	return len == sizeof REDLOCK_OWNER_READERS - 1 &&

@@ -22,7 +22,7 @@ static enum redlock_role role_of(char kind)
 	}
 }
 
-/* It may have been found on another node before. NULL: out of memory. */
+/* Find the party, which another node may have shown before, or add it. NULL: out of memory. */
 static struct rlk_party *find(struct rlk_parties *parties, enum redlock_role role, unsigned slot,
 			      const char *digest, const char *head)
 {
@@ -166,7 +166,7 @@ static bool comes_before(const struct rlk_party *a, const struct rlk_party *b,
 					  : strcmp(a->digest, b->digest) < 0;
 }
 
-/* Returns how many count. */
+/* Returns how many parties are on a quorum of the nodes. */
 static size_t sort(struct rlk_parties *parties)
 {
 	const struct rlk_lists *lists = &parties->client->cluster.lists;

@@ -4,9 +4,9 @@
 
 #include "client.h"
 
-#define RLK_DIGEST_LEN 8 /* Of so little nothing can be told of the token. */
+#define RLK_DIGEST_LEN 8 /* Too short to reveal the token. */
 
-/* One that holds or waits, as the nodes told so far. */
+/* A client that holds the resource or waits for it, as the nodes have shown it so far. */
 struct rlk_party {
 	struct redlock_client_info info;
 	struct rlk_identity identity;

@@ -37,7 +37,8 @@ static bool says_free(const struct rlk_survey *survey, unsigned i)
 	       rlk_node_may_vote(&survey->cluster->nodes[i], rlk_now(survey->cluster));
 }
 
-/* On which nodes has this one's owner the key? The lease ends with the last of a quorum. */
+/* The nodes on which the owner of node @of has the key. If they are a quorum, @remaining_ms is the
+ * time until they no longer are. */
 static uint32_t find_owned(const struct rlk_survey *survey, unsigned of, int64_t *remaining_ms)
 {
 	uint64_t left_ms[REDLOCK_NODES_MAX] = {0}; /* A key without end, -1, is the longest. */

@@ -119,7 +119,7 @@ static int ask(struct rlk_permit *permit)
 	return 0;
 }
 
-/* While trying, one more than so far; in the queue, all. */
+/* Ask for more slots. While trying: one more than all that were asked so far. In the queue: all. */
 static int ask_more(struct redlock_semaphore *semaphore)
 {
 	unsigned left = semaphore->count - semaphore->tried;
@@ -183,7 +183,7 @@ static void go_on(struct redlock_semaphore *semaphore, struct rlk_permit *last)
 	}
 }
 
-/* Which refusal to report: "taken" is said of one slot only, but too few votes are a fault of the
+/* Which refusal to report: "held" is about one slot only, but too few votes are a fault of the
  * cluster, which the program has to hear of. 0: not a refusal, but a reason to give up at once. */
 static int weight_of(int status)
 {

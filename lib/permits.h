@@ -11,8 +11,8 @@ enum rlk_permit_state {
 	RLK_PERMIT_IDLE,
 	RLK_PERMIT_ASKED,   /* The acquire waits for this slot. */
 	RLK_PERMIT_HELD,    /* The permit. */
-	RLK_PERMIT_LEAVING, /* Not wanted any more, but a callback of its lock is due... */
-	RLK_PERMIT_AWAITED  /* ...which asks for the slot again. */
+	RLK_PERMIT_LEAVING, /* Not wanted any more, but a callback of its lock is due. */
+	RLK_PERMIT_AWAITED  /* The same, but wanted again: that callback asks for it. */
 };
 
 /* A slot: one lock, for as long as the handle lives. */
@@ -39,15 +39,15 @@ struct redlock_semaphore {
 	/* The acquire under way; see permits.c. */
 	bool canceled; /* Its callback is still due. */
 	bool in_queue;
-	unsigned first;		    /* Asked first, */
-	unsigned tried;		    /* and so many from there on. */
+	unsigned first;		    /* The slot that is asked first. */
+	unsigned tried;		    /* How many were asked, from there on. */
 	unsigned asked;		    /* Those of them that have not answered. */
-	int worst;		    /* Weightiest refusal, */
-	struct rlk_permit *witness; /* and whose. */
+	int worst;		    /* The refusal to report. */
+	struct rlk_permit *witness; /* The slot that it came from. */
 	uint32_t attempts;
 	uint64_t asked_us, deadline_us;
 
-	struct redlock_mutex *mutex; /* That it belongs to, or NULL. */
+	struct redlock_mutex *mutex; /* The mutex that it belongs to, or NULL. */
 	const char *resource;	     /* Behind the permits. */
 	size_t resource_len;
 	unsigned count;

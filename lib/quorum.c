@@ -123,7 +123,7 @@ bool rlk_quorum_look(struct redlock_client *client)
 
 static void on_timer(struct rlk_timer *timer, uint64_t now_us)
 {
-	(void)timer, (void)now_us; /* The loop runs, and so do we. */
+	(void)timer, (void)now_us; /* It only wakes the loop. */
 }
 
 void rlk_quorum_open(struct redlock_client *client)

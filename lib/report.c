@@ -25,15 +25,16 @@ static const char *words_of(const struct rlk_node *node, const char *otherwise)
 	return words[0] != '\0' ? words : otherwise;
 }
 
-/* The server was there for longer than any lease before its memory of locks began: no restart can
- * have made it forget one. It was never used, or emptied, or not under this key format. */
+/* Is the node new, and not restarted? If its process had run for longer than any lease before born,
+ * no restart can have made it forget one. It was never used, or emptied, or not used under this key
+ * format. */
 static bool is_new(const struct redlock_client *client, unsigned i)
 {
 	const struct rlk_node *node = &client->nodes[i];
 	const struct rlk_config *config = &client->cluster.config;
 	uint64_t life_us = rlk_key_life_us(config->max_ttl_ms, config->drift_ppm);
 	uint64_t guard_us = rlk_until(node->guard_until_us, node->up_since_us);
-	uint64_t age_us = rlk_until(life_us, guard_us); /* Of that memory, at log-in. */
+	uint64_t age_us = rlk_until(life_us, guard_us); /* Time since born, at log-in. */
 
 	return client->link[i].login.uptime_s * 1000000 > age_us + life_us;
 }
@@ -132,7 +133,7 @@ struct rlk_wait {
 	redlock_lock_cb cb;
 };
 
-/* Have too few nodes answered in a vote that is as young as that? */
+/* Is a round under way that too few nodes have answered, and that has not timed out yet? */
 static bool is_about_to_know(const struct rlk_lock *core, uint64_t now_us)
 {
 	uint64_t timeout_us = rlk_us(core->cluster->config.node_timeout_ms);
@@ -152,13 +153,13 @@ static int why_it_waits(const struct rlk_lock *core)
 	if (core->state == RLK_QUEUED) {
 		return core->name->why != 0 ? core->name->why : REDLOCK_EHELD;
 	}
-	/* A first vote that is still open after so long lacks the answers. */
+	/* If the first round is still open by now, too few nodes answer. */
 	return core->state == RLK_ACQUIRING && !core->acquiring.retries
 		       ? REDLOCK_ENOQUORUM
 		       : core->acquiring.last_status;
 }
 
-/* Before this lock in the queue, as the node in the middle has it; -1: it does not wait there. */
+/* The lock's position in the queue, as the median of the nodes; -1: it does not wait there. */
 static int64_t count_ahead(const struct rlk_lock *core)
 {
 	uint64_t ranks[REDLOCK_NODES_MAX];
@@ -175,7 +176,7 @@ static int64_t count_ahead(const struct rlk_lock *core)
 	return (int64_t)rlk_kth(ranks, known, (known + 1) / 2);
 }
 
-/* The vote under way has not come to this node, or not back: what would it say? */
+/* The node has not answered in this round: what would it say? */
 static enum redlock_vote foresee(const struct rlk_node *node, uint64_t now_us)
 {
 	if (node->state != RLK_UP) {

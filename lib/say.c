@@ -73,8 +73,8 @@ void rlk_error_add_report(struct redlock_error *error, const struct redlock_repo
 	for (i = 0; i < report->node_count; i++) {
 		const struct redlock_node_report *node = &report->nodes[i];
 
-		/* Behind another lock of this client, none is asked; and none is waited for when
-		 * all is decided. */
+		/* Skip nodes without a vote: a lock in the local queue asks none, and a decided
+		 * round does not wait for the rest. */
 		if (node->vote == REDLOCK_VOTE_GRANTED || node->vote == REDLOCK_VOTE_NONE) {
 			continue;
 		}

@@ -27,7 +27,7 @@ static void on_at_risk(struct redlock_lock *lock, int status, const struct redlo
 
 	(void)lock;
 	if (permit->state == RLK_PERMIT_HELD) {
-		permit->semaphore->due++; /* This one. */
+		permit->semaphore->due++; /* This callback. */
 		report_event(permit->semaphore, &permit->semaphore->at_risk, status, report);
 		rlk_permit_end_callback(permit);
 	}
@@ -59,7 +59,7 @@ static void on_lost(struct redlock_lock *lock, int status, const struct redlock_
 
 	(void)lock;
 	if (permit->state == RLK_PERMIT_HELD) {
-		semaphore->due++; /* This one. */
+		semaphore->due++; /* This callback. */
 		permit->state = RLK_PERMIT_IDLE;
 		atomic_store(&semaphore->held, -1);
 		report_event(semaphore, &semaphore->lost, status, report);

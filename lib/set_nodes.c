@@ -131,7 +131,7 @@ static int refuse(const struct redlock_client *client, const struct rlk_given *g
 
 static void on_timer(struct rlk_timer *timer, uint64_t now_us)
 {
-	(void)timer, (void)now_us; /* The loop runs, and so do we. */
+	(void)timer, (void)now_us; /* It only wakes the loop. */
 }
 
 static void tell(struct redlock_client *client, const struct rlk_change *change, int status)
@@ -144,7 +144,7 @@ static void tell(struct redlock_client *client, const struct rlk_change *change,
 	}
 }
 
-/* How it ends; 0: it does not yet, or well. */
+/* Why the change fails; 0: it does not. */
 static int why_over(const struct redlock_client *client, const struct rlk_change *change)
 {
 	int refusal = rlk_client_refusal(client);
@@ -166,8 +166,8 @@ bool rlk_set_nodes_look(struct redlock_client *client)
 	int status;
 
 	client->change = NULL;
-	/* The last one comes first, so a callback of one before finds it, and may take its place.
-	 */
+	/* The newest change comes first, so that the callback of an older one finds it in the list,
+	 * and may replace it. */
 	for (; change != NULL; change = next) {
 		next = change->next;
 		status = why_over(client, change);

@@ -25,7 +25,7 @@
 #define USUAL_FILE "/etc/redlock.conf"
 #define FILE_MAX_BYTES 65536 /* A longer file was named by mistake. */
 
-/* What the program gets begins with what it sees. */
+/* The program gets a pointer to the first member. */
 struct found {
 	struct redlock_settings seen;
 	struct rlk_settings settings;
@@ -34,7 +34,7 @@ struct found {
 	char *file;
 };
 
-/* A program with the rights of another user must not heed the one that started it. */
+/* A setuid or setgid program must not trust the environment of the user who started it. */
 static const char *variable(const char *name)
 {
 	return getuid() == geteuid() && getgid() == getegid() ? getenv(name) : NULL;
@@ -267,7 +267,7 @@ void redlock_settings_free(struct redlock_settings *settings)
 	free(found);
 }
 
-/* The longest TTL is a matter of all clients, so the program has to give way. */
+/* All clients share the file's longest TTL, so the program's ttl_ms must not exceed it. */
 static int check_ttl(const struct found *found, const struct redlock_options *options,
 		     struct redlock_error *error)
 {

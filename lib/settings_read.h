@@ -8,7 +8,7 @@
 int rlk_settings_for(struct redlock_settings **settings, const struct redlock_options *given,
 		     struct redlock_error *error);
 
-/* Say in @error where in the file or in the variable that stands what the library refuses. */
+/* Add to @error where the refused value stands: its line in the file, or the variable. */
 void rlk_settings_place(const struct redlock_settings *settings, struct redlock_error *error);
 
 #endif

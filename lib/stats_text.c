@@ -141,7 +141,7 @@ static void put_client(struct page *page, const struct redlock_stats *stats)
 	one(page, "debts", "gauge", "Releases that a node has not confirmed.", stats->debts_now);
 }
 
-/* Numbers of all nodes that are told alike. */
+/* The metrics that are one plain number for each node. */
 static const struct {
 	const char *name, *type, *help;
 	size_t at;

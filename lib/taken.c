@@ -31,7 +31,7 @@ struct rlk_taken {
 	uint64_t since_us;
 };
 
-/* One look at all nodes. It outlives its result, and so the acquire. */
+/* One look at all nodes. It may outlive the acquire, since late answers refer to it. */
 struct look {
 	struct redlock_client *client;
 	struct rlk_taken *taken;  /* NULL: the acquire is over. */
@@ -44,15 +44,15 @@ static struct look *look_of(struct rlk_survey *survey)
 	return (struct look *)((char *)survey - offsetof(struct look, survey));
 }
 
-/* ---- Who is it? ------------------------------------------------------------------------------ */
+/* ---- Which owner has the key? ---------------------------------------------------------------- */
 
 static bool is_text(const struct rlk_finding *finding, const char *text, size_t len)
 {
 	return finding->owner_len == len && memcmp(finding->owner, text, len) == 0;
 }
 
-/* A key of this client's own that is no lease: an attempt may still set it, or the node still has
- * to release it. What is neither was left on purpose: see redlock_leave(). */
+/* Is this a key of this client that is no lease, because its attempt is under way or its release is
+ * pending? Any other key of this client was left on purpose: see redlock_leave(). */
 static bool is_left_over(const struct look *look, unsigned node)
 {
 	const struct rlk_finding *finding = &look->survey.findings[node];
@@ -73,8 +73,8 @@ static bool is_left_over(const struct look *look, unsigned node)
 				     finding->owner_len);
 }
 
-/* A key without an end is no lock; the mark of readers does not say that one of them has a quorum.
- */
+/* Does another owner have the key on this node? A key without a TTL is no lock, and the value that
+ * stands for readers does not show that one of them has a quorum. */
 static bool is_another(const struct look *look, unsigned node)
 {
 	const struct rlk_lock_config *config = &look->taken->lock->core.config;
@@ -106,8 +106,8 @@ static uint32_t find_alike(const struct look *look, unsigned node)
 	return alike;
 }
 
-/* The only owner of any key has a majority of one list: a node where it has one, or RLK_NODES_MAX.
- */
+/* If all keys have one owner, which has a majority of one list: a node with that key. Else
+ * RLK_NODES_MAX. */
 static unsigned find_only_owner(const struct look *look)
 {
 	const struct rlk_finding *findings = look->survey.findings;

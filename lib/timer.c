@@ -12,7 +12,7 @@ static void on_timer(uv_timer_t *timer)
 	uv_timer_start(timer, on_timer, 1, 0);
 }
 
-/* Is that to be told? */
+/* Is the callback of a drain due? */
 static bool is_drained(const struct redlock_client *client)
 {
 	return client->drains != NULL && !rlk_client_has_lease(client);
@@ -38,8 +38,8 @@ void rlk_client_set_timer(struct redlock_client *client, bool at_once)
 	uv_timer_start(&client->timer, on_timer, left_us / 1000 + (left_us % 1000 != 0), 0);
 }
 
-/* What is asked for is sent when the loop runs. A loop in another loop may have run already, and be
- * asked next how long that may sleep. */
+/* What is asked for is sent when the loop runs. If the loop is embedded in another one, it may have
+ * run already, and be asked next how long the outer loop may sleep. */
 void rlk_client_wake(struct redlock_client *client)
 {
 	if (client->lets_loop_end && !client->stopped) {

@@ -87,7 +87,7 @@ enum rlk_line_kind rlk_line_split(struct rlk_line *line, char *text)
 
 /* ---- Around a value -------------------------------------------------------------------------- */
 
-/* Does a quote that began with @open end here? Bytes of it, or 0. */
+/* If the quote that began at @open ends at @at: the length of the closing quote; else 0. */
 static size_t closes(const char *open, const char *at)
 {
 	size_t length = rlk_quote_at(at);

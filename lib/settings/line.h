@@ -9,7 +9,7 @@ enum rlk_line_kind {
 	RLK_LINE_OTHER
 };
 
-/* All in the line, which is changed. */
+/* Both point into the line, which is changed in place. */
 struct rlk_line {
 	char *name;  /* In small letters, with hyphens. */
 	char *value; /* All behind the "=". */

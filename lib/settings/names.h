@@ -22,7 +22,7 @@ enum rlk_setting {
 const char *rlk_setting_name(enum rlk_setting which);
 /* RLK_SETTINGS: there is none of that name. */
 enum rlk_setting rlk_setting_find(const char *name);
-/* The one that was meant by a name that there is not; or NULL. */
+/* The name that was probably meant by an unknown @name; or NULL. */
 const char *rlk_setting_near(const char *name);
 
 #endif

@@ -4,12 +4,13 @@
 
 #include "settings.h"
 
-/* @options are the program's: what is a default there becomes as the file says. What is not counts,
- * and the file's does not any more. */
+/* Fill the program's @options from the file, wherever they have their default. Where they do not,
+ * the program's value counts, and the file's is ignored. */
 void rlk_settings_override(struct rlk_settings *settings, struct redlock_options *options);
 
-/* What the library says of an option, such as "key_format: too long", with the line and the name
- * that it has in the file. False, and nothing is written: it is not the file's. */
+/* Rewrite the library's @refusal of an option, such as "key_format: too long", with the line and
+ * the name that the option has in the file. False, and nothing is written: the option is not from
+ * the file. */
 bool rlk_settings_explain(const struct rlk_settings *settings, const char *refusal, char *text,
 			  size_t size);
 

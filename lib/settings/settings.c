@@ -139,7 +139,7 @@ static bool complain(const struct reader *reader, const char *name, const char *
 	return false;
 }
 
-/* The name itself is shown only beside the one that was meant: it may be half of a password. */
+/* The unknown name is shown only if it is near a known one: else it may be half of a password. */
 static bool complain_of_name(const struct reader *reader, const char *name)
 {
 	const char *meant = rlk_setting_near(name);

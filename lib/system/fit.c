@@ -25,8 +25,8 @@ static Dl_info place_of(void (*function)(void))
 	return place;
 }
 
-/* In every version, the one points to the other once the context is made. What is read here is
- * within the smallest of them. */
+/* In every version of hiredis, ac->errstr points to ac->c.errstr once the context is made. Both lie
+ * within the smallest version of the struct, so they can be read safely. */
 static bool has_our_layout(const redisAsyncContext *ac)
 {
 	return ac->errstr == ac->c.errstr;
@@ -38,7 +38,8 @@ bool rlk_hiredis_fits(const redisAsyncContext *ac, char *why, size_t size)
 	Dl_info frees = place_of((void (*)(void))redisAsyncFree);
 	const char *file = connects.dli_fname != NULL ? connects.dli_fname : "the program";
 
-	/* Out of memory, or another's function that knows nothing of ours? */
+	/* Without a context: is memory out, or is the function that made it from another
+	 * hiredis? */
 	if (ac == NULL ? connects.dli_fbase == frees.dli_fbase : has_our_layout(ac)) {
 		return true;
 	}

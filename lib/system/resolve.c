@@ -2,8 +2,8 @@
  *
  * It can take as long as it likes, and cannot be interrupted. hiredis would stop the whole loop for
  * it. libuv's thread pool belongs to the program, runs two look-ups at a time, and is waited for
- * when the loop closes. So each look-up has a thread that nobody waits for: one that hangs holds up
- * its own node, and nothing else. connect.c has one at a time for each node.
+ * when the loop closes. So each look-up has a detached thread: one that hangs holds up its own
+ * node, and nothing else. connect.c has one at a time for each node.
  *
  * The thread outlives the client if it must. What it touches is from libc's heap, since the
  * caller's allocator may be for one thread, or gone; and the library is never unloaded
@@ -40,7 +40,7 @@ struct rlk_resolver {
 
 struct rlk_lookup {
 	struct rlk_resolver *resolver;
-	bool over, dropped; /* With the guard; who comes second frees it. */
+	bool over, dropped; /* With the guard. The side that sets the second one frees it. */
 	char host[RLK_HOST_MAX];
 	struct rlk_found found; /* The thread's, until it is over. */
 };

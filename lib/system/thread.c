@@ -1,4 +1,4 @@
-/* thread.c - a thread of the library's own. Signals are the program's, so the thread is born with
+/* thread.c - a thread of the library's own. Signals are the program's, so the thread starts with
  * all of them blocked. */
 #include "thread.h"
 

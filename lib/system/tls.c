@@ -140,7 +140,7 @@ static void drop_pipe_signal(void)
 #endif
 }
 
-/* Hand @ssl to hiredis. A SIGPIPE of this very call is for nobody. */
+/* Hand @ssl to hiredis. A SIGPIPE that this call raises is dropped. */
 static int initiate(redisContext *context, SSL *ssl)
 {
 	const redisContextFuncs *plain = context->funcs;
@@ -189,7 +189,7 @@ bool rlk_tls_start(struct rlk_tls *tls, struct rlk_tls_peer *peer, const redisAs
 	bool started;
 
 	*peer = (struct rlk_tls_peer){.ssl = SSL_new(tls->context), .host = host};
-	/* Not const but for the type of the callback. */
+	/* @ac is const only because of the type of hiredis's callback. */
 	started = start(peer, (redisAsyncContext *)ac, bio, why, size);
 	if (!started) {
 		SSL_free(peer->ssl);

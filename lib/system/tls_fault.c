@@ -143,7 +143,7 @@ static int on_certificate(int ok, X509_STORE_CTX *store)
 	return ok;
 }
 
-/* For a client certificate, and there is none that would do. */
+/* The server asks for a client certificate, and we have none that fits. */
 static int on_asked(SSL *ssl, X509 **cert, EVP_PKEY **key)
 {
 	struct rlk_tls_peer *peer = SSL_get_app_data(ssl);
@@ -204,8 +204,8 @@ static const char *plain_words(const redisAsyncContext *ac)
 	return strncmp(text, prefix, sizeof prefix - 1) == 0 ? text + sizeof prefix - 1 : text;
 }
 
-/* The first error in the queue, or 0 if there is none but of the system's, which hiredis has told.
- */
+/* The first error in OpenSSL's queue; 0 if there is none, or if it is a system error, which hiredis
+ * reports. */
 static unsigned long first_error(void)
 {
 	unsigned long error = ERR_peek_error();

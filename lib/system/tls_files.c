@@ -147,7 +147,7 @@ static bool require_version(SSL_CTX *context)
 	       SSL_CTX_set_min_proto_version(context, TLS1_2_VERSION) == 1;
 }
 
-/* NULL, and *@status and @why: it cannot be. */
+/* NULL on failure, with *@status and @why set. */
 static SSL_CTX *make_context(const struct rlk_tls *tls, int *status, char *why, size_t size)
 {
 	SSL_CTX *context = SSL_CTX_new(TLS_client_method());

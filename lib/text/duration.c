@@ -1,7 +1,7 @@
 /* duration.c - durations as people write them; pure.
  *
- * Written out instead of strtod(): that one takes "inf", "0x10", "1e3" and the
- * decimal comma of some locales, none of which anybody means here. */
+ * Written out instead of strtod(): that one takes "inf", "0x10", "1e3" and the decimal comma of
+ * some locales, none of which is meant here. */
 #include "duration.h"
 
 #include <stddef.h>

@@ -7,7 +7,7 @@
 #include <stdbool.h>
 #include <stddef.h>
 
-/* Between the old nodes and the new ones, it stands among the URLs. It is no node. */
+/* This entry stands among the URLs, between the old nodes and the new ones. It is no node. */
 #define RLK_NODE_LIST_BAR "|"
 
 struct rlk_node_list {
@@ -15,9 +15,8 @@ struct rlk_node_list {
 	unsigned lines[REDLOCK_NODES_MAX + 1]; /* Where they stand in a file, or 0. */
 	size_t count;
 	const char *source; /* A file or variable that has the list, or NULL. */
-	bool alone;	    /* Lines about other things are wrong, and not left out. */
-	char wrong[256];    /* What the functions below return, if there is a number or a name in
-			     * it. */
+	bool alone;	    /* Lines about other things are errors, and are not skipped. */
+	char wrong[256];    /* Room for the error texts that have a number or a name in them. */
 };
 
 /* Add the URLs of a list as people write and save them: separated by commas, blanks or line ends,
@@ -36,8 +35,8 @@ const char *rlk_node_list_end(struct rlk_node_list *list);
 
 bool rlk_node_list_is_bar(const char *url);
 
-/* What the library says of "URL of node 3", where no '|' counts, with the place and the text of
- * that URL, less what may be a password. Anything else is copied. */
+/* Add to a @refusal that begins with "URL of node 3" where that URL stands, and the URL without
+ * what may be a password. The '|' has no number. Any other text is copied. */
 void rlk_node_list_explain(const struct rlk_node_list *list, const char *refusal, char *text,
 			   size_t size);
 

@@ -89,7 +89,8 @@ static bool ends_url(const char *text)
 	return *rest == '\0' || rlk_blank_at(rest) > 0 || is_before_url(rest);
 }
 
-/* Of a pair whose other half does not belong to the URL, as in "[redis://a]", unlike "//[::1]". */
+/* Does the text end in a closing bracket that it has not opened, as in "[redis://a]", unlike
+ * "//[::1]"? */
 static bool ends_in_half(const char *text, size_t length)
 {
 	static const char pairs[][2] = {{'(', ')'}, {'[', ']'}, {'{', '}'}};

@@ -1,8 +1,8 @@
 /* plain.c - text as editors, shells and spreadsheets save it, made plain; pure.
  *
  * Windows programs write a byte-order mark, PowerShell's '>' writes UTF-16, and line ends are of
- * four kinds. A program that passes such bytes on looks for a server of a name that nobody can see.
- */
+ * four kinds. A program that passes such bytes on looks for a server whose name has invisible
+ * characters. */
 #include "plain.h"
 
 #include <stdbool.h>

@@ -1,14 +1,14 @@
 /* abandon.c - threads that end and have not unlocked a mutex with the option per_thread.
  *
  * Nothing would ever release the lock then: its lease would be renewed for as long as the program
- * runs. So the lease is left to its end. Each thread has a list of such mutexes that it has locked,
- * by which the system lets us hear of its end. */
+ * runs. So the lease is left to its end. Each thread keeps the list of such mutexes that it has
+ * locked under a pthread key, whose destructor runs when the thread ends. */
 #include <pthread.h>
 
 #include "../client.h"
 #include "mutex.h"
 
-#define ENDED ((uintptr_t)1) /* The thread that used it is no more: no other one may go on. */
+#define ENDED ((uintptr_t)1) /* Its thread has ended: no other thread may use it. */
 
 static void run_abandon(struct rlk_call *call)
 {
@@ -43,7 +43,7 @@ static void on_thread_end(void *last)
 	}
 }
 
-/* One for all clients, and for good: a process has few of them. */
+/* One key for all clients, never deleted: a process has few keys. */
 static pthread_once_t once = PTHREAD_ONCE_INIT;
 static pthread_key_t key;
 static bool has_key; /* The process had one left. */

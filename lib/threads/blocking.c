@@ -14,7 +14,7 @@ static void *live(void *data)
 	struct rlk_call *call, *next;
 	bool unused;
 
-	pthread_mutex_lock(&client->guard); /* Until it is known who we are. */
+	pthread_mutex_lock(&client->guard); /* Wait until client->thread is set. */
 	pthread_mutex_unlock(&client->guard);
 	uv_run(&client->loop, UV_RUN_DEFAULT);
 	uv_loop_close(&client->loop);

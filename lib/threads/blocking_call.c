@@ -9,7 +9,7 @@
 
 #include "blocking_parts.h"
 
-/* So many calls that can wait have memory until the next one that cannot. */
+/* At most this many calls with can_wait pile up before the client's thread is woken. */
 #define WAITING_MAX 64
 
 bool rlk_blocking_is_inside(const struct redlock_blocking *client)
@@ -219,7 +219,7 @@ void rlk_call_done(struct rlk_call *call, int status)
 	pthread_mutex_lock(&client->guard);
 	call->status = status;
 	call->done = true;
-	pthread_cond_signal(call->over); /* It is gone when the guard is. */
+	pthread_cond_signal(call->over); /* @call may be gone after the unlock. */
 	pthread_mutex_unlock(&client->guard);
 }
 
@@ -237,7 +237,7 @@ void rlk_calls_run(uv_async_t *wake)
 	}
 }
 
-/* ---- Those that use the client --------------------------------------------------------------- */
+/* ---- References to the client ---------------------------------------------------------------- */
 
 void rlk_blocking_keep(struct redlock_blocking *client)
 {

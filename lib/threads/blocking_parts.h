@@ -12,12 +12,12 @@ struct redlock_blocking {
 	struct rlk_call *first, **last;
 	unsigned waiting;  /* Calls in it that can wait for others. */
 	uint64_t batch;	   /* How often the list was taken; never 0. */
-	bool closing;	   /* Somebody is at it. */
+	bool closing;	   /* A thread is closing it. */
 	bool unused;	   /* It closes itself, and frees its memory. */
 	bool deaf;	   /* The loop is not to be woken any more. */
 	_Atomic bool over; /* Its thread takes no calls any more, and its id may be another's. */
-	unsigned users, leaving;    /* The program, mutexes and calls; and those of them that go. */
-	struct rlk_process process; /* That opened it. */
+	unsigned users, leaving;    /* References; and those that are about to go. */
+	struct rlk_process process; /* The process that opened it. */
 	pthread_t thread;
 	uv_loop_t loop;
 	uv_async_t wake;
@@ -32,7 +32,7 @@ int rlk_loop_open(uv_loop_t *loop, uv_async_t *wake, uv_async_cb on_wake,
 		  struct redlock_error *error);
 
 /* blocking_call.c */
-/* With the guard: the last of the calls, or all of them. */
+/* With the guard: append a call; remove and return all calls. */
 void rlk_calls_put(struct redlock_blocking *client, struct rlk_call *call);
 struct rlk_call *rlk_calls_take(struct redlock_blocking *client);
 /* When the loop is woken. */

@@ -136,7 +136,7 @@ void rlk_entry_done(struct rlk_entry *entry, int status)
 		free_entry(entry);
 		return;
 	}
-	/* Whatever did not get as far as to have words of its own. */
+	/* An error without a text of its own gets that of its status. */
 	if (entry->over.error.status != status || entry->over.error.text[0] == '\0') {
 		rlk_error_of_status(&entry->over.error, status);
 	}

@@ -13,7 +13,7 @@ static int carry_out(struct redlock_mutex *mutex, struct rlk_operation *operatio
 	operation->mutex = mutex;
 	operation->call.status = 0;
 	status = rlk_call(mutex->client, &operation->call, run);
-	/* Whatever did not get as far as to have words of its own. */
+	/* An error without a text of its own gets that of its status. */
 	if (operation->error != NULL && operation->error->status != status) {
 		rlk_mutex_say(mutex, operation->error, status, NULL);
 	}

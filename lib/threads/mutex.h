@@ -35,13 +35,13 @@ struct redlock_mutex {
 	size_t token_len;
 	char token[REDLOCK_TOKEN_MAX + 1];
 
-	/* Once the mutex itself hears of its lease: what the program wants to be called. */
+	/* The program's callbacks, once the mutex has put its own in between. */
 	bool listens, detached;
 	redlock_lock_cb on_at_risk, on_lost;
 	redlock_semaphore_cb on_permit_at_risk, on_permit_lost;
 	struct rlk_watch *watches; /* Operations that wait for the end of the lease. */
 
-	struct redlock_mutex *whole; /* What the program knows: it, or that of all threads. */
+	struct redlock_mutex *whole; /* The program's handle: this, or that of all threads. */
 
 	/* The option per_thread: how to make one for the next thread; NULL without it. */
 	struct rlk_pattern *pattern;
@@ -52,7 +52,7 @@ struct redlock_mutex {
 	struct rlk_call abandoning;
 };
 
-/* Memory that was freed may still have it. */
+/* Catches a second free, as long as the freed memory is not reused. */
 #define RLK_EXPECT_MUTEX(mutex)                                                                    \
 	assert(((mutex) == NULL || !(mutex)->gone) && "this mutex was freed before")
 

@@ -1,8 +1,8 @@
 /* mutex_end.c - how a lease ends, and how a mutex does.
  *
- * The program's callbacks are called by the lock or permit itself. Once the mutex has to hear of
- * its lease, too, it stands between them: since an operation waits for the end of the lease, or
- * since the program has detached the mutex, which then goes with its lease. */
+ * The lock or permit calls the program's callbacks directly. The mutex puts its own callbacks in
+ * between when it has to hear of the lease, too: if an operation waits for the end of the lease, or
+ * if the program has detached the mutex, which is then freed with its lease. */
 #include <stdlib.h>
 
 #include "../client.h"
@@ -181,7 +181,7 @@ static bool end_lease(struct redlock_mutex *mutex, bool detach)
 	return false;
 }
 
-/* The program has done with it, and so have we. */
+/* Neither the program nor the library needs the mutex any more. */
 static void leave(struct redlock_mutex *mutex)
 {
 	rlk_blocking_leave(mutex->client);
@@ -267,7 +267,7 @@ static void on_end(struct rlk_call *call)
 static bool end_later(struct redlock_mutex *mutex, bool detach)
 {
 	bool held = rlk_mutex_is_valid(mutex);
-	bool kept = detach && held && atomic_load(&mutex->releases) == 0; /* These come first. */
+	bool kept = detach && held && atomic_load(&mutex->releases) == 0; /* Releases come first. */
 	int status;
 
 	mutex->detaches = kept;
@@ -292,8 +292,8 @@ static void unmake(void *data)
 	rlk_lock_unmake(mutex->lock);
 }
 
-/* So threads that make and free mutexes all the time leave no work behind, which that thread might
- * not be done with for long. Returns false if it has to end the mutex. */
+/* Free a mutex on this thread, if the client's thread has not seen it yet. So threads that make and
+ * free mutexes all the time leave no backlog there. False: the client's thread has to end it. */
 static bool end_unused(struct redlock_mutex *mutex)
 {
 	bool ended = atomic_load(&mutex->users) == 1 &&
@@ -307,8 +307,8 @@ static bool end_unused(struct redlock_mutex *mutex)
 
 /* ---- Any of these ---------------------------------------------------------------------------- */
 
-/* May it call the program before the client's thread has its next calls? In a callback that thread
- * asks itself: not if it has yet to hear of the mutex. */
+/* May the mutex call the program before the client's thread handles its next calls? Inside a
+ * callback, on that thread, it cannot if that thread has not seen the mutex yet. */
 static bool may_call_back(const struct redlock_mutex *mutex)
 {
 	return mutex->calls_back && (!rlk_blocking_is_inside(mutex->client) || mutex->entered);

@@ -1,8 +1,8 @@
-/* mutex_new.c - mutexes are made.
+/* mutex_new.c - make mutexes.
  *
- * A lock is made on the thread that asks for it, and becomes one of its client when that has its
- * first call: so no thread waits for the other. Permits, and what is in memory of the program's own
- * allocator, are made on the thread of the client. */
+ * A lock is made on the calling thread, and joins its client with that client's next call, so
+ * neither thread waits for the other. Permits, and locks in memory of the program's own allocator,
+ * are made on the client's thread. */
 #include <stdlib.h>
 #include <string.h>
 
@@ -22,10 +22,10 @@ struct making {
 	/* For a permit, in place of these options: */
 	const struct redlock_semaphore_options *permit_options;
 	uint32_t permits;
-	bool made; /* Or refused, in words. */
+	bool made; /* Or refused, with a text. */
 };
 
-/* What callbacks get leads to the mutex. */
+/* Let callbacks find the mutex from their lock or semaphore. */
 static void belong(struct redlock_mutex *mutex)
 {
 	if (mutex->lock != NULL) {

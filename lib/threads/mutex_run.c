@@ -13,7 +13,8 @@ static struct rlk_operation *operation_of(struct rlk_call *call)
 
 /* ---- Operations ------------------------------------------------------------------------------ */
 
-/* Other threads can ask for these only here, since the lease may end at any time. */
+/* Copy the tokens into the mutex: other threads cannot ask the lock, whose lease may end at any
+ * time. */
 static void note_tokens(struct redlock_mutex *mutex, uint64_t fence)
 {
 	size_t len = 0;
@@ -96,7 +97,7 @@ void rlk_run_extend(struct rlk_call *call)
 			: redlock_semaphore_extend(mutex->semaphore, on_permit_over, operation));
 }
 
-/* A destructor that releases it can tell its program nothing. */
+/* A destructor that releases the mutex cannot report an error, so the trace has it. */
 static void trace_release(const struct rlk_operation *operation, int status)
 {
 	if (status != 0) {

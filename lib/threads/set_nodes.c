@@ -13,8 +13,8 @@
 #include "blocking.h"
 #include "completions.h"
 
-/* The new nodes are ready, and the callback is due: look again after so long if it does not come.
- */
+/* The new nodes are ready, and the callback is due: look again after this time if it does not
+ * come. */
 #define LOOK_AGAIN_US 20000
 
 struct change {

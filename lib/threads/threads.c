@@ -89,7 +89,8 @@ void rlk_thread_leave(struct redlock_mutex *own)
 
 /* ---- The end of them all --------------------------------------------------------------------- */
 
-/* This thread may go on for long, and would keep the memory of what it has not unlocked. */
+/* If this thread has not unlocked @own, drop its reference now: the thread may run for long, and
+ * would keep the memory. */
 static bool end_own(struct redlock_mutex *own, bool detach)
 {
 	own->gone = true;

@@ -214,7 +214,7 @@ EXPORT(metrics) char *rlk_metrics(const char *label)
 	return text;
 }
 
-/* ---- Who has a lock -------------------------------------------------------------------------- */
+/* ---- The holder of a lock -------------------------------------------------------------------- */
 
 static void on_peeked(struct redlock_client *asked, int status, const struct redlock_holder *holder,
 		      void *question)

@@ -21,7 +21,7 @@ enum rlk_notification {
 	CHANGED, /* Its nodes. */
 };
 
-/* A machine has one client. */
+/* A *machine*, an instance of the WebAssembly module, has one client. */
 extern struct redlock_client *rlk_client_here;
 /* Why the last function that returned a status has failed. */
 extern struct redlock_error rlk_error_now;

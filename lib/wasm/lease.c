@@ -188,8 +188,8 @@ EXPORT(cancel) void rlk_cancel(struct rlk_lease *lease)
 	}
 }
 
-/* The time to wait is over while an attempt goes on. If the last one has lacked servers that can
- * vote, so does the wait. */
+/* The wait has ended while an attempt is under way. If the last attempt lacked a quorum, the
+ * acquire ends with that status; else it is cancelled. */
 EXPORT(expire) void rlk_expire(struct rlk_lease *lease)
 {
 	struct rlk_lock *core = lease->lock != NULL ? &lease->lock->core : NULL;

@@ -12,7 +12,7 @@
 #include "../text/words.h"
 #include "host.h"
 
-/* SOME: a number above 0, which would be the default for C. */
+/* SOME: a number above 0, since 0 means the default in C. */
 enum kind { NUMBER, SOME, FLAG, TEXT, GUARD, MISMATCH, FUNCTION };
 
 #define MEMBER(text, kind, member)                                                                 \

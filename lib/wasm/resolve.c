@@ -21,7 +21,7 @@ struct rlk_resolver {
 
 struct rlk_lookup {
 	struct rlk_resolver *resolver;
-	bool over, dropped; /* What comes second frees it. */
+	bool over, dropped; /* The side that sets the second one frees it. */
 	struct rlk_found found;
 };
 
@@ -86,7 +86,7 @@ int rlk_lookup_start(struct rlk_lookup **out, struct rlk_resolver *resolver, con
 	return 0;
 }
 
-/* The program has found an address; or there are no more, and @why there is none. */
+/* The program calls found() for each address, and then resolved(), with @why if there was none. */
 EXPORT(found) void rlk_found(struct rlk_lookup *lookup, const char *address)
 {
 	struct rlk_found *found = &lookup->found;
