@@ -143,7 +143,7 @@ void clients_print(const struct clients *clients)
 	}
 	table_write(&table, stdout);
 	if (all > CLIENTS_MAX) {
-		printf("  and others: %zu readers, %zu permits taken, %zu waiting in all\n",
+		printf("  and others: %zu readers, %zu permits held, %zu waiting in all\n",
 		       clients->readers, clients->permits, clients->waiting);
 	}
 }

@@ -282,7 +282,7 @@ static void print_table(const struct fleet *fleet, const struct survey *survey)
 		if (running > 0) {
 			snprintf(pid, sizeof pid, "%d", (int)running);
 		}
-		const char *cells[] = {node->address, pid, survey_state(node),
+		const char *cells[] = {node->address, pid, survey_state_text(node),
 				       survey_server(node, program, sizeof program),
 				       fleet->servers[i].dir};
 		table_add(&table, cells);

@@ -99,11 +99,11 @@ static void describe(struct holder *holder, const struct lists *lists, uint32_t 
 		describe_held(holder, nodes.text);
 		break;
 	case HOLDER_UNKNOWN:
-		snprintf(text, size, "no quorum: %s nodes answered, %s needed",
+		snprintf(text, size, "no majority: %s nodes answered, %s needed",
 			 lists_say(lists, answers).text, lists_say_quorum(lists).text);
 		break;
 	case HOLDER_SPLIT:
-		snprintf(text, size, "held by nobody, but not free: %s has %s nodes", holder->owner,
+		snprintf(text, size, "neither held nor free: %s has %s nodes", holder->owner,
 			 nodes.text);
 		break;
 	case HOLDER_FREE:
@@ -130,8 +130,8 @@ static void name_cause(struct holder *holder, const struct survey *survey)
 			 lists_say(lists, survey_other_data(survey)).text, advice);
 	} else if (lists_decide(lists, survey_refusals(survey))) {
 		snprintf(holder->text, sizeof holder->text,
-			 "not known: %s nodes told an error instead of who holds it, which is "
-			 "shown for each node",
+			 "not known: %s nodes answered with an error instead of the holder: see "
+			 "the note of each node",
 			 lists_say(lists, survey_refusals(survey)).text);
 	} else if (holder->state == HOLDER_HELD && holder->remaining_ms < 0) {
 		/* Every lock has an end. */
@@ -176,15 +176,15 @@ static void count_permits(struct holder *holder, const struct clients *clients, 
 	char *text = holder->text;
 	size_t size = sizeof holder->text;
 	if (permits > clients->permits) {
-		snprintf(text, size, "free: %zu of %u permits taken", clients->permits, permits);
+		snprintf(text, size, "free: %zu of %u permits held", clients->permits, permits);
 		return;
 	}
 	holder->state = HOLDER_HELD;
 	holder->remaining_ms = clients->permit_ms;
 	if (permits > 0) {
-		snprintf(text, size, "all %u permits taken", permits);
+		snprintf(text, size, "all %u permits held", permits);
 	} else {
-		snprintf(text, size, "%zu permit%s taken ('--permits N' tells of how many)",
+		snprintf(text, size, "%zu permit%s held (give --permits N to see the total)",
 			 clients->permits, s);
 	}
 }

@@ -135,7 +135,7 @@ static int hand_over(struct errand *errand)
 		return CODE_NO_QUORUM;
 	}
 	if (!print_lease(errand, token)) {
-		out_note(name, "cannot print the token: %s; giving it back", strerror(errno));
+		out_note(name, "cannot print the token: %s; releasing the lock", strerror(errno));
 		return CODE_OUTPUT;
 	}
 	outcome_explain(&errand->outcome, name);

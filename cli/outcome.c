@@ -14,10 +14,16 @@ static const enum redlock_vote votes[] = {
 	REDLOCK_VOTE_ERROR,	  REDLOCK_VOTE_NONE,
 };
 
-/* "none" would read as a refusal. */
-static const char *vote_text(enum redlock_vote vote)
+const char *outcome_vote_text(enum redlock_vote vote, size_t nodes)
 {
-	return vote == REDLOCK_VOTE_NONE ? "not waited for" : redlock_vote_name(vote);
+	switch (vote) {
+	case REDLOCK_VOTE_NONE:
+		return "not waited for"; /* "none" would read as a refusal. */
+	case REDLOCK_VOTE_WITHHELD:
+		return nodes == 1 ? "does not vote yet" : "do not vote yet";
+	default:
+		return redlock_vote_name(vote);
+	}
 }
 
 static void copy_node(struct outcome_node *node, const struct redlock_node_report *from,
@@ -87,7 +93,8 @@ static void list_votes(const struct outcome *outcome, char *text, size_t size)
 		size_t number = lists_size(voted(outcome, votes[i]));
 		if (number > 0 && used < size) {
 			used += (size_t)snprintf(text + used, size - used, "%s%zu %s",
-						 used > 0 ? ", " : "", number, vote_text(votes[i]));
+						 used > 0 ? ", " : "", number,
+						 outcome_vote_text(votes[i], number));
 		}
 	}
 }
@@ -125,8 +132,8 @@ static void explain_node(const struct outcome_node *node, const char *name)
 	if (node->rtt_us > 0) {
 		snprintf(trip, sizeof trip, ", %.2f ms", (double)node->rtt_us / 1000);
 	}
-	out_detail(name, "%s: %s%s%s%s%s", node->address, vote_text(node->vote), left, trip,
-		   node->error[0] != '\0' ? ": " : "", node->error);
+	out_detail(name, "%s: %s%s%s%s%s", node->address, outcome_vote_text(node->vote, 1), left,
+		   trip, node->error[0] != '\0' ? ": " : "", node->error);
 }
 
 void outcome_explain(const struct outcome *outcome, const char *name)

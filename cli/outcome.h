@@ -40,6 +40,9 @@ void outcome_set(struct outcome *outcome, int status, const struct redlock_repor
 /* Only what the nodes said, and the validity. */
 void outcome_keep_nodes(struct outcome *outcome, const struct redlock_report *report);
 
+/* A vote in words for people, as it follows this number of nodes. JSON has redlock_vote_name(). */
+const char *outcome_vote_text(enum redlock_vote vote, size_t nodes);
+
 /* "held by another owner (3 of 5 nodes)". */
 void outcome_describe(const struct outcome *outcome, char *text, size_t size);
 

@@ -17,7 +17,7 @@ static bool has_voted(const struct outcome_node *node)
 
 static const char *error_of(const struct outcome_node *node)
 {
-	return node->error[0] != '\0' ? node->error : redlock_vote_name(node->vote);
+	return node->error[0] != '\0' ? node->error : outcome_vote_text(node->vote, 1);
 }
 
 static bool same_reason(const struct outcome_node *a, const struct outcome_node *b)

@@ -17,6 +17,8 @@
 #include <sys/wait.h>
 #include <unistd.h>
 
+#define GUARDIAN_KILLED "the process that watches the lease was killed"
+
 static const int watched_signals[] = {SIGINT,  SIGTERM, SIGHUP,	 SIGQUIT, SIGUSR1,
 				      SIGUSR2, SIGTSTP, SIGCONT, 0};
 
@@ -165,11 +167,11 @@ static void release(struct run *run)
 	session_run(&run->session, &released.done);
 	if (released.status == REDLOCK_ELOST) {
 		out_note(run->name,
-			 "was not ours any more when it was given back: its lease had ended, or "
-			 "its keys were deleted on the servers");
+			 "the lock was lost before it was released: its lease had ended, or its "
+			 "keys were deleted on the servers");
 	} else if (released.status == REDLOCK_ENOQUORUM) {
 		reason_note(&released, run->name,
-			    "not released on enough nodes, so it may stay taken until its lease is "
+			    "not released on enough nodes, so it may stay held until its lease is "
 			    "over");
 	}
 }
@@ -206,7 +208,7 @@ static bool is_broken_off(const struct run *run)
 /* The lease is left to end by itself, so that there is time to stop what relies on it. */
 static void describe_end_of_hold(const struct run *run, char *text, size_t size)
 {
-	const char *why = run->guardian_died ? "the guardian process was killed" : "lock lost";
+	const char *why = run->guardian_died ? GUARDIAN_KILLED : "lock lost";
 	uint64_t left_ms = grip_validity_ms(&run->grip);
 	if (left_ms > 0) {
 		snprintf(text, size, "%s: another client may have the lock in %" PRIu64 " ms", why,
@@ -226,7 +228,7 @@ static void describe(const struct run *run, char *text, size_t size)
 	} else if (is_broken_off(run)) {
 		describe_end_of_hold(run, text, size);
 	} else if (run->guardian_died) {
-		snprintf(text, size, "the guardian process was killed, %s",
+		snprintf(text, size, GUARDIAN_KILLED ", %s",
 			 run->ward.goes_on ? "but a process of the command goes on"
 					   : "command stopped");
 	} else if (run->stopped_for_lease) {

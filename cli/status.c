@@ -75,7 +75,7 @@ static void add_node(struct table *table, const struct survey_node *node, bool n
 	}
 	const char *cells[] = {list,
 			       node->address,
-			       survey_state(node),
+			       survey_state_text(node),
 			       or_dash(node->role),
 			       survey_server(node, server, sizeof server),
 			       trip,
@@ -117,10 +117,13 @@ static void print_warnings(const struct survey *survey, const struct clocks *clo
 
 static void print_nodes(const struct survey *survey, bool named)
 {
-	static const char *const head[] = {"LIST",   "NODE", "STATE", "ROLE",
-					   "SERVER", "RTT",  "GUARD", "NOTE"};
-	static const char *const named_head[] = {"LIST", "NODE",  "STATE", "ROLE", "SERVER",
-						 "RTT",	 "GUARD", "OWNER", "LEFT", "NOTE"};
+	static const char *const head[] = {
+		"LIST", "NODE", "STATE", "ROLE", "SERVER", "RTT", "VOTES IN", "NOTE",
+	};
+	static const char *const named_head[] = {
+		"LIST", "NODE",	    "STATE", "ROLE", "SERVER",
+		"RTT",	"VOTES IN", "OWNER", "LEFT", "NOTE",
+	};
 	bool listed = survey->lists.count > 1;
 	struct table table;
 	table_init(&table, (named ? 9 : 7) + (size_t)listed);

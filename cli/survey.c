@@ -184,6 +184,20 @@ const char *survey_state(const struct survey_node *node)
 	return "unknown";
 }
 
+const char *survey_state_text(const struct survey_node *node)
+{
+	switch (node->state) {
+	case REDLOCK_NODE_UP:
+		return node->guard_ms > 0 ? "no vote yet" : "up";
+	case REDLOCK_NODE_SUSPECT:
+		return "no answer";
+	case REDLOCK_NODE_BARRED:
+		return "cannot vote";
+	default:
+		return survey_state(node);
+	}
+}
+
 const char *survey_server(const struct survey_node *node, char *text, size_t size)
 {
 	if (node->product[0] == '\0' && node->version[0] == '\0') {

@@ -62,8 +62,10 @@ int32_t survey_in_line(const struct survey *survey);
 /* These grant locks now. */
 uint32_t survey_voters(const struct survey *survey);
 
-/* "up", "down"...; "guarded" for a node that is up and may not vote yet. */
+/* The node's state in JSON. Programs compare these values, so they never change. */
 const char *survey_state(const struct survey_node *node);
+/* The node's state for people. */
+const char *survey_state_text(const struct survey_node *node);
 
 /* "redis 7.0.15", or "-" while unknown. */
 const char *survey_server(const struct survey_node *node, char *text, size_t size);

@@ -147,5 +147,5 @@ int verb_unlock(struct args *args)
 	finish(&session, &outcome, redlock_release(lock, outcome_on_done, &outcome));
 	redlock_lock_free(lock);
 	session_close(&session);
-	return report(args, &outcome, "given back");
+	return report(args, &outcome, "released");
 }

@@ -106,13 +106,14 @@ static void describe_held(const struct redlock_report *report, char *text, size_
 	if (report->ahead == 0) {
 		snprintf(ahead, sizeof ahead, ", next in the queue");
 	} else if (report->ahead > 0) {
-		snprintf(ahead, sizeof ahead, ", %" PRId64 " ahead in the queue", report->ahead);
+		snprintf(ahead, sizeof ahead, ", position %" PRId64 " in the queue",
+			 report->ahead + 1);
 	}
 	if (ms >= 0 && waiting.args->permits == 0) {
 		snprintf(left, sizeof left, ", its lease has %" PRId64 " s left", seconds(ms));
 	}
 	snprintf(text, size, "%s%s%s",
-		 waiting.args->permits > 0 ? "all permits are taken" : "held by another", left,
+		 waiting.args->permits > 0 ? "all permits are held" : "held by another", left,
 		 ahead);
 }
 

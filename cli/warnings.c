@@ -137,7 +137,7 @@ static void look_at_guard(struct warnings *warnings, const struct survey_node *n
 	}
 	add(warnings, node->address,
 	    "does not vote until %s (%.1f s): it may have been restarted and have forgotten locks. "
-	    "Wait; or, if no lock was ever taken with this list of nodes, run "
+	    "Wait; or, if no lock was ever acquired with this list of nodes, run "
 	    "'redlock admit' once, with the same options",
 	    when, (double)node->guard_ms / 1000);
 }
@@ -242,8 +242,8 @@ static void look_at_rights(struct warnings *warnings, const struct survey_node *
 {
 	if (has_no_config(node)) {
 		add(warnings, node->address,
-		    "has no CONFIG command, so nobody can see whether it writes every change to "
-		    "disk: to be safe, it does not vote for a while after a restart");
+		    "has no CONFIG command, so clients cannot see whether it writes every change "
+		    "to disk: to be safe, it does not vote for a while after a restart");
 	} else if (node->unseen & REDLOCK_UNSEEN_DISK) {
 		add(warnings, node->address,
 		    "cannot see whether it writes every change to disk, so it does not vote for a "

@@ -128,7 +128,7 @@ def test_a_guardian_that_is_killed_early_ends_the_wait(nodes):
     until(lambda: listens(waiter.pid))
     kill(int(subprocess.check_output(["pgrep", "-P", str(waiter.pid)])))
     assert (waiter.wait().code, waiter.out) == (79, "")
-    assert "guardian" in waiter.err
+    assert "the process that watches the lease was killed" in waiter.err
 
 
 # Killed before, while and after the command is started.

@@ -135,7 +135,7 @@ def test_too_few_nodes_are_told_soon_and_nothing_stays(nodes):
     assert redlock("unlock few t").code == 69
     result = redlock("status few")
     assert result.code == 69
-    assert "2 of 5 nodes can vote, 3 needed" in result.out and "few: no quorum" in result.out
+    assert "2 of 5 nodes can vote, 3 needed" in result.out and "few: no majority" in result.out
 
 
 def meets_late_servers(nodes, line, *words):

@@ -35,7 +35,7 @@ def test_a_release_that_fails_does_not_hide_the_exit_code_of_the_command(nodes):
     script = '"$REDLOCK_TOOL" unlock "$REDLOCK_NAME" "$REDLOCK_TOKEN"; exit 7'
     result = redlock("run -n -c", script, "hidden")
     assert result.code == 7
-    assert "hidden: was not ours any more" in result.err
+    assert "hidden: the lock was lost before it was released" in result.err
     assert count(nodes, "hidden") == 0
 
 
@@ -43,7 +43,7 @@ def test_a_release_that_fails_does_not_hide_the_exit_code_of_the_command(nodes):
     "right, ttl, code, said",
     [
         ("pexpire", "1s", 79, "lock lost, command stopped: 127"),
-        ("del", "60s", 0, "not released on enough nodes, so it may stay taken until its lease"),
+        ("del", "60s", 0, "not released on enough nodes, so it may stay held until its lease"),
     ],
 )
 def test_a_right_that_is_missing_after_the_start_is_named(new_nodes, right, ttl, code, said):

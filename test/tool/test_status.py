@@ -16,7 +16,7 @@ def test_one_command_shows_the_holders_of_every_kind(nodes):
         assert result.out.count(f"sh, process {tool.pid} of ") == times
     assert ", together with cash\n" in result.out
     assert "; 1 reader\n" in result.out
-    assert "many: 1 permit taken" in result.out
+    assert "many: 1 permit held" in result.out
     assert "nothing: free\n" in result.out
     # Arguments of the commands may be secrets.
     assert "sleep" not in result.out + nodes[0].ask("CLIENT", "LIST")
@@ -34,8 +34,8 @@ def test_the_holder_is_named_on_servers_with_many_connections(nodes):
 
 def test_a_semaphore_is_free_if_a_permit_is_left(nodes):
     hold("--permits 2 few")
-    assert "few: free: 1 of 2 permits taken\n" in redlock("status --permits 2 few").out
-    assert "few: all 1 permits taken\n" in redlock("status --permits 1 few").out
+    assert "few: free: 1 of 2 permits held\n" in redlock("status --permits 2 few").out
+    assert "few: all 1 permits held\n" in redlock("status --permits 1 few").out
     told = json.loads(redlock("status --json few").out)
     assert told["holding"] == "held"
     assert told["permits"] == 1
@@ -72,7 +72,7 @@ def test_a_split_is_told_from_a_lock(nodes):
         assert said in redlock("status split").out
 
     one, other, third = "owner-1-abcdefgh", "owner-2-abcdefgh", "owner-3-abcdefgh"
-    expect("split: held by nobody, but not free", one, one, other, other, third)
+    expect("split: neither held nor free", one, one, other, other, third)
     expect("split: free (owner-", None, None, None, other, third)
     without_end = "on 3 of 5 nodes, without end: other data, not a lock; choose another NAME"
     expect(without_end, one, one, one, None, None)
@@ -100,3 +100,21 @@ def test_a_script_learns_by_the_exit_code_whether_a_lock_is_free(nodes):
     first = free_ports(3)
     urls = ",".join(f"redis://127.0.0.1:{port}" for port in range(first, first + 3))
     assert redlock(f"status --free --quiet --node {urls} nothing").code == 69
+
+
+def test_states_are_plain_words_in_the_table_and_keep_their_values_in_json(new_nodes):
+    [old] = new_nodes(1, old=True)
+    [new] = new_nodes(1)
+    line = f"--node redis://{old.address},redis://{new.address},redis://localhost:{old.port}"
+    states = [node["state"] for node in json.loads(redlock(f"status --json {line}").out)["nodes"]]
+    assert sorted(states) == ["barred", "guarded", "up"]
+    table = redlock(f"status {line}").out
+    for words in ("VOTES IN", "up", "no vote yet", "cannot vote"):
+        assert f"  {words}  " in table
+
+
+def test_a_new_server_does_not_vote_yet_in_words_and_is_withheld_in_json(new_nodes):
+    [new] = new_nodes(1)
+    said = redlock("lock -n -v job").err
+    assert f"{new.address}: does not vote yet, " in said and "(1 does not vote yet;" in said
+    assert json.loads(redlock("lock -n --json job").out)["nodes"][0]["vote"] == "withheld"

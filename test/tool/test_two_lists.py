@@ -39,7 +39,7 @@ def test_the_votes_of_each_list_are_counted_and_shown(lists):
     result = redlock("status job")
     assert result.code == 69
     assert "1 of 3 old and 5 of 5 new nodes can vote, 2 and 3 needed\n" in result.out
-    assert "job: no quorum: 1 of 3 old and 5 of 5 new nodes answered, 2 and 3 needed" in result.out
+    assert "job: no majority: 1 of 3 old and 5 of 5 new nodes answered, 2 and 3 needed" in result.out
     result = redlock("run -n --json job true")
     told = json.loads(result.err)
     assert result.code == 69

@@ -87,7 +87,7 @@ def test_a_name_that_other_data_has_is_no_other_owner_and_no_lack_of_nodes(nodes
     assert result.code == 0
     assert "cart: cannot be locked: 5 of 5 nodes have other data under this key; " in result.out
     assert "choose another NAME" in result.out
-    assert "no quorum" not in result.out and "waiting: " not in result.out
+    assert "no majority" not in result.out and "waiting: " not in result.out
     tool = start("run cart true")
     until(lambda: "cart: waiting in vain: no lock can be there" in tool.err)
 

@@ -247,8 +247,8 @@ ADVICE = [
         "user few on >pw ~lock:* ~redlock:* &* +@all",
         "few:pw@",
         "status --no-restart-guard cart",
-        ["cart: not known: 1 of 1 nodes told an error instead", "1 of 1 nodes can vote"],
-        ["no quorum"],
+        ["cart: not known: 1 of 1 nodes answered with an error", "1 of 1 nodes can vote"],
+        ["no majority"],
     ),
 ]
 
