@@ -146,7 +146,7 @@ static void on_closed(struct redlock_client *client, int status, const void *unu
 
 /* ---- Turning --------------------------------------------------------------------------------- */
 
-/* Who waits stands still by itself now and then: it is not to be told what it has not asked. */
+/* A waiting client is idle by itself now and then: do not send it what it has not asked for. */
 static bool is_still(unsigned idle)
 {
 	return idle > (session.wait_ms == 0 || server.asked > server.answered ? 2 : 100);
@@ -221,7 +221,7 @@ static void live(void)
 	if (end_of(redlock_acquire(session.lock, session.wait_ms, on_done, NULL))) {
 		check_granted();
 		if (end_of(redlock_extend(session.lock, on_done, NULL))) {
-			/* A key that was missing was given back. */
+			/* A key that was missing was set again. */
 			REQUIRE(server_answered(&server, ASKED(RLK_SCRIPT_EXTEND), says, ":1") ||
 				server_answered(&server, ASKED(RLK_SCRIPT_EXTEND), says, ":-1"));
 		}

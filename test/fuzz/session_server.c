@@ -58,7 +58,7 @@ void server_end(struct server *server)
 {
 	hang_up(&server->node);
 	hang_up(&server->ear);
-	/* Nobody is to find a connection that was meant for the one before. */
+	/* Drop connections that were meant for the previous input. */
 	while ((server->node.fd = accept(server->listener, NULL, NULL)) >= 0) {
 		hang_up(&server->node);
 	}
@@ -153,7 +153,7 @@ static void subscribe(struct server *server, const char *channel)
 	say_text(server, &server->ear, text);
 }
 
-/* It is this one's turn, whoever has the key: the client has to find out. */
+/* Tell this client that it is its turn, whatever owner the key has: the client has to find out. */
 static void notify(struct server *server, const redisReply *ticket)
 {
 	char text[160];

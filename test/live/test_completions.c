@@ -102,7 +102,7 @@ RIG_TEST(each_operation_is_over_once_and_says_why, rig_completions)
 	start(second, REDLOCK_LOCK, second);
 	ck_assert_int_eq(redlock_mutex_cancel(second), 0);
 	expect(second, REDLOCK_ECANCELED);
-	/* Nobody hears of this one. */
+	/* This one reports to no completions. */
 	ck_assert_int_eq(redlock_mutex_start(first, REDLOCK_UNLOCK, 0, NULL, first), 0);
 	ck_assert_int_eq(redlock_mutex_lock(second, LOOP_DEADLINE_MS, NULL), 0);
 	ck_assert_int_eq(redlock_mutex_unlock(second, NULL), 0);

@@ -137,7 +137,7 @@ RIG_TEST(a_program_that_has_none_to_give_is_told_why, rig_user)
 	rig_expect_works();
 }
 
-/* rig.client holds the lock; another one stands in line, and gets it when it has been looked at. */
+/* rig.client holds the lock; another client waits in the queue, and gets the lock after @look. */
 static void wait_in_line(void (*look)(void))
 {
 	static struct waiter holder, waiter;

@@ -116,7 +116,7 @@ RIG_TESTS(a_lock_does_not_wait_for_a_quorum_if_it_is_not_to, rig_5_impatient, 0,
 		}
 	} else {
 		rig_hang(3);
-		if (_i % 2 == 0) { /* Somebody has to find out. */
+		if (_i % 2 == 0) { /* Only a command finds that out. */
 			extend_sync(&rig.loop, holder, NULL);
 		}
 	}

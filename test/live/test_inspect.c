@@ -124,7 +124,7 @@ RIG_TESTS(a_server_asked_twice_from_the_start_never_makes_a_quorum, rig_3_alone,
 	redlock_lock_free(lock);
 }
 
-/* Asking who has a key is a script, which this user may not run. */
+/* Asking for the owner of a key is a script, which this user may not run. */
 RIG_TEST(an_excluded_node_stays_connected_when_it_is_looked_at, rig_3_alone)
 {
 	struct redlock_node_stats stats;

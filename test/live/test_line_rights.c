@@ -1,5 +1,5 @@
-/* test_line_rights.c - a client that lacks a right to queue or to notify harms nobody else: all get
- * the lock. ../live/test_rights.c shows that the documented rights are enough. */
+/* test_line_rights.c - a client that lacks a right to queue or to notify harms no other client: all
+ * get the lock. ../live/test_rights.c shows that the documented rights are enough. */
 #include "line.h"
 
 #include <hiredis/hiredis.h>

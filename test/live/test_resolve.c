@@ -211,7 +211,7 @@ RIG_TEST(a_node_is_found_where_it_was_while_dns_is_out_of_order, five_nodes)
 	}
 }
 
-/* Somebody else's server may have come to live there. */
+/* Another server may have that address by now. */
 RIG_TEST(another_server_where_the_node_was_is_not_believed_while_dns_is_out_of_order, five_nodes)
 {
 	name_nodes(1);

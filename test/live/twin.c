@@ -1,4 +1,4 @@
-/* twin.c - a real server, what it is asked, and who listens to it. */
+/* twin.c - a real server, the commands that it gets, and its subscribers. */
 #include "twin.h"
 
 #include "client.h"

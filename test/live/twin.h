@@ -36,7 +36,7 @@ extern const char *const twin_names[TWIN_NAMES];
 enum twin_event {
 	TWIN_IS_ASKED,
 	TWIN_GROWS_OLDER,    /* By TWIN_AGE_MS. */
-	TWIN_LOSES_KEY,	     /* Its time is over, or somebody has deleted it. */
+	TWIN_LOSES_KEY,	     /* It has expired, or was deleted. */
 	TWIN_GETS_STRANGER,  /* Another program sets the key. */
 	TWIN_FORGETS_TOKENS, /* The fencing token is remembered no longer. */
 	TWIN_COMES_BACK,     /* Restarted with its data; all clients have logged in anew. */

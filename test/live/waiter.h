@@ -1,4 +1,4 @@
-/* waiter.h - a lock that a client waits for, and the stranger who has it. */
+/* waiter.h - a lock that a client waits for, and the other client that holds it. */
 #ifndef REDLOCK_TEST_WAITER_H
 #define REDLOCK_TEST_WAITER_H
 

@@ -83,7 +83,8 @@ void fake_free(struct fake *fake)
 
 /* ---- Saying ---------------------------------------------------------------------------------- */
 
-/* Not by libuv: it would raise SIGPIPE, and the library has to do without anybody ignoring that. */
+/* Not by libuv: it would raise SIGPIPE, and the library must work in a program that does not ignore
+ * that signal. */
 static void on_turn(uv_idle_t *turns)
 {
 	struct fake_link *link = turns->data;

@@ -90,7 +90,7 @@ struct fake *fake_new(struct server *server, const struct fake_cue *cue);
 void fake_free(struct fake *fake);
 /* From now on. */
 void fake_cue(struct fake *fake, const struct fake_cue *cue);
-/* To whoever is connected, unasked; or to connections that have subscribed to anything. */
+/* Send bytes unasked to all connections, or to those that have subscribed to anything. */
 void fake_say(struct fake *fake, bool to_subscribers, const struct fake_bytes *bytes);
 
 #endif

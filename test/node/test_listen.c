@@ -182,7 +182,7 @@ TEST(it_may_be_opened_again_while_its_end_is_told)
 	expect_works("five ends");
 }
 
-/* ---- Being told what nobody asked for -------------------------------------------------------- */
+/* ---- Messages that were not asked for -------------------------------------------------------- */
 
 static const struct {
 	const char *says, *why;

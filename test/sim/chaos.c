@@ -168,7 +168,7 @@ int main(int argc, char **argv)
 		}
 		return EXIT_FAILURE;
 	}
-	/* Schedules in which nobody gets anywhere show nothing. */
+	/* Schedules in which no client gets a lock show nothing. */
 	if (sum.schedules >= 100 && sum.tally.grants < 2 * sum.schedules) {
 		printf("too few grants\n");
 		return EXIT_FAILURE;

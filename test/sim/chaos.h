@@ -1,4 +1,4 @@
-/* chaos.h - one random schedule: who takes part, what they do, and what goes wrong. */
+/* chaos.h - one random schedule: its clients and nodes, what they do, and what goes wrong. */
 #ifndef REDLOCK_TEST_CHAOS_H
 #define REDLOCK_TEST_CHAOS_H
 
@@ -72,7 +72,7 @@ enum chaos_oddity {
 	CHAOS_ODDITIES
 };
 
-/* Who decides: see chaos_decide(). */
+/* The actors that make decisions: see chaos_decide(). */
 enum chaos_actors {
 	CHAOS_CAST,
 	CHAOS_USER = 1,
@@ -86,7 +86,7 @@ enum chaos_actors {
 /* What a user does most. */
 enum chaos_habit {
 	CHAOS_ANYTHING,
-	CHAOS_TAKES, /* And gives back, and takes again. */
+	CHAOS_TAKES, /* It acquires, releases, and acquires again. */
 	CHAOS_RENEWS
 };
 
@@ -115,7 +115,7 @@ struct chaos {
 	uint64_t pace_us; /* How fast things happen: the TTL, or much less. */
 	uint64_t end_us;
 	bool over;	  /* Users and trouble have stopped. */
-	bool serving;	  /* Whoever gets a lock gives it back. */
+	bool serving;	  /* Each client releases every lock that it gets. */
 	bool patient;	  /* The TTL is long: what is left behind stays there. */
 	unsigned trouble; /* Bit set of enum chaos_trouble. */
 	bool closes;
@@ -201,9 +201,9 @@ void chaos_calm(void);
 void chaos_calm_told(struct sim_lock *lock, enum rlk_event news, int status);
 /* How far the clocks of the nodes are apart. */
 uint64_t chaos_spread_ms(void);
-/* Nobody holds on to anything: everybody who waits has had his turn soon. */
+/* No client keeps a lock: each waiting client has had its turn soon. */
 void chaos_serve(const char *though);
-/* Everybody gives back what he has, and wants nothing any more. */
+/* Each client releases its locks, and wants no more. */
 void chaos_let_go(void);
 
 /* chaos_minority.c: in some schedules, a few nodes stay broken, and the others are enough; then all

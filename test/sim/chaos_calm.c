@@ -1,5 +1,5 @@
-/* chaos_calm.c - all is well again: who waits is served, everything is given back, and every lock
- * can be had. */
+/* chaos_calm.c - all is well again: waiting clients are served, all leases are released, and every
+ * lock can be acquired. */
 #include "chaos.h"
 
 /* How far the nodes' clocks are apart. One whose clock is behind refuses for as long as that a
@@ -17,8 +17,7 @@ uint64_t chaos_spread_ms(void)
 	return (most_us - least_us) / 1000;
 }
 
-/* ---- Who waits is served ----------------------------------------------------------------------
- */
+/* ---- Waiting clients are served -------------------------------------------------------------- */
 
 /* Of another process, which is there. */
 static bool is_waiting(const struct sim_lock *lock)
@@ -52,7 +51,7 @@ void chaos_calm_told(struct sim_lock *lock, enum rlk_event news, int status)
 	}
 }
 
-/* Within how long everybody who waits has had his turn, once nobody holds on to anything: the time
+/* The time within which each waiting client has had its turn, once no client keeps a lock: the time
  * to give up a connection and to sweep for debts; where keys may have been left behind, their TTL,
  * and that of what is stray, and the restart guard; the spread of clocks; and two seconds each. */
 static uint64_t bound_us(void)
@@ -130,7 +129,7 @@ static void check_client(const struct sim_client *client)
 	}
 }
 
-/* A reader without a key, which nobody would see. */
+/* A reader without a key, which no client would see. */
 static bool is_reader_left(unsigned node)
 {
 	const struct sim_server *server = &sim->servers[node];
@@ -222,7 +221,7 @@ void chaos_calm(void)
 	chaos_serve("all is well");
 	chaos_let_go();
 	/* Longer than it takes to give up a connection, and for a sweep to come round. Where the
-	 * TTL is long, keys are gone by now only if they were given back. */
+	 * TTL is long, keys are gone by now only if they were released. */
 	sim_run(8000000);
 	check_keys();
 	/* Longer than any guard, and than what may be stray can live. */

@@ -1,4 +1,4 @@
-/* chaos_cast.c - who takes part in a schedule, and under which conditions. */
+/* chaos_cast.c - the clients and nodes of a schedule, and their conditions. */
 #include <stdio.h>
 #include <string.h>
 
@@ -229,8 +229,8 @@ static void draw_slots(void)
 	bool own_tokens = !chaos->patient && dice_chance(dice, 30) && !chaos->may_change;
 
 	if (own_tokens) {
-		/* Where tokens are used again, commands that are executed when nobody
-		 * expects them any more hit a lease that is not theirs. */
+		/* Where tokens are used again, a command that is executed very late hits a later
+		 * lease with the same token. */
 		sim->stray_limit_us = chaos->pace_us / 2;
 		/* So do releases that are owed to an address, when it leads to another node. */
 		chaos->trouble &= ~(1U << CHAOS_TWIN);
@@ -275,7 +275,8 @@ static void forbid(void)
 	if (chaos->durable) {
 		chaos->trouble &= ~(1U << CHAOS_SYNC);
 	}
-	/* Who is killed gives nothing back: with a TTL of a minute, that would be waited for. */
+	/* A killed client releases nothing: with a TTL of a minute, the others would wait that
+	 * long. */
 	if (chaos->patient) {
 		chaos->trouble &= ~(1U << CHAOS_KILL);
 	}
@@ -312,8 +313,8 @@ void chaos_cast(void)
 	struct sim_dice *dice = &chaos->dice;
 	unsigned i;
 
-	/* With a TTL of a minute, nodes must not need to be waited for after a crash, and nobody
-	 * may leave without having given back. */
+	/* With a TTL of a minute, nodes must not need to be waited for after a crash, and no client
+	 * may leave without releasing. */
 	chaos->patient = dice_chance(dice, 25);
 	chaos->durable = chaos->patient || dice_chance(dice, 25);
 	chaos->closes = !chaos->patient && dice_chance(dice, 30);

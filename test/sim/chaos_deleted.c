@@ -1,5 +1,5 @@
-/* chaos_deleted.c - all is well, and somebody deletes the keys of a lock that is held, or nodes
- * restart without their data: what is the holder told?
+/* chaos_deleted.c - all is well, and the keys of a held lock are deleted, or nodes restart without
+ * their data: what is the holder told?
  *
  * Deleted keys let two clients hold the lock, so the judge looks away. But the holder must be told
  * that the lease is lost, if another client can have had it; and must not, if none can. */

@@ -14,7 +14,7 @@
 static struct foreigner {
 	const char *resource;
 	char token[8];
-	uint64_t start_us; /* Of its attempt; 0: there is nothing to give back. */
+	uint64_t start_us; /* Of its attempt; 0: there is nothing to release. */
 	uint32_t round;
 	unsigned votes;
 	bool held;

@@ -114,7 +114,7 @@ void chaos_lists_start(void)
 	uint32_t old = rlk_lists_nodes(&change.lists[OLD]);
 	unsigned i;
 
-	/* New nodes may be servers that nobody has ever used. */
+	/* New nodes may be servers that were never used. */
 	for (i = 0; i < sim->node_count && dice_chance(&dice, 70); i++) {
 		if ((old >> i & 1) == 0) {
 			memset(&sim->servers[i].data, 0, sizeof sim->servers[i].data);

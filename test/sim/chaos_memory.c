@@ -158,7 +158,7 @@ static void on_first_visit(void *data)
 	look_at_all(&chaos->dice, true);
 }
 
-/* The nodes are new, and clients want locks before anybody has vouched for them. */
+/* The nodes are new, and clients want locks before an administrator has vouched for the nodes. */
 void chaos_new_nodes(void)
 {
 	unsigned i;

@@ -1,5 +1,5 @@
 /* chaos_minority.c - a minority of the nodes stays broken, each in its way, and the others are
- * well: who waits gets the lock, and every lock can be had, within seconds. */
+ * well: a waiting client gets the lock, and every lock can be had, within seconds. */
 #include <stdio.h>
 #include <string.h>
 

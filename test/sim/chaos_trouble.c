@@ -33,7 +33,8 @@ static void storm(struct fault *fault)
 	}
 }
 
-/* May somebody go on with its tokens? Not if commands are on their way that would hit him. */
+/* May another client go on with this client's tokens? Not if commands are on their way that would
+ * hit its lease. */
 static bool owes_nothing(const struct sim_client *client)
 {
 	unsigned i;
@@ -312,7 +313,7 @@ void chaos_trouble_soon(struct sim_client *client, struct sim_dice *dice)
 	unsigned breaks = (chaos->trouble >> CHAOS_BREAK & 1) * 60;
 
 	if (fault != NULL) {
-		/* Rather broken: then nobody knows what was done. */
+		/* Prefer a broken connection: then the client does not know what was executed. */
 		fault->kind = dice_chance(dice, breaks) ? CHAOS_BREAK : fault->kind;
 		fault->client = client;
 		sim_at(sim->now_us + dice_between(dice, 0, most_us), on_strike, fault);

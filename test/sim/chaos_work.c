@@ -1,7 +1,7 @@
 /* chaos_work.c - plays schedules in processes of their own, each of which ends at a failure.
  *
- * A schedule depends on its seed alone, so it does not matter who plays it. The
- * failure that is reported is that of the smallest seed, whoever was first. */
+ * A schedule depends on its seed alone, so it does not matter which process plays it. The failure
+ * that is reported is that of the smallest seed, even if another one failed first. */
 #include "chaos_work.h"
 
 #include <signal.h>

@@ -37,7 +37,7 @@ struct chaos_worker {
 };
 
 struct chaos_work {
-	_Atomic uint64_t next;	/* Seed that nobody has taken yet. */
+	_Atomic uint64_t next;	/* The next seed that no process has taken. */
 	_Atomic uint64_t limit; /* Seeds from here on need not be played. */
 	bool trace;
 	unsigned jobs;

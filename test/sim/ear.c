@@ -1,4 +1,5 @@
-/* ear.c - the connections on which clients listen: who is called by a node, and hears it or not. */
+/* ear.c - the connections for notifications: which client a node notifies, and whether that
+ * arrives. */
 #include <string.h>
 
 #include "judge.h"

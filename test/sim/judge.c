@@ -5,14 +5,13 @@
  *      data lately are given the benefit of the doubt.
  *   3. The leases on a resource begin in the order of their fencing tokens.
  *   4. Every operation that was started is told once, and told what is true.
- *   5. Who loses a lease is told so before it ends.
+ *   5. A lock that loses its lease is told so before it ends.
  *
- * To look at everything after every event would cost more than all the rest. A
- * lease can only come to overlap with another when one of them changes, which
- * only the core of its client can bring about; and its keys can only come to be
- * too few when the lease changes, or a key, or a node's clock or data. At these
- * doors the judge stands. With sim->thorough he looks at everything after every
- * event, and must come to the same end. */
+ * To look at everything after every event would cost more than all the rest. A lease can only come
+ * to overlap with another when one of them changes, which only the core of its client can bring
+ * about; and its keys can only come to be too few when the lease changes, or a key, or a node's
+ * clock or data. The judge checks at these events. With sim->thorough it looks at everything after
+ * every event, and must come to the same end. */
 #include <inttypes.h>
 #include <stdio.h>
 #include <string.h>

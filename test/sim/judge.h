@@ -7,7 +7,7 @@
 /* judge_nodes.c */
 void sim_nodes_voted(struct sim_server *server, const struct sim_command *command,
 		     uint64_t until_ms);
-/* Who looks for a key finds out that it is dead. */
+/* A command that looks for an expired key deletes it. */
 void sim_nodes_looked(struct sim_server *server, const struct sim_command *command);
 void sim_nodes_released(struct sim_server *server, const struct sim_command *command);
 /* Do all keys of the lease live as long as it does on that node, or may the node have forgotten
@@ -15,9 +15,9 @@ void sim_nodes_released(struct sim_server *server, const struct sim_command *com
 bool sim_nodes_have(const struct sim_server *server, const struct sim_lock *lock);
 void sim_nodes_counted(const struct sim_lock *lock);
 void sim_nodes_set(const struct sim_conn *conn, const struct sim_command *command);
-/* A node keeps a key for who was first in line. */
+/* A node reserves a key for the first client in the queue. */
 void sim_nodes_kept(const struct sim_server *server, const struct sim_place *place);
-/* A key was given back there. */
+/* A key was released there. */
 void sim_nodes_given_back(const struct sim_server *server, const struct sim_key *key);
 void sim_nodes_extended(const struct sim_client *client, unsigned node,
 			const struct rlk_attempt *attempt);

@@ -3,12 +3,12 @@
  *   1. No vote counts of a node that had promised the resource to another for as long, whether it
  *      remembers that or not; nor of one that has forgotten lately whether it had, or has granted
  *      a greater fencing token.
- *   2. Every key on a node is somebody's: a lease's, or one that its client will give back.
+ *   2. Every key on a node belongs to a lease, or its client will release it.
  *   3. Where a client believes that it has set nothing, it has not, and will not.
- *   4. Where somebody stands in line, there is word of it.
+ *   4. Where a client waits in the queue, the marker of the queue exists.
  *
- * The first is what the restart guard is for. Broken, it seldom does harm at
- * once: so the judge keeps a memory for each node that no crash erases. */
+ * The first is what the restart guard is for. Broken, it seldom does harm at once: so the judge
+ * keeps a memory for each node that no crash erases. */
 #include <string.h>
 
 #include "core/attempt.h"

@@ -3,10 +3,10 @@
  *   1. A wait ends when it was to end, and a lease that is won has enough left.
  *   2. A lease ends when its time is over or its holder lets go of it, and not before; it does not
  *      come to life again, nor last longer than it may be held.
- *   3. Who loses a lease was warned, once.
- *   4. Only who holds a lease gives its key back to a node; nothing is asked for that has been
- *      given back already.
- *   5. Nobody asks a node for its vote that may have forgotten another.
+ *   3. A lock that loses its lease was warned, once.
+ *   4. Only the holder of a lease sets its key again on a node; nothing is asked for that has been
+ *      released already.
+ *   5. No client asks a node for its vote that may have forgotten an earlier vote.
  *   6. A lease passes from lock to lock of one client neither often nor long, and a reader's not at
  *      all. */
 #include <inttypes.h>
@@ -54,7 +54,7 @@ static void check_enough(const struct sim_lock *lock, uint64_t until_us)
 		    "client %u won %s with too little left of it", client->index, lock->resource);
 }
 
-/* The same token as the last holder's: the lease was handed on. */
+/* The same token as the last holder's: the lease was handed over. */
 static void check_hand(const struct sim_lock *lock, struct sim_chain *chain)
 {
 	const struct sim_client *client = lock->client;
@@ -150,7 +150,7 @@ void sim_rules_told(struct sim_lock *lock, enum rlk_event news, int status)
 
 /* ---- Commands -------------------------------------------------------------------------------- */
 
-/* Who may have forgotten grants is old enough for all of them to be over. */
+/* A node that may have forgotten grants is old enough for all of them to be over. */
 static void check_age(const struct sim_client *client, unsigned node, enum rlk_op op)
 {
 	const struct rlk_config *config = &client->cluster.config;

@@ -1,5 +1,5 @@
 #!/usr/bin/env python3
-"""Can the simulator fail? Break the core in one place after the other, and see who notices.
+"""Can the simulator fail? Break the core in one place after the other, and see which test notices.
 
 usage: mutants.py [-n SCHEDULES] [-s SEED] [-j JOBS] BUILD [NAME...]
 

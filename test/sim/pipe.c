@@ -116,7 +116,7 @@ static void conn_free(struct sim_conn *conn)
 	free(conn);
 }
 
-/* Nobody will see anything of it again. */
+/* Free the connection once neither side can see anything of it again. */
 static void free_if_over(struct sim_conn *conn)
 {
 	if (conn->detached && conn->to_server.first == NULL && conn->to_client.first == NULL &&
@@ -258,7 +258,7 @@ struct sim_conn *sim_conn_open(struct sim_client *client, unsigned node, bool ea
 	return conn;
 }
 
-/* The name of the first of several is the command's, too: for those who tell of it. */
+/* The command gets the name of the first of several resources, for the messages about it. */
 static void name_it(struct sim_command *command, const struct rlk_name *name)
 {
 	struct rlk_part part = {0};

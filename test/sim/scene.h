@@ -29,7 +29,7 @@ extern struct sim_client *alice, *bob;
 
 /* ---- A new world: the old one ends, and must have left nothing ------------------------------- */
 
-/* Nobody is there yet: change what is to be changed, then enter. */
+/* No client is there yet: change the settings, then enter. */
 void scene_new(unsigned nodes);
 /* Alice and Bob start, and are connected to every node. */
 void scene_enter(void);
@@ -76,7 +76,7 @@ void scene_start(unsigned from, unsigned to);
 void scene_restart(unsigned from, unsigned to, enum sim_memory memory);
 /* Alice's connections break. */
 void scene_break(unsigned from, unsigned to);
-/* JOB is OTHER's there, for so long; 0: its key is deleted. */
+/* OTHER has JOB on these nodes for @for_ms; 0: its key is deleted. */
 void scene_taken(unsigned from, unsigned to, uint32_t for_ms);
 /* From each node, Alice's answers take this long. */
 void scene_slow_answers(uint64_t first_us, uint64_t step_us);

@@ -98,7 +98,8 @@ TEST(what_is_asked_for_out_of_turn_is_refused_and_changes_nothing)
 	ck_assert_int_eq(sim_extend(lock), REDLOCK_EBUSY);
 	scene_let_go(lock); /* It ends the renewal that is under way. */
 	ck_assert_int_eq(sim_release(lock, true), REDLOCK_EBUSY);
-	/* Else "acquired" might come before "released", and who releases then is refused. */
+	/* Else "acquired" might come before "released", and a release in that callback would be
+	 * refused. */
 	scene_until(lock->core->state == RLK_IDLE);
 	ck_assert_uint_eq(lock->told[RLK_RELEASED], 0);
 	ck_assert_int_eq(sim_acquire(lock, 0), REDLOCK_EBUSY);
@@ -284,7 +285,8 @@ TEST(closing_waits_for_hung_nodes_no_longer_than_the_node_timeout)
 	ck_assert(alice->gone);
 }
 
-/* A stray key may be set late, and is asked for again until it has died; nobody waits for that. */
+/* A stray key may be set late, and is asked for again until it has died; the client does not wait
+ * for that. */
 TEST(nor_for_a_key_to_die)
 {
 	uint64_t start_us;

@@ -42,7 +42,8 @@ TEST(tokens_grow_though_clocks_are_wrong_by_minutes)
 		for (i = 0; i < 20; i++) {
 			hold_once(locks[i % 2]);
 		}
-		scene_stop(0, (nodes / 2 - 1) / 2, SIM_KEEPS_ALL); /* They keep nobody from one. */
+		/* They keep no client from one. */
+		scene_stop(0, (nodes / 2 - 1) / 2, SIM_KEEPS_ALL);
 		sim_run(5 * MS);
 		hold_once(locks[0]);
 		hold_once(locks[1]);
@@ -203,7 +204,7 @@ static void set_fences(uint64_t fence)
 	}
 }
 
-/* Above that, a node does not count any more. Who believed it would never get a token again. */
+/* A node cannot count above that. A client that believed it would never get a token again. */
 TEST(a_fencing_token_beyond_all_counting_is_believed_of_nobody)
 {
 	struct sim_lock *lock;
@@ -222,7 +223,8 @@ TEST(a_fencing_token_beyond_all_counting_is_believed_of_nobody)
 
 /* ---- Leases of other kinds ------------------------------------------------------------------- */
 
-/* Bob is who Alice was before she died. That her key is his does not make her fencing token his. */
+/* Bob has the owner token that Alice had before she died. That gives him her key, but not her
+ * fencing token. */
 TEST(who_comes_back_under_an_own_token_gets_another_fencing_token)
 {
 	uint64_t fence;

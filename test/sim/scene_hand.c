@@ -178,8 +178,8 @@ TEST(a_lease_that_ends_while_it_is_handed_over_is_no_outage)
 	ck_assert_int_eq(second->status[RLK_ACQUIRED], REDLOCK_ETIMEDOUT);
 }
 
-/* Node 0 forgets while nobody looks, and is given the key again by the holder. Inside its guard
- * that is no vote for the holder, and none for the lock that the lease is handed to. */
+/* Node 0 forgets unnoticed, and is given the key again by the holder. Inside its guard that is no
+ * vote for the holder, and none for the lock that the lease is handed to. */
 TEST(a_node_in_its_guard_does_not_vote_for_the_second)
 {
 	scene_guarded(3);

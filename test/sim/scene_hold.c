@@ -34,7 +34,7 @@ TEST(a_renewal_that_fails_changes_nothing_and_deletes_nothing)
 	scene_resume();
 	ck_assert_uint_eq(scene_keys_after(5 * MS), 5);
 	ck_assert_uint_eq(scene_until_us(lock), until_us);
-	sim->forgot = true; /* Somebody took the keys away by hand. */
+	sim->forgot = true; /* The keys were deleted by hand. */
 	scene_taken(0, 3, 60000);
 	ck_assert_int_eq(sim_extended(lock), REDLOCK_ELOST);
 	ck_assert_uint_eq(scene_keys_after(5 * MS), 5);
@@ -125,7 +125,8 @@ TEST(a_cancelled_renewal_leaves_the_lease_alone)
 	ck_assert_uint_eq(lock->told[RLK_EXTENDED], 2);
 }
 
-/* An extend that creates what is missing has no memory of who may have held it meanwhile. */
+/* An extend that creates missing keys does not know whether another client held the lock
+ * meanwhile. */
 TEST(what_somebody_else_had_meanwhile_is_not_renewed)
 {
 	struct sim_lock *lock, *of_bob, *own;
@@ -290,7 +291,7 @@ TEST(the_end_is_told_in_time_even_if_every_node_hangs_and_is_final)
 	ck_assert_uint_eq(lock->told[RLK_LOST], 1);
 }
 
-/* With a watchdog for each node, nobody looked at the quorum. */
+/* With a watchdog for each node, nothing checked the quorum. */
 TEST(a_majority_that_is_taken_away_is_told_of_in_time)
 {
 	struct sim_lock *lock = alice_holds(5, scene_renewed);

@@ -136,7 +136,7 @@ TEST(a_client_that_has_had_its_turn_stands_behind_the_others)
 	ck_assert_uint_le(scene_until_had_us(again), 4 * MS);
 }
 
-/* Nobody asks a node while its key is held: what the nodes said is old by the end of the wait. */
+/* No client asks a node while the key is held: the answers are old by the end of the wait. */
 TEST(a_wait_in_line_that_ends_in_an_outage_says_so)
 {
 	alice_holds(3, scene_lock);

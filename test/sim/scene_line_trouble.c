@@ -1,5 +1,5 @@
-/* scene_line_trouble.c - waiting in the queues of the nodes, when somebody dies, stands still,
- * lies, or does not hear. */
+/* scene_line_trouble.c - waiting in the queues of the nodes, when a client or a node dies, stands
+ * still, lies, or does not hear. */
 #include "core/lock_parts.h"
 #include "scene.h"
 
@@ -65,7 +65,7 @@ TEST(who_stands_still_in_line_holds_up_the_others_for_a_moment)
 	scene_until_had_us(second);
 }
 
-/* Those who are first on different nodes: one of them wins, and the other one is next. */
+/* Different clients are first on different nodes: one of them wins, and the other one is next. */
 TEST(nodes_that_call_different_clients_do_not_keep_both_out)
 {
 	struct sim_lock *third;
@@ -115,8 +115,8 @@ TEST(a_node_that_calls_without_reason_is_not_believed_for_long)
 	}
 }
 
-/* Whoever was led astray believes one caller only after a while: that must not be forgotten when
- * the answers come, which say that the other lease lasts for long. */
+/* After a false notification, a client follows up a single node's notification only after a while.
+ * It must not forget that when the answers come, which say that the other lease lasts long. */
 TEST(a_call_that_comes_before_the_answers_is_looked_after)
 {
 	unsigned asked;

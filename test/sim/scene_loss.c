@@ -1,5 +1,4 @@
-/* scene_loss.c - somebody deletes the keys of a lock that is held, and another client may have it
- * meanwhile. */
+/* scene_loss.c - the keys of a held lock are deleted, and another client may have it meanwhile. */
 #include "scene.h"
 
 #define ALL_OF_5 31U
@@ -22,7 +21,7 @@ static void delete_at(unsigned set)
 
 static void bob_holds_and_releases(void)
 {
-	sim->loose = true; /* Two holders: nobody can help that. */
+	sim->loose = true; /* Two holders: no client can prevent that. */
 	ck_assert_int_eq(sim_released(scene_holding(scene_lock(bob))), REDLOCK_OK);
 	sim_run(10 * MS);
 }
@@ -169,7 +168,7 @@ TEST(a_release_waits_for_a_silent_node_no_longer_than_the_node_timeout)
 	ck_assert_uint_le(scene_took_us(lock, RLK_RELEASED), 502 * MS);
 }
 
-/* Their restart guards keep everybody else out. */
+/* Their restart guards keep all other clients out. */
 TEST(three_of_five_nodes_that_restart_empty_end_nothing)
 {
 	struct sim_lock *lock;

@@ -11,7 +11,7 @@ TEST(waiters_get_the_lease_in_the_order_in_which_they_came)
 		locks[i] = scene_waiting(scene_lock(alice));
 	}
 	sim_run(3 * S);
-	ck_assert_uint_eq(scene_asked_anything(), before); /* They ask nobody. */
+	ck_assert_uint_eq(scene_asked_anything(), before); /* They ask no node. */
 	for (i = 0; i < 3; i++) {
 		ck_assert_int_eq(sim_released(locks[i]), REDLOCK_OK);
 		sim_run(10 * MS);
@@ -135,7 +135,7 @@ TEST(other_clients_get_their_chance)
 	ck_assert_uint_le(i, 18);
 }
 
-/* Who polls would hardly ever hit upon the round trip that a client makes room for. */
+/* A client that polls would hardly ever hit the one round trip for which the key is free. */
 TEST(others_get_a_longer_chance_from_time_to_time)
 {
 	struct sim_lock *locks[2];
@@ -311,7 +311,7 @@ TEST(those_in_line_come_back_one_after_the_other)
 	}
 }
 
-/* Who tries once asks at once, and be it all of them. */
+/* Locks that try once ask at once, however many they are. */
 TEST(what_a_crowd_needed_is_given_back)
 {
 	const struct rlk_pool *spares;

@@ -65,7 +65,7 @@ TEST(where_one_is_held_none_is_set)
 	ck_assert_uint_ge(scene_votes(lock, REDLOCK_VOTE_HELD), 3);
 	ck_assert_uint_eq(keys_of(CASH), 0);
 	sim_run(5 * MS);
-	/* Who refused has nothing to give back; those that were not heard may have. */
+	/* A node that refused has nothing to release; those that did not answer may have. */
 	ck_assert_uint_le(scene_asked_in_all(RLK_OP_RELEASE), 2);
 	scene_holding(lock_on(bob, CASH));
 }

@@ -41,7 +41,7 @@ static unsigned readers(void)
 	return n;
 }
 
-/* The key, as the node has it, is the reader's for so long. */
+/* How long the node keeps the lease of this reader. */
 static uint64_t left_ms(unsigned node, const struct sim_lock *lock)
 {
 	const struct sim_key *key = sim_key(node, JOB);
@@ -174,7 +174,8 @@ TEST(a_dead_writer_in_line_keeps_no_reader_out)
 	ck_assert_uint_eq(scene_tickets(), 0);
 }
 
-/* His client listens, for he waits for something else; and nobody heard that he left this queue. */
+/* The writer's client is subscribed, since it waits for another lock; and no node has heard that it
+ * left this queue. */
 TEST(nor_does_a_writer_who_has_left_unheard)
 {
 	struct sim_key *keys[3], lines[3];
@@ -214,7 +215,7 @@ TEST(a_reader_comes_back_as_soon_as_the_key_of_a_dead_writer_is_over)
 		sim_plant(i, JOB, "gggggggggggggggggggggggggggggggg", 3000);
 	}
 	ck_assert_uint_le(scene_until_had_us(scene_waiting(reader(alice))), 3100 * MS);
-	/* What refused it told so: nobody was asked. */
+	/* The refusals said how long: no node was asked. */
 	ck_assert_uint_eq(scene_asked_in_all(RLK_OP_REMAINING), 0);
 }
 
@@ -260,7 +261,7 @@ TEST(whose_time_is_over_is_not_lengthened_though_others_read)
 	scene_holding(reader(bob));
 	sim_run(3 * S);
 	lock = reader_with(alice, 2000, "shelf 7");
-	for (i = 0; i < 2; i++) { /* Nor when a clock is set back: who was told so has gone. */
+	for (i = 0; i < 2; i++) { /* Nor when a clock is set back: a refused reader is gone. */
 		ck_assert_int_eq(sim_extended(lock), REDLOCK_ELOST);
 		ck_assert(!sim_held(lock));
 		set_clocks_back(2 * S);

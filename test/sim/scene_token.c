@@ -130,7 +130,7 @@ TEST(going_on_with_a_lease_that_ends_before_the_answers_come_is_no_success)
 							      .token_len = 4});
 		ck_assert_int_eq(sim_extended(lock), rows[i].status);
 		ck_assert_int_eq(sim_held(lock), rows[i].status == REDLOCK_OK);
-		ck_assert_uint_eq(scene_keys_after(1 * MS), 3); /* Somebody else may hold it. */
+		ck_assert_uint_eq(scene_keys_after(1 * MS), 3); /* Another process may hold it. */
 		ck_assert_uint_eq(lock->told[RLK_LOST], 0);
 	}
 }

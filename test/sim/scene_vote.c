@@ -1,10 +1,10 @@
-/* scene_vote.c - one attempt: who votes, when it is decided, and what is left of it. */
+/* scene_vote.c - one attempt: which nodes vote, when it is decided, and what is left of it. */
 #include "scene.h"
 
 /* What is wrong with a node, and what its vote is then. */
 #define TAKEN 't'
 #define DOWN 'd'
-#define DYING 'x' /* Down, too, but nobody knows yet. */
+#define DYING 'x' /* Down, too, but no client knows yet. */
 #define HUNG 'h'
 #define FAILING 'e'
 

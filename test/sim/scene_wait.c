@@ -220,7 +220,7 @@ TEST(who_has_most_of_a_split_vote_comes_back_at_once)
 	ck_assert_uint_eq(of_alice->core->attempts, 1);
 }
 
-/* What has the other votes has them for long: nobody asks without pauses. */
+/* The owner of the other votes keeps them for long: the client must not ask without pauses. */
 TEST(who_has_most_of_a_split_vote_asks_no_more_than_twice_without_a_pause)
 {
 	struct sim_lock *lock;

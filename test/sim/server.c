@@ -313,7 +313,7 @@ static void note_all(struct sim_server *server, const struct sim_command *comman
 	}
 }
 
-/* A dead key is deleted by who looks for it, and stays so if the clock is set back. */
+/* A command that looks for an expired key deletes it, so it stays gone if the clock is set back. */
 static void bury_dead(struct sim_server *server, const struct sim_command *command)
 {
 	const struct sim_command *part;

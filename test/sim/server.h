@@ -2,7 +2,7 @@
 #ifndef REDLOCK_TEST_SERVER_H
 #define REDLOCK_TEST_SERVER_H
 
-/* A ticket of somebody who stands in line, and what the judge wants to know of it. */
+/* The ticket of a waiting client, and what the judge wants to know of it. */
 struct sim_place {
 	char token[RLK_TOKEN_LEN];
 	unsigned caller; /* Index of its client. */
@@ -15,7 +15,7 @@ struct sim_place {
 
 #define SIM_PLACES 16
 
-/* One of those who have a key together. */
+/* One of the readers that share a key. */
 struct sim_reader {
 	size_t token_len;
 	char token[RLK_TOKEN_MAX];
@@ -76,7 +76,8 @@ struct sim_word_given {
 
 enum sim_admission { SIM_VOTES, SIM_USED, SIM_NEW, SIM_ADMITTED };
 
-/* To whom a node has promised a resource, as the judge remembers it; by the node's clock. */
+/* The owner to which a node has promised a resource, as the judge remembers it; by the node's
+ * clock. */
 struct sim_word {
 	size_t token_len;
 	char token[RLK_TOKEN_MAX];
@@ -92,7 +93,7 @@ struct sim_word {
 
 struct sim_promise {
 	struct sim_word given[SIM_READERS];   /* The last one, or those to readers. */
-	struct sim_word forgotten[SIM_WORDS]; /* To others, of whom the node forgot. */
+	struct sim_word forgotten[SIM_WORDS]; /* Promises that the node has forgotten. */
 };
 
 enum sim_memory { SIM_KEEPS_ALL, SIM_FORGETS_ALL, SIM_FORGETS_SOME };
@@ -109,8 +110,8 @@ struct sim_server {
 	bool lost_unseen;		   /* No client has logged in since it lost synced data. */
 	bool up, paused, durable, was_set; /* Its clock was. */
 	bool replica;			   /* It takes no writes. */
-	bool mute;			   /* Nobody may listen to it... */
-	bool no_line;			   /* ...or stand in line. */
+	bool mute;			   /* No client may subscribe there. */
+	bool no_line;			   /* No client may wait in its queue. */
 	bool no_scripts;		   /* Its users have no right to them. */
 	unsigned error_percent;		   /* Of commands that are answered with an error. */
 	unsigned asked[RLK_OP_TRY + 1];
@@ -166,15 +167,16 @@ const struct sim_command *sim_command_part(const struct sim_command *command, un
 /* How many resources is it about? */
 unsigned sim_command_parts(const struct sim_command *command);
 
-/* server_line.c: who stands in line, and is next. */
+/* server_line.c: the queue for a key. */
 void sim_line_leave(struct sim_key *key, const char *token);
-/* Give the key to the first who listens, for a moment. Returns whether there was one. */
+/* Reserve the key for the first waiting client that is subscribed. Returns whether there was
+ * one. */
 bool sim_line_pass(struct sim_server *server, struct sim_key *key,
 		   const struct sim_command *command);
-/* Does anybody stand there who listens? He is told when the key, which lives for @left_ms, is gone;
- * those before him who do not listen are dead. */
+/* Does a subscribed client wait in the queue? It is told that the key expires in @left_ms; clients
+ * before it that are not subscribed are dropped. */
 bool sim_line_is_ahead(const struct sim_server *server, struct sim_key *key, uint64_t left_ms);
-/* As sim_line_pass(), for a release: if there is word that somebody waits. */
+/* As sim_line_pass(), for a release: only if the marker of the queue exists. */
 bool sim_line_release(struct sim_server *server, struct sim_key *key,
 		      const struct sim_command *command);
 void sim_line_join(struct sim_server *server, struct sim_key *key,
@@ -251,7 +253,7 @@ void sim_promote(unsigned node, enum sim_memory memory);
 /* The same, as docs/operations.md has it: its connections are closed first. */
 void sim_promote_anew(unsigned node, enum sim_memory memory);
 void sim_pause(unsigned node);
-/* Somebody sets the node's clock. */
+/* Set the node's clock. */
 void sim_set_clock(unsigned node, int64_t by_us);
 void sim_resume(unsigned node);
 

@@ -31,7 +31,7 @@ static bool is_another_life(const struct sim_data *data, const struct sim_life *
 	       last[-1].process == life->process && last[-1].promotion != life->promotion;
 }
 
-/* It has been a replica since clients last logged in; or nobody has written down when. */
+/* It has been a replica since clients last logged in; or no life is listed. */
 static bool was_replaced(const struct sim_data *data, const struct sim_life *life)
 {
 	return life->promotion != 0 && (data->listed == 0 || is_another_life(data, life));

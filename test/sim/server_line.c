@@ -1,5 +1,5 @@
-/* server_line.c - who stands in line for a key, and who is next: the part that the scripts release
- * and join share, as lib/redis/script.c has it. */
+/* server_line.c - the queue for a key: the part that the scripts release and join share, as
+ * lib/redis/script.c has it. */
 #include <string.h>
 
 #include "core/node_queue.h"
@@ -61,7 +61,7 @@ static void add(struct sim_key *key, const struct sim_command *command)
 	memcpy(place.token, command->token, RLK_TOKEN_LEN);
 	sim_line_leave(key, command->token);
 	if (key->places == SIM_PLACES) {
-		remove_at(key, 0); /* Of somebody long gone, as a rule. */
+		remove_at(key, 0); /* Usually of a client that is long gone. */
 	}
 	for (i = key->places++; i > 0 && comes_before(&place, &key->line[i - 1]); i--) {
 		key->line[i] = key->line[i - 1];
@@ -132,7 +132,7 @@ bool sim_line_is_ahead(const struct sim_server *server, struct sim_key *key, uin
 	return false;
 }
 
-/* For as long as the line. */
+/* The marker lives for as long as the queue. */
 static void still_waited_for(struct sim_key *key)
 {
 	key->wait_dies_ms = key->places > 0 ? key->line_dies_ms : 0;

@@ -1,4 +1,4 @@
-/* server_set.c - how a node grants: plain, with a fencing token, to who was called. */
+/* server_set.c - how a node grants: plain, with a fencing token, to a client that was notified. */
 #include "redis/wire.h"
 #include "sim.h"
 

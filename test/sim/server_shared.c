@@ -1,6 +1,6 @@
 /* server_shared.c - readers, who have a key together, as the scripts for them in lib/redis/script.c
- * have it: each is there until its own end, and the key, which is nobody's, until the last one's.
- */
+ * have it: each is there until its own end, and the key, which has no reader's token, until the
+ * last one's. */
 #include <string.h>
 
 #include "core/node_queue.h"
@@ -135,7 +135,7 @@ void sim_shared_set(struct sim_server *server, struct sim_key *key,
 	answer->kind = RLK_YES;
 }
 
-/* RLK_SCRIPT_SHARED_EXTEND. Who is told that he is none, is none from then on. */
+/* RLK_SCRIPT_SHARED_EXTEND. A reader that is refused is removed for good. */
 void sim_shared_extend(const struct sim_server *server, struct sim_key *key,
 		       const struct sim_command *command, struct rlk_answer *answer)
 {

@@ -74,7 +74,7 @@ struct sim_conn {
 /* ear.c: connections to listen on. */
 struct sim_conn *sim_ear_open(struct sim_client *client, unsigned node);
 void sim_ear_close(struct sim_link *link);
-/* A node calls that client; returns whether anybody there seems to listen. */
+/* A node notifies that client; returns whether the client seems to be subscribed. */
 bool sim_ear_call(unsigned server, unsigned client, const struct rlk_notification *call);
 void sim_ear_arrive_at_server(struct sim_conn *conn);
 /* Something false. */
@@ -162,7 +162,7 @@ void sim_cut(struct sim_client *client, unsigned node, uint64_t for_us);
 enum sim_way { SIM_TO_SERVER, SIM_TO_CLIENT };
 /* One way only. */
 void sim_silence(struct sim_client *client, unsigned node, enum sim_way way, uint64_t for_us);
-/* It ends without a word to anybody. What it has sent may still arrive. */
+/* The client is killed: it releases nothing. What it has sent may still arrive. */
 void sim_client_kill(struct sim_client *client);
 
 /* ---- Locks ----------------------------------------------------------------------------------- */
@@ -227,7 +227,7 @@ struct sim_lock {
 	bool held_since_asked;
 	bool endless; /* It is waited for until it is had. */
 	struct sim_rules rules;
-	bool handed_over; /* Somebody else goes on with its token: it claims nothing any more. */
+	bool handed_over; /* Another client goes on with its token: it claims nothing any more. */
 };
 
 /* user.c */
@@ -247,7 +247,7 @@ uint64_t sim_fence(const struct sim_lock *lock);
 int sim_acquired(struct sim_lock *lock, uint64_t wait_ms);
 int sim_extended(struct sim_lock *lock);
 int sim_released(struct sim_lock *lock);
-/* The same for news that nobody asked for. */
+/* The same for events that no operation has asked for. */
 int sim_heard(struct sim_lock *lock, enum rlk_event news);
 /* Look at the nodes and, unless it is NULL, at @resource; checks that it is told once. */
 void sim_survey(struct sim_client *client, const char *resource);
@@ -260,7 +260,7 @@ struct sim_tally {
 	uint64_t sets;	    /* Of these, on several resources. */
 	uint64_t handovers; /* Of these, after another's on the same resource. */
 	uint64_t extends;   /* Leases lengthened. */
-	uint64_t repairs;   /* Keys given back to a node. */
+	uint64_t repairs;   /* Keys set again on a node. */
 	uint64_t fences;    /* Fencing tokens granted. */
 	uint64_t foreign;   /* Leases of another library. */
 	uint64_t reads;	    /* Leases of readers... */

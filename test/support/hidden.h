@@ -1,8 +1,8 @@
 /* hidden.h - a password that this process knows only in disguise, and a search for it in all of its
  * memory.
  *
- * So whatever is found was left there by who was given the password. Servers know it by its digest.
- */
+ * So whatever is found was left there by the code that was given the password. Servers know it by
+ * its digest. */
 #ifndef REDLOCK_TEST_HIDDEN_H
 #define REDLOCK_TEST_HIDDEN_H
 

@@ -17,7 +17,7 @@ const char *sandbox_root(void);
 /* Remove a file, or a directory with all that is in it; it may be absent. */
 void sandbox_remove(const char *path);
 
-/* A port of 127.0.0.1 on which nobody listens; it is this test's for good. */
+/* A port of 127.0.0.1 on which nothing listens; it is this test's for good. */
 unsigned sandbox_port(void);
 
 #endif

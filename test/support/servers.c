@@ -22,7 +22,8 @@
 
 /* ---- Start ----------------------------------------------------------------------------------- */
 
-/* Like whoever sets up a new cluster: it cannot have forgotten anything, and is told so. */
+/* As the administrator of a new cluster does: vouch that the server cannot have forgotten
+ * anything. */
 static void seed(struct server *server)
 {
 	char path[128];

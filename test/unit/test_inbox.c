@@ -1,4 +1,4 @@
-/* test_inbox.c - who gets which reply, and which reply is nobody's. */
+/* test_inbox.c - which callback gets which reply, and which replies are faults. */
 #include "redis/inbox.h"
 
 #include <string.h>

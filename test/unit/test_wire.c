@@ -203,8 +203,7 @@ TEST(bytes_that_serve_the_next_node_are_made_anew_for_any_other_command)
 		prepare(change == 7 ? RLK_OP_REPAIR : RLK_OP_RELEASE, SHARED);
 		request.op = (uint8_t)command.op;
 		rlk_wire_encode(&wire, &command, &node);
-		ck_assert(
-			!rlk_wire_is_made(&wire, &request, &node)); /* Nobody has said for what. */
+		ck_assert(!rlk_wire_is_made(&wire, &request, &node)); /* made_for is not set yet. */
 		wire.made_for = request;
 		request.asker += change == 1;
 		request.round += change == 2;
