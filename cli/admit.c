@@ -1,11 +1,12 @@
 /* admit.c - the verb admit: nodes that were never used for locks may vote at once.
  *
- * A server that is new to us could be one that has forgotten its leases, so each client waits until
- * those would be over. An administrator knows better, and says it once for all clients. The library
- * writes it down if all nodes of the list have answered and look new (session.c asks it to).
+ * An empty server may have lost its leases, so each client waits until those would have expired. An
+ * administrator can declare once, for all clients, that the servers are really new. The library
+ * records that on the nodes if all nodes of the list have answered and look new (session.c asks it
+ * to).
  *
- * So the list has to be whole: one node of it, empty and alone, always looks new. Of an old and a
- * new list, it is the new one: the old nodes are in use. */
+ * So the list has to be complete: a single empty node always looks new. With an old and a new list,
+ * only the new list is admitted, since the old nodes are in use. */
 #include "args.h"
 #include "codes.h"
 #include "json.h"
@@ -92,7 +93,7 @@ static bool has_place(const struct rlk_node_list *nodes, const char *url)
 
 /* ---- The list -------------------------------------------------------------------------------- */
 
-/* Options can name some nodes of a list that this machine's settings have whole. */
+/* Refuse options that name only some of the nodes in this machine's settings. */
 static int refuse_part_of_list(const struct args *args)
 {
 	struct redlock_settings *settings;
@@ -137,7 +138,7 @@ static void choose_credentials(struct args *args, size_t first)
 	const struct credentials_files files = args->credentials;
 	if (files.count < 2 || nodes_url(nodes, files.count - 1) == NULL ||
 	    nodes_url(nodes, files.count) != NULL) {
-		return; /* One for all, or a wrong number: the library says so. */
+		return; /* One file for all nodes, or a wrong count, which the library reports. */
 	}
 	for (size_t i = first; i < nodes->count; i++) {
 		size_t index = 0;

@@ -1,8 +1,8 @@
 /* args.c - reads the command line.
  *
- * Written out instead of getopt_long(): options end at the first operand (the
- * rest is somebody else's command line), names are never abbreviated, and
- * every complaint names the option and says what it expects. */
+ * Written out instead of getopt_long(): options end at the first operand (the rest is the command
+ * line of COMMAND), names are never abbreviated, and every complaint names the option and says what
+ * it expects. */
 #include "args.h"
 
 #include "codes.h"
@@ -128,7 +128,7 @@ static int take_verb(struct reader *reader)
 	if (args->verb == NULL) {
 		char shown[64];
 		out_escape(shown, sizeof shown, name, strlen(name));
-		/* As flock(1) and others have it: the name first. */
+		/* flock(1) and others have the name first, and no verb. */
 		return out_usage(
 			NULL,
 			reader->at < reader->argc
@@ -140,7 +140,7 @@ static int take_verb(struct reader *reader)
 	return take_options(reader);
 }
 
-/* An option behind the NAME is a slip, not an operand: say so. */
+/* An option behind the NAME is a mistake, not an operand: say so. */
 static int check_stray(const struct reader *reader, const char *word)
 {
 	if (reader->dashes || !looks_like_option(word)) {

@@ -21,7 +21,7 @@ enum option_group {
 	OPTIONS_RUN = 16,     /* What only run has. */
 	OPTIONS_CLUSTER = 32, /* --nodes --dir --port --server */
 	OPTIONS_STATUS = 64,  /* --watch --permits --free */
-	OPTIONS_TRUST = 128,  /* What may answer at a node's address. */
+	OPTIONS_TRUST = 128,  /* How far to trust nodes and other clients. */
 	OPTIONS_EVERYWHERE = OPTIONS_OUTPUT | OPTIONS_NODES
 };
 
@@ -49,7 +49,7 @@ enum unseen {
 struct credentials_files {
 	const char *paths[REDLOCK_NODES_MAX];
 	size_t count;
-	char *names; /* Has the paths if they are of the settings. */
+	char *names; /* Owns the paths if they come from the settings. */
 };
 
 struct args {
@@ -58,7 +58,7 @@ struct args {
 	struct rlk_node_list nodes;
 	const char *nodes_file;
 	struct redlock_settings *settings;   /* Of this machine; NULL: not read. */
-	struct redlock_error settings_error; /* Why not. */
+	struct redlock_error settings_error; /* Why the settings were not read. */
 	struct credentials_files credentials;
 	const char *key_format; /* NULL: the library's. */
 	const char *tls_ca;
@@ -69,7 +69,7 @@ struct args {
 	uint32_t ttl_ms;
 	bool ttl_set;
 	bool no_restart_guard;
-	bool node_may_change; /* Behind its address, as with a proxy that fails over. */
+	bool node_may_change; /* Another server may take over a node's address. */
 	enum unseen unseen_failovers;
 	enum redlock_mismatch mismatch;
 	bool mismatch_set;
@@ -80,13 +80,13 @@ struct args {
 	int held_code;
 	bool held_code_set;
 	bool vouches;	    /* The nodes were never used for locks. */
-	bool quiet_if_held; /* Say nothing if another owner has the lock; all else as ever. */
+	bool quiet_if_held; /* Say nothing if another owner has the lock. */
 	uint64_t min_hold_ms;
 	uint64_t once_ms; /* 0: not given. */
 	bool kill_after_set;
 	uint32_t kill_after_ms;
 	bool fence;
-	unsigned permits;			     /* 0: not given, and a lock. */
+	unsigned permits;			     /* 0: not given, so a plain lock. */
 	const char *also[REDLOCK_RESOURCES_MAX - 1]; /* Names to lock together with NAME. */
 	unsigned also_count;
 	bool shared;
@@ -97,7 +97,7 @@ struct args {
 	const char *cluster_dir;
 	const char *cluster_server;
 	bool watch;
-	bool free; /* Tell by the exit code whether NAME is. */
+	bool free; /* The exit code says whether NAME is free. */
 	bool help;
 	bool version;
 	char **operands;

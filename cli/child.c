@@ -1,9 +1,8 @@
 /* child.c - COMMAND itself: fork, set up, execute.
  *
- * The child waits for one byte before it executes anything. By then the tool
- * has been told its process id, so from its first instruction on there is no
- * moment when nobody alive would know what to kill. If the guardian dies before
- * that, the pipe ends and the child with it. */
+ * The child waits for one byte before it executes anything. By then the tool has been told its
+ * process id, so the tool can kill COMMAND from its first instruction on. If the guardian dies
+ * before that, the pipe ends and the child with it. */
 #include "child.h"
 
 #include "no_command.h"
@@ -19,7 +18,7 @@
 #include <sys/prctl.h>
 #endif
 
-/* Exit code of a child that did not become COMMAND; nobody is told of it. */
+/* Exit code of a child that did not become COMMAND. The user never sees this code. */
 #define CHILD_FAILED 127
 
 static void set_number(const char *name, uint64_t number)
@@ -29,7 +28,7 @@ static void set_number(const char *name, uint64_t number)
 	setenv(name, text, 1);
 }
 
-/* One of an outer `redlock run` would be taken for ours. */
+/* A value that an outer `redlock run` has set must not reach COMMAND. */
 static void set_or_unset(const char *name, bool is_set, uint64_t number)
 {
 	if (is_set) {
@@ -39,7 +38,7 @@ static void set_or_unset(const char *name, bool is_set, uint64_t number)
 	}
 }
 
-/* By these a `redlock` inside of COMMAND knows that it would wait for itself. */
+/* These tokens let a `redlock` inside COMMAND see that it would wait for its own caller. */
 static void add_token(const char *token)
 {
 	char list[4096];
@@ -49,8 +48,8 @@ static void add_token(const char *token)
 	setenv("REDLOCK_TOKENS", length < (int)sizeof list ? list : token, 1);
 }
 
-/* A service manager names the process that its sockets and its watchdog are for. It knows the tool
- * only, and means COMMAND, which would take neither. */
+/* A service manager names the process that may use its sockets and its watchdog. The manager knows
+ * only the tool's process id, so COMMAND would ignore both. */
 static bool pass_on(const char *name, pid_t tool)
 {
 	const char *process = getenv(name);
@@ -71,7 +70,7 @@ static void set_environment(const struct command *command, const struct order *o
 	set_or_unset("REDLOCK_SLOT", order->slot >= 0, (uint64_t)order->slot);
 	pass_on("WATCHDOG_PID", command->tool);
 	if (pass_on("LISTEN_PID", command->tool)) {
-		unsetenv("LISTEN_PIDFDID"); /* The same in another form; it need not be there. */
+		unsetenv("LISTEN_PIDFDID"); /* Optional, and also names the tool. */
 	}
 }
 
@@ -145,7 +144,7 @@ int child_fork(struct child *child, const struct command *command, const struct 
 		close(refusal[0]);
 		return error;
 	}
-	/* The child does the same; whoever comes first, nobody sees it undone. */
+	/* The child does the same, so the group exists whichever process runs first. */
 	setpgid(child->pid, child->pid);
 	return 0;
 }

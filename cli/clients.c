@@ -82,7 +82,7 @@ void clients_name(const struct redlock_client_info *info, char *text, size_t siz
 	name_client(&client, text, size);
 }
 
-/* Numbers follow the word, so that the words are in line. */
+/* Numbers follow the word, so that the words are aligned. */
 static void describe_role(const struct client_shown *client, size_t place, char *text, size_t size)
 {
 	switch (client->role) {

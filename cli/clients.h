@@ -5,7 +5,7 @@
 #include "json.h"
 #include "session.h"
 
-/* More than people read; the numbers are told all the same. */
+/* More than people read; the counts include the rest. */
 #define CLIENTS_MAX 32
 
 struct client_shown {

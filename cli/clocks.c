@@ -7,9 +7,8 @@
  *     here    opened |---------- window ----------| survey ends
  *     there                  clock is read
  *
- * How far the clock was ahead is known but for the length of this window. Both windows are taken
- * off the difference, so a slow network or a busy machine hides a fast clock, and never makes one
- * up. */
+ * A reading is uncertain by the length of this window. Both windows are subtracted from the
+ * difference, so a slow network or a busy machine hides a fast clock, and never makes one up. */
 #include "clocks.h"
 
 #include "clock.h"
@@ -17,20 +16,18 @@
 
 #include <stdlib.h>
 
-/* A clock that is off by less is right again before a lease of 10 s has lost its allowance of 1 %.
- */
+/* A smaller offset is corrected before a lease of 10 s has used up its allowance of 1 %. */
 #define OFF_MS 100
 #define ALLOWED 0.01
 #define PAUSE_MS 400
-/* To log in takes several round trips. */
+/* A login takes several round trips, so a slower node gives no useful reading. */
 #define RTT_MAX_US 10000
 
 struct reading {
 	bool taken;
 	double opened_ms;
 	double ended_ms;
-	double ahead_ms; /* Of the clock that leases are measured on; or more, by up to the window.
-			  */
+	double ahead_ms; /* Ahead of CLI_CLOCK; may be too low by up to the window. */
 };
 
 static double read_ms(clockid_t clock)
@@ -70,10 +67,10 @@ static struct reading read_clock(const struct args *args, size_t node)
 	return reading;
 }
 
-/* In percent; 0 if it may as well be within the allowance. */
+/* How much faster the node's clock runs, in percent; 0 if the rate may be within the allowance. */
 static double compare(const struct reading *first, const struct reading *second)
 {
-	/* Each is rounded to a millisecond. */
+	/* Each reading is rounded to a millisecond. */
 	double least =
 		second->ahead_ms - first->ahead_ms - (first->ended_ms - first->opened_ms) - 1;
 	double most =

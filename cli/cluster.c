@@ -113,7 +113,7 @@ static const struct server *find_failed(struct fleet *fleet)
 	return NULL;
 }
 
-/* The data of an earlier time are gone: never let people wait unawares. */
+/* Servers that have lost their data do not vote yet: tell the user why locks will have to wait. */
 static void say_guarded(const struct survey *survey)
 {
 	uint64_t longest_ms = 0;
@@ -151,7 +151,7 @@ static int await_ready(struct fleet *fleet, struct session *session, const char 
 				  fleet->dir);
 			return CODE_NO_QUORUM;
 		}
-		/* One that seemed to run may have been ending: a kill takes a moment to be done. */
+		/* A server that seemed to run may have been ending: a kill takes a moment. */
 		int code = launch(fleet, chosen);
 		if (code != 0) {
 			return code;

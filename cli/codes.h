@@ -9,8 +9,8 @@ enum code {
 	CODE_SYSTEM = 71,    /* The operating system refused: no process, no memory. */
 	CODE_OUTPUT = 74,    /* The result could not be written. */
 	CODE_HELD = 75,	     /* Held by another owner, or the wait is over. */
-	CODE_MISMATCH = 78,  /* Other clients use what does not fit, and --mismatch refuse. */
-	CODE_LOST = 79,	     /* The lock is not ours any more. */
+	CODE_MISMATCH = 78,  /* Other clients' settings differ, with --mismatch refuse. */
+	CODE_LOST = 79,	     /* The lock was lost, or the token does not hold it. */
 	CODE_CANNOT_RUN = 126,
 	CODE_NOT_FOUND = 127,
 	CODE_SIGNAL = 128 /* Added to the number of a signal. */

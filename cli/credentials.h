@@ -4,7 +4,7 @@
 
 #include "args.h"
 
-/* Their names as redlock_options.credentials_file has them, to be freed; NULL: there are none. */
+/* The file names in the form of redlock_options.credentials_file, to be freed; NULL: no files. */
 char *credentials_names(const struct credentials_files *files);
 
 /* A file with a password that every user of this machine may read, or NULL. */

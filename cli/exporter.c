@@ -14,7 +14,7 @@
 
 static bool write_whole(const char *path, const char *text, size_t len)
 {
-	/* A link that somebody has put there is not followed. */
+	/* Do not follow a link that another user has put there. */
 	unlink(path);
 	int fd = open(path, O_WRONLY | O_CREAT | O_EXCL | O_NOFOLLOW | O_CLOEXEC, 0644);
 	FILE *file = fd < 0 ? NULL : fdopen(fd, "w");
@@ -25,7 +25,7 @@ static bool write_whole(const char *path, const char *text, size_t len)
 	return fclose(file) == 0 && good;
 }
 
-/* Whoever reads finds the old text or the new one. */
+/* A reader sees either the old text or the new one. */
 static bool replace(const char *path, const char *text, size_t len)
 {
 	size_t size = strlen(path) + 32;
@@ -50,8 +50,8 @@ static bool ends_in(const char *line, size_t len, const char *end)
 	return len >= end_len && memcmp(line + len - end_len, end, end_len) == 0;
 }
 
-/* What tells of a moment is not to stand there for days after it. Each number has two lines of
- * comment before it, of which the second one says what sort it is. */
+/* A gauge describes a moment, and must not stay in the file for days after the run. Each metric has
+ * two comment lines before it; the second one gives its type. */
 static void drop_gauges(char *text)
 {
 	char *to = text, *help = text;
@@ -173,7 +173,7 @@ static bool export_whole(const struct exporter *exporter, bool last, enum run_en
 static void export(struct exporter *exporter, bool last, enum run_end end)
 {
 	if (!export_whole(exporter, last, end) && !exporter->told) {
-		exporter->told = true; /* The command goes on without. */
+		exporter->told = true; /* The command continues without statistics. */
 		out_error(exporter->name, "--stats: %s: %s; the command goes on without statistics",
 			  exporter->path, strerror(errno));
 	}
@@ -192,8 +192,8 @@ static void on_inspected(struct redlock_client *client, int status,
 	}
 }
 
-/* A lease that is held and renewed does not show whether nodes still grant locks: so they are
- * asked. The first answer comes when they are connected, or will not be. */
+/* Renewals do not show whether the nodes still grant new locks, so the nodes are inspected. The
+ * first result comes when each node has connected or failed to. */
 static void on_timer(uv_timer_t *timer)
 {
 	struct exporter *exporter = timer->data;

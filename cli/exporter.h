@@ -1,4 +1,4 @@
-/* exporter.h - a client's numbers, kept in a file for whoever collects them. */
+/* exporter.h - a client's metrics, kept in a file for a collector. */
 #ifndef CLI_EXPORTER_H
 #define CLI_EXPORTER_H
 
@@ -13,17 +13,17 @@ struct exporter {
 	struct redlock_client *client;
 	const char *name; /* Of the lock, in messages and labels. */
 	const char *path; /* NULL: nothing to keep. */
-	bool told;	  /* That it cannot be written. */
-	bool asks;	  /* The nodes, how they are. */
+	bool told;	  /* A write error has been reported. */
+	bool asks;	  /* An inspection of the nodes is under way. */
 	bool over;
 	uv_timer_t timer;
 };
 
-/* Write it when the nodes are connected, or will not be, and every ten seconds from then on, as
- * long as the loop runs. */
+/* Write the file when each node has connected or failed to, and then every ten seconds, as long as
+ * the loop runs. */
 void exporter_start(struct exporter *exporter, uv_loop_t *loop, struct redlock_client *client,
 		    const char *name, const char *path);
-/* Write it for the last time, without what tells only of this moment. */
+/* Write the file for the last time, without the client's gauges. */
 void exporter_stop(struct exporter *exporter, enum run_end end);
 
 #endif

@@ -105,7 +105,7 @@ int fleet_found(struct fleet *fleet, const struct args *args)
 	return given ? add_range(fleet, args) : add_found(fleet);
 }
 
-/* A directory in /tmp may have been laid out for us by somebody else. */
+/* Another user may have prepared a directory of this name in /tmp. */
 static bool ours_alone(const char *dir)
 {
 	struct stat info;
@@ -155,7 +155,7 @@ void fleet_urls(const struct fleet *fleet, struct rlk_node_list *nodes)
 	}
 }
 
-/* All are asked before any is waited for. */
+/* Signal all servers before waiting for any. */
 size_t fleet_stop(struct fleet *fleet)
 {
 	pid_t pids[REDLOCK_NODES_MAX];

@@ -21,14 +21,14 @@ struct fleet {
 int fleet_named(struct fleet *fleet, const struct args *args);
 int fleet_found(struct fleet *fleet, const struct args *args);
 
-/* Make the directory, ours alone, and lock it against others. 0 or an exit code. */
+/* Make the directory, private to this user, and lock it. 0 or an exit code. */
 int fleet_claim(struct fleet *fleet);
 void fleet_unclaim(struct fleet *fleet);
 
 /* Their URLs as --node options. */
 void fleet_urls(const struct fleet *fleet, struct rlk_node_list *nodes);
 
-/* Stop those that run; returns how many that were. */
+/* Stop the servers that run; returns their number. */
 size_t fleet_stop(struct fleet *fleet);
 
 #endif

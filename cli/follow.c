@@ -1,14 +1,14 @@
-/* follow.c - the nodes of a command that runs for long: those that their file has by now.
+/* follow.c - gives a running command the new list of nodes when its file changes.
  *
  * An administrator changes the servers while commands run for days, and every signal belongs to the
- * command. So the file is looked at again and again. It is read when it has not changed for one
- * interval: a file that is being written, or replaced, is left alone.
+ * command. So the file is polled. The file is read when it has not changed for one interval: a file
+ * that is being written, or replaced, is left alone.
  *
  *   the file changes ---> it is at rest ---> its list is another one ---> the client takes it
  *                                                                    \--> or refuses it: ask again
  *
- * A refused list may be taken later. The client has to have "old | new" before it can have "new",
- * and the first step takes as long as new servers do not vote. */
+ * The client may accept a refused list later. The client has to have "old | new" before it can have
+ * "new", and the first step takes as long as new servers do not vote. */
 #include "follow.h"
 
 #include "settings.h"
@@ -22,9 +22,9 @@
 
 /* ---- The file -------------------------------------------------------------------------------- */
 
-/* Links are followed: a ConfigMap changes behind one. Only what is at rest can be read without
- * waiting, and a pipe can be read once. This is not left to a thread of libuv, since that ends the
- * process if the system has no thread to give. */
+/* Links are followed: a ConfigMap changes behind one. Only a regular file counts: reading a pipe
+ * may block, and works only once. The call is synchronous, since libuv ends the process if it
+ * cannot start a worker thread. */
 static uv_stat_t look(const char *path)
 {
 	uv_fs_t request;
@@ -54,14 +54,14 @@ static const char *name_of(const struct follow *follow)
 	return follow->args->operands[0];
 }
 
-/* Also with --quiet and --json: without the new nodes the command ends with the old ones. */
+/* Said with --quiet and --json, too: the command will lose its lock when the old nodes go. */
 static void refuse(const struct follow *follow, const char *why)
 {
 	waiting_hide();
 	out_alarm(name_of(follow), "goes on with the nodes that it has: %s", why);
 }
 
-/* False, and @error says why. */
+/* On failure returns false, and @error says why. */
 static bool read_file(const struct follow *follow, struct rlk_node_list *nodes,
 		      struct redlock_error *error)
 {
@@ -100,7 +100,7 @@ static void on_changed(struct redlock_client *client, int status,
 	}
 }
 
-/* True: from now on they are those of @args. */
+/* Offer @nodes to the client. True: the client has accepted them, and follow->args owns them. */
 static bool give(struct follow *follow, struct rlk_node_list *nodes, struct redlock_error *error)
 {
 	if (redlock_client_set_nodes(follow->client, (const char *const *)nodes->urls, nodes->count,
@@ -115,7 +115,7 @@ static bool give(struct follow *follow, struct rlk_node_list *nodes, struct redl
 	return true;
 }
 
-/* What is said of a URL has the file and the line. */
+/* Report a refused list, with the file and the line of the URL at fault. */
 static void refuse_nodes(const struct follow *follow, const struct rlk_node_list *nodes,
 			 const char *refusal)
 {
@@ -170,7 +170,7 @@ static const char *find_path(const struct args *args)
 	if (args->nodes_file != NULL) {
 		return args->nodes_file;
 	}
-	/* Or they are from REDLOCK_NODES. */
+	/* NULL if the nodes come from REDLOCK_NODES. */
 	return settings != NULL && settings->file != NULL &&
 			       strcmp(settings->file, settings->nodes_from) == 0
 		       ? settings->file
@@ -183,7 +183,7 @@ void follow_start(struct follow *follow, uv_loop_t *loop, struct redlock_client 
 	*follow = (struct follow){.client = client, .args = args, .path = find_path(args)};
 	uv_timer_init(loop, &follow->timer);
 	follow->timer.data = follow;
-	/* What has changed since the nodes were read is found, too: nothing is seen yet. */
+	/* follow->seen starts empty, so a change since the nodes were read is found, too. */
 	if (follow->path != NULL && look(follow->path).st_ino != 0) {
 		uv_timer_start(&follow->timer, on_timer, INTERVAL_MS, INTERVAL_MS);
 	}

@@ -1,4 +1,4 @@
-/* follow.h - the nodes of a command that runs for long: those that their file has by now. */
+/* follow.h - gives a running command the new list of nodes when its file changes. */
 #ifndef CLI_FOLLOW_H
 #define CLI_FOLLOW_H
 
@@ -13,14 +13,14 @@ struct follow {
 	struct args *args;
 	const char *path; /* The file. NULL: the nodes are not from one. */
 	uv_timer_t timer;
-	uv_stat_t seen; /* Of the file, when it was looked at last. All 0: it is not there. */
-	bool changed;	/* It has to be read when it has come to rest. */
-	/* What it says, if the client does not take it: perhaps it does later. */
+	uv_stat_t seen; /* The file at the last check. All 0: no file. */
+	bool changed;	/* Read the file once it stops changing. */
+	/* A list that the client refused; offered again. */
 	struct rlk_node_list refused;
 };
 
-/* Look at the file as long as the loop runs, and give the client the nodes that it has then. Says
- * when they count, and why the client does not take them. @args has the nodes of the client. */
+/* Poll the file as long as the loop runs, and give the client each new list of nodes. Reports when
+ * a new list is in use, or why the client refuses it. @args has the client's present nodes. */
 void follow_start(struct follow *follow, uv_loop_t *loop, struct redlock_client *client,
 		  struct args *args);
 void follow_stop(struct follow *follow);

@@ -3,16 +3,16 @@
  *     tool ----socket---- guardian ----fork---- COMMAND and its process group
  *
  * A command must never run without the lock. The tool alone cannot see to that:
- * it may be killed, stopped or starved. The guardian does one thing:
+ * it may be killed, stopped or starved. The guardian handles three cases:
  *   1. The socket ends, so the tool is dead: KILL the group.
- *   2. It knows when the lease ends and keeps the time itself: TERM at term_at,
- *      KILL at kill_at, unless the tool has told of a renewal before. A tool
- *      that cannot tell (stopped, swapped out) has the command ended in time.
+ *   2. The guardian knows when the lease ends and keeps the time itself: TERM at
+ *      term_at, KILL at kill_at, unless the tool has reported a renewal before. So the
+ *      command ends in time even if the tool is stopped or swapped out.
  *   3. When COMMAND ends and leaves others of its group behind, they get TERM
  *      and, after the grace, KILL. Only then the tool learns of the end, and
- *      gives the lock back.
- * All signals are blocked, it is in a group of its own, and it outlives the
- * tool only to clean up. If somebody kills the guardian, COMMAND dies with it
+ *      releases the lock.
+ * The guardian blocks all signals, is in a group of its own, and outlives the
+ * tool only to clean up. If the guardian is killed, COMMAND dies with it
  * (PR_SET_PDEATHSIG, Linux) and the tool kills the group.
  *
  * Process ids are safe to signal: COMMAND is our child, so its id stays taken
@@ -41,8 +41,8 @@
 #define LOOK_MS 200
 /* Pause between looks while waiting for processes that are not our children. */
 #define LINGER_MS 5
-/* A process with KILL pending runs no further instruction of its own. Longer
- * than this we do not wait for its remains to be reaped by whoever has to. */
+/* A process with KILL pending runs no further instruction of its own. So wait no longer than this
+ * for its parent to reap it. */
 #define REMAINS_MS 2000
 
 struct guardian {
@@ -53,16 +53,16 @@ struct guardian {
 	pid_t group; /* 0 until COMMAND is started. */
 	uint64_t term_at_ms;
 	uint64_t kill_at_ms;
-	bool ending; /* TERM was sent: news of the lease change nothing any more. */
+	bool ending; /* TERM was sent: later renewals change nothing. */
 	bool killed;
 	uint64_t killed_at_ms;
-	bool survived; /* KILL did not reach all of it, and that was told. */
+	bool survived; /* A process survived KILL, and that was reported. */
 	bool for_lease;
 	bool leader_gone;
 	int leader_status;
 	int refusal; /* errno of the execution, or 0. */
 	bool stop_asked;
-	bool end_asked; /* By a signal to the whole group: what is left is on its way out. */
+	bool end_asked; /* The whole group got a signal, so the rest is ending. */
 	struct terminal terminal;
 };
 
@@ -74,7 +74,7 @@ static void on_child(int signum)
 static void tell(const struct guardian *guardian, enum news_kind kind, int value)
 {
 	struct news news = {.kind = kind, .value = value, .for_lease = guardian->for_lease};
-	/* It may have ended by itself since. */
+	/* The surviving process may have ended since. */
 	news.goes_on = guardian->survived && survivor_lives(guardian->group);
 	/* A tool that is gone shows as the end of the socket. */
 	send(guardian->socket, &news, sizeof news, MSG_NOSIGNAL);
@@ -203,8 +203,8 @@ static void watch_stop(struct guardian *guardian)
 	}
 }
 
-/* While COMMAND is not reaped its process id cannot be given to anybody else:
- * this is the moment to turn to what it left behind. */
+/* Until COMMAND is reaped, no other process can get its id. So this is the safe moment to signal
+ * what COMMAND left in its group. */
 static void watch_exit(struct guardian *guardian)
 {
 	siginfo_t info = {0};
@@ -318,7 +318,7 @@ static void prepare(struct guardian *guardian)
 	sigfillset(&guardian->waiting);
 	sigdelset(&guardian->waiting, SIGCHLD);
 #ifdef __linux__
-	/* Orphans of the command become ours, so that they are reaped in time. */
+	/* Adopt the command's orphans, so that they are reaped in time. */
 	prctl(PR_SET_CHILD_SUBREAPER, 1);
 	prctl(PR_SET_NAME, "redlock-guard");
 #endif
@@ -336,7 +336,7 @@ void guardian_run(const struct command *command, int socket)
 	watch_command(&guardian);
 	terminal_return(&guardian.terminal, guardian.group);
 	if (guardian.child.refusal_fd >= 0) {
-		/* Its end may have been seen before its last words. */
+		/* The child's exit may have been seen before its errno was read. */
 		hear_refusal(&guardian);
 	}
 	if (guardian.refusal != 0) {

@@ -53,8 +53,8 @@ enum news_kind {
 struct news {
 	enum news_kind kind;
 	int value;
-	bool for_lease; /* GONE: it was ended for the sake of the lease. */
-	bool goes_on;	/* GONE: but a process of it could not be ended, see survivor.h. */
+	bool for_lease; /* GONE: COMMAND was stopped as the lease ran out. */
+	bool goes_on;	/* GONE: a process could not be ended, see survivor.h. */
 };
 
 /* The life of the guardian, in a forked child with all signals blocked. */

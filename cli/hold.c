@@ -1,7 +1,7 @@
 /* hold.c - the time between the win of the lock and its release, for run.
  *
- * The library renews the lease; here the guardian is told of it, news of the
- * command come in, and signals go to the command. */
+ * The library renews the lease; this file tells the guardian of renewals, handles the guardian's
+ * reports about the command, and passes signals to the command. */
 #include "run.h"
 
 #include "clock.h"
@@ -66,10 +66,10 @@ static void lose(struct run *run)
 	}
 }
 
-/* Compare the lease with the clock, and tell the guardian what it gained. The
- * clock is read first: what passes in between makes the times earlier.
- * A lease that was won late is renewed by the library before a command is
- * started under it: else that would be told to stop at once. */
+/* Tell the guardian the new times when the lease was renewed. The clock is read before the
+ * validity, so a delay in between only makes the times earlier. A command is not started under a
+ * lease with little time left, since the command would get TERM at once: the library renews such a
+ * lease first. */
 static void look(struct run *run)
 {
 	uint64_t now_ms = clock_ms();
@@ -117,7 +117,7 @@ static void pass_on(struct run *run, int signum)
 {
 	if (run->started && !run->over) {
 		ward_signal(&run->ward, signum);
-		/* Who ends the command does not mean to wait for --min-hold either. */
+		/* A signal that ends the command also ends --min-hold. */
 		run->hold_over = run->hold_over || (signum != SIGUSR1 && signum != SIGUSR2);
 		return;
 	}
@@ -129,8 +129,8 @@ static void pass_on(struct run *run, int signum)
 	}
 }
 
-/* Stop like any other program, and the command with us. The guardian goes on:
- * it ends the command in time if we are not continued. */
+/* Suspend the tool like any other program, and the command with it. The guardian keeps running, and
+ * ends the command in time if the tool is not continued. */
 static void stop(struct run *run)
 {
 	if (run->started && !run->over) {
@@ -170,7 +170,7 @@ static void on_gone(struct run *run, const struct news *news)
 	run->stopped_for_lease = news->for_lease;
 	run->over = true;
 	if (news->for_lease && run->outcome.status == 0) {
-		/* Ended in time, before the lease was; it could not go on. */
+		/* The guardian ended the command shortly before the lease ran out. */
 		run->outcome.status = REDLOCK_EEXPIRED;
 	}
 }

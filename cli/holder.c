@@ -1,4 +1,4 @@
-/* holder.c - who holds a resource, judged from what the nodes say; pure. */
+/* holder.c - the holder of a resource, judged from what the nodes say; pure. */
 #include "holder.h"
 
 #include "codes.h"
@@ -17,7 +17,7 @@ static uint32_t find_owned(const struct survey *survey, size_t owner)
 	return nodes;
 }
 
-/* A majority of a list says more than many nodes of two. */
+/* A majority of one list counts for more than a larger number of nodes spread over two lists. */
 static bool is_more(const struct lists *lists, uint32_t nodes, uint32_t than)
 {
 	if (lists_any_agrees(lists, nodes) != lists_any_agrees(lists, than)) {
@@ -26,7 +26,8 @@ static bool is_more(const struct lists *lists, uint32_t nodes, uint32_t than)
 	return lists_size(nodes) > lists_size(than);
 }
 
-/* The owner with the most nodes is the one that most nodes' number names. */
+/* The owner with the most nodes, as the index of its first node. @nodes gets the set of its
+ * nodes. */
 static size_t find_leading(const struct survey *survey, uint32_t *nodes)
 {
 	size_t leading = 0;
@@ -49,7 +50,7 @@ static int compare_ms(const void *a, const void *b)
 	return (left < right) - (left > right);
 }
 
-/* A list knows of the lease until its quorum-th longest key is over. */
+/* The lease lasts in a list as long as a majority of the list has the key. */
 static int64_t list_left_ms(const struct survey *survey, const struct redlock_list *list,
 			    uint32_t owned)
 {
@@ -64,7 +65,7 @@ static int64_t list_left_ms(const struct survey *survey, const struct redlock_li
 	return left[list->quorum - 1];
 }
 
-/* The lease is over with the first of the lists that know of it. */
+/* The lease ends as soon as it ends in one of the lists in which the owner has a majority. */
 static int64_t quorum_left_ms(const struct survey *survey, uint32_t owned)
 {
 	int64_t left = -1;
@@ -116,8 +117,8 @@ static void describe(struct holder *holder, const struct lists *lists, uint32_t 
 	}
 }
 
-/* A key that the application uses for something else is neither held nor free: no wait helps. And
- * where nodes refuse to tell, there is no lack of nodes. */
+/* Two cases get their own text. A key with the application's data is neither held nor free, and no
+ * wait helps. And nodes that answer with an error must not be reported as missing. */
 static void name_cause(struct holder *holder, const struct survey *survey)
 {
 	static const char advice[] =
@@ -134,7 +135,7 @@ static void name_cause(struct holder *holder, const struct survey *survey)
 			 "the note of each node",
 			 lists_say(lists, survey_refusals(survey)).text);
 	} else if (holder->state == HOLDER_HELD && holder->remaining_ms < 0) {
-		/* Every lock has an end. */
+		/* A key without expiry is not a lock. */
 		memcpy(held, holder->text, sizeof held);
 		snprintf(holder->text, sizeof holder->text, "%.*s: other data, not a lock; %s", 120,
 			 held, advice);
@@ -157,7 +158,7 @@ void holder_find(struct holder *holder, const struct survey *survey)
 	if (owned != 0) {
 		holder->owner = survey->nodes[leading].owner_shown;
 	}
-	/* By a client with one of two lists, perhaps. */
+	/* One list is enough: the holder may know only one of the two. */
 	if (lists_any_agrees(lists, owned)) {
 		holder->state = HOLDER_HELD;
 		holder->remaining_ms = quorum_left_ms(survey, owned);

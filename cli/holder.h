@@ -1,4 +1,4 @@
-/* holder.h - who holds a resource, judged from what the nodes say; pure. */
+/* holder.h - the holder of a resource, judged from what the nodes say; pure. */
 #ifndef CLI_HOLDER_H
 #define CLI_HOLDER_H
 
@@ -6,26 +6,26 @@
 #include "survey.h"
 
 enum holder_state {
-	HOLDER_FREE,   /* A quorum says that nobody has it. */
-	HOLDER_HELD,   /* One owner has it on a quorum. */
-	HOLDER_SPLIT,  /* Nobody has a quorum, and too few nodes are free for one. */
+	HOLDER_FREE,   /* A majority has no key. */
+	HOLDER_HELD,   /* One owner has the key on a majority. */
+	HOLDER_SPLIT,  /* No owner has a majority, and no majority is free. */
 	HOLDER_UNKNOWN /* Too few nodes answered to tell. */
 };
 
 struct holder {
 	enum holder_state state;
 	const char *owner;    /* Abbreviated, of the owner with most nodes; NULL without one. */
-	size_t nodes;	      /* How many nodes it has. */
-	int64_t remaining_ms; /* Until it has no quorum any more; -1: unknown or never. */
+	size_t nodes;	      /* How many nodes that owner has. */
+	int64_t remaining_ms; /* Until its majority ends; -1: unknown or never. */
 	char text[256];
 };
 
 void holder_find(struct holder *holder, const struct survey *survey);
-/* How many readers there are; and that permits are taken, though the name itself is no lock.
- * @permits: how many there are in all; 0: not known. */
+/* Add the number of readers, or of held permits (a semaphore's own name is not a lock). @permits:
+ * how many there are in all; 0: not known. */
 void holder_count(struct holder *holder, const struct clients *clients, unsigned permits);
 const char *holder_state_name(enum holder_state state);
-/* Exit code for a script that asks whether it is free. One that is being acquired is not. */
+/* Exit code for status --free. A lock that is being acquired is not free. */
 int holder_code(const struct holder *holder);
 
 #endif

@@ -12,7 +12,7 @@ struct json {
 };
 
 void json_begin(struct json *json, FILE *file);
-/* Ends the line and flushes; false if the file did not take it. */
+/* Ends the line and flushes; false if the write failed. */
 bool json_end(struct json *json);
 
 /* @key is NULL inside an array; a NULL @value is null. */

@@ -1,7 +1,7 @@
 /* leftover.c - what COMMAND has started, and left running when it ended.
  *
  * An application that a deploy script starts in the background ends with the script: nothing may go
- * on without the lock. That has to be said, or it is looked for everywhere else. */
+ * on without the lock. Without a message, the user would look for the cause elsewhere. */
 #include "leftover.h"
 
 #include "out.h"
@@ -11,7 +11,7 @@
 #include <string.h>
 #include <unistd.h>
 
-/* So many are named; the rest is counted. */
+/* At most this many processes are named; the rest are counted. */
 #define NAMED_MAX 5
 
 void leftover_tell(const char *lock_name, pid_t group)

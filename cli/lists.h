@@ -27,16 +27,16 @@ struct lists lists_keep(const struct redlock_list *lists, size_t count);
 size_t lists_size(uint32_t nodes);
 /* How many of them are in this list. */
 size_t lists_count(const struct redlock_list *list, uint32_t nodes);
-/* Are they a majority of each list? */
+/* Are @nodes a majority of each list? */
 bool lists_agree(const struct lists *lists, uint32_t nodes);
-/* Are they one of any list? So is what a client holds that has this list alone. */
+/* Are @nodes a majority of at least one list? That is enough for a client with only that list. */
 bool lists_any_agrees(const struct lists *lists, uint32_t nodes);
-/* Are the others none, whatever they say? */
+/* Do @nodes block a majority, whatever the other nodes say? */
 bool lists_decide(const struct lists *lists, uint32_t nodes);
 
 /* "3 of 5", or "2 of 3 old and 3 of 5 new". */
 struct lists_text lists_say(const struct lists *lists, uint32_t nodes);
-/* The same of a majority: the smallest number that is one. */
+/* The same text for the smallest majority. */
 struct lists_text lists_say_majority(const struct lists *lists);
 /* "3", or "2 and 3". */
 struct lists_text lists_say_quorum(const struct lists *lists);

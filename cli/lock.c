@@ -1,8 +1,8 @@
-/* lock.c - the verb lock: take a lease, print its owner token and leave it.
+/* lock.c - the verb lock: acquire a lease, print its owner token and exit.
  *
- * A lease that was won and told to the caller outlives the process, so on that
- * one path nothing is closed. On every other path the client is closed, which
- * gives back whatever any attempt may have set. */
+ * A lease that was acquired and whose token was printed outlives the process, so on that one path
+ * nothing is closed. On every other path the client is closed, which releases whatever any attempt
+ * may have set. */
 #include "args.h"
 #include "codes.h"
 #include "mismatch.h"
@@ -25,10 +25,10 @@ struct errand {
 	struct args *args;
 	struct session session;
 	struct signals signals;
-	int signum; /* First signal that asked us to end, or 0. */
+	int signum; /* The first signal that asked the tool to end, or 0. */
 	struct redlock_lock *lock;
 	struct outcome outcome;
-	enum owner owner; /* Of the lock, if we could not have it. */
+	enum owner owner; /* Of the lock, if it was not acquired. */
 	bool settled;
 };
 
@@ -110,9 +110,9 @@ static void on_settle_timer(uv_timer_t *timer)
 	errand->settled = true;
 }
 
-/* The lease is won at the k-th grant. What was sent to the other nodes should
- * arrive as well before the connections go: an answer to a question asked after
- * it says that it has. */
+/* The lease is acquired as soon as a majority has granted it. The requests to the other nodes
+ * should arrive as well before the connections close. The answer to a later request proves that
+ * they have. */
 static void settle(struct errand *errand)
 {
 	uv_timer_t timer;

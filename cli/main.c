@@ -79,9 +79,9 @@ const struct verb *verb_find(const char *name)
 	return NULL;
 }
 
-/* Started with a standard stream closed, the next socket would take its number
- * and what is printed would go to a server. Fill the gaps with something that
- * fails like a closed file, and that COMMAND does not inherit. */
+/* If the tool starts with a standard stream closed, the next socket would get that number, and
+ * output would go to a server. Fill the gaps with something that fails like a closed file, and that
+ * COMMAND does not inherit. */
 static void fill_standard_streams(void)
 {
 	for (int fd = 0; fd < 3; fd++) {

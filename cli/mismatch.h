@@ -4,7 +4,7 @@
 
 #include <redlock/redlock.h>
 
-/* Warn of what the client has found since the last time: of each difference once. */
+/* Warn of each difference that the client has found, once. */
 void mismatch_warn(const struct redlock_client *client, const char *name);
 
 #endif

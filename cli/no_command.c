@@ -37,7 +37,7 @@ static bool has_end(void)
 }
 
 /* In the background of a terminal, what is typed is for another program, and reading it would stop
- * the job. In the foreground the guardian lends us the terminal. */
+ * the job. In the foreground the guardian lends this process the terminal. */
 static bool may_read(const struct command *command)
 {
 	if (!isatty(STDIN_FILENO)) {

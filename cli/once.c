@@ -56,7 +56,8 @@ void once_choose(struct args *args)
 
 void once_begin(struct once *once, uint32_t max_ttl_ms)
 {
-	/* The reserve of the restart guard is 2 %; then the nodes have to be asked once more. */
+	/* A restarted node does not vote for the longest TTL plus 2 %; then it has to be asked
+	 * again. */
 	uint64_t guard_ms = (uint64_t)max_ttl_ms + max_ttl_ms / 20 + TROUBLE_MS;
 	*once = (struct once){.patience_ms = {
 				      [ONCE_HELD] = guard_ms,
@@ -69,7 +70,7 @@ void once_begin(struct once *once, uint32_t max_ttl_ms)
 static enum once_state state_of(int status, const struct redlock_report *report)
 {
 	struct lists lists = lists_keep(report->lists, report->list_count);
-	uint32_t well = 0; /* They vote, or will after their restart. */
+	uint32_t well = 0; /* Nodes that vote, or will after their restart. */
 	uint32_t loading = 0;
 	if (status != REDLOCK_ENOQUORUM) {
 		return status == REDLOCK_EHELD ? ONCE_HELD : ONCE_TROUBLE;
@@ -92,10 +93,10 @@ bool once_goes_on(struct once *once, int status, const struct redlock_report *re
 	enum once_state state = state_of(status, report);
 	if (!once->seen[state]) {
 		once->seen[state] = true;
-		once->since_ms[state] = once->last_ms; /* It may have begun right after that. */
+		once->since_ms[state] = once->last_ms; /* The earliest possible start. */
 	}
 	if (state != ONCE_TROUBLE) {
-		once->seen[ONCE_TROUBLE] = false; /* It has passed. */
+		once->seen[ONCE_TROUBLE] = false; /* The trouble is over. */
 	}
 	once->last_ms = report->waited_ms;
 	return report->waited_ms < once->since_ms[state] + once->patience_ms[state];

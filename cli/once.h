@@ -22,12 +22,12 @@ struct once {
 	uint64_t patience_ms[ONCE_STATES];
 	uint64_t since_ms[ONCE_STATES]; /* From the beginning of the wait. */
 	bool seen[ONCE_STATES];
-	uint64_t last_ms; /* When it was judged last. */
+	uint64_t last_ms; /* Time of the last report. */
 };
 
 /* What does not go together with --once; NULL: nothing, or it is not given. */
 const char *once_refusal(const struct args *args);
-/* The other options as --once has them. */
+/* Set the options that --once implies. */
 void once_choose(struct args *args);
 
 void once_begin(struct once *once, uint32_t max_ttl_ms);

@@ -28,7 +28,7 @@ void once_judge(struct run *run)
 	struct args *args = run->args;
 	if (args->once_ms > 0 &&
 	    (run->outcome.status != REDLOCK_EHELD || run->owner != OWNER_OTHER)) {
-		/* Not another machine: then no machine may have run COMMAND. */
+		/* No other machine is known to hold the lock, so COMMAND may have run nowhere. */
 		args->quiet_if_held = false;
 		args->held_code = CODE_NO_QUORUM;
 	}
@@ -38,7 +38,7 @@ bool once_acquire_again(struct run *run, uint64_t until_ms)
 {
 	struct outcome outcome = {0};
 	uint64_t now_ms = clock_ms();
-	run->grip.on_waiting = NULL; /* There is nothing to give up for. */
+	run->grip.on_waiting = NULL; /* This wait does not give up early. */
 	if (now_ms >= until_ms || grip_acquire(&run->grip, until_ms - now_ms, &outcome) != 0) {
 		return false;
 	}

@@ -52,8 +52,8 @@ static const char *store_node(struct args *args, char *value)
 	return wrong == NULL && args->nodes.count == before ? "expected a URL" : wrong;
 }
 
-/* Neither the first nor the last of several files may win in silence, nor may they be put together:
- * all clients of a lock have to ask the same nodes. */
+/* A second file is an error. Choosing one file, or merging them, could give the clients of a lock
+ * different nodes. */
 static const char *store_nodes_file(struct args *args, char *value)
 {
 	if (args->nodes_file != NULL) {
@@ -179,7 +179,7 @@ static const char *store_wait(struct args *args, char *value)
 static const char *store_quorum_wait(struct args *args, char *value)
 {
 	const char *wrong = value_duration(value, VALUE_DURATION_MAX_MS, &args->quorum_wait_ms);
-	args->quorum_wait_ms += args->quorum_wait_ms == 0; /* For the library: at once. */
+	args->quorum_wait_ms += args->quorum_wait_ms == 0; /* 0 would mean no limit. */
 	return wrong;
 }
 
@@ -206,7 +206,7 @@ static const char *store_min_hold(struct args *args, char *value)
 	return value_duration(value, VALUE_DURATION_MAX_MS, &args->min_hold_ms);
 }
 
-/* Longer than a day is a slip: clocks do not differ by that much. */
+/* Longer than a day is a mistake: clocks do not differ by that much. */
 static const char *store_once(struct args *args, char *value)
 {
 	const char *wrong = value_duration(value, VALUE_DURATION_MAX_MS, &args->once_ms);

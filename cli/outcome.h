@@ -29,7 +29,7 @@ struct outcome {
 	uint64_t validity_ms;
 	uint64_t fence;
 	struct outcome_node nodes[REDLOCK_NODES_MAX];
-	char mismatch[1024]; /* What other clients use that does not fit. */
+	char mismatch[1024]; /* How other clients' settings differ. */
 };
 
 /* Keep a copy of what a callback brought. The first is a redlock_lock_cb whose
@@ -49,7 +49,7 @@ void outcome_describe(const struct outcome *outcome, char *text, size_t size);
 /* With -v: one line for each node. */
 void outcome_explain(const struct outcome *outcome, const char *name);
 
-/* Exit code of an acquire that ended so. */
+/* Exit code of an acquire with this outcome. */
 int outcome_acquire_code(const struct outcome *outcome, int held_code);
 
 /* Members "status", "exit", "message", "quorum", "lists", "attempts", "waited_ms", "nodes". */

@@ -1,4 +1,4 @@
-/* owner.c - who has a lock that cannot be had, as far as it matters for what to do next. */
+/* owner.c - what holds a lock that cannot be acquired, as far as it matters for the next step. */
 #include "owner.h"
 
 #include "clients.h"
@@ -8,14 +8,14 @@
 #include <string.h>
 #include <unistd.h>
 
-/* Nobody waits for longer than this for a better message. */
+/* The longest delay that a better message is worth. */
 #define FIND_MS 100
 
 /* One question at a time: the tool wants one lock, which may have several names. */
 static struct {
 	struct redlock_client *client;
 	const struct args *args;
-	unsigned also; /* So many of args->also have been asked for, after NAME. */
+	unsigned also; /* How many names of args->also have been asked for, after NAME. */
 	const char *name;
 	owner_cb cb;
 	void *data;
@@ -33,8 +33,8 @@ static bool is_word_of(const char *word, size_t length, const char *list)
 	return false;
 }
 
-/* COMMAND of `redlock run` has the tokens of its lock and of those around it in the environment,
- * and so has all that it starts. Readers have no token: there the name must do. */
+/* COMMAND of `redlock run`, and every process that COMMAND starts, has the tokens of the enclosing
+ * locks in its environment. Readers have no token, so for them the name is compared. */
 static bool is_callers(const struct redlock_node_status *node)
 {
 	const char *name = getenv("REDLOCK_NAME");
@@ -131,8 +131,9 @@ static void on_timer_closed(uv_handle_t *timer)
 	finding.closed = true;
 }
 
-/* Which client it is, for a person at a terminal. Nodes go through all their connections to tell,
- * and cron jobs that are refused on all machines at once must not make them do that. */
+/* Find the holder's name, but only for a person at a terminal. A node has to go through all its
+ * connections to answer, which is too costly for cron jobs that are refused on all machines at
+ * once. */
 static char client_name[600];
 
 static void on_client(struct redlock_client *client, int status,
@@ -161,8 +162,8 @@ static void find_client(struct session *session, const char *name)
 	}
 }
 
-/* With --once the exit code depends on it. But another machine's lock, which is the rule, can be
- * the caller's only for a command of `redlock run`. */
+/* Is the owner worth asking for? With --once the exit code depends on the answer. But a held lock
+ * is then nearly always another machine's: it can be the caller's only inside `redlock run`. */
 static bool is_asked_for(const struct args *args, const struct outcome *outcome)
 {
 	if (args->once_ms > 0) {

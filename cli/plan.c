@@ -1,4 +1,4 @@
-/* plan.c - when a command has to be told and when it has to be dead; pure. */
+/* plan.c - when a command gets TERM, and when it has to be dead; pure. */
 #include "plan.h"
 
 #define SLACK_MIN_MS 20
@@ -41,8 +41,8 @@ uint64_t plan_term_at_ms(const struct plan *plan, uint64_t now_ms, uint64_t vali
 	return now_ms + less(validity_ms, plan->at_risk_ms);
 }
 
-/* The nearer the end, the closer we look: a late renewal has to be told before
- * the guardian acts. */
+/* Check more often as the end nears: the guardian has to hear of a late renewal before it sends
+ * TERM. */
 uint64_t plan_pause_ms(const struct plan *plan, uint64_t validity_ms)
 {
 	uint64_t pause = less(validity_ms, plan->at_risk_ms) / 8;

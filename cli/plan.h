@@ -1,4 +1,4 @@
-/* plan.h - when a command has to be told and when it has to be dead; pure.
+/* plan.h - when a command gets TERM, and when it has to be dead; pure.
  *
  *   |---------------- validity ----------------|
  *   |   renewals from ttl / 3 on    |  grace | slack |
@@ -25,10 +25,11 @@ struct plan {
 /* Longest grace that leaves half of the TTL for renewals. */
 uint32_t plan_grace_max_ms(uint32_t ttl_ms);
 
-/* @grace_ms must not be above that; the default is a third of the TTL. */
+/* @grace_ms must not exceed plan_grace_max_ms(); the default is a third of the TTL less the
+ * slack. */
 void plan_make(struct plan *plan, uint32_t ttl_ms, bool grace_set, uint32_t grace_ms);
 
-/* The moments of a lease with this much validity left now. */
+/* When to send TERM and KILL, for a lease with this much validity left now. */
 uint64_t plan_kill_at_ms(const struct plan *plan, uint64_t now_ms, uint64_t validity_ms);
 uint64_t plan_term_at_ms(const struct plan *plan, uint64_t now_ms, uint64_t validity_ms);
 

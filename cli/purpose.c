@@ -1,8 +1,8 @@
-/* purpose.c - what the tool is doing, for people who ask which client has a lock.
+/* purpose.c - what the tool is doing, as `redlock status` shows it for the holder of a lock.
  *
- * All users of the servers can read it, also those who have no access to this machine. Arguments
- * of a command may be passwords, so none is told but the script that an interpreter runs: the first
- * argument, if it is the name of a file that exists. */
+ * All users of the servers can read it, even without access to this machine. Arguments of a command
+ * may be passwords, so none is told but the script that an interpreter runs: the first argument, if
+ * it is the name of a file that exists. */
 #include "purpose.h"
 
 #include <stdio.h>

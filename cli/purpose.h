@@ -1,4 +1,4 @@
-/* purpose.h - what the tool is doing, for people who ask which client has a lock. */
+/* purpose.h - what the tool is doing, as `redlock status` shows it for the holder of a lock. */
 #ifndef CLI_PURPOSE_H
 #define CLI_PURPOSE_H
 

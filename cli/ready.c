@@ -1,6 +1,6 @@
-/* ready.c - tells the caller that the lock is held, if there is no COMMAND to tell it by.
+/* ready.c - tells the caller that the lock is held, when there is no COMMAND.
  *
- * The owner token is not told: standard output may be a log. */
+ * The owner token is not printed: standard output may be a log. */
 #include "ready.h"
 
 #include <inttypes.h>
@@ -51,7 +51,7 @@ static void notify(const char *name)
 	}
 	memcpy(address.sun_path, path, length);
 	if (path[0] == '@') {
-		address.sun_path[0] = '\0'; /* A name without a file. */
+		address.sun_path[0] = '\0'; /* An abstract socket address. */
 	}
 	snprintf(text, sizeof text, "READY=1\nSTATUS=holds the lock %s", name);
 	int fd = socket(AF_UNIX, SOCK_DGRAM | SOCK_CLOEXEC, 0);

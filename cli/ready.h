@@ -1,4 +1,4 @@
-/* ready.h - tells the caller that the lock is held, if there is no COMMAND to tell it by. */
+/* ready.h - tells the caller that the lock is held, when there is no COMMAND. */
 #ifndef CLI_READY_H
 #define CLI_READY_H
 

@@ -25,7 +25,7 @@ static bool same_reason(const struct outcome_node *a, const struct outcome_node 
 	return !has_voted(a) && !has_voted(b) && strcmp(error_of(a), error_of(b)) == 0;
 }
 
-/* All nodes with the reason of @nodes[at], unless an earlier one has told it. */
+/* Print all nodes that have the reason of @nodes[at], unless an earlier node has that reason. */
 static void describe(const struct outcome *outcome, size_t at, FILE *to)
 {
 	const struct outcome_node *nodes = outcome->nodes;

@@ -17,8 +17,8 @@ void reason_note(const struct outcome *outcome, const char *name, const char *me
 void reason_say(const struct args *args, const struct outcome *outcome, enum owner owner,
 		const char *message);
 
-/* Of a lock that was had: say that failovers of its nodes may go unnoticed, unless that is wanted.
- */
+/* After an acquire: warn that failovers of its nodes may go unnoticed, unless the user accepts
+ * that. */
 void reason_warn(const struct args *args, const struct outcome *outcome);
 
 #endif

@@ -151,7 +151,7 @@ static bool acquire(struct run *run)
 	session_run(&run->session, &run->outcome.done);
 	waiting_end();
 	once_end_wait(run);
-	if (run->args->permits == 0) { /* Of these there are several. */
+	if (run->args->permits == 0) { /* A semaphore has no single owner. */
 		run->owner = owner_find(&run->session, run->args, &run->outcome);
 	}
 	once_judge(run);
@@ -260,7 +260,7 @@ static void print_json(const struct run *run, int code, const char *message)
 		json_int(&json, "slot", run->slot);
 	}
 	if (!run_has_command(run)) {
-		/* Nothing more to say of it. */
+		/* There is no command to report on. */
 	} else if (run->finished && WIFSIGNALED(run->status)) {
 		json_int(&json, "command_signal", WTERMSIG(run->status));
 	} else if (run->finished) {
@@ -287,20 +287,20 @@ static const char *refusal_step(const struct run *run)
 	if (run->refusal == ENOENT && strchr(program, '/') == NULL) {
 		return ": it is in no directory of PATH, so give its whole path";
 	}
-	/* The system says so of the interpreter, too. */
+	/* ENOENT is also the error for a missing interpreter. */
 	return run->refusal == ENOENT && access(program, F_OK) == 0
 		       ? ": the program that its first line names is missing"
 		       : "";
 }
 
-/* Nothing but the lock was in the way. */
+/* The run failed only because the lock was not acquired. */
 static bool is_refused(const struct run *run)
 {
 	return run->outcome.status != 0 && run->refusal == 0 && !run->guardian_died &&
 	       !run->stopped_for_lease && !run->finished && run->signum == 0;
 }
 
-/* After everything was given back. */
+/* Called after the lock was released. */
 static int report(struct run *run)
 {
 	char message[512];
@@ -322,7 +322,7 @@ static int report(struct run *run)
 	return code;
 }
 
-/* End at once, and release nothing: others have to stop first. */
+/* Exit at once, and release nothing: the work that relies on the lock has to stop first. */
 static _Noreturn void leave(struct run *run)
 {
 	int code = report(run);

@@ -28,19 +28,19 @@ struct run {
 	uv_timer_t timer;
 	struct grip grip;
 	struct outcome outcome; /* Of the acquire; of the loss if there was one. */
-	enum owner owner;	/* Of the lock, if we could not have it. */
+	enum owner owner;	/* Of the lock, if it was not acquired. */
 	struct once once;
 	struct outcome trouble; /* Why --once has given up; done if it has. */
 	int signum;		/* Came while there was no command to pass it on to. */
 	bool over;		/* The command has ended, or will not be started. */
 	bool started;		/* The guardian was told to start it. */
-	bool finished;		/* It ran and has ended; status is its wait status. */
+	bool finished;		/* The command has ended; status is its wait status. */
 	int status;
 	int refusal; /* errno of its execution, or 0. */
 	bool stopped_for_lease;
 	bool guardian_died;
 	bool lost;	  /* The lease ended without a release. */
-	bool hold_over;	  /* --min-hold has passed, or has lost its point. */
+	bool hold_over;	  /* --min-hold has passed, or no longer applies. */
 	uint64_t told_ms; /* Kill time that the guardian knows. */
 	uint64_t acquired_at_ms;
 	uint64_t began_at_ms; /* The command. */
@@ -55,8 +55,8 @@ static inline bool run_has_command(const struct run *run)
 	return run->command.argv[0] != NULL;
 }
 
-/* Hold the lock while the command runs: from the win to its end, and to the end
- * of --min-hold. The lease is either ours or over when this returns. */
+/* Hold the lock while the command runs: from the win to its end, and to the end of --min-hold. The
+ * lease is either still held or over when this returns. */
 void run_hold(struct run *run);
 
 /* grip_cb; data is the run. */
@@ -67,7 +67,8 @@ void run_on_lost(int status, const struct redlock_report *report, void *data);
 void once_heard(int status, const struct redlock_report *report, void *data);
 /* The wait is over: if it was given up, the outcome says why. */
 void once_end_wait(struct run *run);
-/* Is it another machine that has the lock? All else has to be told. */
+/* Decide whether another machine holds the lock. Any other failure is reported, and exits with
+ * 69. */
 void once_judge(struct run *run);
 /* The lease ran out after the command had ended: acquire it for the rest of the time, so that no
  * machine that is late runs the command again. */

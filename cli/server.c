@@ -49,7 +49,7 @@ static pid_t read_pidfile(const struct server *server)
 	return number;
 }
 
-/* The server's title is its own doing: "redis-server 127.0.0.1:7301". */
+/* The server sets its own process title: "redis-server 127.0.0.1:7301". */
 static bool serves_port(const struct server *server, pid_t pid)
 {
 	char path[64];
@@ -110,8 +110,8 @@ bool server_port_free(const struct server *server)
 	return listening;
 }
 
-/* The server must not hold anything of ours open: whoever reads our output
- * would wait for its end. */
+/* The server must not inherit the tool's streams: a reader of the tool's output would wait until
+ * the server ends. */
 static void let_go(int keep_fd)
 {
 	int null = open("/dev/null", O_RDWR);
@@ -148,9 +148,9 @@ static _Noreturn void become(const struct server *server, const char *program, i
 	_exit(127);
 }
 
-/* A server in a directory that we have just made cannot have forgotten anything: it is told that it
- * has been remembering for ever, so that its vote counts at once. The file is what a server before
- * version 7 would have left; newer ones take it over. */
+/* A server in a directory that was just made cannot have lost any lock. So its data file starts
+ * with a record of a very old start, and its vote counts at once. The file has the format of
+ * servers before version 7, which newer ones convert. */
 static int seed(const struct server *server)
 {
 	static const char set[] = "*3\r\n$3\r\nSET\r\n$19\r\nredlock:incarnation\r\n"
@@ -219,7 +219,7 @@ static unsigned long long born(pid_t pid)
 	}
 	text[fread(text, 1, sizeof text - 1, file)] = '\0';
 	fclose(file);
-	/* Its name, in front, may have any bytes in it. */
+	/* The process name, in front, may have any bytes in it. */
 	const char *behind = strrchr(text, ')');
 	if (behind == NULL || sscanf(behind,
 				     ") %c %*s %*s %*s %*s %*s %*s %*s %*s %*s %*s %*s %*s %*s %*s "
@@ -227,12 +227,12 @@ static unsigned long long born(pid_t pid)
 				     &state, &threads, &ticks) != 3) {
 		return 0;
 	}
-	/* As long as it has another thread, it has its port. */
+	/* The process keeps its port as long as it has another thread. */
 	return (state == 'Z' || state == 'X') && threads <= 1 ? 0 : ticks;
 }
 
-/* One that we have launched may not have its pidfile or title yet; and a server that ends removes
- * its pidfile long before it has let go of its port and its files. */
+/* A server that was just launched may not have its pidfile or title yet; and a server that ends
+ * removes its pidfile long before it has let go of its port and its files. */
 static bool running(const struct server *server, pid_t pid)
 {
 	if (server->launched == pid) {
@@ -249,7 +249,7 @@ pid_t server_ask_to_end(struct server *server)
 		return 0;
 	}
 	kill(pid, SIGTERM);
-	/* A stopped server would never hear of it. */
+	/* A stopped server would never handle the signal. */
 	kill(pid, SIGCONT);
 	return pid;
 }

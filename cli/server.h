@@ -27,12 +27,12 @@ bool server_port_free(const struct server *server);
 /* Start @program. Returns 0 or an errno. */
 int server_launch(struct server *server, const char *program);
 
-/* Has one that we launched ended already? */
+/* Has a server that this process launched ended already? */
 bool server_failed(struct server *server);
 
-/* Ask it to end; returns its process id, or 0 if it is not running. */
+/* Ask the server to end; returns its process id, or 0 if it is not running. */
 pid_t server_ask_to_end(struct server *server);
-/* Wait until it has ended; force it if it does not. */
+/* Wait until the server has ended; kill it if it does not. */
 void server_await_end(const struct server *server, pid_t pid);
 
 #endif

@@ -13,7 +13,7 @@
 #include <string.h>
 #include <unistd.h>
 
-/* For each step of a node that is looked through for locks. */
+/* Time for each step of the search for locks on a node. */
 #define ADMIT_MS 10000
 
 static void on_trace(struct redlock_client *client, const char *line, void *data)
@@ -36,7 +36,7 @@ static void choose_options(struct redlock_options *options, const struct args *a
 	options->tls_key_file = args->tls_key;
 	options->refuse_unseen_failovers = args->unseen_failovers == UNSEEN_REFUSE;
 	options->mismatch = args->mismatch;
-	/* Verbs without a TTL take no lease, and so are no danger to others. */
+	/* Verbs without a TTL acquire no lease, and so are no danger to other clients. */
 	if (!(args->verb->options & OPTIONS_TTL) && args->mismatch != REDLOCK_MISMATCH_IGNORE) {
 		options->mismatch = REDLOCK_MISMATCH_LOOK;
 	}
@@ -61,7 +61,7 @@ static void say_refusal(const struct args *args, const char *text)
 	const struct {
 		const char *field;
 		const char *option;
-		const char *value; /* If it may be of the settings. */
+		const char *value; /* Set if the value may come from the settings. */
 	} names[] = {
 		{"ttl_ms:", "--ttl:", NULL},
 		{"max_ttl_ms:", "--max-ttl:", NULL},

@@ -16,9 +16,9 @@ struct session {
 	bool closed;
 };
 
-/* Open; says what is wrong. Returns 0 or an exit code, and then nothing is open.
- * From here on the process ignores SIGPIPE and SIGTTOU: a closed pipe or a
- * terminal lent to COMMAND must not end the tool before it gave the lock back. */
+/* Open; says what is wrong. Returns 0 or an exit code, and then nothing is open. From here on the
+ * process ignores SIGPIPE and SIGTTOU: a closed pipe or a terminal lent to COMMAND must not end the
+ * tool before the lock is released. */
 int session_open(struct session *session, const struct args *args);
 
 /* Say why the library refuses what was asked for. Returns an exit code. */
@@ -27,11 +27,11 @@ int session_refused(const struct args *args, int status, const struct redlock_er
 /* Run the loop until *@done. */
 void session_run(struct session *session, const bool *done);
 
-/* Close the client, which gives back all that it holds or may hold, and the
- * loop. Handles of the verb's own have to be closing already. */
+/* Close the client, which releases all that it holds or may hold, and the loop. The verb's own
+ * handles have to be closing already. */
 void session_close(struct session *session);
 
-/* End the process with nothing given back: the lease outlives the tool. */
+/* End the process without releasing anything: the lease outlives the tool. */
 _Noreturn void session_keep(int code);
 
 /* Make a lock object of @args->operands[0], and of those to be locked with it; says what is wrong.

@@ -7,7 +7,7 @@
 #include <stdlib.h>
 #include <string.h>
 
-/* All of them or none: a client that leaves out a node has another quorum. */
+/* Copy all nodes or none: a client that leaves out a node has another majority. */
 static bool copy_nodes(const struct redlock_settings *settings, struct rlk_node_list *nodes,
 		       struct redlock_error *error)
 {
@@ -50,7 +50,7 @@ static void fill_credentials(struct credentials_files *files, const char *names)
 	}
 }
 
-/* Verbs that go on with a lease do not look at what answers. */
+/* extend and unlock continue a lease, and do not check which server answers. */
 static void fill_trust(struct args *args)
 {
 	const struct redlock_options *options = args->settings->options;
@@ -97,7 +97,7 @@ bool settings_read_nodes(struct rlk_node_list *nodes, struct redlock_error *erro
 	struct redlock_settings *settings = NULL;
 	bool good =
 		redlock_settings_read(&settings, error) == 0 && copy_nodes(settings, nodes, error);
-	nodes->source = NULL; /* It goes with the settings. */
+	nodes->source = NULL; /* That text is freed with the settings. */
 	redlock_settings_free(settings);
 	return good;
 }

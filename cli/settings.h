@@ -4,13 +4,13 @@
 
 #include "args.h"
 
-/* Read them, unless the command line names nodes. What is wrong is said by args_find_nodes(). */
+/* Read the settings, unless the command line names nodes. args_find_nodes() reports errors. */
 void settings_fill(struct args *args);
 void settings_clear(struct args *args);
-/* Read their nodes alone, once more. False, and @error says why. */
+/* Read only the nodes of the settings again. On failure returns false, and @error says why. */
 bool settings_read_nodes(struct rlk_node_list *nodes, struct redlock_error *error);
 
-/* Is this very text of the file, and not of the command line? */
+/* Does this pointer come from the settings file, and not from the command line? */
 bool settings_have(const struct args *args, const char *text);
 /* Where the nodes were named, in words. */
 const char *settings_nodes_from(const struct args *args);

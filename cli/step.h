@@ -4,8 +4,7 @@
 
 #include <stddef.h>
 
-/* "ERROR (NEXT STEP)". Of a long error only the first sentence is kept if the step takes the place
- * of the others. */
+/* "ERROR (NEXT STEP)". If there is a next step, only the first sentence of the error is kept. */
 void step_append(const char *error, char *text, size_t size);
 
 #endif

@@ -65,7 +65,7 @@ static void copy_node(struct survey_node *node, const struct redlock_node_status
 	copy_text(node->mode, sizeof node->mode, from->mode);
 	copy_text(node->eviction, sizeof node->eviction, from->eviction);
 	copy_text(node->lacks, sizeof node->lacks, from->lacks);
-	/* That is the server's own name for the error. */
+	/* WRONGTYPE is the server's error for a key of another type. */
 	if (from->state == REDLOCK_NODE_UP && strstr(node->error, "WRONGTYPE") != NULL) {
 		node->other_data = true;
 		snprintf(node->error, sizeof node->error, "other data under this key");

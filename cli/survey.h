@@ -20,12 +20,13 @@ struct survey_node {
 	bool answered;
 	bool held;
 	bool other_data; /* Under the resource's key is something that no lock is, as a hash. */
-	/* Owners by number, in order of appearance; two nodes with the same number
-	 * have the same owner. The token itself is not kept: who knows it can release. */
+	/* Owners by number, in order of appearance; two nodes with the same number have the same
+	 * owner. The token itself is not kept: any client that knows the token can release the
+	 * lock. */
 	size_t owner;
 	char owner_shown[48];
 	int64_t remaining_ms;
-	int32_t in_line; /* -1: nobody can stand in line, or it is not known. */
+	int32_t in_line; /* -1: the node has no queue, or not known. */
 	char mode[32];
 	char eviction[32];
 	int64_t clock_ahead_ms;
@@ -41,25 +42,25 @@ struct survey {
 	size_t quorum;
 	struct lists lists;
 	struct survey_node nodes[REDLOCK_NODES_MAX];
-	char mismatch[2048]; /* What other clients use that does not fit: a line for each. */
+	char mismatch[2048]; /* How other clients' settings differ: a line for each. */
 };
 
 /* Ask all nodes, and run the loop until they have answered or will not.
  * @name may be NULL. */
 void survey_take(struct survey *survey, struct session *session, const char *name);
 
-/* Has it told what it is? */
+/* Has the node completed the login? */
 bool survey_is_connected(const struct survey_node *node);
-/* Does it grant locks now? */
+/* Does the node grant locks now? */
 bool survey_can_vote(const struct survey_node *node);
 /* On these nodes, as a set, the key is in use for something else. */
 uint32_t survey_other_data(const struct survey *survey);
-/* These are up, and have told an error instead of the key. */
+/* The nodes that are up, and answered with an error instead of the key. */
 uint32_t survey_refusals(const struct survey *survey);
-/* How many clients stand in line for the resource, as most nodes have it; -1: too few nodes let
- * anybody stand there. */
+/* How many clients wait in the resource's queue: the largest count of any node. -1: too few nodes
+ * have a queue. */
 int32_t survey_in_line(const struct survey *survey);
-/* These grant locks now. */
+/* The nodes that grant locks now. */
 uint32_t survey_voters(const struct survey *survey);
 
 /* The node's state in JSON. Programs compare these values, so they never change. */

@@ -19,7 +19,7 @@
 #include <unistd.h>
 
 struct survivor {
-	pid_t pid;	  /* 0 if it cannot be seen, only that there is one. */
+	pid_t pid;	  /* 0: the process exists, but is hidden. */
 	char user[33];	  /* "root", or "uid 1000". */
 	char program[64]; /* Its name without arguments, which may hold secrets. */
 };

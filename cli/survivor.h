@@ -5,10 +5,11 @@
 #include <stdbool.h>
 #include <sys/types.h>
 
-/* Is there one? A command that was started by sudo runs as root, and only root can end it. */
+/* Does the group have such a process? A command that was started by sudo runs as root, and only
+ * root can end it. */
 bool survivor_lives(pid_t group);
 
-/* The same, and it is named on standard error, at once: now two may be at work. */
+/* The same, and name the process on standard error at once: two holders may now be at work. */
 bool survivor_tell(const char *lock_name, pid_t group);
 
 #endif

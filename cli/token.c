@@ -15,7 +15,7 @@ struct token {
 	size_t length;
 };
 
-/* "-" reads the token from stdin: arguments are everybody's to see in `ps`. */
+/* "-" reads the token from stdin: every user can see arguments in `ps`. */
 static int read_token(const struct args *args, struct token *token)
 {
 	const char *given = args->operands[1];
@@ -120,8 +120,8 @@ static void finish(struct session *session, struct outcome *outcome, int started
 	session_run(session, &outcome->done);
 }
 
-/* Nothing is closed afterwards: closing gives back what is held, and neither
- * an extended lease nor one that could not be extended is ours to end. */
+/* Nothing is closed afterwards: closing would release the lease, which belongs to the caller
+ * whether or not it was extended. */
 int verb_extend(struct args *args)
 {
 	struct session session;

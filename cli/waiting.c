@@ -11,23 +11,23 @@
 #include <sys/ioctl.h>
 #include <unistd.h>
 
-/* Nodes that are still connecting are no news yet. */
+/* Do not report nodes for this long: they may still be connecting. */
 #define PATIENCE_MS 3000
 /* Back to the first column, and clear the line. */
 #define CLEAR "\r\033[K"
 
 static struct {
-	struct session *session; /* NULL: nobody waits. */
+	struct session *session; /* NULL: no wait is under way. */
 	const struct args *args;
 	bool shown;    /* The line is on the terminal. */
-	bool told_why; /* That there is no quorum; again after there was one. */
-	bool asked;    /* Who has the lock. */
+	bool told_why; /* The lack of a majority was reported, and still lasts. */
+	bool asked;    /* The nodes were asked for the lock's owner. */
 	enum owner owner;
 } waiting;
 
 /* ---- The line -------------------------------------------------------------------------------- */
 
-/* A background job must not write over what its user types; nor does a file want all this. */
+/* A background job must not write over what its user types, and a file must not get the line. */
 static bool has_terminal(void)
 {
 	const struct args *args = waiting.args;
@@ -45,7 +45,7 @@ static int compare_ms(const void *a, const void *b)
 	return (left > right) - (left < right);
 }
 
-/* When so many of the nodes of a list that vote like this will do so no more; -1: not known. */
+/* Time until @needed nodes of @list no longer answer with @vote; -1: not known. */
 static int64_t list_left_ms(const struct redlock_report *report, const struct redlock_list *list,
 			    enum redlock_vote vote, size_t needed)
 {
@@ -64,7 +64,8 @@ static int64_t list_left_ms(const struct redlock_report *report, const struct re
 	return left[needed - 1];
 }
 
-/* When there will be enough of these nodes beside those of @have; -1: not known, or there are. */
+/* Time until enough nodes with @vote have joined @have for a majority of each list. -1: not known,
+ * or @have is a majority already. */
 static int64_t left_ms(const struct redlock_report *report, enum redlock_vote vote, uint32_t have)
 {
 	int64_t longest = -1;
@@ -83,7 +84,7 @@ static int64_t left_ms(const struct redlock_report *report, enum redlock_vote vo
 	return longest;
 }
 
-/* The nodes that vote like this. */
+/* The nodes that answered with @vote. */
 static uint32_t voting(const struct redlock_report *report, enum redlock_vote vote)
 {
 	uint32_t nodes = 0;
@@ -182,7 +183,7 @@ static void say_no_quorum(const struct redlock_report *report)
 	outcome_keep_nodes(&outcome, report);
 	reason_list(&outcome, why, sizeof why);
 	waiting_hide();
-	/* With --once, every machine would say it that waits for restarted servers. */
+	/* With --once only -v shows this: every machine waits for restarted servers. */
 	(waiting.args->once_ms > 0 ? out_detail : out_note)(
 		waiting.args->operands[0], "waiting: too few nodes can vote, %s needed: %s",
 		lists_say_majority(&outcome.lists).text, why);
@@ -201,7 +202,7 @@ static void on_owner(enum owner owner, void *data)
 static void ask_owner(void)
 {
 	const struct args *args = waiting.args;
-	/* Of permits there are several. */
+	/* A semaphore has no single owner. */
 	if (!waiting.asked && args->permits == 0) {
 		waiting.asked = true;
 		owner_ask(waiting.session->client, args, on_owner, NULL);

@@ -48,7 +48,7 @@ int ward_fork(struct ward *ward, const struct command *command)
 	}
 	setpgid(ward->guardian, ward->guardian);
 #ifdef __linux__
-	/* Should the guardian be killed, what it guarded becomes our child. */
+	/* If the guardian is killed, the tool adopts COMMAND's processes. */
 	prctl(PR_SET_CHILD_SUBREAPER, 1);
 #endif
 	return 0;

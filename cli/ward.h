@@ -26,7 +26,7 @@ struct ward {
  * a node. Returns 0 or an errno. */
 int ward_fork(struct ward *ward, const struct command *command);
 
-/* Hear its news on the loop. When the guardian dies before its time, COMMAND's
+/* Receive the guardian's reports on the loop. When the guardian dies before its time, COMMAND's
  * group is killed and @cb gets NULL. Returns 0 or a libuv error. */
 int ward_watch(struct ward *ward, uv_loop_t *loop, ward_cb cb, void *data);
 
@@ -35,7 +35,7 @@ void ward_signal(struct ward *ward, int signum);
 
 /* The lease is over: KILL the group. */
 void ward_kill(struct ward *ward);
-/* Have the guardian look at its clock, in case somebody has stopped it. */
+/* Have the guardian check its clock, in case a signal has stopped the guardian. */
 void ward_wake(const struct ward *ward);
 
 /* Stop listening; the handle closes with the loop's next turns. */

@@ -1,7 +1,7 @@
 /* warnings.c - what is wrong with nodes that are up, as far as it can be seen from here.
  *
- * A node that is down, or may never vote, says so itself, in its line of the table. Here is what
- * looks well and is not; what cannot be seen is said, too, lest it be taken for well. */
+ * The table already shows nodes that are down or cannot vote. The warnings are about nodes that
+ * look healthy and are not, and about what could not be checked. */
 #include "warnings.h"
 
 #include "step.h"
@@ -12,8 +12,7 @@
 #include <string.h>
 #include <time.h>
 
-/* Clocks that are this much apart are set by nobody. Within the time to connect a node may tell its
- * clock late by less. */
+/* Clocks that are this far apart are not synchronized. A slow login causes a smaller error. */
 #define CLOCK_FAR_MS 2000
 
 static void add(struct warnings *warnings, const char *address, const char *format, ...)
@@ -64,7 +63,7 @@ static bool tells_time(const struct survey_node *node)
 	return survey_is_connected(node) && !(node->unseen & REDLOCK_UNSEEN_CLOCK);
 }
 
-/* How far ahead the clock in the middle is; which of two is wrong, nobody knows. */
+/* How far ahead the median clock is. Of two clocks, there is no telling which one is wrong. */
 static int64_t middle_clock_ms(const struct survey *survey)
 {
 	int64_t clocks[REDLOCK_NODES_MAX];
@@ -88,9 +87,10 @@ static bool is_far(int64_t ms)
 	return ms >= CLOCK_FAR_MS || ms <= -CLOCK_FAR_MS;
 }
 
-/* The end of the restart guard is a time of the node's clock. Set right while the server runs, the
- * clock jumps over it, and a node votes that may have forgotten leases. After a power failure all
- * nodes may be behind alike, so that a guarded one is compared with this machine, too. */
+/* The restart guard ends at a time on the node's clock. If that clock is corrected while the server
+ * runs, it may jump past that time, and the node votes although it may have lost leases. After a
+ * power failure all nodes may be behind alike, so a node that does not vote yet is compared with
+ * this machine, too. */
 static void look_at_clock(struct warnings *warnings, const struct survey *survey,
 			  const struct survey_node *node)
 {
@@ -170,7 +170,7 @@ static bool is_sentinel(const struct survey_node *node)
 	return strcmp(node->mode, "sentinel") == 0;
 }
 
-/* One that serves no slots ends our log-in, but has told this before. */
+/* A cluster node without slots fails the login, but has reported its mode by then. */
 static void look_at_mode(struct warnings *warnings, const struct survey_node *node)
 {
 	if (is_sentinel(node)) {
@@ -190,8 +190,8 @@ static bool starts_with(const char *text, const char *start)
 	return strncmp(text, start, strlen(start)) == 0;
 }
 
-/* Services may take a command away, or what it tells, from all users: then there is no right to ask
- * for. */
+/* A hosted service may remove a command, or part of its reply, for all users. Then no right is
+ * missing. */
 static bool lacks(const struct survey_node *node, const char *right)
 {
 	return strstr(node->lacks, right) != NULL;
@@ -204,7 +204,7 @@ static bool has_no_config(const struct survey_node *node)
 
 static void look_at_eviction(struct warnings *warnings, const struct survey_node *node)
 {
-	/* Locks have an end: that makes them prey for volatile-*, too. */
+	/* Locks have an expiry, so the volatile-* policies may evict them, too. */
 	if (starts_with(node->eviction, "allkeys-") || starts_with(node->eviction, "volatile-")) {
 		add(warnings, node->address, "maxmemory-policy %s may delete locks: %s",
 		    node->eviction,

@@ -10,7 +10,7 @@
 
 struct warning {
 	const char *address; /* Of the node, in the survey; "" if it is about all of them. */
-	char text[800];	     /* What is so, and what to do. */
+	char text[800];	     /* The problem, and what to do. */
 };
 
 struct warnings {

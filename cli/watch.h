@@ -15,7 +15,7 @@ struct watch {
 
 /* Returns 0 or an exit code. */
 int watch_open(struct watch *watch, struct session *session);
-/* Wait until it is time again. False: it is over. */
+/* Wait until the next turn. False: a signal has ended the watch. */
 bool watch_wait(struct watch *watch);
 /* Where the next picture goes: over the last one, on a terminal. */
 void watch_turn_page(void);

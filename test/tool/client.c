@@ -1,10 +1,10 @@
-/* client.c - a program that takes one lock again and again, for tests of its numbers.
+/* client.c - a program that acquires one lock again and again, for tests of its numbers.
  *
  * usage: client NAME TTL_MS NODE_TIMEOUT_MS URL...
  *
  * For each line on standard input it does one thing, and answers with a line: "lock MS" (and waits
- * so long for it), "unlock", "look" (at the nodes). "stats" answers with all numbers, and an empty
- * line. */
+ * that long for the lock), "unlock", "look" (at the nodes). "stats" answers with all numbers, and
+ * an empty line. */
 #include <redlock/blocking.h>
 #include <stdio.h>
 #include <stdlib.h>

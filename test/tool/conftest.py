@@ -82,8 +82,8 @@ def ports():
 
 @pytest.fixture
 def new_nodes(place, ports, monkeypatch):
-    """Starts so many servers that no client has seen, with further lines of configuration; those
-    that are @old vote at once."""
+    """Starts @count servers that no client has seen, with further lines of configuration. With
+    @old they vote at once."""
     servers = []
 
     def start(count, *configuration, old=False):

@@ -11,7 +11,7 @@ def ended(machines):
 
 
 def winner_of(machines):
-    """All others have to end by themselves, with 0 and in silence."""
+    """All other machines have to exit by themselves, with 0 and without output."""
     until(lambda: len(ended(machines)) >= len(machines) - 1)
     assert [(machine.code, machine.err) for machine in ended(machines)] == (
         [(0, "")] * (len(machines) - 1)
@@ -21,7 +21,7 @@ def winner_of(machines):
 
 
 def end(winner):
-    """Its JOB has run, and only the lock is left."""
+    """This machine's JOB has run, and only the lock is left."""
     until(lambda: winner.code is not None or winner.out.endswith("\n"))
     until(lambda: not lives(int(winner.out)))
     assert winner.runs_on()

@@ -1,5 +1,5 @@
 #!/bin/sh
-# patient_redlock.sh - the tool with more time for the nodes: on a busy machine a slow one is not silent.
+# patient_redlock.sh - the tool with more time for the nodes: a busy machine causes no timeouts.
 # Options of the caller come later, and win.
 case "$1" in
 admit | extend | lock | run | status | unlock)

@@ -11,14 +11,14 @@ import subprocess
 import tempfile
 import time
 
-PATIENCE_S = 30  # Only a hang takes so long.
-# Those that the tool heeds.
+PATIENCE_S = 30  # Only a hang takes this long.
+# The signals that the tool handles.
 SIGNALS = [getattr(signal, f"SIG{name}") for name in "INT TERM HUP QUIT USR1 USR2".split()]
-started = []  # By the test that runs.
+started = []  # Programs that the current test has started.
 
 
 def until(condition):
-    """Wait until it is true. Returns what it returned then."""
+    """Wait until the condition is true, and return its value."""
     end = time.monotonic() + PATIENCE_S
     while not (result := condition()):
         assert time.monotonic() < end, "this never came"
@@ -27,7 +27,7 @@ def until(condition):
 
 
 class Program:
-    """It writes into files: no reader has to keep up with it. @feed: a text, or a file."""
+    """A process whose output goes to files, so it never blocks. @feed: a text, or a file."""
 
     def __init__(self, *words, feed=subprocess.DEVNULL):
         self.words = words
@@ -85,7 +85,7 @@ def redlock(line, *words, **options):
 
 
 def take(name):
-    """Take a lock; its owner token."""
+    """Acquire a lock, and return its owner token."""
     result = redlock("lock -n --ttl 60s", name)
     assert result.code == 0
     return result.out.strip()
@@ -176,7 +176,7 @@ def parent(pid):
 
 
 def listens(pid):
-    """Is the tool so far that it hears signals? USR2 is the last one that it asks for."""
+    """Has the tool installed its signal handlers? That of USR2 is the last one."""
     status = pathlib.Path(f"/proc/{pid}/status").read_text(encoding="utf-8")
     caught = int(re.search(r"SigCgt:\s*(\w+)", status)[1], 16)
     return caught >> (signal.SIGUSR2 - 1) & 1

@@ -60,7 +60,7 @@ class Server:
             return connection.ask(*words)
 
     def vote_at_once(self):
-        """As if it had been there for longer than any lease."""
+        """As if the server had been running for longer than any lease."""
         run_id = re.search(r"run_id:(\w+)", self.ask("INFO", "server"))[1]
         self.ask("SET", "redlock:incarnation", f"{run_id}:1:0")
 
@@ -69,7 +69,7 @@ class Server:
         self.process.wait()
 
     def restart(self, **environment):
-        """It has forgotten all."""
+        """The server comes back empty."""
         self.end()
         self.start(**environment)
 
@@ -83,12 +83,12 @@ class Server:
 
 
 def freeze(servers):
-    """From now on the tool waits for a silent node no longer than it does by itself."""
+    """Suspend the servers. From now on the tool uses its default node timeout."""
     os.environ.pop("REDLOCK_PATIENCE", None)
     for server in servers:
         server.freeze()
 
 
 def count(servers, key):
-    """How many of them have it? Those that are frozen are not asked."""
+    """How many of the servers have the key? Frozen servers are not asked."""
     return sum(server.ask("EXISTS", key) for server in servers if not server.frozen)

@@ -17,7 +17,7 @@ def three(new_nodes):
 
 
 def test_new_nodes_vote_from_then_on(three):
-    # Asked before, as by a person who tries it first and reads then.
+    # A client has used the servers before, as when a user tries first and reads later.
     result = redlock(TAKE)
     assert result.code == 69
     assert " node, votes in " in result.err and "'redlock admit'" in result.err
@@ -51,7 +51,7 @@ def copied(new_nodes):
     return new_nodes(3, SNAPSHOTS)
 
 
-# Also where another client has logged in since: it must not take the evidence away.
+# Also if another client has logged in since: that login must not erase the signs of the restart.
 @pytest.mark.parametrize("between", ["", "status -q"])
 def test_servers_that_restarted_from_a_snapshot_are_not_admitted(copied, between):
     assert redlock("admit").code == 0
@@ -113,7 +113,7 @@ def test_a_server_that_has_a_lock_is_not_admitted(three):
     assert result.code == 69 and json.loads(result.out)
 
 
-def test_locks_under_another_key_format_do_not_speak_against_it(three):
+def test_locks_under_another_key_format_do_not_prevent_admission(three):
     for server in three:
         server.ask("SET", "jobs", OWNER, "PX", 60000)
     assert redlock("admit --key-format lock:%s").code == 0
@@ -121,7 +121,7 @@ def test_locks_under_another_key_format_do_not_speak_against_it(three):
     assert redlock(TAKE).code == 69
 
 
-def test_a_lock_is_found_among_many_keys_that_do_not_speak_against_it(three):
+def test_a_lock_is_found_among_many_harmless_keys(three):
     script = "for i = 1, 20000 do redis.call('SET', 'page:' .. i, 'text') end"
     three[0].ask("EVAL", script, 0)
     three[1].ask("EVAL", script, 0)
@@ -131,7 +131,7 @@ def test_a_lock_is_found_among_many_keys_that_do_not_speak_against_it(three):
     assert "as the lock 'rare' shows" in result.out
 
 
-# A user who may not look for locks must not be taken for one who finds none.
+# A search for locks that is not allowed must not count as a search that found none.
 @pytest.mark.parametrize("right", ["scan", "strlen"])
 def test_a_user_who_may_not_look_for_locks_admits_no_node(three, right, monkeypatch):
     three[0].ask("SET", "jobs", OWNER, "PX", 60000)
@@ -186,5 +186,5 @@ def test_such_nodes_have_no_vote_where_they_are_refused(blind):
         assert result.code == 69 and result.out.count("no right to INFO") == 3
 
 
-def test_a_proxy_that_fails_over_is_looked_through(nodes):
+def test_a_failover_behind_a_proxy_is_noticed(nodes):
     assert redlock("run -w 30 --node-may-change a echo checked").out == "checked\n"

@@ -1,4 +1,4 @@
-"""Each alarm of docs/operations.md rings when that happens which it names, and at no other time."""
+"""Each alarm of docs/operations.md rings in the situation that it names, and at no other time."""
 
 import contextlib
 import json
@@ -16,7 +16,7 @@ from program import PATIENCE_S, read, redlock, start, until
 OPERATIONS = pathlib.Path(__file__).parents[2] / "docs/operations.md"
 TABLE = OPERATIONS.read_text(encoding="utf-8").partition("### Alarms")[2].partition("\n### ")[0]
 ALARMS = re.findall(r"^\| `(.*?)`.* \|", TABLE, re.MULTILINE)
-# Each by its beginning.
+# Each alarm is found by the start of its expression.
 CAN_VOTE, VOTERS, UNWRITTEN, NO_QUORUM, RUN_NO_QUORUM, LOSSES, RUN_LOST, TIMEOUTS, DEBTS, PAUSES = (
     next(alarm for alarm in ALARMS if alarm.startswith(start))
     for start in (
@@ -86,7 +86,7 @@ def client(nodes):
 
 
 class Prometheus:
-    """It reads all numbers once a minute; its minutes take no time here."""
+    """Reads all metrics once per simulated minute."""
 
     def __init__(self, *clients):
         self.clients = clients
@@ -99,7 +99,7 @@ class Prometheus:
         return self
 
     def scrape_until(self, condition):
-        """What was read before is as if it had not been."""
+        """Read until the condition holds. Readings that fail it are discarded."""
         until(lambda: condition(self.scrape().minutes[-1]) or not self.minutes.pop())
 
     def series(self):
@@ -141,7 +141,7 @@ def count_voters():
 
 @contextlib.contextmanager
 def full(servers):
-    """They have no memory left."""
+    """Leave the servers without free memory."""
     for server in servers:
         server.ask("CONFIG", "SET", "maxmemory", 1)
     yield
@@ -216,7 +216,7 @@ def test_lost_leases_ring(nodes, client):
     prometheus.scrape().expect(LOSSES, RUN_LOST)
 
 
-def test_a_silent_server_rings(nodes, client):
+def test_a_server_that_does_not_answer_rings(nodes, client):
     program = client(node_timeout_ms=200)
     prometheus = Prometheus(program).scrape()
     nodes[0].freeze()
@@ -239,7 +239,7 @@ def test_servers_that_grant_too_slowly_ring(nodes, client):
 
 @contextlib.contextmanager
 def without(servers, *rights):
-    """What their clients may not do."""
+    """Remove rights from the user of the clients."""
     for server in servers:
         server.ask("ACL", "SETUSER", "few", "on", ">pw", "~*", "&*", "+@all", *rights)
     yield

@@ -61,7 +61,7 @@ def test_starting_twice_is_starting_once():
     first, second = pid(0), pid(1)
     begin(3)
     assert (pid(0), pid(1)) == (first, second)
-    # At once: it may still seem to run, or still have its port.
+    # At once: the killed server may still seem to run, or still have its port.
     os.kill(second, signal.SIGKILL)
     begin(3)
     assert pid(0) == first and pid(1) != second
@@ -98,7 +98,7 @@ def test_data_outlive_a_restart():
     assert shell(f"redis-cli -p {PORT} GET kept").wait().out == "value\n"
 
 
-def test_lost_data_are_told_and_their_votes_withheld():
+def test_servers_that_lost_their_data_are_reported_and_do_not_vote_yet():
     begin(1)
     assert stop() == 0
     for kept in pathlib.Path(f"other/{PORT}").glob("appendonly*"):
@@ -154,7 +154,7 @@ def test_stop_spares_a_process_that_merely_has_the_number_in_a_pidfile():
     assert other.code is None
 
 
-def test_a_directory_of_somebody_else_is_refused(place):
+def test_a_directory_of_another_user_is_refused(place):
     (place / "open").mkdir()
     (place / "open").chmod(0o777)
     (place / "link").symlink_to("open")

@@ -74,7 +74,7 @@ def test_a_file_that_cannot_be_used_is_named_with_the_reason(monkeypatch, data, 
     assert FIRST not in result.err
 
 
-def test_so_is_one_that_is_no_file_or_not_the_only_source(monkeypatch, place):
+def test_a_path_that_is_no_file_or_not_the_only_source_is_refused(monkeypatch, place):
     os.mkfifo("pipe")
     file_of("login", f"app\n{FIRST}\n")
     for name, login, said in [

@@ -16,7 +16,7 @@ from server import Server
 
 README = pathlib.Path(__file__).parents[2] / "README.md"
 MACHINES = 3
-PATIENCE_S = 300  # Only a hang takes so long.
+PATIENCE_S = 300  # Only a hang takes this long.
 SERVER = re.compile(r"redis://lock([1-3])\b")
 
 

@@ -17,7 +17,7 @@ def test_held_locks_go_from_three_servers_to_five_others_by_the_settings_file_al
     path = settings(f"nodes = {urls(old)}")
     tools = [hold("job"), hold("--permits 1 permit"), hold("--also second first")]
     waits = start("run --wait 600 job echo ours")
-    until(lambda: listens(waits.pid))  # It has read the file.
+    until(lambda: listens(waits.pid))  # The waiting tool has read the file.
     for number, nodes in ((8, f"{urls(old)} | {urls(new)}"), (5, urls(new))):
         settings(f"nodes = {nodes}")
         for tool in [*tools, waits]:
@@ -71,7 +71,7 @@ def test_a_file_that_is_wrong_or_away_is_told_even_with_quiet_and_the_command_go
 
 
 def keep_writing(path, text):
-    """For six seconds, the file is never at rest. False: it was, since the machine is busy."""
+    """Keep changing the file for six seconds. False: a busy machine left too long a pause."""
     last = time.monotonic()
     end, longest = last + 6, 0
     while last < end:

@@ -30,7 +30,7 @@ def gets_in(ttl):
 def test_a_holder_outlives_the_loss_of_a_majority_and_no_other_gets_in(servers):
     tool = hold("-w 20s --ttl 8s --max-ttl 8s nightly")
     forget_on_a_majority(servers)
-    # Renewed on what is left, it is repaired on the rest.
+    # The lease is renewed on the surviving servers, and restored on the others.
     end = time.monotonic() + 12
     while time.monotonic() < end:
         assert not gets_in("8s")

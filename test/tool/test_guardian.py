@@ -90,7 +90,7 @@ def test_the_command_dies_when_tool_and_guardian_are_both_killed(nodes):
     kill(family.guardian)
     family.tool.end(signal.SIGKILL)
     until(lambda: not lives(family.members[0]))
-    # Those behind it had only the guardian: no process is left to see to them.
+    # Only the guardian could end the command's children, and it is dead.
     os.killpg(family.members[0], signal.SIGKILL)
 
 
@@ -138,7 +138,7 @@ def test_a_kill_at_any_moment_leaves_nothing(nodes):
         tools.append(start(f"run moment{moment} sh -c 'echo $$; exec sleep 60'"))
         time.sleep(moment * 0.0004)
         tools[-1].end(signal.SIGKILL)
-    # A command that is there in spite of it has said so by then.
+    # A command that has survived the kill has printed its number by then.
     time.sleep(0.3)
     until(lambda: not any(lives(int(tool.out)) for tool in tools if tool.out))
 
@@ -153,7 +153,7 @@ def test_what_the_command_leaves_behind_ends_before_the_lock(nodes):
     tool = start("run --kill-after 300ms left sh -c", LEAVE, left)
     pid = int(until(lambda: read("left")))
     while lives(pid):
-        # Looked at before the process is: it must outlive that.
+        # The lock is checked before the process, since the lock must outlive the process.
         assert count(nodes, "left") >= 3 or not lives(pid)
     assert tool.wait().code == 6
     assert count(nodes, "left") == 0
@@ -166,7 +166,7 @@ def test_a_polite_leftover_gets_term(nodes):
 
 
 # ls sees its own descriptors: 0, 1, 2, the directory, and what it inherited.
-def test_the_command_inherits_no_descriptor_of_ours(nodes):
+def test_the_command_inherits_no_descriptor_of_the_tool(nodes):
     command = ["ls", "/proc/self/fd"]
     assert redlock("run fds", *command).out == Program(*command).wait().out
 
@@ -180,13 +180,13 @@ def test_orphans_are_reaped_while_the_command_runs(nodes):
     until(lambda: b"Z" not in subprocess.check_output(states))
 
 
-# ---- A command that became root, and cannot be ended by the user who started it ------------------
+# ---- A command that became root, and cannot be ended by the user that started it -----------------
 
 # sudo is what people use for that. Here a copy of setpriv(1) that belongs to root does it, so that
 # nothing of the machine has to be set up.
 NOBODY = "setpriv --pdeathsig KILL --reuid=65534 --regid=65534 --clear-groups".split()
 BECOME_ROOT = "./become-root --reuid=0 --regid=0 --clear-groups".split()
-# Deaf to TERM; it prints its number.
+# A job that ignores TERM, and prints its process id.
 JOB = "trap '' TERM; echo $$ >job; exec sleep 60"
 
 
@@ -228,13 +228,13 @@ def test_a_job_of_root_that_outlives_its_lease_is_named(nodes, user):
     expect_told(tool.wait(), 79)
 
 
-def test_so_is_one_that_is_left_behind(user):
+def test_a_job_of_root_that_is_left_behind_is_named(user):
     tool = user("--kill-after 50ms b", '"$0" "$@" & until [ -s job ]; do sleep 0.01; done')
     expect_told(tool.wait(), 0)
 
 
 # Then the tool itself ends the command.
-def test_and_one_whose_guardian_was_killed(user):
+def test_a_job_of_root_whose_guardian_was_killed_is_named(user):
     tool = user("c", '"$0" "$@" & wait')
     kill(parent(parent(int(until(lambda: read("job"))))))
     expect_told(tool.wait(), 79)

@@ -64,7 +64,7 @@ def test_a_lease_goes_from_process_to_process(nodes):
 
 
 def extended(nodes, name, token, *options):
-    """So many seconds are left of a lease that was about to end."""
+    """How many seconds are left of a lease that was about to end."""
     for server in nodes:
         server.ask("PEXPIRE", name, 5000)
     result = redlock("extend --json", *options, name, token)
@@ -130,7 +130,7 @@ def test_too_few_nodes_are_told_soon_and_nothing_stays(nodes):
     assert (result.code, result.out) == (69, "")
     assert "few: too few nodes can vote" in result.err
     assert count(nodes, "few") == 0
-    # Silence says nothing about who has the lock: two refusals of five are no loss.
+    # Nodes that do not answer say nothing about the holder: two refusals of five are no loss.
     assert redlock("extend few t").code == 69
     assert redlock("unlock few t").code == 69
     result = redlock("status few")
@@ -156,7 +156,7 @@ def test_one_try_has_the_time_for_its_first_connections(nodes):
 
 # The last one has no reader any more.
 @pytest.mark.parametrize("target", [">/dev/full", ">&-", "| true"])
-def test_a_token_that_cannot_be_printed_is_given_back(nodes, target):
+def test_a_token_that_cannot_be_printed_is_released(nodes, target):
     script = f'{{ sleep 0.1; "$REDLOCK_TOOL" lock -n unheard; echo $? >code; }} {target}'
     result = shell(script).wait()
     assert until(lambda: read("code")) == "74\n"

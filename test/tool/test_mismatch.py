@@ -26,7 +26,7 @@ def test_each_side_says_once_what_does_not_fit(other):
     assert other.err.startswith("redlock: a: warning: ") and other.err.count("\n") == 1
 
 
-def test_a_lock_that_is_only_taken_is_told_with_it(other):
+def test_the_verb_lock_warns_of_a_mismatch_too(other):
     result = redlock(f"lock -n {SHORT} b")
     assert result.code == 0
     assert result.err.startswith("redlock: b: warning: ") and THREE in result.err
@@ -44,14 +44,14 @@ def test_a_client_that_does_not_look_says_nothing(other):
     assert (result.code, result.err) == (0, "")
 
 
-def test_status_warns_of_it_and_leaves_nothing(other):
+def test_status_warns_of_a_mismatch_and_leaves_nothing(other):
     assert THREE in redlock("status --max-ttl 3s").out
     told = json.loads(redlock("status --max-ttl 3s --json").out)
     assert [THREE in warning["message"] for warning in told["warnings"]] == [True]
     assert other.err == ""
 
 
-def test_the_settings_file_can_refuse_it(other, nodes, place, monkeypatch):
+def test_the_settings_file_can_refuse_a_mismatch(other, nodes, place, monkeypatch):
     urls = " ".join(server.url for server in nodes)
     (place / "conf").write_text(f"nodes = {urls}\nmax-ttl = 3s\nttl = 3s\nmismatch = refuse\n")
     monkeypatch.setenv("REDLOCK_CONFIG", str(place / "conf"))

@@ -12,7 +12,7 @@ from server import freeze
 
 
 @pytest.mark.parametrize("size, rounds", [(2, 10), (10, 3)])
-def test_of_machines_that_start_in_the_same_instant_one_runs_it(nodes, place, size, rounds):
+def test_of_machines_that_start_in_the_same_instant_one_runs_the_job(nodes, place, size, rounds):
     for number in range(rounds):
         job = f'exec "$REDLOCK_TOOL" {ONCE} same-{number} {JOB}'
         machines = [shell(f"until [ -e go-{number} ]; do :; done; {job}") for _ in range(size)]
@@ -23,20 +23,20 @@ def test_of_machines_that_start_in_the_same_instant_one_runs_it(nodes, place, si
         assert winner.err == ""
 
 
-def test_a_machine_that_is_late_leaves_it_alone_until_the_time_is_over(nodes):
+def test_a_machine_that_is_late_skips_the_job_until_the_time_is_over(nodes):
     began = time.monotonic()
     first = start("run --once 4s --ttl 4s late sh -c 'echo ran; exit 7'")
     until(lambda: first.out)
     while time.monotonic() < began + 3:
         late = redlock("run --once 4s --ttl 4s late echo again")
-        # What ended later than this may have asked when the time was over.
+        # A machine that ended later than this may have asked after the time was over.
         if time.monotonic() < began + 4:
             assert (late.code, late.out, late.err) == (0, "", "")
     assert (first.wait().code, first.out, first.err) == (7, "ran\n", "")
     assert time.monotonic() >= began + 4
 
 
-def test_what_it_found_is_told_if_asked_for(nodes):
+def test_a_skipped_job_is_reported_if_asked_for(nodes):
     first = start(f"{ONCE} told echo ran")
     until(lambda: first.out)
     assert "told: held by another owner" in redlock(f"{ONCE} -v told true").err
@@ -51,7 +51,7 @@ def test_a_minority_that_hangs_changes_nothing(nodes):
 
 
 # The first one is killed with all that it has: its lease ends by itself.
-def test_after_the_death_of_the_winner_another_machine_can_run_it(nodes):
+def test_after_the_death_of_the_winner_another_machine_can_run_the_job(nodes):
     first = start("run --once 1h --ttl 2s dead sh -c 'echo $$; exec sleep 600'")
     until(lambda: first.out.endswith("\n"))
     first.end(signal.SIGKILL)

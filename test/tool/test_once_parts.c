@@ -8,7 +8,7 @@
 static struct redlock_node_report nodes[3];
 static struct once once;
 
-/* What three nodes have said after so many seconds. Does the wait go on? */
+/* Report what three nodes say at this second of the wait. Does the wait go on? */
 static bool goes_on(int status, unsigned seconds)
 {
 	const struct redlock_list list = {.node_count = 3, .quorum = 2, .nodes = 7};
@@ -30,7 +30,7 @@ static void say(enum redlock_vote first, enum redlock_vote second, const char *e
 	nodes[2] = (struct redlock_node_report){.vote = second, .error = error};
 }
 
-/* It says the same from now on. When does the wait end? */
+/* The nodes keep giving the same answers. When does the wait end? */
 static unsigned ends_after(int status, unsigned seconds)
 {
 	while (goes_on(status, seconds)) {
@@ -48,10 +48,10 @@ static const struct {
 } rows[] = {
 	/* Held, but not by one owner on a quorum: keys of dead clients are gone after a TTL. */
 	{REDLOCK_EHELD, REDLOCK_VOTE_HELD, REDLOCK_VOTE_HELD, "", 61, 75},
-	/* Votes that are withheld. */
+	/* Nodes that do not vote yet. */
 	{REDLOCK_ENOQUORUM, REDLOCK_VOTE_WITHHELD, REDLOCK_VOTE_WITHHELD, "new node", 62, 75},
 	{REDLOCK_ENOQUORUM, REDLOCK_VOTE_WITHHELD, REDLOCK_VOTE_UNREACHABLE, "refused", 62, 75},
-	/* Data that is loaded. */
+	/* Nodes that are loading their data. */
 	{REDLOCK_ENOQUORUM, REDLOCK_VOTE_UNREACHABLE, REDLOCK_VOTE_UNREACHABLE,
 	 "LOADING Redis is loading the dataset in memory", 62, 75},
 	/* The votes of a quorum are on their way. */
@@ -86,7 +86,7 @@ TEST(a_connection_that_is_lost_while_servers_are_waited_for_is_no_trouble_yet)
 	ck_assert_uint_lt(ends_after(REDLOCK_ENOQUORUM, 50), 56);
 }
 
-/* First they load, then their votes are withheld: each has its time. */
+/* First the nodes load their data, then they do not vote yet: each phase has its own time limit. */
 TEST(servers_that_load_for_long_are_waited_for_when_they_have_loaded)
 {
 	once_begin(&once, MAX_TTL_MS);

@@ -8,7 +8,7 @@ from program import redlock, start, until
 from server import count
 
 
-def test_new_servers_are_waited_for_in_silence(new_nodes):
+def test_new_servers_are_waited_for_without_output(new_nodes):
     new_nodes(3)
     machines = [start(f"{ONCE} --ttl 4s --max-ttl 4s new {JOB}") for _ in range(3)]
     winner = winner_of(machines)

@@ -62,7 +62,7 @@ TEST(passwords_are_blotted_out)
 	ck_assert_str_eq(odd, "********@host");
 }
 
-/* Reports name it once, and so does the file with its password. */
+/* Reports name such a server once, and it has one credentials file. */
 TEST(a_server_of_both_lists_is_one_node)
 {
 	struct rlk_node_list nodes = {0};

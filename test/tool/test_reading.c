@@ -41,7 +41,7 @@ static const char *read_file(const char *text, size_t length)
 	return rlk_node_list_read(&nodes, path);
 }
 
-/* Is it A, B and C? */
+/* Is the list A, B and C? */
 static void expect_three(const char *text, const char *wrong)
 {
 	static const char *const urls[] = {A, B, C};

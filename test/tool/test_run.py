@@ -53,7 +53,7 @@ def test_a_right_that_is_missing_after_the_start_is_named(new_nodes, right, ttl,
     assert said in result.err and f"+{right}" in result.err
 
 
-def test_the_command_has_our_streams_and_its_own_words(nodes):
+def test_the_command_has_the_tools_streams_and_its_own_arguments(nodes):
     script = "cat; printf '[%s]' \"$@\" >&2"
     result = redlock("run streams sh -c", script, "sh", "-n", "a b", "--", "", feed="from stdin\n")
     assert (result.code, result.out, result.err) == (0, "from stdin\n", "[-n][a b][--][]")
@@ -76,7 +76,7 @@ def test_the_command_knows_its_lock(nodes, monkeypatch):
         assert (result.code, result.out) == (0, f"/bin/sh known 7000 none {slot}\n")
 
 
-# sd_listen_fds() and sd_watchdog_enabled() look whether they are meant.
+# sd_listen_fds() and sd_watchdog_enabled() check that the process id is their caller's.
 def test_the_sockets_and_the_watchdog_of_a_service_are_the_commands(nodes):
     names = ["LISTEN_PID", "WATCHDOG_PID", "LISTEN_PIDFDID"]
     script = "echo $$ " + " ".join(f"${{{name}-none}}" for name in names)
@@ -87,7 +87,7 @@ def test_the_sockets_and_the_watchdog_of_a_service_are_the_commands(nodes):
         assert said == ([command, command, "none"] if meant else ["1", "1", "1"])
 
 
-# The command is told, and no other: a client that knows it can release the lock.
+# Only the command gets the token: any client that knows the token can release the lock.
 def test_an_owner_token_is_never_shown(nodes):
     result = redlock("run -vv -c 'echo $REDLOCK_TOKEN' token")
     assert len(result.out.strip()) == 32

@@ -27,7 +27,7 @@ def test_the_holder_is_named_on_servers_with_many_connections(nodes):
     with contextlib.ExitStack() as connections:
         for server in nodes:
             connection = connections.enter_context(server.connect())
-            # It takes as much room in their list as three hundred others.
+            # This connection takes as much room in CLIENT LIST as three hundred others.
             connection.ask("CLIENT", "SETNAME", 100000 * "x")
         assert f"sh, process {tool.pid} of " in redlock("status job").out
 
@@ -78,7 +78,7 @@ def test_a_split_is_told_from_a_lock(nodes):
     expect(without_end, one, one, one, None, None)
 
 
-def test_it_may_be_watched_until_nobody_reads_or_a_signal_comes(nodes):
+def test_watch_goes_on_until_its_output_is_closed_or_a_signal_comes(nodes):
     result = shell('"$REDLOCK_TOOL" status --watch --json watched | head -n 2').wait()
     assert [json.loads(line)["event"] for line in result.out.splitlines()] == ["status", "status"]
     tool = start("status --watch watched")

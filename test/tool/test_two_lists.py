@@ -39,7 +39,8 @@ def test_the_votes_of_each_list_are_counted_and_shown(lists):
     result = redlock("status job")
     assert result.code == 69
     assert "1 of 3 old and 5 of 5 new nodes can vote, 2 and 3 needed\n" in result.out
-    assert "job: no majority: 1 of 3 old and 5 of 5 new nodes answered, 2 and 3 needed" in result.out
+    said = "job: no majority: 1 of 3 old and 5 of 5 new nodes answered, 2 and 3 needed"
+    assert said in result.out
     result = redlock("run -n --json job true")
     told = json.loads(result.err)
     assert result.code == 69
@@ -65,7 +66,7 @@ def test_a_script_goes_on_with_its_lock_when_the_machine_has_got_both_lists(list
     assert redlock("unlock job", token).code == 0
 
 
-def test_a_command_whose_caller_has_the_old_list_notices_that_it_waits_for_it(lists, monkeypatch):
+def test_a_nested_lock_is_noticed_if_the_caller_has_the_old_list(lists, monkeypatch):
     lists("both")
     monkeypatch.setenv("BOTH", os.environ["REDLOCK_NODES"])
     lists("old")

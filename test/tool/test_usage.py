@@ -114,7 +114,7 @@ SLIPS = [
 
 
 @pytest.mark.parametrize("line, said", SLIPS)
-def test_a_slip_is_named(line, said, monkeypatch):
+def test_a_mistake_is_named(line, said, monkeypatch):
     monkeypatch.setenv("REDLOCK_NODES", NODE)
     result = redlock(line)
     assert (result.code, result.out) == (64, "")

@@ -19,11 +19,11 @@ def refusing(nodes):
     return f"--node redis://nobody:wrong@{nodes[0].address}"
 
 
-# ---- A wait that lacks a quorum ------------------------------------------------------------------
+# ---- A wait that lacks a majority ----------------------------------------------------------------
 
 
 @pytest.mark.parametrize("line", ["run {} why true", "run --permits 3 {} why true", "lock {} why"])
-def test_a_wait_without_a_quorum_says_why_and_what_to_do(nodes, line):
+def test_a_wait_without_a_majority_says_why_and_what_to_do(nodes, line):
     tool = start(line.format(refusing(nodes)))
     until(lambda: "WRONGPASS" in tool.err)
     assert "redlock: why: waiting: too few nodes can vote" in tool.err
@@ -39,7 +39,7 @@ def test_a_quiet_wait_stays_quiet(nodes):
     assert (result.code, result.err) == (69, "")
 
 
-def test_a_wait_for_another_owner_is_silent_in_a_log(nodes):
+def test_a_wait_for_another_owner_prints_nothing_in_a_log(nodes):
     take("busy")
     result = redlock("run -w 5s busy true")
     assert result.code == 75
@@ -95,7 +95,7 @@ def test_a_name_that_other_data_has_is_no_other_owner_and_no_lack_of_nodes(nodes
 # ---- Words that name the cause -------------------------------------------------------------------
 
 
-def test_quiet_if_held_hides_that_another_owner_has_it_and_nothing_else(nodes):
+def test_quiet_if_held_hides_that_the_lock_is_held_and_nothing_else(nodes):
     take("cron")
     for line in ("run -n --quiet-if-held cron true", "lock -w 1 --quiet-if-held cron"):
         result = redlock(line)

@@ -38,7 +38,7 @@ def test_of_nodes_that_are_well_nothing_is_said(three):
     assert "warning" not in redlock("status").out
 
 
-# What is done to one node of three, who logs in there, and the only warning.
+# What is done to one node of three, the user that logs in there, and the only warning.
 FAULTS = [
     ("CONFIG SET maxmemory-policy volatile-ttl", "", "volatile-ttl"),
     ("REPLICAOF 127.0.0.1 {other}", "", "replica"),
@@ -68,7 +68,7 @@ def test_what_is_wrong_with_one_node_is_the_only_warning(three, command, login, 
     assert f"{first.address}: {told['warnings'][0]['message']}" == warning
 
 
-# Servers that answer, and grant no lock: what is done to them, who logs in there, what is said.
+# Servers that answer, and grant no lock: what is done to them, the user, and the message.
 REFUSALS = [
     ("CONFIG SET maxmemory 1", "", "OOM", "raise maxmemory"),
     ("CONFIG SET min-replicas-to-write 1", "", "NOREPLICAS", "bring them back"),
@@ -149,10 +149,10 @@ def test_a_clock_that_is_corrected_too_fast_is_told(three, rate, said):
         thread.join()
 
 
-# Its restart guard ends by that clock: once it is set, the node would vote too early. After a power
-# failure all of them may be behind alike.
+# The restart guard ends by the node's clock: if that clock is set, the node votes too early. After
+# a power failure all nodes may be behind alike.
 @pytest.mark.parametrize("wrong, whose", [(1, "the others'"), (3, "this machine's")])
-def test_a_guarded_node_is_stopped_before_its_clock_is_set(new_nodes, wrong, whose):
+def test_a_node_that_does_not_vote_yet_is_stopped_before_its_clock_is_set(new_nodes, wrong, whose):
     servers = new_nodes(3)
     for server in servers[:wrong]:
         server.restart(**with_clock(-3600))
@@ -187,7 +187,7 @@ def test_a_node_in_cluster_mode_is_told_with_slots_and_without(new_nodes, three)
     assert "cluster mode" in redlock(status).out
 
 
-# How a server is configured, who logs in there, a command, what it says, and what it does not.
+# A server's configuration, the user, a command, what the command says, and what it must not say.
 ADVICE = [
     (
         'rename-command CONFIG ""\nmaxmemory-policy allkeys-lru',
