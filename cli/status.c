@@ -1,4 +1,4 @@
-/* status.c - the verb status: how the nodes are, and who holds a resource. */
+/* status.c - the verb status: the state of the nodes, and the holder of a resource. */
 #include "args.h"
 #include "clients.h"
 #include "clocks.h"
@@ -16,6 +16,8 @@
 #include <inttypes.h>
 #include <stdlib.h>
 #include <string.h>
+
+#define NODE_COLUMNS "LIST", "NODE", "STATE", "ROLE", "SERVER", "RTT", "VOTES IN"
 
 static const char *or_dash(const char *text)
 {
@@ -41,7 +43,7 @@ struct view {
 	struct clocks clocks;
 };
 
-/* Why it cannot vote, and what to do about it; or what it votes without. */
+/* Why the node cannot vote, and what to do; or else the rights that its user lacks. */
 static const char *remark(const struct survey_node *node, char *text, size_t size)
 {
 	if (node->error[0] != '\0' || node->lacks[0] == '\0') {
@@ -52,7 +54,7 @@ static const char *remark(const struct survey_node *node, char *text, size_t siz
 	return text;
 }
 
-/* @list: its name, in front, if there are two. */
+/* @list: the name of the node's list if there are two lists, else NULL. */
 static void add_node(struct table *table, const struct survey_node *node, bool named,
 		     const char *list)
 {
@@ -86,14 +88,14 @@ static void add_node(struct table *table, const struct survey_node *node, bool n
 	table_add(table, list != NULL ? cells : cells + 1);
 }
 
-/* In the queue for the lock, or for one of the permits; -1: too few nodes have one. */
+/* How many clients wait for the lock, or for a permit; -1: too few nodes have a queue. */
 static int64_t in_line(const struct view *view)
 {
 	int64_t count = survey_in_line(&view->survey);
 	return count >= 0 && view->clients.permits > 0 ? (int64_t)view->clients.waiting : count;
 }
 
-/* Which way one waits, and how many do. */
+/* Whether clients queue or poll, and how many are in the queue. */
 static void print_waiting(int64_t in_line)
 {
 	if (in_line < 0) {
@@ -117,13 +119,8 @@ static void print_warnings(const struct survey *survey, const struct clocks *clo
 
 static void print_nodes(const struct survey *survey, bool named)
 {
-	static const char *const head[] = {
-		"LIST", "NODE", "STATE", "ROLE", "SERVER", "RTT", "VOTES IN", "NOTE",
-	};
-	static const char *const named_head[] = {
-		"LIST", "NODE",	    "STATE", "ROLE", "SERVER",
-		"RTT",	"VOTES IN", "OWNER", "LEFT", "NOTE",
-	};
+	static const char *const head[] = {NODE_COLUMNS, "NOTE"};
+	static const char *const named_head[] = {NODE_COLUMNS, "OWNER", "LEFT", "NOTE"};
 	bool listed = survey->lists.count > 1;
 	struct table table;
 	table_init(&table, (named ? 9 : 7) + (size_t)listed);
@@ -292,7 +289,7 @@ static void find_partner(struct view *view, char *const *names, uint32_t *leases
 	}
 }
 
-/* Of two names. */
+/* The worse of the exit codes for two names. */
 static int worse(int code, int other)
 {
 	return !goes_on(other) || other == CODE_NO_QUORUM || code == CODE_OK ? other : code;
@@ -331,7 +328,7 @@ static int print_all(const struct args *args, struct session *session, struct vi
 	}
 	if (text && goes_on(code)) {
 		print_votes(&nodes);
-		fflush(stdout); /* Its reader need not wait for the clocks. */
+		fflush(stdout); /* Show this much before the clocks are compared. */
 		clocks_compare(&view->clocks, args, &nodes);
 		print_warnings(&nodes, &view->clocks);
 	}
