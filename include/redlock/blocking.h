@@ -5,8 +5,8 @@
  * Options are those of redlock_client_new() and redlock_lock_new(). An argument @error may be NULL;
  * otherwise it gets the reason of a failure in words, for each node.
  *
- *   Thread    Any thread may call every function at any time, but for two things. Nothing may use a
- *             client after redlock_blocking_close() has returned 0, except through its mutexes:
+ *   Thread    Any thread may call every function at any time, with two exceptions. Nothing may use
+ *             a client after redlock_blocking_close() has returned 0, except through its mutexes:
  *             these are not held any more, and return REDLOCK_ECLOSED until they are freed. And
  *             nothing may use a mutex after redlock_mutex_free().
  *   Mutex     Only one thread at a time can hold a mutex or wait with it. Threads that want the
@@ -24,8 +24,8 @@
  *             of that lock.
  *   Fork      In a forked child no mutex is held, and functions return REDLOCK_EFORKED. Open a new
  *             client there. The parent's client goes on.
- *   Signals   The thread of the client takes no signals. Neither a signal nor pthread_cancel() ends
- *             a wait: redlock_mutex_cancel() does.
+ *   Signals   The thread of the client receives no signals. Neither a signal nor pthread_cancel()
+ *             ends a wait: redlock_mutex_cancel() does.
  *
  * This program waits up to five seconds for the lock "jobs:43". The nodes are its arguments:
  *
@@ -37,19 +37,22 @@
  *		struct redlock_blocking *client;
  *		struct redlock_mutex *mutex;
  *		struct redlock_error error;
+ *		int status;
  *
  *		if (redlock_blocking_open(&client, (const char *const *)argv + 1,
  *		                          (size_t)argc - 1, NULL, &error) ||
  *		    redlock_mutex_new(&mutex, client, "jobs:43", REDLOCK_TEXT, NULL))
  *			return 1;
- *		if (redlock_mutex_lock(mutex, 5000, &error) == 0) {
- *			puts("ours");
+ *		status = redlock_mutex_lock(mutex, 5000, &error);
+ *		if (status == 0) {
+ *			puts("acquired");
  *			redlock_mutex_unlock(mutex, NULL);
  *		} else {
  *			puts(error.text);
  *		}
  *		redlock_mutex_free(mutex);
- *		return redlock_blocking_close(client);
+ *		redlock_blocking_close(client);
+ *		return status == 0 ? 0 : 1;
  *	}
  */
 #ifndef REDLOCK_BLOCKING_H
@@ -83,7 +86,7 @@ REDLOCK_API int redlock_blocking_open(struct redlock_blocking **client, const ch
 
 /**
  * Close a client, end its thread and all its leases. Calls of other threads return REDLOCK_ECLOSED.
- * What is held is released on the nodes, for one node timeout at most; on_lost comes with
+ * Locks that are held are released on the nodes, for one node timeout at most; on_lost comes with
  * REDLOCK_ECLOSED. Free the mutexes before or after. NULL is fine.
  *
  * Returns 0, or:
@@ -95,7 +98,7 @@ REDLOCK_API int redlock_blocking_open(struct redlock_blocking **client, const ch
 REDLOCK_API int redlock_blocking_close(struct redlock_blocking *client);
 
 /**
- * Let the program finish what it holds mutexes for, before it closes the client: see
+ * Let the program finish the work for which it holds mutexes, before it closes the client: see
  * redlock_client_drain(). This waits until no mutex is held any more, for @wait_ms at most.
  *
  * Returns 0, or:
@@ -110,17 +113,17 @@ REDLOCK_API int redlock_blocking_close(struct redlock_blocking *client);
 REDLOCK_API int redlock_blocking_drain(struct redlock_blocking *client, uint64_t wait_ms);
 
 /**
- * Change the nodes of @client while its mutexes go on, held ones too: see
+ * Change the nodes of @client while it runs. Mutexes that are held stay held: see
  * redlock_client_set_nodes(), which also says what @urls can be and in which steps to change all
- * servers. This waits until the new lists count, for @wait_ms at most.
+ * servers. This waits until the client uses the new lists, for @wait_ms at most.
  *
  * Returns 0, or:
  *
- *   REDLOCK_ETIMEDOUT  The wait is over. @error says what is in the way, for each new node that
- *                      cannot vote yet. The client goes on with its present nodes, and changes in
- *                      the background as soon as it can. To end that, call this with the present
- *                      nodes.
- *   REDLOCK_ECANCELED  Another call of this function has taken the place of this one.
+ *   REDLOCK_ETIMEDOUT  The wait is over. @error has the reason of each new node that cannot vote
+ *                      yet. The client goes on with its present nodes, and changes in the
+ *                      background as soon as it can. To cancel the change, call this with the
+ *                      present nodes.
+ *   REDLOCK_ECANCELED  Another call of this function has replaced this one.
  *   REDLOCK_EINVAL, REDLOCK_EUNSUPPORTED
  *                      Refused, as by redlock_client_set_nodes(). Nothing has changed.
  *   REDLOCK_ECLOSED    The client is closed.
@@ -133,9 +136,9 @@ REDLOCK_API int redlock_blocking_set_nodes(struct redlock_blocking *client, cons
 					   struct redlock_error *error);
 
 /**
- * Close a client that has no mutex, and do not wait for its end: for garbage collectors, since a
- * lock stays held though its program refers to neither the lock nor the client any more. Mutexes
- * that were detached and are held count, too.
+ * Close a client that has no mutex, and do not wait for its end: for garbage collectors. A lock has
+ * to stay held even if the program no longer refers to the lock or its client, so a detached mutex
+ * that is held keeps the client open, too.
  *
  * Returns 0, and the program must not use the client afterwards. Or:
  *
@@ -190,7 +193,7 @@ REDLOCK_API int redlock_blocking_inspect(struct redlock_blocking *client, const 
  *
  *   REDLOCK_EINVAL     @client, @resource or @holder is NULL, or @resource is empty or longer than
  *                      64 KiB.
- *   REDLOCK_ENOQUORUM  Too few nodes answered to tell, or their votes do not count yet.
+ *   REDLOCK_ENOQUORUM  Too few nodes answered to tell, or they do not vote yet.
  *   REDLOCK_ECLOSED    The client is closed.
  *   REDLOCK_EBUSY      Called in a callback.
  *   REDLOCK_EFORKED    Called in a forked child.
@@ -222,7 +225,7 @@ REDLOCK_API int redlock_mutex_new_all(struct redlock_mutex **mutex, struct redlo
 				      const struct redlock_lock_options *options);
 
 /**
- * Make a mutex that is one of @permits permits of the semaphore @resource: at most so many are
+ * Make a mutex that is one of @permits permits of the semaphore @resource: at most that many are
  * locked at once, by all clients together. All other functions work as for a lock, except that the
  * permit cannot be left to another process. Callbacks get the semaphore of the mutex. Arguments and
  * errors are those of redlock_semaphore_new(), and:
@@ -240,9 +243,9 @@ REDLOCK_API int redlock_mutex_new_permit(struct redlock_mutex **mutex,
 REDLOCK_API void redlock_mutex_free(struct redlock_mutex *mutex);
 
 /**
- * Let go of a mutex that no other thread uses, and leave it held: for garbage collectors, since a
- * lock stays held though its program refers to it no more. The program must not use the mutex
- * afterwards. NULL is fine.
+ * Give up a mutex that no other thread uses, without releasing its lock. This is for garbage
+ * collectors: a lock has to stay held even if the program no longer refers to it. The program must
+ * not use the mutex afterwards. NULL is fine.
  *
  * If the mutex is held, the client keeps it: it renews the lease if auto_renew is set, and calls
  * on_at_risk and on_lost as before. When the lease has ended, or the client is closed, the client
@@ -264,7 +267,7 @@ REDLOCK_API bool redlock_mutex_detach(struct redlock_mutex *mutex);
  * Returns 0 if the lock is held, for redlock_mutex_validity_ms(), or:
  *
  *   REDLOCK_EHELD      @wait_ms was 0, and another owner has the lock.
- *   REDLOCK_ETIMEDOUT  The wait is over, and the last attempt found the lock taken.
+ *   REDLOCK_ETIMEDOUT  The wait is over, and the last attempt found the lock held.
  *   REDLOCK_ENOQUORUM  Too few nodes can vote. @error says why.
  *   REDLOCK_EEXPIRED   A quorum granted the lock, but too late to be of use.
  *   REDLOCK_EBUSY      The mutex is held, another thread uses it, or this is a callback.
@@ -295,7 +298,7 @@ REDLOCK_API int redlock_mutex_extend(struct redlock_mutex *mutex, struct redlock
 
 /**
  * Release the lock, and wait until a quorum of nodes has answered. The lock is not held any more,
- * whatever this returns, but for REDLOCK_EINVAL and REDLOCK_EBUSY.
+ * whatever this returns, except for REDLOCK_EINVAL and REDLOCK_EBUSY.
  *
  * Returns 0, or:
  *
@@ -313,8 +316,8 @@ REDLOCK_API int redlock_mutex_unlock(struct redlock_mutex *mutex, struct redlock
 /**
  * Leave the lease to another process, on purpose: the mutex is not held any more, and nothing
  * releases the lease on the nodes. Pass on redlock_mutex_token() first. The other process makes a
- * mutex with it as the option token, and calls redlock_mutex_extend() to go on with the lease
- * before it ends. See redlock_leave().
+ * mutex with it as the option token, and calls redlock_mutex_extend() to continue the lease before
+ * it ends. See redlock_leave().
  *
  * Returns 0, or:
  *
@@ -339,8 +342,8 @@ REDLOCK_API int redlock_mutex_leave(struct redlock_mutex *mutex);
 REDLOCK_API int redlock_mutex_cancel(struct redlock_mutex *mutex);
 
 /**
- * Ask why a mutex waits that is being locked, by another thread or by redlock_mutex_start(). @error
- * gets the reason in words, with what each node has answered. This asks no node.
+ * Ask why a mutex is still waiting, while another thread or redlock_mutex_start() locks it. @error
+ * gets the reason in words, with the answer of each node. This asks no node.
  *
  * Returns what on_waiting of redlock_lock_new() would get, REDLOCK_EHELD, REDLOCK_ENOQUORUM or
  * REDLOCK_EEXPIRED; or:
@@ -370,7 +373,8 @@ REDLOCK_API void *redlock_mutex_data(const struct redlock_mutex *mutex);
 REDLOCK_API void redlock_mutex_set_data(struct redlock_mutex *mutex, void *data);
 
 /** In a callback of a mutex: the mutex that @lock, or the semaphore of a permit, belongs to. With
- * per_thread it is that of the program. NULL: it belongs to none, or was freed or detached. */
+ * per_thread this is the mutex that the program made. NULL: there is no mutex, or it was freed or
+ * detached. */
 REDLOCK_API struct redlock_mutex *redlock_lock_mutex(const struct redlock_lock *lock);
 REDLOCK_API struct redlock_mutex *
 redlock_semaphore_mutex(const struct redlock_semaphore *semaphore);

@@ -44,7 +44,7 @@ template <class Rep, class Period> uint64_t wait_ms(const std::chrono::duration<
 // The client that has a lock, as client::peek() has seen it. It is false if the lock is free:
 //
 //	if (const redlock::holder other = nodes.peek("report"))
-//		std::cout << "taken for " << other.remaining().count() << " ms\n";
+//		std::cout << "held for " << other.remaining().count() << " ms\n";
 struct holder : redlock_holder {
 	holder() : redlock_holder()
 	{
@@ -53,8 +53,8 @@ struct holder : redlock_holder {
 	{
 		return held;
 	}
-	// Time until the lease ends, unless it is renewed. 0: the lock is free. The greatest number
-	// there is: the lease has no end.
+	// Time until the lease ends, unless it is renewed. 0: the lock is free.
+	// milliseconds::max(): the lease has no end.
 	std::chrono::milliseconds remaining() const noexcept
 	{
 		return !held		  ? std::chrono::milliseconds(0)
@@ -63,8 +63,8 @@ struct holder : redlock_holder {
 	}
 };
 
-// How the nodes are, with the members of redlock_inspection. It can be copied, and goes through its
-// nodes in a loop:
+// How the nodes are, with the members of redlock_inspection. It can be copied, and a loop can go
+// through its nodes:
 //
 //	for (const redlock_node_status &node : nodes.inspect())
 //		std::cout << node.address << " " << node.error << "\n";
@@ -89,8 +89,8 @@ class inspection : public redlock_inspection
 };
 
 // The connections to all nodes, and a thread of their own. Its destructor ends all leases, so it
-// has to live for as long as its locks are used. It cannot end in a function that its own thread
-// calls. Can be moved, but not copied.
+// has to live for as long as its locks are used. Do not destroy it in a callback. Can be moved, but
+// not copied.
 class client
 {
     public:
@@ -134,8 +134,8 @@ class client
 			functions_.release(); // In a callback: the client lives on, and calls them.
 	}
 
-	// Whether any client has the lock @name, and for how long. By the time you know, it may
-	// have changed hands: to have the lock, acquire it. See redlock_peek().
+	// Whether any client has the lock @name, and for how long. The holder can change at any
+	// moment: to be sure of the lock, acquire it. See redlock_peek().
 	holder peek(const std::string &name) const
 	{
 		holder found;
@@ -192,7 +192,7 @@ class client
 	}
 
 	// Before the end of the program: acquires nothing new, and waits until no lock is held any
-	// more, for @wait at most. False: one still is. See redlock_client_drain().
+	// more, for @wait at most. False: a lock is still held. See redlock_client_drain().
 	template <class Rep, class Period>
 	bool drain(const std::chrono::duration<Rep, Period> &wait)
 	{
@@ -203,11 +203,11 @@ class client
 		return status == 0;
 	}
 
-	// Asks other nodes from now on, while all locks go on, held ones too. URLs are as for a new
-	// client, with "|" between two lists; without any, the settings of the machine are read
-	// again. This waits until the new lists count, for @wait at most. Then it throws an error
-	// with the status REDLOCK_ETIMEDOUT that says what is in the way, and the client changes
-	// in the background. See redlock_blocking_set_nodes().
+	// Changes the nodes while the client runs. Locks that are held stay held. URLs are as for a
+	// new client, with "|" between two lists; without any, the settings of the machine are read
+	// again. This waits until the client uses the new lists, for @wait at most. If that time is
+	// over, it throws an error with the status REDLOCK_ETIMEDOUT and the reason of each node,
+	// and the client changes in the background. See redlock_blocking_set_nodes().
 	template <class Rep, class Period>
 	void set_nodes(const std::vector<std::string> &urls,
 		       const std::chrono::duration<Rep, Period> &wait)
@@ -298,7 +298,7 @@ class client
 		try {
 			return static_cast<client_functions *>(functions)->when_logging_in(address,
 											   answer);
-		} catch (...) { // Its words may have the secret.
+		} catch (...) { // Its text may have the secret.
 			return redlock_credentials_fail(answer, "an exception of the program");
 		}
 	}

@@ -1,8 +1,9 @@
-/* completions.h - begin operations on a mutex now, and hear of their end later.
+/* completions.h - begin operations on a mutex now, and collect their results later.
  *
  * This is for programs whose scheduler watches files, and for languages that have one: epoll,
  * asyncio, gevent, an event loop without libuv. Any number of operations can be under way without a
- * thread for each. The program begins them, watches one file, and takes out what is over:
+ * thread for each. The program begins them, watches one file, and collects the operations that have
+ * finished:
  *
  *	redlock_completions_new(&completions);
  *	redlock_mutex_start(mutex, REDLOCK_LOCK, 5000, completions, request);
@@ -11,11 +12,11 @@
  *		go_on(over.data, &over.error);
  *
  *   Client   Clients and mutexes are those of blocking.h. Any number of clients may report to the
- *            same completions, and a mutex may report to others each time.
+ *            same completions, and each operation of a mutex may report to different ones.
  *   Thread   Any thread may call every function at any time, callbacks included. None of these
  *            functions waits, and the library calls nothing of the program here.
- *   Fork     In a forked child there is nothing to take, and functions return REDLOCK_EFORKED. Make
- *            new ones there. */
+ *   Fork     In a forked child there are no results to collect, and functions return
+ *            REDLOCK_EFORKED. Make new completions there. */
 #ifndef REDLOCK_COMPLETIONS_H
 #define REDLOCK_COMPLETIONS_H
 
@@ -59,18 +60,18 @@ struct redlock_completion {
  */
 REDLOCK_API int redlock_completions_new(struct redlock_completions **completions);
 
-/** The file to watch: it is readable as long as there is something to take. The program must not
+/** The file to watch: it is readable as long as there is a result to collect. The program must not
  * read or close it. -1 for NULL. */
 REDLOCK_API int redlock_completions_fd(const struct redlock_completions *completions);
 
-/** Take the operation that was over first. Returns false if there is none, and leaves @completion
- * as it was. */
+/** Collect the result of the operation that finished first. Returns false if there is none, and
+ * leaves @completion as it was. */
 #define redlock_completions_take(completions, completion)                                          \
 	redlock_completions_take_sized((completions), (completion), sizeof *(completion))
 REDLOCK_API bool redlock_completions_take_sized(struct redlock_completions *completions,
 						struct redlock_completion *completion, size_t size);
 
-/** Free them. NULL is fine. Operations that are under way go on, and their end is not
+/** Free @completions. NULL is fine. Operations that are under way go on, and their end is not
  * reported. */
 REDLOCK_API void redlock_completions_free(struct redlock_completions *completions);
 
@@ -81,8 +82,8 @@ REDLOCK_API void redlock_completions_free(struct redlock_completions *completion
  * redlock_mutex_cancel() ends REDLOCK_LOCK and REDLOCK_EXTEND, and redlock_mutex_free() ends
  * everything: each operation is then over with REDLOCK_ECANCELED.
  *
- * Returns 0 if the operation will report that it is over, with a status of the function that waits.
- * Otherwise it never will:
+ * Returns 0 if the operation will report that it is over, with a status of the corresponding
+ * function of redlock_blocking(3). Otherwise it never reports:
  *
  *   REDLOCK_EINVAL   @mutex is NULL or has the option per_thread, or there is no such operation.
  *   REDLOCK_ECLOSED  The client is closed.

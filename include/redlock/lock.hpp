@@ -325,9 +325,9 @@ class unique_lock : public lockable
 	{
 		return redlock_mutex_slot(handle_);
 	}
-	// Ends the hold, and leaves the lock taken until the lease ends: after a job that no other
-	// machine is to do again at once. Returns the owner token, with which another process can
-	// go on with the lease. Not for a permit. See redlock_leave().
+	// Gives up the lock without releasing it: no other client gets it until the lease ends. Use
+	// it after a job that no other machine is to repeat at once. Returns the owner token, with
+	// which another process can continue the lease. Not for a permit. See redlock_leave().
 	std::string leave()
 	{
 		std::string left = token();

@@ -35,7 +35,7 @@ class error : public std::runtime_error
 	int status_;
 };
 
-// What a function of the program is told: what has happened to a lock, or to the nodes.
+// The argument of a callback: what has happened to a lock, or to the nodes.
 class event
 {
     public:
@@ -47,7 +47,7 @@ class event
 	{
 		return status_;
 	}
-	// All of it in one line: the lock, the status in words, and what each node has against it.
+	// The event in one line: the lock, the status in words, and the reason of each node.
 	std::string text() const
 	{
 		redlock_error words;
@@ -98,16 +98,16 @@ struct client_functions {
 };
 
 // Functions in the options of a lock or of a permit, which may be lambdas with captures. They come
-// in place of the callbacks of redlock_lock_new(): a lock has either these or those.
+// in place of the callbacks of redlock_lock_new(): a lock cannot have both kinds.
 //
 //	options.when_lost = [&](const redlock::event &loss) { stop(loss.text()); };
 //
 // The thread of the client calls them, and they must not block. They may call owns_lock(),
 // validity(), fence() and cancel() of the lock, and destroy it. None is called after the lock is
-// gone: a thread that destroys it waits for the one that runs.
+// gone: a thread that destroys it waits until a running function has returned.
 //
 // An exception that leaves one is thrown again where the program can catch it: by extend() or
-// unlock() of the lock, or by lock() and the like if they do not get it.
+// unlock() of the lock, or by lock() and the like if they do not acquire the lock.
 struct lock_functions {
 	// As on_lost: the lease has ended, and the program had not released it.
 	handler when_lost = nullptr;

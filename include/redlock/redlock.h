@@ -1,11 +1,13 @@
 /* redlock.h - a distributed lock over N independent Redis or Valkey masters.
  *
- * A client has the connections to all servers, the nodes, and belongs to one libuv loop. A lock
- * belongs to one client. It is held when more than half of the nodes, a quorum, have granted it.
- * Programs without a loop use redlock_blocking(3). redlock(7) explains the ideas, and what a
- * distributed lock cannot do.
+ * The API calls a server a node. A server votes when its answer counts. A lock is held when more
+ * than half of the nodes, a quorum, have granted it.
  *
- * What holds for all functions:
+ * A client has the connections to all nodes, and belongs to one libuv loop. A lock belongs to one
+ * client. Programs without a loop use redlock_blocking(3). redlock(7) explains the ideas, and what
+ * a distributed lock cannot do.
+ *
+ * Rules for all functions:
  *
  *   Lease     A lock is a lease: it ends by itself when its TTL is over, unless it is renewed. A
  *             process that was paused for longer has lost the lock without knowing it. So call
@@ -15,25 +17,24 @@
  *             and redlock_lock_validity_ms() while the lock exists, and the functions that take
  *             neither a client nor a lock, such as redlock_strerror(). While the loop waits for
  *             events, a function that is called on another thread returns REDLOCK_ETHREAD.
- *   Misuse    What cannot be answered by an error ends the program by assert(), with a message that
- *             names the function and the mistake: a lock or client that is freed or closed twice,
- *             or freed on another thread. Memory that was freed may have been used again by then,
- *             so this cannot be relied on.
+ *   Misuse    A mistake for which no error can be returned ends the program by assert(), with a
+ *             message that names the function and the mistake: a lock or client that is freed or
+ *             closed twice, or freed on another thread. Memory that was freed may have been used
+ *             again by then, so this cannot be relied on.
  *   Callback  A function that takes a callback either fails, returns non-zero and never calls it;
  *             or it returns 0 and calls it exactly once, on the thread of the loop, after the
  *             function has returned. A callback may call every function of the library, also
  *             redlock_lock_free() and redlock_client_close().
- *   Handles   The library's handles on the loop are its own. A program that ends by uv_walk() must
- *             not pass them to uv_close(): the client could release no lease, and the callback of
- *             redlock_client_close() would never come. Call redlock_client_close() first, and
+ *   Handles   Only the library may close its handles on the loop. A program that ends by uv_walk()
+ *             must not pass them to uv_close(): the client could release no lease, and the callback
+ *             of redlock_client_close() would never come. Call redlock_client_close() first, and
  *             uv_walk() in its callback.
- *   Fork      A client belongs to the process that made it. A program that becomes a daemon makes
- *             it after that. In a forked child no lock of the parent is held, and functions that
- *             begin something return REDLOCK_EFORKED. The child may free the locks and close the
- *             client: nothing is released or sent. The memory is freed when the child next runs
- *             the loop, after uv_loop_fork(), and is lost if it never does. Callbacks that were
- *             due come in that loop, too, with REDLOCK_EFORKED; so does on_lost for a lock that
- *             was held.
+ *   Fork      A client belongs to the process that made it. A daemon makes its client after it has
+ *             forked. In a forked child no lock of the parent is held, and functions that begin
+ *             something return REDLOCK_EFORKED. The child may free the locks and close the client:
+ *             nothing is released or sent. The memory is freed when the child next runs the loop,
+ *             after uv_loop_fork(), and is lost if it never does. Pending callbacks come in that
+ *             loop, too, with REDLOCK_EFORKED; so does on_lost for a lock that was held.
  *   Signals   The library installs no signal handler, and cannot raise SIGPIPE.
  *   Clock     Time is measured on CLOCK_BOOTTIME where there is one: it goes on while the machine
  *             is suspended, and cannot be set. A lease counts from before the first byte was sent,
@@ -45,7 +46,7 @@
  *   on_lost     The lease has ended and the program had not released it. This callback comes
  *               exactly once for such a lease, and never for one that was released.
  *   REDLOCK_EEXPIRED from redlock_extend() or redlock_release()
- *               No lease is held: it was released, or on_lost has told its end or is about to.
+ *               No lease is held: it was released, or on_lost has reported its end or is about to.
  *   REDLOCK_EEXPIRED in the callback of redlock_extend()
  *               The lease ended before a quorum had renewed it. on_lost comes next.
  *   REDLOCK_ELOST in the callback of redlock_extend()
@@ -62,14 +63,18 @@
  *	#include <stdio.h>
  *	#include <uv.h>
  *
+ *	static int exit_code = 1;
+ *
  *	static void on_acquired(struct redlock_lock *lock, int status,
  *	                        const struct redlock_report *report, void *client)
  *	{
  *		(void)report;
- *		if (status == REDLOCK_OK && redlock_lock_held(lock))
- *			puts("ours");
- *		else
- *			printf("not ours: %s\n", redlock_strerror(status));
+ *		if (status == REDLOCK_OK && redlock_lock_held(lock)) {
+ *			puts("acquired");
+ *			exit_code = 0;
+ *		} else {
+ *			printf("no lock: %s\n", redlock_strerror(status));
+ *		}
  *		redlock_lock_free(lock);
  *		redlock_client_close(client, NULL, NULL);
  *	}
@@ -85,7 +90,8 @@
  *		    redlock_lock_new(&lock, client, "jobs:42", REDLOCK_TEXT, NULL) ||
  *		    redlock_acquire(lock, 5000, on_acquired, client))
  *			return 1;
- *		return uv_run(uv_default_loop(), UV_RUN_DEFAULT);
+ *		uv_run(uv_default_loop(), UV_RUN_DEFAULT);
+ *		return exit_code;
  *	}
  *
  * Build it with: cc program.c $(pkg-config --cflags --libs redlock libuv)
@@ -130,6 +136,44 @@ extern "C" {
 
 /* For redlock_acquire(): wait until the lock is acquired, or the wait is cancelled. */
 #define REDLOCK_WAIT_FOREVER UINT64_MAX
+
+/* What each error means, and what to do about it:
+ *
+ *   REDLOCK_EHELD         Another owner has the lock, and the program did not want to wait. Leave
+ *                         the work to that owner, or try later.
+ *   REDLOCK_ETIMEDOUT     Another owner still had the lock at the end of the wait. If the lock is
+ *                         never free, "redlock status NAME" shows its holder.
+ *   REDLOCK_ENOQUORUM     Too few nodes can vote, so no other client gets the lock either. Raise an
+ *                         alarm, and run "redlock status".
+ *   REDLOCK_EEXPIRED      The nodes granted the lock too slowly, or the lease ended before it was
+ *                         renewed. Stop the work at once. Look for clients that pause, and for slow
+ *                         nodes.
+ *   REDLOCK_ELOST         A majority says that the lease is no longer this client's. Stop the work.
+ *                         Keys were deleted or evicted, a majority lost its data, or the owner
+ *                         token is wrong.
+ *   REDLOCK_EMISMATCH     Other clients use other nodes, another key format or another longest TTL,
+ *                         and this client has REDLOCK_MISMATCH_REFUSE. The text names a client and
+ *                         the difference. Give all clients the same settings. The old settings
+ *                         count until their longest TTL is over.
+ *   REDLOCK_ECANCELED     The program cancelled the operation, or freed the lock. Nothing to do.
+ *   REDLOCK_ECLOSED       The client is closing. Nothing to do.
+ *   REDLOCK_EBUSY         Another operation on this lock is under way. Correct the program.
+ *   REDLOCK_EINVAL        An argument, URL or option is wrong. The text says which one to correct.
+ *   REDLOCK_EUNSUPPORTED  A URL begins with rediss://, and the build has no TLS; or node_may_change
+ *                         is set for an own token, readers or several resources. Use another build
+ *                         or option.
+ *   REDLOCK_ENOMEM        Out of memory. Handle it as elsewhere in the program.
+ *   REDLOCK_EENTROPY      The system has no random bytes for an owner token. Repair the machine.
+ *   REDLOCK_EFORKED       The client was made in the parent process. Make the client after the
+ *                         program has forked or become a daemon.
+ *   REDLOCK_ETHREAD       A function was called on another thread than that of the event loop. Call
+ *                         it on the thread of the loop, or use redlock_blocking(3).
+ *   REDLOCK_EABANDONED    The thread that had locked a per_thread mutex has ended without unlocking
+ *                         it. Unlock the mutex before the thread ends.
+ *
+ * A redlock_report(3) has the answer of each node, and the reason why a node did not grant the
+ * lock. If a node did not answer, look for a slow command there, swapping, or a fault of the
+ * network. A key that is missing on a single node does no harm: the next renewal sets it again. */
 
 /* Success is REDLOCK_OK, 0. The values of errors never change. The description of each function
  * says which errors it returns, and why. */
@@ -186,8 +230,8 @@ enum redlock_vote {
 	REDLOCK_VOTE_ERROR,	  /* An error: see error. */
 	REDLOCK_VOTE_TIMED_OUT,	  /* Nothing in time. The key may be set all the same. */
 	REDLOCK_VOTE_UNREACHABLE, /* Not asked: there is no connection. */
-	REDLOCK_VOTE_WITHHELD	  /* The node is new or was restarted lately. Its vote does not
-				   * count yet, since the node may have forgotten a lease. */
+	REDLOCK_VOTE_WITHHELD	  /* The node does not vote yet: it is new or was restarted lately,
+				   * and may have forgotten a lease. */
 };
 
 /* One node in a report. */
@@ -196,19 +240,19 @@ struct redlock_node_report {
 	enum redlock_vote vote; /* What the node answered. */
 	uint32_t rtt_us;	/* Time until its answer. 0: there was none. */
 	int64_t remaining_ms;	/* REDLOCK_VOTE_HELD: what is left of the other lease.
-				 * REDLOCK_VOTE_WITHHELD: time until the vote counts. -1: not
+				 * REDLOCK_VOTE_WITHHELD: time until the node votes. -1: not
 				 * known. */
 	const char *error;	/* Reason for REDLOCK_VOTE_ERROR, REDLOCK_VOTE_UNREACHABLE and
 				 * REDLOCK_VOTE_WITHHELD. Else "". */
 };
 
-/* One list of nodes: more than half of them have to agree. Mostly there is one. While the servers
- * are being changed, a client has an old and a new one, and needs a majority of each: see
+/* One list of nodes: more than half of them have to agree. A client usually has one list. While the
+ * servers are being changed, it has an old and a new one, and needs a majority of each: see
  * redlock_client_set_nodes(). */
 struct redlock_list {
 	size_t node_count; /* Number of its nodes. */
 	size_t quorum;	   /* How many of them have to agree. */
-	size_t agree;	   /* How many did as asked; where none was asked, how many can vote. */
+	size_t agree;	   /* How many agreed. If no node was asked: how many can vote. */
 	uint32_t nodes; /* Bit i is set if nodes[i] of the report or inspection is in this list. */
 };
 
@@ -232,8 +276,8 @@ struct redlock_report {
 	uint64_t waited_ms;   /* Time from the call to the decision. */
 	uint64_t validity_ms; /* What is left of the lease. 0: the lock is not held. */
 	uint64_t fence;	      /* Fencing token. 0: none. */
-	enum redlock_way way; /* How the last redlock_acquire() waited at its end. */
-	int64_t ahead;	      /* For on_waiting: number of clients that are ahead in the queue at
+	enum redlock_way way; /* How the last redlock_acquire() was waiting at its end. */
+	int64_t ahead;	      /* For on_waiting: number of clients before this one in the queue at
 			       * the nodes. -1: not known. */
 	/* Bit i is set if a restart or a failover of nodes[i] may go unnoticed: then a second
 	 * client can get a lock that is held. See refuse_unseen_failovers in
@@ -247,15 +291,15 @@ struct redlock_report {
 	 * nodes that can be enough. */
 	size_t list_count;		  /* 1 or 2. */
 	const struct redlock_list *lists; /* The old one, then the new one. */
-	/* What other clients of the nodes use that does not fit, and what to do about it: a line
-	 * for each difference. "": nothing is known of any. See mismatch in redlock_client_new().
+	/* Settings of other clients that conflict with those of this client, and what to do: a line
+	 * for each difference. "": no conflict is known. See mismatch in redlock_client_new().
 	 */
 	const char *mismatch;
 };
 
-/** Write into @why what a callback has been told, in one line: the lock, @status in words, what
- * each node has against it, and what to do about that. @report may be NULL. Returns the text in
- * @why, for printf(). */
+/** Write the outcome that a callback got into @why, in one line: the lock, @status in words, the
+ * reason of each node, and what to do. @report may be NULL. Returns the text in @why, for
+ * printf(). */
 REDLOCK_API const char *redlock_report_text(const struct redlock_report *report, int status,
 					    struct redlock_error *why);
 
@@ -266,7 +310,7 @@ REDLOCK_API const char *redlock_vote_name(enum redlock_vote vote);
  * port in its URL". Returns NULL if that is not known, or @error is NULL. Static. */
 REDLOCK_API const char *redlock_next_step(const char *error);
 
-/** Name of a way to wait, such as "line". Static, never NULL. */
+/** Name of a way to wait, such as "line" for the queue. Static, never NULL. */
 REDLOCK_API const char *redlock_way_name(enum redlock_way way);
 
 /* Called when an operation on @lock has ended, or to report on its lease. @data is what the program
@@ -284,39 +328,40 @@ struct redlock_allocator {
 	void *data;			       /* Passed to both functions. */
 };
 
-/* Whether the vote of a node counts that may have forgotten a lease: the node was restarted or
- * emptied, or has never been used. For tests on throw-away servers, choose REDLOCK_GUARD_OFF. */
+/* The restart guard. A node that was restarted or emptied, or has never been used, may have
+ * forgotten a lease. This option says when such a node votes. For tests on throw-away servers,
+ * choose REDLOCK_GUARD_OFF. */
 enum redlock_guard {
-	/* Its vote counts after max_ttl_ms, when every forgotten lease is over. The vote counts at
-	 * once if the node writes every change to disk (appendfsync always). */
+	/* The node votes after max_ttl_ms, when every forgotten lease is over. It votes at once if
+	 * it writes every change to disk (appendfsync always). */
 	REDLOCK_GUARD_ON = 0,
-	/* Its vote counts at once. Unsafe, unless the nodes lose no data. */
+	/* The node votes at once. Unsafe, unless the nodes lose no data. */
 	REDLOCK_GUARD_OFF = 1,
-	/* The program vouches that the nodes lose no data, so that all votes count at once. */
+	/* The program vouches that the nodes lose no data, so all of them vote at once. */
 	REDLOCK_GUARD_DURABLE = 2,
-	/* The program vouches that no lock was ever taken with this list of nodes. The client
-	 * writes this to the nodes, and their votes count at once, for all clients. This is for an
+	/* The program vouches that no lock was ever acquired with this list of nodes. The client
+	 * writes this to the nodes, and they vote at once, for all clients. This is for an
 	 * administrator's program that opens such a client once, as "redlock admit" does. Nothing
-	 * is written unless all nodes of the list have answered and look new. A node does not if it
-	 * votes already, has locks, or has lost data since a client first logged in: then its error
-	 * says so. */
+	 * is written unless all nodes of the list have answered and look new. A node does not look
+	 * new if it votes already, has locks, or has lost data since a client first logged in: then
+	 * its error says so. */
 	REDLOCK_GUARD_NEW = 3
 };
 
-/* What a client does about other clients whose settings do not fit its own: a list of nodes that
+/* What a client does about other clients whose settings conflict with its own: a list of nodes that
  * shares no majority with this one, another key format, or another max_ttl_ms. Such clients can
- * hold a lock at the same time. So each client leaves on the nodes what it uses, and looks for what
- * others have left, when it logs in and every 20 s or more often. Only clients that log in to a
+ * hold a lock at the same time. So each client records its settings on the nodes, and reads those
+ * of other clients, when it logs in and every 20 s or more often. Only clients that log in to a
  * common node are noticed. */
 enum redlock_mismatch {
-	/* Say so: see mismatch in redlock_report(3) and redlock_inspect(3). */
+	/* Report the conflict: see mismatch in redlock_report(3) and redlock_inspect(3). */
 	REDLOCK_MISMATCH_TELL = 0,
-	/* Say so, and acquire no lock as long as it is so: redlock_acquire() ends with
+	/* Report the conflict, and acquire no lock while it lasts: redlock_acquire() ends with
 	 * REDLOCK_EMISMATCH. Leases that are held are renewed. */
 	REDLOCK_MISMATCH_REFUSE = 1,
-	/* Leave nothing and look for nothing. For clients that are meant to differ. */
+	/* Neither record nor read settings. For clients that are meant to differ. */
 	REDLOCK_MISMATCH_IGNORE = 2,
-	/* Say so, but leave nothing. For programs that acquire no lock. */
+	/* Report the conflict, but record nothing. For programs that acquire no lock. */
 	REDLOCK_MISMATCH_LOOK = 3
 };
 
@@ -345,8 +390,8 @@ typedef int (*redlock_credentials_cb)(struct redlock_client *client, const char 
 
 /* For health checks: tells whether locks can be acquired. @status is 0 if enough nodes can vote,
  * and REDLOCK_ENOQUORUM if too few can: then redlock_report_text() says why. A node that hangs or
- * refuses locks counts as well until a lock, or redlock_inspect(), has asked it. The callback may
- * call every function. */
+ * refuses locks is noticed only when a lock, or redlock_inspect(), asks it. The callback may call
+ * every function. */
 typedef void (*redlock_quorum_cb)(struct redlock_client *client, int status,
 				  const struct redlock_report *report, void *data);
 
@@ -357,17 +402,18 @@ struct redlock_options {
 	size_t size;
 	/* Length of a lease. Default 10000. */
 	uint32_t ttl_ms;
-	/* Longest lease that any client of these nodes uses, and so the time for which the vote of
-	 * a restarted node does not count. All clients need the same value. Default 60000. */
+	/* Longest lease that any client of these nodes uses, and so the time for which a restarted
+	 * node does not vote. All clients need the same value. Default 60000. */
 	uint32_t max_ttl_ms;
 	/* Greatest difference between the rates of two clocks, in ppm. Default 10000, 1 %. */
 	uint32_t drift_ppm;
-	/* A node that has not answered after this time has no vote. While a client connects for the
+	/* A node that has not answered after this time cannot vote. While a client connects for the
 	 * first time, its nodes have connect_timeout_ms instead, until a majority is connected.
 	 * Default 0: a twentieth of ttl_ms, but at least 50 and at most 500. */
 	uint32_t node_timeout_ms;
-	/* Limit for connecting to one address of a node, log-in included. While its name has other
-	 * addresses, one that nobody answers is left after a quarter of this. Default 2000. */
+	/* Limit for connecting to one address of a node, log-in included. If an address does not
+	 * answer and the host name has more, the client tries the next one after a quarter of this
+	 * time. Default 2000. */
 	uint32_t connect_timeout_ms;
 	/* A lock is acquired only if this part of its TTL is left. Default 20. */
 	uint32_t min_validity_percent;
@@ -383,7 +429,7 @@ struct redlock_options {
 	uint32_t reconnect_max_ms;
 	/* Most unanswered requests to one node. Default 65536. */
 	uint32_t max_in_flight;
-	/* Whether the votes of new and restarted nodes count. Default REDLOCK_GUARD_ON. */
+	/* When new and restarted nodes vote. Default REDLOCK_GUARD_ON. */
 	enum redlock_guard guard;
 	/* The key of a resource, with one %s for its name and %% for a percent sign. Default
 	 * "%s". */
@@ -409,13 +455,13 @@ struct redlock_options {
 	/* Set this if another server can take over the address of a node without breaking the
 	 * connection, as behind a proxy. Each vote then checks that the server is still the same,
 	 * by a script with INFO in it, and is slower. Not for locks with an own token, nor for
-	 * readers and several resources. A node that refuses INFO in scripts has no vote, and its
+	 * readers and several resources. A node that refuses INFO in scripts cannot vote, and its
 	 * error says so. Default false. */
 	bool node_may_change;
 	/* Wait by polling instead of in the queue at the nodes: for nodes whose users lack the
 	 * right to queue. Default false. */
 	bool wait_in_pauses;
-	/* So many times a lease is handed over from lock to lock of this client before other
+	/* How many times a lease is handed over from lock to lock of this client before other
 	 * clients get their turn. 0: never. Default 16. */
 	uint32_t hand_max;
 	/* Asked for user and password at each log-in. Default NULL: those of credentials_file, or
@@ -423,11 +469,10 @@ struct redlock_options {
 	redlock_credentials_cb credentials;
 	/* Passed to credentials. */
 	void *credentials_data;
-	/* Refuse the vote of a node whose INFO does not tell which server process answers, as
-	 * behind some proxies: its restarts and failovers could go unnoticed. The error of the node
-	 * says what is missing. Default false: the node votes, and reports name it in
-	 * unseen_failovers. A proxy that passes INFO on looks like the server itself, and needs
-	 * node_may_change. */
+	/* A node cannot vote if its INFO does not tell which server process answers, as behind some
+	 * proxies: its restarts and failovers could go unnoticed. The error of the node says what
+	 * is missing. Default false: the node votes, and reports name it in unseen_failovers. A
+	 * proxy that passes INFO on looks like the server itself, and needs node_may_change. */
 	bool refuse_unseen_failovers;
 	/* What the client does, in a few words, for people who ask which client holds a lock: see
 	 * redlock_find_clients(). 64 bytes of it are shown, to all users of the nodes, so it must
@@ -436,14 +481,15 @@ struct redlock_options {
 	/* File with user and password, read again at each log-in, so that a changed password needs
 	 * no new client: two lines, or the password alone. The URLs must have none then. Several
 	 * files, with "\n" between their names, are for one node each, in the order of the nodes.
-	 * Default NULL: those in the URLs. The callback credentials comes before it. */
+	 * Default NULL: those in the URLs. The callback credentials has precedence over the
+	 * file. */
 	const char *credentials_file;
 	/* Called when too few nodes can vote, and when enough can again or for the first time.
 	 * Default NULL. */
 	redlock_quorum_cb on_quorum;
 	/* Passed to on_quorum. */
 	void *on_quorum_data;
-	/* What to do about other clients whose settings do not fit. Default REDLOCK_MISMATCH_TELL.
+	/* What to do about other clients whose settings conflict. Default REDLOCK_MISMATCH_TELL.
 	 */
 	enum redlock_mismatch mismatch;
 };
@@ -467,9 +513,9 @@ REDLOCK_API int redlock_credentials_set(struct redlock_credentials *credentials,
  * return. */
 REDLOCK_API int redlock_credentials_fail(struct redlock_credentials *credentials, const char *why);
 
-/** Set all options to their defaults. Members that the program's header does not know are defaults
- * for a newer library. An older library returns REDLOCK_EINVAL for a member that it does not know,
- * unless the member is 0. */
+/** Set all options to their defaults. A newer library uses the defaults for members that the
+ * program's header does not have. An older library returns REDLOCK_EINVAL for a member that it does
+ * not know, unless the member is 0. */
 #define redlock_options_init(options) redlock_options_init_sized((options), sizeof *(options))
 REDLOCK_API void redlock_options_init_sized(struct redlock_options *options, size_t size);
 
@@ -488,7 +534,8 @@ struct redlock_nodes {
  * URLs are separated by commas, blanks, quotes or line ends, or stand in a JSON list. What follows
  * "#" on a line is a comment. The list may begin with REDLOCK_NODES=, as "redlock cluster start"
  * prints it. Anything else in the text is an error, since a client must not leave out a node that
- * others ask.
+ * other clients ask. This is stricter than the tool, which skips other variables of an environment
+ * file and other members of a JSON object.
  *
  * Two lists, an old and a new one, have a "|" between them. It becomes an element of the array, and
  * counts in @nodes->count, but not for REDLOCK_NODES_MAX. So the array has up to one element more.
@@ -504,8 +551,8 @@ REDLOCK_API int redlock_nodes_read(struct redlock_nodes **nodes, const char *pat
 				   struct redlock_error *error);
 
 /**
- * Read the URLs of the nodes from @text, which the program has: "redis://a,redis://b", or all else
- * that REDLOCK_NODES may be. See redlock_nodes_read().
+ * Read the URLs of the nodes from @text, such as "redis://a,redis://b". The format is that of
+ * REDLOCK_NODES. See redlock_nodes_read().
  *
  * Returns 0 and sets *@nodes, which the program frees by free(); or one of these, and @error,
  * unless it is NULL, says why:
@@ -537,9 +584,8 @@ struct redlock_settings {
  *
  * The settings stand in /etc/redlock.conf, or in the file that the environment variable
  * REDLOCK_CONFIG names: see redlock.conf(5). The environment variable REDLOCK_NODES has a list of
- * URLs, which counts in place of the nodes in the file; all other settings of the file stay in
- * force. Programs that run with the rights of another user, as by set-user-ID, ignore both
- * variables.
+ * URLs, which replaces the nodes in the file; all other settings of the file stay in force.
+ * Programs that run with the rights of another user, as by set-user-ID, ignore both variables.
  *
  * Returns 0 and sets *@settings, which the program frees by redlock_settings_free(); or one of
  * these, and @error, unless it is NULL, says why, with the file and the line:
@@ -563,8 +609,8 @@ REDLOCK_API void redlock_settings_free(struct redlock_settings *settings);
  *
  * If @url_count is 0, the client has the nodes and the options that redlock_settings_read() finds
  * on this machine, so that all programs of the machine agree. An option that differs from its
- * default in @options counts in place of the same one there. With nodes in @urls, neither the
- * settings file nor REDLOCK_NODES is read.
+ * default in @options overrides that of the settings. With nodes in @urls, neither the settings
+ * file nor REDLOCK_NODES is read.
  *
  * URLs of nodes:
  *
@@ -598,14 +644,14 @@ REDLOCK_API int redlock_client_new(struct redlock_client **client, struct uv_loo
 				   struct redlock_error *error);
 
 /**
- * Change the nodes of @client while everything goes on: the locks that it holds, those that wait,
- * and those to come. @urls is as for redlock_client_new(); if @url_count is 0, the client reads the
- * nodes of this machine's settings again. Options stay as they are.
+ * Change the nodes of @client while it runs. Locks that are held stay held, and locks that wait go
+ * on waiting. @urls is as for redlock_client_new(); if @url_count is 0, the client reads the nodes
+ * of this machine's settings again. Options stay as they are.
  *
- * The client connects to the new nodes, and goes on with its present lists until a majority of each
- * new list can vote, which a new server does not for the first 61 s; and until its leases have been
- * renewed or are over that a client with the new lists alone could not see. Then @cb, which may be
- * NULL, gets the status 0.
+ * The client connects to the new nodes, and keeps using its present lists until two things are
+ * true. First, a majority of each new list can vote; a new server does not vote in its first 61 s.
+ * Second, every lease of this client that could not be seen with the new lists alone has been
+ * renewed or has ended. Then @cb, which may be NULL, gets the status 0.
  *
  * To change all servers, give every client first "old | new", and later "new" alone; never "new" to
  * a client while another one still has "old". A list that shares no majority with the present one
@@ -624,7 +670,7 @@ REDLOCK_API int redlock_client_new(struct redlock_client **client, struct uv_loo
  *
  * @cb gets the status 0, or:
  *
- *   REDLOCK_ECANCELED  Another call of this function has taken the place of this one.
+ *   REDLOCK_ECANCELED  Another call of this function has replaced this one.
  *   REDLOCK_ECLOSED    redlock_client_close() was called.
  */
 REDLOCK_API int redlock_client_set_nodes(struct redlock_client *client, const char *const *urls,
@@ -643,7 +689,7 @@ typedef void (*redlock_close_cb)(struct redlock_client *client, int status, cons
  *
  * The client releases its locks on the nodes in the background, for one node timeout at most. Keep
  * the loop running until @cb has been called: nothing is released otherwise, and each lock stays
- * taken until its TTL is over. @cb may be NULL; then uv_run() returns when the client is closed and
+ * held until its TTL is over. @cb may be NULL; then uv_run() returns when the client is closed and
  * nothing else keeps the loop alive.
  *
  * Free the locks with redlock_lock_free(), before or after.
@@ -660,10 +706,10 @@ REDLOCK_API int redlock_client_close(struct redlock_client *client, redlock_clos
 				     void *data);
 
 /**
- * Let the program finish what it holds locks for, before it closes the client. From now on the
- * client acquires nothing: redlock_acquire() returns REDLOCK_ECLOSED, and locks that wait end with
- * it; nor does it go on with the lease of another process. What is held goes on as before: it is
- * renewed, extended and released.
+ * Let the program finish the work for which it holds locks, before it closes the client. From now
+ * on the client acquires nothing: redlock_acquire() returns REDLOCK_ECLOSED, and waits end with the
+ * same error. Nor does the client continue the lease of another process. Locks that are held are
+ * renewed, extended and released as before.
  *
  * @cb is called when no lock is held any more, and may call redlock_client_close(). A program that
  * cannot wait any longer may close the client before that.
@@ -678,9 +724,9 @@ REDLOCK_API int redlock_client_drain(struct redlock_client *client, redlock_clos
 				     void *data);
 
 /** Let uv_run() return while the client is idle, as uv_unref() does for a handle: an idle client
- * holds no lock, and nothing that was asked of it is under way. A node that hangs delays this by
- * one node timeout at most. The program still has to close the client, and run the loop for that,
- * before it closes the loop. NULL is fine. */
+ * holds no lock, and has no operation under way. A node that hangs delays this by one node timeout
+ * at most. The program still has to close the client, and run the loop for that, before it closes
+ * the loop. NULL is fine. */
 REDLOCK_API void redlock_client_unref(struct redlock_client *client);
 
 /* ---- redlock_inspect(3): ask the nodes how they are, and which owner holds a lock ------------ */
@@ -690,8 +736,8 @@ enum redlock_node_state {
 	REDLOCK_NODE_DOWN = 0,	 /* Not connected. The client tries again after a pause. */
 	REDLOCK_NODE_CONNECTING, /* Looking up the name, connecting, or logging in. */
 	REDLOCK_NODE_UP,	 /* Connected. The node votes, unless guard_ms is not 0. */
-	REDLOCK_NODE_SUSPECT,	 /* Silent for longer than the node timeout. */
-	REDLOCK_NODE_BARRED	 /* Connected, but its votes never count: see error. */
+	REDLOCK_NODE_SUSPECT,	 /* It has not answered within the node timeout. */
+	REDLOCK_NODE_BARRED	 /* Connected, but it cannot vote: see error. */
 };
 
 /* What a node does not let its user see, so that the library cannot check it. */
@@ -703,7 +749,7 @@ enum redlock_unseen {
 	REDLOCK_UNSEEN_DISK = 2,
 	/* INFO memory: whether the node may delete locks when its memory is full. */
 	REDLOCK_UNSEEN_EVICTION = 4,
-	/* What time it is there. */
+	/* The clock of the node. */
 	REDLOCK_UNSEEN_CLOCK = 8
 };
 
@@ -716,7 +762,7 @@ struct redlock_node_status {
 	const char *role;	       /* "master" or "replica". */
 	const char *error;    /* Why the node cannot vote, or did not name the owner. Else "". */
 	uint32_t rtt_us;      /* Time until its answer to this inspection. 0: there was none. */
-	uint64_t guard_ms;    /* Time until its vote counts. 0: it counts. */
+	uint64_t guard_ms;    /* Time until the node votes. 0: it need not wait. */
 	bool durable;	      /* The node was seen to write every change to disk. */
 	bool answered;	      /* Whether the next five members are known. */
 	bool held;	      /* The key of the resource is there. */
@@ -724,8 +770,8 @@ struct redlock_node_status {
 			       * release the lock. Or REDLOCK_OWNER_READERS. */
 	size_t owner_len;     /* Length of the owner token, in bytes. */
 	int64_t remaining_ms; /* Time until the key expires. -1: it never does. */
-	int32_t in_line;      /* Clients in the queue for it, at most 1000. -1: not known, or no
-			       * client has the right to queue. */
+	int32_t in_line;      /* Clients in the queue for the resource, at most 1000. -1: not known,
+			       * or no client has the right to queue. */
 	/* "standalone", "cluster" or "sentinel". This member and the next ones are as they were
 	 * when this client logged in last. */
 	const char *mode;
@@ -746,8 +792,8 @@ struct redlock_inspection {
 	/* For each node, whether it grants locks now. A node that is connected may still refuse: it
 	 * is new, its memory is full, or a right is missing. Its error says why. */
 	const bool *can_vote;
-	size_t voters; /* How many do. Less than a quorum: no client gets a lock. */
-	/* With two lists of nodes, less than a quorum of one of them is enough for that. */
+	size_t voters; /* How many can vote. Less than a quorum: no client gets a lock. */
+	/* With two lists of nodes, no client gets a lock if either list lacks its quorum. */
 	size_t list_count;		  /* 1 or 2. */
 	const struct redlock_list *lists; /* The old one, then the new one. */
 	const char *mismatch;		  /* As in redlock_report(3). */
@@ -792,8 +838,9 @@ typedef void (*redlock_peek_cb)(struct redlock_client *client, int status,
 
 /**
  * Ask whether any client has the lock on @resource, and for how long. This changes nothing on the
- * nodes. The answer comes as soon as the nodes that have answered settle it, so a node that hangs
- * holds it up only if it decides. The lock can change hands at any moment: to have it, acquire it.
+ * nodes. @cb is called as soon as the answers settle the question, so a node that hangs delays it
+ * only if that node's answer decides. The holder can change at any moment: to be sure of the lock,
+ * acquire it.
  *
  * Returns 0 if started. Otherwise @cb is never called:
  *
@@ -804,7 +851,7 @@ typedef void (*redlock_peek_cb)(struct redlock_client *client, int status,
  *
  * @cb gets the status 0, or:
  *
- *   REDLOCK_ENOQUORUM  Too few nodes answered to tell, or their votes do not count yet.
+ *   REDLOCK_ENOQUORUM  Too few nodes answered to tell, or they do not vote yet.
  *   REDLOCK_ECLOSED    redlock_client_close() was called.
  */
 REDLOCK_API int redlock_peek(struct redlock_client *client, const void *resource,
@@ -816,9 +863,9 @@ REDLOCK_API int redlock_peek(struct redlock_client *client, const void *resource
 REDLOCK_API size_t redlock_client_node_count(const struct redlock_client *client);
 REDLOCK_API size_t redlock_client_quorum(const struct redlock_client *client);
 
-/** What other clients of the nodes use that does not fit, as mismatch in redlock_report(3) has it:
- * "" if nothing is known of any. A program that runs for long can ask from time to time: this asks
- * no node. Valid until the loop runs again. "" for NULL. */
+/** Settings of other clients that conflict with those of this client, as mismatch in
+ * redlock_report(3): "" if no conflict is known. A program that runs for long can ask from time to
+ * time: this asks no node. Valid until the loop runs again. "" for NULL. */
 REDLOCK_API const char *redlock_client_mismatch(const struct redlock_client *client);
 
 /* ---- redlock_find_clients(3): which clients hold a distributed lock, or wait for it ---------- */
@@ -835,7 +882,7 @@ enum redlock_role {
 struct redlock_client_info {
 	enum redlock_role role; /* What it has to do with the resource. */
 	unsigned slot;		/* REDLOCK_ROLE_PERMIT: number of the permit, from 0 on. */
-	size_t nodes;		/* So many nodes say so, at least a quorum. */
+	size_t nodes;		/* Number of nodes that report this, at least a quorum. */
 	int64_t remaining_ms; /* What is left of its lease. -1: it waits, or the key has no end. */
 	/* When it asked for the lock, in milliseconds of Unix time; -1: not known. If another
 	 * client had the lock then, it waited first, and has held the lock for a shorter time. */
@@ -860,7 +907,7 @@ struct redlock_clients {
 	 * 100 waiting clients are listed. */
 	const struct redlock_client_info *const *clients;
 	size_t readers; /* Number of readers, at most 1000. */
-	size_t permits; /* Number of permits that are taken. */
+	size_t permits; /* Number of permits that are held. */
 	size_t waiting; /* Number of clients in the queue, at most 1000. Others may poll. */
 };
 
@@ -873,10 +920,10 @@ typedef void (*redlock_clients_cb)(struct redlock_client *client, int status,
  * This changes nothing on the nodes. It waits two node timeouts at most, and one connect timeout
  * for nodes that are connecting.
  *
- * An owner token tells which client has drawn it, and the names of the client's connections tell
- * the rest. So a client is known as long as it is connected, and if the user of a node has the
- * right +client|list. A node goes through all its connections for this: it is for people who ask,
- * not for programs that ask all the time.
+ * An owner token identifies the client that made it, and the names of the client's connections have
+ * its host, user, process and purpose. So a client is known as long as it is connected, and if the
+ * user of a node has the right +client|list. A node goes through all its connections for this, so
+ * use it for diagnosis, and do not poll with it.
  *
  * Returns 0 if started. Otherwise @cb is never called:
  *
@@ -909,7 +956,7 @@ struct redlock_stats {
 	uint64_t locks_now;	  /* Locks that exist. */
 	uint64_t held_now;	  /* Locks that are held. */
 	uint64_t waiting_now;	  /* Locks that wait. */
-	uint64_t debts_now;	  /* Releases that a node has not confirmed, over all nodes. */
+	uint64_t debts_now;	  /* Pending releases, summed over all nodes. */
 };
 
 /* Length of rtt in redlock_node_stats. */
@@ -927,13 +974,13 @@ struct redlock_node_stats {
 	uint64_t connects;	       /* Connections that logged in. */
 	uint64_t disconnects;	       /* Connections of these that ended. */
 	uint64_t in_flight_now;	       /* Commands without an answer yet. */
-	uint64_t debts_now;	       /* Releases that it has not confirmed. */
-	uint64_t guard_now_ms;	       /* Time until its vote counts. */
+	uint64_t debts_now;	       /* Pending releases: it has not confirmed them. */
+	uint64_t guard_now_ms;	       /* Time until it votes. */
 	uint64_t rtt_sum_us;	       /* Sum of the times until its answers. */
 	/* Histogram of these times. Number i counts the answers that took less than 64 << i
 	 * microseconds, but not less than the limit before. The last number counts all others. */
 	uint64_t rtt[REDLOCK_RTT_BUCKETS];
-	/* 1: it grants locks, as far as is known from the last lock or redlock_inspect(). */
+	/* 1: the node could vote when it was last asked, for a lock or by redlock_inspect(). */
 	uint64_t can_vote_now;
 };
 
@@ -960,6 +1007,15 @@ REDLOCK_API int redlock_client_node_stats_sized(const struct redlock_client *cli
  *
  * Like snprintf(), it returns the length of the whole text, and writes as much as fits into @text,
  * with a NUL at the end. Call it with @size 0 to ask for the length.
+ *
+ * Two metrics say how a node is:
+ *
+ *   redlock_node_can_vote  The same as can_vote_now: whether the node could vote when it was last
+ *                          asked, for a lock or by redlock_inspect(). Use this one for alarms. A
+ *                          program that rarely acquires locks should call redlock_inspect() before
+ *                          it exports its numbers.
+ *   redlock_node_up        Only that the node is connected, answers, and is not waiting after a
+ *                          restart. It may still refuse locks.
  */
 REDLOCK_API size_t redlock_client_stats_text(const struct redlock_client *client, const char *label,
 					     char *text, size_t size);
@@ -1006,16 +1062,17 @@ struct redlock_lock_options {
 	/* For redlock_mutex_new() only: any number of threads may use the mutex, each as if it had
 	 * one of its own. Not with a token. Default false. */
 	bool per_thread;
-	/* For work that one of several machines is to do, and the others are to leave alone: the
-	 * wait of redlock_acquire() ends with REDLOCK_EHELD as soon as another owner is certain to
-	 * have the lock, that is, has it on a quorum of nodes. Until then it goes on: while clients
-	 * that ask in the same instant split the votes, and while too few nodes can vote. Readers
-	 * are no such owner. Of several resources, the first one decides. The nodes tell the owner
-	 * only to a user with the right to run scripts. Default false. */
+	/* For work that only one of several machines is to do: the wait of redlock_acquire() ends
+	 * with REDLOCK_EHELD as soon as another owner is certain to have the lock, that is, has it
+	 * on a quorum of nodes. Until then the wait goes on: while clients that ask in the same
+	 * instant split the votes, and while too few nodes can vote. Readers are no such owner. Of
+	 * several resources, the first one decides. The nodes tell the owner only to a user with
+	 * the right to run scripts. Default false. */
 	bool unless_held;
-	/* The owner token also tells the TTL, in place of half of its random letters: for a lease
-	 * that another process goes on with. That process sets this and token, and has the same TTL
-	 * then; ttl_ms counts if the token tells none, or one above max_ttl_ms. Default false. */
+	/* Encode the TTL in the owner token, in place of half of its random letters: for a lease
+	 * that another process continues. That process sets this option and token, and so gets the
+	 * same TTL. It uses ttl_ms if the token has no TTL, or one above max_ttl_ms. Default
+	 * false. */
 	bool ttl_in_token;
 	/* How long redlock_acquire() goes on while too few nodes can vote, in milliseconds: then it
 	 * ends with REDLOCK_ENOQUORUM, though there is time left to wait for another owner. 1: it
@@ -1034,22 +1091,22 @@ REDLOCK_API void redlock_lock_options_init_sized(struct redlock_lock_options *op
  * defaults.
  *
  * For work that may take longer than one lease, renew the lease, and stop the work at once when it
- * ends. Work that needs time to stop has to begin with that in on_at_risk.
+ * ends. If the work needs time to stop, begin to stop it in on_at_risk.
  *
  *	redlock_lock_options_init(&options);
  *	options.auto_renew = true;
  *	options.on_lost = stop_the_work;
  *	status = redlock_lock_new(&lock, client, "jobs:42", REDLOCK_TEXT, &options);
  *
- * An own token lets one process go on with a lease that another one acquired: redlock_extend() and
+ * An own token lets one process continue a lease that another one acquired: redlock_extend() and
  * redlock_release() then work on a lock that was not acquired through this object. The first
  * process passes on redlock_lock_token(), and calls redlock_leave(). Two parties that are to
  * exclude each other must not have the same token. Readers cannot have one.
  *
  * Readers need the right to run scripts on every node. While a writer waits in the queue, no new
  * reader gets the lock, so that readers cannot keep a writer out for ever; writers can keep a
- * reader out. A reader does not become a writer: a program that holds the lock as a reader and
- * waits for it as a writer waits for itself.
+ * reader out. A reader cannot become a writer. Do not ask for the write lock while you hold the
+ * read lock: the program then waits for itself.
  *
  * Returns 0 and sets *@lock, or one of these, and options->error says why:
  *
@@ -1078,8 +1135,8 @@ struct redlock_resource {
  * arguments are copied.
  *
  * There is one lease with one owner token, and all functions work as for one resource. If the keys
- * of one resource are lost, the lease is. Each node checks, sets, extends and deletes all keys in
- * one step.
+ * of one resource are lost, the whole lease is lost. Each node checks, sets, extends and deletes
+ * all keys in one step.
  *
  * A lock for more than one resource has no fencing token and cannot be a reader. It needs the right
  * to run scripts on every node. It waits by polling, and queues only behind locks of this client
@@ -1121,11 +1178,11 @@ REDLOCK_API void redlock_lock_set_data(struct redlock_lock *lock, void *data);
  * granted the lock, but too few. REDLOCK_WAIT_FOREVER waits until the lock is acquired or
  * redlock_cancel() is called.
  *
- * The client asks all nodes at once, and decides as soon as their answers settle the vote. If the
- * lock is taken, it waits in a queue at the nodes, and they notify the next client when the lock is
- * released. If too few nodes let it queue, it polls, with random pauses that grow. In any case it
- * tries again when the other lease must be over. The first attempt is always finished, even if it
- * takes longer than @wait_ms.
+ * The client asks all nodes at once, and decides as soon as their answers settle the vote. If
+ * another owner has the lock, the client waits in a queue at the nodes, and they notify the next
+ * client when the lock is released. If too few nodes let the client queue, it polls, with random
+ * pauses that grow. In any case it tries again when the other lease must be over. The first attempt
+ * is always finished, even if it takes longer than @wait_ms.
  *
  * Locks of this client that wait for the same resource form a queue of their own: the first one
  * waits at the nodes, and the others follow in the order in which they began. So the wait of a lock
@@ -1137,10 +1194,11 @@ REDLOCK_API void redlock_lock_set_data(struct redlock_lock *lock, void *data);
  * redlock_cancel() included. Its status is:
  *
  *   REDLOCK_EHELD      Another owner has the lock: for remaining_ms at most, unless that lease is
- *                      renewed. ahead clients are before this one in the queue.
+ *                      renewed. The member ahead of the report is the number of clients before this
+ *                      one in the queue.
  *   REDLOCK_ENOQUORUM  Too few nodes can vote. The report says why, for each of them.
  *   REDLOCK_EEXPIRED   A quorum granted the lock, but too late to be of use.
- *   REDLOCK_EMISMATCH  Other clients use what does not fit: see the options of the client.
+ *   REDLOCK_EMISMATCH  Other clients have conflicting settings: see the options of the client.
  *
  * Returns 0 if started. Otherwise @cb is never called:
  *
@@ -1153,10 +1211,10 @@ REDLOCK_API void redlock_lock_set_data(struct redlock_lock *lock, void *data);
  * or:
  *
  *   REDLOCK_EHELD      Another owner has the lock, and @wait_ms was 0 or unless_held is set.
- *   REDLOCK_ETIMEDOUT  The wait is over, and the last attempt found the lock taken.
+ *   REDLOCK_ETIMEDOUT  The wait is over, and the last attempt found the lock held.
  *   REDLOCK_ENOQUORUM  Too few nodes can vote. The report says why.
  *   REDLOCK_EEXPIRED   A quorum granted the lock, but too late to be of use.
- *   REDLOCK_EMISMATCH  Other clients use what does not fit, and the client has
+ *   REDLOCK_EMISMATCH  Other clients have conflicting settings, and this client has
  *                      REDLOCK_MISMATCH_REFUSE.
  *   REDLOCK_ECANCELED  redlock_cancel() or redlock_lock_free() was called.
  *   REDLOCK_ECLOSED    redlock_client_close() was called.
@@ -1182,7 +1240,7 @@ REDLOCK_API int redlock_acquire(struct redlock_lock *lock, uint64_t wait_ms, red
  *
  *   REDLOCK_EINVAL    @lock or @cb is NULL.
  *   REDLOCK_EEXPIRED  No lease is held, and the lock has no own token: a lease was released, or
- *                     on_lost has told its end. Or its time is over, and on_lost comes next.
+ *                     on_lost has reported its end. Or its time is over, and on_lost comes next.
  *   REDLOCK_EBUSY     An operation is under way, or the callback of an earlier one or on_lost has
  *                     not been called yet.
  *   REDLOCK_ECLOSED   The client is closing.
@@ -1222,7 +1280,7 @@ REDLOCK_API int redlock_extend(struct redlock_lock *lock, redlock_lock_cb cb, vo
  *
  *   REDLOCK_EINVAL    @lock is NULL.
  *   REDLOCK_EEXPIRED  No lease is held: it was released before, or has ended, which on_lost has
- *                     told or tells next. The lock needs no release.
+ *                     reported or reports next. The lock needs no release.
  *   REDLOCK_EBUSY     The lock is being released, or acquired: until the callback of
  *                     redlock_acquire() has come. To stop acquiring it, call redlock_cancel().
  *   REDLOCK_ECLOSED   The client is closing, and releases the lock itself.
@@ -1248,14 +1306,14 @@ REDLOCK_API int redlock_release(struct redlock_lock *lock, redlock_lock_cb cb, v
  * neither redlock_lock_free() nor redlock_client_close() releases the lease.
  *
  * Pass on redlock_lock_token() first. With it as its own token, the other process calls
- * redlock_extend() to go on with the lease, before it ends, or redlock_release() to release it: see
+ * redlock_extend() to continue the lease, before it ends, or redlock_release() to release it: see
  * redlock_lock_new().
  *
  * Returns 0, or:
  *
  *   REDLOCK_EINVAL        @lock is NULL.
- *   REDLOCK_EEXPIRED      No lease is held: it was released, or on_lost has told its end or comes
- *                         next.
+ *   REDLOCK_EEXPIRED      No lease is held: it was released, or on_lost has reported its end or
+ *                         comes next.
  *   REDLOCK_EBUSY         The lock is being acquired or released.
  *   REDLOCK_EUNSUPPORTED  The lock is a reader, which cannot have an own token.
  *   REDLOCK_ECLOSED       The client is closing, and releases the lock.

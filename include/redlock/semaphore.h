@@ -3,8 +3,8 @@
  * A semaphore of N permits has N slots. Each slot is an ordinary lock: slot i of NAME is the lock
  * on the resource "NAME#i", and the first one is "NAME#0". A client that holds one of these locks
  * has a permit, so there are never more holders than slots. libredlock(3) says what a lease is,
- * when callbacks come, and how a program learns of the end of a lease. All of it holds for permits,
- * too.
+ * when callbacks come, and how a program learns of the end of a lease. All of that applies to
+ * permits, too.
  *
  *   Permits  All clients of one NAME have to give the same number of permits. Otherwise the
  *            greatest number is the limit, and clients with a smaller number use the first slots
@@ -13,7 +13,7 @@
  *   Thread   Call all functions on the thread of the loop. Any thread may call
  *            redlock_semaphore_held(), redlock_semaphore_validity_ms() and
  *            redlock_semaphore_slot().
- *   Cost     A free permit costs as much as a lock. If all permits are taken, each slot has to be
+ *   Cost     A free permit costs as much as a lock. If all permits are held, each slot has to be
  *            asked: a refusal costs as much as that of N locks, and so does waiting in the queue.
  *            Handles of one client that wait behind another one cost nothing. */
 #ifndef REDLOCK_SEMAPHORE_H
@@ -38,7 +38,7 @@ typedef void (*redlock_semaphore_cb)(struct redlock_semaphore *semaphore, int st
 				     const struct redlock_report *report, void *data);
 
 /* Options of a semaphore. Call redlock_semaphore_options_init(), then change what you need. They
- * are as in redlock_lock_new(), where a lock has more of them. */
+ * mean the same as the options of redlock_lock_new(). */
 struct redlock_semaphore_options {
 	/* Leave this to redlock_semaphore_options_init(). */
 	size_t size;
@@ -60,8 +60,7 @@ struct redlock_semaphore_options {
 	/* Passed to on_at_risk, on_lost and on_waiting. */
 	void *data;
 	/* Says once a second what redlock_semaphore_acquire() waits for, as redlock_acquire() does.
-	 * REDLOCK_EHELD: all permits are taken, and the report is that of one slot. Default
-	 * NULL. */
+	 * REDLOCK_EHELD: all permits are held, and the report is that of one slot. Default NULL. */
 	redlock_semaphore_cb on_waiting;
 	/* If redlock_semaphore_new() fails, its status and the reason in words are written here
 	 * before it returns. Default NULL. */
@@ -107,12 +106,12 @@ REDLOCK_API void redlock_semaphore_free(struct redlock_semaphore *semaphore);
  * waits without a limit.
  *
  * The client first tries each slot without waiting. It begins with a random one, then tries two at
- * a time, then four, and so on until a slot is granted: so it has asked the greatest semaphore
- * after seven round trips. This is always finished, even if it takes longer than @wait_ms.
+ * a time, then four, and so on until a slot is granted: so seven round trips are enough for the
+ * largest semaphore. This is always finished, even if it takes longer than @wait_ms.
  *
- * If all permits are taken, it waits in the queues of all slots at once, as redlock_acquire() does.
+ * If all permits are held, it waits in the queues of all slots at once, as redlock_acquire() does.
  * The first slot that is granted is the permit. If another one is granted at the same moment, the
- * client releases it: so for one round trip, other clients may be told that all permits are taken
+ * client releases it: so for one round trip, other clients may be told that all permits are held
  * though one is free.
  *
  * Returns 0 if started. Otherwise @cb is never called:
@@ -124,8 +123,8 @@ REDLOCK_API void redlock_semaphore_free(struct redlock_semaphore *semaphore);
  *
  * @cb gets the status 0 if the permit is held, for validity_ms of the report, or:
  *
- *   REDLOCK_EHELD      @wait_ms was 0, and all permits are taken.
- *   REDLOCK_ETIMEDOUT  The wait is over, and all permits were taken.
+ *   REDLOCK_EHELD      @wait_ms was 0, and all permits are held.
+ *   REDLOCK_ETIMEDOUT  The wait is over, and all permits were held.
  *   REDLOCK_ENOQUORUM  Too few nodes could vote on at least one slot. The report says why.
  *   REDLOCK_EEXPIRED   A quorum granted a permit, but too late to be of use.
  *   REDLOCK_ECANCELED  redlock_semaphore_cancel() or redlock_semaphore_free() was called.
