@@ -22,6 +22,7 @@ python_tests = {
 	'test_green_ends': '24600',
 	'test_outage': '24620',
 	'test_types': '24640',
+	'test_reference': '24580',
 	'released/test_redlock': '24060',
 	'released/test_package': '24080',
 }

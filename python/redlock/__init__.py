@@ -4,9 +4,38 @@
         with client.lock("jobs:42", wait=5) as lock:
             ...                          # as long as lock.held
 
-This is for threads, gevent and eventlet; redlock.asyncio and redlock.trio are for event loops. A
-lock is a lease: it can end before it is released, so ask lock.held right before each step that
-needs the lock. Times are in seconds.
+This is for threads, gevent and eventlet; redlock.asyncio and redlock.trio are for event loops. With
+gevent and eventlet, patch the standard library before the first lock.
+
+A lock is a lease: it can end before it is released, so ask lock.held right before each step that
+needs the lock. A server votes when its answer counts, and a lock needs the votes of a majority.
+Times are in seconds.
+
+help(redlock.Client) has the options of a client, and help(redlock.Client.lock) those of a lock.
+
+Errors
+    Each is a redlock.Error, and its text says why.
+
+    Held       Another client has the lock. Leave the work to that client, or try later.
+    NoQuorum   Too few servers can vote, so no client gets the lock. Raise an alarm, and run
+               `redlock status`.
+    Mismatch   Other clients use other servers, another key format or another longest TTL, and
+               `mismatch` is "refuse". Give all clients the same settings.
+    Lost       The lease ended before the lock was released or extended. Stop: another client may
+               have done the same work.
+    NotHeld    A Lost: release() or extend() without a lock. Correct the program.
+    Cancelled  Another thread has called cancel(), or has drained or closed the client.
+    Any other  An option is wrong, or a thread waits for a lock that it holds. Correct the program.
+
+The end of a process
+    A program that ends, also by an exception, releases all its locks. So does a child of
+    multiprocessing. After SIGTERM without a handler, SIGKILL or os._exit(), the locks end with
+    their TTL. To finish the work first, see Client.drain().
+
+Log
+    The logger "redlock" warns if a lock has waited for three seconds because too few servers can
+    vote, at most once a minute; not if the lock has on_waiting. It also reports exceptions in your
+    callbacks.
 """
 
 from __future__ import annotations
@@ -33,26 +62,30 @@ class Lock(BaseLock):
     _host = threads
 
     def acquire(self, blocking: bool = True, timeout: Optional[float] = None) -> bool:
-        """Returns True when the lock is held.
+        """Acquire the lock, and return True.
 
-        Without arguments this waits as `wait` says, and raises Held when that is over. With
-        blocking=False or a timeout, as for a threading.Lock, it returns False instead.
+        Without arguments this waits as the option `wait` says, and raises Held when that time is
+        over. With blocking=False or a timeout, as for a threading.Lock, it returns False instead.
+        It raises NoQuorum if too few servers can vote.
         """
         return now(self._acquire(blocking, timeout))
 
     def extend(self) -> None:
-        """For its full TTL again. A failure changes nothing. Raises errors as release()."""
+        """Renew the lease for its full TTL from now on. If this fails, the old lease stays valid
+        until its end. Raises the same errors as release()."""
         now(self._extend())
 
     def release(self) -> None:
-        """Raises NotHeld if there is nothing to release, Lost if the lease had ended before."""
+        """Release the lock. Raises NotHeld if there is nothing to release, and Lost if the lease
+        had ended before."""
         now(self._release(self._uses.find_to_release(self._host.me())))
 
     def abandon(self, waiting: concurrent.futures.Future[bool]) -> None:
-        """End an acquire() that another thread has started, and release what it has got."""
+        """End an acquire() that another thread has started, and release the lock if it was
+        acquired."""
         while not waiting.done():
             self.cancel()
-            time.sleep(0.005)  # It may not have begun, so once more.
+            time.sleep(0.005)  # acquire() may not have begun yet, so cancel again.
         if waiting.exception() is None and waiting.result():
             self.__exit__(Cancelled)
 
@@ -85,28 +118,37 @@ class Client(BaseClient[Lock]):
     _lock_type = Lock
 
     def peek(self, resource: Name) -> Optional[Holder]:
-        """Which owner has the lock now, and for how long; None: it is free. This asks the servers,
-        and changes nothing there."""
+        """Return the Holder of the lock, with its owner token and the time left of its lease; or
+        None if the lock is free. This asks the servers, and changes nothing there."""
         return now(self._peek(resource))
 
     def set_nodes(self, nodes: Nodes = None, timeout: Optional[float] = None) -> None:
-        """Ask other servers from now on, while all locks go on, held ones too. nodes is as `urls`
-        of a client, with "|" between an old and a new list; None reads the settings of this machine
-        again.
+        """Move to other servers while the program runs. Locks that are held stay held.
 
-        This waits until enough of them can vote. When the timeout is over, it raises NoQuorum,
-        which says what is in the way; the client goes on with its present servers, and changes as
-        soon as it can. To end that, call this with the present servers."""
+        `nodes` is as `urls` of a client; None reads the settings of this machine again. To replace
+        all servers, first give every client both lists, as in [*old, "|", *new], and only then the
+        new list alone.
+
+        This waits until enough of the new servers can vote; a new server votes after 61 s. When
+        the timeout is over, it raises NoQuorum with the reason of each server. The client then
+        keeps its present servers, and changes as soon as it can. To cancel that change, call
+        set_nodes() with the present servers."""
         now(self._set_nodes(nodes, timeout))
 
     def drain(self, timeout: Optional[float] = None) -> bool:
-        """Acquire nothing any more, and wait until nothing is held: before close(), when a service
-        ends. What waits for a lock raises Cancelled; what is held goes on. Returns False if the
-        time is over and something is still held. In the handler of a signal, use timeout=0."""
+        """Stop acquiring locks, and wait until none is held. Call this before close() when a
+        service ends. Calls that wait for a lock raise Cancelled. Locks that are held are renewed
+        and released as before. Returns False if the timeout is over and a lock is still held;
+        close() releases that lock.
+
+        A signal handler interrupts the work, so it must not wait for the work: use timeout=0 there.
+        If threads or tasks do the work, let the main one wait for the signal, and then call
+        drain(timeout=20) and close(). In asyncio, loop.add_signal_handler(signal.SIGTERM,
+        event.set) ends such a wait."""
         return now(self._drain(timeout))
 
     def close(self) -> None:
-        """What is held is released, and waits end."""
+        """Release all locks, end all waits with Cancelled, and disconnect. `with` calls this."""
         self._close()
 
     def __enter__(self) -> Client:
@@ -117,7 +159,7 @@ class Client(BaseClient[Lock]):
 
 
 def start(call: Callable[..., Result], *arguments: Any) -> concurrent.futures.Future[Result]:
-    """In a thread of its own: a pool may be full of calls that wait for what is to be released."""
+    """Run the call in a new thread: a shared pool may be full of calls that wait for a lock."""
     pool = concurrent.futures.ThreadPoolExecutor(1)
     future = pool.submit(call, *arguments)
     pool.shutdown(wait=False)

@@ -1,4 +1,4 @@
-"""What goes when the program ends: see _End.
+"""The object that is freed when the program ends: see _End.
 
 Python clears the variables of a module then, unless a daemon thread is in one of its functions.
 This module has none.

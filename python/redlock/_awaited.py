@@ -5,6 +5,7 @@ from __future__ import annotations
 import contextlib
 from typing import Any, Callable, Iterator, List, Optional, Type, TypeVar
 
+from . import Client, Lock
 from . import _library as lib
 from ._client import BaseClient, Holder
 from ._lock import BaseLock
@@ -15,10 +16,21 @@ from ._options import Name
 
 Self = TypeVar("Self", bound="AwaitedLock")
 Kind = TypeVar("Kind", bound="AwaitedLock")
+Method = TypeVar("Method", bound=Callable[..., Any])
+
+
+def described_as(blocking: Callable[..., Any]) -> Callable[[Method], Method]:
+    """Give a method the docstring of its blocking counterpart, so that help() has all of it."""
+
+    def describe(method: Method) -> Method:
+        method.__doc__ = blocking.__doc__
+        return method
+
+    return describe
 
 
 class Ending(Operation):
-    """The end of a lease. A lease can be long, so there is one for all that come and go."""
+    """The end of a lease. A lease can be long, so all its listeners share one operation."""
 
     def __init__(self, completions: Completions) -> None:
         super().__init__()
@@ -32,7 +44,7 @@ class Ending(Operation):
 
     @contextlib.contextmanager
     def told_to(self, listener: Callable[[int], object]) -> Iterator[None]:
-        """Meanwhile it is called with a status when the lease is over."""
+        """Within the block, the listener is called with a status when the lease is over."""
         self.listeners.append(listener)
         try:
             yield
@@ -43,14 +55,17 @@ class Ending(Operation):
 class AwaitedLock(BaseLock):
     __doc__ = BaseLock.__doc__
 
+    @described_as(Lock.acquire)
     async def acquire(self, blocking: bool = True, timeout: Optional[float] = None) -> bool:
         """As redlock.Lock.acquire()."""
         return await self._acquire(blocking, timeout)
 
+    @described_as(Lock.extend)
     async def extend(self) -> None:
-        """For its full TTL again. A failure changes nothing."""
+        """As redlock.Lock.extend()."""
         await self._extend()
 
+    @described_as(Lock.release)
     async def release(self) -> None:
         """As redlock.Lock.release()."""
         await self._release(self._uses.find_to_release(self._host.me()))
@@ -82,14 +97,17 @@ class AwaitedLock(BaseLock):
 class AwaitedClient(BaseClient[Kind]):
     __doc__ = BaseClient.__doc__
 
+    @described_as(Client.peek)
     async def peek(self, resource: Name) -> Optional[Holder]:
         """As redlock.Client.peek()."""
         return await self._peek(resource)
 
+    @described_as(Client.set_nodes)
     async def set_nodes(self, nodes: Nodes = None, timeout: Optional[float] = None) -> None:
         """As redlock.Client.set_nodes()."""
         await self._set_nodes(nodes, timeout)
 
+    @described_as(Client.drain)
     async def drain(self, timeout: Optional[float] = None) -> bool:
         """As redlock.Client.drain()."""
         return await self._drain(timeout)

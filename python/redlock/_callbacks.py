@@ -1,7 +1,8 @@
 """Functions of the program that the library calls on the thread of a client.
 
-A client goes on while it holds a lock, though nothing refers to it any more, and it may call once
-more while it ends. So the library gets functions that never go, and the number of the program's.
+A client lives on while it holds a lock, even if nothing refers to it, and it may call back once
+more while it ends. So the library gets functions that are never freed, and a number by which they
+find the callbacks of the program.
 """
 
 from __future__ import annotations
@@ -17,7 +18,7 @@ from ._operations import log
 
 
 class Callbacks(NamedTuple):
-    """Those of one client."""
+    """The callbacks of one client."""
 
     trace: Optional[Callable[[str], object]]
     credentials: Optional[Callable[[str], Tuple[Optional[str], str]]]
@@ -26,11 +27,11 @@ class Callbacks(NamedTuple):
 
 _known: Dict[int, Callbacks] = {}
 _numbers = itertools.count(1)
-_here = threading.local()  # The number of those that run on this thread.
+_here = threading.local()  # The number of the callbacks that run on this thread.
 
 
 def lend(callbacks: Callbacks, options: lib.Options) -> int:
-    """To the client that is opened with these options. Returns their number; 0: there are none."""
+    """Put the callbacks into the options of a client. Returns their number; 0: there are none."""
     if callbacks == (None, None, None):
         return 0
     number = next(_numbers)
@@ -51,7 +52,7 @@ def take_back(number: int) -> None:
 
 
 def is_in(number: int) -> bool:
-    """Whether this is called in one of these. To wait for the client would be for ever then."""
+    """Whether this thread runs one of these callbacks, and so must not wait for the client."""
     return number != 0 and getattr(_here, "number", 0) == number
 
 
@@ -70,7 +71,7 @@ def _call(name: str, number: int, argument: Any) -> None:
         if callback is not None:
             with _run(number):
                 callback(argument)
-    except Exception:  # Nothing is there to hear of it.
+    except Exception:  # There is no caller to raise it to.
         log.exception("in the callback %s of a client", name)
 
 

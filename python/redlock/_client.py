@@ -32,39 +32,61 @@ class Holder:
 
 
 class BaseClient(Unsent, Generic[Kind]):
-    """Connections to all servers, and a thread that serves them.
+    """Connections to all servers, and a thread that renews the leases. One client is enough for the
+    whole program: all threads can use it.
 
-    urls: of the servers, as a list or as a text with commas. Without them, the servers and all
-    other options are those of this machine: see redlock.conf(5). An option that is given here
-    counts in place of the one there, unless it is set to its default.
+    Options (times are in seconds):
 
-    ttl: length of a lease, in seconds as all times; max_ttl: longest one of all clients of these
-    servers
+    urls: the servers, as a list or as a text with commas; "|" stands between an old and a new list,
+        see set_nodes(). Default: those in REDLOCK_NODES or in the settings file of this machine,
+        see redlock.conf(5). Each option that you leave out, or set to its default, then comes from
+        that file, too. With urls, the file is not read.
+    ttl=10: length of a lease
+    max_ttl=60: longest lease that any client of these servers uses; the same in all clients
+    restart_guard=True: a server that is new, emptied or restarted does not vote for max_ttl, since
+        it may have forgotten a lease. False is for tests on throw-away servers: anywhere else two
+        clients could hold one lock.
+    durable=False: the servers lose no data, so they vote at once
+    key_format: key of a lock on the servers, such as "lock:%s"; the same in all clients
+    credentials_file: file with user and password, or a list with one file for each server; read at
+        each log-in
+    credentials: function that gets the address of a server, and returns user (or None) and password
+    tls_ca_file: for rediss://, PEM file of the authorities to trust; default: those of the system
+    tls_cert_file: for rediss://, PEM file with the certificate of the client
+    tls_key_file: PEM file with the key of that certificate
+    client_name: name of the connections in CLIENT LIST; default "libredlock"
+    purpose: what the program does, as `redlock status` shows it; default: the name of the program
+    node_timeout: a server that takes longer to answer cannot vote; default: a twentieth of ttl, but
+        0.05 to 0.5
+    connect_timeout: time to connect and log in; default 2
+    retry_min: shortest pause between two attempts, where the client cannot queue; default 0.005
+    retry_max: longest such pause; default 0.25
+    reconnect_min: shortest pause before the client connects again; default 0.05
+    reconnect_max: longest such pause; default 5
+    drift_ppm: greatest difference between the rates of two clocks, in millionths; default 10000
+    min_validity_percent: part of the TTL that has to be left when a lock is acquired; default 20
+    max_in_flight: most unanswered requests to one server; default 65536
+    hand_max: how often locks of this client hand a lease over among themselves before other clients
+        get their turn; default 16
+    node_may_change=False: the servers are behind a proxy or a failover address
+    wait_in_pauses=False: poll for a lock, and do not queue
+    refuse_unseen_failovers=False: servers whose failovers would go unnoticed cannot vote
+    mismatch='tell': what to do if other clients use other servers, another key_format or another
+        max_ttl, so that two clients could hold one lock. "tell": trace gets a line about the
+        conflict. "refuse": acquire() raises Mismatch while the conflict lasts. "ignore": neither
+        read the settings of other clients, nor record those of this client.
+    on_quorum: function for health checks. It gets None when enough servers can vote, also for the
+        first time, and an Error with the reason of each server when too few can. In a forked child
+        it is called after the first use of the client there.
+    trace: function that gets a line for each decision
 
-    restart_guard: a server that is new, emptied or restarted has no vote for max_ttl, since it may
-    have forgotten a lease. False is for tests on throw-away servers: anywhere else two clients
-    could hold one lock. durable: the servers lose no data, so that their votes always count.
+    on_quorum, trace and credentials run on the thread that renews the leases, with asyncio and
+    Trio, too. So they must be quick, and cannot wait for the client. To wake a task from there,
+    call loop.call_soon_threadsafe(event.set) in asyncio, and trio_token.run_sync_soon(event.set) in
+    Trio.
 
-    key_format: the key of a lock on the servers, such as "lock:%s"
-
-    credentials_file: a file with user and password, read again at each log-in; or one for each
-    server. credentials: is called with the address of a server, and returns user (or None) and
-    password.
-
-    mismatch: other clients may use other servers, another key_format or another max_ttl, so that
-    two clients could hold one lock. "tell": trace has a line about it. "refuse": acquire() raises
-    Mismatch as long as it is so. "ignore": do not look, and leave nothing for others to find.
-
-    on_quorum: is called with None when enough servers can vote, and with an Error that says why
-    when too few can: for health checks. trace: is called with a line for each decision.
-
-    They run on the thread that renews the leases, also with an event loop. So they must be quick,
-    and cannot wait for the client.
-
-    The others are those of redlock_client_new(3).
-
-    A client that nothing refers to any more closes itself, but not while it holds a lock. In a
-    forked child it connects anew; the locks of the parent stay the parent's.
+    A client that the program no longer refers to closes itself, but not while it holds a lock. In a
+    forked child the client opens new connections; the locks of the parent stay the parent's.
     """
 
     _lock_type: Type[Kind]
@@ -181,7 +203,36 @@ class BaseClient(Unsent, Generic[Kind]):
         on_lost: Optional[Callable[[Kind], object]] = None,
         on_waiting: Optional[Callable[[Kind, Error], object]] = None,
     ) -> Kind:
-        """A Lock, with its options. This asks no server."""
+        """Make a Lock. This asks no server: acquire the lock by `with` or acquire().
+
+        Options (times are in seconds):
+
+        resource: name of the lock, as text or bytes; or a list, to acquire all of them or none
+        wait=None: time to wait at most; None: for as long as it takes
+        ttl=0: length of the lease; 0: the ttl of the client
+        renew=False: renew the lease until the lock is released
+        fence=False: get a fencing token with each lease, lock.fence
+        token: an owner token of your own. Another process that has this token can extend and
+            release the lock.
+        shared=False: hold the lock together with other readers
+        permits: how many may hold the lock at once; lock.permit is the number of yours, from 0 on
+        unless_held=False: stop waiting as soon as another client is certain to have the lock
+        quorum_wait=None: time to wait at most while too few servers can vote. Then NoQuorum is
+            raised, even if there is time left to wait for another client. None: as `wait` says.
+        keep=False: `with` does not release the lock. The lock ends with its lease, so that the work
+            is not done again. For a cron job, choose a ttl longer than the clocks of the machines
+            differ. Without `with`, call leave().
+        max_hold: end the lease after this time, however often it is renewed; default: no limit
+        at_risk: on_at_risk is called when this much is left of the lease; default: a third
+        on_at_risk: function that gets the lock when its lease is about to end
+        on_lost: function that gets the lock when its lease has ended without a release
+        on_waiting: function that gets the lock and an Error that says why it waits, about once a
+            second
+
+        These three functions cannot be async, and must be quick. With asyncio and Trio they run in
+        the event loop. With threads, on_waiting runs on the thread that waits, and on_at_risk and
+        on_lost run on one thread that all locks share.
+        """
         return self._lock_type(
             *(self, resource, wait, ttl, renew, fence, token),
             shared=shared, permits=permits, unless_held=unless_held, quorum_wait=quorum_wait,
@@ -214,8 +265,8 @@ class BaseClient(Unsent, Generic[Kind]):
     async def _set_nodes(self, nodes: Nodes, timeout: Optional[float]) -> None:
         urls, limit = urls_of("nodes", nodes), wait_ms(timeout)
         texts = (ctypes.c_char_p * len(urls))(*urls)
-        # A child of this process has them, too: also if the wait ends first, since the client
-        # goes on to change.
+        # A forked child uses the new servers, too. That is so even if the wait ends first, since
+        # the client still changes in the background.
         before, self._urls = self._urls, urls
         try:
             end = await self._ask(lib.set_nodes_start, texts, len(urls), limit)
@@ -242,7 +293,8 @@ class BaseClient(Unsent, Generic[Kind]):
         return Holder(None if found.remaining_ms < 0 else found.remaining_ms / 1000, owner)
 
     def metrics(self, label: Optional[str] = None) -> str:
-        """What the client and its servers have done, as text for Prometheus."""
+        """The numbers of the client and its servers, as text for Prometheus. Each line gets the
+        label client="LABEL" if a label is given."""
         client, length = self._open_client(), ctypes.c_size_t()
         name = None if label is None else label.encode()
         size = 0
@@ -257,6 +309,6 @@ class BaseClient(Unsent, Generic[Kind]):
 
     def _close(self) -> None:
         opened = self._opened
-        if opened is not None and not opened.forked:  # Else it is the parent's.
+        if opened is not None and not opened.forked:  # Else the parent process closes it.
             lib.check(opened.close())
         self._opened = None

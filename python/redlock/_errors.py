@@ -6,9 +6,9 @@ from typing import Any, Dict, Optional, Tuple, Type, Union
 
 
 class Error(Exception):
-    """The text says what is wrong, server for server; name is that of the lock, if there is one.
+    """The text says what is wrong, with the reason of each server.
 
-    status is one of REDLOCK_E... of the C library.
+    name is the name of the lock, or None. status is the error of the C library: see libredlock(3).
     """
 
     def __init__(
@@ -51,7 +51,7 @@ class Mismatch(Error):
 
 
 class Cancelled(Error):
-    """cancel() was called by another thread, or the client is closed."""
+    """Another thread has called cancel(), or the client is drained or closed."""
 
 
 EINVAL, EBUSY, EHELD, ENOQUORUM, ETIMEDOUT = -1, -3, -4, -5, -6

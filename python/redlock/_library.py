@@ -113,7 +113,7 @@ _library = _load()
 
 
 def _slow(name: str, result: Any, *arguments: Any) -> Callable[..., Any]:
-    """Other threads go on meanwhile. It is for what waits, or calls the program."""
+    """Other threads go on meanwhile. For functions that wait, or call the program."""
     return ctypes.CFUNCTYPE(result, *arguments)(("redlock_" + name, _library))
 
 

@@ -24,7 +24,7 @@ lib.lock_options_init(lib.by(_DEFAULTS), ctypes.sizeof(_DEFAULTS))
 
 
 class Unsent:
-    """What stays in its process, since it has connections."""
+    """An object that cannot be sent to another process, since it has connections."""
 
     def __reduce__(self) -> NoReturn:
         kind = type(self).__name__
@@ -32,30 +32,17 @@ class Unsent:
 
 
 class BaseLock(Unsent):
-    """A lock for one name, or for several at once: all of them or none.
+    """A lock for one name, or for several at once: all of them or none. Client.lock() makes one,
+    and describes its options. Use `with` (in an event loop: `async with`), or acquire() and
+    release(). `with` raises Held when the wait is over, and Lost at its end if the lease had ended.
 
-    wait: seconds to wait at most, None: for as long as it takes
-    ttl: length of the lease, 0: as the client has it
-    renew: renew the lease until the lock is released
-    fence: get a fencing token with each lease
-    token: an owner token of your own, with which another process can go on with the lease
-    shared: hold the lock together with other readers
-    permits: so many may hold it at once, as a semaphore
-    unless_held: end the wait as soon as another owner is certain to have the lock
-    quorum_wait: seconds to wait while too few servers can vote, None: for as long as `wait` says
-    keep: `with` leaves the lock held until the end of its lease, so that the work is not done again
-    max_hold: end the lease after this time, however often it is renewed
-    at_risk: call on_at_risk when less than this is left of the lease; 0: a third of it
-    on_at_risk, on_lost: called with this lock when its lease is about to end, or has ended
-    on_waiting: called with this lock and an Error about once a second while it waits
+    Threads and tasks can share a lock object, unless it has a token. Those that use the object at
+    the same time have a lease each, and `held`, extend() and release() are about the caller's
+    lease. Any other thread or task may ask about the only lease, and extend it. It may also release
+    that lease, unless a `with` block holds it.
 
-    Threads and tasks can share a lock object, but for one with a token. Those that use it at the
-    same time have a lease each, and `held`, `extend()` and `release()` are about that one. All
-    others may ask about the only lease and extend it; and release it, unless it is for a `with`
-    block.
-
-    What is held stays held though nothing refers to this object any more. With renew=True, that is
-    until the client is closed or the program ends. So use `with`, or release().
+    A lock stays held even if the program no longer refers to this object: until its lease ends or,
+    with renew=True, until the client is closed or the program ends. So use `with`, or release().
     """
 
     _host: Host  # What the lock is used by: threads, or event loops of one kind.
@@ -86,7 +73,7 @@ class BaseLock(Unsent):
             names = [resource]
         self._client, self._names = client, [to_bytes("resource", name) for name in names]
         self._wait, self._keep, self._permits = wait, keep, option_number("permits", permits)
-        wait_ms(wait)  # It may be none.
+        wait_ms(wait)  # Raises if it is no number.
         self._on_at_risk, self._on_lost, self._on_waiting = on_at_risk, on_lost, on_waiting
         refuse_async(on_at_risk, on_lost, on_waiting, name=self.name)
         options: Any
@@ -121,6 +108,7 @@ class BaseLock(Unsent):
 
     @property
     def name(self) -> str:
+        """The name of the lock. Several are separated by commas."""
         return ", ".join(name.decode(errors="backslashreplace") for name in self._names)
 
     def _new_mutex(self, client: OpenClient) -> Mutex:
@@ -147,12 +135,13 @@ class BaseLock(Unsent):
         client = self._client._open_client()
         while self._unused:
             mutex = self._unused.pop()
-            if mutex.client is client:  # Else it is of a parent process.
+            if mutex.client is client:  # Else the mutex belongs to a parent process.
                 return mutex
         return self._new_mutex(client)
 
     def _get_for_other_process(self) -> Mutex:
-        """It may have the lease, with the same token; unless another thread or task has it here."""
+        """A mutex for the lease that another process may hold with the same token. Raises NotHeld
+        if another thread or task uses this object."""
         if self._uses.all():
             raise self._not_held(_errors.EEXPIRED)
         return self._get_unused()
@@ -176,7 +165,7 @@ class BaseLock(Unsent):
     # Operations.
 
     def _run(self, mutex: Mutex, what: int, wait: int = 0) -> Awaitable[Operation]:
-        """To its end."""
+        """Run the operation to its end."""
         mutex.client.refuse_callbacks(self.name)
         waits = (self, mutex) if what == lib.LOCK else (None, None)
         return self._host.run(*waits, lib.mutex_start, mutex.handle, what, wait)
@@ -185,7 +174,7 @@ class BaseLock(Unsent):
         me, limit = self._host.me(), wait_ms(wait)
         mine = self._uses.own(me)
         if mine is not None and mine.held:
-            if wait is not None:  # It would be in vain.
+            if wait is not None:  # The wait would be in vain.
                 raise Held(_errors.EHELD, "held by this thread or task", self.name)
             words = "held by this thread or task, which would wait for itself"
             raise Error(_errors.EBUSY, words, self.name)
@@ -242,13 +231,13 @@ class BaseLock(Unsent):
             mutex = self._get_for_other_process()
         elif mutex.client.forked:
             self._forget(mutex)
-            raise NotHeld(_errors.EFORKED, "acquired by the parent process, and its own", self.name)
+            raise NotHeld(_errors.EFORKED, "the lock belongs to the parent process", self.name)
         try:
             operation = await self._run(mutex, lib.UNLOCK)
         except BaseException:
             self._abandon(mutex)
             raise
-        if operation.status == _errors.EBUSY:  # Another thread uses it.
+        if operation.status == _errors.EBUSY:  # Another thread uses the mutex.
             raise lib.error(operation.status, operation.text, self.name)
         acquired, mutex.acquired = mutex.acquired, False
         self._forget(mutex)
@@ -273,13 +262,15 @@ class BaseLock(Unsent):
         except NoQuorum:
             pass  # The work is done. The client asks the other servers later, or the lease ends.
         except Error:
-            if kind is None:  # The first trouble is the one to tell.
+            if kind is None:  # Else the exception of the block is reported.
                 raise
 
-    # What asks no server.
+    # Methods that ask no server.
 
     def leave(self) -> None:
-        """Leave the lock held until its lease ends, or another process with its token goes on."""
+        """Give up the lock without releasing it: no other client gets it until the lease ends. Use
+        this so that the work is not done again, or to hand the lease over to a process that has its
+        token."""
         self._leave(self._mine())
 
     def _leave(self, mutex: Optional[Mutex]) -> None:
@@ -294,7 +285,8 @@ class BaseLock(Unsent):
         return any([lib.mutex_cancel(mutex.handle) == 0 for mutex in self._uses.all()])
 
     def locked(self) -> bool:
-        """The same as held: whether this object has the lock, not whether another one has it."""
+        """The same as held: whether this object has the lock. For other clients, see
+        Client.peek()."""
         return self.held
 
     @property
@@ -345,14 +337,14 @@ class Watch(Operation):
     def end(self) -> None:
         self.over = True
         if self.status == _errors.ECANCELED or (self.status != 0 and self.until != lib.UNTIL_LOST):
-            return  # It was released; or the other watch tells that it is lost.
+            return  # The lock was released, or the other watch reports the loss.
         self.watched._host.start(self.tell)
 
     def tell(self) -> None:
         lock, me = self.watched, self.watched._host.me()
-        before = lock._uses.put(me, self.lease)  # It asks about this lease.
+        before = lock._uses.put(me, self.lease)  # The callback asks about this lease.
         call(self.callback, lock)
         if lock._uses.own(me) in (self.lease, None):
             lock._uses.put(me, before)
         if self.status == 0:
-            Watch(lock, self.lease, self.until, self.callback).begin()  # It can be at risk again.
+            Watch(lock, self.lease, self.until, self.callback).begin()  # The risk can come again.

@@ -29,8 +29,8 @@ from ._operations import forget_after_fork
 class _End:
     """Clients that are open when the program ends.
 
-    It goes when no other thread can run any more. Then they release what they hold, so that the
-    next program need not wait until the leases are over.
+    This object is freed when no other thread can run any more. The clients then release their
+    locks, so that the next program need not wait until the leases are over.
     """
 
     def __init__(self) -> None:
@@ -41,7 +41,7 @@ class _End:
         self.comes = False  # Before the end of this process, even if it is a child.
 
     def close_unused(self, close: Callable[..., int] = lib.blocking_close_unused) -> None:
-        """Close those that were dropped and have no lock any more."""
+        """Close the clients that were dropped and have no lock any more."""
         for _ in range(len(self.dropped)):
             try:
                 handle, number = self.dropped.pop(0)
@@ -67,7 +67,7 @@ class _End:
         self.comes = False
         self.come_in_time()
 
-    # What the defaults name is there even when the module is not.
+    # Default arguments stay valid when Python has already cleared the module.
     def __del__(
         self,
         close: Callable[..., int] = lib.blocking_close,
@@ -103,8 +103,8 @@ class OpenClient:
         self.handle: Optional[ctypes.c_void_p] = None
         self.forked = False  # This is a child of the process that opened it.
         self.logged = -math.inf
-        # It must not close while another thread begins something. But the handler of a signal may
-        # drain it while its own thread does.
+        # The client must not close while another thread begins an operation. The guard is
+        # reentrant, since a signal handler may drain the client in the middle of such a call.
         self.guard = threading.RLock()
         self.begins = 0
         self.callbacks = lend(callbacks, options)
@@ -121,7 +121,7 @@ class OpenClient:
             _callers.add(self)
 
     def call(self, function: Callable[[ctypes.c_void_p], Any]) -> int:
-        """With its handle."""
+        """Call the function with the handle of the client."""
         with self.guard:
             self.begins += 1
             try:
@@ -130,7 +130,7 @@ class OpenClient:
                 self.begins -= 1
 
     def refuse_callbacks(self, name: Optional[str] = None) -> None:
-        """Call this before waiting for what its thread does."""
+        """Call this before waiting for the thread of the client."""
         if is_in(self.callbacks):
             words = "called in a callback of the client, which would wait for itself"
             raise _errors.Error(_errors.EBUSY, words, name)
@@ -139,7 +139,7 @@ class OpenClient:
         return time.monotonic() - self.logged > 60
 
     def log_now(self) -> bool:
-        """False if another thread does it."""
+        """Whether to log now. False if another thread has just logged."""
         with self.guard:
             may = self.may_log()
             if may:
@@ -187,7 +187,7 @@ class Mutex:
         self.ending: Any = None  # What waits for the end of this lease: see Ending.
 
     def abandon(self) -> None:
-        """End its wait, and release in the background what it has."""
+        """End the wait, and release the lock in the background if it is held."""
         lib.mutex_cancel(self.handle)
         if self.held:
             lib.mutex_start(self.handle, lib.UNLOCK, 0, None, None)

@@ -28,8 +28,8 @@ def urls_of(what: str, nodes: Nodes) -> List[bytes]:
         raise Error(_errors.EINVAL, f"{what}: expected a text or a list of texts, got a {kind}")
     if not isinstance(nodes, str):
         given = [to_bytes(what, url) for url in nodes]
-        if not given:  # Not those of this machine, then: the program wanted others.
-            raise Error(_errors.EINVAL, f"{what}: this list has none")
+        if not given:  # The program did not mean the servers of this machine.
+            raise Error(_errors.EINVAL, f"{what}: the list is empty")
         return given
     read, why = ctypes.POINTER(lib.Nodes)(), lib.Why()
     lib.check(lib.nodes_parse(lib.by(read), nodes.encode(), lib.by(why)), why)
@@ -49,8 +49,8 @@ def _settings() -> Iterator[lib.Settings]:
 
 
 def open_again(urls: Sequence[bytes], options: lib.Options, callbacks: Callbacks) -> OpenClient:
-    """In a forked child: a client whose nodes have changed since it was made. Either they or its
-    options are those of this machine, but not both."""
+    """In a forked child: open a client whose servers have changed since it was made. Either its
+    servers or its options come from the settings of this machine, but not both."""
     with _settings() as settings:
         if not urls:
             return OpenClient(settings.urls[: settings.url_count], options, callbacks)

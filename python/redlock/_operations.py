@@ -1,9 +1,8 @@
-"""Operations that are under way, and how to hear that they are over.
+"""Operations that are under way, and how to learn that they are over.
 
-The library begins an operation and returns at once. When it is over, it can be taken from the
-completions that it reports to, and their file is readable until then. So one file per event loop is
-all that any number of waiting tasks need; threads take one each while they wait, and leave it to
-the next one.
+The library begins an operation and returns at once. The result is later collected from a set of
+completions, whose file is readable while results are there. So any number of waiting tasks need one
+file per event loop. A thread borrows a set while it waits, and leaves it to the next thread.
 """
 
 from __future__ import annotations
@@ -28,7 +27,7 @@ _numbers = itertools.count(1)
 
 
 class Operation:
-    """One that is under way, or over. Subclasses wake what waits for it, in end()."""
+    """An operation, under way or over. In end(), subclasses wake the thread or task that waits."""
 
     def __init__(self, lock: Optional[BaseLock] = None, mutex: Optional[Mutex] = None) -> None:
         self.lock, self.mutex = lock, mutex  # If it acquires a lock.
@@ -40,8 +39,8 @@ class Operation:
         self.over = True
 
     def report(self, may_log: bool = True) -> None:
-        """Call this once a second while it waits. It says why: to the program's on_waiting; or to
-        the log, if too few servers could vote for three seconds."""
+        """Call this once a second while the lock waits. It reports why: to on_waiting; or to the
+        log, if too few servers could vote for three seconds."""
         lock, mutex = self.lock, self.mutex
         if lock is None or mutex is None:
             return
@@ -60,7 +59,7 @@ class Operation:
 
 
 def call(callback: Callable[..., object], lock: BaseLock, *arguments: Any) -> None:
-    """One of the program. Nothing is there to hear of an exception in it."""
+    """Run a callback of the program. An exception is logged, since no caller could catch it."""
     try:
         callback(lock, *arguments)
     except Exception:
@@ -110,7 +109,7 @@ class Completions:
 
 
 def forget_after_fork(clear: Callable[[], object]) -> None:
-    """A child must not take what its parent waits for."""
+    """A child must not collect the results that its parent waits for."""
     os.register_at_fork(after_in_child=clear)
 
 
@@ -123,7 +122,7 @@ def report_all(operations: Dict[int, Operation]) -> bool:
     ]
     heard = set()
     for operation in waiting:
-        # One of those that the program is not told about speaks for all of its client.
+        # Of the locks without on_waiting, one for each client may write to the log.
         client = operation.mutex and operation.mutex.client
         speaks = operation.lock is not None and operation.lock._on_waiting is None
         operation.report(may_log=speaks and client not in heard)
@@ -135,8 +134,8 @@ def report_all(operations: Dict[int, Operation]) -> bool:
 class Host:
     """How programs of one kind wait.
 
-    What waits is a coroutine in the files that all kinds share. An event loop awaits it. In threads
-    nothing in it gives way, since run() blocks there: so it comes to its end in one step.
+    In the files that all kinds share, a method that waits is a coroutine. An event loop awaits it.
+    With threads the coroutine never yields, since run() blocks: so it ends in one step.
     """
 
     def me(self) -> object:
@@ -158,9 +157,10 @@ class Host:
         raise NotImplementedError
 
     def start(self, work: Callable[[], object]) -> None:
-        """Run what calls the program, which may wait there if it is of the kind that blocks."""
+        """Run work that calls the program. With threads or greenlets, the program may block
+        there."""
         work()
 
     def event(self) -> Any:
-        """Of this kind of event loop."""
+        """A new event of this kind of event loop."""
         raise NotImplementedError

@@ -37,7 +37,7 @@ def _is_between(least: float, number: Any, most: float) -> bool:
 
 
 def option_ms(name: str, seconds: float) -> int:
-    """The library says which times are possible, as far as a number reaches it."""
+    """Checks only that the time fits into the C type. The library checks the rest."""
     if not _is_between(0, seconds, (2**32 - 1) / 1000):
         raise Error(_errors.EINVAL, f"{name}: expected a number of seconds, got {seconds!r}")
     return math.ceil(seconds * 1000)

@@ -43,7 +43,7 @@ def _calls_back(operation: Operation) -> bool:
 
 
 class _Waiting(Operation):
-    """A thread or greenlet waits for it, while another one takes it."""
+    """An operation that one thread or greenlet waits for, while another collects its result."""
 
     def __init__(self, lock: Optional[BaseLock], mutex: Optional[Mutex]) -> None:
         super().__init__(lock, mutex)
@@ -55,7 +55,7 @@ class _Waiting(Operation):
 
 
 class _Reader(Completions):
-    """A thread of its own takes out what is over, as long as anything is under way."""
+    """A thread of its own collects the results, as long as any operation is under way."""
 
     def __init__(self) -> None:
         super().__init__()
@@ -86,7 +86,7 @@ class _Reader(Completions):
 
 
 class _Polled(Completions):
-    """One thread at a time waits for them."""
+    """Completions that one thread at a time waits for."""
 
     def __init__(self) -> None:
         super().__init__()
@@ -95,8 +95,8 @@ class _Polled(Completions):
 
 
 class Threads(Host):
-    """A thread takes some completions while it waits, and leaves them to the next one. There can be
-    more greenlets than files, so one of them reads for all others of its thread."""
+    """A thread borrows completions while it waits, and leaves them to the next thread. There can be
+    more greenlets than files, so one greenlet reads for all others of its thread."""
 
     def __init__(self) -> None:
         self.unused: List[_Polled] = []
@@ -146,7 +146,7 @@ class Threads(Host):
         return operation
 
     def start(self, work: Callable[[], object]) -> None:
-        if _is_green():  # It may wait for what only this greenlet takes out.
+        if _is_green():  # The work may wait for a result that only this greenlet collects.
             threading.Thread(target=work, name="redlock", daemon=True).start()
         else:
             work()
@@ -166,10 +166,10 @@ threads = Threads()
 
 
 def now(steps: Coroutine[Any, Any, Result]) -> Result:
-    """Nothing in it gives way, so that it ends in one step."""
+    """Run a coroutine that never yields, and so ends in one step."""
     try:
         steps.send(None)
     except StopIteration as end:
         result: Result = end.value
         return result
-    raise AssertionError("it gave way")
+    raise AssertionError("the coroutine has yielded")

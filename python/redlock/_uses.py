@@ -9,7 +9,7 @@ from typing import TYPE_CHECKING, Any, Dict, List, Optional, Set
 from ._mutex import Mutex
 
 if TYPE_CHECKING:
-    Who = weakref.ref[object]  # A thread or task. What it did goes with it.
+    Who = weakref.ref[object]  # A thread or task; weak, so that it can be freed.
 
 
 def _has_ended(who: Who) -> bool:
@@ -30,7 +30,7 @@ class Uses:
 
     def __init__(self) -> None:
         self._by: Dict[Who, Mutex] = {}
-        self._inside: Set[Who] = set()  # Those that are in a `with` block.
+        self._inside: Set[Who] = set()  # Threads and tasks in a `with` block.
         self._rivals: Set[Who] = set()
         self._last: Optional[Mutex] = None  # The one that was acquired last.
 
@@ -61,7 +61,7 @@ class Uses:
         return mutex is self._last or mutex in self.all()
 
     def put(self, me: object, mutex: Optional[Mutex]) -> Optional[Mutex]:
-        """Let it use this one, or none. Returns what it has used before."""
+        """Let this thread or task use the mutex, or none. Returns the mutex that it used before."""
         before = self.own(me)
         if mutex is not None:
             self._by[weakref.ref(me)] = mutex
@@ -70,13 +70,13 @@ class Uses:
         return before
 
     def is_busy(self, me: object) -> bool:
-        """Whether another one has a lease, or waits for one."""
+        """Whether another thread or task has a lease, or waits for one."""
         mine = weakref.ref(me)
         others = [mutex for who, mutex in list(self._by.items()) if who != mine]
         return any(mutex is not self._last or mutex.held for mutex in others)
 
     def begin(self, me: object, mutex: Mutex) -> None:
-        """It is going to wait for a lease. Others that have not released theirs may do so late."""
+        """This thread or task begins to wait. Others may still release their leases later."""
         mine = weakref.ref(me)
         for who, used in list(self._by.items()):
             if who() is None and not used.held:
@@ -98,7 +98,7 @@ class Uses:
                 self._by.pop(who, None)
 
     def enter(self, me: object) -> None:
-        """It has acquired the lock for a `with` block."""
+        """This thread or task has acquired the lock for a `with` block."""
         self._inside.add(weakref.ref(me))
 
     def leave(self, me: object) -> Optional[Mutex]:

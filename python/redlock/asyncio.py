@@ -1,11 +1,15 @@
-"""redlock.asyncio - the locks of redlock for asyncio: what waits is awaited.
+"""redlock.asyncio - the locks of redlock for asyncio.
 
     async with redlock.asyncio.Client(["redis://a", "redis://b", "redis://c"]) as client:
         async with client.lock("jobs:42", wait=5) as lock:
             ...                          # as long as lock.held
 
-A task that is cancelled, as by asyncio.timeout(), does not wait on, and holds nothing. Waiting
-needs no thread.
+Options and methods are those of redlock. Await the methods that ask servers or wait: acquire(),
+extend(), release(), peek(), set_nodes(), drain() and close(). Lock.while_held() cancels a job when
+its lock is lost. help(redlock) describes the errors, the end of a process, and the log.
+
+A task that is cancelled, as by asyncio.timeout(), stops waiting and holds nothing. Waiting needs no
+thread.
 """
 
 from __future__ import annotations
@@ -42,7 +46,7 @@ class _Awaited(Operation):
 
 
 class _LoopCompletions(Completions):
-    """Those of one loop."""
+    """The completions of one loop."""
 
     def __init__(self, loop: asyncio.AbstractEventLoop) -> None:
         super().__init__()
@@ -62,7 +66,7 @@ class _LoopCompletions(Completions):
 
 class Loops(Host):
     def __init__(self) -> None:
-        # A loop alone keeps its completions: what waits in a loop that is gone goes with it.
+        # Only the loop refers to its completions, so that pending operations are freed with it.
         self.known: weakref.WeakKeyDictionary[
             asyncio.AbstractEventLoop, weakref.ref[_LoopCompletions]
         ] = weakref.WeakKeyDictionary()
@@ -134,8 +138,9 @@ class Lock(AwaitedLock):
     _host = Loops()
 
     async def while_held(self, work: Coroutine[Any, Any, Result]) -> Result:
-        """Await it, and return what it returns. As soon as the lease is over, it is cancelled, and
-        this raises Lost."""
+        """Await the work, and return its result. As soon as the lease is over, the work is
+        cancelled, and this raises Lost. A process that was paused may do one more step first, so
+        ask `held` right before a step that must not happen twice."""
         mutex = self._mine()
         if mutex is None or not mutex.held:
             work.close()
@@ -150,8 +155,8 @@ class Client(AwaitedClient[Lock]):
     _lock_type = Lock
 
     async def close(self) -> None:
-        """What is held is released, and waits end."""
-        # Servers that do not answer are waited for, for a moment: so in a thread.
+        """Release all locks, end all waits with Cancelled, and disconnect."""
+        # Closing waits a moment for servers that do not answer, so it runs in a thread.
         try:
             closing = redlock.start(self._close)
         except RuntimeError:  # There can be no more threads.

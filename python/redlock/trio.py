@@ -1,8 +1,12 @@
-"""redlock.trio - the locks of redlock for Trio: what waits is awaited.
+"""redlock.trio - the locks of redlock for Trio.
 
     async with redlock.trio.Client(["redis://a", "redis://b", "redis://c"]) as client:
         async with client.lock("jobs:42", wait=5) as lock:
             ...                          # as long as lock.held
+
+Options and methods are those of redlock. Await the methods that ask servers or wait: acquire(),
+extend(), release(), peek(), set_nodes(), drain() and close(). Lock.while_held() cancels a job when
+its lock is lost. help(redlock) describes the errors, the end of a process, and the log.
 
 A wait that is cancelled, as by trio.move_on_after(), ends at once, and holds nothing. Waiting needs
 no thread.
@@ -62,7 +66,7 @@ class Runs(Host):
         return operation
 
     def completions(self) -> Completions:
-        """Those of this trio.run(), with two tasks that end with it."""
+        """The completions of this trio.run(), with two tasks that end with it."""
         completions: Optional[Completions] = self.known.get(None)
         if completions is None:
             completions = Completions()
@@ -94,8 +98,9 @@ class Lock(AwaitedLock):
     async def while_held(
         self, work: Callable[..., Coroutine[Any, Any, Result]], *arguments: Any
     ) -> Result:
-        """Await work(*arguments), and return what it returns. As soon as the lease is over, it is
-        cancelled, and this raises Lost."""
+        """Await work(*arguments), and return its result. As soon as the lease is over, the work is
+        cancelled, and this raises Lost. A process that was paused may do one more step first, so
+        ask `held` right before a step that must not happen twice."""
         mutex = self._mine()
         if mutex is not None and mutex.held:
             with trio.CancelScope() as scope:
@@ -114,8 +119,8 @@ class Client(AwaitedClient[Lock]):
     _lock_type = Lock
 
     async def close(self) -> None:
-        """What is held is released, and waits end."""
-        # Servers that do not answer are waited for, for a moment: so in a thread.
+        """Release all locks, end all waits with Cancelled, and disconnect."""
+        # Closing waits a moment for servers that do not answer, so it runs in a thread.
         with trio.CancelScope(shield=True):
             await trio.to_thread.run_sync(self._close)
 

@@ -1,4 +1,4 @@
-"""Locks for asyncio, as people use them who know redis-py."""
+"""Locks for asyncio, used as in redis-py."""
 
 import asyncio
 import gc
@@ -118,7 +118,7 @@ class Crowd(unittest.IsolatedAsyncioTestCase):
                     await task
             with self.assertRaises(asyncio.TimeoutError):
                 await asyncio.wait_for(take(), 0.1)
-        async with self.nodes.lock("cancelled", wait=60) as lock:  # Nobody else has got it.
+        async with self.nodes.lock("cancelled", wait=60) as lock:  # No other task has the lock.
             self.assertTrue(lock.held)
 
     async def test_what_comes_too_late_for_a_cancelled_task_is_given_back(self):

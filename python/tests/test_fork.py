@@ -42,7 +42,7 @@ class Forks(unittest.TestCase):
         self.addCleanup(self.client.close)
 
     def test_children_while_other_threads_are_at_work(self):
-        """They hold, wait and release at the moment of the fork."""
+        """Threads hold, wait and release at the moment of the fork."""
         client, lost, over = self.client, [], threading.Event()
         lock = client.lock("fork", renew=True, on_lost=lost.append)
         free = client.lock("free")
@@ -110,7 +110,7 @@ with redlock.Client() as other, lock, other.lock("second", renew=True) as second
         self.assertEqual(complained, "")
 
     def test_a_child_of_a_client_that_calls_python(self):
-        """Its threads and the guards that they have are not there in the child."""
+        """The parent's threads, which may hold internal locks, are not there in the child."""
         self.check("""
 client = redlock.Client(trace=lambda line: None)
 lock = client.lock("parent", renew=True)

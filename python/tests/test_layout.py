@@ -16,7 +16,7 @@ CC = shutil.which(os.environ.get("CC", "cc"))
 
 
 def structs():
-    """Those that Python has, by their names in C."""
+    """The structs that Python has, by their names in C."""
     known = [each for each in vars(_library).values() if isinstance(each, type)]
     return {each.c_name: each for each in known if hasattr(each, "c_name")}
 
@@ -37,7 +37,7 @@ class Layout(unittest.TestCase):
         ).stdout
 
     def ask_c(self, expressions):
-        """What they are worth in C."""
+        """The values of these expressions in C."""
         lines = [f'\tprintf("%lld\\n", (long long)({each}));\n' for each in expressions]
         text = f"{HEADER}#include <stdio.h>\nint main(void)\n{{\n{''.join(lines)}}}\n"
         program = os.environ["TEST_DIR"] + "/layout"

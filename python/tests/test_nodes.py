@@ -1,4 +1,4 @@
-"""A client goes to other servers while its program runs, and takes its locks along."""
+"""A client moves to other servers while its program runs, and keeps its locks."""
 
 import asyncio
 import os
@@ -78,7 +78,7 @@ class Threads(Servers):
         client = self.open(self.old)
         for nodes, why in (
             (self.new, "share no majority"),
-            ([], "nodes: this list has none"),
+            ([], "nodes: the list is empty"),
             (5, "nodes: expected a text or a list of texts, got a int"),
             ([self.old[0], self.old[0]], "same server as node 1"),
         ):

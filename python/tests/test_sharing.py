@@ -94,7 +94,8 @@ class Threads(unittest.TestCase):
                 self.assertFalse(self.is_free("block"))
 
     def let_it_end(self, lock):
-        """Another thread gets it as soon as this one's lease is over, and keeps it."""
+        """Another thread gets the lock as soon as this thread's lease is over, and keeps the
+        lock."""
         lock.acquire()
         self.assertIs(run(lock.acquire, True, 20), True)
 

@@ -22,7 +22,7 @@ class Threads(unittest.TestCase):
             nodes.lock("dropped", renew=True).acquire()
             gc.collect()
             self.assertFalse(self.nodes.lock("dropped").acquire(blocking=False))
-        with self.nodes.lock("dropped", wait=60) as lock:  # Closing has released it.
+        with self.nodes.lock("dropped", wait=60) as lock:  # Closing has released the lock.
             self.assertTrue(lock.held)
         self.nodes.lock("dropped lease", ttl=0.5).acquire()
         with self.nodes.lock("dropped lease", wait=60) as lock:

@@ -1,4 +1,4 @@
-"""What waits ends when its program says so, and then holds nothing."""
+"""A wait ends when the program says so, and then nothing is held."""
 
 import asyncio
 import collections

@@ -75,7 +75,7 @@ class Eventlet(Gunicorn, OtherRequests, FrameworkTest):
     options = ("--graceful-timeout=4",)  # Its workers let this pass even if they have no request.
 
     def get_one(self, path):
-        """Its workers also drop connections when they end, before the application hears of them."""
+        """Its workers also drop connections when they end, before the application sees them."""
         while True:
             try:
                 return self.get(path)
