@@ -10,7 +10,7 @@ import (
 // is left (see Options.AtRisk), since it was not renewed. It also ends when the lock is released or lost.
 //
 // context.Cause says why: ErrAtRisk, ErrExpired, ErrClosed, or context.Canceled for Unlock. If the lease is renewed after all, a
-// context that has ended stays so, and a new one goes on.
+// context that has ended stays ended: call Context again for a new one.
 //
 // A context takes memory until it ends. So for many short jobs under one lock, let each have a parent that ends with the job.
 func (lock *Lock) Context(parent context.Context) context.Context {

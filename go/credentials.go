@@ -5,8 +5,8 @@ import (
 	"sync"
 )
 
-// secret is what to log in to one server with. The function of the program is asked at each connection; an answer that comes too
-// late for one serves the next.
+// secret has the user and password for one server. The function of the program is asked at each
+// connection; an answer that comes too late for one serves the next.
 type secret struct {
 	server string
 	life   context.Context // Of the engine.

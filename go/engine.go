@@ -111,7 +111,7 @@ func checkURLs(urls []string) *Error {
 	return nil
 }
 
-// withURLs gives them to the library; or none, for those of the machine.
+// withURLs passes the URLs to the library. None means the servers of the machine.
 func (e *engine) withURLs(urls []string, use func(list, count int32) int32) int32 {
 	list := int32(0)
 	if len(urls) > 0 {
@@ -121,7 +121,7 @@ func (e *engine) withURLs(urls []string, use func(list, count int32) int32) int3
 	return use(list, int32(len(urls)))
 }
 
-// do has the owner run it, unless the client has ended.
+// do has the engine's goroutine run the task, unless the client has ended.
 func (e *engine) do(task func()) {
 	e.guard.Lock()
 	if e.closed == nil {
@@ -131,7 +131,7 @@ func (e *engine) do(task func()) {
 	e.call()
 }
 
-// ask waits until that is done. It returns false if the client has ended.
+// ask is do, and waits until the task is done. It returns false if the client has ended.
 func (e *engine) ask(question func()) bool {
 	done := make(chan struct{})
 	e.do(func() { question(); close(done) })
@@ -199,8 +199,8 @@ func (e *engine) sleep(due time.Duration) {
 	e.letOthersAsk()
 }
 
-// letOthersAsk: what they want then leaves in the same write. But if all processors are busy, stepping back may take most of a
-// second, which a lease does not have.
+// letOthersAsk yields, so that the requests of other goroutines leave in the same write. But if all
+// processors are busy, stepping back may take most of a second, which a lease does not have.
 func (e *engine) letOthersAsk() {
 	before := now()
 	e.guard.Lock()

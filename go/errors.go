@@ -12,7 +12,7 @@ type Status int
 const (
 	ErrInvalid     Status = -1  // An argument or an option is wrong.
 	ErrMemory      Status = -2  // Out of memory.
-	ErrBusy        Status = -3  // Another goroutine does the same with this lock.
+	ErrBusy        Status = -3  // Another goroutine runs the same operation on this lock.
 	ErrHeld        Status = -4  // Another client has the lock. If Lock waited for it, the error is that of the context.
 	ErrNoQuorum    Status = -5  // Too few servers can vote, so no client gets the lock: raise an alarm.
 	ErrExpired     Status = -7  // The lease has ended: another client may have the lock.
@@ -22,10 +22,10 @@ const (
 	ErrEntropy     Status = -12 // The system has no random bytes.
 	ErrMismatch    Status = -16 // Other clients use other servers, another key format or another longest TTL: see Options.Mismatch.
 
-	// ErrAtRisk: the lease was not renewed, and ends soon. Lock.Context ends by it, and so may Do.
+	// ErrAtRisk: the lease was not renewed, and ends soon. This error ends Lock.Context, and Do may return it.
 	ErrAtRisk Status = 1
 
-	// The error of the context stands for them.
+	// Programs get the error of the context in place of these two.
 	errTimedOut Status = -6
 	errCanceled Status = -9
 )
@@ -33,7 +33,7 @@ const (
 var texts = map[Status]string{
 	ErrInvalid:     "invalid argument",
 	ErrMemory:      "out of memory",
-	ErrBusy:        "another goroutine does the same with the lock",
+	ErrBusy:        "another goroutine runs the same operation on the lock",
 	ErrHeld:        "held by another client",
 	ErrNoQuorum:    "too few servers can vote",
 	ErrExpired:     "the lease has ended: another client may have the lock",
@@ -59,11 +59,11 @@ type Answer struct {
 	// "unreachable"; "withheld": the server does not vote yet, since it is new or was restarted; "none": it was not asked.
 	Vote      string
 	Remaining time.Duration // Until the other lease ends, or until the server votes; 0: unknown.
-	Problem   string        // Why it did not vote, in words.
+	Problem   string        // Why the server did not vote, in words.
 }
 
-// ServerList is a list of servers, and how many of them have to agree. Mostly there is one. While the servers are being changed, there are
-// the old one and the new one, and each has to agree: see Client.SetNodes.
+// ServerList is a list of servers, and how many of them have to agree. A client usually has one list. While the servers are being changed,
+// it has an old and a new list, and needs a majority of each: see Client.SetNodes.
 type ServerList struct{ Servers, Needed, Agreed int }
 
 // Error is the type of all errors of this package. Its text names the lock, the reason, and what each server answered. It wraps a

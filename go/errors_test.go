@@ -22,7 +22,7 @@ func TestEachStatusHasAText(t *testing.T) {
 	if len(all) < 10 {
 		t.Fatal(all)
 	}
-	inner := map[string]bool{"ETIMEDOUT": true, "ECANCELED": true} // The error of the context stands for them.
+	inner := map[string]bool{"ETIMEDOUT": true, "ECANCELED": true} // Programs get the error of the context in place of these.
 	never := map[string]bool{"EFORKED": true, "ETHREAD": true, "EABANDONED": true}
 	seen := map[string]bool{}
 	for _, each := range append(all, []string{"", "at risk", strconv.Itoa(int(ErrAtRisk))}) {

@@ -94,7 +94,7 @@ func (e *engine) tellQuorum() {
 	}
 }
 
-// putLatest puts it in the place of one that was not heard in time. There is room for one.
+// putLatest replaces an event that was not received in time. The channel has room for one.
 func putLatest(to chan *Error, why *Error) {
 	select {
 	case <-to:

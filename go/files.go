@@ -30,7 +30,7 @@ const (
 func environment() []string {
 	var found []string
 	if os.Getuid() != os.Geteuid() || os.Getgid() != os.Getegid() {
-		return nil // With the rights of another user, a program must not heed the one that started it.
+		return nil // With the rights of another user, a program must ignore the environment of its caller.
 	}
 	for _, each := range os.Environ() {
 		if !strings.HasPrefix(each, "REDLOCK_") {

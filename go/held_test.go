@@ -38,7 +38,7 @@ func TestCloseReleasesNoLockThatStillSeemsToBeHeld(t *testing.T) {
 	t.Parallel()
 	only := newServer(t)
 	client := openedFor(t, []string{only.url()}, &Options{NoRestartGuard: true, TTL: time.Minute})
-	locks := make([]*Lock, 3000) // It takes a moment to release them all.
+	locks := make([]*Lock, 3000) // Releasing so many locks takes a moment.
 	var all sync.WaitGroup
 	for first := 0; first < 100; first++ {
 		all.Add(1)

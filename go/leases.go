@@ -16,7 +16,7 @@ func (e *engine) begin(lock *Lock) {
 	e.start(lock, lock.first)
 }
 
-// lease makes it in the library. It asks no server.
+// lease makes the lock in the library. It asks no server.
 func (e *engine) lease(lock *Lock) *Error {
 	texts, why := e.set(&lock.options, e.settings.lock, e.settings.client, "Open, not for a lock")
 	if why != nil {
@@ -58,7 +58,7 @@ func (e *engine) start(lock *Lock, operation int32) {
 		return
 	}
 	if operation == opRelease {
-		lock.finish(nil) // Before a server, and then another client, can hear of it.
+		lock.finish(nil) // Before a server, and then another client, can learn of the release.
 	}
 	if e.module.Xstart(lock.lease, operation) != 0 {
 		lock.hear(operation, e.refusal())
@@ -79,7 +79,7 @@ func (e *engine) giveUp(lock *Lock) {
 	}
 }
 
-// expire: its time to wait is over.
+// expire ends a wait whose time is over.
 func (e *engine) expire(lock *Lock) {
 	if lock.lease != 0 && !lock.begun {
 		e.module.Xexpire(lock.lease)

@@ -8,7 +8,7 @@ import (
 	"time"
 )
 
-// Lock is a lock that this process has got. It is held until Unlock, or until its lease is over, whether anything refers to it or not.
+// Lock is a lock that this process has acquired. It is held until Unlock or the end of its lease, even if nothing refers to it.
 // Goroutines may share it.
 type Lock struct {
 	engine  *engine
@@ -75,7 +75,7 @@ func (lock *Lock) releasedFailure() *Error {
 // The library counts its limit in whole milliseconds, from when it begins.
 const limitStep = 2 * time.Millisecond
 
-// begin waits until it is held, or the context ends.
+// begin waits until the lock is held, or the context ends.
 func (lock *Lock) begin(ctx context.Context) (*Lock, error) {
 	limit, limited := ctx.Deadline()
 	err := ctx.Err()
@@ -111,7 +111,7 @@ func (lock *Lock) loss() *Error {
 	return lock.over
 }
 
-// wait returns how it has ended.
+// wait returns how the operation has ended.
 func (lock *Lock) wait(ctx context.Context, told <-chan *Error) *Error {
 	for {
 		select {
@@ -208,8 +208,8 @@ func (lock *Lock) Unlock() error { return lock.act(opRelease) }
 // Extend renews the lease for its full TTL from now on. If this fails, the lease ends when it would have ended.
 func (lock *Lock) Extend() error { return lock.act(opExtend) }
 
-// Leave lets go of the lock without releasing it: it stays held until its lease ends, or another process goes on with it by Adopt. At
-// the end of a job that each of several processes would begin, it keeps the others from doing the job again.
+// Leave gives up the lock without releasing it: no other client gets the lock until its lease ends, but another process can continue
+// the lease by Adopt. At the end of a job that every machine starts, Leave keeps the other machines from repeating the job.
 func (lock *Lock) Leave() error {
 	var err error
 	if !lock.engine.ask(func() { err = lock.engine.leave(lock) }) {
@@ -241,7 +241,7 @@ func (lock *Lock) left(exactly bool) time.Duration {
 	return 0
 }
 
-// Fence is the fencing token, with the option Fence: a number greater than that of each earlier holder, by which the guarded resource
+// Fence is the fencing token, with the option Fence: a number greater than that of each earlier holder, by which the protected resource
 // can refuse a holder whose lease is over. 0: the lock is not held, or has none.
 func (lock *Lock) Fence() uint64 {
 	if !lock.Held() {
@@ -276,7 +276,7 @@ func (lock *Lock) Token() string {
 
 // ---- In the goroutine of the engine ----
 
-// hear gets what the library reports.
+// hear handles the events that the library reports.
 func (lock *Lock) hear(kind int32, why *Error) {
 	if why != nil {
 		why = lock.failure(why)

@@ -20,11 +20,11 @@ type Options struct {
 
 	// Of a client, as all options up to OnQuorum: the longest lease of any client of these servers, the same in all clients. Default 1 min.
 	MaxTTL time.Duration
-	// Let servers vote at once that are new, emptied or restarted, and may have forgotten a lock. For tests on throw-away servers:
+	// Let new, emptied and restarted servers vote at once, though they may have forgotten a lock. For tests on throw-away servers:
 	// anywhere else two clients could hold one lock.
 	NoRestartGuard bool
-	// Whether servers vote that may have forgotten a lease, since they are new or were restarted. "on": not before MaxTTL is
-	// over. "off": at once, as with NoRestartGuard. "durable": at once, since they lose no data. Default "on".
+	// A server that is new or was restarted may have forgotten a lease. This says when such a server votes. "on": after MaxTTL.
+	// "off": at once, as with NoRestartGuard. "durable": at once, since the servers lose no data. Default "on".
 	Guard string
 	// Key of a lock on the servers, such as "lock:%s"; the same in all clients. Default "%s".
 	KeyFormat string
@@ -44,7 +44,7 @@ type Options struct {
 	ClientName string
 	// What the program does, for people who ask which client has a lock. Default: the name of the program.
 	Purpose string
-	// A server that takes longer to answer has no vote. Default: a twentieth of TTL, 50 to 500 ms.
+	// A server that takes longer to answer cannot vote. Default: a twentieth of TTL, 50 to 500 ms.
 	NodeTimeout time.Duration
 	// Time to connect. Default 2 s.
 	ConnectTimeout time.Duration
@@ -58,22 +58,22 @@ type Options struct {
 	MinValidityPercent int
 	// Most unanswered requests to one server. Default 65536.
 	MaxInFlight int
-	// How often locks of this client hand a lease over among themselves before others get their turn. Default 16; -1: never.
+	// How often locks of this client hand a lease over among themselves before other clients get their turn. Default 16; -1: never.
 	HandMax int
 	// Servers are behind a proxy or a failover address.
 	NodeMayChange bool
-	// Ask again and again for a lock that is held, in place of queueing: beside another lock library that wants the same locks.
+	// Poll for a lock that is held, and do not queue. Set it if another lock library competes for the same locks.
 	WaitInPauses bool
-	// Servers whose failovers would go unnoticed do not vote.
+	// Servers whose failovers would go unnoticed cannot vote.
 	RefuseUnseenFailovers bool
 	// Other clients of these servers may use another list of servers, another KeyFormat or another MaxTTL, so that two clients could
-	// hold one lock. "tell": Trace has a line about it. "refuse": acquire no lock as long as it is so, with ErrMismatch. "ignore": do not
-	// look, and leave nothing for others to find. Default "tell".
+	// hold one lock. "tell": Trace gets a line about the conflict. "refuse": Lock returns ErrMismatch while the conflict lasts. "ignore":
+	// neither read the settings of other clients, nor record those of this client. Default "tell".
 	Mismatch string
 	// Gets a line for each decision of the client; the last ones may come after Close. If it cannot keep up, lines are left out.
 	Trace func(line string)
 	// For health checks: called with an error that says why when too few servers can vote, and with nil when enough can, also for the
-	// first time. If it is still busy then, it gets the last change alone.
+	// first time. A server that hangs is noticed only when a lock asks it. If changes come while the function runs, it gets only the last.
 	OnQuorum func(why error)
 
 	// Of a lock, as all options from here on: renew the lease until the lock is released. Do always does.
@@ -84,21 +84,23 @@ type Options struct {
 	Fence bool
 	// Hold the lock together with other readers, that is, locks with this option. Other locks exclude them.
 	Shared bool
-	// So many clients may hold the lock at once; all have to say the same number. Lock.Permit is the number of this one.
+	// How many clients may hold the lock at once; all have to give the same number. Lock.Permit is the number of this holder.
 	Permits int
 	// An owner token of your own: a process that has it can adopt the lock.
 	Token string
 	// Stop waiting, with ErrHeld, as soon as another client is certain to have the lock: for work that one of several processes is to do.
 	UnlessHeld bool
-	// Lock.Context ends when so much is left of the lease. Default: a third.
+	// Lock.Context ends when this much is left of the lease. Default: a third.
 	AtRisk time.Duration
 	// Called by Lock about once a second while it waits, with an error that says why, such as ErrHeld or ErrNoQuorum.
 	OnWaiting func(why error)
 	// How long to go on waiting while too few servers can vote: then the error is ErrNoQuorum, though there is time left to wait for
 	// another client. A millisecond: not at all. Default: no limit but that of the context.
 	QuorumWait time.Duration
-	// For Do alone: leave the lock held until its lease ends, so that the work is not done again; for jobs that each of several
-	// processes would begin. Choose a TTL longer than their clocks differ.
+	// Only for Do: do not release the lock, but let it end with its lease, so that the work is not done again. This is for a job that
+	// every machine starts and one is to do: set UnlessHeld, too. Without Keep, a machine whose clock is late would repeat a short job,
+	// so choose a TTL longer than the clocks differ. The lock is also kept after a job that has failed. If another machine may then
+	// try, leave out Keep, and return lock.Leave() at the end of the job.
 	Keep bool
 }
 
@@ -134,7 +136,7 @@ func (e *engine) findSettings() (client, lock []setting) {
 // Open has defaults for locks, and a program may give MaxTTL to its locks, too.
 var tolerated = map[string]bool{"TTL": true, "MaxTTL": true, "Renew": true, "Fence": true}
 
-// set gives options to the library. Those of others have no place there. The caller releases the texts when the library has copied
+// set gives options to the library. It refuses those listed in others. The caller releases the texts when the library has copied
 // them.
 func (e *engine) set(options *Options, own, others []setting, place string) ([]int32, *Error) {
 	if options.Keep {
@@ -195,7 +197,7 @@ func (e *engine) setOne(which int32, value interface{}, texts []int32) string {
 	return ""
 }
 
-// ofClient is what the library has to know of them in other words.
+// ofClient translates the options that the library knows in another form.
 func (options Options) ofClient() *Options {
 	if options.NoRestartGuard {
 		options.Guard = "off"

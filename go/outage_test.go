@@ -1,6 +1,7 @@
 package redlock
 
-// Servers that are killed, hang, or come back: a minority of them costs nothing, and of a majority the program hears in time.
+// Servers that are killed, hang, or come back: a minority of them costs nothing, and of a majority
+// the program is notified in time.
 
 import (
 	"context"
@@ -18,7 +19,7 @@ func three(t *testing.T, options Options) ([]*server, *Client) {
 	return servers, openedFor(t, urlsOf(servers), &options)
 }
 
-// worksAtOnce: ten locks are acquired before a silent server would have been given up.
+// worksAtOnce: ten locks are acquired before the timeout of a server that does not answer.
 func worksAtOnce(t *testing.T, client *Client, what string) {
 	t.Helper()
 	ctx := within(t, 15*time.Second)

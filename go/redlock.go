@@ -1,5 +1,6 @@
 // Package redlock is a lock for processes on several machines: only one of them at a time does a job. It keeps the lock on several
-// independent Redis or Valkey servers, and works on while a minority of them is down.
+// independent Redis or Valkey servers, and keeps working while a minority of them is down. A server votes when its answer counts, and a
+// lock needs the votes of a majority.
 //
 //	servers, err := redlock.Open(nil, nil) // Those in REDLOCK_NODES, or in the settings file of the machine.
 //	if err != nil {
@@ -25,17 +26,53 @@
 // # Leases
 //
 // A lock is a lease: it ends after its TTL, 10 s, unless it is renewed. If the process is paused for too long, or too few servers
-// answer, it cannot be renewed, and another client may get it. So work under the context of Do, or under Lock.Context: it ends before
-// the lease does. Ask Lock.Held right before what must not happen twice.
+// answer, the lease cannot be renewed, and another client may get the lock. So work under the context of Do, or under Lock.Context: that
+// context ends before the lease does. Ask Lock.Held right before a step that must not happen twice.
 //
-// A lock stays held though nothing refers to it, or to its Client, any more: until its lease is over, or, with Renew, until the
-// process ends. A process that ends without Unlock or Close releases nothing: its locks are free when their leases are over. That is so
-// after os.Exit, log.Fatal, and signals without a handler.
+// A lock stays held even if the program no longer refers to it, or to its Client: until its lease is over, or, with Renew, until the
+// process ends.
+//
+// # Waiting and giving up
+//
+// Lock and Do wait until their context ends; without a limit, for as long as it takes. With Do, the same context also ends the work.
+// TryLock does not wait. With the option UnlessHeld, Lock and Do do not wait while another client has the lock. With QuorumWait, they
+// return ErrNoQuorum when too few servers could vote for that time, but still wait for another client as long as the context lasts.
+//
+// Thousands of goroutines can wait, in a queue. A goroutine that asks for a lock that it already holds waits for ever. The package prints
+// nothing: to log why a lock waits, set OnWaiting; to log each decision, set Trace.
 //
 // # Errors
 //
-// errors.Is tells why there is no lock. ErrHeld, context.DeadlineExceeded: another client has it. ErrNoQuorum: too few servers can
-// vote, so no client gets it; raise an alarm.
+// The text of an error has the name of the lock, the reason, and the answer of each server. errors.Is tells the reasons apart:
+//
+//   - ErrHeld, context.DeadlineExceeded: another client has the lock, at the only try or still when the context ended. Leave the work to
+//     that client, or try later.
+//   - ErrNoQuorum: too few servers can vote, so no client gets the lock. Raise an alarm, and run "redlock status".
+//   - ErrMismatch: other clients use other servers, another key format or another longest TTL, and Mismatch is "refuse". Give all clients
+//     the same settings.
+//   - ErrAtRisk, ErrExpired, ErrLost: the lease was about to end, or had ended, before the lock was released. Stop: another client may do
+//     the same work.
+//   - context.Canceled, ErrClosed: the program has ended the wait, or has drained or closed the client. Nothing to do.
+//   - Any other: an argument is wrong, or the lock is busy with another call. Correct the program.
+//
+// # Passwords and TLS
+//
+// The settings file of the machine can have both, and then the program needs no option. Otherwise:
+//
+//   - A password: write redis://USER:PASSWORD@lock1, or set the option CredentialsFile.
+//   - A password that changes, such as the token of a cloud service: set Credentials, a function that is called at each log-in.
+//   - TLS: write rediss://lock1. For certificates of your own, set TLSCAFile, TLSCertFile and TLSKeyFile; or TLS, a *tls.Config. An image
+//     made FROM scratch trusts no authority: copy /etc/ssl/certs/ca-certificates.crt into it.
+//
+// # Programs that end
+//
+// os.Exit, log.Fatal and signals without a handler end a program without Unlock or Close. Its locks are then free when their leases are
+// over. To release them at once, let signal.NotifyContext(ctx, syscall.SIGTERM) end the context of Do. A service that is to finish its
+// work calls Client.Drain first, and then Close. For its health check, see the option OnQuorum.
+//
+// # Other servers
+//
+// Client.SetNodes moves a running program to other servers, with all its locks.
 //
 // # Source
 //
@@ -57,8 +94,8 @@ type Client struct{ engine *engine }
 // connections: the first Lock does.
 //
 // Without urls, the client has the servers in the environment variable REDLOCK_NODES, or those in the settings file of the machine, and
-// also the other settings in that file: see redlock.conf(5). An option that is set here counts more than the file. With urls, nothing in
-// the file counts. Between the URLs of an old and a new list, "|" may stand: see SetNodes.
+// also the other settings in that file: see redlock.conf(5). An option that is set here overrides the file. With urls, the file is not
+// read. The element "|" separates an old and a new list: see SetNodes.
 func Open(urls []string, options *Options) (*Client, error) {
 	if options == nil {
 		options = &Options{}
@@ -86,20 +123,23 @@ func (client *Client) closeUnused() {
 // Close releases all locks, ends all waits, and then the connections.
 func (client *Client) Close() { client.engine.close() }
 
-// SetNodes changes to other servers, while all locks go on, held ones too. It returns when a majority of them can vote, and they count.
-// Until then, the client goes on with those that it has. Give all clients the old and the new list first, with "|" between them, and later
-// the new one alone.
+// SetNodes moves to other servers while the program runs. Locks that are held stay held. Call it when the list of servers has changed, for
+// example at SIGHUP. urls are as for Open: without them, the settings of the machine are read again.
 //
-// urls are as for Open: without them, the settings of the machine are read again, for example after SIGHUP. The context limits the wait
-// alone: the error then says what is in the way, and the client changes in the background. If another call of SetNodes comes before that,
-// the error of this one is context.Canceled.
+// SetNodes returns when a majority of the new servers can vote and the client uses them. The context ends only the wait: the client keeps
+// its present servers, and changes as soon as it can. The Error then has the reason of each server, and Lists. If another call of SetNodes
+// replaces this one, the error is context.Canceled.
+//
+// A list that shares no majority with the present one is refused. So first give all clients both lists: the old URLs, "|", and the new
+// URLs. Only then give any client the new list alone.
 func (client *Client) SetNodes(ctx context.Context, urls []string) error {
 	defer runtime.KeepAlive(client)
 	return client.engine.setNodes(ctx, urls)
 }
 
-// Drain lets the program finish what it holds locks for, before Close. From now on the client acquires nothing: the error is ErrClosed,
-// also for goroutines that wait already. Drain returns when no lock is held any more, or with the error of the context if that ends first.
+// Drain lets the program finish the work for which it holds locks, before Close. From now on Lock and Do return ErrClosed, also in
+// goroutines that wait already. Drain returns when no lock is held any more, or with the error of the context if that ends first. Close
+// releases the locks that are still held.
 func (client *Client) Drain(ctx context.Context) error {
 	defer runtime.KeepAlive(client)
 	return client.engine.drain(ctx)
@@ -114,7 +154,7 @@ func (client *Client) TryLock(resource string, options *Options) (*Lock, error) 
 }
 
 // Lock waits for the lock until the context ends. Then the error is that of the context, or ErrNoQuorum if too few servers could vote.
-// The context limits the wait alone: it may end while the lock is held. For the work, see Lock.Context.
+// The context limits only the wait: it may end while the lock is held. For the work, see Lock.Context.
 func (client *Client) Lock(ctx context.Context, resource string, options *Options) (*Lock, error) {
 	return client.LockAll(ctx, []string{resource}, options)
 }
@@ -127,7 +167,7 @@ func (client *Client) LockAll(ctx context.Context, resources []string, options *
 
 // Do waits for the lock as Lock does, holds it while work runs, and releases it. The lease is renewed meanwhile; if that fails, the
 // context of the work ends before the lease does. The error is that of the work, or says that the lock was lost, even if the work has
-// come to its end. ctx ends the work, too. To limit the wait alone, use Lock.
+// come to its end. ctx ends the work, too. To limit only the wait, use Lock. With the option Keep, Do does not release the lock.
 func (client *Client) Do(ctx context.Context, resource string, options *Options,
 	work func(ctx context.Context, lock *Lock) error) (err error) {
 	renewed := Options{}
@@ -148,27 +188,27 @@ func (client *Client) Do(ctx context.Context, resource string, options *Options,
 		return err
 	}
 	defer func() {
-		if lock.hasEnded() { // The work has done that itself.
+		if lock.hasEnded() { // The work has released or left the lock itself.
 			return
 		}
-		// If too few servers have answered, the library asks the others later: that is no trouble of the work.
+		// If too few servers have answered, the library asks the others later, so the work has not failed.
 		if late := end(lock); err == nil && !errors.Is(late, ErrNoQuorum) {
 			err = late
 		}
 	}()
 	err = work(lock.Context(ctx), lock)
 	if errors.Is(err, context.Canceled) && ctx.Err() == nil && lock.trouble() != nil {
-		return lock.trouble() // It has stopped the work.
+		return lock.trouble() // The state of the lease has stopped the work.
 	}
 	return err
 }
 
-// Adopt goes on with a lock of another process, which has called Leave, or still holds it. options.Token is the Token of that lock.
+// Adopt continues the lease of another process, which has called Leave or still holds the lock. options.Token is the Token of that lock.
 func (client *Client) Adopt(ctx context.Context, resource string, options *Options) (*Lock, error) {
 	defer runtime.KeepAlive(client)
 	lock := newLock(client.engine, []string{resource}, options)
 	if lock.options.Token == "" {
-		return nil, lock.failure(&Error{Words: "Token: expected that of the other process", cause: ErrInvalid})
+		return nil, lock.failure(&Error{Words: "Token: expected the owner token of the other process", cause: ErrInvalid})
 	}
 	lock.first = opExtend
 	return lock.begin(ctx)
@@ -177,7 +217,7 @@ func (client *Client) Adopt(ctx context.Context, resource string, options *Optio
 // Holder is the client that has a lock, or its readers.
 type Holder struct {
 	Remaining time.Duration // Until the lease ends, unless it is renewed; -1: it never ends.
-	Shared    bool          // Readers have it.
+	Shared    bool          // Readers have the lock.
 }
 
 // Peek tells whether any client has the lock now, and for how long; nil: it is free.

@@ -87,7 +87,7 @@ func TestAContextEndsAWait(t *testing.T) {
 	if err := holder.Unlock(); err != nil {
 		t.Error(err)
 	}
-	taken(t, client, "go:b", nil) // None of those who gave up has got it.
+	taken(t, client, "go:b", nil) // No wait that gave up has acquired the lock.
 }
 
 // lateTimer is a context whose time is up, though its timer has not fired: as on a busy processor.
@@ -226,7 +226,7 @@ func TestGoroutinesShareALocker(t *testing.T) {
 	if count != 8 || shared.Held() {
 		t.Error(count, shared.Held())
 	}
-	taken(t, client, "go:locker", nil) // Released on the nodes, too.
+	taken(t, client, "go:locker", nil) // Released on the servers, too.
 	if _, err := client.Locker("", nil); !errors.Is(err, ErrInvalid) {
 		t.Error(err)
 	}
@@ -310,7 +310,7 @@ func TestALockThatCannotBeMadeSaysWhy(t *testing.T) {
 	if !errors.Is(err, ErrInvalid) || !strings.Contains(err.Error(), "max_ttl_ms, 60000") {
 		t.Error(err)
 	}
-	// The second one is 10 s to those who have 32 bits for it.
+	// The second time is 10 s if it is cut to 32 bits.
 	for _, length := range []time.Duration{-time.Second, (1<<32 + 10000) * time.Millisecond, 1<<63 - 1} {
 		if _, err := client.TryLock("a", &Options{TTL: length}); !errors.Is(err, ErrInvalid) {
 			t.Error(length, err)

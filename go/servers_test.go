@@ -114,7 +114,7 @@ func (s *server) signal(t *testing.T, name string) {
 	}
 }
 
-// freeze makes it silent.
+// freeze makes the server stop answering.
 func (s *server) freeze(t *testing.T) { t.Helper(); s.signal(t, "STOP") }
 func (s *server) thaw(t *testing.T)   { t.Helper(); s.signal(t, "CONT") }
 

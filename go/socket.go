@@ -187,7 +187,7 @@ func (s *socket) send(bytes []byte) {
 	}
 }
 
-// end lets what was said last still leave.
+// end closes the connection after the last bytes have been written.
 func (s *socket) end() {
 	s.cancel()
 	s.guard.Lock()

@@ -1,6 +1,6 @@
 package redlock
 
-// How waits for a lock end, and what the program hears meanwhile.
+// How waits for a lock end, and what the program is told meanwhile.
 
 import (
 	"context"

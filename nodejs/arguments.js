@@ -56,12 +56,12 @@ function clientArguments(...given) {
   return [servers, options];
 }
 
-/** Those of setNodes(). */
+/** The arguments of setNodes(). */
 function changeArguments(...given) {
   const [servers, options] = serversAndOptions(...given);
   const { signal, timeout = Infinity, ...others } = checkLockOptions(options);
   const [unknown] = Object.keys(others);
-  if (unknown !== undefined) refuse(`option ${unknown}: there is none of this name`);
+  if (unknown !== undefined) refuse(`option ${unknown}: there is no such option`);
   if (typeof timeout !== 'number' || !(timeout >= 0)) refuse('option timeout: expected a number, and not a negative one');
   return { servers, signal, timeout };
 }

@@ -97,7 +97,7 @@ class Client {
   #explain(kind, name) {
     if (kind === 'client' && this.#options.lock.has(name)) return 'it belongs to acquire() and using()';
     if (kind === 'lock' && this.#options.client.has(name)) return 'it belongs to new Redlock()';
-    return 'there is none of this name';
+    return 'there is no such option';
   }
 
   /** Returns what is wrong, or nothing. */
@@ -120,7 +120,7 @@ class Client {
 
   // ---- Locks ----
 
-  /** @param what 'acquire'; or 'extend', to go on with the lease of another process. */
+  /** @param what 'acquire'; or 'extend', to continue the lease of another process. */
   begin(id, what, names, options) {
     let lease;
     try {
@@ -202,7 +202,7 @@ class Client {
     this.#machine.wake();
   }
 
-  /** The program waits no longer: report what is in the way. */
+  /** The program waits no longer: report the reason of each server. */
   leaveNodes(id) {
     this.#machine.call('leaveNodes', id);
     this.#machine.wake();

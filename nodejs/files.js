@@ -25,7 +25,7 @@ function wasi(machine) {
       return ERRORS[error.code] ?? ERRORS.EIO;
     }
   };
-  // With the rights of another user, a program must not heed the one that started it.
+  // With the rights of another user, a program must ignore the environment of its caller.
   const isOurs = process.getuid?.() === process.geteuid?.() && process.getgid?.() === process.getegid?.();
   const read = () => Object.entries(isOurs ? process.env : {}).filter(([name]) => name.startsWith('REDLOCK_'))
     .map(([name, value]) => Buffer.from(`${name}=${name === 'REDLOCK_CONFIG' && value ? path.resolve(value) : value}\0`));

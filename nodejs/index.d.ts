@@ -1,4 +1,7 @@
-/** A lock over independent Redis or Valkey servers: one process at a time does a job. Times are in milliseconds. */
+/**
+ * A lock over independent Redis or Valkey servers: one process at a time does a job. A server votes when its answer counts, and a lock
+ * needs the votes of a majority. Times are in milliseconds.
+ */
 
 declare global {
   interface SymbolConstructor {
@@ -8,29 +11,36 @@ declare global {
 
 /** What went wrong, or why a signal fired. The names are those of the C library, without REDLOCK_. */
 export type RedlockErrorCode =
-  /** Another client has the lock, and `wait` was 0 or `unlessHeld` is set. */
+  /** Another client has the lock, and `wait` was 0 or `unlessHeld` is set. Leave the work to that client, or try later. */
   | 'EHELD'
-  /** Another client still had the lock when `wait` was over, or `setNodes()` was not within its `timeout`. */
+  /** Another client still had the lock when `wait` was over: as for EHELD. Or the `timeout` of `setNodes()` is over. */
   | 'ETIMEDOUT'
-  /** Too few servers can vote, so no client gets the lock: raise an alarm. */
+  /** Too few servers can vote, so no client gets the lock. Raise an alarm, and run `redlock status`. */
   | 'ENOQUORUM'
-  /** The lease has ended: another client may have the lock. */
+  /** The lease ended before the lock was released or extended. Stop: another client may have done the same work. */
   | 'EEXPIRED'
-  /** The lock was deleted on the servers: another client may have it. */
+  /** The lock was deleted on the servers. Stop: another client may have done the same work. */
   | 'ELOST'
-  /** Other clients use other servers, another `keyFormat` or another `maxTtl`, and `mismatch` is 'refuse'. */
+  /**
+   * Other clients use other servers, another `keyFormat` or another `maxTtl`, and `mismatch` is 'refuse'. Give all clients the same
+   * settings.
+   */
   | 'EMISMATCH'
-  /** Only as the reason of a signal: the lease was not renewed, and ends soon. */
+  /** Only as the reason of a signal: the lease was not renewed, and ends soon. Stop the work. */
   | 'EATRISK'
-  /** The lock does something else just now, or is held already. */
+  /** The lock is busy with another call, or is held already. Correct the program. */
   | 'EBUSY'
-  /** Another call has ended this one. */
+  /** Another call has ended this one. Nothing to do. */
   | 'ECANCELED'
+  /** The client was drained or closed. Nothing to do. */
   | 'ECLOSED'
-  /** An argument is wrong. */
+  /** An argument is wrong. Correct the program. */
   | 'EINVAL'
+  /** The options do not go together, or not with these servers. Correct the program. */
   | 'EUNSUPPORTED'
+  /** Out of memory. */
   | 'ENOMEM'
+  /** The system has no random bytes for an owner token. */
   | 'EENTROPY'
   /** A fault in the library has ended the client: its locks are lost. */
   | 'EFAULT';
@@ -47,8 +57,8 @@ export interface ServerAnswer {
 }
 
 /**
- * A list of servers, and how many of them have to agree. Mostly there is one. While the servers are being changed, there are the old
- * one and the new one, and each has to agree: see `Redlock.setNodes()`.
+ * A list of servers, and how many of them have to agree. A client usually has one list. While the servers are being changed, it has an
+ * old and a new list, and needs a majority of each: see `Redlock.setNodes()`.
  */
 export interface ServerList {
   readonly servers: number;
@@ -56,6 +66,7 @@ export interface ServerList {
   readonly agreed: number;
 }
 
+/** The type of all errors of this package. Its message says why, and `RedlockErrorCode` says what to do. */
 export class RedlockError extends Error {
   readonly code: RedlockErrorCode;
   /** Name of the lock. Several are separated by commas. */
@@ -89,8 +100,8 @@ export interface ClientOptions {
   /** Longest lease of any client of these servers, the same in all clients. Default 60000. */
   maxTtl?: number;
   /**
-   * Whether servers vote that may have forgotten a lease, since they are new or were restarted. 'on': not before `maxTtl`
-   * is over. 'off': at once, for tests alone. 'durable': at once, since they lose no data. Default 'on'.
+   * A server that is new or was restarted may have forgotten a lease. This says when such a server votes. 'on': after `maxTtl`.
+   * 'off': at once, for tests only. 'durable': at once, since the servers lose no data. Default 'on'.
    */
   guard?: 'on' | 'off' | 'durable';
   /** Key of a lock on the servers, such as 'lock:%s'; the same in all clients. Default '%s'. */
@@ -111,7 +122,7 @@ export interface ClientOptions {
   clientName?: string;
   /** What the program does, for people who ask which client has a lock. Default: the name of the program. */
   purpose?: string;
-  /** Time to answer, after which a server has no vote. Default: a twentieth of `ttl`, 50 to 500. */
+  /** A server that takes longer to answer cannot vote. Default: a twentieth of `ttl`, 50 to 500. */
   nodeTimeout?: number;
   /** Time to connect. Default 2000. */
   connectTimeout?: number;
@@ -127,28 +138,36 @@ export interface ClientOptions {
   minValidityPercent?: number;
   /** Most unanswered requests to one server. Default 65536. */
   maxInFlight?: number;
-  /** How often locks of this client hand a lease over among themselves before others get their turn. Default 16. */
+  /** How often locks of this client hand a lease over among themselves before other clients get their turn. Default 16. */
   handMax?: number;
   /** Servers are behind a proxy or a failover address. Default false. */
   nodeMayChange?: boolean;
   /** Poll, and do not queue. Default false. */
   waitInPauses?: boolean;
-  /** Servers whose failovers would go unnoticed do not vote. Default false. */
+  /** Servers whose failovers would go unnoticed cannot vote. Default false. */
   refuseUnseenFailovers?: boolean;
   /**
    * Other clients of these servers may use another list of servers, another `keyFormat` or another `maxTtl`, so that two clients
-   * could hold one lock. 'tell': `trace` has a line about it. 'refuse': acquire no lock as long as it is so, with EMISMATCH. 'ignore':
-   * do not look, and leave nothing for others to find. Default 'tell'.
+   * could hold one lock. 'tell': `trace` gets a line about the conflict. 'refuse': `acquire()` rejects with EMISMATCH while the conflict
+   * lasts. 'ignore': neither read the settings of other clients, nor record those of this client. Default 'tell'.
    */
   mismatch?: 'tell' | 'refuse' | 'ignore';
   /** Gets a line for each decision of the client. */
   trace?: (line: string) => void;
   /**
    * For health checks: called with an error that says why when too few servers can vote, and without one when enough can, also for
-   * the first time.
+   * the first time. A server that hangs is noticed only when a lock asks it.
+   * @example
+   * let trouble = 'not connected yet';
+   * const redlock = new Redlock({ onQuorum: (why) => { trouble = why?.message; } });
+   * const health = () => trouble ? { status: 503, text: trouble } : { status: 200, text: 'ok' };
    */
   onQuorum?: (why?: RedlockError) => void;
-  /** Run the client in a worker thread, so that it renews leases while JavaScript is busy here. Default false. */
+  /**
+   * Run the client in a worker thread. Without this, no lease is renewed while JavaScript blocks the event loop, as in a long
+   * computation. So set it if that may take longer than a lease. Listeners of a signal are still not called meanwhile: ask `lock.held`
+   * now and then. Default false.
+   */
   worker?: boolean;
 }
 
@@ -158,11 +177,11 @@ export interface LockOptions {
   /** Time to wait for the lock at most. 0: try once. Default Infinity. */
   wait?: number;
   /**
-   * Time to go on waiting while too few servers can vote; then `acquire()` rejects with `ENOQUORUM`, though there is time left to wait
-   * for another client. 1: at once. Default Infinity.
+   * Time to wait at most while too few servers can vote: then `acquire()` rejects with `ENOQUORUM`. It still waits for another client
+   * for as long as `wait` says. Set it, for example to 1000, for a request that has to be answered. 1: reject at once. Default Infinity.
    */
   quorumWait?: number;
-  /** Ends the wait. */
+  /** Ends the wait: `acquire()` then rejects with the reason of this signal. */
   signal?: AbortSignal;
   /** Renew the lease until the lock is released. Default false; true for `using()`. */
   renew?: boolean;
@@ -172,30 +191,36 @@ export interface LockOptions {
   fence?: boolean;
   /** Hold the lock together with other readers. Default false. */
   shared?: boolean;
-  /** So many may hold it at once; `lock.permit` is the number of this one. */
+  /** How many may hold the lock at once; `lock.permit` is the number of this holder. */
   permits?: number;
   /** An owner token of your own: a process that has it can `adopt()` the lock. */
   token?: string | Uint8Array;
   /** Stop waiting as soon as another client is certain to have the lock. Default false. */
   unlessHeld?: boolean;
-  /** `lock.signal` fires when so much is left of the lease. Default: a third. */
+  /** `lock.signal` fires when this much is left of the lease. Default: a third. */
   atRisk?: number;
-  /** Called about once a second while the lock waits, with an error that says why. */
+  /**
+   * Called about once a second while the lock waits, with an error that says why. Without this option, Node.js prints a
+   * `RedlockWarning` if a lock has waited for three seconds because too few servers can vote, at most once a minute.
+   */
   onWaiting?: (why: RedlockError) => void;
 }
 
 export interface UsingOptions extends LockOptions {
   /**
    * Leave the lock held until its lease ends, so that the work is not done again: for jobs that each of several processes would begin.
-   * Choose a `ttl` longer than their clocks differ. Default false.
+   * Choose a `ttl` longer than the clocks of the machines differ. Default false.
    */
   keep?: boolean;
 }
 
 export interface ChangeOptions {
-  /** Ends the wait; the client changes its servers in the background. */
+  /** Ends only the wait: the client keeps its present servers, and changes as soon as it can. */
   signal?: AbortSignal;
-  /** Time to wait at most; then `setNodes()` rejects with `ETIMEDOUT`, and says what is in the way. Default Infinity. */
+  /**
+   * Time to wait at most. Then `setNodes()` rejects with `ETIMEDOUT` and the reason of each server. As with `signal`, the change goes
+   * on in the background. Default Infinity.
+   */
   timeout?: number;
 }
 
@@ -222,7 +247,7 @@ export class Lock {
   extend(): Promise<void>;
   /** Release the lock. It is not held any more, even if this fails. */
   release(): Promise<void>;
-  /** Leave the lease to a process that adopts it: nothing releases it here. Pass on `token` before. */
+  /** Give up the lock without releasing it, so that another process or thread can `adopt()` it. Send `token` there first. */
   leave(): Promise<void>;
   [Symbol.asyncDispose](): Promise<void>;
 }
@@ -238,6 +263,12 @@ export interface Holder {
 type Names = string | Uint8Array | readonly (string | Uint8Array)[];
 type Work<T> = (signal: AbortSignal, lock: Lock) => Promise<T> | T;
 
+/**
+ * A client of all servers. One is enough for the whole program.
+ *
+ * With `cluster` and `worker_threads`, make a client in each process and in each worker thread: clients and locks cannot be sent to
+ * another one. To hand a lock over, send `lock.token` and call `lock.leave()`. The receiver calls `adopt()`.
+ */
 export class Redlock {
   /**
    * @param servers URLs, as a list or as a text with commas. Default: those in the environment variable REDLOCK_NODES, or in
@@ -249,18 +280,21 @@ export class Redlock {
   acquire(names: Names, options?: LockOptions): Promise<Lock>;
   /**
    * Hold the lock while `work` runs, and release it. The lease is renewed meanwhile; if that fails, `signal` fires. Rejects if
-   * the lock was lost, even if `work` has come to its end.
+   * the lock was lost, even if `work` has come to its end. If `work` throws, this rejects with the error of `work`.
    */
   using<T>(names: Names, work: Work<T>): Promise<T>;
   using<T>(names: Names, options: UsingOptions, work: Work<T>): Promise<T>;
-  /** Go on with a lease that another process has left, or still holds: `token` is that of its lock. */
+  /** Continue a lease that another process has left, or still holds. `token` is the `lock.token` of that process. */
   adopt(names: Names, options: LockOptions & { token: string | Uint8Array }): Promise<Lock>;
-  /** Which client has the lock now. Undefined: it is free. */
+  /** Whether any client has the lock now, and for how long. Undefined: the lock is free. */
   peek(name: string | Uint8Array): Promise<Holder | undefined>;
   /**
-   * Change to other servers, while all locks go on, held ones too. Resolves when a majority of them can vote, and they count; until then,
-   * the client goes on with those that it has. Give all clients the old and the new list first, as 'old1,old2,old3 | new1,new2,new3', and
-   * later the new one alone.
+   * Move to other servers while the program runs. Locks that are held stay held. Call this when the list of servers has changed, for
+   * example at SIGHUP. Resolves when a majority of the new servers can vote and the client uses them. Until then, the client keeps its
+   * present servers. An error has `lists`: how many servers of each list are needed, and how many have agreed.
+   *
+   * A list that shares no majority with the present one is refused. So first give **all** clients both lists, as in
+   * 'redis://old1,redis://old2,redis://old3 | redis://new1,redis://new2,redis://new3', and only then the new list alone.
    * @param servers as for a new client. Without them, the settings of the machine are read again.
    */
   setNodes(servers?: string | readonly string[], options?: ChangeOptions): Promise<void>;
@@ -268,13 +302,19 @@ export class Redlock {
   /** Numbers for Prometheus. */
   metrics(label?: string): Promise<string>;
   /**
-   * Let the program finish what it holds locks for, before `close()`: from now on, `acquire()` rejects with `ECLOSED`, also where it
-   * waits already. Resolves when no lock is held any more.
+   * Let the program finish the work for which it holds locks, before `close()`. From now on, `acquire()` rejects with `ECLOSED`, also
+   * calls that wait already. Resolves when no lock is held any more. If time is short, call `close()` sooner: it releases the locks that
+   * are still held, and `drain()` rejects.
+   * @example
+   * process.once('SIGTERM', async () => { // Close your HTTP server here, too.
+   *   await redlock.drain();
+   *   await redlock.close();
+   * });
    */
   drain(): Promise<void>;
   /**
-   * Release all locks, and end the connections. A program that ends does so by itself, except by a signal without a handler, or in
-   * a worker thread that is terminated.
+   * Release all locks, and end the connections. A program that ends does this by itself, unless a signal without a handler ends it, or
+   * the client is in a worker thread that is terminated. Over TLS, await this before `process.exit()`.
    */
   close(): Promise<void>;
   [Symbol.asyncDispose](): Promise<void>;

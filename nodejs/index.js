@@ -36,7 +36,7 @@ class Redlock {
   #trace;
   #onQuorum;
   #alive;
-  #closed; // Its promise, and how to keep it.
+  #closed; // The promise of close(), and its resolve function.
 
   constructor(servers, options) {
     [servers, options] = clientArguments(servers, options);
@@ -110,7 +110,7 @@ class Redlock {
   }
 
   async adopt(names, options) {
-    if (options?.token === undefined) throw new RedlockError('EINVAL', 'option token: expected that of the lock', nameOf(names));
+    if (options?.token === undefined) throw new RedlockError('EINVAL', 'option token: expected the owner token of the lock', nameOf(names));
     return await traced(this.#begin('extend', 'extended', names, options));
   }
 
@@ -127,7 +127,7 @@ class Redlock {
     try {
       result = await work(lock.signal, lock);
     } catch (error) {
-      await end().catch(() => {}); // The first trouble is the one to tell.
+      await end().catch(() => {}); // The error of the work is the one to report.
       // Work that was stopped by the signal: why it fired says more.
       throw error?.name === 'AbortError' && lock.signal.aborted ? lock.signal.reason : error;
     }

@@ -14,7 +14,7 @@ const EVENT_OF = { extend: 'extended', release: 'released', leave: 'left' };
 const dispose = Symbol.asyncDispose ?? Symbol('dispose');
 let holdingOf; // A lock.
 
-/** Call a function of the program; what it throws is no business of the library. */
+/** Call a function of the program; what it throws does not reach the library. */
 function notify(listener, value) {
   try {
     listener(value);

@@ -205,7 +205,7 @@ class Machine {
     if (late >= STALL_MS) this.#holds = now() + Math.min(late, this.#patience.ms);
   }
 
-  // A program that was busy must not take that for the silence of all servers; but if it always is, leases have to be renewed.
+  // A program that was busy must not conclude that no server answers; but if it is always busy, leases still have to be renewed.
   #areDeadlinesDue(late) {
     this.#excuse(late);
     if ((late > LATE_MS || now() < this.#holds) && this.#excuses <= this.#patience.times) return false;

@@ -25,7 +25,7 @@ class Watch {
       if (now() - this.#warned < PAUSE_MS) return;
       if (why.code !== 'EHELD' && seconds >= AFTER_S) this.#warn(`${why.message}; waiting for ${seconds} s`);
       else if (why.code === 'EHELD' && seconds >= AFTER_OURS_S && isOurs()) {
-        this.#warn(`lock '${why.lock}': this program has it, and waits for itself since ${seconds} s: release it before`);
+        this.#warn(`lock '${why.lock}': this program holds the lock and has waited for itself for ${seconds} s: release the lock first`);
       }
     };
   }

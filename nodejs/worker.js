@@ -39,7 +39,7 @@ function report(id, event, why, answer) {
   if (event === 'closed' || event === 'broken') port.close();
 }
 
-/** The library renews leases without a word. */
+/** The library does not report renewals. */
 function look() {
   looks = false;
   for (const [id, until] of held) {

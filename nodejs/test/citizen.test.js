@@ -1,5 +1,5 @@
 'use strict';
-// What keeps a program alive, and what does not. Nothing of ours is printed.
+// What keeps a program alive, and what does not. The package prints nothing.
 
 const assert = require('node:assert/strict');
 const { before, describe, it } = require('node:test');
@@ -17,7 +17,7 @@ const LONG = '{ ttl: 60000 }';
 const run = (text, ...words) =>
   javascript(`const client = new Redlock(); ${text}`, words, environment);
 
-/** It ends well, and prints its own words alone. */
+/** The program ends with 0, and prints only its own output. */
 async function play(text, ...words) {
   const { status, said, complained } = await run(text, ...words).end();
   assert.deepEqual([status, complained], [0, ''], text);

@@ -17,14 +17,14 @@ before(async (t) => {
   await lock.release();
 });
 
-// It is loaded once more, after what has been done to the clocks.
+// The package is loaded once more, after what has been done to the clocks.
 const loadAnew = `
   const load = () => {
     for (const file of Object.keys(require.cache)) delete require.cache[file];
     return require(words[0]);
   };`;
 
-// Who replaces them: how the package is loaded, and what is done to the clocks.
+// Each way to replace the clocks: how the package is loaded, and what is done to the clocks.
 const kinds = {
   'as Sinon does': `
     ${loadAnew}

@@ -21,7 +21,7 @@ async function works(t, urls, options) {
   return client;
 }
 
-/** What it says of the first server, when that has said why. */
+/** What the client reports of the first server, once that server has given a reason. */
 async function faultOf(t, urls, options) {
   const client = clientOf(t, urls, options);
   return until(async () => {

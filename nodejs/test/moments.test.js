@@ -9,7 +9,7 @@ let servers;
 before(async () => { servers = await startServers(3); });
 
 describe('when two leases end at once', together, () => {
-  it('a lock that is acquired just then hears nothing of them', async (t) => {
+  it('a lock that is acquired just then is not notified of them', async (t) => {
     const client = clientOf(t, servers);
     const options = { ttl: 500, atRisk: 1 };
     const locks = await Promise.all(['one', 'two'].map((name) => client.acquire(name, options)));

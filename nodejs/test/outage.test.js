@@ -1,12 +1,12 @@
 'use strict';
 // Servers that are killed, hang, or are restarted: a minority of them costs nothing, and of a
-// majority the program hears in time.
+// majority the program is notified in time.
 
 const assert = require('node:assert/strict');
 const { describe, it } = require('node:test');
 const { clientOf, count, queued, serversOf, sleep, together, until } = require('./support.js');
 
-// A lock takes a few milliseconds; a delay is the time that a silent server has to answer.
+// A lock takes a few milliseconds; a delay is the timeout of a server that does not answer.
 const NODE_TIMEOUT = 5000;
 
 const five = (t) => serversOf(t, 5);
@@ -141,7 +141,7 @@ describe('an outage of', together, () => {
 });
 
 describe('a busy program', () => {
-  it('that connects still hears of an outage', async (t) => {
+  it('that connects is still notified of an outage', async (t) => {
     const servers = await five(t);
     for (const server of servers.slice(0, 3)) server.freeze();
     const client = clientOf(t, servers);

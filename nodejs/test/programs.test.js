@@ -15,7 +15,7 @@ before(async () => {
   environment = { REDLOCK_NODES: urlsOf(servers).join() };
 });
 
-/** What it writes, if it ends well. */
+/** What the program writes, if it ends with 0. */
 async function play(start, text, ...words) {
   const { status, said, complained } = await start(text, words, environment).end();
   assert.deepEqual([status, complained], [0, '']);
@@ -133,7 +133,7 @@ describe('a program', together, () => {
       'process.exit(3);': 3,
       'throw new Error("its own");': 1,
       'await client.close();': 0,
-      'lock.release();': 0, // Nobody waits for it.
+      'lock.release();': 0, // The program does not await the release.
     };
     await Promise.all(Object.entries(ends).map(async ([end, status], i) => {
       const text = `${client}const options = { ttl: 60000, renew: true };

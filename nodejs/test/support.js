@@ -162,7 +162,7 @@ class Server {
     await ended;
   }
 
-  /** It has forgotten all, and does not vote at first. */
+  /** The server has lost its data, and does not vote at first. */
   async restart() {
     await this.kill();
     await until(() => this.run());

@@ -47,7 +47,7 @@ it('a machine that was suspended ends the leases of before, and has new ones', a
   ]);
 });
 
-it('a program hears of the end of its lease soon after its machine was suspended', async () => {
+it('a program is notified of the end of its lease soon after its machine was suspended', async () => {
   const [code, ms] = (await play(`
     ${suspends}
     const client = new (require(words[1]).Redlock)(words[0]);
@@ -60,7 +60,7 @@ it('a program hears of the end of its lease soon after its machine was suspended
       process.exit();
     });`))[0].split(' ');
   assert.equal(code, 'EEXPIRED');
-  assert.ok(ms < 10000, `after ${ms} ms`); // It would renew its lease after 20 s.
+  assert.ok(ms < 10000, `after ${ms} ms`); // The client would renew its lease after 20 s.
 });
 
 it('a lease is no longer for a program whose clocks are replaced', async () => {
