@@ -35,7 +35,14 @@ threads = executable(
 	dependencies: [redlock_dep, threads_dep],
 )
 
-examples_needed = [oversell, embedding, epoll, many, threads]
+service = executable(
+	'service',
+	'service.c',
+	c_args: c_args_warn + ['-D_GNU_SOURCE'],
+	dependencies: [redlock_dep, threads_dep],
+)
+
+examples_needed = [oversell, embedding, epoll, many, threads, service]
 examples_tested = {
 	'programs': '23150',
 	'handover': '23450',

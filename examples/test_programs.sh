@@ -80,6 +80,26 @@ claim "the paused one ends well, and has sold nothing" "$? $(said paused 'not so
 play oversell "$shop" count
 claim "each item is sold once" "$(cat "$dir/out")" = "20 sales, 20 items sold, 0 left"
 
+# stop_service_after PATTERN: start the service, and send SIGTERM when it has printed that. Sets code.
+stop_service_after()
+{
+	rm -f "$dir/service"
+	"$examples/service" >"$dir/service" 2>"$dir/service.error" &
+	service=$!
+	children="$children $service"
+	until grep -qs "$1" "$dir/service" || ! kill -0 "$service" 2>/dev/null; do
+		sleep 0.05
+	done
+	kill -TERM "$service"
+	wait "$service"
+	code=$?
+}
+
+stop_service_after ': begun'
+claim "service: after SIGTERM it finishes its job, and ends with 0" \
+	"$code $(said service ': done')" = "0 $(said service ': begun')"
+claim "and has printed its health" "$(said service '^health: .*ok')" -ge 1
+
 # All nodes go away while work is done.
 STEPS=1000000 "$examples/threads" $urls >"$dir/threads" 2>"$dir/threads.error" &
 threads=$!
@@ -106,6 +126,8 @@ play embedding $urls
 claim "embedding without nodes: each is named" "$code $(grep -o ': unreachable' "$dir/error" | wc -l)" = "1 3"
 play many $urls
 claim "many without nodes: each lock says why" "$code $(said out 'too few nodes can vote')" = "1 20"
+stop_service_after '^health: too few'
+claim "service without servers: no job, and it fails" "$code $(said service ': begun')" = "1 0"
 play embedding http://nobody
 claim "a bad URL: 64" $code -eq 64
 finish

@@ -1,0 +1,106 @@
+/* service.c - a service that acquires a lock for each job, and finishes its job before it ends.
+ *
+ *   cc service.c -o service $(pkg-config --cflags --libs redlock) -pthread
+ *   REDLOCK_NODES=redis://a,redis://b,redis://c ./service
+ *
+ * It prints a line of health when enough servers can vote and when too few can, and does not wait
+ * long for servers that are down. After SIGTERM it finishes the job that it has begun, and ends
+ * with 0; or with 1 if it never did a job under a lock. */
+#include <pthread.h>
+#include <redlock/blocking.h>
+#include <signal.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <unistd.h>
+
+#define JOB_MS 300
+#define WAIT_MS 5000
+#define QUORUM_WAIT_MS 1000
+#define DRAIN_MS 30000
+
+struct service {
+	struct redlock_blocking *client;
+	unsigned long jobs_done;
+};
+
+/* For a health check. This runs on the client's thread, so it must be quick. */
+static void on_quorum(struct redlock_client *client, int status,
+		      const struct redlock_report *report, void *data)
+{
+	struct redlock_error why;
+
+	(void)client, (void)data;
+	printf("health: %s\n", redlock_report_text(report, status, &why));
+}
+
+/* Returns whether the job was done under its lock. */
+static bool do_job(const char *name, struct redlock_mutex *mutex)
+{
+	bool held;
+
+	printf("%s: begun\n", name);
+	usleep(JOB_MS * 1000); /* Stands for the work. */
+	held = redlock_mutex_held(mutex);
+	printf("%s: %s\n", name, held ? "done" : "the lock was lost");
+	return held;
+}
+
+/* Does one job after the other, until the client is drained. */
+static void *work(void *data)
+{
+	struct service *service = data;
+	struct redlock_lock_options options;
+	struct redlock_error error = {0};
+	int status = 0;
+
+	redlock_lock_options_init(&options);
+	options.auto_renew = true;
+	options.quorum_wait_ms = QUORUM_WAIT_MS; /* The wait for another owner is longer. */
+	options.error = &error;
+	for (unsigned long number = 1; status != REDLOCK_ECLOSED; number++) {
+		struct redlock_mutex *mutex = NULL;
+		char name[32];
+
+		snprintf(name, sizeof name, "job:%lu", number);
+		status = redlock_mutex_new(&mutex, service->client, name, REDLOCK_TEXT, &options);
+		if (status == 0) {
+			status = redlock_mutex_lock(mutex, WAIT_MS, &error);
+		}
+		if (status == 0) {
+			service->jobs_done += do_job(name, mutex);
+		} else if (status != REDLOCK_ECLOSED) {
+			fprintf(stderr, "service: %s\n", error.text);
+		}
+		redlock_mutex_free(mutex); /* Releases the lock, too. */
+	}
+	return NULL;
+}
+
+int main(void)
+{
+	struct service service = {0};
+	struct redlock_options options;
+	struct redlock_error error;
+	pthread_t worker;
+	sigset_t end;
+	int received;
+
+	setvbuf(stdout, NULL, _IOLBF, 0);
+	sigemptyset(&end);
+	sigaddset(&end, SIGTERM);
+	pthread_sigmask(SIG_BLOCK, &end, NULL); /* Before there are threads: sigwait() gets it. */
+	redlock_options_init(&options);
+	options.on_quorum = on_quorum;
+	if (redlock_blocking_open(&service.client, NULL, 0, &options, &error) != 0) {
+		fprintf(stderr, "service: %s\n", error.text);
+		return 64;
+	}
+	if (pthread_create(&worker, NULL, work, &service) != 0) {
+		abort();
+	}
+	sigwait(&end, &received);
+	redlock_blocking_drain(service.client, DRAIN_MS); /* No job begins; waits for this one. */
+	pthread_join(worker, NULL);
+	redlock_blocking_close(service.client);
+	return service.jobs_done > 0 ? EXIT_SUCCESS : EXIT_FAILURE;
+}
