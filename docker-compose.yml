@@ -2,20 +2,20 @@
 #
 #   ./dev cluster up          or: docker-compose -p libredlock up -d
 #
-# Every change is on disk before its answer leaves (appendfsync always), so a node that restarts has
-# forgotten nothing and votes again at once. Any Redis or Valkey image does: set REDLOCK_REDIS_IMAGE.
-# A Valkey image has its server under the name redis-server as well.
+# Every change is on disk before its answer leaves (appendfsync always), so a server that restarts
+# has forgotten nothing and votes again at once. Any Redis or Valkey image does: set
+# REDLOCK_REDIS_IMAGE. A Valkey image has its server under the name redis-server as well.
 #
-# No "version:" and no "name:" on purpose: docker-compose 1.29 and Compose v2 both take it like this.
+# No "version:" and no "name:" on purpose: docker-compose 1.29 and Compose v2 both accept this form.
 
 x-node: &node
   image: ${REDLOCK_REDIS_IMAGE:-redis:8}
-  # A cluster that is made just now has nothing to remember. Each node is told so by the first key
-  # of its new volume; otherwise it would not vote until the longest lease would be over. A node that
-  # has lost its volume later must wait for that, so all of them share the volume "made", with a file
-  # for each node that was told. Do not copy this to where nodes are made one by one, as in
-  # Kubernetes. The key is in the form of servers before version 7; newer ones take it over. The
-  # image may have nothing but a shell.
+  # A new cluster cannot have forgotten a lease. A first key in each new volume tells clients so;
+  # without it, the server would not vote until the longest lease is over. A server that loses its
+  # volume later must wait for that time. So all servers share the volume "made", with a file for
+  # each server that has had its first key. Do not copy this to where servers are made one by one, as
+  # in Kubernetes. The key is in the file format of servers before version 7, which newer ones
+  # convert. The image may have nothing but a shell.
   command:
     - sh
     - -c

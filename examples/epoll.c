@@ -3,8 +3,8 @@
  *   cc epoll.c -o epoll $(pkg-config --cflags --libs redlock libuv)
  *   ./epoll redis://a redis://b redis://c
  *
- * libuv's loop is one more file descriptor in that of the program. The program's own event, here a
- * timer, goes on while the lock is waited for, held and released. */
+ * libuv's loop is one more file descriptor in the loop of the program. The program's own event,
+ * here a timer, goes on while the lock is waited for, held and released. */
 #include <redlock/redlock.h>
 #include <stdint.h>
 #include <stdio.h>
@@ -81,8 +81,17 @@ static void watch(struct program *program, int fd)
 	}
 }
 
-/* The order matters. uv_run() sends what the program's handlers have asked the library for; after
- * it uv_backend_timeout() knows how long the program may sleep. */
+/* A libuv loop is one file descriptor, which fits into epoll, poll, GLib or libevent, so the lock
+ * needs no thread. Make a loop for the client alone, watch uv_backend_fd() for reading, and repeat
+ * three steps in this order:
+ *
+ *   1. uv_run() sends what your handlers have asked for, and runs the callbacks that are due. It
+ *      returns 0 when the client is closed. If your program goes on after that, leave out step 2,
+ *      or the program never sleeps.
+ *   2. uv_backend_timeout() says for how many milliseconds you may sleep; -1 is for ever. If your
+ *      own timers are due sooner, sleep less.
+ *   3. Sleep, then handle your own events. The descriptor of libuv only wakes the program: do not
+ *      read from it. */
 static void run(struct program *program)
 {
 	struct epoll_event events[16];

@@ -1,16 +1,17 @@
 #!/bin/sh
-# handover.sh - a lock that one step of a pipeline takes, and a later step releases.
+# handover.sh - a lock that one step of a pipeline acquires, and a later step releases.
 #
 #   handover.sh begin NAME        before the first step; waits for its turn
 #   handover.sh check NAME        before each step that would do harm if two did it; renews the lease
 #   handover.sh end NAME          after the last step
 #
-# The owner token goes from step to step in a file that only we can read (LOCK_DIR, default: the
-# current directory). The lock can be released with this token only, and no more when the lease has
-# ended and another owner has the lock.
+# The owner token goes from step to step in a file that only its user can read (LOCK_DIR, default:
+# the current directory). The lock can be released with this token only, and the token cannot
+# release the lock of a later owner.
 #
 # What to set: REDLOCK_NODES; LOCK_TTL, the lease, longer than any step; LOCK_WAIT. Ends with 0, or
-# as redlock does: 75 another owner has the lock, 69 too few nodes: try again, 79 the lock is lost.
+# as redlock does: 75 another owner has the lock, 69 too few servers: try again, 79 the lock is
+# lost.
 set -u
 
 redlock=${REDLOCK:-redlock}

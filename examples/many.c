@@ -17,7 +17,7 @@ struct account {
 	struct redlock_mutex *mutex;
 };
 
-/* Returns whether the lock will be heard of. */
+/* Returns whether the acquire has begun, so that a completion will come. */
 static int begin(struct redlock_blocking *client, struct account *account, int number,
 		 struct redlock_completions *completions)
 {

@@ -4,8 +4,9 @@
 //   c++ -std=c++11 nightly.cpp -o nightly $(pkg-config --cflags --libs redlock)
 //   REDLOCK_NODES=redis://a,redis://b,redis://c ./nightly [STEPS]
 //
-// One node, three or five: the list alone tells. Ends with 0 when the job is done, 75 if another
-// machine had it all the time, 69 if too few nodes can vote, 79 if the lock was lost on the way.
+// The same code works with one server, three or five. Ends with 0 when the job is done, 75 if
+// another machine had the lock all the time, 69 if too few servers can vote, 79 if the lock was
+// lost on the way.
 #include <cstdlib>
 #include <iostream>
 #include <redlock/redlock.hpp>

@@ -4,8 +4,9 @@
  *   ./oversell shop:6379 fill 1000
  *   ./oversell shop:6379 sell redis://a redis://b redis://c
  *
- * Start as many sellers as you like, on as many machines as you like. Without lock nodes, a seller
- * does not ask for the lock: two that read the same number sell the same item. demo.sh shows both.
+ * Start as many sellers as you like, on as many machines as you like. Without lock servers, a
+ * seller does not ask for the lock: two that read the same number sell the same item. demo.sh shows
+ * both.
  */
 #include <hiredis.h>
 #include <redlock/blocking.h>
@@ -76,7 +77,7 @@ static int sell(redisContext *shop, struct redlock_mutex *mutex)
 		}
 		left = sell_one(shop, mutex);
 		if (mutex) {
-			/* Whatever it says, the client repeats the release until all nodes know. */
+			/* Even after an error, the client repeats the release on all servers. */
 			redlock_mutex_unlock(mutex, NULL);
 		}
 		think(); /* The next customer takes a moment to come. */

@@ -1,10 +1,10 @@
-/* threads.c - the lock in a program with threads and without a loop: they take turns, with each
- * other and with other machines, at jobs that are stopped when the lock is lost.
+/* threads.c - the lock in a program with threads and without a loop: the threads take turns, with
+ * each other and with other machines, at jobs that are stopped when the lock is lost.
  *
  *   cc threads.c -o threads $(pkg-config --cflags --libs redlock) -pthread
  *   ./threads redis://a redis://b redis://c
  *
- * A job has so many steps of 20 ms as STEPS says, or 20. Ends with 0 when each of the threads has
+ * A job has as many steps of 20 ms as STEPS says, or 20. Ends with 0 when each of the threads has
  * done its job, or with 1. */
 #include <errno.h>
 #include <pthread.h>
@@ -92,7 +92,7 @@ static void *work(void *data)
 	} else if (!job(worker)) {
 		fprintf(stderr, "thread %u: stopped, the lock is lost\n", worker->number);
 	} else {
-		/* With too few nodes to release the lock, this thread held it all the same. */
+		/* Even if too few servers confirm the release, the job ran under the lock. */
 		status = redlock_mutex_unlock(worker->mutex, &error);
 		worker->done = status == 0 || status == REDLOCK_ENOQUORUM;
 		printf("thread %u: %s\n", worker->number, worker->done ? "done" : error.text);

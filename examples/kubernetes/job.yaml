@@ -1,5 +1,5 @@
-# A job that runs under a lock of the nodes in nodes.yaml: of all that are started under this name,
-# here or elsewhere, one runs at a time.
+# A job that runs under a lock of the servers in nodes.yaml: of all jobs that are started under this
+# name, here or elsewhere, one runs at a time.
 apiVersion: batch/v1
 kind: Job
 metadata:
@@ -8,7 +8,7 @@ spec:
   backoffLimit: 2
   template:
     metadata:
-      # The nodes' NetworkPolicy asks for it.
+      # The NetworkPolicy of the servers requires this label.
       labels: {redlock-client: "yes"}
     spec:
       restartPolicy: Never
@@ -22,7 +22,8 @@ spec:
           command: [redlock]
           args:
             - run
-            # Another owner has it for longer than this: exit code 75, and the job is tried again.
+            # If another owner has the lock for longer than this: exit code 75, and the job is tried
+            # again.
             - --wait
             - "600"
             - nightly
@@ -32,7 +33,7 @@ spec:
             - name: REDLOCK_PASSWORD
               valueFrom:
                 secretKeyRef: {name: redlock, key: password}
-            # All clients of these locks need the same list. In another namespace than the nodes'
+            # All clients of these locks need the same list. In another namespace than the servers'
             # the names are longer: redlock-0.redlock.NAMESPACE, and so on.
             - name: REDLOCK_NODES
               value: >-

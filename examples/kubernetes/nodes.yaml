@@ -4,22 +4,22 @@
 #   kubectl apply -f nodes.yaml
 #
 # The password goes into URLs: letters and digits need no percent-encoding there. job.yaml is a job
-# that runs under a lock of these nodes.
+# that runs under a lock of these servers.
 #
-# New nodes do not vote for the first 61 s after a client has found them: they could be old ones
+# New servers do not vote for the first 61 s after a client has found them: they could be old ones
 # that have lost their leases. Where that is too long, run "redlock admit" once, before the first
-# job, in a pod like that of job.yaml. Never make it part of what starts a node.
+# job, in a pod like that of job.yaml. Never make it part of what starts a server.
 #
 # What would give one lock two holders:
 #   - "kubectl delete pod --force" for a machine that does not answer. The old server may still run
 #     there, with some of the clients, and a new one beside it with the others. Switch the machine
 #     off first.
-#   - A node whose volume is a snapshot or a copy. It has forgotten leases, and votes as if it had
+#   - A server whose volume is a snapshot or a copy. It has forgotten leases, and votes as if it had
 #     not. An empty volume does no harm.
-#   - Another number of replicas while clients are at work. All of them need the same list of nodes.
+#   - Another number of replicas while clients are at work. All clients need the same list.
 
-# It gives each pod a name: redlock-0.redlock to redlock-4.redlock. Its own name stands for any of
-# them, and is no node.
+# This service gives each pod a name: redlock-0.redlock to redlock-4.redlock. The name of the
+# service itself leads to any pod, so do not list it as a server.
 apiVersion: v1
 kind: Service
 metadata:
@@ -27,7 +27,7 @@ metadata:
   labels: {app: redlock}
 spec:
   clusterIP: None
-  # Clients find out by themselves which nodes are well.
+  # Clients find out by themselves which servers can vote.
   publishNotReadyAddresses: true
   selector: {app: redlock}
   ports:
@@ -41,7 +41,7 @@ metadata:
 spec:
   serviceName: redlock
   replicas: 5
-  # They do not know each other, so none has to wait for the one before it.
+  # The servers do not know each other, so none has to wait for the one before it.
   podManagementPolicy: Parallel
   selector:
     matchLabels: {app: redlock}
@@ -59,7 +59,7 @@ spec:
         seccompProfile: {type: RuntimeDefault}
       affinity:
         podAntiAffinity:
-          # Two nodes on one machine fail together, and count twice. This needs five machines.
+          # Two servers on one machine fail together, and count twice. This needs five machines.
           requiredDuringSchedulingIgnoredDuringExecution:
             - topologyKey: kubernetes.io/hostname
               labelSelector:
@@ -79,7 +79,7 @@ spec:
           args:
             - --dir
             - /data
-            # Each change is on disk before its answer leaves, so a node that restarts votes at
+            # Each change is on disk before its answer leaves, so a server that restarts votes at
             # once.
             - --appendonly
             - "yes"
@@ -87,7 +87,7 @@ spec:
             - always
             - --save
             - ""
-            # A full node refuses new locks; any other policy would delete locks that are held.
+            # A full server refuses new locks; any other policy would delete locks that are held.
             - --maxmemory
             - 128mb
             - --maxmemory-policy
@@ -101,17 +101,17 @@ spec:
                 secretKeyRef: {name: redlock, key: password}
           ports:
             - {name: redis, containerPort: 6379}
-          # No livenessProbe: clients pass over a slow node, and to restart it makes nothing better.
+          # No livenessProbe: clients do without a slow server, and a restart would not help.
           readinessProbe:
             exec:
               command: [sh, -c, 'test "$(redis-cli ping)" = PONG']
-            # Ready has to mean that the node votes, since updates and "kubectl drain" then take the
-            # next one away. A node that comes back without its data does not vote until all leases
+            # Ready has to mean that the server votes, since updates and "kubectl drain" then stop
+            # the next one. A server that comes back without its data does not vote until all leases
             # that it may have forgotten are over: 61 s, for the longest TTL of 60 s (--max-ttl).
-            # With a shorter time here and no volumes, three of five would soon be silent, and no
-            # client would get a lock. minReadySeconds would have to be longer than that, too, but
-            # "kubectl drain" does not look at it. With the volumes below a node votes at once,
-            # unless it has lost its own.
+            # With a shorter time here and no volumes, three of five would soon be unable to vote,
+            # and no client would get a lock. minReadySeconds would have to be longer than that,
+            # too, but "kubectl drain" does not look at it. With the volumes below a server votes at
+            # once, unless it has lost its volume.
             initialDelaySeconds: 75
             periodSeconds: 10
             timeoutSeconds: 5
@@ -132,7 +132,7 @@ spec:
         resources:
           requests: {storage: 1Gi}
 ---
-# Machines are drained one after another: at most one node is away at a time.
+# Machines are drained one after another: at most one server is away at a time.
 apiVersion: policy/v1
 kind: PodDisruptionBudget
 metadata:
@@ -143,8 +143,8 @@ spec:
   selector:
     matchLabels: {app: redlock}
 ---
-# Only pods with this label reach the nodes, and the nodes reach nothing. It needs a network plugin
-# that carries out policies.
+# Only pods with this label reach the servers, and the servers reach nothing. This needs a network
+# plugin that carries out policies.
 apiVersion: networking.k8s.io/v1
 kind: NetworkPolicy
 metadata:

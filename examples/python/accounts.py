@@ -3,8 +3,8 @@
 
     REDLOCK_NODES=redis://a,redis://b,redis://c ./accounts.py NAME...
 
-Run as many of it at once as you like, on as many machines: each account is worked on by one of them
-at a time. Ends with 0 when no account is left, or with 1 if other workers still have some.
+Run as many workers as you like, on any number of machines: only one at a time works on an account.
+Ends with 0 when no account is left, or with 1 if other workers still have some.
 """
 
 import sys

@@ -3,8 +3,8 @@
 
     REDLOCK_NODES=redis://a,redis://b,redis://c ./nightly.py [STEPS]
 
-Ends with 0 when the job is done, 75 if another machine has it, 69 if too few nodes can vote, and 79
-if the lock was lost on the way.
+Ends with 0 when the job is done, 75 if another machine has the lock, 69 if too few servers can
+vote, and 79 if the lock was lost on the way.
 """
 
 import asyncio
@@ -15,7 +15,7 @@ import redlock.asyncio
 
 async def job(steps):
     for step in range(1, steps + 1):
-        await asyncio.sleep(0.1)  # Stands for work that others do meanwhile, such as a database.
+        await asyncio.sleep(0.1)  # Stands for awaited work, such as a database query.
         print("step", step, flush=True)
 
 
