@@ -16,6 +16,8 @@ from program import PATIENCE_S, read, redlock, start, until
 OPERATIONS = pathlib.Path(__file__).parents[2] / "docs/operations.md"
 TABLE = OPERATIONS.read_text(encoding="utf-8").partition("### Alarms")[2].partition("\n### ")[0]
 ALARMS = re.findall(r"^\| `(.*?)`.* \|", TABLE, re.MULTILINE)
+# The table is for three servers. The tests have five, and do what the page says for that case.
+ALARMS = [alarm.replace("<= 2", "<= 3") for alarm in ALARMS]
 # Each alarm is found by the start of its expression.
 CAN_VOTE, VOTERS, UNWRITTEN, NO_QUORUM, RUN_NO_QUORUM, LOSSES, RUN_LOST, TIMEOUTS, DEBTS, PAUSES = (
     next(alarm for alarm in ALARMS if alarm.startswith(start))
@@ -144,9 +146,11 @@ def full(servers):
     """Leave the servers without free memory."""
     for server in servers:
         server.ask("CONFIG", "SET", "maxmemory", 1)
-    yield
-    for server in servers:
-        server.ask("CONFIG", "SET", "maxmemory", 0)
+    try:
+        yield
+    finally:
+        for server in servers:
+            server.ask("CONFIG", "SET", "maxmemory", 0)
 
 
 def test_no_alarm_rings_while_all_is_well(client):
