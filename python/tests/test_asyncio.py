@@ -121,7 +121,7 @@ class Crowd(unittest.IsolatedAsyncioTestCase):
         async with self.nodes.lock("cancelled", wait=60) as lock:  # No other task has the lock.
             self.assertTrue(lock.held)
 
-    async def test_what_comes_too_late_for_a_cancelled_task_is_given_back(self):
+    async def test_what_comes_too_late_for_a_cancelled_task_is_released(self):
         for _ in range(20):
             task = asyncio.create_task(self.nodes.lock("late").__aenter__())
             await asyncio.sleep(0.001)

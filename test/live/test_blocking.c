@@ -354,7 +354,7 @@ RIG_TEST(a_mutex_may_be_freed_in_its_callback, rig_3)
 
 /* ---- Forked ---------------------------------------------------------------------------------- */
 
-RIG_TEST(a_child_holds_nothing_and_disturbs_nobody, rig_3)
+RIG_TEST(a_child_holds_nothing_and_disturbs_no_lock, rig_3)
 {
 	struct redlock_blocking *client = opened();
 	struct redlock_mutex *mutex = mutex_of(client), *dropped = mutex_of(client), *another;

@@ -182,7 +182,7 @@ static bool is_known(void *server)
 }
 
 /* One node after the other, and then all at once, as it is renewed all the time. */
-RIG_TEST(a_new_password_costs_nobody_the_lock, rig_user)
+RIG_TEST(a_new_password_costs_no_client_the_lock, rig_user)
 {
 	struct redlock_lock_options options;
 	struct redlock_lock *lock;

@@ -103,7 +103,7 @@ START_TEST(a_lock_moves_and_std_guards_take_it)
 }
 END_TEST
 
-START_TEST(what_a_lock_held_is_given_back_when_another_one_moves_in)
+START_TEST(what_a_lock_held_is_released_when_another_one_moves_in)
 {
 	redlock::client nodes = opened();
 	redlock::unique_lock lock(nodes, resource);
@@ -383,7 +383,7 @@ int main()
 	tcase_add_test(tcase, a_lock_is_held_from_its_making_to_its_end);
 	tcase_add_test(tcase, a_client_without_nodes_has_the_settings_of_the_machine);
 	tcase_add_test(tcase, a_lock_moves_and_std_guards_take_it);
-	tcase_add_test(tcase, what_a_lock_held_is_given_back_when_another_one_moves_in);
+	tcase_add_test(tcase, what_a_lock_held_is_released_when_another_one_moves_in);
 	tcase_add_test(tcase, a_lock_may_be_a_member_and_be_made_later);
 	tcase_add_test(tcase, threads_share_a_lock_as_they_would_a_mutex);
 	tcase_add_test(tcase, nodes_are_read_from_the_environment);

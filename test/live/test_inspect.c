@@ -36,7 +36,7 @@ RIG_TEST(a_look_at_the_nodes_tells_what_they_are, rig_3_alone)
 	}
 }
 
-RIG_TEST(a_look_at_a_lock_tells_who_has_it_where_and_for_how_long, rig_3_alone)
+RIG_TEST(a_look_at_a_lock_tells_which_client_has_it_where_and_for_how_long, rig_3_alone)
 {
 	struct redlock_lock *lock;
 

@@ -109,7 +109,7 @@ RIG_TESTS(those_in_the_queue_keep_their_places_through_trouble, rig_line, 0, COU
 static const char *const strange_tokens[] = {"somebody", "0f5a1e4ccd3011f0b5a70242ac110002",
 					     "8f14e45fceea167a5a36dedd4bea2543"};
 
-RIG_TESTS(a_stranger_who_deletes_his_key_is_noticed_by_the_first_in_the_queue, rig_5, 0,
+RIG_TESTS(a_stranger_that_deletes_its_key_is_noticed_by_the_first_in_the_queue, rig_5, 0,
 	  COUNT(strange_tokens))
 {
 	struct waiter waiter;

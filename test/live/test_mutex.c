@@ -1,7 +1,7 @@
 /* test_mutex.c - calls that wait, from one thread. */
 #include "blocking.h"
 
-RIG_TEST(a_lock_is_taken_extended_and_given_back, rig_3)
+RIG_TEST(a_lock_is_acquired_extended_and_released, rig_3)
 {
 	struct redlock_blocking *client = opened();
 	struct redlock_mutex *mutex = mutex_of(client);
@@ -72,7 +72,7 @@ RIG_TEST(numbers_can_be_asked_for, rig_3)
 	redlock_blocking_close(client);
 }
 
-RIG_TEST(who_is_refused_is_told_by_whom, rig_3)
+RIG_TEST(a_refused_lock_is_told_which_nodes_refused, rig_3)
 {
 	struct redlock_blocking *client = opened();
 	struct redlock_mutex *holder = mutex_of(client), *other = mutex_of(client);

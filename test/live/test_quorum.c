@@ -105,7 +105,7 @@ static void expect_no_key_is_left(enum proxy_way way, bool cut)
 	rig_expect_works();
 }
 
-RIG_TEST(a_grant_that_comes_too_late_is_given_back, rig_3_proxied)
+RIG_TEST(a_grant_that_comes_too_late_is_released, rig_3_proxied)
 {
 	expect_no_key_is_left(PROXY_TO_CLIENT, false);
 }

@@ -319,7 +319,7 @@ static int open_deaf_port(unsigned port, int *caller)
 	return listener;
 }
 
-RIG_TEST(an_address_that_nobody_answers_leaves_time_for_the_next_one, five_nodes)
+RIG_TEST(an_address_that_does_not_answer_leaves_time_for_the_next_one, five_nodes)
 {
 	int listeners[5], callers[5];
 	struct redlock_lock *lock;

@@ -249,7 +249,7 @@ static bool lacks(void *right)
 static const char *const to_wait[][2] = {
 	{"-subscribe", "+subscribe"}, {"resetchannels", "&redlock:wake:*"}, {"-zadd", "+zadd"}};
 
-RIG_TESTS(what_waiting_in_line_lacks_is_named, rig_paper, 0, COUNT(to_wait))
+RIG_TESTS(what_waiting_in_the_queue_lacks_is_named, rig_paper, 0, COUNT(to_wait))
 {
 	static struct waiter waiter;
 	char right[32];

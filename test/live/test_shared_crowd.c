@@ -142,7 +142,7 @@ static bool all_are_done(void *data)
 	return done == CLIENTS * KINDS;
 }
 
-START_TEST(no_writer_is_inside_with_anybody)
+START_TEST(no_writer_is_inside_with_another_client)
 {
 	for (size_t i = 0; i < CLIENTS; i++) {
 		clients[i] = rig_connected_client();
@@ -176,6 +176,6 @@ int main(void)
 	TCase *durable = rig_case(suite, "five nodes that keep their data", durable_5);
 
 	tcase_set_timeout(durable, DEADLINE_SECONDS);
-	tcase_add_test(durable, no_writer_is_inside_with_anybody);
+	tcase_add_test(durable, no_writer_is_inside_with_another_client);
 	return rig_run(suite);
 }

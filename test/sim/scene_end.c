@@ -116,7 +116,7 @@ TEST(what_is_asked_for_out_of_turn_is_refused_and_changes_nothing)
 
 /* ---- Free, and callbacks --------------------------------------------------------------------- */
 
-TEST(freeing_a_lock_gives_back_and_tells_only_what_is_pending)
+TEST(freeing_a_lock_releases_and_tells_only_what_is_pending)
 {
 	struct sim_lock *lock = alice_holds(3, scene_lock);
 
@@ -164,7 +164,7 @@ TEST(a_lock_may_be_freed_in_each_of_its_callbacks)
 }
 
 /* Both are due at once: the renewal that failed, and the loss. */
-TEST(who_frees_the_lock_when_told_that_a_renewal_failed_is_not_told_of_the_loss)
+TEST(a_program_that_frees_the_lock_when_told_that_a_renewal_failed_is_not_told_of_the_loss)
 {
 	enum rlk_event news = RLK_EXTENDED;
 	struct sim_lock *lock;

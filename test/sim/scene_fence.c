@@ -94,7 +94,7 @@ TEST(a_node_that_hangs_does_not_keep_a_client_from_learning_the_time)
 }
 
 /* A client that waits asks in each pause how long the other lease lasts. There is none. */
-TEST(who_waits_is_told_that_its_token_was_refused)
+TEST(a_client_that_waits_is_told_that_its_token_was_refused)
 {
 	struct sim_lock *lock;
 	unsigned i, refused = 0;
@@ -205,7 +205,7 @@ static void set_fences(uint64_t fence)
 }
 
 /* A node cannot count above that. A client that believed it would never get a token again. */
-TEST(a_fencing_token_beyond_all_counting_is_believed_of_nobody)
+TEST(a_fencing_token_beyond_all_counting_is_believed_of_no_node)
 {
 	struct sim_lock *lock;
 	uint64_t fence;
@@ -225,7 +225,7 @@ TEST(a_fencing_token_beyond_all_counting_is_believed_of_nobody)
 
 /* Bob has the owner token that Alice had before she died. That gives him her key, but not her
  * fencing token. */
-TEST(who_comes_back_under_an_own_token_gets_another_fencing_token)
+TEST(a_client_that_comes_back_under_an_own_token_gets_another_fencing_token)
 {
 	uint64_t fence;
 
@@ -286,7 +286,7 @@ static struct sim_lock *scene_outbid(uint64_t by_us)
 }
 
 /* So do nodes that have forgotten their tokens, a minute ahead at first. */
-TEST(a_node_that_granted_a_greater_token_to_nobody_keeps_others_out)
+TEST(a_node_that_granted_a_greater_token_to_no_client_keeps_others_out)
 {
 	static const uint64_t by_us[] = {10 * S, 59 * S};
 	struct sim_lock *lock;

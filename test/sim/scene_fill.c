@@ -74,7 +74,7 @@ TEST(what_is_released_while_it_is_being_filled_up_leaves_nothing)
 
 /* ---- After a handover ------------------------------------------------------------------------ */
 
-TEST(a_lease_that_is_handed_on_is_filled_up_whether_it_was_known_yet_that_it_is_lacking)
+TEST(a_lease_that_is_handed_over_is_filled_up_whether_it_was_known_yet_that_it_is_lacking)
 {
 	struct sim_lock *first, *second;
 	unsigned known;
@@ -102,7 +102,7 @@ static struct sim_lock *bob_is_called(scene_make *make)
 	return of_bob;
 }
 
-TEST(what_a_node_kept_for_who_was_called_lasts_as_long_as_the_lease)
+TEST(what_a_node_kept_for_a_notified_client_lasts_as_long_as_the_lease)
 {
 	struct sim_lock *lock = bob_is_called(scene_lock);
 
@@ -111,7 +111,7 @@ TEST(what_a_node_kept_for_who_was_called_lasts_as_long_as_the_lease)
 	ck_assert_uint_eq(scene_keys_of(lock), 5);
 }
 
-TEST(a_lease_of_who_was_called_is_filled_up_where_the_call_is_lost)
+TEST(a_lease_of_a_notified_client_is_filled_up_where_the_notification_is_lost)
 {
 	struct sim_lock *lock = bob_is_called(scene_lock);
 
@@ -159,7 +159,7 @@ TEST(a_renewal_that_fails_is_filled_up_too)
 
 /* ---- Not too often --------------------------------------------------------------------------- */
 
-TEST(who_refuses_again_and_again_is_left_alone)
+TEST(a_node_that_refuses_again_and_again_is_left_alone)
 {
 	scene(5);
 	won_by_three(scene_lock_ttl(alice, 60000), 60000);
@@ -168,7 +168,7 @@ TEST(who_refuses_again_and_again_is_left_alone)
 	ck_assert_uint_eq(scene_keys_of_other(), 2);
 }
 
-TEST(but_who_tells_for_how_long_is_asked_when_that_is_over)
+TEST(but_a_node_that_tells_for_how_long_is_asked_when_that_is_over)
 {
 	scene(5);
 	won_by_three(scene_fenced(alice), 5000);
@@ -210,7 +210,7 @@ TEST(a_node_that_answers_with_an_error_is_not_asked_again_and_again)
 }
 
 /* The old no would be taken for the answer to what sets the key now. */
-TEST(who_has_not_answered_a_renewal_yet_is_not_asked)
+TEST(a_node_that_has_not_answered_a_renewal_yet_is_not_asked)
 {
 	struct sim_lock *lock;
 

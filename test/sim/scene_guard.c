@@ -118,7 +118,7 @@ static void play_oblivion(const struct oblivion *row, scene_make *make)
 	}
 }
 
-TEST(when_a_majority_forgets_nobody_else_gets_in_before_the_lease_is_over)
+TEST(when_a_majority_forgets_no_other_client_gets_in_before_the_lease_is_over)
 {
 	unsigned i;
 

@@ -20,7 +20,7 @@ static void alice_has_two(scene_make *holder, scene_make *waiter)
 
 /* ---- As it is -------------------------------------------------------------------------------- */
 
-TEST(a_lease_is_handed_on_without_a_word_to_the_nodes)
+TEST(a_lease_is_handed_over_without_a_word_to_the_nodes)
 {
 	char token[RLK_TOKEN_LEN];
 	uint64_t until_us;
@@ -45,7 +45,7 @@ TEST(a_lease_is_handed_on_without_a_word_to_the_nodes)
 	ck_assert_uint_eq(scene_keys(), 0);
 }
 
-TEST(a_callers_own_token_is_not_handed_on)
+TEST(a_callers_own_token_is_not_handed_over)
 {
 	alice_has_two(scene_lock, scene_ours);
 	scene_let_go(first);

@@ -127,7 +127,7 @@ TEST(a_cancelled_renewal_leaves_the_lease_alone)
 
 /* An extend that creates missing keys does not know whether another client held the lock
  * meanwhile. */
-TEST(what_somebody_else_had_meanwhile_is_not_renewed)
+TEST(what_another_client_had_meanwhile_is_not_renewed)
 {
 	struct sim_lock *lock, *of_bob, *own;
 
@@ -329,7 +329,7 @@ TEST(one_holding_is_capped_renewals_included)
 	scene_holding(lock); /* A new holding. */
 }
 
-TEST(who_may_hold_for_less_time_than_the_votes_take_has_not_held)
+TEST(a_client_that_may_hold_for_less_time_than_the_votes_take_has_not_held)
 {
 	struct sim_lock *lock;
 

@@ -32,7 +32,7 @@ TEST(a_release_notifies_the_next_in_the_queue)
 	ck_assert_uint_eq(scene_keys(), 0);
 }
 
-TEST(who_has_a_fencing_token_is_called_too_and_gets_a_greater_one)
+TEST(a_client_that_has_a_fencing_token_is_notified_too_and_gets_a_greater_one)
 {
 	uint64_t fence;
 
@@ -64,7 +64,7 @@ TEST(a_handover_costs_the_same_however_many_wait)
 	}
 }
 
-TEST(those_in_line_are_served_in_the_order_of_asking)
+TEST(clients_in_the_queue_are_served_in_the_order_of_asking)
 {
 	struct sim_lock *locks[5] = {alice_holds(5, scene_lock)};
 	struct sim_client *client;
@@ -86,7 +86,7 @@ TEST(those_in_line_are_served_in_the_order_of_asking)
 	}
 }
 
-TEST(a_place_in_line_lasts_until_its_client_comes_back)
+TEST(a_place_in_the_queue_lasts_until_its_client_comes_back)
 {
 	struct rlk_lock_config brief = {.ttl_ms = 1000, .auto_renew = true};
 	struct sim_lock *locks[5];
@@ -108,7 +108,7 @@ TEST(a_place_in_line_lasts_until_its_client_comes_back)
 	ck_assert_uint_le(scene_until_had_us(locks[4]), 4 * MS);
 }
 
-TEST(who_is_in_line_comes_back_only_when_the_other_lease_must_be_over)
+TEST(a_client_that_is_in_the_queue_comes_back_only_when_the_other_lease_must_be_over)
 {
 	bob_is_next(scene_renewed);
 	sim_run(100 * S);
@@ -137,7 +137,7 @@ TEST(a_client_that_has_had_its_turn_stands_behind_the_others)
 }
 
 /* No client asks a node while the key is held: the answers are old by the end of the wait. */
-TEST(a_wait_in_line_that_ends_in_an_outage_says_so)
+TEST(a_wait_in_the_queue_that_ends_in_an_outage_says_so)
 {
 	alice_holds(3, scene_lock);
 	second = scene_lock(bob);

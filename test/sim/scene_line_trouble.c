@@ -15,7 +15,7 @@ static void bob_is_next(unsigned nodes)
 /* ---- Clients --------------------------------------------------------------------------------- */
 
 /* Though a node where another client has the key is joined again and again. */
-TEST(who_dies_while_holding_is_succeeded_when_its_keys_have_died)
+TEST(a_client_that_dies_while_holding_is_succeeded_when_its_keys_have_died)
 {
 	uint64_t until_us;
 	unsigned joined_again;
@@ -37,7 +37,7 @@ TEST(who_dies_while_holding_is_succeeded_when_its_keys_have_died)
 	}
 }
 
-TEST(who_dies_in_line_is_passed_over)
+TEST(a_client_that_dies_in_the_queue_is_passed_over)
 {
 	struct sim_lock *third;
 
@@ -49,7 +49,7 @@ TEST(who_dies_in_line_is_passed_over)
 	ck_assert_uint_le(scene_until_had_us(third), 4 * MS);
 }
 
-TEST(who_stands_still_in_line_holds_up_the_others_for_a_moment)
+TEST(a_client_that_stands_still_in_the_queue_holds_up_the_others_for_a_moment)
 {
 	struct sim_lock *third;
 
@@ -136,7 +136,7 @@ TEST(a_call_that_comes_before_the_answers_is_looked_after)
 
 /* ---- Connections that break, or are busy ----------------------------------------------------- */
 
-TEST(who_is_connected_anew_joins_the_line_anew)
+TEST(a_client_that_is_connected_anew_joins_the_queue_anew)
 {
 	unsigned i;
 
@@ -222,7 +222,7 @@ TEST(where_no_client_may_listen_or_queue_all_wait_in_pauses)
 
 /* Node 2 has the key of a dead client for an hour, and node 0 is down. Then node 0 is back, and
  * says nothing, since no client may listen or queue there. */
-TEST(who_waits_is_served_by_a_majority_in_which_one_node_has_no_queue)
+TEST(a_client_that_waits_is_served_by_a_majority_in_which_one_node_has_no_queue)
 {
 	unsigned may_listen;
 
@@ -243,7 +243,7 @@ TEST(who_waits_is_served_by_a_majority_in_which_one_node_has_no_queue)
 
 /* A dead client has left a key on node 2 for an hour, and keys on the others for five seconds. When
  * Alice joins the queues, node 0 is in its restart guard, or hangs. */
-TEST(who_waits_looks_again_when_a_node_that_has_not_answered_may_be_free)
+TEST(a_client_that_waits_looks_again_when_a_node_that_has_not_answered_may_be_free)
 {
 	unsigned hangs;
 
@@ -266,7 +266,7 @@ TEST(who_waits_looks_again_when_a_node_that_has_not_answered_may_be_free)
 
 /* Node 2 has no queue. Node 0 answers too late each time: it is left, and joined again, for ever.
  */
-TEST(who_leaves_the_queues_of_the_nodes_asks_for_votes_before_it_joins_them_again)
+TEST(a_client_that_leaves_the_queues_of_the_nodes_asks_for_votes_before_it_joins_them_again)
 {
 	scene_new(3);
 	sim->servers[2].no_line = true;

@@ -54,7 +54,7 @@ TEST(when_the_first_loses_its_lease_the_next_one_tries)
 	ck_assert_uint_eq(second->core->attempts, 1);
 }
 
-TEST(who_tries_once_stands_in_no_line)
+TEST(a_client_that_tries_once_joins_no_queue)
 {
 	struct sim_lock *first = alice_holds(5, scene_lock), *second = scene_lock(alice);
 
@@ -66,7 +66,7 @@ TEST(who_tries_once_stands_in_no_line)
 
 /* ---- Outages that the first lock of the queue meets ------------------------------------------ */
 
-TEST(who_waited_behind_one_that_met_no_quorum_is_told_so)
+TEST(a_lock_that_waited_behind_one_that_met_no_quorum_is_told_so)
 {
 	struct sim_lock *locks[3];
 	unsigned i;
@@ -230,7 +230,7 @@ static void scene_of_crowd(unsigned waiting)
 	}
 }
 
-TEST(those_who_wait_ask_one_after_the_other)
+TEST(waiting_clients_ask_one_after_the_other)
 {
 	unsigned i;
 
@@ -247,7 +247,7 @@ TEST(those_who_wait_ask_one_after_the_other)
 	}
 }
 
-TEST(who_does_not_wait_is_behind_nobody)
+TEST(a_lock_that_does_not_wait_is_behind_no_other)
 {
 	scene_of_crowd(0);
 	scene_holding(crowd[4]);
@@ -262,7 +262,7 @@ TEST(who_does_not_wait_is_behind_nobody)
 	ck_assert(sim_held(crowd[0]) && sim_held(crowd[1]) && sim_held(crowd[2]));
 }
 
-TEST(who_stands_behind_may_leave_and_is_told_on_time)
+TEST(a_lock_that_waits_behind_may_leave_and_is_told_on_time)
 {
 	unsigned i;
 
@@ -287,7 +287,7 @@ TEST(who_stands_behind_may_leave_and_is_told_on_time)
 }
 
 /* They come when the leases must be over, all at the same time. */
-TEST(those_in_line_come_back_one_after_the_other)
+TEST(clients_in_the_queue_come_back_one_after_the_other)
 {
 	unsigned i;
 
@@ -312,7 +312,7 @@ TEST(those_in_line_come_back_one_after_the_other)
 }
 
 /* Locks that try once ask at once, however many they are. */
-TEST(what_a_crowd_needed_is_given_back)
+TEST(what_a_crowd_needed_is_freed)
 {
 	const struct rlk_pool *spares;
 	unsigned i;

@@ -39,7 +39,7 @@ static unsigned keys_of(const char *resource)
 	return n;
 }
 
-TEST(several_are_had_at_once_and_given_back_at_once)
+TEST(several_are_had_at_once_and_released_at_once)
 {
 	struct sim_lock *lock = alice_has_cash_and_savings();
 
@@ -70,7 +70,7 @@ TEST(where_one_is_held_none_is_set)
 	scene_holding(lock_on(bob, CASH));
 }
 
-TEST(who_has_several_excludes_whoever_wants_one_of_them)
+TEST(a_client_that_has_several_excludes_a_client_that_wants_one_of_them)
 {
 	alice_has_cash_and_savings();
 	ck_assert_int_eq(sim_acquired(lock_on(bob, CASH), 0), REDLOCK_EHELD);
@@ -105,7 +105,7 @@ TEST(a_renewal_gives_a_lost_key_back_and_shortens_none)
 	ck_assert_uint_ge(sim_server_left_ms(&sim->servers[0], sim_key(0, SAVINGS)), 9980);
 }
 
-TEST(a_node_where_another_has_one_of_them_does_not_vote_and_the_others_are_given_back)
+TEST(a_node_where_another_has_one_of_them_does_not_vote_and_the_others_are_released)
 {
 	struct sim_lock *lock = alice_has_cash_and_savings();
 
@@ -135,7 +135,7 @@ TEST(a_release_says_that_one_of_them_was_not_ours_any_more)
 	ck_assert_uint_eq(keys_of(CASH) + keys_of(SAVINGS), 0);
 }
 
-TEST(who_waits_for_one_of_them_is_called_when_all_are_given_back)
+TEST(a_client_that_waits_for_one_of_them_is_notified_when_all_are_released)
 {
 	struct sim_lock *holder, *waiter;
 
@@ -148,7 +148,7 @@ TEST(who_waits_for_one_of_them_is_called_when_all_are_given_back)
 	ck_assert_int_eq(holder->status[RLK_RELEASED], REDLOCK_OK);
 }
 
-TEST(who_waits_for_several_waits_in_pauses)
+TEST(a_client_that_waits_for_several_waits_in_pauses)
 {
 	struct sim_lock *holder, *waiter;
 

@@ -146,7 +146,7 @@ TEST(a_writer_waits_for_the_last_reader_and_is_called_then)
 	ck_assert_uint_eq(scene_tickets(), 0);
 }
 
-TEST(a_new_reader_stands_back_for_a_writer_in_line)
+TEST(a_new_reader_stands_back_for_a_writer_in_the_queue)
 {
 	struct sim_lock *first = alice_holds(5, reader), *writer = scene_in_line(scene_lock(bob));
 	struct sim_lock *late = reader(alice);
@@ -164,7 +164,7 @@ TEST(a_new_reader_stands_back_for_a_writer_in_line)
 	scene_until_had_us(late);
 }
 
-TEST(a_dead_writer_in_line_keeps_no_reader_out)
+TEST(a_dead_writer_in_the_queue_keeps_no_reader_out)
 {
 	alice_holds(5, reader);
 	scene_in_line(scene_lock(bob));
@@ -176,7 +176,7 @@ TEST(a_dead_writer_in_line_keeps_no_reader_out)
 
 /* The writer's client is subscribed, since it waits for another lock; and no node has heard that it
  * left this queue. */
-TEST(nor_does_a_writer_who_has_left_unheard)
+TEST(nor_does_a_writer_that_has_left_unheard)
 {
 	struct sim_key *keys[3], lines[3];
 	struct sim_client *carol;

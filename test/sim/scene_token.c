@@ -248,7 +248,7 @@ TEST(what_has_not_left_when_a_lease_under_an_own_token_ends_never_does)
 
 /* By freeing the lock; and by a release, when the first connection has been waited for for too
  * long. */
-TEST(a_lease_that_is_gone_on_with_is_given_back_where_its_renewal_has_not_left)
+TEST(a_lease_that_is_gone_on_with_is_released_where_its_renewal_has_not_left)
 {
 	struct sim_lock *lock;
 	unsigned released;

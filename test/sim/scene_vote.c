@@ -223,7 +223,7 @@ TEST(an_attempt_whose_time_is_up_tells_a_holder_from_an_outage)
 }
 
 /* Each of three reaches another node first. Counting at each node for itself would let all in. */
-TEST(a_split_vote_has_one_winner_and_everybody_gets_it_in_the_end)
+TEST(a_split_vote_has_one_winner_and_every_client_gets_it_in_the_end)
 {
 	struct sim_lock *locks[3];
 	struct sim_client *client;

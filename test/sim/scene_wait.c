@@ -136,7 +136,7 @@ TEST(a_lease_is_no_longer_for_many_attempts)
 	}
 }
 
-TEST(who_tries_again_asks_one_node_first)
+TEST(a_client_that_tries_again_asks_one_node_first)
 {
 	struct sim_lock *of_bob, *lock = alice_polls(&of_bob);
 	unsigned asked;
@@ -150,7 +150,7 @@ TEST(who_tries_again_asks_one_node_first)
 	ck_assert_uint_eq(scene_keys_after(5 * MS), 5);
 }
 
-TEST(one_node_that_refuses_for_long_keeps_nobody_out)
+TEST(one_node_that_refuses_for_long_keeps_no_client_out)
 {
 	struct sim_lock *of_bob, *lock = alice_polls(&of_bob);
 
@@ -197,7 +197,7 @@ TEST(an_attempt_is_not_kept_out_by_the_key_of_the_one_before)
 /* ---- Split votes ----------------------------------------------------------------------------- */
 
 /* Two keys are of the dead; alice has got one vote, bob two. */
-TEST(who_has_most_of_a_split_vote_comes_back_at_once)
+TEST(a_client_that_has_most_of_a_split_vote_comes_back_at_once)
 {
 	struct sim_lock *of_alice, *of_bob;
 	unsigned i;
@@ -221,7 +221,7 @@ TEST(who_has_most_of_a_split_vote_comes_back_at_once)
 }
 
 /* The owner of the other votes keeps them for long: the client must not ask without pauses. */
-TEST(who_has_most_of_a_split_vote_asks_no_more_than_twice_without_a_pause)
+TEST(a_client_that_has_most_of_a_split_vote_asks_no_more_than_twice_without_a_pause)
 {
 	struct sim_lock *lock;
 

@@ -133,7 +133,7 @@ def test_a_lock_is_found_among_many_harmless_keys(three):
 
 # A search for locks that is not allowed must not count as a search that found none.
 @pytest.mark.parametrize("right", ["scan", "strlen"])
-def test_a_user_who_may_not_look_for_locks_admits_no_node(three, right, monkeypatch):
+def test_a_user_that_may_not_look_for_locks_admits_no_node(three, right, monkeypatch):
     three[0].ask("SET", "jobs", OWNER, "PX", 60000)
     three[0].ask("ACL", "SETUSER", "few", "on", ">pw", "~*", "&*", "+@all", f"-{right}")
     monkeypatch.setenv("REDLOCK_NODES", f"redis://few:pw@{three[0].address}")

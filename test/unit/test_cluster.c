@@ -90,7 +90,7 @@ TEST(without_memory_for_a_larger_table_names_are_found_all_the_same)
 	intern_all(NAMES / 2);
 }
 
-TEST(a_trace_is_cut_to_its_length_and_nobody_has_to_listen)
+TEST(a_trace_is_cut_to_its_length_and_is_optional)
 {
 	char text[400];
 

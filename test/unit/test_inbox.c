@@ -80,7 +80,7 @@ TEST(replies_go_to_the_questions_in_their_order)
 	expect("", "");
 }
 
-TEST(room_for_many_is_given_back_when_none_is_due)
+TEST(room_for_many_is_freed_when_none_is_due)
 {
 	for (int i = 0; i < 5000; i++) {
 		queue("a");
@@ -156,7 +156,7 @@ TEST(a_reply_that_comes_in_pieces_waits_for_its_end)
 	expect("", "");
 }
 
-TEST(an_error_that_nobody_asked_for_is_told_in_its_words)
+TEST(an_error_without_a_request_is_told_in_its_words)
 {
 	queue("a");
 	read_in("-ERR max number of clients reached\r\n");
