@@ -59,8 +59,9 @@ static void describe(const struct outcome *outcome, const char *done, char *text
 	}
 }
 
-/* Say how it went; returns the exit code. */
-static int report(const struct args *args, const struct outcome *outcome, const char *done)
+/* Say how it went; returns the exit code. Scripts may compare @done_json, so it never changes. */
+static int report(const struct args *args, const struct outcome *outcome, const char *done,
+		  const char *done_json)
 {
 	char message[512];
 	const char *name = args->operands[0];
@@ -82,7 +83,7 @@ static int report(const struct args *args, const struct outcome *outcome, const 
 	json_string(&json, "event", args->verb->name);
 	json_string(&json, "name", name);
 	json_uint(&json, "validity_ms", outcome->validity_ms);
-	outcome_json(&json, outcome, code, message);
+	outcome_json(&json, outcome, code, code == 0 ? done_json : message);
 	return json_end(&json) || code != 0 ? code : CODE_OUTPUT;
 }
 
@@ -132,7 +133,7 @@ int verb_extend(struct args *args)
 		return code;
 	}
 	finish(&session, &outcome, redlock_extend(lock, outcome_on_done, &outcome));
-	session_keep(report(args, &outcome, "extended"));
+	session_keep(report(args, &outcome, "extended", "extended"));
 }
 
 int verb_unlock(struct args *args)
@@ -147,5 +148,5 @@ int verb_unlock(struct args *args)
 	finish(&session, &outcome, redlock_release(lock, outcome_on_done, &outcome));
 	redlock_lock_free(lock);
 	session_close(&session);
-	return report(args, &outcome, "released");
+	return report(args, &outcome, "released", "given back");
 }

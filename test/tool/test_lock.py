@@ -162,3 +162,7 @@ def test_a_token_that_cannot_be_printed_is_released(nodes, target):
     assert until(lambda: read("code")) == "74\n"
     assert "cannot print the token" in result.err
     assert count(nodes, "unheard") == 0
+
+
+def test_the_json_of_unlock_has_the_words_that_scripts_know(nodes):
+    assert json.loads(redlock("unlock --json job", take("job")).out)["message"] == "given back"
