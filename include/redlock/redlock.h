@@ -185,7 +185,7 @@ extern "C" {
 	X(ENOQUORUM, -5, "too few nodes can vote")                                                 \
 	X(ETIMEDOUT, -6, "still held by another owner when the wait was over")                     \
 	X(EEXPIRED, -7, "the lease ran out")                                                       \
-	X(ELOST, -8, "the lease is no longer ours on a quorum of nodes")                           \
+	X(ELOST, -8, "a majority of the nodes no longer has this lease")                           \
 	X(ECANCELED, -9, "cancelled")                                                              \
 	X(ECLOSED, -10, "the client is closed")                                                    \
 	X(EUNSUPPORTED, -11, "not supported by this build or by the servers")                      \

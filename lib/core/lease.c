@@ -1,6 +1,6 @@
 /* lease.c - a lease that is held: renew it, notice its end, release it.
  *
- * A renewal lengthens keys that are ours on a quorum. It has a start of its own, and counts only if
+ * A renewal lengthens this lease's keys on a quorum. It has a start of its own, and counts only if
  * it is decided inside the old validity. A renewal that fails changes nothing: the lease stands
  * until its old end, and no key is deleted. A renewal never creates a lease anew: a node that lost
  * the key may be given it again (repair) only while the lease is valid, so that the nodes that

@@ -28,7 +28,7 @@ func New(v0 Xhost, v1 Xwasi_snapshot_preview1) *Module {
 	table_init(m.t0, m.elements[0], i32(1), 0, len(m.elements[0]))
 	m.elements[0] = nil
 	memory_init(m.memory, data0, uint32(i32(1024)), 0, len(data0))
-	m.g0 = i32(315104)
+	m.g0 = i32(315216)
 	m.g1 = i32(0)
 	if i, ok := any(v0).(interface {
 		Init(any)
@@ -248,7 +248,7 @@ func (m *Module) fn39(v0 int32) int32 {
 		}
 		v2 = i32(0)
 		{
-			t9 := int32(load32(mem, uint64(uint32(i32(0)))+48832))
+			t9 := int32(load32(mem, uint64(uint32(i32(0)))+48944))
 			t10 := m.t0[uint(t9)].(func(int32) int32)(i32(24))
 			mem = m.memory
 			v4 = t10
@@ -258,9 +258,9 @@ func (m *Module) fn39(v0 int32) int32 {
 			store64(mem, uint64(uint32(v4))+8, uint64(i64(0)))
 			store32(mem, uint32(v4), uint32(i32(0)))
 			store64(mem, uint64(uint32(v4))+16, uint64(i64(0)))
-			store32(mem, uint64(uint32(v4))+4, uint32(i32(48852)))
+			store32(mem, uint64(uint32(v4))+4, uint32(i32(48964)))
 			{
-				t11 := int32(load32(mem, uint64(uint32(i32(0)))+48832))
+				t11 := int32(load32(mem, uint64(uint32(i32(0)))+48944))
 				t12 := m.t0[uint(t11)].(func(int32) int32)(i32(24))
 				mem = m.memory
 				v5 = t12
@@ -270,8 +270,8 @@ func (m *Module) fn39(v0 int32) int32 {
 				store64(mem, uint64(uint32(v5))+8, uint64(i64(0)))
 				store32(mem, uint32(v5), uint32(i32(0)))
 				store64(mem, uint64(uint32(v5))+16, uint64(i64(0)))
-				store32(mem, uint64(uint32(v5))+4, uint32(i32(48852)))
-				t13 := int32(load32(mem, uint64(uint32(i32(48832)))+8))
+				store32(mem, uint64(uint32(v5))+4, uint32(i32(48964)))
+				t13 := int32(load32(mem, uint64(uint32(i32(48944)))+8))
 				t14 := m.t0[uint(t13)].(func(int32, int32) int32)(v3, i32(300))
 				mem = m.memory
 				v0 = t14
@@ -370,7 +370,7 @@ func (m *Module) fn40(v0 int32) {
 					mem = m.memory
 				}
 			l3:
-				t13 := int32(load32(mem, uint64(uint32(i32(48832)))+16))
+				t13 := int32(load32(mem, uint64(uint32(i32(48944)))+16))
 				m.t0[uint(t13)].(func(int32))(v4)
 				mem = m.memory
 				t14 := int32(load32(mem, uint64(uint32(v0))+16))
@@ -393,13 +393,13 @@ func (m *Module) fn40(v0 int32) {
 	}
 l0:
 	t17 := int32(load32(mem, uint32(v0)))
-	t18 := int32(load32(mem, uint64(uint32(i32(48832)))+16))
+	t18 := int32(load32(mem, uint64(uint32(i32(48944)))+16))
 	m.t0[uint(t18)].(func(int32))(t17)
 	mem = m.memory
 	store32(mem, uint64(uint32(v0))+16, uint32(i32(0)))
 	store64(mem, uint64(uint32(v0))+8, uint64(i64(0)))
 	store32(mem, uint32(v0), uint32(i32(0)))
-	t19 := int32(load32(mem, uint64(uint32(i32(48832)))+16))
+	t19 := int32(load32(mem, uint64(uint32(i32(48944)))+16))
 	m.t0[uint(t19)].(func(int32))(v0)
 }
 func (m *Module) fn41(v0, v1 int32) int32 {
@@ -587,7 +587,7 @@ func (m *Module) fn46(v0 int32) {
 			v2 = t3
 			t4 := int32(load32(mem, uint64(uint32(v1))+4))
 			v3 = t4
-			t5 := int32(load32(mem, uint64(uint32(i32(48832)))+16))
+			t5 := int32(load32(mem, uint64(uint32(i32(48944)))+16))
 			m.t0[uint(t5)].(func(int32))(v1)
 			mem = m.memory
 			{
@@ -632,7 +632,7 @@ l0:
 			v2 = t12
 			t13 := int32(load32(mem, uint64(uint32(v1))+4))
 			v3 = t13
-			t14 := int32(load32(mem, uint64(uint32(i32(48832)))+16))
+			t14 := int32(load32(mem, uint64(uint32(i32(48944)))+16))
 			m.t0[uint(t14)].(func(int32))(v1)
 			mem = m.memory
 			{
@@ -905,17 +905,17 @@ func (m *Module) fn47(v0 int32) {
 									v7 = t27 + v10
 									t29 := v7
 									v9 = v9 - v10
-									t30 := m.fn895(t29, i32(29019), v9)
+									t30 := m.fn895(t29, i32(29075), v9)
 									mem = m.memory
 									if t30 == 0 {
 										goto l13
 									}
-									t31 := m.fn895(v7, i32(28458), v9)
+									t31 := m.fn895(v7, i32(28511), v9)
 									mem = m.memory
 									if t31 == 0 {
 										goto l13
 									}
-									t32 := m.fn895(v7, i32(29017), v9)
+									t32 := m.fn895(v7, i32(29073), v9)
 									mem = m.memory
 									if t32 == 0 {
 										goto l13
@@ -970,7 +970,7 @@ func (m *Module) fn47(v0 int32) {
 										v11 = t44
 										t45 := int32(load32(mem, uint64(uint32(v7))+4))
 										v8 = t45
-										t46 := int32(load32(mem, uint64(uint32(i32(48832)))+16))
+										t46 := int32(load32(mem, uint64(uint32(i32(48944)))+16))
 										m.t0[uint(t46)].(func(int32))(v7)
 										mem = m.memory
 										goto l19
@@ -983,7 +983,7 @@ func (m *Module) fn47(v0 int32) {
 										store32(mem, uint64(uint32(v0))+4, uint32(i32(2)))
 										t47 := int32(load32(mem, uint64(uint32(v6))+28))
 										store32(mem, uint32(v1), uint32(t47))
-										_ = m.fn851(v2, i32(128), i32(20497), v1)
+										_ = m.fn851(v2, i32(128), i32(20405), v1)
 										mem = m.memory
 										t49 := int32(load32(mem, uint64(uint32(v1))+4))
 										t50 := int32(load32(mem, uint64(uint32(v0))+148))
@@ -1016,10 +1016,10 @@ func (m *Module) fn47(v0 int32) {
 													store32(mem, uint64(uint32(v0))+264, uint32(i32(0)))
 												}
 											l23:
-												t58 := int32(load32(mem, uint64(uint32(i32(48832)))+16))
+												t58 := int32(load32(mem, uint64(uint32(i32(48944)))+16))
 												m.t0[uint(t58)].(func(int32))(v6)
 												mem = m.memory
-												m.fn764(i32(31318), i32(30421), i32(436), i32(17293))
+												m.fn764(i32(31374), i32(30477), i32(436), i32(17301))
 												mem = m.memory
 												panic("unreachable")
 											}
@@ -1053,7 +1053,7 @@ func (m *Module) fn47(v0 int32) {
 												t63 := int32(load32(mem, uint64(uint32(v0))+140))
 												v7 = t63
 												if v7&i32(32) == 0 {
-													m.fn764(i32(33277), i32(30421), i32(629), i32(18417))
+													m.fn764(i32(33333), i32(30477), i32(629), i32(18396))
 													mem = m.memory
 													panic("unreachable")
 												}
@@ -1076,7 +1076,7 @@ func (m *Module) fn47(v0 int32) {
 													v8 = t66
 													t67 := int32(load32(mem, uint32(v8)))
 													if t67 != i32(1) {
-														m.fn764(i32(32978), i32(30421), i32(484), i32(24673))
+														m.fn764(i32(33034), i32(30477), i32(484), i32(24615))
 														mem = m.memory
 														panic("unreachable")
 													}
@@ -1191,7 +1191,7 @@ func (m *Module) fn47(v0 int32) {
 												v11 = t99
 												t100 := int32(load32(mem, uint64(uint32(v6))+4))
 												v8 = t100
-												t101 := int32(load32(mem, uint64(uint32(i32(48832)))+16))
+												t101 := int32(load32(mem, uint64(uint32(i32(48944)))+16))
 												m.t0[uint(t101)].(func(int32))(v6)
 												mem = m.memory
 												goto l19
@@ -1226,10 +1226,10 @@ func (m *Module) fn47(v0 int32) {
 									{
 										{
 											v12 = v12 + v13
-											t107 := m.fn885(v12, i32(29019))
+											t107 := m.fn885(v12, i32(29075))
 											mem = m.memory
 											if t107 != 0 {
-												t109 := m.fn885(v12, i32(29017))
+												t109 := m.fn885(v12, i32(29073))
 												mem = m.memory
 												if t109 != 0 {
 													goto l43
@@ -1329,7 +1329,7 @@ func (m *Module) fn47(v0 int32) {
 															mem = m.memory
 														}
 													l52:
-														t134 := int32(load32(mem, uint64(uint32(i32(48832)))+16))
+														t134 := int32(load32(mem, uint64(uint32(i32(48944)))+16))
 														m.t0[uint(t134)].(func(int32))(v7)
 														mem = m.memory
 														v12 = v10 + i32(16)
@@ -1346,7 +1346,7 @@ func (m *Module) fn47(v0 int32) {
 												}
 											}
 											if v7 == 0 {
-												m.fn764(i32(32532), i32(30421), i32(506), i32(24673))
+												m.fn764(i32(32588), i32(30477), i32(506), i32(24615))
 												mem = m.memory
 												panic("unreachable")
 											}
@@ -1365,7 +1365,7 @@ func (m *Module) fn47(v0 int32) {
 										v6 = t138
 										t139 := int32(load32(mem, uint32(v6)))
 										if t139 != i32(3) {
-											m.fn764(i32(31379), i32(30421), i32(517), i32(24673))
+											m.fn764(i32(31435), i32(30477), i32(517), i32(24615))
 											mem = m.memory
 											panic("unreachable")
 										}
@@ -1414,10 +1414,10 @@ func (m *Module) fn47(v0 int32) {
 											store64(mem, uint32(v10), uint64(t151))
 											t152 := int64(load64(mem, uint32(v6)))
 											store64(mem, uint64(uint32(v1))+8, uint64(t152))
-											t153 := int32(load32(mem, uint64(uint32(i32(48832)))+16))
+											t153 := int32(load32(mem, uint64(uint32(i32(48944)))+16))
 											m.t0[uint(t153)].(func(int32))(v6)
 											mem = m.memory
-											t154 := int32(load32(mem, uint64(uint32(i32(0)))+48832))
+											t154 := int32(load32(mem, uint64(uint32(i32(0)))+48944))
 											t155 := m.t0[uint(t154)].(func(int32) int32)(i32(20))
 											mem = m.memory
 											v6 = t155
@@ -1503,7 +1503,7 @@ func (m *Module) fn47(v0 int32) {
 							if v6&i32(64) == 0 {
 								goto l16
 							}
-							t175 := int32(load32(mem, uint64(uint32(i32(0)))+48832))
+							t175 := int32(load32(mem, uint64(uint32(i32(0)))+48944))
 							t176 := m.t0[uint(t175)].(func(int32) int32)(i32(20))
 							mem = m.memory
 							v6 = t176
@@ -1645,10 +1645,10 @@ func (m *Module) fn47(v0 int32) {
 					store32(mem, uint64(uint32(v0))+264, uint32(i32(0)))
 				}
 			l68:
-				t186 := int32(load32(mem, uint64(uint32(i32(48832)))+16))
+				t186 := int32(load32(mem, uint64(uint32(i32(48944)))+16))
 				m.t0[uint(t186)].(func(int32))(v6)
 				mem = m.memory
-				m.fn764(i32(31318), i32(30421), i32(436), i32(17293))
+				m.fn764(i32(31374), i32(30477), i32(436), i32(17301))
 				mem = m.memory
 				panic("unreachable")
 			}
@@ -1729,10 +1729,10 @@ func (m *Module) fn48(v0 int32) {
 						store32(mem, uint64(uint32(v0))+264, uint32(i32(0)))
 					}
 				l5:
-					t8 := int32(load32(mem, uint64(uint32(i32(48832)))+16))
+					t8 := int32(load32(mem, uint64(uint32(i32(48944)))+16))
 					m.t0[uint(t8)].(func(int32))(v2)
 					mem = m.memory
-					m.fn764(i32(31318), i32(30421), i32(436), i32(17293))
+					m.fn764(i32(31374), i32(30477), i32(436), i32(17301))
 					mem = m.memory
 					panic("unreachable")
 				}
@@ -1840,7 +1840,7 @@ func (m *Module) fn49(v0 int32) {
 		t0 := int32(load32(mem, uint64(uint32(v0))+140))
 		v1 = t0
 		if v1&i32(16) != 0 {
-			m.fn764(i32(0x9955), i32(30421), i32(727), i32(29963))
+			m.fn764(i32(39357), i32(30477), i32(727), i32(30019))
 			panic("unreachable")
 		}
 		{
@@ -2075,10 +2075,10 @@ l1:
 				store32(mem, uint64(uint32(v0))+264, uint32(i32(0)))
 			}
 		l6:
-			t10 := int32(load32(mem, uint64(uint32(i32(48832)))+16))
+			t10 := int32(load32(mem, uint64(uint32(i32(48944)))+16))
 			m.t0[uint(t10)].(func(int32))(v1)
 			mem = m.memory
-			m.fn764(i32(31318), i32(30421), i32(436), i32(17293))
+			m.fn764(i32(31374), i32(30477), i32(436), i32(17301))
 			mem = m.memory
 			panic("unreachable")
 		}
@@ -2158,10 +2158,10 @@ func (m *Module) fn52(v0 int32) {
 						store32(mem, uint64(uint32(v0))+264, uint32(i32(0)))
 					}
 				l5:
-					t8 := int32(load32(mem, uint64(uint32(i32(48832)))+16))
+					t8 := int32(load32(mem, uint64(uint32(i32(48944)))+16))
 					m.t0[uint(t8)].(func(int32))(v2)
 					mem = m.memory
-					m.fn764(i32(31318), i32(30421), i32(436), i32(17293))
+					m.fn764(i32(31374), i32(30477), i32(436), i32(17301))
 					mem = m.memory
 					panic("unreachable")
 				}
@@ -2348,7 +2348,7 @@ func (m *Module) fn53(v0 int32) {
 		t0 := int32(load32(mem, uint64(uint32(v0))+140))
 		v1 = t0
 		if v1&i32(16) != 0 {
-			m.fn764(i32(0x9955), i32(30421), i32(762), i32(25703))
+			m.fn764(i32(39357), i32(30477), i32(762), i32(25730))
 			panic("unreachable")
 		}
 		{
@@ -2451,7 +2451,7 @@ func (m *Module) fn55(v0, v1 int32) int32 {
 	var v2 int32
 	mem := m.memory
 	{
-		t0 := int32(load32(mem, uint64(uint32(i32(0)))+48832))
+		t0 := int32(load32(mem, uint64(uint32(i32(0)))+48944))
 		t1 := m.t0[uint(t0)].(func(int32) int32)(i32(20))
 		mem = m.memory
 		v2 = t1
@@ -2546,7 +2546,7 @@ func (m *Module) fn57(v0, v1 int32) {
 	m.fn84(v1)
 }
 func (m *Module) fn58(v0, v1 int32) {
-	t0 := int32(load32(m.memory, uint64(uint32(i32(48832)))+16))
+	t0 := int32(load32(m.memory, uint64(uint32(i32(48944)))+16))
 	m.t0[uint(t0)].(func(int32))(v1)
 }
 func (m *Module) fn59(v0 int32) {
@@ -2614,12 +2614,12 @@ func (m *Module) fn59(v0 int32) {
 				v1 = t9
 			}
 		l3:
-			t10 := int32(load32(mem, uint64(uint32(i32(48832)))+16))
+			t10 := int32(load32(mem, uint64(uint32(i32(48944)))+16))
 			m.t0[uint(t10)].(func(int32))(v1)
 			mem = m.memory
 		}
 	l1:
-		t11 := int32(load32(mem, uint64(uint32(i32(48832)))+16))
+		t11 := int32(load32(mem, uint64(uint32(i32(48944)))+16))
 		m.t0[uint(t11)].(func(int32))(v0)
 	}
 }
@@ -2629,10 +2629,10 @@ func (m *Module) fn60(v0, v1, v2 int32) {
 	{
 		if v2 == 0 {
 			if v1 != i32(1) {
-				m.fn764(i32(31465), i32(30256), i32(695), i32(20558))
+				m.fn764(i32(31521), i32(30312), i32(695), i32(20466))
 				panic("unreachable")
 			}
-			t4 := int32(load32(mem, uint32(m.g1+i32(52880))))
+			t4 := int32(load32(mem, uint32(m.g1+i32(52992))))
 			_ = m.fn893(t4, v0+i32(8), i32(128))
 			return
 		}
@@ -2681,27 +2681,27 @@ func (m *Module) fn61(v0 int32) {
 		m.fn75(t3)
 		mem = m.memory
 		t4 := int32(load32(mem, uint64(uint32(v0))+164))
-		t5 := int32(load32(mem, uint64(uint32(i32(48832)))+16))
+		t5 := int32(load32(mem, uint64(uint32(i32(48944)))+16))
 		m.t0[uint(t5)].(func(int32))(t4)
 		mem = m.memory
 		t6 := int32(load32(mem, uint32(v0+i32(168))))
-		t7 := int32(load32(mem, uint64(uint32(i32(48832)))+16))
+		t7 := int32(load32(mem, uint64(uint32(i32(48944)))+16))
 		m.t0[uint(t7)].(func(int32))(t6)
 		mem = m.memory
 		t8 := int32(load32(mem, uint64(uint32(v0))+176))
-		t9 := int32(load32(mem, uint64(uint32(i32(48832)))+16))
+		t9 := int32(load32(mem, uint64(uint32(i32(48944)))+16))
 		m.t0[uint(t9)].(func(int32))(t8)
 		mem = m.memory
 		t10 := int32(load32(mem, uint64(uint32(v0))+156))
-		t11 := int32(load32(mem, uint64(uint32(i32(48832)))+16))
+		t11 := int32(load32(mem, uint64(uint32(i32(48944)))+16))
 		m.t0[uint(t11)].(func(int32))(t10)
 		mem = m.memory
 		t12 := int32(load32(mem, uint64(uint32(v0))+160))
-		t13 := int32(load32(mem, uint64(uint32(i32(48832)))+16))
+		t13 := int32(load32(mem, uint64(uint32(i32(48944)))+16))
 		m.t0[uint(t13)].(func(int32))(t12)
 		mem = m.memory
 		t14 := int32(load32(mem, uint64(uint32(v0))+180))
-		t15 := int32(load32(mem, uint64(uint32(i32(48832)))+16))
+		t15 := int32(load32(mem, uint64(uint32(i32(48944)))+16))
 		m.t0[uint(t15)].(func(int32))(t14)
 		mem = m.memory
 		{
@@ -2736,7 +2736,7 @@ func (m *Module) fn61(v0 int32) {
 		}
 	l3:
 		memory_fill(mem, uint32(v0), i32(255), uint32(i32(204)))
-		t21 := int32(load32(mem, uint64(uint32(i32(48832)))+16))
+		t21 := int32(load32(mem, uint64(uint32(i32(48944)))+16))
 		m.t0[uint(t21)].(func(int32))(v0)
 	}
 }
@@ -2748,7 +2748,7 @@ func (m *Module) fn62(v0 int32) int32 {
 	mem := m.memory
 	{
 		{
-			t1 := int32(load32(mem, uint64(uint32(i32(48832)))+4))
+			t1 := int32(load32(mem, uint64(uint32(i32(48944)))+4))
 			t2 := m.t0[uint(t1)].(func(int32, int32) int32)(i32(1), i32(204))
 			mem = m.memory
 			v2 = t2
@@ -2759,11 +2759,11 @@ func (m *Module) fn62(v0 int32) int32 {
 			goto l1
 		}
 	l0:
-		store32(mem, uint32(v2), uint32(i32(48904)))
+		store32(mem, uint32(v2), uint32(i32(49016)))
 		t3 := m.fn83()
 		mem = m.memory
 		store32(mem, uint64(uint32(v2))+144, uint32(t3))
-		t4 := m.fn74(i32(48876))
+		t4 := m.fn74(i32(48988))
 		mem = m.memory
 		v3 = t4
 		store32(mem, uint64(uint32(v2))+136, uint32(i32(-1)))
@@ -3377,7 +3377,7 @@ func (m *Module) fn68(v0, v1, v2 int32) int32 {
 	t0 := int32(load32(mem, uint32(v0)))
 	v3 = t0
 	{
-		t1 := int32(load32(mem, uint64(uint32(i32(48832)))+4))
+		t1 := int32(load32(mem, uint64(uint32(i32(48944)))+4))
 		t2 := m.t0[uint(t1)].(func(int32, int32) int32)(i32(1), i32(48))
 		mem = m.memory
 		v4 = t2
@@ -3398,7 +3398,7 @@ func (m *Module) fn68(v0, v1, v2 int32) int32 {
 				if v3 != i32(14) {
 					goto l1
 				}
-				t4 := int32(load32(mem, uint64(uint32(i32(0)))+48832))
+				t4 := int32(load32(mem, uint64(uint32(i32(0)))+48944))
 				t5 := m.t0[uint(t4)].(func(int32) int32)(v2 + i32(-3))
 				mem = m.memory
 				v3 = t5
@@ -3417,7 +3417,7 @@ func (m *Module) fn68(v0, v1, v2 int32) int32 {
 				goto l4
 			}
 		l2:
-			t10 := int32(load32(mem, uint64(uint32(i32(0)))+48832))
+			t10 := int32(load32(mem, uint64(uint32(i32(0)))+48944))
 			t11 := m.t0[uint(t10)].(func(int32) int32)(v2 + i32(1))
 			mem = m.memory
 			v3 = t11
@@ -3457,10 +3457,10 @@ func (m *Module) fn68(v0, v1, v2 int32) int32 {
 l0:
 	return i32(0)
 l1:
-	m.fn764(i32(31594), i32(30256), i32(137), i32(17387))
+	m.fn764(i32(31650), i32(30312), i32(137), i32(17395))
 	panic("unreachable")
 l6:
-	m.fn764(i32(32820), i32(30256), i32(164), i32(17387))
+	m.fn764(i32(32876), i32(30312), i32(164), i32(17395))
 	panic("unreachable")
 }
 func (m *Module) fn69(v0, v1 int32) int32 {
@@ -3470,7 +3470,7 @@ func (m *Module) fn69(v0, v1 int32) int32 {
 	v2 = t0
 	v3 = i32(0)
 	{
-		t1 := int32(load32(mem, uint64(uint32(i32(48832)))+4))
+		t1 := int32(load32(mem, uint64(uint32(i32(48944)))+4))
 		t2 := m.t0[uint(t1)].(func(int32, int32) int32)(i32(1), i32(48))
 		mem = m.memory
 		v4 = t2
@@ -3482,7 +3482,7 @@ func (m *Module) fn69(v0, v1 int32) int32 {
 			goto l1
 		}
 		if uint32(v1) < uint32(i32(0x40000000)) {
-			t3 := int32(load32(mem, uint64(uint32(i32(48832)))+4))
+			t3 := int32(load32(mem, uint64(uint32(i32(48944)))+4))
 			t4 := m.t0[uint(t3)].(func(int32, int32) int32)(v1, i32(4))
 			mem = m.memory
 			t5 := v4
@@ -3527,14 +3527,14 @@ func (m *Module) fn69(v0, v1 int32) int32 {
 l0:
 	return v3
 l4:
-	m.fn764(i32(32820), i32(30256), i32(196), i32(17316))
+	m.fn764(i32(32876), i32(30312), i32(196), i32(17324))
 	panic("unreachable")
 }
 func (m *Module) fn70(v0 int32, v1 int64) int32 {
 	var v2, v3, v4 int32
 	mem := m.memory
 	{
-		t0 := int32(load32(mem, uint64(uint32(i32(48832)))+4))
+		t0 := int32(load32(mem, uint64(uint32(i32(48944)))+4))
 		t1 := m.t0[uint(t0)].(func(int32, int32) int32)(i32(1), i32(48))
 		mem = m.memory
 		v2 = t1
@@ -3565,7 +3565,7 @@ func (m *Module) fn70(v0 int32, v1 int64) int32 {
 l0:
 	return v2
 l1:
-	m.fn764(i32(32820), i32(30256), i32(216), i32(17334))
+	m.fn764(i32(32876), i32(30312), i32(216), i32(17342))
 	panic("unreachable")
 }
 func (m *Module) fn71(v0 int32, v1 float64, v2, v3 int32) int32 {
@@ -3576,7 +3576,7 @@ func (m *Module) fn71(v0 int32, v1 float64, v2, v3 int32) int32 {
 		if v3 == i32(-1) {
 			goto l0
 		}
-		t0 := int32(load32(mem, uint64(uint32(i32(48832)))+4))
+		t0 := int32(load32(mem, uint64(uint32(i32(48944)))+4))
 		t1 := m.t0[uint(t0)].(func(int32, int32) int32)(i32(1), i32(48))
 		mem = m.memory
 		v5 = t1
@@ -3585,7 +3585,7 @@ func (m *Module) fn71(v0 int32, v1 float64, v2, v3 int32) int32 {
 		}
 		store64(mem, uint64(uint32(v5))+16, math.Float64bits(v1))
 		store32(mem, uint32(v5), uint32(i32(7)))
-		t2 := int32(load32(mem, uint64(uint32(i32(0)))+48832))
+		t2 := int32(load32(mem, uint64(uint32(i32(0)))+48944))
 		t3 := m.t0[uint(t2)].(func(int32) int32)(v3 + i32(1))
 		mem = m.memory
 		t4 := v5
@@ -3628,14 +3628,14 @@ func (m *Module) fn71(v0 int32, v1 float64, v2, v3 int32) int32 {
 l0:
 	return v4
 l3:
-	m.fn764(i32(32820), i32(30256), i32(253), i32(17406))
+	m.fn764(i32(32876), i32(30312), i32(253), i32(17414))
 	panic("unreachable")
 }
 func (m *Module) fn72(v0 int32) int32 {
 	var v1, v2, v3 int32
 	mem := m.memory
 	{
-		t0 := int32(load32(mem, uint64(uint32(i32(48832)))+4))
+		t0 := int32(load32(mem, uint64(uint32(i32(48944)))+4))
 		t1 := m.t0[uint(t0)].(func(int32, int32) int32)(i32(1), i32(48))
 		mem = m.memory
 		v1 = t1
@@ -3665,14 +3665,14 @@ func (m *Module) fn72(v0 int32) int32 {
 l0:
 	return v1
 l1:
-	m.fn764(i32(32820), i32(30256), i32(271), i32(17371))
+	m.fn764(i32(32876), i32(30312), i32(271), i32(17379))
 	panic("unreachable")
 }
 func (m *Module) fn73(v0, v1 int32) int32 {
 	var v2, v3 int32
 	mem := m.memory
 	{
-		t0 := int32(load32(mem, uint64(uint32(i32(48832)))+4))
+		t0 := int32(load32(mem, uint64(uint32(i32(48944)))+4))
 		t1 := m.t0[uint(t0)].(func(int32, int32) int32)(i32(1), i32(48))
 		mem = m.memory
 		v2 = t1
@@ -3708,14 +3708,14 @@ func (m *Module) fn73(v0, v1 int32) int32 {
 l0:
 	return v2
 l1:
-	m.fn764(i32(32820), i32(30256), i32(291), i32(17354))
+	m.fn764(i32(32876), i32(30312), i32(291), i32(17362))
 	panic("unreachable")
 }
 func (m *Module) fn74(v0 int32) int32 {
 	var v1, v2, v3, v4 int32
 	mem := m.memory
 	{
-		t0 := int32(load32(mem, uint64(uint32(i32(48832)))+4))
+		t0 := int32(load32(mem, uint64(uint32(i32(48944)))+4))
 		t1 := m.t0[uint(t0)].(func(int32, int32) int32)(i32(1), i32(184))
 		mem = m.memory
 		v1 = t1
@@ -3731,7 +3731,7 @@ func (m *Module) fn74(v0 int32) int32 {
 			if v2 == 0 {
 				goto l1
 			}
-			t4 := int32(load32(mem, uint64(uint32(i32(48832)))+4))
+			t4 := int32(load32(mem, uint64(uint32(i32(48944)))+4))
 			t5 := m.t0[uint(t4)].(func(int32, int32) int32)(i32(9), i32(4))
 			mem = m.memory
 			t6 := v1
@@ -3747,7 +3747,7 @@ func (m *Module) fn74(v0 int32) int32 {
 				}
 			l3:
 				{
-					t8 := int32(load32(mem, uint64(uint32(i32(48832)))+4))
+					t8 := int32(load32(mem, uint64(uint32(i32(48944)))+4))
 					t9 := m.t0[uint(t8)].(func(int32, int32) int32)(i32(1), i32(32))
 					mem = m.memory
 					v3 = t9
@@ -3807,7 +3807,7 @@ func (m *Module) fn74(v0 int32) int32 {
 					goto l6
 				}
 				t19 := int32(load32(mem, uint32(v2)))
-				t20 := int32(load32(mem, uint64(uint32(i32(48832)))+16))
+				t20 := int32(load32(mem, uint64(uint32(i32(48944)))+16))
 				m.t0[uint(t20)].(func(int32))(t19)
 				mem = m.memory
 				{
@@ -3821,7 +3821,7 @@ func (m *Module) fn74(v0 int32) int32 {
 					{
 						t22 := int32(load32(mem, uint64(uint32(v1))+160))
 						t23 := int32(load32(mem, uint32(t22+v2)))
-						t24 := int32(load32(mem, uint64(uint32(i32(48832)))+16))
+						t24 := int32(load32(mem, uint64(uint32(i32(48944)))+16))
 						m.t0[uint(t24)].(func(int32))(t23)
 						mem = m.memory
 						v2 = v2 + i32(4)
@@ -3837,7 +3837,7 @@ func (m *Module) fn74(v0 int32) int32 {
 				v2 = t26
 			}
 		l6:
-			t27 := int32(load32(mem, uint64(uint32(i32(48832)))+16))
+			t27 := int32(load32(mem, uint64(uint32(i32(48944)))+16))
 			m.t0[uint(t27)].(func(int32))(v2)
 			mem = m.memory
 		}
@@ -3845,7 +3845,7 @@ func (m *Module) fn74(v0 int32) int32 {
 		t28 := int32(load32(mem, uint64(uint32(v1))+132))
 		m.fn84(t28)
 		mem = m.memory
-		t29 := int32(load32(mem, uint64(uint32(i32(48832)))+16))
+		t29 := int32(load32(mem, uint64(uint32(i32(48944)))+16))
 		m.t0[uint(t29)].(func(int32))(v1)
 	}
 l0:
@@ -3890,7 +3890,7 @@ func (m *Module) fn75(v0 int32) {
 					goto l3
 				}
 				t5 := int32(load32(mem, uint32(v1)))
-				t6 := int32(load32(mem, uint64(uint32(i32(48832)))+16))
+				t6 := int32(load32(mem, uint64(uint32(i32(48944)))+16))
 				m.t0[uint(t6)].(func(int32))(t5)
 				mem = m.memory
 				{
@@ -3904,7 +3904,7 @@ func (m *Module) fn75(v0 int32) {
 					{
 						t8 := int32(load32(mem, uint64(uint32(v0))+160))
 						t9 := int32(load32(mem, uint32(t8+v1)))
-						t10 := int32(load32(mem, uint64(uint32(i32(48832)))+16))
+						t10 := int32(load32(mem, uint64(uint32(i32(48944)))+16))
 						m.t0[uint(t10)].(func(int32))(t9)
 						mem = m.memory
 						v1 = v1 + i32(4)
@@ -3920,7 +3920,7 @@ func (m *Module) fn75(v0 int32) {
 				v1 = t12
 			}
 		l3:
-			t13 := int32(load32(mem, uint64(uint32(i32(48832)))+16))
+			t13 := int32(load32(mem, uint64(uint32(i32(48944)))+16))
 			m.t0[uint(t13)].(func(int32))(v1)
 			mem = m.memory
 		}
@@ -3928,7 +3928,7 @@ func (m *Module) fn75(v0 int32) {
 		t14 := int32(load32(mem, uint64(uint32(v0))+132))
 		m.fn84(t14)
 		mem = m.memory
-		t15 := int32(load32(mem, uint64(uint32(i32(48832)))+16))
+		t15 := int32(load32(mem, uint64(uint32(i32(48944)))+16))
 		m.t0[uint(t15)].(func(int32))(v0)
 	}
 }
@@ -4209,7 +4209,7 @@ l0:
 												goto l34
 											}
 										l31:
-											m.fn764(i32(32604), i32(30406), i32(649), i32(24077))
+											m.fn764(i32(32660), i32(30462), i32(649), i32(24019))
 											mem = m.memory
 											panic("unreachable")
 										}
@@ -4276,37 +4276,37 @@ l0:
 													fallthrough
 												case 27:
 													store32(mem, uint64(uint32(v2))+48, uint32(v5))
-													_ = m.fn851(v2+i32(392), i32(8), i32(41782), v2+i32(48))
+													_ = m.fn851(v2+i32(392), i32(8), i32(41886), v2+i32(48))
 													mem = m.memory
 													goto l28
 												case 3:
-													t17 := int32(mem[uint64(uint32(i32(0)))+41627])
+													t17 := int32(mem[uint64(uint32(i32(0)))+41731])
 													mem[uint32(v2+i32(396))] = byte(t17)
-													t18 := int32(load32(mem, uint64(uint32(i32(0)))+41623))
+													t18 := int32(load32(mem, uint64(uint32(i32(0)))+41727))
 													store32(mem, uint64(uint32(v2))+392, uint32(t18))
 													goto l28
 												case 6:
-													t19 := int32(mem[uint64(uint32(i32(0)))+41451])
+													t19 := int32(mem[uint64(uint32(i32(0)))+41555])
 													mem[uint32(v2+i32(396))] = byte(t19)
-													t20 := int32(load32(mem, uint64(uint32(i32(0)))+41447))
+													t20 := int32(load32(mem, uint64(uint32(i32(0)))+41551))
 													store32(mem, uint64(uint32(v2))+392, uint32(t20))
 													goto l28
 												case 2:
-													t21 := int32(mem[uint64(uint32(i32(0)))+41446])
+													t21 := int32(mem[uint64(uint32(i32(0)))+41550])
 													mem[uint32(v2+i32(396))] = byte(t21)
-													t22 := int32(load32(mem, uint64(uint32(i32(0)))+41442))
+													t22 := int32(load32(mem, uint64(uint32(i32(0)))+41546))
 													store32(mem, uint64(uint32(v2))+392, uint32(t22))
 													goto l28
 												case 0:
-													t23 := int32(mem[uint64(uint32(i32(0)))+41802])
+													t23 := int32(mem[uint64(uint32(i32(0)))+41906])
 													mem[uint32(v2+i32(396))] = byte(t23)
-													t24 := int32(load32(mem, uint64(uint32(i32(0)))+41798))
+													t24 := int32(load32(mem, uint64(uint32(i32(0)))+41902))
 													store32(mem, uint64(uint32(v2))+392, uint32(t24))
 													goto l28
 												case 1:
-													t25 := int32(mem[uint64(uint32(i32(0)))+41797])
+													t25 := int32(mem[uint64(uint32(i32(0)))+41901])
 													mem[uint32(v2+i32(396))] = byte(t25)
-													t26 := int32(load32(mem, uint64(uint32(i32(0)))+41793))
+													t26 := int32(load32(mem, uint64(uint32(i32(0)))+41897))
 													store32(mem, uint64(uint32(v2))+392, uint32(t26))
 													goto l28
 												}
@@ -4315,16 +4315,16 @@ l0:
 													goto l29
 												}
 												store32(mem, uint64(uint32(v2))+16, uint32(v5))
-												_ = m.fn851(v2+i32(392), i32(8), i32(41788), v2+i32(16))
+												_ = m.fn851(v2+i32(392), i32(8), i32(41892), v2+i32(16))
 												mem = m.memory
 												goto l28
 											l29:
 												store32(mem, uint64(uint32(v2))+32, uint32(v5&i32(255)))
-												_ = m.fn851(v2+i32(392), i32(8), i32(41433), v2+i32(32))
+												_ = m.fn851(v2+i32(392), i32(8), i32(41537), v2+i32(32))
 												mem = m.memory
 											l28:
 												store32(mem, uint32(v2), uint32(v2+i32(392)))
-												_ = m.fn851(v2+i32(64), i32(128), i32(25552), v2)
+												_ = m.fn851(v2+i32(64), i32(128), i32(25579), v2)
 												mem = m.memory
 												{
 													t30 := int32(load32(mem, uint32(v6)))
@@ -4457,11 +4457,11 @@ l0:
 												v3 = i32(-1)
 												store32(mem, uint64(uint32(v0))+168, uint32(i32(-1)))
 												mem[uint32(v0+i32(21))] = byte(i32(0))
-												t225 := int64(load64(mem, uint64(uint32(i32(0)))+25326))
+												t225 := int64(load64(mem, uint64(uint32(i32(0)))+25304))
 												store64(mem, uint32(v8), uint64(t225))
-												t226 := int64(load64(mem, uint64(uint32(i32(0)))+25334))
+												t226 := int64(load64(mem, uint64(uint32(i32(0)))+25312))
 												store64(mem, uint32(v8+i32(8)), uint64(t226))
-												t227 := int32(mem[uint64(uint32(i32(0)))+25342])
+												t227 := int32(mem[uint64(uint32(i32(0)))+25320])
 												mem[uint32(v8+i32(16))] = byte(t227)
 												goto l1
 											case 1:
@@ -4513,9 +4513,9 @@ l0:
 												v3 = i32(-1)
 												store32(mem, uint64(uint32(v0))+168, uint32(i32(-1)))
 												mem[uint64(uint32(v0))+17] = byte(i32(0))
-												t197 := int64(load64(mem, uint64(uint32(i32(0)))+25389))
+												t197 := int64(load64(mem, uint64(uint32(i32(0)))+25367))
 												store64(mem, uint32(v8), uint64(t197))
-												t198 := int64(load64(mem, uint64(uint32(i32(0)))+25394))
+												t198 := int64(load64(mem, uint64(uint32(i32(0)))+25372))
 												store64(mem, uint32(v8+i32(5)), uint64(t198))
 												goto l1
 											case 4:
@@ -4528,10 +4528,10 @@ l0:
 														default:
 															goto l98
 														case 0:
-															t210 := m.fn885(v2+i32(64), i32(25221))
+															t210 := m.fn885(v2+i32(64), i32(25199))
 															mem = m.memory
 															if t210 != 0 {
-																t212 := m.fn885(v2+i32(64), i32(23929))
+																t212 := m.fn885(v2+i32(64), i32(23871))
 																mem = m.memory
 																if t212 != 0 {
 																	goto l98
@@ -4542,10 +4542,10 @@ l0:
 															v22 = math.Float64frombits(0x7ff0000000000000)
 															goto l100
 														case 1:
-															t211 := m.fn885(v2+i32(64), i32(25220))
+															t211 := m.fn885(v2+i32(64), i32(25198))
 															mem = m.memory
 															if t211 != 0 {
-																t213 := m.fn885(v2+i32(64), i32(23928))
+																t213 := m.fn885(v2+i32(64), i32(23870))
 																mem = m.memory
 																if t213 != 0 {
 																	goto l98
@@ -4574,7 +4574,7 @@ l0:
 															}
 														}
 													l102:
-														m.fn81(v0, i32(4), i32(25427))
+														m.fn81(v0, i32(4), i32(25405))
 														mem = m.memory
 														goto l4
 													}
@@ -4625,13 +4625,13 @@ l0:
 												store64(mem, uint64(uint32(v0))+132, uint64(i64(0)))
 												store32(mem, uint64(uint32(v0))+168, uint32(i32(-1)))
 												mem[uint32(v0+i32(29))] = byte(i32(0))
-												t206 := int64(load64(mem, uint64(uint32(i32(0)))+28263))
+												t206 := int64(load64(mem, uint64(uint32(i32(0)))+28316))
 												store64(mem, uint32(v8), uint64(t206))
-												t207 := int64(load64(mem, uint64(uint32(i32(0)))+28271))
+												t207 := int64(load64(mem, uint64(uint32(i32(0)))+28324))
 												store64(mem, uint32(v8+i32(8)), uint64(t207))
-												t208 := int64(load64(mem, uint64(uint32(i32(0)))+28279))
+												t208 := int64(load64(mem, uint64(uint32(i32(0)))+28332))
 												store64(mem, uint32(v8+i32(16)), uint64(t208))
-												t209 := int32(mem[uint64(uint32(i32(0)))+28287])
+												t209 := int32(mem[uint64(uint32(i32(0)))+28340])
 												mem[uint32(v8+i32(24))] = byte(t209)
 												goto l4
 											case 5:
@@ -4641,7 +4641,7 @@ l0:
 													}
 													t180 := int32(int8(mem[uint32(v17)]))
 													v5 = t180
-													t181 := m.fn876(i32(33052), v5, i32(5))
+													t181 := m.fn876(i32(33108), v5, i32(5))
 													mem = m.memory
 													if t181 != 0 {
 														v15 = i32(8)
@@ -4698,9 +4698,9 @@ l0:
 												v3 = i32(-1)
 												store32(mem, uint64(uint32(v0))+168, uint32(i32(-1)))
 												mem[uint32(v0+i32(18))] = byte(i32(0))
-												t186 := int64(load64(mem, uint64(uint32(i32(0)))+25374))
+												t186 := int64(load64(mem, uint64(uint32(i32(0)))+25352))
 												store64(mem, uint32(v8), uint64(t186))
-												t187 := int64(load64(mem, uint64(uint32(i32(0)))+25380))
+												t187 := int64(load64(mem, uint64(uint32(i32(0)))+25358))
 												store64(mem, uint32(v8+i32(6)), uint64(t187))
 												goto l1
 											default:
@@ -4758,9 +4758,9 @@ l0:
 														v3 = i32(-1)
 														store32(mem, uint64(uint32(v0))+168, uint32(i32(-1)))
 														mem[uint32(v0+i32(20))] = byte(i32(0))
-														t54 := int64(load64(mem, uint64(uint32(i32(0)))+25357))
+														t54 := int64(load64(mem, uint64(uint32(i32(0)))+25335))
 														store64(mem, uint32(v8), uint64(t54))
-														t55 := int64(load64(mem, uint64(uint32(i32(0)))+25365))
+														t55 := int64(load64(mem, uint64(uint32(i32(0)))+25343))
 														store64(mem, uint32(v8+i32(8)), uint64(t55))
 														goto l1
 													}
@@ -4927,7 +4927,7 @@ l0:
 															v4 = i32(-1)
 															store32(mem, uint64(uint32(v0))+168, uint32(i32(-1)))
 															store32(mem, uint32(v0), uint32(i32(4)))
-															memory_copy(mem, uint32(v8), uint32(i32(38752)), uint32(i32(75)))
+															memory_copy(mem, uint32(v8), uint32(i32(38856)), uint32(i32(75)))
 															mem[uint64(uint32(v0))+79] = byte(i32(0))
 															goto l50
 														}
@@ -5030,7 +5030,7 @@ l0:
 														v21 = int64(v17)
 														if t116 != v21 {
 															if v20 <= v21 {
-																m.fn764(i32(17735), i32(30406), i32(259), i32(24565))
+																m.fn764(i32(17694), i32(30462), i32(259), i32(24507))
 																mem = m.memory
 																panic("unreachable")
 															}
@@ -5083,13 +5083,13 @@ l0:
 											v4 = i32(-1)
 											store32(mem, uint64(uint32(v0))+168, uint32(i32(-1)))
 											mem[uint64(uint32(v0))+35] = byte(i32(0))
-											t82 := int64(load64(mem, uint64(uint32(i32(0)))+28345))
+											t82 := int64(load64(mem, uint64(uint32(i32(0)))+0x6eee))
 											store64(mem, uint32(v8), uint64(t82))
-											t83 := int64(load64(mem, uint64(uint32(i32(0)))+28353))
+											t83 := int64(load64(mem, uint64(uint32(i32(0)))+28406))
 											store64(mem, uint32(v9), uint64(t83))
-											t84 := int64(load64(mem, uint64(uint32(i32(0)))+28361))
+											t84 := int64(load64(mem, uint64(uint32(i32(0)))+28414))
 											store64(mem, uint32(v11), uint64(t84))
-											t85 := int64(load64(mem, uint64(uint32(i32(0)))+28368))
+											t85 := int64(load64(mem, uint64(uint32(i32(0)))+28421))
 											store64(mem, uint32(v12), uint64(t85))
 											goto l50
 										}
@@ -5123,11 +5123,11 @@ l0:
 										v4 = i32(-1)
 										store32(mem, uint64(uint32(v0))+168, uint32(i32(-1)))
 										mem[uint64(uint32(v0))+26] = byte(i32(0))
-										t74 := int64(load64(mem, uint64(uint32(i32(0)))+24750))
+										t74 := int64(load64(mem, uint64(uint32(i32(0)))+24692))
 										store64(mem, uint32(v8), uint64(t74))
-										t75 := int64(load64(mem, uint64(uint32(i32(0)))+24758))
+										t75 := int64(load64(mem, uint64(uint32(i32(0)))+24700))
 										store64(mem, uint32(v9), uint64(t75))
-										t76 := int64(load64(mem, uint64(uint32(i32(0)))+24764))
+										t76 := int64(load64(mem, uint64(uint32(i32(0)))+24706))
 										store64(mem, uint32(v10), uint64(t76))
 										goto l50
 									}
@@ -5160,7 +5160,7 @@ l0:
 										}
 										t119 := v3
 										v4 = v5 + i32(9)
-										t120 := int32(load32(mem, uint64(uint32(i32(48832)))+8))
+										t120 := int32(load32(mem, uint64(uint32(i32(48944)))+8))
 										t121 := m.t0[uint(t120)].(func(int32, int32) int32)(t119, v4<<2)
 										mem = m.memory
 										v3 = t121
@@ -5174,7 +5174,7 @@ l0:
 										}
 									l73:
 										{
-											t123 := int32(load32(mem, uint64(uint32(i32(48832)))+4))
+											t123 := int32(load32(mem, uint64(uint32(i32(48944)))+4))
 											t124 := m.t0[uint(t123)].(func(int32, int32) int32)(i32(1), i32(32))
 											mem = m.memory
 											v3 = t124
@@ -5318,11 +5318,11 @@ l0:
 								v4 = i32(-1)
 								store32(mem, uint64(uint32(v0))+168, uint32(i32(-1)))
 								mem[uint64(uint32(v0))+25] = byte(i32(0))
-								t151 := int64(load64(mem, uint64(uint32(i32(0)))+24728))
+								t151 := int64(load64(mem, uint64(uint32(i32(0)))+24670))
 								store64(mem, uint32(v8), uint64(t151))
-								t152 := int64(load64(mem, uint64(uint32(i32(0)))+24736))
+								t152 := int64(load64(mem, uint64(uint32(i32(0)))+24678))
 								store64(mem, uint32(v9), uint64(t152))
-								t153 := int64(load64(mem, uint64(uint32(i32(0)))+24741))
+								t153 := int64(load64(mem, uint64(uint32(i32(0)))+24683))
 								store64(mem, uint32(v8+i32(13)), uint64(t153))
 								goto l50
 							}
@@ -5376,13 +5376,13 @@ l0:
 								v4 = i32(-1)
 								store32(mem, uint64(uint32(v0))+168, uint32(i32(-1)))
 								mem[uint64(uint32(v0))+34] = byte(i32(0))
-								t161 := int64(load64(mem, uint64(uint32(i32(0)))+28314))
+								t161 := int64(load64(mem, uint64(uint32(i32(0)))+28367))
 								store64(mem, uint32(v8), uint64(t161))
-								t162 := int64(load64(mem, uint64(uint32(i32(0)))+28322))
+								t162 := int64(load64(mem, uint64(uint32(i32(0)))+28375))
 								store64(mem, uint32(v9), uint64(t162))
-								t163 := int64(load64(mem, uint64(uint32(i32(0)))+28330))
+								t163 := int64(load64(mem, uint64(uint32(i32(0)))+28383))
 								store64(mem, uint32(v11), uint64(t163))
-								t164 := int64(load64(mem, uint64(uint32(i32(0)))+28336))
+								t164 := int64(load64(mem, uint64(uint32(i32(0)))+28389))
 								store64(mem, uint32(v13), uint64(t164))
 								goto l50
 							}
@@ -5483,7 +5483,7 @@ l0:
 						}
 						goto l88
 					l67:
-						m.fn764(i32(32692), i32(30406), i32(254), i32(24565))
+						m.fn764(i32(32748), i32(30462), i32(254), i32(24507))
 						mem = m.memory
 						panic("unreachable")
 					l39:
@@ -5527,11 +5527,11 @@ l0:
 								v3 = i32(-1)
 								store32(mem, uint64(uint32(v0))+168, uint32(i32(-1)))
 								mem[uint32(v0+i32(27))] = byte(i32(0))
-								t237 := int64(load64(mem, uint64(uint32(i32(0)))+25403))
+								t237 := int64(load64(mem, uint64(uint32(i32(0)))+25381))
 								store64(mem, uint32(v8), uint64(t237))
-								t238 := int64(load64(mem, uint64(uint32(i32(0)))+25411))
+								t238 := int64(load64(mem, uint64(uint32(i32(0)))+25389))
 								store64(mem, uint32(v8+i32(8)), uint64(t238))
-								t239 := int64(load64(mem, uint64(uint32(i32(0)))+25418))
+								t239 := int64(load64(mem, uint64(uint32(i32(0)))+25396))
 								store64(mem, uint32(v8+i32(15)), uint64(t239))
 								goto l1
 							default:
@@ -5648,7 +5648,7 @@ l0:
 				goto l88
 			l114:
 				if v20 <= v21 {
-					m.fn764(i32(17735), i32(30406), i32(259), i32(24565))
+					m.fn764(i32(17694), i32(30462), i32(259), i32(24507))
 					panic("unreachable")
 				}
 				store64(mem, uint64(uint32(v4))+8, uint64(i64(-1)))
@@ -5753,7 +5753,7 @@ l1:
 	m.g0 = v2 + i32(400)
 	return v3
 l113:
-	m.fn764(i32(32692), i32(30406), i32(254), i32(24565))
+	m.fn764(i32(32748), i32(30462), i32(254), i32(24507))
 	panic("unreachable")
 }
 func (m *Module) fn79(v0, v1, v2 int32) int32 {
@@ -5929,7 +5929,7 @@ func (m *Module) fn80(v0 int32) {
 		return
 	l3:
 		if v5 <= v6 {
-			m.fn764(i32(17735), i32(30406), i32(259), i32(24565))
+			m.fn764(i32(17694), i32(30462), i32(259), i32(24507))
 			panic("unreachable")
 		}
 		store64(mem, uint64(uint32(v4))+8, uint64(i64(-1)))
@@ -5938,7 +5938,7 @@ func (m *Module) fn80(v0 int32) {
 	}
 	return
 l2:
-	m.fn764(i32(32692), i32(30406), i32(254), i32(24565))
+	m.fn764(i32(32748), i32(30462), i32(254), i32(24507))
 	panic("unreachable")
 }
 func (m *Module) fn81(v0, v1, v2 int32) {
@@ -6023,14 +6023,14 @@ l0:
 			p4 = t3
 		}
 		v3 = p4
-		t5 := int32(load32(mem, uint32(v3<<2+i32(42164))))
+		t5 := int32(load32(mem, uint32(v3<<2+i32(42272))))
 		v4 = t5
 		v5 = t2 + v4 + i32(1)
 		if uint32(v5) <= uint32(v1) {
 			goto l1
 		}
 		v2 = i32(0)
-		t6 := int32(load32(mem, uint64(uint32(i32(0)))+48832))
+		t6 := int32(load32(mem, uint64(uint32(i32(0)))+48944))
 		t7 := m.t0[uint(t6)].(func(int32) int32)(v5)
 		mem = m.memory
 		v6 = t7
@@ -6091,7 +6091,7 @@ func (m *Module) fn83() int32 {
 	var v0, v1 int32
 	v0 = i32(0)
 	{
-		t0 := int32(load32(m.memory, uint64(uint32(i32(0)))+48832))
+		t0 := int32(load32(m.memory, uint64(uint32(i32(0)))+48944))
 		t1 := m.t0[uint(t0)].(func(int32) int32)(i32(4))
 		v1 = t1
 		if v1 == 0 {
@@ -6117,11 +6117,11 @@ func (m *Module) fn84(v0 int32) {
 			if uint32(v2) > uint32(i32(4)) {
 				goto l1
 			}
-			t1 := int32(load32(mem, uint32(v2<<2+i32(42184))))
+			t1 := int32(load32(mem, uint32(v2<<2+i32(42292))))
 			v1 = t1
 		}
 	l1:
-		t2 := int32(load32(mem, uint64(uint32(i32(48832)))+16))
+		t2 := int32(load32(mem, uint64(uint32(i32(48944)))+16))
 		m.t0[uint(t2)].(func(int32))(v0 + v1)
 	}
 }
@@ -6216,7 +6216,7 @@ l4:
 			if uint32(v4) > uint32(i32(4)) {
 				goto l12
 			}
-			t13 := int32(load32(mem, uint32(v4<<2+i32(42184))))
+			t13 := int32(load32(mem, uint32(v4<<2+i32(42292))))
 			v5 = t13
 		}
 	l12:
@@ -6287,7 +6287,7 @@ l4:
 				if v4 != v9 {
 					goto l19
 				}
-				t17 := int32(load32(mem, uint64(uint32(i32(48832)))+8))
+				t17 := int32(load32(mem, uint64(uint32(i32(48944)))+8))
 				t18 := m.t0[uint(t17)].(func(int32, int32) int32)(v1, v10)
 				mem = m.memory
 				v0 = t18
@@ -6301,7 +6301,7 @@ l4:
 			}
 		l19:
 			v3 = i32(0)
-			t20 := int32(load32(mem, uint64(uint32(i32(0)))+48832))
+			t20 := int32(load32(mem, uint64(uint32(i32(0)))+48944))
 			t21 := m.t0[uint(t20)].(func(int32) int32)(v10)
 			mem = m.memory
 			v4 = t21
@@ -6310,7 +6310,7 @@ l4:
 			}
 			v3 = v4 + v7
 			memory_copy(mem, uint32(v3), uint32(v0), uint32(v2+i32(1)))
-			t22 := int32(load32(mem, uint64(uint32(i32(48832)))+16))
+			t22 := int32(load32(mem, uint64(uint32(i32(48944)))+16))
 			m.t0[uint(t22)].(func(int32))(v1)
 			mem = m.memory
 			mem[uint32(v3+i32(-1))] = byte(v9)
@@ -6554,7 +6554,7 @@ func (m *Module) fn89(v0, v1, v2, v3, v4, v5 int32) int32 {
 				goto l1
 			}
 		l0:
-			t1 := m.fn360(v5, i32(-1), i32(22968), i32(0))
+			t1 := m.fn360(v5, i32(-1), i32(22876), i32(0))
 			v4 = t1
 			goto l2
 		}
@@ -6595,7 +6595,7 @@ func (m *Module) fn89(v0, v1, v2, v3, v4, v5 int32) int32 {
 				goto l5
 			}
 			store32(m.memory, uint32(v6), uint32(i32(32)))
-			t12 := m.fn360(v5, i32(-1), i32(19898), v6)
+			t12 := m.fn360(v5, i32(-1), i32(19791), v6)
 			v4 = t12
 			goto l2
 		}
@@ -6608,7 +6608,7 @@ func (m *Module) fn89(v0, v1, v2, v3, v4, v5 int32) int32 {
 		{
 			t14 := int32(load32(m.memory, uint64(uint32(v6))+76))
 			v4 = t14
-			p15 := i32(42480)
+			p15 := i32(42592)
 			if v4 != 0 {
 				p15 = v4
 			}
@@ -6735,7 +6735,7 @@ func (m *Module) fn90(v0, v1, v2, v3 int32) int32 {
 				}
 			}
 		l1:
-			t25 := m.fn360(v3, i32(-12), i32(18498), i32(0))
+			t25 := m.fn360(v3, i32(-12), i32(18477), i32(0))
 			mem = m.memory
 			v1 = t25
 			goto l0
@@ -6797,7 +6797,7 @@ func (m *Module) fn90(v0, v1, v2, v3 int32) int32 {
 				t38 := m.fn334(v0)
 				mem = m.memory
 				store32(mem, uint64(uint32(v0))+244, uint32(t38))
-				t39 := m.fn348(v1, i32(23416), i32(19), i32(0))
+				t39 := m.fn348(v1, i32(23324), i32(19), i32(0))
 				mem = m.memory
 				t40 := m.fn345(v0, t39+i32(1))
 				mem = m.memory
@@ -6823,7 +6823,7 @@ func (m *Module) fn90(v0, v1, v2, v3 int32) int32 {
 			goto l0
 		}
 	l6:
-		_ = m.fn348(v1, i32(23416), i32(19), v2)
+		_ = m.fn348(v1, i32(23324), i32(19), v2)
 		mem = m.memory
 		store32(mem, uint32(v0+i32(220)), uint32(i32(0)))
 		t46 := v0 + i32(176)
@@ -6833,9 +6833,9 @@ func (m *Module) fn90(v0, v1, v2, v3 int32) int32 {
 		store64(mem, uint64(uint32(v0))+168, uint64(t47))
 		v8 = v0 + i32(264)
 		t49 := v8
-		p48 := i32(45968)
+		p48 := i32(46080)
 		if v5 != 0 {
-			p48 = i32(46012)
+			p48 = i32(46124)
 		}
 		t50 := int32(load32(mem, uint32(v6)))
 		t51 := int64(load64(mem, uint64(uint32(v4))+16))
@@ -6954,7 +6954,7 @@ func (m *Module) fn90(v0, v1, v2, v3 int32) int32 {
 				goto l0
 			}
 			store32(mem, uint32(v4), uint32(v4+i32(80)))
-			t72 := m.fn360(v3, v2, i32(20497), v4)
+			t72 := m.fn360(v3, v2, i32(20405), v4)
 			mem = m.memory
 			v1 = t72
 			goto l0
@@ -7451,7 +7451,7 @@ func (m *Module) fn102(v0, v1, v2 int32) int32 {
 			{
 				t0 := int32(mem[uint64(uint32(v0))+61887])
 				if t0 != 0 {
-					m.fn764(i32(41628), i32(30345), i32(160), i32(25827))
+					m.fn764(i32(41732), i32(30401), i32(161), i32(25854))
 					mem = m.memory
 					panic("unreachable")
 				}
@@ -8861,7 +8861,7 @@ l1:
 		}
 		memory_zero(mem, uint32(v7), uint32(v6))
 		store32(mem, uint64(uint32(v7))+40, uint32(v0))
-		store32(mem, uint32(v7), uint32(i32(42204)))
+		store32(mem, uint32(v7), uint32(i32(42312)))
 		store32(mem, uint64(uint32(v7))+88, uint32(v7+v5))
 		t8 := int64(load64(mem, uint64(uint32(v0))+84))
 		store64(mem, uint64(uint32(v7))+64, uint64(t8))
@@ -8968,7 +8968,7 @@ func (m *Module) fn120(v0, v1, v2 int32, v3 int64) int32 {
 		v5 = v4 + i32(113)
 		t0 := int32(mem[uint32(v5)])
 		if t0 != 0 {
-			m.fn764(i32(29401), i32(30225), i32(379), i32(24701))
+			m.fn764(i32(29457), i32(30281), i32(382), i32(24643))
 			panic("unreachable")
 		}
 		t1 := int32(load32(mem, uint64(uint32(v0))+40))
@@ -9186,7 +9186,7 @@ l0:
 		t13 := int32(load32(mem, uint64(uint32(v0))+32))
 		v4 = t13
 		if v4 == 0 {
-			m.fn764(i32(18144), i32(30225), i32(46), i32(23506))
+			m.fn764(i32(18103), i32(30281), i32(46), i32(23414))
 			panic("unreachable")
 		}
 		t14 := v0
@@ -9311,7 +9311,7 @@ l0:
 		t22 := int32(load32(mem, uint64(uint32(v0))+32))
 		v2 = t22
 		if v2 == 0 {
-			m.fn764(i32(18144), i32(30225), i32(46), i32(23506))
+			m.fn764(i32(18103), i32(30281), i32(46), i32(23414))
 			panic("unreachable")
 		}
 		t23 := v0
@@ -9558,7 +9558,7 @@ l0:
 		t6 := int32(load32(mem, uint32(v1+i32(-64))))
 		v0 = t6
 		if v0 == 0 {
-			m.fn764(i32(18144), i32(30225), i32(46), i32(23506))
+			m.fn764(i32(18103), i32(30281), i32(46), i32(23414))
 			panic("unreachable")
 		}
 		v1 = v1 + i32(-96)
@@ -10090,7 +10090,7 @@ l23:
 		}
 		v6 = p49
 		if uint32(t50) < uint32(v6) {
-			m.fn764(i32(18144), i32(30225), i32(46), i32(23506))
+			m.fn764(i32(18103), i32(30281), i32(46), i32(23414))
 			panic("unreachable")
 		}
 		t51 := v0
@@ -10726,7 +10726,7 @@ func (m *Module) fn141(v0 int32, v1 int64) int32 {
 	l4:
 		t26 := int32(load32(mem, uint64(uint32(v0))+4))
 		store32(mem, uint32(v2), uint32(t26+i32(1)))
-		m.fn293(v7, i32(25906), v2)
+		m.fn293(v7, i32(25982), v2)
 	}
 l0:
 	m.g0 = v2 + i32(16)
@@ -10818,7 +10818,7 @@ func (m *Module) fn144(v0, v1, v2, v3, v4, v5 int32, v6 int64) {
 	mem := m.memory
 	{
 		if v6 == i64(0) {
-			m.fn764(i32(37876), i32(30291), i32(93), i32(16718))
+			m.fn764(i32(37930), i32(30347), i32(94), i32(16726))
 			panic("unreachable")
 		}
 		v8 = i32(0)
@@ -11159,7 +11159,7 @@ func (m *Module) fn151(v0 int32) {
 		if t0 == 0 {
 			goto l0
 		}
-		m.fn764(i32(32488), i32(30291), i32(162), i32(24711))
+		m.fn764(i32(32544), i32(30347), i32(163), i32(24653))
 		panic("unreachable")
 	}
 l0:
@@ -13274,7 +13274,7 @@ l0:
 		t23 := int64(uint64(v6) / uint64(i64(1000)))
 		store64(mem, uint64(uint32(v3))+8, uint64(t23))
 		store32(mem, uint32(v3), uint32(v0+i32(1)))
-		m.fn293(v4, i32(18305), v3)
+		m.fn293(v4, i32(18264), v3)
 	}
 l1:
 	m.g0 = v3 + i32(16)
@@ -13705,7 +13705,7 @@ func (m *Module) fn175(v0, v1 int32, v2 int64) {
 l0:
 	t15 := int32(load32(mem, uint32(v1)))
 	store32(mem, uint64(uint32(v3))+32, uint32(t15))
-	_ = m.fn851(v6, i32(64), i32(20497), v3+i32(32))
+	_ = m.fn851(v6, i32(64), i32(20405), v3+i32(32))
 	mem = m.memory
 	t17 := int32(load32(mem, uint32(v0)))
 	m.fn173(t17, v2)
@@ -13772,7 +13772,7 @@ l2:
 			}
 			mem[uint64(uint32(v0))+14] = byte(i32(1))
 			store32(mem, uint64(uint32(v3))+16, uint32(v7))
-			_ = m.fn851(v5, i32(192), i32(20497), v3+i32(16))
+			_ = m.fn851(v5, i32(192), i32(20405), v3+i32(16))
 			mem = m.memory
 			goto l8
 		}
@@ -13955,7 +13955,7 @@ l1:
 	}
 	t10 := int64(uint64(p9) / uint64(i64(1000)))
 	store64(mem, uint32(t8), uint64(t10))
-	m.fn293(v5, i32(18323), v2)
+	m.fn293(v5, i32(18299), v2)
 	m.g0 = v2 + i32(16)
 }
 func (m *Module) fn178(v0 int32, v1 int64) int32 {
@@ -16107,7 +16107,7 @@ func (m *Module) fn203(v0 int32) {
 		if t1 == 0 {
 			goto l0
 		}
-		m.fn764(i32(0x7444), i32(30329), i32(159), i32(28481))
+		m.fn764(i32(29820), i32(30385), i32(159), i32(28534))
 		mem = m.memory
 		panic("unreachable")
 	}
@@ -16842,7 +16842,7 @@ func (m *Module) fn215(v0 int32) {
 	{
 		t0 := int32(load32(mem, uint32(v0+i32(172))))
 		if t0 != 0 {
-			m.fn764(i32(37850), i32(30274), i32(138), i32(28466))
+			m.fn764(i32(37904), i32(30330), i32(138), i32(28519))
 			panic("unreachable")
 		}
 		{
@@ -17374,7 +17374,7 @@ func (m *Module) fn221(v0, v1, v2 int32, v3 int64) {
 	{
 		t1 := int32(mem[uint64(uint32(v1))+23])
 		if t1&i32(1) == 0 {
-			m.fn764(i32(16496), i32(30390), i32(267), i32(20593))
+			m.fn764(i32(16497), i32(30446), i32(269), i32(20501))
 			panic("unreachable")
 		}
 		store64(mem, uint64(uint32(v0))+48, uint64(v3))
@@ -17436,7 +17436,7 @@ func (m *Module) fn221(v0, v1, v2 int32, v3 int64) {
 			v6 = t15
 			t16 := int32(load32(mem, uint64(uint32(v0))+4))
 			store32(mem, uint64(uint32(v4))+32, uint32(t16+i32(1)))
-			m.fn293(v6, i32(23516), v4+i32(32))
+			m.fn293(v6, i32(23424), v4+i32(32))
 			mem = m.memory
 			if v3 == i64(-1) {
 				goto l2
@@ -17478,7 +17478,7 @@ func (m *Module) fn221(v0, v1, v2 int32, v3 int64) {
 				}
 				t23 := int64(load64(mem, uint64(uint32(v2))+32))
 				store64(mem, uint64(uint32(v4))+16, uint64(i64_rotl(t23, i64(32))))
-				_ = m.fn851(v6, i32(192), i32(19967), v4+i32(16))
+				_ = m.fn851(v6, i32(192), i32(19860), v4+i32(16))
 				mem = m.memory
 				goto l5
 			}
@@ -17500,7 +17500,7 @@ func (m *Module) fn221(v0, v1, v2 int32, v3 int64) {
 			}
 			t28 := int64(load64(mem, uint64(uint32(v2))+32))
 			store64(mem, uint32(v4), uint64(i64_rotl(t28, i64(32))))
-			_ = m.fn851(v0+i32(624), i32(192), i32(19967), v4)
+			_ = m.fn851(v0+i32(624), i32(192), i32(19860), v4)
 			mem = m.memory
 			goto l8
 		}
@@ -17746,11 +17746,11 @@ l6:
 			if t25 != 0 {
 				goto l9
 			}
-			v4 = i32(42160)
+			v4 = i32(42269)
 			goto l10
 		}
 	l9:
-		v4 = i32(41948)
+		v4 = i32(0xa444)
 		t26 := int32(mem[uint64(uint32(v0))+15])
 		if t26 != 0 {
 			goto l10
@@ -17774,7 +17774,7 @@ l10:
 	store32(mem, uint64(uint32(v3))+8, uint32(v0+i32(624)))
 	store32(mem, uint64(uint32(v3))+4, uint32(v4))
 	store32(mem, uint32(v3), uint32(v7+i32(1)))
-	m.fn293(v10, i32(20023), v3)
+	m.fn293(v10, i32(19916), v3)
 	mem = m.memory
 	{
 		t31 := int32(mem[uint64(uint32(v1))+9])
@@ -18318,7 +18318,7 @@ func (m *Module) fn226(v0, v1 int32) {
 	v5 = t6
 	store32(mem, uint64(uint32(v2))+20, uint32(v1))
 	store32(mem, uint64(uint32(v2))+16, uint32(v5+i32(1)))
-	m.fn293(v3, i32(20301), v2+i32(16))
+	m.fn293(v3, i32(20236), v2+i32(16))
 	mem = m.memory
 	v6 = i64(0)
 	v7 = i32(0)
@@ -18408,7 +18408,7 @@ l0:
 		goto l6
 	}
 	store32(mem, uint32(v2), uint32(v1))
-	_ = m.fn851(v5, i32(192), i32(20497), v2)
+	_ = m.fn851(v5, i32(192), i32(20405), v2)
 	mem = m.memory
 l6:
 	m.fn172(v3, v4)
@@ -18456,7 +18456,7 @@ l6:
 			v5 = t27
 			t28 := int32(load32(mem, uint32(v5)))
 			t29 := int32(load32(mem, uint64(uint32(t28))+4))
-			m.t0[uint(t29)].(func(int32, int32, int32, int32))(v5, v0, v1, i32(42216))
+			m.t0[uint(t29)].(func(int32, int32, int32, int32))(v5, v0, v1, i32(42320))
 			mem = m.memory
 			t30 := int32(mem[uint64(uint32(v1))+22])
 			v5 = v1 + (i32(0)-t30)*i32(24)
@@ -18593,7 +18593,7 @@ l0:
 			v2 = t12
 			t13 := int32(load32(mem, uint32(v2)))
 			t14 := int32(load32(mem, uint64(uint32(t13))+4))
-			m.t0[uint(t14)].(func(int32, int32, int32, int32))(v2, v0, v1, i32(42216))
+			m.t0[uint(t14)].(func(int32, int32, int32, int32))(v2, v0, v1, i32(42320))
 			mem = m.memory
 			t15 := int32(mem[uint64(uint32(v1))+22])
 			v2 = v1 + (i32(0)-t15)*i32(24)
@@ -18766,7 +18766,7 @@ func (m *Module) fn228(v0 int32, v1 int64) {
 					v5 = t26
 					t27 := int32(load32(mem, uint32(v5)))
 					t28 := int32(load32(mem, uint64(uint32(t27))+4))
-					m.t0[uint(t28)].(func(int32, int32, int32, int32))(v5, v0, v3, i32(42256))
+					m.t0[uint(t28)].(func(int32, int32, int32, int32))(v5, v0, v3, i32(42360))
 					mem = m.memory
 					t29 := int32(mem[uint64(uint32(v3))+22])
 					v11 = v3 + (i32(0)-t29)*i32(24)
@@ -18814,7 +18814,7 @@ func (m *Module) fn228(v0 int32, v1 int64) {
 					t41 := int32(load32(mem, uint32(v11+i32(16))))
 					store32(mem, uint64(uint32(t40))+4, uint32(t41))
 					store32(mem, uint32(v2), uint32(v5+i32(1)))
-					m.fn293(v11, i32(18340), v2)
+					m.fn293(v11, i32(18316), v2)
 					mem = m.memory
 					t42 := int32(load32(mem, uint32(v0)))
 					v5 = t42
@@ -18834,7 +18834,7 @@ func (m *Module) fn228(v0 int32, v1 int64) {
 				v5 = t47
 				t48 := int32(load32(mem, uint32(v5)))
 				t49 := int32(load32(mem, uint64(uint32(t48))+4))
-				m.t0[uint(t49)].(func(int32, int32, int32, int32))(v5, v0, v3, i32(42256))
+				m.t0[uint(t49)].(func(int32, int32, int32, int32))(v5, v0, v3, i32(42360))
 				mem = m.memory
 			}
 		l7:
@@ -18863,7 +18863,7 @@ func (m *Module) fn229(v0 int32, v1 int64) int32 {
 			if t1 == 0 {
 				goto l1
 			}
-			v2 = i32(23539)
+			v2 = i32(23447)
 			t2 := int32(load32(mem, uint32(v0)))
 			t3 := int64(load32(mem, uint32(t2+i32(16))))
 			t4 := int64(load64(mem, uint64(uint32(v0))+24))
@@ -19470,15 +19470,15 @@ func (m *Module) fn236(v0, v1, v2 int32) {
 	}
 	store32(mem, uint64(uint32(t4))+20, uint32(p3))
 	store32(mem, uint64(uint32(v3))+16, uint32(v5+i32(1)))
-	m.fn293(v4, i32(20319), v3+i32(16))
+	m.fn293(v4, i32(20169), v3+i32(16))
 	mem = m.memory
 	t6 := v3
-	p5 := i32(42160)
+	p5 := i32(42269)
 	if v2 != 0 {
 		p5 = v2
 	}
 	store32(mem, uint32(t6), uint32(p5))
-	_ = m.fn851(v0+i32(1008), i32(192), i32(20497), v3)
+	_ = m.fn851(v0+i32(1008), i32(192), i32(20405), v3)
 	mem = m.memory
 	t9 := v0
 	p8 := i32(0)
@@ -20140,7 +20140,7 @@ func (m *Module) fn242(v0, v1 int32) {
 				goto l0
 			}
 			t3 := int32(load32(mem, uint64(uint32(v1))+192))
-			m.fn293(t3, i32(18620), i32(0))
+			m.fn293(t3, i32(25125), i32(0))
 			mem = m.memory
 			v3 = i32(7)
 			goto l1
@@ -20511,7 +20511,7 @@ func (m *Module) fn245(v0, v1, v2, v3, v4 int32) {
 				store64(mem, uint64(uint32(t16))+184, uint64(p17))
 				t18 := int64(load64(mem, uint64(uint32(v4))+32))
 				store64(mem, uint32(v5), uint64(i64_rotl(t18, i64(32))))
-				_ = m.fn851(v7+i32(1008), i32(192), i32(19967), v5)
+				_ = m.fn851(v7+i32(1008), i32(192), i32(19860), v5)
 				mem = m.memory
 				m.fn300(v1, v2, i32(6), v3)
 				mem = m.memory
@@ -20523,7 +20523,7 @@ func (m *Module) fn245(v0, v1, v2, v3, v4 int32) {
 					goto l6
 				}
 				t22 := int32(load32(mem, uint64(uint32(v1))+192))
-				m.fn293(t22, i32(18620), i32(0))
+				m.fn293(t22, i32(25125), i32(0))
 				mem = m.memory
 				v8 = i64(7)
 				goto l6
@@ -22686,7 +22686,7 @@ func (m *Module) fn264(v0, v1, v2 int32) {
 						mem = m.memory
 						store32(mem, uint64(uint32(v3))+4, uint32(t59))
 						store32(mem, uint32(v3), uint32(v8))
-						m.fn293(v7, i32(20256), v3)
+						m.fn293(v7, i32(20149), v3)
 						mem = m.memory
 						t60 := int32(load32(mem, uint64(uint32(v1))+192))
 						v7 = t60
@@ -22967,7 +22967,7 @@ func (m *Module) fn264(v0, v1, v2 int32) {
 						t124 := m.fn316(v2)
 						mem = m.memory
 						store32(mem, uint64(uint32(t123))+16, uint32(t124))
-						m.fn293(v4, i32(20374), v3+i32(16))
+						m.fn293(v4, i32(20282), v3+i32(16))
 						mem = m.memory
 						{
 							t125 := int32(mem[uint64(uint32(v1))+204])
@@ -23150,7 +23150,7 @@ func (m *Module) fn264(v0, v1, v2 int32) {
 							m.fn287(t176+i32(96), v1+i32(40))
 							mem = m.memory
 							t177 := int32(load32(mem, uint64(uint32(v1))+192))
-							m.fn293(t177, i32(16597), i32(0))
+							m.fn293(t177, i32(16598), i32(0))
 							mem = m.memory
 							t178 := int32(load32(mem, uint64(uint32(v1))+200))
 							store32(mem, uint64(uint32(v2))+200, uint32(t178))
@@ -24448,7 +24448,7 @@ func (m *Module) fn281(v0, v1, v2 int32) {
 	mem := m.memory
 	store32(mem, uint64(uint32(v0))+16, uint32(v2))
 	store32(mem, uint64(uint32(v0))+12, uint32(v1))
-	store32(mem, uint32(v0), uint32(i32(42296)))
+	store32(mem, uint32(v0), uint32(i32(42400)))
 	store32(mem, uint32(v0+i32(52)), uint32(i32(37)))
 	t0 := int32(load32(mem, uint64(uint32(v1))+64))
 	t1 := v0
@@ -25437,7 +25437,7 @@ func (m *Module) fn297(v0 int32, v1 int64) {
 	{
 		t4 := int32(load32(mem, uint64(uint32(v3))+84))
 		if t4 == 0 {
-			m.fn764(i32(37886), i32(24939), i32(48), i32(23735))
+			m.fn764(i32(37940), i32(24881), i32(48), i32(23677))
 			panic("unreachable")
 		}
 		v5 = v3 + i32(84)
@@ -27301,7 +27301,7 @@ func (m *Module) fn311(v0, v1 int32) int32 {
 		l1:
 			t4 := int32(mem[uint32(v0)])
 			store32(mem, uint32(v2), uint32(t4))
-			t5 := m.fn360(v1, i32(-1), i32(24089), v2)
+			t5 := m.fn360(v1, i32(-1), i32(24031), v2)
 			mem = m.memory
 			v3 = t5
 			goto l0
@@ -27365,7 +27365,7 @@ func (m *Module) fn312(v0, v1, v2 int32) int32 {
 				}
 				store32(mem, uint64(uint32(v3))+36, uint32(v8))
 				store32(mem, uint64(uint32(v3))+32, uint32(v4))
-				t6 := m.fn360(v2, i32(-1), i32(19560), v3+i32(32))
+				t6 := m.fn360(v2, i32(-1), i32(19453), v3+i32(32))
 				mem = m.memory
 				v6 = t6
 				goto l0
@@ -27403,7 +27403,7 @@ func (m *Module) fn312(v0, v1, v2 int32) int32 {
 		l5:
 			t10 := int32(mem[uint32(v6)])
 			store32(mem, uint64(uint32(v3))+16, uint32(t10))
-			t11 := m.fn360(v2, i32(-1), i32(24089), v3+i32(16))
+			t11 := m.fn360(v2, i32(-1), i32(24031), v3+i32(16))
 			mem = m.memory
 			v6 = t11
 			if v6 != 0 {
@@ -27448,7 +27448,7 @@ func (m *Module) fn312(v0, v1, v2 int32) int32 {
 					goto l9
 				}
 				v6 = i32(0)
-				t16 := m.fn891(v8, i32(42156))
+				t16 := m.fn891(v8, i32(42265))
 				mem = m.memory
 				mem[uint32(v8+t16)] = byte(i32(0))
 				t17 := m.fn421(v3+i32(48), v8)
@@ -27461,7 +27461,7 @@ func (m *Module) fn312(v0, v1, v2 int32) int32 {
 				}
 				store32(mem, uint64(uint32(v3))+4, uint32(v1))
 				store32(mem, uint32(v3), uint32(v8))
-				t18 := m.fn360(v2, i32(-1), i32(20276), v3)
+				t18 := m.fn360(v2, i32(-1), i32(20211), v3)
 				mem = m.memory
 				v6 = t18
 			}
@@ -27637,13 +27637,13 @@ func (m *Module) fn315(v0, v1, v2 int32) {
 }
 func (m *Module) fn316(v0 int32) int32 {
 	var v1 int32
-	v1 = i32(17624)
+	v1 = i32(17632)
 	{
 		v0 = v0 + i32(16)
 		if uint32(v0) > uint32(i32(16)) {
 			goto l0
 		}
-		t0 := int32(load32(m.memory, uint32(v0<<2+i32(42336))))
+		t0 := int32(load32(m.memory, uint32(v0<<2+i32(42448))))
 		v1 = t0
 	}
 l0:
@@ -27651,13 +27651,13 @@ l0:
 }
 func (m *Module) fn317(v0 int32) int32 {
 	var v1 int32
-	v1 = i32(23217)
+	v1 = i32(23125)
 	{
 		v0 = v0 + i32(16)
 		if uint32(v0) > uint32(i32(16)) {
 			goto l0
 		}
-		t0 := int32(load32(m.memory, uint32(v0<<2+i32(42404))))
+		t0 := int32(load32(m.memory, uint32(v0<<2+i32(42516))))
 		v1 = t0
 	}
 l0:
@@ -27665,12 +27665,12 @@ l0:
 }
 func (m *Module) fn318(v0 int32) int32 {
 	var v1 int32
-	v1 = i32(23217)
+	v1 = i32(23125)
 	{
 		if uint32(v0) > uint32(i32(7)) {
 			goto l0
 		}
-		t0 := int32(load32(m.memory, uint32(v0<<2+i32(42304))))
+		t0 := int32(load32(m.memory, uint32(v0<<2+i32(42416))))
 		v1 = t0
 	}
 l0:
@@ -27897,7 +27897,7 @@ func (m *Module) fn323(v0 int32) {
 		}
 		t0 := int32(mem[uint32(v0+i32(96))])
 		if t0 != 0 {
-			m.fn764(i32(41677), i32(30244), i32(116), i32(28495))
+			m.fn764(i32(41781), i32(30300), i32(116), i32(28548))
 			panic("unreachable")
 		}
 		{
@@ -27976,7 +27976,7 @@ l7:
 	m.fn203(v0 + i32(80))
 	return
 l4:
-	m.fn764(i32(41452), i32(30244), i32(117), i32(28495))
+	m.fn764(i32(41556), i32(30300), i32(117), i32(28548))
 	panic("unreachable")
 }
 func (m *Module) fn324(v0 int32, v1 int64, v2, v3 int32) int32 {
@@ -28537,7 +28537,7 @@ func (m *Module) fn334(v0 int32) int32 {
 		t6 := m.fn760()
 		mem = m.memory
 		v4 = t6
-		t7 := m.fn847(i32(29070), i32(26177))
+		t7 := m.fn847(i32(29126), i32(26253))
 		mem = m.memory
 		v5 = t7
 		store32(mem, uint64(uint32(v1))+144, uint32(v4))
@@ -28555,7 +28555,7 @@ func (m *Module) fn334(v0 int32) int32 {
 			}
 			store32(mem, uint64(uint32(v1))+132, uint32(v1+i32(556)))
 			store32(mem, uint64(uint32(v1))+128, uint32(v1+i32(160)))
-			t10 := m.fn853(v1+i32(560), i32(33527), v1+i32(128))
+			t10 := m.fn853(v1+i32(560), i32(33581), v1+i32(128))
 			mem = m.memory
 			if t10 != i32(2) {
 				goto l3
@@ -28566,7 +28566,7 @@ func (m *Module) fn334(v0 int32) int32 {
 			}
 		}
 		store32(mem, uint64(uint32(v1))+112, uint32(v1+i32(160)))
-		_ = m.fn851(v1+i32(240), i32(33), i32(20497), v1+i32(112))
+		_ = m.fn851(v1+i32(240), i32(33), i32(20405), v1+i32(112))
 		mem = m.memory
 	l2:
 		_ = m.fn831(v5)
@@ -28594,51 +28594,51 @@ func (m *Module) fn334(v0 int32) int32 {
 				p16 = v5 + i32(1)
 			}
 			store32(mem, uint64(uint32(t17))+100, uint32(p16))
-			_ = m.fn851(v1+i32(160), i32(65), i32(19967), v1+i32(96))
+			_ = m.fn851(v1+i32(160), i32(65), i32(19860), v1+i32(96))
 			mem = m.memory
 		}
 	l5:
 		t19 := m.fn755()
 		mem = m.memory
 		store32(mem, uint64(uint32(v1))+80, uint32(t19))
-		_ = m.fn851(v1+i32(560), i32(24), i32(29358), v1+i32(80))
+		_ = m.fn851(v1+i32(560), i32(24), i32(29414), v1+i32(80))
 		mem = m.memory
 		t21 := int32(load32(mem, uint64(uint32(v0))+172))
 		t22 := m.fn884(v3, t21)
 		mem = m.memory
 		v5 = t22
 		store32(mem, uint64(uint32(v1))+64, uint32(i32(16131)))
-		t23 := m.fn852(v5, i32(33501), v1+i32(64))
+		t23 := m.fn852(v5, i32(33555), v1+i32(64))
 		mem = m.memory
-		t24 := m.fn648(v5+t23, v1+i32(288), i32(64), i32(38922))
+		t24 := m.fn648(v5+t23, v1+i32(288), i32(64), i32(39026))
 		mem = m.memory
 		v5 = t24
-		store32(mem, uint64(uint32(v1))+48, uint32(i32(29362)))
-		t25 := m.fn852(v5, i32(33501), v1+i32(48))
+		store32(mem, uint64(uint32(v1))+48, uint32(i32(29418)))
+		t25 := m.fn852(v5, i32(33555), v1+i32(48))
 		mem = m.memory
-		t26 := m.fn648(v5+t25, v1+i32(560), i32(24), i32(38922))
+		t26 := m.fn648(v5+t25, v1+i32(560), i32(24), i32(39026))
 		mem = m.memory
 		v5 = t26
-		store32(mem, uint64(uint32(v1))+32, uint32(i32(22631)))
-		t27 := m.fn852(v5, i32(33501), v1+i32(32))
+		store32(mem, uint64(uint32(v1))+32, uint32(i32(22539)))
+		t27 := m.fn852(v5, i32(33555), v1+i32(32))
 		mem = m.memory
-		t28 := m.fn648(v5+t27, v1+i32(240), i32(32), i32(38922))
+		t28 := m.fn648(v5+t27, v1+i32(240), i32(32), i32(39026))
 		mem = m.memory
 		v5 = t28
-		store32(mem, uint64(uint32(v1))+16, uint32(i32(20589)))
-		t29 := m.fn852(v5, i32(33501), v1+i32(16))
+		store32(mem, uint64(uint32(v1))+16, uint32(i32(20497)))
+		t29 := m.fn852(v5, i32(33555), v1+i32(16))
 		mem = m.memory
 		t31 := v5 + t29
 		p30 := v1 + i32(160)
 		if v2 != 0 {
 			p30 = v2
 		}
-		t32 := m.fn648(t31, p30, i32(64), i32(38922))
+		t32 := m.fn648(t31, p30, i32(64), i32(39026))
 		mem = m.memory
 		v5 = t32
 		store32(mem, uint64(uint32(v1))+4, uint32(v0+i32(54801)))
 		store32(mem, uint32(v1), uint32(i32(10)))
-		_ = m.fn852(v5, i32(19938), v1)
+		_ = m.fn852(v5, i32(19831), v1)
 	}
 l0:
 	m.g0 = v1 + i32(1584)
@@ -28877,7 +28877,7 @@ func (m *Module) fn340(v0, v1, v2, v3, v4 int32) int32 {
 				goto l1
 			}
 			t3 := int32(load32(mem, uint64(uint32(v5))+144))
-			t4 := m.fn360(t3, i32(-1), i32(29874), i32(0))
+			t4 := m.fn360(t3, i32(-1), i32(29930), i32(0))
 			mem = m.memory
 			v4 = t4
 			goto l0
@@ -28893,7 +28893,7 @@ func (m *Module) fn340(v0, v1, v2, v3, v4 int32) int32 {
 		l2:
 			store32(mem, uint32(v5), uint32(i32(16)))
 			t5 := int32(load32(mem, uint64(uint32(v5))+144))
-			t6 := m.fn360(t5, i32(-1), i32(30036), v5)
+			t6 := m.fn360(t5, i32(-1), i32(30092), v5)
 			mem = m.memory
 			v4 = t6
 			goto l0
@@ -28903,12 +28903,12 @@ func (m *Module) fn340(v0, v1, v2, v3, v4 int32) int32 {
 			if uint32(v3) < uint32(i32(2)) {
 				goto l4
 			}
-			v4 = i32(23225)
+			v4 = i32(23133)
 			t7 := int32(mem[uint64(uint32(v5))+113])
 			if t7 != 0 {
 				goto l5
 			}
-			v4 = i32(28724)
+			v4 = i32(28777)
 			t8 := int32(mem[uint64(uint32(v5))+136])
 			if t8 != 0 {
 				goto l5
@@ -28925,7 +28925,7 @@ func (m *Module) fn340(v0, v1, v2, v3, v4 int32) int32 {
 			if v8 != 0 {
 				goto l6
 			}
-			v4 = i32(32594)
+			v4 = i32(32650)
 			goto l5
 		}
 	l6:
@@ -28979,7 +28979,7 @@ func (m *Module) fn340(v0, v1, v2, v3, v4 int32) int32 {
 				if v11 != 0 {
 					goto l11
 				}
-				v4 = i32(28973)
+				v4 = i32(29029)
 				goto l5
 			}
 			t23 := int64(load64(mem, uint32(v4)))
@@ -29051,10 +29051,10 @@ func (m *Module) fn340(v0, v1, v2, v3, v4 int32) int32 {
 						if uint32(v3) < uint32(i32(2)) {
 							goto l18
 						}
-						v10 = i32(19663)
+						v10 = i32(19556)
 						goto l19
 					l18:
-						v10 = i32(23805)
+						v10 = i32(23747)
 						t36 := int32(load32(mem, uint64(uint32(v5))+116))
 						if t36 != 0 {
 							goto l17
@@ -29062,7 +29062,7 @@ func (m *Module) fn340(v0, v1, v2, v3, v4 int32) int32 {
 						t37 := int32(mem[uint64(uint32(v5))+136])
 						p38 := i32(0)
 						if t37 != 0 {
-							p38 = i32(29678)
+							p38 = i32(29734)
 						}
 						v10 = p38
 					}
@@ -29120,7 +29120,7 @@ func (m *Module) fn340(v0, v1, v2, v3, v4 int32) int32 {
 						}
 						store32(mem, uint64(uint32(v5))+64, uint32(v10))
 						t43 := int32(load32(mem, uint64(uint32(v5))+144))
-						t44 := m.fn360(t43, i32(-11), i32(28377), v5+i32(64))
+						t44 := m.fn360(t43, i32(-11), i32(28430), v5+i32(64))
 						mem = m.memory
 						v4 = t44
 						goto l26
@@ -29449,10 +29449,10 @@ func (m *Module) fn340(v0, v1, v2, v3, v4 int32) int32 {
 										if uint32(v4) < uint32(i32(6)) {
 											goto l50
 										}
-										v10 = i32(28901)
+										v10 = i32(28957)
 										t114 := int32(load32(mem, uint64(uint32(v5))+328))
 										v11 = t114 + v4
-										t115 := m.fn877(v11+i32(-6), i32(28901), i32(6))
+										t115 := m.fn877(v11+i32(-6), i32(28957), i32(6))
 										mem = m.memory
 										if t115 == 0 {
 											goto l51
@@ -29468,10 +29468,10 @@ func (m *Module) fn340(v0, v1, v2, v3, v4 int32) int32 {
 												if t117 != i64(8318822943511900730) {
 													goto l50
 												}
-												v10 = i32(18084)
+												v10 = i32(18043)
 												goto l51
 											}
-											v10 = i32(23462)
+											v10 = i32(23370)
 											goto l51
 										}
 									}
@@ -29485,7 +29485,7 @@ func (m *Module) fn340(v0, v1, v2, v3, v4 int32) int32 {
 								}
 							l51:
 								store32(mem, uint64(uint32(v5))+48, uint32(v10))
-								t119 := m.fn360(v12, i32(-1), i32(23145), v5+i32(48))
+								t119 := m.fn360(v12, i32(-1), i32(23053), v5+i32(48))
 								mem = m.memory
 								v4 = t119
 								if v4 != 0 {
@@ -29507,7 +29507,7 @@ func (m *Module) fn340(v0, v1, v2, v3, v4 int32) int32 {
 								mem = m.memory
 								t125 := int64(load64(mem, uint64(uint32(v5))+152))
 								store64(mem, uint64(uint32(v13))+16, uint64(t125))
-								m.fn194(v13+i32(80), v1+i32(264), v9, v5+i32(296), i32(42472))
+								m.fn194(v13+i32(80), v1+i32(264), v9, v5+i32(296), i32(42584))
 								mem = m.memory
 								store32(mem, uint32(v0), uint32(v13))
 								v4 = i32(0)
@@ -29538,13 +29538,13 @@ func (m *Module) fn340(v0, v1, v2, v3, v4 int32) int32 {
 			}
 		l13:
 			t25 := v5
-			p24 := i32(32567)
+			p24 := i32(32623)
 			if v0 != 0 {
-				p24 = i32(33460)
+				p24 = i32(33514)
 			}
 			store32(mem, uint64(uint32(t25))+32, uint32(p24))
 			t26 := int32(load32(mem, uint64(uint32(v5))+144))
-			t27 := m.fn360(t26, i32(-1), i32(20497), v5+i32(32))
+			t27 := m.fn360(t26, i32(-1), i32(20405), v5+i32(32))
 			mem = m.memory
 			v4 = t27
 			goto l0
@@ -29552,7 +29552,7 @@ func (m *Module) fn340(v0, v1, v2, v3, v4 int32) int32 {
 	l5:
 		store32(mem, uint64(uint32(v5))+16, uint32(v4))
 		t126 := int32(load32(mem, uint64(uint32(v5))+144))
-		t127 := m.fn360(t126, i32(-1), i32(20497), v5+i32(16))
+		t127 := m.fn360(t126, i32(-1), i32(20405), v5+i32(16))
 		v4 = t127
 	}
 l0:
@@ -30177,15 +30177,15 @@ l10:
 func (m *Module) fn351(v0 int32) int32 {
 	var v1, v2, v3, v4 int32
 	if v0 != 0 {
-		v1 = i32(42496)
+		v1 = i32(42608)
 		{
 			{
-				t0 := m.fn902(v0, i32(24653))
+				t0 := m.fn902(v0, i32(24595))
 				if t0 != 0 {
 					goto l1
 				}
 				v2 = i32(0)
-				v3 = i32(42504)
+				v3 = i32(42616)
 			l3:
 				{
 					v1 = v3
@@ -30205,13 +30205,13 @@ func (m *Module) fn351(v0 int32) int32 {
 				if uint32(v4) < uint32(i32(21)) {
 					goto l1
 				}
-				v1 = i32(42672)
-				t3 := m.fn902(v0, i32(28693))
+				v1 = i32(42784)
+				t3 := m.fn902(v0, i32(28746))
 				if t3 != 0 {
 					goto l1
 				}
 				v2 = i32(0)
-				v3 = i32(42680)
+				v3 = i32(42792)
 			l5:
 				{
 					v1 = v3
@@ -30313,12 +30313,12 @@ func (m *Module) fn352(v0, v1, v2, v3, v4 int32) int32 {
 								if v10 != 0 {
 									goto l7
 								}
-								v1 = i32(25120)
+								v1 = i32(25062)
 								goto l8
 							}
 						l4:
 							v9 = v9 + i32(1)
-							v1 = i32(25120)
+							v1 = i32(25062)
 							t8 := int32(load32(mem, uint32(v6)))
 							if t8 != i32(32) {
 								goto l8
@@ -30326,7 +30326,7 @@ func (m *Module) fn352(v0, v1, v2, v3, v4 int32) int32 {
 						}
 					l6:
 						store32(mem, uint32(v5), uint32(i32(32)))
-						t9 := m.fn360(v4, i32(-1), i32(19898), v5)
+						t9 := m.fn360(v4, i32(-1), i32(19791), v5)
 						mem = m.memory
 						v1 = t9
 						goto l9
@@ -30398,7 +30398,7 @@ func (m *Module) fn352(v0, v1, v2, v3, v4 int32) int32 {
 								l17:
 									store32(mem, uint64(uint32(v5))+32, uint32(v9))
 									store32(mem, uint64(uint32(v5))+36, uint32(v6+v10+i32(1408)))
-									t26 := m.fn360(v4, i32(-1), i32(32384), v5+i32(32))
+									t26 := m.fn360(v4, i32(-1), i32(32440), v5+i32(32))
 									mem = m.memory
 									v1 = t26
 									goto l16
@@ -30408,7 +30408,7 @@ func (m *Module) fn352(v0, v1, v2, v3, v4 int32) int32 {
 								store32(mem, uint64(uint32(v5))+56, uint32(v6+v13*i32(1668)+i32(1408)))
 								store32(mem, uint64(uint32(v5))+52, uint32(v1))
 								store32(mem, uint64(uint32(v5))+48, uint32(v9))
-								t20 := m.fn360(v4, i32(-1), i32(28908), v5+i32(48))
+								t20 := m.fn360(v4, i32(-1), i32(28964), v5+i32(48))
 								mem = m.memory
 								v1 = t20
 								goto l16
@@ -30428,7 +30428,7 @@ func (m *Module) fn352(v0, v1, v2, v3, v4 int32) int32 {
 			l8:
 				store32(mem, uint64(uint32(v5))+20, uint32(v1))
 				store32(mem, uint64(uint32(v5))+16, uint32(v9))
-				t12 := m.fn360(v4, i32(-1), i32(20237), v5+i32(16))
+				t12 := m.fn360(v4, i32(-1), i32(20130), v5+i32(16))
 				mem = m.memory
 				v1 = t12
 				goto l9
@@ -30446,7 +30446,7 @@ func (m *Module) fn352(v0, v1, v2, v3, v4 int32) int32 {
 				goto l1
 			}
 		l3:
-			v0 = i32(41069)
+			v0 = i32(41173)
 			t29 := int32(load32(mem, uint64(uint32(v6))+4))
 			if t29 == 0 {
 				goto l18
@@ -30888,7 +30888,7 @@ func (m *Module) fn358(v0, v1, v2, v3, v4 int32) int32 {
 					if t1 != 0 {
 						goto l1
 					}
-					v3 = i32(28536)
+					v3 = i32(28589)
 					goto l0
 				}
 			l1:
@@ -30902,7 +30902,7 @@ func (m *Module) fn358(v0, v1, v2, v3, v4 int32) int32 {
 		l0:
 			store32(mem, uint64(uint32(v5))+4, uint32(v3))
 			store32(mem, uint32(v5), uint32(v2))
-			t3 := m.fn360(v4, i32(-1), i32(20294), v5)
+			t3 := m.fn360(v4, i32(-1), i32(20229), v5)
 			mem = m.memory
 			v3 = t3
 			goto l3
@@ -31006,18 +31006,18 @@ func (m *Module) fn359(v0, v1, v2 int32) int32 {
 			}
 		l0:
 			t2 := v3
-			p1 := i32(19657)
+			p1 := i32(19550)
 			if v0 != 0 {
 				p1 = i32(15891)
 			}
 			store32(mem, uint32(t2), uint32(p1))
-			t3 := m.fn360(v2, i32(-1), i32(32558), v3)
+			t3 := m.fn360(v2, i32(-1), i32(32614), v3)
 			v0 = t3
 			goto l2
 		}
 	l1:
 		t4 := m.fn639(v3+i32(8), v1)
-		t5 := m.fn358(v0, v3+i32(8), i32(19657), t4, v2)
+		t5 := m.fn358(v0, v3+i32(8), i32(19550), t4, v2)
 		v0 = t5
 	}
 l2:
@@ -31047,7 +31047,7 @@ func (m *Module) fn361(v0, v1 int32) int32 {
 	m.g0 = v2
 	t1 := m.fn316(v1)
 	store32(m.memory, uint32(v2), uint32(t1))
-	t2 := m.fn360(v0, v1, i32(20497), v2)
+	t2 := m.fn360(v0, v1, i32(20405), v2)
 	v1 = t2
 	m.g0 = v2 + i32(16)
 	return v1
@@ -31068,7 +31068,7 @@ func (m *Module) fn362(v0, v1 int32) {
 		if uint32(v1) < uint32(i32(124)) {
 			p0 = v1
 		}
-		memory_copy(mem, uint32(t1), uint32(i32(42944)), uint32(p0))
+		memory_copy(mem, uint32(t1), uint32(i32(43056)), uint32(p0))
 		store32(mem, uint32(v0), uint32(v1))
 	}
 }
@@ -31123,7 +31123,7 @@ l0:
 func (m *Module) fn366(v0 int32) int32 {
 	var v1, v2, v3, v4 int32
 	var v5, v6, v7 int64
-	v1 = i32(36039)
+	v1 = i32(36093)
 	mem := m.memory
 	{
 		t0 := int32(load32(mem, uint64(uint32(v0))+8))
@@ -31131,7 +31131,7 @@ func (m *Module) fn366(v0 int32) int32 {
 		if uint32(v2+i32(-86400001)) < uint32(i32(-86400000)) {
 			goto l0
 		}
-		v1 = i32(18272)
+		v1 = i32(18231)
 		t1 := int32(load32(mem, uint64(uint32(v0))+4))
 		v3 = t1
 		if v3 == 0 {
@@ -31140,19 +31140,19 @@ func (m *Module) fn366(v0 int32) int32 {
 		if uint32(v3) > uint32(v2) {
 			goto l0
 		}
-		v1 = i32(36004)
+		v1 = i32(36058)
 		t2 := int32(load32(mem, uint64(uint32(v0))+12))
 		v2 = t2
 		if uint32(v2) > uint32(i32(500000)) {
 			goto l0
 		}
-		v1 = i32(33609)
+		v1 = i32(33663)
 		t3 := int32(load32(mem, uint64(uint32(v0))+24))
 		v4 = t3
 		if uint32(v4) > uint32(i32(99)) {
 			goto l0
 		}
-		v1 = i32(16902)
+		v1 = i32(16910)
 		v5 = int64(uint32(v3))
 		v6 = v5 * i64(1000)
 		t4 := int64(uint64(int64(uint32(v2))*v5+i64(999)) / uint64(i64(1000)))
@@ -31169,7 +31169,7 @@ func (m *Module) fn366(v0 int32) int32 {
 		if uint64(p5) <= uint64(p6) {
 			goto l0
 		}
-		v1 = i32(18166)
+		v1 = i32(18125)
 		t7 := int32(load32(mem, uint64(uint32(v0))+28))
 		v2 = t7
 		if v2 == 0 {
@@ -31179,7 +31179,7 @@ func (m *Module) fn366(v0 int32) int32 {
 		if uint32(v2) > uint32(t8) {
 			goto l0
 		}
-		v1 = i32(18207)
+		v1 = i32(18166)
 		t9 := int32(load32(mem, uint64(uint32(v0))+36))
 		v2 = t9
 		if v2 == 0 {
@@ -31194,7 +31194,7 @@ func (m *Module) fn366(v0 int32) int32 {
 			if t11 != 0 {
 				goto l1
 			}
-			return i32(34225)
+			return i32(34279)
 		}
 	l1:
 		{
@@ -31202,15 +31202,15 @@ func (m *Module) fn366(v0 int32) int32 {
 			if t12 != 0 {
 				goto l2
 			}
-			return i32(34190)
+			return i32(34244)
 		}
 	l2:
-		v1 = i32(25513)
+		v1 = i32(25540)
 		t13 := int32(load32(mem, uint64(uint32(v0))+48))
 		if uint32(t13) > uint32(i32(3)) {
 			goto l0
 		}
-		v1 = i32(25468)
+		v1 = i32(25495)
 		t14 := int32(load32(mem, uint64(uint32(v0))+120))
 		if uint32(t14) > uint32(i32(3)) {
 			goto l0
@@ -31223,7 +31223,7 @@ l0:
 }
 func (m *Module) fn367(v0 int32) int32 {
 	var v1, v2, v3, v4, v5 int32
-	v1 = i32(39122)
+	v1 = i32(39226)
 	mem := m.memory
 	{
 		t0 := int32(load32(mem, uint64(uint32(v0))+52))
@@ -31264,13 +31264,13 @@ func (m *Module) fn367(v0 int32) int32 {
 		if v3 != i32(1) {
 			goto l0
 		}
-		v1 = i32(25042)
+		v1 = i32(24984)
 		t3 := m.fn894(v2)
 		mem = m.memory
 		if uint32(t3) > uint32(i32(1024)) {
 			goto l0
 		}
-		v1 = i32(19681)
+		v1 = i32(19574)
 		t4 := int32(load32(mem, uint64(uint32(v0))+56))
 		v5 = t4
 		if v5 == 0 {
@@ -31300,7 +31300,7 @@ func (m *Module) fn367(v0 int32) int32 {
 			if v4 == 0 {
 				goto l6
 			}
-			v1 = i32(29777)
+			v1 = i32(29833)
 			t8 := int32(load32(mem, uint32(v4)))
 			if t8 == 0 {
 				goto l0
@@ -31321,7 +31321,7 @@ func (m *Module) fn367(v0 int32) int32 {
 		if t11 == 0 {
 			p13 = 1
 		}
-		p14 := i32(22819)
+		p14 := i32(22727)
 		if p12^p13 != 0 {
 			p14 = i32(0)
 		}
@@ -31333,7 +31333,7 @@ l0:
 func (m *Module) fn368(v0, v1, v2 int32) int32 {
 	var v3, v4 int32
 	mem := m.memory
-	memory_copy(mem, uint32(v0), uint32(i32(42944)), uint32(i32(124)))
+	memory_copy(mem, uint32(v0), uint32(i32(43056)), uint32(i32(124)))
 	v3 = i32(0)
 	if v1 == 0 {
 		goto l0
@@ -31385,7 +31385,7 @@ func (m *Module) fn369(v0, v1, v2 int32) int32 {
 	v3 = t0 - i32(16)
 	m.g0 = v3
 	mem := m.memory
-	memory_copy(mem, uint32(v0), uint32(i32(42944)), uint32(i32(124)))
+	memory_copy(mem, uint32(v0), uint32(i32(43056)), uint32(i32(124)))
 	if v1 == 0 {
 		goto l0
 	}
@@ -31443,7 +31443,7 @@ l0:
 l4:
 	store32(mem, uint32(v3), uint32(v1))
 	v1 = i32(-1)
-	_ = m.fn360(v2, i32(-1), i32(20497), v3)
+	_ = m.fn360(v2, i32(-1), i32(20405), v3)
 l3:
 	m.g0 = v3 + i32(16)
 	return v1
@@ -31502,7 +31502,7 @@ func (m *Module) fn370(v0, v1 int32) int32 {
 				if v1 == 0 {
 					goto l3
 				}
-				v3 = i32(18514)
+				v3 = i32(18493)
 				t7 := int32(load32(mem, uint64(uint32(v0))+32))
 				v4 = t7
 				if uint32(v4+i32(-65)) < uint32(i32(-64)) {
@@ -31512,16 +31512,16 @@ func (m *Module) fn370(v0, v1 int32) int32 {
 					if v4 != i32(14) {
 						goto l4
 					}
-					t8 := m.fn877(v1, i32(29670), i32(14))
+					t8 := m.fn877(v1, i32(29726), i32(14))
 					mem = m.memory
 					if t8 != 0 {
 						goto l4
 					}
-					v3 = i32(22658)
+					v3 = i32(22566)
 					goto l1
 				}
 			l4:
-				v3 = i32(22717)
+				v3 = i32(22625)
 				t9 := int32(mem[uint64(uint32(v0))+60])
 				if t9 != 0 {
 					goto l1
@@ -31544,7 +31544,7 @@ func (m *Module) fn370(v0, v1 int32) int32 {
 		v4 = t12
 		store32(mem, uint32(v2), uint32(v3))
 		v1 = i32(-1)
-		_ = m.fn360(v4, i32(-1), i32(20497), v2)
+		_ = m.fn360(v4, i32(-1), i32(20405), v2)
 	}
 l5:
 	m.g0 = v2 + i32(16)
@@ -31626,7 +31626,7 @@ func (m *Module) fn372(v0, v1, v2 int32) int32 {
 		store32(mem, uint64(uint32(v3))+4, uint32(v4))
 		store32(mem, uint32(v3), uint32(v1))
 		v4 = i32(-1)
-		_ = m.fn360(v2, i32(-1), i32(19449), v3)
+		_ = m.fn360(v2, i32(-1), i32(19342), v3)
 		mem = m.memory
 		goto l1
 	}
@@ -31658,7 +31658,7 @@ l0:
 l2:
 	store32(mem, uint64(uint32(v3))+16, uint32(v1))
 	v4 = i32(-1)
-	_ = m.fn360(v2, i32(-1), i32(16826), v3+i32(16))
+	_ = m.fn360(v2, i32(-1), i32(16834), v3+i32(16))
 l1:
 	m.g0 = v3 + i32(32)
 	return v4
@@ -32681,7 +32681,7 @@ func (m *Module) fn383(v0, v1, v2, v3 int32) {
 					store32(mem, uint64(uint32(v3))+8, uint32(i32(0)))
 					v5 = v1 + i32(7)
 					if uint32(v5) < uint32(i32(4)) {
-						t6 := int32(load32(mem, uint32(v5<<2+i32(43068))))
+						t6 := int32(load32(mem, uint32(v5<<2+i32(43180))))
 						v5 = t6
 						{
 							t7 := int32(load32(mem, uint64(uint32(v0))+92))
@@ -32690,7 +32690,7 @@ func (m *Module) fn383(v0, v1, v2, v3 int32) {
 							if uint32(v7) > uint32(i32(3)) {
 								goto l4
 							}
-							t8 := int32(load32(mem, uint32(v7<<2+i32(43068))))
+							t8 := int32(load32(mem, uint32(v7<<2+i32(43180))))
 							v2 = t8
 						}
 					l4:
@@ -33430,7 +33430,7 @@ func (m *Module) fn393(v0 int32) {
 				goto l1
 			}
 			store32(mem, uint64(uint32(v1))+16, uint32(v2))
-			_ = m.fn851(v3, i32(192), i32(20497), v1+i32(16))
+			_ = m.fn851(v3, i32(192), i32(20405), v1+i32(16))
 			mem = m.memory
 		l1:
 			store32(mem, uint64(uint32(v0))+3820, uint32(v3))
@@ -33450,24 +33450,24 @@ func (m *Module) fn393(v0 int32) {
 			mem[uint32(v0+i32(3817))] = byte(i32(1))
 			{
 				v2 = v0 + i32(4080)
-				if v2 == i32(28590) {
+				if v2 == i32(28643) {
 					goto l4
 				}
-				t5 := int64(load64(mem, uint64(uint32(i32(0)))+28646))
+				t5 := int64(load64(mem, uint64(uint32(i32(0)))+28699))
 				store64(mem, uint32(v2+i32(56)), uint64(t5))
-				t6 := int64(load64(mem, uint64(uint32(i32(0)))+28638))
+				t6 := int64(load64(mem, uint64(uint32(i32(0)))+28691))
 				store64(mem, uint32(v2+i32(48)), uint64(t6))
-				t7 := int64(load64(mem, uint64(uint32(i32(0)))+28630))
+				t7 := int64(load64(mem, uint64(uint32(i32(0)))+28683))
 				store64(mem, uint32(v2+i32(40)), uint64(t7))
-				t8 := int64(load64(mem, uint64(uint32(i32(0)))+28622))
+				t8 := int64(load64(mem, uint64(uint32(i32(0)))+28675))
 				store64(mem, uint32(v2+i32(32)), uint64(t8))
-				t9 := int64(load64(mem, uint64(uint32(i32(0)))+28614))
+				t9 := int64(load64(mem, uint64(uint32(i32(0)))+28667))
 				store64(mem, uint32(v2+i32(24)), uint64(t9))
-				t10 := int64(load64(mem, uint64(uint32(i32(0)))+28606))
+				t10 := int64(load64(mem, uint64(uint32(i32(0)))+28659))
 				store64(mem, uint32(v2+i32(16)), uint64(t10))
-				t11 := int64(load64(mem, uint64(uint32(i32(0)))+28598))
+				t11 := int64(load64(mem, uint64(uint32(i32(0)))+28651))
 				store64(mem, uint32(v2+i32(8)), uint64(t11))
-				t12 := int64(load64(mem, uint64(uint32(i32(0)))+28590))
+				t12 := int64(load64(mem, uint64(uint32(i32(0)))+28643))
 				store64(mem, uint32(v2), uint64(t12))
 			}
 		l4:
@@ -33491,7 +33491,7 @@ func (m *Module) fn393(v0 int32) {
 		store64(mem, uint32(t16), uint64(v4*i64(1000)+t19+i64(2000)))
 		_ = m.fn851(v1+i32(32), i32(24), i32(15781), v1)
 		mem = m.memory
-		store32(mem, uint64(uint32(v1))+28, uint32(i32(42160)))
+		store32(mem, uint64(uint32(v1))+28, uint32(i32(42269)))
 		store32(mem, uint64(uint32(v1))+24, uint32(v1+i32(32)))
 		m.fn438(v0, i32(51), i32(5787), v1+i32(24), i32(2))
 	}
@@ -33601,7 +33601,7 @@ func (m *Module) fn394(v0 int32) {
 				store64(mem, uint32(t19), uint64(v8*i64(1000)+t22+i64(2000)))
 				_ = m.fn851(v1+i32(256), i32(24), i32(15781), v1)
 				mem = m.memory
-				store32(mem, uint64(uint32(v1))+252, uint32(i32(36074)))
+				store32(mem, uint64(uint32(v1))+252, uint32(i32(36128)))
 				store32(mem, uint64(uint32(v1))+248, uint32(v1+i32(256)))
 				m.fn438(v7, i32(51), i32(5787), v1+i32(248), i32(2))
 				mem = m.memory
@@ -33611,14 +33611,14 @@ func (m *Module) fn394(v0 int32) {
 			t24 := int32(load32(mem, uint64(uint32(v5))+4))
 			t25 := int32(load32(mem, uint64(uint32(t24))+4))
 			store32(mem, uint64(uint32(v1))+32, uint32(t25+i32(1)))
-			_ = m.fn851(v1+i32(48), i32(192), i32(27763), v1+i32(32))
+			_ = m.fn851(v1+i32(48), i32(192), i32(27816), v1+i32(32))
 			mem = m.memory
 			v6 = v7 + i32(4080)
 			if v6 == v1+i32(48) {
 				goto l5
 			}
 			store32(mem, uint64(uint32(v1))+16, uint32(v1+i32(48)))
-			_ = m.fn851(v6, i32(192), i32(20497), v1+i32(16))
+			_ = m.fn851(v6, i32(192), i32(20405), v1+i32(16))
 			mem = m.memory
 		l5:
 			store32(mem, uint32(v7+i32(3820)), uint32(v6))
@@ -33655,7 +33655,7 @@ func (m *Module) fn395(v0, v1, v2 int32) {
 			default:
 				goto l2
 			case 4:
-				m.fn396(v0, v1, i32(17169))
+				m.fn396(v0, v1, i32(17177))
 				mem = m.memory
 				goto l0
 			case 0:
@@ -33684,16 +33684,16 @@ func (m *Module) fn395(v0, v1, v2 int32) {
 					t11 := int32(load32(mem, uint64(uint32(v4))+300))
 					t12 := v3
 					v4 = t11
-					t13 := m.fn902(v4, i32(23416))
+					t13 := m.fn902(v4, i32(23324))
 					mem = m.memory
 					v5 = t13
 					v6 = v5 + i32(19)
 					store32(mem, uint64(uint32(t12))+52, uint32(v6))
 					store32(mem, uint64(uint32(v3))+48, uint32(v4))
-					store32(mem, uint64(uint32(v3))+44, uint32(i32(37905)))
-					store32(mem, uint64(uint32(v3))+40, uint32(i32(37905)))
-					store32(mem, uint64(uint32(v3))+36, uint32(i32(43088)))
-					store32(mem, uint64(uint32(v3))+32, uint32(i32(32644)))
+					store32(mem, uint64(uint32(v3))+44, uint32(i32(37959)))
+					store32(mem, uint64(uint32(v3))+40, uint32(i32(37959)))
+					store32(mem, uint64(uint32(v3))+36, uint32(i32(43200)))
+					store32(mem, uint64(uint32(v3))+32, uint32(i32(32700)))
 					store32(mem, uint64(uint32(v3))+16, uint32(v5-v4))
 					store64(mem, uint64(uint32(v3))+8, uint64(i64(0x100000001)))
 					store64(mem, uint32(v3), uint64(i64(0x2a400000004)))
@@ -33730,17 +33730,17 @@ func (m *Module) fn395(v0, v1, v2 int32) {
 						goto l5
 					}
 					t26 := int32(load32(mem, uint64(uint32(v4))+28))
-					t27 := m.fn889(t26, i32(29493))
+					t27 := m.fn889(t26, i32(29549))
 					mem = m.memory
 					if t27 != 0 {
 						goto l5
 					}
 					mem[uint32(v0+i32(3817))] = byte(i32(1))
 					v1 = v0 + i32(4080)
-					if v1 == i32(22382) {
+					if v1 == i32(22290) {
 						goto l6
 					}
-					memory_copy(mem, uint32(v1), uint32(i32(22382)), uint32(i32(112)))
+					memory_copy(mem, uint32(v1), uint32(i32(22290)), uint32(i32(112)))
 				l6:
 					store32(mem, uint32(v0+i32(3820)), uint32(v1))
 					m.fn427(v0, i64(0), i64(0))
@@ -33759,7 +33759,7 @@ func (m *Module) fn395(v0, v1, v2 int32) {
 					goto l2
 				}
 				t32 := int32(load32(mem, uint64(uint32(v4))+28))
-				t33 := m.fn889(t32, i32(18544))
+				t33 := m.fn889(t32, i32(18523))
 				mem = m.memory
 				if t33 != 0 {
 					goto l2
@@ -33794,7 +33794,7 @@ func (m *Module) fn396(v0, v1, v2 int32) {
 			goto l0
 		}
 		t3 := int32(load32(mem, uint64(uint32(v1))+28))
-		t4 := m.fn902(t3, i32(29227))
+		t4 := m.fn902(t3, i32(29283))
 		mem = m.memory
 		if t4 == 0 {
 			goto l0
@@ -33802,7 +33802,7 @@ func (m *Module) fn396(v0, v1, v2 int32) {
 		store32(mem, uint64(uint32(v3))+36, uint32(i32(128)))
 		store32(mem, uint64(uint32(v3))+32, uint32(v2))
 		store32(mem, uint64(uint32(v3))+40, uint32(v3+i32(368)))
-		_ = m.fn851(v3+i32(176), i32(192), i32(19947), v3+i32(32))
+		_ = m.fn851(v3+i32(176), i32(192), i32(19840), v3+i32(32))
 		mem = m.memory
 		mem[uint32(v0+i32(3817))] = byte(i32(1))
 		v1 = v0 + i32(4080)
@@ -33810,7 +33810,7 @@ func (m *Module) fn396(v0, v1, v2 int32) {
 			goto l1
 		}
 		store32(mem, uint64(uint32(v3))+16, uint32(v3+i32(176)))
-		_ = m.fn851(v1, i32(192), i32(20497), v3+i32(16))
+		_ = m.fn851(v1, i32(192), i32(20405), v3+i32(16))
 		mem = m.memory
 		goto l1
 	}
@@ -33821,7 +33821,7 @@ l0:
 		goto l1
 	}
 	store32(mem, uint32(v3), uint32(v3+i32(368)))
-	_ = m.fn851(v1, i32(192), i32(20497), v3)
+	_ = m.fn851(v1, i32(192), i32(20405), v3)
 	mem = m.memory
 l1:
 	store32(mem, uint32(v0+i32(3820)), uint32(v1))
@@ -33851,7 +33851,7 @@ func (m *Module) fn397(v0, v1, v2 int32) {
 			default:
 				goto l2
 			case 4:
-				m.fn396(v0, v1, i32(17270))
+				m.fn396(v0, v1, i32(17278))
 				mem = m.memory
 				goto l0
 			case 0:
@@ -33871,7 +33871,7 @@ func (m *Module) fn397(v0, v1, v2 int32) {
 			}
 		}
 	l2:
-		m.fn477(v0, i32(32624))
+		m.fn477(v0, i32(32680))
 		mem = m.memory
 		goto l0
 	l4:
@@ -33893,7 +33893,7 @@ func (m *Module) fn397(v0, v1, v2 int32) {
 		{
 			t9 := int32(load32(mem, uint64(uint32(v1))+28))
 			v4 = t9
-			t10 := m.fn889(v4, i32(37905))
+			t10 := m.fn889(v4, i32(37959))
 			mem = m.memory
 			if t10 != 0 {
 				goto l6
@@ -33912,16 +33912,16 @@ func (m *Module) fn397(v0, v1, v2 int32) {
 		t14 := int32(load32(mem, uint64(uint32(v5))+300))
 		t15 := v3
 		v5 = t14
-		t16 := m.fn902(v5, i32(23416))
+		t16 := m.fn902(v5, i32(23324))
 		mem = m.memory
 		v6 = t16
 		v7 = v6 + i32(19)
 		store32(mem, uint64(uint32(t15))+52, uint32(v7))
 		store32(mem, uint64(uint32(v3))+48, uint32(v5))
 		store32(mem, uint64(uint32(v3))+44, uint32(v4))
-		store32(mem, uint64(uint32(v3))+40, uint32(i32(37905)))
-		store32(mem, uint64(uint32(v3))+36, uint32(i32(43088)))
-		store32(mem, uint64(uint32(v3))+32, uint32(i32(32644)))
+		store32(mem, uint64(uint32(v3))+40, uint32(i32(37959)))
+		store32(mem, uint64(uint32(v3))+36, uint32(i32(43200)))
+		store32(mem, uint64(uint32(v3))+32, uint32(i32(32700)))
 		store32(mem, uint64(uint32(v3))+8, uint32(i32(1)))
 		store64(mem, uint32(v3), uint64(i64(0x2a400000004)))
 		t17 := m.fn894(v4)
@@ -33963,7 +33963,7 @@ func (m *Module) fn398(v0, v1 int32) {
 	m.fn547(v0, v2+i32(224), i32(64), t1, t2)
 	mem = m.memory
 	store32(mem, uint64(uint32(v2))+16, uint32(v2+i32(224)))
-	_ = m.fn851(v2+i32(32), i32(192), i32(27874), v2+i32(16))
+	_ = m.fn851(v2+i32(32), i32(192), i32(27927), v2+i32(16))
 	mem = m.memory
 	mem[uint32(v0+i32(3817))] = byte(i32(1))
 	v1 = v0 + i32(4080)
@@ -33971,7 +33971,7 @@ func (m *Module) fn398(v0, v1 int32) {
 		goto l0
 	}
 	store32(mem, uint32(v2), uint32(v2+i32(32)))
-	_ = m.fn851(v1, i32(192), i32(20497), v2)
+	_ = m.fn851(v1, i32(192), i32(20405), v2)
 	mem = m.memory
 l0:
 	store32(mem, uint32(v0+i32(3820)), uint32(v1))
@@ -34067,7 +34067,7 @@ func (m *Module) fn402(v0 int32) int32 {
 			if uint32(v0) >= uint32(i32(5)) {
 				goto l1
 			}
-			t2 := int32(load32(mem, uint32(v0<<2+i32(43768))))
+			t2 := int32(load32(mem, uint32(v0<<2+i32(43880))))
 			return t2
 		}
 	l0:
@@ -34082,7 +34082,7 @@ func (m *Module) fn402(v0 int32) int32 {
 			if uint32(v2) >= uint32(i32(5)) {
 				goto l1
 			}
-			t5 := int32(load32(mem, uint32(v2<<2+i32(43788))))
+			t5 := int32(load32(mem, uint32(v2<<2+i32(43900))))
 			return t5
 		}
 	l2:
@@ -34147,7 +34147,7 @@ func (m *Module) fn403(v0, v1 int32) int32 {
 			if v1 == i32(16) {
 				goto l0
 			}
-			v2 = i32(18084)
+			v2 = i32(18043)
 			t0 := int32(mem[uint64(uint32(v0))+54])
 			if t0&i32(255) != 0 {
 				goto l1
@@ -34157,7 +34157,7 @@ func (m *Module) fn403(v0, v1 int32) int32 {
 		if uint32(v1) > uint32(i32(9)) {
 			goto l2
 		}
-		v2 = i32(27695)
+		v2 = i32(27748)
 		if i32_shl(i32(1), v1)&i32(832) != 0 {
 			goto l1
 		}
@@ -34165,7 +34165,7 @@ func (m *Module) fn403(v0, v1 int32) int32 {
 		t1 := int64(load64(mem, uint64(uint32(v0))+24))
 		p2 := i32(0)
 		if t1 != i64(0) {
-			p2 = i32(28901)
+			p2 = i32(28957)
 		}
 		p3 := i32(0)
 		if v1 != 0 {
@@ -34210,7 +34210,7 @@ func (m *Module) fn404(v0 int32) {
 				}
 				store32(mem, uint64(uint32(v1))+4, uint32(v2))
 				store32(mem, uint32(v1), uint32(i32(63)))
-				_ = m.fn851(v0+i32(2654), i32(64), i32(19967), v1)
+				_ = m.fn851(v0+i32(2654), i32(64), i32(19860), v1)
 				mem = m.memory
 				goto l1
 			}
@@ -34313,7 +34313,7 @@ func (m *Module) fn404(v0 int32) {
 		v4 = t33
 		store32(mem, uint64(uint32(v1))+36, uint32(v2))
 		store32(mem, uint64(uint32(v1))+32, uint32(v4+i32(1)))
-		m.fn293(v3, i32(19774), v1+i32(32))
+		m.fn293(v3, i32(19667), v1+i32(32))
 		mem = m.memory
 		mem[uint64(uint32(v0))+2653] = byte(i32(1))
 		store32(mem, uint64(uint32(v0))+3684, uint32(i32(0)))
@@ -34326,7 +34326,7 @@ l8:
 	store32(mem, uint64(uint32(v0))+3684, uint32(v3))
 	store32(mem, uint64(uint32(v1))+16, uint32(v2))
 	v2 = v0 + i32(5032)
-	_ = m.fn851(v2, i32(192), i32(20346), v1+i32(16))
+	_ = m.fn851(v2, i32(192), i32(20254), v1+i32(16))
 	m.fn477(v0, v2)
 l7:
 	m.g0 = v1 + i32(48)
@@ -34411,7 +34411,7 @@ func (m *Module) fn406(v0, v1 int32) {
 	}
 l1:
 	store32(mem, uint64(uint32(v2))+32, uint32(v1+i32(1028)))
-	_ = m.fn851(v2+i32(48), i32(128), i32(20497), v2+i32(32))
+	_ = m.fn851(v2+i32(48), i32(128), i32(20405), v2+i32(32))
 	mem = m.memory
 	m.fn479(v0)
 	mem = m.memory
@@ -34438,7 +34438,7 @@ l1:
 			t11 := int32(load32(mem, uint64(uint32(v3))+4))
 			store32(mem, uint64(uint32(v2))+16, uint32(t11+i32(1)))
 			store32(mem, uint64(uint32(v2))+20, uint32(v2+i32(48)))
-			m.fn293(v1, i32(19774), v2+i32(16))
+			m.fn293(v1, i32(19667), v2+i32(16))
 			mem = m.memory
 			mem[uint64(uint32(v0))+2653] = byte(i32(1))
 			store32(mem, uint64(uint32(v0))+3684, uint32(i32(0)))
@@ -34448,7 +34448,7 @@ l1:
 		store32(mem, uint64(uint32(v0))+3684, uint32(v1))
 		store32(mem, uint32(v2), uint32(v2+i32(48)))
 		v1 = v0 + i32(5032)
-		_ = m.fn851(v1, i32(192), i32(20346), v2)
+		_ = m.fn851(v1, i32(192), i32(20254), v2)
 		mem = m.memory
 		m.fn477(v0, v1)
 		mem = m.memory
@@ -34489,7 +34489,7 @@ l0:
 		t5 := v0
 		t6 := v0 + i32(1944)
 		v1 = v0 + i32(5032)
-		t7 := m.fn423(t5, i32(43808), t6, v1, i32(192))
+		t7 := m.fn423(t5, i32(43920), t6, v1, i32(192))
 		mem = m.memory
 		v2 = t7
 		if v2 != 0 {
@@ -34690,9 +34690,9 @@ func (m *Module) fn412(v0 int32, v1 int64) {
 				v0 = t7
 				t8 := int32(load32(mem, uint64(uint32(v4))+4))
 				v4 = t8
-				store32(mem, uint64(uint32(v2))+36, uint32(i32(17127)))
+				store32(mem, uint64(uint32(v2))+36, uint32(i32(17135)))
 				store32(mem, uint64(uint32(v2))+32, uint32(v4+i32(1)))
-				m.fn293(v0, i32(19774), v2+i32(32))
+				m.fn293(v0, i32(19667), v2+i32(32))
 				mem = m.memory
 				mem[uint64(uint32(v3))+2653] = byte(i32(1))
 				store32(mem, uint64(uint32(v3))+3684, uint32(i32(0)))
@@ -34702,9 +34702,9 @@ func (m *Module) fn412(v0 int32, v1 int64) {
 			}
 		l2:
 			store32(mem, uint64(uint32(v3))+3684, uint32(v0))
-			store32(mem, uint64(uint32(v2))+16, uint32(i32(17127)))
+			store32(mem, uint64(uint32(v2))+16, uint32(i32(17135)))
 			v0 = v3 + i32(5032)
-			_ = m.fn851(v0, i32(192), i32(20346), v2+i32(16))
+			_ = m.fn851(v0, i32(192), i32(20254), v2+i32(16))
 			mem = m.memory
 			m.fn477(v3, v0)
 			mem = m.memory
@@ -34715,7 +34715,7 @@ func (m *Module) fn412(v0 int32, v1 int64) {
 			goto l1
 		}
 		v4 = v3 + i32(5032)
-		v0 = i32(25756)
+		v0 = i32(25783)
 		{
 			t10 := m.fn392(v3)
 			mem = m.memory
@@ -34729,7 +34729,7 @@ func (m *Module) fn412(v0 int32, v1 int64) {
 		}
 	l4:
 		store32(mem, uint32(v2), uint32(v0))
-		_ = m.fn851(v4, i32(192), i32(20497), v2)
+		_ = m.fn851(v4, i32(192), i32(20405), v2)
 		mem = m.memory
 		t14 := int32(mem[uint64(uint32(v3))+3689])
 		t15 := int32(mem[uint64(uint32(v3))+3688])
@@ -34778,7 +34778,7 @@ l3:
 }
 func (m *Module) fn413(v0 int32) {
 	m.fn476(v0)
-	m.fn478(v0, i32(16775))
+	m.fn478(v0, i32(16783))
 }
 func (m *Module) fn414(v0, v1, v2, v3 int32) {
 	mem := m.memory
@@ -34869,7 +34869,7 @@ func (m *Module) fn417(v0, v1, v2 int32) int32 {
 		if t0 == 0 {
 			goto l0
 		}
-		p1 := i32(42160)
+		p1 := i32(42269)
 		if v1 != 0 {
 			p1 = v1
 		}
@@ -35040,15 +35040,15 @@ func (m *Module) fn420(v0, v1, v2, v3, v4, v5 int32) int32 {
 	store32(mem, uint64(uint32(v0))+24, uint32(v5))
 	store32(mem, uint64(uint32(v0))+20, uint32(v4))
 	store64(mem, uint64(uint32(v0))+12, uint64(i64(0)))
-	store32(mem, uint64(uint32(v0))+8, uint32(i32(42160)))
-	store32(mem, uint64(uint32(v0))+4, uint32(i32(42160)))
+	store32(mem, uint64(uint32(v0))+8, uint32(i32(42269)))
+	store32(mem, uint64(uint32(v0))+4, uint32(i32(42269)))
 	store32(mem, uint32(v0), uint32(v7))
 	{
 		t2 := int32(load32(mem, uint32(v1)))
 		if t2 == 0 {
 			goto l0
 		}
-		_ = m.fn851(v4, v5, i32(25270), i32(0))
+		_ = m.fn851(v4, v5, i32(25248), i32(0))
 		mem = m.memory
 		t4 := int32(load32(mem, uint64(uint32(v1))+8))
 		t5 := int32(load32(mem, uint64(uint32(v1))+4))
@@ -35063,7 +35063,7 @@ l0:
 		goto l2
 	}
 	v1 = i32(0)
-	_ = m.fn851(v4, v5, i32(41910), i32(0))
+	_ = m.fn851(v4, v5, i32(42014), i32(0))
 	mem = m.memory
 	v4 = i32(-1)
 	{
@@ -35090,7 +35090,7 @@ l0:
 l3:
 	store32(mem, uint64(uint32(v6))+4, uint32(v5))
 	store32(mem, uint32(v6), uint32(v3))
-	_ = m.fn851(v6+i32(16), i32(512), i32(20294), v6)
+	_ = m.fn851(v6+i32(16), i32(512), i32(20229), v6)
 	mem = m.memory
 	{
 		t15 := int32(load32(mem, uint64(uint32(v0))+20))
@@ -35177,7 +35177,7 @@ func (m *Module) fn421(v0, v1 int32) int32 {
 				mem = m.memory
 				v1 = t1
 				if v1 < i32(0) {
-					t5 := int32(load32(mem, uint32(m.g1+i32(52880))))
+					t5 := int32(load32(mem, uint32(m.g1+i32(52992))))
 					t6 := m.fn825(t5)
 					mem = m.memory
 					v3 = t6
@@ -35188,14 +35188,14 @@ func (m *Module) fn421(v0, v1 int32) int32 {
 				if t2 == 0 {
 					goto l1
 				}
-				t3 := int32(load32(mem, uint32(m.g1+i32(52880))))
+				t3 := int32(load32(mem, uint32(m.g1+i32(52992))))
 				t4 := m.fn825(t3)
 				mem = m.memory
 				v3 = t4
 				goto l2
 			}
 		l1:
-			v3 = i32(23643)
+			v3 = i32(23585)
 			t7 := int32(load32(mem, uint64(uint32(v2))+24))
 			if t7&i32(57344) == i32(0x8000) {
 				goto l4
@@ -35232,14 +35232,14 @@ func (m *Module) fn421(v0, v1 int32) int32 {
 				if v5 > i32(-1) {
 					goto l8
 				}
-				t12 := int32(load32(mem, uint32(m.g1+i32(52880))))
+				t12 := int32(load32(mem, uint32(m.g1+i32(52992))))
 				t13 := m.fn825(t12)
 				mem = m.memory
 				v3 = t13
 				goto l9
 			}
 		l8:
-			v3 = i32(43824)
+			v3 = i32(43936)
 			if uint32(v5) > uint32(i32(0x20000)) {
 				goto l9
 			}
@@ -35287,7 +35287,7 @@ func (m *Module) fn421(v0, v1 int32) int32 {
 			t21 := v0
 			t22 := v5
 			v3 = t20
-			p23 := i32(42160)
+			p23 := i32(42269)
 			if v3 != 0 {
 				p23 = t22
 			}
@@ -35314,13 +35314,13 @@ func (m *Module) fn421(v0, v1 int32) int32 {
 				goto l9
 			}
 		l15:
-			v3 = i32(29120)
+			v3 = i32(29176)
 			t26 := m.fn887(v5, i32(10))
 			mem = m.memory
 			if t26 != 0 {
 				goto l9
 			}
-			v3 = i32(43824)
+			v3 = i32(43936)
 			t27 := int32(load32(mem, uint32(v0)))
 			t28 := m.fn894(t27)
 			mem = m.memory
@@ -35331,7 +35331,7 @@ func (m *Module) fn421(v0, v1 int32) int32 {
 			mem = m.memory
 			p30 := i32(0)
 			if uint32(t29) > uint32(i32(0xffff)) {
-				p30 = i32(43824)
+				p30 = i32(43936)
 			}
 			v3 = p30
 		}
@@ -35458,7 +35458,7 @@ l1:
 			}
 			t9 := int32(load32(mem, uint64(uint32(v6))+208))
 			store32(mem, uint32(v5), uint32(t9))
-			_ = m.fn851(v3, v4, i32(20497), v5)
+			_ = m.fn851(v3, v4, i32(20405), v5)
 			mem = m.memory
 			goto l3
 		}
@@ -35512,14 +35512,14 @@ func (m *Module) fn424(v0, v1, v2, v3, v4, v5 int32) int32 {
 				goto l2
 			}
 		l1:
-			t2 := int32(load32(mem, uint32(m.g1+i32(52880))))
+			t2 := int32(load32(mem, uint32(m.g1+i32(52992))))
 			t3 := m.fn825(t2)
 			mem = m.memory
 			v2 = t3
 		}
 	l2:
 		store32(mem, uint64(uint32(v6))+16, uint32(v2))
-		_ = m.fn851(v4, v5, i32(20497), v6+i32(16))
+		_ = m.fn851(v4, v5, i32(20405), v6+i32(16))
 		mem = m.memory
 		v2 = i32(0)
 		goto l3
@@ -35540,7 +35540,7 @@ func (m *Module) fn424(v0, v1, v2, v3, v4, v5 int32) int32 {
 			t9 := int32(load32(mem, uint64(uint32(t8))+40))
 			v2 = t9
 			store32(mem, uint32(v6), uint32(v6+i32(32)))
-			m.fn293(v2, i32(20390), v6)
+			m.fn293(v2, i32(20298), v6)
 			mem = m.memory
 		}
 	l4:
@@ -35567,12 +35567,12 @@ func (m *Module) fn425(v0, v1, v2, v3, v4, v5 int32) {
 			return
 		}
 		v7 = v1 + i32(8)
-		p2 := i32(29536)
+		p2 := i32(29592)
 		if v6 != 0 {
 			p2 = v7
 		}
 		v2 = p2
-		t3 := m.fn851(v4, v5, i32(41892), i32(0))
+		t3 := m.fn851(v4, v5, i32(41996), i32(0))
 		t4 := v0
 		t5 := v4
 		v6 = t3
@@ -35594,7 +35594,7 @@ func (m *Module) fn425(v0, v1, v2, v3, v4, v5 int32) {
 			if t9 != i32(4) {
 				goto l1
 			}
-			t10 := m.fn902(v7, i32(33959))
+			t10 := m.fn902(v7, i32(34013))
 			if t10 == 0 {
 				return
 			}
@@ -35603,7 +35603,7 @@ func (m *Module) fn425(v0, v1, v2, v3, v4, v5 int32) {
 		t11 := m.fn894(v4)
 		t12 := v4
 		v1 = t11
-		_ = m.fn851(t12+v1, v5-v1, i32(38009), i32(0))
+		_ = m.fn851(t12+v1, v5-v1, i32(38063), i32(0))
 	}
 }
 func (m *Module) fn426(v0, v1 int32) int32 {
@@ -35619,7 +35619,7 @@ func (m *Module) fn426(v0, v1 int32) int32 {
 		}
 	}
 l0:
-	v2 = i32(25087)
+	v2 = i32(25029)
 l1:
 	return v2
 }
@@ -35652,7 +35652,7 @@ func (m *Module) fn427(v0 int32, v1, v2 int64) {
 	store32(mem, uint64(uint32(v3))+16, uint32(v4))
 	store64(mem, uint64(uint32(v3))+24, uint64(v1))
 	v4 = v0 + i32(4328)
-	_ = m.fn851(v4, i32(160), i32(20079), v3+i32(16))
+	_ = m.fn851(v4, i32(160), i32(19972), v3+i32(16))
 	mem = m.memory
 	store32(mem, uint32(v0+i32(4320)), uint32(v4))
 	store64(mem, uint32(v0+i32(3896)), uint64(v1))
@@ -35692,7 +35692,7 @@ l0:
 		v4 = t19
 		store32(mem, uint64(uint32(v3))+4, uint32(v6))
 		store32(mem, uint32(v3), uint32(v5+i32(1)))
-		m.fn293(v4, i32(20417), v3)
+		m.fn293(v4, i32(20325), v3)
 		mem = m.memory
 		t20 := int32(load32(mem, uint32(v0)))
 		v4 = t20
@@ -35727,7 +35727,7 @@ func (m *Module) fn428(v0, v1, v2, v3 int32) {
 	m.g0 = v4
 	store32(m.memory, uint32(v4), uint32(v1))
 	v1 = v0 + i32(4080)
-	t1 := m.fn851(v1, i32(192), i32(41943), v4)
+	t1 := m.fn851(v1, i32(192), i32(42047), v4)
 	t2 := v0
 	t3 := v1
 	v5 = t1
@@ -35739,19 +35739,19 @@ func (m *Module) fn429(v0 int32) int32 {
 	var v1 int32
 	v1 = i32(1)
 	{
-		t0 := m.fn527(v0, i32(30742))
+		t0 := m.fn527(v0, i32(30798))
 		if t0 != 0 {
 			goto l0
 		}
-		t1 := m.fn527(v0, i32(33029))
+		t1 := m.fn527(v0, i32(33085))
 		if t1 != 0 {
 			goto l0
 		}
-		t2 := m.fn527(v0, i32(31552))
+		t2 := m.fn527(v0, i32(31608))
 		if t2 != 0 {
 			goto l0
 		}
-		t3 := m.fn527(v0, i32(30764))
+		t3 := m.fn527(v0, i32(30820))
 		v1 = t3
 	}
 l0:
@@ -35778,17 +35778,17 @@ func (m *Module) fn430(v0 int32, v1, v2 int64) {
 		store32(mem, uint32(v3+i32(16)), uint32(v0+i32(3750)))
 		store32(mem, uint32(v3), uint32(v0+i32(3824)))
 		store64(mem, uint64(uint32(v3))+8, uint64(v1))
-		_ = m.fn851(v3+i32(64), i32(160), i32(20079), v3)
+		_ = m.fn851(v3+i32(64), i32(160), i32(19972), v3)
 		mem = m.memory
-		store32(mem, uint64(uint32(v3))+56, uint32(i32(37905)))
-		store32(mem, uint64(uint32(v3))+52, uint32(i32(36002)))
-		store32(mem, uint64(uint32(v3))+48, uint32(i32(33486)))
+		store32(mem, uint64(uint32(v3))+56, uint32(i32(37959)))
+		store32(mem, uint64(uint32(v3))+52, uint32(i32(36056)))
+		store32(mem, uint64(uint32(v3))+48, uint32(i32(33540)))
 		store32(mem, uint64(uint32(v3))+44, uint32(v4))
 		store32(mem, uint64(uint32(v3))+40, uint32(v4))
-		store32(mem, uint64(uint32(v3))+36, uint32(i32(34185)))
-		t6 := int32(load32(mem, uint64(uint32(i32(44272)))+8))
+		store32(mem, uint64(uint32(v3))+36, uint32(i32(34239)))
+		t6 := int32(load32(mem, uint64(uint32(i32(44384)))+8))
 		store32(mem, uint64(uint32(v3))+32, uint32(t6))
-		store32(mem, uint64(uint32(v3))+28, uint32(i32(32644)))
+		store32(mem, uint64(uint32(v3))+28, uint32(i32(32700)))
 		store32(mem, uint64(uint32(v3))+60, uint32(v3+i32(64)))
 		m.fn481(v0, i32(61), i32(9), v3+i32(28), i32(0))
 		goto l1
@@ -35815,25 +35815,25 @@ func (m *Module) fn431(v0, v1, v2 int32) {
 			case 0:
 				goto l1
 			default:
-				m.fn477(v0, i32(16428))
+				m.fn477(v0, i32(16429))
 				goto l0
 			case 3:
 				{
 					t3 := int32(load32(m.memory, uint64(uint32(v1))+28))
 					v4 = t3
-					t4 := m.fn527(v4, i32(30742))
+					t4 := m.fn527(v4, i32(30798))
 					if t4 != 0 {
 						goto l4
 					}
-					t5 := m.fn527(v4, i32(33029))
+					t5 := m.fn527(v4, i32(33085))
 					if t5 != 0 {
 						goto l4
 					}
-					t6 := m.fn527(v4, i32(31552))
+					t6 := m.fn527(v4, i32(31608))
 					if t6 != 0 {
 						goto l4
 					}
-					t7 := m.fn527(v4, i32(30764))
+					t7 := m.fn527(v4, i32(30820))
 					if t7 == 0 {
 						goto l5
 					}
@@ -35846,10 +35846,10 @@ func (m *Module) fn431(v0, v1, v2 int32) {
 				if t8 != i32(6) {
 					goto l1
 				}
-				v4 = i32(21987)
+				v4 = i32(21895)
 				{
 					t9 := int32(load32(m.memory, uint64(uint32(v1))+28))
-					t10 := m.fn527(t9, i32(33269))
+					t10 := m.fn527(t9, i32(33325))
 					if t10 != 0 {
 						goto l6
 					}
@@ -35857,9 +35857,9 @@ func (m *Module) fn431(v0, v1, v2 int32) {
 					if t11 != i32(6) {
 						goto l1
 					}
-					store32(m.memory, uint32(v3), uint32(i32(17699)))
+					store32(m.memory, uint32(v3), uint32(i32(17658)))
 					v4 = v0 + i32(4080)
-					t12 := m.fn851(v4, i32(192), i32(41943), v3)
+					t12 := m.fn851(v4, i32(192), i32(42047), v3)
 					t13 := v0
 					t14 := v4
 					v5 = t12
@@ -35887,18 +35887,18 @@ func (m *Module) fn432(v0 int32) {
 	v2 = v0 + i32(3916)
 	t1 := int32(load32(mem, uint32(v2)))
 	store32(mem, uint32(v2), uint32(t1+i32(1)))
-	store32(mem, uint64(uint32(v1))+28, uint32(i32(33099)))
+	store32(mem, uint64(uint32(v1))+28, uint32(i32(33155)))
 	t2 := int32(load32(mem, uint32(v0)))
 	t3 := int32(load32(mem, uint64(uint32(t2))+300))
 	v2 = t3
 	m.fn481(v0, i32(62), i32(1), v1+i32(28), i32(0))
 	mem = m.memory
-	store32(mem, uint64(uint32(v1))+24, uint32(i32(31066)))
-	store32(mem, uint64(uint32(v1))+20, uint32(i32(33486)))
-	store32(mem, uint64(uint32(v1))+16, uint32(i32(31426)))
-	store32(mem, uint64(uint32(v1))+12, uint32(i32(33486)))
+	store32(mem, uint64(uint32(v1))+24, uint32(i32(31122)))
+	store32(mem, uint64(uint32(v1))+20, uint32(i32(33540)))
+	store32(mem, uint64(uint32(v1))+16, uint32(i32(31482)))
+	store32(mem, uint64(uint32(v1))+12, uint32(i32(33540)))
 	store32(mem, uint64(uint32(v1))+8, uint32(v2))
-	store32(mem, uint64(uint32(v1))+4, uint32(i32(31055)))
+	store32(mem, uint64(uint32(v1))+4, uint32(i32(31111)))
 	m.fn481(v0, i32(63), i32(6), v1+i32(4), i32(0))
 	m.g0 = v1 + i32(32)
 }
@@ -35965,7 +35965,7 @@ func (m *Module) fn433(v0, v1, v2 int32) {
 		if v0 == i32(6) {
 			goto l3
 		}
-		m.fn477(v4, i32(33079))
+		m.fn477(v4, i32(33135))
 		mem = m.memory
 		goto l0
 	l3:
@@ -36014,7 +36014,7 @@ func (m *Module) fn434(v0, v1, v2 int32) {
 					t7 := int32(load32(mem, uint64(uint32(v1))+28))
 					store32(mem, uint64(uint32(v3))+32, uint32(t7))
 					v4 = v0 + i32(3920)
-					_ = m.fn851(v4, i32(160), i32(20497), v3+i32(32))
+					_ = m.fn851(v4, i32(160), i32(20405), v3+i32(32))
 					mem = m.memory
 					t9 := m.fn894(v4)
 					mem = m.memory
@@ -36022,7 +36022,7 @@ func (m *Module) fn434(v0, v1, v2 int32) {
 					if t9 == t10 {
 						goto l4
 					}
-					m.fn477(v0, i32(0x6688))
+					m.fn477(v0, i32(25422))
 					mem = m.memory
 					goto l0
 				}
@@ -36045,22 +36045,22 @@ func (m *Module) fn434(v0, v1, v2 int32) {
 								store32(mem, uint32(v3+i32(16)), uint32(t19))
 								store64(mem, uint64(uint32(v3))+8, uint64(v6))
 								store32(mem, uint32(v3), uint32(v0+i32(3824)))
-								_ = m.fn851(v3+i32(96), i32(160), i32(30025), v3)
+								_ = m.fn851(v3+i32(96), i32(160), i32(30081), v3)
 								mem = m.memory
 								{
 									t21 := int32(mem[uint64(uint32(v0))+3912])
 									if t21 == 0 {
-										store32(mem, uint64(uint32(v3))+72, uint32(i32(30776)))
+										store32(mem, uint64(uint32(v3))+72, uint32(i32(30832)))
 										store32(mem, uint64(uint32(v3))+64, uint32(v1))
-										store32(mem, uint64(uint32(v3))+60, uint32(i32(31055)))
+										store32(mem, uint64(uint32(v3))+60, uint32(i32(31111)))
 										store32(mem, uint64(uint32(v3))+68, uint32(v3+i32(96)))
 										m.fn481(v0, i32(64), i32(4), v3+i32(60), i32(0))
 										mem = m.memory
 										goto l0
 									}
-									store32(mem, uint64(uint32(v3))+88, uint32(i32(31426)))
+									store32(mem, uint64(uint32(v3))+88, uint32(i32(31482)))
 									store32(mem, uint64(uint32(v3))+80, uint32(v1))
-									store32(mem, uint64(uint32(v3))+76, uint32(i32(31055)))
+									store32(mem, uint64(uint32(v3))+76, uint32(i32(31111)))
 									store32(mem, uint64(uint32(v3))+92, uint32(v0+i32(3920)))
 									store32(mem, uint64(uint32(v3))+84, uint32(v3+i32(96)))
 									m.fn481(v0, i32(64), i32(5), v3+i32(76), i32(0))
@@ -36097,14 +36097,14 @@ func (m *Module) fn434(v0, v1, v2 int32) {
 					goto l0
 				}
 			default:
-				m.fn477(v0, i32(31035))
+				m.fn477(v0, i32(31091))
 				mem = m.memory
 				goto l0
 			case 5:
 				{
 					t22 := int32(load32(mem, uint64(uint32(v1))+28))
 					v4 = t22
-					t23 := m.fn902(v4, i32(20530))
+					t23 := m.fn902(v4, i32(20438))
 					if t23 != 0 {
 						goto l9
 					}
@@ -36320,23 +36320,23 @@ func (m *Module) fn436(v0, v1, v2 int32) {
 				store64(mem, uint32(v0+i32(3904)), uint64(i64(0)))
 				t7 := int32(load32(mem, uint32(v0)))
 				v1 = t7
-				store32(mem, uint64(uint32(v3))+28, uint32(i32(33099)))
+				store32(mem, uint64(uint32(v3))+28, uint32(i32(33155)))
 				t8 := int32(load32(mem, uint64(uint32(v1))+300))
 				v1 = t8
 				m.fn481(v0, i32(62), i32(1), v3+i32(28), i32(0))
 				mem = m.memory
-				store32(mem, uint64(uint32(v3))+20, uint32(i32(31066)))
-				store32(mem, uint64(uint32(v3))+16, uint32(i32(33486)))
-				store32(mem, uint64(uint32(v3))+12, uint32(i32(31426)))
-				store32(mem, uint64(uint32(v3))+8, uint32(i32(33486)))
+				store32(mem, uint64(uint32(v3))+20, uint32(i32(31122)))
+				store32(mem, uint64(uint32(v3))+16, uint32(i32(33540)))
+				store32(mem, uint64(uint32(v3))+12, uint32(i32(31482)))
+				store32(mem, uint64(uint32(v3))+8, uint32(i32(33540)))
 				store32(mem, uint64(uint32(v3))+4, uint32(v1))
-				store32(mem, uint32(v3), uint32(i32(31055)))
+				store32(mem, uint32(v3), uint32(i32(31111)))
 				m.fn481(v0, i32(63), i32(6), v3, i32(0))
 				goto l0
 			}
 		}
 	l4:
-		m.fn477(v0, i32(17639))
+		m.fn477(v0, i32(23497))
 	}
 l0:
 	m.g0 = v3 + i32(32)
@@ -36384,7 +36384,7 @@ func (m *Module) fn437(v0, v1 int32) {
 			}
 		}
 	l0:
-		m.fn477(v0, i32(16391))
+		m.fn477(v0, i32(16369))
 		mem = m.memory
 		goto l2
 	l1:
@@ -36409,7 +36409,7 @@ func (m *Module) fn437(v0, v1 int32) {
 				}
 				t15 := int32(load32(mem, uint64(uint32(v5))+28))
 				store32(mem, uint32(v2), uint32(t15))
-				_ = m.fn851(v0+i32(4488), i32(64), i32(20497), v2)
+				_ = m.fn851(v0+i32(4488), i32(64), i32(20405), v2)
 				mem = m.memory
 				t17 := int32(load32(mem, uint64(uint32(v1))+36))
 				v4 = t17
@@ -36446,18 +36446,18 @@ func (m *Module) fn438(v0, v1, v2, v3, v4 int32) {
 	store64(mem, uint64(uint32(v5))+72, uint64(i64(0)))
 	store64(mem, uint64(uint32(v5))+64, uint64(i64(0)))
 	store32(mem, uint64(uint32(v5))+20, uint32(v2))
-	store32(mem, uint64(uint32(v5))+16, uint32(i32(32644)))
+	store32(mem, uint64(uint32(v5))+16, uint32(i32(32700)))
 	store32(mem, uint64(uint32(v5))+32, uint32(v0+i32(3824)))
 	t1 := int32(load32(mem, uint32(v0)))
 	t2 := int32(load32(mem, uint64(uint32(t1))+300))
 	store32(mem, uint64(uint32(v5))+28, uint32(t2))
-	store32(mem, uint64(uint32(v5))+24, uint32(i32(36002)))
+	store32(mem, uint64(uint32(v5))+24, uint32(i32(36056)))
 	t3 := m.fn445(v0)
 	mem = m.memory
 	t5 := v5
-	p4 := i32(37905)
+	p4 := i32(37959)
 	if t3 != 0 {
-		p4 = i32(36002)
+		p4 = i32(36056)
 	}
 	store32(mem, uint64(uint32(t5))+36, uint32(p4))
 	t6 := m.fn446(v0)
@@ -36465,9 +36465,9 @@ func (m *Module) fn438(v0, v1, v2, v3, v4 int32) {
 	v2 = t6
 	store32(mem, uint64(uint32(v5))+48, uint32(v0+i32(4488)))
 	t8 := v5
-	p7 := i32(37905)
+	p7 := i32(37959)
 	if v2 != 0 {
-		p7 = i32(36002)
+		p7 = i32(36056)
 	}
 	store32(mem, uint64(uint32(t8))+40, uint32(p7))
 	store32(mem, uint64(uint32(v5))+44, uint32(v5+i32(64)))
@@ -36507,7 +36507,7 @@ l3:
 			goto l4
 		}
 		store32(mem, uint32(v5), uint32(v0+i32(3750)))
-		_ = m.fn851(v5+i32(64), i32(16), i32(19925), v5)
+		_ = m.fn851(v5+i32(64), i32(16), i32(19818), v5)
 	}
 l4:
 	m.fn481(v0, v1, v4+i32(9), v5+i32(16), i32(0))
@@ -36518,7 +36518,7 @@ func (m *Module) fn439(v0 int32) {
 	t0 := m.g0
 	v1 = t0 - i32(16)
 	m.g0 = v1
-	t1 := int32(load32(m.memory, uint64(uint32(i32(44272)))+32))
+	t1 := int32(load32(m.memory, uint64(uint32(i32(44384)))+32))
 	t2 := m.fn512(v0, v1+i32(4))
 	m.fn438(v0, i32(65), t1, v1+i32(4), t2)
 	m.g0 = v1 + i32(16)
@@ -36568,7 +36568,7 @@ func (m *Module) fn440(v0, v1, v2 int32) {
 				if t9 == 0 {
 					goto l3
 				}
-				m.fn428(v0, i32(17688), v1, i32(4))
+				m.fn428(v0, i32(17647), v1, i32(4))
 				mem = m.memory
 				t10 := int32(mem[uint32(v3+i32(59))])
 				if t10 != 0 {
@@ -36579,7 +36579,7 @@ func (m *Module) fn440(v0, v1, v2 int32) {
 				return
 			}
 		l3:
-			v4 = i32(28412)
+			v4 = i32(28465)
 			{
 				t11 := int32(mem[uint32(v3+i32(59))])
 				if t11 != 0 {
@@ -36593,7 +36593,7 @@ func (m *Module) fn440(v0, v1, v2 int32) {
 				if t13 != 0 {
 					goto l4
 				}
-				v4 = i32(29206)
+				v4 = i32(29262)
 			}
 		l5:
 			m.fn428(v0, v4, v1, i32(4))
@@ -36618,11 +36618,11 @@ func (m *Module) fn441(v0, v1 int32) {
 		}
 		mem[uint32(v0+i32(3815))] = byte(i32(1))
 		t2 := int32(load32(mem, uint64(uint32(v1))+28))
-		_ = m.fn442(t2, i32(29394), v0+i32(3824))
+		_ = m.fn442(t2, i32(29450), v0+i32(3824))
 		mem = m.memory
 		{
 			t4 := int32(load32(mem, uint64(uint32(v1))+28))
-			t5 := m.fn442(t4, i32(19756), v2+i32(32))
+			t5 := m.fn442(t4, i32(19649), v2+i32(32))
 			mem = m.memory
 			if t5 == 0 {
 				goto l1
@@ -36634,7 +36634,7 @@ func (m *Module) fn441(v0, v1 int32) {
 	l1:
 		{
 			t7 := int32(load32(mem, uint64(uint32(v1))+28))
-			t8 := m.fn442(t7, i32(27944), v2+i32(32))
+			t8 := m.fn442(t7, i32(27997), v2+i32(32))
 			mem = m.memory
 			if t8 == 0 {
 				goto l2
@@ -36650,7 +36650,7 @@ func (m *Module) fn441(v0, v1 int32) {
 					default:
 						goto l4
 					case 0:
-						t10 := m.fn877(i32(25315), v2+i32(32), i32(5))
+						t10 := m.fn877(i32(25293), v2+i32(32), i32(5))
 						mem = m.memory
 						if t10 != 0 {
 							goto l4
@@ -36664,7 +36664,7 @@ func (m *Module) fn441(v0, v1 int32) {
 				goto l7
 			l5:
 				v4 = v0 + i32(4712)
-				t11 := m.fn877(i32(30446), v2+i32(32), i32(7))
+				t11 := m.fn877(i32(30502), v2+i32(32), i32(7))
 				mem = m.memory
 				if t11 == 0 {
 					goto l6
@@ -36673,25 +36673,25 @@ func (m *Module) fn441(v0, v1 int32) {
 		l7:
 			store32(mem, uint32(v2), uint32(v3))
 			store32(mem, uint64(uint32(v2))+4, uint32(v2+i32(32)))
-			_ = m.fn851(v4, i32(64), i32(19967), v2)
+			_ = m.fn851(v4, i32(64), i32(19860), v2)
 			mem = m.memory
 			goto l2
 		l6:
-			store32(mem, uint64(uint32(v2))+20, uint32(i32(30446)))
+			store32(mem, uint64(uint32(v2))+20, uint32(i32(30502)))
 			store32(mem, uint64(uint32(v2))+16, uint32(i32(7)))
-			_ = m.fn851(v4, i32(64), i32(19967), v2+i32(16))
+			_ = m.fn851(v4, i32(64), i32(19860), v2+i32(16))
 			mem = m.memory
-			store32(mem, uint32(v0+i32(3820)), uint32(i32(22502)))
+			store32(mem, uint32(v0+i32(3820)), uint32(i32(22410)))
 		}
 	l2:
 		{
 			t14 := int32(load32(mem, uint64(uint32(v1))+28))
-			t15 := m.fn442(t14, i32(17150), v2+i32(32))
+			t15 := m.fn442(t14, i32(17158), v2+i32(32))
 			mem = m.memory
 			if t15 == 0 {
 				goto l8
 			}
-			t16 := m.fn877(v2+i32(32), i32(34187), i32(3))
+			t16 := m.fn877(v2+i32(32), i32(34241), i32(3))
 			mem = m.memory
 			t17 := v0 + i32(3746)
 			var p18 int32
@@ -36703,7 +36703,7 @@ func (m *Module) fn441(v0, v1 int32) {
 	l8:
 		{
 			t19 := int32(load32(mem, uint64(uint32(v1))+28))
-			t20 := m.fn442(t19, i32(18481), v2+i32(32))
+			t20 := m.fn442(t19, i32(18460), v2+i32(32))
 			mem = m.memory
 			if t20 == 0 {
 				goto l9
@@ -36718,13 +36718,13 @@ func (m *Module) fn441(v0, v1 int32) {
 		}
 	l9:
 		t24 := int32(load32(mem, uint64(uint32(v1))+28))
-		_ = m.fn442(t24, i32(29366), v0+i32(3750))
+		_ = m.fn442(t24, i32(29422), v0+i32(3750))
 		mem = m.memory
 		{
 			{
 				t26 := int32(load32(mem, uint64(uint32(v1))+28))
 				v4 = t26
-				t27 := m.fn442(v4, i32(30117), v2+i32(96))
+				t27 := m.fn442(v4, i32(30173), v2+i32(96))
 				mem = m.memory
 				if t27 != 0 {
 					goto l10
@@ -36734,12 +36734,12 @@ func (m *Module) fn441(v0, v1 int32) {
 			}
 		l10:
 			v3 = i32(0)
-			t28 := m.fn877(v2+i32(96), i32(34187), i32(3))
+			t28 := m.fn877(v2+i32(96), i32(34241), i32(3))
 			mem = m.memory
 			if t28 != 0 {
 				goto l11
 			}
-			t29 := m.fn442(v4, i32(17869), v2+i32(96))
+			t29 := m.fn442(v4, i32(17828), v2+i32(96))
 			mem = m.memory
 			if t29 == 0 {
 				goto l11
@@ -36749,7 +36749,7 @@ func (m *Module) fn441(v0, v1 int32) {
 				goto l11
 			}
 			v3 = i32(0)
-			t31 := m.fn442(v4, i32(29697), v2+i32(96))
+			t31 := m.fn442(v4, i32(29753), v2+i32(96))
 			mem = m.memory
 			if t31 == 0 {
 				goto l11
@@ -36766,12 +36766,12 @@ func (m *Module) fn441(v0, v1 int32) {
 		t34 := int32(mem[uint32(v5)])
 		mem[uint32(v5)] = byte(t34 | v3)
 		v3 = v0 + i32(3749)
-		t35 := m.fn442(v4, i32(31768), v2+i32(96))
+		t35 := m.fn442(v4, i32(31824), v2+i32(96))
 		mem = m.memory
 		t36 := int32(mem[uint32(v3)])
 		mem[uint32(v3)] = byte(t35 | t36)
 		t37 := int32(load32(mem, uint64(uint32(v1))+28))
-		_ = m.fn442(t37, i32(28654), v0+i32(4776))
+		_ = m.fn442(t37, i32(28707), v0+i32(4776))
 		mem = m.memory
 		t39 := int32(load32(mem, uint64(uint32(v1))+28))
 		_ = m.fn442(t39, i32(15502), v0+i32(4840))
@@ -36781,14 +36781,14 @@ func (m *Module) fn441(v0, v1 int32) {
 			goto l0
 		}
 		t42 := int32(load32(mem, uint64(uint32(v1))+28))
-		t43 := m.fn442(t42, i32(23448), v0+i32(4648))
+		t43 := m.fn442(t42, i32(23356), v0+i32(4648))
 		mem = m.memory
 		if t43 == 0 {
 			goto l0
 		}
-		t44 := int32(load16(mem, uint64(uint32(i32(0)))+18443))
+		t44 := int32(load16(mem, uint64(uint32(i32(0)))+18422))
 		store16(mem, uint32(v0+i32(4588)), uint16(t44))
-		t45 := int32(load32(mem, uint64(uint32(i32(0)))+18439))
+		t45 := int32(load32(mem, uint64(uint32(i32(0)))+18418))
 		store32(mem, uint64(uint32(v0))+4584, uint32(t45))
 	}
 l0:
@@ -36819,11 +36819,11 @@ l2:
 			}
 			v4 = i32(1)
 			v0 = v6 + i32(1)
-			t4 := m.fn891(v0, i32(42155))
+			t4 := m.fn891(v0, i32(42264))
 			v6 = t4
 			store32(m.memory, uint64(uint32(v3))+4, uint32(v0))
 			store32(m.memory, uint32(v3), uint32(v6))
-			_ = m.fn851(v2, i32(64), i32(19967), v3)
+			_ = m.fn851(v2, i32(64), i32(19860), v3)
 			goto l0
 		}
 	l1:
@@ -36884,7 +36884,7 @@ func (m *Module) fn443(v0, v1 int32) {
 					goto l2
 				}
 				t11 := int32(load32(mem, uint64(uint32(v5))+28))
-				t12 := m.fn889(t11, i32(18477))
+				t12 := m.fn889(t11, i32(18456))
 				mem = m.memory
 				t13 := v0
 				var p14 int32
@@ -36896,13 +36896,13 @@ func (m *Module) fn443(v0, v1 int32) {
 			}
 		l2:
 			{
-				t15 := m.fn889(v4, i32(30064))
+				t15 := m.fn889(v4, i32(30120))
 				mem = m.memory
 				if t15 != 0 {
 					goto l3
 				}
 				t16 := int32(load32(mem, uint64(uint32(v5))+28))
-				t17 := m.fn889(t16, i32(17617))
+				t17 := m.fn889(t16, i32(17625))
 				mem = m.memory
 				t18 := v0
 				var p19 int32
@@ -36913,13 +36913,13 @@ func (m *Module) fn443(v0, v1 int32) {
 				goto l1
 			}
 		l3:
-			t20 := m.fn889(v4, i32(25677))
+			t20 := m.fn889(v4, i32(25704))
 			mem = m.memory
 			if t20 != 0 {
 				goto l1
 			}
 			t21 := int32(load32(mem, uint64(uint32(v5))+28))
-			t22 := m.fn889(t21, i32(23121))
+			t22 := m.fn889(t21, i32(23029))
 			mem = m.memory
 			t23 := v0
 			var p24 int32
@@ -36978,45 +36978,45 @@ func (m *Module) fn444(v0, v1 int32) {
 				{
 					t8 := int32(load32(mem, uint64(uint32(v10))+28))
 					v10 = t8
-					t9 := m.fn889(v10, i32(22158))
+					t9 := m.fn889(v10, i32(22066))
 					mem = m.memory
 					if t9 != 0 {
 						goto l2
 					}
 					t10 := int64(load64(mem, uint64(uint32(v9))+24))
 					store64(mem, uint32(v2), uint64(t10))
-					_ = m.fn851(v3, i32(64), i32(19967), v2)
+					_ = m.fn851(v3, i32(64), i32(19860), v2)
 					mem = m.memory
 					goto l1
 				}
 			l2:
 				{
-					t12 := m.fn889(v10, i32(23454))
+					t12 := m.fn889(v10, i32(23362))
 					mem = m.memory
 					if t12 != 0 {
 						goto l3
 					}
 					t13 := int64(load64(mem, uint64(uint32(v9))+24))
 					store64(mem, uint64(uint32(v2))+16, uint64(t13))
-					_ = m.fn851(v4, i32(64), i32(19967), v2+i32(16))
+					_ = m.fn851(v4, i32(64), i32(19860), v2+i32(16))
 					mem = m.memory
 					goto l1
 				}
 			l3:
 				{
-					t15 := m.fn889(v10, i32(28703))
+					t15 := m.fn889(v10, i32(28756))
 					mem = m.memory
 					if t15 != 0 {
 						goto l4
 					}
 					t16 := int64(load64(mem, uint64(uint32(v9))+24))
 					store64(mem, uint64(uint32(v2))+32, uint64(t16))
-					_ = m.fn851(v5, i32(64), i32(19967), v2+i32(32))
+					_ = m.fn851(v5, i32(64), i32(19860), v2+i32(32))
 					mem = m.memory
 					goto l1
 				}
 			l4:
-				t18 := m.fn889(v10, i32(27944))
+				t18 := m.fn889(v10, i32(27997))
 				mem = m.memory
 				if t18 != 0 {
 					goto l1
@@ -37030,14 +37030,14 @@ func (m *Module) fn444(v0, v1 int32) {
 					default:
 						goto l6
 					case 2:
-						t21 := m.fn877(i32(30446), v10, i32(7))
+						t21 := m.fn877(i32(30502), v10, i32(7))
 						mem = m.memory
 						if t21 == 0 {
 							goto l8
 						}
 						goto l6
 					case 0:
-						t22 := m.fn877(i32(25315), v10, i32(5))
+						t22 := m.fn877(i32(25293), v10, i32(5))
 						mem = m.memory
 						if t22 != 0 {
 							goto l6
@@ -37045,16 +37045,16 @@ func (m *Module) fn444(v0, v1 int32) {
 					}
 				}
 			l8:
-				store32(mem, uint64(uint32(v2))+68, uint32(i32(30446)))
+				store32(mem, uint64(uint32(v2))+68, uint32(i32(30502)))
 				store32(mem, uint64(uint32(v2))+64, uint32(i32(7)))
-				_ = m.fn851(v6, i32(64), i32(19967), v2+i32(64))
+				_ = m.fn851(v6, i32(64), i32(19860), v2+i32(64))
 				mem = m.memory
-				store32(mem, uint64(uint32(v0))+3820, uint32(i32(22502)))
+				store32(mem, uint64(uint32(v0))+3820, uint32(i32(22410)))
 				goto l1
 			l6:
 				store32(mem, uint64(uint32(v2))+52, uint32(v10))
 				store32(mem, uint64(uint32(v2))+48, uint32(v9))
-				_ = m.fn851(v6, i32(64), i32(19967), v2+i32(48))
+				_ = m.fn851(v6, i32(64), i32(19860), v2+i32(48))
 				mem = m.memory
 			}
 		l1:
@@ -37129,15 +37129,15 @@ func (m *Module) fn447(v0 int32) int32 {
 		if t0 != 0 {
 			goto l0
 		}
-		v1 = i32(31486)
+		v1 = i32(31542)
 		t1 := int32(mem[uint32(v0+i32(3815))])
 		if t1 != 0 {
 			goto l0
 		}
-		t2 := m.fn902(v0+i32(4904), i32(23139))
-		p3 := i32(31525)
+		t2 := m.fn902(v0+i32(4904), i32(23047))
+		p3 := i32(31581)
 		if t2 != 0 {
-			p3 = i32(31508)
+			p3 = i32(31564)
 		}
 		v1 = p3
 	}
@@ -37147,8 +37147,8 @@ l0:
 func (m *Module) fn448(v0, v1, v2 int32) int32 {
 	var v3 int32
 	mem := m.memory
-	store32(mem, uint64(uint32(v2))+4, uint32(i32(34185)))
-	store32(mem, uint32(v2), uint32(i32(31459)))
+	store32(mem, uint64(uint32(v2))+4, uint32(i32(34239)))
+	store32(mem, uint32(v2), uint32(i32(31515)))
 	v3 = i32(2)
 	{
 		t0 := int32(load32(mem, uint64(uint32(v0))+8))
@@ -37156,12 +37156,12 @@ func (m *Module) fn448(v0, v1, v2 int32) int32 {
 		if t1 == 0 {
 			goto l0
 		}
-		store32(mem, uint64(uint32(v2))+8, uint32(i32(32687)))
+		store32(mem, uint64(uint32(v2))+8, uint32(i32(32743)))
 		t2 := int32(load32(mem, uint64(uint32(v0))+4))
 		t3 := v2
 		v3 = t2
 		t4 := int32(mem[uint32(v3)])
-		p5 := i32(16710)
+		p5 := i32(16718)
 		if t4 != 0 {
 			p5 = v3
 		}
@@ -37172,7 +37172,7 @@ func (m *Module) fn448(v0, v1, v2 int32) int32 {
 	}
 l0:
 	v2 = v2 + v3<<2
-	store32(mem, uint32(v2), uint32(i32(33104)))
+	store32(mem, uint32(v2), uint32(i32(33160)))
 	store32(mem, uint32(v2+i32(4)), uint32(v1))
 	return v3 + i32(2)
 }
@@ -37183,7 +37183,7 @@ func (m *Module) fn449(v0, v1 int32) int32 {
 		t0 := int32(load32(mem, uint64(uint32(v0))+8))
 		t1 := int32(mem[uint32(t0)])
 		if t1 != 0 {
-			store32(mem, uint32(v1), uint32(i32(32687)))
+			store32(mem, uint32(v1), uint32(i32(32743)))
 			v2 = i32(1)
 			{
 				t2 := int32(load32(mem, uint64(uint32(v0))+4))
@@ -37214,7 +37214,7 @@ func (m *Module) fn450(v0 int32) int32 {
 		t1 := int32(load32(m.memory, uint64(uint32(v0))+28))
 		v2 = t1
 		v3 = i32(0)
-		v0 = i32(43872)
+		v0 = i32(43984)
 	l1:
 		{
 			t2 := int32(load32(m.memory, uint32(v0)))
@@ -37340,7 +37340,7 @@ func (m *Module) fn451(v0, v1, v2 int32) int32 {
 				if uint32(v1) > uint32(i32(1114111)) {
 					goto l1
 				}
-				t11 := int32(load32(mem, uint32(v2<<2+i32(43888))))
+				t11 := int32(load32(mem, uint32(v2<<2+i32(44000))))
 				if uint32(v1) < uint32(t11) {
 					goto l1
 				}
@@ -37762,7 +37762,7 @@ l18:
 						l27:
 							store32(mem, uint32(v0), uint32(v8+i32(1)))
 							t58 := int32(uint32(v6) % uint32(v5))
-							t59 := int32(mem[uint32(t58+v4+i32(33651))])
+							t59 := int32(mem[uint32(t58+v4+i32(33705))])
 							mem[uint32(v8)] = byte(t59)
 						}
 					l28:
@@ -37810,7 +37810,7 @@ l18:
 					}
 				l30:
 					store32(mem, uint32(v0), uint32(v7+i32(1)))
-					t68 := int32(mem[uint32(v6+i32(33651))])
+					t68 := int32(mem[uint32(v6+i32(33705))])
 					mem[uint32(v7)] = byte(t68)
 				}
 			l31:
@@ -38220,7 +38220,7 @@ func (m *Module) fn459(v0, v1, v2 int32) int32 {
 					l9:
 						t38 := int32(load32(mem, uint64(uint32(v5))+176))
 						t39 := int32(load32(mem, uint32(t38)))
-						t40 := m.t0[uint(t39)].(func(int32, int32, int32) int32)(v3+i32(16), i32(43904), i32(28))
+						t40 := m.t0[uint(t39)].(func(int32, int32, int32) int32)(v3+i32(16), i32(44016), i32(28))
 						mem = m.memory
 						t41 := v3
 						v5 = t40
@@ -38270,7 +38270,7 @@ func (m *Module) fn459(v0, v1, v2 int32) int32 {
 							if t51 == 0 {
 								goto l16
 							}
-							v6 = i32(25183)
+							v6 = i32(25161)
 							if v5 == i32(12) {
 								goto l17
 							}
@@ -38314,11 +38314,11 @@ func (m *Module) fn459(v0, v1, v2 int32) int32 {
 							if v5 == i32(6) {
 								goto l18
 							}
-							p65 := i32(23346)
+							p65 := i32(23254)
 							if v5 == i32(12) {
-								p65 = i32(25183)
+								p65 = i32(25161)
 							}
-							p66 := i32(25183)
+							p66 := i32(25161)
 							if v6 != 0 {
 								p66 = p65
 							}
@@ -38332,7 +38332,7 @@ func (m *Module) fn459(v0, v1, v2 int32) int32 {
 				l17:
 					store32(mem, uint32(v3), uint32(v6))
 					v5 = v0 + i32(568)
-					_ = m.fn851(v5, i32(128), i32(20497), v3)
+					_ = m.fn851(v5, i32(128), i32(20405), v3)
 					mem = m.memory
 					t69 := int32(load32(mem, uint64(uint32(v3))+12))
 					m.fn541(t69)
@@ -38349,7 +38349,7 @@ func (m *Module) fn459(v0, v1, v2 int32) int32 {
 			t71 := int32(mem[uint32(v0+i32(68))])
 			p72 := v4 + i32(4)
 			if t71 != 0 {
-				p72 = i32(17760)
+				p72 = i32(17719)
 			}
 			v5 = p72
 			goto l15
@@ -38389,7 +38389,7 @@ func (m *Module) fn459(v0, v1, v2 int32) int32 {
 	l19:
 		p81 := i32(0)
 		if uint32(v6) > uint32(v5) {
-			p81 = i32(25017)
+			p81 = i32(24959)
 		}
 		v5 = p81
 	}
@@ -38797,7 +38797,7 @@ l32:
 			goto l32
 		}
 	l15:
-		t29 := int32(load32(mem, uint32(m.g1+i32(52880))))
+		t29 := int32(load32(mem, uint32(m.g1+i32(52992))))
 		v4 = t29
 		if v4 == i32(27) {
 			goto l32
@@ -38945,7 +38945,7 @@ func (m *Module) fn466(v0 int32) {
 				t5 := m.fn825(v3)
 				mem = m.memory
 				store32(mem, uint32(v1), uint32(t5))
-				_ = m.fn851(v2+i32(8), i32(128), i32(20497), v1)
+				_ = m.fn851(v2+i32(8), i32(128), i32(20405), v1)
 				mem = m.memory
 			}
 		l3:
@@ -39687,7 +39687,7 @@ func (m *Module) fn475(v0 int32) {
 					v3 = t21
 					store32(mem, uint64(uint32(v3))+4, uint32(i32(4)))
 					store32(mem, uint32(v1), uint32(v2))
-					_ = m.fn851(v3+i32(8), i32(128), i32(20497), v1)
+					_ = m.fn851(v3+i32(8), i32(128), i32(20405), v1)
 					mem = m.memory
 					t23 := int32(load32(mem, uint64(uint32(v0))+8))
 					m.fn49(t23)
@@ -39745,7 +39745,7 @@ func (m *Module) fn477(v0, v1 int32) {
 		goto l0
 	}
 	store32(mem, uint32(v2), uint32(v1))
-	_ = m.fn851(v3, i32(192), i32(20497), v2)
+	_ = m.fn851(v3, i32(192), i32(20405), v2)
 	mem = m.memory
 l0:
 	mem[uint64(uint32(v0))+3728] = byte(i32(1))
@@ -39806,18 +39806,18 @@ func (m *Module) fn480(v0, v1, v2 int32) {
 	l2:
 		{
 			v3 = v0 + i32(5032)
-			if v3 == i32(25128) {
+			if v3 == i32(25070) {
 				goto l4
 			}
-			t6 := int64(load64(mem, uint64(uint32(i32(0)))+25159))
+			t6 := int64(load64(mem, uint64(uint32(i32(0)))+25101))
 			store64(mem, uint32(v3+i32(31)), uint64(t6))
-			t7 := int64(load64(mem, uint64(uint32(i32(0)))+25152))
+			t7 := int64(load64(mem, uint64(uint32(i32(0)))+25094))
 			store64(mem, uint32(v3+i32(24)), uint64(t7))
-			t8 := int64(load64(mem, uint64(uint32(i32(0)))+25144))
+			t8 := int64(load64(mem, uint64(uint32(i32(0)))+25086))
 			store64(mem, uint32(v3+i32(16)), uint64(t8))
-			t9 := int64(load64(mem, uint64(uint32(i32(0)))+25136))
+			t9 := int64(load64(mem, uint64(uint32(i32(0)))+25078))
 			store64(mem, uint32(v3+i32(8)), uint64(t9))
-			t10 := int64(load64(mem, uint64(uint32(i32(0)))+25128))
+			t10 := int64(load64(mem, uint64(uint32(i32(0)))+25070))
 			store64(mem, uint32(v3), uint64(t10))
 		}
 	l4:
@@ -39860,18 +39860,18 @@ func (m *Module) fn481(v0, v1, v2, v3, v4 int32) {
 	l0:
 		{
 			v2 = v0 + i32(5032)
-			if v2 == i32(25128) {
+			if v2 == i32(25070) {
 				goto l2
 			}
-			t8 := int64(load64(mem, uint64(uint32(i32(0)))+25159))
+			t8 := int64(load64(mem, uint64(uint32(i32(0)))+25101))
 			store64(mem, uint32(v2+i32(31)), uint64(t8))
-			t9 := int64(load64(mem, uint64(uint32(i32(0)))+25152))
+			t9 := int64(load64(mem, uint64(uint32(i32(0)))+25094))
 			store64(mem, uint32(v2+i32(24)), uint64(t9))
-			t10 := int64(load64(mem, uint64(uint32(i32(0)))+25144))
+			t10 := int64(load64(mem, uint64(uint32(i32(0)))+25086))
 			store64(mem, uint32(v2+i32(16)), uint64(t10))
-			t11 := int64(load64(mem, uint64(uint32(i32(0)))+25136))
+			t11 := int64(load64(mem, uint64(uint32(i32(0)))+25078))
 			store64(mem, uint32(v2+i32(8)), uint64(t11))
-			t12 := int64(load64(mem, uint64(uint32(i32(0)))+25128))
+			t12 := int64(load64(mem, uint64(uint32(i32(0)))+25070))
 			store64(mem, uint32(v2), uint64(t12))
 		}
 	l2:
@@ -39918,7 +39918,7 @@ func (m *Module) fn483(v0, v1 int32) {
 		goto l0
 	}
 	store32(mem, uint32(v2), uint32(v2+i32(16)))
-	_ = m.fn851(v1, i32(192), i32(20497), v2)
+	_ = m.fn851(v1, i32(192), i32(20405), v2)
 	mem = m.memory
 l0:
 	mem[uint64(uint32(v0))+3728] = byte(i32(1))
@@ -39974,12 +39974,12 @@ func (m *Module) fn485(v0, v1, v2 int32) {
 				{
 					t6 := int32(load32(mem, uint64(uint32(v1))+28))
 					v5 = t6
-					t7 := m.fn527(v5, i32(31778))
+					t7 := m.fn527(v5, i32(31834))
 					mem = m.memory
 					if t7 == 0 {
 						goto l3
 					}
-					t8 := m.fn902(v5, i32(41336))
+					t8 := m.fn902(v5, i32(41440))
 					mem = m.memory
 					if t8 == 0 {
 						goto l3
@@ -39989,7 +39989,7 @@ func (m *Module) fn485(v0, v1, v2 int32) {
 				}
 			l3:
 				t9 := int32(load32(mem, uint64(uint32(v1))+28))
-				t10 := m.fn527(t9, i32(31009))
+				t10 := m.fn527(t9, i32(31065))
 				mem = m.memory
 				if t10 == 0 {
 					goto l2
@@ -40071,18 +40071,18 @@ func (m *Module) fn485(v0, v1, v2 int32) {
 				l9:
 					{
 						v2 = v4 + i32(5032)
-						if v2 == i32(25128) {
+						if v2 == i32(25070) {
 							goto l10
 						}
-						t42 := int64(load64(mem, uint64(uint32(i32(0)))+25159))
+						t42 := int64(load64(mem, uint64(uint32(i32(0)))+25101))
 						store64(mem, uint32(v2+i32(31)), uint64(t42))
-						t43 := int64(load64(mem, uint64(uint32(i32(0)))+25152))
+						t43 := int64(load64(mem, uint64(uint32(i32(0)))+25094))
 						store64(mem, uint32(v2+i32(24)), uint64(t43))
-						t44 := int64(load64(mem, uint64(uint32(i32(0)))+25144))
+						t44 := int64(load64(mem, uint64(uint32(i32(0)))+25086))
 						store64(mem, uint32(v2+i32(16)), uint64(t44))
-						t45 := int64(load64(mem, uint64(uint32(i32(0)))+25136))
+						t45 := int64(load64(mem, uint64(uint32(i32(0)))+25078))
 						store64(mem, uint32(v2+i32(8)), uint64(t45))
-						t46 := int64(load64(mem, uint64(uint32(i32(0)))+25128))
+						t46 := int64(load64(mem, uint64(uint32(i32(0)))+25070))
 						store64(mem, uint32(v2), uint64(t46))
 					}
 				l10:
@@ -40313,22 +40313,22 @@ func (m *Module) fn485(v0, v1, v2 int32) {
 		{
 			t97 := int32(load32(mem, uint64(uint32(v1))+28))
 			v2 = t97
-			t98 := m.fn527(v2, i32(30764))
+			t98 := m.fn527(v2, i32(30820))
 			mem = m.memory
 			if t98 != 0 {
 				goto l21
 			}
-			t99 := m.fn527(v2, i32(33029))
+			t99 := m.fn527(v2, i32(33085))
 			mem = m.memory
 			if t99 != 0 {
 				goto l21
 			}
-			t100 := m.fn527(v2, i32(31552))
+			t100 := m.fn527(v2, i32(31608))
 			mem = m.memory
 			if t100 != 0 {
 				goto l21
 			}
-			t101 := m.fn527(v2, i32(33269))
+			t101 := m.fn527(v2, i32(33325))
 			mem = m.memory
 			if t101 != 0 {
 				goto l21
@@ -40337,12 +40337,12 @@ func (m *Module) fn485(v0, v1, v2 int32) {
 			v0 = t102
 			{
 				{
-					t103 := m.fn527(v2, i32(33156))
+					t103 := m.fn527(v2, i32(33212))
 					mem = m.memory
 					if t103 != 0 {
 						goto l22
 					}
-					t104 := m.fn527(v2, i32(31540))
+					t104 := m.fn527(v2, i32(31596))
 					mem = m.memory
 					if t104 == 0 {
 						goto l23
@@ -40398,7 +40398,7 @@ func (m *Module) fn485(v0, v1, v2 int32) {
 			if t120 != 0 {
 				goto l0
 			}
-			t121 := m.fn486(v2, i32(41275))
+			t121 := m.fn486(v2, i32(41379))
 			mem = m.memory
 			if t121 == 0 {
 				goto l0
@@ -40414,7 +40414,7 @@ func (m *Module) fn485(v0, v1, v2 int32) {
 				goto l26
 			}
 			store32(mem, uint32(v3), uint32(v1))
-			_ = m.fn851(v2, i32(192), i32(20497), v3)
+			_ = m.fn851(v2, i32(192), i32(20405), v3)
 			mem = m.memory
 		}
 	l26:
@@ -40430,7 +40430,7 @@ func (m *Module) fn486(v0, v1 int32) int32 {
 	var v2 int32
 	v2 = i32(0)
 	{
-		t0 := m.fn527(v0, i32(31778))
+		t0 := m.fn527(v0, i32(31834))
 		if t0 == 0 {
 			goto l0
 		}
@@ -40595,18 +40595,18 @@ l3:
 	l4:
 		{
 			v4 = v0 + i32(5032)
-			if v4 == i32(25128) {
+			if v4 == i32(25070) {
 				goto l6
 			}
-			t39 := int64(load64(mem, uint64(uint32(i32(0)))+25159))
+			t39 := int64(load64(mem, uint64(uint32(i32(0)))+25101))
 			store64(mem, uint32(v4+i32(31)), uint64(t39))
-			t40 := int64(load64(mem, uint64(uint32(i32(0)))+25152))
+			t40 := int64(load64(mem, uint64(uint32(i32(0)))+25094))
 			store64(mem, uint32(v4+i32(24)), uint64(t40))
-			t41 := int64(load64(mem, uint64(uint32(i32(0)))+25144))
+			t41 := int64(load64(mem, uint64(uint32(i32(0)))+25086))
 			store64(mem, uint32(v4+i32(16)), uint64(t41))
-			t42 := int64(load64(mem, uint64(uint32(i32(0)))+25136))
+			t42 := int64(load64(mem, uint64(uint32(i32(0)))+25078))
 			store64(mem, uint32(v4+i32(8)), uint64(t42))
-			t43 := int64(load64(mem, uint64(uint32(i32(0)))+25128))
+			t43 := int64(load64(mem, uint64(uint32(i32(0)))+25070))
 			store64(mem, uint32(v4), uint64(t43))
 		}
 	l6:
@@ -40669,18 +40669,18 @@ func (m *Module) fn489(v0 int32) {
 	{
 		t1 := int32(load32(mem, uint64(uint32(v0))+3684))
 		if t1 == 0 {
-			m.fn764(i32(37832), i32(0x7666), i32(305), i32(23717))
+			m.fn764(i32(37886), i32(30366), i32(305), i32(23659))
 			panic("unreachable")
 		}
 		v2 = v0 + i32(2152)
 		t2 := int32(load32(mem, uint32(v2)))
 		if t2 != 0 {
-			m.fn764(i32(32511), i32(0x7666), i32(306), i32(23717))
+			m.fn764(i32(32567), i32(30366), i32(306), i32(23659))
 			panic("unreachable")
 		}
 		t3 := int32(mem[uint32(v0+i32(2451))])
 		if t3 != 0 {
-			m.fn764(i32(29729), i32(0x7666), i32(307), i32(23717))
+			m.fn764(i32(29785), i32(30366), i32(307), i32(23659))
 			panic("unreachable")
 		}
 		t4 := int32(load32(mem, uint32(v0)))
@@ -40688,7 +40688,7 @@ func (m *Module) fn489(v0 int32) {
 		v3 = t5
 		mem[uint32(v0+i32(2450))] = byte(i32(0))
 		store32(mem, uint32(v1), uint32(v3+i32(272)))
-		_ = m.fn851(v0+i32(2424), i32(26), i32(20142), v1)
+		_ = m.fn851(v0+i32(2424), i32(26), i32(20035), v1)
 		mem = m.memory
 		t7 := v3 + i32(96)
 		v4 = v0 + i32(2392)
@@ -40708,7 +40708,7 @@ func (m *Module) fn489(v0 int32) {
 		m.fn288(t7, t12, p14)
 		mem = m.memory
 		{
-			t15 := m.fn423(v0, i32(43936), v0+i32(2156), v0+i32(2453), i32(192))
+			t15 := m.fn423(v0, i32(44048), v0+i32(2156), v0+i32(2453), i32(192))
 			mem = m.memory
 			v3 = t15
 			if v3 != 0 {
@@ -40763,7 +40763,7 @@ func (m *Module) fn490(v0, v1 int32) {
 			goto l1
 		}
 		store32(mem, uint32(v2), uint32(v2+i32(16)))
-		_ = m.fn851(v0, i32(192), i32(20497), v2)
+		_ = m.fn851(v0, i32(192), i32(20405), v2)
 		mem = m.memory
 	l1:
 		store16(mem, uint64(uint32(v3))+299, uint16(i32(1)))
@@ -40806,7 +40806,7 @@ func (m *Module) fn491(v0, v1 int32) {
 			goto l2
 		}
 		store32(mem, uint32(v2), uint32(v2+i32(16)))
-		_ = m.fn851(v0, i32(192), i32(20497), v2)
+		_ = m.fn851(v0, i32(192), i32(20405), v2)
 		mem = m.memory
 	l2:
 		store16(mem, uint64(uint32(v3))+299, uint16(i32(1)))
@@ -40853,7 +40853,7 @@ func (m *Module) fn492(v0 int32) {
 				goto l2
 			}
 			store32(mem, uint32(v1), uint32(v1+i32(16)))
-			_ = m.fn851(v2, i32(192), i32(20497), v1)
+			_ = m.fn851(v2, i32(192), i32(20405), v1)
 			mem = m.memory
 		l2:
 			store16(mem, uint64(uint32(v0))+299, uint16(i32(1)))
@@ -40918,18 +40918,18 @@ func (m *Module) fn492(v0 int32) {
 				}
 				{
 					v2 = v0 + i32(301)
-					if v2 == i32(25128) {
+					if v2 == i32(25070) {
 						goto l8
 					}
-					t24 := int64(load64(mem, uint64(uint32(i32(0)))+25159))
+					t24 := int64(load64(mem, uint64(uint32(i32(0)))+25101))
 					store64(mem, uint32(v2+i32(31)), uint64(t24))
-					t25 := int64(load64(mem, uint64(uint32(i32(0)))+25152))
+					t25 := int64(load64(mem, uint64(uint32(i32(0)))+25094))
 					store64(mem, uint32(v2+i32(24)), uint64(t25))
-					t26 := int64(load64(mem, uint64(uint32(i32(0)))+25144))
+					t26 := int64(load64(mem, uint64(uint32(i32(0)))+25086))
 					store64(mem, uint32(v2+i32(16)), uint64(t26))
-					t27 := int64(load64(mem, uint64(uint32(i32(0)))+25136))
+					t27 := int64(load64(mem, uint64(uint32(i32(0)))+25078))
 					store64(mem, uint32(v2+i32(8)), uint64(t27))
-					t28 := int64(load64(mem, uint64(uint32(i32(0)))+25128))
+					t28 := int64(load64(mem, uint64(uint32(i32(0)))+25070))
 					store64(mem, uint32(v2), uint64(t28))
 				}
 			l8:
@@ -40944,7 +40944,7 @@ func (m *Module) fn492(v0 int32) {
 			mem = m.memory
 		}
 	l5:
-		store32(mem, uint64(uint32(v1))+8, uint32(i32(33132)))
+		store32(mem, uint64(uint32(v1))+8, uint32(i32(33188)))
 		store32(mem, uint64(uint32(v1))+12, uint32(v0+i32(272)))
 		t31 := int32(mem[uint64(uint32(v0))+299])
 		if t31 != 0 {
@@ -40977,18 +40977,18 @@ func (m *Module) fn492(v0 int32) {
 			}
 			{
 				v2 = v0 + i32(301)
-				if v2 == i32(25128) {
+				if v2 == i32(25070) {
 					goto l11
 				}
-				t39 := int64(load64(mem, uint64(uint32(i32(0)))+25159))
+				t39 := int64(load64(mem, uint64(uint32(i32(0)))+25101))
 				store64(mem, uint32(v2+i32(31)), uint64(t39))
-				t40 := int64(load64(mem, uint64(uint32(i32(0)))+25152))
+				t40 := int64(load64(mem, uint64(uint32(i32(0)))+25094))
 				store64(mem, uint32(v2+i32(24)), uint64(t40))
-				t41 := int64(load64(mem, uint64(uint32(i32(0)))+25144))
+				t41 := int64(load64(mem, uint64(uint32(i32(0)))+25086))
 				store64(mem, uint32(v2+i32(16)), uint64(t41))
-				t42 := int64(load64(mem, uint64(uint32(i32(0)))+25136))
+				t42 := int64(load64(mem, uint64(uint32(i32(0)))+25078))
 				store64(mem, uint32(v2+i32(8)), uint64(t42))
-				t43 := int64(load64(mem, uint64(uint32(i32(0)))+25128))
+				t43 := int64(load64(mem, uint64(uint32(i32(0)))+25070))
 				store64(mem, uint32(v2), uint64(t43))
 			}
 		l11:
@@ -41065,16 +41065,16 @@ func (m *Module) fn493(v0, v1, v2 int32) {
 				}
 				v5 = v0 + i32(301)
 				t13 := v5
-				p12 := i32(31439)
+				p12 := i32(31495)
 				if v1 != 0 {
-					p12 = i32(32667)
+					p12 = i32(32723)
 				}
 				v1 = p12
 				if t13 == v1 {
 					goto l2
 				}
 				store32(mem, uint32(v3), uint32(v1))
-				_ = m.fn851(v5, i32(192), i32(20497), v3)
+				_ = m.fn851(v5, i32(192), i32(20405), v3)
 				mem = m.memory
 			}
 		l2:
@@ -41123,7 +41123,7 @@ func (m *Module) fn494(v0, v1, v2 int32) {
 						{
 							t5 := int32(load32(mem, uint64(uint32(v1))+28))
 							v0 = t5
-							t6 := m.fn896(v0, i32(31778), i32(6))
+							t6 := m.fn896(v0, i32(31834), i32(6))
 							mem = m.memory
 							if t6 != 0 {
 								goto l4
@@ -41132,7 +41132,7 @@ func (m *Module) fn494(v0, v1, v2 int32) {
 							goto l5
 						}
 					l4:
-						t7 := m.fn902(v0, i32(29254))
+						t7 := m.fn902(v0, i32(29310))
 						mem = m.memory
 						var p8 int32
 						if t7 != i32(0) {
@@ -41173,7 +41173,7 @@ func (m *Module) fn494(v0, v1, v2 int32) {
 						goto l2
 					}
 					t17 := int32(load32(mem, uint64(uint32(v1))+28))
-					t18 := m.fn877(t17, i32(29019), i32(9))
+					t18 := m.fn877(t17, i32(29075), i32(9))
 					mem = m.memory
 					if t18 != 0 {
 						goto l2
@@ -41217,16 +41217,16 @@ func (m *Module) fn494(v0, v1, v2 int32) {
 			}
 			{
 				v1 = v0 + i32(301)
-				if v1 == i32(33112) {
+				if v1 == i32(33168) {
 					goto l7
 				}
-				t29 := int64(load64(mem, uint64(uint32(i32(0)))+33134))
+				t29 := int64(load64(mem, uint64(uint32(i32(0)))+33190))
 				store64(mem, uint32(v1+i32(22)), uint64(t29))
-				t30 := int64(load64(mem, uint64(uint32(i32(0)))+33128))
+				t30 := int64(load64(mem, uint64(uint32(i32(0)))+33184))
 				store64(mem, uint32(v1+i32(16)), uint64(t30))
-				t31 := int64(load64(mem, uint64(uint32(i32(0)))+33120))
+				t31 := int64(load64(mem, uint64(uint32(i32(0)))+33176))
 				store64(mem, uint32(v1+i32(8)), uint64(t31))
-				t32 := int64(load64(mem, uint64(uint32(i32(0)))+33112))
+				t32 := int64(load64(mem, uint64(uint32(i32(0)))+33168))
 				store64(mem, uint32(v1), uint64(t32))
 			}
 		l7:
@@ -41310,7 +41310,7 @@ func (m *Module) fn495(v0, v1, v2 int32) {
 					goto l2
 				}
 				t13 := int32(load32(mem, uint64(uint32(v1))+28))
-				t14 := m.fn877(t13, i32(28458), i32(7))
+				t14 := m.fn877(t13, i32(28511), i32(7))
 				mem = m.memory
 				if t14 != 0 {
 					goto l2
@@ -41331,14 +41331,14 @@ func (m *Module) fn495(v0, v1, v2 int32) {
 		l2:
 			{
 				v1 = v0 + i32(301)
-				if v1 == i32(25183) {
+				if v1 == i32(25161) {
 					goto l4
 				}
-				t19 := int32(load32(mem, uint64(uint32(i32(0)))+25198))
+				t19 := int32(load32(mem, uint64(uint32(i32(0)))+25176))
 				store32(mem, uint32(v1+i32(15)), uint32(t19))
-				t20 := int64(load64(mem, uint64(uint32(i32(0)))+25191))
+				t20 := int64(load64(mem, uint64(uint32(i32(0)))+25169))
 				store64(mem, uint32(v1+i32(8)), uint64(t20))
-				t21 := int64(load64(mem, uint64(uint32(i32(0)))+25183))
+				t21 := int64(load64(mem, uint64(uint32(i32(0)))+25161))
 				store64(mem, uint32(v1), uint64(t21))
 			}
 		l4:
@@ -41402,119 +41402,119 @@ func (m *Module) fn495(v0, v1, v2 int32) {
 		}
 	l6:
 		t35 := int32(int8(mem[uint64(uint32(v4))+1]))
-		t36 := m.fn876(i32(43952), t35, i32(16))
+		t36 := m.fn876(i32(44064), t35, i32(16))
 		mem = m.memory
 		v6 = t36
 		if v6 == 0 {
 			goto l0
 		}
 		t37 := int32(int8(mem[uint64(uint32(v4))+2]))
-		t38 := m.fn876(i32(43952), t37, i32(16))
+		t38 := m.fn876(i32(44064), t37, i32(16))
 		mem = m.memory
 		v7 = t38
 		if v7 == 0 {
 			goto l0
 		}
 		t39 := int32(int8(mem[uint64(uint32(v4))+3]))
-		t40 := m.fn876(i32(43952), t39, i32(16))
+		t40 := m.fn876(i32(44064), t39, i32(16))
 		mem = m.memory
 		v8 = t40
 		if v8 == 0 {
 			goto l0
 		}
 		t41 := int32(int8(mem[uint64(uint32(v4))+4]))
-		t42 := m.fn876(i32(43952), t41, i32(16))
+		t42 := m.fn876(i32(44064), t41, i32(16))
 		mem = m.memory
 		v9 = t42
 		if v9 == 0 {
 			goto l0
 		}
 		t43 := int32(int8(mem[uint64(uint32(v4))+5]))
-		t44 := m.fn876(i32(43952), t43, i32(16))
+		t44 := m.fn876(i32(44064), t43, i32(16))
 		mem = m.memory
 		v10 = t44
 		if v10 == 0 {
 			goto l0
 		}
 		t45 := int32(int8(mem[uint64(uint32(v4))+6]))
-		t46 := m.fn876(i32(43952), t45, i32(16))
+		t46 := m.fn876(i32(44064), t45, i32(16))
 		mem = m.memory
 		v11 = t46
 		if v11 == 0 {
 			goto l0
 		}
 		t47 := int32(int8(mem[uint64(uint32(v4))+7]))
-		t48 := m.fn876(i32(43952), t47, i32(16))
+		t48 := m.fn876(i32(44064), t47, i32(16))
 		mem = m.memory
 		v12 = t48
 		if v12 == 0 {
 			goto l0
 		}
 		t49 := int32(int8(mem[uint64(uint32(v4))+8]))
-		t50 := m.fn876(i32(43952), t49, i32(16))
+		t50 := m.fn876(i32(44064), t49, i32(16))
 		mem = m.memory
 		v13 = t50
 		if v13 == 0 {
 			goto l0
 		}
-		store32(mem, uint64(uint32(v3))+4, uint32((v12-i32(43952)+(v11-i32(43952)+(v10-i32(43952)+(v9-i32(43952)+(v8-i32(43952)+(v7-i32(43952)+(v6-i32(43952))<<4)<<4)<<4)<<4)<<4)<<4)<<4-i32(43952)+v13))
+		store32(mem, uint64(uint32(v3))+4, uint32((v12-i32(44064)+(v11-i32(44064)+(v10-i32(44064)+(v9-i32(44064)+(v8-i32(44064)+(v7-i32(44064)+(v6-i32(44064))<<4)<<4)<<4)<<4)<<4)<<4)<<4-i32(44064)+v13))
 		t51 := int32(int8(mem[uint64(uint32(v4))+9]))
-		t52 := m.fn876(i32(43952), t51, i32(16))
+		t52 := m.fn876(i32(44064), t51, i32(16))
 		mem = m.memory
 		v6 = t52
 		if v6 == 0 {
 			goto l0
 		}
 		t53 := int32(int8(mem[uint64(uint32(v4))+10]))
-		t54 := m.fn876(i32(43952), t53, i32(16))
+		t54 := m.fn876(i32(44064), t53, i32(16))
 		mem = m.memory
 		v7 = t54
 		if v7 == 0 {
 			goto l0
 		}
 		t55 := int32(int8(mem[uint64(uint32(v4))+11]))
-		t56 := m.fn876(i32(43952), t55, i32(16))
+		t56 := m.fn876(i32(44064), t55, i32(16))
 		mem = m.memory
 		v8 = t56
 		if v8 == 0 {
 			goto l0
 		}
 		t57 := int32(int8(mem[uint64(uint32(v4))+12]))
-		t58 := m.fn876(i32(43952), t57, i32(16))
+		t58 := m.fn876(i32(44064), t57, i32(16))
 		mem = m.memory
 		v9 = t58
 		if v9 == 0 {
 			goto l0
 		}
 		t59 := int32(int8(mem[uint64(uint32(v4))+13]))
-		t60 := m.fn876(i32(43952), t59, i32(16))
+		t60 := m.fn876(i32(44064), t59, i32(16))
 		mem = m.memory
 		v10 = t60
 		if v10 == 0 {
 			goto l0
 		}
 		t61 := int32(int8(mem[uint64(uint32(v4))+14]))
-		t62 := m.fn876(i32(43952), t61, i32(16))
+		t62 := m.fn876(i32(44064), t61, i32(16))
 		mem = m.memory
 		v11 = t62
 		if v11 == 0 {
 			goto l0
 		}
 		t63 := int32(int8(mem[uint64(uint32(v4))+15]))
-		t64 := m.fn876(i32(43952), t63, i32(16))
+		t64 := m.fn876(i32(44064), t63, i32(16))
 		mem = m.memory
 		v12 = t64
 		if v12 == 0 {
 			goto l0
 		}
 		t65 := int32(int8(mem[uint64(uint32(v4))+16]))
-		t66 := m.fn876(i32(43952), t65, i32(16))
+		t66 := m.fn876(i32(44064), t65, i32(16))
 		mem = m.memory
 		v13 = t66
 		if v13 == 0 {
 			goto l0
 		}
-		store32(mem, uint64(uint32(v3))+8, uint32((v12-i32(43952)+(v11-i32(43952)+(v10-i32(43952)+(v9-i32(43952)+(v8-i32(43952)+(v7-i32(43952)+(v6-i32(43952))<<4)<<4)<<4)<<4)<<4)<<4)<<4-i32(43952)+v13))
+		store32(mem, uint64(uint32(v3))+8, uint32((v12-i32(44064)+(v11-i32(44064)+(v10-i32(44064)+(v9-i32(44064)+(v8-i32(44064)+(v7-i32(44064)+(v6-i32(44064))<<4)<<4)<<4)<<4)<<4)<<4)<<4-i32(44064)+v13))
 		{
 			if v5 != i32(121) {
 				goto l7
@@ -41529,7 +41529,7 @@ func (m *Module) fn495(v0, v1, v2 int32) {
 				goto l0
 			}
 			t67 := int32(int8(mem[uint64(uint32(v4))+17]))
-			t68 := m.fn876(i32(43952), t67, i32(10))
+			t68 := m.fn876(i32(44064), t67, i32(10))
 			mem = m.memory
 			v5 = t68
 			if v5 == 0 {
@@ -41542,7 +41542,7 @@ func (m *Module) fn495(v0, v1, v2 int32) {
 		l9:
 			{
 				t69 := v3
-				v4 = v4*i32(10) + (v5 - i32(43952))
+				v4 = v4*i32(10) + (v5 - i32(44064))
 				store32(mem, uint64(uint32(t69))+12, uint32(v4))
 				if v6 == v1 {
 					goto l8
@@ -41551,7 +41551,7 @@ func (m *Module) fn495(v0, v1, v2 int32) {
 				v8 = v1 + i32(1)
 				v1 = v8
 				t70 := int32(int8(mem[uint32(v5)]))
-				t71 := m.fn876(i32(43952), t70, i32(10))
+				t71 := m.fn876(i32(44064), t70, i32(10))
 				mem = m.memory
 				v5 = t71
 				if v5 != 0 {
@@ -41606,7 +41606,7 @@ func (m *Module) fn497(v0 int32, v1 int64) {
 	}
 l1:
 	store32(mem, uint32(v2), uint32(v0))
-	_ = m.fn851(v2+i32(16), i32(192), i32(20497), v2)
+	_ = m.fn851(v2+i32(16), i32(192), i32(20405), v2)
 	mem = m.memory
 	t7 := int32(load32(mem, uint32(v3)))
 	v0 = t7
@@ -41670,7 +41670,7 @@ func (m *Module) fn498(v0 int32) {
 			if t5 == 0 {
 				goto l2
 			}
-			t6 := m.fn889(v4, i32(16710))
+			t6 := m.fn889(v4, i32(16718))
 			mem = m.memory
 			var p7 int32
 			if t6 != i32(0) {
@@ -41710,8 +41710,8 @@ func (m *Module) fn499(v0, v1, v2 int32) {
 			t2 := int32(load32(m.memory, uint32(v1)))
 			switch t2 + i32(-2) {
 			default:
-				store32(m.memory, uint32(v3), uint32(i32(31459)))
-				_ = m.fn851(v3+i32(16), i32(192), i32(20194), v3)
+				store32(m.memory, uint32(v3), uint32(i32(31515)))
+				_ = m.fn851(v3+i32(16), i32(192), i32(20087), v3)
 				m.fn477(v0, v3+i32(16))
 				goto l0
 			case 0, 4:
@@ -41771,35 +41771,35 @@ func (m *Module) fn500(v0 int32) {
 		store32(mem, uint32(v1), uint32(v2))
 		_ = m.fn851(v1+i32(64), i32(16), i32(15847), v1)
 		mem = m.memory
-		store32(mem, uint64(uint32(v1))+56, uint32(i32(31070)))
+		store32(mem, uint64(uint32(v1))+56, uint32(i32(31126)))
 		store32(mem, uint64(uint32(v1))+60, uint32(v1+i32(64)))
 		m.fn481(v0, i32(83), i32(2), v1+i32(56), i32(0))
 		mem = m.memory
 	}
 l0:
-	store32(mem, uint64(uint32(v1))+52, uint32(i32(22158)))
-	store32(mem, uint64(uint32(v1))+48, uint32(i32(31535)))
+	store32(mem, uint64(uint32(v1))+52, uint32(i32(22066)))
+	store32(mem, uint64(uint32(v1))+48, uint32(i32(31591)))
 	m.fn481(v0, i32(84), i32(2), v1+i32(48), i32(0))
 	mem = m.memory
 	store32(mem, uint64(uint32(v1))+44, uint32(i32(15059)))
-	store32(mem, uint64(uint32(v1))+40, uint32(i32(31535)))
+	store32(mem, uint64(uint32(v1))+40, uint32(i32(31591)))
 	m.fn481(v0, i32(84), i32(2), v1+i32(40), i32(0))
 	mem = m.memory
-	store32(mem, uint64(uint32(v1))+36, uint32(i32(23436)))
-	store32(mem, uint64(uint32(v1))+32, uint32(i32(31535)))
+	store32(mem, uint64(uint32(v1))+36, uint32(i32(23344)))
+	store32(mem, uint64(uint32(v1))+32, uint32(i32(31591)))
 	m.fn481(v0, i32(84), i32(2), v1+i32(32), i32(0))
 	mem = m.memory
-	store32(mem, uint64(uint32(v1))+28, uint32(i32(28889)))
-	store32(mem, uint64(uint32(v1))+24, uint32(i32(31535)))
+	store32(mem, uint64(uint32(v1))+28, uint32(i32(0x7111)))
+	store32(mem, uint64(uint32(v1))+24, uint32(i32(31591)))
 	m.fn481(v0, i32(84), i32(2), v1+i32(24), i32(0))
 	mem = m.memory
-	store32(mem, uint64(uint32(v1))+20, uint32(i32(17858)))
-	store32(mem, uint64(uint32(v1))+16, uint32(i32(31535)))
+	store32(mem, uint64(uint32(v1))+20, uint32(i32(17817)))
+	store32(mem, uint64(uint32(v1))+16, uint32(i32(31591)))
 	m.fn481(v0, i32(84), i32(2), v1+i32(16), i32(0))
 	mem = m.memory
-	store32(mem, uint64(uint32(v1))+12, uint32(i32(38934)))
-	store32(mem, uint64(uint32(v1))+8, uint32(i32(31066)))
-	store32(mem, uint64(uint32(v1))+4, uint32(i32(33045)))
+	store32(mem, uint64(uint32(v1))+12, uint32(i32(39038)))
+	store32(mem, uint64(uint32(v1))+8, uint32(i32(31122)))
+	store32(mem, uint64(uint32(v1))+4, uint32(i32(33101)))
 	m.fn481(v0, i32(85), i32(3), v1+i32(4), i32(0))
 	m.g0 = v1 + i32(80)
 }
@@ -41820,8 +41820,8 @@ func (m *Module) fn501(v0, v1, v2 int32) {
 			if uint32(v4+i32(-5)) < uint32(i32(2)) {
 				goto l1
 			}
-			store32(m.memory, uint32(v3), uint32(i32(32687)))
-			_ = m.fn851(v3+i32(16), i32(192), i32(20194), v3)
+			store32(m.memory, uint32(v3), uint32(i32(32743)))
+			_ = m.fn851(v3+i32(16), i32(192), i32(20087), v3)
 			m.fn477(v0, v3+i32(16))
 			goto l0
 		}
@@ -41858,8 +41858,8 @@ func (m *Module) fn502(v0, v1, v2 int32) {
 			if uint32(v4+i32(-5)) < uint32(i32(2)) {
 				goto l1
 			}
-			store32(m.memory, uint32(v3), uint32(i32(31070)))
-			_ = m.fn851(v3+i32(16), i32(192), i32(20194), v3)
+			store32(m.memory, uint32(v3), uint32(i32(31126)))
+			_ = m.fn851(v3+i32(16), i32(192), i32(20087), v3)
 			m.fn477(v0, v3+i32(16))
 			goto l0
 		}
@@ -41891,8 +41891,8 @@ func (m *Module) fn503(v0, v1, v2 int32) {
 			v4 = t2
 			switch v4 + i32(-1) {
 			default:
-				store32(m.memory, uint32(v3), uint32(i32(31535)))
-				_ = m.fn851(v3+i32(16), i32(192), i32(20194), v3)
+				store32(m.memory, uint32(v3), uint32(i32(31591)))
+				_ = m.fn851(v3+i32(16), i32(192), i32(20087), v3)
 				m.fn477(v0, v3+i32(16))
 				goto l0
 			case 0, 5:
@@ -41939,8 +41939,8 @@ func (m *Module) fn504(v0, v1, v2 int32) {
 			v4 = t2
 			switch v4 + i32(-2) {
 			default:
-				store32(m.memory, uint32(v3), uint32(i32(31059)))
-				_ = m.fn851(v3+i32(16), i32(192), i32(20194), v3)
+				store32(m.memory, uint32(v3), uint32(i32(31115)))
+				_ = m.fn851(v3+i32(16), i32(192), i32(20087), v3)
 				m.fn477(v0, v3+i32(16))
 				goto l0
 			case 0, 4:
@@ -41992,7 +41992,7 @@ func (m *Module) fn505(v0 int32) {
 			if uint32(t3) >= uint32(t4) {
 				goto l1
 			}
-			t5 := m.fn889(v0+i32(4712), i32(30446))
+			t5 := m.fn889(v0+i32(4712), i32(30502))
 			mem = m.memory
 			if t5 != 0 {
 				goto l1
@@ -42022,7 +42022,7 @@ func (m *Module) fn505(v0 int32) {
 				}
 			}
 		l3:
-			m.fn477(v0, i32(19832))
+			m.fn477(v0, i32(19725))
 			mem = m.memory
 			goto l0
 		}
@@ -42038,7 +42038,7 @@ func (m *Module) fn505(v0 int32) {
 			if t12 != 0 {
 				goto l4
 			}
-			v3 = i32(22044)
+			v3 = i32(21952)
 			{
 				t13 := int32(load32(mem, uint32(v0)))
 				v4 = t13
@@ -42047,7 +42047,7 @@ func (m *Module) fn505(v0 int32) {
 				if t15 != 0 {
 					goto l5
 				}
-				v3 = i32(20426)
+				v3 = i32(20334)
 				t16 := int32(mem[uint64(uint32(v4))+9425])
 				if t16 == 0 {
 					goto l4
@@ -42094,19 +42094,19 @@ func (m *Module) fn506(v0, v1 int32) {
 	mem := m.memory
 	t1 := int64(load64(mem, uint32(v1)))
 	store64(mem, uint64(uint32(v2))+40, uint64(t1))
-	m.fn507(v2+i32(40), i32(33495), v2+i32(192), i32(65))
+	m.fn507(v2+i32(40), i32(33549), v2+i32(192), i32(65))
 	mem = m.memory
 	t2 := int64(load64(mem, uint32(v1)))
 	store64(mem, uint64(uint32(v2))+32, uint64(t2))
-	m.fn507(v2+i32(32), i32(33517), v2+i32(176), i32(16))
+	m.fn507(v2+i32(32), i32(33571), v2+i32(176), i32(16))
 	mem = m.memory
 	t3 := int64(load64(mem, uint32(v1)))
 	store64(mem, uint64(uint32(v2))+24, uint64(t3))
-	m.fn507(v2+i32(24), i32(33511), v2+i32(128), i32(33))
+	m.fn507(v2+i32(24), i32(33565), v2+i32(128), i32(33))
 	mem = m.memory
 	t4 := int64(load64(mem, uint32(v1)))
 	store64(mem, uint64(uint32(v2))+16, uint64(t4))
-	m.fn507(v2+i32(16), i32(33506), v2+i32(48), i32(65))
+	m.fn507(v2+i32(16), i32(33560), v2+i32(48), i32(65))
 	mem = m.memory
 	{
 		{
@@ -42120,9 +42120,9 @@ func (m *Module) fn506(v0, v1 int32) {
 			}
 		}
 	l0:
-		t7 := int64(load64(mem, uint64(uint32(i32(0)))+16641))
+		t7 := int64(load64(mem, uint64(uint32(i32(0)))+16649))
 		store64(mem, uint32(v0+i32(7)), uint64(t7))
-		t8 := int64(load64(mem, uint64(uint32(i32(0)))+16634))
+		t8 := int64(load64(mem, uint64(uint32(i32(0)))+16642))
 		store64(mem, uint32(v0), uint64(t8))
 		goto l2
 	}
@@ -42131,7 +42131,7 @@ l1:
 	store32(mem, uint64(uint32(v2))+8, uint32(v2+i32(176)))
 	store32(mem, uint64(uint32(v2))+4, uint32(v2+i32(48)))
 	store32(mem, uint32(v2), uint32(v2+i32(192)))
-	_ = m.fn851(v0, i32(256), i32(39096), v2)
+	_ = m.fn851(v0, i32(256), i32(39200), v2)
 l2:
 	m.g0 = v2 + i32(272)
 }
@@ -42674,7 +42674,7 @@ l26:
 		store32(mem, uint64(uint32(v4))+80, uint32(v1+i32(400)))
 		store32(mem, uint64(uint32(v4))+88, uint32(v4+i32(928)))
 		store32(mem, uint64(uint32(v4))+84, uint32(v4+i32(416)))
-		m.fn510(v2, v3, i32(18901), v4+i32(80))
+		m.fn510(v2, v3, i32(18843), v4+i32(80))
 		mem = m.memory
 		goto l32
 	}
@@ -42685,7 +42685,7 @@ l31:
 	store32(mem, uint64(uint32(v4))+104, uint32(v19))
 	store32(mem, uint64(uint32(v4))+100, uint32(v7))
 	store32(mem, uint64(uint32(v4))+96, uint32(v1+i32(400)))
-	m.fn510(v2, v3, i32(19016), v4+i32(96))
+	m.fn510(v2, v3, i32(18958), v4+i32(96))
 	mem = m.memory
 	goto l32
 l33:
@@ -42696,14 +42696,14 @@ l33:
 	store32(mem, uint64(uint32(v4))+120, uint32(v11))
 	store32(mem, uint64(uint32(v4))+116, uint32(v19))
 	store32(mem, uint64(uint32(v4))+112, uint32(v6))
-	m.fn510(v2, v3, i32(18781), v4+i32(112))
+	m.fn510(v2, v3, i32(18723), v4+i32(112))
 	mem = m.memory
 	goto l32
 l34:
 	store32(mem, uint64(uint32(v4))+136, uint32(v11))
 	store32(mem, uint64(uint32(v4))+132, uint32(v7))
 	store32(mem, uint64(uint32(v4))+128, uint32(v6))
-	m.fn510(v2, v3, i32(19139), v4+i32(128))
+	m.fn510(v2, v3, i32(19081), v4+i32(128))
 	mem = m.memory
 l32:
 	v19 = i32(2)
@@ -42777,7 +42777,7 @@ l21:
 		store32(mem, uint64(uint32(v4))+48, uint32(v1+i32(400)))
 		store32(mem, uint64(uint32(v4))+56, uint32(v4+i32(928)))
 		store32(mem, uint64(uint32(v4))+52, uint32(v4+i32(416)))
-		m.fn510(v2, v3, i32(17447), v4+i32(48))
+		m.fn510(v2, v3, i32(17455), v4+i32(48))
 		mem = m.memory
 		v19 = i32(2)
 	}
@@ -42801,12 +42801,12 @@ l35:
 		}
 		store32(mem, uint64(uint32(t79))+32, uint32(p82))
 		t84 := v4
-		p83 := i32(20523)
+		p83 := i32(20431)
 		if v5 != 0 {
-			p83 = i32(18363)
+			p83 = i32(18342)
 		}
 		store32(mem, uint64(uint32(t84))+36, uint32(p83))
-		_ = m.fn851(v4+i32(416), i32(24), i32(20188), v4+i32(32))
+		_ = m.fn851(v4+i32(416), i32(24), i32(20081), v4+i32(32))
 		mem = m.memory
 		t86 := int32(load32(mem, uint32(v0)))
 		t87 := v4
@@ -42815,9 +42815,9 @@ l35:
 		t89 := v6
 		v5 = t88
 		v9 = t89 - v5*i32(1000)
-		p90 := i32(20523)
+		p90 := i32(20431)
 		if v9 != 0 {
-			p90 = i32(18363)
+			p90 = i32(18342)
 		}
 		store32(mem, uint64(uint32(t87))+20, uint32(p90))
 		t92 := v4
@@ -42826,12 +42826,12 @@ l35:
 			p91 = v6
 		}
 		store32(mem, uint64(uint32(t92))+16, uint32(p91))
-		_ = m.fn851(v4+i32(928), i32(24), i32(20188), v4+i32(16))
+		_ = m.fn851(v4+i32(928), i32(24), i32(20081), v4+i32(16))
 		mem = m.memory
 		store32(mem, uint32(v4), uint32(v1+i32(400)))
 		store32(mem, uint64(uint32(v4))+8, uint32(v4+i32(928)))
 		store32(mem, uint64(uint32(v4))+4, uint32(v4+i32(416)))
-		m.fn510(v2, v3, i32(31882), v4)
+		m.fn510(v2, v3, i32(31938), v4)
 		v19 = i32(2)
 	}
 l42:
@@ -42904,28 +42904,28 @@ func (m *Module) fn509(v0, v1, v2, v3 int32) {
 				if v5 != 0 {
 					goto l5
 				}
-				v1 = i32(42160)
+				v1 = i32(42269)
 				goto l6
 			}
 		l5:
 			mem[uint32(v5)] = byte(i32(0))
-			v1 = i32(41847)
+			v1 = i32(41951)
 		l6:
 			store32(mem, uint64(uint32(v4))+8, uint32(v1))
 			t11 := v4
-			p10 := i32(42160)
+			p10 := i32(42269)
 			if v8 != 0 {
-				p10 = i32(41852)
+				p10 = i32(41956)
 			}
 			store32(mem, uint32(t11), uint32(p10))
 			t13 := v4
-			p12 := i32(42160)
+			p12 := i32(42269)
 			if v5 != 0 {
 				p12 = v5 + i32(1)
 			}
 			store32(mem, uint64(uint32(t13))+12, uint32(p12))
 			store32(mem, uint64(uint32(v4))+4, uint32(v4+i32(16)))
-			t14 := m.fn851(v3+v8, i32(512)-v8, i32(19985), v4)
+			t14 := m.fn851(v3+v8, i32(512)-v8, i32(19878), v4)
 			mem = m.memory
 			v8 = t14 + v8
 			t15 := int32(load32(mem, uint64(uint32(v0))+12))
@@ -42989,21 +42989,21 @@ func (m *Module) fn511(v0, v1 int32) int32 {
 	m.g0 = v2
 	v3 = i32(0)
 	mem := m.memory
-	t1 := int64(load64(mem, uint64(uint32(i32(0)))+44008))
+	t1 := int64(load64(mem, uint64(uint32(i32(0)))+44120))
 	store64(mem, uint32(v2+i32(48)+i32(24)), uint64(t1))
-	t2 := int64(load64(mem, uint64(uint32(i32(0)))+44000))
+	t2 := int64(load64(mem, uint64(uint32(i32(0)))+44112))
 	store64(mem, uint32(v2+i32(48)+i32(16)), uint64(t2))
-	t3 := int64(load64(mem, uint64(uint32(i32(0)))+43992))
+	t3 := int64(load64(mem, uint64(uint32(i32(0)))+44104))
 	store64(mem, uint64(uint32(v2))+56, uint64(t3))
-	t4 := int64(load64(mem, uint64(uint32(i32(0)))+43984))
+	t4 := int64(load64(mem, uint64(uint32(i32(0)))+44096))
 	store64(mem, uint64(uint32(v2))+48, uint64(t4))
-	t5 := int64(load64(mem, uint64(uint32(i32(0)))+44040))
+	t5 := int64(load64(mem, uint64(uint32(i32(0)))+44152))
 	store64(mem, uint32(v2+i32(16)+i32(24)), uint64(t5))
-	t6 := int64(load64(mem, uint64(uint32(i32(0)))+44032))
+	t6 := int64(load64(mem, uint64(uint32(i32(0)))+44144))
 	store64(mem, uint32(v2+i32(16)+i32(16)), uint64(t6))
-	t7 := int64(load64(mem, uint64(uint32(i32(0)))+44024))
+	t7 := int64(load64(mem, uint64(uint32(i32(0)))+44136))
 	store64(mem, uint64(uint32(v2))+24, uint64(t7))
-	t8 := int64(load64(mem, uint64(uint32(i32(0)))+44016))
+	t8 := int64(load64(mem, uint64(uint32(i32(0)))+44128))
 	store64(mem, uint64(uint32(v2))+16, uint64(t8))
 	{
 		t9 := int32(mem[uint64(uint32(v1))+54])
@@ -43036,15 +43036,15 @@ func (m *Module) fn511(v0, v1 int32) int32 {
 		default:
 			goto l0
 		case 0, 2:
-			store32(mem, uint64(uint32(v2))+64, uint32(i32(30773)))
-			v6 = i32(30776)
-			store32(mem, uint64(uint32(v2))+60, uint32(i32(30776)))
+			store32(mem, uint64(uint32(v2))+64, uint32(i32(30829)))
+			v6 = i32(30832)
+			store32(mem, uint64(uint32(v2))+60, uint32(i32(30832)))
 			v3 = i32(5)
 			goto l5
 		case 1:
-			v6 = i32(31426)
-			store32(mem, uint64(uint32(v2))+60, uint32(i32(31426)))
-			store32(mem, uint64(uint32(v2))+68, uint32(i32(30773)))
+			v6 = i32(31482)
+			store32(mem, uint64(uint32(v2))+60, uint32(i32(31482)))
+			store32(mem, uint64(uint32(v2))+68, uint32(i32(30829)))
 			t15 := int32(load32(mem, uint64(uint32(v1))+8))
 			store32(mem, uint64(uint32(v2))+64, uint32(t15))
 			t16 := int32(load32(mem, uint64(uint32(v1))+20))
@@ -43058,9 +43058,9 @@ func (m *Module) fn511(v0, v1 int32) int32 {
 			v3 = i32(6)
 			goto l5
 		case 4:
-			v6 = i32(31426)
-			store32(mem, uint64(uint32(v2))+60, uint32(i32(31426)))
-			store32(mem, uint64(uint32(v2))+68, uint32(i32(31077)))
+			v6 = i32(31482)
+			store32(mem, uint64(uint32(v2))+60, uint32(i32(31482)))
+			store32(mem, uint64(uint32(v2))+68, uint32(i32(31133)))
 			t19 := int32(load32(mem, uint64(uint32(v1))+8))
 			store32(mem, uint64(uint32(v2))+64, uint32(t19))
 			v3 = i32(6)
@@ -43077,7 +43077,7 @@ func (m *Module) fn511(v0, v1 int32) int32 {
 			if t21 != i32(1) {
 				goto l6
 			}
-			store32(mem, uint32(v2+i32(48)+v7<<2), uint32(i32(31066)))
+			store32(mem, uint32(v2+i32(48)+v7<<2), uint32(i32(31122)))
 			v7 = v3 + i32(2)
 		}
 	l6:
@@ -43149,12 +43149,12 @@ func (m *Module) fn512(v0, v1 int32) int32 {
 		_ = m.fn521(v3, v0)
 		mem = m.memory
 		v2 = i32(3)
-		v4 = i32(42160)
+		v4 = i32(42269)
 		t4 := int32(load32(mem, uint64(uint32(v3))+304))
 		t6 := v1
 		p5 := v3 + i32(344)
 		if t4 == i32(3) {
-			p5 = i32(42160)
+			p5 = i32(42269)
 		}
 		store32(mem, uint32(t6), uint32(p5))
 		t7 := m.fn520(v3)
@@ -43165,11 +43165,11 @@ func (m *Module) fn512(v0, v1 int32) int32 {
 			if t8 != 0 {
 				goto l1
 			}
-			t9 := m.fn889(v0+i32(4776), i32(22494))
+			t9 := m.fn889(v0+i32(4776), i32(22402))
 			mem = m.memory
-			p10 := i32(42160)
+			p10 := i32(42269)
 			if t9 != 0 {
-				p10 = i32(17789)
+				p10 = i32(17748)
 			}
 			v4 = p10
 		}
@@ -43488,7 +43488,7 @@ func (m *Module) fn516(v0 int32) {
 		if t2 == 0 {
 			goto l0
 		}
-		t3 := int32(load32(mem, uint64(uint32(i32(44272)))+40))
+		t3 := int32(load32(mem, uint64(uint32(i32(44384)))+40))
 		v3 = t3
 		v4 = i32(3728)
 		v5 = i32(0)
@@ -43503,9 +43503,9 @@ func (m *Module) fn516(v0 int32) {
 			v7 = v6 + i32(-3728)
 			t6 := int32(load32(mem, uint32(v7)))
 			v2 = t6
-			store32(mem, uint64(uint32(v1))+8, uint32(i32(36002)))
+			store32(mem, uint64(uint32(v1))+8, uint32(i32(36056)))
 			store32(mem, uint64(uint32(v1))+4, uint32(v3))
-			store32(mem, uint32(v1), uint32(i32(32644)))
+			store32(mem, uint32(v1), uint32(i32(32700)))
 			t7 := int32(load32(mem, uint64(uint32(v2))+300))
 			store32(mem, uint64(uint32(v1))+12, uint32(t7))
 			{
@@ -43519,12 +43519,12 @@ func (m *Module) fn516(v0 int32) {
 				}
 				_ = m.fn521(v2, v7)
 				mem = m.memory
-				v7 = i32(42160)
+				v7 = i32(42269)
 				t11 := int32(load32(mem, uint64(uint32(v2))+304))
 				t13 := v1
 				p12 := v2 + i32(344)
 				if t11 == i32(3) {
-					p12 = i32(42160)
+					p12 = i32(42269)
 				}
 				store32(mem, uint64(uint32(t13))+16, uint32(p12))
 				t14 := m.fn520(v2)
@@ -43535,11 +43535,11 @@ func (m *Module) fn516(v0 int32) {
 					if t15 != 0 {
 						goto l2
 					}
-					t16 := m.fn889(v6+i32(1048), i32(22494))
+					t16 := m.fn889(v6+i32(1048), i32(22402))
 					mem = m.memory
-					p17 := i32(42160)
+					p17 := i32(42269)
 					if t16 != 0 {
-						p17 = i32(17789)
+						p17 = i32(17748)
 					}
 					v7 = p17
 				}
@@ -43771,7 +43771,7 @@ func (m *Module) fn520(v0 int32) int32 {
 l0:
 	{
 		v1 = v0
-		t1 := m.fn902(v1, i32(33494))
+		t1 := m.fn902(v1, i32(33548))
 		v2 = t1
 		v0 = v2 + i32(1)
 		if v2 != 0 {
@@ -43791,7 +43791,7 @@ func (m *Module) fn521(v0, v1 int32) int32 {
 l0:
 	{
 		v4 = v3
-		t2 := m.fn902(v4, i32(33494))
+		t2 := m.fn902(v4, i32(33548))
 		mem = m.memory
 		v5 = t2
 		v3 = v5 + i32(1)
@@ -43800,12 +43800,12 @@ l0:
 		}
 	}
 	v3 = v4 + i32(5)
-	t3 := m.fn891(v3, i32(38059))
+	t3 := m.fn891(v3, i32(38113))
 	mem = m.memory
 	v5 = t3
 	store32(mem, uint64(uint32(v2))+20, uint32(v3))
 	store32(mem, uint64(uint32(v2))+16, uint32(v5))
-	_ = m.fn851(v2+i32(32), i32(72), i32(19967), v2+i32(16))
+	_ = m.fn851(v2+i32(32), i32(72), i32(19860), v2+i32(16))
 	mem = m.memory
 	v5 = v0 + i32(344)
 	t5 := int32(load32(mem, uint64(uint32(v1))+4))
@@ -43843,7 +43843,7 @@ l3:
 	v3 = int32(uint32((int32(uint32(v3)>>4)+v3)&i32(252645135)*i32(16843009))>>24) + i32(1)
 l2:
 	store32(mem, uint32(v2), uint32(v3))
-	t10 := m.fn852(v5, i32(41813), v2)
+	t10 := m.fn852(v5, i32(41917), v2)
 	mem = m.memory
 	v7 = v0 + t10 + i32(344)
 	t11 := int32(load32(mem, uint64(uint32(v0))+40))
@@ -44445,13 +44445,13 @@ func (m *Module) fn522(v0 int32) int32 {
 							goto l7
 						}
 						t109 := v1
-						p108 := i32(42160)
+						p108 := i32(42269)
 						if v4 != 0 {
-							p108 = i32(42156)
+							p108 = i32(42265)
 						}
 						store32(mem, uint64(uint32(t109))+16, uint32(p108))
 						store32(mem, uint64(uint32(v1))+20, uint32(v1+i32(3264)))
-						_ = m.fn851(v1+i32(512)+v4, i32(2048)-v4, i32(20048), v1+i32(16))
+						_ = m.fn851(v1+i32(512)+v4, i32(2048)-v4, i32(19941), v1+i32(16))
 						mem = m.memory
 					}
 				l7:
@@ -44571,12 +44571,12 @@ func (m *Module) fn522(v0 int32) int32 {
 		t130 := v0
 		t131 := v1 + i32(512)
 		v2 = v0 + i32(5196)
-		m.fn524(t130, i32(24930), t131, v2)
+		m.fn524(t130, i32(24872), t131, v2)
 		mem = m.memory
-		m.fn524(v0, i32(25953), v2, v1+i32(512))
+		m.fn524(v0, i32(26029), v2, v1+i32(512))
 		mem = m.memory
 		store32(mem, uint32(v1), uint32(v1+i32(512)))
-		_ = m.fn851(v2, i32(2048), i32(20497), v1)
+		_ = m.fn851(v2, i32(2048), i32(20405), v1)
 		mem = m.memory
 		{
 			t133 := int32(load32(mem, uint64(uint32(v0))+304))
@@ -44627,7 +44627,7 @@ l5:
 		if t2 == 0 {
 			goto l1
 		}
-		t3 := m.fn891(v3, i32(42156))
+		t3 := m.fn891(v3, i32(42265))
 		mem = m.memory
 		t4 := v0
 		v5 = v3 + t3
@@ -44740,7 +44740,7 @@ func (m *Module) fn524(v0, v1, v2, v3 int32) {
 		}
 	l5:
 		{
-			t2 := m.fn891(v2, i32(42156))
+			t2 := m.fn891(v2, i32(42265))
 			mem = m.memory
 			v5 = t2
 			{
@@ -44753,7 +44753,7 @@ func (m *Module) fn524(v0, v1, v2, v3 int32) {
 				l4:
 					{
 						{
-							t4 := m.fn891(v6, i32(42156))
+							t4 := m.fn891(v6, i32(42265))
 							mem = m.memory
 							v7 = t4
 							if v7 != v5 {
@@ -44786,7 +44786,7 @@ func (m *Module) fn524(v0, v1, v2, v3 int32) {
 				store32(mem, uint64(uint32(v4))+8, uint32(v2))
 				store32(mem, uint64(uint32(v4))+4, uint32(v5))
 				store32(mem, uint32(v4), uint32(v1))
-				m.fn293(v6, i32(19963), v4)
+				m.fn293(v6, i32(19856), v4)
 				mem = m.memory
 			}
 		l3:
@@ -44812,7 +44812,7 @@ func (m *Module) fn525(v0, v1, v2, v3, v4 int32) {
 	v5 = i32(0)
 	mem := m.memory
 	{
-		p0 := i32(44048)
+		p0 := i32(44160)
 		if v3 != 0 {
 			p0 = v2
 		}
@@ -44823,7 +44823,7 @@ func (m *Module) fn525(v0, v1, v2, v3, v4 int32) {
 			p1 = v3
 		}
 		v2 = p1
-		t3 := m.fn879(t2, v2, i32(44112), i32(26))
+		t3 := m.fn879(t2, v2, i32(44224), i32(26))
 		mem = m.memory
 		v7 = t3
 		p4 := v2
@@ -44834,7 +44834,7 @@ func (m *Module) fn525(v0, v1, v2, v3, v4 int32) {
 		if v8 == 0 {
 			goto l0
 		}
-		p5 := i32(44080)
+		p5 := i32(44192)
 		if v3 != 0 {
 			p5 = v4
 		}
@@ -45076,7 +45076,7 @@ func (m *Module) fn528(v0, v1, v2 int32) int32 {
 			t3 := v2
 			v1 = t2
 			store32(mem, uint64(uint32(t3))+32, uint32(v1))
-			t4 := m.fn527(v1, i32(33069))
+			t4 := m.fn527(v1, i32(33125))
 			mem = m.memory
 			v3 = t4
 			v1 = i32(1)
@@ -45109,7 +45109,7 @@ func (m *Module) fn528(v0, v1, v2 int32) int32 {
 					goto l9
 				}
 				t6 := int32(load32(mem, uint64(uint32(v1))+28))
-				t7 := m.fn889(t6, i32(32657))
+				t7 := m.fn889(t6, i32(32713))
 				mem = m.memory
 				if t7 == 0 {
 					goto l7
@@ -45117,7 +45117,7 @@ func (m *Module) fn528(v0, v1, v2 int32) int32 {
 			}
 		l9:
 			store32(mem, uint64(uint32(v2))+36, uint32(i32(16)))
-			store32(mem, uint64(uint32(v2))+32, uint32(i32(44144)))
+			store32(mem, uint64(uint32(v2))+32, uint32(i32(44256)))
 			store32(mem, uint32(v2), uint32(i32(6)))
 			goto l7
 		case 3:
@@ -45174,14 +45174,14 @@ func (m *Module) fn528(v0, v1, v2 int32) int32 {
 					}
 				l15:
 					store32(mem, uint64(uint32(v2))+36, uint32(i32(16)))
-					store32(mem, uint64(uint32(v2))+32, uint32(i32(44144)))
+					store32(mem, uint64(uint32(v2))+32, uint32(i32(44256)))
 					store32(mem, uint32(v2), uint32(i32(6)))
 					goto l7
 				}
 			}
 		l12:
 			store32(mem, uint64(uint32(v2))+36, uint32(i32(16)))
-			store32(mem, uint64(uint32(v2))+32, uint32(i32(44144)))
+			store32(mem, uint64(uint32(v2))+32, uint32(i32(44256)))
 			store32(mem, uint32(v2), uint32(i32(6)))
 			goto l7
 		case 1, 4, 6:
@@ -45212,7 +45212,7 @@ func (m *Module) fn528(v0, v1, v2 int32) int32 {
 						goto l7
 					l20:
 						store32(mem, uint64(uint32(v2))+36, uint32(i32(16)))
-						store32(mem, uint64(uint32(v2))+32, uint32(i32(44144)))
+						store32(mem, uint64(uint32(v2))+32, uint32(i32(44256)))
 						store32(mem, uint32(v2), uint32(i32(6)))
 						goto l7
 					}
@@ -45235,7 +45235,7 @@ func (m *Module) fn528(v0, v1, v2 int32) int32 {
 				goto l7
 			}
 			store32(mem, uint64(uint32(v2))+36, uint32(i32(16)))
-			store32(mem, uint64(uint32(v2))+32, uint32(i32(44144)))
+			store32(mem, uint64(uint32(v2))+32, uint32(i32(44256)))
 			store32(mem, uint32(v2), uint32(i32(6)))
 			goto l7
 		case 7:
@@ -45297,7 +45297,7 @@ func (m *Module) fn528(v0, v1, v2 int32) int32 {
 							goto l7
 						default:
 							store32(mem, uint64(uint32(v2))+36, uint32(i32(16)))
-							store32(mem, uint64(uint32(v2))+32, uint32(i32(44144)))
+							store32(mem, uint64(uint32(v2))+32, uint32(i32(44256)))
 							store32(mem, uint32(v2), uint32(i32(6)))
 							goto l7
 						}
@@ -45306,7 +45306,7 @@ func (m *Module) fn528(v0, v1, v2 int32) int32 {
 			}
 		l23:
 			store32(mem, uint64(uint32(v2))+36, uint32(i32(16)))
-			store32(mem, uint64(uint32(v2))+32, uint32(i32(44144)))
+			store32(mem, uint64(uint32(v2))+32, uint32(i32(44256)))
 			store32(mem, uint32(v2), uint32(i32(6)))
 			goto l7
 		}
@@ -45320,7 +45320,7 @@ func (m *Module) fn528(v0, v1, v2 int32) int32 {
 		}
 		t41 := int32(load32(mem, uint64(uint32(v2))+32))
 		var p42 int32
-		if t41 != i32(44144) {
+		if t41 != i32(44256) {
 			p42 = 1
 		}
 		v1 = p42
@@ -45361,7 +45361,7 @@ func (m *Module) fn529(v0, v1, v2 int32) {
 	}
 l0:
 	store32(mem, uint64(uint32(v2))+36, uint32(i32(16)))
-	store32(mem, uint64(uint32(v2))+32, uint32(i32(44144)))
+	store32(mem, uint64(uint32(v2))+32, uint32(i32(44256)))
 	store32(mem, uint32(v2), uint32(i32(6)))
 	return
 l1:
@@ -45414,7 +45414,7 @@ l2:
 		v7 = t14 + i64(4)
 		if uint64(v7) > uint64(i64(5)) {
 			store32(mem, uint64(uint32(v2))+36, uint32(i32(16)))
-			store32(mem, uint64(uint32(v2))+32, uint32(i32(44144)))
+			store32(mem, uint64(uint32(v2))+32, uint32(i32(44256)))
 			store32(mem, uint32(v2), uint32(i32(6)))
 			return
 		}
@@ -45432,14 +45432,14 @@ l2:
 			store32(mem, uint32(v2), uint32(i32(1)))
 			return
 		case 1:
-			store32(mem, uint64(uint32(v2))+36, uint32(i32(51)))
-			store32(mem, uint64(uint32(v2))+32, uint32(i32(44176)))
+			store32(mem, uint64(uint32(v2))+36, uint32(i32(54)))
+			store32(mem, uint64(uint32(v2))+32, uint32(i32(44288)))
 			store32(mem, uint32(v2), uint32(i32(6)))
 			return
 		default:
 			if v0 != i32(3) {
 				store32(mem, uint64(uint32(v2))+36, uint32(i32(16)))
-				store32(mem, uint64(uint32(v2))+32, uint32(i32(44144)))
+				store32(mem, uint64(uint32(v2))+32, uint32(i32(44256)))
 				store32(mem, uint32(v2), uint32(i32(6)))
 				return
 			}
@@ -45456,7 +45456,7 @@ l8:
 		return
 	}
 	store32(mem, uint64(uint32(v2))+36, uint32(i32(16)))
-	store32(mem, uint64(uint32(v2))+32, uint32(i32(44144)))
+	store32(mem, uint64(uint32(v2))+32, uint32(i32(44256)))
 	store32(mem, uint32(v2), uint32(i32(6)))
 }
 func (m *Module) fn530(v0, v1, v2 int32) int32 {
@@ -45627,7 +45627,7 @@ func (m *Module) fn531(v0, v1, v2 int32) int32 {
 									goto l11
 								}
 								t17 := int32(load32(mem, uint64(uint32(v1))+28))
-								t18 := m.fn889(t17, i32(32657))
+								t18 := m.fn889(t17, i32(32713))
 								mem = m.memory
 								if t18 != 0 {
 									goto l11
@@ -45641,7 +45641,7 @@ func (m *Module) fn531(v0, v1, v2 int32) int32 {
 							return i32(1)
 						default:
 							store32(mem, uint64(uint32(v2))+36, uint32(i32(16)))
-							store32(mem, uint64(uint32(v2))+32, uint32(i32(44144)))
+							store32(mem, uint64(uint32(v2))+32, uint32(i32(44256)))
 							store32(mem, uint32(v2), uint32(i32(6)))
 							return i32(0)
 						case 0:
@@ -45666,7 +45666,7 @@ func (m *Module) fn531(v0, v1, v2 int32) int32 {
 					return i32(1)
 				l11:
 					store32(mem, uint64(uint32(v2))+36, uint32(i32(16)))
-					store32(mem, uint64(uint32(v2))+32, uint32(i32(44144)))
+					store32(mem, uint64(uint32(v2))+32, uint32(i32(44256)))
 					store32(mem, uint32(v2), uint32(i32(6)))
 					return i32(0)
 				}
@@ -45684,13 +45684,13 @@ func (m *Module) fn531(v0, v1, v2 int32) int32 {
 		}
 		t4 := int32(load32(mem, uint64(uint32(v1))+28))
 		v0 = t4
-		t5 := m.fn527(v0, i32(31778))
+		t5 := m.fn527(v0, i32(31834))
 		mem = m.memory
 		if t5 == 0 {
 			goto l3
 		}
 		v3 = i32(4)
-		t6 := m.fn902(v0, i32(41275))
+		t6 := m.fn902(v0, i32(41379))
 		mem = m.memory
 		if t6 == 0 {
 			goto l2
@@ -45719,7 +45719,7 @@ func (m *Module) fn532(v0, v1, v2 int32) {
 	{
 		{
 			{
-				t1 := m.fn902(v1, i32(17590))
+				t1 := m.fn902(v1, i32(17598))
 				mem = m.memory
 				if t1 == 0 {
 					goto l0
@@ -45728,10 +45728,10 @@ func (m *Module) fn532(v0, v1, v2 int32) {
 				goto l1
 			}
 		l0:
-			t2 := m.fn896(v1, i32(31778), i32(6))
+			t2 := m.fn896(v1, i32(31834), i32(6))
 			mem = m.memory
 			v4 = t2
-			t3 := m.fn902(v1, i32(16369))
+			t3 := m.fn902(v1, i32(16407))
 			mem = m.memory
 			v5 = t3
 			mem[uint32(v0)] = byte(i32(0))
@@ -45744,7 +45744,7 @@ func (m *Module) fn532(v0, v1, v2 int32) {
 		}
 	l1:
 		{
-			t4 := m.fn902(v1, i32(44228))
+			t4 := m.fn902(v1, i32(44343))
 			mem = m.memory
 			v4 = t4
 			if v4 == 0 {
@@ -45768,8 +45768,8 @@ func (m *Module) fn532(v0, v1, v2 int32) {
 			if v6 > i32(32) {
 				goto l3
 			}
-			store32(mem, uint32(v3), uint32(i32(42160)))
-			t7 := m.fn851(v0, i32(128), i32(38930), v3)
+			store32(mem, uint32(v3), uint32(i32(42269)))
+			t7 := m.fn851(v0, i32(128), i32(39034), v3)
 			mem = m.memory
 			v7 = t7
 			if v6 == 0 {
@@ -45811,14 +45811,14 @@ func (m *Module) fn532(v0, v1, v2 int32) {
 		}
 	l3:
 		{
-			t10 := m.fn902(v1, i32(24218))
+			t10 := m.fn902(v1, i32(24160))
 			mem = m.memory
 			if t10 == 0 {
 				goto l8
 			}
-			t11 := int64(load64(mem, uint64(uint32(i32(0)))+38951))
+			t11 := int64(load64(mem, uint64(uint32(i32(0)))+39055))
 			store64(mem, uint32(v0+i32(8)), uint64(t11))
-			t12 := int64(load64(mem, uint64(uint32(i32(0)))+38943))
+			t12 := int64(load64(mem, uint64(uint32(i32(0)))+39047))
 			store64(mem, uint32(v0), uint64(t12))
 			goto l2
 		}
@@ -45836,7 +45836,7 @@ func (m *Module) fn532(v0, v1, v2 int32) {
 		if v2 == i32(16) {
 			goto l2
 		}
-		t14 := int32(load32(mem, uint32(i32(44272)+v2<<3)))
+		t14 := int32(load32(mem, uint32(i32(44384)+v2<<3)))
 		m.fn533(v0, v1, t14)
 	}
 l2:
@@ -45849,7 +45849,7 @@ func (m *Module) fn533(v0, v1, v2 int32) {
 	m.g0 = v3
 	mem := m.memory
 	{
-		t1 := m.fn902(v1, i32(44238))
+		t1 := m.fn902(v1, i32(44353))
 		mem = m.memory
 		v1 = t1
 		if v1 == 0 {
@@ -45900,13 +45900,13 @@ func (m *Module) fn533(v0, v1, v2 int32) {
 		if v1 == 0 {
 			goto l0
 		}
-		t7 := m.fn891(v2, i32(42156))
+		t7 := m.fn891(v2, i32(42265))
 		mem = m.memory
 		v1 = t7
 		if v1 == 0 {
 			goto l0
 		}
-		t8 := m.fn902(v2+i32(1), i32(44251))
+		t8 := m.fn902(v2+i32(1), i32(44366))
 		mem = m.memory
 		v5 = t8
 		if v5 == 0 {
@@ -45937,8 +45937,8 @@ func (m *Module) fn533(v0, v1, v2 int32) {
 			if uint32(v7+i32(-81)) < uint32(i32(-129)) {
 				goto l0
 			}
-			store32(mem, uint64(uint32(v3))+16, uint32(i32(42160)))
-			t11 := m.fn851(v3+i32(32), i32(128), i32(38930), v3+i32(16))
+			store32(mem, uint64(uint32(v3))+16, uint32(i32(42269)))
+			t11 := m.fn851(v3+i32(32), i32(128), i32(39034), v3+i32(16))
 			mem = m.memory
 			v10 = t11
 			if v9 == 0 {
@@ -46020,12 +46020,12 @@ func (m *Module) fn533(v0, v1, v2 int32) {
 				}
 			l8:
 				t21 := v3
-				p20 := i32(42160)
+				p20 := i32(42269)
 				if v7 != 0 {
-					p20 = i32(41842)
+					p20 = i32(41946)
 				}
 				store32(mem, uint32(t21), uint32(p20))
-				t22 := m.fn851(v0+v7, i32(128)-v7, i32(38930), v3)
+				t22 := m.fn851(v0+v7, i32(128)-v7, i32(39034), v3)
 				mem = m.memory
 				v7 = t22 + v7
 				if v9 == 0 {
@@ -46065,7 +46065,7 @@ func (m *Module) fn533(v0, v1, v2 int32) {
 				mem[uint32(v0+v7)] = byte(i32(0))
 			}
 		l7:
-			t25 := m.fn902(v8, i32(44251))
+			t25 := m.fn902(v8, i32(44366))
 			mem = m.memory
 			v5 = t25
 			if v5 == 0 {
@@ -46141,12 +46141,12 @@ func (m *Module) fn534(v0, v1 int32) {
 		}
 		store32(mem, uint64(uint32(v2))+4, uint32(v1))
 		t10 := v2
-		p9 := i32(42160)
+		p9 := i32(42269)
 		if v3 != 0 {
-			p9 = i32(41957)
+			p9 = i32(42066)
 		}
 		store32(mem, uint32(t10), uint32(p9))
-		_ = m.fn851(v0+v3, i32(128)-v3, i32(20048), v2)
+		_ = m.fn851(v0+v3, i32(128)-v3, i32(19941), v2)
 	}
 l0:
 	m.g0 = v2 + i32(16)
@@ -46155,23 +46155,23 @@ func (m *Module) fn535(v0 int32) int32 {
 	var v1 int32
 	v1 = i32(1)
 	{
-		t0 := m.fn896(v0, i32(31778), i32(6))
+		t0 := m.fn896(v0, i32(31834), i32(6))
 		if t0 == 0 {
 			goto l0
 		}
-		t1 := m.fn902(v0, i32(25862))
+		t1 := m.fn902(v0, i32(25938))
 		if t1 != 0 {
 			goto l0
 		}
-		t2 := m.fn902(v0, i32(29227))
+		t2 := m.fn902(v0, i32(29283))
 		if t2 != 0 {
 			goto l0
 		}
-		t3 := m.fn902(v0, i32(17893))
+		t3 := m.fn902(v0, i32(17852))
 		if t3 != 0 {
 			goto l0
 		}
-		t4 := m.fn902(v0, i32(29254))
+		t4 := m.fn902(v0, i32(29310))
 		var p5 int32
 		if t4 != i32(0) {
 			p5 = 1
@@ -46185,20 +46185,20 @@ func (m *Module) fn536(v0 int32) int32 {
 	var v1 int32
 	v1 = i32(1)
 	{
-		t0 := m.fn896(v0, i32(29250), i32(19))
+		t0 := m.fn896(v0, i32(29306), i32(19))
 		if t0 == 0 {
 			goto l0
 		}
-		t1 := m.fn896(v0, i32(27701), i32(35))
+		t1 := m.fn896(v0, i32(27754), i32(35))
 		if t1 == 0 {
 			goto l0
 		}
 		v1 = i32(0)
-		t2 := m.fn896(v0, i32(31778), i32(6))
+		t2 := m.fn896(v0, i32(31834), i32(6))
 		if t2 != 0 {
 			goto l0
 		}
-		t3 := m.fn902(v0, i32(41275))
+		t3 := m.fn902(v0, i32(41379))
 		var p4 int32
 		if t3 != i32(0) {
 			p4 = 1
@@ -46367,7 +46367,7 @@ func (m *Module) fn540(v0, v1 int32) int32 {
 			if uint32(v4) < uint32(i32(5)) {
 				goto l0
 			}
-			t6 := m.fn877(v3, i32(42152), i32(5))
+			t6 := m.fn877(v3, i32(42261), i32(5))
 			mem = m.memory
 			if t6 != 0 {
 				goto l0
@@ -46375,10 +46375,10 @@ func (m *Module) fn540(v0, v1 int32) int32 {
 			v2 = i32(5)
 			store32(mem, uint64(uint32(v0))+120, uint32(i32(5)))
 			store64(mem, uint64(uint32(v5))+4, uint64(i64(0)))
-			t7 := int32(mem[uint64(uint32(i32(0)))+32659])
+			t7 := int32(mem[uint64(uint32(i32(0)))+32715])
 			mem[uint32(v0+i32(170))] = byte(t7)
 			v3 = v0 + i32(168)
-			t8 := int32(load16(mem, uint64(uint32(i32(0)))+32657))
+			t8 := int32(load16(mem, uint64(uint32(i32(0)))+32713))
 			store16(mem, uint32(v3), uint16(t8))
 			store64(mem, uint32(v5+i32(12)), uint64(i64(0)))
 			store32(mem, uint32(v5+i32(20)), uint32(i32(0)))
@@ -46817,7 +46817,7 @@ func (m *Module) fn548(v0, v1, v2, v3, v4 int32) {
 	t1 := int32(load32(mem, uint64(uint32(v3))+28))
 	t2 := v5 + i32(16)
 	v6 = t1
-	p3 := i32(42160)
+	p3 := i32(42269)
 	if v6 != 0 {
 		p3 = v6
 	}
@@ -46833,7 +46833,7 @@ func (m *Module) fn548(v0, v1, v2, v3, v4 int32) {
 			goto l0
 		}
 		store32(mem, uint32(v5), uint32(v5+i32(16)))
-		t5 := m.fn851(v1, v2, i32(41927), v5)
+		t5 := m.fn851(v1, v2, i32(42031), v5)
 		mem = m.memory
 		v4 = t5
 	}
@@ -46899,7 +46899,7 @@ func (m *Module) fn549(v0, v1, v2, v3, v4, v5 int32) {
 	v6 = t0 - i32(160)
 	m.g0 = v6
 	t2 := v6 + i32(32)
-	p1 := i32(42160)
+	p1 := i32(42269)
 	if v3 != 0 {
 		p1 = v3
 	}
@@ -46915,7 +46915,7 @@ func (m *Module) fn549(v0, v1, v2, v3, v4, v5 int32) {
 			goto l0
 		}
 		store32(mem, uint32(v6), uint32(v6+i32(32)))
-		t5 := m.fn851(v1, v2, i32(41927), v6)
+		t5 := m.fn851(v1, v2, i32(42031), v6)
 		mem = m.memory
 		v8 = t5
 	}
@@ -46953,7 +46953,7 @@ func (m *Module) fn550(v0, v1, v2 int32) {
 	t1 := int32(load32(m.memory, uint64(uint32(v1))+28))
 	t2 := v3 + i32(208)
 	v1 = t1
-	p3 := i32(42160)
+	p3 := i32(42269)
 	if v1 != 0 {
 		p3 = v1
 	}
@@ -46965,7 +46965,7 @@ func (m *Module) fn550(v0, v1, v2 int32) {
 			goto l0
 		}
 		store32(m.memory, uint32(v3), uint32(v3+i32(208)))
-		_ = m.fn851(v3+i32(16), i32(192), i32(41927), v3)
+		_ = m.fn851(v3+i32(16), i32(192), i32(42031), v3)
 	}
 l0:
 	m.g0 = v3 + i32(336)
@@ -47042,7 +47042,7 @@ func (m *Module) fn554(v0 int32, v1 int64) {
 			if v4 != i32(1) {
 				goto l0
 			}
-			t2 := m.fn423(v3, i32(44400), v0+i32(8), v2, i32(192))
+			t2 := m.fn423(v3, i32(44512), v0+i32(8), v2, i32(192))
 			mem = m.memory
 			t3 := v0
 			v5 = t2
@@ -47164,7 +47164,7 @@ func (m *Module) fn557(v0 int32) {
 		if t0 == 0 {
 			return
 		}
-		t1 := m.fn460(v0, i32(96), i32(0), i32(44412), i32(14))
+		t1 := m.fn460(v0, i32(96), i32(0), i32(44524), i32(14))
 		mem = m.memory
 		if t1 != 0 {
 			return
@@ -47204,13 +47204,13 @@ func (m *Module) fn558(v0, v1, v2 int32) {
 				goto l3
 			case 1:
 				t2 := int32(load32(mem, uint64(uint32(v1))+28))
-				t3 := m.fn527(t2, i32(32660))
+				t3 := m.fn527(t2, i32(32716))
 				mem = m.memory
 				if t3 != 0 {
 					goto l1
 				}
 				t4 := int32(load32(mem, uint64(uint32(v1))+28))
-				t5 := m.fn527(t4, i32(31778))
+				t5 := m.fn527(t4, i32(31834))
 				mem = m.memory
 				if t5 == 0 {
 					goto l3
@@ -47247,7 +47247,7 @@ func (m *Module) fn559(v0, v1 int32) int32 {
 	v3 = i32(0)
 	mem := m.memory
 	memory_zero(mem, uint32(v0), uint32(i32(1668)))
-	v4 = i32(18550)
+	v4 = i32(18529)
 	{
 		t1 := int32(mem[uint32(v1)])
 		switch t1 + i32(-34) {
@@ -47256,7 +47256,7 @@ func (m *Module) fn559(v0, v1 int32) int32 {
 		default:
 			{
 				{
-					t2 := m.fn895(v1, i32(38052), i32(8))
+					t2 := m.fn895(v1, i32(38106), i32(8))
 					mem = m.memory
 					if t2 != 0 {
 						goto l2
@@ -47267,7 +47267,7 @@ func (m *Module) fn559(v0, v1 int32) int32 {
 			l2:
 				v3 = i32(0)
 				{
-					t3 := m.fn895(v1, i32(38042), i32(9))
+					t3 := m.fn895(v1, i32(38096), i32(9))
 					mem = m.memory
 					if t3 != 0 {
 						goto l4
@@ -47277,7 +47277,7 @@ func (m *Module) fn559(v0, v1 int32) int32 {
 				}
 			l4:
 				{
-					t4 := m.fn895(v1, i32(37917), i32(9))
+					t4 := m.fn895(v1, i32(37971), i32(9))
 					mem = m.memory
 					if t4 != 0 {
 						goto l5
@@ -47287,7 +47287,7 @@ func (m *Module) fn559(v0, v1 int32) int32 {
 				}
 			l5:
 				{
-					t5 := m.fn895(v1, i32(37998), i32(10))
+					t5 := m.fn895(v1, i32(38052), i32(10))
 					mem = m.memory
 					if t5 != 0 {
 						goto l6
@@ -47296,8 +47296,8 @@ func (m *Module) fn559(v0, v1 int32) int32 {
 					goto l3
 				}
 			l6:
-				v4 = i32(37927)
-				t6 := m.fn895(v1, i32(37990), i32(7))
+				v4 = i32(37981)
+				t6 := m.fn895(v1, i32(38044), i32(7))
 				mem = m.memory
 				if t6 != 0 {
 					goto l0
@@ -47308,14 +47308,14 @@ func (m *Module) fn559(v0, v1 int32) int32 {
 		l3:
 			t7 := v0
 			v4 = v4 << 3
-			t8 := int32(load32(mem, uint32(v4+i32(44436))))
+			t8 := int32(load32(mem, uint32(v4+i32(44548))))
 			v5 = t8
 			store32(mem, uint32(t7), uint32(v5))
-			t9 := int32(load32(mem, uint32(v4+i32(44432))))
+			t9 := int32(load32(mem, uint32(v4+i32(44544))))
 			t10 := m.fn894(t9)
 			mem = m.memory
 			v6 = v1 + t10
-			t11 := m.fn891(v6, i32(41429))
+			t11 := m.fn891(v6, i32(41533))
 			mem = m.memory
 			v1 = t11
 			{
@@ -47334,7 +47334,7 @@ func (m *Module) fn559(v0, v1 int32) int32 {
 					}
 				}
 			l7:
-				v4 = i32(34046)
+				v4 = i32(34100)
 				t14 := m.fn887(v6+v1, i32(64))
 				mem = m.memory
 				if t14 != 0 {
@@ -47361,7 +47361,7 @@ func (m *Module) fn559(v0, v1 int32) int32 {
 				v1 = t16
 				store32(mem, uint64(uint32(v2))+68, uint32(v3))
 				store32(mem, uint64(uint32(v2))+64, uint32(v6))
-				t17 := int64(load64(mem, uint64(uint32(i32(0)))+44472))
+				t17 := int64(load64(mem, uint64(uint32(i32(0)))+44584))
 				store64(mem, uint64(uint32(v2))+328, uint64(t17))
 				if v1 == 0 {
 					goto l11
@@ -47372,7 +47372,7 @@ func (m *Module) fn559(v0, v1 int32) int32 {
 			l11:
 				t18 := int64(load64(mem, uint64(uint32(v2))+64))
 				store64(mem, uint64(uint32(v2))+56, uint64(t18))
-				v4 = i32(39285)
+				v4 = i32(0x99dd)
 				t19 := v2 + i32(56)
 				v1 = v0 + i32(372)
 				t20 := m.fn560(t19, v1, i32(512))
@@ -47382,7 +47382,7 @@ func (m *Module) fn559(v0, v1 int32) int32 {
 				}
 				t21 := int64(load64(mem, uint64(uint32(v2))+328))
 				store64(mem, uint64(uint32(v2))+48, uint64(t21))
-				v4 = i32(39336)
+				v4 = i32(39440)
 				t22 := v2 + i32(48)
 				v5 = v0 + i32(884)
 				t23 := m.fn560(t22, v5, i32(512))
@@ -47395,7 +47395,7 @@ func (m *Module) fn559(v0, v1 int32) int32 {
 					if t24 != 0 {
 						goto l12
 					}
-					v4 = i32(38963)
+					v4 = i32(39067)
 					if v3 != 0 {
 						goto l0
 					}
@@ -47403,14 +47403,14 @@ func (m *Module) fn559(v0, v1 int32) int32 {
 					if t25&i32(255) != 0 {
 						goto l0
 					}
-					v4 = i32(41389)
+					v4 = i32(41493)
 					goto l0
 				}
 			l12:
 				if v3 != 0 {
 					goto l13
 				}
-				v4 = i32(41389)
+				v4 = i32(41493)
 				goto l0
 			l13:
 				v6 = v6 + v3 + i32(1)
@@ -47420,7 +47420,7 @@ func (m *Module) fn559(v0, v1 int32) int32 {
 		l9:
 			{
 				if v5 != i32(2) {
-					t41 := m.fn891(v6, i32(41429))
+					t41 := m.fn891(v6, i32(41533))
 					mem = m.memory
 					t42 := v2
 					v3 = t41
@@ -47448,7 +47448,7 @@ func (m *Module) fn559(v0, v1 int32) int32 {
 									v7 = v4 + i32(1)
 									goto l24
 								}
-								v4 = i32(41346)
+								v4 = i32(41450)
 								goto l0
 							}
 						}
@@ -47469,7 +47469,7 @@ func (m *Module) fn559(v0, v1 int32) int32 {
 					if v1 != 0 {
 						t50 := int64(load64(mem, uint64(uint32(v2))+328))
 						store64(mem, uint64(uint32(v2))+40, uint64(t50))
-						v4 = i32(0x6644)
+						v4 = i32(26256)
 						t51 := v2 + i32(40)
 						v5 = v0 + i32(4)
 						t52 := m.fn560(t51, v5, i32(256))
@@ -47477,7 +47477,7 @@ func (m *Module) fn559(v0, v1 int32) int32 {
 						if t52 == 0 {
 							goto l0
 						}
-						v4 = i32(33807)
+						v4 = i32(33861)
 						t53 := m.fn451(v5, v2+i32(64), i32(256))
 						mem = m.memory
 						if t53 == 0 {
@@ -47495,7 +47495,7 @@ func (m *Module) fn559(v0, v1 int32) int32 {
 								t55 := fn915(v1 & i32(255))
 								mem = m.memory
 								if t55 != 0 {
-									v4 = i32(22537)
+									v4 = i32(22445)
 									goto l0
 								}
 								t56 := int32(mem[uint32(v4)])
@@ -47508,7 +47508,7 @@ func (m *Module) fn559(v0, v1 int32) int32 {
 							}
 						}
 					l26:
-						v4 = i32(22537)
+						v4 = i32(22445)
 						t57 := m.fn887(v5, i32(32))
 						mem = m.memory
 						if t57 != 0 {
@@ -47521,14 +47521,14 @@ func (m *Module) fn559(v0, v1 int32) int32 {
 							if v6 == 0 {
 								goto l29
 							}
-							v4 = i32(41368)
+							v4 = i32(41472)
 							t58 := int32(mem[uint32(v7)])
 							if t58 != i32(58) {
 								goto l0
 							}
 							v1 = i32(0)
 							store32(mem, uint64(uint32(v0))+260, uint32(i32(0)))
-							v4 = i32(39021)
+							v4 = i32(39125)
 							v3 = v6 + i32(-1)
 							if v3 == 0 {
 								goto l0
@@ -47558,7 +47558,7 @@ func (m *Module) fn559(v0, v1 int32) int32 {
 							}
 						}
 					l29:
-						v4 = i32(29414)
+						v4 = i32(29470)
 						t61 := int32(mem[uint32(v8)])
 						v1 = t61
 						if v1 == i32(35) {
@@ -47583,7 +47583,7 @@ func (m *Module) fn559(v0, v1 int32) int32 {
 						store32(mem, uint64(uint32(v0))+368, uint32(i32(0)))
 					l31:
 						{
-							v4 = i32(22885)
+							v4 = i32(22793)
 							t65 := int32(mem[uint32(v1)])
 							v5 = t65
 							if uint32((v5+i32(-58))&i32(255)) < uint32(i32(246)) {
@@ -47603,7 +47603,7 @@ func (m *Module) fn559(v0, v1 int32) int32 {
 							goto l31
 						}
 					}
-					v4 = i32(25114)
+					v4 = i32(25056)
 					goto l0
 				}
 				t27 := m.fn887(v6, i32(63))
@@ -47623,7 +47623,7 @@ func (m *Module) fn559(v0, v1 int32) int32 {
 				v1 = v3 - v6
 			l16:
 				store32(mem, uint64(uint32(v2))+68, uint32(v1))
-				v4 = i32(17232)
+				v4 = i32(17240)
 				if uint32(v1) < uint32(i32(2)) {
 					goto l0
 				}
@@ -47633,7 +47633,7 @@ func (m *Module) fn559(v0, v1 int32) int32 {
 				}
 				t30 := int64(load64(mem, uint64(uint32(v2))+64))
 				store64(mem, uint64(uint32(v2))+32, uint64(t30))
-				v4 = i32(0x6666)
+				v4 = i32(26290)
 				t31 := v2 + i32(32)
 				v1 = v0 + i32(264)
 				t32 := m.fn560(t31, v1, i32(104))
@@ -47653,7 +47653,7 @@ func (m *Module) fn559(v0, v1 int32) int32 {
 						t34 := fn915(v1 & i32(255))
 						mem = m.memory
 						if t34 != 0 {
-							v4 = i32(22574)
+							v4 = i32(22482)
 							goto l0
 						}
 						t35 := int32(mem[uint32(v4)])
@@ -47669,8 +47669,8 @@ func (m *Module) fn559(v0, v1 int32) int32 {
 				if v3 == 0 {
 					goto l20
 				}
-				v4 = i32(23936)
-				t36 := m.fn896(v3, i32(33522), i32(4))
+				v4 = i32(23878)
+				t36 := m.fn896(v3, i32(33576), i32(4))
 				mem = m.memory
 				if t36 != 0 {
 					goto l0
@@ -47690,7 +47690,7 @@ func (m *Module) fn559(v0, v1 int32) int32 {
 				store32(mem, uint64(uint32(v0))+368, uint32(i32(0)))
 			l21:
 				{
-					v4 = i32(22885)
+					v4 = i32(22793)
 					t39 := int32(mem[uint32(v1)])
 					v5 = t39
 					if uint32((v5+i32(-58))&i32(255)) < uint32(i32(246)) {
@@ -47727,7 +47727,7 @@ l20:
 				goto l33
 			}
 			store32(mem, uint32(v2), uint32(v0+i32(264)))
-			_ = m.fn851(v1, i32(272), i32(20497), v2)
+			_ = m.fn851(v1, i32(272), i32(20405), v2)
 			mem = m.memory
 			goto l34
 		}
@@ -47935,7 +47935,7 @@ func (m *Module) fn564(v0, v1, v2 int32) int32 {
 	m.g0 = v3
 	mem := m.memory
 	store32(mem, uint64(uint32(v3))+16, uint32(v1))
-	t1 := m.fn852(v0, i32(41813), v3+i32(16))
+	t1 := m.fn852(v0, i32(41917), v3+i32(16))
 	mem = m.memory
 	v4 = v0 + t1
 	{
@@ -47993,17 +47993,17 @@ func (m *Module) fn565(v0, v1, v2, v3 int32) int32 {
 	{
 		{
 			{
-				t1 := m.fn896(v2, i32(38852), i32(4))
+				t1 := m.fn896(v2, i32(38956), i32(4))
 				mem = m.memory
 				if t1 == 0 {
 					goto l0
 				}
-				t2 := m.fn896(v2, i32(33547), i32(10))
+				t2 := m.fn896(v2, i32(33601), i32(10))
 				mem = m.memory
 				if t2 == 0 {
 					goto l0
 				}
-				t3 := m.fn896(v2, i32(33558), i32(6))
+				t3 := m.fn896(v2, i32(33612), i32(6))
 				mem = m.memory
 				if t3 != 0 {
 					goto l1
@@ -48015,7 +48015,7 @@ func (m *Module) fn565(v0, v1, v2, v3 int32) int32 {
 			v2 = t4
 			store32(mem, uint64(uint32(v4))+20, uint32(v3))
 			store32(mem, uint64(uint32(v4))+16, uint32(v2))
-			_ = m.fn851(v4+i32(48), i32(1024), i32(20064), v4+i32(16))
+			_ = m.fn851(v4+i32(48), i32(1024), i32(19957), v4+i32(16))
 			mem = m.memory
 			v2 = v4 + i32(48)
 			goto l2
@@ -48027,7 +48027,7 @@ func (m *Module) fn565(v0, v1, v2, v3 int32) int32 {
 		}
 		store32(mem, uint64(uint32(v4))+36, uint32(v3))
 		store32(mem, uint64(uint32(v4))+32, uint32(v2))
-		_ = m.fn851(v4+i32(48), i32(1024), i32(20073), v4+i32(32))
+		_ = m.fn851(v4+i32(48), i32(1024), i32(19966), v4+i32(32))
 		mem = m.memory
 		v2 = v4 + i32(48)
 	}
@@ -48035,7 +48035,7 @@ l2:
 	v3 = v0 + i32(1)
 	{
 		{
-			t8 := m.fn648(v4+i32(1072), v2, i32(1024), i32(41419))
+			t8 := m.fn648(v4+i32(1072), v2, i32(1024), i32(41523))
 			mem = m.memory
 			v0 = t8 - (v4 + i32(1072))
 			if uint32(v0) > uint32(i32(72)) {
@@ -48854,13 +48854,13 @@ func (m *Module) fn570(v0, v1, v2 int32) int32 {
 				}
 				store32(mem, uint64(uint32(t5))+108, uint32(p4))
 				t7 := v3
-				p6 := i32(32644)
+				p6 := i32(32700)
 				if v5 != 0 {
-					p6 = i32(33321)
+					p6 = i32(33377)
 				}
 				store32(mem, uint64(uint32(t7))+20, uint32(p6))
 				t8 := v3 + i32(112)
-				v6 = i32(44272) + v4<<3
+				v6 = i32(44384) + v4<<3
 				p9 := v6
 				if v5 != 0 {
 					p9 = v6 + i32(4)
@@ -49094,9 +49094,9 @@ func (m *Module) fn570(v0, v1, v2 int32) int32 {
 					v2 = v3 + i32(8) + v2<<2
 					t53 := int32(load32(mem, uint32(v1)))
 					t55 := v2 + i32(12)
-					p54 := i32(37905)
+					p54 := i32(37959)
 					if t53 == i32(2) {
-						p54 = i32(36002)
+						p54 = i32(36056)
 					}
 					store32(mem, uint32(t55), uint32(p54))
 					store32(mem, uint32(v2+i32(100)), uint32(i32(1)))
@@ -49123,25 +49123,25 @@ func (m *Module) fn570(v0, v1, v2 int32) int32 {
 					t58 := int32(mem[uint64(uint32(v1))+56])
 					if t58 != i32(2) {
 						store32(mem, uint64(uint32(v3))+8, uint32(i32(1)))
-						store32(mem, uint64(uint32(v3))+20, uint32(i32(33024)))
+						store32(mem, uint64(uint32(v3))+20, uint32(i32(33080)))
 						v2 = i32(4)
 						v6 = i32(0)
 						goto l24
 					}
-					store32(mem, uint32(v3+i32(24)), uint32(i32(30872)))
+					store32(mem, uint32(v3+i32(24)), uint32(i32(30928)))
 					store64(mem, uint32(v3+i32(112)), uint64(i64(0x400000004)))
-					store32(mem, uint32(v3+i32(28)), uint32(i32(33074)))
-					store32(mem, uint32(v3+i32(32)), uint32(i32(24537)))
+					store32(mem, uint32(v3+i32(28)), uint32(i32(33130)))
+					store32(mem, uint32(v3+i32(32)), uint32(i32(24479)))
 					v2 = i32(6)
 					store32(mem, uint64(uint32(v3))+108, uint32(i32(6)))
-					store32(mem, uint64(uint32(v3))+20, uint32(i32(31028)))
+					store32(mem, uint64(uint32(v3))+20, uint32(i32(31084)))
 					store32(mem, uint64(uint32(v3))+8, uint32(i32(4)))
 					v6 = i32(3)
 					goto l24
 				case 0:
 					store32(mem, uint32(v3+i32(24)), uint32(v11+i32(56)))
 					store32(mem, uint64(uint32(v3))+108, uint32(i32(4)))
-					store32(mem, uint64(uint32(v3))+20, uint32(i32(31804)))
+					store32(mem, uint64(uint32(v3))+20, uint32(i32(31860)))
 					store32(mem, uint64(uint32(v3))+8, uint32(i32(2)))
 					t59 := int32(load32(mem, uint64(uint32(v11))+52))
 					v2 = t59
@@ -49151,15 +49151,15 @@ func (m *Module) fn570(v0, v1, v2 int32) int32 {
 					store32(mem, uint32(v3+i32(24)), uint32(v11+i32(56)))
 					t60 := int32(load32(mem, uint64(uint32(v1))+8))
 					store32(mem, uint32(v3+i32(28)), uint32(t60))
-					store32(mem, uint32(v3+i32(32)), uint32(i32(30776)))
-					store32(mem, uint32(v3+i32(36)), uint32(i32(30773)))
+					store32(mem, uint32(v3+i32(32)), uint32(i32(30832)))
+					store32(mem, uint32(v3+i32(36)), uint32(i32(30829)))
 					store32(mem, uint64(uint32(v3))+108, uint32(i32(3)))
 					t61 := int32(load32(mem, uint64(uint32(v11))+52))
 					store32(mem, uint32(v3+i32(112)), uint32(t61))
 					store64(mem, uint32(v3+i32(120)), uint64(i64(0x200000002)))
 					t62 := int32(load32(mem, uint64(uint32(v1))+12))
 					store32(mem, uint32(v3+i32(116)), uint32(t62))
-					store32(mem, uint64(uint32(v3))+20, uint32(i32(31055)))
+					store32(mem, uint64(uint32(v3))+20, uint32(i32(31111)))
 					store32(mem, uint64(uint32(v3))+8, uint32(i32(5)))
 					store32(mem, uint64(uint32(v3))+340, uint32(i32(1)))
 					t63 := int64(load32(mem, uint64(uint32(v1))+16))
@@ -49251,7 +49251,7 @@ func (m *Module) fn570(v0, v1, v2 int32) int32 {
 				store32(mem, uint32(v3+i32(8)+v6<<2+i32(100)), uint32(v2))
 				goto l32
 			}
-			m.fn764(i32(24498), i32(30373), i32(345), i32(28708))
+			m.fn764(i32(24440), i32(30429), i32(344), i32(28761))
 			mem = m.memory
 			panic("unreachable")
 		l2:
@@ -49268,13 +49268,13 @@ func (m *Module) fn570(v0, v1, v2 int32) int32 {
 				}
 				store32(mem, uint64(uint32(t196))+108, uint32(p195))
 				t198 := v3
-				p197 := i32(32644)
+				p197 := i32(32700)
 				if v5 != 0 {
-					p197 = i32(33321)
+					p197 = i32(33377)
 				}
 				store32(mem, uint64(uint32(t198))+20, uint32(p197))
 				t199 := v3 + i32(112)
-				v10 = i32(44272) + v4<<3
+				v10 = i32(44384) + v4<<3
 				p200 := v10
 				if v5 != 0 {
 					p200 = v10 + i32(4)
@@ -49286,7 +49286,7 @@ func (m *Module) fn570(v0, v1, v2 int32) int32 {
 				store32(mem, uint32(t199), uint32(t202))
 				store32(mem, uint32(v3+i32(24)), uint32(v10))
 				store32(mem, uint32(v3+i32(116)), uint32(i32(1)))
-				store32(mem, uint32(v3+i32(28)), uint32(i32(34185)))
+				store32(mem, uint32(v3+i32(28)), uint32(i32(34239)))
 				t203 := m.fn894(v6)
 				mem = m.memory
 				t204 := v3 + i32(120)
@@ -49294,7 +49294,7 @@ func (m *Module) fn570(v0, v1, v2 int32) int32 {
 				store32(mem, uint32(t204), uint32(v13))
 				store32(mem, uint32(v3+i32(32)), uint32(v6))
 				store32(mem, uint32(v3+i32(132)), uint32(i32(1)))
-				store32(mem, uint32(v3+i32(44)), uint32(i32(36002)))
+				store32(mem, uint32(v3+i32(44)), uint32(i32(36056)))
 				t205 := int32(load32(mem, uint64(uint32(v2))+16))
 				t206 := v3 + i32(136)
 				v2 = t205
@@ -49303,7 +49303,7 @@ func (m *Module) fn570(v0, v1, v2 int32) int32 {
 				store32(mem, uint32(t206), uint32(t207))
 				store32(mem, uint32(v3+i32(48)), uint32(v2))
 				v2 = i32(13)
-				v10 = i32(24544)
+				v10 = i32(24486)
 				goto l70
 			}
 			v6 = i32(0)
@@ -49316,13 +49316,13 @@ func (m *Module) fn570(v0, v1, v2 int32) int32 {
 			}
 			store32(mem, uint64(uint32(t78))+108, uint32(p77))
 			t80 := v3
-			p79 := i32(32644)
+			p79 := i32(32700)
 			if v5 != 0 {
-				p79 = i32(33321)
+				p79 = i32(33377)
 			}
 			store32(mem, uint64(uint32(t80))+20, uint32(p79))
 			t81 := v3 + i32(112)
-			v11 = i32(44272) + v4<<3
+			v11 = i32(44384) + v4<<3
 			p82 := v11
 			if v5 != 0 {
 				p82 = v11 + i32(4)
@@ -49743,13 +49743,13 @@ func (m *Module) fn570(v0, v1, v2 int32) int32 {
 										t168 := int32(load32(mem, uint32(v1)))
 										t169 := v11 + i32(12)
 										v10 = t168
-										p170 := i32(37905)
+										p170 := i32(37959)
 										if v10 == i32(3) {
-											p170 = i32(34185)
+											p170 = i32(34239)
 										}
 										p171 := p170
 										if v10 == i32(2) {
-											p171 = i32(36002)
+											p171 = i32(36056)
 										}
 										store32(mem, uint32(t169), uint32(p171))
 										store32(mem, uint32(v11+i32(100)), uint32(i32(1)))
@@ -49790,9 +49790,9 @@ func (m *Module) fn570(v0, v1, v2 int32) int32 {
 								v2 = t156
 								v11 = t157 + v2<<2
 								t159 := v11 + i32(12)
-								p158 := i32(37905)
+								p158 := i32(37959)
 								if v6 == i32(2) {
-									p158 = i32(36002)
+									p158 = i32(36056)
 								}
 								store32(mem, uint32(t159), uint32(p158))
 								store32(mem, uint32(v11+i32(100)), uint32(i32(1)))
@@ -49927,19 +49927,19 @@ func (m *Module) fn570(v0, v1, v2 int32) int32 {
 		v2 = t208
 		memory_zero(mem, uint32(v3+i32(8)|i32(4)), uint32(i32(400)))
 		store32(mem, uint64(uint32(v3))+108, uint32(i32(3)))
-		store32(mem, uint64(uint32(v3))+20, uint32(i32(31055)))
+		store32(mem, uint64(uint32(v3))+20, uint32(i32(31111)))
 		t209 := m.fn894(v2)
 		mem = m.memory
 		store32(mem, uint32(v3+i32(112)), uint32(t209))
 		store32(mem, uint32(v3+i32(24)), uint32(v2))
-		store32(mem, uint32(v3+i32(28)), uint32(i32(24544)))
+		store32(mem, uint32(v3+i32(28)), uint32(i32(24486)))
 		store64(mem, uint32(v3+i32(116)), uint64(i64(0x20000000d)))
-		store32(mem, uint32(v3+i32(32)), uint32(i32(30776)))
+		store32(mem, uint32(v3+i32(32)), uint32(i32(30832)))
 		v2 = i32(1)
 		v11 = i32(6)
-		v10 = i32(36002)
+		v10 = i32(36056)
 		v13 = i32(2)
-		v6 = i32(30773)
+		v6 = i32(30829)
 	}
 l70:
 	store32(mem, uint32(v3+i32(124)), uint32(v13))
@@ -50034,40 +50034,40 @@ func (m *Module) fn571(v0, v1 int32) {
 	t19 := int32(load32(mem, uint64(uint32(t18))+8))
 	t20 := v0 + i32(391)
 	v2 = t19
-	t21 := int32(mem[uint32(v2&i32(15)+i32(44480))])
+	t21 := int32(mem[uint32(v2&i32(15)+i32(44592))])
 	mem[uint32(t20)] = byte(t21)
-	t22 := int32(mem[uint32(int32(uint32(v2)>>28)+i32(44480))])
+	t22 := int32(mem[uint32(int32(uint32(v2)>>28)+i32(44592))])
 	mem[uint32(v0+i32(384))] = byte(t22)
-	t23 := int32(mem[uint32(int32(uint32(v2)>>4)&i32(15)+i32(44480))])
+	t23 := int32(mem[uint32(int32(uint32(v2)>>4)&i32(15)+i32(44592))])
 	mem[uint32(v0+i32(390))] = byte(t23)
-	t24 := int32(mem[uint32(int32(uint32(v2)>>8)&i32(15)+i32(44480))])
+	t24 := int32(mem[uint32(int32(uint32(v2)>>8)&i32(15)+i32(44592))])
 	mem[uint32(v0+i32(389))] = byte(t24)
-	t25 := int32(mem[uint32(int32(uint32(v2)>>12)&i32(15)+i32(44480))])
+	t25 := int32(mem[uint32(int32(uint32(v2)>>12)&i32(15)+i32(44592))])
 	mem[uint32(v0+i32(388))] = byte(t25)
-	t26 := int32(mem[uint32(int32(uint32(v2)>>16)&i32(15)+i32(44480))])
+	t26 := int32(mem[uint32(int32(uint32(v2)>>16)&i32(15)+i32(44592))])
 	mem[uint32(v0+i32(387))] = byte(t26)
-	t27 := int32(mem[uint32(int32(uint32(v2)>>20)&i32(15)+i32(44480))])
+	t27 := int32(mem[uint32(int32(uint32(v2)>>20)&i32(15)+i32(44592))])
 	mem[uint32(v0+i32(386))] = byte(t27)
-	t28 := int32(mem[uint32(int32(uint32(v2)>>24)&i32(15)+i32(44480))])
+	t28 := int32(mem[uint32(int32(uint32(v2)>>24)&i32(15)+i32(44592))])
 	mem[uint32(v0+i32(385))] = byte(t28)
 	t29 := int32(load32(mem, uint32(v1+i32(40))))
 	t30 := v0 + i32(399)
 	v2 = t29
-	t31 := int32(mem[uint32(v2&i32(15)+i32(44480))])
+	t31 := int32(mem[uint32(v2&i32(15)+i32(44592))])
 	mem[uint32(t30)] = byte(t31)
-	t32 := int32(mem[uint32(int32(uint32(v2)>>28)+i32(44480))])
+	t32 := int32(mem[uint32(int32(uint32(v2)>>28)+i32(44592))])
 	mem[uint32(v0+i32(392))] = byte(t32)
-	t33 := int32(mem[uint32(int32(uint32(v2)>>4)&i32(15)+i32(44480))])
+	t33 := int32(mem[uint32(int32(uint32(v2)>>4)&i32(15)+i32(44592))])
 	mem[uint32(v0+i32(398))] = byte(t33)
-	t34 := int32(mem[uint32(int32(uint32(v2)>>8)&i32(15)+i32(44480))])
+	t34 := int32(mem[uint32(int32(uint32(v2)>>8)&i32(15)+i32(44592))])
 	mem[uint32(v0+i32(397))] = byte(t34)
-	t35 := int32(mem[uint32(int32(uint32(v2)>>12)&i32(15)+i32(44480))])
+	t35 := int32(mem[uint32(int32(uint32(v2)>>12)&i32(15)+i32(44592))])
 	mem[uint32(v0+i32(396))] = byte(t35)
-	t36 := int32(mem[uint32(int32(uint32(v2)>>16)&i32(15)+i32(44480))])
+	t36 := int32(mem[uint32(int32(uint32(v2)>>16)&i32(15)+i32(44592))])
 	mem[uint32(v0+i32(395))] = byte(t36)
-	t37 := int32(mem[uint32(int32(uint32(v2)>>20)&i32(15)+i32(44480))])
+	t37 := int32(mem[uint32(int32(uint32(v2)>>20)&i32(15)+i32(44592))])
 	mem[uint32(v0+i32(394))] = byte(t37)
-	t38 := int32(mem[uint32(int32(uint32(v2)>>24)&i32(15)+i32(44480))])
+	t38 := int32(mem[uint32(int32(uint32(v2)>>24)&i32(15)+i32(44592))])
 	mem[uint32(v0+i32(393))] = byte(t38)
 	t39 := int32(load32(mem, uint32(v0)))
 	t40 := v0
@@ -50394,14 +50394,14 @@ l6:
 				if t12&i32(3) == 0 {
 					goto l4
 				}
-				v15 = i32(23785)
+				v15 = i32(23727)
 				v3 = i64(-1)
 				goto l5
 			}
 		l4:
 			t13 := int64(load64(mem, uint32(v8+i32(344))))
 			v3 = t13
-			v15 = i32(42160)
+			v15 = i32(42269)
 			if uint32(v13) < uint32(i32(4)) {
 				goto l5
 			}
@@ -50553,7 +50553,7 @@ func (m *Module) fn576(v0, v1, v2, v3 int32) int32 {
 	t0 := m.g0
 	v4 = t0 - i32(16)
 	m.g0 = v4
-	v5 = i32(27745)
+	v5 = i32(27798)
 	mem := m.memory
 	switch v2 + i32(-4) {
 	case 1:
@@ -50593,7 +50593,7 @@ func (m *Module) fn576(v0, v1, v2, v3 int32) int32 {
 		}
 		v5 = p7
 		t8 := int32(mem[uint32(v5)])
-		p9 := i32(17109)
+		p9 := i32(17117)
 		if t8 != 0 {
 			p9 = v5
 		}
@@ -50641,16 +50641,16 @@ func (m *Module) fn576(v0, v1, v2, v3 int32) int32 {
 		if uint64(v10) > uint64(v6) {
 			p26 = i64(0)
 		}
-		p27 := i32(29435)
+		p27 := i32(0x7333)
 		if uint64(t23) > uint64(p26+v6) {
 			p27 = i32(15718)
 		}
 		store32(mem, uint32(t22), uint32(p27))
 		v5 = v0 + v1<<6 + i32(56376)
-		_ = m.fn851(v5, i32(64), i32(20500), v4)
+		_ = m.fn851(v5, i32(64), i32(20408), v4)
 		goto l1
 	default:
-		v5 = i32(42160)
+		v5 = i32(42269)
 	}
 l1:
 	m.g0 = v4 + i32(16)
@@ -51488,12 +51488,12 @@ func (m *Module) fn586(v0, v1 int32) {
 				store32(mem, uint64(uint32(v2))+36, uint32(v8))
 				store32(mem, uint64(uint32(v2))+32, uint32(v9))
 				t10 := v2
-				p9 := i32(42160)
+				p9 := i32(42269)
 				if v10 != 0 {
-					p9 = i32(41956)
+					p9 = i32(42065)
 				}
 				store32(mem, uint64(uint32(t10))+40, uint32(p9))
-				_ = m.fn851(v0+v3+i32(4), i32(1024)-v3, i32(20010), v2+i32(32))
+				_ = m.fn851(v0+v3+i32(4), i32(1024)-v3, i32(19903), v2+i32(32))
 				mem = m.memory
 				t12 := int32(load32(mem, uint32(v1)))
 				v3 = t12
@@ -51522,7 +51522,7 @@ func (m *Module) fn586(v0, v1 int32) {
 			mem = m.memory
 			v5 = t15
 			store32(mem, uint64(uint32(v2))+16, uint32(v6))
-			_ = m.fn851(v7+v5, i32(1024)-v5, i32(20495), v2+i32(16))
+			_ = m.fn851(v7+v5, i32(1024)-v5, i32(20403), v2+i32(16))
 			mem = m.memory
 			t17 := int32(load32(mem, uint32(v0)))
 			v5 = t17
@@ -51539,14 +51539,14 @@ func (m *Module) fn586(v0, v1 int32) {
 				if v9 != 0 {
 					goto l5
 				}
-				v4 = i32(41883)
+				v4 = i32(41987)
 				goto l6
 			}
 		l5:
 			t19 := int32(mem[uint32(v9+v0+i32(3))])
-			p20 := i32(41883)
+			p20 := i32(41987)
 			if t19 == i32(46) {
-				p20 = i32(41884)
+				p20 = i32(41988)
 			}
 			v4 = p20
 		}
@@ -51577,7 +51577,7 @@ func (m *Module) fn586(v0, v1 int32) {
 				}
 				p26 := v4
 				if uint32(v3) > uint32(v9) {
-					p26 = i32(41870)
+					p26 = i32(41974)
 				}
 				v10 = p26
 				t27 := m.fn894(v10)
@@ -51589,7 +51589,7 @@ func (m *Module) fn586(v0, v1 int32) {
 				}
 				store32(mem, uint64(uint32(v2))+4, uint32(v7))
 				store32(mem, uint32(v2), uint32(v10))
-				t29 := m.fn851(v0+v3+i32(4), i32(1024)-v3, i32(20048), v2)
+				t29 := m.fn851(v0+v3+i32(4), i32(1024)-v3, i32(19941), v2)
 				mem = m.memory
 				v3 = t29 + v3
 			}
@@ -51632,7 +51632,7 @@ l0:
 			goto l1
 		}
 		t3 := int32(load32(mem, uint64(uint32(v6))+92))
-		t4 := m.fn360(t3, i32(-1), i32(32578), i32(0))
+		t4 := m.fn360(t3, i32(-1), i32(32634), i32(0))
 		mem = m.memory
 		v5 = t4
 	}
@@ -51648,7 +51648,7 @@ l1:
 				if v1 != 0 {
 					goto l3
 				}
-				t6 := m.fn360(v5, i32(-1), i32(33460), i32(0))
+				t6 := m.fn360(v5, i32(-1), i32(33514), i32(0))
 				mem = m.memory
 				v5 = t6
 				goto l4
@@ -51950,7 +51950,7 @@ func (m *Module) fn591(v0 int32) {
 		}
 		t0 := int32(mem[uint64(uint32(v0))+65])
 		if t0 != 0 {
-			m.fn764(i32(41727), i32(30357), i32(226), i32(28513))
+			m.fn764(i32(41831), i32(30413), i32(226), i32(28566))
 			panic("unreachable")
 		}
 		{
@@ -52024,7 +52024,7 @@ func (m *Module) fn591(v0 int32) {
 	}
 	return
 l4:
-	m.fn764(i32(41535), i32(30357), i32(228), i32(28513))
+	m.fn764(i32(41639), i32(30413), i32(228), i32(28566))
 	panic("unreachable")
 }
 func (m *Module) fn592(v0 int32, v1 int64, v2, v3 int32) int32 {
@@ -52535,12 +52535,12 @@ func (m *Module) fn604(v0, v1, v2 int32) int32 {
 				if t8 == 0 {
 					goto l3
 				}
-				_ = m.fn360(v2, i32(-6), i32(29543), i32(0))
+				_ = m.fn360(v2, i32(-6), i32(29599), i32(0))
 				mem = m.memory
 				goto l4
 			}
 		l3:
-			_ = m.fn360(v2, i32(-5), i32(25974), i32(0))
+			_ = m.fn360(v2, i32(-5), i32(26050), i32(0))
 			mem = m.memory
 			t11 := int32(load32(mem, uint32(v5+i32(36))))
 			t12 := int32(load32(mem, uint64(uint32(v5))+32))
@@ -52791,7 +52791,7 @@ func (m *Module) fn605(v0, v1, v2, v3, v4, v5 int32) int32 {
 						if uint32(v11) > uint32(v1) {
 							store32(mem, uint64(uint32(v6))+4, uint32(v1))
 							store32(mem, uint32(v6), uint32(v11))
-							t62 := m.fn360(v5, i32(-1), i32(16527), v6)
+							t62 := m.fn360(v5, i32(-1), i32(16528), v6)
 							mem = m.memory
 							v2 = t62
 							if v2 != 0 {
@@ -53016,7 +53016,7 @@ func (m *Module) fn605(v0, v1, v2, v3, v4, v5 int32) int32 {
 								}
 								t56 := int32(mem[uint32(v1)])
 								store32(mem, uint64(uint32(v6))+16, uint32(t56))
-								t57 := m.fn360(v5, i32(-1), i32(27514), v6+i32(16))
+								t57 := m.fn360(v5, i32(-1), i32(27567), v6+i32(16))
 								mem = m.memory
 								v2 = t57
 								goto l43
@@ -53042,14 +53042,14 @@ func (m *Module) fn605(v0, v1, v2, v3, v4, v5 int32) int32 {
 								v2 = t61
 								goto l43
 							}
-							t60 := m.fn360(v5, i32(-1), i32(18696), i32(0))
+							t60 := m.fn360(v5, i32(-1), i32(18638), i32(0))
 							mem = m.memory
 							v2 = t60
 							goto l43
 						}
 					}
 				l39:
-					t63 := m.fn360(v5, i32(-1), i32(41105), i32(0))
+					t63 := m.fn360(v5, i32(-1), i32(41209), i32(0))
 					mem = m.memory
 					v2 = t63
 				}
@@ -53222,7 +53222,7 @@ l1:
 					}
 				l6:
 					v1 = v1 + v5
-					t13 := m.fn896(v1, i32(38914), i32(2))
+					t13 := m.fn896(v1, i32(39018), i32(2))
 					t14 := v1
 					var p15 int32
 					if t13 == 0 {
@@ -53321,7 +53321,7 @@ l1:
 							v1 = v1 + i32(1)
 							goto l19
 						l18:
-							t26 := m.fn896(v6, i32(38905), i32(8))
+							t26 := m.fn896(v6, i32(39009), i32(8))
 							t27 := v6
 							var p28 int32
 							if t26 == 0 {
@@ -53369,7 +53369,7 @@ func (m *Module) fn608(v0 int32) int32 {
 			case 0, 2:
 				goto l1
 			default:
-				v4 = i32(29498)
+				v4 = i32(29554)
 				v5 = v2 + v1
 				t4 := int32(mem[uint32(v5)])
 				if t4 == 0 {
@@ -53439,7 +53439,7 @@ func (m *Module) fn608(v0 int32) int32 {
 							if v2 == i32(59) {
 								goto l11
 							}
-							v4 = i32(25638)
+							v4 = i32(25665)
 							if v2 != i32(35) {
 								goto l3
 							}
@@ -53509,41 +53509,41 @@ func (m *Module) fn608(v0 int32) int32 {
 		if t24 != 0 {
 			goto l3
 		}
-		v4 = i32(25344)
+		v4 = i32(25322)
 	}
 l3:
 	return v4
 }
 func (m *Module) fn609(v0 int32) int32 {
-	t0 := int32(load32(m.memory, uint32(v0<<2+i32(44512))))
+	t0 := int32(load32(m.memory, uint32(v0<<2+i32(44624))))
 	return t0
 }
 func (m *Module) fn610(v0 int32) int32 {
-	t0 := m.fn889(i32(19657), v0)
+	t0 := m.fn889(i32(19550), v0)
 	if t0 != 0 {
-		t1 := m.fn889(i32(28649), v0)
+		t1 := m.fn889(i32(28702), v0)
 		if t1 != 0 {
-			t2 := m.fn889(i32(17436), v0)
+			t2 := m.fn889(i32(17444), v0)
 			if t2 != 0 {
-				t3 := m.fn889(i32(30493), v0)
+				t3 := m.fn889(i32(0x7755), v0)
 				if t3 != 0 {
 					t4 := m.fn889(i32(16297), v0)
 					if t4 != 0 {
 						t5 := m.fn889(i32(15427), v0)
 						if t5 != 0 {
-							t6 := m.fn889(i32(28005), v0)
+							t6 := m.fn889(i32(28058), v0)
 							if t6 != 0 {
-								t7 := m.fn889(i32(24198), v0)
+								t7 := m.fn889(i32(24140), v0)
 								if t7 != 0 {
-									t8 := m.fn889(i32(24202), v0)
+									t8 := m.fn889(i32(24144), v0)
 									if t8 != 0 {
 										t9 := m.fn889(i32(15974), v0)
 										if t9 != 0 {
-											t10 := m.fn889(i32(28428), v0)
+											t10 := m.fn889(i32(28481), v0)
 											if t10 != 0 {
-												t11 := m.fn889(i32(17976), v0)
+												t11 := m.fn889(i32(17935), v0)
 												if t11 != 0 {
-													t12 := m.fn889(i32(24930), v0)
+													t12 := m.fn889(i32(24872), v0)
 													p13 := i32(12)
 													if t12 != 0 {
 														p13 = i32(13)
@@ -53591,7 +53591,7 @@ func (m *Module) fn611(v0 int32) int32 {
 	mem := m.memory
 l11:
 	{
-		t3 := int32(load32(mem, uint32(v4<<2+i32(44512))))
+		t3 := int32(load32(mem, uint32(v4<<2+i32(44624))))
 		v6 = t3
 		t4 := m.fn894(v6)
 		mem = m.memory
@@ -53765,11 +53765,11 @@ l0:
 l3:
 	{
 		{
-			t5 := int32(load32(mem, uint32(v3+i32(44760))))
+			t5 := int32(load32(mem, uint32(v3+i32(44872))))
 			t6 := v1
 			v4 = t5
 			v5 = t6 + v4
-			t7 := int32(load32(mem, uint32(v3+i32(44764))))
+			t7 := int32(load32(mem, uint32(v3+i32(44876))))
 			t8 := v5
 			t9 := v2 + v4
 			v6 = t7
@@ -53783,7 +53783,7 @@ l3:
 			goto l2
 		}
 	l1:
-		t12 := int32(load32(mem, uint32(v3+i32(44752))))
+		t12 := int32(load32(mem, uint32(v3+i32(44864))))
 		store32(mem, uint32(v0+t12<<2+i32(540)), uint32(i32(0)))
 	}
 l2:
@@ -53799,7 +53799,7 @@ func (m *Module) fn613(v0, v1, v2, v3 int32) int32 {
 	v4 = t0 - i32(16)
 	m.g0 = v4
 	v5 = i32(0)
-	v6 = i32(44576)
+	v6 = i32(44688)
 	v7 = i32(1)
 	mem := m.memory
 l2:
@@ -53834,7 +53834,7 @@ l2:
 			store32(mem, uint64(uint32(v4))+8, uint32(v9))
 			store32(mem, uint64(uint32(v4))+4, uint32(v6))
 			store32(mem, uint32(v4), uint32(v11))
-			_ = m.fn851(v2, v3, i32(20039), v4)
+			_ = m.fn851(v2, v3, i32(19932), v4)
 			mem = m.memory
 			goto l1
 		}
@@ -53877,7 +53877,7 @@ func (m *Module) fn614(v0, v1 int32) {
 			t4 := int32(load32(mem, uint32(v0+i32(1172))))
 			store32(mem, uint32(v2), uint32(t4))
 			store32(mem, uint64(uint32(v2))+4, uint32(v2+i32(32)))
-			_ = m.fn360(v1, v3, i32(20294), v2)
+			_ = m.fn360(v1, v3, i32(20229), v2)
 			mem = m.memory
 			goto l0
 		}
@@ -53888,7 +53888,7 @@ func (m *Module) fn614(v0, v1 int32) {
 		t7 := int32(load32(mem, uint32(v1)))
 		v0 = t7
 		store32(mem, uint64(uint32(v2))+16, uint32(v2+i32(32)))
-		_ = m.fn360(v1, v0, i32(20497), v2+i32(16))
+		_ = m.fn360(v1, v0, i32(20405), v2+i32(16))
 	}
 l0:
 	m.g0 = v2 + i32(544)
@@ -53904,7 +53904,7 @@ func (m *Module) fn615(v0, v1, v2 int32) int32 {
 			if v0 != 0 {
 				goto l0
 			}
-			t1 := m.fn360(v2, i32(-1), i32(32543), i32(0))
+			t1 := m.fn360(v2, i32(-1), i32(32599), i32(0))
 			mem = m.memory
 			v1 = t1
 			goto l1
@@ -53943,7 +53943,7 @@ func (m *Module) fn615(v0, v1, v2 int32) int32 {
 	l3:
 		m.fn362(v1, v5)
 		mem = m.memory
-		v1 = i32(25202)
+		v1 = i32(25180)
 		v5 = i32(1)
 		{
 			{
@@ -53963,7 +53963,7 @@ func (m *Module) fn615(v0, v1, v2 int32) int32 {
 						if t9 != t10 {
 							goto l4
 						}
-						t11 := m.fn829(i32(33037))
+						t11 := m.fn829(i32(33093))
 						mem = m.memory
 						v6 = t11
 						if v6 == 0 {
@@ -53975,7 +53975,7 @@ func (m *Module) fn615(v0, v1, v2 int32) int32 {
 						if t12 != 0 {
 							goto l4
 						}
-						t13 := m.fn360(v2, i32(-1), i32(28134), i32(0))
+						t13 := m.fn360(v2, i32(-1), i32(28187), i32(0))
 						mem = m.memory
 						v1 = t13
 						goto l5
@@ -54000,7 +54000,7 @@ func (m *Module) fn615(v0, v1, v2 int32) int32 {
 					mem = m.memory
 					t18 := v5
 					v7 = t17
-					t19 := int32(load32(mem, uint32(m.g1+i32(52880))))
+					t19 := int32(load32(mem, uint32(m.g1+i32(52992))))
 					var p20 int32
 					if v7 < i32(0) {
 						p20 = 1
@@ -54017,7 +54017,7 @@ func (m *Module) fn615(v0, v1, v2 int32) int32 {
 						if v7 > i32(-1) {
 							goto l8
 						}
-						v5 = i32(16972)
+						v5 = i32(16980)
 						{
 							if v1 == i32(2) {
 								goto l9
@@ -54031,7 +54031,7 @@ func (m *Module) fn615(v0, v1, v2 int32) int32 {
 						v1 = t23
 						store32(mem, uint64(uint32(v3))+84, uint32(v5))
 						store32(mem, uint64(uint32(v3))+80, uint32(v1))
-						t24 := m.fn360(v2, i32(-1), i32(20294), v3+i32(80))
+						t24 := m.fn360(v2, i32(-1), i32(20229), v3+i32(80))
 						mem = m.memory
 						v1 = t24
 						goto l5
@@ -54060,7 +54060,7 @@ func (m *Module) fn615(v0, v1, v2 int32) int32 {
 							if v1 > i32(-1) {
 								goto l12
 							}
-							t29 := int32(load32(mem, uint32(m.g1+i32(52880))))
+							t29 := int32(load32(mem, uint32(m.g1+i32(52992))))
 							t30 := m.fn825(t29)
 							mem = m.memory
 							v1 = t30
@@ -54068,7 +54068,7 @@ func (m *Module) fn615(v0, v1, v2 int32) int32 {
 							v6 = t31
 							store32(mem, uint64(uint32(v3))+100, uint32(v1))
 							store32(mem, uint64(uint32(v3))+96, uint32(v6))
-							t32 := m.fn360(v2, i32(-1), i32(20294), v3+i32(96))
+							t32 := m.fn360(v2, i32(-1), i32(20229), v3+i32(96))
 							mem = m.memory
 							v1 = t32
 							goto l13
@@ -54080,9 +54080,9 @@ func (m *Module) fn615(v0, v1, v2 int32) int32 {
 							}
 							t33 := int32(load32(mem, uint64(uint32(v4))+1172))
 							v1 = t33
-							store32(mem, uint64(uint32(v3))+116, uint32(i32(18445)))
+							store32(mem, uint64(uint32(v3))+116, uint32(i32(18424)))
 							store32(mem, uint64(uint32(v3))+112, uint32(v1))
-							t34 := m.fn360(v2, i32(-1), i32(20294), v3+i32(112))
+							t34 := m.fn360(v2, i32(-1), i32(20229), v3+i32(112))
 							mem = m.memory
 							v1 = t34
 							goto l13
@@ -54098,7 +54098,7 @@ func (m *Module) fn615(v0, v1, v2 int32) int32 {
 							t36 := int32(load32(mem, uint64(uint32(v4))+1172))
 							store32(mem, uint64(uint32(v3))+144, uint32(t36))
 							store32(mem, uint64(uint32(v3))+148, uint32(v3+i32(160)))
-							t37 := m.fn360(v2, i32(-1), i32(20294), v3+i32(144))
+							t37 := m.fn360(v2, i32(-1), i32(20229), v3+i32(144))
 							mem = m.memory
 							v1 = t37
 							goto l13
@@ -54128,7 +54128,7 @@ func (m *Module) fn615(v0, v1, v2 int32) int32 {
 						}
 						store32(mem, uint64(uint32(t43))+132, uint32(p42))
 						store32(mem, uint64(uint32(v3))+128, uint32(v8))
-						t44 := m.fn360(v2, i32(-1), i32(20294), v3+i32(128))
+						t44 := m.fn360(v2, i32(-1), i32(20229), v3+i32(128))
 						mem = m.memory
 						v1 = t44
 					}
@@ -54209,7 +54209,7 @@ func (m *Module) fn615(v0, v1, v2 int32) int32 {
 							t56 := fn763()
 							mem = m.memory
 							if t55 == t56 {
-								t59 := m.fn829(i32(31243))
+								t59 := m.fn829(i32(31299))
 								mem = m.memory
 								v5 = t59
 								store32(mem, uint64(uint32(v4))+1168, uint32(v4+i32(28)))
@@ -54220,7 +54220,7 @@ func (m *Module) fn615(v0, v1, v2 int32) int32 {
 								if v5 == 0 {
 									goto l23
 								}
-								store32(mem, uint32(v4+i32(904)), uint32(i32(31243)))
+								store32(mem, uint32(v4+i32(904)), uint32(i32(31299)))
 								t62 := v4
 								v6 = v4 + i32(636)
 								store32(mem, uint64(uint32(t62))+1168, uint32(v6))
@@ -54236,7 +54236,7 @@ func (m *Module) fn615(v0, v1, v2 int32) int32 {
 										if t64 != 0 {
 											goto l25
 										}
-										v1 = i32(38857)
+										v1 = i32(38961)
 										goto l24
 									}
 								l25:
@@ -54249,7 +54249,7 @@ func (m *Module) fn615(v0, v1, v2 int32) int32 {
 								}
 							l24:
 								store32(mem, uint64(uint32(v3))+64, uint32(v1))
-								t66 := m.fn360(v2, i32(-1), i32(20482), v3+i32(64))
+								t66 := m.fn360(v2, i32(-1), i32(20390), v3+i32(64))
 								mem = m.memory
 								v1 = t66
 								goto l27
@@ -54269,7 +54269,7 @@ func (m *Module) fn615(v0, v1, v2 int32) int32 {
 						goto l26
 					}
 					store32(mem, uint64(uint32(v3))+48, uint32(v1))
-					t68 := m.fn360(v2, i32(-1), i32(31111), v3+i32(48))
+					t68 := m.fn360(v2, i32(-1), i32(31167), v3+i32(48))
 					mem = m.memory
 					v1 = t68
 				}
@@ -54317,7 +54317,7 @@ func (m *Module) fn615(v0, v1, v2 int32) int32 {
 				store32(mem, uint64(uint32(v3))+36, uint32(v5))
 				store32(mem, uint64(uint32(v3))+32, uint32(v8))
 				v1 = i32(-1)
-				_ = m.fn360(v2, i32(-1), i32(20217), v3+i32(32))
+				_ = m.fn360(v2, i32(-1), i32(20110), v3+i32(32))
 				mem = m.memory
 				if v2 == 0 {
 					goto l20
@@ -54335,7 +54335,7 @@ func (m *Module) fn615(v0, v1, v2 int32) int32 {
 					t81 := int32(load32(mem, uint32(v4+i32(1172))))
 					store32(mem, uint32(v3), uint32(t81))
 					store32(mem, uint64(uint32(v3))+4, uint32(v3+i32(1840)))
-					_ = m.fn360(v2, v5, i32(20294), v3)
+					_ = m.fn360(v2, v5, i32(20229), v3)
 					mem = m.memory
 					goto l20
 				}
@@ -54346,7 +54346,7 @@ func (m *Module) fn615(v0, v1, v2 int32) int32 {
 				t84 := int32(load32(mem, uint32(v2)))
 				v5 = t84
 				store32(mem, uint64(uint32(v3))+16, uint32(v3+i32(1840)))
-				_ = m.fn360(v2, v5, i32(20497), v3+i32(16))
+				_ = m.fn360(v2, v5, i32(20405), v3+i32(16))
 				mem = m.memory
 			}
 		l20:
@@ -54447,7 +54447,7 @@ func (m *Module) fn617(v0, v1, v2 int32) int32 {
 			store32(mem, uint64(uint32(v3))+8, uint32(v1))
 			store32(mem, uint64(uint32(v3))+4, uint32(v6))
 			store32(mem, uint32(v3), uint32(v5))
-			t10 := m.fn360(v2, i32(-1), i32(19340), v3)
+			t10 := m.fn360(v2, i32(-1), i32(19233), v3)
 			mem = m.memory
 			v1 = t10
 			if v1 == 0 {
@@ -54561,29 +54561,29 @@ func (m *Module) fn618(v0, v1, v2, v3, v4 int32) int32 {
 								v12 = t13
 								if v12 != 0 {
 									store32(mem, uint64(uint32(v5))+176, uint32(v12))
-									_ = m.fn851(v5+i32(240), i32(64), i32(33345), v5+i32(176))
+									_ = m.fn851(v5+i32(240), i32(64), i32(33401), v5+i32(176))
 									mem = m.memory
 									t16 := int32(mem[uint32(v2)])
 									v12 = t16
 									store32(mem, uint64(uint32(v5))+164, uint32(v2))
 									store32(mem, uint64(uint32(v5))+160, uint32(v1))
 									t18 := v5
-									p17 := i32(42160)
+									p17 := i32(42269)
 									if v12 != 0 {
-										p17 = i32(41956)
+										p17 = i32(42065)
 									}
 									store32(mem, uint64(uint32(t18))+168, uint32(p17))
 									store32(mem, uint64(uint32(v5))+172, uint32(v5+i32(240)))
-									_ = m.fn851(v3, v4, i32(19994), v5+i32(160))
+									_ = m.fn851(v3, v4, i32(19887), v5+i32(160))
 									mem = m.memory
 									v1 = i32(0)
 									goto l1
 								}
-								store32(mem, uint64(uint32(v5))+156, uint32(i32(24773)))
-								store32(mem, uint64(uint32(v5))+152, uint32(i32(42160)))
-								store32(mem, uint64(uint32(v5))+148, uint32(i32(42160)))
+								store32(mem, uint64(uint32(v5))+156, uint32(i32(24715)))
+								store32(mem, uint64(uint32(v5))+152, uint32(i32(42269)))
+								store32(mem, uint64(uint32(v5))+148, uint32(i32(42269)))
 								store32(mem, uint64(uint32(v5))+144, uint32(v1))
-								_ = m.fn851(v3, v4, i32(19994), v5+i32(144))
+								_ = m.fn851(v3, v4, i32(19887), v5+i32(144))
 								mem = m.memory
 								v1 = i32(0)
 								goto l1
@@ -54610,16 +54610,16 @@ func (m *Module) fn618(v0, v1, v2, v3, v4 int32) int32 {
 						v2 = t22
 						t23 := int32(mem[uint32(v2)])
 						v12 = t23
-						store32(mem, uint64(uint32(v5))+140, uint32(i32(27634)))
+						store32(mem, uint64(uint32(v5))+140, uint32(i32(27687)))
 						store32(mem, uint64(uint32(v5))+132, uint32(v2))
 						store32(mem, uint64(uint32(v5))+128, uint32(v1))
 						t25 := v5
-						p24 := i32(42160)
+						p24 := i32(42269)
 						if v12 != 0 {
-							p24 = i32(41956)
+							p24 = i32(42065)
 						}
 						store32(mem, uint64(uint32(t25))+136, uint32(p24))
-						_ = m.fn851(v3, v4, i32(19994), v5+i32(128))
+						_ = m.fn851(v3, v4, i32(19887), v5+i32(128))
 						mem = m.memory
 						v1 = i32(0)
 						goto l1
@@ -54645,7 +54645,7 @@ func (m *Module) fn618(v0, v1, v2, v3, v4 int32) int32 {
 								}
 								t39 := int32(load32(mem, uint64(uint32(v0))+532))
 								v17 = t39
-								v2 = i32(25444)
+								v2 = i32(25471)
 								t40 := int32(load32(mem, uint64(uint32(v5))+236))
 								v12 = t40
 								switch v13 + i32(-2) {
@@ -54662,7 +54662,7 @@ func (m *Module) fn618(v0, v1, v2, v3, v4 int32) int32 {
 									if t41 == i32(47) {
 										goto l4
 									}
-									v2 = i32(23471)
+									v2 = i32(23379)
 									goto l21
 								case 2:
 									store32(mem, uint64(uint32(v17))+76, uint32(v12))
@@ -54671,7 +54671,7 @@ func (m *Module) fn618(v0, v1, v2, v3, v4 int32) int32 {
 									if t42 == i32(47) {
 										goto l4
 									}
-									v2 = i32(23471)
+									v2 = i32(23379)
 									goto l21
 								case 3:
 									store32(mem, uint64(uint32(v17))+80, uint32(v12))
@@ -54680,7 +54680,7 @@ func (m *Module) fn618(v0, v1, v2, v3, v4 int32) int32 {
 									if t43 == i32(47) {
 										goto l4
 									}
-									v2 = i32(23471)
+									v2 = i32(23379)
 									goto l21
 								case 4:
 									t44 := int32(load32(mem, uint64(uint32(v0))+604))
@@ -54712,7 +54712,7 @@ func (m *Module) fn618(v0, v1, v2, v3, v4 int32) int32 {
 										if t53 == i32(47) {
 											goto l4
 										}
-										v2 = i32(23471)
+										v2 = i32(23379)
 										goto l21
 									}
 									v2 = i32(16075)
@@ -54732,7 +54732,7 @@ func (m *Module) fn618(v0, v1, v2, v3, v4 int32) int32 {
 									if !(v18 == 0) {
 										goto l35
 									}
-									v2 = i32(37659)
+									v2 = i32(37713)
 									goto l21
 								case 6:
 									store64(mem, uint64(uint32(v5))+240, uint64(i64(0)))
@@ -54749,7 +54749,7 @@ func (m *Module) fn618(v0, v1, v2, v3, v4 int32) int32 {
 									if !(v18 == 0) {
 										goto l35
 									}
-									v2 = i32(37659)
+									v2 = i32(37713)
 									goto l21
 								case 7:
 									store64(mem, uint64(uint32(v5))+240, uint64(i64(0)))
@@ -54766,53 +54766,53 @@ func (m *Module) fn618(v0, v1, v2, v3, v4 int32) int32 {
 									if !(v18 == 0) {
 										goto l35
 									}
-									v2 = i32(37659)
+									v2 = i32(37713)
 									goto l21
 								case 8:
 									v11 = i32(0)
 									v2 = i32(0)
-									t63 := m.fn885(v12, i32(23121))
+									t63 := m.fn885(v12, i32(23029))
 									mem = m.memory
 									if t63 == 0 {
 										goto l36
 									}
 									{
-										t64 := m.fn885(v12, i32(18477))
+										t64 := m.fn885(v12, i32(18456))
 										mem = m.memory
 										if t64 != 0 {
 											v2 = i32(0)
-											t65 := m.fn885(v12, i32(25856))
+											t65 := m.fn885(v12, i32(25883))
 											mem = m.memory
 											if t65 == 0 {
 												goto l36
 											}
 											{
-												t66 := m.fn885(v12, i32(25321))
+												t66 := m.fn885(v12, i32(25299))
 												mem = m.memory
 												if t66 != 0 {
 													v2 = i32(0)
-													t67 := m.fn885(v12, i32(25230))
+													t67 := m.fn885(v12, i32(25208))
 													mem = m.memory
 													if t67 == 0 {
 														goto l36
 													}
 													{
-														t68 := m.fn885(v12, i32(23503))
+														t68 := m.fn885(v12, i32(23411))
 														mem = m.memory
 														if t68 != 0 {
 															v2 = i32(0)
-															t69 := m.fn885(v12, i32(37905))
+															t69 := m.fn885(v12, i32(37959))
 															mem = m.memory
 															if t69 == 0 {
 																goto l36
 															}
 															v2 = i32(1)
-															t70 := m.fn885(v12, i32(36002))
+															t70 := m.fn885(v12, i32(36056))
 															mem = m.memory
 															if t70 == 0 {
 																goto l36
 															}
-															v2 = i32(23051)
+															v2 = i32(22959)
 															goto l21
 														}
 														mem[uint64(uint32(v17))+84] = byte(i32(1))
@@ -54827,7 +54827,7 @@ func (m *Module) fn618(v0, v1, v2, v3, v4 int32) int32 {
 										goto l4
 									}
 								case 9:
-									t71 := m.fn885(v12, i32(16466))
+									t71 := m.fn885(v12, i32(16467))
 									mem = m.memory
 									t72 := v0
 									v2 = t71
@@ -54836,7 +54836,7 @@ func (m *Module) fn618(v0, v1, v2, v3, v4 int32) int32 {
 										p73 = 1
 									}
 									mem[uint64(uint32(t72))+536] = byte(p73)
-									t74 := m.fn885(v12, i32(25749))
+									t74 := m.fn885(v12, i32(25776))
 									mem = m.memory
 									t75 := v17
 									v12 = t74
@@ -54852,27 +54852,27 @@ func (m *Module) fn618(v0, v1, v2, v3, v4 int32) int32 {
 									if v12 == 0 {
 										goto l4
 									}
-									v2 = i32(25730)
+									v2 = i32(25757)
 									goto l21
 								case 10:
 									v11 = i32(0)
 									v2 = i32(0)
-									t77 := m.fn885(i32(24213), v12)
+									t77 := m.fn885(i32(24155), v12)
 									mem = m.memory
 									if t77 == 0 {
 										goto l40
 									}
 									{
-										t78 := m.fn885(i32(25749), v12)
+										t78 := m.fn885(i32(25776), v12)
 										mem = m.memory
 										if t78 != 0 {
 											v2 = i32(2)
-											t79 := m.fn885(i32(25899), v12)
+											t79 := m.fn885(i32(25975), v12)
 											mem = m.memory
 											if t79 == 0 {
 												goto l40
 											}
-											v2 = i32(25874)
+											v2 = i32(25950)
 											goto l21
 										}
 										v2 = i32(1)
@@ -54895,12 +54895,12 @@ func (m *Module) fn618(v0, v1, v2, v3, v4 int32) int32 {
 							store32(mem, uint64(uint32(v5))+116, uint32(v12))
 							store32(mem, uint64(uint32(v5))+112, uint32(v1))
 							t83 := v5
-							p82 := i32(42160)
+							p82 := i32(42269)
 							if v17 != 0 {
-								p82 = i32(41956)
+								p82 = i32(42065)
 							}
 							store32(mem, uint64(uint32(t83))+120, uint32(p82))
-							_ = m.fn851(v3, v4, i32(19994), v5+i32(112))
+							_ = m.fn851(v3, v4, i32(19887), v5+i32(112))
 							mem = m.memory
 							v1 = i32(0)
 							goto l1
@@ -54964,12 +54964,12 @@ func (m *Module) fn618(v0, v1, v2, v3, v4 int32) int32 {
 								store32(mem, uint64(uint32(v5))+100, uint32(v14))
 								store32(mem, uint64(uint32(v5))+96, uint32(v1))
 								t36 := v5
-								p35 := i32(42160)
+								p35 := i32(42269)
 								if v2 != 0 {
-									p35 = i32(41956)
+									p35 = i32(42065)
 								}
 								store32(mem, uint64(uint32(t36))+104, uint32(p35))
-								_ = m.fn851(v3, v4, i32(19994), v5+i32(96))
+								_ = m.fn851(v3, v4, i32(19887), v5+i32(96))
 								mem = m.memory
 								v1 = i32(0)
 								goto l1
@@ -54984,11 +54984,11 @@ func (m *Module) fn618(v0, v1, v2, v3, v4 int32) int32 {
 					}
 				case 2:
 					if v11&i32(255) == 0 {
-						store32(mem, uint64(uint32(v5))+204, uint32(i32(32445)))
-						store32(mem, uint64(uint32(v5))+200, uint32(i32(42160)))
-						store32(mem, uint64(uint32(v5))+196, uint32(i32(42160)))
+						store32(mem, uint64(uint32(v5))+204, uint32(i32(32501)))
+						store32(mem, uint64(uint32(v5))+200, uint32(i32(42269)))
+						store32(mem, uint64(uint32(v5))+196, uint32(i32(42269)))
 						store32(mem, uint64(uint32(v5))+192, uint32(v1))
-						_ = m.fn851(v3, v4, i32(19994), v5+i32(192))
+						_ = m.fn851(v3, v4, i32(19887), v5+i32(192))
 						mem = m.memory
 						v1 = i32(0)
 						goto l1
@@ -55045,19 +55045,19 @@ func (m *Module) fn618(v0, v1, v2, v3, v4 int32) int32 {
 						goto l4
 					}
 					store32(mem, uint64(uint32(v5))+220, uint32(v15))
-					store32(mem, uint64(uint32(v5))+216, uint32(i32(41956)))
-					store32(mem, uint64(uint32(v5))+212, uint32(i32(19657)))
+					store32(mem, uint64(uint32(v5))+216, uint32(i32(42065)))
+					store32(mem, uint64(uint32(v5))+212, uint32(i32(19550)))
 					store32(mem, uint64(uint32(v5))+208, uint32(v1))
-					_ = m.fn851(v3, v4, i32(19994), v5+i32(208))
+					_ = m.fn851(v3, v4, i32(19887), v5+i32(208))
 					mem = m.memory
 					v1 = i32(0)
 					goto l1
 				default:
-					store32(mem, uint64(uint32(v5))+12, uint32(i32(20090)))
-					store32(mem, uint64(uint32(v5))+8, uint32(i32(42160)))
-					store32(mem, uint64(uint32(v5))+4, uint32(i32(42160)))
+					store32(mem, uint64(uint32(v5))+12, uint32(i32(19983)))
+					store32(mem, uint64(uint32(v5))+8, uint32(i32(42269)))
+					store32(mem, uint64(uint32(v5))+4, uint32(i32(42269)))
 					store32(mem, uint32(v5), uint32(v1))
-					_ = m.fn851(v3, v4, i32(19994), v5)
+					_ = m.fn851(v3, v4, i32(19887), v5)
 					mem = m.memory
 					v1 = i32(0)
 					goto l1
@@ -55104,16 +55104,16 @@ func (m *Module) fn618(v0, v1, v2, v3, v4 int32) int32 {
 				v1 = t99
 				t100 := int32(mem[uint32(v1)])
 				v12 = t100
-				store32(mem, uint64(uint32(v5))+92, uint32(i32(30877)))
+				store32(mem, uint64(uint32(v5))+92, uint32(i32(30933)))
 				store32(mem, uint64(uint32(v5))+84, uint32(v1))
 				store32(mem, uint64(uint32(v5))+80, uint32(v2))
 				t102 := v5
-				p101 := i32(42160)
+				p101 := i32(42269)
 				if v12 != 0 {
-					p101 = i32(41956)
+					p101 = i32(42065)
 				}
 				store32(mem, uint64(uint32(t102))+88, uint32(p101))
-				_ = m.fn851(v3, v4, i32(19994), v5+i32(80))
+				_ = m.fn851(v3, v4, i32(19887), v5+i32(80))
 				mem = m.memory
 				v1 = i32(0)
 				goto l1
@@ -55139,16 +55139,16 @@ func (m *Module) fn618(v0, v1, v2, v3, v4 int32) int32 {
 							v2 = t115
 							t116 := int32(mem[uint32(v2)])
 							v12 = t116
-							store32(mem, uint64(uint32(v5))+44, uint32(i32(23031)))
+							store32(mem, uint64(uint32(v5))+44, uint32(i32(22939)))
 							store32(mem, uint64(uint32(v5))+36, uint32(v2))
 							store32(mem, uint64(uint32(v5))+32, uint32(v1))
 							t118 := v5
-							p117 := i32(42160)
+							p117 := i32(42269)
 							if v12 != 0 {
-								p117 = i32(41956)
+								p117 = i32(42065)
 							}
 							store32(mem, uint64(uint32(t118))+40, uint32(p117))
-							_ = m.fn851(v3, v4, i32(19994), v5+i32(32))
+							_ = m.fn851(v3, v4, i32(19887), v5+i32(32))
 							mem = m.memory
 							v1 = i32(0)
 							goto l1
@@ -55163,16 +55163,16 @@ func (m *Module) fn618(v0, v1, v2, v3, v4 int32) int32 {
 						v2 = t109
 						t110 := int32(mem[uint32(v2)])
 						v12 = t110
-						store32(mem, uint64(uint32(v5))+60, uint32(i32(23012)))
+						store32(mem, uint64(uint32(v5))+60, uint32(i32(22920)))
 						store32(mem, uint64(uint32(v5))+52, uint32(v2))
 						store32(mem, uint64(uint32(v5))+48, uint32(v1))
 						t112 := v5
-						p111 := i32(42160)
+						p111 := i32(42269)
 						if v12 != 0 {
-							p111 = i32(41956)
+							p111 = i32(42065)
 						}
 						store32(mem, uint64(uint32(t112))+56, uint32(p111))
-						_ = m.fn851(v3, v4, i32(19994), v5+i32(48))
+						_ = m.fn851(v3, v4, i32(19887), v5+i32(48))
 						mem = m.memory
 						v1 = i32(0)
 						goto l1
@@ -55200,27 +55200,27 @@ func (m *Module) fn618(v0, v1, v2, v3, v4 int32) int32 {
 						t125 := int32(mem[uint32(v2)])
 						v12 = t125
 						t127 := v5
-						p126 := i32(16668)
+						p126 := i32(16676)
 						if v1 != 0 {
-							p126 = i32(24186)
+							p126 = i32(24128)
 						}
 						store32(mem, uint64(uint32(t127))+28, uint32(p126))
 						store32(mem, uint64(uint32(v5))+20, uint32(v2))
 						store32(mem, uint64(uint32(v5))+16, uint32(v17))
 						t129 := v5
-						p128 := i32(42160)
+						p128 := i32(42269)
 						if v12 != 0 {
-							p128 = i32(41956)
+							p128 = i32(42065)
 						}
 						store32(mem, uint64(uint32(t129))+24, uint32(p128))
-						_ = m.fn851(v3, v4, i32(19994), v5+i32(16))
+						_ = m.fn851(v3, v4, i32(19887), v5+i32(16))
 						mem = m.memory
 						v1 = i32(0)
 						goto l1
 					}
 				}
 				store32(mem, uint64(uint32(v5))+64, uint32(v1))
-				_ = m.fn851(v3, v4, i32(20497), v5+i32(64))
+				_ = m.fn851(v3, v4, i32(20405), v5+i32(64))
 				mem = m.memory
 				v1 = i32(0)
 				goto l1
@@ -55583,263 +55583,263 @@ l0:
 		if t3 != 0 {
 			goto l1
 		}
-		store32(mem, uint64(uint32(v4))+1056, uint32(i32(24267)))
-		store32(mem, uint64(uint32(v4))+1060, uint32(i32(38516)))
-		store32(mem, uint64(uint32(v4))+1064, uint32(i32(24267)))
-		store32(mem, uint64(uint32(v4))+1068, uint32(i32(22529)))
+		store32(mem, uint64(uint32(v4))+1056, uint32(i32(24209)))
+		store32(mem, uint64(uint32(v4))+1060, uint32(i32(38513)))
+		store32(mem, uint64(uint32(v4))+1064, uint32(i32(24209)))
+		store32(mem, uint64(uint32(v4))+1068, uint32(i32(22437)))
 		t4 := int64(load64(mem, uint64(uint32(v4))+1080))
 		v5 = t4
-		m.fn623(v4+i32(1224), i32(41978), v4+i32(1056))
+		m.fn623(v4+i32(1224), i32(42087), v4+i32(1056))
 		mem = m.memory
-		store32(mem, uint64(uint32(v4))+1040, uint32(i32(24267)))
-		m.fn623(v4+i32(1224), i32(20053), v4+i32(1040))
+		store32(mem, uint64(uint32(v4))+1040, uint32(i32(24209)))
+		m.fn623(v4+i32(1224), i32(19946), v4+i32(1040))
 		mem = m.memory
 		m.fn624(v4+i32(1224), i32(0), i32(0), i32(0))
 		mem = m.memory
 		store64(mem, uint64(uint32(v4))+1024, uint64(v5))
-		m.fn623(v4+i32(1224), i32(41972), v4+i32(1024))
+		m.fn623(v4+i32(1224), i32(42081), v4+i32(1024))
 		mem = m.memory
-		store32(mem, uint64(uint32(v4))+1008, uint32(i32(24282)))
-		store32(mem, uint64(uint32(v4))+1012, uint32(i32(38381)))
-		store32(mem, uint64(uint32(v4))+1016, uint32(i32(24282)))
-		store32(mem, uint64(uint32(v4))+1020, uint32(i32(22529)))
+		store32(mem, uint64(uint32(v4))+1008, uint32(i32(24224)))
+		store32(mem, uint64(uint32(v4))+1012, uint32(i32(38731)))
+		store32(mem, uint64(uint32(v4))+1016, uint32(i32(24224)))
+		store32(mem, uint64(uint32(v4))+1020, uint32(i32(22437)))
 		t5 := int64(load64(mem, uint64(uint32(v4))+1088))
 		v5 = t5
-		m.fn623(v4+i32(1224), i32(41978), v4+i32(1008))
+		m.fn623(v4+i32(1224), i32(42087), v4+i32(1008))
 		mem = m.memory
-		store32(mem, uint64(uint32(v4))+992, uint32(i32(24282)))
-		m.fn623(v4+i32(1224), i32(20053), v4+i32(992))
+		store32(mem, uint64(uint32(v4))+992, uint32(i32(24224)))
+		m.fn623(v4+i32(1224), i32(19946), v4+i32(992))
 		mem = m.memory
 		m.fn624(v4+i32(1224), i32(0), i32(0), i32(0))
 		mem = m.memory
 		store64(mem, uint64(uint32(v4))+976, uint64(v5))
-		m.fn623(v4+i32(1224), i32(41972), v4+i32(976))
+		m.fn623(v4+i32(1224), i32(42081), v4+i32(976))
 		mem = m.memory
-		store32(mem, uint64(uint32(v4))+972, uint32(i32(22529)))
-		store32(mem, uint64(uint32(v4))+968, uint32(i32(24383)))
-		store32(mem, uint64(uint32(v4))+964, uint32(i32(38358)))
-		store32(mem, uint64(uint32(v4))+960, uint32(i32(24383)))
-		m.fn623(v4+i32(1224), i32(41978), v4+i32(960))
+		store32(mem, uint64(uint32(v4))+972, uint32(i32(22437)))
+		store32(mem, uint64(uint32(v4))+968, uint32(i32(24325)))
+		store32(mem, uint64(uint32(v4))+964, uint32(i32(38385)))
+		store32(mem, uint64(uint32(v4))+960, uint32(i32(24325)))
+		m.fn623(v4+i32(1224), i32(42087), v4+i32(960))
 		mem = m.memory
-		store32(mem, uint64(uint32(v4))+944, uint32(i32(24383)))
+		store32(mem, uint64(uint32(v4))+944, uint32(i32(24325)))
 		t6 := int64(load64(mem, uint64(uint32(v4))+1096))
 		v5 = t6
-		m.fn623(v4+i32(1224), i32(20053), v4+i32(944))
+		m.fn623(v4+i32(1224), i32(19946), v4+i32(944))
 		mem = m.memory
-		m.fn624(v4+i32(1224), i32(0), i32(23298), i32(29293))
+		m.fn624(v4+i32(1224), i32(0), i32(23206), i32(29349))
 		mem = m.memory
 		store64(mem, uint64(uint32(v4))+928, uint64(v5))
-		m.fn623(v4+i32(1224), i32(41972), v4+i32(928))
+		m.fn623(v4+i32(1224), i32(42081), v4+i32(928))
 		mem = m.memory
-		store32(mem, uint64(uint32(v4))+912, uint32(i32(24383)))
+		store32(mem, uint64(uint32(v4))+912, uint32(i32(24325)))
 		t7 := int64(load64(mem, uint64(uint32(v4))+1104))
 		v5 = t7
-		m.fn623(v4+i32(1224), i32(20053), v4+i32(912))
+		m.fn623(v4+i32(1224), i32(19946), v4+i32(912))
 		mem = m.memory
-		m.fn624(v4+i32(1224), i32(0), i32(23298), i32(24049))
+		m.fn624(v4+i32(1224), i32(0), i32(23206), i32(23991))
 		mem = m.memory
 		store64(mem, uint64(uint32(v4))+896, uint64(v5))
-		m.fn623(v4+i32(1224), i32(41972), v4+i32(896))
+		m.fn623(v4+i32(1224), i32(42081), v4+i32(896))
 		mem = m.memory
-		store32(mem, uint64(uint32(v4))+880, uint32(i32(24383)))
+		store32(mem, uint64(uint32(v4))+880, uint32(i32(24325)))
 		t8 := int64(load64(mem, uint64(uint32(v4))+1112))
 		v5 = t8
-		m.fn623(v4+i32(1224), i32(20053), v4+i32(880))
+		m.fn623(v4+i32(1224), i32(19946), v4+i32(880))
 		mem = m.memory
-		m.fn624(v4+i32(1224), i32(0), i32(23298), i32(25725))
+		m.fn624(v4+i32(1224), i32(0), i32(23206), i32(25752))
 		mem = m.memory
 		store64(mem, uint64(uint32(v4))+864, uint64(v5))
-		m.fn623(v4+i32(1224), i32(41972), v4+i32(864))
+		m.fn623(v4+i32(1224), i32(42081), v4+i32(864))
 		mem = m.memory
-		store32(mem, uint64(uint32(v4))+860, uint32(i32(22529)))
-		store32(mem, uint64(uint32(v4))+856, uint32(i32(24295)))
-		store32(mem, uint64(uint32(v4))+852, uint32(i32(38069)))
-		store32(mem, uint64(uint32(v4))+848, uint32(i32(24295)))
-		m.fn623(v4+i32(1224), i32(41978), v4+i32(848))
+		store32(mem, uint64(uint32(v4))+860, uint32(i32(22437)))
+		store32(mem, uint64(uint32(v4))+856, uint32(i32(24237)))
+		store32(mem, uint64(uint32(v4))+852, uint32(i32(38667)))
+		store32(mem, uint64(uint32(v4))+848, uint32(i32(24237)))
+		m.fn623(v4+i32(1224), i32(42087), v4+i32(848))
 		mem = m.memory
-		store32(mem, uint64(uint32(v4))+832, uint32(i32(24295)))
+		store32(mem, uint64(uint32(v4))+832, uint32(i32(24237)))
 		t9 := int64(load64(mem, uint64(uint32(v4))+1120))
 		v5 = t9
-		m.fn623(v4+i32(1224), i32(20053), v4+i32(832))
+		m.fn623(v4+i32(1224), i32(19946), v4+i32(832))
 		mem = m.memory
-		m.fn624(v4+i32(1224), i32(0), i32(15554), i32(16642))
+		m.fn624(v4+i32(1224), i32(0), i32(15554), i32(16650))
 		mem = m.memory
 		store64(mem, uint64(uint32(v4))+816, uint64(v5))
-		m.fn623(v4+i32(1224), i32(41972), v4+i32(816))
+		m.fn623(v4+i32(1224), i32(42081), v4+i32(816))
 		mem = m.memory
-		store32(mem, uint64(uint32(v4))+800, uint32(i32(24295)))
+		store32(mem, uint64(uint32(v4))+800, uint32(i32(24237)))
 		t10 := int64(load64(mem, uint64(uint32(v4))+1128))
 		v5 = t10
-		m.fn623(v4+i32(1224), i32(20053), v4+i32(800))
+		m.fn623(v4+i32(1224), i32(19946), v4+i32(800))
 		mem = m.memory
-		m.fn624(v4+i32(1224), i32(0), i32(15554), i32(27696))
+		m.fn624(v4+i32(1224), i32(0), i32(15554), i32(27749))
 		mem = m.memory
 		store64(mem, uint64(uint32(v4))+784, uint64(v5))
-		m.fn623(v4+i32(1224), i32(41972), v4+i32(784))
+		m.fn623(v4+i32(1224), i32(42081), v4+i32(784))
 		mem = m.memory
-		store32(mem, uint64(uint32(v4))+768, uint32(i32(24295)))
+		store32(mem, uint64(uint32(v4))+768, uint32(i32(24237)))
 		t11 := int64(load64(mem, uint64(uint32(v4))+1136))
 		v5 = t11
-		m.fn623(v4+i32(1224), i32(20053), v4+i32(768))
+		m.fn623(v4+i32(1224), i32(19946), v4+i32(768))
 		mem = m.memory
-		m.fn624(v4+i32(1224), i32(0), i32(15554), i32(18657))
+		m.fn624(v4+i32(1224), i32(0), i32(15554), i32(18599))
 		mem = m.memory
 		store64(mem, uint64(uint32(v4))+752, uint64(v5))
-		m.fn623(v4+i32(1224), i32(41972), v4+i32(752))
+		m.fn623(v4+i32(1224), i32(42081), v4+i32(752))
 		mem = m.memory
-		store32(mem, uint64(uint32(v4))+736, uint32(i32(24485)))
-		store32(mem, uint64(uint32(v4))+740, uint32(i32(38692)))
-		store32(mem, uint64(uint32(v4))+744, uint32(i32(24485)))
-		store32(mem, uint64(uint32(v4))+748, uint32(i32(22529)))
+		store32(mem, uint64(uint32(v4))+736, uint32(i32(24427)))
+		store32(mem, uint64(uint32(v4))+740, uint32(i32(38594)))
+		store32(mem, uint64(uint32(v4))+744, uint32(i32(24427)))
+		store32(mem, uint64(uint32(v4))+748, uint32(i32(22437)))
 		t12 := int64(load64(mem, uint64(uint32(v4))+1144))
 		v5 = t12
-		m.fn623(v4+i32(1224), i32(41978), v4+i32(736))
+		m.fn623(v4+i32(1224), i32(42087), v4+i32(736))
 		mem = m.memory
-		store32(mem, uint64(uint32(v4))+720, uint32(i32(24485)))
-		m.fn623(v4+i32(1224), i32(20053), v4+i32(720))
+		store32(mem, uint64(uint32(v4))+720, uint32(i32(24427)))
+		m.fn623(v4+i32(1224), i32(19946), v4+i32(720))
 		mem = m.memory
 		m.fn624(v4+i32(1224), i32(0), i32(0), i32(0))
 		mem = m.memory
 		store64(mem, uint64(uint32(v4))+704, uint64(v5))
-		m.fn623(v4+i32(1224), i32(41972), v4+i32(704))
+		m.fn623(v4+i32(1224), i32(42081), v4+i32(704))
 		mem = m.memory
-		store32(mem, uint64(uint32(v4))+688, uint32(i32(24469)))
-		store32(mem, uint64(uint32(v4))+692, uint32(i32(38185)))
-		store32(mem, uint64(uint32(v4))+696, uint32(i32(24469)))
-		store32(mem, uint64(uint32(v4))+700, uint32(i32(22529)))
+		store32(mem, uint64(uint32(v4))+688, uint32(i32(24411)))
+		store32(mem, uint64(uint32(v4))+692, uint32(i32(38204)))
+		store32(mem, uint64(uint32(v4))+696, uint32(i32(24411)))
+		store32(mem, uint64(uint32(v4))+700, uint32(i32(22437)))
 		t13 := int64(load64(mem, uint64(uint32(v4))+1152))
 		v5 = t13
-		m.fn623(v4+i32(1224), i32(41978), v4+i32(688))
+		m.fn623(v4+i32(1224), i32(42087), v4+i32(688))
 		mem = m.memory
-		store32(mem, uint64(uint32(v4))+672, uint32(i32(24469)))
-		m.fn623(v4+i32(1224), i32(20053), v4+i32(672))
+		store32(mem, uint64(uint32(v4))+672, uint32(i32(24411)))
+		m.fn623(v4+i32(1224), i32(19946), v4+i32(672))
 		mem = m.memory
 		m.fn624(v4+i32(1224), i32(0), i32(0), i32(0))
 		mem = m.memory
 		store64(mem, uint64(uint32(v4))+656, uint64(v5))
-		m.fn623(v4+i32(1224), i32(41972), v4+i32(656))
+		m.fn623(v4+i32(1224), i32(42081), v4+i32(656))
 		mem = m.memory
-		store32(mem, uint64(uint32(v4))+652, uint32(i32(22529)))
-		store32(mem, uint64(uint32(v4))+648, uint32(i32(24368)))
-		store32(mem, uint64(uint32(v4))+644, uint32(i32(38541)))
-		store32(mem, uint64(uint32(v4))+640, uint32(i32(24368)))
-		m.fn623(v4+i32(1224), i32(41978), v4+i32(640))
+		store32(mem, uint64(uint32(v4))+652, uint32(i32(22437)))
+		store32(mem, uint64(uint32(v4))+648, uint32(i32(24310)))
+		store32(mem, uint64(uint32(v4))+644, uint32(i32(38542)))
+		store32(mem, uint64(uint32(v4))+640, uint32(i32(24310)))
+		m.fn623(v4+i32(1224), i32(42087), v4+i32(640))
 		mem = m.memory
-		store32(mem, uint64(uint32(v4))+624, uint32(i32(24368)))
+		store32(mem, uint64(uint32(v4))+624, uint32(i32(24310)))
 		t14 := int64(load64(mem, uint64(uint32(v4))+1160))
 		v5 = t14
-		m.fn623(v4+i32(1224), i32(20053), v4+i32(624))
+		m.fn623(v4+i32(1224), i32(19946), v4+i32(624))
 		mem = m.memory
-		m.fn624(v4+i32(1224), i32(0), i32(27737), i32(24639))
+		m.fn624(v4+i32(1224), i32(0), i32(27790), i32(24581))
 		mem = m.memory
 		store64(mem, uint64(uint32(v4))+608, uint64(v5))
-		m.fn623(v4+i32(1224), i32(41972), v4+i32(608))
+		m.fn623(v4+i32(1224), i32(42081), v4+i32(608))
 		mem = m.memory
-		store32(mem, uint64(uint32(v4))+592, uint32(i32(24368)))
+		store32(mem, uint64(uint32(v4))+592, uint32(i32(24310)))
 		t15 := int64(load64(mem, uint64(uint32(v4))+1168))
 		v5 = t15
-		m.fn623(v4+i32(1224), i32(20053), v4+i32(592))
+		m.fn623(v4+i32(1224), i32(19946), v4+i32(592))
 		mem = m.memory
-		m.fn624(v4+i32(1224), i32(0), i32(27737), i32(29740))
+		m.fn624(v4+i32(1224), i32(0), i32(27790), i32(29796))
 		mem = m.memory
 		store64(mem, uint64(uint32(v4))+576, uint64(v5))
-		m.fn623(v4+i32(1224), i32(41972), v4+i32(576))
+		m.fn623(v4+i32(1224), i32(42081), v4+i32(576))
 		mem = m.memory
-		store32(mem, uint64(uint32(v4))+560, uint32(i32(24411)))
-		store32(mem, uint64(uint32(v4))+564, uint32(i32(38395)))
-		store32(mem, uint64(uint32(v4))+568, uint32(i32(24411)))
-		store32(mem, uint64(uint32(v4))+572, uint32(i32(22529)))
+		store32(mem, uint64(uint32(v4))+560, uint32(i32(24353)))
+		store32(mem, uint64(uint32(v4))+564, uint32(i32(38714)))
+		store32(mem, uint64(uint32(v4))+568, uint32(i32(24353)))
+		store32(mem, uint64(uint32(v4))+572, uint32(i32(22437)))
 		t16 := int64(load64(mem, uint64(uint32(v4))+1176))
 		v5 = t16
-		m.fn623(v4+i32(1224), i32(41978), v4+i32(560))
+		m.fn623(v4+i32(1224), i32(42087), v4+i32(560))
 		mem = m.memory
-		store32(mem, uint64(uint32(v4))+544, uint32(i32(24411)))
-		m.fn623(v4+i32(1224), i32(20053), v4+i32(544))
+		store32(mem, uint64(uint32(v4))+544, uint32(i32(24353)))
+		m.fn623(v4+i32(1224), i32(19946), v4+i32(544))
 		mem = m.memory
 		m.fn624(v4+i32(1224), i32(0), i32(0), i32(0))
 		mem = m.memory
 		store64(mem, uint64(uint32(v4))+528, uint64(v5))
-		m.fn623(v4+i32(1224), i32(41972), v4+i32(528))
+		m.fn623(v4+i32(1224), i32(42081), v4+i32(528))
 		mem = m.memory
-		store32(mem, uint64(uint32(v4))+512, uint32(i32(24398)))
-		store32(mem, uint64(uint32(v4))+516, uint32(i32(38414)))
-		store32(mem, uint64(uint32(v4))+520, uint32(i32(24398)))
-		store32(mem, uint64(uint32(v4))+524, uint32(i32(22529)))
+		store32(mem, uint64(uint32(v4))+512, uint32(i32(24340)))
+		store32(mem, uint64(uint32(v4))+516, uint32(i32(38476)))
+		store32(mem, uint64(uint32(v4))+520, uint32(i32(24340)))
+		store32(mem, uint64(uint32(v4))+524, uint32(i32(22437)))
 		t17 := int64(load64(mem, uint64(uint32(v4))+1184))
 		v5 = t17
-		m.fn623(v4+i32(1224), i32(41978), v4+i32(512))
+		m.fn623(v4+i32(1224), i32(42087), v4+i32(512))
 		mem = m.memory
-		store32(mem, uint64(uint32(v4))+496, uint32(i32(24398)))
-		m.fn623(v4+i32(1224), i32(20053), v4+i32(496))
+		store32(mem, uint64(uint32(v4))+496, uint32(i32(24340)))
+		m.fn623(v4+i32(1224), i32(19946), v4+i32(496))
 		mem = m.memory
 		m.fn624(v4+i32(1224), i32(0), i32(0), i32(0))
 		mem = m.memory
 		store64(mem, uint64(uint32(v4))+480, uint64(v5))
-		m.fn623(v4+i32(1224), i32(41972), v4+i32(480))
+		m.fn623(v4+i32(1224), i32(42081), v4+i32(480))
 		mem = m.memory
-		store32(mem, uint64(uint32(v4))+464, uint32(i32(18411)))
-		store32(mem, uint64(uint32(v4))+468, uint32(i32(38248)))
-		store32(mem, uint64(uint32(v4))+472, uint32(i32(18411)))
-		store32(mem, uint64(uint32(v4))+476, uint32(i32(28257)))
+		store32(mem, uint64(uint32(v4))+464, uint32(i32(18390)))
+		store32(mem, uint64(uint32(v4))+468, uint32(i32(38269)))
+		store32(mem, uint64(uint32(v4))+472, uint32(i32(18390)))
+		store32(mem, uint64(uint32(v4))+476, uint32(i32(28310)))
 		t18 := int64(load64(mem, uint64(uint32(v4))+1192))
 		v5 = t18
-		m.fn623(v4+i32(1224), i32(41978), v4+i32(464))
+		m.fn623(v4+i32(1224), i32(42087), v4+i32(464))
 		mem = m.memory
-		store32(mem, uint64(uint32(v4))+448, uint32(i32(18411)))
-		m.fn623(v4+i32(1224), i32(20053), v4+i32(448))
+		store32(mem, uint64(uint32(v4))+448, uint32(i32(18390)))
+		m.fn623(v4+i32(1224), i32(19946), v4+i32(448))
 		mem = m.memory
 		m.fn624(v4+i32(1224), i32(0), i32(0), i32(0))
 		mem = m.memory
 		store64(mem, uint64(uint32(v4))+432, uint64(v5))
-		m.fn623(v4+i32(1224), i32(41972), v4+i32(432))
+		m.fn623(v4+i32(1224), i32(42081), v4+i32(432))
 		mem = m.memory
-		store32(mem, uint64(uint32(v4))+416, uint32(i32(29287)))
-		store32(mem, uint64(uint32(v4))+420, uint32(i32(38593)))
-		store32(mem, uint64(uint32(v4))+424, uint32(i32(29287)))
-		store32(mem, uint64(uint32(v4))+428, uint32(i32(28257)))
+		store32(mem, uint64(uint32(v4))+416, uint32(i32(29343)))
+		store32(mem, uint64(uint32(v4))+420, uint32(i32(38644)))
+		store32(mem, uint64(uint32(v4))+424, uint32(i32(29343)))
+		store32(mem, uint64(uint32(v4))+428, uint32(i32(28310)))
 		t19 := int64(load64(mem, uint64(uint32(v4))+1200))
 		v5 = t19
-		m.fn623(v4+i32(1224), i32(41978), v4+i32(416))
+		m.fn623(v4+i32(1224), i32(42087), v4+i32(416))
 		mem = m.memory
-		store32(mem, uint64(uint32(v4))+400, uint32(i32(29287)))
-		m.fn623(v4+i32(1224), i32(20053), v4+i32(400))
+		store32(mem, uint64(uint32(v4))+400, uint32(i32(29343)))
+		m.fn623(v4+i32(1224), i32(19946), v4+i32(400))
 		mem = m.memory
 		m.fn624(v4+i32(1224), i32(0), i32(0), i32(0))
 		mem = m.memory
 		store64(mem, uint64(uint32(v4))+384, uint64(v5))
-		m.fn623(v4+i32(1224), i32(41972), v4+i32(384))
+		m.fn623(v4+i32(1224), i32(42081), v4+i32(384))
 		mem = m.memory
-		store32(mem, uint64(uint32(v4))+368, uint32(i32(25063)))
-		store32(mem, uint64(uint32(v4))+372, uint32(i32(38104)))
-		store32(mem, uint64(uint32(v4))+376, uint32(i32(25063)))
-		store32(mem, uint64(uint32(v4))+380, uint32(i32(28257)))
+		store32(mem, uint64(uint32(v4))+368, uint32(i32(25005)))
+		store32(mem, uint64(uint32(v4))+372, uint32(i32(38123)))
+		store32(mem, uint64(uint32(v4))+376, uint32(i32(25005)))
+		store32(mem, uint64(uint32(v4))+380, uint32(i32(28310)))
 		t20 := int64(load64(mem, uint64(uint32(v4))+1208))
 		v5 = t20
-		m.fn623(v4+i32(1224), i32(41978), v4+i32(368))
+		m.fn623(v4+i32(1224), i32(42087), v4+i32(368))
 		mem = m.memory
-		store32(mem, uint64(uint32(v4))+352, uint32(i32(25063)))
-		m.fn623(v4+i32(1224), i32(20053), v4+i32(352))
+		store32(mem, uint64(uint32(v4))+352, uint32(i32(25005)))
+		m.fn623(v4+i32(1224), i32(19946), v4+i32(352))
 		mem = m.memory
 		m.fn624(v4+i32(1224), i32(0), i32(0), i32(0))
 		mem = m.memory
 		store64(mem, uint64(uint32(v4))+336, uint64(v5))
-		m.fn623(v4+i32(1224), i32(41972), v4+i32(336))
+		m.fn623(v4+i32(1224), i32(42081), v4+i32(336))
 		mem = m.memory
-		store32(mem, uint64(uint32(v4))+320, uint32(i32(17852)))
-		store32(mem, uint64(uint32(v4))+324, uint32(i32(38652)))
-		store32(mem, uint64(uint32(v4))+328, uint32(i32(17852)))
-		store32(mem, uint64(uint32(v4))+332, uint32(i32(28257)))
+		store32(mem, uint64(uint32(v4))+320, uint32(i32(17811)))
+		store32(mem, uint64(uint32(v4))+324, uint32(i32(38790)))
+		store32(mem, uint64(uint32(v4))+328, uint32(i32(17811)))
+		store32(mem, uint64(uint32(v4))+332, uint32(i32(28310)))
 		t21 := int64(load64(mem, uint64(uint32(v4))+1216))
 		v5 = t21
-		m.fn623(v4+i32(1224), i32(41978), v4+i32(320))
+		m.fn623(v4+i32(1224), i32(42087), v4+i32(320))
 		mem = m.memory
-		store32(mem, uint64(uint32(v4))+304, uint32(i32(17852)))
-		m.fn623(v4+i32(1224), i32(20053), v4+i32(304))
+		store32(mem, uint64(uint32(v4))+304, uint32(i32(17811)))
+		m.fn623(v4+i32(1224), i32(19946), v4+i32(304))
 		mem = m.memory
 		m.fn624(v4+i32(1224), i32(0), i32(0), i32(0))
 		mem = m.memory
 		store64(mem, uint64(uint32(v4))+288, uint64(v5))
-		m.fn623(v4+i32(1224), i32(41972), v4+i32(288))
+		m.fn623(v4+i32(1224), i32(42081), v4+i32(288))
 		mem = m.memory
 		t22 := m.fn94(v0)
 		mem = m.memory
@@ -55847,11 +55847,11 @@ l0:
 		t23 := m.fn94(v0)
 		mem = m.memory
 		v3 = t23
-		store32(mem, uint64(uint32(v4))+272, uint32(i32(22907)))
-		store32(mem, uint64(uint32(v4))+276, uint32(i32(38124)))
-		store32(mem, uint64(uint32(v4))+280, uint32(i32(22907)))
-		store32(mem, uint64(uint32(v4))+284, uint32(i32(28257)))
-		m.fn623(v4+i32(1224), i32(41978), v4+i32(272))
+		store32(mem, uint64(uint32(v4))+272, uint32(i32(22815)))
+		store32(mem, uint64(uint32(v4))+276, uint32(i32(38143)))
+		store32(mem, uint64(uint32(v4))+280, uint32(i32(22815)))
+		store32(mem, uint64(uint32(v4))+284, uint32(i32(28310)))
+		m.fn623(v4+i32(1224), i32(42087), v4+i32(272))
 		mem = m.memory
 		if v3 == 0 {
 			goto l2
@@ -55874,12 +55874,12 @@ l0:
 					}
 				}
 			l3:
-				store32(mem, uint64(uint32(v4))+256, uint32(i32(22907)))
+				store32(mem, uint64(uint32(v4))+256, uint32(i32(22815)))
 				t27 := int64(load64(mem, uint64(uint32(v4))+1320))
 				v5 = t27
 				t28 := int32(load32(mem, uint64(uint32(v4))+1240))
 				v7 = t28
-				m.fn623(v4+i32(1224), i32(20053), v4+i32(256))
+				m.fn623(v4+i32(1224), i32(19946), v4+i32(256))
 				mem = m.memory
 				m.fn624(v4+i32(1224), v7, i32(0), i32(0))
 				mem = m.memory
@@ -55893,7 +55893,7 @@ l0:
 					p31 = 1
 				}
 				store64(mem, uint64(uint32(t29))+240, uint64(uint32(p30&p31)))
-				m.fn623(v4+i32(1224), i32(41972), v4+i32(240))
+				m.fn623(v4+i32(1224), i32(42081), v4+i32(240))
 				mem = m.memory
 			}
 		l4:
@@ -55903,11 +55903,11 @@ l0:
 				goto l5
 			}
 		}
-		store32(mem, uint64(uint32(v4))+236, uint32(i32(28257)))
-		store32(mem, uint64(uint32(v4))+232, uint32(i32(25601)))
-		store32(mem, uint64(uint32(v4))+228, uint32(i32(38318)))
-		store32(mem, uint64(uint32(v4))+224, uint32(i32(25601)))
-		m.fn623(v4+i32(1224), i32(41978), v4+i32(224))
+		store32(mem, uint64(uint32(v4))+236, uint32(i32(28310)))
+		store32(mem, uint64(uint32(v4))+232, uint32(i32(25628)))
+		store32(mem, uint64(uint32(v4))+228, uint32(i32(38339)))
+		store32(mem, uint64(uint32(v4))+224, uint32(i32(25628)))
+		m.fn623(v4+i32(1224), i32(42087), v4+i32(224))
 		mem = m.memory
 		v2 = i32(0)
 	l8:
@@ -55926,17 +55926,17 @@ l0:
 					}
 				}
 			l6:
-				store32(mem, uint64(uint32(v4))+208, uint32(i32(25601)))
+				store32(mem, uint64(uint32(v4))+208, uint32(i32(25628)))
 				t36 := int64(load64(mem, uint64(uint32(v4))+1496))
 				v5 = t36
 				t37 := int32(load32(mem, uint64(uint32(v4))+1240))
 				v1 = t37
-				m.fn623(v4+i32(1224), i32(20053), v4+i32(208))
+				m.fn623(v4+i32(1224), i32(19946), v4+i32(208))
 				mem = m.memory
 				m.fn624(v4+i32(1224), v1, i32(0), i32(0))
 				mem = m.memory
 				store64(mem, uint64(uint32(v4))+192, uint64(v5))
-				m.fn623(v4+i32(1224), i32(41972), v4+i32(192))
+				m.fn623(v4+i32(1224), i32(42081), v4+i32(192))
 				mem = m.memory
 			}
 		l7:
@@ -55948,11 +55948,11 @@ l0:
 			goto l9
 		}
 	l2:
-		store32(mem, uint64(uint32(v4))+188, uint32(i32(28257)))
-		store32(mem, uint64(uint32(v4))+184, uint32(i32(25601)))
-		store32(mem, uint64(uint32(v4))+180, uint32(i32(38318)))
-		store32(mem, uint64(uint32(v4))+176, uint32(i32(25601)))
-		m.fn623(v4+i32(1224), i32(41978), v4+i32(176))
+		store32(mem, uint64(uint32(v4))+188, uint32(i32(28310)))
+		store32(mem, uint64(uint32(v4))+184, uint32(i32(25628)))
+		store32(mem, uint64(uint32(v4))+180, uint32(i32(38339)))
+		store32(mem, uint64(uint32(v4))+176, uint32(i32(25628)))
+		m.fn623(v4+i32(1224), i32(42087), v4+i32(176))
 		mem = m.memory
 	l9:
 		v8 = i32(0)
@@ -55960,21 +55960,21 @@ l0:
 		{
 			t39 := v4
 			v2 = v8 << 4
-			t40 := int32(load32(mem, uint32(v2+i32(44788))))
+			t40 := int32(load32(mem, uint32(v2+i32(44900))))
 			store32(mem, uint64(uint32(t39))+172, uint32(t40))
-			t41 := int32(load32(mem, uint32(v2+i32(44784))))
+			t41 := int32(load32(mem, uint32(v2+i32(44896))))
 			t42 := v4
 			v1 = t41
 			store32(mem, uint64(uint32(t42))+168, uint32(v1))
-			t43 := int32(load32(mem, uint32(v2+i32(44792))))
+			t43 := int32(load32(mem, uint32(v2+i32(44904))))
 			store32(mem, uint64(uint32(v4))+164, uint32(t43))
 			store32(mem, uint64(uint32(v4))+160, uint32(v1))
-			m.fn623(v4+i32(1224), i32(41978), v4+i32(160))
+			m.fn623(v4+i32(1224), i32(42087), v4+i32(160))
 			mem = m.memory
 			if v6 == 0 {
 				goto l10
 			}
-			v7 = v2 + i32(44796)
+			v7 = v2 + i32(44908)
 			v2 = i32(0)
 		l11:
 			{
@@ -55986,12 +55986,12 @@ l0:
 				v5 = t46
 				t47 := int32(load32(mem, uint64(uint32(v4))+1240))
 				v3 = t47
-				m.fn623(v4+i32(1224), i32(20053), v4+i32(144))
+				m.fn623(v4+i32(1224), i32(19946), v4+i32(144))
 				mem = m.memory
 				m.fn624(v4+i32(1224), v3, i32(0), i32(0))
 				mem = m.memory
 				store64(mem, uint64(uint32(v4))+128, uint64(v5))
-				m.fn623(v4+i32(1224), i32(41972), v4+i32(128))
+				m.fn623(v4+i32(1224), i32(42081), v4+i32(128))
 				mem = m.memory
 				t48 := v6
 				v2 = v2 + i32(1)
@@ -56003,11 +56003,11 @@ l0:
 			if v8 != i32(9) {
 				goto l12
 			}
-			store32(mem, uint64(uint32(v4))+124, uint32(i32(24176)))
-			store32(mem, uint64(uint32(v4))+120, uint32(i32(19739)))
-			store32(mem, uint64(uint32(v4))+116, uint32(i32(38288)))
-			store32(mem, uint64(uint32(v4))+112, uint32(i32(19739)))
-			m.fn623(v4+i32(1224), i32(41978), v4+i32(112))
+			store32(mem, uint64(uint32(v4))+124, uint32(i32(24118)))
+			store32(mem, uint64(uint32(v4))+120, uint32(i32(19632)))
+			store32(mem, uint64(uint32(v4))+116, uint32(i32(38309)))
+			store32(mem, uint64(uint32(v4))+112, uint32(i32(19632)))
+			m.fn623(v4+i32(1224), i32(42087), v4+i32(112))
 			mem = m.memory
 			v9 = v4 + i32(1336)
 			v8 = i32(0)
@@ -56027,9 +56027,9 @@ l0:
 							if v2 != i32(19) {
 								goto l13
 							}
-							t51 := int32(mem[uint64(uint32(i32(0)))+25229])
+							t51 := int32(mem[uint64(uint32(i32(0)))+25207])
 							mem[uint64(uint32(v4))+1508] = byte(t51)
-							t52 := int32(load32(mem, uint64(uint32(i32(0)))+25225))
+							t52 := int32(load32(mem, uint64(uint32(i32(0)))+25203))
 							store32(mem, uint64(uint32(v4))+1504, uint32(t52))
 							goto l14
 						}
@@ -56044,15 +56044,15 @@ l0:
 						mem = m.memory
 					}
 				l14:
-					store32(mem, uint64(uint32(v4))+80, uint32(i32(17208)))
+					store32(mem, uint64(uint32(v4))+80, uint32(i32(17216)))
 					t56 := int32(load32(mem, uint64(uint32(v4))+1240))
 					v1 = t56
-					m.fn623(v4+i32(1224), i32(20053), v4+i32(80))
+					m.fn623(v4+i32(1224), i32(19946), v4+i32(80))
 					mem = m.memory
-					m.fn624(v4+i32(1224), v1, i32(28254), v4+i32(1504))
+					m.fn624(v4+i32(1224), v1, i32(28307), v4+i32(1504))
 					mem = m.memory
 					store64(mem, uint64(uint32(v4))+64, uint64(v5))
-					m.fn623(v4+i32(1224), i32(41972), v4+i32(64))
+					m.fn623(v4+i32(1224), i32(42081), v4+i32(64))
 					mem = m.memory
 					v3 = v3 + i32(8)
 					v2 = v2 + i32(1)
@@ -56060,7 +56060,7 @@ l0:
 						goto l15
 					}
 				}
-				m.fn623(v4+i32(1224), i32(24020), i32(0))
+				m.fn623(v4+i32(1224), i32(23962), i32(0))
 				mem = m.memory
 				t57 := int32(load32(mem, uint64(uint32(v4))+1240))
 				m.fn624(v4+i32(1224), t57, i32(0), i32(0))
@@ -56072,17 +56072,17 @@ l0:
 				v11 = t60
 				store64(mem, uint64(uint32(t59))+48, uint64(v11))
 				store64(mem, uint64(uint32(v4))+56, uint64(v10-v11*i64(1000000)))
-				m.fn623(v4+i32(1224), i32(41959), v4+i32(48))
+				m.fn623(v4+i32(1224), i32(42068), v4+i32(48))
 				mem = m.memory
-				store32(mem, uint64(uint32(v4))+32, uint32(i32(16473)))
+				store32(mem, uint64(uint32(v4))+32, uint32(i32(16474)))
 				t61 := int32(load32(mem, uint64(uint32(v4))+1240))
 				v2 = t61
-				m.fn623(v4+i32(1224), i32(20053), v4+i32(32))
+				m.fn623(v4+i32(1224), i32(19946), v4+i32(32))
 				mem = m.memory
 				m.fn624(v4+i32(1224), v2, i32(0), i32(0))
 				mem = m.memory
 				store64(mem, uint64(uint32(v4))+16, uint64(v5))
-				m.fn623(v4+i32(1224), i32(41972), v4+i32(16))
+				m.fn623(v4+i32(1224), i32(42081), v4+i32(16))
 				mem = m.memory
 				v8 = v8 + i32(1)
 				if v8 != v6 {
@@ -56096,11 +56096,11 @@ l0:
 				goto l12
 			}
 		}
-		store32(mem, uint64(uint32(v4))+12, uint32(i32(24176)))
-		store32(mem, uint64(uint32(v4))+8, uint32(i32(19739)))
-		store32(mem, uint64(uint32(v4))+4, uint32(i32(38288)))
-		store32(mem, uint32(v4), uint32(i32(19739)))
-		m.fn623(v4+i32(1224), i32(41978), v4)
+		store32(mem, uint64(uint32(v4))+12, uint32(i32(24118)))
+		store32(mem, uint64(uint32(v4))+8, uint32(i32(19632)))
+		store32(mem, uint64(uint32(v4))+4, uint32(i32(38309)))
+		store32(mem, uint32(v4), uint32(i32(19632)))
+		m.fn623(v4+i32(1224), i32(42087), v4)
 		mem = m.memory
 	}
 l1:
@@ -56154,10 +56154,10 @@ func (m *Module) fn624(v0, v1, v2, v3 int32) {
 	m.g0 = v4
 	mem := m.memory
 	store32(mem, uint32(v4+i32(84)), uint32(v3))
-	store32(mem, uint64(uint32(v4))+64, uint32(i32(16642)))
+	store32(mem, uint64(uint32(v4))+64, uint32(i32(16650)))
 	store32(mem, uint64(uint32(v4))+80, uint32(v2))
 	store32(mem, uint64(uint32(v4))+76, uint32(v1))
-	store32(mem, uint64(uint32(v4))+72, uint32(i32(28649)))
+	store32(mem, uint64(uint32(v4))+72, uint32(i32(28702)))
 	t1 := int32(load32(mem, uint64(uint32(v0))+12))
 	t2 := v4
 	v2 = t1
@@ -56172,7 +56172,7 @@ l12:
 		store32(mem, uint64(uint32(v4))+48, uint32(v1))
 		t3 := int32(load32(mem, uint32(v4+i32(64)+v5<<3)))
 		store32(mem, uint64(uint32(v4))+52, uint32(t3))
-		m.fn623(v0, i32(41803), v4+i32(48))
+		m.fn623(v0, i32(41907), v4+i32(48))
 		mem = m.memory
 	l10:
 		{
@@ -56180,9 +56180,9 @@ l12:
 				t4 := int32(mem[uint32(v2)])
 				v1 = t4
 				if v1 == 0 {
-					m.fn623(v0, i32(41808), i32(0))
+					m.fn623(v0, i32(41912), i32(0))
 					mem = m.memory
-					v1 = i32(38928)
+					v1 = i32(39032)
 					goto l0
 				}
 				if v1<<24>>24 > i32(-1) {
@@ -56216,7 +56216,7 @@ l12:
 				if v3&i32(192) != i32(128) {
 					goto l6
 				}
-				t6 := int32(mem[uint32(v8<<3+i32(44753))])
+				t6 := int32(mem[uint32(v8<<3+i32(44865))])
 				v3 = v3&i32(63) | v1&(t6^i32(255))<<6
 				if v6 != 0 {
 					goto l7
@@ -56248,7 +56248,7 @@ l12:
 			if uint32(v3) > uint32(i32(1114111)) {
 				goto l6
 			}
-			t9 := int32(load32(mem, uint32(v8<<3+i32(44756))))
+			t9 := int32(load32(mem, uint32(v8<<3+i32(44868))))
 			if uint32(v3) < uint32(t9) {
 				goto l6
 			}
@@ -56260,21 +56260,21 @@ l12:
 			if v1 == i32(34) {
 				goto l8
 			}
-			v8 = i32(42160)
+			v8 = i32(42269)
 			if v1 != i32(10) {
 				goto l9
 			}
-			m.fn623(v0, i32(23933), i32(0))
+			m.fn623(v0, i32(23875), i32(0))
 			mem = m.memory
 			v2 = v2 + v3
 			goto l10
 		l8:
-			v8 = i32(30678)
+			v8 = i32(30734)
 		l9:
 			store32(mem, uint64(uint32(v4))+40, uint32(v2))
 			store32(mem, uint64(uint32(v4))+36, uint32(v3))
 			store32(mem, uint64(uint32(v4))+32, uint32(v8))
-			m.fn623(v0, i32(19931), v4+i32(32))
+			m.fn623(v0, i32(19824), v4+i32(32))
 			mem = m.memory
 			v2 = v2 + v3
 			goto l10
@@ -56299,12 +56299,12 @@ l0:
 l11:
 	t11 := int32(mem[uint32(v1)])
 	t13 := v4
-	p12 := i32(41957)
+	p12 := i32(42066)
 	if t11 == i32(44) {
-		p12 = i32(41810)
+		p12 = i32(41914)
 	}
 	store32(mem, uint32(t13), uint32(p12))
-	m.fn623(v0, i32(20497), v4)
+	m.fn623(v0, i32(20405), v4)
 	m.g0 = v4 + i32(96)
 }
 func (m *Module) fn625(v0, v1, v2 int32) int32 {
@@ -56893,7 +56893,7 @@ func (m *Module) fn633(v0, v1 int32) int32 {
 			if v5 != i32(14) {
 				goto l1
 			}
-			t5 := m.fn877(v4+i32(136), i32(29670), i32(14))
+			t5 := m.fn877(v4+i32(136), i32(29726), i32(14))
 			mem = m.memory
 			if t5 == 0 {
 				goto l0
@@ -57018,7 +57018,7 @@ l0:
 			if v4 == 0 {
 				goto l1
 			}
-			t4 := int32(load32(m.memory, uint32(v5+i32(52880))))
+			t4 := int32(load32(m.memory, uint32(v5+i32(52992))))
 			if t4 == i32(27) {
 				goto l0
 			}
@@ -57043,7 +57043,7 @@ func (m *Module) fn636(v0 int32, v1 int64, v2 int32) int32 {
 	var v16 int32
 	var v17 int64
 	var v18 int32
-	v3 = i32(25249)
+	v3 = i32(25227)
 	mem := m.memory
 	{
 		t0 := int32(mem[uint32(v0)])
@@ -57211,13 +57211,13 @@ func (m *Module) fn636(v0 int32, v1 int64, v2 int32) int32 {
 						if t25&p26 != 0 {
 							goto l20
 						}
-						return i32(44928)
+						return i32(45040)
 					}
 					v3 = i32(-176)
 				l18:
 					v12 = i32(0)
 					{
-						t17 := int32(load32(mem, uint32(v3+i32(45184))))
+						t17 := int32(load32(mem, uint32(v3+i32(45296))))
 						v9 = t17
 						t18 := m.fn894(v9)
 						mem = m.memory
@@ -57247,7 +57247,7 @@ func (m *Module) fn636(v0 int32, v1 int64, v2 int32) int32 {
 						t21 := m.fn877(v9, v18, v4)
 						mem = m.memory
 						if t21 == 0 {
-							t22 := int64(load64(mem, uint32(v3+i32(45192))))
+							t22 := int64(load64(mem, uint32(v3+i32(45304))))
 							t23 := v16
 							v13 = t22
 							var p24 int32
@@ -57257,7 +57257,7 @@ func (m *Module) fn636(v0 int32, v1 int64, v2 int32) int32 {
 							if t23&p24 != 0 {
 								goto l19
 							}
-							return i32(44928)
+							return i32(45040)
 						}
 					}
 				l16:
@@ -57265,7 +57265,7 @@ func (m *Module) fn636(v0 int32, v1 int64, v2 int32) int32 {
 					if v3 != 0 {
 						goto l18
 					}
-					return i32(44928)
+					return i32(45040)
 				}
 			l19:
 				v12 = v18 + v14
@@ -57274,7 +57274,7 @@ func (m *Module) fn636(v0 int32, v1 int64, v2 int32) int32 {
 					goto l21
 				}
 			l20:
-				v3 = i32(44928)
+				v3 = i32(45040)
 				if v7 != v0 {
 					goto l0
 				}
@@ -57311,7 +57311,7 @@ func (m *Module) fn636(v0 int32, v1 int64, v2 int32) int32 {
 				goto l23
 			}
 		}
-		v3 = i32(44992)
+		v3 = i32(45104)
 		if v8 == 0 {
 			goto l0
 		}
@@ -57326,10 +57326,10 @@ func (m *Module) fn637(v0, v1, v2 int32) int32 {
 	t0 := m.g0
 	v3 = t0 - i32(32)
 	m.g0 = v3
-	t1 := m.fn901(v2, i32(30680))
+	t1 := m.fn901(v2, i32(30736))
 	t2 := v2
 	v4 = t1
-	t3 := m.fn896(v2+v4, i32(38057), i32(3))
+	t3 := m.fn896(v2+v4, i32(38111), i32(3))
 	p4 := v4 + i32(3)
 	if t3 != 0 {
 		p4 = i32(0)
@@ -57343,7 +57343,7 @@ func (m *Module) fn637(v0, v1, v2 int32) int32 {
 		p6 = v6 + i32(1)
 	}
 	v4 = p6
-	t7 := m.fn901(v4, i32(30609))
+	t7 := m.fn901(v4, i32(30665))
 	v7 = t7
 	mem := m.memory
 	{
@@ -57351,7 +57351,7 @@ func (m *Module) fn637(v0, v1, v2 int32) int32 {
 		if t8 != i32(91) {
 			goto l0
 		}
-		t9 := m.fn901(v4+i32(1), i32(33688))
+		t9 := m.fn901(v4+i32(1), i32(33742))
 		mem = m.memory
 		v7 = t9 + i32(1)
 		t10 := int32(mem[uint32(v4+v7)])
@@ -57370,7 +57370,7 @@ l0:
 			goto l1
 		}
 		v8 = v8 + i32(1)
-		t14 := m.fn901(v8, i32(33702))
+		t14 := m.fn901(v8, i32(33756))
 		mem = m.memory
 		v9 = t14
 		if uint32(v9+i32(-1)) > uint32(i32(4)) {
@@ -57419,7 +57419,7 @@ l1:
 				}
 			l6:
 				v8 = v4 + v7
-				t17 := m.fn889(v8, i32(33566))
+				t17 := m.fn889(v8, i32(33620))
 				mem = m.memory
 				if t17 == 0 {
 					goto l7
@@ -57431,37 +57431,37 @@ l1:
 				}
 				v9 = i32(1)
 				if v10 == i32(47) {
-					p20 := i32(42160)
+					p20 := i32(42269)
 					if v6 != 0 {
-						p20 = i32(33340)
+						p20 = i32(33396)
 					}
 					v6 = p20
 					v9 = i32(1)
-					t21 := m.fn901(v8+i32(1), i32(33702))
+					t21 := m.fn901(v8+i32(1), i32(33756))
 					mem = m.memory
 					t22 := int32(mem[uint32(t21+v8+i32(1))])
 					if t22 == 0 {
 						goto l10
 					}
 					v10 = v7
-					v8 = i32(38959)
+					v8 = i32(39063)
 					goto l9
 				}
 				v10 = v7
 			}
 		l5:
-			p19 := i32(42160)
+			p19 := i32(42269)
 			if v6 != 0 {
-				p19 = i32(33340)
+				p19 = i32(33396)
 			}
 			v6 = p19
-			v8 = i32(38959)
+			v8 = i32(39063)
 			goto l9
 		}
 	l7:
-		p23 := i32(42160)
+		p23 := i32(42269)
 		if v6 != 0 {
-			p23 = i32(33340)
+			p23 = i32(33396)
 		}
 		v6 = p23
 	}
@@ -57475,7 +57475,7 @@ l9:
 	store32(mem, uint64(uint32(v3))+8, uint32(v6))
 	store32(mem, uint64(uint32(v3))+4, uint32(v2))
 	store32(mem, uint32(v3), uint32(v5))
-	_ = m.fn851(v0, v1, i32(19972), v3)
+	_ = m.fn851(v0, v1, i32(19865), v3)
 	m.g0 = v3 + i32(32)
 	t25 := v9
 	var p26 int32
@@ -57545,19 +57545,19 @@ func (m *Module) fn640(v0, v1, v2, v3 int32) int32 {
 		}
 	l2:
 		{
-			t8 := m.fn901(v3, i32(42158))
+			t8 := m.fn901(v3, i32(42267))
 			t9 := int32(m.memory[uint32(v3+t8)])
 			if t9 == i32(35) {
 				goto l3
 			}
 			{
-				t10 := m.fn901(v3, i32(42158))
+				t10 := m.fn901(v3, i32(42267))
 				v11 = v3 + t10
-				t11 := m.fn896(v11, i32(30541), i32(3))
+				t11 := m.fn896(v11, i32(30597), i32(3))
 				if t11 != 0 {
 					goto l4
 				}
-				t12 := m.fn901(v11+i32(3), i32(30545))
+				t12 := m.fn901(v11+i32(3), i32(30601))
 				t13 := int32(m.memory[uint32(t12+v11+i32(3))])
 				if t13 == 0 {
 					goto l3
@@ -57568,19 +57568,19 @@ func (m *Module) fn640(v0, v1, v2, v3 int32) int32 {
 				{
 					{
 						{
-							t14 := m.fn641(v3, i32(31243))
+							t14 := m.fn641(v3, i32(31299))
 							v11 = t14
 							if v11 != 0 {
 								goto l5
 							}
-							t15 := m.fn641(v3, i32(19657))
+							t15 := m.fn641(v3, i32(19550))
 							v11 = t15
 							if v11 == 0 {
 								goto l6
 							}
 						}
 					l5:
-						v3 = i32(27589)
+						v3 = i32(27642)
 						if v10&i32(255) != 0 {
 							goto l7
 						}
@@ -57593,10 +57593,10 @@ func (m *Module) fn640(v0, v1, v2, v3 int32) int32 {
 						goto l8
 					}
 				l6:
-					t17 := m.fn901(v3, i32(38917))
+					t17 := m.fn901(v3, i32(39021))
 					v11 = v3 + t17
 					{
-						t18 := m.fn896(v11, i32(41817), i32(7))
+						t18 := m.fn896(v11, i32(41921), i32(7))
 						t20 := v11
 						p19 := i32(7)
 						if t18 != 0 {
@@ -57605,7 +57605,7 @@ func (m *Module) fn640(v0, v1, v2, v3 int32) int32 {
 						v11 = t20 + p19
 						t21 := int32(m.memory[uint32(v11)])
 						if t21 != i32(34) {
-							t23 := m.fn901(v11, i32(30545))
+							t23 := m.fn901(v11, i32(30601))
 							v12 = t23
 							if v12 != 0 {
 								t24 := int32(m.memory[uint32(v11+v12)])
@@ -57619,10 +57619,10 @@ func (m *Module) fn640(v0, v1, v2, v3 int32) int32 {
 							goto l8
 						}
 						v11 = v11 + i32(1)
-						t22 := m.fn901(v11, i32(30545))
+						t22 := m.fn901(v11, i32(30601))
 						v12 = t22
 						if v12 != 0 {
-							t25 := m.fn896(v11+v12, i32(33565), i32(2))
+							t25 := m.fn896(v11+v12, i32(33619), i32(2))
 							if t25 == 0 {
 								goto l12
 							}
@@ -57637,7 +57637,7 @@ func (m *Module) fn640(v0, v1, v2, v3 int32) int32 {
 					if t26 == 0 {
 						goto l3
 					}
-					v3 = i32(26276)
+					v3 = i32(26329)
 				}
 			l7:
 				t27 := m.fn642(v4, v3, i32(0))
@@ -57672,7 +57672,7 @@ l1:
 }
 func (m *Module) fn641(v0, v1 int32) int32 {
 	var v2, v3, v4, v5 int32
-	t0 := m.fn902(v0, i32(38057))
+	t0 := m.fn902(v0, i32(38111))
 	v2 = t0
 	{
 		t1 := m.fn902(v0, v1)
@@ -57712,7 +57712,7 @@ func (m *Module) fn641(v0, v1 int32) int32 {
 		l3:
 			t6 := m.fn894(v1)
 			v3 = v3 + t6
-			t7 := m.fn901(v3, i32(41414))
+			t7 := m.fn901(v3, i32(41518))
 			v5 = t7
 			if v4 == 0 {
 				goto l4
@@ -57770,7 +57770,7 @@ func (m *Module) fn642(v0, v1, v2 int32) int32 {
 		}
 	l0:
 		store32(mem, uint32(v3), uint32(v0))
-		t3 := m.fn851(v5, i32(256), i32(41873), v3)
+		t3 := m.fn851(v5, i32(256), i32(41977), v3)
 		mem = m.memory
 		v0 = t3
 	}
@@ -57805,13 +57805,13 @@ l29:
 		{
 			t2 := int32(load32(mem, uint64(uint32(v2))+8))
 			v6 = t2
-			t3 := m.fn901(v6, i32(30545))
+			t3 := m.fn901(v6, i32(30601))
 			mem = m.memory
 			v5 = t3
 			if v5 == 0 {
 				goto l2
 			}
-			t4 := m.fn896(v6+v5, i32(33565), i32(2))
+			t4 := m.fn896(v6+v5, i32(33619), i32(2))
 			mem = m.memory
 			if t4 != 0 {
 				goto l2
@@ -57980,10 +57980,10 @@ l29:
 												goto l20
 											}
 											mem[uint32(v9)] = byte(i32(0))
-											t47 := m.fn902(v7, i32(38057))
+											t47 := m.fn902(v7, i32(38111))
 											mem = m.memory
 											if t47 != 0 {
-												t52 := m.fn902(v7, i32(38057))
+												t52 := m.fn902(v7, i32(38111))
 												mem = m.memory
 												v5 = t52 + i32(3)
 												t53 := m.fn900(v5, i32(64))
@@ -57996,7 +57996,7 @@ l29:
 												v5 = p54
 												{
 													{
-														t55 := m.fn891(v5, i32(37907))
+														t55 := m.fn891(v5, i32(37961))
 														mem = m.memory
 														t56 := int32(mem[uint32(v5+t55)])
 														v5 = t56
@@ -58020,7 +58020,7 @@ l29:
 												l25:
 													m.fn789(v7)
 													mem = m.memory
-													t57 := m.fn642(v0, i32(28550), i32(0))
+													t57 := m.fn642(v0, i32(28603), i32(0))
 													mem = m.memory
 													v5 = t57
 													goto l17
@@ -58032,13 +58032,13 @@ l29:
 											m.fn789(v7)
 											mem = m.memory
 											if v5 == 0 {
-												t51 := m.fn642(v0, i32(30975), i32(0))
+												t51 := m.fn642(v0, i32(31031), i32(0))
 												mem = m.memory
 												v5 = t51
 												goto l17
 											}
 											store32(mem, uint32(v2), uint32(v2+i32(16)))
-											t49 := m.fn642(v0, i32(30932), v2)
+											t49 := m.fn642(v0, i32(30988), v2)
 											mem = m.memory
 											v5 = t49
 											goto l17
@@ -58071,7 +58071,7 @@ l29:
 				t32 := int32(load32(mem, uint64(uint32(v9))+264))
 				v7 = t32
 				if v7 == 0 {
-					t62 := m.fn642(v0, i32(41069), i32(0))
+					t62 := m.fn642(v0, i32(41173), i32(0))
 					mem = m.memory
 					v5 = t62
 					goto l1
@@ -58087,7 +58087,7 @@ l29:
 						if uint32(v8) >= uint32(v7) {
 							goto l12
 						}
-						t36 := m.fn642(v0, i32(31257), i32(0))
+						t36 := m.fn642(v0, i32(31313), i32(0))
 						mem = m.memory
 						v5 = t36
 						goto l1
@@ -58174,7 +58174,7 @@ func (m *Module) fn645(v0 int32) int32 {
 		}
 		t4 := int32(load32(mem, uint32(v0+i32(132))))
 		store32(mem, uint64(uint32(v1))+4, uint32(t4))
-		t5 := m.fn642(v1, i32(41069), i32(0))
+		t5 := m.fn642(v1, i32(41173), i32(0))
 		v2 = t5
 	}
 l0:
@@ -58197,7 +58197,7 @@ func (m *Module) fn646(v0, v1, v2, v3 int32) {
 	store32(mem, uint64(uint32(v4))+68, uint32(v4+i32(72)))
 	{
 		{
-			t1 := m.fn853(v1, i32(24001), v4+i32(64))
+			t1 := m.fn853(v1, i32(23943), v4+i32(64))
 			mem = m.memory
 			if t1 != i32(1) {
 				goto l0
@@ -58255,13 +58255,13 @@ func (m *Module) fn646(v0, v1, v2, v3 int32) {
 		}
 	l0:
 		store32(mem, uint32(v4), uint32(v1))
-		_ = m.fn851(v2, v3, i32(20497), v4)
+		_ = m.fn851(v2, v3, i32(20405), v4)
 		mem = m.memory
 		goto l4
 	l3:
 		t13 := int32(load32(mem, uint64(uint32(v0))+268))
 		v6 = t13
-		p14 := i32(42160)
+		p14 := i32(42269)
 		if v6 != 0 {
 			p14 = v6
 		}
@@ -58274,7 +58274,7 @@ func (m *Module) fn646(v0, v1, v2, v3 int32) {
 				goto l5
 			}
 			store32(mem, uint64(uint32(v4))+48, uint32(v7))
-			_ = m.fn851(v4+i32(80), i32(32), i32(41873), v4+i32(48))
+			_ = m.fn851(v4+i32(80), i32(32), i32(41977), v4+i32(48))
 			mem = m.memory
 		}
 	l5:
@@ -58290,13 +58290,13 @@ func (m *Module) fn646(v0, v1, v2, v3 int32) {
 		store32(mem, uint64(uint32(v4))+28, uint32(t21))
 		store32(mem, uint32(v4+i32(32)), uint32(v4+i32(112)))
 		t23 := v4
-		p22 := i32(42160)
+		p22 := i32(42269)
 		if v8 != 0 {
-			p22 = i32(41956)
+			p22 = i32(42065)
 		}
 		store32(mem, uint64(uint32(t23))+20, uint32(p22))
 		store32(mem, uint64(uint32(v4))+24, uint32(v4+i32(80)))
-		_ = m.fn851(v2, v3, i32(20158), v4+i32(16))
+		_ = m.fn851(v2, v3, i32(20051), v4+i32(16))
 	}
 l4:
 	m.g0 = v4 + i32(272)
@@ -58378,7 +58378,7 @@ func (m *Module) fn648(v0, v1, v2, v3 int32) int32 {
 				goto l3
 			l2:
 				store32(mem, uint32(v4), uint32(v5&i32(255)))
-				t3 := m.fn852(v0, i32(30779), v4)
+				t3 := m.fn852(v0, i32(30835), v4)
 				mem = m.memory
 				v0 = v0 + t3
 			}
@@ -58431,13 +58431,13 @@ l3:
 		if v6 == 0 {
 			goto l1
 		}
-		t2 := m.fn876(i32(45184), v6, i32(17))
+		t2 := m.fn876(i32(45296), v6, i32(17))
 		mem = m.memory
 		v7 = t2
 		if v7 == 0 {
 			goto l1
 		}
-		if v7-i32(45184) < i32(0) {
+		if v7-i32(45296) < i32(0) {
 			goto l1
 		}
 		t3 := int32(int8(mem[uint64(uint32(v0))+2]))
@@ -58445,23 +58445,23 @@ l3:
 		if v7 == 0 {
 			goto l1
 		}
-		t4 := m.fn876(i32(45184), v7, i32(17))
+		t4 := m.fn876(i32(45296), v7, i32(17))
 		mem = m.memory
 		v7 = t4
 		if v7 == 0 {
 			goto l1
 		}
-		v7 = v7 - i32(45184)
+		v7 = v7 - i32(45296)
 		if v7 < i32(0) {
 			goto l1
 		}
-		t5 := m.fn876(i32(45184), v6, i32(17))
+		t5 := m.fn876(i32(45296), v6, i32(17))
 		mem = m.memory
 		t6 := v2 + v5
 		v4 = t5
 		p7 := i32(240)
 		if v4 != 0 {
-			p7 = (v4 - i32(45184)) << 4
+			p7 = (v4 - i32(45296)) << 4
 		}
 		mem[uint32(t6)] = byte(p7 + v7)
 		v0 = v0 + i32(3)
@@ -58570,7 +58570,7 @@ func (m *Module) fn651(v0 int32) int32 {
 				goto l0
 			}
 			v2 = i32(1)
-			t1 := m.fn876(i32(33488), v1, i32(6))
+			t1 := m.fn876(i32(33542), v1, i32(6))
 			if t1 != 0 {
 				goto l1
 			}
@@ -58604,13 +58604,13 @@ l1:
 func (m *Module) fn652(v0 int32) int32 {
 	var v1 int32
 	{
-		t0 := m.fn901(v0, i32(30680))
+		t0 := m.fn901(v0, i32(30736))
 		v1 = t0
 		if v1 != 0 {
 			v0 = v0 + v1
-			t1 := m.fn896(v0, i32(38057), i32(3))
+			t1 := m.fn896(v0, i32(38111), i32(3))
 			if t1 != 0 {
-				t2 := m.fn896(v0, i32(37911), i32(5))
+				t2 := m.fn896(v0, i32(37965), i32(5))
 				var p3 int32
 				if t2 == 0 {
 					p3 = 1
@@ -58659,7 +58659,7 @@ l33:
 				goto l2
 			}
 			{
-				t6 := m.fn876(i32(30675), v2<<24>>24, i32(5))
+				t6 := m.fn876(i32(30731), v2<<24>>24, i32(5))
 				mem = m.memory
 				if t6 == 0 {
 					goto l3
@@ -58697,19 +58697,19 @@ l33:
 					}
 				}
 			l4:
-				t14 := m.fn901(v2, i32(30680))
+				t14 := m.fn901(v2, i32(30736))
 				mem = m.memory
 				v7 = t14
 				if v7 == 0 {
 					goto l3
 				}
 				v2 = v2 + v7
-				t15 := m.fn896(v2, i32(38057), i32(3))
+				t15 := m.fn896(v2, i32(38111), i32(3))
 				mem = m.memory
 				if t15 == 0 {
 					goto l2
 				}
-				t16 := m.fn896(v2, i32(37911), i32(5))
+				t16 := m.fn896(v2, i32(37965), i32(5))
 				mem = m.memory
 				if t16 == 0 {
 					goto l2
@@ -58751,7 +58751,7 @@ l33:
 				goto l8
 			}
 			v9 = i32(-1)
-			t22 := m.fn876(i32(33488), v8<<24>>24, i32(6))
+			t22 := m.fn876(i32(33542), v8<<24>>24, i32(6))
 			mem = m.memory
 			if t22 != 0 {
 				goto l9
@@ -58770,7 +58770,7 @@ l33:
 					if v7 == 0 {
 						goto l11
 					}
-					t24 := m.fn876(i32(33488), v7, i32(6))
+					t24 := m.fn876(i32(33542), v7, i32(6))
 					mem = m.memory
 					if t24 != 0 {
 						goto l12
@@ -58800,7 +58800,7 @@ l33:
 				if v6 == 0 {
 					goto l13
 				}
-				t28 := m.fn876(i32(33488), v6, i32(6))
+				t28 := m.fn876(i32(33542), v6, i32(6))
 				mem = m.memory
 				if t28 != 0 {
 					goto l10
@@ -59059,11 +59059,11 @@ l33:
 		if v5 != 0 {
 			t80 := int32(load32(mem, uint32(v0)))
 			v2 = t80
-			t81 := m.fn901(v2, i32(33702))
+			t81 := m.fn901(v2, i32(33756))
 			mem = m.memory
 			v6 = t81
 			{
-				t82 := m.fn901(v2, i32(38061))
+				t82 := m.fn901(v2, i32(38115))
 				mem = m.memory
 				if uint32(t82) >= uint32(v5) {
 					goto l30
@@ -59135,7 +59135,7 @@ l4:
 				if t3 != 0 {
 					goto l0
 				}
-				t4 := m.fn876(i32(33488), v4, i32(6))
+				t4 := m.fn876(i32(33542), v4, i32(6))
 				if t4 != 0 {
 					goto l2
 				}
@@ -59206,7 +59206,7 @@ l0:
 			goto l2
 		}
 		v1 = v1 + i32(1)
-		t3 := m.fn901(v1, i32(33713))
+		t3 := m.fn901(v1, i32(33767))
 		v4 = v1 + t3
 		v1 = v4
 		{
@@ -59305,11 +59305,11 @@ func (m *Module) fn656(v0, v1 int32) int32 {
 			}
 		l2:
 			v3 = v3 << 4
-			t6 := int32(load32(mem, uint32(v3+i32(45228))))
+			t6 := int32(load32(mem, uint32(v3+i32(45340))))
 			v4 = t6
-			t7 := int32(mem[uint32(v3+i32(45224))])
+			t7 := int32(mem[uint32(v3+i32(45336))])
 			v5 = t7
-			t8 := int32(load32(mem, uint32(v3+i32(45220))))
+			t8 := int32(load32(mem, uint32(v3+i32(45332))))
 			v6 = t8
 			goto l9
 		}
@@ -59511,7 +59511,7 @@ l36:
 					p44 = i32(1)
 				}
 				v7 = p44
-				t45 := int32(mem[uint32(v7+i32(45306))])
+				t45 := int32(mem[uint32(v7+i32(45418))])
 				t46 := v16
 				v3 = v7 * i32(6)
 				mem[uint32(t43)] = byte(t45 | i32_shr_u(t46, v3)&i32(63))
@@ -59583,7 +59583,7 @@ l36:
 			t50 := v9
 			t51 := v7
 			v3 = v5 * i32(6)
-			t52 := int32(mem[uint32(v5+i32(45306))])
+			t52 := int32(mem[uint32(v5+i32(45418))])
 			mem[uint32(t50)] = byte(i32_shr_u(t51, v3)&i32(63) | t52)
 			v15 = v5 + i32(-1)
 			v9 = v9 + i32(1)
@@ -59804,14 +59804,14 @@ func (m *Module) Xrelease(v0 int32) {
 	m.fn789(v0)
 }
 func (m *Module) XerrorText() int32 {
-	return i32(49060)
+	return i32(49172)
 }
 func (m *Module) XstatusName(v0 int32) int32 {
 	t0 := m.fn317(v0)
 	return t0
 }
 func (m *Module) XerrorStatus() int32 {
-	t0 := int32(load32(m.memory, uint64(uint32(i32(0)))+49056))
+	t0 := int32(load32(m.memory, uint64(uint32(i32(0)))+49168))
 	return t0
 }
 func (m *Module) Xopen(v0, v1 int32) int32 {
@@ -59820,24 +59820,24 @@ func (m *Module) Xopen(v0, v1 int32) int32 {
 	v2 = t0 - i32(272)
 	m.g0 = v2
 	mem := m.memory
-	t1 := int32(mem[uint64(uint32(i32(51136)))+125])
+	t1 := int32(mem[uint64(uint32(i32(51248)))+125])
 	p2 := i32(0)
 	if t1 != 0 {
 		p2 = i32(110)
 	}
-	store32(mem, uint64(uint32(i32(51136)))+64, uint32(p2))
-	t3 := int32(mem[uint64(uint32(i32(51136)))+126])
+	store32(mem, uint64(uint32(i32(51248)))+64, uint32(p2))
+	t3 := int32(mem[uint64(uint32(i32(51248)))+126])
 	p4 := i32(0)
 	if t3 != 0 {
 		p4 = i32(111)
 	}
-	store32(mem, uint64(uint32(i32(51136)))+112, uint32(p4))
-	t5 := int32(mem[uint64(uint32(i32(51136)))+124])
+	store32(mem, uint64(uint32(i32(51248)))+112, uint32(p4))
+	t5 := int32(mem[uint64(uint32(i32(51248)))+124])
 	p6 := i32(0)
 	if t5 != 0 {
 		p6 = i32(112)
 	}
-	store32(mem, uint64(uint32(i32(51136)))+92, uint32(p6))
+	store32(mem, uint64(uint32(i32(51248)))+92, uint32(p6))
 	memory_zero(mem, uint32(v2), uint32(i32(264)))
 	{
 		{
@@ -59846,7 +59846,7 @@ func (m *Module) Xopen(v0, v1 int32) int32 {
 			}
 			t7 := fn704()
 			mem = m.memory
-			t8 := m.fn89(i32(50084), t7, i32(0), i32(0), i32(51136), i32(49056))
+			t8 := m.fn89(i32(50196), t7, i32(0), i32(0), i32(51248), i32(49168))
 			mem = m.memory
 			v0 = t8
 			goto l1
@@ -59878,13 +59878,13 @@ func (m *Module) Xopen(v0, v1 int32) int32 {
 			}
 			t11 := fn704()
 			mem = m.memory
-			t12 := m.fn89(i32(50084), t11, v2, v3+i32(1), i32(51136), i32(49056))
+			t12 := m.fn89(i32(50196), t11, v2, v3+i32(1), i32(51248), i32(49168))
 			mem = m.memory
 			v0 = t12
 			goto l1
 		}
 	l2:
-		t13 := m.fn359(v2+i32(268), v0, i32(49056))
+		t13 := m.fn359(v2+i32(268), v0, i32(49168))
 		mem = m.memory
 		v0 = t13
 		if v0 != 0 {
@@ -59898,7 +59898,7 @@ func (m *Module) Xopen(v0, v1 int32) int32 {
 		v0 = t16
 		t17 := fn704()
 		mem = m.memory
-		t18 := m.fn89(i32(50084), t17, v0, v1, i32(51136), i32(49056))
+		t18 := m.fn89(i32(50196), t17, v0, v1, i32(51248), i32(49168))
 		mem = m.memory
 		v0 = t18
 		t19 := int32(load32(mem, uint64(uint32(v2))+268))
@@ -59948,7 +59948,7 @@ func (m *Module) XisReady() int32 {
 	v0 = i32(0)
 	mem := m.memory
 	{
-		t0 := int32(load32(mem, uint64(uint32(i32(0)))+50084))
+		t0 := int32(load32(mem, uint64(uint32(i32(0)))+50196))
 		v1 = t0
 		if v1 == 0 {
 			goto l0
@@ -59964,16 +59964,16 @@ l0:
 	return v0
 }
 func (m *Module) Xclose() {
-	t0 := int32(load32(m.memory, uint64(uint32(i32(0)))+50084))
+	t0 := int32(load32(m.memory, uint64(uint32(i32(0)))+50196))
 	_ = m.fn102(t0, i32(113), i32(0))
 }
 func (m *Module) fn671(v0, v1, v2, v3 int32) {
 	m.fn2(i32(0), i32(6), v1, i32(0))
 }
 func (m *Module) Xdrain(v0 int32) int32 {
-	t0 := int32(load32(m.memory, uint64(uint32(i32(0)))+50084))
+	t0 := int32(load32(m.memory, uint64(uint32(i32(0)))+50196))
 	t1 := m.fn314(t0, i32(114), v0)
-	t2 := m.fn361(i32(49056), t1)
+	t2 := m.fn361(i32(49168), t1)
 	return t2
 }
 func (m *Module) fn673(v0, v1, v2, v3 int32) {
@@ -59992,8 +59992,8 @@ func (m *Module) XsetNodes(v0, v1, v2 int32) int32 {
 			}
 			m.fn756()
 			mem = m.memory
-			t1 := int32(load32(mem, uint64(uint32(i32(0)))+50084))
-			t2 := m.fn605(t1, i32(0), i32(0), i32(115), v2, i32(49056))
+			t1 := int32(load32(mem, uint64(uint32(i32(0)))+50196))
+			t2 := m.fn605(t1, i32(0), i32(0), i32(115), v2, i32(49168))
 			mem = m.memory
 			v0 = t2
 			goto l1
@@ -60024,25 +60024,25 @@ func (m *Module) XsetNodes(v0, v1, v2 int32) int32 {
 					goto l3
 				}
 			}
-			t5 := int32(load32(mem, uint64(uint32(i32(0)))+50084))
-			t6 := m.fn605(t5, v3, v4+i32(1), i32(115), v2, i32(49056))
+			t5 := int32(load32(mem, uint64(uint32(i32(0)))+50196))
+			t6 := m.fn605(t5, v3, v4+i32(1), i32(115), v2, i32(49168))
 			mem = m.memory
 			v0 = t6
 			goto l1
 		}
 	l2:
-		t7 := m.fn359(v3+i32(268), v0, i32(49056))
+		t7 := m.fn359(v3+i32(268), v0, i32(49168))
 		mem = m.memory
 		v0 = t7
 		if v0 != 0 {
 			goto l1
 		}
-		t8 := int32(load32(mem, uint64(uint32(i32(0)))+50084))
+		t8 := int32(load32(mem, uint64(uint32(i32(0)))+50196))
 		t9 := int32(load32(mem, uint64(uint32(v3))+268))
 		v0 = t9
 		t10 := int32(load32(mem, uint64(uint32(v0))+4))
 		t11 := int32(load32(mem, uint32(v0)))
-		t12 := m.fn605(t8, t10, t11, i32(115), v2, i32(49056))
+		t12 := m.fn605(t8, t10, t11, i32(115), v2, i32(49168))
 		mem = m.memory
 		v0 = t12
 		t13 := int32(load32(mem, uint64(uint32(v3))+268))
@@ -60056,7 +60056,7 @@ func (m *Module) fn675(v0, v1, v2, v3 int32) {
 	if v1 != i32(-9) {
 		goto l0
 	}
-	m.fn2(v3, i32(9), i32(-9), i32(22334))
+	m.fn2(v3, i32(9), i32(-9), i32(22242))
 	return
 l0:
 	m.fn680(v3, i32(9), v1, i32(0))
@@ -60067,7 +60067,7 @@ func (m *Module) XleaveNodes(v0 int32) {
 	v1 = t0 - i32(1040)
 	m.g0 = v1
 	{
-		t1 := int32(load32(m.memory, uint64(uint32(i32(0)))+50084))
+		t1 := int32(load32(m.memory, uint64(uint32(i32(0)))+50196))
 		t2 := m.fn604(t1, v0, v1+i32(8))
 		if t2 == 0 {
 			goto l0
@@ -60081,7 +60081,7 @@ l0:
 func (m *Module) Xmetrics(v0 int32) int32 {
 	var v1, v2 int32
 	{
-		t0 := int32(load32(m.memory, uint64(uint32(i32(0)))+50084))
+		t0 := int32(load32(m.memory, uint64(uint32(i32(0)))+50196))
 		t1 := m.fn622(t0, v0, i32(0), i32(0))
 		v1 = t1 + i32(1)
 		t2 := m.fn787(v1)
@@ -60089,7 +60089,7 @@ func (m *Module) Xmetrics(v0 int32) int32 {
 		if v2 == 0 {
 			goto l0
 		}
-		t3 := int32(load32(m.memory, uint64(uint32(i32(0)))+50084))
+		t3 := int32(load32(m.memory, uint64(uint32(i32(0)))+50196))
 		_ = m.fn622(t3, v0, v2, v1)
 	}
 l0:
@@ -60103,7 +60103,7 @@ func (m *Module) Xpeek(v0, v1, v2 int32) int32 {
 	mem := m.memory
 	{
 		{
-			t1 := int32(load32(mem, uint64(uint32(i32(0)))+50084))
+			t1 := int32(load32(mem, uint64(uint32(i32(0)))+50196))
 			t2 := m.fn373(t1, v0, v1, i32(116), v2)
 			mem = m.memory
 			v0 = t2
@@ -60112,12 +60112,12 @@ func (m *Module) Xpeek(v0, v1, v2 int32) int32 {
 			}
 			store32(mem, uint64(uint32(v3))+4, uint32(v1))
 			store32(mem, uint32(v3), uint32(i32(65536)))
-			t3 := m.fn360(i32(49056), i32(-1), i32(15739), v3)
+			t3 := m.fn360(i32(49168), i32(-1), i32(15739), v3)
 			v1 = t3
 			goto l1
 		}
 	l0:
-		t4 := m.fn361(i32(49056), v0)
+		t4 := m.fn361(i32(49168), v0)
 		v1 = t4
 	}
 l1:
@@ -60141,7 +60141,7 @@ func (m *Module) fn679(v0, v1, v2, v3 int32) {
 		v7 = i32(0)
 		goto l1
 	l0:
-		t2 := m.fn889(v2+i32(16), i32(29670))
+		t2 := m.fn889(v2+i32(16), i32(29726))
 		v6 = t2
 		_ = m.fn361(v4+i32(8), v1)
 		var p4 int32
@@ -60230,7 +60230,7 @@ l2:
 	if v1 != i32(3) {
 		goto l6
 	}
-	_ = m.fn360(v4+i32(8), v2, i32(23305), i32(0))
+	_ = m.fn360(v4+i32(8), v2, i32(23213), i32(0))
 	goto l7
 l6:
 	_ = m.fn361(v4+i32(8), v2)
@@ -60256,7 +60256,7 @@ func (m *Module) Xlease(v0, v1, v2, v3 int32) int32 {
 				mem = m.memory
 				v5 = t1
 				if v5 == 0 {
-					_ = m.fn361(i32(49056), i32(-2))
+					_ = m.fn361(i32(49168), i32(-2))
 					mem = m.memory
 					goto l4
 				}
@@ -60316,11 +60316,11 @@ func (m *Module) Xlease(v0, v1, v2, v3 int32) int32 {
 		}
 	l1:
 		store32(mem, uint64(uint32(v5))+8, uint32(v0))
-		t11 := int64(load64(mem, uint32(i32(51136)+i32(200))))
+		t11 := int64(load64(mem, uint32(i32(51248)+i32(200))))
 		store64(mem, uint64(uint32(v5))+16, uint64(t11))
 		{
 			{
-				t12 := int32(load32(mem, uint32(i32(51136)+i32(208))))
+				t12 := int32(load32(mem, uint32(i32(51248)+i32(208))))
 				if t12 == 0 {
 					goto l6
 				}
@@ -60329,30 +60329,30 @@ func (m *Module) Xlease(v0, v1, v2, v3 int32) int32 {
 						if v3 != i32(1) {
 							goto l7
 						}
-						t13 := int32(load32(mem, uint32(i32(51136)+i32(156))))
+						t13 := int32(load32(mem, uint32(i32(51248)+i32(156))))
 						if t13 != 0 {
 							goto l7
 						}
-						t14 := int32(mem[uint32(i32(51136)+i32(176))])
+						t14 := int32(mem[uint32(i32(51248)+i32(176))])
 						if t14&i32(255) != 0 {
 							goto l7
 						}
-						t15 := int32(mem[uint32(i32(51136)+i32(189))])
+						t15 := int32(mem[uint32(i32(51248)+i32(189))])
 						if t15&i32(255) == 0 {
 							m.fn364(v4+i32(136), i32(56))
 							mem = m.memory
 							store32(mem, uint64(uint32(v4))+168, uint32(i32(117)))
 							store32(mem, uint64(uint32(v4))+164, uint32(i32(118)))
-							store32(mem, uint64(uint32(v4))+180, uint32(i32(49056)))
-							t17 := int64(load64(mem, uint32(i32(51136)+i32(132))))
+							store32(mem, uint64(uint32(v4))+180, uint32(i32(49168)))
+							t17 := int64(load64(mem, uint32(i32(51248)+i32(132))))
 							store64(mem, uint64(uint32(v4))+140, uint64(t17))
-							t18 := int64(load64(mem, uint32(i32(51136)+i32(144))))
+							t18 := int64(load64(mem, uint32(i32(51248)+i32(144))))
 							store64(mem, uint64(uint32(v4))+152, uint64(t18))
-							t19 := int32(load16(mem, uint32(i32(51136)+i32(152))))
+							t19 := int32(load16(mem, uint32(i32(51248)+i32(152))))
 							store16(mem, uint64(uint32(v4))+160, uint16(t19))
-							t20 := int64(load64(mem, uint32(i32(51136)+i32(192))))
+							t20 := int64(load64(mem, uint32(i32(51248)+i32(192))))
 							store64(mem, uint64(uint32(v4))+184, uint64(t20))
-							t21 := int32(mem[uint32(i32(51136)+i32(212))])
+							t21 := int32(mem[uint32(i32(51248)+i32(212))])
 							t23 := v4
 							p22 := i32(0)
 							if t21 != 0 {
@@ -60360,10 +60360,10 @@ func (m *Module) Xlease(v0, v1, v2, v3 int32) int32 {
 							}
 							store32(mem, uint64(uint32(t23))+176, uint32(p22))
 							store32(mem, uint64(uint32(v4))+172, uint32(v5))
-							t24 := int32(load32(mem, uint64(uint32(i32(0)))+50084))
+							t24 := int32(load32(mem, uint64(uint32(i32(0)))+50196))
 							t25 := int32(load32(mem, uint32(v4)))
 							t26 := int32(load32(mem, uint64(uint32(v4))+4))
-							t27 := int32(load32(mem, uint32(i32(51136)+i32(208))))
+							t27 := int32(load32(mem, uint32(i32(51248)+i32(208))))
 							t28 := m.fn587(v5+i32(4), t24, t25, t26, t27, v4+i32(136))
 							mem = m.memory
 							v6 = t28
@@ -60371,7 +60371,7 @@ func (m *Module) Xlease(v0, v1, v2, v3 int32) int32 {
 						}
 					}
 				l7:
-					t16 := m.fn360(i32(49056), i32(-1), i32(29298), i32(0))
+					t16 := m.fn360(i32(49168), i32(-1), i32(29354), i32(0))
 					mem = m.memory
 					v6 = t16
 					goto l9
@@ -60379,33 +60379,33 @@ func (m *Module) Xlease(v0, v1, v2, v3 int32) int32 {
 			}
 		l6:
 			{
-				t29 := int32(mem[uint32(i32(51136)+i32(176))])
+				t29 := int32(mem[uint32(i32(51248)+i32(176))])
 				if t29 == 0 {
 					goto l10
 				}
-				t30 := int32(load32(mem, uint32(i32(51136)+i32(156))))
+				t30 := int32(load32(mem, uint32(i32(51248)+i32(156))))
 				if t30 == 0 {
 					goto l10
 				}
-				t31 := m.fn360(i32(49056), i32(-1), i32(39221), i32(0))
+				t31 := m.fn360(i32(49168), i32(-1), i32(0x999d), i32(0))
 				mem = m.memory
 				v6 = t31
 				goto l9
 			}
 		l10:
-			store32(mem, uint32(i32(51136)+i32(168)), uint32(i32(120)))
-			store32(mem, uint32(i32(51136)+i32(164)), uint32(i32(121)))
-			store32(mem, uint32(i32(51136)+i32(184)), uint32(i32(49056)))
-			store32(mem, uint32(i32(51136)+i32(172)), uint32(v5))
-			t32 := int32(mem[uint32(i32(51136)+i32(212))])
-			t34 := i32(51136) + i32(180)
+			store32(mem, uint32(i32(51248)+i32(168)), uint32(i32(120)))
+			store32(mem, uint32(i32(51248)+i32(164)), uint32(i32(121)))
+			store32(mem, uint32(i32(51248)+i32(184)), uint32(i32(49168)))
+			store32(mem, uint32(i32(51248)+i32(172)), uint32(v5))
+			t32 := int32(mem[uint32(i32(51248)+i32(212))])
+			t34 := i32(51248) + i32(180)
 			p33 := i32(0)
 			if t32 != 0 {
 				p33 = i32(122)
 			}
 			store32(mem, uint32(t34), uint32(p33))
-			t35 := int32(load32(mem, uint64(uint32(i32(0)))+50084))
-			t36 := m.fn341(v5, t35, v4, v3, i32(51136)+i32(128))
+			t35 := int32(load32(mem, uint64(uint32(i32(0)))+50196))
+			t36 := m.fn341(v5, t35, v4, v3, i32(51248)+i32(128))
 			v6 = t36
 		}
 	l9:
@@ -60604,7 +60604,7 @@ l4:
 	}
 	store32(mem, uint64(uint32(t13))+24, uint32(t12+p14))
 	if v1 != 0 {
-		t15 := m.fn361(i32(49056), v1)
+		t15 := m.fn361(i32(49168), v1)
 		return t15
 	}
 	return i32(0)
@@ -60826,7 +60826,7 @@ func (m *Module) Xleave(v0 int32) int32 {
 		v0 = t1
 	}
 l1:
-	t2 := m.fn361(i32(49056), v0)
+	t2 := m.fn361(i32(49168), v0)
 	return t2
 }
 func (m *Module) Xdrop(v0 int32) {
@@ -60919,7 +60919,7 @@ func (m *Module) Xtoken(v0 int32) int32 {
 	}
 }
 func fn704() int32 {
-	return i32(50088)
+	return i32(50200)
 }
 func (m *Module) fn705(v0, v1 int32) int32 {
 	store32(m.memory, uint64(uint32(v1))+4, uint32(v0))
@@ -60973,7 +60973,7 @@ func (m *Module) fn713(v0, v1, v2 int32) int32 {
 	v3 = i32(0)
 	store32(mem, uint64(uint32(v1))+24, uint32(i32(0)))
 	store32(mem, uint64(uint32(v1))+20, uint32(v2))
-	store32(mem, uint32(v2<<2+i32(50112)), uint32(v1))
+	store32(mem, uint32(v2<<2+i32(50224)), uint32(v1))
 l0:
 	return v3
 }
@@ -61023,7 +61023,7 @@ l1:
 	v3 = i32(-1024)
 l7:
 	{
-		v4 = v3 + i32(51136)
+		v4 = v3 + i32(51248)
 		t4 := int32(load32(mem, uint32(v4)))
 		if t4 != v0 {
 			goto l3
@@ -61032,7 +61032,7 @@ l7:
 	}
 l3:
 	{
-		v4 = v3 + i32(51140)
+		v4 = v3 + i32(51252)
 		t5 := int32(load32(mem, uint32(v4)))
 		if t5 != v0 {
 			goto l4
@@ -61041,7 +61041,7 @@ l3:
 	}
 l4:
 	{
-		v4 = v3 + i32(51144)
+		v4 = v3 + i32(51256)
 		t6 := int32(load32(mem, uint32(v4)))
 		if t6 != v0 {
 			goto l5
@@ -61050,7 +61050,7 @@ l4:
 	}
 l5:
 	{
-		v4 = v3 + i32(51148)
+		v4 = v3 + i32(51260)
 		t7 := int32(load32(mem, uint32(v4)))
 		if t7 != v0 {
 			goto l6
@@ -61079,7 +61079,7 @@ func (m *Module) Xready(v0, v1 int32) int32 {
 			goto l0
 		}
 		{
-			t0 := int32(load32(mem, uint32(v0<<2+i32(50112))))
+			t0 := int32(load32(mem, uint32(v0<<2+i32(50224))))
 			v3 = t0
 			if v3 != 0 {
 				goto l1
@@ -61109,7 +61109,7 @@ func (m *Module) Xflush() float64 {
 	var v0, v1, v2 int32
 	mem := m.memory
 	{
-		t0 := int32(load32(mem, uint64(uint32(i32(0)))+50088))
+		t0 := int32(load32(mem, uint64(uint32(i32(0)))+50200))
 		v0 = t0
 		if v0 == 0 {
 			goto l0
@@ -61120,14 +61120,14 @@ func (m *Module) Xflush() float64 {
 	}
 l0:
 	{
-		t2 := int32(load32(mem, uint64(uint32(i32(0)))+50100))
+		t2 := int32(load32(mem, uint64(uint32(i32(0)))+50212))
 		v0 = t2
 		if v0 == 0 {
 			goto l1
 		}
 	l4:
 		{
-			store32(mem, uint64(uint32(i32(0)))+50100, uint32(i32(0)))
+			store32(mem, uint64(uint32(i32(0)))+50212, uint32(i32(0)))
 		l3:
 			{
 				t3 := int32(load32(mem, uint64(uint32(v0))+12))
@@ -61147,7 +61147,7 @@ l0:
 					goto l3
 				}
 			}
-			t5 := int32(load32(mem, uint64(uint32(i32(0)))+50100))
+			t5 := int32(load32(mem, uint64(uint32(i32(0)))+50212))
 			v0 = t5
 			if v0 != 0 {
 				goto l4
@@ -61156,7 +61156,7 @@ l0:
 	}
 l1:
 	{
-		t6 := int32(load32(mem, uint64(uint32(i32(0)))+50096))
+		t6 := int32(load32(mem, uint64(uint32(i32(0)))+50208))
 		v0 = t6
 		if v0 != 0 {
 			t7 := math.Float64frombits(load64(mem, uint64(uint32(v0))+24))
@@ -61171,7 +61171,7 @@ func (m *Module) Xturn() float64 {
 	var v2, v3 int32
 	mem := m.memory
 	{
-		t0 := int32(load32(mem, uint64(uint32(i32(0)))+50096))
+		t0 := int32(load32(mem, uint64(uint32(i32(0)))+50208))
 		v0 = t0
 		if v0 == 0 {
 			goto l0
@@ -61193,7 +61193,7 @@ func (m *Module) Xturn() float64 {
 	}
 l0:
 	{
-		t4 := int32(load32(mem, uint64(uint32(i32(0)))+50092))
+		t4 := int32(load32(mem, uint64(uint32(i32(0)))+50204))
 		v0 = t4
 		if v0 == 0 {
 			goto l1
@@ -61204,7 +61204,7 @@ l0:
 	}
 l1:
 	{
-		t6 := int32(load32(mem, uint64(uint32(i32(0)))+50088))
+		t6 := int32(load32(mem, uint64(uint32(i32(0)))+50200))
 		v0 = t6
 		if v0 == 0 {
 			goto l2
@@ -61215,14 +61215,14 @@ l1:
 	}
 l2:
 	{
-		t8 := int32(load32(mem, uint64(uint32(i32(0)))+50100))
+		t8 := int32(load32(mem, uint64(uint32(i32(0)))+50212))
 		v0 = t8
 		if v0 == 0 {
 			goto l3
 		}
 	l6:
 		{
-			store32(mem, uint64(uint32(i32(0)))+50100, uint32(i32(0)))
+			store32(mem, uint64(uint32(i32(0)))+50212, uint32(i32(0)))
 		l5:
 			{
 				t9 := int32(load32(mem, uint64(uint32(v0))+12))
@@ -61242,7 +61242,7 @@ l2:
 					goto l5
 				}
 			}
-			t11 := int32(load32(mem, uint64(uint32(i32(0)))+50100))
+			t11 := int32(load32(mem, uint64(uint32(i32(0)))+50212))
 			v0 = t11
 			if v0 != 0 {
 				goto l6
@@ -61251,7 +61251,7 @@ l2:
 	}
 l3:
 	{
-		t12 := int32(load32(mem, uint64(uint32(i32(0)))+50096))
+		t12 := int32(load32(mem, uint64(uint32(i32(0)))+50208))
 		v0 = t12
 		if v0 != 0 {
 			t13 := math.Float64frombits(load64(mem, uint64(uint32(v0))+24))
@@ -61272,7 +61272,7 @@ func (m *Module) fn722(v0, v1, v2 int32) int32 {
 		if t0 == 0 {
 			goto l0
 		}
-		store32(m.memory, uint32(m.g1+i32(52880)), uint32(i32(29)))
+		store32(m.memory, uint32(m.g1+i32(52992)), uint32(i32(29)))
 		v2 = i32(-1)
 	}
 l0:
@@ -61340,13 +61340,13 @@ func (m *Module) fn724(v0, v1, v2 int32) int32 {
 			goto l0
 		case 6:
 			store32(mem, uint64(uint32(v0))+4, uint32(i32(3)))
-			t2 := int64(load64(mem, uint64(uint32(i32(0)))+23387))
+			t2 := int64(load64(mem, uint64(uint32(i32(0)))+23295))
 			store64(mem, uint64(uint32(v0))+8, uint64(t2))
-			t3 := int64(load64(mem, uint64(uint32(i32(0)))+23395))
+			t3 := int64(load64(mem, uint64(uint32(i32(0)))+23303))
 			store64(mem, uint32(v0+i32(16)), uint64(t3))
-			t4 := int64(load64(mem, uint64(uint32(i32(0)))+23403))
+			t4 := int64(load64(mem, uint64(uint32(i32(0)))+23311))
 			store64(mem, uint32(v0+i32(24)), uint64(t4))
-			t5 := int64(load64(mem, uint64(uint32(i32(0)))+23408))
+			t5 := int64(load64(mem, uint64(uint32(i32(0)))+23316))
 			store64(mem, uint32(v0+i32(29)), uint64(t5))
 			goto l3
 		default:
@@ -61448,12 +61448,12 @@ func fn733(v0 int32) int32 {
 }
 func (m *Module) XoptionName(v0 int32) int32 {
 	var v1 int32
-	v1 = i32(42160)
+	v1 = i32(42269)
 	{
 		if uint32(v0) > uint32(i32(38)) {
 			goto l0
 		}
-		t0 := int32(load32(m.memory, uint32(v0<<4+i32(45312))))
+		t0 := int32(load32(m.memory, uint32(v0<<4+i32(45424))))
 		v1 = t0
 	}
 l0:
@@ -61467,15 +61467,15 @@ func (m *Module) XoptionOfLock(v0 int32) int32 {
 	return p0
 }
 func (m *Module) Xbegin() {
-	memory_zero(m.memory, uint32(i32(51136)), uint32(i32(216)))
-	m.fn362(i32(51136), i32(124))
-	m.fn363(i32(51264), i32(72))
-	store64(m.memory, uint64(uint32(i32(0)))+51336, uint64(i64(-1)))
+	memory_zero(m.memory, uint32(i32(51248)), uint32(i32(216)))
+	m.fn362(i32(51248), i32(124))
+	m.fn363(i32(51376), i32(72))
+	store64(m.memory, uint64(uint32(i32(0)))+51448, uint64(i64(-1)))
 }
 func (m *Module) Xexpected(v0 int32) int32 {
 	mem := m.memory
-	t0 := int32(load32(mem, uint32(v0<<4+i32(45316))))
-	t1 := int32(load32(mem, uint32(t0<<2+i32(45936))))
+	t0 := int32(load32(mem, uint32(v0<<4+i32(45428))))
+	t1 := int32(load32(mem, uint32(t0<<2+i32(46048))))
 	return t1
 }
 func (m *Module) XsetText(v0, v1, v2 int32) int32 {
@@ -61484,12 +61484,12 @@ func (m *Module) XsetText(v0, v1, v2 int32) int32 {
 		if v0 == i32(24) {
 			v0 = i32(0)
 			{
-				t3 := m.fn889(i32(24213), v1)
+				t3 := m.fn889(i32(24155), v1)
 				if t3 == 0 {
 					goto l5
 				}
 				{
-					t4 := m.fn889(i32(25749), v1)
+					t4 := m.fn889(i32(25776), v1)
 					if t4 != 0 {
 						goto l6
 					}
@@ -61497,15 +61497,15 @@ func (m *Module) XsetText(v0, v1, v2 int32) int32 {
 					goto l5
 				}
 			l6:
-				v3 = i32(41282)
-				t5 := m.fn889(i32(25899), v1)
+				v3 = i32(41386)
+				t5 := m.fn889(i32(25975), v1)
 				if t5 != 0 {
 					goto l4
 				}
 				v0 = i32(2)
 			}
 		l5:
-			store32(m.memory, uint64(uint32(i32(0)))+51256, uint32(v0))
+			store32(m.memory, uint64(uint32(i32(0)))+51368, uint32(v0))
 			return i32(0)
 		}
 		if v0 != i32(2) {
@@ -61513,12 +61513,12 @@ func (m *Module) XsetText(v0, v1, v2 int32) int32 {
 		}
 		v0 = i32(0)
 		{
-			t0 := m.fn889(i32(23503), v1)
+			t0 := m.fn889(i32(23411), v1)
 			if t0 == 0 {
 				goto l2
 			}
 			{
-				t1 := m.fn889(i32(25230), v1)
+				t1 := m.fn889(i32(25208), v1)
 				if t1 != 0 {
 					goto l3
 				}
@@ -61526,15 +61526,15 @@ func (m *Module) XsetText(v0, v1, v2 int32) int32 {
 				goto l2
 			}
 		l3:
-			v3 = i32(41311)
-			t2 := m.fn889(i32(28237), v1)
+			v3 = i32(41415)
+			t2 := m.fn889(i32(28290), v1)
 			if t2 != 0 {
 				goto l4
 			}
 			v0 = i32(2)
 		}
 	l2:
-		store32(m.memory, uint64(uint32(i32(0)))+51184, uint32(v0))
+		store32(m.memory, uint64(uint32(i32(0)))+51296, uint32(v0))
 		return i32(0)
 	l1:
 		{
@@ -61545,23 +61545,23 @@ func (m *Module) XsetText(v0, v1, v2 int32) int32 {
 				if v0 != i32(33) {
 					goto l8
 				}
-				store32(m.memory, uint64(uint32(i32(0)))+51296, uint32(v2))
+				store32(m.memory, uint64(uint32(i32(0)))+51408, uint32(v2))
 				goto l9
 			l8:
-				v3 = i32(22600)
+				v3 = i32(22508)
 				t6 := m.fn894(v1)
 				if t6 != v2 {
 					goto l4
 				}
 			}
 		l9:
-			t7 := int32(load32(m.memory, uint32(v0<<4+i32(45320))))
-			store32(m.memory, uint32(t7+i32(51136)), uint32(v1))
+			t7 := int32(load32(m.memory, uint32(v0<<4+i32(45432))))
+			store32(m.memory, uint32(t7+i32(51248)), uint32(v1))
 			return i32(0)
 		}
 	l7:
-		t8 := int32(load32(m.memory, uint32(v0<<4+i32(45316))))
-		t9 := int32(load32(m.memory, uint32(t8<<2+i32(45936))))
+		t8 := int32(load32(m.memory, uint32(v0<<4+i32(45428))))
+		t9 := int32(load32(m.memory, uint32(t8<<2+i32(46048))))
 		v3 = t9
 	}
 l4:
@@ -61595,7 +61595,7 @@ func (m *Module) XsetNumber(v0 int32, v1 float64) int32 {
 	mem := m.memory
 	store64(mem, uint64(uint32(t1))+8, uint64(v5))
 	v6 = v0 << 4
-	t6 := int32(load32(mem, uint32(v6+i32(45316))))
+	t6 := int32(load32(mem, uint32(v6+i32(45428))))
 	v7 = t6
 	{
 		{
@@ -61611,7 +61611,7 @@ func (m *Module) XsetNumber(v0 int32, v1 float64) int32 {
 			}
 			v8 = i32(0)
 			{
-				t7 := int32(load32(mem, uint32(v0<<4+i32(45320))))
+				t7 := int32(load32(mem, uint32(v0<<4+i32(45432))))
 				v9 = t7
 				switch v9 + i32(-192) {
 				case 0, 8:
@@ -61636,21 +61636,21 @@ func (m *Module) XsetNumber(v0 int32, v1 float64) int32 {
 					goto l6
 				}
 			l5:
-				v8 = i32(22868)
+				v8 = i32(22776)
 				if v4 < v1 {
 					goto l3
 				}
-				t8 := int32(load32(mem, uint32(v7<<2+i32(45936))))
+				t8 := int32(load32(mem, uint32(v7<<2+i32(46048))))
 				return t8
 			}
 		l6:
-			t9 := int32(load32(mem, uint32(v0<<4+i32(45320))))
-			t10 := int32(load32(mem, uint32(v6+i32(45324))))
-			memory_copy(mem, uint32(t9+i32(51136)), uint32(v2+i32(8)), uint32(t10))
+			t9 := int32(load32(mem, uint32(v0<<4+i32(45432))))
+			t10 := int32(load32(mem, uint32(v6+i32(45436))))
+			memory_copy(mem, uint32(t9+i32(51248)), uint32(v2+i32(8)), uint32(t10))
 			return i32(0)
 		}
 	l1:
-		t11 := int32(load32(mem, uint32(v7<<2+i32(45936))))
+		t11 := int32(load32(mem, uint32(v7<<2+i32(46048))))
 		v8 = t11
 	}
 l3:
@@ -61658,26 +61658,26 @@ l3:
 }
 func (m *Module) XsetFlag(v0, v1 int32) int32 {
 	var v2 int32
-	v2 = i32(27656)
+	v2 = i32(27709)
 	mem := m.memory
 	{
 		v0 = v0 << 4
-		t0 := int32(load32(mem, uint32(v0+i32(45316))))
+		t0 := int32(load32(mem, uint32(v0+i32(45428))))
 		switch t0 {
 		case 1:
-			return i32(37679)
+			return i32(37733)
 		case 4:
-			return i32(41311)
+			return i32(41415)
 		case 5:
-			return i32(41282)
+			return i32(41386)
 		case 6:
-			return i32(23376)
+			return i32(23284)
 		default:
 			return i32(15889)
 		case 2:
 			v2 = i32(0)
-			t1 := int32(load32(mem, uint32(v0+i32(45320))))
-			t2 := t1 + i32(51136)
+			t1 := int32(load32(mem, uint32(v0+i32(45432))))
+			t2 := t1 + i32(51248)
 			var p3 int32
 			if v1 != i32(0) {
 				p3 = 1
@@ -61691,25 +61691,25 @@ func (m *Module) XsetFlag(v0, v1 int32) int32 {
 }
 func (m *Module) XsetFunction(v0 int32) int32 {
 	var v1 int32
-	v1 = i32(27656)
+	v1 = i32(27709)
 	mem := m.memory
 	{
 		v0 = v0 << 4
-		t0 := int32(load32(mem, uint32(v0+i32(45316))))
+		t0 := int32(load32(mem, uint32(v0+i32(45428))))
 		switch t0 {
 		case 1:
-			return i32(37679)
+			return i32(37733)
 		case 4:
-			return i32(41311)
+			return i32(41415)
 		case 5:
-			return i32(41282)
+			return i32(41386)
 		case 2:
-			return i32(25848)
+			return i32(25875)
 		default:
 			return i32(15889)
 		case 6:
-			t1 := int32(load32(mem, uint32(v0+i32(45320))))
-			mem[uint32(t1+i32(51136))] = byte(i32(1))
+			t1 := int32(load32(mem, uint32(v0+i32(45432))))
+			mem[uint32(t1+i32(51248))] = byte(i32(1))
 			v1 = i32(0)
 			fallthrough
 		case 0:
@@ -61849,7 +61849,7 @@ func (m *Module) Xresolved(v0, v1, v2 int32) {
 				goto l2
 			}
 			store32(mem, uint32(v3), uint32(v1))
-			_ = m.fn851(v0+i32(1036), i32(128), i32(20497), v3)
+			_ = m.fn851(v0+i32(1036), i32(128), i32(20405), v3)
 			mem = m.memory
 			t5 := v0 + i32(1164)
 			var p6 int32
@@ -61895,7 +61895,7 @@ func (m *Module) fn751(v0, v1 int32) int32 {
 	var v3 int64
 	{
 		{
-			if v0 != i32(46084) {
+			if v0 != i32(46196) {
 				goto l0
 			}
 			t0 := m.fn15()
@@ -61950,7 +61950,7 @@ func (m *Module) fn756() {
 	m.fn789(v0)
 }
 func (m *Module) fn757(v0 int32) {
-	store32(m.memory, uint32(v0), uint32(i32(45964)))
+	store32(m.memory, uint32(v0), uint32(i32(46076)))
 	t0 := m.fn18()
 	store32(m.memory, uint64(uint32(v0))+4, uint32(t0))
 }
@@ -61982,7 +61982,7 @@ func (m *Module) fn764(v0, v1, v2, v3 int32) {
 	store32(mem, uint64(uint32(v4))+4, uint32(v1))
 	store32(mem, uint64(uint32(v4))+8, uint32(v2))
 	store32(mem, uint64(uint32(v4))+12, uint32(v3))
-	_ = m.fn851(v4+i32(16), i32(256), i32(39391), v4)
+	_ = m.fn851(v4+i32(16), i32(256), i32(39495), v4)
 	m.fn20(v4 + i32(16))
 	panic("unreachable")
 }
@@ -62010,7 +62010,7 @@ func (m *Module) fn768(v0, v1, v2, v3, v4, v5 int32) int32 {
 	v6 = t0
 	store32(mem, uint64(uint32(v1))+4, uint32(v3))
 	t1 := v1
-	v6 = v6<<2 + i32(51360)
+	v6 = v6<<2 + i32(51472)
 	store32(mem, uint32(t1), uint32(v6))
 	memory_zero(mem, uint32(v1+i32(8)), uint32(i32(196)))
 	t2 := int32(load32(mem, uint64(uint32(v2))+136))
@@ -62056,7 +62056,7 @@ func (m *Module) fn772(v0, v1, v2, v3, v4 int32) int32 {
 			goto l0
 		}
 		store32(mem, uint32(v5), uint32(v1+i32(8)))
-		_ = m.fn851(v3, v4, i32(20474), v5)
+		_ = m.fn851(v3, v4, i32(20382), v5)
 		v6 = i32(1)
 	}
 l0:
@@ -62088,7 +62088,7 @@ func (m *Module) fn774() int64 {
 	m.g0 = v0
 	v1 = i64(0)
 	{
-		t1 := m.fn751(i32(46088), v0)
+		t1 := m.fn751(i32(46200), v0)
 		if t1 != 0 {
 			goto l0
 		}
@@ -62117,7 +62117,7 @@ func (m *Module) fn776(v0 int32) int64 {
 	m.g0 = v1
 	v2 = i64(0)
 	{
-		t1 := m.fn751(i32(46088), v1)
+		t1 := m.fn751(i32(46200), v1)
 		if t1 != 0 {
 			goto l0
 		}
@@ -62138,7 +62138,7 @@ func (m *Module) fn777(v0 int32) int64 {
 	m.g0 = v1
 	v2 = i64(0)
 	{
-		t1 := m.fn751(i32(46084), v1)
+		t1 := m.fn751(i32(46196), v1)
 		if t1 != 0 {
 			goto l0
 		}
@@ -62179,7 +62179,7 @@ func (m *Module) fn778(v0, v1 int32) int32 {
 		t3 := v0
 		v3 = v3 + i32(-8)
 		store32(mem, uint64(uint32(t3))+55344, uint32(v3))
-		_ = m.fn751(i32(46084), v2)
+		_ = m.fn751(i32(46196), v2)
 		mem = m.memory
 		v3 = v0 + v3 + i32(54832)
 		{
@@ -62200,52 +62200,52 @@ func (m *Module) fn778(v0, v1 int32) int32 {
 		store64(mem, uint32(v1+i32(8)), uint64(t8))
 		mem[uint64(uint32(v1))+32] = byte(i32(0))
 		t9 := int32(mem[uint32(v3)])
-		t10 := int32(mem[uint32(int32(uint32(t9)>>4)+i32(46064))])
+		t10 := int32(mem[uint32(int32(uint32(t9)>>4)+i32(46176))])
 		mem[uint64(uint32(v1))+16] = byte(t10)
 		t11 := int32(mem[uint32(v3)])
-		t12 := int32(mem[uint32(t11&i32(15)+i32(46064))])
+		t12 := int32(mem[uint32(t11&i32(15)+i32(46176))])
 		mem[uint64(uint32(v1))+17] = byte(t12)
 		t13 := int32(mem[uint64(uint32(v3))+1])
-		t14 := int32(mem[uint32(int32(uint32(t13)>>4)+i32(46064))])
+		t14 := int32(mem[uint32(int32(uint32(t13)>>4)+i32(46176))])
 		mem[uint64(uint32(v1))+18] = byte(t14)
 		t15 := int32(mem[uint64(uint32(v3))+1])
-		t16 := int32(mem[uint32(t15&i32(15)+i32(46064))])
+		t16 := int32(mem[uint32(t15&i32(15)+i32(46176))])
 		mem[uint64(uint32(v1))+19] = byte(t16)
 		t17 := int32(mem[uint64(uint32(v3))+2])
-		t18 := int32(mem[uint32(int32(uint32(t17)>>4)+i32(46064))])
+		t18 := int32(mem[uint32(int32(uint32(t17)>>4)+i32(46176))])
 		mem[uint64(uint32(v1))+20] = byte(t18)
 		t19 := int32(mem[uint64(uint32(v3))+2])
-		t20 := int32(mem[uint32(t19&i32(15)+i32(46064))])
+		t20 := int32(mem[uint32(t19&i32(15)+i32(46176))])
 		mem[uint64(uint32(v1))+21] = byte(t20)
 		t21 := int32(mem[uint64(uint32(v3))+3])
-		t22 := int32(mem[uint32(int32(uint32(t21)>>4)+i32(46064))])
+		t22 := int32(mem[uint32(int32(uint32(t21)>>4)+i32(46176))])
 		mem[uint64(uint32(v1))+22] = byte(t22)
 		t23 := int32(mem[uint64(uint32(v3))+3])
-		t24 := int32(mem[uint32(t23&i32(15)+i32(46064))])
+		t24 := int32(mem[uint32(t23&i32(15)+i32(46176))])
 		mem[uint64(uint32(v1))+23] = byte(t24)
 		t25 := int32(mem[uint64(uint32(v3))+4])
-		t26 := int32(mem[uint32(int32(uint32(t25)>>4)+i32(46064))])
+		t26 := int32(mem[uint32(int32(uint32(t25)>>4)+i32(46176))])
 		mem[uint64(uint32(v1))+24] = byte(t26)
 		t27 := int32(mem[uint64(uint32(v3))+4])
-		t28 := int32(mem[uint32(t27&i32(15)+i32(46064))])
+		t28 := int32(mem[uint32(t27&i32(15)+i32(46176))])
 		mem[uint64(uint32(v1))+25] = byte(t28)
 		t29 := int32(mem[uint64(uint32(v3))+5])
-		t30 := int32(mem[uint32(int32(uint32(t29)>>4)+i32(46064))])
+		t30 := int32(mem[uint32(int32(uint32(t29)>>4)+i32(46176))])
 		mem[uint64(uint32(v1))+26] = byte(t30)
 		t31 := int32(mem[uint64(uint32(v3))+5])
-		t32 := int32(mem[uint32(t31&i32(15)+i32(46064))])
+		t32 := int32(mem[uint32(t31&i32(15)+i32(46176))])
 		mem[uint64(uint32(v1))+27] = byte(t32)
 		t33 := int32(mem[uint64(uint32(v3))+6])
-		t34 := int32(mem[uint32(int32(uint32(t33)>>4)+i32(46064))])
+		t34 := int32(mem[uint32(int32(uint32(t33)>>4)+i32(46176))])
 		mem[uint64(uint32(v1))+28] = byte(t34)
 		t35 := int32(mem[uint64(uint32(v3))+6])
-		t36 := int32(mem[uint32(t35&i32(15)+i32(46064))])
+		t36 := int32(mem[uint32(t35&i32(15)+i32(46176))])
 		mem[uint64(uint32(v1))+29] = byte(t36)
 		t37 := int32(mem[uint64(uint32(v3))+7])
-		t38 := int32(mem[uint32(int32(uint32(t37)>>4)+i32(46064))])
+		t38 := int32(mem[uint32(int32(uint32(t37)>>4)+i32(46176))])
 		mem[uint64(uint32(v1))+30] = byte(t38)
 		t39 := int32(mem[uint64(uint32(v3))+7])
-		t40 := int32(mem[uint32(t39&i32(15)+i32(46064))])
+		t40 := int32(mem[uint32(t39&i32(15)+i32(46176))])
 		mem[uint64(uint32(v1))+31] = byte(t40)
 		store64(mem, uint32(v3), uint64(i64(0)))
 		v4 = i32(1)
@@ -62298,74 +62298,74 @@ func (m *Module) fn788(v0 int32) int32 {
 	m.g0 = v1
 	mem := m.memory
 	{
-		t1 := int32(load32(mem, uint64(uint32(i32(0)))+52408))
+		t1 := int32(load32(mem, uint64(uint32(i32(0)))+52520))
 		if t1 != 0 {
 			goto l0
 		}
 		t2 := m.fn797(i32(0))
 		mem = m.memory
-		v2 = t2 - i32(315104)
+		v2 = t2 - i32(315216)
 		if uint32(v2) < uint32(i32(89)) {
 			goto l0
 		}
 		v3 = i32(0)
 		{
-			t3 := int32(load32(mem, uint64(uint32(i32(0)))+52856))
+			t3 := int32(load32(mem, uint64(uint32(i32(0)))+52968))
 			v4 = t3
 			if v4 != 0 {
 				goto l1
 			}
-			store64(mem, uint64(uint32(i32(0)))+52868, uint64(i64(-1)))
-			store64(mem, uint64(uint32(i32(0)))+52860, uint64(i64(0x1000000010000)))
+			store64(mem, uint64(uint32(i32(0)))+52980, uint64(i64(-1)))
+			store64(mem, uint64(uint32(i32(0)))+52972, uint64(i64(0x1000000010000)))
 			v4 = (v1+i32(8))&i32(-16) ^ i32(0x55555558)
-			store32(mem, uint64(uint32(i32(0)))+52856, uint32(v4))
-			store32(mem, uint64(uint32(i32(0)))+52876, uint32(i32(0)))
-			store32(mem, uint64(uint32(i32(0)))+52828, uint32(i32(0)))
+			store32(mem, uint64(uint32(i32(0)))+52968, uint32(v4))
+			store32(mem, uint64(uint32(i32(0)))+52988, uint32(i32(0)))
+			store32(mem, uint64(uint32(i32(0)))+52940, uint32(i32(0)))
 		}
 	l1:
-		store32(mem, uint64(uint32(i32(0)))+52836, uint32(v2))
-		store32(mem, uint64(uint32(i32(0)))+52832, uint32(i32(315104)))
-		store32(mem, uint64(uint32(i32(0)))+52400, uint32(i32(315104)))
-		store32(mem, uint64(uint32(i32(0)))+0xccc4, uint32(v4))
-		store32(mem, uint64(uint32(i32(0)))+0xccc0, uint32(i32(-1)))
+		store32(mem, uint64(uint32(i32(0)))+52948, uint32(v2))
+		store32(mem, uint64(uint32(i32(0)))+52944, uint32(i32(315216)))
+		store32(mem, uint64(uint32(i32(0)))+52512, uint32(i32(315216)))
+		store32(mem, uint64(uint32(i32(0)))+52532, uint32(v4))
+		store32(mem, uint64(uint32(i32(0)))+52528, uint32(i32(-1)))
 	l2:
 		{
-			t4 := v3 + i32(52444)
-			v4 = v3 + i32(52432)
+			t4 := v3 + i32(52556)
+			v4 = v3 + i32(52544)
 			store32(mem, uint32(t4), uint32(v4))
 			t5 := v4
-			v5 = v3 + i32(0xccc8)
+			v5 = v3 + i32(52536)
 			store32(mem, uint32(t5), uint32(v5))
-			store32(mem, uint32(v3+i32(52436)), uint32(v5))
-			t6 := v3 + i32(52452)
-			v5 = v3 + i32(52440)
+			store32(mem, uint32(v3+i32(52548)), uint32(v5))
+			t6 := v3 + i32(52564)
+			v5 = v3 + i32(52552)
 			store32(mem, uint32(t6), uint32(v5))
 			store32(mem, uint32(v5), uint32(v4))
-			t7 := v3 + i32(52460)
-			v4 = v3 + i32(52448)
+			t7 := v3 + i32(52572)
+			v4 = v3 + i32(52560)
 			store32(mem, uint32(t7), uint32(v4))
 			store32(mem, uint32(v4), uint32(v5))
-			store32(mem, uint32(v3+i32(52456)), uint32(v4))
+			store32(mem, uint32(v3+i32(52568)), uint32(v4))
 			v3 = v3 + i32(32)
 			if v3 != i32(256) {
 				goto l2
 			}
 		}
 		p8 := i32(0)
-		if (i32(315104)+i32(8))&i32(15) != 0 {
-			p8 = (i32(-8) - i32(315104)) & i32(15)
+		if (i32(315216)+i32(8))&i32(15) != 0 {
+			p8 = (i32(-8) - i32(315216)) & i32(15)
 		}
 		v3 = p8
-		v4 = i32(315104) + v3
+		v4 = i32(315216) + v3
 		t9 := v4 + i32(4)
 		v5 = v2 + i32(-56)
 		v3 = v5 - v3
 		store32(mem, uint32(t9), uint32(v3|i32(1)))
-		t10 := int32(load32(mem, uint64(uint32(i32(0)))+52872))
-		store32(mem, uint64(uint32(i32(0)))+52412, uint32(t10))
-		store32(mem, uint64(uint32(i32(0)))+52396, uint32(v3))
-		store32(mem, uint64(uint32(i32(0)))+52408, uint32(v4))
-		store32(mem, uint64(uint32(i32(315104)+v5))+4, uint32(i32(56)))
+		t10 := int32(load32(mem, uint64(uint32(i32(0)))+52984))
+		store32(mem, uint64(uint32(i32(0)))+52524, uint32(t10))
+		store32(mem, uint64(uint32(i32(0)))+52508, uint32(v3))
+		store32(mem, uint64(uint32(i32(0)))+52520, uint32(v4))
+		store32(mem, uint64(uint32(i32(315216)+v5))+4, uint32(i32(56)))
 	}
 l0:
 	{
@@ -62378,7 +62378,7 @@ l0:
 					}
 					v3 = v0 + i32(19)
 					v2 = v3 & i32(-16)
-					t58 := int32(load32(mem, uint64(uint32(i32(0)))+52388))
+					t58 := int32(load32(mem, uint64(uint32(i32(0)))+52500))
 					v7 = t58
 					if v7 == 0 {
 						goto l8
@@ -62408,7 +62408,7 @@ l0:
 					v4 = i32(0) - v2
 					{
 						{
-							t62 := int32(load32(mem, uint32(v11<<2+i32(52688))))
+							t62 := int32(load32(mem, uint32(v11<<2+i32(52800))))
 							v5 = t62
 							if v5 != 0 {
 								goto l24
@@ -62492,7 +62492,7 @@ l0:
 						t76 := t75 | v5
 						v3 = i32_shr_u(v3, v5)
 						v5 = int32(uint32(v3)>>1) & i32(1)
-						t77 := int32(load32(mem, uint32((t76|v5+i32_shr_u(v3, v5))<<2+i32(52688))))
+						t77 := int32(load32(mem, uint32((t76|v5+i32_shr_u(v3, v5))<<2+i32(52800))))
 						v3 = t77
 					}
 				l29:
@@ -62537,7 +62537,7 @@ l0:
 					if v8 == 0 {
 						goto l8
 					}
-					t84 := int32(load32(mem, uint64(uint32(i32(0)))+52392))
+					t84 := int32(load32(mem, uint64(uint32(i32(0)))+52504))
 					if uint32(v4) >= uint32(t84-v2) {
 						goto l8
 					}
@@ -62582,7 +62582,7 @@ l0:
 							store32(mem, uint32(v6), uint32(i32(0)))
 							goto l34
 						}
-						t87 := int32(load32(mem, uint64(uint32(i32(0)))+52400))
+						t87 := int32(load32(mem, uint64(uint32(i32(0)))+52512))
 						t88 := int32(load32(mem, uint64(uint32(v8))+8))
 						v3 = t88
 						var p89 int32
@@ -62596,7 +62596,7 @@ l0:
 					}
 				}
 				{
-					t11 := int32(load32(mem, uint64(uint32(i32(0)))+52384))
+					t11 := int32(load32(mem, uint64(uint32(i32(0)))+52496))
 					v6 = t11
 					t13 := v6
 					p12 := (v0 + i32(19)) & i32(-16)
@@ -62607,7 +62607,7 @@ l0:
 					v4 = int32(uint32(v2) >> 3)
 					v3 = i32_shr_u(t13, v4)
 					if v3&i32(3) == 0 {
-						t19 := int32(load32(mem, uint64(uint32(i32(0)))+52392))
+						t19 := int32(load32(mem, uint64(uint32(i32(0)))+52504))
 						t20 := v2
 						v7 = t19
 						if uint32(t20) <= uint32(v7) {
@@ -62615,7 +62615,7 @@ l0:
 						}
 						{
 							if v3 == 0 {
-								t34 := int32(load32(mem, uint64(uint32(i32(0)))+52388))
+								t34 := int32(load32(mem, uint64(uint32(i32(0)))+52500))
 								v9 = t34
 								if v9 == 0 {
 									goto l8
@@ -62634,7 +62634,7 @@ l0:
 								t38 := t37 | v4
 								v3 = i32_shr_u(v3, v4)
 								v4 = int32(uint32(v3)>>1) & i32(1)
-								t39 := int32(load32(mem, uint32((t38|v4+i32_shr_u(v3, v4))<<2+i32(52688))))
+								t39 := int32(load32(mem, uint32((t38|v4+i32_shr_u(v3, v4))<<2+i32(52800))))
 								v0 = t39
 								t40 := int32(load32(mem, uint64(uint32(v0))+4))
 								v4 = t40&i32(-8) - v2
@@ -62691,7 +62691,7 @@ l0:
 													store32(mem, uint32(v11), uint32(i32(0)))
 													goto l19
 												}
-												t51 := int32(load32(mem, uint64(uint32(i32(0)))+52400))
+												t51 := int32(load32(mem, uint64(uint32(i32(0)))+52512))
 												t52 := int32(load32(mem, uint64(uint32(v0))+8))
 												v3 = t52
 												var p53 int32
@@ -62749,17 +62749,17 @@ l0:
 								v4 = int32(uint32(v3)>>1) & i32(1)
 								v5 = t25 | v4 + i32_shr_u(v3, v4)
 								v0 = v5 << 3
-								t26 := int32(load32(mem, uint32(v0+i32(52432))))
+								t26 := int32(load32(mem, uint32(v0+i32(52544))))
 								v4 = t26
 								t27 := int32(load32(mem, uint64(uint32(v4))+8))
 								v3 = t27
 								t28 := v3
-								v0 = v0 + i32(0xccc8)
+								v0 = v0 + i32(52536)
 								if t28 != v0 {
 									goto l10
 								}
 								v6 = v6 & i32_rotl(i32(-2), v5)
-								store32(mem, uint64(uint32(i32(0)))+52384, uint32(v6))
+								store32(mem, uint64(uint32(i32(0)))+52496, uint32(v6))
 								goto l11
 							}
 						l10:
@@ -62780,8 +62780,8 @@ l0:
 									goto l12
 								}
 								v8 = int32(uint32(v7) >> 3)
-								v2 = v8<<3 + i32(0xccc8)
-								t31 := int32(load32(mem, uint64(uint32(i32(0)))+52404))
+								v2 = v8<<3 + i32(52536)
+								t31 := int32(load32(mem, uint64(uint32(i32(0)))+52516))
 								v4 = t31
 								{
 									{
@@ -62790,7 +62790,7 @@ l0:
 										if t32&v8 != 0 {
 											goto l13
 										}
-										store32(mem, uint64(uint32(i32(0)))+52384, uint32(v6|v8))
+										store32(mem, uint64(uint32(i32(0)))+52496, uint32(v6|v8))
 										v8 = v2
 										goto l14
 									}
@@ -62805,25 +62805,25 @@ l0:
 								store32(mem, uint64(uint32(v4))+8, uint32(v8))
 							}
 						l12:
-							store32(mem, uint64(uint32(i32(0)))+52404, uint32(v0))
-							store32(mem, uint64(uint32(i32(0)))+52392, uint32(v5))
+							store32(mem, uint64(uint32(i32(0)))+52516, uint32(v0))
+							store32(mem, uint64(uint32(i32(0)))+52504, uint32(v5))
 							goto l7
 						}
 					}
 					v5 = v3&i32(1) | v4 ^ i32(1)
 					v0 = v5 << 3
-					t14 := int32(load32(mem, uint32(v0+i32(52432))))
+					t14 := int32(load32(mem, uint32(v0+i32(52544))))
 					v4 = t14
 					v3 = v4 + i32(8)
 					{
 						t15 := int32(load32(mem, uint64(uint32(v4))+8))
 						v2 = t15
 						t16 := v2
-						v0 = v0 + i32(0xccc8)
+						v0 = v0 + i32(52536)
 						if t16 != v0 {
 							goto l5
 						}
-						store32(mem, uint64(uint32(i32(0)))+52384, uint32(v6&i32_rotl(i32(-2), v5)))
+						store32(mem, uint64(uint32(i32(0)))+52496, uint32(v6&i32_rotl(i32(-2), v5)))
 						goto l6
 					}
 				l5:
@@ -62840,27 +62840,27 @@ l0:
 				}
 			l8:
 				{
-					t94 := int32(load32(mem, uint64(uint32(i32(0)))+52392))
+					t94 := int32(load32(mem, uint64(uint32(i32(0)))+52504))
 					v3 = t94
 					if uint32(v3) < uint32(v2) {
-						t97 := int32(load32(mem, uint64(uint32(i32(0)))+52396))
+						t97 := int32(load32(mem, uint64(uint32(i32(0)))+52508))
 						v0 = t97
 						if uint32(v0) <= uint32(v2) {
 							{
-								t100 := int32(load32(mem, uint64(uint32(i32(0)))+52856))
+								t100 := int32(load32(mem, uint64(uint32(i32(0)))+52968))
 								if t100 == 0 {
 									goto l42
 								}
-								t101 := int32(load32(mem, uint64(uint32(i32(0)))+52864))
+								t101 := int32(load32(mem, uint64(uint32(i32(0)))+52976))
 								v4 = t101
 								goto l43
 							}
 						l42:
-							store64(mem, uint64(uint32(i32(0)))+52868, uint64(i64(-1)))
-							store64(mem, uint64(uint32(i32(0)))+52860, uint64(i64(0x1000000010000)))
-							store32(mem, uint64(uint32(i32(0)))+52856, uint32((v1+i32(12))&i32(-16)^i32(0x55555558)))
-							store32(mem, uint64(uint32(i32(0)))+52876, uint32(i32(0)))
-							store32(mem, uint64(uint32(i32(0)))+52828, uint32(i32(0)))
+							store64(mem, uint64(uint32(i32(0)))+52980, uint64(i64(-1)))
+							store64(mem, uint64(uint32(i32(0)))+52972, uint64(i64(0x1000000010000)))
+							store32(mem, uint64(uint32(i32(0)))+52968, uint32((v1+i32(12))&i32(-16)^i32(0x55555558)))
+							store32(mem, uint64(uint32(i32(0)))+52988, uint32(i32(0)))
+							store32(mem, uint64(uint32(i32(0)))+52940, uint32(i32(0)))
 							v4 = i32(65536)
 						l43:
 							v3 = i32(0)
@@ -62873,13 +62873,13 @@ l0:
 								v8 = t103 & v11
 								if uint32(v8) > uint32(v2) {
 									{
-										t104 := int32(load32(mem, uint64(uint32(i32(0)))+52824))
+										t104 := int32(load32(mem, uint64(uint32(i32(0)))+52936))
 										v3 = t104
 										if v3 == 0 {
 											goto l45
 										}
 										{
-											t105 := int32(load32(mem, uint64(uint32(i32(0)))+52816))
+											t105 := int32(load32(mem, uint64(uint32(i32(0)))+52928))
 											v4 = t105
 											v5 = v4 + v8
 											if uint32(v5) <= uint32(v4) {
@@ -62891,23 +62891,23 @@ l0:
 										}
 									l46:
 										v3 = i32(0)
-										store32(mem, uint64(uint32(i32(0)))+52880, uint32(i32(48)))
+										store32(mem, uint64(uint32(i32(0)))+52992, uint32(i32(48)))
 										goto l7
 									}
 								l45:
-									t106 := int32(mem[uint64(uint32(i32(0)))+52828])
+									t106 := int32(mem[uint64(uint32(i32(0)))+52940])
 									if t106&i32(4) != 0 {
 										goto l47
 									}
 									{
 										{
 											{
-												t107 := int32(load32(mem, uint64(uint32(i32(0)))+52408))
+												t107 := int32(load32(mem, uint64(uint32(i32(0)))+52520))
 												v4 = t107
 												if v4 == 0 {
 													goto l48
 												}
-												v3 = i32(52832)
+												v3 = i32(52944)
 											l51:
 												{
 													{
@@ -62938,7 +62938,7 @@ l0:
 											}
 											v6 = v8
 											{
-												t112 := int32(load32(mem, uint64(uint32(i32(0)))+52860))
+												t112 := int32(load32(mem, uint64(uint32(i32(0)))+52972))
 												v3 = t112
 												v4 = v3 + i32(-1)
 												if v4&v0 == 0 {
@@ -62954,12 +62954,12 @@ l0:
 												goto l52
 											}
 											{
-												t113 := int32(load32(mem, uint64(uint32(i32(0)))+52824))
+												t113 := int32(load32(mem, uint64(uint32(i32(0)))+52936))
 												v3 = t113
 												if v3 == 0 {
 													goto l54
 												}
-												t114 := int32(load32(mem, uint64(uint32(i32(0)))+52816))
+												t114 := int32(load32(mem, uint64(uint32(i32(0)))+52928))
 												v4 = t114
 												v5 = v4 + v6
 												if uint32(v5) <= uint32(v4) {
@@ -63001,7 +63001,7 @@ l0:
 										goto l58
 									}
 									{
-										t119 := int32(load32(mem, uint64(uint32(i32(0)))+52864))
+										t119 := int32(load32(mem, uint64(uint32(i32(0)))+52976))
 										t120 := v7 - v6
 										v4 = t119
 										v4 = (t120 + v4) & (i32(0) - v4)
@@ -63027,23 +63027,23 @@ l0:
 									}
 									goto l52
 								}
-								store32(mem, uint64(uint32(i32(0)))+52880, uint32(i32(48)))
+								store32(mem, uint64(uint32(i32(0)))+52992, uint32(i32(48)))
 								goto l7
 							}
 						}
-						t98 := int32(load32(mem, uint64(uint32(i32(0)))+52408))
+						t98 := int32(load32(mem, uint64(uint32(i32(0)))+52520))
 						v3 = t98
 						v4 = v3 + v2
 						t99 := v4
 						v5 = v0 - v2
 						store32(mem, uint64(uint32(t99))+4, uint32(v5|i32(1)))
-						store32(mem, uint64(uint32(i32(0)))+52396, uint32(v5))
-						store32(mem, uint64(uint32(i32(0)))+52408, uint32(v4))
+						store32(mem, uint64(uint32(i32(0)))+52508, uint32(v5))
+						store32(mem, uint64(uint32(i32(0)))+52520, uint32(v4))
 						store32(mem, uint64(uint32(v3))+4, uint32(v2|i32(3)))
 						v3 = v3 + i32(8)
 						goto l7
 					}
-					t95 := int32(load32(mem, uint64(uint32(i32(0)))+52404))
+					t95 := int32(load32(mem, uint64(uint32(i32(0)))+52516))
 					v4 = t95
 					{
 						v5 = v3 - v2
@@ -63052,8 +63052,8 @@ l0:
 						}
 						v0 = v4 + v2
 						store32(mem, uint64(uint32(v0))+4, uint32(v5|i32(1)))
-						store32(mem, uint64(uint32(i32(0)))+52392, uint32(v5))
-						store32(mem, uint64(uint32(i32(0)))+52404, uint32(v0))
+						store32(mem, uint64(uint32(i32(0)))+52504, uint32(v5))
+						store32(mem, uint64(uint32(i32(0)))+52516, uint32(v0))
 						store32(mem, uint32(v4+v3), uint32(v5))
 						store32(mem, uint64(uint32(v4))+4, uint32(v2|i32(3)))
 						goto l40
@@ -63062,8 +63062,8 @@ l0:
 						v3 = v4 + v3
 						t96 := int32(load32(mem, uint64(uint32(v3))+4))
 						store32(mem, uint64(uint32(v3))+4, uint32(t96|i32(1)))
-						store32(mem, uint64(uint32(i32(0)))+52404, uint32(i32(0)))
-						store32(mem, uint64(uint32(i32(0)))+52392, uint32(i32(0)))
+						store32(mem, uint64(uint32(i32(0)))+52516, uint32(i32(0)))
+						store32(mem, uint64(uint32(i32(0)))+52504, uint32(i32(0)))
 					}
 				l40:
 					v3 = v4 + i32(8)
@@ -63074,8 +63074,8 @@ l0:
 					goto l56
 				}
 			l52:
-				t123 := int32(load32(mem, uint64(uint32(i32(0)))+52828))
-				store32(mem, uint64(uint32(i32(0)))+52828, uint32(t123|i32(4)))
+				t123 := int32(load32(mem, uint64(uint32(i32(0)))+52940))
+				store32(mem, uint64(uint32(i32(0)))+52940, uint32(t123|i32(4)))
 			}
 		l47:
 			if uint32(v8) > uint32(i32(0x7ffffffe)) {
@@ -63102,24 +63102,24 @@ l0:
 			}
 		}
 	l56:
-		t126 := int32(load32(mem, uint64(uint32(i32(0)))+52816))
+		t126 := int32(load32(mem, uint64(uint32(i32(0)))+52928))
 		v3 = t126 + v6
-		store32(mem, uint64(uint32(i32(0)))+52816, uint32(v3))
+		store32(mem, uint64(uint32(i32(0)))+52928, uint32(v3))
 		{
-			t127 := int32(load32(mem, uint64(uint32(i32(0)))+52820))
+			t127 := int32(load32(mem, uint64(uint32(i32(0)))+52932))
 			if uint32(v3) <= uint32(t127) {
 				goto l62
 			}
-			store32(mem, uint64(uint32(i32(0)))+52820, uint32(v3))
+			store32(mem, uint64(uint32(i32(0)))+52932, uint32(v3))
 		}
 	l62:
 		{
 			{
-				t128 := int32(load32(mem, uint64(uint32(i32(0)))+52408))
+				t128 := int32(load32(mem, uint64(uint32(i32(0)))+52520))
 				v4 = t128
 				if v4 == 0 {
 					{
-						t134 := int32(load32(mem, uint64(uint32(i32(0)))+52400))
+						t134 := int32(load32(mem, uint64(uint32(i32(0)))+52512))
 						v3 = t134
 						if v3 == 0 {
 							goto l67
@@ -63129,33 +63129,33 @@ l0:
 						}
 					}
 				l67:
-					store32(mem, uint64(uint32(i32(0)))+52400, uint32(v0))
+					store32(mem, uint64(uint32(i32(0)))+52512, uint32(v0))
 				l68:
 					v3 = i32(0)
-					store32(mem, uint64(uint32(i32(0)))+52836, uint32(v6))
-					store32(mem, uint64(uint32(i32(0)))+52832, uint32(v0))
-					store32(mem, uint64(uint32(i32(0)))+0xccc0, uint32(i32(-1)))
-					t135 := int32(load32(mem, uint64(uint32(i32(0)))+52856))
-					store32(mem, uint64(uint32(i32(0)))+0xccc4, uint32(t135))
-					store32(mem, uint64(uint32(i32(0)))+52844, uint32(i32(0)))
+					store32(mem, uint64(uint32(i32(0)))+52948, uint32(v6))
+					store32(mem, uint64(uint32(i32(0)))+52944, uint32(v0))
+					store32(mem, uint64(uint32(i32(0)))+52528, uint32(i32(-1)))
+					t135 := int32(load32(mem, uint64(uint32(i32(0)))+52968))
+					store32(mem, uint64(uint32(i32(0)))+52532, uint32(t135))
+					store32(mem, uint64(uint32(i32(0)))+52956, uint32(i32(0)))
 				l69:
 					{
-						t136 := v3 + i32(52444)
-						v4 = v3 + i32(52432)
+						t136 := v3 + i32(52556)
+						v4 = v3 + i32(52544)
 						store32(mem, uint32(t136), uint32(v4))
 						t137 := v4
-						v5 = v3 + i32(0xccc8)
+						v5 = v3 + i32(52536)
 						store32(mem, uint32(t137), uint32(v5))
-						store32(mem, uint32(v3+i32(52436)), uint32(v5))
-						t138 := v3 + i32(52452)
-						v5 = v3 + i32(52440)
+						store32(mem, uint32(v3+i32(52548)), uint32(v5))
+						t138 := v3 + i32(52564)
+						v5 = v3 + i32(52552)
 						store32(mem, uint32(t138), uint32(v5))
 						store32(mem, uint32(v5), uint32(v4))
-						t139 := v3 + i32(52460)
-						v4 = v3 + i32(52448)
+						t139 := v3 + i32(52572)
+						v4 = v3 + i32(52560)
 						store32(mem, uint32(t139), uint32(v4))
 						store32(mem, uint32(v4), uint32(v5))
-						store32(mem, uint32(v3+i32(52456)), uint32(v4))
+						store32(mem, uint32(v3+i32(52568)), uint32(v4))
 						v3 = v3 + i32(32)
 						if v3 != i32(256) {
 							goto l69
@@ -63172,14 +63172,14 @@ l0:
 					v5 = v6 + i32(-56)
 					v3 = v5 - v3
 					store32(mem, uint64(uint32(t142))+4, uint32(v3|i32(1)))
-					t143 := int32(load32(mem, uint64(uint32(i32(0)))+52872))
-					store32(mem, uint64(uint32(i32(0)))+52412, uint32(t143))
-					store32(mem, uint64(uint32(i32(0)))+52396, uint32(v3))
-					store32(mem, uint64(uint32(i32(0)))+52408, uint32(v4))
+					t143 := int32(load32(mem, uint64(uint32(i32(0)))+52984))
+					store32(mem, uint64(uint32(i32(0)))+52524, uint32(t143))
+					store32(mem, uint64(uint32(i32(0)))+52508, uint32(v3))
+					store32(mem, uint64(uint32(i32(0)))+52520, uint32(v4))
 					store32(mem, uint64(uint32(v0+v5))+4, uint32(i32(56)))
 					goto l70
 				}
-				v3 = i32(52832)
+				v3 = i32(52944)
 			l65:
 				{
 					t129 := int32(load32(mem, uint32(v3)))
@@ -63206,16 +63206,16 @@ l0:
 						}
 						v5 = p145
 						v0 = t146 + v5
-						t147 := int32(load32(mem, uint64(uint32(i32(0)))+52396))
+						t147 := int32(load32(mem, uint64(uint32(i32(0)))+52508))
 						t148 := v0
 						v11 = t147 + v6
 						v5 = v11 - v5
 						store32(mem, uint64(uint32(t148))+4, uint32(v5|i32(1)))
 						store32(mem, uint64(uint32(v3))+4, uint32(v8+v6))
-						t149 := int32(load32(mem, uint64(uint32(i32(0)))+52872))
-						store32(mem, uint64(uint32(i32(0)))+52412, uint32(t149))
-						store32(mem, uint64(uint32(i32(0)))+52396, uint32(v5))
-						store32(mem, uint64(uint32(i32(0)))+52408, uint32(v0))
+						t149 := int32(load32(mem, uint64(uint32(i32(0)))+52984))
+						store32(mem, uint64(uint32(i32(0)))+52524, uint32(t149))
+						store32(mem, uint64(uint32(i32(0)))+52508, uint32(v5))
+						store32(mem, uint64(uint32(i32(0)))+52520, uint32(v0))
 						store32(mem, uint64(uint32(v4+v11))+4, uint32(i32(56)))
 						goto l70
 					}
@@ -63229,18 +63229,18 @@ l0:
 			}
 		l66:
 			{
-				t150 := int32(load32(mem, uint64(uint32(i32(0)))+52400))
+				t150 := int32(load32(mem, uint64(uint32(i32(0)))+52512))
 				t151 := v0
 				v8 = t150
 				if uint32(t151) >= uint32(v8) {
 					goto l71
 				}
-				store32(mem, uint64(uint32(i32(0)))+52400, uint32(v0))
+				store32(mem, uint64(uint32(i32(0)))+52512, uint32(v0))
 				v8 = v0
 			}
 		l71:
 			v5 = v0 + v6
-			v3 = i32(52832)
+			v3 = i32(52944)
 			{
 				{
 				l73:
@@ -63280,7 +63280,7 @@ l0:
 						v5 = t163 - v2
 						{
 							if v4 != v6 {
-								t165 := int32(load32(mem, uint64(uint32(i32(0)))+52404))
+								t165 := int32(load32(mem, uint64(uint32(i32(0)))+52516))
 								if t165 != v6 {
 									{
 										t167 := int32(load32(mem, uint64(uint32(v6))+4))
@@ -63298,7 +63298,7 @@ l0:
 												v4 = t168
 												t169 := v4
 												v8 = int32(uint32(v3) >> 3)
-												v0 = v8<<3 + i32(0xccc8)
+												v0 = v8<<3 + i32(52536)
 												var p170 int32
 												if t169 == v0 {
 													p170 = 1
@@ -63317,8 +63317,8 @@ l0:
 														store32(mem, uint64(uint32(v4))+12, uint32(v3))
 														goto l85
 													}
-													t172 := int32(load32(mem, uint64(uint32(i32(0)))+52384))
-													store32(mem, uint64(uint32(i32(0)))+52384, uint32(t172&i32_rotl(i32(-2), v8)))
+													t172 := int32(load32(mem, uint64(uint32(i32(0)))+52496))
+													store32(mem, uint64(uint32(i32(0)))+52496, uint32(t172&i32_rotl(i32(-2), v8)))
 													goto l85
 												}
 											}
@@ -63386,7 +63386,7 @@ l0:
 												{
 													t183 := int32(load32(mem, uint64(uint32(v6))+28))
 													v4 = t183
-													v3 = v4<<2 + i32(52688)
+													v3 = v4<<2 + i32(52800)
 													t184 := int32(load32(mem, uint32(v3)))
 													if t184 != v6 {
 														goto l90
@@ -63395,8 +63395,8 @@ l0:
 													if v0 != 0 {
 														goto l91
 													}
-													t185 := int32(load32(mem, uint64(uint32(i32(0)))+52388))
-													store32(mem, uint64(uint32(i32(0)))+52388, uint32(t185&i32_rotl(i32(-2), v4)))
+													t185 := int32(load32(mem, uint64(uint32(i32(0)))+52500))
+													store32(mem, uint64(uint32(i32(0)))+52500, uint32(t185&i32_rotl(i32(-2), v4)))
 													goto l85
 												}
 											l90:
@@ -63461,9 +63461,9 @@ l0:
 									l96:
 										store32(mem, uint64(uint32(v2))+28, uint32(v3))
 										store64(mem, uint64(uint32(v2))+16, uint64(i64(0)))
-										v4 = v3<<2 + i32(52688)
+										v4 = v3<<2 + i32(52800)
 										{
-											t198 := int32(load32(mem, uint64(uint32(i32(0)))+52388))
+											t198 := int32(load32(mem, uint64(uint32(i32(0)))+52500))
 											v0 = t198
 											t199 := v0
 											v8 = i32_shl(i32(1), v3)
@@ -63499,7 +63499,7 @@ l0:
 												goto l80
 											}
 											store32(mem, uint32(v4), uint32(v2))
-											store32(mem, uint64(uint32(i32(0)))+52388, uint32(v0|v8))
+											store32(mem, uint64(uint32(i32(0)))+52500, uint32(v0|v8))
 											store32(mem, uint64(uint32(v2))+24, uint32(v4))
 											store32(mem, uint64(uint32(v2))+8, uint32(v2))
 											store32(mem, uint64(uint32(v2))+12, uint32(v2))
@@ -63507,17 +63507,17 @@ l0:
 										}
 									}
 									v4 = int32(uint32(v5) >> 3)
-									v3 = v4<<3 + i32(0xccc8)
+									v3 = v4<<3 + i32(52536)
 									{
 										{
-											t192 := int32(load32(mem, uint64(uint32(i32(0)))+52384))
+											t192 := int32(load32(mem, uint64(uint32(i32(0)))+52496))
 											v5 = t192
 											t193 := v5
 											v4 = i32_shl(i32(1), v4)
 											if t193&v4 != 0 {
 												goto l94
 											}
-											store32(mem, uint64(uint32(i32(0)))+52384, uint32(v5|v4))
+											store32(mem, uint64(uint32(i32(0)))+52496, uint32(v5|v4))
 											v4 = v3
 											goto l95
 										}
@@ -63532,25 +63532,25 @@ l0:
 									store32(mem, uint64(uint32(v2))+8, uint32(v4))
 									goto l80
 								}
-								store32(mem, uint64(uint32(i32(0)))+52404, uint32(v2))
-								t166 := int32(load32(mem, uint64(uint32(i32(0)))+52392))
+								store32(mem, uint64(uint32(i32(0)))+52516, uint32(v2))
+								t166 := int32(load32(mem, uint64(uint32(i32(0)))+52504))
 								v3 = t166 + v5
-								store32(mem, uint64(uint32(i32(0)))+52392, uint32(v3))
+								store32(mem, uint64(uint32(i32(0)))+52504, uint32(v3))
 								store32(mem, uint64(uint32(v2))+4, uint32(v3|i32(1)))
 								store32(mem, uint32(v2+v3), uint32(v3))
 								goto l80
 							}
-							store32(mem, uint64(uint32(i32(0)))+52408, uint32(v2))
-							t164 := int32(load32(mem, uint64(uint32(i32(0)))+52396))
+							store32(mem, uint64(uint32(i32(0)))+52520, uint32(v2))
+							t164 := int32(load32(mem, uint64(uint32(i32(0)))+52508))
 							v3 = t164 + v5
-							store32(mem, uint64(uint32(i32(0)))+52396, uint32(v3))
+							store32(mem, uint64(uint32(i32(0)))+52508, uint32(v3))
 							store32(mem, uint64(uint32(v2))+4, uint32(v3|i32(1)))
 							goto l80
 						}
 					}
 				}
 			l74:
-				v3 = i32(52832)
+				v3 = i32(52944)
 			l78:
 				{
 					{
@@ -63587,18 +63587,18 @@ l0:
 							}
 							v8 = p211
 							store32(mem, uint64(uint32(v8))+4, uint32(i32(35)))
-							t212 := int32(load32(mem, uint64(uint32(i32(0)))+52872))
-							store32(mem, uint64(uint32(i32(0)))+52412, uint32(t212))
-							store32(mem, uint64(uint32(i32(0)))+52396, uint32(v3))
-							store32(mem, uint64(uint32(i32(0)))+52408, uint32(v11))
-							t213 := int64(load64(mem, uint64(uint32(i32(0)))+52840))
+							t212 := int32(load32(mem, uint64(uint32(i32(0)))+52984))
+							store32(mem, uint64(uint32(i32(0)))+52524, uint32(t212))
+							store32(mem, uint64(uint32(i32(0)))+52508, uint32(v3))
+							store32(mem, uint64(uint32(i32(0)))+52520, uint32(v11))
+							t213 := int64(load64(mem, uint64(uint32(i32(0)))+52952))
 							store64(mem, uint32(v8+i32(16)), uint64(t213))
-							t214 := int64(load64(mem, uint64(uint32(i32(0)))+52832))
+							t214 := int64(load64(mem, uint64(uint32(i32(0)))+52944))
 							store64(mem, uint64(uint32(v8))+8, uint64(t214))
-							store32(mem, uint64(uint32(i32(0)))+52840, uint32(v8+i32(8)))
-							store32(mem, uint64(uint32(i32(0)))+52836, uint32(v6))
-							store32(mem, uint64(uint32(i32(0)))+52832, uint32(v0))
-							store32(mem, uint64(uint32(i32(0)))+52844, uint32(i32(0)))
+							store32(mem, uint64(uint32(i32(0)))+52952, uint32(v8+i32(8)))
+							store32(mem, uint64(uint32(i32(0)))+52948, uint32(v6))
+							store32(mem, uint64(uint32(i32(0)))+52944, uint32(v0))
+							store32(mem, uint64(uint32(i32(0)))+52956, uint32(i32(0)))
 							v3 = v8 + i32(36)
 						l100:
 							{
@@ -63639,9 +63639,9 @@ l0:
 							l104:
 								store64(mem, uint64(uint32(v4))+16, uint64(i64(0)))
 								store32(mem, uint32(v4+i32(28)), uint32(v3))
-								v5 = v3<<2 + i32(52688)
+								v5 = v3<<2 + i32(52800)
 								{
-									t224 := int32(load32(mem, uint64(uint32(i32(0)))+52388))
+									t224 := int32(load32(mem, uint64(uint32(i32(0)))+52500))
 									v0 = t224
 									t225 := v0
 									v8 = i32_shl(i32(1), v3)
@@ -63677,7 +63677,7 @@ l0:
 										goto l70
 									}
 									store32(mem, uint32(v5), uint32(v4))
-									store32(mem, uint64(uint32(i32(0)))+52388, uint32(v0|v8))
+									store32(mem, uint64(uint32(i32(0)))+52500, uint32(v0|v8))
 									store32(mem, uint32(v4+i32(24)), uint32(v5))
 									store32(mem, uint64(uint32(v4))+8, uint32(v4))
 									store32(mem, uint64(uint32(v4))+12, uint32(v4))
@@ -63685,17 +63685,17 @@ l0:
 								}
 							}
 							v5 = int32(uint32(v6) >> 3)
-							v3 = v5<<3 + i32(0xccc8)
+							v3 = v5<<3 + i32(52536)
 							{
 								{
-									t218 := int32(load32(mem, uint64(uint32(i32(0)))+52384))
+									t218 := int32(load32(mem, uint64(uint32(i32(0)))+52496))
 									v0 = t218
 									t219 := v0
 									v5 = i32_shl(i32(1), v5)
 									if t219&v5 != 0 {
 										goto l102
 									}
-									store32(mem, uint64(uint32(i32(0)))+52384, uint32(v0|v5))
+									store32(mem, uint64(uint32(i32(0)))+52496, uint32(v0|v5))
 									v5 = v3
 									goto l103
 								}
@@ -63738,26 +63738,26 @@ l0:
 			store32(mem, uint64(uint32(v4))+8, uint32(v3))
 		}
 	l70:
-		t233 := int32(load32(mem, uint64(uint32(i32(0)))+52396))
+		t233 := int32(load32(mem, uint64(uint32(i32(0)))+52508))
 		v3 = t233
 		if uint32(v3) <= uint32(v2) {
 			goto l61
 		}
-		t234 := int32(load32(mem, uint64(uint32(i32(0)))+52408))
+		t234 := int32(load32(mem, uint64(uint32(i32(0)))+52520))
 		v4 = t234
 		v5 = v4 + v2
 		t235 := v5
 		v3 = v3 - v2
 		store32(mem, uint64(uint32(t235))+4, uint32(v3|i32(1)))
-		store32(mem, uint64(uint32(i32(0)))+52396, uint32(v3))
-		store32(mem, uint64(uint32(i32(0)))+52408, uint32(v5))
+		store32(mem, uint64(uint32(i32(0)))+52508, uint32(v3))
+		store32(mem, uint64(uint32(i32(0)))+52520, uint32(v5))
 		store32(mem, uint64(uint32(v4))+4, uint32(v2|i32(3)))
 		v3 = v4 + i32(8)
 		goto l7
 	}
 l61:
 	v3 = i32(0)
-	store32(mem, uint64(uint32(i32(0)))+52880, uint32(i32(48)))
+	store32(mem, uint64(uint32(i32(0)))+52992, uint32(i32(48)))
 	goto l7
 l34:
 	{
@@ -63769,7 +63769,7 @@ l34:
 				t236 := int32(load32(mem, uint64(uint32(v8))+28))
 				t237 := v8
 				v5 = t236
-				v3 = v5<<2 + i32(52688)
+				v3 = v5<<2 + i32(52800)
 				t238 := int32(load32(mem, uint32(v3)))
 				if t237 != t238 {
 					goto l109
@@ -63779,7 +63779,7 @@ l34:
 					goto l110
 				}
 				v7 = v7 & i32_rotl(i32(-2), v5)
-				store32(mem, uint64(uint32(i32(0)))+52388, uint32(v7))
+				store32(mem, uint64(uint32(i32(0)))+52500, uint32(v7))
 				goto l108
 			}
 		l109:
@@ -63837,17 +63837,17 @@ l108:
 			goto l114
 		}
 		v4 = int32(uint32(v4) >> 3)
-		v3 = v4<<3 + i32(0xccc8)
+		v3 = v4<<3 + i32(52536)
 		{
 			{
-				t246 := int32(load32(mem, uint64(uint32(i32(0)))+52384))
+				t246 := int32(load32(mem, uint64(uint32(i32(0)))+52496))
 				v5 = t246
 				t247 := v5
 				v4 = i32_shl(i32(1), v4)
 				if t247&v4 != 0 {
 					goto l115
 				}
-				store32(mem, uint64(uint32(i32(0)))+52384, uint32(v5|v4))
+				store32(mem, uint64(uint32(i32(0)))+52496, uint32(v5|v4))
 				v4 = v3
 				goto l116
 			}
@@ -63882,7 +63882,7 @@ l108:
 	l117:
 		store32(mem, uint64(uint32(v0))+28, uint32(v3))
 		store64(mem, uint64(uint32(v0))+16, uint64(i64(0)))
-		v5 = v3<<2 + i32(52688)
+		v5 = v3<<2 + i32(52800)
 		{
 			t252 := v7
 			v2 = i32_shl(i32(1), v3)
@@ -63890,7 +63890,7 @@ l108:
 				goto l118
 			}
 			store32(mem, uint32(v5), uint32(v0))
-			store32(mem, uint64(uint32(i32(0)))+52388, uint32(v7|v2))
+			store32(mem, uint64(uint32(i32(0)))+52500, uint32(v7|v2))
 			store32(mem, uint64(uint32(v0))+24, uint32(v5))
 			store32(mem, uint64(uint32(v0))+8, uint32(v0))
 			store32(mem, uint64(uint32(v0))+12, uint32(v0))
@@ -63948,7 +63948,7 @@ l19:
 				t259 := int32(load32(mem, uint64(uint32(v0))+28))
 				t260 := v0
 				v5 = t259
-				v3 = v5<<2 + i32(52688)
+				v3 = v5<<2 + i32(52800)
 				t261 := int32(load32(mem, uint32(v3)))
 				if t260 != t261 {
 					goto l122
@@ -63957,7 +63957,7 @@ l19:
 				if v8 != 0 {
 					goto l123
 				}
-				store32(mem, uint64(uint32(i32(0)))+52388, uint32(v9&i32_rotl(i32(-2), v5)))
+				store32(mem, uint64(uint32(i32(0)))+52500, uint32(v9&i32_rotl(i32(-2), v5)))
 				goto l121
 			}
 		l122:
@@ -64015,15 +64015,15 @@ l125:
 			goto l127
 		}
 		v8 = int32(uint32(v7) >> 3)
-		v2 = v8<<3 + i32(0xccc8)
-		t269 := int32(load32(mem, uint64(uint32(i32(0)))+52404))
+		v2 = v8<<3 + i32(52536)
+		t269 := int32(load32(mem, uint64(uint32(i32(0)))+52516))
 		v3 = t269
 		{
 			v8 = i32_shl(i32(1), v8)
 			if v8&v6 != 0 {
 				goto l128
 			}
-			store32(mem, uint64(uint32(i32(0)))+52384, uint32(v8|v6))
+			store32(mem, uint64(uint32(i32(0)))+52496, uint32(v8|v6))
 			v8 = v2
 			goto l129
 		l128:
@@ -64037,8 +64037,8 @@ l125:
 		store32(mem, uint64(uint32(v3))+8, uint32(v8))
 	}
 l127:
-	store32(mem, uint64(uint32(i32(0)))+52404, uint32(v5))
-	store32(mem, uint64(uint32(i32(0)))+52392, uint32(v4))
+	store32(mem, uint64(uint32(i32(0)))+52516, uint32(v5))
+	store32(mem, uint64(uint32(i32(0)))+52504, uint32(v4))
 l126:
 	v3 = v0 + i32(8)
 l7:
@@ -64072,7 +64072,7 @@ func (m *Module) fn790(v0 int32) {
 			t3 := v1
 			v2 = t2
 			v1 = t3 - v2
-			t4 := int32(load32(mem, uint64(uint32(i32(0)))+52400))
+			t4 := int32(load32(mem, uint64(uint32(i32(0)))+52512))
 			t5 := v1
 			v4 = t4
 			if uint32(t5) < uint32(v4) {
@@ -64080,7 +64080,7 @@ func (m *Module) fn790(v0 int32) {
 			}
 			v0 = v2 + v0
 			{
-				t6 := int32(load32(mem, uint64(uint32(i32(0)))+52404))
+				t6 := int32(load32(mem, uint64(uint32(i32(0)))+52516))
 				if t6 == v1 {
 					t30 := int32(load32(mem, uint64(uint32(v3))+4))
 					v2 = t30
@@ -64088,7 +64088,7 @@ func (m *Module) fn790(v0 int32) {
 						goto l1
 					}
 					store32(mem, uint64(uint32(v3))+4, uint32(v2&i32(-2)))
-					store32(mem, uint64(uint32(i32(0)))+52392, uint32(v0))
+					store32(mem, uint64(uint32(i32(0)))+52504, uint32(v0))
 					store32(mem, uint32(v1+v0), uint32(v0))
 					store32(mem, uint64(uint32(v1))+4, uint32(v0|i32(1)))
 					return
@@ -64158,7 +64158,7 @@ func (m *Module) fn790(v0 int32) {
 							{
 								t22 := int32(load32(mem, uint64(uint32(v1))+28))
 								v4 = t22
-								v2 = v4<<2 + i32(52688)
+								v2 = v4<<2 + i32(52800)
 								t23 := int32(load32(mem, uint32(v2)))
 								if t23 != v1 {
 									goto l9
@@ -64167,8 +64167,8 @@ func (m *Module) fn790(v0 int32) {
 								if v6 != 0 {
 									goto l10
 								}
-								t24 := int32(load32(mem, uint64(uint32(i32(0)))+52388))
-								store32(mem, uint64(uint32(i32(0)))+52388, uint32(t24&i32_rotl(i32(-2), v4)))
+								t24 := int32(load32(mem, uint64(uint32(i32(0)))+52500))
+								store32(mem, uint64(uint32(i32(0)))+52500, uint32(t24&i32_rotl(i32(-2), v4)))
 								goto l1
 							}
 						l9:
@@ -64208,7 +64208,7 @@ func (m *Module) fn790(v0 int32) {
 					v4 = t7
 					t8 := v4
 					v5 = int32(uint32(v2) >> 3)
-					v6 = v5<<3 + i32(0xccc8)
+					v6 = v5<<3 + i32(52536)
 					var p9 int32
 					if t8 == v6 {
 						p9 = 1
@@ -64227,8 +64227,8 @@ func (m *Module) fn790(v0 int32) {
 							store32(mem, uint64(uint32(v4))+12, uint32(v2))
 							goto l1
 						}
-						t11 := int32(load32(mem, uint64(uint32(i32(0)))+52384))
-						store32(mem, uint64(uint32(i32(0)))+52384, uint32(t11&i32_rotl(i32(-2), v5)))
+						t11 := int32(load32(mem, uint64(uint32(i32(0)))+52496))
+						store32(mem, uint64(uint32(i32(0)))+52496, uint32(t11&i32_rotl(i32(-2), v5)))
 						goto l1
 					}
 				}
@@ -64247,9 +64247,9 @@ func (m *Module) fn790(v0 int32) {
 			goto l12
 		}
 		{
-			t32 := int32(load32(mem, uint64(uint32(i32(0)))+52408))
+			t32 := int32(load32(mem, uint64(uint32(i32(0)))+52520))
 			if t32 != v3 {
-				t35 := int32(load32(mem, uint64(uint32(i32(0)))+52404))
+				t35 := int32(load32(mem, uint64(uint32(i32(0)))+52516))
 				if t35 != v3 {
 					v0 = v2&i32(-8) + v0
 					{
@@ -64261,7 +64261,7 @@ func (m *Module) fn790(v0 int32) {
 							v4 = t37
 							t38 := v4
 							v5 = int32(uint32(v2) >> 3)
-							v6 = v5<<3 + i32(0xccc8)
+							v6 = v5<<3 + i32(52536)
 							var p39 int32
 							if t38 == v6 {
 								p39 = 1
@@ -64280,8 +64280,8 @@ func (m *Module) fn790(v0 int32) {
 									store32(mem, uint64(uint32(v4))+12, uint32(v2))
 									goto l17
 								}
-								t41 := int32(load32(mem, uint64(uint32(i32(0)))+52384))
-								store32(mem, uint64(uint32(i32(0)))+52384, uint32(t41&i32_rotl(i32(-2), v5)))
+								t41 := int32(load32(mem, uint64(uint32(i32(0)))+52496))
+								store32(mem, uint64(uint32(i32(0)))+52496, uint32(t41&i32_rotl(i32(-2), v5)))
 								goto l17
 							}
 						}
@@ -64294,7 +64294,7 @@ func (m *Module) fn790(v0 int32) {
 							if v6 == v3 {
 								goto l18
 							}
-							t45 := int32(load32(mem, uint64(uint32(i32(0)))+52400))
+							t45 := int32(load32(mem, uint64(uint32(i32(0)))+52512))
 							t46 := int32(load32(mem, uint64(uint32(v3))+8))
 							v2 = t46
 							var p47 int32
@@ -64349,7 +64349,7 @@ func (m *Module) fn790(v0 int32) {
 							{
 								t52 := int32(load32(mem, uint64(uint32(v3))+28))
 								v4 = t52
-								v2 = v4<<2 + i32(52688)
+								v2 = v4<<2 + i32(52800)
 								t53 := int32(load32(mem, uint32(v2)))
 								if t53 != v3 {
 									goto l22
@@ -64358,8 +64358,8 @@ func (m *Module) fn790(v0 int32) {
 								if v6 != 0 {
 									goto l23
 								}
-								t54 := int32(load32(mem, uint64(uint32(i32(0)))+52388))
-								store32(mem, uint64(uint32(i32(0)))+52388, uint32(t54&i32_rotl(i32(-2), v4)))
+								t54 := int32(load32(mem, uint64(uint32(i32(0)))+52500))
+								store32(mem, uint64(uint32(i32(0)))+52500, uint32(t54&i32_rotl(i32(-2), v4)))
 								goto l17
 							}
 						l22:
@@ -64397,32 +64397,32 @@ func (m *Module) fn790(v0 int32) {
 				l17:
 					store32(mem, uint32(v1+v0), uint32(v0))
 					store32(mem, uint64(uint32(v1))+4, uint32(v0|i32(1)))
-					t60 := int32(load32(mem, uint64(uint32(i32(0)))+52404))
+					t60 := int32(load32(mem, uint64(uint32(i32(0)))+52516))
 					if v1 != t60 {
 						goto l25
 					}
-					store32(mem, uint64(uint32(i32(0)))+52392, uint32(v0))
+					store32(mem, uint64(uint32(i32(0)))+52504, uint32(v0))
 					return
 				}
-				store32(mem, uint64(uint32(i32(0)))+52404, uint32(v1))
-				t36 := int32(load32(mem, uint64(uint32(i32(0)))+52392))
+				store32(mem, uint64(uint32(i32(0)))+52516, uint32(v1))
+				t36 := int32(load32(mem, uint64(uint32(i32(0)))+52504))
 				v0 = t36 + v0
-				store32(mem, uint64(uint32(i32(0)))+52392, uint32(v0))
+				store32(mem, uint64(uint32(i32(0)))+52504, uint32(v0))
 				store32(mem, uint64(uint32(v1))+4, uint32(v0|i32(1)))
 				store32(mem, uint32(v1+v0), uint32(v0))
 				return
 			}
-			store32(mem, uint64(uint32(i32(0)))+52408, uint32(v1))
-			t33 := int32(load32(mem, uint64(uint32(i32(0)))+52396))
+			store32(mem, uint64(uint32(i32(0)))+52520, uint32(v1))
+			t33 := int32(load32(mem, uint64(uint32(i32(0)))+52508))
 			v0 = t33 + v0
-			store32(mem, uint64(uint32(i32(0)))+52396, uint32(v0))
+			store32(mem, uint64(uint32(i32(0)))+52508, uint32(v0))
 			store32(mem, uint64(uint32(v1))+4, uint32(v0|i32(1)))
-			t34 := int32(load32(mem, uint64(uint32(i32(0)))+52404))
+			t34 := int32(load32(mem, uint64(uint32(i32(0)))+52516))
 			if v1 != t34 {
 				return
 			}
-			store32(mem, uint64(uint32(i32(0)))+52392, uint32(i32(0)))
-			store32(mem, uint64(uint32(i32(0)))+52404, uint32(i32(0)))
+			store32(mem, uint64(uint32(i32(0)))+52504, uint32(i32(0)))
+			store32(mem, uint64(uint32(i32(0)))+52516, uint32(i32(0)))
 			return
 		}
 	l12:
@@ -64434,17 +64434,17 @@ func (m *Module) fn790(v0 int32) {
 			goto l26
 		}
 		v2 = int32(uint32(v0) >> 3)
-		v0 = v2<<3 + i32(0xccc8)
+		v0 = v2<<3 + i32(52536)
 		{
 			{
-				t61 := int32(load32(mem, uint64(uint32(i32(0)))+52384))
+				t61 := int32(load32(mem, uint64(uint32(i32(0)))+52496))
 				v4 = t61
 				t62 := v4
 				v2 = i32_shl(i32(1), v2)
 				if t62&v2 != 0 {
 					goto l27
 				}
-				store32(mem, uint64(uint32(i32(0)))+52384, uint32(v4|v2))
+				store32(mem, uint64(uint32(i32(0)))+52496, uint32(v4|v2))
 				v2 = v0
 				goto l28
 			}
@@ -64479,10 +64479,10 @@ func (m *Module) fn790(v0 int32) {
 	l29:
 		store64(mem, uint64(uint32(v1))+16, uint64(i64(0)))
 		store32(mem, uint32(v1+i32(28)), uint32(v2))
-		v4 = v2<<2 + i32(52688)
+		v4 = v2<<2 + i32(52800)
 		{
 			{
-				t67 := int32(load32(mem, uint64(uint32(i32(0)))+52388))
+				t67 := int32(load32(mem, uint64(uint32(i32(0)))+52500))
 				v6 = t67
 				t68 := v6
 				v3 = i32_shl(i32(1), v2)
@@ -64490,7 +64490,7 @@ func (m *Module) fn790(v0 int32) {
 					goto l30
 				}
 				store32(mem, uint32(v4), uint32(v1))
-				store32(mem, uint64(uint32(i32(0)))+52388, uint32(v6|v3))
+				store32(mem, uint64(uint32(i32(0)))+52500, uint32(v6|v3))
 				store32(mem, uint32(v1+i32(24)), uint32(v4))
 				store32(mem, uint64(uint32(v1))+8, uint32(v1))
 				store32(mem, uint64(uint32(v1))+12, uint32(v1))
@@ -64536,13 +64536,13 @@ func (m *Module) fn790(v0 int32) {
 			store32(mem, uint64(uint32(v1))+8, uint32(v0))
 		}
 	l31:
-		t75 := int32(load32(mem, uint64(uint32(i32(0)))+0xccc0))
+		t75 := int32(load32(mem, uint64(uint32(i32(0)))+52528))
 		v1 = t75 + i32(-1)
 		p76 := i32(-1)
 		if v1 != 0 {
 			p76 = v1
 		}
-		store32(mem, uint64(uint32(i32(0)))+0xccc0, uint32(p76))
+		store32(mem, uint64(uint32(i32(0)))+52528, uint32(p76))
 	}
 }
 func (m *Module) fn791(v0, v1 int32) int32 {
@@ -64604,9 +64604,9 @@ func (m *Module) fn792(v0, v1 int32) int32 {
 							v7 = v6 + v5
 							{
 								if uint32(v5) < uint32(v2) {
-									t5 := int32(load32(mem, uint64(uint32(i32(0)))+52408))
+									t5 := int32(load32(mem, uint64(uint32(i32(0)))+52520))
 									if t5 != v7 {
-										t7 := int32(load32(mem, uint64(uint32(i32(0)))+52404))
+										t7 := int32(load32(mem, uint64(uint32(i32(0)))+52516))
 										if t7 != v7 {
 											t11 := int32(load32(mem, uint64(uint32(v7))+4))
 											v8 = t11
@@ -64627,7 +64627,7 @@ func (m *Module) fn792(v0, v1 int32) int32 {
 													v1 = t12
 													t13 := v1
 													v11 = int32(uint32(v8) >> 3)
-													v8 = v11<<3 + i32(0xccc8)
+													v8 = v11<<3 + i32(52536)
 													var p14 int32
 													if t13 == v8 {
 														p14 = 1
@@ -64646,8 +64646,8 @@ func (m *Module) fn792(v0, v1 int32) int32 {
 															store32(mem, uint64(uint32(v1))+12, uint32(v5))
 															goto l12
 														}
-														t16 := int32(load32(mem, uint64(uint32(i32(0)))+52384))
-														store32(mem, uint64(uint32(i32(0)))+52384, uint32(t16&i32_rotl(i32(-2), v11)))
+														t16 := int32(load32(mem, uint64(uint32(i32(0)))+52496))
+														store32(mem, uint64(uint32(i32(0)))+52496, uint32(t16&i32_rotl(i32(-2), v11)))
 														goto l12
 													}
 												}
@@ -64660,7 +64660,7 @@ func (m *Module) fn792(v0, v1 int32) int32 {
 													if v8 == v7 {
 														goto l13
 													}
-													t20 := int32(load32(mem, uint64(uint32(i32(0)))+52400))
+													t20 := int32(load32(mem, uint64(uint32(i32(0)))+52512))
 													t21 := int32(load32(mem, uint64(uint32(v7))+8))
 													v1 = t21
 													var p22 int32
@@ -64715,7 +64715,7 @@ func (m *Module) fn792(v0, v1 int32) int32 {
 													{
 														t27 := int32(load32(mem, uint64(uint32(v7))+28))
 														v5 = t27
-														v1 = v5<<2 + i32(52688)
+														v1 = v5<<2 + i32(52800)
 														t28 := int32(load32(mem, uint32(v1)))
 														if t28 != v7 {
 															goto l17
@@ -64724,8 +64724,8 @@ func (m *Module) fn792(v0, v1 int32) int32 {
 														if v8 != 0 {
 															goto l18
 														}
-														t29 := int32(load32(mem, uint64(uint32(i32(0)))+52388))
-														store32(mem, uint64(uint32(i32(0)))+52388, uint32(t29&i32_rotl(i32(-2), v5)))
+														t29 := int32(load32(mem, uint64(uint32(i32(0)))+52500))
+														store32(mem, uint64(uint32(i32(0)))+52500, uint32(t29&i32_rotl(i32(-2), v5)))
 														goto l12
 													}
 												l17:
@@ -64780,7 +64780,7 @@ func (m *Module) fn792(v0, v1 int32) int32 {
 												return v0
 											}
 										}
-										t8 := int32(load32(mem, uint64(uint32(i32(0)))+52392))
+										t8 := int32(load32(mem, uint64(uint32(i32(0)))+52504))
 										v5 = t8 + v5
 										if uint32(v5) < uint32(v2) {
 											goto l3
@@ -64809,20 +64809,20 @@ func (m *Module) fn792(v0, v1 int32) int32 {
 											v2 = i32(0)
 										}
 									l9:
-										store32(mem, uint64(uint32(i32(0)))+52404, uint32(v2))
-										store32(mem, uint64(uint32(i32(0)))+52392, uint32(v1))
+										store32(mem, uint64(uint32(i32(0)))+52516, uint32(v2))
+										store32(mem, uint64(uint32(i32(0)))+52504, uint32(v1))
 										return v0
 									}
-									t6 := int32(load32(mem, uint64(uint32(i32(0)))+52396))
+									t6 := int32(load32(mem, uint64(uint32(i32(0)))+52508))
 									v5 = t6 + v5
 									if uint32(v5) <= uint32(v2) {
 										goto l3
 									}
 									store32(mem, uint32(v3), uint32(v2|v4&i32(1)|i32(2)))
 									v1 = v6 + v2
-									store32(mem, uint64(uint32(i32(0)))+52408, uint32(v1))
+									store32(mem, uint64(uint32(i32(0)))+52520, uint32(v1))
 									v2 = v5 - v2
-									store32(mem, uint64(uint32(i32(0)))+52396, uint32(v2))
+									store32(mem, uint64(uint32(i32(0)))+52508, uint32(v2))
 									store32(mem, uint64(uint32(v1))+4, uint32(v2|i32(1)))
 									return v0
 								}
@@ -64846,7 +64846,7 @@ func (m *Module) fn792(v0, v1 int32) int32 {
 						if uint32(v5) < uint32(v2|i32(4)) {
 							goto l3
 						}
-						t3 := int32(load32(mem, uint64(uint32(i32(0)))+52864))
+						t3 := int32(load32(mem, uint64(uint32(i32(0)))+52976))
 						if uint32(v5-v2) <= uint32(t3<<1) {
 							goto l4
 						}
@@ -64884,7 +64884,7 @@ func (m *Module) fn792(v0, v1 int32) int32 {
 			l4:
 				return v0
 			}
-			store32(mem, uint64(uint32(i32(0)))+52880, uint32(i32(48)))
+			store32(mem, uint64(uint32(i32(0)))+52992, uint32(i32(48)))
 			return i32(0)
 		}
 		t0 := m.fn788(v1)
@@ -64909,7 +64909,7 @@ func (m *Module) fn793(v0, v1 int32) {
 			v3 = t1
 			v1 = v3 + v1
 			{
-				t2 := int32(load32(mem, uint64(uint32(i32(0)))+52404))
+				t2 := int32(load32(mem, uint64(uint32(i32(0)))+52516))
 				v0 = v0 - v3
 				if t2 == v0 {
 					t25 := int32(load32(mem, uint64(uint32(v2))+4))
@@ -64918,7 +64918,7 @@ func (m *Module) fn793(v0, v1 int32) {
 						goto l0
 					}
 					store32(mem, uint64(uint32(v2))+4, uint32(v3&i32(-2)))
-					store32(mem, uint64(uint32(i32(0)))+52392, uint32(v1))
+					store32(mem, uint64(uint32(i32(0)))+52504, uint32(v1))
 					store32(mem, uint32(v2), uint32(v1))
 					store32(mem, uint64(uint32(v0))+4, uint32(v1|i32(1)))
 					return
@@ -64933,7 +64933,7 @@ func (m *Module) fn793(v0, v1 int32) {
 							if v6 == v0 {
 								goto l5
 							}
-							t10 := int32(load32(mem, uint64(uint32(i32(0)))+52400))
+							t10 := int32(load32(mem, uint64(uint32(i32(0)))+52512))
 							t11 := int32(load32(mem, uint64(uint32(v0))+8))
 							v3 = t11
 							var p12 int32
@@ -64988,7 +64988,7 @@ func (m *Module) fn793(v0, v1 int32) {
 							{
 								t17 := int32(load32(mem, uint64(uint32(v0))+28))
 								v4 = t17
-								v3 = v4<<2 + i32(52688)
+								v3 = v4<<2 + i32(52800)
 								t18 := int32(load32(mem, uint32(v3)))
 								if t18 != v0 {
 									goto l9
@@ -64997,8 +64997,8 @@ func (m *Module) fn793(v0, v1 int32) {
 								if v6 != 0 {
 									goto l10
 								}
-								t19 := int32(load32(mem, uint64(uint32(i32(0)))+52388))
-								store32(mem, uint64(uint32(i32(0)))+52388, uint32(t19&i32_rotl(i32(-2), v4)))
+								t19 := int32(load32(mem, uint64(uint32(i32(0)))+52500))
+								store32(mem, uint64(uint32(i32(0)))+52500, uint32(t19&i32_rotl(i32(-2), v4)))
 								goto l0
 							}
 						l9:
@@ -65038,7 +65038,7 @@ func (m *Module) fn793(v0, v1 int32) {
 					v4 = t3
 					t4 := v4
 					v5 = int32(uint32(v3) >> 3)
-					v6 = v5<<3 + i32(0xccc8)
+					v6 = v5<<3 + i32(52536)
 					var p5 int32
 					if t4 == v6 {
 						p5 = 1
@@ -65049,8 +65049,8 @@ func (m *Module) fn793(v0, v1 int32) {
 					if v3 != v4 {
 						goto l4
 					}
-					t7 := int32(load32(mem, uint64(uint32(i32(0)))+52384))
-					store32(mem, uint64(uint32(i32(0)))+52384, uint32(t7&i32_rotl(i32(-2), v5)))
+					t7 := int32(load32(mem, uint64(uint32(i32(0)))+52496))
+					store32(mem, uint64(uint32(i32(0)))+52496, uint32(t7&i32_rotl(i32(-2), v5)))
 					goto l0
 				}
 			}
@@ -65072,9 +65072,9 @@ func (m *Module) fn793(v0, v1 int32) {
 				goto l12
 			}
 			{
-				t28 := int32(load32(mem, uint64(uint32(i32(0)))+52408))
+				t28 := int32(load32(mem, uint64(uint32(i32(0)))+52520))
 				if t28 != v2 {
-					t31 := int32(load32(mem, uint64(uint32(i32(0)))+52404))
+					t31 := int32(load32(mem, uint64(uint32(i32(0)))+52516))
 					if t31 != v2 {
 						v1 = v3&i32(-8) + v1
 						{
@@ -65086,7 +65086,7 @@ func (m *Module) fn793(v0, v1 int32) {
 								v4 = t33
 								t34 := v4
 								v5 = int32(uint32(v3) >> 3)
-								v6 = v5<<3 + i32(0xccc8)
+								v6 = v5<<3 + i32(52536)
 								var p35 int32
 								if t34 == v6 {
 									p35 = 1
@@ -65105,8 +65105,8 @@ func (m *Module) fn793(v0, v1 int32) {
 										store32(mem, uint64(uint32(v4))+12, uint32(v3))
 										goto l17
 									}
-									t37 := int32(load32(mem, uint64(uint32(i32(0)))+52384))
-									store32(mem, uint64(uint32(i32(0)))+52384, uint32(t37&i32_rotl(i32(-2), v5)))
+									t37 := int32(load32(mem, uint64(uint32(i32(0)))+52496))
+									store32(mem, uint64(uint32(i32(0)))+52496, uint32(t37&i32_rotl(i32(-2), v5)))
 									goto l17
 								}
 							}
@@ -65119,7 +65119,7 @@ func (m *Module) fn793(v0, v1 int32) {
 								if v6 == v2 {
 									goto l18
 								}
-								t41 := int32(load32(mem, uint64(uint32(i32(0)))+52400))
+								t41 := int32(load32(mem, uint64(uint32(i32(0)))+52512))
 								t42 := int32(load32(mem, uint64(uint32(v2))+8))
 								v3 = t42
 								var p43 int32
@@ -65174,7 +65174,7 @@ func (m *Module) fn793(v0, v1 int32) {
 								{
 									t48 := int32(load32(mem, uint64(uint32(v2))+28))
 									v4 = t48
-									v3 = v4<<2 + i32(52688)
+									v3 = v4<<2 + i32(52800)
 									t49 := int32(load32(mem, uint32(v3)))
 									if t49 != v2 {
 										goto l22
@@ -65183,8 +65183,8 @@ func (m *Module) fn793(v0, v1 int32) {
 									if v6 != 0 {
 										goto l23
 									}
-									t50 := int32(load32(mem, uint64(uint32(i32(0)))+52388))
-									store32(mem, uint64(uint32(i32(0)))+52388, uint32(t50&i32_rotl(i32(-2), v4)))
+									t50 := int32(load32(mem, uint64(uint32(i32(0)))+52500))
+									store32(mem, uint64(uint32(i32(0)))+52500, uint32(t50&i32_rotl(i32(-2), v4)))
 									goto l17
 								}
 							l22:
@@ -65222,32 +65222,32 @@ func (m *Module) fn793(v0, v1 int32) {
 					l17:
 						store32(mem, uint32(v0+v1), uint32(v1))
 						store32(mem, uint64(uint32(v0))+4, uint32(v1|i32(1)))
-						t56 := int32(load32(mem, uint64(uint32(i32(0)))+52404))
+						t56 := int32(load32(mem, uint64(uint32(i32(0)))+52516))
 						if v0 != t56 {
 							goto l25
 						}
-						store32(mem, uint64(uint32(i32(0)))+52392, uint32(v1))
+						store32(mem, uint64(uint32(i32(0)))+52504, uint32(v1))
 						return
 					}
-					store32(mem, uint64(uint32(i32(0)))+52404, uint32(v0))
-					t32 := int32(load32(mem, uint64(uint32(i32(0)))+52392))
+					store32(mem, uint64(uint32(i32(0)))+52516, uint32(v0))
+					t32 := int32(load32(mem, uint64(uint32(i32(0)))+52504))
 					v1 = t32 + v1
-					store32(mem, uint64(uint32(i32(0)))+52392, uint32(v1))
+					store32(mem, uint64(uint32(i32(0)))+52504, uint32(v1))
 					store32(mem, uint64(uint32(v0))+4, uint32(v1|i32(1)))
 					store32(mem, uint32(v0+v1), uint32(v1))
 					return
 				}
-				store32(mem, uint64(uint32(i32(0)))+52408, uint32(v0))
-				t29 := int32(load32(mem, uint64(uint32(i32(0)))+52396))
+				store32(mem, uint64(uint32(i32(0)))+52520, uint32(v0))
+				t29 := int32(load32(mem, uint64(uint32(i32(0)))+52508))
 				v1 = t29 + v1
-				store32(mem, uint64(uint32(i32(0)))+52396, uint32(v1))
+				store32(mem, uint64(uint32(i32(0)))+52508, uint32(v1))
 				store32(mem, uint64(uint32(v0))+4, uint32(v1|i32(1)))
-				t30 := int32(load32(mem, uint64(uint32(i32(0)))+52404))
+				t30 := int32(load32(mem, uint64(uint32(i32(0)))+52516))
 				if v0 != t30 {
 					return
 				}
-				store32(mem, uint64(uint32(i32(0)))+52392, uint32(i32(0)))
-				store32(mem, uint64(uint32(i32(0)))+52404, uint32(i32(0)))
+				store32(mem, uint64(uint32(i32(0)))+52504, uint32(i32(0)))
+				store32(mem, uint64(uint32(i32(0)))+52516, uint32(i32(0)))
 				return
 			}
 		}
@@ -65260,17 +65260,17 @@ func (m *Module) fn793(v0, v1 int32) {
 			goto l26
 		}
 		v3 = int32(uint32(v1) >> 3)
-		v1 = v3<<3 + i32(0xccc8)
+		v1 = v3<<3 + i32(52536)
 		{
 			{
-				t57 := int32(load32(mem, uint64(uint32(i32(0)))+52384))
+				t57 := int32(load32(mem, uint64(uint32(i32(0)))+52496))
 				v4 = t57
 				t58 := v4
 				v3 = i32_shl(i32(1), v3)
 				if t58&v3 != 0 {
 					goto l27
 				}
-				store32(mem, uint64(uint32(i32(0)))+52384, uint32(v4|v3))
+				store32(mem, uint64(uint32(i32(0)))+52496, uint32(v4|v3))
 				v3 = v1
 				goto l28
 			}
@@ -65305,9 +65305,9 @@ func (m *Module) fn793(v0, v1 int32) {
 	l29:
 		store64(mem, uint64(uint32(v0))+16, uint64(i64(0)))
 		store32(mem, uint32(v0+i32(28)), uint32(v3))
-		v4 = v3<<2 + i32(52688)
+		v4 = v3<<2 + i32(52800)
 		{
-			t63 := int32(load32(mem, uint64(uint32(i32(0)))+52388))
+			t63 := int32(load32(mem, uint64(uint32(i32(0)))+52500))
 			v6 = t63
 			t64 := v6
 			v2 = i32_shl(i32(1), v3)
@@ -65315,7 +65315,7 @@ func (m *Module) fn793(v0, v1 int32) {
 				goto l30
 			}
 			store32(mem, uint32(v4), uint32(v0))
-			store32(mem, uint64(uint32(i32(0)))+52388, uint32(v6|v2))
+			store32(mem, uint64(uint32(i32(0)))+52500, uint32(v6|v2))
 			store32(mem, uint32(v0+i32(24)), uint32(v4))
 			store32(mem, uint64(uint32(v0))+8, uint32(v0))
 			store32(mem, uint64(uint32(v0))+12, uint32(v0))
@@ -65381,7 +65381,7 @@ func (m *Module) fn794(v0, v1, v2 int32) int32 {
 			if v0 == i32(76) {
 				p2 = i32(8)
 			}
-			store32(mem, uint64(uint32(i32(0)))+52880, uint32(p2))
+			store32(mem, uint64(uint32(i32(0)))+52992, uint32(p2))
 			v0 = i32(-1)
 			goto l1
 		}
@@ -65397,7 +65397,7 @@ func (m *Module) fn795(v0 int32) int32 {
 	t0 := m.fn810(v0)
 	v0 = t0
 	if v0 != 0 {
-		store32(m.memory, uint64(uint32(i32(0)))+52880, uint32(v0))
+		store32(m.memory, uint64(uint32(i32(0)))+52992, uint32(v0))
 		return i32(-1)
 	}
 	return i32(0)
@@ -65418,7 +65418,7 @@ func (m *Module) fn796(v0, v1 int32) int32 {
 			if v0 == 0 {
 				goto l0
 			}
-			store32(mem, uint64(uint32(i32(0)))+52880, uint32(v0))
+			store32(mem, uint64(uint32(i32(0)))+52992, uint32(v0))
 			v0 = i32(-1)
 			goto l1
 		}
@@ -65474,7 +65474,7 @@ func (m *Module) fn796(v0, v1 int32) int32 {
 		if uint32(v9&i32(255)) > uint32(i32(6)) {
 			goto l1
 		}
-		t20 := int32(load32(mem, uint32(v9<<24>>24<<2+i32(46092))))
+		t20 := int32(load32(mem, uint32(v9<<24>>24<<2+i32(46204))))
 		store32(mem, uint32(v1+i32(24)), uint32(t20))
 	}
 l1:
@@ -65495,7 +65495,7 @@ func (m *Module) fn797(v0 int32) int32 {
 			if v0 != i32(-1) {
 				return v0 << 16
 			}
-			store32(m.memory, uint64(uint32(i32(0)))+52880, uint32(i32(48)))
+			store32(m.memory, uint64(uint32(i32(0)))+52992, uint32(i32(48)))
 			return i32(-1)
 		}
 	l1:
@@ -65521,13 +65521,13 @@ func (m *Module) fn799(v0, v1 int32) int32 {
 			goto l0
 		}
 		{
-			t0 := int32(load32(mem, uint64(uint32(i32(0)))+52884))
+			t0 := int32(load32(mem, uint64(uint32(i32(0)))+52996))
 			v2 = t0
-			t1 := int32(load32(mem, uint64(uint32(i32(0)))+52892))
+			t1 := int32(load32(mem, uint64(uint32(i32(0)))+53004))
 			if v2 != t1 {
 				goto l7
 			}
-			t2 := int32(load32(mem, uint64(uint32(i32(0)))+52888))
+			t2 := int32(load32(mem, uint64(uint32(i32(0)))+53000))
 			v3 = t2
 			{
 				p3 := i32(4)
@@ -65547,8 +65547,8 @@ func (m *Module) fn799(v0, v1 int32) int32 {
 			t5 := m.fn878(v5, v3, v2<<3)
 			mem = m.memory
 			v2 = t5
-			store32(mem, uint64(uint32(i32(0)))+52892, uint32(v4))
-			store32(mem, uint64(uint32(i32(0)))+52888, uint32(v2))
+			store32(mem, uint64(uint32(i32(0)))+53004, uint32(v4))
+			store32(mem, uint64(uint32(i32(0)))+53000, uint32(v2))
 			m.fn789(v3)
 			mem = m.memory
 			m.fn800()
@@ -65584,10 +65584,10 @@ func (m *Module) fn799(v0, v1 int32) int32 {
 			mem = m.memory
 			v2 = t8
 			if v2 != 0 {
-				t9 := int32(load32(mem, uint64(uint32(i32(0)))+52884))
+				t9 := int32(load32(mem, uint64(uint32(i32(0)))+52996))
 				v1 = t9
-				store32(mem, uint64(uint32(i32(0)))+52884, uint32(v1+i32(1)))
-				t10 := int32(load32(mem, uint64(uint32(i32(0)))+52888))
+				store32(mem, uint64(uint32(i32(0)))+52996, uint32(v1+i32(1)))
+				t10 := int32(load32(mem, uint64(uint32(i32(0)))+53000))
 				v1 = t10 + v1<<3
 				store32(mem, uint64(uint32(v1))+4, uint32(v0))
 				store32(mem, uint32(v1), uint32(v2))
@@ -65605,15 +65605,15 @@ func (m *Module) fn800() {
 	var v0, v1, v2 int32
 	mem := m.memory
 	{
-		t0 := int32(load32(mem, uint64(uint32(i32(0)))+52884))
+		t0 := int32(load32(mem, uint64(uint32(i32(0)))+52996))
 		v0 = t0
-		t1 := int32(load32(mem, uint64(uint32(i32(0)))+52892))
+		t1 := int32(load32(mem, uint64(uint32(i32(0)))+53004))
 		t2 := v0
 		v1 = t1
 		if uint32(t2) > uint32(v1) {
 			goto l0
 		}
-		t3 := int32(load32(mem, uint64(uint32(i32(0)))+52888))
+		t3 := int32(load32(mem, uint64(uint32(i32(0)))+53000))
 		v2 = t3
 		if v1 == 0 {
 			goto l1
@@ -65696,12 +65696,12 @@ l0:
 	}
 	v4 = i32(0)
 	{
-		t1 := int32(load32(mem, uint64(uint32(i32(0)))+52884))
+		t1 := int32(load32(mem, uint64(uint32(i32(0)))+52996))
 		v5 = t1
 		if v5 == 0 {
 			goto l1
 		}
-		t2 := int32(load32(mem, uint64(uint32(i32(0)))+52888))
+		t2 := int32(load32(mem, uint64(uint32(i32(0)))+53000))
 		v6 = t2
 		v7 = i32(-1)
 	l8:
@@ -65785,7 +65785,7 @@ l0:
 				}
 			}
 			t13 := v2
-			p12 := i32(38903)
+			p12 := i32(39007)
 			if v3 != 0 {
 				p12 = v0
 			}
@@ -65794,7 +65794,7 @@ l0:
 		}
 	}
 l1:
-	store32(mem, uint64(uint32(i32(0)))+52880, uint32(i32(44)))
+	store32(mem, uint64(uint32(i32(0)))+52992, uint32(i32(44)))
 	return i32(-1)
 }
 func (m *Module) fn803() {
@@ -65871,7 +65871,7 @@ func (m *Module) fn804(v0, v1, v2 int32) int32 {
 				goto l2
 			}
 		l0:
-			store32(mem, uint64(uint32(i32(0)))+52880, uint32(i32(28)))
+			store32(mem, uint64(uint32(i32(0)))+52992, uint32(i32(28)))
 			v4 = i32(-1)
 			goto l3
 		l1:
@@ -65894,7 +65894,7 @@ func (m *Module) fn804(v0, v1, v2 int32) int32 {
 			if v4 == 0 {
 				goto l4
 			}
-			store32(mem, uint64(uint32(i32(0)))+52880, uint32(v4))
+			store32(mem, uint64(uint32(i32(0)))+52992, uint32(v4))
 			v4 = i32(-1)
 			goto l3
 		}
@@ -65913,7 +65913,7 @@ func (m *Module) fn804(v0, v1, v2 int32) int32 {
 			if v2 == 0 {
 				goto l5
 			}
-			store32(mem, uint64(uint32(i32(0)))+52880, uint32(v2))
+			store32(mem, uint64(uint32(i32(0)))+52992, uint32(v2))
 			goto l3
 		}
 	l5:
@@ -65934,13 +65934,13 @@ func (m *Module) fn805(v0, v1, v2 int32) int32 {
 			if i32(0) == 0 {
 				goto l0
 			}
-			t1 := fn38(v0, v3+i32(12), i32(52896), i32(52900), i32(1))
+			t1 := fn38(v0, v3+i32(12), i32(53008), i32(53012), i32(1))
 			v4 = t1
 			goto l1
 		}
 	l0:
-		t2 := int32(load32(m.memory, uint64(uint32(i32(0)))+52900))
-		t3 := m.fn801(v0, v3+i32(12), i32(52896), t2)
+		t2 := int32(load32(m.memory, uint64(uint32(i32(0)))+53012))
+		t3 := m.fn801(v0, v3+i32(12), i32(53008), t2)
 		v4 = t3
 	}
 l1:
@@ -65949,10 +65949,10 @@ l1:
 		if v4 != i32(-1) {
 			goto l2
 		}
-		store32(m.memory, uint64(uint32(i32(0)))+52880, uint32(i32(76)))
+		store32(m.memory, uint64(uint32(i32(0)))+52992, uint32(i32(76)))
 		goto l3
 	l2:
-		t4 := int32(load32(m.memory, uint64(uint32(i32(0)))+52896))
+		t4 := int32(load32(m.memory, uint64(uint32(i32(0)))+53008))
 		t5 := m.fn804(v4, t4, v1)
 		v0 = t5
 	}
@@ -65970,13 +65970,13 @@ func (m *Module) fn806(v0, v1 int32) int32 {
 			if i32(0) == 0 {
 				goto l0
 			}
-			t1 := fn38(v0, v2+i32(12), i32(52896), i32(52900), i32(1))
+			t1 := fn38(v0, v2+i32(12), i32(53008), i32(53012), i32(1))
 			v3 = t1
 			goto l1
 		}
 	l0:
-		t2 := int32(load32(m.memory, uint64(uint32(i32(0)))+52900))
-		t3 := m.fn801(v0, v2+i32(12), i32(52896), t2)
+		t2 := int32(load32(m.memory, uint64(uint32(i32(0)))+53012))
+		t3 := m.fn801(v0, v2+i32(12), i32(53008), t2)
 		v3 = t3
 	}
 l1:
@@ -65985,10 +65985,10 @@ l1:
 		if v3 != i32(-1) {
 			goto l2
 		}
-		store32(m.memory, uint64(uint32(i32(0)))+52880, uint32(i32(76)))
+		store32(m.memory, uint64(uint32(i32(0)))+52992, uint32(i32(76)))
 		goto l3
 	l2:
-		t4 := int32(load32(m.memory, uint64(uint32(i32(0)))+52896))
+		t4 := int32(load32(m.memory, uint64(uint32(i32(0)))+53008))
 		t5 := m.fn804(v3, t4, v1)
 		v0 = t5
 	}
@@ -66053,7 +66053,7 @@ func (m *Module) fn820(v0 int32) {
 	panic("unreachable")
 }
 func (m *Module) fn821() {
-	t0 := int32(load32(m.memory, uint64(uint32(i32(0)))+48928))
+	t0 := int32(load32(m.memory, uint64(uint32(i32(0)))+49040))
 	if t0 != i32(-1) {
 		return
 	}
@@ -66075,7 +66075,7 @@ func (m *Module) fn822() {
 			if v1 != 0 {
 				goto l1
 			}
-			store32(m.memory, uint64(uint32(i32(0)))+48928, uint32(i32(52904)))
+			store32(m.memory, uint64(uint32(i32(0)))+49040, uint32(i32(53016)))
 			goto l2
 		}
 	l1:
@@ -66112,43 +66112,43 @@ l0:
 	m.fn798(i32(71))
 	panic("unreachable")
 l5:
-	store32(m.memory, uint64(uint32(i32(0)))+48928, uint32(v1))
+	store32(m.memory, uint64(uint32(i32(0)))+49040, uint32(v1))
 l2:
 	m.g0 = v0 + i32(16)
 }
 func (m *Module) fn823() {
-	t0 := int32(load32(m.memory, uint64(uint32(i32(0)))+48928))
+	t0 := int32(load32(m.memory, uint64(uint32(i32(0)))+49040))
 	if t0 == i32(-1) {
 		return
 	}
 	_ = m.fn828()
-	store32(m.memory, uint64(uint32(i32(0)))+48928, uint32(i32(-1)))
+	store32(m.memory, uint64(uint32(i32(0)))+49040, uint32(i32(-1)))
 }
 func (m *Module) fn824() int32 {
 	m.fn821()
-	t0 := int32(load32(m.memory, uint64(uint32(i32(0)))+48928))
+	t0 := int32(load32(m.memory, uint64(uint32(i32(0)))+49040))
 	return t0
 }
 func (m *Module) fn825(v0 int32) int32 {
 	var v1 int32
 	mem := m.memory
 	{
-		t0 := int32(load32(mem, uint64(uint32(i32(0)))+52932))
+		t0 := int32(load32(mem, uint64(uint32(i32(0)))+53044))
 		v1 = t0
 		if v1 != 0 {
 			goto l0
 		}
-		v1 = i32(52908)
-		store32(mem, uint64(uint32(i32(0)))+52932, uint32(i32(52908)))
+		v1 = i32(53020)
+		store32(mem, uint64(uint32(i32(0)))+53044, uint32(i32(53020)))
 	}
 l0:
 	p1 := v0
 	if uint32(v0) > uint32(i32(76)) {
 		p1 = i32(0)
 	}
-	t2 := int32(load16(mem, uint32(p1<<1+i32(47680))))
+	t2 := int32(load16(mem, uint32(p1<<1+i32(47792))))
 	t3 := int32(load32(mem, uint64(uint32(v1))+20))
-	t4 := fn906(t2+i32(46120), t3)
+	t4 := fn906(t2+i32(46232), t3)
 	return t4
 }
 func (m *Module) fn826(v0, v1, v2 int32) int32 {
@@ -66359,7 +66359,7 @@ func (m *Module) fn826(v0, v1, v2 int32) int32 {
 		v4 = p41
 		goto l3
 	default:
-		store32(mem, uint64(uint32(i32(0)))+52880, uint32(i32(5)))
+		store32(mem, uint64(uint32(i32(0)))+52992, uint32(i32(5)))
 		goto l3
 	case 1:
 		{
@@ -66785,9 +66785,9 @@ func (m *Module) fn828() int32 {
 	var v0, v1 int32
 	m.fn821()
 	mem := m.memory
-	t0 := int32(load32(mem, uint64(uint32(i32(0)))+48928))
+	t0 := int32(load32(mem, uint64(uint32(i32(0)))+49040))
 	v0 = t0
-	store32(mem, uint64(uint32(i32(0)))+48928, uint32(i32(0)))
+	store32(mem, uint64(uint32(i32(0)))+49040, uint32(i32(0)))
 	{
 		if v0 == 0 {
 			goto l0
@@ -66827,7 +66827,7 @@ func (m *Module) fn829(v0 int32) int32 {
 				if t1 != 0 {
 					goto l1
 				}
-				t2 := int32(load32(mem, uint64(uint32(i32(0)))+48928))
+				t2 := int32(load32(mem, uint64(uint32(i32(0)))+49040))
 				v3 = t2
 				if v3 == 0 {
 					goto l1
@@ -66968,22 +66968,22 @@ func (m *Module) fn832(v0 int32) int32 {
 	}
 	v1 = i32(0)
 	{
-		t0 := int32(load32(mem, uint64(uint32(i32(0)))+52936))
+		t0 := int32(load32(mem, uint64(uint32(i32(0)))+53048))
 		if t0 == 0 {
 			goto l1
 		}
-		t1 := int32(load32(mem, uint64(uint32(i32(0)))+52936))
+		t1 := int32(load32(mem, uint64(uint32(i32(0)))+53048))
 		t2 := m.fn832(t1)
 		mem = m.memory
 		v1 = t2
 	}
 l1:
 	{
-		t3 := int32(load32(mem, uint64(uint32(i32(0)))+49048))
+		t3 := int32(load32(mem, uint64(uint32(i32(0)))+49160))
 		if t3 == 0 {
 			goto l2
 		}
-		t4 := int32(load32(mem, uint64(uint32(i32(0)))+49048))
+		t4 := int32(load32(mem, uint64(uint32(i32(0)))+49160))
 		t5 := m.fn832(t4)
 		mem = m.memory
 		v1 = t5 | v1
@@ -67298,7 +67298,7 @@ func (m *Module) fn837(v0, v1, v2 int32) int32 {
 			v1 = v1 | i32(0x14000000)
 			goto l0
 		}
-		store32(mem, uint64(uint32(i32(0)))+52880, uint32(v1))
+		store32(mem, uint64(uint32(i32(0)))+52992, uint32(v1))
 		goto l6
 	case 3:
 		store32(mem, uint64(uint32(v3))+8, uint32(v2+i32(4)))
@@ -67308,14 +67308,14 @@ func (m *Module) fn837(v0, v1, v2 int32) int32 {
 			mem = m.memory
 			v1 = t5
 			if v1 != 0 {
-				store32(mem, uint64(uint32(i32(0)))+52880, uint32(v1))
+				store32(mem, uint64(uint32(i32(0)))+52992, uint32(v1))
 				goto l6
 			}
 			v1 = i32(0)
 			goto l0
 		}
 	default:
-		store32(mem, uint64(uint32(i32(0)))+52880, uint32(i32(28)))
+		store32(mem, uint64(uint32(i32(0)))+52992, uint32(i32(28)))
 	}
 l6:
 	v1 = i32(-1)
@@ -67350,7 +67350,7 @@ func (m *Module) fn838(v0 int32) int32 {
 	}
 l0:
 	v2 = i32(0)
-	store32(mem, uint64(uint32(i32(0)))+52880, uint32(v0))
+	store32(mem, uint64(uint32(i32(0)))+52992, uint32(v0))
 l1:
 	m.g0 = v1 + i32(32)
 	return v2
@@ -67371,7 +67371,7 @@ func (m *Module) fn839(v0 int32, v1 int64, v2 int32) int64 {
 			if v0 == i32(76) {
 				p2 = i32(70)
 			}
-			store32(m.memory, uint64(uint32(i32(0)))+52880, uint32(p2))
+			store32(m.memory, uint64(uint32(i32(0)))+52992, uint32(p2))
 			v1 = i64(-1)
 			goto l1
 		}
@@ -67399,7 +67399,7 @@ func (m *Module) fn841(v0, v1, v2 int32) int32 {
 		if v2 > i32(-1) {
 			goto l0
 		}
-		store32(mem, uint64(uint32(i32(0)))+52880, uint32(i32(28)))
+		store32(mem, uint64(uint32(i32(0)))+52992, uint32(i32(28)))
 		goto l1
 	l0:
 		{
@@ -67409,7 +67409,7 @@ func (m *Module) fn841(v0, v1, v2 int32) int32 {
 			if v2 == 0 {
 				goto l2
 			}
-			store32(mem, uint64(uint32(i32(0)))+52880, uint32(v2))
+			store32(mem, uint64(uint32(i32(0)))+52992, uint32(v2))
 			v4 = i32(-1)
 			goto l1
 		}
@@ -67539,7 +67539,7 @@ func (m *Module) fn843(v0, v1, v2 int32) int32 {
 		if v2 > i32(-1) {
 			goto l0
 		}
-		store32(mem, uint64(uint32(i32(0)))+52880, uint32(i32(28)))
+		store32(mem, uint64(uint32(i32(0)))+52992, uint32(i32(28)))
 		goto l1
 	l0:
 		{
@@ -67549,7 +67549,7 @@ func (m *Module) fn843(v0, v1, v2 int32) int32 {
 			if v2 == 0 {
 				goto l2
 			}
-			store32(mem, uint64(uint32(i32(0)))+52880, uint32(v2))
+			store32(mem, uint64(uint32(i32(0)))+52992, uint32(v2))
 			v4 = i32(-1)
 			goto l1
 		}
@@ -67665,13 +67665,13 @@ func (m *Module) fn846(v0, v1 int32) int32 {
 		{
 			t1 := int32(int8(mem[uint32(v1)]))
 			v3 = t1
-			t2 := m.fn876(i32(30437), v3, i32(4))
+			t2 := m.fn876(i32(30493), v3, i32(4))
 			mem = m.memory
 			if t2 != 0 {
 				goto l0
 			}
 			v4 = i32(0)
-			store32(mem, uint64(uint32(i32(0)))+52880, uint32(i32(28)))
+			store32(mem, uint64(uint32(i32(0)))+52992, uint32(i32(28)))
 			goto l1
 		}
 	l0:
@@ -67770,7 +67770,7 @@ func (m *Module) fn847(v0, v1 int32) int32 {
 	var v2 int32
 	{
 		t0 := int32(int8(m.memory[uint32(v1)]))
-		t1 := m.fn876(i32(30437), t0, i32(4))
+		t1 := m.fn876(i32(30493), t0, i32(4))
 		if t1 != 0 {
 			v2 = i32(0)
 			{
@@ -67791,12 +67791,12 @@ func (m *Module) fn847(v0, v1 int32) int32 {
 		l1:
 			return v2
 		}
-		store32(m.memory, uint64(uint32(i32(0)))+52880, uint32(i32(28)))
+		store32(m.memory, uint64(uint32(i32(0)))+52992, uint32(i32(28)))
 		return i32(0)
 	}
 }
 func fn848() int32 {
-	return i32(52940)
+	return i32(53052)
 }
 func fn849() {
 }
@@ -68629,7 +68629,7 @@ l7:
 					goto l14
 				}
 				v1 = v1 + i32(1)
-				t44 := int32(mem[uint32(v20+v25*i32(58)+i32(47775))])
+				t44 := int32(mem[uint32(v20+v25*i32(58)+i32(47887))])
 				v20 = t44
 				if uint32(v20+i32(-1)) < uint32(i32(8)) {
 					goto l43
@@ -69560,7 +69560,7 @@ l7:
 															if t272&i32(32) != 0 {
 																goto l181
 															}
-															_ = m.fn855(i32(38903), i32(1), v0)
+															_ = m.fn855(i32(39007), i32(1), v0)
 															mem = m.memory
 														}
 													l181:
@@ -69731,7 +69731,7 @@ l7:
 															if t294&i32(32) != 0 {
 																goto l197
 															}
-															_ = m.fn855(i32(38903), i32(1), v0)
+															_ = m.fn855(i32(39007), i32(1), v0)
 															mem = m.memory
 														}
 													l197:
@@ -69889,13 +69889,13 @@ l7:
 													goto l112
 												}
 												v20 = v31 & i32(32)
-												p137 := i32(31572)
+												p137 := i32(31628)
 												if v20 != 0 {
-													p137 = i32(23929)
+													p137 = i32(23871)
 												}
-												p138 := i32(33065)
+												p138 := i32(33121)
 												if v20 != 0 {
-													p138 = i32(25221)
+													p138 = i32(25199)
 												}
 												p139 := p138
 												if v35 != v35 {
@@ -69979,7 +69979,7 @@ l7:
 										v20 = v17
 										goto l83
 									case 44:
-										t84 := int32(load32(mem, uint64(uint32(i32(0)))+52880))
+										t84 := int32(load32(mem, uint64(uint32(i32(0)))+52992))
 										t85 := m.fn825(t84)
 										mem = m.memory
 										v21 = t85
@@ -70049,7 +70049,7 @@ l7:
 											l72:
 												{
 													v21 = v21 + i32(-1)
-													t60 := int32(mem[uint32(int32(v33)&i32(15)+i32(48304))])
+													t60 := int32(mem[uint32(int32(v33)&i32(15)+i32(48416))])
 													mem[uint32(v21)] = byte(t60 | v25)
 													var p61 int32
 													if uint64(v33) > uint64(i64(15)) {
@@ -70235,7 +70235,7 @@ l7:
 						l60:
 							t86 := int32(load32(mem, uint64(uint32(v5))+56))
 							v20 = t86
-							p87 := i32(39186)
+							p87 := i32(39290)
 							if v20 != 0 {
 								p87 = v20
 							}
@@ -70678,7 +70678,7 @@ l7:
 			goto l7
 		}
 	l14:
-		store32(mem, uint64(uint32(i32(0)))+52880, uint32(i32(28)))
+		store32(mem, uint64(uint32(i32(0)))+52992, uint32(i32(28)))
 		goto l90
 	l119:
 		v23 = v38 + v31<<26>>31&i32(9)
@@ -70789,7 +70789,7 @@ l7:
 		l234:
 			v21 = i32(-0x80000000)
 		l235:
-			t364 := int32(mem[uint32(v21+i32(48304))])
+			t364 := int32(mem[uint32(v21+i32(48416))])
 			mem[uint32(v20)] = byte(t364 | v22)
 			v35 = float64(float64(v35-float64(v21)) * float64(16))
 			v21 = v20 + i32(1)
@@ -71054,7 +71054,7 @@ l206:
 		goto l7
 	}
 l0:
-	store32(mem, uint64(uint32(i32(0)))+52880, uint32(i32(61)))
+	store32(mem, uint64(uint32(i32(0)))+52992, uint32(i32(61)))
 l90:
 	v19 = i32(-1)
 l21:
@@ -71261,7 +71261,7 @@ l0:
 	m.g0 = v5 + i32(256)
 }
 func (m *Module) fn862() {
-	_ = m.fn857(i32(42021), i32(48936))
+	_ = m.fn857(i32(42130), i32(49048))
 	fn807()
 	panic("unreachable")
 }
@@ -71296,7 +71296,7 @@ func (m *Module) fn863(v0, v1, v2, v3 int32) int32 {
 		if v1 > i32(-1) {
 			goto l0
 		}
-		store32(mem, uint64(uint32(i32(0)))+52880, uint32(i32(61)))
+		store32(mem, uint64(uint32(i32(0)))+52992, uint32(i32(61)))
 		goto l1
 	l0:
 		mem[uint32(v0)] = byte(i32(0))
@@ -71591,7 +71591,7 @@ func (m *Module) fn868(v0, v1, v2 int32, v3 int64) int64 {
 						}
 					l13:
 						v1 = i32(16)
-						t18 := int32(mem[uint32(v5+i32(48321))])
+						t18 := int32(mem[uint32(v5+i32(48433))])
 						if uint32(t18) < uint32(i32(16)) {
 							goto l14
 						}
@@ -71627,7 +71627,7 @@ func (m *Module) fn868(v0, v1, v2 int32, v3 int64) int64 {
 						p22 = v1
 					}
 					v1 = p22
-					t23 := int32(mem[uint32(v5+i32(48321))])
+					t23 := int32(mem[uint32(v5+i32(48433))])
 					if uint32(v1) > uint32(t23) {
 						goto l18
 					}
@@ -71643,7 +71643,7 @@ func (m *Module) fn868(v0, v1, v2 int32, v3 int64) int64 {
 				l19:
 					m.fn866(v0, i64(0))
 					mem = m.memory
-					store32(mem, uint64(uint32(i32(0)))+52880, uint32(i32(28)))
+					store32(mem, uint64(uint32(i32(0)))+52992, uint32(i32(28)))
 					goto l17
 				}
 			l18:
@@ -71732,7 +71732,7 @@ func (m *Module) fn868(v0, v1, v2 int32, v3 int64) int64 {
 				v1 = i32(10)
 				goto l29
 			l0:
-				store32(mem, uint64(uint32(i32(0)))+52880, uint32(i32(28)))
+				store32(mem, uint64(uint32(i32(0)))+52992, uint32(i32(28)))
 				v3 = i64(0)
 				goto l17
 			l25:
@@ -71747,7 +71747,7 @@ func (m *Module) fn868(v0, v1, v2 int32, v3 int64) int64 {
 				}
 				v7 = i64(0)
 				{
-					t35 := int32(mem[uint32(v5+i32(48321))])
+					t35 := int32(mem[uint32(v5+i32(48433))])
 					t36 := v1
 					v10 = t35
 					if uint32(t36) <= uint32(v10) {
@@ -71777,7 +71777,7 @@ func (m *Module) fn868(v0, v1, v2 int32, v3 int64) int64 {
 				l34:
 					v2 = v10 + v2
 					{
-						t41 := int32(mem[uint32(v5+i32(48321))])
+						t41 := int32(mem[uint32(v5+i32(48433))])
 						t42 := v1
 						v10 = t41
 						if uint32(t42) <= uint32(v10) {
@@ -71823,7 +71823,7 @@ func (m *Module) fn868(v0, v1, v2 int32, v3 int64) int64 {
 					}
 				l38:
 					v7 = v9 + v11
-					t48 := int32(mem[uint32(v5+i32(48321))])
+					t48 := int32(mem[uint32(v5+i32(48433))])
 					t49 := v1
 					v10 = t48
 					if uint32(t49) <= uint32(v10) {
@@ -71838,11 +71838,11 @@ func (m *Module) fn868(v0, v1, v2 int32, v3 int64) int64 {
 					goto l39
 				}
 			l31:
-				t51 := int32(int8(mem[uint32(int32(uint32(v1*i32(23))>>5)&i32(7)+i32(48577))]))
+				t51 := int32(int8(mem[uint32(int32(uint32(v1*i32(23))>>5)&i32(7)+i32(48689))]))
 				v12 = t51
 				v7 = i64(0)
 				{
-					t52 := int32(mem[uint32(v5+i32(48321))])
+					t52 := int32(mem[uint32(v5+i32(48433))])
 					t53 := v1
 					v2 = t52
 					if uint32(t53) <= uint32(v2) {
@@ -71872,7 +71872,7 @@ func (m *Module) fn868(v0, v1, v2 int32, v3 int64) int64 {
 				l42:
 					v10 = v2 | v10
 					{
-						t58 := int32(mem[uint32(v5+i32(48321))])
+						t58 := int32(mem[uint32(v5+i32(48433))])
 						t59 := v1
 						v2 = t58
 						if uint32(t59) <= uint32(v2) {
@@ -71918,7 +71918,7 @@ func (m *Module) fn868(v0, v1, v2 int32, v3 int64) int64 {
 					}
 				l46:
 					v7 = v7 | v8
-					t64 := int32(mem[uint32(v5+i32(48321))])
+					t64 := int32(mem[uint32(v5+i32(48433))])
 					t65 := v1
 					v2 = t64
 					if uint32(t65) <= uint32(v2) {
@@ -71930,7 +71930,7 @@ func (m *Module) fn868(v0, v1, v2 int32, v3 int64) int64 {
 				}
 			}
 		l29:
-			t66 := int32(mem[uint32(v5+i32(48321))])
+			t66 := int32(mem[uint32(v5+i32(48433))])
 			if uint32(v1) <= uint32(t66) {
 				goto l30
 			}
@@ -71955,12 +71955,12 @@ func (m *Module) fn868(v0, v1, v2 int32, v3 int64) int64 {
 					v5 = t70
 				}
 			l49:
-				t71 := int32(mem[uint32(v5+i32(48321))])
+				t71 := int32(mem[uint32(v5+i32(48433))])
 				if uint32(v1) > uint32(t71) {
 					goto l50
 				}
 			}
-			store32(mem, uint64(uint32(i32(0)))+52880, uint32(i32(68)))
+			store32(mem, uint64(uint32(i32(0)))+52992, uint32(i32(68)))
 			p72 := i32(0)
 			if v3&i64(1) == 0 {
 				p72 = v6
@@ -71987,14 +71987,14 @@ func (m *Module) fn868(v0, v1, v2 int32, v3 int64) int64 {
 		if v6 != 0 {
 			goto l53
 		}
-		store32(mem, uint64(uint32(i32(0)))+52880, uint32(i32(68)))
+		store32(mem, uint64(uint32(i32(0)))+52992, uint32(i32(68)))
 		v3 = v3 + i64(-1)
 		goto l17
 	l53:
 		if uint64(v7) <= uint64(v3) {
 			goto l52
 		}
-		store32(mem, uint64(uint32(i32(0)))+52880, uint32(i32(68)))
+		store32(mem, uint64(uint32(i32(0)))+52992, uint32(i32(68)))
 		goto l17
 	l52:
 		t75 := v7
@@ -72212,7 +72212,7 @@ func (m *Module) fn869(v0, v1, v2 int32) float64 {
 					}
 				l48:
 					if v2 == 0 {
-						store32(mem, uint64(uint32(i32(0)))+52880, uint32(i32(28)))
+						store32(mem, uint64(uint32(i32(0)))+52992, uint32(i32(28)))
 						m.fn866(v0, i64(0))
 						mem = m.memory
 						goto l2
@@ -72520,7 +72520,7 @@ func (m *Module) fn869(v0, v1, v2 int32) float64 {
 			store32(mem, uint32(v8), uint32(t70+i32(-1)))
 		}
 	l58:
-		store32(mem, uint64(uint32(i32(0)))+52880, uint32(i32(28)))
+		store32(mem, uint64(uint32(i32(0)))+52992, uint32(i32(28)))
 		m.fn866(v0, i64(0))
 		mem = m.memory
 		goto l2
@@ -72839,7 +72839,7 @@ func (m *Module) fn869(v0, v1, v2 int32) float64 {
 			goto l89
 		}
 	l88:
-		store32(mem, uint64(uint32(i32(0)))+52880, uint32(i32(28)))
+		store32(mem, uint64(uint32(i32(0)))+52992, uint32(i32(28)))
 		m.fn866(v0, i64(0))
 		mem = m.memory
 		v7 = float64(0)
@@ -72877,14 +72877,14 @@ func (m *Module) fn869(v0, v1, v2 int32) float64 {
 		if v12 <= int64(uint32(v4/i32(-2))) {
 			goto l93
 		}
-		store32(mem, uint64(uint32(i32(0)))+52880, uint32(i32(68)))
+		store32(mem, uint64(uint32(i32(0)))+52992, uint32(i32(68)))
 		v7 = float64(float64(float64(v9)*float64(0x1.fffffffffffffp+1023)) * float64(0x1.fffffffffffffp+1023))
 		goto l2
 	l93:
 		if v12 >= int64(v4+i32(-106)) {
 			goto l94
 		}
-		store32(mem, uint64(uint32(i32(0)))+52880, uint32(i32(68)))
+		store32(mem, uint64(uint32(i32(0)))+52992, uint32(i32(68)))
 		v7 = float64(float64(float64(v9)*float64(0x1p-1022)) * float64(0x1p-1022))
 		goto l2
 	l94:
@@ -72953,12 +72953,12 @@ func (m *Module) fn869(v0, v1, v2 int32) float64 {
 						goto l102
 					}
 				l105:
-					t119 := int32(load32(mem, uint32(v16<<2+i32(48552))))
+					t119 := int32(load32(mem, uint32(v16<<2+i32(48664))))
 					v7 = float64(float64(float64(v9)*float64(uint32(v0))) * float64(t119))
 					goto l2
 				}
 				t116 := int32(load32(mem, uint32(v3)))
-				t117 := int32(load32(mem, uint32((i32(8)-v16)<<2+i32(48592))))
+				t117 := int32(load32(mem, uint32((i32(8)-v16)<<2+i32(48704))))
 				v7 = float64(float64(float64(v9)*float64(uint32(t116))) / float64(t117))
 				goto l2
 			}
@@ -73006,7 +73006,7 @@ func (m *Module) fn869(v0, v1, v2 int32) float64 {
 				v1 = i32(0)
 				goto l110
 			l109:
-				t124 := int32(load32(mem, uint32((i32(8)-v21)<<2+i32(48592))))
+				t124 := int32(load32(mem, uint32((i32(8)-v21)<<2+i32(48704))))
 				v6 = t124
 				t125 := i32_div_s(i32(1000000000), v6)
 				v17 = t125
@@ -73406,7 +73406,7 @@ func (m *Module) fn869(v0, v1, v2 int32) float64 {
 				}
 			}
 		l141:
-			store32(mem, uint64(uint32(i32(0)))+52880, uint32(i32(68)))
+			store32(mem, uint64(uint32(i32(0)))+52992, uint32(i32(68)))
 		}
 	l140:
 		t187 := fn919(v24, v0)
@@ -73697,7 +73697,7 @@ l15:
 			v9 = p35<<2 + v17 + i64(-32)
 			if v9 <= int64(uint32(i32(0)-v2)) {
 				if v9 < int64(v2+i32(-106)) {
-					store32(mem, uint64(uint32(i32(0)))+52880, uint32(i32(68)))
+					store32(mem, uint64(uint32(i32(0)))+52992, uint32(i32(68)))
 					return float64(float64(float64(v3)*float64(0x1p-1022)) * float64(0x1p-1022))
 				}
 				if v12 < i32(0) {
@@ -73777,14 +73777,14 @@ l15:
 					if v11 != float64(0) {
 						goto l44
 					}
-					store32(mem, uint64(uint32(i32(0)))+52880, uint32(i32(68)))
+					store32(mem, uint64(uint32(i32(0)))+52992, uint32(i32(68)))
 				}
 			l44:
 				t51 := fn919(v11, int32(v9))
 				mem = m.memory
 				return t51
 			}
-			store32(mem, uint64(uint32(i32(0)))+52880, uint32(i32(68)))
+			store32(mem, uint64(uint32(i32(0)))+52992, uint32(i32(68)))
 			return float64(float64(float64(v3)*float64(0x1.fffffffffffffp+1023)) * float64(0x1.fffffffffffffp+1023))
 		}
 		return float64(float64(v3) * float64(0))
@@ -75061,7 +75061,7 @@ l3:
 	return v6
 }
 func (m *Module) fn873() {
-	_ = m.fn857(i32(42021), i32(48936))
+	_ = m.fn857(i32(42130), i32(49048))
 	fn807()
 	panic("unreachable")
 }
@@ -77750,7 +77750,7 @@ func (m *Module) fn910(v0, v1, v2, v3 int32) int32 {
 	var v4, v5, v6, v7 int32
 	t0 := m.g0
 	v4 = t0 - i32(16)
-	p1 := i32(52952)
+	p1 := i32(53064)
 	if v3 != 0 {
 		p1 = v3
 	}
@@ -77799,7 +77799,7 @@ func (m *Module) fn910(v0, v1, v2, v3 int32) int32 {
 			}
 		l5:
 			{
-				t6 := int32(load32(mem, uint64(uint32(i32(0)))+52908))
+				t6 := int32(load32(mem, uint64(uint32(i32(0)))+53020))
 				if t6 != 0 {
 					goto l6
 				}
@@ -77811,7 +77811,7 @@ func (m *Module) fn910(v0, v1, v2, v3 int32) int32 {
 			if uint32(v3) > uint32(i32(50)) {
 				goto l1
 			}
-			t7 := int32(load32(mem, uint32(v3<<2+i32(48624))))
+			t7 := int32(load32(mem, uint32(v3<<2+i32(48736))))
 			v3 = t7
 			v7 = v2 + i32(-1)
 			if v7 == 0 {
@@ -77851,7 +77851,7 @@ func (m *Module) fn910(v0, v1, v2, v3 int32) int32 {
 		}
 	}
 l1:
-	store32(mem, uint64(uint32(i32(0)))+52880, uint32(i32(25)))
+	store32(mem, uint64(uint32(i32(0)))+52992, uint32(i32(25)))
 	store32(mem, uint32(v5), uint32(i32(0)))
 	v6 = i32(-1)
 l2:
@@ -77885,7 +77885,7 @@ func (m *Module) fn912(v0, v1, v2 int32) int32 {
 	return i32(1)
 l1:
 	{
-		t0 := int32(load32(mem, uint64(uint32(i32(0)))+52908))
+		t0 := int32(load32(mem, uint64(uint32(i32(0)))+53020))
 		if t0 != 0 {
 			goto l2
 		}
@@ -77893,7 +77893,7 @@ l1:
 			mem[uint32(v0)] = byte(v1)
 			return i32(1)
 		}
-		store32(mem, uint64(uint32(i32(0)))+52880, uint32(i32(25)))
+		store32(mem, uint64(uint32(i32(0)))+52992, uint32(i32(25)))
 		goto l4
 	}
 l2:
@@ -77925,7 +77925,7 @@ l7:
 	mem[uint64(uint32(v0))+1] = byte(int32(uint32(v1)>>12)&i32(63) | i32(128))
 	return i32(4)
 l8:
-	store32(mem, uint64(uint32(i32(0)))+52880, uint32(i32(25)))
+	store32(mem, uint64(uint32(i32(0)))+52992, uint32(i32(25)))
 l4:
 	v3 = i32(-1)
 l0:
@@ -78390,4 +78390,4 @@ func table_init[T1, T2, T3 int | int32 | int64](tab, elems []any, dest T1, src T
 	copy(tab[x:y:len(tab)], elems[z:w:len(elems)])
 }
 
-const data0 = "\xfe\xff\x00\xff\xfe\x00\ufeff\x00»\x00\u202f\x00\u00ad\x00«\x00\u2029\x00\u2028\x00•\x00\u00a0\x00\u2060\x00\xe2\x80\x00\u3000\x00lacks the right ~\x00,;\\()[]{}\x00-_.:/{}\x00local t = redis.call('TIME')\nlocal now = t[1] * 1000000 + t[2]\nlocal shown, came, others = string.format('%.0f', now)\nif ARGV[1] then\n  local key, may = ARGV[3], redis.acl_check_cmd\n  if key == '' or may and not may('SET', key, '') then key = KEYS[1] .. ':clients' end\n  local text, kept, mine = redis.pcall('GET', key), {}, nil\n  local function past(time) return time + 0 > now and shown or time end\n  for line in string.gmatch(type(text) == 'string' and text or '', '[^\\n]+') do\n    local first, seen, used, who = string.match(line, '^(%d+) (%d+) (%d+ %d+ %S+ %S+) (%S+)$')\n    if used == ARGV[1] then\n      mine = {came = past(first), ago = now - past(seen), last = not kept[1]}\n    elseif used and #kept < 8 and #line < 7000 and now - past(seen) < 86400000000 then\n      kept[#kept + 1] = table.concat({past(first), past(seen), used, who}, ' ')\n    end\n  end\n  came, others = shown, table.concat(kept, '\\n')\n  local all = #kept < 7\n  if ARGV[1] ~= '' then\n    local ttl = string.match(ARGV[1], ' (%d+)') * 1000\n    if mine and (mine.last or mine.ago < ttl) then came = mine.came end\n    if not mine or mine.ago > ttl / 8 then\n      kept[8] = nil\n      table.insert(kept, 1, table.concat({came, shown, ARGV[1], ARGV[2]}, ' '))\n      all = not redis.pcall('SET', key, table.concat(kept, '\\n'), 'PX', 86400000).err and all\n    end\n  end\n  if not all then others = others .. '\\n?' end\nend\nreturn {shown, came, others}\x00local t = redis.call('TIME')\nlocal now = t[1] * 1000000 + t[2]\nlocal shown, came, others = string.format('%.0f', now)\nif ARGV[6] then\n  local key, may = ARGV[8], redis.acl_check_cmd\n  if key == '' or may and not may('SET', key, '') then key = KEYS[1] .. ':clients' end\n  local text, kept, mine = redis.pcall('GET', key), {}, nil\n  local function past(time) return time + 0 > now and shown or time end\n  for line in string.gmatch(type(text) == 'string' and text or '', '[^\\n]+') do\n    local first, seen, used, who = string.match(line, '^(%d+) (%d+) (%d+ %d+ %S+ %S+) (%S+)$')\n    if used == ARGV[6] then\n      mine = {came = past(first), ago = now - past(seen), last = not kept[1]}\n    elseif used and #kept < 8 and #line < 7000 and now - past(seen) < 86400000000 then\n      kept[#kept + 1] = table.concat({past(first), past(seen), used, who}, ' ')\n    end\n  end\n  came, others = shown, table.concat(kept, '\\n')\n  local all = #kept < 7\n  if ARGV[6] ~= '' then\n    local ttl = string.match(ARGV[6], ' (%d+)') * 1000\n    if mine and (mine.last or mine.ago < ttl) then came = mine.came end\n    if not mine or mine.ago > ttl / 8 then\n      kept[8] = nil\n      table.insert(kept, 1, table.concat({came, shown, ARGV[6], ARGV[7]}, ' '))\n      all = not redis.pcall('SET', key, table.concat(kept, '\\n'), 'PX', 86400000).err and all\n    end\n  end\n  if not all then others = others .. '\\n?' end\nend\nlocal old = redis.call('GET', KEYS[1]) or ''\nlocal run, was, synced = string.match(old, '^(.-):(%d+):(%d)$')\nif was and was + 0 > now then was = shown end\nif was and ARGV[1] == '' then return {was, shown, '', came, others} end\nlocal list, lives = redis.pcall('GET', KEYS[1] .. ':lives'), {}\nlocal allowed = type(list) ~= 'table'\nfor word in string.gmatch(was and allowed and list or '', '%S+') do lives[#lives + 1] = word end\nlocal first, count = table.remove(lives, 1), tonumber(table.remove(lives, 1) or 0)\nlocal process, last = string.sub(ARGV[1], 1, 8), lives[#lives]\nlocal life = process .. ARGV[4]\nlocal origin, number, seen = string.match(ARGV[5], '^(%S+) (%d+) (%S+)$')\nlocal back = origin and origin == first and\n  (number + 0 > count or (lives[#lives - count + number] or seen) ~= seen)\nlocal promoted = ARGV[4] ~= '' and allowed and\n  (not last or last ~= life and string.sub(last, 1, 8) == process)\nlocal whole = run == ARGV[1] or synced == '1' and ARGV[2] == '1' and ARGV[3] == '1'\nlocal goes_on = was and whole and not back and not promoted\nlocal born = goes_on and was or shown\nif was and not goes_on then count = math.max(count, 1) end\nif not goes_on or not first then first, lives = life, {} end\nif lives[#lives] ~= life then\n  count = count + 1\n  lives[#lives + 1] = life\n  if #lives > 8 then table.remove(lives, 1) end\nend\nlocal text = ARGV[1] .. ':' .. born .. ':' .. ARGV[2]\nlocal listed = first .. ' ' .. count .. ' ' .. table.concat(lives, ' ')\nif text ~= old or allowed and listed ~= list then\n  local done = redis.pcall('SET', KEYS[1], text)\n  if done.err and not string.find(done.err, 'OOM', 1, true) then return done end\n  allowed = not redis.pcall('SET', KEYS[1] .. ':lives', listed).err\n  if not allowed then redis.pcall('SET', KEYS[1], text) end\nend\nreturn {born, shown, allowed and first .. ' ' .. count .. ' ' .. life or '', came, others}\x00local t = redis.call('TIME')\nlocal now = t[1] * 1000000 + t[2]\nlocal shown, came, others = string.format('%.0f', now)\nlocal old = redis.call('GET', KEYS[1]) or ''\nlocal run, was, synced = string.match(old, '^(.-):(%d+):(%d)$')\nif was and was + 0 > now then was = shown end\nif was and ARGV[1] == '' then return {was, shown, '', came, others} end\nlocal list, lives = redis.pcall('GET', KEYS[1] .. ':lives'), {}\nlocal allowed = type(list) ~= 'table'\nfor word in string.gmatch(was and allowed and list or '', '%S+') do lives[#lives + 1] = word end\nlocal first, count = table.remove(lives, 1), tonumber(table.remove(lives, 1) or 0)\nlocal process, last = string.sub(ARGV[1], 1, 8), lives[#lives]\nlocal life = process .. ARGV[4]\nlocal origin, number, seen = string.match(ARGV[5], '^(%S+) (%d+) (%S+)$')\nlocal back = origin and origin == first and\n  (number + 0 > count or (lives[#lives - count + number] or seen) ~= seen)\nlocal promoted = ARGV[4] ~= '' and allowed and\n  (not last or last ~= life and string.sub(last, 1, 8) == process)\nlocal whole = run == ARGV[1] or synced == '1' and ARGV[2] == '1' and ARGV[3] == '1'\nlocal goes_on = was and whole and not back and not promoted\nlocal born = goes_on and was or shown\nif was and not goes_on then count = math.max(count, 1) end\nif not goes_on or not first then first, lives = life, {} end\nif lives[#lives] ~= life then\n  count = count + 1\n  lives[#lives + 1] = life\n  if #lives > 8 then table.remove(lives, 1) end\nend\nif was and born + ARGV[6] <= now then return {'votes', shown, ''} end\nlocal changed = last and last ~= life and string.sub(last, 1, 8) == process\nif was and not goes_on or changed or count > #lives or not was and allowed and list then\n  return {'used', shown, ''}\nend\nif ARGV[7] == '' then return {'new', shown, ''} end\nborn = string.format('%.0f', now - ARGV[7])\nlocal text = ARGV[1] .. ':' .. born .. ':' .. ARGV[2]\nlocal listed = first .. ' ' .. count .. ' ' .. table.concat(lives, ' ')\nif text ~= old or allowed and listed ~= list then\n  local done = redis.pcall('SET', KEYS[1], text)\n  if done.err and not string.find(done.err, 'OOM', 1, true) then return done end\n  allowed = not redis.pcall('SET', KEYS[1] .. ':lives', listed).err\n  if not allowed then redis.pcall('SET', KEYS[1], text) end\nend\nreturn {born, shown, allowed and first .. ' ' .. count .. ' ' .. life or '', came, others}\x00local line = KEYS[2]\nlocal owner = redis.pcall('GET', KEYS[1])\nif type(owner) == 'table' then return string.find(owner.err, 'WRONGTYPE', 1, true) and {0, '-1 0 1'} or owner end\nlocal left = redis.call('PTTL', KEYS[1])\nlocal life = math.max(redis.call('PTTL', line), math.max(left, 0) + ARGV[3])\nredis.call('PSETEX', KEYS[1] .. ':line:on', life, '')\nredis.call('ZADD', line, ARGV[2], ARGV[1])\nredis.call('PEXPIRE', line, life)\nif not owner then\nfor _ = 1, 128 do\n  local t = redis.pcall('ZPOPMIN', line)[1]\n  if not t then break end\n  local n = t == ARGV[1] or redis.pcall('PUBLISH', 'redlock:wake:' .. string.sub(t, 33, 44), 'y' .. string.sub(t, 49))\n  if (n == true or type(n) == 'number' and n > 0 and n ~= redis.pcall('PUBLISH', 'redlock:wake:000000000000', ''))\n      and not redis.pcall('PSETEX', KEYS[1], tonumber(string.sub(t, 45, 48)), string.sub(t, 1, 32)).err then\n    for i, s in ipairs(redis.pcall('ZRANGE', line, 0, 1)) do\n      redis.pcall('PUBLISH', 'redlock:wake:' .. string.sub(s, 33, 44), 'n' .. string.sub(s, 49) .. i * string.sub(t, 45, 48))\n    end\n    owner, left = string.sub(t, 1, 32), string.sub(t, 45, 48) + 0 break\n  end\nend\nend\nif owner == string.sub(ARGV[1], 1, 32) then\n  redis.call('ZREM', line, ARGV[1])\n  return {1, ''}\nend\nlocal foreign = owner and owner ~= 'redlock:shared' and (#owner ~= 32 or string.find(owner, '[^g-v]')) and 1 or 0\nreturn {0, string.format('%.0f ', left) .. (redis.call('ZRANK', line, ARGV[1]) or 0) .. ' ' .. foreign}\x00local owner = redis.call('GET', KEYS[1])\nlocal line = redis.pcall('ZRANGE', KEYS[2], 0, 999)\nlocal call = redis.pcall('PUBLISH', 'redlock:wake:', '')\nreturn {owner and string.sub(owner, 1, 256), redis.call('PTTL', KEYS[1]),\n  (line.err or type(call) ~= 'number') and -1 or #line}\x00local run, since, id = string.match(ARGV[3], '^([^:]*):(%d+):?(.*)$')\nif string.match(redis.call('GET', KEYS[2]) or '', '^(.*):') ~= run .. ':' .. since\n    or not string.find(redis.call('INFO', 'server'), run, 1, true)\n    or not string.find(redis.call('INFO', 'replication'), id, 1, true) then\n  return redis.error_reply('CHANGED another server answers here')\nend\nif redis.call('SET', KEYS[1], ARGV[1], 'NX', 'PX', ARGV[2]) then return {1, ''} end\nif redis.call('GET', KEYS[1]) ~= ARGV[1] then return {0, tostring(redis.call('PTTL', KEYS[1]))} end\nif redis.call('PTTL', KEYS[1]) < tonumber(ARGV[2]) then redis.call('PEXPIRE', KEYS[1], ARGV[2]) end\nreturn {1, ''}\x00local left\nfor _, key in ipairs(KEYS) do\n  local ms = redis.call('PTTL', key)\n  if ms ~= -2 and (ARGV[3] == '0' or redis.call('GET', key) ~= ARGV[1]) then\n    left = (ms < 0 or left == -1) and -1 or math.max(left or 0, ms)\n  end\nend\nif left then return {0, string.format('%.0f', left)} end\nfor _, key in ipairs(KEYS) do\n  if redis.call('PTTL', key) < tonumber(ARGV[2]) then redis.call('SET', key, ARGV[1], 'PX', ARGV[2]) end\nend\nreturn {1, ''}\x00local key, set, line = KEYS[1], KEYS[2], KEYS[1] .. ':line'\nlocal owner = redis.call('GET', key)\nlocal left = redis.call('PTTL', key)\nif owner and owner ~= 'redlock:shared' then return {0, tostring(left)} end\nlocal t = redis.call('TIME')\nlocal now = t[1] * 1000 + math.floor(t[2] / 1000)\nlocal ends = tonumber(redis.call('ZSCORE', set, ARGV[1]) or 0)\nif ARGV[3] == '0' then\n  if ends > now then return {0, tostring(ends - now)} end\n  if not owner and redis.pcall('ZRANGE', line, 0, 0)[1] then\nfor _ = 1, 128 do\n  local t = redis.pcall('ZPOPMIN', line)[1]\n  if not t then break end\n  local n = t == ARGV[1] or redis.pcall('PUBLISH', 'redlock:wake:' .. string.sub(t, 33, 44), 'y' .. string.sub(t, 49))\n  if (n == true or type(n) == 'number' and n > 0 and n ~= redis.pcall('PUBLISH', 'redlock:wake:000000000000', ''))\n      and not redis.pcall('PSETEX', KEYS[1], tonumber(string.sub(t, 45, 48)), string.sub(t, 1, 32)).err then\n    for i, s in ipairs(redis.pcall('ZRANGE', line, 0, 1)) do\n      redis.pcall('PUBLISH', 'redlock:wake:' .. string.sub(s, 33, 44), 'n' .. string.sub(s, 49) .. i * string.sub(t, 45, 48))\n    end\n    return {0, tostring(string.sub(t, 45, 48) + 0)}\n  end\nend\n  end\n  for _ = 1, 128 do\n    local s = redis.pcall('ZRANGE', line, 0, 0)[1]\n    if not s then break end\n    local n = redis.pcall('PUBLISH', 'redlock:wake:' .. string.sub(s, 33, 44), 'n' .. string.sub(s, 49) .. math.max(1, math.min(left, 9999999)))\n    if n ~= 0 and n ~= redis.pcall('PUBLISH', 'redlock:wake:000000000000', '') then return {0, tostring(left)} end\n    redis.call('ZREM', line, s)\n  end\nend\nredis.call('ZADD', set, math.max(ends, now + ARGV[2]), ARGV[1])\nredis.call('ZREMRANGEBYSCORE', set, 0, now)\nif not owner then redis.call('SET', key, 'redlock:shared', 'PX', ARGV[2]) end\nlocal last = redis.call('ZRANGE', set, -1, -1, 'WITHSCORES')[2]\nif last then\n  last = string.format('%.0f', last + 0)\n  redis.call('PEXPIREAT', key, last)\n  redis.call('PEXPIREAT', set, last)\nend\nreturn {1, ''}\x00local owner = redis.call('GET', KEYS[1])\nif owner and owner ~= ARGV[1] then return {0, tostring(redis.call('PTTL', KEYS[1]))} end\nif not owner then\n  redis.call('PSETEX', KEYS[1], ARGV[2], ARGV[1])\n  redis.pcall('ZREM', KEYS[2], ARGV[3])\nelseif redis.call('PTTL', KEYS[1]) < tonumber(ARGV[2]) then\n  redis.call('PEXPIRE', KEYS[1], ARGV[2])\nend\nreturn {1, ''}\x00if KEYS[3] then\nlocal run, since, id = string.match(ARGV[8], '^([^:]*):(%d+):?(.*)$')\nif string.match(redis.call('GET', KEYS[3]) or '', '^(.*):') ~= run .. ':' .. since\n    or not string.find(redis.call('INFO', 'server'), run, 1, true)\n    or not string.find(redis.call('INFO', 'replication'), id, 1, true) then\n  return redis.error_reply('CHANGED another server answers here')\nend\nend\nif ARGV[4] == '0' then return {-3, ''} end\nlocal t = redis.call('TIME')\nlocal now = t[1] * 1000000 + t[2]\nlocal owner = redis.call('GET', KEYS[1])\nif owner and owner ~= ARGV[1] then return {0, tostring(redis.call('PTTL', KEYS[1]))} end\nlocal T, delta = tonumber(ARGV[3]), tonumber(ARGV[5])\nlocal repair, advance = ARGV[7] == '1', ARGV[7] == '2'\nif advance and not owner then return {-4, ''} end\nlocal known = tonumber(redis.call('GET', KEYS[2]) or '0')\nlocal floor = math.max(known, tonumber(ARGV[4]) + delta)\nif known == 0 then floor = math.max(floor, now + delta - tonumber(ARGV[6]) * 1000) end\nif repair then\n  if T < known then return {-1, string.format('%.0f', known)} end\nelse\n  floor = math.max(floor, now - delta)\n  if T <= floor then return {-1, string.format('%.0f', math.max(floor, now))} end\n  if T > now + delta and T ~= known + 1 then return {-2, string.format('%.0f', now)} end\nend\nif not owner then\n  redis.call('SET', KEYS[1], ARGV[1], 'PX', ARGV[2])\nelseif redis.call('PTTL', KEYS[1]) < tonumber(ARGV[2]) then\n  redis.call('PEXPIRE', KEYS[1], ARGV[2])\nend\nredis.call('SET', KEYS[2], T < floor and string.format('%.0f', floor) or ARGV[3], 'PX', ARGV[6])\nreturn {1, ''}\x00,;\\()[]{}|\x00,|\x00{\x00abcdefghijklmnopqrstuvwxyz\x00empty\x00its memory is full: raise maxmemory\x00too many unanswered requests, or out of memory\x00Out of memory\x00options: not set up by redlock_options_init(), or for a newer library\x00options: not set up by redlock_lock_options_init(), or for a newer library\x00options: not set up by redlock_semaphore_options_init(), or for a newer library\x00use a master that clients reach directly\x00unexpected reply\x00appendonly\x00give a certificate that the server accepts, and its key: tls-cert, tls-key\x00use the key format of the other clients, or allow its user the key\x00maxmemory_policy\x00an operation on this lock is under way\x00day\x00%012llx\x00ERR syntax\x00ERR Syntax\x00retryMax\x00reconnectMax\x00handMax\x00%.*s~%08x\x00\\\\x%02x\x00-+   0X0x\x00-0X+0X 0X-0x+0x 0x\x00renew\x00expected two lists of nodes at most: old | new\x00ghijklmnopqrstuv\x00resource: expected 1 to %d bytes, got %zu\x00%llu\x00%lu\x00%u.%06u\x00%s:%u\x00[%s]:%u\x00#%u\x00permits: expected 1 to %d, got %u\x00not a text file: save it as plain text\x00a text\x00shared, fence: not both, since a fencing token tells one holder from the next\x00node-timeout\x00connectTimeout\x00nodeTimeout\x00lost: the lease ran out\x00timed out\x00too many nodes: 32 at most\x00too many of them, 32 at most\x00connection lost\x00o route to host\x00same server as node %u of the list\x00export\x00TLS: no answer to the handshake: perhaps no TLS on that port\x00write redis:// instead of rediss://, or give its TLS port\x00tls-cert\x00a script does not end there: SCRIPT KILL ends it, or a restart\x00ACL failure in script\x00unexpected reply to the enrol script\x00unexpected reply to the extend script\x00accept\x00node_rtt_seconds_count\x00request->sent\x00invalid argument\x00%u new nodes, and this client has room for %u more: make a new client\x00handed on to the next of this client\x00another client\x00minValidityPercent\x00longer than max-ttl, which is a minute by default\x00rlk_cluster_init\x00it is reading its data: wait\x00quorumWait\x00connection lost: the server answers, but not on it\x00ttl_ms: %u is too short: drift and min_validity_percent leave nothing of it\x00ttl_ms: too short: drift and min_validity_percent leave nothing of it\x00Permission denied: let the user that runs this read it\x00set the clocks of the server and of this machine right\x00node_in_flight\x00maxInFlight\x00not connected yet\x00no answer from DNS yet\x00second_repl_offset\x00+time, +get or +set\x00no password is set\x00node_rtt_seconds_bucket\x00path: expected unix:///path/to/socket\x00+scan, +strlen or +get\x00__redisAsyncDisconnect\x00createArrayObject\x00createIntegerObject\x00createBoolObject\x00createNilObject\x00createStringObject\x00createDoubleObject\x00key_format\x00key-format\x00%s uses the key format '%s', and this client '%s': their locks do not exclude each other. Next: give all clients the same key format\x00keyFormat\x00executing the script can't\x00always\x00unknown status\x00unexpected reply while enrolling without scripts\x00no scripts\x00node_may_change: no INFO in scripts\x00cur->idx < prv->elements\x00a reply of too many elements\x00redlock:incarnation:clients\x00max number of clients\x00permits\x00node_debts\x00errorstats\x00aof_rewrite_in_progress\x00can't access\x00not supported by this build or by the servers\x00refuse_unseen_failovers\x00unseen-failovers\x00use a master that clients reach directly, or accept unseen failovers\x00refuseUnseenFailovers\x00:readers\x00raise maxclients there, or close other connections\x00attempt->pins >= pins\x00retry_min_ms: expected 1 to retry_max_ms\x00reconnect_min_ms: expected 1 to reconnect_max_ms\x00node_timeout_ms\x00ttl_ms: expected 1 to max_ttl_ms\x00node %u: vote withheld for %llu ms\x00node %u: silent for %u ms\x00allow it there: tls-protocols\x00no credentials\x00locks\x00redisProcessCallbacks\x00redis\x00too long for a file of settings\x00yes\x00connected_slaves\x00no random bytes\x00token: expected 1 to 64 bytes\x00votes\x00scheme: there is a quote in front of it; write the URL without quotes\x00too few nodes would call: waiting in pauses\x00waitInPauses\x00oo many open files\x00credentials_file: each node has one of its own, so make a new client for other nodes\x00%s uses %u of the %u nodes of this client: two clients may hold one lock. Next: give all clients the same list of nodes\x00%s has %s in its list in place of %s: two clients may hold one lock. Next: give all clients the same list of nodes\x00%s uses %u nodes, and this client %u of them: two clients may hold one lock. Next: give all clients the same list of nodes\x00%s uses %u nodes, and this client %u, and not enough of them are the same: two clients may hold one lock. Next: give all clients the same list of nodes\x00the lease is no longer ours on a quorum of nodes\x00ttl_ms: %u is above max-ttl, %u, of %s: line %u: ask for less, or raise max-ttl for all clients of the nodes\x00ttl_ms: %u is above the client's max_ttl_ms, %u: ask for less, or raise max_ttl_ms in all clients of the nodes\x00credentials_file: %zu files for %u nodes: give one for all, or one for each, in the order of the nodes\x00several resources\x00client_name: expected printable characters without spaces\x00node_rtt_seconds\x00uptime_in_seconds\x00node %u: cannot resolve the name: %s; trying where it was\x00cannot resolve the name, and another server is where the node was\x00expected 1 to %d node URLs\x00+%.8s\x00%s%.*s\x00/id=%.*s\x00lacks the right %s: %.*s\x00%.*s%s%.*s%s\x00%s%s%s%s\x00line %u: %s%s%s\x00; %s: %s%s%s\x00node %u: up%s%s\x00line %u: %s%s\x00redlock_%s\x00localhost%s@%s\x00%s:%llu:%s\x00expected NAME = VALUE, such as key-format = lock:%s\x00redlock:wake:%s\x00%s%s%sURL of node %zu (%s):%s\x00%u %s\x00unexpected reply to %s\x00URL of node %zu: %s\x00URL of node %u: %s\x00attempt %u lost: %s\x00credentials_file: %s: %s\x00node %u: down: %s\x00node %u: does not call: %s\x00cannot resolve the name: %s\x00not renewed: %s\x00TLS files have changed: %s\x00node %u: its restarts and failovers may go unnoticed: %s\x00TLS: %s\x00REDLOCK_NODES: %s\x00%s node, votes in %llu s\x00hour\x00syntax error\x00Protocol error\x00__redisSetError\x00certificate is for\x00rlk_node_answer\x00local answer, fault = 1, nil\nfor _, key in ipairs(KEYS) do\nlocal owner = redis.pcall('GET', key)\nif type(owner) == 'table' and not string.find(owner.err, 'WRONGTYPE', 1, true) then fault = owner end\nlocal n = owner == ARGV[1] and redis.pcall('DEL', key, key .. ':line:on')\nif not n then answer = 0 end\nif n and n ~= 1 then\nlocal line, done = key .. ':line', 0\nif n == 2 then\ndone = 1\nfor _ = 1, 128 do\n  local t = redis.pcall('ZPOPMIN', line)[1]\n  if not t then break end\n  local n = t == ARGV[1] or redis.pcall('PUBLISH', 'redlock:wake:' .. string.sub(t, 33, 44), 'y' .. string.sub(t, 49))\n  if (n == true or type(n) == 'number' and n > 0 and n ~= redis.pcall('PUBLISH', 'redlock:wake:000000000000', ''))\n      and not redis.pcall('PSETEX', key, tonumber(string.sub(t, 45, 48)), string.sub(t, 1, 32)).err then\n    for i, s in ipairs(redis.pcall('ZRANGE', line, 0, 1)) do\n      redis.pcall('PUBLISH', 'redlock:wake:' .. string.sub(s, 33, 44), 'n' .. string.sub(s, 49) .. i * string.sub(t, 45, 48))\n    end\n    done = 2 break\n  end\nend\nelseif n then\n  done = redis.call('DEL', key)\nend\nlocal life = redis.pcall('PTTL', line)\nif life == -2 then\n  redis.pcall('DEL', key .. ':line:on')\nelseif type(life) == 'number' and life > 0 then\n  redis.pcall('PSETEX', key .. ':line:on', life, '')\nend\nif done == 2 and answer == 1 then answer = 2 end\nend\nend\nreturn fault or answer\x00no answer\x00node_may_change: INFO in scripts is about another server\x00node_may_change: %s, so it cannot be told from another server\x00same server\x00check that this machine reaches its DNS server\x00use a server that allows it; or set node-may-change for no client, and two of them may hold one lock after a failover\x00still held by another owner when the wait was over\x00other servers were given before these took over\x00was restarted since it was first used, and may have forgotten locks: it votes by itself when they would be over\x00cluster\x00is a replica, not a master\x00counter\x00host: a blank or a control character\x00path: a control character\x00a text without a NUL character\x00user\x00held by another owner\x00token: \"redlock:shared\" stands for readers, choose another\x00token, per_thread: not both, since two threads with the same owner token would not exclude each other\x00tls_cert_file, tls_key_file: one needs the other\x00a smaller number\x00db: expected a number\x00node_up\x00called on another thread than that of the event loop\x00expected a place for the client, and a loop\x00needs tls-key, too\x00needs tls-cert, too\x00expected yes or no\x00use a server that runs alone, with cluster-enabled no\x00allow its user +info\x00resource: its key may not end in \"%s\", as helper keys of other locks do\x00unknown\x00fence: only with one resource, since each has a fencing token of its own\x00reason\x00the lease was not renewed, and ends soon\x00a reply ahead of its question\x00a function\x00Server closed the connection\x00redlock:incarnation\x00replication\x00redis_version\x00:line:on\x00expected the whole path, from / on\x00unpin\x00min\x00node %u: answers again\x00no answer; connecting again\x00retryMin\x00reconnectMin\x00correct that: they are asked for again at each log-in\x00not a regular file, which can be read again at each log-in\x00node, votes in\x00rlk_listener_open\x00rlk_round_open\x00no random bytes for an owner token\x00refused the fencing token\x00check that the host is up, and no firewall in between\x00check that the server is not stuck, and no firewall in between\x00-nan\x00\\n\x00query: expected ?db=n\x00allow this program more of them: ulimit -n\x00URL of node %zu:%n\x00redlock_node_rtt_seconds_sum\x00no_quorum\x00onQuorum\x00driftPpm\x00processItem\x00credentials_file: the URL of node %u names a user or a password, too: keep one of them\x00histogram\x00longer than max-ttl\x00maxTtl\x00tell\x00 channel\x00node_timeouts_total\x00node_requests_total\x00attempts_total\x00grants_total\x00waits_total\x00node_disconnects_total\x00node_connects_total\x00node_errors_total\x00renewals_total\x00refusals_total\x00losses_total\x00releases_total\x00node_late_replies_total\x00node_replies_total\x00handed_on_total\x00called_total\x00id != RLK_SCRIPTS || !command->several\x00normal\x00redlock:trial\x00atRisk\x00moveToNextTask\x00check that the host is up, and this machine in its network\x00ok\x00libredlock\x00in use, as the lock\x00__redisGetSubscribeCallback\x00give_back\x00rlk_cluster_fini\x00Bad multi-bulk length\x00Bad bulk string length\x00no such setting: there are nodes, key-format, tls-ca, tls-cert, tls-key, credentials-file, max-ttl, ttl, node-timeout, node-may-change, unseen-failovers and mismatch\x00lib/core/round.h\x00it cannot write to its disk: make room there, or see its log\x00a reply that is too long\x00key_format: too long\x00locks_waiting\x00onWaiting\x00no answer while connecting\x00host: missing\x00cannot send: out of memory, or closing\x00is busy running\x00a reply to nothing\x00/etc/redlock.conf\x00-inf\x00+Inf\x00off\x00cannot resolve\x00must not be negative\x00no credentials: the program has none to give\x00slave\x00true\x00Bad integer value\x00has no value\x00Bad bignum value\x00Bad bool value\x00Bad nil value\x00Bad simple string value\x00Bad double value\x00no setting with a value\x00mismatch: expected a REDLOCK_MISMATCH_ value\x00guard: expected a REDLOCK_GUARD_ value\x00Protocol error, got %s as reply type byte\x00minute\x00node_can_vote\x00too few nodes can vote\x00there is more behind its closing quote\x00no-appendfsync-on-rewrite\x00redisAsyncHandleWrite\x00late\x00expected accept or refuse\x00not all nodes of the list have answered, and one may be in use\x00purpose\x00redlock_client_close\x00true or false\x00ACL failure\x00expected tell, refuse or ignore\x00node %u: left, since it is in no list any more\x00no mismatch any more\x00too few of these nodes can vote yet, so the client goes on with those before\x00check that a Redis or Valkey server is there\x00let your user write to the socket: unixsocketperm there\x00renew the certificate there\x00host: too long, or a bad %-escape\x00path: too long, or a bad %-escape\x00the incarnation key is none\x00expected URLs alone\x00local key = KEYS[1]\nlocal n = redis.call('GET', key) == ARGV[1] and redis.pcall('DEL', key, key .. ':line:on')\nif n == 1 then return 1 end\nif not n and not ARGV[2] then return 0 end\nlocal line, done = key .. ':line', 0\nif ARGV[2] then redis.pcall('ZREM', line, ARGV[2]) end\nif n == 2 then\ndone = 1\nfor _ = 1, 128 do\n  local t = redis.pcall('ZPOPMIN', line)[1]\n  if not t then break end\n  local n = t == ARGV[1] or redis.pcall('PUBLISH', 'redlock:wake:' .. string.sub(t, 33, 44), 'y' .. string.sub(t, 49))\n  if (n == true or type(n) == 'number' and n > 0 and n ~= redis.pcall('PUBLISH', 'redlock:wake:000000000000', ''))\n      and not redis.pcall('PSETEX', KEYS[1], tonumber(string.sub(t, 45, 48)), string.sub(t, 1, 32)).err then\n    for i, s in ipairs(redis.pcall('ZRANGE', line, 0, 1)) do\n      redis.pcall('PUBLISH', 'redlock:wake:' .. string.sub(s, 33, 44), 'n' .. string.sub(s, 49) .. i * string.sub(t, 45, 48))\n    end\n    done = 2 break\n  end\nend\nelseif n then\n  done = redis.call('DEL', key)\nend\nlocal life = redis.pcall('PTTL', line)\nif life == -2 then\n  redis.pcall('DEL', key .. ':line:on')\nelseif type(life) == 'number' and life > 0 then\n  redis.pcall('PSETEX', key .. ':line:on', life, '')\nend\nreturn done\x00URL of node %u: this client was made for nodes without TLS: make a new one\x00a second list of nodes begins here: keep one\x00given twice: keep one\x00a whole number, and not a negative one\x00:line\x00ERR Could not find scripting engine\x00outcome\x00no answer in time\x00may have forgotten locks, unless all nodes of the list are new, and node %u is not: it votes by itself in time\x00in use, as the lock '%s' shows: it votes by itself in time\x00clientName\x00role\x00tls_key_file\x00tls_cert_file\x00credentials_file\x00tls_ca_file\x00credentials-file\x00correct the user or password in its URL or credentials file\x00correct the password in its URL or credentials file\x00REDLOCK_CONFIG: is set, but names no file\x00o such file\x00tlsKeyFile\x00tlsCertFile\x00credentialsFile\x00tlsCaFile\x00durable\x00unreachable\x00gauge\x00Double value is too large\x00DB index is out of range\x00Multi-bulk length out of range\x00Bulk string length out of range\x00%s: not supported by a client with node_may_change\x00node-may-change\x00nodeMayChange\x00message\x00rlk_names_free\x00rlk_lock_free\x00redlock_lock_free\x00redlock_semaphore_free\x00names no node\x00expected redis:// in front of each node\x00no right to INFO, so it could not be told from a restarted node\x00redis_mode\x00not allowed in cluster mode\x00protected mode\x00rlk_wire_encode\x00shared: only with one resource\x00if no lock was ever taken with this list of nodes, 'redlock admit' with the same options lets them vote at once\x00list each server once\x00persistence\x00:fence\x00URL of node %u: same server as node %u (%s); it would vote twice\x00resources: one of them is there twice\x00trace\x00unsubscribe\x00252c90c30a9d74543e91a27d5ea561887425920e\x00/etc/passwd\x00without any password\x00invalid password\x00more than two lines: expected a password, or a user and, on the next line, a password\x00restart guard\x00second\x00can't run this command\x00ERR unknown command\x00maxHold\x00withheld\x00locks_held\x00permits: for one name, without token, shared and unlessHeld\x00%ld\x00pid\x00master_replid\x00not yet valid\x00run_id\x00!claim->owed\x00query: not supported\x00new or restarted\x00granted\x00connection refused\x00Connection refused\x00its quote is not closed\x00the client is closed\x00a lock is held that was not renewed since the last change of nodes: these take over when it is renewed or released\x00has expired\x00redlock:shared\x00self-signed\x00aof_rewrite_scheduled\x00cancelled\x00!listener->failed\x00ermission denied\x00!lock->freed\x00allocator: calloc and free are both needed\x00go unnoticed\x00it is a replica: list its master instead\x00per_thread: only for redlock_mutex_new(), since the locks of a loop belong to its thread\x00redisAsyncHandleRead\x00b1abe10a364192f22a3eb5c12013dd865638422d\x00%s:%llu:%d\x00resources: expected 1 to %d\x00appendfsync\x00965f79ebe57de455cf134766b32288f54cd6c1fc\x00aof_last_rewrite_time_sec\x002a96d8550c04bdab9bcbf086da6b34def39de8dc\x00eed2a9aedb52c5879b77cdbd1393048c89ccf93c\x00lib/core/attempt.c\x00lib/front.c\x00hiredis/hiredis.c\x00lib/core/names.c\x00lib/core/cluster.c\x00lib/redis/listen.c\x00lib/core/lock.c\x00lib/close.c\x00lib/semaphore.c\x00lib/redis/wire.c\x00lib/core/node.c\x00hiredis/read.c\x00hiredis/async.c\x00rwa\x00is a replica\x00give the certificate of its authority: tls-ca\x00f95fc9a0e1688b03b4325a716a169f2de1348e4a\x00```\x00ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz0123456789_\x00abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ0123456789-._\x00,;|\\\x00abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ\x00REDLOCK_EBUSY\x00REDLOCK_EENTROPY\x00READONLY\x00PX\x00NX\x00%%%02X\x00REDLOCK_ETIMEDOUT\x00REDLOCK_ELOST\x00put its password into its URL: redis://:PASSWORD@HOST\x00LIST\x00names no node: expected URLs such as redis://HOST:PORT\x00'%s' is no URL: expected redis://HOST:PORT\x00expected a URL: redis://HOST:PORT\x00NOSCRIPT\x00CROSSSLOT\x00CLIENT\x00unexpected reply to SET\x00CONFIG GET\x00SELECT\x00PXAT\x00WRONGPASS\x00no answer from DNS\x00no nodes: set REDLOCK_NODES=URL,URL,..., or write nodes = URL, URL, ... into %s. To try it: eval \"$(redlock cluster start)\"; export REDLOCK_NODES\x00more than one '|': expected OLD NODES | NEW NODES\x00NOREPLICAS\x00ret == REDIS_ERR\x00give the user this right there: ACL SETUSER\x00reply->element[2]->type == REDIS_REPLY_INTEGER\x00IFEQ\x00NOPROTO\x00unexpected reply to HELLO\x00type == REDIS_ERR_IO\x00no run_id in its INFO\x00no right to INFO\x00it has no INFO\x00CLUSTERDOWN\x00MASTERDOWN\x00TRYAGAIN\x00NAN\x00REDLOCK_ENOQUORUM\x00task->type == REDIS_REPLY_ERROR || task->type == REDIS_REPLY_STATUS || task->type == REDIS_REPLY_STRING || task->type == REDIS_REPLY_VERB || task->type == REDIS_REPLY_BIGNUM\x00errorstat_NOPERM\x00OOM\x00REDLOCK_ENOMEM\x00PTTL\x00other clients use other nodes, another key format or another longest TTL\x00%s uses a longest TTL of %s, and this client %s: a restarted server may vote too early. Next: give all clients the same longest TTL\x00set a password there, and put it into its URL\x00write a name that the certificate has into its URL\x00start the server there, or correct host and port in its URL\x00start the server there, or correct the path in its URL\x00correct the host name in its URL\x00leave the database number out of its URL\x00leave the password out of its URL\x00correct the database number at the end of its URL\x00URL of node %u: %s is in both lists, but not by the same URL\x00a URL without a name: expected nodes = URL\x00cluster->locks == NULL\x00listener->ac == NULL\x00cb != NULL\x00settings: NULL\x00%s: NULL\x00lock: NULL\x00semaphore: NULL\x00resource: NULL\x00REDLOCK_EINVAL\x00unexpected reply to EVAL\x00REDLOCK_OK\x00NOAUTH\x00unexpected reply to AUTH\x00prv->type == REDIS_REPLY_ARRAY || prv->type == REDIS_REPLY_MAP || prv->type == REDIS_REPLY_SET || prv->type == REDIS_REPLY_PUSH\x00parent->type == REDIS_REPLY_ARRAY || parent->type == REDIS_REPLY_MAP || parent->type == REDIS_REPLY_SET || parent->type == REDIS_REPLY_PUSH\x00REDLOCK_EMISMATCH\x00reply->element[0]->type == REDIS_REPLY_STRING\x00PING\x00LOADING\x00REDLOCK_CONFIG\x00tTfF\x00MISCONF\x00INF\x00WRONGTYPE\x00unexpected reply to TIME\x00SETNAME\x00unexpected reply to SUBSCRIBE\x00REDLOCK_EHELD\x00MOVED\x00REDLOCK_EUNSUPPORTED\x00REDLOCK_ECLOSED\x00REDLOCK_EEXPIRED\x00REDLOCK_EABANDONED\x00REDLOCK_ECANCELED\x00REDLOCK_EFORKED\x00CHANGED\x00c->flags & REDIS_SUBSCRIBED\x00REDLOCK_ETHREAD\x00EVALSHA\x00unknown CA\x00***@\x00no such setting: did you mean %s?\x00allow this command there: is it taken away by rename-command, or by the service?\x00client: NULL, is it closed?\x00\"'`<>\x00/host=\x00/%s=\x00for=\x00user=\x00pid=\x00?db=\x00%32[^:]:%*[^:]:%lu:\x00localhost:\x00[::1]:\x00\":\x006adfda4f736c7c05985829dcf2d0730cd5e625f9\x00min_validity_percent: expected at most 99\x00abcdefghijklmnopqrstuvwxyz0123456789\x00abcdefABCDEF:.0123456789\x00+-123456789\x005915bc545e3a5135efa8d00cc1bc6c4479de5479\x00e8c12887319596723d95dddc56fb08103be9f709\x00host: too long, or not UTF-8\x00f8aa71b5f95d8157c116dd27d65edcfb24af9b47\x00b97f33138464c78e6a1ce8c16f24e789f40a1b26\x0017760ad9ccc7a2b376134c23528f25fca0a03225\x00\\x15\x002da5d93741910c9440ed86d7d261e2065be611c4\x002bd9ee7c72f8f95dde65bdedf66606b1c34ded84\x00password: write / as %2F, ? as %3F and # as %23\x00b5456dd4ff5e9b48c52af078a78df512ec991803\x00fb139420da957a0046098b4ed9af47313854d542\x00no TLS 1.2\x00-1\x00max_in_flight: expected at least 1\x00connect_timeout_ms: expected at least 1\x00if ARGV[4] then\nlocal run, since, id = string.match(ARGV[4], '^([^:]*):(%d+):?(.*)$')\nif string.match(redis.call('GET', KEYS[#KEYS]) or '', '^(.*):') ~= run .. ':' .. since\n    or not string.find(redis.call('INFO', 'server'), run, 1, true)\n    or not string.find(redis.call('INFO', 'replication'), id, 1, true) then\n  return redis.error_reply('CHANGED another server answers here')\nend\nend\nlocal owner = redis.call('GET', KEYS[1])\nif not owner then return -1 end\nif owner ~= ARGV[1] then return 0 end\nif redis.call('PTTL', KEYS[1]) < tonumber(ARGV[2]) then redis.call('PEXPIRE', KEYS[1], ARGV[2]) end\nif ARGV[3] and ARGV[3] ~= '0' then redis.call('PEXPIRE', KEYS[2], ARGV[3]) end\nreturn 1\x00local all = true\nfor _, key in ipairs(KEYS) do\n  local owner = redis.call('GET', key)\n  if owner and owner ~= ARGV[1] then return 0 end\n  all = all and owner\nend\nif not all then return -1 end\nfor _, key in ipairs(KEYS) do\n  if redis.call('PTTL', key) < tonumber(ARGV[2]) then redis.call('PEXPIRE', key, ARGV[2]) end\nend\nreturn 1\x00local key, set = KEYS[1], KEYS[2]\nlocal owner = redis.call('GET', key)\nif owner and owner ~= 'redlock:shared' then redis.pcall('ZREM', set, ARGV[1]) return 0 end\nlocal t = redis.call('TIME')\nlocal now = t[1] * 1000 + math.floor(t[2] / 1000)\nlocal ends = owner and tonumber(redis.call('ZSCORE', set, ARGV[1]) or 0) or 0\nif ends <= now then redis.pcall('ZREM', set, ARGV[1]) return -1 end\nif ends < now + ARGV[2] then\n  redis.call('ZREMRANGEBYSCORE', set, 0, now)\n  redis.call('ZADD', set, now + ARGV[2], ARGV[1])\nend\nlocal last = redis.call('ZRANGE', set, -1, -1, 'WITHSCORES')[2]\nif last then\n  last = string.format('%.0f', last + 0)\n  redis.call('PEXPIREAT', key, last)\n  redis.call('PEXPIREAT', set, last)\nend\nreturn 1\x00drift_ppm: expected at most 500000\x00max_ttl_ms: expected 1 to 86400000\x00172800000000\x00local key, set = KEYS[1], KEYS[2]\nlocal t = redis.call('TIME')\nlocal now = t[1] * 1000 + math.floor(t[2] / 1000)\nredis.call('ZREMRANGEBYSCORE', set, 0, now)\nlocal was = redis.call('ZREM', set, ARGV[1])\nif redis.call('GET', key) ~= 'redlock:shared' then return 0 end\nlocal last = redis.call('ZRANGE', set, -1, -1, 'WITHSCORES')[2]\nif last then\n  last = string.format('%.0f', last + 0)\n  redis.call('PEXPIREAT', key, last)\n  redis.call('PEXPIREAT', set, last)\nend\nif last then return was end\nlocal n = redis.pcall('DEL', key, key .. ':line:on')\nif n == 1 then return was end\nlocal line, done = key .. ':line', 0\nif n == 2 then\ndone = 1\nfor _ = 1, 128 do\n  local t = redis.pcall('ZPOPMIN', line)[1]\n  if not t then break end\n  local n = t == ARGV[1] or redis.pcall('PUBLISH', 'redlock:wake:' .. string.sub(t, 33, 44), 'y' .. string.sub(t, 49))\n  if (n == true or type(n) == 'number' and n > 0 and n ~= redis.pcall('PUBLISH', 'redlock:wake:000000000000', ''))\n      and not redis.pcall('PSETEX', KEYS[1], tonumber(string.sub(t, 45, 48)), string.sub(t, 1, 32)).err then\n    for i, s in ipairs(redis.pcall('ZRANGE', line, 0, 1)) do\n      redis.pcall('PUBLISH', 'redlock:wake:' .. string.sub(s, 33, 44), 'n' .. string.sub(s, 49) .. i * string.sub(t, 45, 48))\n    end\n    done = 2 break\n  end\nend\nelseif n then\n  done = redis.call('DEL', key)\nend\nlocal life = redis.pcall('PTTL', line)\nif life == -2 then\n  redis.pcall('DEL', key .. ':line:on')\nelseif type(life) == 'number' and life > 0 then\n  redis.pcall('PSETEX', key .. ':line:on', life, '')\nend\nreturn was == 1 and done or 0\x00must be more than 0\x00a whole number above 0\x00it takes no writes without its replicas: bring them back; or, if none ever takes over from it, CONFIG SET min-replicas-to-write 0\x00link->address > 0\x00cluster->names.count == 0\x00seed != 0\x00lists->nodes[0] != 0\x00,|/\x00:\\/\\/\x00valkey://\x00scheme: expected redis://, rediss://, valkey://, valkeys:// or unix://\x00valkeys://\x00; if that port speaks TLS, write rediss://\x00redis://\x00-*=+_~.\x00Acquires that have waited, by way.\x00Acquires under way.\x001: connected, answering, and its votes count.\x00Commands sent.\x00Leases handed on within the client.\x00Commands not answered yet.\x00Lock objects.\x00Answers that were errors.\x00From a command to its answer.\x001: it grants locks, as far as is known.\x00Votes lost, by reason.\x00Leases taken.\x00Leases given back.\x00Leases that ended without being given back.\x00Answers that came too late.\x00Connections that were of use.\x00Votes on taking a lease.\x00Extends, by outcome.\x00Commands not answered in time.\x00Leases that are valid.\x00Releases that it has not confirmed.\x00Releases that a node has not confirmed.\x00Leases taken since a node called.\x00Answers, errors included.\x00Verbatim string 4 bytes of content type are missing or incorrectly encoded.\x00Connections that ended.\x00127.\x00is set, but names no node: expected URL,URL,...\x00redlock-\x00--\x00 \t{,\x00-_.:@+,\x00%s+\x00*append*\x00&redlock:wake:*\x00***\x00password: missing (user:password@host, or :password@host)\x00port: expected a number from 1 to 65535 (an IPv6 address goes in brackets)\x00%s (%s, process %s of %s)\x00key_format: expected exactly one %s (and %% for a percent sign)\x00(null)\x00certificate (tls_cert_file)\x00token: not for readers (shared)\x00!(c->flags & REDIS_IN_CALLBACK)\x00user: too long, or a bad %-escape (write % as %25)\x00password: too long, or a bad %-escape (write % as %25)\x00%s, %s:%d, %s()\x00made by the parent process: make a client after fork() or daemon()\x00its thread has ended without redlock_mutex_unlock()\x00local out, queue, readers = {}, {}, 0\nlocal function tell(kind, number, ms, token)\n  local ours = #token == 32 and not string.find(token, '[^g-v]')\n  local head = string.sub(token, 1, ours and 16 or math.min(8, math.floor(#token / 2)))\n  out[#out + 1] = string.format('%s %d %.0f %s %s', kind, number, ms,\n    string.sub(redis.sha1hex(token), 1, 8), (string.gsub(head, '[^!-~]', '?')))\nend\nlocal function look(kind, number, key)\n  local owner = redis.pcall('GET', key)\n  if type(owner) ~= 'string' then return owner end\n  local line = redis.pcall('ZRANGE', key .. ':line', 0, 999, 'WITHSCORES')\n  if not line.err and #line > #queue then queue = line end\n  if owner ~= 'redlock:shared' then tell(kind, number, redis.call('PTTL', key), owner) end\n  return owner\nend\nlocal key = KEYS[1]\nlocal owner = look('h', 0, key)\nif type(owner) == 'table' then return owner end\nif owner == 'redlock:shared' then\nlocal t = redis.call('TIME')\nlocal now = t[1] * 1000 + math.floor(t[2] / 1000)\n  local set = redis.call('ZRANGE', key .. ':readers', 0, 999, 'WITHSCORES')\n  for i = 1, #set, 2 do\n    if set[i + 1] - now > 0 then\n      readers = readers + 1\n      if readers <= 100 then tell('r', 0, set[i + 1] - now, set[i]) end\n    end\n  end\nend\nlocal at = #key - ARGV[1]\nfor i = 0, 63 do look('p', i, string.sub(key, 1, at) .. '#' .. i .. string.sub(key, at + 1)) end\nfor i = 1, math.min(#queue, 200), 2 do tell('w', 0, queue[i + 1], string.sub(queue[i], 1, 32)) end\nout[#out + 1] = string.format('n %d %d', readers, #queue / 2)\nreturn table.concat(out, '\\n')\x00expected nodes on both sides of '|'\x00these nodes share no majority with the present ones, so two clients could hold one lock: give both lists first, 'old | new'\x00give all clients the key format '{redlock}%s'\x00'eval'\x00'tell', 'refuse' or 'ignore'\x00'on', 'off' or 'durable'\x00'evalsha'\x00host: '[' without ']'\x00host: text after ']'\x00user: missing before '@'\x00 \t\"'\x00-_.:/[]@%\x00/?#\x00\"\\x%02x\"\x00\"\\t\"\x00\"\\r\"\x00!rlk_is_elsewhere(lock->client) && \"on another thread than that of the event loop\"\x00!rlk_is_elsewhere(semaphore->client) && \"on another thread than that of the event loop\"\x00\"\\n\"\x00!client->gone && \"this client was closed before\"\x00!lock->core.freed && \"this lock was freed before\"\x00!semaphore->freed && \"this semaphore was freed before\"\x00\"\\%c\"\x00\"%c\"\x00\"\\b\"\x00\"\\a\"\x00%s%s=\"\x00} \x00%u \x00export \x00lacks the right \x00 or \x00 of \x00 and \x00ASK \x00MOVED \x00; \x00line %u: \x00. Next: \x00connection lost: \x00no credentials: \x00lacks the right %s: \x00, barred: \x00%llu.%06llu\n\x00%llu\n\x00# HELP redlock_%s %s\n# TYPE redlock_%s %s\n\x00Support for formatting long double values is currently disabled.\nTo enable it, add -lc-printscan-long-double to the link command.\n\x00+OK\r\n\x00 \t\x00\x00\x00\x00\x01\x00\x00\x00\x03\x00\x00\x00\x05\x00\x00\x00\t\x00\x00\x00\x11\x00\x00\x00\xff\xff\xff\xff\xfd\xff\xff\xff\xfb\xff\xff\xff\xf7\xff\xff\xff\xef\xff\xff\xff\x1e\x00\x00\x00\x1f\x00\x00\x00\x00\x00\x00\x00\b\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\xff\xff\xff\xff\xff\xff\xff\xff\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\a\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\xff\xff\xff\xff\xff\xff\xff\xff\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00&\x00\x00\x00'\x00\x00\x00\x9ff\x00\x00\fs\x00\x00mr\x00\x00 b\x00\x00HP\x00\x00\xa6>\x00\x00Un\x00\x00^r\x00\x00A|\x00\x002\x9a\x00\x00\x83Y\x00\x00\xef\x99\x00\x00\xc6\\\x00\x00\xf2E\x00\x00Rs\x00\x00\x17t\x00\x00[K\x00\x00\x94>\x00\x00\vW\x00\x00\x0fd\x00\x00lX\x00\x00\x9f<\x00\x00\xbe:\x00\x00~@\x00\x00?`\x00\x00\xc0\x80\x00\x00\xc0\x81\x00\x00\x19\x82\x00\x00\xe5\x81\x00\x00\x1bx\x00\x00\x8a\x81\x00\x00\x9f\x81\x00\x00Ӂ\x00\x00Tx\x00\x00\xaf\x81\x00\x00Bx\x00\x00X{\x00\x00v\x81\x00\x00\rx\x00\x00-|\x00\x00a\x7f\x00\x00\x89\x7f\x00\x00)\x00\x00\x00*\x00\x00\x00+\x00\x00\x00,\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00M`\x00\x00\x00\x00\x00\x00\xdcG\x00\x00%\\\x00\x001\x04\x00\x00K<\x00\x00a\xa3\x00\x00gz\x00\x00\x14{\x00\x00TZ\x00\x00|t\x00\x00IF\x00\x00AV\x00\x00\xbb;\x00\x007E\x00\x00\x95V\x00\x00\x96\\\x00\x00Sp\x00\x00\xe9v\x00\x00\x9at\x00\x00ZV\x00\x00\xc3p\x00\x00\xe4;\x00\x00\xc3e\x00\x00\x92b\x00\x00\xe2}\x00\x00[?\x00\x00o?\x00\x00\x80\x85\x00\x00\xbeG\x00\x00\x19\x99\x00\x00\x00<\x00\x00^P\x00\x00<}\x00\x001\x82\x00\x00\xf6v\x00\x00\xf5s\x00\x00\xf6v\x00\x00ty\x00\x00fV\x00\x00\xd9U\x00\x009]\x00\x00\xd5B\x00\x00\x03]\x00\x00\x15p\x00\x00\x0e}\x00\x00\x99E\x00\x00\xadF\x00\x00jy\x00\x00vm\x00\x00\xafq\x00\x00\xb2m\x00\x00\x94\x7f\x00\x00bx\x00\x00%C\x00\x00,~\x00\x00\x9aq\x00\x00,~\x00\x00\"|\x00\x00gz\x00\x00,x\x00\x00\x89t\x00\x00@{\x00\x00\x89t\x00\x00\x05\x81\x00\x00_A\x00\x00Ob\x00\x00\xb2?\x00\x00!\x81\x00\x00|a\x00\x00)|\x00\x00y:\x00\x00Kz\x00\x00F\x93\x00\x00\xf9o\x00\x00\x03~\x00\x00\x81n\x00\x00N~\x00\x00*y\x00\x00\r\xa1\x00\x00\x87\xa3\x00\x00\x1eZ\x00\x00\x82\xa3\x00\x00\x1eZ\x00\x00K{\x00\x00\x1eZ\x00\x004{\x00\x00\x1eZ\x00\x00\xdeW\x00\x00\x1eZ\x00\x00Fr\x00\x00c\x82\x00\x00?P\x00\x00\xc3e\x00\x00's\x00\x00o}\x00\x00\x14s\x00\x00o}\x00\x00\x10n\x00\x00\xab}\x00\x003t\x00\x00\xf0e\x00\x00Un\x00\x00\x04`\x00\x00\xf8>\x00\x00\x04`\x00\x00\xdas\x00\x00(f\x00\x00\xc4r\x00\x00\x83B\x00\x00\xf5H\x00\x00\x96]\x00\x00\x00\x00\x00\x00\x10'\x00\x00`\xea\x00\x00\x10'\x00\x00\x00\x00\x00\x00\xd0\a\x00\x00\x14\x00\x00\x00\x05\x00\x00\x00\xfa\x00\x00\x002\x00\x00\x00\x88\x13\x00\x00\x00\x00\x01\x00\x00\x00\x00\x00\x11P\x00\x00B`\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x10\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x02\x00\x00\x00\x01\x00\x00\x00\x03\x00\x00\x00\x01\x00\x00\x00\x00\x00\x00\x00redis.call('STRLEN', ARGV[2] .. 'redlock:incarnation' .. ARGV[3])\nlocal found = redis.call('SCAN', ARGV[1], 'COUNT', 1000)\nfor _, key in ipairs(found[2]) do\n  local fenced = string.match(key, '^(.*):fence$')\n  local lock = fenced or key\n  local len = redis.pcall('STRLEN', key)\n  if string.sub(lock, 1, #ARGV[2]) == ARGV[2] and\n     string.sub(lock, #lock - #ARGV[3] + 1) == ARGV[3] and\n     (len == 14 or len == 16 or len == 32) then\n    local v = redis.call('GET', key)\n    if fenced and len == 16 and string.match(v, '^%d+$') or\n       len == 32 and string.match(v, '^[g-v]+$') or v == 'redlock:shared' then\n      return {found[1], lock}\n    end\n  end\nend\nreturn {found[1]}\x00\x00\x00\x00\n\x00\x00\x00\v\x00\x00\x00\n\x00\x00\x00\x10\x00\x00\x00\f\x00\x00\x00\r\x00\x00\x00\x0e\x00\x00\x00\r\x00\x00\x00\x10\x00\x00\x00\x0f\x00\x00\x00;\x00\x00\x00\x00\x00\x00\x00<\x00\x00\x00\x00\x00\x00\x00too long for a user and a password\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00Br\x00\x00\xc7z\x00\x00\xd2<\x00\x00\xdd<\x00\x00\x00\x00\x00\x00\x80\x00\x00\x00\x00\b\x00\x00\x00\x00\x01\x00too many connections to list\x00\x00\x00\x00O\x00\x00\x00P\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x000123456789abcdef\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00Oy\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x03\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00an error without a text\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00, with args beginning with\x00\x00\x00\x00\x00\x00unexpected reply\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00not enrolled, so it cannot vote for a fencing token\x00run the '\x00user_script:\x00call('\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\xb8f\x00\x00,\x84\x00\x00م\x00\x00eq\x00\x00$4\x00\x00.\x85\x00\x00\xa7&\x00\x00 u\x00\x00\xdf\t\x00\x00 \x83\x00\x00U\x04\x00\x00\xbd\x83\x00\x00\x8f%\x00\x00\xe8u\x00\x00f\x9a\x00\x00\xac\x84\x00\x00\xcc\x1f\x00\x00\xe6\x83\x00\x00\xbd2\x00\x00\xbfu\x00\x00@)\x00\x00Մ\x00\x00\x8a\x88\x00\x00U\x84\x00\x00\x81P\x00\x00|u\x00\x00\xfc*\x00\x00W\x85\x00\x00Ӊ\x00\x00~\x84\x00\x00\xf7\x8c\x00\x00$w\x00\x00a\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00*1\r\n$4\r\nPING\r\n\x00\x00\x00\x00\x00\x00\xa4\x94\x00\x00\x00\x00\x00\x00\x9a\x94\x00\x00\x01\x00\x00\x00\x1d\x94\x00\x00\x00\x00\x00\x00n\x94\x00\x00\x01\x00\x00\x00f\x94\x00\x00\x02\x00\x00\x00\xb0\xa4\x00\x00\x00\x00\x00\x000123456789abcdef\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\xc9L\x00\x00\xe9o\x00\x00\x1cD\x00\x00\x1dw\x00\x00\xa9?\x00\x00C<\x00\x00em\x00\x00\x86^\x00\x00\x8a^\x00\x00f>\x00\x00\fo\x00\x008F\x00\x00ba\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x02\x00\x00\x00\x11D\x00\x004\x00\x00\x00\x04\x00\x00\x00\x03\x00\x00\x00Ym\x00\x00H\x00\x00\x00\x04\x00\x00\x00\x04\x00\x00\x00:m\x00\x00L\x00\x00\x00\x04\x00\x00\x00\x05\x00\x00\x00-m\x00\x00P\x00\x00\x00\x04\x00\x00\x00\x06\x00\x00\x00Hm\x00\x00l\x00\x00\x00\x04\x00\x00\x00\a\x00\x00\x00vG\x00\x00\b\x00\x00\x00\x04\x00\x00\x00\b\x00\x00\x00zG\x00\x00\x04\x00\x00\x00\x04\x00\x00\x00\t\x00\x00\x00PG\x00\x00\x10\x00\x00\x00\x04\x00\x00\x00\n\x00\x00\x00\xfcn\x00\x00T\x00\x00\x00\x01\x00\x00\x00\v\x00\x00\x00 F\x00\x00d\x00\x00\x00\x01\x00\x00\x00\f\x00\x00\x00ba\x00\x00x\x00\x00\x00\x04\x00\x00\x00\x00\x80\x00\x00\x00\x00\x00\x00\xc0\xe0\x00\x00\x80\x00\x00\x00\xe0\xf0\x00\x00\x00\b\x00\x00\xf0\xf8\x00\x00\x00\x00\x01\x00\xb7^\x00\x00\x01X\x00\x00\x1a\x95\x00\x00\b\x00\x00\x00\x82_\x00\x00\x01X\x00\x00F\x97\x00\x00\x10\x00\x00\x00\x1e_\x00\x00\x01X\x00\x00v\x95\x00\x00\x18\x00\x00\x00\xa3^\x00\x00\x01X\x00\x00\xa2\x96\x00\x00 \x00\x00\x00j_\x00\x00\x01X\x00\x00:\x96\x00\x00(\x00\x00\x00\n_\x00\x00\x01X\x00\x00V\x96\x00\x000\x00\x00\x00\xf3^\x00\x00\x01X\x00\x00\xac\x97\x00\x008\x00\x00\x00\xbaB\x00\x00an\x00\x00M\x95\x00\x00@\x00\x00\x00\xb7E\x00\x00an\x00\x00ؖ\x00\x00H\x00\x00\x00expected a duration: 500ms, 10s, 1m30s, 2h, 1d or plain seconds\x00too long a time\x00\xbbG\x00\x00\x00\x00\x00\x00\x01\x00\x00\x00\x00\x00\x00\x00+P\x00\x00\x00\x00\x00\x00\xe8\x03\x00\x00\x00\x00\x00\x00\xbbu\x00\x00\x00\x00\x00\x00\xe8\x03\x00\x00\x00\x00\x00\x00$r\x00\x00\x00\x00\x00\x00\xe8\x03\x00\x00\x00\x00\x00\x00x^\x00\x00\x00\x00\x00\x00`\xea\x00\x00\x00\x00\x00\x00\xd8[\x00\x00\x00\x00\x00\x00`\xea\x00\x00\x00\x00\x00\x00\xfac\x00\x00\x00\x00\x00\x00`\xea\x00\x00\x00\x00\x00\x00za\x00\x00\x00\x00\x00\x00\x80\xee6\x00\x00\x00\x00\x00-P\x00\x00\x00\x00\x00\x00\x80\xee6\x00\x00\x00\x00\x00nu\x00\x00\x00\x00\x00\x00\x00\\&\x05\x00\x00\x00\x00\xc6<\x00\x00\x00\x00\x00\x00\x00\\&\x05\x00\x00\x00\x000123456789ABCDEF\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\xf0\xb0\x00\x00\x04\x00\x00\x00\x01\x00\x00\x00\x04\x00\x00\x00\xf5\xb0\x00\x00\x04\x00\x00\x00\x00\x00\x00\x00\x04\x00\x00\x00\x06\x04\x00\x00\x01\x00\x00\x00\x01\x00\x00\x00\x03\x00\x00\x00\x03\x04\x00\x00\x02\x00\x00\x00\x01\x00\x00\x00\x02\x00\x00\x00\x00\x04\x00\x00\x02\x00\x00\x00\x00\x00\x00\x00\x02\x00\x00\x00\xff\xfe\x00\x00\x00\x00\x00\xfe\xff\x00\x00\xc0\xe0\xf0\x00\x00\x8a^\x00\x00\x01\x00\x00\x00\x04\x00\x00\x00\x04\x00\x00\x00\x8e^\x00\x00\x00\x00\x00\x00\b\x00\x00\x00\x04\x00\x00\x00\x1er\x00\x00\x04\x00\x00\x000\x00\x00\x00\x04\x00\x00\x00\xacD\x00\x00\x03\x00\x00\x004\x00\x00\x00\x04\x00\x00\x00\xdfG\x00\x00\x06\x00\x00\x00|\x00\x00\x00\x01\x00\x00\x003n\x00\x00\x03\x00\x00\x00l\x00\x00\x00\x04\x00\x00\x00Cn\x00\x00\x03\x00\x00\x00H\x00\x00\x00\x04\x00\x00\x00'n\x00\x00\x03\x00\x00\x00L\x00\x00\x00\x04\x00\x00\x00\x1cn\x00\x00\x03\x00\x00\x00P\x00\x00\x00\x04\x00\x00\x00\x1dm\x00\x00\x03\x00\x00\x008\x00\x00\x00\x04\x00\x00\x00\xdbd\x00\x00\x03\x00\x00\x00h\x00\x00\x00\x04\x00\x00\x00\x82>\x00\x00\x01\x00\x00\x00\x10\x00\x00\x00\x04\x00\x00\x00s>\x00\x00\x00\x00\x00\x00\x14\x00\x00\x00\x04\x00\x00\x00\x0f\\\x00\x00\x00\x00\x00\x00\x1c\x00\x00\x00\x04\x00\x00\x00\xe8<\x00\x00\x00\x00\x00\x00 \x00\x00\x00\x04\x00\x00\x00\x18\\\x00\x00\x00\x00\x00\x00$\x00\x00\x00\x04\x00\x00\x00\xf1<\x00\x00\x00\x00\x00\x00(\x00\x00\x00\x04\x00\x00\x00\x04^\x00\x00\x00\x00\x00\x00\f\x00\x00\x00\x04\x00\x00\x00\tA\x00\x00\x00\x00\x00\x00\x18\x00\x00\x00\x04\x00\x00\x00\xc9B\x00\x00\x00\x00\x00\x00,\x00\x00\x00\x04\x00\x00\x00\xfe<\x00\x00\x00\x00\x00\x00X\x00\x00\x00\x04\x00\x00\x00\x1co\x00\x00\x02\x00\x00\x00T\x00\x00\x00\x01\x00\x00\x00\xe8H\x00\x00\x02\x00\x00\x00U\x00\x00\x00\x01\x00\x00\x00\x8eF\x00\x00\x02\x00\x00\x00d\x00\x00\x00\x01\x00\x00\x00ba\x00\x00\x05\x00\x00\x00x\x00\x00\x00\x04\x00\x00\x00Sq\x00\x00\x06\x00\x00\x00}\x00\x00\x00\x01\x00\x00\x00\xfb]\x00\x00\x06\x00\x00\x00~\x00\x00\x00\x01\x00\x00\x00wA\x00\x00\x00\x00\x00\x00\xc8\x00\x00\x00\b\x00\x00\x00\x8a^\x00\x00\x01\x00\x00\x00\x84\x00\x00\x00\x04\x00\x00\x00\xee_\x00\x00\x01\x00\x00\x00\x88\x00\x00\x00\x04\x00\x00\x00Vr\x00\x00\x01\x00\x00\x00\x90\x00\x00\x00\b\x00\x00\x005=\x00\x00\x02\x00\x00\x00\x98\x00\x00\x00\x01\x00\x00\x00\xe6p\x00\x00\x02\x00\x00\x00\x99\x00\x00\x00\x01\x00\x00\x00\xfd\\\x00\x00\x03\x00\x00\x00\x9c\x00\x00\x00\x04\x00\x00\x00\xees\x00\x00\x02\x00\x00\x00\xb0\x00\x00\x00\x01\x00\x00\x00\xa3r\x00\x00\x02\x00\x00\x00\xbd\x00\x00\x00\x01\x00\x00\x00|A\x00\x00\x01\x00\x00\x00\xc0\x00\x00\x00\b\x00\x00\x00\xafE\x00\x00\x01\x00\x00\x00\xd0\x00\x00\x00\x04\x00\x00\x00\xf5a\x00\x00\x06\x00\x00\x00\xd4\x00\x00\x00\x01\x00\x00\x00\bl\x00\x00/\x93\x00\x00\xf8d\x00\x00\x11>\x00\x00_\xa1\x00\x00B\xa1\x00\x00P[\x00\x00\x01\x00\x00\x00\x82\x00\x00\x00\x83\x00\x00\x00\x84\x00\x00\x00\x85\x00\x00\x00\x86\x00\x00\x00\x87\x00\x00\x00\x88\x00\x00\x00\x89\x00\x00\x00\x8a\x00\x00\x00\x8b\x00\x00\x00\x00\x00\x00\x00\x82\x00\x00\x00\x83\x00\x00\x00\x84\x00\x00\x00\x85\x00\x00\x00\x86\x00\x00\x00\x87\x00\x00\x00\x88\x00\x00\x00\x89\x00\x00\x00\x8a\x00\x00\x00\x8b\x00\x00\x00\x8c\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00ghijklmnopqrstuv\x00\x00\x00\x00\x00\x00\x00\x00\x01\x00\x00\x00\x00`\x00\x00\x00 \x00\x00\x00@\x00\x00\x00\x80\x00\x00\x00\xc0\x00\x00\x00\xc0\x00\x00\x00\xa0\x00\x00Success\x00Illegal byte sequence\x00Domain error\x00Result not representable\x00Not a tty\x00Permission denied\x00Operation not permitted\x00No such file or directory\x00No such process\x00File exists\x00Value too large for data type\x00No space left on device\x00Out of memory\x00Resource busy\x00Interrupted system call\x00Resource temporarily unavailable\x00Invalid seek\x00Cross-device link\x00Read-only file system\x00Directory not empty\x00Connection reset by peer\x00Operation timed out\x00Connection refused\x00Host is unreachable\x00Address in use\x00Broken pipe\x00I/O error\x00No such device or address\x00No such device\x00Not a directory\x00Is a directory\x00Text file busy\x00Exec format error\x00Invalid argument\x00Argument list too long\x00Symbolic link loop\x00Filename too long\x00Too many open files in system\x00No file descriptors available\x00Bad file descriptor\x00No child process\x00Bad address\x00File too large\x00Too many links\x00No locks available\x00Resource deadlock would occur\x00State not recoverable\x00Previous owner died\x00Operation canceled\x00Function not implemented\x00No message of desired type\x00Identifier removed\x00Link has been severed\x00Protocol error\x00Bad message\x00Not a socket\x00Destination address required\x00Message too large\x00Protocol wrong type for socket\x00Protocol not available\x00Protocol not supported\x00Not supported\x00Address family not supported by protocol\x00Address not available\x00Network is down\x00Network unreachable\x00Connection reset by network\x00Connection aborted\x00No buffer space available\x00Socket is connected\x00Socket not connected\x00Operation already in progress\x00Operation in progress\x00Stale file handle\x00Quota exceeded\x00Multihop attempted\x00Capabilities insufficient\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00u\x02N\x00\xd6\x01\xe2\x04\xb9\x04\x18\x01\x8e\x05\xed\x02\x16\x04\xf2\x00\x97\x03\x01\x038\x05\xaf\x01\x82\x01O\x03/\x04\x1e\x00\xd4\x05\xa2\x00\x12\x03\x1e\x03\xc2\x01\xde\x03\b\x00\xac\x05\x00\x01d\x02\xf1\x01e\x054\x02\x8c\x02\xcf\x02-\x03L\x04\xe3\x05\x9f\x02\xf8\x04\x1c\x05\b\x05\xb1\x02K\x05\x15\x02x\x00R\x02<\x03\xf1\x03\xe4\x00\xc3\x03}\x04\xcc\x00\xaa\x03y\x05$\x02n\x01m\x03\"\x04\xab\x04D\x00\xfb\x01\xae\x00\x83\x03`\x00\xe5\x01\a\x04\x94\x04^\x04+\x00X\x019\x01\x92\x00\xc2\x05\x9b\x01C\x02F\x01\xf6\x05\x00\x00\x00\x00\x00\x00\x19\x00\n\x00\x19\x19\x19\x00\x00\x00\x00\x05\x00\x00\x00\x00\x00\x00\t\x00\x00\x00\x00\v\x00\x00\x00\x00\x00\x00\x00\x00\x19\x00\x11\n\x19\x19\x19\x03\n\a\x00\x01\x1b\t\v\x18\x00\x00\t\x06\v\x00\x00\v\x00\x06\x19\x00\x00\x00\x19\x19\x19\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x0e\x00\x00\x00\x00\x00\x00\x00\x00\x19\x00\n\r\x19\x19\x19\x00\r\x00\x00\x02\x00\t\x0e\x00\x00\x00\t\x00\x0e\x00\x00\x0e\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\f\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x13\x00\x00\x00\x00\x13\x00\x00\x00\x00\t\f\x00\x00\x00\x00\x00\f\x00\x00\f\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x10\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x0f\x00\x00\x00\x04\x0f\x00\x00\x00\x00\t\x10\x00\x00\x00\x00\x00\x10\x00\x00\x10\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x12\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x11\x00\x00\x00\x00\x11\x00\x00\x00\x00\t\x12\x00\x00\x00\x00\x00\x12\x00\x00\x12\x00\x00\x1a\x00\x00\x00\x1a\x1a\x1a\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x1a\x00\x00\x00\x1a\x1a\x1a\x00\x00\x00\x00\x00\x00\t\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x14\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x17\x00\x00\x00\x00\x17\x00\x00\x00\x00\t\x14\x00\x00\x00\x00\x00\x14\x00\x00\x14\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x16\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x15\x00\x00\x00\x00\x15\x00\x00\x00\x00\t\x16\x00\x00\x00\x00\x00\x16\x00\x00\x16\x00\x000123456789ABCDEF\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\x00\x01\x02\x03\x04\x05\x06\a\b\t\xff\xff\xff\xff\xff\xff\xff\n\v\f\r\x0e\x0f\x10\x11\x12\x13\x14\x15\x16\x17\x18\x19\x1a\x1b\x1c\x1d\x1e\x1f !\"#\xff\xff\xff\xff\xff\xff\n\v\f\r\x0e\x0f\x10\x11\x12\x13\x14\x15\x16\x17\x18\x19\x1a\x1b\x1c\x1d\x1e\x1f !\"#\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\x00\x01\x02\x04\a\x03\x06\x05\x00\x00\x00\x00\x00\x00\x00\n\x00\x00\x00d\x00\x00\x00\xe8\x03\x00\x00\x10'\x00\x00\xa0\x86\x01\x00@B\x0f\x00\x80\x96\x98\x00\x00\xe1\xf5\x05\x02\x00\x00\xc0\x03\x00\x00\xc0\x04\x00\x00\xc0\x05\x00\x00\xc0\x06\x00\x00\xc0\a\x00\x00\xc0\b\x00\x00\xc0\t\x00\x00\xc0\n\x00\x00\xc0\v\x00\x00\xc0\f\x00\x00\xc0\r\x00\x00\xc0\x0e\x00\x00\xc0\x0f\x00\x00\xc0\x10\x00\x00\xc0\x11\x00\x00\xc0\x12\x00\x00\xc0\x13\x00\x00\xc0\x14\x00\x00\xc0\x15\x00\x00\xc0\x16\x00\x00\xc0\x17\x00\x00\xc0\x18\x00\x00\xc0\x19\x00\x00\xc0\x1a\x00\x00\xc0\x1b\x00\x00\xc0\x1c\x00\x00\xc0\x1d\x00\x00\xc0\x1e\x00\x00\xc0\x1f\x00\x00\xc0\x00\x00\x00\xb3\x01\x00\x00\xc3\x02\x00\x00\xc3\x03\x00\x00\xc3\x04\x00\x00\xc3\x05\x00\x00\xc3\x06\x00\x00\xc3\a\x00\x00\xc3\b\x00\x00\xc3\t\x00\x00\xc3\n\x00\x00\xc3\v\x00\x00\xc3\f\x00\x00\xc3\r\x00\x00\xd3\x0e\x00\x00\xc3\x0f\x00\x00\xc3\x00\x00\f\xbb\x01\x00\f\xc3\x02\x00\f\xc3\x03\x00\f\xc3\x04\x00\f\xdb\x00\x00\x00\x00\x01\x00\x00\x00\x02\x00\x00\x00\x03\x00\x00\x00\x04\x00\x00\x00\x05\x00\x00\x00\x06\x00\x00\x00\x00\x00\x00\x00\a\x00\x00\x00\b\x00\x00\x00\t\x00\x00\x00\n\x00\x00\x00\f\x00\x00\x00\r\x00\x00\x00\x0e\x00\x00\x00\x0f\x00\x00\x00\x10\x00\x00\x00\x11\x00\x00\x00\x12\x00\x00\x00\x13\x00\x00\x00\x00\x00\x00\x00\x14\x00\x00\x00\x15\x00\x00\x00\x16\x00\x00\x00\x17\x00\x00\x00\xff\xff\xff\xff\x00\x00\x00\x00\x05\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x90\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x8e\x00\x00\x00\x8d\x00\x00\x00\xd8\xce\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x02\x00\x00\x00\x00\x00\x00\x00\xff\xff\xff\xff\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00(\xbf\x00\x00"
+const data0 = "\xfe\xff\x00\xff\xfe\x00\ufeff\x00»\x00\u202f\x00\u00ad\x00«\x00\u2029\x00\u2028\x00•\x00\u00a0\x00\u2060\x00\xe2\x80\x00\u3000\x00lacks the right ~\x00,;\\()[]{}\x00-_.:/{}\x00local t = redis.call('TIME')\nlocal now = t[1] * 1000000 + t[2]\nlocal shown, came, others = string.format('%.0f', now)\nif ARGV[1] then\n  local key, may = ARGV[3], redis.acl_check_cmd\n  if key == '' or may and not may('SET', key, '') then key = KEYS[1] .. ':clients' end\n  local text, kept, mine = redis.pcall('GET', key), {}, nil\n  local function past(time) return time + 0 > now and shown or time end\n  for line in string.gmatch(type(text) == 'string' and text or '', '[^\\n]+') do\n    local first, seen, used, who = string.match(line, '^(%d+) (%d+) (%d+ %d+ %S+ %S+) (%S+)$')\n    if used == ARGV[1] then\n      mine = {came = past(first), ago = now - past(seen), last = not kept[1]}\n    elseif used and #kept < 8 and #line < 7000 and now - past(seen) < 86400000000 then\n      kept[#kept + 1] = table.concat({past(first), past(seen), used, who}, ' ')\n    end\n  end\n  came, others = shown, table.concat(kept, '\\n')\n  local all = #kept < 7\n  if ARGV[1] ~= '' then\n    local ttl = string.match(ARGV[1], ' (%d+)') * 1000\n    if mine and (mine.last or mine.ago < ttl) then came = mine.came end\n    if not mine or mine.ago > ttl / 8 then\n      kept[8] = nil\n      table.insert(kept, 1, table.concat({came, shown, ARGV[1], ARGV[2]}, ' '))\n      all = not redis.pcall('SET', key, table.concat(kept, '\\n'), 'PX', 86400000).err and all\n    end\n  end\n  if not all then others = others .. '\\n?' end\nend\nreturn {shown, came, others}\x00local t = redis.call('TIME')\nlocal now = t[1] * 1000000 + t[2]\nlocal shown, came, others = string.format('%.0f', now)\nif ARGV[6] then\n  local key, may = ARGV[8], redis.acl_check_cmd\n  if key == '' or may and not may('SET', key, '') then key = KEYS[1] .. ':clients' end\n  local text, kept, mine = redis.pcall('GET', key), {}, nil\n  local function past(time) return time + 0 > now and shown or time end\n  for line in string.gmatch(type(text) == 'string' and text or '', '[^\\n]+') do\n    local first, seen, used, who = string.match(line, '^(%d+) (%d+) (%d+ %d+ %S+ %S+) (%S+)$')\n    if used == ARGV[6] then\n      mine = {came = past(first), ago = now - past(seen), last = not kept[1]}\n    elseif used and #kept < 8 and #line < 7000 and now - past(seen) < 86400000000 then\n      kept[#kept + 1] = table.concat({past(first), past(seen), used, who}, ' ')\n    end\n  end\n  came, others = shown, table.concat(kept, '\\n')\n  local all = #kept < 7\n  if ARGV[6] ~= '' then\n    local ttl = string.match(ARGV[6], ' (%d+)') * 1000\n    if mine and (mine.last or mine.ago < ttl) then came = mine.came end\n    if not mine or mine.ago > ttl / 8 then\n      kept[8] = nil\n      table.insert(kept, 1, table.concat({came, shown, ARGV[6], ARGV[7]}, ' '))\n      all = not redis.pcall('SET', key, table.concat(kept, '\\n'), 'PX', 86400000).err and all\n    end\n  end\n  if not all then others = others .. '\\n?' end\nend\nlocal old = redis.call('GET', KEYS[1]) or ''\nlocal run, was, synced = string.match(old, '^(.-):(%d+):(%d)$')\nif was and was + 0 > now then was = shown end\nif was and ARGV[1] == '' then return {was, shown, '', came, others} end\nlocal list, lives = redis.pcall('GET', KEYS[1] .. ':lives'), {}\nlocal allowed = type(list) ~= 'table'\nfor word in string.gmatch(was and allowed and list or '', '%S+') do lives[#lives + 1] = word end\nlocal first, count = table.remove(lives, 1), tonumber(table.remove(lives, 1) or 0)\nlocal process, last = string.sub(ARGV[1], 1, 8), lives[#lives]\nlocal life = process .. ARGV[4]\nlocal origin, number, seen = string.match(ARGV[5], '^(%S+) (%d+) (%S+)$')\nlocal back = origin and origin == first and\n  (number + 0 > count or (lives[#lives - count + number] or seen) ~= seen)\nlocal promoted = ARGV[4] ~= '' and allowed and\n  (not last or last ~= life and string.sub(last, 1, 8) == process)\nlocal whole = run == ARGV[1] or synced == '1' and ARGV[2] == '1' and ARGV[3] == '1'\nlocal goes_on = was and whole and not back and not promoted\nlocal born = goes_on and was or shown\nif was and not goes_on then count = math.max(count, 1) end\nif not goes_on or not first then first, lives = life, {} end\nif lives[#lives] ~= life then\n  count = count + 1\n  lives[#lives + 1] = life\n  if #lives > 8 then table.remove(lives, 1) end\nend\nlocal text = ARGV[1] .. ':' .. born .. ':' .. ARGV[2]\nlocal listed = first .. ' ' .. count .. ' ' .. table.concat(lives, ' ')\nif text ~= old or allowed and listed ~= list then\n  local done = redis.pcall('SET', KEYS[1], text)\n  if done.err and not string.find(done.err, 'OOM', 1, true) then return done end\n  allowed = not redis.pcall('SET', KEYS[1] .. ':lives', listed).err\n  if not allowed then redis.pcall('SET', KEYS[1], text) end\nend\nreturn {born, shown, allowed and first .. ' ' .. count .. ' ' .. life or '', came, others}\x00local t = redis.call('TIME')\nlocal now = t[1] * 1000000 + t[2]\nlocal shown, came, others = string.format('%.0f', now)\nlocal old = redis.call('GET', KEYS[1]) or ''\nlocal run, was, synced = string.match(old, '^(.-):(%d+):(%d)$')\nif was and was + 0 > now then was = shown end\nif was and ARGV[1] == '' then return {was, shown, '', came, others} end\nlocal list, lives = redis.pcall('GET', KEYS[1] .. ':lives'), {}\nlocal allowed = type(list) ~= 'table'\nfor word in string.gmatch(was and allowed and list or '', '%S+') do lives[#lives + 1] = word end\nlocal first, count = table.remove(lives, 1), tonumber(table.remove(lives, 1) or 0)\nlocal process, last = string.sub(ARGV[1], 1, 8), lives[#lives]\nlocal life = process .. ARGV[4]\nlocal origin, number, seen = string.match(ARGV[5], '^(%S+) (%d+) (%S+)$')\nlocal back = origin and origin == first and\n  (number + 0 > count or (lives[#lives - count + number] or seen) ~= seen)\nlocal promoted = ARGV[4] ~= '' and allowed and\n  (not last or last ~= life and string.sub(last, 1, 8) == process)\nlocal whole = run == ARGV[1] or synced == '1' and ARGV[2] == '1' and ARGV[3] == '1'\nlocal goes_on = was and whole and not back and not promoted\nlocal born = goes_on and was or shown\nif was and not goes_on then count = math.max(count, 1) end\nif not goes_on or not first then first, lives = life, {} end\nif lives[#lives] ~= life then\n  count = count + 1\n  lives[#lives + 1] = life\n  if #lives > 8 then table.remove(lives, 1) end\nend\nif was and born + ARGV[6] <= now then return {'votes', shown, ''} end\nlocal changed = last and last ~= life and string.sub(last, 1, 8) == process\nif was and not goes_on or changed or count > #lives or not was and allowed and list then\n  return {'used', shown, ''}\nend\nif ARGV[7] == '' then return {'new', shown, ''} end\nborn = string.format('%.0f', now - ARGV[7])\nlocal text = ARGV[1] .. ':' .. born .. ':' .. ARGV[2]\nlocal listed = first .. ' ' .. count .. ' ' .. table.concat(lives, ' ')\nif text ~= old or allowed and listed ~= list then\n  local done = redis.pcall('SET', KEYS[1], text)\n  if done.err and not string.find(done.err, 'OOM', 1, true) then return done end\n  allowed = not redis.pcall('SET', KEYS[1] .. ':lives', listed).err\n  if not allowed then redis.pcall('SET', KEYS[1], text) end\nend\nreturn {born, shown, allowed and first .. ' ' .. count .. ' ' .. life or '', came, others}\x00local line = KEYS[2]\nlocal owner = redis.pcall('GET', KEYS[1])\nif type(owner) == 'table' then return string.find(owner.err, 'WRONGTYPE', 1, true) and {0, '-1 0 1'} or owner end\nlocal left = redis.call('PTTL', KEYS[1])\nlocal life = math.max(redis.call('PTTL', line), math.max(left, 0) + ARGV[3])\nredis.call('PSETEX', KEYS[1] .. ':line:on', life, '')\nredis.call('ZADD', line, ARGV[2], ARGV[1])\nredis.call('PEXPIRE', line, life)\nif not owner then\nfor _ = 1, 128 do\n  local t = redis.pcall('ZPOPMIN', line)[1]\n  if not t then break end\n  local n = t == ARGV[1] or redis.pcall('PUBLISH', 'redlock:wake:' .. string.sub(t, 33, 44), 'y' .. string.sub(t, 49))\n  if (n == true or type(n) == 'number' and n > 0 and n ~= redis.pcall('PUBLISH', 'redlock:wake:000000000000', ''))\n      and not redis.pcall('PSETEX', KEYS[1], tonumber(string.sub(t, 45, 48)), string.sub(t, 1, 32)).err then\n    for i, s in ipairs(redis.pcall('ZRANGE', line, 0, 1)) do\n      redis.pcall('PUBLISH', 'redlock:wake:' .. string.sub(s, 33, 44), 'n' .. string.sub(s, 49) .. i * string.sub(t, 45, 48))\n    end\n    owner, left = string.sub(t, 1, 32), string.sub(t, 45, 48) + 0 break\n  end\nend\nend\nif owner == string.sub(ARGV[1], 1, 32) then\n  redis.call('ZREM', line, ARGV[1])\n  return {1, ''}\nend\nlocal foreign = owner and owner ~= 'redlock:shared' and (#owner ~= 32 or string.find(owner, '[^g-v]')) and 1 or 0\nreturn {0, string.format('%.0f ', left) .. (redis.call('ZRANK', line, ARGV[1]) or 0) .. ' ' .. foreign}\x00local owner = redis.call('GET', KEYS[1])\nlocal line = redis.pcall('ZRANGE', KEYS[2], 0, 999)\nlocal call = redis.pcall('PUBLISH', 'redlock:wake:', '')\nreturn {owner and string.sub(owner, 1, 256), redis.call('PTTL', KEYS[1]),\n  (line.err or type(call) ~= 'number') and -1 or #line}\x00local run, since, id = string.match(ARGV[3], '^([^:]*):(%d+):?(.*)$')\nif string.match(redis.call('GET', KEYS[2]) or '', '^(.*):') ~= run .. ':' .. since\n    or not string.find(redis.call('INFO', 'server'), run, 1, true)\n    or not string.find(redis.call('INFO', 'replication'), id, 1, true) then\n  return redis.error_reply('CHANGED another server answers here')\nend\nif redis.call('SET', KEYS[1], ARGV[1], 'NX', 'PX', ARGV[2]) then return {1, ''} end\nif redis.call('GET', KEYS[1]) ~= ARGV[1] then return {0, tostring(redis.call('PTTL', KEYS[1]))} end\nif redis.call('PTTL', KEYS[1]) < tonumber(ARGV[2]) then redis.call('PEXPIRE', KEYS[1], ARGV[2]) end\nreturn {1, ''}\x00local left\nfor _, key in ipairs(KEYS) do\n  local ms = redis.call('PTTL', key)\n  if ms ~= -2 and (ARGV[3] == '0' or redis.call('GET', key) ~= ARGV[1]) then\n    left = (ms < 0 or left == -1) and -1 or math.max(left or 0, ms)\n  end\nend\nif left then return {0, string.format('%.0f', left)} end\nfor _, key in ipairs(KEYS) do\n  if redis.call('PTTL', key) < tonumber(ARGV[2]) then redis.call('SET', key, ARGV[1], 'PX', ARGV[2]) end\nend\nreturn {1, ''}\x00local key, set, line = KEYS[1], KEYS[2], KEYS[1] .. ':line'\nlocal owner = redis.call('GET', key)\nlocal left = redis.call('PTTL', key)\nif owner and owner ~= 'redlock:shared' then return {0, tostring(left)} end\nlocal t = redis.call('TIME')\nlocal now = t[1] * 1000 + math.floor(t[2] / 1000)\nlocal ends = tonumber(redis.call('ZSCORE', set, ARGV[1]) or 0)\nif ARGV[3] == '0' then\n  if ends > now then return {0, tostring(ends - now)} end\n  if not owner and redis.pcall('ZRANGE', line, 0, 0)[1] then\nfor _ = 1, 128 do\n  local t = redis.pcall('ZPOPMIN', line)[1]\n  if not t then break end\n  local n = t == ARGV[1] or redis.pcall('PUBLISH', 'redlock:wake:' .. string.sub(t, 33, 44), 'y' .. string.sub(t, 49))\n  if (n == true or type(n) == 'number' and n > 0 and n ~= redis.pcall('PUBLISH', 'redlock:wake:000000000000', ''))\n      and not redis.pcall('PSETEX', KEYS[1], tonumber(string.sub(t, 45, 48)), string.sub(t, 1, 32)).err then\n    for i, s in ipairs(redis.pcall('ZRANGE', line, 0, 1)) do\n      redis.pcall('PUBLISH', 'redlock:wake:' .. string.sub(s, 33, 44), 'n' .. string.sub(s, 49) .. i * string.sub(t, 45, 48))\n    end\n    return {0, tostring(string.sub(t, 45, 48) + 0)}\n  end\nend\n  end\n  for _ = 1, 128 do\n    local s = redis.pcall('ZRANGE', line, 0, 0)[1]\n    if not s then break end\n    local n = redis.pcall('PUBLISH', 'redlock:wake:' .. string.sub(s, 33, 44), 'n' .. string.sub(s, 49) .. math.max(1, math.min(left, 9999999)))\n    if n ~= 0 and n ~= redis.pcall('PUBLISH', 'redlock:wake:000000000000', '') then return {0, tostring(left)} end\n    redis.call('ZREM', line, s)\n  end\nend\nredis.call('ZADD', set, math.max(ends, now + ARGV[2]), ARGV[1])\nredis.call('ZREMRANGEBYSCORE', set, 0, now)\nif not owner then redis.call('SET', key, 'redlock:shared', 'PX', ARGV[2]) end\nlocal last = redis.call('ZRANGE', set, -1, -1, 'WITHSCORES')[2]\nif last then\n  last = string.format('%.0f', last + 0)\n  redis.call('PEXPIREAT', key, last)\n  redis.call('PEXPIREAT', set, last)\nend\nreturn {1, ''}\x00local owner = redis.call('GET', KEYS[1])\nif owner and owner ~= ARGV[1] then return {0, tostring(redis.call('PTTL', KEYS[1]))} end\nif not owner then\n  redis.call('PSETEX', KEYS[1], ARGV[2], ARGV[1])\n  redis.pcall('ZREM', KEYS[2], ARGV[3])\nelseif redis.call('PTTL', KEYS[1]) < tonumber(ARGV[2]) then\n  redis.call('PEXPIRE', KEYS[1], ARGV[2])\nend\nreturn {1, ''}\x00if KEYS[3] then\nlocal run, since, id = string.match(ARGV[8], '^([^:]*):(%d+):?(.*)$')\nif string.match(redis.call('GET', KEYS[3]) or '', '^(.*):') ~= run .. ':' .. since\n    or not string.find(redis.call('INFO', 'server'), run, 1, true)\n    or not string.find(redis.call('INFO', 'replication'), id, 1, true) then\n  return redis.error_reply('CHANGED another server answers here')\nend\nend\nif ARGV[4] == '0' then return {-3, ''} end\nlocal t = redis.call('TIME')\nlocal now = t[1] * 1000000 + t[2]\nlocal owner = redis.call('GET', KEYS[1])\nif owner and owner ~= ARGV[1] then return {0, tostring(redis.call('PTTL', KEYS[1]))} end\nlocal T, delta = tonumber(ARGV[3]), tonumber(ARGV[5])\nlocal repair, advance = ARGV[7] == '1', ARGV[7] == '2'\nif advance and not owner then return {-4, ''} end\nlocal known = tonumber(redis.call('GET', KEYS[2]) or '0')\nlocal floor = math.max(known, tonumber(ARGV[4]) + delta)\nif known == 0 then floor = math.max(floor, now + delta - tonumber(ARGV[6]) * 1000) end\nif repair then\n  if T < known then return {-1, string.format('%.0f', known)} end\nelse\n  floor = math.max(floor, now - delta)\n  if T <= floor then return {-1, string.format('%.0f', math.max(floor, now))} end\n  if T > now + delta and T ~= known + 1 then return {-2, string.format('%.0f', now)} end\nend\nif not owner then\n  redis.call('SET', KEYS[1], ARGV[1], 'PX', ARGV[2])\nelseif redis.call('PTTL', KEYS[1]) < tonumber(ARGV[2]) then\n  redis.call('PEXPIRE', KEYS[1], ARGV[2])\nend\nredis.call('SET', KEYS[2], T < floor and string.format('%.0f', floor) or ARGV[3], 'PX', ARGV[6])\nreturn {1, ''}\x00,;\\()[]{}|\x00,|\x00{\x00abcdefghijklmnopqrstuvwxyz\x00empty\x00its memory is full: raise maxmemory\x00too many unanswered requests, or out of memory\x00Out of memory\x00options: not set up by redlock_options_init(), or for a newer library\x00options: not set up by redlock_lock_options_init(), or for a newer library\x00options: not set up by redlock_semaphore_options_init(), or for a newer library\x00use a master that clients reach directly\x00unexpected reply\x00appendonly\x00give a certificate that the server accepts, and its key: tls-cert, tls-key\x00use the key format of the other clients, or allow its user the key\x00maxmemory_policy\x00an operation on this lock is under way\x00day\x00%012llx\x00ERR syntax\x00ERR Syntax\x00retryMax\x00reconnectMax\x00handMax\x00%.*s~%08x\x00\\\\x%02x\x00-+   0X0x\x00-0X+0X 0X-0x+0x 0x\x00renew\x00expected two lists of nodes at most: old | new\x00ghijklmnopqrstuv\x00resource: expected 1 to %d bytes, got %zu\x00%llu\x00%lu\x00%u.%06u\x00%s:%u\x00[%s]:%u\x00#%u\x00permits: expected 1 to %d, got %u\x00not a text file: save it as plain text\x00a text\x00shared, fence: not both, since a fencing token tells one holder from the next\x00node-timeout\x00connectTimeout\x00nodeTimeout\x00lost: the lease ran out\x00timed out\x00too many nodes: 32 at most\x00too many of them, 32 at most\x00connection lost\x00o route to host\x00same server as node %u of the list\x00export\x00TLS: no answer to the handshake: perhaps no TLS on that port\x00write redis:// instead of rediss://, or give its TLS port\x00tls-cert\x00a script does not end there: SCRIPT KILL ends it, or a restart\x00unexpected reply to the log-in script\x00ACL failure in script\x00unexpected reply to the extend script\x00accept\x00node_rtt_seconds_count\x00request->sent\x00invalid argument\x00%u new nodes, and this client has room for %u more: make a new client\x00handed over to the next lock of this client\x00another client\x00minValidityPercent\x00longer than max-ttl, which is a minute by default\x00rlk_cluster_init\x00it is reading its data: wait\x00quorumWait\x00connection lost: the server answers, but not on it\x00ttl_ms: %u is too short: drift and min_validity_percent leave nothing of it\x00ttl_ms: too short: drift and min_validity_percent leave nothing of it\x00Permission denied: let the user that runs this read it\x00set the clocks of the server and of this machine right\x00node_in_flight\x00maxInFlight\x00not connected yet\x00no answer from DNS yet\x00second_repl_offset\x00+time, +get or +set\x00no password is set\x00node_rtt_seconds_bucket\x00path: expected unix:///path/to/socket\x00+scan, +strlen or +get\x00__redisAsyncDisconnect\x00createArrayObject\x00createIntegerObject\x00createBoolObject\x00createNilObject\x00createStringObject\x00createDoubleObject\x00key_format\x00key-format\x00%s uses the key format '%s', and this client '%s': their locks do not exclude each other. Next: give all clients the same key format\x00keyFormat\x00executing the script can't\x00always\x00unknown status\x00no scripts\x00node_may_change: no INFO in scripts\x00cur->idx < prv->elements\x00a reply of too many elements\x00redlock:incarnation:clients\x00max number of clients\x00permits\x00node_debts\x00errorstats\x00aof_rewrite_in_progress\x00can't access\x00not supported by this build or by the servers\x00refuse_unseen_failovers\x00unseen-failovers\x00use a master that clients reach directly, or accept unseen failovers\x00refuseUnseenFailovers\x00:readers\x00raise maxclients there, or close other connections\x00attempt->pins >= pins\x00retry_min_ms: expected 1 to retry_max_ms\x00reconnect_min_ms: expected 1 to reconnect_max_ms\x00node_timeout_ms\x00ttl_ms: expected 1 to max_ttl_ms\x00node %u: does not vote for %llu ms\x00held for %llu ms\x00node %u: no answer for %u ms\x00allow it there: tls-protocols\x00no credentials\x00locks\x00redisProcessCallbacks\x00redis\x00too long for a file of settings\x00yes\x00connected_slaves\x00no random bytes\x00token: expected 1 to 64 bytes\x00votes\x00scheme: there is a quote in front of it; write the URL without quotes\x00pauses\x00waitInPauses\x00oo many open files\x00credentials_file: each node has one of its own, so make a new client for other nodes\x00%s uses %u of the %u nodes of this client: two clients may hold one lock. Next: give all clients the same list of nodes\x00%s has %s in its list in place of %s: two clients may hold one lock. Next: give all clients the same list of nodes\x00%s uses %u nodes, and this client %u of them: two clients may hold one lock. Next: give all clients the same list of nodes\x00%s uses %u nodes, and this client %u, and not enough of them are the same: two clients may hold one lock. Next: give all clients the same list of nodes\x00ttl_ms: %u is above max-ttl, %u, of %s: line %u: ask for less, or raise max-ttl for all clients of the nodes\x00ttl_ms: %u is above the client's max_ttl_ms, %u: ask for less, or raise max_ttl_ms in all clients of the nodes\x00credentials_file: %zu files for %u nodes: give one for all, or one for each, in the order of the nodes\x00several resources\x00client_name: expected printable characters without spaces\x00node_rtt_seconds\x00uptime_in_seconds\x00node %u: cannot resolve the name: %s; trying where it was\x00cannot resolve the name, and another server is where the node was\x00expected 1 to %d node URLs\x00+%.8s\x00%s%.*s\x00/id=%.*s\x00lacks the right %s: %.*s\x00%.*s%s%.*s%s\x00%s%s%s%s\x00line %u: %s%s%s\x00; %s: %s%s%s\x00node %u: up%s%s\x00line %u: %s%s\x00redlock_%s\x00localhost%s@%s\x00%s:%llu:%s\x00expected NAME = VALUE, such as key-format = lock:%s\x00redlock:wake:%s\x00%s%s%sURL of node %zu (%s):%s\x00%u %s\x00unexpected reply to %s\x00URL of node %zu: %s\x00URL of node %u: %s\x00attempt %u lost: %s\x00node %u: has no queue for this client: %s\x00credentials_file: %s: %s\x00node %u: down: %s\x00cannot resolve the name: %s\x00not renewed: %s\x00TLS files have changed: %s\x00node %u: its restarts and failovers may go unnoticed: %s\x00TLS: %s\x00REDLOCK_NODES: %s\x00%s node, votes in %llu s\x00hour\x00syntax error\x00Protocol error\x00__redisSetError\x00certificate is for\x00rlk_node_answer\x00local answer, fault = 1, nil\nfor _, key in ipairs(KEYS) do\nlocal owner = redis.pcall('GET', key)\nif type(owner) == 'table' and not string.find(owner.err, 'WRONGTYPE', 1, true) then fault = owner end\nlocal n = owner == ARGV[1] and redis.pcall('DEL', key, key .. ':line:on')\nif not n then answer = 0 end\nif n and n ~= 1 then\nlocal line, done = key .. ':line', 0\nif n == 2 then\ndone = 1\nfor _ = 1, 128 do\n  local t = redis.pcall('ZPOPMIN', line)[1]\n  if not t then break end\n  local n = t == ARGV[1] or redis.pcall('PUBLISH', 'redlock:wake:' .. string.sub(t, 33, 44), 'y' .. string.sub(t, 49))\n  if (n == true or type(n) == 'number' and n > 0 and n ~= redis.pcall('PUBLISH', 'redlock:wake:000000000000', ''))\n      and not redis.pcall('PSETEX', key, tonumber(string.sub(t, 45, 48)), string.sub(t, 1, 32)).err then\n    for i, s in ipairs(redis.pcall('ZRANGE', line, 0, 1)) do\n      redis.pcall('PUBLISH', 'redlock:wake:' .. string.sub(s, 33, 44), 'n' .. string.sub(s, 49) .. i * string.sub(t, 45, 48))\n    end\n    done = 2 break\n  end\nend\nelseif n then\n  done = redis.call('DEL', key)\nend\nlocal life = redis.pcall('PTTL', line)\nif life == -2 then\n  redis.pcall('DEL', key .. ':line:on')\nelseif type(life) == 'number' and life > 0 then\n  redis.pcall('PSETEX', key .. ':line:on', life, '')\nend\nif done == 2 and answer == 1 then answer = 2 end\nend\nend\nreturn fault or answer\x00no answer\x00node_may_change: INFO in scripts is about another server\x00node_may_change: %s, so it cannot be told from another server\x00same server\x00check that this machine reaches its DNS server\x00use a server that allows it; or set node-may-change for no client, and two of them may hold one lock after a failover\x00still held by another owner when the wait was over\x00other servers were given before these took over\x00was restarted since it was first used, and may have forgotten locks: it votes by itself when they would be over\x00cluster\x00is a replica, not a master\x00counter\x00host: a blank or a control character\x00path: a control character\x00a text without a NUL character\x00user\x00held by another owner\x00token: \"redlock:shared\" stands for readers, choose another\x00token, per_thread: not both, since two threads with the same owner token would not exclude each other\x00tls_cert_file, tls_key_file: one needs the other\x00a smaller number\x00db: expected a number\x00node_up\x00called on another thread than that of the event loop\x00expected a place for the client, and a loop\x00needs tls-key, too\x00needs tls-cert, too\x00expected yes or no\x00use a server that runs alone, with cluster-enabled no\x00allow its user +info\x00resource: its key may not end in \"%s\", as helper keys of other locks do\x00unknown\x00fence: only with one resource, since each has a fencing token of its own\x00reason\x00the lease was not renewed, and ends soon\x00a reply ahead of its question\x00a function\x00Server closed the connection\x00redlock:incarnation\x00replication\x00redis_version\x00:line:on\x00expected the whole path, from / on\x00unpin\x00min\x00node %u: answers again\x00no answer; connecting again\x00retryMin\x00reconnectMin\x00unexpected reply to SET at log-in\x00correct that: they are asked for again at each log-in\x00not a regular file, which can be read again at each log-in\x00node, votes in\x00rlk_listener_open\x00rlk_round_open\x00no random bytes for an owner token\x00refused the fencing token\x00check that the host is up, and no firewall in between\x00check that the server is not stuck, and no firewall in between\x00-nan\x00\\n\x00query: expected ?db=n\x00allow this program more of them: ulimit -n\x00URL of node %zu:%n\x00redlock_node_rtt_seconds_sum\x00no_quorum\x00onQuorum\x00driftPpm\x00processItem\x00credentials_file: the URL of node %u names a user or a password, too: keep one of them\x00histogram\x00longer than max-ttl\x00maxTtl\x00tell\x00 channel\x00node_timeouts_total\x00node_requests_total\x00attempts_total\x00grants_total\x00waits_total\x00node_disconnects_total\x00node_connects_total\x00node_errors_total\x00renewals_total\x00refusals_total\x00losses_total\x00releases_total\x00node_late_replies_total\x00node_replies_total\x00handed_on_total\x00called_total\x00id != RLK_SCRIPTS || !command->several\x00normal\x00redlock:trial\x00atRisk\x00moveToNextTask\x00check that the host is up, and this machine in its network\x00ok\x00libredlock\x00in use, as the lock\x00__redisGetSubscribeCallback\x00give_back\x00rlk_cluster_fini\x00Bad multi-bulk length\x00Bad bulk string length\x00no such setting: there are nodes, key-format, tls-ca, tls-cert, tls-key, credentials-file, max-ttl, ttl, node-timeout, node-may-change, unseen-failovers and mismatch\x00lib/core/round.h\x00it cannot write to its disk: make room there, or see its log\x00a reply that is too long\x00key_format: too long\x00locks_waiting\x00onWaiting\x00no answer while connecting\x00host: missing\x00cannot send: out of memory, or closing\x00is busy running\x00too few nodes have a queue: polling\x00a reply to nothing\x00/etc/redlock.conf\x00-inf\x00+Inf\x00off\x00cannot resolve\x00must not be negative\x00no credentials: the program has none to give\x00slave\x00true\x00Bad integer value\x00has no value\x00Bad bignum value\x00Bad bool value\x00Bad nil value\x00Bad simple string value\x00Bad double value\x00the key redlock:incarnation has an invalid value\x00no setting with a value\x00mismatch: expected a REDLOCK_MISMATCH_ value\x00guard: expected a REDLOCK_GUARD_ value\x00Protocol error, got %s as reply type byte\x00minute\x00node_can_vote\x00too few nodes can vote\x00there is more behind its closing quote\x00no-appendfsync-on-rewrite\x00redisAsyncHandleWrite\x00late\x00expected accept or refuse\x00not all nodes of the list have answered, and one may be in use\x00purpose\x00redlock_client_close\x00true or false\x00a majority of the nodes no longer has this lease\x00ACL failure\x00expected tell, refuse or ignore\x00node %u: left, since it is in no list any more\x00no mismatch any more\x00too few of these nodes can vote yet, so the client goes on with those before\x00check that a Redis or Valkey server is there\x00let your user write to the socket: unixsocketperm there\x00renew the certificate there\x00host: too long, or a bad %-escape\x00path: too long, or a bad %-escape\x00none\x00expected URLs alone\x00local key = KEYS[1]\nlocal n = redis.call('GET', key) == ARGV[1] and redis.pcall('DEL', key, key .. ':line:on')\nif n == 1 then return 1 end\nif not n and not ARGV[2] then return 0 end\nlocal line, done = key .. ':line', 0\nif ARGV[2] then redis.pcall('ZREM', line, ARGV[2]) end\nif n == 2 then\ndone = 1\nfor _ = 1, 128 do\n  local t = redis.pcall('ZPOPMIN', line)[1]\n  if not t then break end\n  local n = t == ARGV[1] or redis.pcall('PUBLISH', 'redlock:wake:' .. string.sub(t, 33, 44), 'y' .. string.sub(t, 49))\n  if (n == true or type(n) == 'number' and n > 0 and n ~= redis.pcall('PUBLISH', 'redlock:wake:000000000000', ''))\n      and not redis.pcall('PSETEX', KEYS[1], tonumber(string.sub(t, 45, 48)), string.sub(t, 1, 32)).err then\n    for i, s in ipairs(redis.pcall('ZRANGE', line, 0, 1)) do\n      redis.pcall('PUBLISH', 'redlock:wake:' .. string.sub(s, 33, 44), 'n' .. string.sub(s, 49) .. i * string.sub(t, 45, 48))\n    end\n    done = 2 break\n  end\nend\nelseif n then\n  done = redis.call('DEL', key)\nend\nlocal life = redis.pcall('PTTL', line)\nif life == -2 then\n  redis.pcall('DEL', key .. ':line:on')\nelseif type(life) == 'number' and life > 0 then\n  redis.pcall('PSETEX', key .. ':line:on', life, '')\nend\nreturn done\x00URL of node %u: this client was made for nodes without TLS: make a new one\x00a second list of nodes begins here: keep one\x00given twice: keep one\x00a whole number, and not a negative one\x00:line\x00ERR Could not find scripting engine\x00outcome\x00no answer in time\x00may have forgotten locks, unless all nodes of the list are new, and node %u is not: it votes by itself in time\x00in use, as the lock '%s' shows: it votes by itself in time\x00clientName\x00role\x00tls_key_file\x00tls_cert_file\x00credentials_file\x00tls_ca_file\x00credentials-file\x00correct the user or password in its URL or credentials file\x00correct the password in its URL or credentials file\x00REDLOCK_CONFIG: is set, but names no file\x00o such file\x00tlsKeyFile\x00tlsCertFile\x00credentialsFile\x00tlsCaFile\x00durable\x00unreachable\x00gauge\x00Double value is too large\x00DB index is out of range\x00Multi-bulk length out of range\x00Bulk string length out of range\x00%s: not supported by a client with node_may_change\x00node-may-change\x00nodeMayChange\x00message\x00rlk_names_free\x00rlk_lock_free\x00redlock_lock_free\x00redlock_semaphore_free\x00names no node\x00expected redis:// in front of each node\x00no right to INFO, so it could not be told from a restarted node\x00redis_mode\x00not allowed in cluster mode\x00protected mode\x00rlk_wire_encode\x00shared: only with one resource\x00if no lock was ever acquired with this list of nodes, 'redlock admit' with the same options lets them vote at once\x00list each server once\x00persistence\x00:fence\x00URL of node %u: same server as node %u (%s); it would vote twice\x00resources: one of them is there twice\x00trace\x00unsubscribe\x00252c90c30a9d74543e91a27d5ea561887425920e\x00/etc/passwd\x00without any password\x00invalid password\x00more than two lines: expected a password, or a user and, on the next line, a password\x00restart guard\x00second\x00can't run this command\x00ERR unknown command\x00maxHold\x00withheld\x00locks_held\x00permits: for one name, without token, shared and unlessHeld\x00%ld\x00pid\x00master_replid\x00not yet valid\x00run_id\x00!claim->owed\x00query: not supported\x00new or restarted\x00granted\x00connection refused\x00Connection refused\x00its quote is not closed\x00the client is closed\x00a lock is held that was not renewed since the last change of nodes: these take over when it is renewed or released\x00has expired\x00redlock:shared\x00self-signed\x00aof_rewrite_scheduled\x00cancelled\x00!listener->failed\x00ermission denied\x00!lock->freed\x00allocator: calloc and free are both needed\x00go unnoticed\x00it is a replica: list its master instead\x00per_thread: only for redlock_mutex_new(), since the locks of a loop belong to its thread\x00redisAsyncHandleRead\x00b1abe10a364192f22a3eb5c12013dd865638422d\x00%s:%llu:%d\x00resources: expected 1 to %d\x00appendfsync\x00965f79ebe57de455cf134766b32288f54cd6c1fc\x00aof_last_rewrite_time_sec\x002a96d8550c04bdab9bcbf086da6b34def39de8dc\x00eed2a9aedb52c5879b77cdbd1393048c89ccf93c\x00lib/core/attempt.c\x00lib/front.c\x00hiredis/hiredis.c\x00lib/core/names.c\x00lib/core/cluster.c\x00lib/redis/listen.c\x00lib/core/lock.c\x00lib/close.c\x00lib/semaphore.c\x00lib/redis/wire.c\x00lib/core/node.c\x00hiredis/read.c\x00hiredis/async.c\x00rwa\x00is a replica\x00give the certificate of its authority: tls-ca\x00f95fc9a0e1688b03b4325a716a169f2de1348e4a\x00```\x00ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz0123456789_\x00abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ0123456789-._\x00,;|\\\x00abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ\x00REDLOCK_EBUSY\x00REDLOCK_EENTROPY\x00READONLY\x00PX\x00NX\x00%%%02X\x00REDLOCK_ETIMEDOUT\x00REDLOCK_ELOST\x00put its password into its URL: redis://:PASSWORD@HOST\x00LIST\x00names no node: expected URLs such as redis://HOST:PORT\x00'%s' is no URL: expected redis://HOST:PORT\x00expected a URL: redis://HOST:PORT\x00NOSCRIPT\x00CROSSSLOT\x00CLIENT\x00unexpected reply to SET\x00CONFIG GET\x00SELECT\x00PXAT\x00WRONGPASS\x00no answer from DNS\x00no nodes: set REDLOCK_NODES=URL,URL,..., or write nodes = URL, URL, ... into %s. To try it: eval \"$(redlock cluster start)\"; export REDLOCK_NODES\x00more than one '|': expected OLD NODES | NEW NODES\x00NOREPLICAS\x00ret == REDIS_ERR\x00give the user this right there: ACL SETUSER\x00reply->element[2]->type == REDIS_REPLY_INTEGER\x00IFEQ\x00NOPROTO\x00unexpected reply to HELLO\x00type == REDIS_ERR_IO\x00no run_id in its INFO\x00no right to INFO\x00it has no INFO\x00CLUSTERDOWN\x00MASTERDOWN\x00TRYAGAIN\x00NAN\x00REDLOCK_ENOQUORUM\x00task->type == REDIS_REPLY_ERROR || task->type == REDIS_REPLY_STATUS || task->type == REDIS_REPLY_STRING || task->type == REDIS_REPLY_VERB || task->type == REDIS_REPLY_BIGNUM\x00errorstat_NOPERM\x00OOM\x00REDLOCK_ENOMEM\x00PTTL\x00other clients use other nodes, another key format or another longest TTL\x00%s uses a longest TTL of %s, and this client %s: a restarted server may vote too early. Next: give all clients the same longest TTL\x00set a password there, and put it into its URL\x00write a name that the certificate has into its URL\x00start the server there, or correct host and port in its URL\x00start the server there, or correct the path in its URL\x00correct the host name in its URL\x00leave the database number out of its URL\x00leave the password out of its URL\x00correct the database number at the end of its URL\x00URL of node %u: %s is in both lists, but not by the same URL\x00a URL without a name: expected nodes = URL\x00cluster->locks == NULL\x00listener->ac == NULL\x00cb != NULL\x00settings: NULL\x00%s: NULL\x00lock: NULL\x00semaphore: NULL\x00resource: NULL\x00REDLOCK_EINVAL\x00unexpected reply to EVAL\x00REDLOCK_OK\x00NOAUTH\x00unexpected reply to AUTH\x00prv->type == REDIS_REPLY_ARRAY || prv->type == REDIS_REPLY_MAP || prv->type == REDIS_REPLY_SET || prv->type == REDIS_REPLY_PUSH\x00parent->type == REDIS_REPLY_ARRAY || parent->type == REDIS_REPLY_MAP || parent->type == REDIS_REPLY_SET || parent->type == REDIS_REPLY_PUSH\x00REDLOCK_EMISMATCH\x00reply->element[0]->type == REDIS_REPLY_STRING\x00PING\x00LOADING\x00REDLOCK_CONFIG\x00tTfF\x00MISCONF\x00INF\x00WRONGTYPE\x00unexpected reply to TIME\x00SETNAME\x00unexpected reply to SUBSCRIBE\x00REDLOCK_EHELD\x00MOVED\x00REDLOCK_EUNSUPPORTED\x00REDLOCK_ECLOSED\x00REDLOCK_EEXPIRED\x00REDLOCK_EABANDONED\x00REDLOCK_ECANCELED\x00REDLOCK_EFORKED\x00CHANGED\x00c->flags & REDIS_SUBSCRIBED\x00REDLOCK_ETHREAD\x00EVALSHA\x00unknown CA\x00***@\x00no such setting: did you mean %s?\x00allow this command there: is it disabled by rename-command, or by the service?\x00client: NULL, is it closed?\x00\"'`<>\x00/host=\x00/%s=\x00for=\x00user=\x00pid=\x00?db=\x00%32[^:]:%*[^:]:%lu:\x00localhost:\x00[::1]:\x00\":\x006adfda4f736c7c05985829dcf2d0730cd5e625f9\x00min_validity_percent: expected at most 99\x00abcdefghijklmnopqrstuvwxyz0123456789\x00abcdefABCDEF:.0123456789\x00+-123456789\x005915bc545e3a5135efa8d00cc1bc6c4479de5479\x00e8c12887319596723d95dddc56fb08103be9f709\x00host: too long, or not UTF-8\x00f8aa71b5f95d8157c116dd27d65edcfb24af9b47\x00b97f33138464c78e6a1ce8c16f24e789f40a1b26\x0017760ad9ccc7a2b376134c23528f25fca0a03225\x00\\x15\x002da5d93741910c9440ed86d7d261e2065be611c4\x002bd9ee7c72f8f95dde65bdedf66606b1c34ded84\x00password: write / as %2F, ? as %3F and # as %23\x00b5456dd4ff5e9b48c52af078a78df512ec991803\x00fb139420da957a0046098b4ed9af47313854d542\x00no TLS 1.2\x00-1\x00max_in_flight: expected at least 1\x00connect_timeout_ms: expected at least 1\x00if ARGV[4] then\nlocal run, since, id = string.match(ARGV[4], '^([^:]*):(%d+):?(.*)$')\nif string.match(redis.call('GET', KEYS[#KEYS]) or '', '^(.*):') ~= run .. ':' .. since\n    or not string.find(redis.call('INFO', 'server'), run, 1, true)\n    or not string.find(redis.call('INFO', 'replication'), id, 1, true) then\n  return redis.error_reply('CHANGED another server answers here')\nend\nend\nlocal owner = redis.call('GET', KEYS[1])\nif not owner then return -1 end\nif owner ~= ARGV[1] then return 0 end\nif redis.call('PTTL', KEYS[1]) < tonumber(ARGV[2]) then redis.call('PEXPIRE', KEYS[1], ARGV[2]) end\nif ARGV[3] and ARGV[3] ~= '0' then redis.call('PEXPIRE', KEYS[2], ARGV[3]) end\nreturn 1\x00local all = true\nfor _, key in ipairs(KEYS) do\n  local owner = redis.call('GET', key)\n  if owner and owner ~= ARGV[1] then return 0 end\n  all = all and owner\nend\nif not all then return -1 end\nfor _, key in ipairs(KEYS) do\n  if redis.call('PTTL', key) < tonumber(ARGV[2]) then redis.call('PEXPIRE', key, ARGV[2]) end\nend\nreturn 1\x00local key, set = KEYS[1], KEYS[2]\nlocal owner = redis.call('GET', key)\nif owner and owner ~= 'redlock:shared' then redis.pcall('ZREM', set, ARGV[1]) return 0 end\nlocal t = redis.call('TIME')\nlocal now = t[1] * 1000 + math.floor(t[2] / 1000)\nlocal ends = owner and tonumber(redis.call('ZSCORE', set, ARGV[1]) or 0) or 0\nif ends <= now then redis.pcall('ZREM', set, ARGV[1]) return -1 end\nif ends < now + ARGV[2] then\n  redis.call('ZREMRANGEBYSCORE', set, 0, now)\n  redis.call('ZADD', set, now + ARGV[2], ARGV[1])\nend\nlocal last = redis.call('ZRANGE', set, -1, -1, 'WITHSCORES')[2]\nif last then\n  last = string.format('%.0f', last + 0)\n  redis.call('PEXPIREAT', key, last)\n  redis.call('PEXPIREAT', set, last)\nend\nreturn 1\x00drift_ppm: expected at most 500000\x00max_ttl_ms: expected 1 to 86400000\x00172800000000\x00local key, set = KEYS[1], KEYS[2]\nlocal t = redis.call('TIME')\nlocal now = t[1] * 1000 + math.floor(t[2] / 1000)\nredis.call('ZREMRANGEBYSCORE', set, 0, now)\nlocal was = redis.call('ZREM', set, ARGV[1])\nif redis.call('GET', key) ~= 'redlock:shared' then return 0 end\nlocal last = redis.call('ZRANGE', set, -1, -1, 'WITHSCORES')[2]\nif last then\n  last = string.format('%.0f', last + 0)\n  redis.call('PEXPIREAT', key, last)\n  redis.call('PEXPIREAT', set, last)\nend\nif last then return was end\nlocal n = redis.pcall('DEL', key, key .. ':line:on')\nif n == 1 then return was end\nlocal line, done = key .. ':line', 0\nif n == 2 then\ndone = 1\nfor _ = 1, 128 do\n  local t = redis.pcall('ZPOPMIN', line)[1]\n  if not t then break end\n  local n = t == ARGV[1] or redis.pcall('PUBLISH', 'redlock:wake:' .. string.sub(t, 33, 44), 'y' .. string.sub(t, 49))\n  if (n == true or type(n) == 'number' and n > 0 and n ~= redis.pcall('PUBLISH', 'redlock:wake:000000000000', ''))\n      and not redis.pcall('PSETEX', KEYS[1], tonumber(string.sub(t, 45, 48)), string.sub(t, 1, 32)).err then\n    for i, s in ipairs(redis.pcall('ZRANGE', line, 0, 1)) do\n      redis.pcall('PUBLISH', 'redlock:wake:' .. string.sub(s, 33, 44), 'n' .. string.sub(s, 49) .. i * string.sub(t, 45, 48))\n    end\n    done = 2 break\n  end\nend\nelseif n then\n  done = redis.call('DEL', key)\nend\nlocal life = redis.pcall('PTTL', line)\nif life == -2 then\n  redis.pcall('DEL', key .. ':line:on')\nelseif type(life) == 'number' and life > 0 then\n  redis.pcall('PSETEX', key .. ':line:on', life, '')\nend\nreturn was == 1 and done or 0\x00must be more than 0\x00a whole number above 0\x00it takes no writes without its replicas: bring them back; or, if none ever takes over from it, CONFIG SET min-replicas-to-write 0\x00link->address > 0\x00cluster->names.count == 0\x00seed != 0\x00lists->nodes[0] != 0\x00,|/\x00:\\/\\/\x00valkey://\x00scheme: expected redis://, rediss://, valkey://, valkeys:// or unix://\x00valkeys://\x00; if that port speaks TLS, write rediss://\x00redis://\x00-*=+_~.\x00Acquires under way.\x001: connected, answering, and its votes count.\x00Commands sent.\x00Leases handed over within the client.\x00Commands not answered yet.\x00Lock objects.\x00Answers that were errors.\x00From a command to its answer.\x001: the node grants locks, as far as is known.\x00Attempts that failed, by reason.\x00Answers that came too late.\x00Connections that were of use.\x00Leases that ended without a release.\x00Attempts to acquire a lease.\x00Extends, by outcome.\x00Commands not answered in time.\x00Leases acquired after a notification from a node.\x00Leases that are valid.\x00Acquires that have waited, by how they waited.\x00Leases released.\x00Leases acquired.\x00Releases that the node has not confirmed.\x00Releases that a node has not confirmed.\x00Answers, errors included.\x00Verbatim string 4 bytes of content type are missing or incorrectly encoded.\x00Connections that ended.\x00127.\x00is set, but names no node: expected URL,URL,...\x00redlock-\x00--\x00 \t{,\x00-_.:@+,\x00%s+\x00*append*\x00&redlock:wake:*\x00***\x00password: missing (user:password@host, or :password@host)\x00port: expected a number from 1 to 65535 (an IPv6 address goes in brackets)\x00%s (%s, process %s of %s)\x00key_format: expected exactly one %s (and %% for a percent sign)\x00(null)\x00certificate (tls_cert_file)\x00token: not for readers (shared)\x00!(c->flags & REDIS_IN_CALLBACK)\x00user: too long, or a bad %-escape (write % as %25)\x00password: too long, or a bad %-escape (write % as %25)\x00%s, %s:%d, %s()\x00made by the parent process: make a client after fork() or daemon()\x00its thread has ended without redlock_mutex_unlock()\x00local out, queue, readers = {}, {}, 0\nlocal function tell(kind, number, ms, token)\n  local ours = #token == 32 and not string.find(token, '[^g-v]')\n  local head = string.sub(token, 1, ours and 16 or math.min(8, math.floor(#token / 2)))\n  out[#out + 1] = string.format('%s %d %.0f %s %s', kind, number, ms,\n    string.sub(redis.sha1hex(token), 1, 8), (string.gsub(head, '[^!-~]', '?')))\nend\nlocal function look(kind, number, key)\n  local owner = redis.pcall('GET', key)\n  if type(owner) ~= 'string' then return owner end\n  local line = redis.pcall('ZRANGE', key .. ':line', 0, 999, 'WITHSCORES')\n  if not line.err and #line > #queue then queue = line end\n  if owner ~= 'redlock:shared' then tell(kind, number, redis.call('PTTL', key), owner) end\n  return owner\nend\nlocal key = KEYS[1]\nlocal owner = look('h', 0, key)\nif type(owner) == 'table' then return owner end\nif owner == 'redlock:shared' then\nlocal t = redis.call('TIME')\nlocal now = t[1] * 1000 + math.floor(t[2] / 1000)\n  local set = redis.call('ZRANGE', key .. ':readers', 0, 999, 'WITHSCORES')\n  for i = 1, #set, 2 do\n    if set[i + 1] - now > 0 then\n      readers = readers + 1\n      if readers <= 100 then tell('r', 0, set[i + 1] - now, set[i]) end\n    end\n  end\nend\nlocal at = #key - ARGV[1]\nfor i = 0, 63 do look('p', i, string.sub(key, 1, at) .. '#' .. i .. string.sub(key, at + 1)) end\nfor i = 1, math.min(#queue, 200), 2 do tell('w', 0, queue[i + 1], string.sub(queue[i], 1, 32)) end\nout[#out + 1] = string.format('n %d %d', readers, #queue / 2)\nreturn table.concat(out, '\\n')\x00expected nodes on both sides of '|'\x00these nodes share no majority with the present ones, so two clients could hold one lock: give both lists first, 'old | new'\x00give all clients the key format '{redlock}%s'\x00'eval'\x00'tell', 'refuse' or 'ignore'\x00'on', 'off' or 'durable'\x00'evalsha'\x00host: '[' without ']'\x00host: text after ']'\x00user: missing before '@'\x00 \t\"'\x00-_.:/[]@%\x00/?#\x00\"\\x%02x\"\x00\"\\t\"\x00\"\\r\"\x00!rlk_is_elsewhere(lock->client) && \"on another thread than that of the event loop\"\x00!rlk_is_elsewhere(semaphore->client) && \"on another thread than that of the event loop\"\x00\"\\n\"\x00!client->gone && \"this client was closed before\"\x00!lock->core.freed && \"this lock was freed before\"\x00!semaphore->freed && \"this semaphore was freed before\"\x00\"\\%c\"\x00\"%c\"\x00\"\\b\"\x00\"\\a\"\x00%s%s=\"\x00} \x00%u \x00export \x00lacks the right \x00 or \x00 of \x00 and \x00ASK \x00MOVED \x00; \x00line %u: \x00. Next: \x00connection lost: \x00no credentials: \x00lacks the right %s: \x00, cannot vote: \x00%llu.%06llu\n\x00%llu\n\x00# HELP redlock_%s %s\n# TYPE redlock_%s %s\n\x00Support for formatting long double values is currently disabled.\nTo enable it, add -lc-printscan-long-double to the link command.\n\x00+OK\r\n\x00 \t\x00\x00\x00\x01\x00\x00\x00\x03\x00\x00\x00\x05\x00\x00\x00\t\x00\x00\x00\x11\x00\x00\x00\xff\xff\xff\xff\xfd\xff\xff\xff\xfb\xff\xff\xff\xf7\xff\xff\xff\xef\xff\xff\xff\x1e\x00\x00\x00\x1f\x00\x00\x00\b\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\xff\xff\xff\xff\xff\xff\xff\xff\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\a\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\xff\xff\xff\xff\xff\xff\xff\xff\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00&\x00\x00\x00'\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\xd4f\x00\x00Ds\x00\x00\xa5r\x00\x00\xe6a\x00\x00\xecO\x00\x00\xa6>\x00\x00\x8an\x00\x00\x96r\x00\x00y|\x00\x00\x9a\x9a\x00\x00'Y\x00\x00W\x9a\x00\x00\x8c\\\x00\x00\xc9E\x00\x00\x8as\x00\x00Ot\x00\x00!e\x00\x00\x94>\x00\x00\xafV\x00\x00*d\x00\x00\x10X\x00\x00\x9f<\x00\x00\xbe:\x00\x00\x7f@\x00\x00\x05`\x00\x00\xf8\x80\x00\x00\xf8\x81\x00\x00Q\x82\x00\x00\x1d\x82\x00\x00Sx\x00\x00\u0081\x00\x00ׁ\x00\x00\v\x82\x00\x00\x8cx\x00\x00\xe7\x81\x00\x00zx\x00\x00\x90{\x00\x00\xae\x81\x00\x00Ex\x00\x00e|\x00\x00\x99\x7f\x00\x00\xc1\x7f\x00\x00)\x00\x00\x00*\x00\x00\x00+\x00\x00\x00,\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x13`\x00\x00\x00\x00\x00\x00\xc7G\x00\x00\xeb[\x00\x001\x04\x00\x00K<\x00\x00ɣ\x00\x00\x9fz\x00\x00L{\x00\x00\xf8Y\x00\x00\xb4t\x00\x00 F\x00\x00\xe5U\x00\x00\xbb;\x00\x00\x0eE\x00\x009V\x00\x00\\\\\x00\x00\x88p\x00\x00!w\x00\x00\xd2t\x00\x00\xfeU\x00\x00\xfbp\x00\x00\xe4;\x00\x00\x0ff\x00\x00|b\x00\x00\x1a~\x00\x00[?\x00\x00o?\x00\x00\xb6\x85\x00\x00\xa9G\x00\x00\x81\x99\x00\x00\x00<\x00\x00\x02P\x00\x00t}\x00\x00i\x82\x00\x00.w\x00\x00-t\x00\x00.w\x00\x00\xacy\x00\x00\nV\x00\x00}U\x00\x00\xff\\\x00\x00\xddB\x00\x00\xc9\\\x00\x00Jp\x00\x00F}\x00\x00pE\x00\x00\x84F\x00\x00\xa2y\x00\x00\xabm\x00\x00\xe7q\x00\x00\xe7m\x00\x00\xcc\x7f\x00\x00\x9ax\x00\x00-C\x00\x00d~\x00\x00\xd2q\x00\x00d~\x00\x00Z|\x00\x00\x9fz\x00\x00dx\x00\x00\xc1t\x00\x00x{\x00\x00\xc1t\x00\x00=\x81\x00\x00gA\x00\x00\x15b\x00\x00\xb2?\x00\x00Y\x81\x00\x00Ba\x00\x00a|\x00\x00y:\x00\x00\x83z\x00\x00|\x93\x00\x00.p\x00\x00;~\x00\x00\xb6n\x00\x00\x86~\x00\x00by\x00\x00u\xa1\x00\x00\xef\xa3\x00\x00\xc2Y\x00\x00\xea\xa3\x00\x00\xc2Y\x00\x00\x83{\x00\x00\xc2Y\x00\x00l{\x00\x00\xc2Y\x00\x00\x82W\x00\x00\xc2Y\x00\x00~r\x00\x00\x9b\x82\x00\x00\xe3O\x00\x00\x0ff\x00\x00_s\x00\x00\xa7}\x00\x00Ls\x00\x00\xa7}\x00\x00En\x00\x00\xe3}\x00\x00kt\x00\x00<f\x00\x00\x8an\x00\x00\xca_\x00\x00\xf8>\x00\x00\xca_\x00\x00\x12t\x00\x00tf\x00\x00\xfcr\x00\x00\x8bB\x00\x00\xbbH\x00\x00\\]\x00\x00\x00\x00\x00\x00\x10'\x00\x00`\xea\x00\x00\x10'\x00\x00\x00\x00\x00\x00\xd0\a\x00\x00\x14\x00\x00\x00\x05\x00\x00\x00\xfa\x00\x00\x002\x00\x00\x00\x88\x13\x00\x00\x00\x00\x01\x00\x00\x00\x00\x00\xb5O\x00\x00\b`\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x10\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x02\x00\x00\x00\x01\x00\x00\x00\x03\x00\x00\x00\x01\x00\x00\x00\x00\x00\x00\x00redis.call('STRLEN', ARGV[2] .. 'redlock:incarnation' .. ARGV[3])\nlocal found = redis.call('SCAN', ARGV[1], 'COUNT', 1000)\nfor _, key in ipairs(found[2]) do\n  local fenced = string.match(key, '^(.*):fence$')\n  local lock = fenced or key\n  local len = redis.pcall('STRLEN', key)\n  if string.sub(lock, 1, #ARGV[2]) == ARGV[2] and\n     string.sub(lock, #lock - #ARGV[3] + 1) == ARGV[3] and\n     (len == 14 or len == 16 or len == 32) then\n    local v = redis.call('GET', key)\n    if fenced and len == 16 and string.match(v, '^%d+$') or\n       len == 32 and string.match(v, '^[g-v]+$') or v == 'redlock:shared' then\n      return {found[1], lock}\n    end\n  end\nend\nreturn {found[1]}\x00\x00\x00\x00\n\x00\x00\x00\v\x00\x00\x00\n\x00\x00\x00\x10\x00\x00\x00\f\x00\x00\x00\r\x00\x00\x00\x0e\x00\x00\x00\r\x00\x00\x00\x10\x00\x00\x00\x0f\x00\x00\x00;\x00\x00\x00\x00\x00\x00\x00<\x00\x00\x00\x00\x00\x00\x00too long for a user and a password\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00zr\x00\x00\xffz\x00\x00\xd2<\x00\x00\xdd<\x00\x00\x00\x00\x00\x00\x80\x00\x00\x00\x00\b\x00\x00\x00\x00\x01\x00too many connections to list\x00\x00\x00\x00O\x00\x00\x00P\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x000123456789abcdef\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x87y\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x03\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00an error without a text\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00, with args beginning with\x00\x00\x00\x00\x00\x00unexpected reply\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00start time unknown: it cannot vote for a fencing token\x00run the '\x00user_script:\x00call('\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\xedf\x00\x00b\x84\x00\x00\x0f\x86\x00\x00\x9dq\x00\x00$4\x00\x00d\x85\x00\x00\xa7&\x00\x00Xu\x00\x00\xdf\t\x00\x00V\x83\x00\x00U\x04\x00\x00\xf3\x83\x00\x00\x8f%\x00\x00 v\x00\x00Κ\x00\x00\xe2\x84\x00\x00\xcc\x1f\x00\x00\x1c\x84\x00\x00\xbd2\x00\x00\xf7u\x00\x00@)\x00\x00\v\x85\x00\x00\xc0\x88\x00\x00\x8b\x84\x00\x00%P\x00\x00\xb4u\x00\x00\xfc*\x00\x00\x8d\x85\x00\x00\t\x8a\x00\x00\xb4\x84\x00\x00-\x8d\x00\x00\\w\x00\x00a\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00*1\r\n$4\r\nPING\r\n\x00\x00\x00\x00\x00\x00ڔ\x00\x00\x00\x00\x00\x00Д\x00\x00\x01\x00\x00\x00S\x94\x00\x00\x00\x00\x00\x00\xa4\x94\x00\x00\x01\x00\x00\x00\x9c\x94\x00\x00\x02\x00\x00\x00\x1d\xa5\x00\x00\x00\x00\x00\x000123456789abcdef\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00^L\x00\x00\x1ep\x00\x00$D\x00\x00Uw\x00\x00\xa9?\x00\x00C<\x00\x00\x9am\x00\x00L^\x00\x00P^\x00\x00f>\x00\x00Ao\x00\x00\x0fF\x00\x00(a\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x02\x00\x00\x00\x19D\x00\x004\x00\x00\x00\x04\x00\x00\x00\x03\x00\x00\x00\x8em\x00\x00H\x00\x00\x00\x04\x00\x00\x00\x04\x00\x00\x00om\x00\x00L\x00\x00\x00\x04\x00\x00\x00\x05\x00\x00\x00bm\x00\x00P\x00\x00\x00\x04\x00\x00\x00\x06\x00\x00\x00}m\x00\x00l\x00\x00\x00\x04\x00\x00\x00\a\x00\x00\x00MG\x00\x00\b\x00\x00\x00\x04\x00\x00\x00\b\x00\x00\x00QG\x00\x00\x04\x00\x00\x00\x04\x00\x00\x00\t\x00\x00\x00'G\x00\x00\x10\x00\x00\x00\x04\x00\x00\x00\n\x00\x00\x001o\x00\x00T\x00\x00\x00\x01\x00\x00\x00\v\x00\x00\x00\xf7E\x00\x00d\x00\x00\x00\x01\x00\x00\x00\f\x00\x00\x00(a\x00\x00x\x00\x00\x00\x04\x00\x00\x00\x00\x80\x00\x00\x00\x00\x00\x00\xc0\xe0\x00\x00\x80\x00\x00\x00\xe0\xf0\x00\x00\x00\b\x00\x00\xf0\xf8\x00\x00\x00\x00\x01\x00}^\x00\x00\xa5W\x00\x00-\x95\x00\x00\b\x00\x00\x00H_\x00\x00\xa5W\x00\x00\xae\x97\x00\x00\x10\x00\x00\x00\xe4^\x00\x00\xa5W\x00\x00\x8b\x95\x00\x00\x18\x00\x00\x00i^\x00\x00\xa5W\x00\x00\xa3\x96\x00\x00 \x00\x00\x000_\x00\x00\xa5W\x00\x00\x12\x96\x00\x00(\x00\x00\x00\xd0^\x00\x00\xa5W\x00\x00.\x96\x00\x000\x00\x00\x00\xb9^\x00\x00\xa5W\x00\x00\x14\x98\x00\x008\x00\x00\x00\xc2B\x00\x00\x96n\x00\x00b\x95\x00\x00@\x00\x00\x00\x8eE\x00\x00\x96n\x00\x00\\\x97\x00\x00H\x00\x00\x00expected a duration: 500ms, 10s, 1m30s, 2h, 1d or plain seconds\x00too long a time\x00\xa6G\x00\x00\x00\x00\x00\x00\x01\x00\x00\x00\x00\x00\x00\x00\xcfO\x00\x00\x00\x00\x00\x00\xe8\x03\x00\x00\x00\x00\x00\x00\xf3u\x00\x00\x00\x00\x00\x00\xe8\x03\x00\x00\x00\x00\x00\x00\\r\x00\x00\x00\x00\x00\x00\xe8\x03\x00\x00\x00\x00\x00\x00>^\x00\x00\x00\x00\x00\x00`\xea\x00\x00\x00\x00\x00\x00|[\x00\x00\x00\x00\x00\x00`\xea\x00\x00\x00\x00\x00\x00\x15d\x00\x00\x00\x00\x00\x00`\xea\x00\x00\x00\x00\x00\x00@a\x00\x00\x00\x00\x00\x00\x80\xee6\x00\x00\x00\x00\x00\xd1O\x00\x00\x00\x00\x00\x00\x80\xee6\x00\x00\x00\x00\x00\xa6u\x00\x00\x00\x00\x00\x00\x00\\&\x05\x00\x00\x00\x00\xc6<\x00\x00\x00\x00\x00\x00\x00\\&\x05\x00\x00\x00\x000123456789ABCDEF\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00`\xb1\x00\x00\x04\x00\x00\x00\x01\x00\x00\x00\x04\x00\x00\x00e\xb1\x00\x00\x04\x00\x00\x00\x00\x00\x00\x00\x04\x00\x00\x00\x06\x04\x00\x00\x01\x00\x00\x00\x01\x00\x00\x00\x03\x00\x00\x00\x03\x04\x00\x00\x02\x00\x00\x00\x01\x00\x00\x00\x02\x00\x00\x00\x00\x04\x00\x00\x02\x00\x00\x00\x00\x00\x00\x00\x02\x00\x00\x00\xff\xfe\x00\x00\x00\x00\x00\xfe\xff\x00\x00\xc0\xe0\xf0\x00\x00P^\x00\x00\x01\x00\x00\x00\x04\x00\x00\x00\x04\x00\x00\x00T^\x00\x00\x00\x00\x00\x00\b\x00\x00\x00\x04\x00\x00\x00Vr\x00\x00\x04\x00\x00\x000\x00\x00\x00\x04\x00\x00\x00\xb4D\x00\x00\x03\x00\x00\x004\x00\x00\x00\x04\x00\x00\x00\xcaG\x00\x00\x06\x00\x00\x00|\x00\x00\x00\x01\x00\x00\x00hn\x00\x00\x03\x00\x00\x00l\x00\x00\x00\x04\x00\x00\x00xn\x00\x00\x03\x00\x00\x00H\x00\x00\x00\x04\x00\x00\x00\\n\x00\x00\x03\x00\x00\x00L\x00\x00\x00\x04\x00\x00\x00Qn\x00\x00\x03\x00\x00\x00P\x00\x00\x00\x04\x00\x00\x00Rm\x00\x00\x03\x00\x00\x008\x00\x00\x00\x04\x00\x00\x00\xf6d\x00\x00\x03\x00\x00\x00h\x00\x00\x00\x04\x00\x00\x00\x82>\x00\x00\x01\x00\x00\x00\x10\x00\x00\x00\x04\x00\x00\x00s>\x00\x00\x00\x00\x00\x00\x14\x00\x00\x00\x04\x00\x00\x00\xb3[\x00\x00\x00\x00\x00\x00\x1c\x00\x00\x00\x04\x00\x00\x00\xe8<\x00\x00\x00\x00\x00\x00 \x00\x00\x00\x04\x00\x00\x00\xbc[\x00\x00\x00\x00\x00\x00$\x00\x00\x00\x04\x00\x00\x00\xf1<\x00\x00\x00\x00\x00\x00(\x00\x00\x00\x04\x00\x00\x00\xca]\x00\x00\x00\x00\x00\x00\f\x00\x00\x00\x04\x00\x00\x00\x11A\x00\x00\x00\x00\x00\x00\x18\x00\x00\x00\x04\x00\x00\x00\xd1B\x00\x00\x00\x00\x00\x00,\x00\x00\x00\x04\x00\x00\x00\xfe<\x00\x00\x00\x00\x00\x00X\x00\x00\x00\x04\x00\x00\x00Qo\x00\x00\x02\x00\x00\x00T\x00\x00\x00\x01\x00\x00\x00\xaeH\x00\x00\x02\x00\x00\x00U\x00\x00\x00\x01\x00\x00\x00eF\x00\x00\x02\x00\x00\x00d\x00\x00\x00\x01\x00\x00\x00(a\x00\x00\x05\x00\x00\x00x\x00\x00\x00\x04\x00\x00\x00\x8bq\x00\x00\x06\x00\x00\x00}\x00\x00\x00\x01\x00\x00\x00\xc1]\x00\x00\x06\x00\x00\x00~\x00\x00\x00\x01\x00\x00\x00\x7fA\x00\x00\x00\x00\x00\x00\xc8\x00\x00\x00\b\x00\x00\x00P^\x00\x00\x01\x00\x00\x00\x84\x00\x00\x00\x04\x00\x00\x00\xb4_\x00\x00\x01\x00\x00\x00\x88\x00\x00\x00\x04\x00\x00\x00\x8er\x00\x00\x01\x00\x00\x00\x90\x00\x00\x00\b\x00\x00\x005=\x00\x00\x02\x00\x00\x00\x98\x00\x00\x00\x01\x00\x00\x00\x1eq\x00\x00\x02\x00\x00\x00\x99\x00\x00\x00\x01\x00\x00\x00\xc3\\\x00\x00\x03\x00\x00\x00\x9c\x00\x00\x00\x04\x00\x00\x00&t\x00\x00\x02\x00\x00\x00\xb0\x00\x00\x00\x01\x00\x00\x00\xdbr\x00\x00\x02\x00\x00\x00\xbd\x00\x00\x00\x01\x00\x00\x00\x84A\x00\x00\x01\x00\x00\x00\xc0\x00\x00\x00\b\x00\x00\x00\x86E\x00\x00\x01\x00\x00\x00\xd0\x00\x00\x00\x04\x00\x00\x00\xbba\x00\x00\x06\x00\x00\x00\xd4\x00\x00\x00\x01\x00\x00\x00=l\x00\x00e\x93\x00\x00\x13e\x00\x00\x11>\x00\x00ǡ\x00\x00\xaa\xa1\x00\x00\xf4Z\x00\x00\x01\x00\x00\x00\x82\x00\x00\x00\x83\x00\x00\x00\x84\x00\x00\x00\x85\x00\x00\x00\x86\x00\x00\x00\x87\x00\x00\x00\x88\x00\x00\x00\x89\x00\x00\x00\x8a\x00\x00\x00\x8b\x00\x00\x00\x00\x00\x00\x00\x82\x00\x00\x00\x83\x00\x00\x00\x84\x00\x00\x00\x85\x00\x00\x00\x86\x00\x00\x00\x87\x00\x00\x00\x88\x00\x00\x00\x89\x00\x00\x00\x8a\x00\x00\x00\x8b\x00\x00\x00\x8c\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00ghijklmnopqrstuv\x00\x00\x00\x00\x00\x00\x00\x00\x01\x00\x00\x00\x00`\x00\x00\x00 \x00\x00\x00@\x00\x00\x00\x80\x00\x00\x00\xc0\x00\x00\x00\xc0\x00\x00\x00\xa0\x00\x00Success\x00Illegal byte sequence\x00Domain error\x00Result not representable\x00Not a tty\x00Permission denied\x00Operation not permitted\x00No such file or directory\x00No such process\x00File exists\x00Value too large for data type\x00No space left on device\x00Out of memory\x00Resource busy\x00Interrupted system call\x00Resource temporarily unavailable\x00Invalid seek\x00Cross-device link\x00Read-only file system\x00Directory not empty\x00Connection reset by peer\x00Operation timed out\x00Connection refused\x00Host is unreachable\x00Address in use\x00Broken pipe\x00I/O error\x00No such device or address\x00No such device\x00Not a directory\x00Is a directory\x00Text file busy\x00Exec format error\x00Invalid argument\x00Argument list too long\x00Symbolic link loop\x00Filename too long\x00Too many open files in system\x00No file descriptors available\x00Bad file descriptor\x00No child process\x00Bad address\x00File too large\x00Too many links\x00No locks available\x00Resource deadlock would occur\x00State not recoverable\x00Previous owner died\x00Operation canceled\x00Function not implemented\x00No message of desired type\x00Identifier removed\x00Link has been severed\x00Protocol error\x00Bad message\x00Not a socket\x00Destination address required\x00Message too large\x00Protocol wrong type for socket\x00Protocol not available\x00Protocol not supported\x00Not supported\x00Address family not supported by protocol\x00Address not available\x00Network is down\x00Network unreachable\x00Connection reset by network\x00Connection aborted\x00No buffer space available\x00Socket is connected\x00Socket not connected\x00Operation already in progress\x00Operation in progress\x00Stale file handle\x00Quota exceeded\x00Multihop attempted\x00Capabilities insufficient\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00u\x02N\x00\xd6\x01\xe2\x04\xb9\x04\x18\x01\x8e\x05\xed\x02\x16\x04\xf2\x00\x97\x03\x01\x038\x05\xaf\x01\x82\x01O\x03/\x04\x1e\x00\xd4\x05\xa2\x00\x12\x03\x1e\x03\xc2\x01\xde\x03\b\x00\xac\x05\x00\x01d\x02\xf1\x01e\x054\x02\x8c\x02\xcf\x02-\x03L\x04\xe3\x05\x9f\x02\xf8\x04\x1c\x05\b\x05\xb1\x02K\x05\x15\x02x\x00R\x02<\x03\xf1\x03\xe4\x00\xc3\x03}\x04\xcc\x00\xaa\x03y\x05$\x02n\x01m\x03\"\x04\xab\x04D\x00\xfb\x01\xae\x00\x83\x03`\x00\xe5\x01\a\x04\x94\x04^\x04+\x00X\x019\x01\x92\x00\xc2\x05\x9b\x01C\x02F\x01\xf6\x05\x00\x00\x00\x00\x00\x00\x19\x00\n\x00\x19\x19\x19\x00\x00\x00\x00\x05\x00\x00\x00\x00\x00\x00\t\x00\x00\x00\x00\v\x00\x00\x00\x00\x00\x00\x00\x00\x19\x00\x11\n\x19\x19\x19\x03\n\a\x00\x01\x1b\t\v\x18\x00\x00\t\x06\v\x00\x00\v\x00\x06\x19\x00\x00\x00\x19\x19\x19\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x0e\x00\x00\x00\x00\x00\x00\x00\x00\x19\x00\n\r\x19\x19\x19\x00\r\x00\x00\x02\x00\t\x0e\x00\x00\x00\t\x00\x0e\x00\x00\x0e\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\f\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x13\x00\x00\x00\x00\x13\x00\x00\x00\x00\t\f\x00\x00\x00\x00\x00\f\x00\x00\f\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x10\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x0f\x00\x00\x00\x04\x0f\x00\x00\x00\x00\t\x10\x00\x00\x00\x00\x00\x10\x00\x00\x10\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x12\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x11\x00\x00\x00\x00\x11\x00\x00\x00\x00\t\x12\x00\x00\x00\x00\x00\x12\x00\x00\x12\x00\x00\x1a\x00\x00\x00\x1a\x1a\x1a\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x1a\x00\x00\x00\x1a\x1a\x1a\x00\x00\x00\x00\x00\x00\t\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x14\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x17\x00\x00\x00\x00\x17\x00\x00\x00\x00\t\x14\x00\x00\x00\x00\x00\x14\x00\x00\x14\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x16\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x15\x00\x00\x00\x00\x15\x00\x00\x00\x00\t\x16\x00\x00\x00\x00\x00\x16\x00\x00\x16\x00\x000123456789ABCDEF\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\x00\x01\x02\x03\x04\x05\x06\a\b\t\xff\xff\xff\xff\xff\xff\xff\n\v\f\r\x0e\x0f\x10\x11\x12\x13\x14\x15\x16\x17\x18\x19\x1a\x1b\x1c\x1d\x1e\x1f !\"#\xff\xff\xff\xff\xff\xff\n\v\f\r\x0e\x0f\x10\x11\x12\x13\x14\x15\x16\x17\x18\x19\x1a\x1b\x1c\x1d\x1e\x1f !\"#\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\x00\x01\x02\x04\a\x03\x06\x05\x00\x00\x00\x00\x00\x00\x00\n\x00\x00\x00d\x00\x00\x00\xe8\x03\x00\x00\x10'\x00\x00\xa0\x86\x01\x00@B\x0f\x00\x80\x96\x98\x00\x00\xe1\xf5\x05\x02\x00\x00\xc0\x03\x00\x00\xc0\x04\x00\x00\xc0\x05\x00\x00\xc0\x06\x00\x00\xc0\a\x00\x00\xc0\b\x00\x00\xc0\t\x00\x00\xc0\n\x00\x00\xc0\v\x00\x00\xc0\f\x00\x00\xc0\r\x00\x00\xc0\x0e\x00\x00\xc0\x0f\x00\x00\xc0\x10\x00\x00\xc0\x11\x00\x00\xc0\x12\x00\x00\xc0\x13\x00\x00\xc0\x14\x00\x00\xc0\x15\x00\x00\xc0\x16\x00\x00\xc0\x17\x00\x00\xc0\x18\x00\x00\xc0\x19\x00\x00\xc0\x1a\x00\x00\xc0\x1b\x00\x00\xc0\x1c\x00\x00\xc0\x1d\x00\x00\xc0\x1e\x00\x00\xc0\x1f\x00\x00\xc0\x00\x00\x00\xb3\x01\x00\x00\xc3\x02\x00\x00\xc3\x03\x00\x00\xc3\x04\x00\x00\xc3\x05\x00\x00\xc3\x06\x00\x00\xc3\a\x00\x00\xc3\b\x00\x00\xc3\t\x00\x00\xc3\n\x00\x00\xc3\v\x00\x00\xc3\f\x00\x00\xc3\r\x00\x00\xd3\x0e\x00\x00\xc3\x0f\x00\x00\xc3\x00\x00\f\xbb\x01\x00\f\xc3\x02\x00\f\xc3\x03\x00\f\xc3\x04\x00\f\xdb\x00\x00\x00\x00\x01\x00\x00\x00\x02\x00\x00\x00\x03\x00\x00\x00\x04\x00\x00\x00\x05\x00\x00\x00\x06\x00\x00\x00\x00\x00\x00\x00\a\x00\x00\x00\b\x00\x00\x00\t\x00\x00\x00\n\x00\x00\x00\f\x00\x00\x00\r\x00\x00\x00\x0e\x00\x00\x00\x0f\x00\x00\x00\x10\x00\x00\x00\x11\x00\x00\x00\x12\x00\x00\x00\x13\x00\x00\x00\x00\x00\x00\x00\x14\x00\x00\x00\x15\x00\x00\x00\x16\x00\x00\x00\x17\x00\x00\x00\xff\xff\xff\xff\x00\x00\x00\x00\x05\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x90\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x8e\x00\x00\x00\x8d\x00\x00\x00H\xcf\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x02\x00\x00\x00\x00\x00\x00\x00\xff\xff\xff\xff\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x98\xbf\x00\x00"
