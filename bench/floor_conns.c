@@ -14,7 +14,7 @@
 
 const char floor_delete_script[] =
 	"if redis.call('get',KEYS[1])==ARGV[1] then return redis.call('del',KEYS[1]) end return 0";
-/* The library's, as far as nobody stands in line. */
+/* The library's, for a lock without a queue. */
 const char floor_release_script[] = "local key = KEYS[1]\n"
 				    "local n = redis.call('GET', key) == ARGV[1] and "
 				    "redis.pcall('DEL', key, key .. ':line:on')\n"

@@ -9,7 +9,7 @@ void harness_wait(const char *moment)
 	puts(moment);
 	fflush(stdout);
 	if (!fgets(answer, sizeof(answer), stdin)) {
-		return; /* Nobody has a part in it, as under a profiler. */
+		return; /* No harness is there, as under a profiler. */
 	}
 }
 

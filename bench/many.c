@@ -12,7 +12,7 @@
 #define OTHER_TTL_MS 30000
 #define OTHER_MS 120000 /* For it to begin, and to end. */
 #define LOOK_MS 100
-/* All are in the queue when the nodes were asked nothing for so long. */
+/* All are in the queue when the nodes were asked nothing for this time. */
 #define STILL_MS 200
 #define AT_ONCE 64 /* So the servers are not swamped. */
 

@@ -3,7 +3,7 @@
 #ifndef BENCH_SETTLE_H
 #define BENCH_SETTLE_H
 
-/** From now on, for so long; 0: do not. */
+/** From now on, pause for @pause_us; 0: do not. */
 void settle_before_waiting(unsigned pause_us);
 
 #endif

@@ -52,7 +52,7 @@ def only_grew(match):
 
 
 def complaints(report):
-    """What abidiff has to say, without that which harms nobody."""
+    """What abidiff has to say, without changes that break no program."""
     report = SUMMARY.sub("", report + "\n")
     report = ADDED.sub("", report)
     return BLOCK.sub(lambda match: "" if only_grew(match) else match[0], report).strip()

@@ -330,7 +330,7 @@ def check_bytes(paper, heard):
 
 def check_rights(tool, paper):
     """The user that the paper makes can do all that a lock does, then read beside others, and then
-    wait in line. Returns what was found out."""
+    wait in the queue. Returns what was found out."""
     program = shutil.which("redis-server") or shutil.which("valkey-server")
     rights, more_rights, reader_rights = re.findall(r"^(ACL SETUSER lock .*)$", paper, re.MULTILINE)
     if program is None:

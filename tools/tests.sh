@@ -33,7 +33,7 @@ tally_add()
 	printf '%s 1 %s\n' "$1" "$2" >>"$tally"
 }
 
-# Print the closing line; false if anything failed. Who runs us as a part may ask for the tally.
+# Print the closing line; false if anything failed. A script that calls this one may ask for the tally.
 tally_close()
 {
 	[ -z "${REDLOCK_TALLY:-}" ] || cp "$tally" "$REDLOCK_TALLY"
@@ -59,7 +59,7 @@ meson_tests()
 test_processes=$((3 * $(nproc)))
 
 # Bring the containers up for the suite cluster; false, with a word in the tally, if there are none. They and
-# their data are the test's own, and go with tidy_cluster. A cluster that somebody had up before is
+# their data are the test's own, and go with tidy_cluster. A cluster that was up before is
 # used, made good, and left up.
 cluster_for_tests()
 {

@@ -5,7 +5,7 @@
 const { createHash } = require('node:crypto');
 const net = require('node:net');
 
-// The library's, as far as nobody waits.
+// The library's, for a lock without a queue.
 const RELEASE = `local key = KEYS[1]
 local n = redis.call('GET', key) == ARGV[1] and redis.pcall('DEL', key, key .. ':line:on')
 if n == 1 then return 1 end

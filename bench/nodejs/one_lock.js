@@ -11,7 +11,7 @@ const { setTimeout: sleep } = require('node:timers/promises');
 const contenders = require('./contenders.js');
 const { wait } = require('./harness.js');
 
-// A worker holds the lock for so long, and wants it again at most so much later.
+// A worker holds the lock for HOLDS_MS, and wants it again within THINKS_MS.
 const HOLDS_MS = 10;
 const THINKS_MS = 5;
 

@@ -14,7 +14,7 @@ import (
 
 // A lock that many want, as in ../nodejs/one_lock.js.
 
-// A worker holds it for so long, and wants it again at most so much later.
+// How long a worker holds the lock, and within what time it wants the lock again.
 const (
 	holds  = 10 * time.Millisecond
 	thinks = 5 * time.Millisecond

@@ -6,7 +6,7 @@
  * if its lease is long over.
  *
  * Checked, at each success: its token is above that of every success that was
- * complete when it began, and nobody else's.
+ * complete when it began, and no other lease has it.
  *
  * The rules, each of which can be broken (or its danger added):
  *   A=n, T=n                    attempts; tokens are 1 to n

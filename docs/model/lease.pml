@@ -10,8 +10,8 @@
  * every loss. Commands of one attempt to one node stay in order; those of two
  * attempts do not, as if the connection had broken between them.
  *
- * Checked: nobody comes to hold the lease, or renews it, while another one's is
- * valid; and what is renewed has not been somebody else's in between. So when all
+ * Checked: no client comes to hold the lease, or renews it, while another one's is
+ * valid; and what is renewed has not been another client's in between. So when all
  * attempts but one are over nothing can go wrong any more, and the search ends.
  * For the same reason only one attempt gives its keys back: 0 where there are three,
  * 1 where 0 may renew. The others just end, as a client that dies.
@@ -109,7 +109,7 @@ byte age[A];            /* Ticks since the round began. */
 byte valid[A];          /* Ticks of validity left; 0: not held. */
 bit open[A];            /* Votes still count. */
 bit over[A];            /* It does not hold the lease, and never will. */
-byte winner;            /* Who came to hold the lease last. */
+byte winner;            /* The attempt that won last. */
 
 /* Attempt 0, renewing. */
 byte extend, repair;    /* On their way. */
@@ -303,7 +303,7 @@ end:	do
 
 /* ---- Clients --------------------------------------------------------------------------------- */
 
-/* Who asks: a node inside its guard is not asked, if the client knows of it. */
+/* A node inside its guard is not asked, if the client knows of it. */
 #if GUARD > 0
 #define ASKED(n) (guard[n] == 0 -> BIT(n) : 0)
 #else

@@ -12,7 +12,7 @@
  * client may only have slept, or a command may have been on its way.
  *
  * Checked, at each success: its token is above that of every success that was
- * complete when it began, and nobody else's.
+ * complete when it began, and no other lease has it.
  *
  * The rules, each of which can be broken (or its danger added):
  *   MORE                        the one node gets two more; else another replaces it

@@ -50,7 +50,7 @@ static const struct habit habits[] = {
 	{.resource = "d", .ttl_ms = 1000, .wait_ms = WAIT_NOT, .hold_ms = 60, .think_ms = 100},
 };
 
-/* Those who hold long, and those who look often: somebody is there when nodes forget. */
+/* Some clients hold long and some ask often, so that both happen when nodes forget. */
 static const struct habit slow_habits[] = {
 	{.resource = "a",
 	 .ttl_ms = 2000,

@@ -4,7 +4,7 @@ library.
 A lease is held from the moment a client says so to the end of its validity, the moment before it
 gives it back, or the moment it is told that it has lost it: whichever is first. If the client is
 killed, to the end of its validity. Two leases on one resource must not overlap; fencing tokens grow
-from one lease to the next; nobody acts after the end; every wait ends; nothing is left behind.
+from one lease to the next; no client acts after the end; every wait ends; nothing is left behind.
 
 An overlap is *excused* if all nodes that voted for both leases had forgotten the first, or had
 their clock set forward, before they voted for the second: no lease survives that. All others are
@@ -133,7 +133,7 @@ class Client:
         if at_us > lease.until_us + TOLD_US and what["nodes"] != "0":
             self.findings.accuse(at_us, f"{lease.who} renewed a lease that was over")
         lease.until_us = max(lease.until_us, int(what["until"]))
-        # 0: it has renewed itself, and nobody says with whose votes.
+        # 0: it has renewed itself, and the votes are not known.
         lease.votes.append((at_us, int(what["nodes"])))
 
     def on_act(self, at_us, rest):
@@ -162,7 +162,7 @@ class Client:
                 self.findings.slept += 1
 
     def close(self, was_killed):
-        """Who was not killed has said good-bye, and waits for nothing."""
+        """A client that was not killed has said good-bye, and waits for nothing."""
         if was_killed:
             return
         if not self.said_bye:

@@ -4,7 +4,7 @@ Time is cut into slots. In each, two nodes that the slot before has left alone a
 way, and made good again; one client is stopped for longer than any lease, or killed. Every kind is
 drawn once before any comes again.
 
-A node that breaks its word is one of the two that were hurt last, and nobody else is hurt in that slot:
+A node that breaks its word is one of the two that were hurt last, and no other is hurt in that slot:
 so fewer nodes than a quorum are hurt in any way within the longest TTL.
 """
 

@@ -144,7 +144,7 @@ class Stage:
         self.over.wait()
 
     def run(self, events, duration_s):
-        """Until the time is over, or somebody has had enough."""
+        """Until the time is over, or the run is stopped."""
         begin = time.monotonic()
         for lane in (0, 1, 2):
             mine = [event for event in events if event.lane == lane]

@@ -277,7 +277,7 @@ static void try_again(uv_timer_t *timer)
 	uint64_t wait_ms = patience_ms(worker);
 	int status;
 
-	/* Somebody who has slept through the end of his lease, and does not look. */
+	/* A client that has slept through the end of its lease, and does not check. */
 	if (worker->old_fence && draw(worker, STALE_ONE_IN) == 0) {
 		write_guarded(worker, worker->old_fence, "stale");
 	}

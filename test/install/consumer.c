@@ -15,7 +15,7 @@ static void on_done(struct redlock_lock *lock, int status, const struct redlock_
 	(void)redlock_client_close(data, NULL, NULL);
 }
 
-/* Nobody listens there: that is an answer too. */
+/* No server listens there: that is an answer too. */
 static int ask_nobody(uv_loop_t *loop)
 {
 	static const char *const urls[] = {"redis://127.0.0.1:1"};
