@@ -29,8 +29,9 @@ for node in 0 1 2; do
 	ask $node ACL SETUSER app on '>hunter2' '~lock:*' '&lock:*' +@all >/dev/null
 done
 
-# The example, with all of its settings in force, and nodes that are there.
-sed -e 's/^#\([a-z-]* = \)/\1/' -e "s|/etc/redlock/password|$dir/password|" \
+# The example, with its settings in force, and nodes that are there. Other lists are not refused, since
+# the programs get one below.
+sed -e '/^#mismatch/d' -e 's/^#\([a-z-]* = \)/\1/' -e "s|/etc/redlock/password|$dir/password|" \
 	-e 's/^max-ttl = .*/max-ttl = 20s/' -e 's/^ttl = .*/ttl = 15s/' \
 	-e 's/^node-timeout = .*/node-timeout = 5s/' \
 	-e "s|redis://lock\([123]\).example:6379|redis://127.0.0.1:+\1|" \

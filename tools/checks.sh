@@ -22,6 +22,7 @@ hiredis      ^(lib|test/tls)/|^tools/hiredis      hiredis 1.2.0 with TLS
 python       ^(python|include|lib)/               the Python package, also in gunicorn, Celery and Django
 nodejs       ^(nodejs|include|lib)/               the package for Node.js
 golang       ^(go|include|lib)/|^tools/(go|wasm)|^examples/test_go  the Go package: its core is what lib/ gives; other versions, systems and processors; in an empty system
+examples     ^(examples|cli)/|^README             the demo, and the programs to copy
 servers      ^lib/redis/|^tools/servers           servers of other versions
 schedules    ^(lib/core|test/sim)/                200,000 random schedules in the simulator
 mutants      ^(lib/core|test/(sim|mutants))/  rules that are broken on purpose, each of which a test must notice
@@ -192,6 +193,13 @@ check_nodejs()
 	fi
 }
 
+check_examples()
+{
+	if step "the examples are built" test_build examples; then
+		meson_tests build testlog --num-processes "$(nproc)" --suite examples
+	fi
+}
+
 check_servers()
 {
 	test_build live
@@ -358,6 +366,7 @@ checks_install()
 			gcovr=gcovr spin=spin scdoc=scdoc mandoc=mandoc abidiff=abigail-tools zsh=zsh fish=fish \
 			promtool=prometheus node=nodejs
 		missing_neighbours
+		missing_database
 	)
 	install_packages "${tools[@]}"
 	mapfile -t tools < <(fuzz_runtime && missing_wasm)

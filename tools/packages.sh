@@ -82,6 +82,12 @@ missing_neighbours()
 	missing_modules redis.lock=python3-redis
 }
 
+# For the SQL of the documents.
+missing_database()
+{
+	compgen -G '/usr/lib/postgresql/*/bin/initdb' >/dev/null || echo postgresql
+}
+
 # The frameworks in which the Python package is tested. The system's own Python runs them.
 missing_frameworks()
 {
@@ -165,7 +171,7 @@ install_server()
 
 install_packages()
 {
-	local wanted=("$@")
+	local wanted=("$@") service
 	if [ ${#wanted[@]} = 0 ]; then
 		return 0
 	fi
@@ -177,10 +183,10 @@ install_packages()
 	fi
 	say "installing ${wanted[*]} (apt-get)"
 	apt_install "${wanted[@]}" || die "apt-get could not install ${wanted[*]}"
-	# The checks of CI want its promtool. Its service is not to start with the machine from now on.
-	case " ${wanted[*]} " in
-	*' prometheus '*) disable_new_service prometheus ;;
-	esac
+	# The checks of CI want their programs. Their services are not to start with the machine from now on.
+	for service in prometheus postgresql; do
+		[[ " ${wanted[*]} " != *" $service "* ]] || disable_new_service "$service"
+	done
 }
 
 # Step by step: what hiredis can do, and what OpenSSL needs, is known once they are there.
