@@ -83,10 +83,10 @@ def summary(asked: argparse.Namespace, lab: Lab) -> None:
             row += [cell(floor, micros), cell(ours, micros), ratio(ours, floor), cell(ping, micros)]
         rows.append(row)
     print("How long an acquire takes: half of them, and 99 of 100, take at most\n")
-    heading = ["In flight", "50 %: floor", "libredlock", "/ floor", "PING"]
-    print_table([*heading, "99 %: floor", "libredlock", "/ floor", "PING"], rows)
+    heading = ["In flight", "50 %: minimal", "libredlock", "/ minimal", "PING"]
+    print_table([*heading, "99 %: minimal", "libredlock", "/ minimal", "PING"], rows)
     print(
-        "\nfloor: the fastest possible program, on bare sockets. PING: to all nodes, until a "
+        "\nminimal: the fastest possible client, on bare sockets. PING: to all servers, until a "
         "majority has answered.\nMore figures: ./dev bench load"
     )
 
@@ -114,7 +114,7 @@ def load(asked: argparse.Namespace, lab: Lab) -> None:
             cells = [cell(floor, form), cell(ours, form), ratio(ours, floor), cell(ping, form)]
             rows.append([first, words, *cells])
             first = ""
-    print_table(["In flight", "Figure", "Floor", "libredlock", "/ floor", "PING"], rows)
+    print_table(["In flight", "Figure", "Minimal", "libredlock", "/ minimal", "PING"], rows)
     length.print_caption("load")
 
 
@@ -134,8 +134,9 @@ def conditions(asked: argparse.Namespace, lab: Lab) -> None:
         cells += [cell(floor[p99], micros), cell(ours[p99], micros)]
         cells += [cell(ours[release], micros), ratio(ours[release], floor[release])]
         rows.append([CONDITIONS[name], *cells])
-    heading = ["Nodes", "acquire p50: floor", "libredlock", "/ floor", "/ all well", "p99: floor"]
-    print_table([*heading, "libredlock", "release p50: libredlock", "/ floor"], rows)
+    heading = ["Servers", "acquire p50: minimal", "libredlock", "/ minimal", "/ all well"]
+    heading += ["p99: minimal", "libredlock", "release p50: libredlock", "/ minimal"]
+    print_table(heading, rows)
     length.print_caption("conditions")
 
 
@@ -164,8 +165,8 @@ def steps(asked: argparse.Namespace, lab: Lab) -> None:
                 cells += [cell(base, micros), cell(mine, micros), ratio(mine, base)]
             rows.append([first, words, *cells])
             first = ""
-    heading = ["Nodes", "", "p50: floor", "libredlock", "/ floor", "p99: floor", "libredlock"]
-    print_table([*heading, "/ floor"], rows)
+    heading = ["Servers", "", "p50: minimal", "libredlock", "/ minimal", "p99: minimal"]
+    print_table([*heading, "libredlock", "/ minimal"], rows)
     length.print_caption("steps")
 
 

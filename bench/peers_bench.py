@@ -19,7 +19,7 @@ CYCLES, ONE_LOCK = str(SCRIPTS / "cycles.js"), str(SCRIPTS / "one_lock.js")
 # Node.js compiles while it runs. So much longer than a block it does that before.
 WARM_UP = 5
 # Of redlock-bench, nodejs/contenders.js, and peers/. Those that are made for one node get one.
-C = {"floor": "floor", "ours": "libredlock"}
+C = {"floor": "minimal", "ours": "libredlock"}
 NODEJS = {
     "libredlock": "libredlock in Node.js",
     "lean": "least JavaScript",
@@ -147,7 +147,7 @@ def peers(asked: argparse.Namespace, lab: Lab) -> None:
     with_go = have_peers()
     fields: Fields = [(lab, "", {**C, **nodejs, **(GO if with_go else {})})]
     if with_go:
-        fields.append((Lab(lab.urls[:1]), ", one node", {**C, **GO_ONE_NODE}))
+        fields.append((Lab(lab.urls[:1]), ", one server", {**C, **GO_ONE_NODE}))
     found: Rows = {}
     versions: dict[str, str] = {}
     groups = [

@@ -80,10 +80,11 @@ def bench(*words):
 
 
 def documented(said):
-    """The headings of its tables, which are those of the document."""
-    document = (HERE.parent / "docs/benchmarks.md").read_text(encoding="utf-8").splitlines()
+    """The headings of its tables, which are those of the documents."""
+    pages = (HERE.parent / "docs/benchmarks.md", HERE / "README.md")
+    document = [line for page in pages for line in page.read_text(encoding="utf-8").splitlines()]
     lines = said.stdout.splitlines()
-    headings = [line for line in lines if line.startswith(("| In", "| N", "| P"))]
+    headings = [line for line in lines if line.startswith(("| In", "| S", "| P"))]
     assert set(headings) <= set(document), headings
     return headings
 

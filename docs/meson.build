@@ -1,7 +1,18 @@
-install_data('README.md', '../CHANGELOG.md', '../LICENSE', 'benchmarks.md', 'design.md',
-  'getting-started.md', 'go.md', 'migration.md', 'nodejs.md', 'operations.md', 'protocol.md', 'providers.md', 'python.md',
-  'recipes.md', 'three-servers.md', 'which-lock.md',
-  install_dir: get_option('datadir') / 'doc' / 'redlock')
+# The manual, and all that it links to, each at the place that it has in the sources.
+home = get_option('datadir') / 'doc' / 'redlock'
 
-install_data('pictures/timeline.svg',
-  install_dir: get_option('datadir') / 'doc' / 'redlock' / 'pictures')
+foreach name : ['README.md', 'CHANGELOG.md', 'CONTRIBUTING.md', 'LICENSE', 'bench/README.md',
+  'lib/README.md', 'nodejs/index.d.ts', 'python/tests/frameworks/tasks.py', 'test/README.md',
+  'test/conversations.md', 'test/known_bugs.txt', 'test/rules.txt']
+  install_data('..' / name, rename: name, install_dir: home)
+endforeach
+
+foreach name : ['billing.service', 'embedding.c', 'epoll.c', 'handover.sh', 'kubernetes/job.yaml',
+  'kubernetes/nodes.yaml', 'many.c', 'nightly.cpp', 'oversell.c', 'redlock.conf', 'service.c',
+  'threads.c']
+  install_data('../examples' / name, rename: name, install_dir: home / 'examples')
+endforeach
+
+install_subdir('../docs', install_dir: home, exclude_directories: 'man',
+  exclude_files: 'meson.build')
+install_subdir('../include', install_dir: home)

@@ -2,7 +2,7 @@
 # demo.sh - what a lock is for, on real servers and real processes.
 #
 #   1. Workers in several processes sell a limited stock without a lock: oversold.
-#   2. The same with the lock, while one lock node is killed and another hangs:
+#   2. The same with the lock, while one server is killed and another hangs:
 #      never oversold.
 #   3. Two machines start the same nightly job at the same moment: it runs once.
 #
@@ -72,7 +72,7 @@ trap 'exit 130' INT
 trap 'exit 143' TERM
 trap 'exit 129' HUP
 
-# Five lock nodes, and a sixth server that has the shop's stock.
+# Five servers for the lock, and a sixth that has the shop's stock.
 start_servers()
 {
 	local out tries=0
@@ -87,19 +87,19 @@ start_servers()
 	done
 	REDLOCK_NODES=$(IFS=, && echo "${nodes[*]}")
 	export REDLOCK_NODES REDLOCK_CONFIG=/dev/null # Not the settings of this machine.
-	news "five lock nodes on ports $port to $((port + 4)), the shop's stock on $((port + 5))"
+	news "five servers for the lock on ports $port to $((port + 4)), the shop's stock on $((port + 5))"
 }
 
 # ---- Selling ------------------------------------------------------------------------------------
 
-# What happens to the nodes: by progress, so that it strikes in the middle on any machine.
+# What happens to the servers: by progress, so that it strikes in the middle on any machine.
 struck=0
 strike()
 {
 	case $struck:$(($1 * 10 / stock)) in
-	0:[3-9]) kill -KILL "${pids[1]}" && news "* node 2 killed (SIGKILL) after $1 sales" ;;
-	1:[5-9]) kill -STOP "${pids[3]}" && news "* node 4 hangs (SIGSTOP) after $1 sales" ;;
-	2:[7-9]) kill -CONT "${pids[3]}" && news "* node 4 goes on (SIGCONT) after $1 sales" ;;
+	0:[3-9]) kill -KILL "${pids[1]}" && news "* server 2 killed (SIGKILL) after $1 sales" ;;
+	1:[5-9]) kill -STOP "${pids[3]}" && news "* server 4 hangs (SIGSTOP) after $1 sales" ;;
+	2:[7-9]) kill -CONT "${pids[3]}" && news "* server 4 goes on (SIGCONT) after $1 sales" ;;
 	*) return ;;
 	esac
 	struck=$((struck + 1))
@@ -110,7 +110,7 @@ count()
 	read -r sold _ items _ _ left _ < <("$oversell" "$shop" count) || give_up "cannot count the sales"
 }
 
-# sell [LOCK-NODE...]: all workers sell until the stock is gone. Sets sold, items, left and failed.
+# sell [LOCK-SERVER...]: all workers sell until the stock is gone. Sets sold, items, left and failed.
 sell()
 {
 	local told=-1 until_s=$((SECONDS + 100)) pid
@@ -170,7 +170,7 @@ claim()
 	local text=$1 said=yes
 	shift
 	[ "$@" ] || said=NO broken=$((broken + 1))
-	printf '   %-4s %s\n' "$said" "$text"
+	printf '%-4s %s\n' "$said" "$text"
 }
 
 [ -x "$redlock" ] && [ -x "$oversell" ] || give_up "nothing built in $build: run ./dev build first"
@@ -183,19 +183,19 @@ title "Without the lock: $workers workers sell $stock items"
 sell
 without=$sold gave_up=$failed
 
-title "With the lock: the same, while nodes die and hang"
+title "With the lock: the same, while servers die and hang"
 sell "${nodes[@]}"
 gave_up=$((gave_up + failed))
 
 title "The same nightly job on two machines at the same moment (redlock run)"
 nightly_job
 
+[ "$gave_up" -eq 0 ] || give_up "$gave_up worker(s) gave up"
+
 title "Summary after $SECONDS s"
-claim "without the lock the stock was oversold: $without sales of $stock items" "$without" -gt "$stock"
-claim "with the lock every item was sold once" "$sold $items" = "$stock $stock"
-claim "a node was killed and another one hung while there was stock left" $struck -eq 3
-claim "no worker gave up" "$gave_up" -eq 0
-claim "the nightly job ran once" "$(wc -l <"$dir/nightly.log")" -eq 1
-claim "the other machine left it alone, and both ended with 0" "$alpha $beta" = "0 0"
+claim "without the lock: $without sales of $stock items" "$without" -gt "$stock"
+claim "with the lock: $sold sales of $stock items" "$sold $items" = "$stock $stock"
+claim "meanwhile one server was killed, and another one hung" $struck -eq 3
+claim "a nightly job, started on two machines, ran once" "$(wc -l <"$dir/nightly.log") $alpha $beta" = "1 0 0"
 
 [ "$broken" -eq 0 ] || give_up "$broken claim(s) did not hold"

@@ -76,12 +76,11 @@ if have_cli and have_server
 		)
 	endforeach
 
-	bash = find_program('bash', required: false)
-	if bash.found()
+	if find_program('bash', required: false).found()
 		test(
 			'demo, short',
-			bash,
-			args: [files('demo.sh'), '--quick', '--build', meson.project_build_root(), '--port', '23300'],
+			find_program('test_demo.sh'),
+			args: [meson.project_build_root(), '23300'],
 			depends: examples_needed,
 			suite: 'examples',
 			is_parallel: false,

@@ -22,10 +22,8 @@ from check_text import tracked
 from free_ports import free_ports
 
 NODES = 5
-# Their code without a file name is cut out of programs: see check_recipes.py.
-PIECES = ("recipes.md", "getting-started.md")
-# What documents call the reader's own servers, up to the number.
-SERVER = re.compile(r"redis://(?:lock|127\.0\.0\.1:730)([1-5])\b")
+# What documents call the reader's own servers.
+SERVER = re.compile(r"redis://(?:lock([1-5])|localhost)\b(?!:)")
 LINK = re.compile(r"(?<!\\)\[[^\]]*\]\(([^)\s]+)\)")
 BLOCK = re.compile(r"^```([^\n]*)\n(.*?)^```$", re.MULTILINE | re.DOTALL)
 HEADING = re.compile(r"^#+ (.*)$", re.MULTILINE)
@@ -74,7 +72,7 @@ def blocks(path, text):
         if path.suffix == ".scd":
             if "int main(" in code:
                 yield "c++" if ".hpp>" in code else "c", "", code.replace("\\\\", "\\")
-        elif path.name not in PIECES or " " in info:
+        else:
             language, _, rest = info.partition(" ")
             yield {"cpp": "c++"}.get(language, language), rest, code
 
@@ -135,7 +133,7 @@ class Servers:
         if self.env is None:
             self.start()
         code = re.sub(r"/usr(/local)?/bin/redlock", str(self.tool), code)
-        return SERVER.sub(lambda match: self.urls[int(match[1]) - 1], code)
+        return SERVER.sub(lambda match: self.urls[int(match[1] or 1) - 1], code)
 
     def save(self, name, code):
         (self.work / name).write_text(self.here(code), encoding="utf-8")

@@ -4,9 +4,7 @@
 usage: check_recipes.py SOURCE_ROOT
 
 Code stands, line for line, in the last file of examples/ that is linked to before it, and that file
-is named in examples/meson.build or in a test there. Code without such a link is run by
-check_shown.py. The same holds for docs/getting-started.md, where check_docs.py runs the code that
-has a file name.
+is named in examples/meson.build or in a test there. Shell scripts are run by check_shown.py.
 """
 
 import pathlib
@@ -33,15 +31,17 @@ def is_tested(root, name):
 
 
 def code_faults(root, text):
-    """What is wrong with the code of a recipe or page, and for each piece of code None."""
+    """What is wrong with the code of a recipe, and for each piece of code None."""
     source = None
     for name, language, code in PIECE.findall(text):
         if name:
             source = name
             continue
-        if source is None:
-            if language != "sh" or "redlock " not in code:
-                yield "code that is from no file"
+        if language == "sh":
+            if "redlock " not in code:
+                yield "a script without the tool"
+        elif source is None:
+            yield "code that is from no file"
         elif not stands_in(code, (root / "examples" / source).read_text(encoding="utf-8")):
             yield f"code that does not stand in {source}: {lines(code)[0]}"
         elif not is_tested(root, source):
@@ -69,12 +69,6 @@ def main():
             found += fault is not None
             if fault is not None:
                 print(f"{lines(recipe)[0]}: {fault}")
-    page = (root / "docs/getting-started.md").read_text(encoding="utf-8")
-    for fault in code_faults(root, page):
-        seen += fault is None
-        found += fault is not None
-        if fault is not None:
-            print(f"docs/getting-started.md: {fault}")
     print(f"{len(recipes)} recipes, {seen} pieces of code, {found} faults")
     sys.exit(1 if found or not recipes else 0)
 

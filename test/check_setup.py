@@ -102,8 +102,7 @@ def write_settings(page, home, ports, tls):
     if not tls:
         text = re.sub(r"^tls-.*\n", "", text.replace("rediss://", "redis://"), flags=re.MULTILINE)
     for number, port in enumerate(ports, 1):
-        text = text.replace(f"//lock{number}\n", f"//localhost:{port}\n")
-    text = re.sub(r"^ *rediss?://lock\d\n", "", text, flags=re.MULTILINE)
+        text = text.replace(f"//lock{number}", f"//localhost:{port}")
     (home / "redlock.conf").write_text(text, encoding="utf-8")
     (home / "password").write_text("lock\nPASSWORD\n", encoding="utf-8")
     (home / "password").chmod(0o600)
@@ -118,6 +117,10 @@ def check(page, home, ports, tool, tls):
     if status["warnings"] or status["voters"] != NODES:
         sys.exit("there are warnings, or nodes that do not vote")
     run(tool, "run", "-n", "jobs:42", "true")
+    each = block(page, "for node in").replace("/etc/redlock.conf", str(home / "redlock.conf"))
+    each = each.replace("redlock run", f"{tool} run").replace("sleep 1", "sh -c 'sleep 1; echo ok'")
+    if run("sh", "-euc", each if tls else each.replace("rediss:", "redis:")) != "ok\n" * NODES:
+        sys.exit("not each server has granted a lock")
 
 
 def main():
@@ -130,7 +133,7 @@ def main():
     processes = []
     with tempfile.TemporaryDirectory(prefix="redlock-setup-") as name:
         home = pathlib.Path(name)
-        certificates = block(page, "new=").replace("lock1 lock2 lock3 lock4 lock5", "localhost")
+        certificates = block(page, "new=").replace("lock1 lock2 lock3", "localhost")
         run("sh", "-euc", certificates, cwd=home)
         try:
             ports = [start(page, home, tls, processes) for _ in range(NODES)]

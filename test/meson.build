@@ -13,6 +13,7 @@ cxx_args = have_cpp ? ['--'] + meson.get_compiler('cpp').cmd_array() : []
 test('includes', python, args: [files('check_includes.py'), root], suite: 'guard')
 test('text', python, args: [files('check_text.py'), root], suite: 'guard')
 test('names', python, args: [files('check_names.py'), root], suite: 'guard')
+test('words', python, args: [files('check_words.py'), root], suite: 'guard')
 test('next steps', python, args: [files('check_next_steps.py'), root], suite: 'guard')
 test('patches', find_program('check_patches.sh'), args: [root], suite: 'guard')
 test('recipes', python, args: [files('check_recipes.py'), root], suite: 'guard')
@@ -47,6 +48,8 @@ if have_cli
     args: [files('check_completion.py'), root / 'cli/completion', redlock_tool])
   test('shown', python, suite: 'guard',
     args: [files('check_shown.py'), root, redlock_tool])
+  test('sql', python, suite: 'guard',
+    args: [files('check_sql.py'), root, redlock_tool])
   test('setup', python, suite: 'guard',
     args: [files('check_setup.py'), root, redlock_tool] + (have_tls ? ['tls'] : []))
   test('protocol', python, suite: 'guard',

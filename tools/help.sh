@@ -110,7 +110,7 @@ DETAILS
 ./dev bench python [--waiting]         the Python package beside redis-py; or thousands that wait in it
 ./dev bench instructions [--update]    instructions of a cycle, against the committed ones (callgrind)
 ./dev bench report [--quick] [TABLE...]
-                                       the tables of docs/benchmarks.md, and its picture: 25 minutes
+                                       the tables of docs/benchmarks.md and bench/README.md: 25 minutes
 ./dev bench --help                     all options
 DETAILS
 		;;
@@ -127,7 +127,7 @@ DETAILS
 		;;
 	abi) echo "./dev abi [update]   update: make the baseline anew" ;;
 	format) echo "./dev format" ;;
-	lint) echo "./dev lint   files that were there before $lint_since are left as they are" ;;
+	lint) echo "./dev lint   checks new files; old ones are left as they are" ;;
 	docs) echo "./dev docs check" ;;
 	clean) echo "./dev clean" ;;
 	*) return 1 ;;

@@ -315,5 +315,5 @@ package_verb()
 	say "docs/three-servers.md, on three machines"
 	said servers try_servers "$dir/servers" || die "the page does not lead to a job that runs once"
 	[ -z "${SUDO_UID:-}" ] || chown -R "$SUDO_UID" build-package
-	(cd "$package_dir/out" && ls -- *.deb *.dsc)
+	ls -- "$package_dir"/out/*.{deb,dsc}
 }

@@ -6,8 +6,8 @@ redlock.conf - settings of all programs on a machine that use redlock
 
 # DESCRIPTION
 
-The tool *redlock*(1), and programs in C, C++, Python and Go, read this file when they are given no nodes.
-So they ask the same nodes for the same keys. Copy the file to all machines: two programs whose _nodes_,
+The tool *redlock*(1), and programs in all languages, read this file when they are given no servers (_nodes_).
+So they ask the same servers for the same keys. Copy the file to all machines: two programs whose _nodes_,
 _key-format_ or _max-ttl_ differ can hold one lock at the same time.
 
 Each line has a setting, as _name_ *=* _value_. The names are those of the options of *redlock*(1).
@@ -23,7 +23,7 @@ open a client. *redlock run* also takes over _nodes_, and nothing else, while it
 # SETTINGS
 
 *nodes* = _URL_, _URL_, ...
-	The nodes, separated by commas or blanks. *node* = _URL_, once for each, does the same. *redlock*(1)
+	The servers, separated by commas or blanks. *node* = _URL_, once for each, does the same. *redlock*(1)
 	describes URLs under *--node*.
 
 	While the servers are being changed, give the old list, a *|*, and the new list: _URL_, _URL_, _URL_ *|*
@@ -31,11 +31,11 @@ open a client. *redlock run* also takes over _nodes_, and nothing else, while it
 	that stays is in both lists.
 
 *key-format* = _FORMAT_
-	The key of a lock on the nodes, with one *%s* for its name. Default: %s
+	The key of a lock on the servers, with one *%s* for its name. Default: %s
 
 *credentials-file* = _FILE_
-	User and password for all nodes, on two lines, or the password alone. It is read again at each
-	log-in. Or give one for each node, in their order; a node that is in two lists has one, at its first
+	User and password for all servers, on two lines, or the password alone. It is read again at each
+	log-in. Or give one for each server, in their order; a server that is in two lists has one, at its first
 	place. The URLs must then name no user and no password.
 
 *tls-ca* = _FILE_
@@ -45,37 +45,37 @@ open a client. *redlock run* also takes over _nodes_, and nothing else, while it
 	For *rediss://*: the client's certificate and its key, as PEM files.
 
 *max-ttl* = _DUR_
-	Longest TTL that any client of these nodes uses, and so the time for which the vote of a new or
-	restarted node does not count. Default: 60s
+	Longest TTL that any client of these servers uses, and so the time for which the vote of a new or
+	restarted server does not count. Default: 60s
 
 *ttl* = _DUR_
 	Length of a lease, unless the program asks for another one. Default: 10s
 
 *node-timeout* = _DUR_
-	A node that has not answered after this time has no vote. Default: a twentieth of the TTL, but at
+	A server that has not answered after this time has no vote. Default: a twentieth of the TTL, but at
 	least 50ms and at most 500ms
 
 *node-may-change* = *yes*|*no*
-	Another server may take over the address of a node, as behind a proxy. Default: no
+	Another server may take over an address, as behind a proxy. Default: no
 
 *unseen-failovers* = *accept*|*refuse*
-	Whether nodes that do not tell which server answers have a vote. Default: they have, and *redlock*(1)
+	Whether servers that do not tell which process answers have a vote. Default: they have, and *redlock*(1)
 	warns of them
 
 *mismatch* = *tell*|*refuse*|*ignore*
-	What to do about other clients that use another list of nodes, another key format or another longest
+	What to do about other clients that use another list of servers, another key format or another longest
 	TTL: say so, take no lock as long as it is so, or do not look. Default: tell
 
 _FILE_ is a whole path, from / on. _DUR_ is a time such as 500ms, 10s or 1m30s; a plain number is seconds.
 
 # WHAT COMES BEFORE THE FILE
 
-A program that names nodes itself, as by *--node* or *--nodes-file*, reads neither this file nor
+A program that names servers itself, as by *--node* or *--nodes-file*, reads neither this file nor
 *REDLOCK_NODES*. It has to bring all settings itself.
 
-Otherwise, *REDLOCK_NODES* counts in place of the nodes in this file, and an option of the program in place
-of the same setting. All other settings stay in force. In C, C++, Python and Go, an option that is set to
-its default does not count.
+Otherwise, *REDLOCK_NODES* counts in place of the servers in this file, and an option of the program in place
+of the same setting. All other settings stay in force. In a program, an option that is set to its
+default does not count.
 
 # ENVIRONMENT
 
@@ -84,7 +84,7 @@ its default does not count.
 	it to _/dev/null_, which has no settings.
 
 *REDLOCK_NODES*
-	URLs of the nodes, separated by commas or blanks; between two lists, by *|*.
+	URLs of the servers, separated by commas or blanks; between two lists, by *|*.
 
 Programs that run with the rights of another user, as by set-user-ID, ignore both.
 

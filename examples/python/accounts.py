@@ -5,6 +5,9 @@
 
 Run as many workers as you like, on any number of machines: only one at a time works on an account.
 Ends with 0 when no account is left, or with 1 if other workers still have some.
+
+This is no work queue: another worker may do a finished account again. For jobs that are to be done
+once each, see docs/which-lock.md.
 """
 
 import sys

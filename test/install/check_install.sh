@@ -1,6 +1,6 @@
 #!/bin/sh
 # Build and install into a folder outside the loader's path. The tool runs from there; programs in C
-# and C++ are built on it as docs/getting-started.md says, shared, static and by CMake, and run.
+# and C++ are built on it as docs/c.md says, shared, static and by CMake, and run.
 # usage: check_install.sh SOURCE_ROOT CC... [-- CXX...]
 set -eu
 
@@ -44,7 +44,7 @@ by_cmake()
 {
 	mkdir "$dir/cmake"
 	awk '/^```$/ { shown = 0 } shown; /^```cmake / { shown = 1 }' \
-		"$source/docs/getting-started.md" >"$dir/cmake/CMakeLists.txt"
+		"$source/docs/c.md" >"$dir/cmake/CMakeLists.txt"
 	cat >"$dir/cmake/lock.c" <<'END'
 #include <redlock/blocking.h>
 #include <stdio.h>
@@ -62,6 +62,15 @@ END
 	"$dir/cmake/build/lock"
 }
 
+links_lead_somewhere()
+{
+	find "$tree/share/doc" -name '*.md' | while read -r page; do
+		grep -o ']([^)#:]*[)#]' "$page" | tr -d ']()#' | while read -r link; do
+			[ -e "${page%/*}/$link" ] || { echo "$page: $link is not installed" && exit 1; }
+		done || exit 1
+	done
+}
+
 consumers()
 {
 	consumer c $cc -std=gnu11 -Wall -Wextra -Werror
@@ -73,6 +82,7 @@ if ! install_tree; then
 	exit 1
 fi
 (cd "$tree" && find . -type f -o -type l | sort)
+links_lead_somewhere
 PKG_CONFIG_PATH=$tree/lib/pkgconfig
 export PKG_CONFIG_PATH
 unset LD_LIBRARY_PATH
