@@ -208,7 +208,12 @@ class Lock {
   get token() { return this.#holding.ask('token', undefined); }
   get signal() { return this.#holding.signal; }
 
-  async extend() { await traced(this.#holding.act('extend')); }
+  async extend(ttl) {
+    // Programs for node-redlock pass one, and would count on a lease of that length.
+    if (ttl !== undefined) throw new RedlockError('EINVAL', 'extend() has no argument: it renews for the option ttl of the lock', this.name);
+    await traced(this.#holding.act('extend'));
+  }
+
   async release() { await traced(this.#holding.act('release')); }
   async leave() { await traced(this.#holding.act('leave')); }
   async [dispose]() { await traced(this.#holding.end('release')); }

@@ -261,6 +261,12 @@ describe('a lease', together, () => {
     await assert.rejects(lock.release(), { code: 'EEXPIRED', lock: 'not renewed' });
   });
 
+  it('is not extended for another time than its TTL', async (t) => {
+    const lock = await clientOf(t, servers).acquire('other time');
+    await assert.rejects(lock.extend(30000), { code: 'EINVAL', lock: 'other time', message: /option ttl/ });
+    assert.ok(lock.held);
+  });
+
   it('lasts as long as it is extended, or renewed', async (t) => {
     const [one, two] = [clientOf(t, servers), clientOf(t, servers)];
     const renewed = await one.acquire('renewed', { ttl: 1000, renew: true });
