@@ -118,8 +118,7 @@ def check(page, home, ports, tool, tls):
         sys.exit("there are warnings, or nodes that do not vote")
     run(tool, "run", "-n", "jobs:42", "true")
     each = block(page, "for node in").replace("/etc/redlock.conf", str(home / "redlock.conf"))
-    each = each.replace("redlock run", f"{tool} run").replace("sleep 1", "sh -c 'sleep 1; echo ok'")
-    if run("sh", "-euc", each if tls else each.replace("rediss:", "redis:")) != "ok\n" * NODES:
+    if run("sh", "-euc", each.replace("redlock run", f"{tool} run")) != "ok\n" * NODES:
         sys.exit("not each server has granted a lock")
 
 

@@ -84,4 +84,5 @@ redlock run --permits 3 encode -- ./encode.sh film.mov
 
 # SEE ALSO
 
-*redlock.conf*(5), *redlock*(7), *libredlock*(3), *flock*(1)
+*redlock.conf*(5), *redlock*(7), *libredlock*(3), *flock*(1). The manual is in
+_/usr/share/doc/redlock-tools_, or _/usr/local/share/doc/redlock_.

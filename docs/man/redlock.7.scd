@@ -17,8 +17,8 @@ database refuses the late write.
 A server that restarts may have forgotten locks. Unless it writes every change to disk, it does not vote until 61
 seconds after a client has connected.
 
-The servers' clocks must not jump, and servers must not evict keys. docs/design.md, in the folder of the
-documents, has all assumptions and limits.
+The servers' clocks must not jump, and servers must not evict keys. All assumptions and limits are in
+docs/design.md of the manual: in _/usr/share/doc/redlock-tools_, or _/usr/local/share/doc/redlock_.
 
 # SEE ALSO
 

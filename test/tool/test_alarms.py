@@ -138,7 +138,8 @@ def count_voters():
     """What the page lets cron do."""
     [script] = re.findall(r"^file=.*?^```", OPERATIONS.read_text(encoding="utf-8"), re.M | re.S)
     script = script.removesuffix("```").replace("redlock status", "$REDLOCK_TOOL status")
-    subprocess.run(["sh", "-c", script], env={**os.environ, "TMPDIR": "."}, check=True)
+    script = script.replace("/var/lib/prometheus/node-exporter/", "")
+    subprocess.run(["sh", "-c", script], check=True)
 
 
 @contextlib.contextmanager

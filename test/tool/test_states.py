@@ -1,11 +1,15 @@
-"""`redlock status` prints what docs/trouble.md shows, in each of its four states."""
+"""`redlock status` prints what docs/trouble.md shows, in each of its four states. The line
+of docs/operations.md for cron mails all but the first."""
 
 import pathlib
 import re
 
-from program import redlock
+import crontab
+from program import redlock, shell
 
-PAGE = (pathlib.Path(__file__).parents[2] / "docs/trouble.md").read_text(encoding="utf-8")
+DOCS = pathlib.Path(__file__).parents[2] / "docs"
+(MONITOR,) = crontab.shown((DOCS / "operations.md").read_text(encoding="utf-8"))
+PAGE = (DOCS / "trouble.md").read_text(encoding="utf-8")
 WELL, ONE_DOWN, RESTARTED, TOO_FEW = re.findall(r"^```status\n(.*?)^```$", PAGE, re.M | re.S)
 
 
@@ -23,6 +27,9 @@ def expect(shown, servers, code):
         said = said.replace(server.address, f"lock{number}:6379")
     assert lines(shown) <= lines(said)
     assert result.code == code
+    _, ((command, _),) = crontab.read(MONITOR)
+    mail = shell(command.replace("/usr/bin/redlock", "$REDLOCK_TOOL")).wait().out
+    assert ("nodes can vote" in mail) == (shown != WELL)
 
 
 def test_status_prints_the_four_states_of_the_manual(new_nodes):
