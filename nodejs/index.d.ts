@@ -101,7 +101,7 @@ export interface ClientOptions {
   maxTtl?: number;
   /**
    * A server that is new or was restarted may have forgotten a lease. This says when such a server votes. 'on': after `maxTtl`.
-   * 'off': at once, for tests only. 'durable': at once, since the servers lose no data. Default 'on'.
+   * 'off': at once, for tests only. 'durable': at once, unsafe if a server ever returns without its data. Default 'on'.
    */
   guard?: 'on' | 'off' | 'durable';
   /** Key of a lock on the servers, such as 'lock:%s'; the same in all clients. Default '%s'. */
