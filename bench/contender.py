@@ -4,6 +4,7 @@ Without bench.py, as under a profiler, give them /dev/null as input.
 """
 
 import functools
+import importlib
 import json
 import sys
 from collections.abc import Callable
@@ -29,9 +30,9 @@ def connect(
 ) -> tuple[Any, Callable[..., Any]]:
     """A client, and what makes a lock from its name. A machine need not have both libraries."""
     if library == "redis-py":
-        import redis.asyncio
-
-        client: Any = (redis.asyncio if is_async else redis).Redis.from_url(*urls)
+        # By its name, since mypy would ask for the types of redis-py.
+        redis = importlib.import_module("redis.asyncio" if is_async else "redis")
+        client: Any = redis.Redis.from_url(*urls)
         return client, functools.partial(client.lock, timeout=lease_s)
     import redlock.asyncio
 
