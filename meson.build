@@ -76,6 +76,7 @@ if get_option('prefix') != '/usr'
 endif
 
 subdir('lib')
+subdir('cli/help')
 if have_man
   subdir('docs/man')
 endif

@@ -1,8 +1,3 @@
-# docs/man/meson.build has the same list.
-help_files = []
-foreach name : ['redlock', 'run', 'lock', 'extend', 'unlock', 'status', 'admit', 'cluster']
-  help_files += files('help' / name + '.txt')
-endforeach
 help_pages = custom_target('help_pages.c',
   input: help_files,
   output: 'help_pages.c',

@@ -9,14 +9,8 @@ headers = files('../../include/redlock/redlock.h', '../../include/redlock/blocki
   '../../include/redlock/options.hpp')
 from_headers = [find_program('python3'), files('from_headers.py')]
 
-# In the order of the page. The tool need not be built, so cli/meson.build has its own list.
-help_texts = []
-foreach name : ['redlock', 'run', 'lock', 'extend', 'unlock', 'status', 'admit', 'cluster']
-  help_texts += files('../../cli/help' / name + '.txt')
-endforeach
-
 sources = {'redlock.1': custom_target('redlock.1.whole.scd',
-  input: ['redlock.1.scd', help_texts],
+  input: ['redlock.1.scd', help_files],
   output: 'redlock.1.whole.scd',
   command: [find_program('python3'), files('from_help.py'), '@INPUT@'],
   capture: true)}
