@@ -13,7 +13,7 @@ import subprocess
 import sys
 import tempfile
 
-from free_ports import free_ports
+from check_docs import Servers
 
 SKIP = 77
 PATIENCE_S = 120  # Only a hang takes so long.
@@ -55,14 +55,14 @@ def database(programs, home):
 
 
 @contextlib.contextmanager
-def servers(tool, home):
-    place = ["--dir", home / "servers"]
-    said = run(tool, "cluster", "start", "--nodes", "3", "--port", str(free_ports(3)), *place)
-    os.environ["REDLOCK_NODES"] = re.search(r"REDLOCK_NODES='?([^'\n]*)", said)[1]
+def running(servers):
+    """With the tool in the path, and the servers in REDLOCK_NODES."""
     try:
+        servers.start()
+        os.environ.update(servers.env)
         yield
     finally:
-        run(tool, "cluster", "stop", *place)
+        servers.stop()
 
 
 def a_payment_is_recorded_once(blocks):
@@ -102,12 +102,12 @@ def main():
     blocks = dict(BLOCK.findall((root / "docs/which-lock.md").read_text(encoding="utf-8")))
     for name in [name for name in os.environ if name.startswith("PG")]:
         del os.environ[name]  # The databases of this machine are not for tests.
-    os.environ["PATH"] = f"{tool.parent}:{programs}:{os.environ['PATH']}"
+    os.environ["PATH"] = f"{programs}:{os.environ['PATH']}"
     # TMPDIR may be closed to the user of the database.
     with tempfile.TemporaryDirectory(prefix="redlock-sql-", dir="/tmp") as name:
         home = pathlib.Path(name)
         os.chdir(home)
-        with servers(tool, home), database(programs, home):
+        with running(Servers(root, tool, home)), database(programs, home):
             a_payment_is_recorded_once(blocks)
             two_workers_get_different_jobs(blocks)
             a_late_write_is_refused(blocks)
