@@ -88,7 +88,9 @@ static void on_readable(uv_poll_t *poll, int status, int events)
 		if (got < 0 && (errno == EAGAIN || errno == EWOULDBLOCK)) {
 			return;
 		}
-		if (got < 0 && errno == EINTR) {
+		/* ECONNRESET comes once if the guardian has ended with an order unread, such as a
+		 * renewal. Its last reports, or the end of the socket, come behind that. */
+		if (got < 0 && (errno == EINTR || errno == ECONNRESET)) {
 			continue;
 		}
 		if (got != (ssize_t)sizeof news) {
