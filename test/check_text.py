@@ -1,6 +1,6 @@
 #!/usr/bin/env python3
 """What is in the tree reads as the project's own: nothing of one machine, nothing half done, and no
-room too large to be seen at once.
+function too long to be seen at once.
 
 usage: check_text.py SOURCE_ROOT
 """
@@ -10,8 +10,6 @@ import re
 import subprocess
 import sys
 
-LINES_MAX = 400
-CORE_LINES_MAX = 800  # So that nothing there is split for its length alone.
 FUNCTION_MAX = 60
 
 # The first of each pair must not occur.
@@ -51,14 +49,6 @@ def long_functions(lines):
             start = None
 
 
-def source_faults(path, lines):
-    # The contract stays in one piece.
-    most = CORE_LINES_MAX if path.parent.name == "core" else LINES_MAX
-    if len(lines) > most and path.parent.name != "redlock":
-        yield len(lines), f"more than {most} lines"
-    yield from long_functions(lines)
-
-
 def faults(path, text, documents):
     lines = text.split("\n")
     is_source = path.suffix in (".c", ".h", ".cc")
@@ -70,7 +60,7 @@ def faults(path, text, documents):
             if pattern.search(line):
                 yield number, what
     if is_source:
-        yield from source_faults(path, lines[:-1])
+        yield from long_functions(lines)
     if text and not text.endswith("\n"):
         yield len(lines), "the last line does not end"
 

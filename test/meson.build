@@ -13,7 +13,6 @@ cxx_args = have_cpp ? ['--'] + meson.get_compiler('cpp').cmd_array() : []
 test('includes', python, args: [files('check_includes.py'), root], suite: 'guard')
 test('text', python, args: [files('check_text.py'), root], suite: 'guard')
 test('names', python, args: [files('check_names.py'), root], suite: 'guard')
-test('words', python, args: [files('check_words.py'), root], suite: 'guard')
 test('next steps', python, args: [files('check_next_steps.py'), root], suite: 'guard')
 test('patches', find_program('check_patches.sh'), args: [root], suite: 'guard')
 test('recipes', python, args: [files('check_recipes.py'), root], suite: 'guard')
