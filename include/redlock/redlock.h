@@ -119,6 +119,19 @@ extern "C" {
 /* Version of this header. */
 #define REDLOCK_VERSION "0.1.0"
 
+/* First number of the version. */
+#define REDLOCK_VERSION_MAJOR 0
+
+/* Second number of the version. */
+#define REDLOCK_VERSION_MINOR 1
+
+/* Third number of the version. */
+#define REDLOCK_VERSION_PATCH 0
+
+/* The version as one number, for comparisons in #if: 0x010203 stands for 1.2.3. */
+#define REDLOCK_VERSION_HEX                                                                        \
+	((REDLOCK_VERSION_MAJOR << 16) | (REDLOCK_VERSION_MINOR << 8) | REDLOCK_VERSION_PATCH)
+
 /* Most nodes of one client. */
 #define REDLOCK_NODES_MAX 32
 
@@ -143,8 +156,8 @@ extern "C" {
  *                         the work to that owner, or try later.
  *   REDLOCK_ETIMEDOUT     Another owner still had the lock at the end of the wait. If the lock is
  *                         never free, "redlock status NAME" shows its holder.
- *   REDLOCK_ENOQUORUM     Too few nodes can vote, so no other client gets the lock either. Raise an
- *                         alarm, and run "redlock status".
+ *   REDLOCK_ENOQUORUM     Too few nodes can vote for this client. Another client may still get the
+ *                         lock. Raise an alarm, and run "redlock status".
  *   REDLOCK_EEXPIRED      The nodes granted the lock too slowly, or the lease ended before it was
  *                         renewed. Stop the work at once. Look for clients that pause, and for slow
  *                         nodes.

@@ -1,5 +1,6 @@
 /* test_error.c - errors: never renumbered, always named, and with what to do about them. */
 #include <redlock/redlock.h>
+#include <stdio.h>
 #include <string.h>
 
 #include "client.h"
@@ -57,6 +58,22 @@ TEST(every_vote_has_a_name)
 TEST(the_library_knows_its_version)
 {
 	ck_assert_str_eq(redlock_version(), REDLOCK_VERSION);
+}
+
+#if REDLOCK_VERSION_HEX < 0x000100
+#error "the preprocessor must be able to compare versions"
+#endif
+
+TEST(the_numeric_version_macros_agree_with_the_string)
+{
+	char text[32];
+
+	snprintf(text, sizeof text, "%d.%d.%d", REDLOCK_VERSION_MAJOR, REDLOCK_VERSION_MINOR,
+		 REDLOCK_VERSION_PATCH);
+	ck_assert_str_eq(text, REDLOCK_VERSION);
+	snprintf(text, sizeof text, "%d.%d.%d", REDLOCK_VERSION_HEX >> 16,
+		 REDLOCK_VERSION_HEX >> 8 & 0xff, REDLOCK_VERSION_HEX & 0xff);
+	ck_assert_str_eq(text, REDLOCK_VERSION);
 }
 
 /* As Redis 7.0 and 8.6 and Valkey 9.1 say it to a client that takes a lock, and the system. */
