@@ -88,6 +88,14 @@ def function_faults(pages, header):
                 yield f"{found[0]}: {name} may give {error}"
 
 
+def reference_faults(root, header):
+    """docs/api.md has the signature of each function, too."""
+    reference = squeeze((root / "docs/api.md").read_text(encoding="utf-8"))
+    for name, prototype, _ in functions(header):
+        if prototype not in reference:
+            yield f"api.md: not there: {name}"
+
+
 def member_faults(pages, header):
     everything = "\n".join(text for page, text in pages.text.items() if page.endswith(".3"))
     for name in members(header):
@@ -160,6 +168,7 @@ def main():
         header = (root / "include/redlock" / name).read_text(encoding="utf-8")
         count += len(list(functions(header)))
         faults += [*function_faults(pages, header), *member_faults(pages, header)]
+        faults += reference_faults(root, header)
     if len(sys.argv) > 3:
         faults += tool_faults(root, sys.argv[3])
     print(*faults, sep="\n")

@@ -85,6 +85,8 @@ def listed(text):
 
 def document_faults(root, tree):
     for path in [*sorted((root / "docs").rglob("*.md")), root / "test/README.md"]:
+        if path.name == "api.md":  # It is generated from the sources.
+            continue
         for number, word in named(path.read_text(encoding="utf-8")):
             yield f"{path.relative_to(root)}:{number}: {word}", tree.lacks(word)
 

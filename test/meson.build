@@ -39,6 +39,8 @@ test('calls', python, suite: 'guard',
 test('manual pages', python, suite: 'guard',
   args: [files('check_man.py'), root, have_man ? scdoc.full_path() : '']
     + (have_cli ? [redlock_tool] : []))
+test('api reference', python, suite: 'guard',
+  args: [root / 'docs/man/api_reference.py', '--check', root / 'include/redlock', root / 'docs/api.md'])
 test('documents', python, suite: 'guard',
   args: [files('check_docs.py'), root] + (have_cli ? [redlock_tool] : [])
     + ['--'] + cc.cmd_array() + cxx_args)

@@ -22,7 +22,9 @@ import pathlib
 import re
 import sys
 import textwrap
+from collections.abc import Iterator
 from dataclasses import dataclass, field
+from typing import NamedTuple
 
 WIDTH = 76
 PAGE = re.compile(r"^(?:/\*|//) -{4} ([\w.]+)\(3\): (.+?) -+(?: \*/)?$", re.MULTILINE)
@@ -54,6 +56,15 @@ WORD = re.compile(
 )
 
 
+class Member(NamedTuple):
+    """A member or a constant: its declaration, in three parts, and its comment."""
+
+    before: str
+    name: str
+    after: str
+    text: str
+
+
 @dataclass
 class Entry:
     """Declarations that share a comment."""
@@ -62,7 +73,11 @@ class Entry:
     text: str
     functions: list[str] = field(default_factory=list)
     prototypes: list[str] = field(default_factory=list)
-    members: list[tuple[str, str]] = field(default_factory=list)
+    members: list[Member] = field(default_factory=list)
+
+    def public_names(self) -> list[str]:
+        """Programs call a function that ends in _sized through its macro."""
+        return [name for name in self.functions if not name.endswith("_sized")] or self.functions
 
 
 @dataclass
@@ -70,6 +85,7 @@ class Page:
     name: str
     title: str
     header: str
+    opening: str = ""  # The first comment of the header, on its first page.
     text: str = ""
     entries: list[Entry] = field(default_factory=list)
 
@@ -99,30 +115,25 @@ def parted(code: str) -> tuple[str, str, str]:
     return code[:start], code[start:end], code[end:]
 
 
-def bold(code: str) -> str:
-    before, name, after = parted(code)
-    return f"{escaped(before)}*{name}*{escaped(after)}"
-
-
-def members(body: str) -> list[tuple[str, str]]:
+def members(body: str) -> list[Member]:
     """Each with its comment."""
-    found: list[tuple[str, str]] = []
+    found: list[Member] = []
     before, end = "", 0
     for piece in MEMBER.finditer(body):
         if piece["comment"] is None:
-            found.append((bold(one_line(piece["code"])), before))
+            found.append(Member(*parted(one_line(piece["code"])), before))
             before = ""
         elif found and "\n" not in body[end:piece.start()]:
-            found[-1] = (found[-1][0], bare(piece["comment"]))
+            found[-1] = found[-1]._replace(text=bare(piece["comment"]))
         else:
             before = bare(piece["comment"])
         end = piece.end()
     return found
 
 
-def errors(value: str) -> list[tuple[str, str]]:
+def errors(value: str) -> list[Member]:
     return [
-        (f"*REDLOCK_{name}* ({number})", f"{text.capitalize()}.")
+        Member("", f"REDLOCK_{name}", f" ({number})", f"{text.capitalize()}.")
         for name, number, text in re.findall(r'X\((\w+), (-\d+), "(.*?)"\)', value)
     ]
 
@@ -140,8 +151,9 @@ def add(entry: Entry, piece: re.Match[str]) -> None:
         arguments = piece["value"].partition(")")[0]
         entry.prototypes.append(f"#define {piece['macro']}{arguments}) ...")
     elif piece["macro"]:
-        value = escaped(one_line(piece["value"]))
-        entry.members.append((f"*{piece['macro']}* ({value})", entry.text))
+        value = one_line(piece["value"].replace("\\\n", ""))
+        after = f" {value}" if value.startswith("(") else f" ({value})"
+        entry.members.append(Member("", piece["macro"], after, entry.text))
         entry.text = ""
     elif piece["code"].startswith("REDLOCK_API"):
         code = one_line(piece["code"].removeprefix("REDLOCK_API"))
@@ -185,7 +197,7 @@ def read_cpp(page: Page, text: str) -> None:
             if code.startswith(("class", "struct")):
                 page.entries.append(Entry(f"redlock::{code.split()[1]}", bare(piece["comment"])))
         elif is_public:
-            page.entries[-1].members.append((bold(code), bare(piece["comment"])))
+            page.entries[-1].members.append(Member(*parted(code), bare(piece["comment"])))
 
 
 def with_parts(header: pathlib.Path) -> str:
@@ -205,14 +217,55 @@ def read(header: pathlib.Path) -> list[Page]:
     pages = [Page(mark[1], mark[2], header.name) for mark in marks]
     first = re.match(r"/\*.*?\*/|(//[^\n]*\n)+", text, re.DOTALL)
     if first:  # But for its first line, which is for those that look into the file.
-        pages[0].text = bare(first[0].strip("/*\n").partition("\n")[2])
+        pages[0].opening = bare(first[0].strip("/*\n").partition("\n")[2])
     ends = [mark.start() for mark in marks[1:]] + [len(text)]
     for page, mark, end in zip(pages, marks, ends):
         (read_c if is_c else read_cpp)(page, text[mark.end():end])
     return pages
 
 
+def blocks(comment: str) -> Iterator[tuple[str, str, str]]:
+    """The parts of a comment: their kind ("text", "entry" or "code"), an entry's term, the text."""
+    found: list[tuple[str, list[str]]] = []
+    for line in re.sub(r"(?<=\n)\n(?=\t)", "\t\n", comment).split("\n"):
+        kind = "code" if line.startswith("\t") else "entry" if line.startswith("  ") else "text"
+        begins = re.match(r"  \S", line) if kind == "entry" else None
+        if kind == "text" and found and found[-1][0] == "entry":
+            kind = "entry"  # clang-format may have moved its last words to the margin.
+        if not line:
+            found.append(("", []))
+        elif begins or not found or found[-1][0] != kind:
+            found.append((kind, [line]))
+        else:
+            found[-1][1].append(line)
+    for kind, lines in found:
+        if kind == "code":
+            yield kind, "", "\n".join(line[1:] for line in lines).strip("\n")
+        elif kind == "entry":
+            term, _, rest = lines[0].strip().partition("  ")
+            yield kind, term, " ".join([rest, *lines[1:]])
+        elif kind:
+            yield kind, "", " ".join(lines)
+
+
 # ---- Writing -------------------------------------------------------------------------------------
+
+
+def prototype(code: str, width: int = WIDTH) -> str:
+    """As wide as a terminal, with the arguments below each other if there is room."""
+    start, _, arguments = code.partition("(")
+    if code.startswith("typedef"):
+        start, _, arguments = code.partition(")(")
+        start += ")"
+    indent = " " * (len(start) + 1)
+    if max(map(len, arguments.split(", "))) + len(indent) > width:
+        indent = " " * 8
+    # Only a comma ends a line.
+    code = re.sub(r"(?<!,) ", "\N{NO-BREAK SPACE}", code)
+    code = textwrap.fill(
+        code, width, subsequent_indent=indent, break_long_words=False, break_on_hyphens=False
+    )
+    return code.replace("\N{NO-BREAK SPACE}", " ")
 
 
 def escaped(text: str) -> str:
@@ -247,57 +300,24 @@ class Writer:
         return re.sub(r"^([-#.|\[\]])", r"\\\1", text)
 
     def text(self, comment: str) -> str:
-        """Paragraphs, entries and code."""
-        blocks: list[tuple[str, list[str]]] = []
-        for line in re.sub(r"(?<=\n)\n(?=\t)", "\t\n", comment).split("\n"):
-            kind = "code" if line.startswith("\t") else "entry" if line.startswith("  ") else "text"
-            begins = re.match(r"  \S", line) if kind == "entry" else None
-            if kind == "text" and blocks and blocks[-1][0] == "entry":
-                kind = "entry"  # clang-format may have moved its last words to the margin.
-            if not line:
-                blocks.append(("", []))
-            elif begins or not blocks or blocks[-1][0] != kind:
-                blocks.append((kind, [line]))
-            else:
-                blocks[-1][1].append(line)
-        return "\n\n".join(self.block(kind, lines) for kind, lines in blocks if kind)
+        return "\n\n".join(self.block(*block) for block in blocks(comment))
 
-    def block(self, kind: str, lines: list[str]) -> str:
+    def block(self, kind: str, term: str, text: str) -> str:
         if kind == "code":
-            code = "\n".join(line[1:] for line in lines).strip("\n").replace("\\", "\\\\")
-            return f"```\n{code}\n```"
-        if kind == "entry":
-            term, _, rest = lines[0].strip().partition("  ")
-            return self.entry(f"*{escaped(term)}*", " ".join([rest, *lines[1:]]))
-        return self.marked(" ".join(lines))
+            return "```\n" + text.replace("\\", "\\\\") + "\n```"
+        return self.entry(f"*{escaped(term)}*", text) if kind == "entry" else self.marked(text)
 
     def entry(self, term: str, text: str) -> str:
         return f"{term}\n\t{self.marked(text)}" if text.strip() else term
 
-    def prototype(self, code: str) -> str:
-        """As wide as a terminal, with the arguments below each other if there is room."""
-        start, _, arguments = code.partition("(")
-        if code.startswith("typedef"):
-            start, _, arguments = code.partition(")(")
-            start += ")"
-        indent = " " * (len(start) + 1)
-        if max(map(len, arguments.split(", "))) + len(indent) > WIDTH:
-            indent = " " * 8
-        # Only a comma ends a line.
-        code = re.sub(r"(?<!,) ", "\N{NO-BREAK SPACE}", code)
-        code = textwrap.fill(
-            code, WIDTH, subsequent_indent=indent, break_long_words=False, break_on_hyphens=False
-        )
-        return code.replace("\N{NO-BREAK SPACE}", " ")
-
     def description(self, entry: Entry) -> str:
-        names = [name for name in entry.functions if not name.endswith("_sized")]
-        title = entry.title or ", ".join(f"{name}()" for name in names or entry.functions)
+        title = entry.title or ", ".join(f"{name}()" for name in entry.public_names())
         parts = [f"## {title}"] if title else []
         if entry.prototypes and not entry.functions:
-            parts.append("```\n" + "\n".join(map(self.prototype, entry.prototypes)) + "\n```")
+            parts.append("```\n" + "\n".join(map(prototype, entry.prototypes)) + "\n```")
         parts.append(self.text(entry.text))
-        parts += [self.entry(term, text) for term, text in entry.members]
+        for before, name, after, text in entry.members:
+            parts.append(self.entry(f"{escaped(before)}*{name}*{escaped(after)}", text))
         return "\n\n".join(part for part in parts if part)
 
     def __str__(self) -> str:
@@ -305,11 +325,11 @@ class Writer:
         names = ", ".join(dict.fromkeys([page.name, *page.functions()]))
         entries = [entry for entry in page.entries if entry.functions]
         entries.sort(key=lambda entry: page.name not in entry.functions)
-        prototypes = ["\n".join(map(self.prototype, entry.prototypes)) for entry in entries]
+        prototypes = ["\n".join(map(prototype, entry.prototypes)) for entry in entries]
         synopsis = "\n\n".join([f"#include <redlock/{page.header}>", *prototypes])
         functions = [self.description(entry) for entry in entries]
         others = [self.description(entry) for entry in page.entries if not entry.functions]
-        text = self.text(page.text)
+        text = self.text(f"{page.opening}\n\n{page.text}")
         parts = [f"{page.name}(3)", "# NAME", f"{names} - {page.title}", "# SYNOPSIS"]
         parts += [f"```\n{synopsis}\n```", "# DESCRIPTION", text, *functions]
         parts += ["# TYPES AND CONSTANTS", *others] if others else []

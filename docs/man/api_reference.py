@@ -1,0 +1,168 @@
+#!/usr/bin/env python3
+"""Generate docs/api.md, the reference of the C API in Markdown, from the public headers.
+
+usage: api_reference.py [--check] HEADER_DIR OUTPUT
+
+With --check, nothing is written, and the exit status is 1 if OUTPUT is out of date. from_headers.py
+describes the format of the comments.
+"""
+
+import pathlib
+import re
+import sys
+import textwrap
+
+from from_headers import Entry, Member, Page, blocks, prototype, read
+
+WIDTH = 100
+# In the order in which a reader needs them: each task, and the manual pages that it consists of.
+TASKS = {
+    "Create and close a client": ["redlock_client_new"],
+    "Create a lock": ["redlock_lock_new"],
+    "Acquire, renew and release": ["redlock_acquire", "redlock_extend", "redlock_release"],
+    "Check a lease": ["redlock_lock_held"],
+    "Handle errors and reports": ["libredlock", "redlock_report"],
+    "Inspect nodes and holders": ["redlock_inspect", "redlock_find_clients"],
+    "Collect statistics": ["redlock_client_stats"],
+    "Use a semaphore": ["redlock_semaphore"],
+    "Lock without an event loop": ["redlock_blocking"],
+    "Lock from another event loop": ["redlock_completions"],
+}
+INTRODUCTION = """# C API reference
+
+<!-- Generated from include/redlock by ./dev docs api. Edit the headers, not this file. -->
+
+Every public function of libredlock, grouped by task. Each group starts with a summary of its
+functions, followed by their signatures, their descriptions and their types. If you are new to the
+library, start with [the guide to the asynchronous API](async.md). The same text is installed as
+manual pages (`man libredlock`), and the C++ wrapper is described in
+[redlock.hpp](../include/redlock/redlock.hpp).
+"""
+WORD = re.compile(
+    r"""(?P<star>\*?)@(?P<parameter>\w+(?:->\w+)?)
+    | (?P<call>[\w.]+\(\d?\))
+    | (?P<code>"[^"\s]*[^"\w\s][^"\s]*" | \b[A-Za-z]\w*_\w*\b(?:\[\w+\])?)
+    | (?P<special>[*_\\`<|\[])""",
+    re.VERBOSE,
+)
+
+
+def anchor(heading: str) -> str:
+    return re.sub(r"[^\w\- ]", "", heading.lower()).replace(" ", "-")
+
+
+def title(entry: Entry) -> str:
+    return entry.title or ", ".join(entry.public_names())
+
+
+def wrapped(text: str, indent: str = "") -> str:
+    """A line must not begin with something that Markdown reads as the start of a list."""
+    text = re.sub(r" (?=\d+\.|[-+#>])", "\N{NO-BREAK SPACE}", text)
+    text = textwrap.fill(
+        text, WIDTH, subsequent_indent=indent, break_long_words=False, break_on_hyphens=False
+    )
+    return text.replace("\N{NO-BREAK SPACE}", " ")
+
+
+def code_block(code: str) -> str:
+    return f"```c\n{code}\n```"
+
+
+class Writer:
+    """Markdown in which the names of functions link to their descriptions."""
+
+    def __init__(self, pages: dict[str, Page]) -> None:
+        self.links = {
+            f"{name}(3)": anchor(task) for task, names in TASKS.items() for name in names
+        }
+        for entry in (entry for page in pages.values() for entry in page.entries):
+            self.links |= {f"{name}()": anchor(title(entry)) for name in entry.functions}
+
+    def word(self, found: re.Match[str]) -> str:
+        if found["parameter"]:
+            return f"`{found['star']}{found['parameter']}`"
+        if found[0] in self.links:
+            return f"[`{found[0]}`](#{self.links[found[0]]})"
+        return f"\\{found[0]}" if found["special"] else f"`{found[0]}`"
+
+    def marked(self, text: str) -> str:
+        return WORD.sub(self.word, " ".join(text.split()))
+
+    def term(self, term: str) -> str:
+        """Of an entry in a comment: a topic, a phrase, or code."""
+        if re.fullmatch(r"[A-Z][a-z]+", term):
+            return f"**{term}**"
+        return self.marked(term) if " " in term else f"`{term}`"
+
+    def item(self, term: str, text: str) -> str:
+        return wrapped(f"- {term}: {self.marked(text)}".removesuffix(": "), "  ")
+
+    def text(self, comment: str) -> str:
+        parts = []
+        for kind, term, text in blocks(comment):
+            if kind == "code":
+                parts.append(code_block(text))
+            elif kind == "entry":
+                parts.append(self.item(self.term(term), text))
+            else:
+                parts.append(wrapped(self.marked(text)))
+        return re.sub(r"\n\n(?=- )(?<!:\n\n)", "\n", "\n\n".join(parts))
+
+    def member(self, member: Member) -> str:
+        return self.item(f"`{member.before}{member.name}{member.after}`", member.text)
+
+    def entry(self, entry: Entry) -> str:
+        parts = [f"### {title(entry)}" if title(entry) else ""]
+        if entry.prototypes:
+            parts.append(code_block("\n".join(prototype(code, 90) for code in entry.prototypes)))
+        parts += [self.text(entry.text), "\n".join(map(self.member, entry.members))]
+        return "\n\n".join(filter(None, parts))
+
+    def summary(self, entry: Entry) -> str:
+        """A row with the first sentence of the description."""
+        names = ", ".join(f"[`{name}`](#{anchor(title(entry))})" for name in entry.public_names())
+        sentence = re.split(r"(?<=\.)\s|:\ssee\s|\n\n", entry.text)[0].removesuffix(".")
+        return f"| {names} | {self.marked(sentence)}. |"
+
+    def task(self, task: str, pages: list[Page]) -> str:
+        entries = [entry for page in pages for entry in page.entries]
+        functions = [entry for entry in entries if entry.functions]
+        functions.sort(key=lambda entry: pages[0].name not in entry.functions)
+        constants = [entry for entry in entries if not title(entry)]
+        header = pages[0].header
+        parts = [f"## {task}", f"Declared in [`<redlock/{header}>`](../include/redlock/{header})."]
+        parts += ["\n".join(["| Function | Summary |", "|---|---|", *map(self.summary, functions)])]
+        parts += [self.text(f"{page.opening}\n\n{page.text}") for page in pages]
+        parts += map(self.entry, functions)
+        parts += [self.entry(entry) for entry in entries if entry.title]
+        if constants:
+            parts += ["### Constants", "\n".join(map(self.entry, constants))]
+        return "\n\n".join(filter(None, parts))
+
+
+def reference(headers: pathlib.Path) -> str:
+    pages = {page.name: page for header in headers.glob("*.h") for page in read(header)}
+    unplaced = set(pages).difference(*TASKS.values())
+    if unplaced:
+        sys.exit(f"add these pages to TASKS in api_reference.py: {', '.join(sorted(unplaced))}")
+    writer = Writer(pages)
+    # The comment that opens redlock.h is about the whole API, not about its first page.
+    conventions, pages["libredlock"].opening = pages["libredlock"].opening, ""
+    parts = [INTRODUCTION + "\n- [Conventions](#conventions)"]
+    parts[0] += "".join(f"\n- [{task}](#{anchor(task)})" for task in TASKS)
+    parts += ["## Conventions", writer.text(conventions)]
+    parts += [writer.task(task, [pages[name] for name in names]) for task, names in TASKS.items()]
+    return "\n\n".join(parts) + "\n"
+
+
+def main() -> None:
+    headers, output = map(pathlib.Path, sys.argv[-2:])
+    text = reference(headers)
+    if sys.argv[1] != "--check":
+        output.write_text(text, encoding="utf-8")
+    elif output.read_text(encoding="utf-8") != text:
+        sys.exit(f"{output.name} is out of date: run ./dev docs api")
+
+
+if __name__ == "__main__":
+    main()
