@@ -1,12 +1,15 @@
 #!/usr/bin/env python3
-"""How fast libredlock is, beside the fastest possible program and other lock libraries.
+"""How fast libredlock is, beside a baseline client and other lock libraries.
 
-Contenders take turns, each for a moment and in a process of its own. Each figure is the median of
-the rounds, and each ratio is taken within a round, where both sides met the same foreign load.
+Contenders take turns, each for a moment and in a process of its own, so that all of them meet the
+same background load. Each figure is the median of the rounds, and each ratio is that of two such
+medians.
 """
 
 import argparse
+import contextlib
 import heapq
+import io
 import json
 import os
 import pathlib
@@ -14,81 +17,136 @@ import platform
 import random
 import re
 import sys
+from typing import Any
 
+import chart
+import command_line
+import output
 import timeline
-from lab import BUILD, Lab, local_lab
+from lab import BUILD, CLUSTER, ROOT, Failure, Lab, given_lab, local_lab
 from peers_bench import peers
 from python_bench import python, waiting
 from tables import (
-    Form, Length, Rows, Series, add, cell, in_turns, micros, print_table, ratio, unit, whole,
+    Form, Length, Rows, Series, add, cell, compared, in_turns, medians, micros, print_table,
+    unit, whole, without_empty_columns,
 )  # fmt: skip
 
 CONDITIONS = {
-    "healthy": "all well",
-    "hung1": "one hung (stopped)",
-    "hung2": "two hung",
+    "healthy": "all healthy",
+    "hung1": "one frozen",
+    "hung2": "two frozen",
     "dead1": "one killed",
     "slow1": "one answers 100 ms late",
     "rtt": "2, 4, 6, 8, 10 ms away",
 }
-# What a row is called, its contender, under which condition, and the numbers of redlock-bench.
-Block = tuple[tuple[str, ...], str, str, dict[str, int]]
-BOTH_AND_PING = ("floor", "ours", "ping")
+# The key of a row, where it is measured, its contender, under which condition, and the numbers of
+# redlock-bench.
+Block = tuple[tuple[str, ...], Lab, str, str, dict[str, int]]
+BOTH_AND_PING = ("ours", "floor", "ping")
+COMPARED = ["libredlock", "baseline", "ratio"]
+ENOUGH_FOR_P99 = 100
+LOAD_FIGURES: dict[str, tuple[str, Form]] = {
+    "acquire p50": ("acquire_p50_us", micros),
+    "acquire p99": ("acquire_p99_us", micros),
+    "acquire p99.9": ("acquire_p999_us", micros),
+    "cycles per second": ("cycles_per_s", whole),
+    "client CPU per cycle": ("client_cpu_us_per_cycle", micros),
+    "server CPU per cycle": ("server_cpu_us_per_cycle", micros),
+    "client memory": ("rss_mib", unit("MiB")),
+}
 
 
 # ---- Measuring -----------------------------------------------------------------------------------
 
 
-def measure(lab: Lab, length: Length, groups: list[list[Block]]) -> Rows:
+def measure(length: Length, groups: list[list[Block]]) -> Rows:
     rows: Rows = {}
-    for key, who, condition, numbers in in_turns(length, groups):
+    for key, lab, who, condition, numbers in in_turns(length, groups):
         numbers = {"ms": int(1000 * length.seconds), **numbers}
         add(rows, key, lab.play(who, condition, **numbers))
     return rows
 
 
-def measure_load(lab: Lab, length: Length, levels: list[str]) -> Rows:
-    return measure(lab, length, [
-        [((level, who), who, "healthy", {"in_flight": int(level)}) for who in BOTH_AND_PING]
+def load_groups(lab: Lab, levels: list[str], *prefix: str) -> list[list[Block]]:
+    return [
+        [((*prefix, level, who), lab, who, "healthy", {"in_flight": int(level)})
+         for who in BOTH_AND_PING]
         for level in levels
-    ])  # fmt: skip
+    ]  # fmt: skip
+
+
+def measure_load(asked: argparse.Namespace, lab: Lab, length: Length, levels: list[str]) -> Rows:
+    """... and record the figures, and draw them if asked to."""
+    found = measure(length, load_groups(lab, levels))
+    length.record(asked.mode, ("in_flight", "client"), found)
+    pairs = {
+        f"{level} in flight": (medians(found[level, "ours"]), medians(found[level, "floor"]))
+        for level in levels
+    }
+    if any("acquire_p50_us" not in ours for ours, _ in pairs.values()):
+        raise Failure("libredlock acquired no lock during the measurement")
+    fewest = min(ours["cycles"] for ours, _ in pairs.values())
+    if fewest < ENOUGH_FOR_P99:
+        output.note(f"a turn had only {fewest:.0f} acquires; raise --seconds for a reliable p99")
+    if asked.svg:
+        chart.distribution(f"Acquire latency on {len(lab.nodes)} nodes", pairs, asked.svg)
+    return found
 
 
 # ---- Tables --------------------------------------------------------------------------------------
 
 
-def machine(_asked: argparse.Namespace, lab: Lab) -> None:
+def describe(lab: Lab) -> None:
+    """What a reader needs to know in order to compare these figures with others."""
     info = pathlib.Path("/proc/cpuinfo").read_text()
     name = re.search(r"^model name\s*: (.*)$", info, re.MULTILINE)
-    built = json.loads((BUILD / "bench/surroundings.json").read_text())
+    machine: dict[str, Any] = {
+        "processors": os.cpu_count(),
+        "processor": name[1] if name else platform.machine(),
+        "virtual": " hypervisor" in info,
+        "kernel": platform.release(),
+        "load": os.getloadavg()[0],
+        **json.loads((BUILD / "bench/surroundings.json").read_text()),
+    }
+    output.document.update(machine=machine, servers=lab.nodes)
+    products = dict.fromkeys(f"{node['product']} {node['version']}" for node in lab.available)
     print(
-        f"Measured on {os.cpu_count()} processors"
-        f"{' of a virtual machine' if ' hypervisor' in info else ''} "
-        f"({name[1] if name else platform.machine()}), Linux {platform.release()}, "
-        f"{built['compiler']} ({built['buildtype']}), hiredis {built['hiredis']}, "
-        f"libuv {built['libuv']}, {lab.servers.product()}; "
-        "five servers without persistence on the same one.\n"
-    )
+        "Client: {processors} processors ({processor}), load {load:.1f}, Linux {kernel}, "
+        "{compiler}, hiredis {hiredis}, libuv {libuv}".format(**machine),
+        f"Nodes:  {len(lab.nodes)} {lab.what} ({', '.join(products).strip() or 'version unknown'})",
+        sep="\n", end="\n\n", flush=True,
+    )  # fmt: skip
 
 
 def summary(asked: argparse.Namespace, lab: Lab) -> None:
     """The answer to the one question that most people have."""
-    levels = asked.in_flight or ["1", "64", "1024"]
-    found = measure_load(lab, Length(asked, 3, 0.5), levels)
+    length, levels = Length(asked, 3, 0.5), asked.in_flight or ["1", "64", "1024"]
+    found = measure_load(asked, lab, length, levels)
     rows = []
     for level in levels:
-        row = [level]
-        for key in ("acquire_p50_us", "acquire_p99_us"):
-            floor, ours, ping = (found[level, who][key] for who in BOTH_AND_PING)
-            row += [cell(floor, micros), cell(ours, micros), ratio(ours, floor), cell(ping, micros)]
-        rows.append(row)
-    print("How long an acquire takes: half of them, and 99 of 100, take at most\n")
-    heading = ["In flight", "50 %: minimal", "libredlock", "/ minimal", "PING"]
-    print_table([*heading, "99 %: minimal", "libredlock", "/ minimal", "PING"], rows)
-    print(
-        "\nminimal: the fastest possible client, on bare sockets. PING: to all servers, until a "
-        "majority has answered.\nMore figures: ./dev bench load"
-    )
+        for rank in ("p50", "p99"):
+            ours, floor, ping = (found[level, who][f"acquire_{rank}_us"] for who in BOTH_AND_PING)
+            rows.append([level * (rank == "p50"), rank, *compared(ours, floor), cell(ping, micros)])
+    heading, rows = without_empty_columns(["In flight", "Acquire", *COMPARED, "PING"], rows)
+    print_table(heading, rows)
+    length.print_caption()
+    if "baseline" in heading:
+        print("baseline: a minimal client that sends the same commands on bare sockets.")
+    if "PING" in heading:
+        print("PING: sent to all nodes, and timed until a quorum has answered.")
+    print("For throughput, CPU time and memory, use the mode load.")
+
+
+def print_load(found: Rows, levels: list[str], *prefix: str) -> None:
+    rows = []
+    for level in levels:
+        first = level
+        for words, (key, form) in LOAD_FIGURES.items():
+            ours, floor, ping = (found[(*prefix, level, who)][key] for who in BOTH_AND_PING)
+            if ours:
+                rows.append([first, words, *compared(ours, floor, form), cell(ping, form)])
+                first = ""
+    print_table(*without_empty_columns(["In flight", "Figure", *COMPARED, "PING"], rows))
 
 
 def load(asked: argparse.Namespace, lab: Lab) -> None:
@@ -96,48 +154,51 @@ def load(asked: argparse.Namespace, lab: Lab) -> None:
         conditions(asked, lab)
         return
     length, levels = Length(asked, 5, 1), asked.in_flight or ["1", "64", "1024"]
-    found = measure_load(lab, length, levels)
-    figures: dict[str, tuple[str, Form]] = {
-        "acquire p50": ("acquire_p50_us", micros),
-        "acquire p99": ("acquire_p99_us", micros),
-        "acquire p99.9": ("acquire_p999_us", micros),
-        "cycles a second": ("cycles_per_s", whole),
-        "client CPU for a cycle": ("client_cpu_us_per_cycle", micros),
-        "server CPU for a cycle": ("server_cpu_us_per_cycle", micros),
-        "memory": ("rss_mib", unit("MiB")),
+    print_load(measure_load(asked, lab, length, levels), levels)
+    length.print_caption()
+
+
+def picture_path(asked: argparse.Namespace, name: str) -> pathlib.Path:
+    """A quick run leaves the pictures of the manual alone."""
+    return (BUILD / "bench" if asked.quick else ROOT / "docs/pictures") / name
+
+
+def latency(asked: argparse.Namespace, lab: Lab) -> None:
+    """The table of load for servers with and without persistence, and the chart of the README."""
+    length, levels = Length(asked, 9, 1), asked.in_flight or ["1", "64", "1024"]
+    with local_lab(durable=True) as durable:
+        labs = {"appendfsync always": durable, "in memory": lab}
+        groups = [group for name, each in labs.items() for group in load_groups(each, levels, name)]
+        found = measure(length, groups)
+    length.record("latency", ("servers", "in_flight", "client"), found)
+    for name in labs:
+        print(f"Servers: {name}\n")
+        print_load(found, levels, name)
+        print()
+    length.print_caption()
+    pairs = {
+        name: (medians(found[name, levels[0], "ours"]), medians(found[name, levels[0], "floor"]))
+        for name in labs
     }
-    rows = []
-    for level in levels:
-        first = level
-        for words, (key, form) in figures.items():
-            floor, ours, ping = (found[level, who][key] for who in BOTH_AND_PING)
-            cells = [cell(floor, form), cell(ours, form), ratio(ours, floor), cell(ping, form)]
-            rows.append([first, words, *cells])
-            first = ""
-    print_table(["In flight", "Figure", "Minimal", "libredlock", "/ minimal", "PING"], rows)
-    length.print_caption("load")
+    title = f"Acquire latency on five local servers with {levels[0]} in flight"
+    chart.distribution(title, pairs, picture_path(asked, "latency.svg"))
 
 
 def conditions(asked: argparse.Namespace, lab: Lab) -> None:
     length, names = Length(asked, 15, 0.5), asked.condition or list(CONDITIONS)
     level = {"in_flight": int((asked.in_flight or ["1"])[0])}
-    found = measure(lab, length, [
-        [((name, who), who, name, level) for who in ("floor", "ours")] for name in names
+    found = measure(length, [
+        [((name, who), lab, who, name, level) for who in ("floor", "ours")] for name in names
     ])  # fmt: skip
+    length.record("conditions", ("condition", "client"), found)
     rows = []
     for name in names:
-        floor, ours = found[name, "floor"], found[name, "ours"]
-        well = found.get(("healthy", "ours"), {})
-        p50, p99, release = "acquire_p50_us", "acquire_p99_us", "release_p50_us"
-        cells = [cell(floor[p50], micros), cell(ours[p50], micros), ratio(ours[p50], floor[p50])]
-        cells += [ratio(ours[p50], well.get(p50, []))]
-        cells += [cell(floor[p99], micros), cell(ours[p99], micros)]
-        cells += [cell(ours[release], micros), ratio(ours[release], floor[release])]
-        rows.append([CONDITIONS[name], *cells])
-    heading = ["Servers", "acquire p50: minimal", "libredlock", "/ minimal", "/ all well"]
-    heading += ["p99: minimal", "libredlock", "release p50: libredlock", "/ minimal"]
-    print_table(heading, rows)
-    length.print_caption("conditions")
+        row = [CONDITIONS[name]]
+        for key in ("acquire_p50_us", "acquire_p99_us"):
+            row += compared(found[name, "ours"][key], found[name, "floor"][key])
+        rows.append(row)
+    print_table(["Servers", "acquire p50", "baseline", "ratio", "p99", "baseline", "ratio"], rows)
+    length.print_caption()
 
 
 def steps(asked: argparse.Namespace, lab: Lab) -> None:
@@ -146,10 +207,11 @@ def steps(asked: argparse.Namespace, lab: Lab) -> None:
     names = asked.condition or ["healthy", *(["hung1", "rtt"] if lab.servers else [])]
     pair = {"processes": 2, "waiters": 2, "hold_ms": 10, "think_min_ms": 0, "think_max_ms": 5}
     whos = ["extend-floor", "extend", "ping", "handover", "floor", "contend"]
-    found = measure(lab, length, [
-        [((name, who), who, name, pair if who == "contend" else {}) for who in whos]
+    found = measure(length, [
+        [((name, who), lab, who, name, pair if who == "contend" else {}) for who in whos]
         for name in names
     ])  # fmt: skip
+    length.record("steps", ("condition", "client"), found)
     rows = []
     for name in names:
         first = CONDITIONS[name]
@@ -162,12 +224,12 @@ def steps(asked: argparse.Namespace, lab: Lab) -> None:
             for rank in ("p50_us", "p99_us"):
                 base = found[name, floor][f"{floor_step}_{rank}"]
                 mine = found[name, who][f"{step}_{rank}"]
-                cells += [cell(base, micros), cell(mine, micros), ratio(mine, base)]
+                cells += compared(mine, base)
             rows.append([first, words, *cells])
             first = ""
-    heading = ["Servers", "", "p50: minimal", "libredlock", "/ minimal", "p99: minimal"]
-    print_table([*heading, "libredlock", "/ minimal"], rows)
-    length.print_caption("steps")
+    heading = ["Servers", "Step", "p50", "baseline", "ratio", "p99", "baseline", "ratio"]
+    print_table(*without_empty_columns(heading, rows))
+    length.print_caption()
 
 
 def possible_handovers(waiters: int) -> float:
@@ -189,25 +251,24 @@ def contend(asked: argparse.Namespace, lab: Lab) -> None:
         for one in asked.processes or ["1", "4", "8"]
         for other in asked.waiters or ["8", "32", "128"]
     ]
-    found = measure(lab, length, [
-        [((*place, who), who, "healthy", {"processes": int(place[0]), "waiters": int(place[1])})
+    found = measure(length, [
+        [((*place, who), lab, who, "healthy", dict(zip(("processes", "waiters"), map(int, place))))
          for who in ("polling", "contend")]
         for place in places
     ])  # fmt: skip
+    length.record("contend", ("processes", "waiters", "client"), found)
     rows = []
     for place in places:
-        both = [found[*place, who] for who in ("polling", "contend")]
-        possible: Series = [possible_handovers(int(place[1]))] * length.rounds
-        cells = [cell(each["handovers_per_s"], whole) for each in both]
-        cells += [ratio(both[1]["handovers_per_s"], possible)]
+        both = [found[*place, who] for who in ("contend", "polling")]
+        ideal: Series = [possible_handovers(int(place[1]))]
+        cells = [cell(each["handovers_per_s"], whole) for each in both] + [cell(ideal, whole)]
         cells += [cell(each["wait_p99_us"], micros) for each in both]
-        cells += [cell(both[1]["jain"])]
+        cells += [cell(both[0]["jain"])]
         cells += [cell(each["commands_per_cycle"]) for each in both]
         rows.append([*place, *cells])
-    heading = ["Processes", "Contenders", "handovers a second: polling", "libredlock"]
-    heading += ["of the possible", "wait p99: polling", "libredlock", "fairness"]
-    print_table([*heading, "commands each: polling", "libredlock"], rows)
-    length.print_caption("contend")
+    heading = ["Processes", "Waiters", "handovers/s", "polling", "ideal", "wait p99", "polling"]
+    print_table(*without_empty_columns([*heading, "fairness", "commands", "polling"], rows))
+    length.print_caption()
 
 
 def growth(asked: argparse.Namespace, lab: Lab) -> None:
@@ -215,93 +276,75 @@ def growth(asked: argparse.Namespace, lab: Lab) -> None:
     usual = ["10", "1000"] if asked.quick else ["10", "1000", "10000", "100000"]
     levels = asked.in_flight or usual
     work = {"in_flight": 64, "cycles": asked.cycles or 1000}
-    found = measure(lab, length, [
-        [((level, who), who, "healthy", {**work, "others": int(level)})
+    found = measure(length, [
+        [((level, who), lab, who, "healthy", {**work, "others": int(level)})
          for who in ("floor", "ours", "held", "waiting", "idle")]
         for level in levels
     ])  # fmt: skip
-    cpu = "client_cpu_us_per_cycle"
-    rows = []
-    for words, who in {
-        "client CPU for a cycle, nothing else held": "ours",
-        "... while they are held": "held",
-        "... while as many wait for other clients": "waiting",
-    }.items():
-        pairs = [(found[level, who][cpu], found[level, "floor"][cpu]) for level in levels]
-        cells = [f"{cell(mine, micros)} ({ratio(mine, floor)})" for mine, floor in pairs]
-        rows.append([words, *cells])
-    for words, who, key, form in (
-        ("share of a core while they wait and nothing else is done", "idle", "client_cpu_percent",
-         unit("%")),
-        ("heap of a held lock", "held", "lock_heap_bytes", unit("bytes", whole)),
-        ("heap of a lock that waits for another client", "waiting", "lock_heap_bytes",
-         unit("bytes", whole)),
-    ):  # fmt: skip
-        rows.append([words, *(cell(found[level, who][key], form) for level in levels)])
-    print_table(["Locks", *(whole(int(level)) for level in levels)], rows)
-    length.print_caption("growth")
+    length.record("growth", ("locks", "client"), found)
+    cpu, heap = "client_cpu_us_per_cycle", "lock_heap_bytes"
+    rows = [
+        [words, *(cell(found[level, who][key], form) for level in levels)]
+        for words, who, key, form in (
+            ("CPU per cycle: baseline", "floor", cpu, micros),
+            ("CPU per cycle: no other locks", "ours", cpu, micros),
+            ("CPU per cycle: other locks held", "held", cpu, micros),
+            ("CPU per cycle: other locks waiting", "waiting", cpu, micros),
+            ("share of a core while they only wait", "idle", "client_cpu_percent", unit("%")),
+            ("heap per held lock", "held", heap, unit("bytes", whole)),
+            ("heap per waiting lock", "waiting", heap, unit("bytes", whole)),
+        )
+        if lab.can_run(who)
+    ]
+    print_table(["Other locks", *(whole(int(level)) for level in levels)], rows)
+    length.print_caption()
 
 
 def picture(asked: argparse.Namespace, _lab: Lab) -> None:
-    timeline.draw(asked.quick)
+    timeline.draw(2 if asked.quick else 10, picture_path(asked, "timeline.svg"))
 
 
 # ---- The command line ----------------------------------------------------------------------------
 
-TABLES = (machine, load, peers, python, waiting, conditions, picture, steps, contend, growth)
+TABLES = {
+    each.__name__: each
+    for each in (latency, peers, python, waiting, conditions, picture, steps, contend, growth)
+}
 MODES = {each.__name__: each for each in (summary, load, steps, contend, growth, peers, python)}
 
 
-def numbers(text: str) -> list[str]:
-    return [str(int(word)) for word in text.split(",")]
+def open_lab(asked: argparse.Namespace) -> contextlib.AbstractContextManager[Lab]:
+    if asked.nodes is not None:
+        return contextlib.nullcontext(given_lab(asked.nodes))
+    if asked.cluster:
+        return contextlib.nullcontext(Lab(CLUSTER, what="in the compose cluster"))
+    return local_lab()
 
 
-def known_conditions(text: str) -> list[str]:
-    names = text.split(",")
-    if not set(names) <= set(CONDITIONS):
-        raise argparse.ArgumentTypeError(f"of {','.join(CONDITIONS)}")
-    return names
-
-
-def arguments() -> argparse.Namespace:
-    parser = argparse.ArgumentParser(prog="./dev bench", description=__doc__)
-    parser.add_argument("mode", nargs="?", choices=[*MODES, "report"], default="summary")
-    names = " ".join(table.__name__ for table in TABLES)
-    parser.add_argument("tables", nargs="*", metavar="TABLE", help=f"report: of {names}")
-    parser.add_argument("--quick", action="store_true", help="does everything run?")
-    parser.add_argument("--rounds", type=int)
-    parser.add_argument("--seconds", type=float, help="length of a block")
-    parser.add_argument("--cycles", type=int, help="growth: length of a block")
-    flight = "cycles at once, a list; growth: other locks of the client"
-    parser.add_argument("--in-flight", type=numbers, metavar="LIST", help=flight)
-    ills = f"load, steps: of {','.join(CONDITIONS)}"
-    parser.add_argument("--condition", type=known_conditions, metavar="LIST", help=ills)
-    parser.add_argument("--processes", type=numbers, metavar="LIST", help="contend")
-    parser.add_argument("--waiters", type=numbers, metavar="LIST", help="contend; python")
-    many = "python: many tasks and greenlets that wait for one lock"
-    parser.add_argument("--waiting", action="store_true", help=many)
-    parser.add_argument("--nodes", metavar="URLS", help="use these, and leave them as they are")
-    asked = parser.parse_intermixed_args()
-    if not set(asked.tables) <= set(names.split()):
-        parser.error(f"the tables are {names}")
-    if asked.nodes and (asked.condition or asked.mode == "report"):
-        parser.error("nodes given by --nodes are neither stopped nor killed")
-    return asked
-
-
-def main() -> None:
-    asked = arguments()
-    if asked.nodes:
-        MODES[asked.mode](asked, Lab(asked.nodes.split(",")))
-        return
-    with local_lab() as lab:
+def run(asked: argparse.Namespace) -> None:
+    with open_lab(asked) as lab:
+        describe(lab)
         if asked.mode != "report":
             MODES[asked.mode](asked, lab)
             return
-        for table in TABLES:
-            if table.__name__ in (asked.tables or [each.__name__ for each in TABLES]):
-                table(asked, lab)
-                sys.stdout.flush()
+        for name in asked.tables or TABLES:
+            print(f"## {name}\n")
+            TABLES[name](asked, lab)
+            sys.stdout.flush()
+
+
+def main() -> None:
+    asked = command_line.parse(MODES, TABLES, CONDITIONS)
+    try:
+        with contextlib.redirect_stdout(io.StringIO() if asked.json else sys.stdout):
+            run(asked)
+    except Failure as failure:
+        output.erase_progress()
+        sys.exit(f"error: {failure}")
+    except KeyboardInterrupt:
+        sys.exit(130)
+    if asked.json:
+        print(json.dumps(output.document, indent=2))
 
 
 if __name__ == "__main__":

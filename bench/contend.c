@@ -108,7 +108,7 @@ int contend(const struct plan *plan, bool (*play)(void *shared, void *data))
 	let_them_contend(plan, shared);
 	for (i = 0; i < plan->processes; i++) {
 		if (pids[i] < 0 || !stage_await(pids[i], until_ns)) {
-			fprintf(stderr, "redlock-bench: %s\n",
+			fprintf(stderr, "%s\n",
 				shared->process[i].why[0] ? shared->process[i].why
 							  : "a process did not end well");
 			return EXIT_FAILURE;

@@ -132,9 +132,10 @@ bool contend_polling(void *shared, void *data)
 	static struct pollers pollers;
 	const struct contend_part *part = data;
 	char sha[FLOOR_SHA_LEN + 1] = "";
+	char key[FLOOR_KEY_MAX];
 	char ttl[16];
-	const char *acquire[] = {"SET", CONTEND_RESOURCE, "plain:0000000", "NX", "PX", ttl};
-	const char *release[] = {"EVALSHA", sha, "1", CONTEND_RESOURCE, "plain:0000000"};
+	const char *acquire[] = {"SET", key, "plain:0000000", "NX", "PX", ttl};
+	const char *release[] = {"EVALSHA", sha, "1", key, "plain:0000000"};
 
 	rivals_open(&pollers.rivals, shared, part);
 	pollers.rivals.owner = &pollers;
@@ -148,6 +149,7 @@ bool contend_polling(void *shared, void *data)
 			      pollers.rivals.own->why, WHY_MAX)) {
 		return false;
 	}
+	floor_key(key, part->plan, CONTEND_RESOURCE);
 	snprintf(ttl, sizeof(ttl), "%u", part->plan->ttl_ms);
 	floor_template_build(&pollers.acquire, acquire, 6);
 	floor_template_build(&pollers.release, release, 5);

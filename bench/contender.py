@@ -36,5 +36,7 @@ def connect(
         return client, functools.partial(client.lock, timeout=lease_s)
     import redlock.asyncio
 
-    client = (redlock.asyncio if is_async else redlock).Client(urls)
+    # Without URLs, the nodes are those of REDLOCK_NODES. session.h explains the options.
+    package = redlock.asyncio if is_async else redlock
+    client = package.Client(urls or None, restart_guard=False, mismatch="ignore")
     return client, functools.partial(client.lock, ttl=lease_s)

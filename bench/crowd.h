@@ -2,13 +2,14 @@
 #ifndef BENCH_CROWD_H
 #define BENCH_CROWD_H
 
+#include <redlock/redlock.h>
 #include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
 
 #include "run.h"
 
-#define NODES_MAX 32
+#define NODES_MAX REDLOCK_NODES_MAX
 #define IN_FLIGHT_MAX 100000
 #define PROCESSES_MAX 16
 #define WAITERS_MAX 512
@@ -19,8 +20,10 @@
 #define CROWD_NAME_MAX 24
 
 struct plan {
-	const char *urls[NODES_MAX]; /* redis://HOST:PORT */
-	size_t node_count;
+	const char *const *urls; /* As for redlock_client_new(). They may contain passwords. */
+	size_t node_count;	 /* Length of urls, including the "|" between two lists. */
+	const struct redlock_options *settings; /* Key format, credentials and TLS files. */
+	uint32_t absent;			/* So many nodes are unavailable from the start. */
 	uint32_t ttl_ms;
 	uint32_t node_timeout_ms;
 	uint32_t in_flight;

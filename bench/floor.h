@@ -10,6 +10,7 @@
 #include "crowd.h"
 
 #define FLOOR_REQUEST_MAX 512
+#define FLOOR_KEY_MAX 256
 #define FLOOR_DIGITS 7
 #define FLOOR_TOKEN_LEN 32
 #define FLOOR_SHA_LEN 40
@@ -27,16 +28,27 @@ struct floor_blanks {
 	char token[FLOOR_TOKEN_LEN]; /* Only where the template has a place for it. */
 };
 
-/* From words; those that end in ":0000000" are the ones with the digits. */
+/* The key of the resource @name, in the key format of the plan. */
+void floor_key(char key[FLOOR_KEY_MAX], const struct plan *plan, const char *name);
+
+/* From words; the one that contains ":0000000" gets the digits. */
 void floor_template_build(struct floor_template *template, const char *const *args, size_t count);
 /* Leave a blank in the place of @token, which is in it. */
 void floor_template_leave_token(struct floor_template *template, const char *token);
 /* Each time another one. */
 void floor_draw_token(uint64_t *random, char token[FLOOR_TOKEN_LEN]);
 
-/* Connect to redis://HOST:PORT, without Nagle's delay, and load @script there. Returns the socket,
- * or -1. @sha gets the script's name. */
-int floor_connect(const char *url, const char *script, char sha[FLOOR_SHA_LEN + 1]);
+/* What the plan needs that only the library can do, or NULL. */
+const char *floor_obstacle(const struct plan *plan);
+
+/* Whether host and port are all that another client needs to know about the nodes: no password,
+ * database, TLS, key format or second list. */
+bool floor_is_plain(const struct plan *plan);
+
+/* Connect to a node, log in, and load @script there unless it is NULL; @sha gets its digest.
+ * Returns the socket, or -1 with the reason in @why. The reason never contains a password. */
+int floor_connect(const struct plan *plan, size_t node, const char *script,
+		  char sha[FLOOR_SHA_LEN + 1], char *why, size_t why_len);
 
 /* Whose answer comes next. A slot that has gone on meanwhile is in another turn. */
 struct floor_due {
@@ -73,7 +85,7 @@ extern const char floor_delete_script[];
 extern const char floor_release_script[]; /* It sees whether anybody waits. */
 extern const char floor_extend_script[];
 
-/** Connect to all nodes, load @script, never block again. False: see @why. */
+/** Connect to all nodes, load @script unless it is NULL, and never block again. False: see @why. */
 bool floor_conns_open(struct floor_conns *conns, const struct plan *plan, const char *script,
 		      char sha[FLOOR_SHA_LEN + 1], char *why, size_t why_len);
 void floor_conns_close(struct floor_conns *conns);

@@ -212,16 +212,21 @@ uint64_t floor_conns_owed(const struct floor_conns *conns)
 bool floor_conns_open(struct floor_conns *conns, const struct plan *plan, const char *script,
 		      char sha[FLOOR_SHA_LEN + 1], char *why, size_t why_len)
 {
+	const char *obstacle = floor_obstacle(plan);
 	size_t i;
 
 	conns->epoll = epoll_create1(EPOLL_CLOEXEC);
+	if (obstacle) {
+		snprintf(why, why_len, "%s", obstacle);
+		return false;
+	}
 	for (i = 0; i < plan->node_count; i++) {
 		struct floor_conn *conn = &conns->all[i];
 		struct epoll_event event = {.events = EPOLLIN, .data.ptr = conn};
 
-		*conn = (struct floor_conn){.fd = floor_connect(plan->urls[i], script, sha)};
+		*conn = (struct floor_conn){
+			.fd = floor_connect(plan, i, script, sha, why, why_len)};
 		if (conn->fd < 0) {
-			snprintf(why, why_len, "the floor cannot talk to %s", plan->urls[i]);
 			return false;
 		}
 		conns->count++;

@@ -88,7 +88,8 @@ static void decided(struct floor_crowd *crowd, uint32_t which, bool yes)
 		if (yes) {
 			run_granted(crowd->run, now - slot->due_ns);
 		} else {
-			run_failed(crowd->run, "acquire", "no quorum granted", false);
+			run_failed(crowd->run, crowd->kind == FLOOR_PINGS ? "PING" : "acquire",
+				   "refused by the nodes", false);
 		}
 		if (crowd->kind == FLOOR_CYCLES) {
 			slot->step_ns = now;
@@ -164,19 +165,26 @@ static void run_crowd(void *self, struct run *run)
 
 /* ---- Life ------------------------------------------------------------------------------------ */
 
-/* The one step of a PING, and of extending, is in the place of acquire. */
-static void build_requests(struct floor_crowd *crowd, uint32_t ttl_ms, const char *sha)
+static void first_key(char key[FLOOR_KEY_MAX], const struct plan *plan, char family)
 {
 	char name[CROWD_NAME_MAX];
+
+	snprintf(name, sizeof(name), CROWD_NAME_FORMAT, family, 0U);
+	floor_key(key, plan, name);
+}
+
+/* The one step of a PING, and of extending, is in the place of acquire. */
+static void build_requests(struct floor_crowd *crowd, const struct plan *plan, const char *sha)
+{
+	char name[FLOOR_KEY_MAX];
 	char ttl[16];
 	const char *acquire[] = {"SET", name, TOKEN, "NX", "PX", ttl};
 	const char *extend[] = {"EVALSHA", sha, "1", name, TOKEN, ttl};
 	const char *release[] = {"EVALSHA", sha, "1", name, TOKEN};
 	static const char *const ping[] = {"PING"};
 
-	snprintf(name, sizeof(name), CROWD_NAME_FORMAT, crowd->kind == FLOOR_EXTENDS ? 'e' : 'f',
-		 0U);
-	snprintf(ttl, sizeof(ttl), "%u", ttl_ms);
+	first_key(name, plan, crowd->kind == FLOOR_EXTENDS ? 'e' : 'f');
+	snprintf(ttl, sizeof(ttl), "%u", plan->ttl_ms);
 	if (crowd->kind == FLOOR_PINGS) {
 		floor_template_build(&crowd->acquire, ping, 1);
 	} else if (crowd->kind == FLOOR_EXTENDS) {
@@ -194,13 +202,13 @@ static bool set_keys(struct floor_crowd *crowd, const struct plan *plan)
 {
 	const struct floor_due nobody = {.turn = UINT32_MAX};
 	struct floor_template request = {0};
-	char name[CROWD_NAME_MAX];
+	char name[FLOOR_KEY_MAX];
 	char ttl[16];
 	const char *set[] = {"SET", name, TOKEN, "PX", ttl};
 	uint32_t i;
 	size_t node;
 
-	snprintf(name, sizeof(name), CROWD_NAME_FORMAT, 'e', 0U);
+	first_key(name, plan, 'e');
 	snprintf(ttl, sizeof(ttl), "%u", plan->ttl_ms);
 	floor_template_build(&request, set, 5);
 	for (i = 0; i < plan->in_flight; i++) {
@@ -241,6 +249,9 @@ static void close_crowd(void *self)
 
 static void *open_crowd(int kind, const struct plan *plan, char *why, size_t why_len)
 {
+	const char *scripts[] = {[FLOOR_CYCLES] = floor_release_script,
+				 [FLOOR_PINGS] = NULL,
+				 [FLOOR_EXTENDS] = floor_extend_script};
 	struct floor_crowd *crowd = calloc(1, sizeof(*crowd));
 	char sha[FLOOR_SHA_LEN + 1] = "";
 
@@ -252,15 +263,13 @@ static void *open_crowd(int kind, const struct plan *plan, char *why, size_t why
 	crowd->quorum = plan->node_count / 2 + 1;
 	crowd->conns.owner = crowd;
 	crowd->conns.answered = answered;
-	if (!floor_conns_open(&crowd->conns, plan,
-			      kind == FLOOR_EXTENDS ? floor_extend_script : floor_release_script,
-			      sha, why, why_len)) {
+	if (!floor_conns_open(&crowd->conns, plan, scripts[kind], sha, why, why_len)) {
 		close_crowd(crowd);
 		return NULL;
 	}
-	build_requests(crowd, plan->ttl_ms, sha);
+	build_requests(crowd, plan, sha);
 	if (kind == FLOOR_EXTENDS && !set_keys(crowd, plan)) {
-		snprintf(why, why_len, "the floor cannot set its keys");
+		snprintf(why, why_len, "it cannot set its keys");
 		close_crowd(crowd);
 		return NULL;
 	}

@@ -15,4 +15,7 @@ void harness_wait(const char *moment);
 /** Members of a JSON object: p50, p99 and p99.9, if there are any. */
 void harness_percentiles(const char *step, const struct histogram *histogram);
 
+/** The same with enough percentiles for a chart. 99.5 is written p995. */
+void harness_distribution(const char *step, const struct histogram *histogram);
+
 #endif

@@ -6,15 +6,27 @@ import os
 import pathlib
 import subprocess
 import sys
+import tempfile
 from collections.abc import Callable, Iterator
 from typing import Any
 
+from output import note
+
 ROOT = pathlib.Path(__file__).resolve().parent.parent
 sys.path.insert(0, str(ROOT / "test/chaos"))
-from servers import NODES, Proxy, program, volatile_servers  # noqa: E402
+from servers import NODES, Proxy, Servers, program, volatile_servers  # noqa: E402
 
 BUILD = pathlib.Path(os.environ.get("BENCH_BUILD", ROOT / "build"))
+BENCH = str(BUILD / "bench/redlock-bench")
 PEERS = BUILD / "bench/peers/peers"
+CLUSTER = [f"redis://127.0.0.1:{port}" for port in range(6401, 6406)]
+# Contenders that do not use the library: the one that shows whether they can run, and its name.
+BASELINES = {
+    "floor": ("floor", "the baseline client"),
+    "extend-floor": ("floor", "the baseline client"),
+    "polling": ("floor", "the baseline client"),
+    "ping": ("ping", "the PING client"),
+}
 # So many of the last nodes do not answer. The first ones asked are well in every condition.
 SILENT = {"hung1": 1, "hung2": 2, "dead1": 1}
 # How much later bytes arrive at each node, and from it.
@@ -23,17 +35,22 @@ DELAYS_MS = {"slow1": (0, 0, 0, 0, 50), "rtt": (1, 2, 3, 4, 5)}
 NOT_COUNTED = set(
     "get del pexpire pttl psetex zadd zrem zrank zrange zpopmin publish exists info".split()
 )
+# Beyond this round trip, the usual warm-up would take longer than the measurement.
+FAR_US = 2000
 Figures = dict[str, float]
 Moments = dict[str, Callable[[], None]]
+
+
+class Failure(Exception):
+    """A contender could not run. The text is its own explanation, which has no password."""
 
 
 def converse(command: list[str], moments: Moments, quiet: bool = False) -> dict[str, Any]:
     """What a contender tells at its end. It waits at the moments of harness.h."""
     told: dict[str, Any] = {}
-    with subprocess.Popen(
-        command, text=True, stdin=subprocess.PIPE, stdout=subprocess.PIPE,
-        stderr=subprocess.DEVNULL if quiet else None,
-    ) as running:  # fmt: skip
+    with tempfile.TemporaryFile("w+", errors="replace") as errors, subprocess.Popen(
+        command, text=True, stdin=subprocess.PIPE, stdout=subprocess.PIPE, stderr=errors
+    ) as running:
         assert running.stdin and running.stdout
         for line in running.stdout:
             if line.startswith("{"):
@@ -43,20 +60,58 @@ def converse(command: list[str], moments: Moments, quiet: bool = False) -> dict[
             with contextlib.suppress(BrokenPipeError):
                 running.stdin.write("\n")
                 running.stdin.flush()
-    if running.returncode != 0 or not told:
-        sys.exit(f"error: {' '.join(command)}")
-    if told["errors"]:
-        trouble = f"{told['errors']} errors, first: {told['first_error']}"
-        print(f"{command[1]}: {trouble}", file=sys.stderr)
+        if running.wait() != 0 or not told:
+            errors.seek(0)
+            program = pathlib.Path(command[0]).name
+            raise Failure(errors.read().strip() or f"{program} failed ({running.returncode})")
+    if told["errors"] and not quiet:
+        name = next(word for word in command[1:] if not word.startswith("-"))
+        note(f"{name} had {told['errors']} errors; the first: {told['first_error']}")
     return told
 
 
 class Lab:
-    """Without servers of our own, the nodes are left alone."""
+    """The nodes of a measurement. Only servers that the benchmark started are stopped or emptied.
 
-    def __init__(self, urls: list[str], servers: Any = None) -> None:
-        self.urls, self.servers = urls, servers
+    Without URLs, the nodes are those of REDLOCK_NODES, and the settings file applies."""
+
+    def __init__(self, urls: list[str], servers: Any = None, what: str = "") -> None:
+        self.urls, self.servers, self.what = urls, servers, what
         self.proxy: Any = None
+        self.usable: dict[str, bool] = {}
+        found = converse([BENCH, "probe", *urls], {})
+        self.nodes: list[dict[str, Any]] = found["nodes"]
+        self.available = [node for node in self.nodes if node["available"]]
+        self.is_far = max(node["rtt_us"] for node in self.nodes) > FAR_US
+        for node in self.nodes:
+            if not node["available"]:
+                note(f"{node['address']} is unavailable ({node['error'] or 'no answer'})")
+        # Other lock libraries are given nothing but host and port.
+        self.is_plain = found["plain"] and self.available == self.nodes
+        if self.is_plain and not urls:
+            self.urls = [f"redis://{node['address']}" for node in self.nodes]
+
+    def can_run(self, who: str) -> bool:
+        """A baseline client is left out where it lacks a feature, a permission or a node."""
+        if self.servers or who not in BASELINES:
+            return True
+        trial, name = BASELINES[who]
+        if trial not in self.usable:
+            try:
+                command = [BENCH, trial, *self.urls, "warmup=1", "cycles=1"]
+                why = converse(command, {}, quiet=True)["first_error"]
+            except Failure as failure:
+                why = str(failure)
+            self.usable[trial] = not why
+            if why:
+                note(f"{name} is left out: {why}")
+        return self.usable[trial]
+
+    def suits_other_libraries(self) -> bool:
+        if not self.is_plain:
+            note("other lock libraries are left out: they are set up only for nodes that are all "
+                 "available, without a password, database, TLS or key format")  # fmt: skip
+        return bool(self.is_plain)
 
     def urls_under(self, condition: str) -> list[str]:
         delays = DELAYS_MS.get(condition)
@@ -105,15 +160,18 @@ class Lab:
         return told
 
     def play(self, who: str, condition: str = "healthy", **numbers: int) -> Figures:
-        """One contender under one condition."""
+        """One contender under one condition. There are no figures if it is left out."""
+        if not self.can_run(who):
+            return {}
         silent = range(NODES - SILENT.get(condition, 0), NODES)
         most = max(numbers.get("in_flight", 1), numbers.get("others", 0))
         harsh = condition != "healthy" or who in ("contend", "polling")
         numbers = {
             # So many requests at once queue at the nodes.
             "node_timeout_ms": 500 if harsh else max(5000, most // 4),
-            "warmup": 20 if condition in DELAYS_MS else 200,
+            "warmup": 20 if condition in DELAYS_MS or self.is_far and not self.servers else 200,
             "silent": len(silent),
+            "absent": len(self.nodes) - len(self.available),
             **numbers,
         }
 
@@ -127,7 +185,7 @@ class Lab:
                     self.servers.unpause(node)
 
         words = [f"{name}={value}" for name, value in numbers.items()]
-        command = [str(BUILD / "bench/redlock-bench"), who, *self.urls_under(condition), *words]
+        command = [BENCH, who, *self.urls_under(condition), *words]
         if silent:
             told = converse(command, {"hurt": on_hurt, "heal": on_heal})
         else:
@@ -145,12 +203,31 @@ class Lab:
 
 
 @contextlib.contextmanager
-def local_lab() -> Iterator[Lab]:
-    """On five servers without persistence."""
+def durable_servers() -> Iterator[Any]:
+    # /tmp is often in memory, where fsync costs nothing.
+    with tempfile.TemporaryDirectory(prefix="redlock-servers-", dir="/var/tmp") as room:
+        with Servers(room) as servers:
+            yield servers
+
+
+@contextlib.contextmanager
+def local_lab(durable: bool = False) -> Iterator[Lab]:
+    """On five servers of the benchmark's own."""
     if not program():
-        sys.exit("error: there is no redis-server")
-    with volatile_servers() as servers:
-        yield Lab([servers.url(node) for node in range(NODES)], servers)
+        raise Failure("redis-server is not installed")
+    with durable_servers() if durable else volatile_servers() as servers:
+        what = "with appendfsync always" if durable else "without persistence"
+        yield Lab([servers.url(node) for node in range(NODES)], servers, f"on this machine, {what}")
+
+
+def given_lab(nodes: str) -> Lab:
+    """On the user's servers. The library parses the list, which reaches it through the environment
+    so that the passwords are on no further command line."""
+    os.environ["REDLOCK_NODES"] = nodes
+    try:
+        return Lab([], what="given by --nodes")
+    except Failure as failure:
+        raise Failure(str(failure).replace("REDLOCK_NODES", "--nodes")) from None
 
 
 # ---- Other libraries -----------------------------------------------------------------------------
@@ -170,5 +247,4 @@ def hosts(urls: list[str]) -> str:
 
 
 def play_peer(name: str, urls: list[str], moments: Moments, *words: str) -> dict[str, Any]:
-    # go-redis tells of each attempt to reach a dead node.
-    return converse([str(PEERS), "-peer", name, "-nodes", hosts(urls), *words], moments, quiet=True)
+    return converse([str(PEERS), "-peer", name, "-nodes", hosts(urls), *words], moments)

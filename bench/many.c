@@ -98,13 +98,13 @@ bool many_hold(struct many *many, struct session *session, char family, uint32_t
 }
 
 /* What the client has asked of all nodes. */
-static uint64_t requests(const struct many *many, size_t nodes)
+static uint64_t requests(const struct many *many)
 {
 	struct redlock_node_stats stats;
 	uint64_t sum = 0;
 	size_t i;
 
-	for (i = 0; i < nodes; i++) {
+	for (i = 0; i < redlock_client_node_count(many->session->client); i++) {
 		redlock_client_node_stats(many->session->client, i, &stats);
 		sum += stats.requests;
 	}
@@ -123,9 +123,9 @@ bool many_wait(struct many *many, struct session *session, const struct plan *pl
 		start_next(many, REDLOCK_WAIT_FOREVER);
 	}
 	do {
-		before = requests(many, plan->node_count);
+		before = requests(many);
 		session_pass(session, STILL_MS);
-	} while (requests(many, plan->node_count) != before && now_ns() < until_ns);
+	} while (requests(many) != before && now_ns() < until_ns);
 	return many->errors == 0;
 }
 

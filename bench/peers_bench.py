@@ -6,23 +6,25 @@ import os
 import pathlib
 import shutil
 import subprocess
-import sys
 import time
 from typing import Any
 
 import one_lock
-from lab import BUILD, PEERS, Figures, Lab, have_peers, hosts, play_peer
-from tables import Form, Length, Rows, add, cell, in_turns, micros, print_table, ratio, unit, whole
+from lab import BENCH, BUILD, PEERS, Figures, Lab, have_peers, hosts, play_peer
+from output import note
+from tables import (
+    Form, Length, Rows, add, cell, in_turns, micros, print_table, unit, whole, with_ratio,
+)  # fmt: skip
 
 SCRIPTS = pathlib.Path(__file__).resolve().parent / "nodejs"
 CYCLES, ONE_LOCK = str(SCRIPTS / "cycles.js"), str(SCRIPTS / "one_lock.js")
 # Node.js compiles while it runs. So much longer than a block it does that before.
 WARM_UP = 5
 # Of redlock-bench, nodejs/contenders.js, and peers/. Those that are made for one node get one.
-C = {"floor": "minimal", "ours": "libredlock"}
+C = {"floor": "baseline", "ours": "libredlock"}
 NODEJS = {
     "libredlock": "libredlock in Node.js",
-    "lean": "least JavaScript",
+    "lean": "baseline in Node.js",
     "node-redlock": "node-redlock",
     "node-redis": "node-redis, by hand",
 }
@@ -60,7 +62,7 @@ Fields = list[tuple[Lab, str, dict[str, str]]]
 def scripts() -> list[str]:
     """Those of nodejs/contenders.js that this machine has; it tells what the others lack."""
     if not shutil.which("node"):
-        print("left out: there is no Node.js", file=sys.stderr)
+        note("Node.js is left out because it is not installed")
         return []
     os.environ.setdefault("REDLOCK_PACKAGE", str(BUILD / "nodejs"))
     # A distribution's packages are for its own Node.js, which need not be the first one in PATH.
@@ -84,7 +86,7 @@ def play(lab: Lab, who: str, in_flight: str, seconds: float) -> dict[str, Any]:
 
 def hold(lab: Lab, who: str, waiters: int, seconds: float) -> Figures:
     if who in C:
-        words = [str(BUILD / "bench/redlock-bench"), "one-lock", *lab.urls, f"others={waiters}"]
+        words = [BENCH, "one-lock", *lab.urls, f"others={waiters}"]
     elif who in NODEJS:
         words = ["node", ONE_LOCK, "hold", who, str(waiters), *lab.urls]
     else:
@@ -133,6 +135,7 @@ def programs(asked: argparse.Namespace, fields: Fields) -> None:
     groups = [[(part, *contender) for contender in contenders] for part in parts]
     for part, some, who, title in in_turns(length, groups):
         add(found, (title, part), play_program(some, who, part, waiters, length.seconds))
+    length.record("programs", ("client", "part"), found)
     rows = [
         [title, *(cell(found[title, part][name], form) for part, name, form in PROGRAMS.values())]
         for *_, title in contenders
@@ -143,39 +146,42 @@ def programs(asked: argparse.Namespace, fields: Fields) -> None:
 def peers(asked: argparse.Namespace, lab: Lab) -> None:
     """Five nodes for those that implement Redlock, one for the one that is made for it."""
     length, levels = Length(asked, 5, 0.4), asked.in_flight or ["1", "64"]
-    nodejs = {name: title for name, title in NODEJS.items() if name in scripts()}
-    with_go = have_peers()
-    fields: Fields = [(lab, "", {**C, **nodejs, **(GO if with_go else {})})]
+    in_c = {who: title for who, title in C.items() if lab.can_run(who)}
+    others = lab.suits_other_libraries()
+    nodejs = {name: title for name, title in NODEJS.items() if others and name in scripts()}
+    with_go = others and have_peers()
+    fields: Fields = [(lab, "", {**in_c, **nodejs, **(GO if with_go else {})})]
     if with_go:
         fields.append((Lab(lab.urls[:1]), ", one server", {**C, **GO_ONE_NODE}))
     found: Rows = {}
     versions: dict[str, str] = {}
     groups = [
-        [(some, level, place, who) for who in titles]
+        [(some, level, who, title + words) for who, title in titles.items()]
         for level in levels
-        for place, (some, _, titles) in enumerate(fields)
+        for some, words, titles in fields
     ]
-    for some, level, place, who in in_turns(length, groups):
+    for some, level, who, title in in_turns(length, groups):
         told = play(some, who, level, length.seconds)
         versions |= told.get("versions", {})
-        add(found, (level, str(place), who), told["figures"])
+        add(found, (level, title), told["figures"])
+    length.record("peers", ("in_flight", "client"), found)
     rows = []
     for level in levels:
         first = level
-        for place, (_, words, titles) in enumerate(fields):
-            ours = found[level, str(place), "ours"]
-            for who, title in titles.items():
-                mine = found[level, str(place), who]
+        for _, words, titles in fields:
+            ours = found[level, C["ours"] + words]["acquire_p50_us"]
+            for title in titles.values():
+                mine = found[level, title + words]
                 cells = [cell(mine[figure], form) for figure, form in FIGURES.items()]
-                for at, figure in ((1, "acquire_p50_us"), (4, "cycles_per_s")):
-                    cells.insert(at, ratio(mine[figure], ours[figure]))
+                cells[0] = with_ratio(mine["acquire_p50_us"], ours)
                 rows.append([first, title + words, *cells])
                 first = ""
-    heading = ["In flight", "", "acquire p50", "/ libredlock", "p99", "cycles a second"]
-    print_table([*heading, "/ libredlock", "client CPU", "memory"], rows)
-    print(flush=True)
+    heading = ["In flight", "Client", "acquire p50", "p99", "cycles/s"]
+    print_table([*heading, "client CPU", "memory"], rows)
+    print("\nIn parentheses: the ratio to libredlock in C on the same servers.\n", flush=True)
     programs(asked, fields)
     # "go go1.26", it would be.
     built = [f"{name} {each}".removeprefix("go ") for name, each in versions.items()]
-    print(f"\nBuilt on {', '.join(built)}.".replace("github.com/", ""))
-    length.print_caption("peers")
+    if built:
+        print(f"\nBuilt on {', '.join(built)}.".replace("github.com/", ""))
+    length.print_caption()

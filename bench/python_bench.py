@@ -9,7 +9,10 @@ import sys
 
 from contender import PATIENCE_S
 from lab import BUILD, ROOT, Lab, converse
-from tables import Form, Length, Rows, add, cell, in_turns, micros, print_table, ratio, unit, whole
+from output import note
+from tables import (
+    Form, Length, Rows, add, cell, in_turns, micros, print_table, unit, whole, with_ratio,
+)  # fmt: skip
 
 HERE = pathlib.Path(__file__).resolve().parent
 VERSIONS = """import platform, redis
@@ -45,7 +48,7 @@ def python_with(module: str) -> str | None:
     for python in (sys.executable, "/usr/bin/python3"):
         if subprocess.run([python, "-c", f"import {module}"], capture_output=True).returncode == 0:
             return python
-    print(f"left out: there is no Python with the module {module}", file=sys.stderr)
+    note(f"{module} is left out because no Python here has that module")
     return None
 
 
@@ -63,31 +66,34 @@ def python(asked: argparse.Namespace, lab: Lab) -> None:
         return
     length = Length(asked, 9, 1)
     found: Rows = {}
-    with_redis_py = python_with("redis.lock")
-    contenders = [("redis-py", lab.urls[:1]), ("redlock", lab.urls[:1]), ("redlock", lab.urls)]
+    contenders = [("redlock", len(lab.nodes))]
+    with_redis_py = None
+    if lab.suits_other_libraries():
+        with_redis_py = python_with("redis.lock")
+        contenders = list(dict.fromkeys([("redis-py", 1), ("redlock", 1), *contenders]))
     groups = [[(style, *each) for each in contenders] for style in STYLES]
-    for style, library, urls in in_turns(length, groups):
-        words = library, *STYLES[style], str(length.seconds), *urls
+    for style, library, count in in_turns(length, groups):
+        words = library, *STYLES[style], str(length.seconds), *lab.urls[:count]
         python = with_redis_py or (sys.executable if library == "redlock" else None)
-        play(found, (style, library, str(len(urls))), python, "python_cycles.py", *words)
+        play(found, (style, library, str(count)), python, "python_cycles.py", *words)
+    length.record("python", ("style", "client", "nodes"), found)
     rows = []
     for style in STYLES:
         first = style
-        for library, urls in contenders:
-            mine = found.get((style, library, str(len(urls))), {})
+        for library, count in contenders:
+            mine = found.get((style, library, str(count)), {})
             base = found.get((style, "redis-py", "1"), {})
             name = library.replace("redlock", "libredlock")
-            row = [first, f"{name}, {len(urls)} server{'s' * (len(urls) > 1)}"]
+            row = [first, f"{name}, {count} server{'s' * (count > 1)}"]
             for figure in ("wall_us", "cpu_us"):
-                series = mine.get(figure, [])
-                row += [cell(series, micros), ratio(series, base.get(figure, []))]
+                row.append(with_ratio(mine.get(figure, []), base.get(figure, [])))
             rows.append(row)
             first = ""
-    print_table(["Python", "", "a cycle", "/ redis-py", "CPU", "/ redis-py"], rows)
+    print_table(["Python", "Client", "cycle", "client CPU"], rows)
     if with_redis_py:
-        print(flush=True)
-        subprocess.run([with_redis_py, "-c", VERSIONS], check=True)
-    length.print_caption("python")
+        versions = subprocess.check_output([with_redis_py, "-c", VERSIONS], text=True)
+        print(f"\nIn parentheses: the ratio to {versions}", end="")
+    length.print_caption()
 
 
 def waiting(asked: argparse.Namespace, lab: Lab) -> None:
@@ -99,6 +105,8 @@ def waiting(asked: argparse.Namespace, lab: Lab) -> None:
         sizes = dict.fromkeys(CROWDS, asked.waiters[0] if asked.waiters else "50")
     for name in in_turns(length, [list(CROWDS)]):
         library, style, _ = CROWDS[name]
+        if library == "redis-py" and not lab.suits_other_libraries():
+            continue
         python = python_with("redis.lock" if library == "redis-py" else style)
         urls = lab.urls[:1] if library == "redis-py" else lab.urls
         words = library, style, sizes[name], seconds, *urls
@@ -111,6 +119,7 @@ def waiting(asked: argparse.Namespace, lab: Lab) -> None:
     for _ in range(length.rounds):
         for what in ("cancelled", "ended"):
             play(found, (what,), sys.executable, "python_ends.py", what, seconds, *lab.urls)
+    length.record("waiting", ("case",), found)
     count, next_us, free_us = (
         [value for value in found[what,][figure] if value is not None]
         for what, figure in (("cancelled", "count"), ("cancelled", "next_us"), ("ended", "free_us"))
@@ -120,4 +129,4 @@ def waiting(asked: argparse.Namespace, lab: Lab) -> None:
         f"had the lock within {micros(max(next_us))}. When a program ended without a release, the "
         f"lock was free within {micros(max(free_us))}."
     )
-    length.print_caption("waiting")
+    length.print_caption()

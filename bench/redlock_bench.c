@@ -1,7 +1,10 @@
 /* redlock_bench.c - one contender at work for a moment, on nodes that are there: bench.py starts
  * them, and makes tables of many such blocks.
  *
- * usage: redlock-bench CONTENDER NODE-URL... [NAME=NUMBER...]
+ * usage: redlock-bench CONTENDER [NODE-URL...] [NAME=NUMBER...]
+ *
+ * Without URLs, the nodes are those of REDLOCK_NODES, and the settings file applies. That keeps
+ * passwords off the command line.
  *
  * The result is a line of JSON. The contender is connected and warm when nodes are stopped, and has
  * as many cycles to get used to that. Only then its clock starts. */
@@ -13,6 +16,7 @@
 #include "clock.h"
 #include "contend.h"
 #include "harness.h"
+#include "probe.h"
 #include "settle.h"
 #include "stage.h"
 
@@ -39,7 +43,7 @@ static const struct {
 	{AT(interval_ms), 0, 60000},	   {AT(settle_us), 0, 100000},
 	{AT(processes), 1, PROCESSES_MAX}, {AT(waiters), 2, WAITERS_MAX},
 	{AT(hold_ms), 1, 10000},	   {AT(think_min_ms), 10, 60000},
-	{AT(think_max_ms), 30, 60000},
+	{AT(think_max_ms), 30, 60000},	   {AT(absent), 0, NODES_MAX},
 };
 
 #define NUMBERS (sizeof(numbers) / sizeof(numbers[0]))
@@ -122,8 +126,8 @@ static void print(const struct run *run, uint64_t errors)
 	if (run->interval_ns > 0) {
 		print_timeline(run);
 	}
-	printf("\"figures\": {");
-	harness_percentiles("acquire", &run->acquire);
+	printf("\"figures\": {\"cycles\": %" PRIu64 ", ", run->finished);
+	harness_distribution("acquire", &run->acquire);
 	harness_percentiles("release", &run->release);
 	harness_percentiles("cycle", &run->cycle);
 	if (run->finished > 0) {
@@ -143,6 +147,7 @@ static void measure(struct block *block, void *contender)
 	struct run *run = &block->run;
 	uint64_t errors;
 
+	run->leave_open = plan->absent > 0;
 	warm_up(block, contender);
 	errors = run->errors;
 	if (plan->silent > 0) {
@@ -172,7 +177,7 @@ static bool play(void *shared, void *data)
 	(void)data;
 	contender = block->crowd->open(block->crowd->kind, block->plan, why, sizeof(why));
 	if (!contender) {
-		fprintf(stderr, "redlock-bench: %s: %s\n", block->crowd->name, why);
+		fprintf(stderr, "%s\n", why);
 		return false;
 	}
 	settle_before_waiting(block->plan->settle_us);
@@ -209,6 +214,9 @@ static int play_named(const char *name, const struct plan *plan)
 	if (strcmp(name, "contend") == 0 || strcmp(name, "polling") == 0) {
 		return contend(plan, name[0] == 'c' ? contend_ours : contend_polling);
 	}
+	if (strcmp(name, "probe") == 0) {
+		return probe(plan);
+	}
 	if (strcmp(name, "one-lock") == 0) {
 		return one_lock(plan);
 	}
@@ -221,26 +229,52 @@ static int play_named(const char *name, const struct plan *plan)
 	return EXIT_USAGE;
 }
 
+/* On the nodes of REDLOCK_NODES. The list is read by itself first, so that an empty one is an error
+ * instead of standing for the nodes of the settings file. */
+static int play_configured(const char *name, struct plan *plan)
+{
+	struct redlock_settings *settings;
+	struct redlock_nodes *nodes = NULL;
+	struct redlock_error error;
+	int code = EXIT_USAGE;
+
+	if (redlock_nodes_read(&nodes, NULL, &error) != REDLOCK_OK ||
+	    redlock_settings_read(&settings, &error) != REDLOCK_OK) {
+		fprintf(stderr, "%s\n", error.text);
+	} else {
+		plan->urls = nodes->urls;
+		plan->node_count = nodes->count;
+		plan->settings = settings->options;
+		code = play_named(name, plan);
+		redlock_settings_free(settings);
+	}
+	free(nodes);
+	return code;
+}
+
 int main(int argc, char **argv)
 {
-	struct plan plan = {0};
+	const char *urls[NODES_MAX];
+	struct redlock_options defaults;
+	struct plan plan = {.urls = urls, .settings = &defaults};
 	size_t which;
 	int i;
 
+	if (argc < 2) {
+		fputs("usage: redlock-bench CONTENDER [NODE-URL...] [NAME=NUMBER...]\n", stderr);
+		return EXIT_USAGE;
+	}
+	redlock_options_init(&defaults);
 	for (which = 0; which < NUMBERS; which++) {
 		*place_of(&plan, which) = numbers[which].usual;
 	}
 	for (i = 2; i < argc; i++) {
-		if (strncmp(argv[i], "redis://", 8) == 0 && plan.node_count < NODES_MAX) {
-			plan.urls[plan.node_count++] = argv[i];
+		if (strstr(argv[i], "://") && plan.node_count < NODES_MAX) {
+			urls[plan.node_count++] = argv[i];
 		} else if (!take_number(&plan, argv[i])) {
 			fprintf(stderr, "redlock-bench: word %d is not understood\n", i);
 			return EXIT_USAGE;
 		}
 	}
-	if (plan.node_count == 0) {
-		fputs("usage: redlock-bench CONTENDER NODE-URL... [NAME=NUMBER...]\n", stderr);
-		return EXIT_USAGE;
-	}
-	return play_named(argv[1], &plan);
+	return plan.node_count > 0 ? play_named(argv[1], &plan) : play_configured(argv[1], &plan);
 }

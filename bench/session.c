@@ -9,12 +9,13 @@
 
 void session_options(struct redlock_options *options, const struct plan *plan)
 {
-	redlock_options_init(options);
+	*options = *plan->settings;
 	options->ttl_ms = plan->ttl_ms;
 	if (options->max_ttl_ms < plan->ttl_ms) {
 		options->max_ttl_ms = plan->ttl_ms;
 	}
 	options->guard = REDLOCK_GUARD_OFF;
+	options->mismatch = REDLOCK_MISMATCH_IGNORE;
 	options->node_timeout_ms = plan->node_timeout_ms;
 	/* Beside the cycles in flight, what a slow node has still to answer of earlier ones. */
 	options->max_in_flight = 16 * (plan->in_flight + plan->others) + 65536;
@@ -27,6 +28,7 @@ int session_open(struct session *session, const struct plan *plan,
 	int rv;
 
 	session->client = NULL;
+	session->absent = plan->absent;
 	if (uv_loop_init(&session->loop) != 0) {
 		snprintf(why, why_len, "out of memory");
 		return -1;
@@ -38,7 +40,7 @@ int session_open(struct session *session, const struct plan *plan,
 		return 0;
 	}
 	snprintf(why, why_len, "%s",
-		 rv == REDLOCK_OK ? "the library does not find all nodes well"
+		 rv == REDLOCK_OK ? "a node is no longer available"
 		 : error.text[0]  ? error.text
 				  : redlock_strerror(rv));
 	session_close(session);
@@ -83,8 +85,8 @@ bool session_settle(struct session *session)
 		    REDLOCK_OK) {
 			uv_run(&session->loop, UV_RUN_DEFAULT);
 		}
-		if (session->unsettled == 0 || now_ns() >= until_ns) {
-			return session->unsettled == 0;
+		if (session->unsettled <= session->absent || now_ns() >= until_ns) {
+			return session->unsettled <= session->absent;
 		}
 		session_pass(session, SETTLE_PAUSE_MS);
 	}

@@ -15,12 +15,12 @@ struct session {
 	uv_timer_t pause;
 	struct redlock_client *client;
 	size_t unsettled;
+	size_t absent; /* Nodes that are not waited for. */
 };
 
-/** Set @options to what every measurement uses. There is no restart guard, because the votes of
- * servers that are minutes old and keep nothing on disk would be ignored for the time of
- * max_ttl_ms.
- */
+/** Set @options to what every measurement uses. The restart guard is off, so that new servers can
+ * be measured at once; the benchmark's locks protect nothing. The client does not record its
+ * settings on the nodes, where they could conflict with those of the user's programs. */
 void session_options(struct redlock_options *options, const struct plan *plan);
 
 /** Open a client, and wait until all nodes vote. Returns 0, or -1 with the reason in @why. */

@@ -2,22 +2,22 @@
 
 import argparse
 import collections
-import datetime
-import functools
-import os
+import math
 import statistics
-import subprocess
 import sys
 from collections.abc import Callable, Iterator
 from typing import TypeVar
 
-from lab import ROOT, Figures
+import output
+from lab import Figures
 
 # A figure in each round; None where it is not known.
 Series = list[float | None]
 Rows = dict[tuple[str, ...], dict[str, Series]]
 Form = Callable[[float], str]
 Block = TypeVar("Block")
+# The names of contenders in JSON, where they differ from those of redlock-bench.
+CLIENTS = {"floor": "baseline", "ours": "libredlock", "extend-floor": "extend-baseline"}
 
 
 def digits(value: float) -> str:
@@ -40,14 +40,49 @@ def unit(words: str, form: Form = digits) -> Form:
     return lambda value: f"{form(value)} {words}"
 
 
-def cell(series: Series, form: Form = digits) -> str:
+def median(series: Series) -> float | None:
     known = [value for value in series if value is not None]
-    return form(statistics.median(known)) if known else ""
+    return statistics.median(known) if known else None
+
+
+def medians(row: dict[str, Series]) -> Figures:
+    return {name: value for name, series in row.items() if (value := median(series)) is not None}
+
+
+def cell(series: Series, form: Form = digits) -> str:
+    value = median(series)
+    return "" if value is None else form(value)
 
 
 def ratio(ones: Series, others: Series) -> str:
-    pairs = zip(ones, others)
-    return cell([one / other if one is not None and other else None for one, other in pairs])
+    """Of the two medians, so that it agrees with the figures that are printed beside it."""
+    one, other = median(ones), median(others)
+    if not one or not other:
+        return ""
+    quotient = one / other
+    if quotient >= 0.1:
+        return digits(quotient)
+    return f"{quotient:.{1 - math.floor(math.log10(quotient))}f}"  # Two significant digits.
+
+
+def with_ratio(series: Series, reference: Series) -> str:
+    """A time and its ratio to one in another row. In a column of its own, that ratio would seem to
+    be about its neighbours."""
+    times = ratio(series, reference)
+    return cell(series, micros) + (f" ({times}×)" if times else "")
+
+
+def compared(ours: Series, baseline: Series, form: Form = micros) -> list[str]:
+    """The cells under "libredlock", "baseline" and "ratio"."""
+    return [cell(ours, form), cell(baseline, form), ratio(ours, baseline)]
+
+
+def without_empty_columns(
+    heading: list[str], rows: list[list[str]]
+) -> tuple[list[str], list[list[str]]]:
+    """For tables in which a client may have been left out."""
+    kept = [place for place, column in enumerate(zip(*rows)) if any(column)]
+    return [heading[place] for place in kept], [[row[place] for place in kept] for row in rows]
 
 
 def print_table(heading: list[str], rows: list[list[str]]) -> None:
@@ -60,13 +95,6 @@ def print_table(heading: list[str], rows: list[list[str]]) -> None:
         print("| " + " | ".join(f"{text:>{size}}" for text, size in zip(row, widths)) + " |")
 
 
-@functools.cache
-def commit() -> str:
-    """What is measured; asked once, since a report draws its picture into the tree."""
-    git = ["git", "-C", str(ROOT), "describe", "--always", "--dirty"]
-    return subprocess.run(git, capture_output=True, text=True, check=False).stdout.strip()
-
-
 class Length:
     """How many rounds, and how long a block is."""
 
@@ -74,20 +102,32 @@ class Length:
         self.rounds = asked.rounds or (1 if asked.quick else rounds)
         self.seconds = asked.seconds or (0.1 if asked.quick else seconds)
 
-    def print_caption(self, table: str) -> None:
-        """By what the table was measured, and when."""
-        print(
-            f"\n`./dev bench report {table}`: medians of {self.rounds} rounds in turns; "
-            f"{datetime.date.today()}, commit {commit()}, load {os.getloadavg()[0]:.1f} after.\n"
-        )
+    def record(self, table: str, labels: tuple[str, ...], found: Rows) -> None:
+        """Keep the figures of a table for --json. The labels name the parts of a row's key."""
+        results = []
+        for key, row in found.items():
+            parts = [int(part) if part.isdecimal() else CLIENTS.get(part, part) for part in key]
+            if figures := medians(row):
+                results.append(dict([*zip(labels, parts), ("figures", figures)]))
+        entry = {"rounds": self.rounds, "seconds": self.seconds, "results": results}
+        output.document["tables"][table] = entry
+
+    def print_caption(self) -> None:
+        rounds = f"Medians of {self.rounds} rounds" if self.rounds > 1 else "One round"
+        print(f"\n{rounds}, in which the clients take turns.\n")
 
 
 def in_turns(length: Length, groups: list[list[Block]]) -> Iterator[Block]:
     """Those of a group are compared with each other, so none of them is always the first."""
     for turn in range(length.rounds):
+        blocks: list[Block] = []
         for group in groups:
             first = turn % len(group)
-            yield from group[first:] + group[:first]
+            blocks += group[first:] + group[:first]
+        for place, block in enumerate(blocks):
+            output.progress(turn, length.rounds, place, len(blocks))
+            yield block
+    output.erase_progress()
 
 
 def add(rows: Rows, key: tuple[str, ...], figures: Figures) -> None:

@@ -3,19 +3,29 @@
 usage: test_bench.py BUILD
 """
 
+import contextlib
+import json
 import os
 import pathlib
 import re
+import shutil
 import subprocess
 import sys
+import tempfile
+from xml.etree import ElementTree
 
 os.environ["BENCH_BUILD"] = sys.argv[1]
+os.environ["REDLOCK_CONFIG"] = "/dev/null"
 from lab import Lab, converse, local_lab  # noqa: E402  pylint: disable=wrong-import-position
 from one_lock import hand_overs_us  # noqa: E402  pylint: disable=wrong-import-position
 from peers_bench import play_script, scripts  # noqa: E402  pylint: disable=wrong-import-position
 
 HERE = pathlib.Path(__file__).resolve().parent
 CYCLES = {"cycles": 60}
+PAGES = HERE.parent / "docs/benchmarks.md", HERE / "README.md"
+# Every password here contains this.
+SECRET = "s3cret"
+UNITS = {"µs": 1, "ms": 1e3, "s": 1e6}
 
 
 def ranks(figures, step):
@@ -72,39 +82,162 @@ def test_libraries_of_nodejs(lab):
             assert round(figures["commands_per_cycle"]) == 10, figures
 
 
-def bench(*words):
-    command = [HERE / "bench.py", *words]
-    done = subprocess.run(command, capture_output=True, text=True, check=False)
+def bench(*words, **variables):
+    command, env = [HERE / "bench.py", *words], {**os.environ, **variables}
+    done = subprocess.run(command, capture_output=True, text=True, env=env, check=False)
     print(done.stdout, done.stderr, sep="\n")
+    assert SECRET not in done.stdout + done.stderr and "Traceback" not in done.stderr
+    check_ratios(done.stdout)
     return done
+
+
+def tables(text):
+    """Each as a list of rows, the first of which is the heading."""
+    for table in re.findall(r"(?:^\|.*\n)+", text, re.MULTILINE):
+        rows = [[cell.strip() for cell in row.split("|")[1:-1]] for row in table.splitlines()]
+        yield [rows[0], *rows[2:]]
+
+
+def bounds(cell):
+    """Of the values that are rounded to this."""
+    number, _, unit = cell.replace(",", "").partition(" ")
+    error = 0.5 * 10 ** -len(number.partition(".")[2])
+    return [(float(number) + each) * UNITS.get(unit, 1) for each in (-error, error)]
+
+
+def check_ratios(text):
+    """A ratio is the quotient of the two figures before it. Returns how many there are."""
+    count = 0
+    for heading, *rows in tables(text):
+        places = [place for place, name in enumerate(heading) if name == "ratio"]
+        for cells in (row[place - 2:place + 1] for row in rows for place in places if row[place]):
+            one, other, ratio = map(bounds, cells)
+            assert one[0] <= ratio[1] * other[1] and ratio[0] * other[0] <= one[1], cells
+            count += 1
+    return count
 
 
 def documented(said):
     """The headings of its tables, which are those of the documents."""
-    pages = (HERE.parent / "docs/benchmarks.md", HERE / "README.md")
-    document = [line for page in pages for line in page.read_text(encoding="utf-8").splitlines()]
-    lines = said.stdout.splitlines()
-    headings = [line for line in lines if line.startswith(("| In", "| S", "| P"))]
-    assert set(headings) <= set(document), headings
+    known = [table[0] for page in PAGES for table in tables(page.read_text(encoding="utf-8"))]
+    headings = [table[0] for table in tables(said.stdout)]
+    # A quick run of growth has only the first columns.
+    assert all(any(each[:len(mine)] == mine for each in known) for mine in headings), headings
     return headings
+
+
+def test_ratios_agree_with_the_figures_beside_them(_lab):
+    assert all(check_ratios(page.read_text(encoding="utf-8")) for page in PAGES)
+    assert check_ratios(bench("load", "--rounds", "3", "--seconds", "0.02").stdout) == 21
 
 
 def test_nodes_of_others_are_left_alone(lab):
     assert Lab(lab.urls).play("ours", **CYCLES)["cycles_per_s"] > 0
-    refused = bench("load", "--nodes", "redis://127.0.0.1:1", "--condition", "hung1")
-    assert refused.returncode != 0 and "neither stopped nor killed" in refused.stderr
+    refused = bench("load", "--nodes", lab.urls[0], "--condition", "hung1")
+    assert refused.returncode != 0 and "stop and kill servers" in refused.stderr
 
 
 def test_one_table_without_a_mode(_lab):
     said = bench("--quick", "--in-flight", "1,20")
-    assert said.returncode == 0 and "How long an acquire takes" in said.stdout
+    assert said.returncode == 0 and len(documented(said)) == 1
+    assert "round 1 of 1" in said.stderr
+
+
+def test_json_is_all_that_is_printed(_lab):
+    for mode in ("summary", "load", "steps", "contend", "growth"):
+        found = json.loads(bench(mode, "--quick", "--json", "--processes", "1").stdout)
+        assert len(found["servers"]) == 5 and found["machine"]["processors"] > 0
+        assert all(result["figures"] for result in found["tables"][mode]["results"])
+    results = json.loads(bench("--quick", "--json").stdout)["tables"]["summary"]["results"]
+    assert (results[0]["client"], results[0]["in_flight"]) == ("libredlock", 1)
+    figures = results[0]["figures"]
+    assert 0 < figures["acquire_p10_us"] <= figures["acquire_p50_us"] <= figures["acquire_p995_us"]
+
+
+def test_the_chart_has_a_curve_for_each_client(_lab):
+    with tempfile.TemporaryDirectory() as folder:
+        refused = bench("--svg", f"{folder}/missing/chart.svg")
+        assert refused.returncode != 0 and "Measuring" not in refused.stderr
+        if shutil.which("gnuplot"):
+            bench("--quick", "--in-flight", "1,8", "--svg", f"{folder}/chart.svg")
+            text = "".join(ElementTree.parse(f"{folder}/chart.svg").getroot().itertext())
+            assert text.count("libredlock, ") == text.count("baseline, ") == 2
+
+
+@contextlib.contextmanager
+def protected_servers():
+    """Host and port of three servers with a password, and with the user of docs/operations.md."""
+    manual = (HERE.parent / "docs/operations.md").read_text(encoding="utf-8")
+    user = re.search(r"^ACL SETUSER lock on .*", manual, re.MULTILINE)[0]
+    with local_lab() as lab:
+        for node in range(3):
+            lab.servers.ask(node, *user.replace("PASSWORD", f"{SECRET}-of-lock").split())
+            lab.servers.ask(node, "CONFIG", "SET", "requirepass", f"{SECRET}/@")
+        yield lab.servers, [url.removeprefix("redis://") for url in lab.urls[:3]]
+
+
+def clients(*words, **variables):
+    """Those that were measured, and the notes."""
+    said = bench("--quick", "--json", "--in-flight", "1", "--nodes", *words, **variables)
+    found = json.loads(said.stdout)
+    return [each["client"] for each in found["tables"]["summary"]["results"]], found["notes"]
+
+
+def test_servers_with_passwords_in_every_list_syntax(_lab):
+    everyone = ["libredlock", "baseline", "ping"]
+    with protected_servers() as (servers, hosts), tempfile.NamedTemporaryFile("w") as settings:
+        urls = [f"redis://:{SECRET}%2F%40@{host}" for host in hosts]
+        for words in (
+            [",".join(urls)], [" ".join(urls)], urls, [json.dumps(urls)],
+            ["# ours\r\n" + "\r\n".join(urls)], [f"REDLOCK_NODES='{', '.join(urls)}'"],
+            [f"valkey://default:{SECRET}%2F%40@{hosts[0]}/3"],
+            [f"unix://:{SECRET}%2F%40@{servers.room(0)}/socket"],
+        ):  # fmt: skip
+            assert clients(*words)[0] == everyone
+
+        print("key-format = lock:%s", file=settings, flush=True)
+        of_user = ",".join(f"redis://lock:{SECRET}-of-lock@{host}" for host in hosts)
+        assert clients(of_user, REDLOCK_CONFIG=settings.name)[0] == everyone
+        assert "key format" in bench("--nodes", of_user).stderr
+
+        # Their clients would see a record of other settings as a conflict.
+        with servers.words(0) as words:
+            words.ask("AUTH", f"{SECRET}/@")
+            assert words.ask("KEYS", "*:clients") == []
+
+
+def test_the_baseline_is_left_out_where_it_cannot_connect(_lab):
+    with protected_servers() as (servers, hosts):
+        urls = [f"redis://:{SECRET}%2F%40@{host}" for host in hosts]
+        measured, notes = clients(f"{urls[0]} | {urls[1]}")
+        assert measured == ["libredlock"] and "two lists" in " ".join(notes)
+        servers.kill(2)
+        for mode in ("summary", "load", "steps", "contend", "growth", "peers"):
+            said = bench(mode, "--quick", "--processes", "1", "--nodes", *urls)
+            assert said.returncode == 0 and "baseline" not in said.stdout
+            assert f"baseline client is left out: it cannot connect to {hosts[2]}" in said.stderr
+
+
+def test_mistakes_are_explained_without_the_password(_lab):
+    with protected_servers() as (_, (host, *_)):
+        for cause, *words in (
+            ("WRONGPASS", "--nodes", f"redis://:{SECRET}@{host}"),
+            ("write / as %2F", "--nodes", f"redis://:{SECRET}/@@{host}"),
+            ("is no URL", "--nodes", f":{SECRET}@{host}"),
+            ("in quotes", "--nodes", "redis://:a", SECRET),
+            ("must follow --nodes", f"redis://:{SECRET}@{host}"),
+            ("must follow --nodes", f"--node=redis://:{SECRET}@{host}"),
+            ("names no node", "--nodes", ""),
+        ):
+            said = bench(*words)
+            assert said.returncode != 0 and cause in said.stderr and not said.stdout, cause
 
 
 def test_python_beside_redis_py(_lab):
     said = bench("python", "--quick")
     rows = [line for line in said.stdout.splitlines() if "libredlock, " in line]
     assert said.returncode == 0 and "errors" not in said.stderr
-    assert len(rows) == 8 and all(" µs |" in row or " ms |" in row for row in rows), rows
+    assert len(rows) == 8 and all(" µs" in row or " ms" in row for row in rows), rows
     assert len(documented(said)) == 1
 
 
@@ -116,9 +249,9 @@ def test_each_that_waits_in_python_has_its_turn(_lab):
 
 
 def test_the_report_has_the_tables_of_the_document(_lab):
-    tables = "machine load peers conditions steps contend growth"
-    said = bench("report", "--quick", *tables.split())
-    assert said.returncode == 0 and len(documented(said)) >= 4
+    names = "peers conditions steps contend growth".split()
+    said = bench("report", "--quick", *names, *["latency"] * bool(shutil.which("gnuplot")))
+    assert said.returncode == 0 and len(documented(said)) >= 6
 
 
 def main():

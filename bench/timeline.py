@@ -1,29 +1,20 @@
 """The picture of docs/benchmarks.md: one client acquires and releases a lock on five nodes, while
 one node is killed and another one is stopped for a while."""
 
-import re
-import subprocess
+import pathlib
 import threading
 import time
 
-from lab import BUILD, ROOT, Lab, converse, have_peers, local_lab, play_peer
+from chart import INK, render
+from lab import BENCH, Lab, converse, have_peers, local_lab, play_peer
 
-PICTURE = ROOT / "docs/pictures/timeline.svg"
 INTERVAL_MS = 50
-INK = "#7d8590"  # Read on white as well as on black.
 COLOURS = {"libredlock": "#2f81f7", "redsync": "#e5534b", "redsync-failfast": "#d4761c"}
 # At which share of the time.
-EVENTS = {0.3: "node 5 killed", 0.6: "node 4 stopped", 0.8: "node 4 continued"}
-GNUPLOT = f"""set terminal svg size 820,440 font "Helvetica,13" enhanced
-set border 3 lc rgb "{INK}"
-set tics nomirror textcolor rgb "{INK}"
-set grid lc rgb "#B07d8590" lt 1 lw 0.6
-set key textcolor rgb "{INK}" outside bottom center horizontal maxrows 2
-set bmargin 6.5
-set title offset 0,0.8 textcolor rgb "{INK}"
-set title "Acquire and release: the slowest that began in each {INTERVAL_MS} ms"
-set xlabel "seconds" textcolor rgb "{INK}"
-set logscale y
+EVENTS = {0.3: "node 5 killed", 0.6: "node 4 frozen", 0.8: "node 4 resumed"}
+GNUPLOT = f"""set bmargin 6.5
+set title "The slowest acquire and release that began in each {INTERVAL_MS} ms" offset 0,0.8
+set xlabel "seconds"
 set ytics ("100 µs" 100, "1 ms" 1e3, "10 ms" 1e4, "100 ms" 1e5, "1 s" 1e6, "10 s" 1e7)
 """
 
@@ -41,7 +32,8 @@ def play(lab: Lab, who: str, seconds: float) -> list[float]:
     moments = {"begin": threading.Thread(target=happen).start}
     if who == "libredlock":
         words = [f"ms={int(1000 * seconds)}", f"interval_ms={INTERVAL_MS}", "node_timeout_ms=500"]
-        told = converse([str(BUILD / "bench/redlock-bench"), "patient", *lab.urls, *words], moments)
+        words.append("absent=1")  # The node that is killed does not come back.
+        told = converse([BENCH, "patient", *lab.urls, *words], moments)
     else:
         words = ["-measured", f"{seconds}s", "-interval", f"{INTERVAL_MS}ms"]
         told = play_peer(who, lab.urls, moments, *words)
@@ -60,8 +52,7 @@ def curve(slowest: list[float]) -> str:
     return "\n".join(lines)
 
 
-def draw(quick: bool) -> None:
-    seconds = 2 if quick else 10
+def draw(seconds: int, path: pathlib.Path) -> None:
     script, plots = GNUPLOT + f"set xrange [0:{seconds}]\n", []
     for share, words in EVENTS.items():
         at = share * seconds
@@ -71,10 +62,6 @@ def draw(quick: bool) -> None:
         with local_lab() as lab:
             script += f"$d{place} << END\n{curve(play(lab, who, seconds))}\nEND\n"
         look = f'lc rgb "{COLOURS[who]}" lw {2 if place else 3}'
-        plots.append(f'$d{place} with lines {look} title "{who}" noenhanced')
-    script += "plot " + ", ".join(plots) + "\n"
-    drawn = subprocess.run(["gnuplot"], input=script, capture_output=True, text=True, check=True)
-    svg = re.sub(r"<desc>.*?</desc>\s*", "", drawn.stdout, flags=re.DOTALL)
-    path = BUILD / "bench" / PICTURE.name if quick else PICTURE
-    path.write_text("".join(line.rstrip() + "\n" for line in svg.splitlines() if line.strip()))
+        plots.append(f'$d{place} with lines {look} title "{who}"')
+    render(script + "plot " + ", ".join(plots) + "\n", 440, path)
     print(f"The picture is {path}.\n")

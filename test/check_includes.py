@@ -26,6 +26,8 @@ ROOMS = {
     "bench": {"include", "bench"},
     "test": {"include", "lib", "lib/text", "lib/settings", "lib/core", "lib/redis", "cli", "test"},
 }
+# The baseline client of the benchmark must read a URL exactly as the library does.
+SINGLE_HEADERS = {"bench": {"lib/redis/url.h"}}
 
 # Other people's headers, and the rooms that may see them.
 HIREDIS = re.compile(r"^(hiredis/.*|hiredis\w*\.h|async\.h|sds\.h|read\.h|alloc\.h)$")
@@ -85,7 +87,8 @@ class House:
 
     def check_ours(self, path, name, target):
         room = self.room(path)
-        if self.room(target) not in ROOMS[room]:
+        is_listed = target.relative_to(self.root).as_posix() in SINGLE_HEADERS.get(room, ())
+        if self.room(target) not in ROOMS[room] and not is_listed:
             self.fault(path, f"{room}/ must not see {name} of {self.room(target)}/")
         if room == "lib/core" and path.stem in PURE and target.stem not in PURE_SEES:
             self.fault(path, f"is pure, and must not see {name}")

@@ -16,7 +16,7 @@ func connectRedlock(nodes []string) (peer, error) {
 	for _, node := range nodes {
 		urls = append(urls, "redis://"+node)
 	}
-	client, err := redlock.Open(urls, &redlock.Options{TTL: ttl, Guard: "off"})
+	client, err := redlock.Open(urls, &redlock.Options{TTL: ttl, Guard: "off", Mismatch: "ignore"})
 	return redlockPeer{client}, err
 }
 

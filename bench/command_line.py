@@ -1,0 +1,125 @@
+"""The options of ./dev bench. No error message here repeats a word that could hold a password."""
+
+import argparse
+import os
+import pathlib
+import re
+import shutil
+import sys
+from collections.abc import Collection
+
+DESCRIPTION = """Measure how long libredlock takes to acquire a lock, beside a baseline client that
+sends the same commands on bare sockets. By default, the benchmark starts five servers without
+persistence on this machine."""
+MAY_HOLD_PASSWORD = re.compile(r"://|@")
+
+
+def positive(text: str) -> int:
+    if not text.isdecimal() or int(text) == 0:
+        raise argparse.ArgumentTypeError("expected a positive whole number")
+    return int(text)
+
+
+def seconds(text: str) -> float:
+    if not 0.001 <= float(text) <= 3600:
+        raise argparse.ArgumentTypeError("expected 0.001 to 3600 seconds")
+    return float(text)
+
+
+def numbers(text: str) -> list[str]:
+    return list(dict.fromkeys(str(positive(word.strip())) for word in text.split(",")))
+
+
+def split_nodes(words: list[str]) -> tuple[str | None, list[str]]:
+    """The text of --nodes, and the other words. An unquoted list arrives as several words."""
+    nodes: list[str] = []
+    others: list[str] = []
+    within = False
+    for previous, word in zip(["", *words], words):
+        if word.startswith("--nodes="):
+            nodes.append(word.partition("=")[2])
+        elif previous == "--nodes" and not word.startswith("--"):
+            others.pop()
+            nodes.append(word)
+        elif within and (word in ("|", ",") or MAY_HOLD_PASSWORD.search(word)) and word[0] != "-":
+            nodes.append(word)
+        else:
+            others.append(word)
+            within = False
+            continue
+        within = True
+    return " ".join(nodes) if nodes else None, others
+
+
+def make_parser(modes: Collection[str], tables: Collection[str],
+                conditions: Collection[str]) -> argparse.ArgumentParser:  # fmt: skip
+    parser = argparse.ArgumentParser(
+        prog="./dev bench", usage="%(prog)s [MODE] [OPTION...]", description=DESCRIPTION,
+        allow_abbrev=False,
+    )  # fmt: skip
+    add = parser.add_argument
+    add("mode", nargs="?", choices=[*modes, "report"], default="summary", metavar="MODE",
+        help=f"one of {', '.join(modes)}, report; ./dev help bench describes them")  # fmt: skip
+    add("tables", nargs="*", metavar="TABLE", help=f"for report: any of {', '.join(tables)}")
+
+    add = parser.add_argument_group("servers").add_argument
+    add("--cluster", action="store_true", help="measure the cluster of docker-compose.yml")
+    add("--nodes", metavar="LIST", help="measure your own servers: URLs as in REDLOCK_NODES")
+
+    add = parser.add_argument_group("output").add_argument
+    add("--json", action="store_true", help="print the results as JSON instead of tables")
+    add("--svg", type=pathlib.Path, metavar="FILE",
+        help="summary, load: write a chart of the latency distribution")  # fmt: skip
+
+    add = parser.add_argument_group("measurement").add_argument
+    add("--quick", action="store_true", help="one short round, to check that everything runs")
+    add("--rounds", type=positive, metavar="N", help="number of turns for each client")
+    add("--seconds", type=seconds, metavar="S", help="length of one turn")
+    add("--in-flight", type=numbers, metavar="LIST",
+        help="concurrent acquires, such as 1,64; growth: other locks of the client")  # fmt: skip
+    add("--condition", type=lambda text: text.split(","), metavar="LIST",
+        help=f"load, steps: any of {','.join(conditions)}")  # fmt: skip
+    add("--cycles", type=positive, metavar="N", help="growth: cycles in one turn")
+    add("--processes", type=numbers, metavar="LIST", help="contend: numbers of processes")
+    add("--waiters", type=numbers, metavar="LIST", help="contend, python: numbers of waiters")
+    add("--waiting", action="store_true", help="python: many tasks that wait for one lock")
+    return parser
+
+
+def chart_problem(asked: argparse.Namespace) -> str | None:
+    """Found before the measurement, so that none is wasted."""
+    if asked.mode not in ("summary", "load") or asked.condition:
+        return "--svg works with the modes summary and load, without --condition"
+    if asked.svg.is_dir() or not os.access(asked.svg.parent, os.W_OK):
+        return "--svg: expected the name of a file in a directory that you can write to"
+    return None if shutil.which("gnuplot") else "--svg needs gnuplot"
+
+
+def parse(modes: Collection[str], tables: Collection[str],
+          conditions: Collection[str]) -> argparse.Namespace:  # fmt: skip
+    parser = make_parser(modes, tables, conditions)
+    nodes, words = split_nodes(sys.argv[1:])
+    for previous, word in zip(["", *words], words):
+        if MAY_HOLD_PASSWORD.search(word) and "--svg" not in (previous, word.partition("=")[0]):
+            parser.error("the URLs of servers must follow --nodes")
+
+    def refuse_stray_word(message: str) -> None:
+        """A password with a space in it, unquoted, falls apart into words that argparse quotes."""
+        if nodes is not None and re.search("invalid choice|unrecognized arguments", message):
+            message = "an argument is not understood; put the list of --nodes in quotes, see --help"
+        argparse.ArgumentParser.error(parser, message)
+
+    setattr(parser, "error", refuse_stray_word)
+    asked = parser.parse_intermixed_args(words)
+    asked.nodes = nodes
+    if asked.tables and (asked.mode != "report" or not set(asked.tables) <= set(tables)):
+        parser.error(f"only report takes the names of tables: {', '.join(tables)}")
+    if not set(asked.condition or []) <= set(conditions):
+        parser.error(f"the conditions are {', '.join(conditions)}")
+    if asked.cluster and nodes is not None:
+        parser.error("choose either --cluster or --nodes")
+    if (asked.cluster or nodes is not None) and (asked.condition or asked.mode == "report"):
+        parser.error("report and --condition stop and kill servers, so they start their own")
+    if asked.svg and (problem := chart_problem(asked)):
+        parser.error(problem)
+    return asked
