@@ -1,12 +1,13 @@
-# Five independent masters for trying and testing: 127.0.0.1:6401 ... 127.0.0.1:6405.
+# Five independent masters for development and tests, on 127.0.0.1:6401 to 6405.
 #
-#   ./dev cluster up          or: docker-compose -p libredlock up -d
+#   docker compose up -d      or docker-compose up -d, or ./dev cluster up
 #
-# Every change is on disk before its answer leaves (appendfsync always), so a server that restarts
-# has forgotten nothing and votes again at once. Any Redis or Valkey image does: set
-# REDLOCK_REDIS_IMAGE. A Valkey image has its server under the name redis-server as well.
+# docs/cluster.md explains the cluster and its tests. Every write is on disk before the server replies
+# (appendfsync always), so a restarted server has forgotten nothing and votes again at once.
+# REDLOCK_REDIS_IMAGE selects any Redis or Valkey image; both provide redis-server.
 #
-# No "version:" and no "name:" on purpose: docker-compose 1.29 and Compose v2 both accept this form.
+# There is no "version:" or "name:" because docker-compose 1.29 and Compose v2 both accept only this
+# form. The project is named in .env instead.
 
 x-node: &node
   image: ${REDLOCK_REDIS_IMAGE:-redis:8}
@@ -45,35 +46,35 @@ services:
     hostname: node1
     ports: ["127.0.0.1:6401:6379"]
     volumes: ["node1:/data", "made:/made"]
-    networks: {nodes: {ipv4_address: "${REDLOCK_SUBNET:-10.83.64}.11"}}
+    networks: {libredlock-nodes: {ipv4_address: "${REDLOCK_SUBNET:-10.83.64}.11"}}
   node2:
     <<: *node
     container_name: libredlock-node2
     hostname: node2
     ports: ["127.0.0.1:6402:6379"]
     volumes: ["node2:/data", "made:/made"]
-    networks: {nodes: {ipv4_address: "${REDLOCK_SUBNET:-10.83.64}.12"}}
+    networks: {libredlock-nodes: {ipv4_address: "${REDLOCK_SUBNET:-10.83.64}.12"}}
   node3:
     <<: *node
     container_name: libredlock-node3
     hostname: node3
     ports: ["127.0.0.1:6403:6379"]
     volumes: ["node3:/data", "made:/made"]
-    networks: {nodes: {ipv4_address: "${REDLOCK_SUBNET:-10.83.64}.13"}}
+    networks: {libredlock-nodes: {ipv4_address: "${REDLOCK_SUBNET:-10.83.64}.13"}}
   node4:
     <<: *node
     container_name: libredlock-node4
     hostname: node4
     ports: ["127.0.0.1:6404:6379"]
     volumes: ["node4:/data", "made:/made"]
-    networks: {nodes: {ipv4_address: "${REDLOCK_SUBNET:-10.83.64}.14"}}
+    networks: {libredlock-nodes: {ipv4_address: "${REDLOCK_SUBNET:-10.83.64}.14"}}
   node5:
     <<: *node
     container_name: libredlock-node5
     hostname: node5
     ports: ["127.0.0.1:6405:6379"]
     volumes: ["node5:/data", "made:/made"]
-    networks: {nodes: {ipv4_address: "${REDLOCK_SUBNET:-10.83.64}.15"}}
+    networks: {libredlock-nodes: {ipv4_address: "${REDLOCK_SUBNET:-10.83.64}.15"}}
 
 volumes:
   made:
@@ -83,8 +84,10 @@ volumes:
   node4:
   node5:
 
+# The key equals the name because docker-compose 1.29 labels the network with its name, while Compose v2
+# expects the key in that label.
 networks:
-  nodes:
+  libredlock-nodes:
     name: libredlock-nodes
     driver: bridge
     ipam:

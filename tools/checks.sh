@@ -23,6 +23,8 @@ python       ^(python|include|lib)/               the Python package, also in gu
 nodejs       ^(nodejs|include|lib)/               the package for Node.js
 golang       ^(go|include|lib)/|^tools/(go|wasm)|^examples/test_go  the Go package: its core is what lib/ gives; other versions, systems and processors; in an empty system
 examples     ^(examples|cli)/|^README             the demo, and the programs to copy
+compose      compose|^(\.env|dev|README|test/cluster/|tools/(bench|cluster|common|tests))  the README in a checkout of another name: Compose, ./dev and the installed library on one cluster
+bench        ^bench/|^docs/benchmarks|^tools/bench  the benchmarks run, also on servers with passwords
 servers      ^lib/redis/|^tools/servers           servers of other versions
 schedules    ^(lib/core|test/sim)/                200,000 random schedules in the simulator
 mutants      ^(lib/core|test/(sim|mutants))/  rules that are broken on purpose, each of which a test must notice
@@ -198,6 +200,34 @@ check_examples()
 	if step "the examples are built" test_build examples; then
 		meson_tests build testlog --num-processes "$(nproc)" --suite examples
 	fi
+}
+
+check_compose()
+{
+	local name="the README on the compose cluster" obstacle
+	obstacle=$(cluster_obstacle)
+	[ -n "$obstacle" ] || obstacle=$(cluster_port_obstacle)
+	if [ -n "$obstacle" ] || [ -n "$(cluster_containers)" ]; then
+		tally_add skipped "$name: ${obstacle:-a cluster is already up}"
+	else
+		step "$name" test/cluster/check_commands.sh || true
+	fi
+}
+
+check_bench()
+{
+	if step "the benchmarks are built" bench_build; then
+		meson_tests build testlog --suite bench
+	fi
+}
+
+# Where these are missing, parts of the test are left out.
+bench_build()
+{
+	local wanted
+	mapfile -t wanted < <(missing_programs gnuplot=gnuplot-nox && missing_neighbours)
+	install_packages "${wanted[@]}"
+	test_build bench
 }
 
 check_servers()

@@ -44,3 +44,20 @@ configure()
 		meson setup --reconfigure "$dir"
 	fi
 }
+
+# configure_build [disabled] - configure build/ with the tests, benchmarks and examples, or without them.
+# They have to be switched off, not merely left unbuilt: meson install first builds every configured test.
+configure_build()
+{
+	local state=${1:-auto} part options=() differs=no
+	for part in tests bench examples; do
+		options+=("-D$part=$state")
+		grep -qs "\"name\": \"$part\", \"value\": \"$state\"" build/meson-info/intro-buildoptions.json ||
+			differs=yes
+	done
+	if [ -e build/build.ninja ] && [ $differs = yes ]; then
+		meson setup --reconfigure build "${options[@]}"
+	else
+		configure build "${options[@]}"
+	fi
+}

@@ -7,7 +7,7 @@ list_verbs()
 usage: ./dev VERB [ARG...]          ./dev help VERB tells more
 
 Try
-  build      build the library and the tool into build/
+  build      build the library, the redlock command and the manual pages into build/
   demo       sell a limited stock without the lock and with it, while servers die
   cluster    five Redis masters in containers: up, down, status, logs
   show       see what the restart guard prevents
@@ -23,7 +23,7 @@ Test
   model      search the models of the safety rules from end to end
 
 Measure
-  bench      how long an acquire takes, beside the fastest possible and other libraries
+  bench      how long an acquire takes, on local servers, the cluster or your own servers
 
 Package
   package    packages for Debian, Python, Node.js and Go, built in a clean system
@@ -32,7 +32,7 @@ Package
 Maintain
   format     clang-format over all C files
   lint       shellcheck, flake8, mypy, node and go vet over the new files
-  docs       find dead links and examples that do not compile or run
+  docs       check the links and examples of the manual, or regenerate the API reference
   clean      remove build/
 
 The verbs install the Debian packages that they need with apt-get, and say so.
@@ -43,7 +43,7 @@ LIST
 verb_details()
 {
 	case "$1" in
-	build) echo "./dev build" ;;
+	build) echo "./dev build   builds what meson install -C build installs; other verbs build what they need" ;;
 	demo) echo "./dev demo [--quick]" ;;
 	cluster)
 		cat <<'DETAILS'
@@ -61,6 +61,7 @@ DETAILS
 ./dev test                              the suites guard, unit, sim, live, node, tool and cluster
 ./dev test all                          ... and fuzz, neighbours, examples, bench and chaos
 ./dev test SUITE...                     only these
+./dev test cluster                      the quorum tests on the compose cluster, printed as they pass
 ./dev test --no-cluster [SUITE...]      without containers
 ./dev test --hiredis VERSION [SUITE...] unit, node, live and tls on another hiredis, with TLS
 ./dev test --root SUITE [SUITE...]      ... in another Debian, with its compiler, libraries and servers:
@@ -101,7 +102,11 @@ DETAILS
 		;;
 	bench)
 		cat <<'DETAILS'
-./dev bench                            how long an acquire takes here, in one table: a minute
+./dev bench                            how long an acquire takes here, in one table
+./dev bench --cluster                  ... on the compose cluster
+./dev bench --nodes LIST               ... on your own servers: URLs as in REDLOCK_NODES
+./dev bench --json                     print JSON instead of tables
+./dev bench --svg FILE                 also write a chart of the latency distribution
 ./dev bench load [--condition LIST]    the same in detail; or with nodes that fail, or are far away
 ./dev bench steps                      renewing, and handing over
 ./dev bench contend                    many locks in several processes that want one resource
@@ -128,7 +133,7 @@ DETAILS
 	abi) echo "./dev abi [update]   update: make the baseline anew" ;;
 	format) echo "./dev format" ;;
 	lint) echo "./dev lint   checks new files; old ones are left as they are" ;;
-	docs) echo "./dev docs check" ;;
+	docs) echo "./dev docs check|api   api: regenerate docs/api.md from the headers" ;;
 	clean) echo "./dev clean" ;;
 	*) return 1 ;;
 	esac

@@ -144,7 +144,7 @@ try_build()
 	mkdir -p "$dir/try"
 	source_tree "$dir/try" "$name"
 	clean_run "$dir" bash -euc 'PATH=/usr/local/bin:$PATH && apt-get purge -y redis-server redis-tools && cd "$1" &&
-		. tools/common.sh && . tools/packages.sh && install_missing && configure build &&
+		. tools/common.sh && . tools/packages.sh && install_missing missing_build_packages && configure_build disabled &&
 		ninja -C build docs/man/redlock.1 && redis-server --version && ! dpkg -s redis-server
 		' bash "/try/$name" >"$package_dir/try_build.log" 2>&1
 }

@@ -1,7 +1,7 @@
 # tools/packages.sh - install what is missing, and nothing else. Sourced after common.sh.
 
-# The Debian and Ubuntu names of what a build and its tests need and this machine has not got.
-missing_packages()
+# The Debian and Ubuntu names of what a build needs and this machine has not got.
+missing_build_packages()
 {
 	have cc || echo build-essential
 	have meson || echo meson
@@ -12,13 +12,24 @@ missing_packages()
 	if have pkg-config; then
 		pkg-config --exists 'hiredis >= 0.14.1' || echo libhiredis-dev
 		pkg-config --exists 'libuv >= 1.43' || echo libuv1-dev
-		pkg-config --exists 'check >= 0.15' || echo check
 		# Where hiredis can do TLS, so can we; its tests make certificates.
 		! pkg-config --exists 'hiredis_ssl >= 1.0' || missing_tls_packages
 	else
-		echo pkgconf libhiredis-dev libuv1-dev check
+		echo pkgconf libhiredis-dev libuv1-dev
 	fi
+	missing_server
+}
+
+missing_server()
+{
 	{ have redis-cli && { have redis-server || have redis-check-rdb; }; } || echo redis-tools
+}
+
+# The same for a build and its tests.
+missing_packages()
+{
+	missing_build_packages
+	pkg-config --exists 'check >= 0.15' 2>/dev/null || echo check
 	# Debian's name of it; pip has the other one.
 	have pytest-3 || have pytest || echo python3-pytest
 	# Tests look for processes by ps and pgrep.
@@ -189,12 +200,13 @@ install_packages()
 	done
 }
 
+# install_missing [FUNCTION] - install the packages that the function names, by default missing_packages.
 # Step by step: what hiredis can do, and what OpenSSL needs, is known once they are there.
 install_missing()
 {
 	local wanted pass
 	for pass in 1 2 3; do
-		mapfile -t wanted < <(missing_packages | tr ' ' '\n')
+		mapfile -t wanted < <("${1:-missing_packages}" | tr ' ' '\n')
 		install_packages "${wanted[@]}"
 	done
 	install_server

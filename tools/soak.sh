@@ -72,7 +72,7 @@ soak_verb()
 {
 	[[ ${1:-} == [0-9]* || ${1:-} == ci ]] || die "$(printf 'usage:\n'; verb_details soak)"
 	install_missing
-	configure build
+	configure_build
 	ninja_for build chaos
 	if [ "$1" = ci ]; then
 		soak_ci

@@ -1,7 +1,6 @@
 # tools/tests.sh - run tests, and keep a tally of them. Sourced after common.sh and cluster.sh.
 
 tally=
-cluster_ours=no
 
 # Once, before the first test; what is left of the run goes with the shell, however that ends.
 tally_open()
@@ -20,10 +19,7 @@ tidy()
 
 tidy_cluster()
 {
-	if [ "$cluster_ours" = yes ]; then
-		cluster_ours=no
-		cluster_down
-	fi
+	cluster_give_back
 	cluster_end_turn
 }
 
@@ -58,9 +54,7 @@ meson_tests()
 # Tests with servers of their own wait for most of their time.
 test_processes=$((3 * $(nproc)))
 
-# Bring the containers up for the suite cluster; false, with a word in the tally, if there are none. They and
-# their data are the test's own, and go with tidy_cluster. A cluster that was up before is
-# used, made good, and left up.
+# Borrow the cluster for its suite, until tidy_cluster; false, with a word in the tally, if there is none.
 cluster_for_tests()
 {
 	local obstacle
@@ -73,10 +67,7 @@ cluster_for_tests()
 		tally_add skipped "cluster quorum: $obstacle"
 		return 1
 	fi
-	if [ -z "$(cluster_containers)" ]; then
-		cluster_ours=yes
-	fi
-	if ! cluster_up; then
+	if ! cluster_borrow; then
 		tally_add failed "cluster quorum: the containers did not come up"
 		return 1
 	fi
@@ -127,7 +118,7 @@ test_build()
 	if [ $# -gt 0 ] && wants nodejs "$@"; then
 		nodejs_prepare || return 1
 	fi
-	configure build && ninja_for build "$@"
+	configure_build && ninja_for build "$@"
 }
 
 # The same tests on another hiredis, or in another Debian, than this machine's.
@@ -149,7 +140,7 @@ test_usage()
 # here_tests yes|no SUITE... - the first word: whether the containers may be used.
 here_tests()
 {
-	local cluster=$1 each suites=()
+	local cluster=$1 each suites=() manner=(--num-processes "$test_processes")
 	shift
 	if ! test_build "$@"; then
 		tally_add failed "the build"
@@ -162,9 +153,12 @@ here_tests()
 			suites+=(--suite "$each")
 		fi
 	done
+	if [ "$*" = cluster ]; then
+		# Meson shows the output of a test as it comes only if nothing runs beside it.
+		manner=(--verbose --num-processes 1)
+	fi
 	if [ ${#suites[@]} -gt 0 ]; then
-		REDLOCK_CLUSTER_REQUIRED=1 meson_tests build testlog --num-processes "$test_processes" \
-			"${suites[@]}"
+		REDLOCK_CLUSTER_REQUIRED=1 meson_tests build testlog "${manner[@]}" "${suites[@]}"
 	fi
 	tidy_cluster
 }

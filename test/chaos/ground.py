@@ -89,11 +89,17 @@ class Namespaces(Servers):
 class Containers(Servers):
     """Those of docker-compose.yml, as far as Docker can hurt them."""
 
+    subnet = ""
+
     def container(self, node):
         return f"libredlock-node{node + 1}"
 
     def inner_address(self, node):
-        return f"{os.environ.get('REDLOCK_SUBNET', '10.83.64')}.{11 + node}"
+        """In the subnet with which the cluster was started."""
+        if not self.subnet:
+            form = "{{(index .IPAM.Config 0).Subnet}}"
+            self.subnet = run("docker", "network", "inspect", "-f", form, NETWORK)
+        return f"{self.subnet.rpartition('.')[0]}.{11 + node}"
 
     def address(self, node):
         return "127.0.0.1", 6401 + node

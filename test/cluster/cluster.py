@@ -1,8 +1,8 @@
 #!/usr/bin/env python3
-"""The quorum on five containers, which are stopped, killed, frozen and cut off. While two are away,
-clients get their locks; without a majority they are told so, and none gets a lock; when the nodes
-are back, all goes on. The judge of the soak reads what the clients write down: no two of them hold
-a lock at once, no wait is without an end, nothing is left behind.
+"""The quorum on five containers, which are stopped, killed, frozen and partitioned. While two are
+away, clients get their locks; without a majority they are told so, and none gets a lock; when the
+nodes are back, all goes on. The judge of the soak reads what the clients write down: no two of them
+hold a lock at once, no wait is without an end, nothing is left behind.
 
 usage: cluster.py BUILD          after ./dev cluster up
 
@@ -29,8 +29,9 @@ OUTAGES = {
     "stopped": (Containers.stop, Containers.start),
     "killed": (Containers.kill, Containers.start),
     "frozen": (Containers.pause, Containers.unpause),
-    "cut off": (Containers.disconnect, Containers.reconnect),
+    "partitioned": (Containers.disconnect, Containers.reconnect),
 }
+passed = []
 
 
 def make_good(nodes):
@@ -46,40 +47,52 @@ def count(cast, words):
     return sum(cast.log(name).read_text().count(words) for name in cast.clients)
 
 
+def report(what, holds):
+    print("ok -" if holds else "not ok -", what, flush=True)
+    if not holds:
+        sys.exit(1)
+    passed.append(what)
+
+
 def wait_for(cast, words, what):
     """Until the clients have written that often enough from now on."""
     before, end = count(cast, words), time.monotonic() + PATIENCE_S
-    while count(cast, words) < before + ENOUGH:
-        if time.monotonic() > end:
-            sys.exit(f"not ok - {what}")
+    while count(cast, words) < before + ENOUGH and time.monotonic() < end:
         time.sleep(0.1)
-    print(f"ok - {what}", flush=True)
+    report(what, count(cast, words) >= before + ENOUGH)
 
 
 def play(cast, nodes):
     for name, (hurt, heal) in OUTAGES.items():
         for node in (0, 1):
             hurt(nodes, node)
-        wait_for(cast, " won ", f"clients get locks while two nodes are {name}")
+        wait_for(cast, " won ", f"nodes 1 and 2 {name}: clients still acquire locks")
         hurt(nodes, 2)
         cast.journal.say("away")
-        what = f"they are told that there is no quorum: three are {name}"
-        wait_for(cast, "status=REDLOCK_ENOQUORUM", what)
+        wait_for(cast, "status=REDLOCK_ENOQUORUM", f"node 3 {name} too: clients report no quorum")
         cast.journal.say("back")
         heal(nodes, 2)
-        wait_for(cast, " won ", "they get locks again when one of the three is back")
+        wait_for(cast, " won ", "node 3 back: clients acquire locks again")
         for node in (0, 1):
             heal(nodes, node)
         # Those that were away are needed.
         for node in (3, 4):
             hurt(nodes, node)
-        wait_for(cast, " won ", f"nodes that were {name} vote again")
+        wait_for(cast, " won ", f"nodes 1 and 2 back, 4 and 5 {name}: the recovered nodes vote")
         for node in (3, 4):
             heal(nodes, node)
 
 
+def delete_keys(nodes, prefix):
+    """The test's fencing tokens would otherwise stay on the cluster for a day."""
+    for node in range(NODES):
+        with nodes.words(node) as words:
+            for key in words.ask("KEYS", f"{prefix}*"):
+                words.ask("DEL", key)
+
+
 def main():
-    build, nodes = pathlib.Path(sys.argv[1]), Containers("")
+    build, nodes, begin = pathlib.Path(sys.argv[1]), Containers(""), time.monotonic()
     try:
         run("docker", "inspect", *map(nodes.container, range(NODES)))
     except (OSError, RuntimeError):
@@ -98,15 +111,15 @@ def main():
             cast.journal.say("end")
             cast.end()
             verdict = cast.verdict(nodes)
-        except BaseException:
-            make_good(nodes)
-            raise
         finally:
             cast.down()
+            make_good(nodes)
+            delete_keys(nodes, cast.prefix)
     for at_s, text in verdict["violations"]:
         print(f"not ok - {at_s:.3f} s: {text}")
-    print(f"{verdict['grants']} grants, {len(verdict['violations'])} violations")
-    sys.exit(1 if verdict["violations"] else 0)
+    what = "no two holders at once, no endless wait, no key left behind"
+    report(f"{verdict['grants']} grants: {what}", not verdict["violations"])
+    print(f"{len(passed)} passed in {time.monotonic() - begin:.0f}s")
 
 
 main()

@@ -1,0 +1,112 @@
+#!/usr/bin/env bash
+# check_commands.sh - follow the README in a copy of the tree that has another name: plain Compose and
+# ./dev manage one cluster, the README's program locks on it with the installed shared library, and
+# ./dev test cluster and ./dev bench --cluster leave it as they found it.
+#
+# It needs Docker, and no cluster may exist yet.
+set -euo pipefail
+cd "$(dirname "$0")/../.."
+. tools/common.sh
+. tools/packages.sh
+. tools/cluster.sh
+
+[ -z "$(cluster_containers)" ] || die "the cluster is up: run ./dev cluster down first"
+cluster_choose_image
+image=$REDLOCK_REDIS_IMAGE
+unset REDLOCK_REDIS_IMAGE COMPOSE_PROJECT_NAME
+
+work=$(mktemp -d)
+trap 'cluster_down; rm -rf "$work"' EXIT
+mkdir "$work/Another Name"
+git ls-files -z --cached --others --exclude-standard |
+	tar -c --null --ignore-failed-read -T - | tar -x -C "$work/Another Name"
+cd "$work/Another Name"
+
+# holds TEXT TEST...
+holds()
+{
+	local text=$1
+	shift
+	test "$@" || die "not ok - $text: [ $* ]"
+	echo "ok - $text"
+}
+
+# quietly COMMAND... - its output is in $work/log, and is shown if it fails.
+quietly()
+{
+	"$@" >"$work/log" 2>&1 || { tail -n 40 "$work/log" && die "not ok - $*"; }
+}
+
+plain_compose()
+{
+	local command=(docker-compose)
+	! docker compose version >/dev/null 2>&1 || command=(docker compose)
+	REDLOCK_REDIS_IMAGE=$image quietly "${command[@]}" "$@"
+}
+
+# The containers, and the state of each.
+snapshot()
+{
+	local node
+	cluster_containers | sort
+	for node in "${cluster_nodes[@]}"; do
+		cluster_state "$node"
+	done
+}
+
+# ask NODE-NUMBER COMMAND...
+ask()
+{
+	docker exec "libredlock-node$1" redis-cli "${@:2}"
+}
+
+volumes()
+{
+	docker volume ls -q --filter name=^libredlock_ | wc -l
+}
+
+quietly ./dev build
+holds "./dev build builds no test, benchmark or example" \
+	-z "$(find build -name '*.o' ! -path 'build/lib/*' ! -path 'build/cli/*')"
+quietly meson install -C build --destdir "$work/root"
+holds "meson install has nothing left to build" "$(grep -c 'no work to do' "$work/log")" = 1
+
+plain_compose up -d
+containers=$(cluster_containers | sort)
+holds "./dev lists the nodes that plain Compose started" "$(./dev cluster status | grep -c node)" = 5
+quietly ./dev cluster up
+holds "./dev cluster up keeps those containers" "$(cluster_containers | sort)" = "$containers"
+
+awk '/^```$/ { shown = 0 } shown; /^```c lock.c$/ { shown = 1 }' README.md >lock.c
+libdir=$(dirname "$(find "$work/root" -name libredlock.so)")
+sed -i "s,^prefix=,&$work/root," "$libdir/pkgconfig/redlock.pc"
+PKG_CONFIG_PATH=$libdir/pkgconfig LD_LIBRARY_PATH=$libdir \
+	quietly sh -ec "$(sed -n 's/^\$ //p' README.md)"
+holds "the README's program takes a lock" "$(grep -c '^acquired' "$work/log")" = 1
+
+ask 1 set mine kept >/dev/null
+docker stop libredlock-node4 >/dev/null
+docker pause libredlock-node5 >/dev/null
+before=$(snapshot)
+quietly ./dev test cluster
+holds "./dev test cluster prints its checks" "$(grep -c '^ok - ' "$work/log")" = 17
+holds "and leaves a stopped and a frozen node as they were" "$(snapshot)" = "$before"
+holds "and keeps the user's keys, but none of its own" \
+	"$(ask 1 keys '*' | grep -v '^redlock:')" = mine
+
+quietly ./dev bench --cluster --quick --in-flight 1
+holds "the benchmark measures the nodes that are left" "$(grep -c ' is unavailable' "$work/log")" = 2
+holds "and leaves the others alone" "$(snapshot)" = "$before"
+
+quietly ./dev cluster up
+plain_compose down
+quietly ./dev bench --cluster --quick --in-flight 1
+holds "without containers, it starts them and removes them again" -z "$(cluster_containers)"
+plain_compose up -d
+cluster_wait
+holds "and keeps the data that was there" "$(ask 1 get mine)" = kept
+
+quietly ./dev cluster down
+holds "./dev cluster down removes what plain Compose started" "$(cluster_containers)$(volumes)" = 0
+quietly ./dev bench --cluster --quick --in-flight 1
+holds "a cluster that the benchmark created leaves nothing" "$(cluster_containers)$(volumes)" = 0
