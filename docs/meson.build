@@ -1,13 +1,13 @@
 # The manual, and all that it links to, each at the place that it has in the sources.
 home = get_option('datadir') / 'doc' / 'redlock'
 
-foreach name : ['README.md', 'CHANGELOG.md', 'CONTRIBUTING.md', 'LICENSE', 'bench/README.md',
+foreach name : ['README.md', 'CHANGELOG.md', 'CONTRIBUTING.md', 'LICENSE', 'bench/README.md', 'docker-compose.yml',
   'lib/README.md', 'nodejs/index.d.ts', 'python/tests/frameworks/tasks.py', 'test/README.md',
   'test/conversations.md', 'test/known_bugs.txt', 'test/rules.txt']
   install_data('..' / name, rename: name, install_dir: home)
 endforeach
 
-foreach name : ['billing.service', 'embedding.c', 'epoll.c', 'handover.sh', 'kubernetes/job.yaml',
+foreach name : ['async.c', 'billing.service', 'epoll.c', 'handover.sh', 'kubernetes/job.yaml',
   'kubernetes/nodes.yaml', 'many.c', 'nightly.cpp', 'oversell.c', 'redlock.conf', 'service.c',
   'threads.c']
   install_data('../examples' / name, rename: name, install_dir: home / 'examples')

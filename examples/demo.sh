@@ -167,13 +167,13 @@ nightly_job()
 broken=0
 claim()
 {
-	local text=$1 said=yes
+	local text=$1 said=ok
 	shift
 	[ "$@" ] || said=NO broken=$((broken + 1))
 	printf '%-4s %s\n' "$said" "$text"
 }
 
-[ -x "$redlock" ] && [ -x "$oversell" ] || give_up "nothing built in $build: run ./dev build first"
+[ -x "$redlock" ] && [ -x "$oversell" ] || give_up "nothing built in $build: run ./dev demo"
 dir=$(mktemp -d "${TMPDIR:-/tmp}/rl-demo-XXXXXX") || give_up "no directory for temporary files"
 
 title "Servers"
@@ -193,9 +193,9 @@ nightly_job
 [ "$gave_up" -eq 0 ] || give_up "$gave_up worker(s) gave up"
 
 title "Summary after $SECONDS s"
-claim "without the lock: $without sales of $stock items" "$without" -gt "$stock"
-claim "with the lock: $sold sales of $stock items" "$sold $items" = "$stock $stock"
-claim "meanwhile one server was killed, and another one hung" $struck -eq 3
-claim "a nightly job, started on two machines, ran once" "$(wc -l <"$dir/nightly.log") $alpha $beta" = "1 0 0"
+claim "without the lock, $stock items were sold $without times" "$without" -gt "$stock"
+claim "with the lock, $stock items were sold $sold times" "$sold $items" = "$stock $stock"
+claim "meanwhile, one server was killed and another was frozen" $struck -eq 3
+claim "a nightly job that was started twice ran once" "$(wc -l <"$dir/nightly.log") $alpha $beta" = "1 0 0"
 
 [ "$broken" -eq 0 ] || give_up "$broken claim(s) did not hold"

@@ -7,9 +7,9 @@ oversell = executable(
 	dependencies: [redlock_dep, hiredis_dep],
 )
 
-embedding = executable(
-	'embedding',
-	'embedding.c',
+async = executable(
+	'async',
+	'async.c',
 	c_args: c_args_warn,
 	dependencies: [redlock_dep, uv_dep],
 )
@@ -42,9 +42,10 @@ service = executable(
 	dependencies: [redlock_dep, threads_dep],
 )
 
-examples_needed = [oversell, embedding, epoll, many, threads, service]
+examples_needed = [oversell, async, epoll, many, threads, service]
 examples_tested = {
 	'programs': '23150',
+	'async': '23550',
 	'handover': '23450',
 	'alone': '23650',
 	'service': '23750',

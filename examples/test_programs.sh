@@ -23,8 +23,6 @@ said()
 	grep -c "$2" "$dir/$1"
 }
 
-play embedding $urls
-claim "embedding works" "$code $(said out '^work done, ') $(said out '^released: ok')" = "0 1 1"
 play epoll $urls
 claim "epoll works" "$code $(said out '^step ')" = "0 5"
 play many $urls
@@ -40,8 +38,6 @@ if [ -x "$examples/nightly" ]; then
 fi
 
 hold nightly-report
-play embedding $urls
-claim "embedding tells what each node said" "$code $(($(grep -o ': held' "$dir/error" | wc -l) >= 2))" = "1 1"
 play epoll $urls
 claim "epoll says that another has it" "$code $(said error 'still held by another')" = "1 1"
 if [ -x "$examples/nightly" ]; then
@@ -122,12 +118,8 @@ if [ -x "$examples/nightly" ]; then
 	play nightly
 	claim "no nodes: each is named" "$code $(grep -o ': unreachable' "$dir/error" | wc -l)" = "69 3"
 fi
-play embedding $urls
-claim "embedding without nodes: each is named" "$code $(grep -o ': unreachable' "$dir/error" | wc -l)" = "1 3"
 play many $urls
 claim "many without nodes: each lock says why" "$code $(said out 'too few nodes can vote')" = "1 20"
 stop_service_after '^health: too few'
 claim "service without servers: no job, and it fails" "$code $(said service ': begun')" = "1 0"
-play embedding http://nobody
-claim "a bad URL: 64" $code -eq 64
 finish

@@ -3,7 +3,8 @@
 there; C and C++ blocks, and the programs in the headers, compile; shell blocks parse. Those that
 are marked "sh run" run, and so do Python blocks without a file name and all JavaScript and Go
 blocks, with the tool in the path and five servers in REDLOCK_NODES. JavaScript needs the package in
-build/nodejs.
+build/nodejs. A block marked "console run" must print what it shows, apart from the numbers, and one
+marked "c from FILE" must be a part of that file.
 
 usage: check_docs.py SOURCE_ROOT [REDLOCK] [-- CC... [-- CXX...]]
 """
@@ -23,7 +24,10 @@ from free_ports import free_ports
 
 NODES = 5
 # What documents call the reader's own servers.
-SERVER = re.compile(r"redis://(?:lock([1-5])|localhost)\b(?!:)")
+SERVER = re.compile(r"redis://(?:(?:lock|127\.0\.0\.1:640)([1-5])|localhost)\b(?!:)")
+CLUSTER = "redis://127.0.0.1:640{1..5}"
+# Its code is that of the headers, which is checked as part of their manual pages.
+GENERATED = "api.md"
 LINK = re.compile(r"(?<!\\)\[[^\]]*\]\(([^)\s]+)\)")
 BLOCK = re.compile(r"^```([^\n]*)\n(.*?)^```$", re.MULTILINE | re.DOTALL)
 HEADING = re.compile(r"^#+ (.*)$", re.MULTILINE)
@@ -68,7 +72,7 @@ def shell_fault(code):
 def blocks(path, text):
     """Language, what stands behind it, and code; a manual page tells no language, and only whole
     programs count."""
-    for info, code in BLOCK.findall(text):
+    for info, code in BLOCK.findall(text) if path.name != GENERATED else []:
         if path.suffix == ".scd":
             if "int main(" in code:
                 yield "c++" if ".hpp>" in code else "c", "", code.replace("\\\\", "\\")
@@ -116,6 +120,7 @@ class Servers:
         nodes = re.search(r"REDLOCK_NODES='?([^'\n]*)", said).group(1)
         build = self.tool.parent.parent
         self.urls = nodes.split(",")
+        (self.work / "examples").symlink_to(self.root / "examples")
         self.env = {
             **os.environ,
             "PATH": f"{self.tool.parent}:{os.environ['PATH']}",
@@ -133,12 +138,13 @@ class Servers:
         if self.env is None:
             self.start()
         code = re.sub(r"/usr(/local)?/bin/redlock", str(self.tool), code)
+        code = code.replace(CLUSTER, " ".join(self.urls))
         return SERVER.sub(lambda match: self.urls[int(match[1] or 1) - 1], code)
 
     def save(self, name, code):
         (self.work / name).write_text(self.here(code), encoding="utf-8")
 
-    def run(self, code, *command):
+    def run(self, code, *command, shown=None):
         if not self.can:
             return None
         code = self.here(code)
@@ -147,7 +153,11 @@ class Servers:
             env=self.env, timeout=60, check=False,
         )
         print(code, done.stdout, done.stderr, sep="\n")
-        return f"ends with {done.returncode}: {done.stderr}" if done.returncode != 0 else None
+        if done.returncode != 0:
+            return f"exits with {done.returncode}: {done.stderr}"
+        if shown is not None and re.sub(r"\d+", "0", done.stdout) != re.sub(r"\d+", "0", shown):
+            return f"prints something else: {done.stdout}"
+        return None
 
     def run_node(self, name, code):
         """As an ES module, in a folder where the package is installed."""
@@ -164,9 +174,22 @@ class Servers:
             self.cluster("stop")
 
 
+def console(block):
+    """The commands of a console block, and the output that it shows."""
+    lines = block.splitlines(keepends=True)
+    commands = "".join(line[2:] for line in lines if line.startswith("$ "))
+    return commands, "".join(line for line in lines if not line.startswith("$ "))
+
+
 def block_fault(language, rest, code, compilers, include, servers):
     if language == "crontab":
         language, rest, code = "sh", "run", shell_of(code)
+    if (language, rest) == ("console", "run"):
+        commands, shown = console(code)
+        return servers.run(commands, "sh", "-eu", shown=shown)
+    if rest.startswith("from "):
+        source = (servers.root / rest.removeprefix("from ")).read_text(encoding="utf-8")
+        return None if code in source else f"is not {rest}"
     if language == "sh":
         return shell_fault(code) or (servers.run(code, "sh", "-eu") if rest == "run" else None)
     if language == "python" and not rest:
