@@ -64,7 +64,12 @@ static bool take_number(struct plan *plan, const char *word)
 		if (strlen(numbers[i].name) == len && strncmp(numbers[i].name, word, len) == 0) {
 			value = strtoul(word + len + 1, &end, 10);
 			*place_of(plan, i) = (uint32_t)value;
-			return *end == '\0' && value <= numbers[i].max;
+			if (value > numbers[i].max) {
+				fprintf(stderr, "%s is limited to %" PRIu32 "\n", numbers[i].name,
+					numbers[i].max);
+				exit(EXIT_USAGE);
+			}
+			return *end == '\0';
 		}
 	}
 	return false;
