@@ -35,11 +35,9 @@ bench_prepare()
 # A cluster that is running is measured as it is, even if some of its nodes are down.
 bench_borrow_cluster()
 {
-	local obstacle
 	cluster_needs_docker
 	cluster_take_turn
-	obstacle=$(cluster_port_obstacle)
-	[ -z "$obstacle" ] || die "$obstacle"
+	cluster_needs_ports
 	if [ -z "$(cluster_containers --filter status=running)" ]; then
 		trap 'cluster_give_back >&2' EXIT
 		trap 'exit 130' INT

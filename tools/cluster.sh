@@ -43,6 +43,13 @@ cluster_needs_docker()
 	fi
 }
 
+cluster_needs_ports()
+{
+	local obstacle
+	obstacle=$(cluster_port_obstacle)
+	[ -z "$obstacle" ] || die "$obstacle"
+}
+
 # The IDs of the cluster's containers, whatever their state. More filters for docker ps may follow.
 cluster_containers()
 {
@@ -249,7 +256,7 @@ cluster_urls()
 
 cluster_verb()
 {
-	local verb=${1:-help} obstacle
+	local verb=${1:-help}
 	if [ $# -gt 0 ]; then
 		shift
 	fi
@@ -259,8 +266,7 @@ cluster_verb()
 	case "$verb" in
 	image) cluster_make_image "${1:-$cluster_local_image}" ;;
 	up)
-		obstacle=$(cluster_port_obstacle)
-		[ -z "$obstacle" ] || die "$obstacle"
+		cluster_needs_ports
 		cluster_up
 		say "five masters are up: export REDLOCK_NODES=\"$(cluster_urls)\""
 		;;

@@ -22,13 +22,12 @@ soak_make_room()
 # The containers are the run's own: faults leave nothing of theirs as it was.
 soak_compose()
 {
-	local status=0 tools obstacle
+	local status=0 tools
 	cluster_needs_docker
 	mapfile -t tools < <(missing_programs nft=nftables ip=iproute2)
 	install_packages "${tools[@]}"
 	cluster_take_turn
-	obstacle=$(cluster_port_obstacle)
-	[ -z "$obstacle" ] || die "$obstacle"
+	cluster_needs_ports
 	[ -z "$(cluster_containers)" ] || die "the cluster is up: ./dev cluster down first"
 	CHAOS_ROOM=$(soak_make_room)
 	export CHAOS_ROOM REDLOCK_SERVER_OPTIONS=$soak_server_options
