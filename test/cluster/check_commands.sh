@@ -9,6 +9,7 @@ cd "$(dirname "$0")/../.."
 . tools/common.sh
 . tools/packages.sh
 . tools/cluster.sh
+. tools/package.sh
 
 [ -z "$(cluster_containers)" ] || die "the cluster is up: run ./dev cluster down first"
 cluster_choose_image
@@ -17,9 +18,7 @@ unset REDLOCK_REDIS_IMAGE COMPOSE_PROJECT_NAME
 
 work=$(mktemp -d)
 trap 'cluster_down; rm -rf "$work"' EXIT
-mkdir "$work/Another Name"
-git ls-files -z --cached --others --exclude-standard |
-	tar -c --null --ignore-failed-read -T - | tar -x -C "$work/Another Name"
+source_tree "$work" "Another Name"
 cd "$work/Another Name"
 
 # holds TEXT TEST...
