@@ -11,6 +11,7 @@
 #include "core/lock.h"
 #include "core/parts.h"
 #include "core/survey.h"
+#include "core/taken.h"
 #include "identity.h"
 #include "redis/forked.h"
 #include "redis/link.h"
@@ -81,7 +82,6 @@ struct redlock_client {
 
 	struct rlk_quorum_watch quorum;
 	struct rlk_drain *drains;
-	bool draining; /* It acquires nothing any more. */
 
 	/* The close handshake. */
 	bool closing, stopped, gone;
@@ -180,8 +180,6 @@ void rlk_drain_end(struct redlock_client *client, struct rlk_drain *drain);
 bool rlk_drain_look(struct redlock_client *client);
 
 /* idle.c */
-/* Is a lock held or being acquired, or has the program not been told of its end? */
-bool rlk_client_has_lease(const struct redlock_client *client);
 /* Of a client that lets the loop end: keep it alive if the client is @busy, or not idle. */
 void rlk_client_keep_loop(struct redlock_client *client, bool busy);
 
@@ -254,6 +252,8 @@ void rlk_lock_unmake(struct redlock_lock *lock);
 extern const struct rlk_lock_user rlk_front;
 /* What rlk_lock_make() has made becomes a lock of its client. */
 void rlk_front_enter(struct redlock_lock *lock);
+/* Free what the options on_waiting and unless_held have added to a lock. */
+void rlk_lock_free_extras(struct redlock_lock *lock);
 /* Note the callbacks on_at_risk and on_lost. */
 void rlk_front_open(struct redlock_lock *lock, const struct redlock_lock_options *options);
 
@@ -287,14 +287,5 @@ void rlk_wait_end(struct redlock_lock *lock);
 /* Why it waits, and a report on that; REDLOCK_EINVAL: it does not, or no node has had the time to
  * answer. */
 int rlk_wait_why(struct redlock_lock *lock, struct redlock_report *report);
-
-/* taken.c */
-/* options.unless_held: 0, or REDLOCK_ENOMEM. @first: of the resources, as the program named them.
- * The rest does nothing for a lock without that option. */
-int rlk_taken_open(struct redlock_lock *lock, const struct redlock_resource *first,
-		   const struct redlock_lock_options *options);
-void rlk_taken_begin(struct redlock_lock *lock);
-void rlk_taken_end(struct redlock_lock *lock);
-void rlk_taken_free(struct redlock_lock *lock);
 
 #endif

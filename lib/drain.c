@@ -3,16 +3,9 @@
 
 void rlk_drain_begin(struct redlock_client *client, struct rlk_drain *drain)
 {
-	struct rlk_lock *core;
-
 	drain->next = client->drains;
 	client->drains = drain;
-	client->draining = true;
-	for (core = client->cluster.locks; core != NULL; core = core->next) {
-		if (rlk_lock_wants(core)) {
-			rlk_lock_end(core, REDLOCK_ECLOSED);
-		}
-	}
+	rlk_cluster_drain(&client->cluster);
 	rlk_client_wake(client);
 }
 
@@ -31,7 +24,7 @@ bool rlk_drain_look(struct redlock_client *client)
 	struct rlk_drain *drain = client->drains, *next;
 	int status = rlk_client_refusal(client);
 
-	if (status == 0 && rlk_client_has_lease(client)) {
+	if (status == 0 && !rlk_cluster_is_drained(&client->cluster)) {
 		return false;
 	}
 	/* A callback that drains again must not keep the loop from turning. */

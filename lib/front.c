@@ -26,14 +26,6 @@ static void cancel_pending(struct redlock_lock *lock, enum rlk_event operation)
 	}
 }
 
-/* The lease was granted, and is over before the program has heard of it: then it never had one, and
- * must not be told of its end. */
-static void forget_lease(struct rlk_lock *core)
-{
-	core->delivered = (uint8_t)(core->delivered & ~(1U << RLK_AT_RISK | 1U << RLK_LOST));
-	rlk_lock_end(core, REDLOCK_ECANCELED);
-}
-
 /* What to tell the program now. Other callbacks, a busy loop or a fork may have come between the
  * decision of the core and this callback. */
 static int status_now(struct redlock_lock *lock, enum rlk_event news, int status,
@@ -51,9 +43,6 @@ static int status_now(struct redlock_lock *lock, enum rlk_event news, int status
 	if (refusal != REDLOCK_EFORKED && (!begins_lease || report->validity_ms > 0)) {
 		return status;
 	}
-	if (news == RLK_ACQUIRED && status == 0) {
-		forget_lease(&lock->core);
-	}
 	return refusal != 0 ? refusal : REDLOCK_EEXPIRED;
 }
 
@@ -62,16 +51,25 @@ static void tell(struct rlk_lock *core, enum rlk_event news, int status)
 	struct redlock_lock *lock = rlk_lock_of(core);
 	redlock_lock_cb cb = lock->cb[news];
 	struct redlock_report report;
+	bool succeeded = status == 0;
 
 	if (news == RLK_ACQUIRED) {
 		rlk_wait_end(lock);
-		rlk_taken_end(lock);
+		if (lock->taken != NULL) {
+			rlk_taken_end(lock->taken);
+		}
 	}
 	if (cb == NULL || (news == RLK_AT_RISK && rlk_is_forked(&lock->client->process))) {
 		return;
 	}
 	rlk_report(lock, &report);
 	status = status_now(lock, news, status, &report);
+	if (succeeded) {
+		rlk_lock_told(core, news, status);
+	}
+	if (news == RLK_AT_RISK || news == RLK_ACQUIRED) {
+		report.reason = core->reason;
+	}
 	if (news != RLK_AT_RISK && news != RLK_LOST) {
 		lock->cb[news] = NULL; /* First: the callback may begin the next operation. */
 		lock->cancelled = (uint8_t)(lock->cancelled & ~(1U << news));
@@ -79,13 +77,21 @@ static void tell(struct rlk_lock *core, enum rlk_event news, int status)
 	cb(lock, status, &report, *data_of(lock, news));
 }
 
+void rlk_lock_free_extras(struct redlock_lock *lock)
+{
+	if (lock->taken != NULL && lock->taken->key != NULL) {
+		rlk_name_drop(&lock->client->cluster, lock->taken->key);
+	}
+	rlk_free(lock->client, lock->taken);
+	rlk_free(lock->client, lock->wait);
+}
+
 static void gone(struct rlk_lock *core)
 {
 	struct redlock_lock *lock = rlk_lock_of(core);
 	struct redlock_client *client = lock->client;
 
-	rlk_taken_free(lock);
-	rlk_free(client, lock->wait);
+	rlk_lock_free_extras(lock);
 	rlk_free(client, lock);
 	client->lock_count--;
 	rlk_client_gone(client);
@@ -150,16 +156,17 @@ int redlock_acquire(struct redlock_lock *lock, uint64_t wait_ms, redlock_lock_cb
 	}
 	status = refusal(lock);
 	if (status == 0) {
-		status = lock->client->draining		  ? REDLOCK_ECLOSED
-			 : is_pending(lock, RLK_EXTENDED) ? REDLOCK_EBUSY
-							  : rlk_lock_acquire(&lock->core, wait_ms);
+		status = is_pending(lock, RLK_EXTENDED) ? REDLOCK_EBUSY
+							: rlk_lock_acquire(&lock->core, wait_ms);
 	}
 	if (status == 0) {
 		begin(lock, RLK_ACQUIRED, cb, data);
 		if (wait_ms != 0) {
 			rlk_wait_begin(lock);
-			rlk_taken_begin(lock);
 			rlk_quorum_wait_begin(lock);
+		}
+		if (wait_ms != 0 && lock->taken != NULL) {
+			rlk_taken_begin(lock->taken);
 		}
 	}
 	return status;
@@ -174,11 +181,7 @@ int redlock_extend(struct redlock_lock *lock, redlock_lock_cb cb, void *data)
 	}
 	status = refusal(lock);
 	if (status == 0) {
-		/* The lease of another process would be new here. */
-		status = lock->client->draining && lock->core.state == RLK_IDLE &&
-					 lock->core.config.token_len > 0
-				 ? REDLOCK_ECLOSED
-				 : rlk_lock_extend(&lock->core);
+		status = rlk_lock_extend(&lock->core);
 	}
 	if (status == 0) {
 		begin(lock, RLK_EXTENDED, cb, data);

@@ -1,22 +1,6 @@
 /* idle.c - has a client anything to do? If not, it need not keep the loop alive. */
 #include "client.h"
 
-/* Holds nothing, wants nothing, and has nothing to tell. */
-static bool is_idle(const struct rlk_lock *core)
-{
-	return core->state == RLK_IDLE && core->events == 0 && core->delivered == 0;
-}
-
-bool rlk_client_has_lease(const struct redlock_client *client)
-{
-	const struct rlk_lock *core = client->cluster.locks;
-
-	while (core != NULL && is_idle(core)) {
-		core = core->next;
-	}
-	return core != NULL;
-}
-
 static bool has_question(const struct redlock_client *client)
 {
 	const struct rlk_survey *survey = client->cluster.surveys;
@@ -42,8 +26,8 @@ static bool has_release(const struct redlock_client *client)
 
 static bool is_client_idle(const struct redlock_client *client)
 {
-	return client->drains == NULL && !rlk_client_has_lease(client) && !has_question(client) &&
-	       !has_release(client);
+	return client->drains == NULL && rlk_cluster_is_drained(&client->cluster) &&
+	       !has_question(client) && !has_release(client);
 }
 
 void rlk_client_keep_loop(struct redlock_client *client, bool busy)

@@ -1,19 +1,8 @@
 /* inspect.c - redlock_inspect(): a survey of the nodes, told in the caller's terms. */
 #include "client.h"
+#include "core/holder.h"
 #include "core/validity.h"
 #include "nodes.h"
-
-struct inspection {
-	struct redlock_client *client;
-	redlock_inspect_cb cb;
-	void *data;
-	struct rlk_survey survey; /* Last: it ends in an array. */
-};
-
-static struct inspection *inspection_of(struct rlk_survey *survey)
-{
-	return (struct inspection *)((char *)survey - offsetof(struct inspection, survey));
-}
 
 enum redlock_node_state rlk_node_state_of(const struct rlk_node *node)
 {
@@ -88,11 +77,10 @@ static unsigned same_as(const struct redlock_client *client, const struct rlk_no
 	return node->is_duplicate && other != 0 ? (unsigned)__builtin_ctz(other) + 1 : 0;
 }
 
-static void fill(const struct inspection *inspection, unsigned i,
-		 struct redlock_node_status *status)
+static void fill(const struct rlk_survey *survey, unsigned i, struct redlock_node_status *status)
 {
-	const struct redlock_client *client = inspection->client;
-	const struct rlk_finding *finding = &inspection->survey.findings[i];
+	const struct redlock_client *client = survey->cluster->world;
+	const struct rlk_finding *finding = &survey->findings[i];
 	const struct rlk_node *node = &client->nodes[i];
 	uint64_t guard_us = rlk_until(node->guard_until_us, rlk_clock_us());
 
@@ -102,19 +90,18 @@ static void fill(const struct inspection *inspection, unsigned i,
 		.product = client->link[i].product,
 		.version = client->link[i].version,
 		.role = client->link[i].role,
-		.error = error_of(node, inspection->survey.name != NULL && !finding->answered),
+		.error = error_of(node, survey->name != NULL && !finding->answered),
 		.rtt_us = finding->rtt_us,
 		.guard_ms = guard_us / 1000 + (guard_us % 1000 != 0),
 		.durable = node->durable,
-		.answered = finding->answered && inspection->survey.name != NULL,
+		.answered = finding->answered && survey->name != NULL,
 		.held = finding->held,
 		.owner = finding->held ? finding->owner : NULL,
 		.owner_len =
 			finding->owner_len < RLK_OWNER_MAX ? finding->owner_len : RLK_OWNER_MAX,
 		.remaining_ms = finding->held ? finding->remaining_ms : -1,
 		.lacks = client->link[i].lacks,
-		.in_line = finding->answered && inspection->survey.name != NULL ? finding->in_line
-										: -1,
+		.in_line = finding->answered && survey->name != NULL ? finding->in_line : -1,
 		.mode = client->link[i].mode,
 		.eviction = client->link[i].eviction,
 		.clock_ahead_ms = node->tells_time ? clock_ahead_ms(client, node) : 0,
@@ -123,16 +110,18 @@ static void fill(const struct inspection *inspection, unsigned i,
 	};
 }
 
-static void done(struct rlk_survey *survey, bool closed)
+static void done(const struct rlk_query *query, const struct rlk_survey *survey,
+		 const struct rlk_ruling *ruling)
 {
-	struct inspection *inspection = inspection_of(survey);
-	struct redlock_client *client = inspection->client;
+	struct redlock_client *client = survey->cluster->world;
 	struct redlock_inspection result = {
 		.node_count = client->shown_count,
 		.quorum = rlk_lists_fewest(&client->cluster.lists),
 		.nodes = client->node_statuses,
 		.can_vote = client->node_can_vote,
 		.mismatch = client->links.others.text,
+		.holder = survey->name != NULL && ruling->known ? &ruling->holder : NULL,
+		.holder_nodes = rlk_nodes_shown(client, ruling->nodes),
 	};
 	uint32_t voters = 0;
 	unsigned i;
@@ -140,55 +129,38 @@ static void done(struct rlk_survey *survey, bool closed)
 	for (i = 0; i < client->shown_count; i++) {
 		unsigned node = client->shown[i];
 
-		fill(inspection, node, &client->node_statuses[i]);
+		fill(survey, node, &client->node_statuses[i]);
 		client->node_can_vote[i] = rlk_node_can_vote(&client->nodes[node]);
 		voters |= (uint32_t)client->node_can_vote[i] << node;
 	}
 	result.voters = rlk_count(voters);
 	result.lists = rlk_nodes_lists(client, voters);
 	result.list_count = rlk_nodes_list_count(client);
-	inspection->cb(client, closed ? rlk_client_refusal(client) : 0, &result, inspection->data);
-}
-
-static void gone(struct rlk_survey *survey)
-{
-	struct inspection *inspection = inspection_of(survey);
-	rlk_free(inspection->client, inspection);
+	((redlock_inspect_cb)query->cb)(client, survey->closed ? rlk_client_refusal(client) : 0,
+					&result, query->data);
 }
 
 int redlock_inspect(struct redlock_client *client, const void *resource, size_t resource_len,
 		    redlock_inspect_cb cb, void *data)
 {
-	struct inspection *inspection;
-	struct rlk_name *name = NULL;
-	int refusal;
+	const struct rlk_query query = {true, done, (void (*)(void))cb, data};
+	struct rlk_name *name;
+	int status;
 
 	if (client == NULL || cb == NULL) {
 		return REDLOCK_EINVAL;
 	}
-	refusal = resource == NULL ? rlk_client_refusal(client)
-				   : rlk_resource_refusal(client, resource, resource_len);
-	if (refusal != 0) {
-		return refusal;
+	status = resource == NULL ? rlk_client_refusal(client)
+				  : rlk_resource_refusal(client, resource, resource_len);
+	if (status != 0) {
+		return status;
 	}
-	inspection = rlk_calloc(client, offsetof(struct inspection, survey) +
-						rlk_survey_size(&client->cluster));
-	if (resource != NULL && inspection != NULL) {
-		name = rlk_key(client, resource, resource_len);
-	}
-	if (inspection == NULL || (resource != NULL && name == NULL)) {
-		rlk_free(client, inspection);
+	name = resource != NULL ? rlk_key(client, resource, resource_len) : NULL;
+	if (resource != NULL && name == NULL) {
 		return REDLOCK_ENOMEM;
 	}
-	inspection->client = client;
-	inspection->cb = cb;
-	inspection->data = data;
-	inspection->survey.done = done;
-	inspection->survey.gone = gone;
-	inspection->survey.tries = true;
-	rlk_survey_start(&inspection->survey, &client->cluster, name);
 	rlk_client_wake(client);
-	return 0;
+	return rlk_query_start(&client->cluster, name, &query);
 }
 
 const char *redlock_client_mismatch(const struct redlock_client *client)

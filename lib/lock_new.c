@@ -125,8 +125,7 @@ static int check(const struct redlock_client *client, const struct redlock_resou
 static void discard(struct redlock_client *client, struct redlock_lock *lock, struct rlk_name *name)
 {
 	if (lock != NULL) {
-		rlk_taken_free(lock);
-		rlk_free(client, lock->wait);
+		rlk_lock_free_extras(lock);
 	}
 	rlk_free(client, lock);
 	rlk_free(client, name);
@@ -173,6 +172,17 @@ static struct redlock_lock *new_lock(struct redlock_client *client, size_t token
 	return lock;
 }
 
+/* For unless_held. Returns 0 or REDLOCK_ENOMEM. */
+static int open_taken(struct redlock_lock *lock, const struct redlock_resource *first)
+{
+	lock->taken = rlk_calloc(lock->client, sizeof *lock->taken);
+	if (lock->taken == NULL) {
+		return REDLOCK_ENOMEM;
+	}
+	rlk_taken_init(lock->taken, &lock->core, rlk_key(lock->client, first->bytes, first->len));
+	return lock->taken->key != NULL ? 0 : REDLOCK_ENOMEM;
+}
+
 /* @resources: sorted, without duplicates. @first: the one that the program named first. */
 static int lock_new(struct redlock_lock **out, struct redlock_client *client,
 		    const struct redlock_resource *resources, size_t count,
@@ -199,8 +209,8 @@ static int lock_new(struct redlock_lock **out, struct redlock_client *client,
 	if (status == 0) {
 		status = rlk_wait_open(lock, options);
 	}
-	if (status == 0) {
-		status = rlk_taken_open(lock, first, options);
+	if (status == 0 && options->unless_held) {
+		status = open_taken(lock, first);
 	}
 	if (status != 0) {
 		discard(client, lock, name);

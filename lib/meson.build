@@ -5,7 +5,7 @@ redlock_sources = files(
   'client.c', 'close.c', 'credentials_files.c', 'drain.c', 'find_clients.c', 'front.c', 'identity.c', 'idle.c', 'inspect.c', 'lock_new.c',
   'memory.c', 'nodes.c', 'nodes_read.c', 'options.c', 'parties.c', 'peek.c', 'permits.c', 'quorum.c', 'refusal.c', 'report.c', 'say.c', 'semaphore.c', 'set_nodes.c',
   'semaphore_state.c', 'settings_read.c',
-  'stats.c', 'stats_text.c', 'taken.c', 'timer.c', 'world.c',
+  'stats.c', 'stats_text.c', 'timer.c', 'world.c',
 )
 # A client with a thread of its own, for programs without an event loop.
 redlock_thread_sources = files(
@@ -26,7 +26,7 @@ redlock_core_sources = files(
   'core/events.c', 'core/fence.c', 'core/copies.c', 'core/guard.c', 'core/lease.c',
   'core/local_queue.c', 'core/lock.c', 'core/loss.c', 'core/names.c', 'core/node.c',
   'core/node_queue.c', 'core/parts.c', 'core/backoff.c', 'core/pool.c', 'core/steps.c',
-  'core/survey.c', 'core/timers.c', 'core/told_ttl.c', 'core/trace.c', 'core/votes.c',
+  'core/holder.c', 'core/survey.c', 'core/taken.c', 'core/timers.c', 'core/told_ttl.c', 'core/trace.c', 'core/votes.c',
 )
 redlock_redis_sources = files(
   'redis/admit.c', 'redis/idna.c',

@@ -109,6 +109,12 @@ static void add_lists(struct redlock_error *error, const struct redlock_report *
 	}
 }
 
+/* A report that an older program has made itself is shorter, and has no nodes. */
+static int reason_of(const struct redlock_report *report)
+{
+	return report != NULL && report->node_count > 0 ? report->reason : 0;
+}
+
 int rlk_say(struct redlock_error *error, const char *resource, size_t resource_len, int status,
 	    const struct redlock_report *report)
 {
@@ -126,6 +132,13 @@ int rlk_say(struct redlock_error *error, const char *resource, size_t resource_l
 	if (status == 0 && report != NULL && report->validity_ms > 0) {
 		snprintf(error->text + len, sizeof error->text - len, "held for %" PRIu64 " ms",
 			 report->validity_ms);
+	} else if (status == REDLOCK_ENOQUORUM && reason_of(report) == REDLOCK_EHELD) {
+		snprintf(
+			error->text + len, sizeof error->text - len,
+			"another owner may have held the lock, but too few nodes could confirm it");
+	} else if (status == 0 && reason_of(report) != 0) {
+		snprintf(error->text + len, sizeof error->text - len, "%s",
+			 redlock_strerror(report->reason));
 	} else {
 		snprintf(error->text + len, sizeof error->text - len, "%s",
 			 redlock_strerror(status));

@@ -15,7 +15,7 @@ static void on_timer(uv_timer_t *timer)
 /* Is the callback of a drain due? */
 static bool is_drained(const struct redlock_client *client)
 {
-	return client->drains != NULL && !rlk_client_has_lease(client);
+	return client->drains != NULL && rlk_cluster_is_drained(&client->cluster);
 }
 
 void rlk_client_set_timer(struct redlock_client *client, bool at_once)

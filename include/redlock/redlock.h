@@ -308,6 +308,11 @@ struct redlock_report {
 	 * for each difference. "": no conflict is known. See mismatch in redlock_client_new().
 	 */
 	const char *mismatch;
+	/* What the status does not say. For on_at_risk, why the last renewal failed:
+	 * REDLOCK_ENOQUORUM, REDLOCK_ELOST or REDLOCK_EEXPIRED. For an acquire with unless_held
+	 * that ends with REDLOCK_ENOQUORUM, REDLOCK_EHELD if another owner may have held the lock
+	 * meanwhile. Otherwise 0. */
+	int reason;
 };
 
 /** Write the outcome that a callback got into @why, in one line: the lock, @status in words, the
@@ -810,6 +815,12 @@ struct redlock_inspection {
 	size_t list_count;		  /* 1 or 2. */
 	const struct redlock_list *lists; /* The old one, then the new one. */
 	const char *mismatch;		  /* As in redlock_report(3). */
+	/* Who has the lock on the resource, as redlock_peek() would report it from these answers.
+	 * NULL if no resource was given, or the answers do not settle it. */
+	const struct redlock_holder *holder;
+	/* Bit i is set if nodes[i] has the holder's key or, without a holder, that of the owner
+	 * with the most keys. */
+	uint32_t holder_nodes;
 };
 
 /* Called when the nodes have answered. @status is 0, or REDLOCK_ECLOSED. */

@@ -512,8 +512,8 @@ static bool owes(const struct rlk_node *node, const struct rlk_name *name, const
 
 	for (debt = node->debts; debt != NULL; debt = debt->next) {
 		const struct rlk_attempt *attempt = rlk_attempt_of(node, debt);
-		if (attempt->token_len == token_len &&
-		    memcmp(attempt->token, token, token_len) == 0 &&
+		if ((token == NULL || (attempt->token_len == token_len &&
+				       memcmp(attempt->token, token, token_len) == 0)) &&
 		    (attempt->name == name || (any_part && rlk_names_meet(attempt->name, name)))) {
 			return true;
 		}

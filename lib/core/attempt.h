@@ -83,7 +83,7 @@ void rlk_attempt_abandon(struct rlk_attempt *attempt);
 /* Is a release of this name under this token still pending on the node? */
 bool rlk_attempt_owed(const struct rlk_node *node, const struct rlk_name *name, const char *token,
 		      size_t token_len);
-/* The same for any resource of @name. */
+/* The same for any resource of @name, and for any token if @token is NULL. */
 bool rlk_attempt_owed_part(const struct rlk_node *node, const struct rlk_name *name,
 			   const char *token, size_t token_len);
 

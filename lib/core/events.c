@@ -32,6 +32,14 @@ bool rlk_event_is_due(const struct rlk_lock *lock, enum rlk_event news)
 	return ((lock->events | lock->delivered) & (1U << news)) != 0;
 }
 
+void rlk_event_withdraw_lease(struct rlk_lock *lock)
+{
+	unsigned others = ~(1U << RLK_AT_RISK | 1U << RLK_LOST);
+
+	lock->events = (uint8_t)(lock->events & others);
+	lock->delivered = (uint8_t)(lock->delivered & others);
+}
+
 static void bury(struct rlk_lock *lock)
 {
 	rlk_timer_stop(&lock->cluster->timers, &lock->alarm);
@@ -44,14 +52,12 @@ static void bury(struct rlk_lock *lock)
 /* Returns whether there was anything to tell. */
 static bool tell_all(struct rlk_lock *lock)
 {
-	int8_t status[RLK_EVENT_KINDS];
 	bool told = lock->events != 0;
 	unsigned news;
 
 	/* Callbacks may cause more: that is for the next time. */
 	lock->delivered = lock->events;
 	lock->events = 0;
-	memcpy(status, lock->status, sizeof status);
 	for (news = 0; news < RLK_EVENT_KINDS; news++) {
 		if ((lock->delivered & (1U << news)) == 0) {
 			continue;
@@ -60,10 +66,10 @@ static bool tell_all(struct rlk_lock *lock)
 		if (lock->freed && (news == RLK_AT_RISK || news == RLK_LOST)) {
 			continue; /* The user has let go of the lease. */
 		}
-		if (lock->freed && status[news] == 0 && news != RLK_RELEASED) {
-			status[news] = REDLOCK_ECANCELED; /* The lock no longer holds it. */
+		if (lock->freed && lock->status[news] == 0 && news != RLK_RELEASED) {
+			lock->status[news] = REDLOCK_ECANCELED; /* The lock no longer holds it. */
 		}
-		lock->user->tell(lock, (enum rlk_event)news, status[news]);
+		lock->user->tell(lock, (enum rlk_event)news, lock->status[news]);
 	}
 	return told;
 }

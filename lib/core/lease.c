@@ -2,8 +2,9 @@
  *
  * A renewal lengthens this lease's keys on a quorum. It has a start of its own, and counts only if
  * it is decided inside the old validity. A renewal that fails changes nothing: the lease stands
- * until its old end, and no key is deleted. A renewal never creates a lease anew: a node that lost
- * the key may be given it again (repair) only while the lease is valid, so that the nodes that
+ * until its old end, and no key is deleted, unless the renewal finds that another client may have
+ * had the lease (loss.c): then it ends at once. A renewal never creates a lease anew: a node that
+ * lost the key may be given it again (repair) only while the lease is valid, so that the nodes that
  * still have the key keep other clients out. The vote of such a node counts, unless the node
  * restarted lately and may not have had the key when it went down: it may have forgotten that it
  * voted for another client.
@@ -58,6 +59,7 @@ void rlk_lease_go_on(struct rlk_lock *lock, uint64_t now_us)
 	uint64_t valid_us = atomic_load(&lock->valid_until_us);
 
 	lock->failures = 0;
+	lock->reason = 0;
 	rlk_copies_begin(lock, now_us);
 	lock->holding.renew_us = RLK_NEVER;
 	if (valid_us >= lock->holding.hold_until_us) {
@@ -87,8 +89,7 @@ bool rlk_lease_is_long_enough(const struct rlk_lock *lock, uint64_t left_us)
 	       left_us >= ttl_us / 100 * lock->cluster->config.min_validity_percent;
 }
 
-/* Tell the user that the lease is at risk, once for each valid_until_us. */
-static void warn(struct rlk_lock *lock)
+void rlk_lease_warn(struct rlk_lock *lock)
 {
 	uint64_t valid_us = atomic_load(&lock->valid_until_us);
 
@@ -106,10 +107,10 @@ struct rlk_step rlk_lease_alarm(struct rlk_lock *lock, uint64_t now_us)
 		return rlk_step(RLK_STAY, 0);
 	}
 	if (rlk_later(now_us, RLK_EARLY_US) >= valid_us) {
-		return rlk_step(RLK_LOSE_LEASE, 0);
+		return rlk_step(RLK_LOSE_LEASE, REDLOCK_EEXPIRED);
 	}
 	if (rlk_later(now_us, rlk_us(lock->config.at_risk_ms) + RLK_EARLY_US) >= valid_us) {
-		warn(lock);
+		rlk_lease_warn(lock);
 	}
 	if (lock->state == RLK_HELD && lock->holding.renew_us <= now_us) {
 		return rlk_step(RLK_RENEW, 0);
@@ -123,14 +124,11 @@ struct rlk_step rlk_lease_alarm(struct rlk_lock *lock, uint64_t now_us)
 
 /* ---- Renewal --------------------------------------------------------------------------------- */
 
-void rlk_lease_not_renewed(struct rlk_lock *lock, int status)
+void rlk_lease_not_renewed(struct rlk_lock *lock)
 {
 	uint64_t now_us = rlk_now(lock->cluster);
 
-	if (status == REDLOCK_ELOST) {
-		lock->holding.renew_us = RLK_NEVER;
-		warn(lock); /* Nothing can save it any more. */
-	} else if (lock->config.auto_renew && lock->holding.renew_us != RLK_NEVER) {
+	if (lock->config.auto_renew && lock->holding.renew_us != RLK_NEVER) {
 		lock->holding.renew_us = rlk_later(now_us, rlk_lock_backoff_us(lock));
 	}
 	rlk_copies_begin(lock, now_us);
@@ -146,7 +144,8 @@ struct rlk_step rlk_lease_prolong(struct rlk_lock *lock, uint64_t now_us)
 	if (rlk_lock_is_adopting(lock)) {
 		new_us = hold_until_us(lock) < new_us ? hold_until_us(lock) : new_us;
 	} else if (now_us >= old_us) {
-		return rlk_step(RLK_LOSE_LEASE, 0); /* Too late: others may have it. */
+		return rlk_step(RLK_LOSE_LEASE,
+				REDLOCK_EEXPIRED); /* Too late: others may have it. */
 	}
 	if (rlk_later(now_us, RLK_EARLY_US) >= new_us) { /* As good as over. */
 		return rlk_step(RLK_NOT_RENEWED, REDLOCK_EEXPIRED);

@@ -36,7 +36,7 @@ void rlk_lock_enter(struct rlk_lock *lock)
 
 int rlk_lock_acquire(struct rlk_lock *lock, uint64_t wait_ms)
 {
-	if (lock->cluster->closing) {
+	if (lock->cluster->closing || lock->cluster->draining) {
 		return REDLOCK_ECLOSED;
 	}
 	/* One after the other: refuse until the events of the last operation are delivered. The end
@@ -47,6 +47,7 @@ int rlk_lock_acquire(struct rlk_lock *lock, uint64_t wait_ms)
 	}
 	lock->asked_us = rlk_now(lock->cluster);
 	lock->attempts = lock->failures = 0;
+	lock->reason = 0;
 	lock->way = REDLOCK_WAY_NONE;
 	lock->acquiring = (struct rlk_acquiring){
 		.deadline_us = wait_ms == 0 ? 0 : rlk_later(lock->asked_us, rlk_us(wait_ms)),
@@ -84,6 +85,9 @@ int rlk_lock_extend(struct rlk_lock *lock)
 	if (lock->state == RLK_IDLE) {
 		if (lock->config.token_len == 0) {
 			return REDLOCK_EEXPIRED;
+		}
+		if (lock->cluster->draining) {
+			return REDLOCK_ECLOSED;
 		}
 		/* Go on with the lease of another process: it is ours as soon as a quorum has
 		 * lengthened it. No node is given the key before that, since it is not known yet to
@@ -142,11 +146,37 @@ int rlk_lock_leave(struct rlk_lock *lock)
 
 int rlk_lock_cancel(struct rlk_lock *lock)
 {
-	if (!rlk_lock_wants(lock) && !lock->user_extends) {
+	if (!rlk_lock_wants(lock) && !lock->user_extends && !lock->adoption_untold) {
 		return REDLOCK_EINVAL;
 	}
 	rlk_lock_run(lock, rlk_step(RLK_CANCEL, 0));
 	return 0;
+}
+
+void rlk_lock_told(struct rlk_lock *lock, enum rlk_event news, int status)
+{
+	bool begins_lease = news == RLK_ACQUIRED || (news == RLK_EXTENDED && lock->adoption_untold);
+
+	if (begins_lease && status == 0) {
+		lock->adoption_untold = false;
+	} else if (begins_lease) {
+		/* The user never had this lease, and must not be told of its end. */
+		rlk_event_withdraw_lease(lock);
+		rlk_lock_end(lock, REDLOCK_ECANCELED);
+	}
+}
+
+void rlk_lock_hold_back(struct rlk_lock *lock, bool held_back)
+{
+	bool goes_on = lock->acquiring.held_back && !held_back;
+
+	lock->acquiring.held_back = held_back;
+	if (held_back && lock->state == RLK_WAITING) {
+		rlk_lock_run(lock, rlk_step(RLK_BACK_OFF, 0));
+	} else if (goes_on && lock->state == RLK_PAUSING) {
+		rlk_timer_set(&lock->cluster->timers, &lock->alarm,
+			      rlk_later(rlk_now(lock->cluster), 1));
+	}
 }
 
 void rlk_lock_end(struct rlk_lock *lock, int status)
@@ -160,6 +190,29 @@ void rlk_lock_free(struct rlk_lock *lock)
 	rlk_lock_end(lock, REDLOCK_ECANCELED);
 	lock->freed = true;
 	rlk_event_end(lock);
+}
+
+void rlk_cluster_drain(struct rlk_cluster *cluster)
+{
+	struct rlk_lock *lock;
+
+	cluster->draining = true;
+	for (lock = cluster->locks; lock != NULL; lock = lock->next) {
+		if (rlk_lock_wants(lock)) {
+			rlk_lock_end(lock, REDLOCK_ECLOSED);
+		}
+	}
+}
+
+bool rlk_cluster_is_drained(const struct rlk_cluster *cluster)
+{
+	const struct rlk_lock *lock = cluster->locks;
+
+	while (lock != NULL && lock->state == RLK_IDLE && lock->events == 0 &&
+	       lock->delivered == 0) {
+		lock = lock->next;
+	}
+	return lock == NULL;
 }
 
 void rlk_cluster_close(struct rlk_cluster *cluster)

@@ -83,6 +83,7 @@ struct rlk_acquiring {
 	bool left_queues;	     /* It has left the nodes' queues: a vote is next. */
 	bool preferred;		     /* Came back at once, with most votes of a split. */
 	bool awaits_admission;	     /* Other locks want to ask, too: admission.c. */
+	bool held_back;		     /* It begins no attempt for now: taken.c. */
 	int8_t last_status;	     /* Of the last attempt that was lost. */
 };
 
@@ -119,7 +120,9 @@ struct rlk_lock {
 
 	/* What the user has asked for. */
 	bool user_extends, user_releases;
-	uint8_t way; /* enum redlock_way: how it waits, or has waited last. */
+	bool adoption_untold; /* It has adopted a lease, and the user does not know that yet. */
+	int8_t reason;	      /* As in struct redlock_report. */
+	uint8_t way;	      /* enum redlock_way: how it waits, or has waited last. */
 	uint32_t attempts;
 	uint64_t asked_us, decided_us;
 
@@ -169,6 +172,11 @@ int rlk_lock_release(struct rlk_lock *lock, bool tell);
 /* End the hold at once, and leave the lease on the nodes. Nothing is told. */
 int rlk_lock_leave(struct rlk_lock *lock);
 int rlk_lock_cancel(struct rlk_lock *lock);
+/* The user is about to be told of @news, with @status. Call this if the core's own status was 0:
+ * a lease that the user never hears of is given up. */
+void rlk_lock_told(struct rlk_lock *lock, enum rlk_event news, int status);
+/* While the lock is being acquired: begin no new attempt and leave the queues, or go on again. */
+void rlk_lock_hold_back(struct rlk_lock *lock, bool held_back);
 /* End the operation under way with @status, and release what is held. */
 void rlk_lock_end(struct rlk_lock *lock, int status);
 /* End, and call gone() when all events have been delivered. */
@@ -200,6 +208,10 @@ static inline void rlk_lock_look_ahead(const struct rlk_request *request)
 /* Deliver all events that are due; returns whether there was any. The driver calls this when no
  * core function is on the stack. */
 bool rlk_cluster_deliver(struct rlk_cluster *cluster);
+/* End every acquire with REDLOCK_ECLOSED, and refuse new acquires and adoptions. */
+void rlk_cluster_drain(struct rlk_cluster *cluster);
+/* Does no lock hold or want anything, and has the user been told so? */
+bool rlk_cluster_is_drained(const struct rlk_cluster *cluster);
 /* Close all locks with REDLOCK_ECLOSED; no operation can start any more. */
 void rlk_cluster_close(struct rlk_cluster *cluster);
 

@@ -38,8 +38,8 @@ enum rlk_next {
 	/* While it has the lease: */
 	RLK_RENEW,
 	RLK_RENEWED,	  /* A quorum has lengthened it. */
-	RLK_NOT_RENEWED,  /* For this status; the lease stands to its old end. */
-	RLK_LOSE_LEASE,	  /* It is over by the clock. */
+	RLK_NOT_RENEWED,  /* For this status; unless it is lost, it stands to its old end. */
+	RLK_LOSE_LEASE,	  /* It is over by the clock, or taken: the status says which. */
 	RLK_RELEASE,	  /* The user asks for it: hand the lease over, or release it. */
 	RLK_RELEASE_OVER, /* With this status. */
 	RLK_LEAVE,	  /* The user asks for it: another process goes on with the lease. */
@@ -80,6 +80,8 @@ bool rlk_lock_adopt(struct rlk_lock *lock);
 void rlk_event_add(struct rlk_lock *lock, enum rlk_event news, int status);
 /* Is this still to be told? Then the operation that it ends is not over for the user. */
 bool rlk_event_is_due(const struct rlk_lock *lock, enum rlk_event news);
+/* The user will never have had the lease: do not report its risk or its end. */
+void rlk_event_withdraw_lease(struct rlk_lock *lock);
 /* The lock is freed: its memory goes when all is told. */
 void rlk_event_end(struct rlk_lock *lock);
 
@@ -143,7 +145,9 @@ struct rlk_step rlk_lease_prolong(struct rlk_lock *lock, uint64_t now_us);
 /* The lease goes on with a new end. */
 void rlk_lease_go_on(struct rlk_lock *lock, uint64_t now_us);
 /* The lease goes on with its old end. */
-void rlk_lease_not_renewed(struct rlk_lock *lock, int status);
+void rlk_lease_not_renewed(struct rlk_lock *lock);
+/* Tell the user that the lease is at risk, once for each valid_until_us. */
+void rlk_lease_warn(struct rlk_lock *lock);
 /* Ask every node that may have our key to release it. */
 void rlk_lease_release(struct rlk_lock *lock);
 

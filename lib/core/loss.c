@@ -16,8 +16,8 @@
  *
  * Another client needs a quorum: of any list, where there are two. As long as the nodes that have
  * lost our key are fewer than a quorum, no other client can have had the lease, and our key is set
- * again where it is absent. Otherwise the lease is *taken*: nothing of it is renewed, set again or
- * handed over any more, and it stands to its end.
+ * again where it is absent. Otherwise the lease is *taken*: it ends at once, and its holder is
+ * told.
  *
  * A key that was set again proves nothing about the time in which it was absent. So once a key was
  * deleted, a renewal also needs enough nodes that have never lost it. A node counts among those

@@ -7,7 +7,7 @@
  *    |                     v   |             v |                         |
  *    |<------ PAUSING or WAITING          EXTENDING                      |
  *    |  no more time                         |                           |
- *    |<--------------- over by the clock ----'                           |
+ *    |<--------------- over, or taken -------'                           |
  *    `<-------------------- a quorum has answered -----------------------'
  *
  *   QUEUED    waits behind another lock of this client (local_queue.c)
@@ -73,7 +73,12 @@ static void on_answer(void *owner, unsigned node, const struct rlk_request *requ
 		return;
 	}
 	rlk_lock_run(lock, decide(lock));
-	if (lock->state == RLK_HELD && answer->kind != RLK_YES) {
+	if (lock->state != RLK_HELD || answer->kind == RLK_YES) {
+		return;
+	}
+	if (lock->attempt->taken) { /* The answer came after the renewal had failed. */
+		rlk_lock_run(lock, rlk_step(RLK_LOSE_LEASE, REDLOCK_ELOST));
+	} else {
 		rlk_lease_note_missing(lock, node, request, answer);
 	}
 }
@@ -235,6 +240,11 @@ static struct rlk_step new_round(struct rlk_lock *lock)
 	int status;
 
 	rlk_acquire_drop_query(lock);
+	if (lock->acquiring.held_back) {
+		lock->state = RLK_PAUSING;
+		rlk_lock_wake_at(lock, RLK_NEVER);
+		return rlk_step(RLK_STAY, 0);
+	}
 	lock->acquiring.inherited_until_us = 0;
 	lock->acquiring.left_queues = false;
 	status = new_attempt_with_token(lock);
@@ -247,7 +257,7 @@ static struct rlk_step new_round(struct rlk_lock *lock)
 
 static bool join_node_queue(struct rlk_lock *lock)
 {
-	if (!rlk_node_queue_is_open(lock)) {
+	if (lock->acquiring.held_back || !rlk_node_queue_is_open(lock)) {
 		return false;
 	}
 	if (new_attempt_with_token(lock) != 0) {
@@ -400,6 +410,10 @@ static void extend_is_over(struct rlk_lock *lock, int status)
 		lock->user_extends = false;
 		lock->decided_us = rlk_now(lock->cluster);
 		rlk_event_add(lock, RLK_EXTENDED, status);
+	} else if (lock->adoption_untold && status != 0) {
+		lock->adoption_untold = false;
+		lock->status[RLK_EXTENDED] = (int8_t)status; /* In place of the success. */
+		rlk_event_withdraw_lease(lock);
 	}
 }
 
@@ -417,15 +431,26 @@ static void stop_holding(struct rlk_lock *lock, bool keys_stay, int status)
 	extend_is_over(lock, status);
 }
 
-/* The lease is over by the clock. */
-static void lose_lease(struct rlk_lock *lock)
+/* Has the user not been told that the lease is ours? Then another process may still rely on it. */
+static bool is_borrowed(const struct rlk_lock *lock)
+{
+	return rlk_lock_is_adopting(lock) || lock->adoption_untold;
+}
+
+/* The lease is over by the clock, REDLOCK_EEXPIRED, or is known to be lost, REDLOCK_ELOST. */
+static void lose_lease(struct rlk_lock *lock, int status)
 {
 	lock->cluster->counts.lost++;
 	lock->decided_us = rlk_now(lock->cluster);
+	rlk_trace(lock->cluster, "lost: %s",
+		  status == REDLOCK_ELOST ? "another client may have had it" : "the lease ran out");
+	if (status == REDLOCK_ELOST) {
+		lock->reason = REDLOCK_ELOST;
+		rlk_lease_warn(lock);
+	}
+	rlk_event_add(lock, RLK_LOST, status);
 	/* Another process may go on with it under a token that we were given. */
-	stop_holding(lock, lock->config.token_len > 0, REDLOCK_EEXPIRED);
-	rlk_trace(lock->cluster, "lost: the lease ran out");
-	rlk_event_add(lock, RLK_LOST, REDLOCK_EEXPIRED);
+	stop_holding(lock, lock->config.token_len > 0, status);
 }
 
 static struct rlk_step renew(struct rlk_lock *lock)
@@ -451,11 +476,16 @@ static void not_renewed(struct rlk_lock *lock, int status)
 	rlk_trace(lock->cluster, "not renewed: %s", redlock_strerror(status));
 	if (rlk_lock_is_adopting(lock)) {
 		stop_adopting(lock);
+	} else if (status == REDLOCK_ELOST) {
+		lose_lease(lock, status);
 	} else {
 		lock->state = RLK_HELD;
-		rlk_lease_not_renewed(lock, status);
+		lock->reason = (int8_t)status;
+		rlk_lease_not_renewed(lock);
 	}
-	extend_is_over(lock, status);
+	if (lock->user_extends) {
+		extend_is_over(lock, status);
+	}
 }
 
 /* Extend: a renewal has a start of its own, and counts only inside the old validity. */
@@ -470,6 +500,7 @@ static struct rlk_step renewed(struct rlk_lock *lock)
 	}
 	lock->cluster->counts.renewals++;
 	if (adopting) {
+		lock->adoption_untold = true;
 		begin_hold(lock, now_us);
 	} else {
 		lock->state = RLK_HELD;
@@ -542,7 +573,8 @@ static bool hand_over(struct rlk_lock *lock, uint64_t now_us)
 	/* Nodes that have lost our key may have granted the lease to another client: the next
 	 * waiter finds out by an attempt of its own. */
 	if (lock->attempt->deleted || lock->cluster->mismatched ||
-	    valid_us <= rlk_later(now_us, RLK_EARLY_US)) {
+	    valid_us <= rlk_later(now_us, RLK_EARLY_US) ||
+	    (lock->name->waiting.first != NULL && lock->name->waiting.first->acquiring.held_back)) {
 		return false;
 	}
 	next = rlk_local_queue_succeed(lock, now_us);
@@ -622,26 +654,25 @@ static struct rlk_step release(struct rlk_lock *lock)
 	return decide(lock);
 }
 
-/* An acquire, or a renewal that the user asked for. */
-static void cancel(struct rlk_lock *lock)
-{
-	if (!lock->user_extends) {
-		acquire_is_over(lock, REDLOCK_ECANCELED, rlk_now(lock->cluster));
-		return;
-	}
-	if (rlk_lock_is_adopting(lock)) {
-		stop_adopting(lock);
-	}
-	extend_is_over(lock, REDLOCK_ECANCELED);
-}
-
 static void end_hold(struct rlk_lock *lock, int status)
 {
-	bool held = !rlk_lock_is_adopting(lock);
+	bool borrowed = is_borrowed(lock);
 
-	stop_holding(lock, !held, status); /* Not shown to be ours: delete nothing. */
-	if (held && status != REDLOCK_ECANCELED) {
+	stop_holding(lock, borrowed, status);
+	if (!borrowed && status != REDLOCK_ECANCELED) {
 		rlk_event_add(lock, RLK_LOST, status);
+	}
+}
+
+/* An acquire, an adoption, or a renewal that the user asked for. */
+static void cancel(struct rlk_lock *lock)
+{
+	if (rlk_lock_wants(lock)) {
+		acquire_is_over(lock, REDLOCK_ECANCELED, rlk_now(lock->cluster));
+	} else if (is_borrowed(lock)) {
+		end_hold(lock, REDLOCK_ECANCELED);
+	} else {
+		extend_is_over(lock, REDLOCK_ECANCELED);
 	}
 }
 
@@ -701,7 +732,7 @@ static struct rlk_step carry_out(struct rlk_lock *lock, struct rlk_step step)
 		not_renewed(lock, step.status);
 		break;
 	case RLK_LOSE_LEASE:
-		lose_lease(lock);
+		lose_lease(lock, step.status);
 		break;
 	case RLK_RELEASE:
 		return release(lock);

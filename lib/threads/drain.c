@@ -29,7 +29,8 @@ static void on_timer(struct rlk_timer *timer, uint64_t now_us)
 
 	(void)now_us;
 	rlk_drain_end(client, &wait->drain);
-	rlk_call_done(&wait->call, rlk_client_has_lease(client) ? REDLOCK_ETIMEDOUT : 0);
+	rlk_call_done(&wait->call,
+		      rlk_cluster_is_drained(&client->cluster) ? 0 : REDLOCK_ETIMEDOUT);
 }
 
 static void begin(struct rlk_call *call)

@@ -118,8 +118,9 @@ void sim_rules_let_go(struct sim_lock *lock)
 void sim_rules_ended(const struct sim_lock *lock)
 {
 	const struct sim_client *client = lock->client;
+	bool is_lost = sim->forgot && lock->core->reason == REDLOCK_ELOST;
 
-	sim_fail_if(!lock->rules.let_go && !client->closing &&
+	sim_fail_if(!lock->rules.let_go && !client->closing && !is_lost &&
 			    sim_client_now(client) + RLK_EARLY_US < lock->seen_until_us,
 		    "client %u throws a lease on %s away that is still valid", client->index,
 		    lock->resource);

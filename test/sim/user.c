@@ -25,6 +25,9 @@ static void tell(struct rlk_lock *core, enum rlk_event news, int status)
 
 	sim_note("client %u on %s (lock %u) is told: %s, %s", lock->client->index, lock->resource,
 		 lock->no, names[news], redlock_strerror(status));
+	if (status == 0) {
+		rlk_lock_told(core, news, status);
+	}
 	lock->told[news]++;
 	lock->status[news] = status;
 	lock->told_us[news] = sim_client_now(lock->client);

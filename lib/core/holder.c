@@ -1,0 +1,182 @@
+/* holder.c - who has a lock, judged from what the nodes say.
+ *
+ * A lock is held if one owner has the key on a quorum, and free if no owner can have one, whatever
+ * the remaining nodes would say. Of two lists one is enough, since the owner may have only that
+ * one. A node in its restart guard may have forgotten the key, so it never counts as free.
+ *
+ * The nodes do not answer at the same moment, and a lease can move between them:
+ *
+ *   node 1   A A A A A A A . (free)        expires: the renewal did not reach this node
+ *   node 2   A A A A A A A A A A A         has not answered yet
+ *   node 3   (free) . A A A A A A A        the renewal sets the key again
+ *
+ * This needs a renewal while the nodes are being asked, and the renewed lease stays where it is for
+ * a whole TTL. So "free" is reported only if a second survey finds the same. */
+#include "holder.h"
+
+#include "validity.h"
+
+/* One survey of a query. It may outlive the query, since late answers refer to it. */
+struct pass {
+	struct rlk_query query;
+	bool is_second;
+	struct rlk_survey survey; /* Last: it ends in an array. */
+};
+
+static struct pass *pass_of(struct rlk_survey *survey)
+{
+	return RLK_CONTAINER_OF(survey, struct pass, survey);
+}
+
+/* ---- What the nodes say ---------------------------------------------------------------------- */
+
+/* A node that never votes is no evidence. */
+static bool says_held(const struct rlk_survey *survey, unsigned node)
+{
+	return survey->findings[node].held && !survey->cluster->nodes[node].barred;
+}
+
+uint32_t rlk_holder_nodes(const struct rlk_survey *survey, unsigned node)
+{
+	uint32_t nodes = 0;
+	unsigned i;
+
+	for (i = 0; i < survey->cluster->node_count; i++) {
+		bool is_same = says_held(survey, i) &&
+			       rlk_is_same_owner(&survey->findings[i], &survey->findings[node]);
+
+		nodes |= (uint32_t)is_same << i;
+	}
+	return nodes;
+}
+
+uint32_t rlk_holder_unknown(const struct rlk_survey *survey)
+{
+	const struct rlk_cluster *cluster = survey->cluster;
+	uint64_t now_us = rlk_now(cluster);
+	uint32_t known = 0;
+	unsigned i;
+
+	for (i = 0; i < cluster->node_count; i++) {
+		bool is_known = survey->findings[i].answered &&
+				rlk_node_may_vote(&cluster->nodes[i], now_us);
+
+		known |= (uint32_t)is_known << i;
+	}
+	return ~known;
+}
+
+/* The time until the keys on @nodes no longer make a quorum. */
+static int64_t remaining_ms(const struct rlk_survey *survey, uint32_t nodes)
+{
+	uint64_t left_ms[RLK_NODES_MAX] = {0}; /* A key without expiry, -1, is the longest. */
+	unsigned i;
+
+	for (i = 0; i < survey->cluster->node_count; i++) {
+		left_ms[i] = (uint64_t)survey->findings[i].remaining_ms;
+	}
+	return (int64_t)rlk_lists_kth_largest(&survey->cluster->lists, left_ms, nodes);
+}
+
+static void name_holder(const struct rlk_survey *survey, unsigned node, struct rlk_ruling *ruling)
+{
+	const struct rlk_finding *finding = &survey->findings[node];
+
+	ruling->known = ruling->holder.held = true;
+	ruling->nodes = rlk_holder_nodes(survey, node);
+	ruling->holder.remaining_ms = remaining_ms(survey, ruling->nodes);
+	ruling->holder.owner_len = finding->owner_len;
+	memcpy(ruling->holder.owner, finding->owner,
+	       finding->owner_len < REDLOCK_TOKEN_MAX ? finding->owner_len : REDLOCK_TOKEN_MAX);
+}
+
+static void judge(const struct rlk_survey *survey, struct rlk_ruling *ruling)
+{
+	const struct rlk_lists *lists = &survey->cluster->lists;
+	uint32_t nodes, unknown = rlk_holder_unknown(survey);
+	unsigned i;
+
+	*ruling = (struct rlk_ruling){
+		.known = !rlk_lists_any_agrees(lists, unknown),
+		.holder.remaining_ms = -1,
+	};
+	for (i = 0; i < survey->cluster->node_count; i++) {
+		if (!says_held(survey, i)) {
+			continue;
+		}
+		nodes = rlk_holder_nodes(survey, i);
+		if (rlk_lists_any_agrees(lists, nodes)) {
+			name_holder(survey, i, ruling);
+			return;
+		}
+		ruling->known = ruling->known && !rlk_lists_any_agrees(lists, nodes | unknown);
+		if (rlk_count(nodes) > rlk_count(ruling->nodes)) {
+			ruling->nodes = nodes;
+		}
+	}
+}
+
+/* ---- The query ------------------------------------------------------------------------------- */
+
+static bool start_pass(struct rlk_cluster *cluster, struct rlk_name *name,
+		       const struct rlk_query *query, bool is_second);
+
+static void heard(struct rlk_survey *survey, unsigned node, const struct rlk_answer *answer)
+{
+	struct rlk_ruling ruling;
+
+	(void)node, (void)answer;
+	judge(survey, &ruling);
+	if (ruling.known) {
+		rlk_survey_settle(survey);
+	}
+}
+
+static void done(struct rlk_survey *survey, bool closed)
+{
+	struct pass *pass = pass_of(survey);
+	struct rlk_ruling ruling;
+
+	judge(survey, &ruling);
+	if (survey->name != NULL && ruling.known && !ruling.holder.held && !pass->is_second) {
+		if (!closed &&
+		    start_pass(survey->cluster, rlk_name_hold(survey->name), &pass->query, true)) {
+			return;
+		}
+		ruling.known = false;
+	}
+	pass->query.done(&pass->query, survey, &ruling);
+}
+
+static void gone(struct rlk_survey *survey)
+{
+	survey->cluster->ports->free(survey->cluster->world, pass_of(survey));
+}
+
+static bool start_pass(struct rlk_cluster *cluster, struct rlk_name *name,
+		       const struct rlk_query *query, bool is_second)
+{
+	struct pass *pass = cluster->ports->alloc(cluster->world, offsetof(struct pass, survey) +
+									  rlk_survey_size(cluster));
+
+	if (pass == NULL) {
+		if (name != NULL) {
+			rlk_name_drop(cluster, name);
+		}
+		return false;
+	}
+	pass->query = *query;
+	pass->is_second = is_second;
+	pass->survey.tries = query->thorough;
+	pass->survey.heard = query->thorough ? NULL : heard;
+	pass->survey.done = done;
+	pass->survey.gone = gone;
+	rlk_survey_start(&pass->survey, cluster, name);
+	return true;
+}
+
+int rlk_query_start(struct rlk_cluster *cluster, struct rlk_name *name,
+		    const struct rlk_query *query)
+{
+	return start_pass(cluster, name, query, false) ? 0 : REDLOCK_ENOMEM;
+}

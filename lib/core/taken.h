@@ -1,0 +1,35 @@
+/* taken.h - the option unless_held: end an acquire if another owner has the lock. */
+#ifndef RLK_TAKEN_H
+#define RLK_TAKEN_H
+
+#include "lock.h"
+#include "survey.h"
+
+/* Another owner whose keys may be a lease. */
+struct rlk_rival {
+	struct rlk_finding key; /* On one of its nodes; key.held is false if there is no rival. */
+	uint32_t nodes;		/* Where it was seen last. */
+	uint32_t voters;	/* The nodes that had it in the last look, and may vote. */
+	uint64_t asked_us;	/* When the look began that first found it... */
+	uint64_t seen_us;	/* ...and when that look ended. */
+	bool lasted;		/* It was still there a node timeout after that. */
+};
+
+struct rlk_taken {
+	struct rlk_timer timer;
+	struct rlk_lock *lock;
+	struct rlk_name *key;	     /* Of the first resource that the program has named. */
+	struct rlk_taken_look *look; /* Under way; NULL: none is. */
+	uint64_t pause_us;
+	struct rlk_rival rival;
+};
+
+/* @taken: zeroed memory. @key stays the caller's. This changes nothing of the cluster, so any
+ * thread may do it. */
+void rlk_taken_init(struct rlk_taken *taken, struct rlk_lock *lock, struct rlk_name *key);
+/* Call when the lock has begun an acquire that may wait. */
+void rlk_taken_begin(struct rlk_taken *taken);
+/* Call when the outcome of the acquire is delivered. */
+void rlk_taken_end(struct rlk_taken *taken);
+
+#endif
