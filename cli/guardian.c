@@ -63,6 +63,7 @@ struct guardian {
 	int refusal; /* errno of the execution, or 0. */
 	bool stop_asked;
 	bool end_asked; /* The whole group got a signal, so the rest is ending. */
+	bool by_signal; /* COMMAND was still running then. */
 	struct terminal terminal;
 };
 
@@ -73,7 +74,7 @@ static void on_child(int signum)
 
 static void tell(const struct guardian *guardian, enum news_kind kind, int value)
 {
-	struct news news = {.kind = kind, .value = value, .for_lease = guardian->for_lease};
+	struct news news = {.kind = kind, .value = value, .for_lease = guardian->for_lease, .by_signal = guardian->by_signal};
 	/* The surviving process may have ended since. */
 	news.goes_on = guardian->survived && survivor_lives(guardian->group);
 	/* A tool that is gone shows as the end of the socket. */
@@ -136,6 +137,27 @@ static void start(struct guardian *guardian, const struct order *order)
 	child_go(&guardian->child);
 }
 
+/* Leaves COMMAND unreaped. */
+static bool has_exited(const struct guardian *guardian, siginfo_t *info)
+{
+	*info = (siginfo_t){0};
+	return guardian->leader_gone ||
+	       (waitid(P_PID, (id_t)guardian->group, info, WEXITED | WNOHANG | WNOWAIT) == 0 &&
+		info->si_pid != 0);
+}
+
+static void pass_on(struct guardian *guardian, int signum)
+{
+	siginfo_t info;
+	if (signum == SIGTSTP) {
+		guardian->stop_asked = true;
+	} else if (signum != SIGUSR1 && signum != SIGUSR2) {
+		guardian->end_asked = true;
+		guardian->by_signal = guardian->by_signal || !has_exited(guardian, &info);
+	}
+	signal_group(guardian, signum);
+}
+
 static void obey(struct guardian *guardian, const struct order *order)
 {
 	switch (order->kind) {
@@ -149,11 +171,7 @@ static void obey(struct guardian *guardian, const struct order *order)
 		}
 		break;
 	case ORDER_SIGNAL:
-		guardian->stop_asked = guardian->stop_asked || order->signum == SIGTSTP;
-		guardian->end_asked = guardian->end_asked ||
-				      (order->signum != SIGTSTP && order->signum != SIGUSR1 &&
-				       order->signum != SIGUSR2);
-		signal_group(guardian, order->signum);
+		pass_on(guardian, order->signum);
 		break;
 	case ORDER_RESUME:
 		guardian->stop_asked = false;
@@ -207,9 +225,8 @@ static void watch_stop(struct guardian *guardian)
  * what COMMAND left in its group. */
 static void watch_exit(struct guardian *guardian)
 {
-	siginfo_t info = {0};
-	if (waitid(P_PID, (id_t)guardian->group, &info, WEXITED | WNOHANG | WNOWAIT) == 0 &&
-	    info.si_pid != 0 && !guardian->ending) {
+	siginfo_t info;
+	if (has_exited(guardian, &info) && !guardian->ending) {
 		if (info.si_code == CLD_EXITED && !guardian->end_asked) {
 			leftover_tell(guardian->command->lock_name, guardian->group);
 		}

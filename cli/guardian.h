@@ -54,6 +54,7 @@ struct news {
 	enum news_kind kind;
 	int value;
 	bool for_lease; /* GONE: COMMAND was stopped as the lease ran out. */
+	bool by_signal; /* GONE: COMMAND was still running when it was asked to exit. */
 	bool goes_on;	/* GONE: a process could not be ended, see survivor.h. */
 };
 

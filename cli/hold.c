@@ -5,6 +5,7 @@
 #include "run.h"
 
 #include "clock.h"
+#include "min_hold.h"
 #include "mismatch.h"
 #include "ready.h"
 #include "waiting.h"
@@ -12,6 +13,7 @@
 #include <inttypes.h>
 #include <signal.h>
 #include <string.h>
+#include <sys/wait.h>
 #include <unistd.h>
 
 static void look(struct run *run);
@@ -31,7 +33,7 @@ static void arm(struct run *run, uv_timer_cb cb, uint64_t pause_ms)
 static void end(struct run *run)
 {
 	run->over = true;
-	run->hold_over = true;
+	run->woken = true;
 	uv_timer_stop(&run->timer);
 }
 
@@ -115,10 +117,13 @@ void run_on_lost(int status, const struct redlock_report *report, void *data)
 
 static void pass_on(struct run *run, int signum)
 {
+	bool asks_to_exit = signum != SIGUSR1 && signum != SIGUSR2;
+	run->interrupted = run->interrupted || asks_to_exit;
 	if (run->started && !run->over) {
 		ward_signal(&run->ward, signum);
-		/* A signal that ends the command also ends --min-hold. */
-		run->hold_over = run->hold_over || (signum != SIGUSR1 && signum != SIGUSR2);
+		return;
+	}
+	if (run->finished && !asks_to_exit) {
 		return;
 	}
 	if (run->signum == 0) {
@@ -168,6 +173,7 @@ static void on_gone(struct run *run, const struct news *news)
 	run->finished = true;
 	run->status = news->value;
 	run->stopped_for_lease = news->for_lease;
+	run->stopped_by_signal = news->by_signal;
 	run->over = true;
 	if (news->for_lease && run->outcome.status == 0) {
 		/* The guardian ended the command shortly before the lease ran out. */
@@ -215,34 +221,54 @@ void run_on_news(struct ward *ward, const struct news *news, void *data)
 static void on_hold_over(uv_timer_t *timer)
 {
 	struct run *run = timer->data;
-	run->hold_over = true;
+	run->woken = true;
 }
 
-static void hold_until(struct run *run, uint64_t until_ms)
+static void keep(struct run *run, uint64_t rest_ms)
 {
-	uint64_t now_ms = clock_ms();
-	arm(run, on_hold_over, until_ms > now_ms ? until_ms - now_ms : 0);
-	session_run(&run->session, &run->hold_over);
-}
-
-static void wait_min_hold(struct run *run)
-{
-	uint64_t until_ms = run->began_at_ms + run->args->min_hold_ms;
-	uint64_t now_ms = clock_ms();
-	if (run->hold_over || run->stopped_for_lease || run->lost || now_ms >= until_ms) {
-		return;
-	}
-	out_detail(run->name, "held for another %" PRIu64 " ms (%s)", until_ms - now_ms,
+	out_detail(run->name, "held for another %" PRIu64 " ms (%s)", rest_ms,
 		   run->args->once_ms > 0 ? "--once" : "--min-hold");
-	hold_until(run, until_ms);
-	if (run->args->once_ms > 0) {
-		while (run->lost && once_acquire_again(run, until_ms)) {
-			hold_until(run, until_ms);
-		}
-	} else if (run->lost) {
+	run->woken = false;
+	/* The loop's clock may be up to a millisecond ahead of clock_ms(). */
+	arm(run, on_hold_over, rest_ms + 1);
+	session_run(&run->session, &run->woken);
+	uv_timer_stop(&run->timer);
+	if (run->lost && run->args->once_ms == 0) {
 		out_note(run->name,
 			 "the lease ran out before --min-hold had passed: another machine may have "
 			 "the lock now");
+	}
+}
+
+/* A service manager signals all processes at once, so the command may have died of the signal
+ * before the guardian could pass it on. */
+static bool ran_to_its_end(const struct run *run)
+{
+	return run->finished && !run->stopped_for_lease && !run->stopped_by_signal &&
+	       !(run->interrupted && WIFSIGNALED(run->status));
+}
+
+static void obey_min_hold(struct run *run)
+{
+	const struct args *args = run->args;
+	struct min_hold hold = min_hold_begin(run->began_at_ms, args->min_hold_ms, args->once_ms);
+	for (;;) {
+		uint64_t now_ms = clock_ms();
+		switch (min_hold_next(&hold, now_ms, !run->lost, run->interrupted)) {
+		case MIN_HOLD_KEEP:
+			keep(run, hold.until_ms - now_ms);
+			break;
+		case MIN_HOLD_ACQUIRE:
+			if (!once_acquire_again(run, hold.until_ms - now_ms)) {
+				return;
+			}
+			break;
+		case MIN_HOLD_LEAVE:
+			once_leave(run, min_hold_leave_ttl_ms(&hold, now_ms, args->max_ttl_ms));
+			return;
+		case MIN_HOLD_RELEASE:
+			return;
+		}
 	}
 }
 
@@ -252,6 +278,8 @@ void run_hold(struct run *run)
 	look(run);
 	session_run(&run->session, &run->over);
 	uv_timer_stop(&run->timer);
-	wait_min_hold(run);
+	if (ran_to_its_end(run)) {
+		obey_min_hold(run);
+	}
 	run->held_ms = clock_ms() - run->acquired_at_ms;
 }

@@ -6,7 +6,7 @@ help_pages = custom_target('help_pages.c',
 
 redlock_tool = executable('redlock',
   'admit.c', 'args.c', 'child.c', 'clients.c', 'clocks.c', 'cluster.c', 'credentials.c', 'exporter.c', 'fleet.c', 'follow.c', 'grip.c', 'guardian.c', 'help.c', 'hold.c', 'holder.c',
-  'json.c', 'leftover.c', 'lists.c', 'lock.c', 'main.c', 'mismatch.c', 'nodes.c', 'no_command.c', 'once.c', 'once_run.c', 'options.c', 'out.c', 'outcome.c', 'owner.c', 'process.c',
+  'json.c', 'leftover.c', 'lists.c', 'lock.c', 'main.c', 'min_hold.c', 'mismatch.c', 'nodes.c', 'no_command.c', 'once.c', 'once_run.c', 'options.c', 'out.c', 'outcome.c', 'owner.c', 'process.c',
   'plan.c', 'purpose.c',
   'ready.c', 'reason.c', 'run.c',
   'server.c', 'session.c', 'settings.c', 'signals.c', 'status.c', 'step.c', 'survey.c', 'survivor.c', 'table.c', 'terminal.c', 'token.c',

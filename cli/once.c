@@ -46,7 +46,6 @@ const char *once_refusal(const struct args *args)
 void once_choose(struct args *args)
 {
 	if (args->once_ms > 0) {
-		args->min_hold_ms = args->once_ms;
 		args->quiet_if_held = true;
 		args->held_code = CODE_OK;
 	}

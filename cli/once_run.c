@@ -1,9 +1,11 @@
-/* once_run.c - run --once: the wait for the lock, and the lock that was lost after COMMAND. */
+/* once_run.c - run --once: the wait for the lock, and what becomes of it after COMMAND. */
 #include "run.h"
 
-#include "clock.h"
 #include "codes.h"
 #include "waiting.h"
+
+#include <inttypes.h>
+#include <string.h>
 
 void once_heard(int status, const struct redlock_report *report, void *data)
 {
@@ -34,22 +36,56 @@ void once_judge(struct run *run)
 	}
 }
 
-bool once_acquire_again(struct run *run, uint64_t until_ms)
+bool once_acquire_again(struct run *run, uint64_t wait_ms)
 {
 	struct outcome outcome = {0};
-	uint64_t now_ms = clock_ms();
 	run->grip.on_waiting = NULL; /* This wait does not give up early. */
-	if (now_ms >= until_ms || grip_acquire(&run->grip, until_ms - now_ms, &outcome) != 0) {
+	if (grip_acquire(&run->grip, wait_ms, &outcome) != 0) {
 		return false;
 	}
 	out_detail(run->name, "the lease ran out: acquiring the lock again");
 	session_run(&run->session, &outcome.done);
 	if (outcome.status == 0) {
-		run->lost = run->hold_over = false;
+		run->lost = false;
 		run->outcome.status = 0;
 	} else if (outcome.status == REDLOCK_EHELD) {
 		out_note(run->name, "the lease ran out after the command had ended, and another "
 				    "machine has the lock now: it may run the command again");
 	}
 	return outcome.status == 0;
+}
+
+/* A lock object has one TTL for life, so a second one takes over the lease to make it longer.
+ * Returns the new validity, or 0. */
+static uint64_t prolong(struct run *run, const char *token, uint32_t ttl_ms)
+{
+	struct redlock_lock_options options;
+	struct outcome outcome = {0};
+	redlock_lock_options_init(&options);
+	options.ttl_ms = ttl_ms;
+	options.token = token;
+	options.token_len = strlen(token);
+	grip_free(&run->grip);
+	run->grip.lock = NULL;
+	if (session_lock(&run->session, run->args, &options, &run->grip.lock) != 0 ||
+	    redlock_extend(run->grip.lock, outcome_on_done, &outcome) != 0) {
+		return 0;
+	}
+	session_run(&run->session, &outcome.done);
+	return outcome.status == 0 ? outcome.validity_ms : 0;
+}
+
+void once_leave(struct run *run, uint32_t ttl_ms)
+{
+	char token[REDLOCK_TOKEN_MAX + 1];
+	const char *own = grip_token(&run->grip);
+	uint64_t left_ms = grip_validity_ms(&run->grip);
+	snprintf(token, sizeof token, "%s", own != NULL ? own : "");
+	if (redlock_leave(run->grip.lock) != 0) {
+		return;
+	}
+	run->left = true;
+	uint64_t longer_ms = ttl_ms > left_ms ? prolong(run, token, ttl_ms) : 0;
+	out_detail(run->name, "not released: the lease expires in %" PRIu64 " ms (--once)",
+		   longer_ms > left_ms ? longer_ms : left_ms);
 }

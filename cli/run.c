@@ -322,7 +322,8 @@ static int report(struct run *run)
 	return code;
 }
 
-/* Exit at once, and release nothing: the work that relies on the lock has to stop first. */
+/* Exit at once, and release nothing: the work that relies on the lock has to stop first, or the
+ * lease has to keep late machines out. */
 static _Noreturn void leave(struct run *run)
 {
 	int code = report(run);
@@ -343,7 +344,7 @@ static int under_lock(struct run *run)
 		run->slot = grip_slot(&run->grip);
 		reason_warn(run->args, &run->outcome);
 		run_hold(run);
-		if (is_broken_off(run)) {
+		if (run->left || is_broken_off(run)) {
 			leave(run);
 		}
 		release(run);

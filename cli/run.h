@@ -38,9 +38,12 @@ struct run {
 	int status;
 	int refusal; /* errno of its execution, or 0. */
 	bool stopped_for_lease;
+	bool stopped_by_signal; /* INT, TERM, HUP or QUIT was passed on while it ran. */
+	bool interrupted; /* One of those signals came, at any time. */
 	bool guardian_died;
 	bool lost;	  /* The lease ended without a release. */
-	bool hold_over;	  /* --min-hold has passed, or no longer applies. */
+	bool left; /* The lease stays on the servers after the exit. */
+	bool woken; /* Time to ask min_hold_next() again. */
 	uint64_t told_ms; /* Kill time that the guardian knows. */
 	uint64_t acquired_at_ms;
 	uint64_t began_at_ms; /* The command. */
@@ -56,7 +59,7 @@ static inline bool run_has_command(const struct run *run)
 }
 
 /* Hold the lock while the command runs: from the win to its end, and to the end of --min-hold. The
- * lease is either still held or over when this returns. */
+ * lease is still held, over or left when this returns. */
 void run_hold(struct run *run);
 
 /* grip_cb; data is the run. */
@@ -72,7 +75,9 @@ void once_end_wait(struct run *run);
 void once_judge(struct run *run);
 /* The lease ran out after the command had ended: acquire it for the rest of the time, so that no
  * machine that is late runs the command again. */
-bool once_acquire_again(struct run *run, uint64_t until_ms);
+bool once_acquire_again(struct run *run, uint64_t wait_ms);
+/* Stop renewing the lease, and have it last for @ttl_ms if the servers agree. */
+void once_leave(struct run *run, uint32_t ttl_ms);
 
 /* ward_cb. */
 void run_on_news(struct ward *ward, const struct news *news, void *data);
