@@ -8,9 +8,9 @@
  *   2. The guardian knows when the lease ends and keeps the time itself: TERM at
  *      term_at, KILL at kill_at, unless the tool has reported a renewal before. So the
  *      command ends in time even if the tool is stopped or swapped out.
- *   3. When COMMAND ends and leaves others of its group behind, they get TERM
- *      and, after the grace, KILL. Only then the tool learns of the end, and
- *      releases the lock.
+ *   3. When COMMAND ends and leaves others of its group behind, they get a moment to
+ *      leave the group, then TERM and, after the grace, KILL. Only then the tool learns
+ *      of the end, and releases the lock.
  * The guardian blocks all signals, is in a group of its own, and outlives the
  * tool only to clean up. If the guardian is killed, COMMAND dies with it
  * (PR_SET_PDEATHSIG, Linux) and the tool kills the group.
@@ -44,6 +44,9 @@
 /* A process with KILL pending runs no further instruction of its own. So wait no longer than this
  * for its parent to reap it. */
 #define REMAINS_MS 2000
+/* A daemon forks first and calls setsid() afterwards, by when COMMAND may have exited. Nothing
+ * tells such a process from one that will stay in the group, so all get this long to leave it. */
+#define DETACH_MS 1000
 
 struct guardian {
 	const struct command *command;
@@ -60,6 +63,7 @@ struct guardian {
 	bool for_lease;
 	bool leader_gone;
 	int leader_status;
+	uint64_t leader_gone_at_ms;
 	int refusal; /* errno of the execution, or 0. */
 	bool stop_asked;
 	bool end_asked; /* The whole group got a signal, so the rest is ending. */
@@ -74,7 +78,10 @@ static void on_child(int signum)
 
 static void tell(const struct guardian *guardian, enum news_kind kind, int value)
 {
-	struct news news = {.kind = kind, .value = value, .for_lease = guardian->for_lease, .by_signal = guardian->by_signal};
+	struct news news = {.kind = kind,
+			    .value = value,
+			    .for_lease = guardian->for_lease,
+			    .by_signal = guardian->by_signal};
 	/* The surviving process may have ended since. */
 	news.goes_on = guardian->survived && survivor_lives(guardian->group);
 	/* A tool that is gone shows as the end of the socket. */
@@ -138,22 +145,21 @@ static void start(struct guardian *guardian, const struct order *order)
 }
 
 /* Leaves COMMAND unreaped. */
-static bool has_exited(const struct guardian *guardian, siginfo_t *info)
+static bool has_exited(const struct guardian *guardian)
 {
-	*info = (siginfo_t){0};
+	siginfo_t info = {0};
 	return guardian->leader_gone ||
-	       (waitid(P_PID, (id_t)guardian->group, info, WEXITED | WNOHANG | WNOWAIT) == 0 &&
-		info->si_pid != 0);
+	       (waitid(P_PID, (id_t)guardian->group, &info, WEXITED | WNOHANG | WNOWAIT) == 0 &&
+		info.si_pid != 0);
 }
 
 static void pass_on(struct guardian *guardian, int signum)
 {
-	siginfo_t info;
 	if (signum == SIGTSTP) {
 		guardian->stop_asked = true;
 	} else if (signum != SIGUSR1 && signum != SIGUSR2) {
 		guardian->end_asked = true;
-		guardian->by_signal = guardian->by_signal || !has_exited(guardian, &info);
+		guardian->by_signal = guardian->by_signal || !has_exited(guardian);
 	}
 	signal_group(guardian, signum);
 }
@@ -221,32 +227,31 @@ static void watch_stop(struct guardian *guardian)
 	}
 }
 
-/* Until COMMAND is reaped, no other process can get its id. So this is the safe moment to signal
- * what COMMAND left in its group. */
-static void watch_exit(struct guardian *guardian)
-{
-	siginfo_t info;
-	if (has_exited(guardian, &info) && !guardian->ending) {
-		if (info.si_code == CLD_EXITED && !guardian->end_asked) {
-			leftover_tell(guardian->command->lock_name, guardian->group);
-		}
-		end_group(guardian, clock_ms());
-	}
-}
-
 static void reap(struct guardian *guardian)
 {
 	int status;
 	pid_t pid;
 	if (!guardian->leader_gone) {
 		watch_stop(guardian);
-		watch_exit(guardian);
 	}
 	while ((pid = waitpid(-1, &status, WNOHANG)) > 0) {
 		if (pid == guardian->group) {
 			guardian->leader_gone = true;
 			guardian->leader_status = status;
+			guardian->leader_gone_at_ms = clock_ms();
 		}
+	}
+}
+
+/* COMMAND has ended, and its group has not. The lease is still renewed meanwhile. */
+static void watch_leftovers(struct guardian *guardian, uint64_t now_ms)
+{
+	if (guardian->end_asked || !WIFEXITED(guardian->leader_status)) {
+		end_group(guardian, now_ms);
+	} else if (now_ms >= guardian->leader_gone_at_ms + DETACH_MS ||
+		   now_ms >= guardian->term_at_ms) {
+		leftover_tell(guardian->command->lock_name, guardian->group);
+		end_group(guardian, now_ms);
 	}
 }
 
@@ -256,7 +261,11 @@ static void watch_clock(struct guardian *guardian)
 	if (now_ms >= guardian->kill_at_ms) {
 		guardian->for_lease = guardian->for_lease || !guardian->leader_gone;
 		kill_group(guardian);
-	} else if (now_ms >= guardian->term_at_ms && !guardian->ending) {
+	} else if (guardian->ending) {
+		return;
+	} else if (guardian->leader_gone) {
+		watch_leftovers(guardian, now_ms);
+	} else if (now_ms >= guardian->term_at_ms) {
 		guardian->for_lease = true;
 		end_group(guardian, now_ms);
 		tell(guardian, NEWS_ENDING, 0);
@@ -313,10 +322,10 @@ static void watch_command(struct guardian *guardian)
 			continue;
 		}
 		reap(guardian);
-		watch_clock(guardian);
 		if (all_gone(guardian)) {
 			return;
 		}
+		watch_clock(guardian);
 	}
 	/* The tool is dead. */
 	kill_group(guardian);

@@ -24,7 +24,7 @@ struct command {
 
 enum order_kind {
 	ORDER_START,  /* Start COMMAND: token, fence, times. */
-	ORDER_LEASE,  /* The lease was renewed: times. */
+	ORDER_LEASE,  /* The lease was renewed, or is lost: times. */
 	ORDER_SIGNAL, /* Send a signal to the group. */
 	ORDER_RESUME, /* The tool was continued: so is the group. */
 	ORDER_KILL    /* The lease is over. */

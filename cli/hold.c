@@ -57,12 +57,18 @@ static void start(struct run *run, uint64_t now_ms, uint64_t validity_ms)
 	order_times(run, &order, now_ms, validity_ms);
 }
 
+/* TERM at once. KILL comes after the grace, or at the time that the guardian knows if that is
+ * sooner; for a lease that has expired, that time has passed. */
 static void lose(struct run *run)
 {
 	run->lost = true;
-	run->outcome.status = REDLOCK_EEXPIRED;
+	if (run->outcome.status == 0) {
+		run->outcome.status = REDLOCK_EEXPIRED;
+	}
 	if (run->started && !run->over) {
-		ward_kill(&run->ward);
+		ward_order(&run->ward,
+			   &(struct order){.kind = ORDER_LEASE, .kill_at_ms = run->told_ms});
+		ward_wake(&run->ward);
 	} else {
 		end(run);
 	}
@@ -110,9 +116,15 @@ void run_on_at_risk(int status, const struct redlock_report *report, void *data)
 void run_on_lost(int status, const struct redlock_report *report, void *data)
 {
 	struct run *run = data;
-	lose(run);
 	run->outcome.status = status;
 	outcome_keep_nodes(&run->outcome, report);
+	lose(run);
+	if (status == REDLOCK_ELOST && !run->over) {
+		out_note(run->name,
+			 "the lease is lost: its keys were deleted or replaced on the servers");
+	} else if (run->started && !run->over) {
+		ward_kill(&run->ward);
+	}
 }
 
 static void pass_on(struct run *run, int signum)
@@ -204,7 +216,7 @@ void run_on_news(struct ward *ward, const struct news *news, void *data)
 		end(run);
 		break;
 	case NEWS_ENDING:
-		if (run_has_command(run)) {
+		if (run_has_command(run) && !run->lost) {
 			out_note(run->name, "the lease is running out, stopping the command");
 		}
 		break;
@@ -235,8 +247,9 @@ static void keep(struct run *run, uint64_t rest_ms)
 	uv_timer_stop(&run->timer);
 	if (run->lost && run->args->once_ms == 0) {
 		out_note(run->name,
-			 "the lease ran out before --min-hold had passed: another machine may have "
-			 "the lock now");
+			 "the lease %s before --min-hold had passed: another machine may have "
+			 "the lock now",
+			 run_how_lost(run));
 	}
 }
 

@@ -26,8 +26,7 @@ void leftover_tell(const char *lock_name, pid_t group)
 	snprintf(path, sizeof path, "/proc/self/task/%d/children", (int)getpid());
 	FILE *file = fopen(path, "re");
 	while (file != NULL && fscanf(file, "%d", &pid) == 1) {
-		if (pid == group || getpgid(pid) != group ||
-		    !process_name(pid, name, sizeof name)) {
+		if (getpgid(pid) != group || !process_name(pid, name, sizeof name)) {
 			continue;
 		}
 		if (count++ < NAMED_MAX) {

@@ -5,7 +5,7 @@
 #include <sys/types.h>
 
 /* For the guardian, whose children the orphans are: say what is about to be ended with the group,
- * and how to let it go on. To be called while the first process of the group is not reaped. */
+ * and how to let it go on. */
 void leftover_tell(const char *lock_name, pid_t group);
 
 #endif

@@ -43,14 +43,16 @@ bool once_acquire_again(struct run *run, uint64_t wait_ms)
 	if (grip_acquire(&run->grip, wait_ms, &outcome) != 0) {
 		return false;
 	}
-	out_detail(run->name, "the lease ran out: acquiring the lock again");
+	out_detail(run->name, "the lease %s: acquiring the lock again", run_how_lost(run));
 	session_run(&run->session, &outcome.done);
 	if (outcome.status == 0) {
 		run->lost = false;
 		run->outcome.status = 0;
 	} else if (outcome.status == REDLOCK_EHELD) {
-		out_note(run->name, "the lease ran out after the command had ended, and another "
-				    "machine has the lock now: it may run the command again");
+		out_note(run->name,
+			 "the lease %s after the command had ended, and another "
+			 "machine has the lock now: it may run the command again",
+			 run_how_lost(run));
 	}
 	return outcome.status == 0;
 }

@@ -39,11 +39,11 @@ struct run {
 	int refusal; /* errno of its execution, or 0. */
 	bool stopped_for_lease;
 	bool stopped_by_signal; /* INT, TERM, HUP or QUIT was passed on while it ran. */
-	bool interrupted; /* One of those signals came, at any time. */
+	bool interrupted;	/* One of those signals came, at any time. */
 	bool guardian_died;
 	bool lost;	  /* The lease ended without a release. */
-	bool left; /* The lease stays on the servers after the exit. */
-	bool woken; /* Time to ask min_hold_next() again. */
+	bool left;	  /* The lease stays on the servers after the exit. */
+	bool woken;	  /* Time to ask min_hold_next() again. */
 	uint64_t told_ms; /* Kill time that the guardian knows. */
 	uint64_t acquired_at_ms;
 	uint64_t began_at_ms; /* The command. */
@@ -56,6 +56,12 @@ struct run {
 static inline bool run_has_command(const struct run *run)
 {
 	return run->command.argv[0] != NULL;
+}
+
+/* Completes "the lease ...". */
+static inline const char *run_how_lost(const struct run *run)
+{
+	return run->outcome.status == REDLOCK_ELOST ? "lost its keys on the servers" : "ran out";
 }
 
 /* Hold the lock while the command runs: from the win to its end, and to the end of --min-hold. The

@@ -65,6 +65,24 @@ def test_a_command_is_asked_to_end_before_it_is_killed(nodes):
     assert (tool.wait().code, tool.out) == (79, "\nasked\n")
 
 
+def delete(nodes, key):
+    for server in nodes:
+        server.ask("DEL", key)
+
+
+# The first renewal comes after 2 s. For a lease that expires, TERM would come after 5 s.
+def test_a_command_whose_keys_were_deleted_gets_term_at_once_and_kill_after_its_time(nodes):
+    script = "trap 'date +%s.%N' TERM; date +%s.%N; while :; do sleep 0.02; done"
+    tool = start("run --ttl 6s --kill-after 500ms deleted sh -c", script)
+    until(lambda: tool.out)
+    delete(nodes, "deleted")
+    assert tool.wait().code == 79
+    began, asked = map(float, tool.out.split())
+    assert asked < began + 4 and time.time() > asked + 0.2
+    assert "its keys were deleted" in tool.err and "lock lost, command stopped" in tool.err
+    assert "running out" not in tool.err
+
+
 # ---- The tool or its guardian is killed or stopped -----------------------------------------------
 
 
@@ -163,6 +181,13 @@ def test_a_polite_leftover_gets_term(nodes):
     left = "trap 'echo asked; exit' TERM; echo >left; while :; do sleep 0.05; done"
     result = redlock("run polite sh -c", LEAVE, left)
     assert (result.code, result.out) == (6, "asked\n")
+
+
+def test_a_daemon_has_time_to_leave_the_group(nodes):
+    result = redlock("run daemon sh -c", "(sleep 0.1; exec setsid sleep 60) & echo $!")
+    daemon = int(result.out)
+    assert (result.code, result.err, lives(daemon)) == (0, "", True)
+    kill(daemon)
 
 
 # ls sees its own descriptors: 0, 1, 2, the directory, and what it inherited.

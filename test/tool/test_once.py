@@ -1,14 +1,15 @@
 """`run --once`: of several machines that have the same line in their crontab, one runs the job."""
 
 import json
+import os
 import signal
 import time
 
 import pytest
 
 from machines import JOB, ONCE, end, winner_of
-from program import lives, redlock, shell, start, until
-from server import freeze
+from program import lives, parent, redlock, shell, start, until
+from server import count, freeze
 
 
 @pytest.mark.parametrize("size, rounds", [(2, 10), (10, 3)])
@@ -63,6 +64,58 @@ def test_after_the_death_of_the_winner_another_machine_can_run_the_job(nodes):
         return second.out and second
 
     end(until(run_again))
+
+
+# ---- Signals -------------------------------------------------------------------------------------
+
+
+def left_ms(nodes, key):
+    """How much longer a quorum has the key."""
+    return sorted(server.ask("PTTL", key) for server in nodes)[2]
+
+
+@pytest.mark.parametrize("duration, lasts_ms", [("1h", 60_000), ("45s", 45_000)])
+def test_a_signal_after_the_job_leaves_the_lease_for_as_long_as_possible(nodes, duration, lasts_ms):
+    first = start(f"run -v --once {duration} --also other done sh -c 'exit 7'")
+    until(lambda: "(--once)" in first.err)
+    assert first.end().code == 7
+    for key in ("done", "other"):
+        assert 10_000 < left_ms(nodes, key) <= lasts_ms
+    late = redlock(f"{ONCE} --node-timeout 500ms done echo again")
+    assert (late.code, late.out) == (0, "")
+
+
+@pytest.mark.parametrize("trap, code", [("", 143), ("trap 'exit 0' TERM;", 0)])
+def test_a_signal_that_interrupts_the_job_releases_the_lock(nodes, trap, code):
+    first = start(f"{ONCE} cut sh -c", f"{trap} echo; while :; do sleep 0.02; done")
+    until(lambda: first.out)
+    assert first.end().code == code
+    assert count(nodes, "cut") == 0
+
+
+# The guardian is suspended, so redlock gets the signal before it learns that the job has ended. A
+# job that dies of the signal itself got it from a service manager, which signals every process.
+@pytest.mark.parametrize("number, code", [(signal.SIGUSR1, 0), (signal.SIGTERM, 143)])
+def test_a_signal_just_as_the_job_ends_releases_only_if_the_job_died(nodes, number, code):
+    first = start(f"{ONCE} race sh -c", "trap 'exit 0' USR1; echo $$; while :; do :; done")
+    until(lambda: first.out.endswith("\n"))
+    job = int(first.out)
+    guardian = parent(job)
+    os.kill(guardian, signal.SIGSTOP)
+    os.kill(job, number)
+    until(lambda: not lives(job))
+    os.kill(first.pid, signal.SIGTERM)
+    assert first.runs_on()
+    os.kill(guardian, signal.SIGCONT)
+    assert first.wait().code == code
+    assert (count(nodes, "race") >= 3) == (code == 0)
+
+
+def test_a_signal_for_the_job_does_not_end_the_hold_after_it(nodes):
+    first = start(f"{ONCE} -v rotate true")
+    until(lambda: "(--once)" in first.err)
+    os.kill(first.pid, signal.SIGUSR1)
+    assert first.runs_on()
 
 
 # ---- The lock is held, and not by another machine ------------------------------------------------

@@ -54,4 +54,4 @@ def test_a_lock_that_is_lost_after_the_command_is_acquired_again(new_nodes):
     late = redlock("run --once 1h --ttl 2s --max-ttl 2s kept echo again")
     assert (late.code, late.out, late.err) == (0, "", "")
     assert (first.end().code, first.out) == (0, "ran\n")
-    assert count(servers, "kept") == 0
+    assert count(servers, "kept") >= 2
