@@ -1,83 +1,9 @@
-/* holder.c - the holder of a resource, judged from what the nodes say; pure. */
+/* holder.c - the library's verdict on a resource, as a state and in words; pure. */
 #include "holder.h"
 
 #include "codes.h"
 
-#include <inttypes.h>
-#include <stdlib.h>
 #include <string.h>
-
-static uint32_t find_owned(const struct survey *survey, size_t owner)
-{
-	uint32_t nodes = 0;
-	for (size_t i = 0; i < survey->node_count; i++) {
-		bool owned = survey->nodes[i].held && survey->nodes[i].owner == owner;
-		nodes |= (uint32_t)owned << i;
-	}
-	return nodes;
-}
-
-/* A majority of one list counts for more than a larger number of nodes spread over two lists. */
-static bool is_more(const struct lists *lists, uint32_t nodes, uint32_t than)
-{
-	if (lists_any_agrees(lists, nodes) != lists_any_agrees(lists, than)) {
-		return lists_any_agrees(lists, nodes);
-	}
-	return lists_size(nodes) > lists_size(than);
-}
-
-/* The owner with the most nodes, as the index of its first node. @nodes gets the set of its
- * nodes. */
-static size_t find_leading(const struct survey *survey, uint32_t *nodes)
-{
-	size_t leading = 0;
-	*nodes = 0;
-	for (size_t i = 0; i < survey->node_count; i++) {
-		uint32_t owned = survey->nodes[i].held ? find_owned(survey, i) : 0;
-		if (is_more(&survey->lists, owned, *nodes)) {
-			*nodes = owned;
-			leading = i;
-		}
-	}
-	return leading;
-}
-
-/* Longest first; a key without end is longer than any. */
-static int compare_ms(const void *a, const void *b)
-{
-	uint64_t left = (uint64_t) * (const int64_t *)a;
-	uint64_t right = (uint64_t) * (const int64_t *)b;
-	return (left < right) - (left > right);
-}
-
-/* The lease lasts in a list as long as a majority of the list has the key. */
-static int64_t list_left_ms(const struct survey *survey, const struct redlock_list *list,
-			    uint32_t owned)
-{
-	int64_t left[REDLOCK_NODES_MAX];
-	size_t count = 0;
-	for (size_t i = 0; i < survey->node_count; i++) {
-		if ((owned & list->nodes) >> i & 1) {
-			left[count++] = survey->nodes[i].remaining_ms;
-		}
-	}
-	qsort(left, count, sizeof *left, compare_ms);
-	return left[list->quorum - 1];
-}
-
-/* The lease ends as soon as it ends in one of the lists in which the owner has a majority. */
-static int64_t quorum_left_ms(const struct survey *survey, uint32_t owned)
-{
-	int64_t left = -1;
-	for (size_t i = 0; i < survey->lists.count; i++) {
-		const struct redlock_list *list = &survey->lists.at[i];
-		if (lists_count(list, owned) >= list->quorum) {
-			int64_t of_list = list_left_ms(survey, list, owned);
-			left = compare_ms(&left, &of_list) < 0 ? of_list : left;
-		}
-	}
-	return left;
-}
 
 static void describe_held(struct holder *holder, const char *nodes)
 {
@@ -89,10 +15,11 @@ static void describe_held(struct holder *holder, const char *nodes)
 		 nodes, left);
 }
 
-static void describe(struct holder *holder, const struct lists *lists, uint32_t owned,
-		     uint32_t answers)
+static void describe(struct holder *holder, const struct survey *survey)
 {
-	struct lists_text nodes = lists_say(lists, owned);
+	const struct lists *lists = &survey->lists;
+	uint32_t answers = survey_answers(survey);
+	struct lists_text nodes = lists_say(lists, survey->holder_nodes);
 	char *text = holder->text;
 	size_t size = sizeof holder->text;
 	switch (holder->state) {
@@ -100,6 +27,10 @@ static void describe(struct holder *holder, const struct lists *lists, uint32_t 
 		describe_held(holder, nodes.text);
 		break;
 	case HOLDER_UNKNOWN:
+		if (lists_agree(lists, answers)) {
+			snprintf(text, size, "not known: too few nodes can vote");
+			break;
+		}
 		snprintf(text, size, "no majority: %s nodes answered, %s needed",
 			 lists_say(lists, answers).text, lists_say_quorum(lists).text);
 		break;
@@ -142,32 +73,50 @@ static void name_cause(struct holder *holder, const struct survey *survey)
 	}
 }
 
+static void name_guard(struct holder *holder, const struct survey *survey)
+{
+	uint32_t guarded = survey_guarded(survey);
+	size_t used = strlen(holder->text);
+	if (guarded != 0) {
+		snprintf(holder->text + used, sizeof holder->text - used,
+			 "; %s nodes are new or restarted, and may have lost a holder's key: ask "
+			 "again when they vote",
+			 lists_say(&survey->lists, guarded).text);
+	}
+}
+
+/* Only the library says whether a client holds the lock. If none does, keys may still be in the
+ * way of the next one, and then the lock is not called free. */
+static enum holder_state state_of(const struct survey *survey)
+{
+	if (survey->verdict == VERDICT_HELD) {
+		return HOLDER_HELD;
+	}
+	if (survey->verdict == VERDICT_NOT_HELD &&
+	    lists_agree(&survey->lists, survey_empty(survey))) {
+		return HOLDER_FREE;
+	}
+	return survey->holder_nodes != 0 && lists_agree(&survey->lists, survey_answers(survey))
+		       ? HOLDER_SPLIT
+		       : HOLDER_UNKNOWN;
+}
+
 void holder_find(struct holder *holder, const struct survey *survey)
 {
-	const struct lists *lists = &survey->lists;
-	uint32_t owned;
-	uint32_t answers = 0;
-	uint32_t empty = 0;
-	size_t leading = find_leading(survey, &owned);
-	*holder = (struct holder){.remaining_ms = -1, .nodes = lists_size(owned)};
-	for (size_t i = 0; i < survey->node_count; i++) {
-		const struct survey_node *node = &survey->nodes[i];
-		answers |= (uint32_t)node->answered << i;
-		empty |= (uint32_t)(node->answered && !node->held) << i;
+	*holder = (struct holder){
+		.state = state_of(survey),
+		.nodes = lists_size(survey->holder_nodes),
+		.remaining_ms = survey->remaining_ms,
+	};
+	for (size_t i = 0; i < survey->node_count && holder->owner == NULL; i++) {
+		if (survey->holder_nodes >> i & 1) {
+			holder->owner = survey->nodes[i].owner_shown;
+		}
 	}
-	if (owned != 0) {
-		holder->owner = survey->nodes[leading].owner_shown;
+	describe(holder, survey);
+	if (survey->verdict == VERDICT_NONE) {
+		name_guard(holder, survey);
 	}
-	/* One list is enough: the holder may know only one of the two. */
-	if (lists_any_agrees(lists, owned)) {
-		holder->state = HOLDER_HELD;
-		holder->remaining_ms = quorum_left_ms(survey, owned);
-	} else if (lists_agree(lists, empty)) {
-		holder->state = HOLDER_FREE;
-	} else {
-		holder->state = lists_agree(lists, answers) ? HOLDER_SPLIT : HOLDER_UNKNOWN;
-	}
-	describe(holder, lists, owned, answers);
 	name_cause(holder, survey);
 }
 
@@ -199,6 +148,13 @@ void holder_count(struct holder *holder, const struct clients *clients, unsigned
 		snprintf(holder->text + used, sizeof holder->text - used, "; %zu reader%s",
 			 clients->readers, clients->readers == 1 ? "" : "s");
 	}
+}
+
+void holder_doubt_permits(struct holder *holder, const struct survey *survey)
+{
+	holder->state = HOLDER_SPLIT;
+	snprintf(holder->text, sizeof holder->text, "no permit is known to be free");
+	name_guard(holder, survey);
 }
 
 const char *holder_state_name(enum holder_state state)

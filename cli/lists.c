@@ -39,11 +39,6 @@ bool lists_agree(const struct lists *lists, uint32_t nodes)
 	return lists->count > 0 && count_agreeing(lists, nodes) == lists->count;
 }
 
-bool lists_any_agrees(const struct lists *lists, uint32_t nodes)
-{
-	return count_agreeing(lists, nodes) > 0;
-}
-
 bool lists_decide(const struct lists *lists, uint32_t nodes)
 {
 	return !lists_agree(lists, ~nodes);

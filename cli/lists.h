@@ -29,8 +29,6 @@ size_t lists_size(uint32_t nodes);
 size_t lists_count(const struct redlock_list *list, uint32_t nodes);
 /* Are @nodes a majority of each list? */
 bool lists_agree(const struct lists *lists, uint32_t nodes);
-/* Are @nodes a majority of at least one list? That is enough for a client with only that list. */
-bool lists_any_agrees(const struct lists *lists, uint32_t nodes);
 /* Do @nodes block a majority, whatever the other nodes say? */
 bool lists_decide(const struct lists *lists, uint32_t nodes);
 

@@ -35,19 +35,19 @@ static bool is_word_of(const char *word, size_t length, const char *list)
 
 /* COMMAND of `redlock run`, and every process that COMMAND starts, has the tokens of the enclosing
  * locks in its environment. Readers have no token, so for them the name is compared. */
-static bool is_callers(const struct redlock_node_status *node)
+static bool is_callers(const struct redlock_holder *holder)
 {
 	const char *name = getenv("REDLOCK_NAME");
-	if (!node->answered || !node->held) {
+	if (holder == NULL || !holder->held || holder->owner_len > REDLOCK_TOKEN_MAX) {
 		return false;
 	}
-	if (node->owner_len == strlen(REDLOCK_OWNER_READERS) &&
-	    memcmp(node->owner, REDLOCK_OWNER_READERS, node->owner_len) == 0) {
+	if (holder->owner_len == strlen(REDLOCK_OWNER_READERS) &&
+	    memcmp(holder->owner, REDLOCK_OWNER_READERS, holder->owner_len) == 0) {
 		return !asked.args->shared && name != NULL && strcmp(name, asked.name) == 0 &&
 		       getenv("REDLOCK_SLOT") == NULL;
 	}
-	return is_word_of(node->owner, node->owner_len, getenv("REDLOCK_TOKENS")) ||
-	       is_word_of(node->owner, node->owner_len, getenv("REDLOCK_TOKEN"));
+	return is_word_of(holder->owner, holder->owner_len, getenv("REDLOCK_TOKENS")) ||
+	       is_word_of(holder->owner, holder->owner_len, getenv("REDLOCK_TOKEN"));
 }
 
 /* A hash, a list...; or a value without end, which no lock has. */
@@ -62,7 +62,6 @@ static int ask_for(const char *name);
 static void on_inspected(struct redlock_client *client, int status,
 			 const struct redlock_inspection *inspection, void *data)
 {
-	uint32_t callers = 0;
 	uint32_t with_data = 0;
 	struct lists lists = {0};
 	enum owner owner = OWNER_OTHER;
@@ -70,13 +69,12 @@ static void on_inspected(struct redlock_client *client, int status,
 	(void)status;
 	(void)data;
 	for (size_t i = 0; inspection != NULL && i < inspection->node_count; i++) {
-		callers |= (uint32_t)is_callers(&inspection->nodes[i]) << i;
 		with_data |= (uint32_t)is_data(&inspection->nodes[i]) << i;
 	}
 	if (inspection != NULL) {
 		lists = lists_keep(inspection->lists, inspection->list_count);
 	}
-	if (lists_any_agrees(&lists, callers)) {
+	if (inspection != NULL && is_callers(inspection->holder)) {
 		owner = OWNER_CALLER;
 	} else if (inspection != NULL && lists_decide(&lists, with_data)) {
 		owner = OWNER_DATA;

@@ -264,6 +264,10 @@ static int look_at(struct view *view, const struct args *args, struct session *s
 	}
 	holder_find(&view->holder, &view->survey);
 	holder_count(&view->holder, &view->clients, args->permits);
+	if (view->holder.state == HOLDER_FREE && args->permits > 0 &&
+	    !survey_has_free_permit(session, name, args->permits)) {
+		holder_doubt_permits(&view->holder, &view->survey);
+	}
 	if (!lists_agree(&view->survey.lists, survey_voters(&view->survey))) {
 		return CODE_NO_QUORUM;
 	}

@@ -4,6 +4,7 @@
 #include "credentials.h"
 
 #include <stdio.h>
+#include <stdlib.h>
 #include <string.h>
 
 static void copy_text(char *text, size_t size, const char *from)
@@ -23,23 +24,6 @@ static void abbreviate(struct survey_node *node, const struct redlock_node_statu
 	}
 	out_escape(start, sizeof start, from->owner, shown);
 	snprintf(node->owner_shown, sizeof node->owner_shown, "%s\u2026", start);
-}
-
-static bool same_owner(const struct redlock_node_status *a, const struct redlock_node_status *b)
-{
-	return a->answered && a->held && a->owner_len == b->owner_len &&
-	       (a->owner_len == 0 || memcmp(a->owner, b->owner, a->owner_len) == 0);
-}
-
-/* The number of an owner is that of the first node that has it. */
-static size_t find_owner(const struct redlock_inspection *inspection, size_t index)
-{
-	for (size_t i = 0; i < index; i++) {
-		if (same_owner(&inspection->nodes[i], &inspection->nodes[index])) {
-			return i;
-		}
-	}
-	return index;
 }
 
 static void copy_node(struct survey_node *node, const struct redlock_node_status *from)
@@ -84,6 +68,11 @@ static void on_inspected(struct redlock_client *client, int status,
 	}
 	survey->node_count = inspection->node_count;
 	survey->quorum = inspection->quorum;
+	survey->holder_nodes = inspection->holder_nodes;
+	if (inspection->holder != NULL) {
+		survey->verdict = inspection->holder->held ? VERDICT_HELD : VERDICT_NOT_HELD;
+		survey->remaining_ms = inspection->holder->remaining_ms;
+	}
 	snprintf(survey->mismatch, sizeof survey->mismatch, "%s", inspection->mismatch);
 	survey->lists = lists_keep(inspection->lists, inspection->list_count);
 	for (size_t i = 0; i < inspection->node_count && i < REDLOCK_NODES_MAX; i++) {
@@ -91,7 +80,6 @@ static void on_inspected(struct redlock_client *client, int status,
 		copy_node(node, &inspection->nodes[i]);
 		node->can_vote = inspection->can_vote[i];
 		if (node->held) {
-			node->owner = find_owner(inspection, i);
 			abbreviate(node, &inspection->nodes[i]);
 		}
 	}
@@ -99,7 +87,8 @@ static void on_inspected(struct redlock_client *client, int status,
 
 void survey_take(struct survey *survey, struct session *session, const char *name)
 {
-	*survey = (struct survey){.exposed = credentials_exposed(session->args)};
+	*survey =
+		(struct survey){.exposed = credentials_exposed(session->args), .remaining_ms = -1};
 	int status = redlock_inspect(session->client, name, name != NULL ? strlen(name) : 0,
 				     on_inspected, survey);
 	if (status != 0) {
@@ -107,6 +96,38 @@ void survey_take(struct survey *survey, struct session *session, const char *nam
 		return;
 	}
 	session_run(session, &survey->done);
+}
+
+struct slots {
+	unsigned pending;
+	bool done;
+	bool has_free;
+};
+
+static void on_slot(struct redlock_client *client, int status, const struct redlock_holder *holder,
+		    void *data)
+{
+	struct slots *slots = data;
+	(void)client;
+	slots->has_free = slots->has_free || (status == 0 && !holder->held);
+	slots->done = --slots->pending == 0;
+}
+
+bool survey_has_free_permit(struct session *session, const char *name, unsigned permits)
+{
+	struct slots slots = {0};
+	for (unsigned i = 0; i < permits; i++) {
+		char *slot;
+		int length = asprintf(&slot, "%s#%u", name, i);
+		if (length >= 0) {
+			slots.pending += redlock_peek(session->client, slot, (size_t)length,
+						      on_slot, &slots) == 0;
+			free(slot);
+		}
+	}
+	slots.done = slots.pending == 0;
+	session_run(session, &slots.done);
+	return slots.has_free;
 }
 
 bool survey_is_connected(const struct survey_node *node)
@@ -131,6 +152,36 @@ static uint32_t find(const struct survey *survey, bool (*is_so)(const struct sur
 uint32_t survey_voters(const struct survey *survey)
 {
 	return find(survey, survey_can_vote);
+}
+
+static bool has_answered(const struct survey_node *node)
+{
+	return node->answered;
+}
+
+uint32_t survey_answers(const struct survey *survey)
+{
+	return find(survey, has_answered);
+}
+
+static bool is_empty(const struct survey_node *node)
+{
+	return node->answered && !node->held;
+}
+
+uint32_t survey_empty(const struct survey *survey)
+{
+	return find(survey, is_empty);
+}
+
+static bool is_guarded(const struct survey_node *node)
+{
+	return node->answered && node->guard_ms > 0;
+}
+
+uint32_t survey_guarded(const struct survey *survey)
+{
+	return find(survey, is_guarded);
 }
 
 static bool has_other_data(const struct survey_node *node)

@@ -20,10 +20,7 @@ struct survey_node {
 	bool answered;
 	bool held;
 	bool other_data; /* Under the resource's key is something that no lock is, as a hash. */
-	/* Owners by number, in order of appearance; two nodes with the same number have the same
-	 * owner. The token itself is not kept: any client that knows the token can release the
-	 * lock. */
-	size_t owner;
+	/* The token itself is not kept: any client that knows the token can release the lock. */
 	char owner_shown[48];
 	int64_t remaining_ms;
 	int32_t in_line; /* -1: the node has no queue, or not known. */
@@ -34,6 +31,9 @@ struct survey_node {
 	unsigned unseen;
 };
 
+/* What the library concludes from the answers about a resource. */
+enum verdict { VERDICT_NONE, VERDICT_HELD, VERDICT_NOT_HELD };
+
 struct survey {
 	const char *exposed; /* A file with a password that every user may read, or NULL. */
 	bool done;
@@ -41,6 +41,9 @@ struct survey {
 	size_t node_count;
 	size_t quorum;
 	struct lists lists;
+	enum verdict verdict;
+	uint32_t holder_nodes; /* With the key of the holder, or of the most common owner. */
+	int64_t remaining_ms;  /* Of the holder's lease; -1: no holder, or no expiry. */
 	struct survey_node nodes[REDLOCK_NODES_MAX];
 	char mismatch[2048]; /* How other clients' settings differ: a line for each. */
 };
@@ -49,10 +52,18 @@ struct survey {
  * @name may be NULL. */
 void survey_take(struct survey *survey, struct session *session, const char *name);
 
+/* Does the library call one of the slots of the semaphore @name free? Runs the loop. */
+bool survey_has_free_permit(struct session *session, const char *name, unsigned permits);
+
 /* Has the node completed the login? */
 bool survey_is_connected(const struct survey_node *node);
 /* Does the node grant locks now? */
 bool survey_can_vote(const struct survey_node *node);
+/* The nodes, as a set, that answered about the resource; those of them that have no key; and those
+ * of them that are in their restart guard. */
+uint32_t survey_answers(const struct survey *survey);
+uint32_t survey_empty(const struct survey *survey);
+uint32_t survey_guarded(const struct survey *survey);
 /* On these nodes, as a set, the key is in use for something else. */
 uint32_t survey_other_data(const struct survey *survey);
 /* The nodes that are up, and answered with an error instead of the key. */

@@ -170,8 +170,6 @@ TEST(a_majority_of_each_list_has_to_agree)
 	static const struct lists none;
 	ck_assert(lists_agree(&two, 0x1e));  /* 1 to 4: node 2 counts in both. */
 	ck_assert(!lists_agree(&two, 0x7a)); /* All but 0 and 2. */
-	ck_assert(lists_any_agrees(&two, 0x7a));
-	ck_assert(!lists_any_agrees(&two, 0x19));
 	ck_assert(lists_decide(&two, 0x03));
 	ck_assert(!lists_decide(&two, 0x19));
 	ck_assert(!lists_agree(&none, 0xff));

@@ -3,6 +3,8 @@
 import contextlib
 import json
 
+import pytest
+
 from free_ports import free_ports
 from program import hold, redlock, shell, start, take, until
 
@@ -76,6 +78,20 @@ def test_a_split_is_told_from_a_lock(nodes):
     expect("split: free (owner-", None, None, None, other, third)
     without_end = "on 3 of 5 nodes, without end: other data, not a lock; choose another NAME"
     expect(without_end, one, one, one, None, None)
+
+
+@pytest.mark.parametrize("options, key", [("", "job"), ("--permits 1", "job#0")])
+def test_a_lock_is_not_free_while_a_restarted_server_may_have_lost_it(new_nodes, options, key):
+    servers = new_nodes(3, old=True)
+    for server in servers[:2]:
+        server.ask("SET", key, "owner-1-abcdefgh", "PX", 55000)
+    servers[1].restart()
+    result = redlock(f"status --free {options} job")
+    assert result.code == 75 and "; 1 of 3 nodes are new or restarted" in result.out
+    assert json.loads(redlock(f"status --json {options} job").out)["holding"] == "split"
+    assert redlock(f"status --free {options} other").code == 0
+    servers[0].restart()
+    assert json.loads(redlock(f"status --json {options} job").out)["holding"] == "unknown"
 
 
 def test_watch_goes_on_until_its_output_is_closed_or_a_signal_comes(nodes):
