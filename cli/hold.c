@@ -16,6 +16,9 @@
 #include <sys/wait.h>
 #include <unistd.h>
 
+/* Pause after a failure to acquire the lock again. */
+#define RETRY_MS 100
+
 static void look(struct run *run);
 
 static void on_look(uv_timer_t *timer)
@@ -236,15 +239,21 @@ static void on_hold_over(uv_timer_t *timer)
 	run->woken = true;
 }
 
+/* Ends early for a signal, or the loss of the lease. */
+static void wait_ms(struct run *run, uint64_t ms)
+{
+	run->woken = false;
+	/* The loop's clock may be up to a millisecond ahead of clock_ms(). */
+	arm(run, on_hold_over, ms + 1);
+	session_run(&run->session, &run->woken);
+	uv_timer_stop(&run->timer);
+}
+
 static void keep(struct run *run, uint64_t rest_ms)
 {
 	out_detail(run->name, "held for another %" PRIu64 " ms (%s)", rest_ms,
 		   run->args->once_ms > 0 ? "--once" : "--min-hold");
-	run->woken = false;
-	/* The loop's clock may be up to a millisecond ahead of clock_ms(). */
-	arm(run, on_hold_over, rest_ms + 1);
-	session_run(&run->session, &run->woken);
-	uv_timer_stop(&run->timer);
+	wait_ms(run, rest_ms);
 	if (run->lost && run->args->once_ms == 0) {
 		out_note(run->name,
 			 "the lease %s before --min-hold had passed: another machine may have "
@@ -274,6 +283,9 @@ static void obey_min_hold(struct run *run)
 		case MIN_HOLD_ACQUIRE:
 			if (!once_acquire_again(run, hold.until_ms - now_ms)) {
 				return;
+			}
+			if (run->lost && !run->interrupted) {
+				wait_ms(run, RETRY_MS);
 			}
 			break;
 		case MIN_HOLD_LEAVE:

@@ -54,7 +54,8 @@ bool once_acquire_again(struct run *run, uint64_t wait_ms)
 			 "machine has the lock now: it may run the command again",
 			 run_how_lost(run));
 	}
-	return outcome.status == 0;
+	/* After another machine's failed attempt, the lock may still be free. */
+	return outcome.status == 0 || outcome.reason == REDLOCK_EHELD;
 }
 
 /* A lock object has one TTL for life, so a second one takes over the lease to make it longer.

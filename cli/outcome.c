@@ -60,6 +60,7 @@ void outcome_set(struct outcome *outcome, int status, const struct redlock_repor
 	outcome->status = status;
 	outcome->done = true;
 	if (report != NULL) {
+		outcome->reason = report->reason;
 		outcome->attempts = report->attempts;
 		outcome->way = report->way;
 		outcome->waited_ms = report->waited_ms;

@@ -20,6 +20,7 @@ struct outcome_node {
 struct outcome {
 	bool done;
 	int status;
+	int reason; /* As in struct redlock_report. */
 	size_t node_count;
 	size_t quorum;
 	struct lists lists;

@@ -240,6 +240,10 @@ static void describe(const struct run *run, char *text, size_t size)
 	} else if (run->signum != 0) {
 		snprintf(text, size, "ended by signal %d before the command was started",
 			 run->signum);
+	} else if (run->outcome.reason == REDLOCK_EHELD) {
+		snprintf(text, size,
+			 "not run here: another machine may have held the lock and run the "
+			 "command, but too few nodes confirmed it; check whether it ran");
 	} else {
 		outcome_describe(&run->outcome, text, size);
 	}

@@ -80,7 +80,7 @@ void once_end_wait(struct run *run);
  * 69. */
 void once_judge(struct run *run);
 /* The lease ran out after the command had ended: acquire it for the rest of the time, so that no
- * machine that is late runs the command again. */
+ * machine that is late runs the command again. Returns false if there is no use in trying again. */
 bool once_acquire_again(struct run *run, uint64_t wait_ms);
 /* Stop renewing the lease, and have it last for @ttl_ms if the servers agree. */
 void once_leave(struct run *run, uint32_t ttl_ms);

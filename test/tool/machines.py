@@ -2,7 +2,8 @@
 
 from program import lives, until
 
-ONCE = "run --once 1h"
+# A machine watches the winner for a node timeout before it gives up.
+ONCE = "run --once 1h --node-timeout 500ms"
 JOB = "sh -c 'echo $$'"
 
 

@@ -83,6 +83,14 @@ def test_a_command_whose_keys_were_deleted_gets_term_at_once_and_kill_after_its_
     assert "running out" not in tool.err
 
 
+@pytest.mark.parametrize("line, key", [("gone", "gone"), ("--permits 1 gone sleep 60", "gone#0")])
+def test_a_hold_or_a_permit_whose_keys_were_deleted_names_the_cause(nodes, line, key):
+    tool = start(f"run -v --ttl 2s {line}")
+    until(lambda: "started process" in tool.err)
+    delete(nodes, key)
+    assert tool.wait().code == 79 and "its keys were deleted" in tool.err
+
+
 # ---- The tool or its guardian is killed or stopped -----------------------------------------------
 
 

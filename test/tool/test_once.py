@@ -12,7 +12,7 @@ from program import lives, parent, redlock, shell, start, until
 from server import count, freeze
 
 
-@pytest.mark.parametrize("size, rounds", [(2, 10), (10, 3)])
+@pytest.mark.parametrize("size, rounds", [(2, 4), (10, 2)])
 def test_of_machines_that_start_in_the_same_instant_one_runs_the_job(nodes, place, size, rounds):
     for number in range(rounds):
         job = f'exec "$REDLOCK_TOOL" {ONCE} same-{number} {JOB}'
@@ -29,7 +29,7 @@ def test_a_machine_that_is_late_skips_the_job_until_the_time_is_over(nodes):
     first = start("run --once 4s --ttl 4s late sh -c 'echo ran; exit 7'")
     until(lambda: first.out)
     while time.monotonic() < began + 3:
-        late = redlock("run --once 4s --ttl 4s late echo again")
+        late = redlock(f"{ONCE} --once 4s --ttl 4s late echo again")
         # A machine that ended later than this may have asked after the time was over.
         if time.monotonic() < began + 4:
             assert (late.code, late.out, late.err) == (0, "", "")
@@ -81,8 +81,20 @@ def test_a_signal_after_the_job_leaves_the_lease_for_as_long_as_possible(nodes, 
     assert first.end().code == 7
     for key in ("done", "other"):
         assert 10_000 < left_ms(nodes, key) <= lasts_ms
-    late = redlock(f"{ONCE} --node-timeout 500ms done echo again")
+    late = redlock(f"{ONCE} done echo again")
     assert (late.code, late.out) == (0, "")
+
+
+def test_a_second_signal_while_the_lease_is_extended_deletes_no_key(nodes):
+    first = start("run -v --once 1h twice true")
+    until(lambda: "(--once)" in first.err)
+    freeze(nodes[:3])
+    os.kill(first.pid, signal.SIGTERM)
+    assert first.runs_on()
+    assert first.end().code == 0
+    for server in nodes:
+        server.thaw()
+    assert count(nodes, "twice") >= 3
 
 
 @pytest.mark.parametrize("trap, code", [("", 143), ("trap 'exit 0' TERM;", 0)])

@@ -41,6 +41,17 @@ def test_without_a_majority_it_ends_with_the_reason(new_nodes):
     assert "too few nodes can vote" in result.err and "Connection refused (start" in result.err
 
 
+# The holder's other keys were on a server that is down, and on one that has restarted.
+def test_a_machine_that_waited_behind_what_may_have_been_a_lease_does_not_run_the_job(new_nodes):
+    servers = new_nodes(3, old=True)
+    servers[1].restart()
+    servers[2].end()
+    servers[0].ask("SET", "unsure", "another-machine", "PX", 2000)
+    result = redlock(f"{ONCE} --ttl 3s --max-ttl 3s unsure echo again")
+    assert (result.code, result.out) == (69, "")
+    assert "another machine may have held the lock and run the command" in result.err
+
+
 def test_a_lock_that_is_lost_after_the_command_is_acquired_again(new_nodes):
     servers = new_nodes(3, old=True)
     first = start("run -v --once 1h --ttl 2s --max-ttl 2s kept echo ran")
@@ -51,7 +62,7 @@ def test_a_lock_that_is_lost_after_the_command_is_acquired_again(new_nodes):
     for server in servers:
         server.start()
     until(lambda: count(servers, "kept") >= 2)
-    late = redlock("run --once 1h --ttl 2s --max-ttl 2s kept echo again")
+    late = redlock(f"{ONCE} --ttl 2s --max-ttl 2s kept echo again")
     assert (late.code, late.out, late.err) == (0, "", "")
     assert (first.end().code, first.out) == (0, "ran\n")
     assert count(servers, "kept") >= 2
