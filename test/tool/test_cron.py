@@ -101,6 +101,8 @@ def after_a_restart(place):
     for server in place.servers:
         server.vote_at_once()
     assert place.night()[0] == 1
+    for server in place.servers:
+        server.ask("DEL", "report")  # A day later, the lease has expired.
     place.restart_servers()
     return place.night()
 
