@@ -156,8 +156,7 @@ int redlock_acquire(struct redlock_lock *lock, uint64_t wait_ms, redlock_lock_cb
 	}
 	status = refusal(lock);
 	if (status == 0) {
-		status = is_pending(lock, RLK_EXTENDED) ? REDLOCK_EBUSY
-							: rlk_lock_acquire(&lock->core, wait_ms);
+		status = rlk_lock_acquire(&lock->core, wait_ms);
 	}
 	if (status == 0) {
 		begin(lock, RLK_ACQUIRED, cb, data);

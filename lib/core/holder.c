@@ -3,6 +3,7 @@
  * A lock is held if one owner has the key on a quorum, and free if no owner can have one, whatever
  * the remaining nodes would say. Of two lists one is enough, since the owner may have only that
  * one. A node in its restart guard may have forgotten the key, so it never counts as free.
+ * Where a server may be replaced behind a connection, TRY checks that this has not happened.
  *
  * The nodes do not answer at the same moment, and a lease can move between them:
  *
@@ -58,12 +59,21 @@ uint32_t rlk_holder_unknown(const struct rlk_survey *survey)
 	unsigned i;
 
 	for (i = 0; i < cluster->node_count; i++) {
-		bool is_known = survey->findings[i].answered &&
+		const struct rlk_finding *finding = &survey->findings[i];
+		bool is_known = finding->answered &&
+				(finding->tried || !cluster->config.may_change) &&
 				rlk_node_may_vote(&cluster->nodes[i], now_us);
 
 		known |= (uint32_t)is_known << i;
 	}
 	return ~known;
+}
+
+/* With an even number of nodes, half of them are enough: they are a majority for a client that is
+ * still to learn of a node that was added. */
+bool rlk_holder_may_hold(const struct rlk_survey *survey, uint32_t nodes)
+{
+	return !rlk_lists_agree(&survey->cluster->lists, ~(nodes | rlk_holder_unknown(survey)));
 }
 
 /* The time until the keys on @nodes no longer make a quorum. */
@@ -93,11 +103,11 @@ static void name_holder(const struct rlk_survey *survey, unsigned node, struct r
 static void judge(const struct rlk_survey *survey, struct rlk_ruling *ruling)
 {
 	const struct rlk_lists *lists = &survey->cluster->lists;
-	uint32_t nodes, unknown = rlk_holder_unknown(survey);
+	uint32_t nodes;
 	unsigned i;
 
 	*ruling = (struct rlk_ruling){
-		.known = !rlk_lists_any_agrees(lists, unknown),
+		.known = !rlk_holder_may_hold(survey, 0),
 		.holder.remaining_ms = -1,
 	};
 	for (i = 0; i < survey->cluster->node_count; i++) {
@@ -109,7 +119,7 @@ static void judge(const struct rlk_survey *survey, struct rlk_ruling *ruling)
 			name_holder(survey, i, ruling);
 			return;
 		}
-		ruling->known = ruling->known && !rlk_lists_any_agrees(lists, nodes | unknown);
+		ruling->known = ruling->known && !rlk_holder_may_hold(survey, nodes);
 		if (rlk_count(nodes) > rlk_count(ruling->nodes)) {
 			ruling->nodes = nodes;
 		}
@@ -167,7 +177,7 @@ static bool start_pass(struct rlk_cluster *cluster, struct rlk_name *name,
 	}
 	pass->query = *query;
 	pass->is_second = is_second;
-	pass->survey.tries = query->thorough;
+	pass->survey.tries = query->thorough || cluster->config.may_change;
 	pass->survey.heard = query->thorough ? NULL : heard;
 	pass->survey.done = done;
 	pass->survey.gone = gone;

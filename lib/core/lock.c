@@ -42,7 +42,8 @@ int rlk_lock_acquire(struct rlk_lock *lock, uint64_t wait_ms)
 	/* One after the other: refuse until the events of the last operation are delivered. The end
 	 * of an earlier lease must not be taken for the end of this one. */
 	if (lock->state != RLK_IDLE || rlk_event_is_due(lock, RLK_ACQUIRED) ||
-	    rlk_event_is_due(lock, RLK_RELEASED) || rlk_event_is_due(lock, RLK_LOST)) {
+	    rlk_event_is_due(lock, RLK_EXTENDED) || rlk_event_is_due(lock, RLK_RELEASED) ||
+	    rlk_event_is_due(lock, RLK_LOST)) {
 		return REDLOCK_EBUSY;
 	}
 	lock->asked_us = rlk_now(lock->cluster);

@@ -54,6 +54,11 @@ static void on_answer(void *owner, unsigned node, const struct rlk_request *requ
 {
 	struct rlk_lock *lock = owner;
 
+	/* A late answer to any renewal may show that the lease is lost. */
+	if (lock->state == RLK_HELD && lock->attempt->deleted && rlk_loss_is_taken(lock->attempt)) {
+		rlk_lock_run(lock, rlk_step(RLK_LOSE_LEASE, REDLOCK_ELOST));
+		return;
+	}
 	if (request->round != lock->round.serial) {
 		return;
 	}
@@ -73,12 +78,7 @@ static void on_answer(void *owner, unsigned node, const struct rlk_request *requ
 		return;
 	}
 	rlk_lock_run(lock, decide(lock));
-	if (lock->state != RLK_HELD || answer->kind == RLK_YES) {
-		return;
-	}
-	if (lock->attempt->taken) { /* The answer came after the renewal had failed. */
-		rlk_lock_run(lock, rlk_step(RLK_LOSE_LEASE, REDLOCK_ELOST));
-	} else {
+	if (lock->state == RLK_HELD && answer->kind != RLK_YES) {
 		rlk_lease_note_missing(lock, node, request, answer);
 	}
 }

@@ -60,9 +60,6 @@ static void note_look(struct rlk_survey *survey, const struct rlk_node *node,
 		finding->rtt_us = node->rtt_us;
 	}
 	note(finding, answer);
-	if (survey->heard != NULL && !survey->told) {
-		survey->heard(survey, node->index, answer);
-	}
 }
 
 static void heard(struct rlk_asker *asker, struct rlk_node *node, const struct rlk_request *request,
@@ -76,6 +73,11 @@ static void heard(struct rlk_asker *asker, struct rlk_node *node, const struct r
 		finding->open--;
 		if (request->op != RLK_OP_TRY) {
 			note_look(survey, node, answer);
+		} else {
+			finding->tried = answer->kind == RLK_YES || answer->kind == RLK_NO;
+		}
+		if (survey->heard != NULL && !survey->told) {
+			survey->heard(survey, node->index, answer);
 		}
 		survey->unsettled -= finding->open == 0;
 		if (survey->unsettled == 0 && !survey->told) {

@@ -11,6 +11,7 @@
 
 struct rlk_finding {
 	bool asked, answered, held;
+	bool tried;   /* It has answered TRY, so it was still the server that had logged in. */
 	uint8_t open; /* Requests whose answer the result waits for. */
 	uint32_t rtt_us;
 	int64_t remaining_ms;
@@ -34,7 +35,7 @@ struct rlk_survey {
 	bool tries;   /* Have each node say, too, whether it would grant a lock: node->refusal. */
 	uint8_t look; /* What to ask for: enum rlk_look. */
 	uint16_t tail_len; /* As in struct rlk_command. */
-	/* An answer, or an error; may be NULL. Never called after done. */
+	/* An answer or an error, also to TRY; may be NULL. Never called after done. */
 	void (*heard)(struct rlk_survey *survey, unsigned node, const struct rlk_answer *answer);
 	/* All is known, or as much as will be; called once. */
 	void (*done)(struct rlk_survey *survey, bool closed);

@@ -86,7 +86,7 @@ static uint32_t find_voters(const struct rlk_survey *survey, unsigned node)
 static unsigned find_rival(const struct rlk_taken_look *look, const struct rlk_finding *like)
 {
 	const struct rlk_survey *survey = &look->survey;
-	uint32_t nodes, most = 0, unknown = rlk_holder_unknown(survey);
+	uint32_t nodes, most = 0;
 	unsigned i, rival = RLK_NODES_MAX;
 
 	for (i = 0; i < survey->node_count; i++) {
@@ -95,8 +95,7 @@ static unsigned find_rival(const struct rlk_taken_look *look, const struct rlk_f
 			continue;
 		}
 		nodes = rlk_holder_nodes(survey, i);
-		if (rlk_count(nodes) > rlk_count(most) &&
-		    rlk_lists_any_agrees(&survey->cluster->lists, nodes | unknown)) {
+		if (rlk_count(nodes) > rlk_count(most) && rlk_holder_may_hold(survey, nodes)) {
 			most = nodes;
 			rival = i;
 		}
@@ -202,8 +201,7 @@ static void decide(struct rlk_taken *taken, const struct rlk_taken_look *look)
 	if (node != RLK_NODES_MAX) {
 		see_rival_again(taken, look, node);
 	} else if ((rival->nodes & ~rlk_holder_unknown(&look->survey)) == 0 &&
-		   !rlk_lists_agree(&taken->lock->cluster->lists,
-				    ~rlk_holder_unknown(&look->survey))) {
+		   rlk_holder_may_hold(&look->survey, 0)) {
 		rival->voters = 0; /* The nodes that answered cannot tell. */
 	} else if (may_have_held(taken)) {
 		taken->lock->reason = REDLOCK_EHELD;
@@ -276,6 +274,7 @@ static bool start_look(struct rlk_taken *taken)
 	look->taken = taken;
 	look->start_us = rlk_now(cluster);
 	look->has_withdrawn = has_withdrawn(taken);
+	look->survey.tries = cluster->config.may_change;
 	look->survey.heard = heard;
 	look->survey.done = done;
 	look->survey.gone = gone;
