@@ -14,7 +14,7 @@ import sys
 
 ROOT = pathlib.Path(__file__).resolve().parents[2]
 PATCHES = ROOT / "test/mutants"
-SOURCES = ("include", "lib", "test/sim")
+SOURCES = ("cli", "include", "lib", "test/sim")
 SCENES, CHAOS = PROGRAMS = ("test/sim/test_sim_scenes", "test/sim/test_sim_chaos")
 
 

@@ -127,6 +127,9 @@ static void report(const struct chaos_sum *sum, unsigned jobs, bool failed)
 	       " grants of another library; %" PRIu64 " changes of lists\n",
 	       tally->grants, tally->sets, tally->handovers, tally->extends, tally->repairs,
 	       tally->fences, tally->reads, tally->together, tally->foreign, tally->changes);
+	printf("%" PRIu64 " jobs run, %" PRIu64 " skipped; %" PRIu64 " failed adoptions; %" PRIu64
+	       " locks reported free; %" PRIu64 " drains\n",
+	       tally->jobs, tally->skips, tally->adoptions, tally->frees, tally->drains);
 	printf("faults:");
 	for (kind = 0; kind < CHAOS_TROUBLE_KINDS; kind++) {
 		printf("%s %" PRIu64 " %s", kind == 0 ? "" : ",", sum->struck[kind],

@@ -80,7 +80,8 @@ enum chaos_actors {
 	CHAOS_FATE = CHAOS_CALLBACK + CHAOS_SLOTS_MAX,
 	CHAOS_FATES = 2,
 	CHAOS_FOREIGNER = CHAOS_FATE + CHAOS_FATES,
-	CHAOS_LISTS
+	CHAOS_LISTS,
+	CHAOS_JOBS
 };
 
 /* What a user does most. */
@@ -158,6 +159,8 @@ void chaos_replace_lock(struct chaos_slot *slot);
 void chaos_users_start(void);
 /* It ends, and another takes its place. */
 void chaos_close_client(unsigned client, struct sim_dice *dice);
+/* Close the clients that are draining. */
+void chaos_close_drained(void);
 /* A moment to come, rather one at which something ends. */
 uint64_t chaos_moment_us(struct sim_dice *dice);
 
@@ -188,6 +191,9 @@ struct sim_client *chaos_lists_client(unsigned index);
 void chaos_lists_start(void);
 /* Is a majority of each list left without them? */
 bool chaos_lists_can_do_without(uint32_t nodes);
+
+/* chaos_jobs.c */
+void chaos_jobs_start(void);
 
 /* chaos_foreign.c */
 void chaos_foreigner_start(void);

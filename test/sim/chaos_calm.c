@@ -1,6 +1,7 @@
 /* chaos_calm.c - all is well again: waiting clients are served, all leases are released, and every
  * lock can be acquired. */
 #include "chaos.h"
+#include "job.h"
 
 /* How far the nodes' clocks are apart. One whose clock is behind refuses for as long as that a
  * fencing token which is just not too far ahead for another. */
@@ -163,9 +164,13 @@ static void check_quiet(void)
 {
 	const struct sim_lock *lock;
 	const struct sim_client *client;
+	const struct sim_job *job;
 
 	for (lock = sim->locks; lock != NULL; lock = lock->next) {
 		check_lock(lock);
+	}
+	for (job = sim->jobs; job != NULL; job = job->next) {
+		sim_judge_job(job);
 	}
 	for (client = sim->clients; client != NULL; client = client->next) {
 		check_client(client);
@@ -215,6 +220,7 @@ void chaos_calm(void)
 	struct sim_lock *lock;
 
 	chaos->over = true;
+	chaos_close_drained();
 	chaos_heal();
 	chaos_foreigner_end();
 	chaos_minority();

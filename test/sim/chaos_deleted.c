@@ -150,6 +150,9 @@ void chaos_deleted(void)
 	}
 	if (sim_held(deletion.lock) && dice_chance(dice, 50)) {
 		expect("renewing", sim_extended(deletion.lock));
+		sim_fail_if(deletion.lock->status[RLK_EXTENDED] == REDLOCK_ELOST &&
+				    deletion.lock->status[RLK_LOST] != REDLOCK_ELOST,
+			    "a renewal finds that a lease is lost, and its holder is not told");
 	}
 	if (sim_held(deletion.lock)) {
 		expect("releasing", sim_released(deletion.lock));

@@ -39,6 +39,7 @@ void chaos_play(uint64_t seed)
 	sim->thorough = seed / 10 % 64 == 0;
 	chaos_cast();
 	chaos_users_start();
+	chaos_jobs_start();
 	chaos_trouble_start();
 	if (chaos->moves) {
 		chaos_lists_start();

@@ -54,6 +54,57 @@ void chaos_close_client(unsigned client, struct sim_dice *dice)
 	chaos_replace_client(client, false, dice);
 }
 
+void chaos_close_drained(void)
+{
+	struct sim_dice dice = dice_for(sim->seed, 78);
+	unsigned i;
+
+	for (i = 0; i < chaos->client_count; i++) {
+		if (chaos->clients[i]->cluster.draining) {
+			chaos_close_client(i, &dice);
+		}
+	}
+}
+
+/* A client is closed at once, or is drained first. */
+static void end_client(unsigned client, struct sim_dice *dice)
+{
+	if (!chaos->clients[client]->cluster.draining && dice_chance(dice, 40)) {
+		sim_drain(chaos->clients[client]);
+	} else {
+		chaos_close_client(client, dice);
+	}
+}
+
+static void on_second_thoughts(void *data)
+{
+	struct chaos_slot *slot = data;
+	struct sim_dice dice = dice_for(sim->seed, sim->now_us);
+
+	if (chaos->over || chaos->clients[slot->client]->paused) {
+		return;
+	}
+	if (dice_chance(&dice, 40)) {
+		sim_cancel(slot->lock);
+	} else if (chaos->closes && dice_chance(&dice, 40)) {
+		chaos_close_client(slot->client, &dice);
+	} else {
+		sim_lock_free(slot->lock);
+		chaos_replace_lock(slot);
+	}
+}
+
+/* Leave the lease, as another process would, and adopt it; perhaps give up when the answers come.
+ */
+static void adopt(struct chaos_slot *slot, struct sim_dice *dice)
+{
+	sim_leave(slot->lock);
+	if (sim_extend(slot->lock) == 0 && dice_chance(dice, 60)) {
+		sim_at(sim->now_us + dice_between(dice, 0, 4 * sim->latency_us + sim->lazy_us),
+		       on_second_thoughts, slot);
+	}
+}
+
 /* In the order of act(). */
 static unsigned roll_by_habit(enum chaos_habit habit, struct sim_dice *dice)
 {
@@ -87,10 +138,14 @@ static void act(struct chaos_slot *slot, struct sim_dice *dice)
 		chaos_replace_lock(slot);
 	} else if (roll < 90) {
 		if (chaos->closes) {
-			chaos_close_client(slot->client, dice);
+			end_client(slot->client, dice);
 		}
 	} else if (roll < 92) {
 		sim_survey(chaos->clients[slot->client], roll == 90 ? NULL : slot->resources[0]);
+	} else if (roll < 96) {
+		sim_peek(chaos->clients[slot->client], slot->resources[0]);
+	} else if (slot->config.token_len > 0 && !slot->config.shared) {
+		adopt(slot, dice);
 	}
 }
 

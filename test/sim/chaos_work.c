@@ -132,6 +132,11 @@ static void tally_add(struct sim_tally *tally, const struct sim_tally *more)
 	tally->reads += more->reads;
 	tally->together += more->together;
 	tally->changes += more->changes;
+	tally->jobs += more->jobs;
+	tally->skips += more->skips;
+	tally->adoptions += more->adoptions;
+	tally->frees += more->frees;
+	tally->drains += more->drains;
 }
 
 void chaos_sum_add(struct chaos_sum *sum, const struct chaos_sum *more)

@@ -207,6 +207,7 @@ void sim_client_turn(struct sim_client *client)
 	rlk_cluster_deliver(cluster);
 	sim_judge(client);
 	sim_move_look(client);
+	sim_drain_look(client);
 	sim_rules_turn(client);
 	if (client->closing && may_stop(client)) {
 		rlk_timer_stop(&cluster->timers, &client->grace);

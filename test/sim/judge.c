@@ -115,6 +115,7 @@ static void put_down(struct sim_resource *about, struct sim_lease *lease)
 
 static void take_up(struct sim_resource *about, struct sim_lease *lease)
 {
+	lease->since_us = sim->now_us;
 	lease->prev = NULL;
 	lease->next = about->leases;
 	if (lease->next != NULL) {
@@ -322,6 +323,7 @@ void sim_judge_told(struct sim_lock *lock, enum rlk_event news, int status)
 		    "client %u is told of operation %d that it did not start", lock->client->index,
 		    (int)news);
 	lock->pending[news]--;
+	sim_rules_told(lock, news, status);
 	if (status == REDLOCK_ENOQUORUM) {
 		sim_outage_told(lock, news);
 	}

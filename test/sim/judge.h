@@ -30,11 +30,18 @@ void sim_outage_answered(const struct sim_conn *conn, const struct sim_message *
 /* An operation ends with REDLOCK_ENOQUORUM: were there too few nodes? */
 void sim_outage_told(const struct sim_lock *lock, enum rlk_event news);
 
+/* judge_job.c */
+/* An answer has arrived: does it show the key of a job that has run? */
+void sim_job_answered(const struct sim_conn *conn, const struct sim_message *message);
+
 /* judge_rules.c */
 void sim_rules_asked(struct sim_lock *lock, uint64_t wait_ms);
 void sim_rules_turn(const struct sim_client *client);
 void sim_rules_begun(struct sim_lock *lock, uint64_t until_us);
 void sim_rules_changed(struct sim_lock *lock, uint64_t until_us);
+void sim_rules_adopts(struct sim_lock *lock);
+/* The program acquires or releases under the lock's own token, which may delete keys. */
+void sim_rules_use_token(const struct sim_lock *lock);
 void sim_rules_let_go(struct sim_lock *lock);
 void sim_rules_ended(const struct sim_lock *lock);
 void sim_rules_told(struct sim_lock *lock, enum rlk_event news, int status);

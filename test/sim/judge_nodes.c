@@ -292,6 +292,11 @@ static bool is_owned(const struct sim_client *client, unsigned node, const char 
 			return true;
 		}
 	}
+	for (lock = sim->locks; lock != NULL; lock = lock->next) {
+		if (memcmp(lock->rules.token, token, RLK_TOKEN_LEN) == 0) {
+			return true; /* It was left on purpose. */
+		}
+	}
 	return client->nodes[node].left; /* What is set there dies by itself. */
 }
 

@@ -119,6 +119,10 @@ void sim_outage_told(const struct sim_lock *lock, enum rlk_event news)
 	    sim->config.max_in_flight < 1000) {
 		return;
 	}
+	/* With unless_held, a lock does not try while another owner may have the lease. */
+	if (news == RLK_ACQUIRED && lock->core->acquiring.held_back) {
+		return;
+	}
 	for (i = 0; i < client->cluster.node_count; i++) {
 		bool votes = was_well(lock, i, since_us) && !has_no_vote(lock, news, i);
 		well |= (uint32_t)votes << i;

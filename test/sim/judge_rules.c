@@ -1,14 +1,16 @@
 /* judge_rules.c - what each client has to keep to, whether it does harm this time or not.
  *
  *   1. A wait ends when it was to end, and a lease that is won has enough left.
- *   2. A lease ends when its time is over or its holder lets go of it, and not before; it does not
- *      come to life again, nor last longer than it may be held.
+ *   2. A lease ends when its time is over, its holder lets go of it, or it is known to be lost, and
+ *      neither before nor after; it does not come to life again, nor last longer than it may be
+ * held.
  *   3. A lock that loses its lease was warned, once.
  *   4. Only the holder of a lease sets its key again on a node; nothing is asked for that has been
  *      released already.
  *   5. No client asks a node for its vote that may have forgotten an earlier vote.
  *   6. A lease passes from lock to lock of one client neither often nor long, and a reader's not at
- *      all. */
+ *      all.
+ *   7. An adoption that is not reported as a success deletes no key. */
 #include <inttypes.h>
 #include <string.h>
 
@@ -37,6 +39,49 @@ void sim_rules_turn(const struct sim_client *client)
 				    now_us > client->resumed_us + 20000,
 			    "client %u waits for %s for longer than it wanted to", client->index,
 			    lock->resource);
+		sim_fail_if(sim_held(lock) && lock->core->attempt->taken,
+			    "client %u holds %s, and knows that it is lost", client->index,
+			    lock->resource);
+	}
+}
+
+/* ---- Adoptions ------------------------------------------------------------------------------- */
+
+static bool has_token(const struct sim_lock *lock, const char *token, size_t len)
+{
+	return lock->rules.adoption != NULL && memcmp(lock->rules.token, token, len) == 0;
+}
+
+void sim_rules_use_token(const struct sim_lock *lock)
+{
+	const struct rlk_lock_config *config = &lock->core->config;
+	struct sim_lock *other;
+
+	/* The memory of an earlier attempt may be used again. */
+	for (other = sim->locks; other != NULL && config->token_len > 0; other = other->next) {
+		if (other->client == lock->client &&
+		    has_token(other, config->token, config->token_len)) {
+			other->rules.adoption = NULL;
+		}
+	}
+}
+
+void sim_rules_adopts(struct sim_lock *lock)
+{
+	sim_rules_use_token(lock);
+	lock->rules.adoption = lock->core->attempt;
+	memcpy(lock->rules.token, lock->core->config.token, lock->core->config.token_len);
+}
+
+static void check_release(const struct sim_client *client, const struct rlk_attempt *attempt)
+{
+	const struct sim_lock *lock;
+
+	for (lock = sim->locks; lock != NULL && attempt->own_token; lock = lock->next) {
+		sim_fail_if(lock->rules.adoption == attempt && lock->client == client &&
+				    has_token(lock, attempt->token, attempt->token_len),
+			    "client %u deletes the keys of %s, which it was never told that it has",
+			    client->index, lock->resource);
 	}
 }
 
@@ -118,21 +163,37 @@ void sim_rules_let_go(struct sim_lock *lock)
 void sim_rules_ended(const struct sim_lock *lock)
 {
 	const struct sim_client *client = lock->client;
-	bool is_lost = sim->forgot && lock->core->reason == REDLOCK_ELOST;
+	/* An address that leads to another server looks like a node whose keys were deleted. */
+	bool is_lost = (sim->forgot || client->led_astray) && lock->core->reason == REDLOCK_ELOST;
 
 	sim_fail_if(!lock->rules.let_go && !client->closing && !is_lost &&
+			    lock->rules.adoption == NULL &&
 			    sim_client_now(client) + RLK_EARLY_US < lock->seen_until_us,
 		    "client %u throws a lease on %s away that is still valid", client->index,
 		    lock->resource);
 }
 
-/* ---- Warnings -------------------------------------------------------------------------------- */
+/* ---- What the user is
+ * told------------------------------------------------------------------------ */
 
 void sim_rules_told(struct sim_lock *lock, enum rlk_event news, int status)
 {
 	const struct sim_client *client = lock->client;
 	uint64_t until_us = lock->last_until_us, warn_us;
 
+	if (news == RLK_EXTENDED && lock->rules.adoption != NULL) {
+		sim->tally.adoptions += status != 0;
+		sim_fail_if(status != 0 && sim_held(lock),
+			    "client %u holds %s after a failed adoption", client->index,
+			    lock->resource);
+		lock->rules.adoption = status == 0 ? NULL : lock->rules.adoption;
+	}
+	sim_fail_if(status == REDLOCK_ELOST && sim_held(lock) && news != RLK_RELEASED,
+		    "client %u is told that %s is lost, and holds it", client->index,
+		    lock->resource);
+	sim_fail_if(news == RLK_LOST && status == REDLOCK_ELOST &&
+			    lock->rules.warned_of_us != until_us,
+		    "client %u loses %s without a warning", client->index, lock->resource);
 	if (news == RLK_AT_RISK) {
 		sim_fail_if(lock->rules.warned_of_us == until_us,
 			    "client %u is warned twice of one end", client->index);
@@ -178,6 +239,9 @@ void sim_rules_sent(const struct sim_client *client, unsigned node,
 	const struct rlk_attempt *attempt = (const struct rlk_attempt *)request->asker;
 	const struct rlk_lock *owner;
 
+	if (command->op == RLK_OP_RELEASE) {
+		check_release(client, attempt);
+	}
 	if (command->op == RLK_OP_EXTEND) {
 		sim_nodes_extended(client, node, attempt);
 	}

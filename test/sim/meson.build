@@ -1,6 +1,6 @@
 # The core alone, on a simulated network and clock: see sim.h.
-sim_sources = files('arrive.c', 'client.c', 'ear.c', 'judge.c', 'judge_nodes.c', 'judge_outage.c', 'judge_rules.c', 'message.c', 'move.c', 'pipe.c', 'server.c', 'server_enrol.c', 'server_life.c', 'server_line.c', 'server_native.c', 'server_set.c', 'server_several.c', 'server_shared.c', 'user.c', 'world.c')
-sim_lib = static_library('sim', sim_sources,
+sim_sources = files('arrive.c', 'client.c', 'ear.c', 'job.c', 'judge.c', 'judge_job.c', 'judge_nodes.c', 'judge_outage.c', 'judge_rules.c', 'message.c', 'move.c', 'pipe.c', 'question.c', 'server.c', 'server_enrol.c', 'server_life.c', 'server_line.c', 'server_native.c', 'server_set.c', 'server_several.c', 'server_shared.c', 'user.c', 'world.c')
+sim_lib = static_library('sim', sim_sources, '../../cli/min_hold.c',
   dependencies: [redlock_core_dep, check_dep])
 sim_dep = declare_dependency(link_with: sim_lib, dependencies: [redlock_core_dep, check_dep])
 
@@ -18,7 +18,7 @@ test('scenes', test_sim_scenes,
 
 # Whatever happens: see chaos.c.
 chaos_sources = files(
-  'chaos.c', 'chaos_calm.c', 'chaos_cast.c', 'chaos_deleted.c', 'chaos_foreign.c', 'chaos_lists.c', 'chaos_memory.c', 'chaos_minority.c', 'chaos_play.c', 'chaos_shrink.c',
+  'chaos.c', 'chaos_calm.c', 'chaos_cast.c', 'chaos_deleted.c', 'chaos_foreign.c', 'chaos_jobs.c', 'chaos_lists.c', 'chaos_memory.c', 'chaos_minority.c', 'chaos_play.c', 'chaos_shrink.c',
   'chaos_trouble.c', 'chaos_users.c', 'chaos_work.c', 'tape.c',
 )
 test_sim_chaos = executable('test_sim_chaos', chaos_sources, dependencies: sim_dep)

@@ -310,6 +310,7 @@ TEST(and_does_not_vote_for_the_lesser_one)
 	struct sim_lock *lock = scene_outbid(10 * S);
 
 	sim_run(100 * MS);
+	sim->forgot = true;
 	scene_taken(2, 3, 60000);
 	ck_assert_int_eq(sim_extended(lock), REDLOCK_ELOST);
 }

@@ -34,17 +34,10 @@ TEST(a_renewal_that_fails_changes_nothing_and_deletes_nothing)
 	scene_resume();
 	ck_assert_uint_eq(scene_keys_after(5 * MS), 5);
 	ck_assert_uint_eq(scene_until_us(lock), until_us);
-	sim->forgot = true; /* The keys were deleted by hand. */
-	scene_taken(0, 3, 60000);
-	ck_assert_int_eq(sim_extended(lock), REDLOCK_ELOST);
-	ck_assert_uint_eq(scene_keys_after(5 * MS), 5);
-	ck_assert_uint_eq(scene_until_us(lock), until_us);
 	ck_assert_uint_eq(scene_asked_in_all(RLK_OP_RELEASE), 0);
 	ck_assert_int_eq(sim_heard(lock, RLK_LOST), REDLOCK_EEXPIRED);
 	ck_assert_uint_le(lock->told_us[RLK_LOST], until_us);
 	ck_assert_uint_ge(lock->told_us[RLK_LOST], until_us - 5 * MS);
-	sim_run(5 * MS);
-	ck_assert_uint_eq(scene_keys_of_other(), 3);
 }
 
 TEST(a_renewal_that_is_decided_after_the_end_is_none)
@@ -303,10 +296,8 @@ TEST(a_majority_that_is_taken_away_is_told_of_in_time)
 	until_us = scene_until_us(lock);
 	ck_assert_int_eq(sim_heard(lock, RLK_AT_RISK), 0);
 	ck_assert_uint_le(lock->told_us[RLK_AT_RISK], until_us - 3333 * MS);
-	ck_assert_uint_eq(scene_until_us(lock), until_us);
+	ck_assert_int_eq(lock->status[RLK_LOST], REDLOCK_ELOST);
 	ck_assert_uint_eq(scene_keys_of_other(), 3);
-	ck_assert_int_eq(sim_heard(lock, RLK_LOST), REDLOCK_EEXPIRED);
-	ck_assert_uint_le(lock->told_us[RLK_LOST], until_us);
 	/* The others' keys expire: that is no reason to set ours. */
 	ck_assert_uint_eq(scene_keys_after(60 * S), 0);
 	ck_assert(!sim_held(lock));

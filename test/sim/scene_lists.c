@@ -237,7 +237,7 @@ TEST(a_lease_is_lost_where_a_majority_of_one_list_has_lost_it)
 		scene_taken(3 * i, 3 * i + 2, 0);
 		ck_assert_int_eq(sim_released(scene_holding(scene_lock(bob))), REDLOCK_OK);
 		ck_assert_int_eq(sim_extended(lock), REDLOCK_ELOST);
-		ck_assert_int_eq(sim_released(lock), REDLOCK_ELOST);
+		ck_assert(!sim_held(lock));
 	}
 }
 

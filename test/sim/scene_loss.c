@@ -38,9 +38,10 @@ TEST(a_deleted_lock_that_another_had_does_not_come_back)
 	/* Warned at the next renewal, not when little is left. */
 	ck_assert_int_eq(sim_heard(lock, RLK_AT_RISK), 0);
 	ck_assert_uint_lt(lock->told_us[RLK_AT_RISK], until_us - 6 * S);
-	ck_assert(sim_held(lock));
-	ck_assert_int_eq(sim_heard(lock, RLK_LOST), REDLOCK_EEXPIRED);
-	ck_assert_uint_le(lock->told_us[RLK_LOST], until_us);
+	ck_assert_int_eq(lock->core->reason, REDLOCK_ELOST);
+	ck_assert(!sim_held(lock));
+	ck_assert_uint_eq(lock->told[RLK_LOST], 1);
+	ck_assert_int_eq(lock->status[RLK_LOST], REDLOCK_ELOST);
 	ck_assert_uint_eq(lock->told[RLK_AT_RISK], 1);
 	ck_assert_uint_eq(scene_keys_after(100 * MS), 0);
 }
@@ -64,7 +65,7 @@ TEST(a_lease_is_lost_where_a_quorum_has_lost_it_and_a_release_says_so)
 			bob_holds_and_releases();
 			alice->from_us[slow] = 20 * MS;
 			ck_assert_int_eq(sim_extended(lock), REDLOCK_ELOST);
-			ck_assert(sim_held(lock));
+			ck_assert(!sim_held(lock));
 		}
 	}
 }
@@ -117,9 +118,11 @@ TEST(a_lost_key_that_is_set_again_is_no_vote_while_others_are_silent)
 	sim_cut(alice, 2, 700 * MS);
 	ck_assert_int_eq(sim_extended(lock), REDLOCK_ENOQUORUM);
 	ck_assert_int_eq(sim_extended(lock), REDLOCK_ENOQUORUM);
+	ck_assert_int_eq(lock->core->reason, REDLOCK_ENOQUORUM);
 	ck_assert_uint_eq(scene_until_us(lock), until_us);
-	sim_run(1 * S);
-	ck_assert_int_eq(sim_extended(lock), REDLOCK_ELOST);
+	/* The late answers settle it, without another renewal. */
+	ck_assert_int_eq(sim_heard(lock, RLK_LOST), REDLOCK_ELOST);
+	ck_assert_uint_lt(lock->told_us[RLK_LOST], until_us - 8 * S);
 }
 
 TEST(nothing_is_set_again_for_a_lost_lease)
@@ -131,13 +134,12 @@ TEST(nothing_is_set_again_for_a_lost_lease)
 	bob_holds_and_releases();
 	ck_assert_int_eq(sim_extended(lock), REDLOCK_ELOST);
 	sim_run(1 * S);
-	ck_assert_uint_eq(scene_keys(), 2); /* The third to say so has settled that it is lost. */
+	ck_assert_uint_eq(scene_keys(), 0);
 	asked = scene_asked_anything();
-	ck_assert_int_eq(sim_extended(lock), REDLOCK_ELOST);
+	ck_assert_int_eq(sim_extended(lock), REDLOCK_EEXPIRED);
+	ck_assert_int_eq(sim_released(lock), REDLOCK_EEXPIRED);
 	sim_run(1 * S);
 	ck_assert_uint_eq(scene_asked_anything(), asked);
-	ck_assert(sim_held(lock));
-	ck_assert_int_eq(sim_released(lock), REDLOCK_ELOST);
 	scene_holding(lock);
 	ck_assert_int_eq(sim_extended(lock), REDLOCK_OK);
 }
@@ -151,7 +153,6 @@ TEST(a_lost_lease_is_not_handed_over)
 	sim->loose = true;
 	of_bob = scene_holding(scene_lock(bob));
 	ck_assert_int_eq(sim_extended(lock), REDLOCK_ELOST);
-	ck_assert_int_eq(sim_released(lock), REDLOCK_ELOST);
 	sim_run(1 * S);
 	ck_assert(!sim_held(next));
 	ck_assert_int_eq(sim_released(of_bob), REDLOCK_OK);

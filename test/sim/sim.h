@@ -11,7 +11,7 @@
 
 #include "core/lock.h"
 #include "core/parts.h"
-#include "core/survey.h"
+#include "core/taken.h"
 #include "dice.h"
 
 #define SIM_NODES_MAX 8
@@ -24,6 +24,7 @@ struct sim;
 struct sim_client;
 struct sim_lock;
 struct sim_conn;
+struct sim_job;
 struct sim_link;
 struct sim_message;
 struct rlk_notification;
@@ -108,6 +109,8 @@ struct sim_link {
 	struct sim_seen seen; /* At the last log-in. */
 };
 
+enum sim_answer { SIM_UNANSWERED, SIM_FREE, SIM_HELD, SIM_UNKNOWN };
+
 struct sim_client {
 	struct sim_client *next;
 	unsigned index;
@@ -131,6 +134,10 @@ struct sim_client {
 	struct sim_lock *locks; /* Those that are not gone. */
 	struct sim_dice dice;
 	unsigned conns[SIM_NODES_MAX]; /* How many there were to each node. */
+
+	/* question.c */
+	enum sim_answer answer; /* To its last query. */
+	bool drained;
 
 	/* move.c */
 	bool moves;		     /* It is to change its lists of nodes... */
@@ -171,7 +178,8 @@ void sim_client_kill(struct sim_client *client);
 struct sim_lease {
 	struct sim_lease *prev, *next; /* Of the resource's. */
 	struct sim_lock *lock;	       /* NULL: another library's. */
-	uint64_t until_us;	       /* By the world's time; 0: it is not among them. */
+	uint64_t since_us;	       /* By the world's time. */
+	uint64_t until_us;	       /* Likewise; 0: it is not among them. */
 	bool shared;		       /* A reader's. */
 };
 
@@ -199,6 +207,9 @@ struct sim_rules {
 	uint64_t begun_us;     /* When the lease began. */
 	uint64_t warned_of_us; /* The end of which there was a warning. */
 	bool let_go;	       /* The user did. */
+	/* The attempt of its last adoption, unless that was reported as a success. */
+	const struct rlk_attempt *adoption;
+	char token[RLK_TOKEN_MAX]; /* Of that adoption, or of the lease that it has left. */
 };
 
 struct sim_lock {
@@ -210,6 +221,7 @@ struct sim_lock {
 	unsigned no;				     /* In the order in which they were made. */
 	char resource[SIM_PARTS_MAX * SIM_NAME_MAX]; /* In words. */
 	struct rlk_lock *core;			     /* NULL: freed and gone. */
+	struct rlk_taken *taken;		     /* NULL: without unless_held. */
 	bool freed;
 	unsigned pending[RLK_EVENT_KINDS];  /* Operations that must still tell. */
 	uint64_t asked_us[RLK_EVENT_KINDS]; /* When the last of them began, in the world's time. */
@@ -236,9 +248,15 @@ struct sim_lock *sim_lock_new(struct sim_client *client, const char *resource,
 /* For several resources, all or none. */
 struct sim_lock *sim_lock_new_all(struct sim_client *client, const char *const *resources,
 				  unsigned count, const struct rlk_lock_config *config);
+/* NULL: the client is out of memory. */
+struct rlk_name *sim_name_of(struct sim_client *client, const char *const *resources,
+			     unsigned count);
+/* Give it the option unless_held. */
+void sim_unless_held(struct sim_lock *lock);
 int sim_acquire(struct sim_lock *lock, uint64_t wait_ms);
 int sim_extend(struct sim_lock *lock);
 int sim_release(struct sim_lock *lock, bool tell);
+int sim_leave(struct sim_lock *lock);
 int sim_cancel(struct sim_lock *lock);
 void sim_lock_free(struct sim_lock *lock);
 bool sim_held(const struct sim_lock *lock);
@@ -249,8 +267,15 @@ int sim_extended(struct sim_lock *lock);
 int sim_released(struct sim_lock *lock);
 /* The same for events that no operation has asked for. */
 int sim_heard(struct sim_lock *lock, enum rlk_event news);
-/* Look at the nodes and, unless it is NULL, at @resource; checks that it is told once. */
+
+/* question.c */
+/* Look at the nodes and, unless it is NULL, at @resource, as redlock_inspect() does. */
 void sim_survey(struct sim_client *client, const char *resource);
+/* As redlock_peek() does. */
+void sim_peek(struct sim_client *client, const char *resource);
+void sim_drain(struct sim_client *client);
+/* Call in each turn of the loop. */
+void sim_drain_look(struct sim_client *client);
 
 /* ---- The world ------------------------------------------------------------------------------- */
 
@@ -266,6 +291,11 @@ struct sim_tally {
 	uint64_t reads;	    /* Leases of readers... */
 	uint64_t together;  /* ...and of these, begun while another reader had one. */
 	uint64_t changes;   /* Of the lists of a client that runs. */
+	uint64_t jobs;	    /* Runs of jobs that only one machine is to run... */
+	uint64_t skips;	    /* ...and machines that left such a job to another. */
+	uint64_t adoptions; /* That were reported as failures. */
+	uint64_t frees;	    /* Queries that found a lock free. */
+	uint64_t drains;    /* That ended. */
 };
 
 typedef void sim_event_fn(void *data);
@@ -286,6 +316,7 @@ struct sim {
 	struct sim_server servers[SIM_NODES_MAX];
 	struct sim_client *clients;
 	struct sim_lock *locks;
+	struct sim_job *jobs;
 	struct sim_conn *conns;
 	struct sim_message *spare_messages;
 	char label[32]; /* Begins every failure: the seed. */
@@ -304,7 +335,7 @@ struct sim {
 	bool loose;	   /* The judge does not look (two holders are expected). */
 	bool thorough;	   /* The judge looks at everything after every event. */
 	unsigned overlaps; /* How often there were two holders, if so. */
-	unsigned surveys;  /* Begun, and not gone. */
+	unsigned surveys;  /* Queries that are not answered yet. */
 	uint64_t watch_us; /* When a lease ends whose end must have been noticed. */
 	struct sim_resource resources[SIM_KEYS_MAX];
 	struct sim_tally tally;

@@ -28,6 +28,9 @@ static void tell(struct rlk_lock *core, enum rlk_event news, int status)
 	if (status == 0) {
 		rlk_lock_told(core, news, status);
 	}
+	if (news == RLK_ACQUIRED && lock->taken != NULL) {
+		rlk_taken_end(lock->taken);
+	}
 	lock->told[news]++;
 	lock->status[news] = status;
 	lock->told_us[news] = sim_client_now(lock->client);
@@ -44,6 +47,10 @@ static void gone(struct rlk_lock *core)
 
 	sim_fail_if(!lock->freed, "a lock is gone that nobody has freed");
 	sim_judge(lock->client); /* Its lease has ended, or now. */
+	if (lock->taken != NULL) {
+		rlk_name_drop(core->cluster, lock->taken->key);
+		free(lock->taken);
+	}
 	lock->core = NULL;
 	free(body);
 	if (lock->prev_live != NULL) {
@@ -63,8 +70,8 @@ static void gone(struct rlk_lock *core)
 static const struct rlk_lock_user the_user = {tell, gone};
 
 /* Several have to be in order. */
-static struct rlk_name *name_of(struct sim_client *client, const char *const *resources,
-				unsigned count)
+struct rlk_name *sim_name_of(struct sim_client *client, const char *const *resources,
+			     unsigned count)
 {
 	struct rlk_name *name;
 	size_t len = 0;
@@ -116,7 +123,7 @@ struct sim_lock *sim_lock_new_all(struct sim_client *client, const char *const *
 	size_t token_len = config != NULL ? config->token_len : 0;
 	struct body *body = sim_alloc(offsetof(struct body, core) +
 				      rlk_lock_size(client->cluster.room, token_len));
-	struct rlk_name *name = name_of(client, resources, count);
+	struct rlk_name *name = sim_name_of(client, resources, count);
 
 	if (name == NULL) { /* As redlock_lock_new() would say. */
 		free(body);
@@ -140,6 +147,12 @@ struct sim_lock *sim_lock_new_all(struct sim_client *client, const char *const *
 	}
 	client->locks = lock;
 	return lock;
+}
+
+void sim_unless_held(struct sim_lock *lock)
+{
+	lock->taken = sim_alloc(sizeof *lock->taken);
+	rlk_taken_init(lock->taken, lock->core, rlk_name_hold(lock->core->name));
 }
 
 static void say(const struct sim_lock *lock, const char *what)
@@ -174,8 +187,13 @@ int sim_acquire(struct sim_lock *lock, uint64_t wait_ms)
 	say(lock, wait_ms == 0		  ? "tries once for"
 		  : wait_ms == UINT64_MAX ? "waits for ever for"
 					  : "waits a while for");
+	if (lock->core->state == RLK_IDLE) {
+		sim_rules_use_token(lock);
+	}
 	status = rlk_lock_acquire(lock->core, wait_ms);
-
+	if (status == 0 && wait_ms != 0 && lock->taken != NULL) {
+		rlk_taken_begin(lock->taken);
+	}
 	expect(lock, RLK_ACQUIRED, status);
 	if (status == 0) {
 		sim_rules_asked(lock, wait_ms);
@@ -187,12 +205,16 @@ int sim_acquire(struct sim_lock *lock, uint64_t wait_ms)
 
 int sim_extend(struct sim_lock *lock)
 {
+	bool adopts = lock->core->state == RLK_IDLE;
 	int status;
 
 	say(lock, "extends");
 	sim_nodes_believed(lock);
 	status = rlk_lock_extend(lock->core);
 	expect(lock, RLK_EXTENDED, status);
+	if (status == 0 && adopts) {
+		sim_rules_adopts(lock);
+	}
 	return started(lock, status);
 }
 
@@ -202,6 +224,7 @@ int sim_release(struct sim_lock *lock, bool tell_me)
 
 	say(lock, "releases");
 	sim_nodes_believed(lock);
+	sim_rules_use_token(lock);
 	status = rlk_lock_release(lock->core, tell_me);
 	if (tell_me) {
 		expect(lock, RLK_RELEASED, status);
@@ -210,6 +233,22 @@ int sim_release(struct sim_lock *lock, bool tell_me)
 		sim_rules_let_go(lock);
 	}
 	sim_fail_if(status == 0 && sim_held(lock), "held after the release was asked for");
+	return started(lock, status);
+}
+
+int sim_leave(struct sim_lock *lock)
+{
+	int status;
+
+	say(lock, "leaves");
+	if (sim_held(lock)) {
+		memcpy(lock->rules.token, lock->core->attempt->token,
+		       lock->core->attempt->token_len);
+	}
+	status = rlk_lock_leave(lock->core);
+	if (status == 0) {
+		sim_rules_let_go(lock);
+	}
 	return started(lock, status);
 }
 
@@ -271,50 +310,4 @@ int sim_released(struct sim_lock *lock)
 {
 	int status = sim_release(lock, true);
 	return status != 0 ? status : sim_heard(lock, RLK_RELEASED);
-}
-
-/* ---- Surveys --------------------------------------------------------------------------------- */
-
-struct survey {
-	struct sim_client *client;
-	unsigned told;
-	struct rlk_survey core;
-};
-
-static struct survey *survey_of(struct rlk_survey *core)
-{
-	return (struct survey *)((char *)core - offsetof(struct survey, core));
-}
-
-static void survey_done(struct rlk_survey *core, bool closed)
-{
-	struct survey *survey = survey_of(core);
-
-	sim_fail_if(closed != survey->client->closing,
-		    "a survey is wrong about whether it was closed");
-	survey->told++;
-}
-
-static void survey_gone(struct rlk_survey *core)
-{
-	struct survey *survey = survey_of(core);
-
-	sim_fail_if(survey->told != 1, "a survey was told %u times", survey->told);
-	sim->surveys--;
-	free(survey);
-}
-
-void sim_survey(struct sim_client *client, const char *resource)
-{
-	struct survey *survey =
-		sim_alloc(offsetof(struct survey, core) + rlk_survey_size(&client->cluster));
-	struct rlk_name *name = resource == NULL ? NULL : name_of(client, &resource, 1);
-
-	survey->client = client;
-	survey->core.done = survey_done;
-	survey->core.gone = survey_gone;
-	survey->core.tries = true;
-	sim->surveys++;
-	rlk_survey_start(&survey->core, &client->cluster, name);
-	sim_client_wake(client);
 }

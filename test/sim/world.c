@@ -5,7 +5,7 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "sim.h"
+#include "job.h"
 
 struct sim *sim;
 void (*sim_failed)(const char *kind, const char *text);
@@ -233,8 +233,13 @@ void sim_end(void)
 {
 	struct sim_client *client;
 	struct sim_lock *lock;
+	struct sim_job *job;
 
 	close_all();
+	while ((job = sim->jobs) != NULL) {
+		sim->jobs = job->next;
+		free(job);
+	}
 	sim_fail_if(sim->surveys != 0, "%u surveys do not end", sim->surveys);
 	sim_conns_free();
 	while ((lock = sim->locks) != NULL) {

@@ -1,0 +1,72 @@
+/* chaos_jobs.c - in some schedules the clients start jobs that only one of them is to run: at the
+ * same instant, as cron does, or late. */
+#include "chaos.h"
+#include "core/validity.h"
+#include "job.h"
+
+#define JOBS_PERCENT 30
+#define JOBS_MAX 3
+
+static struct start {
+	struct sim_job *job;
+	unsigned client, ordinal;
+} starts[JOBS_MAX][CHAOS_CLIENTS_MAX];
+
+static void on_signal(void *data)
+{
+	sim_job_interrupt(data);
+}
+
+static void on_start(void *data)
+{
+	const struct start *start = data;
+	struct sim_client *client = chaos->clients[start->client];
+	struct sim_contender *contender;
+	struct sim_dice dice;
+
+	if (chaos->over || !chaos_decide(CHAOS_JOBS, start->ordinal, &dice) || client->paused) {
+		return;
+	}
+	if (dice_chance(&dice, 30)) {
+		chaos_trouble_soon(client, &dice);
+	}
+	contender = sim_job_start(start->job, start->client, client,
+				  dice_between(&dice, chaos->ttl_ms, 6 * chaos->ttl_ms));
+	if (dice_chance(&dice, 20)) {
+		sim_at(sim->now_us + dice_between(&dice, 0, chaos->pace_us), on_signal, contender);
+	}
+}
+
+static void plan(unsigned number, struct sim_dice *dice)
+{
+	static const char *const names[JOBS_MAX] = {"backup", "report", "upgrade"};
+	uint64_t at_us = dice_between(dice, sim->now_us, chaos->end_us);
+	uint64_t once_ms = dice_between(dice, chaos->ttl_ms, 3 * chaos->ttl_ms);
+	struct sim_job *job =
+		sim_job_new(names[number], chaos->ttl_ms, dice_chance(dice, 70) ? once_ms : 0,
+			    dice_between(dice, 0, chaos->pace_us / 4));
+	unsigned i;
+
+	for (i = 0; i < chaos->client_count; i++) {
+		struct start *start = &starts[number][i];
+		uint64_t most_us = dice_chance(dice, 70) ? 4 * sim->latency_us + sim->jitter_us
+							 : chaos->pace_us;
+
+		*start = (struct start){job, i, number * CHAOS_CLIENTS_MAX + i};
+		chaos_next(CHAOS_JOBS, start->ordinal, at_us + dice_between(dice, 0, most_us),
+			   on_start, start);
+	}
+}
+
+void chaos_jobs_start(void)
+{
+	struct sim_dice dice = dice_for(sim->seed, CHAOS_JOBS);
+	unsigned i;
+
+	/* With a TTL of a minute, a job would outlast the schedule. */
+	if (!chaos->patient && dice_chance(&dice, JOBS_PERCENT)) {
+		for (i = 0; i < JOBS_MAX; i++) {
+			plan(i, &dice);
+		}
+	}
+}
