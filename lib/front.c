@@ -202,6 +202,8 @@ int redlock_release(struct redlock_lock *lock, redlock_lock_cb cb, void *data)
 	if (status == 0) {
 		cancel_pending(lock, RLK_EXTENDED);
 		begin(lock, RLK_RELEASED, cb, data);
+	} else if (status == REDLOCK_EEXPIRED) {
+		rlk_client_wake(lock->client); /* For the keys that a lost lease had left. */
 	}
 	return status;
 }

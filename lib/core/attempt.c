@@ -411,10 +411,15 @@ void rlk_attempt_pass(struct rlk_attempt *attempt, void *owner, uint32_t ttl_ms)
 	attempt->owner = owner;
 }
 
-void rlk_attempt_leave(struct rlk_attempt *attempt)
+void rlk_attempt_detach(struct rlk_attempt *attempt)
 {
 	attempt->owner = NULL;
 	withdraw_all(attempt);
+}
+
+void rlk_attempt_leave(struct rlk_attempt *attempt)
+{
+	rlk_attempt_detach(attempt);
 	unpin(attempt, 1);
 }
 

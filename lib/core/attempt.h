@@ -75,8 +75,9 @@ enum rlk_answer_kind rlk_attempt_release(struct rlk_attempt *attempt, unsigned n
 					 uint64_t now_us);
 /* Hand the attempt over to another lock, whose TTL is @ttl_ms. */
 void rlk_attempt_pass(struct rlk_attempt *attempt, void *owner, uint32_t ttl_ms);
-/* Detach the attempt from its lock, which hears no more answers. Unsent requests are withdrawn;
- * debts are settled in the background. */
+/* Its lock hears no more answers, and unsent requests are withdrawn. */
+void rlk_attempt_detach(struct rlk_attempt *attempt);
+/* Detach it, and let go of it. Debts are settled in the background. */
 void rlk_attempt_leave(struct rlk_attempt *attempt);
 /* Release every key that may be set, and leave. */
 void rlk_attempt_abandon(struct rlk_attempt *attempt);

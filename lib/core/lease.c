@@ -143,9 +143,8 @@ struct rlk_step rlk_lease_prolong(struct rlk_lock *lock, uint64_t now_us)
 
 	if (rlk_lock_is_adopting(lock)) {
 		new_us = hold_until_us(lock) < new_us ? hold_until_us(lock) : new_us;
-	} else if (now_us >= old_us) {
-		return rlk_step(RLK_LOSE_LEASE,
-				REDLOCK_EEXPIRED); /* Too late: others may have it. */
+	} else if (now_us >= old_us) { /* Too late: others may have it. */
+		return rlk_step(RLK_LOSE_LEASE, REDLOCK_EEXPIRED);
 	}
 	if (rlk_later(now_us, RLK_EARLY_US) >= new_us) { /* As good as over. */
 		return rlk_step(RLK_NOT_RENEWED, REDLOCK_EEXPIRED);

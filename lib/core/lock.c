@@ -34,6 +34,14 @@ void rlk_lock_enter(struct rlk_lock *lock)
 	RLK_LIST_ADD(lock->cluster->locks, lock);
 }
 
+/* Release what an idle lock still has of a lost lease. */
+static void release_remains(struct rlk_lock *lock)
+{
+	if (lock->state == RLK_IDLE && lock->attempt != NULL) {
+		rlk_lock_end(lock, 0);
+	}
+}
+
 int rlk_lock_acquire(struct rlk_lock *lock, uint64_t wait_ms)
 {
 	if (lock->cluster->closing || lock->cluster->draining) {
@@ -46,6 +54,7 @@ int rlk_lock_acquire(struct rlk_lock *lock, uint64_t wait_ms)
 	    rlk_event_is_due(lock, RLK_LOST)) {
 		return REDLOCK_EBUSY;
 	}
+	release_remains(lock);
 	lock->asked_us = rlk_now(lock->cluster);
 	lock->attempts = lock->failures = 0;
 	lock->reason = 0;
@@ -116,6 +125,7 @@ int rlk_lock_release(struct rlk_lock *lock, bool tell)
 	}
 	lock->asked_us = rlk_now(lock->cluster);
 	end_if_over(lock, lock->asked_us);
+	release_remains(lock);
 	if (lock->attempt == NULL && lock->config.token_len == 0) {
 		return REDLOCK_EEXPIRED;
 	}
@@ -138,7 +148,7 @@ int rlk_lock_leave(struct rlk_lock *lock)
 		return REDLOCK_EBUSY;
 	}
 	end_if_over(lock, now_us);
-	if (lock->attempt == NULL) {
+	if (lock->state == RLK_IDLE) {
 		return REDLOCK_EEXPIRED;
 	}
 	rlk_lock_run(lock, rlk_step(RLK_LEAVE, 0));

@@ -437,9 +437,25 @@ static bool is_borrowed(const struct rlk_lock *lock)
 	return rlk_lock_is_adopting(lock) || lock->adoption_untold;
 }
 
+/* The lease is known to be lost, but its remaining keys may still keep other clients out while the
+ * user stops the work. The idle lock keeps them until it is used again, or until the old end. */
+static void keep_remains(struct rlk_lock *lock)
+{
+	uint64_t valid_us = atomic_exchange(&lock->valid_until_us, 0);
+
+	rlk_attempt_detach(lock->attempt);
+	lock->state = RLK_IDLE;
+	rlk_timer_set(&lock->cluster->timers, &lock->alarm, valid_us);
+	resource_is_free(lock);
+	extend_is_over(lock, REDLOCK_ELOST);
+}
+
 /* The lease is over by the clock, REDLOCK_EEXPIRED, or is known to be lost, REDLOCK_ELOST. */
 static void lose_lease(struct rlk_lock *lock, int status)
 {
+	/* Another process may go on with it under a token that we were given. */
+	bool keys_stay = lock->config.token_len > 0;
+
 	lock->cluster->counts.lost++;
 	lock->decided_us = rlk_now(lock->cluster);
 	rlk_trace(lock->cluster, "lost: %s",
@@ -449,8 +465,11 @@ static void lose_lease(struct rlk_lock *lock, int status)
 		rlk_lease_warn(lock);
 	}
 	rlk_event_add(lock, RLK_LOST, status);
-	/* Another process may go on with it under a token that we were given. */
-	stop_holding(lock, lock->config.token_len > 0, status);
+	if (status == REDLOCK_ELOST && !keys_stay) {
+		keep_remains(lock);
+	} else {
+		stop_holding(lock, keys_stay, status);
+	}
 }
 
 static struct rlk_step renew(struct rlk_lock *lock)
@@ -692,7 +711,9 @@ static void end(struct rlk_lock *lock, int status)
 	case RLK_RELEASING:
 		released(lock, status);
 		break;
-	case RLK_IDLE:
+	case RLK_IDLE: /* It may have the remains of a lost lease. */
+		abandon_attempt(lock);
+		be_idle(lock);
 		break;
 	}
 }
@@ -779,6 +800,9 @@ static void on_alarm(struct rlk_timer *timer, uint64_t now_us)
 	case RLK_EXTENDING:
 		step = rlk_lease_alarm(lock, now_us);
 		break;
+	case RLK_IDLE:
+		abandon_attempt(lock);
+		return;
 	default:
 		break;
 	}

@@ -18,7 +18,9 @@ static uint64_t lease_until_us(const struct sim_lock *lock)
 
 void sim_judge_cut_short(struct sim_contender *contender)
 {
-	uint64_t until_us = lease_until_us(contender->lock) - RLK_EARLY_US;
+	uint64_t until_us = contender->lock->status[RLK_LOST] == REDLOCK_ELOST
+				    ? sim->now_us
+				    : lease_until_us(contender->lock) - RLK_EARLY_US;
 
 	if (until_us < contender->protects_until_us) {
 		contender->protects_until_us = until_us;

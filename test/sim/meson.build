@@ -7,7 +7,7 @@ sim_dep = declare_dependency(link_with: sim_lib, dependencies: [redlock_core_dep
 # What is to happen, in the words of the test.
 scene_sources = files(
   'scene.c', 'scene_clock.c', 'scene_debt.c', 'scene_end.c', 'scene_fence.c', 'scene_fill.c', 'scene_guard.c', 'scene_hand.c',
-  'scene_hold.c', 'scene_line.c', 'scene_line_trouble.c', 'scene_left.c', 'scene_lists.c', 'scene_loss.c', 'scene_node.c', 'scene_queue.c', 'scene_several.c',
+  'scene_hold.c', 'scene_job.c', 'scene_line.c', 'scene_line_trouble.c', 'scene_left.c', 'scene_lists.c', 'scene_loss.c', 'scene_node.c', 'scene_question.c', 'scene_queue.c', 'scene_several.c',
   'scene_shared.c', 'scene_token.c', 'scene_vote.c', 'scene_wait.c',
 )
 test_sim_scenes = executable('test_sim_scenes', scene_sources, dependencies: sim_dep)

@@ -43,7 +43,25 @@ TEST(a_deleted_lock_that_another_had_does_not_come_back)
 	ck_assert_uint_eq(lock->told[RLK_LOST], 1);
 	ck_assert_int_eq(lock->status[RLK_LOST], REDLOCK_ELOST);
 	ck_assert_uint_eq(lock->told[RLK_AT_RISK], 1);
-	ck_assert_uint_eq(scene_keys_after(100 * MS), 0);
+	ck_assert_uint_eq(scene_keys_after(until_us - sim_client_now(alice) + 5 * MS), 0);
+}
+
+/* With node 2 down, the one key that is left keeps Bob out while Alice stops her work. */
+TEST(the_remaining_keys_of_a_lost_lease_stay_until_its_holder_lets_go)
+{
+	struct sim_lock *lock, *of_bob;
+
+	scene(3);
+	scene_stop(2, 3, SIM_KEEPS_ALL);
+	lock = scene_holding(scene_lock(alice));
+	of_bob = scene_waiting(scene_lock(bob));
+	sim->loose = true;
+	delete_at(1);
+	ck_assert_int_eq(sim_extended(lock), REDLOCK_ELOST);
+	sim_run(3 * S);
+	ck_assert(!sim_held(of_bob));
+	sim_lock_free(lock);
+	ck_assert_uint_lt(scene_until_had_us(of_bob), 1 * S);
 }
 
 /* Whichever nodes it was, and whichever answers last; under a token of the caller's own, too. */
@@ -134,12 +152,13 @@ TEST(nothing_is_set_again_for_a_lost_lease)
 	bob_holds_and_releases();
 	ck_assert_int_eq(sim_extended(lock), REDLOCK_ELOST);
 	sim_run(1 * S);
-	ck_assert_uint_eq(scene_keys(), 0);
+	ck_assert_uint_eq(scene_keys(), 2); /* The third to say so has settled that it is lost. */
 	asked = scene_asked_anything();
 	ck_assert_int_eq(sim_extended(lock), REDLOCK_EEXPIRED);
-	ck_assert_int_eq(sim_released(lock), REDLOCK_EEXPIRED);
 	sim_run(1 * S);
 	ck_assert_uint_eq(scene_asked_anything(), asked);
+	ck_assert_int_eq(sim_released(lock), REDLOCK_EEXPIRED);
+	ck_assert_uint_eq(scene_keys_after(5 * MS), 0);
 	scene_holding(lock);
 	ck_assert_int_eq(sim_extended(lock), REDLOCK_OK);
 }

@@ -1,0 +1,134 @@
+/* scene_job.c - Alice and Bob start a job that only one of them is to run. */
+#include "job.h"
+#include "scene.h"
+
+#define TIMEOUT_US (500 * MS)
+
+static struct sim_job *job_once(uint64_t once_ms)
+{
+	return sim_job_new(JOB, 10000, once_ms, 100 * MS);
+}
+
+static struct sim_lock *unless_held(struct sim_client *client)
+{
+	struct sim_lock *lock = scene_lock(client);
+
+	sim_unless_held(lock);
+	return lock;
+}
+
+TEST(a_job_is_skipped_when_another_owner_has_lasted_a_node_timeout)
+{
+	struct sim_lock *lock;
+
+	alice_holds(3, scene_lock);
+	lock = unless_held(bob);
+	ck_assert_int_eq(sim_acquired(lock, 60000), REDLOCK_EHELD);
+	ck_assert_uint_ge(scene_took_us(lock, RLK_ACQUIRED), TIMEOUT_US);
+	ck_assert_uint_lt(scene_took_us(lock, RLK_ACQUIRED), TIMEOUT_US + 20 * MS);
+	ck_assert_uint_eq(scene_tickets(), 0);
+}
+
+TEST(a_job_is_not_skipped_for_an_attempt_that_is_released)
+{
+	struct sim_lock *lock;
+
+	scene(3);
+	scene_taken(0, 3, 400);
+	lock = unless_held(bob);
+	ck_assert_int_eq(sim_acquired(lock, 60000), REDLOCK_OK);
+	ck_assert_uint_lt(scene_took_us(lock, RLK_ACQUIRED), TIMEOUT_US + 20 * MS);
+}
+
+/* The other keys are on two of five nodes, and two more nodes have a third owner. */
+TEST(a_job_is_not_skipped_for_keys_on_a_minority)
+{
+	struct sim_lock *lock;
+
+	scene(5);
+	scene_taken(0, 2, 5000);
+	sim_plant(2, JOB, "a third", 5000);
+	sim_plant(3, JOB, "a third", 5000);
+	lock = unless_held(bob);
+	ck_assert_int_eq(sim_acquired(lock, 60000), REDLOCK_OK);
+}
+
+/* Alice cannot tell whether her first attempt will still set its keys. If it did, and she had given
+ * up, Bob would take these keys for a lease. */
+TEST(a_job_is_not_skipped_while_its_own_keys_may_be_a_quorum)
+{
+	struct sim_lock *lock;
+
+	scene(3);
+	sim->stray_percent = 100;
+	sim->stray_min_us = sim->stray_max_us = 3 * S;
+	scene_taken(0, 3, 60000);
+	lock = unless_held(alice);
+	ck_assert_int_eq(sim_acquire(lock, 50000), 0);
+	scene_break(0, 3);
+	ck_assert_int_eq(sim_heard(lock, RLK_ACQUIRED), REDLOCK_EHELD);
+	ck_assert_uint_ge(scene_took_us(lock, RLK_ACQUIRED), 3 * S);
+}
+
+TEST(a_job_that_waited_behind_a_possible_lease_does_not_run)
+{
+	struct sim_job *job;
+	struct sim_contender *late;
+
+	scene_guarded(3);
+	job = job_once(10000);
+	sim_job_start(job, 0, alice, 60000);
+	sim_run(1 * S);
+	scene_stop(2, 3, SIM_KEEPS_ALL);
+	scene_restart(1, 2, SIM_FORGETS_ALL);
+	late = sim_job_start(job, 1, bob, 60000);
+	ck_assert_int_eq(sim_heard(late->lock, RLK_ACQUIRED), REDLOCK_ENOQUORUM);
+	sim_run(20 * S);
+	ck_assert_uint_eq(job->runs, 1);
+}
+
+/* Bob has seen the other owner once, and is then cut off until its keys have expired. */
+TEST(nor_does_a_job_that_could_not_look_for_long)
+{
+	struct sim_lock *lock;
+
+	scene(3);
+	scene_taken(0, 3, 6000);
+	lock = unless_held(bob);
+	ck_assert_int_eq(sim_acquire(lock, 60000), 0);
+	sim_run(100 * MS);
+	sim_client_pause(bob);
+	sim_run(7 * S);
+	sim_client_resume(bob);
+	ck_assert_int_eq(sim_heard(lock, RLK_ACQUIRED), REDLOCK_ENOQUORUM);
+	ck_assert_int_eq(lock->core->reason, REDLOCK_EHELD);
+}
+
+TEST(a_job_is_protected_for_the_time_of_once_and_no_longer)
+{
+	struct sim_job *job;
+
+	scene(3);
+	job = job_once(30000);
+	sim_job_start(job, 0, alice, 60000);
+	sim_run(28 * S);
+	sim_job_start(job, 1, bob, 60000);
+	sim_run(3 * S);
+	ck_assert_int_eq(job->contenders[1].fate, SIM_SKIPS);
+	ck_assert_uint_eq(scene_keys(), 0);
+}
+
+TEST(a_signal_after_the_job_leaves_its_lease_in_place)
+{
+	struct sim_job *job;
+
+	scene(3);
+	job = job_once(30000);
+	sim_job_start(job, 0, alice, 60000);
+	sim_run(1 * S);
+	sim_job_interrupt(&job->contenders[0]);
+	sim_run(2 * S);
+	sim_job_start(job, 1, bob, 60000);
+	sim_run(1 * S);
+	ck_assert_int_eq(job->contenders[1].fate, SIM_SKIPS);
+}
