@@ -85,7 +85,7 @@ static void on_step(uv_timer_t *timer)
 	struct job *job = timer->data;
 
 	if (!redlock_lock_held(job->lock)) {
-		return; /* The lease has expired, and on_lost() comes next. */
+		return; /* The lease is over, and on_lost() comes next. */
 	}
 	printf("step %d, %" PRIu64 " ms left\n", ++job->steps_done,
 	       redlock_lock_validity_ms(job->lock));

@@ -59,6 +59,13 @@ claim "and does no further step" "$(grep -c '^step' "$dir/out")" -eq "$steps"
 
 start
 await_first_step
+for node in $(echo "$REDLOCK_NODES" | tr , ' '); do
+	redis-cli -u "$node" DEL report >/dev/null
+done
+ends "a job whose keys were deleted stops at the next renewal" 1 '^lost: .*no longer has this lease'
+
+start
+await_first_step
 "$redlock" cluster stop --dir "$dir/nodes" >/dev/null
 ends "without a quorum, the job stops when its lease is at risk" 1 '^at risk: '
 

@@ -136,7 +136,7 @@ int rlk_say(struct redlock_error *error, const char *resource, size_t resource_l
 		snprintf(
 			error->text + len, sizeof error->text - len,
 			"another owner may have held the lock, but too few nodes could confirm it");
-	} else if (status == 0 && reason_of(report) != 0) {
+	} else if (status == 0 && reason_of(report) == REDLOCK_ELOST) {
 		snprintf(error->text + len, sizeof error->text - len, "%s",
 			 redlock_strerror(report->reason));
 	} else {

@@ -42,20 +42,20 @@
  *
  * How a program learns that a lease has ended, or is about to:
  *
- *   on_at_risk  The lease can still be used, but its end is near, or it cannot be renewed any more.
- *   on_lost     The lease has ended and the program had not released it. This callback comes
- *               exactly once for such a lease, and never for one that was released.
+ *   on_at_risk  The end of the lease is near, or the lease is lost and on_lost comes next. The
+ *               reason of the report says why it was not renewed.
+ *   on_lost     The lease has expired, or is known to be lost, and the program had not released it.
+ *               This callback comes exactly once for such a lease, and never for one that was
+ *               released.
  *   REDLOCK_EEXPIRED from redlock_extend() or redlock_release()
  *               No lease is held: it was released, or on_lost has reported its end or is about to.
  *   REDLOCK_EEXPIRED in the callback of redlock_extend()
  *               The lease ended before a quorum had renewed it. on_lost comes next.
  *   REDLOCK_ELOST in the callback of redlock_extend()
  *               Keys of the lease were deleted on so many nodes that another client may have the
- *               lock. Stop what the lock protects. on_at_risk comes next, if it has not come yet,
- *               and on_lost when the time of the lease is over, unless the program releases it
- *               before.
- *   REDLOCK_ELOST in the callback of redlock_release()
- *               The same, found out by the release. on_lost does not come.
+ *               lock. The lock is no longer held. on_at_risk comes next, if it has not come yet,
+ *and then on_lost. REDLOCK_ELOST in the callback of redlock_release() The same, found out by the
+ *release. on_lost does not come.
  *
  * This program waits up to five seconds for the lock "jobs:42". The nodes are its arguments:
  *
@@ -829,8 +829,8 @@ typedef void (*redlock_inspect_cb)(struct redlock_client *client, int status,
 
 /**
  * Ask every node how it is, whether it would grant a lock and, unless @resource is NULL, which
- * owner holds @resource. This changes nothing on the nodes. It waits one node timeout at most, and
- * one connect timeout for nodes that are connecting.
+ * owner holds @resource. This changes nothing on the nodes. It waits one node timeout at most,
+ * and one connect timeout for nodes that are connecting; twice that if @resource seems free.
  *
  * The answer says what is wrong with a node, and in unseen what could not be checked.
  *
@@ -863,8 +863,9 @@ typedef void (*redlock_peek_cb)(struct redlock_client *client, int status,
 /**
  * Ask whether any client has the lock on @resource, and for how long. This changes nothing on the
  * nodes. @cb is called as soon as the answers settle the question, so a node that hangs delays it
- * only if that node's answer decides. The holder can change at any moment: to be sure of the lock,
- * acquire it.
+ * only if that node's answer decides. A lock is reported as free only after a second round of
+ * answers, because a lease can move between nodes when it is renewed. The holder can change at any
+ * moment: to be sure of the lock, acquire it.
  *
  * Returns 0 if started. Otherwise @cb is never called:
  *
@@ -1065,11 +1066,13 @@ struct redlock_lock_options {
 	const void *token;
 	/* Length of token: 1 to REDLOCK_TOKEN_MAX bytes. */
 	size_t token_len;
-	/* The end of the lease is near and it was not renewed, or it cannot be renewed any more.
-	 * validity_ms of the report is left. The status is 0. */
+	/* The end of the lease is near and it was not renewed, or the lease is lost and on_lost
+	 * comes next. The status is 0. The report has the validity_ms that is left, and the reason.
+	 */
 	redlock_lock_cb on_at_risk;
 	/* The lease has ended, and the program had not released it. The status is REDLOCK_EEXPIRED
-	 * if its time was over, and REDLOCK_ECLOSED after redlock_client_close(). */
+	 * if its time was over, REDLOCK_ELOST if a renewal found that another client may have had
+	 * the lock, and REDLOCK_ECLOSED after redlock_client_close(). */
 	redlock_lock_cb on_lost;
 	/* Passed to on_at_risk, on_lost and on_waiting. */
 	void *data;
@@ -1087,11 +1090,12 @@ struct redlock_lock_options {
 	 * one of its own. Not with a token. Default false. */
 	bool per_thread;
 	/* For work that only one of several machines is to do: the wait of redlock_acquire() ends
-	 * with REDLOCK_EHELD as soon as another owner is certain to have the lock, that is, has it
-	 * on a quorum of nodes. Until then the wait goes on: while clients that ask in the same
-	 * instant split the votes, and while too few nodes can vote. Readers are no such owner. Of
-	 * several resources, the first one decides. The nodes tell the owner only to a user with
-	 * the right to run scripts. Default false. */
+	 * with REDLOCK_EHELD once another owner has had the lock on a quorum of nodes for a node
+	 * timeout. Allow a wait of several seconds, and treat every other failure as an error. The
+	 * wait goes on while clients split the votes, and while too few nodes can vote. It ends
+	 * with REDLOCK_ENOQUORUM if another owner may have held the lock meanwhile, since the work
+	 * may be done already. Readers are no such owner. Of several resources, the first one
+	 * decides. The nodes tell the owner only to a user that may run scripts. Default false. */
 	bool unless_held;
 	/* Encode the TTL in the owner token, in place of half of its random letters: for a lease
 	 * that another process continues. That process sets this option and token, and so gets the
@@ -1236,7 +1240,8 @@ REDLOCK_API void redlock_lock_set_data(struct redlock_lock *lock, void *data);
  *
  *   REDLOCK_EHELD      Another owner has the lock, and @wait_ms was 0 or unless_held is set.
  *   REDLOCK_ETIMEDOUT  The wait is over, and the last attempt found the lock held.
- *   REDLOCK_ENOQUORUM  Too few nodes can vote. The report says why.
+ *   REDLOCK_ENOQUORUM  Too few nodes can vote. The report says why. Other clients may still get the
+ *                      lock, or hold it.
  *   REDLOCK_EEXPIRED   A quorum granted the lock, but too late to be of use.
  *   REDLOCK_EMISMATCH  Other clients have conflicting settings, and this client has
  *                      REDLOCK_MISMATCH_REFUSE.
@@ -1274,14 +1279,15 @@ REDLOCK_API int redlock_acquire(struct redlock_lock *lock, uint64_t wait_ms, red
  *
  *   REDLOCK_ENOQUORUM  Too few nodes granted it. Try again while the lease is valid.
  *   REDLOCK_ELOST      Keys of the lease were deleted on so many nodes that another client may have
- *                      the lock. Stop what the lock protects: the lease cannot be renewed any more,
- *                      but redlock_lock_held() stays true until its end.
+ *                      the lock. It is no longer held, and on_lost comes next. The remaining keys
+ *                      are deleted when the lock is released, freed or acquired again.
  *   REDLOCK_EEXPIRED   The lease ended before a quorum had granted the renewal. on_lost comes next.
  *   REDLOCK_ECANCELED  redlock_cancel(), redlock_release() or redlock_lock_free() was called.
  *   REDLOCK_ECLOSED    redlock_client_close() was called.
  *
  * With an own token, @lock need not be held: if a quorum has the key with this token, @lock holds
- * the lease from then on. Otherwise nothing is held, and on_lost does not come.
+ * the lease from then on. If @cb gets any status but 0, nothing is held, no key is deleted, and
+ * on_lost does not come.
  */
 REDLOCK_API int redlock_extend(struct redlock_lock *lock, redlock_lock_cb cb, void *data);
 
@@ -1347,7 +1353,8 @@ REDLOCK_API int redlock_leave(struct redlock_lock *lock);
 /**
  * Cancel a redlock_acquire() or redlock_extend() whose callback has not come yet. The callback gets
  * REDLOCK_ECANCELED. A cancelled acquire is released on every node that may have granted it. After
- * a cancelled extend the lease is still held.
+ * a cancelled extend the lease is still held, unless it was another process's: that one is left on
+ * the nodes.
  *
  * Returns 0, or:
  *

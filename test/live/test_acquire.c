@@ -78,12 +78,40 @@ RIG_TEST(a_deleted_lock_that_another_client_had_is_not_renewed, rig_5)
 	rig_acquire(theirs);
 	rig_release(theirs);
 	ck_assert_int_eq(extend_sync(&rig.loop, lock, NULL), REDLOCK_ELOST);
-	ck_assert(redlock_lock_held(lock)); /* To its old end. */
-	ck_assert_int_eq(release_sync(&rig.loop, lock, NULL), REDLOCK_ELOST);
+	ck_assert(!redlock_lock_held(lock));
+	ck_assert_int_eq(redlock_release(lock, NULL, NULL), REDLOCK_EEXPIRED);
 	rig_until_gone(NAME);
 	redlock_lock_free(lock);
 	redlock_lock_free(theirs);
 	close_sync(&rig.loop, other);
+}
+
+static void note_event(struct redlock_lock *lock, int status, const struct redlock_report *report,
+		       void *data)
+{
+	char *events = data;
+
+	snprintf(events + strlen(events), 64, "%s, %s, %s; ", redlock_status_name(status),
+		 redlock_status_name(report->reason), redlock_lock_held(lock) ? "held" : "over");
+}
+
+RIG_TEST(a_lease_that_is_known_to_be_lost_is_reported_at_once_and_with_the_reason, rig_5)
+{
+	struct redlock_lock_options options;
+	struct redlock_lock *lock;
+	char events[256] = "";
+
+	redlock_lock_options_init(&options);
+	options.on_at_risk = options.on_lost = note_event;
+	options.data = events;
+	lock = rig_lock_with(rig.client, NAME, &options);
+	rig_acquire(lock);
+	rig_do("SET " NAME " another PX 600000");
+	ck_assert_int_eq(extend_sync(&rig.loop, lock, NULL), REDLOCK_ELOST);
+	ck_assert_str_eq(events,
+			 "REDLOCK_OK, REDLOCK_ELOST, over; REDLOCK_ELOST, REDLOCK_OK, over; ");
+	redlock_lock_free(lock);
+	rig_do("DEL " NAME);
 }
 
 /* The first half says which client it is, the second is left to chance. Other libraries have

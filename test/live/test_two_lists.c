@@ -135,6 +135,7 @@ RIG_TEST(a_client_with_both_lists_sees_a_holder_that_has_the_old_one, rig_8)
 	first = client;
 	held = rig_lock_of(first, NAME);
 	rig_acquire(held);
+	rig.options.node_timeout_ms = 1000; /* unless_held waits that long. */
 	open_client("old|new");
 	ck_assert_int_eq(redlock_peek(client, NAME, REDLOCK_TEXT, on_peeked, &peeked), 0);
 	loop_wait(&rig.loop, &peeked);

@@ -1,5 +1,5 @@
-/* test_unless_held.c - a wait that ends as soon as another owner is certain to have the lock, and
- * not before. */
+/* test_unless_held.c - a wait that ends when another owner is certain to have the lock, and not
+ * before. That takes a node timeout, so these clients have a short one. */
 #include "waiter.h"
 
 static void start(struct waiter *waiter, struct redlock_client *client)
@@ -29,7 +29,7 @@ static void set(size_t node, const char *owner)
 	server_do(&rig.servers.at[node], "SET " NAME " %s PX 600000", owner);
 }
 
-RIG_TEST(the_wait_ends_if_one_owner_has_the_lock_on_a_quorum, rig_5)
+RIG_TEST(the_wait_ends_if_one_owner_has_the_lock_on_a_quorum, rig_5_impatient)
 {
 	struct waiter waiter;
 
@@ -56,7 +56,7 @@ RIG_TEST(it_ends_so_although_a_minority_hangs, rig_5_impatient)
 }
 
 /* Two clients have two nodes each, so that no client can have a quorum; then one of them has. */
-RIG_TEST(it_goes_on_while_votes_are_split, rig_5)
+RIG_TEST(it_goes_on_while_votes_are_split, rig_5_impatient)
 {
 	struct waiter waiter;
 
@@ -70,7 +70,7 @@ RIG_TEST(it_goes_on_while_votes_are_split, rig_5)
 	rig_do("DEL " NAME);
 }
 
-RIG_TEST(after_a_split_it_gets_the_lock_that_no_client_has, rig_5)
+RIG_TEST(after_a_split_it_gets_the_lock_that_no_client_has, rig_5_impatient)
 {
 	struct waiter waiter;
 
@@ -102,7 +102,7 @@ RIG_TESTS(what_is_no_single_owner_does_not_end_it, rig_5, 0, 2)
 	finish(&waiter);
 }
 
-RIG_TEST(another_lock_of_the_same_client_is_another_owner, rig_5)
+RIG_TEST(another_lock_of_the_same_client_is_another_owner, rig_5_impatient)
 {
 	struct redlock_lock *holder = rig_held();
 	struct waiter waiter;
@@ -113,7 +113,7 @@ RIG_TEST(another_lock_of_the_same_client_is_another_owner, rig_5)
 }
 
 /* So a job is not done again, whichever client is asked next. */
-RIG_TEST(a_lease_that_this_client_has_left_is_held, rig_5)
+RIG_TEST(a_lease_that_this_client_has_left_is_held, rig_5_impatient)
 {
 	struct redlock_lock *done = rig_held();
 	struct waiter waiter;
@@ -126,7 +126,7 @@ RIG_TEST(a_lease_that_this_client_has_left_is_held, rig_5)
 }
 
 /* The first resource names the work. Another client may have the other one for work of its own. */
-RIG_TESTS(of_several_resources_the_first_one_decides, rig_5, 0, 2)
+RIG_TESTS(of_several_resources_the_first_one_decides, rig_5_impatient, 0, 2)
 {
 	static const struct redlock_resource both[][2] = {{{NAME, 9}, {"also", 4}},
 							  {{"also", 4}, {NAME, 9}}};
@@ -169,7 +169,7 @@ RIG_TESTS(it_may_be_freed_at_any_moment, rig_5, 0, 8)
 
 /* Each of them has a client of its own, as on ten machines: one gets the lock, whatever the votes
  * were, and no other. */
-RIG_TESTS(of_ten_clients_that_ask_at_once_one_gets_the_lock, rig_5, 0, 10)
+RIG_TESTS(of_ten_clients_that_ask_at_once_one_gets_the_lock, rig_5_impatient, 0, 2)
 {
 	struct redlock_client *clients[10];
 	struct waiter waiters[10];

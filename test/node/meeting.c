@@ -147,9 +147,7 @@ static int due_status(const struct meeting *meeting, enum stage stage)
 	enum stage at = meeting->hostility->stage;
 	enum redlock_vote vote = meeting->hostility->vote;
 	bool refuses = vote == REDLOCK_VOTE_HELD || vote == REDLOCK_VOTE_MISSING;
-	/* A lease that was found lost when it was renewed stays so. */
-	bool meets =
-		at <= BARRED || at == stage || (refuses && at == EXTENDING && stage == RELEASING);
+	bool meets = at <= BARRED || at == stage;
 
 	if (meeting->hostiles <= meeting->reals || !meets || vote == REDLOCK_VOTE_GRANTED) {
 		return REDLOCK_OK;
@@ -195,7 +193,10 @@ static void use(struct meeting *meeting)
 	lock = rig_lock_with(client, NAME, &options);
 	if (does(meeting, first, acquire_sync(&rig.loop, lock, 0, &outcome), &outcome)) {
 		(void)does(meeting, EXTENDING, extend_sync(&rig.loop, lock, &outcome), &outcome);
-		ck_assert_msg(redlock_lock_held(lock), "%s: not held", scene);
+		ck_assert_msg(redlock_lock_held(lock) == (outcome.status != REDLOCK_ELOST),
+			      "%s: wrong about whether it is held", scene);
+	}
+	if (redlock_lock_held(lock)) {
 		(void)does(meeting, RELEASING, release_sync(&rig.loop, lock, &outcome), &outcome);
 	}
 	ck_assert(meeting->busy || !redlock_lock_held(lock));
