@@ -11,6 +11,7 @@ redlock_sources = files(
 redlock_thread_sources = files(
   'threads/abandon.c', 'threads/blocking.c', 'threads/blocking_call.c', 'threads/blocking_inspect.c', 'threads/blocking_stats.c',
   'threads/completions.c', 'threads/drain.c', 'threads/loop.c', 'threads/mutex.c', 'threads/mutex_data.c', 'threads/mutex_end.c', 'threads/mutex_new.c',
+  'threads/mutex_order.c',
   'threads/mutex_run.c', 'threads/mutex_start.c', 'threads/peek_start.c', 'threads/set_nodes.c', 'threads/threads.c',
 )
 # Sockets, names and processes of this system; wasm/ has the same for a WebAssembly module.

@@ -7,6 +7,7 @@
 
 #include "../client.h"
 #include "../system/thread.h"
+#include "mutex.h"
 
 static void *live(void *data)
 {
@@ -56,9 +57,15 @@ static void on_gone(struct redlock_client *gone, int status, const void *unused,
 	uv_close((uv_handle_t *)&client->wake, NULL);
 }
 
+static void close_itself(struct rlk_call *call)
+{
+	rlk_mutexes_leave_unreported(call->client->client);
+	redlock_client_close(call->client->client, on_gone, call->client);
+}
+
 static void close_it(struct rlk_call *call)
 {
-	redlock_client_close(call->client->client, on_gone, call->client);
+	close_itself(call);
 	rlk_call_done(call, 0);
 }
 
@@ -164,11 +171,6 @@ int redlock_blocking_close(struct redlock_blocking *client)
 		pthread_setcancelstate(cancelling, NULL);
 	}
 	return status;
-}
-
-static void close_itself(struct rlk_call *call)
-{
-	redlock_client_close(call->client->client, on_gone, call->client);
 }
 
 int redlock_blocking_close_unused(struct redlock_blocking *client)

@@ -33,6 +33,8 @@ int rlk_call_start(struct redlock_blocking *client, struct rlk_call *call,
 int rlk_call_start_kept(struct redlock_blocking *client, struct rlk_call *call,
 			void (*run)(struct rlk_call *), void (*on_done)(struct rlk_call *));
 void rlk_call_done(struct rlk_call *call, int status);
+/* On the client's thread: run each call of a list. */
+void rlk_calls_run_all(struct rlk_call *calls);
 /* Run @make on this thread, while no other thread can close the client. If @make returns 0, the
  * client is kept, and @enter->run comes before all later calls; the client's thread is not woken
  * for it. Returns the result of @make, or an error as rlk_call() does if @make was not run. */

@@ -223,18 +223,25 @@ void rlk_call_done(struct rlk_call *call, int status)
 	pthread_mutex_unlock(&client->guard);
 }
 
-void rlk_calls_run(uv_async_t *wake)
+void rlk_calls_run_all(struct rlk_call *calls)
 {
-	struct redlock_blocking *client = wake->data;
 	struct rlk_call *call, *next;
 
-	pthread_mutex_lock(&client->guard);
-	call = rlk_calls_take(client);
-	pthread_mutex_unlock(&client->guard);
-	for (; call != NULL; call = next) {
+	for (call = calls; call != NULL; call = next) {
 		next = call->next;
 		call->run(call);
 	}
+}
+
+void rlk_calls_run(uv_async_t *wake)
+{
+	struct redlock_blocking *client = wake->data;
+	struct rlk_call *calls;
+
+	pthread_mutex_lock(&client->guard);
+	calls = rlk_calls_take(client);
+	pthread_mutex_unlock(&client->guard);
+	rlk_calls_run_all(calls);
 }
 
 /* ---- References to the client ---------------------------------------------------------------- */

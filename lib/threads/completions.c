@@ -75,6 +75,9 @@ static void leave(struct redlock_completions *completions, int cancelling)
 
 static void free_entry(struct rlk_entry *entry)
 {
+	if (entry->on_end != NULL) {
+		entry->on_end(entry, false);
+	}
 	rlk_wipe(&entry->over.holder, sizeof entry->over.holder);
 	free(entry);
 }
@@ -219,6 +222,10 @@ bool redlock_completions_take_sized(struct redlock_completions *completions,
 	entry = take(completions);
 	if (entry == NULL) {
 		return false;
+	}
+	if (entry->on_end != NULL) {
+		entry->on_end(entry, true);
+		entry->on_end = NULL;
 	}
 	memset(completion, 0, size);
 	memcpy(completion, &entry->over, size < sizeof entry->over ? size : sizeof entry->over);

@@ -11,6 +11,9 @@ struct rlk_entry {
 	struct redlock_completions *completions; /* NULL: its end is not reported. */
 	struct rlk_entry *next;
 	struct redlock_completion over;
+	/* Or NULL. Called once before the entry is freed: as the program takes it, or when it is
+	 * clear that the program never will. It may still change the result. */
+	void (*on_end)(struct rlk_entry *entry, bool taken);
 };
 
 /* The operation begins: the completions stay until its end. Returns REDLOCK_EFORKED in a child. */

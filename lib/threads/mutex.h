@@ -1,7 +1,7 @@
 /* mutex.h - a mutex, as the files that make it and use it see it.
  *
  * Calls go down: mutex.c and mutex_start.c, threads.c, mutex_new.c, mutex_run.c, mutex_data.c and
- * abandon.c, mutex_end.c. */
+ * abandon.c, mutex_end.c, mutex_order.c. */
 #ifndef RLK_MUTEX_H
 #define RLK_MUTEX_H
 
@@ -9,6 +9,7 @@
 #include <redlock/blocking.h>
 #include <stdatomic.h>
 
+#include "../permits.h"
 #include "blocking.h"
 
 struct rlk_pattern;
@@ -35,11 +36,19 @@ struct redlock_mutex {
 	size_t token_len;
 	char token[REDLOCK_TOKEN_MAX + 1];
 
-	/* The program's callbacks, once the mutex has put its own in between. */
-	bool listens, detached;
+	/* The program's callbacks: the mutex puts its own in between. */
+	bool detached;
 	redlock_lock_cb on_at_risk, on_lost;
 	redlock_semaphore_cb on_permit_at_risk, on_permit_lost;
 	struct rlk_watch *watches; /* Operations that wait for the end of the lease. */
+	bool risk_unreported;	   /* on_at_risk came while none of them waited for it. */
+	bool taken;		   /* It ended with REDLOCK_ELOST, and is not unlocked yet. */
+
+	/* See mutex_order.c. */
+	bool releasing;		       /* A release is under way. */
+	struct rlk_call *postponed;    /* Operations that begin when it is over, oldest first. */
+	_Atomic unsigned adoption;     /* Odd: one has begun, and is not reported yet. */
+	_Atomic bool revoked_by_close; /* It was revoked because the client closes. */
 
 	struct redlock_mutex *whole; /* The program's handle: this, or that of all threads. */
 
@@ -63,12 +72,32 @@ static inline bool rlk_mutex_is_valid(const struct redlock_mutex *mutex)
 				   : redlock_semaphore_held(mutex->semaphore);
 }
 
+/* The core of its lock, or of the permit that it holds. NULL: it holds no permit. */
+static inline const struct rlk_lock *rlk_mutex_core(const struct redlock_mutex *mutex)
+{
+	const struct redlock_lock *lock =
+		mutex->lock != NULL ? mutex->lock : rlk_permit_lock(mutex->semaphore);
+
+	return lock == NULL ? NULL : &lock->core;
+}
+
+/* Has the lease ended, and on_lost is still to come? */
+static inline bool rlk_mutex_loss_is_due(const struct redlock_mutex *mutex)
+{
+	const struct rlk_lock *core = rlk_mutex_core(mutex);
+
+	return core != NULL && ((core->events | core->delivered) & 1U << RLK_LOST) != 0;
+}
+
 /* One operation. */
 struct rlk_operation {
 	struct rlk_call call;
 	struct redlock_mutex *mutex;
 	uint64_t wait_ms;
 	struct redlock_error *error; /* Or NULL. */
+	bool cancellable;	     /* It locks or extends. */
+	bool adopts;		     /* It extends a lease that the mutex does not hold. */
+	unsigned adoption;	     /* Of the mutex, if this success would report it; else 0. */
 };
 
 /* mutex_run.c: for rlk_call() and rlk_call_start(), with the call of an operation. */
@@ -102,8 +131,30 @@ struct rlk_watch {
 };
 /* On the client's thread. Without a lease, the watch is over at once. */
 void rlk_mutex_watch(struct redlock_mutex *mutex, struct rlk_watch *watch);
-/* The lease was released or left. */
-void rlk_mutex_watches_end(struct redlock_mutex *mutex);
+/* Put the callbacks of the mutex in front of the program's. Once, when it is made. */
+void rlk_mutex_listen(struct redlock_mutex *mutex);
+/* The program has released or left the lease, or asks for another one. */
+void rlk_mutex_forget_lease(struct redlock_mutex *mutex);
+/* If the program has not learned that the mutex has adopted a lease, leave that lease. Returns
+ * whether there was one. */
+bool rlk_mutex_leave_unreported(struct redlock_mutex *mutex);
+/* The same for all mutexes of a client that is about to close. */
+void rlk_mutexes_leave_unreported(struct redlock_client *client);
+
+/* mutex_order.c */
+/* Returns true if @operation cannot begin yet. It is then run again later. */
+bool rlk_mutex_postpone(struct rlk_operation *operation);
+/* Remove the postponed operations from the mutex, for rlk_calls_run_all(). */
+struct rlk_call *rlk_mutex_take_postponed(struct redlock_mutex *mutex);
+/* Returns whether any could be cancelled. */
+bool rlk_mutex_cancel_postponed(struct redlock_mutex *mutex);
+/* @operation has begun to extend the lease: set its member adoption. */
+void rlk_adoption_note(struct rlk_operation *operation);
+/* Its success is about to reach the program. Returns 0, or the status to report instead. Any thread
+ * may call this. */
+int rlk_adoption_report(const struct rlk_operation *operation);
+/* From now on, no operation reports the adoption as a success. False: there is none, or one has. */
+bool rlk_adoption_revoke(struct redlock_mutex *mutex);
 
 /* threads.c */
 /* What this thread uses: the mutex itself, or its own one behind it. NULL: none yet. */

@@ -1,8 +1,8 @@
 /* mutex_end.c - how a lease ends, and how a mutex does.
  *
- * The lock or permit calls the program's callbacks directly. The mutex puts its own callbacks in
- * between when it has to hear of the lease, too: if an operation waits for the end of the lease, or
- * if the program has detached the mutex, which is then freed with its lease. */
+ * The mutex puts its own callbacks between the lock or permit and those of the program. It needs
+ * them for operations that wait for the end of the lease or begin after it, and to free a detached
+ * mutex with its lease. */
 #include <stdlib.h>
 
 #include "../client.h"
@@ -24,23 +24,28 @@ void rlk_mutex_drop(struct redlock_mutex *mutex)
 
 /* ---- Operations that wait for the end of the lease ------------------------------------------- */
 
-/* @all: the lease is over; else it is at risk. */
-static void end_watches(struct redlock_mutex *mutex, bool all, int status)
+/* @all: the lease is over; else it is at risk. Returns whether any watch has ended. */
+static bool end_watches(struct redlock_mutex *mutex, bool all, int status)
 {
 	struct rlk_watch **at = &mutex->watches, *watch;
+	bool any = false;
 
 	while ((watch = *at) != NULL) {
 		if (all || watch->until_at_risk) {
 			*at = watch->next;
 			watch->over(watch, status);
+			any = true;
 		} else {
 			at = &watch->next;
 		}
 	}
+	return any;
 }
 
-void rlk_mutex_watches_end(struct redlock_mutex *mutex)
+void rlk_mutex_forget_lease(struct redlock_mutex *mutex)
 {
+	mutex->risk_unreported = mutex->taken = false;
+	rlk_adoption_revoke(mutex);
 	end_watches(mutex, true, REDLOCK_ECANCELED);
 }
 
@@ -51,7 +56,7 @@ static void on_at_risk(struct redlock_lock *lock, int status, const struct redlo
 {
 	struct redlock_mutex *mutex = lock->mutex;
 
-	end_watches(mutex, false, status);
+	mutex->risk_unreported = !end_watches(mutex, false, status);
 	if (mutex->on_at_risk != NULL) {
 		mutex->on_at_risk(lock, status, report, data);
 	}
@@ -62,10 +67,17 @@ static void on_permit_at_risk(struct redlock_semaphore *semaphore, int status,
 {
 	struct redlock_mutex *mutex = semaphore->mutex;
 
-	end_watches(mutex, false, status);
+	mutex->risk_unreported = !end_watches(mutex, false, status);
 	if (mutex->on_permit_at_risk != NULL) {
 		mutex->on_permit_at_risk(semaphore, status, report, data);
 	}
+}
+
+static void note_loss(struct redlock_mutex *mutex, int status)
+{
+	mutex->taken = status == REDLOCK_ELOST;
+	end_watches(mutex, true, status);
+	rlk_calls_run_all(rlk_mutex_take_postponed(mutex));
 }
 
 /* The program may free a mutex in its callback, unless it has let go of it before. */
@@ -75,7 +87,7 @@ static void on_lost(struct redlock_lock *lock, int status, const struct redlock_
 	struct redlock_mutex *mutex = lock->mutex;
 	bool detached = mutex->detached;
 
-	end_watches(mutex, true, status);
+	note_loss(mutex, status);
 	if (mutex->on_lost != NULL) {
 		mutex->on_lost(lock, status, report, data);
 	}
@@ -90,7 +102,7 @@ static void on_permit_lost(struct redlock_semaphore *semaphore, int status,
 	struct redlock_mutex *mutex = semaphore->mutex;
 	bool detached = mutex->detached;
 
-	end_watches(mutex, true, status);
+	note_loss(mutex, status);
 	if (mutex->on_permit_lost != NULL) {
 		mutex->on_permit_lost(semaphore, status, report, data);
 	}
@@ -119,12 +131,8 @@ static void listen_to_lock(struct redlock_mutex *mutex)
 	lock->cb[RLK_LOST] = on_lost;
 }
 
-static void listen_to_lease(struct redlock_mutex *mutex)
+void rlk_mutex_listen(struct redlock_mutex *mutex)
 {
-	if (mutex->listens) {
-		return;
-	}
-	mutex->listens = true;
 	if (mutex->semaphore != NULL) {
 		listen_to_permit(mutex);
 	} else {
@@ -135,25 +143,61 @@ static void listen_to_lease(struct redlock_mutex *mutex)
 /* Until the end of its lease has been told. */
 static bool is_held(const struct redlock_mutex *mutex)
 {
-	const struct rlk_lock *core;
+	const struct rlk_lock *core = rlk_mutex_core(mutex);
 
-	if (mutex->semaphore != NULL) {
-		return atomic_load(&mutex->semaphore->held) >= 0;
-	}
-	core = &mutex->lock->core;
-	return atomic_load(&core->valid_until_us) != 0 ||
-	       ((core->events | core->delivered) & 1U << RLK_LOST) != 0;
+	return core != NULL &&
+	       (atomic_load(&core->valid_until_us) != 0 || rlk_mutex_loss_is_due(mutex));
 }
 
+/* Has a renewal averted the last risk? */
+static bool is_renewed(const struct redlock_mutex *mutex)
+{
+	const struct rlk_lock *core = rlk_mutex_core(mutex);
+	uint64_t valid_us = core == NULL ? 0 : atomic_load(&core->valid_until_us);
+
+	return valid_us != 0 && valid_us != core->holding.warned_of_us;
+}
+
+/* Each risk is reported once, so that a program can begin the next watch right after it. */
 void rlk_mutex_watch(struct redlock_mutex *mutex, struct rlk_watch *watch)
 {
-	if (mutex->ended || !is_held(mutex)) {
-		watch->over(watch, mutex->ended ? REDLOCK_ECANCELED : REDLOCK_EEXPIRED);
-		return;
+	if (watch->until_at_risk && mutex->risk_unreported && !is_renewed(mutex)) {
+		mutex->risk_unreported = false;
+		watch->over(watch, 0);
+	} else if (!is_held(mutex)) {
+		watch->over(watch, mutex->taken ? REDLOCK_ELOST : REDLOCK_EEXPIRED);
+	} else {
+		watch->next = mutex->watches;
+		mutex->watches = watch;
 	}
-	listen_to_lease(mutex);
-	watch->next = mutex->watches;
-	mutex->watches = watch;
+}
+
+/* ---- Leases that are still another process's ------------------------------------------------- */
+
+bool rlk_mutex_leave_unreported(struct redlock_mutex *mutex)
+{
+	if (!rlk_adoption_revoke(mutex)) {
+		return false;
+	}
+	if (redlock_leave(mutex->lock) == 0) { /* Else it has no lease, so it deletes nothing. */
+		rlk_mutex_forget_lease(mutex);
+	}
+	return true;
+}
+
+void rlk_mutexes_leave_unreported(struct redlock_client *client)
+{
+	struct rlk_lock *core;
+
+	for (core = client->cluster.locks; core != NULL; core = core->next) {
+		struct redlock_mutex *mutex = core->freed ? NULL : rlk_lock_of(core)->mutex;
+
+		if (mutex != NULL && atomic_load(&mutex->adoption) % 2 == 1) {
+			atomic_store(&mutex->revoked_by_close, true);
+			end_watches(mutex, true, REDLOCK_ECLOSED);
+			rlk_mutex_leave_unreported(mutex);
+		}
+	}
 }
 
 /* ---- The end --------------------------------------------------------------------------------- */
@@ -171,13 +215,14 @@ static void free_lease(void *data)
  * lease is over. */
 static bool end_lease(struct redlock_mutex *mutex, bool detach)
 {
+	rlk_mutex_leave_unreported(mutex);
 	if (detach && is_held(mutex)) {
-		listen_to_lease(mutex);
 		mutex->detached = true;
 		return true;
 	}
-	rlk_mutex_watches_end(mutex); /* They name the lock. */
+	rlk_mutex_forget_lease(mutex); /* Its watches name the lock. */
 	free_lease(mutex);
+	rlk_calls_run_all(rlk_mutex_take_postponed(mutex)); /* They find that it has ended. */
 	return false;
 }
 
@@ -267,7 +312,8 @@ static void on_end(struct rlk_call *call)
 static bool end_later(struct redlock_mutex *mutex, bool detach)
 {
 	bool held = rlk_mutex_is_valid(mutex);
-	bool kept = detach && held && atomic_load(&mutex->releases) == 0; /* Releases come first. */
+	bool kept = detach && held && atomic_load(&mutex->adoption) % 2 == 0 &&
+		    atomic_load(&mutex->releases) == 0; /* Releases come first. */
 	int status;
 
 	mutex->detaches = kept;

@@ -33,6 +33,7 @@ static void belong(struct redlock_mutex *mutex)
 	} else {
 		mutex->semaphore->mutex = mutex;
 	}
+	rlk_mutex_listen(mutex);
 }
 
 static void make(struct rlk_call *call)

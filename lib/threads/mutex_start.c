@@ -70,11 +70,27 @@ static void drop_mutex(struct started *started)
 	rlk_mutex_drop(started->operation.mutex);
 }
 
+/* The mutex may have been freed by now: only its memory is left then. */
+static void on_adoption_end(struct rlk_entry *entry, bool taken)
+{
+	struct started *started = (struct started *)entry;
+	int status = taken ? rlk_adoption_report(&started->operation) : 0;
+
+	if (status != 0) {
+		rlk_error_of_status(&entry->over.error, status);
+	}
+	drop_mutex(started);
+}
+
 static void on_done(struct rlk_call *call)
 {
 	struct started *started = started_of(call);
 
-	drop_mutex(started);
+	if (call->status == 0 && started->operation.adoption != 0) {
+		started->entry.on_end = on_adoption_end;
+	} else {
+		drop_mutex(started);
+	}
 	rlk_entry_done(&started->entry, call->status);
 }
 

@@ -1,6 +1,7 @@
 /* test_completions.c - operations that are begun, and report later that they are over. */
 #include <poll.h>
 #include <redlock/completions.h>
+#include <stdatomic.h>
 #include <sys/wait.h>
 #include <unistd.h>
 
@@ -165,6 +166,143 @@ RIG_TEST(a_program_can_ask_why_a_mutex_waits, rig_completions)
 	finish();
 }
 
+static struct redlock_mutex *permit_with(const struct redlock_semaphore_options *options)
+{
+	struct redlock_mutex *mutex = NULL;
+
+	ck_assert_int_eq(redlock_mutex_new_permit(&mutex, client, NAME, REDLOCK_TEXT, 1, options),
+			 0);
+	return mutex;
+}
+
+static void unlock_unreported(struct redlock_mutex *mutex)
+{
+	ck_assert_int_eq(redlock_mutex_start(mutex, REDLOCK_UNLOCK, 0, NULL, NULL), 0);
+}
+
+RIG_TESTS(operations_begin_after_a_release_that_is_under_way, rig_completions, 0, 2)
+{
+	struct redlock_mutex *mutex = _i == 0 ? mutex_of(client) : permit_with(NULL);
+	int extend;
+
+	ck_assert_int_eq(redlock_mutex_lock(mutex, LOOP_DEADLINE_MS, NULL), 0);
+	unlock_unreported(mutex);
+	ck_assert_int_eq(redlock_mutex_lock(mutex, LOOP_DEADLINE_MS, NULL), 0);
+	rig_hang(3);
+	unlock_unreported(mutex);
+	start(mutex, REDLOCK_EXTEND, &extend);
+	start(mutex, REDLOCK_LOCK, mutex);
+	ck_assert(!is_readable(10));
+	rig_go_on(3);
+	expect(&extend, REDLOCK_EEXPIRED);
+	expect(mutex, 0);
+	unlock_unreported(mutex);
+	ck_assert_int_eq(redlock_mutex_unlock(mutex, NULL), REDLOCK_EEXPIRED);
+	redlock_mutex_free(mutex);
+	finish();
+}
+
+RIG_TESTS(a_lock_behind_a_release_can_be_cancelled_or_freed, rig_completions, 0, 2)
+{
+	struct redlock_mutex *mutex = mutex_of(client);
+
+	ck_assert_int_eq(redlock_mutex_lock(mutex, LOOP_DEADLINE_MS, NULL), 0);
+	rig_hang(3);
+	unlock_unreported(mutex);
+	start(mutex, REDLOCK_LOCK, mutex);
+	if (_i == 0) {
+		ck_assert_int_eq(redlock_mutex_cancel(mutex), 0);
+	}
+	redlock_mutex_free(mutex);
+	expect(mutex, REDLOCK_ECANCELED);
+	rig_go_on(3);
+	finish();
+}
+
+/* ---- Adoption -------------------------------------------------------------------------------- */
+
+#define TOKEN "of-another-process"
+
+/* The success waits in the completions. */
+static struct redlock_mutex *adopted(struct redlock_blocking *by)
+{
+	struct redlock_lock_options options;
+	struct redlock_mutex *mutex;
+
+	redlock_lock_options_init(&options);
+	options.token = TOKEN;
+	options.token_len = strlen(TOKEN);
+	mutex = mutex_with(by, &options);
+	rig_do("SET " NAME " " TOKEN " PX 60000");
+	start(mutex, REDLOCK_EXTEND, NULL);
+	ck_assert(is_readable(LOOP_DEADLINE_MS));
+	return mutex;
+}
+
+enum { BY_CANCEL, BY_FREE, BY_DETACH, BY_CLOSE, WAYS };
+
+/* In any case the client is closed afterwards, so all its releases have been sent. */
+static void give_up(struct redlock_blocking *own, struct redlock_mutex *mutex, int way,
+		    bool was_reported)
+{
+	if (way == BY_CANCEL) {
+		ck_assert_int_eq(redlock_mutex_cancel(mutex), was_reported ? REDLOCK_EINVAL : 0);
+		ck_assert(redlock_mutex_held(mutex) == was_reported);
+	} else if (way == BY_FREE) {
+		redlock_mutex_free(mutex);
+	} else if (way == BY_DETACH) {
+		ck_assert(redlock_mutex_detach(mutex) == was_reported);
+	}
+	ck_assert_int_eq(redlock_blocking_close(own), 0);
+	if (way == BY_CANCEL || way == BY_CLOSE) {
+		redlock_mutex_free(mutex);
+	}
+}
+
+RIG_TESTS(an_adoption_whose_success_was_not_collected_leaves_the_keys, rig_completions, 0, WAYS)
+{
+	struct redlock_blocking *own = opened();
+
+	give_up(own, adopted(own), _i, false);
+	expect(NULL, _i == BY_CLOSE ? REDLOCK_ECLOSED : REDLOCK_ECANCELED);
+	ck_assert_uint_eq(rig_count(NAME, TOKEN), 3);
+	rig_do("DEL " NAME);
+	finish();
+}
+
+RIG_TESTS(an_adoption_whose_success_was_collected_is_released, rig_completions, 0, WAYS)
+{
+	struct redlock_blocking *own = opened();
+	struct redlock_mutex *mutex = adopted(own);
+
+	expect(NULL, 0);
+	give_up(own, mutex, _i, true);
+	rig_until_gone(NAME);
+	finish();
+}
+
+RIG_TEST(any_extension_can_report_an_adoption, rig_completions)
+{
+	struct redlock_mutex *mutex = adopted(client);
+
+	ck_assert_int_eq(redlock_mutex_extend(mutex, NULL), 0);
+	redlock_mutex_free(mutex);
+	rig_until_gone(NAME);
+	expect(NULL, 0);
+	finish();
+}
+
+RIG_TEST(an_adoption_whose_completions_are_freed_leaves_the_keys, rig_completions)
+{
+	struct redlock_mutex *mutex = adopted(client);
+
+	redlock_completions_free(completions);
+	redlock_mutex_free(mutex);
+	ck_assert_int_eq(redlock_blocking_close(client), 0);
+	ck_assert_uint_eq(rig_count(NAME, TOKEN), 3);
+	rig_do("DEL " NAME);
+}
+
 /* ---- The end of a lease ---------------------------------------------------------------------- */
 
 RIG_TEST(the_end_of_a_lease_is_told, rig_completions)
@@ -181,6 +319,61 @@ RIG_TEST(the_end_of_a_lease_is_told, rig_completions)
 	expect(&risk, 0);
 	expect(&lost, REDLOCK_EEXPIRED);
 	ck_assert(!redlock_mutex_held(mutex));
+	redlock_mutex_free(mutex);
+	finish();
+}
+
+static void note_risk(struct redlock_lock *lock, int status, const struct redlock_report *report,
+		      void *is_at_risk)
+{
+	(void)lock, (void)status, (void)report;
+	atomic_store((_Atomic bool *)is_at_risk, true);
+}
+
+RIG_TEST(a_risk_that_came_before_the_watch_is_reported_once, rig_completions)
+{
+	struct redlock_lock_options options;
+	struct redlock_mutex *mutex;
+	_Atomic bool is_at_risk = false;
+	int first, second;
+
+	redlock_lock_options_init(&options);
+	options.max_hold_ms = rig.options.ttl_ms / 4;
+	options.on_at_risk = note_risk;
+	options.data = (void *)&is_at_risk;
+	mutex = mutex_with(client, &options);
+	ck_assert_int_eq(redlock_mutex_lock(mutex, LOOP_DEADLINE_MS, NULL), 0);
+	while (!atomic_load(&is_at_risk)) {
+		nap_ms(1);
+	}
+	start(mutex, REDLOCK_UNTIL_AT_RISK, &first);
+	start(mutex, REDLOCK_UNTIL_AT_RISK, &second);
+	redlock_mutex_free(mutex);
+	expect(&first, 0);
+	expect(&second, REDLOCK_ECANCELED);
+	finish();
+}
+
+RIG_TESTS(a_lease_whose_keys_were_deleted_is_lost_at_once, rig_completions, 0, 2)
+{
+	struct redlock_mutex *mutex = _i == 0 ? mutex_of(client) : permit_with(NULL);
+	const char *key = _i == 0 ? NAME : NAME "#0";
+	int risk, lost;
+
+	ck_assert_int_eq(redlock_mutex_lock(mutex, LOOP_DEADLINE_MS, NULL), 0);
+	start(mutex, REDLOCK_UNTIL_LOST, &lost);
+	rig_do("DEL %s", key);
+	ck_assert_int_eq(redlock_mutex_extend(mutex, NULL), REDLOCK_ELOST);
+	ck_assert(!redlock_mutex_held(mutex));
+	expect(&lost, REDLOCK_ELOST);
+	start(mutex, REDLOCK_UNTIL_AT_RISK, &risk);
+	expect(&risk, 0);
+	start(mutex, REDLOCK_UNTIL_LOST, &lost);
+	expect(&lost, REDLOCK_ELOST);
+	ck_assert_int_eq(redlock_mutex_extend(mutex, NULL), REDLOCK_ELOST);
+	ck_assert_int_eq(redlock_mutex_unlock(mutex, NULL), REDLOCK_ELOST);
+	ck_assert_int_eq(redlock_mutex_unlock(mutex, NULL), REDLOCK_EEXPIRED);
+	ck_assert_int_eq(redlock_mutex_lock(mutex, LOOP_DEADLINE_MS, NULL), 0);
 	redlock_mutex_free(mutex);
 	finish();
 }

@@ -1,0 +1,89 @@
+/* mutex_order.c - operations that overlap, because the program does not wait for each of them.
+ *
+ * The program may begin an operation while a release is under way, or while on_lost is due. It
+ * cannot know of either, and the lock would refuse with REDLOCK_EBUSY. So the operation is
+ * postponed until that callback.
+ *
+ * The success of an adoption may wait in the program's completions. Until the program collects it,
+ * the lease is another process's as far as anyone knows, so its keys must not be deleted. The
+ * thread that collects the result races with the client's thread, which may give the lease up. One
+ * counter decides between them:
+ *
+ *   n (even) --begun--> n + 1 --collected--> n + 2    the program owns the lease
+ *                         `-----revoked----> n + 4    the result becomes an error */
+#include "mutex.h"
+
+/* ---- Postponed operations -------------------------------------------------------------------- */
+
+bool rlk_mutex_postpone(struct rlk_operation *operation)
+{
+	struct redlock_mutex *mutex = operation->mutex;
+	struct rlk_call **at = &mutex->postponed;
+
+	if (!mutex->releasing && !rlk_mutex_loss_is_due(mutex)) {
+		return false;
+	}
+	while (*at != NULL) {
+		at = &(*at)->next;
+	}
+	operation->call.next = NULL;
+	*at = &operation->call;
+	return true;
+}
+
+struct rlk_call *rlk_mutex_take_postponed(struct redlock_mutex *mutex)
+{
+	struct rlk_call *calls = mutex->postponed;
+
+	mutex->postponed = NULL;
+	return calls;
+}
+
+bool rlk_mutex_cancel_postponed(struct redlock_mutex *mutex)
+{
+	struct rlk_call **at = &mutex->postponed, *call;
+	bool any = false;
+
+	while ((call = *at) != NULL) {
+		struct rlk_operation *operation =
+			RLK_CONTAINER_OF(call, struct rlk_operation, call);
+
+		if (operation->cancellable) {
+			*at = call->next;
+			rlk_call_done(call, REDLOCK_ECANCELED);
+			any = true;
+		} else {
+			at = &call->next;
+		}
+	}
+	return any;
+}
+
+/* ---- Adoptions that the program has not learned of ------------------------------------------- */
+
+void rlk_adoption_note(struct rlk_operation *operation)
+{
+	_Atomic unsigned *adoption = &operation->mutex->adoption;
+	unsigned now = operation->adopts ? atomic_fetch_or(adoption, 1) | 1 : atomic_load(adoption);
+
+	operation->adoption = now % 2 == 1 ? now : 0;
+}
+
+int rlk_adoption_report(const struct rlk_operation *operation)
+{
+	struct redlock_mutex *mutex = operation->mutex;
+	unsigned seen = operation->adoption, reported = seen + 1;
+
+	if (seen == 0 || atomic_compare_exchange_strong(&mutex->adoption, &seen, reported) ||
+	    seen == reported) { /* By another extension of the same lease. */
+		return 0;
+	}
+	return atomic_load(&mutex->revoked_by_close) ? REDLOCK_ECLOSED : REDLOCK_ECANCELED;
+}
+
+bool rlk_adoption_revoke(struct redlock_mutex *mutex)
+{
+	unsigned seen = atomic_load(&mutex->adoption);
+
+	return seen % 2 == 1 && atomic_compare_exchange_strong(&mutex->adoption, &seen, seen + 3);
+}
