@@ -29,7 +29,7 @@ class resources
 	using if_view = typename std::enable_if<std::is_same<Type, std::string_view>::value>::type;
 #endif
 
-    public:
+      public:
 	resources(const char *name) : names_(1, name)
 	{
 	}
@@ -63,7 +63,7 @@ class resources
 		return all;
 	}
 
-    private:
+      private:
 	std::vector<std::string> names_;
 };
 
@@ -86,7 +86,7 @@ struct semaphore {
 // their destructors, so this one does not throw.
 class lockable
 {
-    public:
+      public:
 	lockable(const lockable &) = delete;
 	lockable &operator=(const lockable &) = delete;
 
@@ -113,13 +113,15 @@ class lockable
 		return try_lock_for(moment - Clock::now());
 	}
 	// Releases the lock. If too few nodes answer, only the trace says so, and the lock is free
-	// when its TTL is over, at the latest.
+	// when its TTL is over, at the latest. Does nothing after leave().
 	void unlock() noexcept
 	{
-		redlock_mutex_unlock(handle_, nullptr);
+		// With a token but no lease, this would delete the keys of another process.
+		if (!has_token_ || redlock_mutex_held(handle_))
+			redlock_mutex_unlock(handle_, nullptr);
 	}
 
-    protected:
+      protected:
 	lockable() = default;
 	~lockable() = default;
 	bool take(uint64_t wait_ms)
@@ -144,6 +146,7 @@ class lockable
 
 	redlock_mutex *handle_ = nullptr;
 	std::shared_ptr<listener> functions_{};
+	bool has_token_ = false; // The option token is set.
 };
 
 // A lock that its destructor releases, used like std::unique_lock. Only one thread at a time may
@@ -152,7 +155,7 @@ class lockable
 // moved, but not copied.
 class unique_lock : public lockable
 {
-    public:
+      public:
 	// Has no resource, and can only be assigned to, as a member of a class may be at first. A
 	// lock that was moved from is the same.
 	unique_lock() noexcept = default;
@@ -166,6 +169,7 @@ class unique_lock : public lockable
 
 		asked.error = &why;
 		functions_ = listener::of<redlock_lock>(asked);
+		has_token_ = asked.token != nullptr;
 		if (redlock_mutex_new_all(&handle_, nodes.native_handle(), all.data(), all.size(),
 					  &asked) != 0)
 			throw error(why);
@@ -251,6 +255,7 @@ class unique_lock : public lockable
 	{
 		std::swap(handle_, other.handle_);
 		functions_.swap(other.functions_);
+		std::swap(has_token_, other.has_token_);
 	}
 
 	// Renews the lease for its full TTL.
@@ -344,7 +349,7 @@ class unique_lock : public lockable
 		return leave();
 	}
 
-    private:
+      private:
 	void begin(const lock_options &) = delete; // A permit has redlock::semaphore_options.
 	void begin(std::try_to_lock_t)
 	{

@@ -30,7 +30,7 @@ redlock::client opened()
 // From now on most nodes hang, until it goes.
 class outage
 {
-    public:
+      public:
 	outage()
 	{
 		for (size_t i = 0; i < 3; i++)
@@ -111,6 +111,28 @@ START_TEST(a_scoped_lock_over_several_ends)
 END_TEST
 #endif
 
+START_TEST(a_guard_does_not_release_what_was_left)
+{
+	redlock::lock_options options;
+
+	options.token = "of-the-job";
+	options.token_len = 10;
+	redlock::client nodes = opened();
+	redlock::unique_lock lock;
+
+	lock = redlock::unique_lock(nodes, resource, std::defer_lock, options);
+	{
+		std::lock_guard<redlock::unique_lock> guard(lock);
+		lock.leave();
+	}
+	lock.extend(); // This throws if the keys are gone.
+	{
+		std::lock_guard<redlock::unique_lock> guard(lock, std::adopt_lock);
+	}
+	rig_until_gone(resource);
+}
+END_TEST
+
 START_TEST(names_may_be_string_views)
 {
 	redlock::client nodes = opened();
@@ -149,6 +171,7 @@ int main()
 #ifdef __cpp_lib_scoped_lock
 	tcase_add_test(tcase, a_scoped_lock_over_several_ends);
 #endif
+	tcase_add_test(tcase, a_guard_does_not_release_what_was_left);
 	tcase_add_test(tcase, names_may_be_string_views);
 	tcase_add_test(tcase, unlock_itself_says_that_most_nodes_hang);
 	return rig_run(suite);
