@@ -17,8 +17,8 @@ Errors
     Each is a redlock.Error, and its text says why.
 
     Held       Another client has the lock. Leave the work to that client, or try later.
-    NoQuorum   Too few servers can vote, so no client gets the lock. Raise an alarm, and run
-               `redlock status`.
+    NoQuorum   Too few servers can vote for this client; others may still get the lock. Raise an
+               alarm, and run `redlock status`.
     Mismatch   Other clients use other servers, another key format or another longest TTL, and
                `mismatch` is "refuse". Give all clients the same settings.
     Lost       The lease ended before the lock was released or extended. Stop: another client may
@@ -28,9 +28,10 @@ Errors
     Any other  An option is wrong, or a thread waits for a lock that it holds. Correct the program.
 
 The end of a process
-    A program that ends, also by an exception, releases all its locks. So does a child of
-    multiprocessing. After SIGTERM without a handler, SIGKILL or os._exit(), the locks end with
-    their TTL. To finish the work first, see Client.drain().
+    A program that ends, also by an exception, releases all its locks, except those of `with`
+    blocks with keep=True. So does a child of multiprocessing. After SIGTERM without a handler,
+    SIGKILL or os._exit(), the locks end with their TTL. To finish the work first, see
+    Client.drain().
 
 Log
     The logger "redlock" warns if a lock has waited for three seconds because too few servers can
@@ -72,7 +73,10 @@ class Lock(BaseLock):
 
     def extend(self) -> None:
         """Renew the lease for its full TTL from now on. If this fails, the old lease stays valid
-        until its end. Raises the same errors as release()."""
+        until its end, unless the error is Lost. Raises the same errors as release().
+
+        With the option `token`, this can continue the lease of another process. If that is
+        interrupted or fails, the other process keeps its lock."""
         now(self._extend())
 
     def release(self) -> None:
@@ -102,14 +106,15 @@ class Lock(BaseLock):
         try:
             now(self._exit(kind))
         except BaseException as trouble:
-            if not self._keep:
-                self._drop(trouble)
+            self._drop(trouble, keep=self._keep)
             raise
 
-    def _drop(self, trouble: BaseException, before: object = None) -> None:
+    def _drop(self, trouble: BaseException, before: object = None, keep: bool = False) -> None:
         """Ctrl-C can come at any moment, also when the lock has just been acquired."""
         mutex = self._uses.own(threads.me())
         if mutex is not None and mutex is not before and not isinstance(trouble, Error):
+            if keep:
+                mutex.leave()
             self._abandon(mutex)
 
 
@@ -148,7 +153,8 @@ class Client(BaseClient[Lock]):
         return now(self._drain(timeout))
 
     def close(self) -> None:
-        """Release all locks, end all waits with Cancelled, and disconnect. `with` calls this."""
+        """Release all locks, end all waits with Cancelled, and disconnect. `with` calls this. The
+        lock of a `with` block with keep=True is left, not released."""
         self._close()
 
     def __enter__(self) -> Client:

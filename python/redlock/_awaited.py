@@ -5,7 +5,7 @@ from __future__ import annotations
 import contextlib
 from typing import Any, Callable, Iterator, List, Optional, Type, TypeVar
 
-from . import Client, Lock
+from . import Client, Lock, _errors
 from . import _library as lib
 from ._client import BaseClient, Holder
 from ._lock import BaseLock
@@ -77,6 +77,16 @@ class AwaitedLock(BaseLock):
             over = self._host.event()
             with self._ending(mutex).told_to(lambda _: over.set()):
                 await over.wait()
+
+    def _lost(self, status: int) -> _errors.Error:
+        """What while_held() raises. It is Lost even if the client was closed."""
+        return lib.error(status if status == _errors.ELOST else _errors.EEXPIRED, b"", self.name)
+
+    async def _why_not_held(self, mutex: Optional[Mutex]) -> _errors.Error:
+        if mutex is not None and mutex.acquired:
+            with contextlib.suppress(_errors.Error):  # The client is closed, or was forked.
+                return self._lost((await self._run(mutex, lib.UNTIL_LOST)).status)
+        return self._lost(_errors.EEXPIRED)
 
     def _ending(self, mutex: Mutex) -> Ending:
         completions = self._host.completions()

@@ -5,12 +5,13 @@ Methods that wait are coroutines here: see Host.
 
 from __future__ import annotations
 
+import contextlib
 import ctypes
 from typing import TYPE_CHECKING, Any, Awaitable, Callable, Iterable, List, NoReturn, Optional, Type
 
 from . import _errors
 from . import _library as lib
-from ._errors import Error, Held, NoQuorum, NotHeld
+from ._errors import Cancelled, Error, Held, NoQuorum, NotHeld
 from ._mutex import Mutex, OpenClient
 from ._operations import Host, Operation, call
 from ._options import Name, Names, option_ms, option_number, refuse_async, to_bytes, wait_ms
@@ -152,13 +153,15 @@ class BaseLock(Unsent):
     def _got(self, me: object, mutex: Mutex) -> None:
         mutex.acquired, mutex.ending = True, None
         self._uses.got(me, mutex)
+        if self._on_at_risk is not None:  # First, since the lease may be over already.
+            Watch(self, mutex, lib.UNTIL_AT_RISK, self._on_at_risk).begin()
         if self._on_lost is not None:
             Watch(self, mutex, lib.UNTIL_LOST, self._on_lost).begin()
-        if self._on_at_risk is not None:
-            Watch(self, mutex, lib.UNTIL_AT_RISK, self._on_at_risk).begin()
 
     def _forget(self, mutex: Mutex, reuse: bool = True) -> None:
         self._uses.forget(mutex)
+        if self._keep:
+            mutex.spare(False)
         if reuse and not self._unused:
             self._unused.append(mutex)
 
@@ -189,6 +192,8 @@ class BaseLock(Unsent):
                 self._got(me, mutex)
                 if in_block:
                     self._uses.enter(me)
+                    if self._keep:
+                        mutex.spare()
                 return
         except BaseException:  # Ctrl-C, a task that was cancelled, a time limit.
             self._abandon(mutex)
@@ -214,17 +219,38 @@ class BaseLock(Unsent):
 
     async def _extend(self) -> None:
         mutex = self._mine() or self._get_for_other_process()
-        try:
-            operation = await self._run(mutex, lib.EXTEND)
-        except BaseException:  # The lease stays as it is.
-            lib.mutex_cancel(mutex.handle)
-            raise
+        if self._own_token and not mutex.held:
+            operation = await self._adopt(mutex)
+        else:
+            try:
+                operation = await self._run(mutex, lib.EXTEND)
+            except BaseException:  # The lease stays as it is.
+                lib.mutex_cancel(mutex.handle)
+                raise
         if operation.status in (_errors.EEXPIRED, _errors.ELOST) and not mutex.acquired:
             raise self._not_held(operation.status)
         if operation.status != 0:
             raise lib.error(operation.status, operation.text, self.name)
-        if not self._uses.has(mutex):
-            self._got(self._host.me(), mutex)  # Another process had the lease, with the same token.
+
+    async def _adopt(self, mutex: Mutex) -> Operation:
+        """Continue the lease of another process. For the library, the program knows of a success
+        once it is collected. But an exception or close() can still come before this returns."""
+        known = self._uses.has(mutex)  # It has had a lease before, which has ended.
+        try:
+            mutex.spare()
+            operation = await self._run(mutex, lib.EXTEND)
+            if operation.status == 0 and mutex.closing:
+                operation.status = _errors.ECLOSED
+            if operation.status == 0:
+                self._got(self._host.me(), mutex)
+            return operation
+        except BaseException:
+            mutex.leave()
+            if not known:
+                self._forget(mutex, reuse=False)
+            raise
+        finally:
+            mutex.spare(known and self._keep)
 
     async def _release(self, mutex: Optional[Mutex]) -> None:
         if mutex is None:
@@ -253,9 +279,14 @@ class BaseLock(Unsent):
         return NotHeld(status, words, self.name)
 
     async def _exit(self, kind: Optional[Type[BaseException]]) -> None:
-        mutex = self._uses.leave(self._host.me())
+        mutex, was_left = self._uses.end_block(self._host.me())
+        if was_left:
+            return
         try:
-            if self._keep:
+            # Without a lease, do not release by the token: another process may have continued it.
+            if mutex is None:
+                raise self._not_held(_errors.EEXPIRED)
+            if self._keep or (self._own_token and not mutex.held and not mutex.client.forked):
                 self._leave(mutex)
             else:
                 await self._release(mutex)
@@ -270,12 +301,14 @@ class BaseLock(Unsent):
     def leave(self) -> None:
         """Give up the lock without releasing it: no other client gets it until the lease ends. Use
         this so that the work is not done again, or to hand the lease over to a process that has its
-        token."""
+        token. Inside `with`, the end of the block then does nothing."""
         self._leave(self._mine())
 
     def _leave(self, mutex: Optional[Mutex]) -> None:
         status = _errors.EEXPIRED if mutex is None else lib.mutex_leave(mutex.handle)
-        if mutex is not None and status in (0, _errors.EEXPIRED):
+        if mutex is not None and status in (0, _errors.EEXPIRED, _errors.ELOST):
+            if status == 0:
+                self._uses.note_left(mutex)
             mutex.acquired = False
             self._forget(mutex)
         lib.check(status, None, self.name)
@@ -336,9 +369,9 @@ class Watch(Operation):
 
     def end(self) -> None:
         self.over = True
-        if self.status == _errors.ECANCELED or (self.status != 0 and self.until != lib.UNTIL_LOST):
-            return  # The lock was released, or the other watch reports the loss.
-        self.watched._host.start(self.tell)
+        # Else the lock was released, or the other watch reports the loss.
+        if self.lease.loss(self.status) if self.until == lib.UNTIL_LOST else self.status == 0:
+            self.watched._host.start(self.tell)
 
     def tell(self) -> None:
         lock, me = self.watched, self.watched._host.me()
@@ -346,5 +379,6 @@ class Watch(Operation):
         call(self.callback, lock)
         if lock._uses.own(me) in (self.lease, None):
             lock._uses.put(me, before)
-        if self.status == 0:
-            Watch(lock, self.lease, self.until, self.callback).begin()  # The risk can come again.
+        if self.status == 0:  # The risk can come again, unless the client is closed.
+            with contextlib.suppress(Cancelled):
+                Watch(lock, self.lease, self.until, self.callback).begin()

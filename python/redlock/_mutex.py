@@ -6,7 +6,9 @@ A lock stays held though the program refers to neither the lock nor its client a
         work()
 
 The library keeps such leases. A client that was dropped is closed when it has none any more. At the
-end of the program all clients are closed, which releases what they hold.
+end of the program all clients are closed, which releases what they hold. There are two exceptions,
+whose leases are left: a `with` block with keep=True, and an adoption whose result was collected
+while the task that asked for it has not run yet.
 """
 
 from __future__ import annotations
@@ -18,7 +20,7 @@ import sys
 import threading
 import time
 import weakref
-from typing import Any, Callable, List, Optional, Sequence, Tuple
+from typing import Any, Callable, List, Optional, Sequence, Set, Tuple
 
 from . import _anchor, _errors
 from . import _library as lib
@@ -39,6 +41,7 @@ class _End:
         # with the number of their callbacks.
         self.dropped: List[Tuple[ctypes.c_void_p, int]] = []
         self.comes = False  # Before the end of this process, even if it is a child.
+        self.spared: Set[Mutex] = set()  # Closing their clients must not release them.
 
     def close_unused(self, close: Callable[..., int] = lib.blocking_close_unused) -> None:
         """Close the clients that were dropped and have no lock any more."""
@@ -83,6 +86,7 @@ class _End:
                 handle, client.handle = client.handle, None
                 if not late:
                     guard.release()
+                client.leave_spared()
                 close(handle)
         while self.dropped:
             close(self.dropped.pop()[0])
@@ -107,6 +111,7 @@ class OpenClient:
         # reentrant, since a signal handler may drain the client in the middle of such a call.
         self.guard = threading.RLock()
         self.begins = 0
+        self.spared = _end().spared  # Of all clients.
         self.callbacks = lend(callbacks, options)
         why, handle = lib.Why(), ctypes.c_void_p()
         texts = (ctypes.c_char_p * len(urls))(*urls)
@@ -146,7 +151,17 @@ class OpenClient:
                 self.logged = time.monotonic()
         return may
 
+    def leave_spared(self) -> None:
+        """Call this before the client is closed."""
+        for mutex in list(self.spared):
+            if mutex.client is self:
+                mutex.closing = True
+                mutex.leave()
+                mutex.spare(False)
+
     def close(self) -> int:
+        if not is_in(self.callbacks):  # There, the library refuses to close.
+            self.leave_spared()
         with self.guard:
             handle, self.handle = self.handle, None
         status = int(lib.blocking_close(handle))
@@ -177,14 +192,35 @@ class OpenClient:
 class Mutex:
     """A mutex of the library: it has one lease at a time, or waits for one."""
 
-    __slots__ = ("client", "handle", "acquired", "ending")
+    __slots__ = ("client", "handle", "acquired", "ending", "closing")
 
     def __init__(self, client: OpenClient, handle: ctypes.c_void_p, acquired: bool) -> None:
-        self.client, self.handle = client, handle
+        self.client = client
+        self.handle: Optional[ctypes.c_void_p] = handle
         # Whether there is something to release. With a token of the program, that may be the lease
         # of another process.
         self.acquired = acquired
         self.ending: Any = None  # What waits for the end of this lease: see Ending.
+        self.closing = False  # Its lease is left because the client closes.
+
+    def spare(self, on: bool = True) -> None:
+        """Whether the lease stays on the servers if the client is closed, or the program ends."""
+        (self.client.spared.add if on else self.client.spared.discard)(self)
+
+    def leave(
+        self,
+        cancel: Callable[..., int] = lib.mutex_cancel,
+        leave: Callable[..., int] = lib.mutex_leave,
+    ) -> None:
+        """End what is under way, and give up the lease without releasing it."""
+        cancel(self.handle)
+        leave(self.handle)
+
+    def loss(self, status: int) -> int:
+        """Why the lease is lost, given the status of its watch. 0: the program has given it up."""
+        if status != _errors.ECANCELED:
+            return status
+        return _errors.ECLOSED if self.closing else 0
 
     def abandon(self) -> None:
         """End the wait, and release the lock in the background if it is held."""
@@ -194,6 +230,7 @@ class Mutex:
 
     def __del__(self, detach: Callable[..., Any] = lib.mutex_detach) -> None:
         detach(self.handle)  # The library keeps what is held.
+        self.handle = None  # A coroutine that is collected with it may still cancel it.
 
     @property
     def held(self) -> bool:
@@ -219,6 +256,7 @@ def _after_fork() -> None:
         client.forked = True
         client.guard, client.begins = threading.RLock(), 0  # A thread that is not here may have it.
     del _end().dropped[:]
+    _end().spared.clear()
     _end().comes = False
 
 

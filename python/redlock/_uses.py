@@ -4,7 +4,7 @@ from __future__ import annotations
 
 import threading
 import weakref
-from typing import TYPE_CHECKING, Any, Dict, List, Optional, Set
+from typing import TYPE_CHECKING, Any, Dict, List, Optional, Set, Tuple
 
 from ._mutex import Mutex
 
@@ -30,7 +30,8 @@ class Uses:
 
     def __init__(self) -> None:
         self._by: Dict[Who, Mutex] = {}
-        self._inside: Set[Who] = set()  # Threads and tasks in a `with` block.
+        # Threads and tasks in a `with` block, and whether leave() has given up its lease.
+        self._inside: Dict[Who, bool] = {}
         self._rivals: Set[Who] = set()
         self._last: Optional[Mutex] = None  # The one that was acquired last.
 
@@ -99,14 +100,24 @@ class Uses:
 
     def enter(self, me: object) -> None:
         """This thread or task has acquired the lock for a `with` block."""
-        self._inside.add(weakref.ref(me))
+        self._inside[weakref.ref(me)] = False
 
-    def leave(self, me: object) -> Optional[Mutex]:
-        """The same as find(), at the end of the block. If the lease was released in there, the next
-        one is not that of the block. Generators may leave it in another thread or task."""
-        mine = weakref.ref(me)
-        mutex = self.own(me) if mine in self._inside else self.find(me)
+    def note_left(self, mutex: Mutex) -> None:
         for who in list(self._inside):
-            if who == mine or who() is None or self._by.get(who) is mutex:
-                self._inside.discard(who)
-        return mutex
+            if self._by.get(who) is mutex:
+                self._inside[who] = True
+
+    def end_block(self, me: object) -> Tuple[Optional[Mutex], bool]:
+        """The same as find(), at the end of the block; and whether there is no mutex because of
+        leave(). If the lease was released in there, the next one is not that of the block.
+        Generators may end the block in another thread or task."""
+        mine, blocks = weakref.ref(me), self._inside.copy()
+        if mine in blocks:
+            mutex, was_left = self.own(me), blocks[mine]
+        else:
+            mutex, was_left = self.find(me), any(blocks.values())
+        for who in blocks:
+            ends_here = mine not in blocks and self._by.get(who) is mutex
+            if who == mine or who() is None or ends_here:
+                self._inside.pop(who, None)
+        return mutex, mutex is None and was_left

@@ -20,8 +20,6 @@ from typing import TYPE_CHECKING, Any, Callable, Coroutine, Optional, Type, Type
 
 import redlock
 
-from . import _errors
-from . import _library as lib
 from ._awaited import AwaitedClient, AwaitedLock
 from ._lock import BaseLock
 from ._operations import Completions, Host, Operation, forget_after_fork, report_all
@@ -112,25 +110,26 @@ class Loops(Host):
 class _Limit:
     """Cancels its task when the lease is over, and then raises Lost, as asyncio.timeout() does."""
 
-    def __init__(self, name: str) -> None:
-        self.name, self.lost = name, False
+    def __init__(self, lock: AwaitedLock, mutex: Mutex) -> None:
+        self.lock, self.mutex, self.loss = lock, mutex, 0
         self.task: Any = asyncio.current_task()
         # Python 3.11 counts the calls of cancel(): there may be others.
         self.counts = hasattr(self.task, "uncancel")
         self.before = self.task.cancelling() if self.counts else 0
 
     def stop(self, status: int) -> None:
-        if status != _errors.ECANCELED:  # Else it was released.
-            self.lost = self.task.cancel()
+        loss = self.mutex.loss(status)
+        if loss and self.task.cancel():
+            self.loss = loss
 
     def __enter__(self) -> None:
         pass
 
     def __exit__(self, kind: Optional[Type[BaseException]], *exception: Any) -> None:
-        if self.lost:
+        if self.loss:
             others = self.counts and self.task.uncancel() > self.before
             if kind is asyncio.CancelledError and not others:
-                raise lib.error(_errors.EEXPIRED, b"", self.name) from None
+                raise self.lock._lost(self.loss) from None
 
 
 class Lock(AwaitedLock):
@@ -140,12 +139,13 @@ class Lock(AwaitedLock):
     async def while_held(self, work: Coroutine[Any, Any, Result]) -> Result:
         """Await the work, and return its result. As soon as the lease is over, the work is
         cancelled, and this raises Lost. A process that was paused may do one more step first, so
-        ask `held` right before a step that must not happen twice."""
+        ask `held` right before a step that must not happen twice. The work goes on if the program
+        itself calls release() or leave()."""
         mutex = self._mine()
         if mutex is None or not mutex.held:
             work.close()
-            raise lib.error(_errors.EEXPIRED, b"", self.name)
-        limit = _Limit(self.name)
+            raise await self._why_not_held(mutex)
+        limit = _Limit(self, mutex)
         with limit, self._ending(mutex).told_to(limit.stop):
             return await work
 

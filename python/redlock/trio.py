@@ -18,8 +18,6 @@ from typing import TYPE_CHECKING, Any, Callable, Coroutine, Optional, TypeVar
 
 import trio
 
-from . import _errors
-from . import _library as lib
 from ._awaited import AwaitedClient, AwaitedLock
 from ._lock import BaseLock
 from ._operations import Completions, Host, Operation, report_all
@@ -100,18 +98,16 @@ class Lock(AwaitedLock):
     ) -> Result:
         """Await work(*arguments), and return its result. As soon as the lease is over, the work is
         cancelled, and this raises Lost. A process that was paused may do one more step first, so
-        ask `held` right before a step that must not happen twice."""
+        ask `held` right before a step that must not happen twice. The work goes on if the program
+        itself calls release() or leave()."""
         mutex = self._mine()
-        if mutex is not None and mutex.held:
-            with trio.CancelScope() as scope:
-
-                def stop(status: int) -> None:
-                    if status != _errors.ECANCELED:  # Else it was released.
-                        scope.cancel()
-
-                with self._ending(mutex).told_to(stop):
-                    return await work(*arguments)
-        raise lib.error(_errors.EEXPIRED, b"", self.name)
+        if mutex is None or not mutex.held:
+            raise await self._why_not_held(mutex)
+        ending, loss = self._ending(mutex), mutex.loss
+        with trio.CancelScope() as scope:
+            with ending.told_to(lambda status: scope.cancel() if loss(status) else None):
+                return await work(*arguments)
+        raise self._lost(ending.status)
 
 
 class Client(AwaitedClient[Lock]):

@@ -1,6 +1,7 @@
 """Locks for Trio."""
 
 import functools
+import time
 import unittest
 
 from support import NOBODY, URLS, count, need
@@ -27,6 +28,22 @@ def in_trio(test):
 
 
 class Trio(unittest.TestCase):
+    @in_trio
+    async def test_a_cancelled_adoption_leaves_the_keys(self, client):
+        theirs = client.lock("trio adoption", ttl=50)
+        await theirs.acquire()
+        async with redlock.trio.Client(URLS) as adopter:
+            lock = adopter.lock("trio adoption", ttl=50, token=theirs.token)
+            async with trio.open_nursery() as nursery:
+                nursery.start_soon(lock.extend)
+                while not adopter._opened.spared:
+                    await trio.sleep(0)
+                time.sleep(0.1)  # The servers agree meanwhile.
+                nursery.cancel_scope.cancel()
+            was_adopted = lock.held  # The task may have been quicker.
+        if not was_adopted:
+            await theirs.extend()
+
     @in_trio
     async def test_any_number_of_tasks_wait_without_threads(self, client):
         inside, most, threads = [], [], []

@@ -1,0 +1,177 @@
+"""A lease that passes to another process by its token: nothing deletes the keys of its holder."""
+
+import asyncio
+import gc
+import threading
+import time
+import unittest
+from unittest import mock
+
+import redlock
+import redlock.asyncio
+from redlock._operations import Operation
+from support import URLS, play, until
+
+
+class Handover(unittest.TestCase):
+    def setUp(self):
+        self.name = self.id()
+        self.others = redlock.Client(URLS)
+        self.addCleanup(self.others.close)
+        self.theirs = self.others.lock(self.name, ttl=50, token="of the job")
+
+    def lock_of(self, client, ttl=50):
+        return client.lock(self.name, ttl=ttl, token="of the job")
+
+    def expect_still_theirs(self):
+        self.theirs.extend()  # Raises Lost if the keys were deleted.
+
+
+class Blocks(Handover):
+    def test_the_end_of_a_block_does_nothing_after_leave(self):
+        with redlock.Client(URLS) as client, self.lock_of(client) as lock:
+            self.theirs.extend()
+            lock.leave()
+        self.expect_still_theirs()
+
+    def test_nor_if_another_thread_has_left_the_lease(self):
+        with redlock.Client(URLS) as client, self.lock_of(client) as lock:
+            self.theirs.extend()
+            thread = threading.Thread(target=lock.leave)
+            thread.start()
+            thread.join()
+        self.expect_still_theirs()
+
+    def test_nor_in_asyncio(self):
+        async def main():
+            async with redlock.asyncio.Client(URLS) as client, self.lock_of(client) as lock:
+                self.theirs.extend()
+                lock.leave()
+
+        asyncio.run(main())
+        self.expect_still_theirs()
+
+    def test_nor_without_a_token(self):
+        for keep in (False, True):
+            with self.others.lock(f"{self.name} {keep}", keep=keep) as lock:
+                lock.leave()
+            self.assertIsNotNone(self.others.peek(lock.name))
+
+    def test_the_next_block_releases_again(self):
+        with self.theirs:
+            self.theirs.leave()
+            self.theirs.extend()
+        self.assertIsNone(self.others.peek(self.name))
+        with self.assertRaises(redlock.NotHeld), self.theirs:
+            self.theirs.release()
+
+    def test_a_block_does_not_release_by_token_what_it_has_released(self):
+        with self.assertRaises(redlock.NotHeld):
+            with redlock.Client(URLS) as client, self.lock_of(client) as lock:
+                lock.release()
+                self.theirs.acquire()
+        self.expect_still_theirs()
+
+    def test_nor_what_has_expired(self):
+        with self.assertRaises(redlock.Lost):
+            with redlock.Client(URLS) as client, self.lock_of(client, ttl=1) as lock:
+                self.theirs.extend()
+                until(lambda: not lock.held)
+        self.expect_still_theirs()
+
+
+async def adoption(lock, is_collected):
+    """A task whose extend() has succeeded, but which has not run since."""
+    task = asyncio.ensure_future(lock.extend())
+    await asyncio.sleep(0)
+    completions = lock._host.completions()
+    until(lambda: any(mutex.held for mutex in lock._client._opened.spared))
+    while is_collected and completions.operations:
+        time.sleep(0.001)
+        completions.take()
+    return task
+
+
+class Adoptions(Handover):
+    def setUp(self):
+        super().setUp()
+        self.theirs.acquire()
+
+    def test_a_cancelled_task_leaves_the_keys(self):
+        async def main(is_collected):
+            async with redlock.asyncio.Client(URLS) as client:
+                lock = self.lock_of(client)
+                task = await adoption(lock, is_collected)
+                task.cancel()
+                with self.assertRaises(asyncio.CancelledError):
+                    await task
+                self.assertFalse(lock.held)
+                self.assertTrue(await client.drain(timeout=0))
+
+        for is_collected in (False, True):
+            with self.subTest(is_collected=is_collected):
+                asyncio.run(main(is_collected))
+                self.expect_still_theirs()
+
+    def test_closing_the_client_leaves_the_keys(self):
+        async def main(is_collected):
+            client = redlock.asyncio.Client(URLS)
+            task = await adoption(self.lock_of(client), is_collected)
+            client._close()  # The thread of close() may be that quick.
+            with self.assertRaises(redlock.Cancelled):
+                await task
+
+        for is_collected in (False, True):
+            with self.subTest(is_collected=is_collected):
+                asyncio.run(main(is_collected))
+                self.expect_still_theirs()
+
+    def test_a_coroutine_that_is_dropped_leaves_the_keys(self):
+        async def main():
+            async with redlock.asyncio.Client(URLS) as client:
+                steps = self.lock_of(client).extend()
+                await asyncio.wait([steps.send(None)])
+                del steps
+                gc.collect()
+                self.assertTrue(await client.drain(timeout=0))
+
+        asyncio.run(main())
+        self.expect_still_theirs()
+
+    def test_ctrl_c_leaves_the_keys(self):
+        with redlock.Client(URLS) as client:
+            lock = self.lock_of(client)
+            with mock.patch.object(Operation, "end", side_effect=KeyboardInterrupt):
+                self.assertRaises(KeyboardInterrupt, lock.extend)
+            self.assertFalse(lock.held)
+        self.expect_still_theirs()
+
+    def test_the_end_of_the_program_leaves_the_keys(self):
+        text = """
+import asyncio, redlock.asyncio
+async def main():
+    global steps
+    steps = redlock.asyncio.Client().lock(sys.argv[1], token="of the job").extend()
+    await asyncio.wait([steps.send(None)])
+asyncio.run(main())
+"""
+        self.assertEqual(play(text, self.name), (0, "", ""))
+        self.expect_still_theirs()
+
+    def test_an_adoption_that_has_returned_is_released(self):
+        with redlock.Client(URLS) as client:
+            self.lock_of(client).extend()
+        self.assertRaises(redlock.Lost, self.theirs.extend)
+
+    def test_a_lease_that_is_adopted_again_is_watched_again(self):
+        news = []
+        with redlock.Client(URLS) as client:
+            lock = client.lock(self.name, ttl=1, token="of the job", on_lost=news.append)
+            for count in (1, 2):
+                lock.extend()
+                self.theirs.extend()
+                until(lambda: len(news) == count)
+
+
+if __name__ == "__main__":
+    unittest.main(verbosity=2)

@@ -1,0 +1,77 @@
+"""A lease whose keys were deleted is lost at once, and every report gives that reason."""
+
+import asyncio
+import contextlib
+import time
+import unittest
+
+import redlock
+import redlock.asyncio
+from support import Server, until
+
+REASON = "no longer has this lease"
+
+
+class Lost(unittest.TestCase):
+    def setUp(self):
+        self.server = Server("deletes")
+        self.addCleanup(self.server.stop)
+        self.options = {"urls": [self.server.url], "restart_guard": False, "ttl": 50}
+
+    def delete(self, key):
+        self.assertEqual(self.server.ask(f"DEL {key}"), [":1"])
+
+    def test_a_block_and_its_callbacks_learn_of_it(self):
+        news = []
+        callbacks = {
+            "on_at_risk": lambda lock: news.append(("at risk", lock.held)),
+            "on_lost": lambda lock: news.append(("lost", lock.held)),
+        }
+        for key, options in (("job", {}), ("job", {"keep": True}), ("job#0", {"permits": 1})):
+            with self.subTest(options), redlock.Client(**self.options) as client:
+                with self.assertRaisesRegex(redlock.Lost, REASON):
+                    with client.lock("job", **callbacks, **options) as lock:
+                        self.delete(key)
+                        self.assertRaisesRegex(redlock.Lost, REASON, lock.extend)
+                        news.append(("extended", lock.held))
+                        until(lambda: len(news) == 3, seconds=20)
+                news.remove(("extended", False))
+                self.assertEqual(news, [("at risk", False), ("lost", False)])
+                news.clear()
+
+    def test_while_held_gives_the_reason(self):
+        async def work(lock):
+            self.delete("job")
+            with contextlib.suppress(redlock.Lost):
+                await lock.extend()
+            await asyncio.sleep(20)
+
+        async def main():
+            async with redlock.asyncio.Client(**self.options) as client:
+                lock = client.lock("job")
+                await lock.acquire()
+                for _ in range(2):  # The second time, the work does not begin.
+                    with self.assertRaisesRegex(redlock.Lost, REASON):
+                        await lock.while_held(work(lock))
+
+        asyncio.run(main())
+
+    def test_a_risk_that_comes_first_is_reported_once(self):
+        async def main(news):
+            async with redlock.asyncio.Client(**self.options) as client:
+                lock = client.lock("job", max_hold=15, on_at_risk=news.append)
+                task = asyncio.ensure_future(lock.acquire())
+                await asyncio.sleep(0)
+                time.sleep(0.2)  # The lease is granted and at risk while the loop is busy.
+                await task
+                while not news and lock.held:
+                    await asyncio.sleep(0.01)
+                await asyncio.sleep(0.1)
+
+        news = []
+        asyncio.run(main(news))
+        self.assertEqual(len(news), 1)
+
+
+if __name__ == "__main__":
+    unittest.main(verbosity=2)
