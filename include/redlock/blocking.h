@@ -270,7 +270,7 @@ REDLOCK_API bool redlock_mutex_detach(struct redlock_mutex *mutex);
  *   REDLOCK_ETIMEDOUT  The wait is over, and the last attempt found the lock held.
  *   REDLOCK_ENOQUORUM  Too few nodes can vote. @error says why.
  *   REDLOCK_EEXPIRED   A quorum granted the lock, but too late to be of use.
- *   REDLOCK_EBUSY      The mutex is held, another thread uses it, or this is a callback.
+ *   REDLOCK_EBUSY      The mutex is held or being locked, or this is a callback.
  *   REDLOCK_ECANCELED  redlock_mutex_cancel() was called.
  *   REDLOCK_ECLOSED    redlock_blocking_close() was called.
  *   REDLOCK_EFORKED    Called in a forked child.
@@ -282,14 +282,15 @@ REDLOCK_API int redlock_mutex_lock(struct redlock_mutex *mutex, uint64_t wait_ms
 				   struct redlock_error *error);
 
 /**
- * Renew the lease for its full TTL. A failure changes nothing: the old lease stays valid until its
+ * Renew the lease for its full TTL. If too few nodes answer, the old lease stays valid until its
  * end.
  *
  * Returns 0, or:
  *
  *   REDLOCK_ENOQUORUM  Too few nodes granted it. Try again while the lease is valid.
  *   REDLOCK_EEXPIRED   The lease is over.
- *   REDLOCK_ELOST      Another client may have the lock: see redlock_extend().
+ *   REDLOCK_ELOST      Another client may have the lock, as this renewal or an earlier one has
+ *                      found: see redlock_extend(). The mutex is not held any more.
  *
  * And as redlock_mutex_lock(): REDLOCK_EINVAL, REDLOCK_EBUSY, REDLOCK_ECANCELED, REDLOCK_ECLOSED,
  * REDLOCK_EFORKED, REDLOCK_ENOMEM.
@@ -303,8 +304,8 @@ REDLOCK_API int redlock_mutex_extend(struct redlock_mutex *mutex, struct redlock
  * Returns 0, or:
  *
  *   REDLOCK_EEXPIRED   The lease ended before this call.
- *   REDLOCK_ELOST      Another client may have had the lock before this call: see
- *                      redlock_release().
+ *   REDLOCK_ELOST      Another client may have had the lock before this call, as the release or an
+ *                      earlier renewal has found: see redlock_release().
  *   REDLOCK_ENOQUORUM  Too few nodes answered. The client goes on releasing the lock in the
  *                      background.
  *
@@ -322,6 +323,7 @@ REDLOCK_API int redlock_mutex_unlock(struct redlock_mutex *mutex, struct redlock
  * Returns 0, or:
  *
  *   REDLOCK_EEXPIRED      No lease is held.
+ *   REDLOCK_ELOST         A renewal has found that another client may have the lock.
  *   REDLOCK_EUNSUPPORTED  The mutex is a reader or a permit.
  *
  * And as redlock_mutex_lock(): REDLOCK_EINVAL, REDLOCK_EBUSY, REDLOCK_ECLOSED, REDLOCK_EFORKED.
@@ -331,7 +333,8 @@ REDLOCK_API int redlock_mutex_leave(struct redlock_mutex *mutex);
 /**
  * End another thread's redlock_mutex_lock() or redlock_mutex_extend(), which then returns
  * REDLOCK_ECANCELED. This has no effect on a call that has not begun yet. If you cannot know
- * whether it has, call this again, with pauses, until the other thread is back.
+ * whether it has, call this again, with pauses, until the other thread is back. For operations that
+ * no thread waits for, see redlock_mutex_start().
  *
  * Returns 0, or:
  *

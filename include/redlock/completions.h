@@ -35,10 +35,11 @@ enum redlock_operation {
 	REDLOCK_LOCK = 0,   /* As redlock_mutex_lock(). */
 	REDLOCK_EXTEND = 1, /* As redlock_mutex_extend(). */
 	REDLOCK_UNLOCK = 2, /* As redlock_mutex_unlock(). */
-	/* Is over when on_at_risk would come, with the status 0; or as REDLOCK_UNTIL_LOST. */
+	/* Is over when on_at_risk would come, with the status 0; or as REDLOCK_UNTIL_LOST. If the
+	 * risk came earlier and no operation has reported it, this is over at once. */
 	REDLOCK_UNTIL_AT_RISK = 3,
-	/* Is over when the lease is: with REDLOCK_EEXPIRED or REDLOCK_ECLOSED, as on_lost would
-	 * say; or with REDLOCK_ECANCELED, if the lock was released or left. */
+	/* Is over when the lease is: with REDLOCK_EEXPIRED, REDLOCK_ELOST or REDLOCK_ECLOSED, as
+	 * on_lost would say; or with REDLOCK_ECANCELED, if the lock was released or left. */
 	REDLOCK_UNTIL_LOST = 4
 };
 
@@ -77,10 +78,16 @@ REDLOCK_API void redlock_completions_free(struct redlock_completions *completion
 
 /**
  * Begin an operation on @mutex. @wait_ms is for REDLOCK_LOCK. With NULL for @completions
- * the end is not reported, as may suit REDLOCK_UNLOCK.
+ * the end is not reported, as may suit REDLOCK_UNLOCK: the next operation on the mutex, and its
+ * @wait_ms, begin when the release is over, after one node timeout at most.
  *
  * redlock_mutex_cancel() ends REDLOCK_LOCK and REDLOCK_EXTEND, and redlock_mutex_free() ends
  * everything: each operation is then over with REDLOCK_ECANCELED.
+ *
+ * With the option token, REDLOCK_EXTEND can continue the lease of another process. That lease is
+ * this program's only when it has collected the success. Until then, cancelling, freeing or
+ * detaching the mutex, or closing its client, leaves the keys on the nodes, and changes the result
+ * to REDLOCK_ECANCELED or REDLOCK_ECLOSED.
  *
  * Returns 0 if the operation will report that it is over, with a status of the corresponding
  * function of redlock_blocking(3). Otherwise it never reports:

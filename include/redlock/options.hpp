@@ -15,7 +15,7 @@ namespace redlock
 // is wrong.
 class error : public std::runtime_error
 {
-    public:
+      public:
 	error(int status, const std::string &words) : std::runtime_error(words), status_(status)
 	{
 	}
@@ -31,14 +31,14 @@ class error : public std::runtime_error
 		return status_;
 	}
 
-    private:
+      private:
 	int status_;
 };
 
 // The argument of a callback: what has happened to a lock, or to the nodes.
 class event
 {
-    public:
+      public:
 	event(int status, const redlock_report &report) noexcept : status_(status), report_(report)
 	{
 	}
@@ -61,7 +61,7 @@ class event
 		return report_;
 	}
 
-    private:
+      private:
 	int status_;
 	const redlock_report &report_;
 };
@@ -111,7 +111,8 @@ struct client_functions {
 struct lock_functions {
 	// As on_lost: the lease has ended, and the program had not released it.
 	handler when_lost = nullptr;
-	// As on_at_risk: the end of the lease is near, and it was not renewed.
+	// As on_at_risk: the end of the lease is near, and it was not renewed; or it is lost, and
+	// when_lost comes next.
 	handler when_at_risk = nullptr;
 	// As on_waiting: says once a second what the lock waits for.
 	handler when_waiting = nullptr;

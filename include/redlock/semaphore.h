@@ -55,7 +55,7 @@ struct redlock_semaphore_options {
 	/* The end of the lease is near and it was not renewed, or it cannot be renewed any more. */
 	redlock_semaphore_cb on_at_risk;
 	/* The lease has ended, and the program had not released the permit. The status is
-	 * REDLOCK_EEXPIRED or REDLOCK_ECLOSED. */
+	 * REDLOCK_EEXPIRED, REDLOCK_ELOST or REDLOCK_ECLOSED, as for a lock. */
 	redlock_semaphore_cb on_lost;
 	/* Passed to on_at_risk, on_lost and on_waiting. */
 	void *data;
