@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import contextlib
+import weakref
 from typing import Any, Callable, Iterator, List, Optional, Type, TypeVar
 
 from . import Client, Lock, _errors
@@ -90,9 +91,10 @@ class AwaitedLock(BaseLock):
 
     def _ending(self, mutex: Mutex) -> Ending:
         completions = self._host.completions()
-        ending: Optional[Ending] = mutex.ending
+        ending: Optional[Ending] = mutex.ending and mutex.ending()
         if ending is None or ending.over or ending.completions is not completions:
-            ending = mutex.ending = Ending(completions)
+            ending = Ending(completions)
+            mutex.ending = weakref.ref(ending)  # A mutex must not keep the loop and its tasks.
             completions.begin(ending, lib.mutex_start, mutex.handle, lib.UNTIL_LOST, 0)
         return ending
 

@@ -7,7 +7,8 @@ from __future__ import annotations
 
 import contextlib
 import ctypes
-from typing import TYPE_CHECKING, Any, Awaitable, Callable, Iterable, List, NoReturn, Optional, Type
+from typing import TYPE_CHECKING, Any, Awaitable, Callable, Iterable, List, NoReturn, Optional, Set
+from typing import Type
 
 from . import _errors
 from . import _library as lib
@@ -22,6 +23,10 @@ if TYPE_CHECKING:
 
 _DEFAULTS = lib.LockOptions()
 lib.lock_options_init(lib.by(_DEFAULTS), ctypes.sizeof(_DEFAULTS))
+
+# If a waiting task is destroyed, the garbage collector must not finalize its mutex first: the task
+# still has to release what was granted.
+_waiting: Set[Mutex] = set()
 
 
 class Unsent:
@@ -184,8 +189,9 @@ class BaseLock(Unsent):
         if self._own_token and self._uses.is_busy(me):  # They would release each other's lease.
             words = "token: only one thread or task at a time can use this lock object"
             raise Error(_errors.EBUSY, words, self.name)
-        mutex = self._get_unused()
+        mutex, waiting = self._get_unused(), _waiting
         try:
+            waiting.add(mutex)
             self._uses.begin(me, mutex)
             operation = await self._run(mutex, lib.LOCK, limit)
             if operation.status == 0:
@@ -198,6 +204,8 @@ class BaseLock(Unsent):
         except BaseException:  # Ctrl-C, a task that was cancelled, a time limit.
             self._abandon(mutex)
             raise
+        finally:
+            waiting.discard(mutex)
         self._forget(mutex)
         raise lib.error(operation.status, operation.text, self.name)
 
