@@ -20,9 +20,7 @@
 
 /* The limit for one reply, except for the list of a server's connections. */
 #define BYTES_MAX 65536
-/* The list of a server's connections has about 350 bytes for each: room for 24,000 of them, where
- * servers allow 10,000 unless they are told otherwise. */
-#define LIST_MAX (8U << 20)
+#define LIST_MAX RLK_STRING_MAX
 /* "$", a length and the end of the line. */
 #define HEAD_MAX 24
 /* A ring with room for more replies than this is freed when it is empty. */
@@ -195,7 +193,7 @@ static bool read_reply(struct rlk_inbox *inbox, void **built)
 		*built = skip(inbox);
 		return *built != NULL || inbox->skip > 0;
 	}
-	return redisReaderGetReply(reader, built) == REDIS_OK;
+	return rlk_bounds_read(&inbox->slots.bounds, reader, built);
 }
 
 const char *rlk_inbox_next(struct rlk_inbox *inbox, redisReply **reply, struct rlk_due *due)
@@ -206,13 +204,11 @@ const char *rlk_inbox_next(struct rlk_inbox *inbox, redisReply **reply, struct r
 
 	*reply = NULL;
 	if (!read_reply(inbox, &built)) {
-		return inbox->slots.bounds.overrun ? "a reply of too many elements"
-						   : reader->errstr;
+		why = inbox->slots.bounds.overrun;
+		return why != NULL ? why : reader->errstr;
 	}
 	if (built == NULL) {
-		return inbox->bytes > BYTES_MAX && inbox->bytes > most(inbox)
-			       ? "a reply that is too long"
-			       : NULL;
+		return inbox->bytes > BYTES_MAX && inbox->bytes > most(inbox) ? RLK_TOO_LONG : NULL;
 	}
 	inbox->bytes = reader->len - reader->pos;
 	rlk_bounds_next(&inbox->slots.bounds);

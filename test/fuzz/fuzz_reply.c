@@ -1,12 +1,14 @@
 /* fuzz_reply.c - any bytes as a server's replies, and what they mean to each command.
  *
  * A vote, either way, is read only from the exact reply that stands for it.
- * Everything else is an error, which is never taken for "not set". */
+ * Everything else is an error, which is never taken for "not set".
+ *
+ * tools/fuzz.sh also builds this target as a 32-bit program, where lengths wrap around. */
 #include <stdlib.h>
 #include <string.h>
 
 #include "fuzz.h"
-#include "redis/slots.h"
+#include "redis/inbox.h"
 #include "redis/wire.h"
 
 static bool is_status(const redisReply *reply, const char *text)
@@ -130,23 +132,80 @@ static void check(enum rlk_op op, const redisReply *reply)
 	}
 }
 
-int LLVMFuzzerTestOneInput(const uint8_t *bytes, size_t size)
+/* ---- The connection -------------------------------------------------------------------------- */
+
+enum use { COMMANDS, LISTS, NOTIFICATIONS, USES };
+
+static void *get(size_t count, size_t size, void *data)
 {
+	(void)data;
+	return calloc(count, size);
+}
+
+static void put(void *block, void *data)
+{
+	(void)data;
+	free(block);
+}
+
+static void on_reply(redisAsyncContext *ac, void *reply, void *data)
+{
+	(void)ac, (void)data;
+	for (unsigned op = RLK_OP_ACQUIRE; op <= RLK_OP_TRY; op++) {
+		check((enum rlk_op)op, reply);
+	}
+}
+
+/* False: the connection ends. */
+static bool hand_out(struct rlk_inbox *inbox)
+{
+	struct rlk_due due;
+	redisReply *reply;
+
+	while (rlk_inbox_next(inbox, &reply, &due) == NULL) {
+		if (reply == NULL) {
+			return true;
+		}
+		due.cb(NULL, reply, NULL);
+		rlk_slots_free(reply);
+	}
+	return false;
+}
+
+/* The bytes come in pieces of @piece bytes. The buffer has no room to spare behind them, so that a
+ * sanitizer sees it if the reader looks there. */
+static void receive(enum use use, const uint8_t *bytes, size_t size, size_t piece)
+{
+	static const struct redlock_allocator allocator = {.calloc = get, .free = put};
 	redisReader *reader = redisReaderCreate();
-	struct rlk_slots slots;
-	void *reply;
-	unsigned op;
+	struct rlk_inbox inbox;
+	bool open = true;
 
 	REQUIRE(reader != NULL);
-	rlk_slots_set(&slots, reader);
-	redisReaderFeed(reader, (const char *)bytes, size);
-	while (redisReaderGetReply(reader, &reply) == REDIS_OK && reply != NULL) {
-		for (op = RLK_OP_ACQUIRE; op <= RLK_OP_TRY; op++) {
-			check((enum rlk_op)op, reply);
-		}
-		rlk_slots_free(reply);
-		rlk_bounds_next(&slots.bounds);
+	rlk_inbox_open(&inbox, &allocator, reader, use == NOTIFICATIONS ? on_reply : NULL,
+		       use == LISTS ? on_reply : NULL);
+	for (size_t i = 0; use != NOTIFICATIONS && i <= size / 3; i++) {
+		REQUIRE(rlk_inbox_reserve(&inbox));
+		rlk_inbox_expect(&inbox, on_reply, NULL);
+	}
+	rlk_inbox_sent(&inbox);
+	for (size_t at = 0; open && at < size; at += piece) {
+		size_t len = size - at < piece ? size - at : piece;
+
+		REQUIRE(redisReaderFeed(reader, (const char *)bytes + at, len) == REDIS_OK);
+		reader->buf = sdsRemoveFreeSpace(reader->buf);
+		rlk_inbox_came(&inbox, len);
+		open = hand_out(&inbox);
 	}
 	redisReaderFree(reader);
+	rlk_inbox_close(&inbox);
+}
+
+int LLVMFuzzerTestOneInput(const uint8_t *bytes, size_t size)
+{
+	for (enum use use = COMMANDS; use < USES; use++) {
+		receive(use, bytes, size, size);
+		receive(use, bytes, size, size / 16 + 1);
+	}
 	return 0;
 }

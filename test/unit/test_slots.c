@@ -169,7 +169,7 @@ TEST(an_array_that_is_too_large_is_an_error_at_once)
 		status = redisReaderGetReply(ours, &reply);
 		ck_assert_int_eq(status, arrays[i].is_fault ? REDIS_ERR : REDIS_OK);
 		ck_assert_ptr_null(reply);
-		ck_assert_int_eq(slots.bounds.overrun, arrays[i].is_fault);
+		ck_assert_int_eq(slots.bounds.overrun != NULL, arrays[i].is_fault);
 		ck_assert(!arrays[i].is_fault || slots.root.reply.type == 0);
 		teardown();
 		setup();
