@@ -29,7 +29,7 @@ servers      ^lib/redis/|^tools/servers           servers of other versions
 schedules    ^(lib/core|test/sim)/                200,000 random schedules in the simulator
 mutants      ^(lib/core|test/(sim|mutants))/  rules that are broken on purpose, each of which a test must notice
 coverage     ^(lib/core|test/sim|test/unit)/      how much of the core the tests run
-fuzz         ^(lib/(redis|settings|text)|test/fuzz)/ arbitrary bytes as input
+fuzz         ^(lib/(redis|settings|text)|test/fuzz)/|^tools/fuzz  arbitrary bytes as input; replies also with 32 bits
 instructions ^(lib|bench)/                        instructions of a cycle, against the committed ones
 models       ^docs/model/                         the models of the safety rules
 packages     ^debian/|^tools/package|three.servers  Debian packages, built in a clean system and tried in another one; docs/three-servers.md
@@ -262,8 +262,8 @@ check_coverage()
 check_fuzz()
 {
 	local targets
-	if step "clang with libFuzzer" fuzz_build; then
-		mapfile -t targets < <(fuzz_targets)
+	mapfile -t targets < <(fuzz_targets)
+	if step "clang with libFuzzer" fuzz_build "${targets[@]}"; then
 		step "fuzz, $fuzz_seconds s each: ${targets[*]}" fuzz_all "$fuzz_seconds" "${targets[@]}" || true
 	fi
 }

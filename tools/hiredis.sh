@@ -5,7 +5,7 @@
 # build-hiredis/VERSION: the source, what is installed of it, and our build on it.
 
 hiredis_home=$PWD/build-hiredis
-hiredis_suites=(trixie sid)
+hiredis_suites=(bookworm trixie sid)
 hiredis_repo=${HIREDIS_REPO:-https://github.com/redis/hiredis.git}
 
 # hiredis_from_debian VERSION DIR - with package lists of its own: nothing of the machine's changes.
