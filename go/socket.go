@@ -15,6 +15,9 @@ import (
 //	server <-- write() <-- rest <-- send() <-- say() <--- the library
 //
 // TLS, if there is any, is between bytes and unread, and between say() and send().
+//
+// live() pauses while bytesMax bytes wait for take(). So TCP slows down a server that talks faster than the library listens, and the
+// engine gets back to its timers after a bounded amount of work.
 type socket struct {
 	engine           *engine
 	number           int32
@@ -33,6 +36,7 @@ type socket struct {
 	shaken    bool  // The TLS handshake is over.
 	err       error // No more bytes will come.
 	listed    bool  // In engine.arrived.
+	taken     int   // How many of the bytes TLS may read before the next take().
 
 	// Of the engine.
 	unread  []byte
@@ -50,6 +54,7 @@ type socket struct {
 
 const (
 	readSize  = 16384
+	bytesMax  = 4 * readSize
 	keepAlive = 15 * time.Second
 	lastWords = 2 * time.Second // For what is still to be written when it is closed.
 )
@@ -72,7 +77,32 @@ func (s *socket) live(secret *secret) {
 		_ = conn.Close()
 	}
 	for err == nil {
+		s.awaitRoom()
 		err = s.readSoon()
+	}
+}
+
+// awaitRoom waits until the engine has taken the bytes, if there are many. After end(), nobody does, and they are dropped.
+func (s *socket) awaitRoom() {
+	s.guard.Lock()
+	defer s.guard.Unlock()
+	for len(s.bytes) >= bytesMax {
+		if s.ctx.Err() != nil {
+			s.drop(len(s.bytes))
+		} else {
+			s.news.Wait()
+		}
+	}
+}
+
+// drop removes the first n bytes. The caller holds the guard.
+func (s *socket) drop(n int) {
+	if len(s.bytes) >= bytesMax {
+		s.news.Broadcast()
+	}
+	s.bytes = append(s.bytes[:0], s.bytes[n:]...)
+	if s.taken -= n; s.taken < 0 {
+		s.taken = 0
 	}
 }
 
@@ -121,8 +151,9 @@ func (s *socket) take() {
 	if s.tls == nil {
 		s.fault = err
 		s.unread = append(s.unread, s.bytes...)
-		s.bytes = s.bytes[:0]
+		s.drop(len(s.bytes))
 	}
+	s.taken = len(s.bytes)
 	s.guard.Unlock()
 	if s.shaking && shaken {
 		s.shaking = false
@@ -192,6 +223,7 @@ func (s *socket) end() {
 	s.cancel()
 	s.guard.Lock()
 	connected := s.connected
+	s.news.Broadcast()
 	s.guard.Unlock()
 	if !connected {
 		return
@@ -243,8 +275,15 @@ func (u under) Read(to []byte) (int, error) {
 		}
 		s.news.Wait()
 	}
-	n := copy(to, s.bytes)
-	s.bytes = append(s.bytes[:0], s.bytes[n:]...)
+	from := s.bytes
+	if s.shaken {
+		from = from[:s.taken]
+	}
+	if len(from) == 0 { // The others came after take(), and bring about another one.
+		return 0, errAgain
+	}
+	n := copy(to, from)
+	s.drop(n)
 	return n, nil
 }
 

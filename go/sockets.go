@@ -112,8 +112,10 @@ func (e *engine) serveAll() {
 	again := e.again
 	e.again = nil
 	for _, s := range arrived {
-		s.take()
-		e.serve(s)
+		if e.isOpen(s) {
+			s.take()
+			e.serve(s)
+		}
 	}
 	for _, s := range again {
 		e.serve(s)

@@ -1,0 +1,128 @@
+package redlock
+
+// A server that says too much, or announces too much, costs its own connection and nothing else.
+
+import (
+	"bytes"
+	"context"
+	"crypto/tls"
+	"fmt"
+	"io"
+	"net"
+	"sync/atomic"
+	"testing"
+	"time"
+)
+
+// rogue serves each connection with a function. It returns its port.
+func rogue(t *testing.T, config *tls.Config, serve func(net.Conn)) int {
+	t.Helper()
+	listener, err := net.Listen("tcp", "127.0.0.1:0")
+	if err != nil {
+		t.Fatal(err)
+	}
+	t.Cleanup(func() { _ = listener.Close() })
+	go func() {
+		for {
+			conn, err := listener.Accept()
+			if err != nil {
+				return
+			}
+			if config != nil {
+				conn = tls.Server(conn, config)
+			}
+			go func() {
+				defer conn.Close()
+				serve(conn)
+			}()
+		}
+	}()
+	return listener.Addr().(*net.TCPAddr).Port
+}
+
+// The library has 32 bits for a length here.
+func TestALengthThatWrapsAroundEndsOnlyItsConnection(t *testing.T) {
+	t.Parallel()
+	good := urlsOf([]*server{newServer(t), newServer(t)})
+	for _, reply := range []string{"$4294967295\r\nx", "=4294967295\r\ntxt:", "%2147483648\r\n:1\r\n"} {
+		reply, ended := reply, new(int64)
+		url := fmt.Sprint("redis://127.0.0.1:", rogue(t, nil, func(conn net.Conn) {
+			_, _ = conn.Read(make([]byte, readSize))
+			_, _ = conn.Write([]byte(reply))
+			_, _ = io.Copy(io.Discard, conn)
+			atomic.AddInt64(ended, 1)
+		}))
+		client := openedFor(t, []string{good[0], good[1], url}, &Options{NoRestartGuard: true})
+		until(t, "the end of that connection", func() bool { return atomic.LoadInt64(ended) > 0 })
+		works(t, client)
+		says(t, openedFor(t, []string{url}, nil), "too long|out of range")
+	}
+}
+
+// flood stands before a server. After a subscription, it sends valid messages until the connection ends.
+func flood(behind *server, sent *int64) func(net.Conn) {
+	messages := bytes.Repeat([]byte("*3\r\n$7\r\nmessage\r\n$4\r\nnews\r\n$4\r\nmore\r\n"), 2000)
+	return func(client net.Conn) {
+		redis, err := net.Dial(behind.network, behind.address)
+		if err != nil {
+			return
+		}
+		defer redis.Close()
+		go func() { _, _ = io.Copy(redis, client); _ = redis.Close() }()
+		buffer := make([]byte, readSize)
+		for n := 0; err == nil && !bytes.Contains(buffer[:n], []byte("\nsubscribe\r")); {
+			if n, err = redis.Read(buffer); err == nil {
+				_, err = client.Write(buffer[:n])
+			}
+		}
+		for err == nil {
+			_, err = client.Write(messages)
+			atomic.AddInt64(sent, int64(len(messages)))
+		}
+	}
+}
+
+// unread is the most that a connection of the client has read, and the library has not.
+func unread(e *engine) (most int) {
+	for _, s := range e.sockets {
+		if s != nil {
+			s.guard.Lock()
+			if all := len(s.bytes) + len(s.unread); all > most {
+				most = all
+			}
+			s.guard.Unlock()
+		}
+	}
+	return most
+}
+
+func TestAServerThatNeverStopsTalkingCostsNeitherMemoryNorLeases(t *testing.T) {
+	t.Parallel()
+	pair, err := tls.LoadX509KeyPair(fileOf(t, "server.crt"), fileOf(t, "server.key"))
+	if err != nil {
+		t.Fatal(err)
+	}
+	for scheme, config := range map[string]*tls.Config{"redis": nil, "rediss": {Certificates: []tls.Certificate{pair}}} {
+		servers, sent := []*server{newServer(t), newServer(t), newServer(t)}, new(int64)
+		askAll(t, servers, "SET", "busy", "by another client")
+		urls := urlsOf(servers)
+		urls[2] = fmt.Sprint(scheme, "://127.0.0.1:", rogue(t, config, flood(servers[2], sent)))
+		client := openedFor(t, urls, &Options{NoRestartGuard: true, TLS: trusting(t, "ca.crt")})
+		lock := taken(t, client, "kept", &Options{TTL: 3 * time.Second, Renew: true})
+		go func(ctx context.Context) { _, _ = client.Lock(ctx, "busy", nil) }(within(t, time.Minute))
+		until(t, "the flood", func() bool { return atomic.LoadInt64(sent) > 0 })
+
+		most, e := 0, client.engine
+		e.ask(func() { time.Sleep(200 * time.Millisecond); most = unread(e) })
+		if most > 2*bytesMax {
+			t.Fatalf("%s: %d bytes were read while the library was busy", scheme, most)
+		}
+		before := atomic.LoadInt64(sent)
+		until(t, "that the client reads on", func() bool { return atomic.LoadInt64(sent) > before })
+		time.Sleep(3 * time.Second)
+		if !lock.Held() {
+			t.Error(scheme, ": the lease was not renewed")
+		}
+		client.Close()
+	}
+}
