@@ -135,11 +135,15 @@ static void look_at_guard(struct warnings *warnings, const struct survey_node *n
 	if (localtime_r(&until, &parts) != NULL) {
 		strftime(when, sizeof when, "%H:%M:%S", &parts);
 	}
+	/* admit has to know the server process. */
 	add(warnings, node->address,
 	    "does not vote until %s (%.1f s): it may have been restarted and have forgotten locks. "
-	    "Wait; or, if no lock was ever acquired with this list of nodes, run "
-	    "'redlock admit' once, with the same options",
-	    when, (double)node->guard_ms / 1000);
+	    "Wait%s",
+	    when, (double)node->guard_ms / 1000,
+	    node->unseen & REDLOCK_UNSEEN_PROCESS
+		    ? " until then"
+		    : "; or, if no lock was ever acquired with this list of nodes, run "
+		      "'redlock admit' once, with the same options");
 }
 
 static void look_at_refusal(struct warnings *warnings, const struct survey_node *node)
@@ -157,6 +161,11 @@ static void look_at_role(struct warnings *warnings, const struct survey *survey,
 	if (strcmp(node->role, "replica") == 0) {
 		add(warnings, node->address,
 		    "is a replica, which never votes: list a master instead");
+	} else if (node->role[0] != '\0' && strcmp(node->role, "master") != 0) {
+		add(warnings, node->address,
+		    "has the role '%s', and only masters vote: list a master that shares no data "
+		    "with other servers instead",
+		    node->role);
 	}
 	if (node->same_as > 0 && node->same_as <= survey->node_count) {
 		add(warnings, node->address,
@@ -225,10 +234,11 @@ static void look_at_info(struct warnings *warnings, const struct survey_node *no
 	}
 	if (process) {
 		add(warnings, node->address,
-		    "cannot see its restarts and failovers, since its INFO has no run_id, as "
-		    "behind "
-		    "a proxy: after one of them locks may be forgotten, and two clients may hold "
-		    "one; use masters that are reached directly");
+		    "its INFO has no run_id, so clients cannot see a failover, or that it is "
+		    "listed "
+		    "twice, and they see a restart from an old copy only if INFO has "
+		    "uptime_in_seconds. If they miss one of these, two clients may hold one lock: "
+		    "list it once, and let no other server take over its address");
 	}
 	if (eviction) {
 		add(warnings, node->address,

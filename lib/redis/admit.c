@@ -227,10 +227,17 @@ static void look(struct rlk_link *link, const char *cursor)
 
 void rlk_admit(struct rlk_link *link)
 {
+	const char *unseen = rlk_facts_unseen(link);
+	char why[RLK_NODE_ERROR_MAX];
+
 	if (link->login.excluded != NULL) {
 		refuse(link, link->login.excluded);
-	} else if (link->login.run_id[0] == '\0') {
-		refuse(link, "no right to INFO, so it could not be told from a restarted node");
+	} else if (unseen != NULL) {
+		snprintf(why, sizeof why,
+			 "%s, so it could not be told from a restarted node: it votes by itself, "
+			 "once the restart guard is over",
+			 unseen);
+		refuse(link, why);
 	} else {
 		judge(link, "");
 	}

@@ -15,9 +15,8 @@ static void note_unseen(struct rlk_link *link)
 	link->all->unseen_failovers &= ~bit;
 	if (unseen != NULL) {
 		link->all->unseen_failovers |= bit;
-		rlk_trace(link->all->cluster,
-			  "node %u: its restarts and failovers may go unnoticed: %s",
-			  link->node->index + 1, unseen);
+		rlk_trace(link->all->cluster, "node %u: its %s may go unnoticed: %s",
+			  link->node->index + 1, rlk_facts_unnoticed(link), unseen);
 	}
 }
 
@@ -37,12 +36,13 @@ void rlk_enrol_end(struct rlk_link *link, uint64_t born_us, uint64_t node_now_us
 		.barred = login->excluded,
 		.durable = rlk_facts_durable(link),
 		.enrolled = born_us != 0,
-		.born_us = born_us,
+		.born_us = rlk_facts_born(link, born_us, node_now_us),
 		.node_now_us = node_now_us,
 	};
 
 	name_incarnation(login, born_us, link->incarnation);
-	link->login.born_us = link->wire_node.born_us = born_us;
+	link->login.born_us = born_us;
+	link->wire_node.born_us = enrolment.born_us;
 	link->wire_node.incarnation = link->incarnation;
 	link->wire_node.incarnation_key = link->all->incarnation_key;
 	note_unseen(link);

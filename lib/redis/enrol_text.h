@@ -20,7 +20,7 @@
  *              that it began with (aof_last_rewrite_time_sec:-1, and no rewrite under way or
  *              scheduled), and INFO errorstats has no errorstat_NOPERM. When they load the file,
  *              many versions skip transactions that the default user has no right to, and count
- *              them there. Else '0'
+ *              them there. And preload-file is not set. Else '0'
  *   promotion  '+' and 8 digits of master_replid if second_repl_offset is not -1; else ''
  *   life       what the script answered this client the last time, or ''
  * Three more may follow: see used.h. The answer is {born, the server's time, life}.
@@ -32,6 +32,9 @@
  *   - this client has seen a life of this data that is not listed: the data has gone back.
  * The list then begins anew too, so that other clients do not find the same reason again. A born in
  * the future was written while the clock was ahead, and counts as now.
+ *
+ * Without a run_id, none of this can be told, and an incarnation that is there stays as it is. The
+ * client then counts from the start of the process, if that is later: see core/uptime.h.
  *
  * Clients of other versions know the first key alone, and leave the second one as it is.
  *

@@ -3,6 +3,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "../core/uptime.h"
 #include "link.h"
 
 static void copy_word(char *out, size_t size, const char *from, size_t len)
@@ -33,14 +34,39 @@ static bool is_word(const char *word, const char *text, size_t len)
 	return strlen(word) == len && memcmp(word, text, len) == 0;
 }
 
+bool rlk_facts_is_no_master(const struct rlk_link *link)
+{
+	return link->role[0] != '\0' && strcmp(link->role, "master") != 0;
+}
+
+/* Only a master is independent. KeyDB's "active-replica", for example, takes writes, and those of
+ * other servers overwrite them. If HELLO and INFO disagree, the bad news counts. */
 static void note_role(struct rlk_link *link, const char *role, size_t len)
 {
-	bool replica = is_word("slave", role, len) || is_word("replica", role, len);
+	struct rlk_login *login = &link->login;
 
-	copy_word(link->role, sizeof link->role, replica ? "replica" : role, replica ? 7 : len);
-	if (replica) {
-		link->login.excluded = "is a replica, not a master";
+	if (len == 0 || rlk_facts_is_no_master(link)) {
+		return;
 	}
+	if (is_word("master", role, len)) {
+		snprintf(link->role, sizeof link->role, "master");
+	} else if (is_word("slave", role, len) || is_word("replica", role, len)) {
+		snprintf(link->role, sizeof link->role, "replica");
+		login->excluded = "is a replica, not a master";
+	} else {
+		rlk_tell(link, link->role, sizeof link->role, role, len);
+		snprintf(login->excluded_text, sizeof login->excluded_text,
+			 "is not a master: its role is '%s'", link->role);
+		login->excluded = login->excluded_text;
+	}
+}
+
+/* By default Garnet runs scripts beside other commands, so a script that has found a key free, or
+ * its own, may write to another client's. With --lua-transaction-mode it locks the keys that a
+ * script declares, but neither INFO nor CONFIG GET shows that setting. */
+static void note_garnet(struct rlk_link *link)
+{
+	link->login.excluded = "is Garnet, whose scripts may not be atomic";
 }
 
 static bool info_says(const char *info, const char *name, const char *expected)
@@ -75,6 +101,10 @@ void rlk_facts_info(struct rlk_link *link, const redisReply *reply)
 	info_field(reply->str, "run_id", link->login.run_id, sizeof link->login.run_id);
 	if (info_field(reply->str, "uptime_in_seconds", word, sizeof word)) {
 		link->login.uptime_s = strtoull(word, NULL, 10);
+		link->login.has_uptime = true;
+	}
+	if (info_field(reply->str, "garnet_version", word, sizeof word)) {
+		note_garnet(link);
 	}
 	if (info_field(reply->str, "role", word, sizeof word)) {
 		note_role(link, word, strlen(word));
@@ -113,6 +143,10 @@ void rlk_facts_config(struct rlk_link *link, const redisReply *reply)
 		} else if (strcmp(name->str, "no-appendfsync-on-rewrite") == 0) {
 			/* Then nothing is synced while a child process writes. */
 			link->login.pauses_sync = strcmp(value->str, "no") != 0;
+		} else if (strcmp(name->str, "preload-file") == 0) {
+			/* It has started from that file, and may have made it its own without a
+			 * rewrite. */
+			link->login.preloads = value->len > 0;
 		}
 	}
 }
@@ -136,6 +170,8 @@ void rlk_facts_hello(struct rlk_link *link, const redisReply *reply)
 			copy_word(link->mode, sizeof link->mode, value->str, (size_t)value->len);
 		} else if (strcmp(name->str, "role") == 0) {
 			note_role(link, value->str, (size_t)value->len);
+		} else if (strcmp(name->str, "garnet_version") == 0) {
+			note_garnet(link);
 		}
 	}
 }
@@ -154,7 +190,24 @@ bool rlk_facts_durable(const struct rlk_link *link)
 
 bool rlk_facts_loaded_all(const struct rlk_link *link)
 {
-	return link->login.first_file && !link->login.has_refused;
+	return link->login.first_file && !link->login.has_refused && !link->login.preloads;
+}
+
+/* With preload-file, a client that does not ask for that setting may have logged in first, and have
+ * passed the old born on to this process. */
+uint64_t rlk_facts_born(const struct rlk_link *link, uint64_t born_us, uint64_t node_now_us)
+{
+	const struct rlk_login *login = &link->login;
+	bool in_doubt = login->run_id[0] == '\0' || login->preloads;
+
+	return born_us != 0 && in_doubt && login->has_uptime
+		       ? rlk_born_by_uptime(born_us, node_now_us, login->uptime_s)
+		       : born_us;
+}
+
+const char *rlk_facts_unnoticed(const struct rlk_link *link)
+{
+	return link->login.has_uptime ? "failovers" : "restarts and failovers";
 }
 
 const char *rlk_facts_unseen(const struct rlk_link *link)

@@ -51,13 +51,14 @@ struct rlk_login {
 	bool has_replicas; /* Such copies are being made. */
 	bool first_file;   /* The server still adds to the file that it has loaded. */
 	bool has_refused;  /* The server has counted NOPERM: see facts.c. */
+	bool preloads;	   /* It starts from a backup: preload-file. */
 	char replication_id[RLK_RUN_ID_MAX];
-	bool sees_config, has_info;
+	bool sees_config, has_info, has_uptime;
 	/* admit.c: the node looks new, and waits for the others; it does not look new. */
 	bool looks_new, not_new;
 	const char *excluded; /* Why the votes of this node cannot be counted; or NULL. */
 	char run_id[RLK_RUN_ID_MAX];
-	uint64_t uptime_s; /* Of the server process; 0: not known. For messages only. */
+	uint64_t uptime_s; /* Of the server process; 0 without has_uptime. */
 	/* While enrolling: born and the server's time. Without scripts also whether the incarnation
 	 * key was found, how often it was read, and its value. */
 	uint64_t born_us, node_now_us;
@@ -173,12 +174,18 @@ bool rlk_greet_is_unknown(const redisReply *reply);
 void rlk_facts_hello(struct rlk_link *link, const redisReply *reply);
 void rlk_facts_info(struct rlk_link *link, const redisReply *reply);
 void rlk_facts_config(struct rlk_link *link, const redisReply *reply);
+/* Has the server stated a role, and another one than master? */
+bool rlk_facts_is_no_master(const struct rlk_link *link);
 bool rlk_facts_durable(const struct rlk_link *link);
 /* Has the process loaded all that was written before it started, if all of that was synced? */
 bool rlk_facts_loaded_all(const struct rlk_link *link);
-/* Why the client cannot see which server process answers, or NULL if it can. It then notices
- * neither a restart from an old copy nor a failover behind a proxy. */
+/* The born that counts: that of the incarnation, @born_us, or the start of the process if the
+ * incarnation cannot show a restart. */
+uint64_t rlk_facts_born(const struct rlk_link *link, uint64_t born_us, uint64_t node_now_us);
+/* Why the client cannot see which server process answers, or NULL if it can. */
 const char *rlk_facts_unseen(const struct rlk_link *link);
+/* What it may then miss: failovers; without an uptime, also restarts from an old copy. */
+const char *rlk_facts_unnoticed(const struct rlk_link *link);
 
 /* login.c: from a fresh connection to rlk_node_up() or rlk_link_fail(). */
 void rlk_login_start(struct rlk_link *link);

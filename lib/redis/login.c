@@ -8,6 +8,7 @@
  * server's ACL does not let us know is treated as bad news: not durable, or, where the restart
  * guard needs it, not to be believed. */
 #include <stdio.h>
+#include <stdlib.h>
 #include <string.h>
 
 #include "link.h"
@@ -19,7 +20,7 @@
  * the next address tried. A master is the node, even if it may not vote yet. */
 static bool is_beside_its_master(const struct rlk_link *link)
 {
-	return link->address < link->address_count && strcmp(link->role, "replica") == 0;
+	return link->address < link->address_count && rlk_facts_is_no_master(link);
 }
 
 /* After a look-up failed: is this the very server that was there before? */
@@ -44,7 +45,8 @@ static void exclude_unseen(struct rlk_link *link)
 			 "node_may_change: %s, so it cannot be told from another server", unseen);
 		link->login.excluded = text;
 	} else if (link->all->refuses_unseen) {
-		snprintf(text, size, "its restarts and failovers may go unnoticed: %s", unseen);
+		snprintf(text, size, "its %s may go unnoticed: %s", rlk_facts_unnoticed(link),
+			 unseen);
 		link->login.excluded = text;
 	}
 }
@@ -171,6 +173,8 @@ static void ask(struct rlk_link *link, redisCallbackFn *cb, int argc, const char
 
 static void send_facts(struct rlk_link *link)
 {
+	/* No server before version 8 has preload-file, and old ones take only one pattern. */
+	int patterns = strtoul(link->version, NULL, 10) >= 8 ? 2 : 1;
 	char db[16];
 
 	if (link->url.db != 0) {
@@ -182,7 +186,8 @@ static void send_facts(struct rlk_link *link)
 	ask(link, on_info, 2, (const char *[]){"INFO", "replication"});
 	ask(link, on_info, 2, (const char *[]){"INFO", "persistence"});
 	ask(link, on_info, 2, (const char *[]){"INFO", "errorstats"});
-	ask(link, on_config, 3, (const char *[]){"CONFIG", "GET", "*append*"});
+	ask(link, on_config, 2 + patterns,
+	    (const char *[]){"CONFIG", "GET", "*append*", "preload-file"});
 }
 
 /* ---- User and password ----------------------------------------------------------------------- */

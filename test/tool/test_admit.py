@@ -6,6 +6,7 @@ import json
 import pytest
 
 from program import redlock, take
+from stand_in import StandIn
 
 OWNER = "ghijklmnopqrstuvghijklmnopqrstuv"
 TAKE = "run -n job true"
@@ -188,3 +189,75 @@ def test_such_nodes_have_no_vote_where_they_are_refused(blind):
 
 def test_a_failover_behind_a_proxy_is_noticed(nodes):
     assert redlock("run -w 30 --node-may-change a echo checked").out == "checked\n"
+
+
+# ---- Servers that are compatible with Redis, but describe themselves differently -----------------
+
+NO_RUN_ID = {r"run_id:\w+\r\n": ""}
+
+
+@pytest.fixture
+def disguise(monkeypatch):
+    """From now on the tool reaches @server through a stand-in, and no other server."""
+    stand_ins = []
+
+    def start(server, edits, settings=None):
+        stand_ins.append(StandIn(server, edits, settings or {}))
+        monkeypatch.setenv("REDLOCK_NODES", stand_ins[-1].url)
+
+    yield start
+    for stand_in in stand_ins:
+        stand_in.close()
+
+
+def test_a_server_that_is_not_a_master_is_named_with_its_role(new_nodes, disguise):
+    [server] = new_nodes(1, old=True)
+    disguise(server, {r"\bmaster\b": "active-replica"})
+    for line in (TAKE, "admit", "status"):
+        result = redlock(line)
+        assert result.code == 69
+        assert "is not a master: its role is 'active-replica'" in result.out + result.err
+    assert "has the role 'active-replica', and only masters vote" in result.out
+
+
+def test_a_server_without_a_run_id_does_not_vote_after_a_restart(new_nodes, disguise):
+    [server] = new_nodes(1, SNAPSHOTS, old=True)
+    server.ask("SAVE")
+    take("pay")
+    incarnation = server.ask("GET", "redlock:incarnation")
+    server.restart()
+    disguise(server, NO_RUN_ID)
+    result = redlock("run -n pay true")
+    assert result.code == 69 and "votes in " in result.err
+    result = redlock("status")
+    assert "does not vote until" in result.out and "its INFO has no run_id" in result.out
+    assert "redlock admit" not in result.out
+    result = redlock("admit")
+    assert result.code == 69 and "left as it is: no run_id in its INFO" in result.out
+    # A client that sees the run_id still finds the sign of the restart.
+    assert server.ask("GET", "redlock:incarnation") == incarnation
+
+
+def test_without_a_run_id_both_the_process_and_its_data_must_be_old(new_nodes, disguise):
+    [server] = new_nodes(1, old=True)
+    for uptime, code in [("50", 69), ("-70", 69), ("70", 0)]:
+        disguise(server, {**NO_RUN_ID, r"(?<=uptime_in_seconds:)\d+": uptime})
+        assert redlock(TAKE).code == code
+    server.ask("FLUSHALL")
+    assert redlock(TAKE).code == 69
+
+
+def test_a_server_that_preloads_a_backup_does_not_vote_at_once(new_nodes, disguise):
+    [server] = new_nodes(1, "appendonly yes", "appendfsync always")
+    version = {r"^\d+\.\d+\.\d+$": "8.10.0"}
+    server.ask("SET", "redlock:incarnation", "earlier:1:1")
+    disguise(server, version, {"preload-file": ""})
+    assert redlock(TAKE).code == 0
+    # That client has passed born on to this process, as one does that does not ask.
+    disguise(server, version, {"preload-file": "rdb:/backup.rdb"})
+    assert redlock(TAKE).code == 69
+    # If this client is the first, the others wait, too.
+    server.ask("SET", "redlock:incarnation", "earlier:1:1")
+    assert redlock(TAKE).code == 69
+    disguise(server, {})
+    assert redlock(TAKE).code == 69

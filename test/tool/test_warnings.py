@@ -201,7 +201,7 @@ ADVICE = [
         "",
         "status",
         [
-            "cannot see its restarts and failovers",
+            "clients cannot see a failover",
             "make sure that its maxmemory-policy is noeviction",
         ],
         ["+info"],

@@ -3,6 +3,7 @@
 #include "core/ports.h"
 #include "core/round.h"
 #include "core/timers.h"
+#include "core/uptime.h"
 #include "core/validity.h"
 #include "suite.h"
 
@@ -233,6 +234,39 @@ TEST(a_timer_may_stop_another_that_is_due)
 	rlk_timers_run(&timers, 10);
 	ck_assert_int_eq(fired, 1);
 	ck_assert_uint_eq(rlk_timers_next_us(&timers), RLK_NEVER);
+}
+
+/* ---- Born, by the uptime of a server --------------------------------------------------------- */
+
+#define SECOND UINT64_C(1000000)
+#define TODAY (1790000000 * SECOND)
+
+TEST(born_is_never_before_the_start_and_at_most_two_seconds_after_it)
+{
+	for (uint64_t start = TODAY; start < TODAY + SECOND; start += SECOND / 8 - 1) {
+		for (uint64_t now = start; now < start + 4 * SECOND; now += SECOND / 8 - 1) {
+			/* Some servers round both times down, and others their difference. */
+			uint64_t uptimes[] = {now / SECOND - start / SECOND,
+					      (now - start) / SECOND};
+
+			for (size_t i = 0; i < 2; i++) {
+				uint64_t born = rlk_born_by_uptime(1, now, uptimes[i]);
+
+				ck_assert(born >= start && born <= start + 2 * SECOND &&
+					  born <= now);
+			}
+		}
+	}
+}
+
+TEST(a_long_uptime_does_not_make_data_older)
+{
+	ck_assert_uint_eq(rlk_born_by_uptime(TODAY - SECOND, TODAY, 3600), TODAY - SECOND);
+}
+
+TEST(a_start_in_the_future_counts_as_now)
+{
+	ck_assert_uint_eq(rlk_born_by_uptime(1, TODAY + 7, (uint64_t)-5), TODAY + 7);
 }
 
 SUITE("pure", NULL, NULL)
