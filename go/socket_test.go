@@ -96,7 +96,7 @@ func unread(e *engine) (most int) {
 	return most
 }
 
-func TestAServerThatNeverStopsTalkingCostsNeitherMemoryNorLeases(t *testing.T) {
+func TestAServerThatNeverStopsTalkingCostsNeitherMemoryNorTimers(t *testing.T) {
 	t.Parallel()
 	pair, err := tls.LoadX509KeyPair(fileOf(t, "server.crt"), fileOf(t, "server.key"))
 	if err != nil {
@@ -108,7 +108,6 @@ func TestAServerThatNeverStopsTalkingCostsNeitherMemoryNorLeases(t *testing.T) {
 		urls := urlsOf(servers)
 		urls[2] = fmt.Sprint(scheme, "://127.0.0.1:", rogue(t, config, flood(servers[2], sent)))
 		client := openedFor(t, urls, &Options{NoRestartGuard: true, TLS: trusting(t, "ca.crt")})
-		lock := taken(t, client, "kept", &Options{TTL: 3 * time.Second, Renew: true})
 		go func(ctx context.Context) { _, _ = client.Lock(ctx, "busy", nil) }(within(t, time.Minute))
 		until(t, "the flood", func() bool { return atomic.LoadInt64(sent) > 0 })
 
@@ -119,10 +118,9 @@ func TestAServerThatNeverStopsTalkingCostsNeitherMemoryNorLeases(t *testing.T) {
 		}
 		before := atomic.LoadInt64(sent)
 		until(t, "that the client reads on", func() bool { return atomic.LoadInt64(sent) > before })
-		time.Sleep(3 * time.Second)
-		if !lock.Held() {
-			t.Error(scheme, ": the lease was not renewed")
-		}
+		// No server announces that a key has expired: only a timer of the client finds it out.
+		askAll(t, servers, "SET", "expires", "by another client", "PX", "500")
+		taken(t, client, "expires", &Options{TTL: time.Minute})
 		client.Close()
 	}
 }

@@ -5,13 +5,13 @@ const assert = require('node:assert/strict');
 const net = require('node:net');
 const { once } = require('node:events');
 const { describe, it } = require('node:test');
-const { clientOf, javascript, serversOf, sleep, together, urlsOf } = require('./support.js');
+const { clientOf, javascript, serversOf, together, urlsOf } = require('./support.js');
 
 // In a process of its own, so that it can be faster than the client. It stands before a server, and
 // after a subscription it sends valid messages until the connection ends.
 const FLOOD = String.raw`
   const net = require('node:net');
-  const messages = Buffer.from('*3\r\n$7\r\nmessage\r\n$4\r\nnews\r\n$4\r\nmore\r\n'.repeat(20000));
+  const messages = Buffer.alloc(37 * 20000, '*3\r\n$7\r\nmessage\r\n$4\r\nnews\r\n$4\r\nmore\r\n');
   const listener = net.createServer((client) => {
     const redis = net.connect(words[0]);
     const more = () => client.write(messages, (error) => error || setImmediate(more));
@@ -41,7 +41,7 @@ describe('beside two good servers', together, () => {
     });
   }
 
-  it('a server that never stops talking costs neither memory nor leases', async (t) => {
+  it('a server that never stops talking costs neither memory nor timers', async (t) => {
     const servers = await serversOf(t, 3);
     const flood = javascript(FLOOD, [servers[2].path]);
     t.after(() => flood.child.kill());
@@ -49,12 +49,12 @@ describe('beside two good servers', together, () => {
     for (const server of servers) await server.ask('SET', 'busy', 'by another client');
     const urls = [...urlsOf(servers.slice(0, 2)), `redis://127.0.0.1:${parseInt(flood.said)}`];
     const client = clientOf(t, urls, { nodeTimeout: 10000 });
-    const lock = await client.acquire('kept', { ttl: 3000, renew: true });
     client.acquire('busy').catch(() => {});
     await flood.says('flooding');
     const before = process.memoryUsage.rss();
-    await sleep(4000);
-    assert.ok(lock.held);
+    // No server announces that a key has expired: only a timer of the client finds it out.
+    for (const server of servers) await server.ask('SET', 'expires', 'by another', 'PX', 2000);
+    await client.acquire('expires', { ttl: 60000 });
     assert.ok(process.memoryUsage.rss() - before < 200e6);
   });
 });
