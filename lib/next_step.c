@@ -6,7 +6,7 @@
 
 #define AUTHORITY "give the certificate of its authority: tls-ca"
 #define LEAVE_OUT "leave the password out of its URL"
-#define REACH_DIRECTLY "use a master that clients reach directly"
+#define REACH_DIRECTLY "use a master whose INFO has a run_id, and that clients reach directly"
 #define REPLICA "it is a replica: list its master instead"
 #define RIGHT "give the user this right there: ACL SETUSER"
 #define RUNS_ALONE "use a server that runs alone, with cluster-enabled no"
@@ -43,6 +43,8 @@ static const struct rule ours[] = {
 	 "if no lock was ever acquired with this list of nodes, 'redlock admit' with the same "
 	 "options lets them vote at once"},
 	{"is a replica", "list its master instead"},
+	{"is not a master", "list a master that shares no data with other servers instead"},
+	{"is Garnet", "use Redis or Valkey"},
 	{"same server", "list each server once"},
 	{"unexpected reply", WHICH_SERVER},
 

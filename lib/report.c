@@ -43,8 +43,11 @@ static const char *why_withheld(struct redlock_client *client, unsigned i)
 {
 	uint64_t left_us = rlk_until(client->nodes[i].guard_until_us, rlk_clock_us());
 
-	snprintf(client->withheld[i], RLK_WITHHELD_MAX, "%s node, votes in %" PRIu64 " s",
-		 is_new(client, i) ? "new" : "new or restarted", left_us / 1000000 + 1);
+	/* next_step.c advises 'redlock admit' for a "node", and that needs a run_id. */
+	snprintf(client->withheld[i], RLK_WITHHELD_MAX, "%s %s %" PRIu64 " s",
+		 is_new(client, i) ? "new" : "new or restarted",
+		 client->link[i].login.run_id[0] != '\0' ? "node, votes in" : "server, votes in",
+		 left_us / 1000000 + 1);
 	return client->withheld[i];
 }
 

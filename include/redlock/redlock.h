@@ -488,9 +488,10 @@ struct redlock_options {
 	/* Passed to credentials. */
 	void *credentials_data;
 	/* A node cannot vote if its INFO does not tell which server process answers, as behind some
-	 * proxies: its restarts and failovers could go unnoticed. The error of the node says what
-	 * is missing. Default false: the node votes, and reports name it in unseen_failovers. A
-	 * proxy that passes INFO on looks like the server itself, and needs node_may_change. */
+	 * proxies: its failovers could go unnoticed, and its restarts too unless INFO has the
+	 * uptime. The error of the node says what is missing. Default false: the node votes, and
+	 * reports name it in unseen_failovers. A proxy that passes INFO on looks like the server
+	 * itself, and needs node_may_change. */
 	bool refuse_unseen_failovers;
 	/* What the client does, in a few words, for people who ask which client holds a lock: see
 	 * redlock_find_clients(). 64 bytes of it are shown, to all users of the nodes, so it must
@@ -777,7 +778,7 @@ struct redlock_node_status {
 	enum redlock_node_state state; /* State of the connection. */
 	const char *product;	       /* "redis" or "valkey". */
 	const char *version;	       /* Such as "7.0.15". */
-	const char *role;	       /* "master" or "replica". */
+	const char *role;	       /* "master", "replica", or what else it states. */
 	const char *error;    /* Why the node cannot vote, or did not name the owner. Else "". */
 	uint32_t rtt_us;      /* Time until its answer to this inspection. 0: there was none. */
 	uint64_t guard_ms;    /* Time until the node votes. 0: it need not wait. */

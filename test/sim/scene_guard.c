@@ -74,9 +74,17 @@ struct oblivion {
 	bool keeps_out;
 };
 
+/* Only its uptime shows it. */
+static void restarts_without_run_id(unsigned node, enum sim_memory memory)
+{
+	restarts(node, memory);
+	sim->servers[node].run_id[0] = '\0';
+}
+
 static const struct oblivion oblivions[] = {
 	{restarts, SIM_FORGETS_ALL, true, false, true},
 	{restarts, SIM_FORGETS_SOME, true, false, true},
+	{restarts_without_run_id, SIM_FORGETS_SOME, true, false, true},
 	{sim_take_over, SIM_FORGETS_ALL, true, true, true},
 	{sim_take_over, SIM_FORGETS_SOME, true, true, true},
 	{was_a_replica, SIM_FORGETS_ALL, true, true, true},

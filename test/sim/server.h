@@ -115,6 +115,7 @@ struct sim_server {
 	bool no_scripts;		   /* Its users have no right to them. */
 	unsigned error_percent;		   /* Of commands that are answered with an error. */
 	unsigned asked[RLK_OP_TRY + 1];
+	uint64_t started_us;			   /* By its clock. */
 	uint64_t lost_us;			   /* When it last lost data; 0: never. */
 	unsigned lost_run;			   /* Which of its runs ended so. */
 	uint64_t vouched_us;			   /* It had lost nothing until then. */

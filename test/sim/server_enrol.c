@@ -2,6 +2,7 @@
  * find out at each log-in. */
 #include <string.h>
 
+#include "core/uptime.h"
 #include "sim.h"
 
 static bool is_same(const struct sim_life *a, const struct sim_life *b)
@@ -155,5 +156,9 @@ void sim_server_enrol(struct sim_server *server, struct sim_seen *seen, uint64_t
 	*now_us = sim_clock_read(&server->clock);
 	sim_data_enrol(&server->data, &facts, seen, *now_us);
 	*born_us = server->data.born_us;
+	if (facts.run_id[0] == '\0') {
+		*born_us = rlk_born_by_uptime(*born_us, *now_us,
+					      *now_us / 1000000 - server->started_us / 1000000);
+	}
 	server->lost_unseen = false;
 }
