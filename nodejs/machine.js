@@ -15,7 +15,7 @@ const { Sockets } = require('./sockets.js');
 
 // JavaScript was busy for so long that Node.js has not read the answers of the servers, or has not sent them the commands.
 const LATE_MS = 5, STALL_MS = 50;
-// A deadline is then put off by at most `ms`, and at most `times` times in a row: by LOGIN until the client has logged in to a
+// The timeout of an answer is then postponed by at most `ms`, and at most `times` times in a row: by LOGIN until the client has logged in to a
 // majority of the servers, which takes several commands, and by ANSWER from then on.
 const ANSWER = { ms: 100, times: 6 }, LOGIN = { ms: 250, times: 40 };
 // Timers of Node.js stand still while the computer is suspended, and leases do not: so the program is notified soon after it.
@@ -35,8 +35,10 @@ class Machine {
   #wakeAt = Infinity;
   #timer;
   #fault;
-  #holds = 0; // Until when deadlines wait...
+  #holds = 0; // Until when timeouts wait...
   #excuses = 0; // ...and how often they had to.
+  #read = now(); // Node.js has read all that arrived until then...
+  #reading = this.#read; // ...and will have read up to here before the next planned turn.
 
   /**
    * @param report(name, ...values) gets all events: see #host() for the names.
@@ -205,14 +207,20 @@ class Machine {
     if (late >= STALL_MS) this.#holds = now() + Math.min(late, this.#patience.ms);
   }
 
-  // A program that was busy must not conclude that no server answers; but if it is always busy, leases still have to be renewed.
-  #areDeadlinesDue(late) {
-    this.#excuse(late);
-    if ((late > LATE_MS || now() < this.#holds) && this.#excuses <= this.#patience.times) return false;
-    this.#excuses = 0;
-    this.#holds = 0;
-    return true;
+  // A program that was busy must not conclude that no server answers; but if it is always busy, requests still have to time out.
+  #turn(since) {
+    const at = now();
+    this.#read = this.#reading;
+    this.#reading = at;
+    this.#excuse(at - since);
+    const isLate = at - since > LATE_MS || at < this.#holds;
+    const waits = isLate && this.#excuses <= this.#patience.times;
+    if (!waits) this.#excuses = this.#holds = 0;
+    else if (at >= this.#holds) this.#plan();
+    this.#settle(isLate ? this.#lateTurn(!waits) : this.call('turn'));
   }
+
+  #lateTurn(isOverdue) { return this.call('lateTurn', now() - this.#read, isOverdue ? 1 : 0); }
 
   // After all that Node.js has to read.
   #plan() {
@@ -221,9 +229,7 @@ class Machine {
     const since = now();
     setImmediate(() => {
       this.#planned = false;
-      const isTurn = this.#areDeadlinesDue(now() - since);
-      if (!isTurn && now() >= this.#holds) this.#plan();
-      this.#settle(this.call(isTurn ? 'turn' : 'flush'));
+      this.#turn(since);
     });
   }
 
@@ -251,9 +257,13 @@ class Machine {
     clearTimeout(this.#timer);
     this.#wakeAt = due;
     this.#timer = outside(setTimeout, () => {
-      this.#excuse(now() - begin - left);
+      this.#reading = now();
+      const late = this.#reading - begin - left;
+      this.#excuse(late);
       this.#wakeAt = Infinity;
       this.#plan();
+      // The program may block the loop again before the planned turn.
+      if (late >= STALL_MS) this.#settle(this.#lateTurn(false));
     }, Math.ceil(left));
     this.#timer.unref();
   }

@@ -6,7 +6,7 @@
 
 /* For the program: these values stand in nodejs/client.js, too. */
 enum rlk_operation { ACQUIRE, EXTEND, RELEASE };
-enum rlk_notification {
+enum rlk_notice {
 	/* Of a lease. */
 	ACQUIRED,
 	EXTENDED,
@@ -28,8 +28,15 @@ extern struct redlock_error rlk_error_now;
 
 /* Notify the program, also of why and what the servers have answered if something is wrong. @report
  * may be NULL. */
-void rlk_notify(uint32_t number, enum rlk_notification event, int status,
+void rlk_notify(uint32_t number, enum rlk_notice event, int status,
 		const struct redlock_report *report);
+
+/* Before the client is closed: leave the leases whose keys have to stay. */
+void rlk_leases_leave_kept(void);
+
+/* See loop.c. */
+uv_loop_t *rlk_loop(void);
+double rlk_flush(void);
 
 /* The program may have changed the environment since it was read: read it again. */
 void rlk_environment_forget(void);

@@ -3,8 +3,9 @@
  *   flush()        before the program waits: what has been asked for is sent
  *   ready(socket)  something to read, or room to write
  *   turn()         the answers are read: deadlines may come
+ *   lateTurn()     the answers may be unread: see late.c
  *
- * flush() and turn() return until when the program may sleep. */
+ * flush() and both turns return until when the program may sleep. */
 #include <uv.h>
 
 #include "host.h"

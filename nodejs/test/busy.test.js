@@ -3,7 +3,7 @@
 
 const assert = require('node:assert/strict');
 const { before, describe, it } = require('node:test');
-const { clientOf, sleep, startServers, until } = require('./support.js');
+const { block, clientOf, serversOf, sleep, startServers, until } = require('./support.js');
 
 let servers;
 before(async () => { servers = await startServers(3); });
@@ -94,6 +94,38 @@ describe('a program that is busy', () => {
       await (await client.acquire('now and then', { wait: 0 })).release();
     assert.equal(kept.signal.aborted, false);
     await kept.release();
+  });
+
+  const turns = { setImmediate, setTimeout };
+  for (const [name, turn] of Object.entries(turns)) {
+    it(`in slices, with ${name} between them, keeps all of its locks`, async (t) => {
+      const client = clientOf(t, servers, { nodeTimeout: 200 });
+      const locks = [await client.acquire(`${name} slices`, { ttl: 3000, renew: true })];
+      for (const ttl of [3900, 4800])
+        locks.push(await client.acquire(`${name} slices ${ttl}`, { ttl, renew: true }));
+      for (let i = 0; i < 11; i++) {
+        block(500);
+        await new Promise((resolve) => { turn(resolve); });
+      }
+      assert.deepEqual(locks.map(({ signal }) => signal.reason), locks.map(() => undefined));
+      assert.match(await client.metrics(), /renewals_total.*"failed"} 0$/m);
+    });
+  }
+
+  it('in slices learns in time that its servers hang', async (t) => {
+    const own = await serversOf(t, 3);
+    const client = clientOf(t, own, { nodeTimeout: 200 });
+    const lock = await client.acquire('hung', { ttl: 3000, renew: true });
+    const seen = [];
+    lock.signal.addEventListener('abort', () => seen.push(lock.signal.reason.code, lock.held));
+    for (const server of own) server.freeze();
+    let code;
+    client.acquire('other', { wait: 0 }).catch((error) => { code = error.code; });
+    for (let i = 0; i < 40 && (seen.length === 0 || code === undefined); i++) {
+      block(250);
+      await new Promise(setImmediate);
+    }
+    assert.deepEqual([...seen, code], ['EATRISK', true, 'ENOQUORUM']);
   });
 
   it('between two attempts finds its servers, however long it was', async (t) => {

@@ -47,6 +47,9 @@ async function until(condition, limit = 30000) {
   }
 }
 
+/** Keep the event loop from turning, without using a processor. */
+const block = (ms) => { Atomics.wait(new Int32Array(new SharedArrayBuffer(4)), 0, 0, ms); };
+
 /** A process that ends with this one, even if that is killed. */
 function start(command, stdio, environment = {}) {
   const env = { ...process.env, ...environment };
@@ -250,5 +253,5 @@ const redlock = (words, environment = {}) => new Program([tool, ...words], envir
 
 module.exports = {
   ...require(folder), Server, startServers, serversOf, urlsOf, clientOf, count, queued, until,
-  sleep, together, javascript, python, redlock, place,
+  block, sleep, together, javascript, python, redlock, place,
 };
