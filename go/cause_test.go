@@ -70,16 +70,47 @@ func TestAContextEndsWhenKeysAreDeleted(t *testing.T) {
 	askAll(t, cluster(t), "SET", "deleted", "of another")
 	defer askAll(t, cluster(t), "DEL", "deleted")
 	<-ctx.Done()
-	if cause := context.Cause(ctx); !errors.Is(cause, ErrAtRisk) {
-		t.Error(cause)
+	if cause := context.Cause(ctx); !errors.Is(cause, ErrLost) || lock.Held() {
+		t.Error(cause, lock.Held())
 	}
-	if err := lock.Extend(); !errors.Is(err, ErrLost) && !errors.Is(err, ErrExpired) {
+	if err := lock.Extend(); !errors.Is(err, ErrLost) {
 		t.Error(err)
 	}
 	if lock.Context(context.Background()).Err() == nil {
 		t.Error("a new context goes on, though nothing can save the lease")
 	}
-	if err := lock.Unlock(); !errors.Is(err, ErrLost) && !errors.Is(err, ErrExpired) {
-		t.Error(err)
+	for _, end := range []func() error{lock.Leave, lock.Unlock} {
+		if err := end(); !errors.Is(err, ErrLost) {
+			t.Error(err)
+		}
+	}
+}
+
+func TestALockIsLostAsSoonAsExtendSaysSo(t *testing.T) {
+	t.Parallel()
+	client := connected(t)
+	for key, options := range map[string]*Options{"gone": nil, "gone#0": {Permits: 1}} {
+		lock := taken(t, client, "gone", options)
+		ctx := lock.Context(context.Background())
+		until(t, "all keys", func() bool { return count(t, cluster(t), key) == len(cluster(t)) })
+		askAll(t, cluster(t), "DEL", key)
+		if err := lock.Extend(); !errors.Is(err, ErrLost) || lock.Held() {
+			t.Error(key, err, lock.Held())
+		}
+		if ctx.Err() == nil || !errors.Is(context.Cause(ctx), ErrLost) {
+			t.Error(key, context.Cause(ctx))
+		}
+		if err := lock.Unlock(); !errors.Is(err, ErrLost) {
+			t.Error(key, err)
+		}
+	}
+}
+
+func TestARiskThatComesBeforeTheContextEndsIt(t *testing.T) {
+	t.Parallel()
+	lock := taken(t, connected(t), "early risk", &Options{TTL: time.Minute, MaxHold: 15 * time.Second})
+	until(t, "the risk", func() bool { return lock.trouble() != nil })
+	if cause := context.Cause(lock.Context(context.Background())); !errors.Is(cause, ErrAtRisk) || !lock.Held() {
+		t.Error(cause, lock.Held())
 	}
 }

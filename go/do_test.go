@@ -58,12 +58,15 @@ func TestDoAcceptsWorkThatReleasesTheLockItself(t *testing.T) {
 	t.Parallel()
 	client := connected(t)
 	for name, act := range map[string]func(*Lock) error{"Unlock": (*Lock).Unlock, "Leave": (*Lock).Leave} {
-		if err := client.Do(context.Background(), "do:"+name, nil, func(ctx context.Context, lock *Lock) error {
+		if err := client.Do(context.Background(), "do:"+name, &Options{Token: "own"}, func(ctx context.Context, lock *Lock) error {
 			err := act(lock)
 			<-ctx.Done()
 			return err
 		}); err != nil {
 			t.Error(name, err)
+		}
+		if free := isFree(t, client, "do:"+name); free != (name == "Unlock") {
+			t.Error("free after", name, free)
 		}
 	}
 }
@@ -99,7 +102,7 @@ func TestDoSaysThatTheLockWasLost(t *testing.T) {
 		"when its context has stopped the work": {func(ctx context.Context) error {
 			<-ctx.Done()
 			return fmt.Errorf("stopped: %w", ctx.Err())
-		}, []error{ErrAtRisk, ErrLost, ErrExpired}},
+		}, []error{ErrLost}},
 		"unless the work has an error of its own": {func(context.Context) error { return trouble }, []error{trouble}},
 	} {
 		err := client.Do(context.Background(), "do:lost", &Options{TTL: 6 * time.Second}, func(ctx context.Context, _ *Lock) error {

@@ -53,6 +53,9 @@ func (e *engine) Xnotify(number, kind, status, why int32) {
 		is.why = &Error{Words: e.text(why), Answers: e.answers, Lists: e.lists, cause: Status(status)}
 		e.answers, e.lists = nil, nil
 	}
+	if lock := e.leases[is.number]; kind == lost && lock != nil {
+		lock.finish(lock.failure(is.why)) // Before any goroutine can see that it is not held, and ask why.
+	}
 	e.events = append(e.events, is)
 }
 

@@ -54,7 +54,7 @@ func (e *engine) lease(lock *Lock) *Error {
 
 func (e *engine) start(lock *Lock, operation int32) {
 	if lock.lease == 0 { // It ended meanwhile, and was reported.
-		lock.hear(operation, errorOf(ErrExpired))
+		lock.answer(operation, lock.loss())
 		return
 	}
 	if operation == opRelease {
@@ -88,7 +88,7 @@ func (e *engine) expire(lock *Lock) {
 
 func (e *engine) leave(lock *Lock) error {
 	if lock.lease == 0 {
-		return lock.failure(errorOf(ErrExpired))
+		return lock.loss()
 	}
 	if e.module.Xleave(lock.lease) != 0 {
 		return lock.failure(e.refusal())
@@ -104,6 +104,9 @@ func (e *engine) look(lock *Lock) {
 	}
 	at := now() // Before it asks: the process may pause at any moment.
 	left := e.module.Xvalidity(lock.lease)
+	if left == 0 {
+		e.module.Xending(lock.lease) // If it was lost, Xnotify learns of it now.
+	}
 	lock.guard.Lock()
 	defer lock.guard.Unlock()
 	if lock.until = 0; left > 0 && lock.over == nil {

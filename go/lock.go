@@ -94,11 +94,29 @@ func (lock *Lock) begin(ctx context.Context) (*Lock, error) {
 	why := lock.wait(ctx, told)
 	if why == nil && !lock.Held() { // OnWaiting took longer than the lease, or this process was paused.
 		why = lock.loss()
+		lock.engine.do(func() { lock.engine.drop(lock) })
+	}
+	if why == nil && lock.first == opExtend {
+		why = lock.keepKeys(0) // The last step: from here on, Close releases the lock, so Adopt must not fail any more.
 	}
 	if why != nil {
 		return nil, ofContext(ctx, why)
 	}
 	return lock, nil
+}
+
+// keepKeys says whether the keys stay when the client is closed: 1 or 0. Until then, only those of an adopted lock do.
+func (lock *Lock) keepKeys(keeps int32) *Error {
+	inTime := false
+	lock.engine.ask(func() {
+		if inTime = lock.lease != 0 && lock.over == nil; inTime {
+			lock.engine.module.Xkeep(lock.lease, keeps)
+		}
+	})
+	if !inTime {
+		return lock.loss()
+	}
+	return nil
 }
 
 // loss is why nothing is held any more.
@@ -287,13 +305,18 @@ func (lock *Lock) hear(kind int32, why *Error) {
 	}
 	lock.engine.look(lock)
 	switch {
-	case kind == lost, why != nil && !lock.begun:
+	case why != nil && !lock.begun:
 		lock.finish(why)
 	case kind == released:
 		lock.finish(nil)
 	case why == nil:
 		lock.begun = true
 	}
+	lock.answer(kind, why)
+}
+
+// answer passes an event on to the goroutines that wait for it.
+func (lock *Lock) answer(kind int32, why *Error) {
 	lock.guard.Lock()
 	defer lock.guard.Unlock()
 	if kind == atRisk {

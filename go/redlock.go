@@ -120,7 +120,7 @@ func (client *Client) closeUnused() {
 	})
 }
 
-// Close releases all locks, ends all waits, and then the connections.
+// Close releases all locks but those with the option Keep, ends all waits, and then the connections.
 func (client *Client) Close() { client.engine.close() }
 
 // SetNodes moves to other servers while the program runs. Locks that are held stay held. Call it when the list of servers has changed, for
@@ -187,6 +187,11 @@ func (client *Client) Do(ctx context.Context, resource string, options *Options,
 	if err != nil {
 		return err
 	}
+	if options != nil && options.Keep {
+		if why := lock.keepKeys(1); why != nil {
+			return why
+		}
+	}
 	defer func() {
 		if lock.hasEnded() { // The work has released or left the lock itself.
 			return
@@ -204,6 +209,7 @@ func (client *Client) Do(ctx context.Context, resource string, options *Options,
 }
 
 // Adopt continues the lease of another process, which has called Leave or still holds the lock. options.Token is the Token of that lock.
+// If Adopt returns an error, it has released nothing: the other process may still rely on the lock.
 func (client *Client) Adopt(ctx context.Context, resource string, options *Options) (*Lock, error) {
 	defer runtime.KeepAlive(client)
 	lock := newLock(client.engine, []string{resource}, options)

@@ -13,7 +13,7 @@ const { bytesOf } = require('./arguments.js');
 const { Machine } = require('./machine.js');
 
 const OPERATIONS = { acquire: 0, extend: 1, release: 2 }; // enum rlk_operation
-const EVENTS = [ // enum rlk_notification
+const EVENTS = [ // enum rlk_notice
   'acquired', 'extended', 'released', 'atRisk', 'lost', 'waiting', 'closed', 'quorum', 'drained', 'changed',
 ];
 const OURS = { client: ['tls', 'worker'], lock: ['signal'] }; // They are no options of the library.
@@ -155,11 +155,17 @@ class Client {
 
   leave(id) {
     this.report(id, 'left', this.#machine.call('leave', this.#leases.get(id)) === 0 ? undefined : this.#error());
+    this.#machine.wake();
   }
 
   cancel(id) {
     this.#machine.call('cancel', this.#leases.get(id));
     this.#machine.wake();
+  }
+
+  /** Whether the keys stay when the lock is dropped, or the client is closed. */
+  keep(id, keeps) {
+    if (this.#leases.has(id)) this.#machine.call('keep', this.#leases.get(id), keeps ? 1 : 0);
   }
 
   drop(id) {
@@ -171,6 +177,12 @@ class Client {
   }
 
   held(id) { return this.#machine.call('held', this.#leases.get(id)) === 1; }
+  /** Why the lease is over, as a code; undefined: it is not. */
+  ending(id) {
+    const status = this.#leases.has(id) ? this.#machine.call('ending', this.#leases.get(id)) : 0;
+    if (status === 0) return undefined;
+    return status === -1 ? 'EFAULT' : this.#code(status); // See Machine.call().
+  }
   validity(id) { return this.#machine.call('validity', this.#leases.get(id)); }
   fence(id) { return this.#machine.call('fence', this.#leases.get(id)); }
   permit(id) { return this.#machine.call('permit', this.#leases.get(id)); }

@@ -7,6 +7,7 @@ const { nextTick } = require('./clock.js');
 const { RedlockError, errorOf } = require('./errors.js');
 
 const OVER = 'the lease has ended: another client may have the lock';
+const ENDINGS = { ELOST: 'the lock was deleted on the servers: another client may have it', ECLOSED: 'the client is closed' };
 const NOT_HELD = 'it is not held: it was released, or its lease has ended';
 const RELEASED = 'the lock was released meanwhile';
 const EVENT_OF = { extend: 'extended', release: 'released', leave: 'left' };
@@ -84,6 +85,7 @@ class Holding {
    * is no trouble of the work.
    */
   async end(what) {
+    if (this.#pending.left) await this.#pending.left.promise.catch(() => {});
     if (this.#isDone) return;
     try {
       await this.act(what);
@@ -117,21 +119,15 @@ class Holding {
   #settle(event, error) {
     const wait = this.#pending[event], canceled = this.#canceled;
     delete this.#pending[event];
-    const ended = !this.#begun ? error : event === 'released' || (event === 'left' && !error);
+    // It may have been granted at the very moment of the cancellation: when it is dropped, the library releases or leaves it.
+    const ended = !this.#begun ? error ?? canceled : event === 'released' || (event === 'left' && !error);
     this.#begun = true;
     this.#isDone ||= event === 'left' && !error;
     this.#canceled = undefined;
-    if (canceled) this.#giveUp(event, error);
     if (ended) this.#finish();
     if (canceled && (!error || error.code === 'ECANCELED')) wait.reject(canceled.reason);
     else if (error) wait.reject(error);
     else wait.resolve(this.lock);
-  }
-
-  /** It may have been granted at that very moment. A lock to adopt may still be held by the other process. */
-  #giveUp(event, error) {
-    if (event === 'extended') this.act('leave').catch(() => {});
-    else if (!error) this.act('release').catch(() => {});
   }
 
   #finish(loss) {
@@ -153,8 +149,8 @@ class Holding {
 
   // ---- Questions ----
 
-  // A worker thread may not know of the release yet.
-  get #isOver() { return this.#ended || this.#pending.released !== undefined; }
+  // A worker thread may not know yet that the lock is released or left.
+  get #isOver() { return this.#ended || this.#pending.released !== undefined || this.#pending.left !== undefined; }
   ask(what, otherwise) { return this.#isOver ? otherwise : this.client[what](this.id); }
 
   // ---- The signal ----
@@ -164,9 +160,10 @@ class Holding {
     this.#abort?.(this.#alarm);
   }
 
-  /** If JavaScript was busy until the lease was over, the library had no chance to say so. */
+  /** If JavaScript was busy until the lease was over, or lost, the event has not come yet. */
   #look() {
-    if (!this.#alarm && !this.#isOver && !this.client.held(this.id)) this.#fire(new RedlockError('EEXPIRED', OVER, this.name));
+    const code = this.#alarm || this.#isOver ? undefined : this.client.ending(this.id);
+    if (code) this.#fire(new RedlockError(code, ENDINGS[code] ?? OVER, this.name));
   }
 
   /** Whatever the program asks of the signal, the answer is that of this moment. */

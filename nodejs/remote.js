@@ -36,7 +36,7 @@ function wordsOf(error, options) {
 class Client {
   #worker;
   #port;
-  #leases = new Map(); // What is known of them here: fence, permit, token, and until when they are valid.
+  #leases = new Map(); // What is known of them here: fence, permit, token, until when they are valid, and why they have ended.
   #events = [];
   #isClosed = false; // Then nothing is held, whatever the worker thread has reported.
   #ended = new Int32Array(new SharedArrayBuffer(4));
@@ -114,11 +114,16 @@ class Client {
   act(id, what) { this.#post('act', id, what); }
   leave(id) { this.#post('leave', id); }
   cancel(id) { this.#post('cancel', id); }
+  keep(id, keeps) { this.#post('keep', id, keeps); }
   drop(id) {
     this.#leases.delete(id);
     this.#post('drop', id);
   }
   held(id) { return (this.#lease(id)?.until ?? 0) > commonClock(); }
+  ending(id) {
+    if (this.held(id)) return undefined;
+    return this.#isClosed ? 'ECLOSED' : this.#leases.get(id)?.ending ?? 'EEXPIRED';
+  }
   validity(id) { return Math.max(0, Math.floor((this.#lease(id)?.until ?? 0) - commonClock())); }
   fence(id) { return this.#lease(id)?.fence ?? 0; }
   permit(id) { return this.#lease(id)?.permit ?? -1; }
@@ -135,6 +140,7 @@ class Client {
 
   /** The worker thread ends with this process: wait until it has sent what it has to. */
   closeNow() {
+    this.#isClosed = true;
     this.#post('closeNow');
     Atomics.wait(this.#ended, 0, 0, END_MS);
   }

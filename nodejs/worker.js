@@ -32,8 +32,9 @@ function tellLease(id, more = {}) {
 function report(id, event, why, answer) {
   if ((event === 'acquired' || event === 'extended') && why === undefined) {
     tellLease(id, { fence: client.fence(id), permit: client.permit(id), token: client.token(id) });
-  } else if (event === 'lost') {
+  } else if (held.has(id) && client.ending(id)) { // Before any event that tells of it.
     held.delete(id);
+    port.postMessage(['lease', id, { until: 0, token: undefined, fence: 0, permit: -1, ending: client.ending(id) }]);
   }
   port.postMessage(['event', id, event, why, answer]);
   if (event === 'closed' || event === 'broken') port.close();

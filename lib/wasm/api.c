@@ -12,8 +12,6 @@
 struct redlock_client *rlk_client_here;
 struct redlock_error rlk_error_now;
 
-uv_loop_t *rlk_loop(void);
-
 EXPORT(alloc) void *rlk_alloc(size_t size)
 {
 	return malloc(size);
@@ -141,6 +139,7 @@ static void on_closed(struct redlock_client *closed, int status, const void *unu
 /* All leases end at once, and are still to be dropped. */
 EXPORT(close) void rlk_close(void)
 {
+	rlk_leases_leave_kept();
 	redlock_client_close(rlk_client_here, on_closed, NULL);
 }
 

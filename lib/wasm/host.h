@@ -72,7 +72,7 @@ HOST(answer)
 void host_answer(const char *address, const char *vote, double remaining_ms, const char *error);
 /* Says how many nodes of a list have agreed, and how many have to; likewise. */
 HOST(list) void host_list(size_t node_count, size_t quorum, size_t agree);
-/* Something has happened to a lease, or to the client: see enum rlk_notification in api.h. The
+/* Something has happened to a lease, or to the client: see enum rlk_notice in api.h. The
  * program is notified when the call into the machine is over. Then the lease may be gone, and its
  * memory be that of another one: so the program has given it a number. */
 HOST(notify) void host_notify(uint32_t number, int event, int status, const char *why);

@@ -1,8 +1,17 @@
 /* lease.c - the leases of the program, any number of them: each is a lock, or a permit of a
  * semaphore. The program is notified by host_notify(), and frees a lease by drop() once nothing is
- * under way. */
+ * under way.
+ *
+ * A notification reaches the program some time after the library's callback, through a queue of
+ * the host. Two rules cover that time:
+ *
+ * - An adopted lease is *kept* until the host says that the program has it: drop() and close()
+ *   leave its keys, on which the other process may still rely.
+ * - A lease begins only once. After its end, every operation is refused with the reason of that
+ *   end; the library would take it for an operation by token, on the keys of the next holder. */
 #include <stdlib.h>
 
+#include "../core/list.h"
 #include "api.h"
 #include "host.h"
 #include "options.h"
@@ -14,12 +23,47 @@ struct rlk_lease {
 	uint32_t number;  /* By which the program knows it. */
 	uint64_t wait_ms; /* How long to wait for it. */
 	unsigned pending; /* Operations whose end has not been reported. */
+	bool begun;	  /* It was acquired or adopted. */
 	bool dropped;
+	int ending;		      /* Why it is not held any more. */
+	struct rlk_lease *next, **at; /* Among those that are kept; at is NULL otherwise. */
 };
+
+static struct rlk_lease *kept;
+
+/* ---- State ----------------------------------------------------------------------------------- */
+
+EXPORT(held) int rlk_held(const struct rlk_lease *lease)
+{
+	return lease->lock != NULL ? redlock_lock_held(lease->lock)
+				   : redlock_semaphore_held(lease->permit);
+}
+
+/* Returns why the lease is over; 0: it is held, or has not begun. If it was lost, the host has been
+ * notified when this returns. */
+EXPORT(ending) int rlk_ending(const struct rlk_lease *lease)
+{
+	if (!lease->begun || rlk_held(lease)) {
+		return 0;
+	}
+	rlk_cluster_deliver(&rlk_client_here->cluster);
+	return lease->ending;
+}
+
+/* Do the keys stay when the lock is dropped, or the client is closed? */
+EXPORT(keep) void rlk_keep(struct rlk_lease *lease, int keeps)
+{
+	if (keeps && lease->at == NULL) {
+		RLK_LIST_ADD(kept, lease);
+	} else if (!keeps && lease->at != NULL) {
+		RLK_LIST_REMOVE(lease);
+		lease->at = NULL;
+	}
+}
 
 /* ---- Events ---------------------------------------------------------------------------------- */
 
-void rlk_notify(uint32_t number, enum rlk_notification event, int status,
+void rlk_notify(uint32_t number, enum rlk_notice event, int status,
 		const struct redlock_report *report)
 {
 	struct redlock_error why;
@@ -49,7 +93,7 @@ void rlk_notify(uint32_t number, enum rlk_notification event, int status,
 	host_notify(number, event, status, why.text);
 }
 
-static void notify(struct rlk_lease *lease, enum rlk_notification event, int status,
+static void notify(struct rlk_lease *lease, enum rlk_notice event, int status,
 		   const struct redlock_report *report)
 {
 	lease->pending -= event <= RELEASED;
@@ -57,8 +101,28 @@ static void notify(struct rlk_lease *lease, enum rlk_notification event, int sta
 		if (lease->pending == 0) {
 			free(lease);
 		}
-	} else {
+		return;
+	}
+	if (event <= EXTENDED && status == 0 && !lease->begun) {
+		lease->begun = true;
+		rlk_keep(lease, event == EXTENDED);
+	} else if (event == LOST || event == RELEASED) {
+		lease->ending = event == LOST ? status : REDLOCK_EEXPIRED;
+	}
+	/* A signal or a context fires only once: let it tell of the loss, which follows. */
+	if (event != AT_RISK || rlk_held(lease)) {
 		rlk_notify(lease->number, event, status, report);
+	}
+}
+
+void rlk_leases_leave_kept(void)
+{
+	struct rlk_lease *lease;
+
+	for (lease = kept; lease != NULL; lease = lease->next) {
+		if (redlock_leave(lease->lock) == 0) {
+			notify(lease, LOST, REDLOCK_ECLOSED, NULL);
+		}
 	}
 }
 
@@ -143,6 +207,7 @@ struct rlk_lease *rlk_lease_new(uint32_t number, const char *names, const uint32
 		resources[i] = (struct redlock_resource){names, lens[i]};
 	}
 	lease->number = number;
+	lease->ending = REDLOCK_EEXPIRED;
 	lease->wait_ms = rlk_wasm_options.lock.wait_ms;
 	status = rlk_wasm_options.lock.permits > 0 ? new_permit(lease, resources, count)
 						   : new_lock(lease, resources, count);
@@ -172,11 +237,19 @@ static int start_permit(struct rlk_lease *lease, enum rlk_operation what)
 /* If this returns 0, the program is notified of the end, and otherwise not. */
 EXPORT(start) int rlk_start(struct rlk_lease *lease, enum rlk_operation what)
 {
-	int status = lease->lock != NULL ? start_lock(lease, what) : start_permit(lease, what);
+	int status = rlk_ending(lease);
 
-	lease->pending += status == 0;
-	/* Nearly all of them begin: no text for those. */
-	return status == 0 ? 0 : rlk_error_of_status(&rlk_error_now, status);
+	if (status == 0) {
+		status = lease->lock != NULL ? start_lock(lease, what) : start_permit(lease, what);
+	}
+	if (status != 0) {
+		return rlk_error_of_status(&rlk_error_now, status);
+	}
+	lease->pending++;
+	if (what == RELEASE) {
+		lease->ending = REDLOCK_EBUSY;
+	}
+	return 0;
 }
 
 EXPORT(cancel) void rlk_cancel(struct rlk_lease *lease)
@@ -194,7 +267,7 @@ EXPORT(expire) void rlk_expire(struct rlk_lease *lease)
 {
 	struct rlk_lock *core = lease->lock != NULL ? &lease->lock->core : NULL;
 
-	if (core != NULL && (core->events & 1U << RLK_ACQUIRED) == 0 &&
+	if (core != NULL && rlk_lock_wants(core) &&
 	    core->acquiring.last_status == REDLOCK_ENOQUORUM) {
 		rlk_lock_end(core, REDLOCK_ENOQUORUM);
 	} else {
@@ -204,25 +277,25 @@ EXPORT(expire) void rlk_expire(struct rlk_lease *lease)
 
 EXPORT(leave) int rlk_leave(struct rlk_lease *lease)
 {
-	int status = lease->lock != NULL ? redlock_leave(lease->lock) : REDLOCK_EUNSUPPORTED;
+	int status = lease->lock != NULL ? rlk_ending(lease) : REDLOCK_EUNSUPPORTED;
 
-	return rlk_error_of_status(&rlk_error_now, status);
+	return rlk_error_of_status(&rlk_error_now,
+				   status != 0 ? status : redlock_leave(lease->lock));
 }
 
 EXPORT(drop) void rlk_drop(struct rlk_lease *lease)
 {
+	/* If the lease is over by the clock, this ends it as its alarm would have. */
+	if (lease->at != NULL || !rlk_held(lease)) {
+		redlock_leave(lease->lock);
+	}
+	rlk_keep(lease, false);
 	redlock_lock_free(lease->lock);
 	redlock_semaphore_free(lease->permit);
 	lease->dropped = true;
 	if (lease->pending == 0) {
 		free(lease);
 	}
-}
-
-EXPORT(held) int rlk_held(const struct rlk_lease *lease)
-{
-	return lease->lock != NULL ? redlock_lock_held(lease->lock)
-				   : redlock_semaphore_held(lease->permit);
 }
 
 EXPORT(validity) double rlk_validity(const struct rlk_lease *lease)

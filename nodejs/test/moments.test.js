@@ -3,7 +3,8 @@
 
 const assert = require('node:assert/strict');
 const { before, describe, it } = require('node:test');
-const { clientOf, count, startServers, together } = require('./support.js');
+const { block, clientOf, count, javascript, startServers, together, until, urlsOf } =
+  require('./support.js');
 
 let servers;
 before(async () => { servers = await startServers(3); });
@@ -65,3 +66,115 @@ describe('while a lock is released', together, () => {
     });
   }
 });
+
+const isTaken = async (name) => await count(servers, name) >= 2;
+const deleteKeys = (name) => Promise.all(servers.map((server) => server.ask('DEL', name)));
+
+for (const worker of [false, true]) {
+  const where = worker ? 'in a thread' : 'here';
+
+  describe(`an adoption that the program has not seen succeed, ${where}`, () => {
+    it('leaves the keys when the client is closed', async (t) => {
+      const holder = clientOf(t, servers);
+      for (let turns = 0; turns < 4; turns++) {
+        const name = `closed ${where} ${turns}`;
+        const { token } = await holder.acquire(name, { ttl: 60000 });
+        const adopter = clientOf(t, servers, { worker });
+        await adopter.peek(name);
+        const adopted = adopter.adopt(name, { token }).then(() => 'adopted', ({ code }) => code);
+        for (let i = 0; i < turns; i++) await new Promise(setImmediate);
+        block(50); // The answers arrive, or the worker thread's message does.
+        await adopter.close();
+        const outcome = [await adopted, await isTaken(name)];
+        assert.deepEqual(outcome, outcome[1] ? ['ECLOSED', true] : ['adopted', false]);
+      }
+    });
+
+    it('leaves the keys when the process exits', async (t) => {
+      const name = `exit ${where}`;
+      const { token } = await clientOf(t, servers).acquire(name, { ttl: 60000 });
+      const { said } = await javascript(`
+        const [name, token, ...urls] = words;
+        const client = new Redlock(urls, { worker: ${worker}, trace: (line) => {
+          if (!line.includes('held for')) return;
+          Atomics.wait(new Int32Array(new SharedArrayBuffer(4)), 0, 0, 50);
+          console.log('decided');
+          process.exit();
+        } });
+        await client.adopt(name, { token });
+        console.log('adopted');`, [name, token, ...urlsOf(servers)]).end();
+      assert.deepEqual([said, await isTaken(name)], ['decided', true]);
+    });
+
+    it('is released by close() once the program has it', async (t) => {
+      const name = `seen ${where}`;
+      const { token } = await clientOf(t, servers).acquire(name, { ttl: 60000 });
+      const adopter = clientOf(t, servers, { worker });
+      await adopter.adopt(name, { token });
+      await adopter.close();
+      assert.equal(await isTaken(name), false);
+    });
+  });
+
+  describe(`a lock with a token of the program that was left, ${where}`, together, () => {
+    const ways = {
+      'using()': (client, name) => client.using(name, { token: 'own' }, (_, lock) => lock.leave()),
+      'using() that does not await it': (client, name) =>
+        client.using(name, { token: 'own' }, (_, lock) => { lock.leave(); }),
+      'await using': async (client, name) => {
+        const lock = await client.acquire(name, { token: 'own' });
+        lock.leave();
+        if (Symbol.asyncDispose) await lock[Symbol.asyncDispose]();
+      },
+      'release() and extend()': async (client, name) => {
+        const lock = await client.acquire(name, { token: 'own' });
+        const left = lock.leave();
+        assert.equal(lock.held, false);
+        await Promise.all([left, assert.rejects(lock.extend()), assert.rejects(lock.release())]);
+      },
+    };
+    for (const [way, leave] of Object.entries(ways)) {
+      it(`is not released by ${way}`, async (t) => {
+        const client = clientOf(t, servers, { worker }), name = `left ${where} ${way}`;
+        await leave(client, name);
+        await client.close();
+        assert.ok(await isTaken(name));
+      });
+    }
+  });
+
+  describe(`a lock whose keys were deleted, ${where}`, () => {
+    for (const [kind, options, key] of [['lock', {}, ''], ['permit', { permits: 1 }, '#0']]) {
+      it(`is lost as soon as extend() says so: a ${kind}`, async (t) => {
+        const name = `extended ${kind} ${where}`;
+        const lock = await clientOf(t, servers, { worker }).acquire(name, options);
+        await deleteKeys(name + key);
+        await assert.rejects(lock.extend(), { code: 'ELOST' });
+        assert.deepEqual([lock.held, lock.validity, lock.token, lock.signal.reason?.code],
+          [false, 0, undefined, 'ELOST']);
+        await assert.rejects(lock.release(), { code: 'ELOST' });
+      });
+    }
+
+    it('is lost at its next renewal', async (t) => {
+      const name = `renewed ${where}`;
+      const lock = await clientOf(t, servers, { worker })
+        .acquire(name, { ttl: 3000, renew: true, token: 'own' });
+      await deleteKeys(name);
+      // With a worker thread, the program sees it without a turn of its event loop.
+      if (worker) while (lock.held) block(10);
+      else await new Promise((resolve) => { lock.signal.addEventListener('abort', resolve); });
+      assert.deepEqual([lock.held, lock.signal.reason?.code], [false, 'ELOST']);
+      await Promise.all(['extend', 'leave', 'release'].map((act) =>
+        assert.rejects(lock[act](), { code: 'ELOST' })));
+    });
+  });
+
+  it(`a risk that comes before the program listens is reported, ${where}`, async (t) => {
+    const client = clientOf(t, servers, { worker });
+    const lock = await client.acquire(`risk ${where}`, { ttl: 60000, maxHold: 15000 });
+    await client.peek('any');
+    await until(() => lock.signal.aborted, 5000);
+    assert.deepEqual([lock.signal.reason.code, lock.held], ['EATRISK', true]);
+  });
+}
