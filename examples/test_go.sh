@@ -37,4 +37,17 @@ claim "a signal ends its wait" "$?$(grep -c 'context canceled' "$dir/error")" = 
 "$dir/nightly" 2>"$dir/error"
 claim "its patience ends, too" "$?$(grep -c 'still held by another' "$dir/error")" = "11"
 let_go
+
+# ---- A job that runs once ---------------------------------------------------------------------------
+
+go build -o "$dir/once" ./examples/once
+"$dir/once" >"$dir/ran" 2>"$dir/error" &
+first=$!
+await_status nightly '"held": *true'
+kill -TERM "$first" 2>/dev/null
+wait "$first"
+"$dir/once" >>"$dir/ran"
+claim "a job is not repeated after a signal" "$? $(cat "$dir/ran")" = "0 The job runs."
+REDLOCK_NODES=unix://$dir/none timeout 4 "$dir/once" -ttl 4s >"$dir/ran" 2>"$dir/error"
+claim "without servers, it fails before the protection ends" "$?$(cat "$dir/ran")" = "1"
 finish

@@ -165,8 +165,8 @@ export interface ClientOptions {
   onQuorum?: (why?: RedlockError) => void;
   /**
    * Run the client in a worker thread. Without this, no lease is renewed while JavaScript blocks the event loop, as in a long
-   * computation. So set it if that may take longer than a lease. Listeners of a signal are still not called meanwhile: ask `lock.held`
-   * now and then. Default false.
+   * computation. So set it if that may take more than a quarter of a lease. Listeners of a signal are still not called meanwhile: ask
+   * `lock.held` now and then. Default false.
    */
   worker?: boolean;
 }
@@ -209,7 +209,8 @@ export interface LockOptions {
 export interface UsingOptions extends LockOptions {
   /**
    * Leave the lock held until its lease ends, so that the work is not done again: for jobs that each of several processes would begin.
-   * Choose a `ttl` longer than the clocks of the machines differ. Default false.
+   * The lock also stays if the work throws, the client is closed or the process exits. Set `unlessHeld` and `wait`, too, and choose a
+   * `ttl` longer than `wait` plus the clock skew of the machines. Default false.
    */
   keep?: boolean;
 }
@@ -284,7 +285,10 @@ export class Redlock {
    */
   using<T>(names: Names, work: Work<T>): Promise<T>;
   using<T>(names: Names, options: UsingOptions, work: Work<T>): Promise<T>;
-  /** Continue a lease that another process has left, or still holds. `token` is the `lock.token` of that process. */
+  /**
+   * Continue a lease that another process has left, or still holds. `token` is the `lock.token` of that process. Unless this
+   * resolves, the lock is never released: the other process may still rely on it.
+   */
   adopt(names: Names, options: LockOptions & { token: string | Uint8Array }): Promise<Lock>;
   /** Whether any client has the lock now, and for how long. Undefined: the lock is free. */
   peek(name: string | Uint8Array): Promise<Holder | undefined>;
@@ -313,8 +317,8 @@ export class Redlock {
    */
   drain(): Promise<void>;
   /**
-   * Release all locks, and end the connections. A program that ends does this by itself, unless a signal without a handler ends it, or
-   * the client is in a worker thread that is terminated. Over TLS, await this before `process.exit()`.
+   * Release all locks but those with `keep`, and end the connections. A program that ends does this by itself, unless a signal without
+   * a handler ends it, or the client is in a worker thread that is terminated. Over TLS, await this before `process.exit()`.
    */
   close(): Promise<void>;
   [Symbol.asyncDispose](): Promise<void>;

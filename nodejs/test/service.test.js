@@ -3,8 +3,10 @@
 // finishes the work.
 
 const assert = require('node:assert/strict');
+const fs = require('node:fs');
+const path = require('node:path');
 const { describe, it } = require('node:test');
-const { clientOf, count, queued, RedlockError, serversOf, together, until } =
+const { clientOf, count, javascript, queued, RedlockError, serversOf, together, until, urlsOf } =
   require('./support.js');
 
 /** Each test runs with a client in this thread, and with one in a thread of its own. */
@@ -119,11 +121,55 @@ describe('keep', together, () => {
     assert.deepEqual([await count(servers, 'kept'), await count(servers, 'failed')], [3, 3]);
   });
 
+  for (const worker of [false, true]) {
+    it(`also if the process or the client ends during the work, worker: ${worker}`, async (t) => {
+      const servers = await serversOf(t, 3);
+      const ends = {
+        'process.exit()': '',
+        'setImmediate(() => { throw new Error("late"); }); await new Promise(() => {})': '',
+        'await client.close(); console.log(signal.reason.code, lock.held)': 'ECLOSED false',
+      };
+      for (const [i, [end, expected]] of Object.entries(ends).entries()) {
+        const { said } = await javascript(`
+          const client = new Redlock(words, { worker: ${worker} });
+          await client.using('job ${i}', { keep: true }, async (signal, lock) => { ${end}; });`,
+        urlsOf(servers)).end();
+        assert.deepEqual([said, await count(servers, `job ${i}`) >= 2], [expected, true], end);
+      }
+    });
+  }
+
   it('is refused for locks that cannot be left', async (t) => {
     const client = clientOf(t, await serversOf(t, 3));
     for (const options of [{ shared: true }, { permits: 2 }]) {
       const work = client.using('shared', { keep: true, ...options }, () => assert.fail('it ran'));
       assert.equal(await codeOf(work), 'EINVAL');
     }
+  });
+});
+
+describe("the manual's job that runs once", together, () => {
+  const page = fs.readFileSync(path.join(__dirname, '../../docs/nodejs.md'), 'utf8');
+  const [sample] = /^const once = .*?(?=^```)/ms.exec(page);
+  const faster = sample.replace(/\d{5}/g, (ms) => ms / 10);
+  const machine = (servers) => javascript(faster, [], { REDLOCK_NODES: urlsOf(servers).join() });
+
+  it('runs on one of several machines, and all of them succeed', async (t) => {
+    const servers = await serversOf(t, 3);
+    const ends = await Promise.all([1, 2, 3].map(() => machine(servers).end()));
+    assert.deepEqual(ends.map(({ status, said }) => `${status} ${said}`).sort(),
+      ['0 ', '0 ', '0 The job runs.']);
+  });
+
+  it('is not repeated by a machine whose servers hang until the lock has expired', async (t) => {
+    const servers = await serversOf(t, 3);
+    assert.equal((await machine(servers).end()).said, 'The job runs.');
+    for (const server of servers.slice(1)) server.freeze();
+    const late = machine(servers);
+    await until(async () => await count(servers.slice(0, 1), 'nightly') === 0);
+    for (const server of servers) server.thaw();
+    const { status, said, complained } = await late.end();
+    assert.deepEqual([status, said], [1, '']);
+    assert.match(complained, /ENOQUORUM/);
   });
 });
