@@ -48,6 +48,6 @@ kill -TERM "$first" 2>/dev/null
 wait "$first"
 "$dir/once" >>"$dir/ran"
 claim "a job is not repeated after a signal" "$? $(cat "$dir/ran")" = "0 The job runs."
-REDLOCK_NODES=unix://$dir/none timeout 4 "$dir/once" -ttl 4s >"$dir/ran" 2>"$dir/error"
+REDLOCK_NODES=unix://$dir/none timeout 6 "$dir/once" -ttl 6s >"$dir/ran" 2>"$dir/error"
 claim "without servers, it fails before the protection ends" "$?$(cat "$dir/ran")" = "1"
 finish

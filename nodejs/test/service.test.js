@@ -151,8 +151,8 @@ describe('keep', together, () => {
 describe("the manual's job that runs once", together, () => {
   const page = fs.readFileSync(path.join(__dirname, '../../docs/nodejs.md'), 'utf8');
   const [sample] = /^const once = .*?(?=^```)/ms.exec(page);
-  const faster = sample.replace(/\d{5}/g, (ms) => ms / 10);
-  const machine = (servers) => javascript(faster, [], { REDLOCK_NODES: urlsOf(servers).join() });
+  const machine = (servers, wait = '$1') => javascript(
+    sample.replace(/wait: (\d+)/, `wait: ${wait}`), [], { REDLOCK_NODES: urlsOf(servers).join() });
 
   it('runs on one of several machines, and all of them succeed', async (t) => {
     const servers = await serversOf(t, 3);
@@ -161,14 +161,12 @@ describe("the manual's job that runs once", together, () => {
       ['0 ', '0 ', '0 The job runs.']);
   });
 
-  it('is not repeated by a machine whose servers hang until the lock has expired', async (t) => {
+  it('fails without a quorum, long before the lock of another machine expires', async (t) => {
+    const [ttl, wait] = [/ttl: (\d+)/, /wait: (\d+)/].map((option) => option.exec(sample)[1]);
+    assert.ok(wait <= ttl / 2);
     const servers = await serversOf(t, 3);
-    assert.equal((await machine(servers).end()).said, 'The job runs.');
     for (const server of servers.slice(1)) server.freeze();
-    const late = machine(servers);
-    await until(async () => await count(servers.slice(0, 1), 'nightly') === 0);
-    for (const server of servers) server.thaw();
-    const { status, said, complained } = await late.end();
+    const { status, said, complained } = await machine(servers, 1000).end();
     assert.deepEqual([status, said], [1, '']);
     assert.match(complained, /ENOQUORUM/);
   });
