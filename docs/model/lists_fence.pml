@@ -16,6 +16,7 @@
  *
  * The rules, each of which can be broken (or its danger added):
  *   MORE                        the one node gets two more; else another replaces it
+ *   FOUR                        one of three is replaced by way of four: step 2 is one list of all
  *   A=n                         attempts
  *   AHEAD=n                     clocks of nodes differ by 0 or n
  *   WAIT=n                      time from the end of step 1 to the start of step 3
@@ -44,19 +45,28 @@
 #define DELTA 1
 #define T (CLOCK + AHEAD + DELTA)
 
-#define OLD 1
-#ifdef MORE
+#ifdef FOUR
+#define N 4
+#define OLD 7
+#define NEW 14
+#elif defined(MORE)
 #define N 3
+#define OLD 1
 #define NEW 7
 #else
 #define N 2
+#define OLD 1
 #define NEW 2
 #endif
 #define BIT(n) (1 << (n))
-#define COUNT(set) (((set) & 1) + (((set) >> 1) & 1) + (((set) >> 2) & 1))
+#define COUNT(set) (((set) & 1) + (((set) >> 1) & 1) + (((set) >> 2) & 1) + (((set) >> 3) & 1))
 #define MAJORITY(set, list) (2 * COUNT((set) & (list)) > COUNT(list))
 #define ASKED(step) ((step) == 1 -> OLD : ((step) == 2 -> OLD | NEW : NEW))
+#ifdef FOUR
+#define ENOUGH(set, step) MAJORITY(set, ASKED(step))
+#else
 #define ENOUGH(set, step) (((step) == 3 || MAJORITY(set, OLD)) && ((step) == 1 || MAJORITY(set, NEW)))
+#endif
 
 /* Nodes. */
 byte fence[N];          /* 0: none. */
@@ -187,14 +197,20 @@ init {
 #if AHEAD > 0
 		if :: ahead[0] = AHEAD :: true fi;
 		if :: ahead[1] = AHEAD :: true fi;
-#ifdef MORE
+#if N > 2
 		if :: ahead[2] = AHEAD :: true fi;
+#endif
+#if N > 3
+		if :: ahead[3] = AHEAD :: true fi;
 #endif
 #endif
 		run Steps();
 		run Node(0); run Node(1);
-#ifdef MORE
+#if N > 2
 		run Node(2);
+#endif
+#if N > 3
+		run Node(3);
 #endif
 		run Attempt(0); run Attempt(1);
 #if A > 2
