@@ -2,11 +2,19 @@
  *
  * A node grants only a token above its *floor*, the greatest token that it can have granted; and
  * none too far ahead of its clock. So whatever a client proposes is safe, and this file is only
- * about being granted: by our wall clock first, and by what the nodes say if that is refused. */
-#include <string.h>
-
+ * about being granted: by our wall clock first, and by what the nodes say if that is refused.
+ *
+ * Each node accepts a window of tokens around its clock, and a proposal has to hit the part that
+ * the windows of a quorum share:
+ *
+ *   node 1          floor |-------------------| its clock + 60 s: the *ceiling*
+ *   node 2, fast                    floor |---:---+---------------|
+ *                                                 its clock, which is all that its refusal names
+ *
+ * A token above the ceiling does harm, since node 2 grants it and so raises its floor out of the
+ * window of node 1. That is why the ceiling comes from the clocks that the nodes showed at log-in,
+ * and is not found out by trying. */
 #include "lock_parts.h"
-#include "sort.h"
 #include "validity.h"
 #include "votes.h"
 
@@ -14,18 +22,36 @@
 #define FENCE_MAX (UINT64_C(1) << 53) /* Lua counts in doubles. */
 /* A floor so far ahead of our clock is that of a faulty node, or our clock is far behind. */
 #define FAR_US (UINT64_C(24) * 3600 * 1000000)
-/* We follow a single node's floor at most this far ahead of our clock, so that all other nodes
- * still grant the token if their clocks are close. Nodes accept 60 s. */
-#define REACH_US (UINT64_C(50) * 1000000)
+/* We follow a single node's floor at most this far ahead of the slowest node's clock, so that all
+ * nodes still grant the token. */
+#define REACH_US (RLK_FENCE_DELTA_US - 10000000)
+/* Stay this far below a ceiling, since a node's clock drifts from our last reading of it. */
+#define MARGIN_US UINT64_C(1000000)
 
 static uint64_t clock_of(const struct rlk_cluster *cluster)
 {
 	return cluster->ports->wall_us(cluster->world) + (uint64_t)cluster->fence_skew_us;
 }
 
+/* What a node's clock shows, judging by its last reading. */
+static uint64_t node_clock(const struct rlk_node *node, uint64_t now_us)
+{
+	return now_us + node->clock_ahead_us;
+}
+
 static bool is_within_reach(const struct rlk_cluster *cluster, uint64_t fence)
 {
-	return fence <= rlk_later(clock_of(cluster), REACH_US);
+	uint64_t now_us = rlk_now(cluster);
+	unsigned i;
+
+	for (i = 0; i < cluster->node_count; i++) {
+		const struct rlk_node *node = &cluster->nodes[i];
+		if (node->state == RLK_UP && node->tells_time &&
+		    fence > node_clock(node, now_us) + REACH_US) {
+			return false;
+		}
+	}
+	return true;
 }
 
 /* Always above the last one: nodes that granted it in an attempt that was lost remember it. */
@@ -83,6 +109,8 @@ void rlk_fence_refused(struct rlk_lock *lock, unsigned node, const struct rlk_re
 	note->limit = answer->fence;
 	if (answer->kind == RLK_FENCE_LOW) {
 		rlk_fence_note_floor(lock->cluster, answer->fence);
+	} else { /* Its clock may have been set back since the log-in. */
+		lock->cluster->nodes[node].clock_ahead_us = answer->fence - rlk_now(lock->cluster);
 	}
 	rlk_votes_note(lock, node, RLK_VOTE_NO, REDLOCK_VOTE_ERROR, request);
 }
@@ -140,24 +168,30 @@ bool rlk_fence_is_open(const struct rlk_lock *lock)
 	       rlk_lists_agree(&lock->round.lists, mine | count.open);
 }
 
-static uint64_t clock_in_the_middle(const struct fence_count *count)
+/* If @floor is above the ceiling of the quorum that has it, it may be only the clock of a fast
+ * node, which accepts less. Returns a floor just below that ceiling then, unless the windows do
+ * not meet. */
+static uint64_t fit_window(const struct rlk_lock *lock, const struct fence_count *count,
+			   uint64_t floor)
 {
-	uint64_t clocks[RLK_NODES_MAX];
-	unsigned i, n = 0;
+	uint64_t tops[RLK_NODES_MAX], top, now_us = rlk_now(lock->cluster);
+	uint32_t willing = count->yes | count->low;
+	unsigned i;
 
-	for (i = 0; i < RLK_NODES_MAX; i++) {
-		if ((count->high >> i & 1) != 0) {
-			clocks[n++] = count->limits[i];
-		}
+	for (i = 0; i < lock->cluster->node_count; i++) {
+		top = node_clock(&lock->cluster->nodes[i], now_us) + RLK_FENCE_DELTA_US - MARGIN_US;
+		tops[i] = top > count->limits[i] ? top : count->limits[i];
+		willing &= ~((uint32_t)(count->limits[i] > floor) << i);
 	}
-	return rlk_kth(clocks, n, n / 2 + 1);
+	top = rlk_lists_kth_largest(&lock->round.lists, tops, willing);
+	return rlk_until(floor, top) > MARGIN_US && floor - top < RLK_FENCE_DELTA_US ? top : floor;
 }
 
 /* If a quorum would have granted another fencing token, choose that: above the lowest floor that
- * makes a quorum, or by the median clock of the nodes. The floor of a minority is not followed
- * here, since one faulty node could drive tokens out of reach of all others; if it is within reach,
- * the next lease heeds it. Returns false if the attempt was lost for another reason, or has been
- * repeated often enough. */
+ * makes a quorum, or by the slowest clock that a quorum needs. The floor of a minority is not
+ * followed here, since one faulty node could drive tokens out of reach of all others; if it is
+ * within reach, the next lease heeds it. Returns false if the attempt was lost for another reason,
+ * or has been repeated often enough. */
 bool rlk_fence_mend(struct rlk_lock *lock)
 {
 	struct rlk_cluster *cluster = lock->cluster;
@@ -170,14 +204,18 @@ bool rlk_fence_mend(struct rlk_lock *lock)
 	}
 	floor = floor_of_quorum(lock, &count);
 	if (floor != 0) {
+		floor = fit_window(lock, &count, floor);
 		/* A proposal, and no more than that: what no node grants is forgotten again. */
 		if (floor > cluster->proposed_fence) {
 			cluster->proposed_fence = floor;
 		}
 	} else if (count.high != 0) {
+		uint64_t clock_us =
+			rlk_lists_kth_largest(&lock->round.lists, count.limits, count.high);
+
 		cluster->proposed_fence = cluster->fence_floor = 0; /* It was out of reach. */
-		cluster->fence_skew_us = (int64_t)(clock_in_the_middle(&count) -
-						   cluster->ports->wall_us(cluster->world));
+		cluster->fence_skew_us =
+			(int64_t)(clock_us - cluster->ports->wall_us(cluster->world));
 	}
 	/* With a program's own token, a node that has granted this attempt has a pending release,
 	 * and is not asked until that is settled. So pause first. */

@@ -10,8 +10,7 @@
 #include "../core/parts.h"
 #include "script.h"
 
-/* How far ahead of a node's clock a fencing token may be, and how long its memory lives. */
-#define RLK_FENCE_DELTA_US UINT64_C(60000000)
+/* How long a node remembers a fencing token. */
 #define RLK_FENCE_TTL_MS UINT64_C(86400000)
 /* Servers count in doubles. */
 #define RLK_WIRE_NUMBER_END (UINT64_C(1) << 53)

@@ -92,6 +92,12 @@ static void draw_nodes(void)
 		server->mute = dice_chance(dice, mute);
 		server->no_line = dice_chance(dice, mute);
 	}
+	/* One clock is more than a minute ahead: fencing tokens have a narrower window then. If
+	 * that node restarts, locks poll for as long, which takes too many events in short pauses.
+	 */
+	if (clocks && chaos->fenced && sim->config.retry_max_ms >= 100 && dice_chance(dice, 20)) {
+		sim->servers[0].clock.base_us += dice_between(dice, 60000000, 80000000);
+	}
 }
 
 /* A client's wall clock may show anything: it only proposes fencing tokens. */

@@ -137,6 +137,100 @@ TEST(a_key_that_only_keeps_others_out_is_no_vote)
 	ck_assert_mem_ne(next->core->attempt->token, token, sizeof token);
 }
 
+/* ---- One node is down, and the clock of another is ahead ------------------------------------- */
+
+static void scene_fast_node(uint64_t ahead_us)
+{
+	scene_new(3);
+	sim->servers[1].clock.base_us += ahead_us;
+	scene_enter();
+	scene_stop(2, 3, SIM_KEEPS_ALL);
+	sim_run(5 * MS);
+}
+
+/* With one try each, also when the first tokens have fallen out of the fast node's window. */
+TEST(a_token_is_found_in_the_window_that_a_quorum_shares)
+{
+	static const uint64_t ahead_us[] = {50 * S, 61 * S, 70 * S, 118 * S};
+	struct sim_lock *locks[2];
+	unsigned i, turn;
+
+	for (i = 0; i < COUNT(ahead_us); i++) {
+		scene_fast_node(ahead_us[i]);
+		bob->wall.base_us += 30 * S;
+		locks[0] = scene_fenced(alice);
+		locks[1] = scene_fenced(bob);
+		for (turn = 0; turn < 12; turn++) {
+			ck_assert_int_eq(sim_released(scene_holding(locks[turn % 2])), REDLOCK_OK);
+			sim_run(turn % 3 == 2 ? 70 * S : 5 * MS);
+		}
+	}
+}
+
+TEST(the_clock_of_a_node_that_refuses_every_token_does_not_widen_the_window)
+{
+	scene_new(3);
+	sim->servers[1].clock.base_us += 70 * S;
+	sim_key_find_or_make(&sim->servers[2], JOB, strlen(JOB))->fence =
+		SIM_WALL_US + 48 * 3600 * S;
+	scene_enter();
+	scene_slow_answers(3 * MS, 0);
+	alice->from_us[2] = 1 * MS;
+	ck_assert_int_eq(sim_released(scene_holding(scene_fenced(alice))), REDLOCK_OK);
+	bob->wall.base_us += 70 * S; /* His first token suits the fast node alone. */
+	ck_assert_uint_le(scene_until_had_us(scene_waiting(scene_fenced(bob))), 12 * S);
+}
+
+/* The fast node names its clock in a round that is lost to another owner. */
+TEST(a_floor_is_not_followed_beyond_the_window_of_any_node)
+{
+	struct sim_lock *lock;
+
+	scene_fast_node(70 * S);
+	alice->wall.base_us += 30 * S;
+	sim_key_find_or_make(&sim->servers[1], JOB, strlen(JOB))->fence = SIM_WALL_US + 40 * S;
+	scene_taken(0, 1, 100);
+	lock = scene_fenced(alice);
+	ck_assert_int_eq(sim_acquired(lock, 0), REDLOCK_EHELD);
+	sim_run(200 * MS);
+	scene_holding(lock);
+}
+
+/* Her first token is granted by the fast node alone, and the other one has to catch up with it. */
+TEST(a_client_with_the_same_fast_clock_waits_once_for_the_excess)
+{
+	struct sim_lock *lock;
+
+	scene_fast_node(70 * S);
+	alice->wall.base_us += 70 * S;
+	lock = scene_waiting(scene_fenced(alice));
+	ck_assert_uint_le(scene_until_had_us(lock), 12 * S);
+	ck_assert_int_eq(sim_released(lock), REDLOCK_OK);
+	sim_run(70 * S);
+	scene_holding(lock);
+}
+
+TEST(the_window_follows_a_clock_that_was_set_back_after_the_log_in)
+{
+	scene_fast_node(70 * S);
+	sim_set_clock(0, -(int64_t)(5 * S));
+	ck_assert_uint_le(scene_until_had_us(scene_waiting(scene_fenced(alice))), 7 * S);
+}
+
+/* The readings of the log-in are an hour behind, and one node has a floor of its own. */
+TEST(clocks_that_were_set_forward_after_the_log_in_delay_no_token)
+{
+	unsigned i;
+
+	scene_fast_node(0);
+	for (i = 0; i < 2; i++) {
+		sim_set_clock(i, (int64_t)(3600 * S));
+	}
+	sim_key_find_or_make(&sim->servers[1], JOB, strlen(JOB))->fence =
+		sim_clock_read(&sim->servers[1].clock) + 59 * S;
+	scene_holding(scene_fenced(alice));
+}
+
 /* ---- Nodes that forget ----------------------------------------------------------------------- */
 
 /* No token is granted that a node could not bound once it has forgotten it. */
