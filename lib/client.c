@@ -36,6 +36,9 @@ static bool turn(struct redlock_client *client)
 	if (is_forked(client)) {
 		return told; /* What is to be sent is the parent's. */
 	}
+	if (client->cluster.flushes.asked_us != RLK_NEVER) {
+		rlk_nodes_flush(&client->cluster, rlk_clock_us());
+	}
 	rlk_ios_flush(&client->links.ios);
 	if (client->closing && !client->stopped) {
 		rlk_client_close_when_ready(client);
@@ -74,6 +77,7 @@ static void on_prepare(uv_prepare_t *prepare)
 static void on_check(uv_check_t *check)
 {
 	struct redlock_client *client = check->data;
+	uint64_t now_us;
 
 	atomic_store_explicit(&client->sleeping, false, memory_order_relaxed);
 	client->turning = true;
@@ -82,7 +86,13 @@ static void on_check(uv_check_t *check)
 	if (is_forked(client)) {
 		return;
 	}
-	rlk_timers_run(&client->cluster.timers, rlk_clock_us());
+	now_us = rlk_clock_us();
+	/* A request that has not left must not time out. */
+	if (client->cluster.flushes.asked_us != RLK_NEVER) {
+		rlk_nodes_flush(&client->cluster, now_us);
+		rlk_ios_flush(&client->links.ios);
+	}
+	rlk_timers_run(&client->cluster.timers, now_us);
 	turn(client);
 	client->turning = false;
 	if (!client->stopped) {

@@ -148,9 +148,17 @@ static void close_disowned(struct redlock_client *client)
 
 /* ---- The beginning of the end ---------------------------------------------------------------- */
 
+/* The timer only has to run out, one node timeout after the releases were flushed. */
 static void on_grace(struct rlk_timer *timer, uint64_t now_us)
 {
-	(void)timer, (void)now_us; /* The timer only has to run out. */
+	struct rlk_cluster *cluster =
+		&RLK_CONTAINER_OF(timer, struct redlock_client, grace)->cluster;
+	uint64_t timeout_us = rlk_us(cluster->config.node_timeout_ms);
+	uint64_t end_us = rlk_nodes_flushed_us(cluster, timer->at_us - timeout_us) + timeout_us;
+
+	if (end_us > now_us) {
+		rlk_timer_set(&cluster->timers, timer, end_us);
+	}
 }
 
 int redlock_client_close(struct redlock_client *client, redlock_close_cb cb, void *data)

@@ -148,7 +148,8 @@ static bool is_about_to_know(const struct rlk_lock *core, uint64_t now_us)
 	}
 	return (core->state == RLK_ACQUIRING || core->state == RLK_WAITING) &&
 	       !rlk_lists_agree(&core->cluster->lists, known) &&
-	       now_us < rlk_later(core->round.start_us, timeout_us + WAIT_LOOK_US);
+	       now_us < rlk_later(rlk_nodes_flushed_us(core->cluster, core->round.start_us),
+				  timeout_us + WAIT_LOOK_US);
 }
 
 static int why_it_waits(const struct rlk_lock *core)

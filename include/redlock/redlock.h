@@ -425,7 +425,8 @@ struct redlock_options {
 	uint32_t max_ttl_ms;
 	/* Greatest difference between the rates of two clocks, in ppm. Default 10000, 1 %. */
 	uint32_t drift_ppm;
-	/* A node that has not answered after this time cannot vote. While a client connects for the
+	/* A node that has not answered after this time cannot vote. The time starts when the loop
+	 * writes the command; validity counts from the call. While a client connects for the
 	 * first time, its nodes have connect_timeout_ms instead, until a majority is connected.
 	 * Default 0: a twentieth of ttl_ms, but at least 50 and at most 500. */
 	uint32_t node_timeout_ms;

@@ -194,11 +194,11 @@ static bool ends_too_early(const struct rlk_lock *lock, uint64_t now_us)
 	       is_too_late_to_inherit(lock, now_us);
 }
 
-/* The attempt cannot win any more after this. */
-static uint64_t latest_us(const struct rlk_lock *lock)
+/* The attempt cannot win any more after this, if its requests left at @left_us without delay. */
+static uint64_t latest_us(const struct rlk_lock *lock, uint64_t left_us)
 {
-	uint64_t valid_us = rlk_valid_until_us(lock->round.start_us, lock->config.ttl_ms,
-					       lock->cluster->config.drift_ppm);
+	uint64_t valid_us =
+		rlk_valid_until_us(left_us, lock->config.ttl_ms, lock->cluster->config.drift_ppm);
 
 	if (lock->acquiring.inherited_until_us != 0 &&
 	    lock->acquiring.inherited_until_us < valid_us) {
@@ -262,7 +262,7 @@ struct rlk_step rlk_acquire_ask(struct rlk_lock *lock, enum rlk_op op)
 	lock->attempts++;
 	lock->acquiring.probe_first = lock->acquiring.probe_open = false;
 	rlk_votes_open(lock, rlk_now(lock->cluster));
-	lock->round.until_us = latest_us(lock);
+	lock->round.until_us = latest_us(lock, lock->round.start_us);
 	if (lock->cluster->mismatched) {
 		return rlk_step(RLK_LOSE, REDLOCK_EMISMATCH); /* No key need be set for that. */
 	}
@@ -320,8 +320,14 @@ struct rlk_step rlk_acquire_decide(struct rlk_lock *lock)
 
 struct rlk_step rlk_acquire_alarm(struct rlk_lock *lock, uint64_t now_us)
 {
+	uint64_t left_us = rlk_nodes_flushed_us(lock->cluster, lock->round.start_us);
 	struct rlk_step step = {RLK_STAY, 0};
 
+	/* A late flush is no outage: the nodes get their time, and win() judges the validity. */
+	if (left_us != lock->round.start_us && lock->round.verdict == RLK_VOTING) {
+		lock->round.until_us = latest_us(lock, left_us);
+		rlk_lock_wake_at(lock, RLK_NEVER);
+	}
 	if (lock->acquiring.probe_open && now_us < lock->round.until_us) {
 		return ask_the_others(lock);
 	}

@@ -100,7 +100,7 @@ void rlk_cluster_init(struct rlk_cluster *cluster, const struct rlk_ports *ports
 	cluster->node_count = cluster->room = node_count;
 	rlk_lists_set(&cluster->lists, 0, (uint32_t)((UINT64_C(1) << node_count) - 1));
 	cluster->given = cluster->lists;
-	cluster->ready_us = RLK_NEVER;
+	cluster->ready_us = cluster->flushes.asked_us = RLK_NEVER;
 	cluster->random = seed;
 	cluster->names_seed = rlk_random(&cluster->random);
 	snprintf(cluster->caller, sizeof cluster->caller, "%012" PRIx64,

@@ -41,6 +41,7 @@ struct rlk_cluster {
 	struct rlk_lists given; /* The lists of nodes, as the user has given them. */
 	struct rlk_lists lists; /* The same with the address that each server votes under. */
 	struct rlk_timers timers;
+	struct rlk_flushes flushes;
 	struct rlk_pool pool;
 	struct rlk_survey *surveys;
 	struct rlk_names names;

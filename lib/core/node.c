@@ -9,6 +9,10 @@
  * the first connections of a client: the request is reported as silent then. The real answer may
  * still come, and says only whether the key is set.
  *
+ * The timeout starts when the driver flushes the request. Until then it lies in a buffer, for as
+ * long as the program is busy, and that time says nothing about the node. Validity is not affected:
+ * it counts from the start of the round.
+ *
  * The breaker: a node that was silent is suspect. Nothing asks it for votes, so it costs no time,
  * until it answers something. Releases still go to it, behind the commands that they undo. If the
  * node stays silent, the connection is dropped, and the next log-in is the probe. */
@@ -29,6 +33,9 @@
 #define PROVEN_US 500000
 /* How long a healthy node may take: four round trips, but at least this, on a busy machine. */
 #define PATIENCE_MIN_US 20000
+/* A flush is late after this fraction of the node timeout. Shorter delays are those of any large
+ * batch, and not worth a pass over its requests. */
+#define LATE_FLUSH_PART 16
 
 static const struct rlk_answer SILENT = {.kind = RLK_SILENT, .remaining_ms = -1};
 static const struct rlk_answer BROKEN = {.kind = RLK_BROKEN, .remaining_ms = -1};
@@ -112,6 +119,13 @@ static void finish(struct rlk_node *node, struct rlk_request *request,
 	request_drop(node, request);
 }
 
+static void await_flush(struct rlk_cluster *cluster, uint64_t now_us)
+{
+	if (now_us < cluster->flushes.asked_us) {
+		cluster->flushes.asked_us = now_us;
+	}
+}
+
 static void send(struct rlk_node *node, struct rlk_request *request)
 {
 	request->sent = true;
@@ -188,6 +202,7 @@ enum rlk_answer_kind rlk_node_ask(struct rlk_node *node, struct rlk_asker *asker
 	if (request == NULL) {
 		return RLK_FULL;
 	}
+	await_flush(cluster, now_us);
 	/* Requests are in the order of their deadlines. */
 	if (node->last != NULL && node->last->asked_us > now_us) {
 		now_us = node->last->asked_us;
@@ -343,6 +358,7 @@ void rlk_node_connected(struct rlk_node *node, const struct rlk_enrolment *enrol
 static void send_late(struct rlk_node *node, struct rlk_request *request, uint64_t now_us)
 {
 	request->asked_us = now_us;
+	await_flush(node->cluster, now_us);
 	send(node, request);
 }
 
@@ -502,6 +518,44 @@ void rlk_node_wake_by(struct rlk_node *node, uint64_t at_us)
 }
 
 /* ---- All nodes of a cluster ------------------------------------------------------------------ */
+
+/* The node's alarm may ring too early now; it is set again then. */
+static void restart_timeouts(struct rlk_node *node, uint64_t after_us, uint64_t now_us)
+{
+	struct rlk_request *request;
+
+	for (request = node->first_awaited; request != NULL; request = request->next) {
+		if (request->asked_us > after_us) {
+			request->asked_us = now_us;
+		}
+	}
+}
+
+void rlk_nodes_flush(struct rlk_cluster *cluster, uint64_t now_us)
+{
+	struct rlk_flushes *flushes = &cluster->flushes;
+	unsigned i;
+
+	if (now_us >
+	    flushes->asked_us + rlk_us(cluster->config.node_timeout_ms) / LATE_FLUSH_PART) {
+		flushes->late_from_us = flushes->asked_us;
+		flushes->late_until_us = now_us;
+		for (i = 0; i < cluster->node_count; i++) {
+			restart_timeouts(&cluster->nodes[i], flushes->last_us, now_us);
+		}
+	}
+	flushes->last_us = now_us;
+	flushes->asked_us = RLK_NEVER;
+}
+
+uint64_t rlk_nodes_flushed_us(const struct rlk_cluster *cluster, uint64_t asked_us)
+{
+	const struct rlk_flushes *flushes = &cluster->flushes;
+
+	return asked_us >= flushes->late_from_us && asked_us < flushes->late_until_us
+		       ? flushes->late_until_us
+		       : asked_us;
+}
 
 uint64_t rlk_nodes_rtt_us(const struct rlk_cluster *cluster)
 {

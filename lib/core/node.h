@@ -17,8 +17,8 @@ struct rlk_asker;
 struct rlk_request {
 	struct rlk_request *next;
 	struct rlk_asker *asker;
-	uint64_t asked_us;
-	uint32_t round; /* Asker's number of the round that asked; 0: none. */
+	uint64_t asked_us; /* Its timeout starts here: see rlk_nodes_flush(). */
+	uint32_t round;	   /* Asker's number of the round that asked; 0: none. */
 	uint8_t op;
 	uint8_t node;
 	uint8_t place; /* In its block: pool.h. */
@@ -71,6 +71,16 @@ struct rlk_enrolment {
 	uint64_t node_now_us; /* Its clock at enrolment. */
 	uint64_t born_us;     /* Its clock when it began to keep its data. */
 };
+
+/* The driver collects requests, and writes them when the program returns to its loop. */
+struct rlk_flushes {
+	uint64_t asked_us; /* Of the first request since the last flush; or RLK_NEVER. */
+	uint64_t last_us;  /* The last flush that had any. */
+	uint64_t late_from_us, late_until_us; /* How long the last late flush kept them waiting. */
+};
+
+/* A node grants fencing tokens within this distance of its clock. */
+#define RLK_FENCE_DELTA_US UINT64_C(60000000)
 
 #define RLK_RUN_ID_MAX 64
 #define RLK_NODE_ERROR_MAX 192
@@ -168,6 +178,11 @@ static inline bool rlk_node_guarded(const struct rlk_node *node, uint64_t now_us
 	return now_us < node->guard_until_us;
 }
 
+/* From the driver, right before it writes, if flushes.asked_us is not RLK_NEVER: the timeouts of
+ * the new requests start now. It has to flush before it runs the timers, too. */
+void rlk_nodes_flush(struct rlk_cluster *cluster, uint64_t now_us);
+/* When the requests that were made at @asked_us left. Only the last late flush is remembered. */
+uint64_t rlk_nodes_flushed_us(const struct rlk_cluster *cluster, uint64_t asked_us);
 /* What a round trip to a quorum takes, as it was lately. */
 uint64_t rlk_nodes_rtt_us(const struct rlk_cluster *cluster);
 /* The nodes that can be asked for their vote now. */

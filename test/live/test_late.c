@@ -135,6 +135,69 @@ RIG_TEST(a_lease_that_is_over_is_not_extended_though_no_callback_has_said_so, ri
 	redlock_lock_free(late.lock);
 }
 
+/* ---- After a call, before its commands have left: the nodes still get their time ------------- */
+
+#define NODE_TIMEOUT_MS 300
+
+static void work_for_longer_than_the_node_timeout(void)
+{
+	(void)usleep((NODE_TIMEOUT_MS + 20) * 1000);
+}
+
+static void connect_to_distant_nodes(void)
+{
+	for (size_t i = 0; i < 3; i++) { /* No answer is there when the loop polls first. */
+		proxy_delay(rig_proxy(i), PROXY_TO_CLIENT, 5);
+	}
+	rig.options.node_timeout_ms = NODE_TIMEOUT_MS;
+	rig_connect();
+}
+
+RIG_TEST(a_program_that_is_busy_after_a_call_is_told_of_no_outage, rig_3_alone)
+{
+	struct outcome acquired = {0}, released = {0};
+	struct redlock_lock *lock;
+
+	connect_to_distant_nodes();
+	lock = rig_lock_for(NAME, 10000);
+	ck_assert_int_eq(redlock_acquire(lock, 0, outcome_take, &acquired), REDLOCK_OK);
+	work_for_longer_than_the_node_timeout();
+	loop_wait_for(&rig.loop, &acquired);
+	ck_assert_int_eq(acquired.status, REDLOCK_OK);
+	ck_assert_uint_le(acquired.report.validity_ms, 9898 - NODE_TIMEOUT_MS);
+	ck_assert_int_eq(redlock_release(lock, outcome_take, &released), REDLOCK_OK);
+	work_for_longer_than_the_node_timeout();
+	loop_wait_for(&rig.loop, &released);
+	ck_assert_int_eq(released.status, REDLOCK_OK);
+	redlock_lock_free(lock);
+}
+
+static void extend_and_work(struct redlock_lock *lock, int status,
+			    const struct redlock_report *report, void *outcome)
+{
+	(void)report;
+	ck_assert_int_eq(status, REDLOCK_OK);
+	ck_assert_int_eq(redlock_extend(lock, outcome_take, outcome), REDLOCK_OK);
+	work_for_longer_than_the_node_timeout();
+}
+
+/* The library looks at its deadlines right after this callback. With one node, no answer is under
+ * way during the work. */
+RIG_TEST(nor_is_one_that_is_busy_in_a_callback, NULL)
+{
+	struct outcome extended = {0};
+	struct redlock_lock *lock;
+
+	rig_open(1, NULL);
+	rig.options.node_timeout_ms = NODE_TIMEOUT_MS;
+	rig_connect();
+	lock = rig_lock(NAME);
+	ck_assert_int_eq(redlock_acquire(lock, 0, extend_and_work, &extended), REDLOCK_OK);
+	loop_wait_for(&rig.loop, &extended);
+	ck_assert_int_eq(extended.status, REDLOCK_OK);
+	rig_give_back(lock);
+}
+
 /* ---- Until the library's timer is due, which it has just looked at --------------------------- */
 
 static void on_last_check(uv_check_t *check)

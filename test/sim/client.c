@@ -195,6 +195,14 @@ static bool may_stop(const struct sim_client *client)
 	return !owed && !untold;
 }
 
+/* Commands are on their way from the moment of the call; sim_silence() can hold them back. */
+static void flush(struct rlk_cluster *cluster)
+{
+	if (cluster->flushes.asked_us != RLK_NEVER) {
+		rlk_nodes_flush(cluster, rlk_now(cluster));
+	}
+}
+
 void sim_client_turn(struct sim_client *client)
 {
 	struct rlk_cluster *cluster = &client->cluster;
@@ -202,12 +210,14 @@ void sim_client_turn(struct sim_client *client)
 	client->wake_us = RLK_NEVER;
 	rlk_cluster_deliver(cluster);
 	sim_judge(client);
+	flush(cluster);
 	rlk_timers_run(&cluster->timers, sim_client_now(client));
 	sim_judge(client);
 	rlk_cluster_deliver(cluster);
 	sim_judge(client);
 	sim_move_look(client);
 	sim_drain_look(client);
+	flush(cluster);
 	sim_rules_turn(client);
 	if (client->closing && may_stop(client)) {
 		rlk_timer_stop(&cluster->timers, &client->grace);

@@ -70,6 +70,75 @@ TEST(a_node_that_stays_silent_is_connected_to_anew)
 	ck_assert(sim_held(lock));
 }
 
+/* ---- A busy program: what it has asked for leaves when it returns to its loop ---------------- */
+
+static void keep_alice_busy(uint64_t for_us)
+{
+	unsigned i;
+
+	for (i = 0; i < sim->node_count; i++) {
+		sim_silence(alice, i, SIM_TO_SERVER, for_us);
+	}
+	sim_client_pause(alice);
+	sim_run(for_us);
+	sim_client_resume(alice);
+}
+
+TEST(the_node_timeout_starts_at_the_flush_and_validity_at_the_call)
+{
+	struct sim_lock *lock;
+	uint64_t called_us;
+
+	scene(3);
+	lock = scene_lock(alice);
+	called_us = sim_client_now(alice);
+	ck_assert_int_eq(sim_acquire(lock, 0), REDLOCK_OK);
+	keep_alice_busy(2 * S);
+	ck_assert_int_eq(sim_heard(lock, RLK_ACQUIRED), REDLOCK_OK);
+	ck_assert_uint_eq(atomic_load(&lock->core->valid_until_us), called_us + VALID_US);
+	sim_run(5 * MS);
+	called_us = sim_client_now(alice);
+	ck_assert_int_eq(sim_extend(lock), REDLOCK_OK);
+	keep_alice_busy(2 * S);
+	ck_assert_int_eq(sim_heard(lock, RLK_EXTENDED), REDLOCK_OK);
+	ck_assert_uint_eq(atomic_load(&lock->core->valid_until_us), called_us + VALID_US);
+	sim_run(5 * MS);
+	ck_assert_int_eq(sim_release(lock, true), REDLOCK_OK);
+	keep_alice_busy(2 * S);
+	ck_assert_int_eq(sim_heard(lock, RLK_RELEASED), REDLOCK_OK);
+	ck_assert_uint_eq(alice->nodes[0].counts.silences, 0);
+}
+
+TEST(a_flush_that_leaves_too_little_of_the_lease_is_no_outage)
+{
+	struct sim_lock *lock;
+
+	scene(3);
+	lock = scene_lock(alice);
+	ck_assert_int_eq(sim_acquire(lock, 0), REDLOCK_OK);
+	keep_alice_busy(9 * S);
+	ck_assert_int_eq(sim_heard(lock, RLK_ACQUIRED), REDLOCK_EEXPIRED);
+	ck_assert_uint_eq(scene_keys_after(5 * MS), 0);
+}
+
+TEST(a_late_flush_gives_no_more_time_to_requests_that_left_before)
+{
+	struct sim_lock *first, *second;
+
+	scene(3);
+	scene_pause(0, 3);
+	first = scene_lock(alice);
+	second = scene_other(alice);
+	ck_assert_int_eq(sim_acquire(first, 0), REDLOCK_OK);
+	sim_run(100 * MS);
+	ck_assert_int_eq(sim_acquire(second, 0), REDLOCK_OK);
+	keep_alice_busy(300 * MS);
+	ck_assert_int_eq(sim_heard(first, RLK_ACQUIRED), REDLOCK_ENOQUORUM);
+	ck_assert_uint_eq(scene_took_us(first, RLK_ACQUIRED), 500 * MS);
+	ck_assert_int_eq(sim_heard(second, RLK_ACQUIRED), REDLOCK_ENOQUORUM);
+	ck_assert_uint_eq(scene_took_us(second, RLK_ACQUIRED), (300 + 500) * MS);
+}
+
 /* ---- Connecting ------------------------------------------------------------------------------ */
 
 TEST(a_node_that_is_down_is_not_stormed)

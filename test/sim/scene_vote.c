@@ -329,6 +329,7 @@ TEST(grants_that_come_when_the_lease_is_nearly_over_win_nothing)
 	lock = scene_lock_ttl(alice, 1000); /* Valid for 988 ms; the keys live for 1001. */
 	for (i = 0; i < 80; i++) {
 		ck_assert_int_eq(sim_acquire(lock, 0), 0);
+		sim_run(0); /* The flush. */
 		sim_client_pause(alice);
 		ck_assert_uint_eq(scene_keys_after((i % 2 == 0 ? 850 : 990) * MS), 3);
 		sim_client_resume(alice);
