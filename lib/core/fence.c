@@ -169,8 +169,8 @@ bool rlk_fence_is_open(const struct rlk_lock *lock)
 }
 
 /* If @floor is above the ceiling of the quorum that has it, it may be only the clock of a fast
- * node, which accepts less. Returns a floor just below that ceiling then, unless the windows do
- * not meet. */
+ * node, which accepts less. Returns a floor just below that ceiling then. If the windows do not
+ * meet, returns 0 as long as a node that wants a lower token may make another quorum. */
 static uint64_t fit_window(const struct rlk_lock *lock, const struct fence_count *count,
 			   uint64_t floor)
 {
@@ -184,7 +184,10 @@ static uint64_t fit_window(const struct rlk_lock *lock, const struct fence_count
 		willing &= ~((uint32_t)(count->limits[i] > floor) << i);
 	}
 	top = rlk_lists_kth_largest(&lock->round.lists, tops, willing);
-	return rlk_until(floor, top) > MARGIN_US && floor - top < RLK_FENCE_DELTA_US ? top : floor;
+	if (rlk_until(floor, top) < RLK_FENCE_DELTA_US) {
+		return rlk_until(floor, top) > MARGIN_US ? top : floor;
+	}
+	return count->high != 0 ? 0 : floor;
 }
 
 /* If a quorum would have granted another fencing token, choose that: above the lowest floor that
@@ -203,8 +206,8 @@ bool rlk_fence_mend(struct rlk_lock *lock)
 		return false;
 	}
 	floor = floor_of_quorum(lock, &count);
+	floor = floor != 0 ? fit_window(lock, &count, floor) : 0;
 	if (floor != 0) {
-		floor = fit_window(lock, &count, floor);
 		/* A proposal, and no more than that: what no node grants is forgotten again. */
 		if (floor > cluster->proposed_fence) {
 			cluster->proposed_fence = floor;
