@@ -56,6 +56,7 @@ static void settle(struct rlk_node *node, struct rlk_claim *debt)
 {
 	RLK_LIST_REMOVE(debt);
 	node->debt_count--;
+	rlk_attempt_of(node, debt)->name->strays |= (uint32_t)debt->stray << node->index;
 	debt->owed = false;
 	debt->stray = false;
 	debt->state = RLK_CLAIM_NONE;

@@ -64,6 +64,8 @@ struct rlk_name {
 	bool contended;	 /* Other clients waited for it when we last heard of it. */
 	int8_t why;	 /* The status of the keeper's last lost attempt; 0: won, or none yet. */
 	uint8_t several; /* The number of resources, if there are several: parts.h. Else 0. */
+	/* Nodes whose stray debts have expired: a dead connection could still set the key there. */
+	uint32_t strays;
 	/* The locks of this client that want it: local_queue.c. */
 	unsigned turns;		  /* How often it has passed to the next of them. */
 	uint64_t kept_since_us;	  /* When the count of turns began. */

@@ -16,7 +16,8 @@
  * is normally released within a node timeout, but a release can be delayed for any time. Therefore
  * a lock gives up only if its own keys could no longer make a quorum when the deciding look began.
  * At that moment the rival's keys were a quorum, so the rival can give up only later than this lock
- * does, and the last machine never gives up.
+ * does, and the last machine never gives up. If its connections broke during an attempt, a lock can
+ * never be sure of that, and gives up only for a rival that has outlasted the longest TTL.
  *
  * In the third case the rival may have held the lock and run the job while some nodes were down or
  * had restarted. To win the lock afterwards would run the job again. */
@@ -126,7 +127,7 @@ static bool is_quorum(const struct rlk_taken_look *look, uint32_t voters)
 static bool has_withdrawn(const struct rlk_taken *taken)
 {
 	const struct rlk_cluster *cluster = taken->lock->cluster;
-	uint32_t owed = 0;
+	uint32_t owed = taken->lock->name->strays;
 	unsigned i;
 
 	for (i = 0; i < cluster->node_count; i++) {
@@ -168,12 +169,17 @@ static void see_rival_again(struct rlk_taken *taken, const struct rlk_taken_look
 			    unsigned node)
 {
 	struct rlk_rival *rival = &taken->rival;
+	const struct rlk_config *config = &look->survey.cluster->config;
 	uint32_t before = rival->voters;
+	/* Only a winner renews its keys. */
+	bool has_won = rlk_until(look->start_us, rival->seen_us) >
+		       rlk_key_life_us(config->max_ttl_ms, config->drift_ppm);
 
 	rival->nodes = rlk_holder_nodes(&look->survey, node);
 	rival->voters = find_voters(&look->survey, node);
 	rival->lasted = look->start_us >= lasted_us(taken);
-	if (rival->lasted && look->has_withdrawn && is_quorum(look, before & rival->voters)) {
+	if (rival->lasted && (look->has_withdrawn || has_won) &&
+	    is_quorum(look, before & rival->voters)) {
 		rlk_lock_end(taken->lock, REDLOCK_EHELD);
 	}
 }
@@ -309,6 +315,9 @@ void rlk_taken_begin(struct rlk_taken *taken)
 {
 	taken->pause_us = LOOK_MIN_US;
 	taken->rival.key.held = false;
+	if (taken->lock->state != RLK_QUEUED) {
+		taken->lock->name->strays = 0; /* They were of earlier acquires. */
+	}
 	plan_look(taken);
 }
 

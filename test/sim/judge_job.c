@@ -90,7 +90,9 @@ static bool is_key_of(const struct sim_contender *runner, const struct rlk_answe
 
 static void note_shown(struct sim_contender *contender, const struct sim_contender *runner)
 {
-	if (contender->shown != runner) {
+	/* A later lease has another token. */
+	if (contender->shown != runner ||
+	    contender->shown_since_us < runner->lock->leases[0].since_us) {
 		contender->shown = runner;
 		contender->shown_since_us = sim->now_us;
 	}

@@ -1,4 +1,5 @@
 /* scene_job.c - Alice and Bob start a job that only one of them is to run. */
+#include "core/validity.h"
 #include "job.h"
 #include "scene.h"
 
@@ -54,7 +55,8 @@ TEST(a_job_is_not_skipped_for_keys_on_a_minority)
 }
 
 /* Alice cannot tell whether her first attempt will still set its keys. If it did, and she had given
- * up, Bob would take these keys for a lease. */
+ * up, Bob would take these keys for a lease. So she waits until the other owner must have renewed.
+ */
 TEST(a_job_is_not_skipped_while_its_own_keys_may_be_a_quorum)
 {
 	struct sim_lock *lock;
@@ -62,12 +64,12 @@ TEST(a_job_is_not_skipped_while_its_own_keys_may_be_a_quorum)
 	scene(3);
 	sim->stray_percent = 100;
 	sim->stray_min_us = sim->stray_max_us = 3 * S;
-	scene_taken(0, 3, 60000);
+	scene_taken(0, 3, 90000);
 	lock = unless_held(alice);
-	ck_assert_int_eq(sim_acquire(lock, 50000), 0);
+	ck_assert_int_eq(sim_acquire(lock, 100000), 0);
 	scene_break(0, 3);
 	ck_assert_int_eq(sim_heard(lock, RLK_ACQUIRED), REDLOCK_EHELD);
-	ck_assert_uint_ge(scene_took_us(lock, RLK_ACQUIRED), 3 * S);
+	ck_assert_uint_ge(scene_took_us(lock, RLK_ACQUIRED), rlk_us(sim->config.max_ttl_ms));
 }
 
 TEST(a_job_that_waited_behind_a_possible_lease_does_not_run)
