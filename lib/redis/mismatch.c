@@ -301,3 +301,61 @@ enum rlk_match rlk_mismatch(const struct rlk_used *ours, const struct rlk_other 
 	}
 	return match;
 }
+
+/* ---- Is the other client at the same step of a change? --------------------------------------- */
+
+#define BOTH_STEP "Next: give all clients both lists before any gets the new list alone"
+#define SAME_STEP "Next: give all clients the same list before the next step of the change"
+
+/* A node that cannot be identified yet is taken for the same, if it can be. */
+static bool is_same(const struct rlk_used *ours, unsigned list, const struct rlk_other *other,
+		    unsigned their_list, const struct pairs *pairs)
+{
+	struct count n = count(ours, list, other, their_list, pairs);
+
+	return n.ours == n.theirs && n.most == n.ours;
+}
+
+static bool has_two_lists(const struct rlk_used *used)
+{
+	unsigned i = 0;
+
+	while (i < used->node_count && !is_in(used, i, 1)) {
+		i++;
+	}
+	return i < used->node_count;
+}
+
+static bool is_at_other_step(const struct rlk_used *ours, const struct rlk_other *other,
+			     char *words, size_t size)
+{
+	bool same[RLK_LISTS_MAX][RLK_LISTS_MAX];
+	struct pairs pairs;
+	unsigned i;
+
+	pair_up(ours, other, &pairs);
+	for (i = 0; i < 4; i++) {
+		same[i & 1][i >> 1] = is_same(ours, i & 1, other, i >> 1, &pairs);
+	}
+	if ((same[0][0] && same[1][1]) || (same[0][1] && same[1][0])) {
+		return false;
+	}
+	if (has_two_lists(ours)) {
+		add_line(words, size, "%s lacks %s of nodes, and other clients may too. " BOTH_STEP,
+			 other->who,
+			 same[0][0] || same[0][1]   ? "the new list"
+			 : same[1][0] || same[1][1] ? "the old list"
+						    : "both lists");
+	} else {
+		add_line(words, size, "%s has %s of nodes, and other clients may too. " SAME_STEP,
+			 other->who, has_two_lists(&other->used) ? "two lists" : "another list");
+	}
+	return true;
+}
+
+bool rlk_objection(const struct rlk_used *ours, const struct rlk_other *other, bool checks,
+		   char *words, size_t size)
+{
+	return rlk_mismatch(ours, other, words, size) == RLK_MISMATCHES ||
+	       (checks && is_at_other_step(ours, other, words, size));
+}

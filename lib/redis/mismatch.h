@@ -35,5 +35,11 @@ void rlk_other_name(char who[RLK_WHO_MAX], struct rlk_word name);
  * as have room. */
 enum rlk_match rlk_mismatch(const struct rlk_used *ours, const struct rlk_other *other, char *words,
 			    size_t size);
+/* Is there something to report about the other client? If so, write it to @words. A client that
+ * acquires locks objects only to a mismatch, so that it works during a change of servers. With
+ * @checks, as for "redlock status", it also objects to lists that fit but are not the same: that
+ * client is at another step of the change. */
+bool rlk_objection(const struct rlk_used *ours, const struct rlk_other *other, bool checks,
+		   char *words, size_t size);
 
 #endif

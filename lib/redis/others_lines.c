@@ -266,15 +266,16 @@ static void add(char *text, const char *more)
 static void judge(struct search *search, const struct rlk_used *ours, struct rlk_word used,
 		  char *text)
 {
+	bool checks = search->all->others.manner == REDLOCK_MISMATCH_LOOK;
 	char words[RLK_OTHERS_TEXT_MAX];
 	struct rlk_other other;
 
 	if (!gather(search, used, &other) ||
-	    rlk_mismatch(ours, &other, words, sizeof words) != RLK_MISMATCHES) {
+	    !rlk_objection(ours, &other, checks, words, sizeof words)) {
 		return;
 	}
 	keep_name(&search->all->others, used, &other);
-	(void)rlk_mismatch(ours, &other, words, sizeof words);
+	(void)rlk_objection(ours, &other, checks, words, sizeof words);
 	add(text, words);
 }
 

@@ -5,7 +5,7 @@ import os
 
 import pytest
 
-from program import redlock, take
+from program import hold, redlock, take
 from server import count
 
 
@@ -73,3 +73,35 @@ def test_a_nested_lock_is_noticed_if_the_caller_has_the_old_list(lists, monkeypa
     script = 'REDLOCK_NODES=$BOTH "$REDLOCK_TOOL" run -n job true'
     result = redlock("run -c", script, "job")
     assert result.code == 75 and "so it would wait for itself" in result.err
+
+
+@pytest.mark.parametrize(
+    "theirs, ours, said",
+    [
+        ("012", "012|345", "lacks the new list of nodes"),
+        ("345", "012|345", "lacks the old list of nodes"),
+        ("012|345", "345", "has two lists of nodes"),
+        ("012", "0123", "has another list of nodes"),
+    ],
+)
+def test_status_names_a_client_at_another_step_and_no_client_refuses_it(
+    new_nodes, monkeypatch, theirs, ours, said
+):
+    servers = new_nodes(6, old=True)
+
+    def use(numbers):
+        urls = (number if number == "|" else servers[int(number)].url for number in numbers)
+        monkeypatch.setenv("REDLOCK_NODES", " ".join(urls))
+
+    def named():
+        warnings = json.loads(redlock("status --json").out)["warnings"]
+        return [warning["message"] for warning in warnings if "process" in warning["message"]]
+
+    use(theirs)
+    other = hold("--mismatch refuse job")
+    assert named() == []
+    use(ours)
+    (warning,) = named()
+    assert f"process {other.pid} " in warning and said in warning
+    result = redlock("run -n --mismatch refuse other true")
+    assert (result.code, result.err) == (0, "")

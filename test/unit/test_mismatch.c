@@ -147,6 +147,24 @@ TEST(nothing_is_said_while_one_of_our_nodes_may_be_theirs_under_another_name)
 	ck_assert_int_eq(meet("60000 %25s a,b,c", "60000 %25s x,y,z,v,w"), RLK_MISMATCHES);
 }
 
+TEST(the_check_of_a_change_compares_servers_and_not_their_names_or_order)
+{
+	struct rlk_used ours = used_of("60000 %25s a,b,c|d,e,f");
+
+	memset(&other, 0, sizeof other);
+	other.used = used_of("60000 %25s f,e,d|c,b,x");
+	ck_assert(rlk_objection(&ours, &other, true, words, sizeof words));
+	ck_assert_ptr_nonnull(strstr(words, "lacks the old list"));
+	other.number[0] = 6; /* Their x is our a. */
+	ck_assert(!rlk_objection(&ours, &other, true, words, sizeof words));
+	/* No doubt about names hides a missing list. */
+	memset(&other, 0, sizeof other);
+	other.used = used_of("60000 %25s x,y,z");
+	other.open = ~UINT32_C(0);
+	ck_assert(rlk_objection(&ours, &other, true, words, sizeof words));
+	ck_assert(!rlk_objection(&ours, &other, false, words, sizeof words));
+}
+
 TEST(a_line_is_read_as_it_was_written)
 {
 	char line[RLK_USED_MAX], *end = rlk_used_begin(line, 60000, "my lock\n%s");
