@@ -31,7 +31,7 @@ static bool turn(struct redlock_client *client)
 	bool told = client->quorum.watched && rlk_quorum_look(client);
 
 	told |= rlk_cluster_deliver(&client->cluster);
-	told |= client->change != NULL && rlk_set_nodes_look(client);
+	told |= client->cluster.changes != NULL && rlk_set_nodes_look(client);
 	told |= client->drains != NULL && rlk_drain_look(client);
 	if (is_forked(client)) {
 		return told; /* What is to be sent is the parent's. */

@@ -64,8 +64,7 @@ struct redlock_client {
 	unsigned room;			  /* How many nodes there can be. */
 	uint8_t shown[REDLOCK_NODES_MAX]; /* Nodes that reports name, in this order: nodes.c. */
 	unsigned shown_count;
-	struct rlk_change *change; /* Other nodes are to take over: set_nodes.c. Or NULL. */
-	bool has_tls;		   /* TLS is set up, so new nodes may use it. */
+	bool has_tls; /* TLS is set up, so new nodes may use it. */
 
 	char token_head[RLK_TOKEN_HEAD_LEN]; /* This client's mark, and the time. */
 	int64_t head_s;			     /* That time, in Unix seconds. */
@@ -152,8 +151,6 @@ int rlk_resource_refusal(const struct redlock_client *client, const void *resour
 /* Assign the files to the nodes, and check that they can be used. */
 int rlk_client_open_credentials(struct redlock_client *client, const struct rlk_given *given,
 				struct redlock_error *error);
-/* There is a file: REDLOCK_EINVAL if a URL has a user or a password, too. */
-int rlk_credentials_check_urls(const struct rlk_given *given, struct redlock_error *error);
 
 /* quorum.c */
 void rlk_quorum_open(struct redlock_client *client);

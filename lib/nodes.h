@@ -34,4 +34,13 @@ static inline size_t rlk_nodes_list_count(const struct redlock_client *client)
 /* The lists, with how many of the nodes in @agree each of them has. Lent, until the next call. */
 const struct redlock_list *rlk_nodes_lists(struct redlock_client *client, uint32_t agree);
 
+/* credentials_files.c: assign files to the nodes of a change, which go to @places. @names: those of
+ * the settings that the nodes are from, or NULL. After an error, nothing has changed. */
+int rlk_credentials_change(struct redlock_client *client, const struct rlk_given *given,
+			   const unsigned *places, const char *names, struct redlock_error *error);
+
+/* set_nodes.c: redlock_client_set_nodes() with the nodes and the credentials files of @settings. */
+int rlk_set_nodes_of(struct redlock_client *client, const struct redlock_settings *settings,
+		     redlock_quorum_cb cb, void *data, struct redlock_error *error);
+
 #endif

@@ -379,7 +379,8 @@ enum redlock_mismatch {
 	REDLOCK_MISMATCH_REFUSE = 1,
 	/* Neither record nor read settings. For clients that are meant to differ. */
 	REDLOCK_MISMATCH_IGNORE = 2,
-	/* Report the conflict, but record nothing. For programs that acquire no lock. */
+	/* Report the conflict, but record nothing. For programs that acquire no lock. Also report
+	 * clients whose lists of nodes fit but differ: they are at another step of a change. */
 	REDLOCK_MISMATCH_LOOK = 3
 };
 
@@ -666,7 +667,8 @@ REDLOCK_API int redlock_client_new(struct redlock_client **client, struct uv_loo
 /**
  * Change the nodes of @client while it runs. Locks that are held stay held, and locks that wait go
  * on waiting. @urls is as for redlock_client_new(); if @url_count is 0, the client reads the nodes
- * of this machine's settings again. Options stay as they are.
+ * of this machine's settings again. Options stay as they are, except that nodes from the settings
+ * get their credentials files from there too, if each has its own and the program gave none.
  *
  * The client connects to the new nodes, and keeps using its present lists until two things are
  * true. First, a majority of each new list can vote; a new server does not vote in its first 61 s.
@@ -683,7 +685,8 @@ REDLOCK_API int redlock_client_new(struct redlock_client **client, struct uv_loo
  *   REDLOCK_EINVAL        As for redlock_client_new(). Or the new lists share no majority with the
  *                         present ones, there are more than 8 new nodes at once, a new node needs
  *                         TLS and the client was made for nodes without it, or each node has a
- *                         credentials file of its own.
+ *                         credentials file of its own that is not from the settings, or @urls is
+ *                         given to a client with such files.
  *   REDLOCK_EUNSUPPORTED  A URL begins with rediss://, and this build has no TLS.
  *   REDLOCK_ECLOSED       The client is closing.
  *   REDLOCK_ENOMEM        Out of memory.

@@ -4,6 +4,9 @@
  *      connects, and     votes   in no list any more     the last lease is      its place is free
  *      has no vote                                       over that it granted
  *
+ * A change is *pending* until a majority of each new list can vote, and the client keeps its
+ * present lists until then. A later change replaces a pending one.
+ *
  * Nothing happens to a lease when the lists change. It was granted by majorities of the lists
  * before, and stands to its end. A renewal needs majorities of the lists as they are now. It finds
  * no key on new nodes, sets it there, and counts that as a vote, as it does where a node has lost
@@ -18,6 +21,110 @@
 #include "guard.h"
 #include "lock.h"
 #include "validity.h"
+
+/* How often to check whether a pending change can take effect. */
+#define LOOK_US 20000
+
+/* ---- The places of the nodes ----------------------------------------------------------------- */
+
+/* The first of the nodes in @same that has not left, or RLK_NODES_MAX. */
+static unsigned find_node(const struct rlk_cluster *cluster, uint32_t same)
+{
+	unsigned i;
+
+	for (i = 0; i < cluster->node_count; i++) {
+		if ((same >> i & 1) != 0 && !cluster->nodes[i].left) {
+			return i;
+		}
+	}
+	return RLK_NODES_MAX;
+}
+
+static void find_places(const struct rlk_cluster *cluster, struct rlk_plan *plan)
+{
+	unsigned i, from = 0;
+
+	plan->room = cluster->room - cluster->node_count;
+	for (i = 0; i < cluster->node_count; i++) {
+		plan->room += cluster->nodes[i].left;
+	}
+	plan->added = 0;
+	for (i = 0; i < plan->count; i++) {
+		plan->places[i] = find_node(cluster, plan->same[i]);
+		if (plan->places[i] == RLK_NODES_MAX) {
+			plan->places[i] = rlk_cluster_find_place(cluster, from);
+			plan->added |= UINT32_C(1) << i;
+			from = plan->places[i] + 1;
+		}
+	}
+}
+
+enum rlk_plan_verdict rlk_change_plan(const struct rlk_cluster *cluster, struct rlk_plan *plan)
+{
+	unsigned i, list;
+	uint32_t set;
+
+	find_places(cluster, plan);
+	if (rlk_count(plan->added) > plan->room) {
+		return RLK_PLAN_NO_ROOM;
+	}
+	for (list = 0; list < RLK_LISTS_MAX; list++) {
+		for (i = 0, set = 0; i < plan->count; i++) {
+			set |= (plan->lists[list] >> i & 1) << plan->places[i];
+		}
+		rlk_lists_set(&plan->next, list, set);
+	}
+	return rlk_lists_fit(&cluster->given, &plan->next) ? RLK_PLAN_OK : RLK_PLAN_UNSAFE;
+}
+
+/* The nodes in @needed stay. Each of the others leaves once every lease that it may have granted
+ * has expired. */
+static void keep_only(struct rlk_cluster *cluster, uint32_t needed, uint64_t now_us)
+{
+	uint64_t life_us = rlk_key_life_us(cluster->config.max_ttl_ms, cluster->config.drift_ppm);
+	unsigned i;
+
+	for (i = 0; i < cluster->node_count; i++) {
+		struct rlk_node *node = &cluster->nodes[i];
+
+		if ((needed >> i & 1) != 0) {
+			node->leaves_us = RLK_NEVER;
+		} else if (node->leaves_us == RLK_NEVER && !node->left) {
+			node->leaves_us = rlk_later(now_us, life_us);
+			rlk_node_wake_by(node, node->leaves_us);
+		}
+	}
+}
+
+/* ---- The pending change ---------------------------------------------------------------------- */
+
+static void on_timer(struct rlk_timer *timer, uint64_t now_us)
+{
+	(void)timer, (void)now_us; /* It only wakes the loop. */
+}
+
+void rlk_change_begin(struct rlk_cluster *cluster, struct rlk_change *change,
+		      const struct rlk_plan *plan)
+{
+	unsigned i;
+
+	for (i = 0; i < plan->count; i++) {
+		if ((plan->added >> i & 1) != 0) {
+			rlk_cluster_add_node(cluster, plan->places[i]);
+		}
+	}
+	/* The nodes of this change stay, even if they were about to leave. Those that only a
+	 * replaced change needed do not. */
+	keep_only(cluster, rlk_lists_nodes(&cluster->given) | rlk_lists_nodes(&plan->next),
+		  rlk_now(cluster));
+	if (cluster->changes != NULL) {
+		cluster->changes->replaced = true;
+	}
+	change->timer.fire = on_timer;
+	change->lists = plan->next;
+	change->next = cluster->changes;
+	cluster->changes = change;
+}
 
 /* The lists that the lock's lease rests on, or its attempt under way. NULL: it has neither. */
 static const struct rlk_lists *lists_of(const struct rlk_lock *lock)
@@ -43,28 +150,32 @@ static bool has_lease_beyond(const struct rlk_cluster *cluster, const struct rlk
 	return false;
 }
 
-bool rlk_change_can_vote(const struct rlk_cluster *cluster, const struct rlk_lists *lists)
+/* node->refusal does not count here. Only an acquire clears it, so it could hold up the change
+ * forever in a client that is idle or only renews. */
+static bool can_vote(const struct rlk_cluster *cluster, const struct rlk_lists *lists)
 {
-	struct rlk_lists next = rlk_guard_lists(cluster, lists);
 	uint64_t now_us = rlk_now(cluster);
 	uint32_t ready = 0;
 	unsigned i;
 
 	for (i = 0; i < cluster->node_count; i++) {
 		const struct rlk_node *node = &cluster->nodes[i];
-		bool votes = node->state == RLK_UP && node->refusal[0] == '\0' &&
-			     rlk_node_may_vote(node, now_us);
+		bool votes = node->state == RLK_UP && rlk_node_may_vote(node, now_us);
 
 		ready |= (uint32_t)votes << i;
 	}
-	return rlk_lists_agree(&next, ready);
+	return rlk_lists_agree(lists, ready);
 }
 
-bool rlk_change_is_ready(const struct rlk_cluster *cluster, const struct rlk_lists *lists)
+enum rlk_obstacle rlk_change_obstacle(const struct rlk_cluster *cluster,
+				      const struct rlk_change *change)
 {
-	struct rlk_lists next = rlk_guard_lists(cluster, lists);
+	struct rlk_lists next = rlk_guard_lists(cluster, &change->lists);
 
-	return rlk_change_can_vote(cluster, lists) && !has_lease_beyond(cluster, &next);
+	if (!can_vote(cluster, &next)) {
+		return RLK_TOO_FEW_VOTERS;
+	}
+	return has_lease_beyond(cluster, &next) ? RLK_OLD_LEASE : RLK_NO_OBSTACLE;
 }
 
 /* Wake the waiting locks: they have asked only the nodes of the old lists. */
@@ -79,28 +190,46 @@ static void ask_again(struct rlk_cluster *cluster, uint64_t now_us)
 	}
 }
 
-void rlk_change_lists(struct rlk_cluster *cluster, const struct rlk_lists *lists)
+static void take_effect(struct rlk_cluster *cluster, const struct rlk_lists *lists)
 {
 	uint64_t now_us = rlk_now(cluster);
-	uint32_t listed = rlk_lists_nodes(lists);
-	unsigned i;
 
 	cluster->given = *lists;
 	cluster->lists = rlk_guard_lists(cluster, lists);
-	for (i = 0; i < cluster->node_count; i++) {
-		struct rlk_node *node = &cluster->nodes[i];
-
-		if ((listed >> i & 1) != 0) {
-			node->leaves_us = RLK_NEVER;
-		} else if (node->leaves_us == RLK_NEVER && !node->left) {
-			node->leaves_us =
-				rlk_later(now_us, rlk_key_life_us(cluster->config.max_ttl_ms,
-								  cluster->config.drift_ppm));
-			rlk_node_wake_by(node, node->leaves_us);
-		}
-	}
+	keep_only(cluster, rlk_lists_nodes(lists), now_us);
 	ask_again(cluster, now_us);
 }
+
+bool rlk_changes_look(struct rlk_cluster *cluster, int refusal)
+{
+	struct rlk_change *change = cluster->changes, *next;
+	bool ended = false;
+	int status;
+
+	cluster->changes = NULL;
+	/* The newest change comes first, so that the callback of an older one finds it in the list,
+	 * and may replace it. */
+	for (; change != NULL; change = next) {
+		next = change->next;
+		status = refusal == 0 && change->replaced ? REDLOCK_ECANCELED : refusal;
+		if (status == 0 && rlk_change_obstacle(cluster, change) != RLK_NO_OBSTACLE) {
+			change->next = NULL;
+			cluster->changes = change;
+			rlk_timer_set(&cluster->timers, &change->timer,
+				      rlk_later(rlk_now(cluster), LOOK_US));
+			continue;
+		}
+		if (status == 0) {
+			take_effect(cluster, &change->lists);
+		}
+		rlk_timer_stop(&cluster->timers, &change->timer);
+		change->over(cluster, change, status);
+		ended = true;
+	}
+	return ended;
+}
+
+/* ---- Nodes that leave ------------------------------------------------------------------------ */
 
 /* A server that has been given a new address goes on voting under the old one until that leaves.
  * Returns the node of the new address, its *heir*, or RLK_NODES_MAX. */

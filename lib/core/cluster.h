@@ -11,6 +11,7 @@
 #include "ports.h"
 #include "timers.h"
 
+struct rlk_change;
 struct rlk_lock;
 struct rlk_survey;
 
@@ -43,6 +44,7 @@ struct rlk_cluster {
 	struct rlk_timers timers;
 	struct rlk_flushes flushes;
 	struct rlk_pool pool;
+	struct rlk_change *changes; /* Of the lists, newest first. */
 	struct rlk_survey *surveys;
 	struct rlk_names names;
 	uint64_t names_seed;

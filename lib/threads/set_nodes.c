@@ -8,7 +8,7 @@
 
 #include "../client.h"
 #include "../core/validity.h"
-#include "../settings_read.h"
+#include "../nodes.h"
 #include "../text/secret.h"
 #include "blocking.h"
 #include "completions.h"
@@ -22,7 +22,7 @@ struct change {
 	struct rlk_timer timer;
 	const char *const *urls;
 	size_t url_count;
-	struct redlock_settings *settings; /* That the URLs are from, or NULL. */
+	struct redlock_settings *settings; /* In place of the URLs, or NULL. */
 	int unread;			   /* Why there are none. */
 	uint64_t wait_ms;
 	struct redlock_error *error; /* Or NULL. */
@@ -61,7 +61,10 @@ static void begin(struct rlk_call *call)
 	struct redlock_client *client = rlk_blocking_client(call->client);
 	int status = change->unread;
 
-	if (status == 0) {
+	if (change->settings != NULL) {
+		status = rlk_set_nodes_of(client, change->settings, on_changed, change,
+					  change->error);
+	} else if (status == 0) {
 		status = redlock_client_set_nodes(client, change->urls, change->url_count,
 						  on_changed, change, change->error);
 	}
@@ -78,24 +81,12 @@ static void begin(struct rlk_call *call)
 
 /* ---- On any other ---------------------------------------------------------------------------- */
 
-static void read_settings(struct change *change)
-{
-	change->unread = redlock_settings_read(&change->settings, change->error);
-	if (change->unread == 0) {
-		change->urls = change->settings->urls;
-		change->url_count = change->settings->url_count;
-	}
-}
-
 static void finish(struct change *change, int status)
 {
 	struct redlock_error *error = change->error;
 
 	if (error != NULL && error->status != status) { /* It has no words of its own. */
 		rlk_error_of_status(error, status);
-	}
-	if (change->settings != NULL && status == REDLOCK_EINVAL) {
-		rlk_settings_place(change->settings, error);
 	}
 	redlock_settings_free(change->settings);
 }
@@ -112,7 +103,7 @@ int redlock_blocking_set_nodes(struct redlock_blocking *client, const char *cons
 	}
 	rlk_error_of_status(error, 0);
 	if (url_count == 0) {
-		read_settings(&change);
+		change.unread = redlock_settings_read(&change.settings, error);
 	}
 	status = rlk_call(client, &change.call, begin);
 	finish(&change, status);
@@ -178,7 +169,8 @@ int redlock_set_nodes_start(struct redlock_blocking *client, const char *const *
 	started->change.wait_ms = wait_ms;
 	started->change.error = &started->entry.over.error;
 	if (url_count == 0) {
-		read_settings(&started->change);
+		started->change.unread =
+			redlock_settings_read(&started->change.settings, started->change.error);
 	}
 	status = rlk_entry_open(&started->entry, completions, data);
 	if (status == 0) {

@@ -120,6 +120,7 @@ static void check_client(const struct sim_client *client)
 		return;
 	}
 	sim_fail_if(client->closing && !client->stopped, "client %u does not close", client->index);
+	sim_judge_change_calm(client);
 	for (i = 0; i < client->cluster.node_count; i++) {
 		node = &client->nodes[i];
 		sim_fail_if(node->debt_count != 0 || node->in_flight != 0,

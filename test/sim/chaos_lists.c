@@ -1,8 +1,9 @@
 /* chaos_lists.c - an administrator changes the nodes while everything goes on: each client goes
  * from "old" to "old and new" to "new", at a moment of its own, as it runs or by a new start.
  *
- * The first client takes the last step when none is at "old" any more, and the longest lease that
- * one of them can have had there is over: also if it was killed, or sleeps. */
+ * The administrator also takes steps back, and repeats them. The last step follows the manual: the
+ * check of "redlock status" names no client, and then the longest lease that a client can have had
+ * at "old" expires, also if it was killed. */
 #include <string.h>
 
 #include "chaos.h"
@@ -19,6 +20,10 @@ enum step { OLD, BOTH, NEW, STEPS };
 static struct {
 	struct rlk_lists lists[STEPS];
 	unsigned step[CHAOS_CLIENTS_MAX]; /* As it is in the settings of each client. */
+	uint32_t taken_back;		  /* Clients that were sent back to "old". */
+	uint64_t clean_us;		  /* The check has named no client since; or RLK_NEVER. */
+	bool last_step_begun;		  /* There is no way back to "old" any more. */
+	unsigned back_percent;		  /* Of steps, unless a change is pending. */
 	uint32_t acts;			  /* Ordinal. */
 } change;
 
@@ -37,17 +42,15 @@ unsigned chaos_lists_draw(struct sim_dice *dice)
 	change.lists[OLD] = sim_lists(first, 0);
 	change.lists[BOTH] = sim_lists(first, second);
 	change.lists[NEW] = sim_lists(second, 0);
+	change.clean_us = RLK_NEVER;
+	change.back_percent = dice_chance(dice, 30) ? 20 : 0;
 	return old + new - shared;
 }
 
 struct sim_client *chaos_lists_client(unsigned index)
 {
-	struct sim_client *client;
-
 	sim->lists = change.lists[change.step[index]];
-	client = sim_client_new();
-	client->first_step = change.step[index];
-	return client;
+	return sim_client_new();
 }
 
 bool chaos_lists_can_do_without(uint32_t nodes)
@@ -55,30 +58,83 @@ bool chaos_lists_can_do_without(uint32_t nodes)
 	return rlk_lists_agree(&change.lists[BOTH], ~nodes);
 }
 
+static bool check_names_a_client(void)
+{
+	const struct sim_client *client;
+	struct rlk_lists lists;
+
+	for (client = sim->clients; client != NULL; client = client->next) {
+		lists = sim_servers_of(client, &client->cluster.given);
+		if (!client->stopped && !client->killed &&
+		    sim_status_names(&change.lists[BOTH], &lists)) {
+			return true;
+		}
+	}
+	return false;
+}
+
+/* The administrator does not know which clients were forgotten, only which were sent back. */
+static void check(void)
+{
+	if (change.clean_us == RLK_NEVER && change.taken_back == 0 && !check_names_a_client()) {
+		change.clean_us = sim->now_us;
+	}
+}
+
 /* Since when may clients be at "new"? RLK_NEVER: not yet known. */
 static uint64_t old_is_over_us(void)
 {
+	uint64_t wait_us = rlk_key_life_us(sim->config.max_ttl_ms, sim->config.drift_ppm);
+
 	return rlk_lists_fit(&change.lists[OLD], &change.lists[NEW])
 		       ? 0 /* These have a majority in common. */
-		       : rlk_later(sim_leases_over_us(OLD), chaos->fenced ? FENCES_US : 0);
+		       : rlk_later(change.clean_us, wait_us + (chaos->fenced ? FENCES_US : 0));
+}
+
+/* The client gets the lists of that step: as it runs, or by a new start. */
+static void give(unsigned index, unsigned step, bool may_restart, struct sim_dice *dice)
+{
+	const struct rlk_lists *lists = &change.lists[step];
+
+	if (may_restart && chaos->closes && dice_chance(dice, 40)) {
+		change.step[index] = step;
+		chaos_close_client(index, dice);
+	} else if (sim_move(chaos->clients[index], lists->nodes[0], lists->nodes[1])) {
+		change.step[index] = step;
+	} else {
+		return;
+	}
+	change.last_step_begun |= step == NEW;
+	change.taken_back &= ~(UINT32_C(1) << index);
+	if (step == OLD) {
+		change.taken_back |= UINT32_C(1) << index;
+		change.clean_us = RLK_NEVER;
+	}
 }
 
 static void take_step(unsigned index, struct sim_dice *dice)
 {
-	struct sim_client *client = chaos->clients[index];
-	/* Some try to leave one out. They are refused, unless that does no harm. */
-	bool leaves_out = dice_chance(dice, 10);
-	unsigned next = change.step[index] + (leaves_out ? 2 : 1);
+	const struct sim_client *client = chaos->clients[index];
+	unsigned step = change.step[index], roll = (unsigned)dice_between(dice, 0, 99);
 
-	if (next >= STEPS || client->paused || client->closing ||
-	    (!leaves_out && next == NEW && sim->now_us < old_is_over_us())) {
+	if (client->paused || client->closing) {
 		return;
 	}
-	if (!leaves_out && chaos->closes && dice_chance(dice, 40)) {
-		change.step[index] = next;
-		chaos_close_client(index, dice);
-	} else if (sim_move(client, change.lists[next].nodes[0], change.lists[next].nodes[1])) {
-		change.step[index] = next;
+	if (roll < 10) {
+		/* Leaving out a step is refused, unless it does no harm. */
+		if (step == OLD && !client->moves) {
+			give(index, NEW, false, dice);
+		}
+	} else if (roll < 15) {
+		if (step != OLD) {
+			give(index, step, false, dice);
+		}
+	} else if (roll < 15 + (client->moves ? 40 : change.back_percent)) {
+		if (step == NEW || (step == BOTH && !change.last_step_begun)) {
+			give(index, step - 1, true, dice);
+		}
+	} else if (step == OLD || (step == BOTH && sim->now_us >= old_is_over_us())) {
+		give(index, step + 1, true, dice);
 	}
 }
 
@@ -104,6 +160,7 @@ static void on_step(void *data)
 	if (chaos_decide(CHAOS_LISTS, change.acts, &dice)) {
 		take_step((unsigned)dice_between(&dice, 0, chaos->client_count - 1), &dice);
 	}
+	check();
 	change.acts++;
 	chaos_next(CHAOS_LISTS, change.acts, next_us(&dice), on_step, NULL);
 }

@@ -223,7 +223,6 @@ void sim_client_turn(struct sim_client *client)
 		rlk_timer_stop(&cluster->timers, &client->grace);
 		rlk_cluster_stop(cluster);
 		client->stopped = true;
-		sim_move_over(client);
 		sim_judge(client);
 		sim_client_finish(client);
 		return;
@@ -331,7 +330,6 @@ void sim_client_kill(struct sim_client *client)
 
 	sim_note("client %u is killed", client->index);
 	client->paused = client->killed = true;
-	sim_move_over(client);
 	for (i = 0; i < sim->node_count; i++) {
 		let_go(&client->links[i]);
 	}

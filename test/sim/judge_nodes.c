@@ -297,7 +297,7 @@ static bool is_owned(const struct sim_client *client, unsigned node, const char 
 			return true; /* It was left on purpose. */
 		}
 	}
-	return client->nodes[node].left; /* What is set there dies by itself. */
+	return sim_node_has_left(client, node); /* What is set there dies by itself. */
 }
 
 /* No bytes of a dead connection are waited for longer than what they set can live. */
@@ -383,7 +383,7 @@ void sim_nodes_extended(const struct sim_client *client, unsigned node,
 	bool has;
 
 	if (attempt->claims[node].state != RLK_CLAIM_NONE || attempt->token_len != RLK_TOKEN_LEN ||
-	    sim->forgot || client->nodes[node].left || client->led_astray ||
+	    sim->forgot || sim_node_has_left(client, node) || client->led_astray ||
 	    sim->servers[client->route[node]].lost_us != 0) {
 		return;
 	}

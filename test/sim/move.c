@@ -1,13 +1,18 @@
-/* move.c - a client changes its lists of nodes while it runs, as lib/set_nodes.c has it: it
- * connects to the new nodes, waits until they can vote, and changes at once.
+/* move.c - a client changes its lists of nodes while it runs: the driver of lib/core/change.c, as
+ * lib/set_nodes.c is in the library.
  *
  * Sets are of servers. Where a client has a server among its nodes is the client's own affair. */
+#include <stdlib.h>
+#include <string.h>
+
 #include "core/change.h"
-#include "core/validity.h"
+#include "redis/mismatch.h"
 #include "sim.h"
 
-/* How often to look whether the new nodes are ready. */
-#define LOOK_US 3000
+struct move {
+	struct rlk_change change;
+	unsigned number;
+};
 
 struct rlk_lists sim_lists(uint32_t first, uint32_t second)
 {
@@ -18,17 +23,22 @@ struct rlk_lists sim_lists(uint32_t first, uint32_t second)
 	return lists;
 }
 
-/* SIM_NODES_MAX: it has no such node. */
-static unsigned node_of(const struct sim_client *client, unsigned server)
+struct rlk_lists sim_servers_of(const struct sim_client *client, const struct rlk_lists *nodes)
 {
+	uint32_t first = 0, second = 0;
 	unsigned i;
 
 	for (i = 0; i < client->cluster.node_count; i++) {
-		if (!client->nodes[i].left && client->route[i] == server) {
-			return i;
-		}
+		first |= (nodes->nodes[0] >> i & 1) << client->route[i];
+		second |= (nodes->nodes[1] >> i & 1) << client->route[i];
 	}
-	return SIM_NODES_MAX;
+	return sim_lists(first, second);
+}
+
+static void set_address(struct sim_client *client, unsigned node, unsigned server)
+{
+	client->route[node] = server;
+	client->links[node].seen = (struct sim_seen){.number = 0};
 }
 
 unsigned sim_add_node(struct sim_client *client, unsigned server)
@@ -37,112 +47,131 @@ unsigned sim_add_node(struct sim_client *client, unsigned server)
 
 	sim_fail_if(node == RLK_NODES_MAX, "client %u has no room for node %u", client->index,
 		    server);
-	client->route[node] = server;
-	client->links[node].seen = (struct sim_seen){.number = 0};
+	set_address(client, node, server);
 	rlk_cluster_add_node(&client->cluster, node);
 	return node;
 }
 
-static uint32_t nodes_of(struct sim_client *client, uint32_t servers)
-{
-	uint32_t nodes = 0;
-	unsigned i, node;
+/* ---- A change -------------------------------------------------------------------------------- */
 
-	for (i = 0; i < sim->node_count; i++) {
-		if ((servers >> i & 1) != 0) {
-			node = node_of(client, i);
-			node = node < SIM_NODES_MAX ? node : sim_add_node(client, i);
-			nodes |= UINT32_C(1) << node;
-		}
+static void on_over(struct rlk_cluster *cluster, struct rlk_change *change, int status)
+{
+	struct sim_client *client = cluster->world;
+	struct move *move = RLK_CONTAINER_OF(change, struct move, change);
+
+	if (status == 0) {
+		sim_note("client %u changes its lists", client->index);
+		sim->tally.changes++;
+		client->moved_us = sim->now_us;
 	}
-	return nodes;
+	sim_judge_change_over(client, move->number, status);
+	free(move);
 }
 
-static uint32_t servers_of(const struct sim_client *client, uint32_t nodes)
+/* @lists are of addresses: @addresses has that of each of the client's nodes. */
+static bool begin(struct sim_client *client, const struct rlk_lists *lists,
+		  const unsigned *addresses)
 {
-	uint32_t servers = 0;
-	unsigned i;
+	unsigned listed[SIM_NODES_MAX], i, node;
+	struct rlk_plan plan = {0};
+	struct move *move;
 
-	for (i = 0; i < client->cluster.node_count; i++) {
-		servers |= (nodes >> i & 1) << client->route[i];
+	for (i = 0; i < SIM_NODES_MAX; i++) {
+		if ((rlk_lists_nodes(lists) >> i & 1) == 0) {
+			continue;
+		}
+		for (node = 0; node < client->cluster.node_count; node++) {
+			plan.same[plan.count] |= (uint32_t)(addresses[node] == i) << node;
+		}
+		plan.lists[0] |= (lists->nodes[0] >> i & 1) << plan.count;
+		plan.lists[1] |= (lists->nodes[1] >> i & 1) << plan.count;
+		listed[plan.count++] = i;
 	}
-	return servers;
+	if (rlk_change_plan(&client->cluster, &plan) != RLK_PLAN_OK) {
+		return false;
+	}
+	for (i = 0; i < plan.count; i++) {
+		if ((plan.added >> i & 1) != 0) {
+			set_address(client, plan.places[i], listed[i]);
+		}
+	}
+	move = sim_alloc(sizeof *move);
+	move->change.over = on_over;
+	rlk_change_begin(&client->cluster, &move->change, &plan);
+	move->number = sim_judge_change_begun(client, &plan.next);
+	client->moves = true;
+	sim_client_wake(client);
+	return true;
 }
 
 void sim_move_nodes(struct sim_client *client, const struct rlk_lists *lists)
 {
-	client->next_lists = *lists;
-	client->moves = true;
-	sim_client_wake(client);
+	static const unsigned own[SIM_NODES_MAX] = {0, 1, 2, 3, 4, 5, 6, 7};
+
+	sim_fail_if(!begin(client, lists, own), "client %u refuses the lists", client->index);
 }
 
 bool sim_move(struct sim_client *client, uint32_t first, uint32_t second)
 {
-	const struct rlk_lists *given = &client->cluster.given;
-	struct rlk_lists next = sim_lists(first, second);
-	struct rlk_lists now =
-		sim_lists(servers_of(client, given->nodes[0]), servers_of(client, given->nodes[1]));
+	struct rlk_lists lists = sim_lists(first, second);
+	bool begun = !client->closing && !client->killed && begin(client, &lists, client->route);
 
-	if (client->closing || client->killed || !rlk_lists_fit(&now, &next)) {
-		sim_note("client %u may not change its lists to %x and %x", client->index, first,
-			 second);
-		return false;
-	}
-	sim_note("client %u is to change its lists to %x and %x", client->index, first, second);
-	next = sim_lists(nodes_of(client, first), nodes_of(client, second));
-	sim_move_nodes(client, &next);
-	return true;
-}
-
-static void on_look(struct rlk_timer *timer, uint64_t at_us)
-{
-	(void)timer, (void)at_us; /* The loop turns, and looks. */
+	sim_note("client %u %s change its lists to %x and %x", client->index,
+		 begun ? "is to" : "may not", first, second);
+	return begun;
 }
 
 void sim_move_look(struct sim_client *client)
 {
-	struct rlk_cluster *cluster = &client->cluster;
-
-	if (!client->moves) {
+	if (client->changes.begun == 0) {
 		return;
 	}
-	client->look.fire = on_look;
-	client->moves = !client->closing;
-	if (!client->moves || rlk_change_is_ready(cluster, &client->next_lists)) {
-		rlk_timer_stop(&cluster->timers, &client->look);
-	} else {
-		rlk_timer_set(&cluster->timers, &client->look,
-			      rlk_later(sim_client_now(client), LOOK_US));
-		return;
-	}
-	if (client->moves) {
-		sim_note("client %u changes its lists", client->index);
-		rlk_change_lists(cluster, &client->next_lists);
-		client->moves = false;
-		sim->tally.changes++;
-		client->moved_us = sim->now_us;
-		sim_move_over(client);
-	}
+	rlk_changes_look(&client->cluster, client->closing ? REDLOCK_ECLOSED : 0);
+	client->moves = client->cluster.changes != NULL;
+	sim_judge_change_turn(client);
 }
 
-void sim_move_over(struct sim_client *client)
-{
-	if (client->first_lists_until_us == RLK_NEVER) {
-		client->first_lists_until_us = sim->now_us;
-	}
-}
+/* ---- The administrator's check --------------------------------------------------------------- */
 
-uint64_t sim_leases_over_us(unsigned first_step)
+/* Write the line that a client with these servers leaves on them, and read it into @used. */
+static void use(struct rlk_used *used, char *line, const struct rlk_lists *servers)
 {
-	const struct sim_client *client;
-	uint64_t until_us = 0;
+	char *end = rlk_used_begin(line, sim->config.max_ttl_ms, "%s");
+	unsigned list, i;
 
-	for (client = sim->clients; client != NULL; client = client->next) {
-		if (client->first_step == first_step && client->first_lists_until_us > until_us) {
-			until_us = client->first_lists_until_us;
+	for (list = 0; list < RLK_LISTS_MAX; list++) {
+		char before = list == 0 ? ' ' : '|';
+
+		for (i = 0; i < SIM_NODES_MAX; i++) {
+			if ((servers->nodes[list] >> i & 1) != 0) {
+				end = rlk_used_add(end, before, (char[]){(char)('a' + i), '\0'},
+						   "");
+				before = ',';
+			}
 		}
 	}
-	return rlk_later(until_us, rlk_key_life_us(sim->config.max_ttl_ms, sim->config.drift_ppm));
+	sim_fail_if(!rlk_used_read(used, line, strlen(line)), "cannot read the line '%s'", line);
+}
+
+static bool objects(const struct rlk_lists *ours, const struct rlk_lists *theirs, bool checks)
+{
+	char our_line[RLK_USED_MAX], their_line[RLK_USED_MAX], words[512];
+	struct rlk_other other = {.who = "a client"};
+	struct rlk_used used;
+
+	use(&used, our_line, ours);
+	use(&other.used, their_line, theirs);
+	return rlk_objection(&used, &other, checks, words, sizeof words);
+}
+
+bool sim_status_names(const struct rlk_lists *ours, const struct rlk_lists *theirs)
+{
+	return objects(ours, theirs, true);
+}
+
+bool sim_client_objects(const struct rlk_lists *ours, const struct rlk_lists *theirs)
+{
+	return objects(ours, theirs, false);
 }
 
 /* ---- The beginning --------------------------------------------------------------------------- */
@@ -162,7 +191,6 @@ void sim_move_begin(struct sim_client *client)
 	uint32_t listed = rlk_lists_nodes(&sim->lists);
 	unsigned i;
 
-	client->first_lists_until_us = RLK_NEVER;
 	if (listed == 0) {
 		return;
 	}

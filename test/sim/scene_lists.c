@@ -312,3 +312,78 @@ TEST(a_change_waits_until_the_new_nodes_can_vote)
 	sim_run(12 * S);
 	ck_assert(!alice->moves && sim_held(lock));
 }
+
+/* ---- Changes that are given up --------------------------------------------------------------- */
+
+TEST(a_change_that_is_taken_back_and_made_again_completes)
+{
+	struct sim_lock *lock = scene_begin_with(scene_renewed);
+
+	scene_stop(3, 6, SIM_KEEPS_ALL);
+	ck_assert(sim_move(alice, OLD, NEW));
+	sim_run(1 * S);
+	scene_move(alice, OLD, NOTHING);
+	ck_assert(sim_move(alice, OLD, NEW));
+	sim_run(2 * LEAVES_US);
+	ck_assert(alice->moves);
+	scene_start(3, 6);
+	sim_run(2 * LEAVES_US);
+	ck_assert(!alice->moves);
+	ck_assert_uint_eq(scene_keys_of(lock), 6);
+}
+
+TEST(a_node_that_is_listed_again_does_not_leave)
+{
+	struct sim_lock *lock = scene_begin_with(scene_renewed);
+
+	scene_move(alice, OLD, NEW);
+	scene_move(alice, OLD, NOTHING);
+	sim_run(1 * S);
+	scene_move(alice, OLD, NEW);
+	sim_run(2 * LEAVES_US);
+	ck_assert_uint_eq(scene_keys_of(lock), 6);
+}
+
+/* No change takes effect here. */
+TEST(the_nodes_of_a_replaced_change_leave)
+{
+	scene_begin_old();
+	scene_stop(3, 6, SIM_KEEPS_ALL);
+	ck_assert(sim_move(alice, OLD, 8));
+	ck_assert(sim_move(alice, OLD, 48));
+	sim_run(LEAVES_US);
+	ck_assert(alice->moves && alice->nodes[3].left);
+	ck_assert(!alice->nodes[4].left && !alice->nodes[5].left);
+}
+
+TEST(errors_that_are_over_do_not_hold_up_a_change)
+{
+	scene_begin_old();
+	sim->servers[0].error_percent = sim->servers[1].error_percent = 100;
+	ck_assert_int_eq(sim_acquired(scene_lock(alice), 0), REDLOCK_ENOQUORUM);
+	sim->servers[0].error_percent = sim->servers[1].error_percent = 0;
+	ck_assert(sim_move(alice, OLD, NEW));
+	sim_run(100 * MS);
+	ck_assert(!alice->moves);
+}
+
+/* ---- The administrator's check --------------------------------------------------------------- */
+
+TEST(the_check_names_a_client_at_any_other_step)
+{
+	/* With two lists, and by way of four servers. */
+	static const uint32_t steps[][2] = {{OLD}, {OLD, NEW}, {NEW}, {15}, {14}, {OLD, 14}};
+	struct rlk_lists ours, theirs;
+	unsigned i, j;
+
+	scene_begin_old();
+	for (i = 0; i < COUNT(steps); i++) {
+		for (j = 0; j < COUNT(steps); j++) {
+			ours = sim_lists(steps[i][0], steps[i][1]);
+			theirs = sim_lists(steps[j][0], steps[j][1]);
+			ck_assert_int_eq(sim_status_names(&ours, &theirs), i != j);
+			ck_assert_int_eq(sim_client_objects(&ours, &theirs),
+					 !rlk_lists_fit(&ours, &theirs));
+		}
+	}
+}

@@ -106,6 +106,7 @@ struct sim_link {
 	struct sim_conn *ear;
 	struct rlk_timer patience;
 	uint64_t failed_us;   /* When the node last answered too late, or with an error. */
+	uint64_t reused_us;   /* When a new node got the place of one that had left; or 0. */
 	struct sim_seen seen; /* At the last log-in. */
 };
 
@@ -140,12 +141,13 @@ struct sim_client {
 	bool drained;
 
 	/* move.c */
-	bool moves;		     /* It is to change its lists of nodes... */
-	struct rlk_lists next_lists; /* ...to these. */
-	struct rlk_timer look;
-	uint64_t moved_us; /* When it last did; by the world's time, as is the next one. */
-	uint64_t first_lists_until_us; /* RLK_NEVER: it still has those that it began with. */
-	unsigned first_step;	       /* The test's own. */
+	bool moves;	   /* A change of its lists of nodes is pending. */
+	uint64_t moved_us; /* When the last one took effect, by the world's time. */
+	struct sim_changes {
+		unsigned begun, ended;
+		struct rlk_lists wanted; /* By the last one, as sets of servers. */
+		uint64_t last_us;	 /* When one last began or ended, by its clock. */
+	} changes;			 /* The judge's notes. */
 };
 
 /* client.c */

@@ -1,5 +1,7 @@
 /* test_places.c - where new nodes are put among those that a client has, and has left. */
 #include <stdio.h>
+#include <stdlib.h>
+#include <unistd.h>
 #include <uv.h>
 
 #include "client.h"
@@ -81,6 +83,112 @@ TEST(a_message_has_the_number_that_a_url_has_in_both_lists)
 	ck_assert_int_eq(set_nodes(both, COUNT(both)), REDLOCK_EINVAL);
 	ck_assert_msg(strstr(error.text, "URL of node 5: same server as node 4 (") != NULL, "%s",
 		      error.text);
+}
+
+/* ---- Credentials files ----------------------------------------------------------------------- */
+
+static char directory[] = "/tmp/redlock-places-XXXXXX";
+
+static const char *path_of(char name)
+{
+	static char path[64];
+
+	(void)snprintf(path, sizeof path, "%s/%c", directory, name);
+	return path;
+}
+
+/* @nodes has a digit for each node, and @files a letter for each credentials file. */
+static void write_settings(const char *nodes, const char *files)
+{
+	FILE *file = fopen(path_of('s'), "w");
+
+	ck_assert_ptr_nonnull(file);
+	(void)fprintf(file, "nodes =");
+	for (; *nodes != '\0'; nodes++) {
+		(void)fprintf(file, " %s", *nodes == '|' ? "|" : urls[*nodes - '0']);
+	}
+	for (; *files != '\0'; files++) {
+		(void)fprintf(file, "\ncredentials-file = %s", path_of(*files));
+	}
+	ck_assert_int_eq(fclose(file), 0);
+}
+
+/* Replace the client by one for node 0. @own: the file in the program's option, or 0. */
+static void open_with_files(char own)
+{
+	struct redlock_options options;
+	const char *name;
+	FILE *file;
+
+	ck_assert_ptr_nonnull(mkdtemp(strcpy(directory, "/tmp/redlock-places-XXXXXX")));
+	for (name = "abc"; *name != '\0'; name++) {
+		file = fopen(path_of(*name), "w");
+		ck_assert(file != NULL && fputs("password", file) >= 0 && fclose(file) == 0);
+	}
+	write_settings("0", "a");
+	setenv("REDLOCK_CONFIG", path_of('s'), 1);
+	unsetenv("REDLOCK_NODES");
+	ck_assert_int_eq(redlock_client_close(client, on_closed, NULL), 0);
+	redlock_options_init(&options);
+	options.credentials_file = own != 0 ? path_of(own) : NULL;
+	ck_assert_int_eq(redlock_client_new(&client, &loop, NULL, 0, &options, &error), 0);
+}
+
+static void remove_files(void)
+{
+	const char *name;
+
+	for (name = "abcs"; *name != '\0'; name++) {
+		ck_assert_int_eq(unlink(path_of(*name)), 0);
+	}
+	ck_assert_int_eq(rmdir(directory), 0);
+}
+
+static void expect_files(const char *files)
+{
+	unsigned i;
+
+	ck_assert_uint_eq(client->cluster.node_count, strlen(files));
+	for (i = 0; files[i] != '\0'; i++) {
+		ck_assert_str_eq(client->link[i].credentials_file, path_of(files[i]));
+	}
+}
+
+TEST(each_node_gets_its_credentials_file_from_the_settings)
+{
+	open_with_files(0);
+	write_settings("0|1", "ab");
+	ck_assert_int_eq(set_nodes(NULL, 0), 0);
+	expect_files("ab");
+	/* The order differs from that of the client's nodes, and node 1 is not listed. */
+	write_settings("2|0", "ca");
+	ck_assert_int_eq(set_nodes(NULL, 0), 0);
+	expect_files("abc");
+
+	write_settings("0|3", "ax");
+	ck_assert_int_eq(set_nodes(NULL, 0), REDLOCK_EINVAL);
+	ck_assert_msg(strstr(error.text, "/x: No such file") != NULL, "%s", error.text);
+	write_settings("0|34", "ab");
+	ck_assert_int_eq(set_nodes(NULL, 0), REDLOCK_EINVAL);
+	ck_assert_msg(strstr(error.text, "2 files for 3 nodes") != NULL, "%s", error.text);
+	ck_assert_int_eq(set_nodes(urls, 2), REDLOCK_EINVAL);
+	expect_files("abc");
+
+	write_settings("0", "a");
+	ck_assert_int_eq(set_nodes(NULL, 0), 0);
+	write_settings("0|3", "a");
+	ck_assert_int_eq(set_nodes(NULL, 0), 0);
+	expect_files("abca");
+	remove_files();
+}
+
+TEST(the_credentials_file_of_the_program_still_overrides_the_settings)
+{
+	open_with_files('c');
+	write_settings("0|1", "ab");
+	ck_assert_int_eq(set_nodes(NULL, 0), 0);
+	expect_files("cc");
+	remove_files();
 }
 
 SUITE("places", start, finish)

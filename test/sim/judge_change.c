@@ -1,0 +1,70 @@
+/* judge_change.c - a pending change of servers completes, or is reported.
+ *
+ *   1. Every change ends once, with a status that is true: its lists are in effect, a later change
+ *      has replaced it, or the client is closed.
+ *   2. The client gives up no node of its present lists, or of those that it waits for. So only
+ *      servers and leases can hold up a change, and these are what the library reports.
+ *   3. Once all servers are well, no change stays pending.
+ *   4. Every other node leaves within the longest TTL, also if it was never listed. */
+#include "core/validity.h"
+#include "sim.h"
+
+unsigned sim_judge_change_begun(struct sim_client *client, const struct rlk_lists *nodes)
+{
+	client->changes.wanted = sim_servers_of(client, nodes);
+	client->changes.last_us = sim_client_now(client);
+	return ++client->changes.begun;
+}
+
+static bool has_wanted_lists(const struct sim_client *client)
+{
+	struct rlk_lists has = sim_servers_of(client, &client->cluster.given);
+
+	return has.nodes[0] == client->changes.wanted.nodes[0] &&
+	       has.nodes[1] == client->changes.wanted.nodes[1];
+}
+
+void sim_judge_change_over(struct sim_client *client, unsigned number, int status)
+{
+	bool is_last = number == client->changes.begun;
+	int due = client->closing ? REDLOCK_ECLOSED : is_last ? 0 : REDLOCK_ECANCELED;
+
+	sim_fail_if(status != due, "a change of client %u ends with '%s' instead of '%s'",
+		    client->index, redlock_strerror(status), redlock_strerror(due));
+	sim_fail_if(status == 0 && !has_wanted_lists(client),
+		    "client %u has other lists than it was given", client->index);
+	client->changes.ended++;
+	client->changes.last_us = sim_client_now(client);
+}
+
+void sim_judge_change_turn(const struct sim_client *client)
+{
+	const struct rlk_config *config = &client->cluster.config;
+	const struct sim_changes *changes = &client->changes;
+	struct rlk_lists listed = sim_servers_of(client, &client->cluster.given);
+	uint32_t needed = rlk_lists_nodes(&listed) | rlk_lists_nodes(&changes->wanted), has = 0;
+	uint64_t life_us = rlk_key_life_us(config->max_ttl_ms, config->drift_ppm);
+	unsigned i;
+
+	sim_fail_if(changes->begun != changes->ended + client->moves,
+		    "client %u has begun %u changes, and is told the end of %u", client->index,
+		    changes->begun, changes->ended);
+	if (client->closing) {
+		return;
+	}
+	for (i = 0; i < client->cluster.node_count; i++) {
+		has |= (uint32_t)!client->nodes[i].left << client->route[i];
+	}
+	sim_fail_if((needed & ~has) != 0, "client %u has left the servers %x, which it needs",
+		    client->index, needed & ~has);
+	sim_fail_if((has & ~needed) != 0 &&
+			    sim_client_now(client) > rlk_later(changes->last_us, life_us),
+		    "client %u keeps the servers %x, which are in no list", client->index,
+		    has & ~needed);
+}
+
+void sim_judge_change_calm(const struct sim_client *client)
+{
+	sim_fail_if(client->moves, "the change of client %u stays pending though all is well",
+		    client->index);
+}
