@@ -19,6 +19,8 @@
 #include <sys/stat.h>
 
 #define INTERVAL_MS 2000
+/* A change that is still pending after this many intervals is reported. */
+#define PENDING_INTERVALS 3
 
 /* ---- The file -------------------------------------------------------------------------------- */
 
@@ -91,22 +93,44 @@ static bool same_nodes(const struct rlk_node_list *a, const struct rlk_node_list
 static void on_changed(struct redlock_client *client, int status,
 		       const struct redlock_report *report, void *data)
 {
-	const struct follow *follow = data;
+	struct follow *follow = data;
 	(void)client;
-	if (status == 0) {
-		waiting_hide();
-		out_note(name_of(follow), "goes on with %zu node%s: %s has changed",
-			 report->node_count, report->node_count == 1 ? "" : "s", follow->path);
+	if (status != 0) {
+		return;
 	}
+	waiting_hide();
+	/* Whoever was told of the delay is told of its end, too. */
+	(follow->reported ? out_alarm : out_note)(
+		name_of(follow), "goes on with %zu node%s: %s has changed", report->node_count,
+		report->node_count == 1 ? "" : "s", follow->path);
+	follow->pending = follow->reported = false;
+}
+
+static void report_if_late(struct follow *follow)
+{
+	if (!follow->pending || ++follow->pending_intervals != PENDING_INTERVALS) {
+		return;
+	}
+	follow->reported = true;
+	waiting_hide();
+	out_alarm(name_of(follow),
+		  "the nodes in %s are not in use yet: too few of them can vote, or the lease has "
+		  "to be renewed first. Next: run 'redlock status' here, and take no further step "
+		  "until this command uses them",
+		  follow->path);
 }
 
 /* Offer @nodes to the client. True: the client has accepted them, and follow->args owns them. */
 static bool give(struct follow *follow, struct rlk_node_list *nodes, struct redlock_error *error)
 {
-	if (redlock_client_set_nodes(follow->client, (const char *const *)nodes->urls, nodes->count,
+	/* Without URLs the library reads the settings itself, and so gets the credentials files. */
+	size_t count = follow->args->nodes_file != NULL ? nodes->count : 0;
+	if (redlock_client_set_nodes(follow->client, (const char *const *)nodes->urls, count,
 				     on_changed, follow, error) != 0) {
 		return false;
 	}
+	follow->pending = true;
+	follow->pending_intervals = 0;
 	out_detail(name_of(follow), "%s has changed: its nodes take over when enough can vote",
 		   follow->path);
 	rlk_node_list_clear(&follow->args->nodes);
@@ -139,7 +163,8 @@ static void read_again(struct follow *follow)
 		return;
 	}
 	nodes.source = follow->path;
-	if (same_nodes(&nodes, &follow->args->nodes)) {
+	/* While a change is pending, the edit may have corrected the name of a credentials file. */
+	if (!follow->pending && same_nodes(&nodes, &follow->args->nodes)) {
 		rlk_node_list_clear(&nodes);
 	} else if (!give(follow, &nodes, &error)) {
 		refuse_nodes(follow, &nodes, error.text);
@@ -153,6 +178,7 @@ static void on_timer(uv_timer_t *timer)
 {
 	struct follow *follow = timer->data;
 	uv_stat_t now = look(follow->path);
+	report_if_late(follow);
 	if (!same_file(&now, &follow->seen)) {
 		follow->seen = now;
 		follow->changed = true;

@@ -15,12 +15,16 @@ struct follow {
 	uv_timer_t timer;
 	uv_stat_t seen; /* The file at the last check. All 0: no file. */
 	bool changed;	/* Read the file once it stops changing. */
+	bool pending;	/* The client has accepted a list, and does not use it yet... */
+	unsigned pending_intervals;
+	bool reported; /* ...and that was reported. */
 	/* A list that the client refused; offered again. */
 	struct rlk_node_list refused;
 };
 
 /* Poll the file as long as the loop runs, and give the client each new list of nodes. Reports when
- * a new list is in use, or why the client refuses it. @args has the client's present nodes. */
+ * a new list is in use or stays pending, or why the client refuses it. @args has the client's
+ * present nodes. */
 void follow_start(struct follow *follow, uv_loop_t *loop, struct redlock_client *client,
 		  struct args *args);
 void follow_stop(struct follow *follow);

@@ -100,3 +100,25 @@ def test_a_file_that_is_being_written_is_left_alone_until_it_is_whole(new_nodes,
     (place / "next").rename(place / "data")
     until(lambda: "job: goes on with 4 nodes: nodes has changed\n" in tool.err)
     assert tool.end().code == 128 + 15
+
+
+def test_a_change_that_stays_pending_is_reported_and_completes_with_a_file_for_each_server(
+    new_nodes, settings, place
+):
+    servers = new_nodes(2, "user app on ~* &* +@all", old=True)
+    old, new = servers
+    files = []
+    for server in servers:
+        server.ask("ACL", "SETUSER", "app", f">secret-{server.port}")
+        (place / str(server.port)).write_text(f"app\nsecret-{server.port}\n", encoding="utf-8")
+        files.append(f"credentials-file = {place / str(server.port)}")
+    path = settings(f"nodes = {old.url}", files[0])
+    tool = hold("--quiet job")
+    # With the wrong password, the new server cannot vote.
+    settings(f"nodes = {old.url} | {new.url}", files[0], files[0])
+    until(lambda: f"job: the nodes in {path} are not in use yet" in tool.err)
+    settings(f"nodes = {old.url} | {new.url}", *files)
+    until(lambda: f"job: goes on with 2 nodes: {path} has changed" in tool.err)
+    assert tool.err.count("\n") == 2 and "secret" not in tool.err
+    until(lambda: count([new], "job") == 1)
+    assert tool.end().code == 128 + 15
