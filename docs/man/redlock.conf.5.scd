@@ -18,7 +18,8 @@ value of *nodes* may go on in the next lines, and has comments with *#* alone.
 Nothing else is ignored. If a line cannot be understood, or a setting is given twice, programs get an
 error with the file and the line, and no lock. So write a new file beside the old one, and move it there
 with *mv*(1): a program that reads half a file would miss settings. Programs read the file when they
-open a client. *redlock run* also takes over _nodes_, and nothing else, while it runs: see *redlock*(1).
+open a client. *redlock run* also takes over _nodes_ while it runs, with their credentials files if each
+server has its own, and nothing else: see *redlock*(1).
 
 # SETTINGS
 
@@ -28,7 +29,8 @@ open a client. *redlock run* also takes over _nodes_, and nothing else, while it
 
 	While the servers are being changed, give the old list, a *|*, and the new list: _URL_, _URL_, _URL_ *|*
 	_URL_, _URL_, _URL_. A lock then needs a majority of each. The *|* may have a line of its own. A server
-	that stays is in both lists.
+	that stays is in both lists. *redlock status* warns of running clients whose lists differ from its
+	own.
 
 *key-format* = _FORMAT_
 	The key of a lock on the servers, with one *%s* for its name. Default: %s
@@ -37,6 +39,9 @@ open a client. *redlock run* also takes over _nodes_, and nothing else, while it
 	User and password for all servers, on two lines, or the password alone. It is read again at each
 	log-in. Or give one for each server, in their order; a server that is in two lists has one, at its first
 	place. The URLs must then name no user and no password.
+
+	With a file for each server, change these lines together with *nodes*, and keep the file names of
+	the servers that remain listed. A client that reads *nodes* again then takes over the files too.
 
 *tls-ca* = _FILE_
 	For *rediss://*: the certificate authorities to trust, instead of the system's.
@@ -65,6 +70,8 @@ open a client. *redlock run* also takes over _nodes_, and nothing else, while it
 *mismatch* = *tell*|*refuse*|*ignore*
 	What to do about other clients that use another list of servers, another key format or another longest
 	TTL: say so, take no lock as long as it is so, or do not look. Default: tell
+
+	Different key formats usually go unnoticed if a client logs in as a named user.
 
 _FILE_ is a whole path, from / on. _DUR_ is a time such as 500ms, 10s or 1m30s; a plain number is seconds.
 
