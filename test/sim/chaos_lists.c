@@ -84,11 +84,10 @@ static void check(void)
 /* Since when may clients be at "new"? RLK_NEVER: not yet known. */
 static uint64_t old_is_over_us(void)
 {
-	uint64_t wait_us = rlk_key_life_us(sim->config.max_ttl_ms, sim->config.drift_ppm);
-
 	return rlk_lists_fit(&change.lists[OLD], &change.lists[NEW])
 		       ? 0 /* These have a majority in common. */
-		       : rlk_later(change.clean_us, wait_us + (chaos->fenced ? FENCES_US : 0));
+		       : rlk_later(sim_leases_over_us(change.clean_us),
+				   chaos->fenced ? FENCES_US : 0);
 }
 
 /* The client gets the lists of that step: as it runs, or by a new start. */

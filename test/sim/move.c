@@ -6,6 +6,7 @@
 #include <string.h>
 
 #include "core/change.h"
+#include "core/validity.h"
 #include "redis/mismatch.h"
 #include "sim.h"
 
@@ -172,6 +173,11 @@ bool sim_status_names(const struct rlk_lists *ours, const struct rlk_lists *thei
 bool sim_client_objects(const struct rlk_lists *ours, const struct rlk_lists *theirs)
 {
 	return objects(ours, theirs, false);
+}
+
+uint64_t sim_leases_over_us(uint64_t since_us)
+{
+	return rlk_later(since_us, rlk_key_life_us(sim->config.max_ttl_ms, sim->config.drift_ppm));
 }
 
 /* ---- The beginning --------------------------------------------------------------------------- */

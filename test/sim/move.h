@@ -22,6 +22,8 @@ struct rlk_lists sim_servers_of(const struct sim_client *client, const struct rl
 bool sim_status_names(const struct rlk_lists *ours, const struct rlk_lists *theirs);
 /* Does a client that acquires locks report the other one, or refuse to work beside it? */
 bool sim_client_objects(const struct rlk_lists *ours, const struct rlk_lists *theirs);
+/* When every lease that was granted before @since_us has expired. */
+uint64_t sim_leases_over_us(uint64_t since_us);
 
 /* judge_change.c */
 /* Returns the number of the change. */

@@ -37,21 +37,27 @@ def test_held_locks_go_from_three_servers_to_five_others_by_the_settings_file_al
     assert count(new, "job") == count(new, "first") == 0
 
 
-def test_nodes_that_share_no_majority_are_refused_until_the_step_between_was_taken(
-    new_nodes, settings
+def test_a_pending_change_is_reported_and_the_next_is_refused_until_it_completes(
+    new_nodes, settings, place
 ):
-    old, new = new_nodes(1, old=True), new_nodes(1, old=True)
-    path = settings(f"nodes = {urls(old)}")
-    tool = hold("-v job")
-    new[0].freeze()
-    settings(f"nodes = {urls(old)} | {urls(new)}")
-    until(lambda: f"{path} has changed: its nodes take over when enough can vote" in tool.err)
-    settings(f"nodes = {urls(new)}")
+    old, new = new_nodes(2, "user app on ~* &* +@all", old=True)
+    files = []
+    for name in ("old", "new"):  # Each server has a password of its own.
+        (place / name).write_text(f"app\nsecret-{name}\n", encoding="utf-8")
+        files.append(f"credentials-file = {place / name}")
+    old.ask("ACL", "SETUSER", "app", ">secret-old")
+    path = settings(f"nodes = {old.url}", files[0])
+    tool = hold("job")
+    settings(f"nodes = {old.url} | {new.url}", *files)
+    until(lambda: new.ask("ACL", "LOG"))  # It does not know its password yet.
+    settings(f"nodes = {new.url}", files[1])
     refusal = f"job: goes on with the nodes that it has: {path}: these nodes share no majority"
-    until(lambda: refusal in tool.err)
-    new[0].thaw()
+    pending = f"job: the nodes in {path} are not in use yet"
+    until(lambda: refusal in tool.err and pending in tool.err)
+    new.ask("ACL", "SETUSER", "app", ">secret-new")
     until(lambda: f"job: goes on with 1 node: {path} has changed" in tool.err)
-    assert "goes on with 2 nodes" in tool.err and tool.err.count(refusal) == 1
+    assert "goes on with 2 nodes" in tool.err and "secret" not in tool.err
+    assert tool.err.count(refusal) == tool.err.count(pending) == 1
     assert redlock("lock -n job").code == 75
     assert tool.end().code == 128 + 15
 
@@ -99,26 +105,4 @@ def test_a_file_that_is_being_written_is_left_alone_until_it_is_whole(new_nodes,
     (place / "next").symlink_to("second")
     (place / "next").rename(place / "data")
     until(lambda: "job: goes on with 4 nodes: nodes has changed\n" in tool.err)
-    assert tool.end().code == 128 + 15
-
-
-def test_a_change_that_stays_pending_is_reported_and_completes_with_a_file_for_each_server(
-    new_nodes, settings, place
-):
-    servers = new_nodes(2, "user app on ~* &* +@all", old=True)
-    old, new = servers
-    files = []
-    for server in servers:
-        server.ask("ACL", "SETUSER", "app", f">secret-{server.port}")
-        (place / str(server.port)).write_text(f"app\nsecret-{server.port}\n", encoding="utf-8")
-        files.append(f"credentials-file = {place / str(server.port)}")
-    path = settings(f"nodes = {old.url}", files[0])
-    tool = hold("--quiet job")
-    # With the wrong password, the new server cannot vote.
-    settings(f"nodes = {old.url} | {new.url}", files[0], files[0])
-    until(lambda: f"job: the nodes in {path} are not in use yet" in tool.err)
-    settings(f"nodes = {old.url} | {new.url}", *files)
-    until(lambda: f"job: goes on with 2 nodes: {path} has changed" in tool.err)
-    assert tool.err.count("\n") == 2 and "secret" not in tool.err
-    until(lambda: count([new], "job") == 1)
     assert tool.end().code == 128 + 15

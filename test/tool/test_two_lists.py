@@ -78,19 +78,17 @@ def test_a_nested_lock_is_noticed_if_the_caller_has_the_old_list(lists, monkeypa
 @pytest.mark.parametrize(
     "theirs, ours, said",
     [
-        ("012", "012|345", "lacks the new list of nodes"),
-        ("345", "012|345", "lacks the old list of nodes"),
-        ("012|345", "345", "has two lists of nodes"),
+        ("012", "012|34", "lacks the new list of nodes"),
+        ("34", "012|34", "lacks the old list of nodes"),
+        ("012|34", "34", "has two lists of nodes"),
         ("012", "0123", "has another list of nodes"),
     ],
 )
 def test_status_names_a_client_at_another_step_and_no_client_refuses_it(
-    new_nodes, monkeypatch, theirs, ours, said
+    nodes, monkeypatch, theirs, ours, said
 ):
-    servers = new_nodes(6, old=True)
-
     def use(numbers):
-        urls = (number if number == "|" else servers[int(number)].url for number in numbers)
+        urls = (number if number == "|" else nodes[int(number)].url for number in numbers)
         monkeypatch.setenv("REDLOCK_NODES", " ".join(urls))
 
     def named():
