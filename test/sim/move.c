@@ -39,7 +39,16 @@ struct rlk_lists sim_servers_of(const struct sim_client *client, const struct rl
 static void set_address(struct sim_client *client, unsigned node, unsigned server)
 {
 	client->route[node] = server;
+	client->links[node].reused_us = client->conns[node] > 0 ? sim->now_us : 0;
 	client->links[node].seen = (struct sim_seen){.number = 0};
+}
+
+bool sim_node_has_left(const struct sim_client *client, unsigned node)
+{
+	uint64_t reused_us = client->links[node].reused_us;
+
+	return client->nodes[node].left ||
+	       (reused_us != 0 && sim->now_us < sim_leases_over_us(reused_us));
 }
 
 unsigned sim_add_node(struct sim_client *client, unsigned server)

@@ -13,6 +13,9 @@ bool sim_move(struct sim_client *client, uint32_t first, uint32_t second);
 void sim_move_nodes(struct sim_client *client, const struct rlk_lists *lists);
 /* It has another node, in no list yet. Returns its number. */
 unsigned sim_add_node(struct sim_client *client, unsigned server);
+/* Has the node left, or has another got its place less than a TTL ago? The client has forgotten the
+ * keys that late commands set there; they expire by themselves. */
+bool sim_node_has_left(const struct sim_client *client, unsigned node);
 /* Are the new nodes ready? Called when the loop turns. */
 void sim_move_look(struct sim_client *client);
 /* The lists of servers that these lists of the client's nodes stand for. */
