@@ -51,8 +51,5 @@ enum rlk_obstacle rlk_change_obstacle(const struct rlk_cluster *cluster,
  * effect if nothing is in its way. A @refusal other than 0 ends all changes with that status.
  * Returns whether a change has ended. */
 bool rlk_changes_look(struct rlk_cluster *cluster, int refusal);
-/* If the node is in no list and the last lease that it granted has expired, disconnect from it and
- * forget it in all locks. Another address of the same server may vote then. */
-bool rlk_change_leave_if_over(struct rlk_node *node, uint64_t now_us);
 
 #endif

@@ -7,7 +7,7 @@
 #include <string.h>
 
 #include "attempt.h"
-#include "change.h"
+#include "leave.h"
 #include "lock.h"
 #include "node_queue.h"
 #include "round.h"
@@ -60,7 +60,7 @@ static void on_node_alarm(struct rlk_timer *timer, uint64_t now_us)
 	if (node->reconnect_us <= now_us) {
 		rlk_node_connect(node);
 	}
-	if (rlk_change_leave_if_over(node, now_us)) {
+	if (rlk_leave_if_over(node, now_us)) {
 		subscribe(node->cluster);
 		return;
 	}

@@ -1,0 +1,72 @@
+/* leave.c - disconnect from a node that is in no list any more, and forget it: see change.c. */
+#include "leave.h"
+
+#include "guard.h"
+#include "lock.h"
+
+/* A server that has been given a new address goes on voting under the old one until that leaves.
+ * Returns the node of the new address, its *heir*, or RLK_NODES_MAX. */
+static unsigned find_heir(const struct rlk_node *node)
+{
+	const struct rlk_cluster *cluster = node->cluster;
+	unsigned i;
+
+	for (i = 0; i < cluster->node_count; i++) {
+		const struct rlk_node *other = &cluster->nodes[i];
+		if (other->state == RLK_UP && other->is_duplicate &&
+		    other->same_as == node->index) {
+			return i;
+		}
+	}
+	return RLK_NODES_MAX;
+}
+
+static void inherit(struct rlk_lists *lists, unsigned node, unsigned heir)
+{
+	uint32_t bit = UINT32_C(1) << node;
+	unsigned i;
+
+	for (i = 0; i < RLK_LISTS_MAX && heir != RLK_NODES_MAX; i++) {
+		if ((lists->nodes[i] & bit) != 0) {
+			lists->nodes[i] = (lists->nodes[i] & ~bit) | UINT32_C(1) << heir;
+		}
+	}
+}
+
+/* Forget the node in this lock. The node's keys have expired, since they were not extended after it
+ * left the lists; or they now count for its heir. Its vote in lock->round stays: that round may
+ * still go by the old lists. */
+static void forget(struct rlk_lock *lock, unsigned node, unsigned heir)
+{
+	uint32_t others = ~(UINT32_C(1) << node);
+
+	lock->votes[node] = (struct rlk_vote_note){.remaining_ms = -1};
+	if (lock->attempt != NULL) {
+		lock->attempt->claims[node] = (struct rlk_claim){0};
+		lock->attempt->absent &= others;
+		lock->attempt->absent_before &= others;
+		inherit(&lock->attempt->lists, node, heir);
+	}
+}
+
+bool rlk_leave_if_over(struct rlk_node *node, uint64_t now_us)
+{
+	struct rlk_lock *lock;
+	unsigned heir;
+
+	if (node->leaves_us > now_us) {
+		return false;
+	}
+	heir = find_heir(node);
+	node->leaves_us = RLK_NEVER;
+	node->left = true;
+	rlk_node_stop(node);
+	rlk_debts_forget(node);
+	rlk_guard_lost(node->cluster, now_us); /* Its heir votes from now on. */
+	node->run_id[0] = node->past_run_id[0] = '\0';
+	for (lock = node->cluster->locks; lock != NULL; lock = lock->next) {
+		forget(lock, node->index, heir);
+	}
+	rlk_trace(node->cluster, "node %u: left, since it is in no list any more", node->index + 1);
+	return true;
+}
