@@ -106,10 +106,13 @@ void run_on_at_risk(int status, const struct redlock_report *report, void *data)
 {
 	struct run *run = data;
 	(void)status;
+	/* The guardian's deadline is the same, and its news may have come first. */
+	if (!run->over || run->stopped_for_lease) {
+		outcome_keep_nodes(&run->outcome, report);
+	}
 	if (run->over) {
 		return;
 	}
-	outcome_keep_nodes(&run->outcome, report);
 	out_detail(run->name, "the lease is at risk: %" PRIu64 " ms are left",
 		   run->outcome.validity_ms);
 	look(run);
