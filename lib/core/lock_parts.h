@@ -39,7 +39,7 @@ enum rlk_next {
 	RLK_RENEW,
 	RLK_RENEWED,	  /* A quorum has lengthened it. */
 	RLK_NOT_RENEWED,  /* For this status; unless it is lost, it stands to its old end. */
-	RLK_LOSE_LEASE,	  /* It is over by the clock, or taken: the status says which. */
+	RLK_LOSE_LEASE,	  /* It is over by the clock, or lost: the status says which. */
 	RLK_RELEASE,	  /* The user asks for it: hand the lease over, or release it. */
 	RLK_RELEASE_OVER, /* With this status. */
 	RLK_LEAVE,	  /* The user asks for it: another process goes on with the lease. */

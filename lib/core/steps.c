@@ -7,7 +7,7 @@
  *    |                     v   |             v |                         |
  *    |<------ PAUSING or WAITING          EXTENDING                      |
  *    |  no more time                         |                           |
- *    |<--------------- over, or taken -------'                           |
+ *    |<--------------- over, or lost --------'                           |
  *    `<-------------------- a quorum has answered -----------------------'
  *
  *   QUEUED    waits behind another lock of this client (local_queue.c)
