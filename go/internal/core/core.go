@@ -24,7 +24,7 @@ func New(v0 Xhost, v1 Xwasi_snapshot_preview1) *Module {
 	m._wasi_snapshot_preview1 = v1
 	m.t0 = make([]any, 150)
 	m.memory = make([]byte, 0x80000)
-	m.elements = [][]any{{m.fn821, m.fn825, m.fn826, m.fn926, m.fn823, m.fn54, m.fn55, m.fn56, m.fn57, m.fn58, m.fn63, m.fn68, m.fn69, m.fn70, m.fn71, m.fn72, m.fn73, m.fn59, m.fn763, m.fn48, m.fn52, m.fn758, m.fn757, m.fn98, m.fn92, m.fn93, m.fn100, m.fn103, m.fn112, m.fn133, m.fn134, fn142, m.fn149, m.fn186, m.fn187, m.fn188, m.fn279, m.fn283, m.fn300, m.fn302, m.fn305, m.fn308, m.fn309, m.fn311, m.fn312, m.fn313, m.fn314, m.fn349, m.fn355, m.fn356, m.fn377, m.fn378, m.fn408, m.fn414, m.fn418, fn421, m.fn426, m.fn428, m.fn431, m.fn432, m.fn438, m.fn441, m.fn442, m.fn445, m.fn446, m.fn449, m.fn521, m.fn464, m.fn466, m.fn467, m.fn469, m.fn473, m.fn504, m.fn507, fn508, m.fn500, m.fn509, m.fn510, m.fn511, m.fn522, m.fn527, m.fn528, m.fn530, m.fn531, m.fn534, m.fn529, m.fn532, m.fn536, m.fn538, m.fn539, m.fn540, m.fn541, m.fn554, m.fn557, m.fn580, m.fn582, m.fn583, m.fn584, m.fn585, m.fn593, m.fn594, m.fn595, m.fn597, m.fn596, m.fn622, m.fn627, m.fn628, m.fn629, m.fn633, m.fn635, m.fn645, m.fn688, m.fn696, m.fn697, m.fn698, m.fn701, m.fn703, m.fn705, m.fn709, m.fn717, m.fn718, m.fn719, m.fn720, m.fn721, m.fn722, m.fn724, m.fn725, m.fn726, m.fn727, m.fn728, m.fn729, m.fn779, m.fn810, m.fn811, m.fn812, m.fn813, m.fn814, m.fn815, m.fn816, m.fn817, m.fn818, m.fn819, m.fn820, m.fn874, m.fn876, m.fn878, m.fn879, m.fn898, m.fn909}}
+	m.elements = [][]any{{m.fn821, m.fn825, m.fn826, m.fn926, m.fn823, m.fn54, m.fn55, m.fn56, m.fn57, m.fn58, m.fn63, m.fn68, m.fn69, m.fn70, m.fn71, m.fn72, m.fn73, m.fn59, m.fn763, m.fn48, m.fn52, m.fn758, m.fn757, m.fn98, m.fn92, m.fn93, m.fn100, m.fn103, m.fn112, m.fn133, m.fn134, fn142, m.fn148, m.fn185, m.fn186, m.fn187, m.fn279, m.fn283, m.fn300, m.fn302, m.fn305, m.fn308, m.fn309, m.fn311, m.fn312, m.fn313, m.fn314, m.fn349, m.fn355, m.fn356, m.fn377, m.fn378, m.fn408, m.fn414, m.fn418, fn421, m.fn426, m.fn428, m.fn431, m.fn432, m.fn438, m.fn441, m.fn442, m.fn445, m.fn446, m.fn449, m.fn521, m.fn464, m.fn466, m.fn467, m.fn469, m.fn473, m.fn504, m.fn507, fn508, m.fn500, m.fn509, m.fn510, m.fn511, m.fn522, m.fn527, m.fn528, m.fn530, m.fn531, m.fn534, m.fn529, m.fn532, m.fn536, m.fn538, m.fn539, m.fn540, m.fn541, m.fn554, m.fn557, m.fn580, m.fn582, m.fn583, m.fn584, m.fn585, m.fn593, m.fn594, m.fn595, m.fn597, m.fn596, m.fn622, m.fn627, m.fn628, m.fn629, m.fn633, m.fn635, m.fn645, m.fn688, m.fn696, m.fn697, m.fn698, m.fn701, m.fn703, m.fn705, m.fn709, m.fn717, m.fn718, m.fn719, m.fn720, m.fn721, m.fn722, m.fn724, m.fn725, m.fn726, m.fn727, m.fn728, m.fn729, m.fn779, m.fn810, m.fn811, m.fn812, m.fn813, m.fn814, m.fn815, m.fn816, m.fn817, m.fn818, m.fn819, m.fn820, m.fn874, m.fn876, m.fn878, m.fn879, m.fn898, m.fn909}}
 	table_init(m.t0, m.elements[0], i32(1), 0, len(m.elements[0]))
 	m.elements[0] = nil
 	memory_init(m.memory, data0, uint32(i32(1024)), 0, len(data0))
@@ -6644,7 +6644,7 @@ func (m *Module) fn89(v0, v1, v2, v3, v4, v5 int32) int32 {
 	l7:
 		m.fn91(v7)
 		m.fn420(v7)
-		m.fn153(v7 + i32(264))
+		m.fn152(v7 + i32(264))
 		m.fn689(v7)
 		store32(m.memory, uint32(v0), uint32(v7))
 		v4 = i32(0)
@@ -6839,7 +6839,7 @@ func (m *Module) fn90(v0, v1, v2, v3 int32) int32 {
 		}
 		t50 := int32(load32(mem, uint32(v6)))
 		t51 := int64(load64(mem, uint64(uint32(v4))+16))
-		m.fn148(t49, p48, v0, v4+i32(24), v0+i32(816), t50, t51|i64(1))
+		m.fn147(t49, p48, v0, v4+i32(24), v0+i32(816), t50, t51|i64(1))
 		mem = m.memory
 		t52 := m.fn344(v0, v6, v3)
 		mem = m.memory
@@ -7029,7 +7029,7 @@ func (m *Module) fn93(v0 int32) {
 	m.memory[uint64(uint32(v0))+96] = byte(i32(1))
 	m.memory[uint64(uint32(v0))+98] = byte(i32(0))
 	v1 = v0 + i32(264)
-	_ = m.fn165(v1)
+	_ = m.fn164(v1)
 	{
 		{
 			{
@@ -7098,7 +7098,7 @@ func (m *Module) fn95(v0 int32) int32 {
 	}
 l0:
 	v3 = v0 + i32(264)
-	t2 := m.fn165(v3)
+	t2 := m.fn164(v3)
 	v4 = t2
 	{
 		t3 := int32(load32(m.memory, uint32(v0+i32(456))))
@@ -7173,7 +7173,7 @@ l7:
 }
 func (m *Module) fn96(v0 int32) {
 	var v1, v2, v3 int32
-	m.fn155(v0 + i32(264))
+	m.fn154(v0 + i32(264))
 	mem := m.memory
 	{
 		t0 := int32(load32(mem, uint64(uint32(v0))+54792))
@@ -7291,7 +7291,7 @@ func (m *Module) fn99(v0 int32) {
 		if t0 == 0 {
 			goto l0
 		}
-		t1 := m.fn156(v0 + i32(264))
+		t1 := m.fn155(v0 + i32(264))
 		mem = m.memory
 		var p2 int32
 		if t1 != i32(0) {
@@ -7333,7 +7333,7 @@ l1:
 	}
 	mem[uint64(uint32(v0))+61917] = byte(i32(1))
 	m.fn320(v0+i32(360), v0+i32(61928))
-	m.fn154(v0 + i32(264))
+	m.fn153(v0 + i32(264))
 	m.fn448(v0 + i32(45360))
 	m.fn750(v0+i32(12), i32(27))
 	m.fn750(v0+i32(32), i32(27))
@@ -7427,7 +7427,7 @@ func (m *Module) fn101(v0 int32) {
 			}
 		}
 	l1:
-		m.fn154(v1)
+		m.fn153(v1)
 		m.fn307(v1)
 		v3 = v0 + i32(360)
 		m.fn323(v3, i64(0))
@@ -7438,7 +7438,7 @@ func (m *Module) fn101(v0 int32) {
 			}
 		l6:
 			{
-				_ = m.fn165(v1)
+				_ = m.fn164(v1)
 				t7 := int32(load32(m.memory, uint64(uint32(v0))+596))
 				if t7 != 0 {
 					goto l6
@@ -7450,7 +7450,7 @@ func (m *Module) fn101(v0 int32) {
 		_ = m.fn642(v0)
 		m.memory[uint64(uint32(v0))+61917] = byte(i32(1))
 		m.fn320(v3, v0+i32(61928))
-		m.fn154(v1)
+		m.fn153(v1)
 		m.fn448(v2)
 		m.fn750(v0+i32(12), i32(27))
 		m.fn750(v0+i32(32), i32(27))
@@ -7647,7 +7647,7 @@ func (m *Module) fn105(v0, v1, v2, v3 int32) {
 			m.fn332(v0, v1, i32(1), i32(3), v2)
 			return
 		case 3, 4:
-			m.fn171(v0, v1, v2, v3)
+			m.fn170(v0, v1, v2, v3)
 			return
 		default:
 			m.fn333(v0, v1, v4, v2)
@@ -7912,7 +7912,7 @@ l4:
 			goto l0
 		}
 		{
-			t2 := m.fn175(v1)
+			t2 := m.fn174(v1)
 			mem = m.memory
 			if t2 == 0 {
 				t3 := m.fn335(v1)
@@ -8001,7 +8001,7 @@ l2:
 			mem[uint64(uint32(v3))+427] = byte(i32(0))
 			goto l11
 		case 1:
-			t27 := m.fn172(v1)
+			t27 := m.fn171(v1)
 			mem = m.memory
 			if t27 != 0 {
 				goto l8
@@ -8069,7 +8069,7 @@ l2:
 			}
 		l12:
 			{
-				t41 := m.fn175(v1)
+				t41 := m.fn174(v1)
 				mem = m.memory
 				if t41 == 0 {
 					{
@@ -8226,7 +8226,7 @@ l11:
 		store32(mem, uint32(v2+i32(72)), uint32(t75))
 		t76 := int64(load64(mem, uint32(v1+i32(248))))
 		store64(mem, uint64(uint32(v2))+64, uint64(t76))
-		m.fn168(v1)
+		m.fn167(v1)
 		mem = m.memory
 		store64(mem, uint64(uint32(v1))+184, uint64(v5))
 		store64(mem, uint64(uint32(v1))+192, uint64(v10))
@@ -10537,7 +10537,7 @@ l0:
 				goto l12
 			}
 		l11:
-			t15 := m.fn151(v0, v5)
+			t15 := m.fn150(v0, v5)
 			mem = m.memory
 			store32(mem, uint32(v3), uint32(t15))
 			t16 := int32(load32(mem, uint64(uint32(v1))+268))
@@ -10793,7 +10793,7 @@ func (m *Module) fn141(v0, v1, v2 int32) {
 				goto l1
 			}
 			t2 := int32(load32(mem, uint32(v4)))
-			m.fn152(v0, t2)
+			m.fn151(v0, t2)
 			mem = m.memory
 			t3 := int32(load32(mem, uint32(v2)))
 			v3 = t3
@@ -10902,7 +10902,7 @@ func (m *Module) fn143(v0, v1 int32) int32 {
 	t0 := m.g0
 	v2 = t0 - i32(16)
 	m.g0 = v2
-	m.fn177(v2, v0, v1+i32(36))
+	m.fn176(v2, v0, v1+i32(36))
 	mem := m.memory
 	t1 := int32(load32(mem, uint64(uint32(v0))+4))
 	t2 := int32(load32(mem, uint32(v0)))
@@ -11097,7 +11097,7 @@ l10:
 				store32(mem, uint32(v6+i32(8)), uint32(t16))
 				t17 := int64(load64(mem, uint64(uint32(v3))+36))
 				store64(mem, uint32(v6), uint64(t17))
-				m.fn177(v2, v0, v3+i32(36))
+				m.fn176(v2, v0, v3+i32(36))
 				mem = m.memory
 				t18 := int32(load32(mem, uint32(v2+i32(8))))
 				store32(mem, uint32(v5+i32(8)), uint32(t18))
@@ -11201,157 +11201,7 @@ l0:
 	m.g0 = v2 + i32(16)
 	return v4 & i32(1)
 }
-func (m *Module) fn145(v0 int32, v1 int64) int32 {
-	var v2 int32
-	var v3 int64
-	var v4, v5, v6, v7, v8, v9, v10 int32
-	t0 := m.g0
-	v2 = t0 - i32(16)
-	m.g0 = v2
-	mem := m.memory
-	{
-		t1 := int64(load64(mem, uint64(uint32(v0))+120))
-		v3 = t1
-		if uint64(v3) > uint64(v1) {
-			goto l0
-		}
-		v4 = i32(32)
-		{
-			t2 := int32(load32(mem, uint32(v0)))
-			v5 = t2
-			t3 := int32(load32(mem, uint64(uint32(v5))+64))
-			v6 = t3
-			if v6 == 0 {
-				goto l1
-			}
-			t4 := int32(load32(mem, uint64(uint32(v5))+60))
-			v5 = t4 + i32(16)
-			v7 = i32(0)
-		l3:
-			{
-				{
-					t5 := int32(load32(mem, uint32(v5+i32(-8))))
-					if t5 != i32(2) {
-						goto l2
-					}
-					t6 := int32(mem[uint32(v5+i32(-1))])
-					if t6 == 0 {
-						goto l2
-					}
-					t7 := int32(load32(mem, uint32(v5)))
-					t8 := int32(load32(mem, uint64(uint32(v0))+4))
-					if t7 != t8 {
-						goto l2
-					}
-					v4 = v7
-					goto l1
-				}
-			l2:
-				v5 = v5 + i32(1392)
-				t9 := v6
-				v7 = v7 + i32(1)
-				if t9 != v7 {
-					goto l3
-				}
-			}
-		}
-	l1:
-		mem[uint64(uint32(v0))+128] = byte(i32(1))
-		store64(mem, uint64(uint32(v0))+120, uint64(i64(-1)))
-		m.fn247(v0)
-		mem = m.memory
-		m.fn130(v0)
-		mem = m.memory
-		t10 := int32(load32(mem, uint32(v0)))
-		m.fn178(t10, v1)
-		mem = m.memory
-		mem[uint64(uint32(v0))+496] = byte(i32(0))
-		mem[uint64(uint32(v0))+560] = byte(i32(0))
-		{
-			t11 := int32(load32(mem, uint32(v0)))
-			v7 = t11
-			t12 := int32(load32(mem, uint64(uint32(v7))+328))
-			v5 = t12
-			if v5 == 0 {
-				goto l4
-			}
-			v8 = i32_shl(i32(1), v4)
-			var p13 int32
-			if v4 == i32(32) {
-				p13 = 1
-			}
-			v9 = p13
-		l7:
-			{
-				t14 := int32(load32(mem, uint64(uint32(v0))+4))
-				t15 := v5
-				v6 = t14
-				v7 = t15 + v6<<4
-				store64(mem, uint32(v7+i32(272)), uint64(i64(-1)))
-				store64(mem, uint32(v7+i32(264)), uint64(i64(0)))
-				{
-					t16 := int32(load32(mem, uint64(uint32(v5))+208))
-					v7 = t16
-					if v7 == 0 {
-						goto l5
-					}
-					v7 = v7 + v6*i32(24)
-					store64(mem, uint32(v7+i32(112)), uint64(i64(0)))
-					store64(mem, uint32(v7+i32(104)), uint64(i64(0)))
-					store64(mem, uint32(v7+i32(96)), uint64(i64(0)))
-					t17 := int32(load32(mem, uint64(uint32(v5))+208))
-					v7 = t17
-					t18 := int32(load32(mem, uint64(uint32(v7))+56))
-					t19 := v7
-					v4 = i32_rotl(i32(-2), v6)
-					store32(mem, uint64(uint32(t19))+56, uint32(t18&v4))
-					t20 := int32(load32(mem, uint64(uint32(v7))+60))
-					store32(mem, uint64(uint32(v7))+60, uint32(t20&v4))
-					if v9 != 0 {
-						goto l5
-					}
-					{
-						t21 := int32(load32(mem, uint64(uint32(v7))+64))
-						v10 = t21
-						t22 := v10
-						v6 = i32_shl(i32(1), v6)
-						if t22&v6 == 0 {
-							goto l6
-						}
-						store32(mem, uint64(uint32(v7))+64, uint32(v10&v4|v8))
-					}
-				l6:
-					t23 := int32(load32(mem, uint32(v7+i32(68))))
-					v10 = t23
-					if v10&v6 == 0 {
-						goto l5
-					}
-					store32(mem, uint64(uint32(v7))+68, uint32(v10&v4|v8))
-				}
-			l5:
-				t24 := int32(load32(mem, uint64(uint32(v5))+20))
-				v5 = t24
-				if v5 != 0 {
-					goto l7
-				}
-			}
-			t25 := int32(load32(mem, uint32(v0)))
-			v7 = t25
-		}
-	l4:
-		t26 := int32(load32(mem, uint64(uint32(v0))+4))
-		store32(mem, uint32(v2), uint32(t26+i32(1)))
-		m.fn326(v7, i32(26339), v2)
-	}
-l0:
-	m.g0 = v2 + i32(16)
-	var p27 int32
-	if uint64(v3) <= uint64(v1) {
-		p27 = 1
-	}
-	return p27
-}
-func (m *Module) fn146(v0, v1 int32) {
+func (m *Module) fn145(v0, v1 int32) {
 	var v2 int32
 	var v3 int64
 	var v4 int32
@@ -11397,7 +11247,7 @@ func (m *Module) fn146(v0, v1 int32) {
 l0:
 	m.fn244(v0)
 }
-func (m *Module) fn147(v0, v1 int32) {
+func (m *Module) fn146(v0, v1 int32) {
 	var v2 int32
 	m.fn125(v0)
 	m.fn246(v0, v1)
@@ -11425,7 +11275,7 @@ func (m *Module) fn147(v0, v1 int32) {
 		}
 	}
 }
-func (m *Module) fn148(v0, v1, v2, v3, v4, v5 int32, v6 int64) {
+func (m *Module) fn147(v0, v1, v2, v3, v4, v5 int32, v6 int64) {
 	var v7, v8 int32
 	t0 := m.g0
 	v7 = t0 - i32(16)
@@ -11519,7 +11369,7 @@ func (m *Module) fn148(v0, v1, v2, v3, v4, v5 int32, v6 int64) {
 		return
 	}
 }
-func (m *Module) fn149(v0 int32, v1 int64) {
+func (m *Module) fn148(v0 int32, v1 int64) {
 	var v2, v3, v4 int32
 	v2 = v0 + i32(-240)
 	m.fn248(v2, v1)
@@ -11584,7 +11434,7 @@ l2:
 	}
 l3:
 	{
-		t12 := m.fn145(v2, v1)
+		t12 := m.fn201(v2, v1)
 		mem = m.memory
 		if t12 == 0 {
 			goto l4
@@ -11646,7 +11496,7 @@ l8:
 l9:
 	m.fn244(v2)
 }
-func (m *Module) fn150(v0, v1, v2 int32) {
+func (m *Module) fn149(v0, v1, v2 int32) {
 	var v3 int64
 	mem := m.memory
 	store32(mem, uint64(uint32(v0))+68, uint32(v1))
@@ -11662,7 +11512,7 @@ func (m *Module) fn150(v0, v1, v2 int32) {
 	store32(mem, uint32(v0+i32(80)), uint32(t4))
 	store64(mem, uint64(uint32(v0))+72, uint64(v3))
 }
-func (m *Module) fn151(v0, v1 int32) int32 {
+func (m *Module) fn150(v0, v1 int32) int32 {
 	var v2, v3 int32
 	mem := m.memory
 	{
@@ -11696,7 +11546,7 @@ l0:
 	}
 	return p5
 }
-func (m *Module) fn152(v0, v1 int32) {
+func (m *Module) fn151(v0, v1 int32) {
 	var v2 int32
 	mem := m.memory
 	t0 := int32(load32(mem, uint64(uint32(v0))+60))
@@ -11716,7 +11566,7 @@ func (m *Module) fn152(v0, v1 int32) {
 l0:
 	m.fn242(v2)
 }
-func (m *Module) fn153(v0 int32) {
+func (m *Module) fn152(v0 int32) {
 	var v1, v2 int32
 	mem := m.memory
 	{
@@ -11740,7 +11590,7 @@ func (m *Module) fn153(v0 int32) {
 		}
 	}
 }
-func (m *Module) fn154(v0 int32) {
+func (m *Module) fn153(v0 int32) {
 	var v1, v2 int32
 	mem := m.memory
 	{
@@ -11769,7 +11619,7 @@ func (m *Module) fn154(v0 int32) {
 l0:
 	m.fn280(v0)
 }
-func (m *Module) fn155(v0 int32) {
+func (m *Module) fn154(v0 int32) {
 	{
 		t0 := int32(load32(m.memory, uint64(uint32(v0))+328))
 		if t0 == 0 {
@@ -11782,7 +11632,7 @@ l0:
 	m.fn281(v0)
 	m.fn235(v0)
 }
-func (m *Module) fn156(v0 int32) int32 {
+func (m *Module) fn155(v0 int32) int32 {
 	var v1, v2, v3, v4, v5 int32
 	mem := m.memory
 	{
@@ -11817,7 +11667,7 @@ func (m *Module) fn156(v0 int32) int32 {
 		return i32(0)
 	}
 }
-func (m *Module) fn157(v0 int32) int32 {
+func (m *Module) fn156(v0 int32) int32 {
 	var v1, v2, v3, v4, v5, v6, v7 int32
 	mem := m.memory
 	{
@@ -11895,11 +11745,11 @@ func (m *Module) fn157(v0 int32) int32 {
 		return i32(0)
 	}
 }
-func (m *Module) fn158(v0 int32, v1 int64) {
+func (m *Module) fn157(v0 int32, v1 int64) {
 	m.memory[uint32(v0+i32(136))] = byte(i32(0))
-	m.fn159(v0, v1)
+	m.fn158(v0, v1)
 }
-func (m *Module) fn159(v0 int32, v1 int64) {
+func (m *Module) fn158(v0 int32, v1 int64) {
 	var v2, v3, v4, v5, v6, v7, v8, v9, v10 int32
 	var v11, v12 int64
 	mem := m.memory
@@ -12103,7 +11953,7 @@ func (m *Module) fn159(v0 int32, v1 int64) {
 l0:
 	store64(mem, uint32(v0+i32(128)), uint64(i64(0)))
 }
-func (m *Module) fn160(v0, v1, v2 int32) int32 {
+func (m *Module) fn159(v0, v1, v2 int32) int32 {
 	var v3, v4, v5, v6, v7, v8, v9 int32
 	var v10, v11, v12 int64
 	v3 = i32(0)
@@ -12251,7 +12101,7 @@ func (m *Module) fn160(v0, v1, v2 int32) int32 {
 		case 0:
 			t26 := int32(load32(mem, uint64(uint32(v0))+200))
 			t27 := int64(load64(mem, uint64(uint32(v2))+24))
-			m.fn170(t26, t27)
+			m.fn169(t26, t27)
 			mem = m.memory
 			fallthrough
 		default:
@@ -12268,7 +12118,7 @@ func (m *Module) fn160(v0, v1, v2 int32) int32 {
 				if t33 != i64(0) {
 					goto l11
 				}
-				m.fn159(v0, v10)
+				m.fn158(v0, v10)
 				mem = m.memory
 			}
 		l11:
@@ -12347,7 +12197,7 @@ func (m *Module) fn160(v0, v1, v2 int32) int32 {
 l0:
 	return v3
 }
-func (m *Module) fn161(v0 int32, v1 int64) {
+func (m *Module) fn160(v0 int32, v1 int64) {
 	var v2, v3, v4, v5, v6, v7, v8, v9, v10 int32
 	v2 = i32(0)
 	mem := m.memory
@@ -12529,9 +12379,9 @@ l8:
 		p34 = 1
 	}
 	mem[uint32(t32)] = byte(t33 + p34)
-	m.fn159(v0, v1)
+	m.fn158(v0, v1)
 }
-func (m *Module) fn162(v0, v1, v2 int32) {
+func (m *Module) fn161(v0, v1, v2 int32) {
 	var v3 int32
 	mem := m.memory
 	t0 := int32(mem[uint64(uint32(v0))+8])
@@ -12556,20 +12406,20 @@ func (m *Module) fn162(v0, v1, v2 int32) {
 		store32(mem, uint64(uint32(v3))+336, uint32(v0))
 	}
 }
-func (m *Module) fn163(v0, v1 int32) int32 {
+func (m *Module) fn162(v0, v1 int32) int32 {
 	mem := m.memory
 	t0 := int32(mem[uint64(uint32(v0))+9])
 	t1 := int32(mem[uint64(uint32(v0))+8])
 	return i32_shr_u(t0|t1, v1) & i32(1)
 }
-func (m *Module) fn164(v0 int32) {
+func (m *Module) fn163(v0 int32) {
 	mem := m.memory
 	t0 := int32(mem[uint64(uint32(v0))+8])
 	mem[uint64(uint32(v0))+8] = byte(t0 & i32(243))
 	t1 := int32(mem[uint64(uint32(v0))+9])
 	mem[uint64(uint32(v0))+9] = byte(t1 & i32(243))
 }
-func (m *Module) fn165(v0 int32) int32 {
+func (m *Module) fn164(v0 int32) int32 {
 	var v1, v2, v3, v4, v5, v6, v7, v8 int32
 	mem := m.memory
 	t0 := int32(load32(mem, uint64(uint32(v0))+336))
@@ -12702,7 +12552,7 @@ l9:
 l0:
 	return v2 & i32(1)
 }
-func (m *Module) fn166(v0 int32) {
+func (m *Module) fn165(v0 int32) {
 	var v1 int32
 	mem := m.memory
 	{
@@ -12743,7 +12593,7 @@ func (m *Module) fn166(v0 int32) {
 		m.t0[uint(t13)].(func(int32))(v0)
 	}
 }
-func (m *Module) fn167(v0 int32) int64 {
+func (m *Module) fn166(v0 int32) int64 {
 	var v1, v2, v3 int64
 	var v4, v5, v6, v7 int32
 	mem := m.memory
@@ -12837,7 +12687,7 @@ l0:
 	store64(mem, uint64(uint32(t19))+400, uint64(v2))
 	return v2
 }
-func (m *Module) fn168(v0 int32) {
+func (m *Module) fn167(v0 int32) {
 	var v1 int64
 	mem := m.memory
 	{
@@ -12854,7 +12704,7 @@ func (m *Module) fn168(v0 int32) {
 		store64(mem, uint64(uint32(v0))+392, uint64(v1))
 	}
 }
-func (m *Module) fn169(v0, v1 int32, v2 int64) {
+func (m *Module) fn168(v0, v1 int32, v2 int64) {
 	mem := m.memory
 	{
 		if uint64(v2+i64(-0x20000000000000)) < uint64(i64(-0x1fffffffffffff)) {
@@ -12874,7 +12724,7 @@ func (m *Module) fn169(v0, v1 int32, v2 int64) {
 		mem[uint32(v0+i32(117))] = byte(i32(1))
 	}
 }
-func (m *Module) fn170(v0 int32, v1 int64) {
+func (m *Module) fn169(v0 int32, v1 int64) {
 	var v2 int64
 	var v3, v4, v5, v6 int32
 	mem := m.memory
@@ -12937,7 +12787,7 @@ func (m *Module) fn170(v0 int32, v1 int64) {
 		store64(mem, uint64(uint32(v0))+408, uint64(v1))
 	}
 }
-func (m *Module) fn171(v0, v1, v2, v3 int32) {
+func (m *Module) fn170(v0, v1, v2, v3 int32) {
 	var v4, v5, v6 int32
 	var v7, v8 int64
 	var v9 int32
@@ -13057,7 +12907,7 @@ l1:
 l3:
 	m.fn332(v0, v1, i32(1), i32(4), v2)
 }
-func (m *Module) fn172(v0 int32) int32 {
+func (m *Module) fn171(v0 int32) int32 {
 	var v1, v2, v3, v4, v5, v6, v7, v8, v9, v10, v11, v12, v13, v14 int32
 	var v15 int64
 	t0 := m.g0
@@ -13140,7 +12990,7 @@ l0:
 	store32(mem, uint64(uint32(t14))+4, uint32(v8))
 	{
 		{
-			t15 := m.fn173(v0, v1)
+			t15 := m.fn172(v0, v1)
 			mem = m.memory
 			t16 := int32(load32(mem, uint64(uint32(v6))+4))
 			t17 := int32(load32(mem, uint32(v6)))
@@ -13227,7 +13077,7 @@ l5:
 	m.g0 = v1 + i32(272)
 	return v10
 }
-func (m *Module) fn173(v0, v1 int32) int64 {
+func (m *Module) fn172(v0, v1 int32) int64 {
 	var v2 int64
 	var v3, v4, v5, v6, v7 int32
 	v2 = i64(0)
@@ -13290,13 +13140,13 @@ func (m *Module) fn173(v0, v1 int32) int64 {
 			}
 		}
 	l2:
-		t11 := m.fn174(v0+i32(248), v1+i32(16), v5)
+		t11 := m.fn173(v0+i32(248), v1+i32(16), v5)
 		v2 = t11
 	}
 l0:
 	return v2
 }
-func (m *Module) fn174(v0, v1, v2 int32) int64 {
+func (m *Module) fn173(v0, v1, v2 int32) int64 {
 	var v3, v4, v5, v6, v7 int32
 	var v8 int64
 	var v9, v10, v11, v12, v13, v14, v15, v16, v17, v18 int32
@@ -13631,7 +13481,7 @@ l16:
 	m.g0 = v3 + i32(256)
 	return v8
 }
-func (m *Module) fn175(v0 int32) int32 {
+func (m *Module) fn174(v0 int32) int32 {
 	var v1, v2, v3, v4, v5, v6, v7, v8, v9, v10, v11, v12, v13, v14, v15 int32
 	var v16, v17, v18, v19 int64
 	t0 := m.g0
@@ -13742,7 +13592,7 @@ l0:
 	l5:
 		{
 			{
-				t19 := m.fn173(v0, v1)
+				t19 := m.fn172(v0, v1)
 				mem = m.memory
 				v17 = t19
 				if v17 == 0 {
@@ -13831,7 +13681,7 @@ l0:
 					goto l11
 				}
 				{
-					t38 := m.fn174(v12, v1+i32(528), v9)
+					t38 := m.fn173(v12, v1+i32(528), v9)
 					mem = m.memory
 					t39 := v17
 					v19 = t38 ^ i64(-1)
@@ -13903,7 +13753,7 @@ l0:
 			if v10 != i32(32) {
 				goto l18
 			}
-			t46 := m.fn174(v12, v1+i32(528), v5)
+			t46 := m.fn173(v12, v1+i32(528), v5)
 			mem = m.memory
 			v16 = t46
 			store64(mem, uint32(v2+i32(408)), uint64(i64(0)))
@@ -13946,7 +13796,7 @@ l4:
 	m.g0 = v1 + i32(784)
 	return v4
 }
-func (m *Module) fn176(v0, v1 int32, v2 int64) {
+func (m *Module) fn175(v0, v1 int32, v2 int64) {
 	var v3, v4, v5 int32
 	var v6, v7, v8 int64
 	t0 := m.g0
@@ -14032,7 +13882,7 @@ l0:
 l1:
 	m.g0 = v3 + i32(16)
 }
-func (m *Module) fn177(v0, v1, v2 int32) {
+func (m *Module) fn176(v0, v1, v2 int32) {
 	var v3, v4, v5, v6, v7 int32
 	mem := m.memory
 	t0 := int64(load64(mem, uint32(v2)))
@@ -14098,11 +13948,11 @@ func (m *Module) fn177(v0, v1, v2 int32) {
 		}
 	}
 }
-func (m *Module) fn178(v0 int32, v1 int64) {
-	m.fn179(v0, v1)
-	m.fn180(v0)
+func (m *Module) fn177(v0 int32, v1 int64) {
+	m.fn178(v0, v1)
+	m.fn179(v0)
 }
-func (m *Module) fn179(v0 int32, v1 int64) {
+func (m *Module) fn178(v0 int32, v1 int64) {
 	var v2, v3, v4, v5, v6, v7, v8, v9 int32
 	mem := m.memory
 	{
@@ -14236,7 +14086,7 @@ func (m *Module) fn179(v0 int32, v1 int64) {
 		}
 	}
 }
-func (m *Module) fn180(v0 int32) {
+func (m *Module) fn179(v0 int32) {
 	var v1, v2, v3, v4, v5, v6, v7, v8, v9, v10, v11 int32
 	mem := m.memory
 	{
@@ -14403,7 +14253,7 @@ l1:
 	store32(mem, uint32(v0+i32(92)), uint32(v2))
 	store32(mem, uint32(v0+i32(88)), uint32(v3))
 }
-func (m *Module) fn181(v0, v1 int32, v2 int64) {
+func (m *Module) fn180(v0, v1 int32, v2 int64) {
 	var v3, v4, v5, v6, v7, v8 int32
 	t0 := m.g0
 	v3 = t0 - i32(48)
@@ -14461,7 +14311,7 @@ l0:
 	_ = m.fn885(v6, i32(64), i32(20624), v3+i32(32))
 	mem = m.memory
 	t17 := int32(load32(mem, uint32(v0)))
-	m.fn179(t17, v2)
+	m.fn178(t17, v2)
 	mem = m.memory
 	{
 		t18 := int32(load32(mem, uint32(v0)))
@@ -14544,10 +14394,10 @@ l2:
 	}
 l8:
 	t31 := int32(load32(mem, uint32(v0)))
-	m.fn180(t31)
+	m.fn179(t31)
 	m.g0 = v3 + i32(48)
 }
-func (m *Module) fn182(v0, v1 int32) int32 {
+func (m *Module) fn181(v0, v1 int32) int32 {
 	var v2, v3, v4, v5, v6, v7, v8, v9 int32
 	mem := m.memory
 	{
@@ -14613,7 +14463,7 @@ func (m *Module) fn182(v0, v1 int32) int32 {
 		return i32(0)
 	}
 }
-func (m *Module) fn183(v0 int32) int32 {
+func (m *Module) fn182(v0 int32) int32 {
 	var v1 int32
 	var v2 int64
 	var v3, v4, v5, v6, v7 int32
@@ -14677,7 +14527,7 @@ func (m *Module) fn183(v0 int32) int32 {
 		return i32(-1)
 	}
 }
-func (m *Module) fn184(v0, v1 int32) int32 {
+func (m *Module) fn183(v0, v1 int32) int32 {
 	var v2 int32
 	var v3 int64
 	var v4, v5, v6, v7, v8 int32
@@ -14775,7 +14625,7 @@ l0:
 l5:
 	return v0
 }
-func (m *Module) fn185(v0, v1, v2 int32) int32 {
+func (m *Module) fn184(v0, v1, v2 int32) int32 {
 	var v3, v4, v5 int32
 	mem := m.memory
 	{
@@ -14834,7 +14684,7 @@ func (m *Module) fn185(v0, v1, v2 int32) int32 {
 l1:
 	return v4
 }
-func (m *Module) fn186(v0 int32) {
+func (m *Module) fn185(v0 int32) {
 	var v1 int32
 	mem := m.memory
 	t0 := int32(load32(mem, uint64(uint32(v0))+12))
@@ -14844,12 +14694,12 @@ func (m *Module) fn186(v0 int32) {
 	t3 := int32(load32(mem, uint64(uint32(t2))+16))
 	m.t0[uint(t3)].(func(int32, int32))(t1, v0+i32(-24))
 }
-func (m *Module) fn187(v0, v1 int32) {
+func (m *Module) fn186(v0, v1 int32) {
 	var v2, v3, v4, v5 int32
 	t0 := m.g0
 	v2 = t0 - i32(112)
 	m.g0 = v2
-	m.fn189(v0, v2+i32(8))
+	m.fn188(v0, v2+i32(8))
 	v3 = v0 + i32(-24)
 	mem := m.memory
 	{
@@ -14941,12 +14791,12 @@ func (m *Module) fn187(v0, v1 int32) {
 l3:
 	m.g0 = v2 + i32(112)
 }
-func (m *Module) fn188(v0, v1, v2 int32) {
+func (m *Module) fn187(v0, v1, v2 int32) {
 	var v3 int32
 	t0 := m.g0
 	v3 = t0 - i32(112)
 	m.g0 = v3
-	m.fn189(v0, v3+i32(8))
+	m.fn188(v0, v3+i32(8))
 	{
 		t1 := int32(m.memory[uint64(uint32(v3))+8])
 		if t1 == 0 {
@@ -14957,7 +14807,7 @@ func (m *Module) fn188(v0, v1, v2 int32) {
 l0:
 	m.g0 = v3 + i32(112)
 }
-func (m *Module) fn189(v0, v1 int32) {
+func (m *Module) fn188(v0, v1 int32) {
 	var v2, v3, v4, v5, v6, v7, v8, v9, v10, v11, v12, v13, v14, v15, v16, v17, v18 int32
 	var v19, v20, v21 int64
 	var v22, v23 int32
@@ -14968,7 +14818,7 @@ func (m *Module) fn189(v0, v1 int32) {
 	t1 := int32(load32(mem, uint64(uint32(v0))+12))
 	v3 = t1
 	v4 = i32(0)
-	t2 := m.fn184(v0, i32(0))
+	t2 := m.fn183(v0, i32(0))
 	mem = m.memory
 	v5 = t2
 	store64(mem, uint64(uint32(v1))+1, uint64(i64(0)))
@@ -15553,7 +15403,7 @@ func (m *Module) fn189(v0, v1 int32) {
 					v6 = i32(0)
 					goto l41
 				l40:
-					t88 := m.fn184(v0, v15)
+					t88 := m.fn183(v0, v15)
 					mem = m.memory
 					v6 = t88 ^ i32(1)
 				}
@@ -15586,7 +15436,7 @@ func (m *Module) fn189(v0, v1 int32) {
 l0:
 	m.g0 = v2 + i32(768)
 }
-func (m *Module) fn190(v0 int32, v1 int64) {
+func (m *Module) fn189(v0 int32, v1 int64) {
 	var v2 int64
 	var v3 int32
 	var v4 int64
@@ -15595,7 +15445,7 @@ func (m *Module) fn190(v0 int32, v1 int64) {
 	mem[uint64(uint32(v0))+163] = byte(i32(0))
 	t0 := int64(load64(mem, uint64(uint32(v0))+192))
 	v2 = t0
-	m.fn158(v0, v1)
+	m.fn157(v0, v1)
 	mem = m.memory
 	store64(mem, uint32(v0+i32(112)), uint64(i64(-1)))
 	{
@@ -15695,7 +15545,7 @@ l4:
 	}
 	m.fn340(t22, p24)
 }
-func (m *Module) fn191(v0 int32, v1 int64) {
+func (m *Module) fn190(v0 int32, v1 int64) {
 	var v2 int32
 	var v3, v4 int64
 	var v5 int32
@@ -15734,7 +15584,7 @@ l1:
 	store64(mem, uint32(v0+i32(120)), uint64(i64(0)))
 	store64(mem, uint32(v0+i32(128)), uint64(i64(0)))
 	store64(mem, uint32(v0+i32(136)), uint64(i64(0)))
-	m.fn190(v0, v1)
+	m.fn189(v0, v1)
 	mem = m.memory
 	t6 := int32(load32(mem, uint64(uint32(v0))+200))
 	v5 = t6
@@ -15751,7 +15601,7 @@ l1:
 	m.fn326(v5, i32(18623), v2)
 	m.g0 = v2 + i32(16)
 }
-func (m *Module) fn192(v0 int32, v1 int64) int32 {
+func (m *Module) fn191(v0 int32, v1 int64) int32 {
 	var v2 int32
 	var v3 int64
 	v2 = i32(0)
@@ -15773,7 +15623,7 @@ func (m *Module) fn192(v0 int32, v1 int64) int32 {
 l0:
 	return v2
 }
-func (m *Module) fn193(v0 int32) {
+func (m *Module) fn192(v0 int32) {
 	var v1 int64
 	mem := m.memory
 	{
@@ -15784,10 +15634,10 @@ func (m *Module) fn193(v0 int32) {
 			return
 		}
 		store64(mem, uint64(uint32(v0))+120, uint64(v1))
-		m.fn162(v0, i32(2), i32(0))
+		m.fn161(v0, i32(2), i32(0))
 	}
 }
-func (m *Module) fn194(v0, v1 int32, v2 int64) {
+func (m *Module) fn193(v0, v1 int32, v2 int64) {
 	var v3, v4 int64
 	var v5 int32
 	mem := m.memory
@@ -15836,7 +15686,7 @@ func (m *Module) fn194(v0, v1 int32, v2 int64) {
 				goto l4
 			}
 			store64(mem, uint64(uint32(v1))+120, uint64(v3))
-			m.fn162(v1, i32(2), i32(0))
+			m.fn161(v1, i32(2), i32(0))
 			mem = m.memory
 		}
 	l4:
@@ -15859,7 +15709,7 @@ func (m *Module) fn194(v0, v1 int32, v2 int64) {
 			if uint64(t10+i64(-1)) >= uint64(v2) {
 				goto l6
 			}
-			m.fn161(v1, v2)
+			m.fn160(v1, v2)
 			mem = m.memory
 		}
 	l6:
@@ -15941,7 +15791,7 @@ l3:
 	store32(mem, uint64(uint32(v0))+4, uint32(v1))
 	store32(mem, uint32(v0), uint32(v5))
 }
-func (m *Module) fn195(v0 int32) {
+func (m *Module) fn194(v0 int32) {
 	var v1 int32
 	var v2, v3, v4 int64
 	mem := m.memory
@@ -15973,7 +15823,7 @@ func (m *Module) fn195(v0 int32) {
 		store64(mem, uint64(uint32(t8))+112, uint64(p9))
 	}
 l0:
-	m.fn158(v0, v2)
+	m.fn157(v0, v2)
 	mem = m.memory
 	t10 := int64(load32(mem, uint32(v0+i32(88))))
 	v3 = t10
@@ -16043,7 +15893,7 @@ l3:
 	}
 	m.fn340(t23, p25)
 }
-func (m *Module) fn196(v0, v1 int32, v2 int64) {
+func (m *Module) fn195(v0, v1 int32, v2 int64) {
 	var v3 int32
 	var v4, v5, v6, v7 int64
 	var v8 int32
@@ -16149,7 +15999,7 @@ l2:
 	store32(mem, uint64(uint32(v0))+4, uint32(v8))
 	store32(mem, uint32(v0), uint32(v3))
 }
-func (m *Module) fn197(v0, v1, v2, v3 int32) {
+func (m *Module) fn196(v0, v1, v2, v3 int32) {
 	var v4, v5, v6 int64
 	mem := m.memory
 	{
@@ -16169,7 +16019,7 @@ func (m *Module) fn197(v0, v1, v2, v3 int32) {
 			}
 		}
 	l0:
-		t4 := m.fn160(v0, v1, v3)
+		t4 := m.fn159(v0, v1, v3)
 		mem = m.memory
 		if t4 == 0 {
 			return
@@ -16245,7 +16095,7 @@ func (m *Module) fn197(v0, v1, v2, v3 int32) {
 		m.fn340(v0, v5)
 	}
 }
-func (m *Module) fn198(v0 int32) {
+func (m *Module) fn197(v0 int32) {
 	var v1, v2, v3, v4, v5, v6 int32
 	var v7, v8, v9 int64
 	mem := m.memory
@@ -16419,7 +16269,7 @@ l11:
 	}
 	m.fn340(t33, p35)
 }
-func (m *Module) fn199(v0 int32) {
+func (m *Module) fn198(v0 int32) {
 	var v1 int32
 	mem := m.memory
 	store32(mem, uint64(uint32(v0))+168, uint32(i32(1)))
@@ -16437,7 +16287,7 @@ func (m *Module) fn199(v0 int32) {
 	_ = m.fn342(v0, i32(-1), i32(4), t5)
 	m.fn340(v0, i64(-1))
 }
-func (m *Module) fn200(v0, v1, v2, v3 int32) {
+func (m *Module) fn199(v0, v1, v2, v3 int32) {
 	var v4 int32
 	var v5 int64
 	var v6, v7, v8, v9, v10, v11, v12, v13, v14, v15, v16 int32
@@ -16518,7 +16368,7 @@ func (m *Module) fn200(v0, v1, v2, v3 int32) {
 					goto l6
 				case 3:
 					t20 := int64(load64(mem, uint64(uint32(v3))+24))
-					m.fn169(v0, v1, t20)
+					m.fn168(v0, v1, t20)
 					mem = m.memory
 					m.fn332(v0, v1, i32(1), i32(2), v2)
 					mem = m.memory
@@ -16749,7 +16599,7 @@ func (m *Module) fn200(v0, v1, v2, v3 int32) {
 		_ = m.fn331(v0, v1)
 	}
 }
-func (m *Module) fn201(v0, v1 int32) {
+func (m *Module) fn200(v0, v1 int32) {
 	var v2, v3, v4, v5, v6, v7, v8, v9, v10, v11, v12 int32
 	mem := m.memory
 	{
@@ -17083,6 +16933,156 @@ l5:
 l2:
 	store32(mem, uint64(uint32(v0))+4, uint32(v3))
 	store32(mem, uint32(v0), uint32(v2))
+}
+func (m *Module) fn201(v0 int32, v1 int64) int32 {
+	var v2 int32
+	var v3 int64
+	var v4, v5, v6, v7, v8, v9, v10 int32
+	t0 := m.g0
+	v2 = t0 - i32(16)
+	m.g0 = v2
+	mem := m.memory
+	{
+		t1 := int64(load64(mem, uint64(uint32(v0))+120))
+		v3 = t1
+		if uint64(v3) > uint64(v1) {
+			goto l0
+		}
+		v4 = i32(32)
+		{
+			t2 := int32(load32(mem, uint32(v0)))
+			v5 = t2
+			t3 := int32(load32(mem, uint64(uint32(v5))+64))
+			v6 = t3
+			if v6 == 0 {
+				goto l1
+			}
+			t4 := int32(load32(mem, uint64(uint32(v5))+60))
+			v5 = t4 + i32(16)
+			v7 = i32(0)
+		l3:
+			{
+				{
+					t5 := int32(load32(mem, uint32(v5+i32(-8))))
+					if t5 != i32(2) {
+						goto l2
+					}
+					t6 := int32(mem[uint32(v5+i32(-1))])
+					if t6 == 0 {
+						goto l2
+					}
+					t7 := int32(load32(mem, uint32(v5)))
+					t8 := int32(load32(mem, uint64(uint32(v0))+4))
+					if t7 != t8 {
+						goto l2
+					}
+					v4 = v7
+					goto l1
+				}
+			l2:
+				v5 = v5 + i32(1392)
+				t9 := v6
+				v7 = v7 + i32(1)
+				if t9 != v7 {
+					goto l3
+				}
+			}
+		}
+	l1:
+		mem[uint64(uint32(v0))+128] = byte(i32(1))
+		store64(mem, uint64(uint32(v0))+120, uint64(i64(-1)))
+		m.fn247(v0)
+		mem = m.memory
+		m.fn130(v0)
+		mem = m.memory
+		t10 := int32(load32(mem, uint32(v0)))
+		m.fn177(t10, v1)
+		mem = m.memory
+		mem[uint64(uint32(v0))+496] = byte(i32(0))
+		mem[uint64(uint32(v0))+560] = byte(i32(0))
+		{
+			t11 := int32(load32(mem, uint32(v0)))
+			v7 = t11
+			t12 := int32(load32(mem, uint64(uint32(v7))+328))
+			v5 = t12
+			if v5 == 0 {
+				goto l4
+			}
+			v8 = i32_shl(i32(1), v4)
+			var p13 int32
+			if v4 == i32(32) {
+				p13 = 1
+			}
+			v9 = p13
+		l7:
+			{
+				t14 := int32(load32(mem, uint64(uint32(v0))+4))
+				t15 := v5
+				v6 = t14
+				v7 = t15 + v6<<4
+				store64(mem, uint32(v7+i32(272)), uint64(i64(-1)))
+				store64(mem, uint32(v7+i32(264)), uint64(i64(0)))
+				{
+					t16 := int32(load32(mem, uint64(uint32(v5))+208))
+					v7 = t16
+					if v7 == 0 {
+						goto l5
+					}
+					v7 = v7 + v6*i32(24)
+					store64(mem, uint32(v7+i32(112)), uint64(i64(0)))
+					store64(mem, uint32(v7+i32(104)), uint64(i64(0)))
+					store64(mem, uint32(v7+i32(96)), uint64(i64(0)))
+					t17 := int32(load32(mem, uint64(uint32(v5))+208))
+					v7 = t17
+					t18 := int32(load32(mem, uint64(uint32(v7))+56))
+					t19 := v7
+					v4 = i32_rotl(i32(-2), v6)
+					store32(mem, uint64(uint32(t19))+56, uint32(t18&v4))
+					t20 := int32(load32(mem, uint64(uint32(v7))+60))
+					store32(mem, uint64(uint32(v7))+60, uint32(t20&v4))
+					if v9 != 0 {
+						goto l5
+					}
+					{
+						t21 := int32(load32(mem, uint64(uint32(v7))+64))
+						v10 = t21
+						t22 := v10
+						v6 = i32_shl(i32(1), v6)
+						if t22&v6 == 0 {
+							goto l6
+						}
+						store32(mem, uint64(uint32(v7))+64, uint32(v10&v4|v8))
+					}
+				l6:
+					t23 := int32(load32(mem, uint32(v7+i32(68))))
+					v10 = t23
+					if v10&v6 == 0 {
+						goto l5
+					}
+					store32(mem, uint64(uint32(v7))+68, uint32(v10&v4|v8))
+				}
+			l5:
+				t24 := int32(load32(mem, uint64(uint32(v5))+20))
+				v5 = t24
+				if v5 != 0 {
+					goto l7
+				}
+			}
+			t25 := int32(load32(mem, uint32(v0)))
+			v7 = t25
+		}
+	l4:
+		t26 := int32(load32(mem, uint64(uint32(v0))+4))
+		store32(mem, uint32(v2), uint32(t26+i32(1)))
+		m.fn326(v7, i32(26339), v2)
+	}
+l0:
+	m.g0 = v2 + i32(16)
+	var p27 int32
+	if uint64(v3) <= uint64(v1) {
+		p27 = 1
+	}
+	return p27
 }
 func (m *Module) fn202(v0 int32) int32 {
 	var v1, v2, v3 int32
@@ -17521,22 +17521,22 @@ func (m *Module) fn211(v0 int32, v1 int64) int32 {
 		if t4 != 0 {
 			goto l0
 		}
-		t5 := m.fn163(v0, i32(0))
+		t5 := m.fn162(v0, i32(0))
 		mem = m.memory
 		if t5 != 0 {
 			goto l0
 		}
-		t6 := m.fn163(v0, i32(1))
+		t6 := m.fn162(v0, i32(1))
 		mem = m.memory
 		if t6 != 0 {
 			goto l0
 		}
-		t7 := m.fn163(v0, i32(4))
+		t7 := m.fn162(v0, i32(4))
 		mem = m.memory
 		if t7 != 0 {
 			goto l0
 		}
-		t8 := m.fn163(v0, i32(3))
+		t8 := m.fn162(v0, i32(3))
 		mem = m.memory
 		if t8 != 0 {
 			goto l0
@@ -17639,12 +17639,12 @@ func (m *Module) fn213(v0 int32) int32 {
 		if t8 != 0 {
 			goto l0
 		}
-		t9 := m.fn163(v0, i32(1))
+		t9 := m.fn162(v0, i32(1))
 		mem = m.memory
 		if t9 != 0 {
 			goto l0
 		}
-		t10 := m.fn163(v0, i32(3))
+		t10 := m.fn162(v0, i32(3))
 		mem = m.memory
 		if t10 != 0 {
 			goto l0
@@ -17714,7 +17714,7 @@ func (m *Module) fn214(v0 int32, v1 int64) int32 {
 		if uint64(v3) >= uint64(v1) {
 			goto l0
 		}
-		m.fn194(v2+i32(16), v0, v1)
+		m.fn193(v2+i32(16), v0, v1)
 		mem = m.memory
 		t2 := int64(load64(mem, uint64(uint32(v2))+16))
 		t3 := v2
@@ -17770,7 +17770,7 @@ func (m *Module) fn215(v0, v1 int32) int32 {
 			if uint64(t10+i64(-1)) >= uint64(v4) {
 				goto l1
 			}
-			m.fn194(v2+i32(32), v0, v4)
+			m.fn193(v2+i32(32), v0, v4)
 			mem = m.memory
 			t11 := int64(load64(mem, uint64(uint32(v2))+32))
 			t12 := v2
@@ -17876,7 +17876,7 @@ func (m *Module) fn216(v0 int32) int32 {
 			if uint64(t11+i64(-1)) >= uint64(v3) {
 				goto l2
 			}
-			m.fn194(v1+i32(16), v0, v3)
+			m.fn193(v1+i32(16), v0, v3)
 			mem = m.memory
 			t12 := int64(load64(mem, uint64(uint32(v1))+16))
 			t13 := v1
@@ -17972,7 +17972,7 @@ l4:
 	mem[uint64(uint32(v0))+162] = byte(i32(0))
 	goto l2
 l5:
-	m.fn164(v0)
+	m.fn163(v0)
 	mem = m.memory
 	store64(mem, uint32(v3), uint64(i64(-0x8ffffffef)))
 	store64(mem, uint64(uint32(v3))+8, uint64(i64(-0x8ffffffef)))
@@ -18067,7 +18067,7 @@ l0:
 	m.fn285(v0, v1)
 	mem = m.memory
 	mem[uint64(uint32(v0))+16] = byte(i32(1))
-	m.fn166(v0)
+	m.fn165(v0)
 	m.g0 = v1 + i32(16)
 }
 func (m *Module) fn222(v0 int32) {
@@ -19763,9 +19763,9 @@ l1:
 l6:
 	mem[uint64(uint32(v0))+1200] = byte(i32(0))
 	store16(mem, uint64(uint32(v0))+12, uint16(i32(0)))
-	m.fn181(v0, v1, v2)
+	m.fn180(v0, v1, v2)
 	mem = m.memory
-	m.fn176(v0, v1, v2)
+	m.fn175(v0, v1, v2)
 	mem = m.memory
 	{
 		{
@@ -20450,7 +20450,7 @@ l0:
 	_ = m.fn885(v5, i32(192), i32(20624), v2)
 	mem = m.memory
 l6:
-	m.fn178(v3, v4)
+	m.fn177(v3, v4)
 	mem = m.memory
 	{
 		t20 := int32(load32(mem, uint64(uint32(v0))+64))
@@ -24478,7 +24478,7 @@ func (m *Module) fn283(v0, v1, v2, v3 int32) {
 					goto l2
 				}
 			case 3, 4, 5:
-				m.fn200(v0, v1, v2, v3)
+				m.fn199(v0, v1, v2, v3)
 				mem = m.memory
 			}
 		}
@@ -24491,7 +24491,7 @@ func (m *Module) fn283(v0, v1, v2, v3 int32) {
 				mem = m.memory
 				goto l11
 			case 4, 5:
-				m.fn201(v4+i32(32), v0)
+				m.fn200(v4+i32(32), v0)
 				mem = m.memory
 				goto l11
 			default:
@@ -24531,7 +24531,7 @@ func (m *Module) fn283(v0, v1, v2, v3 int32) {
 		if t23 == 0 {
 			goto l2
 		}
-		m.fn197(v0, v1, v2, v3)
+		m.fn196(v0, v1, v2, v3)
 	}
 l2:
 	m.g0 = v4 + i32(64)
@@ -24550,7 +24550,7 @@ func (m *Module) fn284(v0 int32) int32 {
 		return i32(1)
 	}
 l0:
-	t1 := m.fn163(v0, i32(4))
+	t1 := m.fn162(v0, i32(4))
 	return t1
 }
 func (m *Module) fn285(v0, v1 int32) {
@@ -24704,7 +24704,7 @@ func (m *Module) fn286(v0, v1, v2 int32) {
 							goto l20
 						}
 						t21 := int32(load32(mem, uint64(uint32(v1))+200))
-						t22 := m.fn167(t21)
+						t22 := m.fn166(t21)
 						mem = m.memory
 						v6 = t22
 						store64(mem, uint32(v0), uint64(i64(5)))
@@ -24922,14 +24922,14 @@ func (m *Module) fn286(v0, v1, v2 int32) {
 						t73 := int64(load64(mem, uint32(v2)))
 						store64(mem, uint32(v2), uint64(t73+i64(1)))
 						store64(mem, uint64(uint32(v1))+184, uint64(v6))
-						m.fn162(v1, i32(0), i32(0))
+						m.fn161(v1, i32(0), i32(0))
 						mem = m.memory
 						t74 := int64(load64(mem, uint64(uint32(v1))+184))
 						v6 = t74
 						m.fn203(v1)
 						mem = m.memory
 						mem[uint64(uint32(v1))+212] = byte(i32(5))
-						m.fn191(v1, v6)
+						m.fn190(v1, v6)
 						mem = m.memory
 						goto l17
 					case 8:
@@ -24938,7 +24938,7 @@ func (m *Module) fn286(v0, v1, v2 int32) {
 						mem = m.memory
 						if t76 == 0 {
 							mem[uint64(uint32(v1))+212] = byte(i32(6))
-							m.fn198(v1)
+							m.fn197(v1)
 							mem = m.memory
 							{
 								t77 := int32(mem[uint64(uint32(v1))+212])
@@ -24948,7 +24948,7 @@ func (m *Module) fn286(v0, v1, v2 int32) {
 									mem = m.memory
 									goto l20
 								case 4, 5:
-									m.fn201(v0, v1)
+									m.fn200(v0, v1)
 									mem = m.memory
 									goto l20
 								default:
@@ -24982,7 +24982,7 @@ func (m *Module) fn286(v0, v1, v2 int32) {
 							v2 = p85
 						}
 					l37:
-						m.fn196(v0, v1, v6)
+						m.fn195(v0, v1, v6)
 						mem = m.memory
 						t86 := int32(load32(mem, uint32(v0)))
 						if t86 != 0 {
@@ -24999,12 +24999,12 @@ func (m *Module) fn286(v0, v1, v2 int32) {
 						m.fn203(v1)
 						mem = m.memory
 						mem[uint64(uint32(v1))+212] = byte(i32(5))
-						m.fn191(v1, v6)
+						m.fn190(v1, v6)
 						mem = m.memory
 						goto l39
 					l38:
 						mem[uint64(uint32(v1))+212] = byte(i32(5))
-						m.fn190(v1, v6)
+						m.fn189(v1, v6)
 						mem = m.memory
 					l39:
 						t89 := int32(mem[uint64(uint32(v1))+160])
@@ -25021,7 +25021,7 @@ func (m *Module) fn286(v0, v1, v2 int32) {
 						t95 := m.t0[uint(t94)].(func(int32) int64)(t92)
 						mem = m.memory
 						store64(mem, uint64(uint32(t91))+184, uint64(t95))
-						m.fn162(v1, i32(1), i32(0))
+						m.fn161(v1, i32(1), i32(0))
 						mem = m.memory
 						goto l20
 					case 10:
@@ -25067,7 +25067,7 @@ func (m *Module) fn286(v0, v1, v2 int32) {
 					l42:
 						mem[uint64(uint32(v1))+163] = byte(v2)
 						mem[uint64(uint32(v1))+212] = byte(i32(5))
-						m.fn195(v1)
+						m.fn194(v1)
 						mem = m.memory
 					l41:
 						t105 := int32(mem[uint64(uint32(v1))+160])
@@ -25084,7 +25084,7 @@ func (m *Module) fn286(v0, v1, v2 int32) {
 						t111 := m.t0[uint(t110)].(func(int32) int64)(t108)
 						mem = m.memory
 						store64(mem, uint64(uint32(t107))+184, uint64(t111))
-						m.fn162(v1, i32(1), v2)
+						m.fn161(v1, i32(1), v2)
 						mem = m.memory
 						goto l17
 					case 11:
@@ -25140,7 +25140,7 @@ func (m *Module) fn286(v0, v1, v2 int32) {
 								goto l43
 							}
 							store64(mem, uint64(uint32(v1))+192, uint64(i64(0)))
-							t127 := m.fn157(v1)
+							t127 := m.fn156(v1)
 							mem = m.memory
 							v4 = t127
 							mem[uint64(uint32(v1))+212] = byte(i32(0))
@@ -25160,7 +25160,7 @@ func (m *Module) fn286(v0, v1, v2 int32) {
 							{
 								t133 := int32(mem[uint32(v2+i32(94))])
 								if t133 == 0 {
-									t135 := m.fn192(v2, v9-v6)
+									t135 := m.fn191(v2, v9-v6)
 									mem = m.memory
 									if t135 == 0 {
 										t136 := int32(load32(mem, uint64(uint32(v2))+208))
@@ -25199,7 +25199,7 @@ func (m *Module) fn286(v0, v1, v2 int32) {
 								t144 := m.t0[uint(t143)].(func(int32) int64)(t141)
 								mem = m.memory
 								store64(mem, uint64(uint32(t140))+184, uint64(t144))
-								m.fn162(v1, i32(1), i32(-9))
+								m.fn161(v1, i32(1), i32(-9))
 								mem = m.memory
 								goto l51
 							}
@@ -25210,7 +25210,7 @@ func (m *Module) fn286(v0, v1, v2 int32) {
 							}
 							mem[uint64(uint32(v1))+162] = byte(i32(0))
 							mem[uint32(v1+i32(11))] = byte(i32(247))
-							m.fn164(v1)
+							m.fn163(v1)
 							mem = m.memory
 						}
 					l51:
@@ -25219,7 +25219,7 @@ func (m *Module) fn286(v0, v1, v2 int32) {
 						v2 = t146 + i32(536)
 						t147 := int64(load64(mem, uint32(v2)))
 						store64(mem, uint32(v2), uint64(t147+i64(1)))
-						m.fn199(v1)
+						m.fn198(v1)
 						mem = m.memory
 						{
 							t148 := m.fn204(v1)
@@ -25272,7 +25272,7 @@ func (m *Module) fn286(v0, v1, v2 int32) {
 								mem = m.memory
 								goto l20
 							case 4, 5:
-								m.fn201(v0, v1)
+								m.fn200(v0, v1)
 								mem = m.memory
 								goto l20
 							default:
@@ -25339,7 +25339,7 @@ func (m *Module) fn286(v0, v1, v2 int32) {
 						if t181 == 0 {
 							goto l17
 						}
-						m.fn162(v1, i32(4), v4)
+						m.fn161(v1, i32(4), v4)
 						mem = m.memory
 						goto l17
 					case 14:
@@ -25396,7 +25396,7 @@ func (m *Module) fn286(v0, v1, v2 int32) {
 								}
 								mem[uint64(uint32(v1))+162] = byte(i32(0))
 								mem[uint32(v1+i32(11))] = byte(i32(247))
-								m.fn164(v1)
+								m.fn163(v1)
 								mem = m.memory
 								goto l17
 							}
@@ -25410,7 +25410,7 @@ func (m *Module) fn286(v0, v1, v2 int32) {
 							t201 := m.t0[uint(t200)].(func(int32) int64)(t198)
 							mem = m.memory
 							store64(mem, uint64(uint32(t197))+184, uint64(t201))
-							m.fn162(v1, i32(1), i32(-9))
+							m.fn161(v1, i32(1), i32(-9))
 							mem = m.memory
 							goto l17
 						}
@@ -25507,7 +25507,7 @@ func (m *Module) fn286(v0, v1, v2 int32) {
 			l46:
 				{
 					t223 := int32(load32(mem, uint64(uint32(v2))+200))
-					t224 := m.fn167(t223)
+					t224 := m.fn166(t223)
 					mem = m.memory
 					v6 = t224
 					if !(v6 == 0) {
@@ -25591,7 +25591,7 @@ func (m *Module) fn286(v0, v1, v2 int32) {
 				t246 := m.t0[uint(t245)].(func(int32) int64)(t243)
 				mem = m.memory
 				store64(mem, uint64(uint32(t242))+184, uint64(t246))
-				m.fn162(v1, i32(1), i32(-9))
+				m.fn161(v1, i32(1), i32(-9))
 				mem = m.memory
 				goto l72
 			}
@@ -25602,7 +25602,7 @@ func (m *Module) fn286(v0, v1, v2 int32) {
 			}
 			mem[uint64(uint32(v1))+162] = byte(i32(0))
 			mem[uint32(v1+i32(11))] = byte(i32(247))
-			m.fn164(v1)
+			m.fn163(v1)
 			mem = m.memory
 		}
 	l72:
@@ -25611,7 +25611,7 @@ func (m *Module) fn286(v0, v1, v2 int32) {
 			if t248 == 0 {
 				goto l73
 			}
-			m.fn162(v1, i32(4), i32(0))
+			m.fn161(v1, i32(4), i32(0))
 			mem = m.memory
 		}
 	l73:
@@ -25846,7 +25846,7 @@ l3:
 	t9 := int64(load64(mem, uint32(v3)))
 	store64(mem, uint32(v3), uint64(t9+i64(1)))
 	store64(mem, uint64(uint32(v0))+184, uint64(v2))
-	m.fn162(v0, i32(0), v1)
+	m.fn161(v0, i32(0), v1)
 }
 func (m *Module) fn292(v0, v1 int32) {
 	var v2, v3, v4 int32
@@ -25885,9 +25885,9 @@ func (m *Module) fn292(v0, v1 int32) {
 					goto l0
 				}
 				mem[uint64(uint32(v0))+163] = byte(i32(248))
-				m.fn193(v0)
+				m.fn192(v0)
 				mem = m.memory
-				m.fn162(v0, i32(3), i32(-8))
+				m.fn161(v0, i32(3), i32(-8))
 				mem = m.memory
 				if v4&i32(255) == 0 {
 					t11 := int64(load64(mem, uint64(uint32(v0))+192))
@@ -25956,7 +25956,7 @@ func (m *Module) fn292(v0, v1 int32) {
 						t31 := m.t0[uint(t30)].(func(int32) int64)(t28)
 						mem = m.memory
 						store64(mem, uint64(uint32(t27))+184, uint64(t31))
-						m.fn162(v0, i32(1), i32(-8))
+						m.fn161(v0, i32(1), i32(-8))
 						mem = m.memory
 						goto l5
 					}
@@ -25964,7 +25964,7 @@ func (m *Module) fn292(v0, v1 int32) {
 				store64(mem, uint64(uint32(v0))+192, uint64(i64(0)))
 				goto l2
 			l0:
-				m.fn162(v0, i32(3), v1)
+				m.fn161(v0, i32(3), v1)
 				mem = m.memory
 				store64(mem, uint64(uint32(v0))+192, uint64(i64(0)))
 				if v4&i32(255) == 0 {
@@ -26044,7 +26044,7 @@ func (m *Module) fn292(v0, v1 int32) {
 			t53 := m.t0[uint(t52)].(func(int32) int64)(t50)
 			mem = m.memory
 			store64(mem, uint64(uint32(t49))+184, uint64(t53))
-			m.fn162(v0, i32(1), v1)
+			m.fn161(v0, i32(1), v1)
 			mem = m.memory
 			goto l5
 		}
@@ -26060,7 +26060,7 @@ func (m *Module) fn292(v0, v1 int32) {
 		mem[uint32(v0+i32(11))] = byte(v1)
 	}
 l6:
-	m.fn164(v0)
+	m.fn163(v0)
 l5:
 	m.g0 = v2 + i32(16)
 }
@@ -26093,12 +26093,12 @@ func (m *Module) fn293(v0, v1 int32, v2, v3 int64) {
 	t6 := int64(load64(mem, uint32(v1)))
 	store64(mem, uint32(v1), uint64(t6+i64(1)))
 	store64(mem, uint64(uint32(v0))+184, uint64(v3))
-	m.fn162(v0, i32(0), i32(0))
+	m.fn161(v0, i32(0), i32(0))
 	mem = m.memory
 	m.fn203(v0)
 	mem = m.memory
 	mem[uint64(uint32(v0))+212] = byte(i32(5))
-	m.fn191(v0, v3)
+	m.fn190(v0, v3)
 }
 func (m *Module) fn294(v0, v1 int32) {
 	var v2 int32
@@ -26277,7 +26277,7 @@ l6:
 			t23 := m.t0[uint(t22)].(func(int32) int64)(t20)
 			mem = m.memory
 			store64(mem, uint64(uint32(t19))+184, uint64(t23))
-			m.fn162(v0, i32(1), v1)
+			m.fn161(v0, i32(1), v1)
 			mem = m.memory
 			goto l8
 		}
@@ -26291,7 +26291,7 @@ l6:
 		}
 		mem[uint64(uint32(v0))+162] = byte(i32(0))
 		mem[uint32(v0+i32(11))] = byte(v1)
-		m.fn164(v0)
+		m.fn163(v0)
 	}
 l8:
 	{
@@ -26302,7 +26302,7 @@ l8:
 		if p25|v3 != 0 {
 			return
 		}
-		m.fn162(v0, i32(3), v1)
+		m.fn161(v0, i32(3), v1)
 	}
 }
 func (m *Module) fn296(v0, v1 int32) {
@@ -26323,7 +26323,7 @@ func (m *Module) fn296(v0, v1 int32) {
 		t6 := m.t0[uint(t5)].(func(int32) int64)(t3)
 		mem = m.memory
 		store64(mem, uint64(uint32(t2))+184, uint64(t6))
-		m.fn162(v0, i32(1), v1)
+		m.fn161(v0, i32(1), v1)
 		mem = m.memory
 		return
 	}
@@ -26338,7 +26338,7 @@ l0:
 		}
 		mem[uint64(uint32(v0))+162] = byte(i32(0))
 		mem[uint32(v0+i32(11))] = byte(v1)
-		m.fn164(v0)
+		m.fn163(v0)
 	}
 }
 func (m *Module) fn297(v0, v1 int32) {
@@ -26401,7 +26401,7 @@ l0:
 		if t19 == 0 {
 			return
 		}
-		m.fn162(v0, i32(4), v1)
+		m.fn161(v0, i32(4), v1)
 	}
 }
 func (m *Module) fn298(v0, v1, v2 int32) {
@@ -26600,7 +26600,7 @@ func (m *Module) fn302(v0 int32, v1 int64) {
 					mem = m.memory
 					goto l8
 				case 5, 6:
-					m.fn194(v2+i32(40), v3, v1)
+					m.fn193(v2+i32(40), v3, v1)
 					mem = m.memory
 					goto l12
 				case 0:
@@ -26639,7 +26639,7 @@ func (m *Module) fn302(v0 int32, v1 int64) {
 				mem = m.memory
 				goto l17
 			case 4, 5:
-				m.fn201(v2+i32(40), v3)
+				m.fn200(v2+i32(40), v3)
 				mem = m.memory
 				goto l17
 			default:
@@ -26736,7 +26736,7 @@ func (m *Module) fn303(v0 int32) int32 {
 					goto l4
 				}
 			l3:
-				t24 := m.fn167(v1)
+				t24 := m.fn166(v1)
 				mem = m.memory
 				v3 = t24
 			}
@@ -27419,12 +27419,12 @@ func (m *Module) fn313(v0, v1 int32) {
 						{
 							t52 := int32(load32(mem, uint32(v3+i32(344))))
 							v0 = v2 + i32(24)
-							t53 := m.fn183(v0)
+							t53 := m.fn182(v0)
 							mem = m.memory
 							if t52&(t53^i32(-1)) != 0 {
 								goto l11
 							}
-							t54 := m.fn184(v0, i32(0))
+							t54 := m.fn183(v0, i32(0))
 							mem = m.memory
 							if t54 == 0 {
 								goto l11
@@ -27484,12 +27484,12 @@ func (m *Module) fn313(v0, v1 int32) {
 					v11 = t10
 					t11 := v3 + i32(344)
 					v8 = v2 + i32(24)
-					t12 := m.fn182(v8, v1)
+					t12 := m.fn181(v8, v1)
 					mem = m.memory
 					store32(mem, uint32(t11), uint32(t12))
-					t13 := m.fn182(v8, v1)
+					t13 := m.fn181(v8, v1)
 					mem = m.memory
-					t14 := m.fn183(v8)
+					t14 := m.fn182(v8)
 					mem = m.memory
 					t15 := v6
 					v1 = t13 & (t14 ^ i32(-1))
@@ -27749,9 +27749,9 @@ func (m *Module) fn314(v0, v1, v2 int32) {
 		t6 := int32(load32(mem, uint64(uint32(v0))+12))
 		v4 = t6
 		v5 = i32(-1)
-		t7 := m.fn182(v0, v1)
+		t7 := m.fn181(v0, v1)
 		mem = m.memory
-		t8 := m.fn183(v0)
+		t8 := m.fn182(v0)
 		mem = m.memory
 		v1 = t7 & (t8 ^ i32(-1))
 		{
@@ -28007,7 +28007,7 @@ func (m *Module) fn318(v0, v1 int32) int32 {
 						}
 					}
 				l3:
-					t12 := m.fn182(v2, v6)
+					t12 := m.fn181(v2, v6)
 					mem = m.memory
 					v8 = t12
 					v9 = v8 - int32(uint32(v8)>>1)&i32(0x55555555)
@@ -28018,7 +28018,7 @@ func (m *Module) fn318(v0, v1 int32) int32 {
 					if uint32(t13) <= uint32(int32(uint32((int32(uint32(v9)>>4)+v9)&i32(252645135)*i32(16843009))>>24)) {
 						goto l1
 					}
-					t14 := m.fn184(v2, v8)
+					t14 := m.fn183(v2, v8)
 					mem = m.memory
 					t15 := v6
 					t16 := v4
@@ -28064,13 +28064,13 @@ func (m *Module) fn319(v0, v1 int32) {
 		}
 		memory_copy(mem, uint32(v2), uint32(v1+v4*i32(288)+i32(120)), uint32(i32(288)))
 		v3 = v1 + i32(24)
-		t2 := m.fn182(v3, v4)
+		t2 := m.fn181(v3, v4)
 		mem = m.memory
 		v5 = t2
-		t3 := m.fn182(v3, v4)
+		t3 := m.fn181(v3, v4)
 		mem = m.memory
 		v4 = t3
-		t4 := m.fn183(v3)
+		t4 := m.fn182(v3)
 		mem = m.memory
 		v3 = t4
 		t5 := int64(load64(mem, uint64(uint32(v1))+8))
@@ -34051,7 +34051,7 @@ l0:
 l1:
 	mem[uint32(v2+i32(9))] = byte(v3)
 	t5 := int32(load32(mem, uint64(uint32(v0))+54796))
-	m.fn150(v0+i32(264), t5, v2)
+	m.fn149(v0+i32(264), t5, v2)
 	mem = m.memory
 	{
 		t6 := int32(load32(mem, uint32(v0+i32(328))))
@@ -35235,7 +35235,7 @@ func (m *Module) fn407(v0, v1, v2, v3, v4 int32) int32 {
 				goto l3
 			}
 		l2:
-			t3 := m.fn185(v0+i32(264), v3, v5)
+			t3 := m.fn184(v0+i32(264), v3, v5)
 			v3 = t3
 		}
 	l3:
@@ -37667,7 +37667,7 @@ l1:
 		goto l3
 	}
 l5:
-	m.fn147(v0, v3+i32(5032))
+	m.fn146(v0, v3+i32(5032))
 l3:
 	m.g0 = v2 + i32(48)
 }
@@ -38619,7 +38619,7 @@ l1:
 	}
 l2:
 	t26 := int32(load32(mem, uint64(uint32(v0))+4))
-	m.fn146(t26, v3+i32(48))
+	m.fn145(t26, v3+i32(48))
 	m.g0 = v3 + i32(80)
 }
 func (m *Module) fn461(v0, v1, v2, v3 int32) {
@@ -42779,7 +42779,7 @@ func (m *Module) fn515(v0, v1 int32) {
 	m.fn320(t1+i32(96), v0+i32(3696))
 	mem = m.memory
 	t2 := int32(load32(mem, uint64(uint32(v0))+4))
-	m.fn147(t2, v1)
+	m.fn146(t2, v1)
 }
 func (m *Module) fn516(v0 int32) {
 	mem := m.memory
@@ -43318,7 +43318,7 @@ func (m *Module) fn522(v0, v1, v2 int32) {
 			m.fn320(t94+i32(96), v4+i32(3696))
 			mem = m.memory
 			t95 := int32(load32(mem, uint64(uint32(v4))+4))
-			m.fn147(t95, i32(15361))
+			m.fn146(t95, i32(15361))
 			mem = m.memory
 			goto l0
 		}
@@ -62454,7 +62454,7 @@ func (m *Module) XlateTurn(v0 float64, v1 int32) float64 {
 			p8 = i64(0)
 		}
 		v6 = p8
-		_ = m.fn165(v4 + i32(264))
+		_ = m.fn164(v4 + i32(264))
 		mem = m.memory
 		{
 			if v1 == 0 {
@@ -62596,7 +62596,7 @@ func (m *Module) XlateTurn(v0 float64, v1 int32) float64 {
 					if uint64(t33) > uint64(v6) {
 						goto l8
 					}
-					m.fn194(v2+i32(16), v5, v3)
+					m.fn193(v2+i32(16), v5, v3)
 					mem = m.memory
 					t34 := int64(load64(mem, uint64(uint32(v2))+16))
 					t35 := v2
@@ -62672,7 +62672,7 @@ func (m *Module) Xending(v0 int32) int32 {
 		}
 	l2:
 		t5 := int32(load32(mem, uint64(uint32(i32(0)))+50932))
-		_ = m.fn165(t5 + i32(264))
+		_ = m.fn164(t5 + i32(264))
 		mem = m.memory
 		t7 := int32(load32(mem, uint64(uint32(v0))+32))
 		v1 = t7
@@ -63254,7 +63254,7 @@ func (m *Module) Xstart(v0, v1 int32) int32 {
 			}
 		l2:
 			t5 := int32(load32(mem, uint64(uint32(i32(0)))+50932))
-			_ = m.fn165(t5 + i32(264))
+			_ = m.fn164(t5 + i32(264))
 			mem = m.memory
 			t7 := int32(load32(mem, uint64(uint32(v0))+32))
 			v2 = t7
@@ -63664,7 +63664,7 @@ func (m *Module) Xleave(v0 int32) int32 {
 				goto l2
 			}
 			t3 := int32(load32(mem, uint64(uint32(i32(0)))+50932))
-			_ = m.fn165(t3 + i32(264))
+			_ = m.fn164(t3 + i32(264))
 			mem = m.memory
 			t5 := int32(load32(mem, uint64(uint32(v0))+32))
 			v1 = t5
