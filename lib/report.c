@@ -125,6 +125,7 @@ void rlk_report(struct redlock_lock *lock, struct redlock_report *report)
 		.resource_len = lock->resource_len,
 		.list_count = rlk_nodes_list_count(client),
 		.lists = rlk_nodes_lists(client, agreed),
+		.reason = 0,
 	};
 }
 

@@ -195,7 +195,7 @@ static bool ends_too_early(const struct rlk_lock *lock, uint64_t now_us)
 }
 
 /* The attempt cannot win any more after this, if its requests left at @left_us without delay. */
-static uint64_t latest_us(const struct rlk_lock *lock, uint64_t left_us)
+static inline uint64_t latest_us(const struct rlk_lock *lock, uint64_t left_us)
 {
 	uint64_t valid_us =
 		rlk_valid_until_us(left_us, lock->config.ttl_ms, lock->cluster->config.drift_ppm);

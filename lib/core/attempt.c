@@ -56,7 +56,9 @@ static void settle(struct rlk_node *node, struct rlk_claim *debt)
 {
 	RLK_LIST_REMOVE(debt);
 	node->debt_count--;
-	rlk_attempt_of(node, debt)->name->strays |= (uint32_t)debt->stray << node->index;
+	if (debt->stray) {
+		rlk_attempt_of(node, debt)->name->strays |= UINT32_C(1) << node->index;
+	}
 	debt->owed = false;
 	debt->stray = false;
 	debt->state = RLK_CLAIM_NONE;

@@ -47,6 +47,17 @@ static struct rlk_step decide(struct rlk_lock *lock)
 	}
 }
 
+/* A late answer to any renewal may show that the lease is lost. */
+static bool end_if_lost(struct rlk_lock *lock)
+{
+	bool is_lost = lock->state == RLK_HELD && rlk_loss_is_taken(lock->attempt);
+
+	if (is_lost) {
+		rlk_lock_run(lock, rlk_step(RLK_LOSE_LEASE, REDLOCK_ELOST));
+	}
+	return is_lost;
+}
+
 /* One round: an answer counts only in the round that asked, since an answer to an earlier one would
  * make the lease look younger than it is. */
 static void on_answer(void *owner, unsigned node, const struct rlk_request *request,
@@ -54,12 +65,8 @@ static void on_answer(void *owner, unsigned node, const struct rlk_request *requ
 {
 	struct rlk_lock *lock = owner;
 
-	/* A late answer to any renewal may show that the lease is lost. */
-	if (lock->state == RLK_HELD && lock->attempt->deleted && rlk_loss_is_taken(lock->attempt)) {
-		rlk_lock_run(lock, rlk_step(RLK_LOSE_LEASE, REDLOCK_ELOST));
-		return;
-	}
 	if (request->round != lock->round.serial) {
+		end_if_lost(lock);
 		return;
 	}
 	switch (lock->state) {
@@ -78,7 +85,7 @@ static void on_answer(void *owner, unsigned node, const struct rlk_request *requ
 		return;
 	}
 	rlk_lock_run(lock, decide(lock));
-	if (lock->state == RLK_HELD && answer->kind != RLK_YES) {
+	if (lock->state == RLK_HELD && answer->kind != RLK_YES && !end_if_lost(lock)) {
 		rlk_lease_note_missing(lock, node, request, answer);
 	}
 }
