@@ -9070,7 +9070,7 @@ func (m *Module) fn120(v0, v1, v2 int32, v3 int64) int32 {
 		v5 = v4 + i32(113)
 		t0 := int32(mem[uint32(v5)])
 		if t0 != 0 {
-			m.fn798(i32(30000), i32(30928), i32(383), i32(25000))
+			m.fn798(i32(30000), i32(30928), i32(385), i32(25000))
 			panic("unreachable")
 		}
 		t1 := int32(load32(mem, uint64(uint32(v0))+40))
@@ -9712,16 +9712,22 @@ func (m *Module) fn129(v0, v1 int32) {
 l0:
 	t4 := int32(load32(mem, uint64(uint32(v0))+88))
 	store32(mem, uint64(uint32(v0))+88, uint32(t4+i32(-1)))
-	t5 := int32(load32(mem, uint64(uint32(v0))+4))
-	t6 := v1
-	v2 = t5
-	t7 := int32(load32(mem, uint32(t6+(i32(0)-v2)*i32(24)+i32(-44))))
-	v3 = t7
-	t8 := int32(load32(mem, uint64(uint32(v3))+28))
-	t9 := int32(mem[uint64(uint32(v1))+20])
-	store32(mem, uint64(uint32(v3))+28, uint32(t8|i32_shl(t9, v2)))
-	store16(mem, uint64(uint32(v1))+16, uint16(i32(0)))
+	{
+		t5 := int32(mem[uint64(uint32(v1))+20])
+		if t5 == 0 {
+			goto l1
+		}
+		t6 := int32(load32(mem, uint64(uint32(v0))+4))
+		t7 := v1
+		v2 = t6
+		t8 := int32(load32(mem, uint32(t7+(i32(0)-v2)*i32(24)+i32(-44))))
+		v3 = t8
+		t9 := int32(load32(mem, uint64(uint32(v3))+28))
+		store32(mem, uint64(uint32(v3))+28, uint32(t9|i32_shl(i32(1), v2)))
+	}
+l1:
 	mem[uint64(uint32(v1))+20] = byte(i32(0))
+	store16(mem, uint64(uint32(v1))+16, uint16(i32(0)))
 	{
 		t10 := int32(load32(mem, uint64(uint32(v0))+4))
 		v1 = v1 + (i32(0)-t10)*i32(24)
@@ -9750,7 +9756,7 @@ l0:
 			{
 				t17 := int32(mem[uint64(uint32(v1))+36])
 				if uint32(t17) < uint32(i32(33)) {
-					goto l3
+					goto l4
 				}
 				t18 := int32(load32(mem, uint64(uint32(v0))+4))
 				t19 := int32(load32(mem, uint32(v0)))
@@ -9759,7 +9765,7 @@ l0:
 				mem = m.memory
 				return
 			}
-		l3:
+		l4:
 			t21 := v1
 			v0 = v0 + i32(144)
 			t22 := int32(load32(mem, uint32(v0)))
@@ -24403,89 +24409,82 @@ func (m *Module) fn283(v0, v1, v2, v3 int32) {
 	v4 = t0 - i32(64)
 	m.g0 = v4
 	mem := m.memory
+	t1 := int32(mem[uint64(uint32(v0))+212])
+	v5 = t1
 	{
 		{
-			t1 := int32(mem[uint64(uint32(v0))+212])
-			if t1 != i32(5) {
+			t2 := int32(load32(mem, uint64(uint32(v2))+16))
+			t3 := int32(load32(mem, uint64(uint32(v0))+232))
+			if t2 == t3 {
 				goto l0
 			}
-			t2 := int32(load32(mem, uint64(uint32(v0))+208))
-			v5 = t2
-			t3 := int32(mem[uint64(uint32(v5))+37])
-			if t3&i32(8) == 0 {
-				goto l0
+			if v5 != i32(5) {
+				goto l1
 			}
-			t4 := m.fn228(v5)
+			t4 := int32(load32(mem, uint64(uint32(v0))+208))
+			t5 := m.fn228(t4)
 			mem = m.memory
-			if t4 == 0 {
-				goto l0
+			if t5 == 0 {
+				goto l1
 			}
 			store64(mem, uint64(uint32(v4))+48, uint64(i64(-0x7fffffff4)))
-		l1:
+		l2:
 			{
-				t5 := int64(load64(mem, uint64(uint32(v4))+48))
-				store64(mem, uint64(uint32(v4))+24, uint64(t5))
+				t6 := int64(load64(mem, uint64(uint32(v4))+48))
+				store64(mem, uint64(uint32(v4))+24, uint64(t6))
 				m.fn286(v4+i32(56), v0, v4+i32(24))
 				mem = m.memory
-				t6 := int64(load64(mem, uint64(uint32(v4))+56))
-				t7 := v4
-				v6 = t6
-				store64(mem, uint64(uint32(t7))+48, uint64(v6))
+				t7 := int64(load64(mem, uint64(uint32(v4))+56))
+				t8 := v4
+				v6 = t7
+				store64(mem, uint64(uint32(t8))+48, uint64(v6))
 				if int32(v6) != 0 {
-					goto l1
+					goto l2
 				}
-				goto l2
+				goto l1
 			}
 		}
 	l0:
-		t8 := int32(load32(mem, uint64(uint32(v2))+16))
-		t9 := int32(load32(mem, uint64(uint32(v0))+232))
-		if t8 != t9 {
-			goto l2
-		}
-		{
-			t10 := int32(mem[uint64(uint32(v0))+212])
-			switch t10 + i32(-2) {
-			default:
-				goto l2
-			case 0:
-				m.fn105(v0, v1, v2, v3)
-				mem = m.memory
-				goto l6
-			case 2:
-				m.fn267(v4+i32(40), v0, v1, v2, v3)
-				mem = m.memory
-				t11 := int32(load32(mem, uint64(uint32(v4))+40))
-				v2 = t11
-				if v2 == 0 {
-					goto l2
-				}
-				t12 := int64(load32(mem, uint64(uint32(v4))+44))
-				store64(mem, uint64(uint32(v4))+48, uint64(t12<<32|int64(uint32(v2))))
-			l7:
-				{
-					t13 := int64(load64(mem, uint64(uint32(v4))+48))
-					store64(mem, uint64(uint32(v4))+16, uint64(t13))
-					m.fn286(v4+i32(56), v0, v4+i32(16))
-					mem = m.memory
-					t14 := int64(load64(mem, uint64(uint32(v4))+56))
-					t15 := v4
-					v6 = t14
-					store64(mem, uint64(uint32(t15))+48, uint64(v6))
-					if int32(v6) != 0 {
-						goto l7
-					}
-					goto l2
-				}
-			case 3, 4, 5:
-				m.fn199(v0, v1, v2, v3)
-				mem = m.memory
+		switch v5 + i32(-2) {
+		default:
+			goto l1
+		case 0:
+			m.fn105(v0, v1, v2, v3)
+			mem = m.memory
+			goto l6
+		case 2:
+			m.fn267(v4+i32(40), v0, v1, v2, v3)
+			mem = m.memory
+			t9 := int32(load32(mem, uint64(uint32(v4))+40))
+			v2 = t9
+			if v2 == 0 {
+				goto l1
 			}
+			t10 := int64(load32(mem, uint64(uint32(v4))+44))
+			store64(mem, uint64(uint32(v4))+48, uint64(t10<<32|int64(uint32(v2))))
+		l7:
+			{
+				t11 := int64(load64(mem, uint64(uint32(v4))+48))
+				store64(mem, uint64(uint32(v4))+16, uint64(t11))
+				m.fn286(v4+i32(56), v0, v4+i32(16))
+				mem = m.memory
+				t12 := int64(load64(mem, uint64(uint32(v4))+56))
+				t13 := v4
+				v6 = t12
+				store64(mem, uint64(uint32(t13))+48, uint64(v6))
+				if int32(v6) != 0 {
+					goto l7
+				}
+				goto l1
+			}
+		case 3, 4, 5:
+			m.fn199(v0, v1, v2, v3)
+			mem = m.memory
 		}
 	l6:
 		{
-			t16 := int32(mem[uint64(uint32(v0))+212])
-			switch t16 + i32(-2) {
+			t14 := int32(mem[uint64(uint32(v0))+212])
+			switch t14 + i32(-2) {
 			case 0:
 				m.fn107(v4+i32(32), v0)
 				mem = m.memory
@@ -24500,40 +24499,65 @@ func (m *Module) fn283(v0, v1, v2, v3 int32) {
 		}
 	l11:
 		{
-			t17 := int32(load32(mem, uint64(uint32(v4))+32))
-			v5 = t17
+			t15 := int32(load32(mem, uint64(uint32(v4))+32))
+			v5 = t15
 			if v5 == 0 {
 				goto l12
 			}
-			t18 := int64(load32(mem, uint64(uint32(v4))+36))
-			store64(mem, uint64(uint32(v4))+48, uint64(t18<<32|int64(uint32(v5))))
+			t16 := int64(load32(mem, uint64(uint32(v4))+36))
+			store64(mem, uint64(uint32(v4))+48, uint64(t16<<32|int64(uint32(v5))))
 		l13:
 			{
-				t19 := int64(load64(mem, uint64(uint32(v4))+48))
-				store64(mem, uint64(uint32(v4))+8, uint64(t19))
+				t17 := int64(load64(mem, uint64(uint32(v4))+48))
+				store64(mem, uint64(uint32(v4))+8, uint64(t17))
 				m.fn286(v4+i32(56), v0, v4+i32(8))
 				mem = m.memory
-				t20 := int64(load64(mem, uint64(uint32(v4))+56))
-				t21 := v4
-				v6 = t20
-				store64(mem, uint64(uint32(t21))+48, uint64(v6))
+				t18 := int64(load64(mem, uint64(uint32(v4))+56))
+				t19 := v4
+				v6 = t18
+				store64(mem, uint64(uint32(t19))+48, uint64(v6))
 				if int32(v6) != 0 {
 					goto l13
 				}
 			}
 		}
 	l12:
-		t22 := int32(mem[uint64(uint32(v0))+212])
-		if t22 != i32(5) {
-			goto l2
+		t20 := int32(mem[uint64(uint32(v0))+212])
+		if t20 != i32(5) {
+			goto l1
 		}
-		t23 := int32(load32(mem, uint32(v3)))
-		if t23 == 0 {
-			goto l2
+		t21 := int32(load32(mem, uint32(v3)))
+		if t21 == 0 {
+			goto l1
 		}
+		{
+			t22 := int32(load32(mem, uint64(uint32(v0))+208))
+			t23 := m.fn228(t22)
+			mem = m.memory
+			if t23 == 0 {
+				goto l14
+			}
+			store64(mem, uint64(uint32(v4))+48, uint64(i64(-0x7fffffff4)))
+		l15:
+			{
+				t24 := int64(load64(mem, uint64(uint32(v4))+48))
+				store64(mem, uint32(v4), uint64(t24))
+				m.fn286(v4+i32(56), v0, v4)
+				mem = m.memory
+				t25 := int64(load64(mem, uint64(uint32(v4))+56))
+				t26 := v4
+				v6 = t25
+				store64(mem, uint64(uint32(t26))+48, uint64(v6))
+				if int32(v6) != 0 {
+					goto l15
+				}
+				goto l1
+			}
+		}
+	l14:
 		m.fn196(v0, v1, v2, v3)
 	}
-l2:
+l1:
 	m.g0 = v4 + i32(64)
 }
 func (m *Module) fn284(v0 int32) int32 {
