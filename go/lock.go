@@ -97,7 +97,7 @@ func (lock *Lock) begin(ctx context.Context) (*Lock, error) {
 		lock.engine.do(func() { lock.engine.drop(lock) })
 	}
 	if why == nil && lock.first == opExtend {
-		why = lock.keepKeys(0) // The last step: from here on, Close releases the lock, so Adopt must not fail any more.
+		why = lock.confirm() // The last step: from here on, Close releases the lock, so Adopt must not fail any more.
 	}
 	if why != nil {
 		return nil, ofContext(ctx, why)
@@ -105,12 +105,12 @@ func (lock *Lock) begin(ctx context.Context) (*Lock, error) {
 	return lock, nil
 }
 
-// keepKeys says whether the keys stay when the client is closed: 1 or 0. Until then, only those of an adopted lock do.
-func (lock *Lock) keepKeys(keeps int32) *Error {
+// confirm tells the library that the program gets the lock that it asked to adopt. Until then, the library leaves its keys alone.
+func (lock *Lock) confirm() *Error {
 	inTime := false
 	lock.engine.ask(func() {
 		if inTime = lock.lease != 0 && lock.over == nil; inTime {
-			lock.engine.module.Xkeep(lock.lease, keeps)
+			lock.engine.module.Xconfirm(lock.lease)
 		}
 	})
 	if !inTime {

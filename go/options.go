@@ -99,8 +99,8 @@ type Options struct {
 	QuorumWait time.Duration
 	// Only for Do: do not release the lock, but let it end with its lease, so that the work is not done again. This is for a job that
 	// every machine starts and one is to do: set UnlessHeld, too. Without Keep, a machine whose clock is late would repeat a short job,
-	// so choose a TTL longer than the clock skew plus the longest wait: see examples/once. The lock is also kept if the job fails, or
-	// the client is closed meanwhile. If another machine may then try, leave out Keep, and return lock.Leave() at the end of the job.
+	// so choose a TTL longer than the clock skew plus the longest wait: see examples/once. The lock is also kept if the job fails.
+	// If another machine may then try, leave out Keep, and return lock.Leave() at the end of the job.
 	Keep bool
 }
 

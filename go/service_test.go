@@ -136,18 +136,6 @@ func TestCloseEndsADrain(t *testing.T) {
 	}
 }
 
-func TestDoKeepsTheLockIfTheClientIsClosedDuringTheWork(t *testing.T) {
-	t.Parallel()
-	client := connected(t)
-	err := client.Do(context.Background(), "keep:closed", &Options{Keep: true}, func(ctx context.Context, _ *Lock) error {
-		client.Close()
-		return ctx.Err()
-	})
-	if !errors.Is(err, ErrClosed) || isFree(t, connected(t), "keep:closed") {
-		t.Error("released, or not closed:", err)
-	}
-}
-
 func TestDoKeepsTheLockAfterTheWork(t *testing.T) {
 	t.Parallel()
 	other, client := connected(t), connected(t)

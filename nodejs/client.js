@@ -163,9 +163,9 @@ class Client {
     this.#machine.wake();
   }
 
-  /** Whether the keys stay when the lock is dropped, or the client is closed. */
-  keep(id, keeps) {
-    if (this.#leases.has(id)) this.#machine.call('keep', this.#leases.get(id), keeps ? 1 : 0);
+  /** The program has got the lock that it asked to adopt. */
+  confirm(id) {
+    if (this.#leases.has(id)) this.#machine.call('confirm', this.#leases.get(id));
   }
 
   drop(id) {

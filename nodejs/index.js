@@ -111,13 +111,10 @@ class Redlock {
 
   async adopt(names, options) {
     if (options?.token === undefined) throw new RedlockError('EINVAL', 'option token: expected the owner token of the lock', nameOf(names));
-    return this.#keepKeys(await traced(this.#begin('extend', 'extended', names, options)), false);
-  }
-
-  /** Tell the library whether the keys stay when the client is closed. Until then, only those of an adopted lock do. */
-  #keepKeys(lock, keeps) {
+    const lock = await traced(this.#begin('extend', 'extended', names, options));
+    // The library leaves the keys alone until it hears that the program has the lock.
     if (this.#closed) throw new RedlockError('ECLOSED', 'the client is closed', lock.name);
-    this.#client.keep(holdingOf(lock).id, keeps);
+    this.#client.confirm(holdingOf(lock).id);
     return lock;
   }
 
@@ -129,7 +126,6 @@ class Redlock {
     // Else this would come out when the work is done, and the lock would stay held.
     if (keep && (given.shared || given.permits)) throw new RedlockError('EINVAL', 'option keep: not with shared or permits', nameOf(names));
     const lock = await this.acquire(names, { renew: true, ...given });
-    if (keep) this.#keepKeys(lock, true);
     const end = () => traced(holdingOf(lock).end(keep ? 'leave' : 'release'));
     let result;
     try {

@@ -114,7 +114,7 @@ class Client {
   act(id, what) { this.#post('act', id, what); }
   leave(id) { this.#post('leave', id); }
   cancel(id) { this.#post('cancel', id); }
-  keep(id, keeps) { this.#post('keep', id, keeps); }
+  confirm(id) { this.#post('confirm', id); }
   drop(id) {
     this.#leases.delete(id);
     this.#post('drop', id);

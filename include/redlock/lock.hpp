@@ -29,7 +29,7 @@ class resources
 	using if_view = typename std::enable_if<std::is_same<Type, std::string_view>::value>::type;
 #endif
 
-      public:
+    public:
 	resources(const char *name) : names_(1, name)
 	{
 	}
@@ -63,7 +63,7 @@ class resources
 		return all;
 	}
 
-      private:
+    private:
 	std::vector<std::string> names_;
 };
 
@@ -86,7 +86,7 @@ struct semaphore {
 // their destructors, so this one does not throw.
 class lockable
 {
-      public:
+    public:
 	lockable(const lockable &) = delete;
 	lockable &operator=(const lockable &) = delete;
 
@@ -121,7 +121,7 @@ class lockable
 			redlock_mutex_unlock(handle_, nullptr);
 	}
 
-      protected:
+    protected:
 	lockable() = default;
 	~lockable() = default;
 	bool take(uint64_t wait_ms)
@@ -155,7 +155,7 @@ class lockable
 // moved, but not copied.
 class unique_lock : public lockable
 {
-      public:
+    public:
 	// Has no resource, and can only be assigned to, as a member of a class may be at first. A
 	// lock that was moved from is the same.
 	unique_lock() noexcept = default;
@@ -349,7 +349,7 @@ class unique_lock : public lockable
 		return leave();
 	}
 
-      private:
+    private:
 	void begin(const lock_options &) = delete; // A permit has redlock::semaphore_options.
 	void begin(std::try_to_lock_t)
 	{

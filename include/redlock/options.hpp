@@ -15,7 +15,7 @@ namespace redlock
 // is wrong.
 class error : public std::runtime_error
 {
-      public:
+    public:
 	error(int status, const std::string &words) : std::runtime_error(words), status_(status)
 	{
 	}
@@ -31,14 +31,14 @@ class error : public std::runtime_error
 		return status_;
 	}
 
-      private:
+    private:
 	int status_;
 };
 
 // The argument of a callback: what has happened to a lock, or to the nodes.
 class event
 {
-      public:
+    public:
 	event(int status, const redlock_report &report) noexcept : status_(status), report_(report)
 	{
 	}
@@ -61,7 +61,7 @@ class event
 		return report_;
 	}
 
-      private:
+    private:
 	int status_;
 	const redlock_report &report_;
 };

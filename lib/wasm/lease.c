@@ -50,12 +50,10 @@ EXPORT(ending) int rlk_ending(const struct rlk_lease *lease)
 	return lease->ending;
 }
 
-/* Do the keys stay when the lock is dropped, or the client is closed? */
-EXPORT(keep) void rlk_keep(struct rlk_lease *lease, int keeps)
+/* The program has got the lease that it asked to adopt: from now on, it may be released. */
+EXPORT(confirm) void rlk_confirm(struct rlk_lease *lease)
 {
-	if (keeps && lease->at == NULL) {
-		RLK_LIST_ADD(kept, lease);
-	} else if (!keeps && lease->at != NULL) {
+	if (lease->at != NULL) {
 		RLK_LIST_REMOVE(lease);
 		lease->at = NULL;
 	}
@@ -105,7 +103,9 @@ static void notify(struct rlk_lease *lease, enum rlk_notice event, int status,
 	}
 	if (event <= EXTENDED && status == 0 && !lease->begun) {
 		lease->begun = true;
-		rlk_keep(lease, event == EXTENDED);
+		if (event == EXTENDED) {
+			RLK_LIST_ADD(kept, lease);
+		}
 	} else if (event == LOST || event == RELEASED) {
 		lease->ending = event == LOST ? status : REDLOCK_EEXPIRED;
 	}
@@ -289,7 +289,7 @@ EXPORT(drop) void rlk_drop(struct rlk_lease *lease)
 	if (lease->at != NULL || !rlk_held(lease)) {
 		redlock_leave(lease->lock);
 	}
-	rlk_keep(lease, false);
+	rlk_confirm(lease); /* Only to take it off the list. */
 	redlock_lock_free(lease->lock);
 	redlock_semaphore_free(lease->permit);
 	lease->dropped = true;

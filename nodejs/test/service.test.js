@@ -121,24 +121,6 @@ describe('keep', together, () => {
     assert.deepEqual([await count(servers, 'kept'), await count(servers, 'failed')], [3, 3]);
   });
 
-  for (const worker of [false, true]) {
-    it(`also if the process or the client ends during the work, worker: ${worker}`, async (t) => {
-      const servers = await serversOf(t, 3);
-      const ends = {
-        'process.exit()': '',
-        'setImmediate(() => { throw new Error("late"); }); await new Promise(() => {})': '',
-        'await client.close(); console.log(signal.reason.code, lock.held)': 'ECLOSED false',
-      };
-      for (const [i, [end, expected]] of Object.entries(ends).entries()) {
-        const { said } = await javascript(`
-          const client = new Redlock(words, { worker: ${worker} });
-          await client.using('job ${i}', { keep: true }, async (signal, lock) => { ${end}; });`,
-        urlsOf(servers)).end();
-        assert.deepEqual([said, await count(servers, `job ${i}`) >= 2], [expected, true], end);
-      }
-    });
-  }
-
   it('is refused for locks that cannot be left', async (t) => {
     const client = clientOf(t, await serversOf(t, 3));
     for (const options of [{ shared: true }, { permits: 2 }]) {

@@ -220,9 +220,9 @@ class BaseClient(Unsent, Generic[Kind]):
             wait that times out raises Held, too, but proves nothing: use quorum_wait, not wait.
         quorum_wait=None: time to wait at most while too few servers can vote. Then NoQuorum is
             raised, even if there is time left to wait for another client. None: as `wait` says.
-        keep=False: `with` does not release the lock, nor does closing the client inside the block.
-            The lock ends with its lease, so that the work is not done again. For a cron job, choose
-            a ttl longer than quorum_wait plus the clock skew. Without `with`, call leave().
+        keep=False: `with` does not release the lock. The lock ends with its lease, so that the work
+            is not done again. For a cron job, choose a ttl longer than quorum_wait plus the clock
+            skew. Without `with`, call leave().
         max_hold: end the lease after this time, however often it is renewed; default: no limit
         at_risk: on_at_risk is called when this much is left of the lease; default: a third
         on_at_risk: function that gets the lock when its lease is about to end, or right before

@@ -165,8 +165,6 @@ class BaseLock(Unsent):
 
     def _forget(self, mutex: Mutex, reuse: bool = True) -> None:
         self._uses.forget(mutex)
-        if self._keep:
-            mutex.spare(False)
         if reuse and not self._unused:
             self._unused.append(mutex)
 
@@ -198,8 +196,6 @@ class BaseLock(Unsent):
                 self._got(me, mutex)
                 if in_block:
                     self._uses.enter(me)
-                    if self._keep:
-                        mutex.spare()
                 return
         except BaseException:  # Ctrl-C, a task that was cancelled, a time limit.
             self._abandon(mutex)
@@ -258,7 +254,7 @@ class BaseLock(Unsent):
                 self._forget(mutex, reuse=False)
             raise
         finally:
-            mutex.spare(known and self._keep)
+            mutex.spare(False)
 
     async def _release(self, mutex: Optional[Mutex]) -> None:
         if mutex is None:

@@ -6,9 +6,8 @@ A lock stays held though the program refers to neither the lock nor its client a
         work()
 
 The library keeps such leases. A client that was dropped is closed when it has none any more. At the
-end of the program all clients are closed, which releases what they hold. There are two exceptions,
-whose leases are left: a `with` block with keep=True, and an adoption whose result was collected
-while the task that asked for it has not run yet.
+end of the program all clients are closed, which releases what they hold. The exception is an
+adoption whose result was collected while the task that asked for it has not run yet: it is left.
 """
 
 from __future__ import annotations

@@ -29,10 +29,7 @@ class Once(unittest.TestCase):
         ways = {
             "exception": "1 // 0",
             "exit": "sys.exit(3)",
-            "close": "client.close()",
             "Ctrl-C": "raise KeyboardInterrupt",
-            # It comes as the block ends, before the package can do anything about it.
-            "late Ctrl-C": "sys.setprofile(lambda _, event, __: event == 'call' and sys.exit())",
         }
         with redlock.Client(URLS) as client:
             for way, after_job in ways.items():
@@ -41,31 +38,6 @@ class Once(unittest.TestCase):
                     _, said, _ = play(self.recipe(after_job).replace(self.id(), name))
                     self.assertEqual(said, RAN)
                     self.assertIsNotNone(client.peek(name))
-
-    def test_nor_does_the_end_of_the_program_while_a_thread_is_in_the_block(self):
-        text = """
-import threading, time
-done = threading.Event()
-def job():
-    with redlock.Client().lock("daemon", ttl=60, renew=True, keep=True):
-        done.set()
-        time.sleep(60)
-threading.Thread(target=job, daemon=True).start()
-done.wait()
-"""
-        self.assertEqual(play(text), (0, "", ""))
-        with redlock.Client(URLS) as client:
-            self.assertIsNotNone(client.peek("daemon"))
-
-    def test_the_job_learns_that_its_client_is_closed(self):
-        text = """
-import threading
-lost, client = threading.Event(), redlock.Client()
-client.lock("closed", keep=True, on_lost=lambda _: lost.set()).__enter__()
-client.close()
-print(lost.wait(20))
-"""
-        self.assertEqual(play(text), (0, "True\n", ""))
 
     def test_a_machine_without_servers_fails_before_the_protection_is_over(self):
         ttl, limit = (int(re.search(rf"{x}=(\d+)", RECIPE)[1]) for x in ("ttl", "quorum_wait"))
