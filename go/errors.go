@@ -14,7 +14,7 @@ const (
 	ErrMemory      Status = -2  // Out of memory.
 	ErrBusy        Status = -3  // Another goroutine runs the same operation on this lock.
 	ErrHeld        Status = -4  // Another client has the lock. If Lock waited for it, the error is that of the context.
-	ErrNoQuorum    Status = -5  // Too few servers can vote, so no client gets the lock: raise an alarm.
+	ErrNoQuorum    Status = -5  // Too few servers can vote for this client; another may still get the lock. Raise an alarm.
 	ErrExpired     Status = -7  // The lease has ended: another client may have the lock.
 	ErrLost        Status = -8  // The lock was deleted on the servers: another client may have it.
 	ErrClosed      Status = -10 // The client is closed.

@@ -47,7 +47,7 @@
 //
 //   - ErrHeld, context.DeadlineExceeded: another client has the lock, at the only try or still when the context ended. Leave the work to
 //     that client, or try later.
-//   - ErrNoQuorum: too few servers can vote, so no client gets the lock. Raise an alarm, and run "redlock status".
+//   - ErrNoQuorum: too few servers can vote for this client; another may still get the lock. Raise an alarm, and run "redlock status".
 //   - ErrMismatch: other clients use other servers, another key format or another longest TTL, and Mismatch is "refuse". Give all clients
 //     the same settings.
 //   - ErrAtRisk, ErrExpired, ErrLost: the lease was about to end, or had ended, before the lock was released. Stop: another client may do
@@ -120,7 +120,7 @@ func (client *Client) closeUnused() {
 	})
 }
 
-// Close releases all locks but those with the option Keep, ends all waits, and then the connections.
+// Close releases all locks, ends all waits, and then the connections.
 func (client *Client) Close() { client.engine.close() }
 
 // SetNodes moves to other servers while the program runs. Locks that are held stay held. Call it when the list of servers has changed, for
@@ -186,11 +186,6 @@ func (client *Client) Do(ctx context.Context, resource string, options *Options,
 	lock, err := client.Lock(ctx, resource, &renewed)
 	if err != nil {
 		return err
-	}
-	if options != nil && options.Keep {
-		if why := lock.keepKeys(1); why != nil {
-			return why
-		}
 	}
 	defer func() {
 		if lock.hasEnded() { // The work has released or left the lock itself.

@@ -15,7 +15,7 @@ export type RedlockErrorCode =
   | 'EHELD'
   /** Another client still had the lock when `wait` was over: as for EHELD. Or the `timeout` of `setNodes()` is over. */
   | 'ETIMEDOUT'
-  /** Too few servers can vote, so no client gets the lock. Raise an alarm, and run `redlock status`. */
+  /** Too few servers can vote for this client; another may still get the lock. Raise an alarm, and run `redlock status`. */
   | 'ENOQUORUM'
   /** The lease ended before the lock was released or extended. Stop: another client may have done the same work. */
   | 'EEXPIRED'
@@ -209,8 +209,8 @@ export interface LockOptions {
 export interface UsingOptions extends LockOptions {
   /**
    * Leave the lock held until its lease ends, so that the work is not done again: for jobs that each of several processes would begin.
-   * The lock also stays if the work throws, the client is closed or the process exits. Set `unlessHeld` and `wait`, too, and choose a
-   * `ttl` longer than `wait` plus the clock skew of the machines. Default false.
+   * The lock also stays if the work throws. Set `unlessHeld` and `wait`, too, and choose a `ttl` longer than `wait` plus the clock skew
+   * of the machines. Default false.
    */
   keep?: boolean;
 }
@@ -317,8 +317,8 @@ export class Redlock {
    */
   drain(): Promise<void>;
   /**
-   * Release all locks but those with `keep`, and end the connections. A program that ends does this by itself, unless a signal without
-   * a handler ends it, or the client is in a worker thread that is terminated. Over TLS, await this before `process.exit()`.
+   * Release all locks, and end the connections. A program that ends does this by itself, unless a signal without a handler ends it, or
+   * the client is in a worker thread that is terminated. Over TLS, await this before `process.exit()`.
    */
   close(): Promise<void>;
   [Symbol.asyncDispose](): Promise<void>;

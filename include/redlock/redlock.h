@@ -815,8 +815,8 @@ struct redlock_inspection {
 	/* For each node, whether it grants locks now. A node that is connected may still refuse: it
 	 * is new, its memory is full, or a right is missing. Its error says why. */
 	const bool *can_vote;
-	size_t voters; /* How many can vote. Less than a quorum: no client gets a lock. */
-	/* With two lists of nodes, no client gets a lock if either list lacks its quorum. */
+	size_t voters; /* How many can vote. Less than a quorum: this client gets no lock. */
+	/* With two lists of nodes, it gets no lock if either list lacks its quorum. */
 	size_t list_count;		  /* 1 or 2. */
 	const struct redlock_list *lists; /* The old one, then the new one. */
 	const char *mismatch;		  /* As in redlock_report(3). */
