@@ -62704,48 +62704,27 @@ func (m *Module) Xending(v0 int32) int32 {
 l0:
 	return v1
 }
-func (m *Module) Xkeep(v0, v1 int32) {
-	var v2 int32
+func (m *Module) Xconfirm(v0 int32) {
+	var v1 int32
 	mem := m.memory
-	t0 := int32(load32(mem, uint64(uint32(v0))+40))
-	v2 = t0
 	{
+		t0 := int32(load32(mem, uint64(uint32(v0))+40))
+		v1 = t0
+		if v1 == 0 {
+			return
+		}
+		t1 := int32(load32(mem, uint64(uint32(v0))+36))
+		store32(mem, uint32(v1), uint32(t1))
 		{
+			t2 := int32(load32(mem, uint64(uint32(v0))+36))
+			v1 = t2
 			if v1 == 0 {
-				goto l0
+				goto l1
 			}
-			if v2 != 0 {
-				return
-			}
-			store32(mem, uint64(uint32(v0))+40, uint32(i32(50936)))
-			t1 := int32(load32(mem, uint64(uint32(i32(0)))+50936))
-			t2 := v0
-			v2 = t1
-			store32(mem, uint64(uint32(t2))+36, uint32(v2))
-			if v2 == 0 {
-				goto l2
-			}
-			store32(mem, uint64(uint32(v2))+40, uint32(v0+i32(36)))
-		l2:
-			store32(mem, uint64(uint32(i32(0)))+50936, uint32(v0))
-			return
+			t3 := int32(load32(mem, uint64(uint32(v0))+40))
+			store32(mem, uint64(uint32(v1))+40, uint32(t3))
 		}
-	l0:
-		if v2 == 0 {
-			return
-		}
-		t3 := int32(load32(mem, uint64(uint32(v0))+36))
-		store32(mem, uint32(v2), uint32(t3))
-		{
-			t4 := int32(load32(mem, uint64(uint32(v0))+36))
-			v2 = t4
-			if v2 == 0 {
-				goto l3
-			}
-			t5 := int32(load32(mem, uint64(uint32(v0))+40))
-			store32(mem, uint64(uint32(v2))+40, uint32(t5))
-		}
-	l3:
+	l1:
 		store32(mem, uint64(uint32(v0))+40, uint32(i32(0)))
 	}
 }
@@ -63380,28 +63359,10 @@ func (m *Module) fn724(v0, v1, v2, v3 int32) {
 				goto l2
 			}
 			mem[uint64(uint32(v3))+28] = byte(i32(1))
-			t4 := int32(load32(mem, uint64(uint32(v3))+40))
-			v4 = t4
-			if v4 == 0 {
-				goto l2
-			}
-			t5 := int32(load32(mem, uint64(uint32(v3))+36))
-			store32(mem, uint32(v4), uint32(t5))
-			{
-				t6 := int32(load32(mem, uint64(uint32(v3))+36))
-				v4 = t6
-				if v4 == 0 {
-					goto l3
-				}
-				t7 := int32(load32(mem, uint64(uint32(v3))+40))
-				store32(mem, uint64(uint32(v4))+40, uint32(t7))
-			}
-		l3:
-			store32(mem, uint64(uint32(v3))+40, uint32(i32(0)))
 		}
 	l2:
-		t8 := int32(load32(mem, uint64(uint32(v3))+8))
-		m.fn714(t8, i32(0), v1, v2)
+		t4 := int32(load32(mem, uint64(uint32(v3))+8))
+		m.fn714(t4, i32(0), v1, v2)
 	}
 }
 func (m *Module) fn725(v0, v1, v2, v3 int32) {
@@ -63434,15 +63395,11 @@ func (m *Module) fn725(v0, v1, v2, v3 int32) {
 				goto l2
 			}
 			mem[uint64(uint32(v3))+28] = byte(i32(1))
-			t4 := int32(load32(mem, uint64(uint32(v3))+40))
-			if t4 != 0 {
-				goto l2
-			}
 			store32(mem, uint64(uint32(v3))+40, uint32(i32(50936)))
-			t5 := int32(load32(mem, uint64(uint32(i32(0)))+50936))
-			t6 := v3
-			v4 = t5
-			store32(mem, uint64(uint32(t6))+36, uint32(v4))
+			t4 := int32(load32(mem, uint64(uint32(i32(0)))+50936))
+			t5 := v3
+			v4 = t4
+			store32(mem, uint64(uint32(t5))+36, uint32(v4))
 			if v4 == 0 {
 				goto l3
 			}
@@ -63451,8 +63408,8 @@ func (m *Module) fn725(v0, v1, v2, v3 int32) {
 			store32(mem, uint64(uint32(i32(0)))+50936, uint32(v3))
 		}
 	l2:
-		t7 := int32(load32(mem, uint64(uint32(v3))+8))
-		m.fn714(t7, i32(1), v1, v2)
+		t6 := int32(load32(mem, uint64(uint32(v3))+8))
+		m.fn714(t6, i32(1), v1, v2)
 	}
 }
 func (m *Module) fn726(v0, v1, v2, v3 int32) {
@@ -63511,28 +63468,10 @@ func (m *Module) fn727(v0, v1, v2, v3 int32) {
 				goto l2
 			}
 			mem[uint64(uint32(v3))+28] = byte(i32(1))
-			t4 := int32(load32(mem, uint64(uint32(v3))+40))
-			v4 = t4
-			if v4 == 0 {
-				goto l2
-			}
-			t5 := int32(load32(mem, uint64(uint32(v3))+36))
-			store32(mem, uint32(v4), uint32(t5))
-			{
-				t6 := int32(load32(mem, uint64(uint32(v3))+36))
-				v4 = t6
-				if v4 == 0 {
-					goto l3
-				}
-				t7 := int32(load32(mem, uint64(uint32(v3))+40))
-				store32(mem, uint64(uint32(v4))+40, uint32(t7))
-			}
-		l3:
-			store32(mem, uint64(uint32(v3))+40, uint32(i32(0)))
 		}
 	l2:
-		t8 := int32(load32(mem, uint64(uint32(v3))+8))
-		m.fn714(t8, i32(0), v1, v2)
+		t4 := int32(load32(mem, uint64(uint32(v3))+8))
+		m.fn714(t4, i32(0), v1, v2)
 	}
 }
 func (m *Module) fn728(v0, v1, v2, v3 int32) {
@@ -63565,15 +63504,11 @@ func (m *Module) fn728(v0, v1, v2, v3 int32) {
 				goto l2
 			}
 			mem[uint64(uint32(v3))+28] = byte(i32(1))
-			t4 := int32(load32(mem, uint64(uint32(v3))+40))
-			if t4 != 0 {
-				goto l2
-			}
 			store32(mem, uint64(uint32(v3))+40, uint32(i32(50936)))
-			t5 := int32(load32(mem, uint64(uint32(i32(0)))+50936))
-			t6 := v3
-			v4 = t5
-			store32(mem, uint64(uint32(t6))+36, uint32(v4))
+			t4 := int32(load32(mem, uint64(uint32(i32(0)))+50936))
+			t5 := v3
+			v4 = t4
+			store32(mem, uint64(uint32(t5))+36, uint32(v4))
 			if v4 == 0 {
 				goto l3
 			}
@@ -63582,8 +63517,8 @@ func (m *Module) fn728(v0, v1, v2, v3 int32) {
 			store32(mem, uint64(uint32(i32(0)))+50936, uint32(v3))
 		}
 	l2:
-		t7 := int32(load32(mem, uint64(uint32(v3))+8))
-		m.fn714(t7, i32(1), v1, v2)
+		t6 := int32(load32(mem, uint64(uint32(v3))+8))
+		m.fn714(t6, i32(1), v1, v2)
 	}
 }
 func (m *Module) fn729(v0, v1, v2, v3 int32) {
