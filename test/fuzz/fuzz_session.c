@@ -118,7 +118,8 @@ static void on_done(struct redlock_lock *lock, int status, const struct redlock_
 static void on_lost(struct redlock_lock *lock, int status, const struct redlock_report *report,
 		    void *data)
 {
-	(void)lock, (void)status, (void)report, (void)data;
+	(void)lock, (void)report, (void)data;
+	REQUIRE(status == REDLOCK_ELOST); /* No session lasts until the lease expires. */
 	session.lost++;
 }
 
@@ -225,7 +226,8 @@ static void live(void)
 			REQUIRE(server_answered(&server, ASKED(RLK_SCRIPT_EXTEND), says, ":1") ||
 				server_answered(&server, ASKED(RLK_SCRIPT_EXTEND), says, ":-1"));
 		}
-		REQUIRE(redlock_lock_held(session.lock));
+		REQUIRE(session.status != REDLOCK_ELOST || session.lost == 1);
+		REQUIRE(redlock_lock_held(session.lock) == (session.lost == 0));
 	} else {
 		REQUIRE(!redlock_lock_held(session.lock));
 	}
@@ -240,7 +242,7 @@ static void live(void)
 			server_answered(&server, ASKED(RLK_SCRIPT_RELEASE), says, ":2"));
 	}
 	REQUIRE(!redlock_lock_held(session.lock));
-	REQUIRE(session.lost == 0);
+	REQUIRE(session.lost <= 1);
 }
 
 int LLVMFuzzerTestOneInput(const uint8_t *bytes, size_t size)
