@@ -15,7 +15,7 @@ export type RedlockErrorCode =
   | 'EHELD'
   /** Another client still had the lock when `wait` was over: as for EHELD. Or the `timeout` of `setNodes()` is over. */
   | 'ETIMEDOUT'
-  /** Too few servers can vote for this client; another may still get the lock. Raise an alarm, and run `redlock status`. */
+  /** Too few servers can vote for this client, though another may get the lock. Raise an alarm, and run `redlock status`. */
   | 'ENOQUORUM'
   /** The lease ended before the lock was released or extended. Stop: another client may have done the same work. */
   | 'EEXPIRED'
