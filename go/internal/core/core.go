@@ -28,7 +28,7 @@ func New(v0 Xhost, v1 Xwasi_snapshot_preview1) *Module {
 	table_init(m.t0, m.elements[0], i32(1), 0, len(m.elements[0]))
 	m.elements[0] = nil
 	memory_init(m.memory, data0, uint32(i32(1024)), 0, len(data0))
-	m.g0 = i32(315952)
+	m.g0 = i32(315904)
 	m.g1 = i32(0)
 	if i, ok := any(v0).(interface {
 		Init(any)
@@ -248,7 +248,7 @@ func (m *Module) fn39(v0 int32) int32 {
 		}
 		v2 = i32(0)
 		{
-			t9 := int32(load32(mem, uint64(uint32(i32(0)))+49680))
+			t9 := int32(load32(mem, uint64(uint32(i32(0)))+49632))
 			t10 := m.t0[uint(t9)].(func(int32) int32)(i32(24))
 			mem = m.memory
 			v4 = t10
@@ -258,9 +258,9 @@ func (m *Module) fn39(v0 int32) int32 {
 			store64(mem, uint64(uint32(v4))+8, uint64(i64(0)))
 			store32(mem, uint32(v4), uint32(i32(0)))
 			store64(mem, uint64(uint32(v4))+16, uint64(i64(0)))
-			store32(mem, uint64(uint32(v4))+4, uint32(i32(49700)))
+			store32(mem, uint64(uint32(v4))+4, uint32(i32(49652)))
 			{
-				t11 := int32(load32(mem, uint64(uint32(i32(0)))+49680))
+				t11 := int32(load32(mem, uint64(uint32(i32(0)))+49632))
 				t12 := m.t0[uint(t11)].(func(int32) int32)(i32(24))
 				mem = m.memory
 				v5 = t12
@@ -270,8 +270,8 @@ func (m *Module) fn39(v0 int32) int32 {
 				store64(mem, uint64(uint32(v5))+8, uint64(i64(0)))
 				store32(mem, uint32(v5), uint32(i32(0)))
 				store64(mem, uint64(uint32(v5))+16, uint64(i64(0)))
-				store32(mem, uint64(uint32(v5))+4, uint32(i32(49700)))
-				t13 := int32(load32(mem, uint64(uint32(i32(49680)))+8))
+				store32(mem, uint64(uint32(v5))+4, uint32(i32(49652)))
+				t13 := int32(load32(mem, uint64(uint32(i32(49632)))+8))
 				t14 := m.t0[uint(t13)].(func(int32, int32) int32)(v3, i32(300))
 				mem = m.memory
 				v0 = t14
@@ -370,7 +370,7 @@ func (m *Module) fn40(v0 int32) {
 					mem = m.memory
 				}
 			l3:
-				t13 := int32(load32(mem, uint64(uint32(i32(49680)))+16))
+				t13 := int32(load32(mem, uint64(uint32(i32(49632)))+16))
 				m.t0[uint(t13)].(func(int32))(v4)
 				mem = m.memory
 				t14 := int32(load32(mem, uint64(uint32(v0))+16))
@@ -393,13 +393,13 @@ func (m *Module) fn40(v0 int32) {
 	}
 l0:
 	t17 := int32(load32(mem, uint32(v0)))
-	t18 := int32(load32(mem, uint64(uint32(i32(49680)))+16))
+	t18 := int32(load32(mem, uint64(uint32(i32(49632)))+16))
 	m.t0[uint(t18)].(func(int32))(t17)
 	mem = m.memory
 	store32(mem, uint64(uint32(v0))+16, uint32(i32(0)))
 	store64(mem, uint64(uint32(v0))+8, uint64(i64(0)))
 	store32(mem, uint32(v0), uint32(i32(0)))
-	t19 := int32(load32(mem, uint64(uint32(i32(49680)))+16))
+	t19 := int32(load32(mem, uint64(uint32(i32(49632)))+16))
 	m.t0[uint(t19)].(func(int32))(v0)
 }
 func (m *Module) fn41(v0, v1 int32) int32 {
@@ -587,7 +587,7 @@ func (m *Module) fn46(v0 int32) {
 			v2 = t3
 			t4 := int32(load32(mem, uint64(uint32(v1))+4))
 			v3 = t4
-			t5 := int32(load32(mem, uint64(uint32(i32(49680)))+16))
+			t5 := int32(load32(mem, uint64(uint32(i32(49632)))+16))
 			m.t0[uint(t5)].(func(int32))(v1)
 			mem = m.memory
 			{
@@ -632,7 +632,7 @@ l0:
 			v2 = t12
 			t13 := int32(load32(mem, uint64(uint32(v1))+4))
 			v3 = t13
-			t14 := int32(load32(mem, uint64(uint32(i32(49680)))+16))
+			t14 := int32(load32(mem, uint64(uint32(i32(49632)))+16))
 			m.t0[uint(t14)].(func(int32))(v1)
 			mem = m.memory
 			{
@@ -970,7 +970,7 @@ func (m *Module) fn47(v0 int32) {
 										v11 = t44
 										t45 := int32(load32(mem, uint64(uint32(v7))+4))
 										v8 = t45
-										t46 := int32(load32(mem, uint64(uint32(i32(49680)))+16))
+										t46 := int32(load32(mem, uint64(uint32(i32(49632)))+16))
 										m.t0[uint(t46)].(func(int32))(v7)
 										mem = m.memory
 										goto l19
@@ -1016,10 +1016,10 @@ func (m *Module) fn47(v0 int32) {
 													store32(mem, uint64(uint32(v0))+264, uint32(i32(0)))
 												}
 											l23:
-												t58 := int32(load32(mem, uint64(uint32(i32(49680)))+16))
+												t58 := int32(load32(mem, uint64(uint32(i32(49632)))+16))
 												m.t0[uint(t58)].(func(int32))(v6)
 												mem = m.memory
-												m.fn798(i32(32069), i32(31156), i32(436), i32(17552))
+												m.fn798(i32(32021), i32(31124), i32(436), i32(17552))
 												mem = m.memory
 												panic("unreachable")
 											}
@@ -1053,7 +1053,7 @@ func (m *Module) fn47(v0 int32) {
 												t63 := int32(load32(mem, uint64(uint32(v0))+140))
 												v7 = t63
 												if v7&i32(32) == 0 {
-													m.fn798(i32(34028), i32(31156), i32(629), i32(18720))
+													m.fn798(i32(33980), i32(31124), i32(629), i32(18720))
 													mem = m.memory
 													panic("unreachable")
 												}
@@ -1076,7 +1076,7 @@ func (m *Module) fn47(v0 int32) {
 													v8 = t66
 													t67 := int32(load32(mem, uint32(v8)))
 													if t67 != i32(1) {
-														m.fn798(i32(33729), i32(31156), i32(484), i32(24972))
+														m.fn798(i32(33681), i32(31124), i32(484), i32(24972))
 														mem = m.memory
 														panic("unreachable")
 													}
@@ -1191,7 +1191,7 @@ func (m *Module) fn47(v0 int32) {
 												v11 = t99
 												t100 := int32(load32(mem, uint64(uint32(v6))+4))
 												v8 = t100
-												t101 := int32(load32(mem, uint64(uint32(i32(49680)))+16))
+												t101 := int32(load32(mem, uint64(uint32(i32(49632)))+16))
 												m.t0[uint(t101)].(func(int32))(v6)
 												mem = m.memory
 												goto l19
@@ -1329,7 +1329,7 @@ func (m *Module) fn47(v0 int32) {
 															mem = m.memory
 														}
 													l52:
-														t134 := int32(load32(mem, uint64(uint32(i32(49680)))+16))
+														t134 := int32(load32(mem, uint64(uint32(i32(49632)))+16))
 														m.t0[uint(t134)].(func(int32))(v7)
 														mem = m.memory
 														v12 = v10 + i32(16)
@@ -1346,7 +1346,7 @@ func (m *Module) fn47(v0 int32) {
 												}
 											}
 											if v7 == 0 {
-												m.fn798(i32(33283), i32(31156), i32(506), i32(24972))
+												m.fn798(i32(33235), i32(31124), i32(506), i32(24972))
 												mem = m.memory
 												panic("unreachable")
 											}
@@ -1365,7 +1365,7 @@ func (m *Module) fn47(v0 int32) {
 										v6 = t138
 										t139 := int32(load32(mem, uint32(v6)))
 										if t139 != i32(3) {
-											m.fn798(i32(32130), i32(31156), i32(517), i32(24972))
+											m.fn798(i32(32082), i32(31124), i32(517), i32(24972))
 											mem = m.memory
 											panic("unreachable")
 										}
@@ -1414,10 +1414,10 @@ func (m *Module) fn47(v0 int32) {
 											store64(mem, uint32(v10), uint64(t151))
 											t152 := int64(load64(mem, uint32(v6)))
 											store64(mem, uint64(uint32(v1))+8, uint64(t152))
-											t153 := int32(load32(mem, uint64(uint32(i32(49680)))+16))
+											t153 := int32(load32(mem, uint64(uint32(i32(49632)))+16))
 											m.t0[uint(t153)].(func(int32))(v6)
 											mem = m.memory
-											t154 := int32(load32(mem, uint64(uint32(i32(0)))+49680))
+											t154 := int32(load32(mem, uint64(uint32(i32(0)))+49632))
 											t155 := m.t0[uint(t154)].(func(int32) int32)(i32(20))
 											mem = m.memory
 											v6 = t155
@@ -1503,7 +1503,7 @@ func (m *Module) fn47(v0 int32) {
 							if v6&i32(64) == 0 {
 								goto l16
 							}
-							t175 := int32(load32(mem, uint64(uint32(i32(0)))+49680))
+							t175 := int32(load32(mem, uint64(uint32(i32(0)))+49632))
 							t176 := m.t0[uint(t175)].(func(int32) int32)(i32(20))
 							mem = m.memory
 							v6 = t176
@@ -1645,10 +1645,10 @@ func (m *Module) fn47(v0 int32) {
 					store32(mem, uint64(uint32(v0))+264, uint32(i32(0)))
 				}
 			l68:
-				t186 := int32(load32(mem, uint64(uint32(i32(49680)))+16))
+				t186 := int32(load32(mem, uint64(uint32(i32(49632)))+16))
 				m.t0[uint(t186)].(func(int32))(v6)
 				mem = m.memory
-				m.fn798(i32(32069), i32(31156), i32(436), i32(17552))
+				m.fn798(i32(32021), i32(31124), i32(436), i32(17552))
 				mem = m.memory
 				panic("unreachable")
 			}
@@ -1729,10 +1729,10 @@ func (m *Module) fn48(v0 int32) {
 						store32(mem, uint64(uint32(v0))+264, uint32(i32(0)))
 					}
 				l5:
-					t8 := int32(load32(mem, uint64(uint32(i32(49680)))+16))
+					t8 := int32(load32(mem, uint64(uint32(i32(49632)))+16))
 					m.t0[uint(t8)].(func(int32))(v2)
 					mem = m.memory
-					m.fn798(i32(32069), i32(31156), i32(436), i32(17552))
+					m.fn798(i32(32021), i32(31124), i32(436), i32(17552))
 					mem = m.memory
 					panic("unreachable")
 				}
@@ -1840,7 +1840,7 @@ func (m *Module) fn49(v0 int32) {
 		t0 := int32(load32(mem, uint64(uint32(v0))+140))
 		v1 = t0
 		if v1&i32(16) != 0 {
-			m.fn798(i32(40052), i32(31156), i32(727), i32(30623))
+			m.fn798(i32(40004), i32(31124), i32(727), i32(30623))
 			panic("unreachable")
 		}
 		{
@@ -2075,10 +2075,10 @@ l1:
 				store32(mem, uint64(uint32(v0))+264, uint32(i32(0)))
 			}
 		l6:
-			t10 := int32(load32(mem, uint64(uint32(i32(49680)))+16))
+			t10 := int32(load32(mem, uint64(uint32(i32(49632)))+16))
 			m.t0[uint(t10)].(func(int32))(v1)
 			mem = m.memory
-			m.fn798(i32(32069), i32(31156), i32(436), i32(17552))
+			m.fn798(i32(32021), i32(31124), i32(436), i32(17552))
 			mem = m.memory
 			panic("unreachable")
 		}
@@ -2158,10 +2158,10 @@ func (m *Module) fn52(v0 int32) {
 						store32(mem, uint64(uint32(v0))+264, uint32(i32(0)))
 					}
 				l5:
-					t8 := int32(load32(mem, uint64(uint32(i32(49680)))+16))
+					t8 := int32(load32(mem, uint64(uint32(i32(49632)))+16))
 					m.t0[uint(t8)].(func(int32))(v2)
 					mem = m.memory
-					m.fn798(i32(32069), i32(31156), i32(436), i32(17552))
+					m.fn798(i32(32021), i32(31124), i32(436), i32(17552))
 					mem = m.memory
 					panic("unreachable")
 				}
@@ -2348,7 +2348,7 @@ func (m *Module) fn53(v0 int32) {
 		t0 := int32(load32(mem, uint64(uint32(v0))+140))
 		v1 = t0
 		if v1&i32(16) != 0 {
-			m.fn798(i32(40052), i32(31156), i32(762), i32(26087))
+			m.fn798(i32(40004), i32(31124), i32(762), i32(26087))
 			panic("unreachable")
 		}
 		{
@@ -2451,7 +2451,7 @@ func (m *Module) fn55(v0, v1 int32) int32 {
 	var v2 int32
 	mem := m.memory
 	{
-		t0 := int32(load32(mem, uint64(uint32(i32(0)))+49680))
+		t0 := int32(load32(mem, uint64(uint32(i32(0)))+49632))
 		t1 := m.t0[uint(t0)].(func(int32) int32)(i32(20))
 		mem = m.memory
 		v2 = t1
@@ -2546,7 +2546,7 @@ func (m *Module) fn57(v0, v1 int32) {
 	m.fn84(v1)
 }
 func (m *Module) fn58(v0, v1 int32) {
-	t0 := int32(load32(m.memory, uint64(uint32(i32(49680)))+16))
+	t0 := int32(load32(m.memory, uint64(uint32(i32(49632)))+16))
 	m.t0[uint(t0)].(func(int32))(v1)
 }
 func (m *Module) fn59(v0 int32) {
@@ -2614,12 +2614,12 @@ func (m *Module) fn59(v0 int32) {
 				v1 = t9
 			}
 		l3:
-			t10 := int32(load32(mem, uint64(uint32(i32(49680)))+16))
+			t10 := int32(load32(mem, uint64(uint32(i32(49632)))+16))
 			m.t0[uint(t10)].(func(int32))(v1)
 			mem = m.memory
 		}
 	l1:
-		t11 := int32(load32(mem, uint64(uint32(i32(49680)))+16))
+		t11 := int32(load32(mem, uint64(uint32(i32(49632)))+16))
 		m.t0[uint(t11)].(func(int32))(v0)
 	}
 }
@@ -2629,10 +2629,10 @@ func (m *Module) fn60(v0, v1, v2 int32) {
 	{
 		if v2 == 0 {
 			if v1 != i32(1) {
-				m.fn798(i32(32216), i32(30959), i32(695), i32(20673))
+				m.fn798(i32(32168), i32(30959), i32(695), i32(20673))
 				panic("unreachable")
 			}
-			t4 := int32(load32(mem, uint32(m.g1+i32(53728))))
+			t4 := int32(load32(mem, uint32(m.g1+i32(53680))))
 			_ = m.fn927(t4, v0+i32(8), i32(128))
 			return
 		}
@@ -2681,27 +2681,27 @@ func (m *Module) fn61(v0 int32) {
 		m.fn75(t3)
 		mem = m.memory
 		t4 := int32(load32(mem, uint64(uint32(v0))+164))
-		t5 := int32(load32(mem, uint64(uint32(i32(49680)))+16))
+		t5 := int32(load32(mem, uint64(uint32(i32(49632)))+16))
 		m.t0[uint(t5)].(func(int32))(t4)
 		mem = m.memory
 		t6 := int32(load32(mem, uint32(v0+i32(168))))
-		t7 := int32(load32(mem, uint64(uint32(i32(49680)))+16))
+		t7 := int32(load32(mem, uint64(uint32(i32(49632)))+16))
 		m.t0[uint(t7)].(func(int32))(t6)
 		mem = m.memory
 		t8 := int32(load32(mem, uint64(uint32(v0))+176))
-		t9 := int32(load32(mem, uint64(uint32(i32(49680)))+16))
+		t9 := int32(load32(mem, uint64(uint32(i32(49632)))+16))
 		m.t0[uint(t9)].(func(int32))(t8)
 		mem = m.memory
 		t10 := int32(load32(mem, uint64(uint32(v0))+156))
-		t11 := int32(load32(mem, uint64(uint32(i32(49680)))+16))
+		t11 := int32(load32(mem, uint64(uint32(i32(49632)))+16))
 		m.t0[uint(t11)].(func(int32))(t10)
 		mem = m.memory
 		t12 := int32(load32(mem, uint64(uint32(v0))+160))
-		t13 := int32(load32(mem, uint64(uint32(i32(49680)))+16))
+		t13 := int32(load32(mem, uint64(uint32(i32(49632)))+16))
 		m.t0[uint(t13)].(func(int32))(t12)
 		mem = m.memory
 		t14 := int32(load32(mem, uint64(uint32(v0))+180))
-		t15 := int32(load32(mem, uint64(uint32(i32(49680)))+16))
+		t15 := int32(load32(mem, uint64(uint32(i32(49632)))+16))
 		m.t0[uint(t15)].(func(int32))(t14)
 		mem = m.memory
 		{
@@ -2736,7 +2736,7 @@ func (m *Module) fn61(v0 int32) {
 		}
 	l3:
 		memory_fill(mem, uint32(v0), i32(255), uint32(i32(204)))
-		t21 := int32(load32(mem, uint64(uint32(i32(49680)))+16))
+		t21 := int32(load32(mem, uint64(uint32(i32(49632)))+16))
 		m.t0[uint(t21)].(func(int32))(v0)
 	}
 }
@@ -2748,7 +2748,7 @@ func (m *Module) fn62(v0 int32) int32 {
 	mem := m.memory
 	{
 		{
-			t1 := int32(load32(mem, uint64(uint32(i32(49680)))+4))
+			t1 := int32(load32(mem, uint64(uint32(i32(49632)))+4))
 			t2 := m.t0[uint(t1)].(func(int32, int32) int32)(i32(1), i32(204))
 			mem = m.memory
 			v2 = t2
@@ -2759,11 +2759,11 @@ func (m *Module) fn62(v0 int32) int32 {
 			goto l1
 		}
 	l0:
-		store32(mem, uint32(v2), uint32(i32(49752)))
+		store32(mem, uint32(v2), uint32(i32(49704)))
 		t3 := m.fn83()
 		mem = m.memory
 		store32(mem, uint64(uint32(v2))+144, uint32(t3))
-		t4 := m.fn74(i32(49724))
+		t4 := m.fn74(i32(49676))
 		mem = m.memory
 		v3 = t4
 		store32(mem, uint64(uint32(v2))+136, uint32(i32(-1)))
@@ -3377,7 +3377,7 @@ func (m *Module) fn68(v0, v1, v2 int32) int32 {
 	t0 := int32(load32(mem, uint32(v0)))
 	v3 = t0
 	{
-		t1 := int32(load32(mem, uint64(uint32(i32(49680)))+4))
+		t1 := int32(load32(mem, uint64(uint32(i32(49632)))+4))
 		t2 := m.t0[uint(t1)].(func(int32, int32) int32)(i32(1), i32(48))
 		mem = m.memory
 		v4 = t2
@@ -3398,7 +3398,7 @@ func (m *Module) fn68(v0, v1, v2 int32) int32 {
 				if v3 != i32(14) {
 					goto l1
 				}
-				t4 := int32(load32(mem, uint64(uint32(i32(0)))+49680))
+				t4 := int32(load32(mem, uint64(uint32(i32(0)))+49632))
 				t5 := m.t0[uint(t4)].(func(int32) int32)(v2 + i32(-3))
 				mem = m.memory
 				v3 = t5
@@ -3417,7 +3417,7 @@ func (m *Module) fn68(v0, v1, v2 int32) int32 {
 				goto l4
 			}
 		l2:
-			t10 := int32(load32(mem, uint64(uint32(i32(0)))+49680))
+			t10 := int32(load32(mem, uint64(uint32(i32(0)))+49632))
 			t11 := m.t0[uint(t10)].(func(int32) int32)(v2 + i32(1))
 			mem = m.memory
 			v3 = t11
@@ -3457,10 +3457,10 @@ func (m *Module) fn68(v0, v1, v2 int32) int32 {
 l0:
 	return i32(0)
 l1:
-	m.fn798(i32(32345), i32(30959), i32(137), i32(0x44ee))
+	m.fn798(i32(32297), i32(30959), i32(137), i32(0x44ee))
 	panic("unreachable")
 l6:
-	m.fn798(i32(33571), i32(30959), i32(164), i32(0x44ee))
+	m.fn798(i32(33523), i32(30959), i32(164), i32(0x44ee))
 	panic("unreachable")
 }
 func (m *Module) fn69(v0, v1 int32) int32 {
@@ -3470,7 +3470,7 @@ func (m *Module) fn69(v0, v1 int32) int32 {
 	v2 = t0
 	v3 = i32(0)
 	{
-		t1 := int32(load32(mem, uint64(uint32(i32(49680)))+4))
+		t1 := int32(load32(mem, uint64(uint32(i32(49632)))+4))
 		t2 := m.t0[uint(t1)].(func(int32, int32) int32)(i32(1), i32(48))
 		mem = m.memory
 		v4 = t2
@@ -3482,7 +3482,7 @@ func (m *Module) fn69(v0, v1 int32) int32 {
 			goto l1
 		}
 		if uint32(v1) < uint32(i32(0x40000000)) {
-			t3 := int32(load32(mem, uint64(uint32(i32(49680)))+4))
+			t3 := int32(load32(mem, uint64(uint32(i32(49632)))+4))
 			t4 := m.t0[uint(t3)].(func(int32, int32) int32)(v1, i32(4))
 			mem = m.memory
 			t5 := v4
@@ -3527,14 +3527,14 @@ func (m *Module) fn69(v0, v1 int32) int32 {
 l0:
 	return v3
 l4:
-	m.fn798(i32(33571), i32(30959), i32(196), i32(17575))
+	m.fn798(i32(33523), i32(30959), i32(196), i32(17575))
 	panic("unreachable")
 }
 func (m *Module) fn70(v0 int32, v1 int64) int32 {
 	var v2, v3, v4 int32
 	mem := m.memory
 	{
-		t0 := int32(load32(mem, uint64(uint32(i32(49680)))+4))
+		t0 := int32(load32(mem, uint64(uint32(i32(49632)))+4))
 		t1 := m.t0[uint(t0)].(func(int32, int32) int32)(i32(1), i32(48))
 		mem = m.memory
 		v2 = t1
@@ -3565,7 +3565,7 @@ func (m *Module) fn70(v0 int32, v1 int64) int32 {
 l0:
 	return v2
 l1:
-	m.fn798(i32(33571), i32(30959), i32(216), i32(17593))
+	m.fn798(i32(33523), i32(30959), i32(216), i32(17593))
 	panic("unreachable")
 }
 func (m *Module) fn71(v0 int32, v1 float64, v2, v3 int32) int32 {
@@ -3576,7 +3576,7 @@ func (m *Module) fn71(v0 int32, v1 float64, v2, v3 int32) int32 {
 		if v3 == i32(-1) {
 			goto l0
 		}
-		t0 := int32(load32(mem, uint64(uint32(i32(49680)))+4))
+		t0 := int32(load32(mem, uint64(uint32(i32(49632)))+4))
 		t1 := m.t0[uint(t0)].(func(int32, int32) int32)(i32(1), i32(48))
 		mem = m.memory
 		v5 = t1
@@ -3585,7 +3585,7 @@ func (m *Module) fn71(v0 int32, v1 float64, v2, v3 int32) int32 {
 		}
 		store64(mem, uint64(uint32(v5))+16, math.Float64bits(v1))
 		store32(mem, uint32(v5), uint32(i32(7)))
-		t2 := int32(load32(mem, uint64(uint32(i32(0)))+49680))
+		t2 := int32(load32(mem, uint64(uint32(i32(0)))+49632))
 		t3 := m.t0[uint(t2)].(func(int32) int32)(v3 + i32(1))
 		mem = m.memory
 		t4 := v5
@@ -3628,14 +3628,14 @@ func (m *Module) fn71(v0 int32, v1 float64, v2, v3 int32) int32 {
 l0:
 	return v4
 l3:
-	m.fn798(i32(33571), i32(30959), i32(253), i32(17665))
+	m.fn798(i32(33523), i32(30959), i32(253), i32(17665))
 	panic("unreachable")
 }
 func (m *Module) fn72(v0 int32) int32 {
 	var v1, v2, v3 int32
 	mem := m.memory
 	{
-		t0 := int32(load32(mem, uint64(uint32(i32(49680)))+4))
+		t0 := int32(load32(mem, uint64(uint32(i32(49632)))+4))
 		t1 := m.t0[uint(t0)].(func(int32, int32) int32)(i32(1), i32(48))
 		mem = m.memory
 		v1 = t1
@@ -3665,14 +3665,14 @@ func (m *Module) fn72(v0 int32) int32 {
 l0:
 	return v1
 l1:
-	m.fn798(i32(33571), i32(30959), i32(271), i32(17630))
+	m.fn798(i32(33523), i32(30959), i32(271), i32(17630))
 	panic("unreachable")
 }
 func (m *Module) fn73(v0, v1 int32) int32 {
 	var v2, v3 int32
 	mem := m.memory
 	{
-		t0 := int32(load32(mem, uint64(uint32(i32(49680)))+4))
+		t0 := int32(load32(mem, uint64(uint32(i32(49632)))+4))
 		t1 := m.t0[uint(t0)].(func(int32, int32) int32)(i32(1), i32(48))
 		mem = m.memory
 		v2 = t1
@@ -3708,14 +3708,14 @@ func (m *Module) fn73(v0, v1 int32) int32 {
 l0:
 	return v2
 l1:
-	m.fn798(i32(33571), i32(30959), i32(291), i32(17613))
+	m.fn798(i32(33523), i32(30959), i32(291), i32(17613))
 	panic("unreachable")
 }
 func (m *Module) fn74(v0 int32) int32 {
 	var v1, v2, v3, v4 int32
 	mem := m.memory
 	{
-		t0 := int32(load32(mem, uint64(uint32(i32(49680)))+4))
+		t0 := int32(load32(mem, uint64(uint32(i32(49632)))+4))
 		t1 := m.t0[uint(t0)].(func(int32, int32) int32)(i32(1), i32(184))
 		mem = m.memory
 		v1 = t1
@@ -3731,7 +3731,7 @@ func (m *Module) fn74(v0 int32) int32 {
 			if v2 == 0 {
 				goto l1
 			}
-			t4 := int32(load32(mem, uint64(uint32(i32(49680)))+4))
+			t4 := int32(load32(mem, uint64(uint32(i32(49632)))+4))
 			t5 := m.t0[uint(t4)].(func(int32, int32) int32)(i32(9), i32(4))
 			mem = m.memory
 			t6 := v1
@@ -3747,7 +3747,7 @@ func (m *Module) fn74(v0 int32) int32 {
 				}
 			l3:
 				{
-					t8 := int32(load32(mem, uint64(uint32(i32(49680)))+4))
+					t8 := int32(load32(mem, uint64(uint32(i32(49632)))+4))
 					t9 := m.t0[uint(t8)].(func(int32, int32) int32)(i32(1), i32(32))
 					mem = m.memory
 					v3 = t9
@@ -3807,7 +3807,7 @@ func (m *Module) fn74(v0 int32) int32 {
 					goto l6
 				}
 				t19 := int32(load32(mem, uint32(v2)))
-				t20 := int32(load32(mem, uint64(uint32(i32(49680)))+16))
+				t20 := int32(load32(mem, uint64(uint32(i32(49632)))+16))
 				m.t0[uint(t20)].(func(int32))(t19)
 				mem = m.memory
 				{
@@ -3821,7 +3821,7 @@ func (m *Module) fn74(v0 int32) int32 {
 					{
 						t22 := int32(load32(mem, uint64(uint32(v1))+160))
 						t23 := int32(load32(mem, uint32(t22+v2)))
-						t24 := int32(load32(mem, uint64(uint32(i32(49680)))+16))
+						t24 := int32(load32(mem, uint64(uint32(i32(49632)))+16))
 						m.t0[uint(t24)].(func(int32))(t23)
 						mem = m.memory
 						v2 = v2 + i32(4)
@@ -3837,7 +3837,7 @@ func (m *Module) fn74(v0 int32) int32 {
 				v2 = t26
 			}
 		l6:
-			t27 := int32(load32(mem, uint64(uint32(i32(49680)))+16))
+			t27 := int32(load32(mem, uint64(uint32(i32(49632)))+16))
 			m.t0[uint(t27)].(func(int32))(v2)
 			mem = m.memory
 		}
@@ -3845,7 +3845,7 @@ func (m *Module) fn74(v0 int32) int32 {
 		t28 := int32(load32(mem, uint64(uint32(v1))+132))
 		m.fn84(t28)
 		mem = m.memory
-		t29 := int32(load32(mem, uint64(uint32(i32(49680)))+16))
+		t29 := int32(load32(mem, uint64(uint32(i32(49632)))+16))
 		m.t0[uint(t29)].(func(int32))(v1)
 	}
 l0:
@@ -3890,7 +3890,7 @@ func (m *Module) fn75(v0 int32) {
 					goto l3
 				}
 				t5 := int32(load32(mem, uint32(v1)))
-				t6 := int32(load32(mem, uint64(uint32(i32(49680)))+16))
+				t6 := int32(load32(mem, uint64(uint32(i32(49632)))+16))
 				m.t0[uint(t6)].(func(int32))(t5)
 				mem = m.memory
 				{
@@ -3904,7 +3904,7 @@ func (m *Module) fn75(v0 int32) {
 					{
 						t8 := int32(load32(mem, uint64(uint32(v0))+160))
 						t9 := int32(load32(mem, uint32(t8+v1)))
-						t10 := int32(load32(mem, uint64(uint32(i32(49680)))+16))
+						t10 := int32(load32(mem, uint64(uint32(i32(49632)))+16))
 						m.t0[uint(t10)].(func(int32))(t9)
 						mem = m.memory
 						v1 = v1 + i32(4)
@@ -3920,7 +3920,7 @@ func (m *Module) fn75(v0 int32) {
 				v1 = t12
 			}
 		l3:
-			t13 := int32(load32(mem, uint64(uint32(i32(49680)))+16))
+			t13 := int32(load32(mem, uint64(uint32(i32(49632)))+16))
 			m.t0[uint(t13)].(func(int32))(v1)
 			mem = m.memory
 		}
@@ -3928,7 +3928,7 @@ func (m *Module) fn75(v0 int32) {
 		t14 := int32(load32(mem, uint64(uint32(v0))+132))
 		m.fn84(t14)
 		mem = m.memory
-		t15 := int32(load32(mem, uint64(uint32(i32(49680)))+16))
+		t15 := int32(load32(mem, uint64(uint32(i32(49632)))+16))
 		m.t0[uint(t15)].(func(int32))(v0)
 	}
 }
@@ -4209,7 +4209,7 @@ l0:
 												goto l34
 											}
 										l31:
-											m.fn798(i32(33355), i32(31125), i32(649), i32(24376))
+											m.fn798(i32(33307), i32(31109), i32(649), i32(24376))
 											mem = m.memory
 											panic("unreachable")
 										}
@@ -4276,37 +4276,37 @@ l0:
 													fallthrough
 												case 27:
 													store32(mem, uint64(uint32(v2))+48, uint32(v5))
-													_ = m.fn885(v2+i32(392), i32(8), i32(42615), v2+i32(48))
+													_ = m.fn885(v2+i32(392), i32(8), i32(42567), v2+i32(48))
 													mem = m.memory
 													goto l28
 												case 3:
-													t17 := int32(mem[uint64(uint32(i32(0)))+42460])
+													t17 := int32(mem[uint64(uint32(i32(0)))+42412])
 													mem[uint32(v2+i32(396))] = byte(t17)
-													t18 := int32(load32(mem, uint64(uint32(i32(0)))+42456))
+													t18 := int32(load32(mem, uint64(uint32(i32(0)))+42408))
 													store32(mem, uint64(uint32(v2))+392, uint32(t18))
 													goto l28
 												case 6:
-													t19 := int32(mem[uint64(uint32(i32(0)))+42284])
+													t19 := int32(mem[uint64(uint32(i32(0)))+42236])
 													mem[uint32(v2+i32(396))] = byte(t19)
-													t20 := int32(load32(mem, uint64(uint32(i32(0)))+42280))
+													t20 := int32(load32(mem, uint64(uint32(i32(0)))+42232))
 													store32(mem, uint64(uint32(v2))+392, uint32(t20))
 													goto l28
 												case 2:
-													t21 := int32(mem[uint64(uint32(i32(0)))+42279])
+													t21 := int32(mem[uint64(uint32(i32(0)))+42231])
 													mem[uint32(v2+i32(396))] = byte(t21)
-													t22 := int32(load32(mem, uint64(uint32(i32(0)))+42275))
+													t22 := int32(load32(mem, uint64(uint32(i32(0)))+42227))
 													store32(mem, uint64(uint32(v2))+392, uint32(t22))
 													goto l28
 												case 0:
-													t23 := int32(mem[uint64(uint32(i32(0)))+42635])
+													t23 := int32(mem[uint64(uint32(i32(0)))+42587])
 													mem[uint32(v2+i32(396))] = byte(t23)
-													t24 := int32(load32(mem, uint64(uint32(i32(0)))+42631))
+													t24 := int32(load32(mem, uint64(uint32(i32(0)))+42583))
 													store32(mem, uint64(uint32(v2))+392, uint32(t24))
 													goto l28
 												case 1:
-													t25 := int32(mem[uint64(uint32(i32(0)))+42630])
+													t25 := int32(mem[uint64(uint32(i32(0)))+42582])
 													mem[uint32(v2+i32(396))] = byte(t25)
-													t26 := int32(load32(mem, uint64(uint32(i32(0)))+42626))
+													t26 := int32(load32(mem, uint64(uint32(i32(0)))+42578))
 													store32(mem, uint64(uint32(v2))+392, uint32(t26))
 													goto l28
 												}
@@ -4315,12 +4315,12 @@ l0:
 													goto l29
 												}
 												store32(mem, uint64(uint32(v2))+16, uint32(v5))
-												_ = m.fn885(v2+i32(392), i32(8), i32(42621), v2+i32(16))
+												_ = m.fn885(v2+i32(392), i32(8), i32(42573), v2+i32(16))
 												mem = m.memory
 												goto l28
 											l29:
 												store32(mem, uint64(uint32(v2))+32, uint32(v5&i32(255)))
-												_ = m.fn885(v2+i32(392), i32(8), i32(42266), v2+i32(32))
+												_ = m.fn885(v2+i32(392), i32(8), i32(42218), v2+i32(32))
 												mem = m.memory
 											l28:
 												store32(mem, uint32(v2), uint32(v2+i32(392)))
@@ -4641,7 +4641,7 @@ l0:
 													}
 													t180 := int32(int8(mem[uint32(v17)]))
 													v5 = t180
-													t181 := m.fn910(i32(33803), v5, i32(5))
+													t181 := m.fn910(i32(33755), v5, i32(5))
 													mem = m.memory
 													if t181 != 0 {
 														v15 = i32(8)
@@ -4927,7 +4927,7 @@ l0:
 															v4 = i32(-1)
 															store32(mem, uint64(uint32(v0))+168, uint32(i32(-1)))
 															store32(mem, uint32(v0), uint32(i32(4)))
-															memory_copy(mem, uint32(v8), uint32(i32(39551)), uint32(i32(75)))
+															memory_copy(mem, uint32(v8), uint32(i32(39503)), uint32(i32(75)))
 															mem[uint64(uint32(v0))+79] = byte(i32(0))
 															goto l50
 														}
@@ -5030,7 +5030,7 @@ l0:
 														v21 = int64(v17)
 														if t116 != v21 {
 															if v20 <= v21 {
-																m.fn798(i32(17966), i32(31125), i32(259), i32(24864))
+																m.fn798(i32(17966), i32(31109), i32(259), i32(24864))
 																mem = m.memory
 																panic("unreachable")
 															}
@@ -5160,7 +5160,7 @@ l0:
 										}
 										t119 := v3
 										v4 = v5 + i32(9)
-										t120 := int32(load32(mem, uint64(uint32(i32(49680)))+8))
+										t120 := int32(load32(mem, uint64(uint32(i32(49632)))+8))
 										t121 := m.t0[uint(t120)].(func(int32, int32) int32)(t119, v4<<2)
 										mem = m.memory
 										v3 = t121
@@ -5174,7 +5174,7 @@ l0:
 										}
 									l73:
 										{
-											t123 := int32(load32(mem, uint64(uint32(i32(49680)))+4))
+											t123 := int32(load32(mem, uint64(uint32(i32(49632)))+4))
 											t124 := m.t0[uint(t123)].(func(int32, int32) int32)(i32(1), i32(32))
 											mem = m.memory
 											v3 = t124
@@ -5483,7 +5483,7 @@ l0:
 						}
 						goto l88
 					l67:
-						m.fn798(i32(33443), i32(31125), i32(254), i32(24864))
+						m.fn798(i32(33395), i32(31109), i32(254), i32(24864))
 						mem = m.memory
 						panic("unreachable")
 					l39:
@@ -5648,7 +5648,7 @@ l0:
 				goto l88
 			l114:
 				if v20 <= v21 {
-					m.fn798(i32(17966), i32(31125), i32(259), i32(24864))
+					m.fn798(i32(17966), i32(31109), i32(259), i32(24864))
 					panic("unreachable")
 				}
 				store64(mem, uint64(uint32(v4))+8, uint64(i64(-1)))
@@ -5753,7 +5753,7 @@ l1:
 	m.g0 = v2 + i32(400)
 	return v3
 l113:
-	m.fn798(i32(33443), i32(31125), i32(254), i32(24864))
+	m.fn798(i32(33395), i32(31109), i32(254), i32(24864))
 	panic("unreachable")
 }
 func (m *Module) fn79(v0, v1, v2 int32) int32 {
@@ -5929,7 +5929,7 @@ func (m *Module) fn80(v0 int32) {
 		return
 	l3:
 		if v5 <= v6 {
-			m.fn798(i32(17966), i32(31125), i32(259), i32(24864))
+			m.fn798(i32(17966), i32(31109), i32(259), i32(24864))
 			panic("unreachable")
 		}
 		store64(mem, uint64(uint32(v4))+8, uint64(i64(-1)))
@@ -5938,7 +5938,7 @@ func (m *Module) fn80(v0 int32) {
 	}
 	return
 l2:
-	m.fn798(i32(33443), i32(31125), i32(254), i32(24864))
+	m.fn798(i32(33395), i32(31109), i32(254), i32(24864))
 	panic("unreachable")
 }
 func (m *Module) fn81(v0, v1, v2 int32) {
@@ -6023,14 +6023,14 @@ l0:
 			p4 = t3
 		}
 		v3 = p4
-		t5 := int32(load32(mem, uint32(v3<<2+i32(43000))))
+		t5 := int32(load32(mem, uint32(v3<<2+i32(42952))))
 		v4 = t5
 		v5 = t2 + v4 + i32(1)
 		if uint32(v5) <= uint32(v1) {
 			goto l1
 		}
 		v2 = i32(0)
-		t6 := int32(load32(mem, uint64(uint32(i32(0)))+49680))
+		t6 := int32(load32(mem, uint64(uint32(i32(0)))+49632))
 		t7 := m.t0[uint(t6)].(func(int32) int32)(v5)
 		mem = m.memory
 		v6 = t7
@@ -6091,7 +6091,7 @@ func (m *Module) fn83() int32 {
 	var v0, v1 int32
 	v0 = i32(0)
 	{
-		t0 := int32(load32(m.memory, uint64(uint32(i32(0)))+49680))
+		t0 := int32(load32(m.memory, uint64(uint32(i32(0)))+49632))
 		t1 := m.t0[uint(t0)].(func(int32) int32)(i32(4))
 		v1 = t1
 		if v1 == 0 {
@@ -6117,11 +6117,11 @@ func (m *Module) fn84(v0 int32) {
 			if uint32(v2) > uint32(i32(4)) {
 				goto l1
 			}
-			t1 := int32(load32(mem, uint32(v2<<2+i32(43020))))
+			t1 := int32(load32(mem, uint32(v2<<2+i32(42972))))
 			v1 = t1
 		}
 	l1:
-		t2 := int32(load32(mem, uint64(uint32(i32(49680)))+16))
+		t2 := int32(load32(mem, uint64(uint32(i32(49632)))+16))
 		m.t0[uint(t2)].(func(int32))(v0 + v1)
 	}
 }
@@ -6216,7 +6216,7 @@ l4:
 			if uint32(v4) > uint32(i32(4)) {
 				goto l12
 			}
-			t13 := int32(load32(mem, uint32(v4<<2+i32(43020))))
+			t13 := int32(load32(mem, uint32(v4<<2+i32(42972))))
 			v5 = t13
 		}
 	l12:
@@ -6287,7 +6287,7 @@ l4:
 				if v4 != v9 {
 					goto l19
 				}
-				t17 := int32(load32(mem, uint64(uint32(i32(49680)))+8))
+				t17 := int32(load32(mem, uint64(uint32(i32(49632)))+8))
 				t18 := m.t0[uint(t17)].(func(int32, int32) int32)(v1, v10)
 				mem = m.memory
 				v0 = t18
@@ -6301,7 +6301,7 @@ l4:
 			}
 		l19:
 			v3 = i32(0)
-			t20 := int32(load32(mem, uint64(uint32(i32(0)))+49680))
+			t20 := int32(load32(mem, uint64(uint32(i32(0)))+49632))
 			t21 := m.t0[uint(t20)].(func(int32) int32)(v10)
 			mem = m.memory
 			v4 = t21
@@ -6310,7 +6310,7 @@ l4:
 			}
 			v3 = v4 + v7
 			memory_copy(mem, uint32(v3), uint32(v0), uint32(v2+i32(1)))
-			t22 := int32(load32(mem, uint64(uint32(i32(49680)))+16))
+			t22 := int32(load32(mem, uint64(uint32(i32(49632)))+16))
 			m.t0[uint(t22)].(func(int32))(v1)
 			mem = m.memory
 			mem[uint32(v3+i32(-1))] = byte(v9)
@@ -6608,7 +6608,7 @@ func (m *Module) fn89(v0, v1, v2, v3, v4, v5 int32) int32 {
 		{
 			t14 := int32(load32(m.memory, uint64(uint32(v6))+76))
 			v4 = t14
-			p15 := i32(43312)
+			p15 := i32(43264)
 			if v4 != 0 {
 				p15 = v4
 			}
@@ -6833,9 +6833,9 @@ func (m *Module) fn90(v0, v1, v2, v3 int32) int32 {
 		store64(mem, uint64(uint32(v0))+168, uint64(t47))
 		v8 = v0 + i32(264)
 		t49 := v8
-		p48 := i32(46816)
+		p48 := i32(46768)
 		if v5 != 0 {
-			p48 = i32(46860)
+			p48 = i32(46812)
 		}
 		t50 := int32(load32(mem, uint32(v6)))
 		t51 := int64(load64(mem, uint64(uint32(v4))+16))
@@ -7466,7 +7466,7 @@ func (m *Module) fn102(v0, v1, v2 int32) int32 {
 			{
 				t0 := int32(mem[uint64(uint32(v0))+61918])
 				if t0 != 0 {
-					m.fn798(i32(42461), i32(31064), i32(169), i32(26211))
+					m.fn798(i32(42413), i32(31048), i32(169), i32(26211))
 					mem = m.memory
 					panic("unreachable")
 				}
@@ -8963,7 +8963,7 @@ l1:
 		}
 		memory_zero(mem, uint32(v7), uint32(v6))
 		store32(mem, uint64(uint32(v7))+40, uint32(v0))
-		store32(mem, uint32(v7), uint32(i32(43040)))
+		store32(mem, uint32(v7), uint32(i32(42992)))
 		store32(mem, uint64(uint32(v7))+88, uint32(v7+v5))
 		t8 := int64(load64(mem, uint64(uint32(v0))+84))
 		store64(mem, uint64(uint32(v7))+64, uint64(t8))
@@ -11289,7 +11289,7 @@ func (m *Module) fn147(v0, v1, v2, v3, v4, v5 int32, v6 int64) {
 	mem := m.memory
 	{
 		if v6 == i64(0) {
-			m.fn798(i32(38625), i32(31010), i32(94), i32(16936))
+			m.fn798(i32(38577), i32(30994), i32(94), i32(16936))
 			panic("unreachable")
 		}
 		v8 = i32(0)
@@ -11631,7 +11631,7 @@ func (m *Module) fn154(v0 int32) {
 		if t0 == 0 {
 			goto l0
 		}
-		m.fn798(i32(33239), i32(31010), i32(163), i32(25010))
+		m.fn798(i32(33191), i32(30994), i32(163), i32(25010))
 		panic("unreachable")
 	}
 l0:
@@ -18063,7 +18063,7 @@ func (m *Module) fn221(v0 int32) {
 		if t1 == 0 {
 			goto l0
 		}
-		m.fn798(i32(30363), i32(31048), i32(200), i32(29141))
+		m.fn798(i32(30363), i32(31032), i32(200), i32(29141))
 		mem = m.memory
 		panic("unreachable")
 	}
@@ -18867,7 +18867,7 @@ func (m *Module) fn235(v0 int32) {
 	{
 		t0 := int32(load32(mem, uint32(v0+i32(208))))
 		if t0 != 0 {
-			m.fn798(i32(38599), i32(30993), i32(138), i32(29126))
+			m.fn798(i32(38551), i32(30977), i32(138), i32(29126))
 			panic("unreachable")
 		}
 		{
@@ -19407,7 +19407,7 @@ func (m *Module) fn241(v0, v1, v2 int32, v3 int64) {
 	{
 		t1 := int32(mem[uint64(uint32(v1))+23])
 		if t1&i32(1) == 0 {
-			m.fn798(i32(16579), i32(31109), i32(284), i32(20708))
+			m.fn798(i32(16579), i32(31093), i32(284), i32(20708))
 			panic("unreachable")
 		}
 		store64(mem, uint64(uint32(v0))+48, uint64(v3))
@@ -19779,11 +19779,11 @@ l6:
 			if t25 != 0 {
 				goto l9
 			}
-			v4 = i32(42998)
+			v4 = i32(42950)
 			goto l10
 		}
 	l9:
-		v4 = i32(42781)
+		v4 = i32(42733)
 		t26 := int32(mem[uint64(uint32(v0))+15])
 		if t26 != 0 {
 			goto l10
@@ -20501,7 +20501,7 @@ l6:
 			v5 = t27
 			t28 := int32(load32(mem, uint32(v5)))
 			t29 := int32(load32(mem, uint64(uint32(t28))+4))
-			m.t0[uint(t29)].(func(int32, int32, int32, int32))(v5, v0, v1, i32(43048))
+			m.t0[uint(t29)].(func(int32, int32, int32, int32))(v5, v0, v1, i32(43000))
 			mem = m.memory
 			t30 := int32(mem[uint64(uint32(v1))+22])
 			v5 = v1 + (i32(0)-t30)*i32(24)
@@ -20638,7 +20638,7 @@ l0:
 			v2 = t12
 			t13 := int32(load32(mem, uint32(v2)))
 			t14 := int32(load32(mem, uint64(uint32(t13))+4))
-			m.t0[uint(t14)].(func(int32, int32, int32, int32))(v2, v0, v1, i32(43048))
+			m.t0[uint(t14)].(func(int32, int32, int32, int32))(v2, v0, v1, i32(43000))
 			mem = m.memory
 			t15 := int32(mem[uint64(uint32(v1))+22])
 			v2 = v1 + (i32(0)-t15)*i32(24)
@@ -20811,7 +20811,7 @@ func (m *Module) fn248(v0 int32, v1 int64) {
 					v5 = t26
 					t27 := int32(load32(mem, uint32(v5)))
 					t28 := int32(load32(mem, uint64(uint32(t27))+4))
-					m.t0[uint(t28)].(func(int32, int32, int32, int32))(v5, v0, v3, i32(43088))
+					m.t0[uint(t28)].(func(int32, int32, int32, int32))(v5, v0, v3, i32(43040))
 					mem = m.memory
 					t29 := int32(mem[uint64(uint32(v3))+22])
 					v11 = v3 + (i32(0)-t29)*i32(24)
@@ -20879,7 +20879,7 @@ func (m *Module) fn248(v0 int32, v1 int64) {
 				v5 = t47
 				t48 := int32(load32(mem, uint32(v5)))
 				t49 := int32(load32(mem, uint64(uint32(t48))+4))
-				m.t0[uint(t49)].(func(int32, int32, int32, int32))(v5, v0, v3, i32(43088))
+				m.t0[uint(t49)].(func(int32, int32, int32, int32))(v5, v0, v3, i32(43040))
 				mem = m.memory
 			}
 		l7:
@@ -21595,7 +21595,7 @@ func (m *Module) fn258(v0, v1, v2 int32) {
 	m.fn326(v4, i32(20408), v3+i32(16))
 	mem = m.memory
 	t6 := v3
-	p5 := i32(42998)
+	p5 := i32(42950)
 	if v2 != 0 {
 		p5 = v2
 	}
@@ -26779,7 +26779,7 @@ func (m *Module) fn304(v0, v1, v2 int32) {
 	mem := m.memory
 	store32(mem, uint64(uint32(v0))+16, uint32(v2))
 	store32(mem, uint64(uint32(v0))+12, uint32(v1))
-	store32(mem, uint32(v0), uint32(i32(43128)))
+	store32(mem, uint32(v0), uint32(i32(43080)))
 	store32(mem, uint32(v0+i32(52)), uint32(i32(41)))
 	t0 := int32(load32(mem, uint64(uint32(v1))+64))
 	t1 := v0
@@ -28637,7 +28637,7 @@ func (m *Module) fn330(v0 int32, v1 int64) {
 	{
 		t4 := int32(load32(mem, uint64(uint32(v3))+84))
 		if t4 == 0 {
-			m.fn798(i32(38635), i32(25238), i32(48), i32(24034))
+			m.fn798(i32(38587), i32(25238), i32(48), i32(24034))
 			panic("unreachable")
 		}
 		v5 = v3 + i32(84)
@@ -30636,7 +30636,7 @@ l0:
 						goto l14
 					}
 					v7 = i32(0)
-					t18 := m.fn925(v8, i32(42994))
+					t18 := m.fn925(v8, i32(42946))
 					mem = m.memory
 					mem[uint32(v8+t18)] = byte(i32(0))
 					t19 := m.fn454(v5+i32(176), v8)
@@ -30895,7 +30895,7 @@ func (m *Module) fn346(v0, v1, v2, v3, v4 int32) int32 {
 						l8:
 							{
 								{
-									t9 := m.fn925(v8, i32(42994))
+									t9 := m.fn925(v8, i32(42946))
 									mem = m.memory
 									v7 = t9
 									if v7 != v13 {
@@ -31193,7 +31193,7 @@ func (m *Module) fn350(v0 int32) int32 {
 		if uint32(v0) > uint32(i32(16)) {
 			goto l0
 		}
-		t0 := int32(load32(m.memory, uint32(v0<<2+i32(43168))))
+		t0 := int32(load32(m.memory, uint32(v0<<2+i32(43120))))
 		v1 = t0
 	}
 l0:
@@ -31207,7 +31207,7 @@ func (m *Module) fn351(v0 int32) int32 {
 		if uint32(v0) > uint32(i32(16)) {
 			goto l0
 		}
-		t0 := int32(load32(m.memory, uint32(v0<<2+i32(43236))))
+		t0 := int32(load32(m.memory, uint32(v0<<2+i32(43188))))
 		v1 = t0
 	}
 l0:
@@ -31220,7 +31220,7 @@ func (m *Module) fn352(v0 int32) int32 {
 		if uint32(v0) > uint32(i32(7)) {
 			goto l0
 		}
-		t0 := int32(load32(m.memory, uint32(v0<<2+i32(43136))))
+		t0 := int32(load32(m.memory, uint32(v0<<2+i32(43088))))
 		v1 = t0
 	}
 l0:
@@ -31515,7 +31515,7 @@ func (m *Module) fn358(v0 int32) {
 		}
 		t0 := int32(mem[uint32(v0+i32(96))])
 		if t0 != 0 {
-			m.fn798(i32(42510), i32(30947), i32(122), i32(29155))
+			m.fn798(i32(42462), i32(30947), i32(122), i32(29155))
 			panic("unreachable")
 		}
 		{
@@ -31594,7 +31594,7 @@ l7:
 	m.fn221(v0 + i32(80))
 	return
 l4:
-	m.fn798(i32(42285), i32(30947), i32(123), i32(29155))
+	m.fn798(i32(42237), i32(30947), i32(123), i32(29155))
 	panic("unreachable")
 }
 func (m *Module) fn359(v0 int32, v1 int64, v2, v3 int32) int32 {
@@ -32152,7 +32152,7 @@ func (m *Module) fn369(v0 int32) int32 {
 			}
 			store32(mem, uint64(uint32(v1))+132, uint32(v1+i32(556)))
 			store32(mem, uint64(uint32(v1))+128, uint32(v1+i32(160)))
-			t10 := m.fn887(v1+i32(560), i32(34276), v1+i32(128))
+			t10 := m.fn887(v1+i32(560), i32(34228), v1+i32(128))
 			mem = m.memory
 			if t10 != i32(2) {
 				goto l3
@@ -32205,32 +32205,32 @@ func (m *Module) fn369(v0 int32) int32 {
 		mem = m.memory
 		v5 = t22
 		store32(mem, uint64(uint32(v1))+64, uint32(i32(16174)))
-		t23 := m.fn886(v5, i32(34250), v1+i32(64))
+		t23 := m.fn886(v5, i32(34202), v1+i32(64))
 		mem = m.memory
-		t24 := m.fn678(v5+t23, v1+i32(288), i32(64), i32(39721))
+		t24 := m.fn678(v5+t23, v1+i32(288), i32(64), i32(39673))
 		mem = m.memory
 		v5 = t24
 		store32(mem, uint64(uint32(v1))+48, uint32(i32(29961)))
-		t25 := m.fn886(v5, i32(34250), v1+i32(48))
+		t25 := m.fn886(v5, i32(34202), v1+i32(48))
 		mem = m.memory
-		t26 := m.fn678(v5+t25, v1+i32(560), i32(24), i32(39721))
+		t26 := m.fn678(v5+t25, v1+i32(560), i32(24), i32(39673))
 		mem = m.memory
 		v5 = t26
 		store32(mem, uint64(uint32(v1))+32, uint32(i32(22864)))
-		t27 := m.fn886(v5, i32(34250), v1+i32(32))
+		t27 := m.fn886(v5, i32(34202), v1+i32(32))
 		mem = m.memory
-		t28 := m.fn678(v5+t27, v1+i32(240), i32(32), i32(39721))
+		t28 := m.fn678(v5+t27, v1+i32(240), i32(32), i32(39673))
 		mem = m.memory
 		v5 = t28
 		store32(mem, uint64(uint32(v1))+16, uint32(i32(20704)))
-		t29 := m.fn886(v5, i32(34250), v1+i32(16))
+		t29 := m.fn886(v5, i32(34202), v1+i32(16))
 		mem = m.memory
 		t31 := v5 + t29
 		p30 := v1 + i32(160)
 		if v2 != 0 {
 			p30 = v2
 		}
-		t32 := m.fn678(t31, p30, i32(64), i32(39721))
+		t32 := m.fn678(t31, p30, i32(64), i32(39673))
 		mem = m.memory
 		v5 = t32
 		store32(mem, uint64(uint32(v1))+4, uint32(v0+i32(54837)))
@@ -32466,7 +32466,7 @@ func (m *Module) fn374(v0, v1, v2, v3, v4 int32) int32 {
 			if v8 != 0 {
 				goto l6
 			}
-			v4 = i32(33345)
+			v4 = i32(33297)
 			goto l5
 		}
 	l6:
@@ -33093,7 +33093,7 @@ func (m *Module) fn374(v0, v1, v2, v3, v4 int32) int32 {
 				mem = m.memory
 				t133 := int64(load64(mem, uint64(uint32(v5))+152))
 				store64(mem, uint64(uint32(v13))+16, uint64(t133))
-				m.fn209(v13+i32(80), v1+i32(264), v9, v5+i32(296), i32(43304))
+				m.fn209(v13+i32(80), v1+i32(264), v9, v5+i32(296), i32(43256))
 				mem = m.memory
 				store32(mem, uint32(v0), uint32(v13))
 				v4 = i32(0)
@@ -33101,9 +33101,9 @@ func (m *Module) fn374(v0, v1, v2, v3, v4 int32) int32 {
 			}
 		l13:
 			t25 := v5
-			p24 := i32(33318)
+			p24 := i32(33270)
 			if v0 != 0 {
-				p24 = i32(34209)
+				p24 = i32(34161)
 			}
 			store32(mem, uint64(uint32(t25))+32, uint32(p24))
 			t26 := int32(load32(mem, uint64(uint32(v5))+144))
@@ -33740,7 +33740,7 @@ l10:
 func (m *Module) fn385(v0 int32) int32 {
 	var v1, v2, v3, v4 int32
 	if v0 != 0 {
-		v1 = i32(43328)
+		v1 = i32(43280)
 		{
 			{
 				t0 := m.fn936(v0, i32(24952))
@@ -33748,7 +33748,7 @@ func (m *Module) fn385(v0 int32) int32 {
 					goto l1
 				}
 				v2 = i32(0)
-				v3 = i32(43336)
+				v3 = i32(43288)
 			l3:
 				{
 					v1 = v3
@@ -33768,13 +33768,13 @@ func (m *Module) fn385(v0 int32) int32 {
 				if uint32(v4) < uint32(i32(23)) {
 					goto l1
 				}
-				v1 = i32(0xaa00)
+				v1 = i32(43472)
 				t3 := m.fn936(v0, i32(29289))
 				if t3 != 0 {
 					goto l1
 				}
 				v2 = i32(0)
-				v3 = i32(43528)
+				v3 = i32(43480)
 			l5:
 				{
 					v1 = v3
@@ -33961,7 +33961,7 @@ func (m *Module) fn386(v0, v1, v2, v3, v4 int32) int32 {
 								l17:
 									store32(mem, uint64(uint32(v5))+32, uint32(v9))
 									store32(mem, uint64(uint32(v5))+36, uint32(v6+v10+i32(1408)))
-									t26 := m.fn394(v4, i32(-1), i32(33135), v5+i32(32))
+									t26 := m.fn394(v4, i32(-1), i32(33087), v5+i32(32))
 									mem = m.memory
 									v1 = t26
 									goto l16
@@ -34009,7 +34009,7 @@ func (m *Module) fn386(v0, v1, v2, v3, v4 int32) int32 {
 				goto l1
 			}
 		l3:
-			v0 = i32(41868)
+			v0 = i32(41820)
 			t29 := int32(load32(mem, uint64(uint32(v6))+4))
 			if t29 == 0 {
 				goto l18
@@ -34574,7 +34574,7 @@ func (m *Module) fn393(v0, v1, v2 int32) int32 {
 				p1 = i32(15940)
 			}
 			store32(mem, uint32(t2), uint32(p1))
-			t3 := m.fn394(v2, i32(-1), i32(33309), v3)
+			t3 := m.fn394(v2, i32(-1), i32(33261), v3)
 			v0 = t3
 			goto l2
 		}
@@ -34631,7 +34631,7 @@ func (m *Module) fn396(v0, v1 int32) {
 		if uint32(v1) < uint32(i32(124)) {
 			p0 = v1
 		}
-		memory_copy(mem, uint32(t1), uint32(i32(43792)), uint32(p0))
+		memory_copy(mem, uint32(t1), uint32(i32(43744)), uint32(p0))
 		store32(mem, uint32(v0), uint32(v1))
 	}
 }
@@ -34686,7 +34686,7 @@ l0:
 func (m *Module) fn400(v0 int32) int32 {
 	var v1, v2, v3, v4 int32
 	var v5, v6, v7 int64
-	v1 = i32(36788)
+	v1 = i32(36740)
 	mem := m.memory
 	{
 		t0 := int32(load32(mem, uint64(uint32(v0))+8))
@@ -34703,13 +34703,13 @@ func (m *Module) fn400(v0 int32) int32 {
 		if uint32(v3) > uint32(v2) {
 			goto l0
 		}
-		v1 = i32(36753)
+		v1 = i32(36705)
 		t2 := int32(load32(mem, uint64(uint32(v0))+12))
 		v2 = t2
 		if uint32(v2) > uint32(i32(500000)) {
 			goto l0
 		}
-		v1 = i32(34358)
+		v1 = i32(34310)
 		t3 := int32(load32(mem, uint64(uint32(v0))+24))
 		v4 = t3
 		if uint32(v4) > uint32(i32(99)) {
@@ -34757,7 +34757,7 @@ func (m *Module) fn400(v0 int32) int32 {
 			if t11 != 0 {
 				goto l1
 			}
-			return i32(34974)
+			return i32(34926)
 		}
 	l1:
 		{
@@ -34765,7 +34765,7 @@ func (m *Module) fn400(v0 int32) int32 {
 			if t12 != 0 {
 				goto l2
 			}
-			return i32(34939)
+			return i32(34891)
 		}
 	l2:
 		v1 = i32(25897)
@@ -34786,7 +34786,7 @@ l0:
 }
 func (m *Module) fn401(v0 int32) int32 {
 	var v1, v2, v3, v4, v5 int32
-	v1 = i32(39921)
+	v1 = i32(39873)
 	mem := m.memory
 	{
 		t0 := int32(load32(mem, uint64(uint32(v0))+52))
@@ -34896,7 +34896,7 @@ l0:
 func (m *Module) fn402(v0, v1, v2 int32) int32 {
 	var v3, v4 int32
 	mem := m.memory
-	memory_copy(mem, uint32(v0), uint32(i32(43792)), uint32(i32(124)))
+	memory_copy(mem, uint32(v0), uint32(i32(43744)), uint32(i32(124)))
 	v3 = i32(0)
 	if v1 == 0 {
 		goto l0
@@ -34948,7 +34948,7 @@ func (m *Module) fn403(v0, v1, v2 int32) int32 {
 	v3 = t0 - i32(16)
 	m.g0 = v3
 	mem := m.memory
-	memory_copy(mem, uint32(v0), uint32(i32(43792)), uint32(i32(124)))
+	memory_copy(mem, uint32(v0), uint32(i32(43744)), uint32(i32(124)))
 	if v1 == 0 {
 		goto l0
 	}
@@ -35564,7 +35564,7 @@ func (m *Module) fn414(v0, v1, v2, v3 int32) {
 					store32(mem, uint64(uint32(v3))+8, uint32(i32(0)))
 					v5 = v1 + i32(7)
 					if uint32(v5) < uint32(i32(4)) {
-						t6 := int32(load32(mem, uint32(v5<<2+i32(43916))))
+						t6 := int32(load32(mem, uint32(v5<<2+i32(43868))))
 						v5 = t6
 						{
 							t7 := int32(load32(mem, uint64(uint32(v0))+92))
@@ -35573,7 +35573,7 @@ func (m *Module) fn414(v0, v1, v2, v3 int32) {
 							if uint32(v7) > uint32(i32(3)) {
 								goto l4
 							}
-							t8 := int32(load32(mem, uint32(v7<<2+i32(43916))))
+							t8 := int32(load32(mem, uint32(v7<<2+i32(43868))))
 							v2 = t8
 						}
 					l4:
@@ -36363,7 +36363,7 @@ func (m *Module) fn424(v0 int32) {
 		store64(mem, uint32(t10), uint64(v4*i64(1000)+t13+i64(2000)))
 		_ = m.fn885(v1+i32(64), i32(24), i32(15830), v1)
 		mem = m.memory
-		store32(mem, uint64(uint32(v1))+268, uint32(i32(42998)))
+		store32(mem, uint64(uint32(v1))+268, uint32(i32(42950)))
 		store32(mem, uint64(uint32(v1))+264, uint32(v1+i32(64)))
 		m.fn471(v0, i32(57), i32(5787), v1+i32(264), i32(2))
 	}
@@ -36473,7 +36473,7 @@ func (m *Module) fn425(v0 int32) {
 				store64(mem, uint32(t19), uint64(v8*i64(1000)+t22+i64(2000)))
 				_ = m.fn885(v1+i32(256), i32(24), i32(15830), v1)
 				mem = m.memory
-				store32(mem, uint64(uint32(v1))+252, uint32(i32(36823)))
+				store32(mem, uint64(uint32(v1))+252, uint32(i32(36775)))
 				store32(mem, uint64(uint32(v1))+248, uint32(v1+i32(256)))
 				m.fn471(v7, i32(57), i32(5787), v1+i32(248), i32(2))
 				mem = m.memory
@@ -36562,10 +36562,10 @@ func (m *Module) fn426(v0, v1, v2 int32) {
 					v6 = v5 + i32(19)
 					store32(mem, uint64(uint32(t12))+52, uint32(v6))
 					store32(mem, uint64(uint32(v3))+48, uint32(v4))
-					store32(mem, uint64(uint32(v3))+44, uint32(i32(38654)))
-					store32(mem, uint64(uint32(v3))+40, uint32(i32(38654)))
-					store32(mem, uint64(uint32(v3))+36, uint32(i32(43936)))
-					store32(mem, uint64(uint32(v3))+32, uint32(i32(33395)))
+					store32(mem, uint64(uint32(v3))+44, uint32(i32(38606)))
+					store32(mem, uint64(uint32(v3))+40, uint32(i32(38606)))
+					store32(mem, uint64(uint32(v3))+36, uint32(i32(43888)))
+					store32(mem, uint64(uint32(v3))+32, uint32(i32(33347)))
 					store32(mem, uint64(uint32(v3))+16, uint32(v5-v4))
 					store64(mem, uint64(uint32(v3))+8, uint64(i64(0x100000001)))
 					store64(mem, uint32(v3), uint64(i64(0x2a400000004)))
@@ -36743,7 +36743,7 @@ func (m *Module) fn428(v0, v1, v2 int32) {
 			}
 		}
 	l2:
-		m.fn514(v0, i32(33375))
+		m.fn514(v0, i32(33327))
 		mem = m.memory
 		goto l0
 	l4:
@@ -36765,7 +36765,7 @@ func (m *Module) fn428(v0, v1, v2 int32) {
 		{
 			t9 := int32(load32(mem, uint64(uint32(v1))+28))
 			v4 = t9
-			t10 := m.fn923(v4, i32(38654))
+			t10 := m.fn923(v4, i32(38606))
 			mem = m.memory
 			if t10 != 0 {
 				goto l6
@@ -36791,9 +36791,9 @@ func (m *Module) fn428(v0, v1, v2 int32) {
 		store32(mem, uint64(uint32(t15))+52, uint32(v7))
 		store32(mem, uint64(uint32(v3))+48, uint32(v5))
 		store32(mem, uint64(uint32(v3))+44, uint32(v4))
-		store32(mem, uint64(uint32(v3))+40, uint32(i32(38654)))
-		store32(mem, uint64(uint32(v3))+36, uint32(i32(43936)))
-		store32(mem, uint64(uint32(v3))+32, uint32(i32(33395)))
+		store32(mem, uint64(uint32(v3))+40, uint32(i32(38606)))
+		store32(mem, uint64(uint32(v3))+36, uint32(i32(43888)))
+		store32(mem, uint64(uint32(v3))+32, uint32(i32(33347)))
 		store32(mem, uint64(uint32(v3))+8, uint32(i32(1)))
 		store64(mem, uint32(v3), uint64(i64(0x2a400000004)))
 		t17 := m.fn928(v4)
@@ -36986,7 +36986,7 @@ func (m *Module) fn435(v0 int32) int32 {
 			if uint32(v0) >= uint32(i32(5)) {
 				goto l1
 			}
-			t2 := int32(load32(mem, uint32(v0<<2+i32(44616))))
+			t2 := int32(load32(mem, uint32(v0<<2+i32(44568))))
 			return t2
 		}
 	l0:
@@ -37001,7 +37001,7 @@ func (m *Module) fn435(v0 int32) int32 {
 			if uint32(v2) >= uint32(i32(5)) {
 				goto l1
 			}
-			t5 := int32(load32(mem, uint32(v2<<2+i32(44636))))
+			t5 := int32(load32(mem, uint32(v2<<2+i32(44588))))
 			return t5
 		}
 	l2:
@@ -37408,7 +37408,7 @@ l0:
 		t5 := v0
 		t6 := v0 + i32(1944)
 		v1 = v0 + i32(5032)
-		t7 := m.fn456(t5, i32(44656), t6, v1, i32(192))
+		t7 := m.fn456(t5, i32(44608), t6, v1, i32(192))
 		mem = m.memory
 		v2 = t7
 		if v2 != 0 {
@@ -37788,7 +37788,7 @@ func (m *Module) fn450(v0, v1, v2 int32) int32 {
 		if t0 == 0 {
 			goto l0
 		}
-		p1 := i32(42998)
+		p1 := i32(42950)
 		if v1 != 0 {
 			p1 = v1
 		}
@@ -37959,8 +37959,8 @@ func (m *Module) fn453(v0, v1, v2, v3, v4, v5 int32) int32 {
 	store32(mem, uint64(uint32(v0))+24, uint32(v5))
 	store32(mem, uint64(uint32(v0))+20, uint32(v4))
 	store64(mem, uint64(uint32(v0))+12, uint64(i64(0)))
-	store32(mem, uint64(uint32(v0))+8, uint32(i32(42998)))
-	store32(mem, uint64(uint32(v0))+4, uint32(i32(42998)))
+	store32(mem, uint64(uint32(v0))+8, uint32(i32(42950)))
+	store32(mem, uint64(uint32(v0))+4, uint32(i32(42950)))
 	store32(mem, uint32(v0), uint32(v7))
 	{
 		t2 := int32(load32(mem, uint32(v1)))
@@ -37982,7 +37982,7 @@ l0:
 		goto l2
 	}
 	v1 = i32(0)
-	_ = m.fn885(v4, v5, i32(42743), i32(0))
+	_ = m.fn885(v4, v5, i32(42695), i32(0))
 	mem = m.memory
 	v4 = i32(-1)
 	{
@@ -38096,7 +38096,7 @@ func (m *Module) fn454(v0, v1 int32) int32 {
 				mem = m.memory
 				v1 = t1
 				if v1 < i32(0) {
-					t5 := int32(load32(mem, uint32(m.g1+i32(53728))))
+					t5 := int32(load32(mem, uint32(m.g1+i32(53680))))
 					t6 := m.fn859(t5)
 					mem = m.memory
 					v3 = t6
@@ -38107,7 +38107,7 @@ func (m *Module) fn454(v0, v1 int32) int32 {
 				if t2 == 0 {
 					goto l1
 				}
-				t3 := int32(load32(mem, uint32(m.g1+i32(53728))))
+				t3 := int32(load32(mem, uint32(m.g1+i32(53680))))
 				t4 := m.fn859(t3)
 				mem = m.memory
 				v3 = t4
@@ -38151,14 +38151,14 @@ func (m *Module) fn454(v0, v1 int32) int32 {
 				if v5 > i32(-1) {
 					goto l8
 				}
-				t12 := int32(load32(mem, uint32(m.g1+i32(53728))))
+				t12 := int32(load32(mem, uint32(m.g1+i32(53680))))
 				t13 := m.fn859(t12)
 				mem = m.memory
 				v3 = t13
 				goto l9
 			}
 		l8:
-			v3 = i32(44672)
+			v3 = i32(44624)
 			if uint32(v5) > uint32(i32(0x20000)) {
 				goto l9
 			}
@@ -38206,7 +38206,7 @@ func (m *Module) fn454(v0, v1 int32) int32 {
 			t21 := v0
 			t22 := v5
 			v3 = t20
-			p23 := i32(42998)
+			p23 := i32(42950)
 			if v3 != 0 {
 				p23 = t22
 			}
@@ -38239,7 +38239,7 @@ func (m *Module) fn454(v0, v1 int32) int32 {
 			if t26 != 0 {
 				goto l9
 			}
-			v3 = i32(44672)
+			v3 = i32(44624)
 			t27 := int32(load32(mem, uint32(v0)))
 			t28 := m.fn928(t27)
 			mem = m.memory
@@ -38250,7 +38250,7 @@ func (m *Module) fn454(v0, v1 int32) int32 {
 			mem = m.memory
 			p30 := i32(0)
 			if uint32(t29) > uint32(i32(0xffff)) {
-				p30 = i32(44672)
+				p30 = i32(44624)
 			}
 			v3 = p30
 		}
@@ -38431,7 +38431,7 @@ func (m *Module) fn457(v0, v1, v2, v3, v4, v5 int32) int32 {
 				goto l2
 			}
 		l1:
-			t2 := int32(load32(mem, uint32(m.g1+i32(53728))))
+			t2 := int32(load32(mem, uint32(m.g1+i32(53680))))
 			t3 := m.fn859(t2)
 			mem = m.memory
 			v2 = t3
@@ -38491,7 +38491,7 @@ func (m *Module) fn458(v0, v1, v2, v3, v4, v5 int32) {
 			p2 = v7
 		}
 		v2 = p2
-		t3 := m.fn885(v4, v5, i32(42725), i32(0))
+		t3 := m.fn885(v4, v5, i32(42677), i32(0))
 		t4 := v0
 		t5 := v4
 		v6 = t3
@@ -38513,7 +38513,7 @@ func (m *Module) fn458(v0, v1, v2, v3, v4, v5 int32) {
 			if t9 != i32(4) {
 				goto l1
 			}
-			t10 := m.fn936(v7, i32(34708))
+			t10 := m.fn936(v7, i32(34660))
 			if t10 == 0 {
 				return
 			}
@@ -38522,7 +38522,7 @@ func (m *Module) fn458(v0, v1, v2, v3, v4, v5 int32) {
 		t11 := m.fn928(v4)
 		t12 := v4
 		v1 = t11
-		_ = m.fn885(t12+v1, v5-v1, i32(38758), i32(0))
+		_ = m.fn885(t12+v1, v5-v1, i32(38710), i32(0))
 	}
 }
 func (m *Module) fn459(v0, v1 int32) int32 {
@@ -38653,7 +38653,7 @@ func (m *Module) fn461(v0, v1, v2, v3 int32) {
 	m.g0 = v4
 	store32(m.memory, uint32(v4), uint32(v1))
 	v1 = v0 + i32(4080)
-	t1 := m.fn885(v1, i32(192), i32(42776), v4)
+	t1 := m.fn885(v1, i32(192), i32(42728), v4)
 	t2 := v0
 	t3 := v1
 	v5 = t1
@@ -38665,19 +38665,19 @@ func (m *Module) fn462(v0 int32) int32 {
 	var v1 int32
 	v1 = i32(1)
 	{
-		t0 := m.fn566(v0, i32(31493))
+		t0 := m.fn566(v0, i32(31445))
 		if t0 != 0 {
 			goto l0
 		}
-		t1 := m.fn566(v0, i32(33780))
+		t1 := m.fn566(v0, i32(33732))
 		if t1 != 0 {
 			goto l0
 		}
-		t2 := m.fn566(v0, i32(32303))
+		t2 := m.fn566(v0, i32(32255))
 		if t2 != 0 {
 			goto l0
 		}
-		t3 := m.fn566(v0, i32(31515))
+		t3 := m.fn566(v0, i32(31467))
 		v1 = t3
 	}
 l0:
@@ -38706,15 +38706,15 @@ func (m *Module) fn463(v0 int32, v1, v2 int64) {
 		store64(mem, uint64(uint32(v3))+8, uint64(v1))
 		_ = m.fn885(v3+i32(64), i32(160), i32(20211), v3)
 		mem = m.memory
-		store32(mem, uint64(uint32(v3))+56, uint32(i32(38654)))
-		store32(mem, uint64(uint32(v3))+52, uint32(i32(36751)))
-		store32(mem, uint64(uint32(v3))+48, uint32(i32(34235)))
+		store32(mem, uint64(uint32(v3))+56, uint32(i32(38606)))
+		store32(mem, uint64(uint32(v3))+52, uint32(i32(36703)))
+		store32(mem, uint64(uint32(v3))+48, uint32(i32(34187)))
 		store32(mem, uint64(uint32(v3))+44, uint32(v4))
 		store32(mem, uint64(uint32(v3))+40, uint32(v4))
-		store32(mem, uint64(uint32(v3))+36, uint32(i32(34934)))
-		t6 := int32(load32(mem, uint64(uint32(i32(45120)))+8))
+		store32(mem, uint64(uint32(v3))+36, uint32(i32(34886)))
+		t6 := int32(load32(mem, uint64(uint32(i32(45072)))+8))
 		store32(mem, uint64(uint32(v3))+32, uint32(t6))
-		store32(mem, uint64(uint32(v3))+28, uint32(i32(33395)))
+		store32(mem, uint64(uint32(v3))+28, uint32(i32(33347)))
 		store32(mem, uint64(uint32(v3))+60, uint32(v3+i32(64)))
 		m.fn518(v0, i32(68), i32(9), v3+i32(28), i32(0))
 		goto l1
@@ -38747,19 +38747,19 @@ func (m *Module) fn464(v0, v1, v2 int32) {
 				{
 					t3 := int32(load32(m.memory, uint64(uint32(v1))+28))
 					v4 = t3
-					t4 := m.fn566(v4, i32(31493))
+					t4 := m.fn566(v4, i32(31445))
 					if t4 != 0 {
 						goto l4
 					}
-					t5 := m.fn566(v4, i32(33780))
+					t5 := m.fn566(v4, i32(33732))
 					if t5 != 0 {
 						goto l4
 					}
-					t6 := m.fn566(v4, i32(32303))
+					t6 := m.fn566(v4, i32(32255))
 					if t6 != 0 {
 						goto l4
 					}
-					t7 := m.fn566(v4, i32(31515))
+					t7 := m.fn566(v4, i32(31467))
 					if t7 == 0 {
 						goto l5
 					}
@@ -38775,7 +38775,7 @@ func (m *Module) fn464(v0, v1, v2 int32) {
 				v4 = i32(22102)
 				{
 					t9 := int32(load32(m.memory, uint64(uint32(v1))+28))
-					t10 := m.fn566(t9, i32(34020))
+					t10 := m.fn566(t9, i32(33972))
 					if t10 != 0 {
 						goto l6
 					}
@@ -38785,7 +38785,7 @@ func (m *Module) fn464(v0, v1, v2 int32) {
 					}
 					store32(m.memory, uint32(v3), uint32(i32(17930)))
 					v4 = v0 + i32(4080)
-					t12 := m.fn885(v4, i32(192), i32(42776), v3)
+					t12 := m.fn885(v4, i32(192), i32(42728), v3)
 					t13 := v0
 					t14 := v4
 					v5 = t12
@@ -38813,18 +38813,18 @@ func (m *Module) fn465(v0 int32) {
 	v2 = v0 + i32(3916)
 	t1 := int32(load32(mem, uint32(v2)))
 	store32(mem, uint32(v2), uint32(t1+i32(1)))
-	store32(mem, uint64(uint32(v1))+28, uint32(i32(33850)))
+	store32(mem, uint64(uint32(v1))+28, uint32(i32(33802)))
 	t2 := int32(load32(mem, uint32(v0)))
 	t3 := int32(load32(mem, uint64(uint32(t2))+300))
 	v2 = t3
 	m.fn518(v0, i32(69), i32(1), v1+i32(28), i32(0))
 	mem = m.memory
-	store32(mem, uint64(uint32(v1))+24, uint32(i32(31817)))
-	store32(mem, uint64(uint32(v1))+20, uint32(i32(34235)))
-	store32(mem, uint64(uint32(v1))+16, uint32(i32(32177)))
-	store32(mem, uint64(uint32(v1))+12, uint32(i32(34235)))
+	store32(mem, uint64(uint32(v1))+24, uint32(i32(31769)))
+	store32(mem, uint64(uint32(v1))+20, uint32(i32(34187)))
+	store32(mem, uint64(uint32(v1))+16, uint32(i32(32129)))
+	store32(mem, uint64(uint32(v1))+12, uint32(i32(34187)))
 	store32(mem, uint64(uint32(v1))+8, uint32(v2))
-	store32(mem, uint64(uint32(v1))+4, uint32(i32(31806)))
+	store32(mem, uint64(uint32(v1))+4, uint32(i32(31758)))
 	m.fn518(v0, i32(70), i32(6), v1+i32(4), i32(0))
 	m.g0 = v1 + i32(32)
 }
@@ -38891,7 +38891,7 @@ func (m *Module) fn466(v0, v1, v2 int32) {
 		if v0 == i32(6) {
 			goto l3
 		}
-		m.fn514(v4, i32(33830))
+		m.fn514(v4, i32(33782))
 		mem = m.memory
 		goto l0
 	l3:
@@ -38976,17 +38976,17 @@ func (m *Module) fn467(v0, v1, v2 int32) {
 								{
 									t21 := int32(mem[uint64(uint32(v0))+3912])
 									if t21 == 0 {
-										store32(mem, uint64(uint32(v3))+72, uint32(i32(31527)))
+										store32(mem, uint64(uint32(v3))+72, uint32(i32(31479)))
 										store32(mem, uint64(uint32(v3))+64, uint32(v1))
-										store32(mem, uint64(uint32(v3))+60, uint32(i32(31806)))
+										store32(mem, uint64(uint32(v3))+60, uint32(i32(31758)))
 										store32(mem, uint64(uint32(v3))+68, uint32(v3+i32(96)))
 										m.fn518(v0, i32(71), i32(4), v3+i32(60), i32(0))
 										mem = m.memory
 										goto l0
 									}
-									store32(mem, uint64(uint32(v3))+88, uint32(i32(32177)))
+									store32(mem, uint64(uint32(v3))+88, uint32(i32(32129)))
 									store32(mem, uint64(uint32(v3))+80, uint32(v1))
-									store32(mem, uint64(uint32(v3))+76, uint32(i32(31806)))
+									store32(mem, uint64(uint32(v3))+76, uint32(i32(31758)))
 									store32(mem, uint64(uint32(v3))+92, uint32(v0+i32(3920)))
 									store32(mem, uint64(uint32(v3))+84, uint32(v3+i32(96)))
 									m.fn518(v0, i32(71), i32(5), v3+i32(76), i32(0))
@@ -39023,7 +39023,7 @@ func (m *Module) fn467(v0, v1, v2 int32) {
 					goto l0
 				}
 			default:
-				m.fn514(v0, i32(31786))
+				m.fn514(v0, i32(31738))
 				mem = m.memory
 				goto l0
 			case 5:
@@ -39246,17 +39246,17 @@ func (m *Module) fn469(v0, v1, v2 int32) {
 				store64(mem, uint32(v0+i32(3904)), uint64(i64(0)))
 				t7 := int32(load32(mem, uint32(v0)))
 				v1 = t7
-				store32(mem, uint64(uint32(v3))+28, uint32(i32(33850)))
+				store32(mem, uint64(uint32(v3))+28, uint32(i32(33802)))
 				t8 := int32(load32(mem, uint64(uint32(v1))+300))
 				v1 = t8
 				m.fn518(v0, i32(69), i32(1), v3+i32(28), i32(0))
 				mem = m.memory
-				store32(mem, uint64(uint32(v3))+20, uint32(i32(31817)))
-				store32(mem, uint64(uint32(v3))+16, uint32(i32(34235)))
-				store32(mem, uint64(uint32(v3))+12, uint32(i32(32177)))
-				store32(mem, uint64(uint32(v3))+8, uint32(i32(34235)))
+				store32(mem, uint64(uint32(v3))+20, uint32(i32(31769)))
+				store32(mem, uint64(uint32(v3))+16, uint32(i32(34187)))
+				store32(mem, uint64(uint32(v3))+12, uint32(i32(32129)))
+				store32(mem, uint64(uint32(v3))+8, uint32(i32(34187)))
 				store32(mem, uint64(uint32(v3))+4, uint32(v1))
-				store32(mem, uint32(v3), uint32(i32(31806)))
+				store32(mem, uint32(v3), uint32(i32(31758)))
 				m.fn518(v0, i32(70), i32(6), v3, i32(0))
 				goto l0
 			}
@@ -39372,18 +39372,18 @@ func (m *Module) fn471(v0, v1, v2, v3, v4 int32) {
 	store64(mem, uint64(uint32(v5))+72, uint64(i64(0)))
 	store64(mem, uint64(uint32(v5))+64, uint64(i64(0)))
 	store32(mem, uint64(uint32(v5))+20, uint32(v2))
-	store32(mem, uint64(uint32(v5))+16, uint32(i32(33395)))
+	store32(mem, uint64(uint32(v5))+16, uint32(i32(33347)))
 	store32(mem, uint64(uint32(v5))+32, uint32(v0+i32(3824)))
 	t1 := int32(load32(mem, uint32(v0)))
 	t2 := int32(load32(mem, uint64(uint32(t1))+300))
 	store32(mem, uint64(uint32(v5))+28, uint32(t2))
-	store32(mem, uint64(uint32(v5))+24, uint32(i32(36751)))
+	store32(mem, uint64(uint32(v5))+24, uint32(i32(36703)))
 	t3 := m.fn480(v0)
 	mem = m.memory
 	t5 := v5
-	p4 := i32(38654)
+	p4 := i32(38606)
 	if t3 != 0 {
-		p4 = i32(36751)
+		p4 = i32(36703)
 	}
 	store32(mem, uint64(uint32(t5))+36, uint32(p4))
 	t6 := m.fn481(v0)
@@ -39391,9 +39391,9 @@ func (m *Module) fn471(v0, v1, v2, v3, v4 int32) {
 	v2 = t6
 	store32(mem, uint64(uint32(v5))+48, uint32(v0+i32(4488)))
 	t8 := v5
-	p7 := i32(38654)
+	p7 := i32(38606)
 	if v2 != 0 {
-		p7 = i32(36751)
+		p7 = i32(36703)
 	}
 	store32(mem, uint64(uint32(t8))+40, uint32(p7))
 	store32(mem, uint64(uint32(v5))+44, uint32(v5+i32(64)))
@@ -39444,7 +39444,7 @@ func (m *Module) fn472(v0 int32) {
 	t0 := m.g0
 	v1 = t0 - i32(16)
 	m.g0 = v1
-	t1 := int32(load32(m.memory, uint64(uint32(i32(45120)))+32))
+	t1 := int32(load32(m.memory, uint64(uint32(i32(45072)))+32))
 	t2 := m.fn551(v0, v1+i32(4))
 	m.fn471(v0, i32(72), t1, v1+i32(4), t2)
 	m.g0 = v1 + i32(16)
@@ -39604,7 +39604,7 @@ func (m *Module) fn475(v0, v1 int32) {
 			if t13 == 0 {
 				goto l4
 			}
-			t14 := m.fn911(v2, i32(34936), i32(3))
+			t14 := m.fn911(v2, i32(34888), i32(3))
 			mem = m.memory
 			t15 := v0 + i32(3746)
 			var p16 int32
@@ -39647,7 +39647,7 @@ func (m *Module) fn475(v0, v1 int32) {
 			}
 		l6:
 			v5 = i32(0)
-			t26 := m.fn911(v2+i32(64), i32(34936), i32(3))
+			t26 := m.fn911(v2+i32(64), i32(34888), i32(3))
 			mem = m.memory
 			if t26 != 0 {
 				goto l7
@@ -39679,7 +39679,7 @@ func (m *Module) fn475(v0, v1 int32) {
 		t32 := int32(mem[uint32(v6)])
 		mem[uint32(v6)] = byte(t32 | v5)
 		v5 = v0 + i32(3749)
-		t33 := m.fn476(v4, i32(32519), v2+i32(64))
+		t33 := m.fn476(v4, i32(32471), v2+i32(64))
 		mem = m.memory
 		t34 := int32(mem[uint32(v5)])
 		mem[uint32(v5)] = byte(t33 | t34)
@@ -39732,7 +39732,7 @@ l2:
 			}
 			v4 = i32(1)
 			v0 = v6 + i32(1)
-			t4 := m.fn925(v0, i32(42993))
+			t4 := m.fn925(v0, i32(42945))
 			v6 = t4
 			store32(m.memory, uint64(uint32(v3))+4, uint32(v0))
 			store32(m.memory, uint32(v3), uint32(v6))
@@ -39788,7 +39788,7 @@ l1:
 		store32(mem, uint32(v4), uint32(t5))
 		goto l0
 	case 2:
-		t6 := m.fn911(i32(31197), v1, v2)
+		t6 := m.fn911(i32(31149), v1, v2)
 		mem = m.memory
 		if t6 != 0 {
 			goto l5
@@ -39806,7 +39806,7 @@ l5:
 	mem = m.memory
 	store32(mem, uint32(v3), uint32(v4))
 	v2 = v0 + i32(4080)
-	_ = m.fn885(v2, i32(192), i32(42074), v3)
+	_ = m.fn885(v2, i32(192), i32(42026), v3)
 	mem = m.memory
 	store32(mem, uint32(v0+i32(3820)), uint32(v2))
 	goto l0
@@ -40169,15 +40169,15 @@ func (m *Module) fn484(v0 int32) int32 {
 		if t0 != 0 {
 			goto l0
 		}
-		v1 = i32(32237)
+		v1 = i32(32189)
 		t1 := int32(mem[uint32(v0+i32(3816))])
 		if t1 != 0 {
 			goto l0
 		}
 		t2 := m.fn936(v0+i32(4904), i32(23372))
-		p3 := i32(32276)
+		p3 := i32(32228)
 		if t2 != 0 {
-			p3 = i32(32259)
+			p3 = i32(32211)
 		}
 		v1 = p3
 	}
@@ -40187,8 +40187,8 @@ l0:
 func (m *Module) fn485(v0, v1, v2 int32) int32 {
 	var v3 int32
 	mem := m.memory
-	store32(mem, uint64(uint32(v2))+4, uint32(i32(34934)))
-	store32(mem, uint32(v2), uint32(i32(32210)))
+	store32(mem, uint64(uint32(v2))+4, uint32(i32(34886)))
+	store32(mem, uint32(v2), uint32(i32(32162)))
 	v3 = i32(2)
 	{
 		t0 := int32(load32(mem, uint64(uint32(v0))+8))
@@ -40196,7 +40196,7 @@ func (m *Module) fn485(v0, v1, v2 int32) int32 {
 		if t1 == 0 {
 			goto l0
 		}
-		store32(mem, uint64(uint32(v2))+8, uint32(i32(33438)))
+		store32(mem, uint64(uint32(v2))+8, uint32(i32(33390)))
 		t2 := int32(load32(mem, uint64(uint32(v0))+4))
 		t3 := v2
 		v3 = t2
@@ -40212,7 +40212,7 @@ func (m *Module) fn485(v0, v1, v2 int32) int32 {
 	}
 l0:
 	v2 = v2 + v3<<2
-	store32(mem, uint32(v2), uint32(i32(33855)))
+	store32(mem, uint32(v2), uint32(i32(33807)))
 	store32(mem, uint32(v2+i32(4)), uint32(v1))
 	return v3 + i32(2)
 }
@@ -40223,7 +40223,7 @@ func (m *Module) fn486(v0, v1 int32) int32 {
 		t0 := int32(load32(mem, uint64(uint32(v0))+8))
 		t1 := int32(mem[uint32(t0)])
 		if t1 != 0 {
-			store32(mem, uint32(v1), uint32(i32(33438)))
+			store32(mem, uint32(v1), uint32(i32(33390)))
 			v2 = i32(1)
 			{
 				t2 := int32(load32(mem, uint64(uint32(v0))+4))
@@ -40254,7 +40254,7 @@ func (m *Module) fn487(v0 int32) int32 {
 		t1 := int32(load32(m.memory, uint64(uint32(v0))+28))
 		v2 = t1
 		v3 = i32(0)
-		v0 = i32(44720)
+		v0 = i32(44672)
 	l1:
 		{
 			t2 := int32(load32(m.memory, uint32(v0)))
@@ -40380,7 +40380,7 @@ func (m *Module) fn488(v0, v1, v2 int32) int32 {
 				if uint32(v1) > uint32(i32(1114111)) {
 					goto l1
 				}
-				t11 := int32(load32(mem, uint32(v2<<2+i32(44736))))
+				t11 := int32(load32(mem, uint32(v2<<2+i32(44688))))
 				if uint32(v1) < uint32(t11) {
 					goto l1
 				}
@@ -40802,7 +40802,7 @@ l18:
 						l27:
 							store32(mem, uint32(v0), uint32(v8+i32(1)))
 							t58 := int32(uint32(v6) % uint32(v5))
-							t59 := int32(mem[uint32(t58+v4+i32(34400))])
+							t59 := int32(mem[uint32(t58+v4+i32(34352))])
 							mem[uint32(v8)] = byte(t59)
 						}
 					l28:
@@ -40850,7 +40850,7 @@ l18:
 					}
 				l30:
 					store32(mem, uint32(v0), uint32(v7+i32(1)))
-					t68 := int32(mem[uint32(v6+i32(34400))])
+					t68 := int32(mem[uint32(v6+i32(34352))])
 					mem[uint32(v7)] = byte(t68)
 				}
 			l31:
@@ -41260,7 +41260,7 @@ func (m *Module) fn496(v0, v1, v2 int32) int32 {
 					l9:
 						t38 := int32(load32(mem, uint64(uint32(v5))+176))
 						t39 := int32(load32(mem, uint32(t38)))
-						t40 := m.t0[uint(t39)].(func(int32, int32, int32) int32)(v3+i32(16), i32(44752), i32(28))
+						t40 := m.t0[uint(t39)].(func(int32, int32, int32) int32)(v3+i32(16), i32(44704), i32(28))
 						mem = m.memory
 						t41 := v3
 						v5 = t40
@@ -41838,7 +41838,7 @@ l32:
 			goto l32
 		}
 	l15:
-		t29 := int32(load32(mem, uint32(m.g1+i32(53728))))
+		t29 := int32(load32(mem, uint32(m.g1+i32(53680))))
 		v4 = t29
 		if v4 == i32(27) {
 			goto l32
@@ -43015,12 +43015,12 @@ func (m *Module) fn522(v0, v1, v2 int32) {
 				{
 					t6 := int32(load32(mem, uint64(uint32(v1))+28))
 					v5 = t6
-					t7 := m.fn566(v5, i32(32529))
+					t7 := m.fn566(v5, i32(32481))
 					mem = m.memory
 					if t7 == 0 {
 						goto l3
 					}
-					t8 := m.fn936(v5, i32(42169))
+					t8 := m.fn936(v5, i32(42121))
 					mem = m.memory
 					if t8 == 0 {
 						goto l3
@@ -43030,7 +43030,7 @@ func (m *Module) fn522(v0, v1, v2 int32) {
 				}
 			l3:
 				t9 := int32(load32(mem, uint64(uint32(v1))+28))
-				t10 := m.fn566(t9, i32(31760))
+				t10 := m.fn566(t9, i32(31712))
 				mem = m.memory
 				if t10 == 0 {
 					goto l2
@@ -43354,22 +43354,22 @@ func (m *Module) fn522(v0, v1, v2 int32) {
 		{
 			t97 := int32(load32(mem, uint64(uint32(v1))+28))
 			v2 = t97
-			t98 := m.fn566(v2, i32(31515))
+			t98 := m.fn566(v2, i32(31467))
 			mem = m.memory
 			if t98 != 0 {
 				goto l21
 			}
-			t99 := m.fn566(v2, i32(33780))
+			t99 := m.fn566(v2, i32(33732))
 			mem = m.memory
 			if t99 != 0 {
 				goto l21
 			}
-			t100 := m.fn566(v2, i32(32303))
+			t100 := m.fn566(v2, i32(32255))
 			mem = m.memory
 			if t100 != 0 {
 				goto l21
 			}
-			t101 := m.fn566(v2, i32(34020))
+			t101 := m.fn566(v2, i32(33972))
 			mem = m.memory
 			if t101 != 0 {
 				goto l21
@@ -43378,12 +43378,12 @@ func (m *Module) fn522(v0, v1, v2 int32) {
 			v0 = t102
 			{
 				{
-					t103 := m.fn566(v2, i32(33907))
+					t103 := m.fn566(v2, i32(33859))
 					mem = m.memory
 					if t103 != 0 {
 						goto l22
 					}
-					t104 := m.fn566(v2, i32(32291))
+					t104 := m.fn566(v2, i32(32243))
 					mem = m.memory
 					if t104 == 0 {
 						goto l23
@@ -43439,7 +43439,7 @@ func (m *Module) fn522(v0, v1, v2 int32) {
 			if t120 != 0 {
 				goto l0
 			}
-			t121 := m.fn523(v2, i32(42108))
+			t121 := m.fn523(v2, i32(42060))
 			mem = m.memory
 			if t121 == 0 {
 				goto l0
@@ -43471,7 +43471,7 @@ func (m *Module) fn523(v0, v1 int32) int32 {
 	var v2 int32
 	v2 = i32(0)
 	{
-		t0 := m.fn566(v0, i32(32529))
+		t0 := m.fn566(v0, i32(32481))
 		if t0 == 0 {
 			goto l0
 		}
@@ -43710,18 +43710,18 @@ func (m *Module) fn526(v0 int32) {
 	{
 		t1 := int32(load32(mem, uint64(uint32(v0))+3684))
 		if t1 == 0 {
-			m.fn798(i32(38581), i32(31029), i32(305), i32(24016))
+			m.fn798(i32(38533), i32(31013), i32(305), i32(24016))
 			panic("unreachable")
 		}
 		v2 = v0 + i32(2152)
 		t2 := int32(load32(mem, uint32(v2)))
 		if t2 != 0 {
-			m.fn798(i32(33262), i32(31029), i32(306), i32(24016))
+			m.fn798(i32(33214), i32(31013), i32(306), i32(24016))
 			panic("unreachable")
 		}
 		t3 := int32(mem[uint32(v0+i32(2451))])
 		if t3 != 0 {
-			m.fn798(i32(30328), i32(31029), i32(307), i32(24016))
+			m.fn798(i32(30328), i32(31013), i32(307), i32(24016))
 			panic("unreachable")
 		}
 		t4 := int32(load32(mem, uint32(v0)))
@@ -43749,7 +43749,7 @@ func (m *Module) fn526(v0 int32) {
 		m.fn321(t7, t12, p14)
 		mem = m.memory
 		{
-			t15 := m.fn456(v0, i32(44784), v0+i32(2156), v0+i32(2453), i32(192))
+			t15 := m.fn456(v0, i32(44736), v0+i32(2156), v0+i32(2453), i32(192))
 			mem = m.memory
 			v3 = t15
 			if v3 != 0 {
@@ -43985,7 +43985,7 @@ func (m *Module) fn529(v0 int32) {
 			mem = m.memory
 		}
 	l5:
-		store32(mem, uint64(uint32(v1))+8, uint32(i32(33883)))
+		store32(mem, uint64(uint32(v1))+8, uint32(i32(33835)))
 		store32(mem, uint64(uint32(v1))+12, uint32(v0+i32(272)))
 		t31 := int32(mem[uint64(uint32(v0))+299])
 		if t31 != 0 {
@@ -44106,9 +44106,9 @@ func (m *Module) fn530(v0, v1, v2 int32) {
 				}
 				v5 = v0 + i32(301)
 				t13 := v5
-				p12 := i32(32190)
+				p12 := i32(32142)
 				if v1 != 0 {
-					p12 = i32(33418)
+					p12 = i32(33370)
 				}
 				v1 = p12
 				if t13 == v1 {
@@ -44164,7 +44164,7 @@ func (m *Module) fn531(v0, v1, v2 int32) {
 						{
 							t5 := int32(load32(mem, uint64(uint32(v1))+28))
 							v0 = t5
-							t6 := m.fn930(v0, i32(32529), i32(6))
+							t6 := m.fn930(v0, i32(32481), i32(6))
 							mem = m.memory
 							if t6 != 0 {
 								goto l4
@@ -44258,16 +44258,16 @@ func (m *Module) fn531(v0, v1, v2 int32) {
 			}
 			{
 				v1 = v0 + i32(301)
-				if v1 == i32(33863) {
+				if v1 == i32(33815) {
 					goto l7
 				}
-				t29 := int64(load64(mem, uint64(uint32(i32(0)))+33885))
+				t29 := int64(load64(mem, uint64(uint32(i32(0)))+33837))
 				store64(mem, uint32(v1+i32(22)), uint64(t29))
-				t30 := int64(load64(mem, uint64(uint32(i32(0)))+33879))
+				t30 := int64(load64(mem, uint64(uint32(i32(0)))+33831))
 				store64(mem, uint32(v1+i32(16)), uint64(t30))
-				t31 := int64(load64(mem, uint64(uint32(i32(0)))+33871))
+				t31 := int64(load64(mem, uint64(uint32(i32(0)))+33823))
 				store64(mem, uint32(v1+i32(8)), uint64(t31))
-				t32 := int64(load64(mem, uint64(uint32(i32(0)))+33863))
+				t32 := int64(load64(mem, uint64(uint32(i32(0)))+33815))
 				store64(mem, uint32(v1), uint64(t32))
 			}
 		l7:
@@ -44443,119 +44443,119 @@ func (m *Module) fn532(v0, v1, v2 int32) {
 		}
 	l6:
 		t35 := int32(int8(mem[uint64(uint32(v4))+1]))
-		t36 := m.fn910(i32(44800), t35, i32(16))
+		t36 := m.fn910(i32(44752), t35, i32(16))
 		mem = m.memory
 		v6 = t36
 		if v6 == 0 {
 			goto l0
 		}
 		t37 := int32(int8(mem[uint64(uint32(v4))+2]))
-		t38 := m.fn910(i32(44800), t37, i32(16))
+		t38 := m.fn910(i32(44752), t37, i32(16))
 		mem = m.memory
 		v7 = t38
 		if v7 == 0 {
 			goto l0
 		}
 		t39 := int32(int8(mem[uint64(uint32(v4))+3]))
-		t40 := m.fn910(i32(44800), t39, i32(16))
+		t40 := m.fn910(i32(44752), t39, i32(16))
 		mem = m.memory
 		v8 = t40
 		if v8 == 0 {
 			goto l0
 		}
 		t41 := int32(int8(mem[uint64(uint32(v4))+4]))
-		t42 := m.fn910(i32(44800), t41, i32(16))
+		t42 := m.fn910(i32(44752), t41, i32(16))
 		mem = m.memory
 		v9 = t42
 		if v9 == 0 {
 			goto l0
 		}
 		t43 := int32(int8(mem[uint64(uint32(v4))+5]))
-		t44 := m.fn910(i32(44800), t43, i32(16))
+		t44 := m.fn910(i32(44752), t43, i32(16))
 		mem = m.memory
 		v10 = t44
 		if v10 == 0 {
 			goto l0
 		}
 		t45 := int32(int8(mem[uint64(uint32(v4))+6]))
-		t46 := m.fn910(i32(44800), t45, i32(16))
+		t46 := m.fn910(i32(44752), t45, i32(16))
 		mem = m.memory
 		v11 = t46
 		if v11 == 0 {
 			goto l0
 		}
 		t47 := int32(int8(mem[uint64(uint32(v4))+7]))
-		t48 := m.fn910(i32(44800), t47, i32(16))
+		t48 := m.fn910(i32(44752), t47, i32(16))
 		mem = m.memory
 		v12 = t48
 		if v12 == 0 {
 			goto l0
 		}
 		t49 := int32(int8(mem[uint64(uint32(v4))+8]))
-		t50 := m.fn910(i32(44800), t49, i32(16))
+		t50 := m.fn910(i32(44752), t49, i32(16))
 		mem = m.memory
 		v13 = t50
 		if v13 == 0 {
 			goto l0
 		}
-		store32(mem, uint64(uint32(v3))+4, uint32((v12-i32(44800)+(v11-i32(44800)+(v10-i32(44800)+(v9-i32(44800)+(v8-i32(44800)+(v7-i32(44800)+(v6-i32(44800))<<4)<<4)<<4)<<4)<<4)<<4)<<4-i32(44800)+v13))
+		store32(mem, uint64(uint32(v3))+4, uint32((v12-i32(44752)+(v11-i32(44752)+(v10-i32(44752)+(v9-i32(44752)+(v8-i32(44752)+(v7-i32(44752)+(v6-i32(44752))<<4)<<4)<<4)<<4)<<4)<<4)<<4-i32(44752)+v13))
 		t51 := int32(int8(mem[uint64(uint32(v4))+9]))
-		t52 := m.fn910(i32(44800), t51, i32(16))
+		t52 := m.fn910(i32(44752), t51, i32(16))
 		mem = m.memory
 		v6 = t52
 		if v6 == 0 {
 			goto l0
 		}
 		t53 := int32(int8(mem[uint64(uint32(v4))+10]))
-		t54 := m.fn910(i32(44800), t53, i32(16))
+		t54 := m.fn910(i32(44752), t53, i32(16))
 		mem = m.memory
 		v7 = t54
 		if v7 == 0 {
 			goto l0
 		}
 		t55 := int32(int8(mem[uint64(uint32(v4))+11]))
-		t56 := m.fn910(i32(44800), t55, i32(16))
+		t56 := m.fn910(i32(44752), t55, i32(16))
 		mem = m.memory
 		v8 = t56
 		if v8 == 0 {
 			goto l0
 		}
 		t57 := int32(int8(mem[uint64(uint32(v4))+12]))
-		t58 := m.fn910(i32(44800), t57, i32(16))
+		t58 := m.fn910(i32(44752), t57, i32(16))
 		mem = m.memory
 		v9 = t58
 		if v9 == 0 {
 			goto l0
 		}
 		t59 := int32(int8(mem[uint64(uint32(v4))+13]))
-		t60 := m.fn910(i32(44800), t59, i32(16))
+		t60 := m.fn910(i32(44752), t59, i32(16))
 		mem = m.memory
 		v10 = t60
 		if v10 == 0 {
 			goto l0
 		}
 		t61 := int32(int8(mem[uint64(uint32(v4))+14]))
-		t62 := m.fn910(i32(44800), t61, i32(16))
+		t62 := m.fn910(i32(44752), t61, i32(16))
 		mem = m.memory
 		v11 = t62
 		if v11 == 0 {
 			goto l0
 		}
 		t63 := int32(int8(mem[uint64(uint32(v4))+15]))
-		t64 := m.fn910(i32(44800), t63, i32(16))
+		t64 := m.fn910(i32(44752), t63, i32(16))
 		mem = m.memory
 		v12 = t64
 		if v12 == 0 {
 			goto l0
 		}
 		t65 := int32(int8(mem[uint64(uint32(v4))+16]))
-		t66 := m.fn910(i32(44800), t65, i32(16))
+		t66 := m.fn910(i32(44752), t65, i32(16))
 		mem = m.memory
 		v13 = t66
 		if v13 == 0 {
 			goto l0
 		}
-		store32(mem, uint64(uint32(v3))+8, uint32((v12-i32(44800)+(v11-i32(44800)+(v10-i32(44800)+(v9-i32(44800)+(v8-i32(44800)+(v7-i32(44800)+(v6-i32(44800))<<4)<<4)<<4)<<4)<<4)<<4)<<4-i32(44800)+v13))
+		store32(mem, uint64(uint32(v3))+8, uint32((v12-i32(44752)+(v11-i32(44752)+(v10-i32(44752)+(v9-i32(44752)+(v8-i32(44752)+(v7-i32(44752)+(v6-i32(44752))<<4)<<4)<<4)<<4)<<4)<<4)<<4-i32(44752)+v13))
 		{
 			if v5 != i32(121) {
 				goto l7
@@ -44570,7 +44570,7 @@ func (m *Module) fn532(v0, v1, v2 int32) {
 				goto l0
 			}
 			t67 := int32(int8(mem[uint64(uint32(v4))+17]))
-			t68 := m.fn910(i32(44800), t67, i32(10))
+			t68 := m.fn910(i32(44752), t67, i32(10))
 			mem = m.memory
 			v5 = t68
 			if v5 == 0 {
@@ -44583,7 +44583,7 @@ func (m *Module) fn532(v0, v1, v2 int32) {
 		l9:
 			{
 				t69 := v3
-				v4 = v4*i32(10) + (v5 - i32(44800))
+				v4 = v4*i32(10) + (v5 - i32(44752))
 				store32(mem, uint64(uint32(t69))+12, uint32(v4))
 				if v6 == v1 {
 					goto l8
@@ -44592,7 +44592,7 @@ func (m *Module) fn532(v0, v1, v2 int32) {
 				v8 = v1 + i32(1)
 				v1 = v8
 				t70 := int32(int8(mem[uint32(v5)]))
-				t71 := m.fn910(i32(44800), t70, i32(10))
+				t71 := m.fn910(i32(44752), t70, i32(10))
 				mem = m.memory
 				v5 = t71
 				if v5 != 0 {
@@ -44751,7 +44751,7 @@ func (m *Module) fn536(v0, v1, v2 int32) {
 			t2 := int32(load32(m.memory, uint32(v1)))
 			switch t2 + i32(-2) {
 			default:
-				store32(m.memory, uint32(v3), uint32(i32(32210)))
+				store32(m.memory, uint32(v3), uint32(i32(32162)))
 				_ = m.fn885(v3+i32(16), i32(192), i32(20326), v3)
 				m.fn514(v0, v3+i32(16))
 				goto l0
@@ -44814,36 +44814,36 @@ func (m *Module) fn537(v0 int32) {
 		store32(mem, uint32(v1), uint32(v3))
 		_ = m.fn885(v1+i32(80), i32(16), i32(15896), v1)
 		mem = m.memory
-		store32(mem, uint64(uint32(v1))+72, uint32(i32(31821)))
+		store32(mem, uint64(uint32(v1))+72, uint32(i32(31773)))
 		store32(mem, uint64(uint32(v1))+76, uint32(v1+i32(80)))
 		m.fn518(v0, i32(90), i32(2), v1+i32(72), i32(0))
 		mem = m.memory
 	}
 l0:
 	store32(mem, uint64(uint32(v1))+68, uint32(i32(22273)))
-	store32(mem, uint64(uint32(v1))+64, uint32(i32(32286)))
+	store32(mem, uint64(uint32(v1))+64, uint32(i32(32238)))
 	m.fn518(v0, i32(91), i32(2), v1+i32(64), i32(0))
 	mem = m.memory
 	store32(mem, uint64(uint32(v1))+60, uint32(i32(15059)))
-	store32(mem, uint64(uint32(v1))+56, uint32(i32(32286)))
+	store32(mem, uint64(uint32(v1))+56, uint32(i32(32238)))
 	m.fn518(v0, i32(91), i32(2), v1+i32(56), i32(0))
 	mem = m.memory
 	store32(mem, uint64(uint32(v1))+52, uint32(i32(23669)))
-	store32(mem, uint64(uint32(v1))+48, uint32(i32(32286)))
+	store32(mem, uint64(uint32(v1))+48, uint32(i32(32238)))
 	m.fn518(v0, i32(91), i32(2), v1+i32(48), i32(0))
 	mem = m.memory
 	store32(mem, uint64(uint32(v1))+44, uint32(i32(29488)))
-	store32(mem, uint64(uint32(v1))+40, uint32(i32(32286)))
+	store32(mem, uint64(uint32(v1))+40, uint32(i32(32238)))
 	m.fn518(v0, i32(91), i32(2), v1+i32(40), i32(0))
 	mem = m.memory
 	store32(mem, uint64(uint32(v1))+36, uint32(i32(18089)))
-	store32(mem, uint64(uint32(v1))+32, uint32(i32(32286)))
+	store32(mem, uint64(uint32(v1))+32, uint32(i32(32238)))
 	m.fn518(v0, i32(91), i32(2), v1+i32(32), i32(0))
 	mem = m.memory
 	store32(mem, uint64(uint32(v1))+28, uint32(i32(28550)))
-	store32(mem, uint64(uint32(v1))+24, uint32(i32(39733)))
-	store32(mem, uint64(uint32(v1))+20, uint32(i32(31817)))
-	store32(mem, uint64(uint32(v1))+16, uint32(i32(33796)))
+	store32(mem, uint64(uint32(v1))+24, uint32(i32(39685)))
+	store32(mem, uint64(uint32(v1))+20, uint32(i32(31769)))
+	store32(mem, uint64(uint32(v1))+16, uint32(i32(33748)))
 	t5 := v0
 	p4 := i32(3)
 	if uint32(v2) > uint32(i32(7)) {
@@ -44869,7 +44869,7 @@ func (m *Module) fn538(v0, v1, v2 int32) {
 			if uint32(v4+i32(-5)) < uint32(i32(2)) {
 				goto l1
 			}
-			store32(m.memory, uint32(v3), uint32(i32(33438)))
+			store32(m.memory, uint32(v3), uint32(i32(33390)))
 			_ = m.fn885(v3+i32(16), i32(192), i32(20326), v3)
 			m.fn514(v0, v3+i32(16))
 			goto l0
@@ -44907,7 +44907,7 @@ func (m *Module) fn539(v0, v1, v2 int32) {
 			if uint32(v4+i32(-5)) < uint32(i32(2)) {
 				goto l1
 			}
-			store32(m.memory, uint32(v3), uint32(i32(31821)))
+			store32(m.memory, uint32(v3), uint32(i32(31773)))
 			_ = m.fn885(v3+i32(16), i32(192), i32(20326), v3)
 			m.fn514(v0, v3+i32(16))
 			goto l0
@@ -44940,7 +44940,7 @@ func (m *Module) fn540(v0, v1, v2 int32) {
 			v4 = t2
 			switch v4 + i32(-1) {
 			default:
-				store32(m.memory, uint32(v3), uint32(i32(32286)))
+				store32(m.memory, uint32(v3), uint32(i32(32238)))
 				_ = m.fn885(v3+i32(16), i32(192), i32(20326), v3)
 				m.fn514(v0, v3+i32(16))
 				goto l0
@@ -44988,7 +44988,7 @@ func (m *Module) fn541(v0, v1, v2 int32) {
 			v4 = t2
 			switch v4 + i32(-2) {
 			default:
-				store32(m.memory, uint32(v3), uint32(i32(31810)))
+				store32(m.memory, uint32(v3), uint32(i32(31762)))
 				_ = m.fn885(v3+i32(16), i32(192), i32(20326), v3)
 				m.fn514(v0, v3+i32(16))
 				goto l0
@@ -45152,19 +45152,19 @@ func (m *Module) fn543(v0, v1 int32) {
 	mem := m.memory
 	t1 := int64(load64(mem, uint32(v1)))
 	store64(mem, uint64(uint32(v2))+40, uint64(t1))
-	m.fn544(v2+i32(40), i32(34244), v2+i32(192), i32(65))
+	m.fn544(v2+i32(40), i32(34196), v2+i32(192), i32(65))
 	mem = m.memory
 	t2 := int64(load64(mem, uint32(v1)))
 	store64(mem, uint64(uint32(v2))+32, uint64(t2))
-	m.fn544(v2+i32(32), i32(34266), v2+i32(176), i32(16))
+	m.fn544(v2+i32(32), i32(34218), v2+i32(176), i32(16))
 	mem = m.memory
 	t3 := int64(load64(mem, uint32(v1)))
 	store64(mem, uint64(uint32(v2))+24, uint64(t3))
-	m.fn544(v2+i32(24), i32(34260), v2+i32(128), i32(33))
+	m.fn544(v2+i32(24), i32(34212), v2+i32(128), i32(33))
 	mem = m.memory
 	t4 := int64(load64(mem, uint32(v1)))
 	store64(mem, uint64(uint32(v2))+16, uint64(t4))
-	m.fn544(v2+i32(16), i32(34255), v2+i32(48), i32(65))
+	m.fn544(v2+i32(16), i32(34207), v2+i32(48), i32(65))
 	mem = m.memory
 	{
 		{
@@ -45189,7 +45189,7 @@ l1:
 	store32(mem, uint64(uint32(v2))+8, uint32(v2+i32(176)))
 	store32(mem, uint64(uint32(v2))+4, uint32(v2+i32(48)))
 	store32(mem, uint32(v2), uint32(v2+i32(192)))
-	_ = m.fn885(v0, i32(256), i32(39895), v2)
+	_ = m.fn885(v0, i32(256), i32(39847), v2)
 l2:
 	m.g0 = v2 + i32(272)
 }
@@ -45723,7 +45723,7 @@ l22:
 		store32(mem, uint32(v4), uint32(v1+i32(400)))
 		store32(mem, uint64(uint32(v4))+8, uint32(v4+i32(912)))
 		store32(mem, uint64(uint32(v4))+4, uint32(v4+i32(400)))
-		m.fn548(v2, v3, i32(32633), v4)
+		m.fn548(v2, v3, i32(32585), v4)
 		v14 = i32(2)
 	}
 l29:
@@ -45925,22 +45925,22 @@ func (m *Module) fn547(v0, v1, v2, v3 int32) {
 				if v5 != 0 {
 					goto l5
 				}
-				v1 = i32(42998)
+				v1 = i32(42950)
 				goto l6
 			}
 		l5:
 			mem[uint32(v5)] = byte(i32(0))
-			v1 = i32(42680)
+			v1 = i32(42632)
 		l6:
 			store32(mem, uint64(uint32(v4))+8, uint32(v1))
 			t11 := v4
-			p10 := i32(42998)
+			p10 := i32(42950)
 			if v8 != 0 {
-				p10 = i32(42685)
+				p10 = i32(42637)
 			}
 			store32(mem, uint32(t11), uint32(p10))
 			t13 := v4
-			p12 := i32(42998)
+			p12 := i32(42950)
 			if v5 != 0 {
 				p12 = v5 + i32(1)
 			}
@@ -46289,21 +46289,21 @@ func (m *Module) fn550(v0, v1 int32) int32 {
 	m.g0 = v2
 	v3 = i32(0)
 	mem := m.memory
-	t1 := int64(load64(mem, uint64(uint32(i32(0)))+44856))
+	t1 := int64(load64(mem, uint64(uint32(i32(0)))+44808))
 	store64(mem, uint32(v2+i32(48)+i32(24)), uint64(t1))
-	t2 := int64(load64(mem, uint64(uint32(i32(0)))+44848))
+	t2 := int64(load64(mem, uint64(uint32(i32(0)))+44800))
 	store64(mem, uint32(v2+i32(48)+i32(16)), uint64(t2))
-	t3 := int64(load64(mem, uint64(uint32(i32(0)))+44840))
+	t3 := int64(load64(mem, uint64(uint32(i32(0)))+44792))
 	store64(mem, uint64(uint32(v2))+56, uint64(t3))
-	t4 := int64(load64(mem, uint64(uint32(i32(0)))+44832))
+	t4 := int64(load64(mem, uint64(uint32(i32(0)))+44784))
 	store64(mem, uint64(uint32(v2))+48, uint64(t4))
-	t5 := int64(load64(mem, uint64(uint32(i32(0)))+44888))
+	t5 := int64(load64(mem, uint64(uint32(i32(0)))+44840))
 	store64(mem, uint32(v2+i32(16)+i32(24)), uint64(t5))
-	t6 := int64(load64(mem, uint64(uint32(i32(0)))+44880))
+	t6 := int64(load64(mem, uint64(uint32(i32(0)))+44832))
 	store64(mem, uint32(v2+i32(16)+i32(16)), uint64(t6))
-	t7 := int64(load64(mem, uint64(uint32(i32(0)))+44872))
+	t7 := int64(load64(mem, uint64(uint32(i32(0)))+44824))
 	store64(mem, uint64(uint32(v2))+24, uint64(t7))
-	t8 := int64(load64(mem, uint64(uint32(i32(0)))+44864))
+	t8 := int64(load64(mem, uint64(uint32(i32(0)))+44816))
 	store64(mem, uint64(uint32(v2))+16, uint64(t8))
 	{
 		t9 := int32(mem[uint64(uint32(v1))+54])
@@ -46336,15 +46336,15 @@ func (m *Module) fn550(v0, v1 int32) int32 {
 		default:
 			goto l0
 		case 0, 2:
-			store32(mem, uint64(uint32(v2))+64, uint32(i32(31524)))
-			v6 = i32(31527)
-			store32(mem, uint64(uint32(v2))+60, uint32(i32(31527)))
+			store32(mem, uint64(uint32(v2))+64, uint32(i32(31476)))
+			v6 = i32(31479)
+			store32(mem, uint64(uint32(v2))+60, uint32(i32(31479)))
 			v3 = i32(5)
 			goto l5
 		case 1:
-			v6 = i32(32177)
-			store32(mem, uint64(uint32(v2))+60, uint32(i32(32177)))
-			store32(mem, uint64(uint32(v2))+68, uint32(i32(31524)))
+			v6 = i32(32129)
+			store32(mem, uint64(uint32(v2))+60, uint32(i32(32129)))
+			store32(mem, uint64(uint32(v2))+68, uint32(i32(31476)))
 			t15 := int32(load32(mem, uint64(uint32(v1))+8))
 			store32(mem, uint64(uint32(v2))+64, uint32(t15))
 			t16 := int32(load32(mem, uint64(uint32(v1))+20))
@@ -46358,9 +46358,9 @@ func (m *Module) fn550(v0, v1 int32) int32 {
 			v3 = i32(6)
 			goto l5
 		case 4:
-			v6 = i32(32177)
-			store32(mem, uint64(uint32(v2))+60, uint32(i32(32177)))
-			store32(mem, uint64(uint32(v2))+68, uint32(i32(31828)))
+			v6 = i32(32129)
+			store32(mem, uint64(uint32(v2))+60, uint32(i32(32129)))
+			store32(mem, uint64(uint32(v2))+68, uint32(i32(31780)))
 			t19 := int32(load32(mem, uint64(uint32(v1))+8))
 			store32(mem, uint64(uint32(v2))+64, uint32(t19))
 			v3 = i32(6)
@@ -46377,7 +46377,7 @@ func (m *Module) fn550(v0, v1 int32) int32 {
 			if t21 != i32(1) {
 				goto l6
 			}
-			store32(mem, uint32(v2+i32(48)+v7<<2), uint32(i32(31817)))
+			store32(mem, uint32(v2+i32(48)+v7<<2), uint32(i32(31769)))
 			v7 = v3 + i32(2)
 		}
 	l6:
@@ -46449,12 +46449,12 @@ func (m *Module) fn551(v0, v1 int32) int32 {
 		_ = m.fn560(v3, v0)
 		mem = m.memory
 		v2 = i32(3)
-		v4 = i32(42998)
+		v4 = i32(42950)
 		t4 := int32(load32(mem, uint64(uint32(v3))+304))
 		t6 := v1
 		p5 := v3 + i32(344)
 		if t4 == i32(3) {
-			p5 = i32(42998)
+			p5 = i32(42950)
 		}
 		store32(mem, uint32(t6), uint32(p5))
 		t7 := m.fn559(v3)
@@ -46467,7 +46467,7 @@ func (m *Module) fn551(v0, v1 int32) int32 {
 			}
 			t9 := m.fn923(v0+i32(4776), i32(22711))
 			mem = m.memory
-			p10 := i32(42998)
+			p10 := i32(42950)
 			if t9 != 0 {
 				p10 = i32(18020)
 			}
@@ -46788,7 +46788,7 @@ func (m *Module) fn555(v0 int32) {
 		if t2 == 0 {
 			goto l0
 		}
-		t3 := int32(load32(mem, uint64(uint32(i32(45120)))+40))
+		t3 := int32(load32(mem, uint64(uint32(i32(45072)))+40))
 		v3 = t3
 		v4 = i32(3728)
 		v5 = i32(0)
@@ -46803,9 +46803,9 @@ func (m *Module) fn555(v0 int32) {
 			v7 = v6 + i32(-3728)
 			t6 := int32(load32(mem, uint32(v7)))
 			v2 = t6
-			store32(mem, uint64(uint32(v1))+8, uint32(i32(36751)))
+			store32(mem, uint64(uint32(v1))+8, uint32(i32(36703)))
 			store32(mem, uint64(uint32(v1))+4, uint32(v3))
-			store32(mem, uint32(v1), uint32(i32(33395)))
+			store32(mem, uint32(v1), uint32(i32(33347)))
 			t7 := int32(load32(mem, uint64(uint32(v2))+300))
 			store32(mem, uint64(uint32(v1))+12, uint32(t7))
 			{
@@ -46819,12 +46819,12 @@ func (m *Module) fn555(v0 int32) {
 				}
 				_ = m.fn560(v2, v7)
 				mem = m.memory
-				v7 = i32(42998)
+				v7 = i32(42950)
 				t11 := int32(load32(mem, uint64(uint32(v2))+304))
 				t13 := v1
 				p12 := v2 + i32(344)
 				if t11 == i32(3) {
-					p12 = i32(42998)
+					p12 = i32(42950)
 				}
 				store32(mem, uint64(uint32(t13))+16, uint32(p12))
 				t14 := m.fn559(v2)
@@ -46837,7 +46837,7 @@ func (m *Module) fn555(v0 int32) {
 					}
 					t16 := m.fn923(v6+i32(1048), i32(22711))
 					mem = m.memory
-					p17 := i32(42998)
+					p17 := i32(42950)
 					if t16 != 0 {
 						p17 = i32(18020)
 					}
@@ -47071,7 +47071,7 @@ func (m *Module) fn559(v0 int32) int32 {
 l0:
 	{
 		v1 = v0
-		t1 := m.fn936(v1, i32(34243))
+		t1 := m.fn936(v1, i32(34195))
 		v2 = t1
 		v0 = v2 + i32(1)
 		if v2 != 0 {
@@ -47091,7 +47091,7 @@ func (m *Module) fn560(v0, v1 int32) int32 {
 l0:
 	{
 		v4 = v3
-		t2 := m.fn936(v4, i32(34243))
+		t2 := m.fn936(v4, i32(34195))
 		mem = m.memory
 		v5 = t2
 		v3 = v5 + i32(1)
@@ -47100,7 +47100,7 @@ l0:
 		}
 	}
 	v3 = v4 + i32(5)
-	t3 := m.fn925(v3, i32(38808))
+	t3 := m.fn925(v3, i32(38760))
 	mem = m.memory
 	v5 = t3
 	store32(mem, uint64(uint32(v2))+20, uint32(v3))
@@ -47143,7 +47143,7 @@ l3:
 	v3 = int32(uint32((int32(uint32(v3)>>4)+v3)&i32(252645135)*i32(16843009))>>24) + i32(1)
 l2:
 	store32(mem, uint32(v2), uint32(v3))
-	t10 := m.fn886(v5, i32(42646), v2)
+	t10 := m.fn886(v5, i32(0xa666), v2)
 	mem = m.memory
 	v7 = v0 + t10 + i32(344)
 	t11 := int32(load32(mem, uint64(uint32(v0))+40))
@@ -47754,9 +47754,9 @@ func (m *Module) fn561(v0 int32) int32 {
 							goto l7
 						}
 						t113 := v1
-						p112 := i32(42998)
+						p112 := i32(42950)
 						if v4 != 0 {
-							p112 = i32(42994)
+							p112 = i32(42946)
 						}
 						store32(mem, uint64(uint32(t113))+16, uint32(p112))
 						store32(mem, uint64(uint32(v1))+20, uint32(v1+i32(3264)))
@@ -47936,7 +47936,7 @@ l5:
 		if t2 == 0 {
 			goto l1
 		}
-		t3 := m.fn925(v3, i32(42994))
+		t3 := m.fn925(v3, i32(42946))
 		mem = m.memory
 		t4 := v0
 		v5 = v3 + t3
@@ -48049,7 +48049,7 @@ func (m *Module) fn563(v0, v1, v2, v3 int32) {
 		}
 	l5:
 		{
-			t2 := m.fn925(v2, i32(42994))
+			t2 := m.fn925(v2, i32(42946))
 			mem = m.memory
 			v5 = t2
 			{
@@ -48062,7 +48062,7 @@ func (m *Module) fn563(v0, v1, v2, v3 int32) {
 				l4:
 					{
 						{
-							t4 := m.fn925(v6, i32(42994))
+							t4 := m.fn925(v6, i32(42946))
 							mem = m.memory
 							v7 = t4
 							if v7 != v5 {
@@ -48121,7 +48121,7 @@ func (m *Module) fn564(v0, v1, v2, v3, v4 int32) {
 	v5 = i32(0)
 	mem := m.memory
 	{
-		p0 := i32(44896)
+		p0 := i32(44848)
 		if v3 != 0 {
 			p0 = v2
 		}
@@ -48132,7 +48132,7 @@ func (m *Module) fn564(v0, v1, v2, v3, v4 int32) {
 			p1 = v3
 		}
 		v2 = p1
-		t3 := m.fn913(t2, v2, i32(44960), i32(26))
+		t3 := m.fn913(t2, v2, i32(44912), i32(26))
 		mem = m.memory
 		v7 = t3
 		p4 := v2
@@ -48143,7 +48143,7 @@ func (m *Module) fn564(v0, v1, v2, v3, v4 int32) {
 		if v8 == 0 {
 			goto l0
 		}
-		p5 := i32(44928)
+		p5 := i32(44880)
 		if v3 != 0 {
 			p5 = v4
 		}
@@ -48385,7 +48385,7 @@ func (m *Module) fn567(v0, v1, v2 int32) int32 {
 			t3 := v2
 			v1 = t2
 			store32(mem, uint64(uint32(t3))+32, uint32(v1))
-			t4 := m.fn566(v1, i32(33820))
+			t4 := m.fn566(v1, i32(33772))
 			mem = m.memory
 			v3 = t4
 			v1 = i32(1)
@@ -48418,7 +48418,7 @@ func (m *Module) fn567(v0, v1, v2 int32) int32 {
 					goto l9
 				}
 				t6 := int32(load32(mem, uint64(uint32(v1))+28))
-				t7 := m.fn923(t6, i32(33408))
+				t7 := m.fn923(t6, i32(33360))
 				mem = m.memory
 				if t7 == 0 {
 					goto l7
@@ -48426,7 +48426,7 @@ func (m *Module) fn567(v0, v1, v2 int32) int32 {
 			}
 		l9:
 			store32(mem, uint64(uint32(v2))+36, uint32(i32(16)))
-			store32(mem, uint64(uint32(v2))+32, uint32(i32(44992)))
+			store32(mem, uint64(uint32(v2))+32, uint32(i32(44944)))
 			store32(mem, uint32(v2), uint32(i32(6)))
 			goto l7
 		case 3:
@@ -48483,14 +48483,14 @@ func (m *Module) fn567(v0, v1, v2 int32) int32 {
 					}
 				l15:
 					store32(mem, uint64(uint32(v2))+36, uint32(i32(16)))
-					store32(mem, uint64(uint32(v2))+32, uint32(i32(44992)))
+					store32(mem, uint64(uint32(v2))+32, uint32(i32(44944)))
 					store32(mem, uint32(v2), uint32(i32(6)))
 					goto l7
 				}
 			}
 		l12:
 			store32(mem, uint64(uint32(v2))+36, uint32(i32(16)))
-			store32(mem, uint64(uint32(v2))+32, uint32(i32(44992)))
+			store32(mem, uint64(uint32(v2))+32, uint32(i32(44944)))
 			store32(mem, uint32(v2), uint32(i32(6)))
 			goto l7
 		case 1, 4, 6:
@@ -48521,7 +48521,7 @@ func (m *Module) fn567(v0, v1, v2 int32) int32 {
 						goto l7
 					l20:
 						store32(mem, uint64(uint32(v2))+36, uint32(i32(16)))
-						store32(mem, uint64(uint32(v2))+32, uint32(i32(44992)))
+						store32(mem, uint64(uint32(v2))+32, uint32(i32(44944)))
 						store32(mem, uint32(v2), uint32(i32(6)))
 						goto l7
 					}
@@ -48544,7 +48544,7 @@ func (m *Module) fn567(v0, v1, v2 int32) int32 {
 				goto l7
 			}
 			store32(mem, uint64(uint32(v2))+36, uint32(i32(16)))
-			store32(mem, uint64(uint32(v2))+32, uint32(i32(44992)))
+			store32(mem, uint64(uint32(v2))+32, uint32(i32(44944)))
 			store32(mem, uint32(v2), uint32(i32(6)))
 			goto l7
 		case 7:
@@ -48606,7 +48606,7 @@ func (m *Module) fn567(v0, v1, v2 int32) int32 {
 							goto l7
 						default:
 							store32(mem, uint64(uint32(v2))+36, uint32(i32(16)))
-							store32(mem, uint64(uint32(v2))+32, uint32(i32(44992)))
+							store32(mem, uint64(uint32(v2))+32, uint32(i32(44944)))
 							store32(mem, uint32(v2), uint32(i32(6)))
 							goto l7
 						}
@@ -48615,7 +48615,7 @@ func (m *Module) fn567(v0, v1, v2 int32) int32 {
 			}
 		l23:
 			store32(mem, uint64(uint32(v2))+36, uint32(i32(16)))
-			store32(mem, uint64(uint32(v2))+32, uint32(i32(44992)))
+			store32(mem, uint64(uint32(v2))+32, uint32(i32(44944)))
 			store32(mem, uint32(v2), uint32(i32(6)))
 			goto l7
 		}
@@ -48629,7 +48629,7 @@ func (m *Module) fn567(v0, v1, v2 int32) int32 {
 		}
 		t41 := int32(load32(mem, uint64(uint32(v2))+32))
 		var p42 int32
-		if t41 != i32(44992) {
+		if t41 != i32(44944) {
 			p42 = 1
 		}
 		v1 = p42
@@ -48670,7 +48670,7 @@ func (m *Module) fn568(v0, v1, v2 int32) {
 	}
 l0:
 	store32(mem, uint64(uint32(v2))+36, uint32(i32(16)))
-	store32(mem, uint64(uint32(v2))+32, uint32(i32(44992)))
+	store32(mem, uint64(uint32(v2))+32, uint32(i32(44944)))
 	store32(mem, uint32(v2), uint32(i32(6)))
 	return
 l1:
@@ -48723,7 +48723,7 @@ l2:
 		v7 = t14 + i64(4)
 		if uint64(v7) > uint64(i64(5)) {
 			store32(mem, uint64(uint32(v2))+36, uint32(i32(16)))
-			store32(mem, uint64(uint32(v2))+32, uint32(i32(44992)))
+			store32(mem, uint64(uint32(v2))+32, uint32(i32(44944)))
 			store32(mem, uint32(v2), uint32(i32(6)))
 			return
 		}
@@ -48742,13 +48742,13 @@ l2:
 			return
 		case 1:
 			store32(mem, uint64(uint32(v2))+36, uint32(i32(54)))
-			store32(mem, uint64(uint32(v2))+32, uint32(i32(45024)))
+			store32(mem, uint64(uint32(v2))+32, uint32(i32(44976)))
 			store32(mem, uint32(v2), uint32(i32(6)))
 			return
 		default:
 			if v0 != i32(3) {
 				store32(mem, uint64(uint32(v2))+36, uint32(i32(16)))
-				store32(mem, uint64(uint32(v2))+32, uint32(i32(44992)))
+				store32(mem, uint64(uint32(v2))+32, uint32(i32(44944)))
 				store32(mem, uint32(v2), uint32(i32(6)))
 				return
 			}
@@ -48765,7 +48765,7 @@ l8:
 		return
 	}
 	store32(mem, uint64(uint32(v2))+36, uint32(i32(16)))
-	store32(mem, uint64(uint32(v2))+32, uint32(i32(44992)))
+	store32(mem, uint64(uint32(v2))+32, uint32(i32(44944)))
 	store32(mem, uint32(v2), uint32(i32(6)))
 }
 func (m *Module) fn569(v0, v1, v2 int32) int32 {
@@ -48936,7 +48936,7 @@ func (m *Module) fn570(v0, v1, v2 int32) int32 {
 									goto l11
 								}
 								t17 := int32(load32(mem, uint64(uint32(v1))+28))
-								t18 := m.fn923(t17, i32(33408))
+								t18 := m.fn923(t17, i32(33360))
 								mem = m.memory
 								if t18 != 0 {
 									goto l11
@@ -48950,7 +48950,7 @@ func (m *Module) fn570(v0, v1, v2 int32) int32 {
 							return i32(1)
 						default:
 							store32(mem, uint64(uint32(v2))+36, uint32(i32(16)))
-							store32(mem, uint64(uint32(v2))+32, uint32(i32(44992)))
+							store32(mem, uint64(uint32(v2))+32, uint32(i32(44944)))
 							store32(mem, uint32(v2), uint32(i32(6)))
 							return i32(0)
 						case 0:
@@ -48975,7 +48975,7 @@ func (m *Module) fn570(v0, v1, v2 int32) int32 {
 					return i32(1)
 				l11:
 					store32(mem, uint64(uint32(v2))+36, uint32(i32(16)))
-					store32(mem, uint64(uint32(v2))+32, uint32(i32(44992)))
+					store32(mem, uint64(uint32(v2))+32, uint32(i32(44944)))
 					store32(mem, uint32(v2), uint32(i32(6)))
 					return i32(0)
 				}
@@ -48993,13 +48993,13 @@ func (m *Module) fn570(v0, v1, v2 int32) int32 {
 		}
 		t4 := int32(load32(mem, uint64(uint32(v1))+28))
 		v0 = t4
-		t5 := m.fn566(v0, i32(32529))
+		t5 := m.fn566(v0, i32(32481))
 		mem = m.memory
 		if t5 == 0 {
 			goto l3
 		}
 		v3 = i32(4)
-		t6 := m.fn936(v0, i32(42108))
+		t6 := m.fn936(v0, i32(42060))
 		mem = m.memory
 		if t6 == 0 {
 			goto l2
@@ -49037,7 +49037,7 @@ func (m *Module) fn571(v0, v1, v2 int32) {
 				goto l1
 			}
 		l0:
-			t2 := m.fn930(v1, i32(32529), i32(6))
+			t2 := m.fn930(v1, i32(32481), i32(6))
 			mem = m.memory
 			v4 = t2
 			t3 := m.fn936(v1, i32(16489))
@@ -49053,7 +49053,7 @@ func (m *Module) fn571(v0, v1, v2 int32) {
 		}
 	l1:
 		{
-			t4 := m.fn936(v1, i32(45079))
+			t4 := m.fn936(v1, i32(45031))
 			mem = m.memory
 			v4 = t4
 			if v4 == 0 {
@@ -49077,8 +49077,8 @@ func (m *Module) fn571(v0, v1, v2 int32) {
 			if v6 > i32(32) {
 				goto l3
 			}
-			store32(mem, uint32(v3), uint32(i32(42998)))
-			t7 := m.fn885(v0, i32(128), i32(39729), v3)
+			store32(mem, uint32(v3), uint32(i32(42950)))
+			t7 := m.fn885(v0, i32(128), i32(39681), v3)
 			mem = m.memory
 			v7 = t7
 			if v6 == 0 {
@@ -49125,9 +49125,9 @@ func (m *Module) fn571(v0, v1, v2 int32) {
 			if t10 == 0 {
 				goto l8
 			}
-			t11 := int64(load64(mem, uint64(uint32(i32(0)))+39750))
+			t11 := int64(load64(mem, uint64(uint32(i32(0)))+39702))
 			store64(mem, uint32(v0+i32(8)), uint64(t11))
-			t12 := int64(load64(mem, uint64(uint32(i32(0)))+39742))
+			t12 := int64(load64(mem, uint64(uint32(i32(0)))+39694))
 			store64(mem, uint32(v0), uint64(t12))
 			goto l2
 		}
@@ -49145,7 +49145,7 @@ func (m *Module) fn571(v0, v1, v2 int32) {
 		if v2 == i32(16) {
 			goto l2
 		}
-		t14 := int32(load32(mem, uint32(i32(45120)+v2<<3)))
+		t14 := int32(load32(mem, uint32(i32(45072)+v2<<3)))
 		m.fn572(v0, v1, t14)
 	}
 l2:
@@ -49158,7 +49158,7 @@ func (m *Module) fn572(v0, v1, v2 int32) {
 	m.g0 = v3
 	mem := m.memory
 	{
-		t1 := m.fn936(v1, i32(45089))
+		t1 := m.fn936(v1, i32(45041))
 		mem = m.memory
 		v1 = t1
 		if v1 == 0 {
@@ -49209,13 +49209,13 @@ func (m *Module) fn572(v0, v1, v2 int32) {
 		if v1 == 0 {
 			goto l0
 		}
-		t7 := m.fn925(v2, i32(42994))
+		t7 := m.fn925(v2, i32(42946))
 		mem = m.memory
 		v1 = t7
 		if v1 == 0 {
 			goto l0
 		}
-		t8 := m.fn936(v2+i32(1), i32(45102))
+		t8 := m.fn936(v2+i32(1), i32(45054))
 		mem = m.memory
 		v5 = t8
 		if v5 == 0 {
@@ -49246,8 +49246,8 @@ func (m *Module) fn572(v0, v1, v2 int32) {
 			if uint32(v7+i32(-81)) < uint32(i32(-129)) {
 				goto l0
 			}
-			store32(mem, uint64(uint32(v3))+16, uint32(i32(42998)))
-			t11 := m.fn885(v3+i32(32), i32(128), i32(39729), v3+i32(16))
+			store32(mem, uint64(uint32(v3))+16, uint32(i32(42950)))
+			t11 := m.fn885(v3+i32(32), i32(128), i32(39681), v3+i32(16))
 			mem = m.memory
 			v10 = t11
 			if v9 == 0 {
@@ -49329,12 +49329,12 @@ func (m *Module) fn572(v0, v1, v2 int32) {
 				}
 			l8:
 				t21 := v3
-				p20 := i32(42998)
+				p20 := i32(42950)
 				if v7 != 0 {
-					p20 = i32(42675)
+					p20 = i32(42627)
 				}
 				store32(mem, uint32(t21), uint32(p20))
-				t22 := m.fn885(v0+v7, i32(128)-v7, i32(39729), v3)
+				t22 := m.fn885(v0+v7, i32(128)-v7, i32(39681), v3)
 				mem = m.memory
 				v7 = t22 + v7
 				if v9 == 0 {
@@ -49374,7 +49374,7 @@ func (m *Module) fn572(v0, v1, v2 int32) {
 				mem[uint32(v0+v7)] = byte(i32(0))
 			}
 		l7:
-			t25 := m.fn936(v8, i32(45102))
+			t25 := m.fn936(v8, i32(45054))
 			mem = m.memory
 			v5 = t25
 			if v5 == 0 {
@@ -49450,9 +49450,9 @@ func (m *Module) fn573(v0, v1 int32) {
 		}
 		store32(mem, uint64(uint32(v2))+4, uint32(v1))
 		t10 := v2
-		p9 := i32(42998)
+		p9 := i32(42950)
 		if v3 != 0 {
-			p9 = i32(42795)
+			p9 = i32(42747)
 		}
 		store32(mem, uint32(t10), uint32(p9))
 		_ = m.fn885(v0+v3, i32(128)-v3, i32(20180), v2)
@@ -49464,7 +49464,7 @@ func (m *Module) fn574(v0 int32) int32 {
 	var v1 int32
 	v1 = i32(1)
 	{
-		t0 := m.fn930(v0, i32(32529), i32(6))
+		t0 := m.fn930(v0, i32(32481), i32(6))
 		if t0 == 0 {
 			goto l0
 		}
@@ -49503,11 +49503,11 @@ func (m *Module) fn575(v0 int32) int32 {
 			goto l0
 		}
 		v1 = i32(0)
-		t2 := m.fn930(v0, i32(32529), i32(6))
+		t2 := m.fn930(v0, i32(32481), i32(6))
 		if t2 != 0 {
 			goto l0
 		}
-		t3 := m.fn936(v0, i32(42108))
+		t3 := m.fn936(v0, i32(42060))
 		var p4 int32
 		if t3 != i32(0) {
 			p4 = 1
@@ -49676,7 +49676,7 @@ func (m *Module) fn579(v0, v1 int32) int32 {
 			if uint32(v4) < uint32(i32(5)) {
 				goto l0
 			}
-			t6 := m.fn911(v3, i32(42990), i32(5))
+			t6 := m.fn911(v3, i32(42942), i32(5))
 			mem = m.memory
 			if t6 != 0 {
 				goto l0
@@ -49684,10 +49684,10 @@ func (m *Module) fn579(v0, v1 int32) int32 {
 			v2 = i32(5)
 			store32(mem, uint64(uint32(v0))+120, uint32(i32(5)))
 			store64(mem, uint64(uint32(v5))+4, uint64(i64(0)))
-			t7 := int32(mem[uint64(uint32(i32(0)))+33410])
+			t7 := int32(mem[uint64(uint32(i32(0)))+33362])
 			mem[uint32(v0+i32(170))] = byte(t7)
 			v3 = v0 + i32(168)
-			t8 := int32(load16(mem, uint64(uint32(i32(0)))+33408))
+			t8 := int32(load16(mem, uint64(uint32(i32(0)))+33360))
 			store16(mem, uint32(v3), uint16(t8))
 			store64(mem, uint32(v5+i32(12)), uint64(i64(0)))
 			store32(mem, uint32(v5+i32(20)), uint32(i32(0)))
@@ -50126,7 +50126,7 @@ func (m *Module) fn587(v0, v1, v2, v3, v4 int32) {
 	t1 := int32(load32(mem, uint64(uint32(v3))+28))
 	t2 := v5 + i32(16)
 	v6 = t1
-	p3 := i32(42998)
+	p3 := i32(42950)
 	if v6 != 0 {
 		p3 = v6
 	}
@@ -50142,7 +50142,7 @@ func (m *Module) fn587(v0, v1, v2, v3, v4 int32) {
 			goto l0
 		}
 		store32(mem, uint32(v5), uint32(v5+i32(16)))
-		t5 := m.fn885(v1, v2, i32(42760), v5)
+		t5 := m.fn885(v1, v2, i32(42712), v5)
 		mem = m.memory
 		v4 = t5
 	}
@@ -50208,7 +50208,7 @@ func (m *Module) fn588(v0, v1, v2, v3, v4, v5 int32) {
 	v6 = t0 - i32(160)
 	m.g0 = v6
 	t2 := v6 + i32(32)
-	p1 := i32(42998)
+	p1 := i32(42950)
 	if v3 != 0 {
 		p1 = v3
 	}
@@ -50224,7 +50224,7 @@ func (m *Module) fn588(v0, v1, v2, v3, v4, v5 int32) {
 			goto l0
 		}
 		store32(mem, uint32(v6), uint32(v6+i32(32)))
-		t5 := m.fn885(v1, v2, i32(42760), v6)
+		t5 := m.fn885(v1, v2, i32(42712), v6)
 		mem = m.memory
 		v8 = t5
 	}
@@ -50262,7 +50262,7 @@ func (m *Module) fn589(v0, v1, v2 int32) {
 	t1 := int32(load32(m.memory, uint64(uint32(v1))+28))
 	t2 := v3 + i32(208)
 	v1 = t1
-	p3 := i32(42998)
+	p3 := i32(42950)
 	if v1 != 0 {
 		p3 = v1
 	}
@@ -50274,7 +50274,7 @@ func (m *Module) fn589(v0, v1, v2 int32) {
 			goto l0
 		}
 		store32(m.memory, uint32(v3), uint32(v3+i32(208)))
-		_ = m.fn885(v3+i32(16), i32(192), i32(42760), v3)
+		_ = m.fn885(v3+i32(16), i32(192), i32(42712), v3)
 	}
 l0:
 	m.g0 = v3 + i32(336)
@@ -50351,7 +50351,7 @@ func (m *Module) fn593(v0 int32, v1 int64) {
 			if v4 != i32(1) {
 				goto l0
 			}
-			t2 := m.fn456(v3, i32(45248), v0+i32(8), v2, i32(192))
+			t2 := m.fn456(v3, i32(45200), v0+i32(8), v2, i32(192))
 			mem = m.memory
 			t3 := v0
 			v5 = t2
@@ -50473,7 +50473,7 @@ func (m *Module) fn596(v0 int32) {
 		if t0 == 0 {
 			return
 		}
-		t1 := m.fn497(v0, i32(103), i32(0), i32(45260), i32(14))
+		t1 := m.fn497(v0, i32(103), i32(0), i32(45212), i32(14))
 		mem = m.memory
 		if t1 != 0 {
 			return
@@ -50513,13 +50513,13 @@ func (m *Module) fn597(v0, v1, v2 int32) {
 				goto l3
 			case 1:
 				t2 := int32(load32(mem, uint64(uint32(v1))+28))
-				t3 := m.fn566(t2, i32(33411))
+				t3 := m.fn566(t2, i32(33363))
 				mem = m.memory
 				if t3 != 0 {
 					goto l1
 				}
 				t4 := int32(load32(mem, uint64(uint32(v1))+28))
-				t5 := m.fn566(t4, i32(32529))
+				t5 := m.fn566(t4, i32(32481))
 				mem = m.memory
 				if t5 == 0 {
 					goto l3
@@ -50565,7 +50565,7 @@ func (m *Module) fn598(v0, v1 int32) int32 {
 		default:
 			{
 				{
-					t2 := m.fn929(v1, i32(38801), i32(8))
+					t2 := m.fn929(v1, i32(38753), i32(8))
 					mem = m.memory
 					if t2 != 0 {
 						goto l2
@@ -50576,7 +50576,7 @@ func (m *Module) fn598(v0, v1 int32) int32 {
 			l2:
 				v3 = i32(0)
 				{
-					t3 := m.fn929(v1, i32(38791), i32(9))
+					t3 := m.fn929(v1, i32(38743), i32(9))
 					mem = m.memory
 					if t3 != 0 {
 						goto l4
@@ -50586,7 +50586,7 @@ func (m *Module) fn598(v0, v1 int32) int32 {
 				}
 			l4:
 				{
-					t4 := m.fn929(v1, i32(38666), i32(9))
+					t4 := m.fn929(v1, i32(38618), i32(9))
 					mem = m.memory
 					if t4 != 0 {
 						goto l5
@@ -50596,7 +50596,7 @@ func (m *Module) fn598(v0, v1 int32) int32 {
 				}
 			l5:
 				{
-					t5 := m.fn929(v1, i32(38747), i32(10))
+					t5 := m.fn929(v1, i32(38699), i32(10))
 					mem = m.memory
 					if t5 != 0 {
 						goto l6
@@ -50605,8 +50605,8 @@ func (m *Module) fn598(v0, v1 int32) int32 {
 					goto l3
 				}
 			l6:
-				v4 = i32(38676)
-				t6 := m.fn929(v1, i32(38739), i32(7))
+				v4 = i32(38628)
+				t6 := m.fn929(v1, i32(38691), i32(7))
 				mem = m.memory
 				if t6 != 0 {
 					goto l0
@@ -50617,14 +50617,14 @@ func (m *Module) fn598(v0, v1 int32) int32 {
 		l3:
 			t7 := v0
 			v4 = v4 << 3
-			t8 := int32(load32(mem, uint32(v4+i32(45284))))
+			t8 := int32(load32(mem, uint32(v4+i32(45236))))
 			v5 = t8
 			store32(mem, uint32(t7), uint32(v5))
-			t9 := int32(load32(mem, uint32(v4+i32(45280))))
+			t9 := int32(load32(mem, uint32(v4+i32(45232))))
 			t10 := m.fn928(t9)
 			mem = m.memory
 			v6 = v1 + t10
-			t11 := m.fn925(v6, i32(42262))
+			t11 := m.fn925(v6, i32(42214))
 			mem = m.memory
 			v1 = t11
 			{
@@ -50643,7 +50643,7 @@ func (m *Module) fn598(v0, v1 int32) int32 {
 					}
 				}
 			l7:
-				v4 = i32(34795)
+				v4 = i32(34747)
 				t14 := m.fn921(v6+v1, i32(64))
 				mem = m.memory
 				if t14 != 0 {
@@ -50670,7 +50670,7 @@ func (m *Module) fn598(v0, v1 int32) int32 {
 				v1 = t16
 				store32(mem, uint64(uint32(v2))+68, uint32(v3))
 				store32(mem, uint64(uint32(v2))+64, uint32(v6))
-				t17 := int64(load64(mem, uint64(uint32(i32(0)))+45320))
+				t17 := int64(load64(mem, uint64(uint32(i32(0)))+45272))
 				store64(mem, uint64(uint32(v2))+328, uint64(t17))
 				if v1 == 0 {
 					goto l11
@@ -50681,7 +50681,7 @@ func (m *Module) fn598(v0, v1 int32) int32 {
 			l11:
 				t18 := int64(load64(mem, uint64(uint32(v2))+64))
 				store64(mem, uint64(uint32(v2))+56, uint64(t18))
-				v4 = i32(40084)
+				v4 = i32(40036)
 				t19 := v2 + i32(56)
 				v1 = v0 + i32(372)
 				t20 := m.fn599(t19, v1, i32(512))
@@ -50691,7 +50691,7 @@ func (m *Module) fn598(v0, v1 int32) int32 {
 				}
 				t21 := int64(load64(mem, uint64(uint32(v2))+328))
 				store64(mem, uint64(uint32(v2))+48, uint64(t21))
-				v4 = i32(40135)
+				v4 = i32(40087)
 				t22 := v2 + i32(48)
 				v5 = v0 + i32(884)
 				t23 := m.fn599(t22, v5, i32(512))
@@ -50704,7 +50704,7 @@ func (m *Module) fn598(v0, v1 int32) int32 {
 					if t24 != 0 {
 						goto l12
 					}
-					v4 = i32(39762)
+					v4 = i32(39714)
 					if v3 != 0 {
 						goto l0
 					}
@@ -50712,14 +50712,14 @@ func (m *Module) fn598(v0, v1 int32) int32 {
 					if t25&i32(255) != 0 {
 						goto l0
 					}
-					v4 = i32(42222)
+					v4 = i32(42174)
 					goto l0
 				}
 			l12:
 				if v3 != 0 {
 					goto l13
 				}
-				v4 = i32(42222)
+				v4 = i32(42174)
 				goto l0
 			l13:
 				v6 = v6 + v3 + i32(1)
@@ -50729,7 +50729,7 @@ func (m *Module) fn598(v0, v1 int32) int32 {
 		l9:
 			{
 				if v5 != i32(2) {
-					t41 := m.fn925(v6, i32(42262))
+					t41 := m.fn925(v6, i32(42214))
 					mem = m.memory
 					t42 := v2
 					v3 = t41
@@ -50757,7 +50757,7 @@ func (m *Module) fn598(v0, v1 int32) int32 {
 									v7 = v4 + i32(1)
 									goto l24
 								}
-								v4 = i32(42179)
+								v4 = i32(42131)
 								goto l0
 							}
 						}
@@ -50786,7 +50786,7 @@ func (m *Module) fn598(v0, v1 int32) int32 {
 						if t52 == 0 {
 							goto l0
 						}
-						v4 = i32(34556)
+						v4 = i32(34508)
 						t53 := m.fn488(v5, v2+i32(64), i32(256))
 						mem = m.memory
 						if t53 == 0 {
@@ -50830,14 +50830,14 @@ func (m *Module) fn598(v0, v1 int32) int32 {
 							if v6 == 0 {
 								goto l29
 							}
-							v4 = i32(42201)
+							v4 = i32(42153)
 							t58 := int32(mem[uint32(v7)])
 							if t58 != i32(58) {
 								goto l0
 							}
 							v1 = i32(0)
 							store32(mem, uint64(uint32(v0))+260, uint32(i32(0)))
-							v4 = i32(39820)
+							v4 = i32(39772)
 							v3 = v6 + i32(-1)
 							if v3 == 0 {
 								goto l0
@@ -50979,7 +50979,7 @@ func (m *Module) fn598(v0, v1 int32) int32 {
 					goto l20
 				}
 				v4 = i32(24235)
-				t36 := m.fn930(v3, i32(34271), i32(4))
+				t36 := m.fn930(v3, i32(34223), i32(4))
 				mem = m.memory
 				if t36 != 0 {
 					goto l0
@@ -51244,7 +51244,7 @@ func (m *Module) fn603(v0, v1, v2 int32) int32 {
 	m.g0 = v3
 	mem := m.memory
 	store32(mem, uint64(uint32(v3))+16, uint32(v1))
-	t1 := m.fn886(v0, i32(42646), v3+i32(16))
+	t1 := m.fn886(v0, i32(0xa666), v3+i32(16))
 	mem = m.memory
 	v4 = v0 + t1
 	{
@@ -51302,17 +51302,17 @@ func (m *Module) fn604(v0, v1, v2, v3 int32) int32 {
 	{
 		{
 			{
-				t1 := m.fn930(v2, i32(39651), i32(4))
+				t1 := m.fn930(v2, i32(39603), i32(4))
 				mem = m.memory
 				if t1 == 0 {
 					goto l0
 				}
-				t2 := m.fn930(v2, i32(34296), i32(10))
+				t2 := m.fn930(v2, i32(34248), i32(10))
 				mem = m.memory
 				if t2 == 0 {
 					goto l0
 				}
-				t3 := m.fn930(v2, i32(34307), i32(6))
+				t3 := m.fn930(v2, i32(34259), i32(6))
 				mem = m.memory
 				if t3 != 0 {
 					goto l1
@@ -51344,7 +51344,7 @@ l2:
 	v3 = v0 + i32(1)
 	{
 		{
-			t8 := m.fn678(v4+i32(1072), v2, i32(1024), i32(42252))
+			t8 := m.fn678(v4+i32(1072), v2, i32(1024), i32(42204))
 			mem = m.memory
 			v0 = t8 - (v4 + i32(1072))
 			if uint32(v0) > uint32(i32(72)) {
@@ -52163,13 +52163,13 @@ func (m *Module) fn609(v0, v1, v2 int32) int32 {
 				}
 				store32(mem, uint64(uint32(t5))+108, uint32(p4))
 				t7 := v3
-				p6 := i32(33395)
+				p6 := i32(33347)
 				if v5 != 0 {
-					p6 = i32(34072)
+					p6 = i32(34024)
 				}
 				store32(mem, uint64(uint32(t7))+20, uint32(p6))
 				t8 := v3 + i32(112)
-				v6 = i32(45120) + v4<<3
+				v6 = i32(45072) + v4<<3
 				p9 := v6
 				if v5 != 0 {
 					p9 = v6 + i32(4)
@@ -52403,9 +52403,9 @@ func (m *Module) fn609(v0, v1, v2 int32) int32 {
 					v2 = v3 + i32(8) + v2<<2
 					t53 := int32(load32(mem, uint32(v1)))
 					t55 := v2 + i32(12)
-					p54 := i32(38654)
+					p54 := i32(38606)
 					if t53 == i32(2) {
-						p54 = i32(36751)
+						p54 = i32(36703)
 					}
 					store32(mem, uint32(t55), uint32(p54))
 					store32(mem, uint32(v2+i32(100)), uint32(i32(1)))
@@ -52432,25 +52432,25 @@ func (m *Module) fn609(v0, v1, v2 int32) int32 {
 					t58 := int32(mem[uint64(uint32(v1))+56])
 					if t58 != i32(2) {
 						store32(mem, uint64(uint32(v3))+8, uint32(i32(1)))
-						store32(mem, uint64(uint32(v3))+20, uint32(i32(33775)))
+						store32(mem, uint64(uint32(v3))+20, uint32(i32(33727)))
 						v2 = i32(4)
 						v6 = i32(0)
 						goto l24
 					}
-					store32(mem, uint32(v3+i32(24)), uint32(i32(31623)))
+					store32(mem, uint32(v3+i32(24)), uint32(i32(31575)))
 					store64(mem, uint32(v3+i32(112)), uint64(i64(0x400000004)))
-					store32(mem, uint32(v3+i32(28)), uint32(i32(33825)))
+					store32(mem, uint32(v3+i32(28)), uint32(i32(33777)))
 					store32(mem, uint32(v3+i32(32)), uint32(i32(24836)))
 					v2 = i32(6)
 					store32(mem, uint64(uint32(v3))+108, uint32(i32(6)))
-					store32(mem, uint64(uint32(v3))+20, uint32(i32(31779)))
+					store32(mem, uint64(uint32(v3))+20, uint32(i32(31731)))
 					store32(mem, uint64(uint32(v3))+8, uint32(i32(4)))
 					v6 = i32(3)
 					goto l24
 				case 0:
 					store32(mem, uint32(v3+i32(24)), uint32(v11+i32(64)))
 					store32(mem, uint64(uint32(v3))+108, uint32(i32(4)))
-					store32(mem, uint64(uint32(v3))+20, uint32(i32(32555)))
+					store32(mem, uint64(uint32(v3))+20, uint32(i32(32507)))
 					store32(mem, uint64(uint32(v3))+8, uint32(i32(2)))
 					t59 := int32(load32(mem, uint64(uint32(v11))+60))
 					v2 = t59
@@ -52460,15 +52460,15 @@ func (m *Module) fn609(v0, v1, v2 int32) int32 {
 					store32(mem, uint32(v3+i32(24)), uint32(v11+i32(64)))
 					t60 := int32(load32(mem, uint64(uint32(v1))+8))
 					store32(mem, uint32(v3+i32(28)), uint32(t60))
-					store32(mem, uint32(v3+i32(32)), uint32(i32(31527)))
-					store32(mem, uint32(v3+i32(36)), uint32(i32(31524)))
+					store32(mem, uint32(v3+i32(32)), uint32(i32(31479)))
+					store32(mem, uint32(v3+i32(36)), uint32(i32(31476)))
 					store32(mem, uint64(uint32(v3))+108, uint32(i32(3)))
 					t61 := int32(load32(mem, uint64(uint32(v11))+60))
 					store32(mem, uint32(v3+i32(112)), uint32(t61))
 					store64(mem, uint32(v3+i32(120)), uint64(i64(0x200000002)))
 					t62 := int32(load32(mem, uint64(uint32(v1))+12))
 					store32(mem, uint32(v3+i32(116)), uint32(t62))
-					store32(mem, uint64(uint32(v3))+20, uint32(i32(31806)))
+					store32(mem, uint64(uint32(v3))+20, uint32(i32(31758)))
 					store32(mem, uint64(uint32(v3))+8, uint32(i32(5)))
 					store32(mem, uint64(uint32(v3))+340, uint32(i32(1)))
 					t63 := int64(load32(mem, uint64(uint32(v1))+16))
@@ -52560,7 +52560,7 @@ func (m *Module) fn609(v0, v1, v2 int32) int32 {
 				store32(mem, uint32(v3+i32(8)+v6<<2+i32(100)), uint32(v2))
 				goto l32
 			}
-			m.fn798(i32(24797), i32(31092), i32(344), i32(29304))
+			m.fn798(i32(24797), i32(31076), i32(344), i32(29304))
 			mem = m.memory
 			panic("unreachable")
 		l2:
@@ -52577,13 +52577,13 @@ func (m *Module) fn609(v0, v1, v2 int32) int32 {
 				}
 				store32(mem, uint64(uint32(t196))+108, uint32(p195))
 				t198 := v3
-				p197 := i32(33395)
+				p197 := i32(33347)
 				if v5 != 0 {
-					p197 = i32(34072)
+					p197 = i32(34024)
 				}
 				store32(mem, uint64(uint32(t198))+20, uint32(p197))
 				t199 := v3 + i32(112)
-				v10 = i32(45120) + v4<<3
+				v10 = i32(45072) + v4<<3
 				p200 := v10
 				if v5 != 0 {
 					p200 = v10 + i32(4)
@@ -52595,7 +52595,7 @@ func (m *Module) fn609(v0, v1, v2 int32) int32 {
 				store32(mem, uint32(t199), uint32(t202))
 				store32(mem, uint32(v3+i32(24)), uint32(v10))
 				store32(mem, uint32(v3+i32(116)), uint32(i32(1)))
-				store32(mem, uint32(v3+i32(28)), uint32(i32(34934)))
+				store32(mem, uint32(v3+i32(28)), uint32(i32(34886)))
 				t203 := m.fn928(v6)
 				mem = m.memory
 				t204 := v3 + i32(120)
@@ -52603,7 +52603,7 @@ func (m *Module) fn609(v0, v1, v2 int32) int32 {
 				store32(mem, uint32(t204), uint32(v13))
 				store32(mem, uint32(v3+i32(32)), uint32(v6))
 				store32(mem, uint32(v3+i32(132)), uint32(i32(1)))
-				store32(mem, uint32(v3+i32(44)), uint32(i32(36751)))
+				store32(mem, uint32(v3+i32(44)), uint32(i32(36703)))
 				t205 := int32(load32(mem, uint64(uint32(v2))+16))
 				t206 := v3 + i32(136)
 				v2 = t205
@@ -52625,13 +52625,13 @@ func (m *Module) fn609(v0, v1, v2 int32) int32 {
 			}
 			store32(mem, uint64(uint32(t78))+108, uint32(p77))
 			t80 := v3
-			p79 := i32(33395)
+			p79 := i32(33347)
 			if v5 != 0 {
-				p79 = i32(34072)
+				p79 = i32(34024)
 			}
 			store32(mem, uint64(uint32(t80))+20, uint32(p79))
 			t81 := v3 + i32(112)
-			v11 = i32(45120) + v4<<3
+			v11 = i32(45072) + v4<<3
 			p82 := v11
 			if v5 != 0 {
 				p82 = v11 + i32(4)
@@ -53052,13 +53052,13 @@ func (m *Module) fn609(v0, v1, v2 int32) int32 {
 										t168 := int32(load32(mem, uint32(v1)))
 										t169 := v11 + i32(12)
 										v10 = t168
-										p170 := i32(38654)
+										p170 := i32(38606)
 										if v10 == i32(3) {
-											p170 = i32(34934)
+											p170 = i32(34886)
 										}
 										p171 := p170
 										if v10 == i32(2) {
-											p171 = i32(36751)
+											p171 = i32(36703)
 										}
 										store32(mem, uint32(t169), uint32(p171))
 										store32(mem, uint32(v11+i32(100)), uint32(i32(1)))
@@ -53099,9 +53099,9 @@ func (m *Module) fn609(v0, v1, v2 int32) int32 {
 								v2 = t156
 								v11 = t157 + v2<<2
 								t159 := v11 + i32(12)
-								p158 := i32(38654)
+								p158 := i32(38606)
 								if v6 == i32(2) {
-									p158 = i32(36751)
+									p158 = i32(36703)
 								}
 								store32(mem, uint32(t159), uint32(p158))
 								store32(mem, uint32(v11+i32(100)), uint32(i32(1)))
@@ -53236,19 +53236,19 @@ func (m *Module) fn609(v0, v1, v2 int32) int32 {
 		v2 = t208
 		memory_zero(mem, uint32(v3+i32(8)|i32(4)), uint32(i32(400)))
 		store32(mem, uint64(uint32(v3))+108, uint32(i32(3)))
-		store32(mem, uint64(uint32(v3))+20, uint32(i32(31806)))
+		store32(mem, uint64(uint32(v3))+20, uint32(i32(31758)))
 		t209 := m.fn928(v2)
 		mem = m.memory
 		store32(mem, uint32(v3+i32(112)), uint32(t209))
 		store32(mem, uint32(v3+i32(24)), uint32(v2))
 		store32(mem, uint32(v3+i32(28)), uint32(i32(24843)))
 		store64(mem, uint32(v3+i32(116)), uint64(i64(0x20000000d)))
-		store32(mem, uint32(v3+i32(32)), uint32(i32(31527)))
+		store32(mem, uint32(v3+i32(32)), uint32(i32(31479)))
 		v2 = i32(1)
 		v11 = i32(6)
-		v10 = i32(36751)
+		v10 = i32(36703)
 		v13 = i32(2)
-		v6 = i32(31524)
+		v6 = i32(31476)
 	}
 l70:
 	store32(mem, uint32(v3+i32(124)), uint32(v13))
@@ -53343,40 +53343,40 @@ func (m *Module) fn610(v0, v1 int32) {
 	t19 := int32(load32(mem, uint64(uint32(t18))+8))
 	t20 := v0 + i32(391)
 	v2 = t19
-	t21 := int32(mem[uint32(v2&i32(15)+i32(45328))])
+	t21 := int32(mem[uint32(v2&i32(15)+i32(45280))])
 	mem[uint32(t20)] = byte(t21)
-	t22 := int32(mem[uint32(int32(uint32(v2)>>28)+i32(45328))])
+	t22 := int32(mem[uint32(int32(uint32(v2)>>28)+i32(45280))])
 	mem[uint32(v0+i32(384))] = byte(t22)
-	t23 := int32(mem[uint32(int32(uint32(v2)>>4)&i32(15)+i32(45328))])
+	t23 := int32(mem[uint32(int32(uint32(v2)>>4)&i32(15)+i32(45280))])
 	mem[uint32(v0+i32(390))] = byte(t23)
-	t24 := int32(mem[uint32(int32(uint32(v2)>>8)&i32(15)+i32(45328))])
+	t24 := int32(mem[uint32(int32(uint32(v2)>>8)&i32(15)+i32(45280))])
 	mem[uint32(v0+i32(389))] = byte(t24)
-	t25 := int32(mem[uint32(int32(uint32(v2)>>12)&i32(15)+i32(45328))])
+	t25 := int32(mem[uint32(int32(uint32(v2)>>12)&i32(15)+i32(45280))])
 	mem[uint32(v0+i32(388))] = byte(t25)
-	t26 := int32(mem[uint32(int32(uint32(v2)>>16)&i32(15)+i32(45328))])
+	t26 := int32(mem[uint32(int32(uint32(v2)>>16)&i32(15)+i32(45280))])
 	mem[uint32(v0+i32(387))] = byte(t26)
-	t27 := int32(mem[uint32(int32(uint32(v2)>>20)&i32(15)+i32(45328))])
+	t27 := int32(mem[uint32(int32(uint32(v2)>>20)&i32(15)+i32(45280))])
 	mem[uint32(v0+i32(386))] = byte(t27)
-	t28 := int32(mem[uint32(int32(uint32(v2)>>24)&i32(15)+i32(45328))])
+	t28 := int32(mem[uint32(int32(uint32(v2)>>24)&i32(15)+i32(45280))])
 	mem[uint32(v0+i32(385))] = byte(t28)
 	t29 := int32(load32(mem, uint32(v1+i32(40))))
 	t30 := v0 + i32(399)
 	v2 = t29
-	t31 := int32(mem[uint32(v2&i32(15)+i32(45328))])
+	t31 := int32(mem[uint32(v2&i32(15)+i32(45280))])
 	mem[uint32(t30)] = byte(t31)
-	t32 := int32(mem[uint32(int32(uint32(v2)>>28)+i32(45328))])
+	t32 := int32(mem[uint32(int32(uint32(v2)>>28)+i32(45280))])
 	mem[uint32(v0+i32(392))] = byte(t32)
-	t33 := int32(mem[uint32(int32(uint32(v2)>>4)&i32(15)+i32(45328))])
+	t33 := int32(mem[uint32(int32(uint32(v2)>>4)&i32(15)+i32(45280))])
 	mem[uint32(v0+i32(398))] = byte(t33)
-	t34 := int32(mem[uint32(int32(uint32(v2)>>8)&i32(15)+i32(45328))])
+	t34 := int32(mem[uint32(int32(uint32(v2)>>8)&i32(15)+i32(45280))])
 	mem[uint32(v0+i32(397))] = byte(t34)
-	t35 := int32(mem[uint32(int32(uint32(v2)>>12)&i32(15)+i32(45328))])
+	t35 := int32(mem[uint32(int32(uint32(v2)>>12)&i32(15)+i32(45280))])
 	mem[uint32(v0+i32(396))] = byte(t35)
-	t36 := int32(mem[uint32(int32(uint32(v2)>>16)&i32(15)+i32(45328))])
+	t36 := int32(mem[uint32(int32(uint32(v2)>>16)&i32(15)+i32(45280))])
 	mem[uint32(v0+i32(395))] = byte(t36)
-	t37 := int32(mem[uint32(int32(uint32(v2)>>20)&i32(15)+i32(45328))])
+	t37 := int32(mem[uint32(int32(uint32(v2)>>20)&i32(15)+i32(45280))])
 	mem[uint32(v0+i32(394))] = byte(t37)
-	t38 := int32(mem[uint32(int32(uint32(v2)>>24)&i32(15)+i32(45328))])
+	t38 := int32(mem[uint32(int32(uint32(v2)>>24)&i32(15)+i32(45280))])
 	mem[uint32(v0+i32(393))] = byte(t38)
 	t39 := int32(load32(mem, uint32(v0)))
 	t40 := v0
@@ -53710,7 +53710,7 @@ l6:
 		l4:
 			t13 := int64(load64(mem, uint32(v8+i32(352))))
 			v3 = t13
-			v15 = i32(42998)
+			v15 = i32(42950)
 			if uint32(v13) < uint32(i32(4)) {
 				goto l5
 			}
@@ -53967,7 +53967,7 @@ func (m *Module) fn615(v0, v1, v2, v3 int32) int32 {
 		_ = m.fn885(v5, i32(64), i32(20627), v4)
 		goto l1
 	default:
-		v5 = i32(42998)
+		v5 = i32(42950)
 	}
 l1:
 	m.g0 = v4 + i32(16)
@@ -54808,9 +54808,9 @@ func (m *Module) fn625(v0, v1 int32) {
 				store32(mem, uint64(uint32(v2))+36, uint32(v8))
 				store32(mem, uint64(uint32(v2))+32, uint32(v9))
 				t10 := v2
-				p9 := i32(42998)
+				p9 := i32(42950)
 				if v10 != 0 {
-					p9 = i32(42794)
+					p9 = i32(42746)
 				}
 				store32(mem, uint64(uint32(t10))+40, uint32(p9))
 				_ = m.fn885(v0+v3+i32(4), i32(1024)-v3, i32(20142), v2+i32(32))
@@ -54859,14 +54859,14 @@ func (m *Module) fn625(v0, v1 int32) {
 				if v9 != 0 {
 					goto l5
 				}
-				v4 = i32(42716)
+				v4 = i32(42668)
 				goto l6
 			}
 		l5:
 			t19 := int32(mem[uint32(v9+v0+i32(3))])
-			p20 := i32(42716)
+			p20 := i32(42668)
 			if t19 == i32(46) {
-				p20 = i32(42717)
+				p20 = i32(42669)
 			}
 			v4 = p20
 		}
@@ -54897,7 +54897,7 @@ func (m *Module) fn625(v0, v1 int32) {
 				}
 				p26 := v4
 				if uint32(v3) > uint32(v9) {
-					p26 = i32(42703)
+					p26 = i32(42655)
 				}
 				v10 = p26
 				t27 := m.fn928(v10)
@@ -54952,7 +54952,7 @@ l0:
 			goto l1
 		}
 		t3 := int32(load32(mem, uint64(uint32(v6))+92))
-		t4 := m.fn394(t3, i32(-1), i32(33329), i32(0))
+		t4 := m.fn394(t3, i32(-1), i32(33281), i32(0))
 		mem = m.memory
 		v5 = t4
 	}
@@ -54968,7 +54968,7 @@ l1:
 				if v1 != 0 {
 					goto l3
 				}
-				t6 := m.fn394(v5, i32(-1), i32(34209), i32(0))
+				t6 := m.fn394(v5, i32(-1), i32(34161), i32(0))
 				mem = m.memory
 				v5 = t6
 				goto l4
@@ -55270,7 +55270,7 @@ func (m *Module) fn630(v0 int32) {
 		}
 		t0 := int32(mem[uint64(uint32(v0))+65])
 		if t0 != 0 {
-			m.fn798(i32(42560), i32(31076), i32(226), i32(29173))
+			m.fn798(i32(42512), i32(31060), i32(226), i32(29173))
 			panic("unreachable")
 		}
 		{
@@ -55344,7 +55344,7 @@ func (m *Module) fn630(v0 int32) {
 	}
 	return
 l4:
-	m.fn798(i32(42368), i32(31076), i32(228), i32(29173))
+	m.fn798(i32(42320), i32(31060), i32(228), i32(29173))
 	panic("unreachable")
 }
 func (m *Module) fn631(v0 int32, v1 int64, v2, v3 int32) int32 {
@@ -55883,7 +55883,7 @@ func (m *Module) fn644(v0, v1, v2, v3, v4, v5, v6 int32) int32 {
 					v1 = t19
 					goto l10
 				case 1:
-					t20 := m.fn394(v6, i32(-1), i32(41904), i32(0))
+					t20 := m.fn394(v6, i32(-1), i32(41856), i32(0))
 					mem = m.memory
 					v1 = t20
 				}
@@ -56184,7 +56184,7 @@ l1:
 					}
 				l6:
 					v1 = v1 + v5
-					t13 := m.fn930(v1, i32(39713), i32(2))
+					t13 := m.fn930(v1, i32(39665), i32(2))
 					t14 := v1
 					var p15 int32
 					if t13 == 0 {
@@ -56283,7 +56283,7 @@ l1:
 							v1 = v1 + i32(1)
 							goto l19
 						l18:
-							t26 := m.fn930(v6, i32(39704), i32(8))
+							t26 := m.fn930(v6, i32(39656), i32(8))
 							t27 := v6
 							var p28 int32
 							if t26 == 0 {
@@ -56477,7 +56477,7 @@ l3:
 	return v4
 }
 func (m *Module) fn649(v0 int32) int32 {
-	t0 := int32(load32(m.memory, uint32(v0<<2+i32(45360))))
+	t0 := int32(load32(m.memory, uint32(v0<<2+i32(45312))))
 	return t0
 }
 func (m *Module) fn650(v0 int32) int32 {
@@ -56487,7 +56487,7 @@ func (m *Module) fn650(v0 int32) int32 {
 		if t1 != 0 {
 			t2 := m.fn923(i32(17695), v0)
 			if t2 != 0 {
-				t3 := m.fn923(i32(31244), v0)
+				t3 := m.fn923(i32(31196), v0)
 				if t3 != 0 {
 					t4 := m.fn923(i32(16379), v0)
 					if t4 != 0 {
@@ -56553,7 +56553,7 @@ func (m *Module) fn651(v0 int32) int32 {
 	mem := m.memory
 l11:
 	{
-		t3 := int32(load32(mem, uint32(v4<<2+i32(45360))))
+		t3 := int32(load32(mem, uint32(v4<<2+i32(45312))))
 		v6 = t3
 		t4 := m.fn928(v6)
 		mem = m.memory
@@ -56727,11 +56727,11 @@ l0:
 l3:
 	{
 		{
-			t5 := int32(load32(mem, uint32(v3+i32(45608))))
+			t5 := int32(load32(mem, uint32(v3+i32(45560))))
 			t6 := v1
 			v4 = t5
 			v5 = t6 + v4
-			t7 := int32(load32(mem, uint32(v3+i32(45612))))
+			t7 := int32(load32(mem, uint32(v3+i32(45564))))
 			t8 := v5
 			t9 := v2 + v4
 			v6 = t7
@@ -56745,7 +56745,7 @@ l3:
 			goto l2
 		}
 	l1:
-		t12 := int32(load32(mem, uint32(v3+i32(45600))))
+		t12 := int32(load32(mem, uint32(v3+i32(45552))))
 		store32(mem, uint32(v0+t12<<2+i32(540)), uint32(i32(0)))
 	}
 l2:
@@ -56761,7 +56761,7 @@ func (m *Module) fn653(v0, v1, v2, v3 int32) int32 {
 	v4 = t0 - i32(16)
 	m.g0 = v4
 	v5 = i32(0)
-	v6 = i32(45424)
+	v6 = i32(45376)
 	v7 = i32(1)
 	mem := m.memory
 l2:
@@ -56866,7 +56866,7 @@ func (m *Module) fn655(v0, v1, v2 int32) int32 {
 			if v0 != 0 {
 				goto l0
 			}
-			t1 := m.fn394(v2, i32(-1), i32(33294), i32(0))
+			t1 := m.fn394(v2, i32(-1), i32(33246), i32(0))
 			mem = m.memory
 			v1 = t1
 			goto l1
@@ -56925,7 +56925,7 @@ func (m *Module) fn655(v0, v1, v2 int32) int32 {
 						if t9 != t10 {
 							goto l4
 						}
-						t11 := m.fn863(i32(33788))
+						t11 := m.fn863(i32(33740))
 						mem = m.memory
 						v6 = t11
 						if v6 == 0 {
@@ -56962,7 +56962,7 @@ func (m *Module) fn655(v0, v1, v2 int32) int32 {
 					mem = m.memory
 					t18 := v5
 					v7 = t17
-					t19 := int32(load32(mem, uint32(m.g1+i32(53728))))
+					t19 := int32(load32(mem, uint32(m.g1+i32(53680))))
 					var p20 int32
 					if v7 < i32(0) {
 						p20 = 1
@@ -57022,7 +57022,7 @@ func (m *Module) fn655(v0, v1, v2 int32) int32 {
 							if v1 > i32(-1) {
 								goto l12
 							}
-							t29 := int32(load32(mem, uint32(m.g1+i32(53728))))
+							t29 := int32(load32(mem, uint32(m.g1+i32(53680))))
 							t30 := m.fn859(t29)
 							mem = m.memory
 							v1 = t30
@@ -57171,7 +57171,7 @@ func (m *Module) fn655(v0, v1, v2 int32) int32 {
 							t56 := fn797()
 							mem = m.memory
 							if t55 == t56 {
-								t59 := m.fn863(i32(31994))
+								t59 := m.fn863(i32(31946))
 								mem = m.memory
 								v5 = t59
 								store32(mem, uint64(uint32(v4))+1168, uint32(v4+i32(28)))
@@ -57182,7 +57182,7 @@ func (m *Module) fn655(v0, v1, v2 int32) int32 {
 								if v5 == 0 {
 									goto l23
 								}
-								store32(mem, uint32(v4+i32(904)), uint32(i32(31994)))
+								store32(mem, uint32(v4+i32(904)), uint32(i32(31946)))
 								t62 := v4
 								v6 = v4 + i32(636)
 								store32(mem, uint64(uint32(t62))+1168, uint32(v6))
@@ -57198,7 +57198,7 @@ func (m *Module) fn655(v0, v1, v2 int32) int32 {
 										if t64 != 0 {
 											goto l25
 										}
-										v1 = i32(39656)
+										v1 = i32(39608)
 										goto l24
 									}
 								l25:
@@ -57231,7 +57231,7 @@ func (m *Module) fn655(v0, v1, v2 int32) int32 {
 						goto l26
 					}
 					store32(mem, uint64(uint32(v3))+48, uint32(v1))
-					t68 := m.fn394(v2, i32(-1), i32(31862), v3+i32(48))
+					t68 := m.fn394(v2, i32(-1), i32(31814), v3+i32(48))
 					mem = m.memory
 					v1 = t68
 				}
@@ -57523,16 +57523,16 @@ func (m *Module) fn658(v0, v1, v2, v3, v4 int32) int32 {
 								v12 = t13
 								if v12 != 0 {
 									store32(mem, uint64(uint32(v5))+176, uint32(v12))
-									_ = m.fn885(v5+i32(240), i32(64), i32(34096), v5+i32(176))
+									_ = m.fn885(v5+i32(240), i32(64), i32(34048), v5+i32(176))
 									mem = m.memory
 									t16 := int32(mem[uint32(v2)])
 									v12 = t16
 									store32(mem, uint64(uint32(v5))+164, uint32(v2))
 									store32(mem, uint64(uint32(v5))+160, uint32(v1))
 									t18 := v5
-									p17 := i32(42998)
+									p17 := i32(42950)
 									if v12 != 0 {
-										p17 = i32(42794)
+										p17 = i32(42746)
 									}
 									store32(mem, uint64(uint32(t18))+168, uint32(p17))
 									store32(mem, uint64(uint32(v5))+172, uint32(v5+i32(240)))
@@ -57542,8 +57542,8 @@ func (m *Module) fn658(v0, v1, v2, v3, v4 int32) int32 {
 									goto l1
 								}
 								store32(mem, uint64(uint32(v5))+156, uint32(i32(25072)))
-								store32(mem, uint64(uint32(v5))+152, uint32(i32(42998)))
-								store32(mem, uint64(uint32(v5))+148, uint32(i32(42998)))
+								store32(mem, uint64(uint32(v5))+152, uint32(i32(42950)))
+								store32(mem, uint64(uint32(v5))+148, uint32(i32(42950)))
 								store32(mem, uint64(uint32(v5))+144, uint32(v1))
 								_ = m.fn885(v3, v4, i32(20126), v5+i32(144))
 								mem = m.memory
@@ -57576,9 +57576,9 @@ func (m *Module) fn658(v0, v1, v2, v3, v4 int32) int32 {
 						store32(mem, uint64(uint32(v5))+132, uint32(v2))
 						store32(mem, uint64(uint32(v5))+128, uint32(v1))
 						t25 := v5
-						p24 := i32(42998)
+						p24 := i32(42950)
 						if v12 != 0 {
-							p24 = i32(42794)
+							p24 = i32(42746)
 						}
 						store32(mem, uint64(uint32(t25))+136, uint32(p24))
 						_ = m.fn885(v3, v4, i32(20126), v5+i32(128))
@@ -57694,7 +57694,7 @@ func (m *Module) fn658(v0, v1, v2, v3, v4 int32) int32 {
 									if !(v18 == 0) {
 										goto l35
 									}
-									v2 = i32(38408)
+									v2 = i32(38360)
 									goto l21
 								case 6:
 									store64(mem, uint64(uint32(v5))+240, uint64(i64(0)))
@@ -57711,7 +57711,7 @@ func (m *Module) fn658(v0, v1, v2, v3, v4 int32) int32 {
 									if !(v18 == 0) {
 										goto l35
 									}
-									v2 = i32(38408)
+									v2 = i32(38360)
 									goto l21
 								case 7:
 									store64(mem, uint64(uint32(v5))+240, uint64(i64(0)))
@@ -57728,7 +57728,7 @@ func (m *Module) fn658(v0, v1, v2, v3, v4 int32) int32 {
 									if !(v18 == 0) {
 										goto l35
 									}
-									v2 = i32(38408)
+									v2 = i32(38360)
 									goto l21
 								case 8:
 									v11 = i32(0)
@@ -57763,13 +57763,13 @@ func (m *Module) fn658(v0, v1, v2, v3, v4 int32) int32 {
 														mem = m.memory
 														if t68 != 0 {
 															v2 = i32(0)
-															t69 := m.fn919(v12, i32(38654))
+															t69 := m.fn919(v12, i32(38606))
 															mem = m.memory
 															if t69 == 0 {
 																goto l36
 															}
 															v2 = i32(1)
-															t70 := m.fn919(v12, i32(36751))
+															t70 := m.fn919(v12, i32(36703))
 															mem = m.memory
 															if t70 == 0 {
 																goto l36
@@ -57857,9 +57857,9 @@ func (m *Module) fn658(v0, v1, v2, v3, v4 int32) int32 {
 							store32(mem, uint64(uint32(v5))+116, uint32(v12))
 							store32(mem, uint64(uint32(v5))+112, uint32(v1))
 							t83 := v5
-							p82 := i32(42998)
+							p82 := i32(42950)
 							if v17 != 0 {
-								p82 = i32(42794)
+								p82 = i32(42746)
 							}
 							store32(mem, uint64(uint32(t83))+120, uint32(p82))
 							_ = m.fn885(v3, v4, i32(20126), v5+i32(112))
@@ -57926,9 +57926,9 @@ func (m *Module) fn658(v0, v1, v2, v3, v4 int32) int32 {
 								store32(mem, uint64(uint32(v5))+100, uint32(v14))
 								store32(mem, uint64(uint32(v5))+96, uint32(v1))
 								t36 := v5
-								p35 := i32(42998)
+								p35 := i32(42950)
 								if v2 != 0 {
-									p35 = i32(42794)
+									p35 = i32(42746)
 								}
 								store32(mem, uint64(uint32(t36))+104, uint32(p35))
 								_ = m.fn885(v3, v4, i32(20126), v5+i32(96))
@@ -57946,9 +57946,9 @@ func (m *Module) fn658(v0, v1, v2, v3, v4 int32) int32 {
 					}
 				case 2:
 					if v11&i32(255) == 0 {
-						store32(mem, uint64(uint32(v5))+204, uint32(i32(33196)))
-						store32(mem, uint64(uint32(v5))+200, uint32(i32(42998)))
-						store32(mem, uint64(uint32(v5))+196, uint32(i32(42998)))
+						store32(mem, uint64(uint32(v5))+204, uint32(i32(33148)))
+						store32(mem, uint64(uint32(v5))+200, uint32(i32(42950)))
+						store32(mem, uint64(uint32(v5))+196, uint32(i32(42950)))
 						store32(mem, uint64(uint32(v5))+192, uint32(v1))
 						_ = m.fn885(v3, v4, i32(20126), v5+i32(192))
 						mem = m.memory
@@ -58007,7 +58007,7 @@ func (m *Module) fn658(v0, v1, v2, v3, v4 int32) int32 {
 						goto l4
 					}
 					store32(mem, uint64(uint32(v5))+220, uint32(v15))
-					store32(mem, uint64(uint32(v5))+216, uint32(i32(42794)))
+					store32(mem, uint64(uint32(v5))+216, uint32(i32(42746)))
 					store32(mem, uint64(uint32(v5))+212, uint32(i32(19789)))
 					store32(mem, uint64(uint32(v5))+208, uint32(v1))
 					_ = m.fn885(v3, v4, i32(20126), v5+i32(208))
@@ -58016,8 +58016,8 @@ func (m *Module) fn658(v0, v1, v2, v3, v4 int32) int32 {
 					goto l1
 				default:
 					store32(mem, uint64(uint32(v5))+12, uint32(i32(20222)))
-					store32(mem, uint64(uint32(v5))+8, uint32(i32(42998)))
-					store32(mem, uint64(uint32(v5))+4, uint32(i32(42998)))
+					store32(mem, uint64(uint32(v5))+8, uint32(i32(42950)))
+					store32(mem, uint64(uint32(v5))+4, uint32(i32(42950)))
 					store32(mem, uint32(v5), uint32(v1))
 					_ = m.fn885(v3, v4, i32(20126), v5)
 					mem = m.memory
@@ -58066,13 +58066,13 @@ func (m *Module) fn658(v0, v1, v2, v3, v4 int32) int32 {
 				v1 = t99
 				t100 := int32(mem[uint32(v1)])
 				v12 = t100
-				store32(mem, uint64(uint32(v5))+92, uint32(i32(31628)))
+				store32(mem, uint64(uint32(v5))+92, uint32(i32(31580)))
 				store32(mem, uint64(uint32(v5))+84, uint32(v1))
 				store32(mem, uint64(uint32(v5))+80, uint32(v2))
 				t102 := v5
-				p101 := i32(42998)
+				p101 := i32(42950)
 				if v12 != 0 {
-					p101 = i32(42794)
+					p101 = i32(42746)
 				}
 				store32(mem, uint64(uint32(t102))+88, uint32(p101))
 				_ = m.fn885(v3, v4, i32(20126), v5+i32(80))
@@ -58105,9 +58105,9 @@ func (m *Module) fn658(v0, v1, v2, v3, v4 int32) int32 {
 							store32(mem, uint64(uint32(v5))+36, uint32(v2))
 							store32(mem, uint64(uint32(v5))+32, uint32(v1))
 							t118 := v5
-							p117 := i32(42998)
+							p117 := i32(42950)
 							if v12 != 0 {
-								p117 = i32(42794)
+								p117 = i32(42746)
 							}
 							store32(mem, uint64(uint32(t118))+40, uint32(p117))
 							_ = m.fn885(v3, v4, i32(20126), v5+i32(32))
@@ -58129,9 +58129,9 @@ func (m *Module) fn658(v0, v1, v2, v3, v4 int32) int32 {
 						store32(mem, uint64(uint32(v5))+52, uint32(v2))
 						store32(mem, uint64(uint32(v5))+48, uint32(v1))
 						t112 := v5
-						p111 := i32(42998)
+						p111 := i32(42950)
 						if v12 != 0 {
-							p111 = i32(42794)
+							p111 = i32(42746)
 						}
 						store32(mem, uint64(uint32(t112))+56, uint32(p111))
 						_ = m.fn885(v3, v4, i32(20126), v5+i32(48))
@@ -58170,9 +58170,9 @@ func (m *Module) fn658(v0, v1, v2, v3, v4 int32) int32 {
 						store32(mem, uint64(uint32(v5))+20, uint32(v2))
 						store32(mem, uint64(uint32(v5))+16, uint32(v17))
 						t129 := v5
-						p128 := i32(42998)
+						p128 := i32(42950)
 						if v12 != 0 {
-							p128 = i32(42794)
+							p128 = i32(42746)
 						}
 						store32(mem, uint64(uint32(t129))+24, uint32(p128))
 						_ = m.fn885(v3, v4, i32(20126), v5+i32(16))
@@ -58546,12 +58546,12 @@ l0:
 			goto l1
 		}
 		store32(mem, uint64(uint32(v4))+1056, uint32(i32(24566)))
-		store32(mem, uint64(uint32(v4))+1060, uint32(i32(39208)))
+		store32(mem, uint64(uint32(v4))+1060, uint32(i32(39160)))
 		store32(mem, uint64(uint32(v4))+1064, uint32(i32(24566)))
 		store32(mem, uint64(uint32(v4))+1068, uint32(i32(22762)))
 		t4 := int64(load64(mem, uint64(uint32(v4))+1080))
 		v5 = t4
-		m.fn663(v4+i32(1224), i32(42816), v4+i32(1056))
+		m.fn663(v4+i32(1224), i32(42768), v4+i32(1056))
 		mem = m.memory
 		store32(mem, uint64(uint32(v4))+1040, uint32(i32(24566)))
 		m.fn663(v4+i32(1224), i32(20185), v4+i32(1040))
@@ -58559,15 +58559,15 @@ l0:
 		m.fn664(v4+i32(1224), i32(0), i32(0), i32(0))
 		mem = m.memory
 		store64(mem, uint64(uint32(v4))+1024, uint64(v5))
-		m.fn663(v4+i32(1224), i32(42810), v4+i32(1024))
+		m.fn663(v4+i32(1224), i32(42762), v4+i32(1024))
 		mem = m.memory
 		store32(mem, uint64(uint32(v4))+1008, uint32(i32(24581)))
-		store32(mem, uint64(uint32(v4))+1012, uint32(i32(39426)))
+		store32(mem, uint64(uint32(v4))+1012, uint32(i32(39378)))
 		store32(mem, uint64(uint32(v4))+1016, uint32(i32(24581)))
 		store32(mem, uint64(uint32(v4))+1020, uint32(i32(22762)))
 		t5 := int64(load64(mem, uint64(uint32(v4))+1088))
 		v5 = t5
-		m.fn663(v4+i32(1224), i32(42816), v4+i32(1008))
+		m.fn663(v4+i32(1224), i32(42768), v4+i32(1008))
 		mem = m.memory
 		store32(mem, uint64(uint32(v4))+992, uint32(i32(24581)))
 		m.fn663(v4+i32(1224), i32(20185), v4+i32(992))
@@ -58575,13 +58575,13 @@ l0:
 		m.fn664(v4+i32(1224), i32(0), i32(0), i32(0))
 		mem = m.memory
 		store64(mem, uint64(uint32(v4))+976, uint64(v5))
-		m.fn663(v4+i32(1224), i32(42810), v4+i32(976))
+		m.fn663(v4+i32(1224), i32(42762), v4+i32(976))
 		mem = m.memory
 		store32(mem, uint64(uint32(v4))+972, uint32(i32(22762)))
 		store32(mem, uint64(uint32(v4))+968, uint32(i32(24682)))
-		store32(mem, uint64(uint32(v4))+964, uint32(i32(39080)))
+		store32(mem, uint64(uint32(v4))+964, uint32(i32(39032)))
 		store32(mem, uint64(uint32(v4))+960, uint32(i32(24682)))
-		m.fn663(v4+i32(1224), i32(42816), v4+i32(960))
+		m.fn663(v4+i32(1224), i32(42768), v4+i32(960))
 		mem = m.memory
 		store32(mem, uint64(uint32(v4))+944, uint32(i32(24682)))
 		t6 := int64(load64(mem, uint64(uint32(v4))+1096))
@@ -58591,7 +58591,7 @@ l0:
 		m.fn664(v4+i32(1224), i32(0), i32(23531), i32(29892))
 		mem = m.memory
 		store64(mem, uint64(uint32(v4))+928, uint64(v5))
-		m.fn663(v4+i32(1224), i32(42810), v4+i32(928))
+		m.fn663(v4+i32(1224), i32(42762), v4+i32(928))
 		mem = m.memory
 		store32(mem, uint64(uint32(v4))+912, uint32(i32(24682)))
 		t7 := int64(load64(mem, uint64(uint32(v4))+1104))
@@ -58601,7 +58601,7 @@ l0:
 		m.fn664(v4+i32(1224), i32(0), i32(23531), i32(24348))
 		mem = m.memory
 		store64(mem, uint64(uint32(v4))+896, uint64(v5))
-		m.fn663(v4+i32(1224), i32(42810), v4+i32(896))
+		m.fn663(v4+i32(1224), i32(42762), v4+i32(896))
 		mem = m.memory
 		store32(mem, uint64(uint32(v4))+880, uint32(i32(24682)))
 		t8 := int64(load64(mem, uint64(uint32(v4))+1112))
@@ -58611,13 +58611,13 @@ l0:
 		m.fn664(v4+i32(1224), i32(0), i32(23531), i32(26109))
 		mem = m.memory
 		store64(mem, uint64(uint32(v4))+864, uint64(v5))
-		m.fn663(v4+i32(1224), i32(42810), v4+i32(864))
+		m.fn663(v4+i32(1224), i32(42762), v4+i32(864))
 		mem = m.memory
 		store32(mem, uint64(uint32(v4))+860, uint32(i32(22762)))
 		store32(mem, uint64(uint32(v4))+856, uint32(i32(24594)))
-		store32(mem, uint64(uint32(v4))+852, uint32(i32(39362)))
+		store32(mem, uint64(uint32(v4))+852, uint32(i32(0x9992)))
 		store32(mem, uint64(uint32(v4))+848, uint32(i32(24594)))
-		m.fn663(v4+i32(1224), i32(42816), v4+i32(848))
+		m.fn663(v4+i32(1224), i32(42768), v4+i32(848))
 		mem = m.memory
 		store32(mem, uint64(uint32(v4))+832, uint32(i32(24594)))
 		t9 := int64(load64(mem, uint64(uint32(v4))+1120))
@@ -58627,7 +58627,7 @@ l0:
 		m.fn664(v4+i32(1224), i32(0), i32(15603), i32(16860))
 		mem = m.memory
 		store64(mem, uint64(uint32(v4))+816, uint64(v5))
-		m.fn663(v4+i32(1224), i32(42810), v4+i32(816))
+		m.fn663(v4+i32(1224), i32(42762), v4+i32(816))
 		mem = m.memory
 		store32(mem, uint64(uint32(v4))+800, uint32(i32(24594)))
 		t10 := int64(load64(mem, uint64(uint32(v4))+1128))
@@ -58637,7 +58637,7 @@ l0:
 		m.fn664(v4+i32(1224), i32(0), i32(15603), i32(28224))
 		mem = m.memory
 		store64(mem, uint64(uint32(v4))+784, uint64(v5))
-		m.fn663(v4+i32(1224), i32(42810), v4+i32(784))
+		m.fn663(v4+i32(1224), i32(42762), v4+i32(784))
 		mem = m.memory
 		store32(mem, uint64(uint32(v4))+768, uint32(i32(24594)))
 		t11 := int64(load64(mem, uint64(uint32(v4))+1136))
@@ -58647,15 +58647,15 @@ l0:
 		m.fn664(v4+i32(1224), i32(0), i32(15603), i32(18923))
 		mem = m.memory
 		store64(mem, uint64(uint32(v4))+752, uint64(v5))
-		m.fn663(v4+i32(1224), i32(42810), v4+i32(752))
+		m.fn663(v4+i32(1224), i32(42762), v4+i32(752))
 		mem = m.memory
 		store32(mem, uint64(uint32(v4))+736, uint32(i32(24784)))
-		store32(mem, uint64(uint32(v4))+740, uint32(i32(39289)))
+		store32(mem, uint64(uint32(v4))+740, uint32(i32(39241)))
 		store32(mem, uint64(uint32(v4))+744, uint32(i32(24784)))
 		store32(mem, uint64(uint32(v4))+748, uint32(i32(22762)))
 		t12 := int64(load64(mem, uint64(uint32(v4))+1144))
 		v5 = t12
-		m.fn663(v4+i32(1224), i32(42816), v4+i32(736))
+		m.fn663(v4+i32(1224), i32(42768), v4+i32(736))
 		mem = m.memory
 		store32(mem, uint64(uint32(v4))+720, uint32(i32(24784)))
 		m.fn663(v4+i32(1224), i32(20185), v4+i32(720))
@@ -58663,15 +58663,15 @@ l0:
 		m.fn664(v4+i32(1224), i32(0), i32(0), i32(0))
 		mem = m.memory
 		store64(mem, uint64(uint32(v4))+704, uint64(v5))
-		m.fn663(v4+i32(1224), i32(42810), v4+i32(704))
+		m.fn663(v4+i32(1224), i32(42762), v4+i32(704))
 		mem = m.memory
 		store32(mem, uint64(uint32(v4))+688, uint32(i32(24768)))
-		store32(mem, uint64(uint32(v4))+692, uint32(i32(38899)))
+		store32(mem, uint64(uint32(v4))+692, uint32(i32(38851)))
 		store32(mem, uint64(uint32(v4))+696, uint32(i32(24768)))
 		store32(mem, uint64(uint32(v4))+700, uint32(i32(22762)))
 		t13 := int64(load64(mem, uint64(uint32(v4))+1152))
 		v5 = t13
-		m.fn663(v4+i32(1224), i32(42816), v4+i32(688))
+		m.fn663(v4+i32(1224), i32(42768), v4+i32(688))
 		mem = m.memory
 		store32(mem, uint64(uint32(v4))+672, uint32(i32(24768)))
 		m.fn663(v4+i32(1224), i32(20185), v4+i32(672))
@@ -58679,13 +58679,13 @@ l0:
 		m.fn664(v4+i32(1224), i32(0), i32(0), i32(0))
 		mem = m.memory
 		store64(mem, uint64(uint32(v4))+656, uint64(v5))
-		m.fn663(v4+i32(1224), i32(42810), v4+i32(656))
+		m.fn663(v4+i32(1224), i32(42762), v4+i32(656))
 		mem = m.memory
 		store32(mem, uint64(uint32(v4))+652, uint32(i32(22762)))
 		store32(mem, uint64(uint32(v4))+648, uint32(i32(24667)))
-		store32(mem, uint64(uint32(v4))+644, uint32(i32(39237)))
+		store32(mem, uint64(uint32(v4))+644, uint32(i32(39189)))
 		store32(mem, uint64(uint32(v4))+640, uint32(i32(24667)))
-		m.fn663(v4+i32(1224), i32(42816), v4+i32(640))
+		m.fn663(v4+i32(1224), i32(42768), v4+i32(640))
 		mem = m.memory
 		store32(mem, uint64(uint32(v4))+624, uint32(i32(24667)))
 		t14 := int64(load64(mem, uint64(uint32(v4))+1160))
@@ -58695,7 +58695,7 @@ l0:
 		m.fn664(v4+i32(1224), i32(0), i32(28265), i32(24938))
 		mem = m.memory
 		store64(mem, uint64(uint32(v4))+608, uint64(v5))
-		m.fn663(v4+i32(1224), i32(42810), v4+i32(608))
+		m.fn663(v4+i32(1224), i32(42762), v4+i32(608))
 		mem = m.memory
 		store32(mem, uint64(uint32(v4))+592, uint32(i32(24667)))
 		t15 := int64(load64(mem, uint64(uint32(v4))+1168))
@@ -58705,15 +58705,15 @@ l0:
 		m.fn664(v4+i32(1224), i32(0), i32(28265), i32(30339))
 		mem = m.memory
 		store64(mem, uint64(uint32(v4))+576, uint64(v5))
-		m.fn663(v4+i32(1224), i32(42810), v4+i32(576))
+		m.fn663(v4+i32(1224), i32(42762), v4+i32(576))
 		mem = m.memory
 		store32(mem, uint64(uint32(v4))+560, uint32(i32(24710)))
-		store32(mem, uint64(uint32(v4))+564, uint32(i32(39409)))
+		store32(mem, uint64(uint32(v4))+564, uint32(i32(39361)))
 		store32(mem, uint64(uint32(v4))+568, uint32(i32(24710)))
 		store32(mem, uint64(uint32(v4))+572, uint32(i32(22762)))
 		t16 := int64(load64(mem, uint64(uint32(v4))+1176))
 		v5 = t16
-		m.fn663(v4+i32(1224), i32(42816), v4+i32(560))
+		m.fn663(v4+i32(1224), i32(42768), v4+i32(560))
 		mem = m.memory
 		store32(mem, uint64(uint32(v4))+544, uint32(i32(24710)))
 		m.fn663(v4+i32(1224), i32(20185), v4+i32(544))
@@ -58721,15 +58721,15 @@ l0:
 		m.fn664(v4+i32(1224), i32(0), i32(0), i32(0))
 		mem = m.memory
 		store64(mem, uint64(uint32(v4))+528, uint64(v5))
-		m.fn663(v4+i32(1224), i32(42810), v4+i32(528))
+		m.fn663(v4+i32(1224), i32(42762), v4+i32(528))
 		mem = m.memory
 		store32(mem, uint64(uint32(v4))+512, uint32(i32(24697)))
-		store32(mem, uint64(uint32(v4))+516, uint32(i32(39171)))
+		store32(mem, uint64(uint32(v4))+516, uint32(i32(39123)))
 		store32(mem, uint64(uint32(v4))+520, uint32(i32(24697)))
 		store32(mem, uint64(uint32(v4))+524, uint32(i32(22762)))
 		t17 := int64(load64(mem, uint64(uint32(v4))+1184))
 		v5 = t17
-		m.fn663(v4+i32(1224), i32(42816), v4+i32(512))
+		m.fn663(v4+i32(1224), i32(42768), v4+i32(512))
 		mem = m.memory
 		store32(mem, uint64(uint32(v4))+496, uint32(i32(24697)))
 		m.fn663(v4+i32(1224), i32(20185), v4+i32(496))
@@ -58737,15 +58737,15 @@ l0:
 		m.fn664(v4+i32(1224), i32(0), i32(0), i32(0))
 		mem = m.memory
 		store64(mem, uint64(uint32(v4))+480, uint64(v5))
-		m.fn663(v4+i32(1224), i32(42810), v4+i32(480))
+		m.fn663(v4+i32(1224), i32(42762), v4+i32(480))
 		mem = m.memory
 		store32(mem, uint64(uint32(v4))+464, uint32(i32(18714)))
-		store32(mem, uint64(uint32(v4))+468, uint32(i32(38964)))
+		store32(mem, uint64(uint32(v4))+468, uint32(i32(38916)))
 		store32(mem, uint64(uint32(v4))+472, uint32(i32(18714)))
 		store32(mem, uint64(uint32(v4))+476, uint32(i32(28798)))
 		t18 := int64(load64(mem, uint64(uint32(v4))+1192))
 		v5 = t18
-		m.fn663(v4+i32(1224), i32(42816), v4+i32(464))
+		m.fn663(v4+i32(1224), i32(42768), v4+i32(464))
 		mem = m.memory
 		store32(mem, uint64(uint32(v4))+448, uint32(i32(18714)))
 		m.fn663(v4+i32(1224), i32(20185), v4+i32(448))
@@ -58753,15 +58753,15 @@ l0:
 		m.fn664(v4+i32(1224), i32(0), i32(0), i32(0))
 		mem = m.memory
 		store64(mem, uint64(uint32(v4))+432, uint64(v5))
-		m.fn663(v4+i32(1224), i32(42810), v4+i32(432))
+		m.fn663(v4+i32(1224), i32(42762), v4+i32(432))
 		mem = m.memory
 		store32(mem, uint64(uint32(v4))+416, uint32(i32(29886)))
-		store32(mem, uint64(uint32(v4))+420, uint32(i32(39339)))
+		store32(mem, uint64(uint32(v4))+420, uint32(i32(39291)))
 		store32(mem, uint64(uint32(v4))+424, uint32(i32(29886)))
 		store32(mem, uint64(uint32(v4))+428, uint32(i32(28798)))
 		t19 := int64(load64(mem, uint64(uint32(v4))+1200))
 		v5 = t19
-		m.fn663(v4+i32(1224), i32(42816), v4+i32(416))
+		m.fn663(v4+i32(1224), i32(42768), v4+i32(416))
 		mem = m.memory
 		store32(mem, uint64(uint32(v4))+400, uint32(i32(29886)))
 		m.fn663(v4+i32(1224), i32(20185), v4+i32(400))
@@ -58769,15 +58769,15 @@ l0:
 		m.fn664(v4+i32(1224), i32(0), i32(0), i32(0))
 		mem = m.memory
 		store64(mem, uint64(uint32(v4))+384, uint64(v5))
-		m.fn663(v4+i32(1224), i32(42810), v4+i32(384))
+		m.fn663(v4+i32(1224), i32(42762), v4+i32(384))
 		mem = m.memory
 		store32(mem, uint64(uint32(v4))+368, uint32(i32(25362)))
-		store32(mem, uint64(uint32(v4))+372, uint32(i32(38818)))
+		store32(mem, uint64(uint32(v4))+372, uint32(i32(38770)))
 		store32(mem, uint64(uint32(v4))+376, uint32(i32(25362)))
 		store32(mem, uint64(uint32(v4))+380, uint32(i32(28798)))
 		t20 := int64(load64(mem, uint64(uint32(v4))+1208))
 		v5 = t20
-		m.fn663(v4+i32(1224), i32(42816), v4+i32(368))
+		m.fn663(v4+i32(1224), i32(42768), v4+i32(368))
 		mem = m.memory
 		store32(mem, uint64(uint32(v4))+352, uint32(i32(25362)))
 		m.fn663(v4+i32(1224), i32(20185), v4+i32(352))
@@ -58785,15 +58785,15 @@ l0:
 		m.fn664(v4+i32(1224), i32(0), i32(0), i32(0))
 		mem = m.memory
 		store64(mem, uint64(uint32(v4))+336, uint64(v5))
-		m.fn663(v4+i32(1224), i32(42810), v4+i32(336))
+		m.fn663(v4+i32(1224), i32(42762), v4+i32(336))
 		mem = m.memory
 		store32(mem, uint64(uint32(v4))+320, uint32(i32(18083)))
-		store32(mem, uint64(uint32(v4))+324, uint32(i32(39485)))
+		store32(mem, uint64(uint32(v4))+324, uint32(i32(39437)))
 		store32(mem, uint64(uint32(v4))+328, uint32(i32(18083)))
 		store32(mem, uint64(uint32(v4))+332, uint32(i32(28798)))
 		t21 := int64(load64(mem, uint64(uint32(v4))+1216))
 		v5 = t21
-		m.fn663(v4+i32(1224), i32(42816), v4+i32(320))
+		m.fn663(v4+i32(1224), i32(42768), v4+i32(320))
 		mem = m.memory
 		store32(mem, uint64(uint32(v4))+304, uint32(i32(18083)))
 		m.fn663(v4+i32(1224), i32(20185), v4+i32(304))
@@ -58801,7 +58801,7 @@ l0:
 		m.fn664(v4+i32(1224), i32(0), i32(0), i32(0))
 		mem = m.memory
 		store64(mem, uint64(uint32(v4))+288, uint64(v5))
-		m.fn663(v4+i32(1224), i32(42810), v4+i32(288))
+		m.fn663(v4+i32(1224), i32(42762), v4+i32(288))
 		mem = m.memory
 		t22 := m.fn94(v0)
 		mem = m.memory
@@ -58810,10 +58810,10 @@ l0:
 		mem = m.memory
 		v3 = t23
 		store32(mem, uint64(uint32(v4))+272, uint32(i32(23140)))
-		store32(mem, uint64(uint32(v4))+276, uint32(i32(38838)))
+		store32(mem, uint64(uint32(v4))+276, uint32(i32(38790)))
 		store32(mem, uint64(uint32(v4))+280, uint32(i32(23140)))
 		store32(mem, uint64(uint32(v4))+284, uint32(i32(28798)))
-		m.fn663(v4+i32(1224), i32(42816), v4+i32(272))
+		m.fn663(v4+i32(1224), i32(42768), v4+i32(272))
 		mem = m.memory
 		if v3 == 0 {
 			goto l2
@@ -58855,7 +58855,7 @@ l0:
 					p31 = 1
 				}
 				store64(mem, uint64(uint32(t29))+240, uint64(uint32(p30&p31)))
-				m.fn663(v4+i32(1224), i32(42810), v4+i32(240))
+				m.fn663(v4+i32(1224), i32(42762), v4+i32(240))
 				mem = m.memory
 			}
 		l4:
@@ -58867,9 +58867,9 @@ l0:
 		}
 		store32(mem, uint64(uint32(v4))+236, uint32(i32(28798)))
 		store32(mem, uint64(uint32(v4))+232, uint32(i32(25985)))
-		store32(mem, uint64(uint32(v4))+228, uint32(i32(39034)))
+		store32(mem, uint64(uint32(v4))+228, uint32(i32(38986)))
 		store32(mem, uint64(uint32(v4))+224, uint32(i32(25985)))
-		m.fn663(v4+i32(1224), i32(42816), v4+i32(224))
+		m.fn663(v4+i32(1224), i32(42768), v4+i32(224))
 		mem = m.memory
 		v2 = i32(0)
 	l8:
@@ -58898,7 +58898,7 @@ l0:
 				m.fn664(v4+i32(1224), v1, i32(0), i32(0))
 				mem = m.memory
 				store64(mem, uint64(uint32(v4))+192, uint64(v5))
-				m.fn663(v4+i32(1224), i32(42810), v4+i32(192))
+				m.fn663(v4+i32(1224), i32(42762), v4+i32(192))
 				mem = m.memory
 			}
 		l7:
@@ -58912,9 +58912,9 @@ l0:
 	l2:
 		store32(mem, uint64(uint32(v4))+188, uint32(i32(28798)))
 		store32(mem, uint64(uint32(v4))+184, uint32(i32(25985)))
-		store32(mem, uint64(uint32(v4))+180, uint32(i32(39034)))
+		store32(mem, uint64(uint32(v4))+180, uint32(i32(38986)))
 		store32(mem, uint64(uint32(v4))+176, uint32(i32(25985)))
-		m.fn663(v4+i32(1224), i32(42816), v4+i32(176))
+		m.fn663(v4+i32(1224), i32(42768), v4+i32(176))
 		mem = m.memory
 	l9:
 		v8 = i32(0)
@@ -58922,21 +58922,21 @@ l0:
 		{
 			t39 := v4
 			v2 = v8 << 4
-			t40 := int32(load32(mem, uint32(v2+i32(45636))))
+			t40 := int32(load32(mem, uint32(v2+i32(45588))))
 			store32(mem, uint64(uint32(t39))+172, uint32(t40))
-			t41 := int32(load32(mem, uint32(v2+i32(45632))))
+			t41 := int32(load32(mem, uint32(v2+i32(45584))))
 			t42 := v4
 			v1 = t41
 			store32(mem, uint64(uint32(t42))+168, uint32(v1))
-			t43 := int32(load32(mem, uint32(v2+i32(45640))))
+			t43 := int32(load32(mem, uint32(v2+i32(45592))))
 			store32(mem, uint64(uint32(v4))+164, uint32(t43))
 			store32(mem, uint64(uint32(v4))+160, uint32(v1))
-			m.fn663(v4+i32(1224), i32(42816), v4+i32(160))
+			m.fn663(v4+i32(1224), i32(42768), v4+i32(160))
 			mem = m.memory
 			if v6 == 0 {
 				goto l10
 			}
-			v7 = v2 + i32(45644)
+			v7 = v2 + i32(45596)
 			v2 = i32(0)
 		l11:
 			{
@@ -58953,7 +58953,7 @@ l0:
 				m.fn664(v4+i32(1224), v3, i32(0), i32(0))
 				mem = m.memory
 				store64(mem, uint64(uint32(v4))+128, uint64(v5))
-				m.fn663(v4+i32(1224), i32(42810), v4+i32(128))
+				m.fn663(v4+i32(1224), i32(42762), v4+i32(128))
 				mem = m.memory
 				t48 := v6
 				v2 = v2 + i32(1)
@@ -58967,9 +58967,9 @@ l0:
 			}
 			store32(mem, uint64(uint32(v4))+124, uint32(i32(24475)))
 			store32(mem, uint64(uint32(v4))+120, uint32(i32(19871)))
-			store32(mem, uint64(uint32(v4))+116, uint32(i32(39004)))
+			store32(mem, uint64(uint32(v4))+116, uint32(i32(38956)))
 			store32(mem, uint64(uint32(v4))+112, uint32(i32(19871)))
-			m.fn663(v4+i32(1224), i32(42816), v4+i32(112))
+			m.fn663(v4+i32(1224), i32(42768), v4+i32(112))
 			mem = m.memory
 			v9 = v4 + i32(1336)
 			v8 = i32(0)
@@ -59014,7 +59014,7 @@ l0:
 					m.fn664(v4+i32(1224), v1, i32(28795), v4+i32(1504))
 					mem = m.memory
 					store64(mem, uint64(uint32(v4))+64, uint64(v5))
-					m.fn663(v4+i32(1224), i32(42810), v4+i32(64))
+					m.fn663(v4+i32(1224), i32(42762), v4+i32(64))
 					mem = m.memory
 					v3 = v3 + i32(8)
 					v2 = v2 + i32(1)
@@ -59034,7 +59034,7 @@ l0:
 				v11 = t60
 				store64(mem, uint64(uint32(t59))+48, uint64(v11))
 				store64(mem, uint64(uint32(v4))+56, uint64(v10-v11*i64(1000000)))
-				m.fn663(v4+i32(1224), i32(42797), v4+i32(48))
+				m.fn663(v4+i32(1224), i32(42749), v4+i32(48))
 				mem = m.memory
 				store32(mem, uint64(uint32(v4))+32, uint32(i32(16556)))
 				t61 := int32(load32(mem, uint64(uint32(v4))+1240))
@@ -59044,7 +59044,7 @@ l0:
 				m.fn664(v4+i32(1224), v2, i32(0), i32(0))
 				mem = m.memory
 				store64(mem, uint64(uint32(v4))+16, uint64(v5))
-				m.fn663(v4+i32(1224), i32(42810), v4+i32(16))
+				m.fn663(v4+i32(1224), i32(42762), v4+i32(16))
 				mem = m.memory
 				v8 = v8 + i32(1)
 				if v8 != v6 {
@@ -59060,9 +59060,9 @@ l0:
 		}
 		store32(mem, uint64(uint32(v4))+12, uint32(i32(24475)))
 		store32(mem, uint64(uint32(v4))+8, uint32(i32(19871)))
-		store32(mem, uint64(uint32(v4))+4, uint32(i32(39004)))
+		store32(mem, uint64(uint32(v4))+4, uint32(i32(38956)))
 		store32(mem, uint32(v4), uint32(i32(19871)))
-		m.fn663(v4+i32(1224), i32(42816), v4)
+		m.fn663(v4+i32(1224), i32(42768), v4)
 		mem = m.memory
 	}
 l1:
@@ -59134,7 +59134,7 @@ l12:
 		store32(mem, uint64(uint32(v4))+48, uint32(v1))
 		t3 := int32(load32(mem, uint32(v4+i32(64)+v5<<3)))
 		store32(mem, uint64(uint32(v4))+52, uint32(t3))
-		m.fn663(v0, i32(42636), v4+i32(48))
+		m.fn663(v0, i32(42588), v4+i32(48))
 		mem = m.memory
 	l10:
 		{
@@ -59142,9 +59142,9 @@ l12:
 				t4 := int32(mem[uint32(v2)])
 				v1 = t4
 				if v1 == 0 {
-					m.fn663(v0, i32(42641), i32(0))
+					m.fn663(v0, i32(42593), i32(0))
 					mem = m.memory
-					v1 = i32(39727)
+					v1 = i32(39679)
 					goto l0
 				}
 				if v1<<24>>24 > i32(-1) {
@@ -59178,7 +59178,7 @@ l12:
 				if v3&i32(192) != i32(128) {
 					goto l6
 				}
-				t6 := int32(mem[uint32(v8<<3+i32(45601))])
+				t6 := int32(mem[uint32(v8<<3+i32(45553))])
 				v3 = v3&i32(63) | v1&(t6^i32(255))<<6
 				if v6 != 0 {
 					goto l7
@@ -59210,7 +59210,7 @@ l12:
 			if uint32(v3) > uint32(i32(1114111)) {
 				goto l6
 			}
-			t9 := int32(load32(mem, uint32(v8<<3+i32(45604))))
+			t9 := int32(load32(mem, uint32(v8<<3+i32(45556))))
 			if uint32(v3) < uint32(t9) {
 				goto l6
 			}
@@ -59222,7 +59222,7 @@ l12:
 			if v1 == i32(34) {
 				goto l8
 			}
-			v8 = i32(42998)
+			v8 = i32(42950)
 			if v1 != i32(10) {
 				goto l9
 			}
@@ -59231,7 +59231,7 @@ l12:
 			v2 = v2 + v3
 			goto l10
 		l8:
-			v8 = i32(31429)
+			v8 = i32(31381)
 		l9:
 			store32(mem, uint64(uint32(v4))+40, uint32(v2))
 			store32(mem, uint64(uint32(v4))+36, uint32(v3))
@@ -59261,9 +59261,9 @@ l0:
 l11:
 	t11 := int32(mem[uint32(v1)])
 	t13 := v4
-	p12 := i32(42795)
+	p12 := i32(42747)
 	if t11 == i32(44) {
-		p12 = i32(42643)
+		p12 = i32(42595)
 	}
 	store32(mem, uint32(t13), uint32(p12))
 	m.fn663(v0, i32(20624), v4)
@@ -59295,7 +59295,7 @@ l0:
 			if v4 == 0 {
 				goto l1
 			}
-			t4 := int32(load32(m.memory, uint32(v5+i32(53728))))
+			t4 := int32(load32(m.memory, uint32(v5+i32(53680))))
 			if t4 == i32(27) {
 				goto l0
 			}
@@ -59488,13 +59488,13 @@ func (m *Module) fn666(v0 int32, v1 int64, v2 int32) int32 {
 						if t25&p26 != 0 {
 							goto l20
 						}
-						return i32(45776)
+						return i32(45728)
 					}
 					v3 = i32(-176)
 				l18:
 					v12 = i32(0)
 					{
-						t17 := int32(load32(mem, uint32(v3+i32(46032))))
+						t17 := int32(load32(mem, uint32(v3+i32(45984))))
 						v9 = t17
 						t18 := m.fn928(v9)
 						mem = m.memory
@@ -59524,7 +59524,7 @@ func (m *Module) fn666(v0 int32, v1 int64, v2 int32) int32 {
 						t21 := m.fn911(v9, v18, v4)
 						mem = m.memory
 						if t21 == 0 {
-							t22 := int64(load64(mem, uint32(v3+i32(46040))))
+							t22 := int64(load64(mem, uint32(v3+i32(45992))))
 							t23 := v16
 							v13 = t22
 							var p24 int32
@@ -59534,7 +59534,7 @@ func (m *Module) fn666(v0 int32, v1 int64, v2 int32) int32 {
 							if t23&p24 != 0 {
 								goto l19
 							}
-							return i32(45776)
+							return i32(45728)
 						}
 					}
 				l16:
@@ -59542,7 +59542,7 @@ func (m *Module) fn666(v0 int32, v1 int64, v2 int32) int32 {
 					if v3 != 0 {
 						goto l18
 					}
-					return i32(45776)
+					return i32(45728)
 				}
 			l19:
 				v12 = v18 + v14
@@ -59551,7 +59551,7 @@ func (m *Module) fn666(v0 int32, v1 int64, v2 int32) int32 {
 					goto l21
 				}
 			l20:
-				v3 = i32(45776)
+				v3 = i32(45728)
 				if v7 != v0 {
 					goto l0
 				}
@@ -59588,7 +59588,7 @@ func (m *Module) fn666(v0 int32, v1 int64, v2 int32) int32 {
 				goto l23
 			}
 		}
-		v3 = i32(45840)
+		v3 = i32(45792)
 		if v8 == 0 {
 			goto l0
 		}
@@ -59603,10 +59603,10 @@ func (m *Module) fn667(v0, v1, v2 int32) int32 {
 	t0 := m.g0
 	v3 = t0 - i32(32)
 	m.g0 = v3
-	t1 := m.fn935(v2, i32(31431))
+	t1 := m.fn935(v2, i32(31383))
 	t2 := v2
 	v4 = t1
-	t3 := m.fn930(v2+v4, i32(38806), i32(3))
+	t3 := m.fn930(v2+v4, i32(38758), i32(3))
 	p4 := v4 + i32(3)
 	if t3 != 0 {
 		p4 = i32(0)
@@ -59620,7 +59620,7 @@ func (m *Module) fn667(v0, v1, v2 int32) int32 {
 		p6 = v6 + i32(1)
 	}
 	v4 = p6
-	t7 := m.fn935(v4, i32(31360))
+	t7 := m.fn935(v4, i32(31312))
 	v7 = t7
 	mem := m.memory
 	{
@@ -59628,7 +59628,7 @@ func (m *Module) fn667(v0, v1, v2 int32) int32 {
 		if t8 != i32(91) {
 			goto l0
 		}
-		t9 := m.fn935(v4+i32(1), i32(34437))
+		t9 := m.fn935(v4+i32(1), i32(34389))
 		mem = m.memory
 		v7 = t9 + i32(1)
 		t10 := int32(mem[uint32(v4+v7)])
@@ -59647,7 +59647,7 @@ l0:
 			goto l1
 		}
 		v8 = v8 + i32(1)
-		t14 := m.fn935(v8, i32(34451))
+		t14 := m.fn935(v8, i32(34403))
 		mem = m.memory
 		v9 = t14
 		if uint32(v9+i32(-1)) > uint32(i32(4)) {
@@ -59696,7 +59696,7 @@ l1:
 				}
 			l6:
 				v8 = v4 + v7
-				t17 := m.fn923(v8, i32(34315))
+				t17 := m.fn923(v8, i32(34267))
 				mem = m.memory
 				if t17 == 0 {
 					goto l7
@@ -59708,37 +59708,37 @@ l1:
 				}
 				v9 = i32(1)
 				if v10 == i32(47) {
-					p20 := i32(42998)
+					p20 := i32(42950)
 					if v6 != 0 {
-						p20 = i32(34091)
+						p20 = i32(34043)
 					}
 					v6 = p20
 					v9 = i32(1)
-					t21 := m.fn935(v8+i32(1), i32(34451))
+					t21 := m.fn935(v8+i32(1), i32(34403))
 					mem = m.memory
 					t22 := int32(mem[uint32(t21+v8+i32(1))])
 					if t22 == 0 {
 						goto l10
 					}
 					v10 = v7
-					v8 = i32(39758)
+					v8 = i32(39710)
 					goto l9
 				}
 				v10 = v7
 			}
 		l5:
-			p19 := i32(42998)
+			p19 := i32(42950)
 			if v6 != 0 {
-				p19 = i32(34091)
+				p19 = i32(34043)
 			}
 			v6 = p19
-			v8 = i32(39758)
+			v8 = i32(39710)
 			goto l9
 		}
 	l7:
-		p23 := i32(42998)
+		p23 := i32(42950)
 		if v6 != 0 {
-			p23 = i32(34091)
+			p23 = i32(34043)
 		}
 		v6 = p23
 	}
@@ -59822,19 +59822,19 @@ func (m *Module) fn670(v0, v1, v2, v3 int32) int32 {
 		}
 	l2:
 		{
-			t8 := m.fn935(v3, i32(42996))
+			t8 := m.fn935(v3, i32(42948))
 			t9 := int32(m.memory[uint32(v3+t8)])
 			if t9 == i32(35) {
 				goto l3
 			}
 			{
-				t10 := m.fn935(v3, i32(42996))
+				t10 := m.fn935(v3, i32(42948))
 				v11 = v3 + t10
-				t11 := m.fn930(v11, i32(31292), i32(3))
+				t11 := m.fn930(v11, i32(31244), i32(3))
 				if t11 != 0 {
 					goto l4
 				}
-				t12 := m.fn935(v11+i32(3), i32(31296))
+				t12 := m.fn935(v11+i32(3), i32(31248))
 				t13 := int32(m.memory[uint32(t12+v11+i32(3))])
 				if t13 == 0 {
 					goto l3
@@ -59845,7 +59845,7 @@ func (m *Module) fn670(v0, v1, v2, v3 int32) int32 {
 				{
 					{
 						{
-							t14 := m.fn671(v3, i32(31994))
+							t14 := m.fn671(v3, i32(31946))
 							v11 = t14
 							if v11 != 0 {
 								goto l5
@@ -59870,10 +59870,10 @@ func (m *Module) fn670(v0, v1, v2, v3 int32) int32 {
 						goto l8
 					}
 				l6:
-					t17 := m.fn935(v3, i32(39716))
+					t17 := m.fn935(v3, i32(39668))
 					v11 = v3 + t17
 					{
-						t18 := m.fn930(v11, i32(42650), i32(7))
+						t18 := m.fn930(v11, i32(42602), i32(7))
 						t20 := v11
 						p19 := i32(7)
 						if t18 != 0 {
@@ -59882,7 +59882,7 @@ func (m *Module) fn670(v0, v1, v2, v3 int32) int32 {
 						v11 = t20 + p19
 						t21 := int32(m.memory[uint32(v11)])
 						if t21 != i32(34) {
-							t23 := m.fn935(v11, i32(31296))
+							t23 := m.fn935(v11, i32(31248))
 							v12 = t23
 							if v12 != 0 {
 								t24 := int32(m.memory[uint32(v11+v12)])
@@ -59896,10 +59896,10 @@ func (m *Module) fn670(v0, v1, v2, v3 int32) int32 {
 							goto l8
 						}
 						v11 = v11 + i32(1)
-						t22 := m.fn935(v11, i32(31296))
+						t22 := m.fn935(v11, i32(31248))
 						v12 = t22
 						if v12 != 0 {
-							t25 := m.fn930(v11+v12, i32(34314), i32(2))
+							t25 := m.fn930(v11+v12, i32(34266), i32(2))
 							if t25 == 0 {
 								goto l12
 							}
@@ -59949,7 +59949,7 @@ l1:
 }
 func (m *Module) fn671(v0, v1 int32) int32 {
 	var v2, v3, v4, v5 int32
-	t0 := m.fn936(v0, i32(38806))
+	t0 := m.fn936(v0, i32(38758))
 	v2 = t0
 	{
 		t1 := m.fn936(v0, v1)
@@ -59989,7 +59989,7 @@ func (m *Module) fn671(v0, v1 int32) int32 {
 		l3:
 			t6 := m.fn928(v1)
 			v3 = v3 + t6
-			t7 := m.fn935(v3, i32(42247))
+			t7 := m.fn935(v3, i32(42199))
 			v5 = t7
 			if v4 == 0 {
 				goto l4
@@ -60047,7 +60047,7 @@ func (m *Module) fn672(v0, v1, v2 int32) int32 {
 		}
 	l0:
 		store32(mem, uint32(v3), uint32(v0))
-		t3 := m.fn885(v5, i32(256), i32(42706), v3)
+		t3 := m.fn885(v5, i32(256), i32(42658), v3)
 		mem = m.memory
 		v0 = t3
 	}
@@ -60082,13 +60082,13 @@ l29:
 		{
 			t2 := int32(load32(mem, uint64(uint32(v2))+8))
 			v6 = t2
-			t3 := m.fn935(v6, i32(31296))
+			t3 := m.fn935(v6, i32(31248))
 			mem = m.memory
 			v5 = t3
 			if v5 == 0 {
 				goto l2
 			}
-			t4 := m.fn930(v6+v5, i32(34314), i32(2))
+			t4 := m.fn930(v6+v5, i32(34266), i32(2))
 			mem = m.memory
 			if t4 != 0 {
 				goto l2
@@ -60257,10 +60257,10 @@ l29:
 												goto l20
 											}
 											mem[uint32(v9)] = byte(i32(0))
-											t47 := m.fn936(v7, i32(38806))
+											t47 := m.fn936(v7, i32(38758))
 											mem = m.memory
 											if t47 != 0 {
-												t52 := m.fn936(v7, i32(38806))
+												t52 := m.fn936(v7, i32(38758))
 												mem = m.memory
 												v5 = t52 + i32(3)
 												t53 := m.fn934(v5, i32(64))
@@ -60273,7 +60273,7 @@ l29:
 												v5 = p54
 												{
 													{
-														t55 := m.fn925(v5, i32(38656))
+														t55 := m.fn925(v5, i32(38608))
 														mem = m.memory
 														t56 := int32(mem[uint32(v5+t55)])
 														v5 = t56
@@ -60309,13 +60309,13 @@ l29:
 											m.fn823(v7)
 											mem = m.memory
 											if v5 == 0 {
-												t51 := m.fn672(v0, i32(31726), i32(0))
+												t51 := m.fn672(v0, i32(31678), i32(0))
 												mem = m.memory
 												v5 = t51
 												goto l17
 											}
 											store32(mem, uint32(v2), uint32(v2+i32(16)))
-											t49 := m.fn672(v0, i32(31683), v2)
+											t49 := m.fn672(v0, i32(31635), v2)
 											mem = m.memory
 											v5 = t49
 											goto l17
@@ -60348,7 +60348,7 @@ l29:
 				t32 := int32(load32(mem, uint64(uint32(v9))+264))
 				v7 = t32
 				if v7 == 0 {
-					t62 := m.fn672(v0, i32(41868), i32(0))
+					t62 := m.fn672(v0, i32(41820), i32(0))
 					mem = m.memory
 					v5 = t62
 					goto l1
@@ -60364,7 +60364,7 @@ l29:
 						if uint32(v8) >= uint32(v7) {
 							goto l12
 						}
-						t36 := m.fn672(v0, i32(32008), i32(0))
+						t36 := m.fn672(v0, i32(31960), i32(0))
 						mem = m.memory
 						v5 = t36
 						goto l1
@@ -60451,7 +60451,7 @@ func (m *Module) fn675(v0 int32) int32 {
 		}
 		t4 := int32(load32(mem, uint32(v0+i32(132))))
 		store32(mem, uint64(uint32(v1))+4, uint32(t4))
-		t5 := m.fn672(v1, i32(41868), i32(0))
+		t5 := m.fn672(v1, i32(41820), i32(0))
 		v2 = t5
 	}
 l0:
@@ -60538,7 +60538,7 @@ func (m *Module) fn676(v0, v1, v2, v3 int32) {
 	l3:
 		t13 := int32(load32(mem, uint64(uint32(v0))+268))
 		v6 = t13
-		p14 := i32(42998)
+		p14 := i32(42950)
 		if v6 != 0 {
 			p14 = v6
 		}
@@ -60551,7 +60551,7 @@ func (m *Module) fn676(v0, v1, v2, v3 int32) {
 				goto l5
 			}
 			store32(mem, uint64(uint32(v4))+48, uint32(v7))
-			_ = m.fn885(v4+i32(80), i32(32), i32(42706), v4+i32(48))
+			_ = m.fn885(v4+i32(80), i32(32), i32(42658), v4+i32(48))
 			mem = m.memory
 		}
 	l5:
@@ -60567,9 +60567,9 @@ func (m *Module) fn676(v0, v1, v2, v3 int32) {
 		store32(mem, uint64(uint32(v4))+28, uint32(t21))
 		store32(mem, uint32(v4+i32(32)), uint32(v4+i32(112)))
 		t23 := v4
-		p22 := i32(42998)
+		p22 := i32(42950)
 		if v8 != 0 {
-			p22 = i32(42794)
+			p22 = i32(42746)
 		}
 		store32(mem, uint64(uint32(t23))+20, uint32(p22))
 		store32(mem, uint64(uint32(v4))+24, uint32(v4+i32(80)))
@@ -60655,7 +60655,7 @@ func (m *Module) fn678(v0, v1, v2, v3 int32) int32 {
 				goto l3
 			l2:
 				store32(mem, uint32(v4), uint32(v5&i32(255)))
-				t3 := m.fn886(v0, i32(31530), v4)
+				t3 := m.fn886(v0, i32(31482), v4)
 				mem = m.memory
 				v0 = v0 + t3
 			}
@@ -60708,13 +60708,13 @@ l3:
 		if v6 == 0 {
 			goto l1
 		}
-		t2 := m.fn910(i32(46032), v6, i32(17))
+		t2 := m.fn910(i32(45984), v6, i32(17))
 		mem = m.memory
 		v7 = t2
 		if v7 == 0 {
 			goto l1
 		}
-		if v7-i32(46032) < i32(0) {
+		if v7-i32(45984) < i32(0) {
 			goto l1
 		}
 		t3 := int32(int8(mem[uint64(uint32(v0))+2]))
@@ -60722,23 +60722,23 @@ l3:
 		if v7 == 0 {
 			goto l1
 		}
-		t4 := m.fn910(i32(46032), v7, i32(17))
+		t4 := m.fn910(i32(45984), v7, i32(17))
 		mem = m.memory
 		v7 = t4
 		if v7 == 0 {
 			goto l1
 		}
-		v7 = v7 - i32(46032)
+		v7 = v7 - i32(45984)
 		if v7 < i32(0) {
 			goto l1
 		}
-		t5 := m.fn910(i32(46032), v6, i32(17))
+		t5 := m.fn910(i32(45984), v6, i32(17))
 		mem = m.memory
 		t6 := v2 + v5
 		v4 = t5
 		p7 := i32(240)
 		if v4 != 0 {
-			p7 = (v4 - i32(46032)) << 4
+			p7 = (v4 - i32(45984)) << 4
 		}
 		mem[uint32(t6)] = byte(p7 + v7)
 		v0 = v0 + i32(3)
@@ -60847,7 +60847,7 @@ func (m *Module) fn681(v0 int32) int32 {
 				goto l0
 			}
 			v2 = i32(1)
-			t1 := m.fn910(i32(34237), v1, i32(6))
+			t1 := m.fn910(i32(34189), v1, i32(6))
 			if t1 != 0 {
 				goto l1
 			}
@@ -60881,13 +60881,13 @@ l1:
 func (m *Module) fn682(v0 int32) int32 {
 	var v1 int32
 	{
-		t0 := m.fn935(v0, i32(31431))
+		t0 := m.fn935(v0, i32(31383))
 		v1 = t0
 		if v1 != 0 {
 			v0 = v0 + v1
-			t1 := m.fn930(v0, i32(38806), i32(3))
+			t1 := m.fn930(v0, i32(38758), i32(3))
 			if t1 != 0 {
-				t2 := m.fn930(v0, i32(38660), i32(5))
+				t2 := m.fn930(v0, i32(38612), i32(5))
 				var p3 int32
 				if t2 == 0 {
 					p3 = 1
@@ -60936,7 +60936,7 @@ l33:
 				goto l2
 			}
 			{
-				t6 := m.fn910(i32(31426), v2<<24>>24, i32(5))
+				t6 := m.fn910(i32(31378), v2<<24>>24, i32(5))
 				mem = m.memory
 				if t6 == 0 {
 					goto l3
@@ -60974,19 +60974,19 @@ l33:
 					}
 				}
 			l4:
-				t14 := m.fn935(v2, i32(31431))
+				t14 := m.fn935(v2, i32(31383))
 				mem = m.memory
 				v7 = t14
 				if v7 == 0 {
 					goto l3
 				}
 				v2 = v2 + v7
-				t15 := m.fn930(v2, i32(38806), i32(3))
+				t15 := m.fn930(v2, i32(38758), i32(3))
 				mem = m.memory
 				if t15 == 0 {
 					goto l2
 				}
-				t16 := m.fn930(v2, i32(38660), i32(5))
+				t16 := m.fn930(v2, i32(38612), i32(5))
 				mem = m.memory
 				if t16 == 0 {
 					goto l2
@@ -61028,7 +61028,7 @@ l33:
 				goto l8
 			}
 			v9 = i32(-1)
-			t22 := m.fn910(i32(34237), v8<<24>>24, i32(6))
+			t22 := m.fn910(i32(34189), v8<<24>>24, i32(6))
 			mem = m.memory
 			if t22 != 0 {
 				goto l9
@@ -61047,7 +61047,7 @@ l33:
 					if v7 == 0 {
 						goto l11
 					}
-					t24 := m.fn910(i32(34237), v7, i32(6))
+					t24 := m.fn910(i32(34189), v7, i32(6))
 					mem = m.memory
 					if t24 != 0 {
 						goto l12
@@ -61077,7 +61077,7 @@ l33:
 				if v6 == 0 {
 					goto l13
 				}
-				t28 := m.fn910(i32(34237), v6, i32(6))
+				t28 := m.fn910(i32(34189), v6, i32(6))
 				mem = m.memory
 				if t28 != 0 {
 					goto l10
@@ -61336,11 +61336,11 @@ l33:
 		if v5 != 0 {
 			t80 := int32(load32(mem, uint32(v0)))
 			v2 = t80
-			t81 := m.fn935(v2, i32(34451))
+			t81 := m.fn935(v2, i32(34403))
 			mem = m.memory
 			v6 = t81
 			{
-				t82 := m.fn935(v2, i32(38810))
+				t82 := m.fn935(v2, i32(38762))
 				mem = m.memory
 				if uint32(t82) >= uint32(v5) {
 					goto l30
@@ -61412,7 +61412,7 @@ l4:
 				if t3 != 0 {
 					goto l0
 				}
-				t4 := m.fn910(i32(34237), v4, i32(6))
+				t4 := m.fn910(i32(34189), v4, i32(6))
 				if t4 != 0 {
 					goto l2
 				}
@@ -61483,7 +61483,7 @@ l0:
 			goto l2
 		}
 		v1 = v1 + i32(1)
-		t3 := m.fn935(v1, i32(34462))
+		t3 := m.fn935(v1, i32(34414))
 		v4 = v1 + t3
 		v1 = v4
 		{
@@ -61582,11 +61582,11 @@ func (m *Module) fn686(v0, v1 int32) int32 {
 			}
 		l2:
 			v3 = v3 << 4
-			t6 := int32(load32(mem, uint32(v3+i32(46076))))
+			t6 := int32(load32(mem, uint32(v3+i32(46028))))
 			v4 = t6
-			t7 := int32(mem[uint32(v3+i32(46072))])
+			t7 := int32(mem[uint32(v3+i32(46024))])
 			v5 = t7
-			t8 := int32(load32(mem, uint32(v3+i32(46068))))
+			t8 := int32(load32(mem, uint32(v3+i32(46020))))
 			v6 = t8
 			goto l9
 		}
@@ -61788,7 +61788,7 @@ l36:
 					p44 = i32(1)
 				}
 				v7 = p44
-				t45 := int32(mem[uint32(v7+i32(46154))])
+				t45 := int32(mem[uint32(v7+i32(46106))])
 				t46 := v16
 				v3 = v7 * i32(6)
 				mem[uint32(t43)] = byte(t45 | i32_shr_u(t46, v3)&i32(63))
@@ -61860,7 +61860,7 @@ l36:
 			t50 := v9
 			t51 := v7
 			v3 = v5 * i32(6)
-			t52 := int32(mem[uint32(v5+i32(46154))])
+			t52 := int32(mem[uint32(v5+i32(46106))])
 			mem[uint32(t50)] = byte(i32_shr_u(t51, v3)&i32(63) | t52)
 			v15 = v5 + i32(-1)
 			v9 = v9 + i32(1)
@@ -62081,14 +62081,14 @@ func (m *Module) Xrelease(v0 int32) {
 	m.fn823(v0)
 }
 func (m *Module) XerrorText() int32 {
-	return i32(49908)
+	return i32(49860)
 }
 func (m *Module) XstatusName(v0 int32) int32 {
 	t0 := m.fn351(v0)
 	return t0
 }
 func (m *Module) XerrorStatus() int32 {
-	t0 := int32(load32(m.memory, uint64(uint32(i32(0)))+49904))
+	t0 := int32(load32(m.memory, uint64(uint32(i32(0)))+49856))
 	return t0
 }
 func (m *Module) Xopen(v0, v1 int32) int32 {
@@ -62097,24 +62097,24 @@ func (m *Module) Xopen(v0, v1 int32) int32 {
 	v2 = t0 - i32(272)
 	m.g0 = v2
 	mem := m.memory
-	t1 := int32(mem[uint64(uint32(i32(51984)))+125])
+	t1 := int32(mem[uint64(uint32(i32(51936)))+125])
 	p2 := i32(0)
 	if t1 != 0 {
 		p2 = i32(113)
 	}
-	store32(mem, uint64(uint32(i32(51984)))+64, uint32(p2))
-	t3 := int32(mem[uint64(uint32(i32(51984)))+126])
+	store32(mem, uint64(uint32(i32(51936)))+64, uint32(p2))
+	t3 := int32(mem[uint64(uint32(i32(51936)))+126])
 	p4 := i32(0)
 	if t3 != 0 {
 		p4 = i32(114)
 	}
-	store32(mem, uint64(uint32(i32(51984)))+112, uint32(p4))
-	t5 := int32(mem[uint64(uint32(i32(51984)))+124])
+	store32(mem, uint64(uint32(i32(51936)))+112, uint32(p4))
+	t5 := int32(mem[uint64(uint32(i32(51936)))+124])
 	p6 := i32(0)
 	if t5 != 0 {
 		p6 = i32(115)
 	}
-	store32(mem, uint64(uint32(i32(51984)))+92, uint32(p6))
+	store32(mem, uint64(uint32(i32(51936)))+92, uint32(p6))
 	memory_zero(mem, uint32(v2), uint32(i32(264)))
 	{
 		{
@@ -62123,7 +62123,7 @@ func (m *Module) Xopen(v0, v1 int32) int32 {
 			}
 			t7 := fn738()
 			mem = m.memory
-			t8 := m.fn89(i32(50932), t7, i32(0), i32(0), i32(51984), i32(49904))
+			t8 := m.fn89(i32(50884), t7, i32(0), i32(0), i32(51936), i32(49856))
 			mem = m.memory
 			v0 = t8
 			goto l1
@@ -62155,13 +62155,13 @@ func (m *Module) Xopen(v0, v1 int32) int32 {
 			}
 			t11 := fn738()
 			mem = m.memory
-			t12 := m.fn89(i32(50932), t11, v2, v3+i32(1), i32(51984), i32(49904))
+			t12 := m.fn89(i32(50884), t11, v2, v3+i32(1), i32(51936), i32(49856))
 			mem = m.memory
 			v0 = t12
 			goto l1
 		}
 	l2:
-		t13 := m.fn393(v2+i32(268), v0, i32(49904))
+		t13 := m.fn393(v2+i32(268), v0, i32(49856))
 		mem = m.memory
 		v0 = t13
 		if v0 != 0 {
@@ -62175,7 +62175,7 @@ func (m *Module) Xopen(v0, v1 int32) int32 {
 		v0 = t16
 		t17 := fn738()
 		mem = m.memory
-		t18 := m.fn89(i32(50932), t17, v0, v1, i32(51984), i32(49904))
+		t18 := m.fn89(i32(50884), t17, v0, v1, i32(51936), i32(49856))
 		mem = m.memory
 		v0 = t18
 		t19 := int32(load32(mem, uint64(uint32(v2))+268))
@@ -62225,7 +62225,7 @@ func (m *Module) XisReady() int32 {
 	v0 = i32(0)
 	mem := m.memory
 	{
-		t0 := int32(load32(mem, uint64(uint32(i32(0)))+50932))
+		t0 := int32(load32(mem, uint64(uint32(i32(0)))+50884))
 		v1 = t0
 		if v1 == 0 {
 			goto l0
@@ -62242,16 +62242,16 @@ l0:
 }
 func (m *Module) Xclose() {
 	m.fn715()
-	t0 := int32(load32(m.memory, uint64(uint32(i32(0)))+50932))
+	t0 := int32(load32(m.memory, uint64(uint32(i32(0)))+50884))
 	_ = m.fn102(t0, i32(116), i32(0))
 }
 func (m *Module) fn701(v0, v1, v2, v3 int32) {
 	m.fn2(i32(0), i32(6), v1, i32(0))
 }
 func (m *Module) Xdrain(v0 int32) int32 {
-	t0 := int32(load32(m.memory, uint64(uint32(i32(0)))+50932))
+	t0 := int32(load32(m.memory, uint64(uint32(i32(0)))+50884))
 	t1 := m.fn348(t0, i32(117), v0)
-	t2 := m.fn395(i32(49904), t1)
+	t2 := m.fn395(i32(49856), t1)
 	return t2
 }
 func (m *Module) fn703(v0, v1, v2, v3 int32) {
@@ -62270,8 +62270,8 @@ func (m *Module) XsetNodes(v0, v1, v2 int32) int32 {
 			}
 			m.fn790()
 			mem = m.memory
-			t1 := int32(load32(mem, uint64(uint32(i32(0)))+50932))
-			t2 := m.fn646(t1, i32(0), i32(0), i32(118), v2, i32(49904))
+			t1 := int32(load32(mem, uint64(uint32(i32(0)))+50884))
+			t2 := m.fn646(t1, i32(0), i32(0), i32(118), v2, i32(49856))
 			mem = m.memory
 			v0 = t2
 			goto l1
@@ -62302,25 +62302,25 @@ func (m *Module) XsetNodes(v0, v1, v2 int32) int32 {
 					goto l3
 				}
 			}
-			t5 := int32(load32(mem, uint64(uint32(i32(0)))+50932))
-			t6 := m.fn646(t5, v3, v4+i32(1), i32(118), v2, i32(49904))
+			t5 := int32(load32(mem, uint64(uint32(i32(0)))+50884))
+			t6 := m.fn646(t5, v3, v4+i32(1), i32(118), v2, i32(49856))
 			mem = m.memory
 			v0 = t6
 			goto l1
 		}
 	l2:
-		t7 := m.fn393(v3+i32(268), v0, i32(49904))
+		t7 := m.fn393(v3+i32(268), v0, i32(49856))
 		mem = m.memory
 		v0 = t7
 		if v0 != 0 {
 			goto l1
 		}
-		t8 := int32(load32(mem, uint64(uint32(i32(0)))+50932))
+		t8 := int32(load32(mem, uint64(uint32(i32(0)))+50884))
 		t9 := int32(load32(mem, uint64(uint32(v3))+268))
 		v0 = t9
 		t10 := int32(load32(mem, uint64(uint32(v0))+4))
 		t11 := int32(load32(mem, uint32(v0)))
-		t12 := m.fn646(t8, t10, t11, i32(118), v2, i32(49904))
+		t12 := m.fn646(t8, t10, t11, i32(118), v2, i32(49856))
 		mem = m.memory
 		v0 = t12
 		t13 := int32(load32(mem, uint64(uint32(v3))+268))
@@ -62345,7 +62345,7 @@ func (m *Module) XleaveNodes(v0 int32) {
 	v1 = t0 - i32(1040)
 	m.g0 = v1
 	{
-		t1 := int32(load32(m.memory, uint64(uint32(i32(0)))+50932))
+		t1 := int32(load32(m.memory, uint64(uint32(i32(0)))+50884))
 		t2 := m.fn643(t1, v0, v1+i32(8))
 		if t2 == 0 {
 			goto l0
@@ -62359,7 +62359,7 @@ l0:
 func (m *Module) Xmetrics(v0 int32) int32 {
 	var v1, v2 int32
 	{
-		t0 := int32(load32(m.memory, uint64(uint32(i32(0)))+50932))
+		t0 := int32(load32(m.memory, uint64(uint32(i32(0)))+50884))
 		t1 := m.fn662(t0, v0, i32(0), i32(0))
 		v1 = t1 + i32(1)
 		t2 := m.fn821(v1)
@@ -62367,7 +62367,7 @@ func (m *Module) Xmetrics(v0 int32) int32 {
 		if v2 == 0 {
 			goto l0
 		}
-		t3 := int32(load32(m.memory, uint64(uint32(i32(0)))+50932))
+		t3 := int32(load32(m.memory, uint64(uint32(i32(0)))+50884))
 		_ = m.fn662(t3, v0, v2, v1)
 	}
 l0:
@@ -62381,7 +62381,7 @@ func (m *Module) Xpeek(v0, v1, v2 int32) int32 {
 	mem := m.memory
 	{
 		{
-			t1 := int32(load32(mem, uint64(uint32(i32(0)))+50932))
+			t1 := int32(load32(mem, uint64(uint32(i32(0)))+50884))
 			t2 := m.fn407(t1, v0, v1, i32(119), v2)
 			mem = m.memory
 			v0 = t2
@@ -62390,12 +62390,12 @@ func (m *Module) Xpeek(v0, v1, v2 int32) int32 {
 			}
 			store32(mem, uint64(uint32(v3))+4, uint32(v1))
 			store32(mem, uint32(v3), uint32(i32(65536)))
-			t3 := m.fn394(i32(49904), i32(-1), i32(15788), v3)
+			t3 := m.fn394(i32(49856), i32(-1), i32(15788), v3)
 			v1 = t3
 			goto l1
 		}
 	l0:
-		t4 := m.fn395(i32(49904), v0)
+		t4 := m.fn395(i32(49856), v0)
 		v1 = t4
 	}
 l1:
@@ -62450,7 +62450,7 @@ func (m *Module) XlateTurn(v0 float64, v1 int32) float64 {
 	t1 := m.fn808()
 	v3 = t1
 	mem := m.memory
-	t2 := int32(load32(mem, uint64(uint32(i32(0)))+50932))
+	t2 := int32(load32(mem, uint64(uint32(i32(0)))+50884))
 	v4 = t2
 	{
 		t3 := fn738()
@@ -62695,7 +62695,7 @@ func (m *Module) Xending(v0 int32) int32 {
 			}
 		}
 	l2:
-		t5 := int32(load32(mem, uint64(uint32(i32(0)))+50932))
+		t5 := int32(load32(mem, uint64(uint32(i32(0)))+50884))
 		_ = m.fn164(t5 + i32(264))
 		mem = m.memory
 		t7 := int32(load32(mem, uint64(uint32(v0))+32))
@@ -62820,7 +62820,7 @@ func (m *Module) fn715() {
 	m.g0 = v0
 	mem := m.memory
 	{
-		t1 := int32(load32(mem, uint64(uint32(i32(0)))+50936))
+		t1 := int32(load32(mem, uint64(uint32(i32(0)))+50888))
 		v1 = t1
 		if v1 == 0 {
 			goto l0
@@ -62883,7 +62883,7 @@ func (m *Module) Xlease(v0, v1, v2, v3 int32) int32 {
 				mem = m.memory
 				v5 = t1
 				if v5 == 0 {
-					_ = m.fn395(i32(49904), i32(-2))
+					_ = m.fn395(i32(49856), i32(-2))
 					mem = m.memory
 					goto l4
 				}
@@ -62944,11 +62944,11 @@ func (m *Module) Xlease(v0, v1, v2, v3 int32) int32 {
 	l1:
 		store32(mem, uint64(uint32(v5))+32, uint32(i32(-7)))
 		store32(mem, uint64(uint32(v5))+8, uint32(v0))
-		t11 := int64(load64(mem, uint32(i32(51984)+i32(200))))
+		t11 := int64(load64(mem, uint32(i32(51936)+i32(200))))
 		store64(mem, uint64(uint32(v5))+16, uint64(t11))
 		{
 			{
-				t12 := int32(load32(mem, uint32(i32(51984)+i32(208))))
+				t12 := int32(load32(mem, uint32(i32(51936)+i32(208))))
 				if t12 == 0 {
 					goto l6
 				}
@@ -62957,30 +62957,30 @@ func (m *Module) Xlease(v0, v1, v2, v3 int32) int32 {
 						if v3 != i32(1) {
 							goto l7
 						}
-						t13 := int32(load32(mem, uint32(i32(51984)+i32(156))))
+						t13 := int32(load32(mem, uint32(i32(51936)+i32(156))))
 						if t13 != 0 {
 							goto l7
 						}
-						t14 := int32(mem[uint32(i32(51984)+i32(176))])
+						t14 := int32(mem[uint32(i32(51936)+i32(176))])
 						if t14&i32(255) != 0 {
 							goto l7
 						}
-						t15 := int32(mem[uint32(i32(51984)+i32(189))])
+						t15 := int32(mem[uint32(i32(51936)+i32(189))])
 						if t15&i32(255) == 0 {
 							m.fn398(v4+i32(136), i32(56))
 							mem = m.memory
 							store32(mem, uint64(uint32(v4))+168, uint32(i32(120)))
 							store32(mem, uint64(uint32(v4))+164, uint32(i32(121)))
-							store32(mem, uint64(uint32(v4))+180, uint32(i32(49904)))
-							t17 := int64(load64(mem, uint32(i32(51984)+i32(132))))
+							store32(mem, uint64(uint32(v4))+180, uint32(i32(49856)))
+							t17 := int64(load64(mem, uint32(i32(51936)+i32(132))))
 							store64(mem, uint64(uint32(v4))+140, uint64(t17))
-							t18 := int64(load64(mem, uint32(i32(51984)+i32(144))))
+							t18 := int64(load64(mem, uint32(i32(51936)+i32(144))))
 							store64(mem, uint64(uint32(v4))+152, uint64(t18))
-							t19 := int32(load16(mem, uint32(i32(51984)+i32(152))))
+							t19 := int32(load16(mem, uint32(i32(51936)+i32(152))))
 							store16(mem, uint64(uint32(v4))+160, uint16(t19))
-							t20 := int64(load64(mem, uint32(i32(51984)+i32(192))))
+							t20 := int64(load64(mem, uint32(i32(51936)+i32(192))))
 							store64(mem, uint64(uint32(v4))+184, uint64(t20))
-							t21 := int32(mem[uint32(i32(51984)+i32(212))])
+							t21 := int32(mem[uint32(i32(51936)+i32(212))])
 							t23 := v4
 							p22 := i32(0)
 							if t21 != 0 {
@@ -62988,10 +62988,10 @@ func (m *Module) Xlease(v0, v1, v2, v3 int32) int32 {
 							}
 							store32(mem, uint64(uint32(t23))+176, uint32(p22))
 							store32(mem, uint64(uint32(v4))+172, uint32(v5))
-							t24 := int32(load32(mem, uint64(uint32(i32(0)))+50932))
+							t24 := int32(load32(mem, uint64(uint32(i32(0)))+50884))
 							t25 := int32(load32(mem, uint32(v4)))
 							t26 := int32(load32(mem, uint64(uint32(v4))+4))
-							t27 := int32(load32(mem, uint32(i32(51984)+i32(208))))
+							t27 := int32(load32(mem, uint32(i32(51936)+i32(208))))
 							t28 := m.fn626(v5+i32(4), t24, t25, t26, t27, v4+i32(136))
 							mem = m.memory
 							v6 = t28
@@ -62999,7 +62999,7 @@ func (m *Module) Xlease(v0, v1, v2, v3 int32) int32 {
 						}
 					}
 				l7:
-					t16 := m.fn394(i32(49904), i32(-1), i32(29897), i32(0))
+					t16 := m.fn394(i32(49856), i32(-1), i32(29897), i32(0))
 					mem = m.memory
 					v6 = t16
 					goto l9
@@ -63007,33 +63007,33 @@ func (m *Module) Xlease(v0, v1, v2, v3 int32) int32 {
 			}
 		l6:
 			{
-				t29 := int32(mem[uint32(i32(51984)+i32(176))])
+				t29 := int32(mem[uint32(i32(51936)+i32(176))])
 				if t29 == 0 {
 					goto l10
 				}
-				t30 := int32(load32(mem, uint32(i32(51984)+i32(156))))
+				t30 := int32(load32(mem, uint32(i32(51936)+i32(156))))
 				if t30 == 0 {
 					goto l10
 				}
-				t31 := m.fn394(i32(49904), i32(-1), i32(40020), i32(0))
+				t31 := m.fn394(i32(49856), i32(-1), i32(39972), i32(0))
 				mem = m.memory
 				v6 = t31
 				goto l9
 			}
 		l10:
-			store32(mem, uint32(i32(51984)+i32(168)), uint32(i32(123)))
-			store32(mem, uint32(i32(51984)+i32(164)), uint32(i32(124)))
-			store32(mem, uint32(i32(51984)+i32(184)), uint32(i32(49904)))
-			store32(mem, uint32(i32(51984)+i32(172)), uint32(v5))
-			t32 := int32(mem[uint32(i32(51984)+i32(212))])
-			t34 := i32(51984) + i32(180)
+			store32(mem, uint32(i32(51936)+i32(168)), uint32(i32(123)))
+			store32(mem, uint32(i32(51936)+i32(164)), uint32(i32(124)))
+			store32(mem, uint32(i32(51936)+i32(184)), uint32(i32(49856)))
+			store32(mem, uint32(i32(51936)+i32(172)), uint32(v5))
+			t32 := int32(mem[uint32(i32(51936)+i32(212))])
+			t34 := i32(51936) + i32(180)
 			p33 := i32(0)
 			if t32 != 0 {
 				p33 = i32(125)
 			}
 			store32(mem, uint32(t34), uint32(p33))
-			t35 := int32(load32(mem, uint64(uint32(i32(0)))+50932))
-			t36 := m.fn375(v5, t35, v4, v3, i32(51984)+i32(128))
+			t35 := int32(load32(mem, uint64(uint32(i32(0)))+50884))
+			t36 := m.fn375(v5, t35, v4, v3, i32(51936)+i32(128))
 			v6 = t36
 		}
 	l9:
@@ -63256,7 +63256,7 @@ func (m *Module) Xstart(v0, v1 int32) int32 {
 				}
 			}
 		l2:
-			t5 := int32(load32(mem, uint64(uint32(i32(0)))+50932))
+			t5 := int32(load32(mem, uint64(uint32(i32(0)))+50884))
 			_ = m.fn164(t5 + i32(264))
 			mem = m.memory
 			t7 := int32(load32(mem, uint64(uint32(v0))+32))
@@ -63324,7 +63324,7 @@ func (m *Module) Xstart(v0, v1 int32) int32 {
 			return i32(0)
 		}
 	l3:
-		t20 := m.fn395(i32(49904), v2)
+		t20 := m.fn395(i32(49856), v2)
 		mem = m.memory
 		return t20
 	}
@@ -63395,8 +63395,8 @@ func (m *Module) fn725(v0, v1, v2, v3 int32) {
 				goto l2
 			}
 			mem[uint64(uint32(v3))+28] = byte(i32(1))
-			store32(mem, uint64(uint32(v3))+40, uint32(i32(50936)))
-			t4 := int32(load32(mem, uint64(uint32(i32(0)))+50936))
+			store32(mem, uint64(uint32(v3))+40, uint32(i32(50888)))
+			t4 := int32(load32(mem, uint64(uint32(i32(0)))+50888))
 			t5 := v3
 			v4 = t4
 			store32(mem, uint64(uint32(t5))+36, uint32(v4))
@@ -63405,7 +63405,7 @@ func (m *Module) fn725(v0, v1, v2, v3 int32) {
 			}
 			store32(mem, uint64(uint32(v4))+40, uint32(v3+i32(36)))
 		l3:
-			store32(mem, uint64(uint32(i32(0)))+50936, uint32(v3))
+			store32(mem, uint64(uint32(i32(0)))+50888, uint32(v3))
 		}
 	l2:
 		t6 := int32(load32(mem, uint64(uint32(v3))+8))
@@ -63504,8 +63504,8 @@ func (m *Module) fn728(v0, v1, v2, v3 int32) {
 				goto l2
 			}
 			mem[uint64(uint32(v3))+28] = byte(i32(1))
-			store32(mem, uint64(uint32(v3))+40, uint32(i32(50936)))
-			t4 := int32(load32(mem, uint64(uint32(i32(0)))+50936))
+			store32(mem, uint64(uint32(v3))+40, uint32(i32(50888)))
+			t4 := int32(load32(mem, uint64(uint32(i32(0)))+50888))
 			t5 := v3
 			v4 = t4
 			store32(mem, uint64(uint32(t5))+36, uint32(v4))
@@ -63514,7 +63514,7 @@ func (m *Module) fn728(v0, v1, v2, v3 int32) {
 			}
 			store32(mem, uint64(uint32(v4))+40, uint32(v3+i32(36)))
 		l3:
-			store32(mem, uint64(uint32(i32(0)))+50936, uint32(v3))
+			store32(mem, uint64(uint32(i32(0)))+50888, uint32(v3))
 		}
 	l2:
 		t6 := int32(load32(mem, uint64(uint32(v3))+8))
@@ -63622,7 +63622,7 @@ func (m *Module) Xleave(v0 int32) int32 {
 			if t2 != 0 {
 				goto l2
 			}
-			t3 := int32(load32(mem, uint64(uint32(i32(0)))+50932))
+			t3 := int32(load32(mem, uint64(uint32(i32(0)))+50884))
 			_ = m.fn164(t3 + i32(264))
 			mem = m.memory
 			t5 := int32(load32(mem, uint64(uint32(v0))+32))
@@ -63637,7 +63637,7 @@ func (m *Module) Xleave(v0 int32) int32 {
 		v1 = t7
 	}
 l1:
-	t8 := m.fn395(i32(49904), v1)
+	t8 := m.fn395(i32(49856), v1)
 	return t8
 }
 func (m *Module) Xdrop(v0 int32) {
@@ -63771,7 +63771,7 @@ func (m *Module) Xtoken(v0 int32) int32 {
 	}
 }
 func fn738() int32 {
-	return i32(50940)
+	return i32(50892)
 }
 func (m *Module) fn739(v0, v1 int32) int32 {
 	store32(m.memory, uint64(uint32(v1))+4, uint32(v0))
@@ -63825,7 +63825,7 @@ func (m *Module) fn747(v0, v1, v2 int32) int32 {
 	v3 = i32(0)
 	store32(mem, uint64(uint32(v1))+24, uint32(i32(0)))
 	store32(mem, uint64(uint32(v1))+20, uint32(v2))
-	store32(mem, uint32(v2<<2+i32(50960)), uint32(v1))
+	store32(mem, uint32(v2<<2+i32(50912)), uint32(v1))
 l0:
 	return v3
 }
@@ -63875,7 +63875,7 @@ l1:
 	v3 = i32(-1024)
 l7:
 	{
-		v4 = v3 + i32(51984)
+		v4 = v3 + i32(51936)
 		t4 := int32(load32(mem, uint32(v4)))
 		if t4 != v0 {
 			goto l3
@@ -63884,7 +63884,7 @@ l7:
 	}
 l3:
 	{
-		v4 = v3 + i32(51988)
+		v4 = v3 + i32(51940)
 		t5 := int32(load32(mem, uint32(v4)))
 		if t5 != v0 {
 			goto l4
@@ -63893,7 +63893,7 @@ l3:
 	}
 l4:
 	{
-		v4 = v3 + i32(51992)
+		v4 = v3 + i32(51944)
 		t6 := int32(load32(mem, uint32(v4)))
 		if t6 != v0 {
 			goto l5
@@ -63902,7 +63902,7 @@ l4:
 	}
 l5:
 	{
-		v4 = v3 + i32(51996)
+		v4 = v3 + i32(51948)
 		t7 := int32(load32(mem, uint32(v4)))
 		if t7 != v0 {
 			goto l6
@@ -63931,7 +63931,7 @@ func (m *Module) Xready(v0, v1 int32) int32 {
 			goto l0
 		}
 		{
-			t0 := int32(load32(mem, uint32(v0<<2+i32(50960))))
+			t0 := int32(load32(mem, uint32(v0<<2+i32(50912))))
 			v3 = t0
 			if v3 != 0 {
 				goto l1
@@ -63961,7 +63961,7 @@ func (m *Module) Xflush() float64 {
 	var v0, v1, v2 int32
 	mem := m.memory
 	{
-		t0 := int32(load32(mem, uint64(uint32(i32(0)))+50940))
+		t0 := int32(load32(mem, uint64(uint32(i32(0)))+50892))
 		v0 = t0
 		if v0 == 0 {
 			goto l0
@@ -63972,14 +63972,14 @@ func (m *Module) Xflush() float64 {
 	}
 l0:
 	{
-		t2 := int32(load32(mem, uint64(uint32(i32(0)))+50952))
+		t2 := int32(load32(mem, uint64(uint32(i32(0)))+50904))
 		v0 = t2
 		if v0 == 0 {
 			goto l1
 		}
 	l4:
 		{
-			store32(mem, uint64(uint32(i32(0)))+50952, uint32(i32(0)))
+			store32(mem, uint64(uint32(i32(0)))+50904, uint32(i32(0)))
 		l3:
 			{
 				t3 := int32(load32(mem, uint64(uint32(v0))+12))
@@ -63999,7 +63999,7 @@ l0:
 					goto l3
 				}
 			}
-			t5 := int32(load32(mem, uint64(uint32(i32(0)))+50952))
+			t5 := int32(load32(mem, uint64(uint32(i32(0)))+50904))
 			v0 = t5
 			if v0 != 0 {
 				goto l4
@@ -64008,7 +64008,7 @@ l0:
 	}
 l1:
 	{
-		t6 := int32(load32(mem, uint64(uint32(i32(0)))+50948))
+		t6 := int32(load32(mem, uint64(uint32(i32(0)))+50900))
 		v0 = t6
 		if v0 != 0 {
 			t7 := math.Float64frombits(load64(mem, uint64(uint32(v0))+24))
@@ -64023,7 +64023,7 @@ func (m *Module) Xturn() float64 {
 	var v2, v3 int32
 	mem := m.memory
 	{
-		t0 := int32(load32(mem, uint64(uint32(i32(0)))+50948))
+		t0 := int32(load32(mem, uint64(uint32(i32(0)))+50900))
 		v0 = t0
 		if v0 == 0 {
 			goto l0
@@ -64045,7 +64045,7 @@ func (m *Module) Xturn() float64 {
 	}
 l0:
 	{
-		t4 := int32(load32(mem, uint64(uint32(i32(0)))+50944))
+		t4 := int32(load32(mem, uint64(uint32(i32(0)))+50896))
 		v0 = t4
 		if v0 == 0 {
 			goto l1
@@ -64056,7 +64056,7 @@ l0:
 	}
 l1:
 	{
-		t6 := int32(load32(mem, uint64(uint32(i32(0)))+50940))
+		t6 := int32(load32(mem, uint64(uint32(i32(0)))+50892))
 		v0 = t6
 		if v0 == 0 {
 			goto l2
@@ -64067,14 +64067,14 @@ l1:
 	}
 l2:
 	{
-		t8 := int32(load32(mem, uint64(uint32(i32(0)))+50952))
+		t8 := int32(load32(mem, uint64(uint32(i32(0)))+50904))
 		v0 = t8
 		if v0 == 0 {
 			goto l3
 		}
 	l6:
 		{
-			store32(mem, uint64(uint32(i32(0)))+50952, uint32(i32(0)))
+			store32(mem, uint64(uint32(i32(0)))+50904, uint32(i32(0)))
 		l5:
 			{
 				t9 := int32(load32(mem, uint64(uint32(v0))+12))
@@ -64094,7 +64094,7 @@ l2:
 					goto l5
 				}
 			}
-			t11 := int32(load32(mem, uint64(uint32(i32(0)))+50952))
+			t11 := int32(load32(mem, uint64(uint32(i32(0)))+50904))
 			v0 = t11
 			if v0 != 0 {
 				goto l6
@@ -64103,7 +64103,7 @@ l2:
 	}
 l3:
 	{
-		t12 := int32(load32(mem, uint64(uint32(i32(0)))+50948))
+		t12 := int32(load32(mem, uint64(uint32(i32(0)))+50900))
 		v0 = t12
 		if v0 != 0 {
 			t13 := math.Float64frombits(load64(mem, uint64(uint32(v0))+24))
@@ -64124,7 +64124,7 @@ func (m *Module) fn756(v0, v1, v2 int32) int32 {
 		if t0 == 0 {
 			goto l0
 		}
-		store32(m.memory, uint32(m.g1+i32(53728)), uint32(i32(29)))
+		store32(m.memory, uint32(m.g1+i32(53680)), uint32(i32(29)))
 		v2 = i32(-1)
 	}
 l0:
@@ -64300,12 +64300,12 @@ func fn767(v0 int32) int32 {
 }
 func (m *Module) XoptionName(v0 int32) int32 {
 	var v1 int32
-	v1 = i32(42998)
+	v1 = i32(42950)
 	{
 		if uint32(v0) > uint32(i32(38)) {
 			goto l0
 		}
-		t0 := int32(load32(m.memory, uint32(v0<<4+i32(46160))))
+		t0 := int32(load32(m.memory, uint32(v0<<4+i32(46112))))
 		v1 = t0
 	}
 l0:
@@ -64319,15 +64319,15 @@ func (m *Module) XoptionOfLock(v0 int32) int32 {
 	return p0
 }
 func (m *Module) Xbegin() {
-	memory_zero(m.memory, uint32(i32(51984)), uint32(i32(216)))
-	m.fn396(i32(51984), i32(124))
-	m.fn397(i32(52112), i32(72))
-	store64(m.memory, uint64(uint32(i32(0)))+52184, uint64(i64(-1)))
+	memory_zero(m.memory, uint32(i32(51936)), uint32(i32(216)))
+	m.fn396(i32(51936), i32(124))
+	m.fn397(i32(52064), i32(72))
+	store64(m.memory, uint64(uint32(i32(0)))+52136, uint64(i64(-1)))
 }
 func (m *Module) Xexpected(v0 int32) int32 {
 	mem := m.memory
-	t0 := int32(load32(mem, uint32(v0<<4+i32(46164))))
-	t1 := int32(load32(mem, uint32(t0<<2+i32(46784))))
+	t0 := int32(load32(mem, uint32(v0<<4+i32(46116))))
+	t1 := int32(load32(mem, uint32(t0<<2+i32(46736))))
 	return t1
 }
 func (m *Module) XsetText(v0, v1, v2 int32) int32 {
@@ -64349,7 +64349,7 @@ func (m *Module) XsetText(v0, v1, v2 int32) int32 {
 					goto l5
 				}
 			l6:
-				v3 = i32(42115)
+				v3 = i32(42067)
 				t5 := m.fn923(i32(26332), v1)
 				if t5 != 0 {
 					goto l4
@@ -64357,7 +64357,7 @@ func (m *Module) XsetText(v0, v1, v2 int32) int32 {
 				v0 = i32(2)
 			}
 		l5:
-			store32(m.memory, uint64(uint32(i32(0)))+52104, uint32(v0))
+			store32(m.memory, uint64(uint32(i32(0)))+52056, uint32(v0))
 			return i32(0)
 		}
 		if v0 != i32(2) {
@@ -64378,7 +64378,7 @@ func (m *Module) XsetText(v0, v1, v2 int32) int32 {
 				goto l2
 			}
 		l3:
-			v3 = i32(42144)
+			v3 = i32(42096)
 			t2 := m.fn923(i32(28778), v1)
 			if t2 != 0 {
 				goto l4
@@ -64386,7 +64386,7 @@ func (m *Module) XsetText(v0, v1, v2 int32) int32 {
 			v0 = i32(2)
 		}
 	l2:
-		store32(m.memory, uint64(uint32(i32(0)))+52032, uint32(v0))
+		store32(m.memory, uint64(uint32(i32(0)))+51984, uint32(v0))
 		return i32(0)
 	l1:
 		{
@@ -64397,7 +64397,7 @@ func (m *Module) XsetText(v0, v1, v2 int32) int32 {
 				if v0 != i32(33) {
 					goto l8
 				}
-				store32(m.memory, uint64(uint32(i32(0)))+52144, uint32(v2))
+				store32(m.memory, uint64(uint32(i32(0)))+52096, uint32(v2))
 				goto l9
 			l8:
 				v3 = i32(22833)
@@ -64407,13 +64407,13 @@ func (m *Module) XsetText(v0, v1, v2 int32) int32 {
 				}
 			}
 		l9:
-			t7 := int32(load32(m.memory, uint32(v0<<4+i32(46168))))
-			store32(m.memory, uint32(t7+i32(51984)), uint32(v1))
+			t7 := int32(load32(m.memory, uint32(v0<<4+i32(46120))))
+			store32(m.memory, uint32(t7+i32(51936)), uint32(v1))
 			return i32(0)
 		}
 	l7:
-		t8 := int32(load32(m.memory, uint32(v0<<4+i32(46164))))
-		t9 := int32(load32(m.memory, uint32(t8<<2+i32(46784))))
+		t8 := int32(load32(m.memory, uint32(v0<<4+i32(46116))))
+		t9 := int32(load32(m.memory, uint32(t8<<2+i32(46736))))
 		v3 = t9
 	}
 l4:
@@ -64447,7 +64447,7 @@ func (m *Module) XsetNumber(v0 int32, v1 float64) int32 {
 	mem := m.memory
 	store64(mem, uint64(uint32(t1))+8, uint64(v5))
 	v6 = v0 << 4
-	t6 := int32(load32(mem, uint32(v6+i32(46164))))
+	t6 := int32(load32(mem, uint32(v6+i32(46116))))
 	v7 = t6
 	{
 		{
@@ -64463,7 +64463,7 @@ func (m *Module) XsetNumber(v0 int32, v1 float64) int32 {
 			}
 			v8 = i32(0)
 			{
-				t7 := int32(load32(mem, uint32(v0<<4+i32(46168))))
+				t7 := int32(load32(mem, uint32(v0<<4+i32(46120))))
 				v9 = t7
 				switch v9 + i32(-192) {
 				case 0, 8:
@@ -64492,17 +64492,17 @@ func (m *Module) XsetNumber(v0 int32, v1 float64) int32 {
 				if v4 < v1 {
 					goto l3
 				}
-				t8 := int32(load32(mem, uint32(v7<<2+i32(46784))))
+				t8 := int32(load32(mem, uint32(v7<<2+i32(46736))))
 				return t8
 			}
 		l6:
-			t9 := int32(load32(mem, uint32(v0<<4+i32(46168))))
-			t10 := int32(load32(mem, uint32(v6+i32(46172))))
-			memory_copy(mem, uint32(t9+i32(51984)), uint32(v2+i32(8)), uint32(t10))
+			t9 := int32(load32(mem, uint32(v0<<4+i32(46120))))
+			t10 := int32(load32(mem, uint32(v6+i32(46124))))
+			memory_copy(mem, uint32(t9+i32(51936)), uint32(v2+i32(8)), uint32(t10))
 			return i32(0)
 		}
 	l1:
-		t11 := int32(load32(mem, uint32(v7<<2+i32(46784))))
+		t11 := int32(load32(mem, uint32(v7<<2+i32(46736))))
 		v8 = t11
 	}
 l3:
@@ -64514,22 +64514,22 @@ func (m *Module) XsetFlag(v0, v1 int32) int32 {
 	mem := m.memory
 	{
 		v0 = v0 << 4
-		t0 := int32(load32(mem, uint32(v0+i32(46164))))
+		t0 := int32(load32(mem, uint32(v0+i32(46116))))
 		switch t0 {
 		case 1:
-			return i32(38428)
+			return i32(38380)
 		case 4:
-			return i32(42144)
+			return i32(42096)
 		case 5:
-			return i32(42115)
+			return i32(42067)
 		case 6:
 			return i32(23609)
 		default:
 			return i32(15938)
 		case 2:
 			v2 = i32(0)
-			t1 := int32(load32(mem, uint32(v0+i32(46168))))
-			t2 := t1 + i32(51984)
+			t1 := int32(load32(mem, uint32(v0+i32(46120))))
+			t2 := t1 + i32(51936)
 			var p3 int32
 			if v1 != i32(0) {
 				p3 = 1
@@ -64547,21 +64547,21 @@ func (m *Module) XsetFunction(v0 int32) int32 {
 	mem := m.memory
 	{
 		v0 = v0 << 4
-		t0 := int32(load32(mem, uint32(v0+i32(46164))))
+		t0 := int32(load32(mem, uint32(v0+i32(46116))))
 		switch t0 {
 		case 1:
-			return i32(38428)
+			return i32(38380)
 		case 4:
-			return i32(42144)
+			return i32(42096)
 		case 5:
-			return i32(42115)
+			return i32(42067)
 		case 2:
 			return i32(26232)
 		default:
 			return i32(15938)
 		case 6:
-			t1 := int32(load32(mem, uint32(v0+i32(46168))))
-			mem[uint32(t1+i32(51984))] = byte(i32(1))
+			t1 := int32(load32(mem, uint32(v0+i32(46120))))
+			mem[uint32(t1+i32(51936))] = byte(i32(1))
 			v1 = i32(0)
 			fallthrough
 		case 0:
@@ -64747,7 +64747,7 @@ func (m *Module) fn785(v0, v1 int32) int32 {
 	var v3 int64
 	{
 		{
-			if v0 != i32(46932) {
+			if v0 != i32(46884) {
 				goto l0
 			}
 			t0 := m.fn15()
@@ -64802,7 +64802,7 @@ func (m *Module) fn790() {
 	m.fn823(v0)
 }
 func (m *Module) fn791(v0 int32) {
-	store32(m.memory, uint32(v0), uint32(i32(46812)))
+	store32(m.memory, uint32(v0), uint32(i32(46764)))
 	t0 := m.fn18()
 	store32(m.memory, uint64(uint32(v0))+4, uint32(t0))
 }
@@ -64834,7 +64834,7 @@ func (m *Module) fn798(v0, v1, v2, v3 int32) {
 	store32(mem, uint64(uint32(v4))+4, uint32(v1))
 	store32(mem, uint64(uint32(v4))+8, uint32(v2))
 	store32(mem, uint64(uint32(v4))+12, uint32(v3))
-	_ = m.fn885(v4+i32(16), i32(256), i32(40190), v4)
+	_ = m.fn885(v4+i32(16), i32(256), i32(40142), v4)
 	m.fn20(v4 + i32(16))
 	panic("unreachable")
 }
@@ -64862,7 +64862,7 @@ func (m *Module) fn802(v0, v1, v2, v3, v4, v5 int32) int32 {
 	v6 = t0
 	store32(mem, uint64(uint32(v1))+4, uint32(v3))
 	t1 := v1
-	v6 = v6<<2 + i32(52208)
+	v6 = v6<<2 + i32(52160)
 	store32(mem, uint32(t1), uint32(v6))
 	memory_zero(mem, uint32(v1+i32(8)), uint32(i32(196)))
 	t2 := int32(load32(mem, uint64(uint32(v2))+136))
@@ -64940,7 +64940,7 @@ func (m *Module) fn808() int64 {
 	m.g0 = v0
 	v1 = i64(0)
 	{
-		t1 := m.fn785(i32(46936), v0)
+		t1 := m.fn785(i32(46888), v0)
 		if t1 != 0 {
 			goto l0
 		}
@@ -64969,7 +64969,7 @@ func (m *Module) fn810(v0 int32) int64 {
 	m.g0 = v1
 	v2 = i64(0)
 	{
-		t1 := m.fn785(i32(46936), v1)
+		t1 := m.fn785(i32(46888), v1)
 		if t1 != 0 {
 			goto l0
 		}
@@ -64990,7 +64990,7 @@ func (m *Module) fn811(v0 int32) int64 {
 	m.g0 = v1
 	v2 = i64(0)
 	{
-		t1 := m.fn785(i32(46932), v1)
+		t1 := m.fn785(i32(46884), v1)
 		if t1 != 0 {
 			goto l0
 		}
@@ -65031,7 +65031,7 @@ func (m *Module) fn812(v0, v1 int32) int32 {
 		t3 := v0
 		v3 = v3 + i32(-8)
 		store32(mem, uint64(uint32(t3))+55376, uint32(v3))
-		_ = m.fn785(i32(46932), v2)
+		_ = m.fn785(i32(46884), v2)
 		mem = m.memory
 		v3 = v0 + v3 + i32(54864)
 		{
@@ -65052,52 +65052,52 @@ func (m *Module) fn812(v0, v1 int32) int32 {
 		store64(mem, uint32(v1+i32(8)), uint64(t8))
 		mem[uint64(uint32(v1))+32] = byte(i32(0))
 		t9 := int32(mem[uint32(v3)])
-		t10 := int32(mem[uint32(int32(uint32(t9)>>4)+i32(46912))])
+		t10 := int32(mem[uint32(int32(uint32(t9)>>4)+i32(46864))])
 		mem[uint64(uint32(v1))+16] = byte(t10)
 		t11 := int32(mem[uint32(v3)])
-		t12 := int32(mem[uint32(t11&i32(15)+i32(46912))])
+		t12 := int32(mem[uint32(t11&i32(15)+i32(46864))])
 		mem[uint64(uint32(v1))+17] = byte(t12)
 		t13 := int32(mem[uint64(uint32(v3))+1])
-		t14 := int32(mem[uint32(int32(uint32(t13)>>4)+i32(46912))])
+		t14 := int32(mem[uint32(int32(uint32(t13)>>4)+i32(46864))])
 		mem[uint64(uint32(v1))+18] = byte(t14)
 		t15 := int32(mem[uint64(uint32(v3))+1])
-		t16 := int32(mem[uint32(t15&i32(15)+i32(46912))])
+		t16 := int32(mem[uint32(t15&i32(15)+i32(46864))])
 		mem[uint64(uint32(v1))+19] = byte(t16)
 		t17 := int32(mem[uint64(uint32(v3))+2])
-		t18 := int32(mem[uint32(int32(uint32(t17)>>4)+i32(46912))])
+		t18 := int32(mem[uint32(int32(uint32(t17)>>4)+i32(46864))])
 		mem[uint64(uint32(v1))+20] = byte(t18)
 		t19 := int32(mem[uint64(uint32(v3))+2])
-		t20 := int32(mem[uint32(t19&i32(15)+i32(46912))])
+		t20 := int32(mem[uint32(t19&i32(15)+i32(46864))])
 		mem[uint64(uint32(v1))+21] = byte(t20)
 		t21 := int32(mem[uint64(uint32(v3))+3])
-		t22 := int32(mem[uint32(int32(uint32(t21)>>4)+i32(46912))])
+		t22 := int32(mem[uint32(int32(uint32(t21)>>4)+i32(46864))])
 		mem[uint64(uint32(v1))+22] = byte(t22)
 		t23 := int32(mem[uint64(uint32(v3))+3])
-		t24 := int32(mem[uint32(t23&i32(15)+i32(46912))])
+		t24 := int32(mem[uint32(t23&i32(15)+i32(46864))])
 		mem[uint64(uint32(v1))+23] = byte(t24)
 		t25 := int32(mem[uint64(uint32(v3))+4])
-		t26 := int32(mem[uint32(int32(uint32(t25)>>4)+i32(46912))])
+		t26 := int32(mem[uint32(int32(uint32(t25)>>4)+i32(46864))])
 		mem[uint64(uint32(v1))+24] = byte(t26)
 		t27 := int32(mem[uint64(uint32(v3))+4])
-		t28 := int32(mem[uint32(t27&i32(15)+i32(46912))])
+		t28 := int32(mem[uint32(t27&i32(15)+i32(46864))])
 		mem[uint64(uint32(v1))+25] = byte(t28)
 		t29 := int32(mem[uint64(uint32(v3))+5])
-		t30 := int32(mem[uint32(int32(uint32(t29)>>4)+i32(46912))])
+		t30 := int32(mem[uint32(int32(uint32(t29)>>4)+i32(46864))])
 		mem[uint64(uint32(v1))+26] = byte(t30)
 		t31 := int32(mem[uint64(uint32(v3))+5])
-		t32 := int32(mem[uint32(t31&i32(15)+i32(46912))])
+		t32 := int32(mem[uint32(t31&i32(15)+i32(46864))])
 		mem[uint64(uint32(v1))+27] = byte(t32)
 		t33 := int32(mem[uint64(uint32(v3))+6])
-		t34 := int32(mem[uint32(int32(uint32(t33)>>4)+i32(46912))])
+		t34 := int32(mem[uint32(int32(uint32(t33)>>4)+i32(46864))])
 		mem[uint64(uint32(v1))+28] = byte(t34)
 		t35 := int32(mem[uint64(uint32(v3))+6])
-		t36 := int32(mem[uint32(t35&i32(15)+i32(46912))])
+		t36 := int32(mem[uint32(t35&i32(15)+i32(46864))])
 		mem[uint64(uint32(v1))+29] = byte(t36)
 		t37 := int32(mem[uint64(uint32(v3))+7])
-		t38 := int32(mem[uint32(int32(uint32(t37)>>4)+i32(46912))])
+		t38 := int32(mem[uint32(int32(uint32(t37)>>4)+i32(46864))])
 		mem[uint64(uint32(v1))+30] = byte(t38)
 		t39 := int32(mem[uint64(uint32(v3))+7])
-		t40 := int32(mem[uint32(t39&i32(15)+i32(46912))])
+		t40 := int32(mem[uint32(t39&i32(15)+i32(46864))])
 		mem[uint64(uint32(v1))+31] = byte(t40)
 		store64(mem, uint32(v3), uint64(i64(0)))
 		v4 = i32(1)
@@ -65150,74 +65150,74 @@ func (m *Module) fn822(v0 int32) int32 {
 	m.g0 = v1
 	mem := m.memory
 	{
-		t1 := int32(load32(mem, uint64(uint32(i32(0)))+53256))
+		t1 := int32(load32(mem, uint64(uint32(i32(0)))+53208))
 		if t1 != 0 {
 			goto l0
 		}
 		t2 := m.fn831(i32(0))
 		mem = m.memory
-		v2 = t2 - i32(315952)
+		v2 = t2 - i32(315904)
 		if uint32(v2) < uint32(i32(89)) {
 			goto l0
 		}
 		v3 = i32(0)
 		{
-			t3 := int32(load32(mem, uint64(uint32(i32(0)))+53704))
+			t3 := int32(load32(mem, uint64(uint32(i32(0)))+53656))
 			v4 = t3
 			if v4 != 0 {
 				goto l1
 			}
-			store64(mem, uint64(uint32(i32(0)))+53716, uint64(i64(-1)))
-			store64(mem, uint64(uint32(i32(0)))+53708, uint64(i64(0x1000000010000)))
+			store64(mem, uint64(uint32(i32(0)))+53668, uint64(i64(-1)))
+			store64(mem, uint64(uint32(i32(0)))+53660, uint64(i64(0x1000000010000)))
 			v4 = (v1+i32(8))&i32(-16) ^ i32(0x55555558)
-			store32(mem, uint64(uint32(i32(0)))+53704, uint32(v4))
-			store32(mem, uint64(uint32(i32(0)))+53724, uint32(i32(0)))
+			store32(mem, uint64(uint32(i32(0)))+53656, uint32(v4))
 			store32(mem, uint64(uint32(i32(0)))+53676, uint32(i32(0)))
+			store32(mem, uint64(uint32(i32(0)))+53628, uint32(i32(0)))
 		}
 	l1:
-		store32(mem, uint64(uint32(i32(0)))+53684, uint32(v2))
-		store32(mem, uint64(uint32(i32(0)))+53680, uint32(i32(315952)))
-		store32(mem, uint64(uint32(i32(0)))+0xd000, uint32(i32(315952)))
-		store32(mem, uint64(uint32(i32(0)))+53268, uint32(v4))
-		store32(mem, uint64(uint32(i32(0)))+53264, uint32(i32(-1)))
+		store32(mem, uint64(uint32(i32(0)))+53636, uint32(v2))
+		store32(mem, uint64(uint32(i32(0)))+53632, uint32(i32(315904)))
+		store32(mem, uint64(uint32(i32(0)))+53200, uint32(i32(315904)))
+		store32(mem, uint64(uint32(i32(0)))+53220, uint32(v4))
+		store32(mem, uint64(uint32(i32(0)))+53216, uint32(i32(-1)))
 	l2:
 		{
-			t4 := v3 + i32(53292)
-			v4 = v3 + i32(53280)
+			t4 := v3 + i32(53244)
+			v4 = v3 + i32(53232)
 			store32(mem, uint32(t4), uint32(v4))
 			t5 := v4
-			v5 = v3 + i32(53272)
+			v5 = v3 + i32(53224)
 			store32(mem, uint32(t5), uint32(v5))
-			store32(mem, uint32(v3+i32(53284)), uint32(v5))
-			t6 := v3 + i32(53300)
-			v5 = v3 + i32(53288)
+			store32(mem, uint32(v3+i32(53236)), uint32(v5))
+			t6 := v3 + i32(53252)
+			v5 = v3 + i32(53240)
 			store32(mem, uint32(t6), uint32(v5))
 			store32(mem, uint32(v5), uint32(v4))
-			t7 := v3 + i32(53308)
-			v4 = v3 + i32(53296)
+			t7 := v3 + i32(53260)
+			v4 = v3 + i32(0xd000)
 			store32(mem, uint32(t7), uint32(v4))
 			store32(mem, uint32(v4), uint32(v5))
-			store32(mem, uint32(v3+i32(53304)), uint32(v4))
+			store32(mem, uint32(v3+i32(53256)), uint32(v4))
 			v3 = v3 + i32(32)
 			if v3 != i32(256) {
 				goto l2
 			}
 		}
 		p8 := i32(0)
-		if (i32(315952)+i32(8))&i32(15) != 0 {
-			p8 = (i32(-8) - i32(315952)) & i32(15)
+		if (i32(315904)+i32(8))&i32(15) != 0 {
+			p8 = (i32(-8) - i32(315904)) & i32(15)
 		}
 		v3 = p8
-		v4 = i32(315952) + v3
+		v4 = i32(315904) + v3
 		t9 := v4 + i32(4)
 		v5 = v2 + i32(-56)
 		v3 = v5 - v3
 		store32(mem, uint32(t9), uint32(v3|i32(1)))
-		t10 := int32(load32(mem, uint64(uint32(i32(0)))+53720))
-		store32(mem, uint64(uint32(i32(0)))+53260, uint32(t10))
-		store32(mem, uint64(uint32(i32(0)))+53244, uint32(v3))
-		store32(mem, uint64(uint32(i32(0)))+53256, uint32(v4))
-		store32(mem, uint64(uint32(i32(315952)+v5))+4, uint32(i32(56)))
+		t10 := int32(load32(mem, uint64(uint32(i32(0)))+53672))
+		store32(mem, uint64(uint32(i32(0)))+53212, uint32(t10))
+		store32(mem, uint64(uint32(i32(0)))+53196, uint32(v3))
+		store32(mem, uint64(uint32(i32(0)))+53208, uint32(v4))
+		store32(mem, uint64(uint32(i32(315904)+v5))+4, uint32(i32(56)))
 	}
 l0:
 	{
@@ -65230,7 +65230,7 @@ l0:
 					}
 					v3 = v0 + i32(19)
 					v2 = v3 & i32(-16)
-					t58 := int32(load32(mem, uint64(uint32(i32(0)))+53236))
+					t58 := int32(load32(mem, uint64(uint32(i32(0)))+53188))
 					v7 = t58
 					if v7 == 0 {
 						goto l8
@@ -65260,7 +65260,7 @@ l0:
 					v4 = i32(0) - v2
 					{
 						{
-							t62 := int32(load32(mem, uint32(v11<<2+i32(53536))))
+							t62 := int32(load32(mem, uint32(v11<<2+i32(53488))))
 							v5 = t62
 							if v5 != 0 {
 								goto l24
@@ -65344,7 +65344,7 @@ l0:
 						t76 := t75 | v5
 						v3 = i32_shr_u(v3, v5)
 						v5 = int32(uint32(v3)>>1) & i32(1)
-						t77 := int32(load32(mem, uint32((t76|v5+i32_shr_u(v3, v5))<<2+i32(53536))))
+						t77 := int32(load32(mem, uint32((t76|v5+i32_shr_u(v3, v5))<<2+i32(53488))))
 						v3 = t77
 					}
 				l29:
@@ -65389,7 +65389,7 @@ l0:
 					if v8 == 0 {
 						goto l8
 					}
-					t84 := int32(load32(mem, uint64(uint32(i32(0)))+53240))
+					t84 := int32(load32(mem, uint64(uint32(i32(0)))+53192))
 					if uint32(v4) >= uint32(t84-v2) {
 						goto l8
 					}
@@ -65434,7 +65434,7 @@ l0:
 							store32(mem, uint32(v6), uint32(i32(0)))
 							goto l34
 						}
-						t87 := int32(load32(mem, uint64(uint32(i32(0)))+0xd000))
+						t87 := int32(load32(mem, uint64(uint32(i32(0)))+53200))
 						t88 := int32(load32(mem, uint64(uint32(v8))+8))
 						v3 = t88
 						var p89 int32
@@ -65448,7 +65448,7 @@ l0:
 					}
 				}
 				{
-					t11 := int32(load32(mem, uint64(uint32(i32(0)))+53232))
+					t11 := int32(load32(mem, uint64(uint32(i32(0)))+53184))
 					v6 = t11
 					t13 := v6
 					p12 := (v0 + i32(19)) & i32(-16)
@@ -65459,7 +65459,7 @@ l0:
 					v4 = int32(uint32(v2) >> 3)
 					v3 = i32_shr_u(t13, v4)
 					if v3&i32(3) == 0 {
-						t19 := int32(load32(mem, uint64(uint32(i32(0)))+53240))
+						t19 := int32(load32(mem, uint64(uint32(i32(0)))+53192))
 						t20 := v2
 						v7 = t19
 						if uint32(t20) <= uint32(v7) {
@@ -65467,7 +65467,7 @@ l0:
 						}
 						{
 							if v3 == 0 {
-								t34 := int32(load32(mem, uint64(uint32(i32(0)))+53236))
+								t34 := int32(load32(mem, uint64(uint32(i32(0)))+53188))
 								v9 = t34
 								if v9 == 0 {
 									goto l8
@@ -65486,7 +65486,7 @@ l0:
 								t38 := t37 | v4
 								v3 = i32_shr_u(v3, v4)
 								v4 = int32(uint32(v3)>>1) & i32(1)
-								t39 := int32(load32(mem, uint32((t38|v4+i32_shr_u(v3, v4))<<2+i32(53536))))
+								t39 := int32(load32(mem, uint32((t38|v4+i32_shr_u(v3, v4))<<2+i32(53488))))
 								v0 = t39
 								t40 := int32(load32(mem, uint64(uint32(v0))+4))
 								v4 = t40&i32(-8) - v2
@@ -65543,7 +65543,7 @@ l0:
 													store32(mem, uint32(v11), uint32(i32(0)))
 													goto l19
 												}
-												t51 := int32(load32(mem, uint64(uint32(i32(0)))+0xd000))
+												t51 := int32(load32(mem, uint64(uint32(i32(0)))+53200))
 												t52 := int32(load32(mem, uint64(uint32(v0))+8))
 												v3 = t52
 												var p53 int32
@@ -65601,17 +65601,17 @@ l0:
 								v4 = int32(uint32(v3)>>1) & i32(1)
 								v5 = t25 | v4 + i32_shr_u(v3, v4)
 								v0 = v5 << 3
-								t26 := int32(load32(mem, uint32(v0+i32(53280))))
+								t26 := int32(load32(mem, uint32(v0+i32(53232))))
 								v4 = t26
 								t27 := int32(load32(mem, uint64(uint32(v4))+8))
 								v3 = t27
 								t28 := v3
-								v0 = v0 + i32(53272)
+								v0 = v0 + i32(53224)
 								if t28 != v0 {
 									goto l10
 								}
 								v6 = v6 & i32_rotl(i32(-2), v5)
-								store32(mem, uint64(uint32(i32(0)))+53232, uint32(v6))
+								store32(mem, uint64(uint32(i32(0)))+53184, uint32(v6))
 								goto l11
 							}
 						l10:
@@ -65632,8 +65632,8 @@ l0:
 									goto l12
 								}
 								v8 = int32(uint32(v7) >> 3)
-								v2 = v8<<3 + i32(53272)
-								t31 := int32(load32(mem, uint64(uint32(i32(0)))+53252))
+								v2 = v8<<3 + i32(53224)
+								t31 := int32(load32(mem, uint64(uint32(i32(0)))+53204))
 								v4 = t31
 								{
 									{
@@ -65642,7 +65642,7 @@ l0:
 										if t32&v8 != 0 {
 											goto l13
 										}
-										store32(mem, uint64(uint32(i32(0)))+53232, uint32(v6|v8))
+										store32(mem, uint64(uint32(i32(0)))+53184, uint32(v6|v8))
 										v8 = v2
 										goto l14
 									}
@@ -65657,25 +65657,25 @@ l0:
 								store32(mem, uint64(uint32(v4))+8, uint32(v8))
 							}
 						l12:
-							store32(mem, uint64(uint32(i32(0)))+53252, uint32(v0))
-							store32(mem, uint64(uint32(i32(0)))+53240, uint32(v5))
+							store32(mem, uint64(uint32(i32(0)))+53204, uint32(v0))
+							store32(mem, uint64(uint32(i32(0)))+53192, uint32(v5))
 							goto l7
 						}
 					}
 					v5 = v3&i32(1) | v4 ^ i32(1)
 					v0 = v5 << 3
-					t14 := int32(load32(mem, uint32(v0+i32(53280))))
+					t14 := int32(load32(mem, uint32(v0+i32(53232))))
 					v4 = t14
 					v3 = v4 + i32(8)
 					{
 						t15 := int32(load32(mem, uint64(uint32(v4))+8))
 						v2 = t15
 						t16 := v2
-						v0 = v0 + i32(53272)
+						v0 = v0 + i32(53224)
 						if t16 != v0 {
 							goto l5
 						}
-						store32(mem, uint64(uint32(i32(0)))+53232, uint32(v6&i32_rotl(i32(-2), v5)))
+						store32(mem, uint64(uint32(i32(0)))+53184, uint32(v6&i32_rotl(i32(-2), v5)))
 						goto l6
 					}
 				l5:
@@ -65692,27 +65692,27 @@ l0:
 				}
 			l8:
 				{
-					t94 := int32(load32(mem, uint64(uint32(i32(0)))+53240))
+					t94 := int32(load32(mem, uint64(uint32(i32(0)))+53192))
 					v3 = t94
 					if uint32(v3) < uint32(v2) {
-						t97 := int32(load32(mem, uint64(uint32(i32(0)))+53244))
+						t97 := int32(load32(mem, uint64(uint32(i32(0)))+53196))
 						v0 = t97
 						if uint32(v0) <= uint32(v2) {
 							{
-								t100 := int32(load32(mem, uint64(uint32(i32(0)))+53704))
+								t100 := int32(load32(mem, uint64(uint32(i32(0)))+53656))
 								if t100 == 0 {
 									goto l42
 								}
-								t101 := int32(load32(mem, uint64(uint32(i32(0)))+53712))
+								t101 := int32(load32(mem, uint64(uint32(i32(0)))+53664))
 								v4 = t101
 								goto l43
 							}
 						l42:
-							store64(mem, uint64(uint32(i32(0)))+53716, uint64(i64(-1)))
-							store64(mem, uint64(uint32(i32(0)))+53708, uint64(i64(0x1000000010000)))
-							store32(mem, uint64(uint32(i32(0)))+53704, uint32((v1+i32(12))&i32(-16)^i32(0x55555558)))
-							store32(mem, uint64(uint32(i32(0)))+53724, uint32(i32(0)))
+							store64(mem, uint64(uint32(i32(0)))+53668, uint64(i64(-1)))
+							store64(mem, uint64(uint32(i32(0)))+53660, uint64(i64(0x1000000010000)))
+							store32(mem, uint64(uint32(i32(0)))+53656, uint32((v1+i32(12))&i32(-16)^i32(0x55555558)))
 							store32(mem, uint64(uint32(i32(0)))+53676, uint32(i32(0)))
+							store32(mem, uint64(uint32(i32(0)))+53628, uint32(i32(0)))
 							v4 = i32(65536)
 						l43:
 							v3 = i32(0)
@@ -65725,13 +65725,13 @@ l0:
 								v8 = t103 & v11
 								if uint32(v8) > uint32(v2) {
 									{
-										t104 := int32(load32(mem, uint64(uint32(i32(0)))+53672))
+										t104 := int32(load32(mem, uint64(uint32(i32(0)))+53624))
 										v3 = t104
 										if v3 == 0 {
 											goto l45
 										}
 										{
-											t105 := int32(load32(mem, uint64(uint32(i32(0)))+53664))
+											t105 := int32(load32(mem, uint64(uint32(i32(0)))+53616))
 											v4 = t105
 											v5 = v4 + v8
 											if uint32(v5) <= uint32(v4) {
@@ -65743,23 +65743,23 @@ l0:
 										}
 									l46:
 										v3 = i32(0)
-										store32(mem, uint64(uint32(i32(0)))+53728, uint32(i32(48)))
+										store32(mem, uint64(uint32(i32(0)))+53680, uint32(i32(48)))
 										goto l7
 									}
 								l45:
-									t106 := int32(mem[uint64(uint32(i32(0)))+53676])
+									t106 := int32(mem[uint64(uint32(i32(0)))+53628])
 									if t106&i32(4) != 0 {
 										goto l47
 									}
 									{
 										{
 											{
-												t107 := int32(load32(mem, uint64(uint32(i32(0)))+53256))
+												t107 := int32(load32(mem, uint64(uint32(i32(0)))+53208))
 												v4 = t107
 												if v4 == 0 {
 													goto l48
 												}
-												v3 = i32(53680)
+												v3 = i32(53632)
 											l51:
 												{
 													{
@@ -65790,7 +65790,7 @@ l0:
 											}
 											v6 = v8
 											{
-												t112 := int32(load32(mem, uint64(uint32(i32(0)))+53708))
+												t112 := int32(load32(mem, uint64(uint32(i32(0)))+53660))
 												v3 = t112
 												v4 = v3 + i32(-1)
 												if v4&v0 == 0 {
@@ -65806,12 +65806,12 @@ l0:
 												goto l52
 											}
 											{
-												t113 := int32(load32(mem, uint64(uint32(i32(0)))+53672))
+												t113 := int32(load32(mem, uint64(uint32(i32(0)))+53624))
 												v3 = t113
 												if v3 == 0 {
 													goto l54
 												}
-												t114 := int32(load32(mem, uint64(uint32(i32(0)))+53664))
+												t114 := int32(load32(mem, uint64(uint32(i32(0)))+53616))
 												v4 = t114
 												v5 = v4 + v6
 												if uint32(v5) <= uint32(v4) {
@@ -65853,7 +65853,7 @@ l0:
 										goto l58
 									}
 									{
-										t119 := int32(load32(mem, uint64(uint32(i32(0)))+53712))
+										t119 := int32(load32(mem, uint64(uint32(i32(0)))+53664))
 										t120 := v7 - v6
 										v4 = t119
 										v4 = (t120 + v4) & (i32(0) - v4)
@@ -65879,23 +65879,23 @@ l0:
 									}
 									goto l52
 								}
-								store32(mem, uint64(uint32(i32(0)))+53728, uint32(i32(48)))
+								store32(mem, uint64(uint32(i32(0)))+53680, uint32(i32(48)))
 								goto l7
 							}
 						}
-						t98 := int32(load32(mem, uint64(uint32(i32(0)))+53256))
+						t98 := int32(load32(mem, uint64(uint32(i32(0)))+53208))
 						v3 = t98
 						v4 = v3 + v2
 						t99 := v4
 						v5 = v0 - v2
 						store32(mem, uint64(uint32(t99))+4, uint32(v5|i32(1)))
-						store32(mem, uint64(uint32(i32(0)))+53244, uint32(v5))
-						store32(mem, uint64(uint32(i32(0)))+53256, uint32(v4))
+						store32(mem, uint64(uint32(i32(0)))+53196, uint32(v5))
+						store32(mem, uint64(uint32(i32(0)))+53208, uint32(v4))
 						store32(mem, uint64(uint32(v3))+4, uint32(v2|i32(3)))
 						v3 = v3 + i32(8)
 						goto l7
 					}
-					t95 := int32(load32(mem, uint64(uint32(i32(0)))+53252))
+					t95 := int32(load32(mem, uint64(uint32(i32(0)))+53204))
 					v4 = t95
 					{
 						v5 = v3 - v2
@@ -65904,8 +65904,8 @@ l0:
 						}
 						v0 = v4 + v2
 						store32(mem, uint64(uint32(v0))+4, uint32(v5|i32(1)))
-						store32(mem, uint64(uint32(i32(0)))+53240, uint32(v5))
-						store32(mem, uint64(uint32(i32(0)))+53252, uint32(v0))
+						store32(mem, uint64(uint32(i32(0)))+53192, uint32(v5))
+						store32(mem, uint64(uint32(i32(0)))+53204, uint32(v0))
 						store32(mem, uint32(v4+v3), uint32(v5))
 						store32(mem, uint64(uint32(v4))+4, uint32(v2|i32(3)))
 						goto l40
@@ -65914,8 +65914,8 @@ l0:
 						v3 = v4 + v3
 						t96 := int32(load32(mem, uint64(uint32(v3))+4))
 						store32(mem, uint64(uint32(v3))+4, uint32(t96|i32(1)))
-						store32(mem, uint64(uint32(i32(0)))+53252, uint32(i32(0)))
-						store32(mem, uint64(uint32(i32(0)))+53240, uint32(i32(0)))
+						store32(mem, uint64(uint32(i32(0)))+53204, uint32(i32(0)))
+						store32(mem, uint64(uint32(i32(0)))+53192, uint32(i32(0)))
 					}
 				l40:
 					v3 = v4 + i32(8)
@@ -65926,8 +65926,8 @@ l0:
 					goto l56
 				}
 			l52:
-				t123 := int32(load32(mem, uint64(uint32(i32(0)))+53676))
-				store32(mem, uint64(uint32(i32(0)))+53676, uint32(t123|i32(4)))
+				t123 := int32(load32(mem, uint64(uint32(i32(0)))+53628))
+				store32(mem, uint64(uint32(i32(0)))+53628, uint32(t123|i32(4)))
 			}
 		l47:
 			if uint32(v8) > uint32(i32(0x7ffffffe)) {
@@ -65954,24 +65954,24 @@ l0:
 			}
 		}
 	l56:
-		t126 := int32(load32(mem, uint64(uint32(i32(0)))+53664))
+		t126 := int32(load32(mem, uint64(uint32(i32(0)))+53616))
 		v3 = t126 + v6
-		store32(mem, uint64(uint32(i32(0)))+53664, uint32(v3))
+		store32(mem, uint64(uint32(i32(0)))+53616, uint32(v3))
 		{
-			t127 := int32(load32(mem, uint64(uint32(i32(0)))+53668))
+			t127 := int32(load32(mem, uint64(uint32(i32(0)))+53620))
 			if uint32(v3) <= uint32(t127) {
 				goto l62
 			}
-			store32(mem, uint64(uint32(i32(0)))+53668, uint32(v3))
+			store32(mem, uint64(uint32(i32(0)))+53620, uint32(v3))
 		}
 	l62:
 		{
 			{
-				t128 := int32(load32(mem, uint64(uint32(i32(0)))+53256))
+				t128 := int32(load32(mem, uint64(uint32(i32(0)))+53208))
 				v4 = t128
 				if v4 == 0 {
 					{
-						t134 := int32(load32(mem, uint64(uint32(i32(0)))+0xd000))
+						t134 := int32(load32(mem, uint64(uint32(i32(0)))+53200))
 						v3 = t134
 						if v3 == 0 {
 							goto l67
@@ -65981,33 +65981,33 @@ l0:
 						}
 					}
 				l67:
-					store32(mem, uint64(uint32(i32(0)))+0xd000, uint32(v0))
+					store32(mem, uint64(uint32(i32(0)))+53200, uint32(v0))
 				l68:
 					v3 = i32(0)
-					store32(mem, uint64(uint32(i32(0)))+53684, uint32(v6))
-					store32(mem, uint64(uint32(i32(0)))+53680, uint32(v0))
-					store32(mem, uint64(uint32(i32(0)))+53264, uint32(i32(-1)))
-					t135 := int32(load32(mem, uint64(uint32(i32(0)))+53704))
-					store32(mem, uint64(uint32(i32(0)))+53268, uint32(t135))
-					store32(mem, uint64(uint32(i32(0)))+53692, uint32(i32(0)))
+					store32(mem, uint64(uint32(i32(0)))+53636, uint32(v6))
+					store32(mem, uint64(uint32(i32(0)))+53632, uint32(v0))
+					store32(mem, uint64(uint32(i32(0)))+53216, uint32(i32(-1)))
+					t135 := int32(load32(mem, uint64(uint32(i32(0)))+53656))
+					store32(mem, uint64(uint32(i32(0)))+53220, uint32(t135))
+					store32(mem, uint64(uint32(i32(0)))+53644, uint32(i32(0)))
 				l69:
 					{
-						t136 := v3 + i32(53292)
-						v4 = v3 + i32(53280)
+						t136 := v3 + i32(53244)
+						v4 = v3 + i32(53232)
 						store32(mem, uint32(t136), uint32(v4))
 						t137 := v4
-						v5 = v3 + i32(53272)
+						v5 = v3 + i32(53224)
 						store32(mem, uint32(t137), uint32(v5))
-						store32(mem, uint32(v3+i32(53284)), uint32(v5))
-						t138 := v3 + i32(53300)
-						v5 = v3 + i32(53288)
+						store32(mem, uint32(v3+i32(53236)), uint32(v5))
+						t138 := v3 + i32(53252)
+						v5 = v3 + i32(53240)
 						store32(mem, uint32(t138), uint32(v5))
 						store32(mem, uint32(v5), uint32(v4))
-						t139 := v3 + i32(53308)
-						v4 = v3 + i32(53296)
+						t139 := v3 + i32(53260)
+						v4 = v3 + i32(0xd000)
 						store32(mem, uint32(t139), uint32(v4))
 						store32(mem, uint32(v4), uint32(v5))
-						store32(mem, uint32(v3+i32(53304)), uint32(v4))
+						store32(mem, uint32(v3+i32(53256)), uint32(v4))
 						v3 = v3 + i32(32)
 						if v3 != i32(256) {
 							goto l69
@@ -66024,14 +66024,14 @@ l0:
 					v5 = v6 + i32(-56)
 					v3 = v5 - v3
 					store32(mem, uint64(uint32(t142))+4, uint32(v3|i32(1)))
-					t143 := int32(load32(mem, uint64(uint32(i32(0)))+53720))
-					store32(mem, uint64(uint32(i32(0)))+53260, uint32(t143))
-					store32(mem, uint64(uint32(i32(0)))+53244, uint32(v3))
-					store32(mem, uint64(uint32(i32(0)))+53256, uint32(v4))
+					t143 := int32(load32(mem, uint64(uint32(i32(0)))+53672))
+					store32(mem, uint64(uint32(i32(0)))+53212, uint32(t143))
+					store32(mem, uint64(uint32(i32(0)))+53196, uint32(v3))
+					store32(mem, uint64(uint32(i32(0)))+53208, uint32(v4))
 					store32(mem, uint64(uint32(v0+v5))+4, uint32(i32(56)))
 					goto l70
 				}
-				v3 = i32(53680)
+				v3 = i32(53632)
 			l65:
 				{
 					t129 := int32(load32(mem, uint32(v3)))
@@ -66058,16 +66058,16 @@ l0:
 						}
 						v5 = p145
 						v0 = t146 + v5
-						t147 := int32(load32(mem, uint64(uint32(i32(0)))+53244))
+						t147 := int32(load32(mem, uint64(uint32(i32(0)))+53196))
 						t148 := v0
 						v11 = t147 + v6
 						v5 = v11 - v5
 						store32(mem, uint64(uint32(t148))+4, uint32(v5|i32(1)))
 						store32(mem, uint64(uint32(v3))+4, uint32(v8+v6))
-						t149 := int32(load32(mem, uint64(uint32(i32(0)))+53720))
-						store32(mem, uint64(uint32(i32(0)))+53260, uint32(t149))
-						store32(mem, uint64(uint32(i32(0)))+53244, uint32(v5))
-						store32(mem, uint64(uint32(i32(0)))+53256, uint32(v0))
+						t149 := int32(load32(mem, uint64(uint32(i32(0)))+53672))
+						store32(mem, uint64(uint32(i32(0)))+53212, uint32(t149))
+						store32(mem, uint64(uint32(i32(0)))+53196, uint32(v5))
+						store32(mem, uint64(uint32(i32(0)))+53208, uint32(v0))
 						store32(mem, uint64(uint32(v4+v11))+4, uint32(i32(56)))
 						goto l70
 					}
@@ -66081,18 +66081,18 @@ l0:
 			}
 		l66:
 			{
-				t150 := int32(load32(mem, uint64(uint32(i32(0)))+0xd000))
+				t150 := int32(load32(mem, uint64(uint32(i32(0)))+53200))
 				t151 := v0
 				v8 = t150
 				if uint32(t151) >= uint32(v8) {
 					goto l71
 				}
-				store32(mem, uint64(uint32(i32(0)))+0xd000, uint32(v0))
+				store32(mem, uint64(uint32(i32(0)))+53200, uint32(v0))
 				v8 = v0
 			}
 		l71:
 			v5 = v0 + v6
-			v3 = i32(53680)
+			v3 = i32(53632)
 			{
 				{
 				l73:
@@ -66132,7 +66132,7 @@ l0:
 						v5 = t163 - v2
 						{
 							if v4 != v6 {
-								t165 := int32(load32(mem, uint64(uint32(i32(0)))+53252))
+								t165 := int32(load32(mem, uint64(uint32(i32(0)))+53204))
 								if t165 != v6 {
 									{
 										t167 := int32(load32(mem, uint64(uint32(v6))+4))
@@ -66150,7 +66150,7 @@ l0:
 												v4 = t168
 												t169 := v4
 												v8 = int32(uint32(v3) >> 3)
-												v0 = v8<<3 + i32(53272)
+												v0 = v8<<3 + i32(53224)
 												var p170 int32
 												if t169 == v0 {
 													p170 = 1
@@ -66169,8 +66169,8 @@ l0:
 														store32(mem, uint64(uint32(v4))+12, uint32(v3))
 														goto l85
 													}
-													t172 := int32(load32(mem, uint64(uint32(i32(0)))+53232))
-													store32(mem, uint64(uint32(i32(0)))+53232, uint32(t172&i32_rotl(i32(-2), v8)))
+													t172 := int32(load32(mem, uint64(uint32(i32(0)))+53184))
+													store32(mem, uint64(uint32(i32(0)))+53184, uint32(t172&i32_rotl(i32(-2), v8)))
 													goto l85
 												}
 											}
@@ -66238,7 +66238,7 @@ l0:
 												{
 													t183 := int32(load32(mem, uint64(uint32(v6))+28))
 													v4 = t183
-													v3 = v4<<2 + i32(53536)
+													v3 = v4<<2 + i32(53488)
 													t184 := int32(load32(mem, uint32(v3)))
 													if t184 != v6 {
 														goto l90
@@ -66247,8 +66247,8 @@ l0:
 													if v0 != 0 {
 														goto l91
 													}
-													t185 := int32(load32(mem, uint64(uint32(i32(0)))+53236))
-													store32(mem, uint64(uint32(i32(0)))+53236, uint32(t185&i32_rotl(i32(-2), v4)))
+													t185 := int32(load32(mem, uint64(uint32(i32(0)))+53188))
+													store32(mem, uint64(uint32(i32(0)))+53188, uint32(t185&i32_rotl(i32(-2), v4)))
 													goto l85
 												}
 											l90:
@@ -66313,9 +66313,9 @@ l0:
 									l96:
 										store32(mem, uint64(uint32(v2))+28, uint32(v3))
 										store64(mem, uint64(uint32(v2))+16, uint64(i64(0)))
-										v4 = v3<<2 + i32(53536)
+										v4 = v3<<2 + i32(53488)
 										{
-											t198 := int32(load32(mem, uint64(uint32(i32(0)))+53236))
+											t198 := int32(load32(mem, uint64(uint32(i32(0)))+53188))
 											v0 = t198
 											t199 := v0
 											v8 = i32_shl(i32(1), v3)
@@ -66351,7 +66351,7 @@ l0:
 												goto l80
 											}
 											store32(mem, uint32(v4), uint32(v2))
-											store32(mem, uint64(uint32(i32(0)))+53236, uint32(v0|v8))
+											store32(mem, uint64(uint32(i32(0)))+53188, uint32(v0|v8))
 											store32(mem, uint64(uint32(v2))+24, uint32(v4))
 											store32(mem, uint64(uint32(v2))+8, uint32(v2))
 											store32(mem, uint64(uint32(v2))+12, uint32(v2))
@@ -66359,17 +66359,17 @@ l0:
 										}
 									}
 									v4 = int32(uint32(v5) >> 3)
-									v3 = v4<<3 + i32(53272)
+									v3 = v4<<3 + i32(53224)
 									{
 										{
-											t192 := int32(load32(mem, uint64(uint32(i32(0)))+53232))
+											t192 := int32(load32(mem, uint64(uint32(i32(0)))+53184))
 											v5 = t192
 											t193 := v5
 											v4 = i32_shl(i32(1), v4)
 											if t193&v4 != 0 {
 												goto l94
 											}
-											store32(mem, uint64(uint32(i32(0)))+53232, uint32(v5|v4))
+											store32(mem, uint64(uint32(i32(0)))+53184, uint32(v5|v4))
 											v4 = v3
 											goto l95
 										}
@@ -66384,25 +66384,25 @@ l0:
 									store32(mem, uint64(uint32(v2))+8, uint32(v4))
 									goto l80
 								}
-								store32(mem, uint64(uint32(i32(0)))+53252, uint32(v2))
-								t166 := int32(load32(mem, uint64(uint32(i32(0)))+53240))
+								store32(mem, uint64(uint32(i32(0)))+53204, uint32(v2))
+								t166 := int32(load32(mem, uint64(uint32(i32(0)))+53192))
 								v3 = t166 + v5
-								store32(mem, uint64(uint32(i32(0)))+53240, uint32(v3))
+								store32(mem, uint64(uint32(i32(0)))+53192, uint32(v3))
 								store32(mem, uint64(uint32(v2))+4, uint32(v3|i32(1)))
 								store32(mem, uint32(v2+v3), uint32(v3))
 								goto l80
 							}
-							store32(mem, uint64(uint32(i32(0)))+53256, uint32(v2))
-							t164 := int32(load32(mem, uint64(uint32(i32(0)))+53244))
+							store32(mem, uint64(uint32(i32(0)))+53208, uint32(v2))
+							t164 := int32(load32(mem, uint64(uint32(i32(0)))+53196))
 							v3 = t164 + v5
-							store32(mem, uint64(uint32(i32(0)))+53244, uint32(v3))
+							store32(mem, uint64(uint32(i32(0)))+53196, uint32(v3))
 							store32(mem, uint64(uint32(v2))+4, uint32(v3|i32(1)))
 							goto l80
 						}
 					}
 				}
 			l74:
-				v3 = i32(53680)
+				v3 = i32(53632)
 			l78:
 				{
 					{
@@ -66439,18 +66439,18 @@ l0:
 							}
 							v8 = p211
 							store32(mem, uint64(uint32(v8))+4, uint32(i32(35)))
-							t212 := int32(load32(mem, uint64(uint32(i32(0)))+53720))
-							store32(mem, uint64(uint32(i32(0)))+53260, uint32(t212))
-							store32(mem, uint64(uint32(i32(0)))+53244, uint32(v3))
-							store32(mem, uint64(uint32(i32(0)))+53256, uint32(v11))
-							t213 := int64(load64(mem, uint64(uint32(i32(0)))+53688))
+							t212 := int32(load32(mem, uint64(uint32(i32(0)))+53672))
+							store32(mem, uint64(uint32(i32(0)))+53212, uint32(t212))
+							store32(mem, uint64(uint32(i32(0)))+53196, uint32(v3))
+							store32(mem, uint64(uint32(i32(0)))+53208, uint32(v11))
+							t213 := int64(load64(mem, uint64(uint32(i32(0)))+53640))
 							store64(mem, uint32(v8+i32(16)), uint64(t213))
-							t214 := int64(load64(mem, uint64(uint32(i32(0)))+53680))
+							t214 := int64(load64(mem, uint64(uint32(i32(0)))+53632))
 							store64(mem, uint64(uint32(v8))+8, uint64(t214))
-							store32(mem, uint64(uint32(i32(0)))+53688, uint32(v8+i32(8)))
-							store32(mem, uint64(uint32(i32(0)))+53684, uint32(v6))
-							store32(mem, uint64(uint32(i32(0)))+53680, uint32(v0))
-							store32(mem, uint64(uint32(i32(0)))+53692, uint32(i32(0)))
+							store32(mem, uint64(uint32(i32(0)))+53640, uint32(v8+i32(8)))
+							store32(mem, uint64(uint32(i32(0)))+53636, uint32(v6))
+							store32(mem, uint64(uint32(i32(0)))+53632, uint32(v0))
+							store32(mem, uint64(uint32(i32(0)))+53644, uint32(i32(0)))
 							v3 = v8 + i32(36)
 						l100:
 							{
@@ -66491,9 +66491,9 @@ l0:
 							l104:
 								store64(mem, uint64(uint32(v4))+16, uint64(i64(0)))
 								store32(mem, uint32(v4+i32(28)), uint32(v3))
-								v5 = v3<<2 + i32(53536)
+								v5 = v3<<2 + i32(53488)
 								{
-									t224 := int32(load32(mem, uint64(uint32(i32(0)))+53236))
+									t224 := int32(load32(mem, uint64(uint32(i32(0)))+53188))
 									v0 = t224
 									t225 := v0
 									v8 = i32_shl(i32(1), v3)
@@ -66529,7 +66529,7 @@ l0:
 										goto l70
 									}
 									store32(mem, uint32(v5), uint32(v4))
-									store32(mem, uint64(uint32(i32(0)))+53236, uint32(v0|v8))
+									store32(mem, uint64(uint32(i32(0)))+53188, uint32(v0|v8))
 									store32(mem, uint32(v4+i32(24)), uint32(v5))
 									store32(mem, uint64(uint32(v4))+8, uint32(v4))
 									store32(mem, uint64(uint32(v4))+12, uint32(v4))
@@ -66537,17 +66537,17 @@ l0:
 								}
 							}
 							v5 = int32(uint32(v6) >> 3)
-							v3 = v5<<3 + i32(53272)
+							v3 = v5<<3 + i32(53224)
 							{
 								{
-									t218 := int32(load32(mem, uint64(uint32(i32(0)))+53232))
+									t218 := int32(load32(mem, uint64(uint32(i32(0)))+53184))
 									v0 = t218
 									t219 := v0
 									v5 = i32_shl(i32(1), v5)
 									if t219&v5 != 0 {
 										goto l102
 									}
-									store32(mem, uint64(uint32(i32(0)))+53232, uint32(v0|v5))
+									store32(mem, uint64(uint32(i32(0)))+53184, uint32(v0|v5))
 									v5 = v3
 									goto l103
 								}
@@ -66590,26 +66590,26 @@ l0:
 			store32(mem, uint64(uint32(v4))+8, uint32(v3))
 		}
 	l70:
-		t233 := int32(load32(mem, uint64(uint32(i32(0)))+53244))
+		t233 := int32(load32(mem, uint64(uint32(i32(0)))+53196))
 		v3 = t233
 		if uint32(v3) <= uint32(v2) {
 			goto l61
 		}
-		t234 := int32(load32(mem, uint64(uint32(i32(0)))+53256))
+		t234 := int32(load32(mem, uint64(uint32(i32(0)))+53208))
 		v4 = t234
 		v5 = v4 + v2
 		t235 := v5
 		v3 = v3 - v2
 		store32(mem, uint64(uint32(t235))+4, uint32(v3|i32(1)))
-		store32(mem, uint64(uint32(i32(0)))+53244, uint32(v3))
-		store32(mem, uint64(uint32(i32(0)))+53256, uint32(v5))
+		store32(mem, uint64(uint32(i32(0)))+53196, uint32(v3))
+		store32(mem, uint64(uint32(i32(0)))+53208, uint32(v5))
 		store32(mem, uint64(uint32(v4))+4, uint32(v2|i32(3)))
 		v3 = v4 + i32(8)
 		goto l7
 	}
 l61:
 	v3 = i32(0)
-	store32(mem, uint64(uint32(i32(0)))+53728, uint32(i32(48)))
+	store32(mem, uint64(uint32(i32(0)))+53680, uint32(i32(48)))
 	goto l7
 l34:
 	{
@@ -66621,7 +66621,7 @@ l34:
 				t236 := int32(load32(mem, uint64(uint32(v8))+28))
 				t237 := v8
 				v5 = t236
-				v3 = v5<<2 + i32(53536)
+				v3 = v5<<2 + i32(53488)
 				t238 := int32(load32(mem, uint32(v3)))
 				if t237 != t238 {
 					goto l109
@@ -66631,7 +66631,7 @@ l34:
 					goto l110
 				}
 				v7 = v7 & i32_rotl(i32(-2), v5)
-				store32(mem, uint64(uint32(i32(0)))+53236, uint32(v7))
+				store32(mem, uint64(uint32(i32(0)))+53188, uint32(v7))
 				goto l108
 			}
 		l109:
@@ -66689,17 +66689,17 @@ l108:
 			goto l114
 		}
 		v4 = int32(uint32(v4) >> 3)
-		v3 = v4<<3 + i32(53272)
+		v3 = v4<<3 + i32(53224)
 		{
 			{
-				t246 := int32(load32(mem, uint64(uint32(i32(0)))+53232))
+				t246 := int32(load32(mem, uint64(uint32(i32(0)))+53184))
 				v5 = t246
 				t247 := v5
 				v4 = i32_shl(i32(1), v4)
 				if t247&v4 != 0 {
 					goto l115
 				}
-				store32(mem, uint64(uint32(i32(0)))+53232, uint32(v5|v4))
+				store32(mem, uint64(uint32(i32(0)))+53184, uint32(v5|v4))
 				v4 = v3
 				goto l116
 			}
@@ -66734,7 +66734,7 @@ l108:
 	l117:
 		store32(mem, uint64(uint32(v0))+28, uint32(v3))
 		store64(mem, uint64(uint32(v0))+16, uint64(i64(0)))
-		v5 = v3<<2 + i32(53536)
+		v5 = v3<<2 + i32(53488)
 		{
 			t252 := v7
 			v2 = i32_shl(i32(1), v3)
@@ -66742,7 +66742,7 @@ l108:
 				goto l118
 			}
 			store32(mem, uint32(v5), uint32(v0))
-			store32(mem, uint64(uint32(i32(0)))+53236, uint32(v7|v2))
+			store32(mem, uint64(uint32(i32(0)))+53188, uint32(v7|v2))
 			store32(mem, uint64(uint32(v0))+24, uint32(v5))
 			store32(mem, uint64(uint32(v0))+8, uint32(v0))
 			store32(mem, uint64(uint32(v0))+12, uint32(v0))
@@ -66800,7 +66800,7 @@ l19:
 				t259 := int32(load32(mem, uint64(uint32(v0))+28))
 				t260 := v0
 				v5 = t259
-				v3 = v5<<2 + i32(53536)
+				v3 = v5<<2 + i32(53488)
 				t261 := int32(load32(mem, uint32(v3)))
 				if t260 != t261 {
 					goto l122
@@ -66809,7 +66809,7 @@ l19:
 				if v8 != 0 {
 					goto l123
 				}
-				store32(mem, uint64(uint32(i32(0)))+53236, uint32(v9&i32_rotl(i32(-2), v5)))
+				store32(mem, uint64(uint32(i32(0)))+53188, uint32(v9&i32_rotl(i32(-2), v5)))
 				goto l121
 			}
 		l122:
@@ -66867,15 +66867,15 @@ l125:
 			goto l127
 		}
 		v8 = int32(uint32(v7) >> 3)
-		v2 = v8<<3 + i32(53272)
-		t269 := int32(load32(mem, uint64(uint32(i32(0)))+53252))
+		v2 = v8<<3 + i32(53224)
+		t269 := int32(load32(mem, uint64(uint32(i32(0)))+53204))
 		v3 = t269
 		{
 			v8 = i32_shl(i32(1), v8)
 			if v8&v6 != 0 {
 				goto l128
 			}
-			store32(mem, uint64(uint32(i32(0)))+53232, uint32(v8|v6))
+			store32(mem, uint64(uint32(i32(0)))+53184, uint32(v8|v6))
 			v8 = v2
 			goto l129
 		l128:
@@ -66889,8 +66889,8 @@ l125:
 		store32(mem, uint64(uint32(v3))+8, uint32(v8))
 	}
 l127:
-	store32(mem, uint64(uint32(i32(0)))+53252, uint32(v5))
-	store32(mem, uint64(uint32(i32(0)))+53240, uint32(v4))
+	store32(mem, uint64(uint32(i32(0)))+53204, uint32(v5))
+	store32(mem, uint64(uint32(i32(0)))+53192, uint32(v4))
 l126:
 	v3 = v0 + i32(8)
 l7:
@@ -66924,7 +66924,7 @@ func (m *Module) fn824(v0 int32) {
 			t3 := v1
 			v2 = t2
 			v1 = t3 - v2
-			t4 := int32(load32(mem, uint64(uint32(i32(0)))+0xd000))
+			t4 := int32(load32(mem, uint64(uint32(i32(0)))+53200))
 			t5 := v1
 			v4 = t4
 			if uint32(t5) < uint32(v4) {
@@ -66932,7 +66932,7 @@ func (m *Module) fn824(v0 int32) {
 			}
 			v0 = v2 + v0
 			{
-				t6 := int32(load32(mem, uint64(uint32(i32(0)))+53252))
+				t6 := int32(load32(mem, uint64(uint32(i32(0)))+53204))
 				if t6 == v1 {
 					t30 := int32(load32(mem, uint64(uint32(v3))+4))
 					v2 = t30
@@ -66940,7 +66940,7 @@ func (m *Module) fn824(v0 int32) {
 						goto l1
 					}
 					store32(mem, uint64(uint32(v3))+4, uint32(v2&i32(-2)))
-					store32(mem, uint64(uint32(i32(0)))+53240, uint32(v0))
+					store32(mem, uint64(uint32(i32(0)))+53192, uint32(v0))
 					store32(mem, uint32(v1+v0), uint32(v0))
 					store32(mem, uint64(uint32(v1))+4, uint32(v0|i32(1)))
 					return
@@ -67010,7 +67010,7 @@ func (m *Module) fn824(v0 int32) {
 							{
 								t22 := int32(load32(mem, uint64(uint32(v1))+28))
 								v4 = t22
-								v2 = v4<<2 + i32(53536)
+								v2 = v4<<2 + i32(53488)
 								t23 := int32(load32(mem, uint32(v2)))
 								if t23 != v1 {
 									goto l9
@@ -67019,8 +67019,8 @@ func (m *Module) fn824(v0 int32) {
 								if v6 != 0 {
 									goto l10
 								}
-								t24 := int32(load32(mem, uint64(uint32(i32(0)))+53236))
-								store32(mem, uint64(uint32(i32(0)))+53236, uint32(t24&i32_rotl(i32(-2), v4)))
+								t24 := int32(load32(mem, uint64(uint32(i32(0)))+53188))
+								store32(mem, uint64(uint32(i32(0)))+53188, uint32(t24&i32_rotl(i32(-2), v4)))
 								goto l1
 							}
 						l9:
@@ -67060,7 +67060,7 @@ func (m *Module) fn824(v0 int32) {
 					v4 = t7
 					t8 := v4
 					v5 = int32(uint32(v2) >> 3)
-					v6 = v5<<3 + i32(53272)
+					v6 = v5<<3 + i32(53224)
 					var p9 int32
 					if t8 == v6 {
 						p9 = 1
@@ -67079,8 +67079,8 @@ func (m *Module) fn824(v0 int32) {
 							store32(mem, uint64(uint32(v4))+12, uint32(v2))
 							goto l1
 						}
-						t11 := int32(load32(mem, uint64(uint32(i32(0)))+53232))
-						store32(mem, uint64(uint32(i32(0)))+53232, uint32(t11&i32_rotl(i32(-2), v5)))
+						t11 := int32(load32(mem, uint64(uint32(i32(0)))+53184))
+						store32(mem, uint64(uint32(i32(0)))+53184, uint32(t11&i32_rotl(i32(-2), v5)))
 						goto l1
 					}
 				}
@@ -67099,9 +67099,9 @@ func (m *Module) fn824(v0 int32) {
 			goto l12
 		}
 		{
-			t32 := int32(load32(mem, uint64(uint32(i32(0)))+53256))
+			t32 := int32(load32(mem, uint64(uint32(i32(0)))+53208))
 			if t32 != v3 {
-				t35 := int32(load32(mem, uint64(uint32(i32(0)))+53252))
+				t35 := int32(load32(mem, uint64(uint32(i32(0)))+53204))
 				if t35 != v3 {
 					v0 = v2&i32(-8) + v0
 					{
@@ -67113,7 +67113,7 @@ func (m *Module) fn824(v0 int32) {
 							v4 = t37
 							t38 := v4
 							v5 = int32(uint32(v2) >> 3)
-							v6 = v5<<3 + i32(53272)
+							v6 = v5<<3 + i32(53224)
 							var p39 int32
 							if t38 == v6 {
 								p39 = 1
@@ -67132,8 +67132,8 @@ func (m *Module) fn824(v0 int32) {
 									store32(mem, uint64(uint32(v4))+12, uint32(v2))
 									goto l17
 								}
-								t41 := int32(load32(mem, uint64(uint32(i32(0)))+53232))
-								store32(mem, uint64(uint32(i32(0)))+53232, uint32(t41&i32_rotl(i32(-2), v5)))
+								t41 := int32(load32(mem, uint64(uint32(i32(0)))+53184))
+								store32(mem, uint64(uint32(i32(0)))+53184, uint32(t41&i32_rotl(i32(-2), v5)))
 								goto l17
 							}
 						}
@@ -67146,7 +67146,7 @@ func (m *Module) fn824(v0 int32) {
 							if v6 == v3 {
 								goto l18
 							}
-							t45 := int32(load32(mem, uint64(uint32(i32(0)))+0xd000))
+							t45 := int32(load32(mem, uint64(uint32(i32(0)))+53200))
 							t46 := int32(load32(mem, uint64(uint32(v3))+8))
 							v2 = t46
 							var p47 int32
@@ -67201,7 +67201,7 @@ func (m *Module) fn824(v0 int32) {
 							{
 								t52 := int32(load32(mem, uint64(uint32(v3))+28))
 								v4 = t52
-								v2 = v4<<2 + i32(53536)
+								v2 = v4<<2 + i32(53488)
 								t53 := int32(load32(mem, uint32(v2)))
 								if t53 != v3 {
 									goto l22
@@ -67210,8 +67210,8 @@ func (m *Module) fn824(v0 int32) {
 								if v6 != 0 {
 									goto l23
 								}
-								t54 := int32(load32(mem, uint64(uint32(i32(0)))+53236))
-								store32(mem, uint64(uint32(i32(0)))+53236, uint32(t54&i32_rotl(i32(-2), v4)))
+								t54 := int32(load32(mem, uint64(uint32(i32(0)))+53188))
+								store32(mem, uint64(uint32(i32(0)))+53188, uint32(t54&i32_rotl(i32(-2), v4)))
 								goto l17
 							}
 						l22:
@@ -67249,32 +67249,32 @@ func (m *Module) fn824(v0 int32) {
 				l17:
 					store32(mem, uint32(v1+v0), uint32(v0))
 					store32(mem, uint64(uint32(v1))+4, uint32(v0|i32(1)))
-					t60 := int32(load32(mem, uint64(uint32(i32(0)))+53252))
+					t60 := int32(load32(mem, uint64(uint32(i32(0)))+53204))
 					if v1 != t60 {
 						goto l25
 					}
-					store32(mem, uint64(uint32(i32(0)))+53240, uint32(v0))
+					store32(mem, uint64(uint32(i32(0)))+53192, uint32(v0))
 					return
 				}
-				store32(mem, uint64(uint32(i32(0)))+53252, uint32(v1))
-				t36 := int32(load32(mem, uint64(uint32(i32(0)))+53240))
+				store32(mem, uint64(uint32(i32(0)))+53204, uint32(v1))
+				t36 := int32(load32(mem, uint64(uint32(i32(0)))+53192))
 				v0 = t36 + v0
-				store32(mem, uint64(uint32(i32(0)))+53240, uint32(v0))
+				store32(mem, uint64(uint32(i32(0)))+53192, uint32(v0))
 				store32(mem, uint64(uint32(v1))+4, uint32(v0|i32(1)))
 				store32(mem, uint32(v1+v0), uint32(v0))
 				return
 			}
-			store32(mem, uint64(uint32(i32(0)))+53256, uint32(v1))
-			t33 := int32(load32(mem, uint64(uint32(i32(0)))+53244))
+			store32(mem, uint64(uint32(i32(0)))+53208, uint32(v1))
+			t33 := int32(load32(mem, uint64(uint32(i32(0)))+53196))
 			v0 = t33 + v0
-			store32(mem, uint64(uint32(i32(0)))+53244, uint32(v0))
+			store32(mem, uint64(uint32(i32(0)))+53196, uint32(v0))
 			store32(mem, uint64(uint32(v1))+4, uint32(v0|i32(1)))
-			t34 := int32(load32(mem, uint64(uint32(i32(0)))+53252))
+			t34 := int32(load32(mem, uint64(uint32(i32(0)))+53204))
 			if v1 != t34 {
 				return
 			}
-			store32(mem, uint64(uint32(i32(0)))+53240, uint32(i32(0)))
-			store32(mem, uint64(uint32(i32(0)))+53252, uint32(i32(0)))
+			store32(mem, uint64(uint32(i32(0)))+53192, uint32(i32(0)))
+			store32(mem, uint64(uint32(i32(0)))+53204, uint32(i32(0)))
 			return
 		}
 	l12:
@@ -67286,17 +67286,17 @@ func (m *Module) fn824(v0 int32) {
 			goto l26
 		}
 		v2 = int32(uint32(v0) >> 3)
-		v0 = v2<<3 + i32(53272)
+		v0 = v2<<3 + i32(53224)
 		{
 			{
-				t61 := int32(load32(mem, uint64(uint32(i32(0)))+53232))
+				t61 := int32(load32(mem, uint64(uint32(i32(0)))+53184))
 				v4 = t61
 				t62 := v4
 				v2 = i32_shl(i32(1), v2)
 				if t62&v2 != 0 {
 					goto l27
 				}
-				store32(mem, uint64(uint32(i32(0)))+53232, uint32(v4|v2))
+				store32(mem, uint64(uint32(i32(0)))+53184, uint32(v4|v2))
 				v2 = v0
 				goto l28
 			}
@@ -67331,10 +67331,10 @@ func (m *Module) fn824(v0 int32) {
 	l29:
 		store64(mem, uint64(uint32(v1))+16, uint64(i64(0)))
 		store32(mem, uint32(v1+i32(28)), uint32(v2))
-		v4 = v2<<2 + i32(53536)
+		v4 = v2<<2 + i32(53488)
 		{
 			{
-				t67 := int32(load32(mem, uint64(uint32(i32(0)))+53236))
+				t67 := int32(load32(mem, uint64(uint32(i32(0)))+53188))
 				v6 = t67
 				t68 := v6
 				v3 = i32_shl(i32(1), v2)
@@ -67342,7 +67342,7 @@ func (m *Module) fn824(v0 int32) {
 					goto l30
 				}
 				store32(mem, uint32(v4), uint32(v1))
-				store32(mem, uint64(uint32(i32(0)))+53236, uint32(v6|v3))
+				store32(mem, uint64(uint32(i32(0)))+53188, uint32(v6|v3))
 				store32(mem, uint32(v1+i32(24)), uint32(v4))
 				store32(mem, uint64(uint32(v1))+8, uint32(v1))
 				store32(mem, uint64(uint32(v1))+12, uint32(v1))
@@ -67388,13 +67388,13 @@ func (m *Module) fn824(v0 int32) {
 			store32(mem, uint64(uint32(v1))+8, uint32(v0))
 		}
 	l31:
-		t75 := int32(load32(mem, uint64(uint32(i32(0)))+53264))
+		t75 := int32(load32(mem, uint64(uint32(i32(0)))+53216))
 		v1 = t75 + i32(-1)
 		p76 := i32(-1)
 		if v1 != 0 {
 			p76 = v1
 		}
-		store32(mem, uint64(uint32(i32(0)))+53264, uint32(p76))
+		store32(mem, uint64(uint32(i32(0)))+53216, uint32(p76))
 	}
 }
 func (m *Module) fn825(v0, v1 int32) int32 {
@@ -67456,9 +67456,9 @@ func (m *Module) fn826(v0, v1 int32) int32 {
 							v7 = v6 + v5
 							{
 								if uint32(v5) < uint32(v2) {
-									t5 := int32(load32(mem, uint64(uint32(i32(0)))+53256))
+									t5 := int32(load32(mem, uint64(uint32(i32(0)))+53208))
 									if t5 != v7 {
-										t7 := int32(load32(mem, uint64(uint32(i32(0)))+53252))
+										t7 := int32(load32(mem, uint64(uint32(i32(0)))+53204))
 										if t7 != v7 {
 											t11 := int32(load32(mem, uint64(uint32(v7))+4))
 											v8 = t11
@@ -67479,7 +67479,7 @@ func (m *Module) fn826(v0, v1 int32) int32 {
 													v1 = t12
 													t13 := v1
 													v11 = int32(uint32(v8) >> 3)
-													v8 = v11<<3 + i32(53272)
+													v8 = v11<<3 + i32(53224)
 													var p14 int32
 													if t13 == v8 {
 														p14 = 1
@@ -67498,8 +67498,8 @@ func (m *Module) fn826(v0, v1 int32) int32 {
 															store32(mem, uint64(uint32(v1))+12, uint32(v5))
 															goto l12
 														}
-														t16 := int32(load32(mem, uint64(uint32(i32(0)))+53232))
-														store32(mem, uint64(uint32(i32(0)))+53232, uint32(t16&i32_rotl(i32(-2), v11)))
+														t16 := int32(load32(mem, uint64(uint32(i32(0)))+53184))
+														store32(mem, uint64(uint32(i32(0)))+53184, uint32(t16&i32_rotl(i32(-2), v11)))
 														goto l12
 													}
 												}
@@ -67512,7 +67512,7 @@ func (m *Module) fn826(v0, v1 int32) int32 {
 													if v8 == v7 {
 														goto l13
 													}
-													t20 := int32(load32(mem, uint64(uint32(i32(0)))+0xd000))
+													t20 := int32(load32(mem, uint64(uint32(i32(0)))+53200))
 													t21 := int32(load32(mem, uint64(uint32(v7))+8))
 													v1 = t21
 													var p22 int32
@@ -67567,7 +67567,7 @@ func (m *Module) fn826(v0, v1 int32) int32 {
 													{
 														t27 := int32(load32(mem, uint64(uint32(v7))+28))
 														v5 = t27
-														v1 = v5<<2 + i32(53536)
+														v1 = v5<<2 + i32(53488)
 														t28 := int32(load32(mem, uint32(v1)))
 														if t28 != v7 {
 															goto l17
@@ -67576,8 +67576,8 @@ func (m *Module) fn826(v0, v1 int32) int32 {
 														if v8 != 0 {
 															goto l18
 														}
-														t29 := int32(load32(mem, uint64(uint32(i32(0)))+53236))
-														store32(mem, uint64(uint32(i32(0)))+53236, uint32(t29&i32_rotl(i32(-2), v5)))
+														t29 := int32(load32(mem, uint64(uint32(i32(0)))+53188))
+														store32(mem, uint64(uint32(i32(0)))+53188, uint32(t29&i32_rotl(i32(-2), v5)))
 														goto l12
 													}
 												l17:
@@ -67632,7 +67632,7 @@ func (m *Module) fn826(v0, v1 int32) int32 {
 												return v0
 											}
 										}
-										t8 := int32(load32(mem, uint64(uint32(i32(0)))+53240))
+										t8 := int32(load32(mem, uint64(uint32(i32(0)))+53192))
 										v5 = t8 + v5
 										if uint32(v5) < uint32(v2) {
 											goto l3
@@ -67661,20 +67661,20 @@ func (m *Module) fn826(v0, v1 int32) int32 {
 											v2 = i32(0)
 										}
 									l9:
-										store32(mem, uint64(uint32(i32(0)))+53252, uint32(v2))
-										store32(mem, uint64(uint32(i32(0)))+53240, uint32(v1))
+										store32(mem, uint64(uint32(i32(0)))+53204, uint32(v2))
+										store32(mem, uint64(uint32(i32(0)))+53192, uint32(v1))
 										return v0
 									}
-									t6 := int32(load32(mem, uint64(uint32(i32(0)))+53244))
+									t6 := int32(load32(mem, uint64(uint32(i32(0)))+53196))
 									v5 = t6 + v5
 									if uint32(v5) <= uint32(v2) {
 										goto l3
 									}
 									store32(mem, uint32(v3), uint32(v2|v4&i32(1)|i32(2)))
 									v1 = v6 + v2
-									store32(mem, uint64(uint32(i32(0)))+53256, uint32(v1))
+									store32(mem, uint64(uint32(i32(0)))+53208, uint32(v1))
 									v2 = v5 - v2
-									store32(mem, uint64(uint32(i32(0)))+53244, uint32(v2))
+									store32(mem, uint64(uint32(i32(0)))+53196, uint32(v2))
 									store32(mem, uint64(uint32(v1))+4, uint32(v2|i32(1)))
 									return v0
 								}
@@ -67698,7 +67698,7 @@ func (m *Module) fn826(v0, v1 int32) int32 {
 						if uint32(v5) < uint32(v2|i32(4)) {
 							goto l3
 						}
-						t3 := int32(load32(mem, uint64(uint32(i32(0)))+53712))
+						t3 := int32(load32(mem, uint64(uint32(i32(0)))+53664))
 						if uint32(v5-v2) <= uint32(t3<<1) {
 							goto l4
 						}
@@ -67736,7 +67736,7 @@ func (m *Module) fn826(v0, v1 int32) int32 {
 			l4:
 				return v0
 			}
-			store32(mem, uint64(uint32(i32(0)))+53728, uint32(i32(48)))
+			store32(mem, uint64(uint32(i32(0)))+53680, uint32(i32(48)))
 			return i32(0)
 		}
 		t0 := m.fn822(v1)
@@ -67761,7 +67761,7 @@ func (m *Module) fn827(v0, v1 int32) {
 			v3 = t1
 			v1 = v3 + v1
 			{
-				t2 := int32(load32(mem, uint64(uint32(i32(0)))+53252))
+				t2 := int32(load32(mem, uint64(uint32(i32(0)))+53204))
 				v0 = v0 - v3
 				if t2 == v0 {
 					t25 := int32(load32(mem, uint64(uint32(v2))+4))
@@ -67770,7 +67770,7 @@ func (m *Module) fn827(v0, v1 int32) {
 						goto l0
 					}
 					store32(mem, uint64(uint32(v2))+4, uint32(v3&i32(-2)))
-					store32(mem, uint64(uint32(i32(0)))+53240, uint32(v1))
+					store32(mem, uint64(uint32(i32(0)))+53192, uint32(v1))
 					store32(mem, uint32(v2), uint32(v1))
 					store32(mem, uint64(uint32(v0))+4, uint32(v1|i32(1)))
 					return
@@ -67785,7 +67785,7 @@ func (m *Module) fn827(v0, v1 int32) {
 							if v6 == v0 {
 								goto l5
 							}
-							t10 := int32(load32(mem, uint64(uint32(i32(0)))+0xd000))
+							t10 := int32(load32(mem, uint64(uint32(i32(0)))+53200))
 							t11 := int32(load32(mem, uint64(uint32(v0))+8))
 							v3 = t11
 							var p12 int32
@@ -67840,7 +67840,7 @@ func (m *Module) fn827(v0, v1 int32) {
 							{
 								t17 := int32(load32(mem, uint64(uint32(v0))+28))
 								v4 = t17
-								v3 = v4<<2 + i32(53536)
+								v3 = v4<<2 + i32(53488)
 								t18 := int32(load32(mem, uint32(v3)))
 								if t18 != v0 {
 									goto l9
@@ -67849,8 +67849,8 @@ func (m *Module) fn827(v0, v1 int32) {
 								if v6 != 0 {
 									goto l10
 								}
-								t19 := int32(load32(mem, uint64(uint32(i32(0)))+53236))
-								store32(mem, uint64(uint32(i32(0)))+53236, uint32(t19&i32_rotl(i32(-2), v4)))
+								t19 := int32(load32(mem, uint64(uint32(i32(0)))+53188))
+								store32(mem, uint64(uint32(i32(0)))+53188, uint32(t19&i32_rotl(i32(-2), v4)))
 								goto l0
 							}
 						l9:
@@ -67890,7 +67890,7 @@ func (m *Module) fn827(v0, v1 int32) {
 					v4 = t3
 					t4 := v4
 					v5 = int32(uint32(v3) >> 3)
-					v6 = v5<<3 + i32(53272)
+					v6 = v5<<3 + i32(53224)
 					var p5 int32
 					if t4 == v6 {
 						p5 = 1
@@ -67901,8 +67901,8 @@ func (m *Module) fn827(v0, v1 int32) {
 					if v3 != v4 {
 						goto l4
 					}
-					t7 := int32(load32(mem, uint64(uint32(i32(0)))+53232))
-					store32(mem, uint64(uint32(i32(0)))+53232, uint32(t7&i32_rotl(i32(-2), v5)))
+					t7 := int32(load32(mem, uint64(uint32(i32(0)))+53184))
+					store32(mem, uint64(uint32(i32(0)))+53184, uint32(t7&i32_rotl(i32(-2), v5)))
 					goto l0
 				}
 			}
@@ -67924,9 +67924,9 @@ func (m *Module) fn827(v0, v1 int32) {
 				goto l12
 			}
 			{
-				t28 := int32(load32(mem, uint64(uint32(i32(0)))+53256))
+				t28 := int32(load32(mem, uint64(uint32(i32(0)))+53208))
 				if t28 != v2 {
-					t31 := int32(load32(mem, uint64(uint32(i32(0)))+53252))
+					t31 := int32(load32(mem, uint64(uint32(i32(0)))+53204))
 					if t31 != v2 {
 						v1 = v3&i32(-8) + v1
 						{
@@ -67938,7 +67938,7 @@ func (m *Module) fn827(v0, v1 int32) {
 								v4 = t33
 								t34 := v4
 								v5 = int32(uint32(v3) >> 3)
-								v6 = v5<<3 + i32(53272)
+								v6 = v5<<3 + i32(53224)
 								var p35 int32
 								if t34 == v6 {
 									p35 = 1
@@ -67957,8 +67957,8 @@ func (m *Module) fn827(v0, v1 int32) {
 										store32(mem, uint64(uint32(v4))+12, uint32(v3))
 										goto l17
 									}
-									t37 := int32(load32(mem, uint64(uint32(i32(0)))+53232))
-									store32(mem, uint64(uint32(i32(0)))+53232, uint32(t37&i32_rotl(i32(-2), v5)))
+									t37 := int32(load32(mem, uint64(uint32(i32(0)))+53184))
+									store32(mem, uint64(uint32(i32(0)))+53184, uint32(t37&i32_rotl(i32(-2), v5)))
 									goto l17
 								}
 							}
@@ -67971,7 +67971,7 @@ func (m *Module) fn827(v0, v1 int32) {
 								if v6 == v2 {
 									goto l18
 								}
-								t41 := int32(load32(mem, uint64(uint32(i32(0)))+0xd000))
+								t41 := int32(load32(mem, uint64(uint32(i32(0)))+53200))
 								t42 := int32(load32(mem, uint64(uint32(v2))+8))
 								v3 = t42
 								var p43 int32
@@ -68026,7 +68026,7 @@ func (m *Module) fn827(v0, v1 int32) {
 								{
 									t48 := int32(load32(mem, uint64(uint32(v2))+28))
 									v4 = t48
-									v3 = v4<<2 + i32(53536)
+									v3 = v4<<2 + i32(53488)
 									t49 := int32(load32(mem, uint32(v3)))
 									if t49 != v2 {
 										goto l22
@@ -68035,8 +68035,8 @@ func (m *Module) fn827(v0, v1 int32) {
 									if v6 != 0 {
 										goto l23
 									}
-									t50 := int32(load32(mem, uint64(uint32(i32(0)))+53236))
-									store32(mem, uint64(uint32(i32(0)))+53236, uint32(t50&i32_rotl(i32(-2), v4)))
+									t50 := int32(load32(mem, uint64(uint32(i32(0)))+53188))
+									store32(mem, uint64(uint32(i32(0)))+53188, uint32(t50&i32_rotl(i32(-2), v4)))
 									goto l17
 								}
 							l22:
@@ -68074,32 +68074,32 @@ func (m *Module) fn827(v0, v1 int32) {
 					l17:
 						store32(mem, uint32(v0+v1), uint32(v1))
 						store32(mem, uint64(uint32(v0))+4, uint32(v1|i32(1)))
-						t56 := int32(load32(mem, uint64(uint32(i32(0)))+53252))
+						t56 := int32(load32(mem, uint64(uint32(i32(0)))+53204))
 						if v0 != t56 {
 							goto l25
 						}
-						store32(mem, uint64(uint32(i32(0)))+53240, uint32(v1))
+						store32(mem, uint64(uint32(i32(0)))+53192, uint32(v1))
 						return
 					}
-					store32(mem, uint64(uint32(i32(0)))+53252, uint32(v0))
-					t32 := int32(load32(mem, uint64(uint32(i32(0)))+53240))
+					store32(mem, uint64(uint32(i32(0)))+53204, uint32(v0))
+					t32 := int32(load32(mem, uint64(uint32(i32(0)))+53192))
 					v1 = t32 + v1
-					store32(mem, uint64(uint32(i32(0)))+53240, uint32(v1))
+					store32(mem, uint64(uint32(i32(0)))+53192, uint32(v1))
 					store32(mem, uint64(uint32(v0))+4, uint32(v1|i32(1)))
 					store32(mem, uint32(v0+v1), uint32(v1))
 					return
 				}
-				store32(mem, uint64(uint32(i32(0)))+53256, uint32(v0))
-				t29 := int32(load32(mem, uint64(uint32(i32(0)))+53244))
+				store32(mem, uint64(uint32(i32(0)))+53208, uint32(v0))
+				t29 := int32(load32(mem, uint64(uint32(i32(0)))+53196))
 				v1 = t29 + v1
-				store32(mem, uint64(uint32(i32(0)))+53244, uint32(v1))
+				store32(mem, uint64(uint32(i32(0)))+53196, uint32(v1))
 				store32(mem, uint64(uint32(v0))+4, uint32(v1|i32(1)))
-				t30 := int32(load32(mem, uint64(uint32(i32(0)))+53252))
+				t30 := int32(load32(mem, uint64(uint32(i32(0)))+53204))
 				if v0 != t30 {
 					return
 				}
-				store32(mem, uint64(uint32(i32(0)))+53240, uint32(i32(0)))
-				store32(mem, uint64(uint32(i32(0)))+53252, uint32(i32(0)))
+				store32(mem, uint64(uint32(i32(0)))+53192, uint32(i32(0)))
+				store32(mem, uint64(uint32(i32(0)))+53204, uint32(i32(0)))
 				return
 			}
 		}
@@ -68112,17 +68112,17 @@ func (m *Module) fn827(v0, v1 int32) {
 			goto l26
 		}
 		v3 = int32(uint32(v1) >> 3)
-		v1 = v3<<3 + i32(53272)
+		v1 = v3<<3 + i32(53224)
 		{
 			{
-				t57 := int32(load32(mem, uint64(uint32(i32(0)))+53232))
+				t57 := int32(load32(mem, uint64(uint32(i32(0)))+53184))
 				v4 = t57
 				t58 := v4
 				v3 = i32_shl(i32(1), v3)
 				if t58&v3 != 0 {
 					goto l27
 				}
-				store32(mem, uint64(uint32(i32(0)))+53232, uint32(v4|v3))
+				store32(mem, uint64(uint32(i32(0)))+53184, uint32(v4|v3))
 				v3 = v1
 				goto l28
 			}
@@ -68157,9 +68157,9 @@ func (m *Module) fn827(v0, v1 int32) {
 	l29:
 		store64(mem, uint64(uint32(v0))+16, uint64(i64(0)))
 		store32(mem, uint32(v0+i32(28)), uint32(v3))
-		v4 = v3<<2 + i32(53536)
+		v4 = v3<<2 + i32(53488)
 		{
-			t63 := int32(load32(mem, uint64(uint32(i32(0)))+53236))
+			t63 := int32(load32(mem, uint64(uint32(i32(0)))+53188))
 			v6 = t63
 			t64 := v6
 			v2 = i32_shl(i32(1), v3)
@@ -68167,7 +68167,7 @@ func (m *Module) fn827(v0, v1 int32) {
 				goto l30
 			}
 			store32(mem, uint32(v4), uint32(v0))
-			store32(mem, uint64(uint32(i32(0)))+53236, uint32(v6|v2))
+			store32(mem, uint64(uint32(i32(0)))+53188, uint32(v6|v2))
 			store32(mem, uint32(v0+i32(24)), uint32(v4))
 			store32(mem, uint64(uint32(v0))+8, uint32(v0))
 			store32(mem, uint64(uint32(v0))+12, uint32(v0))
@@ -68233,7 +68233,7 @@ func (m *Module) fn828(v0, v1, v2 int32) int32 {
 			if v0 == i32(76) {
 				p2 = i32(8)
 			}
-			store32(mem, uint64(uint32(i32(0)))+53728, uint32(p2))
+			store32(mem, uint64(uint32(i32(0)))+53680, uint32(p2))
 			v0 = i32(-1)
 			goto l1
 		}
@@ -68249,7 +68249,7 @@ func (m *Module) fn829(v0 int32) int32 {
 	t0 := m.fn844(v0)
 	v0 = t0
 	if v0 != 0 {
-		store32(m.memory, uint64(uint32(i32(0)))+53728, uint32(v0))
+		store32(m.memory, uint64(uint32(i32(0)))+53680, uint32(v0))
 		return i32(-1)
 	}
 	return i32(0)
@@ -68270,7 +68270,7 @@ func (m *Module) fn830(v0, v1 int32) int32 {
 			if v0 == 0 {
 				goto l0
 			}
-			store32(mem, uint64(uint32(i32(0)))+53728, uint32(v0))
+			store32(mem, uint64(uint32(i32(0)))+53680, uint32(v0))
 			v0 = i32(-1)
 			goto l1
 		}
@@ -68326,7 +68326,7 @@ func (m *Module) fn830(v0, v1 int32) int32 {
 		if uint32(v9&i32(255)) > uint32(i32(6)) {
 			goto l1
 		}
-		t20 := int32(load32(mem, uint32(v9<<24>>24<<2+i32(46940))))
+		t20 := int32(load32(mem, uint32(v9<<24>>24<<2+i32(46892))))
 		store32(mem, uint32(v1+i32(24)), uint32(t20))
 	}
 l1:
@@ -68347,7 +68347,7 @@ func (m *Module) fn831(v0 int32) int32 {
 			if v0 != i32(-1) {
 				return v0 << 16
 			}
-			store32(m.memory, uint64(uint32(i32(0)))+53728, uint32(i32(48)))
+			store32(m.memory, uint64(uint32(i32(0)))+53680, uint32(i32(48)))
 			return i32(-1)
 		}
 	l1:
@@ -68373,13 +68373,13 @@ func (m *Module) fn833(v0, v1 int32) int32 {
 			goto l0
 		}
 		{
-			t0 := int32(load32(mem, uint64(uint32(i32(0)))+53732))
+			t0 := int32(load32(mem, uint64(uint32(i32(0)))+53684))
 			v2 = t0
-			t1 := int32(load32(mem, uint64(uint32(i32(0)))+53740))
+			t1 := int32(load32(mem, uint64(uint32(i32(0)))+53692))
 			if v2 != t1 {
 				goto l7
 			}
-			t2 := int32(load32(mem, uint64(uint32(i32(0)))+53736))
+			t2 := int32(load32(mem, uint64(uint32(i32(0)))+53688))
 			v3 = t2
 			{
 				p3 := i32(4)
@@ -68399,8 +68399,8 @@ func (m *Module) fn833(v0, v1 int32) int32 {
 			t5 := m.fn912(v5, v3, v2<<3)
 			mem = m.memory
 			v2 = t5
-			store32(mem, uint64(uint32(i32(0)))+53740, uint32(v4))
-			store32(mem, uint64(uint32(i32(0)))+53736, uint32(v2))
+			store32(mem, uint64(uint32(i32(0)))+53692, uint32(v4))
+			store32(mem, uint64(uint32(i32(0)))+53688, uint32(v2))
 			m.fn823(v3)
 			mem = m.memory
 			m.fn834()
@@ -68436,10 +68436,10 @@ func (m *Module) fn833(v0, v1 int32) int32 {
 			mem = m.memory
 			v2 = t8
 			if v2 != 0 {
-				t9 := int32(load32(mem, uint64(uint32(i32(0)))+53732))
+				t9 := int32(load32(mem, uint64(uint32(i32(0)))+53684))
 				v1 = t9
-				store32(mem, uint64(uint32(i32(0)))+53732, uint32(v1+i32(1)))
-				t10 := int32(load32(mem, uint64(uint32(i32(0)))+53736))
+				store32(mem, uint64(uint32(i32(0)))+53684, uint32(v1+i32(1)))
+				t10 := int32(load32(mem, uint64(uint32(i32(0)))+53688))
 				v1 = t10 + v1<<3
 				store32(mem, uint64(uint32(v1))+4, uint32(v0))
 				store32(mem, uint32(v1), uint32(v2))
@@ -68457,15 +68457,15 @@ func (m *Module) fn834() {
 	var v0, v1, v2 int32
 	mem := m.memory
 	{
-		t0 := int32(load32(mem, uint64(uint32(i32(0)))+53732))
+		t0 := int32(load32(mem, uint64(uint32(i32(0)))+53684))
 		v0 = t0
-		t1 := int32(load32(mem, uint64(uint32(i32(0)))+53740))
+		t1 := int32(load32(mem, uint64(uint32(i32(0)))+53692))
 		t2 := v0
 		v1 = t1
 		if uint32(t2) > uint32(v1) {
 			goto l0
 		}
-		t3 := int32(load32(mem, uint64(uint32(i32(0)))+53736))
+		t3 := int32(load32(mem, uint64(uint32(i32(0)))+53688))
 		v2 = t3
 		if v1 == 0 {
 			goto l1
@@ -68548,12 +68548,12 @@ l0:
 	}
 	v4 = i32(0)
 	{
-		t1 := int32(load32(mem, uint64(uint32(i32(0)))+53732))
+		t1 := int32(load32(mem, uint64(uint32(i32(0)))+53684))
 		v5 = t1
 		if v5 == 0 {
 			goto l1
 		}
-		t2 := int32(load32(mem, uint64(uint32(i32(0)))+53736))
+		t2 := int32(load32(mem, uint64(uint32(i32(0)))+53688))
 		v6 = t2
 		v7 = i32(-1)
 	l8:
@@ -68637,7 +68637,7 @@ l0:
 				}
 			}
 			t13 := v2
-			p12 := i32(39702)
+			p12 := i32(39654)
 			if v3 != 0 {
 				p12 = v0
 			}
@@ -68646,7 +68646,7 @@ l0:
 		}
 	}
 l1:
-	store32(mem, uint64(uint32(i32(0)))+53728, uint32(i32(44)))
+	store32(mem, uint64(uint32(i32(0)))+53680, uint32(i32(44)))
 	return i32(-1)
 }
 func (m *Module) fn837() {
@@ -68723,7 +68723,7 @@ func (m *Module) fn838(v0, v1, v2 int32) int32 {
 				goto l2
 			}
 		l0:
-			store32(mem, uint64(uint32(i32(0)))+53728, uint32(i32(28)))
+			store32(mem, uint64(uint32(i32(0)))+53680, uint32(i32(28)))
 			v4 = i32(-1)
 			goto l3
 		l1:
@@ -68746,7 +68746,7 @@ func (m *Module) fn838(v0, v1, v2 int32) int32 {
 			if v4 == 0 {
 				goto l4
 			}
-			store32(mem, uint64(uint32(i32(0)))+53728, uint32(v4))
+			store32(mem, uint64(uint32(i32(0)))+53680, uint32(v4))
 			v4 = i32(-1)
 			goto l3
 		}
@@ -68765,7 +68765,7 @@ func (m *Module) fn838(v0, v1, v2 int32) int32 {
 			if v2 == 0 {
 				goto l5
 			}
-			store32(mem, uint64(uint32(i32(0)))+53728, uint32(v2))
+			store32(mem, uint64(uint32(i32(0)))+53680, uint32(v2))
 			goto l3
 		}
 	l5:
@@ -68786,13 +68786,13 @@ func (m *Module) fn839(v0, v1, v2 int32) int32 {
 			if i32(0) == 0 {
 				goto l0
 			}
-			t1 := fn38(v0, v3+i32(12), i32(53744), i32(53748), i32(1))
+			t1 := fn38(v0, v3+i32(12), i32(53696), i32(53700), i32(1))
 			v4 = t1
 			goto l1
 		}
 	l0:
-		t2 := int32(load32(m.memory, uint64(uint32(i32(0)))+53748))
-		t3 := m.fn835(v0, v3+i32(12), i32(53744), t2)
+		t2 := int32(load32(m.memory, uint64(uint32(i32(0)))+53700))
+		t3 := m.fn835(v0, v3+i32(12), i32(53696), t2)
 		v4 = t3
 	}
 l1:
@@ -68801,10 +68801,10 @@ l1:
 		if v4 != i32(-1) {
 			goto l2
 		}
-		store32(m.memory, uint64(uint32(i32(0)))+53728, uint32(i32(76)))
+		store32(m.memory, uint64(uint32(i32(0)))+53680, uint32(i32(76)))
 		goto l3
 	l2:
-		t4 := int32(load32(m.memory, uint64(uint32(i32(0)))+53744))
+		t4 := int32(load32(m.memory, uint64(uint32(i32(0)))+53696))
 		t5 := m.fn838(v4, t4, v1)
 		v0 = t5
 	}
@@ -68822,13 +68822,13 @@ func (m *Module) fn840(v0, v1 int32) int32 {
 			if i32(0) == 0 {
 				goto l0
 			}
-			t1 := fn38(v0, v2+i32(12), i32(53744), i32(53748), i32(1))
+			t1 := fn38(v0, v2+i32(12), i32(53696), i32(53700), i32(1))
 			v3 = t1
 			goto l1
 		}
 	l0:
-		t2 := int32(load32(m.memory, uint64(uint32(i32(0)))+53748))
-		t3 := m.fn835(v0, v2+i32(12), i32(53744), t2)
+		t2 := int32(load32(m.memory, uint64(uint32(i32(0)))+53700))
+		t3 := m.fn835(v0, v2+i32(12), i32(53696), t2)
 		v3 = t3
 	}
 l1:
@@ -68837,10 +68837,10 @@ l1:
 		if v3 != i32(-1) {
 			goto l2
 		}
-		store32(m.memory, uint64(uint32(i32(0)))+53728, uint32(i32(76)))
+		store32(m.memory, uint64(uint32(i32(0)))+53680, uint32(i32(76)))
 		goto l3
 	l2:
-		t4 := int32(load32(m.memory, uint64(uint32(i32(0)))+53744))
+		t4 := int32(load32(m.memory, uint64(uint32(i32(0)))+53696))
 		t5 := m.fn838(v3, t4, v1)
 		v0 = t5
 	}
@@ -68905,7 +68905,7 @@ func (m *Module) fn854(v0 int32) {
 	panic("unreachable")
 }
 func (m *Module) fn855() {
-	t0 := int32(load32(m.memory, uint64(uint32(i32(0)))+49776))
+	t0 := int32(load32(m.memory, uint64(uint32(i32(0)))+49728))
 	if t0 != i32(-1) {
 		return
 	}
@@ -68927,7 +68927,7 @@ func (m *Module) fn856() {
 			if v1 != 0 {
 				goto l1
 			}
-			store32(m.memory, uint64(uint32(i32(0)))+49776, uint32(i32(53752)))
+			store32(m.memory, uint64(uint32(i32(0)))+49728, uint32(i32(53704)))
 			goto l2
 		}
 	l1:
@@ -68964,43 +68964,43 @@ l0:
 	m.fn832(i32(71))
 	panic("unreachable")
 l5:
-	store32(m.memory, uint64(uint32(i32(0)))+49776, uint32(v1))
+	store32(m.memory, uint64(uint32(i32(0)))+49728, uint32(v1))
 l2:
 	m.g0 = v0 + i32(16)
 }
 func (m *Module) fn857() {
-	t0 := int32(load32(m.memory, uint64(uint32(i32(0)))+49776))
+	t0 := int32(load32(m.memory, uint64(uint32(i32(0)))+49728))
 	if t0 == i32(-1) {
 		return
 	}
 	_ = m.fn862()
-	store32(m.memory, uint64(uint32(i32(0)))+49776, uint32(i32(-1)))
+	store32(m.memory, uint64(uint32(i32(0)))+49728, uint32(i32(-1)))
 }
 func (m *Module) fn858() int32 {
 	m.fn855()
-	t0 := int32(load32(m.memory, uint64(uint32(i32(0)))+49776))
+	t0 := int32(load32(m.memory, uint64(uint32(i32(0)))+49728))
 	return t0
 }
 func (m *Module) fn859(v0 int32) int32 {
 	var v1 int32
 	mem := m.memory
 	{
-		t0 := int32(load32(mem, uint64(uint32(i32(0)))+53780))
+		t0 := int32(load32(mem, uint64(uint32(i32(0)))+53732))
 		v1 = t0
 		if v1 != 0 {
 			goto l0
 		}
-		v1 = i32(53756)
-		store32(mem, uint64(uint32(i32(0)))+53780, uint32(i32(53756)))
+		v1 = i32(53708)
+		store32(mem, uint64(uint32(i32(0)))+53732, uint32(i32(53708)))
 	}
 l0:
 	p1 := v0
 	if uint32(v0) > uint32(i32(76)) {
 		p1 = i32(0)
 	}
-	t2 := int32(load16(mem, uint32(p1<<1+i32(48528))))
+	t2 := int32(load16(mem, uint32(p1<<1+i32(48480))))
 	t3 := int32(load32(mem, uint64(uint32(v1))+20))
-	t4 := fn940(t2+i32(46968), t3)
+	t4 := fn940(t2+i32(46920), t3)
 	return t4
 }
 func (m *Module) fn860(v0, v1, v2 int32) int32 {
@@ -69211,7 +69211,7 @@ func (m *Module) fn860(v0, v1, v2 int32) int32 {
 		v4 = p41
 		goto l3
 	default:
-		store32(mem, uint64(uint32(i32(0)))+53728, uint32(i32(5)))
+		store32(mem, uint64(uint32(i32(0)))+53680, uint32(i32(5)))
 		goto l3
 	case 1:
 		{
@@ -69637,9 +69637,9 @@ func (m *Module) fn862() int32 {
 	var v0, v1 int32
 	m.fn855()
 	mem := m.memory
-	t0 := int32(load32(mem, uint64(uint32(i32(0)))+49776))
+	t0 := int32(load32(mem, uint64(uint32(i32(0)))+49728))
 	v0 = t0
-	store32(mem, uint64(uint32(i32(0)))+49776, uint32(i32(0)))
+	store32(mem, uint64(uint32(i32(0)))+49728, uint32(i32(0)))
 	{
 		if v0 == 0 {
 			goto l0
@@ -69679,7 +69679,7 @@ func (m *Module) fn863(v0 int32) int32 {
 				if t1 != 0 {
 					goto l1
 				}
-				t2 := int32(load32(mem, uint64(uint32(i32(0)))+49776))
+				t2 := int32(load32(mem, uint64(uint32(i32(0)))+49728))
 				v3 = t2
 				if v3 == 0 {
 					goto l1
@@ -69820,22 +69820,22 @@ func (m *Module) fn866(v0 int32) int32 {
 	}
 	v1 = i32(0)
 	{
-		t0 := int32(load32(mem, uint64(uint32(i32(0)))+53784))
+		t0 := int32(load32(mem, uint64(uint32(i32(0)))+53736))
 		if t0 == 0 {
 			goto l1
 		}
-		t1 := int32(load32(mem, uint64(uint32(i32(0)))+53784))
+		t1 := int32(load32(mem, uint64(uint32(i32(0)))+53736))
 		t2 := m.fn866(t1)
 		mem = m.memory
 		v1 = t2
 	}
 l1:
 	{
-		t3 := int32(load32(mem, uint64(uint32(i32(0)))+49896))
+		t3 := int32(load32(mem, uint64(uint32(i32(0)))+49848))
 		if t3 == 0 {
 			goto l2
 		}
-		t4 := int32(load32(mem, uint64(uint32(i32(0)))+49896))
+		t4 := int32(load32(mem, uint64(uint32(i32(0)))+49848))
 		t5 := m.fn866(t4)
 		mem = m.memory
 		v1 = t5 | v1
@@ -70150,7 +70150,7 @@ func (m *Module) fn871(v0, v1, v2 int32) int32 {
 			v1 = v1 | i32(0x14000000)
 			goto l0
 		}
-		store32(mem, uint64(uint32(i32(0)))+53728, uint32(v1))
+		store32(mem, uint64(uint32(i32(0)))+53680, uint32(v1))
 		goto l6
 	case 3:
 		store32(mem, uint64(uint32(v3))+8, uint32(v2+i32(4)))
@@ -70160,14 +70160,14 @@ func (m *Module) fn871(v0, v1, v2 int32) int32 {
 			mem = m.memory
 			v1 = t5
 			if v1 != 0 {
-				store32(mem, uint64(uint32(i32(0)))+53728, uint32(v1))
+				store32(mem, uint64(uint32(i32(0)))+53680, uint32(v1))
 				goto l6
 			}
 			v1 = i32(0)
 			goto l0
 		}
 	default:
-		store32(mem, uint64(uint32(i32(0)))+53728, uint32(i32(28)))
+		store32(mem, uint64(uint32(i32(0)))+53680, uint32(i32(28)))
 	}
 l6:
 	v1 = i32(-1)
@@ -70202,7 +70202,7 @@ func (m *Module) fn872(v0 int32) int32 {
 	}
 l0:
 	v2 = i32(0)
-	store32(mem, uint64(uint32(i32(0)))+53728, uint32(v0))
+	store32(mem, uint64(uint32(i32(0)))+53680, uint32(v0))
 l1:
 	m.g0 = v1 + i32(32)
 	return v2
@@ -70223,7 +70223,7 @@ func (m *Module) fn873(v0 int32, v1 int64, v2 int32) int64 {
 			if v0 == i32(76) {
 				p2 = i32(70)
 			}
-			store32(m.memory, uint64(uint32(i32(0)))+53728, uint32(p2))
+			store32(m.memory, uint64(uint32(i32(0)))+53680, uint32(p2))
 			v1 = i64(-1)
 			goto l1
 		}
@@ -70251,7 +70251,7 @@ func (m *Module) fn875(v0, v1, v2 int32) int32 {
 		if v2 > i32(-1) {
 			goto l0
 		}
-		store32(mem, uint64(uint32(i32(0)))+53728, uint32(i32(28)))
+		store32(mem, uint64(uint32(i32(0)))+53680, uint32(i32(28)))
 		goto l1
 	l0:
 		{
@@ -70261,7 +70261,7 @@ func (m *Module) fn875(v0, v1, v2 int32) int32 {
 			if v2 == 0 {
 				goto l2
 			}
-			store32(mem, uint64(uint32(i32(0)))+53728, uint32(v2))
+			store32(mem, uint64(uint32(i32(0)))+53680, uint32(v2))
 			v4 = i32(-1)
 			goto l1
 		}
@@ -70391,7 +70391,7 @@ func (m *Module) fn877(v0, v1, v2 int32) int32 {
 		if v2 > i32(-1) {
 			goto l0
 		}
-		store32(mem, uint64(uint32(i32(0)))+53728, uint32(i32(28)))
+		store32(mem, uint64(uint32(i32(0)))+53680, uint32(i32(28)))
 		goto l1
 	l0:
 		{
@@ -70401,7 +70401,7 @@ func (m *Module) fn877(v0, v1, v2 int32) int32 {
 			if v2 == 0 {
 				goto l2
 			}
-			store32(mem, uint64(uint32(i32(0)))+53728, uint32(v2))
+			store32(mem, uint64(uint32(i32(0)))+53680, uint32(v2))
 			v4 = i32(-1)
 			goto l1
 		}
@@ -70517,13 +70517,13 @@ func (m *Module) fn880(v0, v1 int32) int32 {
 		{
 			t1 := int32(int8(mem[uint32(v1)]))
 			v3 = t1
-			t2 := m.fn910(i32(31188), v3, i32(4))
+			t2 := m.fn910(i32(31140), v3, i32(4))
 			mem = m.memory
 			if t2 != 0 {
 				goto l0
 			}
 			v4 = i32(0)
-			store32(mem, uint64(uint32(i32(0)))+53728, uint32(i32(28)))
+			store32(mem, uint64(uint32(i32(0)))+53680, uint32(i32(28)))
 			goto l1
 		}
 	l0:
@@ -70622,7 +70622,7 @@ func (m *Module) fn881(v0, v1 int32) int32 {
 	var v2 int32
 	{
 		t0 := int32(int8(m.memory[uint32(v1)]))
-		t1 := m.fn910(i32(31188), t0, i32(4))
+		t1 := m.fn910(i32(31140), t0, i32(4))
 		if t1 != 0 {
 			v2 = i32(0)
 			{
@@ -70643,12 +70643,12 @@ func (m *Module) fn881(v0, v1 int32) int32 {
 		l1:
 			return v2
 		}
-		store32(m.memory, uint64(uint32(i32(0)))+53728, uint32(i32(28)))
+		store32(m.memory, uint64(uint32(i32(0)))+53680, uint32(i32(28)))
 		return i32(0)
 	}
 }
 func fn882() int32 {
-	return i32(53788)
+	return i32(53740)
 }
 func fn883() {
 }
@@ -71481,7 +71481,7 @@ l7:
 					goto l14
 				}
 				v1 = v1 + i32(1)
-				t44 := int32(mem[uint32(v20+v25*i32(58)+i32(48623))])
+				t44 := int32(mem[uint32(v20+v25*i32(58)+i32(48575))])
 				v20 = t44
 				if uint32(v20+i32(-1)) < uint32(i32(8)) {
 					goto l43
@@ -72412,7 +72412,7 @@ l7:
 															if t272&i32(32) != 0 {
 																goto l181
 															}
-															_ = m.fn889(i32(39702), i32(1), v0)
+															_ = m.fn889(i32(39654), i32(1), v0)
 															mem = m.memory
 														}
 													l181:
@@ -72583,7 +72583,7 @@ l7:
 															if t294&i32(32) != 0 {
 																goto l197
 															}
-															_ = m.fn889(i32(39702), i32(1), v0)
+															_ = m.fn889(i32(39654), i32(1), v0)
 															mem = m.memory
 														}
 													l197:
@@ -72741,11 +72741,11 @@ l7:
 													goto l112
 												}
 												v20 = v31 & i32(32)
-												p137 := i32(32323)
+												p137 := i32(32275)
 												if v20 != 0 {
 													p137 = i32(24228)
 												}
-												p138 := i32(33816)
+												p138 := i32(33768)
 												if v20 != 0 {
 													p138 = i32(25556)
 												}
@@ -72831,7 +72831,7 @@ l7:
 										v20 = v17
 										goto l83
 									case 44:
-										t84 := int32(load32(mem, uint64(uint32(i32(0)))+53728))
+										t84 := int32(load32(mem, uint64(uint32(i32(0)))+53680))
 										t85 := m.fn859(t84)
 										mem = m.memory
 										v21 = t85
@@ -72901,7 +72901,7 @@ l7:
 											l72:
 												{
 													v21 = v21 + i32(-1)
-													t60 := int32(mem[uint32(int32(v33)&i32(15)+i32(0xc000))])
+													t60 := int32(mem[uint32(int32(v33)&i32(15)+i32(49104))])
 													mem[uint32(v21)] = byte(t60 | v25)
 													var p61 int32
 													if uint64(v33) > uint64(i64(15)) {
@@ -73087,7 +73087,7 @@ l7:
 						l60:
 							t86 := int32(load32(mem, uint64(uint32(v5))+56))
 							v20 = t86
-							p87 := i32(39985)
+							p87 := i32(39937)
 							if v20 != 0 {
 								p87 = v20
 							}
@@ -73530,7 +73530,7 @@ l7:
 			goto l7
 		}
 	l14:
-		store32(mem, uint64(uint32(i32(0)))+53728, uint32(i32(28)))
+		store32(mem, uint64(uint32(i32(0)))+53680, uint32(i32(28)))
 		goto l90
 	l119:
 		v23 = v38 + v31<<26>>31&i32(9)
@@ -73641,7 +73641,7 @@ l7:
 		l234:
 			v21 = i32(-0x80000000)
 		l235:
-			t364 := int32(mem[uint32(v21+i32(0xc000))])
+			t364 := int32(mem[uint32(v21+i32(49104))])
 			mem[uint32(v20)] = byte(t364 | v22)
 			v35 = float64(float64(v35-float64(v21)) * float64(16))
 			v21 = v20 + i32(1)
@@ -73906,7 +73906,7 @@ l206:
 		goto l7
 	}
 l0:
-	store32(mem, uint64(uint32(i32(0)))+53728, uint32(i32(61)))
+	store32(mem, uint64(uint32(i32(0)))+53680, uint32(i32(61)))
 l90:
 	v19 = i32(-1)
 l21:
@@ -74113,7 +74113,7 @@ l0:
 	m.g0 = v5 + i32(256)
 }
 func (m *Module) fn896() {
-	_ = m.fn891(i32(42859), i32(49784))
+	_ = m.fn891(i32(42811), i32(49736))
 	fn841()
 	panic("unreachable")
 }
@@ -74148,7 +74148,7 @@ func (m *Module) fn897(v0, v1, v2, v3 int32) int32 {
 		if v1 > i32(-1) {
 			goto l0
 		}
-		store32(mem, uint64(uint32(i32(0)))+53728, uint32(i32(61)))
+		store32(mem, uint64(uint32(i32(0)))+53680, uint32(i32(61)))
 		goto l1
 	l0:
 		mem[uint32(v0)] = byte(i32(0))
@@ -74443,7 +74443,7 @@ func (m *Module) fn902(v0, v1, v2 int32, v3 int64) int64 {
 						}
 					l13:
 						v1 = i32(16)
-						t18 := int32(mem[uint32(v5+i32(49169))])
+						t18 := int32(mem[uint32(v5+i32(49121))])
 						if uint32(t18) < uint32(i32(16)) {
 							goto l14
 						}
@@ -74479,7 +74479,7 @@ func (m *Module) fn902(v0, v1, v2 int32, v3 int64) int64 {
 						p22 = v1
 					}
 					v1 = p22
-					t23 := int32(mem[uint32(v5+i32(49169))])
+					t23 := int32(mem[uint32(v5+i32(49121))])
 					if uint32(v1) > uint32(t23) {
 						goto l18
 					}
@@ -74495,7 +74495,7 @@ func (m *Module) fn902(v0, v1, v2 int32, v3 int64) int64 {
 				l19:
 					m.fn900(v0, i64(0))
 					mem = m.memory
-					store32(mem, uint64(uint32(i32(0)))+53728, uint32(i32(28)))
+					store32(mem, uint64(uint32(i32(0)))+53680, uint32(i32(28)))
 					goto l17
 				}
 			l18:
@@ -74584,7 +74584,7 @@ func (m *Module) fn902(v0, v1, v2 int32, v3 int64) int64 {
 				v1 = i32(10)
 				goto l29
 			l0:
-				store32(mem, uint64(uint32(i32(0)))+53728, uint32(i32(28)))
+				store32(mem, uint64(uint32(i32(0)))+53680, uint32(i32(28)))
 				v3 = i64(0)
 				goto l17
 			l25:
@@ -74599,7 +74599,7 @@ func (m *Module) fn902(v0, v1, v2 int32, v3 int64) int64 {
 				}
 				v7 = i64(0)
 				{
-					t35 := int32(mem[uint32(v5+i32(49169))])
+					t35 := int32(mem[uint32(v5+i32(49121))])
 					t36 := v1
 					v10 = t35
 					if uint32(t36) <= uint32(v10) {
@@ -74629,7 +74629,7 @@ func (m *Module) fn902(v0, v1, v2 int32, v3 int64) int64 {
 				l34:
 					v2 = v10 + v2
 					{
-						t41 := int32(mem[uint32(v5+i32(49169))])
+						t41 := int32(mem[uint32(v5+i32(49121))])
 						t42 := v1
 						v10 = t41
 						if uint32(t42) <= uint32(v10) {
@@ -74675,7 +74675,7 @@ func (m *Module) fn902(v0, v1, v2 int32, v3 int64) int64 {
 					}
 				l38:
 					v7 = v9 + v11
-					t48 := int32(mem[uint32(v5+i32(49169))])
+					t48 := int32(mem[uint32(v5+i32(49121))])
 					t49 := v1
 					v10 = t48
 					if uint32(t49) <= uint32(v10) {
@@ -74690,11 +74690,11 @@ func (m *Module) fn902(v0, v1, v2 int32, v3 int64) int64 {
 					goto l39
 				}
 			l31:
-				t51 := int32(int8(mem[uint32(int32(uint32(v1*i32(23))>>5)&i32(7)+i32(0xc111))]))
+				t51 := int32(int8(mem[uint32(int32(uint32(v1*i32(23))>>5)&i32(7)+i32(49377))]))
 				v12 = t51
 				v7 = i64(0)
 				{
-					t52 := int32(mem[uint32(v5+i32(49169))])
+					t52 := int32(mem[uint32(v5+i32(49121))])
 					t53 := v1
 					v2 = t52
 					if uint32(t53) <= uint32(v2) {
@@ -74724,7 +74724,7 @@ func (m *Module) fn902(v0, v1, v2 int32, v3 int64) int64 {
 				l42:
 					v10 = v2 | v10
 					{
-						t58 := int32(mem[uint32(v5+i32(49169))])
+						t58 := int32(mem[uint32(v5+i32(49121))])
 						t59 := v1
 						v2 = t58
 						if uint32(t59) <= uint32(v2) {
@@ -74770,7 +74770,7 @@ func (m *Module) fn902(v0, v1, v2 int32, v3 int64) int64 {
 					}
 				l46:
 					v7 = v7 | v8
-					t64 := int32(mem[uint32(v5+i32(49169))])
+					t64 := int32(mem[uint32(v5+i32(49121))])
 					t65 := v1
 					v2 = t64
 					if uint32(t65) <= uint32(v2) {
@@ -74782,7 +74782,7 @@ func (m *Module) fn902(v0, v1, v2 int32, v3 int64) int64 {
 				}
 			}
 		l29:
-			t66 := int32(mem[uint32(v5+i32(49169))])
+			t66 := int32(mem[uint32(v5+i32(49121))])
 			if uint32(v1) <= uint32(t66) {
 				goto l30
 			}
@@ -74807,12 +74807,12 @@ func (m *Module) fn902(v0, v1, v2 int32, v3 int64) int64 {
 					v5 = t70
 				}
 			l49:
-				t71 := int32(mem[uint32(v5+i32(49169))])
+				t71 := int32(mem[uint32(v5+i32(49121))])
 				if uint32(v1) > uint32(t71) {
 					goto l50
 				}
 			}
-			store32(mem, uint64(uint32(i32(0)))+53728, uint32(i32(68)))
+			store32(mem, uint64(uint32(i32(0)))+53680, uint32(i32(68)))
 			p72 := i32(0)
 			if v3&i64(1) == 0 {
 				p72 = v6
@@ -74839,14 +74839,14 @@ func (m *Module) fn902(v0, v1, v2 int32, v3 int64) int64 {
 		if v6 != 0 {
 			goto l53
 		}
-		store32(mem, uint64(uint32(i32(0)))+53728, uint32(i32(68)))
+		store32(mem, uint64(uint32(i32(0)))+53680, uint32(i32(68)))
 		v3 = v3 + i64(-1)
 		goto l17
 	l53:
 		if uint64(v7) <= uint64(v3) {
 			goto l52
 		}
-		store32(mem, uint64(uint32(i32(0)))+53728, uint32(i32(68)))
+		store32(mem, uint64(uint32(i32(0)))+53680, uint32(i32(68)))
 		goto l17
 	l52:
 		t75 := v7
@@ -75064,7 +75064,7 @@ func (m *Module) fn903(v0, v1, v2 int32) float64 {
 					}
 				l48:
 					if v2 == 0 {
-						store32(mem, uint64(uint32(i32(0)))+53728, uint32(i32(28)))
+						store32(mem, uint64(uint32(i32(0)))+53680, uint32(i32(28)))
 						m.fn900(v0, i64(0))
 						mem = m.memory
 						goto l2
@@ -75372,7 +75372,7 @@ func (m *Module) fn903(v0, v1, v2 int32) float64 {
 			store32(mem, uint32(v8), uint32(t70+i32(-1)))
 		}
 	l58:
-		store32(mem, uint64(uint32(i32(0)))+53728, uint32(i32(28)))
+		store32(mem, uint64(uint32(i32(0)))+53680, uint32(i32(28)))
 		m.fn900(v0, i64(0))
 		mem = m.memory
 		goto l2
@@ -75691,7 +75691,7 @@ func (m *Module) fn903(v0, v1, v2 int32) float64 {
 			goto l89
 		}
 	l88:
-		store32(mem, uint64(uint32(i32(0)))+53728, uint32(i32(28)))
+		store32(mem, uint64(uint32(i32(0)))+53680, uint32(i32(28)))
 		m.fn900(v0, i64(0))
 		mem = m.memory
 		v7 = float64(0)
@@ -75729,14 +75729,14 @@ func (m *Module) fn903(v0, v1, v2 int32) float64 {
 		if v12 <= int64(uint32(v4/i32(-2))) {
 			goto l93
 		}
-		store32(mem, uint64(uint32(i32(0)))+53728, uint32(i32(68)))
+		store32(mem, uint64(uint32(i32(0)))+53680, uint32(i32(68)))
 		v7 = float64(float64(float64(v9)*float64(0x1.fffffffffffffp+1023)) * float64(0x1.fffffffffffffp+1023))
 		goto l2
 	l93:
 		if v12 >= int64(v4+i32(-106)) {
 			goto l94
 		}
-		store32(mem, uint64(uint32(i32(0)))+53728, uint32(i32(68)))
+		store32(mem, uint64(uint32(i32(0)))+53680, uint32(i32(68)))
 		v7 = float64(float64(float64(v9)*float64(0x1p-1022)) * float64(0x1p-1022))
 		goto l2
 	l94:
@@ -75805,12 +75805,12 @@ func (m *Module) fn903(v0, v1, v2 int32) float64 {
 						goto l102
 					}
 				l105:
-					t119 := int32(load32(mem, uint32(v16<<2+i32(49400))))
+					t119 := int32(load32(mem, uint32(v16<<2+i32(49352))))
 					v7 = float64(float64(float64(v9)*float64(uint32(v0))) * float64(t119))
 					goto l2
 				}
 				t116 := int32(load32(mem, uint32(v3)))
-				t117 := int32(load32(mem, uint32((i32(8)-v16)<<2+i32(49440))))
+				t117 := int32(load32(mem, uint32((i32(8)-v16)<<2+i32(49392))))
 				v7 = float64(float64(float64(v9)*float64(uint32(t116))) / float64(t117))
 				goto l2
 			}
@@ -75858,7 +75858,7 @@ func (m *Module) fn903(v0, v1, v2 int32) float64 {
 				v1 = i32(0)
 				goto l110
 			l109:
-				t124 := int32(load32(mem, uint32((i32(8)-v21)<<2+i32(49440))))
+				t124 := int32(load32(mem, uint32((i32(8)-v21)<<2+i32(49392))))
 				v6 = t124
 				t125 := i32_div_s(i32(1000000000), v6)
 				v17 = t125
@@ -76258,7 +76258,7 @@ func (m *Module) fn903(v0, v1, v2 int32) float64 {
 				}
 			}
 		l141:
-			store32(mem, uint64(uint32(i32(0)))+53728, uint32(i32(68)))
+			store32(mem, uint64(uint32(i32(0)))+53680, uint32(i32(68)))
 		}
 	l140:
 		t187 := fn953(v24, v0)
@@ -76549,7 +76549,7 @@ l15:
 			v9 = p35<<2 + v17 + i64(-32)
 			if v9 <= int64(uint32(i32(0)-v2)) {
 				if v9 < int64(v2+i32(-106)) {
-					store32(mem, uint64(uint32(i32(0)))+53728, uint32(i32(68)))
+					store32(mem, uint64(uint32(i32(0)))+53680, uint32(i32(68)))
 					return float64(float64(float64(v3)*float64(0x1p-1022)) * float64(0x1p-1022))
 				}
 				if v12 < i32(0) {
@@ -76629,14 +76629,14 @@ l15:
 					if v11 != float64(0) {
 						goto l44
 					}
-					store32(mem, uint64(uint32(i32(0)))+53728, uint32(i32(68)))
+					store32(mem, uint64(uint32(i32(0)))+53680, uint32(i32(68)))
 				}
 			l44:
 				t51 := fn953(v11, int32(v9))
 				mem = m.memory
 				return t51
 			}
-			store32(mem, uint64(uint32(i32(0)))+53728, uint32(i32(68)))
+			store32(mem, uint64(uint32(i32(0)))+53680, uint32(i32(68)))
 			return float64(float64(float64(v3)*float64(0x1.fffffffffffffp+1023)) * float64(0x1.fffffffffffffp+1023))
 		}
 		return float64(float64(v3) * float64(0))
@@ -77913,7 +77913,7 @@ l3:
 	return v6
 }
 func (m *Module) fn907() {
-	_ = m.fn891(i32(42859), i32(49784))
+	_ = m.fn891(i32(42811), i32(49736))
 	fn841()
 	panic("unreachable")
 }
@@ -80602,7 +80602,7 @@ func (m *Module) fn944(v0, v1, v2, v3 int32) int32 {
 	var v4, v5, v6, v7 int32
 	t0 := m.g0
 	v4 = t0 - i32(16)
-	p1 := i32(53800)
+	p1 := i32(53752)
 	if v3 != 0 {
 		p1 = v3
 	}
@@ -80651,7 +80651,7 @@ func (m *Module) fn944(v0, v1, v2, v3 int32) int32 {
 			}
 		l5:
 			{
-				t6 := int32(load32(mem, uint64(uint32(i32(0)))+53756))
+				t6 := int32(load32(mem, uint64(uint32(i32(0)))+53708))
 				if t6 != 0 {
 					goto l6
 				}
@@ -80663,7 +80663,7 @@ func (m *Module) fn944(v0, v1, v2, v3 int32) int32 {
 			if uint32(v3) > uint32(i32(50)) {
 				goto l1
 			}
-			t7 := int32(load32(mem, uint32(v3<<2+i32(49472))))
+			t7 := int32(load32(mem, uint32(v3<<2+i32(49424))))
 			v3 = t7
 			v7 = v2 + i32(-1)
 			if v7 == 0 {
@@ -80703,7 +80703,7 @@ func (m *Module) fn944(v0, v1, v2, v3 int32) int32 {
 		}
 	}
 l1:
-	store32(mem, uint64(uint32(i32(0)))+53728, uint32(i32(25)))
+	store32(mem, uint64(uint32(i32(0)))+53680, uint32(i32(25)))
 	store32(mem, uint32(v5), uint32(i32(0)))
 	v6 = i32(-1)
 l2:
@@ -80737,7 +80737,7 @@ func (m *Module) fn946(v0, v1, v2 int32) int32 {
 	return i32(1)
 l1:
 	{
-		t0 := int32(load32(mem, uint64(uint32(i32(0)))+53756))
+		t0 := int32(load32(mem, uint64(uint32(i32(0)))+53708))
 		if t0 != 0 {
 			goto l2
 		}
@@ -80745,7 +80745,7 @@ l1:
 			mem[uint32(v0)] = byte(v1)
 			return i32(1)
 		}
-		store32(mem, uint64(uint32(i32(0)))+53728, uint32(i32(25)))
+		store32(mem, uint64(uint32(i32(0)))+53680, uint32(i32(25)))
 		goto l4
 	}
 l2:
@@ -80777,7 +80777,7 @@ l7:
 	mem[uint64(uint32(v0))+1] = byte(int32(uint32(v1)>>12)&i32(63) | i32(128))
 	return i32(4)
 l8:
-	store32(mem, uint64(uint32(i32(0)))+53728, uint32(i32(25)))
+	store32(mem, uint64(uint32(i32(0)))+53680, uint32(i32(25)))
 l4:
 	v3 = i32(-1)
 l0:
@@ -81242,4 +81242,4 @@ func table_init[T1, T2, T3 int | int32 | int64](tab, elems []any, dest T1, src T
 	copy(tab[x:y:len(tab)], elems[z:w:len(elems)])
 }
 
-const data0 = "\xfe\xff\x00\xff\xfe\x00\ufeff\x00»\x00\u202f\x00\u00ad\x00«\x00\u2029\x00\u2028\x00•\x00\u00a0\x00\u2060\x00\xe2\x80\x00\u3000\x00lacks the right ~\x00,;\\()[]{}\x00-_.:/{}\x00local t = redis.call('TIME')\nlocal now = t[1] * 1000000 + t[2]\nlocal shown, came, others = string.format('%.0f', now)\nif ARGV[1] then\n  local key, may = ARGV[3], redis.acl_check_cmd\n  if key == '' or may and not may('SET', key, '') then key = KEYS[1] .. ':clients' end\n  local text, kept, mine = redis.pcall('GET', key), {}, nil\n  local function past(time) return time + 0 > now and shown or time end\n  for line in string.gmatch(type(text) == 'string' and text or '', '[^\\n]+') do\n    local first, seen, used, who = string.match(line, '^(%d+) (%d+) (%d+ %d+ %S+ %S+) (%S+)$')\n    if used == ARGV[1] then\n      mine = {came = past(first), ago = now - past(seen), last = not kept[1]}\n    elseif used and #kept < 8 and #line < 7000 and now - past(seen) < 86400000000 then\n      kept[#kept + 1] = table.concat({past(first), past(seen), used, who}, ' ')\n    end\n  end\n  came, others = shown, table.concat(kept, '\\n')\n  local all = #kept < 7\n  if ARGV[1] ~= '' then\n    local ttl = string.match(ARGV[1], ' (%d+)') * 1000\n    if mine and (mine.last or mine.ago < ttl) then came = mine.came end\n    if not mine or mine.ago > ttl / 8 then\n      kept[8] = nil\n      table.insert(kept, 1, table.concat({came, shown, ARGV[1], ARGV[2]}, ' '))\n      all = not redis.pcall('SET', key, table.concat(kept, '\\n'), 'PX', 86400000).err and all\n    end\n  end\n  if not all then others = others .. '\\n?' end\nend\nreturn {shown, came, others}\x00local t = redis.call('TIME')\nlocal now = t[1] * 1000000 + t[2]\nlocal shown, came, others = string.format('%.0f', now)\nif ARGV[6] then\n  local key, may = ARGV[8], redis.acl_check_cmd\n  if key == '' or may and not may('SET', key, '') then key = KEYS[1] .. ':clients' end\n  local text, kept, mine = redis.pcall('GET', key), {}, nil\n  local function past(time) return time + 0 > now and shown or time end\n  for line in string.gmatch(type(text) == 'string' and text or '', '[^\\n]+') do\n    local first, seen, used, who = string.match(line, '^(%d+) (%d+) (%d+ %d+ %S+ %S+) (%S+)$')\n    if used == ARGV[6] then\n      mine = {came = past(first), ago = now - past(seen), last = not kept[1]}\n    elseif used and #kept < 8 and #line < 7000 and now - past(seen) < 86400000000 then\n      kept[#kept + 1] = table.concat({past(first), past(seen), used, who}, ' ')\n    end\n  end\n  came, others = shown, table.concat(kept, '\\n')\n  local all = #kept < 7\n  if ARGV[6] ~= '' then\n    local ttl = string.match(ARGV[6], ' (%d+)') * 1000\n    if mine and (mine.last or mine.ago < ttl) then came = mine.came end\n    if not mine or mine.ago > ttl / 8 then\n      kept[8] = nil\n      table.insert(kept, 1, table.concat({came, shown, ARGV[6], ARGV[7]}, ' '))\n      all = not redis.pcall('SET', key, table.concat(kept, '\\n'), 'PX', 86400000).err and all\n    end\n  end\n  if not all then others = others .. '\\n?' end\nend\nlocal old = redis.call('GET', KEYS[1]) or ''\nlocal run, was, synced = string.match(old, '^(.-):(%d+):(%d)$')\nif was and was + 0 > now then was = shown end\nif was and ARGV[1] == '' then return {was, shown, '', came, others} end\nlocal list, lives = redis.pcall('GET', KEYS[1] .. ':lives'), {}\nlocal allowed = type(list) ~= 'table'\nfor word in string.gmatch(was and allowed and list or '', '%S+') do lives[#lives + 1] = word end\nlocal first, count = table.remove(lives, 1), tonumber(table.remove(lives, 1) or 0)\nlocal process, last = string.sub(ARGV[1], 1, 8), lives[#lives]\nlocal life = process .. ARGV[4]\nlocal origin, number, seen = string.match(ARGV[5], '^(%S+) (%d+) (%S+)$')\nlocal back = origin and origin == first and\n  (number + 0 > count or (lives[#lives - count + number] or seen) ~= seen)\nlocal promoted = ARGV[4] ~= '' and allowed and\n  (not last or last ~= life and string.sub(last, 1, 8) == process)\nlocal whole = run == ARGV[1] or synced == '1' and ARGV[2] == '1' and ARGV[3] == '1'\nlocal goes_on = was and whole and not back and not promoted\nlocal born = goes_on and was or shown\nif was and not goes_on then count = math.max(count, 1) end\nif not goes_on or not first then first, lives = life, {} end\nif lives[#lives] ~= life then\n  count = count + 1\n  lives[#lives + 1] = life\n  if #lives > 8 then table.remove(lives, 1) end\nend\nlocal text = ARGV[1] .. ':' .. born .. ':' .. ARGV[2]\nlocal listed = first .. ' ' .. count .. ' ' .. table.concat(lives, ' ')\nif text ~= old or allowed and listed ~= list then\n  local done = redis.pcall('SET', KEYS[1], text)\n  if done.err and not string.find(done.err, 'OOM', 1, true) then return done end\n  allowed = not redis.pcall('SET', KEYS[1] .. ':lives', listed).err\n  if not allowed then redis.pcall('SET', KEYS[1], text) end\nend\nreturn {born, shown, allowed and first .. ' ' .. count .. ' ' .. life or '', came, others}\x00local t = redis.call('TIME')\nlocal now = t[1] * 1000000 + t[2]\nlocal shown, came, others = string.format('%.0f', now)\nlocal old = redis.call('GET', KEYS[1]) or ''\nlocal run, was, synced = string.match(old, '^(.-):(%d+):(%d)$')\nif was and was + 0 > now then was = shown end\nif was and ARGV[1] == '' then return {was, shown, '', came, others} end\nlocal list, lives = redis.pcall('GET', KEYS[1] .. ':lives'), {}\nlocal allowed = type(list) ~= 'table'\nfor word in string.gmatch(was and allowed and list or '', '%S+') do lives[#lives + 1] = word end\nlocal first, count = table.remove(lives, 1), tonumber(table.remove(lives, 1) or 0)\nlocal process, last = string.sub(ARGV[1], 1, 8), lives[#lives]\nlocal life = process .. ARGV[4]\nlocal origin, number, seen = string.match(ARGV[5], '^(%S+) (%d+) (%S+)$')\nlocal back = origin and origin == first and\n  (number + 0 > count or (lives[#lives - count + number] or seen) ~= seen)\nlocal promoted = ARGV[4] ~= '' and allowed and\n  (not last or last ~= life and string.sub(last, 1, 8) == process)\nlocal whole = run == ARGV[1] or synced == '1' and ARGV[2] == '1' and ARGV[3] == '1'\nlocal goes_on = was and whole and not back and not promoted\nlocal born = goes_on and was or shown\nif was and not goes_on then count = math.max(count, 1) end\nif not goes_on or not first then first, lives = life, {} end\nif lives[#lives] ~= life then\n  count = count + 1\n  lives[#lives + 1] = life\n  if #lives > 8 then table.remove(lives, 1) end\nend\nif was and born + ARGV[6] <= now then return {'votes', shown, ''} end\nlocal changed = last and last ~= life and string.sub(last, 1, 8) == process\nif was and not goes_on or changed or count > #lives or not was and allowed and list then\n  return {'used', shown, ''}\nend\nif ARGV[7] == '' then return {'new', shown, ''} end\nborn = string.format('%.0f', now - ARGV[7])\nlocal text = ARGV[1] .. ':' .. born .. ':' .. ARGV[2]\nlocal listed = first .. ' ' .. count .. ' ' .. table.concat(lives, ' ')\nif text ~= old or allowed and listed ~= list then\n  local done = redis.pcall('SET', KEYS[1], text)\n  if done.err and not string.find(done.err, 'OOM', 1, true) then return done end\n  allowed = not redis.pcall('SET', KEYS[1] .. ':lives', listed).err\n  if not allowed then redis.pcall('SET', KEYS[1], text) end\nend\nreturn {born, shown, allowed and first .. ' ' .. count .. ' ' .. life or '', came, others}\x00local line = KEYS[2]\nlocal owner = redis.pcall('GET', KEYS[1])\nif type(owner) == 'table' then return string.find(owner.err, 'WRONGTYPE', 1, true) and {0, '-1 0 1'} or owner end\nlocal left = redis.call('PTTL', KEYS[1])\nlocal life = math.max(redis.call('PTTL', line), math.max(left, 0) + ARGV[3])\nredis.call('PSETEX', KEYS[1] .. ':line:on', life, '')\nredis.call('ZADD', line, ARGV[2], ARGV[1])\nredis.call('PEXPIRE', line, life)\nif not owner then\nfor _ = 1, 128 do\n  local t = redis.pcall('ZPOPMIN', line)[1]\n  if not t then break end\n  local n = t == ARGV[1] or redis.pcall('PUBLISH', 'redlock:wake:' .. string.sub(t, 33, 44), 'y' .. string.sub(t, 49))\n  if (n == true or type(n) == 'number' and n > 0 and n ~= redis.pcall('PUBLISH', 'redlock:wake:000000000000', ''))\n      and not redis.pcall('PSETEX', KEYS[1], tonumber(string.sub(t, 45, 48)), string.sub(t, 1, 32)).err then\n    for i, s in ipairs(redis.pcall('ZRANGE', line, 0, 1)) do\n      redis.pcall('PUBLISH', 'redlock:wake:' .. string.sub(s, 33, 44), 'n' .. string.sub(s, 49) .. i * string.sub(t, 45, 48))\n    end\n    owner, left = string.sub(t, 1, 32), string.sub(t, 45, 48) + 0 break\n  end\nend\nend\nif owner == string.sub(ARGV[1], 1, 32) then\n  redis.call('ZREM', line, ARGV[1])\n  return {1, ''}\nend\nlocal foreign = owner and owner ~= 'redlock:shared' and (#owner ~= 32 or string.find(owner, '[^g-v]')) and 1 or 0\nreturn {0, string.format('%.0f ', left) .. (redis.call('ZRANK', line, ARGV[1]) or 0) .. ' ' .. foreign}\x00local owner = redis.call('GET', KEYS[1])\nlocal line = redis.pcall('ZRANGE', KEYS[2], 0, 999)\nlocal call = redis.pcall('PUBLISH', 'redlock:wake:', '')\nreturn {owner and string.sub(owner, 1, 256), redis.call('PTTL', KEYS[1]),\n  (line.err or type(call) ~= 'number') and -1 or #line}\x00local run, since, id = string.match(ARGV[3], '^([^:]*):(%d+):?(.*)$')\nif string.match(redis.call('GET', KEYS[2]) or '', '^(.*):') ~= run .. ':' .. since\n    or not string.find(redis.call('INFO', 'server'), run, 1, true)\n    or not string.find(redis.call('INFO', 'replication'), id, 1, true) then\n  return redis.error_reply('CHANGED another server answers here')\nend\nif redis.call('SET', KEYS[1], ARGV[1], 'NX', 'PX', ARGV[2]) then return {1, ''} end\nif redis.call('GET', KEYS[1]) ~= ARGV[1] then return {0, tostring(redis.call('PTTL', KEYS[1]))} end\nif redis.call('PTTL', KEYS[1]) < tonumber(ARGV[2]) then redis.call('PEXPIRE', KEYS[1], ARGV[2]) end\nreturn {1, ''}\x00local left\nfor _, key in ipairs(KEYS) do\n  local ms = redis.call('PTTL', key)\n  if ms ~= -2 and (ARGV[3] == '0' or redis.call('GET', key) ~= ARGV[1]) then\n    left = (ms < 0 or left == -1) and -1 or math.max(left or 0, ms)\n  end\nend\nif left then return {0, string.format('%.0f', left)} end\nfor _, key in ipairs(KEYS) do\n  if redis.call('PTTL', key) < tonumber(ARGV[2]) then redis.call('SET', key, ARGV[1], 'PX', ARGV[2]) end\nend\nreturn {1, ''}\x00local key, set, line = KEYS[1], KEYS[2], KEYS[1] .. ':line'\nlocal owner = redis.call('GET', key)\nlocal left = redis.call('PTTL', key)\nif owner and owner ~= 'redlock:shared' then return {0, tostring(left)} end\nlocal t = redis.call('TIME')\nlocal now = t[1] * 1000 + math.floor(t[2] / 1000)\nlocal ends = tonumber(redis.call('ZSCORE', set, ARGV[1]) or 0)\nif ARGV[3] == '0' then\n  if ends > now then return {0, tostring(ends - now)} end\n  if not owner and redis.pcall('ZRANGE', line, 0, 0)[1] then\nfor _ = 1, 128 do\n  local t = redis.pcall('ZPOPMIN', line)[1]\n  if not t then break end\n  local n = t == ARGV[1] or redis.pcall('PUBLISH', 'redlock:wake:' .. string.sub(t, 33, 44), 'y' .. string.sub(t, 49))\n  if (n == true or type(n) == 'number' and n > 0 and n ~= redis.pcall('PUBLISH', 'redlock:wake:000000000000', ''))\n      and not redis.pcall('PSETEX', KEYS[1], tonumber(string.sub(t, 45, 48)), string.sub(t, 1, 32)).err then\n    for i, s in ipairs(redis.pcall('ZRANGE', line, 0, 1)) do\n      redis.pcall('PUBLISH', 'redlock:wake:' .. string.sub(s, 33, 44), 'n' .. string.sub(s, 49) .. i * string.sub(t, 45, 48))\n    end\n    return {0, tostring(string.sub(t, 45, 48) + 0)}\n  end\nend\n  end\n  for _ = 1, 128 do\n    local s = redis.pcall('ZRANGE', line, 0, 0)[1]\n    if not s then break end\n    local n = redis.pcall('PUBLISH', 'redlock:wake:' .. string.sub(s, 33, 44), 'n' .. string.sub(s, 49) .. math.max(1, math.min(left, 9999999)))\n    if n ~= 0 and n ~= redis.pcall('PUBLISH', 'redlock:wake:000000000000', '') then return {0, tostring(left)} end\n    redis.call('ZREM', line, s)\n  end\nend\nredis.call('ZADD', set, math.max(ends, now + ARGV[2]), ARGV[1])\nredis.call('ZREMRANGEBYSCORE', set, 0, now)\nif not owner then redis.call('SET', key, 'redlock:shared', 'PX', ARGV[2]) end\nlocal last = redis.call('ZRANGE', set, -1, -1, 'WITHSCORES')[2]\nif last then\n  last = string.format('%.0f', last + 0)\n  redis.call('PEXPIREAT', key, last)\n  redis.call('PEXPIREAT', set, last)\nend\nreturn {1, ''}\x00local owner = redis.call('GET', KEYS[1])\nif owner and owner ~= ARGV[1] then return {0, tostring(redis.call('PTTL', KEYS[1]))} end\nif not owner then\n  redis.call('PSETEX', KEYS[1], ARGV[2], ARGV[1])\n  redis.pcall('ZREM', KEYS[2], ARGV[3])\nelseif redis.call('PTTL', KEYS[1]) < tonumber(ARGV[2]) then\n  redis.call('PEXPIRE', KEYS[1], ARGV[2])\nend\nreturn {1, ''}\x00if KEYS[3] then\nlocal run, since, id = string.match(ARGV[8], '^([^:]*):(%d+):?(.*)$')\nif string.match(redis.call('GET', KEYS[3]) or '', '^(.*):') ~= run .. ':' .. since\n    or not string.find(redis.call('INFO', 'server'), run, 1, true)\n    or not string.find(redis.call('INFO', 'replication'), id, 1, true) then\n  return redis.error_reply('CHANGED another server answers here')\nend\nend\nif ARGV[4] == '0' then return {-3, ''} end\nlocal t = redis.call('TIME')\nlocal now = t[1] * 1000000 + t[2]\nlocal owner = redis.call('GET', KEYS[1])\nif owner and owner ~= ARGV[1] then return {0, tostring(redis.call('PTTL', KEYS[1]))} end\nlocal T, delta = tonumber(ARGV[3]), tonumber(ARGV[5])\nlocal repair, advance = ARGV[7] == '1', ARGV[7] == '2'\nif advance and not owner then return {-4, ''} end\nlocal known = tonumber(redis.call('GET', KEYS[2]) or '0')\nlocal floor = math.max(known, tonumber(ARGV[4]) + delta)\nif known == 0 then floor = math.max(floor, now + delta - tonumber(ARGV[6]) * 1000) end\nif repair then\n  if T < known then return {-1, string.format('%.0f', known)} end\nelse\n  floor = math.max(floor, now - delta)\n  if T <= floor then return {-1, string.format('%.0f', math.max(floor, now))} end\n  if T > now + delta and T ~= known + 1 then return {-2, string.format('%.0f', now)} end\nend\nif not owner then\n  redis.call('SET', KEYS[1], ARGV[1], 'PX', ARGV[2])\nelseif redis.call('PTTL', KEYS[1]) < tonumber(ARGV[2]) then\n  redis.call('PEXPIRE', KEYS[1], ARGV[2])\nend\nredis.call('SET', KEYS[2], T < floor and string.format('%.0f', floor) or ARGV[3], 'PX', ARGV[6])\nreturn {1, ''}\x00,;\\()[]{}|\x00,|\x00{\x00abcdefghijklmnopqrstuvwxyz\x00empty\x00its memory is full: raise maxmemory\x00too many unanswered requests, or out of memory\x00Out of memory\x00options: not set up by redlock_options_init(), or for a newer library\x00options: not set up by redlock_lock_options_init(), or for a newer library\x00options: not set up by redlock_semaphore_options_init(), or for a newer library\x00use a master whose INFO has a run_id, and that clients reach directly\x00unexpected reply\x00appendonly\x00use Redis or Valkey\x00give a certificate that the server accepts, and its key: tls-cert, tls-key\x00use the key format of the other clients, or allow its user the key\x00maxmemory_policy\x00an operation on this lock is under way\x00day\x00%012llx\x00ERR syntax\x00ERR Syntax\x00retryMax\x00reconnectMax\x00handMax\x00%.*s~%08x\x00\\\\x%02x\x00-+   0X0x\x00-0X+0X 0X-0x+0x 0x\x00renew\x00expected two lists of nodes at most: old | new\x00ghijklmnopqrstuv\x00resource: expected 1 to %d bytes, got %zu\x00%llu\x00%lu\x00%u.%06u\x00%s:%u\x00[%s]:%u\x00#%u\x00permits: expected 1 to %d, got %u\x00not a text file: save it as plain text\x00a text\x00shared, fence: not both, since a fencing token tells one holder from the next\x00node-timeout\x00connectTimeout\x00nodeTimeout\x00the lease ran out\x00timed out\x00too many nodes: 32 at most\x00too many of them, 32 at most\x00connection lost\x00o route to host\x00the new list\x00another list\x00same server as node %u of the list\x00the old list\x00export\x00TLS: no answer to the handshake: perhaps no TLS on that port\x00write redis:// instead of rediss://, or give its TLS port\x00tls-cert\x00a script does not end there: SCRIPT KILL ends it, or a restart\x00unexpected reply to the log-in script\x00ACL failure in script\x00unexpected reply to the extend script\x00accept\x00node_rtt_seconds_count\x00request->sent\x00invalid argument\x00credentials_file: each node has one of its own, so add the new nodes and their files to the settings file, or make a new client\x00%u new nodes, and this client has room for %u more: make a new client\x00handed over to the next lock of this client\x00another client\x00minValidityPercent\x00longer than max-ttl, which is a minute by default\x00rlk_cluster_init\x00it is reading its data: wait\x00quorumWait\x00connection lost: the server answers, but not on it\x00ttl_ms: %u is too short: drift and min_validity_percent leave nothing of it\x00ttl_ms: too short: drift and min_validity_percent leave nothing of it\x00another client may have had it\x00Permission denied: let the user that runs this read it\x00set the clocks of the server and of this machine right\x00node_in_flight\x00maxInFlight\x00not connected yet\x00no answer from DNS yet\x00second_repl_offset\x00+time, +get or +set\x00no password is set\x00is Garnet\x00node_rtt_seconds_bucket\x00path: expected unix:///path/to/socket\x00+scan, +strlen or +get\x00__redisAsyncDisconnect\x00createArrayObject\x00createIntegerObject\x00createBoolObject\x00createNilObject\x00createStringObject\x00createDoubleObject\x00key_format\x00key-format\x00%s uses the key format '%s', and this client '%s': their locks do not exclude each other. Next: give all clients the same key format\x00keyFormat\x00executing the script can't\x00always\x00unknown status\x00two lists\x00both lists\x00no scripts\x00node_may_change: no INFO in scripts\x00cur->idx < prv->elements\x00a reply of too many elements\x00redlock:incarnation:clients\x00max number of clients\x00permits\x00node_debts\x00errorstats\x00aof_rewrite_in_progress\x00can't access\x00not supported by this build or by the servers\x00refuse_unseen_failovers\x00unseen-failovers\x00use a master whose INFO has a run_id, and that clients reach directly, or accept unseen failovers\x00restarts and failovers\x00refuseUnseenFailovers\x00:readers\x00raise maxclients there, or close other connections\x00attempt->pins >= pins\x00retry_min_ms: expected 1 to retry_max_ms\x00reconnect_min_ms: expected 1 to reconnect_max_ms\x00node_timeout_ms\x00ttl_ms: expected 1 to max_ttl_ms\x00node %u: does not vote for %llu ms\x00held for %llu ms\x00node %u: no answer for %u ms\x00allow it there: tls-protocols\x00no credentials\x00locks\x00redisProcessCallbacks\x00redis\x00too long for a file of settings\x00yes\x00connected_slaves\x00no random bytes\x00token: expected 1 to 64 bytes\x00votes\x00scheme: there is a quote in front of it; write the URL without quotes\x00pauses\x00waitInPauses\x00oo many open files\x00%s uses %u of the %u nodes of this client: two clients may hold one lock. Next: give all clients the same list of nodes\x00%s has %s in its list in place of %s: two clients may hold one lock. Next: give all clients the same list of nodes\x00%s uses %u nodes, and this client %u of them: two clients may hold one lock. Next: give all clients the same list of nodes\x00%s uses %u nodes, and this client %u, and not enough of them are the same: two clients may hold one lock. Next: give all clients the same list of nodes\x00ttl_ms: %u is above max-ttl, %u, of %s: line %u: ask for less, or raise max-ttl for all clients of the nodes\x00ttl_ms: %u is above the client's max_ttl_ms, %u: ask for less, or raise max_ttl_ms in all clients of the nodes\x00credentials_file: %zu files for %u nodes: give one for all, or one for each, in the order of the nodes\x00several resources\x00client_name: expected printable characters without spaces\x00node_rtt_seconds\x00uptime_in_seconds\x00node %u: cannot resolve the name: %s; trying where it was\x00cannot resolve the name, and another server is where the node was\x00expected 1 to %d node URLs\x00+%.8s\x00%s%.*s\x00/id=%.*s\x00lacks the right %s: %.*s\x00%.*s%s%.*s%s\x00%s%s%s%s\x00line %u: %s%s%s\x00; %s: %s%s%s\x00node %u: up%s%s\x00line %u: %s%s\x00redlock_%s\x00localhost%s@%s\x00%s:%llu:%s\x00expected NAME = VALUE, such as key-format = lock:%s\x00redlock:wake:%s\x00%s%s%sURL of node %zu (%s):%s\x00%u %s\x00unexpected reply to %s\x00URL of node %zu: %s\x00URL of node %u: %s\x00attempt %u lost: %s\x00node %u: has no queue for this client: %s\x00credentials_file: %s: %s\x00node %u: down: %s\x00cannot resolve the name: %s\x00not renewed: %s\x00TLS files have changed: %s\x00node %u: its %s may go unnoticed: %s\x00TLS: %s\x00REDLOCK_NODES: %s\x00%s %s %llu s\x00hour\x00syntax error\x00Protocol error\x00__redisSetError\x00certificate is for\x00rlk_node_answer\x00local answer, fault = 1, nil\nfor _, key in ipairs(KEYS) do\nlocal owner = redis.pcall('GET', key)\nif type(owner) == 'table' and not string.find(owner.err, 'WRONGTYPE', 1, true) then fault = owner end\nlocal n = owner == ARGV[1] and redis.pcall('DEL', key, key .. ':line:on')\nif not n then answer = 0 end\nif n and n ~= 1 then\nlocal line, done = key .. ':line', 0\nif n == 2 then\ndone = 1\nfor _ = 1, 128 do\n  local t = redis.pcall('ZPOPMIN', line)[1]\n  if not t then break end\n  local n = t == ARGV[1] or redis.pcall('PUBLISH', 'redlock:wake:' .. string.sub(t, 33, 44), 'y' .. string.sub(t, 49))\n  if (n == true or type(n) == 'number' and n > 0 and n ~= redis.pcall('PUBLISH', 'redlock:wake:000000000000', ''))\n      and not redis.pcall('PSETEX', key, tonumber(string.sub(t, 45, 48)), string.sub(t, 1, 32)).err then\n    for i, s in ipairs(redis.pcall('ZRANGE', line, 0, 1)) do\n      redis.pcall('PUBLISH', 'redlock:wake:' .. string.sub(s, 33, 44), 'n' .. string.sub(s, 49) .. i * string.sub(t, 45, 48))\n    end\n    done = 2 break\n  end\nend\nelseif n then\n  done = redis.call('DEL', key)\nend\nlocal life = redis.pcall('PTTL', line)\nif life == -2 then\n  redis.pcall('DEL', key .. ':line:on')\nelseif type(life) == 'number' and life > 0 then\n  redis.pcall('PSETEX', key .. ':line:on', life, '')\nend\nif done == 2 and answer == 1 then answer = 2 end\nend\nend\nreturn fault or answer\x00no answer\x00node_may_change: INFO in scripts is about another server\x00node_may_change: %s, so it cannot be told from another server\x00same server\x00check that this machine reaches its DNS server\x00use a server that allows it; or set node-may-change for no client, and two of them may hold one lock after a failover\x00%s, so it could not be told from a restarted node: it votes by itself, once the restart guard is over\x00still held by another owner when the wait was over\x00other servers were given before these took over\x00was restarted since it was first used, and may have forgotten locks: it votes by itself when they would be over\x00cluster\x00is not a master\x00is a replica, not a master\x00counter\x00host: a blank or a control character\x00path: a control character\x00a text without a NUL character\x00user\x00held by another owner\x00token: \"redlock:shared\" stands for readers, choose another\x00token, per_thread: not both, since two threads with the same owner token would not exclude each other\x00tls_cert_file, tls_key_file: one needs the other\x00a smaller number\x00db: expected a number\x00node_up\x00called on another thread than that of the event loop\x00expected a place for the client, and a loop\x00needs tls-key, too\x00needs tls-cert, too\x00expected yes or no\x00use a server that runs alone, with cluster-enabled no\x00allow its user +info\x00resource: its key may not end in \"%s\", as helper keys of other locks do\x00unknown\x00fence: only with one resource, since each has a fencing token of its own\x00reason\x00the lease was not renewed, and ends soon\x00a reply ahead of its question\x00a function\x00Server closed the connection\x00redlock:incarnation\x00replication\x00garnet_version\x00redis_version\x00:line:on\x00expected the whole path, from / on\x00unpin\x00min\x00node %u: answers again\x00no answer; connecting again\x00retryMin\x00reconnectMin\x00unexpected reply to SET at log-in\x00correct that: they are asked for again at each log-in\x00not a regular file, which can be read again at each log-in\x00server, votes in\x00node, votes in\x00rlk_listener_open\x00rlk_round_open\x00no random bytes for an owner token\x00refused the fencing token\x00check that the host is up, and no firewall in between\x00check that the server is not stuck, and no firewall in between\x00-nan\x00\\n\x00query: expected ?db=n\x00allow this program more of them: ulimit -n\x00URL of node %zu:%n\x00redlock_node_rtt_seconds_sum\x00no_quorum\x00onQuorum\x00driftPpm\x00processItem\x00credentials_file: the URL of node %u names a user or a password, too: keep one of them\x00histogram\x00longer than max-ttl\x00maxTtl\x00tell\x00 channel\x00node_timeouts_total\x00node_requests_total\x00attempts_total\x00grants_total\x00waits_total\x00node_disconnects_total\x00node_connects_total\x00node_errors_total\x00renewals_total\x00refusals_total\x00losses_total\x00releases_total\x00node_late_replies_total\x00node_replies_total\x00handed_on_total\x00called_total\x00id != RLK_SCRIPTS || !command->several\x00normal\x00redlock:trial\x00atRisk\x00moveToNextTask\x00check that the host is up, and this machine in its network\x00ok\x00libredlock\x00in use, as the lock\x00__redisGetSubscribeCallback\x00give_back\x00rlk_cluster_fini\x00Bad multi-bulk length\x00Bad bulk string length\x00no such setting: there are nodes, key-format, tls-ca, tls-cert, tls-key, credentials-file, max-ttl, ttl, node-timeout, node-may-change, unseen-failovers and mismatch\x00lib/core/round.h\x00it cannot write to its disk: make room there, or see its log\x00a reply that is too long\x00key_format: too long\x00locks_waiting\x00onWaiting\x00no answer while connecting\x00host: missing\x00cannot send: out of memory, or closing\x00is busy running\x00too few nodes have a queue: polling\x00a reply to nothing\x00/etc/redlock.conf\x00-inf\x00+Inf\x00off\x00cannot resolve\x00must not be negative\x00no credentials: the program has none to give\x00slave\x00true\x00Bad integer value\x00has no value\x00Bad bignum value\x00Bad bool value\x00Bad nil value\x00Bad simple string value\x00Bad double value\x00the key redlock:incarnation has an invalid value\x00no setting with a value\x00mismatch: expected a REDLOCK_MISMATCH_ value\x00guard: expected a REDLOCK_GUARD_ value\x00Protocol error, got %s as reply type byte\x00minute\x00node_can_vote\x00too few nodes can vote\x00there is more behind its closing quote\x00no-appendfsync-on-rewrite\x00redisAsyncHandleWrite\x00late\x00expected accept or refuse\x00not all nodes of the list have answered, and one may be in use\x00purpose\x00redlock_client_close\x00true or false\x00a majority of the nodes no longer has this lease\x00ACL failure\x00expected tell, refuse or ignore\x00node %u: left, since it is in no list any more\x00no mismatch any more\x00too few of these nodes can vote yet, so the client goes on with those before\x00check that a Redis or Valkey server is there\x00let your user write to the socket: unixsocketperm there\x00renew the certificate there\x00host: too long, or a bad %-escape\x00path: too long, or a bad %-escape\x00none\x00%s lacks %s of nodes, and other clients may too. Next: give all clients both lists before any gets the new list alone\x00expected URLs alone\x00local key = KEYS[1]\nlocal n = redis.call('GET', key) == ARGV[1] and redis.pcall('DEL', key, key .. ':line:on')\nif n == 1 then return 1 end\nif not n and not ARGV[2] then return 0 end\nlocal line, done = key .. ':line', 0\nif ARGV[2] then redis.pcall('ZREM', line, ARGV[2]) end\nif n == 2 then\ndone = 1\nfor _ = 1, 128 do\n  local t = redis.pcall('ZPOPMIN', line)[1]\n  if not t then break end\n  local n = t == ARGV[1] or redis.pcall('PUBLISH', 'redlock:wake:' .. string.sub(t, 33, 44), 'y' .. string.sub(t, 49))\n  if (n == true or type(n) == 'number' and n > 0 and n ~= redis.pcall('PUBLISH', 'redlock:wake:000000000000', ''))\n      and not redis.pcall('PSETEX', KEYS[1], tonumber(string.sub(t, 45, 48)), string.sub(t, 1, 32)).err then\n    for i, s in ipairs(redis.pcall('ZRANGE', line, 0, 1)) do\n      redis.pcall('PUBLISH', 'redlock:wake:' .. string.sub(s, 33, 44), 'n' .. string.sub(s, 49) .. i * string.sub(t, 45, 48))\n    end\n    done = 2 break\n  end\nend\nelseif n then\n  done = redis.call('DEL', key)\nend\nlocal life = redis.pcall('PTTL', line)\nif life == -2 then\n  redis.pcall('DEL', key .. ':line:on')\nelseif type(life) == 'number' and life > 0 then\n  redis.pcall('PSETEX', key .. ':line:on', life, '')\nend\nreturn done\x00URL of node %u: this client was made for nodes without TLS: make a new one\x00a second list of nodes begins here: keep one\x00given twice: keep one\x00a whole number, and not a negative one\x00:line\x00ERR Could not find scripting engine\x00outcome\x00no answer in time\x00may have forgotten locks, unless all nodes of the list are new, and node %u is not: it votes by itself in time\x00in use, as the lock '%s' shows: it votes by itself in time\x00clientName\x00role\x00tls_key_file\x00tls_cert_file\x00credentials_file\x00tls_ca_file\x00credentials-file\x00preload-file\x00correct the user or password in its URL or credentials file\x00correct the password in its URL or credentials file\x00REDLOCK_CONFIG: is set, but names no file\x00o such file\x00tlsKeyFile\x00tlsCertFile\x00credentialsFile\x00tlsCaFile\x00durable\x00unreachable\x00gauge\x00Double value is too large\x00DB index is out of range\x00Multi-bulk length out of range\x00Bulk string length out of range\x00%s: not supported by a client with node_may_change\x00node-may-change\x00%s has %s of nodes, and other clients may too. Next: give all clients the same list before the next step of the change\x00nodeMayChange\x00message\x00rlk_names_free\x00rlk_lock_free\x00redlock_lock_free\x00redlock_semaphore_free\x00names no node\x00expected redis:// in front of each node\x00redis_mode\x00not allowed in cluster mode\x00protected mode\x00rlk_wire_encode\x00shared: only with one resource\x00if no lock was ever acquired with this list of nodes, 'redlock admit' with the same options lets them vote at once\x00list each server once\x00persistence\x00:fence\x00URL of node %u: same server as node %u (%s); it would vote twice\x00resources: one of them is there twice\x00trace\x00unsubscribe\x00252c90c30a9d74543e91a27d5ea561887425920e\x00/etc/passwd\x00without any password\x00invalid password\x00more than two lines: expected a password, or a user and, on the next line, a password\x00restart guard\x00second\x00can't run this command\x00ERR unknown command\x00maxHold\x00withheld\x00locks_held\x00permits: for one name, without token, shared and unlessHeld\x00%ld\x00pid\x00master_replid\x00not yet valid\x00run_id\x00!claim->owed\x00query: not supported\x00new or restarted\x00granted\x00connection refused\x00Connection refused\x00its quote is not closed\x00the client is closed\x00a lock is held that was not renewed since the last change of nodes: these take over when it is renewed or released\x00has expired\x00redlock:shared\x00self-signed\x00aof_rewrite_scheduled\x00cancelled\x00!listener->failed\x00ermission denied\x00!lock->freed\x00allocator: calloc and free are both needed\x00go unnoticed\x00list a master that shares no data with other servers instead\x00it is a replica: list its master instead\x00per_thread: only for redlock_mutex_new(), since the locks of a loop belong to its thread\x00redisAsyncHandleRead\x00b1abe10a364192f22a3eb5c12013dd865638422d\x00%s:%llu:%d\x00resources: expected 1 to %d\x00appendfsync\x00is Garnet, whose scripts may not be atomic\x00965f79ebe57de455cf134766b32288f54cd6c1fc\x00aof_last_rewrite_time_sec\x002a96d8550c04bdab9bcbf086da6b34def39de8dc\x00eed2a9aedb52c5879b77cdbd1393048c89ccf93c\x00lib/core/attempt.c\x00lib/front.c\x00build-hiredis/1.2.0/src/hiredis.c\x00lib/core/names.c\x00lib/core/cluster.c\x00lib/redis/listen.c\x00lib/core/lock.c\x00lib/close.c\x00lib/semaphore.c\x00lib/redis/wire.c\x00lib/core/node.c\x00build-hiredis/1.2.0/src/read.c\x00build-hiredis/1.2.0/src/async.c\x00rwa\x00is a replica\x00give the certificate of its authority: tls-ca\x00f95fc9a0e1688b03b4325a716a169f2de1348e4a\x00```\x00ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz0123456789_\x00abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ0123456789-._\x00,;|\\\x00abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ\x00REDLOCK_EBUSY\x00REDLOCK_EENTROPY\x00READONLY\x00PX\x00NX\x00%%%02X\x00REDLOCK_ETIMEDOUT\x00REDLOCK_ELOST\x00put its password into its URL: redis://:PASSWORD@HOST\x00LIST\x00names no node: expected URLs such as redis://HOST:PORT\x00'%s' is no URL: expected redis://HOST:PORT\x00expected a URL: redis://HOST:PORT\x00NOSCRIPT\x00CROSSSLOT\x00CLIENT\x00unexpected reply to SET\x00CONFIG GET\x00SELECT\x00PXAT\x00WRONGPASS\x00no answer from DNS\x00no nodes: set REDLOCK_NODES=URL,URL,..., or write nodes = URL, URL, ... into %s. To try it: eval \"$(redlock cluster start)\"; export REDLOCK_NODES\x00more than one '|': expected OLD NODES | NEW NODES\x00NOREPLICAS\x00ret == REDIS_ERR\x00give the user this right there: ACL SETUSER\x00reply->element[2]->type == REDIS_REPLY_INTEGER\x00IFEQ\x00NOPROTO\x00unexpected reply to HELLO\x00type == REDIS_ERR_IO\x00no run_id in its INFO\x00no right to INFO\x00it has no INFO\x00CLUSTERDOWN\x00MASTERDOWN\x00TRYAGAIN\x00NAN\x00REDLOCK_ENOQUORUM\x00task->type == REDIS_REPLY_ERROR || task->type == REDIS_REPLY_STATUS || task->type == REDIS_REPLY_STRING || task->type == REDIS_REPLY_VERB || task->type == REDIS_REPLY_BIGNUM\x00errorstat_NOPERM\x00OOM\x00REDLOCK_ENOMEM\x00PTTL\x00other clients use other nodes, another key format or another longest TTL\x00%s uses a longest TTL of %s, and this client %s: a restarted server may vote too early. Next: give all clients the same longest TTL\x00set a password there, and put it into its URL\x00write a name that the certificate has into its URL\x00start the server there, or correct host and port in its URL\x00start the server there, or correct the path in its URL\x00correct the host name in its URL\x00leave the database number out of its URL\x00leave the password out of its URL\x00correct the database number at the end of its URL\x00URL of node %u: %s is in both lists, but not by the same URL\x00a URL without a name: expected nodes = URL\x00cluster->locks == NULL\x00listener->ac == NULL\x00cb != NULL\x00settings: NULL\x00%s: NULL\x00lock: NULL\x00semaphore: NULL\x00resource: NULL\x00REDLOCK_EINVAL\x00unexpected reply to EVAL\x00REDLOCK_OK\x00NOAUTH\x00unexpected reply to AUTH\x00prv->type == REDIS_REPLY_ARRAY || prv->type == REDIS_REPLY_MAP || prv->type == REDIS_REPLY_SET || prv->type == REDIS_REPLY_PUSH\x00parent->type == REDIS_REPLY_ARRAY || parent->type == REDIS_REPLY_MAP || parent->type == REDIS_REPLY_SET || parent->type == REDIS_REPLY_PUSH\x00REDLOCK_EMISMATCH\x00reply->element[0]->type == REDIS_REPLY_STRING\x00PING\x00LOADING\x00REDLOCK_CONFIG\x00tTfF\x00MISCONF\x00INF\x00WRONGTYPE\x00unexpected reply to TIME\x00SETNAME\x00unexpected reply to SUBSCRIBE\x00REDLOCK_EHELD\x00MOVED\x00REDLOCK_EUNSUPPORTED\x00REDLOCK_ECLOSED\x00REDLOCK_EEXPIRED\x00REDLOCK_EABANDONED\x00REDLOCK_ECANCELED\x00REDLOCK_EFORKED\x00CHANGED\x00c->flags & REDIS_SUBSCRIBED\x00REDLOCK_ETHREAD\x00EVALSHA\x00unknown CA\x00***@\x00no such setting: did you mean %s?\x00allow this command there: is it disabled by rename-command, or by the service?\x00client: NULL, is it closed?\x00\"'`<>\x00/host=\x00/%s=\x00for=\x00user=\x00pid=\x00?db=\x00%32[^:]:%*[^:]:%lu:\x00localhost:\x00[::1]:\x00\":\x006adfda4f736c7c05985829dcf2d0730cd5e625f9\x00min_validity_percent: expected at most 99\x00abcdefghijklmnopqrstuvwxyz0123456789\x00abcdefABCDEF:.0123456789\x00+-123456789\x005915bc545e3a5135efa8d00cc1bc6c4479de5479\x00e8c12887319596723d95dddc56fb08103be9f709\x00host: too long, or not UTF-8\x00f8aa71b5f95d8157c116dd27d65edcfb24af9b47\x00b97f33138464c78e6a1ce8c16f24e789f40a1b26\x0017760ad9ccc7a2b376134c23528f25fca0a03225\x00\\x15\x002da5d93741910c9440ed86d7d261e2065be611c4\x002bd9ee7c72f8f95dde65bdedf66606b1c34ded84\x00password: write / as %2F, ? as %3F and # as %23\x00b5456dd4ff5e9b48c52af078a78df512ec991803\x00fb139420da957a0046098b4ed9af47313854d542\x00no TLS 1.2\x00-1\x00max_in_flight: expected at least 1\x00connect_timeout_ms: expected at least 1\x00if ARGV[4] then\nlocal run, since, id = string.match(ARGV[4], '^([^:]*):(%d+):?(.*)$')\nif string.match(redis.call('GET', KEYS[#KEYS]) or '', '^(.*):') ~= run .. ':' .. since\n    or not string.find(redis.call('INFO', 'server'), run, 1, true)\n    or not string.find(redis.call('INFO', 'replication'), id, 1, true) then\n  return redis.error_reply('CHANGED another server answers here')\nend\nend\nlocal owner = redis.call('GET', KEYS[1])\nif not owner then return -1 end\nif owner ~= ARGV[1] then return 0 end\nif redis.call('PTTL', KEYS[1]) < tonumber(ARGV[2]) then redis.call('PEXPIRE', KEYS[1], ARGV[2]) end\nif ARGV[3] and ARGV[3] ~= '0' then redis.call('PEXPIRE', KEYS[2], ARGV[3]) end\nreturn 1\x00local all = true\nfor _, key in ipairs(KEYS) do\n  local owner = redis.call('GET', key)\n  if owner and owner ~= ARGV[1] then return 0 end\n  all = all and owner\nend\nif not all then return -1 end\nfor _, key in ipairs(KEYS) do\n  if redis.call('PTTL', key) < tonumber(ARGV[2]) then redis.call('PEXPIRE', key, ARGV[2]) end\nend\nreturn 1\x00local key, set = KEYS[1], KEYS[2]\nlocal owner = redis.call('GET', key)\nif owner and owner ~= 'redlock:shared' then redis.pcall('ZREM', set, ARGV[1]) return 0 end\nlocal t = redis.call('TIME')\nlocal now = t[1] * 1000 + math.floor(t[2] / 1000)\nlocal ends = owner and tonumber(redis.call('ZSCORE', set, ARGV[1]) or 0) or 0\nif ends <= now then redis.pcall('ZREM', set, ARGV[1]) return -1 end\nif ends < now + ARGV[2] then\n  redis.call('ZREMRANGEBYSCORE', set, 0, now)\n  redis.call('ZADD', set, now + ARGV[2], ARGV[1])\nend\nlocal last = redis.call('ZRANGE', set, -1, -1, 'WITHSCORES')[2]\nif last then\n  last = string.format('%.0f', last + 0)\n  redis.call('PEXPIREAT', key, last)\n  redis.call('PEXPIREAT', set, last)\nend\nreturn 1\x00drift_ppm: expected at most 500000\x00max_ttl_ms: expected 1 to 86400000\x00172800000000\x00local key, set = KEYS[1], KEYS[2]\nlocal t = redis.call('TIME')\nlocal now = t[1] * 1000 + math.floor(t[2] / 1000)\nredis.call('ZREMRANGEBYSCORE', set, 0, now)\nlocal was = redis.call('ZREM', set, ARGV[1])\nif redis.call('GET', key) ~= 'redlock:shared' then return 0 end\nlocal last = redis.call('ZRANGE', set, -1, -1, 'WITHSCORES')[2]\nif last then\n  last = string.format('%.0f', last + 0)\n  redis.call('PEXPIREAT', key, last)\n  redis.call('PEXPIREAT', set, last)\nend\nif last then return was end\nlocal n = redis.pcall('DEL', key, key .. ':line:on')\nif n == 1 then return was end\nlocal line, done = key .. ':line', 0\nif n == 2 then\ndone = 1\nfor _ = 1, 128 do\n  local t = redis.pcall('ZPOPMIN', line)[1]\n  if not t then break end\n  local n = t == ARGV[1] or redis.pcall('PUBLISH', 'redlock:wake:' .. string.sub(t, 33, 44), 'y' .. string.sub(t, 49))\n  if (n == true or type(n) == 'number' and n > 0 and n ~= redis.pcall('PUBLISH', 'redlock:wake:000000000000', ''))\n      and not redis.pcall('PSETEX', KEYS[1], tonumber(string.sub(t, 45, 48)), string.sub(t, 1, 32)).err then\n    for i, s in ipairs(redis.pcall('ZRANGE', line, 0, 1)) do\n      redis.pcall('PUBLISH', 'redlock:wake:' .. string.sub(s, 33, 44), 'n' .. string.sub(s, 49) .. i * string.sub(t, 45, 48))\n    end\n    done = 2 break\n  end\nend\nelseif n then\n  done = redis.call('DEL', key)\nend\nlocal life = redis.pcall('PTTL', line)\nif life == -2 then\n  redis.pcall('DEL', key .. ':line:on')\nelseif type(life) == 'number' and life > 0 then\n  redis.pcall('PSETEX', key .. ':line:on', life, '')\nend\nreturn was == 1 and done or 0\x00must be more than 0\x00a whole number above 0\x00it takes no writes without its replicas: bring them back; or, if none ever takes over from it, CONFIG SET min-replicas-to-write 0\x00link->address > 0\x00cluster->names.count == 0\x00seed != 0\x00lists->nodes[0] != 0\x00,|/\x00:\\/\\/\x00valkey://\x00scheme: expected redis://, rediss://, valkey://, valkeys:// or unix://\x00valkeys://\x00; if that port speaks TLS, write rediss://\x00redis://\x00-*=+_~.\x00Acquires under way.\x001: connected, answering, and its votes count.\x00Commands sent.\x00Leases handed over within the client.\x00Commands not answered yet.\x00Lock objects.\x00Answers that were errors.\x00From a command to its answer.\x001: the node grants locks, as far as is known.\x00Attempts that failed, by reason.\x00Answers that came too late.\x00Connections that were of use.\x00Leases that ended without a release.\x00Attempts to acquire a lease.\x00Extends, by outcome.\x00Commands not answered in time.\x00Leases acquired after a notification from a node.\x00Leases that are valid.\x00Acquires that have waited, by how they waited.\x00Leases released.\x00Leases acquired.\x00Releases that the node has not confirmed.\x00Releases that a node has not confirmed.\x00Answers, errors included.\x00Verbatim string 4 bytes of content type are missing or incorrectly encoded.\x00Connections that ended.\x00127.\x00is set, but names no node: expected URL,URL,...\x00redlock-\x00--\x00 \t{,\x00-_.:@+,\x00%s+\x00*append*\x00&redlock:wake:*\x00***\x00password: missing (user:password@host, or :password@host)\x00port: expected a number from 1 to 65535 (an IPv6 address goes in brackets)\x00%s (%s, process %s of %s)\x00key_format: expected exactly one %s (and %% for a percent sign)\x00(null)\x00certificate (tls_cert_file)\x00token: not for readers (shared)\x00!(c->flags & REDIS_IN_CALLBACK)\x00user: too long, or a bad %-escape (write % as %25)\x00password: too long, or a bad %-escape (write % as %25)\x00%s, %s:%d, %s()\x00made by the parent process: make a client after fork() or daemon()\x00its thread has ended without redlock_mutex_unlock()\x00local out, queue, readers = {}, {}, 0\nlocal function tell(kind, number, ms, token)\n  local ours = #token == 32 and not string.find(token, '[^g-v]')\n  local head = string.sub(token, 1, ours and 16 or math.min(8, math.floor(#token / 2)))\n  out[#out + 1] = string.format('%s %d %.0f %s %s', kind, number, ms,\n    string.sub(redis.sha1hex(token), 1, 8), (string.gsub(head, '[^!-~]', '?')))\nend\nlocal function look(kind, number, key)\n  local owner = redis.pcall('GET', key)\n  if type(owner) ~= 'string' then return owner end\n  local line = redis.pcall('ZRANGE', key .. ':line', 0, 999, 'WITHSCORES')\n  if not line.err and #line > #queue then queue = line end\n  if owner ~= 'redlock:shared' then tell(kind, number, redis.call('PTTL', key), owner) end\n  return owner\nend\nlocal key = KEYS[1]\nlocal owner = look('h', 0, key)\nif type(owner) == 'table' then return owner end\nif owner == 'redlock:shared' then\nlocal t = redis.call('TIME')\nlocal now = t[1] * 1000 + math.floor(t[2] / 1000)\n  local set = redis.call('ZRANGE', key .. ':readers', 0, 999, 'WITHSCORES')\n  for i = 1, #set, 2 do\n    if set[i + 1] - now > 0 then\n      readers = readers + 1\n      if readers <= 100 then tell('r', 0, set[i + 1] - now, set[i]) end\n    end\n  end\nend\nlocal at = #key - ARGV[1]\nfor i = 0, 63 do look('p', i, string.sub(key, 1, at) .. '#' .. i .. string.sub(key, at + 1)) end\nfor i = 1, math.min(#queue, 200), 2 do tell('w', 0, queue[i + 1], string.sub(queue[i], 1, 32)) end\nout[#out + 1] = string.format('n %d %d', readers, #queue / 2)\nreturn table.concat(out, '\\n')\x00expected nodes on both sides of '|'\x00these nodes share no majority with the present ones, so two clients could hold one lock: give both lists first, 'old | new'\x00give all clients the key format '{redlock}%s'\x00is not a master: its role is '%s'\x00'eval'\x00'tell', 'refuse' or 'ignore'\x00'on', 'off' or 'durable'\x00'evalsha'\x00host: '[' without ']'\x00host: text after ']'\x00user: missing before '@'\x00 \t\"'\x00-_.:/[]@%\x00/?#\x00\"\\x%02x\"\x00\"\\t\"\x00\"\\r\"\x00!rlk_is_elsewhere(lock->client) && \"on another thread than that of the event loop\"\x00!rlk_is_elsewhere(semaphore->client) && \"on another thread than that of the event loop\"\x00\"\\n\"\x00!client->gone && \"this client was closed before\"\x00!lock->core.freed && \"this lock was freed before\"\x00!semaphore->freed && \"this semaphore was freed before\"\x00\"\\%c\"\x00\"%c\"\x00\"\\b\"\x00\"\\a\"\x00%s%s=\"\x00} \x00%u \x00export \x00lacks the right \x00 or \x00 of \x00 and \x00ASK \x00MOVED \x00; \x00line %u: \x00. Next: \x00connection lost: \x00no credentials: \x00lacks the right %s: \x00, cannot vote: \x00%llu.%06llu\n\x00%llu\n\x00# HELP redlock_%s %s\n# TYPE redlock_%s %s\n\x00Support for formatting long double values is currently disabled.\nTo enable it, add -lc-printscan-long-double to the link command.\n\x00+OK\r\n\x00 \t\x00\x00\x01\x00\x00\x00\x03\x00\x00\x00\x05\x00\x00\x00\t\x00\x00\x00\x11\x00\x00\x00\xff\xff\xff\xff\xfd\xff\xff\xff\xfb\xff\xff\xff\xf7\xff\xff\xff\xef\xff\xff\xff\x1e\x00\x00\x00\x1f\x00\x00\x00\b\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\xff\xff\xff\xff\xff\xff\xff\xff\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\a\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\xff\xff\xff\xff\xff\xff\xff\xff\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00*\x00\x00\x00+\x00\x00\x009h\x00\x00cu\x00\x00\xc4t\x00\x00Kc\x00\x00\xbbP\x00\x00\xd1>\x00\x00rp\x00\x00\xb5t\x00\x000\x7f\x00\x00Q\x9d\x00\x00lZ\x00\x00\x0e\x9d\x00\x00\xf1]\x00\x00\xd9F\x00\x00\xa9u\x00\x00nv\x00\x00\x86f\x00\x00\xbf>\x00\x00\xe4W\x00\x00\x8fe\x00\x00UY\x00\x00\xd0<\x00\x00\xbe:\x00\x00\xd1@\x00\x00ja\x00\x00\xaf\x83\x00\x00\xaf\x84\x00\x00\b\x85\x00\x00Ԅ\x00\x00\n{\x00\x00y\x84\x00\x00\x8e\x84\x00\x00\u0084\x00\x00C{\x00\x00\x9e\x84\x00\x001{\x00\x00G~\x00\x00e\x84\x00\x00\xfcz\x00\x00\x1c\x7f\x00\x00P\x82\x00\x00x\x82\x00\x001\x00\x00\x002\x00\x00\x003\x00\x00\x004\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00xa\x00\x00\x00\x00\x00\x00\vI\x00\x00?]\x00\x001\x04\x00\x00|<\x00\x00\xa2\xa6\x00\x00V}\x00\x00\x03~\x00\x00=[\x00\x00\xd3v\x00\x000G\x00\x00\xb4V\x00\x00\xbb;\x00\x00\x1eF\x00\x00\bW\x00\x00\xc1]\x00\x00\xa7r\x00\x00\xd8y\x00\x00.w\x00\x00\xbfX\x00\x00\xe0v\x00\x001D\x00\x00\x1d<\x00\x00\xcdV\x00\x00\x1as\x00\x00\x01<\x00\x00tg\x00\x00\xe1c\x00\x00р\x00\x00\xad?\x00\x00\xc1?\x00\x00m\x88\x00\x00\xedH\x00\x008\x9c\x00\x001<\x00\x00\xd1P\x00\x00+\x80\x00\x00 \x85\x00\x00\xe5y\x00\x00Lv\x00\x00\xe5y\x00\x00c|\x00\x00\xd9V\x00\x00LV\x00\x00d^\x00\x00\xceC\x00\x00.^\x00\x00ir\x00\x00\xfd\x7f\x00\x00\x80F\x00\x00\xc8G\x00\x00Y|\x00\x00\x93o\x00\x00\x06t\x00\x00\xcfo\x00\x00\x83\x82\x00\x00Q{\x00\x00\x1eD\x00\x00\x1b\x81\x00\x00\xf1s\x00\x00\x1b\x81\x00\x00\x11\x7f\x00\x00V}\x00\x00\x1b{\x00\x00\x1dw\x00\x00/~\x00\x00\x1dw\x00\x00\xf4\x83\x00\x009B\x00\x00zc\x00\x00\x04@\x00\x00\x10\x84\x00\x00\xa7b\x00\x00\x18\x7f\x00\x00y:\x00\x00:}\x00\x003\x96\x00\x00Mr\x00\x00\xf2\x80\x00\x00\x9ep\x00\x00=\x81\x00\x00\x19|\x00\x00,\xa4\x00\x00Ȧ\x00\x00\a[\x00\x00æ\x00\x00\a[\x00\x00:~\x00\x00\a[\x00\x00#~\x00\x00\a[\x00\x00\xb7X\x00\x00\a[\x00\x00\x9dt\x00\x00R\x85\x00\x00\xb2P\x00\x00tg\x00\x00~u\x00\x00^\x80\x00\x00ku\x00\x00^\x80\x00\x00-p\x00\x00\x9a\x80\x00\x00\x8av\x00\x00\xa1g\x00\x00rp\x00\x00/a\x00\x00#?\x00\x00/a\x00\x001v\x00\x00\xd9g\x00\x00\x1bu\x00\x00|C\x00\x00\xffI\x00\x00\xc1^\x00\x00\x00\x00\x00\x00\x10'\x00\x00`\xea\x00\x00\x10'\x00\x00\x00\x00\x00\x00\xd0\a\x00\x00\x14\x00\x00\x00\x05\x00\x00\x00\xfa\x00\x00\x002\x00\x00\x00\x88\x13\x00\x00\x00\x00\x01\x00\x00\x00\x00\x00\x90P\x00\x00ma\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x10\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x02\x00\x00\x00\x01\x00\x00\x00\x03\x00\x00\x00\x01\x00\x00\x00\x00\x00\x00\x00redis.call('STRLEN', ARGV[2] .. 'redlock:incarnation' .. ARGV[3])\nlocal found = redis.call('SCAN', ARGV[1], 'COUNT', 1000)\nfor _, key in ipairs(found[2]) do\n  local fenced = string.match(key, '^(.*):fence$')\n  local lock = fenced or key\n  local len = redis.pcall('STRLEN', key)\n  if string.sub(lock, 1, #ARGV[2]) == ARGV[2] and\n     string.sub(lock, #lock - #ARGV[3] + 1) == ARGV[3] and\n     (len == 14 or len == 16 or len == 32) then\n    local v = redis.call('GET', key)\n    if fenced and len == 16 and string.match(v, '^%d+$') or\n       len == 32 and string.match(v, '^[g-v]+$') or v == 'redlock:shared' then\n      return {found[1], lock}\n    end\n  end\nend\nreturn {found[1]}\x00\x00\x00\x00\n\x00\x00\x00\v\x00\x00\x00\n\x00\x00\x00\x10\x00\x00\x00\f\x00\x00\x00\r\x00\x00\x00\x0e\x00\x00\x00\r\x00\x00\x00\x10\x00\x00\x00\x0f\x00\x00\x00B\x00\x00\x00\x00\x00\x00\x00C\x00\x00\x00\x00\x00\x00\x00too long for a user and a password\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x99t\x00\x00\xb6}\x00\x00\x03=\x00\x00\x0e=\x00\x00\x00\x00\x00\x00\x80\x00\x00\x00\x00\b\x00\x00\x00\x00\x01\x00too many connections to list\x00\x00\x00\x00V\x00\x00\x00W\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x000123456789abcdef\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00>|\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x03\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00an error without a text\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00, with args beginning with\x00\x00\x00\x00\x00\x00unexpected reply\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00start time unknown: it cannot vote for a fencing token\x00run the '\x00user_script:\x00call('\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\xc8h\x00\x00\x19\x87\x00\x00ƈ\x00\x00\xbcs\x00\x00$4\x00\x00\x1b\x88\x00\x00\xa7&\x00\x00\xb4w\x00\x00\xdf\t\x00\x00\r\x86\x00\x00U\x04\x00\x00\xaa\x86\x00\x00\x8f%\x00\x00\xa7x\x00\x00\x85\x9d\x00\x00\x99\x87\x00\x00\xcc\x1f\x00\x00ӆ\x00\x00\xbd2\x00\x00~x\x00\x00@)\x00\x00\u0087\x00\x00w\x8b\x00\x00B\x87\x00\x00\xf4P\x00\x00;x\x00\x00\xfc*\x00\x00D\x88\x00\x00\xc0\x8c\x00\x00k\x87\x00\x00\xe4\x8f\x00\x00\x13z\x00\x00h\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00*1\r\n$4\r\nPING\r\n\x00\x00\x00\x00\x00\x00\x91\x97\x00\x00\x00\x00\x00\x00\x87\x97\x00\x00\x01\x00\x00\x00\n\x97\x00\x00\x00\x00\x00\x00[\x97\x00\x00\x01\x00\x00\x00S\x97\x00\x00\x02\x00\x00\x00\xf6\xa7\x00\x00\x00\x00\x00\x000123456789abcdef\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00MM\x00\x00=r\x00\x00\x1fE\x00\x00\fz\x00\x00\xfb?\x00\x00t<\x00\x00uo\x00\x00\xb1_\x00\x00\xb5_\x00\x00\x97>\x00\x00)q\x00\x00\x1fG\x00\x00\x8db\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x02\x00\x00\x00\x14E\x00\x004\x00\x00\x00\x04\x00\x00\x00\x03\x00\x00\x00io\x00\x00H\x00\x00\x00\x04\x00\x00\x00\x04\x00\x00\x00Jo\x00\x00L\x00\x00\x00\x04\x00\x00\x00\x05\x00\x00\x00=o\x00\x00P\x00\x00\x00\x04\x00\x00\x00\x06\x00\x00\x00Xo\x00\x00l\x00\x00\x00\x04\x00\x00\x00\a\x00\x00\x00\x91H\x00\x00\b\x00\x00\x00\x04\x00\x00\x00\b\x00\x00\x00\x95H\x00\x00\x04\x00\x00\x00\x04\x00\x00\x00\t\x00\x00\x00kH\x00\x00\x10\x00\x00\x00\x04\x00\x00\x00\n\x00\x00\x00\x19q\x00\x00T\x00\x00\x00\x01\x00\x00\x00\v\x00\x00\x00\aG\x00\x00d\x00\x00\x00\x01\x00\x00\x00\f\x00\x00\x00\x8db\x00\x00x\x00\x00\x00\x04\x00\x00\x00\x00\x80\x00\x00\x00\x00\x00\x00\xc0\xe0\x00\x00\x80\x00\x00\x00\xe0\xf0\x00\x00\x00\b\x00\x00\xf0\xf8\x00\x00\x00\x00\x01\x00\xe2_\x00\x00\xeaX\x00\x00\xe4\x97\x00\x00\b\x00\x00\x00\xad`\x00\x00\xeaX\x00\x00e\x9a\x00\x00\x10\x00\x00\x00I`\x00\x00\xeaX\x00\x00B\x98\x00\x00\x18\x00\x00\x00\xce_\x00\x00\xeaX\x00\x00Z\x99\x00\x00 \x00\x00\x00\x95`\x00\x00\xeaX\x00\x00ɘ\x00\x00(\x00\x00\x005`\x00\x00\xeaX\x00\x00\xe5\x98\x00\x000\x00\x00\x00\x1e`\x00\x00\xeaX\x00\x00˚\x00\x008\x00\x00\x00\xb3C\x00\x00~p\x00\x00\x19\x98\x00\x00@\x00\x00\x00\x9eF\x00\x00~p\x00\x00\x13\x9a\x00\x00H\x00\x00\x00expected a duration: 500ms, 10s, 1m30s, 2h, 1d or plain seconds\x00too long a time\x00\xeaH\x00\x00\x00\x00\x00\x00\x01\x00\x00\x00\x00\x00\x00\x00\x9eP\x00\x00\x00\x00\x00\x00\xe8\x03\x00\x00\x00\x00\x00\x00zx\x00\x00\x00\x00\x00\x00\xe8\x03\x00\x00\x00\x00\x00\x00{t\x00\x00\x00\x00\x00\x00\xe8\x03\x00\x00\x00\x00\x00\x00\xa3_\x00\x00\x00\x00\x00\x00`\xea\x00\x00\x00\x00\x00\x00\xd0\\\x00\x00\x00\x00\x00\x00`\xea\x00\x00\x00\x00\x00\x00ze\x00\x00\x00\x00\x00\x00`\xea\x00\x00\x00\x00\x00\x00\xa5b\x00\x00\x00\x00\x00\x00\x80\xee6\x00\x00\x00\x00\x00\xa0P\x00\x00\x00\x00\x00\x00\x80\xee6\x00\x00\x00\x00\x00\x02x\x00\x00\x00\x00\x00\x00\x00\\&\x05\x00\x00\x00\x00\xf7<\x00\x00\x00\x00\x00\x00\x00\\&\x05\x00\x00\x00\x000123456789ABCDEF\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00@\xb4\x00\x00\x04\x00\x00\x00\x01\x00\x00\x00\x04\x00\x00\x00E\xb4\x00\x00\x04\x00\x00\x00\x00\x00\x00\x00\x04\x00\x00\x00\x06\x04\x00\x00\x01\x00\x00\x00\x01\x00\x00\x00\x03\x00\x00\x00\x03\x04\x00\x00\x02\x00\x00\x00\x01\x00\x00\x00\x02\x00\x00\x00\x00\x04\x00\x00\x02\x00\x00\x00\x00\x00\x00\x00\x02\x00\x00\x00\xff\xfe\x00\x00\x00\x00\x00\xfe\xff\x00\x00\xc0\xe0\xf0\x00\x00\xb5_\x00\x00\x01\x00\x00\x00\x04\x00\x00\x00\x04\x00\x00\x00\xb9_\x00\x00\x00\x00\x00\x00\b\x00\x00\x00\x04\x00\x00\x00ut\x00\x00\x04\x00\x00\x000\x00\x00\x00\x04\x00\x00\x00\xafE\x00\x00\x03\x00\x00\x004\x00\x00\x00\x04\x00\x00\x00\x0eI\x00\x00\x06\x00\x00\x00|\x00\x00\x00\x01\x00\x00\x00Pp\x00\x00\x03\x00\x00\x00l\x00\x00\x00\x04\x00\x00\x00`p\x00\x00\x03\x00\x00\x00H\x00\x00\x00\x04\x00\x00\x00Dp\x00\x00\x03\x00\x00\x00L\x00\x00\x00\x04\x00\x00\x009p\x00\x00\x03\x00\x00\x00P\x00\x00\x00\x04\x00\x00\x00-o\x00\x00\x03\x00\x00\x008\x00\x00\x00\x04\x00\x00\x00[f\x00\x00\x03\x00\x00\x00h\x00\x00\x00\x04\x00\x00\x00\xb3>\x00\x00\x01\x00\x00\x00\x10\x00\x00\x00\x04\x00\x00\x00\xa4>\x00\x00\x00\x00\x00\x00\x14\x00\x00\x00\x04\x00\x00\x00\a]\x00\x00\x00\x00\x00\x00\x1c\x00\x00\x00\x04\x00\x00\x00\x19=\x00\x00\x00\x00\x00\x00 \x00\x00\x00\x04\x00\x00\x00\x10]\x00\x00\x00\x00\x00\x00$\x00\x00\x00\x04\x00\x00\x00\"=\x00\x00\x00\x00\x00\x00(\x00\x00\x00\x04\x00\x00\x00/_\x00\x00\x00\x00\x00\x00\f\x00\x00\x00\x04\x00\x00\x00\xe3A\x00\x00\x00\x00\x00\x00\x18\x00\x00\x00\x04\x00\x00\x00\xc2C\x00\x00\x00\x00\x00\x00,\x00\x00\x00\x04\x00\x00\x00/=\x00\x00\x00\x00\x00\x00X\x00\x00\x00\x04\x00\x00\x00\xb0q\x00\x00\x02\x00\x00\x00T\x00\x00\x00\x01\x00\x00\x00\xf2I\x00\x00\x02\x00\x00\x00U\x00\x00\x00\x01\x00\x00\x00\xa9G\x00\x00\x02\x00\x00\x00d\x00\x00\x00\x01\x00\x00\x00\x8db\x00\x00\x05\x00\x00\x00x\x00\x00\x00\x04\x00\x00\x00\xaas\x00\x00\x06\x00\x00\x00}\x00\x00\x00\x01\x00\x00\x00&_\x00\x00\x06\x00\x00\x00~\x00\x00\x00\x01\x00\x00\x00QB\x00\x00\x00\x00\x00\x00\xc8\x00\x00\x00\b\x00\x00\x00\xb5_\x00\x00\x01\x00\x00\x00\x84\x00\x00\x00\x04\x00\x00\x00\x19a\x00\x00\x01\x00\x00\x00\x88\x00\x00\x00\x04\x00\x00\x00\xadt\x00\x00\x01\x00\x00\x00\x90\x00\x00\x00\b\x00\x00\x00f=\x00\x00\x02\x00\x00\x00\x98\x00\x00\x00\x01\x00\x00\x00=s\x00\x00\x02\x00\x00\x00\x99\x00\x00\x00\x01\x00\x00\x00(^\x00\x00\x03\x00\x00\x00\x9c\x00\x00\x00\x04\x00\x00\x00Ev\x00\x00\x02\x00\x00\x00\xb0\x00\x00\x00\x01\x00\x00\x00\xfat\x00\x00\x02\x00\x00\x00\xbd\x00\x00\x00\x01\x00\x00\x00VB\x00\x00\x01\x00\x00\x00\xc0\x00\x00\x00\b\x00\x00\x00\x96F\x00\x00\x01\x00\x00\x00\xd0\x00\x00\x00\x04\x00\x00\x00 c\x00\x00\x06\x00\x00\x00\xd4\x00\x00\x00\x01\x00\x00\x00\x18n\x00\x00\x1c\x96\x00\x00xf\x00\x00B>\x00\x00\xa0\xa4\x00\x00\x83\xa4\x00\x009\\\x00\x00\x01\x00\x00\x00\x85\x00\x00\x00\x86\x00\x00\x00\x87\x00\x00\x00\x88\x00\x00\x00\x89\x00\x00\x00\x8a\x00\x00\x00\x8b\x00\x00\x00\x8c\x00\x00\x00\x8d\x00\x00\x00\x8e\x00\x00\x00\x00\x00\x00\x00\x85\x00\x00\x00\x86\x00\x00\x00\x87\x00\x00\x00\x88\x00\x00\x00\x89\x00\x00\x00\x8a\x00\x00\x00\x8b\x00\x00\x00\x8c\x00\x00\x00\x8d\x00\x00\x00\x8e\x00\x00\x00\x8f\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00ghijklmnopqrstuv\x00\x00\x00\x00\x00\x00\x00\x00\x01\x00\x00\x00\x00`\x00\x00\x00 \x00\x00\x00@\x00\x00\x00\x80\x00\x00\x00\xc0\x00\x00\x00\xc0\x00\x00\x00\xa0\x00\x00Success\x00Illegal byte sequence\x00Domain error\x00Result not representable\x00Not a tty\x00Permission denied\x00Operation not permitted\x00No such file or directory\x00No such process\x00File exists\x00Value too large for data type\x00No space left on device\x00Out of memory\x00Resource busy\x00Interrupted system call\x00Resource temporarily unavailable\x00Invalid seek\x00Cross-device link\x00Read-only file system\x00Directory not empty\x00Connection reset by peer\x00Operation timed out\x00Connection refused\x00Host is unreachable\x00Address in use\x00Broken pipe\x00I/O error\x00No such device or address\x00No such device\x00Not a directory\x00Is a directory\x00Text file busy\x00Exec format error\x00Invalid argument\x00Argument list too long\x00Symbolic link loop\x00Filename too long\x00Too many open files in system\x00No file descriptors available\x00Bad file descriptor\x00No child process\x00Bad address\x00File too large\x00Too many links\x00No locks available\x00Resource deadlock would occur\x00State not recoverable\x00Previous owner died\x00Operation canceled\x00Function not implemented\x00No message of desired type\x00Identifier removed\x00Link has been severed\x00Protocol error\x00Bad message\x00Not a socket\x00Destination address required\x00Message too large\x00Protocol wrong type for socket\x00Protocol not available\x00Protocol not supported\x00Not supported\x00Address family not supported by protocol\x00Address not available\x00Network is down\x00Network unreachable\x00Connection reset by network\x00Connection aborted\x00No buffer space available\x00Socket is connected\x00Socket not connected\x00Operation already in progress\x00Operation in progress\x00Stale file handle\x00Quota exceeded\x00Multihop attempted\x00Capabilities insufficient\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00u\x02N\x00\xd6\x01\xe2\x04\xb9\x04\x18\x01\x8e\x05\xed\x02\x16\x04\xf2\x00\x97\x03\x01\x038\x05\xaf\x01\x82\x01O\x03/\x04\x1e\x00\xd4\x05\xa2\x00\x12\x03\x1e\x03\xc2\x01\xde\x03\b\x00\xac\x05\x00\x01d\x02\xf1\x01e\x054\x02\x8c\x02\xcf\x02-\x03L\x04\xe3\x05\x9f\x02\xf8\x04\x1c\x05\b\x05\xb1\x02K\x05\x15\x02x\x00R\x02<\x03\xf1\x03\xe4\x00\xc3\x03}\x04\xcc\x00\xaa\x03y\x05$\x02n\x01m\x03\"\x04\xab\x04D\x00\xfb\x01\xae\x00\x83\x03`\x00\xe5\x01\a\x04\x94\x04^\x04+\x00X\x019\x01\x92\x00\xc2\x05\x9b\x01C\x02F\x01\xf6\x05\x00\x00\x00\x00\x00\x00\x19\x00\n\x00\x19\x19\x19\x00\x00\x00\x00\x05\x00\x00\x00\x00\x00\x00\t\x00\x00\x00\x00\v\x00\x00\x00\x00\x00\x00\x00\x00\x19\x00\x11\n\x19\x19\x19\x03\n\a\x00\x01\x1b\t\v\x18\x00\x00\t\x06\v\x00\x00\v\x00\x06\x19\x00\x00\x00\x19\x19\x19\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x0e\x00\x00\x00\x00\x00\x00\x00\x00\x19\x00\n\r\x19\x19\x19\x00\r\x00\x00\x02\x00\t\x0e\x00\x00\x00\t\x00\x0e\x00\x00\x0e\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\f\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x13\x00\x00\x00\x00\x13\x00\x00\x00\x00\t\f\x00\x00\x00\x00\x00\f\x00\x00\f\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x10\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x0f\x00\x00\x00\x04\x0f\x00\x00\x00\x00\t\x10\x00\x00\x00\x00\x00\x10\x00\x00\x10\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x12\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x11\x00\x00\x00\x00\x11\x00\x00\x00\x00\t\x12\x00\x00\x00\x00\x00\x12\x00\x00\x12\x00\x00\x1a\x00\x00\x00\x1a\x1a\x1a\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x1a\x00\x00\x00\x1a\x1a\x1a\x00\x00\x00\x00\x00\x00\t\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x14\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x17\x00\x00\x00\x00\x17\x00\x00\x00\x00\t\x14\x00\x00\x00\x00\x00\x14\x00\x00\x14\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x16\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x15\x00\x00\x00\x00\x15\x00\x00\x00\x00\t\x16\x00\x00\x00\x00\x00\x16\x00\x00\x16\x00\x000123456789ABCDEF\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\x00\x01\x02\x03\x04\x05\x06\a\b\t\xff\xff\xff\xff\xff\xff\xff\n\v\f\r\x0e\x0f\x10\x11\x12\x13\x14\x15\x16\x17\x18\x19\x1a\x1b\x1c\x1d\x1e\x1f !\"#\xff\xff\xff\xff\xff\xff\n\v\f\r\x0e\x0f\x10\x11\x12\x13\x14\x15\x16\x17\x18\x19\x1a\x1b\x1c\x1d\x1e\x1f !\"#\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\x00\x01\x02\x04\a\x03\x06\x05\x00\x00\x00\x00\x00\x00\x00\n\x00\x00\x00d\x00\x00\x00\xe8\x03\x00\x00\x10'\x00\x00\xa0\x86\x01\x00@B\x0f\x00\x80\x96\x98\x00\x00\xe1\xf5\x05\x02\x00\x00\xc0\x03\x00\x00\xc0\x04\x00\x00\xc0\x05\x00\x00\xc0\x06\x00\x00\xc0\a\x00\x00\xc0\b\x00\x00\xc0\t\x00\x00\xc0\n\x00\x00\xc0\v\x00\x00\xc0\f\x00\x00\xc0\r\x00\x00\xc0\x0e\x00\x00\xc0\x0f\x00\x00\xc0\x10\x00\x00\xc0\x11\x00\x00\xc0\x12\x00\x00\xc0\x13\x00\x00\xc0\x14\x00\x00\xc0\x15\x00\x00\xc0\x16\x00\x00\xc0\x17\x00\x00\xc0\x18\x00\x00\xc0\x19\x00\x00\xc0\x1a\x00\x00\xc0\x1b\x00\x00\xc0\x1c\x00\x00\xc0\x1d\x00\x00\xc0\x1e\x00\x00\xc0\x1f\x00\x00\xc0\x00\x00\x00\xb3\x01\x00\x00\xc3\x02\x00\x00\xc3\x03\x00\x00\xc3\x04\x00\x00\xc3\x05\x00\x00\xc3\x06\x00\x00\xc3\a\x00\x00\xc3\b\x00\x00\xc3\t\x00\x00\xc3\n\x00\x00\xc3\v\x00\x00\xc3\f\x00\x00\xc3\r\x00\x00\xd3\x0e\x00\x00\xc3\x0f\x00\x00\xc3\x00\x00\f\xbb\x01\x00\f\xc3\x02\x00\f\xc3\x03\x00\f\xc3\x04\x00\f\xdb\x00\x00\x00\x00\x01\x00\x00\x00\x02\x00\x00\x00\x03\x00\x00\x00\x04\x00\x00\x00\x05\x00\x00\x00\x06\x00\x00\x00\x00\x00\x00\x00\a\x00\x00\x00\b\x00\x00\x00\t\x00\x00\x00\n\x00\x00\x00\f\x00\x00\x00\r\x00\x00\x00\x0e\x00\x00\x00\x0f\x00\x00\x00\x10\x00\x00\x00\x11\x00\x00\x00\x12\x00\x00\x00\x13\x00\x00\x00\x00\x00\x00\x00\x14\x00\x00\x00\x15\x00\x00\x00\x16\x00\x00\x00\x17\x00\x00\x00\xff\xff\xff\xff\x00\x00\x00\x00\x05\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x93\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x91\x00\x00\x00\x90\x00\x00\x00(\xd2\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x02\x00\x00\x00\x00\x00\x00\x00\xff\xff\xff\xff\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00x\xc2\x00\x00"
+const data0 = "\xfe\xff\x00\xff\xfe\x00\ufeff\x00»\x00\u202f\x00\u00ad\x00«\x00\u2029\x00\u2028\x00•\x00\u00a0\x00\u2060\x00\xe2\x80\x00\u3000\x00lacks the right ~\x00,;\\()[]{}\x00-_.:/{}\x00local t = redis.call('TIME')\nlocal now = t[1] * 1000000 + t[2]\nlocal shown, came, others = string.format('%.0f', now)\nif ARGV[1] then\n  local key, may = ARGV[3], redis.acl_check_cmd\n  if key == '' or may and not may('SET', key, '') then key = KEYS[1] .. ':clients' end\n  local text, kept, mine = redis.pcall('GET', key), {}, nil\n  local function past(time) return time + 0 > now and shown or time end\n  for line in string.gmatch(type(text) == 'string' and text or '', '[^\\n]+') do\n    local first, seen, used, who = string.match(line, '^(%d+) (%d+) (%d+ %d+ %S+ %S+) (%S+)$')\n    if used == ARGV[1] then\n      mine = {came = past(first), ago = now - past(seen), last = not kept[1]}\n    elseif used and #kept < 8 and #line < 7000 and now - past(seen) < 86400000000 then\n      kept[#kept + 1] = table.concat({past(first), past(seen), used, who}, ' ')\n    end\n  end\n  came, others = shown, table.concat(kept, '\\n')\n  local all = #kept < 7\n  if ARGV[1] ~= '' then\n    local ttl = string.match(ARGV[1], ' (%d+)') * 1000\n    if mine and (mine.last or mine.ago < ttl) then came = mine.came end\n    if not mine or mine.ago > ttl / 8 then\n      kept[8] = nil\n      table.insert(kept, 1, table.concat({came, shown, ARGV[1], ARGV[2]}, ' '))\n      all = not redis.pcall('SET', key, table.concat(kept, '\\n'), 'PX', 86400000).err and all\n    end\n  end\n  if not all then others = others .. '\\n?' end\nend\nreturn {shown, came, others}\x00local t = redis.call('TIME')\nlocal now = t[1] * 1000000 + t[2]\nlocal shown, came, others = string.format('%.0f', now)\nif ARGV[6] then\n  local key, may = ARGV[8], redis.acl_check_cmd\n  if key == '' or may and not may('SET', key, '') then key = KEYS[1] .. ':clients' end\n  local text, kept, mine = redis.pcall('GET', key), {}, nil\n  local function past(time) return time + 0 > now and shown or time end\n  for line in string.gmatch(type(text) == 'string' and text or '', '[^\\n]+') do\n    local first, seen, used, who = string.match(line, '^(%d+) (%d+) (%d+ %d+ %S+ %S+) (%S+)$')\n    if used == ARGV[6] then\n      mine = {came = past(first), ago = now - past(seen), last = not kept[1]}\n    elseif used and #kept < 8 and #line < 7000 and now - past(seen) < 86400000000 then\n      kept[#kept + 1] = table.concat({past(first), past(seen), used, who}, ' ')\n    end\n  end\n  came, others = shown, table.concat(kept, '\\n')\n  local all = #kept < 7\n  if ARGV[6] ~= '' then\n    local ttl = string.match(ARGV[6], ' (%d+)') * 1000\n    if mine and (mine.last or mine.ago < ttl) then came = mine.came end\n    if not mine or mine.ago > ttl / 8 then\n      kept[8] = nil\n      table.insert(kept, 1, table.concat({came, shown, ARGV[6], ARGV[7]}, ' '))\n      all = not redis.pcall('SET', key, table.concat(kept, '\\n'), 'PX', 86400000).err and all\n    end\n  end\n  if not all then others = others .. '\\n?' end\nend\nlocal old = redis.call('GET', KEYS[1]) or ''\nlocal run, was, synced = string.match(old, '^(.-):(%d+):(%d)$')\nif was and was + 0 > now then was = shown end\nif was and ARGV[1] == '' then return {was, shown, '', came, others} end\nlocal list, lives = redis.pcall('GET', KEYS[1] .. ':lives'), {}\nlocal allowed = type(list) ~= 'table'\nfor word in string.gmatch(was and allowed and list or '', '%S+') do lives[#lives + 1] = word end\nlocal first, count = table.remove(lives, 1), tonumber(table.remove(lives, 1) or 0)\nlocal process, last = string.sub(ARGV[1], 1, 8), lives[#lives]\nlocal life = process .. ARGV[4]\nlocal origin, number, seen = string.match(ARGV[5], '^(%S+) (%d+) (%S+)$')\nlocal back = origin and origin == first and\n  (number + 0 > count or (lives[#lives - count + number] or seen) ~= seen)\nlocal promoted = ARGV[4] ~= '' and allowed and\n  (not last or last ~= life and string.sub(last, 1, 8) == process)\nlocal whole = run == ARGV[1] or synced == '1' and ARGV[2] == '1' and ARGV[3] == '1'\nlocal goes_on = was and whole and not back and not promoted\nlocal born = goes_on and was or shown\nif was and not goes_on then count = math.max(count, 1) end\nif not goes_on or not first then first, lives = life, {} end\nif lives[#lives] ~= life then\n  count = count + 1\n  lives[#lives + 1] = life\n  if #lives > 8 then table.remove(lives, 1) end\nend\nlocal text = ARGV[1] .. ':' .. born .. ':' .. ARGV[2]\nlocal listed = first .. ' ' .. count .. ' ' .. table.concat(lives, ' ')\nif text ~= old or allowed and listed ~= list then\n  local done = redis.pcall('SET', KEYS[1], text)\n  if done.err and not string.find(done.err, 'OOM', 1, true) then return done end\n  allowed = not redis.pcall('SET', KEYS[1] .. ':lives', listed).err\n  if not allowed then redis.pcall('SET', KEYS[1], text) end\nend\nreturn {born, shown, allowed and first .. ' ' .. count .. ' ' .. life or '', came, others}\x00local t = redis.call('TIME')\nlocal now = t[1] * 1000000 + t[2]\nlocal shown, came, others = string.format('%.0f', now)\nlocal old = redis.call('GET', KEYS[1]) or ''\nlocal run, was, synced = string.match(old, '^(.-):(%d+):(%d)$')\nif was and was + 0 > now then was = shown end\nif was and ARGV[1] == '' then return {was, shown, '', came, others} end\nlocal list, lives = redis.pcall('GET', KEYS[1] .. ':lives'), {}\nlocal allowed = type(list) ~= 'table'\nfor word in string.gmatch(was and allowed and list or '', '%S+') do lives[#lives + 1] = word end\nlocal first, count = table.remove(lives, 1), tonumber(table.remove(lives, 1) or 0)\nlocal process, last = string.sub(ARGV[1], 1, 8), lives[#lives]\nlocal life = process .. ARGV[4]\nlocal origin, number, seen = string.match(ARGV[5], '^(%S+) (%d+) (%S+)$')\nlocal back = origin and origin == first and\n  (number + 0 > count or (lives[#lives - count + number] or seen) ~= seen)\nlocal promoted = ARGV[4] ~= '' and allowed and\n  (not last or last ~= life and string.sub(last, 1, 8) == process)\nlocal whole = run == ARGV[1] or synced == '1' and ARGV[2] == '1' and ARGV[3] == '1'\nlocal goes_on = was and whole and not back and not promoted\nlocal born = goes_on and was or shown\nif was and not goes_on then count = math.max(count, 1) end\nif not goes_on or not first then first, lives = life, {} end\nif lives[#lives] ~= life then\n  count = count + 1\n  lives[#lives + 1] = life\n  if #lives > 8 then table.remove(lives, 1) end\nend\nif was and born + ARGV[6] <= now then return {'votes', shown, ''} end\nlocal changed = last and last ~= life and string.sub(last, 1, 8) == process\nif was and not goes_on or changed or count > #lives or not was and allowed and list then\n  return {'used', shown, ''}\nend\nif ARGV[7] == '' then return {'new', shown, ''} end\nborn = string.format('%.0f', now - ARGV[7])\nlocal text = ARGV[1] .. ':' .. born .. ':' .. ARGV[2]\nlocal listed = first .. ' ' .. count .. ' ' .. table.concat(lives, ' ')\nif text ~= old or allowed and listed ~= list then\n  local done = redis.pcall('SET', KEYS[1], text)\n  if done.err and not string.find(done.err, 'OOM', 1, true) then return done end\n  allowed = not redis.pcall('SET', KEYS[1] .. ':lives', listed).err\n  if not allowed then redis.pcall('SET', KEYS[1], text) end\nend\nreturn {born, shown, allowed and first .. ' ' .. count .. ' ' .. life or '', came, others}\x00local line = KEYS[2]\nlocal owner = redis.pcall('GET', KEYS[1])\nif type(owner) == 'table' then return string.find(owner.err, 'WRONGTYPE', 1, true) and {0, '-1 0 1'} or owner end\nlocal left = redis.call('PTTL', KEYS[1])\nlocal life = math.max(redis.call('PTTL', line), math.max(left, 0) + ARGV[3])\nredis.call('PSETEX', KEYS[1] .. ':line:on', life, '')\nredis.call('ZADD', line, ARGV[2], ARGV[1])\nredis.call('PEXPIRE', line, life)\nif not owner then\nfor _ = 1, 128 do\n  local t = redis.pcall('ZPOPMIN', line)[1]\n  if not t then break end\n  local n = t == ARGV[1] or redis.pcall('PUBLISH', 'redlock:wake:' .. string.sub(t, 33, 44), 'y' .. string.sub(t, 49))\n  if (n == true or type(n) == 'number' and n > 0 and n ~= redis.pcall('PUBLISH', 'redlock:wake:000000000000', ''))\n      and not redis.pcall('PSETEX', KEYS[1], tonumber(string.sub(t, 45, 48)), string.sub(t, 1, 32)).err then\n    for i, s in ipairs(redis.pcall('ZRANGE', line, 0, 1)) do\n      redis.pcall('PUBLISH', 'redlock:wake:' .. string.sub(s, 33, 44), 'n' .. string.sub(s, 49) .. i * string.sub(t, 45, 48))\n    end\n    owner, left = string.sub(t, 1, 32), string.sub(t, 45, 48) + 0 break\n  end\nend\nend\nif owner == string.sub(ARGV[1], 1, 32) then\n  redis.call('ZREM', line, ARGV[1])\n  return {1, ''}\nend\nlocal foreign = owner and owner ~= 'redlock:shared' and (#owner ~= 32 or string.find(owner, '[^g-v]')) and 1 or 0\nreturn {0, string.format('%.0f ', left) .. (redis.call('ZRANK', line, ARGV[1]) or 0) .. ' ' .. foreign}\x00local owner = redis.call('GET', KEYS[1])\nlocal line = redis.pcall('ZRANGE', KEYS[2], 0, 999)\nlocal call = redis.pcall('PUBLISH', 'redlock:wake:', '')\nreturn {owner and string.sub(owner, 1, 256), redis.call('PTTL', KEYS[1]),\n  (line.err or type(call) ~= 'number') and -1 or #line}\x00local run, since, id = string.match(ARGV[3], '^([^:]*):(%d+):?(.*)$')\nif string.match(redis.call('GET', KEYS[2]) or '', '^(.*):') ~= run .. ':' .. since\n    or not string.find(redis.call('INFO', 'server'), run, 1, true)\n    or not string.find(redis.call('INFO', 'replication'), id, 1, true) then\n  return redis.error_reply('CHANGED another server answers here')\nend\nif redis.call('SET', KEYS[1], ARGV[1], 'NX', 'PX', ARGV[2]) then return {1, ''} end\nif redis.call('GET', KEYS[1]) ~= ARGV[1] then return {0, tostring(redis.call('PTTL', KEYS[1]))} end\nif redis.call('PTTL', KEYS[1]) < tonumber(ARGV[2]) then redis.call('PEXPIRE', KEYS[1], ARGV[2]) end\nreturn {1, ''}\x00local left\nfor _, key in ipairs(KEYS) do\n  local ms = redis.call('PTTL', key)\n  if ms ~= -2 and (ARGV[3] == '0' or redis.call('GET', key) ~= ARGV[1]) then\n    left = (ms < 0 or left == -1) and -1 or math.max(left or 0, ms)\n  end\nend\nif left then return {0, string.format('%.0f', left)} end\nfor _, key in ipairs(KEYS) do\n  if redis.call('PTTL', key) < tonumber(ARGV[2]) then redis.call('SET', key, ARGV[1], 'PX', ARGV[2]) end\nend\nreturn {1, ''}\x00local key, set, line = KEYS[1], KEYS[2], KEYS[1] .. ':line'\nlocal owner = redis.call('GET', key)\nlocal left = redis.call('PTTL', key)\nif owner and owner ~= 'redlock:shared' then return {0, tostring(left)} end\nlocal t = redis.call('TIME')\nlocal now = t[1] * 1000 + math.floor(t[2] / 1000)\nlocal ends = tonumber(redis.call('ZSCORE', set, ARGV[1]) or 0)\nif ARGV[3] == '0' then\n  if ends > now then return {0, tostring(ends - now)} end\n  if not owner and redis.pcall('ZRANGE', line, 0, 0)[1] then\nfor _ = 1, 128 do\n  local t = redis.pcall('ZPOPMIN', line)[1]\n  if not t then break end\n  local n = t == ARGV[1] or redis.pcall('PUBLISH', 'redlock:wake:' .. string.sub(t, 33, 44), 'y' .. string.sub(t, 49))\n  if (n == true or type(n) == 'number' and n > 0 and n ~= redis.pcall('PUBLISH', 'redlock:wake:000000000000', ''))\n      and not redis.pcall('PSETEX', KEYS[1], tonumber(string.sub(t, 45, 48)), string.sub(t, 1, 32)).err then\n    for i, s in ipairs(redis.pcall('ZRANGE', line, 0, 1)) do\n      redis.pcall('PUBLISH', 'redlock:wake:' .. string.sub(s, 33, 44), 'n' .. string.sub(s, 49) .. i * string.sub(t, 45, 48))\n    end\n    return {0, tostring(string.sub(t, 45, 48) + 0)}\n  end\nend\n  end\n  for _ = 1, 128 do\n    local s = redis.pcall('ZRANGE', line, 0, 0)[1]\n    if not s then break end\n    local n = redis.pcall('PUBLISH', 'redlock:wake:' .. string.sub(s, 33, 44), 'n' .. string.sub(s, 49) .. math.max(1, math.min(left, 9999999)))\n    if n ~= 0 and n ~= redis.pcall('PUBLISH', 'redlock:wake:000000000000', '') then return {0, tostring(left)} end\n    redis.call('ZREM', line, s)\n  end\nend\nredis.call('ZADD', set, math.max(ends, now + ARGV[2]), ARGV[1])\nredis.call('ZREMRANGEBYSCORE', set, 0, now)\nif not owner then redis.call('SET', key, 'redlock:shared', 'PX', ARGV[2]) end\nlocal last = redis.call('ZRANGE', set, -1, -1, 'WITHSCORES')[2]\nif last then\n  last = string.format('%.0f', last + 0)\n  redis.call('PEXPIREAT', key, last)\n  redis.call('PEXPIREAT', set, last)\nend\nreturn {1, ''}\x00local owner = redis.call('GET', KEYS[1])\nif owner and owner ~= ARGV[1] then return {0, tostring(redis.call('PTTL', KEYS[1]))} end\nif not owner then\n  redis.call('PSETEX', KEYS[1], ARGV[2], ARGV[1])\n  redis.pcall('ZREM', KEYS[2], ARGV[3])\nelseif redis.call('PTTL', KEYS[1]) < tonumber(ARGV[2]) then\n  redis.call('PEXPIRE', KEYS[1], ARGV[2])\nend\nreturn {1, ''}\x00if KEYS[3] then\nlocal run, since, id = string.match(ARGV[8], '^([^:]*):(%d+):?(.*)$')\nif string.match(redis.call('GET', KEYS[3]) or '', '^(.*):') ~= run .. ':' .. since\n    or not string.find(redis.call('INFO', 'server'), run, 1, true)\n    or not string.find(redis.call('INFO', 'replication'), id, 1, true) then\n  return redis.error_reply('CHANGED another server answers here')\nend\nend\nif ARGV[4] == '0' then return {-3, ''} end\nlocal t = redis.call('TIME')\nlocal now = t[1] * 1000000 + t[2]\nlocal owner = redis.call('GET', KEYS[1])\nif owner and owner ~= ARGV[1] then return {0, tostring(redis.call('PTTL', KEYS[1]))} end\nlocal T, delta = tonumber(ARGV[3]), tonumber(ARGV[5])\nlocal repair, advance = ARGV[7] == '1', ARGV[7] == '2'\nif advance and not owner then return {-4, ''} end\nlocal known = tonumber(redis.call('GET', KEYS[2]) or '0')\nlocal floor = math.max(known, tonumber(ARGV[4]) + delta)\nif known == 0 then floor = math.max(floor, now + delta - tonumber(ARGV[6]) * 1000) end\nif repair then\n  if T < known then return {-1, string.format('%.0f', known)} end\nelse\n  floor = math.max(floor, now - delta)\n  if T <= floor then return {-1, string.format('%.0f', math.max(floor, now))} end\n  if T > now + delta and T ~= known + 1 then return {-2, string.format('%.0f', now)} end\nend\nif not owner then\n  redis.call('SET', KEYS[1], ARGV[1], 'PX', ARGV[2])\nelseif redis.call('PTTL', KEYS[1]) < tonumber(ARGV[2]) then\n  redis.call('PEXPIRE', KEYS[1], ARGV[2])\nend\nredis.call('SET', KEYS[2], T < floor and string.format('%.0f', floor) or ARGV[3], 'PX', ARGV[6])\nreturn {1, ''}\x00,;\\()[]{}|\x00,|\x00{\x00abcdefghijklmnopqrstuvwxyz\x00empty\x00its memory is full: raise maxmemory\x00too many unanswered requests, or out of memory\x00Out of memory\x00options: not set up by redlock_options_init(), or for a newer library\x00options: not set up by redlock_lock_options_init(), or for a newer library\x00options: not set up by redlock_semaphore_options_init(), or for a newer library\x00use a master whose INFO has a run_id, and that clients reach directly\x00unexpected reply\x00appendonly\x00use Redis or Valkey\x00give a certificate that the server accepts, and its key: tls-cert, tls-key\x00use the key format of the other clients, or allow its user the key\x00maxmemory_policy\x00an operation on this lock is under way\x00day\x00%012llx\x00ERR syntax\x00ERR Syntax\x00retryMax\x00reconnectMax\x00handMax\x00%.*s~%08x\x00\\\\x%02x\x00-+   0X0x\x00-0X+0X 0X-0x+0x 0x\x00renew\x00expected two lists of nodes at most: old | new\x00ghijklmnopqrstuv\x00resource: expected 1 to %d bytes, got %zu\x00%llu\x00%lu\x00%u.%06u\x00%s:%u\x00[%s]:%u\x00#%u\x00permits: expected 1 to %d, got %u\x00not a text file: save it as plain text\x00a text\x00shared, fence: not both, since a fencing token tells one holder from the next\x00node-timeout\x00connectTimeout\x00nodeTimeout\x00the lease ran out\x00timed out\x00too many nodes: 32 at most\x00too many of them, 32 at most\x00connection lost\x00o route to host\x00the new list\x00another list\x00same server as node %u of the list\x00the old list\x00export\x00TLS: no answer to the handshake: perhaps no TLS on that port\x00write redis:// instead of rediss://, or give its TLS port\x00tls-cert\x00a script does not end there: SCRIPT KILL ends it, or a restart\x00unexpected reply to the log-in script\x00ACL failure in script\x00unexpected reply to the extend script\x00accept\x00node_rtt_seconds_count\x00request->sent\x00invalid argument\x00credentials_file: each node has one of its own, so add the new nodes and their files to the settings file, or make a new client\x00%u new nodes, and this client has room for %u more: make a new client\x00handed over to the next lock of this client\x00another client\x00minValidityPercent\x00longer than max-ttl, which is a minute by default\x00rlk_cluster_init\x00it is reading its data: wait\x00quorumWait\x00connection lost: the server answers, but not on it\x00ttl_ms: %u is too short: drift and min_validity_percent leave nothing of it\x00ttl_ms: too short: drift and min_validity_percent leave nothing of it\x00another client may have had it\x00Permission denied: let the user that runs this read it\x00set the clocks of the server and of this machine right\x00node_in_flight\x00maxInFlight\x00not connected yet\x00no answer from DNS yet\x00second_repl_offset\x00+time, +get or +set\x00no password is set\x00is Garnet\x00node_rtt_seconds_bucket\x00path: expected unix:///path/to/socket\x00+scan, +strlen or +get\x00__redisAsyncDisconnect\x00createArrayObject\x00createIntegerObject\x00createBoolObject\x00createNilObject\x00createStringObject\x00createDoubleObject\x00key_format\x00key-format\x00%s uses the key format '%s', and this client '%s': their locks do not exclude each other. Next: give all clients the same key format\x00keyFormat\x00executing the script can't\x00always\x00unknown status\x00two lists\x00both lists\x00no scripts\x00node_may_change: no INFO in scripts\x00cur->idx < prv->elements\x00a reply of too many elements\x00redlock:incarnation:clients\x00max number of clients\x00permits\x00node_debts\x00errorstats\x00aof_rewrite_in_progress\x00can't access\x00not supported by this build or by the servers\x00refuse_unseen_failovers\x00unseen-failovers\x00use a master whose INFO has a run_id, and that clients reach directly, or accept unseen failovers\x00restarts and failovers\x00refuseUnseenFailovers\x00:readers\x00raise maxclients there, or close other connections\x00attempt->pins >= pins\x00retry_min_ms: expected 1 to retry_max_ms\x00reconnect_min_ms: expected 1 to reconnect_max_ms\x00node_timeout_ms\x00ttl_ms: expected 1 to max_ttl_ms\x00node %u: does not vote for %llu ms\x00held for %llu ms\x00node %u: no answer for %u ms\x00allow it there: tls-protocols\x00no credentials\x00locks\x00redisProcessCallbacks\x00redis\x00too long for a file of settings\x00yes\x00connected_slaves\x00no random bytes\x00token: expected 1 to 64 bytes\x00votes\x00scheme: there is a quote in front of it; write the URL without quotes\x00pauses\x00waitInPauses\x00oo many open files\x00%s uses %u of the %u nodes of this client: two clients may hold one lock. Next: give all clients the same list of nodes\x00%s has %s in its list in place of %s: two clients may hold one lock. Next: give all clients the same list of nodes\x00%s uses %u nodes, and this client %u of them: two clients may hold one lock. Next: give all clients the same list of nodes\x00%s uses %u nodes, and this client %u, and not enough of them are the same: two clients may hold one lock. Next: give all clients the same list of nodes\x00ttl_ms: %u is above max-ttl, %u, of %s: line %u: ask for less, or raise max-ttl for all clients of the nodes\x00ttl_ms: %u is above the client's max_ttl_ms, %u: ask for less, or raise max_ttl_ms in all clients of the nodes\x00credentials_file: %zu files for %u nodes: give one for all, or one for each, in the order of the nodes\x00several resources\x00client_name: expected printable characters without spaces\x00node_rtt_seconds\x00uptime_in_seconds\x00node %u: cannot resolve the name: %s; trying where it was\x00cannot resolve the name, and another server is where the node was\x00expected 1 to %d node URLs\x00+%.8s\x00%s%.*s\x00/id=%.*s\x00lacks the right %s: %.*s\x00%.*s%s%.*s%s\x00%s%s%s%s\x00line %u: %s%s%s\x00; %s: %s%s%s\x00node %u: up%s%s\x00line %u: %s%s\x00redlock_%s\x00localhost%s@%s\x00%s:%llu:%s\x00expected NAME = VALUE, such as key-format = lock:%s\x00redlock:wake:%s\x00%s%s%sURL of node %zu (%s):%s\x00%u %s\x00unexpected reply to %s\x00URL of node %zu: %s\x00URL of node %u: %s\x00attempt %u lost: %s\x00node %u: has no queue for this client: %s\x00credentials_file: %s: %s\x00node %u: down: %s\x00cannot resolve the name: %s\x00not renewed: %s\x00TLS files have changed: %s\x00node %u: its %s may go unnoticed: %s\x00TLS: %s\x00REDLOCK_NODES: %s\x00%s %s %llu s\x00hour\x00syntax error\x00Protocol error\x00__redisSetError\x00certificate is for\x00rlk_node_answer\x00local answer, fault = 1, nil\nfor _, key in ipairs(KEYS) do\nlocal owner = redis.pcall('GET', key)\nif type(owner) == 'table' and not string.find(owner.err, 'WRONGTYPE', 1, true) then fault = owner end\nlocal n = owner == ARGV[1] and redis.pcall('DEL', key, key .. ':line:on')\nif not n then answer = 0 end\nif n and n ~= 1 then\nlocal line, done = key .. ':line', 0\nif n == 2 then\ndone = 1\nfor _ = 1, 128 do\n  local t = redis.pcall('ZPOPMIN', line)[1]\n  if not t then break end\n  local n = t == ARGV[1] or redis.pcall('PUBLISH', 'redlock:wake:' .. string.sub(t, 33, 44), 'y' .. string.sub(t, 49))\n  if (n == true or type(n) == 'number' and n > 0 and n ~= redis.pcall('PUBLISH', 'redlock:wake:000000000000', ''))\n      and not redis.pcall('PSETEX', key, tonumber(string.sub(t, 45, 48)), string.sub(t, 1, 32)).err then\n    for i, s in ipairs(redis.pcall('ZRANGE', line, 0, 1)) do\n      redis.pcall('PUBLISH', 'redlock:wake:' .. string.sub(s, 33, 44), 'n' .. string.sub(s, 49) .. i * string.sub(t, 45, 48))\n    end\n    done = 2 break\n  end\nend\nelseif n then\n  done = redis.call('DEL', key)\nend\nlocal life = redis.pcall('PTTL', line)\nif life == -2 then\n  redis.pcall('DEL', key .. ':line:on')\nelseif type(life) == 'number' and life > 0 then\n  redis.pcall('PSETEX', key .. ':line:on', life, '')\nend\nif done == 2 and answer == 1 then answer = 2 end\nend\nend\nreturn fault or answer\x00no answer\x00node_may_change: INFO in scripts is about another server\x00node_may_change: %s, so it cannot be told from another server\x00same server\x00check that this machine reaches its DNS server\x00use a server that allows it; or set node-may-change for no client, and two of them may hold one lock after a failover\x00%s, so it could not be told from a restarted node: it votes by itself, once the restart guard is over\x00still held by another owner when the wait was over\x00other servers were given before these took over\x00was restarted since it was first used, and may have forgotten locks: it votes by itself when they would be over\x00cluster\x00is not a master\x00is a replica, not a master\x00counter\x00host: a blank or a control character\x00path: a control character\x00a text without a NUL character\x00user\x00held by another owner\x00token: \"redlock:shared\" stands for readers, choose another\x00token, per_thread: not both, since two threads with the same owner token would not exclude each other\x00tls_cert_file, tls_key_file: one needs the other\x00a smaller number\x00db: expected a number\x00node_up\x00called on another thread than that of the event loop\x00expected a place for the client, and a loop\x00needs tls-key, too\x00needs tls-cert, too\x00expected yes or no\x00use a server that runs alone, with cluster-enabled no\x00allow its user +info\x00resource: its key may not end in \"%s\", as helper keys of other locks do\x00unknown\x00fence: only with one resource, since each has a fencing token of its own\x00reason\x00the lease was not renewed, and ends soon\x00a reply ahead of its question\x00a function\x00Server closed the connection\x00redlock:incarnation\x00replication\x00garnet_version\x00redis_version\x00:line:on\x00expected the whole path, from / on\x00unpin\x00min\x00node %u: answers again\x00no answer; connecting again\x00retryMin\x00reconnectMin\x00unexpected reply to SET at log-in\x00correct that: they are asked for again at each log-in\x00not a regular file, which can be read again at each log-in\x00server, votes in\x00node, votes in\x00rlk_listener_open\x00rlk_round_open\x00no random bytes for an owner token\x00refused the fencing token\x00check that the host is up, and no firewall in between\x00check that the server is not stuck, and no firewall in between\x00-nan\x00\\n\x00query: expected ?db=n\x00allow this program more of them: ulimit -n\x00URL of node %zu:%n\x00redlock_node_rtt_seconds_sum\x00no_quorum\x00onQuorum\x00driftPpm\x00processItem\x00credentials_file: the URL of node %u names a user or a password, too: keep one of them\x00histogram\x00longer than max-ttl\x00maxTtl\x00tell\x00 channel\x00node_timeouts_total\x00node_requests_total\x00attempts_total\x00grants_total\x00waits_total\x00node_disconnects_total\x00node_connects_total\x00node_errors_total\x00renewals_total\x00refusals_total\x00losses_total\x00releases_total\x00node_late_replies_total\x00node_replies_total\x00handed_on_total\x00called_total\x00id != RLK_SCRIPTS || !command->several\x00normal\x00redlock:trial\x00atRisk\x00moveToNextTask\x00check that the host is up, and this machine in its network\x00ok\x00libredlock\x00in use, as the lock\x00__redisGetSubscribeCallback\x00give_back\x00rlk_cluster_fini\x00Bad multi-bulk length\x00Bad bulk string length\x00no such setting: there are nodes, key-format, tls-ca, tls-cert, tls-key, credentials-file, max-ttl, ttl, node-timeout, node-may-change, unseen-failovers and mismatch\x00lib/core/round.h\x00it cannot write to its disk: make room there, or see its log\x00a reply that is too long\x00key_format: too long\x00locks_waiting\x00onWaiting\x00no answer while connecting\x00host: missing\x00cannot send: out of memory, or closing\x00is busy running\x00too few nodes have a queue: polling\x00a reply to nothing\x00/etc/redlock.conf\x00-inf\x00+Inf\x00off\x00cannot resolve\x00must not be negative\x00no credentials: the program has none to give\x00slave\x00true\x00Bad integer value\x00has no value\x00Bad bignum value\x00Bad bool value\x00Bad nil value\x00Bad simple string value\x00Bad double value\x00the key redlock:incarnation has an invalid value\x00no setting with a value\x00mismatch: expected a REDLOCK_MISMATCH_ value\x00guard: expected a REDLOCK_GUARD_ value\x00Protocol error, got %s as reply type byte\x00minute\x00node_can_vote\x00too few nodes can vote\x00there is more behind its closing quote\x00no-appendfsync-on-rewrite\x00redisAsyncHandleWrite\x00late\x00expected accept or refuse\x00not all nodes of the list have answered, and one may be in use\x00purpose\x00redlock_client_close\x00true or false\x00a majority of the nodes no longer has this lease\x00ACL failure\x00expected tell, refuse or ignore\x00node %u: left, since it is in no list any more\x00no mismatch any more\x00too few of these nodes can vote yet, so the client goes on with those before\x00check that a Redis or Valkey server is there\x00let your user write to the socket: unixsocketperm there\x00renew the certificate there\x00host: too long, or a bad %-escape\x00path: too long, or a bad %-escape\x00none\x00%s lacks %s of nodes, and other clients may too. Next: give all clients both lists before any gets the new list alone\x00expected URLs alone\x00local key = KEYS[1]\nlocal n = redis.call('GET', key) == ARGV[1] and redis.pcall('DEL', key, key .. ':line:on')\nif n == 1 then return 1 end\nif not n and not ARGV[2] then return 0 end\nlocal line, done = key .. ':line', 0\nif ARGV[2] then redis.pcall('ZREM', line, ARGV[2]) end\nif n == 2 then\ndone = 1\nfor _ = 1, 128 do\n  local t = redis.pcall('ZPOPMIN', line)[1]\n  if not t then break end\n  local n = t == ARGV[1] or redis.pcall('PUBLISH', 'redlock:wake:' .. string.sub(t, 33, 44), 'y' .. string.sub(t, 49))\n  if (n == true or type(n) == 'number' and n > 0 and n ~= redis.pcall('PUBLISH', 'redlock:wake:000000000000', ''))\n      and not redis.pcall('PSETEX', KEYS[1], tonumber(string.sub(t, 45, 48)), string.sub(t, 1, 32)).err then\n    for i, s in ipairs(redis.pcall('ZRANGE', line, 0, 1)) do\n      redis.pcall('PUBLISH', 'redlock:wake:' .. string.sub(s, 33, 44), 'n' .. string.sub(s, 49) .. i * string.sub(t, 45, 48))\n    end\n    done = 2 break\n  end\nend\nelseif n then\n  done = redis.call('DEL', key)\nend\nlocal life = redis.pcall('PTTL', line)\nif life == -2 then\n  redis.pcall('DEL', key .. ':line:on')\nelseif type(life) == 'number' and life > 0 then\n  redis.pcall('PSETEX', key .. ':line:on', life, '')\nend\nreturn done\x00URL of node %u: this client was made for nodes without TLS: make a new one\x00a second list of nodes begins here: keep one\x00given twice: keep one\x00a whole number, and not a negative one\x00:line\x00ERR Could not find scripting engine\x00outcome\x00no answer in time\x00may have forgotten locks, unless all nodes of the list are new, and node %u is not: it votes by itself in time\x00in use, as the lock '%s' shows: it votes by itself in time\x00clientName\x00role\x00tls_key_file\x00tls_cert_file\x00credentials_file\x00tls_ca_file\x00credentials-file\x00preload-file\x00correct the user or password in its URL or credentials file\x00correct the password in its URL or credentials file\x00REDLOCK_CONFIG: is set, but names no file\x00o such file\x00tlsKeyFile\x00tlsCertFile\x00credentialsFile\x00tlsCaFile\x00durable\x00unreachable\x00gauge\x00Double value is too large\x00DB index is out of range\x00Multi-bulk length out of range\x00Bulk string length out of range\x00%s: not supported by a client with node_may_change\x00node-may-change\x00%s has %s of nodes, and other clients may too. Next: give all clients the same list before the next step of the change\x00nodeMayChange\x00message\x00rlk_names_free\x00rlk_lock_free\x00redlock_lock_free\x00redlock_semaphore_free\x00names no node\x00expected redis:// in front of each node\x00redis_mode\x00not allowed in cluster mode\x00protected mode\x00rlk_wire_encode\x00shared: only with one resource\x00if no lock was ever acquired with this list of nodes, 'redlock admit' with the same options lets them vote at once\x00list each server once\x00persistence\x00:fence\x00URL of node %u: same server as node %u (%s); it would vote twice\x00resources: one of them is there twice\x00trace\x00unsubscribe\x00252c90c30a9d74543e91a27d5ea561887425920e\x00/etc/passwd\x00without any password\x00invalid password\x00more than two lines: expected a password, or a user and, on the next line, a password\x00restart guard\x00second\x00can't run this command\x00ERR unknown command\x00maxHold\x00withheld\x00locks_held\x00permits: for one name, without token, shared and unlessHeld\x00%ld\x00pid\x00master_replid\x00not yet valid\x00run_id\x00!claim->owed\x00query: not supported\x00new or restarted\x00granted\x00connection refused\x00Connection refused\x00its quote is not closed\x00the client is closed\x00a lock is held that was not renewed since the last change of nodes: these take over when it is renewed or released\x00has expired\x00redlock:shared\x00self-signed\x00aof_rewrite_scheduled\x00cancelled\x00!listener->failed\x00ermission denied\x00!lock->freed\x00allocator: calloc and free are both needed\x00go unnoticed\x00list a master that shares no data with other servers instead\x00it is a replica: list its master instead\x00per_thread: only for redlock_mutex_new(), since the locks of a loop belong to its thread\x00redisAsyncHandleRead\x00b1abe10a364192f22a3eb5c12013dd865638422d\x00%s:%llu:%d\x00resources: expected 1 to %d\x00appendfsync\x00is Garnet, whose scripts may not be atomic\x00965f79ebe57de455cf134766b32288f54cd6c1fc\x00aof_last_rewrite_time_sec\x002a96d8550c04bdab9bcbf086da6b34def39de8dc\x00eed2a9aedb52c5879b77cdbd1393048c89ccf93c\x00lib/core/attempt.c\x00lib/front.c\x00hiredis/hiredis.c\x00lib/core/names.c\x00lib/core/cluster.c\x00lib/redis/listen.c\x00lib/core/lock.c\x00lib/close.c\x00lib/semaphore.c\x00lib/redis/wire.c\x00lib/core/node.c\x00hiredis/read.c\x00hiredis/async.c\x00rwa\x00is a replica\x00give the certificate of its authority: tls-ca\x00f95fc9a0e1688b03b4325a716a169f2de1348e4a\x00```\x00ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz0123456789_\x00abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ0123456789-._\x00,;|\\\x00abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ\x00REDLOCK_EBUSY\x00REDLOCK_EENTROPY\x00READONLY\x00PX\x00NX\x00%%%02X\x00REDLOCK_ETIMEDOUT\x00REDLOCK_ELOST\x00put its password into its URL: redis://:PASSWORD@HOST\x00LIST\x00names no node: expected URLs such as redis://HOST:PORT\x00'%s' is no URL: expected redis://HOST:PORT\x00expected a URL: redis://HOST:PORT\x00NOSCRIPT\x00CROSSSLOT\x00CLIENT\x00unexpected reply to SET\x00CONFIG GET\x00SELECT\x00PXAT\x00WRONGPASS\x00no answer from DNS\x00no nodes: set REDLOCK_NODES=URL,URL,..., or write nodes = URL, URL, ... into %s. To try it: eval \"$(redlock cluster start)\"; export REDLOCK_NODES\x00more than one '|': expected OLD NODES | NEW NODES\x00NOREPLICAS\x00ret == REDIS_ERR\x00give the user this right there: ACL SETUSER\x00reply->element[2]->type == REDIS_REPLY_INTEGER\x00IFEQ\x00NOPROTO\x00unexpected reply to HELLO\x00type == REDIS_ERR_IO\x00no run_id in its INFO\x00no right to INFO\x00it has no INFO\x00CLUSTERDOWN\x00MASTERDOWN\x00TRYAGAIN\x00NAN\x00REDLOCK_ENOQUORUM\x00task->type == REDIS_REPLY_ERROR || task->type == REDIS_REPLY_STATUS || task->type == REDIS_REPLY_STRING || task->type == REDIS_REPLY_VERB || task->type == REDIS_REPLY_BIGNUM\x00errorstat_NOPERM\x00OOM\x00REDLOCK_ENOMEM\x00PTTL\x00other clients use other nodes, another key format or another longest TTL\x00%s uses a longest TTL of %s, and this client %s: a restarted server may vote too early. Next: give all clients the same longest TTL\x00set a password there, and put it into its URL\x00write a name that the certificate has into its URL\x00start the server there, or correct host and port in its URL\x00start the server there, or correct the path in its URL\x00correct the host name in its URL\x00leave the database number out of its URL\x00leave the password out of its URL\x00correct the database number at the end of its URL\x00URL of node %u: %s is in both lists, but not by the same URL\x00a URL without a name: expected nodes = URL\x00cluster->locks == NULL\x00listener->ac == NULL\x00cb != NULL\x00settings: NULL\x00%s: NULL\x00lock: NULL\x00semaphore: NULL\x00resource: NULL\x00REDLOCK_EINVAL\x00unexpected reply to EVAL\x00REDLOCK_OK\x00NOAUTH\x00unexpected reply to AUTH\x00prv->type == REDIS_REPLY_ARRAY || prv->type == REDIS_REPLY_MAP || prv->type == REDIS_REPLY_SET || prv->type == REDIS_REPLY_PUSH\x00parent->type == REDIS_REPLY_ARRAY || parent->type == REDIS_REPLY_MAP || parent->type == REDIS_REPLY_SET || parent->type == REDIS_REPLY_PUSH\x00REDLOCK_EMISMATCH\x00reply->element[0]->type == REDIS_REPLY_STRING\x00PING\x00LOADING\x00REDLOCK_CONFIG\x00tTfF\x00MISCONF\x00INF\x00WRONGTYPE\x00unexpected reply to TIME\x00SETNAME\x00unexpected reply to SUBSCRIBE\x00REDLOCK_EHELD\x00MOVED\x00REDLOCK_EUNSUPPORTED\x00REDLOCK_ECLOSED\x00REDLOCK_EEXPIRED\x00REDLOCK_EABANDONED\x00REDLOCK_ECANCELED\x00REDLOCK_EFORKED\x00CHANGED\x00c->flags & REDIS_SUBSCRIBED\x00REDLOCK_ETHREAD\x00EVALSHA\x00unknown CA\x00***@\x00no such setting: did you mean %s?\x00allow this command there: is it disabled by rename-command, or by the service?\x00client: NULL, is it closed?\x00\"'`<>\x00/host=\x00/%s=\x00for=\x00user=\x00pid=\x00?db=\x00%32[^:]:%*[^:]:%lu:\x00localhost:\x00[::1]:\x00\":\x006adfda4f736c7c05985829dcf2d0730cd5e625f9\x00min_validity_percent: expected at most 99\x00abcdefghijklmnopqrstuvwxyz0123456789\x00abcdefABCDEF:.0123456789\x00+-123456789\x005915bc545e3a5135efa8d00cc1bc6c4479de5479\x00e8c12887319596723d95dddc56fb08103be9f709\x00host: too long, or not UTF-8\x00f8aa71b5f95d8157c116dd27d65edcfb24af9b47\x00b97f33138464c78e6a1ce8c16f24e789f40a1b26\x0017760ad9ccc7a2b376134c23528f25fca0a03225\x00\\x15\x002da5d93741910c9440ed86d7d261e2065be611c4\x002bd9ee7c72f8f95dde65bdedf66606b1c34ded84\x00password: write / as %2F, ? as %3F and # as %23\x00b5456dd4ff5e9b48c52af078a78df512ec991803\x00fb139420da957a0046098b4ed9af47313854d542\x00no TLS 1.2\x00-1\x00max_in_flight: expected at least 1\x00connect_timeout_ms: expected at least 1\x00if ARGV[4] then\nlocal run, since, id = string.match(ARGV[4], '^([^:]*):(%d+):?(.*)$')\nif string.match(redis.call('GET', KEYS[#KEYS]) or '', '^(.*):') ~= run .. ':' .. since\n    or not string.find(redis.call('INFO', 'server'), run, 1, true)\n    or not string.find(redis.call('INFO', 'replication'), id, 1, true) then\n  return redis.error_reply('CHANGED another server answers here')\nend\nend\nlocal owner = redis.call('GET', KEYS[1])\nif not owner then return -1 end\nif owner ~= ARGV[1] then return 0 end\nif redis.call('PTTL', KEYS[1]) < tonumber(ARGV[2]) then redis.call('PEXPIRE', KEYS[1], ARGV[2]) end\nif ARGV[3] and ARGV[3] ~= '0' then redis.call('PEXPIRE', KEYS[2], ARGV[3]) end\nreturn 1\x00local all = true\nfor _, key in ipairs(KEYS) do\n  local owner = redis.call('GET', key)\n  if owner and owner ~= ARGV[1] then return 0 end\n  all = all and owner\nend\nif not all then return -1 end\nfor _, key in ipairs(KEYS) do\n  if redis.call('PTTL', key) < tonumber(ARGV[2]) then redis.call('PEXPIRE', key, ARGV[2]) end\nend\nreturn 1\x00local key, set = KEYS[1], KEYS[2]\nlocal owner = redis.call('GET', key)\nif owner and owner ~= 'redlock:shared' then redis.pcall('ZREM', set, ARGV[1]) return 0 end\nlocal t = redis.call('TIME')\nlocal now = t[1] * 1000 + math.floor(t[2] / 1000)\nlocal ends = owner and tonumber(redis.call('ZSCORE', set, ARGV[1]) or 0) or 0\nif ends <= now then redis.pcall('ZREM', set, ARGV[1]) return -1 end\nif ends < now + ARGV[2] then\n  redis.call('ZREMRANGEBYSCORE', set, 0, now)\n  redis.call('ZADD', set, now + ARGV[2], ARGV[1])\nend\nlocal last = redis.call('ZRANGE', set, -1, -1, 'WITHSCORES')[2]\nif last then\n  last = string.format('%.0f', last + 0)\n  redis.call('PEXPIREAT', key, last)\n  redis.call('PEXPIREAT', set, last)\nend\nreturn 1\x00drift_ppm: expected at most 500000\x00max_ttl_ms: expected 1 to 86400000\x00172800000000\x00local key, set = KEYS[1], KEYS[2]\nlocal t = redis.call('TIME')\nlocal now = t[1] * 1000 + math.floor(t[2] / 1000)\nredis.call('ZREMRANGEBYSCORE', set, 0, now)\nlocal was = redis.call('ZREM', set, ARGV[1])\nif redis.call('GET', key) ~= 'redlock:shared' then return 0 end\nlocal last = redis.call('ZRANGE', set, -1, -1, 'WITHSCORES')[2]\nif last then\n  last = string.format('%.0f', last + 0)\n  redis.call('PEXPIREAT', key, last)\n  redis.call('PEXPIREAT', set, last)\nend\nif last then return was end\nlocal n = redis.pcall('DEL', key, key .. ':line:on')\nif n == 1 then return was end\nlocal line, done = key .. ':line', 0\nif n == 2 then\ndone = 1\nfor _ = 1, 128 do\n  local t = redis.pcall('ZPOPMIN', line)[1]\n  if not t then break end\n  local n = t == ARGV[1] or redis.pcall('PUBLISH', 'redlock:wake:' .. string.sub(t, 33, 44), 'y' .. string.sub(t, 49))\n  if (n == true or type(n) == 'number' and n > 0 and n ~= redis.pcall('PUBLISH', 'redlock:wake:000000000000', ''))\n      and not redis.pcall('PSETEX', KEYS[1], tonumber(string.sub(t, 45, 48)), string.sub(t, 1, 32)).err then\n    for i, s in ipairs(redis.pcall('ZRANGE', line, 0, 1)) do\n      redis.pcall('PUBLISH', 'redlock:wake:' .. string.sub(s, 33, 44), 'n' .. string.sub(s, 49) .. i * string.sub(t, 45, 48))\n    end\n    done = 2 break\n  end\nend\nelseif n then\n  done = redis.call('DEL', key)\nend\nlocal life = redis.pcall('PTTL', line)\nif life == -2 then\n  redis.pcall('DEL', key .. ':line:on')\nelseif type(life) == 'number' and life > 0 then\n  redis.pcall('PSETEX', key .. ':line:on', life, '')\nend\nreturn was == 1 and done or 0\x00must be more than 0\x00a whole number above 0\x00it takes no writes without its replicas: bring them back; or, if none ever takes over from it, CONFIG SET min-replicas-to-write 0\x00link->address > 0\x00cluster->names.count == 0\x00seed != 0\x00lists->nodes[0] != 0\x00,|/\x00:\\/\\/\x00valkey://\x00scheme: expected redis://, rediss://, valkey://, valkeys:// or unix://\x00valkeys://\x00; if that port speaks TLS, write rediss://\x00redis://\x00-*=+_~.\x00Acquires under way.\x001: connected, answering, and its votes count.\x00Commands sent.\x00Leases handed over within the client.\x00Commands not answered yet.\x00Lock objects.\x00Answers that were errors.\x00From a command to its answer.\x001: the node grants locks, as far as is known.\x00Attempts that failed, by reason.\x00Answers that came too late.\x00Connections that were of use.\x00Leases that ended without a release.\x00Attempts to acquire a lease.\x00Extends, by outcome.\x00Commands not answered in time.\x00Leases acquired after a notification from a node.\x00Leases that are valid.\x00Acquires that have waited, by how they waited.\x00Leases released.\x00Leases acquired.\x00Releases that the node has not confirmed.\x00Releases that a node has not confirmed.\x00Answers, errors included.\x00Verbatim string 4 bytes of content type are missing or incorrectly encoded.\x00Connections that ended.\x00127.\x00is set, but names no node: expected URL,URL,...\x00redlock-\x00--\x00 \t{,\x00-_.:@+,\x00%s+\x00*append*\x00&redlock:wake:*\x00***\x00password: missing (user:password@host, or :password@host)\x00port: expected a number from 1 to 65535 (an IPv6 address goes in brackets)\x00%s (%s, process %s of %s)\x00key_format: expected exactly one %s (and %% for a percent sign)\x00(null)\x00certificate (tls_cert_file)\x00token: not for readers (shared)\x00!(c->flags & REDIS_IN_CALLBACK)\x00user: too long, or a bad %-escape (write % as %25)\x00password: too long, or a bad %-escape (write % as %25)\x00%s, %s:%d, %s()\x00made by the parent process: make a client after fork() or daemon()\x00its thread has ended without redlock_mutex_unlock()\x00local out, queue, readers = {}, {}, 0\nlocal function tell(kind, number, ms, token)\n  local ours = #token == 32 and not string.find(token, '[^g-v]')\n  local head = string.sub(token, 1, ours and 16 or math.min(8, math.floor(#token / 2)))\n  out[#out + 1] = string.format('%s %d %.0f %s %s', kind, number, ms,\n    string.sub(redis.sha1hex(token), 1, 8), (string.gsub(head, '[^!-~]', '?')))\nend\nlocal function look(kind, number, key)\n  local owner = redis.pcall('GET', key)\n  if type(owner) ~= 'string' then return owner end\n  local line = redis.pcall('ZRANGE', key .. ':line', 0, 999, 'WITHSCORES')\n  if not line.err and #line > #queue then queue = line end\n  if owner ~= 'redlock:shared' then tell(kind, number, redis.call('PTTL', key), owner) end\n  return owner\nend\nlocal key = KEYS[1]\nlocal owner = look('h', 0, key)\nif type(owner) == 'table' then return owner end\nif owner == 'redlock:shared' then\nlocal t = redis.call('TIME')\nlocal now = t[1] * 1000 + math.floor(t[2] / 1000)\n  local set = redis.call('ZRANGE', key .. ':readers', 0, 999, 'WITHSCORES')\n  for i = 1, #set, 2 do\n    if set[i + 1] - now > 0 then\n      readers = readers + 1\n      if readers <= 100 then tell('r', 0, set[i + 1] - now, set[i]) end\n    end\n  end\nend\nlocal at = #key - ARGV[1]\nfor i = 0, 63 do look('p', i, string.sub(key, 1, at) .. '#' .. i .. string.sub(key, at + 1)) end\nfor i = 1, math.min(#queue, 200), 2 do tell('w', 0, queue[i + 1], string.sub(queue[i], 1, 32)) end\nout[#out + 1] = string.format('n %d %d', readers, #queue / 2)\nreturn table.concat(out, '\\n')\x00expected nodes on both sides of '|'\x00these nodes share no majority with the present ones, so two clients could hold one lock: give both lists first, 'old | new'\x00give all clients the key format '{redlock}%s'\x00is not a master: its role is '%s'\x00'eval'\x00'tell', 'refuse' or 'ignore'\x00'on', 'off' or 'durable'\x00'evalsha'\x00host: '[' without ']'\x00host: text after ']'\x00user: missing before '@'\x00 \t\"'\x00-_.:/[]@%\x00/?#\x00\"\\x%02x\"\x00\"\\t\"\x00\"\\r\"\x00!rlk_is_elsewhere(lock->client) && \"on another thread than that of the event loop\"\x00!rlk_is_elsewhere(semaphore->client) && \"on another thread than that of the event loop\"\x00\"\\n\"\x00!client->gone && \"this client was closed before\"\x00!lock->core.freed && \"this lock was freed before\"\x00!semaphore->freed && \"this semaphore was freed before\"\x00\"\\%c\"\x00\"%c\"\x00\"\\b\"\x00\"\\a\"\x00%s%s=\"\x00} \x00%u \x00export \x00lacks the right \x00 or \x00 of \x00 and \x00ASK \x00MOVED \x00; \x00line %u: \x00. Next: \x00connection lost: \x00no credentials: \x00lacks the right %s: \x00, cannot vote: \x00%llu.%06llu\n\x00%llu\n\x00# HELP redlock_%s %s\n# TYPE redlock_%s %s\n\x00Support for formatting long double values is currently disabled.\nTo enable it, add -lc-printscan-long-double to the link command.\n\x00+OK\r\n\x00 \t\x00\x00\x01\x00\x00\x00\x03\x00\x00\x00\x05\x00\x00\x00\t\x00\x00\x00\x11\x00\x00\x00\xff\xff\xff\xff\xfd\xff\xff\xff\xfb\xff\xff\xff\xf7\xff\xff\xff\xef\xff\xff\xff\x1e\x00\x00\x00\x1f\x00\x00\x00\b\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\xff\xff\xff\xff\xff\xff\xff\xff\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\a\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\xff\xff\xff\xff\xff\xff\xff\xff\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00*\x00\x00\x00+\x00\x00\x009h\x00\x00cu\x00\x00\xc4t\x00\x00Kc\x00\x00\xbbP\x00\x00\xd1>\x00\x00rp\x00\x00\xb5t\x00\x00\x00\x7f\x00\x00!\x9d\x00\x00lZ\x00\x00ޜ\x00\x00\xf1]\x00\x00\xd9F\x00\x00\xa9u\x00\x00nv\x00\x00\x86f\x00\x00\xbf>\x00\x00\xe4W\x00\x00\x8fe\x00\x00UY\x00\x00\xd0<\x00\x00\xbe:\x00\x00\xd1@\x00\x00ja\x00\x00\x7f\x83\x00\x00\x7f\x84\x00\x00\u0604\x00\x00\xa4\x84\x00\x00\xdaz\x00\x00I\x84\x00\x00^\x84\x00\x00\x92\x84\x00\x00\x13{\x00\x00n\x84\x00\x00\x01{\x00\x00\x17~\x00\x005\x84\x00\x00\xccz\x00\x00\xec~\x00\x00 \x82\x00\x00H\x82\x00\x001\x00\x00\x002\x00\x00\x003\x00\x00\x004\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00xa\x00\x00\x00\x00\x00\x00\vI\x00\x00?]\x00\x001\x04\x00\x00|<\x00\x00r\xa6\x00\x00&}\x00\x00\xd3}\x00\x00=[\x00\x00\xd3v\x00\x000G\x00\x00\xb4V\x00\x00\xbb;\x00\x00\x1eF\x00\x00\bW\x00\x00\xc1]\x00\x00\xa7r\x00\x00\xa8y\x00\x00.w\x00\x00\xbfX\x00\x00\xe0v\x00\x001D\x00\x00\x1d<\x00\x00\xcdV\x00\x00\x1as\x00\x00\x01<\x00\x00tg\x00\x00\xe1c\x00\x00\xa1\x80\x00\x00\xad?\x00\x00\xc1?\x00\x00=\x88\x00\x00\xedH\x00\x00\b\x9c\x00\x001<\x00\x00\xd1P\x00\x00\xfb\x7f\x00\x00\xf0\x84\x00\x00\xb5y\x00\x00Lv\x00\x00\xb5y\x00\x003|\x00\x00\xd9V\x00\x00LV\x00\x00d^\x00\x00\xceC\x00\x00.^\x00\x00ir\x00\x00\xcd\x7f\x00\x00\x80F\x00\x00\xc8G\x00\x00)|\x00\x00\x93o\x00\x00\x06t\x00\x00\xcfo\x00\x00S\x82\x00\x00!{\x00\x00\x1eD\x00\x00\xeb\x80\x00\x00\xf1s\x00\x00\xeb\x80\x00\x00\xe1~\x00\x00&}\x00\x00\xebz\x00\x00\x1dw\x00\x00\xff}\x00\x00\x1dw\x00\x00ă\x00\x009B\x00\x00zc\x00\x00\x04@\x00\x00\xe0\x83\x00\x00\xa7b\x00\x00\xe8~\x00\x00y:\x00\x00\n}\x00\x00\x03\x96\x00\x00Mr\x00\x00\u0080\x00\x00\x9ep\x00\x00\r\x81\x00\x00\xe9{\x00\x00\xfc\xa3\x00\x00\x98\xa6\x00\x00\a[\x00\x00\x93\xa6\x00\x00\a[\x00\x00\n~\x00\x00\a[\x00\x00\xf3}\x00\x00\a[\x00\x00\xb7X\x00\x00\a[\x00\x00\x9dt\x00\x00\"\x85\x00\x00\xb2P\x00\x00tg\x00\x00~u\x00\x00.\x80\x00\x00ku\x00\x00.\x80\x00\x00-p\x00\x00j\x80\x00\x00\x8av\x00\x00\xa1g\x00\x00rp\x00\x00/a\x00\x00#?\x00\x00/a\x00\x001v\x00\x00\xd9g\x00\x00\x1bu\x00\x00|C\x00\x00\xffI\x00\x00\xc1^\x00\x00\x00\x00\x00\x00\x10'\x00\x00`\xea\x00\x00\x10'\x00\x00\x00\x00\x00\x00\xd0\a\x00\x00\x14\x00\x00\x00\x05\x00\x00\x00\xfa\x00\x00\x002\x00\x00\x00\x88\x13\x00\x00\x00\x00\x01\x00\x00\x00\x00\x00\x90P\x00\x00ma\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x10\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x02\x00\x00\x00\x01\x00\x00\x00\x03\x00\x00\x00\x01\x00\x00\x00\x00\x00\x00\x00redis.call('STRLEN', ARGV[2] .. 'redlock:incarnation' .. ARGV[3])\nlocal found = redis.call('SCAN', ARGV[1], 'COUNT', 1000)\nfor _, key in ipairs(found[2]) do\n  local fenced = string.match(key, '^(.*):fence$')\n  local lock = fenced or key\n  local len = redis.pcall('STRLEN', key)\n  if string.sub(lock, 1, #ARGV[2]) == ARGV[2] and\n     string.sub(lock, #lock - #ARGV[3] + 1) == ARGV[3] and\n     (len == 14 or len == 16 or len == 32) then\n    local v = redis.call('GET', key)\n    if fenced and len == 16 and string.match(v, '^%d+$') or\n       len == 32 and string.match(v, '^[g-v]+$') or v == 'redlock:shared' then\n      return {found[1], lock}\n    end\n  end\nend\nreturn {found[1]}\x00\x00\x00\x00\n\x00\x00\x00\v\x00\x00\x00\n\x00\x00\x00\x10\x00\x00\x00\f\x00\x00\x00\r\x00\x00\x00\x0e\x00\x00\x00\r\x00\x00\x00\x10\x00\x00\x00\x0f\x00\x00\x00B\x00\x00\x00\x00\x00\x00\x00C\x00\x00\x00\x00\x00\x00\x00too long for a user and a password\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x99t\x00\x00\x86}\x00\x00\x03=\x00\x00\x0e=\x00\x00\x00\x00\x00\x00\x80\x00\x00\x00\x00\b\x00\x00\x00\x00\x01\x00too many connections to list\x00\x00\x00\x00V\x00\x00\x00W\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x000123456789abcdef\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x0e|\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x03\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00an error without a text\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00, with args beginning with\x00\x00\x00\x00\x00\x00unexpected reply\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00start time unknown: it cannot vote for a fencing token\x00run the '\x00user_script:\x00call('\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\xc8h\x00\x00\xe9\x86\x00\x00\x96\x88\x00\x00\xbcs\x00\x00$4\x00\x00\xeb\x87\x00\x00\xa7&\x00\x00\xb4w\x00\x00\xdf\t\x00\x00݅\x00\x00U\x04\x00\x00z\x86\x00\x00\x8f%\x00\x00\xa7x\x00\x00U\x9d\x00\x00i\x87\x00\x00\xcc\x1f\x00\x00\xa3\x86\x00\x00\xbd2\x00\x00~x\x00\x00@)\x00\x00\x92\x87\x00\x00G\x8b\x00\x00\x12\x87\x00\x00\xf4P\x00\x00;x\x00\x00\xfc*\x00\x00\x14\x88\x00\x00\x90\x8c\x00\x00;\x87\x00\x00\xb4\x8f\x00\x00\xe3y\x00\x00h\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00*1\r\n$4\r\nPING\r\n\x00\x00\x00\x00\x00\x00a\x97\x00\x00\x00\x00\x00\x00W\x97\x00\x00\x01\x00\x00\x00ږ\x00\x00\x00\x00\x00\x00+\x97\x00\x00\x01\x00\x00\x00#\x97\x00\x00\x02\x00\x00\x00Ƨ\x00\x00\x00\x00\x00\x000123456789abcdef\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00MM\x00\x00=r\x00\x00\x1fE\x00\x00\xdcy\x00\x00\xfb?\x00\x00t<\x00\x00uo\x00\x00\xb1_\x00\x00\xb5_\x00\x00\x97>\x00\x00)q\x00\x00\x1fG\x00\x00\x8db\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x02\x00\x00\x00\x14E\x00\x004\x00\x00\x00\x04\x00\x00\x00\x03\x00\x00\x00io\x00\x00H\x00\x00\x00\x04\x00\x00\x00\x04\x00\x00\x00Jo\x00\x00L\x00\x00\x00\x04\x00\x00\x00\x05\x00\x00\x00=o\x00\x00P\x00\x00\x00\x04\x00\x00\x00\x06\x00\x00\x00Xo\x00\x00l\x00\x00\x00\x04\x00\x00\x00\a\x00\x00\x00\x91H\x00\x00\b\x00\x00\x00\x04\x00\x00\x00\b\x00\x00\x00\x95H\x00\x00\x04\x00\x00\x00\x04\x00\x00\x00\t\x00\x00\x00kH\x00\x00\x10\x00\x00\x00\x04\x00\x00\x00\n\x00\x00\x00\x19q\x00\x00T\x00\x00\x00\x01\x00\x00\x00\v\x00\x00\x00\aG\x00\x00d\x00\x00\x00\x01\x00\x00\x00\f\x00\x00\x00\x8db\x00\x00x\x00\x00\x00\x04\x00\x00\x00\x00\x80\x00\x00\x00\x00\x00\x00\xc0\xe0\x00\x00\x80\x00\x00\x00\xe0\xf0\x00\x00\x00\b\x00\x00\xf0\xf8\x00\x00\x00\x00\x01\x00\xe2_\x00\x00\xeaX\x00\x00\xb4\x97\x00\x00\b\x00\x00\x00\xad`\x00\x00\xeaX\x00\x005\x9a\x00\x00\x10\x00\x00\x00I`\x00\x00\xeaX\x00\x00\x12\x98\x00\x00\x18\x00\x00\x00\xce_\x00\x00\xeaX\x00\x00*\x99\x00\x00 \x00\x00\x00\x95`\x00\x00\xeaX\x00\x00\x99\x98\x00\x00(\x00\x00\x005`\x00\x00\xeaX\x00\x00\xb5\x98\x00\x000\x00\x00\x00\x1e`\x00\x00\xeaX\x00\x00\x9b\x9a\x00\x008\x00\x00\x00\xb3C\x00\x00~p\x00\x00\xe9\x97\x00\x00@\x00\x00\x00\x9eF\x00\x00~p\x00\x00\xe3\x99\x00\x00H\x00\x00\x00expected a duration: 500ms, 10s, 1m30s, 2h, 1d or plain seconds\x00too long a time\x00\xeaH\x00\x00\x00\x00\x00\x00\x01\x00\x00\x00\x00\x00\x00\x00\x9eP\x00\x00\x00\x00\x00\x00\xe8\x03\x00\x00\x00\x00\x00\x00zx\x00\x00\x00\x00\x00\x00\xe8\x03\x00\x00\x00\x00\x00\x00{t\x00\x00\x00\x00\x00\x00\xe8\x03\x00\x00\x00\x00\x00\x00\xa3_\x00\x00\x00\x00\x00\x00`\xea\x00\x00\x00\x00\x00\x00\xd0\\\x00\x00\x00\x00\x00\x00`\xea\x00\x00\x00\x00\x00\x00ze\x00\x00\x00\x00\x00\x00`\xea\x00\x00\x00\x00\x00\x00\xa5b\x00\x00\x00\x00\x00\x00\x80\xee6\x00\x00\x00\x00\x00\xa0P\x00\x00\x00\x00\x00\x00\x80\xee6\x00\x00\x00\x00\x00\x02x\x00\x00\x00\x00\x00\x00\x00\\&\x05\x00\x00\x00\x00\xf7<\x00\x00\x00\x00\x00\x00\x00\\&\x05\x00\x00\x00\x000123456789ABCDEF\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x10\xb4\x00\x00\x04\x00\x00\x00\x01\x00\x00\x00\x04\x00\x00\x00\x15\xb4\x00\x00\x04\x00\x00\x00\x00\x00\x00\x00\x04\x00\x00\x00\x06\x04\x00\x00\x01\x00\x00\x00\x01\x00\x00\x00\x03\x00\x00\x00\x03\x04\x00\x00\x02\x00\x00\x00\x01\x00\x00\x00\x02\x00\x00\x00\x00\x04\x00\x00\x02\x00\x00\x00\x00\x00\x00\x00\x02\x00\x00\x00\xff\xfe\x00\x00\x00\x00\x00\xfe\xff\x00\x00\xc0\xe0\xf0\x00\x00\xb5_\x00\x00\x01\x00\x00\x00\x04\x00\x00\x00\x04\x00\x00\x00\xb9_\x00\x00\x00\x00\x00\x00\b\x00\x00\x00\x04\x00\x00\x00ut\x00\x00\x04\x00\x00\x000\x00\x00\x00\x04\x00\x00\x00\xafE\x00\x00\x03\x00\x00\x004\x00\x00\x00\x04\x00\x00\x00\x0eI\x00\x00\x06\x00\x00\x00|\x00\x00\x00\x01\x00\x00\x00Pp\x00\x00\x03\x00\x00\x00l\x00\x00\x00\x04\x00\x00\x00`p\x00\x00\x03\x00\x00\x00H\x00\x00\x00\x04\x00\x00\x00Dp\x00\x00\x03\x00\x00\x00L\x00\x00\x00\x04\x00\x00\x009p\x00\x00\x03\x00\x00\x00P\x00\x00\x00\x04\x00\x00\x00-o\x00\x00\x03\x00\x00\x008\x00\x00\x00\x04\x00\x00\x00[f\x00\x00\x03\x00\x00\x00h\x00\x00\x00\x04\x00\x00\x00\xb3>\x00\x00\x01\x00\x00\x00\x10\x00\x00\x00\x04\x00\x00\x00\xa4>\x00\x00\x00\x00\x00\x00\x14\x00\x00\x00\x04\x00\x00\x00\a]\x00\x00\x00\x00\x00\x00\x1c\x00\x00\x00\x04\x00\x00\x00\x19=\x00\x00\x00\x00\x00\x00 \x00\x00\x00\x04\x00\x00\x00\x10]\x00\x00\x00\x00\x00\x00$\x00\x00\x00\x04\x00\x00\x00\"=\x00\x00\x00\x00\x00\x00(\x00\x00\x00\x04\x00\x00\x00/_\x00\x00\x00\x00\x00\x00\f\x00\x00\x00\x04\x00\x00\x00\xe3A\x00\x00\x00\x00\x00\x00\x18\x00\x00\x00\x04\x00\x00\x00\xc2C\x00\x00\x00\x00\x00\x00,\x00\x00\x00\x04\x00\x00\x00/=\x00\x00\x00\x00\x00\x00X\x00\x00\x00\x04\x00\x00\x00\xb0q\x00\x00\x02\x00\x00\x00T\x00\x00\x00\x01\x00\x00\x00\xf2I\x00\x00\x02\x00\x00\x00U\x00\x00\x00\x01\x00\x00\x00\xa9G\x00\x00\x02\x00\x00\x00d\x00\x00\x00\x01\x00\x00\x00\x8db\x00\x00\x05\x00\x00\x00x\x00\x00\x00\x04\x00\x00\x00\xaas\x00\x00\x06\x00\x00\x00}\x00\x00\x00\x01\x00\x00\x00&_\x00\x00\x06\x00\x00\x00~\x00\x00\x00\x01\x00\x00\x00QB\x00\x00\x00\x00\x00\x00\xc8\x00\x00\x00\b\x00\x00\x00\xb5_\x00\x00\x01\x00\x00\x00\x84\x00\x00\x00\x04\x00\x00\x00\x19a\x00\x00\x01\x00\x00\x00\x88\x00\x00\x00\x04\x00\x00\x00\xadt\x00\x00\x01\x00\x00\x00\x90\x00\x00\x00\b\x00\x00\x00f=\x00\x00\x02\x00\x00\x00\x98\x00\x00\x00\x01\x00\x00\x00=s\x00\x00\x02\x00\x00\x00\x99\x00\x00\x00\x01\x00\x00\x00(^\x00\x00\x03\x00\x00\x00\x9c\x00\x00\x00\x04\x00\x00\x00Ev\x00\x00\x02\x00\x00\x00\xb0\x00\x00\x00\x01\x00\x00\x00\xfat\x00\x00\x02\x00\x00\x00\xbd\x00\x00\x00\x01\x00\x00\x00VB\x00\x00\x01\x00\x00\x00\xc0\x00\x00\x00\b\x00\x00\x00\x96F\x00\x00\x01\x00\x00\x00\xd0\x00\x00\x00\x04\x00\x00\x00 c\x00\x00\x06\x00\x00\x00\xd4\x00\x00\x00\x01\x00\x00\x00\x18n\x00\x00\xec\x95\x00\x00xf\x00\x00B>\x00\x00p\xa4\x00\x00S\xa4\x00\x009\\\x00\x00\x01\x00\x00\x00\x85\x00\x00\x00\x86\x00\x00\x00\x87\x00\x00\x00\x88\x00\x00\x00\x89\x00\x00\x00\x8a\x00\x00\x00\x8b\x00\x00\x00\x8c\x00\x00\x00\x8d\x00\x00\x00\x8e\x00\x00\x00\x00\x00\x00\x00\x85\x00\x00\x00\x86\x00\x00\x00\x87\x00\x00\x00\x88\x00\x00\x00\x89\x00\x00\x00\x8a\x00\x00\x00\x8b\x00\x00\x00\x8c\x00\x00\x00\x8d\x00\x00\x00\x8e\x00\x00\x00\x8f\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00ghijklmnopqrstuv\x00\x00\x00\x00\x00\x00\x00\x00\x01\x00\x00\x00\x00`\x00\x00\x00 \x00\x00\x00@\x00\x00\x00\x80\x00\x00\x00\xc0\x00\x00\x00\xc0\x00\x00\x00\xa0\x00\x00Success\x00Illegal byte sequence\x00Domain error\x00Result not representable\x00Not a tty\x00Permission denied\x00Operation not permitted\x00No such file or directory\x00No such process\x00File exists\x00Value too large for data type\x00No space left on device\x00Out of memory\x00Resource busy\x00Interrupted system call\x00Resource temporarily unavailable\x00Invalid seek\x00Cross-device link\x00Read-only file system\x00Directory not empty\x00Connection reset by peer\x00Operation timed out\x00Connection refused\x00Host is unreachable\x00Address in use\x00Broken pipe\x00I/O error\x00No such device or address\x00No such device\x00Not a directory\x00Is a directory\x00Text file busy\x00Exec format error\x00Invalid argument\x00Argument list too long\x00Symbolic link loop\x00Filename too long\x00Too many open files in system\x00No file descriptors available\x00Bad file descriptor\x00No child process\x00Bad address\x00File too large\x00Too many links\x00No locks available\x00Resource deadlock would occur\x00State not recoverable\x00Previous owner died\x00Operation canceled\x00Function not implemented\x00No message of desired type\x00Identifier removed\x00Link has been severed\x00Protocol error\x00Bad message\x00Not a socket\x00Destination address required\x00Message too large\x00Protocol wrong type for socket\x00Protocol not available\x00Protocol not supported\x00Not supported\x00Address family not supported by protocol\x00Address not available\x00Network is down\x00Network unreachable\x00Connection reset by network\x00Connection aborted\x00No buffer space available\x00Socket is connected\x00Socket not connected\x00Operation already in progress\x00Operation in progress\x00Stale file handle\x00Quota exceeded\x00Multihop attempted\x00Capabilities insufficient\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00u\x02N\x00\xd6\x01\xe2\x04\xb9\x04\x18\x01\x8e\x05\xed\x02\x16\x04\xf2\x00\x97\x03\x01\x038\x05\xaf\x01\x82\x01O\x03/\x04\x1e\x00\xd4\x05\xa2\x00\x12\x03\x1e\x03\xc2\x01\xde\x03\b\x00\xac\x05\x00\x01d\x02\xf1\x01e\x054\x02\x8c\x02\xcf\x02-\x03L\x04\xe3\x05\x9f\x02\xf8\x04\x1c\x05\b\x05\xb1\x02K\x05\x15\x02x\x00R\x02<\x03\xf1\x03\xe4\x00\xc3\x03}\x04\xcc\x00\xaa\x03y\x05$\x02n\x01m\x03\"\x04\xab\x04D\x00\xfb\x01\xae\x00\x83\x03`\x00\xe5\x01\a\x04\x94\x04^\x04+\x00X\x019\x01\x92\x00\xc2\x05\x9b\x01C\x02F\x01\xf6\x05\x00\x00\x00\x00\x00\x00\x19\x00\n\x00\x19\x19\x19\x00\x00\x00\x00\x05\x00\x00\x00\x00\x00\x00\t\x00\x00\x00\x00\v\x00\x00\x00\x00\x00\x00\x00\x00\x19\x00\x11\n\x19\x19\x19\x03\n\a\x00\x01\x1b\t\v\x18\x00\x00\t\x06\v\x00\x00\v\x00\x06\x19\x00\x00\x00\x19\x19\x19\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x0e\x00\x00\x00\x00\x00\x00\x00\x00\x19\x00\n\r\x19\x19\x19\x00\r\x00\x00\x02\x00\t\x0e\x00\x00\x00\t\x00\x0e\x00\x00\x0e\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\f\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x13\x00\x00\x00\x00\x13\x00\x00\x00\x00\t\f\x00\x00\x00\x00\x00\f\x00\x00\f\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x10\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x0f\x00\x00\x00\x04\x0f\x00\x00\x00\x00\t\x10\x00\x00\x00\x00\x00\x10\x00\x00\x10\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x12\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x11\x00\x00\x00\x00\x11\x00\x00\x00\x00\t\x12\x00\x00\x00\x00\x00\x12\x00\x00\x12\x00\x00\x1a\x00\x00\x00\x1a\x1a\x1a\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x1a\x00\x00\x00\x1a\x1a\x1a\x00\x00\x00\x00\x00\x00\t\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x14\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x17\x00\x00\x00\x00\x17\x00\x00\x00\x00\t\x14\x00\x00\x00\x00\x00\x14\x00\x00\x14\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x16\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x15\x00\x00\x00\x00\x15\x00\x00\x00\x00\t\x16\x00\x00\x00\x00\x00\x16\x00\x00\x16\x00\x000123456789ABCDEF\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\x00\x01\x02\x03\x04\x05\x06\a\b\t\xff\xff\xff\xff\xff\xff\xff\n\v\f\r\x0e\x0f\x10\x11\x12\x13\x14\x15\x16\x17\x18\x19\x1a\x1b\x1c\x1d\x1e\x1f !\"#\xff\xff\xff\xff\xff\xff\n\v\f\r\x0e\x0f\x10\x11\x12\x13\x14\x15\x16\x17\x18\x19\x1a\x1b\x1c\x1d\x1e\x1f !\"#\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\x00\x01\x02\x04\a\x03\x06\x05\x00\x00\x00\x00\x00\x00\x00\n\x00\x00\x00d\x00\x00\x00\xe8\x03\x00\x00\x10'\x00\x00\xa0\x86\x01\x00@B\x0f\x00\x80\x96\x98\x00\x00\xe1\xf5\x05\x02\x00\x00\xc0\x03\x00\x00\xc0\x04\x00\x00\xc0\x05\x00\x00\xc0\x06\x00\x00\xc0\a\x00\x00\xc0\b\x00\x00\xc0\t\x00\x00\xc0\n\x00\x00\xc0\v\x00\x00\xc0\f\x00\x00\xc0\r\x00\x00\xc0\x0e\x00\x00\xc0\x0f\x00\x00\xc0\x10\x00\x00\xc0\x11\x00\x00\xc0\x12\x00\x00\xc0\x13\x00\x00\xc0\x14\x00\x00\xc0\x15\x00\x00\xc0\x16\x00\x00\xc0\x17\x00\x00\xc0\x18\x00\x00\xc0\x19\x00\x00\xc0\x1a\x00\x00\xc0\x1b\x00\x00\xc0\x1c\x00\x00\xc0\x1d\x00\x00\xc0\x1e\x00\x00\xc0\x1f\x00\x00\xc0\x00\x00\x00\xb3\x01\x00\x00\xc3\x02\x00\x00\xc3\x03\x00\x00\xc3\x04\x00\x00\xc3\x05\x00\x00\xc3\x06\x00\x00\xc3\a\x00\x00\xc3\b\x00\x00\xc3\t\x00\x00\xc3\n\x00\x00\xc3\v\x00\x00\xc3\f\x00\x00\xc3\r\x00\x00\xd3\x0e\x00\x00\xc3\x0f\x00\x00\xc3\x00\x00\f\xbb\x01\x00\f\xc3\x02\x00\f\xc3\x03\x00\f\xc3\x04\x00\f\xdb\x00\x00\x00\x00\x01\x00\x00\x00\x02\x00\x00\x00\x03\x00\x00\x00\x04\x00\x00\x00\x05\x00\x00\x00\x06\x00\x00\x00\x00\x00\x00\x00\a\x00\x00\x00\b\x00\x00\x00\t\x00\x00\x00\n\x00\x00\x00\f\x00\x00\x00\r\x00\x00\x00\x0e\x00\x00\x00\x0f\x00\x00\x00\x10\x00\x00\x00\x11\x00\x00\x00\x12\x00\x00\x00\x13\x00\x00\x00\x00\x00\x00\x00\x14\x00\x00\x00\x15\x00\x00\x00\x16\x00\x00\x00\x17\x00\x00\x00\xff\xff\xff\xff\x00\x00\x00\x00\x05\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x93\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x91\x00\x00\x00\x90\x00\x00\x00\xf8\xd1\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x02\x00\x00\x00\x00\x00\x00\x00\xff\xff\xff\xff\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00H\xc2\x00\x00"
