@@ -6,6 +6,7 @@ usage: mutants.py [-n SCHEDULES] [-s SEED] [-j JOBS] BUILD [NAME...]
 BUILD is the build directory, with test_sim_scenes and test_sim_chaos. Each patch in test/mutants
 breaks a rule: its first line says which one, and how. The random schedules are to notice it, from
 SEED on, within that many of them; a few that need a coincidence are noticed by the scenes alone.
+To save time, one that a scene has noticed gets only a tenth of the schedules.
 Fails if one is noticed by neither, or if something is found where nothing is broken.
 """
 
@@ -57,7 +58,9 @@ class Lab:
         with tempfile.TemporaryDirectory(prefix=f"{name}.", dir=self.workshop.build) as room:
             room = pathlib.Path(room)
             self.workshop.break_rule(name, room)
-            seen = (self.by_scenes(room), *self.by_chaos(room, self.schedules))
+            scenes = self.by_scenes(room)
+            schedules = self.schedules // 10 if scenes else self.schedules
+            seen = (scenes, *self.by_chaos(room, schedules))
         return (*seen, time.monotonic() - start)
 
 
