@@ -1,5 +1,6 @@
 /* inspect.c - redlock_inspect(): a survey of the nodes, told in the caller's terms. */
 #include "client.h"
+#include "core/early.h"
 #include "core/holder.h"
 #include "core/validity.h"
 #include "nodes.h"
@@ -24,7 +25,7 @@ enum redlock_node_state rlk_node_state_of(const struct rlk_node *node)
 bool rlk_node_can_vote(const struct rlk_node *node)
 {
 	return rlk_node_state_of(node) == REDLOCK_NODE_UP &&
-	       !rlk_node_guarded(node, rlk_now(node->cluster)) && node->refusal[0] == '\0';
+	       !rlk_early_withholds(node, rlk_now(node->cluster)) && node->refusal[0] == '\0';
 }
 
 /* @unanswered: the node was asked for a key, and answered with an error. */
@@ -82,7 +83,8 @@ static void fill(const struct rlk_survey *survey, unsigned i, struct redlock_nod
 	const struct redlock_client *client = survey->cluster->world;
 	const struct rlk_finding *finding = &survey->findings[i];
 	const struct rlk_node *node = &client->nodes[i];
-	uint64_t guard_us = rlk_until(node->guard_until_us, rlk_clock_us());
+	uint64_t now_us = rlk_clock_us();
+	uint64_t guard_us = rlk_until(rlk_early_from_us(node, now_us), now_us);
 
 	*status = (struct redlock_node_status){
 		.address = client->link[i].url.address,

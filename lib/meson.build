@@ -24,10 +24,10 @@ redlock_text_sources = files('text/bytes.c', 'text/duration.c', 'text/hide.c', '
 redlock_settings_sources = files('settings/line.c', 'settings/names.c', 'settings/override.c', 'settings/settings.c')
 redlock_core_sources = files(
   'core/acquire.c', 'core/admission.c', 'core/attempt.c', 'core/change.c', 'core/cluster.c',
-  'core/events.c', 'core/fence.c', 'core/copies.c', 'core/guard.c', 'core/lease.c', 'core/leave.c',
+  'core/early.c', 'core/events.c', 'core/fence.c', 'core/copies.c', 'core/guard.c', 'core/lease.c', 'core/leave.c',
   'core/local_queue.c', 'core/lock.c', 'core/loss.c', 'core/names.c', 'core/node.c',
   'core/node_queue.c', 'core/parts.c', 'core/backoff.c', 'core/pool.c', 'core/steps.c',
-  'core/holder.c', 'core/survey.c', 'core/taken.c', 'core/timers.c', 'core/told_ttl.c', 'core/trace.c', 'core/votes.c',
+  'core/history.c', 'core/holder.c', 'core/survey.c', 'core/taken.c', 'core/timers.c', 'core/told_ttl.c', 'core/trace.c', 'core/votes.c',
 )
 redlock_redis_sources = files(
   'redis/admit.c', 'redis/idna.c',

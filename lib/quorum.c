@@ -9,6 +9,7 @@
  *
  * Between the two lies what is not decided yet: a node that is connecting may vote soon. */
 #include "client.h"
+#include "core/early.h"
 #include "core/validity.h"
 
 /* An attempt is under way, which may find out that things are better now: look again. */
@@ -69,8 +70,9 @@ static uint64_t find_voters(const struct redlock_client *client, uint64_t now_us
 
 		*voters |= (uint32_t)rlk_node_can_vote(node) << i;
 		*undecided |= (uint32_t)(rlk_node_state_of(node) == REDLOCK_NODE_CONNECTING) << i;
-		if (rlk_node_guarded(node, now_us) && node->guard_until_us < next_us) {
-			next_us = node->guard_until_us;
+		if (rlk_early_withholds(node, now_us) &&
+		    rlk_early_from_us(node, now_us) < next_us) {
+			next_us = rlk_early_from_us(node, now_us);
 		}
 	}
 	return next_us;
@@ -97,7 +99,8 @@ bool rlk_quorum_look(struct redlock_client *client)
 {
 	struct rlk_quorum_watch *watch = &client->quorum;
 	uint64_t now_us = rlk_clock_us(), next_us;
-	const struct rlk_lists *lists = &client->cluster.lists;
+	const struct rlk_lists needed = rlk_early_needed(&client->cluster, now_us),
+			       *lists = &needed;
 	uint32_t voters, undecided;
 	bool told = false;
 

@@ -6,6 +6,7 @@
 #include <string.h>
 
 #include "client.h"
+#include "core/early.h"
 #include "core/sort.h"
 #include "core/validity.h"
 #include "nodes.h"
@@ -41,7 +42,8 @@ static bool is_new(const struct redlock_client *client, unsigned i)
 
 static const char *why_withheld(struct redlock_client *client, unsigned i)
 {
-	uint64_t left_us = rlk_until(client->nodes[i].guard_until_us, rlk_clock_us());
+	uint64_t now_us = rlk_clock_us();
+	uint64_t left_us = rlk_until(rlk_early_from_us(&client->nodes[i], now_us), now_us);
 
 	/* next_step.c advises 'redlock admit' for a "node", and that needs a run_id. */
 	snprintf(client->withheld[i], RLK_WITHHELD_MAX, "%s %s %" PRIu64 " s",
@@ -193,7 +195,7 @@ static enum redlock_vote foresee(const struct rlk_node *node, uint64_t now_us)
 	if (node->suspect) {
 		return REDLOCK_VOTE_TIMED_OUT;
 	}
-	return rlk_node_guarded(node, now_us) ? REDLOCK_VOTE_WITHHELD : REDLOCK_VOTE_NONE;
+	return rlk_early_withholds(node, now_us) ? REDLOCK_VOTE_WITHHELD : REDLOCK_VOTE_NONE;
 }
 
 /* As it is now, and not when the node answered. */
@@ -207,8 +209,9 @@ static void bring_up_to_date(struct redlock_client *client, unsigned i,
 		node->error = reason(client, i, node->vote, false);
 	}
 	if (node->vote == REDLOCK_VOTE_WITHHELD) {
-		node->remaining_ms =
-			(int64_t)(rlk_until(client->nodes[i].guard_until_us, now_us) / 1000 + 1);
+		uint64_t from_us = rlk_early_from_us(&client->nodes[i], now_us);
+
+		node->remaining_ms = (int64_t)(rlk_until(from_us, now_us) / 1000 + 1);
 	} else if (node->vote == REDLOCK_VOTE_HELD && node->remaining_ms >= 0) {
 		node->remaining_ms = node->remaining_ms > age_ms ? node->remaining_ms - age_ms : 0;
 	}

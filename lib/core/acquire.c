@@ -104,8 +104,9 @@ static bool was_cut_off(const struct rlk_lock *lock)
  * between two pauses, since the keys that refuse it may be those of dead clients. */
 bool rlk_acquire_has_most_votes(struct rlk_lock *lock)
 {
+	struct rlk_lists needed = rlk_round_needed(&lock->round);
 	bool most = lock->round.yes != 0 && !lock->acquiring.preferred &&
-		    rlk_lists_nearly_agree(&lock->round.lists, lock->round.yes);
+		    rlk_lists_nearly_agree(&needed, lock->round.yes);
 
 	lock->acquiring.preferred = most;
 	return most;
@@ -221,10 +222,10 @@ void rlk_acquire_heard(struct rlk_lock *lock, unsigned node, const struct rlk_re
 		if (rlk_node_queue_may_notify_yet(lock, node)) {
 			break;
 		}
-		rlk_votes_note(lock, node, RLK_VOTE_NO, REDLOCK_VOTE_HELD, request);
+		rlk_votes_note_refusal(lock, node, REDLOCK_VOTE_HELD, request);
 		break;
 	case RLK_MISSING: /* Handed over, and not there any more. */
-		rlk_votes_note(lock, node, RLK_VOTE_NO, REDLOCK_VOTE_MISSING, request);
+		rlk_votes_note_refusal(lock, node, REDLOCK_VOTE_MISSING, request);
 		break;
 	case RLK_FENCE_LOW:
 	case RLK_FENCE_HIGH:

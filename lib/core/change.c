@@ -151,7 +151,8 @@ static bool has_lease_beyond(const struct rlk_cluster *cluster, const struct rlk
 }
 
 /* node->refusal does not count here. Only an acquire clears it, so it could hold up the change
- * forever in a client that is idle or only renews. */
+ * forever in a client that is idle or only renews. Early votes are not enough, since the next
+ * failure of a node would then stop all locks. */
 static bool can_vote(const struct rlk_cluster *cluster, const struct rlk_lists *lists)
 {
 	uint64_t now_us = rlk_now(cluster);
@@ -160,7 +161,8 @@ static bool can_vote(const struct rlk_cluster *cluster, const struct rlk_lists *
 
 	for (i = 0; i < cluster->node_count; i++) {
 		const struct rlk_node *node = &cluster->nodes[i];
-		bool votes = node->state == RLK_UP && rlk_node_may_vote(node, now_us);
+		bool votes = node->state == RLK_UP && rlk_node_may_vote(node, now_us) &&
+			     !rlk_node_guarded(node, now_us);
 
 		ready |= (uint32_t)votes << i;
 	}

@@ -112,11 +112,12 @@ void rlk_fence_refused(struct rlk_lock *lock, unsigned node, const struct rlk_re
 	} else { /* Its clock may have been set back since the log-in. */
 		lock->cluster->nodes[node].clock_ahead_us = answer->fence - rlk_now(lock->cluster);
 	}
-	rlk_votes_note(lock, node, RLK_VOTE_NO, REDLOCK_VOTE_ERROR, request);
+	rlk_votes_note_refusal(lock, node, REDLOCK_VOTE_ERROR, request);
 }
 
 /* How the nodes took the fencing token. */
 struct fence_count {
+	struct rlk_lists needed;	/* A quorum, below. */
 	uint32_t yes, open;		/* Sets. Open: not heard of yet. */
 	uint32_t low, high;		/* Refused it alone: too low, too far ahead. */
 	uint64_t limits[RLK_NODES_MAX]; /* The floor above which each would grant; or its clock. */
@@ -126,7 +127,8 @@ static void count_fence(const struct rlk_lock *lock, struct fence_count *count)
 {
 	unsigned i;
 
-	*count = (struct fence_count){.yes = lock->round.yes};
+	*count = (struct fence_count){.needed = rlk_round_needed(&lock->round),
+				      .yes = lock->round.yes};
 	for (i = 0; i < lock->cluster->node_count; i++) {
 		const struct rlk_vote_note *note = &lock->votes[i];
 		count->open |= (uint32_t)(note->vote == REDLOCK_VOTE_NONE) << i;
@@ -138,9 +140,9 @@ static void count_fence(const struct rlk_lock *lock, struct fence_count *count)
 }
 
 /* The lowest floor above which a quorum would grant; 0: no quorum would, for its floor alone. */
-static uint64_t floor_of_quorum(const struct rlk_lock *lock, struct fence_count *count)
+static uint64_t floor_of_quorum(const struct fence_count *count)
 {
-	const struct rlk_lists *lists = &lock->round.lists;
+	const struct rlk_lists *lists = &count->needed;
 
 	if (count->low == 0 || rlk_lists_agree(lists, count->yes) ||
 	    !rlk_lists_agree(lists, count->yes | count->low)) {
@@ -159,13 +161,13 @@ bool rlk_fence_is_open(const struct rlk_lock *lock)
 	uint32_t mine;
 
 	count_fence(lock, &count);
-	floor = floor_of_quorum(lock, &count);
+	floor = floor_of_quorum(&count);
 	if (floor > rlk_later(clock_of(lock->cluster), FAR_US)) {
 		return count.open != 0;
 	}
 	mine = count.yes | count.low | count.high;
-	return mine != count.yes && !rlk_lists_agree(&lock->round.lists, mine) &&
-	       rlk_lists_agree(&lock->round.lists, mine | count.open);
+	return mine != count.yes && !rlk_lists_agree(&count.needed, mine) &&
+	       rlk_lists_agree(&count.needed, mine | count.open);
 }
 
 /* If @floor is above the ceiling of the quorum that has it, it may be only the clock of a fast
@@ -183,7 +185,7 @@ static uint64_t fit_window(const struct rlk_lock *lock, const struct fence_count
 		tops[i] = top > count->limits[i] ? top : count->limits[i];
 		willing &= ~((uint32_t)(count->limits[i] > floor) << i);
 	}
-	top = rlk_lists_kth_largest(&lock->round.lists, tops, willing);
+	top = rlk_lists_kth_largest(&count->needed, tops, willing);
 	if (rlk_until(floor, top) < RLK_FENCE_DELTA_US) {
 		return rlk_until(floor, top) > MARGIN_US ? top : floor;
 	}
@@ -202,10 +204,10 @@ bool rlk_fence_mend(struct rlk_lock *lock)
 	uint64_t floor;
 
 	count_fence(lock, &count);
-	if (!rlk_lists_agree(&lock->round.lists, count.yes | count.low | count.high)) {
+	if (!rlk_lists_agree(&count.needed, count.yes | count.low | count.high)) {
 		return false;
 	}
-	floor = floor_of_quorum(lock, &count);
+	floor = floor_of_quorum(&count);
 	floor = floor != 0 ? fit_window(lock, &count, floor) : 0;
 	if (floor != 0) {
 		/* A proposal, and no more than that: what no node grants is forgotten again. */
@@ -213,8 +215,7 @@ bool rlk_fence_mend(struct rlk_lock *lock)
 			cluster->proposed_fence = floor;
 		}
 	} else if (count.high != 0) {
-		uint64_t clock_us =
-			rlk_lists_kth_largest(&lock->round.lists, count.limits, count.high);
+		uint64_t clock_us = rlk_lists_kth_largest(&count.needed, count.limits, count.high);
 
 		cluster->proposed_fence = cluster->fence_floor = 0; /* It was out of reach. */
 		cluster->fence_skew_us =

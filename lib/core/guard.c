@@ -3,7 +3,7 @@
  * The restart guard: a node that restarted may have forgotten grants. It must not vote for a new
  * lease until every lease that it may have granted is over: max_ttl, plus drift, after *born*, the
  * time since which the node has kept its data. A restart breaks every connection, so each
- * connection is judged anew.
+ * connection is judged anew. early.c has the one exception.
  *
  * One server under two addresses would vote twice: the later address is excluded for as long as the
  * same server answers under both. An address that is down excludes no other, since it may lead
@@ -19,34 +19,44 @@
 #include "cluster.h"
 #include "validity.h"
 
-void rlk_guard_set(struct rlk_node *node, const struct rlk_enrolment *enrolment, uint64_t now_us)
+/* When, by our clock, the longest lease that the node granted at @since_us of its own clock is
+ * over. 0: it is over already. */
+static uint64_t outlived_us(const struct rlk_config *config, const struct rlk_enrolment *enrolment,
+			    uint64_t since_us, uint64_t now_us)
 {
-	const struct rlk_config *config = &node->cluster->config;
-	uint64_t ends_us, left_us;
+	uint64_t ends_us =
+		rlk_later(since_us, rlk_key_life_us(config->max_ttl_ms, config->drift_ppm));
+	uint64_t left_us = rlk_until(ends_us, enrolment->node_now_us);
 
-	node->guard_until_us = 0;
-	node->durable = enrolment->durable || config->durable;
-	if (!config->guard || config->durable) {
-		return;
-	}
-	ends_us = rlk_later(enrolment->born_us,
-			    rlk_key_life_us(config->max_ttl_ms, config->drift_ppm));
-	left_us = rlk_until(ends_us, enrolment->node_now_us);
 	if (left_us == 0) {
-		return;
+		return 0;
 	}
 	/* Its clock may run faster than ours: wait by ours a little longer. */
 	left_us = rlk_later(left_us, left_us * config->drift_ppm / 1000000 + 2000);
-	node->guard_until_us = rlk_later(now_us, left_us);
-	rlk_trace(node->cluster, "node %u: does not vote for %" PRIu64 " ms", node->index + 1,
-		  left_us / 1000);
+	return rlk_later(now_us, left_us);
 }
 
-/* A connection that has just been lost is made anew at once, and mostly leads to the same server.
- */
-static bool is_reachable(const struct rlk_node *node)
+void rlk_guard_set(struct rlk_node *node, const struct rlk_enrolment *enrolment, uint64_t now_us)
 {
-	return node->state == RLK_UP || (node->state == RLK_CONNECTING && node->fresh);
+	const struct rlk_config *config = &node->cluster->config;
+	uint64_t born_us = enrolment->born_us;
+	/* Where another server is expected to take over, its age says nothing. */
+	uint64_t age_us = config->may_change ? 0 : rlk_history_age_us(&enrolment->history, born_us);
+
+	node->guard_until_us = node->young_until_us = 0;
+	node->durable = enrolment->durable || config->durable;
+	node->is_local = enrolment->is_local;
+	if (!config->guard || config->durable) {
+		return;
+	}
+	node->guard_until_us = outlived_us(config, enrolment, born_us, now_us);
+	node->young_until_us = outlived_us(config, enrolment, rlk_until(born_us, age_us), now_us);
+	if (node->guard_until_us != 0) {
+		rlk_trace(node->cluster,
+			  "node %u: does not vote for %" PRIu64 " ms, or early for %" PRIu64 " ms",
+			  node->index + 1, (node->guard_until_us - now_us) / 1000,
+			  rlk_until(node->young_until_us, now_us) / 1000);
+	}
 }
 
 /* Another node under whose address the same server votes, or NULL. */
@@ -57,7 +67,7 @@ static const struct rlk_node *find_duplicate(const struct rlk_node *node)
 
 	for (i = 0; i < cluster->node_count; i++) {
 		const struct rlk_node *other = &cluster->nodes[i];
-		if (other != node && !other->is_duplicate && is_reachable(other) &&
+		if (other != node && !other->is_duplicate && rlk_node_is_reachable(other) &&
 		    node->run_id[0] != '\0' && strcmp(other->run_id, node->run_id) == 0) {
 			return other;
 		}
@@ -146,7 +156,7 @@ static void find_moved(struct rlk_cluster *cluster, uint64_t now_us)
 
 	for (i = 0; i < cluster->node_count; i++) {
 		struct rlk_node *node = &cluster->nodes[i];
-		if (!is_reachable(node) && is_elsewhere(node, node->run_id)) {
+		if (!rlk_node_is_reachable(node) && is_elsewhere(node, node->run_id)) {
 			node->run_id[0] = '\0'; /* It is not known where it leads to. */
 			move(node, now_us);
 		} else if (is_elsewhere(node, node->past_run_id)) {

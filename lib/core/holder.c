@@ -2,7 +2,8 @@
  *
  * A lock is held if one owner has the key on a quorum, and free if no owner can have one, whatever
  * the remaining nodes would say. Of two lists one is enough, since the owner may have only that
- * one. A node in its restart guard may have forgotten the key, so it never counts as free.
+ * one. A node in its restart guard may have forgotten the key, so it counts as free only with
+ * early votes, if all nodes of the list are free.
  * Where a server may be replaced behind a connection, TRY checks that this has not happened.
  *
  * The nodes do not answer at the same moment, and a lease can move between them:
@@ -15,6 +16,7 @@
  * a whole TTL. So "free" is reported only if a second survey finds the same. */
 #include "holder.h"
 
+#include "early.h"
 #include "validity.h"
 
 /* One survey of a query. It may outlive the query, since late answers refer to it. */
@@ -73,7 +75,9 @@ uint32_t rlk_holder_unknown(const struct rlk_survey *survey)
  * still to learn of a node that was added. */
 bool rlk_holder_may_hold(const struct rlk_survey *survey, uint32_t nodes)
 {
-	return !rlk_lists_agree(&survey->cluster->lists, ~(nodes | rlk_holder_unknown(survey)));
+	struct rlk_lists needed = rlk_early_needed(survey->cluster, rlk_now(survey->cluster));
+
+	return !rlk_lists_agree(&needed, ~(nodes | rlk_holder_unknown(survey)));
 }
 
 /* The time until the keys on @nodes no longer make a quorum. */

@@ -160,10 +160,14 @@ struct rlk_step rlk_lease_prolong(struct rlk_lock *lock, uint64_t now_us)
 
 /* If a quorum refuses an adopted lease, which is not known to be valid, the lease is lost. A valid
  * lease that no other client has had may still be renewed later, by the nodes that did not
- * answer. */
+ * answer. With early votes, one refusal loses the round, but does not show that the lease is lost.
+ */
 static int why_not_renewed(const struct rlk_lock *lock)
 {
-	return rlk_lock_is_adopting(lock) && rlk_round_reason(&lock->round) == RLK_REFUSED
+	const struct rlk_round *round = &lock->round;
+
+	return rlk_lock_is_adopting(lock) && rlk_round_reason(round) == RLK_REFUSED &&
+			       !rlk_lists_agree(&round->lists, ~(round->no | round->fault))
 		       ? REDLOCK_ELOST
 		       : REDLOCK_ENOQUORUM;
 }
@@ -233,7 +237,7 @@ static void settle_missing(struct rlk_lock *lock, const struct rlk_request *requ
 		if ((missing >> i & 1) != 0 &&
 		    (!ours || rlk_attempt_ask(lock->attempt, i, RLK_OP_REPAIR, request->round,
 					      rlk_now(lock->cluster)) != RLK_YES)) {
-			rlk_votes_note(lock, i, RLK_VOTE_NO, REDLOCK_VOTE_MISSING, request);
+			rlk_votes_note_refusal(lock, i, REDLOCK_VOTE_MISSING, request);
 		}
 	}
 }
@@ -254,7 +258,7 @@ static void heard_missing(struct rlk_lock *lock, unsigned node, const struct rlk
 			     RLK_YES) {
 		return; /* Its vote is the repair's answer. */
 	}
-	rlk_votes_note(lock, node, RLK_VOTE_NO, REDLOCK_VOTE_MISSING, request);
+	rlk_votes_note_refusal(lock, node, REDLOCK_VOTE_MISSING, request);
 }
 
 static void note_renewal(struct rlk_lock *lock, unsigned node, const struct rlk_request *request,
@@ -273,11 +277,11 @@ static void note_renewal(struct rlk_lock *lock, unsigned node, const struct rlk_
 		break;
 	case RLK_FENCE_LOW:
 		rlk_fence_blocks(lock, node, answer->fence);
-		rlk_votes_note(lock, node, RLK_VOTE_NO, REDLOCK_VOTE_HELD, request);
+		rlk_votes_note_refusal(lock, node, REDLOCK_VOTE_HELD, request);
 		break;
 	case RLK_NO:
 	case RLK_FENCE_HIGH:
-		rlk_votes_note(lock, node, RLK_VOTE_NO, REDLOCK_VOTE_HELD, request);
+		rlk_votes_note_refusal(lock, node, REDLOCK_VOTE_HELD, request);
 		break;
 	default:
 		rlk_votes_note_failure(lock, node, answer->kind, request);
@@ -364,11 +368,11 @@ static struct rlk_step decide_release(struct rlk_lock *lock)
 						 : rlk_step(RLK_RELEASE_OVER, REDLOCK_ENOQUORUM);
 }
 
-/* The vote of a node that does not have our key. Within its restart guard the node has forgotten
- * the key, and has not granted it to another client. */
+/* The vote of a node that does not have our key. A young node has forgotten the key, and has not
+ * granted it to another client. */
 static enum redlock_vote whose(const struct rlk_lock *lock, unsigned node)
 {
-	return rlk_node_guarded(&lock->cluster->nodes[node], rlk_now(lock->cluster))
+	return rlk_node_is_young(&lock->cluster->nodes[node], rlk_now(lock->cluster))
 		       ? REDLOCK_VOTE_MISSING
 		       : REDLOCK_VOTE_HELD;
 }

@@ -62,6 +62,24 @@ static inline bool rlk_lists_agree(const struct rlk_lists *lists, uint32_t set)
 	       (lists->nodes[1] == 0 || rlk_count(set & lists->nodes[1]) >= lists->quorum[1]);
 }
 
+/* The votes that a lease needs if those of the nodes in @early are early (early.c): in each list a
+ * majority of ordinary votes, or the votes of all its nodes if there are too few of these. The
+ * result is for counting our own votes. Other clients need no more than @lists. */
+static inline struct rlk_lists rlk_lists_needed(const struct rlk_lists *lists, uint32_t early)
+{
+	struct rlk_lists needed = *lists;
+	unsigned i;
+
+	for (i = 0; early != 0 && i < RLK_LISTS_MAX; i++) {
+		if (rlk_count(lists->nodes[i] & ~early) >= lists->quorum[i]) {
+			needed.nodes[i] &= ~early;
+		} else {
+			needed.quorum[i] = (uint8_t)rlk_count(lists->nodes[i]);
+		}
+	}
+	return needed;
+}
+
 /* Is no list short of more than one vote? */
 static inline bool rlk_lists_nearly_agree(const struct rlk_lists *lists, uint32_t set)
 {

@@ -52,7 +52,7 @@ void rlk_loss_missing(struct rlk_attempt *attempt, unsigned node)
 	attempt->absent_before &= ~bit;
 	/* The lease does not rest on a node that has come into the lists since: that one never had
 	 * the key. */
-	if (rlk_node_guarded(&attempt->cluster->nodes[node], now_us) ||
+	if (rlk_node_is_young(&attempt->cluster->nodes[node], now_us) ||
 	    (rlk_lists_nodes(&attempt->lists) & bit) == 0) {
 		return;
 	}

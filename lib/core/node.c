@@ -24,6 +24,7 @@
 #include <string.h>
 
 #include "cluster.h"
+#include "early.h"
 #include "guard.h"
 #include "sort.h"
 #include "validity.h"
@@ -147,7 +148,8 @@ enum rlk_answer_kind rlk_node_refusal(const struct rlk_node *node, enum rlk_op o
 	if (node->barred && op != RLK_OP_INSPECT) {
 		return RLK_BARRED;
 	}
-	if ((op == RLK_OP_ACQUIRE || op == RLK_OP_JOIN) && rlk_node_guarded(node, now_us)) {
+	if ((op == RLK_OP_ACQUIRE && rlk_early_withholds(node, now_us)) ||
+	    (op == RLK_OP_JOIN && rlk_node_guarded(node, now_us))) {
 		return RLK_WITHHELD;
 	}
 	return node->suspect && (rlk_is_vote(op) || op == RLK_OP_REMAINING || op == RLK_OP_JOIN)
@@ -315,13 +317,14 @@ void rlk_node_connect(struct rlk_node *node)
  * on. */
 static void note_ready(struct rlk_cluster *cluster, uint64_t now_us)
 {
+	struct rlk_lists needed = rlk_early_needed(cluster, now_us);
 	uint32_t met = 0;
 	unsigned i;
 
 	for (i = 0; i < cluster->node_count; i++) {
 		met |= (uint32_t)(cluster->nodes[i].counts.ups > 0) << i;
 	}
-	if (cluster->ready_us != RLK_NEVER || !rlk_lists_agree(&cluster->lists, met)) {
+	if (cluster->ready_us != RLK_NEVER || !rlk_lists_agree(&needed, met)) {
 		return;
 	}
 	cluster->ready_us = now_us;
@@ -335,12 +338,12 @@ void rlk_node_connected(struct rlk_node *node, const struct rlk_enrolment *enrol
 {
 	node->state = RLK_UP;
 	node->counts.ups++;
-	note_ready(node->cluster, now_us);
 	node->fresh = false;
 	node->suspect = false;
 	node->refusal[0] = '\0';
 	rlk_guard_admit(node, enrolment, now_us);
 	rlk_guard_set(node, enrolment, now_us);
+	note_ready(node->cluster, now_us);
 	node->look_again_us = node->barred && !node->is_duplicate
 				      ? rlk_later(now_us, node->reconnect.max_us)
 				      : RLK_NEVER;
@@ -412,7 +415,7 @@ void rlk_node_lost(struct rlk_node *node, const char *why)
 	node->state = at_once ? RLK_CONNECTING : RLK_DOWN;
 	node->fresh = at_once;
 	node->suspect = false;
-	node->guard_until_us = 0;
+	node->guard_until_us = node->young_until_us = 0;
 	node->look_again_us = node->listen_us = node->join_us = RLK_NEVER;
 	node->subscription = RLK_NOT_SUBSCRIBED;
 	if (why != node->error) {

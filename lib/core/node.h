@@ -4,6 +4,7 @@
 
 #include "backoff.h"
 #include "counts.h"
+#include "history.h"
 #include "ports.h"
 #include "timers.h"
 
@@ -67,9 +68,11 @@ struct rlk_enrolment {
 	const char *run_id;   /* Of the server process; "" if unknown. */
 	const char *barred;   /* Why it must never vote (a replica...), or NULL. */
 	bool durable;	      /* Writes every change to disk before it answers. */
+	bool is_local;	      /* Its address leads to this machine. */
 	bool enrolled;	      /* The next two are known. */
 	uint64_t node_now_us; /* Its clock at enrolment. */
 	uint64_t born_us;     /* Its clock when it began to keep its data. */
+	struct rlk_history history;
 };
 
 /* The driver collects requests, and writes them when the program returns to its loop. */
@@ -95,10 +98,12 @@ struct rlk_node {
 	bool is_duplicate; /* Barred since another node is the same server. */
 	unsigned same_as;  /* That one. */
 	bool durable;
+	bool is_local; /* Its address leads to this machine. */
 	uint64_t suspect_since_us, up_since_us;
 	uint64_t moved_us;	 /* Since then, its former server may vote under another address. */
 	uint64_t heard_us;	 /* Its last answer, or its last log-in. */
-	uint64_t guard_until_us; /* Restart guard: no vote before. */
+	uint64_t guard_until_us; /* Restart guard: no ordinary vote before. */
+	uint64_t young_until_us; /* And no early one before this: early.c. */
 	/* In the order of asking; that is the order of deadlines, too, since all requests have the
 	 * same node timeout. */
 	struct rlk_request *first, *last;
@@ -176,6 +181,19 @@ bool rlk_node_may_vote(const struct rlk_node *node, uint64_t now_us);
 static inline bool rlk_node_guarded(const struct rlk_node *node, uint64_t now_us)
 {
 	return now_us < node->guard_until_us;
+}
+
+/* May it have lost its data within the life of a lease? Then no client counts it for a new one. */
+static inline bool rlk_node_is_young(const struct rlk_node *node, uint64_t now_us)
+{
+	return now_us < node->young_until_us;
+}
+
+/* A connection that has just been lost is made anew at once, and mostly leads to the same server.
+ */
+static inline bool rlk_node_is_reachable(const struct rlk_node *node)
+{
+	return node->state == RLK_UP || (node->state == RLK_CONNECTING && node->fresh);
 }
 
 /* From the driver, right before it writes, if flushes.asked_us is not RLK_NEVER: the timeouts of

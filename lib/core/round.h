@@ -5,7 +5,8 @@
  *      |---- none possible, others hold -----> REFUSED
  *      `---- none possible, faults ----------> NO_QUORUM
  *
- * With two lists of nodes, "a majority" is one of each: see lists.h.
+ * With two lists of nodes, "a majority" is one of each: see lists.h. Early votes are no part
+ * of a majority, and count only if the whole list says yes: see early.c.
  *
  * The verdict falls at the vote that settles it and never changes afterwards: a
  * later yes adds redundancy, a later no is ignored. "Possible" is judged by what
@@ -37,6 +38,7 @@ struct rlk_round {
 	uint64_t until_us;	 /* No answer is waited for after that. */
 	uint32_t serial;	 /* Answers to any other round do not count. */
 	uint32_t yes, no, fault; /* Sets: bit i stands for node i. */
+	uint32_t early;		 /* Nodes whose vote is early. */
 	struct rlk_lists lists;	 /* As they were when it began. */
 	enum rlk_verdict verdict : 8;
 	bool closed; /* The time is up. */
@@ -55,19 +57,37 @@ static inline void rlk_round_open(struct rlk_round *round, const struct rlk_list
 	};
 }
 
+/* The votes that win it, as far as the answers show by now. */
+static inline struct rlk_lists rlk_round_needed(const struct rlk_round *round)
+{
+	return rlk_lists_needed(&round->lists, round->early);
+}
+
+/* Would the nodes in @set win it? */
+static inline bool rlk_round_is_enough(const struct rlk_round *round, uint32_t set)
+{
+	struct rlk_lists needed;
+
+	if (round->early == 0) {
+		return rlk_lists_agree(&round->lists, set);
+	}
+	needed = rlk_round_needed(round);
+	return rlk_lists_agree(&needed, set);
+}
+
 /* Lost: tell contention from an outage, since callers act differently. */
 static inline enum rlk_verdict rlk_round_reason(const struct rlk_round *round)
 {
-	return rlk_lists_agree(&round->lists, ~round->fault) ? RLK_REFUSED : RLK_NO_QUORUM;
+	return rlk_round_is_enough(round, ~round->fault) ? RLK_REFUSED : RLK_NO_QUORUM;
 }
 
 static inline enum rlk_verdict rlk_round_judge(const struct rlk_round *round)
 {
-	if (rlk_lists_agree(&round->lists, round->yes)) {
+	if (rlk_round_is_enough(round, round->yes)) {
 		return RLK_WON;
 	}
 	/* Yes, or outstanding. */
-	if (rlk_lists_agree(&round->lists, ~(round->no | round->fault))) {
+	if (rlk_round_is_enough(round, ~(round->no | round->fault))) {
 		return RLK_VOTING;
 	}
 	return rlk_round_reason(round);
@@ -110,8 +130,8 @@ static inline uint32_t rlk_round_open_votes(const struct rlk_round *round)
 static inline bool rlk_round_is_open(const struct rlk_round *round)
 {
 	return round->verdict == RLK_REFUSED && round->fault != 0 &&
-	       !rlk_lists_agree(&round->lists, round->yes | round->no) &&
-	       rlk_lists_agree(&round->lists, ~round->fault);
+	       !rlk_round_is_enough(round, round->yes | round->no) &&
+	       rlk_round_is_enough(round, ~round->fault);
 }
 
 #endif

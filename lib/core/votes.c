@@ -1,6 +1,7 @@
 /* votes.c - a lock's round: ask the nodes, count their votes, and say what the votes say. */
 #include "votes.h"
 
+#include "early.h"
 #include "loss.h"
 #include "sort.h"
 #include "validity.h"
@@ -36,29 +37,44 @@ void rlk_votes_open(struct rlk_lock *lock, uint64_t now_us)
 	rlk_votes_clear(lock);
 }
 
-/* Fencing: a key that only keeps others out is no vote. Repair: a node inside its guard votes only
- * for leases whose key it had when it went down: then it had not granted the lease to another
- * client. */
-static bool may_count(const struct rlk_lock *lock, unsigned node)
+/* Repair: a node inside its guard has an ordinary vote only for a lease that had one there when it
+ * went down, since it had not granted the lease to another client then. */
+static bool is_early(const struct rlk_attempt *attempt, unsigned node)
 {
-	const struct rlk_node *at = &lock->cluster->nodes[node];
+	const struct rlk_node *at = &attempt->cluster->nodes[node];
 	uint64_t now_us;
 
-	if (lock->attempt->claims[node].blocks) {
+	if (at->guard_until_us == 0) {
 		return false;
 	}
-	if (at->guard_until_us == 0) {
-		return true;
-	}
-	now_us = rlk_now(lock->cluster);
-	return rlk_loss_is_granted(lock->attempt, node, now_us) || !rlk_node_guarded(at, now_us);
+	now_us = rlk_now(attempt->cluster);
+	return rlk_node_guarded(at, now_us) &&
+	       ((attempt->early >> node & 1) != 0 || !rlk_loss_is_granted(attempt, node, now_us));
+}
+
+/* A node that is withheld still votes for the leases whose key it had. */
+static bool may_vote_early(const struct rlk_attempt *attempt, unsigned node)
+{
+	uint64_t now_us = rlk_now(attempt->cluster);
+
+	return rlk_loss_is_granted(attempt, node, now_us) ||
+	       !rlk_early_withholds(&attempt->cluster->nodes[node], now_us);
 }
 
 bool rlk_votes_count(struct rlk_lock *lock, unsigned node)
 {
 	struct rlk_attempt *attempt = lock->attempt;
+	uint32_t bit = UINT32_C(1) << node;
 
-	if (!may_count(lock, node)) {
+	/* Fencing: a key that only keeps others out is no vote. */
+	if (attempt->claims[node].blocks) {
+		return false;
+	}
+	if (!is_early(attempt, node)) {
+		attempt->early &= ~bit;
+	} else if (may_vote_early(attempt, node)) {
+		attempt->early |= bit;
+	} else {
 		return false;
 	}
 	attempt->claims[node].counted_until_us = rlk_valid_until_us(
@@ -103,6 +119,7 @@ static enum redlock_vote why_no_vote(struct rlk_lock *lock, unsigned node,
 {
 	const struct rlk_node *at = &lock->cluster->nodes[node];
 	enum redlock_vote vote = REDLOCK_VOTE_UNREACHABLE;
+	uint64_t now_us;
 
 	switch (kind) {
 	case RLK_SILENT:
@@ -110,10 +127,10 @@ static enum redlock_vote why_no_vote(struct rlk_lock *lock, unsigned node,
 		break;
 	case RLK_WITHHELD:
 		vote = REDLOCK_VOTE_WITHHELD;
+		now_us = rlk_now(lock->cluster);
 		rlk_votes_note_remaining(
 			lock, node,
-			(int64_t)(rlk_until(at->guard_until_us, rlk_now(lock->cluster)) / 1000 +
-				  1));
+			(int64_t)(rlk_until(rlk_early_from_us(at, now_us), now_us) / 1000 + 1));
 		break;
 	case RLK_UNREACHABLE:
 		vote = at->suspect ? REDLOCK_VOTE_TIMED_OUT : REDLOCK_VOTE_UNREACHABLE;
@@ -140,13 +157,21 @@ void rlk_votes_note_failure(struct rlk_lock *lock, unsigned node, enum rlk_answe
 		       kind == RLK_ERROR ? request : NULL);
 }
 
+void rlk_votes_note_refusal(struct rlk_lock *lock, unsigned node, enum redlock_vote vote,
+			    const struct rlk_request *request)
+{
+	lock->round.early |= (uint32_t)is_early(lock->attempt, node) << node;
+	rlk_votes_note(lock, node, RLK_VOTE_NO, vote, request);
+}
+
 void rlk_votes_note_ours(struct rlk_lock *lock, unsigned node, enum redlock_vote vote,
 			 const struct rlk_request *request)
 {
 	if (rlk_votes_count(lock, node)) {
+		lock->round.early |= lock->attempt->early & UINT32_C(1) << node;
 		rlk_votes_note(lock, node, RLK_VOTE_YES, vote, request);
 	} else if (lock->attempt->claims[node].blocks) {
-		rlk_votes_note(lock, node, RLK_VOTE_NO, REDLOCK_VOTE_HELD, request);
+		rlk_votes_note_refusal(lock, node, REDLOCK_VOTE_HELD, request);
 	} else {
 		rlk_votes_note_failure(lock, node, RLK_WITHHELD, request);
 	}
@@ -169,7 +194,7 @@ int rlk_votes_why_refused(const struct rlk_lock *lock)
 /* When enough of the nodes that refused will be free again, if they said so. */
 uint64_t rlk_votes_free_again_us(const struct rlk_lock *lock)
 {
-	const struct rlk_lists *lists = &lock->round.lists;
+	const struct rlk_lists needed = rlk_round_needed(&lock->round), *lists = &needed;
 	uint64_t remaining_ms[RLK_NODES_MAX] = {0}, free_ms;
 	uint32_t yes = lock->round.yes, told = 0;
 	unsigned i;
@@ -254,11 +279,15 @@ void rlk_votes_explain_outage(struct rlk_lock *lock)
 	bool outdated = lock->state == RLK_WAITING; /* They answered when it joined their queues. */
 	uint64_t now_us = rlk_now(lock->cluster);
 	enum rlk_answer_kind wrong;
+	bool is_void;
 	unsigned i;
 
 	for (i = 0; i < lock->cluster->node_count; i++) {
 		wrong = what_is_wrong(&lock->cluster->nodes[i], now_us);
-		if ((outdated || lock->votes[i].vote == REDLOCK_VOTE_NONE) && wrong != RLK_YES) {
+		/* An early grant is void now that another node has failed. */
+		is_void = ((lock->round.yes & lock->round.early) >> i & 1) != 0;
+		if ((outdated || is_void || lock->votes[i].vote == REDLOCK_VOTE_NONE) &&
+		    wrong != RLK_YES) {
 			lock->votes[i].vote = (uint8_t)why_no_vote(lock, i, wrong);
 		}
 	}

@@ -33,7 +33,10 @@ void rlk_votes_note_remaining(struct rlk_lock *lock, unsigned node, int64_t rema
 /* A node says in the round under way that the key is ours. If that is a vote for the lease, note
  * how long the key lives; returns whether it is. */
 bool rlk_votes_count(struct rlk_lock *lock, unsigned node);
-/* The same, and note its vote: @vote, or why it has none. */
+/* The node has refused: note @vote. */
+void rlk_votes_note_refusal(struct rlk_lock *lock, unsigned node, enum redlock_vote vote,
+			    const struct rlk_request *request);
+/* As rlk_votes_count(), and note its vote: @vote, or why it has none. */
 void rlk_votes_note_ours(struct rlk_lock *lock, unsigned node, enum redlock_vote vote,
 			 const struct rlk_request *request);
 

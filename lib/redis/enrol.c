@@ -35,9 +35,11 @@ void rlk_enrol_end(struct rlk_link *link, uint64_t born_us, uint64_t node_now_us
 		.run_id = login->run_id,
 		.barred = login->excluded,
 		.durable = rlk_facts_durable(link),
+		.is_local = rlk_url_is_local(&link->url),
 		.enrolled = born_us != 0,
 		.born_us = rlk_facts_born(link, born_us, node_now_us),
 		.node_now_us = node_now_us,
+		.history = login->history,
 	};
 
 	name_incarnation(login, born_us, link->incarnation);

@@ -1,6 +1,10 @@
 /* enrol_script.c - ask a node since when it has kept its data; enrol_text.h has the script. */
+#include <inttypes.h>
 #include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
 
+#include "../core/validity.h"
 #include "link.h"
 
 /* The enrol script reads the incarnation of the node, or begins one. Where this user may run no
@@ -30,6 +34,32 @@ static void not_enrolled(struct rlk_link *link, const redisReply *reply)
 	rlk_enrol_end(link, 0, 0);
 }
 
+/* Returns no history unless @reply has exactly the numbers that RLK_TEXT_HISTORY gathers: a further
+ * one may be a sign of lost data that this version does not know. */
+static struct rlk_history read_history(const redisReply *reply)
+{
+	struct rlk_history history = {0};
+	uint64_t *const members[] = {
+		&history.uptime_s,    &history.wakeups,	    &history.hz,	 &history.top_hz,
+		&history.cpu_us,      &history.main_cpu_us, &history.time_calls, &history.resets,
+		&history.replication, &history.flushes,	    &history.evictions,	 &history.rewound,
+		&history.other_us,
+	};
+	const size_t count = sizeof members / sizeof members[0];
+	const char *text = reply->type == REDIS_REPLY_STRING ? reply->str : "";
+	size_t i, digits;
+
+	for (i = 0; i < count; i++) {
+		digits = strspn(text, "0123456789");
+		if (digits == 0 || digits > 16 || text[digits] != (i + 1 < count ? ' ' : '\0')) {
+			return (struct rlk_history){0};
+		}
+		*members[i] = strtoull(text, NULL, 10);
+		text += digits + 1;
+	}
+	return history;
+}
+
 void rlk_enrol_told(struct rlk_link *link, const redisReply *reply)
 {
 	uint64_t born_us, now_us;
@@ -44,7 +74,10 @@ void rlk_enrol_told(struct rlk_link *link, const redisReply *reply)
 		snprintf(link->seen, sizeof link->seen, "%s", reply->element[2]->str);
 	}
 	link->login.born_us = born_us;
-	if (reply->elements == 5) {
+	if (reply->elements == 4 || reply->elements == 6) {
+		link->login.history = read_history(reply->element[reply->elements - 1]);
+	}
+	if (reply->elements == 5 || reply->elements == 6) {
 		rlk_others_told(link, now_us, reply->element + 3);
 		rlk_others_stay(link);
 	}
@@ -71,7 +104,7 @@ void rlk_enrol_ask(struct rlk_link *link, redisCallbackFn *cb, const char *text,
 		   const char *const *more, int count)
 {
 	const struct rlk_login *login = &link->login;
-	char promotion[16] = "";
+	char promotion[16] = "", seen[RLK_SEEN_MAX + 24] = "";
 	const char *argv[] = {"EVAL",
 			      text,
 			      "1",
@@ -80,11 +113,15 @@ void rlk_enrol_ask(struct rlk_link *link, redisCallbackFn *cb, const char *text,
 			      rlk_facts_durable(link) ? "1" : "0",
 			      rlk_facts_loaded_all(link) ? "1" : "0",
 			      promotion,
-			      link->seen,
+			      seen,
 			      count > 0 ? more[0] : NULL,
 			      count > 1 ? more[1] : NULL,
 			      count > 2 ? more[2] : NULL};
 
+	if (link->seen[0] != '\0') {
+		snprintf(seen, sizeof seen, "%s %" PRIu64, link->seen,
+			 rlk_until(rlk_now(link->all->cluster), link->node->heard_us));
+	}
 	/* Each promotion gives the server a replication id of its own. */
 	if (login->was_replica) {
 		snprintf(promotion, sizeof promotion, "+%.8s", login->replication_id);

@@ -22,8 +22,10 @@
  *              many versions skip transactions that the default user has no right to, and count
  *              them there. And preload-file is not set. Else '0'
  *   promotion  '+' and 8 digits of master_replid if second_repl_offset is not -1; else ''
- *   life       what the script answered this client the last time, or ''
- * Three more may follow: see used.h. The answer is {born, the server's time, life}.
+ *   life       what the script answered this client the last time, and how many us ago this client
+ *              last heard from that server; or ''
+ * Three more may follow: see used.h. The answer is {born, the server's time, life}. The two answers
+ * of used.h may follow, and then the history.
  *
  * born begins anew, at the server's time, if there is no incarnation, or if:
  *   - the process is another one; unless every write was synced before, still is, and the process
@@ -45,12 +47,12 @@
 
 /* clang-format off */
 
-/* Sets now to the server's clock in us, and shown to the same as text. Declares came and others for
- * RLK_TEXT_CLIENTS. */
+/* Sets now to the server's clock in us, and shown to the same as text. Declares the answers that
+ * other parts may set. */
 #define RLK_TEXT_CLOCK \
 	"local t = redis.call('TIME')\n" \
 	"local now = t[1] * 1000000 + t[2]\n" \
-	"local shown, came, others = string.format('%.0f', now)\n"
+	"local shown, came, others, history = string.format('%.0f', now)\n"
 
 /* Write this client's line of settings, and read the lines of other clients: used.h has the format,
  * and calls the three arguments used, client and common. Sets came and others to the two answers. A
@@ -96,7 +98,7 @@
 	"local first, count = table.remove(lives, 1), tonumber(table.remove(lives, 1) or 0)\n" \
 	"local process, last = string.sub(ARGV[1], 1, 8), lives[#lives]\n" \
 	"local life = process .. ARGV[4]\n" \
-	"local origin, number, seen = string.match(ARGV[5], '^(%S+) (%d+) (%S+)$')\n" \
+	"local origin, number, seen, ago = string.match(ARGV[5], '^(%S+) (%d+) (%S+) ?(%d*)$')\n" \
 	"local back = origin and origin == first and\n" \
 	"  (number + 0 > count or (lives[#lives - count + number] or seen) ~= seen)\n" \
 	"local promoted = ARGV[4] ~= '' and allowed and\n" \
@@ -112,6 +114,68 @@
 	"  if #lives > 8 then table.remove(lives, 1) end\n" \
 	"end\n"
 
+/* Sets history: the members of struct rlk_history (core/history.h), as numbers between spaces. The
+ * script only gathers them, and the core judges.
+ *
+ * Only the log-in that begins born can do that, since it overwrites the evidence. It leaves
+ * "<run_id>:<born> <history>" in the key with ":ran" behind it, where later log-ins find it. A born
+ * that an older client has begun has no history. A client that has heard from another process at
+ * this address raises the last number, for all clients.
+ *
+ * Permissions are checked first where that is possible, since a refusal would count against
+ * "loaded" above. */
+#define RLK_TEXT_HISTORY \
+	"local function may(...) return not redis.acl_check_cmd or redis.acl_check_cmd(...) end\n" \
+	"local function gather()\n" \
+	"  local info = ''\n" \
+	"  for part in string.gmatch('server stats cpu commandstats', '%S+') do\n" \
+	"    local text = redis.pcall('INFO', part)\n" \
+	"    if type(text) ~= 'string' then return end\n" \
+	"    info = info .. text\n" \
+	"  end\n" \
+	"  if not string.find(info, ARGV[1], 1, true) then return end\n" \
+	"  local function sum(names, before, after)\n" \
+	"    local total = 0\n" \
+	"    for name in string.gmatch(names, '%S+') do\n" \
+	"      local field = '\\n' .. (before or '') .. name .. (after or ':') .. '(%d+%.?%d*)'\n" \
+	"      total = total + (string.match(info, field) or 0)\n" \
+	"    end\n" \
+	"    return total\n" \
+	"  end\n" \
+	"  local function calls(names) return sum(names, 'cmdstat_', ':calls=') end\n" \
+	"  local cycles = sum('eventloop_cycles')\n" \
+	"  local idle = math.max(cycles - sum('total_reads_processed total_connections_received'), 0)\n" \
+	"  local numbers = {sum('uptime_in_seconds'), cycles > 0 and idle + 1 or 0,\n" \
+	"    sum('configured_hz'), math.max(sum('hz'), sum('clients_hz')),\n" \
+	"    sum('used_cpu_sys used_cpu_user') * 1e6,\n" \
+	"    sum('used_cpu_sys_main_thread used_cpu_user_main_thread') * 1e6,\n" \
+	"    calls('time'), calls('config|resetstat'),\n" \
+	"    calls('replicaof slaveof') + sum('total_net_repl_input_bytes') + #ARGV[4],\n" \
+	"    calls('flushall flushdb swapdb debug'), sum('evicted_keys'),\n" \
+	"    (back or run == ARGV[1] or list and not was) and 1 or 0, was or 0}\n" \
+	"  for i, number in ipairs(numbers) do\n" \
+	"    numbers[i] = string.format('%.0f', math.min(number, 9e15))\n" \
+	"  end\n" \
+	"  return table.concat(numbers, ' ')\n" \
+	"end\n" \
+	"local ran, head = KEYS[1] .. ':ran', ARGV[1] .. ':' .. born .. ' '\n" \
+	"if allowed and ARGV[1] ~= '' and may('SET', ran, '') and may('GET', ran) then\n" \
+	"  local stored = goes_on and redis.pcall('GET', ran)\n" \
+	"  if type(stored) == 'string' and string.sub(stored, 1, #head) == head then\n" \
+	"    history = string.sub(stored, #head + 1)\n" \
+	"  elseif not goes_on and may('INFO') then\n" \
+	"    history = gather()\n" \
+	"  end\n" \
+	"  if history and seen and seen ~= life then\n" \
+	"    history = string.gsub(history, '%d+$', function(other)\n" \
+	"      return string.format('%.0f', math.max(other, now - (tonumber(ago) or 0)))\n" \
+	"    end)\n" \
+	"  end\n" \
+	"  if history and head .. history ~= stored then\n" \
+	"    redis.pcall('SET', ran, head .. history, 'PX', 86400000)\n" \
+	"  end\n" \
+	"end\n"
+
 /* Write both keys if they have changed, and answer. A server that is out of memory keeps the old
  * values. That is safe: each client then counts from its own log-in. */
 #define RLK_TEXT_REMEMBER \
@@ -123,7 +187,10 @@
 	"  allowed = not redis.pcall('SET', KEYS[1] .. ':lives', listed).err\n" \
 	"  if not allowed then redis.pcall('SET', KEYS[1], text) end\n" \
 	"end\n" \
-	"return {born, shown, allowed and first .. ' ' .. count .. ' ' .. life or '', came, others}"
+	"local answer = {born, shown, allowed and first .. ' ' .. count .. ' ' .. life or ''}\n" \
+	"if came then answer[4], answer[5] = came, others end\n" \
+	"answer[#answer + 1] = history\n" \
+	"return answer"
 
 /* Let a new server vote at once, because an administrator vouches for it. Nothing is written unless
  * the server looks new: born has never begun anew since the first log-in of any client, and the

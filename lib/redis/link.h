@@ -59,9 +59,10 @@ struct rlk_login {
 	const char *excluded; /* Why the votes of this node cannot be counted; or NULL. */
 	char run_id[RLK_RUN_ID_MAX];
 	uint64_t uptime_s; /* Of the server process; 0 without has_uptime. */
-	/* While enrolling: born and the server's time. Without scripts also whether the incarnation
-	 * key was found, how often it was read, and its value. */
+	/* While enrolling: born, the server's time and its history. Without scripts, whether the
+	 * incarnation key was found, how often it was read, and its value. */
 	uint64_t born_us, node_now_us;
+	struct rlk_history history;
 	bool found;
 	unsigned looks;
 	char was[RLK_INCARNATION_MAX];

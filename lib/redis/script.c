@@ -150,11 +150,12 @@ const struct rlk_script rlk_scripts[RLK_SCRIPTS] = {
 	},
 	/* At log-in: since when has the server kept its data? enrol_text.h has the details.
 	 * KEYS incarnation. ARGV run_id, synced, loaded, promotion, life [, used, client, common].
-	 * Answers {born (us), server time (us), life [, came (us), lines of other clients]}. */
+	 * Answers {born (us), server time (us), life [, came (us), lines of other clients]
+	 * [, history]}. */
 	[RLK_SCRIPT_ENROL] = {
 		RLK_TEXT_CLOCK RLK_TEXT_CLIENTS("ARGV[6]", "ARGV[7]", "ARGV[8]")
-		RLK_TEXT_JUDGE RLK_TEXT_REMEMBER,
-		"6adfda4f736c7c05985829dcf2d0730cd5e625f9",
+		RLK_TEXT_JUDGE RLK_TEXT_HISTORY RLK_TEXT_REMEMBER,
+		"b395cd9993593a043f9c4024dae08eeef43ab55c",
 	},
 	/* Refresh this client's line of settings, and read those of other clients: see used.h.
 	 * KEYS incarnation. ARGV used, client, common. Answers {server time (us), came, lines}. */

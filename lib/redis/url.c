@@ -314,6 +314,16 @@ bool rlk_url_same(const struct rlk_url *a, const struct rlk_url *b)
 	return a->port == b->port && strcasecmp(a->host, b->host) == 0;
 }
 
+/* Other names are not looked up for this: what they stand for can change. */
+bool rlk_url_is_local(const struct rlk_url *url)
+{
+	const char *host = url->host;
+
+	return url->kind == RLK_URL_UNIX || strcasecmp(host, "localhost") == 0 ||
+	       strcmp(host, "::1") == 0 ||
+	       (strncmp(host, "127.", 4) == 0 && host[strspn(host, "0123456789.")] == '\0');
+}
+
 void rlk_url_wipe(struct rlk_url *url)
 {
 	rlk_wipe(url->user, sizeof url->user);

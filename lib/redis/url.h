@@ -26,6 +26,8 @@ struct rlk_url {
 const char *rlk_url_parse(struct rlk_url *url, const char *text);
 /* Do they lead to one server, as far as the text tells? */
 bool rlk_url_same(const struct rlk_url *a, const struct rlk_url *b);
+/* Is it a Unix socket, a loopback address, or "localhost"? */
+bool rlk_url_is_local(const struct rlk_url *url);
 /* Overwrite the secrets. */
 void rlk_url_wipe(struct rlk_url *url);
 
