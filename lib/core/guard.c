@@ -52,10 +52,9 @@ void rlk_guard_set(struct rlk_node *node, const struct rlk_enrolment *enrolment,
 	node->guard_until_us = outlived_us(config, enrolment, born_us, now_us);
 	node->young_until_us = outlived_us(config, enrolment, rlk_until(born_us, age_us), now_us);
 	if (node->guard_until_us != 0) {
-		rlk_trace(node->cluster,
-			  "node %u: does not vote for %" PRIu64 " ms, or early for %" PRIu64 " ms",
+		rlk_trace(node->cluster, "node %u: does not vote for %" PRIu64 " ms%s",
 			  node->index + 1, (node->guard_until_us - now_us) / 1000,
-			  rlk_until(node->young_until_us, now_us) / 1000);
+			  node->young_until_us < node->guard_until_us ? ", except early" : "");
 	}
 }
 

@@ -1,19 +1,28 @@
 /* arrive.c - what a message does when it has arrived, at a node or at a client. */
 #include <string.h>
 
+#include "core/validity.h"
 #include "judge.h"
 #include "message.h"
 
 static void log_in(struct sim_conn *conn, struct sim_server *server)
 {
 	struct sim_seen seen = conn->client->links[conn->node].seen;
-	uint64_t born_us = 0, now_us = 0;
+	uint64_t heard_us = conn->client->nodes[conn->node].heard_us;
+	struct rlk_enrolment enrolment = {
+		.barred = server->replica ? "is a replica, not a master" : server->barred,
+		.durable = sim_server_durable(server),
+		.is_local = server->is_local,
+		.enrolled = !server->replica,
+	};
 	struct sim_message *message;
 
 	if (!server->replica) {
-		sim_server_enrol(server, &seen, &born_us, &now_us);
+		sim_server_enrol(server, &seen, rlk_until(sim_client_now(conn->client), heard_us),
+				 &enrolment);
 	}
-	conn->born_us = born_us;
+	conn->born_us = enrolment.born_us;
+	conn->intact_us = server->intact_us;
 	conn->promotion = server->promotion;
 	memcpy(conn->run_id, server->run_id, sizeof conn->run_id);
 	if (conn->detached || conn->ending) {
@@ -22,13 +31,7 @@ static void log_in(struct sim_conn *conn, struct sim_server *server)
 	message = sim_conn_push(conn, &conn->to_client, SIM_UP, conn->client->from_us[conn->node]);
 	memcpy(message->run_id, server->run_id, sizeof server->run_id);
 	message->seen = seen;
-	message->enrolment = (struct rlk_enrolment){
-		.barred = server->replica ? "is a replica, not a master" : server->barred,
-		.durable = sim_server_durable(server),
-		.enrolled = !server->replica,
-		.born_us = born_us,
-		.node_now_us = now_us,
-	};
+	message->enrolment = enrolment;
 }
 
 static void ask(struct sim_conn *conn, struct sim_server *server, struct sim_message *asked)

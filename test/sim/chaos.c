@@ -128,8 +128,9 @@ static void report(const struct chaos_sum *sum, unsigned jobs, bool failed)
 	       tally->grants, tally->sets, tally->handovers, tally->extends, tally->repairs,
 	       tally->fences, tally->reads, tally->together, tally->foreign, tally->changes);
 	printf("%" PRIu64 " jobs run, %" PRIu64 " skipped; %" PRIu64 " failed adoptions; %" PRIu64
-	       " locks reported free; %" PRIu64 " drains\n",
-	       tally->jobs, tally->skips, tally->adoptions, tally->frees, tally->drains);
+	       " locks reported free; %" PRIu64 " drains; %" PRIu64 " early grants and extends\n",
+	       tally->jobs, tally->skips, tally->adoptions, tally->frees, tally->drains,
+	       tally->early);
 	printf("faults:");
 	for (kind = 0; kind < CHAOS_TROUBLE_KINDS; kind++) {
 		printf("%s %" PRIu64 " %s", kind == 0 ? "" : ",", sum->struck[kind],

@@ -55,7 +55,9 @@ struct tape_mark *tape_find(struct tape *tape, unsigned actor, uint32_t ordinal)
 	X(DEAF, "calls not heard")                                                                 \
 	X(LIES, "false calls")                                                                     \
 	X(SYNC, "nodes that sync at times")                                                        \
-	X(ADMIT, "administrators")
+	X(ADMIT, "administrators")                                                                 \
+	X(REPLACE, "servers replaced by old ones")                                                 \
+	X(WIPE, "servers wiped")
 
 #define CHAOS_ENUM(name, text) CHAOS_##name,
 enum chaos_trouble { CHAOS_TROUBLES(CHAOS_ENUM) CHAOS_TROUBLE_KINDS };
@@ -129,7 +131,8 @@ struct chaos {
 	bool may_change; /* Votes are checked: servers may take over unseen. */
 	uint64_t clock_set_us[SIM_NODES_MAX];
 	bool client_rates, client_clocks, uneven;
-	bool durable; /* Every node keeps its data. */
+	uint32_t replaceable; /* Nodes that may be replaced without a trace. */
+	bool durable;	      /* Every node keeps its data. */
 	unsigned client_count, slot_count;
 	struct sim_client *clients[CHAOS_CLIENTS_MAX];
 	struct chaos_slot slots[CHAOS_SLOTS_MAX];
@@ -177,9 +180,13 @@ void chaos_crash(unsigned node, struct sim_dice *dice);
 void chaos_promote(unsigned node, struct sim_dice *dice);
 void chaos_take_over(unsigned node, struct sim_dice *dice);
 void chaos_hand_back(unsigned node, struct sim_dice *dice);
+void chaos_replace(unsigned node, struct sim_dice *dice);
+void chaos_wipe(unsigned node, struct sim_dice *dice);
 void chaos_switch_syncing(unsigned node);
 /* An administrator takes nodes that are in use for new ones. */
 void chaos_admit(struct sim_dice *dice);
+/* Draw what the nodes show of their past, and which of them were never used. */
+void chaos_draw_histories(void);
 /* The nodes are new, and an administrator vouches for them in a moment. */
 void chaos_new_nodes(void);
 

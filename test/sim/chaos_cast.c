@@ -279,7 +279,7 @@ static void forbid(void)
 		chaos->trouble &= ~(1U << CHAOS_TAKE_OVER);
 	}
 	if (chaos->durable) {
-		chaos->trouble &= ~(1U << CHAOS_SYNC);
+		chaos->trouble &= ~(1U << CHAOS_SYNC | 1U << CHAOS_REPLACE | 1U << CHAOS_WIPE);
 	}
 	/* A killed client releases nothing: with a TTL of a minute, the others would wait that
 	 * long. */
@@ -289,7 +289,8 @@ static void forbid(void)
 	chaos->may_set_clocks = (chaos->trouble >> CHAOS_NODE_CLOCK & 1) != 0;
 	chaos->foreign = !chaos->patient && dice_chance(dice, 30) &&
 			 (chaos->durable || (chaos->trouble >> CHAOS_CRASH & 1) == 0) &&
-			 (chaos->trouble >> CHAOS_TAKE_OVER & 1) == 0;
+			 (chaos->trouble &
+			  (1U << CHAOS_TAKE_OVER | 1U << CHAOS_REPLACE | 1U << CHAOS_WIPE)) == 0;
 }
 
 /* An address may lead to another node of its list, but not to one that the client cannot know yet.
@@ -349,6 +350,7 @@ void chaos_cast(void)
 	chaos->several = !chaos->may_change && dice_chance(dice, 25);
 	draw_slots();
 	chaos->end_us = sim->now_us + length_us();
+	chaos_draw_histories();
 	if (!chaos->durable && !chaos->foreign && dice_chance(dice, 10)) {
 		chaos_new_nodes();
 	}

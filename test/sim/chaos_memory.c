@@ -1,5 +1,5 @@
-/* chaos_memory.c - what nodes remember after a crash, a promotion, or in another server's place;
- * and an administrator, who vouches for nodes that look new. */
+/* chaos_memory.c - what nodes remember after a crash, a promotion, or in another server's place,
+ * and what they show of it; and an administrator, who vouches for nodes that look new. */
 #include <stdlib.h>
 #include <string.h>
 
@@ -56,6 +56,67 @@ void chaos_hand_back(unsigned node, struct sim_dice *dice)
 	}
 }
 
+/* ---- Nodes that look old --------------------------------------------------------------------- */
+
+#define HOUR_US UINT64_C(3600000000)
+
+static uint64_t any_age_us(struct sim_dice *dice)
+{
+	return dice_between(dice, 0, dice_chance(dice, 30) ? 4000000 : HOUR_US);
+}
+
+/* A minority may be replaced without a trace, and so may a single server that is remote. Lists that
+ * change may be of any size. */
+void chaos_draw_histories(void)
+{
+	struct sim_dice dice = dice_for(sim->seed, 4710);
+	unsigned unused =
+		!chaos->durable && dice_chance(&dice, 40) ? (dice_chance(&dice, 60) ? 100 : 60) : 0;
+	unsigned i, most = chaos->moves || sim->node_count < 4 ? 1 : sim->node_count / 2;
+
+	for (i = 0; i < most; i++) {
+		chaos->replaceable |= UINT32_C(1) << dice_between(&dice, 0, sim->node_count - 1);
+	}
+	for (i = 0; i < sim->node_count; i++) {
+		struct sim_server *server = &sim->servers[i];
+
+		server->counts_no_wakeups = dice_chance(&dice, 50);
+		server->hides_commands = dice_chance(&dice, 3);
+		server->is_local = dice_chance(&dice, 50);
+		if (server->is_local && (chaos->moves || sim->node_count == 1)) {
+			chaos->replaceable &= ~(UINT32_C(1) << i);
+		}
+		if (dice_chance(&dice, unused)) {
+			sim_never_used(i);
+		}
+	}
+}
+
+void chaos_replace(unsigned node, struct sim_dice *dice)
+{
+	if (!sim->servers[node].up) {
+		return;
+	}
+	if ((chaos->may_change || (chaos->replaceable >> node & 1) != 0) && dice_chance(dice, 80)) {
+		sim_replace(node, SIM_FORGETS_ALL, any_age_us(dice));
+	} else if (dice_chance(dice, 50)) {
+		sim_replace_by_replica(node, SIM_FORGETS_ALL, any_age_us(dice));
+	} else {
+		sim_restart_with_clock_behind(node, SIM_FORGETS_ALL, HOUR_US);
+	}
+}
+
+void chaos_wipe(unsigned node, struct sim_dice *dice)
+{
+	const struct sim_server *server = &sim->servers[node];
+	enum sim_wipe how = (enum sim_wipe)dice_between(dice, 0, SIM_WIPES - 1);
+
+	/* Only the list of lives shows a deletion, and the oldest clients keep none. */
+	if (server->up && !server->replica && (how != SIM_DELETION || server->data.listed > 0)) {
+		sim_wipe(node, how);
+	}
+}
+
 /* CONFIG SET appendfsync, and all clients log in again. */
 void chaos_switch_syncing(unsigned node)
 {
@@ -75,7 +136,7 @@ void chaos_switch_syncing(unsigned node)
 struct visit {
 	struct sim_server *server;
 	bool is_true; /* What is vouched for. */
-	unsigned runs;
+	unsigned runs, wipes;
 	char run_id[RLK_RUN_ID_MAX];
 	struct sim_facts facts;
 	struct sim_seen seen;
@@ -97,14 +158,14 @@ static bool answers(const struct sim_server *server)
 }
 
 /* It comes late. If the server was restarted or promoted meanwhile, the connection is closed, and
- * it does not come at all, unless there is a proxy in between. */
+ * it does not come at all, unless there is a proxy in between. No server is wiped meanwhile. */
 static void on_word(void *data)
 {
 	struct visit *visit = data;
 	struct sim_server *server = visit->server;
 	bool same = server->runs == visit->runs;
 
-	if (answers(server) && (chaos->may_change || same) &&
+	if (answers(server) && (chaos->may_change || same) && server->wipes == visit->wipes &&
 	    ask(visit, 86400000000) == SIM_ADMITTED) {
 		sim_note("node %u is vouched for", server->index);
 		server->vouched_us = same && visit->is_true ? sim->now_us : server->vouched_us;
@@ -119,6 +180,7 @@ static struct visit *log_in(struct sim_server *server, bool is_true)
 	*visit = (struct visit){.server = server,
 				.is_true = is_true,
 				.runs = server->runs,
+				.wipes = server->wipes,
 				.facts = sim_server_facts(server)};
 	memcpy(visit->run_id, server->run_id, sizeof visit->run_id);
 	visit->facts.run_id = visit->run_id;
@@ -152,10 +214,18 @@ void chaos_admit(struct sim_dice *dice)
 	look_at_all(dice, false);
 }
 
+/* With early votes, a node may have granted a lock by now, and forgotten it. */
 static void on_first_visit(void *data)
 {
+	bool is_true = true;
+	unsigned i;
+
 	(void)data;
-	look_at_all(&chaos->dice, true);
+	for (i = 0; i < sim->node_count; i++) {
+		is_true &=
+			sim->servers[i].lost_us == 0 || sim->servers[i].asked[RLK_OP_ACQUIRE] == 0;
+	}
+	look_at_all(&chaos->dice, is_true);
 }
 
 /* The nodes are new, and clients want locks before an administrator has vouched for the nodes. */
@@ -164,7 +234,7 @@ void chaos_new_nodes(void)
 	unsigned i;
 
 	for (i = 0; i < sim->node_count; i++) {
-		memset(&sim->servers[i].data, 0, sizeof sim->servers[i].data);
+		sim_never_used(i);
 	}
 	sim_at(sim->now_us + dice_between(&chaos->dice, 0, chaos->pace_us), on_first_visit, NULL);
 }

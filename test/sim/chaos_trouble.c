@@ -177,6 +177,12 @@ static void harm_node(struct fault *fault)
 	case CHAOS_SYNC:
 		chaos_switch_syncing(fault->node);
 		break;
+	case CHAOS_REPLACE:
+		chaos_replace(fault->node, &fault->dice);
+		break;
+	case CHAOS_WIPE:
+		chaos_wipe(fault->node, &fault->dice);
+		break;
 	case CHAOS_ADMIT:
 		chaos_admit(&fault->dice);
 		break;

@@ -137,6 +137,7 @@ static void tally_add(struct sim_tally *tally, const struct sim_tally *more)
 	tally->adoptions += more->adoptions;
 	tally->frees += more->frees;
 	tally->drains += more->drains;
+	tally->early += more->early;
 }
 
 void chaos_sum_add(struct chaos_sum *sum, const struct chaos_sum *more)

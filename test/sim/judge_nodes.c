@@ -2,7 +2,8 @@
  *
  *   1. No vote counts of a node that had promised the resource to another for as long, whether it
  *      remembers that or not; nor of one that has forgotten lately whether it had, or has granted
- *      a greater fencing token.
+ *      a greater fencing token. A server that was replaced without a trace may vote, but the other
+ *      votes must be enough to keep every other client out.
  *   2. Every key on a node belongs to a lease, or its client will release it.
  *   3. Where a client believes that it has set nothing, it has not, and will not.
  *   4. Where a client waits in the queue, the marker of the queue exists.
@@ -172,37 +173,55 @@ void sim_nodes_released(struct sim_server *server, const struct sim_command *com
 	}
 }
 
-static void check_vote(const struct sim_lock *lock, const struct sim_resource *about, unsigned node)
+/* What is wrong with the node's vote, or NULL. */
+static const char *find_flaw(const struct sim_lock *lock, const struct sim_resource *about,
+			     struct sim_server *server)
 {
-	const struct sim_client *client = lock->client;
 	const struct rlk_attempt *attempt = lock->core->attempt;
-	struct sim_server *server = &sim->servers[client->route[node]];
 	const struct sim_word *word = word_to(server->promises[about - sim->resources].given,
 					      SIM_READERS, attempt->token, attempt->token_len);
 
 	if (word == NULL) {
-		return;
+		return NULL;
 	}
 	/* A vote that is heard of when what was forgotten is over does no harm. */
-	sim_fail_if(sim->now_us < word->broken_until_us,
-		    "client %u counts node %u, which had promised %s to another", client->index,
-		    node, about->name);
-	sim_fail_if(server->lost_us > server->vouched_us &&
-			    sim->now_us < server->lost_us + rlk_us(sim->config.max_ttl_ms) &&
-			    word->since_run > server->lost_run,
-		    "client %u counts node %u, which may have promised %s", client->index, node,
-		    about->name);
+	if (sim->now_us < word->broken_until_us) {
+		return "had promised";
+	}
+	if (server->lost_us > server->vouched_us &&
+	    sim->now_us < server->lost_us + rlk_us(sim->config.max_ttl_ms) &&
+	    word->since_run > server->lost_run) {
+		return "may have promised";
+	}
+	return NULL;
+}
+
+/* No client can tell that a server was replaced lately, unless it has been told to expect that. */
+static bool looks_intact(const struct sim_server *server)
+{
+	return server->replaced_us != 0 && !sim->config.may_change &&
+	       sim->now_us < server->replaced_us + 2 * rlk_us(sim->config.max_ttl_ms);
 }
 
 static void check_counted(const struct sim_lock *lock, const struct sim_resource *about)
 {
+	const struct rlk_round *round = &lock->core->round;
+	uint32_t sound = round->yes;
 	unsigned i;
 
 	for (i = 0; i < sim->node_count; i++) {
-		if ((lock->core->round.yes >> i & 1) != 0) {
-			check_vote(lock, about, i);
-		}
+		struct sim_server *server = &sim->servers[lock->client->route[i]];
+		const char *flaw =
+			(round->yes >> i & 1) != 0 ? find_flaw(lock, about, server) : NULL;
+
+		sim_fail_if(flaw != NULL && !looks_intact(server),
+			    "client %u counts node %u, which %s %s to another", lock->client->index,
+			    i, flaw, about->name);
+		sound &= ~((uint32_t)(flaw != NULL) << i);
 	}
+	sim_fail_if(sound != round->yes && !rlk_lists_exclude(&round->lists, sound),
+		    "client %u holds %s by the vote of a server that was replaced",
+		    lock->client->index, about->name);
 }
 
 /* A node that has granted a greater fencing token may have granted it to a later holder. */
@@ -223,6 +242,7 @@ void sim_nodes_counted(const struct sim_lock *lock)
 	unsigned i;
 
 	check_fences(lock);
+	sim->tally.early += (lock->core->round.yes & lock->core->round.early) != 0;
 	if (sim->loose || !sim->config.guard || sim->config.durable) {
 		return;
 	}

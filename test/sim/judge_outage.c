@@ -2,7 +2,7 @@
  *
  * An outage is false if a quorum of nodes was well during the whole operation: up, connected, not
  * guarded, and quick to answer. Every one of them has answered then, so there was a quorum of
- * votes, whatever they were.
+ * votes, whatever they were. So there was if all nodes were well enough for early votes.
  *
  * Where it is not certain that a node was well, the node is taken to have failed: the judge
  * accuses only where there is no excuse. */
@@ -76,7 +76,7 @@ static bool was_well(const struct sim_lock *lock, unsigned node, uint64_t since_
 	uint64_t by_client_us = sim_clock_at(&client->clock, since_us);
 
 	return core->state == RLK_UP && core->up_since_us < by_client_us && !core->barred &&
-	       core->guard_until_us < by_client_us && client->links[node].conn != NULL &&
+	       core->young_until_us < by_client_us && client->links[node].conn != NULL &&
 	       is_connected(client->links[node].conn) && client->links[node].failed_us < since_us &&
 	       is_near(lock, node);
 }
@@ -99,6 +99,24 @@ static bool has_no_vote(const struct sim_lock *lock, enum rlk_event news, unsign
 
 	return news == RLK_EXTENDED && (attempt == NULL || attempt->claims[node].blocks ||
 					(attempt->absent >> node & 1) != 0);
+}
+
+/* A majority with ordinary votes, or the whole list. */
+static bool has_enough(const struct sim_client *client, uint32_t list, uint32_t well,
+		       uint64_t since_us)
+{
+	uint32_t ordinary = 0, local = 0;
+	unsigned i;
+
+	for (i = 0; i < client->cluster.node_count; i++) {
+		bool is_over =
+			client->nodes[i].guard_until_us < sim_clock_at(&client->clock, since_us);
+
+		ordinary |= (uint32_t)is_over << i;
+		local |= (uint32_t)sim->servers[client->route[i]].is_local << i;
+	}
+	return list == 0 || rlk_count(list & well & ordinary) >= rlk_quorum(rlk_count(list)) ||
+	       ((list & ~well) == 0 && (rlk_count(list) > 1 || (list & local) != 0));
 }
 
 void sim_outage_told(const struct sim_lock *lock, enum rlk_event news)
@@ -127,7 +145,8 @@ void sim_outage_told(const struct sim_lock *lock, enum rlk_event news)
 		bool votes = was_well(lock, i, since_us) && !has_no_vote(lock, news, i);
 		well |= (uint32_t)votes << i;
 	}
-	sim_fail_if(rlk_lists_agree(lists, well),
+	sim_fail_if(has_enough(client, lists->nodes[0], well, since_us) &&
+			    has_enough(client, lists->nodes[1], well, since_us),
 		    "client %u is told of an outage on %s, and %u of %u nodes were well",
 		    client->index, lock->resource, rlk_count(well), client->cluster.node_count);
 }

@@ -212,13 +212,16 @@ void sim_rules_told(struct sim_lock *lock, enum rlk_event news, int status)
 
 /* ---- Commands -------------------------------------------------------------------------------- */
 
-/* A node that may have forgotten grants is old enough for all of them to be over. */
+/* A node that may have forgotten grants is old enough for all of them to be over. For an early
+ * vote, it is enough that it shows no loss since then. */
 static void check_age(const struct sim_client *client, unsigned node, enum rlk_op op)
 {
 	const struct rlk_config *config = &client->cluster.config;
 	const struct sim_conn *conn = client->links[node].conn;
 	const struct sim_server *server = &sim->servers[conn->server];
-	uint64_t age_us = sim_clock_read(&server->clock) - conn->born_us;
+	bool may_be_early = !config->may_change && conn->intact_us < conn->born_us;
+	uint64_t age_us =
+		sim_clock_read(&server->clock) - (may_be_early ? conn->intact_us : conn->born_us);
 
 	sim_fail_if(op == RLK_OP_ACQUIRE && config->guard && !config->durable && !server->was_set &&
 			    age_us < rlk_key_life_us(config->max_ttl_ms, config->drift_ppm),

@@ -1,12 +1,12 @@
 # The core alone, on a simulated network and clock: see sim.h.
-sim_sources = files('arrive.c', 'client.c', 'ear.c', 'job.c', 'judge.c', 'judge_change.c', 'judge_job.c', 'judge_nodes.c', 'judge_outage.c', 'judge_rules.c', 'message.c', 'move.c', 'pipe.c', 'question.c', 'server.c', 'server_enrol.c', 'server_life.c', 'server_line.c', 'server_native.c', 'server_set.c', 'server_several.c', 'server_shared.c', 'user.c', 'world.c')
+sim_sources = files('arrive.c', 'client.c', 'ear.c', 'job.c', 'judge.c', 'judge_change.c', 'judge_job.c', 'judge_nodes.c', 'judge_outage.c', 'judge_rules.c', 'message.c', 'move.c', 'pipe.c', 'question.c', 'server.c', 'server_enrol.c', 'server_history.c', 'server_life.c', 'server_line.c', 'server_native.c', 'server_set.c', 'server_several.c', 'server_shared.c', 'user.c', 'world.c')
 sim_lib = static_library('sim', sim_sources, '../../cli/min_hold.c',
   dependencies: [redlock_core_dep, check_dep])
 sim_dep = declare_dependency(link_with: sim_lib, dependencies: [redlock_core_dep, check_dep])
 
 # What is to happen, in the words of the test.
 scene_sources = files(
-  'scene.c', 'scene_clock.c', 'scene_debt.c', 'scene_end.c', 'scene_fence.c', 'scene_fill.c', 'scene_guard.c', 'scene_hand.c',
+  'scene.c', 'scene_clock.c', 'scene_debt.c', 'scene_early.c', 'scene_end.c', 'scene_fence.c', 'scene_fill.c', 'scene_guard.c', 'scene_hand.c',
   'scene_hold.c', 'scene_job.c', 'scene_line.c', 'scene_line_trouble.c', 'scene_left.c', 'scene_lists.c', 'scene_loss.c', 'scene_node.c', 'scene_question.c', 'scene_queue.c', 'scene_several.c',
   'scene_shared.c', 'scene_token.c', 'scene_vote.c', 'scene_wait.c',
 )

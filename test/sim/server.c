@@ -53,7 +53,7 @@ static void name_process(struct sim_server *server, unsigned process, unsigned p
 
 void sim_server_name_process(struct sim_server *server)
 {
-	server->started_us = clock_us(server);
+	sim_statistics_begin(server, 0);
 	server->past_process = server->process;
 	server->runs++;
 	name_process(server, server->runs, 0);
@@ -75,7 +75,9 @@ void sim_server_init(unsigned index)
 	server->dice = dice_for(sim->seed, index);
 	sim_server_name_process(server);
 	memcpy(server->data.incarnation, server->run_id, sizeof server->run_id);
-	server->data.born_us = server->started_us = SIM_WALL_US - AGE_US;
+	sim_statistics_begin(server, AGE_US);
+	server->statistics.log_ins = 1;
+	server->data.born_us = server->started_us;
 }
 
 /* ---- Keys ------------------------------------------------------------------------------------ */

@@ -45,6 +45,13 @@ struct sim_life {
 
 #define SIM_LIVES 8
 
+/* The key with ":ran" behind that of the incarnation. */
+struct sim_record {
+	char run_id[RLK_RUN_ID_MAX];
+	uint64_t born_us;
+	struct rlk_history history;
+};
+
 /* What a node knows; what of it survives a crash is the crash's business. */
 struct sim_data {
 	struct sim_key keys[SIM_KEYS_MAX];
@@ -53,12 +60,28 @@ struct sim_data {
 	bool synced;				 /* Every write was, then. */
 	struct sim_life first, lives[SIM_LIVES]; /* The last ones are listed, of... */
 	unsigned listed, life_count;
+	struct sim_record record;
 };
 
 /* What a client was told at its last log-in; number 0: nothing. */
 struct sim_seen {
 	struct sim_life first, last;
 	unsigned number;
+};
+
+/* What a log-in has found. */
+struct sim_log_in {
+	bool goes_on;	       /* born has not begun anew. */
+	bool is_rewound;       /* It has, in the same process, or the data has gone back. */
+	uint64_t was_us;       /* born before that; 0: there was none. */
+	bool knew_another;     /* The client has logged in to another life here... */
+	uint64_t heard_ago_us; /* ...and has last heard from it so long ago. */
+};
+
+/* What a process has counted. */
+struct sim_statistics {
+	uint64_t since_us; /* Its start, by the world's time. */
+	unsigned log_ins, resets, replication, flushes, evictions;
 };
 
 /* What a server says of itself. */
@@ -113,9 +136,16 @@ struct sim_server {
 	bool mute;			   /* No client may subscribe there. */
 	bool no_line;			   /* No client may wait in its queue. */
 	bool no_scripts;		   /* Its users have no right to them. */
+	bool is_local;			   /* Clients reach it by a loopback address. */
+	bool counts_no_wakeups;		   /* As before Redis 7.2. */
+	bool hides_commands;		   /* Its statistics count none. */
 	unsigned error_percent;		   /* Of commands that are answered with an error. */
 	unsigned asked[RLK_OP_TRY + 1];
-	uint64_t started_us;			   /* By its clock. */
+	uint64_t started_us; /* By its clock. */
+	struct sim_statistics statistics;
+	uint64_t intact_us;   /* By its clock: its start, or the last loss that left a trace. */
+	uint64_t replaced_us; /* When it last lost data without a trace; 0: never. */
+	unsigned wipes;
 	uint64_t lost_us;			   /* When it last lost data; 0: never. */
 	unsigned lost_run;			   /* Which of its runs ended so. */
 	uint64_t vouched_us;			   /* It had lost nothing until then. */
@@ -221,14 +251,16 @@ unsigned sim_keys_with(const char *resource, const char *token, size_t token_len
 void sim_plant(unsigned node, const char *resource, const char *token, uint32_t ttl_ms);
 
 /* server_enrol.c: since when has it been remembering? */
-void sim_server_enrol(struct sim_server *server, struct sim_seen *seen, uint64_t *born_us,
-		      uint64_t *now_us);
+/* Sets the times and the history in @enrolment. */
+void sim_server_enrol(struct sim_server *server, struct sim_seen *seen, uint64_t heard_ago_us,
+		      struct rlk_enrolment *enrolment);
 bool sim_may_vouch(unsigned new);
 struct sim_facts sim_server_facts(const struct sim_server *server);
 /* @facts: what the server said of itself at the log-in, which may be long ago. */
 enum sim_admission sim_server_admit(struct sim_server *server, const struct sim_facts *facts,
 				    struct sim_seen *seen, const struct sim_word_given *word);
-void sim_data_enrol(struct sim_data *data, const struct sim_facts *facts, struct sim_seen *seen,
+/* Returns false if born has begun anew. */
+bool sim_data_enrol(struct sim_data *data, const struct sim_facts *facts, struct sim_seen *seen,
 		    uint64_t now_us);
 /* It does so from now on, and clients know. */
 void sim_sync_writes(unsigned node);
@@ -236,7 +268,31 @@ enum sim_admission sim_data_admit(struct sim_data *data, const struct sim_facts 
 				  struct sim_seen *seen, const struct sim_word_given *word,
 				  uint64_t now_us);
 
+/* server_history.c: nodes that look old. */
+/* The process has started @ago_us ago. */
+void sim_statistics_begin(struct sim_server *server, uint64_t ago_us);
+struct rlk_history sim_server_history(struct sim_server *server, const struct sim_log_in *log_in);
+/* It has run for long, and no client has logged in yet. */
+void sim_never_used(unsigned node);
+/* A server that has run for @age_us takes its address, and its connections break. */
+void sim_replace(unsigned node, enum sim_memory memory, uint64_t age_us);
+/* The same, where that server was a replica, and only its statistics still show it. */
+void sim_replace_by_replica(unsigned node, enum sim_memory memory, uint64_t age_us);
+/* It restarts, and its clock is set right at once. */
+void sim_restart_with_clock_behind(unsigned node, enum sim_memory memory, uint64_t by_us);
+enum sim_wipe {
+	SIM_FLUSH,
+	SIM_FLUSH_AND_RESET, /* Of its statistics. */
+	SIM_EVICTION,
+	SIM_DELETION, /* Of the locks and the incarnation, by hand. */
+	SIM_WIPES
+};
+/* It loses all locks, while no client is connected. */
+void sim_wipe(unsigned node, enum sim_wipe how);
+
 /* server_life.c */
+/* The process goes on, without its data and its connections. */
+void sim_lose_data(unsigned node);
 void sim_save(unsigned node);
 /* Crash. Connections end at once; @quietly: without a word to the other side. */
 void sim_stop(unsigned node, enum sim_memory memory, bool quietly);

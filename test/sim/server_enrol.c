@@ -86,14 +86,17 @@ static void remember(struct sim_data *data, const struct sim_facts *facts, struc
 	*seen = (struct sim_seen){data->first, facts->life, data->life_count};
 }
 
-void sim_data_enrol(struct sim_data *data, const struct sim_facts *facts, struct sim_seen *seen,
+bool sim_data_enrol(struct sim_data *data, const struct sim_facts *facts, struct sim_seen *seen,
 		    uint64_t now_us)
 {
+	bool goes_on;
+
 	if (facts->run_id[0] == '\0' && data->incarnation[0] != '\0') {
-		return; /* Which process it is cannot be told. */
+		return true; /* Which process it is cannot be told. */
 	}
-	judge(data, facts, seen, now_us);
+	goes_on = judge(data, facts, seen, now_us);
 	remember(data, facts, seen);
+	return goes_on;
 }
 
 enum sim_admission sim_data_admit(struct sim_data *data, const struct sim_facts *facts,
@@ -148,17 +151,29 @@ enum sim_admission sim_server_admit(struct sim_server *server, const struct sim_
 	return sim_data_admit(&server->data, facts, seen, word, sim_clock_read(&server->clock));
 }
 
-void sim_server_enrol(struct sim_server *server, struct sim_seen *seen, uint64_t *born_us,
-		      uint64_t *now_us)
+void sim_server_enrol(struct sim_server *server, struct sim_seen *seen, uint64_t heard_ago_us,
+		      struct rlk_enrolment *enrolment)
 {
+	struct sim_data *data = &server->data;
 	struct sim_facts facts = sim_server_facts(server);
+	uint64_t now_us = sim_clock_read(&server->clock);
+	bool known = data->incarnation[0] != '\0';
+	struct sim_log_in log_in = {
+		.is_rewound = known ? has_gone_back(data, seen) ||
+					      strcmp(data->incarnation, facts.run_id) == 0
+				    : data->listed > 0,
+		.was_us = known ? data->born_us : 0,
+		.knew_another = seen->number != 0 && !is_same(&seen->last, &facts.life),
+		.heard_ago_us = heard_ago_us,
+	};
 
-	*now_us = sim_clock_read(&server->clock);
-	sim_data_enrol(&server->data, &facts, seen, *now_us);
-	*born_us = server->data.born_us;
+	log_in.goes_on = sim_data_enrol(data, &facts, seen, now_us);
+	enrolment->history = sim_server_history(server, &log_in);
+	enrolment->node_now_us = now_us;
+	enrolment->born_us = data->born_us;
 	if (facts.run_id[0] == '\0') {
-		*born_us = rlk_born_by_uptime(*born_us, *now_us,
-					      *now_us / 1000000 - server->started_us / 1000000);
+		enrolment->born_us = rlk_born_by_uptime(
+			data->born_us, now_us, now_us / 1000000 - server->started_us / 1000000);
 	}
 	server->lost_unseen = false;
 }

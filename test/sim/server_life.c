@@ -41,6 +41,7 @@ static void forget(struct sim_server *server, enum sim_memory memory)
 	server->loaded_all = !server->lost_unseen;
 	server->data.synced &= synced;
 	if (memory != SIM_KEEPS_ALL) {
+		server->intact_us = sim_clock_read(&server->clock);
 		server->lost_us = sim->now_us;
 		server->lost_run = server->runs;
 	}
@@ -79,6 +80,7 @@ void sim_demote(unsigned node)
 {
 	sim_note("node %u is a replica", node);
 	sim->servers[node].replica = true;
+	sim->servers[node].statistics.replication++;
 }
 
 void sim_promote(unsigned node, enum sim_memory memory)
@@ -92,31 +94,38 @@ void sim_promote(unsigned node, enum sim_memory memory)
 	server->promotion = server->runs; /* The process is the same, and so is its run id. */
 }
 
-void sim_promote_anew(unsigned node, enum sim_memory memory)
+static void end_connections(unsigned node, bool quietly)
 {
 	struct sim_conn *conn;
 
-	for (conn = sim->conns; conn != NULL; conn = conn->next) {
-		if (conn->server == node) {
-			sim_conn_server_gone(conn, false);
-		}
-	}
-	sim_promote(node, memory);
-}
-
-void sim_stop(unsigned node, enum sim_memory memory, bool quietly)
-{
-	struct sim_server *server = &sim->servers[node];
-	struct sim_conn *conn;
-
-	sim_note("node %u stops, memory %d", node, (int)memory);
-	server->up = server->paused = server->replica = false;
-	forget(server, memory);
 	for (conn = sim->conns; conn != NULL; conn = conn->next) {
 		if (conn->server == node) {
 			sim_conn_server_gone(conn, quietly);
 		}
 	}
+}
+
+void sim_promote_anew(unsigned node, enum sim_memory memory)
+{
+	end_connections(node, false);
+	sim_promote(node, memory);
+}
+
+void sim_lose_data(unsigned node)
+{
+	end_connections(node, false);
+	forget(&sim->servers[node], SIM_FORGETS_ALL);
+	sim->servers[node].runs++;
+}
+
+void sim_stop(unsigned node, enum sim_memory memory, bool quietly)
+{
+	struct sim_server *server = &sim->servers[node];
+
+	sim_note("node %u stops, memory %d", node, (int)memory);
+	server->up = server->paused = server->replica = false;
+	forget(server, memory);
+	end_connections(node, quietly);
 }
 
 void sim_start(unsigned node)

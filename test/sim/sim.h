@@ -67,6 +67,7 @@ struct sim_conn {
 	bool dead;	     /* The server process has gone. */
 	uint64_t ended_us;   /* When the client's end went; 0: it is there. */
 	uint64_t born_us;
+	uint64_t intact_us;	     /* Of the server, at the log-in. */
 	char run_id[RLK_RUN_ID_MAX]; /* Of the process that it has logged in to. */
 	unsigned promotion;
 	struct sim_queue to_server, to_client;
@@ -297,6 +298,7 @@ struct sim_tally {
 	uint64_t skips;	    /* ...and machines that left such a job to another. */
 	uint64_t adoptions; /* That were reported as failures. */
 	uint64_t frees;	    /* Queries that found a lock free. */
+	uint64_t early;	    /* Leases begun or lengthened with early votes. */
 	uint64_t drains;    /* That ended. */
 };
 
