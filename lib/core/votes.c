@@ -96,6 +96,21 @@ static void withdraw_moved(struct rlk_lock *lock)
 	round->yes &= ~moved;
 }
 
+/* An early vote becomes an ordinary one if the node's guard ends during the round. From then on the
+ * other nodes may not be asked early any more. */
+static void promote_early(struct rlk_lock *lock)
+{
+	uint64_t now_us = rlk_now(lock->cluster);
+	unsigned i;
+
+	for (i = 0; i < lock->cluster->node_count; i++) {
+		const struct rlk_node *node = &lock->cluster->nodes[i];
+		bool is_same = node->state == RLK_UP && node->up_since_us < lock->round.start_us;
+
+		lock->round.early &= ~((uint32_t)(is_same && !rlk_node_guarded(node, now_us)) << i);
+	}
+}
+
 void rlk_votes_note(struct rlk_lock *lock, unsigned node, enum rlk_vote ballot,
 		    enum redlock_vote vote, const struct rlk_request *request)
 {
@@ -109,6 +124,9 @@ void rlk_votes_note(struct rlk_lock *lock, unsigned node, enum rlk_vote ballot,
 	}
 	if (lock->cluster->moved_us >= lock->round.start_us) {
 		withdraw_moved(lock);
+	}
+	if (lock->round.early != 0) {
+		promote_early(lock);
 	}
 	rlk_round_vote(&lock->round, node, ballot);
 }

@@ -92,13 +92,37 @@ void chaos_draw_histories(void)
 	}
 }
 
+/* A client that knew the old server would give the new one away. So a client that has nothing at
+ * stake there forgets it, as if it had only just been started. */
+static void forget_server(struct sim_client *client, unsigned server)
+{
+	const struct sim_lock *lock;
+	unsigned i;
+
+	for (lock = client->locks; lock != NULL; lock = lock->next_live) {
+		if (lock->core->attempt != NULL) {
+			return;
+		}
+	}
+	for (i = 0; i < client->cluster.node_count; i++) {
+		if (client->route[i] == server) {
+			client->links[i].seen.number = 0;
+		}
+	}
+}
+
 void chaos_replace(unsigned node, struct sim_dice *dice)
 {
+	unsigned i;
+
 	if (!sim->servers[node].up) {
 		return;
 	}
 	if ((chaos->may_change || (chaos->replaceable >> node & 1) != 0) && dice_chance(dice, 80)) {
 		sim_replace(node, SIM_FORGETS_ALL, any_age_us(dice));
+		for (i = 0; i < chaos->client_count; i++) {
+			forget_server(chaos->clients[i], node);
+		}
 	} else if (dice_chance(dice, 50)) {
 		sim_replace_by_replica(node, SIM_FORGETS_ALL, any_age_us(dice));
 	} else {

@@ -151,6 +151,20 @@ TEST(an_early_lease_is_renewed_by_all_nodes_until_the_guard_is_over)
 	ck_assert_int_eq(sim_extended(lock), REDLOCK_OK);
 }
 
+TEST(a_round_is_won_though_the_guard_of_a_majority_ends_while_it_is_under_way)
+{
+	new_unused(3, false);
+	scene_stop(2, 3, SIM_KEEPS_ALL);
+	scene_enter();
+	sim_run(1 * S);
+	sim_replace(2, SIM_FORGETS_ALL, HOUR_US);
+	sim_run(alice->nodes[0].guard_until_us - sim_client_now(alice) - 10 * MS);
+	scene_slow_answers(1 * MS, 20 * MS);
+	ck_assert(!rlk_node_is_young(&alice->nodes[2], sim_client_now(alice)));
+	alice->from_us[1] = 50 * MS;
+	scene_holding(scene_lock(alice));
+}
+
 TEST(an_early_lease_outlives_the_restart_of_all_nodes)
 {
 	struct sim_lock *lock;
@@ -218,6 +232,26 @@ TEST(a_replaced_node_and_an_unused_one_neither_grant_a_lock_nor_make_it_free)
 	ck_assert_int_eq(peek(carol), SIM_UNKNOWN);
 	ck_assert_int_eq(sim_acquired(scene_lock(carol), 0), REDLOCK_EHELD);
 	ck_assert_uint_gt(scene_until_had_us(scene_waiting(scene_lock(carol))), 9 * S);
+}
+
+/* Alice has nodes 0 and 2. Until it is connected to node 2, a newcomer cannot know that the early
+ * vote of node 0 is not needed. */
+TEST(an_early_vote_does_not_complete_a_majority_of_ordinary_ones)
+{
+	struct sim_client *carol;
+
+	scene_guarded(3);
+	scene_taken(1, 2, 100);
+	scene_holding(scene_lock(alice));
+	sim_client_pause(alice);
+	sim_client_pause(bob);
+	sim_run(200 * MS);
+	sim_replace(0, SIM_FORGETS_ALL, HOUR_US);
+	carol = sim_client_new();
+	carol->to_us[2] = 20 * MS;
+	sim_client_start(carol);
+	ck_assert_int_eq(sim_acquired(scene_lock(carol), 0), REDLOCK_EHELD);
+	ck_assert_uint_gt(sim->servers[0].asked[RLK_OP_ACQUIRE], 1);
 }
 
 TEST(early_nodes_tell_whether_a_lock_is_free_and_whether_a_job_has_an_owner)
