@@ -14,8 +14,11 @@ A lock is a _lease_: it ends after its TTL, 10 seconds by default, unless it is 
 may act after that. So a lease can have a _fencing token_, a number greater than all before, by which a
 database refuses the late write.
 
-A server that restarts may have forgotten locks. Unless it writes every change to disk, it does not vote until 61
-seconds after a client has connected.
+A server that restarts may have forgotten locks. Unless it writes every change to disk, the _restart guard_
+withholds its vote for the longest TTL (61 seconds by default, with clock drift) after the first client has connected.
+A server that has already run for that long, and shows no sign of lost data, votes _early_ instead. A lock then
+needs all servers rather than a majority, also for renewals, until the guard is over. A single server votes early only
+if it is on this machine. For throw-away servers, shorten the wait with a *max-ttl* of 10s in all clients.
 
 The servers' clocks must not jump, and servers must not evict keys. All assumptions and limits are in
 docs/design.md of the manual: in _/usr/share/doc/redlock-tools_, or _/usr/local/share/doc/redlock_.

@@ -50,8 +50,8 @@ server has its own, and nothing else: see *redlock*(1).
 	For *rediss://*: the client's certificate and its key, as PEM files.
 
 *max-ttl* = _DUR_
-	Longest TTL that any client of these servers uses, and so the time for which the vote of a new or
-	restarted server does not count. Default: 60s
+	Longest TTL that any client of these servers uses, and so the time for which a server does not vote
+	after it has started or lost data: see *redlock*(7). Default: 60s
 
 *ttl* = _DUR_
 	Length of a lease, unless the program asks for another one. Default: 10s
@@ -61,7 +61,8 @@ server has its own, and nothing else: see *redlock*(1).
 	least 50ms and at most 500ms
 
 *node-may-change* = *yes*|*no*
-	Another server may take over an address, as behind a proxy. Default: no
+	Another server may take over an address, as behind a proxy. This also turns early votes off: see
+	*redlock*(7). Default: no
 
 *unseen-failovers* = *accept*|*refuse*
 	Whether servers that do not tell which process answers have a vote. Default: they have, and *redlock*(1)

@@ -6,8 +6,8 @@
 # The password goes into URLs: letters and digits need no percent-encoding there. job.yaml is a job
 # that runs under a lock of these servers.
 #
-# New servers do not vote for the first 61 s after a client has found them: they could be old ones
-# that have lost their leases. Where that is too long, run "redlock admit" once, before the first
+# New servers do not vote for about 61 s after they have started: they could be old ones that have
+# lost their leases. Where that is too long, run "redlock admit" once, before the first
 # job, in a pod like that of job.yaml. Never make it part of what starts a server.
 #
 # What would give one lock two holders:
@@ -16,6 +16,8 @@
 #     off first.
 #   - A server whose volume is a snapshot or a copy. It has forgotten leases, and votes as if it had
 #     not. An empty volume does no harm.
+#   - Pointing these names at another set of servers that is already running, as in a blue-green
+#     deployment. Replace the pods one at a time instead, as a rolling update does.
 #   - Another number of replicas while clients are at work. All clients need the same list.
 
 # This service gives each pod a name: redlock-0.redlock to redlock-4.redlock. The name of the
