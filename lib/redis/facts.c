@@ -39,6 +39,16 @@ bool rlk_facts_is_no_master(const struct rlk_link *link)
 	return link->role[0] != '\0' && strcmp(link->role, "master") != 0;
 }
 
+bool rlk_facts_is_sentinel(const struct rlk_link *link)
+{
+	return strcmp(link->mode, "sentinel") == 0;
+}
+
+bool rlk_facts_is_cluster(const struct rlk_link *link)
+{
+	return strcmp(link->mode, "cluster") == 0;
+}
+
 /* Only a master is independent. KeyDB's "active-replica", for example, takes writes, and those of
  * other servers overwrite them. If HELLO and INFO disagree, the bad news counts. */
 static void note_role(struct rlk_link *link, const char *role, size_t len)
@@ -119,6 +129,7 @@ void rlk_facts_info(struct rlk_link *link, const redisReply *reply)
 		   sizeof link->login.replication_id);
 	note_start(&link->login, reply->str);
 	info_field(reply->str, "redis_mode", link->mode, sizeof link->mode);
+	info_field(reply->str, "server_mode", link->mode, sizeof link->mode); /* Valkey 8 on. */
 	info_field(reply->str, "maxmemory_policy", link->eviction, sizeof link->eviction);
 	if (link->version[0] == '\0' &&
 	    info_field(reply->str, "redis_version", link->version, sizeof link->version)) {

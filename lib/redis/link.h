@@ -19,6 +19,9 @@
 /* A run_id, numbers and a replication id. */
 #define RLK_INCARNATION_MAX (2 * RLK_RUN_ID_MAX + 32)
 #define RLK_SEEN_MAX 64
+/* The hash tag that errors suggest for a Redis Cluster. It is the same for all clients, since those
+ * with different key formats do not exclude each other. */
+#define RLK_HASH_TAG "{redlock}"
 
 /* What all links of a client share. */
 struct rlk_links {
@@ -67,6 +70,8 @@ struct rlk_login {
 	unsigned looks;
 	char was[RLK_INCARNATION_MAX];
 	char excluded_text[RLK_NODE_ERROR_MAX];
+	char no_select[RLK_NODE_ERROR_MAX]; /* The error of a server without SELECT; or empty. */
+	char tag_shard[RLK_NODE_ERROR_MAX]; /* The shard that has RLK_HASH_TAG; empty if unknown. */
 };
 
 struct rlk_link {
@@ -146,6 +151,12 @@ void rlk_tell_error(struct rlk_link *link, char *out, size_t size, const char *t
 		    const struct rlk_command *command);
 /* Only note the missing right. */
 void rlk_tell_nobody(struct rlk_link *link, const redisReply *error, enum rlk_script_id script);
+/* Does the key format put all keys into one slot of a Redis Cluster, whatever their names? */
+bool rlk_tell_has_tag(const struct rlk_link *link);
+/* If @error is MOVED, write the address that it names to @out, as it would be in a URL. Otherwise,
+ * or if that is no address, @out is empty. It is for messages only: nothing connects to it. */
+void rlk_tell_shard(const struct rlk_link *link, char out[RLK_NODE_ERROR_MAX],
+		    const redisReply *error);
 
 /* dial.c: connect to the current address, and say why a connection has ended. */
 
@@ -177,6 +188,8 @@ void rlk_facts_info(struct rlk_link *link, const redisReply *reply);
 void rlk_facts_config(struct rlk_link *link, const redisReply *reply);
 /* Has the server stated a role, and another one than master? */
 bool rlk_facts_is_no_master(const struct rlk_link *link);
+bool rlk_facts_is_sentinel(const struct rlk_link *link);
+bool rlk_facts_is_cluster(const struct rlk_link *link);
 bool rlk_facts_durable(const struct rlk_link *link);
 /* Has the process loaded all that was written before it started, if all of that was synced? */
 bool rlk_facts_loaded_all(const struct rlk_link *link);

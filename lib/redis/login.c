@@ -2,6 +2,7 @@
  *
  *   HELLO 2 [AUTH u p] SETNAME n   log in, and ask for the version; AUTH if it has no HELLO
  *   SELECT, INFO, CONFIG GET       which process, which role, how durable?
+ *   PTTL                           in a Redis Cluster, without a hash tag: which shard to suggest?
  *   enrol script                   since when has it kept its data?
  *
  * A restart breaks every connection, so asking on each new one is enough to notice it. What a
@@ -51,10 +52,46 @@ static void exclude_unseen(struct rlk_link *link)
 	}
 }
 
+static void on_tag_shard(redisAsyncContext *ac, void *r, void *data)
+{
+	const redisReply *reply = r;
+	struct rlk_link *link = rlk_link_answered(ac, reply);
+
+	(void)data;
+	if (link != NULL && reply->type == REDIS_REPLY_INTEGER) {
+		snprintf(link->login.tag_shard, sizeof link->login.tag_shard, "%.*s",
+			 (int)sizeof link->login.tag_shard - 1, link->url.address);
+	} else if (link != NULL && reply->type == REDIS_REPLY_ERROR) {
+		rlk_tell_shard(link, link->login.tag_shard, reply);
+	}
+}
+
+/* Without a hash tag, MOVED names the shard of one key, which is not the shard to use. So ask for a
+ * key that has the suggested tag. The answer is only for error messages, and nothing waits for it.
+ * The key begins like ours, since an ACL may allow no others, unless that would change its tag. */
+static void ask_for_tag_shard(struct rlk_link *link)
+{
+	const char *ours = link->all->incarnation_key;
+	char key[RLK_NODE_ERROR_MAX + sizeof RLK_HASH_TAG];
+
+	if (!rlk_facts_is_cluster(link) || rlk_tell_has_tag(link)) {
+		return;
+	}
+	snprintf(key, sizeof key, "%.*s%s", strchr(ours, '{') == NULL ? RLK_NODE_ERROR_MAX : 0,
+		 ours, RLK_HASH_TAG);
+	rlk_link_ask(link, on_tag_shard, 2, (const char *[]){"PTTL", key}, NULL);
+}
+
 static void enrol(struct rlk_link *link)
 {
-	const struct rlk_login *login = &link->login;
+	struct rlk_login *login = &link->login;
 
+	if (rlk_facts_is_sentinel(link)) {
+		login->excluded = "is a Sentinel, which keeps no locks";
+	} else if (login->no_select[0] != '\0') {
+		rlk_link_fail(link, login->no_select);
+		return;
+	}
 	if (is_beside_its_master(link)) {
 		rlk_link_fail(link, login->excluded);
 		return;
@@ -65,6 +102,9 @@ static void enrol(struct rlk_link *link)
 		return;
 	}
 	exclude_unseen(link);
+	if (login->excluded == NULL) {
+		ask_for_tag_shard(link);
+	}
 	if (link->all->admits) {
 		rlk_admit(link);
 		return;
@@ -159,7 +199,11 @@ static void on_select(redisAsyncContext *ac, void *r, void *data)
 	if (link == NULL || !makes_sense(link, reply, REDIS_REPLY_STATUS, "SELECT")) {
 		return;
 	}
-	if (is_error(reply)) {
+	if (is_error(reply) && strstr(reply->str, "unknown command") != NULL) {
+		/* A Sentinel has no SELECT. The log-in fails unless INFO shows that this is one. */
+		rlk_tell_refusal(link, link->login.no_select, sizeof link->login.no_select, reply,
+				 RLK_SCRIPTS);
+	} else if (is_error(reply)) {
 		rlk_link_refused(link, reply);
 		return;
 	}

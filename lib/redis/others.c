@@ -24,7 +24,7 @@
  * that key. */
 static const char *common_key(const struct rlk_link *link)
 {
-	return link->login.named || strcmp(link->mode, "cluster") == 0 ? "" : COMMON_KEY;
+	return link->login.named || rlk_facts_is_cluster(link) ? "" : COMMON_KEY;
 }
 
 int rlk_others_args(struct rlk_link *link, const char *argv[RLK_OTHERS_ARGS])
