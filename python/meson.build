@@ -26,6 +26,7 @@ python_tests = {
 	'test_outage': '24620',
 	'test_types': '24640',
 	'test_reference': '24580',
+	'test_sentinel': '24590',
 	'released/test_redlock': '24060',
 	'released/test_package': '24080',
 }
