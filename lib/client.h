@@ -20,7 +20,7 @@
 #define RLK_TOKENS_AHEAD 64
 /* Random bytes of an owner token: two letters each, behind its head. */
 #define RLK_TOKEN_RANDOM ((RLK_TOKEN_LEN - RLK_TOKEN_HEAD_LEN) / 2)
-#define RLK_WITHHELD_MAX 64
+#define RLK_WITHHELD_MAX 96
 
 struct rlk_given;
 

@@ -14,6 +14,14 @@
 #define WHICH_SERVER "check that a Redis or Valkey server is there"
 #define WAY "check that the host is up, and this machine in its network"
 
+/* The restart guard. A max-ttl of 10 s is the shortest that allows the default TTL. */
+#define ONCE "wait: this happens once after a server starts or is first used, because "
+#define SHORTEN ". For throw-away servers, set a short max-ttl, such as 10 s, in all clients"
+#define ADMIT                                                                                      \
+	". If no lock was ever acquired with this list of nodes, 'redlock admit' with the same "   \
+	"options (in C, REDLOCK_GUARD_NEW) ends the wait"
+#define MAY_HAVE_LOST "clients cannot rule out that it has lost locks"
+
 struct rule {
 	const char *said; /* Somewhere in the node's error. */
 	const char *step;
@@ -38,10 +46,19 @@ static const struct rule ours[] = {
 	 "use a server that allows it; or set node-may-change for no client, and two of them may "
 	 "hold one lock after a failover"},
 
+	/* The restart guard. */
+	{"a single remote server",
+	 ONCE "a single remote server may have just replaced one that held locks" SHORTEN ADMIT},
+	{"once all nodes are available",
+	 "make all nodes available, or " ONCE
+	 "a majority alone cannot show that no locks were lost" SHORTEN},
+	{"restarted node, votes in", ONCE
+	 "a server that has just started looks like one that crashed and lost its locks" SHORTEN
+		 ADMIT},
+	{"node, votes in", ONCE MAY_HAVE_LOST SHORTEN ADMIT},
+	{"server, votes in", ONCE MAY_HAVE_LOST SHORTEN},
+
 	/* How the server is. */
-	{"node, votes in",
-	 "if no lock was ever acquired with this list of nodes, 'redlock admit' with the same "
-	 "options lets them vote at once"},
 	{"is a replica", "list its master instead"},
 	{"is not a master", "list a master that shares no data with other servers instead"},
 	{"is Garnet", "use Redis or Valkey"},

@@ -40,16 +40,54 @@ static bool is_new(const struct redlock_client *client, unsigned i)
 	return client->link[i].login.uptime_s * 1000000 > age_us + life_us;
 }
 
+/* What keeps a node from voting early, if it is not the age of a server; else "". */
+static const char *why_not_early(const struct rlk_node *node, uint64_t now_us)
+{
+	const struct rlk_cluster *cluster = node->cluster;
+	uint32_t absent = 0, young = 0, ordinary = 0;
+	unsigned i;
+
+	for (i = 0; i < cluster->node_count; i++) {
+		const struct rlk_node *each = &cluster->nodes[i];
+		bool is_there = each->state == RLK_UP && !each->barred && !each->suspect;
+
+		absent |= (uint32_t)!is_there << i;
+		young |= (uint32_t)(is_there && rlk_node_is_young(each, now_us)) << i;
+		ordinary |= (uint32_t)(each->state == RLK_UP && !rlk_node_guarded(each, now_us))
+			    << i;
+	}
+	for (i = 0; i < RLK_LISTS_MAX; i++) {
+		uint32_t list = cluster->lists.nodes[i];
+
+		if (list == UINT32_C(1) << node->index && !node->is_local) {
+			return " (a single remote server)";
+		}
+		if ((list >> node->index & 1) != 0 && (list & absent) != 0 && young == 0 &&
+		    rlk_count(list & ordinary) < cluster->lists.quorum[i]) {
+			return ", or once all nodes are available";
+		}
+	}
+	return "";
+}
+
+/* next_step.c chooses its explanation by these words. It advises 'redlock admit' for a "node", and
+ * that needs a run_id. */
 static const char *why_withheld(struct redlock_client *client, unsigned i)
 {
+	const struct rlk_node *node = &client->nodes[i];
 	uint64_t now_us = rlk_clock_us();
-	uint64_t left_us = rlk_until(rlk_early_from_us(&client->nodes[i], now_us), now_us);
+	uint64_t left_us = rlk_until(rlk_early_from_us(node, now_us), now_us);
+	const char *what =
+		is_new(client, i) ? "new node, votes in" : "new or restarted node, votes in";
+	const char *cause = why_not_early(node, now_us);
 
-	/* next_step.c advises 'redlock admit' for a "node", and that needs a run_id. */
-	snprintf(client->withheld[i], RLK_WITHHELD_MAX, "%s %s %" PRIu64 " s",
-		 is_new(client, i) ? "new" : "new or restarted",
-		 client->link[i].login.run_id[0] != '\0' ? "node, votes in" : "server, votes in",
-		 left_us / 1000000 + 1);
+	if (client->link[i].login.run_id[0] == '\0') {
+		what = is_new(client, i) ? "new server, votes in"
+					 : "new or restarted server, votes in";
+		cause = "";
+	}
+	snprintf(client->withheld[i], RLK_WITHHELD_MAX, "%s %" PRIu64 " s%s", what,
+		 left_us / 1000000 + 1, cause);
 	return client->withheld[i];
 }
 

@@ -45,31 +45,64 @@ static void name(struct redlock_error *error, const char *resource, size_t len)
 
 /* ---- The report ------------------------------------------------------------------------------ */
 
-/* Each step once, however many nodes need it, and as a whole or not at all. */
-static void add_next_steps(struct redlock_error *error, const struct redlock_report *report)
+/* The node whose next step explains the restart guard: the one that waits longest. Or NULL. */
+static const struct redlock_node_report *find_withheld(const struct redlock_report *report)
 {
-	size_t start = strlen(error->text), len = start, i;
-	bool ends = start > 0 && error->text[start - 1] == '.';
+	const struct redlock_node_report *found = NULL;
+	size_t i;
 
 	for (i = 0; i < report->node_count; i++) {
-		const char *step = redlock_next_step(report->nodes[i].error);
-		const char *before = len > start ? "; " : ends ? " Next: " : ". Next: ";
+		const struct redlock_node_report *node = &report->nodes[i];
 
-		if (step != NULL && strstr(error->text + start, step) == NULL &&
-		    len + strlen(before) + strlen(step) < sizeof error->text) {
-			len += (size_t)snprintf(error->text + len, sizeof error->text - len, "%s%s",
-						before, step);
+		if (node->vote == REDLOCK_VOTE_WITHHELD &&
+		    (found == NULL || node->remaining_ms > found->remaining_ms)) {
+			found = node;
 		}
 	}
+	return found;
 }
 
-void rlk_error_add_report(struct redlock_error *error, const struct redlock_report *report)
+/* Add the next step of @node as a whole or not at all, unless it is there already. The steps begin
+ * at @start. Returns false if there is no room. */
+static bool add_next_step(struct redlock_error *error, size_t start,
+			  const struct redlock_node_report *node)
 {
-	size_t i, len;
+	const char *step = redlock_next_step(node->error);
+	size_t len = strlen(error->text);
+	bool ends = start > 0 && error->text[start - 1] == '.';
+	const char *before = len > start ? "; " : ends ? " Next: " : ". Next: ";
 
-	if (error == NULL || report == NULL) {
-		return;
+	if (step == NULL || strstr(error->text + start, step) != NULL) {
+		return true;
 	}
+	if (len + strlen(before) + strlen(step) >= sizeof error->text) {
+		return false;
+	}
+	snprintf(error->text + len, sizeof error->text - len, "%s%s", before, step);
+	return true;
+}
+
+/* Each step once, however many nodes need it. The restart guard comes last, since its explanation
+ * has several sentences. Returns false if there is no room for that. */
+static bool add_next_steps(struct redlock_error *error, const struct redlock_report *report)
+{
+	const struct redlock_node_report *withheld = find_withheld(report);
+	size_t start = strlen(error->text), i;
+
+	for (i = 0; i < report->node_count; i++) {
+		if (report->nodes[i].vote != REDLOCK_VOTE_WITHHELD) {
+			add_next_step(error, start, &report->nodes[i]);
+		}
+	}
+	return withheld == NULL || add_next_step(error, start, withheld);
+}
+
+/* @only: if not NULL, the other nodes that are withheld are counted and not named. */
+static void add_nodes(struct redlock_error *error, const struct redlock_report *report,
+		      const struct redlock_node_report *only)
+{
+	size_t i, len, more = 0;
+
 	for (i = 0; i < report->node_count; i++) {
 		const struct redlock_node_report *node = &report->nodes[i];
 
@@ -78,17 +111,38 @@ void rlk_error_add_report(struct redlock_error *error, const struct redlock_repo
 		if (node->vote == REDLOCK_VOTE_GRANTED || node->vote == REDLOCK_VOTE_NONE) {
 			continue;
 		}
+		if (only != NULL && node != only && node->vote == REDLOCK_VOTE_WITHHELD) {
+			more++;
+			continue;
+		}
 		len = strlen(error->text);
 		snprintf(error->text + len, sizeof error->text - len, "; %s: %s%s%s", node->address,
 			 redlock_vote_name(node->vote), node->error[0] != '\0' ? ": " : "",
 			 node->error);
 	}
+	if (more > 0) {
+		len = strlen(error->text);
+		snprintf(error->text + len, sizeof error->text - len, "; %zu more withheld", more);
+	}
+}
+
+void rlk_error_add_report(struct redlock_error *error, const struct redlock_report *report)
+{
+	size_t start, len;
+
+	if (error == NULL || report == NULL) {
+		return;
+	}
+	start = strlen(error->text);
+	add_nodes(error, report, NULL);
 	if (error->status == REDLOCK_EMISMATCH && report->mismatch != NULL) {
 		len = strlen(error->text);
 		snprintf(error->text + len, sizeof error->text - len, ": %s", report->mismatch);
 	}
 	/* Else nothing needs to be mended: another client has the lock, or this one is closed. */
-	if (error->status == REDLOCK_ENOQUORUM) {
+	if (error->status == REDLOCK_ENOQUORUM && !add_next_steps(error, report)) {
+		error->text[start] = '\0';
+		add_nodes(error, report, find_withheld(report));
 		add_next_steps(error, report);
 	}
 }
