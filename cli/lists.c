@@ -10,6 +10,15 @@ struct lists lists_keep(const struct redlock_list *from, size_t count)
 	return lists;
 }
 
+struct lists lists_after_guard(const struct lists *lists)
+{
+	struct lists later = *lists;
+	for (size_t i = 0; i < later.count; i++) {
+		later.at[i].quorum = later.at[i].node_count / 2 + 1;
+	}
+	return later;
+}
+
 size_t lists_size(uint32_t nodes)
 {
 	size_t count = 0;
@@ -41,7 +50,8 @@ bool lists_agree(const struct lists *lists, uint32_t nodes)
 
 bool lists_decide(const struct lists *lists, uint32_t nodes)
 {
-	return !lists_agree(lists, ~nodes);
+	struct lists later = lists_after_guard(lists);
+	return !lists_agree(&later, ~nodes);
 }
 
 /* ---- In words -------------------------------------------------------------------------------- */

@@ -23,18 +23,22 @@ struct lists_text {
 /* Those of a report or an inspection, kept after its callback. */
 struct lists lists_keep(const struct redlock_list *lists, size_t count);
 
+/* The same lists once the restart guard is over: early votes need all nodes, later ones a majority.
+ */
+struct lists lists_after_guard(const struct lists *lists);
+
 /* How many nodes are in a set. */
 size_t lists_size(uint32_t nodes);
 /* How many of them are in this list. */
 size_t lists_count(const struct redlock_list *list, uint32_t nodes);
-/* Are @nodes a majority of each list? */
+/* Are @nodes a quorum of each list? */
 bool lists_agree(const struct lists *lists, uint32_t nodes);
 /* Do @nodes block a majority, whatever the other nodes say? */
 bool lists_decide(const struct lists *lists, uint32_t nodes);
 
 /* "3 of 5", or "2 of 3 old and 3 of 5 new". */
 struct lists_text lists_say(const struct lists *lists, uint32_t nodes);
-/* The same text for the smallest majority. */
+/* The same text for the smallest quorum. */
 struct lists_text lists_say_majority(const struct lists *lists);
 /* "3", or "2 and 3". */
 struct lists_text lists_say_quorum(const struct lists *lists);

@@ -68,7 +68,8 @@ void once_begin(struct once *once, uint32_t max_ttl_ms)
 
 static enum once_state state_of(int status, const struct redlock_report *report)
 {
-	struct lists lists = lists_keep(report->lists, report->list_count);
+	struct lists now = lists_keep(report->lists, report->list_count);
+	struct lists lists = lists_after_guard(&now);
 	uint32_t well = 0; /* Nodes that vote, or will after their restart. */
 	uint32_t loading = 0;
 	if (status != REDLOCK_ENOQUORUM) {

@@ -23,7 +23,7 @@ bool out_verbose(int level)
 OUT_FORMAT(2, 0)
 static void say(const char *name, const char *format, va_list values)
 {
-	char message[1024];
+	char message[2048];
 	char shown[256] = "";
 	vsnprintf(message, sizeof message, format, values);
 	if (name != NULL) {

@@ -25,6 +25,20 @@ static bool same_reason(const struct outcome_node *a, const struct outcome_node 
 	return !has_voted(a) && !has_voted(b) && strcmp(error_of(a), error_of(b)) == 0;
 }
 
+/* The restart guard is explained once, for the node that waits longest. */
+static bool needs_step(const struct outcome *outcome, const struct outcome_node *node)
+{
+	const struct outcome_node *longest = NULL;
+	for (size_t i = 0; i < outcome->node_count; i++) {
+		const struct outcome_node *each = &outcome->nodes[i];
+		if (each->vote == REDLOCK_VOTE_WITHHELD &&
+		    (longest == NULL || each->remaining_ms > longest->remaining_ms)) {
+			longest = each;
+		}
+	}
+	return node->vote != REDLOCK_VOTE_WITHHELD || same_reason(node, longest);
+}
+
 /* Print all nodes that have the reason of @nodes[at], unless an earlier node has that reason. */
 static void describe(const struct outcome *outcome, size_t at, FILE *to)
 {
@@ -40,9 +54,9 @@ static void describe(const struct outcome *outcome, size_t at, FILE *to)
 			fprintf(to, ", %s", nodes[i].address);
 		}
 	}
-	char text[500];
+	char text[600];
 	step_append(error_of(&nodes[at]), text, sizeof text);
-	fprintf(to, ": %s", text);
+	fprintf(to, ": %s", needs_step(outcome, &nodes[at]) ? text : error_of(&nodes[at]));
 }
 
 void reason_list(const struct outcome *outcome, char *text, size_t size)
@@ -71,7 +85,7 @@ void reason_list(const struct outcome *outcome, char *text, size_t size)
 
 void reason_note(const struct outcome *outcome, const char *name, const char *message)
 {
-	char why[800];
+	char why[REASON_MAX];
 	reason_list(outcome, why, sizeof why);
 	out_note(name, "%s%s%s", message, why[0] != '\0' ? ": " : "", why);
 }

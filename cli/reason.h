@@ -5,6 +5,9 @@
 #include "outcome.h"
 #include "owner.h"
 
+/* Room for the reasons of several nodes, and for the explanation of the restart guard. */
+#define REASON_MAX 1400
+
 /* "a:7301, b:7301: Connection refused (start the server there, or correct the address); c:7301:
  * ...": each node that has neither granted nor refused. "" if there is none. */
 void reason_list(const struct outcome *outcome, char *text, size_t size);

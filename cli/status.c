@@ -96,9 +96,11 @@ static int64_t in_line(const struct view *view)
 }
 
 /* Whether clients queue or poll, and how many are in the queue. */
-static void print_waiting(int64_t in_line)
+static void print_waiting(const struct survey *survey, int64_t in_line)
 {
-	if (in_line < 0) {
+	if (survey_early_ms(survey) > 0) {
+		printf("waiting: clients try again and again until the restart guard is over\n");
+	} else if (in_line < 0) {
 		printf("waiting: clients try again and again, since too few nodes let them "
 		       "queue\n");
 	} else {
@@ -145,15 +147,22 @@ static void print_name(const struct view *view)
 	clients_print(&view->clients);
 	if (view->holder.state != HOLDER_UNKNOWN &&
 	    !lists_decide(&view->survey.lists, survey_refusals(&view->survey))) {
-		print_waiting(in_line(view));
+		print_waiting(&view->survey, in_line(view));
 	}
 }
 
 static void print_votes(const struct survey *survey)
 {
-	printf("%s nodes can vote, %s needed\n",
-	       lists_say(&survey->lists, survey_voters(survey)).text,
-	       lists_say_quorum(&survey->lists).text);
+	struct lists later = lists_after_guard(&survey->lists);
+	struct lists_text needed = lists_say_quorum(&survey->lists);
+	struct lists_text majority = lists_say_quorum(&later);
+	printf("%s nodes can vote, %s needed",
+	       lists_say(&survey->lists, survey_voters(survey)).text, needed.text);
+	if (strcmp(needed.text, majority.text) != 0) {
+		printf(" until the restart guard is over in %" PRIu64 " s, then %s",
+		       survey_early_ms(survey) / 1000 + 1, majority.text);
+	}
+	printf("\n");
 }
 
 static void warnings_json(struct json *json, const struct view *view)
@@ -192,6 +201,7 @@ static void node_json(struct json *json, const struct survey_node *node, bool na
 	json_string(json, "version", node->version);
 	json_uint(json, "rtt_us", node->rtt_us);
 	json_uint(json, "guard_ms", node->guard_ms);
+	json_uint(json, "early_ms", node->early_ms);
 	json_bool(json, "durable", node->durable);
 	json_string(json, "mode", node->mode);
 	json_string(json, "eviction", node->eviction);
@@ -268,7 +278,7 @@ static int look_at(struct view *view, const struct args *args, struct session *s
 	    !survey_has_free_permit(session, name, args->permits)) {
 		holder_doubt_permits(&view->holder, &view->survey);
 	}
-	if (!lists_agree(&view->survey.lists, survey_voters(&view->survey))) {
+	if (!survey_has_quorum(&view->survey)) {
 		return CODE_NO_QUORUM;
 	}
 	return args->free && name != NULL ? holder_code(&view->holder) : CODE_OK;

@@ -56,11 +56,20 @@ static void copy_node(struct survey_node *node, const struct redlock_node_status
 	}
 }
 
+static uint64_t early_ms_of(struct redlock_client *client, size_t index,
+			    const struct survey_node *node)
+{
+	struct redlock_node_stats stats;
+	bool is_asked = node->state == REDLOCK_NODE_UP && node->guard_ms == 0;
+	return is_asked && redlock_client_node_stats(client, index, &stats) == 0
+		       ? stats.guard_now_ms
+		       : 0;
+}
+
 static void on_inspected(struct redlock_client *client, int status,
 			 const struct redlock_inspection *inspection, void *data)
 {
 	struct survey *survey = data;
-	(void)client;
 	survey->done = true;
 	survey->status = status;
 	if (status != 0 || inspection == NULL) {
@@ -79,6 +88,7 @@ static void on_inspected(struct redlock_client *client, int status,
 		struct survey_node *node = &survey->nodes[i];
 		copy_node(node, &inspection->nodes[i]);
 		node->can_vote = inspection->can_vote[i];
+		node->early_ms = early_ms_of(client, i, node);
 		if (node->held) {
 			abbreviate(node, &inspection->nodes[i]);
 		}
@@ -154,6 +164,25 @@ uint32_t survey_voters(const struct survey *survey)
 	return find(survey, survey_can_vote);
 }
 
+bool survey_has_quorum(const struct survey *survey)
+{
+	const struct lists *lists = &survey->lists;
+	size_t i = 0;
+	while (i < lists->count && lists->at[i].agree >= lists->at[i].quorum) {
+		i++;
+	}
+	return i > 0 && i == lists->count;
+}
+
+uint64_t survey_early_ms(const struct survey *survey)
+{
+	uint64_t most = 0;
+	for (size_t i = 0; i < survey->node_count; i++) {
+		most = survey->nodes[i].early_ms > most ? survey->nodes[i].early_ms : most;
+	}
+	return most;
+}
+
 static bool has_answered(const struct survey_node *node)
 {
 	return node->answered;
@@ -215,7 +244,7 @@ int32_t survey_in_line(const struct survey *survey)
 			known |= UINT32_C(1) << i;
 		}
 	}
-	return lists_agree(&survey->lists, known) ? most : -1;
+	return lists_agree(&survey->lists, known) && survey_early_ms(survey) == 0 ? most : -1;
 }
 
 const char *survey_state(const struct survey_node *node)

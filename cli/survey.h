@@ -14,7 +14,8 @@ struct survey_node {
 	char lacks[128];
 	enum redlock_node_state state;
 	uint32_t rtt_us;
-	uint64_t guard_ms;
+	uint64_t guard_ms; /* Until it votes. */
+	uint64_t early_ms; /* It votes early: what is left of its restart guard. Else 0. */
 	bool durable;
 	bool can_vote;
 	bool answered;
@@ -69,10 +70,15 @@ uint32_t survey_other_data(const struct survey *survey);
 /* The nodes that are up, and answered with an error instead of the key. */
 uint32_t survey_refusals(const struct survey *survey);
 /* How many clients wait in the resource's queue: the largest count of any node. -1: too few nodes
- * have a queue. */
+ * have a queue, or votes are early, and so clients poll. */
 int32_t survey_in_line(const struct survey *survey);
 /* The nodes that grant locks now. */
 uint32_t survey_voters(const struct survey *survey);
+
+/* Do enough nodes of each list grant locks now? */
+bool survey_has_quorum(const struct survey *survey);
+/* For how long some votes are still early; 0: none is. */
+uint64_t survey_early_ms(const struct survey *survey);
 
 /* The node's state in JSON. Programs compare these values, so they never change. */
 const char *survey_state(const struct survey_node *node);

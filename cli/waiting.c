@@ -13,15 +13,18 @@
 
 /* Do not report nodes for this long: they may still be connecting. */
 #define PATIENCE_MS 3000
+/* The restart guard is explained sooner, with the second report of a wait. */
+#define GUARD_PATIENCE_MS 1500
 /* Back to the first column, and clear the line. */
 #define CLEAR "\r\033[K"
 
 static struct {
 	struct session *session; /* NULL: no wait is under way. */
 	const struct args *args;
-	bool shown;    /* The line is on the terminal. */
-	bool told_why; /* The lack of a majority was reported, and still lasts. */
-	bool asked;    /* The nodes were asked for the lock's owner. */
+	bool shown;	 /* The line is on the terminal. */
+	bool told_why;	 /* The lack of a majority was reported, and still lasts. */
+	bool told_guard; /* That report included the restart guard. */
+	bool asked;	 /* The nodes were asked for the lock's owner. */
 	enum owner owner;
 } waiting;
 
@@ -68,9 +71,13 @@ static int64_t list_left_ms(const struct redlock_report *report, const struct re
  * or @have is a majority already. */
 static int64_t left_ms(const struct redlock_report *report, enum redlock_vote vote, uint32_t have)
 {
+	struct lists lists = lists_keep(report->lists, report->list_count);
 	int64_t longest = -1;
-	for (size_t i = 0; i < report->list_count; i++) {
-		const struct redlock_list *list = &report->lists[i];
+	if (vote == REDLOCK_VOTE_WITHHELD) {
+		lists = lists_after_guard(&lists);
+	}
+	for (size_t i = 0; i < lists.count; i++) {
+		const struct redlock_list *list = &lists.at[i];
 		size_t count = lists_count(list, have);
 		if (count >= list->quorum) {
 			continue;
@@ -118,11 +125,17 @@ static void describe_held(const struct redlock_report *report, char *text, size_
 		 ahead);
 }
 
-static void describe_no_quorum(const struct redlock_report *report, char *text, size_t size)
+/* Time until the restart guard lets enough nodes vote. -1: that alone is not enough. */
+static int64_t guard_left_ms(const struct redlock_report *report)
 {
 	uint32_t voters = voting(report, REDLOCK_VOTE_GRANTED) | voting(report, REDLOCK_VOTE_HELD) |
 			  voting(report, REDLOCK_VOTE_NONE);
-	int64_t ms = left_ms(report, REDLOCK_VOTE_WITHHELD, voters);
+	return left_ms(report, REDLOCK_VOTE_WITHHELD, voters);
+}
+
+static void describe_no_quorum(const struct redlock_report *report, char *text, size_t size)
+{
+	int64_t ms = guard_left_ms(report);
 	if (ms >= 0) {
 		snprintf(text, size, "enough nodes vote in %" PRId64 " s", seconds(ms));
 	} else {
@@ -175,16 +188,21 @@ void waiting_hide(void)
 static void say_no_quorum(const struct redlock_report *report)
 {
 	struct outcome outcome = {0};
-	char why[800];
-	if (waiting.told_why || report->waited_ms < PATIENCE_MS) {
+	char why[REASON_MAX];
+	bool guard = guard_left_ms(report) >= 0;
+	/* Servers that were down at first may come up new, which is another reason to wait. */
+	if ((guard ? waiting.told_guard : waiting.told_why) ||
+	    report->waited_ms < (guard ? GUARD_PATIENCE_MS : PATIENCE_MS)) {
 		return;
 	}
 	waiting.told_why = true;
+	waiting.told_guard = guard;
 	outcome_keep_nodes(&outcome, report);
 	reason_list(&outcome, why, sizeof why);
 	waiting_hide();
-	/* With --once only -v shows this: every machine waits for restarted servers. */
-	(waiting.args->once_ms > 0 ? out_detail : out_note)(
+	/* With --once, a log gets this only with -v: every machine waits for restarted servers, and
+	 * cron would send mail from each. */
+	(waiting.args->once_ms > 0 && !has_terminal() ? out_detail : out_note)(
 		waiting.args->operands[0], "waiting: too few nodes can vote, %s needed: %s",
 		lists_say_majority(&outcome.lists).text, why);
 }
@@ -215,7 +233,7 @@ void waiting_begin(struct session *session, const struct args *args)
 {
 	waiting.session = session;
 	waiting.args = args;
-	waiting.shown = waiting.told_why = waiting.asked = false;
+	waiting.shown = waiting.told_why = waiting.told_guard = waiting.asked = false;
 	waiting.owner = OWNER_OTHER;
 }
 
@@ -228,7 +246,7 @@ void waiting_heard(struct redlock_lock *lock, int status, const struct redlock_r
 		return;
 	}
 	if (status == REDLOCK_EHELD) {
-		waiting.told_why = false;
+		waiting.told_why = waiting.told_guard = false;
 		ask_owner();
 	} else if (status == REDLOCK_EMISMATCH) {
 		waiting_hide();

@@ -89,14 +89,15 @@ static bool is_far(int64_t ms)
 
 /* The restart guard ends at a time on the node's clock. If that clock is corrected while the server
  * runs, it may jump past that time, and the node votes although it may have lost leases. After a
- * power failure all nodes may be behind alike, so a node that does not vote yet is compared with
+ * power failure all nodes may be behind alike, so a node that is in its guard is compared with
  * this machine, too. */
 static void look_at_clock(struct warnings *warnings, const struct survey *survey,
 			  const struct survey_node *node)
 {
 	int64_t off_ms = tells_time(node) ? node->clock_ahead_ms - middle_clock_ms(survey) : 0;
 	const char *whose = "the others'";
-	if (node->guard_ms > 0 && tells_time(node) && !is_far(off_ms)) {
+	bool guarded = node->guard_ms > 0 || node->early_ms > 0;
+	if (guarded && tells_time(node) && !is_far(off_ms)) {
 		off_ms = node->clock_ahead_ms;
 		whose = "this machine's";
 	}
@@ -106,8 +107,7 @@ static void look_at_clock(struct warnings *warnings, const struct survey *survey
 	add(warnings, node->address, "its clock is %.0f s %s %s: %s",
 	    (double)(off_ms < 0 ? -off_ms : off_ms) / 1000, off_ms < 0 ? "behind" : "ahead of",
 	    whose,
-	    node->guard_ms > 0
-		    ? "stop the server, set the clock, then start it; if the clock is set while it "
+	    guarded ? "stop the server, set the clock, then start it; if the clock is set while it "
 		      "runs, the node may vote too early, and two clients may hold one lock"
 		    : "let chrony slew it, with 'maxslewrate 5000'; a step ends leases early, or "
 		      "late");
@@ -278,7 +278,8 @@ void warnings_find(struct warnings *warnings, const struct survey *survey,
 		   const struct clocks *clocks)
 {
 	warnings->count = 0;
-	look_at_numbers(warnings, &survey->lists);
+	struct lists lists = lists_after_guard(&survey->lists);
+	look_at_numbers(warnings, &lists);
 	look_at_others(warnings, survey);
 	if (survey->exposed != NULL) {
 		add(warnings, "",

@@ -118,7 +118,6 @@ static void done(const struct rlk_query *query, const struct rlk_survey *survey,
 	struct redlock_client *client = survey->cluster->world;
 	struct redlock_inspection result = {
 		.node_count = client->shown_count,
-		.quorum = rlk_lists_fewest(&client->cluster.lists),
 		.nodes = client->node_statuses,
 		.can_vote = client->node_can_vote,
 		.mismatch = client->links.others.text,
@@ -136,7 +135,7 @@ static void done(const struct rlk_query *query, const struct rlk_survey *survey,
 		voters |= (uint32_t)client->node_can_vote[i] << node;
 	}
 	result.voters = rlk_count(voters);
-	result.lists = rlk_nodes_lists(client, voters);
+	result.lists = rlk_nodes_lists(client, rlk_nodes_tally(client, voters), &result.quorum);
 	result.list_count = rlk_nodes_list_count(client);
 	((redlock_inspect_cb)query->cb)(client, survey->closed ? rlk_client_refusal(client) : 0,
 					&result, query->data);

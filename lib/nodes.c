@@ -8,6 +8,7 @@
 
 #include <stdlib.h>
 
+#include "core/early.h"
 #include "text/node_list.h"
 #include "text/secret.h"
 
@@ -168,24 +169,51 @@ static void report_lists(struct redlock_client *client, const struct rlk_lists *
 	for (i = 0; i < RLK_LISTS_MAX; i++) {
 		client->list_reports[i] = (struct redlock_list){
 			.node_count = rlk_count(lists->nodes[i]),
-			.quorum = lists->quorum[i],
 			.nodes = rlk_nodes_shown(client, lists->nodes[i]),
 		};
 	}
 	memcpy(client->reported, lists->nodes, sizeof client->reported);
 }
 
-/* This is part of each cycle, and the lists rarely change. */
-const struct redlock_list *rlk_nodes_lists(struct redlock_client *client, uint32_t agree)
+struct rlk_tally rlk_nodes_tally(const struct redlock_client *client, uint32_t voters)
 {
-	const struct rlk_lists *lists = &client->cluster.lists;
+	struct rlk_tally tally = {.agree = voters};
+	uint64_t now_us = rlk_clock_us();
+	unsigned i;
 
-	if (lists->nodes[0] != client->reported[0] || lists->nodes[1] != client->reported[1]) {
-		report_lists(client, lists);
+	for (i = 0; i < client->cluster.node_count; i++) {
+		const struct rlk_node *node = &client->nodes[i];
+
+		if (!rlk_node_guarded(node, now_us)) {
+			tally.ordinary |= (uint32_t)(node->state == RLK_UP) << i;
+		} else if (!rlk_early_withholds(node, now_us)) {
+			tally.early |= UINT32_C(1) << i;
+		}
 	}
-	client->list_reports[0].agree = rlk_count(lists->nodes[0] & agree);
-	if (lists->nodes[1] != 0) {
-		client->list_reports[1].agree = rlk_count(lists->nodes[1] & agree);
+	return tally;
+}
+
+/* This is part of each cycle, and the lists rarely change. */
+const struct redlock_list *rlk_nodes_lists(struct redlock_client *client, struct rlk_tally tally,
+					   size_t *quorum)
+{
+	struct rlk_lists lists = client->cluster.lists;
+	unsigned i;
+
+	if (lists.nodes[0] != client->reported[0] || lists.nodes[1] != client->reported[1]) {
+		report_lists(client, &lists);
 	}
+	for (i = 0; i < RLK_LISTS_MAX && lists.nodes[i] != 0; i++) {
+		uint32_t counted = lists.nodes[i] & ~tally.early;
+
+		if (counted != lists.nodes[i] &&
+		    rlk_count(counted & tally.ordinary) < lists.quorum[i]) {
+			counted = lists.nodes[i];
+			lists.quorum[i] = (uint8_t)rlk_count(counted);
+		}
+		client->list_reports[i].quorum = lists.quorum[i];
+		client->list_reports[i].agree = rlk_count(counted & tally.agree);
+	}
+	*quorum = rlk_lists_fewest(&lists);
 	return client->list_reports;
 }

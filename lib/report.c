@@ -72,14 +72,11 @@ static const char *why_not_early(const struct rlk_node *node, uint64_t now_us)
 
 /* next_step.c chooses its explanation by these words. It advises 'redlock admit' for a "node", and
  * that needs a run_id. */
-static const char *why_withheld(struct redlock_client *client, unsigned i)
+static const char *say_withheld(struct redlock_client *client, unsigned i, uint64_t left_us,
+				const char *cause)
 {
-	const struct rlk_node *node = &client->nodes[i];
-	uint64_t now_us = rlk_clock_us();
-	uint64_t left_us = rlk_until(rlk_early_from_us(node, now_us), now_us);
 	const char *what =
 		is_new(client, i) ? "new node, votes in" : "new or restarted node, votes in";
-	const char *cause = why_not_early(node, now_us);
 
 	if (client->link[i].login.run_id[0] == '\0') {
 		what = is_new(client, i) ? "new server, votes in"
@@ -89,6 +86,15 @@ static const char *why_withheld(struct redlock_client *client, unsigned i)
 	snprintf(client->withheld[i], RLK_WITHHELD_MAX, "%s %" PRIu64 " s%s", what,
 		 left_us / 1000000 + 1, cause);
 	return client->withheld[i];
+}
+
+static const char *why_withheld(struct redlock_client *client, unsigned i)
+{
+	const struct rlk_node *node = &client->nodes[i];
+	uint64_t now_us = rlk_clock_us();
+
+	return say_withheld(client, i, rlk_until(rlk_early_from_us(node, now_us), now_us),
+			    why_not_early(node, now_us));
 }
 
 /* Most nodes have voted, and need no words: this is part of each cycle. */
@@ -140,17 +146,17 @@ void rlk_report(struct redlock_lock *lock, struct redlock_report *report)
 	const struct rlk_lock *core = &lock->core;
 	uint64_t valid_us = atomic_load(&core->valid_until_us);
 	uint64_t left_us = valid_us != 0 ? rlk_until(valid_us, rlk_clock_us()) : 0;
-	uint32_t unseen = client->links.unseen_failovers, agreed = 0;
+	uint32_t unseen = client->links.unseen_failovers;
+	struct rlk_tally tally = {.early = core->round.early, .ordinary = core->round.yes};
 	unsigned i, node;
 
 	for (i = 0; i < client->shown_count; i++) {
 		node = client->shown[i];
 		report_node(client, node, &core->votes[node], &client->node_reports[i]);
-		agreed |= (uint32_t)(core->votes[node].vote == REDLOCK_VOTE_GRANTED) << node;
+		tally.agree |= (uint32_t)(core->votes[node].vote == REDLOCK_VOTE_GRANTED) << node;
 	}
 	*report = (struct redlock_report){
 		.node_count = client->shown_count,
-		.quorum = rlk_lists_fewest(&client->cluster.lists),
 		.nodes = client->node_reports,
 		.elapsed_us = (uint32_t)rlk_until(core->decided_us, core->round.start_us),
 		.attempts = core->attempts,
@@ -164,9 +170,9 @@ void rlk_report(struct redlock_lock *lock, struct redlock_report *report)
 		.resource = lock->resource,
 		.resource_len = lock->resource_len,
 		.list_count = rlk_nodes_list_count(client),
-		.lists = rlk_nodes_lists(client, agreed),
 		.reason = 0,
 	};
+	report->lists = rlk_nodes_lists(client, tally, &report->quorum);
 }
 
 /* ---- While it waits -------------------------------------------------------------------------- */
@@ -181,6 +187,7 @@ struct rlk_wait {
 static bool is_about_to_know(const struct rlk_lock *core, uint64_t now_us)
 {
 	uint64_t timeout_us = rlk_us(core->cluster->config.node_timeout_ms);
+	struct rlk_lists needed = rlk_lists_needed(&core->cluster->lists, core->round.early);
 	uint32_t known = 0;
 	unsigned i;
 
@@ -188,7 +195,7 @@ static bool is_about_to_know(const struct rlk_lock *core, uint64_t now_us)
 		known |= (uint32_t)(core->votes[i].vote != REDLOCK_VOTE_NONE) << i;
 	}
 	return (core->state == RLK_ACQUIRING || core->state == RLK_WAITING) &&
-	       !rlk_lists_agree(&core->cluster->lists, known) &&
+	       !rlk_lists_agree(&needed, known) &&
 	       now_us < rlk_later(rlk_nodes_flushed_us(core->cluster, core->round.start_us),
 				  timeout_us + WAIT_LOOK_US);
 }
@@ -272,7 +279,6 @@ void rlk_report_nodes(struct redlock_client *client, struct redlock_report *repo
 
 	*report = (struct redlock_report){
 		.node_count = client->shown_count,
-		.quorum = rlk_lists_fewest(&client->cluster.lists),
 		.nodes = client->node_reports,
 		.ahead = -1,
 		.unseen_failovers = rlk_nodes_shown(client, client->links.unseen_failovers),
@@ -284,7 +290,21 @@ void rlk_report_nodes(struct redlock_client *client, struct redlock_report *repo
 
 		voters |= (uint32_t)report_now(client, node, &client->node_reports[i]) << node;
 	}
-	report->lists = rlk_nodes_lists(client, voters);
+	report->lists = rlk_nodes_lists(client, rlk_nodes_tally(client, voters), &report->quorum);
+}
+
+/* A change of servers waits for ordinary votes, so early ones do not count here. */
+static void report_for_change(struct redlock_client *client, unsigned i,
+			      struct redlock_node_report *report)
+{
+	uint64_t left_us = rlk_until(client->nodes[i].guard_until_us, rlk_clock_us());
+
+	if ((report_now(client, i, report) || report->vote == REDLOCK_VOTE_WITHHELD) &&
+	    left_us > 0) {
+		report->vote = REDLOCK_VOTE_WITHHELD;
+		report->remaining_ms = (int64_t)(left_us / 1000 + 1);
+		report->error = say_withheld(client, i, left_us, "");
+	}
 }
 
 void rlk_report_set(struct redlock_client *client, uint32_t set, struct redlock_report *report)
@@ -294,7 +314,7 @@ void rlk_report_set(struct redlock_client *client, uint32_t set, struct redlock_
 	*report = (struct redlock_report){.nodes = client->node_reports, .ahead = -1};
 	for (i = 0; i < client->cluster.node_count; i++) {
 		if ((set >> i & 1) != 0) {
-			report_now(client, i, &client->node_reports[report->node_count++]);
+			report_for_change(client, i, &client->node_reports[report->node_count++]);
 		}
 	}
 }

@@ -5,6 +5,7 @@
 #include <string.h>
 
 #include "client.h"
+#include "core/early.h"
 
 /* As much as fits; len counts all. */
 struct page {
@@ -185,6 +186,14 @@ static void put_histogram(struct page *page, const struct redlock_node_stats *no
 	line(page, "node_rtt_seconds_count", node->address, NULL, NULL, sum);
 }
 
+static bool is_up(const struct redlock_client *client, size_t index)
+{
+	const struct rlk_node *node = &client->nodes[client->shown[index]];
+
+	return rlk_node_state_of(node) == REDLOCK_NODE_UP &&
+	       !rlk_early_withholds(node, rlk_now(node->cluster));
+}
+
 /* A node whose first connection is under way is left out: it is not known to be down. */
 static void put_gauges(struct page *page, const struct redlock_client *client)
 {
@@ -201,11 +210,15 @@ static void put_gauges(struct page *page, const struct redlock_client *client)
 			redlock_client_node_stats(client, i, &node);
 			if (node.state != REDLOCK_NODE_CONNECTING || node.connects > 0) {
 				line(page, name, node.address, NULL, NULL,
-				     votes ? node.can_vote_now
-					   : node.state == REDLOCK_NODE_UP &&
-						     node.guard_now_ms == 0);
+				     votes ? node.can_vote_now : is_up(client, i));
 			}
 		}
+	}
+	head(page, "node_guard_seconds", "gauge", "Time until its restart guard is over.");
+	for (i = 0; i < count; i++) {
+		redlock_client_node_stats(client, i, &node);
+		line(page, "node_guard_seconds", node.address, NULL, NULL,
+		     (node.guard_now_ms + 999) / 1000);
 	}
 }
 

@@ -261,7 +261,8 @@ struct redlock_node_report {
 
 /* One list of nodes: more than half of them have to agree. A client usually has one list. While the
  * servers are being changed, it has an old and a new one, and needs a majority of each: see
- * redlock_client_set_nodes(). */
+ * redlock_client_set_nodes(). While the votes of a list are early (see enum redlock_guard), all of
+ * its nodes have to agree, and quorum says so here, in reports and in inspections. */
 struct redlock_list {
 	size_t node_count; /* Number of its nodes. */
 	size_t quorum;	   /* How many of them have to agree. */
@@ -347,11 +348,15 @@ struct redlock_allocator {
 };
 
 /* The restart guard. A node that was restarted or emptied, or has never been used, may have
- * forgotten a lease. This option says when such a node votes. For tests on throw-away servers,
- * choose REDLOCK_GUARD_OFF. */
+ * forgotten a lease. This option says when such a node votes. For tests on throw-away servers, keep
+ * the guard on, and shorten the wait with a max_ttl_ms such as 10000 in all clients. */
 enum redlock_guard {
-	/* The node votes after max_ttl_ms, when every forgotten lease is over. It votes at once if
-	 * it writes every change to disk (appendfsync always). */
+	/* The guard lasts for max_ttl_ms after the first client has logged in, until every
+	 * forgotten lease has expired. A server that has run for max_ttl_ms and shows no sign of
+	 * lost data votes early, during its guard, but then all nodes of the list have to agree,
+	 * also to renew a lease. A list with only one node has early votes only if that is a
+	 * loopback address or a Unix socket. A node that restarts with all its data, because it
+	 * writes every change to disk (appendfsync always), votes at once. */
 	REDLOCK_GUARD_ON = 0,
 	/* The node votes at once. Unsafe, unless the nodes lose no data. */
 	REDLOCK_GUARD_OFF = 1,
@@ -361,8 +366,8 @@ enum redlock_guard {
 	 * writes this to the nodes, and they vote at once, for all clients. This is for an
 	 * administrator's program that opens such a client once, as "redlock admit" does. Nothing
 	 * is written unless all nodes of the list have answered and look new. A node does not look
-	 * new if it votes already, has locks, or has lost data since a client first logged in: then
-	 * its error says so. */
+	 * new if its guard is over, it has locks, or it has lost data since a client first
+	 * logged in: then its error says so. */
 	REDLOCK_GUARD_NEW = 3
 };
 
@@ -421,8 +426,9 @@ struct redlock_options {
 	size_t size;
 	/* Length of a lease. Default 10000. */
 	uint32_t ttl_ms;
-	/* Longest lease that any client of these nodes uses, and so the time for which a restarted
-	 * node does not vote. All clients need the same value. Default 60000. */
+	/* Longest lease that any client of these nodes uses, and so the time for which a node
+	 * does not vote after it has started: see enum redlock_guard. All clients need the same
+	 * value, and ttl_ms must not be above it. Default 60000. */
 	uint32_t max_ttl_ms;
 	/* Greatest difference between the rates of two clocks, in ppm. Default 10000, 1 %. */
 	uint32_t drift_ppm;
@@ -476,7 +482,8 @@ struct redlock_options {
 	 * connection, as behind a proxy. Each vote then checks that the server is still the same,
 	 * by a script with INFO in it, and is slower. Not for locks with an own token, nor for
 	 * readers and several resources. A node that refuses INFO in scripts cannot vote, and its
-	 * error says so. Default false. */
+	 * error says so. This also turns early votes off, so set it if a majority of the nodes can
+	 * be replaced within max_ttl_ms by servers that are already running. Default false. */
 	bool node_may_change;
 	/* Wait by polling instead of in the queue at the nodes: for nodes whose users lack the
 	 * right to queue. Default false. */
@@ -785,7 +792,7 @@ struct redlock_node_status {
 	const char *role;	       /* "master", "replica", or what else it states. */
 	const char *error;    /* Why the node cannot vote, or did not name the owner. Else "". */
 	uint32_t rtt_us;      /* Time until its answer to this inspection. 0: there was none. */
-	uint64_t guard_ms;    /* Time until the node votes. 0: it need not wait. */
+	uint64_t guard_ms;    /* Time until the node votes, early or not. 0: it need not wait. */
 	bool durable;	      /* The node was seen to write every change to disk. */
 	bool answered;	      /* Whether the next five members are known. */
 	bool held;	      /* The key of the resource is there. */
@@ -889,6 +896,8 @@ REDLOCK_API int redlock_peek(struct redlock_client *client, const void *resource
 
 /** Number of nodes, and how many of them make a quorum: node_count / 2 + 1. With two lists of
  * nodes, these are the number of different nodes, and of the fewest that can be a majority of each.
+ * This is always a majority. Reports and inspections have the number that is needed at the moment,
+ * which is larger while votes are early.
  */
 REDLOCK_API size_t redlock_client_node_count(const struct redlock_client *client);
 REDLOCK_API size_t redlock_client_quorum(const struct redlock_client *client);
@@ -930,7 +939,7 @@ struct redlock_client_info {
 /* The clients of one resource. Valid only while the callback runs. */
 struct redlock_clients {
 	size_t node_count; /* Number of nodes. */
-	size_t quorum;	   /* How many of them have to agree. */
+	size_t quorum;	   /* A majority of them, as redlock_client_quorum(). */
 	size_t answers;	   /* How many answered. Less than a quorum: nothing is known. */
 	size_t count;	   /* Length of clients. */
 	/* Holders come first, then the clients in the queue, in its order. At most 100 readers and
@@ -1005,8 +1014,10 @@ struct redlock_node_stats {
 	uint64_t disconnects;	       /* Connections of these that ended. */
 	uint64_t in_flight_now;	       /* Commands without an answer yet. */
 	uint64_t debts_now;	       /* Pending releases: it has not confirmed them. */
-	uint64_t guard_now_ms;	       /* Time until it votes. */
-	uint64_t rtt_sum_us;	       /* Sum of the times until its answers. */
+	/* Time until its restart guard is over. If can_vote_now is 1 before that, the node votes
+	 * early, and no node of its list may fail. */
+	uint64_t guard_now_ms;
+	uint64_t rtt_sum_us; /* Sum of the times until its answers. */
 	/* Histogram of these times. Number i counts the answers that took less than 64 << i
 	 * microseconds, but not less than the limit before. The last number counts all others. */
 	uint64_t rtt[REDLOCK_RTT_BUCKETS];
@@ -1038,7 +1049,7 @@ REDLOCK_API int redlock_client_node_stats_sized(const struct redlock_client *cli
  * Like snprintf(), it returns the length of the whole text, and writes as much as fits into @text,
  * with a NUL at the end. Call it with @size 0 to ask for the length.
  *
- * Two metrics say how a node is:
+ * Three metrics say how a node is:
  *
  *   redlock_node_can_vote  The same as can_vote_now: whether the node could vote when it was last
  *                          asked, for a lock or by redlock_inspect(). Use this one for alarms. A
@@ -1046,6 +1057,9 @@ REDLOCK_API int redlock_client_node_stats_sized(const struct redlock_client *cli
  *                          it exports its numbers.
  *   redlock_node_up        Only that the node is connected, answers, and is not waiting after a
  *                          restart. It may still refuse locks.
+ *   redlock_node_guard_seconds
+ *                          The same as guard_now_ms, in seconds. Wait until it is 0 for all nodes
+ *                          before you restart one of them.
  */
 REDLOCK_API size_t redlock_client_stats_text(const struct redlock_client *client, const char *label,
 					     char *text, size_t size);

@@ -23,7 +23,8 @@ if have_cli and pytest.found()
   tool_client = executable('tool_client', 'client.c', dependencies: redlock_dep)
   # Those that take longest come first.
   foreach theme : ['cron', 'guardian', 'follow', 'run', 'once', 'once_servers', 'alarms', 'waiting', 'warnings', 'credentials',
-      'admit', 'deployments', 'lock', 'mismatch', 'cluster', 'guard', 'usage', 'settings', 'terminal', 'hold', 'status', 'states', 'two_lists']
+      'admit', 'deployments', 'lock', 'mismatch', 'cluster', 'guard', 'usage', 'settings', 'terminal', 'hold', 'status', 'states', 'two_lists',
+      'early']
     test('tool ' + theme, pytest,
       args: ['--tb=short', '-p', 'no:cacheprovider', files('test_' + theme + '.py')],
       env: {'REDLOCK_TOOL': redlock_tool.full_path(), 'WALL_CLOCK': wall_clock.full_path(),

@@ -116,6 +116,10 @@ static const struct {
 	{"ERR DB index is out of range", "correct the database number"},
 	{"no scripts: ERR unknown command 'EVAL', with args beginning with:", "rename-command"},
 	{"new node, votes in 58 s", "'redlock admit' with the same options"},
+	{"new or restarted node, votes in 58 s", "looks like one that crashed"},
+	{"new node, votes in 58 s (a single remote server)", "may have just replaced"},
+	{"new node, votes in 58 s, or once all nodes are available", "make all nodes available"},
+	{"new server, votes in 58 s", "short max-ttl"},
 	{"lacks the right ~: NOPERM No permissions to access a key", "key format"},
 	{"lacks the right +set: NOPERM User a has no permissions to run the 'set' command",
 	 "ACL SETUSER"},
@@ -178,6 +182,31 @@ TEST(an_error_ends_with_each_next_step_once)
 	ck_assert_str_eq(text_of(REDLOCK_ENOQUORUM, reasons + 3, 1),
 			 "too few nodes can vote; a:1: unreachable: NOAUTH Wrong. Next: put its "
 			 "password into its URL: redis://:PASSWORD@HOST");
+}
+
+TEST(the_restart_guard_is_explained_once_however_many_nodes_wait)
+{
+	struct redlock_node_report nodes[REDLOCK_NODES_MAX];
+	struct redlock_report report = {.nodes = nodes};
+	struct redlock_error error;
+
+	for (size_t i = 0; i < COUNT(nodes); i++) {
+		nodes[report.node_count++] = (struct redlock_node_report){
+			.address = "redlock-0.redlock.default.svc.cluster.local:6379",
+			.vote = REDLOCK_VOTE_WITHHELD,
+			.remaining_ms = i == 0 ? 58000 : 9000,
+			.error = i == 0 ? "new or restarted node, votes in 58 s"
+					: "new node, votes in 9 s",
+		};
+		rlk_error_of_status(&error, REDLOCK_ENOQUORUM);
+		rlk_error_add_report(&error, &report);
+		const char *once = strstr(error.text, "happens once");
+		ck_assert_msg(once != NULL && strstr(once + 1, "happens once") == NULL, "%s",
+			      error.text);
+		ck_assert_ptr_nonnull(strstr(error.text, "votes in 58 s"));
+		ck_assert_ptr_nonnull(strstr(once, "looks like one that crashed"));
+		ck_assert_ptr_nonnull(strstr(once, "ends the wait"));
+	}
 }
 
 TEST(a_lock_of_another_client_needs_no_next_step)
