@@ -19,6 +19,13 @@ struct lists lists_after_guard(const struct lists *lists)
 	return later;
 }
 
+bool lists_need_all(const struct lists *lists)
+{
+	struct lists later = lists_after_guard(lists);
+	return later.at[0].quorum != lists->at[0].quorum ||
+	       later.at[1].quorum != lists->at[1].quorum;
+}
+
 size_t lists_size(uint32_t nodes)
 {
 	size_t count = 0;

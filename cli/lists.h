@@ -26,6 +26,8 @@ struct lists lists_keep(const struct redlock_list *lists, size_t count);
 /* The same lists once the restart guard is over: early votes need all nodes, later ones a majority.
  */
 struct lists lists_after_guard(const struct lists *lists);
+/* Does a list need more than a majority at the moment? */
+bool lists_need_all(const struct lists *lists);
 
 /* How many nodes are in a set. */
 size_t lists_size(uint32_t nodes);

@@ -74,6 +74,9 @@ void reason_list(const struct outcome *outcome, char *text, size_t size)
 			describe(outcome, i, to);
 		}
 	}
+	if (ftell(to) > 0 && lists_need_all(&outcome->lists)) {
+		fprintf(to, "; all nodes are needed until the restart guard is over");
+	}
 	if (fclose(to) == 0) {
 		snprintf(text, size, "%s", whole);
 		if (length >= size && size > sizeof more) {

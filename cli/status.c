@@ -158,7 +158,7 @@ static void print_votes(const struct survey *survey)
 	struct lists_text majority = lists_say_quorum(&later);
 	printf("%s nodes can vote, %s needed",
 	       lists_say(&survey->lists, survey_voters(survey)).text, needed.text);
-	if (strcmp(needed.text, majority.text) != 0) {
+	if (lists_need_all(&survey->lists)) {
 		printf(" until the restart guard is over in %" PRIu64 " s, then %s",
 		       survey_early_ms(survey) / 1000 + 1, majority.text);
 	}

@@ -163,6 +163,20 @@ static void add_lists(struct redlock_error *error, const struct redlock_report *
 	}
 }
 
+/* With early votes, the failure of a minority is enough, which needs an explanation. */
+static void add_early(struct redlock_error *error, const struct redlock_report *report)
+{
+	size_t i, len = strlen(error->text);
+
+	for (i = 0; report != NULL && report->node_count > 0 && i < report->list_count; i++) {
+		if (report->lists[i].quorum > rlk_quorum((unsigned)report->lists[i].node_count)) {
+			snprintf(error->text + len, sizeof error->text - len,
+				 " (all nodes are needed until the restart guard is over)");
+			return;
+		}
+	}
+}
+
 /* A report that an older program has made itself is shorter, and has no nodes. */
 static int reason_of(const struct redlock_report *report)
 {
@@ -199,6 +213,9 @@ int rlk_say(struct redlock_error *error, const char *resource, size_t resource_l
 	}
 	if (status == REDLOCK_ENOQUORUM) {
 		add_lists(error, report);
+	}
+	if (status == REDLOCK_ENOQUORUM || status == REDLOCK_EEXPIRED) {
+		add_early(error, report);
 	}
 	rlk_error_add_report(error, status != 0 ? report : NULL);
 	return status;

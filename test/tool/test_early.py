@@ -9,7 +9,7 @@ from collections.abc import Callable
 
 import pytest
 
-from program import Program, Terminal, redlock, start, take, until
+from program import Program, Terminal, hold, redlock, start, take, until
 from server import Server
 
 NewNodes = Callable[..., list[Server]]
@@ -111,10 +111,10 @@ def test_once_outwaits_the_guard_if_a_majority_is_well(early: list[Server]) -> N
 
 
 def test_a_failed_renewal_says_that_all_were_needed(early: list[Server]) -> None:
-    token = take("job")
-    early[2].ask("ACL", "SETUSER", "default", "-eval", "-evalsha", "-pexpire", "-set")
-    result = redlock("extend job", token)
-    assert result.code == 69 and "3 of 3 needed" in result.err
+    tool = hold("--ttl 4s job")
+    early[2].end()
+    assert tool.wait().code == 79
+    assert "all nodes are needed until the restart guard is over" in tool.err
 
 
 def test_the_wait_for_a_missing_server_ends_when_it_is_back(early: list[Server]) -> None:

@@ -209,6 +209,25 @@ TEST(the_restart_guard_is_explained_once_however_many_nodes_wait)
 	}
 }
 
+TEST(a_failure_with_early_votes_says_that_all_nodes_are_needed)
+{
+	struct redlock_node_report nodes[3] = {
+		{.address = "a:1", .vote = REDLOCK_VOTE_GRANTED, .error = ""},
+		{.address = "b:1", .vote = REDLOCK_VOTE_GRANTED, .error = ""},
+		{.address = "c:1", .vote = REDLOCK_VOTE_UNREACHABLE, .error = REFUSED},
+	};
+	struct redlock_list list = {.node_count = 3, .quorum = 3, .agree = 2, .nodes = 7};
+	struct redlock_report report = {
+		.node_count = 3, .nodes = nodes, .list_count = 1, .lists = &list};
+	struct redlock_error error;
+
+	ck_assert_ptr_nonnull(strstr(redlock_report_text(&report, REDLOCK_ENOQUORUM, &error),
+				     "all nodes are needed"));
+	list.quorum = 2;
+	ck_assert_ptr_null(strstr(redlock_report_text(&report, REDLOCK_ENOQUORUM, &error),
+				  "all nodes are needed"));
+}
+
 TEST(a_lock_of_another_client_needs_no_next_step)
 {
 	static const char *const reasons[] = {"", "", REFUSED};
