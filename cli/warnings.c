@@ -182,15 +182,16 @@ static bool is_sentinel(const struct survey_node *node)
 /* A cluster node without slots fails the login, but has reported its mode by then. */
 static void look_at_mode(struct warnings *warnings, const struct survey_node *node)
 {
-	if (is_sentinel(node)) {
-		add(warnings, node->address,
-		    "is a Sentinel, which keeps no locks: list masters that share nothing instead");
+	const char *step = redlock_next_step(node->error);
+	if (is_sentinel(node) && step != NULL) {
+		add(warnings, node->address, "%s: %s", node->error, step);
 	}
 	if (strcmp(node->mode, "cluster") == 0) {
 		add(warnings, node->address,
-		    "runs in cluster mode: use masters that share nothing (cluster-enabled no); "
-		    "for "
-		    "a service that has one shard, give all clients --key-format '{redlock}%%s'");
+		    "runs in cluster mode, where a whole cluster counts as one server: list only "
+		    "one "
+		    "of its shards, with a hash tag as in --key-format '{redlock}%%s', or use "
+		    "masters that share nothing (cluster-enabled no)");
 	}
 }
 

@@ -6,6 +6,9 @@
 
 #define AUTHORITY "give the certificate of its authority: tls-ca"
 #define LEAVE_OUT "leave the password out of its URL"
+#define ONE_SHARD                                                                                  \
+	"give all clients a key format with a hash tag, such as '{redlock}%s', and then list "     \
+	"only the shard that MOVED names; see docs/deployments.md"
 #define REACH_DIRECTLY "use a master whose INFO has a run_id, and that clients reach directly"
 #define REPLICA "it is a replica: list its master instead"
 #define RIGHT "give the user this right there: ACL SETUSER"
@@ -32,6 +35,15 @@ struct rule {
 static const struct rule ours[] = {
 	/* The name of a lock may be any word. */
 	{"in use, as the lock", NULL},
+
+	/* Sentinel and Cluster. A key format may have any words in it, too. */
+	{"in this cluster, the key format",
+	 "list only that shard of the cluster, and keep the key format; see docs/deployments.md"},
+	{"a cluster needs a hash tag", "list only that shard of the cluster, and give all clients "
+				       "the key format '{redlock}%s'; see docs/deployments.md"},
+	{"is a Sentinel",
+	 "list masters that share nothing instead, such as a separate Redis server "
+	 "on each Sentinel machine; see docs/deployments.md"},
 
 	/* What the server allows. */
 	{"no credentials", "correct that: they are asked for again at each log-in"},
@@ -106,7 +118,8 @@ static const struct rule theirs[] = {
 	{"not allowed in cluster mode", "leave the database number out of its URL"},
 	{"DB index is out of range", "correct the database number at the end of its URL"},
 	{"CROSSSLOT", "give all clients the key format '{redlock}%s'"},
-	{"MOVED ", RUNS_ALONE},
+	{"non local key", ONE_SHARD},
+	{"MOVED ", ONE_SHARD},
 	{"ASK ", RUNS_ALONE},
 	{"TRYAGAIN", RUNS_ALONE},
 	{"CLUSTERDOWN", RUNS_ALONE},
