@@ -135,7 +135,8 @@ static void done(const struct rlk_query *query, const struct rlk_survey *survey,
 		voters |= (uint32_t)client->node_can_vote[i] << node;
 	}
 	result.voters = rlk_count(voters);
-	result.lists = rlk_nodes_lists(client, rlk_nodes_tally(client, voters), &result.quorum);
+	result.lists = rlk_nodes_lists(
+		client, voters, rlk_early_nodes(&client->cluster, rlk_clock_us()), &result.quorum);
 	result.list_count = rlk_nodes_list_count(client);
 	((redlock_inspect_cb)query->cb)(client, survey->closed ? rlk_client_refusal(client) : 0,
 					&result, query->data);

@@ -8,7 +8,6 @@
 
 #include <stdlib.h>
 
-#include "core/early.h"
 #include "text/node_list.h"
 #include "text/secret.h"
 
@@ -175,45 +174,21 @@ static void report_lists(struct redlock_client *client, const struct rlk_lists *
 	memcpy(client->reported, lists->nodes, sizeof client->reported);
 }
 
-struct rlk_tally rlk_nodes_tally(const struct redlock_client *client, uint32_t voters)
-{
-	struct rlk_tally tally = {.agree = voters};
-	uint64_t now_us = rlk_clock_us();
-	unsigned i;
-
-	for (i = 0; i < client->cluster.node_count; i++) {
-		const struct rlk_node *node = &client->nodes[i];
-
-		if (!rlk_node_guarded(node, now_us)) {
-			tally.ordinary |= (uint32_t)(node->state == RLK_UP) << i;
-		} else if (!rlk_early_withholds(node, now_us)) {
-			tally.early |= UINT32_C(1) << i;
-		}
-	}
-	return tally;
-}
-
 /* This is part of each cycle, and the lists rarely change. */
-const struct redlock_list *rlk_nodes_lists(struct redlock_client *client, struct rlk_tally tally,
-					   size_t *quorum)
+const struct redlock_list *rlk_nodes_lists(struct redlock_client *client, uint32_t agree,
+					   uint32_t early, size_t *quorum)
 {
-	struct rlk_lists lists = client->cluster.lists;
+	const struct rlk_lists *lists = &client->cluster.lists;
+	struct rlk_lists needed = rlk_lists_needed(lists, early);
 	unsigned i;
 
-	if (lists.nodes[0] != client->reported[0] || lists.nodes[1] != client->reported[1]) {
-		report_lists(client, &lists);
+	if (lists->nodes[0] != client->reported[0] || lists->nodes[1] != client->reported[1]) {
+		report_lists(client, lists);
 	}
-	for (i = 0; i < RLK_LISTS_MAX && lists.nodes[i] != 0; i++) {
-		uint32_t counted = lists.nodes[i] & ~tally.early;
-
-		if (counted != lists.nodes[i] &&
-		    rlk_count(counted & tally.ordinary) < lists.quorum[i]) {
-			counted = lists.nodes[i];
-			lists.quorum[i] = (uint8_t)rlk_count(counted);
-		}
-		client->list_reports[i].quorum = lists.quorum[i];
-		client->list_reports[i].agree = rlk_count(counted & tally.agree);
+	for (i = 0; i < rlk_nodes_list_count(client); i++) {
+		client->list_reports[i].quorum = needed.quorum[i];
+		client->list_reports[i].agree = rlk_count(needed.nodes[i] & agree);
 	}
-	*quorum = rlk_lists_fewest(&lists);
+	*quorum = rlk_lists_fewest(&needed);
 	return client->list_reports;
 }

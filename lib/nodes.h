@@ -31,19 +31,11 @@ static inline size_t rlk_nodes_list_count(const struct redlock_client *client)
 	return client->cluster.lists.nodes[1] != 0 ? 2 : 1;
 }
 
-/* Votes, as sets of nodes. */
-struct rlk_tally {
-	uint32_t agree;
-	uint32_t early;	   /* Their votes are early, whatever they say: core/early.c. */
-	uint32_t ordinary; /* A list with a majority of these does not depend on early votes. */
-};
-
-/* The tally if no node was asked, and those in @voters can vote. */
-struct rlk_tally rlk_nodes_tally(const struct redlock_client *client, uint32_t voters);
-/* The lists, with how many nodes of each have to agree and how many do. Lent, until the next call.
- * @quorum gets the fewest nodes that are enough for all lists. */
-const struct redlock_list *rlk_nodes_lists(struct redlock_client *client, struct rlk_tally tally,
-					   size_t *quorum);
+/* The lists, with how many nodes of each have to agree if the votes of those in @early are early,
+ * and how many of those in @agree count. Lent, until the next call. @quorum gets the fewest nodes
+ * that are enough for all lists. */
+const struct redlock_list *rlk_nodes_lists(struct redlock_client *client, uint32_t agree,
+					   uint32_t early, size_t *quorum);
 
 /* credentials_files.c: assign files to the nodes of a change, which go to @places. @names: those of
  * the settings that the nodes are from, or NULL. After an error, nothing has changed. */

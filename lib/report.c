@@ -40,36 +40,6 @@ static bool is_new(const struct redlock_client *client, unsigned i)
 	return client->link[i].login.uptime_s * 1000000 > age_us + life_us;
 }
 
-/* What keeps a node from voting early, if it is not the age of a server; else "". */
-static const char *why_not_early(const struct rlk_node *node, uint64_t now_us)
-{
-	const struct rlk_cluster *cluster = node->cluster;
-	uint32_t absent = 0, young = 0, ordinary = 0;
-	unsigned i;
-
-	for (i = 0; i < cluster->node_count; i++) {
-		const struct rlk_node *each = &cluster->nodes[i];
-		bool is_there = each->state == RLK_UP && !each->barred && !each->suspect;
-
-		absent |= (uint32_t)!is_there << i;
-		young |= (uint32_t)(is_there && rlk_node_is_young(each, now_us)) << i;
-		ordinary |= (uint32_t)(each->state == RLK_UP && !rlk_node_guarded(each, now_us))
-			    << i;
-	}
-	for (i = 0; i < RLK_LISTS_MAX; i++) {
-		uint32_t list = cluster->lists.nodes[i];
-
-		if (list == UINT32_C(1) << node->index && !node->is_local) {
-			return " (a single remote server)";
-		}
-		if ((list >> node->index & 1) != 0 && (list & absent) != 0 && young == 0 &&
-		    rlk_count(list & ordinary) < cluster->lists.quorum[i]) {
-			return ", or once all nodes are available";
-		}
-	}
-	return "";
-}
-
 /* next_step.c chooses its explanation by these words. It advises 'redlock admit' for a "node", and
  * that needs a run_id. */
 static const char *say_withheld(struct redlock_client *client, unsigned i, uint64_t left_us,
@@ -90,11 +60,16 @@ static const char *say_withheld(struct redlock_client *client, unsigned i, uint6
 
 static const char *why_withheld(struct redlock_client *client, unsigned i)
 {
+	static const char *const causes[] = {
+		[RLK_EARLY_OTHER] = "",
+		[RLK_EARLY_ALONE] = " (a single remote server)",
+		[RLK_EARLY_INCOMPLETE] = ", or once all nodes are available",
+	};
 	const struct rlk_node *node = &client->nodes[i];
 	uint64_t now_us = rlk_clock_us();
 
 	return say_withheld(client, i, rlk_until(rlk_early_from_us(node, now_us), now_us),
-			    why_not_early(node, now_us));
+			    causes[rlk_early_obstacle(node, now_us)]);
 }
 
 /* Most nodes have voted, and need no words: this is part of each cycle. */
@@ -140,20 +115,28 @@ static void report_node(struct redlock_client *client, unsigned i, const struct 
 	};
 }
 
+/* A round with early votes may have been lost before all nodes in their guard had answered. */
+static uint32_t early_of(const struct rlk_lock *core)
+{
+	return core->round.early == 0
+		       ? 0
+		       : core->round.early |
+				 rlk_early_guarded(core->cluster, rlk_now(core->cluster));
+}
+
 void rlk_report(struct redlock_lock *lock, struct redlock_report *report)
 {
 	struct redlock_client *client = lock->client;
 	const struct rlk_lock *core = &lock->core;
 	uint64_t valid_us = atomic_load(&core->valid_until_us);
 	uint64_t left_us = valid_us != 0 ? rlk_until(valid_us, rlk_clock_us()) : 0;
-	uint32_t unseen = client->links.unseen_failovers;
-	struct rlk_tally tally = {.early = core->round.early, .ordinary = core->round.yes};
+	uint32_t unseen = client->links.unseen_failovers, agreed = 0;
 	unsigned i, node;
 
 	for (i = 0; i < client->shown_count; i++) {
 		node = client->shown[i];
 		report_node(client, node, &core->votes[node], &client->node_reports[i]);
-		tally.agree |= (uint32_t)(core->votes[node].vote == REDLOCK_VOTE_GRANTED) << node;
+		agreed |= (uint32_t)(core->votes[node].vote == REDLOCK_VOTE_GRANTED) << node;
 	}
 	*report = (struct redlock_report){
 		.node_count = client->shown_count,
@@ -170,9 +153,9 @@ void rlk_report(struct redlock_lock *lock, struct redlock_report *report)
 		.resource = lock->resource,
 		.resource_len = lock->resource_len,
 		.list_count = rlk_nodes_list_count(client),
-		.reason = 0,
+		.reason = 0, /* The caller sets it, where there is one. */
 	};
-	report->lists = rlk_nodes_lists(client, tally, &report->quorum);
+	report->lists = rlk_nodes_lists(client, agreed, early_of(core), &report->quorum);
 }
 
 /* ---- While it waits -------------------------------------------------------------------------- */
@@ -290,7 +273,8 @@ void rlk_report_nodes(struct redlock_client *client, struct redlock_report *repo
 
 		voters |= (uint32_t)report_now(client, node, &client->node_reports[i]) << node;
 	}
-	report->lists = rlk_nodes_lists(client, rlk_nodes_tally(client, voters), &report->quorum);
+	report->lists = rlk_nodes_lists(
+		client, voters, rlk_early_nodes(&client->cluster, rlk_clock_us()), &report->quorum);
 }
 
 /* A change of servers waits for ordinary votes, so early ones do not count here. */

@@ -214,12 +214,6 @@ static void put_gauges(struct page *page, const struct redlock_client *client)
 			}
 		}
 	}
-	head(page, "node_guard_seconds", "gauge", "Time until its restart guard is over.");
-	for (i = 0; i < count; i++) {
-		redlock_client_node_stats(client, i, &node);
-		line(page, "node_guard_seconds", node.address, NULL, NULL,
-		     (node.guard_now_ms + 999) / 1000);
-	}
 }
 
 static void put_nodes(struct page *page, const struct redlock_client *client)

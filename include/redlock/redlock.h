@@ -1049,7 +1049,7 @@ REDLOCK_API int redlock_client_node_stats_sized(const struct redlock_client *cli
  * Like snprintf(), it returns the length of the whole text, and writes as much as fits into @text,
  * with a NUL at the end. Call it with @size 0 to ask for the length.
  *
- * Three metrics say how a node is:
+ * Two metrics say how a node is:
  *
  *   redlock_node_can_vote  The same as can_vote_now: whether the node could vote when it was last
  *                          asked, for a lock or by redlock_inspect(). Use this one for alarms. A
@@ -1057,9 +1057,6 @@ REDLOCK_API int redlock_client_node_stats_sized(const struct redlock_client *cli
  *                          it exports its numbers.
  *   redlock_node_up        Only that the node is connected, answers, and is not waiting after a
  *                          restart. It may still refuse locks.
- *   redlock_node_guard_seconds
- *                          The same as guard_now_ms, in seconds. Wait until it is 0 for all nodes
- *                          before you restart one of them.
  */
 REDLOCK_API size_t redlock_client_stats_text(const struct redlock_client *client, const char *label,
 					     char *text, size_t size);

@@ -20,72 +20,114 @@
 
 #include "cluster.h"
 
-/* The nodes whose guard is known to be over. */
-static uint32_t find_ordinary(const struct rlk_cluster *cluster, uint64_t now_us)
+/* The state of a client's nodes, as sets. */
+struct nodes {
+	uint32_t guarded, young;
+	uint32_t ordinary; /* Their guard is known to be over. */
+	uint32_t absent;   /* They cannot vote, whatever their age. */
+	uint32_t local;
+};
+
+static struct nodes look_at(const struct rlk_cluster *cluster, uint64_t now_us)
 {
-	uint32_t ordinary = 0;
+	struct nodes nodes = {0};
 	unsigned i;
 
 	for (i = 0; i < cluster->node_count; i++) {
 		const struct rlk_node *node = &cluster->nodes[i];
+		bool is_guarded = rlk_node_guarded(node, now_us);
+		bool is_absent = !rlk_node_is_reachable(node) || node->barred || node->suspect;
 
-		ordinary |= (uint32_t)(node->state == RLK_UP && !rlk_node_guarded(node, now_us))
-			    << i;
+		nodes.guarded |= (uint32_t)is_guarded << i;
+		nodes.young |= (uint32_t)rlk_node_is_young(node, now_us) << i;
+		nodes.ordinary |= (uint32_t)(node->state == RLK_UP && !is_guarded) << i;
+		nodes.absent |= (uint32_t)is_absent << i;
+		nodes.local |= (uint32_t)node->is_local << i;
 	}
-	return ordinary;
+	return nodes;
 }
 
-/* From when all nodes of @list can vote, early or not; RLK_NEVER: not as things stand. */
-static uint64_t all_vote_us(const struct rlk_cluster *cluster, uint32_t list)
+/* The nodes of all lists that have no majority of ordinary votes. */
+static uint32_t find_needed(const struct rlk_lists *lists, const struct nodes *nodes)
 {
-	uint64_t from_us = 0;
+	uint32_t needed = 0;
 	unsigned i;
 
-	for (i = 0; i < cluster->node_count; i++) {
-		const struct rlk_node *node = &cluster->nodes[i];
-
-		if ((list >> i & 1) == 0) {
-			continue;
+	for (i = 0; i < RLK_LISTS_MAX; i++) {
+		if (rlk_count(lists->nodes[i] & nodes->ordinary) < lists->quorum[i]) {
+			needed |= lists->nodes[i];
 		}
-		if (!rlk_node_is_reachable(node) || node->barred || node->suspect ||
-		    (rlk_count(list) == 1 && !node->is_local)) {
-			return RLK_NEVER;
-		}
-		from_us = node->young_until_us > from_us ? node->young_until_us : from_us;
 	}
-	return from_us;
+	return needed;
+}
+
+/* The nodes that are a whole list, and on another machine. */
+static uint32_t find_alone(const struct rlk_lists *lists, const struct nodes *nodes)
+{
+	uint32_t alone = 0;
+	unsigned i;
+
+	for (i = 0; i < RLK_LISTS_MAX; i++) {
+		alone |= rlk_count(lists->nodes[i]) == 1 ? lists->nodes[i] : 0;
+	}
+	return alone & ~nodes->local;
 }
 
 uint64_t rlk_early_from_us(const struct rlk_node *node, uint64_t now_us)
 {
-	const struct rlk_lists *lists = &node->cluster->lists;
-	uint32_t ordinary = find_ordinary(node->cluster, now_us), needed = 0;
-	uint64_t from_us = 0, list_us;
+	const struct rlk_cluster *cluster = node->cluster;
+	struct nodes nodes = look_at(cluster, now_us);
+	uint32_t needed = find_needed(&cluster->lists, &nodes);
+	uint32_t alone = find_alone(&cluster->lists, &nodes) & ~nodes.ordinary;
+	uint64_t from_us = 0;
 	unsigned i;
 
-	for (i = 0; i < RLK_LISTS_MAX; i++) {
-		if (rlk_count(lists->nodes[i] & ordinary) < lists->quorum[i]) {
-			needed |= lists->nodes[i];
-			list_us = all_vote_us(node->cluster, lists->nodes[i]);
-			from_us = list_us > from_us ? list_us : from_us;
+	if ((needed >> node->index & 1) == 0 || (needed & nodes.absent) != 0 || alone != 0) {
+		return node->guard_until_us;
+	}
+	for (i = 0; i < cluster->node_count; i++) {
+		if ((needed >> i & 1) != 0 && cluster->nodes[i].young_until_us > from_us) {
+			from_us = cluster->nodes[i].young_until_us;
 		}
 	}
-	return (needed >> node->index & 1) != 0 && from_us < node->guard_until_us
-		       ? from_us
-		       : node->guard_until_us;
+	return from_us < node->guard_until_us ? from_us : node->guard_until_us;
 }
 
-struct rlk_lists rlk_early_needed(const struct rlk_cluster *cluster, uint64_t now_us)
+enum rlk_early_obstacle rlk_early_obstacle(const struct rlk_node *node, uint64_t now_us)
+{
+	const struct rlk_lists *lists = &node->cluster->lists;
+	struct nodes nodes = look_at(node->cluster, now_us);
+	uint32_t needed = find_needed(lists, &nodes), bit = UINT32_C(1) << node->index;
+
+	if ((find_alone(lists, &nodes) & bit) != 0) {
+		return RLK_EARLY_ALONE;
+	}
+	return (needed & bit) != 0 && (needed & nodes.absent) != 0 && (needed & nodes.young) == 0
+		       ? RLK_EARLY_INCOMPLETE
+		       : RLK_EARLY_OTHER;
+}
+
+uint32_t rlk_early_guarded(const struct rlk_cluster *cluster, uint64_t now_us)
+{
+	return look_at(cluster, now_us).guarded;
+}
+
+uint32_t rlk_early_nodes(const struct rlk_cluster *cluster, uint64_t now_us)
 {
 	uint32_t early = 0;
 	unsigned i;
 
 	for (i = 0; i < cluster->node_count; i++) {
 		const struct rlk_node *node = &cluster->nodes[i];
+		bool is_early =
+			rlk_node_guarded(node, now_us) && !rlk_early_withholds(node, now_us);
 
-		early |= (uint32_t)(rlk_node_guarded(node, now_us) &&
-				    !rlk_early_withholds(node, now_us))
-			 << i;
+		early |= (uint32_t)is_early << i;
 	}
-	return rlk_lists_needed(&cluster->lists, early);
+	return early;
+}
+
+struct rlk_lists rlk_early_needed(const struct rlk_cluster *cluster, uint64_t now_us)
+{
+	return rlk_lists_needed(&cluster->lists, rlk_early_nodes(cluster, now_us));
 }

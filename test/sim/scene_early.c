@@ -1,4 +1,5 @@
 /* scene_early.c - nodes that have run for long, and vote before their restart guard is over. */
+#include "core/early.h"
 #include "scene_lists.h"
 
 #define HOUR_US (3600 * S)
@@ -76,6 +77,8 @@ TEST(unused_nodes_grant_and_renew_any_lock_at_once)
 TEST(a_single_remote_node_does_not_vote_early)
 {
 	enter_unused(1, false);
+	ck_assert_int_eq(rlk_early_obstacle(&alice->nodes[0], sim_client_now(alice)),
+			 RLK_EARLY_ALONE);
 	ck_assert_uint_gt(scene_until_had_us(scene_waiting(scene_lock(alice))), 10 * S);
 }
 
@@ -134,6 +137,8 @@ TEST(no_node_votes_early_while_another_one_is_down)
 	ck_assert_int_eq(sim_acquired(lock, 0), REDLOCK_ENOQUORUM);
 	ck_assert_uint_eq(scene_votes(lock, REDLOCK_VOTE_WITHHELD), 2);
 	ck_assert_uint_eq(scene_keys_after(10 * MS), 0);
+	ck_assert_int_eq(rlk_early_obstacle(&lock->client->nodes[0], sim_client_now(lock->client)),
+			 RLK_EARLY_INCOMPLETE);
 	sim_resume(2);
 	ck_assert_uint_lt(scene_until_had_us(scene_waiting(lock)), 3 * S);
 }

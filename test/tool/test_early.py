@@ -140,9 +140,9 @@ def test_admit_does_not_take_early_votes_for_success(early: list[Server]) -> Non
     assert "3 needed until" in redlock("status").out
 
 
-def test_metrics_show_the_guard_of_nodes_that_vote(early: list[Server]) -> None:
+def test_metrics_count_nodes_that_vote_early(early: list[Server]) -> None:
     urls = [server.url for server in early]
     words = [os.environ["REDLOCK_CLIENT"], "job", "10000", "5000", *urls]
     text = Program(*words, feed="look\nstats\n").wait().out
-    for name, value in ("up", "1"), ("can_vote", "1"), ("guard_seconds", "[1-9][0-9]?"):
+    for name, value in ("up", "1"), ("can_vote", "1"):
         assert len(re.findall(rf"^redlock_node_{name}{{.*}} {value}$", text, re.MULTILINE)) == 3
