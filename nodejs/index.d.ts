@@ -100,8 +100,12 @@ export interface ClientOptions {
   /** Longest lease of any client of these servers, the same in all clients. Default 60000. */
   maxTtl?: number;
   /**
-   * A server that is new or was restarted may have forgotten a lease. This says when such a server votes. 'on': after `maxTtl`.
-   * 'off': at once, for tests only. 'durable': at once, unsafe if a server ever returns without its data. Default 'on'.
+   * The restart guard: a server that is new or was restarted may have forgotten a lease. This says when such a server votes.
+   *
+   * - 'on', the default: after `maxTtl`. Servers that have already run for that long usually grant the first lock at once; a single
+   *   server on another machine counts from the first client. For tests on throw-away servers, give all clients a short `maxTtl`.
+   * - 'off': at once, so that two clients could hold one lock.
+   * - 'durable': at once, unsafe if a server ever returns without its data.
    */
   guard?: 'on' | 'off' | 'durable';
   /** Key of a lock on the servers, such as 'lock:%s'; the same in all clients. Default '%s'. */
@@ -140,7 +144,7 @@ export interface ClientOptions {
   maxInFlight?: number;
   /** How often locks of this client hand a lease over among themselves before other clients get their turn. Default 16. */
   handMax?: number;
-  /** Servers are behind a proxy or a failover address. Default false. */
+  /** Servers are behind a proxy or a failover address. The startup delay then applies even to servers that have run for long. Default false. */
   nodeMayChange?: boolean;
   /** Poll, and do not queue. Default false. */
   waitInPauses?: boolean;
@@ -201,7 +205,8 @@ export interface LockOptions {
   atRisk?: number;
   /**
    * Called about once a second while the lock waits, with an error that says why. Without this option, Node.js prints a
-   * `RedlockWarning` if a lock has waited for three seconds because too few servers can vote, at most once a minute.
+   * `RedlockWarning` if a lock has waited for about two seconds because too few servers can vote: at most once a minute for the
+   * startup delay (see `guard`), and once a minute for other reasons.
    */
   onWaiting?: (why: RedlockError) => void;
 }

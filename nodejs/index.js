@@ -75,16 +75,13 @@ class Redlock {
     if (this.#closed) throw new RedlockError('ECLOSED', 'the client is closed', name);
     const id = this.#number();
     const isOurs = () => [...this.#holdings.values()].some((other) => other.name === name && other.lock.held);
-    const watch = options.onWaiting === undefined ? this.#watch.begin(isOurs) : undefined;
-    if (watch) options = { ...options, onWaiting: watch };
     // Any other value is refused by the library.
-    const onWaiting = typeof options.onWaiting === 'function' && !watch ? AsyncResource.bind(options.onWaiting) : watch;
+    const onWaiting = typeof options.onWaiting === 'function' ? AsyncResource.bind(options.onWaiting) : this.#watch.begin(isOurs);
     const holding = new Holding(this.#client, id, name, onWaiting, () => this.#over(id));
     this.#holdings.set(id, holding);
     if (this.#holdings.size === 1) this.#keep();
     const promise = holding.expect(event);
     this.#client.begin(id, what, names, options);
-    if (watch) promise.then(() => this.#watch.end(), () => this.#watch.end());
     return options.signal === undefined ? promise : this.#cancelable(holding, promise, options.signal);
   }
 

@@ -2,40 +2,38 @@
 
 const { now } = require('./clock.js');
 
-const AFTER_S = 3, AFTER_OURS_S = 30, PAUSE_MS = 60000;
+const AFTER_OURS_S = 30, PAUSE_MS = 60000;
 
 /**
  * Warns if a lock cannot be had since too few servers can vote, or since the program waits for itself: a wait without a limit would
- * say nothing. It looks at one waiting lock at a time.
+ * say nothing. The library chooses the lock to report: see lib/wasm/waiters.c.
  */
 class Watch {
-  #isBusy = false;
-  #warned = -Infinity;
+  // The restart guard has a pause of its own: it often follows an outage, whose warning must not hide it.
+  #warned = { guard: -Infinity, other: -Infinity };
 
   /**
-   * What to call each second while a lock waits; undefined: another one is watched.
+   * What to call when the library reports why this lock waits.
    * @param isOurs() says whether this client has the lock.
    */
   begin(isOurs) {
-    if (this.#isBusy) return undefined;
-    this.#isBusy = true;
-    let seconds = 0;
+    const since = now();
     return (why) => {
-      seconds++;
-      if (now() - this.#warned < PAUSE_MS) return;
-      if (why.code !== 'EHELD' && seconds >= AFTER_S) this.#warn(`${why.message}; waiting for ${seconds} s`);
-      else if (why.code === 'EHELD' && seconds >= AFTER_OURS_S && isOurs()) {
-        this.#warn(`lock '${why.lock}': this program holds the lock and has waited for itself for ${seconds} s: release the lock first`);
+      const seconds = Math.round((now() - since) / 1000);
+      if (why.code !== 'EHELD') {
+        const isGuard = why.servers.some(({ vote }) => vote === 'withheld');
+        this.#warn(isGuard ? 'guard' : 'other', `${why.message}; waiting for ${seconds} s`);
+      } else if (seconds >= AFTER_OURS_S && isOurs()) {
+        this.#warn('other', `lock '${why.lock}': this program holds the lock and has waited for itself for ${seconds} s: release the lock first`);
       }
     };
   }
 
-  #warn(text) {
-    this.#warned = now();
-    process.emitWarning(text, 'RedlockWarning');
+  #warn(kind, text) {
+    if (now() - this.#warned[kind] < PAUSE_MS) return;
+    this.#warned[kind] = now();
+    process.emitWarning(text.replace(/\p{Cc}/gu, '?'), 'RedlockWarning'); // A name may have any characters.
   }
-
-  end() { this.#isBusy = false; }
 }
 
 module.exports = { Watch };

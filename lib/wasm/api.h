@@ -13,7 +13,7 @@ enum rlk_notice {
 	RELEASED,
 	AT_RISK,
 	LOST,
-	WAITING,
+	WAITING, /* Also without the option onWaiting: see waiters.c. */
 	/* Of the client. */
 	CLOSED,
 	QUORUM,

@@ -15,6 +15,7 @@
 #include "api.h"
 #include "host.h"
 #include "options.h"
+#include "waiters.h"
 
 struct rlk_lease {
 	/* One of these. */
@@ -25,6 +26,8 @@ struct rlk_lease {
 	unsigned pending; /* Operations whose end has not been reported. */
 	bool begun;	  /* It was acquired or adopted. */
 	bool dropped;
+	bool on_waiting; /* The program has given that option; else waiter is used. */
+	struct rlk_waiter waiter;
 	int ending;		      /* Why it is not held any more. */
 	struct rlk_lease *next, **at; /* Among those that are kept; at is NULL otherwise. */
 };
@@ -95,6 +98,9 @@ static void notify(struct rlk_lease *lease, enum rlk_notice event, int status,
 		   const struct redlock_report *report)
 {
 	lease->pending -= event <= RELEASED;
+	if (event == ACQUIRED) {
+		rlk_waiter_remove(&lease->waiter);
+	}
 	if (lease->dropped) {
 		if (lease->pending == 0) {
 			free(lease);
@@ -215,6 +221,9 @@ struct rlk_lease *rlk_lease_new(uint32_t number, const char *names, const uint32
 		free(lease);
 		return NULL;
 	}
+	lease->on_waiting = rlk_wasm_options.lock.on_waiting;
+	lease->waiter =
+		(struct rlk_waiter){.lock = lease->lock, .permit = lease->permit, .number = number};
 	return lease;
 }
 
@@ -246,6 +255,9 @@ EXPORT(start) int rlk_start(struct rlk_lease *lease, enum rlk_operation what)
 		return rlk_error_of_status(&rlk_error_now, status);
 	}
 	lease->pending++;
+	if (what == ACQUIRE && !lease->on_waiting) {
+		rlk_waiter_add(&lease->waiter);
+	}
 	if (what == RELEASE) {
 		lease->ending = REDLOCK_EBUSY;
 	}
@@ -290,6 +302,7 @@ EXPORT(drop) void rlk_drop(struct rlk_lease *lease)
 		redlock_leave(lease->lock);
 	}
 	rlk_confirm(lease); /* Only to take it off the list. */
+	rlk_waiter_remove(&lease->waiter);
 	redlock_lock_free(lease->lock);
 	redlock_semaphore_free(lease->permit);
 	lease->dropped = true;
