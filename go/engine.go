@@ -26,6 +26,8 @@ type engine struct {
 	lines   chan string // For Trace; nil: there is none.
 	changes chan *Error // The last one, for OnQuorum; nil: there is none.
 
+	warnings *warnings
+
 	// What follows belongs to run().
 	module   *core.Module
 	options  *Options
@@ -75,6 +77,7 @@ func open(urls []string, options *Options) (*engine, error) {
 		return nil, why
 	}
 	e.timer = time.AfterFunc(sleepMax, e.call)
+	e.warnings = newWarnings(options.Logger)
 	if e.lines != nil {
 		go e.trace()
 	}
@@ -153,6 +156,7 @@ func (e *engine) call() {
 func (e *engine) close() {
 	e.do(e.closeClient)
 	<-e.ended
+	e.warnings.await()
 }
 
 // ---- The owner ----
@@ -232,6 +236,7 @@ func (e *engine) end() {
 		why.Words = faultWords(fault)
 	}
 	e.timer.Stop()
+	close(e.warnings.lines)
 	if e.lines != nil {
 		close(e.lines)
 	}

@@ -13,11 +13,15 @@ func (e *engine) begin(lock *Lock) {
 		lock.hear(lock.first, why)
 		return
 	}
+	lock.since = now()
 	e.start(lock, lock.first)
 }
 
 // lease makes the lock in the library. It asks no server.
 func (e *engine) lease(lock *Lock) *Error {
+	if lock.options.Logger != nil {
+		return &Error{Words: "Logger: an option for Open, not for a lock", cause: ErrInvalid}
+	}
 	texts, why := e.set(&lock.options, e.settings.lock, e.settings.client, "Open, not for a lock")
 	if why != nil {
 		return why

@@ -22,6 +22,7 @@ type Lock struct {
 	number uint32
 	lease  int32
 	begun  bool
+	since  time.Duration // When its wait began.
 
 	guard  sync.Mutex
 	waits  [released + 1]chan *Error
@@ -300,7 +301,11 @@ func (lock *Lock) hear(kind int32, why *Error) {
 		why = lock.failure(why)
 	}
 	if kind == waiting {
-		putLatest(lock.reasons, why)
+		if lock.options.OnWaiting != nil {
+			putLatest(lock.reasons, why)
+		} else {
+			lock.engine.warnings.hear(why, now()-lock.since)
+		}
 		return
 	}
 	lock.engine.look(lock)

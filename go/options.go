@@ -4,6 +4,7 @@ import (
 	"context"
 	"crypto/tls"
 	"fmt"
+	"log"
 	"math"
 	"path/filepath"
 	"reflect"
@@ -20,11 +21,12 @@ type Options struct {
 
 	// Of a client, as all options up to OnQuorum: the longest lease of any client of these servers, the same in all clients. Default 1 min.
 	MaxTTL time.Duration
-	// Let new, emptied and restarted servers vote at once, though they may have forgotten a lock. For tests on throw-away servers:
-	// anywhere else two clients could hold one lock.
+	// Let new, emptied and restarted servers vote at once, though they may have forgotten a lock: two clients could then hold one lock.
+	// For tests on throw-away servers, prefer a short MaxTTL.
 	NoRestartGuard bool
-	// A server that is new or was restarted may have forgotten a lease. This says when such a server votes. "on": after MaxTTL.
-	// "off": at once, as with NoRestartGuard. "durable": at once, since the servers lose no data. Default "on".
+	// The restart guard: a server that is new or was restarted may have forgotten a lease. This says when such a server votes. "on": after
+	// MaxTTL, see "The startup delay" in the package's documentation. "off": at once, as with NoRestartGuard. "durable": at once, since
+	// the servers lose no data. Default "on".
 	Guard string
 	// Key of a lock on the servers, such as "lock:%s"; the same in all clients. Default "%s".
 	KeyFormat string
@@ -60,7 +62,7 @@ type Options struct {
 	MaxInFlight int
 	// How often locks of this client hand a lease over among themselves before other clients get their turn. Default 16; -1: never.
 	HandMax int
-	// Servers are behind a proxy or a failover address.
+	// Servers are behind a proxy or a failover address. The startup delay then applies even to servers that have run for long.
 	NodeMayChange bool
 	// Poll for a lock that is held, and do not queue. Set it if another lock library competes for the same locks.
 	WaitInPauses bool
@@ -72,6 +74,10 @@ type Options struct {
 	Mismatch string
 	// Gets a line for each decision of the client; the last ones may come after Close. If it cannot keep up, lines are left out.
 	Trace func(line string)
+	// Gets a warning if a lock without OnWaiting has waited for about two seconds because too few servers can vote: at most once a minute
+	// for the startup delay, and once a minute for other reasons. A slow logger delays no lock. Default: the standard logger of package
+	// log. For silence, use log.New(io.Discard, "", 0); for log/slog, use slog.NewLogLogger.
+	Logger *log.Logger
 	// For health checks: called with an error that says why when too few servers can vote, and with nil when enough can, also for the
 	// first time. A server that hangs is noticed only when a lock asks it. If changes come while the function runs, it gets only the last.
 	OnQuorum func(why error)
@@ -92,7 +98,8 @@ type Options struct {
 	UnlessHeld bool
 	// Lock.Context ends when this much is left of the lease. Default: a third.
 	AtRisk time.Duration
-	// Called by Lock about once a second while it waits, with an error that says why, such as ErrHeld or ErrNoQuorum.
+	// Called by Lock about once a second while it waits, with an error that says why, such as ErrHeld or ErrNoQuorum. Logger then
+	// gets no warning about this lock.
 	OnWaiting func(why error)
 	// How long to go on waiting while too few servers can vote: then the error is ErrNoQuorum, though there is time left to wait for
 	// another client. A millisecond: not at all. Default: no limit but that of the context.

@@ -38,8 +38,17 @@
 // TryLock does not wait. With the option UnlessHeld, Lock and Do do not wait while another client has the lock. With QuorumWait, they
 // return ErrNoQuorum when too few servers could vote for that time, but still wait for another client as long as the context lasts.
 //
-// Thousands of goroutines can wait, in a queue. A goroutine that asks for a lock that it already holds waits for ever. The package prints
-// nothing: to log why a lock waits, set OnWaiting; to log each decision, set Trace.
+// Thousands of goroutines can wait, in a queue. A goroutine that asks for a lock that it already holds waits for ever.
+//
+// If a lock has waited for about two seconds because too few servers can vote, the package logs why through package log. The option
+// Logger redirects or silences that. To handle the reason of each wait yourself, set OnWaiting; to log each decision, set Trace.
+//
+// # The startup delay
+//
+// A server that has just started looks like one that has crashed and lost its locks, so it does not vote until it has run for MaxTTL, one
+// minute by default. Servers that have run for longer usually grant the first lock at once. A single server on another machine is an
+// exception: its delay begins when the first client connects. The log, or the error, has the time that is left. For tests on throw-away
+// servers, give all clients a short MaxTTL.
 //
 // # Errors
 //
@@ -120,7 +129,7 @@ func (client *Client) closeUnused() {
 	})
 }
 
-// Close releases all locks, ends all waits, and then the connections.
+// Close releases all locks, ends all waits, and then the connections. It waits up to a second for a warning that Logger is still writing.
 func (client *Client) Close() { client.engine.close() }
 
 // SetNodes moves to other servers while the program runs. Locks that are held stay held. Call it when the list of servers has changed, for
