@@ -27,6 +27,13 @@ Errors
     Cancelled  Another thread has called cancel(), or has drained or closed the client.
     Any other  An option is wrong, or a thread waits for a lock that it holds. Correct the program.
 
+The startup delay
+    A server that has just started looks like one that has crashed and lost its locks, so it does
+    not vote until it has run for max_ttl, 60 s by default. Servers that have run for longer usually
+    grant the first lock at once. A single server on another machine is an exception: its delay
+    begins when the first client connects. The log, or NoQuorum, has the time that is left. For
+    tests on throw-away servers, give all clients a short max_ttl.
+
 The end of a process
     A program that ends, also by an exception, releases all its locks, except those of `with`
     blocks with keep=True. So does a child of multiprocessing. After SIGTERM without a handler,
@@ -34,9 +41,9 @@ The end of a process
     Client.drain().
 
 Log
-    The logger "redlock" warns if a lock has waited for three seconds because too few servers can
-    vote, at most once a minute; not if the lock has on_waiting. It also reports exceptions in your
-    callbacks.
+    The logger "redlock" warns if a lock without on_waiting has waited for about two seconds because
+    too few servers can vote: at most once a minute for the startup delay, and once a minute for
+    other reasons. It also reports exceptions in your callbacks.
 """
 
 from __future__ import annotations
@@ -134,10 +141,10 @@ class Client(BaseClient[Lock]):
         all servers, first give every client both lists, as in [*old, "|", *new], and only then the
         new list alone.
 
-        This waits until enough of the new servers can vote; a new server votes after 61 s. When
-        the timeout is over, it raises NoQuorum with the reason of each server. The client then
-        keeps its present servers, and changes as soon as it can. To cancel that change, call
-        set_nodes() with the present servers."""
+        This waits until enough of the new servers can vote; an unused server votes after 61 s,
+        however long it has run. When the timeout is over, it raises NoQuorum with the reason of
+        each server. The client then keeps its present servers, and changes as soon as it can. To
+        cancel that change, call set_nodes() with the present servers."""
         now(self._set_nodes(nodes, timeout))
 
     def drain(self, timeout: Optional[float] = None) -> bool:

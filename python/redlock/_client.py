@@ -43,9 +43,9 @@ class BaseClient(Unsent, Generic[Kind]):
         that file, too. With urls, the file is not read.
     ttl=10: length of a lease
     max_ttl=60: longest lease that any client of these servers uses; the same in all clients
-    restart_guard=True: a server that is new, emptied or restarted does not vote for max_ttl, since
-        it may have forgotten a lease. False is for tests on throw-away servers: anywhere else two
-        clients could hold one lock.
+    restart_guard=True: a server that was just started or emptied does not vote for max_ttl, since
+        it may have forgotten a lease: see "The startup delay" in help(redlock). With False, two
+        clients could hold one lock. For tests on throw-away servers, prefer a short max_ttl.
     durable=False: the servers lose no data, so they vote at once
     key_format: key of a lock on the servers, such as "lock:%s"; the same in all clients
     credentials_file: file with user and password, or a list with one file for each server; read at
@@ -68,7 +68,8 @@ class BaseClient(Unsent, Generic[Kind]):
     max_in_flight: most unanswered requests to one server; default 65536
     hand_max: how often locks of this client hand a lease over among themselves before other clients
         get their turn; default 16
-    node_may_change=False: the servers are behind a proxy or a failover address
+    node_may_change=False: the servers are behind a proxy or a failover address. The startup delay
+        then applies even to servers that have run for long.
     wait_in_pauses=False: poll for a lock, and do not queue
     refuse_unseen_failovers=False: servers whose failovers would go unnoticed cannot vote
     mismatch='tell': what to do if other clients use other servers, another key_format or another

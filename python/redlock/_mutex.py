@@ -105,7 +105,9 @@ class OpenClient:
     def __init__(self, urls: Sequence[bytes], options: lib.Options, callbacks: Callbacks) -> None:
         self.handle: Optional[ctypes.c_void_p] = None
         self.forked = False  # This is a child of the process that opened it.
-        self.logged = -math.inf
+        # When it last warned of the restart guard (True), and of anything else. The guard often
+        # follows an outage, whose warning must not hide it.
+        self.logged = {True: -math.inf, False: -math.inf}
         # The client must not close while another thread begins an operation. The guard is
         # reentrant, since a signal handler may drain the client in the middle of such a call.
         self.guard = threading.RLock()
@@ -139,15 +141,12 @@ class OpenClient:
             words = "called in a callback of the client, which would wait for itself"
             raise _errors.Error(_errors.EBUSY, words, name)
 
-    def may_log(self) -> bool:
-        return time.monotonic() - self.logged > 60
-
-    def log_now(self) -> bool:
-        """Whether to log now. False if another thread has just logged."""
+    def log_now(self, of_restart_guard: bool) -> bool:
+        """Whether to log now. False if such a warning was logged within the last minute."""
         with self.guard:
-            may = self.may_log()
+            may = time.monotonic() - self.logged[of_restart_guard] > 60
             if may:
-                self.logged = time.monotonic()
+                self.logged[of_restart_guard] = time.monotonic()
         return may
 
     def leave_spared(self) -> None:

@@ -23,6 +23,10 @@ if TYPE_CHECKING:
 
 log = logging.getLogger("redlock")
 
+# Shorter waits are not logged. With a report each second, a wait is first logged within 2.5 s.
+QUIET_S = 1.5
+_WITHHELD = b": withheld"  # The name of that vote: redlock_mutex_why() has no report but its text.
+
 _numbers = itertools.count(1)
 
 
@@ -40,13 +44,13 @@ class Operation:
 
     def report(self, may_log: bool = True) -> None:
         """Call this once a second while the lock waits. It reports why: to on_waiting; or to the
-        log, if too few servers could vote for three seconds."""
+        log, if too few servers could vote for about two seconds."""
         lock, mutex = self.lock, self.mutex
         if lock is None or mutex is None:
             return
         waited = time.monotonic() - self.since
         on_waiting = lock._on_waiting
-        if on_waiting is None and not (may_log and waited > 2.5 and mutex.client.may_log()):
+        if on_waiting is None and not (may_log and waited > QUIET_S):
             return
         why = lib.Why()
         if lib.mutex_why(mutex.handle, lib.by(why)) not in _REASONS:
@@ -54,7 +58,7 @@ class Operation:
         trouble = lib.error(why.status, why.text, lock.name)
         if on_waiting is not None:
             call(on_waiting, lock, trouble)
-        elif why.status != _errors.EHELD and mutex.client.log_now():
+        elif why.status != _errors.EHELD and mutex.client.log_now(_WITHHELD in why.text):
             log.warning("%s; waiting for %.0f s", trouble, waited)
 
 
