@@ -24,6 +24,7 @@ python_tests = {
 	'test_green': '24380',
 	'test_green_ends': '24600',
 	'test_outage': '24620',
+	'test_startup': '24130',
 	'test_types': '24640',
 	'test_reference': '24580',
 	'test_sentinel': '24590',

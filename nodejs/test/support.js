@@ -98,13 +98,19 @@ class Server {
    * there.
    */
   static async start(...lines) {
+    const server = await Server.startUnused(...lines);
+    await server.vote();
+    return server;
+  }
+
+  /** As start(), but the server is subject to the restart guard. */
+  static async startUnused(...lines) {
     const server = new Server();
     server.path = path.join(place, `server-${++servers}`);
     server.lines = lines;
     do {
       server.port = port++;
     } while (!await server.run());
-    await server.vote();
     return server;
   }
 
