@@ -74,9 +74,9 @@ type Options struct {
 	Mismatch string
 	// Gets a line for each decision of the client; the last ones may come after Close. If it cannot keep up, lines are left out.
 	Trace func(line string)
-	// Gets a warning if a lock without OnWaiting has waited for about two seconds because too few servers can vote: at most once a minute
-	// for the startup delay, and once a minute for other reasons. A slow logger delays no lock. Default: the standard logger of package
-	// log. For silence, use log.New(io.Discard, "", 0); for log/slog, use slog.NewLogLogger.
+	// Gets a warning if a lock without OnWaiting has waited for two seconds because of the startup delay, or for three because too few
+	// servers can vote for another reason; each of the two at most once a minute. A slow logger delays no lock. Default: the standard
+	// logger of package log. For silence, use log.New(io.Discard, "", 0); for log/slog, use slog.NewLogLogger.
 	Logger *log.Logger
 	// For health checks: called with an error that says why when too few servers can vote, and with nil when enough can, also for the
 	// first time. A server that hangs is noticed only when a lock asks it. If changes come while the function runs, it gets only the last.

@@ -40,7 +40,7 @@
 //
 // Thousands of goroutines can wait, in a queue. A goroutine that asks for a lock that it already holds waits for ever.
 //
-// If a lock has waited for about two seconds because too few servers can vote, the package logs why through package log. The option
+// If a lock has waited for a few seconds because too few servers can vote, the package logs why through package log. The option
 // Logger redirects or silences that. To handle the reason of each wait yourself, set OnWaiting; to log each decision, set Trace.
 //
 // # The startup delay

@@ -16,7 +16,7 @@ import (
 )
 
 // The time left, that it happens once, and a remedy without the redlock command.
-var explanation = regexp.MustCompile(`votes in \d+ s.* once .*max-ttl`)
+const explanation = `votes in \d+ s.* once .*max-ttl`
 
 // logged is the output of a logger. If blocked is not nil, Write does not return until it is closed.
 type logged struct {
@@ -35,22 +35,21 @@ func (l *logged) Write(line []byte) (int, error) {
 	return len(line), nil
 }
 
-// with returns the lines that contain the text.
-func (l *logged) with(text string) (lines []string) {
+// with returns the lines that match the pattern.
+func (l *logged) with(pattern string) (lines []string) {
 	l.guard.Lock()
 	defer l.guard.Unlock()
 	for _, line := range l.lines {
-		if strings.Contains(line, text) {
+		if regexp.MustCompile(pattern).MatchString(line) {
 			lines = append(lines, line)
 		}
 	}
 	return lines
 }
 
-func (l *logged) await(t *testing.T, text string) string {
+func (l *logged) await(t *testing.T, pattern string) {
 	t.Helper()
-	until(t, "a line in the log with "+text, func() bool { return len(l.with(text)) > 0 })
-	return l.with(text)[0]
+	until(t, "a line in the log with "+pattern, func() bool { return len(l.with(pattern)) > 0 })
 }
 
 func (l *logged) logger() *log.Logger { return log.New(l, "", 0) }
@@ -91,13 +90,10 @@ func TestTheStartupDelayIsLoggedOnceUnlessTheProgramSaysOtherwise(t *testing.T) 
 	var reasons logged
 	beginWait(openedFor(t, urls, nil), &Options{OnWaiting: func(why error) { reasons.logger().Print(why) }}, "startup: told")
 
-	for _, line := range []string{standard.await(t, `redlock: lock "startup: default`), own.await(t, `"startup: redirected\n%d"`)} {
-		if !explanation.MatchString(line) {
-			t.Error(line)
-		}
-	}
+	standard.await(t, `^redlock: lock "startup: default.*`+explanation)
+	own.await(t, `^redlock: lock "startup: redirected\\n%d".*`+explanation)
 	until(t, "further reports", func() bool { return len(reasons.with("votes in")) >= 4 })
-	if lines := append(standard.with("startup: "), own.with("")...); len(lines) != 2 {
+	if lines := append(standard.with("startup: .*votes in"), own.with("votes in")...); len(lines) != 2 {
 		t.Error(lines)
 	}
 }
@@ -112,16 +108,14 @@ func TestTheStartupDelayIsExplainedForEachKindOfLock(t *testing.T) {
 		_, tried := client.TryLock(names, options)
 		_, waited := client.LockAll(within(t, 200*time.Millisecond), strings.Fields(names), options)
 		for _, err := range []error{tried, waited} {
-			if !errors.Is(err, ErrNoQuorum) || !explanation.MatchString(err.Error()) {
+			if !errors.Is(err, ErrNoQuorum) || !regexp.MustCompile(explanation).MatchString(err.Error()) {
 				t.Error(names, err)
 			}
 		}
 		beginWait(client, options, strings.Fields(names)...)
 	}
 	for names := range kinds {
-		if line := output.await(t, `lock "`+strings.Fields(names)[0]); !explanation.MatchString(line) {
-			t.Error(line)
-		}
+		output.await(t, `lock "`+strings.Fields(names)[0]+".*"+explanation)
 	}
 }
 
@@ -142,7 +136,7 @@ func TestAWaitForAnotherClientIsNotLogged(t *testing.T) {
 	taken(t, connected(t), "not logged", &Options{TTL: time.Minute})
 	client := openedFor(t, urlsOfCluster(t), &Options{Logger: output.logger()})
 	_, _ = client.TryLock("not logged", nil) // It is connected after this.
-	_, err := client.Lock(within(t, 2500*time.Millisecond), "not logged", nil)
+	_, err := client.Lock(within(t, 3500*time.Millisecond), "not logged", nil)
 	client.Close()
 	if !errors.Is(err, context.DeadlineExceeded) || len(output.with("held")) > 0 {
 		t.Error(err, output.with(""))

@@ -205,8 +205,8 @@ export interface LockOptions {
   atRisk?: number;
   /**
    * Called about once a second while the lock waits, with an error that says why. Without this option, Node.js prints a
-   * `RedlockWarning` if a lock has waited for about two seconds because too few servers can vote: at most once a minute for the
-   * startup delay (see `guard`), and once a minute for other reasons.
+   * `RedlockWarning` if a lock has waited for two seconds because of the startup delay (see `guard`), or for three because too few
+   * servers can vote for another reason. A client prints each of the two at most once a minute.
    */
   onWaiting?: (why: RedlockError) => void;
 }

@@ -9,22 +9,44 @@
 #include "../permits.h"
 #include "api.h"
 
-#define PERIOD_US 1000000
-/* Shorter waits are not reported. With the period, a wait is first reported within 2.5 s. */
-#define QUIET_US 1500000
+#define TICK_US 1000000
+/* Shorter waits are not reported. They are measured in ticks and not by the clock: a program that
+ * was busy has had no chance to connect. The restart guard is certain, so it is reported sooner. */
+#define GUARD_TICKS 2
+#define OTHER_TICKS 3
 
 static void on_timer(struct rlk_timer *fired, uint64_t now_us);
 
 static struct rlk_waiter *waiters; /* The newest first. */
 static struct rlk_timer timer = {.fire = on_timer};
+static uint32_t ticks;
 
-/* Returns REDLOCK_EINVAL if that is not known at this moment. */
+static bool has_withheld(const struct redlock_report *report)
+{
+	size_t i;
+
+	for (i = 0; i < report->node_count; i++) {
+		if (report->nodes[i].vote == REDLOCK_VOTE_WITHHELD) {
+			return true;
+		}
+	}
+	return false;
+}
+
+/* Returns 0 if there is nothing to report yet. */
 static int why_it_waits(const struct rlk_waiter *waiter, struct redlock_report *report)
 {
 	const struct redlock_semaphore *permit = waiter->permit;
+	uint32_t waited = ticks - waiter->since;
+	int status;
 
-	return rlk_wait_why(permit != NULL ? permit->permits[permit->first].lock : waiter->lock,
-			    report);
+	if (waited < GUARD_TICKS) {
+		return 0;
+	}
+	status = rlk_wait_why(permit != NULL ? permit->permits[permit->first].lock : waiter->lock,
+			      report);
+	return status != REDLOCK_EINVAL && (waited >= OTHER_TICKS || has_withheld(report)) ? status
+											   : 0;
 }
 
 static void on_timer(struct rlk_timer *fired, uint64_t now_us)
@@ -33,12 +55,13 @@ static void on_timer(struct rlk_timer *fired, uint64_t now_us)
 	struct redlock_report report;
 	int status;
 
-	rlk_timer_set(&rlk_client_here->cluster.timers, fired, now_us + PERIOD_US);
+	ticks++;
+	rlk_timer_set(&rlk_client_here->cluster.timers, fired, now_us + TICK_US);
 	for (each = waiters; each != NULL; each = each->next) {
-		status = now_us < each->since_us + QUIET_US ? 0 : why_it_waits(each, &report);
+		status = why_it_waits(each, &report);
 		if (status == REDLOCK_EHELD) {
 			oldest = each;
-		} else if (status != 0 && status != REDLOCK_EINVAL) {
+		} else if (status != 0) {
 			rlk_notify(each->number, WAITING, status, &report);
 			return;
 		}
@@ -50,10 +73,9 @@ static void on_timer(struct rlk_timer *fired, uint64_t now_us)
 
 void rlk_waiter_add(struct rlk_waiter *waiter)
 {
-	waiter->since_us = rlk_clock_us();
+	waiter->since = ticks;
 	if (waiters == NULL) {
-		rlk_timer_set(&rlk_client_here->cluster.timers, &timer,
-			      waiter->since_us + PERIOD_US);
+		rlk_timer_set(&rlk_client_here->cluster.timers, &timer, rlk_clock_us() + TICK_US);
 	}
 	RLK_LIST_ADD(waiters, waiter);
 }

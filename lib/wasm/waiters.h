@@ -11,7 +11,7 @@ struct rlk_waiter {
 	struct redlock_lock *lock;
 	struct redlock_semaphore *permit;
 	uint32_t number; /* By which the program knows the lease. */
-	uint64_t since_us;
+	uint32_t since;	 /* The tick before it began to wait. */
 };
 
 /* The acquire has begun. The caller has set lock or permit, and number. */

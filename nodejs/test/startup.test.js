@@ -37,14 +37,16 @@ const suite = (worker) => describe(`with worker: ${worker}`, together, () => {
     const [server] = await unused(1);
     const { status, complained } = await javascript(`
       const client = new Redlock(words[0], { worker: ${worker} });
-      process.once('warning', () => setTimeout(() => client.close(), 1500));
+      process.on('warning', ({ message }) => {
+        if (message.includes('votes in')) setTimeout(() => client.close(), 1500);
+      });
       await Promise.allSettled([
         client.acquire('gives up first', { wait: 0 }),
         client.using('one', () => {}),
         client.acquire('two'),
       ]);`, [server.url]).end();
     assert.equal(status, 0);
-    assert.equal(complained.match(/RedlockWarning/g).length, 1, complained);
+    assert.equal(complained.match(/RedlockWarning.*votes in/g).length, 1, complained);
     assert.match(complained, EXPLANATION);
   });
 
@@ -80,7 +82,7 @@ const suite = (worker) => describe(`with worker: ${worker}`, together, () => {
     const logged = () => warningsOf(`late?${worker}`); // A name cannot begin a line of the log.
     assert.match(await until(() => logged()[0]), /unreachable/);
     await server.restart();
-    assert.match(await until(() => logged()[1]), EXPLANATION);
+    await until(() => logged().some((message) => EXPLANATION.test(message)));
   });
 });
 

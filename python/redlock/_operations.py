@@ -23,8 +23,9 @@ if TYPE_CHECKING:
 
 log = logging.getLogger("redlock")
 
-# Shorter waits are not logged. With a report each second, a wait is first logged within 2.5 s.
-QUIET_S = 1.5
+# Shorter waits are not logged. The restart guard is certain, so it is logged sooner: with a report
+# each second, within 2.5 s.
+GUARD_QUIET_S, OTHER_QUIET_S = 1.5, 2.5
 _WITHHELD = b": withheld"  # The name of that vote: redlock_mutex_why() has no report but its text.
 
 _numbers = itertools.count(1)
@@ -44,13 +45,13 @@ class Operation:
 
     def report(self, may_log: bool = True) -> None:
         """Call this once a second while the lock waits. It reports why: to on_waiting; or to the
-        log, if too few servers could vote for about two seconds."""
+        log, if too few servers could vote for a few seconds."""
         lock, mutex = self.lock, self.mutex
         if lock is None or mutex is None:
             return
         waited = time.monotonic() - self.since
         on_waiting = lock._on_waiting
-        if on_waiting is None and not (may_log and waited > QUIET_S):
+        if on_waiting is None and not (may_log and waited > GUARD_QUIET_S):
             return
         why = lib.Why()
         if lib.mutex_why(mutex.handle, lib.by(why)) not in _REASONS:
@@ -58,8 +59,10 @@ class Operation:
         trouble = lib.error(why.status, why.text, lock.name)
         if on_waiting is not None:
             call(on_waiting, lock, trouble)
-        elif why.status != _errors.EHELD and mutex.client.log_now(_WITHHELD in why.text):
-            log.warning("%s; waiting for %.0f s", trouble, waited)
+        elif why.status != _errors.EHELD:
+            is_guard = _WITHHELD in why.text
+            if (is_guard or waited > OTHER_QUIET_S) and mutex.client.log_now(is_guard):
+                log.warning("%s; waiting for %.0f s", trouble, waited)
 
 
 def call(callback: Callable[..., object], lock: BaseLock, *arguments: Any) -> None:

@@ -1,4 +1,4 @@
-"""When too few servers can vote for two seconds, the log says why: once, whatever waits. And a
+"""When too few servers can vote for three seconds, the log says why: once, whatever waits. And a
 wait can have an end of its own then."""
 
 import asyncio

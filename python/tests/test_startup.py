@@ -3,8 +3,8 @@
 
 import asyncio
 import concurrent.futures
-import logging
 import os
+import re
 import unittest
 
 import redlock
@@ -72,8 +72,8 @@ class Startup(unittest.TestCase):
         for which, program in programs.items():
             with self.subTest(which):
                 status, said, complained = end(program)
-                self.assertEqual((status, said, len(complained.splitlines())), (0, "", 1))
-                self.assertRegex(complained, EXPLANATION)
+                self.assertEqual((status, said), (0, ""))
+                self.assertEqual(len(re.findall(EXPLANATION, complained)), 1, complained)
 
     def test_a_single_try_and_a_short_wait_have_the_explanation(self):
         with redlock.Client(self.young.url, connect_timeout=20, node_timeout=20) as client:
@@ -85,7 +85,7 @@ class Startup(unittest.TestCase):
 
     def test_the_warning_of_an_outage_does_not_hide_the_delay_that_follows(self):
         url = f"unix://{os.environ['TEST_DIR']}/late"
-        with self.assertLogs("redlock", logging.WARNING) as log:
+        with self.assertLogs("redlock") as log:
             with concurrent.futures.ThreadPoolExecutor(1) as pool:
                 with redlock.Client(url, reconnect_max=0.1) as client:
                     pool.submit(client.lock("late").acquire)
