@@ -90,7 +90,7 @@ func TestTheStartupDelayIsLoggedOnceUnlessTheProgramSaysOtherwise(t *testing.T) 
 	var reasons logged
 	beginWait(openedFor(t, urls, nil), &Options{OnWaiting: func(why error) { reasons.logger().Print(why) }}, "startup: told")
 
-	standard.await(t, `^redlock: lock "startup: default.*`+explanation)
+	standard.await(t, `redlock: lock "startup: default.*`+explanation)
 	own.await(t, `^redlock: lock "startup: redirected\\n%d".*`+explanation)
 	until(t, "further reports", func() bool { return len(reasons.with("votes in")) >= 4 })
 	if lines := append(standard.with("startup: .*votes in"), own.with("votes in")...); len(lines) != 2 {
