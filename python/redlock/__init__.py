@@ -41,9 +41,9 @@ The end of a process
     Client.drain().
 
 Log
-    The logger "redlock" warns if a lock without on_waiting has waited for two seconds because of the
-    startup delay, or for three because too few servers can vote for another reason. A client logs
-    each of the two at most once a minute. The logger also reports exceptions in your callbacks.
+    The logger "redlock" warns if a lock without on_waiting has waited for two seconds because of
+    the startup delay, or for three because too few servers can vote for another reason. A client
+    logs each of the two at most once a minute. The logger also reports exceptions in callbacks.
 """
 
 from __future__ import annotations
