@@ -1,4 +1,6 @@
 /* enrol_script.c - ask a node since when it has kept its data; enrol_text.h has the script. */
+#include "enrol_script.h"
+
 #include <inttypes.h>
 #include <stdio.h>
 #include <stdlib.h>
@@ -34,9 +36,8 @@ static void not_enrolled(struct rlk_link *link, const redisReply *reply)
 	rlk_enrol_end(link, 0, 0);
 }
 
-/* Returns no history unless @reply has exactly the numbers that RLK_TEXT_HISTORY gathers: a further
- * one may be a sign of lost data that this version does not know. */
-static struct rlk_history read_history(const redisReply *reply)
+/* A further number may be a sign of lost data that this version does not know. */
+struct rlk_history rlk_enrol_read_history(const redisReply *reply)
 {
 	struct rlk_history history = {0};
 	uint64_t *const members[] = {
@@ -46,7 +47,8 @@ static struct rlk_history read_history(const redisReply *reply)
 		&history.other_us,
 	};
 	const size_t count = sizeof members / sizeof members[0];
-	const char *text = reply->type == REDIS_REPLY_STRING ? reply->str : "";
+	bool is_text = reply->type == REDIS_REPLY_STRING && strlen(reply->str) == reply->len;
+	const char *text = is_text ? reply->str : "";
 	size_t i, digits;
 
 	for (i = 0; i < count; i++) {
@@ -75,7 +77,7 @@ void rlk_enrol_told(struct rlk_link *link, const redisReply *reply)
 	}
 	link->login.born_us = born_us;
 	if (reply->elements == 4 || reply->elements == 6) {
-		link->login.history = read_history(reply->element[reply->elements - 1]);
+		link->login.history = rlk_enrol_read_history(reply->element[reply->elements - 1]);
 	}
 	if (reply->elements == 5 || reply->elements == 6) {
 		rlk_others_told(link, now_us, reply->element + 3);

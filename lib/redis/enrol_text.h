@@ -115,25 +115,33 @@
 	"end\n"
 
 /* Sets history: the members of struct rlk_history (core/history.h), as numbers between spaces. The
- * script only gathers them, and the core judges.
+ * script only gathers them, and the core judges. docs/protocol.md describes each number.
  *
- * Only the log-in that begins born can do that, since it overwrites the evidence. It leaves
+ * Only the log-in that begins born can gather them, since it overwrites the evidence. It leaves
  * "<run_id>:<born> <history>" in the key with ":ran" behind it, where later log-ins find it. A born
  * that an older client has begun has no history. A client that has heard from another process at
- * this address raises the last number, for all clients.
+ * this address raises the last number, for all clients. A history that cannot be stored is not
+ * returned either.
+ *
+ * The data counts as rewound if something is left of an incarnation that cannot be read, or if born
+ * begins anew in a life that this client has logged in to before.
  *
  * Permissions are checked first where that is possible, since a refusal would count against
- * "loaded" above. */
+ * "loaded" above. The check itself raises an error for a command that has been renamed. */
 #define RLK_TEXT_HISTORY \
-	"local function may(...) return not redis.acl_check_cmd or redis.acl_check_cmd(...) end\n" \
-	"local function gather()\n" \
+	"local function may(...)\n" \
+	"  return not redis.acl_check_cmd or select(2, pcall(redis.acl_check_cmd, ...)) == true\n" \
+	"end\n" \
+	"local function gather(rewound)\n" \
 	"  local info = ''\n" \
 	"  for part in string.gmatch('server stats cpu commandstats', '%S+') do\n" \
 	"    local text = redis.pcall('INFO', part)\n" \
 	"    if type(text) ~= 'string' then return end\n" \
 	"    info = info .. text\n" \
 	"  end\n" \
-	"  if not string.find(info, ARGV[1], 1, true) then return end\n" \
+	"  for _, field in ipairs({'run_id:' .. ARGV[1], 'hz:', 'evicted_keys:'}) do\n" \
+	"    if not string.find(info, '\\n' .. field, 1, true) then return end\n" \
+	"  end\n" \
 	"  local function sum(names, before, after)\n" \
 	"    local total = 0\n" \
 	"    for name in string.gmatch(names, '%S+') do\n" \
@@ -151,8 +159,8 @@
 	"    sum('used_cpu_sys_main_thread used_cpu_user_main_thread') * 1e6,\n" \
 	"    calls('time'), calls('config|resetstat'),\n" \
 	"    calls('replicaof slaveof') + sum('total_net_repl_input_bytes') + #ARGV[4],\n" \
-	"    calls('flushall flushdb swapdb debug'), sum('evicted_keys'),\n" \
-	"    (back or run == ARGV[1] or list and not was) and 1 or 0, was or 0}\n" \
+	"    calls('flushall flushdb swapdb debug trimslots cluster|flushslot'),\n" \
+	"    sum('evicted_keys'), rewound and 1 or 0, was or 0}\n" \
 	"  for i, number in ipairs(numbers) do\n" \
 	"    numbers[i] = string.format('%.0f', math.min(number, 9e15))\n" \
 	"  end\n" \
@@ -160,11 +168,13 @@
 	"end\n" \
 	"local ran, head = KEYS[1] .. ':ran', ARGV[1] .. ':' .. born .. ' '\n" \
 	"if allowed and ARGV[1] ~= '' and may('SET', ran, '') and may('GET', ran) then\n" \
-	"  local stored = goes_on and redis.pcall('GET', ran)\n" \
-	"  if type(stored) == 'string' and string.sub(stored, 1, #head) == head then\n" \
+	"  local stored = redis.pcall('GET', ran)\n" \
+	"  if not goes_on then\n" \
+	"    local deleted = not was and (old ~= '' or list or stored)\n" \
+	"    history = may('INFO') and gather(deleted or back or seen == life) or nil\n" \
+	"  elseif type(stored) == 'string' and #stored < 400 and\n" \
+	"    string.sub(stored, 1, #head) == head then\n" \
 	"    history = string.sub(stored, #head + 1)\n" \
-	"  elseif not goes_on and may('INFO') then\n" \
-	"    history = gather()\n" \
 	"  end\n" \
 	"  if history and seen and seen ~= life then\n" \
 	"    history = string.gsub(history, '%d+$', function(other)\n" \
@@ -172,7 +182,7 @@
 	"    end)\n" \
 	"  end\n" \
 	"  if history and head .. history ~= stored then\n" \
-	"    redis.pcall('SET', ran, head .. history, 'PX', 86400000)\n" \
+	"    if redis.pcall('SET', ran, head .. history, 'PX', 86400000).err then history = nil end\n" \
 	"  end\n" \
 	"end\n"
 

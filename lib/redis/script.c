@@ -155,7 +155,7 @@ const struct rlk_script rlk_scripts[RLK_SCRIPTS] = {
 	[RLK_SCRIPT_ENROL] = {
 		RLK_TEXT_CLOCK RLK_TEXT_CLIENTS("ARGV[6]", "ARGV[7]", "ARGV[8]")
 		RLK_TEXT_JUDGE RLK_TEXT_HISTORY RLK_TEXT_REMEMBER,
-		"b395cd9993593a043f9c4024dae08eeef43ab55c",
+		"3e2cef5b15cf9386fc5e781101b3c10ef4fc6492",
 	},
 	/* Refresh this client's line of settings, and read those of other clients: see used.h.
 	 * KEYS incarnation. ARGV used, client, common. Answers {server time (us), came, lines}. */

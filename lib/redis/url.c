@@ -314,14 +314,31 @@ bool rlk_url_same(const struct rlk_url *a, const struct rlk_url *b)
 	return a->port == b->port && strcasecmp(a->host, b->host) == 0;
 }
 
+/* Only the usual notation counts, since a resolver takes "127.0.0.256" for a name. */
+static bool is_loopback_v4(const char *host)
+{
+	unsigned part;
+	size_t digits;
+
+	if (strncmp(host, "127.", 4) != 0) {
+		return false;
+	}
+	for (part = 0; part < 4; part++, host += digits + 1) {
+		digits = strspn(host, "0123456789");
+		if (digits == 0 || digits > 3 || (digits > 1 && host[0] == '0') ||
+		    (digits == 3 && strncmp(host, "255", 3) > 0) ||
+		    host[digits] != (part < 3 ? '.' : '\0')) {
+			return false;
+		}
+	}
+	return true;
+}
+
 /* Other names are not looked up for this: what they stand for can change. */
 bool rlk_url_is_local(const struct rlk_url *url)
 {
-	const char *host = url->host;
-
-	return url->kind == RLK_URL_UNIX || strcasecmp(host, "localhost") == 0 ||
-	       strcmp(host, "::1") == 0 ||
-	       (strncmp(host, "127.", 4) == 0 && host[strspn(host, "0123456789.")] == '\0');
+	return url->kind == RLK_URL_UNIX || strcasecmp(url->host, "localhost") == 0 ||
+	       strcmp(url->host, "::1") == 0 || is_loopback_v4(url->host);
 }
 
 void rlk_url_wipe(struct rlk_url *url)

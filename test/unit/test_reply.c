@@ -4,6 +4,7 @@
 #include <string.h>
 
 #include "client.h"
+#include "redis/enrol_script.h"
 #include "redis/wire.h"
 #include "suite.h"
 
@@ -225,6 +226,74 @@ TEST(nonsense_is_an_error_never_a_vote)
 				      "op %d, %s: %s", op, nonsense[i], got);
 		}
 	}
+}
+
+/* ---- The history in the answer to a log-in --------------------------------------------------- */
+
+#define TWELVE "1 2 3 4 5 6 7 8 9 10 11 12"
+
+static struct rlk_history history_of(int type, const char *text, size_t len)
+{
+	char copy[128];
+
+	memcpy(copy, text, len + 1);
+	return rlk_enrol_read_history(&(redisReply){.type = type, .str = copy, .len = len});
+}
+
+TEST(a_history_is_thirteen_numbers_in_the_order_of_the_protocol)
+{
+	static const char text[] = TWELVE " 9000000000000000";
+	const struct rlk_history read = history_of(REDIS_REPLY_STRING, text, strlen(text));
+	const struct rlk_history expected = {
+		.uptime_s = 1,
+		.wakeups = 2,
+		.hz = 3,
+		.top_hz = 4,
+		.cpu_us = 5,
+		.main_cpu_us = 6,
+		.time_calls = 7,
+		.resets = 8,
+		.replication = 9,
+		.flushes = 10,
+		.evictions = 11,
+		.rewound = 12,
+		.other_us = UINT64_C(9000000000000000),
+	};
+
+	ck_assert_mem_eq(&read, &expected, sizeof read);
+}
+
+TEST(anything_else_is_no_history)
+{
+	static const char *const texts[] = {
+		"",
+		TWELVE,
+		TWELVE " ",
+		TWELVE " 13 ",
+		TWELVE " 13 14",
+		TWELVE "  13",
+		" " TWELVE " 13",
+		TWELVE " -13",
+		TWELVE " +13",
+		TWELVE " 1.3",
+		TWELVE " inf",
+		TWELVE " 13\n",
+		TWELVE " 10000000000000000",
+	};
+	static const char cut[] = TWELVE " 13\0 14";
+	const struct rlk_history none = {0};
+	struct rlk_history read;
+
+	for (size_t i = 0; i < COUNT(texts); i++) {
+		read = history_of(REDIS_REPLY_STRING, texts[i], strlen(texts[i]));
+		ck_assert_msg(memcmp(&read, &none, sizeof none) == 0, "'%s'", texts[i]);
+	}
+	read = history_of(REDIS_REPLY_STRING, cut, sizeof cut - 1);
+	ck_assert_mem_eq(&read, &none, sizeof none);
+	read = history_of(REDIS_REPLY_ERROR, cut, strlen(cut));
+	ck_assert_mem_eq(&read, &none, sizeof none);
+	read = rlk_enrol_read_history(&(redisReply){.type = REDIS_REPLY_NIL});
+	ck_assert_mem_eq(&read, &none, sizeof none);
 }
 
 SUITE("reply", NULL, NULL)

@@ -158,6 +158,44 @@ TEST(two_urls_of_one_server_are_the_same)
 	ck_assert(rlk_url_same(&a, &b));
 }
 
+TEST(only_loopback_addresses_localhost_and_sockets_are_local)
+{
+	static const char *const local[] = {
+		"unix:///run/redis.sock",	 "redis://localhost",
+		"rediss://u:p@LocalHost:7000/2", "redis://127.0.0.1",
+		"redis://127.255.10.0:7000",	 "redis://[::1]:7000",
+	};
+	static const char *const remote[] = {
+		"redis://127.example.com",
+		"redis://127.0.0.1.example.com",
+		"redis://127.0.0.1x",
+		"redis://localhost.example.com",
+		"redis://localhost:x@example.com",
+		"redis://redis",
+		"redis://127.0.0.256",
+		"redis://127.0.0.08",
+		"redis://127.0.0.1000",
+		"redis://127.0.0.1.5",
+		"redis://127.0.0.1.",
+		"redis://127.0.0",
+		"redis://128.0.0.1",
+		"redis://10.127.0.1",
+		"redis://0.0.0.0",
+		"redis://[::11]",
+		"redis://[fe80::1]",
+	};
+	struct rlk_url url;
+
+	for (size_t i = 0; i < COUNT(local); i++) {
+		ck_assert_msg(rlk_url_parse(&url, local[i]) == NULL, "%s", local[i]);
+		ck_assert_msg(rlk_url_is_local(&url), "%s", local[i]);
+	}
+	for (size_t i = 0; i < COUNT(remote); i++) {
+		ck_assert_msg(rlk_url_parse(&url, remote[i]) == NULL, "%s", remote[i]);
+		ck_assert_msg(!rlk_url_is_local(&url), "%s", remote[i]);
+	}
+}
+
 TEST(secrets_can_be_wiped)
 {
 	static const char zeros[RLK_SECRET_MAX];
