@@ -162,7 +162,7 @@ const struct rlk_script rlk_scripts[RLK_SCRIPTS] = {
 	[RLK_SCRIPT_CLIENTS] = {
 		RLK_TEXT_CLOCK RLK_TEXT_CLIENTS("ARGV[1]", "ARGV[2]", "ARGV[3]")
 		"return {shown, came, others}",
-		"5915bc545e3a5135efa8d00cc1bc6c4479de5479",
+		"1064b8ac1facbfc433907231153aaddb2ffc8a33",
 	},
 	/* Look at a lock. KEYS lock, queue.
 	 * Answers {the first 256 bytes of the owner token, or nil; pttl; the number of waiting
