@@ -67,19 +67,29 @@ static bool says(const redisReply *answer, const char *text)
 	return answer->type == REDIS_REPLY_INTEGER && answer->integer == atoi(text + 1);
 }
 
+/* The uptime in the history of a log-in, with which the node may vote early; 0: there is none. */
+static unsigned long long uptime_ms(const redisReply *answer)
+{
+	const redisReply *last = answer->element[answer->elements - 1];
+
+	return (answer->elements == 4 || answer->elements == 6) && last->type == REDIS_REPLY_STRING
+		       ? strtoull(last->str, NULL, 10) * 1000
+		       : 0;
+}
+
 static bool says_old_enough(const redisReply *answer, const char *text)
 {
 	unsigned long long born, now;
 
 	(void)text;
-	if (answer->type != REDIS_REPLY_ARRAY || answer->elements != 2 ||
+	if (answer->type != REDIS_REPLY_ARRAY || answer->elements < 2 ||
 	    answer->element[0]->type != REDIS_REPLY_STRING ||
 	    answer->element[1]->type != REDIS_REPLY_STRING) {
 		return false;
 	}
 	born = strtoull(answer->element[0]->str, NULL, 10);
 	now = strtoull(answer->element[1]->str, NULL, 10);
-	return born > 0 && now >= born && now - born >= MAX_TTL_MS * 1000ULL;
+	return born > 0 && now / 1000 + uptime_ms(answer) >= born / 1000 + MAX_TTL_MS;
 }
 
 static void check_granted(void)
