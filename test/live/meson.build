@@ -23,8 +23,8 @@ twin_dep = declare_dependency(
   dependencies: [sim_dep, live_support_dep])
 
 # Those that depend on what kind of server it is, and on its version.
-by_server = ['complete', 'enrol', 'line_rights', 'login', 'native', 'native_handover', 'rights',
-  'script', 'shared']
+by_server = ['complete', 'early', 'enrol', 'line_rights', 'login', 'native', 'native_handover',
+  'rights', 'script', 'shared', 'signs']
 
 needs = {
   'enrol': {'dependencies': [sim_dep, live_support_dep]},
@@ -34,15 +34,17 @@ needs = {
   'rights': {'dependencies': live_support_dep,
     'c_args': '-DOPERATIONS_MD="@0@"'.format(root / 'docs/operations.md')},
   'script': {'dependencies': twin_dep},
+  'signs': {'dependencies': live_support_dep, 'include_directories': redlock_lib_inc,
+    'c_args': '-DOPERATIONS_MD="@0@"'.format(root / 'docs/operations.md')},
 }
 
 foreach theme : ['acquire', 'any_moment', 'blocking', 'blocking_nodes', 'complete', 'completions', 'credentials',
-    'drain', 'end', 'enrol', 'find_clients', 'fork', 'guard', 'health', 'hiredis', 'hold', 'idle', 'inspect', 'late',
+    'drain', 'early', 'end', 'enrol', 'find_clients', 'fork', 'guard', 'health', 'hiredis', 'hold', 'idle', 'inspect', 'late',
     'line', 'line_process', 'line_rights', 'listen', 'login', 'many', 'memory', 'mismatch', 'misuse', 'mutex',
     'mutex_any', 'mutex_at_once', 'mutex_detach', 'mutex_lease', 'mutex_shortage', 'names', 'native',
     'native_handover', 'peek', 'process', 'quorum', 'refused', 'resolve', 'rights', 'script',
     'scripts_gone', 'semaphore', 'semaphore_any', 'semaphore_handle', 'set_nodes', 'settings', 'shared',
-    'shared_crowd', 'shortage', 'stats', 'two_lists', 'unless_held', 'url', 'waiting']
+    'shared_crowd', 'shortage', 'signs', 'stats', 'two_lists', 'unless_held', 'url', 'waiting']
   test('live ' + theme,
     executable('test_live_' + theme, 'test_' + theme + '.c',
       link_with: live_rig,
