@@ -34,6 +34,13 @@ if have_cli and pytest.found()
       suite: 'tool',
       timeout: 60)
   endforeach
+  # It builds the released command first, so it has a suite of its own.
+  test('beside the released command', pytest,
+    args: ['--tb=short', '-p', 'no:cacheprovider', files('test_released.py')],
+    env: {'REDLOCK_TOOL': redlock_tool.full_path(), 'PYTHONPATH': root / 'test'},
+    depends: redlock_tool,
+    suite: 'released',
+    timeout: 60)
 elif have_cli
   test('tool (install python3-pytest first)', find_program('sh'), suite: 'tool',
     args: ['-c', 'echo "pytest is missing: install python3-pytest"; exit 77'])
