@@ -20,11 +20,12 @@ ROOT = pathlib.Path(__file__).resolve().parents[2]
 MAX_TTL_S = 4
 # Logs when it begins and ends, with its fencing token.
 JOB = 'note() { echo "$1 $REDLOCK_FENCE $(date +%s%6N)" >>log; }; note in; sleep "$0"; note out'
+Command = list[str]
 prefixes = (f"{number}:" for number in itertools.count())
 
 
 @pytest.fixture(scope="module")
-def released() -> str:
+def released() -> Command:
     """It stays in the build directory for the next run."""
     room = pathlib.Path(os.environ["REDLOCK_BUILT"]).parents[1] / f"released-{RELEASE}"
     tree, build = room / "tree", room / "build"
@@ -37,7 +38,8 @@ def released() -> str:
         options = [f"-D{part}=disabled" for part in ("tests", "examples", "bench")]
         subprocess.run(["meson", "setup", "-Dbuildtype=plain", *options, build, tree], check=True)
     subprocess.run(["ninja", "-C", build, "cli/redlock"], check=True)
-    return str(build / "cli/redlock")
+    # Meson puts today's library on this path, where the released command would find it first.
+    return ["env", f"LD_LIBRARY_PATH={build / 'lib'}", str(build / "cli/redlock")]
 
 
 @pytest.fixture(scope="module")
@@ -60,10 +62,10 @@ class Keys:
         for server in servers:
             self.options += ["--node", server.url]
 
-    def start(self, program: str, verb: str, *words: str) -> Program:
-        return Program(program, verb, *self.options, *words)
+    def start(self, program: Command, verb: str, *words: str) -> Program:
+        return Program(*program, verb, *self.options, *words)
 
-    def run(self, program: str, seconds: float, *options: str) -> Program:
+    def run(self, program: Command, seconds: float, *options: str) -> Program:
         job = ["job", "sh", "-c", JOB, str(seconds)]
         return self.start(program, "run", "--fence", "--ttl", f"{MAX_TTL_S}s", *options, *job)
 
@@ -74,12 +76,12 @@ class Keys:
 
 
 @pytest.fixture
-def today() -> str:
-    return os.environ["REDLOCK_BUILT"]
+def today() -> Command:
+    return [os.environ["REDLOCK_BUILT"]]
 
 
 @pytest.fixture
-def keys(servers: list[Server], today: str) -> Keys:
+def keys(servers: list[Server], today: Command) -> Keys:
     def are_old() -> bool:
         """With a margin, since traffic hides some ticks of a server's timer."""
         if Keys(servers, MAX_TTL_S + 1).run(today, 0, "-n").wait().code == 0:
@@ -103,7 +105,7 @@ def turns() -> list[int]:
 
 
 def test_an_early_lease_excludes_the_released_command_and_then_both_take_turns(
-    released: str, today: str, keys: Keys
+    released: Command, today: Command, keys: Keys
 ) -> None:
     early = keys.run(today, MAX_TTL_S + 1.5, "-n")  # It outlasts the guard.
     until(lambda: read("log") or early.code is not None)
@@ -115,7 +117,7 @@ def test_an_early_lease_excludes_the_released_command_and_then_both_take_turns(
 
 
 def test_the_released_command_waits_out_its_guard_while_todays_votes_early(
-    released: str, today: str, keys: Keys
+    released: Command, today: Command, keys: Keys
 ) -> None:
     assert keys.run(today, 0, "-n").wait().code == 0
     assert keys.run(released, 0).wait().code == 0
@@ -123,7 +125,7 @@ def test_the_released_command_waits_out_its_guard_while_todays_votes_early(
 
 
 def test_all_wait_if_the_released_command_logs_in_first(
-    released: str, today: str, keys: Keys
+    released: Command, today: Command, keys: Keys
 ) -> None:
     keys.start(released, "status").wait()
     jobs = [keys.run(program, 0) for program in (today, released)]
