@@ -72,7 +72,7 @@ struct sim_seen {
 /* What a log-in has found. */
 struct sim_log_in {
 	bool goes_on;	       /* born has not begun anew. */
-	bool is_rewound;       /* It has, in the same process, or the data has gone back. */
+	bool is_rewound;       /* The incarnation was deleted, or the data has gone back. */
 	uint64_t was_us;       /* born before that; 0: there was none. */
 	bool knew_another;     /* The client has logged in to another life here... */
 	uint64_t heard_ago_us; /* ...and has last heard from it so long ago. */

@@ -158,12 +158,12 @@ void sim_server_enrol(struct sim_server *server, struct sim_seen *seen, uint64_t
 	struct sim_facts facts = sim_server_facts(server);
 	uint64_t now_us = sim_clock_read(&server->clock);
 	bool known = data->incarnation[0] != '\0';
+	bool is_deleted = !known && (data->listed > 0 || data->record.born_us != 0);
+	bool knew_this = seen->number != 0 && is_same(&seen->last, &facts.life);
 	struct sim_log_in log_in = {
-		.is_rewound = known ? has_gone_back(data, seen) ||
-					      strcmp(data->incarnation, facts.run_id) == 0
-				    : data->listed > 0,
+		.is_rewound = is_deleted || has_gone_back(data, seen) || knew_this,
 		.was_us = known ? data->born_us : 0,
-		.knew_another = seen->number != 0 && !is_same(&seen->last, &facts.life),
+		.knew_another = seen->number != 0 && !knew_this,
 		.heard_ago_us = heard_ago_us,
 	};
 
