@@ -43,6 +43,19 @@ exec service "$2" "$1"
 REPORT = """#!/bin/sh
 hostname >>/var/tmp/ran
 """
+# The machines share the real clock, so this expires the keys that would not last until the next
+# night, and prints them. A lease without an expiry would stay, and keep the job from running.
+A_DAY_PASSES = """REDISCLI_AUTH=PASSWORD redis-cli -e eval "
+local expired = {}
+for _, key in ipairs(redis.call('KEYS', '*')) do
+    local left = redis.call('PTTL', key)
+    if left >= 0 and left < 24 * 3600 * 1000 then
+        redis.call('DEL', key)
+        table.insert(expired, key .. ' had ' .. left .. ' ms left')
+    end
+end
+return expired" 0
+"""
 
 
 class Machine:
@@ -133,7 +146,7 @@ def night(machines, job):
     if ran != 1 or any(process.poll() for process, _ in crons):
         sys.exit(f"the job has run {ran} times, or a machine has ended with an error")
     machines[0].run("redlock status report")
-    for process in running:  # It would keep the lock for ten minutes.
+    for process in running:  # It would stay for ten minutes. Its lease remains on the servers.
         crontab.end_job(process)
 
 
@@ -149,6 +162,7 @@ def play(page, machines):
     job = settings, command, feed
     night(machines, job)
     for machine in machines:
+        machine.run(A_DAY_PASSES)
         machine.run("systemctl restart redis-server")
     night(machines, job)
 
