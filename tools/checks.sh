@@ -6,6 +6,8 @@
 fuzz_seconds=10
 hiredis_tested=(--suite unit --suite tls)
 servers_suite=servers
+# CI plays the same schedules each time, so that a failure comes from the change. Nightly plays new ones.
+schedules_seed=(--seed 1)
 
 # What failed, and its last words: said again at the end of a run.
 checks_home=build-ci
@@ -238,7 +240,7 @@ check_servers()
 
 check_schedules()
 {
-	step "200,000 random schedules" ./dev sim --seeds 200000 || true
+	step "200,000 random schedules" ./dev sim "${schedules_seed[@]}" --seeds 200000 || true
 }
 
 check_mutants()
@@ -439,6 +441,7 @@ nightly_verb()
 	fuzz_seconds=300
 	hiredis_tested=(--suite unit --suite node --suite live)
 	servers_suite=live
+	schedules_seed=()
 	checks_install
 	checks_open
 	if [ $# = 0 ]; then

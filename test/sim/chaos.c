@@ -144,6 +144,13 @@ static void report(const struct chaos_sum *sum, unsigned jobs, bool failed)
 	       (double)sum->schedules / seconds, jobs, jobs == 1 ? "" : "es");
 }
 
+static void name_failure(FILE *to, const struct chaos_failure *failure)
+{
+	fprintf(to, "VIOLATION in seed %" PRIu64 " at %.3f ms: %s\n", failure->seed,
+		(double)failure->at_us / 1000, failure->text);
+	fprintf(to, "to see it: ./dev sim --seed %" PRIu64 " --trace\n", failure->seed);
+}
+
 int main(int argc, char **argv)
 {
 	struct options options = read_options(argc, argv);
@@ -164,11 +171,12 @@ int main(int argc, char **argv)
 	}
 	report(&sum, options.jobs, failure != NULL);
 	if (failure != NULL) {
-		printf("VIOLATION in seed %" PRIu64 " at %.3f ms: %s\n", failure->seed,
-		       (double)failure->at_us / 1000, failure->text);
-		printf("to see it: ./dev sim --seed %" PRIu64 " --trace\n", failure->seed);
+		name_failure(stdout, failure);
 		if (!options.as_it_is) {
 			chaos_shrink(failure);
+			/* Again, since CI shows only the last lines, and the story is long. */
+			fflush(stdout);
+			name_failure(stderr, failure);
 		}
 		return EXIT_FAILURE;
 	}
