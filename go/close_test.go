@@ -7,6 +7,7 @@ import (
 	"errors"
 	"fmt"
 	"os"
+	"regexp"
 	"runtime"
 	"strings"
 	"sync"
@@ -262,17 +263,31 @@ func TestAWaitCostsOneGoroutineAndLeavesNone(t *testing.T) {
 	}
 }
 
+// allAnswered tells whether every server has answered all commands of the client.
+func allAnswered(t *testing.T, client *Client) bool {
+	t.Helper()
+	counts := regexp.MustCompile(`(?m)^redlock_node_in_flight\S* (\d+)$`).FindAllStringSubmatch(client.Metrics(""), -1)
+	if len(counts) == 0 {
+		t.Fatal("the metrics lack redlock_node_in_flight")
+	}
+	for _, count := range counts {
+		if count[1] != "0" {
+			return false
+		}
+	}
+	return true
+}
+
 func TestLocksThatAreOverNeedNoMemory(t *testing.T) {
 	client := connected(t)
 	cycles := func(many int) int {
-		var all sync.WaitGroup
-		for worker := 0; worker < 50; worker++ {
-			all.Add(1)
-			go func(worker int) {
-				defer all.Done()
-				for i := 0; i < many/50; i++ {
-					name := fmt.Sprint("memory:", worker, ":", i)
-					lock, err := client.Lock(context.Background(), name, &Options{Renew: i%2 == 0})
+		for round := 0; round < many/50; round++ {
+			var all sync.WaitGroup
+			for worker := 0; worker < 50; worker++ {
+				all.Add(1)
+				go func(name string, renew bool) {
+					defer all.Done()
+					lock, err := client.Lock(context.Background(), name, &Options{Renew: renew})
 					if err != nil {
 						t.Error(err)
 						return
@@ -282,10 +297,13 @@ func TestLocksThatAreOverNeedNoMemory(t *testing.T) {
 					if err := lock.Unlock(); err != nil {
 						t.Error(err)
 					}
-				}
-			}(worker)
+				}(fmt.Sprint("memory:", worker, ":", round), round%2 == 0)
+			}
+			all.Wait()
+			// Locks go on with a quorum, while the commands for a server that lags pile up. The memory never shrinks, so
+			// it would show the longest such lag instead of a leak.
+			until(t, "all answers", func() bool { return allAnswered(t, client) })
 		}
-		all.Wait()
 		size := 0
 		client.engine.ask(func() {
 			if size = len(client.engine.memory()); len(client.engine.leases)+len(client.engine.asked) > 0 {
