@@ -19,9 +19,10 @@ const forget = (list) =>
   Promise.all(list.map((server) => server.ask('DEL', 'redlock:incarnation')));
 const outcomeOf = (promise) =>
   promise.then((lock) => lock.release().then(() => 'acquired'), ({ code }) => code);
-const timeOf = async (promise) => {
+/** The clock is read first, so a pause of this process can only make the result longer. */
+const timeOf = async (operation) => {
   const begin = performance.now();
-  await promise.catch(() => {});
+  await operation().catch(() => {});
   return performance.now() - begin;
 };
 /** The sum of this number over all of its labels. */
@@ -107,7 +108,7 @@ describe('an option of a client', together, () => {
     assert.equal(await outcome({ guard: 'off' }), 'acquired');
     await forget(young);
     const client = clientOf(t, young, { ttl: 1000, maxTtl: 1500 });
-    const time = await timeOf(client.acquire('young'));
+    const time = await timeOf(() => client.acquire('young'));
     assert.ok(time > 1000 && time < 30000, `${time}`);
   });
 
@@ -134,7 +135,7 @@ describe('an option of a client', together, () => {
       const client = clientOf(t, slow, { nodeTimeout });
       assert.equal(await outcomeOf(client.acquire('timeout')), 'acquired');
       for (const server of slow) server.freeze();
-      times.push(await timeOf(client.acquire('timeout', { wait: 0 })));
+      times.push(await timeOf(() => client.acquire('timeout', { wait: 0 })));
       for (const server of slow) server.thaw();
     }
     assert.ok(times[0] < times[1] && times[1] > 2900, `${times}`);
@@ -145,8 +146,9 @@ describe('an option of a client', together, () => {
     for (const server of slow) server.freeze();
     const times = [];
     for (const connectTimeout of [100, 4000]) {
-      const client = clientOf(t, slow, { connectTimeout });
-      times.push(await timeOf(client.acquire('connect', { wait: 0 })));
+      // The timeout runs from the creation of the client, which begins to connect at once.
+      times.push(await timeOf(
+        () => clientOf(t, slow, { connectTimeout }).acquire('connect', { wait: 0 })));
     }
     for (const server of slow) server.thaw();
     assert.ok(times[0] < times[1] && times[1] > 3900, `${times}`);
