@@ -48,8 +48,13 @@ def test_a_release_that_fails_does_not_hide_the_exit_code_of_the_command(nodes):
 )
 def test_a_right_that_is_missing_after_the_start_is_named(new_nodes, right, ttl, code, said):
     new_nodes(3, f"user default on nopass ~* &* +@all -{right}", old=True)
-    result = redlock(f"run -n --ttl {ttl} rights sleep", "600" if code else "0")
-    assert result.code == code
+    # A loss is reported with the answers to the latest renewal. If that has only just been sent,
+    # there are none yet, and the message gives no reason at all: only such a run is repeated.
+    for attempt in range(15):
+        result = redlock(f"run -n --ttl {ttl} rights{attempt} sleep", "600" if code else "0")
+        assert result.code == code
+        if not result.err.endswith("lock lost, command stopped\n"):
+            break
     assert said in result.err and f"+{right}" in result.err
 
 
