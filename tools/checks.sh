@@ -28,6 +28,7 @@ examples     ^(examples|cli)/|^README             the demo, and the programs to 
 compose      compose|^(\.env|dev|README|test/cluster/|tools/(bench|cluster|common|tests))  the README in a checkout of another name: Compose, ./dev and the installed library on one cluster
 bench        ^bench/|^docs/benchmarks|^tools/bench  the benchmarks run, also on servers with passwords
 servers      ^lib/redis/|^tools/servers           servers of other versions
+released     ^lib/redis/|^test/tool/test_released  the released redlock command beside this one, on the same servers
 schedules    ^(lib/core|test/sim)/                200,000 random schedules in the simulator
 mutants      ^(lib/core|test/(sim|mutants))/  rules that are broken on purpose, each of which a test must notice
 coverage     ^(lib/core|test/sim|test/unit)/      how much of the core the tests run
@@ -236,6 +237,13 @@ check_servers()
 {
 	test_build live
 	servers_test "$(servers_names | xargs)" "$servers_suite"
+}
+
+check_released()
+{
+	if step "the redlock command is built" test_build released; then
+		meson_tests build testlog --suite released
+	fi
 }
 
 check_schedules()

@@ -183,8 +183,8 @@ test_verb()
 		-*) test_usage ;;
 		all) suites+=("${test_suites[@]}" "${rest_suites[@]}") ;;
 		*)
-			wants "$1" "${test_suites[@]}" "${rest_suites[@]}" tls servers ||
-				die "there is no suite '$1': ${test_suites[*]} tls ${rest_suites[*]}, or all"
+			wants "$1" "${test_suites[@]}" "${rest_suites[@]}" tls servers released ||
+				die "there is no suite '$1': ${test_suites[*]} tls released ${rest_suites[*]}, or all"
 			suites+=("$1")
 			;;
 		esac
