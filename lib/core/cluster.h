@@ -64,6 +64,7 @@ struct rlk_cluster {
 	uint64_t proposed_fence; /* The last one of ours. */
 	uint64_t fence_floor;	 /* The highest floor within reach that a node has named. */
 	int64_t fence_skew_us;	 /* Added to our wall clock to match the nodes' clocks. */
+	uint64_t fence_wary_us;	 /* Until then, stay further below the nodes' ceilings. */
 	bool draining;		 /* It acquires nothing any more. */
 	bool closing;
 	bool mismatched; /* Other clients could hold our locks, too: none is acquired. */

@@ -27,6 +27,11 @@
 #define REACH_US (RLK_FENCE_DELTA_US - 10000000)
 /* Stay this far below a ceiling, since a node's clock drifts from our last reading of it. */
 #define MARGIN_US UINT64_C(1000000)
+/* After a token has narrowly missed a ceiling, take all ceilings for this much lower, for so long.
+ * A new reading alone does not help: if a fast node's clock is just above the ceiling, the reading
+ * drifts past that clock again before the token that the fast node has granted is outlived. */
+#define DOUBT_US (MARGIN_US / 2)
+#define WARY_US RLK_FENCE_DELTA_US
 
 static uint64_t clock_of(const struct rlk_cluster *cluster)
 {
@@ -37,6 +42,14 @@ static uint64_t clock_of(const struct rlk_cluster *cluster)
 static uint64_t node_clock(const struct rlk_node *node, uint64_t now_us)
 {
 	return now_us + node->clock_ahead_us;
+}
+
+/* The greatest token that the node is taken to accept. */
+static uint64_t ceiling_of(const struct rlk_node *node, uint64_t now_us)
+{
+	uint64_t doubt_us = now_us < node->cluster->fence_wary_us ? DOUBT_US : 0;
+
+	return node_clock(node, now_us) + RLK_FENCE_DELTA_US - doubt_us;
 }
 
 static bool is_within_reach(const struct rlk_cluster *cluster, uint64_t fence)
@@ -110,7 +123,12 @@ void rlk_fence_refused(struct rlk_lock *lock, unsigned node, const struct rlk_re
 	if (answer->kind == RLK_FENCE_LOW) {
 		rlk_fence_note_floor(lock->cluster, answer->fence);
 	} else { /* Its clock may have been set back since the log-in. */
-		lock->cluster->nodes[node].clock_ahead_us = answer->fence - rlk_now(lock->cluster);
+		uint64_t now_us = rlk_now(lock->cluster);
+
+		lock->cluster->nodes[node].clock_ahead_us = answer->fence - now_us;
+		if (lock->attempt->fence <= answer->fence + RLK_FENCE_DELTA_US + MARGIN_US) {
+			lock->cluster->fence_wary_us = rlk_later(now_us, WARY_US);
+		}
 	}
 	rlk_votes_note_refusal(lock, node, REDLOCK_VOTE_ERROR, request);
 }
@@ -181,7 +199,7 @@ static uint64_t fit_window(const struct rlk_lock *lock, const struct fence_count
 	unsigned i;
 
 	for (i = 0; i < lock->cluster->node_count; i++) {
-		top = node_clock(&lock->cluster->nodes[i], now_us) + RLK_FENCE_DELTA_US - MARGIN_US;
+		top = ceiling_of(&lock->cluster->nodes[i], now_us) - MARGIN_US;
 		tops[i] = top > count->limits[i] ? top : count->limits[i];
 		willing &= ~((uint32_t)(count->limits[i] > floor) << i);
 	}

@@ -210,6 +210,24 @@ TEST(a_client_with_the_same_fast_clock_waits_once_for_the_excess)
 	scene_holding(lock);
 }
 
+/* The fast node's clock is just above the other's ceiling. Alice's clock runs faster than both, so
+ * that soon after each reading she takes the ceiling for higher than it is. Each token that
+ * overshoots is granted by the fast node, and keeps her out for another second. */
+TEST(a_reading_that_drifts_does_not_overshoot_the_window_again_and_again)
+{
+	static const uint64_t excess_us[] = {1 * MS, 3 * MS, 6 * MS, 50 * MS, 900 * MS};
+	unsigned i;
+
+	for (i = 0; i < COUNT(excess_us); i++) {
+		scene_new(2);
+		sim->servers[0].clock.ppm = sim->servers[1].clock.ppm = -9000;
+		sim->servers[1].clock.base_us += 60 * S + excess_us[i];
+		scene_enter();
+		alice->wall.base_us += 60 * S + excess_us[i];
+		ck_assert_uint_le(scene_until_had_us(scene_waiting(scene_fenced(alice))), 3 * S);
+	}
+}
+
 TEST(the_window_follows_a_clock_that_was_set_back_after_the_log_in)
 {
 	scene_fast_node(70 * S);
