@@ -210,7 +210,7 @@ void rlk_enrol_by_script(struct rlk_link *link);
 void rlk_enrol_ask(struct rlk_link *link, redisCallbackFn *cb, const char *text,
 		   const char *const *more, int count);
 /* Go on with the reply of such a script: {born, node time[, life[, came, lines of other
- * clients]]}. */
+ * clients][, history]]}. */
 void rlk_enrol_told(struct rlk_link *link, const redisReply *reply);
 
 /* enrol_native.c: find out the incarnation of a node where this user may run no scripts. If that is

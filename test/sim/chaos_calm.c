@@ -225,6 +225,11 @@ void chaos_calm(void)
 	chaos_heal();
 	chaos_foreigner_end();
 	chaos_minority();
+	/* A node that has hung for about a TTL may have run a command of a dead connection after
+	 * its client stopped releasing the key. */
+	if (chaos->patient && sim->now_us - chaos->end_us > 500 * (uint64_t)chaos->ttl_ms) {
+		sim_run(1100 * (uint64_t)chaos->ttl_ms);
+	}
 	chaos_serve("all is well");
 	chaos_let_go();
 	/* Longer than it takes to give up a connection, and for a sweep to come round. Where the
