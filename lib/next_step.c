@@ -18,7 +18,7 @@
 #define WAY "check that the host is up, and this machine in its network"
 
 /* The restart guard. A max-ttl of 10 s is the shortest that allows the default TTL. */
-#define ONCE "wait: this happens once after a server starts or is first used, because "
+#define ONCE "wait. This happens once after a server starts or is first used, because "
 #define SHORTEN ". For throw-away servers, set a short max-ttl, such as 10 s, in all clients"
 #define ADMIT                                                                                      \
 	". If no lock was ever acquired with this list of nodes, 'redlock admit' with the same "   \

@@ -13,7 +13,7 @@ from program import Program, Terminal, hold, redlock, start, take, until
 from server import Server
 
 NewNodes = Callable[..., list[Server]]
-ONCE = "this happens once"
+ONCE = "This happens once"
 REMEDY = "set a short max-ttl, such as 10 s, in all clients"
 RECORD = "redlock:incarnation:ran"
 
