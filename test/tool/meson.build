@@ -22,9 +22,8 @@ if have_cli and pytest.found()
   # Takes a lock as any program does, and tells its numbers.
   tool_client = executable('tool_client', 'client.c', dependencies: redlock_dep)
   # Those that take longest come first.
-  foreach theme : ['cron', 'guardian', 'follow', 'run', 'once', 'once_servers', 'alarms', 'waiting', 'warnings', 'credentials',
-      'admit', 'deployments', 'lock', 'mismatch', 'cluster', 'guard', 'usage', 'settings', 'terminal', 'hold', 'status', 'states', 'two_lists',
-      'early']
+  foreach theme : ['cron', 'guardian', 'follow', 'waiting', 'run', 'once', 'once_servers', 'early', 'alarms',
+      'warnings', 'credentials', 'admit', 'deployments', 'lock', 'mismatch', 'cluster', 'guard', 'usage', 'settings', 'terminal', 'hold', 'status', 'states', 'two_lists']
     test('tool ' + theme, pytest,
       args: ['--tb=short', '-p', 'no:cacheprovider', files('test_' + theme + '.py')],
       env: {'REDLOCK_TOOL': redlock_tool.full_path(), 'WALL_CLOCK': wall_clock.full_path(),
