@@ -179,16 +179,21 @@ const struct redlock_list *rlk_nodes_lists(struct redlock_client *client, uint32
 					   uint32_t early, size_t *quorum)
 {
 	const struct rlk_lists *lists = &client->cluster.lists;
-	struct rlk_lists needed = rlk_lists_needed(lists, early);
-	unsigned i;
+	struct rlk_lists needed;
 
 	if (lists->nodes[0] != client->reported[0] || lists->nodes[1] != client->reported[1]) {
 		report_lists(client, lists);
 	}
-	for (i = 0; i < rlk_nodes_list_count(client); i++) {
-		client->list_reports[i].quorum = needed.quorum[i];
-		client->list_reports[i].agree = rlk_count(needed.nodes[i] & agree);
+	if (early != 0) {
+		needed = rlk_lists_needed(lists, early);
+		lists = &needed;
 	}
-	*quorum = rlk_lists_fewest(&needed);
+	client->list_reports[0].quorum = lists->quorum[0];
+	client->list_reports[0].agree = rlk_count(lists->nodes[0] & agree);
+	if (lists->nodes[1] != 0) {
+		client->list_reports[1].quorum = lists->quorum[1];
+		client->list_reports[1].agree = rlk_count(lists->nodes[1] & agree);
+	}
+	*quorum = rlk_lists_fewest(lists);
 	return client->list_reports;
 }

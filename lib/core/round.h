@@ -63,16 +63,20 @@ static inline struct rlk_lists rlk_round_needed(const struct rlk_round *round)
 	return rlk_lists_needed(&round->lists, round->early);
 }
 
+/* Kept apart, since early votes are rare, and each vote is judged. */
+__attribute__((cold)) static inline bool rlk_round_is_enough_early(const struct rlk_round *round,
+								   uint32_t set)
+{
+	struct rlk_lists needed = rlk_round_needed(round);
+
+	return rlk_lists_agree(&needed, set);
+}
+
 /* Would the nodes in @set win it? */
 static inline bool rlk_round_is_enough(const struct rlk_round *round, uint32_t set)
 {
-	struct rlk_lists needed;
-
-	if (round->early == 0) {
-		return rlk_lists_agree(&round->lists, set);
-	}
-	needed = rlk_round_needed(round);
-	return rlk_lists_agree(&needed, set);
+	return round->early == 0 ? rlk_lists_agree(&round->lists, set)
+				 : rlk_round_is_enough_early(round, set);
 }
 
 /* Lost: tell contention from an outage, since callers act differently. */

@@ -39,7 +39,7 @@ void rlk_votes_open(struct rlk_lock *lock, uint64_t now_us)
 
 /* Repair: a node inside its guard has an ordinary vote only for a lease that had one there when it
  * went down, since it had not granted the lease to another client then. */
-static bool is_early(const struct rlk_attempt *attempt, unsigned node)
+static inline bool is_early(const struct rlk_attempt *attempt, unsigned node)
 {
 	const struct rlk_node *at = &attempt->cluster->nodes[node];
 	uint64_t now_us;
