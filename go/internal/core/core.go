@@ -7938,9 +7938,9 @@ l4:
 }
 func (m *Module) fn107(v0, v1 int32) {
 	var v2, v3 int32
-	var v4, v5, v6, v7 int64
-	var v8 int32
-	var v9, v10 int64
+	var v4, v5 int64
+	var v6, v7, v8 int32
+	var v9, v10, v11, v12 int64
 	mem := m.memory
 l4:
 	{
@@ -8007,333 +8007,381 @@ l0:
 	}
 l2:
 	{
-		t17 := int32(mem[uint64(uint32(v1))+264])
-		switch t17 + i32(-1) {
-		default:
-			goto l8
-		case 0:
-			{
-				t18 := int32(load32(mem, uint64(uint32(v1))+200))
-				v3 = t18
-				t19 := int32(mem[uint64(uint32(v3))+435])
-				if t19 == 0 {
-					goto l9
-				}
-				if v2 == 0 {
-					t20 := int32(load32(mem, uint32(v1+i32(256))))
-					t21 := int32(load32(mem, uint32(v1+i32(252))))
-					t22 := int32(load32(mem, uint32(v1+i32(240))))
-					t23 := int32(load32(mem, uint32(v1+i32(236))))
-					t24 := int32(load32(mem, uint32(v1+i32(244))))
-					t25 := v3
-					v2 = (t20 | t21) & (t22 | t23 | t24 ^ i32(-1))
-					var p26 int32
-					if v2 != i32(0) {
-						p26 = 1
-					}
-					mem[uint64(uint32(t25))+435] = byte(p26)
-					if v2 == 0 {
-						goto l11
-					}
-					store64(mem, uint32(v0), uint64(i64(0)))
-					return
-				}
-			}
-		l9:
-			mem[uint64(uint32(v3))+435] = byte(i32(0))
-			goto l11
-		case 1:
-			t27 := m.fn178(v1)
-			mem = m.memory
-			if t27 != 0 {
+		{
+			t17 := int32(mem[uint64(uint32(v1))+264])
+			switch t17 + i32(-1) {
+			default:
 				goto l8
-			}
-			{
+			case 0:
+				{
+					t18 := int32(load32(mem, uint64(uint32(v1))+200))
+					v3 = t18
+					t19 := int32(mem[uint64(uint32(v3))+435])
+					if t19 == 0 {
+						goto l9
+					}
+					if v2 == 0 {
+						t20 := int32(load32(mem, uint32(v1+i32(256))))
+						t21 := int32(load32(mem, uint32(v1+i32(252))))
+						t22 := int32(load32(mem, uint32(v1+i32(240))))
+						t23 := int32(load32(mem, uint32(v1+i32(236))))
+						t24 := int32(load32(mem, uint32(v1+i32(244))))
+						t25 := v3
+						v2 = (t20 | t21) & (t22 | t23 | t24 ^ i32(-1))
+						var p26 int32
+						if v2 != i32(0) {
+							p26 = 1
+						}
+						mem[uint64(uint32(t25))+435] = byte(p26)
+						if v2 == 0 {
+							goto l11
+						}
+						store64(mem, uint32(v0), uint64(i64(0)))
+						return
+					}
+				}
+			l9:
+				mem[uint64(uint32(v3))+435] = byte(i32(0))
+				goto l11
+			case 1:
+				t27 := m.fn178(v1)
+				mem = m.memory
+				if t27 != 0 {
+					goto l8
+				}
 				t28 := int32(mem[uint64(uint32(v1))+264])
 				if t28 != i32(2) {
 					goto l12
 				}
 				t29 := int32(load32(mem, uint32(v1+i32(244))))
-				if t29 == 0 {
+				v3 = t29
+				if v3 == 0 {
 					goto l12
 				}
-				v2 = v1 + i32(216)
 				t30 := int32(load32(mem, uint32(v1+i32(240))))
 				t31 := int32(load32(mem, uint32(v1+i32(236))))
-				t32 := m.fn108(v2, t30|t31)
-				mem = m.memory
-				if t32 != 0 {
+				v2 = t30 | t31
+				{
+					{
+						t32 := int32(load32(mem, uint32(v1+i32(248))))
+						if t32 != 0 {
+							goto l13
+						}
+						{
+							t33 := int32(load32(mem, uint32(v1+i32(252))))
+							v6 = t33
+							v7 = v6 & v2
+							v7 = v7 - int32(uint32(v7)>>1)&i32(0x55555555)
+							v7 = int32(uint32(v7)>>2)&i32(0x33333333) + v7&i32(0x33333333)
+							t34 := int32(mem[uint32(v1+i32(260))])
+							t35 := int32(uint32((int32(uint32(v7)>>4)+v7)&i32(252645135)*i32(16843009)) >> 24)
+							v7 = t34
+							if uint32(t35) < uint32(v7) {
+								goto l14
+							}
+							t36 := int32(load32(mem, uint32(v1+i32(256))))
+							v8 = t36
+							if v8 == 0 {
+								goto l12
+							}
+							v2 = v8 & v2
+							v2 = v2 - int32(uint32(v2)>>1)&i32(0x55555555)
+							v2 = int32(uint32(v2)>>2)&i32(0x33333333) + v2&i32(0x33333333)
+							t37 := int32(mem[uint32(v1+i32(261))])
+							if uint32(int32(uint32((int32(uint32(v2)>>4)+v2)&i32(252645135)*i32(16843009))>>24)) >= uint32(t37) {
+								goto l12
+							}
+						}
+					l14:
+						v2 = v3 ^ i32(-1)
+						goto l15
+					}
+				l13:
+					t38 := m.fn108(v1+i32(216), v2)
+					mem = m.memory
+					if t38 != 0 {
+						goto l12
+					}
+					t39 := int32(load32(mem, uint64(uint32(v1))+244))
+					v2 = t39 ^ i32(-1)
+					t40 := int32(load32(mem, uint64(uint32(v1))+248))
+					if t40 != 0 {
+						goto l16
+					}
+					t41 := int32(mem[uint32(v1+i32(260))])
+					v7 = t41
+					t42 := int32(load32(mem, uint32(v1+i32(252))))
+					v6 = t42
+				}
+			l15:
+				v3 = v2 & v6
+				v3 = v3 - int32(uint32(v3)>>1)&i32(0x55555555)
+				v3 = int32(uint32(v3)>>2)&i32(0x33333333) + v3&i32(0x33333333)
+				if uint32(int32(uint32((int32(uint32(v3)>>4)+v3)&i32(252645135)*i32(16843009))>>24)) < uint32(v7) {
 					goto l12
 				}
-				t33 := int32(load32(mem, uint64(uint32(v1))+244))
-				t34 := m.fn108(v2, t33^i32(-1))
-				mem = m.memory
-				if t34 != 0 {
+				t43 := int32(load32(mem, uint32(v1+i32(256))))
+				v3 = t43
+				if v3 == 0 {
 					goto l8
 				}
-			}
-		l12:
-			{
-				t35 := m.fn182(v1)
-				mem = m.memory
-				if t35 == 0 {
-					{
-						t36 := int64(load64(mem, uint64(uint32(v1))+104))
-						if t36 != i64(0) {
-							goto l14
-						}
-						t37 := int32(load32(mem, uint32(v1+i32(236))))
-						if t37 == 0 {
-							goto l14
-						}
-						t38 := int32(mem[uint32(v1+i32(153))])
-						if t38 != 0 {
-							goto l14
-						}
-						store64(mem, uint32(v0), uint64(i64(-0x3fffffffd)))
-						return
-					}
-				l14:
-					t39 := m.fn347(v1)
-					mem = m.memory
-					m.fn109(v0, v1, t39)
-					mem = m.memory
-					return
+				v2 = v3 & v2
+				v2 = v2 - int32(uint32(v2)>>1)&i32(0x55555555)
+				v2 = int32(uint32(v2)>>2)&i32(0x33333333) + v2&i32(0x33333333)
+				t44 := int32(mem[uint32(v1+i32(261))])
+				if uint32(int32(uint32((int32(uint32(v2)>>4)+v2)&i32(252645135)*i32(16843009))>>24)) >= uint32(t44) {
+					goto l8
 				}
-				store64(mem, uint32(v0), uint64(i64(4)))
+				goto l12
+			case 2:
+				m.fn109(v0, v1, i32(-5))
+				mem = m.memory
 				return
 			}
-		case 2:
-			m.fn109(v0, v1, i32(-5))
-			mem = m.memory
-			return
+		}
+	l16:
+		t45 := m.fn108(v1+i32(216), v2)
+		mem = m.memory
+		if t45 == 0 {
+			goto l12
 		}
 	}
 l8:
 	store64(mem, uint32(v0), uint64(i64(0)))
 	return
-l11:
-	t40 := int32(load32(mem, uint64(uint32(v3))+4))
-	t41 := int32(load32(mem, uint32(v3)))
-	t42 := int32(load32(mem, uint32(t41)))
-	t43 := m.t0[uint(t42)].(func(int32) int64)(t40)
-	mem = m.memory
-	v5 = t43
-	t44 := int32(load32(mem, uint64(uint32(v1))+200))
-	v3 = t44
-	t45 := int64(load32(mem, uint32(v3+i32(12))))
-	t46 := int64(load32(mem, uint32(v1+i32(84))))
-	v6 = t46
-	t47 := int64(uint64(t45*v6+i64(999)) / uint64(i64(1000)))
-	v7 = t47
-	v2 = i32(-16)
-	v8 = i32(6)
+l12:
 	{
-		t48 := int32(mem[uint64(uint32(v3))+434])
-		if t48 != 0 {
-			goto l15
+		t46 := m.fn182(v1)
+		mem = m.memory
+		if t46 == 0 {
+			{
+				t47 := int64(load64(mem, uint64(uint32(v1))+104))
+				if t47 != i64(0) {
+					goto l18
+				}
+				t48 := int32(load32(mem, uint32(v1+i32(236))))
+				if t48 == 0 {
+					goto l18
+				}
+				t49 := int32(mem[uint32(v1+i32(153))])
+				if t49 != 0 {
+					goto l18
+				}
+				store64(mem, uint32(v0), uint64(i64(-0x3fffffffd)))
+				return
+			}
+		l18:
+			t50 := m.fn347(v1)
+			mem = m.memory
+			m.fn109(v0, v1, t50)
+			mem = m.memory
+			return
 		}
-		t49 := int64(load64(mem, uint64(uint32(v1))+216))
-		v4 = t49
-		t50 := v4
-		v9 = v6 * i64(1000)
-		t51 := v9
-		v7 = v7 + i64(2000)
-		v10 = t50 + (t51 - v7)
-		p52 := v10
-		if uint64(v10) < uint64(v4) {
-			p52 = i64(-1)
+		store64(mem, uint32(v0), uint64(i64(4)))
+		return
+	}
+l11:
+	t51 := int32(load32(mem, uint64(uint32(v3))+4))
+	t52 := int32(load32(mem, uint32(v3)))
+	t53 := int32(load32(mem, uint32(t52)))
+	t54 := m.t0[uint(t53)].(func(int32) int64)(t51)
+	mem = m.memory
+	v5 = t54
+	t55 := int32(load32(mem, uint64(uint32(v1))+200))
+	v3 = t55
+	t56 := int64(load32(mem, uint32(v3+i32(12))))
+	t57 := int64(load32(mem, uint32(v1+i32(84))))
+	v9 = t57
+	t58 := int64(uint64(t56*v9+i64(999)) / uint64(i64(1000)))
+	v10 = t58
+	v2 = i32(-16)
+	v7 = i32(6)
+	{
+		t59 := int32(mem[uint64(uint32(v3))+434])
+		if t59 != 0 {
+			goto l19
 		}
-		p53 := v4
-		if uint64(v9) > uint64(v7) {
-			p53 = p52
+		t60 := int64(load64(mem, uint64(uint32(v1))+216))
+		v4 = t60
+		t61 := v4
+		v11 = v9 * i64(1000)
+		t62 := v11
+		v10 = v10 + i64(2000)
+		v12 = t61 + (t62 - v10)
+		p63 := v12
+		if uint64(v12) < uint64(v4) {
+			p63 = i64(-1)
 		}
-		v7 = p53
+		p64 := v4
+		if uint64(v11) > uint64(v10) {
+			p64 = p63
+		}
+		v10 = p64
 		{
 			{
-				t54 := int64(load64(mem, uint64(uint32(v1))+72))
-				v9 = t54
-				if v9 == 0 {
-					goto l16
+				t65 := int64(load64(mem, uint64(uint32(v1))+72))
+				v11 = t65
+				if v11 == 0 {
+					goto l20
 				}
-				t56 := v4
-				p55 := v9 * i64(1000)
-				if uint64(v9) > uint64(i64(18446744073709551)) {
-					p55 = i64(-1)
+				t67 := v4
+				p66 := v11 * i64(1000)
+				if uint64(v11) > uint64(i64(18446744073709551)) {
+					p66 = i64(-1)
 				}
-				v6 = t56 + p55
-				p57 := v6
-				if uint64(v6) < uint64(v4) {
-					p57 = i64(-1)
+				v9 = t67 + p66
+				p68 := v9
+				if uint64(v9) < uint64(v4) {
+					p68 = i64(-1)
 				}
-				v4 = p57
-				p58 := v7
-				if uint64(v4) < uint64(v7) {
-					p58 = v4
+				v4 = p68
+				p69 := v10
+				if uint64(v4) < uint64(v10) {
+					p69 = v4
 				}
-				v7 = p58
+				v10 = p69
 				v4 = i64(2000)
-				goto l17
+				goto l21
 			}
-		l16:
-			t59 := int64(load32(mem, uint32(v3+i32(24))))
-			v4 = v6 * t59 * i64(10)
-			p60 := i64(2000)
+		l20:
+			t70 := int64(load32(mem, uint32(v3+i32(24))))
+			v4 = v9 * t70 * i64(10)
+			p71 := i64(2000)
 			if uint64(v4) > uint64(i64(2000)) {
-				p60 = v4
+				p71 = v4
 			}
-			v4 = p60
+			v4 = p71
 		}
-	l17:
+	l21:
 		v2 = i32(-7)
 		v4 = v5 + v4
-		p61 := v4
+		p72 := v4
 		if uint64(v4) < uint64(v5) {
-			p61 = i64(-1)
+			p72 = i64(-1)
 		}
-		if uint64(p61) >= uint64(v7) {
-			goto l15
+		if uint64(p72) >= uint64(v10) {
+			goto l19
 		}
 		{
-			t62 := int64(load64(mem, uint32(v1+i32(128))))
-			v4 = t62
+			t73 := int64(load64(mem, uint32(v1+i32(128))))
+			v4 = t73
 			if v4 == 0 {
-				goto l18
+				goto l22
 			}
 			if uint64(v4) <= uint64(v5) {
-				goto l15
+				goto l19
 			}
 		}
-	l18:
+	l22:
 		{
 			{
-				t63 := int32(load32(mem, uint64(uint32(v1))+208))
-				v2 = t63
-				t64 := int32(load32(mem, uint32(v2+i32(24))))
-				if t64 == 0 {
-					goto l19
+				t74 := int32(load32(mem, uint64(uint32(v1))+208))
+				v2 = t74
+				t75 := int32(load32(mem, uint32(v2+i32(24))))
+				if t75 == 0 {
+					goto l23
 				}
 				v3 = v3 + i32(512)
-				t65 := int64(load64(mem, uint32(v3)))
-				store64(mem, uint32(v3), uint64(t65+i64(1)))
+				t76 := int64(load64(mem, uint32(v3)))
+				store64(mem, uint32(v3), uint64(t76+i64(1)))
 				v3 = v1 + i32(240)
-				t66 := int32(load32(mem, uint32(v3)))
-				t67 := int32(load32(mem, uint32(v1+i32(140))))
-				store32(mem, uint32(v3), uint32(t66|t67))
-				goto l20
+				t77 := int32(load32(mem, uint32(v3)))
+				t78 := int32(load32(mem, uint32(v1+i32(140))))
+				store32(mem, uint32(v3), uint32(t77|t78))
+				goto l24
 			}
-		l19:
-			t68 := int32(load32(mem, uint64(uint32(v1))+204))
-			mem[uint64(uint32(t68))+23] = byte(i32(0))
+		l23:
+			t79 := int32(load32(mem, uint64(uint32(v1))+204))
+			mem[uint64(uint32(t79))+23] = byte(i32(0))
 		}
-	l20:
-		t69 := int32(load32(mem, uint32(v1+i32(260))))
-		store32(mem, uint32(v2+i32(76)), uint32(t69))
-		t70 := int64(load64(mem, uint32(v1+i32(252))))
-		store64(mem, uint64(uint32(v2))+68, uint64(t70))
+	l24:
+		t80 := int32(load32(mem, uint32(v1+i32(260))))
+		store32(mem, uint32(v2+i32(76)), uint32(t80))
+		t81 := int64(load64(mem, uint32(v1+i32(252))))
+		store64(mem, uint64(uint32(v2))+68, uint64(t81))
 		m.fn174(v1)
 		mem = m.memory
 		store64(mem, uint64(uint32(v1))+184, uint64(v5))
-		store64(mem, uint64(uint32(v1))+192, uint64(v7))
+		store64(mem, uint64(uint32(v1))+192, uint64(v10))
 		v2 = i32(0)
-		v8 = i32(8)
+		v7 = i32(8)
 	}
-l15:
+l19:
 	store32(mem, uint64(uint32(v0))+4, uint32(v2))
-	store32(mem, uint32(v0), uint32(v8))
+	store32(mem, uint32(v0), uint32(v7))
 }
 func (m *Module) fn108(v0, v1 int32) int32 {
 	var v2, v3, v4, v5, v6, v7 int32
 	mem := m.memory
-	t0 := int32(load32(mem, uint64(uint32(v0))+36))
+	t0 := int32(mem[uint32(v0+i32(45))])
 	v2 = t0
+	t1 := int32(mem[uint32(v0+i32(44))])
+	v3 = t1
+	t2 := int32(load32(mem, uint32(v0+i32(40))))
+	v4 = t2
+	t3 := int32(load32(mem, uint64(uint32(v0))+36))
+	v5 = t3
 	{
-		{
-			t1 := int32(load32(mem, uint64(uint32(v0))+32))
-			v3 = t1
-			if v3 != 0 {
-				goto l0
-			}
-			v4 = i32(0)
-			v2 = v2 & v1
-			v2 = v2 - int32(uint32(v2)>>1)&i32(0x55555555)
-			v2 = int32(uint32(v2)>>2)&i32(0x33333333) + v2&i32(0x33333333)
-			t2 := int32(mem[uint32(v0+i32(44))])
-			if uint32(int32(uint32((int32(uint32(v2)>>4)+v2)&i32(252645135)*i32(16843009))>>24)) < uint32(t2) {
-				goto l1
-			}
-			v4 = i32(1)
-			t3 := int32(load32(mem, uint32(v0+i32(40))))
-			v2 = t3
-			if v2 == 0 {
-				goto l1
-			}
-			v2 = v2 & v1
-			v2 = v2 - int32(uint32(v2)>>1)&i32(0x55555555)
-			v2 = int32(uint32(v2)>>2)&i32(0x33333333) + v2&i32(0x33333333)
-			t4 := int32(mem[uint32(v0+i32(45))])
-			var p5 int32
-			if uint32(int32(uint32((int32(uint32(v2)>>4)+v2)&i32(252645135)*i32(16843009))>>24)) >= uint32(t4) {
-				p5 = 1
-			}
-			return p5
+		t4 := int32(load32(mem, uint64(uint32(v0))+32))
+		v0 = t4
+		if v0 != 0 {
+			goto l0
 		}
-	l0:
-		t6 := int32(mem[uint32(v0+i32(45))])
-		v5 = t6
-		t7 := int32(load32(mem, uint32(v0+i32(40))))
-		v4 = t7
-		{
-			t8 := v2
-			v6 = v3 ^ i32(-1)
-			v3 = t8 & v6
-			v7 = v3 - int32(uint32(v3)>>1)&i32(0x55555555)
-			v7 = int32(uint32(v7)>>2)&i32(0x33333333) + v7&i32(0x33333333)
-			t9 := int32(mem[uint32(v0+i32(44))])
-			t10 := int32(uint32((int32(uint32(v7)>>4)+v7)&i32(252645135)*i32(16843009)) >> 24)
-			v7 = t9
-			if uint32(t10) >= uint32(v7) {
-				goto l2
-			}
-			v0 = v2 - int32(uint32(v2)>>1)&i32(0x55555555)
-			v0 = int32(uint32(v0)>>2)&i32(0x33333333) + v0&i32(0x33333333)
-			v7 = int32(uint32((int32(uint32(v0)>>4)+v0)&i32(252645135)*i32(16843009)) >> 24)
-			v3 = v2
+		v0 = v5
+		goto l1
+	}
+l0:
+	{
+		t5 := v5
+		v6 = v0 ^ i32(-1)
+		v0 = t5 & v6
+		v7 = v0 - int32(uint32(v0)>>1)&i32(0x55555555)
+		v7 = int32(uint32(v7)>>2)&i32(0x33333333) + v7&i32(0x33333333)
+		if uint32(int32(uint32((int32(uint32(v7)>>4)+v7)&i32(252645135)*i32(16843009))>>24)) >= uint32(v3) {
+			goto l2
 		}
-	l2:
-		v0 = v4 & v6
-		v2 = v0 - int32(uint32(v0)>>1)&i32(0x55555555)
-		v2 = int32(uint32(v2)>>2)&i32(0x33333333) + v2&i32(0x33333333)
-		if uint32(int32(uint32((int32(uint32(v2)>>4)+v2)&i32(252645135)*i32(16843009))>>24)) >= uint32(v5) {
-			goto l3
-		}
-		v0 = v4 - int32(uint32(v4)>>1)&i32(0x55555555)
+		v0 = v5 - int32(uint32(v5)>>1)&i32(0x55555555)
 		v0 = int32(uint32(v0)>>2)&i32(0x33333333) + v0&i32(0x33333333)
-		v5 = int32(uint32((int32(uint32(v0)>>4)+v0)&i32(252645135)*i32(16843009)) >> 24)
-		v0 = v4
-	l3:
-		v4 = i32(0)
-		v2 = v3 & v1
-		v2 = v2 - int32(uint32(v2)>>1)&i32(0x55555555)
-		v2 = int32(uint32(v2)>>2)&i32(0x33333333) + v2&i32(0x33333333)
-		if uint32(int32(uint32((int32(uint32(v2)>>4)+v2)&i32(252645135)*i32(16843009))>>24)) < uint32(v7) {
-			goto l1
-		}
-		v4 = i32(1)
-		if v0 == 0 {
-			goto l1
-		}
+		v3 = int32(uint32((int32(uint32(v0)>>4)+v0)&i32(252645135)*i32(16843009)) >> 24)
+		v0 = v5
+	}
+l2:
+	v5 = v4 & v6
+	v6 = v5 - int32(uint32(v5)>>1)&i32(0x55555555)
+	v6 = int32(uint32(v6)>>2)&i32(0x33333333) + v6&i32(0x33333333)
+	if uint32(int32(uint32((int32(uint32(v6)>>4)+v6)&i32(252645135)*i32(16843009))>>24)) < uint32(v2) {
+		goto l3
+	}
+	v4 = v5
+	goto l1
+l3:
+	v5 = v4 - int32(uint32(v4)>>1)&i32(0x55555555)
+	v5 = int32(uint32(v5)>>2)&i32(0x33333333) + v5&i32(0x33333333)
+	v2 = int32(uint32((int32(uint32(v5)>>4)+v5)&i32(252645135)*i32(16843009)) >> 24)
+l1:
+	v5 = i32(0)
+	{
 		v0 = v0 & v1
 		v0 = v0 - int32(uint32(v0)>>1)&i32(0x55555555)
 		v0 = int32(uint32(v0)>>2)&i32(0x33333333) + v0&i32(0x33333333)
-		var p11 int32
-		if uint32(int32(uint32((int32(uint32(v0)>>4)+v0)&i32(252645135)*i32(16843009))>>24)) >= uint32(v5) {
-			p11 = 1
+		if uint32(int32(uint32((int32(uint32(v0)>>4)+v0)&i32(252645135)*i32(16843009))>>24)) < uint32(v3) {
+			goto l4
 		}
-		v4 = p11
+		v5 = i32(1)
+		if v4 == 0 {
+			goto l4
+		}
+		v0 = v4 & v1
+		v0 = v0 - int32(uint32(v0)>>1)&i32(0x55555555)
+		v0 = int32(uint32(v0)>>2)&i32(0x33333333) + v0&i32(0x33333333)
+		var p6 int32
+		if uint32(int32(uint32((int32(uint32(v0)>>4)+v0)&i32(252645135)*i32(16843009))>>24)) >= uint32(v2) {
+			p6 = 1
+		}
+		v5 = p6
 	}
-l1:
-	return v4
+l4:
+	return v5
 }
 func (m *Module) fn109(v0, v1, v2 int32) {
 	var v3 int64
@@ -12067,8 +12115,8 @@ l0:
 	store64(mem, uint32(v0+i32(128)), uint64(i64(0)))
 }
 func (m *Module) fn160(v0, v1, v2 int32) int32 {
-	var v3, v4, v5, v6, v7 int32
-	var v8, v9, v10 int64
+	var v3, v4, v5, v6, v7, v8, v9 int32
+	var v10, v11, v12 int64
 	v3 = i32(0)
 	mem := m.memory
 	{
@@ -12094,155 +12142,273 @@ func (m *Module) fn160(v0, v1, v2 int32) int32 {
 			v6 = t5
 			t7 := int32(load32(mem, uint32(v0+i32(244))))
 			t8 := t6 | v6
-			v7 = t7
-			t9 := t8 | v7
-			v3 = i32_shl(i32(1), v1)
-			if t9&v3 != 0 {
+			v3 = t7
+			t9 := t8 | v3
+			v7 = i32_shl(i32(1), v1)
+			if t9&v7 != 0 {
 				goto l1
 			}
-			if uint32(v4+i32(-1)) > uint32(i32(2)) {
-				goto l2
-			}
-			store32(mem, uint64(uint32(v0))+240, uint32(v5|v3))
-			goto l3
-		l2:
-			store32(mem, uint64(uint32(v0))+244, uint32(v7|v3))
-		l3:
-			t10 := int32(mem[uint32(v0+i32(264))])
-			if t10 != 0 {
-				goto l1
-			}
-			v3 = i32(1)
 			{
-				v4 = v0 + i32(216)
-				t11 := m.fn161(v4, v6)
-				mem = m.memory
-				if t11 != 0 {
-					goto l4
+				{
+					if uint32(v4+i32(-1)) > uint32(i32(2)) {
+						goto l2
+					}
+					t10 := v0
+					v5 = v5 | v7
+					store32(mem, uint64(uint32(t10))+240, uint32(v5))
+					goto l3
 				}
-				v3 = i32(0)
-				t12 := int32(load32(mem, uint64(uint32(v0))+244))
-				t13 := int32(load32(mem, uint64(uint32(v0))+240))
-				t14 := m.fn161(v4, t12|t13^i32(-1))
-				mem = m.memory
-				if t14 != 0 {
-					goto l4
-				}
-				t15 := int32(load32(mem, uint64(uint32(v0))+244))
-				t16 := m.fn161(v4, t15^i32(-1))
-				mem = m.memory
-				p17 := i32(3)
-				if t16 != 0 {
-					p17 = i32(2)
-				}
-				v3 = p17
+			l2:
+				t11 := v0
+				v3 = v3 | v7
+				store32(mem, uint64(uint32(t11))+244, uint32(v3))
 			}
-		l4:
-			mem[uint64(uint32(v0))+264] = byte(v3)
-			t18 := int32(load32(mem, uint32(v2)))
-			v4 = t18
+		l3:
+			t12 := int32(mem[uint32(v0+i32(264))])
+			if t12 != 0 {
+				goto l1
+			}
+			{
+				{
+					{
+						{
+							{
+								t13 := int32(load32(mem, uint32(v0+i32(248))))
+								if t13 != 0 {
+									goto l4
+								}
+								v4 = i32(1)
+								{
+									t14 := int32(load32(mem, uint32(v0+i32(252))))
+									v7 = t14
+									v8 = v7 & v6
+									v8 = v8 - int32(uint32(v8)>>1)&i32(0x55555555)
+									v8 = int32(uint32(v8)>>2)&i32(0x33333333) + v8&i32(0x33333333)
+									t15 := int32(mem[uint32(v0+i32(260))])
+									t16 := int32(uint32((int32(uint32(v8)>>4)+v8)&i32(252645135)*i32(16843009)) >> 24)
+									v8 = t15
+									if uint32(t16) < uint32(v8) {
+										goto l5
+									}
+									t17 := int32(load32(mem, uint32(v0+i32(256))))
+									v9 = t17
+									if v9 == 0 {
+										goto l6
+									}
+									v4 = i32(1)
+									v6 = v9 & v6
+									v6 = v6 - int32(uint32(v6)>>1)&i32(0x55555555)
+									v6 = int32(uint32(v6)>>2)&i32(0x33333333) + v6&i32(0x33333333)
+									t18 := int32(mem[uint32(v0+i32(261))])
+									if uint32(int32(uint32((int32(uint32(v6)>>4)+v6)&i32(252645135)*i32(16843009))>>24)) >= uint32(t18) {
+										goto l6
+									}
+								}
+							l5:
+								v5 = v5 | v3 ^ i32(-1)
+								goto l7
+							}
+						l4:
+							v4 = i32(1)
+							t19 := m.fn161(v0+i32(216), v6)
+							mem = m.memory
+							if t19 != 0 {
+								goto l6
+							}
+							t20 := int32(load32(mem, uint64(uint32(v0))+244))
+							v3 = t20
+							t21 := int32(load32(mem, uint64(uint32(v0))+240))
+							v5 = v3 | t21 ^ i32(-1)
+							t22 := int32(load32(mem, uint64(uint32(v0))+248))
+							if t22 != 0 {
+								goto l8
+							}
+							t23 := int32(mem[uint32(v0+i32(260))])
+							v8 = t23
+							t24 := int32(load32(mem, uint32(v0+i32(252))))
+							v7 = t24
+						}
+					l7:
+						{
+							v4 = v5 & v7
+							v4 = v4 - int32(uint32(v4)>>1)&i32(0x55555555)
+							v4 = int32(uint32(v4)>>2)&i32(0x33333333) + v4&i32(0x33333333)
+							if uint32(int32(uint32((int32(uint32(v4)>>4)+v4)&i32(252645135)*i32(16843009))>>24)) < uint32(v8) {
+								goto l9
+							}
+							v4 = i32(0)
+							t25 := int32(load32(mem, uint32(v0+i32(256))))
+							v6 = t25
+							if v6 == 0 {
+								goto l6
+							}
+							v5 = v6 & v5
+							v5 = v5 - int32(uint32(v5)>>1)&i32(0x55555555)
+							v5 = int32(uint32(v5)>>2)&i32(0x33333333) + v5&i32(0x33333333)
+							t26 := int32(mem[uint32(v0+i32(261))])
+							if uint32(int32(uint32((int32(uint32(v5)>>4)+v5)&i32(252645135)*i32(16843009))>>24)) >= uint32(t26) {
+								goto l6
+							}
+						}
+					l9:
+						v3 = v3 ^ i32(-1)
+						goto l10
+					l8:
+						v4 = i32(0)
+						t27 := m.fn161(v0+i32(216), v5)
+						mem = m.memory
+						if t27 != 0 {
+							goto l6
+						}
+						t28 := int32(load32(mem, uint64(uint32(v0))+244))
+						v3 = t28 ^ i32(-1)
+						t29 := int32(load32(mem, uint64(uint32(v0))+248))
+						if t29 != 0 {
+							goto l11
+						}
+						t30 := int32(mem[uint32(v0+i32(260))])
+						v8 = t30
+						t31 := int32(load32(mem, uint32(v0+i32(252))))
+						v7 = t31
+					}
+				l10:
+					v4 = i32(3)
+					v5 = v3 & v7
+					v5 = v5 - int32(uint32(v5)>>1)&i32(0x55555555)
+					v5 = int32(uint32(v5)>>2)&i32(0x33333333) + v5&i32(0x33333333)
+					if uint32(int32(uint32((int32(uint32(v5)>>4)+v5)&i32(252645135)*i32(16843009))>>24)) < uint32(v8) {
+						goto l6
+					}
+					t32 := int32(load32(mem, uint32(v0+i32(256))))
+					v5 = t32
+					if v5 == 0 {
+						goto l12
+					}
+					v3 = v5 & v3
+					v3 = v3 - int32(uint32(v3)>>1)&i32(0x55555555)
+					v3 = int32(uint32(v3)>>2)&i32(0x33333333) + v3&i32(0x33333333)
+					t33 := int32(mem[uint32(v0+i32(261))])
+					if uint32(int32(uint32((int32(uint32(v3)>>4)+v3)&i32(252645135)*i32(16843009))>>24)) < uint32(t33) {
+						goto l6
+					}
+					goto l12
+				}
+			l11:
+				v4 = i32(3)
+				t34 := m.fn161(v0+i32(216), v3)
+				mem = m.memory
+				if t34 == 0 {
+					goto l6
+				}
+			}
+		l12:
+			v4 = i32(2)
+		l6:
+			mem[uint64(uint32(v0))+264] = byte(v4)
+			t35 := int32(load32(mem, uint32(v2)))
+			v4 = t35
 		}
 	l1:
 		switch v4 + i32(-3) {
 		case 3:
 			v0 = v0 + v1<<4 + i32(273)
-			t19 := int32(mem[uint32(v0)])
-			mem[uint32(v0)] = byte(t19 | i32(16))
+			t36 := int32(mem[uint32(v0)])
+			mem[uint32(v0)] = byte(t36 | i32(16))
 			return i32(0)
 		case 0:
-			t20 := int32(load32(mem, uint64(uint32(v0))+200))
-			t21 := int64(load64(mem, uint64(uint32(v2))+24))
-			m.fn176(t20, t21)
+			t37 := int32(load32(mem, uint64(uint32(v0))+200))
+			t38 := int64(load64(mem, uint64(uint32(v2))+24))
+			m.fn176(t37, t38)
 			mem = m.memory
 			fallthrough
 		default:
-			t22 := int32(load32(mem, uint64(uint32(v0))+200))
-			v3 = t22
-			t23 := int32(load32(mem, uint64(uint32(v3))+4))
-			t24 := int32(load32(mem, uint32(v3)))
-			t25 := int32(load32(mem, uint32(t24)))
-			t26 := m.t0[uint(t25)].(func(int32) int64)(t23)
+			t39 := int32(load32(mem, uint64(uint32(v0))+200))
+			v3 = t39
+			t40 := int32(load32(mem, uint64(uint32(v3))+4))
+			t41 := int32(load32(mem, uint32(v3)))
+			t42 := int32(load32(mem, uint32(t41)))
+			t43 := m.t0[uint(t42)].(func(int32) int64)(t40)
 			mem = m.memory
-			v8 = t26
+			v10 = t43
 			{
-				t27 := int64(load64(mem, uint32(v0+i32(128))))
-				if t27 != i64(0) {
-					goto l8
+				t44 := int64(load64(mem, uint32(v0+i32(128))))
+				if t44 != i64(0) {
+					goto l16
 				}
-				m.fn159(v0, v8)
+				m.fn159(v0, v10)
 				mem = m.memory
 			}
-		l8:
+		l16:
 			{
 				{
-					t28 := int32(load32(mem, uint32(v2)))
-					v3 = t28
+					t45 := int32(load32(mem, uint32(v2)))
+					v3 = t45
 					if v3 != i32(1) {
-						goto l9
+						goto l17
 					}
-					t29 := int64(load64(mem, uint64(uint32(v2))+16))
-					v9 = t29
-					if v9 < i64(0) {
-						goto l10
+					t46 := int64(load64(mem, uint64(uint32(v2))+16))
+					v11 = t46
+					if v11 < i64(0) {
+						goto l18
 					}
-					t31 := v8
-					p30 := v9*i64(1000) + i64(1000)
-					if uint64(v9) > uint64(i64(18446744073709551)) {
-						p30 = i64(999)
+					t48 := v10
+					p47 := v11*i64(1000) + i64(1000)
+					if uint64(v11) > uint64(i64(18446744073709551)) {
+						p47 = i64(999)
 					}
-					v9 = p30
-					t32 := int32(mem[uint32(v0+i32(136))])
-					p33 := v9
-					if t32 == i32(16) {
-						p33 = i64(150000)
+					v11 = p47
+					t49 := int32(mem[uint32(v0+i32(136))])
+					p50 := v11
+					if t49 == i32(16) {
+						p50 = i64(150000)
 					}
-					p34 := v9
-					if uint64(v9) < uint64(i64(150000)) {
-						p34 = p33
+					p51 := v11
+					if uint64(v11) < uint64(i64(150000)) {
+						p51 = p50
 					}
-					v9 = t31 + p34
-					p35 := v9
-					if uint64(v9) < uint64(v8) {
-						p35 = i64(-1)
+					v11 = t48 + p51
+					p52 := v11
+					if uint64(v11) < uint64(v10) {
+						p52 = i64(-1)
 					}
-					v9 = p35
+					v11 = p52
 					{
-						t36 := int64(load64(mem, uint64(uint32(v0))+128))
-						v10 = t36
-						if v10 == 0 {
-							goto l11
+						t53 := int64(load64(mem, uint64(uint32(v0))+128))
+						v12 = t53
+						if v12 == 0 {
+							goto l19
 						}
-						if uint64(v9) >= uint64(v10) {
-							goto l10
+						if uint64(v11) >= uint64(v12) {
+							goto l18
 						}
 					}
-				l11:
-					store64(mem, uint64(uint32(v0))+128, uint64(v9))
-					t37 := int32(load32(mem, uint32(v2)))
-					v3 = t37
+				l19:
+					store64(mem, uint64(uint32(v0))+128, uint64(v11))
+					t54 := int32(load32(mem, uint32(v2)))
+					v3 = t54
 				}
-			l9:
+			l17:
 				if v3 != i32(3) {
-					goto l10
+					goto l18
 				}
-				t38 := int32(load32(mem, uint64(uint32(v0))+208))
-				t39 := int32(mem[uint32(t38+v1*i32(24)+i32(117))])
-				if t39 == 0 {
-					goto l10
+				t55 := int32(load32(mem, uint64(uint32(v0))+208))
+				t56 := int32(mem[uint32(t55+v1*i32(24)+i32(117))])
+				if t56 == 0 {
+					goto l18
 				}
-				t40 := int32(mem[uint32(v0+i32(136))])
-				if uint32(t40) > uint32(i32(15)) {
-					goto l10
+				t57 := int32(mem[uint32(v0+i32(136))])
+				if uint32(t57) > uint32(i32(15)) {
+					goto l18
 				}
-				store64(mem, uint64(uint32(v0))+128, uint64(v8))
+				store64(mem, uint64(uint32(v0))+128, uint64(v10))
 			}
-		l10:
-			t41 := int64(load64(mem, uint64(uint32(v0))+128))
-			var p42 int32
-			if t41 != i64(0) {
-				p42 = 1
+		l18:
+			t58 := int64(load64(mem, uint64(uint32(v0))+128))
+			var p59 int32
+			if t58 != i64(0) {
+				p59 = 1
 			}
-			v3 = p42
+			v3 = p59
 		}
 	}
 l0:
@@ -12251,95 +12417,75 @@ l0:
 func (m *Module) fn161(v0, v1 int32) int32 {
 	var v2, v3, v4, v5, v6, v7 int32
 	mem := m.memory
-	t0 := int32(load32(mem, uint64(uint32(v0))+36))
+	t0 := int32(mem[uint32(v0+i32(45))])
 	v2 = t0
+	t1 := int32(mem[uint32(v0+i32(44))])
+	v3 = t1
+	t2 := int32(load32(mem, uint32(v0+i32(40))))
+	v4 = t2
+	t3 := int32(load32(mem, uint64(uint32(v0))+36))
+	v5 = t3
 	{
-		{
-			t1 := int32(load32(mem, uint64(uint32(v0))+32))
-			v3 = t1
-			if v3 != 0 {
-				goto l0
-			}
-			v4 = i32(0)
-			v2 = v2 & v1
-			v2 = v2 - int32(uint32(v2)>>1)&i32(0x55555555)
-			v2 = int32(uint32(v2)>>2)&i32(0x33333333) + v2&i32(0x33333333)
-			t2 := int32(mem[uint32(v0+i32(44))])
-			if uint32(int32(uint32((int32(uint32(v2)>>4)+v2)&i32(252645135)*i32(16843009))>>24)) < uint32(t2) {
-				goto l1
-			}
-			v4 = i32(1)
-			t3 := int32(load32(mem, uint32(v0+i32(40))))
-			v2 = t3
-			if v2 == 0 {
-				goto l1
-			}
-			v2 = v2 & v1
-			v2 = v2 - int32(uint32(v2)>>1)&i32(0x55555555)
-			v2 = int32(uint32(v2)>>2)&i32(0x33333333) + v2&i32(0x33333333)
-			t4 := int32(mem[uint32(v0+i32(45))])
-			var p5 int32
-			if uint32(int32(uint32((int32(uint32(v2)>>4)+v2)&i32(252645135)*i32(16843009))>>24)) >= uint32(t4) {
-				p5 = 1
-			}
-			return p5
+		t4 := int32(load32(mem, uint64(uint32(v0))+32))
+		v0 = t4
+		if v0 != 0 {
+			goto l0
 		}
-	l0:
-		t6 := int32(mem[uint32(v0+i32(45))])
-		v5 = t6
-		t7 := int32(load32(mem, uint32(v0+i32(40))))
-		v4 = t7
-		{
-			t8 := v2
-			v6 = v3 ^ i32(-1)
-			v3 = t8 & v6
-			v7 = v3 - int32(uint32(v3)>>1)&i32(0x55555555)
-			v7 = int32(uint32(v7)>>2)&i32(0x33333333) + v7&i32(0x33333333)
-			t9 := int32(mem[uint32(v0+i32(44))])
-			t10 := int32(uint32((int32(uint32(v7)>>4)+v7)&i32(252645135)*i32(16843009)) >> 24)
-			v7 = t9
-			if uint32(t10) >= uint32(v7) {
-				goto l2
-			}
-			v0 = v2 - int32(uint32(v2)>>1)&i32(0x55555555)
-			v0 = int32(uint32(v0)>>2)&i32(0x33333333) + v0&i32(0x33333333)
-			v7 = int32(uint32((int32(uint32(v0)>>4)+v0)&i32(252645135)*i32(16843009)) >> 24)
-			v3 = v2
+		v0 = v5
+		goto l1
+	}
+l0:
+	{
+		t5 := v5
+		v6 = v0 ^ i32(-1)
+		v0 = t5 & v6
+		v7 = v0 - int32(uint32(v0)>>1)&i32(0x55555555)
+		v7 = int32(uint32(v7)>>2)&i32(0x33333333) + v7&i32(0x33333333)
+		if uint32(int32(uint32((int32(uint32(v7)>>4)+v7)&i32(252645135)*i32(16843009))>>24)) >= uint32(v3) {
+			goto l2
 		}
-	l2:
-		v0 = v4 & v6
-		v2 = v0 - int32(uint32(v0)>>1)&i32(0x55555555)
-		v2 = int32(uint32(v2)>>2)&i32(0x33333333) + v2&i32(0x33333333)
-		if uint32(int32(uint32((int32(uint32(v2)>>4)+v2)&i32(252645135)*i32(16843009))>>24)) >= uint32(v5) {
-			goto l3
-		}
-		v0 = v4 - int32(uint32(v4)>>1)&i32(0x55555555)
+		v0 = v5 - int32(uint32(v5)>>1)&i32(0x55555555)
 		v0 = int32(uint32(v0)>>2)&i32(0x33333333) + v0&i32(0x33333333)
-		v5 = int32(uint32((int32(uint32(v0)>>4)+v0)&i32(252645135)*i32(16843009)) >> 24)
-		v0 = v4
-	l3:
-		v4 = i32(0)
-		v2 = v3 & v1
-		v2 = v2 - int32(uint32(v2)>>1)&i32(0x55555555)
-		v2 = int32(uint32(v2)>>2)&i32(0x33333333) + v2&i32(0x33333333)
-		if uint32(int32(uint32((int32(uint32(v2)>>4)+v2)&i32(252645135)*i32(16843009))>>24)) < uint32(v7) {
-			goto l1
-		}
-		v4 = i32(1)
-		if v0 == 0 {
-			goto l1
-		}
+		v3 = int32(uint32((int32(uint32(v0)>>4)+v0)&i32(252645135)*i32(16843009)) >> 24)
+		v0 = v5
+	}
+l2:
+	v5 = v4 & v6
+	v6 = v5 - int32(uint32(v5)>>1)&i32(0x55555555)
+	v6 = int32(uint32(v6)>>2)&i32(0x33333333) + v6&i32(0x33333333)
+	if uint32(int32(uint32((int32(uint32(v6)>>4)+v6)&i32(252645135)*i32(16843009))>>24)) < uint32(v2) {
+		goto l3
+	}
+	v4 = v5
+	goto l1
+l3:
+	v5 = v4 - int32(uint32(v4)>>1)&i32(0x55555555)
+	v5 = int32(uint32(v5)>>2)&i32(0x33333333) + v5&i32(0x33333333)
+	v2 = int32(uint32((int32(uint32(v5)>>4)+v5)&i32(252645135)*i32(16843009)) >> 24)
+l1:
+	v5 = i32(0)
+	{
 		v0 = v0 & v1
 		v0 = v0 - int32(uint32(v0)>>1)&i32(0x55555555)
 		v0 = int32(uint32(v0)>>2)&i32(0x33333333) + v0&i32(0x33333333)
-		var p11 int32
-		if uint32(int32(uint32((int32(uint32(v0)>>4)+v0)&i32(252645135)*i32(16843009))>>24)) >= uint32(v5) {
-			p11 = 1
+		if uint32(int32(uint32((int32(uint32(v0)>>4)+v0)&i32(252645135)*i32(16843009))>>24)) < uint32(v3) {
+			goto l4
 		}
-		v4 = p11
+		v5 = i32(1)
+		if v4 == 0 {
+			goto l4
+		}
+		v0 = v4 & v1
+		v0 = v0 - int32(uint32(v0)>>1)&i32(0x55555555)
+		v0 = int32(uint32(v0)>>2)&i32(0x33333333) + v0&i32(0x33333333)
+		var p6 int32
+		if uint32(int32(uint32((int32(uint32(v0)>>4)+v0)&i32(252645135)*i32(16843009))>>24)) >= uint32(v2) {
+			p6 = 1
+		}
+		v5 = p6
 	}
-l1:
-	return v4
+l4:
+	return v5
 }
 func (m *Module) fn162(v0 int32, v1 int64) {
 	var v2, v3, v4, v5, v6, v7, v8, v9, v10 int32
@@ -17556,303 +17702,415 @@ func (m *Module) fn209(v0, v1 int32) {
 	var v2, v3, v4, v5, v6, v7, v8, v9, v10, v11, v12 int32
 	mem := m.memory
 	{
-		t0 := int32(mem[uint64(uint32(v1))+212])
-		if t0 != i32(6) {
-			v2 = i32(0)
-			v3 = i32(0)
-			{
-				t28 := int32(mem[uint32(v1+i32(264))])
-				switch t28 {
-				case 0:
-					goto l2
-				case 1:
-					v4 = i32(0)
-					{
-						t29 := int32(load32(mem, uint64(uint32(v1))+208))
-						v3 = t29
-						t30 := int32(mem[uint64(uint32(v3))+37])
-						v6 = t30
-						if v6&i32(8) == 0 {
-							goto l11
-						}
-						t31 := int32(load32(mem, uint64(uint32(v3))+60))
-						v4 = t31
-					}
-				l11:
-					{
-						t32 := int32(load32(mem, uint64(uint32(v1))+200))
-						t33 := int32(load32(mem, uint64(uint32(t32))+64))
-						v3 = t33
-						if v3 == 0 {
-							goto l12
-						}
-						v5 = v3 & i32(3)
-						if uint32(v3+i32(-1)) >= uint32(i32(3)) {
-							goto l13
-						}
-						v3 = i32(0)
-						goto l14
-					l13:
-						v2 = v1 + i32(320)
-						v7 = v3 & i32(-4)
-						v3 = i32(0)
-					l15:
-						{
-							t34 := int32(mem[uint32(v2)])
-							var p35 int32
-							if t34 == i32(2) {
-								p35 = 1
-							}
-							t36 := int32(mem[uint32(v2+i32(-16))])
-							t37 := i32_shl(p35, v3+i32(3))
-							var p38 int32
-							if t36 == i32(2) {
-								p38 = 1
-							}
-							t39 := int32(mem[uint32(v2+i32(-32))])
-							t40 := i32_shl(p38, v3+i32(2))
-							var p41 int32
-							if t39 == i32(2) {
-								p41 = 1
-							}
-							t42 := int32(mem[uint32(v2+i32(-48))])
-							t43 := i32_shl(p41, v3+i32(1))
-							var p44 int32
-							if t42 == i32(2) {
-								p44 = 1
-							}
-							v4 = t37 | (t40 | (t43 | (i32_shl(p44, v3) | v4)))
-							v2 = v2 + i32(64)
-							v3 = v3 + i32(4)
-							if v3 != v7 {
-								goto l15
-							}
-						}
-					l14:
-						if v5 == 0 {
-							goto l12
-						}
-						v2 = v1 + v3<<4 + i32(272)
-					l16:
-						{
-							t45 := int32(mem[uint32(v2)])
-							var p46 int32
-							if t45 == i32(2) {
-								p46 = 1
-							}
-							v4 = i32_shl(p46, v3) | v4
-							v2 = v2 + i32(16)
-							v3 = v3 + i32(1)
-							v5 = v5 + i32(-1)
-							if v5 != 0 {
-								goto l16
-							}
-						}
-					}
-				l12:
-					v3 = i32(-8)
-					v2 = i32(14)
-					if v6&i32(16) != 0 {
-						goto l2
-					}
-					t47 := int32(load32(mem, uint32(v1+i32(252))))
-					v5 = t47
-					t48 := int32(load32(mem, uint32(v1+i32(256))))
-					v7 = t48
-					t49 := int32(load32(mem, uint32(v1+i32(236))))
-					v8 = t49
-					t50 := int32(load32(mem, uint32(v1+i32(240))))
-					v9 = t50
-					t51 := int32(load32(mem, uint32(v1+i32(244))))
-					v10 = t51
-					{
-						if v4 == 0 {
-							goto l17
-						}
-						v11 = v5 & v4
-						v11 = v11 - int32(uint32(v11)>>1)&i32(0x55555555)
-						v11 = int32(uint32(v11)>>2)&i32(0x33333333) + v11&i32(0x33333333)
-						v11 = int32(uint32((int32(uint32(v11)>>4)+v11)&i32(252645135)*i32(16843009)) >> 24)
-						t52 := int32(mem[uint32(v1+i32(260))])
-						v12 = t52
-						if v6&i32(4) == 0 {
-							goto l18
-						}
-						if uint32(v11) < uint32(v12) {
-							goto l17
-						}
-						if v7 != 0 {
-							goto l19
-						}
-						goto l2
-					l18:
-						if uint32(v11) >= uint32(v12) {
-							goto l2
-						}
-						if v7 == 0 {
-							goto l17
-						}
-					l19:
-						v11 = v7 & v4
-						v11 = v11 - int32(uint32(v11)>>1)&i32(0x55555555)
-						v11 = int32(uint32(v11)>>2)&i32(0x33333333) + v11&i32(0x33333333)
-						t53 := int32(mem[uint32(v1+i32(261))])
-						if uint32(int32(uint32((int32(uint32(v11)>>4)+v11)&i32(252645135)*i32(16843009))>>24)) >= uint32(t53) {
-							goto l2
-						}
-					}
-				l17:
-					v3 = i32(0)
-					v4 = (v7|v5)&(v9|v8|v10^i32(-1)) | v4
-					if v4 == 0 {
-						goto l2
-					}
-					v5 = v4 & v5
-					v5 = v5 - int32(uint32(v5)>>1)&i32(0x55555555)
-					v5 = int32(uint32(v5)>>2)&i32(0x33333333) + v5&i32(0x33333333)
-					v5 = int32(uint32((int32(uint32(v5)>>4)+v5)&i32(252645135)*i32(16843009)) >> 24)
-					t54 := int32(mem[uint32(v1+i32(260))])
-					v8 = t54
-					if v6&i32(4) == 0 {
-						goto l20
-					}
-					if uint32(v5) < uint32(v8) {
-						goto l2
-					}
-					if v7 == 0 {
-						goto l5
-					}
-					goto l21
-				l20:
-					if uint32(v5) >= uint32(v8) {
-						goto l5
-					}
-					if v7 == 0 {
-						goto l2
-					}
-				l21:
-					v4 = v4 & v7
-					v4 = v4 - int32(uint32(v4)>>1)&i32(0x55555555)
-					v4 = int32(uint32(v4)>>2)&i32(0x33333333) + v4&i32(0x33333333)
-					t55 := int32(mem[uint32(v1+i32(261))])
-					if uint32(int32(uint32((int32(uint32(v4)>>4)+v4)&i32(252645135)*i32(16843009))>>24)) >= uint32(t55) {
-						goto l5
-					}
-					goto l2
-				default:
-					v3 = i32(-5)
-					v2 = i32(14)
-					goto l2
-				}
-			}
-		}
-		v2 = i32(11)
 		{
-			t1 := int32(load32(mem, uint64(uint32(v1))+208))
-			t2 := m.fn238(t1)
-			mem = m.memory
-			if t2 == 0 {
-				v3 = i32(-5)
-				{
-					t3 := int32(mem[uint32(v1+i32(264))])
-					switch t3 + i32(-1) {
-					case 2:
-						goto l2
-					default:
-						goto l5
-					case 0:
-						t4 := int32(load32(mem, uint64(uint32(v1))+208))
-						t5 := int32(load32(mem, uint32(v1+i32(236))))
-						t6 := m.fn239(t4, t5)
-						mem = m.memory
-						if t6 == 0 {
-							t23 := int32(load32(mem, uint32(v1+i32(256))))
-							t24 := int32(load32(mem, uint32(v1+i32(252))))
-							t25 := int32(load32(mem, uint32(v1+i32(240))))
-							t26 := int32(load32(mem, uint64(uint32(v1))+236))
-							t27 := int32(load32(mem, uint32(v1+i32(244))))
-							if (t23|t24)&(t25|t26|t27^i32(-1)) == 0 {
+			{
+				t0 := int32(mem[uint64(uint32(v1))+212])
+				if t0 != i32(6) {
+					v2 = i32(0)
+					v3 = i32(0)
+					{
+						t28 := int32(mem[uint32(v1+i32(264))])
+						switch t28 {
+						case 0:
+							goto l2
+						case 1:
+							v5 = i32(0)
+							{
+								t29 := int32(load32(mem, uint64(uint32(v1))+208))
+								v3 = t29
+								t30 := int32(mem[uint64(uint32(v3))+37])
+								v6 = t30
+								if v6&i32(8) == 0 {
+									goto l14
+								}
+								t31 := int32(load32(mem, uint64(uint32(v3))+60))
+								v5 = t31
+							}
+						l14:
+							{
+								t32 := int32(load32(mem, uint64(uint32(v1))+200))
+								t33 := int32(load32(mem, uint64(uint32(t32))+64))
+								v3 = t33
+								if v3 == 0 {
+									goto l15
+								}
+								v4 = v3 & i32(3)
+								if uint32(v3+i32(-1)) >= uint32(i32(3)) {
+									goto l16
+								}
+								v3 = i32(0)
+								goto l17
+							l16:
+								v2 = v1 + i32(320)
+								v7 = v3 & i32(-4)
+								v3 = i32(0)
+							l18:
+								{
+									t34 := int32(mem[uint32(v2)])
+									var p35 int32
+									if t34 == i32(2) {
+										p35 = 1
+									}
+									t36 := int32(mem[uint32(v2+i32(-16))])
+									t37 := i32_shl(p35, v3+i32(3))
+									var p38 int32
+									if t36 == i32(2) {
+										p38 = 1
+									}
+									t39 := int32(mem[uint32(v2+i32(-32))])
+									t40 := i32_shl(p38, v3+i32(2))
+									var p41 int32
+									if t39 == i32(2) {
+										p41 = 1
+									}
+									t42 := int32(mem[uint32(v2+i32(-48))])
+									t43 := i32_shl(p41, v3+i32(1))
+									var p44 int32
+									if t42 == i32(2) {
+										p44 = 1
+									}
+									v5 = t37 | (t40 | (t43 | (i32_shl(p44, v3) | v5)))
+									v2 = v2 + i32(64)
+									v3 = v3 + i32(4)
+									if v3 != v7 {
+										goto l18
+									}
+								}
+							l17:
+								if v4 == 0 {
+									goto l15
+								}
+								v2 = v1 + v3<<4 + i32(272)
+							l19:
+								{
+									t45 := int32(mem[uint32(v2)])
+									var p46 int32
+									if t45 == i32(2) {
+										p46 = 1
+									}
+									v5 = i32_shl(p46, v3) | v5
+									v2 = v2 + i32(16)
+									v3 = v3 + i32(1)
+									v4 = v4 + i32(-1)
+									if v4 != 0 {
+										goto l19
+									}
+								}
+							}
+						l15:
+							v3 = i32(-8)
+							v2 = i32(14)
+							if v6&i32(16) != 0 {
 								goto l2
 							}
-							goto l5
-						}
-						v3 = i32(0)
-						v2 = i32(10)
-						goto l2
-					case 1:
-						v4 = v1 + i32(216)
-						{
-							t7 := int32(load32(mem, uint32(v1+i32(244))))
-							if t7 == 0 {
-								goto l7
+							t47 := int32(load32(mem, uint32(v1+i32(252))))
+							v4 = t47
+							t48 := int32(load32(mem, uint32(v1+i32(256))))
+							v7 = t48
+							t49 := int32(load32(mem, uint32(v1+i32(236))))
+							v8 = t49
+							t50 := int32(load32(mem, uint32(v1+i32(240))))
+							v9 = t50
+							t51 := int32(load32(mem, uint32(v1+i32(244))))
+							v10 = t51
+							{
+								if v5 == 0 {
+									goto l20
+								}
+								v11 = v4 & v5
+								v11 = v11 - int32(uint32(v11)>>1)&i32(0x55555555)
+								v11 = int32(uint32(v11)>>2)&i32(0x33333333) + v11&i32(0x33333333)
+								v11 = int32(uint32((int32(uint32(v11)>>4)+v11)&i32(252645135)*i32(16843009)) >> 24)
+								t52 := int32(mem[uint32(v1+i32(260))])
+								v12 = t52
+								if v6&i32(4) == 0 {
+									goto l21
+								}
+								if uint32(v11) < uint32(v12) {
+									goto l20
+								}
+								if v7 != 0 {
+									goto l22
+								}
+								goto l2
+							l21:
+								if uint32(v11) >= uint32(v12) {
+									goto l2
+								}
+								if v7 == 0 {
+									goto l20
+								}
+							l22:
+								v11 = v7 & v5
+								v11 = v11 - int32(uint32(v11)>>1)&i32(0x55555555)
+								v11 = int32(uint32(v11)>>2)&i32(0x33333333) + v11&i32(0x33333333)
+								t53 := int32(mem[uint32(v1+i32(261))])
+								if uint32(int32(uint32((int32(uint32(v11)>>4)+v11)&i32(252645135)*i32(16843009))>>24)) >= uint32(t53) {
+									goto l2
+								}
 							}
-							t8 := int32(load32(mem, uint32(v1+i32(240))))
-							t9 := int32(load32(mem, uint32(v1+i32(236))))
-							t10 := m.fn210(v4, t8|t9)
-							mem = m.memory
-							if t10 != 0 {
-								goto l7
+						l20:
+							v3 = i32(0)
+							v5 = (v7|v4)&(v9|v8|v10^i32(-1)) | v5
+							if v5 == 0 {
+								goto l2
 							}
-							t11 := int32(load32(mem, uint64(uint32(v1))+244))
-							t12 := m.fn210(v4, t11^i32(-1))
-							mem = m.memory
-							if t12 != 0 {
-								goto l5
-							}
-						}
-					l7:
-						t13 := int32(mem[uint64(uint32(v1))+212])
-						if t13 != i32(6) {
-							goto l2
-						}
-						t14 := int64(load64(mem, uint64(uint32(v1))+192))
-						if t14 != i64(0) {
-							goto l2
-						}
-						t15 := int32(load32(mem, uint64(uint32(v1))+244))
-						t16 := m.fn210(v4, t15^i32(-1))
-						mem = m.memory
-						if t16 == 0 {
-							goto l2
-						}
-						{
-							t17 := int32(load32(mem, uint32(v1+i32(252))))
-							t18 := int32(load32(mem, uint64(uint32(v1))+244))
-							t19 := int32(load32(mem, uint32(v1+i32(240))))
-							v5 = t18 | t19 ^ i32(-1)
-							v4 = t17 & v5
+							v4 = v5 & v4
 							v4 = v4 - int32(uint32(v4)>>1)&i32(0x55555555)
 							v4 = int32(uint32(v4)>>2)&i32(0x33333333) + v4&i32(0x33333333)
-							t20 := int32(mem[uint32(v1+i32(260))])
-							if uint32(int32(uint32((int32(uint32(v4)>>4)+v4)&i32(252645135)*i32(16843009))>>24)) >= uint32(t20) {
+							v4 = int32(uint32((int32(uint32(v4)>>4)+v4)&i32(252645135)*i32(16843009)) >> 24)
+							t54 := int32(mem[uint32(v1+i32(260))])
+							v8 = t54
+							if v6&i32(4) == 0 {
+								goto l23
+							}
+							if uint32(v4) < uint32(v8) {
+								goto l2
+							}
+							if v7 == 0 {
+								goto l5
+							}
+							goto l24
+						l23:
+							if uint32(v4) >= uint32(v8) {
+								goto l5
+							}
+							if v7 == 0 {
+								goto l2
+							}
+						l24:
+							v5 = v5 & v7
+							v5 = v5 - int32(uint32(v5)>>1)&i32(0x55555555)
+							v5 = int32(uint32(v5)>>2)&i32(0x33333333) + v5&i32(0x33333333)
+							t55 := int32(mem[uint32(v1+i32(261))])
+							if uint32(int32(uint32((int32(uint32(v5)>>4)+v5)&i32(252645135)*i32(16843009))>>24)) >= uint32(t55) {
+								goto l5
+							}
+							goto l2
+						default:
+							v3 = i32(-5)
+							v2 = i32(14)
+							goto l2
+						}
+					}
+				}
+				v2 = i32(11)
+				{
+					t1 := int32(load32(mem, uint64(uint32(v1))+208))
+					t2 := m.fn238(t1)
+					mem = m.memory
+					if t2 == 0 {
+						v3 = i32(-5)
+						{
+							t3 := int32(mem[uint32(v1+i32(264))])
+							switch t3 + i32(-1) {
+							case 2:
+								goto l2
+							default:
+								goto l5
+							case 0:
+								t4 := int32(load32(mem, uint64(uint32(v1))+208))
+								t5 := int32(load32(mem, uint32(v1+i32(236))))
+								t6 := m.fn239(t4, t5)
+								mem = m.memory
+								if t6 == 0 {
+									t23 := int32(load32(mem, uint32(v1+i32(256))))
+									t24 := int32(load32(mem, uint32(v1+i32(252))))
+									t25 := int32(load32(mem, uint32(v1+i32(240))))
+									t26 := int32(load32(mem, uint64(uint32(v1))+236))
+									t27 := int32(load32(mem, uint32(v1+i32(244))))
+									if (t23|t24)&(t25|t26|t27^i32(-1)) == 0 {
+										goto l2
+									}
+									goto l5
+								}
+								v3 = i32(0)
+								v2 = i32(10)
+								goto l2
+							case 1:
+								t7 := int32(load32(mem, uint32(v1+i32(244))))
+								v4 = t7
+								if v4 == 0 {
+									goto l7
+								}
+								t8 := int32(load32(mem, uint32(v1+i32(240))))
+								t9 := int32(load32(mem, uint32(v1+i32(236))))
+								v5 = t8 | t9
+								{
+									{
+										t10 := int32(load32(mem, uint32(v1+i32(248))))
+										if t10 != 0 {
+											goto l8
+										}
+										{
+											t11 := int32(load32(mem, uint32(v1+i32(252))))
+											v6 = t11
+											v7 = v6 & v5
+											v7 = v7 - int32(uint32(v7)>>1)&i32(0x55555555)
+											v7 = int32(uint32(v7)>>2)&i32(0x33333333) + v7&i32(0x33333333)
+											t12 := int32(mem[uint32(v1+i32(260))])
+											t13 := int32(uint32((int32(uint32(v7)>>4)+v7)&i32(252645135)*i32(16843009)) >> 24)
+											v7 = t12
+											if uint32(t13) < uint32(v7) {
+												goto l9
+											}
+											t14 := int32(load32(mem, uint32(v1+i32(256))))
+											v8 = t14
+											if v8 == 0 {
+												goto l7
+											}
+											v5 = v8 & v5
+											v5 = v5 - int32(uint32(v5)>>1)&i32(0x55555555)
+											v5 = int32(uint32(v5)>>2)&i32(0x33333333) + v5&i32(0x33333333)
+											t15 := int32(mem[uint32(v1+i32(261))])
+											if uint32(int32(uint32((int32(uint32(v5)>>4)+v5)&i32(252645135)*i32(16843009))>>24)) >= uint32(t15) {
+												goto l7
+											}
+										}
+									l9:
+										v5 = v4 ^ i32(-1)
+										goto l10
+									}
+								l8:
+									t16 := m.fn210(v1+i32(216), v5)
+									mem = m.memory
+									if t16 != 0 {
+										goto l7
+									}
+									t17 := int32(load32(mem, uint64(uint32(v1))+244))
+									v5 = t17 ^ i32(-1)
+									t18 := int32(load32(mem, uint64(uint32(v1))+248))
+									if t18 != 0 {
+										goto l11
+									}
+									t19 := int32(mem[uint32(v1+i32(260))])
+									v7 = t19
+									t20 := int32(load32(mem, uint32(v1+i32(252))))
+									v6 = t20
+								}
+							l10:
+								v4 = v5 & v6
+								v4 = v4 - int32(uint32(v4)>>1)&i32(0x55555555)
+								v4 = int32(uint32(v4)>>2)&i32(0x33333333) + v4&i32(0x33333333)
+								if uint32(int32(uint32((int32(uint32(v4)>>4)+v4)&i32(252645135)*i32(16843009))>>24)) < uint32(v7) {
+									goto l7
+								}
 								t21 := int32(load32(mem, uint32(v1+i32(256))))
 								v4 = t21
 								if v4 == 0 {
-									goto l2
+									goto l5
 								}
-								v4 = v4 & v5
-								v4 = v4 - int32(uint32(v4)>>1)&i32(0x55555555)
-								v4 = int32(uint32(v4)>>2)&i32(0x33333333) + v4&i32(0x33333333)
+								v5 = v4 & v5
+								v5 = v5 - int32(uint32(v5)>>1)&i32(0x55555555)
+								v5 = int32(uint32(v5)>>2)&i32(0x33333333) + v5&i32(0x33333333)
 								t22 := int32(mem[uint32(v1+i32(261))])
-								if uint32(int32(uint32((int32(uint32(v4)>>4)+v4)&i32(252645135)*i32(16843009))>>24)) >= uint32(t22) {
-									goto l2
+								if uint32(int32(uint32((int32(uint32(v5)>>4)+v5)&i32(252645135)*i32(16843009))>>24)) >= uint32(t22) {
+									goto l5
 								}
-								v3 = i32(-8)
-								goto l2
+								goto l7
 							}
-							v3 = i32(-8)
-							goto l2
 						}
 					}
+					v3 = i32(-8)
+					goto l2
 				}
+			}
+		l11:
+			t56 := m.fn210(v1+i32(216), v5)
+			mem = m.memory
+			if t56 == 0 {
+				goto l7
+			}
+		}
+	l5:
+		v2 = i32(0)
+		v3 = i32(0)
+		goto l2
+	l7:
+		t57 := int32(mem[uint64(uint32(v1))+212])
+		if t57 != i32(6) {
+			goto l2
+		}
+		t58 := int64(load64(mem, uint64(uint32(v1))+192))
+		if t58 != i64(0) {
+			goto l2
+		}
+		t59 := int32(load32(mem, uint64(uint32(v1))+244))
+		v7 = t59
+		v5 = v7 ^ i32(-1)
+		{
+			{
+				t60 := int32(load32(mem, uint32(v1+i32(248))))
+				if t60 != 0 {
+					goto l25
+				}
+				t61 := int32(load32(mem, uint32(v1+i32(252))))
+				v6 = t61
+				v4 = v6 & v5
+				v4 = v4 - int32(uint32(v4)>>1)&i32(0x55555555)
+				v4 = int32(uint32(v4)>>2)&i32(0x33333333) + v4&i32(0x33333333)
+				t62 := int32(mem[uint32(v1+i32(260))])
+				t63 := int32(uint32((int32(uint32(v4)>>4)+v4)&i32(252645135)*i32(16843009)) >> 24)
+				v4 = t62
+				if uint32(t63) < uint32(v4) {
+					goto l2
+				}
+				t64 := int32(load32(mem, uint32(v1+i32(256))))
+				v8 = t64
+				if v8 == 0 {
+					goto l26
+				}
+				v5 = v8 & v5
+				v5 = v5 - int32(uint32(v5)>>1)&i32(0x55555555)
+				v5 = int32(uint32(v5)>>2)&i32(0x33333333) + v5&i32(0x33333333)
+				t65 := int32(mem[uint32(v1+i32(261))])
+				if uint32(int32(uint32((int32(uint32(v5)>>4)+v5)&i32(252645135)*i32(16843009))>>24)) >= uint32(t65) {
+					goto l26
+				}
+				goto l2
+			}
+		l25:
+			t66 := m.fn210(v1+i32(216), v5)
+			mem = m.memory
+			if t66 == 0 {
+				goto l2
+			}
+			t67 := int32(mem[uint32(v1+i32(260))])
+			v4 = t67
+			t68 := int32(load32(mem, uint32(v1+i32(252))))
+			v6 = t68
+			t69 := int32(load32(mem, uint64(uint32(v1))+244))
+			v7 = t69
+		}
+	l26:
+		{
+			t70 := int32(load32(mem, uint32(v1+i32(240))))
+			t71 := v6
+			v7 = t70 | v7 ^ i32(-1)
+			v5 = t71 & v7
+			v5 = v5 - int32(uint32(v5)>>1)&i32(0x55555555)
+			v5 = int32(uint32(v5)>>2)&i32(0x33333333) + v5&i32(0x33333333)
+			if uint32(int32(uint32((int32(uint32(v5)>>4)+v5)&i32(252645135)*i32(16843009))>>24)) >= uint32(v4) {
+				goto l27
 			}
 			v3 = i32(-8)
 			goto l2
 		}
+	l27:
+		t72 := int32(load32(mem, uint32(v1+i32(256))))
+		v5 = t72
+		if v5 == 0 {
+			goto l2
+		}
+		v5 = v5 & v7
+		v5 = v5 - int32(uint32(v5)>>1)&i32(0x55555555)
+		v5 = int32(uint32(v5)>>2)&i32(0x33333333) + v5&i32(0x33333333)
+		t73 := int32(mem[uint32(v1+i32(261))])
+		if uint32(int32(uint32((int32(uint32(v5)>>4)+v5)&i32(252645135)*i32(16843009))>>24)) >= uint32(t73) {
+			goto l2
+		}
+		v3 = i32(-8)
 	}
-l5:
-	v2 = i32(0)
-	v3 = i32(0)
 l2:
 	store32(mem, uint64(uint32(v0))+4, uint32(v3))
 	store32(mem, uint32(v0), uint32(v2))
@@ -17860,95 +18118,75 @@ l2:
 func (m *Module) fn210(v0, v1 int32) int32 {
 	var v2, v3, v4, v5, v6, v7 int32
 	mem := m.memory
-	t0 := int32(load32(mem, uint64(uint32(v0))+36))
+	t0 := int32(mem[uint32(v0+i32(45))])
 	v2 = t0
+	t1 := int32(mem[uint32(v0+i32(44))])
+	v3 = t1
+	t2 := int32(load32(mem, uint32(v0+i32(40))))
+	v4 = t2
+	t3 := int32(load32(mem, uint64(uint32(v0))+36))
+	v5 = t3
 	{
-		{
-			t1 := int32(load32(mem, uint64(uint32(v0))+32))
-			v3 = t1
-			if v3 != 0 {
-				goto l0
-			}
-			v4 = i32(0)
-			v2 = v2 & v1
-			v2 = v2 - int32(uint32(v2)>>1)&i32(0x55555555)
-			v2 = int32(uint32(v2)>>2)&i32(0x33333333) + v2&i32(0x33333333)
-			t2 := int32(mem[uint32(v0+i32(44))])
-			if uint32(int32(uint32((int32(uint32(v2)>>4)+v2)&i32(252645135)*i32(16843009))>>24)) < uint32(t2) {
-				goto l1
-			}
-			v4 = i32(1)
-			t3 := int32(load32(mem, uint32(v0+i32(40))))
-			v2 = t3
-			if v2 == 0 {
-				goto l1
-			}
-			v2 = v2 & v1
-			v2 = v2 - int32(uint32(v2)>>1)&i32(0x55555555)
-			v2 = int32(uint32(v2)>>2)&i32(0x33333333) + v2&i32(0x33333333)
-			t4 := int32(mem[uint32(v0+i32(45))])
-			var p5 int32
-			if uint32(int32(uint32((int32(uint32(v2)>>4)+v2)&i32(252645135)*i32(16843009))>>24)) >= uint32(t4) {
-				p5 = 1
-			}
-			return p5
+		t4 := int32(load32(mem, uint64(uint32(v0))+32))
+		v0 = t4
+		if v0 != 0 {
+			goto l0
 		}
-	l0:
-		t6 := int32(mem[uint32(v0+i32(45))])
-		v5 = t6
-		t7 := int32(load32(mem, uint32(v0+i32(40))))
-		v4 = t7
-		{
-			t8 := v2
-			v6 = v3 ^ i32(-1)
-			v3 = t8 & v6
-			v7 = v3 - int32(uint32(v3)>>1)&i32(0x55555555)
-			v7 = int32(uint32(v7)>>2)&i32(0x33333333) + v7&i32(0x33333333)
-			t9 := int32(mem[uint32(v0+i32(44))])
-			t10 := int32(uint32((int32(uint32(v7)>>4)+v7)&i32(252645135)*i32(16843009)) >> 24)
-			v7 = t9
-			if uint32(t10) >= uint32(v7) {
-				goto l2
-			}
-			v0 = v2 - int32(uint32(v2)>>1)&i32(0x55555555)
-			v0 = int32(uint32(v0)>>2)&i32(0x33333333) + v0&i32(0x33333333)
-			v7 = int32(uint32((int32(uint32(v0)>>4)+v0)&i32(252645135)*i32(16843009)) >> 24)
-			v3 = v2
+		v0 = v5
+		goto l1
+	}
+l0:
+	{
+		t5 := v5
+		v6 = v0 ^ i32(-1)
+		v0 = t5 & v6
+		v7 = v0 - int32(uint32(v0)>>1)&i32(0x55555555)
+		v7 = int32(uint32(v7)>>2)&i32(0x33333333) + v7&i32(0x33333333)
+		if uint32(int32(uint32((int32(uint32(v7)>>4)+v7)&i32(252645135)*i32(16843009))>>24)) >= uint32(v3) {
+			goto l2
 		}
-	l2:
-		v0 = v4 & v6
-		v2 = v0 - int32(uint32(v0)>>1)&i32(0x55555555)
-		v2 = int32(uint32(v2)>>2)&i32(0x33333333) + v2&i32(0x33333333)
-		if uint32(int32(uint32((int32(uint32(v2)>>4)+v2)&i32(252645135)*i32(16843009))>>24)) >= uint32(v5) {
-			goto l3
-		}
-		v0 = v4 - int32(uint32(v4)>>1)&i32(0x55555555)
+		v0 = v5 - int32(uint32(v5)>>1)&i32(0x55555555)
 		v0 = int32(uint32(v0)>>2)&i32(0x33333333) + v0&i32(0x33333333)
-		v5 = int32(uint32((int32(uint32(v0)>>4)+v0)&i32(252645135)*i32(16843009)) >> 24)
-		v0 = v4
-	l3:
-		v4 = i32(0)
-		v2 = v3 & v1
-		v2 = v2 - int32(uint32(v2)>>1)&i32(0x55555555)
-		v2 = int32(uint32(v2)>>2)&i32(0x33333333) + v2&i32(0x33333333)
-		if uint32(int32(uint32((int32(uint32(v2)>>4)+v2)&i32(252645135)*i32(16843009))>>24)) < uint32(v7) {
-			goto l1
-		}
-		v4 = i32(1)
-		if v0 == 0 {
-			goto l1
-		}
+		v3 = int32(uint32((int32(uint32(v0)>>4)+v0)&i32(252645135)*i32(16843009)) >> 24)
+		v0 = v5
+	}
+l2:
+	v5 = v4 & v6
+	v6 = v5 - int32(uint32(v5)>>1)&i32(0x55555555)
+	v6 = int32(uint32(v6)>>2)&i32(0x33333333) + v6&i32(0x33333333)
+	if uint32(int32(uint32((int32(uint32(v6)>>4)+v6)&i32(252645135)*i32(16843009))>>24)) < uint32(v2) {
+		goto l3
+	}
+	v4 = v5
+	goto l1
+l3:
+	v5 = v4 - int32(uint32(v4)>>1)&i32(0x55555555)
+	v5 = int32(uint32(v5)>>2)&i32(0x33333333) + v5&i32(0x33333333)
+	v2 = int32(uint32((int32(uint32(v5)>>4)+v5)&i32(252645135)*i32(16843009)) >> 24)
+l1:
+	v5 = i32(0)
+	{
 		v0 = v0 & v1
 		v0 = v0 - int32(uint32(v0)>>1)&i32(0x55555555)
 		v0 = int32(uint32(v0)>>2)&i32(0x33333333) + v0&i32(0x33333333)
-		var p11 int32
-		if uint32(int32(uint32((int32(uint32(v0)>>4)+v0)&i32(252645135)*i32(16843009))>>24)) >= uint32(v5) {
-			p11 = 1
+		if uint32(int32(uint32((int32(uint32(v0)>>4)+v0)&i32(252645135)*i32(16843009))>>24)) < uint32(v3) {
+			goto l4
 		}
-		v4 = p11
+		v5 = i32(1)
+		if v4 == 0 {
+			goto l4
+		}
+		v0 = v4 & v1
+		v0 = v0 - int32(uint32(v0)>>1)&i32(0x55555555)
+		v0 = int32(uint32(v0)>>2)&i32(0x33333333) + v0&i32(0x33333333)
+		var p6 int32
+		if uint32(int32(uint32((int32(uint32(v0)>>4)+v0)&i32(252645135)*i32(16843009))>>24)) >= uint32(v2) {
+			p6 = 1
+		}
+		v5 = p6
 	}
-l1:
-	return v4
+l4:
+	return v5
 }
 func (m *Module) fn211(v0 int32, v1 int64) int32 {
 	var v2 int32
@@ -30064,16 +30302,16 @@ l2:
 l9:
 	{
 		t40 := int32(load32(mem, uint32(v0+i32(240))))
-		v5 = t40
+		v8 = t40
 		t41 := int32(load32(mem, uint32(v0+i32(236))))
-		t42 := v5
+		t42 := v8
 		v3 = t41
 		t43 := int32(load32(mem, uint32(v0+i32(244))))
 		t44 := t42 | v3
-		v8 = t43
-		t45 := t44 | v8
-		v4 = i32_shl(i32(1), v1)
-		if t45&v4 != 0 {
+		v4 = t43
+		t45 := t44 | v4
+		v5 = i32_shl(i32(1), v1)
+		if t45&v5 != 0 {
 			return
 		}
 		switch v2 {
@@ -30081,141 +30319,235 @@ l9:
 			goto l16
 		case 0:
 			t46 := v0
-			v3 = v3 | v4
+			v3 = v3 | v5
 			store32(mem, uint64(uint32(t46))+236, uint32(v3))
 			goto l16
 		case 1:
-			store32(mem, uint64(uint32(v0))+240, uint32(v5|v4))
+			t47 := v0
+			v8 = v8 | v5
+			store32(mem, uint64(uint32(t47))+240, uint32(v8))
 			goto l16
 		case 2:
-			store32(mem, uint64(uint32(v0))+244, uint32(v8|v4))
+			t48 := v0
+			v4 = v4 | v5
+			store32(mem, uint64(uint32(t48))+244, uint32(v4))
 		}
 	l16:
-		t47 := int32(mem[uint32(v0+i32(264))])
-		if t47 != 0 {
+		t49 := int32(mem[uint32(v0+i32(264))])
+		if t49 != 0 {
 			return
 		}
-		v4 = i32(1)
 		{
-			v5 = v0 + i32(216)
-			t48 := m.fn343(v5, v3)
-			mem = m.memory
-			if t48 != 0 {
-				goto l17
+			{
+				{
+					{
+						{
+							t50 := int32(load32(mem, uint64(uint32(v0))+248))
+							if t50 != 0 {
+								goto l17
+							}
+							v5 = i32(1)
+							{
+								t51 := int32(load32(mem, uint32(v0+i32(252))))
+								v10 = t51
+								v1 = v10 & v3
+								v1 = v1 - int32(uint32(v1)>>1)&i32(0x55555555)
+								v1 = int32(uint32(v1)>>2)&i32(0x33333333) + v1&i32(0x33333333)
+								t52 := int32(mem[uint32(v0+i32(260))])
+								t53 := int32(uint32((int32(uint32(v1)>>4)+v1)&i32(252645135)*i32(16843009)) >> 24)
+								v1 = t52
+								if uint32(t53) < uint32(v1) {
+									goto l18
+								}
+								t54 := int32(load32(mem, uint32(v0+i32(256))))
+								v6 = t54
+								if v6 == 0 {
+									goto l19
+								}
+								v5 = i32(1)
+								v3 = v6 & v3
+								v3 = v3 - int32(uint32(v3)>>1)&i32(0x55555555)
+								v3 = int32(uint32(v3)>>2)&i32(0x33333333) + v3&i32(0x33333333)
+								t55 := int32(mem[uint32(v0+i32(261))])
+								if uint32(int32(uint32((int32(uint32(v3)>>4)+v3)&i32(252645135)*i32(16843009))>>24)) >= uint32(t55) {
+									goto l19
+								}
+							}
+						l18:
+							v3 = v8 | v4 ^ i32(-1)
+							goto l20
+						}
+					l17:
+						v5 = i32(1)
+						t56 := m.fn343(v0+i32(216), v3)
+						mem = m.memory
+						if t56 != 0 {
+							goto l19
+						}
+						t57 := int32(load32(mem, uint64(uint32(v0))+244))
+						v4 = t57
+						t58 := int32(load32(mem, uint64(uint32(v0))+240))
+						v3 = v4 | t58 ^ i32(-1)
+						t59 := int32(load32(mem, uint64(uint32(v0))+248))
+						if t59 != 0 {
+							goto l21
+						}
+						t60 := int32(mem[uint32(v0+i32(260))])
+						v1 = t60
+						t61 := int32(load32(mem, uint32(v0+i32(252))))
+						v10 = t61
+					}
+				l20:
+					{
+						v5 = v3 & v10
+						v5 = v5 - int32(uint32(v5)>>1)&i32(0x55555555)
+						v5 = int32(uint32(v5)>>2)&i32(0x33333333) + v5&i32(0x33333333)
+						if uint32(int32(uint32((int32(uint32(v5)>>4)+v5)&i32(252645135)*i32(16843009))>>24)) < uint32(v1) {
+							goto l22
+						}
+						v5 = i32(0)
+						t62 := int32(load32(mem, uint32(v0+i32(256))))
+						v8 = t62
+						if v8 == 0 {
+							goto l19
+						}
+						v3 = v8 & v3
+						v3 = v3 - int32(uint32(v3)>>1)&i32(0x55555555)
+						v3 = int32(uint32(v3)>>2)&i32(0x33333333) + v3&i32(0x33333333)
+						t63 := int32(mem[uint32(v0+i32(261))])
+						if uint32(int32(uint32((int32(uint32(v3)>>4)+v3)&i32(252645135)*i32(16843009))>>24)) >= uint32(t63) {
+							goto l19
+						}
+					}
+				l22:
+					v3 = v4 ^ i32(-1)
+					goto l23
+				l21:
+					v5 = i32(0)
+					t64 := m.fn343(v0+i32(216), v3)
+					mem = m.memory
+					if t64 != 0 {
+						goto l19
+					}
+					t65 := int32(load32(mem, uint64(uint32(v0))+244))
+					v3 = t65 ^ i32(-1)
+					t66 := int32(load32(mem, uint64(uint32(v0))+248))
+					if t66 != 0 {
+						goto l24
+					}
+					t67 := int32(mem[uint32(v0+i32(260))])
+					v1 = t67
+					t68 := int32(load32(mem, uint32(v0+i32(252))))
+					v10 = t68
+				}
+			l23:
+				v5 = i32(3)
+				v4 = v3 & v10
+				v4 = v4 - int32(uint32(v4)>>1)&i32(0x55555555)
+				v4 = int32(uint32(v4)>>2)&i32(0x33333333) + v4&i32(0x33333333)
+				if uint32(int32(uint32((int32(uint32(v4)>>4)+v4)&i32(252645135)*i32(16843009))>>24)) < uint32(v1) {
+					goto l19
+				}
+				t69 := int32(load32(mem, uint32(v0+i32(256))))
+				v4 = t69
+				if v4 == 0 {
+					goto l25
+				}
+				v3 = v4 & v3
+				v3 = v3 - int32(uint32(v3)>>1)&i32(0x55555555)
+				v3 = int32(uint32(v3)>>2)&i32(0x33333333) + v3&i32(0x33333333)
+				t70 := int32(mem[uint32(v0+i32(261))])
+				if uint32(int32(uint32((int32(uint32(v3)>>4)+v3)&i32(252645135)*i32(16843009))>>24)) < uint32(t70) {
+					goto l19
+				}
+				goto l25
 			}
-			v4 = i32(0)
-			t49 := int32(load32(mem, uint64(uint32(v0))+244))
-			t50 := int32(load32(mem, uint64(uint32(v0))+240))
-			t51 := m.fn343(v5, t49|t50^i32(-1))
+		l24:
+			v5 = i32(3)
+			t71 := m.fn343(v0+i32(216), v3)
 			mem = m.memory
-			if t51 != 0 {
-				goto l17
+			if t71 == 0 {
+				goto l19
 			}
-			t52 := int32(load32(mem, uint64(uint32(v0))+244))
-			t53 := m.fn343(v5, t52^i32(-1))
-			mem = m.memory
-			p54 := i32(3)
-			if t53 != 0 {
-				p54 = i32(2)
-			}
-			v4 = p54
 		}
-	l17:
-		mem[uint64(uint32(v0))+264] = byte(v4)
+	l25:
+		v5 = i32(2)
+	l19:
+		mem[uint64(uint32(v0))+264] = byte(v5)
 	}
 }
 func (m *Module) fn343(v0, v1 int32) int32 {
 	var v2, v3, v4, v5, v6, v7 int32
 	mem := m.memory
-	t0 := int32(load32(mem, uint64(uint32(v0))+36))
+	t0 := int32(mem[uint32(v0+i32(45))])
 	v2 = t0
+	t1 := int32(mem[uint32(v0+i32(44))])
+	v3 = t1
+	t2 := int32(load32(mem, uint32(v0+i32(40))))
+	v4 = t2
+	t3 := int32(load32(mem, uint64(uint32(v0))+36))
+	v5 = t3
 	{
-		{
-			t1 := int32(load32(mem, uint64(uint32(v0))+32))
-			v3 = t1
-			if v3 != 0 {
-				goto l0
-			}
-			v4 = i32(0)
-			v2 = v2 & v1
-			v2 = v2 - int32(uint32(v2)>>1)&i32(0x55555555)
-			v2 = int32(uint32(v2)>>2)&i32(0x33333333) + v2&i32(0x33333333)
-			t2 := int32(mem[uint32(v0+i32(44))])
-			if uint32(int32(uint32((int32(uint32(v2)>>4)+v2)&i32(252645135)*i32(16843009))>>24)) < uint32(t2) {
-				goto l1
-			}
-			v4 = i32(1)
-			t3 := int32(load32(mem, uint32(v0+i32(40))))
-			v2 = t3
-			if v2 == 0 {
-				goto l1
-			}
-			v2 = v2 & v1
-			v2 = v2 - int32(uint32(v2)>>1)&i32(0x55555555)
-			v2 = int32(uint32(v2)>>2)&i32(0x33333333) + v2&i32(0x33333333)
-			t4 := int32(mem[uint32(v0+i32(45))])
-			var p5 int32
-			if uint32(int32(uint32((int32(uint32(v2)>>4)+v2)&i32(252645135)*i32(16843009))>>24)) >= uint32(t4) {
-				p5 = 1
-			}
-			return p5
+		t4 := int32(load32(mem, uint64(uint32(v0))+32))
+		v0 = t4
+		if v0 != 0 {
+			goto l0
 		}
-	l0:
-		t6 := int32(mem[uint32(v0+i32(45))])
-		v5 = t6
-		t7 := int32(load32(mem, uint32(v0+i32(40))))
-		v4 = t7
-		{
-			t8 := v2
-			v6 = v3 ^ i32(-1)
-			v3 = t8 & v6
-			v7 = v3 - int32(uint32(v3)>>1)&i32(0x55555555)
-			v7 = int32(uint32(v7)>>2)&i32(0x33333333) + v7&i32(0x33333333)
-			t9 := int32(mem[uint32(v0+i32(44))])
-			t10 := int32(uint32((int32(uint32(v7)>>4)+v7)&i32(252645135)*i32(16843009)) >> 24)
-			v7 = t9
-			if uint32(t10) >= uint32(v7) {
-				goto l2
-			}
-			v0 = v2 - int32(uint32(v2)>>1)&i32(0x55555555)
-			v0 = int32(uint32(v0)>>2)&i32(0x33333333) + v0&i32(0x33333333)
-			v7 = int32(uint32((int32(uint32(v0)>>4)+v0)&i32(252645135)*i32(16843009)) >> 24)
-			v3 = v2
+		v0 = v5
+		goto l1
+	}
+l0:
+	{
+		t5 := v5
+		v6 = v0 ^ i32(-1)
+		v0 = t5 & v6
+		v7 = v0 - int32(uint32(v0)>>1)&i32(0x55555555)
+		v7 = int32(uint32(v7)>>2)&i32(0x33333333) + v7&i32(0x33333333)
+		if uint32(int32(uint32((int32(uint32(v7)>>4)+v7)&i32(252645135)*i32(16843009))>>24)) >= uint32(v3) {
+			goto l2
 		}
-	l2:
-		v0 = v4 & v6
-		v2 = v0 - int32(uint32(v0)>>1)&i32(0x55555555)
-		v2 = int32(uint32(v2)>>2)&i32(0x33333333) + v2&i32(0x33333333)
-		if uint32(int32(uint32((int32(uint32(v2)>>4)+v2)&i32(252645135)*i32(16843009))>>24)) >= uint32(v5) {
-			goto l3
-		}
-		v0 = v4 - int32(uint32(v4)>>1)&i32(0x55555555)
+		v0 = v5 - int32(uint32(v5)>>1)&i32(0x55555555)
 		v0 = int32(uint32(v0)>>2)&i32(0x33333333) + v0&i32(0x33333333)
-		v5 = int32(uint32((int32(uint32(v0)>>4)+v0)&i32(252645135)*i32(16843009)) >> 24)
-		v0 = v4
-	l3:
-		v4 = i32(0)
-		v2 = v3 & v1
-		v2 = v2 - int32(uint32(v2)>>1)&i32(0x55555555)
-		v2 = int32(uint32(v2)>>2)&i32(0x33333333) + v2&i32(0x33333333)
-		if uint32(int32(uint32((int32(uint32(v2)>>4)+v2)&i32(252645135)*i32(16843009))>>24)) < uint32(v7) {
-			goto l1
-		}
-		v4 = i32(1)
-		if v0 == 0 {
-			goto l1
-		}
+		v3 = int32(uint32((int32(uint32(v0)>>4)+v0)&i32(252645135)*i32(16843009)) >> 24)
+		v0 = v5
+	}
+l2:
+	v5 = v4 & v6
+	v6 = v5 - int32(uint32(v5)>>1)&i32(0x55555555)
+	v6 = int32(uint32(v6)>>2)&i32(0x33333333) + v6&i32(0x33333333)
+	if uint32(int32(uint32((int32(uint32(v6)>>4)+v6)&i32(252645135)*i32(16843009))>>24)) < uint32(v2) {
+		goto l3
+	}
+	v4 = v5
+	goto l1
+l3:
+	v5 = v4 - int32(uint32(v4)>>1)&i32(0x55555555)
+	v5 = int32(uint32(v5)>>2)&i32(0x33333333) + v5&i32(0x33333333)
+	v2 = int32(uint32((int32(uint32(v5)>>4)+v5)&i32(252645135)*i32(16843009)) >> 24)
+l1:
+	v5 = i32(0)
+	{
 		v0 = v0 & v1
 		v0 = v0 - int32(uint32(v0)>>1)&i32(0x55555555)
 		v0 = int32(uint32(v0)>>2)&i32(0x33333333) + v0&i32(0x33333333)
-		var p11 int32
-		if uint32(int32(uint32((int32(uint32(v0)>>4)+v0)&i32(252645135)*i32(16843009))>>24)) >= uint32(v5) {
-			p11 = 1
+		if uint32(int32(uint32((int32(uint32(v0)>>4)+v0)&i32(252645135)*i32(16843009))>>24)) < uint32(v3) {
+			goto l4
 		}
-		v4 = p11
+		v5 = i32(1)
+		if v4 == 0 {
+			goto l4
+		}
+		v0 = v4 & v1
+		v0 = v0 - int32(uint32(v0)>>1)&i32(0x55555555)
+		v0 = int32(uint32(v0)>>2)&i32(0x33333333) + v0&i32(0x33333333)
+		var p6 int32
+		if uint32(int32(uint32((int32(uint32(v0)>>4)+v0)&i32(252645135)*i32(16843009))>>24)) >= uint32(v2) {
+			p6 = 1
+		}
+		v5 = p6
 	}
-l1:
-	return v4
+l4:
+	return v5
 }
 func (m *Module) fn344(v0, v1, v2, v3 int32) {
 	var v4, v5, v6 int32
@@ -30498,12 +30830,45 @@ func (m *Module) fn347(v0 int32) int32 {
 			goto l0
 		}
 		t18 := int32(load32(mem, uint32(v0+i32(244))))
-		t19 := m.fn343(v0+i32(216), t18^i32(-1))
-		p20 := i32(-5)
-		if t19 != 0 {
-			p20 = i32(-4)
+		v5 = t18 ^ i32(-1)
+		{
+			{
+				t19 := int32(load32(mem, uint32(v0+i32(248))))
+				if t19 != 0 {
+					goto l6
+				}
+				t20 := int32(load32(mem, uint32(v0+i32(252))))
+				v2 = t20 & v5
+				v2 = v2 - int32(uint32(v2)>>1)&i32(0x55555555)
+				v2 = int32(uint32(v2)>>2)&i32(0x33333333) + v2&i32(0x33333333)
+				t21 := int32(mem[uint32(v0+i32(260))])
+				if uint32(int32(uint32((int32(uint32(v2)>>4)+v2)&i32(252645135)*i32(16843009))>>24)) < uint32(t21) {
+					goto l7
+				}
+				v1 = i32(-4)
+				t22 := int32(load32(mem, uint32(v0+i32(256))))
+				v2 = t22
+				if v2 == 0 {
+					goto l0
+				}
+				v5 = v2 & v5
+				v5 = v5 - int32(uint32(v5)>>1)&i32(0x55555555)
+				v5 = int32(uint32(v5)>>2)&i32(0x33333333) + v5&i32(0x33333333)
+				t23 := int32(mem[uint32(v0+i32(261))])
+				if uint32(int32(uint32((int32(uint32(v5)>>4)+v5)&i32(252645135)*i32(16843009))>>24)) >= uint32(t23) {
+					goto l0
+				}
+				goto l7
+			}
+		l6:
+			v1 = i32(-4)
+			t24 := m.fn343(v0+i32(216), v5)
+			if t24 != 0 {
+				goto l0
+			}
 		}
-		v1 = p20
+	l7:
+		v1 = i32(-5)
 	}
 l0:
 	return v1
@@ -35416,257 +35781,240 @@ func (m *Module) fn402(v0, v1 int32) int32 {
 	}
 }
 func (m *Module) fn403(v0, v1, v2, v3 int32) int32 {
-	var v4, v5, v6, v7, v8, v9, v10, v11, v12 int32
-	var v13 int64
+	var v4, v5, v6, v7, v8, v9, v10, v11, v12, v13, v14 int32
+	var v15 int64
 	t0 := m.g0
 	v4 = t0 - i32(16)
-	t1 := v4 + i32(8)
-	v5 = v0 + i32(356)
 	mem := m.memory
-	t2 := int32(load32(mem, uint32(v5)))
-	store32(mem, uint32(t1), uint32(t2))
-	t3 := v4
-	v6 = v0 + i32(348)
-	t4 := int64(load64(mem, uint32(v6)))
-	store64(mem, uint32(t3), uint64(t4))
 	{
 		{
-			if v2 != 0 {
+			v5 = v0 + i32(348)
+			t1 := int32(load32(mem, uint32(v5)))
+			v6 = t1
+			t2 := int32(load32(mem, uint64(uint32(v0))+59776))
+			if v6 != t2 {
 				goto l0
 			}
-			t5 := int32(load32(mem, uint32(v6)))
-			v6 = t5
-			goto l1
+			v7 = v6
+			t3 := int32(load32(mem, uint32(v0+i32(352))))
+			v8 = t3
+			t4 := int32(load32(mem, uint32(v0+i32(59780))))
+			if v8 == t4 {
+				goto l1
+			}
 		}
 	l0:
-		{
-			{
-				t6 := int32(load32(mem, uint32(v6)))
-				v6 = t6
-				t7 := v6
-				v2 = v2 ^ i32(-1)
-				v7 = t7 & v2
-				v7 = v7 - int32(uint32(v7)>>1)&i32(0x55555555)
-				v7 = int32(uint32(v7)>>2)&i32(0x33333333) + v7&i32(0x33333333)
-				t8 := int32(mem[uint32(v5)])
-				if uint32(int32(uint32((int32(uint32(v7)>>4)+v7)&i32(252645135)*i32(16843009))>>24)) < uint32(t8) {
-					goto l2
-				}
-				t9 := int32(load32(mem, uint32(v4)))
-				store32(mem, uint32(v4), uint32(t9&v2))
-				goto l3
-			}
-		l2:
-			t10 := v4
-			v5 = v6 - int32(uint32(v6)>>1)&i32(0x55555555)
-			v5 = int32(uint32(v5)>>2)&i32(0x33333333) + v5&i32(0x33333333)
-			mem[uint64(uint32(t10))+8] = byte(int32(uint32((int32(uint32(v5)>>4)+v5)&i32(252645135)*i32(16843009)) >> 24))
-		}
-	l3:
-		{
-			t11 := int32(load32(mem, uint32(v0+i32(352))))
-			v7 = t11
-			v5 = v7 & v2
-			v5 = v5 - int32(uint32(v5)>>1)&i32(0x55555555)
-			v5 = int32(uint32(v5)>>2)&i32(0x33333333) + v5&i32(0x33333333)
-			t12 := int32(mem[uint32(v0+i32(357))])
-			if uint32(int32(uint32((int32(uint32(v5)>>4)+v5)&i32(252645135)*i32(16843009))>>24)) < uint32(t12) {
-				goto l4
-			}
-			t13 := int32(load32(mem, uint64(uint32(v4))+4))
-			store32(mem, uint64(uint32(v4))+4, uint32(t13&v2))
-			goto l1
-		}
-	l4:
-		t14 := v4 + i32(9)
-		v2 = v7 - int32(uint32(v7)>>1)&i32(0x55555555)
-		v2 = int32(uint32(v2)>>2)&i32(0x33333333) + v2&i32(0x33333333)
-		mem[uint32(t14)] = byte(int32(uint32((int32(uint32(v2)>>4)+v2)&i32(252645135)*i32(16843009)) >> 24))
-	}
-l1:
-	{
-		{
-			t15 := int32(load32(mem, uint64(uint32(v0))+59776))
-			if v6 != t15 {
-				goto l5
-			}
-			t16 := int32(load32(mem, uint32(v0+i32(352))))
-			v2 = t16
-			t17 := int32(load32(mem, uint32(v0+i32(59780))))
-			if v2 == t17 {
-				goto l6
-			}
-		}
-	l5:
-		v2 = v6 - int32(uint32(v6)>>1)&i32(0x55555555)
-		v2 = int32(uint32(v2)>>2)&i32(0x33333333) + v2&i32(0x33333333)
-		v8 = int32(uint32((int32(uint32(v2)>>4)+v2)&i32(252645135)*i32(16843009)) >> 24)
-		v5 = i32(0)
+		v9 = v6 - int32(uint32(v6)>>1)&i32(0x55555555)
+		v9 = int32(uint32(v9)>>2)&i32(0x33333333) + v9&i32(0x33333333)
+		v10 = int32(uint32((int32(uint32(v9)>>4)+v9)&i32(252645135)*i32(16843009)) >> 24)
+		v11 = i32(0)
 		v7 = i32(0)
 		{
-			t18 := int32(load32(mem, uint64(uint32(v0))+55096))
-			v9 = t18
-			if v9 == 0 {
-				goto l7
+			t5 := int32(load32(mem, uint64(uint32(v0))+55096))
+			v12 = t5
+			if v12 == 0 {
+				goto l2
 			}
-			v10 = v9 & i32(3)
-			if uint32(v9+i32(-1)) >= uint32(i32(3)) {
-				goto l8
+			v13 = v12 & i32(3)
+			if uint32(v12+i32(-1)) >= uint32(i32(3)) {
+				goto l3
 			}
-			v2 = i32(0)
+			v9 = i32(0)
 			v7 = i32(0)
-			goto l9
-		l8:
-			v11 = v9 & i32(-4)
-			v2 = i32(0)
+			goto l4
+		l3:
+			v14 = v12 & i32(-4)
+			v9 = i32(0)
 			v7 = i32(0)
-		l10:
+		l5:
 			{
-				t19 := v6
-				v12 = v0 + v2
-				t20 := int32(mem[uint32(v12+i32(55067))])
-				t21 := int32(mem[uint32(v12+i32(55066))])
-				t22 := int32(mem[uint32(v12+i32(55065))])
-				t23 := int32(mem[uint32(v12+i32(55064))])
-				v7 = i32_shl(i32_shr_u(t19, t20)&i32(1), v2+i32(3)) | (i32_shl(i32_shr_u(v6, t21)&i32(1), v2+i32(2)) | (i32_shl(i32_shr_u(v6, t22)&i32(1), v2+i32(1)) | (i32_shl(i32_shr_u(v6, t23)&i32(1), v2) | v7)))
-				v2 = v2 + i32(4)
-				if v2 != v11 {
-					goto l10
+				t6 := v6
+				v8 = v0 + v9
+				t7 := int32(mem[uint32(v8+i32(55067))])
+				t8 := int32(mem[uint32(v8+i32(55066))])
+				t9 := int32(mem[uint32(v8+i32(55065))])
+				t10 := int32(mem[uint32(v8+i32(55064))])
+				v7 = i32_shl(i32_shr_u(t6, t7)&i32(1), v9+i32(3)) | (i32_shl(i32_shr_u(v6, t8)&i32(1), v9+i32(2)) | (i32_shl(i32_shr_u(v6, t9)&i32(1), v9+i32(1)) | (i32_shl(i32_shr_u(v6, t10)&i32(1), v9) | v7)))
+				v9 = v9 + i32(4)
+				if v9 != v14 {
+					goto l5
 				}
 			}
-		l9:
-			if v10 == 0 {
-				goto l7
+		l4:
+			if v13 == 0 {
+				goto l2
 			}
-			v12 = v0 + i32(55064)
-		l11:
+			v8 = v0 + i32(55064)
+		l6:
 			{
-				t24 := int32(mem[uint32(v12+v2)])
-				v7 = i32_shl(i32_shr_u(v6, t24)&i32(1), v2) | v7
-				v2 = v2 + i32(1)
-				v10 = v10 + i32(-1)
-				if v10 != 0 {
-					goto l11
+				t11 := int32(mem[uint32(v8+v9)])
+				v7 = i32_shl(i32_shr_u(v6, t11)&i32(1), v9) | v7
+				v9 = v9 + i32(1)
+				v13 = v13 + i32(-1)
+				if v13 != 0 {
+					goto l6
 				}
+			}
+		}
+	l2:
+		store32(mem, uint64(uint32(v0))+59744, uint32(v10))
+		store32(mem, uint32(v0+i32(59756)), uint32(v7))
+		store64(mem, uint32(v0+i32(59748)), uint64(i64(0)))
+		t12 := int32(load32(mem, uint32(v0+i32(352))))
+		v7 = t12
+		v9 = v7 - int32(uint32(v7)>>1)&i32(0x55555555)
+		v10 = int32(uint32(v9)>>2)&i32(0x33333333) + v9&i32(0x33333333)
+		if v12 == 0 {
+			goto l7
+		}
+		v13 = v12 & i32(3)
+		if uint32(v12+i32(-1)) >= uint32(i32(3)) {
+			goto l8
+		}
+		v9 = i32(0)
+		v11 = i32(0)
+		goto l9
+	l8:
+		v14 = v12 & i32(-4)
+		v9 = i32(0)
+		v11 = i32(0)
+	l10:
+		{
+			t13 := v7
+			v8 = v0 + v9
+			t14 := int32(mem[uint32(v8+i32(55067))])
+			t15 := int32(mem[uint32(v8+i32(55066))])
+			t16 := int32(mem[uint32(v8+i32(55065))])
+			t17 := int32(mem[uint32(v8+i32(55064))])
+			v11 = i32_shl(i32_shr_u(t13, t14)&i32(1), v9+i32(3)) | (i32_shl(i32_shr_u(v7, t15)&i32(1), v9+i32(2)) | (i32_shl(i32_shr_u(v7, t16)&i32(1), v9+i32(1)) | (i32_shl(i32_shr_u(v7, t17)&i32(1), v9) | v11)))
+			v9 = v9 + i32(4)
+			if v9 != v14 {
+				goto l10
+			}
+		}
+	l9:
+		if v13 == 0 {
+			goto l7
+		}
+		v8 = v0 + i32(55064)
+	l11:
+		{
+			t18 := int32(mem[uint32(v8+v9)])
+			v11 = i32_shl(i32_shr_u(v7, t18)&i32(1), v9) | v11
+			v9 = v9 + i32(1)
+			v13 = v13 + i32(-1)
+			if v13 != 0 {
+				goto l11
 			}
 		}
 	l7:
-		store32(mem, uint64(uint32(v0))+59744, uint32(v8))
-		store32(mem, uint32(v0+i32(59756)), uint32(v7))
-		store64(mem, uint32(v0+i32(59748)), uint64(i64(0)))
-		t25 := int32(load32(mem, uint32(v0+i32(352))))
-		v6 = t25
-		v2 = v6 - int32(uint32(v6)>>1)&i32(0x55555555)
-		v11 = int32(uint32(v2)>>2)&i32(0x33333333) + v2&i32(0x33333333)
-		if v9 == 0 {
+		store32(mem, uint32(v0+i32(59772)), uint32(v11))
+		store64(mem, uint32(v0+i32(59764)), uint64(i64(0)))
+		t19 := int64(load64(mem, uint64(uint32(v0))+348))
+		t20 := v0
+		v15 = t19
+		store64(mem, uint64(uint32(t20))+59776, uint64(v15))
+		store32(mem, uint32(v0+i32(59760)), uint32(int32(uint32((int32(uint32(v10)>>4)+v10)&i32(252645135)*i32(16843009))>>24)))
+		v8 = int32(int64(uint64(v15) >> 32))
+		v7 = int32(v15)
+	}
+l1:
+	t21 := int32(mem[uint32(v0+i32(356))])
+	v11 = t21
+	{
+		if v2 != 0 {
 			goto l12
 		}
-		v12 = v9 & i32(3)
-		if uint32(v9+i32(-1)) >= uint32(i32(3)) {
-			goto l13
-		}
-		v2 = i32(0)
-		v5 = i32(0)
-		goto l14
-	l13:
-		v10 = v9 & i32(-4)
-		v2 = i32(0)
-		v5 = i32(0)
-	l15:
+		v9 = v8
+		goto l13
+	l12:
+		v14 = v0 + i32(358)
+		t22 := int32(mem[uint32(v0+i32(357))])
+		v13 = t22
 		{
-			t26 := v6
-			v7 = v0 + v2
-			t27 := int32(mem[uint32(v7+i32(55067))])
-			t28 := int32(mem[uint32(v7+i32(55066))])
-			t29 := int32(mem[uint32(v7+i32(55065))])
-			t30 := int32(mem[uint32(v7+i32(55064))])
-			v5 = i32_shl(i32_shr_u(t26, t27)&i32(1), v2+i32(3)) | (i32_shl(i32_shr_u(v6, t28)&i32(1), v2+i32(2)) | (i32_shl(i32_shr_u(v6, t29)&i32(1), v2+i32(1)) | (i32_shl(i32_shr_u(v6, t30)&i32(1), v2) | v5)))
-			v2 = v2 + i32(4)
-			if v2 != v10 {
-				goto l15
+			t23 := v6
+			v9 = v2 ^ i32(-1)
+			v5 = t23 & v9
+			v5 = v5 - int32(uint32(v5)>>1)&i32(0x55555555)
+			v5 = int32(uint32(v5)>>2)&i32(0x33333333) + v5&i32(0x33333333)
+			if uint32(int32(uint32((int32(uint32(v5)>>4)+v5)&i32(252645135)*i32(16843009))>>24)) < uint32(v11) {
+				goto l14
 			}
+			v7 = v7 & v9
+			goto l15
 		}
 	l14:
-		if v12 == 0 {
-			goto l12
+		v6 = v6 - int32(uint32(v6)>>1)&i32(0x55555555)
+		v6 = int32(uint32(v6)>>2)&i32(0x33333333) + v6&i32(0x33333333)
+		v11 = int32(uint32((int32(uint32(v6)>>4)+v6)&i32(252645135)*i32(16843009)) >> 24)
+	l15:
+		t24 := int32(load16(mem, uint32(v14)))
+		v6 = t24
+		v9 = v8 & v9
+		v14 = v9 - int32(uint32(v9)>>1)&i32(0x55555555)
+		v14 = int32(uint32(v14)>>2)&i32(0x33333333) + v14&i32(0x33333333)
+		if uint32(int32(uint32((int32(uint32(v14)>>4)+v14)&i32(252645135)*i32(16843009))>>24)) >= uint32(v13) {
+			goto l16
 		}
-		v7 = v0 + i32(55064)
+		v9 = v8 - int32(uint32(v8)>>1)&i32(0x55555555)
+		v9 = int32(uint32(v9)>>2)&i32(0x33333333) + v9&i32(0x33333333)
+		v13 = int32(uint32((int32(uint32(v9)>>4)+v9)&i32(252645135)*i32(16843009)) >> 24)
+		v9 = v8
 	l16:
-		{
-			t31 := int32(mem[uint32(v7+v2)])
-			v5 = i32_shl(i32_shr_u(v6, t31)&i32(1), v2) | v5
-			v2 = v2 + i32(1)
-			v12 = v12 + i32(-1)
-			if v12 != 0 {
-				goto l16
-			}
-		}
-	l12:
-		store32(mem, uint32(v0+i32(59772)), uint32(v5))
-		store64(mem, uint32(v0+i32(59764)), uint64(i64(0)))
-		t32 := int64(load64(mem, uint64(uint32(v0))+348))
-		t33 := v0
-		v13 = t32
-		store64(mem, uint64(uint32(t33))+59776, uint64(v13))
-		store32(mem, uint32(v0+i32(59760)), uint32(int32(uint32((int32(uint32(v11)>>4)+v11)&i32(252645135)*i32(16843009))>>24)))
-		v2 = int32(int64(uint64(v13) >> 32))
+		store16(mem, uint32(v4+i32(10)), uint16(v6))
+		mem[uint32(v4+i32(9))] = byte(v13)
+		mem[uint64(uint32(v4))+8] = byte(v11)
+		store32(mem, uint64(uint32(v4))+4, uint32(v9))
+		store32(mem, uint32(v4), uint32(v7))
+		v5 = v4
 	}
-l6:
-	p34 := i32(1)
-	if v2 != 0 {
-		p34 = i32(2)
-	}
-	v7 = p34
-	v2 = v0 + i32(59748)
-	v6 = v4 + i32(8)
-	v5 = v4
-l17:
+l13:
+	store32(mem, uint32(v0+i32(59748)), uint32(v11))
+	t25 := v0 + i32(59752)
+	v6 = v7 & v1
+	v6 = v6 - int32(uint32(v6)>>1)&i32(0x55555555)
+	v6 = int32(uint32(v6)>>2)&i32(0x33333333) + v6&i32(0x33333333)
+	store32(mem, uint32(t25), uint32(int32(uint32((int32(uint32(v6)>>4)+v6)&i32(252645135)*i32(16843009))>>24)))
 	{
-		t35 := int32(mem[uint32(v6)])
-		store32(mem, uint32(v2), uint32(t35))
-		t36 := int32(load32(mem, uint32(v5)))
-		t37 := v2 + i32(4)
-		v12 = t36 & v1
-		v12 = v12 - int32(uint32(v12)>>1)&i32(0x55555555)
-		v12 = int32(uint32(v12)>>2)&i32(0x33333333) + v12&i32(0x33333333)
-		store32(mem, uint32(t37), uint32(int32(uint32((int32(uint32(v12)>>4)+v12)&i32(252645135)*i32(16843009))>>24)))
-		v5 = v5 + i32(4)
-		v2 = v2 + i32(16)
-		v6 = v6 + i32(1)
-		v7 = v7 + i32(-1)
-		if v7 != 0 {
+		if v9 == 0 {
 			goto l17
 		}
+		t26 := int32(mem[uint32(v5+i32(9))])
+		store32(mem, uint32(v0+i32(59764)), uint32(t26))
+		t27 := v0 + i32(59768)
+		v6 = v9 & v1
+		v6 = v6 - int32(uint32(v6)>>1)&i32(0x55555555)
+		v6 = int32(uint32(v6)>>2)&i32(0x33333333) + v6&i32(0x33333333)
+		store32(mem, uint32(t27), uint32(int32(uint32((int32(uint32(v6)>>4)+v6)&i32(252645135)*i32(16843009))>>24)))
 	}
-	t38 := int32(mem[uint64(uint32(v4))+8])
-	v2 = t38
+l17:
+	t28 := int32(mem[uint64(uint32(v5))+8])
+	v6 = t28
 	{
-		t39 := int32(mem[uint32(v4+i32(9))])
-		v6 = t39
-		if v6 == 0 {
+		t29 := int32(mem[uint32(v5+i32(9))])
+		v11 = t29
+		if v11 == 0 {
 			goto l18
 		}
-		t40 := int32(load32(mem, uint64(uint32(v4))+4))
-		t41 := int32(load32(mem, uint32(v4)))
-		t42 := v6 + v2
-		v5 = t40 & t41
-		v5 = v5 - int32(uint32(v5)>>1)&i32(0x55555555)
-		v5 = int32(uint32(v5)>>2)&i32(0x33333333) + v5&i32(0x33333333)
-		v5 = int32(uint32((int32(uint32(v5)>>4)+v5)&i32(252645135)*i32(16843009)) >> 24)
-		t44 := v5
-		p43 := v6
-		if uint32(v2) < uint32(v6) {
-			p43 = v2
+		t30 := v11 + v6
+		v9 = v9 & v7
+		v9 = v9 - int32(uint32(v9)>>1)&i32(0x55555555)
+		v9 = int32(uint32(v9)>>2)&i32(0x33333333) + v9&i32(0x33333333)
+		v9 = int32(uint32((int32(uint32(v9)>>4)+v9)&i32(252645135)*i32(16843009)) >> 24)
+		t32 := v9
+		p31 := v11
+		if uint32(v6) < uint32(v11) {
+			p31 = v6
 		}
-		v2 = p43
-		p45 := v2
-		if uint32(v5) < uint32(v2) {
-			p45 = t44
+		v6 = p31
+		p33 := v6
+		if uint32(v9) < uint32(v6) {
+			p33 = t32
 		}
-		v2 = t42 - p45
+		v6 = t30 - p33
 	}
 l18:
-	store32(mem, uint32(v3), uint32(v2))
+	store32(mem, uint32(v3), uint32(v6))
 	return v0 + i32(59744)
 }
 func (m *Module) fn404(v0, v1, v2, v3, v4 int32) int32 {
