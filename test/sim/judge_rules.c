@@ -176,6 +176,15 @@ void sim_rules_ended(const struct sim_lock *lock)
 /* ---- What the user is
  * told------------------------------------------------------------------------ */
 
+/* A renewal may be won in the same turn of the loop in which a warning becomes due. That warning is
+ * about the old end. */
+static bool was_renewed_since_warning(const struct sim_lock *lock)
+{
+	uint64_t warned_of_us = sim_held(lock) ? lock->core->holding.warned_of_us : 0;
+
+	return warned_of_us > lock->rules.warned_of_us && warned_of_us < lock->last_until_us;
+}
+
 void sim_rules_told(struct sim_lock *lock, enum rlk_event news, int status)
 {
 	const struct sim_client *client = lock->client;
@@ -194,7 +203,7 @@ void sim_rules_told(struct sim_lock *lock, enum rlk_event news, int status)
 	sim_fail_if(news == RLK_LOST && status == REDLOCK_ELOST &&
 			    lock->rules.warned_of_us != until_us,
 		    "client %u loses %s without a warning", client->index, lock->resource);
-	if (news == RLK_AT_RISK) {
+	if (news == RLK_AT_RISK && !was_renewed_since_warning(lock)) {
 		sim_fail_if(lock->rules.warned_of_us == until_us,
 			    "client %u is warned twice of one end", client->index);
 		lock->rules.warned_of_us = until_us;
