@@ -148,6 +148,7 @@ bool sim_may_vouch(unsigned new)
 enum sim_admission sim_server_admit(struct sim_server *server, const struct sim_facts *facts,
 				    struct sim_seen *seen, const struct sim_word_given *word)
 {
+	server->statistics.log_ins++; /* That script calls TIME, too. */
 	return sim_data_admit(&server->data, facts, seen, word, sim_clock_read(&server->clock));
 }
 
