@@ -189,8 +189,7 @@ static void look_at_mode(struct warnings *warnings, const struct survey_node *no
 	if (strcmp(node->mode, "cluster") == 0) {
 		add(warnings, node->address,
 		    "runs in cluster mode, where a whole cluster counts as one server: list only "
-		    "one "
-		    "of its shards, with a hash tag as in --key-format '{redlock}%%s', or use "
+		    "one of its shards, with a hash tag as in --key-format '{redlock}%%s', or use "
 		    "masters that share nothing (cluster-enabled no)");
 	}
 }
