@@ -9,7 +9,7 @@ import pytest
 
 import program
 from free_ports import free_ports
-from server import Server
+from server import Server, running
 
 # A signal that ends the tests ends what they have started, too. A shell may have the tests ignore
 # signals in the background, and the tool would inherit that.
@@ -55,12 +55,8 @@ def use(monkeypatch, servers):
 
 @pytest.fixture(scope="session")
 def five():
-    first = free_ports(5)
-    with tempfile.TemporaryDirectory(prefix="redlock-tool-") as name:
-        servers = [Server(name, port) for port in range(first, first + 5)]
+    with running(5) as servers:
         yield servers
-        for server in servers:
-            server.end()
 
 
 @pytest.fixture

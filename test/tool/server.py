@@ -6,8 +6,10 @@ import pathlib
 import re
 import signal
 import subprocess
+import tempfile
 
 from chaos.servers import Words
+from free_ports import free_ports
 from program import until
 
 
@@ -92,3 +94,14 @@ def freeze(servers):
 def count(servers, key):
     """How many of the servers have the key? Frozen servers are not asked."""
     return sum(server.ask("EXISTS", key) for server in servers if not server.frozen)
+
+
+@contextlib.contextmanager
+def running(count):
+    """So many new servers, in a directory of their own."""
+    first = free_ports(count)
+    with tempfile.TemporaryDirectory(prefix="redlock-tool-") as name:
+        servers = [Server(name, port) for port in range(first, first + count)]
+        yield servers
+        for server in servers:
+            server.end()

@@ -5,15 +5,13 @@ import itertools
 import os
 import pathlib
 import subprocess
-import tempfile
 import time
 from collections.abc import Iterator
 
 import pytest
 
-from free_ports import free_ports
 from program import Program, read, until
-from server import Server
+from server import Server, running
 
 RELEASE = "7a3223f"
 ROOT = pathlib.Path(__file__).resolve().parents[2]
@@ -44,12 +42,8 @@ def released() -> Command:
 
 @pytest.fixture(scope="module")
 def servers() -> Iterator[list[Server]]:
-    first = free_ports(3)
-    with tempfile.TemporaryDirectory(prefix="redlock-tool-") as name:
-        three = [Server(name, port) for port in range(first, first + 3)]
+    with running(3) as three:
         yield three
-        for server in three:
-            server.end()
 
 
 class Keys:
