@@ -53,12 +53,9 @@ endif
 check_dep = dependency('check', version: '>= 0.15', required: own.get('tests'),
   include_type: 'system')
 
-# hiredis before 1.0 cannot do TLS.
-hiredis_ssl_dep = dependency('hiredis_ssl', version: '>= 1.0', required: get_option('tls'),
-  include_type: 'system', static: get_option('private_hiredis'))
 openssl_dep = dependency('openssl', version: '>= 1.1.1', required: get_option('tls'),
   include_type: 'system')
-have_tls = hiredis_ssl_dep.found() and openssl_dep.found()
+have_tls = openssl_dep.found()
 
 have_cli = own['cli'].allowed()
 have_tests = check_dep.found()

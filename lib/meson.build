@@ -46,7 +46,7 @@ redlock_deps = [hiredis_dep, uv_dep, threads_dep, atomic_dep, cc.find_library('d
 redlock_c_args = []
 if have_tls
   redlock_system_sources += files('system/tls.c', 'system/tls_fault.c', 'system/tls_files.c')
-  redlock_deps += [hiredis_ssl_dep, openssl_dep]
+  redlock_deps += openssl_dep
   redlock_c_args += '-DRLK_HAVE_TLS'
 endif
 

@@ -28,10 +28,11 @@ hide string.h '#define explicit_bzero not_on_this_system'
 
 # What pkg-config says of the libraries is for the build; the sources with TLS need more than that.
 flags=$(pkg-config --cflags hiredis libuv)
+! pkg-config --exists openssl || flags="$flags -DRLK_HAVE_TLS"
 for file in "$root"/lib/*.c "$root"/lib/*/*.c; do
 	case $file in
 	*/wasm/*) continue ;; # For no system.
-	*/tls*.c) pkg-config --exists 'hiredis_ssl >= 1.0' openssl || continue ;;
+	*/tls*.c) pkg-config --exists openssl || continue ;;
 	esac
 	# shellcheck disable=SC2086
 	"$@" -std=gnu11 -fsyntax-only -Werror=implicit-function-declaration -I "$headers" $flags \

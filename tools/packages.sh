@@ -12,10 +12,9 @@ missing_build_packages()
 	if have pkg-config; then
 		pkg-config --exists 'hiredis >= 0.14.1' || echo libhiredis-dev
 		pkg-config --exists 'libuv >= 1.43' || echo libuv1-dev
-		# Where hiredis can do TLS, so can we; its tests make certificates.
-		! pkg-config --exists 'hiredis_ssl >= 1.0' || missing_tls_packages
+		missing_tls_packages
 	else
-		echo pkgconf libhiredis-dev libuv1-dev
+		echo pkgconf libhiredis-dev libuv1-dev libssl-dev
 	fi
 	missing_server
 }
@@ -201,7 +200,7 @@ install_packages()
 }
 
 # install_missing [FUNCTION] - install the packages that the function names, by default missing_packages.
-# Step by step: what hiredis can do, and what OpenSSL needs, is known once they are there.
+# Step by step: what OpenSSL needs is known once pkg-config and OpenSSL are there.
 install_missing()
 {
 	local wanted pass

@@ -89,7 +89,7 @@ void rlk_dial_lost(const struct rlk_link *link, const redisAsyncContext *ac,
 
 const char *rlk_dial_silence(const redisAsyncContext *ac, const struct rlk_tls_peer *tls)
 {
-	if (ac != NULL && rlk_tls_waits(tls, ac)) {
+	if (ac != NULL && rlk_tls_waits(tls)) {
 		return "TLS: no answer to the handshake: perhaps no TLS on that port";
 	}
 	return "no answer while connecting";

@@ -8,9 +8,7 @@
  *   - replies are handed out here: hiredis would abort the program for an unexpected one;
  *   - the handle stays readable, and is writable only while the socket is full: no epoll_ctl.
  *
- * Under TLS, hiredis does the writing, still once per connection and loop phase. Whether it waits
- * for the socket to be writable is asked of OpenSSL: hiredis's own hooks mistake that for waiting
- * for a reply, if one was waited for before.
+ * Under TLS, all is the same: hiredis knows nothing of it, and must never read or write.
  *
  * Any call into hiredis may free the context; io_cleanup() then clears io->ac, which is why it is
  * looked at again after each. */
@@ -39,9 +37,9 @@ struct rlk_io {
 	uv_poll_t poll;
 	int events;
 	bool dirty;
-	bool secret;			/* The buffer holds a secret, or has held one. */
-	const struct rlk_tls_peer *tls; /* NULL: plain. */
-	bool writing;			/* By hiredis, for TLS. */
+	bool secret;		  /* The buffer holds a secret, or has held one. */
+	bool ready;		  /* hiredis has done its only write, of nothing. */
+	struct rlk_tls_peer *tls; /* NULL: plain. */
 	struct rlk_inbox inbox;
 };
 
@@ -78,6 +76,17 @@ static void forget(struct rlk_io *io)
 	io->secret = false;
 }
 
+static void drop_sent(struct rlk_io *io, size_t len)
+{
+	sds buffer = io->ac->c.obuf;
+
+	if (len == sdslen(buffer)) {
+		io->secret ? forget(io) : sdsclear(buffer);
+	} else {
+		sdsrange(buffer, (int)len, -1);
+	}
+}
+
 /* Write as much as the socket takes. Returns 0, or an errno value. */
 static int write_out(struct rlk_io *io)
 {
@@ -89,10 +98,8 @@ static int write_out(struct rlk_io *io)
 		if (n > 0) {
 			rlk_inbox_sent(&io->inbox);
 		}
-		if (n >= 0 && (size_t)n == sdslen(c->obuf)) {
-			io->secret ? forget(io) : sdsclear(c->obuf);
-		} else if (n >= 0) {
-			sdsrange(c->obuf, (int)n, -1);
+		if (n >= 0) {
+			drop_sent(io, (size_t)n);
 		} else if (errno == EAGAIN || errno == EWOULDBLOCK) {
 			return 0;
 		} else if (errno != EINTR) {
@@ -100,43 +107,6 @@ static int write_out(struct rlk_io *io)
 		}
 	}
 	return 0;
-}
-
-static bool is_full(const struct rlk_io *io)
-{
-	return sdslen(io->ac->c.obuf) > 0 && rlk_tls_wants_room(io->tls);
-}
-
-/* Secrets bypass hiredis, which frees its buffer without wiping it and keeps a note of what it
- * tried to write. Returns whether there is nothing more to do for now. */
-static bool write_secret(struct rlk_io *io)
-{
-	redisContext *c = &io->ac->c;
-	enum rlk_tls_said said =
-		RLK_TLS_SAY_NEVER; /* hiredis will find out, and end the connection. */
-
-	if (io->secret && c->err == 0 && io->tls->ssl != NULL && sdslen(c->obuf) > 0) {
-		said = rlk_tls_say(io->tls, c->obuf, sdslen(c->obuf));
-	}
-	if (said == RLK_TLS_SAID) {
-		forget(io);
-	}
-	return said != RLK_TLS_SAY_NEVER;
-}
-
-static void write_tls(struct rlk_io *io)
-{
-	io->writing = true;
-	rlk_inbox_sent(&io->inbox); /* OpenSSL may send some, and say that it sent none. */
-	rlk_tls_forget_errors();
-	if (!write_secret(io)) {
-		redisAsyncHandleWrite(io->ac);
-	}
-	rlk_tls_forget_errors();
-	io->writing = false;
-	if (connected(io)) {
-		arm(io, UV_READABLE | (is_full(io) ? UV_WRITABLE : 0));
-	}
 }
 
 /* ---- Replies --------------------------------------------------------------------------------- */
@@ -176,22 +146,20 @@ static void read_in(struct rlk_io *io)
 	redisContext *c = &io->ac->c;
 	size_t had;
 
-	if (io->tls != NULL && sdslen(c->obuf) > 0) {
-		write_tls(io); /* It may have been waiting for something to read. */
-		if (!connected(io)) {
-			return;
-		}
-	}
 	io->ios->reads++;
-	rlk_tls_forget_errors();
 	had = c->reader->len;
-	if (redisBufferRead(c) != REDIS_OK) {
+	if ((io->tls != NULL ? rlk_tls_read(io->tls, c) : redisBufferRead(c)) != REDIS_OK) {
 		redisAsyncHandleRead(io->ac); /* Sees c->err. */
-	} else {
-		rlk_inbox_came(&io->inbox, c->reader->len - had);
-		hand_out(io);
+		return;
 	}
-	rlk_tls_forget_errors();
+	if (io->tls != NULL && sdslen(c->obuf) > 0) {
+		add_write(io); /* It may have been waiting for the handshake. */
+	}
+	rlk_inbox_came(&io->inbox, c->reader->len - had);
+	hand_out(io);
+	if (io->ac != NULL && c->err != 0) {
+		redisAsyncHandleRead(io->ac); /* The end has come with the last replies. */
+	}
 }
 
 bool rlk_io_command(redisAsyncContext *ac, redisCallbackFn *cb, void *data, const char *bytes,
@@ -199,7 +167,8 @@ bool rlk_io_command(redisAsyncContext *ac, redisCallbackFn *cb, void *data, cons
 {
 	struct rlk_io *io = ac->ev.data;
 
-	if (!rlk_inbox_reserve(&io->inbox)) {
+	/* Any earlier, hiredis would write it, and without TLS. */
+	if (!io->ready || !rlk_inbox_reserve(&io->inbox)) {
 		return false;
 	}
 	if (ac->c.err != 0 || !rlk_outbox_append(&ac->c, bytes, len)) {
@@ -231,13 +200,15 @@ bool rlk_io_secret(redisAsyncContext *ac, redisCallbackFn *cb, void *data, const
 static void send_all(struct rlk_io *io)
 {
 	redisContext *c = &io->ac->c;
-	int error;
+	int error = 0;
+	bool full;
 
-	if (io->tls != NULL) {
-		write_tls(io);
-		return;
+	if (c->err == 0 && io->tls == NULL) {
+		error = write_out(io);
+	} else if (c->err == 0 && sdslen(c->obuf) > 0) {
+		rlk_inbox_sent(&io->inbox); /* OpenSSL may send some, and say that it sent none. */
+		drop_sent(io, rlk_tls_write(io->tls, c));
 	}
-	error = c->err == 0 ? write_out(io) : 0;
 	if (error != 0) {
 		c->err = REDIS_ERR_IO;
 		snprintf(c->errstr, sizeof c->errstr, "%s", strerror(error));
@@ -246,22 +217,20 @@ static void send_all(struct rlk_io *io)
 		redisAsyncHandleRead(io->ac); /* Sees c->err, and ends the connection. */
 		return;
 	}
-	arm(io, UV_READABLE | (sdslen(c->obuf) > 0 ? UV_WRITABLE : 0));
+	/* What waits for the handshake does not wait for room. */
+	full = sdslen(c->obuf) > 0 && (io->tls == NULL || io->tls->full);
+	arm(io, UV_READABLE | (full ? UV_WRITABLE : 0));
 }
 
 /* The end of connecting. hiredis must not read here: it would hand out itself what a server says
  * unasked. Nor may the connect callback queue anything: it would leave by write(), and raise
  * SIGPIPE if the server has gone already. */
-static void become_connected(struct rlk_io *io, int events)
+static void become_connected(struct rlk_io *io)
 {
-	if (io->tls == NULL) {
-		redisAsyncHandleWrite(io->ac);
-	} else if ((events & UV_WRITABLE) != 0) {
-		write_tls(io);
-	}
-	/* Read what the server may have sent already. Not with TLS, whose handshake begins now. */
-	if (connected(io) && io->tls == NULL) {
-		read_in(io);
+	redisAsyncHandleWrite(io->ac);
+	io->ready = connected(io);
+	if (connected(io)) {
+		read_in(io); /* What the server may have sent already. */
 	}
 	if (connected(io)) {
 		io->use->ready(io->ac);
@@ -283,7 +252,7 @@ static void on_poll(uv_poll_t *poll, int status, int events)
 		events = UV_READABLE | UV_WRITABLE;
 	}
 	if (io->ac != NULL && !connected(io)) {
-		become_connected(io, events);
+		become_connected(io);
 		return;
 	}
 	if (io->ac != NULL && (events & UV_READABLE) != 0) {
@@ -327,7 +296,7 @@ static void add_write(void *data)
 {
 	struct rlk_io *io = data;
 
-	if (io->ac == NULL || io->dirty || io->writing || (io->events & UV_WRITABLE) != 0) {
+	if (io->ac == NULL || io->dirty || (io->events & UV_WRITABLE) != 0) {
 		return;
 	}
 	io->dirty = true;
@@ -359,6 +328,9 @@ static void io_cleanup(void *data)
 		return;
 	}
 	forget(io);
+	if (io->tls != NULL) {
+		rlk_tls_end(io->tls);
+	}
 	io->ac = NULL;
 	for (link = &io->ios->dirty; io->dirty && *link != NULL; link = &(*link)->next_dirty) {
 		if (*link == io) {
@@ -371,7 +343,7 @@ static void io_cleanup(void *data)
 }
 
 bool rlk_io_attach(struct rlk_ios *ios, redisAsyncContext *ac, const struct rlk_io_use *use,
-		   const struct rlk_tls_peer *tls)
+		   struct rlk_tls_peer *tls)
 {
 	struct rlk_io *io = ios->allocator->calloc(1, sizeof *io, ios->allocator->data);
 

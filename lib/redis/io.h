@@ -34,7 +34,7 @@ struct rlk_io_use {
 /* Call only while ac->err is 0. @use must outlive @ac. @tls: the TLS state of the connection, or
  * NULL. Returns false on failure; then free @ac. */
 bool rlk_io_attach(struct rlk_ios *ios, redisAsyncContext *ac, const struct rlk_io_use *use,
-		   const struct rlk_tls_peer *tls);
+		   struct rlk_tls_peer *tls);
 /* Queue a command; @cb gets its reply, unless the connection ends before. It may call
  * redisAsyncFree(). Returns false if memory is out, or the connection is about to end. */
 bool rlk_io_command(redisAsyncContext *ac, redisCallbackFn *cb, void *data, const char *bytes,

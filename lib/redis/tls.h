@@ -1,4 +1,4 @@
-/* tls.h - TLS under a hiredis context, with a certificate that must be for the URL's host. */
+/* tls.h - TLS on the socket of a hiredis context, with a certificate that must be for the URL's host. */
 #ifndef RLK_TLS_H
 #define RLK_TLS_H
 
@@ -30,19 +30,23 @@ struct rlk_tls {
 
 /* The TLS side of one connection; all zero for a plain one. */
 struct rlk_tls_peer {
-	struct ssl_st *ssl;		/* Ends with its hiredis context, and not before. */
-	const char *host;		/* As in the URL. */
-	bool asked;			/* The server wants a client certificate; we have none. */
+	struct ssl_st *ssl;  /* From rlk_tls_start() to rlk_tls_end(). */
+	const char *host;    /* As in the URL. */
+	int socket;
+	bool full;	     /* The last write waits for room in the socket. */
+	bool may_read;	     /* The socket is read once for each event. */
+	bool shaken;	     /* The handshake was over when the connection failed. */
+	int broken;	     /* The errno value of the socket; -1: its end. */
+	unsigned long error; /* OpenSSL's, or 0. */
+	bool asked;	     /* The server wants a client certificate; we have none. */
 	char fault[RLK_NODE_ERROR_MAX]; /* Why its certificate is refused, or "". */
 };
-
-enum rlk_tls_said { RLK_TLS_SAID, RLK_TLS_SAY_LATER, RLK_TLS_SAY_NEVER };
 
 /* What to say of a rediss:// URL in a build without TLS. The wheels for Python have such a build,
  * and can load another library instead: see tools/wheel.sh. */
 #define RLK_TLS_MISSING                                                                            \
 	"this build has no TLS (rediss://): install a libredlock that was built with "             \
-	"hiredis_ssl, such as its package for Debian 13" RLK_TLS_LOAD
+	"OpenSSL, such as its package for Debian" RLK_TLS_LOAD
 #ifdef RLK_IN_WHEEL
 #define RLK_TLS_LOAD ", and set REDLOCK_LIBRARY to its libredlock.so.0"
 #else
@@ -57,16 +61,17 @@ enum rlk_tls_said { RLK_TLS_SAID, RLK_TLS_SAY_LATER, RLK_TLS_SAY_NEVER };
  * false and the reason in @why if it has failed already; then end @ac as after any failure. */
 bool rlk_tls_start(struct rlk_tls *tls, struct rlk_tls_peer *peer, const redisAsyncContext *ac,
 		   const char *host, char *why, size_t size);
-/* Go on with the handshake, and then write all of these bytes, or none yet: then call again, with
- * them first, whenever the socket can be used. */
-enum rlk_tls_said rlk_tls_say(const struct rlk_tls_peer *peer, const char *bytes, size_t len);
-/* Is the last TLS operation waiting for room in the socket? */
-bool rlk_tls_wants_room(const struct rlk_tls_peer *peer);
-/* OpenSSL keeps errors by thread, and takes an old one for a new one: call before and after any
- * work of hiredis on a TLS connection. */
-void rlk_tls_forget_errors(void);
+/* These two go on with the handshake first, and set c->err if the connection has failed.
+ * Returns how many bytes of c->obuf are sent. The others must come first the next time. */
+size_t rlk_tls_write(struct rlk_tls_peer *peer, redisContext *c);
+/* As redisBufferRead(). */
+int rlk_tls_read(struct rlk_tls_peer *peer, redisContext *c);
+/* Nothing is sent. What rlk_tls_explain() needs stays. */
+void rlk_tls_end(struct rlk_tls_peer *peer);
+/* Is it connected, but still waiting for the other end of the handshake? */
+bool rlk_tls_waits(const struct rlk_tls_peer *peer);
 
-/* The method by which OpenSSL writes to a socket; NULL: out of memory. */
+/* The method by which OpenSSL uses a socket; NULL: out of memory. */
 struct bio_method_st *rlk_tls_socket(void);
 
 /* tls_files.c */
@@ -85,8 +90,6 @@ void rlk_tls_close(struct rlk_tls *tls);
 /* In the disconnect callback of @ac: write to @why what TLS knows of the cause. False: nothing. */
 bool rlk_tls_explain(const struct rlk_tls_peer *peer, const redisAsyncContext *ac, bool logged_in,
 		     char *why, size_t size);
-/* Is @ac connected, but still waiting for the other end of the handshake? */
-bool rlk_tls_waits(const struct rlk_tls_peer *peer, const redisAsyncContext *ac);
 /* Have certificates verified, and faults noted in the peer that is a connection's app data. */
 void rlk_tls_verify(struct ssl_ctx_st *context);
 
@@ -121,21 +124,21 @@ static inline bool rlk_tls_start(struct rlk_tls *tls, struct rlk_tls_peer *peer,
 	return false;
 }
 
-static inline enum rlk_tls_said rlk_tls_say(const struct rlk_tls_peer *peer, const char *bytes,
-					    size_t len)
+static inline size_t rlk_tls_write(struct rlk_tls_peer *peer, redisContext *c)
 {
-	(void)peer, (void)bytes, (void)len;
-	return RLK_TLS_SAY_NEVER;
+	(void)peer, (void)c;
+	return 0;
 }
 
-static inline bool rlk_tls_wants_room(const struct rlk_tls_peer *peer)
+static inline int rlk_tls_read(struct rlk_tls_peer *peer, redisContext *c)
+{
+	(void)peer, (void)c;
+	return REDIS_ERR;
+}
+
+static inline void rlk_tls_end(struct rlk_tls_peer *peer)
 {
 	(void)peer;
-	return false;
-}
-
-static inline void rlk_tls_forget_errors(void)
-{
 }
 
 static inline bool rlk_tls_explain(const struct rlk_tls_peer *peer, const redisAsyncContext *ac,
@@ -145,9 +148,9 @@ static inline bool rlk_tls_explain(const struct rlk_tls_peer *peer, const redisA
 	return false;
 }
 
-static inline bool rlk_tls_waits(const struct rlk_tls_peer *peer, const redisAsyncContext *ac)
+static inline bool rlk_tls_waits(const struct rlk_tls_peer *peer)
 {
-	(void)peer, (void)ac;
+	(void)peer;
 	return false;
 }
 

@@ -1,65 +1,65 @@
-/* tls.c - rediss://: our own SSL objects, handed to hiredis.
+/* tls.c - rediss://: OpenSSL between the buffers of hiredis and the socket.
  *
- * hiredis's own TLS context does not check whose certificate it is shown, so it
- * is not used: each connection gets an SSL object that expects the host of its
- * URL, by name or by address, and there is no way to ask for less.
+ * Each connection gets an SSL object that expects the host of its URL, by name or by address, and
+ * there is no way to ask for less.
  *
- * hiredis writes through OpenSSL's socket BIO, and that by write(), which can
- * raise SIGPIPE. So right after redisInitiateSSL() has installed it, it is
- * replaced for writing by one that sends with MSG_NOSIGNAL; only for what
- * redisInitiateSSL() itself may write, the signal is held off and taken back.
- * The process's handlers are never touched. */
+ * OpenSSL uses the socket through our own BIO. That sends without SIGPIPE, and reads once for each
+ * call of rlk_tls_read() and at no other time. So OpenSSL may read ahead: no whole record stays in
+ * its buffer, where the loop would not see it, and no server can keep the loop here. */
 #include "../redis/tls.h"
 
 #include <arpa/inet.h>
 #include <errno.h>
-#include <hiredis/hiredis_ssl.h>
+#include <hiredis/sds.h>
 #include <openssl/err.h>
 #include <openssl/ssl.h>
 #include <openssl/x509v3.h>
-#include <signal.h>
 #include <stdio.h>
 #include <string.h>
-#include <time.h>
 
 #include "../redis/idna.h"
+#include "../redis/socket.h"
 #include "../redis/url.h"
 
-bool rlk_tls_wants_room(const struct rlk_tls_peer *peer)
+/* The most that one record holds. */
+#define RECORD_MAX 16384
+
+/* ---- The socket ------------------------------------------------------------------------------ */
+
+/* After a call that has failed: is it only too early? */
+static bool is_early(struct rlk_tls_peer *peer)
 {
-	return peer->ssl != NULL && SSL_want_write(peer->ssl);
+	bool early = errno == EAGAIN || errno == EWOULDBLOCK || errno == EINTR;
+
+	peer->broken = early || peer->broken != 0 ? peer->broken : errno;
+	return early;
 }
-
-enum rlk_tls_said rlk_tls_say(const struct rlk_tls_peer *peer, const char *bytes, size_t len)
-{
-	int rv = SSL_do_handshake(peer->ssl);
-
-	if (rv == 1) {
-		rv = SSL_write(peer->ssl, bytes, (int)len);
-	}
-	if (rv > 0) {
-		return RLK_TLS_SAID; /* Partial writes are off. */
-	}
-	rv = SSL_get_error(peer->ssl, rv);
-	return rv == SSL_ERROR_WANT_READ || rv == SSL_ERROR_WANT_WRITE ? RLK_TLS_SAY_LATER
-								       : RLK_TLS_SAY_NEVER;
-}
-
-void rlk_tls_forget_errors(void)
-{
-	ERR_clear_error();
-}
-
-/* ---- The socket, for writing ----------------------------------------------------------------- */
 
 static int socket_write(BIO *bio, const char *bytes, int len)
 {
-	ssize_t n = send((int)(intptr_t)BIO_get_data(bio), bytes, (size_t)len, MSG_NOSIGNAL);
+	struct rlk_tls_peer *peer = BIO_get_data(bio);
+	ssize_t n = rlk_socket_send(peer->socket, bytes, (size_t)len);
 
 	BIO_clear_retry_flags(bio);
-	if (n < 0 && (errno == EAGAIN || errno == EWOULDBLOCK || errno == EINTR)) {
+	if (n < 0 && is_early(peer)) {
+		peer->full = true;
 		BIO_set_retry_write(bio);
 	}
+	return (int)n;
+}
+
+static int socket_read(BIO *bio, char *bytes, int size)
+{
+	struct rlk_tls_peer *peer = BIO_get_data(bio);
+	ssize_t n = peer->may_read ? recv(peer->socket, bytes, (size_t)size, 0) : -1;
+
+	BIO_clear_retry_flags(bio);
+	if (n < 0 && (!peer->may_read || is_early(peer))) {
+		BIO_set_retry_read(bio);
+	} else if (n == 0 && peer->broken == 0) {
+		peer->broken = -1;
+	}
+	peer->may_read = false;
 	return (int)n;
 }
 
@@ -76,16 +76,94 @@ BIO_METHOD *rlk_tls_socket(void)
 
 	if (method != NULL) {
 		BIO_meth_set_write(method, socket_write);
+		BIO_meth_set_read(method, socket_read);
 		BIO_meth_set_ctrl(method, socket_ctrl);
 	}
 	return method;
 }
 
-static void write_through(BIO *bio, SSL *ssl, int fd)
+/* ---- Bytes ----------------------------------------------------------------------------------- */
+
+/* @rv is what SSL_read() or another one has returned instead of bytes. Is that the end? Then note
+ * why, at once: OpenSSL keeps errors by thread. */
+static bool has_failed(struct rlk_tls_peer *peer, redisContext *c, int rv)
 {
-	BIO_set_data(bio, (void *)(intptr_t)fd);
-	BIO_set_init(bio, 1);
-	SSL_set0_wbio(ssl, bio);
+	int kind = SSL_get_error(peer->ssl, rv);
+
+	if (kind == SSL_ERROR_WANT_READ || kind == SSL_ERROR_WANT_WRITE) {
+		return false;
+	}
+	peer->error = ERR_peek_error();
+	ERR_clear_error();
+	c->err = peer->broken > 0 || peer->error != 0 ? REDIS_ERR_IO : REDIS_ERR_EOF;
+	snprintf(c->errstr, sizeof c->errstr, "%s",
+		 peer->broken > 0 ? strerror(peer->broken) : "closed by the server");
+	return true;
+}
+
+/* False if rlk_tls_start() has failed. OpenSSL would take an old error for a new one. */
+static bool begin(struct rlk_tls_peer *peer, redisContext *c)
+{
+	if (peer->ssl == NULL && c->err == 0) {
+		c->err = REDIS_ERR_OTHER;
+		snprintf(c->errstr, sizeof c->errstr, "TLS has not begun");
+	}
+	if (ERR_peek_error() != 0) {
+		ERR_clear_error();
+	}
+	return c->err == 0;
+}
+
+int rlk_tls_read(struct rlk_tls_peer *peer, redisContext *c)
+{
+	char bytes[RECORD_MAX];
+	size_t had = c->reader->len;
+	int n;
+
+	if (!begin(peer, c)) {
+		return REDIS_ERR;
+	}
+	peer->may_read = true;
+	while ((n = SSL_read(peer->ssl, bytes, sizeof bytes)) > 0) {
+		if (redisReaderFeed(c->reader, bytes, (size_t)n) != REDIS_OK) {
+			c->err = c->reader->err;
+			snprintf(c->errstr, sizeof c->errstr, "%s", c->reader->errstr);
+			return REDIS_ERR;
+		}
+		if (!SSL_has_pending(peer->ssl)) {
+			break;
+		}
+	}
+	peer->may_read = false;
+	if (n <= 0 && has_failed(peer, c, n) && c->reader->len <= had) {
+		return REDIS_ERR;
+	}
+	return REDIS_OK; /* Perhaps with c->err: the last words of the server count. */
+}
+
+size_t rlk_tls_write(struct rlk_tls_peer *peer, redisContext *c)
+{
+	size_t len = sdslen(c->obuf), sent = 0, part;
+	int n = 1;
+	char byte;
+
+	if (!begin(peer, c)) {
+		return 0;
+	}
+	peer->full = false;
+	while (sent < len && n > 0) {
+		part = len - sent < RECORD_MAX ? len - sent : RECORD_MAX;
+		n = SSL_write(peer->ssl, c->obuf + sent, (int)part);
+		sent += n > 0 ? (size_t)n : 0;
+	}
+	/* A server that refuses us says so, and hangs up. That has not been read yet. */
+	if (n <= 0 && has_failed(peer, c, n) && peer->error == 0) {
+		peer->may_read = true;
+		(void)SSL_read(peer->ssl, &byte, 1);
+		peer->error = ERR_peek_error();
+		ERR_clear_error();
+	}
+	return sent;
 }
 
 /* ---- One connection -------------------------------------------------------------------------- */
@@ -126,76 +204,41 @@ static bool expect(SSL *ssl, const char *host)
 	       SSL_set_tlsext_host_name(ssl, name) == 1;
 }
 
-/* Take back a SIGPIPE that a write of this thread has raised while the signal was blocked. */
-static void drop_pipe_signal(void)
-{
-#ifndef SO_NOSIGPIPE
-	struct timespec now = {0};
-	sigset_t pipe;
-
-	sigemptyset(&pipe);
-	sigaddset(&pipe, SIGPIPE);
-	while (sigtimedwait(&pipe, NULL, &now) < 0 && errno == EINTR) {
-	}
-#endif
-}
-
-/* Hand @ssl to hiredis. A SIGPIPE that this call raises is dropped. */
-static int initiate(redisContext *context, SSL *ssl)
-{
-	const redisContextFuncs *plain = context->funcs;
-	sigset_t pipe, pending, mask;
-	int rv;
-
-	sigemptyset(&pipe);
-	sigaddset(&pipe, SIGPIPE);
-	sigpending(&pending);
-	pthread_sigmask(SIG_BLOCK, &pipe, &mask);
-	rv = redisInitiateSSL(context, ssl);
-	if (sigismember(&pending, SIGPIPE) == 0) {
-		drop_pipe_signal();
-	}
-	pthread_sigmask(SIG_SETMASK, &mask, NULL);
-	/* hiredis before 1.3 leaves the functions of TLS there, and no SSL for them to work on. */
-	if (rv != REDIS_OK) {
-		context->funcs = plain;
-	}
-	return rv;
-}
-
-static bool start(struct rlk_tls_peer *peer, redisAsyncContext *ac, BIO *bio, char *why,
-		  size_t size)
-{
-	if (peer->ssl == NULL || bio == NULL || SSL_set_app_data(peer->ssl, peer) != 1) {
-		snprintf(why, size, "out of memory");
-		return false;
-	}
-	if (!expect(peer->ssl, peer->host)) {
-		snprintf(why, size, "TLS: no certificate can be for this host");
-		return false;
-	}
-	if (initiate(&ac->c, peer->ssl) != REDIS_OK) {
-		rlk_tls_explain(peer, ac, false, why, size);
-		return false;
-	}
-	write_through(bio, peer->ssl, ac->c.fd);
-	return true;
-}
-
 bool rlk_tls_start(struct rlk_tls *tls, struct rlk_tls_peer *peer, const redisAsyncContext *ac,
 		   const char *host, char *why, size_t size)
 {
 	BIO *bio = BIO_new(tls->socket);
-	bool started;
+	const char *fault = NULL;
 
-	*peer = (struct rlk_tls_peer){.ssl = SSL_new(tls->context), .host = host};
-	/* @ac is const only because of the type of hiredis's callback. */
-	started = start(peer, (redisAsyncContext *)ac, bio, why, size);
-	if (!started) {
-		SSL_free(peer->ssl);
-		BIO_free(bio);
-		peer->ssl = NULL;
+	*peer = (struct rlk_tls_peer){
+		.ssl = SSL_new(tls->context), .host = host, .socket = (int)ac->c.fd};
+	if (peer->ssl == NULL || bio == NULL || SSL_set_app_data(peer->ssl, peer) != 1) {
+		fault = "out of memory";
+	} else if (!expect(peer->ssl, host)) {
+		fault = "TLS: no certificate can be for this host";
 	}
-	ERR_clear_error();
-	return started;
+	if (fault != NULL) {
+		snprintf(why, size, "%s", fault);
+		BIO_free(bio);
+		rlk_tls_end(peer);
+		ERR_clear_error();
+		return false;
+	}
+	BIO_set_data(bio, peer);
+	BIO_set_init(bio, 1);
+	SSL_set_bio(peer->ssl, bio, bio);
+	SSL_set_connect_state(peer->ssl);
+	return true;
+}
+
+bool rlk_tls_waits(const struct rlk_tls_peer *peer)
+{
+	return peer->ssl != NULL && !SSL_is_init_finished(peer->ssl);
+}
+
+void rlk_tls_end(struct rlk_tls_peer *peer)
+{
+	peer->shaken = peer->ssl != NULL && SSL_is_init_finished(peer->ssl);
+	SSL_free(peer->ssl);
+	peer->ssl = NULL;
 }

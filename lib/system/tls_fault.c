@@ -1,8 +1,7 @@
 /* tls_fault.c - why TLS failed, in words that tell what to do about it.
  *
- * hiredis passes on little of it ("Success", at worst). The reasons are where
- * they arise: in the check of the certificate, and in OpenSSL's queue of errors
- * at the moment when the connection ends. */
+ * The reasons are noted where they arise: in the check of the certificate, and in tls.c when a call
+ * of OpenSSL fails. */
 #include <arpa/inet.h>
 #include <openssl/err.h>
 #include <openssl/ssl.h>
@@ -161,17 +160,6 @@ void rlk_tls_verify(SSL_CTX *context)
 
 /* ---- The end of a connection ----------------------------------------------------------------- */
 
-static bool is_end_of_file(unsigned long error)
-{
-#ifdef SSL_R_UNEXPECTED_EOF_WHILE_READING
-	return ERR_GET_LIB(error) == ERR_LIB_SSL &&
-	       ERR_GET_REASON(error) == SSL_R_UNEXPECTED_EOF_WHILE_READING;
-#else
-	(void)error;
-	return false;
-#endif
-}
-
 static const char *in_words(unsigned long error)
 {
 	const char *reason = ERR_reason_error_string(error);
@@ -195,68 +183,25 @@ static const char *in_words(unsigned long error)
 	}
 }
 
-/* hiredis's text, without its own prefix. */
-static const char *plain_words(const redisAsyncContext *ac)
-{
-	static const char prefix[] = "SSL_connect failed: ";
-	const char *text = ac->c.errstr;
-
-	return strncmp(text, prefix, sizeof prefix - 1) == 0 ? text + sizeof prefix - 1 : text;
-}
-
-/* The first error in OpenSSL's queue; 0 if there is none, or if it is a system error, which hiredis
- * reports. */
-static unsigned long first_error(void)
-{
-	unsigned long error = ERR_peek_error();
-
-	return ERR_GET_LIB(error) == ERR_LIB_SYS ? 0 : error;
-}
-
-/* A server that refuses us says so, and hangs up. If hiredis finds that out by writing, what was
- * said has not been read yet. */
-static void read_last_words(const struct rlk_tls_peer *peer)
-{
-	char byte;
-
-	if (first_error() == 0 && SSL_is_init_finished(peer->ssl)) {
-		ERR_clear_error();
-		(void)SSL_read(peer->ssl, &byte, 1);
-	}
-}
-
 bool rlk_tls_explain(const struct rlk_tls_peer *peer, const redisAsyncContext *ac, bool logged_in,
 		     char *why, size_t size)
 {
 	const char *words = NULL;
-	unsigned long error;
 
-	if (peer->ssl == NULL) {
+	if (peer->host == NULL) {
 		return false;
 	}
-	if (!logged_in) {
-		read_last_words(peer);
-	}
-	error = first_error();
 	if (peer->fault[0] != '\0') {
 		words = peer->fault;
 	} else if (!logged_in && peer->asked) {
 		words = "the server asks for a client certificate (tls_cert_file)";
-	} else if (is_end_of_file(error)) {
-		words = "closed by the server";
-	} else if (error != 0) {
-		words = in_words(error);
-	} else if (!SSL_is_init_finished(peer->ssl)) {
-		words = plain_words(ac);
+	} else if (peer->error != 0) {
+		words = in_words(peer->error);
+	} else if (!peer->shaken) {
+		words = ac->c.errstr;
 	}
 	if (words != NULL) {
 		snprintf(why, size, "%s: %s", logged_in ? "connection lost" : "TLS", words);
 	}
 	return words != NULL;
-}
-
-bool rlk_tls_waits(const struct rlk_tls_peer *peer, const redisAsyncContext *ac)
-{
-	return peer->ssl != NULL && (ac->c.flags & REDIS_CONNECTED) != 0 &&
-	       !SSL_is_init_finished(peer->ssl);
 }

@@ -161,6 +161,7 @@ static SSL_CTX *make_context(const struct rlk_tls *tls, int *status, char *why, 
 	}
 	SSL_CTX_set_options(context, SSL_OP_NO_RENEGOTIATION);
 	SSL_CTX_set_mode(context, SSL_MODE_ACCEPT_MOVING_WRITE_BUFFER);
+	SSL_CTX_set_read_ahead(context, 1); /* One system call for a record, not two. */
 	rlk_tls_verify(context);
 	*status = load_files(context, tls->files, why, size);
 	if (*status != 0) {

@@ -1,18 +1,10 @@
 /* tls.c - TLS, which the program does: bytes go through the socket as they are. */
 #include "../redis/tls.h"
 
+#include <hiredis/net.h>
 #include <stdio.h>
 
 #include "host.h"
-
-/* In the place of OpenSSL's. */
-struct ssl_st {
-	int socket;
-};
-
-#define SOCKETS_MAX 256
-
-static struct ssl_st connections[SOCKETS_MAX];
 
 int rlk_tls_open(struct rlk_tls *tls, const struct redlock_options *options, char *why, size_t size)
 {
@@ -39,40 +31,42 @@ bool rlk_tls_start(struct rlk_tls *tls, struct rlk_tls_peer *peer, const redisAs
 		   const char *host, char *why, size_t size)
 {
 	(void)tls, (void)why, (void)size;
-	*peer = (struct rlk_tls_peer){.ssl = &connections[ac->c.fd], .host = host};
-	peer->ssl->socket = ac->c.fd;
+	*peer = (struct rlk_tls_peer){.host = host, .socket = ac->c.fd};
 	host_tls_start(ac->c.fd, host);
 	return true;
 }
 
-enum rlk_tls_said rlk_tls_say(const struct rlk_tls_peer *peer, const char *bytes, size_t len)
+size_t rlk_tls_write(struct rlk_tls_peer *peer, redisContext *c)
 {
-	return host_write(peer->ssl->socket, bytes, len) == 0 ? RLK_TLS_SAID : RLK_TLS_SAY_NEVER;
+	ssize_t sent = redisNetWrite(c);
+
+	(void)peer;
+	return sent > 0 ? (size_t)sent : 0;
 }
 
-bool rlk_tls_wants_room(const struct rlk_tls_peer *peer)
+int rlk_tls_read(struct rlk_tls_peer *peer, redisContext *c)
 {
 	(void)peer;
-	return false;
+	return redisBufferRead(c);
 }
 
-void rlk_tls_forget_errors(void)
+void rlk_tls_end(struct rlk_tls_peer *peer)
 {
+	(void)peer;
 }
 
 bool rlk_tls_explain(const struct rlk_tls_peer *peer, const redisAsyncContext *ac, bool logged_in,
 		     char *why, size_t size)
 {
 	/* With TLS 1.3, the server may refuse the client after the handshake. */
-	if (peer->ssl == NULL || logged_in || ac->c.err == REDIS_ERR_EOF) {
+	if (peer->host == NULL || logged_in || ac->c.err == REDIS_ERR_EOF) {
 		return false;
 	}
 	snprintf(why, size, "TLS: %s", ac->c.errstr);
 	return true;
 }
 
-bool rlk_tls_waits(const struct rlk_tls_peer *peer, const redisAsyncContext *ac)
+bool rlk_tls_waits(const struct rlk_tls_peer *peer)
 {
-	(void)ac;
-	return peer->ssl != NULL && host_tls_waits(peer->ssl->socket);
+	return peer->host != NULL && host_tls_waits(peer->socket);
 }

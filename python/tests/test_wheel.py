@@ -17,7 +17,7 @@ class Wheel(unittest.TestCase):
             self.assertTrue(others.lock("wheel").acquire(timeout=60))
 
     def test_tls_is_refused_with_what_to_do(self):
-        with self.assertRaisesRegex(redlock.Error, "no TLS .*hiredis_ssl.* set REDLOCK_LIBRARY to"):
+        with self.assertRaisesRegex(redlock.Error, "no TLS .*OpenSSL.* set REDLOCK_LIBRARY to"):
             redlock.Client("rediss://localhost")
 
 

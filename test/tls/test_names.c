@@ -5,6 +5,7 @@
 #include "tls_rig.h"
 
 #include <hiredis/async.h>
+#include <hiredis/sds.h>
 #include <netinet/in.h>
 #include <openssl/err.h>
 #include <openssl/ssl.h>
@@ -22,21 +23,25 @@
 
 static const char *words; /* Why the last one failed. */
 
-static bool shake_hands(struct rlk_tls_peer *peer, int fd)
+/* The first command begins the handshake. */
+static void begin(struct rlk_tls_peer *peer, redisContext *c)
 {
-	struct pollfd ready = {.fd = fd};
-	int rv;
+	ck_assert_int_eq(redisAppendCommand(c, "PING"), REDIS_OK);
+	ck_assert_uint_eq(rlk_tls_write(peer, c), 0);
+}
 
-	while ((rv = SSL_do_handshake(peer->ssl)) != 1) {
-		int error = SSL_get_error(peer->ssl, rv);
+static bool shake_hands(struct rlk_tls_peer *peer, redisContext *c)
+{
+	struct pollfd ready = {.fd = c->fd, .events = POLLOUT};
 
-		if (error != SSL_ERROR_WANT_READ && error != SSL_ERROR_WANT_WRITE) {
-			return false;
-		}
-		ready.events = error == SSL_ERROR_WANT_READ ? POLLIN : POLLOUT;
+	ck_assert_int_eq(poll(&ready, 1, HANDSHAKE_MS), 1);
+	ready.events = POLLIN;
+	begin(peer, c);
+	while (c->err == 0 && rlk_tls_waits(peer)) {
 		ck_assert_int_eq(poll(&ready, 1, HANDSHAKE_MS), 1);
+		(void)rlk_tls_read(peer, c);
 	}
-	return true;
+	return c->err == 0;
 }
 
 static bool is_for(struct rlk_tls *context, const char *host)
@@ -51,9 +56,10 @@ static bool is_for(struct rlk_tls *context, const char *host)
 	good = rlk_tls_start(context, &peer, ac, host, why, sizeof why);
 	words = why;
 	if (good) {
-		good = shake_hands(&peer, ac->c.fd);
+		good = shake_hands(&peer, &ac->c);
 		words = peer.fault;
 	}
+	rlk_tls_end(&peer);
 	redisAsyncFree(ac);
 	return good;
 }
@@ -170,7 +176,10 @@ RIG_TEST(a_connection_that_breaks_first_raises_no_signal, tls_certs)
 	rig.options.allocator = &rlk_libc_allocator;
 	ck_assert_int_eq(rlk_tls_open(&context, &rig.options, why, sizeof why), 0);
 	ck_assert_int_eq(sigprocmask(SIG_BLOCK, NULL, &before), 0);
-	ck_assert(!rlk_tls_start(&context, &peer, ac, "localhost", why, sizeof why));
+	ck_assert(rlk_tls_start(&context, &peer, ac, "localhost", why, sizeof why));
+	begin(&peer, &ac->c);
+	rlk_tls_end(&peer);
+	ck_assert(rlk_tls_explain(&peer, ac, false, why, sizeof why));
 	ck_assert_str_eq(why, "TLS: Broken pipe");
 	ck_assert_int_eq(sigprocmask(SIG_BLOCK, NULL, &after), 0);
 	ck_assert_int_eq(sigpending(&pending), 0);
