@@ -46,7 +46,13 @@ redlock_deps = [hiredis_dep, uv_dep, threads_dep, atomic_dep, cc.find_library('d
 redlock_c_args = []
 if have_tls
   redlock_system_sources += files('system/tls.c', 'system/tls_fault.c', 'system/tls_files.c')
-  redlock_deps += openssl_dep
+  if get_option('load_openssl')
+    redlock_system_sources += files('system/openssl.c')
+    redlock_deps += openssl_dep.partial_dependency(compile_args: true, includes: true)
+    redlock_c_args += '-DRLK_LOAD_OPENSSL'
+  else
+    redlock_deps += openssl_dep
+  endif
   redlock_c_args += '-DRLK_HAVE_TLS'
 endif
 

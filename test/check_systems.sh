@@ -32,6 +32,7 @@ flags=$(pkg-config --cflags hiredis libuv)
 for file in "$root"/lib/*.c "$root"/lib/*/*.c; do
 	case $file in
 	*/wasm/*) continue ;; # For no system.
+	*/openssl.c) continue ;; # For wheels.
 	*/tls*.c) pkg-config --exists openssl || continue ;;
 	esac
 	# shellcheck disable=SC2086

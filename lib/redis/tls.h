@@ -42,16 +42,8 @@ struct rlk_tls_peer {
 	char fault[RLK_NODE_ERROR_MAX]; /* Why its certificate is refused, or "". */
 };
 
-/* What to say of a rediss:// URL in a build without TLS. The wheels for Python have such a build,
- * and can load another library instead: see tools/wheel.sh. */
-#define RLK_TLS_MISSING                                                                            \
-	"this build has no TLS (rediss://): install a libredlock that was built with "             \
-	"OpenSSL, such as its package for Debian" RLK_TLS_LOAD
-#ifdef RLK_IN_WHEEL
-#define RLK_TLS_LOAD ", and set REDLOCK_LIBRARY to its libredlock.so.0"
-#else
-#define RLK_TLS_LOAD ""
-#endif
+/* What to say of a rediss:// URL in a build without TLS. */
+#define RLK_TLS_MISSING "this build has no TLS (rediss://): build libredlock with OpenSSL"
 
 #ifdef RLK_HAVE_TLS
 

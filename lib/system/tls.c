@@ -11,15 +11,13 @@
 #include <arpa/inet.h>
 #include <errno.h>
 #include <hiredis/sds.h>
-#include <openssl/err.h>
-#include <openssl/ssl.h>
-#include <openssl/x509v3.h>
 #include <stdio.h>
 #include <string.h>
 
 #include "../redis/idna.h"
 #include "../redis/socket.h"
 #include "../redis/url.h"
+#include "openssl.h"
 
 /* The most that one record holds. */
 #define RECORD_MAX 16384

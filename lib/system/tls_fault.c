@@ -3,15 +3,13 @@
  * The reasons are noted where they arise: in the check of the certificate, and in tls.c when a call
  * of OpenSSL fails. */
 #include <arpa/inet.h>
-#include <openssl/err.h>
-#include <openssl/ssl.h>
-#include <openssl/x509v3.h>
 #include <stdio.h>
 #include <string.h>
 
 #include "../redis/idna.h"
 #include "../redis/tls.h"
 #include "../redis/url.h"
+#include "openssl.h"
 
 /* ---- Whose certificate? ---------------------------------------------------------------------- */
 
@@ -78,8 +76,8 @@ static void list_names(struct names *names, X509 *cert)
 	GENERAL_NAMES *list = X509_get_ext_d2i(cert, NID_subject_alt_name, NULL, NULL);
 	int i;
 
-	for (i = 0; i < sk_GENERAL_NAME_num(list); i++) {
-		add_alternative(names, sk_GENERAL_NAME_value(list, i));
+	for (i = 0; i < OPENSSL_sk_num((OPENSSL_STACK *)list); i++) {
+		add_alternative(names, OPENSSL_sk_value((OPENSSL_STACK *)list, i));
 	}
 	GENERAL_NAMES_free(list);
 	if (names->len == 0 && !names->cut) {

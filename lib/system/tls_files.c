@@ -6,14 +6,13 @@
  * has changed once more. */
 #define _POSIX_C_SOURCE 200809L
 #include <errno.h>
-#include <openssl/err.h>
-#include <openssl/ssl.h>
 #include <stdio.h>
 #include <string.h>
 #include <sys/stat.h>
 #include <unistd.h>
 
 #include "../redis/tls.h"
+#include "openssl.h"
 
 #define DIR_MAX 4096
 
@@ -175,6 +174,9 @@ int rlk_tls_open(struct rlk_tls *tls, const struct redlock_options *options, cha
 {
 	int status;
 
+	if (!rlk_openssl_load(why, size)) {
+		return REDLOCK_EUNSUPPORTED;
+	}
 	tls->allocator = options->allocator;
 	tls->socket = rlk_tls_socket();
 	if (tls->socket == NULL || !name(tls, RLK_TLS_CA, options->tls_ca_file) ||
@@ -213,6 +215,9 @@ void rlk_tls_close(struct rlk_tls *tls)
 {
 	int i;
 
+	if (tls->allocator == NULL) {
+		return; /* Not opened: there may be no OpenSSL to call. */
+	}
 	for (i = 0; i < RLK_TLS_FILES; i++) {
 		if (tls->files[i].path != NULL) {
 			tls->allocator->free(tls->files[i].path, tls->allocator->data);
