@@ -99,6 +99,17 @@ static int read_open_file(struct found *found, int file, struct redlock_error *e
 	return status;
 }
 
+/* On Windows, the usual file is in \etc of the current drive, which any user can create. It cannot
+ * be trusted, but neither can it be ignored: without its key format, a client would lock other keys
+ * than those that read it. */
+static int refuse_usual_file(const struct found *found, struct redlock_error *error)
+{
+	return fail(found,
+		    "not read on Windows, where any user can create it: delete it, or move it to a "
+		    "protected folder and set " FILE_VARIABLE " to its path",
+		    error);
+}
+
 /* The usual file may be missing; one that was named may not. */
 static int read_file(struct found *found, struct redlock_error *error)
 {
@@ -125,7 +136,8 @@ static int read_file(struct found *found, struct redlock_error *error)
 			    error);
 	}
 	found->seen.file = found->file;
-	status = read_open_file(found, file, error);
+	status = named == NULL && found->settings.windows ? refuse_usual_file(found, error)
+							  : read_open_file(found, file, error);
 	close(file);
 	return status;
 }
@@ -151,6 +163,11 @@ static int choose_nodes(struct found *found, struct redlock_error *error)
 		return wrong == NULL
 			       ? 0
 			       : rlk_error(error, REDLOCK_EINVAL, NODES_VARIABLE ": %s", wrong);
+	}
+	if (found->nodes->count == 0 && found->settings.windows && found->seen.file == NULL) {
+		return rlk_error(error, REDLOCK_EINVAL,
+				 "no nodes: set " NODES_VARIABLE "=URL,URL,..., or " FILE_VARIABLE
+				 " to the path of a settings file");
 	}
 	return found->nodes->count > 0
 		       ? 0
@@ -244,6 +261,7 @@ int redlock_settings_read_sized(struct redlock_settings **settings, size_t optio
 		return rlk_error_of_status(error, REDLOCK_ENOMEM);
 	}
 	redlock_options_init_sized(found->settings.options, options_size);
+	found->settings.windows = rlk_is_windows();
 	status = fill(found, error);
 	if (status != 0) {
 		redlock_settings_free(&found->seen);

@@ -31,10 +31,24 @@ struct reader {
 
 /* ---- Values ---------------------------------------------------------------------------------- */
 
-static const char *store_path(const char **to, const char *value)
+/* As C:\folder, C:/folder or \\server\share. C:folder is relative. */
+static bool is_windows_path(const char *path)
+{
+	bool letter = (path[0] | 0x20) >= 'a' && (path[0] | 0x20) <= 'z';
+
+	return (letter && path[1] == ':' && (path[2] == '\\' || path[2] == '/')) ||
+	       (path[0] == '\\' && path[1] == '\\');
+}
+
+static const char *store_path(const struct rlk_settings *settings, const char **to,
+			      const char *value)
 {
 	*to = value;
-	return value[0] == '/' ? NULL : "expected the whole path, from / on";
+	if (value[0] == '/' || (settings->windows && is_windows_path(value))) {
+		return NULL;
+	}
+	return settings->windows ? "expected an absolute path, such as C:\\redlock\\file"
+				 : "expected the whole path, from / on";
 }
 
 static const char *store_ms(uint32_t *to, const char *value)
@@ -93,7 +107,7 @@ static const char *store_credentials_file(struct rlk_settings *settings, const c
 	}
 	strcat(settings->credentials_files, value);
 	settings->options->credentials_file = settings->credentials_files;
-	return store_path(&path, value);
+	return store_path(settings, &path, value);
 }
 
 static const char *store(struct rlk_settings *settings, enum rlk_setting which, const char *value)
@@ -105,11 +119,11 @@ static const char *store(struct rlk_settings *settings, enum rlk_setting which, 
 		options->key_format = value;
 		return NULL;
 	case RLK_SETTING_TLS_CA:
-		return store_path(&options->tls_ca_file, value);
+		return store_path(settings, &options->tls_ca_file, value);
 	case RLK_SETTING_TLS_CERT:
-		return store_path(&options->tls_cert_file, value);
+		return store_path(settings, &options->tls_cert_file, value);
 	case RLK_SETTING_TLS_KEY:
-		return store_path(&options->tls_key_file, value);
+		return store_path(settings, &options->tls_key_file, value);
 	case RLK_SETTING_CREDENTIALS_FILE:
 		return store_credentials_file(settings, value);
 	case RLK_SETTING_MAX_TTL:

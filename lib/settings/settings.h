@@ -13,6 +13,7 @@ struct rlk_settings {
 	struct rlk_node_list nodes;
 	struct redlock_options *options;
 	bool accepts_unseen_failovers;
+	bool windows;		      /* Set before parsing: paths are those of Windows. */
 	unsigned lines[RLK_SETTINGS]; /* Where each was given first; 0: it does not count. */
 	char *text;		      /* Has the texts of the options. */
 	size_t text_size;

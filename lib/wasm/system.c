@@ -7,6 +7,7 @@
 #include <wasi/libc-environ.h>
 
 #include "../redis/forked.h"
+#include "../settings_read.h"
 #include "api.h"
 #include "host.h"
 
@@ -40,6 +41,11 @@ int uv_os_gethostname(char *name, size_t *size)
 pid_t getpid(void)
 {
 	return host_process();
+}
+
+bool rlk_is_windows(void)
+{
+	return host_is_windows() != 0;
 }
 
 /* libc reads it once, into one block with all texts, and one that points to them. */
