@@ -126,33 +126,6 @@ static struct rlk_config config_of(const struct redlock_options *options)
 	};
 }
 
-static bool has_tls(const struct redlock_client *client)
-{
-	unsigned i = 0;
-
-	while (i < client->cluster.node_count && client->link[i].url.kind != RLK_URL_TLS) {
-		i++;
-	}
-	return i < client->cluster.node_count;
-}
-
-/* The files are not looked at unless a node needs them. */
-static int open_tls(struct redlock_client *client, struct redlock_error *error)
-{
-	char why[sizeof error->text];
-	int status;
-
-	client->has_tls = has_tls(client);
-	if (!client->has_tls) {
-		return 0;
-	}
-	status = rlk_tls_open(&client->links.tls, &client->options, why, sizeof why);
-	/* The paths belong to the program, and are not needed any more. */
-	client->options.tls_ca_file = NULL;
-	client->options.tls_cert_file = client->options.tls_key_file = NULL;
-	return status == 0 ? 0 : rlk_error(error, status, "%s", why);
-}
-
 static bool copy_options(struct redlock_client *client)
 {
 	const char *format = client->options.key_format;
@@ -245,7 +218,7 @@ static int set_up(struct redlock_client *client, const struct rlk_given *given,
 	};
 	client->cluster.hears_all = client->options.mismatch == REDLOCK_MISMATCH_REFUSE;
 	rlk_nodes_open(client, given);
-	return open_tls(client, error);
+	return rlk_client_open_tls(client, given, error);
 }
 
 static int read_and_set_up(struct redlock_client *client, const char *const *urls, size_t url_count,
@@ -263,7 +236,8 @@ static int read_and_set_up(struct redlock_client *client, const char *const *url
 
 /* The program names no nodes: the machine's settings do. */
 static int new_by_settings(struct redlock_client **out, struct uv_loop_s *loop,
-			   const struct redlock_options *given, struct redlock_error *error)
+			   const struct redlock_options *given, bool tls_option,
+			   struct redlock_error *error)
 {
 	struct redlock_settings *settings;
 	int status = rlk_settings_for(&settings, given, error);
@@ -271,18 +245,16 @@ static int new_by_settings(struct redlock_client **out, struct uv_loop_s *loop,
 	if (status != 0) {
 		return status;
 	}
-	status = redlock_client_new(out, loop, settings->urls, settings->url_count,
-				    settings->options, error);
-	if (status != 0) {
-		rlk_settings_place(settings, error);
-	}
+	status = rlk_client_new(out, loop, settings->urls, settings->url_count, settings->options,
+				tls_option, error);
+	rlk_settings_place(settings, error); /* An error, or a warning. */
 	redlock_settings_free(settings);
 	return status;
 }
 
-int redlock_client_new(struct redlock_client **out, struct uv_loop_s *loop, const char *const *urls,
-		       size_t url_count, const struct redlock_options *given,
-		       struct redlock_error *error)
+int rlk_client_new(struct redlock_client **out, struct uv_loop_s *loop, const char *const *urls,
+		   size_t url_count, const struct redlock_options *given, bool tls_option,
+		   struct redlock_error *error)
 {
 	struct redlock_client *client;
 	const struct redlock_allocator *allocator;
@@ -294,7 +266,7 @@ int redlock_client_new(struct redlock_client **out, struct uv_loop_s *loop, cons
 				 "expected a place for the client, and a loop");
 	}
 	if (url_count == 0) {
-		return new_by_settings(out, loop, given, error);
+		return new_by_settings(out, loop, given, tls_option, error);
 	}
 	if (urls == NULL) {
 		return rlk_error(error, REDLOCK_EINVAL, "expected 1 to %d node URLs",
@@ -312,7 +284,9 @@ int redlock_client_new(struct redlock_client **out, struct uv_loop_s *loop, cons
 	client->allocator = *allocator;
 	client->options = options;
 	client->loop = loop;
+	client->has_tls_option = tls_option;
 	rlk_process_note(&client->process);
+	rlk_error_of_status(error, 0); /* A warning may replace the text. */
 	status = read_and_set_up(client, urls, url_count, error);
 	if (status != 0) {
 		rlk_client_destroy(client);
@@ -324,6 +298,13 @@ int redlock_client_new(struct redlock_client **out, struct uv_loop_s *loop, cons
 	rlk_client_wake(client);
 	*out = client;
 	return 0;
+}
+
+int redlock_client_new(struct redlock_client **out, struct uv_loop_s *loop, const char *const *urls,
+		       size_t url_count, const struct redlock_options *given,
+		       struct redlock_error *error)
+{
+	return rlk_client_new(out, loop, urls, url_count, given, false, error);
 }
 
 size_t redlock_client_node_count(const struct redlock_client *client)

@@ -64,7 +64,8 @@ struct redlock_client {
 	unsigned room;			  /* How many nodes there can be. */
 	uint8_t shown[REDLOCK_NODES_MAX]; /* Nodes that reports name, in this order: nodes.c. */
 	unsigned shown_count;
-	bool has_tls; /* TLS is set up, so new nodes may use it. */
+	bool has_tls;	     /* TLS is set up, so new nodes may use it. */
+	bool has_tls_option; /* The option tls of Node.js and Go: see tls_options.c. */
 
 	char token_head[RLK_TOKEN_HEAD_LEN]; /* This client's mark, and the time. */
 	int64_t head_s;			     /* That time, in Unix seconds. */
@@ -146,6 +147,12 @@ int rlk_client_refusal(const struct redlock_client *client);
 /* Why the nodes cannot be asked about this resource; 0: they can. */
 int rlk_resource_refusal(const struct redlock_client *client, const void *resource,
 			 size_t resource_len);
+
+/* client.c: redlock_client_new(), for a program that may have given the option tls of its package.
+ */
+int rlk_client_new(struct redlock_client **out, struct uv_loop_s *loop, const char *const *urls,
+		   size_t url_count, const struct redlock_options *given, bool tls_option,
+		   struct redlock_error *error);
 
 /* credentials_files.c */
 /* Assign the files to the nodes, and check that they can be used. */

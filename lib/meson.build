@@ -5,7 +5,7 @@ redlock_sources = files(
   'client.c', 'close.c', 'credentials_files.c', 'drain.c', 'find_clients.c', 'front.c', 'identity.c', 'idle.c', 'inspect.c', 'lock_new.c',
   'memory.c', 'nodes.c', 'nodes_read.c', 'options.c', 'parties.c', 'peek.c', 'permits.c', 'quorum.c', 'refusal.c', 'report.c', 'say.c', 'semaphore.c', 'set_nodes.c',
   'semaphore_state.c', 'settings_read.c',
-  'stats.c', 'stats_text.c', 'timer.c', 'world.c',
+  'stats.c', 'stats_text.c', 'timer.c', 'tls_options.c', 'world.c',
 )
 # A client with a thread of its own, for programs without an event loop.
 redlock_thread_sources = files(

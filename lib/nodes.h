@@ -42,6 +42,14 @@ const struct redlock_list *rlk_nodes_lists(struct redlock_client *client, uint32
 int rlk_credentials_change(struct redlock_client *client, const struct rlk_given *given,
 			   const unsigned *places, const char *names, struct redlock_error *error);
 
+/* tls_options.c: read the TLS files if a node needs them, after the credentials are assigned. If
+ * the options are unused, this returns 0 and puts a warning into @error. */
+int rlk_client_open_tls(struct redlock_client *client, const struct rlk_given *given,
+			struct redlock_error *error);
+/* Check that the TLS options fit the nodes of a change. @files: as @names above. */
+int rlk_tls_check_change(const struct redlock_client *client, const struct rlk_given *given,
+			 const char *files, struct redlock_error *error);
+
 /* set_nodes.c: redlock_client_set_nodes() with the nodes and the credentials files of @settings. */
 int rlk_set_nodes_of(struct redlock_client *client, const struct redlock_settings *settings,
 		     redlock_quorum_cb cb, void *data, struct redlock_error *error);

@@ -46,22 +46,6 @@ static int make_plan(const struct redlock_client *client, const struct rlk_given
 	}
 }
 
-static int refuse_tls(const struct redlock_client *client, const struct rlk_given *given,
-		      struct redlock_error *error)
-{
-	unsigned i;
-
-	for (i = 0; i < given->count; i++) {
-		if (given->urls[i].kind == RLK_URL_TLS && !client->has_tls) {
-			return rlk_error(error, REDLOCK_EINVAL,
-					 "URL of node %u: this client was made for nodes without "
-					 "TLS: make a new one",
-					 given->numbers[i]);
-		}
-	}
-	return 0;
-}
-
 static void set_addresses(struct redlock_client *client, const struct rlk_given *given,
 			  const struct rlk_plan *plan)
 {
@@ -153,7 +137,7 @@ static int begin(struct redlock_client *client, const struct rlk_given *given, c
 	int status = make_plan(client, given, &plan, error);
 
 	if (status == 0) {
-		status = refuse_tls(client, given, error);
+		status = rlk_tls_check_change(client, given, files, error);
 	}
 	if (status == 0) {
 		status = rlk_credentials_change(client, given, plan.places, files, error);

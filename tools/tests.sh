@@ -88,7 +88,7 @@ wants()
 
 # What a change to the product can break, and the rest: other libraries, programs to copy, and tools for
 # measuring and testing.
-test_suites=(guard unit sim live node tool cluster)
+test_suites=(guard unit sim live tls node tool cluster)
 rest_suites=(fuzz neighbours python nodejs go examples bench chaos)
 test_minutes=5
 
@@ -183,8 +183,8 @@ test_verb()
 		-*) test_usage ;;
 		all) suites+=("${test_suites[@]}" "${rest_suites[@]}") ;;
 		*)
-			wants "$1" "${test_suites[@]}" "${rest_suites[@]}" tls servers released ||
-				die "there is no suite '$1': ${test_suites[*]} tls released ${rest_suites[*]}, or all"
+			wants "$1" "${test_suites[@]}" "${rest_suites[@]}" servers released ||
+				die "there is no suite '$1': ${test_suites[*]} released ${rest_suites[*]}, or all"
 			suites+=("$1")
 			;;
 		esac

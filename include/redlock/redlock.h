@@ -172,9 +172,9 @@ extern "C" {
  *   REDLOCK_ECLOSED       The client is closing. Nothing to do.
  *   REDLOCK_EBUSY         Another operation on this lock is under way. Correct the program.
  *   REDLOCK_EINVAL        An argument, URL or option is wrong. The text says which one to correct.
- *   REDLOCK_EUNSUPPORTED  A URL begins with rediss://, and the build has no TLS; or node_may_change
- *                         is set for an own token, readers or several resources. Use another build
- *                         or option.
+ *   REDLOCK_EUNSUPPORTED  A URL begins with rediss://, and OpenSSL is not available; or
+ *                         node_may_change is set for an own token, readers or several resources.
+ *                         The text says what to install or change.
  *   REDLOCK_ENOMEM        Out of memory. Handle it as elsewhere in the program.
  *   REDLOCK_EENTROPY      The system has no random bytes for an owner token. Repair the machine.
  *   REDLOCK_EFORKED       The client was made in the parent process. Make the client after the
@@ -215,7 +215,7 @@ enum redlock_status { REDLOCK_OK = 0, REDLOCK_ERRORS(REDLOCK_ERROR_ENUM) };
 
 /* An error in words. */
 struct redlock_error {
-	int status;	 /* One of the errors above. */
+	int status;	 /* One of the errors above, or 0. */
 	char text[1024]; /* The reason, for each node. Never has a password or an owner token. */
 };
 
@@ -471,7 +471,8 @@ struct redlock_options {
 	void *trace_data;
 	/* For rediss:// nodes: PEM file of the certificate authorities to trust. Default NULL:
 	 * those of the system. The client reads all TLS files when it is made, and again before a
-	 * new connection if they have changed. A changed file that cannot be used has no effect. */
+	 * new connection if they have changed. A changed file that cannot be used has no effect.
+	 * Each file may have up to 16 MiB. */
 	const char *tls_ca_file;
 	/* PEM file of the client's certificate, and then its chain. Needs tls_key_file. Default
 	 * NULL. */
@@ -657,12 +658,16 @@ REDLOCK_API void redlock_settings_free(struct redlock_settings *settings);
  * The library looks up host names on threads of its own, at most one for each node. A name that DNS
  * does not answer holds up its own node only.
  *
+ * Only the URL turns TLS on. If TLS files are set and no node has a rediss:// URL, the client is
+ * created all the same, and the trace gets a warning. So does @error, with the status 0; after any
+ * other success its text is "ok".
+ *
  * Returns 0 and sets *@client, or:
  *
  *   REDLOCK_EINVAL        A URL or an option is wrong, a TLS file cannot be used, a node is listed
  *                         twice, or there are more than REDLOCK_NODES_MAX. Or @url_count is 0, and
  *                         redlock_settings_read() fails.
- *   REDLOCK_EUNSUPPORTED  A URL begins with rediss://, and this build has no TLS.
+ *   REDLOCK_EUNSUPPORTED  A URL begins with rediss://, and OpenSSL is not available.
  *   REDLOCK_ENOMEM        Out of memory.
  *   REDLOCK_EENTROPY      The system has no random bytes.
  */
@@ -694,7 +699,7 @@ REDLOCK_API int redlock_client_new(struct redlock_client **client, struct uv_loo
  *                         TLS and the client was made for nodes without it, or each node has a
  *                         credentials file of its own that is not from the settings, or @urls is
  *                         given to a client with such files.
- *   REDLOCK_EUNSUPPORTED  A URL begins with rediss://, and this build has no TLS.
+ *   REDLOCK_EUNSUPPORTED  A URL begins with rediss://, and the library was built without OpenSSL.
  *   REDLOCK_ECLOSED       The client is closing.
  *   REDLOCK_ENOMEM        Out of memory.
  *

@@ -1,4 +1,5 @@
-/* tls.h - TLS on the socket of a hiredis context, with a certificate that must be for the URL's host. */
+/* tls.h - TLS on the socket of a hiredis context, with a certificate that must be for the URL's
+ * host. */
 #ifndef RLK_TLS_H
 #define RLK_TLS_H
 
@@ -6,6 +7,9 @@
 #include <redlock/redlock.h>
 
 #include "../core/node.h"
+
+/* Many times the size of a system's bundle of authorities: a larger file was named by mistake. */
+#define RLK_TLS_FILE_MAX ((size_t)16 << 20)
 
 enum rlk_tls_files { RLK_TLS_CA, RLK_TLS_CERT, RLK_TLS_KEY, RLK_TLS_FILES };
 
@@ -30,15 +34,15 @@ struct rlk_tls {
 
 /* The TLS side of one connection; all zero for a plain one. */
 struct rlk_tls_peer {
-	struct ssl_st *ssl;  /* From rlk_tls_start() to rlk_tls_end(). */
-	const char *host;    /* As in the URL. */
+	struct ssl_st *ssl; /* From rlk_tls_start() to rlk_tls_end(). */
+	const char *host;   /* As in the URL. */
 	int socket;
-	bool full;	     /* The last write waits for room in the socket. */
-	bool may_read;	     /* The socket is read once for each event. */
-	bool shaken;	     /* The handshake was over when the connection failed. */
-	int broken;	     /* The errno value of the socket; -1: its end. */
-	unsigned long error; /* OpenSSL's, or 0. */
-	bool asked;	     /* The server wants a client certificate; we have none. */
+	bool full;			/* The last write waits for room in the socket. */
+	bool may_read;			/* The socket is read once for each event. */
+	bool shaken;			/* The handshake was over when the connection failed. */
+	int broken;			/* The errno value of the socket; -1: its end. */
+	unsigned long error;		/* OpenSSL's, or 0. */
+	bool asked;			/* The server wants a client certificate; we have none. */
 	char fault[RLK_NODE_ERROR_MAX]; /* Why its certificate is refused, or "". */
 };
 

@@ -137,7 +137,6 @@ int redlock_blocking_open(struct redlock_blocking **out, const char *const *urls
 		rlk_blocking_drop(client);
 		return status;
 	}
-	tell(error, 0);
 	*out = client;
 	return 0;
 }

@@ -75,8 +75,9 @@ static int on_credentials(struct redlock_client *asking, const char *server,
 static int open_nodes(const char *const *urls, size_t count, uint32_t question)
 {
 	(void)question;
-	return redlock_client_new(&rlk_client_here, rlk_loop(), urls, count,
-				  &rlk_wasm_options.client.options, &rlk_error_now);
+	return rlk_client_new(&rlk_client_here, rlk_loop(), urls, count,
+			      &rlk_wasm_options.client.options, rlk_wasm_options.client.tls,
+			      &rlk_error_now);
 }
 
 /* The program gives nodes to a new client and to a running one in the same way: @urls are @count of
@@ -122,6 +123,12 @@ EXPORT(open) int rlk_open(const char *urls, size_t count)
 	options->on_quorum = rlk_wasm_options.client.on_quorum ? on_quorum : NULL;
 	options->credentials = rlk_wasm_options.client.credentials ? on_credentials : NULL;
 	return with_nodes(urls, count, open_nodes, 0);
+}
+
+/* After open() has succeeded, and before any other call: a warning for the log, or NULL. */
+EXPORT(warning) const char *rlk_warning(void)
+{
+	return strcmp(rlk_error_now.text, redlock_strerror(0)) != 0 ? rlk_error_now.text : NULL;
 }
 
 /* Has a quorum been connected? */

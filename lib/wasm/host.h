@@ -34,6 +34,8 @@ enum rlk_host_name { RLK_HOST_MACHINE, RLK_HOST_PROGRAM };
 HOST(name) void host_name(enum rlk_host_name which, char *name, size_t size);
 HOST(user) int host_user(void);
 HOST(process) int host_process(void);
+/* Returns whether the program runs on Windows, whose paths and permissions differ. */
+HOST(isWindows) int host_is_windows(void);
 
 /* ---- Sockets, which never block -------------------------------------------------------------- */
 
@@ -56,10 +58,11 @@ HOST(resolve) void host_resolve(const char *name, int id);
 
 /* ---- TLS ------------------------------------------------------------------------------------- */
 
-/* Read the files of the options, or NULL. Returns false, and why. */
+/* Read the files of the options, or NULL. A file with more than @file_max bytes is refused, now and
+ * when it is read again. Returns false, and why. */
 HOST(tlsOpen)
-int host_tls_open(const char *ca_file, const char *cert_file, const char *key_file, char *why,
-		  size_t size);
+int host_tls_open(const char *ca_file, const char *cert_file, const char *key_file, size_t file_max,
+		  char *why, size_t size);
 /* From now on, all bytes of this socket go through TLS with the server of this name. */
 HOST(tlsStart) void host_tls_start(int socket, const char *name);
 /* Is the handshake under way? */

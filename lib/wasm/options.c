@@ -34,6 +34,7 @@ static const struct member {
 	MEMBER("keyFormat", TEXT, client.options.key_format),
 	MEMBER("credentials", FUNCTION, client.credentials),
 	MEMBER("credentialsFile", TEXT, client.options.credentials_file),
+	MEMBER("tls", FLAG, client.tls),
 	MEMBER("tlsCaFile", TEXT, client.options.tls_ca_file),
 	MEMBER("tlsCertFile", TEXT, client.options.tls_cert_file),
 	MEMBER("tlsKeyFile", TEXT, client.options.tls_key_file),

@@ -8,6 +8,7 @@ struct rlk_wasm_options {
 	struct {
 		struct redlock_options options;
 		bool credentials, trace, on_quorum; /* The program has given a function. */
+		bool tls; /* It has given a configuration for its own TLS. */
 	} client;
 	struct {
 		struct redlock_lock_options options;

@@ -10,7 +10,7 @@ int rlk_tls_open(struct rlk_tls *tls, const struct redlock_options *options, cha
 {
 	(void)tls;
 	return host_tls_open(options->tls_ca_file, options->tls_cert_file, options->tls_key_file,
-			     why, size)
+			     RLK_TLS_FILE_MAX, why, size)
 		       ? 0
 		       : REDLOCK_EINVAL;
 }

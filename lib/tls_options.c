@@ -1,0 +1,111 @@
+/* tls_options.c - the TLS options of a client: used, refused, or reported as unused.
+ *
+ * The scheme of its URL alone decides whether a node uses TLS. Programs pass the same certificates
+ * in development and in production, so options that no node needs only cause a warning.
+ *
+ * The exception is the option tls of the Node.js and Go packages. In other Redis clients it turns
+ * TLS on, so its users believe that their password is encrypted. */
+#include "client.h"
+#include "nodes.h"
+
+/* The index of the first node with a rediss:// URL, or the number of nodes. */
+static unsigned first_tls_node(const struct rlk_given *given)
+{
+	unsigned i = 0;
+
+	while (i < given->count && given->urls[i].kind != RLK_URL_TLS) {
+		i++;
+	}
+	return i;
+}
+
+static bool sends_password(const struct redlock_client *client, const struct rlk_given *given,
+			   const char *files)
+{
+	bool sends = client->options.credentials != NULL || client->credentials_files != NULL ||
+		     files != NULL;
+	unsigned i;
+
+	for (i = 0; i < given->count; i++) {
+		sends |= given->urls[i].password[0] != '\0';
+	}
+	return sends;
+}
+
+static int refuse_clear_text(const struct redlock_client *client, const struct rlk_given *given,
+			     const char *files, struct redlock_error *error)
+{
+	if (!client->has_tls_option || !sends_password(client, given, files)) {
+		return 0;
+	}
+	return rlk_error(
+		error, REDLOCK_EINVAL,
+		"option tls: no node has a rediss:// URL, so the password would be sent in "
+		"clear text: write rediss:// in the URLs, or remove the option");
+}
+
+/* The name of a TLS option that is set, or NULL. A key comes with a certificate. */
+static const char *first_option(const struct redlock_client *client)
+{
+	if (client->has_tls_option) {
+		return "option tls";
+	}
+	if (client->options.tls_ca_file != NULL) {
+		return "tls_ca_file";
+	}
+	return client->options.tls_cert_file != NULL ? "tls_cert_file" : NULL;
+}
+
+static int warn_if_unused(struct redlock_client *client, struct redlock_error *error)
+{
+	static const char unused[] = "no node has a rediss:// URL, so the TLS settings are ignored "
+				     "and connections are not encrypted";
+	const char *option = first_option(client);
+
+	if (option == NULL) {
+		return 0;
+	}
+	rlk_trace(&client->cluster, "%s: %s", option, unused);
+	return rlk_error(error, 0, "%s: %s", option, unused);
+}
+
+static int open_files(struct redlock_client *client, struct redlock_error *error)
+{
+	char why[sizeof error->text];
+	int status = rlk_tls_open(&client->links.tls, &client->options, why, sizeof why);
+
+	/* The paths belong to the program, and are not needed any more. */
+	client->options.tls_ca_file = NULL;
+	client->options.tls_cert_file = client->options.tls_key_file = NULL;
+	return status == 0 ? 0 : rlk_error(error, status, "%s", why);
+}
+
+int rlk_client_open_tls(struct redlock_client *client, const struct rlk_given *given,
+			struct redlock_error *error)
+{
+	int status;
+
+	client->has_tls = first_tls_node(given) < given->count;
+	if (client->has_tls) {
+		return open_files(client, error);
+	}
+	status = refuse_clear_text(client, given, NULL, error);
+	return status != 0 ? status : warn_if_unused(client, error);
+}
+
+int rlk_tls_check_change(const struct redlock_client *client, const struct rlk_given *given,
+			 const char *files, struct redlock_error *error)
+{
+	unsigned node = first_tls_node(given);
+
+	if (node == given->count) {
+		return refuse_clear_text(client, given, files, error);
+	}
+	if (client->has_tls) {
+		return 0;
+	}
+	return rlk_error(error, REDLOCK_EINVAL,
+			 "URL of node %u: this client was made for nodes without TLS: make a new "
+			 "one",
+			 given->numbers[node]);
+}
