@@ -45,7 +45,8 @@ redlock_redis_sources = files(
 redlock_deps = [hiredis_dep, uv_dep, threads_dep, atomic_dep, cc.find_library('dl', required: false)]
 redlock_c_args = []
 if have_tls
-  redlock_system_sources += files('system/tls.c', 'system/tls_fault.c', 'system/tls_files.c')
+  redlock_system_sources += files('system/tls.c', 'system/tls_fault.c', 'system/tls_files.c',
+    'system/tls_pem.c')
   if get_option('load_openssl')
     redlock_system_sources += files('system/openssl.c')
     redlock_deps += openssl_dep.partial_dependency(compile_args: true, includes: true)

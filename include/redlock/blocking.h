@@ -26,6 +26,9 @@
  *             client there. The parent's client goes on.
  *   Signals   The thread of the client receives no signals. Neither a signal nor pthread_cancel()
  *             ends a wait: redlock_mutex_cancel() does.
+ *   TLS       OpenSSL frees its tables in exit(), which would crash the thread of an open client.
+ *             The library turns that off, but cannot if the program has used OpenSSL first. Such a
+ *             program should close its clients before it exits.
  *
  * This program waits up to five seconds for the lock "jobs:43". The nodes are its arguments:
  *

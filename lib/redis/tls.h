@@ -1,5 +1,4 @@
-/* tls.h - TLS on the socket of a hiredis context, with a certificate that must be for the URL's
- * host. */
+/* tls.h - TLS on the socket of a hiredis context. The certificate must be for the URL's host. */
 #ifndef RLK_TLS_H
 #define RLK_TLS_H
 
@@ -10,6 +9,7 @@
 
 /* Many times the size of a system's bundle of authorities: a larger file was named by mistake. */
 #define RLK_TLS_FILE_MAX ((size_t)16 << 20)
+#define RLK_TLS_FILE_MAX_TEXT "16 MiB"
 
 enum rlk_tls_files { RLK_TLS_CA, RLK_TLS_CERT, RLK_TLS_KEY, RLK_TLS_FILES };
 
@@ -47,22 +47,26 @@ struct rlk_tls_peer {
 };
 
 /* What to say of a rediss:// URL in a build without TLS. */
-#define RLK_TLS_MISSING "this build has no TLS (rediss://): build libredlock with OpenSSL"
+#define RLK_TLS_MISSING                                                                            \
+	"this build has no TLS (rediss://): install OpenSSL's headers, and build libredlock again"
 
 #ifdef RLK_HAVE_TLS
 
 #define RLK_TLS_BUILT true
 
-/* Begin the handshake: in the connect callback of @ac. @peer and @host must outlive it. Returns
- * false and the reason in @why if it has failed already; then end @ac as after any failure. */
+/* Prepare the connection, in the connect callback of @ac. @peer and @host must outlive it. Returns
+ * false and the reason in @why on failure; then end @ac as after any failure. */
 bool rlk_tls_start(struct rlk_tls *tls, struct rlk_tls_peer *peer, const redisAsyncContext *ac,
 		   const char *host, char *why, size_t size);
-/* These two go on with the handshake first, and set c->err if the connection has failed.
- * Returns how many bytes of c->obuf are sent. The others must come first the next time. */
+
+/* Writing and reading continue the handshake first, and set c->err if the connection has failed. */
+
+/* Returns how many bytes of c->obuf were sent. The rest must come first the next time. */
 size_t rlk_tls_write(struct rlk_tls_peer *peer, redisContext *c);
-/* As redisBufferRead(). */
+/* As redisBufferRead(). Replies that precede a failure are returned with REDIS_OK, and c->err set.
+ */
 int rlk_tls_read(struct rlk_tls_peer *peer, redisContext *c);
-/* Nothing is sent. What rlk_tls_explain() needs stays. */
+/* Free the SSL object without sending anything. What rlk_tls_explain() needs is kept. */
 void rlk_tls_end(struct rlk_tls_peer *peer);
 /* Is it connected, but still waiting for the other end of the handshake? */
 bool rlk_tls_waits(const struct rlk_tls_peer *peer);
@@ -81,6 +85,13 @@ int rlk_tls_open(struct rlk_tls *tls, const struct redlock_options *options, cha
 bool rlk_tls_renew(struct rlk_tls *tls, char *news, size_t size);
 void rlk_tls_close(struct rlk_tls *tls);
 
+/* tls_pem.c */
+
+/* Load those of the @files that are set. Returns false, and the reason in @why, if one cannot be
+ * used. Either way, OpenSSL's queue of errors is left to be cleared. */
+bool rlk_tls_load(struct ssl_ctx_st *context, const struct rlk_tls_file *files, char *why,
+		  size_t size);
+
 /* tls_fault.c */
 
 /* In the disconnect callback of @ac: write to @why what TLS knows of the cause. False: nothing. */
@@ -91,7 +102,7 @@ void rlk_tls_verify(struct ssl_ctx_st *context);
 
 #else
 
-/* No connection is a TLS one: see parse_urls() in client.c. */
+/* No connection is a TLS one: see add() in nodes.c. */
 #define RLK_TLS_BUILT false
 
 static inline int rlk_tls_open(struct rlk_tls *tls, const struct redlock_options *options,

@@ -4,8 +4,6 @@
  * Certificates are renewed while programs run. A file may be looked at while it is being written,
  * or before its counterpart is: what cannot be used changes nothing, and is looked at again when it
  * has changed once more. */
-#define _POSIX_C_SOURCE 200809L
-#include <errno.h>
 #include <stdio.h>
 #include <string.h>
 #include <sys/stat.h>
@@ -16,72 +14,9 @@
 
 #define DIR_MAX 4096
 
-struct load_fault {
-	const char *option, *text;
-};
-
-/* ---- Reading them ---------------------------------------------------------------------------- */
-
-/* Without this, OpenSSL would ask for the passphrase at the terminal. */
-static int on_passphrase(char *out, int size, int writing, void *encrypted)
-{
-	(void)out, (void)size, (void)writing;
-	*(bool *)encrypted = true;
-	return -1;
-}
-
-/* The key comes first: then OpenSSL takes both files for themselves, and tells in the end whether
- * they fit. */
-static bool load_pair(SSL_CTX *context, const struct rlk_tls_file *files, struct load_fault *fault)
-{
-	*fault = (struct load_fault){"tls_key_file", "no PEM private key in it"};
-	if (SSL_CTX_use_PrivateKey_file(context, files[RLK_TLS_KEY].path, SSL_FILETYPE_PEM) != 1) {
-		return false;
-	}
-	*fault = (struct load_fault){"tls_cert_file", "no PEM certificate in it"};
-	if (SSL_CTX_use_certificate_chain_file(context, files[RLK_TLS_CERT].path) != 1) {
-		return false;
-	}
-	*fault = (struct load_fault){"tls_key_file", "not the key of tls_cert_file"};
-	return SSL_CTX_check_private_key(context) == 1;
-}
-
-static bool load(SSL_CTX *context, const struct rlk_tls_file *files, struct load_fault *fault)
-{
-	const char *ca = files[RLK_TLS_CA].path;
-
-	if (ca == NULL) {
-		SSL_CTX_set_default_verify_paths(context);
-	} else if (SSL_CTX_load_verify_locations(context, ca, NULL) != 1) {
-		*fault = (struct load_fault){"tls_ca_file", "no PEM certificate in it"};
-		return false;
-	}
-	return files[RLK_TLS_CERT].path == NULL || load_pair(context, files, fault);
-}
-
-static int load_files(SSL_CTX *context, const struct rlk_tls_file *files, char *why, size_t size)
-{
-	struct load_fault fault;
-	bool encrypted = false, loaded;
-	unsigned long error;
-
-	ERR_clear_error();
-	SSL_CTX_set_default_passwd_cb(context, on_passphrase);
-	SSL_CTX_set_default_passwd_cb_userdata(context, &encrypted);
-	loaded = load(context, files, &fault);
-	SSL_CTX_set_default_passwd_cb_userdata(context, NULL);
-	error = ERR_peek_error();
-	if (!loaded && ERR_GET_LIB(error) == ERR_LIB_SYS) {
-		fault.text = strerror(ERR_GET_REASON(error));
-	} else if (encrypted) {
-		fault.text = "encrypted with a passphrase, which is not supported";
-	}
-	if (!loaded) {
-		snprintf(why, size, "%s: %s", fault.option, fault.text);
-	}
-	ERR_clear_error();
-	return loaded ? 0 : REDLOCK_EINVAL;
-}
+#ifdef __APPLE__
+#define st_mtim st_mtimespec
+#endif
 
 /* ---- Have they changed? ---------------------------------------------------------------------- */
 
@@ -162,7 +97,8 @@ static SSL_CTX *make_context(const struct rlk_tls *tls, int *status, char *why, 
 	SSL_CTX_set_mode(context, SSL_MODE_ACCEPT_MOVING_WRITE_BUFFER);
 	SSL_CTX_set_read_ahead(context, 1); /* One system call for a record, not two. */
 	rlk_tls_verify(context);
-	*status = load_files(context, tls->files, why, size);
+	*status = rlk_tls_load(context, tls->files, why, size) ? 0 : REDLOCK_EINVAL;
+	ERR_clear_error();
 	if (*status != 0) {
 		SSL_CTX_free(context);
 		return NULL;
@@ -177,6 +113,9 @@ int rlk_tls_open(struct rlk_tls *tls, const struct redlock_options *options, cha
 	if (!rlk_openssl_load(why, size)) {
 		return REDLOCK_EUNSUPPORTED;
 	}
+	/* OpenSSL would free its tables in exit(), while a client's thread may still be using them.
+	 */
+	OPENSSL_init_ssl(OPENSSL_INIT_NO_ATEXIT, NULL);
 	tls->allocator = options->allocator;
 	tls->socket = rlk_tls_socket();
 	if (tls->socket == NULL || !name(tls, RLK_TLS_CA, options->tls_ca_file) ||
