@@ -8,7 +8,8 @@
  *   - replies are handed out here: hiredis would abort the program for an unexpected one;
  *   - the handle stays readable, and is writable only while the socket is full: no epoll_ctl.
  *
- * Under TLS, all is the same: hiredis knows nothing of it, and must never read or write.
+ * TLS sits between hiredis's buffers and the socket. hiredis knows nothing of it, so it must never
+ * read or write: it would do so in clear text.
  *
  * Any call into hiredis may free the context; io_cleanup() then clears io->ac, which is why it is
  * looked at again after each. */
@@ -167,7 +168,7 @@ bool rlk_io_command(redisAsyncContext *ac, redisCallbackFn *cb, void *data, cons
 {
 	struct rlk_io *io = ac->ev.data;
 
-	/* Any earlier, hiredis would write it, and without TLS. */
+	/* Before the connection is ready, hiredis would write the command itself, without TLS. */
 	if (!io->ready || !rlk_inbox_reserve(&io->inbox)) {
 		return false;
 	}

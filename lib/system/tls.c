@@ -24,13 +24,13 @@
 
 /* ---- The socket ------------------------------------------------------------------------------ */
 
-/* After a call that has failed: is it only too early? */
-static bool is_early(struct rlk_tls_peer *peer)
+/* After a failed system call: returns whether to try again later. If not, errno is recorded. */
+static bool would_block(struct rlk_tls_peer *peer)
 {
-	bool early = errno == EAGAIN || errno == EWOULDBLOCK || errno == EINTR;
+	bool later = errno == EAGAIN || errno == EWOULDBLOCK || errno == EINTR;
 
-	peer->broken = early || peer->broken != 0 ? peer->broken : errno;
-	return early;
+	peer->broken = later || peer->broken != 0 ? peer->broken : errno;
+	return later;
 }
 
 static int socket_write(BIO *bio, const char *bytes, int len)
@@ -39,7 +39,7 @@ static int socket_write(BIO *bio, const char *bytes, int len)
 	ssize_t n = rlk_socket_send(peer->socket, bytes, (size_t)len);
 
 	BIO_clear_retry_flags(bio);
-	if (n < 0 && is_early(peer)) {
+	if (n < 0 && would_block(peer)) {
 		peer->full = true;
 		BIO_set_retry_write(bio);
 	}
@@ -52,7 +52,7 @@ static int socket_read(BIO *bio, char *bytes, int size)
 	ssize_t n = peer->may_read ? recv(peer->socket, bytes, (size_t)size, 0) : -1;
 
 	BIO_clear_retry_flags(bio);
-	if (n < 0 && (!peer->may_read || is_early(peer))) {
+	if (n < 0 && (!peer->may_read || would_block(peer))) {
 		BIO_set_retry_read(bio);
 	} else if (n == 0 && peer->broken == 0) {
 		peer->broken = -1;
@@ -82,8 +82,8 @@ BIO_METHOD *rlk_tls_socket(void)
 
 /* ---- Bytes ----------------------------------------------------------------------------------- */
 
-/* @rv is what SSL_read() or another one has returned instead of bytes. Is that the end? Then note
- * why, at once: OpenSSL keeps errors by thread. */
+/* SSL_read() or SSL_write() has returned @rv instead of a length. Returns whether the connection
+ * has failed, and records the reason at once, because OpenSSL keeps its errors per thread. */
 static bool has_failed(struct rlk_tls_peer *peer, redisContext *c, int rv)
 {
 	int kind = SSL_get_error(peer->ssl, rv);
@@ -99,7 +99,8 @@ static bool has_failed(struct rlk_tls_peer *peer, redisContext *c, int rv)
 	return true;
 }
 
-/* False if rlk_tls_start() has failed. OpenSSL would take an old error for a new one. */
+/* Returns false if the connection has failed. Clears old errors, which OpenSSL would take for new
+ * ones. */
 static bool begin(struct rlk_tls_peer *peer, redisContext *c)
 {
 	if (peer->ssl == NULL && c->err == 0) {
@@ -136,7 +137,7 @@ int rlk_tls_read(struct rlk_tls_peer *peer, redisContext *c)
 	if (n <= 0 && has_failed(peer, c, n) && c->reader->len <= had) {
 		return REDIS_ERR;
 	}
-	return REDIS_OK; /* Perhaps with c->err: the last words of the server count. */
+	return REDIS_OK; /* Perhaps with c->err: the server's last replies still count. */
 }
 
 size_t rlk_tls_write(struct rlk_tls_peer *peer, redisContext *c)
@@ -154,7 +155,7 @@ size_t rlk_tls_write(struct rlk_tls_peer *peer, redisContext *c)
 		n = SSL_write(peer->ssl, c->obuf + sent, (int)part);
 		sent += n > 0 ? (size_t)n : 0;
 	}
-	/* A server that refuses us says so, and hangs up. That has not been read yet. */
+	/* A server that refuses us sends an alert and disconnects. Read it, for the reason. */
 	if (n <= 0 && has_failed(peer, c, n) && peer->error == 0) {
 		peer->may_read = true;
 		(void)SSL_read(peer->ssl, &byte, 1);
