@@ -6,6 +6,7 @@
 #include <unistd.h>
 
 #include "client.h"
+#include "settings/settings.h"
 #include "settings_file.h"
 #include "settings_read.h"
 
@@ -318,6 +319,38 @@ TEST(a_program_with_the_rights_of_another_user_ignores_the_environment)
 	ck_assert_ptr_nonnull(strstr(error.text, "no nodes"));
 	ck_assert_ptr_nonnull(strstr(error.text, "/etc/redlock.conf"));
 	ck_assert_int_eq(seteuid(0), 0);
+}
+
+static bool is_path(const char *value, bool windows)
+{
+	struct redlock_options options;
+	struct rlk_settings parsed = {.options = &options, .windows = windows};
+	char text[256], wrong[256];
+	bool right;
+
+	redlock_options_init(&options);
+	snprintf(text, sizeof text, "tls-ca = %s\r\ncredentials-file = %s\r\n", value, value);
+	right = rlk_settings_parse(&parsed, text, strlen(text), wrong, sizeof wrong);
+	if (right) {
+		ck_assert_str_eq(options.tls_ca_file, value);
+		ck_assert_str_eq(options.credentials_file, value);
+	}
+	rlk_settings_clear(&parsed);
+	return right;
+}
+
+TEST(paths_with_a_drive_letter_are_absolute_on_windows_only)
+{
+	static const char *const absolute[] = {"C:\\Program Data\\new\\ca.pem", "z:/ca.pem",
+					       "\\\\server\\share\\ca.pem"};
+
+	for (size_t i = 0; i < sizeof absolute / sizeof *absolute; i++) {
+		ck_assert_msg(is_path(absolute[i], true), "%s", absolute[i]);
+		ck_assert_msg(!is_path(absolute[i], false), "%s", absolute[i]);
+	}
+	ck_assert(!is_path("C:ca.pem", true));
+	ck_assert(!is_path("1:\\ca.pem", true));
+	ck_assert(!is_path("C", true));
 }
 
 TEST(without_nodes_both_ways_are_named)
