@@ -58,12 +58,12 @@ DETAILS
 		;;
 	test)
 		cat <<'DETAILS'
-./dev test                              the suites guard, unit, sim, live, node, tool and cluster
+./dev test                              the suites guard, unit, sim, live, tls, node, tool and cluster
 ./dev test all                          ... and fuzz, neighbours, examples, bench and chaos
 ./dev test SUITE...                     only these
 ./dev test cluster                      the quorum tests on the compose cluster, printed as they pass
 ./dev test --no-cluster [SUITE...]      without containers
-./dev test --hiredis VERSION [SUITE...] unit, node, live and tls on another hiredis, with TLS
+./dev test --hiredis VERSION [SUITE...] unit, node, live and tls on another hiredis
 ./dev test --root SUITE [SUITE...]      ... in another Debian, with its compiler, libraries and servers:
                                         trixie, forky, sid
 ./dev test --server NAME|all [SUITE...] live, or the suites named, on servers of other versions

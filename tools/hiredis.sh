@@ -1,8 +1,8 @@
 # tools/hiredis.sh - tests with another hiredis than this machine's. Sourced after tests.sh.
 #
 # Its source comes from Debian, if a suite has that version, else from hiredis's own repository
-# (HIREDIS_REPO names another copy of that); it is built with TLS. Everything is kept in
-# build-hiredis/VERSION: the source, what is installed of it, and our build on it.
+# (HIREDIS_REPO names another copy of that). Everything is kept in build-hiredis/VERSION:
+# the source, what is installed of it, and our build on it.
 
 hiredis_home=$PWD/build-hiredis
 hiredis_suites=(bookworm trixie sid)
@@ -57,10 +57,10 @@ hiredis_source()
 hiredis_get()
 {
 	local version=$1 dir=$hiredis_home/$1
-	[ ! -e "$dir/prefix/lib/pkgconfig/hiredis_ssl.pc" ] || return 0
+	[ ! -e "$dir/prefix/lib/pkgconfig/hiredis.pc" ] || return 0
 	hiredis_source "$version" || return 1
 	# The library's place can come from the environment, too.
-	make -s -C "$dir/src" USE_SSL=1 PREFIX="$dir/prefix" LIBRARY_PATH=lib install >"$dir/log" 2>&1 || {
+	make -s -C "$dir/src" PREFIX="$dir/prefix" LIBRARY_PATH=lib install >"$dir/log" 2>&1 || {
 		tail -n 20 "$dir/log" >&2
 		return 1
 	}
@@ -85,7 +85,7 @@ hiredis_tests()
 {
 	local version=$1 name="a build on hiredis $1"
 	shift
-	install_packages $(missing_tls_packages)
+	install_missing
 	say "$name"
 	if ! hiredis_get "$version" || ! (hiredis_build "$version" "$@"); then
 		tally_add failed "$name"
