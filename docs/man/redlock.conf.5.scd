@@ -47,7 +47,8 @@ server has its own, and nothing else: see *redlock*(1).
 	For *rediss://*: the certificate authorities to trust, instead of the system's.
 
 *tls-cert* = _FILE_, *tls-key* = _FILE_
-	For *rediss://*: the client's certificate and its key, as PEM files.
+	For *rediss://*: the client's certificate and its key, as PEM files. Each of the three files may have
+	up to 16 MiB. If no server has a *rediss://* URL, they are not read, and programs get a warning.
 
 *max-ttl* = _DUR_
 	Longest TTL that any client of these servers uses, and so the time for which a server does not vote
@@ -102,6 +103,9 @@ _/etc/redlock.conf_
 	It may be missing if *REDLOCK_NODES* is set. All users whose programs take locks have to read it, so
 	it is better to have passwords in a *credentials-file*. *redlock status* warns of a password that every
 	user can read.
+
+	On Windows, where the Node.js and Go packages run, any user could create this file. So it is an error
+	if it exists there: set *REDLOCK_CONFIG* instead. Paths may begin with a drive letter on Windows.
 
 # EXAMPLES
 
