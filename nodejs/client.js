@@ -16,9 +16,10 @@ const OPERATIONS = { acquire: 0, extend: 1, release: 2 }; // enum rlk_operation
 const EVENTS = [ // enum rlk_notice
   'acquired', 'extended', 'released', 'atRisk', 'lost', 'waiting', 'closed', 'quorum', 'drained', 'changed',
 ];
-const OURS = { client: ['tls', 'worker'], lock: ['signal'] }; // They are no options of the library.
+const OURS = { client: ['worker'], lock: ['signal'] }; // They are no options of the library.
 
 class Client {
+  warning; // About options that have no effect, for the caller to print.
   #machine;
   #options = { client: new Map(), lock: new Map() };
   #leases = new Map(); // Of the program's numbers: those of the library.
@@ -38,12 +39,12 @@ class Client {
     if (report) this.#machine.wake();
   }
 
-  /** Throws as a client would, and connects to no server. */
-  static check(servers, options) { new Client(servers, options); }
+  /** Throws as a client would, and connects to no server. Returns its warning. */
+  static check(servers, options) { return new Client(servers, options).warning; }
 
   #open(servers, options) {
     const { exports } = this.#machine;
-    const given = { ...options };
+    const given = { ...options, tls: options.tls !== undefined };
     if (given.credentialsFile !== undefined) {
       given.credentialsFile = [given.credentialsFile].flat().map((file) => path.resolve(String(file))).join('\n');
     }
@@ -51,6 +52,8 @@ class Client {
     const status = this.#withServers(servers, (urls, count) => exports.open(urls, count));
     for (const text of texts) exports.release(text);
     if (status !== 0) throw this.#error();
+    const warning = exports.warning();
+    this.warning = warning === 0 ? this.#machine.sockets.tls.warning : this.#translate(this.#machine.text(warning));
   }
 
   #withServers(servers, use) {
@@ -74,7 +77,7 @@ class Client {
     return text.replace(/\b[a-z]+(_[a-z]+)+\b/g, (word) => {
       const name = word.replace(/_ms$/, '').replace(/_(.)/g, (_, letter) => letter.toUpperCase());
       return isOption(name) ? name : word;
-    }).replace(/(?<![\w/.-])(resource|node)(?=s?(?![\w/.-]| =))/g, (word) => word === 'node' ? 'server' : 'name');
+    }).replace(/(?<![\w/\\.-])(resource|node)(?=s?(?![\w/\\.-]| =))/g, (word) => word === 'node' ? 'server' : 'name');
   }
 
   /** Returns the texts, which the caller releases when the library has copied them. */

@@ -27,4 +27,7 @@ const errorOf = (why, lock, code = why.code) => new RedlockError(code, why.text,
 /** What Node.js calls ECONNREFUSED, or ENOENT, in words. */
 const wordsOf = (error) => SYSTEM.get(error.errno)?.[1] ?? error.message;
 
-module.exports = { RedlockError, errorOf, wordsOf };
+/** The name of a lock or a file may have any characters. */
+const warn = (text) => process.emitWarning(text.replace(/\p{Cc}/gu, '?'), 'RedlockWarning');
+
+module.exports = { RedlockError, errorOf, warn, wordsOf };

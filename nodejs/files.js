@@ -58,6 +58,7 @@ function wasi(machine) {
       return 0;
     },
     path_open(folder, follow, at, size, how, rights, inherited, flags, opened) {
+      // A Windows path with a drive letter, or one that begins with \\, arrives unchanged, and resolve() leaves it as it is.
       const name = path.resolve('/', Buffer.from(bytes(at, size)).toString());
       return attempt(() => view().setUint32(opened, FILES + fs.openSync(name, fs.constants.O_RDONLY | (fs.constants.O_NONBLOCK ?? 0)), true));
     },

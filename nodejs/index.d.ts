@@ -84,6 +84,10 @@ export interface Credentials {
 
 type Pem = string | Uint8Array | readonly (string | Uint8Array)[];
 
+/**
+ * Options of `tls.connect()`. Those that describe the socket, such as `host`, `port`, `timeout` and `lookup`, are ignored with a
+ * `RedlockWarning`. With `worker: true`, functions such as `checkServerIdentity`, a `secureContext` and a `signal` are refused.
+ */
 export interface TlsOptions {
   /** Authorities to trust. Default: those of Node.js. */
   ca?: Pem;
@@ -91,6 +95,8 @@ export interface TlsOptions {
   cert?: Pem;
   key?: Pem;
   passphrase?: string;
+  /** Name that the certificate of every server must have, also sent for SNI. Default: the host in each URL. '' turns SNI off. */
+  servername?: string;
   [option: string]: unknown;
 }
 
@@ -114,9 +120,15 @@ export interface ClientOptions {
   credentials?: (server: string) => Credentials | Promise<Credentials>;
   /** File with user and password, read at each log-in; or one for each server. */
   credentialsFile?: string | readonly string[];
-  /** For rediss://: certificates and keys in memory, and other options of `tls.connect()`. */
+  /**
+   * For rediss://: certificates and keys in memory, and other options of `tls.connect()`. This option does not turn TLS on. If no
+   * server has a rediss:// URL, the client throws `EINVAL` if it would send a password, and otherwise prints a `RedlockWarning`.
+   */
   tls?: TlsOptions;
-  /** For rediss://: PEM file of the authorities to trust. Default: those of Node.js. */
+  /**
+   * For rediss://: PEM file of the authorities to trust. Default: those of Node.js. This file and the next two may each have up to
+   * 16 MiB, and take precedence over `tls.ca`, `tls.cert` and `tls.key`. If no server uses them, the client prints a `RedlockWarning`.
+   */
   tlsCaFile?: string;
   /** PEM file with the certificate of the client. */
   tlsCertFile?: string;

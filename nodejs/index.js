@@ -4,7 +4,7 @@
 const { AsyncResource } = require('node:async_hooks');
 const { setMaxListeners } = require('node:events');
 const { changeArguments, checkLabel, checkLockOptions, clientArguments, nameOf, oneNameOf } = require('./arguments.js');
-const { RedlockError, errorOf } = require('./errors.js');
+const { RedlockError, errorOf, warn } = require('./errors.js');
 const { clearInterval, clearTimeout, setImmediate, setInterval, setTimeout } = require('./clock.js');
 const { Holding, Lock, traced, holdingOf, notify } = require('./lock.js');
 const { outside } = require('./outside.js');
@@ -47,6 +47,7 @@ class Redlock {
     } catch (why) {
       throw why.code && why.text ? new RedlockError(why.code, why.text) : why;
     }
+    if (this.#client.warning) warn(this.#client.warning);
     if (options.trace) this.#trace = AsyncResource.bind(options.trace);
     if (options.onQuorum) this.#onQuorum = AsyncResource.bind(options.onQuorum);
     opened(this.#client);

@@ -67,9 +67,10 @@ class Machine {
           return 0;
         }
       },
-      name: (which, at, size) => this.put(which === MACHINE ? os.hostname() : process.argv[1] ?? 'node', at, size),
+      name: (which, at, size) => this.put(which === MACHINE ? os.hostname() : path.basename(process.argv[1] ?? 'node'), at, size),
       user: () => process.geteuid?.() ?? 0,
       process: () => process.pid,
+      isWindows: () => process.platform === 'win32' ? 1 : 0,
 
       connect: (address, port) => sockets.connect(text(address), port),
       begin: (fd, server) => sockets.begin(fd, text(server)),
@@ -89,9 +90,9 @@ class Machine {
         this.#plan();
       }),
 
-      tlsOpen: (ca, cert, key, why, size) => {
+      tlsOpen: (ca, cert, key, fileMax, why, size) => {
         try {
-          sockets.tls.open({ ca: text(ca), cert: text(cert), key: text(key) });
+          sockets.tls.open({ ca: text(ca), cert: text(cert), key: text(key) }, fileMax);
           return 1;
         } catch (error) {
           this.put(error.message, why, size);

@@ -33,7 +33,17 @@ function wordsOf(error, options) {
   return { code: 'EINVAL', text: `option ${name}: ${error.message}`, servers: [] };
 }
 
+/** Functions and objects of Node.js, such as a SecureContext, cannot be cloned, or arrive empty. */
+function checkTls(options = {}) {
+  for (const [name, value] of Object.entries(options)) {
+    if (typeof value === 'function' || (value && ['secureContext', 'signal'].includes(name))) {
+      throw { code: 'EINVAL', text: `option tls.${name}: it cannot be sent to a worker thread: remove it, or the option worker`, servers: [] };
+    }
+  }
+}
+
 class Client {
+  warning;
   #worker;
   #port;
   #leases = new Map(); // What is known of them here: fence, permit, token, until when they are valid, and why they have ended.
@@ -42,7 +52,8 @@ class Client {
   #ended = new Int32Array(new SharedArrayBuffer(4));
 
   constructor(servers, options, report) {
-    local.Client.check(servers, options);
+    checkTls(options.tls);
+    this.warning = local.Client.check(servers, options);
     this.report = report;
     this.credentials = options.credentials;
     const { port1, port2 } = new MessageChannel();

@@ -1,6 +1,7 @@
 'use strict';
 
 const { now } = require('./clock.js');
+const { warn } = require('./errors.js');
 
 const AFTER_OURS_S = 30, PAUSE_MS = 60000;
 
@@ -32,7 +33,7 @@ class Watch {
   #warn(kind, text) {
     if (now() - this.#warned[kind] < PAUSE_MS) return;
     this.#warned[kind] = now();
-    process.emitWarning(text.replace(/\p{Cc}/gu, '?'), 'RedlockWarning'); // A name may have any characters.
+    warn(text);
   }
 }
 

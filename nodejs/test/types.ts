@@ -6,7 +6,7 @@ const client: Required<ClientOptions> = {
   ttl: 5000, maxTtl: 60000, guard: 'durable', keyFormat: 'lock:%s',
   credentials: async (server) => ({ user: server, password: 'secret' }),
   credentialsFile: ['/etc/lock1', '/etc/lock2'],
-  tls: { ca: 'PEM', rejectUnauthorized: true }, tlsCaFile: 'ca.pem', tlsCertFile: 'cert.pem', tlsKeyFile: 'key.pem',
+  tls: { ca: 'PEM', servername: 'lock', rejectUnauthorized: true }, tlsCaFile: 'ca.pem', tlsCertFile: 'cert.pem', tlsKeyFile: 'key.pem',
   clientName: 'types', purpose: 'a test', nodeTimeout: 200, connectTimeout: 2000, retryMin: 5, retryMax: 250,
   reconnectMin: 50, reconnectMax: 5000, driftPpm: 10000, minValidityPercent: 20, maxInFlight: 65536, handMax: 16,
   nodeMayChange: false, waitInPauses: false, refuseUnseenFailovers: false, mismatch: 'refuse',
