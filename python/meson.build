@@ -27,10 +27,15 @@ python_tests = {
 	'test_startup': '24130',
 	'test_types': '24640',
 	'test_reference': '24580',
+	'test_loading': '24290',
 	'test_sentinel': '24590',
 	'released/test_redlock': '24060',
 	'released/test_package': '24080',
 }
+
+if have_tls and find_program('openssl', required: false).found()
+	python_tests += {'test_tls': '24270'}
+endif
 
 # The same package in the frameworks that the system has: port, test, the modules that it needs.
 framework_tests = {

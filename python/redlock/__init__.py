@@ -34,6 +34,10 @@ The startup delay
     begins when the first client connects. The log, or NoQuorum, has the time that is left. For
     tests on throw-away servers, give all clients a short max_ttl.
 
+TLS
+    Servers with a rediss:// URL are reached over TLS, which needs OpenSSL 1.1.1 or 3. A wheel
+    contains no OpenSSL: it loads the libssl of Python's ssl module, or else the system's.
+
 The end of a process
     A program that ends, also by an exception, releases all its locks, except those of `with`
     blocks with keep=True. So does a child of multiprocessing. After SIGTERM without a handler,
@@ -43,7 +47,8 @@ The end of a process
 Log
     The logger "redlock" warns if a lock without on_waiting has waited for two seconds because of
     the startup delay, or for three because too few servers can vote for another reason. A client
-    logs each of the two at most once a minute. The logger also reports exceptions in callbacks.
+    logs each of the two at most once a minute. The logger also reports exceptions in callbacks,
+    and warns once if a client is created with TLS settings but without a rediss:// server.
 """
 
 from __future__ import annotations

@@ -14,8 +14,8 @@ from ._callbacks import Callbacks
 from ._errors import Cancelled, Error, NoQuorum
 from ._lock import BaseLock, Unsent
 from ._mutex import OpenClient
-from ._nodes import Nodes, open_again, urls_of
-from ._operations import Operation
+from ._nodes import Nodes, may_need_tls, open_again, urls_of
+from ._operations import Operation, log
 from ._options import Name, Names, option_ms, option_number, refuse_async, to_bytes, wait_ms
 
 Path = Union[str, "os.PathLike[str]"]
@@ -51,7 +51,7 @@ class BaseClient(Unsent, Generic[Kind]):
     credentials_file: file with user and password, or a list with one file for each server; read at
         each log-in
     credentials: function that gets the address of a server, and returns user (or None) and password
-    tls_ca_file: for rediss://, PEM file of the authorities to trust; default: those of the system
+    tls_ca_file: for rediss://, PEM file of the authorities to trust; default: those of OpenSSL
     tls_cert_file: for rediss://, PEM file with the certificate of the client
     tls_key_file: PEM file with the key of that certificate
     client_name: name of the connections in CLIENT LIST; default "libredlock"
@@ -80,6 +80,9 @@ class BaseClient(Unsent, Generic[Kind]):
         first time, and an Error with the reason of each server when too few can. In a forked child
         it is called after the first use of the client there.
     trace: function that gets a line for each decision
+
+    Only a rediss:// URL turns TLS on. If no server has one, the tls_ options are ignored, and the
+    logger "redlock" gets one warning.
 
     on_quorum, trace and credentials run on the thread that renews the leases, with asyncio and
     Trio, too. So they must be quick, and cannot wait for the client. To wake a task from there,
@@ -167,8 +170,12 @@ class BaseClient(Unsent, Generic[Kind]):
         self._urls, self._options = urls_of("urls", urls), options
         self._has_settings = urls is None
         self._opened: Optional[OpenClient] = self._open()
+        if self._opened.warning:  # Not in _open(), which runs again in each forked child.
+            log.warning("%s", self._opened.warning)
 
     def _open(self) -> OpenClient:
+        if may_need_tls(self._urls):
+            lib.load_pythons_openssl()
         changed = self._has_settings == bool(self._urls)  # By set_nodes().
         return (open_again if changed else OpenClient)(self._urls, self._options, self._callbacks)
 

@@ -6,10 +6,13 @@ So leases are renewed whatever Python does.
 
 from __future__ import annotations
 
+import contextlib
 import ctypes
+import importlib
 import os
+import sys
 from ctypes import byref as by
-from typing import Any, Callable, Optional
+from typing import Any, Callable, List, Optional
 
 from . import _errors
 
@@ -93,17 +96,57 @@ class Completion(ctypes.Structure):
     _fields_ = [("data", _at), ("error", Why), ("holder", Holder)]
 
 
+_IN_WHEEL = os.path.join(os.path.dirname(os.path.abspath(__file__)), "libredlock.so")
+# The prefixes of Homebrew, meson and MacPorts. The loader of a recent macOS searches none of them.
+_MACOS_FOLDERS = "/opt/homebrew/lib", "/usr/local/lib", "/opt/local/lib"
+
+
+def load_pythons_openssl() -> None:
+    """The library uses the libssl that the process has already, else the system's. After this call
+    that is the one of Python's ssl module, which in conda, for example, is a private copy."""
+    with contextlib.suppress(ImportError):
+        importlib.import_module("_ssl")
+
+
+def _installed_name() -> str:
+    return "libredlock.0.dylib" if sys.platform == "darwin" else "libredlock.so.0"
+
+
+def _candidates() -> List[str]:
+    if "REDLOCK_LIBRARY" in os.environ:
+        return [os.environ["REDLOCK_LIBRARY"]]
+    if os.path.exists(_IN_WHEEL):
+        return [_IN_WHEEL]
+    name, folders = _installed_name(), _MACOS_FOLDERS if sys.platform == "darwin" else ()
+    return [*filter(os.path.exists, (f"{folder}/{name}" for folder in folders)), name]
+
+
+def _advice() -> str:
+    how, where = "as its README says", "in a folder that the loader does not search"
+    if sys.platform == "linux":
+        how = f"on Debian its package libredlock0, elsewhere {how}, with ldconfig at the end"
+    elif sys.platform == "darwin":
+        how, where = f"build it with meson, {how}", f"outside {', '.join(_MACOS_FOLDERS)}"
+    return (
+        f"Install libredlock: {how}. If it is installed {where}, set REDLOCK_LIBRARY to the path "
+        f"of {_installed_name()}."
+    )
+
+
 def _load() -> ctypes.CDLL:
-    inside = os.path.join(os.path.dirname(os.path.abspath(__file__)), "libredlock.so")
-    own = inside if os.path.exists(inside) else "libredlock.so.0"  # A wheel has one inside.
-    try:
-        library = ctypes.CDLL(os.environ.get("REDLOCK_LIBRARY", own))
-    except OSError as trouble:
-        raise OSError(
-            f"{trouble}. Install libredlock: on Debian its package libredlock0, elsewhere as its "
-            "README says, with ldconfig at the end. If it is installed in a folder that the loader "
-            "does not search, set REDLOCK_LIBRARY to the path of libredlock.so.0."
-        ) from None
+    paths, errors = _candidates(), []
+    if paths != [_IN_WHEEL]:
+        # Other builds link libssl. If they brought in the system's first, Python's ssl module would
+        # get that one, too, and it may be too old for the module.
+        load_pythons_openssl()
+    for path in paths:
+        try:
+            library = ctypes.CDLL(path)
+            break
+        except OSError as error:  # For example, a library for another processor.
+            errors.append(str(error))
+    else:
+        raise OSError(f"{errors[0]}. {_advice()}")
     if not hasattr(library, "redlock_set_nodes_start"):
         raise OSError("the installed libredlock is older than this package: install its version")
     return library

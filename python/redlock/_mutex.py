@@ -119,6 +119,8 @@ class OpenClient:
         status = lib.blocking_open(lib.by(handle), texts, len(urls), lib.by(options), lib.by(why))
         lib.check(status, why)
         self.handle = handle
+        # After a success, any text but "ok" is a warning, for example about unused TLS settings.
+        self.warning = "" if why.text == lib.strerror(0) else why.text.decode(errors="replace")
         end = _end()
         end.clients.add(self)
         end.close_unused()

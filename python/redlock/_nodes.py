@@ -4,6 +4,8 @@ from __future__ import annotations
 
 import contextlib
 import ctypes
+import os
+import stat
 from typing import Iterable, Iterator, List, Sequence, Union
 
 from . import _errors
@@ -46,6 +48,18 @@ def _settings() -> Iterator[lib.Settings]:
         yield read.contents
     finally:
         lib.settings_free(read)
+
+
+def may_need_tls(urls: Sequence[bytes]) -> bool:
+    """Whether a client for these servers may have a rediss:// node. No URLs: those of this
+    machine."""
+    if not urls:
+        with contextlib.suppress(KeyError, OSError):
+            if stat.S_ISFIFO(os.stat(os.environ["REDLOCK_CONFIG"]).st_mode):
+                return True  # A pipe can be read only once, so leave that to the library.
+        with contextlib.suppress(Error), _settings() as settings:  # The client reports errors.
+            urls = settings.urls[: settings.url_count]
+    return any(url.lower().startswith((b"rediss://", b"valkeys://")) for url in urls)
 
 
 def open_again(urls: Sequence[bytes], options: lib.Options, callbacks: Callbacks) -> OpenClient:

@@ -9,6 +9,10 @@
 tests=$(cd "$(dirname "$0")" && pwd)
 start_cluster 3
 start_plain_server
+if [ "$3" = test_tls.py ]; then
+	. "$tests/tls_servers.sh"
+	start_tls_servers "$tests/../.." "$dir/certs" $((first_port + 3)) || exit 1
+fi
 REDLOCK_LIBRARY=$build/lib/libredlock.so.0
 TEST_DIR=$dir
 PROGRAMS=$tests/../../examples/python

@@ -23,12 +23,12 @@ def until(condition, seconds=30):
         time.sleep(0.01)
 
 
-def begin(text, *arguments, python=sys.executable, **surroundings):
+def begin(text, *arguments, python=sys.executable, first="", **surroundings):
     """A Python program of its own, with the module redlock. It runs on. Variables that are None
-    are not set."""
+    are not set. The code in `first` runs before the module is imported."""
     there = {**os.environ, **surroundings}
     return subprocess.Popen(
-        [python, "-c", "import redlock, sys\n" + text, *arguments],
+        [python, "-c", f"{first}\nimport redlock, sys\n{text}", *arguments],
         env={name: value for name, value in there.items() if value is not None}, text=True,
         stdout=subprocess.PIPE, stderr=subprocess.PIPE, start_new_session=True,
     )  # fmt: skip
