@@ -1,6 +1,7 @@
 # shellcheck shell=bash
 # tools/wheel.sh - the Python package as wheels that need nothing installed: libredlock, hiredis and
-# libuv are one library inside. Sourced after package.sh.
+# libuv are one library inside. OpenSSL is not, since each of its fixes would need new wheels: the
+# library loads it when a client has a rediss:// node. Sourced after package.sh.
 #
 # They are built in an old Debian, so they run on old systems; since nothing changes there, the same
 # sources give the same bytes on each machine. hiredis and libuv are those of a Debian that still gets
@@ -17,7 +18,7 @@ wheel_make_builder()
 	extracted_root builder "$wheel_builder" "deb $1 $wheel_builder main" "deb $1 bookworm main" \
 		"deb-src $1 $wheel_sources main" --aptopt="APT::Default-Release \"$wheel_builder\"" \
 		--include=base-files,bash,coreutils,findutils,grep,gzip,sed,xz-utils \
-		--include=cmake,dpkg-dev,gcc,libc6-dev,meson/bookworm,musl-tools,pkgconf \
+		--include=cmake,dpkg-dev,gcc,libc6-dev,libssl-dev,meson/bookworm,musl-tools,pkgconf \
 		--extract-hook='ln -s bash "$1/bin/sh"' \
 		"$(extracted_sources {hiredis,libuv1}/"$wheel_sources")"
 }
@@ -43,7 +44,7 @@ wheel_library()
 	export CC=$1 REALGCC=gcc DEB_VENDOR=Debian PKG_CONFIG_LIBDIR=$dir/lib/pkgconfig
 	eval "$(dpkg-buildflags --export=sh)"
 	# Where a long has 64 bits, _FILE_OFFSET_BITS does no more than to ask for functions of glibc 2.28.
-	CFLAGS+=" -U_FILE_OFFSET_BITS -DRLK_IN_WHEEL -ffunction-sections -fdata-sections"
+	CFLAGS+=" -U_FILE_OFFSET_BITS -ffunction-sections -fdata-sections"
 	LDFLAGS+=" -Wl,--gc-sections"
 	for source in /source/*/; do
 		cmake -S "$source" -B "$dir/$source" -G Ninja -DCMAKE_BUILD_TYPE=None \
@@ -54,8 +55,17 @@ wheel_library()
 	done
 	mv "$PKG_CONFIG_LIBDIR"/libuv{-static,}.pc
 	sed -i 's/-D_FILE_OFFSET_BITS=64//' "$PKG_CONFIG_LIBDIR/hiredis.pc"
-	meson setup "$dir/redlock" --buildtype=plain -Dauto_features=disabled
+	# Only the headers of OpenSSL are needed. They are copied, because musl-gcc must not see those of
+	# glibc next to them.
+	cp -r /usr/include/openssl /usr/include/*-linux-gnu/openssl "$dir/include"
+	printf '%s\n' 'Name: openssl' 'Description: headers' 'Version: 1.1.1' "Cflags: -I$dir/include" \
+		>"$PKG_CONFIG_LIBDIR/openssl.pc"
+	meson setup "$dir/redlock" --buildtype=plain -Dauto_features=disabled -Dtls=enabled \
+		-Dload_openssl=true
 	ninja -C "$dir/redlock"
+	if nm "$dir/redlock/lib/libredlock.so" | grep -E ' (OPENSSL|SSL|BIO|ERR|X509)_'; then
+		die "the library must neither contain nor link OpenSSL"
+	fi
 	strip -o "$dir/libredlock.so" "$dir/redlock/lib/libredlock.so"
 }
 
@@ -113,34 +123,47 @@ wheel_build()
 wheel_try()
 {
 	local dir=$1 suite root urls=(redis://localhost:700{1,2,3})
+	# The oldest systems that docs/python.md promises.
+	ls "$dir"/builder/wheels/*-{manylinux_2_17,musllinux_1_2}_*.whl
 	ip link set lo up
 	build/cli/redlock cluster start --nodes 3 --dir "$dir/nodes" --port 7001
+	# shellcheck source=/dev/null
+	. python/tests/tls_servers.sh
+	start_tls_servers . "$dir/certs" 7004
 	for suite in "${wheel_pythons[@]}"; do
 		root=$dir/$suite
 		clean_unpack "$package_dir/$suite.tar" "$root"
 		mkdir "$root/try"
-		cp "$dir"/builder/wheels/* python/tests/test_{wheel,asyncio}.py "$root/try"
+		cp -r "$dir"/builder/wheels/* "$dir/certs" python/tests/{support,test_{wheel,asyncio,tls}}.py \
+			"$root/try"
 		# shellcheck disable=SC2016 # For the shell in there.
 		clean_run "$root" dash -euxc '
 			cd /try
-			export REDLOCK_NODES="$1"
+			export REDLOCK_NODES="$1" TLS_NODE="$2" TLS_WRONG_HOST="$3" TEST_DIR=/try
 			python3 -m venv venv
 			venv/bin/pip install --no-index --find-links . libredlock
-			venv/bin/python -X dev -W error -m unittest -v test_wheel test_asyncio
-		' dash "$(IFS=, && echo "${urls[*]}")"
+			venv/bin/python -X dev -W error -m unittest -v test_wheel test_asyncio test_tls
+		' dash "$(IFS=, && echo "${urls[*]}")" "$TLS_NODE" "$TLS_WRONG_HOST"
 	done
 	clean_run "$dir/builder" /threads "${urls[@]}"
+	# Debian has no libssl for musl either.
+	{ clean_run "$dir/builder" /threads "$TLS_NODE" 2>&1 || true; } | grep 'needs OpenSSL.*install'
 }
 
 wheel_verb()
 {
+	local wanted
 	install_missing
+	mapfile -t wanted < <(missing_programs openssl=openssl) # For the certificates of the test.
+	install_packages "${wanted[@]}"
 	configure build
 	ninja -C build cli/redlock # It starts the servers.
 	package_dir=build-package/wheel
 	package_start wheel
 	logged pythons "systems with Python and nothing else: ${wheel_pythons[*]}" \
 		wheel_make_pythons "$(package_site)"
+	# A builder from an earlier version of this file may lack a package.
+	[ "$package_dir/builder.tar" -nt tools/wheel.sh ] || rm -f "$package_dir/builder.tar"
 	extracted_build wheel_make_builder "building the wheels" wheel_build
 	extracted_try "installing them into empty environments, and taking locks" wheel_try "$package_work"
 	rm -f build/libredlock-*.whl
