@@ -72,12 +72,16 @@ func open(urls []string, options *Options) (*engine, error) {
 	if options.OnQuorum != nil {
 		e.changes = make(chan *Error, 1)
 	}
-	if why := e.make(urls); why != nil {
+	warning, why := e.make(urls)
+	if why != nil {
 		e.cancel()
 		return nil, why
 	}
 	e.timer = time.AfterFunc(sleepMax, e.call)
 	e.warnings = newWarnings(options.Logger)
+	if warning != "" {
+		e.warnings.log(warning)
+	}
 	if e.lines != nil {
 		go e.trace()
 	}
@@ -88,23 +92,23 @@ func open(urls []string, options *Options) (*engine, error) {
 	return e, nil
 }
 
-// make makes the machine, and the client in it.
-func (e *engine) make(urls []string) *Error {
+// make makes the machine, and the client in it. The library may accept the options with a warning.
+func (e *engine) make(urls []string) (warning string, why *Error) {
 	e.module = core.New(e, e)
 	e.module.X__wasm_call_ctors()
 	e.settings.client, e.settings.lock = e.findSettings()
 	texts, why := e.set(e.options, e.settings.client, e.settings.lock, "Lock, not for Open")
 	if why != nil {
-		return why
+		return "", why
 	}
 	defer e.release(texts...)
 	if why := checkURLs(urls); why != nil {
-		return why
+		return "", why
 	}
 	if e.withURLs(urls, e.module.Xopen) != 0 {
-		return e.refusal()
+		return "", e.refusal()
 	}
-	return nil
+	return renamed(e.text(e.module.Xwarning()), "option tls", "tls_ca_file", "tls_cert_file"), nil
 }
 
 func checkURLs(urls []string) *Error {
@@ -297,5 +301,5 @@ func (e *engine) put(text string, at, size int32) int32 {
 
 // refusal is why the library has refused the last thing that it was asked for.
 func (e *engine) refusal() *Error {
-	return &Error{Words: e.text(e.module.XerrorText()), cause: Status(e.module.XerrorStatus())}
+	return &Error{Words: renamed(e.text(e.module.XerrorText()), "option tls"), cause: Status(e.module.XerrorStatus())}
 }

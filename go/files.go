@@ -23,9 +23,37 @@ const (
 	folder  = 3
 	regular = 4
 
-	root      = 3 // The one folder that is open from the start. Paths come without their first "/".
+	root      = 3 // The one folder that is open from the start.
 	firstFile = 16
 )
+
+// hasVolume reports whether a path of Windows begins with the root of a drive, or with the two backslashes of a UNC path.
+func hasVolume(path string) bool {
+	return strings.HasPrefix(path, `\\`) || len(path) > 2 && path[1] == ':' && (path[2] == '\\' || path[2] == '/')
+}
+
+// absolute prepares a path for the library, which has no working directory. On Windows, it also turns //server/share into
+// \\server\share: see restored.
+func absolute(path string) string {
+	if onWindows() && hasVolume(path) {
+		return path
+	}
+	if whole, err := filepath.Abs(path); err == nil {
+		return whole
+	}
+	return path
+}
+
+// restored returns the path that the library has passed to open(). wasi-libc removes all leading slashes, and changes nothing else.
+func restored(path string) string {
+	switch {
+	case onWindows() && hasVolume(path):
+		return path
+	case onWindows():
+		return `\` + path // On the current drive.
+	}
+	return "/" + path
+}
 
 func environment() []string {
 	var found []string
@@ -37,9 +65,7 @@ func environment() []string {
 			continue
 		}
 		if name, file, _ := strings.Cut(each, "="); name == "REDLOCK_CONFIG" && file != "" {
-			if whole, err := filepath.Abs(file); err == nil {
-				each = name + "=" + whole
-			}
+			each = name + "=" + absolute(file)
 		}
 		found = append(found, each+"\x00")
 	}
@@ -97,11 +123,7 @@ func errorNumber(err error) int32 {
 }
 
 func (e *engine) Xpath_open(_, _, at, size, _ int32, _, _ int64, _, opened int32) int32 {
-	name := string(e.memory()[uint32(at):][:size])
-	if !filepath.IsAbs(name) {
-		name = "/" + name
-	}
-	file, err := openAtOnce(name)
+	file, err := openAtOnce(restored(string(e.memory()[uint32(at):][:size])))
 	if err != nil {
 		return errorNumber(err)
 	}

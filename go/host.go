@@ -4,6 +4,8 @@ import (
 	"crypto/rand"
 	"os"
 	"path/filepath"
+	"runtime"
+	"sync/atomic"
 	"time"
 )
 
@@ -30,3 +32,15 @@ func (e *engine) Xname(which, at, size int32) {
 
 func (e *engine) Xuser() int32    { return int32(os.Geteuid()) }
 func (e *engine) Xprocess() int32 { return int32(os.Getpid()) }
+
+// pretendWindows lets tests on other systems run the code for Windows.
+var pretendWindows atomic.Bool
+
+func onWindows() bool { return runtime.GOOS == "windows" || pretendWindows.Load() }
+
+func (e *engine) XisWindows() int32 {
+	if onWindows() {
+		return 1
+	}
+	return 0
+}

@@ -6,7 +6,6 @@ import (
 	"fmt"
 	"log"
 	"math"
-	"path/filepath"
 	"reflect"
 	"strings"
 	"time"
@@ -35,8 +34,11 @@ type Options struct {
 	// File with user and password, read at each log-in; or one for each server, with "\n" between their names.
 	CredentialsFile string
 	// For rediss://: certificates in memory, and other settings. Default: trust the certificate authorities of the system.
+	// Unlike in other Redis clients, this option does not turn TLS on: only the URL does. If no server has a rediss:// URL, Open and
+	// SetNodes return ErrInvalid rather than send a password in clear text. If there is no password, Open logs a warning.
 	TLS *tls.Config
 	// For rediss://: PEM file of the authorities to trust, in place of those in TLS. Files that change are read again.
+	// This file and the next two may each have up to 16 MiB. If no server has a rediss:// URL, Open ignores them and logs a warning.
 	TLSCAFile string
 	// PEM file with the certificate of the client.
 	TLSCertFile string
@@ -75,8 +77,9 @@ type Options struct {
 	// Gets a line for each decision of the client; the last ones may come after Close. If it cannot keep up, lines are left out.
 	Trace func(line string)
 	// Gets a warning if a lock without OnWaiting has waited for two seconds because of the startup delay, or for three because too few
-	// servers can vote for another reason; each of the two at most once a minute. A slow logger delays no lock. Default: the standard
-	// logger of package log. For silence, use log.New(io.Discard, "", 0); for log/slog, use slog.NewLogLogger.
+	// servers can vote for another reason; each of the two at most once a minute. It also gets one warning if the client has TLS settings
+	// but no rediss:// URL. A slow logger delays no lock. Default: the standard logger of package log. For silence, use
+	// log.New(io.Discard, "", 0); for log/slog, use slog.NewLogLogger.
 	Logger *log.Logger
 	// For health checks: called with an error that says why when too few servers can vote, and with nil when enough can, also for the
 	// first time. A server that hangs is noticed only when a lock asks it. If changes come while the function runs, it gets only the last.
@@ -140,8 +143,8 @@ func (e *engine) findSettings() (client, lock []setting) {
 	}
 }
 
-// Open has defaults for locks, and a program may give MaxTTL to its locks, too.
-var tolerated = map[string]bool{"TTL": true, "MaxTTL": true, "Renew": true, "Fence": true}
+// Open has defaults for locks, and a program may give MaxTTL and TLS to its locks, too.
+var tolerated = map[string]bool{"TTL": true, "MaxTTL": true, "TLS": true, "Renew": true, "Fence": true}
 
 // set gives options to the library. It refuses those listed in others. The caller releases the texts when the library has copied
 // them.
@@ -191,7 +194,7 @@ func (e *engine) setOne(which int32, value interface{}, texts []int32) string {
 			value = 0
 		}
 		wrong = e.module.XsetNumber(which, float64(value))
-	case bool:
+	case bool, *tls.Config:
 		wrong = e.module.XsetFlag(which, 1)
 	case string:
 		wrong = e.module.XsetText(which, texts[len(texts)-1], int32(len(value)))
@@ -211,8 +214,8 @@ func (options Options) ofClient() *Options {
 	}
 	files := strings.Split(options.CredentialsFile, "\n")
 	for i, file := range files {
-		if whole, err := filepath.Abs(file); err == nil && file != "" {
-			files[i] = whole
+		if file != "" {
+			files[i] = absolute(file)
 		}
 	}
 	options.CredentialsFile = strings.Join(files, "\n")

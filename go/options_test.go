@@ -40,7 +40,7 @@ func TestEachOptionOfTheLibraryIsAField(t *testing.T) {
 	})
 	for i, all := 0, reflect.TypeOf(Options{}); i < all.NumField(); i++ {
 		name := all.Field(i).Name
-		if ours := name == "NoRestartGuard" || name == "TLS" || name == "Keep" || name == "Logger"; known[i] == ours {
+		if ours := name == "NoRestartGuard" || name == "Keep" || name == "Logger"; known[i] == ours {
 			t.Error("a field:", name, known[i])
 		}
 	}

@@ -73,6 +73,9 @@
 //   - TLS: write rediss://lock1. For certificates of your own, set TLSCAFile, TLSCertFile and TLSKeyFile; or TLS, a *tls.Config. An image
 //     made FROM scratch trusts no authority: copy /etc/ssl/certs/ca-certificates.crt into it.
 //
+// Only the URL turns TLS on. If no server has a rediss:// URL, the client logs one warning about its unused TLS settings. However, if the
+// option TLS is set and a password would be sent in clear text, Open and SetNodes return ErrInvalid.
+//
 // # Programs that end
 //
 // os.Exit, log.Fatal and signals without a handler end a program without Unlock or Close. Its locks are then free when their leases are
@@ -105,6 +108,8 @@ type Client struct{ engine *engine }
 // Without urls, the client has the servers in the environment variable REDLOCK_NODES, or those in the settings file of the machine, and
 // also the other settings in that file: see redlock.conf(5). An option that is set here overrides the file. With urls, the file is not
 // read. The element "|" separates an old and a new list: see SetNodes.
+//
+// Windows has no default settings file: set the environment variable REDLOCK_CONFIG to the path of one.
 func Open(urls []string, options *Options) (*Client, error) {
 	if options == nil {
 		options = &Options{}

@@ -213,8 +213,8 @@ func (e *engine) XtlsWaits(number int32) int32 {
 	return 0
 }
 
-func (e *engine) XtlsOpen(ca, cert, key, why, size int32) int32 {
-	e.tls = tlsFiles{ca: e.text(ca), cert: e.text(cert), key: e.text(key)}
+func (e *engine) XtlsOpen(ca, cert, key, fileMax, why, size int32) int32 {
+	e.tls = tlsFiles{ca: e.text(ca), cert: e.text(cert), key: e.text(key), max: int64(fileMax)}
 	if err := e.tls.read(e.options.TLS); err != nil {
 		e.put(err.Error(), why, size)
 		return 0

@@ -13,7 +13,35 @@ import (
 // tlsFiles are those that the options name, or the settings of the machine.
 type tlsFiles struct {
 	ca, cert, key string
+	max           int64 // Bytes in each.
 	last          *tls.Config
+}
+
+// content returns the bytes of one file, up to the limit.
+func (files *tlsFiles) content(path string) ([]byte, error) {
+	file, err := openAtOnce(path)
+	if err != nil {
+		return nil, err
+	}
+	defer file.Close()
+	about, err := file.Stat()
+	if err != nil {
+		return nil, err
+	}
+	if files.last != nil && !about.Mode().IsRegular() { // The engine renews leases by now, and must not wait for the writer of a pipe.
+		return nil, fmt.Errorf("%s: not a regular file", path)
+	}
+	var text []byte
+	if about.Size() <= files.max {
+		text, err = io.ReadAll(io.LimitReader(file, files.max+1)) // Pipes and devices have no size.
+	}
+	switch {
+	case about.Size() > files.max || int64(len(text)) > files.max:
+		return nil, fmt.Errorf("%s: larger than %d MiB", path, files.max>>20)
+	case err == nil && len(text) == 0 && about.Mode()&os.ModeNamedPipe != 0:
+		return nil, fmt.Errorf("%s: a pipe without a writer", path)
+	}
+	return text, err
 }
 
 // read returns an error that names the file.
@@ -23,7 +51,7 @@ func (files *tlsFiles) read(given *tls.Config) error {
 		config = &tls.Config{}
 	}
 	if files.ca != "" {
-		text, err := os.ReadFile(files.ca)
+		text, err := files.content(files.ca)
 		if err != nil {
 			return fmt.Errorf("tls_ca_file: %w", err)
 		}
@@ -33,7 +61,15 @@ func (files *tlsFiles) read(given *tls.Config) error {
 		}
 	}
 	if files.cert != "" {
-		pair, err := tls.LoadX509KeyPair(files.cert, files.key)
+		cert, err := files.content(files.cert)
+		if err != nil {
+			return fmt.Errorf("tls_cert_file: %w", err)
+		}
+		key, err := files.content(files.key)
+		if err != nil {
+			return fmt.Errorf("tls_key_file: %w", err)
+		}
+		pair, err := tls.X509KeyPair(cert, key)
 		if err != nil {
 			return fmt.Errorf("tls_cert_file, tls_key_file: %s, %s: %s", files.cert, files.key, wordsOf(err))
 		}
@@ -53,6 +89,19 @@ func (files *tlsFiles) config(given *tls.Config, name string) *tls.Config {
 		config.ServerName = strings.TrimSuffix(host, ".")
 	}
 	return config
+}
+
+// The TLS options as the library names them, and as programs do.
+var tlsNames = map[string]string{"option tls": "Options.TLS", "tls_ca_file": "Options.TLSCAFile", "tls_cert_file": "Options.TLSCertFile"}
+
+// renamed gives a message of the library the Go name of its option, if it begins with one of these options.
+func renamed(message string, options ...string) string {
+	for _, option := range options {
+		if strings.HasPrefix(message, option+": ") {
+			return tlsNames[option] + message[len(option):]
+		}
+	}
+	return message
 }
 
 // Parts of what TLS says, and what it means.

@@ -12,7 +12,8 @@ const (
 	loggerWait   = time.Second // How long Close waits for the logger.
 )
 
-// warnings tell the log why locks wait for servers. The engine never waits for the logger, which has a goroutine of its own.
+// warnings tell the log why locks wait for servers, and that TLS settings are unused. The engine never waits for the logger, which has a
+// goroutine of its own.
 type warnings struct {
 	lines   chan string
 	written chan struct{} // Closed when that goroutine ends.
@@ -48,8 +49,12 @@ func (w *warnings) hear(why *Error, waited time.Duration) {
 		return
 	}
 	*next = now() + warningPause
+	w.log(fmt.Sprintf("%s; waiting for %.0f s", why.Words, waited.Seconds()))
+}
+
+func (w *warnings) log(text string) {
 	select {
-	case w.lines <- fmt.Sprintf("redlock: %s; waiting for %.0f s", why.Words, waited.Seconds()):
+	case w.lines <- "redlock: " + text:
 	default: // The logger is blocked.
 	}
 }
