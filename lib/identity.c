@@ -15,6 +15,7 @@
 #include <unistd.h>
 
 #include "client.h"
+#include "settings_read.h"
 #include "text/percent.h"
 
 #define ID "/id="
@@ -31,7 +32,8 @@ static void find_user(char user[RLK_TOLD_USER_MAX + 1])
 {
 	char line[512], name[RLK_TOLD_USER_MAX + 1];
 	unsigned long uid = (unsigned long)geteuid(), listed;
-	FILE *file = fopen("/etc/passwd", "re");
+	/* On Windows, any user could have created that file. */
+	FILE *file = rlk_is_windows() ? NULL : fopen("/etc/passwd", "re");
 
 	snprintf(user, RLK_TOLD_USER_MAX + 1, "%lu", uid);
 	while (file != NULL && fgets(line, sizeof line, file) != NULL) {

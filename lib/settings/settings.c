@@ -98,6 +98,7 @@ static const char *store_mismatch(enum redlock_mismatch *to, const char *value)
 static const char *store_credentials_file(struct rlk_settings *settings, const char *value)
 {
 	const char *path;
+	char *name;
 
 	if (settings->credentials_count++ == REDLOCK_NODES_MAX) {
 		return "too many of them, 32 at most";
@@ -105,7 +106,11 @@ static const char *store_credentials_file(struct rlk_settings *settings, const c
 	if (settings->credentials_files[0] != '\0') {
 		strcat(settings->credentials_files, "\n");
 	}
-	strcat(settings->credentials_files, value);
+	name = strcpy(strchr(settings->credentials_files, '\0'), value);
+	/* WASI's open() drops leading slashes: //server/share would be on the current drive. */
+	if (settings->windows && name[0] == '/' && name[1] == '/') {
+		name[0] = name[1] = '\\';
+	}
 	settings->options->credentials_file = settings->credentials_files;
 	return store_path(settings, &path, value);
 }

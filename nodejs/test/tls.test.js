@@ -393,7 +393,7 @@ describe('paths of Windows', together, () => {
   it('may have a drive letter, or name a share', async (t) => {
     const { servers, urls } = await start(t, 'server', 'yes');
     await Promise.all(servers.map((server) => server.ask('CONFIG', 'SET', 'requirepass', 'sesame')));
-    for (const folder of ['C:\\My locks\\', 'C:/locks/', '\\\\files\\share\\']) {
+    for (const folder of ['C:\\My locks\\', 'C:/locks/', '\\\\files\\share\\', '//files/share/']) {
       const at = (name) => path.win32.normalize(folder + name);
       const lines = [`nodes = ${urls('localhost')}`, `tls-ca = ${folder}ca`,
         `tls-cert = ${folder}cert`, `tls-key = ${folder}key`];
