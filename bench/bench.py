@@ -16,14 +16,16 @@ import pathlib
 import platform
 import random
 import re
+import shutil
 import sys
 from typing import Any
 
 import chart
 import command_line
+import instructions
 import output
 import timeline
-from lab import BUILD, CLUSTER, ROOT, Failure, Lab, given_lab, local_lab
+from lab import BENCH, BUILD, CLUSTER, ROOT, Failure, Lab, add_tls_ports, given_lab, local_lab
 from peers_bench import peers
 from python_bench import python, waiting
 from tables import (
@@ -54,6 +56,7 @@ LOAD_FIGURES: dict[str, tuple[str, Form]] = {
     "server CPU per cycle": ("server_cpu_us_per_cycle", micros),
     "client memory": ("rss_mib", unit("MiB")),
 }
+TLS_FIGURES = {**LOAD_FIGURES, "client instructions per cycle": ("instructions_per_cycle", whole)}
 
 
 # ---- Measuring -----------------------------------------------------------------------------------
@@ -112,7 +115,7 @@ def describe(lab: Lab) -> None:
     products = dict.fromkeys(f"{node['product']} {node['version']}" for node in lab.available)
     print(
         "Client: {processors} processors ({processor}), load {load:.1f}, Linux {kernel}, "
-        "{compiler}, hiredis {hiredis}, libuv {libuv}".format(**machine),
+        "{compiler}, hiredis {hiredis}, libuv {libuv}, TLS: {tls}".format(**machine),
         f"Nodes:  {len(lab.nodes)} {lab.what} ({', '.join(products).strip() or 'version unknown'})",
         sep="\n", end="\n\n", flush=True,
     )  # fmt: skip
@@ -182,6 +185,43 @@ def latency(asked: argparse.Namespace, lab: Lab) -> None:
     }
     title = f"Acquire latency on five local servers with {levels[0]} in flight"
     chart.distribution(title, pairs, picture_path(asked, "latency.svg"))
+
+
+def count_instructions(found: Rows) -> None:
+    """Add them to the rows of tls(). The count does not need rounds."""
+    if not shutil.which("valgrind"):
+        output.note("instructions are not counted because valgrind is not installed")
+        return
+    print("Counting instructions", file=sys.stderr, flush=True)
+    for level, connection in found:
+        if level in instructions.LEVELS:
+            count = instructions.per_cycle(BENCH, level, tls=connection == "tls")
+            add(found, (level, connection), {"instructions_per_cycle": count})
+
+
+def tls(asked: argparse.Namespace, lab: Lab) -> None:
+    """libredlock on the TLS ports and on the plain ports of the same servers."""
+    length, levels = Length(asked, 9, 1), asked.in_flight or ["1", "64"]
+    urls, env = add_tls_ports(lab.servers)
+    labs = {"tls": Lab(urls, lab.servers, env=env), "plain": lab}
+    found = measure(length, [
+        [((level, name), each, "ours", "healthy", {"in_flight": int(level)})
+         for name, each in labs.items()]
+        for level in levels
+    ])  # fmt: skip
+    if not asked.quick:
+        count_instructions(found)
+    length.record("tls", ("in_flight", "connection"), found)
+    rows = []
+    for level in levels:
+        first = level
+        for words, (key, form) in TLS_FIGURES.items():
+            encrypted, plain = (found[level, name][key] for name in labs)
+            if encrypted:
+                rows.append([first, words, *compared(encrypted, plain, form)])
+                first = ""
+    print_table(["In flight", "Figure", "TLS", "plain", "ratio"], rows)
+    length.print_caption()
 
 
 def conditions(asked: argparse.Namespace, lab: Lab) -> None:
@@ -308,9 +348,11 @@ def picture(asked: argparse.Namespace, _lab: Lab) -> None:
 
 TABLES = {
     each.__name__: each
-    for each in (latency, peers, python, waiting, conditions, picture, steps, contend, growth)
+    for each in (latency, tls, peers, python, waiting, conditions, picture, steps, contend, growth)
 }
-MODES = {each.__name__: each for each in (summary, load, steps, contend, growth, peers, python)}
+MODES = {
+    each.__name__: each for each in (summary, load, tls, steps, contend, growth, peers, python)
+}
 
 
 def open_lab(asked: argparse.Namespace) -> contextlib.AbstractContextManager[Lab]:

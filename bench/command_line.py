@@ -120,6 +120,9 @@ def parse(modes: Collection[str], tables: Collection[str],
         parser.error("choose either --cluster or --nodes")
     if (asked.cluster or nodes is not None) and (asked.condition or asked.mode == "report"):
         parser.error("report and --condition stop and kill servers, so they start their own")
+    if (asked.cluster or nodes is not None) and asked.mode == "tls":
+        parser.error("tls starts its own servers; to measure yours over TLS, leave out the mode "
+                     "and give --nodes their rediss:// URLs")  # fmt: skip
     if asked.svg and (problem := chart_problem(asked)):
         parser.error(problem)
     return asked

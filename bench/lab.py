@@ -4,6 +4,7 @@ import contextlib
 import json
 import os
 import pathlib
+import shutil
 import subprocess
 import sys
 import tempfile
@@ -14,7 +15,8 @@ from output import note
 
 ROOT = pathlib.Path(__file__).resolve().parent.parent
 sys.path.insert(0, str(ROOT / "test/chaos"))
-from servers import NODES, Proxy, Servers, program, volatile_servers  # noqa: E402
+from servers import NODES, Proxy, ServerError, Servers, program, volatile_servers  # noqa: E402
+from free_ports import free_ports  # noqa: E402  Importing servers has put it on the path.
 
 BUILD = pathlib.Path(os.environ.get("BENCH_BUILD", ROOT / "build"))
 BENCH = str(BUILD / "bench/redlock-bench")
@@ -39,17 +41,20 @@ NOT_COUNTED = set(
 FAR_US = 2000
 Figures = dict[str, float]
 Moments = dict[str, Callable[[], None]]
+Environment = dict[str, str] | None
 
 
 class Failure(Exception):
     """A contender could not run. The text is its own explanation, which has no password."""
 
 
-def converse(command: list[str], moments: Moments, quiet: bool = False) -> dict[str, Any]:
+def converse(
+    command: list[str], moments: Moments, quiet: bool = False, env: Environment = None
+) -> dict[str, Any]:
     """What a contender tells at its end. It waits at the moments of harness.h."""
     told: dict[str, Any] = {}
     with tempfile.TemporaryFile("w+", errors="replace") as errors, subprocess.Popen(
-        command, text=True, stdin=subprocess.PIPE, stdout=subprocess.PIPE, stderr=errors
+        command, text=True, stdin=subprocess.PIPE, stdout=subprocess.PIPE, stderr=errors, env=env
     ) as running:
         assert running.stdin and running.stdout
         for line in running.stdout:
@@ -75,11 +80,15 @@ class Lab:
 
     Without URLs, the nodes are those of REDLOCK_NODES, and the settings file applies."""
 
-    def __init__(self, urls: list[str], servers: Any = None, what: str = "") -> None:
-        self.urls, self.servers, self.what = urls, servers, what
+    def __init__(
+        self, urls: list[str], servers: Any = None, what: str = "", env: Environment = None
+    ) -> None:
+        self.urls, self.servers, self.what, self.env = urls, servers, what, env
         self.proxy: Any = None
         self.usable: dict[str, bool] = {}
-        found = converse([BENCH, "probe", *urls], {})
+        found = converse([BENCH, "probe", *urls], {}, env=env)
+        if found["warning"]:
+            note(found["warning"])
         self.nodes: list[dict[str, Any]] = found["nodes"]
         self.available = [node for node in self.nodes if node["available"]]
         self.is_far = max(node["rtt_us"] for node in self.nodes) > FAR_US
@@ -99,7 +108,7 @@ class Lab:
         if trial not in self.usable:
             try:
                 command = [BENCH, trial, *self.urls, "warmup=1", "cycles=1"]
-                why = converse(command, {}, quiet=True)["first_error"]
+                why = converse(command, {}, quiet=True, env=self.env)["first_error"]
             except Failure as failure:
                 why = str(failure)
             self.usable[trial] = not why
@@ -153,7 +162,7 @@ class Lab:
                 seen["cpu_ns"] += self.cpu_ns()
                 seen["commands"] += self.commands()
 
-        told = converse(command, {"begin": on_begin, "end": on_end})
+        told = converse(command, {"begin": on_begin, "end": on_end}, env=self.env)
         if seen and told["cycles"]:
             told["figures"]["commands_per_cycle"] = seen["commands"] / told["cycles"]
             told["figures"]["server_cpu_us_per_cycle"] = seen["cpu_ns"] / told["cycles"] / 1000
@@ -187,7 +196,7 @@ class Lab:
         words = [f"{name}={value}" for name, value in numbers.items()]
         command = [BENCH, who, *self.urls_under(condition), *words]
         if silent:
-            told = converse(command, {"hurt": on_hurt, "heal": on_heal})
+            told = converse(command, {"hurt": on_hurt, "heal": on_heal}, env=self.env)
         else:
             told = self.converse(command)
         self.repair(silent, condition == "dead1")
@@ -218,6 +227,37 @@ def local_lab(durable: bool = False) -> Iterator[Lab]:
     with durable_servers() if durable else volatile_servers() as servers:
         what = "with appendfsync always" if durable else "without persistence"
         yield Lab([servers.url(node) for node in range(NODES)], servers, f"on this machine, {what}")
+
+
+def certificates(servers: Any) -> pathlib.Path:
+    """The directory with the certificates of the TLS tests, which is removed with the servers."""
+    folder = pathlib.Path(servers.home, "certs")
+    if not shutil.which("openssl"):
+        raise Failure("the openssl command, which creates the certificates, is not installed")
+    if not folder.exists():
+        subprocess.run([ROOT / "test/tls/make_certs.sh", folder], check=True)
+    return folder
+
+
+def add_tls_ports(servers: Any, certificate: str = "server") -> tuple[list[str], Environment]:
+    """Give each server a TLS port beside its plain one. Returns their URLs, and an environment in
+    which clients trust the certificate."""
+    folder, first_port = certificates(servers), free_ports(NODES)
+    for node in range(NODES):
+        settings = {
+            "tls-cert-file": folder / f"{certificate}.crt",
+            "tls-key-file": folder / f"{certificate}.key",
+            "tls-ca-cert-file": folder / "ca.crt",
+            "tls-auth-clients": "no",
+            "tls-port": first_port + node,
+        }
+        for name, value in settings.items():
+            try:
+                servers.ask(node, "CONFIG", "SET", name, value)
+            except ServerError as error:
+                raise Failure(f"{program()} cannot turn TLS on: {error}") from None
+    urls = [f"rediss://127.0.0.1:{first_port + node}" for node in range(NODES)]
+    return urls, {**os.environ, "SSL_CERT_FILE": str(folder / "ca.crt")}
 
 
 def given_lab(nodes: str) -> Lab:

@@ -27,6 +27,14 @@ redlock_bench = executable(
 	export_dynamic: true,
 )
 
+# Without the patch level of OpenSSL, which each security update changes: a plain cycle runs none of
+# its code.
+bench_tls = 'none'
+if have_tls
+	bench_tls = 'OpenSSL @0@.@1@'.format(openssl_dep.version().split('.')[0],
+		openssl_dep.version().split('.')[1])
+endif
+
 # On what, beside the sources, the number of instructions depends.
 configure_file(
 	input: 'surroundings.json.in',
@@ -38,6 +46,7 @@ configure_file(
 		'SANITIZERS': get_option('b_sanitize'),
 		'HIREDIS': hiredis_dep.version(),
 		'LIBUV': uv_dep.version(),
+		'TLS': bench_tls,
 	},
 )
 
@@ -49,6 +58,6 @@ if is_variable('chaos_proxy')
 		args: [files('test_bench.py'), meson.project_build_root()],
 		depends: [redlock_bench, chaos_proxy],
 		suite: 'bench',
-		timeout: 480,
+		timeout: 600,
 	)
 endif

@@ -22,12 +22,14 @@ static void print_string(const char *name, const char *text)
 	printf("\", ");
 }
 
-static void print_nodes(const struct plan *plan, const struct redlock_inspection *inspection)
+static void print_nodes(const struct plan *plan, const struct redlock_inspection *inspection,
+			const char *warning)
 {
 	size_t i;
 
-	printf("{\"errors\": 0, \"plain\": %s, \"nodes\": [",
-	       floor_is_plain(plan) ? "true" : "false");
+	printf("{\"errors\": 0, ");
+	print_string("warning", strcmp(warning, redlock_strerror(REDLOCK_OK)) != 0 ? warning : "");
+	printf("\"plain\": %s, \"nodes\": [", floor_is_plain(plan) ? "true" : "false");
 	for (i = 0; i < inspection->node_count; i++) {
 		const struct redlock_node_status *node = &inspection->nodes[i];
 		bool available = inspection->can_vote[i] && node->state == REDLOCK_NODE_UP;
@@ -69,11 +71,15 @@ int probe(const struct plan *plan)
 	struct redlock_inspection *inspection = NULL;
 	struct redlock_blocking *client = NULL;
 	struct redlock_error error = {0};
+	struct redlock_error opened = {0};
 	struct redlock_options options;
 	int status;
 
 	session_options(&options, plan);
-	status = redlock_blocking_open(&client, plan->urls, plan->node_count, &options, &error);
+	status = redlock_blocking_open(&client, plan->urls, plan->node_count, &options, &opened);
+	if (status != REDLOCK_OK) {
+		error = opened;
+	}
 	/* The inspection comes first because it waits for every node to connect. */
 	if (status == REDLOCK_OK) {
 		status = redlock_blocking_inspect(client, NULL, 0, &inspection);
@@ -82,7 +88,7 @@ int probe(const struct plan *plan)
 		status = lock_once(client, &error);
 	}
 	if (status == REDLOCK_OK) {
-		print_nodes(plan, inspection);
+		print_nodes(plan, inspection, opened.text);
 	} else {
 		fprintf(stderr, "%s\n", error.text[0] ? error.text : redlock_strerror(status));
 	}

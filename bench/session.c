@@ -6,6 +6,7 @@
 
 #define SETTLE_PAUSE_MS 20
 #define PATIENCE_MS 20000
+#define CALLGRIND_CONNECT_MS 120000
 
 void session_options(struct redlock_options *options, const struct plan *plan)
 {
@@ -17,6 +18,10 @@ void session_options(struct redlock_options *options, const struct plan *plan)
 	options->guard = REDLOCK_GUARD_OFF;
 	options->mismatch = REDLOCK_MISMATCH_IGNORE;
 	options->node_timeout_ms = plan->node_timeout_ms;
+	/* Under callgrind, TLS handshakes take seconds. Repeating one would spoil the count. */
+	if (plan->settle_us > 0) {
+		options->connect_timeout_ms = CALLGRIND_CONNECT_MS;
+	}
 	/* Beside the cycles in flight, what a slow node has still to answer of earlier ones. */
 	options->max_in_flight = 16 * (plan->in_flight + plan->others) + 65536;
 }

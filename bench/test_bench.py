@@ -12,11 +12,13 @@ import shutil
 import subprocess
 import sys
 import tempfile
+from unittest import mock
 from xml.etree import ElementTree
 
 os.environ["BENCH_BUILD"] = sys.argv[1]
 os.environ["REDLOCK_CONFIG"] = "/dev/null"
-from lab import Lab, converse, local_lab  # noqa: E402  pylint: disable=wrong-import-position
+import instructions  # noqa: E402
+from lab import BUILD, Lab, add_tls_ports, certificates, converse, local_lab  # noqa: E402
 from one_lock import hand_overs_us  # noqa: E402  pylint: disable=wrong-import-position
 from peers_bench import play_script, scripts  # noqa: E402  pylint: disable=wrong-import-position
 
@@ -25,6 +27,7 @@ CYCLES = {"cycles": 60}
 PAGES = HERE.parent / "docs/benchmarks.md", HERE / "README.md"
 # Every password here contains this.
 SECRET = "s3cret"
+HAVE_TLS = json.loads((BUILD / "bench/surroundings.json").read_text())["tls"] != "none"
 UNITS = {"µs": 1, "ms": 1e3, "s": 1e6}
 
 
@@ -233,6 +236,72 @@ def test_mistakes_are_explained_without_the_password(_lab):
             assert said.returncode != 0 and cause in said.stderr and not said.stdout, cause
 
 
+@contextlib.contextmanager
+def tls_servers(certificate="server"):
+    """The servers, their rediss:// URLs with a password, and the directory of the certificates."""
+    with local_lab() as lab:
+        urls, _ = add_tls_ports(lab.servers, certificate)
+        for node in range(len(urls)):
+            lab.servers.ask(node, *f"ACL SETUSER bench on >{SECRET} ~* &* +@all".split())
+        urls = [url.replace("//", f"//bench:{SECRET}@") for url in urls]
+        yield lab.servers, urls, certificates(lab.servers)
+
+
+def test_tls_nodes_are_measured_without_the_baseline(lab):
+    with tls_servers() as (servers, urls, certs):
+        measured, notes = clients(*urls, SSL_CERT_FILE=f"{certs}/ca.crt")
+        assert measured == ["libredlock"]
+        assert "the baseline client is left out: it does not support TLS" in notes
+
+        for node in range(len(urls)):
+            servers.ask(node, "CONFIG", "SET", "tls-auth-clients", "yes")
+        settings = certs / "bench.conf"
+        files = {"ca": "ca.crt", "cert": "client.crt", "key": "client.key"}
+        settings.write_text("".join(f"tls-{key} = {certs / name}\n" for key, name in files.items()))
+        for mode in ("summary", "load", "steps", "contend", "growth", "peers", "python"):
+            said = bench(mode, "--quick", "--processes", "1", "--nodes", *urls,
+                         REDLOCK_CONFIG=str(settings))  # fmt: skip
+            assert said.returncode == 0 and "baseline" not in said.stdout
+            assert re.search(r"\d (µs|ms)", said.stdout) and "errors" not in said.stderr
+
+        notes = clients(*lab.urls, REDLOCK_CONFIG=str(settings))[1]
+        assert sum("not encrypted" in note for note in notes) == 1, notes
+
+
+def test_tls_errors_name_the_cause(_lab):
+    for certificate, cause in (("strange", "unknown CA"), ("other", "not 127.0.0.1")):
+        with tls_servers(certificate) as (_, urls, certs):
+            said = bench("--quick", "--nodes", *urls, SSL_CERT_FILE=f"{certs}/ca.crt")
+            assert said.returncode != 0 and cause in said.stderr and not said.stdout, cause
+
+
+def test_tls_is_compared_with_plain_connections(lab):
+    said = bench("tls", "--quick")
+    assert said.returncode == 0 and "errors" not in said.stderr
+    assert len(documented(said)) == 1 and check_ratios(said.stdout) == 14
+    refused = bench("tls", "--nodes", lab.urls[0])
+    assert refused.returncode != 0 and "its own servers" in refused.stderr
+
+    said = bench("tls", "--json", "--in-flight", "1", "--rounds", "1", "--seconds", "0.05")
+    found = json.loads(said.stdout)
+    figures = {each["connection"]: each["figures"] for each in found["tables"]["tls"]["results"]}
+    if shutil.which("valgrind"):
+        counts = [figures[name]["instructions_per_cycle"] for name in ("plain", "tls")]
+        assert 0 < 2 * counts[0] < counts[1], counts
+
+
+def test_a_plain_cycle_may_not_pay_for_tls(_lab):
+    """Also without a baseline to compare with, for which the status is otherwise 77."""
+    for count, status in ((1020, 77), (1021, 1)):
+        counts = {"OpenSSL": count, "none": 1000}
+        with mock.patch.multiple(
+            instructions,
+            per_cycle=lambda build, _level: counts[build],
+            surroundings=lambda build: {"tls": build},
+        ), mock.patch("sys.argv", ["", *counts, str(HERE / "instructions.json")]):
+            assert instructions.main() == status
+
+
 def test_python_beside_redis_py(_lab):
     said = bench("python", "--quick")
     rows = [line for line in said.stdout.splitlines() if "libredlock, " in line]
@@ -257,7 +326,9 @@ def test_the_report_has_the_tables_of_the_document(_lab):
 def main():
     with local_lab() as lab:
         for name, test in list(globals().items()):
-            if name.startswith("test_"):
+            if name.startswith("test_tls_") and not (HAVE_TLS and shutil.which("openssl")):
+                print(f"# {name}: skipped, needs a build with TLS and the openssl command")
+            elif name.startswith("test_"):
                 print(f"# {name}", flush=True)
                 test(lab)
 

@@ -26,10 +26,25 @@ bench_prepare()
 			missing_modules redis.lock=python3-redis gevent=python3-gevent eventlet=python3-eventlet
 		)
 	fi
+	if wants report "$@" || wants tls "$@"; then
+		mapfile -t -O ${#wanted[@]} wanted < <(missing_programs openssl=openssl valgrind=valgrind)
+	fi
 	install_packages "${wanted[@]}"
 	if wants report "$@" || wants peers "$@"; then
 		(bench_nodejs) || warn "there is no package for Node.js in build/nodejs"
 	fi
+}
+
+# A plain cycle is counted in the default build, and in one that differs from it only in having no TLS.
+bench_instructions()
+{
+	local without_tls=build-no-tls
+	build_targets bench/redlock-bench
+	have valgrind || die "valgrind is not installed"
+	configure $without_tls -Dtls=disabled -Dcli=disabled -Dtests=disabled -Dexamples=disabled \
+		-Ddocs=disabled -Dman=disabled
+	ninja -C $without_tls bench/redlock-bench
+	exec bench/instructions.py {build,$without_tls}/bench/redlock-bench bench/instructions.json "$@"
 }
 
 # A cluster that is running is measured as it is, even if some of its nodes are down.
@@ -53,9 +68,7 @@ bench_verb()
 	local bench=(env -C "$caller_dir" "$PWD/bench/bench.py")
 	[ $# -gt 0 ] || set -- summary
 	if [ "$1" = instructions ]; then
-		build_targets bench/redlock-bench
-		have valgrind || die "valgrind is not installed"
-		exec bench/instructions.py build/bench/redlock-bench bench/instructions.json "${@:2}"
+		bench_instructions "${@:2}"
 	fi
 	if wants --help "$@" || wants -h "$@"; then
 		exec "${bench[@]}" --help

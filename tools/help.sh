@@ -108,12 +108,14 @@ DETAILS
 ./dev bench --json                     print JSON instead of tables
 ./dev bench --svg FILE                 also write a chart of the latency distribution
 ./dev bench load [--condition LIST]    the same in detail; or with nodes that fail, or are far away
+./dev bench tls                        the cost of TLS: the same servers with and without it
 ./dev bench steps                      renewing, and handing over
 ./dev bench contend                    many locks in several processes that want one resource
 ./dev bench growth                     many locks in one client
 ./dev bench peers [--in-flight LIST]   beside other lock libraries, and in Node.js and Go
 ./dev bench python [--waiting]         the Python package beside redis-py; or thousands that wait in it
-./dev bench instructions [--update]    instructions of a cycle, against the committed ones (callgrind)
+./dev bench instructions [--update]    instructions of a cycle, against the committed ones and a build
+                                       without TLS (callgrind)
 ./dev bench report [--quick] [TABLE...]
                                        the tables of docs/benchmarks.md and bench/README.md: 25 minutes
 ./dev bench --help                     all options
