@@ -15,6 +15,8 @@
 
 /* Time for each step of the search for locks on a node. */
 #define ADMIT_MS 10000
+/* Room for a message of the library and the path of the settings file. */
+#define MESSAGE_MAX 2048
 
 static void on_trace(struct redlock_client *client, const char *line, void *data)
 {
@@ -56,7 +58,7 @@ static void choose_options(struct redlock_options *options, const struct args *a
 }
 
 /* The library names its own fields; people know them as options, or by their names in the file. */
-static void say_refusal(const struct args *args, const char *text)
+static void translate(const struct args *args, const char *text, char *out, size_t size)
 {
 	const struct {
 		const char *field;
@@ -79,16 +81,34 @@ static void say_refusal(const struct args *args, const char *text)
 			continue;
 		}
 		if (settings_have(args, names[i].value)) {
-			out_usage(args->verb->name, "%s: %s%s", args->settings->file,
-				  names[i].option + 2, text + length);
+			snprintf(out, size, "%s: %s%s", args->settings->file, names[i].option + 2,
+				 text + length);
 		} else {
-			out_usage(args->verb->name, "%s%s", names[i].option, text + length);
+			snprintf(out, size, "%s%s", names[i].option, text + length);
 		}
 		return;
 	}
-	char placed[512];
-	rlk_node_list_explain(&args->nodes, text, placed, sizeof placed);
-	out_usage(args->verb->name, "%s", placed);
+	rlk_node_list_explain(&args->nodes, text, out, size);
+}
+
+static void say_refusal(const struct args *args, const char *text)
+{
+	char translated[MESSAGE_MAX];
+	translate(args, text, translated, sizeof translated);
+	out_usage(args->verb->name, "%s", translated);
+}
+
+/* A client that opens leaves "ok" or a warning in @text. Only the first client of the process has
+ * all the nodes: status opens others for single nodes, which need not use TLS if the rest does. */
+static void say_warning(const struct args *args, const char *text)
+{
+	static bool is_first = true;
+	if (is_first && strcmp(text, redlock_strerror(0)) != 0) {
+		char translated[MESSAGE_MAX];
+		translate(args, text, translated, sizeof translated);
+		out_note(NULL, "warning: %s", translated);
+	}
+	is_first = false;
 }
 
 int session_refused(const struct args *args, int status, const struct redlock_error *error)
@@ -116,7 +136,11 @@ static int open_client(struct session *session, const struct args *args)
 					(const char *const *)args->nodes.urls, args->nodes.count,
 					&options, &error);
 	free(credentials);
-	return status == 0 ? 0 : session_refused(args, status, &error);
+	if (status != 0) {
+		return session_refused(args, status, &error);
+	}
+	say_warning(args, error.text);
+	return 0;
 }
 
 int session_open(struct session *session, const struct args *args)

@@ -79,12 +79,12 @@ def ports():
 @pytest.fixture
 def new_nodes(place, ports, monkeypatch):
     """Starts @count servers that no client has seen, with further lines of configuration. With
-    @old they vote at once."""
+    @old they vote at once, and with @cert they speak TLS."""
     servers = []
 
-    def start(count, *configuration, old=False):
+    def start(count, *configuration, old=False, cert=None):
         first = ports + len(servers)
-        new = [Server(place, port, *configuration) for port in range(first, first + count)]
+        new = [Server(place, first + i, *configuration, cert=cert) for i in range(count)]
         servers.extend(new)
         for server in new if old else []:
             server.vote_at_once()

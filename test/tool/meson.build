@@ -23,11 +23,12 @@ if have_cli and pytest.found()
   tool_client = executable('tool_client', 'client.c', dependencies: redlock_dep)
   # Those that take longest come first.
   foreach theme : ['cron', 'guardian', 'follow', 'waiting', 'run', 'once', 'once_servers', 'early', 'alarms',
-      'warnings', 'credentials', 'admit', 'deployments', 'lock', 'mismatch', 'cluster', 'guard', 'usage', 'settings', 'terminal', 'hold', 'status', 'states', 'two_lists']
+      'warnings', 'credentials', 'admit', 'deployments', 'lock', 'mismatch', 'cluster', 'guard', 'usage', 'settings', 'terminal', 'tls', 'hold', 'status', 'states', 'two_lists']
     test('tool ' + theme, pytest,
       args: ['--tb=short', '-p', 'no:cacheprovider', files('test_' + theme + '.py')],
       env: {'REDLOCK_TOOL': redlock_tool.full_path(), 'WALL_CLOCK': wall_clock.full_path(),
         'REDLOCK_CLIENT': tool_client.full_path(),
+        'REDLOCK_HAS_TLS': have_tls and openssl.found() ? 'yes' : '',
         'PYTHONPATH': root / 'test', 'COLUMNS': '200'},
       depends: [redlock_tool, tool_client, wall_clock],
       suite: 'tool',

@@ -8,21 +8,39 @@ import signal
 import subprocess
 import tempfile
 
-from chaos.servers import Words
+from chaos.servers import Words, write_clock
 from free_ports import free_ports
 from program import until
 
 
-class Server:
-    """The tests have a user of their own there, whatever passwords they set."""
+def make_certs(place):
+    """Fill a directory with the certificates of the TLS tests, and return it."""
+    subprocess.run([pathlib.Path(__file__).parents[1] / "tls/make_certs.sh", place], check=True)
+    return place
 
-    def __init__(self, place, port, *configuration):
+
+def tls_lines(port, cert):
+    return [
+        "port 0",
+        f"tls-port {port}",
+        f"tls-cert-file {cert}",
+        f"tls-key-file {cert.with_suffix('.key')}",
+        f"tls-ca-cert-file {cert.with_name('ca.crt')}",
+        "tls-auth-clients no",
+    ]
+
+
+class Server:
+    """The tests have a user of their own there, whatever passwords they set. With @cert, which
+    make_certs() has made, the port speaks TLS."""
+
+    def __init__(self, place, port, *configuration, cert=None):
         self.port, self.address = port, f"127.0.0.1:{port}"
-        self.url = f"redis://{self.address}"
+        self.url = f"{'rediss' if cert else 'redis'}://{self.address}"
         self.place = pathlib.Path(place, str(port))
         self.place.mkdir()
         lines = [
-            f"port {port}",
+            *(tls_lines(port, cert) if cert else [f"port {port}"]),
             "bind 127.0.0.1 -::1",
             "unixsocket socket",
             'save ""',
@@ -84,6 +102,12 @@ class Server:
         self.frozen = False
 
 
+def with_clock(ahead_s):
+    """The environment of a server whose wall clock is wrong."""
+    write_clock("clock", ahead_s)
+    return {"LD_PRELOAD": os.environ["WALL_CLOCK"], "CHAOS_CLOCK": os.path.abspath("clock")}
+
+
 def freeze(servers):
     """Suspend the servers. From now on the tool uses its default node timeout."""
     os.environ.pop("REDLOCK_PATIENCE", None)
@@ -94,6 +118,13 @@ def freeze(servers):
 def count(servers, key):
     """How many of the servers have the key? Frozen servers are not asked."""
     return sum(server.ask("EXISTS", key) for server in servers if not server.frozen)
+
+
+def renewed(server, key):
+    """Wait until the expiry of a key has been extended. Does it still have the same owner?"""
+    owner, end = server.ask("GET", key), server.ask("PEXPIRETIME", key)
+    until(lambda: server.ask("PEXPIRETIME", key) > end)
+    return owner is not None and server.ask("GET", key) == owner
 
 
 @contextlib.contextmanager

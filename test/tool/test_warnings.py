@@ -1,7 +1,6 @@
 """`status` names what is wrong with nodes, and its advice can be followed on that server."""
 
 import json
-import os
 import pathlib
 import re
 import threading
@@ -12,18 +11,13 @@ import pytest
 from chaos.servers import write_clock
 from free_ports import free_ports
 from program import Program, redlock, until
+from server import with_clock
 
 OPERATIONS = pathlib.Path(__file__).parents[2] / "docs/operations.md"
 
 
 def warnings(line="status"):
     return re.findall("^warning: (.*)", redlock(line).out, re.MULTILINE)
-
-
-def with_clock(ahead_s):
-    """The environment of a server whose wall clock is wrong."""
-    write_clock("clock", ahead_s)
-    return {"LD_PRELOAD": os.environ["WALL_CLOCK"], "CHAOS_CLOCK": os.path.abspath("clock")}
 
 
 @pytest.fixture

@@ -1,0 +1,90 @@
+"""The command over TLS, and its warning about TLS options that no server uses."""
+
+import json
+import os
+import pathlib
+import tempfile
+
+import pytest
+
+from program import hold, redlock, until
+from server import count, make_certs, renewed, with_clock
+
+needs_tls = pytest.mark.skipif(not os.environ.get("REDLOCK_HAS_TLS"), reason="built without TLS")
+UNUSED = (
+    "no node has a rediss:// URL, so the TLS settings are ignored and connections are not encrypted"
+)
+
+
+@pytest.fixture(scope="session")
+def certs():
+    with tempfile.TemporaryDirectory(prefix="redlock-tool-") as name:
+        yield make_certs(pathlib.Path(name))
+
+
+@pytest.fixture
+def plain(new_nodes):
+    return new_nodes(1, old=True)[0]
+
+
+@needs_tls
+def test_run_takes_and_renews_a_lock_over_tls(new_nodes, certs):
+    (server,) = new_nodes(1, "tls-auth-clients yes", old=True, cert=certs / "server.crt")
+    files = f"--tls-ca {certs}/ca.crt --tls-cert {certs}/client.crt --tls-key {certs}/client.key"
+    tool = hold(f"--ttl 9s {files} job")
+    assert renewed(server, "job")
+    assert redlock(f"lock -n {files} job").code == 75
+    assert tool.end().code == 128 + 15 and "warning" not in tool.err
+    assert count([server], "job") == 0
+
+
+@needs_tls
+def test_run_refuses_a_certificate_for_another_host(new_nodes, certs):
+    new_nodes(1, old=True, cert=certs / "other.crt")
+    result = redlock(f"run -n --tls-ca {certs}/ca.crt job echo ran")
+    assert (result.code, result.out) == (69, "")
+    assert "certificate is for redis.example, *.redis.example, not 127.0.0.1" in result.err
+
+
+@pytest.mark.parametrize(
+    "options", ["--tls-ca ca", "--tls-cert c --tls-key k", "--tls-ca ca --tls-cert c --tls-key k"]
+)
+def test_unused_tls_options_get_one_warning(plain, options):
+    result = redlock(f"run -w 30s {options} job sh -c 'echo ran; exit 3'")
+    assert (result.code, result.out) == (3, "ran\n")
+    assert result.err == f"redlock: warning: {options.split()[0]}: {UNUSED}\n"
+
+
+def test_unused_tls_settings_are_named_as_in_their_file(plain, settings):
+    path = settings(f"node = {plain.url}", "tls-ca = /nowhere/ca.crt")
+    result = redlock("lock -n job")
+    assert (result.code, result.err) == (0, f"redlock: warning: {path}: tls-ca: {UNUSED}\n")
+
+
+def test_quiet_and_json_leave_the_warning_out(plain):
+    result = redlock("run -q -w 30s --tls-ca ca job true")
+    assert (result.code, result.err) == (0, "")
+    result = redlock("run --json -w 30s --tls-ca ca job true")
+    assert result.code == 0 and json.loads(result.err)["exit"] == 0
+    result = redlock("status --json --tls-ca ca")
+    assert (result.code, result.err) == (0, "") and "TLS" not in result.out
+
+
+@pytest.mark.parametrize("mixed", [False, pytest.param(True, marks=needs_tls)])
+def test_status_does_not_warn_again_when_it_reads_the_clock_of_one_server(
+    plain, new_nodes, request, mixed
+):
+    """It opens further clients for that. One server with TLS is enough to use the options."""
+    plain.restart(**with_clock(5))
+    options = f"--node {plain.url} --tls-ca ca"
+    if mixed:
+        certs = request.getfixturevalue("certs")
+        (server,) = new_nodes(1, cert=certs / "server.crt")
+        options = f"--node {plain.url} --node {server.url} --tls-ca {certs}/ca.crt"
+    # On a busy machine, the server may be too slow for a reading.
+    result = until(lambda: read_again(redlock(f"status -v --no-restart-guard {options}")))
+    assert result.code == 0 and result.err.count(UNUSED) == (0 if mixed else 1)
+
+
+def read_again(result):
+    return result if "is read twice more" in result.err else None
