@@ -1,6 +1,7 @@
 #!/bin/sh
 # Build and install into a folder outside the loader's path. The tool runs from there; programs in C
-# and C++ are built on it as docs/c.md says, shared, static and by CMake, and run.
+# and C++ are built on it as docs/c.md says, shared, static and by CMake, and run. The examples take a lock
+# over TLS.
 # usage: check_install.sh SOURCE_ROOT CC... [-- CXX...]
 set -eu
 
@@ -101,11 +102,18 @@ else
 	echo "CMake is not installed: not tried"
 fi
 
+echo "over TLS:"
+tls=$(pkg-config --print-requires-private redlock | sed -n 's/^\(openssl\).*/\1/p')
+if [ -n "$tls" ]; then
+	python3 -B "$here/check_tls.py" "$source" $cc
+else
+	echo "not tried: the headers of OpenSSL are not installed"
+fi
+
 # The archives of the other libraries are the system's part.
 foreign_links()
 {
 	echo 'int main(void) { return 0; }' >"$dir/empty.c"
-	tls=$(pkg-config --print-requires-private redlock | sed -n 's/^\(hiredis_ssl\|openssl\).*/\1/p')
 	for uv in libuv libuv-static; do
 		if $cc -static -o "$dir/empty" "$dir/empty.c" \
 			$(pkg-config --static --libs hiredis $tls $uv) 2>>"$dir/log"; then
