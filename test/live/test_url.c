@@ -2,6 +2,7 @@
  * tests of their own, without a client: test/unit/test_url.c and test_options.c. */
 #include "rig.h"
 
+#include <redlock/blocking.h>
 #include <stdio.h>
 #include <string.h>
 
@@ -82,6 +83,53 @@ RIG_TEST(tls_is_there_or_refused_in_words, rig_without_servers)
 		ck_assert_ptr_nonnull(strstr(error.text, "TLS"));
 		ck_assert_ptr_null(strstr(error.text, SECRET));
 	}
+}
+
+#define UNUSED                                                                                     \
+	": no node has a rediss:// URL, so the TLS settings are ignored and connections are not "  \
+	"encrypted"
+
+/* The files do not exist: they are not read. */
+static const struct {
+	const char *ca, *cert, *key, *text;
+} unused[] = {
+	{NULL, NULL, NULL, "ok"},
+	{"ca.crt", NULL, NULL, "tls_ca_file" UNUSED},
+	{NULL, "client.crt", "client.key", "tls_cert_file" UNUSED},
+	{"ca.crt", "client.crt", "client.key", "tls_ca_file" UNUSED},
+};
+
+static unsigned warnings;
+
+static void count_warning(struct redlock_client *client, const char *line, void *data)
+{
+	(void)client, (void)data;
+	warnings += strstr(line, UNUSED) != NULL;
+}
+
+RIG_TESTS(unused_tls_files_cause_one_warning_and_no_failure, rig_without_servers, 0,
+	  2 * COUNT(unused))
+{
+	const char *url = "redis://u:" SECRET "@127.0.0.1:1";
+	struct redlock_error error = {.status = REDLOCK_EINVAL, .text = "left over"};
+	struct redlock_blocking *blocking;
+	int row = _i / 2;
+
+	rig.options.tls_ca_file = unused[row].ca;
+	rig.options.tls_cert_file = unused[row].cert;
+	rig.options.tls_key_file = unused[row].key;
+	rig.options.trace = count_warning;
+	warnings = 0;
+	if (_i % 2 == 0) {
+		ck_assert_int_eq(open_with(&url, 1, &rig.options, &error), 0);
+	} else {
+		ck_assert_int_eq(redlock_blocking_open(&blocking, &url, 1, &rig.options, &error),
+				 0);
+		ck_assert_int_eq(redlock_blocking_close(blocking), 0);
+	}
+	ck_assert_int_eq(error.status, 0);
+	ck_assert_str_eq(error.text, unused[row].text);
+	ck_assert_uint_eq(warnings, row > 0);
 }
 
 RIG_TEST(options_that_were_never_set_up_are_refused, rig_without_servers)
