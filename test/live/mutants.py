@@ -59,7 +59,8 @@ class Workshop:
 
     def passes(self, mutant):
         """Does the test pass on what is in the tree now? And its seconds."""
-        program = f"test/live/{mutant.program}"
+        suite = mutant.program.split("_")[1]  # test_live_early, test_tls_wire
+        program = f"test/{suite}/{mutant.program}"
         do("ninja", program, cwd=self.build)
         env = dict(os.environ, CK_RUN_CASE=mutant.test)
         if mutant.server:

@@ -15,14 +15,16 @@ tls_rig_dep = declare_dependency(
   include_directories: include_directories('../live'),
   dependencies: live_support_dep)
 
-test('tls listen',
-  executable('test_tls_listen', 'test_listen.c',
-    dependencies: [ear_dep, tls_rig_dep],
-    c_args: '-DRLK_HAVE_TLS',
-    override_options: ['c_std=gnu11']),
-  suite: ['live', 'tls'])
+foreach theme, more : {'listen': [], 'wire': ['mock.c']}
+  test('tls ' + theme,
+    executable('test_tls_' + theme, 'test_' + theme + '.c', more,
+      dependencies: [ear_dep, tls_rig_dep, openssl_dep],
+      c_args: '-DRLK_HAVE_TLS',
+      override_options: ['c_std=gnu11']),
+    suite: ['live', 'tls'])
+endforeach
 
-foreach theme : ['credentials', 'ends', 'files', 'names', 'renewed', 'trust']
+foreach theme : ['credentials', 'ends', 'features', 'files', 'names', 'renewed', 'trust']
   test('tls ' + theme,
     executable('test_tls_' + theme, 'test_' + theme + '.c',
       dependencies: [tls_rig_dep, redlock_core_dep, openssl_dep],

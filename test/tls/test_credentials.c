@@ -1,4 +1,4 @@
-/* test_credentials.c - what a password leaves behind in memory when hiredis does the writing. */
+/* test_credentials.c - what a password leaves behind in memory when OpenSSL does the writing. */
 #include "hidden.h"
 #include "tls_rig.h"
 

@@ -233,3 +233,16 @@ RIG_TEST(errors_that_the_program_has_left_behind_do_no_harm, tls_certs)
 	uv_close((uv_handle_t *)&check, NULL);
 	loop_turn(&rig.loop);
 }
+
+RIG_TEST(a_client_without_tls_leaves_the_errors_of_the_program_alone, rig_3_alone)
+{
+	unsigned long error;
+
+	leave_an_error();
+	error = ERR_peek_error();
+	rig_connect();
+	rig_expect_works();
+	close_sync(&rig.loop, rig.client);
+	rig.client = NULL;
+	ck_assert_uint_eq(ERR_peek_error(), error);
+}
