@@ -10,7 +10,7 @@
 
 RIG_TEST(the_settings_file_names_the_authority_the_certificate_and_the_key, tls_certs)
 {
-	FILE *file = fopen("redlock.conf", "w");
+	FILE *file = fopen(tls_file("redlock.conf"), "w");
 	struct redlock_blocking *client;
 	struct redlock_mutex *mutex;
 	struct redlock_error error;
@@ -21,7 +21,7 @@ RIG_TEST(the_settings_file_names_the_authority_the_certificate_and_the_key, tls_
 	fprintf(file, "node = %s\ntls-ca = %s\ntls-cert = %s\ntls-key = %s\n", rig.urls[0],
 		tls_file("ca.crt"), tls_file("client.crt"), tls_file("client.key"));
 	ck_assert_int_eq(fclose(file), 0);
-	ck_assert_int_eq(setenv("REDLOCK_CONFIG", "redlock.conf", 1), 0);
+	ck_assert_int_eq(setenv("REDLOCK_CONFIG", tls_file("redlock.conf"), 1), 0);
 	ck_assert_int_eq(unsetenv("REDLOCK_NODES"), 0);
 	ck_assert_msg(redlock_blocking_open(&client, NULL, 0, &rig.options, &error) == 0, "%s",
 		      error.text);
