@@ -6,13 +6,12 @@
  *
  * A job has as many steps of 20 ms as STEPS says, or 20. Ends with 0 when each of the threads has
  * done its job, or with 1. */
-#include <errno.h>
+#include <poll.h>
 #include <pthread.h>
 #include <redlock/blocking.h>
-#include <semaphore.h>
 #include <stdio.h>
 #include <stdlib.h>
-#include <time.h>
+#include <unistd.h>
 
 #define RESOURCE "reports"
 #define WORKERS 4
@@ -26,7 +25,7 @@ struct worker {
 	pthread_t thread;
 	unsigned number;
 	int steps;
-	sem_t lost; /* Posted when the lease is over. */
+	int lost[2]; /* A pipe that becomes readable when the lease is over. */
 	bool done;
 };
 
@@ -37,26 +36,21 @@ static void on_lost(struct redlock_lock *lock, int status, const struct redlock_
 	struct worker *worker = data;
 
 	(void)lock, (void)status, (void)report;
-	sem_post(&worker->lost);
+	if (write(worker->lost[1], "", 1) != 1) {
+		abort();
+	}
 }
 
 /* Work for a moment; returns false at once when the lock is lost. */
 static bool step(struct worker *worker)
 {
-	struct timespec until;
+	struct pollfd lost = {.fd = worker->lost[0], .events = POLLIN};
 
-	clock_gettime(CLOCK_REALTIME, &until);
-	until.tv_nsec += STEP_MS * 1000000L;
-	until.tv_sec += until.tv_nsec / 1000000000L;
-	until.tv_nsec %= 1000000000L;
-	while (sem_timedwait(&worker->lost, &until) != 0) {
-		if (errno == ETIMEDOUT) {
-			/* Ask right before each step that must not run twice: on_lost() may be
-			 * late. */
-			return redlock_mutex_held(worker->mutex);
-		}
+	if (poll(&lost, 1, STEP_MS) > 0) {
+		return false;
 	}
-	return false;
+	/* Ask right before each step that must not run twice: on_lost() may be late. */
+	return redlock_mutex_held(worker->mutex);
 }
 
 static bool job(struct worker *worker)
@@ -118,14 +112,15 @@ int main(int argc, char **argv)
 	for (i = 0; i < WORKERS; i++) {
 		workers[i] = (struct worker){
 			.client = client, .number = i + 1, .steps = steps ? atoi(steps) : 20};
-		sem_init(&workers[i].lost, 0, 0);
-		if (pthread_create(&workers[i].thread, NULL, work, &workers[i]) != 0) {
+		if (pipe(workers[i].lost) != 0 ||
+		    pthread_create(&workers[i].thread, NULL, work, &workers[i]) != 0) {
 			abort();
 		}
 	}
 	for (i = 0; i < WORKERS; i++) {
 		pthread_join(workers[i].thread, NULL);
-		sem_destroy(&workers[i].lost);
+		close(workers[i].lost[0]);
+		close(workers[i].lost[1]);
 		done += workers[i].done;
 	}
 	redlock_blocking_close(client);

@@ -102,9 +102,9 @@ import('pkgconfig').generate(redlock_lib,
   name: 'redlock',
   description: 'Distributed lock over independent Redis or Valkey masters')
 # Debian 12 has libuv_a.a in place of libuv.a, and libuv-static.pc to name it. meson cannot be told to
-# write that name.
-if not cc.find_library('uv', static: true, required: false).found() and dependency('libuv-static',
-    required: false).found()
+# write that name. The script needs GNU sed.
+if (host_machine.system() == 'linux' and not cc.find_library('uv', static: true, required: false).found()
+    and dependency('libuv-static', required: false).found())
   meson.add_install_script('sh', '-c',
     'sed -i "s/\\blibuv >=/libuv-static >=/" "$MESON_INSTALL_DESTDIR_PREFIX/$1/pkgconfig/redlock.pc"',
     'sh', get_option('libdir'))

@@ -6,7 +6,7 @@
 #include "blocking.h"
 #include "completions.h"
 
-struct wait {
+struct draining {
 	struct rlk_call call;
 	struct rlk_drain drain;
 	struct rlk_timer timer;
@@ -15,7 +15,7 @@ struct wait {
 
 static void over(struct redlock_client *client, struct rlk_drain *drain, int status)
 {
-	struct wait *wait = RLK_CONTAINER_OF(drain, struct wait, drain);
+	struct draining *wait = RLK_CONTAINER_OF(drain, struct draining, drain);
 
 	rlk_timer_stop(&client->cluster.timers, &wait->timer);
 	rlk_call_done(&wait->call, status);
@@ -23,7 +23,7 @@ static void over(struct redlock_client *client, struct rlk_drain *drain, int sta
 
 static void on_timer(struct rlk_timer *timer, uint64_t now_us)
 {
-	struct wait *wait = RLK_CONTAINER_OF(timer, struct wait, timer);
+	struct draining *wait = RLK_CONTAINER_OF(timer, struct draining, timer);
 
 	struct redlock_client *client = rlk_blocking_client(wait->call.client);
 
@@ -35,7 +35,7 @@ static void on_timer(struct rlk_timer *timer, uint64_t now_us)
 
 static void begin(struct rlk_call *call)
 {
-	struct wait *wait = RLK_CONTAINER_OF(call, struct wait, call);
+	struct draining *wait = RLK_CONTAINER_OF(call, struct draining, call);
 	struct redlock_client *client = rlk_blocking_client(call->client);
 	int refusal = rlk_client_refusal(client);
 
@@ -54,7 +54,7 @@ static void begin(struct rlk_call *call)
 
 int redlock_blocking_drain(struct redlock_blocking *client, uint64_t wait_ms)
 {
-	struct wait wait = {.wait_ms = wait_ms};
+	struct draining wait = {.wait_ms = wait_ms};
 
 	return client == NULL ? REDLOCK_EINVAL : rlk_call(client, &wait.call, begin);
 }
@@ -63,7 +63,7 @@ int redlock_blocking_drain(struct redlock_blocking *client, uint64_t wait_ms)
 
 struct started {
 	struct rlk_entry entry; /* First. */
-	struct wait wait;
+	struct draining wait;
 };
 
 static void on_done(struct rlk_call *call)
