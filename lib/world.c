@@ -14,10 +14,11 @@ static uint64_t read_clock(clockid_t id)
 	return (uint64_t)t.tv_sec * 1000000 + (uint64_t)t.tv_nsec / 1000;
 }
 
-/* CLOCK_MONOTONIC stands still while the machine is suspended; leases do not. */
+/* Leases expire while the machine is suspended, so the clock has to go on. CLOCK_MONOTONIC does on
+ * macOS, but not on Linux. */
 uint64_t rlk_clock_us(void)
 {
-#ifdef CLOCK_BOOTTIME
+#if defined CLOCK_BOOTTIME && !defined RLK_PORTABLE
 	uint64_t now_us = read_clock(CLOCK_BOOTTIME);
 
 	if (now_us != 0) {

@@ -16,12 +16,13 @@ failures=$checks_home/failures.log
 # In the order in which CI runs them, the likeliest to fail first. A check; the changed files that call
 # for it in CI, as an extended regular expression over paths, or - for nightly alone; what it does.
 checks_table='
-clang        ^(include|lib|cli|test)/|meson       clang, without assertions, warnings as errors; unit and sim
+clang        ^(include|lib|cli|test)/|meson       clang, without assertions and without TLS, warnings as errors; unit and sim
 release      ^(include|lib|cli)/|meson            gcc, optimised, warnings as errors
 sanitizers   ^(include|lib|test)/                 address and undefined-behaviour sanitizers, on all that runs the library
 threads      ^(include|lib)/                      thread sanitizer, on the blocking API
-hiredis      ^(lib|test/tls)/|^tools/hiredis      hiredis 1.2.0 with TLS
+hiredis      ^(lib|test/tls)/|^tools/hiredis      a newer hiredis, 1.2.0
 python       ^(python|include|lib)/               the Python package, also in gunicorn, Celery and Django
+portable     ^(include|lib|python)/               the library and the Python package on the code paths of macOS and FreeBSD, with OpenSSL loaded at run time
 nodejs       ^(nodejs|include|lib)/               the package for Node.js
 golang       ^(go|include|lib)/|^tools/(go|wasm)|^examples/test_go  the Go package: its core is what lib/ gives; other versions, systems and processors; in an empty system
 examples     ^(examples|cli)/|^README             the demo, and the programs to copy
@@ -130,12 +131,12 @@ build_in()
 	fi
 }
 
-# Assertions must not do work of their own: here there are none.
+# Assertions must not do work of their own: here there are none. This is also the only build without TLS.
 check_clang()
 {
 	local dir=$checks_home/clang
-	if step "clang -Werror, without assertions" build_in "$dir" clang -- -Db_ndebug=true -Dfuzz=disabled \
-		-Dbench=disabled -Dexamples=disabled; then
+	if step "clang -Werror, without assertions and TLS" build_in "$dir" clang -- -Db_ndebug=true \
+		-Dtls=disabled -Dfuzz=disabled -Dbench=disabled -Dexamples=disabled; then
 		meson_tests "$dir" testlog --suite unit --suite sim
 	fi
 }
@@ -169,10 +170,32 @@ check_threads()
 	fi
 }
 
-# Debian 12's own hiredis has neither TLS nor what came after 0.14.
+# Debian 12 has hiredis 0.14, so the other checks do not cover a newer one.
 check_hiredis()
 {
 	hiredis_tests 1.2.0 "${hiredis_tested[@]}"
+}
+
+# portable_build DIR - fails if the library still calls what this build is meant to do without.
+portable_build()
+{
+	local imports
+	build_in "$1" gcc for unit live node python -- -Dc_args=-DRLK_PORTABLE -Dtls=enabled -Dload_openssl=true \
+		-Ddebug=false -Dfuzz=disabled -Dbench=disabled -Ddocs=disabled -Dman=disabled ||
+		return 1
+	imports=$(nm -D --undefined-only "$1/lib/libredlock.so") || return 1
+	! grep -E ' (eventfd|madvise|SSL_)' <<<"$imports"
+}
+
+# The suite live includes tls. The tests of the Python package load the library of their build directory,
+# and use the frameworks that the check python has installed.
+check_portable()
+{
+	local dir=$checks_home/portable
+	if step "gcc with RLK_PORTABLE and load_openssl" portable_build "$dir"; then
+		meson_tests "$dir" testlog --num-processes "$test_processes" --suite unit --suite live --suite node \
+			--suite python
+	fi
 }
 
 # Where a framework is missing, its tests are skipped: so here all of them are there.

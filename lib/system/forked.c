@@ -15,7 +15,7 @@ void rlk_process_note(struct rlk_process *process)
 {
 	process->pid = getpid();
 	process->here = NULL;
-#ifdef MADV_WIPEONFORK
+#if defined MADV_WIPEONFORK && !defined RLK_PORTABLE
 	size_t size = (size_t)sysconf(_SC_PAGESIZE);
 	unsigned char *page =
 		mmap(NULL, size, PROT_READ | PROT_WRITE, MAP_PRIVATE | MAP_ANONYMOUS, -1, 0);

@@ -9,8 +9,9 @@
 #include <string.h>
 #include <unistd.h>
 #include <uv.h>
-#ifdef __linux__
+#if defined __linux__ && !defined RLK_PORTABLE
 #include <sys/eventfd.h>
+#define HAVE_EVENTFD
 #endif
 
 #include "../client.h"
@@ -29,7 +30,7 @@ struct redlock_completions {
 
 static int open_files(int files[2])
 {
-#ifdef __linux__
+#ifdef HAVE_EVENTFD
 	files[0] = files[1] = eventfd(0, EFD_CLOEXEC | EFD_NONBLOCK);
 	return files[0] < 0 ? -1 : 0;
 #else
