@@ -25,6 +25,7 @@ test('without assertions', find_program('check_ndebug.sh'), suite: 'guard',
   args: [root] + cc.cmd_array())
 test('other systems', find_program('check_systems.sh'), suite: 'guard',
   args: [root] + cc.cmd_array())
+test('dev on other systems', find_program('check_dev.sh'), suite: 'guard', args: root)
 test('exported symbols', python, suite: 'guard',
   args: [files('check_symbols.py'), nm.full_path(), redlock_lib.get_shared_lib(),
     redlock_lib.get_static_lib(), redlock_map, root / 'include/redlock/redlock.h',

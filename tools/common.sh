@@ -21,6 +21,14 @@ have()
 	command -v "$1" >/dev/null 2>&1
 }
 
+# macOS has no nproc.
+if ! have nproc; then
+	nproc()
+	{
+		getconf _NPROCESSORS_ONLN
+	}
+fi
+
 # Everything of ours in C or C++ that is, or would be, under version control.
 c_files()
 {
@@ -50,6 +58,9 @@ configure()
 configure_build()
 {
 	local state=${1:-auto} part options=() differs=no
+	if [ "$state" != disabled ] && [ "$(uname -s)" != Linux ]; then
+		die "the redlock command, the demo and the tests need Linux; ./dev build builds the library"
+	fi
 	for part in tests bench examples; do
 		options+=("-D$part=$state")
 		grep -qs "\"name\": \"$part\", \"value\": \"$state\"" build/meson-info/intro-buildoptions.json ||

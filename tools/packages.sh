@@ -1,5 +1,31 @@
 # tools/packages.sh - install what is missing, and nothing else. Sourced after common.sh.
 
+# die_with_steps REASON - for a system on which ./dev cannot do the work.
+die_with_steps()
+{
+	die "$1
+
+Install a C compiler and the dependencies:
+  Homebrew  brew install meson ninja pkgconf hiredis libuv openssl@3 scdoc redis
+  FreeBSD   pkg install meson ninja pkgconf hiredis libuv openssl scdoc redis
+  dnf       dnf install gcc meson ninja-build pkgconf hiredis-devel libuv-devel openssl-devel scdoc redis
+
+Then build and install without ./dev:
+  meson setup build -Dtls=enabled -Dtests=disabled -Dbench=disabled -Dexamples=disabled
+  meson compile -C build
+  sudo meson install -C build
+
+The redlock command, the demo and the tests need Linux. See docs/getting-started.md."
+}
+
+# For mapfile, and for empty arrays under set -u.
+need_recent_bash()
+{
+	if [ $((BASH_VERSINFO[0] * 100 + BASH_VERSINFO[1])) -lt 404 ]; then
+		die_with_steps "this script needs bash 4.4 or later, not $BASH_VERSION"
+	fi
+}
+
 # The Debian and Ubuntu names of what a build needs and this machine has not got.
 missing_build_packages()
 {
@@ -44,7 +70,8 @@ missing_packages()
 missing_tls_packages()
 {
 	pkg-config --exists openssl || echo libssl-dev
-	# What OpenSSL itself names for a static link, and its package does not bring.
+	have apt-get || return 0
+	# What OpenSSL itself names for a static link, and its Debian package does not bring.
 	case "$(pkg-config --static --libs openssl 2>/dev/null) " in
 	*'-lz '*) pkg-config --exists zlib || echo zlib1g-dev ;;
 	esac
@@ -206,6 +233,9 @@ install_missing()
 	local wanted pass
 	for pass in 1 2 3; do
 		mapfile -t wanted < <("${1:-missing_packages}" | tr ' ' '\n')
+		if [ ${#wanted[@]} -gt 0 ] && ! have apt-get; then
+			die_with_steps "there is no apt-get to install what is missing (Debian's names): ${wanted[*]}"
+		fi
 		install_packages "${wanted[@]}"
 	done
 	install_server
