@@ -32,6 +32,7 @@ servers      ^lib/redis/|^tools/servers           servers of other versions
 released     ^lib/redis/|^test/tool/test_released  the released redlock command beside this one, on the same servers
 schedules    ^(lib/core|test/sim)/                200,000 random schedules in the simulator
 mutants      ^(lib/core|test/(sim|mutants))/  rules that are broken on purpose, each of which a test must notice
+cleartext    ^(lib/redis|test/tls)/               mutants that send clear text to a rediss:// node
 coverage     ^(lib/core|test/sim|test/unit)/      how much of the core the tests run
 fuzz         ^(lib/(redis|settings|text)|test/fuzz)/|^tools/fuzz  arbitrary bytes as input; replies also with 32 bits
 instructions ^(lib|bench)/                        instructions of a cycle, against the committed ones
@@ -180,7 +181,7 @@ check_hiredis()
 portable_build()
 {
 	local imports
-	build_in "$1" gcc for unit live node python -- -Dc_args=-DRLK_PORTABLE -Dtls=enabled -Dload_openssl=true \
+	build_in "$1" clang for unit live node python -- -Dc_args=-DRLK_PORTABLE -Dtls=enabled -Dload_openssl=true \
 		-Ddebug=false -Dfuzz=disabled -Dbench=disabled -Ddocs=disabled -Dman=disabled ||
 		return 1
 	imports=$(nm -D --undefined-only "$1/lib/libredlock.so") || return 1
@@ -192,7 +193,7 @@ portable_build()
 check_portable()
 {
 	local dir=$checks_home/portable
-	if step "gcc with RLK_PORTABLE and load_openssl" portable_build "$dir"; then
+	if step "clang with RLK_PORTABLE and load_openssl" portable_build "$dir"; then
 		meson_tests "$dir" testlog --num-processes "$test_processes" --suite unit --suite live --suite node \
 			--suite python
 	fi
@@ -277,6 +278,12 @@ check_schedules()
 check_mutants()
 {
 	step "mutants of the core" ./dev mutants || true
+}
+
+check_cleartext()
+{
+	step "mutants that send clear text" test/live/mutants.py build TLS_NOT_READY TLS_BYPASSED \
+		TLS_LARGE_BYPASSED || true
 }
 
 # Without Valkey 9.1 one of them is skipped.
