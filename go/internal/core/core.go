@@ -24,11 +24,11 @@ func New(v0 Xhost, v1 Xwasi_snapshot_preview1) *Module {
 	m._wasi_snapshot_preview1 = v1
 	m.t0 = make([]any, 152)
 	m.memory = make([]byte, 0x80000)
-	m.elements = [][]any{{m.fn849, m.fn853, m.fn854, m.fn954, m.fn851, m.fn54, m.fn55, m.fn56, m.fn57, m.fn58, m.fn63, m.fn68, m.fn69, m.fn70, m.fn71, m.fn72, m.fn73, m.fn59, m.fn788, m.fn48, m.fn52, m.fn783, m.fn782, m.fn98, m.fn92, m.fn93, m.fn100, m.fn103, m.fn113, m.fn134, m.fn135, fn143, m.fn149, m.fn194, m.fn195, m.fn196, m.fn289, m.fn293, m.fn310, m.fn312, m.fn315, m.fn318, m.fn319, m.fn321, m.fn322, m.fn323, m.fn324, m.fn361, m.fn367, m.fn368, m.fn389, m.fn390, m.fn420, m.fn426, m.fn430, fn433, m.fn438, m.fn440, m.fn443, m.fn444, m.fn450, m.fn453, m.fn454, m.fn457, m.fn458, m.fn461, m.fn536, m.fn476, m.fn478, m.fn479, m.fn481, m.fn486, m.fn519, m.fn522, fn523, m.fn515, m.fn524, m.fn525, m.fn526, m.fn537, m.fn542, m.fn543, m.fn545, m.fn546, m.fn549, m.fn544, m.fn547, m.fn551, m.fn553, m.fn554, m.fn555, m.fn556, m.fn558, m.fn570, m.fn573, m.fn596, m.fn598, m.fn599, m.fn600, m.fn601, m.fn613, m.fn614, m.fn615, m.fn617, m.fn616, m.fn644, m.fn652, m.fn653, m.fn654, m.fn658, m.fn660, m.fn670, m.fn713, m.fn721, m.fn722, m.fn723, m.fn726, m.fn728, m.fn730, m.fn734, m.fn742, m.fn743, m.fn744, m.fn745, m.fn746, m.fn747, m.fn749, m.fn750, m.fn751, m.fn752, m.fn753, m.fn754, m.fn804, m.fn835, m.fn838, m.fn839, m.fn840, m.fn841, m.fn842, m.fn843, m.fn844, m.fn845, m.fn846, m.fn847, m.fn848, m.fn902, m.fn904, m.fn906, m.fn907, m.fn926, m.fn937}}
+	m.elements = [][]any{{m.fn853, m.fn857, m.fn858, m.fn957, m.fn855, m.fn55, m.fn56, m.fn57, m.fn58, m.fn59, m.fn64, m.fn69, m.fn70, m.fn71, m.fn72, m.fn73, m.fn74, m.fn60, m.fn791, m.fn49, m.fn53, m.fn786, m.fn785, m.fn98, m.fn92, m.fn93, m.fn100, m.fn103, m.fn113, m.fn134, m.fn135, fn143, m.fn149, m.fn194, m.fn195, m.fn196, m.fn289, m.fn293, m.fn310, m.fn312, m.fn315, m.fn318, m.fn319, m.fn321, m.fn322, m.fn323, m.fn324, m.fn361, m.fn367, m.fn368, m.fn389, m.fn390, m.fn420, m.fn426, m.fn430, fn433, m.fn438, m.fn440, m.fn443, m.fn444, m.fn450, m.fn453, m.fn454, m.fn457, m.fn458, m.fn461, m.fn536, m.fn476, m.fn478, m.fn479, m.fn481, m.fn486, m.fn520, m.fn522, fn523, m.fn515, m.fn524, m.fn525, m.fn526, m.fn537, m.fn542, m.fn543, m.fn545, m.fn546, m.fn549, m.fn544, m.fn547, m.fn551, m.fn553, m.fn554, m.fn555, m.fn556, m.fn558, m.fn570, m.fn573, m.fn596, m.fn598, m.fn599, m.fn600, m.fn601, m.fn613, m.fn614, m.fn615, m.fn617, m.fn616, m.fn644, m.fn652, m.fn653, m.fn654, m.fn658, m.fn660, m.fn670, m.fn713, m.fn723, m.fn724, m.fn725, m.fn729, m.fn731, m.fn733, m.fn737, m.fn745, m.fn746, m.fn747, m.fn748, m.fn749, m.fn750, m.fn752, m.fn753, m.fn754, m.fn755, m.fn756, m.fn757, m.fn807, m.fn839, m.fn842, m.fn843, m.fn844, m.fn845, m.fn846, m.fn847, m.fn848, m.fn849, m.fn850, m.fn851, m.fn852, m.fn906, m.fn908, m.fn910, m.fn911, m.fn930, m.fn941}}
 	table_init(m.t0, m.elements[0], i32(1), 0, len(m.elements[0]))
 	m.elements[0] = nil
 	memory_init(m.memory, data0, uint32(i32(1024)), 0, len(data0))
-	m.g0 = i32(321200)
+	m.g0 = i32(320688)
 	m.g1 = i32(0)
 	if i, ok := any(v0).(interface {
 		Init(any)
@@ -54,6 +54,7 @@ type Xhost = interface {
 	Xcredentials(v0, v1, v2 int32) int32
 	Xfail(v0 int32)
 	Xfault(v0, v1, v2 int32) int32
+	XisWindows() int32
 	Xlist(v0, v1, v2 int32)
 	Xname(v0, v1, v2 int32)
 	Xnotify(v0, v1, v2, v3 int32)
@@ -62,7 +63,7 @@ type Xhost = interface {
 	Xrandom(v0, v1 int32) int32
 	Xread(v0, v1, v2 int32) int32
 	Xresolve(v0, v1 int32)
-	XtlsOpen(v0, v1, v2, v3, v4 int32) int32
+	XtlsOpen(v0, v1, v2, v3, v4, v5 int32) int32
 	XtlsStart(v0, v1 int32)
 	XtlsWaits(v0 int32) int32
 	Xtrace(v0 int32)
@@ -158,66 +159,69 @@ func (m *Module) fn18() int32 {
 	return m._host.Xprocess()
 }
 func (m *Module) fn19() int32 {
+	return m._host.XisWindows()
+}
+func (m *Module) fn20() int32 {
 	return m._host.Xuser()
 }
-func (m *Module) fn20(v0 int32) {
+func (m *Module) fn21(v0 int32) {
 	m._host.Xfail(v0)
 }
-func (m *Module) fn21(v0, v1, v2, v3, v4 int32) int32 {
-	return m._host.XtlsOpen(v0, v1, v2, v3, v4)
+func (m *Module) fn22(v0, v1, v2, v3, v4, v5 int32) int32 {
+	return m._host.XtlsOpen(v0, v1, v2, v3, v4, v5)
 }
-func (m *Module) fn22(v0, v1 int32) {
+func (m *Module) fn23(v0, v1 int32) {
 	m._host.XtlsStart(v0, v1)
 }
-func (m *Module) fn23(v0 int32) int32 {
+func (m *Module) fn24(v0 int32) int32 {
 	return m._host.XtlsWaits(v0)
 }
-func (m *Module) fn24(v0, v1 int32) int32 {
+func (m *Module) fn25(v0, v1 int32) int32 {
 	return m._wasi_snapshot_preview1.Xenviron_get(v0, v1)
 }
-func (m *Module) fn25(v0, v1 int32) int32 {
+func (m *Module) fn26(v0, v1 int32) int32 {
 	return m._wasi_snapshot_preview1.Xenviron_sizes_get(v0, v1)
 }
-func (m *Module) fn26(v0 int32) int32 {
+func (m *Module) fn27(v0 int32) int32 {
 	return m._wasi_snapshot_preview1.Xfd_close(v0)
 }
-func (m *Module) fn27(v0, v1 int32) int32 {
+func (m *Module) fn28(v0, v1 int32) int32 {
 	return m._wasi_snapshot_preview1.Xfd_fdstat_get(v0, v1)
 }
-func (m *Module) fn28(v0, v1 int32) int32 {
+func (m *Module) fn29(v0, v1 int32) int32 {
 	return m._wasi_snapshot_preview1.Xfd_fdstat_set_flags(v0, v1)
 }
-func (m *Module) fn29(v0, v1 int32) int32 {
+func (m *Module) fn30(v0, v1 int32) int32 {
 	return m._wasi_snapshot_preview1.Xfd_filestat_get(v0, v1)
 }
-func (m *Module) fn30(v0, v1 int32) int32 {
+func (m *Module) fn31(v0, v1 int32) int32 {
 	return m._wasi_snapshot_preview1.Xfd_prestat_get(v0, v1)
 }
-func (m *Module) fn31(v0, v1, v2 int32) int32 {
+func (m *Module) fn32(v0, v1, v2 int32) int32 {
 	return m._wasi_snapshot_preview1.Xfd_prestat_dir_name(v0, v1, v2)
 }
-func (m *Module) fn32(v0, v1, v2, v3 int32) int32 {
+func (m *Module) fn33(v0, v1, v2, v3 int32) int32 {
 	return m._wasi_snapshot_preview1.Xfd_read(v0, v1, v2, v3)
 }
-func (m *Module) fn33(v0 int32, v1 int64, v2, v3 int32) int32 {
+func (m *Module) fn34(v0 int32, v1 int64, v2, v3 int32) int32 {
 	return m._wasi_snapshot_preview1.Xfd_seek(v0, v1, v2, v3)
 }
-func (m *Module) fn34(v0, v1, v2, v3 int32) int32 {
+func (m *Module) fn35(v0, v1, v2, v3 int32) int32 {
 	return m._wasi_snapshot_preview1.Xfd_write(v0, v1, v2, v3)
 }
-func (m *Module) fn35(v0, v1, v2, v3, v4 int32, v5, v6 int64, v7, v8 int32) int32 {
+func (m *Module) fn36(v0, v1, v2, v3, v4 int32, v5, v6 int64, v7, v8 int32) int32 {
 	return m._wasi_snapshot_preview1.Xpath_open(v0, v1, v2, v3, v4, v5, v6, v7, v8)
 }
-func (m *Module) fn36(v0 int32) {
+func (m *Module) fn37(v0 int32) {
 	m._wasi_snapshot_preview1.Xproc_exit(v0)
 }
 func (m *Module) X__wasm_call_ctors() {
-	m.fn865()
+	m.fn869()
 }
-func fn38(v0, v1, v2, v3, v4 int32) int32 {
+func fn39(v0, v1, v2, v3, v4 int32) int32 {
 	panic("unreachable")
 }
-func (m *Module) fn39(v0 int32) int32 {
+func (m *Module) fn40(v0 int32) int32 {
 	var v1, v2, v3, v4, v5 int32
 	t0 := m.g0
 	v1 = t0 - i32(48)
@@ -240,7 +244,7 @@ func (m *Module) fn39(v0 int32) int32 {
 	t7 := int32(load32(mem, uint64(uint32(v1))+4))
 	store32(mem, uint64(uint32(v1))+4, uint32(t7|i32(9)))
 	{
-		t8 := m.fn62(v1)
+		t8 := m.fn63(v1)
 		mem = m.memory
 		v3 = t8
 		if v3 == 0 {
@@ -248,7 +252,7 @@ func (m *Module) fn39(v0 int32) int32 {
 		}
 		v2 = i32(0)
 		{
-			t9 := int32(load32(mem, uint64(uint32(i32(0)))+54880))
+			t9 := int32(load32(mem, uint64(uint32(i32(0)))+55408))
 			t10 := m.t0[uint(t9)].(func(int32) int32)(i32(24))
 			mem = m.memory
 			v4 = t10
@@ -258,9 +262,9 @@ func (m *Module) fn39(v0 int32) int32 {
 			store64(mem, uint64(uint32(v4))+8, uint64(i64(0)))
 			store32(mem, uint32(v4), uint32(i32(0)))
 			store64(mem, uint64(uint32(v4))+16, uint64(i64(0)))
-			store32(mem, uint64(uint32(v4))+4, uint32(i32(54900)))
+			store32(mem, uint64(uint32(v4))+4, uint32(i32(55428)))
 			{
-				t11 := int32(load32(mem, uint64(uint32(i32(0)))+54880))
+				t11 := int32(load32(mem, uint64(uint32(i32(0)))+55408))
 				t12 := m.t0[uint(t11)].(func(int32) int32)(i32(24))
 				mem = m.memory
 				v5 = t12
@@ -270,24 +274,24 @@ func (m *Module) fn39(v0 int32) int32 {
 				store64(mem, uint64(uint32(v5))+8, uint64(i64(0)))
 				store32(mem, uint32(v5), uint32(i32(0)))
 				store64(mem, uint64(uint32(v5))+16, uint64(i64(0)))
-				store32(mem, uint64(uint32(v5))+4, uint32(i32(54900)))
-				t13 := int32(load32(mem, uint64(uint32(i32(54880)))+8))
+				store32(mem, uint64(uint32(v5))+4, uint32(i32(55428)))
+				t13 := int32(load32(mem, uint64(uint32(i32(55408)))+8))
 				t14 := m.t0[uint(t13)].(func(int32, int32) int32)(v3, i32(300))
 				mem = m.memory
 				v0 = t14
 				if v0 != 0 {
 					goto l3
 				}
-				m.fn40(v4)
+				m.fn41(v4)
 				mem = m.memory
 				v4 = v5
 			}
 		l2:
-			m.fn40(v4)
+			m.fn41(v4)
 			mem = m.memory
 		}
 	l1:
-		m.fn61(v3)
+		m.fn62(v3)
 		mem = m.memory
 		goto l0
 	l3:
@@ -315,7 +319,7 @@ l0:
 	m.g0 = v1 + i32(48)
 	return v2
 }
-func (m *Module) fn40(v0 int32) {
+func (m *Module) fn41(v0 int32) {
 	var v1, v2, v3, v4, v5 int32
 	mem := m.memory
 	{
@@ -370,7 +374,7 @@ func (m *Module) fn40(v0 int32) {
 					mem = m.memory
 				}
 			l3:
-				t13 := int32(load32(mem, uint64(uint32(i32(54880)))+16))
+				t13 := int32(load32(mem, uint64(uint32(i32(55408)))+16))
 				m.t0[uint(t13)].(func(int32))(v4)
 				mem = m.memory
 				t14 := int32(load32(mem, uint64(uint32(v0))+16))
@@ -393,16 +397,16 @@ func (m *Module) fn40(v0 int32) {
 	}
 l0:
 	t17 := int32(load32(mem, uint32(v0)))
-	t18 := int32(load32(mem, uint64(uint32(i32(54880)))+16))
+	t18 := int32(load32(mem, uint64(uint32(i32(55408)))+16))
 	m.t0[uint(t18)].(func(int32))(t17)
 	mem = m.memory
 	store32(mem, uint64(uint32(v0))+16, uint32(i32(0)))
 	store64(mem, uint64(uint32(v0))+8, uint64(i64(0)))
 	store32(mem, uint32(v0), uint32(i32(0)))
-	t19 := int32(load32(mem, uint64(uint32(i32(54880)))+16))
+	t19 := int32(load32(mem, uint64(uint32(i32(55408)))+16))
 	m.t0[uint(t19)].(func(int32))(v0)
 }
-func (m *Module) fn41(v0, v1 int32) int32 {
+func (m *Module) fn42(v0, v1 int32) int32 {
 	var v2, v3 int32
 	t0 := m.g0
 	v2 = t0 - i32(48)
@@ -417,12 +421,12 @@ func (m *Module) fn41(v0, v1 int32) int32 {
 	store32(mem, uint32(v3), uint32(v1))
 	store32(mem, uint32(v2+i32(20)), uint32(v0))
 	store64(mem, uint32(v2), uint64(i64(0)))
-	t1 := m.fn39(v2)
+	t1 := m.fn40(v2)
 	v0 = t1
 	m.g0 = v2 + i32(48)
 	return v0
 }
-func (m *Module) fn42(v0 int32) int32 {
+func (m *Module) fn43(v0 int32) int32 {
 	var v1 int32
 	t0 := m.g0
 	v1 = t0 - i32(48)
@@ -435,12 +439,12 @@ func (m *Module) fn42(v0 int32) int32 {
 	store64(mem, uint64(uint32(v1))+4, uint64(i64(0)))
 	store32(mem, uint32(v1), uint32(i32(1)))
 	store32(mem, uint64(uint32(v1))+16, uint32(v0))
-	t1 := m.fn39(v1)
+	t1 := m.fn40(v1)
 	v0 = t1
 	m.g0 = v1 + i32(48)
 	return v0
 }
-func (m *Module) fn43(v0, v1 int32) int32 {
+func (m *Module) fn44(v0, v1 int32) int32 {
 	var v2, v3, v4 int32
 	t0 := m.g0
 	v2 = t0 - i32(16)
@@ -530,7 +534,7 @@ l0:
 	m.g0 = v2 + i32(16)
 	return v3
 }
-func (m *Module) fn44(v0, v1 int32) int32 {
+func (m *Module) fn45(v0, v1 int32) int32 {
 	var v2 int32
 	v2 = i32(-1)
 	mem := m.memory
@@ -545,7 +549,7 @@ func (m *Module) fn44(v0, v1 int32) int32 {
 l0:
 	return v2
 }
-func (m *Module) fn45(v0 int32) {
+func (m *Module) fn46(v0 int32) {
 	var v1 int32
 	mem := m.memory
 	{
@@ -559,10 +563,10 @@ func (m *Module) fn45(v0 int32) {
 		if v1&i32(16) != 0 {
 			return
 		}
-		m.fn46(v0)
+		m.fn47(v0)
 	}
 }
-func (m *Module) fn46(v0 int32) {
+func (m *Module) fn47(v0 int32) {
 	var v1, v2, v3, v4, v5, v6 int32
 	mem := m.memory
 	{
@@ -587,7 +591,7 @@ func (m *Module) fn46(v0 int32) {
 			v2 = t3
 			t4 := int32(load32(mem, uint64(uint32(v1))+4))
 			v3 = t4
-			t5 := int32(load32(mem, uint64(uint32(i32(54880)))+16))
+			t5 := int32(load32(mem, uint64(uint32(i32(55408)))+16))
 			m.t0[uint(t5)].(func(int32))(v1)
 			mem = m.memory
 			{
@@ -632,7 +636,7 @@ l0:
 			v2 = t12
 			t13 := int32(load32(mem, uint64(uint32(v1))+4))
 			v3 = t13
-			t14 := int32(load32(mem, uint64(uint32(i32(54880)))+16))
+			t14 := int32(load32(mem, uint64(uint32(i32(55408)))+16))
 			m.t0[uint(t14)].(func(int32))(v1)
 			mem = m.memory
 			{
@@ -679,7 +683,7 @@ l4:
 			t19 := int32(load32(mem, uint64(uint32(v4))+8))
 			if v3 >= t19 {
 				t28 := int32(load32(mem, uint64(uint32(v0))+284))
-				m.fn40(t28)
+				m.fn41(t28)
 				mem = m.memory
 				goto l8
 			}
@@ -738,7 +742,7 @@ l8:
 			t30 := int32(load32(mem, uint64(uint32(v4))+8))
 			if v3 >= t30 {
 				t39 := int32(load32(mem, uint64(uint32(v0))+288))
-				m.fn40(t39)
+				m.fn41(t39)
 				mem = m.memory
 				goto l17
 			}
@@ -832,9 +836,9 @@ l27:
 		m.t0[uint(v1)].(func(int32))(t49)
 	}
 l29:
-	m.fn61(v0)
+	m.fn62(v0)
 }
-func (m *Module) fn47(v0 int32) {
+func (m *Module) fn48(v0 int32) {
 	var v1, v2, v3, v4, v5, v6, v7, v8, v9, v10 int32
 	var v11 int64
 	var v12, v13, v14, v15 int32
@@ -846,7 +850,7 @@ func (m *Module) fn47(v0 int32) {
 	{
 		{
 			{
-				t1 := m.fn66(v0, v1+i32(4))
+				t1 := m.fn67(v0, v1+i32(4))
 				mem = m.memory
 				if t1 != 0 {
 					if v0 != 0 {
@@ -894,7 +898,7 @@ func (m *Module) fn47(v0 int32) {
 									t24 := int32(load32(mem, uint64(uint32(v7))+28))
 									v7 = t24
 									t25 := int32(int8(mem[uint32(v7)]))
-									t26 := fn978(t25)
+									t26 := fn981(t25)
 									mem = m.memory
 									t27 := v7
 									var p28 int32
@@ -905,17 +909,17 @@ func (m *Module) fn47(v0 int32) {
 									v7 = t27 + v10
 									t29 := v7
 									v9 = v9 - v10
-									t30 := m.fn957(t29, i32(34189), v9)
+									t30 := m.fn960(t29, i32(34607), v9)
 									mem = m.memory
 									if t30 == 0 {
 										goto l13
 									}
-									t31 := m.fn957(v7, i32(33792), v9)
+									t31 := m.fn960(v7, i32(34210), v9)
 									mem = m.memory
 									if t31 == 0 {
 										goto l13
 									}
-									t32 := m.fn957(v7, i32(34187), v9)
+									t32 := m.fn960(v7, i32(34605), v9)
 									mem = m.memory
 									if t32 == 0 {
 										goto l13
@@ -970,7 +974,7 @@ func (m *Module) fn47(v0 int32) {
 										v11 = t44
 										t45 := int32(load32(mem, uint64(uint32(v7))+4))
 										v8 = t45
-										t46 := int32(load32(mem, uint64(uint32(i32(54880)))+16))
+										t46 := int32(load32(mem, uint64(uint32(i32(55408)))+16))
 										m.t0[uint(t46)].(func(int32))(v7)
 										mem = m.memory
 										goto l19
@@ -983,7 +987,7 @@ func (m *Module) fn47(v0 int32) {
 										store32(mem, uint64(uint32(v0))+4, uint32(i32(2)))
 										t47 := int32(load32(mem, uint64(uint32(v6))+28))
 										store32(mem, uint32(v1), uint32(t47))
-										_ = m.fn913(v2, i32(128), i32(16797), v1)
+										_ = m.fn917(v2, i32(128), i32(16808), v1)
 										mem = m.memory
 										t49 := int32(load32(mem, uint64(uint32(v1))+4))
 										t50 := int32(load32(mem, uint64(uint32(v0))+148))
@@ -1016,10 +1020,10 @@ func (m *Module) fn47(v0 int32) {
 													store32(mem, uint64(uint32(v0))+264, uint32(i32(0)))
 												}
 											l23:
-												t58 := int32(load32(mem, uint64(uint32(i32(54880)))+16))
+												t58 := int32(load32(mem, uint64(uint32(i32(55408)))+16))
 												m.t0[uint(t58)].(func(int32))(v6)
 												mem = m.memory
-												m.fn823(i32(37052), i32(36151), i32(436), i32(13067))
+												m.fn827(i32(37470), i32(36569), i32(436), i32(13067))
 												mem = m.memory
 												panic("unreachable")
 											}
@@ -1053,7 +1057,7 @@ func (m *Module) fn47(v0 int32) {
 												t63 := int32(load32(mem, uint64(uint32(v0))+140))
 												v7 = t63
 												if v7&i32(32) == 0 {
-													m.fn823(i32(39011), i32(36151), i32(629), i32(14685))
+													m.fn827(i32(39429), i32(36569), i32(629), i32(14696))
 													mem = m.memory
 													panic("unreachable")
 												}
@@ -1076,7 +1080,7 @@ func (m *Module) fn47(v0 int32) {
 													v8 = t66
 													t67 := int32(load32(mem, uint32(v8)))
 													if t67 != i32(1) {
-														m.fn823(i32(38712), i32(36151), i32(484), i32(29585))
+														m.fn827(i32(39130), i32(36569), i32(484), i32(29732))
 														mem = m.memory
 														panic("unreachable")
 													}
@@ -1085,7 +1089,7 @@ func (m *Module) fn47(v0 int32) {
 													t70 := v4
 													v12 = t68
 													t71 := int32(int8(mem[uint32(v12)]))
-													t72 := fn978(t71)
+													t72 := fn981(t71)
 													mem = m.memory
 													var p73 int32
 													if t72 == i32(112) {
@@ -1106,7 +1110,7 @@ func (m *Module) fn47(v0 int32) {
 														if t77 == i32(1) {
 															t78 := int32(load32(mem, uint64(uint32(v7))+28))
 															t79 := int32(load32(mem, uint64(uint32(v7))+24))
-															t80 := m.fn82(t78, t79)
+															t80 := m.fn83(t78, t79)
 															mem = m.memory
 															v14 = t80
 															if v14 == 0 {
@@ -1191,13 +1195,13 @@ func (m *Module) fn47(v0 int32) {
 												v11 = t99
 												t100 := int32(load32(mem, uint64(uint32(v6))+4))
 												v8 = t100
-												t101 := int32(load32(mem, uint64(uint32(i32(54880)))+16))
+												t101 := int32(load32(mem, uint64(uint32(i32(55408)))+16))
 												m.t0[uint(t101)].(func(int32))(v6)
 												mem = m.memory
 												goto l19
 											}
 										l32:
-											m.fn60(v0, i32(5), i32(9458))
+											m.fn61(v0, i32(5), i32(9458))
 											mem = m.memory
 											store32(mem, uint64(uint32(v0))+208, uint32(v2))
 											t102 := int32(load32(mem, uint64(uint32(v0))+4))
@@ -1226,10 +1230,10 @@ func (m *Module) fn47(v0 int32) {
 									{
 										{
 											v12 = v12 + v13
-											t107 := m.fn947(v12, i32(34189))
+											t107 := m.fn951(v12, i32(34607))
 											mem = m.memory
 											if t107 != 0 {
-												t109 := m.fn947(v12, i32(34187))
+												t109 := m.fn951(v12, i32(34605))
 												mem = m.memory
 												if t109 != 0 {
 													goto l43
@@ -1329,7 +1333,7 @@ func (m *Module) fn47(v0 int32) {
 															mem = m.memory
 														}
 													l52:
-														t134 := int32(load32(mem, uint64(uint32(i32(54880)))+16))
+														t134 := int32(load32(mem, uint64(uint32(i32(55408)))+16))
 														m.t0[uint(t134)].(func(int32))(v7)
 														mem = m.memory
 														v12 = v10 + i32(16)
@@ -1346,7 +1350,7 @@ func (m *Module) fn47(v0 int32) {
 												}
 											}
 											if v7 == 0 {
-												m.fn823(i32(38266), i32(36151), i32(506), i32(29585))
+												m.fn827(i32(38684), i32(36569), i32(506), i32(29732))
 												mem = m.memory
 												panic("unreachable")
 											}
@@ -1365,7 +1369,7 @@ func (m *Module) fn47(v0 int32) {
 										v6 = t138
 										t139 := int32(load32(mem, uint32(v6)))
 										if t139 != i32(3) {
-											m.fn823(i32(37113), i32(36151), i32(517), i32(29585))
+											m.fn827(i32(37531), i32(36569), i32(517), i32(29732))
 											mem = m.memory
 											panic("unreachable")
 										}
@@ -1414,10 +1418,10 @@ func (m *Module) fn47(v0 int32) {
 											store64(mem, uint32(v10), uint64(t151))
 											t152 := int64(load64(mem, uint32(v6)))
 											store64(mem, uint64(uint32(v1))+8, uint64(t152))
-											t153 := int32(load32(mem, uint64(uint32(i32(54880)))+16))
+											t153 := int32(load32(mem, uint64(uint32(i32(55408)))+16))
 											m.t0[uint(t153)].(func(int32))(v6)
 											mem = m.memory
-											t154 := int32(load32(mem, uint64(uint32(i32(0)))+54880))
+											t154 := int32(load32(mem, uint64(uint32(i32(0)))+55408))
 											t155 := m.t0[uint(t154)].(func(int32) int32)(i32(20))
 											mem = m.memory
 											v6 = t155
@@ -1453,7 +1457,7 @@ func (m *Module) fn47(v0 int32) {
 										}
 									}
 								l43:
-									m.fn84(v14)
+									m.fn85(v14)
 									mem = m.memory
 								l19:
 									if v8 == 0 {
@@ -1503,7 +1507,7 @@ func (m *Module) fn47(v0 int32) {
 							if v6&i32(64) == 0 {
 								goto l16
 							}
-							t175 := int32(load32(mem, uint64(uint32(i32(0)))+54880))
+							t175 := int32(load32(mem, uint64(uint32(i32(0)))+55408))
 							t176 := m.t0[uint(t175)].(func(int32) int32)(i32(20))
 							mem = m.memory
 							v6 = t176
@@ -1534,7 +1538,7 @@ func (m *Module) fn47(v0 int32) {
 							store32(mem, uint64(uint32(v0))+264, uint32(v6))
 						}
 					l16:
-						t179 := m.fn66(v0, v1+i32(4))
+						t179 := m.fn67(v0, v1+i32(4))
 						mem = m.memory
 						if t179 == 0 {
 							goto l63
@@ -1645,10 +1649,10 @@ func (m *Module) fn47(v0 int32) {
 					store32(mem, uint64(uint32(v0))+264, uint32(i32(0)))
 				}
 			l68:
-				t186 := int32(load32(mem, uint64(uint32(i32(54880)))+16))
+				t186 := int32(load32(mem, uint64(uint32(i32(55408)))+16))
 				m.t0[uint(t186)].(func(int32))(v6)
 				mem = m.memory
-				m.fn823(i32(37052), i32(36151), i32(436), i32(13067))
+				m.fn827(i32(37470), i32(36569), i32(436), i32(13067))
 				mem = m.memory
 				panic("unreachable")
 			}
@@ -1675,11 +1679,11 @@ func (m *Module) fn47(v0 int32) {
 		}
 	}
 l12:
-	m.fn46(v0)
+	m.fn47(v0)
 l2:
 	m.g0 = v1 + i32(32)
 }
-func (m *Module) fn48(v0 int32) {
+func (m *Module) fn49(v0 int32) {
 	var v1, v2, v3, v4 int32
 	t0 := m.g0
 	v1 = t0 - i32(16)
@@ -1687,7 +1691,7 @@ func (m *Module) fn48(v0 int32) {
 	mem := m.memory
 	{
 		{
-			t1 := m.fn64(v0)
+			t1 := m.fn65(v0)
 			mem = m.memory
 			if t1 != i32(-1) {
 				goto l0
@@ -1729,10 +1733,10 @@ func (m *Module) fn48(v0 int32) {
 						store32(mem, uint64(uint32(v0))+264, uint32(i32(0)))
 					}
 				l5:
-					t8 := int32(load32(mem, uint64(uint32(i32(54880)))+16))
+					t8 := int32(load32(mem, uint64(uint32(i32(55408)))+16))
 					m.t0[uint(t8)].(func(int32))(v2)
 					mem = m.memory
-					m.fn823(i32(37052), i32(36151), i32(436), i32(13067))
+					m.fn827(i32(37470), i32(36569), i32(436), i32(13067))
 					mem = m.memory
 					panic("unreachable")
 				}
@@ -1757,7 +1761,7 @@ func (m *Module) fn48(v0 int32) {
 			if t12&i32(2) != 0 {
 				goto l7
 			}
-			m.fn46(v0)
+			m.fn47(v0)
 			mem = m.memory
 			goto l7
 		}
@@ -1828,19 +1832,19 @@ func (m *Module) fn48(v0 int32) {
 			m.t0[uint(v2)].(func(int32))(t25)
 		}
 	l11:
-		m.fn47(v0)
+		m.fn48(v0)
 	}
 l7:
 	m.g0 = v1 + i32(16)
 }
-func (m *Module) fn49(v0 int32) {
+func (m *Module) fn50(v0 int32) {
 	var v1 int32
 	mem := m.memory
 	{
 		t0 := int32(load32(mem, uint64(uint32(v0))+140))
 		v1 = t0
 		if v1&i32(16) != 0 {
-			m.fn823(i32(45136), i32(36151), i32(727), i32(35650))
+			m.fn827(i32(45554), i32(36569), i32(727), i32(36068))
 			panic("unreachable")
 		}
 		{
@@ -1848,7 +1852,7 @@ func (m *Module) fn49(v0 int32) {
 				if v1&i32(2) != 0 {
 					goto l1
 				}
-				t1 := m.fn50(v0)
+				t1 := m.fn51(v0)
 				mem = m.memory
 				if t1 != 0 {
 					return
@@ -1866,7 +1870,7 @@ func (m *Module) fn49(v0 int32) {
 		return
 	}
 }
-func (m *Module) fn50(v0 int32) int32 {
+func (m *Module) fn51(v0 int32) int32 {
 	var v1, v2, v3, v4 int32
 	t0 := m.g0
 	v1 = t0 - i32(16)
@@ -1875,7 +1879,7 @@ func (m *Module) fn50(v0 int32) int32 {
 	mem := m.memory
 	store32(mem, uint64(uint32(v1))+12, uint32(i32(0)))
 	{
-		t1 := m.fn787(v0, v1+i32(12))
+		t1 := m.fn790(v0, v1+i32(12))
 		mem = m.memory
 		if t1 != i32(-1) {
 			t4 := int32(load32(mem, uint64(uint32(v1))+12))
@@ -1887,7 +1891,7 @@ func (m *Module) fn50(v0 int32) int32 {
 				if t5 != 0 {
 					goto l3
 				}
-				t6 := fn792(v0)
+				t6 := fn795(v0)
 				mem = m.memory
 				if t6 == i32(-1) {
 					goto l1
@@ -1982,10 +1986,10 @@ func (m *Module) fn50(v0 int32) int32 {
 				goto l2
 			}
 		l10:
-			m.fn46(v0)
+			m.fn47(v0)
 			goto l2
 		}
-		t2 := m.fn786(v0)
+		t2 := m.fn789(v0)
 		mem = m.memory
 		v2 = t2
 		if v0 == 0 {
@@ -2000,13 +2004,13 @@ func (m *Module) fn50(v0 int32) int32 {
 		goto l1
 	}
 l1:
-	m.fn51(v0)
+	m.fn52(v0)
 	v2 = i32(-1)
 l2:
 	m.g0 = v1 + i32(16)
 	return v2
 }
-func (m *Module) fn51(v0 int32) {
+func (m *Module) fn52(v0 int32) {
 	var v1, v2 int32
 	mem := m.memory
 	{
@@ -2075,10 +2079,10 @@ l1:
 				store32(mem, uint64(uint32(v0))+264, uint32(i32(0)))
 			}
 		l6:
-			t10 := int32(load32(mem, uint64(uint32(i32(54880)))+16))
+			t10 := int32(load32(mem, uint64(uint32(i32(55408)))+16))
 			m.t0[uint(t10)].(func(int32))(v1)
 			mem = m.memory
-			m.fn823(i32(37052), i32(36151), i32(436), i32(13067))
+			m.fn827(i32(37470), i32(36569), i32(436), i32(13067))
 			mem = m.memory
 			panic("unreachable")
 		}
@@ -2104,10 +2108,10 @@ l7:
 		if t14&i32(2) != 0 {
 			return
 		}
-		m.fn46(v0)
+		m.fn47(v0)
 	}
 }
-func (m *Module) fn52(v0 int32) {
+func (m *Module) fn53(v0 int32) {
 	var v1, v2, v3, v4 int32
 	t0 := m.g0
 	v1 = t0 - i32(48)
@@ -2116,7 +2120,7 @@ func (m *Module) fn52(v0 int32) {
 	store32(mem, uint64(uint32(v1))+44, uint32(i32(0)))
 	{
 		{
-			t1 := m.fn65(v0, v1+i32(44))
+			t1 := m.fn66(v0, v1+i32(44))
 			mem = m.memory
 			if t1 != i32(-1) {
 				goto l0
@@ -2158,10 +2162,10 @@ func (m *Module) fn52(v0 int32) {
 						store32(mem, uint64(uint32(v0))+264, uint32(i32(0)))
 					}
 				l5:
-					t8 := int32(load32(mem, uint64(uint32(i32(54880)))+16))
+					t8 := int32(load32(mem, uint64(uint32(i32(55408)))+16))
 					m.t0[uint(t8)].(func(int32))(v2)
 					mem = m.memory
-					m.fn823(i32(37052), i32(36151), i32(436), i32(13067))
+					m.fn827(i32(37470), i32(36569), i32(436), i32(13067))
 					mem = m.memory
 					panic("unreachable")
 				}
@@ -2186,7 +2190,7 @@ func (m *Module) fn52(v0 int32) {
 			if t12&i32(2) != 0 {
 				goto l7
 			}
-			m.fn46(v0)
+			m.fn47(v0)
 			mem = m.memory
 			goto l7
 		}
@@ -2341,14 +2345,14 @@ func (m *Module) fn52(v0 int32) {
 l7:
 	m.g0 = v1 + i32(48)
 }
-func (m *Module) fn53(v0 int32) {
+func (m *Module) fn54(v0 int32) {
 	var v1 int32
 	mem := m.memory
 	{
 		t0 := int32(load32(mem, uint64(uint32(v0))+140))
 		v1 = t0
 		if v1&i32(16) != 0 {
-			m.fn823(i32(45136), i32(36151), i32(762), i32(30727))
+			m.fn827(i32(45554), i32(36569), i32(762), i32(31004))
 			panic("unreachable")
 		}
 		{
@@ -2356,7 +2360,7 @@ func (m *Module) fn53(v0 int32) {
 				if v1&i32(2) != 0 {
 					goto l1
 				}
-				t1 := m.fn50(v0)
+				t1 := m.fn51(v0)
 				mem = m.memory
 				if t1 != 0 {
 					return
@@ -2374,7 +2378,7 @@ func (m *Module) fn53(v0 int32) {
 		return
 	}
 }
-func (m *Module) fn54(v0 int32) int32 {
+func (m *Module) fn55(v0 int32) int32 {
 	var v1, v2, v3 int32
 	v1 = i32(5381)
 	mem := m.memory
@@ -2447,11 +2451,11 @@ l10:
 l5:
 	return v1
 }
-func (m *Module) fn55(v0, v1 int32) int32 {
+func (m *Module) fn56(v0, v1 int32) int32 {
 	var v2 int32
 	mem := m.memory
 	{
-		t0 := int32(load32(mem, uint64(uint32(i32(0)))+54880))
+		t0 := int32(load32(mem, uint64(uint32(i32(0)))+55408))
 		t1 := m.t0[uint(t0)].(func(int32) int32)(i32(20))
 		mem = m.memory
 		v2 = t1
@@ -2468,7 +2472,7 @@ func (m *Module) fn55(v0, v1 int32) int32 {
 l0:
 	return v2
 }
-func (m *Module) fn56(v0, v1, v2 int32) int32 {
+func (m *Module) fn57(v0, v1, v2 int32) int32 {
 	var v3, v4, v5 int32
 	v3 = i32(0)
 	v4 = i32(0)
@@ -2532,7 +2536,7 @@ l11:
 		if v4 != v3 {
 			goto l12
 		}
-		t10 := m.fn939(v1, v2, v4)
+		t10 := m.fn943(v1, v2, v4)
 		var p11 int32
 		if t10 == 0 {
 			p11 = 1
@@ -2542,14 +2546,14 @@ l11:
 l12:
 	return v5
 }
-func (m *Module) fn57(v0, v1 int32) {
-	m.fn84(v1)
-}
 func (m *Module) fn58(v0, v1 int32) {
-	t0 := int32(load32(m.memory, uint64(uint32(i32(54880)))+16))
+	m.fn85(v1)
+}
+func (m *Module) fn59(v0, v1 int32) {
+	t0 := int32(load32(m.memory, uint64(uint32(i32(55408)))+16))
 	m.t0[uint(t0)].(func(int32))(v1)
 }
-func (m *Module) fn59(v0 int32) {
+func (m *Module) fn60(v0 int32) {
 	var v1, v2 int32
 	mem := m.memory
 	{
@@ -2581,7 +2585,7 @@ func (m *Module) fn59(v0 int32) {
 						goto l3
 					}
 					t3 := int32(load32(mem, uint32(v1)))
-					m.fn59(t3)
+					m.fn60(t3)
 					mem = m.memory
 					{
 						t4 := int32(load32(mem, uint64(uint32(v0))+36))
@@ -2594,7 +2598,7 @@ func (m *Module) fn59(v0 int32) {
 						{
 							t5 := int32(load32(mem, uint64(uint32(v0))+40))
 							t6 := int32(load32(mem, uint32(t5+v1)))
-							m.fn59(t6)
+							m.fn60(t6)
 							mem = m.memory
 							v1 = v1 + i32(4)
 							v2 = v2 + i32(1)
@@ -2614,30 +2618,30 @@ func (m *Module) fn59(v0 int32) {
 				v1 = t9
 			}
 		l3:
-			t10 := int32(load32(mem, uint64(uint32(i32(54880)))+16))
+			t10 := int32(load32(mem, uint64(uint32(i32(55408)))+16))
 			m.t0[uint(t10)].(func(int32))(v1)
 			mem = m.memory
 		}
 	l1:
-		t11 := int32(load32(mem, uint64(uint32(i32(54880)))+16))
+		t11 := int32(load32(mem, uint64(uint32(i32(55408)))+16))
 		m.t0[uint(t11)].(func(int32))(v0)
 	}
 }
-func (m *Module) fn60(v0, v1, v2 int32) {
+func (m *Module) fn61(v0, v1, v2 int32) {
 	mem := m.memory
 	store32(mem, uint64(uint32(v0))+4, uint32(v1))
 	{
 		if v2 == 0 {
 			if v1 != i32(1) {
-				m.fn823(i32(37199), i32(35986), i32(695), i32(16833))
+				m.fn827(i32(37617), i32(36404), i32(695), i32(16844))
 				panic("unreachable")
 			}
-			t4 := int32(load32(mem, uint32(m.g1+i32(58968))))
-			_ = m.fn955(t4, v0+i32(8), i32(128))
+			t4 := int32(load32(mem, uint32(m.g1+i32(58464))))
+			_ = m.fn958(t4, v0+i32(8), i32(128))
 			return
 		}
 		v0 = v0 + i32(8)
-		t0 := m.fn956(v2)
+		t0 := m.fn959(v2)
 		mem = m.memory
 		t1 := v0
 		t2 := v2
@@ -2652,7 +2656,7 @@ func (m *Module) fn60(v0, v1, v2 int32) {
 		return
 	}
 }
-func (m *Module) fn61(v0 int32) {
+func (m *Module) fn62(v0 int32) {
 	var v1, v2 int32
 	mem := m.memory
 	{
@@ -2675,33 +2679,33 @@ func (m *Module) fn61(v0 int32) {
 		}
 	l1:
 		t2 := int32(load32(mem, uint64(uint32(v0))+144))
-		m.fn84(t2)
+		m.fn85(t2)
 		mem = m.memory
 		t3 := int32(load32(mem, uint64(uint32(v0))+148))
-		m.fn75(t3)
+		m.fn76(t3)
 		mem = m.memory
 		t4 := int32(load32(mem, uint64(uint32(v0))+164))
-		t5 := int32(load32(mem, uint64(uint32(i32(54880)))+16))
+		t5 := int32(load32(mem, uint64(uint32(i32(55408)))+16))
 		m.t0[uint(t5)].(func(int32))(t4)
 		mem = m.memory
 		t6 := int32(load32(mem, uint32(v0+i32(168))))
-		t7 := int32(load32(mem, uint64(uint32(i32(54880)))+16))
+		t7 := int32(load32(mem, uint64(uint32(i32(55408)))+16))
 		m.t0[uint(t7)].(func(int32))(t6)
 		mem = m.memory
 		t8 := int32(load32(mem, uint64(uint32(v0))+176))
-		t9 := int32(load32(mem, uint64(uint32(i32(54880)))+16))
+		t9 := int32(load32(mem, uint64(uint32(i32(55408)))+16))
 		m.t0[uint(t9)].(func(int32))(t8)
 		mem = m.memory
 		t10 := int32(load32(mem, uint64(uint32(v0))+156))
-		t11 := int32(load32(mem, uint64(uint32(i32(54880)))+16))
+		t11 := int32(load32(mem, uint64(uint32(i32(55408)))+16))
 		m.t0[uint(t11)].(func(int32))(t10)
 		mem = m.memory
 		t12 := int32(load32(mem, uint64(uint32(v0))+160))
-		t13 := int32(load32(mem, uint64(uint32(i32(54880)))+16))
+		t13 := int32(load32(mem, uint64(uint32(i32(55408)))+16))
 		m.t0[uint(t13)].(func(int32))(t12)
 		mem = m.memory
 		t14 := int32(load32(mem, uint64(uint32(v0))+180))
-		t15 := int32(load32(mem, uint64(uint32(i32(54880)))+16))
+		t15 := int32(load32(mem, uint64(uint32(i32(55408)))+16))
 		m.t0[uint(t15)].(func(int32))(t14)
 		mem = m.memory
 		{
@@ -2736,11 +2740,11 @@ func (m *Module) fn61(v0 int32) {
 		}
 	l3:
 		memory_fill(mem, uint32(v0), i32(255), uint32(i32(204)))
-		t21 := int32(load32(mem, uint64(uint32(i32(54880)))+16))
+		t21 := int32(load32(mem, uint64(uint32(i32(55408)))+16))
 		m.t0[uint(t21)].(func(int32))(v0)
 	}
 }
-func (m *Module) fn62(v0 int32) int32 {
+func (m *Module) fn63(v0 int32) int32 {
 	var v1, v2, v3, v4 int32
 	t0 := m.g0
 	v1 = t0 - i32(16)
@@ -2748,7 +2752,7 @@ func (m *Module) fn62(v0 int32) int32 {
 	mem := m.memory
 	{
 		{
-			t1 := int32(load32(mem, uint64(uint32(i32(54880)))+4))
+			t1 := int32(load32(mem, uint64(uint32(i32(55408)))+4))
 			t2 := m.t0[uint(t1)].(func(int32, int32) int32)(i32(1), i32(204))
 			mem = m.memory
 			v2 = t2
@@ -2759,11 +2763,11 @@ func (m *Module) fn62(v0 int32) int32 {
 			goto l1
 		}
 	l0:
-		store32(mem, uint32(v2), uint32(i32(54952)))
-		t3 := m.fn83()
+		store32(mem, uint32(v2), uint32(i32(55480)))
+		t3 := m.fn84()
 		mem = m.memory
 		store32(mem, uint64(uint32(v2))+144, uint32(t3))
-		t4 := m.fn74(i32(54924))
+		t4 := m.fn75(i32(55452))
 		mem = m.memory
 		v3 = t4
 		store32(mem, uint64(uint32(v2))+136, uint32(i32(-1)))
@@ -2845,13 +2849,13 @@ func (m *Module) fn62(v0 int32) int32 {
 			{
 				{
 					t15 := int32(load32(mem, uint64(uint32(v0))+8))
-					t16 := fn790(v2, t15)
+					t16 := fn793(v2, t15)
 					mem = m.memory
 					if t16 != 0 {
 						goto l11
 					}
 					t17 := int32(load32(mem, uint64(uint32(v0))+12))
-					t18 := fn791(v2, t17)
+					t18 := fn794(v2, t17)
 					mem = m.memory
 					if t18 == 0 {
 						{
@@ -2862,7 +2866,7 @@ func (m *Module) fn62(v0 int32) int32 {
 							case 1:
 								t22 := int32(load32(mem, uint64(uint32(v0))+16))
 								t23 := int32(load32(mem, uint64(uint32(v0))+8))
-								_ = m.fn785(v2, t22, t23)
+								_ = m.fn788(v2, t22, t23)
 								mem = m.memory
 								goto l16
 							case 2:
@@ -2876,7 +2880,7 @@ func (m *Module) fn62(v0 int32) int32 {
 								t28 := int32(load32(mem, uint32(v0+i32(24))))
 								t29 := int32(load32(mem, uint64(uint32(v0))+8))
 								t30 := int32(load32(mem, uint64(uint32(v0))+16))
-								_ = m.fn784(v2, t27, t28, t29, t30)
+								_ = m.fn787(v2, t27, t28, t29, t30)
 								mem = m.memory
 							}
 						}
@@ -2902,7 +2906,7 @@ func (m *Module) fn62(v0 int32) int32 {
 						store64(mem, uint32(v1+i32(8)), uint64(t36))
 						t37 := int64(load64(mem, uint32(v0)))
 						store64(mem, uint32(v1), uint64(t37))
-						_ = fn789(v2, v1)
+						_ = fn792(v2, v1)
 						goto l1
 					}
 				}
@@ -2917,17 +2921,17 @@ func (m *Module) fn62(v0 int32) int32 {
 			}
 		}
 	l2:
-		m.fn61(v2)
+		m.fn62(v2)
 		v2 = i32(0)
 	}
 l1:
 	m.g0 = v1 + i32(16)
 	return v2
 }
-func (m *Module) fn63(v0, v1 int32) {
-	m.fn59(v1)
+func (m *Module) fn64(v0, v1 int32) {
+	m.fn60(v1)
 }
-func (m *Module) fn64(v0 int32) int32 {
+func (m *Module) fn65(v0 int32) int32 {
 	var v1, v2, v3 int32
 	t0 := m.g0
 	v1 = t0 - i32(0x4000)
@@ -2951,7 +2955,7 @@ func (m *Module) fn64(v0 int32) int32 {
 			goto l1
 		}
 		t5 := int32(load32(mem, uint64(uint32(v0))+148))
-		t6 := m.fn76(t5, v1, v3)
+		t6 := m.fn77(t5, v1, v3)
 		mem = m.memory
 		if t6 == 0 {
 			goto l1
@@ -2963,7 +2967,7 @@ func (m *Module) fn64(v0 int32) int32 {
 		store32(mem, uint64(uint32(t8))+4, uint32(t9))
 		v2 = v2 + i32(4)
 		v0 = v0 + i32(8)
-		t10 := m.fn956(v2)
+		t10 := m.fn959(v2)
 		mem = m.memory
 		t11 := v0
 		t12 := v2
@@ -2982,7 +2986,7 @@ l1:
 	m.g0 = v1 + i32(0x4000)
 	return v2
 }
-func (m *Module) fn65(v0, v1 int32) int32 {
+func (m *Module) fn66(v0, v1 int32) int32 {
 	var v2, v3, v4 int32
 	v2 = i32(-1)
 	mem := m.memory
@@ -3069,9 +3073,9 @@ func (m *Module) fn65(v0, v1 int32) int32 {
 					if v2 != v4 {
 						goto l14
 					}
-					m.fn84(v3)
+					m.fn85(v3)
 					mem = m.memory
-					t16 := m.fn83()
+					t16 := m.fn84()
 					mem = m.memory
 					t17 := v0
 					v2 = t16
@@ -3082,7 +3086,7 @@ func (m *Module) fn65(v0, v1 int32) int32 {
 					goto l16
 				}
 			l14:
-				t18 := m.fn88(v3, v2, i32(-1))
+				t18 := m.fn89(v3, v2, i32(-1))
 				mem = m.memory
 				if t18 < i32(0) {
 					goto l16
@@ -3145,7 +3149,7 @@ func (m *Module) fn65(v0, v1 int32) int32 {
 l8:
 	return i32(-1)
 }
-func (m *Module) fn66(v0, v1 int32) int32 {
+func (m *Module) fn67(v0, v1 int32) int32 {
 	var v2, v3, v4, v5 int32
 	t0 := m.g0
 	v2 = t0 - i32(16400)
@@ -3157,7 +3161,7 @@ func (m *Module) fn66(v0, v1 int32) int32 {
 	{
 		{
 			t1 := int32(load32(mem, uint64(uint32(v0))+148))
-			t2 := m.fn78(t1, v2+i32(8))
+			t2 := m.fn79(t1, v2+i32(8))
 			mem = m.memory
 			if t2 == i32(-1) {
 				goto l0
@@ -3175,7 +3179,7 @@ func (m *Module) fn66(v0, v1 int32) int32 {
 				l5:
 					{
 						v3 = i32(-1)
-						t17 := m.fn65(v0, v2+i32(12))
+						t17 := m.fn66(v0, v2+i32(12))
 						mem = m.memory
 						if t17 == i32(-1) {
 							goto l4
@@ -3204,7 +3208,7 @@ func (m *Module) fn66(v0, v1 int32) int32 {
 								goto l6
 							}
 							t23 := int32(load32(mem, uint64(uint32(v0))+148))
-							t24 := m.fn76(t23, v2+i32(16), v4)
+							t24 := m.fn77(t23, v2+i32(16), v4)
 							mem = m.memory
 							if t24 == 0 {
 								goto l6
@@ -3216,7 +3220,7 @@ func (m *Module) fn66(v0, v1 int32) int32 {
 							store32(mem, uint64(uint32(t26))+4, uint32(t27))
 							v4 = v4 + i32(4)
 							v0 = v0 + i32(8)
-							t28 := m.fn956(v4)
+							t28 := m.fn959(v4)
 							mem = m.memory
 							t29 := v0
 							t30 := v4
@@ -3234,7 +3238,7 @@ func (m *Module) fn66(v0, v1 int32) int32 {
 						{
 							{
 								t32 := int32(load32(mem, uint64(uint32(v0))+148))
-								t33 := m.fn78(t32, v2+i32(8))
+								t33 := m.fn79(t32, v2+i32(8))
 								mem = m.memory
 								if t33 == i32(-1) {
 									goto l7
@@ -3263,7 +3267,7 @@ func (m *Module) fn66(v0, v1 int32) int32 {
 									m.t0[uint(v5)].(func(int32, int32))(t37, v4)
 									mem = m.memory
 									t38 := int32(load32(mem, uint64(uint32(v0))+148))
-									t39 := m.fn78(t38, v2+i32(8))
+									t39 := m.fn79(t38, v2+i32(8))
 									mem = m.memory
 									if t39 != i32(-1) {
 										goto l9
@@ -3278,7 +3282,7 @@ func (m *Module) fn66(v0, v1 int32) int32 {
 							store32(mem, uint64(uint32(t41))+4, uint32(t42))
 							v4 = v4 + i32(4)
 							v0 = v0 + i32(8)
-							t43 := m.fn956(v4)
+							t43 := m.fn959(v4)
 							mem = m.memory
 							t44 := v0
 							t45 := v4
@@ -3308,7 +3312,7 @@ func (m *Module) fn66(v0, v1 int32) int32 {
 				m.t0[uint(v5)].(func(int32, int32))(t6, v4)
 				mem = m.memory
 				t7 := int32(load32(mem, uint64(uint32(v0))+148))
-				t8 := m.fn78(t7, v2+i32(8))
+				t8 := m.fn79(t7, v2+i32(8))
 				mem = m.memory
 				if t8 != i32(-1) {
 					goto l3
@@ -3323,7 +3327,7 @@ func (m *Module) fn66(v0, v1 int32) int32 {
 		store32(mem, uint64(uint32(t10))+4, uint32(t11))
 		v4 = v4 + i32(4)
 		v0 = v0 + i32(8)
-		t12 := m.fn956(v4)
+		t12 := m.fn959(v4)
 		mem = m.memory
 		t13 := v0
 		t14 := v4
@@ -3344,18 +3348,18 @@ l2:
 	store32(mem, uint32(v1), uint32(v4))
 	goto l12
 l11:
-	m.fn59(v4)
+	m.fn60(v4)
 l12:
 	v3 = i32(0)
 l4:
 	m.g0 = v2 + i32(16400)
 	return v3
 }
-func (m *Module) fn67(v0, v1, v2 int32) int32 {
+func (m *Module) fn68(v0, v1, v2 int32) int32 {
 	mem := m.memory
 	{
 		t0 := int32(load32(mem, uint64(uint32(v0))+144))
-		t1 := m.fn87(t0, v1, v2)
+		t1 := m.fn88(t0, v1, v2)
 		mem = m.memory
 		v1 = t1
 		if v1 != 0 {
@@ -3371,13 +3375,13 @@ func (m *Module) fn67(v0, v1, v2 int32) int32 {
 		return i32(-1)
 	}
 }
-func (m *Module) fn68(v0, v1, v2 int32) int32 {
+func (m *Module) fn69(v0, v1, v2 int32) int32 {
 	var v3, v4 int32
 	mem := m.memory
 	t0 := int32(load32(mem, uint32(v0)))
 	v3 = t0
 	{
-		t1 := int32(load32(mem, uint64(uint32(i32(54880)))+4))
+		t1 := int32(load32(mem, uint64(uint32(i32(55408)))+4))
 		t2 := m.t0[uint(t1)].(func(int32, int32) int32)(i32(1), i32(48))
 		mem = m.memory
 		v4 = t2
@@ -3398,7 +3402,7 @@ func (m *Module) fn68(v0, v1, v2 int32) int32 {
 				if v3 != i32(14) {
 					goto l1
 				}
-				t4 := int32(load32(mem, uint64(uint32(i32(0)))+54880))
+				t4 := int32(load32(mem, uint64(uint32(i32(0)))+55408))
 				t5 := m.t0[uint(t4)].(func(int32) int32)(v2 + i32(-3))
 				mem = m.memory
 				v3 = t5
@@ -3417,7 +3421,7 @@ func (m *Module) fn68(v0, v1, v2 int32) int32 {
 				goto l4
 			}
 		l2:
-			t10 := int32(load32(mem, uint64(uint32(i32(0)))+54880))
+			t10 := int32(load32(mem, uint64(uint32(i32(0)))+55408))
 			t11 := m.t0[uint(t10)].(func(int32) int32)(v2 + i32(1))
 			mem = m.memory
 			v3 = t11
@@ -3452,25 +3456,25 @@ func (m *Module) fn68(v0, v1, v2 int32) int32 {
 			return v4
 		}
 	l3:
-		m.fn59(v4)
+		m.fn60(v4)
 	}
 l0:
 	return i32(0)
 l1:
-	m.fn823(i32(37328), i32(35986), i32(137), i32(13161))
+	m.fn827(i32(37746), i32(36404), i32(137), i32(13161))
 	panic("unreachable")
 l6:
-	m.fn823(i32(38554), i32(35986), i32(164), i32(13161))
+	m.fn827(i32(38972), i32(36404), i32(164), i32(13161))
 	panic("unreachable")
 }
-func (m *Module) fn69(v0, v1 int32) int32 {
+func (m *Module) fn70(v0, v1 int32) int32 {
 	var v2, v3, v4 int32
 	mem := m.memory
 	t0 := int32(load32(mem, uint32(v0)))
 	v2 = t0
 	v3 = i32(0)
 	{
-		t1 := int32(load32(mem, uint64(uint32(i32(54880)))+4))
+		t1 := int32(load32(mem, uint64(uint32(i32(55408)))+4))
 		t2 := m.t0[uint(t1)].(func(int32, int32) int32)(i32(1), i32(48))
 		mem = m.memory
 		v4 = t2
@@ -3482,7 +3486,7 @@ func (m *Module) fn69(v0, v1 int32) int32 {
 			goto l1
 		}
 		if uint32(v1) < uint32(i32(0x40000000)) {
-			t3 := int32(load32(mem, uint64(uint32(i32(54880)))+4))
+			t3 := int32(load32(mem, uint64(uint32(i32(55408)))+4))
 			t4 := m.t0[uint(t3)].(func(int32, int32) int32)(v1, i32(4))
 			mem = m.memory
 			t5 := v4
@@ -3491,12 +3495,12 @@ func (m *Module) fn69(v0, v1 int32) int32 {
 			if v3 != 0 {
 				goto l1
 			}
-			m.fn59(v4)
+			m.fn60(v4)
 			mem = m.memory
 			return i32(0)
 		}
 		store32(mem, uint64(uint32(v4))+40, uint32(i32(0)))
-		m.fn59(v4)
+		m.fn60(v4)
 		mem = m.memory
 		return i32(0)
 	l1:
@@ -3527,14 +3531,14 @@ func (m *Module) fn69(v0, v1 int32) int32 {
 l0:
 	return v3
 l4:
-	m.fn823(i32(38554), i32(35986), i32(196), i32(0x3322))
+	m.fn827(i32(38972), i32(36404), i32(196), i32(0x3322))
 	panic("unreachable")
 }
-func (m *Module) fn70(v0 int32, v1 int64) int32 {
+func (m *Module) fn71(v0 int32, v1 int64) int32 {
 	var v2, v3, v4 int32
 	mem := m.memory
 	{
-		t0 := int32(load32(mem, uint64(uint32(i32(54880)))+4))
+		t0 := int32(load32(mem, uint64(uint32(i32(55408)))+4))
 		t1 := m.t0[uint(t0)].(func(int32, int32) int32)(i32(1), i32(48))
 		mem = m.memory
 		v2 = t1
@@ -3565,10 +3569,10 @@ func (m *Module) fn70(v0 int32, v1 int64) int32 {
 l0:
 	return v2
 l1:
-	m.fn823(i32(38554), i32(35986), i32(216), i32(0x3334))
+	m.fn827(i32(38972), i32(36404), i32(216), i32(0x3334))
 	panic("unreachable")
 }
-func (m *Module) fn71(v0 int32, v1 float64, v2, v3 int32) int32 {
+func (m *Module) fn72(v0 int32, v1 float64, v2, v3 int32) int32 {
 	var v4, v5 int32
 	v4 = i32(0)
 	mem := m.memory
@@ -3576,7 +3580,7 @@ func (m *Module) fn71(v0 int32, v1 float64, v2, v3 int32) int32 {
 		if v3 == i32(-1) {
 			goto l0
 		}
-		t0 := int32(load32(mem, uint64(uint32(i32(54880)))+4))
+		t0 := int32(load32(mem, uint64(uint32(i32(55408)))+4))
 		t1 := m.t0[uint(t0)].(func(int32, int32) int32)(i32(1), i32(48))
 		mem = m.memory
 		v5 = t1
@@ -3585,7 +3589,7 @@ func (m *Module) fn71(v0 int32, v1 float64, v2, v3 int32) int32 {
 		}
 		store64(mem, uint64(uint32(v5))+16, math.Float64bits(v1))
 		store32(mem, uint32(v5), uint32(i32(7)))
-		t2 := int32(load32(mem, uint64(uint32(i32(0)))+54880))
+		t2 := int32(load32(mem, uint64(uint32(i32(0)))+55408))
 		t3 := m.t0[uint(t2)].(func(int32) int32)(v3 + i32(1))
 		mem = m.memory
 		t4 := v5
@@ -3594,7 +3598,7 @@ func (m *Module) fn71(v0 int32, v1 float64, v2, v3 int32) int32 {
 		if v4 != 0 {
 			goto l1
 		}
-		m.fn59(v5)
+		m.fn60(v5)
 		mem = m.memory
 		return i32(0)
 	l1:
@@ -3628,14 +3632,14 @@ func (m *Module) fn71(v0 int32, v1 float64, v2, v3 int32) int32 {
 l0:
 	return v4
 l3:
-	m.fn823(i32(38554), i32(35986), i32(253), i32(13180))
+	m.fn827(i32(38972), i32(36404), i32(253), i32(13180))
 	panic("unreachable")
 }
-func (m *Module) fn72(v0 int32) int32 {
+func (m *Module) fn73(v0 int32) int32 {
 	var v1, v2, v3 int32
 	mem := m.memory
 	{
-		t0 := int32(load32(mem, uint64(uint32(i32(54880)))+4))
+		t0 := int32(load32(mem, uint64(uint32(i32(55408)))+4))
 		t1 := m.t0[uint(t0)].(func(int32, int32) int32)(i32(1), i32(48))
 		mem = m.memory
 		v1 = t1
@@ -3665,14 +3669,14 @@ func (m *Module) fn72(v0 int32) int32 {
 l0:
 	return v1
 l1:
-	m.fn823(i32(38554), i32(35986), i32(271), i32(13145))
+	m.fn827(i32(38972), i32(36404), i32(271), i32(13145))
 	panic("unreachable")
 }
-func (m *Module) fn73(v0, v1 int32) int32 {
+func (m *Module) fn74(v0, v1 int32) int32 {
 	var v2, v3 int32
 	mem := m.memory
 	{
-		t0 := int32(load32(mem, uint64(uint32(i32(54880)))+4))
+		t0 := int32(load32(mem, uint64(uint32(i32(55408)))+4))
 		t1 := m.t0[uint(t0)].(func(int32, int32) int32)(i32(1), i32(48))
 		mem = m.memory
 		v2 = t1
@@ -3708,21 +3712,21 @@ func (m *Module) fn73(v0, v1 int32) int32 {
 l0:
 	return v2
 l1:
-	m.fn823(i32(38554), i32(35986), i32(291), i32(13128))
+	m.fn827(i32(38972), i32(36404), i32(291), i32(13128))
 	panic("unreachable")
 }
-func (m *Module) fn74(v0 int32) int32 {
+func (m *Module) fn75(v0 int32) int32 {
 	var v1, v2, v3, v4 int32
 	mem := m.memory
 	{
-		t0 := int32(load32(mem, uint64(uint32(i32(54880)))+4))
+		t0 := int32(load32(mem, uint64(uint32(i32(55408)))+4))
 		t1 := m.t0[uint(t0)].(func(int32, int32) int32)(i32(1), i32(184))
 		mem = m.memory
 		v1 = t1
 		if v1 == 0 {
 			goto l0
 		}
-		t2 := m.fn83()
+		t2 := m.fn84()
 		mem = m.memory
 		t3 := v1
 		v2 = t2
@@ -3731,7 +3735,7 @@ func (m *Module) fn74(v0 int32) int32 {
 			if v2 == 0 {
 				goto l1
 			}
-			t4 := int32(load32(mem, uint64(uint32(i32(54880)))+4))
+			t4 := int32(load32(mem, uint64(uint32(i32(55408)))+4))
 			t5 := m.t0[uint(t4)].(func(int32, int32) int32)(i32(9), i32(4))
 			mem = m.memory
 			t6 := v1
@@ -3747,7 +3751,7 @@ func (m *Module) fn74(v0 int32) int32 {
 				}
 			l3:
 				{
-					t8 := int32(load32(mem, uint64(uint32(i32(54880)))+4))
+					t8 := int32(load32(mem, uint64(uint32(i32(55408)))+4))
 					t9 := m.t0[uint(t8)].(func(int32, int32) int32)(i32(1), i32(32))
 					mem = m.memory
 					v3 = t9
@@ -3807,7 +3811,7 @@ func (m *Module) fn74(v0 int32) int32 {
 					goto l6
 				}
 				t19 := int32(load32(mem, uint32(v2)))
-				t20 := int32(load32(mem, uint64(uint32(i32(54880)))+16))
+				t20 := int32(load32(mem, uint64(uint32(i32(55408)))+16))
 				m.t0[uint(t20)].(func(int32))(t19)
 				mem = m.memory
 				{
@@ -3821,7 +3825,7 @@ func (m *Module) fn74(v0 int32) int32 {
 					{
 						t22 := int32(load32(mem, uint64(uint32(v1))+160))
 						t23 := int32(load32(mem, uint32(t22+v2)))
-						t24 := int32(load32(mem, uint64(uint32(i32(54880)))+16))
+						t24 := int32(load32(mem, uint64(uint32(i32(55408)))+16))
 						m.t0[uint(t24)].(func(int32))(t23)
 						mem = m.memory
 						v2 = v2 + i32(4)
@@ -3837,21 +3841,21 @@ func (m *Module) fn74(v0 int32) int32 {
 				v2 = t26
 			}
 		l6:
-			t27 := int32(load32(mem, uint64(uint32(i32(54880)))+16))
+			t27 := int32(load32(mem, uint64(uint32(i32(55408)))+16))
 			m.t0[uint(t27)].(func(int32))(v2)
 			mem = m.memory
 		}
 	l5:
 		t28 := int32(load32(mem, uint64(uint32(v1))+132))
-		m.fn84(t28)
+		m.fn85(t28)
 		mem = m.memory
-		t29 := int32(load32(mem, uint64(uint32(i32(54880)))+16))
+		t29 := int32(load32(mem, uint64(uint32(i32(55408)))+16))
 		m.t0[uint(t29)].(func(int32))(v1)
 	}
 l0:
 	return i32(0)
 }
-func (m *Module) fn75(v0 int32) {
+func (m *Module) fn76(v0 int32) {
 	var v1, v2 int32
 	mem := m.memory
 	{
@@ -3890,7 +3894,7 @@ func (m *Module) fn75(v0 int32) {
 					goto l3
 				}
 				t5 := int32(load32(mem, uint32(v1)))
-				t6 := int32(load32(mem, uint64(uint32(i32(54880)))+16))
+				t6 := int32(load32(mem, uint64(uint32(i32(55408)))+16))
 				m.t0[uint(t6)].(func(int32))(t5)
 				mem = m.memory
 				{
@@ -3904,7 +3908,7 @@ func (m *Module) fn75(v0 int32) {
 					{
 						t8 := int32(load32(mem, uint64(uint32(v0))+160))
 						t9 := int32(load32(mem, uint32(t8+v1)))
-						t10 := int32(load32(mem, uint64(uint32(i32(54880)))+16))
+						t10 := int32(load32(mem, uint64(uint32(i32(55408)))+16))
 						m.t0[uint(t10)].(func(int32))(t9)
 						mem = m.memory
 						v1 = v1 + i32(4)
@@ -3920,19 +3924,19 @@ func (m *Module) fn75(v0 int32) {
 				v1 = t12
 			}
 		l3:
-			t13 := int32(load32(mem, uint64(uint32(i32(54880)))+16))
+			t13 := int32(load32(mem, uint64(uint32(i32(55408)))+16))
 			m.t0[uint(t13)].(func(int32))(v1)
 			mem = m.memory
 		}
 	l2:
 		t14 := int32(load32(mem, uint64(uint32(v0))+132))
-		m.fn84(t14)
+		m.fn85(t14)
 		mem = m.memory
-		t15 := int32(load32(mem, uint64(uint32(i32(54880)))+16))
+		t15 := int32(load32(mem, uint64(uint32(i32(55408)))+16))
 		m.t0[uint(t15)].(func(int32))(v0)
 	}
 }
-func (m *Module) fn76(v0, v1, v2 int32) int32 {
+func (m *Module) fn77(v0, v1, v2 int32) int32 {
 	var v3, v4, v5 int32
 	v3 = i32(-1)
 	mem := m.memory
@@ -3991,9 +3995,9 @@ func (m *Module) fn76(v0, v1, v2 int32) int32 {
 				if uint32(v5) <= uint32(v4) {
 					goto l1
 				}
-				m.fn84(v3)
+				m.fn85(v3)
 				mem = m.memory
-				t13 := m.fn83()
+				t13 := m.fn84()
 				mem = m.memory
 				t14 := v0
 				v3 = t13
@@ -4005,7 +4009,7 @@ func (m *Module) fn76(v0, v1, v2 int32) int32 {
 			}
 		l1:
 			t15 := int32(load32(mem, uint64(uint32(v0))+132))
-			t16 := m.fn87(t15, v1, v2)
+			t16 := m.fn88(t15, v1, v2)
 			mem = m.memory
 			v3 = t16
 			if v3 == 0 {
@@ -4065,7 +4069,7 @@ func (m *Module) fn76(v0, v1, v2 int32) int32 {
 		}
 	l14:
 		t25 := int32(load32(mem, uint64(uint32(v0))+132))
-		m.fn84(t25)
+		m.fn85(t25)
 		mem = m.memory
 		store32(mem, uint32(v0), uint32(i32(5)))
 		store32(mem, uint64(uint32(v0))+140, uint32(i32(0)))
@@ -4081,7 +4085,7 @@ func (m *Module) fn76(v0, v1, v2 int32) int32 {
 l0:
 	return v3
 }
-func (m *Module) fn77(v0 int32) {
+func (m *Module) fn78(v0 int32) {
 	var v1, v2 int32
 	mem := m.memory
 	{
@@ -4106,7 +4110,7 @@ func (m *Module) fn77(v0 int32) {
 	}
 l0:
 	t3 := int32(load32(mem, uint64(uint32(v0))+132))
-	m.fn84(t3)
+	m.fn85(t3)
 	mem = m.memory
 	store32(mem, uint32(v0), uint32(i32(5)))
 	store32(mem, uint64(uint32(v0))+140, uint32(i32(0)))
@@ -4118,7 +4122,7 @@ l0:
 	t5 := int64(load64(mem, uint64(uint32(i32(0)))+9463))
 	store64(mem, uint32(v0+i32(9)), uint64(t5))
 }
-func (m *Module) fn78(v0, v1 int32) int32 {
+func (m *Module) fn79(v0, v1 int32) int32 {
 	var v2, v3, v4, v5, v6, v7, v8, v9, v10, v11, v12, v13, v14, v15, v16, v17, v18, v19 int32
 	var v20, v21 int64
 	var v22 float64
@@ -4209,7 +4213,7 @@ l0:
 												goto l34
 											}
 										l31:
-											m.fn823(i32(38338), i32(36136), i32(649), i32(28966))
+											m.fn827(i32(38756), i32(36554), i32(649), i32(29113))
 											mem = m.memory
 											panic("unreachable")
 										}
@@ -4276,37 +4280,37 @@ l0:
 													fallthrough
 												case 27:
 													store32(mem, uint64(uint32(v2))+48, uint32(v5))
-													_ = m.fn913(v2+i32(392), i32(8), i32(47699), v2+i32(48))
+													_ = m.fn917(v2+i32(392), i32(8), i32(48117), v2+i32(48))
 													mem = m.memory
 													goto l28
 												case 3:
-													t17 := int32(mem[uint64(uint32(i32(0)))+47544])
+													t17 := int32(mem[uint64(uint32(i32(0)))+47962])
 													mem[uint32(v2+i32(396))] = byte(t17)
-													t18 := int32(load32(mem, uint64(uint32(i32(0)))+47540))
+													t18 := int32(load32(mem, uint64(uint32(i32(0)))+47958))
 													store32(mem, uint64(uint32(v2))+392, uint32(t18))
 													goto l28
 												case 6:
-													t19 := int32(mem[uint64(uint32(i32(0)))+47368])
+													t19 := int32(mem[uint64(uint32(i32(0)))+47786])
 													mem[uint32(v2+i32(396))] = byte(t19)
-													t20 := int32(load32(mem, uint64(uint32(i32(0)))+47364))
+													t20 := int32(load32(mem, uint64(uint32(i32(0)))+47782))
 													store32(mem, uint64(uint32(v2))+392, uint32(t20))
 													goto l28
 												case 2:
-													t21 := int32(mem[uint64(uint32(i32(0)))+47363])
+													t21 := int32(mem[uint64(uint32(i32(0)))+47781])
 													mem[uint32(v2+i32(396))] = byte(t21)
-													t22 := int32(load32(mem, uint64(uint32(i32(0)))+47359))
+													t22 := int32(load32(mem, uint64(uint32(i32(0)))+47777))
 													store32(mem, uint64(uint32(v2))+392, uint32(t22))
 													goto l28
 												case 0:
-													t23 := int32(mem[uint64(uint32(i32(0)))+47719])
+													t23 := int32(mem[uint64(uint32(i32(0)))+48137])
 													mem[uint32(v2+i32(396))] = byte(t23)
-													t24 := int32(load32(mem, uint64(uint32(i32(0)))+47715))
+													t24 := int32(load32(mem, uint64(uint32(i32(0)))+48133))
 													store32(mem, uint64(uint32(v2))+392, uint32(t24))
 													goto l28
 												case 1:
-													t25 := int32(mem[uint64(uint32(i32(0)))+47714])
+													t25 := int32(mem[uint64(uint32(i32(0)))+48132])
 													mem[uint32(v2+i32(396))] = byte(t25)
-													t26 := int32(load32(mem, uint64(uint32(i32(0)))+47710))
+													t26 := int32(load32(mem, uint64(uint32(i32(0)))+48128))
 													store32(mem, uint64(uint32(v2))+392, uint32(t26))
 													goto l28
 												}
@@ -4315,16 +4319,16 @@ l0:
 													goto l29
 												}
 												store32(mem, uint64(uint32(v2))+16, uint32(v5))
-												_ = m.fn913(v2+i32(392), i32(8), i32(47705), v2+i32(16))
+												_ = m.fn917(v2+i32(392), i32(8), i32(48123), v2+i32(16))
 												mem = m.memory
 												goto l28
 											l29:
 												store32(mem, uint64(uint32(v2))+32, uint32(v5&i32(255)))
-												_ = m.fn913(v2+i32(392), i32(8), i32(47350), v2+i32(32))
+												_ = m.fn917(v2+i32(392), i32(8), i32(47768), v2+i32(32))
 												mem = m.memory
 											l28:
 												store32(mem, uint32(v2), uint32(v2+i32(392)))
-												_ = m.fn913(v2+i32(64), i32(128), i32(0x7770), v2)
+												_ = m.fn917(v2+i32(64), i32(128), i32(30853), v2)
 												mem = m.memory
 												{
 													t30 := int32(load32(mem, uint32(v6)))
@@ -4348,13 +4352,13 @@ l0:
 												}
 											l30:
 												t33 := int32(load32(mem, uint64(uint32(v0))+132))
-												m.fn84(t33)
+												m.fn85(t33)
 												mem = m.memory
 												store32(mem, uint64(uint32(v0))+140, uint32(i32(0)))
 												store64(mem, uint64(uint32(v0))+132, uint64(i64(0)))
 												store32(mem, uint64(uint32(v0))+168, uint32(i32(-1)))
 												store32(mem, uint32(v0), uint32(i32(4)))
-												t34 := m.fn956(v2 + i32(64))
+												t34 := m.fn959(v2 + i32(64))
 												mem = m.memory
 												t35 := v8
 												t36 := v2 + i32(64)
@@ -4387,7 +4391,7 @@ l0:
 									v17 = v19 + v18
 									t41 := v17
 									v5 = v3 + i32(-1)
-									t42 := m.fn938(t41, i32(13), v5)
+									t42 := m.fn942(t41, i32(13), v5)
 									mem = m.memory
 									v3 = t42
 									if v3 == 0 {
@@ -4407,7 +4411,7 @@ l0:
 											}
 											switch v15 + i32(-3) {
 											case 0:
-												t220 := m.fn79(v17, v5, v2+i32(64))
+												t220 := m.fn80(v17, v5, v2+i32(64))
 												mem = m.memory
 												if t220 != i32(-1) {
 													v15 = i32(3)
@@ -4449,7 +4453,7 @@ l0:
 												}
 											l104:
 												t224 := int32(load32(mem, uint64(uint32(v0))+132))
-												m.fn84(t224)
+												m.fn85(t224)
 												mem = m.memory
 												store32(mem, uint32(v0), uint32(i32(4)))
 												store32(mem, uint64(uint32(v0))+140, uint32(i32(0)))
@@ -4457,11 +4461,11 @@ l0:
 												v3 = i32(-1)
 												store32(mem, uint64(uint32(v0))+168, uint32(i32(-1)))
 												mem[uint32(v0+i32(21))] = byte(i32(0))
-												t225 := int64(load64(mem, uint64(uint32(i32(0)))+30301))
+												t225 := int64(load64(mem, uint64(uint32(i32(0)))+0x7772))
 												store64(mem, uint32(v8), uint64(t225))
-												t226 := int64(load64(mem, uint64(uint32(i32(0)))+30309))
+												t226 := int64(load64(mem, uint64(uint32(i32(0)))+0x777a))
 												store64(mem, uint32(v8+i32(8)), uint64(t226))
-												t227 := int32(mem[uint64(uint32(i32(0)))+30317])
+												t227 := int32(mem[uint64(uint32(i32(0)))+30594])
 												mem[uint32(v8+i32(16))] = byte(t227)
 												goto l1
 											case 1:
@@ -4505,7 +4509,7 @@ l0:
 													v19 = t196
 												}
 											l93:
-												m.fn84(v19)
+												m.fn85(v19)
 												mem = m.memory
 												store32(mem, uint32(v0), uint32(i32(4)))
 												store32(mem, uint64(uint32(v0))+140, uint32(i32(0)))
@@ -4513,9 +4517,9 @@ l0:
 												v3 = i32(-1)
 												store32(mem, uint64(uint32(v0))+168, uint32(i32(-1)))
 												mem[uint64(uint32(v0))+17] = byte(i32(0))
-												t197 := int64(load64(mem, uint64(uint32(i32(0)))+30364))
+												t197 := int64(load64(mem, uint64(uint32(i32(0)))+30641))
 												store64(mem, uint32(v8), uint64(t197))
-												t198 := int64(load64(mem, uint64(uint32(i32(0)))+30369))
+												t198 := int64(load64(mem, uint64(uint32(i32(0)))+30646))
 												store64(mem, uint32(v8+i32(5)), uint64(t198))
 												goto l1
 											case 4:
@@ -4528,10 +4532,10 @@ l0:
 														default:
 															goto l98
 														case 0:
-															t210 := m.fn947(v2+i32(64), i32(30196))
+															t210 := m.fn951(v2+i32(64), i32(30473))
 															mem = m.memory
 															if t210 != 0 {
-																t212 := m.fn947(v2+i32(64), i32(28818))
+																t212 := m.fn951(v2+i32(64), i32(28965))
 																mem = m.memory
 																if t212 != 0 {
 																	goto l98
@@ -4542,10 +4546,10 @@ l0:
 															v22 = math.Float64frombits(0x7ff0000000000000)
 															goto l100
 														case 1:
-															t211 := m.fn947(v2+i32(64), i32(30195))
+															t211 := m.fn951(v2+i32(64), i32(30472))
 															mem = m.memory
 															if t211 != 0 {
-																t213 := m.fn947(v2+i32(64), i32(28817))
+																t213 := m.fn951(v2+i32(64), i32(28964))
 																mem = m.memory
 																if t213 != 0 {
 																	goto l98
@@ -4557,7 +4561,7 @@ l0:
 															goto l100
 														}
 													l98:
-														t214 := m.fn969(v2+i32(64), v2+i32(392))
+														t214 := m.fn972(v2+i32(64), v2+i32(392))
 														mem = m.memory
 														v22 = t214
 														{
@@ -4574,7 +4578,7 @@ l0:
 															}
 														}
 													l102:
-														m.fn81(v0, i32(4), i32(30402))
+														m.fn82(v0, i32(4), i32(30679))
 														mem = m.memory
 														goto l4
 													}
@@ -4618,20 +4622,20 @@ l0:
 													v19 = t205
 												}
 											l95:
-												m.fn84(v19)
+												m.fn85(v19)
 												mem = m.memory
 												store32(mem, uint32(v0), uint32(i32(4)))
 												store32(mem, uint64(uint32(v0))+140, uint32(i32(0)))
 												store64(mem, uint64(uint32(v0))+132, uint64(i64(0)))
 												store32(mem, uint64(uint32(v0))+168, uint32(i32(-1)))
 												mem[uint32(v0+i32(29))] = byte(i32(0))
-												t206 := int64(load64(mem, uint64(uint32(i32(0)))+33478))
+												t206 := int64(load64(mem, uint64(uint32(i32(0)))+33896))
 												store64(mem, uint32(v8), uint64(t206))
-												t207 := int64(load64(mem, uint64(uint32(i32(0)))+33486))
+												t207 := int64(load64(mem, uint64(uint32(i32(0)))+33904))
 												store64(mem, uint32(v8+i32(8)), uint64(t207))
-												t208 := int64(load64(mem, uint64(uint32(i32(0)))+33494))
+												t208 := int64(load64(mem, uint64(uint32(i32(0)))+33912))
 												store64(mem, uint32(v8+i32(16)), uint64(t208))
-												t209 := int32(mem[uint64(uint32(i32(0)))+33502])
+												t209 := int32(mem[uint64(uint32(i32(0)))+33920])
 												mem[uint32(v8+i32(24))] = byte(t209)
 												goto l4
 											case 5:
@@ -4641,7 +4645,7 @@ l0:
 													}
 													t180 := int32(int8(mem[uint32(v17)]))
 													v5 = t180
-													t181 := m.fn938(i32(38786), v5, i32(5))
+													t181 := m.fn942(i32(39204), v5, i32(5))
 													mem = m.memory
 													if t181 != 0 {
 														v15 = i32(8)
@@ -4690,7 +4694,7 @@ l0:
 													v19 = t185
 												}
 											l91:
-												m.fn84(v19)
+												m.fn85(v19)
 												mem = m.memory
 												store32(mem, uint32(v0), uint32(i32(4)))
 												store32(mem, uint64(uint32(v0))+140, uint32(i32(0)))
@@ -4698,9 +4702,9 @@ l0:
 												v3 = i32(-1)
 												store32(mem, uint64(uint32(v0))+168, uint32(i32(-1)))
 												mem[uint32(v0+i32(18))] = byte(i32(0))
-												t186 := int64(load64(mem, uint64(uint32(i32(0)))+30349))
+												t186 := int64(load64(mem, uint64(uint32(i32(0)))+30626))
 												store64(mem, uint32(v8), uint64(t186))
-												t187 := int64(load64(mem, uint64(uint32(i32(0)))+30355))
+												t187 := int64(load64(mem, uint64(uint32(i32(0)))+30632))
 												store64(mem, uint32(v8+i32(6)), uint64(t187))
 												goto l1
 											default:
@@ -4750,7 +4754,7 @@ l0:
 															v19 = t53
 														}
 													l46:
-														m.fn84(v19)
+														m.fn85(v19)
 														mem = m.memory
 														store32(mem, uint32(v0), uint32(i32(4)))
 														store32(mem, uint64(uint32(v0))+140, uint32(i32(0)))
@@ -4758,9 +4762,9 @@ l0:
 														v3 = i32(-1)
 														store32(mem, uint64(uint32(v0))+168, uint32(i32(-1)))
 														mem[uint32(v0+i32(20))] = byte(i32(0))
-														t54 := int64(load64(mem, uint64(uint32(i32(0)))+30332))
+														t54 := int64(load64(mem, uint64(uint32(i32(0)))+30609))
 														store64(mem, uint32(v8), uint64(t54))
-														t55 := int64(load64(mem, uint64(uint32(i32(0)))+30340))
+														t55 := int64(load64(mem, uint64(uint32(i32(0)))+0x7799))
 														store64(mem, uint32(v8+i32(8)), uint64(t55))
 														goto l1
 													}
@@ -4793,7 +4797,7 @@ l0:
 										v3 = v3 + i32(1)
 										v5 = t44 - v3 + v16
 										v16 = v3
-										t45 := m.fn938(v3, i32(13), v5)
+										t45 := m.fn942(v3, i32(13), v5)
 										mem = m.memory
 										v3 = t45
 										if v3 != 0 {
@@ -4820,7 +4824,7 @@ l0:
 								v15 = t62 + v3
 								t63 := v15
 								v5 = v5 + i32(-1)
-								t64 := m.fn938(t63, i32(13), v5)
+								t64 := m.fn942(t63, i32(13), v5)
 								mem = m.memory
 								v3 = t64
 								if v3 == 0 {
@@ -4833,7 +4837,7 @@ l0:
 									if t65 == i32(10) {
 										t68 := v15
 										v5 = v3 - v15
-										t69 := m.fn79(t68, v5, v2+i32(64))
+										t69 := m.fn80(t68, v5, v2+i32(64))
 										mem = m.memory
 										if t69 != i32(-1) {
 											t77 := int64(load64(mem, uint64(uint32(v2))+64))
@@ -4920,14 +4924,14 @@ l0:
 															}
 														l63:
 															t98 := int32(load32(mem, uint64(uint32(v0))+132))
-															m.fn84(t98)
+															m.fn85(t98)
 															mem = m.memory
 															store32(mem, uint64(uint32(v0))+140, uint32(i32(0)))
 															store64(mem, uint64(uint32(v0))+132, uint64(i64(0)))
 															v4 = i32(-1)
 															store32(mem, uint64(uint32(v0))+168, uint32(i32(-1)))
 															store32(mem, uint32(v0), uint32(i32(4)))
-															memory_copy(mem, uint32(v8), uint32(i32(44609)), uint32(i32(75)))
+															memory_copy(mem, uint32(v8), uint32(i32(45027)), uint32(i32(75)))
 															mem[uint64(uint32(v0))+79] = byte(i32(0))
 															goto l50
 														}
@@ -4972,7 +4976,7 @@ l0:
 													}
 												l64:
 													t105 := int32(load32(mem, uint64(uint32(v0))+132))
-													m.fn84(t105)
+													m.fn85(t105)
 													mem = m.memory
 													store32(mem, uint32(v0), uint32(i32(5)))
 													store32(mem, uint64(uint32(v0))+140, uint32(i32(0)))
@@ -5030,7 +5034,7 @@ l0:
 														v21 = int64(v17)
 														if t116 != v21 {
 															if v20 <= v21 {
-																m.fn823(i32(13513), i32(36136), i32(259), i32(29477))
+																m.fn827(i32(13513), i32(36554), i32(259), i32(29624))
 																mem = m.memory
 																panic("unreachable")
 															}
@@ -5075,7 +5079,7 @@ l0:
 											}
 										l56:
 											t81 := int32(load32(mem, uint64(uint32(v0))+132))
-											m.fn84(t81)
+											m.fn85(t81)
 											mem = m.memory
 											store32(mem, uint32(v0), uint32(i32(4)))
 											store32(mem, uint64(uint32(v0))+140, uint32(i32(0)))
@@ -5083,13 +5087,13 @@ l0:
 											v4 = i32(-1)
 											store32(mem, uint64(uint32(v0))+168, uint32(i32(-1)))
 											mem[uint64(uint32(v0))+35] = byte(i32(0))
-											t82 := int64(load64(mem, uint64(uint32(i32(0)))+33560))
+											t82 := int64(load64(mem, uint64(uint32(i32(0)))+33978))
 											store64(mem, uint32(v8), uint64(t82))
-											t83 := int64(load64(mem, uint64(uint32(i32(0)))+33568))
+											t83 := int64(load64(mem, uint64(uint32(i32(0)))+33986))
 											store64(mem, uint32(v9), uint64(t83))
-											t84 := int64(load64(mem, uint64(uint32(i32(0)))+33576))
+											t84 := int64(load64(mem, uint64(uint32(i32(0)))+33994))
 											store64(mem, uint32(v11), uint64(t84))
-											t85 := int64(load64(mem, uint64(uint32(i32(0)))+33583))
+											t85 := int64(load64(mem, uint64(uint32(i32(0)))+34001))
 											store64(mem, uint32(v12), uint64(t85))
 											goto l50
 										}
@@ -5115,7 +5119,7 @@ l0:
 										}
 									l54:
 										t73 := int32(load32(mem, uint64(uint32(v0))+132))
-										m.fn84(t73)
+										m.fn85(t73)
 										mem = m.memory
 										store32(mem, uint32(v0), uint32(i32(4)))
 										store32(mem, uint64(uint32(v0))+140, uint32(i32(0)))
@@ -5123,11 +5127,11 @@ l0:
 										v4 = i32(-1)
 										store32(mem, uint64(uint32(v0))+168, uint32(i32(-1)))
 										mem[uint64(uint32(v0))+26] = byte(i32(0))
-										t74 := int64(load64(mem, uint64(uint32(i32(0)))+29662))
+										t74 := int64(load64(mem, uint64(uint32(i32(0)))+29809))
 										store64(mem, uint32(v8), uint64(t74))
-										t75 := int64(load64(mem, uint64(uint32(i32(0)))+29670))
+										t75 := int64(load64(mem, uint64(uint32(i32(0)))+29817))
 										store64(mem, uint32(v9), uint64(t75))
-										t76 := int64(load64(mem, uint64(uint32(i32(0)))+29676))
+										t76 := int64(load64(mem, uint64(uint32(i32(0)))+29823))
 										store64(mem, uint32(v10), uint64(t76))
 										goto l50
 									}
@@ -5135,7 +5139,7 @@ l0:
 									v3 = v3 + i32(1)
 									v5 = t66 - v3 + v16
 									v16 = v3
-									t67 := m.fn938(v3, i32(13), v5)
+									t67 := m.fn942(v3, i32(13), v5)
 									mem = m.memory
 									v3 = t67
 									if v3 != 0 {
@@ -5160,7 +5164,7 @@ l0:
 										}
 										t119 := v3
 										v4 = v5 + i32(9)
-										t120 := int32(load32(mem, uint64(uint32(i32(54880)))+8))
+										t120 := int32(load32(mem, uint64(uint32(i32(55408)))+8))
 										t121 := m.t0[uint(t120)].(func(int32, int32) int32)(t119, v4<<2)
 										mem = m.memory
 										v3 = t121
@@ -5174,7 +5178,7 @@ l0:
 										}
 									l73:
 										{
-											t123 := int32(load32(mem, uint64(uint32(i32(54880)))+4))
+											t123 := int32(load32(mem, uint64(uint32(i32(55408)))+4))
 											t124 := m.t0[uint(t123)].(func(int32, int32) int32)(i32(1), i32(32))
 											mem = m.memory
 											v3 = t124
@@ -5211,7 +5215,7 @@ l0:
 									v17 = v18 + v15
 									t133 := v17
 									v5 = v3 + i32(-1)
-									t134 := m.fn938(t133, i32(13), v5)
+									t134 := m.fn942(t133, i32(13), v5)
 									mem = m.memory
 									v3 = t134
 									if v3 == 0 {
@@ -5228,7 +5232,7 @@ l0:
 										v3 = v3 + i32(1)
 										v5 = t136 - v3 + v16
 										v16 = v3
-										t137 := m.fn938(v3, i32(13), v5)
+										t137 := m.fn942(v3, i32(13), v5)
 										mem = m.memory
 										v3 = t137
 										if v3 != 0 {
@@ -5260,7 +5264,7 @@ l0:
 								}
 							l76:
 								t141 := int32(load32(mem, uint64(uint32(v0))+132))
-								m.fn84(t141)
+								m.fn85(t141)
 								mem = m.memory
 								store32(mem, uint32(v0), uint32(i32(5)))
 								store32(mem, uint64(uint32(v0))+140, uint32(i32(0)))
@@ -5283,7 +5287,7 @@ l0:
 								goto l50
 							}
 							{
-								t146 := m.fn79(v17, v3, v2+i32(64))
+								t146 := m.fn80(v17, v3, v2+i32(64))
 								mem = m.memory
 								if t146 != i32(-1) {
 									goto l77
@@ -5310,7 +5314,7 @@ l0:
 								}
 							l78:
 								t150 := int32(load32(mem, uint64(uint32(v0))+132))
-								m.fn84(t150)
+								m.fn85(t150)
 								mem = m.memory
 								store32(mem, uint32(v0), uint32(i32(4)))
 								store32(mem, uint64(uint32(v0))+140, uint32(i32(0)))
@@ -5318,11 +5322,11 @@ l0:
 								v4 = i32(-1)
 								store32(mem, uint64(uint32(v0))+168, uint32(i32(-1)))
 								mem[uint64(uint32(v0))+25] = byte(i32(0))
-								t151 := int64(load64(mem, uint64(uint32(i32(0)))+29640))
+								t151 := int64(load64(mem, uint64(uint32(i32(0)))+29787))
 								store64(mem, uint32(v8), uint64(t151))
-								t152 := int64(load64(mem, uint64(uint32(i32(0)))+29648))
+								t152 := int64(load64(mem, uint64(uint32(i32(0)))+29795))
 								store64(mem, uint32(v9), uint64(t152))
-								t153 := int64(load64(mem, uint64(uint32(i32(0)))+29653))
+								t153 := int64(load64(mem, uint64(uint32(i32(0)))+29800))
 								store64(mem, uint32(v8+i32(13)), uint64(t153))
 								goto l50
 							}
@@ -5368,7 +5372,7 @@ l0:
 								}
 							l81:
 								t160 := int32(load32(mem, uint64(uint32(v0))+132))
-								m.fn84(t160)
+								m.fn85(t160)
 								mem = m.memory
 								store32(mem, uint32(v0), uint32(i32(4)))
 								store32(mem, uint64(uint32(v0))+140, uint32(i32(0)))
@@ -5376,13 +5380,13 @@ l0:
 								v4 = i32(-1)
 								store32(mem, uint64(uint32(v0))+168, uint32(i32(-1)))
 								mem[uint64(uint32(v0))+34] = byte(i32(0))
-								t161 := int64(load64(mem, uint64(uint32(i32(0)))+33529))
+								t161 := int64(load64(mem, uint64(uint32(i32(0)))+33947))
 								store64(mem, uint32(v8), uint64(t161))
-								t162 := int64(load64(mem, uint64(uint32(i32(0)))+33537))
+								t162 := int64(load64(mem, uint64(uint32(i32(0)))+33955))
 								store64(mem, uint32(v9), uint64(t162))
-								t163 := int64(load64(mem, uint64(uint32(i32(0)))+33545))
+								t163 := int64(load64(mem, uint64(uint32(i32(0)))+33963))
 								store64(mem, uint32(v11), uint64(t163))
-								t164 := int64(load64(mem, uint64(uint32(i32(0)))+33551))
+								t164 := int64(load64(mem, uint64(uint32(i32(0)))+33969))
 								store64(mem, uint32(v13), uint64(t164))
 								goto l50
 							}
@@ -5442,7 +5446,7 @@ l0:
 										store32(mem, uint64(uint32(t178))+28, uint32(t179))
 										goto l87
 									}
-									m.fn77(v0)
+									m.fn78(v0)
 									mem = m.memory
 									goto l50
 								}
@@ -5463,12 +5467,12 @@ l0:
 								if v5 != 0 {
 									goto l83
 								}
-								m.fn77(v0)
+								m.fn78(v0)
 								mem = m.memory
 								goto l50
 							}
 						l83:
-							m.fn80(v0)
+							m.fn81(v0)
 							mem = m.memory
 						l87:
 							v4 = i32(0)
@@ -5483,7 +5487,7 @@ l0:
 						}
 						goto l88
 					l67:
-						m.fn823(i32(38426), i32(36136), i32(254), i32(29477))
+						m.fn827(i32(38844), i32(36554), i32(254), i32(29624))
 						mem = m.memory
 						panic("unreachable")
 					l39:
@@ -5519,7 +5523,7 @@ l0:
 									v19 = t236
 								}
 							l108:
-								m.fn84(v19)
+								m.fn85(v19)
 								mem = m.memory
 								store32(mem, uint32(v0), uint32(i32(4)))
 								store32(mem, uint64(uint32(v0))+140, uint32(i32(0)))
@@ -5527,11 +5531,11 @@ l0:
 								v3 = i32(-1)
 								store32(mem, uint64(uint32(v0))+168, uint32(i32(-1)))
 								mem[uint32(v0+i32(27))] = byte(i32(0))
-								t237 := int64(load64(mem, uint64(uint32(i32(0)))+30378))
+								t237 := int64(load64(mem, uint64(uint32(i32(0)))+30655))
 								store64(mem, uint32(v8), uint64(t237))
-								t238 := int64(load64(mem, uint64(uint32(i32(0)))+30386))
+								t238 := int64(load64(mem, uint64(uint32(i32(0)))+30663))
 								store64(mem, uint32(v8+i32(8)), uint64(t238))
-								t239 := int64(load64(mem, uint64(uint32(i32(0)))+30393))
+								t239 := int64(load64(mem, uint64(uint32(i32(0)))+30670))
 								store64(mem, uint32(v8+i32(15)), uint64(t239))
 								goto l1
 							default:
@@ -5581,7 +5585,7 @@ l0:
 						}
 					l112:
 						t248 := int32(load32(mem, uint64(uint32(v0))+132))
-						m.fn84(t248)
+						m.fn85(t248)
 						mem = m.memory
 						store32(mem, uint32(v0), uint32(i32(5)))
 						store32(mem, uint64(uint32(v0))+140, uint32(i32(0)))
@@ -5648,7 +5652,7 @@ l0:
 				goto l88
 			l114:
 				if v20 <= v21 {
-					m.fn823(i32(13513), i32(36136), i32(259), i32(29477))
+					m.fn827(i32(13513), i32(36554), i32(259), i32(29624))
 					panic("unreachable")
 				}
 				store64(mem, uint64(uint32(v4))+8, uint64(i64(-1)))
@@ -5677,7 +5681,7 @@ l0:
 			v16 = i32(0)
 			v3 = i32(-1)
 			t261 := int32(load32(mem, uint64(uint32(v0))+132))
-			t262 := m.fn88(t261, v5, i32(-1))
+			t262 := m.fn89(t261, v5, i32(-1))
 			mem = m.memory
 			if t262 < i32(0) {
 				goto l1
@@ -5753,10 +5757,10 @@ l1:
 	m.g0 = v2 + i32(400)
 	return v3
 l113:
-	m.fn823(i32(38426), i32(36136), i32(254), i32(29477))
+	m.fn827(i32(38844), i32(36554), i32(254), i32(29624))
 	panic("unreachable")
 }
-func (m *Module) fn79(v0, v1, v2 int32) int32 {
+func (m *Module) fn80(v0, v1, v2 int32) int32 {
 	var v3, v4, v5 int32
 	var v6 int64
 	var v7, v8 int32
@@ -5876,7 +5880,7 @@ func (m *Module) fn79(v0, v1, v2 int32) int32 {
 l0:
 	return v3
 }
-func (m *Module) fn80(v0 int32) {
+func (m *Module) fn81(v0 int32) {
 	var v1, v2, v3, v4 int32
 	var v5, v6 int64
 	mem := m.memory
@@ -5929,7 +5933,7 @@ func (m *Module) fn80(v0 int32) {
 		return
 	l3:
 		if v5 <= v6 {
-			m.fn823(i32(13513), i32(36136), i32(259), i32(29477))
+			m.fn827(i32(13513), i32(36554), i32(259), i32(29624))
 			panic("unreachable")
 		}
 		store64(mem, uint64(uint32(v4))+8, uint64(i64(-1)))
@@ -5938,10 +5942,10 @@ func (m *Module) fn80(v0 int32) {
 	}
 	return
 l2:
-	m.fn823(i32(38426), i32(36136), i32(254), i32(29477))
+	m.fn827(i32(38844), i32(36554), i32(254), i32(29624))
 	panic("unreachable")
 }
-func (m *Module) fn81(v0, v1, v2 int32) {
+func (m *Module) fn82(v0, v1, v2 int32) {
 	var v3, v4 int32
 	mem := m.memory
 	{
@@ -5966,14 +5970,14 @@ func (m *Module) fn81(v0, v1, v2 int32) {
 	}
 l0:
 	t3 := int32(load32(mem, uint64(uint32(v0))+132))
-	m.fn84(t3)
+	m.fn85(t3)
 	mem = m.memory
 	store32(mem, uint64(uint32(v0))+140, uint32(i32(0)))
 	store64(mem, uint64(uint32(v0))+132, uint64(i64(0)))
 	store32(mem, uint64(uint32(v0))+168, uint32(i32(-1)))
 	store32(mem, uint32(v0), uint32(v1))
 	v0 = v0 + i32(4)
-	t4 := m.fn956(v2)
+	t4 := m.fn959(v2)
 	mem = m.memory
 	t5 := v0
 	t6 := v2
@@ -5986,7 +5990,7 @@ l0:
 	memory_copy(mem, uint32(t5), uint32(t6), uint32(v1))
 	mem[uint32(v0+v1)] = byte(i32(0))
 }
-func (m *Module) fn82(v0, v1 int32) int32 {
+func (m *Module) fn83(v0, v1 int32) int32 {
 	var v2, v3, v4, v5, v6 int32
 	var v7 int64
 	v2 = i32(0)
@@ -6023,14 +6027,14 @@ l0:
 			p4 = t3
 		}
 		v3 = p4
-		t5 := int32(load32(mem, uint32(v3<<2+i32(48084))))
+		t5 := int32(load32(mem, uint32(v3<<2+i32(48504))))
 		v4 = t5
 		v5 = t2 + v4 + i32(1)
 		if uint32(v5) <= uint32(v1) {
 			goto l1
 		}
 		v2 = i32(0)
-		t6 := int32(load32(mem, uint64(uint32(i32(0)))+54880))
+		t6 := int32(load32(mem, uint64(uint32(i32(0)))+55408))
 		t7 := m.t0[uint(t6)].(func(int32) int32)(v5)
 		mem = m.memory
 		v6 = t7
@@ -6087,11 +6091,11 @@ l0:
 l1:
 	return v2
 }
-func (m *Module) fn83() int32 {
+func (m *Module) fn84() int32 {
 	var v0, v1 int32
 	v0 = i32(0)
 	{
-		t0 := int32(load32(m.memory, uint64(uint32(i32(0)))+54880))
+		t0 := int32(load32(m.memory, uint64(uint32(i32(0)))+55408))
 		t1 := m.t0[uint(t0)].(func(int32) int32)(i32(4))
 		v1 = t1
 		if v1 == 0 {
@@ -6103,7 +6107,7 @@ func (m *Module) fn83() int32 {
 l0:
 	return v0
 }
-func (m *Module) fn84(v0 int32) {
+func (m *Module) fn85(v0 int32) {
 	var v1, v2 int32
 	mem := m.memory
 	{
@@ -6117,15 +6121,15 @@ func (m *Module) fn84(v0 int32) {
 			if uint32(v2) > uint32(i32(4)) {
 				goto l1
 			}
-			t1 := int32(load32(mem, uint32(v2<<2+i32(48104))))
+			t1 := int32(load32(mem, uint32(v2<<2+i32(48524))))
 			v1 = t1
 		}
 	l1:
-		t2 := int32(load32(mem, uint64(uint32(i32(54880)))+16))
+		t2 := int32(load32(mem, uint64(uint32(i32(55408)))+16))
 		m.t0[uint(t2)].(func(int32))(v0 + v1)
 	}
 }
-func (m *Module) fn85(v0 int32) {
+func (m *Module) fn86(v0 int32) {
 	var v1 int32
 	mem := m.memory
 	{
@@ -6153,7 +6157,7 @@ func (m *Module) fn85(v0 int32) {
 l5:
 	mem[uint32(v0)] = byte(i32(0))
 }
-func (m *Module) fn86(v0, v1 int32) int32 {
+func (m *Module) fn87(v0, v1 int32) int32 {
 	var v2, v3, v4, v5, v6, v7, v8, v9, v10 int32
 	v2 = i32(0)
 	mem := m.memory
@@ -6216,7 +6220,7 @@ l4:
 			if uint32(v4) > uint32(i32(4)) {
 				goto l12
 			}
-			t13 := int32(load32(mem, uint32(v4<<2+i32(48104))))
+			t13 := int32(load32(mem, uint32(v4<<2+i32(48524))))
 			v5 = t13
 		}
 	l12:
@@ -6287,7 +6291,7 @@ l4:
 				if v4 != v9 {
 					goto l19
 				}
-				t17 := int32(load32(mem, uint64(uint32(i32(54880)))+8))
+				t17 := int32(load32(mem, uint64(uint32(i32(55408)))+8))
 				t18 := m.t0[uint(t17)].(func(int32, int32) int32)(v1, v10)
 				mem = m.memory
 				v0 = t18
@@ -6301,7 +6305,7 @@ l4:
 			}
 		l19:
 			v3 = i32(0)
-			t20 := int32(load32(mem, uint64(uint32(i32(0)))+54880))
+			t20 := int32(load32(mem, uint64(uint32(i32(0)))+55408))
 			t21 := m.t0[uint(t20)].(func(int32) int32)(v10)
 			mem = m.memory
 			v4 = t21
@@ -6310,7 +6314,7 @@ l4:
 			}
 			v3 = v4 + v7
 			memory_copy(mem, uint32(v3), uint32(v0), uint32(v2+i32(1)))
-			t22 := int32(load32(mem, uint64(uint32(i32(54880)))+16))
+			t22 := int32(load32(mem, uint64(uint32(i32(55408)))+16))
 			m.t0[uint(t22)].(func(int32))(v1)
 			mem = m.memory
 			mem[uint32(v3+i32(-1))] = byte(v9)
@@ -6351,7 +6355,7 @@ l4:
 	}
 	return v0
 }
-func (m *Module) fn87(v0, v1, v2 int32) int32 {
+func (m *Module) fn88(v0, v1, v2 int32) int32 {
 	var v3, v4 int32
 	v3 = i32(0)
 	mem := m.memory
@@ -6383,7 +6387,7 @@ func (m *Module) fn87(v0, v1, v2 int32) int32 {
 	}
 l5:
 	{
-		t5 := m.fn86(v0, v2)
+		t5 := m.fn87(v0, v2)
 		mem = m.memory
 		v0 = t5
 		if v0 == 0 {
@@ -6419,7 +6423,7 @@ l5:
 l6:
 	return v0
 }
-func (m *Module) fn88(v0, v1, v2 int32) int32 {
+func (m *Module) fn89(v0, v1, v2 int32) int32 {
 	var v3, v4, v5, v6, v7 int32
 	v3 = i32(0)
 	mem := m.memory
@@ -6540,11 +6544,13 @@ l8:
 l5:
 	return v3
 }
-func (m *Module) fn89(v0, v1, v2, v3, v4, v5 int32) int32 {
-	var v6, v7 int32
+func (m *Module) fn90(v0, v1, v2, v3, v4, v5, v6 int32) int32 {
+	var v7, v8, v9, v10, v11 int32
+	var v12, v13 int64
 	t0 := m.g0
-	v6 = t0 - i32(144)
-	m.g0 = v6
+	v7 = t0 - i32(208)
+	m.g0 = v7
+	mem := m.memory
 	{
 		{
 			if v0 == 0 {
@@ -6554,7 +6560,8 @@ func (m *Module) fn89(v0, v1, v2, v3, v4, v5 int32) int32 {
 				goto l1
 			}
 		l0:
-			t1 := m.fn406(v5, i32(-1), i32(27717), i32(0))
+			t1 := m.fn406(v6, i32(-1), i32(27728), i32(0))
+			mem = m.memory
 			v4 = t1
 			goto l2
 		}
@@ -6563,433 +6570,386 @@ func (m *Module) fn89(v0, v1, v2, v3, v4, v5 int32) int32 {
 			if v3 != 0 {
 				goto l3
 			}
-			t2 := m.fn682(v6+i32(16), v4, v5)
+			t2 := m.fn682(v7+i32(8), v4, v6)
+			mem = m.memory
 			v4 = t2
 			if v4 != 0 {
 				goto l2
 			}
-			{
-				t3 := int32(load32(m.memory, uint64(uint32(v6))+16))
-				t4 := v0
-				t5 := v1
-				v4 = t3
-				t6 := int32(load32(m.memory, uint64(uint32(v4))+4))
-				t7 := int32(load32(m.memory, uint32(v4)))
-				t8 := int32(load32(m.memory, uint64(uint32(v4))+8))
-				t9 := m.fn89(t4, t5, t6, t7, t8, v5)
-				v4 = t9
-				if v4 == 0 {
-					goto l4
-				}
-				t10 := int32(load32(m.memory, uint64(uint32(v6))+16))
-				m.fn679(t10, v5)
-			}
-		l4:
-			t11 := int32(load32(m.memory, uint64(uint32(v6))+16))
+			t3 := int32(load32(mem, uint64(uint32(v7))+8))
+			t4 := v0
+			t5 := v1
+			v4 = t3
+			t6 := int32(load32(mem, uint64(uint32(v4))+4))
+			t7 := int32(load32(mem, uint32(v4)))
+			t8 := int32(load32(mem, uint64(uint32(v4))+8))
+			t9 := m.fn90(t4, t5, t6, t7, t8, v5, v6)
+			mem = m.memory
+			v4 = t9
+			t10 := int32(load32(mem, uint64(uint32(v7))+8))
+			m.fn679(t10, v6)
+			mem = m.memory
+			t11 := int32(load32(mem, uint64(uint32(v7))+8))
 			m.fn681(t11)
+			mem = m.memory
 			goto l2
 		}
 	l3:
 		{
 			if v2 != 0 {
-				goto l5
+				goto l4
 			}
-			store32(m.memory, uint32(v6), uint32(i32(32)))
-			t12 := m.fn406(v5, i32(-1), i32(15995), v6)
+			store32(mem, uint32(v7), uint32(i32(32)))
+			t12 := m.fn406(v6, i32(-1), i32(16006), v7)
+			mem = m.memory
 			v4 = t12
 			goto l2
 		}
-	l5:
-		t13 := m.fn415(v6+i32(16), v4, v5)
+	l4:
+		t13 := m.fn415(v7+i32(8), v4, v6)
+		mem = m.memory
 		v4 = t13
 		if v4 != 0 {
 			goto l2
 		}
 		{
-			t14 := int32(load32(m.memory, uint64(uint32(v6))+76))
+			t14 := int32(load32(mem, uint64(uint32(v7))+68))
 			v4 = t14
-			p15 := i32(48400)
+			p15 := i32(48816)
 			if v4 != 0 {
 				p15 = v4
 			}
 			v4 = p15
-			t16 := int32(load32(m.memory, uint64(uint32(v4))+8))
-			t17 := int32(load32(m.memory, uint32(v4)))
+			t16 := int32(load32(mem, uint64(uint32(v4))+8))
+			t17 := int32(load32(mem, uint32(v4)))
 			t18 := m.t0[uint(t17)].(func(int32, int32, int32) int32)(i32(1), i32(63256), t16)
-			v7 = t18
-			if v7 != 0 {
-				goto l6
+			mem = m.memory
+			v8 = t18
+			if v8 != 0 {
+				goto l5
 			}
-			t19 := m.fn406(v5, i32(-2), i32(9444), i32(0))
+			t19 := m.fn406(v6, i32(-2), i32(9444), i32(0))
+			mem = m.memory
 			v4 = t19
 			goto l2
 		}
-	l6:
-		t20 := int64(load64(m.memory, uint32(v4)))
-		store64(m.memory, uint64(uint32(v7))+104, uint64(t20))
-		t21 := int32(load32(m.memory, uint32(v4+i32(8))))
-		store32(m.memory, uint32(v7+i32(112)), uint32(t21))
-		memory_copy(m.memory, uint32(v7+i32(116)), uint32(v6+i32(16)), uint32(i32(124)))
-		store32(m.memory, uint32(v7), uint32(v1))
-		m.fn816(v7 + i32(4))
-		{
-			t22 := m.fn90(v7, v2, v3, v5)
-			v4 = t22
-			if v4 == 0 {
-				goto l7
-			}
-			m.fn96(v7)
-			goto l2
+	l5:
+		t20 := int64(load64(mem, uint32(v4)))
+		store64(mem, uint64(uint32(v8))+104, uint64(t20))
+		t21 := int32(load32(mem, uint32(v4+i32(8))))
+		store32(mem, uint32(v8+i32(112)), uint32(t21))
+		v9 = v8 + i32(116)
+		memory_copy(mem, uint32(v9), uint32(v7+i32(8)), uint32(i32(124)))
+		mem[uint64(uint32(v8))+55101] = byte(v5)
+		store32(mem, uint32(v8), uint32(v1))
+		v10 = v8 + i32(4)
+		m.fn820(v10)
+		mem = m.memory
+		_ = m.fn407(v6, i32(0))
+		mem = m.memory
+		t23 := m.fn398(v8, v7+i32(132), v2, v3, v6)
+		mem = m.memory
+		v4 = t23
+		t24 := int32(load32(mem, uint64(uint32(v7))+132))
+		v3 = t24
+		if v4 == 0 {
+			goto l6
 		}
-	l7:
-		m.fn91(v7)
-		m.fn432(v7)
-		m.fn153(v7 + i32(264))
-		m.fn714(v7)
-		store32(m.memory, uint32(v0), uint32(v7))
+		m.fn399(v8, v3)
+		mem = m.memory
+		m.fn96(v8)
+		mem = m.memory
+		goto l2
+	l6:
+		t25 := int32(load32(mem, uint64(uint32(v8))+180))
+		v11 = t25
+		t26 := int64(load64(mem, uint64(uint32(v8))+124))
+		store64(mem, uint64(uint32(v7))+152, uint64(t26))
+		t27 := m.fn411(v9)
+		mem = m.memory
+		store32(mem, uint64(uint32(v7))+160, uint32(t27))
+		t28 := int64(load64(mem, uint64(uint32(v8))+136))
+		store64(mem, uint64(uint32(v7))+164, uint64(t28))
+		t29 := int64(load64(mem, uint64(uint32(v8))+144))
+		store64(mem, uint64(uint32(v7))+172, uint64(t29))
+		t30 := int64(load64(mem, uint64(uint32(v8))+152))
+		store64(mem, uint64(uint32(v7))+180, uint64(t30))
+		t31 := int32(load32(mem, uint64(uint32(v8))+160))
+		t32 := v7
+		v4 = t31
+		store32(mem, uint64(uint32(t32))+188, uint32(v4))
+		t33 := int32(load32(mem, uint64(uint32(v8))+204))
+		store32(mem, uint64(uint32(v7))+196, uint32(t33))
+		t34 := int32(mem[uint64(uint32(v8))+201])
+		mem[uint64(uint32(v7))+200] = byte(t34)
+		t35 := int32(load32(mem, uint64(uint32(v8))+164))
+		t36 := v7
+		v1 = t35
+		var p37 int32
+		if v1 == i32(2) {
+			p37 = 1
+		}
+		mem[uint64(uint32(t36))+202] = byte(p37)
+		t39 := v7
+		p38 := i32(512)
+		if uint32(v4) < uint32(i32(512)) {
+			p38 = v4
+		}
+		store32(mem, uint64(uint32(t39))+192, uint32(p38))
+		t40 := v7
+		var p41 int32
+		if v1 == 0 {
+			p41 = 1
+		}
+		var p42 int32
+		if v1 == i32(3) {
+			p42 = 1
+		}
+		mem[uint64(uint32(t40))+201] = byte(p41 | p42)
+		t43 := int32(mem[uint64(uint32(v8))+200])
+		mem[uint64(uint32(v7))+203] = byte(t43)
+		store64(mem, uint64(uint32(v7))+144, uint64(i64(0)))
+		store64(mem, uint64(uint32(v7))+136, uint64(i64(0)))
+		{
+			{
+				{
+					t44 := m.fn841(v7+i32(144), i32(8))
+					mem = m.memory
+					if t44 == 0 {
+						goto l7
+					}
+					t45 := m.fn841(v7+i32(136), i32(8))
+					mem = m.memory
+					if t45 != 0 {
+						goto l8
+					}
+				}
+			l7:
+				t46 := m.fn406(v6, i32(-12), i32(14777), i32(0))
+				mem = m.memory
+				v4 = t46
+				goto l9
+			}
+		l8:
+			t47 := int64(load64(mem, uint64(uint32(v7))+136))
+			m.fn380(v8+i32(55102), t47)
+			mem = m.memory
+			t48 := int32(load32(mem, uint32(v3)))
+			t49 := v8
+			v4 = t48 + i32(8)
+			p50 := i32(32)
+			if uint32(v4) < uint32(i32(32)) {
+				p50 = v4
+			}
+			v4 = p50
+			store32(mem, uint64(uint32(t49))+55060, uint32(v4))
+			t51 := m.fn391(v8, v4*i32(5760))
+			mem = m.memory
+			t52 := v8
+			v2 = t51
+			store32(mem, uint64(uint32(t52))+55056, uint32(v2))
+			{
+				{
+					if v2 == 0 {
+						goto l10
+					}
+					v4 = v3 + i32(12)
+					v1 = i32(8)
+					v5 = i32(-1)
+				l11:
+					{
+						v5 = v5 + i32(1)
+						t53 := int32(load32(mem, uint32(v3)))
+						if uint32(v5) >= uint32(t53) {
+							goto l10
+						}
+						memory_copy(mem, uint32(v2+v1), uint32(v4), uint32(i32(1668)))
+						v1 = v1 + i32(5760)
+						v4 = v4 + i32(1668)
+						t54 := int32(load32(mem, uint64(uint32(v8))+55056))
+						v2 = t54
+						if v2 != 0 {
+							goto l11
+						}
+						goto l12
+					}
+				l10:
+					if v2 == 0 {
+						goto l12
+					}
+					t55 := int32(load32(mem, uint64(uint32(v8))+168))
+					t56 := v8
+					t57 := v8
+					v4 = t55
+					t58 := m.fn393(t57, v4)
+					mem = m.memory
+					store32(mem, uint64(uint32(t56))+240, uint32(t58))
+					t59 := m.fn381(v8)
+					mem = m.memory
+					store32(mem, uint64(uint32(v8))+244, uint32(t59))
+					t60 := m.fn394(v4, i32(28312), i32(19), i32(0))
+					mem = m.memory
+					t61 := m.fn391(v8, t60+i32(1))
+					mem = m.memory
+					t62 := v8
+					v1 = t61
+					store32(mem, uint64(uint32(t62))+248, uint32(v1))
+					t63 := int32(load32(mem, uint64(uint32(v8))+240))
+					if t63 == 0 {
+						goto l12
+					}
+					t64 := int32(load32(mem, uint64(uint32(v8))+244))
+					if t64 == 0 {
+						goto l12
+					}
+					if v1 != 0 {
+						goto l13
+					}
+				}
+			l12:
+				t65 := m.fn406(v6, i32(-2), i32(9444), i32(0))
+				mem = m.memory
+				v4 = t65
+				goto l9
+			}
+		l13:
+			_ = m.fn394(v4, i32(28312), i32(19), v1)
+			mem = m.memory
+			store32(mem, uint64(uint32(v8))+220, uint32(i32(0)))
+			t67 := v8
+			v1 = v8 + i32(104)
+			store32(mem, uint64(uint32(t67))+176, uint32(v1))
+			t68 := int64(load64(mem, uint64(uint32(v8))+240))
+			store64(mem, uint64(uint32(v8))+168, uint64(t68))
+			v2 = v8 + i32(264)
+			t70 := v2
+			p69 := i32(52544)
+			if v11 != 0 {
+				p69 = i32(52588)
+			}
+			t71 := int32(load32(mem, uint32(v3)))
+			t72 := int64(load64(mem, uint64(uint32(v7))+144))
+			m.fn148(t70, p69, v8, v7+i32(152), v8+i32(824), t71, t72|i64(1))
+			mem = m.memory
+			{
+				t73 := m.fn356(v8, v3, v6)
+				mem = m.memory
+				v4 = t73
+				if v4 == 0 {
+					goto l14
+				}
+				t74 := int32(load32(mem, uint64(uint32(v7))+132))
+				m.fn399(v8, t74)
+				mem = m.memory
+				m.fn96(v8)
+				mem = m.memory
+				goto l2
+			}
+		l14:
+			store64(mem, uint64(uint32(v8))+45636, uint64(i64(0)))
+			store32(mem, uint64(uint32(v8))+45632, uint32(v1))
+			store32(mem, uint64(uint32(v8))+45628, uint32(v10))
+			store32(mem, uint64(uint32(v8))+45672, uint32(v1))
+			store32(mem, uint64(uint32(v8))+45668, uint32(v1))
+			store32(mem, uint64(uint32(v8))+45664, uint32(v2))
+			store32(mem, uint64(uint32(v8))+45660, uint32(i32(0)))
+			store32(mem, uint64(uint32(v8))+45656, uint32(i32(24)))
+			t75 := int32(load32(mem, uint32(v8)))
+			store32(mem, uint64(uint32(v8))+45624, uint32(t75))
+			store64(mem, uint32(v8+i32(45644)), uint64(i64(0)))
+			store32(mem, uint32(v8+i32(45652)), uint32(i32(0)))
+			t76 := int32(load32(mem, uint64(uint32(v8))+164))
+			v2 = t76
+			t77 := int32(mem[uint64(uint32(v8))+216])
+			v5 = t77
+			t78 := int32(load32(mem, uint64(uint32(v8))+55056))
+			v9 = t78
+			t79 := int64(load64(mem, uint64(uint32(v8))+208))
+			v12 = t79
+			t80 := int64(load64(mem, uint64(uint32(v8))+244))
+			v13 = t80
+			t81 := int32(load32(mem, uint64(uint32(v8))+236))
+			v4 = t81
+			t82 := int32(load32(mem, uint64(uint32(v8))+240))
+			v10 = t82
+			memory_zero(mem, uint32(v8+i32(45676)), uint32(i32(220)))
+			store32(mem, uint64(uint32(v8))+45932, uint32(v10))
+			store32(mem, uint64(uint32(v8))+45928, uint32(v4))
+			store64(mem, uint64(uint32(v8))+45920, uint64(v13))
+			store32(mem, uint64(uint32(v8))+45916, uint32(v1))
+			store64(mem, uint64(uint32(v8))+45904, uint64(v12))
+			store32(mem, uint64(uint32(v8))+45900, uint32(i32(0)))
+			store32(mem, uint64(uint32(v8))+45896, uint32(v9))
+			store32(mem, uint64(uint32(v8))+45912, uint32(v8))
+			memory_zero(mem, uint32(v8+i32(45936)), uint32(i32(9112)))
+			store32(mem, uint64(uint32(v8))+55050, uint32(i32(0)))
+			mem[uint64(uint32(v8))+55049] = byte(v5)
+			t83 := v8
+			var p84 int32
+			if v2 == i32(3) {
+				p84 = 1
+			}
+			mem[uint64(uint32(t83))+55048] = byte(p84)
+			store16(mem, uint32(v8+i32(55054)), uint16(i32(0)))
+			t85 := v8
+			var p86 int32
+			if v4 == i32(1) {
+				p86 = 1
+			}
+			mem[uint64(uint32(t85))+699] = byte(p86)
+			m.fn400(v8, v3)
+			mem = m.memory
+			t87 := m.fn715(v8, v3, v6)
+			mem = m.memory
+			v4 = t87
+		}
+	l9:
+		t88 := int32(load32(mem, uint64(uint32(v7))+132))
+		m.fn399(v8, t88)
+		mem = m.memory
+		if v4 == 0 {
+			goto l15
+		}
+		m.fn96(v8)
+		mem = m.memory
+		goto l2
+	l15:
+		m.fn91(v8)
+		mem = m.memory
+		m.fn432(v8)
+		mem = m.memory
+		m.fn153(v8 + i32(264))
+		mem = m.memory
+		m.fn714(v8)
+		mem = m.memory
+		store32(mem, uint32(v0), uint32(v8))
 		v4 = i32(0)
 	}
 l2:
-	m.g0 = v6 + i32(144)
+	m.g0 = v7 + i32(208)
 	return v4
-}
-func (m *Module) fn90(v0, v1, v2, v3 int32) int32 {
-	var v4, v5, v6, v7, v8, v9 int32
-	var v10, v11 int64
-	var v12 int32
-	t0 := m.g0
-	v4 = t0 - i32(1104)
-	m.g0 = v4
-	mem := m.memory
-	{
-		t1 := m.fn398(v0, v4+i32(4), v1, v2, v3)
-		mem = m.memory
-		v1 = t1
-		if v1 != 0 {
-			goto l0
-		}
-		t2 := int32(load32(mem, uint32(v0+i32(180))))
-		v5 = t2
-		t3 := int32(load32(mem, uint64(uint32(v4))+4))
-		v6 = t3
-		t4 := int64(load64(mem, uint32(v0+i32(124))))
-		store64(mem, uint64(uint32(v4))+24, uint64(t4))
-		t5 := v4
-		v7 = v0 + i32(116)
-		t6 := m.fn411(v7)
-		mem = m.memory
-		store32(mem, uint64(uint32(t5))+32, uint32(t6))
-		t7 := int64(load64(mem, uint32(v0+i32(136))))
-		store64(mem, uint64(uint32(v4))+36, uint64(t7))
-		t8 := int64(load64(mem, uint32(v0+i32(144))))
-		store64(mem, uint64(uint32(v4))+44, uint64(t8))
-		t9 := int64(load64(mem, uint32(v0+i32(152))))
-		store64(mem, uint64(uint32(v4))+52, uint64(t9))
-		t10 := int32(load32(mem, uint32(v0+i32(160))))
-		t11 := v4
-		v1 = t10
-		store32(mem, uint64(uint32(t11))+60, uint32(v1))
-		t12 := int32(load32(mem, uint32(v0+i32(204))))
-		store32(mem, uint64(uint32(v4))+68, uint32(t12))
-		t13 := int32(mem[uint32(v0+i32(201))])
-		mem[uint64(uint32(v4))+72] = byte(t13)
-		t14 := int32(load32(mem, uint32(v0+i32(164))))
-		t15 := v4
-		v2 = t14
-		var p16 int32
-		if v2 == i32(2) {
-			p16 = 1
-		}
-		mem[uint64(uint32(t15))+74] = byte(p16)
-		t18 := v4
-		p17 := i32(512)
-		if uint32(v1) < uint32(i32(512)) {
-			p17 = v1
-		}
-		store32(mem, uint64(uint32(t18))+64, uint32(p17))
-		t19 := v4
-		var p20 int32
-		if v2 == 0 {
-			p20 = 1
-		}
-		var p21 int32
-		if v2 == i32(3) {
-			p21 = 1
-		}
-		mem[uint64(uint32(t19))+73] = byte(p20 | p21)
-		t22 := int32(mem[uint32(v0+i32(200))])
-		mem[uint64(uint32(v4))+75] = byte(t22)
-		store64(mem, uint64(uint32(v4))+16, uint64(i64(0)))
-		store64(mem, uint64(uint32(v4))+8, uint64(i64(0)))
-		{
-			{
-				t23 := m.fn837(v4+i32(16), i32(8))
-				mem = m.memory
-				if t23 == 0 {
-					goto l1
-				}
-				t24 := m.fn837(v4+i32(8), i32(8))
-				mem = m.memory
-				if t24 != 0 {
-					goto l2
-				}
-			}
-		l1:
-			t25 := m.fn406(v3, i32(-12), i32(14766), i32(0))
-			mem = m.memory
-			v1 = t25
-			goto l0
-		}
-	l2:
-		t26 := int64(load64(mem, uint64(uint32(v4))+8))
-		m.fn380(v0+i32(55101), t26)
-		mem = m.memory
-		v1 = i32(8)
-		t27 := int32(load32(mem, uint32(v6)))
-		t28 := v0
-		v2 = t27 + i32(8)
-		p29 := i32(32)
-		if uint32(v2) < uint32(i32(32)) {
-			p29 = v2
-		}
-		v2 = p29
-		store32(mem, uint64(uint32(t28))+55060, uint32(v2))
-		t30 := m.fn391(v0, v2*i32(5712))
-		mem = m.memory
-		t31 := v0
-		v8 = t30
-		store32(mem, uint64(uint32(t31))+55056, uint32(v8))
-		{
-			{
-				if v8 == 0 {
-					goto l3
-				}
-				v2 = v6 + i32(12)
-				v9 = i32(-1)
-			l4:
-				{
-					v9 = v9 + i32(1)
-					t32 := int32(load32(mem, uint32(v6)))
-					if uint32(v9) >= uint32(t32) {
-						goto l3
-					}
-					memory_copy(mem, uint32(v8+v1), uint32(v2), uint32(i32(1668)))
-					v1 = v1 + i32(5712)
-					v2 = v2 + i32(1668)
-					t33 := int32(load32(mem, uint64(uint32(v0))+55056))
-					v8 = t33
-					if v8 != 0 {
-						goto l4
-					}
-					goto l5
-				}
-			l3:
-				if v8 == 0 {
-					goto l5
-				}
-				t34 := int32(load32(mem, uint32(v0+i32(168))))
-				t35 := v0
-				t36 := v0
-				v1 = t34
-				t37 := m.fn393(t36, v1)
-				mem = m.memory
-				store32(mem, uint64(uint32(t35))+240, uint32(t37))
-				t38 := m.fn381(v0)
-				mem = m.memory
-				store32(mem, uint64(uint32(v0))+244, uint32(t38))
-				t39 := m.fn394(v1, i32(28165), i32(19), i32(0))
-				mem = m.memory
-				t40 := m.fn391(v0, t39+i32(1))
-				mem = m.memory
-				t41 := v0
-				v2 = t40
-				store32(mem, uint64(uint32(t41))+248, uint32(v2))
-				t42 := int32(load32(mem, uint64(uint32(v0))+240))
-				if t42 == 0 {
-					goto l5
-				}
-				t43 := int32(load32(mem, uint64(uint32(v0))+244))
-				if t43 == 0 {
-					goto l5
-				}
-				if v2 != 0 {
-					goto l6
-				}
-			}
-		l5:
-			t44 := m.fn406(v3, i32(-2), i32(9444), i32(0))
-			mem = m.memory
-			v1 = t44
-			goto l0
-		}
-	l6:
-		_ = m.fn394(v1, i32(28165), i32(19), v2)
-		mem = m.memory
-		store32(mem, uint32(v0+i32(220)), uint32(i32(0)))
-		t46 := v0 + i32(176)
-		v2 = v0 + i32(104)
-		store32(mem, uint32(t46), uint32(v2))
-		t47 := int64(load64(mem, uint64(uint32(v0))+240))
-		store64(mem, uint64(uint32(v0))+168, uint64(t47))
-		v8 = v0 + i32(264)
-		t49 := v8
-		p48 := i32(52016)
-		if v5 != 0 {
-			p48 = i32(52060)
-		}
-		t50 := int32(load32(mem, uint32(v6)))
-		t51 := int64(load64(mem, uint64(uint32(v4))+16))
-		m.fn148(t49, p48, v0, v4+i32(24), v0+i32(824), t50, t51|i64(1))
-		mem = m.memory
-		t52 := m.fn356(v0, v6, v3)
-		mem = m.memory
-		v1 = t52
-		if v1 != 0 {
-			goto l0
-		}
-		store64(mem, uint32(v0+i32(45636)), uint64(i64(0)))
-		store32(mem, uint32(v0+i32(45632)), uint32(v2))
-		store32(mem, uint32(v0+i32(45628)), uint32(v0+i32(4)))
-		t53 := int32(load32(mem, uint32(v0)))
-		store32(mem, uint64(uint32(v0))+45624, uint32(t53))
-		store64(mem, uint32(v0+i32(45644)), uint64(i64(0)))
-		store32(mem, uint32(v0+i32(45652)), uint32(i32(0)))
-		store32(mem, uint32(v0+i32(45672)), uint32(v2))
-		store32(mem, uint32(v0+i32(45668)), uint32(v2))
-		store32(mem, uint32(v0+i32(45664)), uint32(v8))
-		store32(mem, uint32(v0+i32(45660)), uint32(i32(0)))
-		store32(mem, uint32(v0+i32(45656)), uint32(i32(24)))
-		t54 := int32(mem[uint32(v0+i32(216))])
-		v8 = t54
-		t55 := int64(load64(mem, uint32(v0+i32(208))))
-		v10 = t55
-		t56 := int32(load32(mem, uint32(v0+i32(236))))
-		v1 = t56
-		t57 := int32(load32(mem, uint64(uint32(v0))+164))
-		v9 = t57
-		t58 := int32(load32(mem, uint64(uint32(v0))+55056))
-		v5 = t58
-		t59 := int64(load64(mem, uint64(uint32(v0))+244))
-		v11 = t59
-		t60 := int32(load32(mem, uint64(uint32(v0))+240))
-		v12 = t60
-		memory_zero(mem, uint32(v0+i32(45676)), uint32(i32(220)))
-		store32(mem, uint32(v0+i32(45932)), uint32(v12))
-		store32(mem, uint32(v0+i32(45928)), uint32(v1))
-		store64(mem, uint32(v0+i32(45920)), uint64(v11))
-		store32(mem, uint32(v0+i32(45916)), uint32(v2))
-		store32(mem, uint32(v0+i32(45912)), uint32(v0))
-		store64(mem, uint32(v0+i32(45904)), uint64(v10))
-		store32(mem, uint32(v0+i32(45900)), uint32(i32(0)))
-		store32(mem, uint32(v0+i32(45896)), uint32(v5))
-		memory_zero(mem, uint32(v0+i32(45936)), uint32(i32(9112)))
-		store32(mem, uint64(uint32(v0))+55050, uint32(i32(0)))
-		mem[uint32(v0+i32(55049))] = byte(v8)
-		t61 := v0 + i32(55048)
-		var p62 int32
-		if v9 == i32(3) {
-			p62 = 1
-		}
-		mem[uint32(t61)] = byte(p62)
-		store16(mem, uint32(v0+i32(55054)), uint16(i32(0)))
-		t63 := v0 + i32(699)
-		var p64 int32
-		if v1 == i32(1) {
-			p64 = 1
-		}
-		mem[uint32(t63)] = byte(p64)
-		m.fn400(v0, v6)
-		mem = m.memory
-		{
-			t65 := int32(load32(mem, uint32(v0+i32(328))))
-			v6 = t65
-			if v6 == 0 {
-				goto l7
-			}
-			{
-				t66 := int32(load32(mem, uint64(uint32(v0))+55056))
-				v1 = t66
-				t67 := int32(load32(mem, uint64(uint32(v1))+8))
-				if t67 == i32(1) {
-					goto l8
-				}
-				v9 = v6 + i32(-1)
-				v1 = v1 + i32(5720)
-				v2 = i32(0)
-			l9:
-				{
-					if v9 == v2 {
-						goto l7
-					}
-					v2 = v2 + i32(1)
-					t68 := int32(load32(mem, uint32(v1)))
-					v8 = t68
-					v1 = v1 + i32(5712)
-					if v8 != i32(1) {
-						goto l9
-					}
-				}
-				t69 := v0
-				var p70 int32
-				if uint32(v2) < uint32(v6) {
-					p70 = 1
-				}
-				mem[uint64(uint32(t69))+55100] = byte(p70)
-				v1 = i32(0)
-				if uint32(v2) >= uint32(v6) {
-					goto l0
-				}
-				goto l10
-			}
-		l8:
-			mem[uint64(uint32(v0))+55100] = byte(i32(1))
-		l10:
-			v1 = i32(0)
-			t71 := m.fn824(v0+i32(45736), v7, v4+i32(80), i32(1024))
-			mem = m.memory
-			v2 = t71
-			store32(mem, uint32(v0+i32(196)), uint32(i32(0)))
-			store64(mem, uint32(v0+i32(188)), uint64(i64(0)))
-			if v2 == 0 {
-				goto l0
-			}
-			store32(mem, uint32(v4), uint32(v4+i32(80)))
-			t72 := m.fn406(v3, v2, i32(16797), v4)
-			mem = m.memory
-			v1 = t72
-			goto l0
-		}
-	l7:
-		v1 = i32(0)
-		mem[uint64(uint32(v0))+55100] = byte(i32(0))
-	}
-l0:
-	t73 := int32(load32(mem, uint64(uint32(v4))+4))
-	m.fn399(v0, t73)
-	m.g0 = v4 + i32(1104)
-	return v1
 }
 func (m *Module) fn91(v0 int32) {
 	var v1, v2 int32
 	mem := m.memory
 	t0 := int32(load32(mem, uint32(v0)))
 	v1 = v0 + i32(12)
-	_ = m.fn764(t0, v1)
+	_ = m.fn767(t0, v1)
 	mem = m.memory
 	t2 := int32(load32(mem, uint32(v0)))
 	v2 = v0 + i32(32)
-	_ = m.fn766(t2, v2)
+	_ = m.fn769(t2, v2)
 	mem = m.memory
 	t4 := int32(load32(mem, uint32(v0)))
-	_ = m.fn768(t4, v0+i32(56))
+	_ = m.fn771(t4, v0+i32(56))
 	mem = m.memory
 	store32(mem, uint64(uint32(v0))+63208, uint32(i32(3)))
 	store64(mem, uint64(uint32(v0))+88, uint64(i64(-1)))
 	store32(mem, uint64(uint32(v0))+32, uint32(v0))
 	store32(mem, uint64(uint32(v0))+56, uint32(v0))
 	store32(mem, uint64(uint32(v0))+12, uint32(v0))
-	_ = m.fn765(v1, i32(25))
-	_ = m.fn767(v2, i32(26))
+	_ = m.fn768(v1, i32(25))
+	_ = m.fn770(v2, i32(26))
 }
 func (m *Module) fn92(v0 int32) {
 	var v1 int32
@@ -7045,7 +7005,7 @@ func (m *Module) fn93(v0 int32) {
 				goto l2
 			}
 		l0:
-			t4 := m.fn814()
+			t4 := m.fn817()
 			t5 := int32(load32(m.memory, uint32(v0+i32(8))))
 			if t4 == t5 {
 				goto l2
@@ -7055,7 +7015,7 @@ func (m *Module) fn93(v0 int32) {
 		m.fn101(v0)
 		return
 	l2:
-		t6 := m.fn836()
+		t6 := m.fn840()
 		v3 = t6
 		{
 			t7 := int64(load64(m.memory, uint32(v0+i32(368))))
@@ -7063,7 +7023,7 @@ func (m *Module) fn93(v0 int32) {
 				goto l4
 			}
 			m.fn260(v1, v3)
-			m.fn517(v0 + i32(45624))
+			m.fn518(v0 + i32(45624))
 		}
 	l4:
 		m.fn333(v0+i32(360), v3)
@@ -7138,7 +7098,7 @@ l3:
 				goto l6
 			}
 		l4:
-			t9 := m.fn814()
+			t9 := m.fn817()
 			t10 := int32(load32(m.memory, uint32(v0+i32(8))))
 			if t9 == t10 {
 				goto l6
@@ -7153,11 +7113,11 @@ l3:
 			if t11 == i64(-1) {
 				goto l8
 			}
-			t12 := m.fn836()
+			t12 := m.fn840()
 			m.fn260(v3, t12)
 		}
 	l8:
-		m.fn517(v0 + i32(45624))
+		m.fn518(v0 + i32(45624))
 		t13 := int32(m.memory[uint64(uint32(v0))+63204])
 		if t13 == 0 {
 			goto l7
@@ -7192,7 +7152,7 @@ func (m *Module) fn96(v0 int32) {
 			}
 			m.fn620(v1 + v3)
 			mem = m.memory
-			v3 = v3 + i32(5712)
+			v3 = v3 + i32(5760)
 			t2 := int32(load32(mem, uint64(uint32(v0))+55056))
 			v1 = t2
 			if v1 != 0 {
@@ -7203,7 +7163,7 @@ func (m *Module) fn96(v0 int32) {
 l0:
 	m.fn593(v0 + i32(45672))
 	mem = m.memory
-	fn826(v0 + i32(45736))
+	fn830(v0 + i32(45736))
 	mem = m.memory
 	m.fn574(v0 + i32(45624))
 	mem = m.memory
@@ -7221,7 +7181,7 @@ l0:
 	mem = m.memory
 	t7 := int32(load32(mem, uint64(uint32(v0))+252))
 	m.fn392(v0, t7)
-	fn817(v0 + i32(4))
+	fn821(v0 + i32(4))
 	m.fn392(v0, v0)
 }
 func (m *Module) fn97(v0 int32) {
@@ -7335,9 +7295,9 @@ l1:
 	m.fn330(v0+i32(360), v0+i32(63216))
 	m.fn154(v0 + i32(264))
 	m.fn460(v0 + i32(45624))
-	m.fn775(v0+i32(12), i32(27))
-	m.fn775(v0+i32(32), i32(27))
-	m.fn775(v0+i32(56), i32(27))
+	m.fn778(v0+i32(12), i32(27))
+	m.fn778(v0+i32(32), i32(27))
+	m.fn778(v0+i32(56), i32(27))
 }
 func (m *Module) fn100(v0 int32) {
 	var v1 int32
@@ -7397,7 +7357,7 @@ func (m *Module) fn101(v0 int32) {
 		v1 = v0 + i32(264)
 		m.memory[uint64(uint32(v0))+63207] = byte(i32(1))
 		v2 = v0 + i32(45624)
-		fn818(v2)
+		fn822(v2)
 		m.memory[uint32(v0+i32(697))] = byte(i32(1))
 		{
 			t2 := int32(load32(m.memory, uint32(v0+i32(592))))
@@ -7452,9 +7412,9 @@ func (m *Module) fn101(v0 int32) {
 		m.fn330(v3, v0+i32(63216))
 		m.fn154(v1)
 		m.fn460(v2)
-		m.fn775(v0+i32(12), i32(27))
-		m.fn775(v0+i32(32), i32(27))
-		m.fn775(v0+i32(56), i32(27))
+		m.fn778(v0+i32(12), i32(27))
+		m.fn778(v0+i32(32), i32(27))
+		m.fn778(v0+i32(56), i32(27))
 	}
 }
 func (m *Module) fn102(v0, v1, v2 int32) int32 {
@@ -7466,7 +7426,7 @@ func (m *Module) fn102(v0, v1, v2 int32) int32 {
 			{
 				t0 := int32(mem[uint64(uint32(v0))+63206])
 				if t0 != 0 {
-					m.fn823(i32(47545), i32(36075), i32(169), i32(30851))
+					m.fn827(i32(47963), i32(36493), i32(169), i32(31128))
 					mem = m.memory
 					panic("unreachable")
 				}
@@ -7484,7 +7444,7 @@ func (m *Module) fn102(v0, v1, v2 int32) int32 {
 						goto l4
 					}
 				l2:
-					t3 := m.fn814()
+					t3 := m.fn817()
 					mem = m.memory
 					t4 := int32(load32(mem, uint32(v0+i32(8))))
 					if t3 == t4 {
@@ -7553,7 +7513,7 @@ func (m *Module) fn102(v0, v1, v2 int32) int32 {
 			m.fn317(v1)
 			mem = m.memory
 			store32(mem, uint32(v0+i32(63244)), uint32(i32(28)))
-			t14 := m.fn836()
+			t14 := m.fn840()
 			mem = m.memory
 			t15 := v0 + i32(360)
 			t16 := v0 + i32(63216)
@@ -9109,7 +9069,7 @@ l1:
 		}
 		memory_zero(mem, uint32(v7), uint32(v6))
 		store32(mem, uint64(uint32(v7))+40, uint32(v0))
-		store32(mem, uint32(v7), uint32(i32(48124)))
+		store32(mem, uint32(v7), uint32(i32(48544)))
 		store32(mem, uint64(uint32(v7))+88, uint32(v7+v5))
 		t8 := int64(load64(mem, uint64(uint32(v0))+84))
 		store64(mem, uint64(uint32(v7))+68, uint64(t8))
@@ -9216,7 +9176,7 @@ func (m *Module) fn121(v0, v1, v2 int32, v3 int64) int32 {
 		v5 = v4 + i32(113)
 		t0 := int32(mem[uint32(v5)])
 		if t0 != 0 {
-			m.fn823(i32(35044), i32(35955), i32(385), i32(29613))
+			m.fn827(i32(35462), i32(36373), i32(385), i32(29760))
 			panic("unreachable")
 		}
 		t1 := int32(load32(mem, uint64(uint32(v0))+40))
@@ -9494,7 +9454,7 @@ l0:
 		t13 := int32(load32(mem, uint64(uint32(v0))+32))
 		v4 = t13
 		if v4 == 0 {
-			m.fn823(i32(14397), i32(35955), i32(46), i32(28270))
+			m.fn827(i32(14397), i32(36373), i32(46), i32(28417))
 			panic("unreachable")
 		}
 		t14 := v0
@@ -9619,7 +9579,7 @@ l0:
 		t22 := int32(load32(mem, uint64(uint32(v0))+32))
 		v2 = t22
 		if v2 == 0 {
-			m.fn823(i32(14397), i32(35955), i32(46), i32(28270))
+			m.fn827(i32(14397), i32(36373), i32(46), i32(28417))
 			panic("unreachable")
 		}
 		t23 := v0
@@ -9880,7 +9840,7 @@ l1:
 		t11 := int32(load32(mem, uint32(v1+i32(-64))))
 		v0 = t11
 		if v0 == 0 {
-			m.fn823(i32(14397), i32(35955), i32(46), i32(28270))
+			m.fn827(i32(14397), i32(36373), i32(46), i32(28417))
 			panic("unreachable")
 		}
 		v1 = v1 + i32(-96)
@@ -9967,7 +9927,7 @@ func (m *Module) fn132(v0, v1, v2, v3 int32) int32 {
 						goto l2
 					}
 					t3 := int32(load32(mem, uint32(v0+i32(88))))
-					t4 := m.fn939(t3, v2, v3)
+					t4 := m.fn943(t3, v2, v3)
 					mem = m.memory
 					if t4 != 0 {
 						goto l2
@@ -10014,7 +9974,7 @@ func (m *Module) fn133(v0, v1, v2, v3 int32) int32 {
 						goto l2
 					}
 					t3 := int32(load32(mem, uint32(v5+i32(88))))
-					t4 := m.fn939(t3, v2, v3)
+					t4 := m.fn943(t3, v2, v3)
 					mem = m.memory
 					if t4 != 0 {
 						goto l2
@@ -10422,7 +10382,7 @@ l23:
 		}
 		v6 = p49
 		if uint32(t50) < uint32(v6) {
-			m.fn823(i32(14397), i32(35955), i32(46), i32(28270))
+			m.fn827(i32(14397), i32(36373), i32(46), i32(28417))
 			panic("unreachable")
 		}
 		t51 := v0
@@ -11444,7 +11404,7 @@ func (m *Module) fn148(v0, v1, v2, v3, v4, v5 int32, v6 int64) {
 	mem := m.memory
 	{
 		if v6 == i64(0) {
-			m.fn823(i32(0xaaa3), i32(36021), i32(94), i32(11420))
+			m.fn827(i32(44101), i32(36439), i32(94), i32(11420))
 			panic("unreachable")
 		}
 		v8 = i32(0)
@@ -11496,7 +11456,7 @@ func (m *Module) fn148(v0, v1, v2, v3, v4, v5 int32, v6 int64) {
 		t13 := m.fn136(v3)
 		mem = m.memory
 		store64(mem, uint32(v7), uint64(int64(uint64(t13)>>16)))
-		_ = m.fn913(v0+i32(312), i32(13), i32(10060), v7)
+		_ = m.fn917(v0+i32(312), i32(13), i32(10060), v7)
 		mem = m.memory
 		m.fn309(v0)
 		mem = m.memory
@@ -11786,7 +11746,7 @@ func (m *Module) fn155(v0 int32) {
 		if t0 == 0 {
 			goto l0
 		}
-		m.fn823(i32(38222), i32(36021), i32(163), i32(29623))
+		m.fn827(i32(38640), i32(36439), i32(163), i32(29770))
 		panic("unreachable")
 	}
 l0:
@@ -14841,7 +14801,7 @@ l1:
 		t32 := int32(load32(mem, uint64(uint32(v0))+4))
 		v0 = t32
 		t34 := v3 + i32(16)
-		p33 := i32(48082)
+		p33 := i32(48500)
 		if uint64(v8) < uint64(v9) {
 			p33 = i32(9767)
 		}
@@ -14849,7 +14809,7 @@ l1:
 		t35 := int64(uint64(v9-v2) / uint64(i64(1000)))
 		store64(mem, uint64(uint32(v3))+8, uint64(t35))
 		store32(mem, uint32(v3), uint32(v0+i32(1)))
-		m.fn336(v1, i32(16069), v3)
+		m.fn336(v1, i32(16080), v3)
 	}
 l2:
 	m.g0 = v3 + i32(32)
@@ -14972,7 +14932,7 @@ func (m *Module) fn186(v0 int32, v1 int64) {
 								if t7 == 0 {
 									goto l4
 								}
-								t8 := m.fn951(v6, v7+i32(504))
+								t8 := m.fn954(v6, v7+i32(504))
 								mem = m.memory
 								if t8 == 0 {
 									goto l5
@@ -15022,7 +14982,7 @@ func (m *Module) fn186(v0 int32, v1 int64) {
 						if t13 == 0 {
 							goto l9
 						}
-						t14 := m.fn951(v6, v7+i32(504))
+						t14 := m.fn954(v6, v7+i32(504))
 						mem = m.memory
 						if t14 == 0 {
 							goto l10
@@ -15126,7 +15086,7 @@ func (m *Module) fn187(v0 int32) {
 							if t13 == 0 {
 								goto l4
 							}
-							t14 := m.fn951(v6+i32(504), v4)
+							t14 := m.fn954(v6+i32(504), v4)
 							mem = m.memory
 							if t14 == 0 {
 								goto l2
@@ -15244,7 +15204,7 @@ func (m *Module) fn188(v0, v1 int32, v2 int64) {
 			goto l0
 		}
 		t3 := int32(load32(mem, uint32(v1)))
-		t4 := m.fn951(v6, t3)
+		t4 := m.fn954(v6, t3)
 		mem = m.memory
 		if t4 == 0 {
 			goto l0
@@ -15280,7 +15240,7 @@ func (m *Module) fn188(v0, v1 int32, v2 int64) {
 l0:
 	t15 := int32(load32(mem, uint32(v1)))
 	store32(mem, uint64(uint32(v3))+32, uint32(t15))
-	_ = m.fn913(v6, i32(64), i32(16797), v3+i32(32))
+	_ = m.fn917(v6, i32(64), i32(16808), v3+i32(32))
 	mem = m.memory
 	t17 := int32(load32(mem, uint32(v0)))
 	m.fn186(t17, v2)
@@ -15320,7 +15280,7 @@ l0:
 					if t24 == 0 {
 						goto l3
 					}
-					t25 := m.fn951(v7+i32(504), v6)
+					t25 := m.fn954(v7+i32(504), v6)
 					mem = m.memory
 					if t25 != 0 {
 						goto l3
@@ -15347,7 +15307,7 @@ l2:
 			}
 			mem[uint64(uint32(v0))+14] = byte(i32(1))
 			store32(mem, uint64(uint32(v3))+16, uint32(v7))
-			_ = m.fn913(v5, i32(192), i32(16797), v3+i32(16))
+			_ = m.fn917(v5, i32(192), i32(16808), v3+i32(16))
 			mem = m.memory
 			goto l8
 		}
@@ -15361,7 +15321,7 @@ l2:
 		v7 = t28
 		store32(mem, uint64(uint32(t29))+16, uint32(v7))
 		store32(mem, uint32(v3), uint32(v7+i32(1)))
-		_ = m.fn913(v5, i32(192), i32(10667), v3)
+		_ = m.fn917(v5, i32(192), i32(10667), v3)
 		mem = m.memory
 	}
 l8:
@@ -15525,7 +15485,7 @@ func (m *Module) fn190(v0, v1 int32) int32 {
 					if uint32(v9) < uint32(i32(256)) {
 						p7 = v9
 					}
-					t10 := m.fn939(t8, t9, p7)
+					t10 := m.fn943(t8, t9, p7)
 					mem = m.memory
 					var p11 int32
 					if t10 == 0 {
@@ -15983,7 +15943,7 @@ func (m *Module) fn197(v0, v1 int32) {
 						if uint32(v18) < uint32(i32(256)) {
 							p13 = v18
 						}
-						t16 := m.fn939(t14, t15, p13)
+						t16 := m.fn943(t14, t15, p13)
 						mem = m.memory
 						var p17 int32
 						if t16 == 0 {
@@ -16057,7 +16017,7 @@ func (m *Module) fn197(v0, v1 int32) {
 							if uint32(v4) < uint32(i32(256)) {
 								p27 = v4
 							}
-							t30 := m.fn939(t28, t29, p27)
+							t30 := m.fn943(t28, t29, p27)
 							mem = m.memory
 							var p31 int32
 							if t30 == 0 {
@@ -18328,7 +18288,7 @@ func (m *Module) fn211(v0 int32, v1 int64) int32 {
 	l4:
 		t26 := int32(load32(mem, uint64(uint32(v0))+4))
 		store32(mem, uint32(v2), uint32(t26+i32(1)))
-		m.fn336(v7, i32(30979), v2)
+		m.fn336(v7, i32(31256), v2)
 	}
 l0:
 	m.g0 = v2 + i32(16)
@@ -19311,7 +19271,7 @@ func (m *Module) fn231(v0 int32) {
 		if t1 == 0 {
 			goto l0
 		}
-		m.fn823(i32(35390), i32(36059), i32(200), i32(33815))
+		m.fn827(i32(35808), i32(36477), i32(200), i32(34233))
 		mem = m.memory
 		panic("unreachable")
 	}
@@ -19830,7 +19790,7 @@ l6:
 				if t16 != v3 {
 					goto l8
 				}
-				t17 := m.fn939(v7+i32(64), v4, v3)
+				t17 := m.fn943(v7+i32(64), v4, v3)
 				mem = m.memory
 				if t17 != 0 {
 					goto l8
@@ -20115,7 +20075,7 @@ func (m *Module) fn245(v0 int32) {
 	{
 		t0 := int32(load32(mem, uint32(v0+i32(208))))
 		if t0 != 0 {
-			m.fn823(i32(43657), i32(36004), i32(138), i32(33800))
+			m.fn827(i32(44075), i32(36422), i32(138), i32(34218))
 			panic("unreachable")
 		}
 		{
@@ -20704,7 +20664,7 @@ func (m *Module) fn251(v0, v1, v2 int32, v3 int64) {
 	{
 		t1 := int32(mem[uint64(uint32(v1))+23])
 		if t1&i32(1) == 0 {
-			m.fn823(i32(11063), i32(36120), i32(286), i32(16868))
+			m.fn827(i32(11063), i32(36538), i32(286), i32(16879))
 			panic("unreachable")
 		}
 		store64(mem, uint64(uint32(v0))+48, uint64(v3))
@@ -20766,7 +20726,7 @@ func (m *Module) fn251(v0, v1, v2 int32, v3 int64) {
 			v6 = t15
 			t16 := int32(load32(mem, uint64(uint32(v0))+4))
 			store32(mem, uint64(uint32(v4))+32, uint32(t16+i32(1)))
-			m.fn336(v6, i32(28280), v4+i32(32))
+			m.fn336(v6, i32(28427), v4+i32(32))
 			mem = m.memory
 			if v3 == i64(-1) {
 				goto l2
@@ -20808,7 +20768,7 @@ func (m *Module) fn251(v0, v1, v2 int32, v3 int64) {
 				}
 				t23 := int64(load64(mem, uint64(uint32(v2))+32))
 				store64(mem, uint64(uint32(v4))+16, uint64(i64_rotl(t23, i64(32))))
-				_ = m.fn913(v6, i32(192), i32(16064), v4+i32(16))
+				_ = m.fn917(v6, i32(192), i32(16075), v4+i32(16))
 				mem = m.memory
 				goto l5
 			}
@@ -20830,7 +20790,7 @@ func (m *Module) fn251(v0, v1, v2 int32, v3 int64) {
 			}
 			t28 := int64(load64(mem, uint64(uint32(v2))+32))
 			store64(mem, uint32(v4), uint64(i64_rotl(t28, i64(32))))
-			_ = m.fn913(v0+i32(632), i32(192), i32(16064), v4)
+			_ = m.fn917(v0+i32(632), i32(192), i32(16075), v4)
 			mem = m.memory
 			goto l8
 		}
@@ -21075,11 +21035,11 @@ l5:
 			if t26 != 0 {
 				goto l8
 			}
-			v5 = i32(48082)
+			v5 = i32(48500)
 			goto l9
 		}
 	l8:
-		v5 = i32(47865)
+		v5 = i32(48283)
 		t27 := int32(mem[uint64(uint32(v0))+15])
 		if t27 != 0 {
 			goto l9
@@ -21103,7 +21063,7 @@ l9:
 	store32(mem, uint64(uint32(v3))+8, uint32(v0+i32(632)))
 	store32(mem, uint64(uint32(v3))+4, uint32(v5))
 	store32(mem, uint32(v3), uint32(v4+i32(1)))
-	m.fn336(v10, i32(16168), v3)
+	m.fn336(v10, i32(16179), v3)
 	mem = m.memory
 	{
 		t32 := int32(mem[uint64(uint32(v1))+10])
@@ -21685,7 +21645,7 @@ func (m *Module) fn256(v0, v1 int32) {
 	v5 = t6
 	store32(mem, uint64(uint32(v2))+20, uint32(v1))
 	store32(mem, uint64(uint32(v2))+16, uint32(v5+i32(1)))
-	m.fn336(v3, i32(16648), v2+i32(16))
+	m.fn336(v3, i32(16659), v2+i32(16))
 	mem = m.memory
 	v6 = i64(0)
 	v7 = i32(0)
@@ -21776,7 +21736,7 @@ l0:
 		goto l6
 	}
 	store32(mem, uint32(v2), uint32(v1))
-	_ = m.fn913(v5, i32(192), i32(16797), v2)
+	_ = m.fn917(v5, i32(192), i32(16808), v2)
 	mem = m.memory
 l6:
 	m.fn185(v3, v4)
@@ -21824,7 +21784,7 @@ l6:
 			v5 = t27
 			t28 := int32(load32(mem, uint32(v5)))
 			t29 := int32(load32(mem, uint64(uint32(t28))+4))
-			m.t0[uint(t29)].(func(int32, int32, int32, int32))(v5, v0, v1, i32(48136))
+			m.t0[uint(t29)].(func(int32, int32, int32, int32))(v5, v0, v1, i32(48552))
 			mem = m.memory
 			t30 := int32(mem[uint64(uint32(v1))+22])
 			v5 = v1 + (i32(0)-t30)*i32(24)
@@ -21961,7 +21921,7 @@ l0:
 			v2 = t12
 			t13 := int32(load32(mem, uint32(v2)))
 			t14 := int32(load32(mem, uint64(uint32(t13))+4))
-			m.t0[uint(t14)].(func(int32, int32, int32, int32))(v2, v0, v1, i32(48136))
+			m.t0[uint(t14)].(func(int32, int32, int32, int32))(v2, v0, v1, i32(48552))
 			mem = m.memory
 			t15 := int32(mem[uint64(uint32(v1))+22])
 			v2 = v1 + (i32(0)-t15)*i32(24)
@@ -22134,7 +22094,7 @@ func (m *Module) fn258(v0 int32, v1 int64) {
 					v5 = t26
 					t27 := int32(load32(mem, uint32(v5)))
 					t28 := int32(load32(mem, uint64(uint32(t27))+4))
-					m.t0[uint(t28)].(func(int32, int32, int32, int32))(v5, v0, v3, i32(48176))
+					m.t0[uint(t28)].(func(int32, int32, int32, int32))(v5, v0, v3, i32(48592))
 					mem = m.memory
 					t29 := int32(mem[uint64(uint32(v3))+22])
 					v11 = v3 + (i32(0)-t29)*i32(24)
@@ -22202,7 +22162,7 @@ func (m *Module) fn258(v0 int32, v1 int64) {
 				v5 = t47
 				t48 := int32(load32(mem, uint32(v5)))
 				t49 := int32(load32(mem, uint64(uint32(t48))+4))
-				m.t0[uint(t49)].(func(int32, int32, int32, int32))(v5, v0, v3, i32(48176))
+				m.t0[uint(t49)].(func(int32, int32, int32, int32))(v5, v0, v3, i32(48592))
 				mem = m.memory
 			}
 		l7:
@@ -22231,7 +22191,7 @@ func (m *Module) fn259(v0 int32, v1 int64) int32 {
 			if t1 == 0 {
 				goto l1
 			}
-			v2 = i32(28303)
+			v2 = i32(28450)
 			t2 := int32(load32(mem, uint32(v0)))
 			t3 := int64(load32(mem, uint32(t2+i32(16))))
 			t4 := int64(load64(mem, uint64(uint32(v0))+24))
@@ -22923,15 +22883,15 @@ func (m *Module) fn268(v0, v1, v2 int32) {
 	}
 	store32(mem, uint64(uint32(t4))+20, uint32(p3))
 	store32(mem, uint64(uint32(v3))+16, uint32(v5+i32(1)))
-	m.fn336(v4, i32(16581), v3+i32(16))
+	m.fn336(v4, i32(16592), v3+i32(16))
 	mem = m.memory
 	t6 := v3
-	p5 := i32(48082)
+	p5 := i32(48500)
 	if v2 != 0 {
 		p5 = v2
 	}
 	store32(mem, uint32(t6), uint32(p5))
-	_ = m.fn913(v0+i32(1016), i32(192), i32(16797), v3)
+	_ = m.fn917(v0+i32(1016), i32(192), i32(16808), v3)
 	mem = m.memory
 	t9 := v0
 	p8 := i32(0)
@@ -23593,7 +23553,7 @@ func (m *Module) fn274(v0, v1 int32) {
 				goto l0
 			}
 			t3 := int32(load32(mem, uint64(uint32(v1))+200))
-			m.fn336(t3, i32(30095), i32(0))
+			m.fn336(t3, i32(30372), i32(0))
 			mem = m.memory
 			v3 = i32(7)
 			goto l1
@@ -23964,7 +23924,7 @@ func (m *Module) fn277(v0, v1, v2, v3, v4 int32) {
 				store64(mem, uint64(uint32(t16))+192, uint64(p17))
 				t18 := int64(load64(mem, uint64(uint32(v4))+32))
 				store64(mem, uint32(v5), uint64(i64_rotl(t18, i64(32))))
-				_ = m.fn913(v7+i32(1016), i32(192), i32(16064), v5)
+				_ = m.fn917(v7+i32(1016), i32(192), i32(16075), v5)
 				mem = m.memory
 				m.fn344(v1, v2, i32(6), v3)
 				mem = m.memory
@@ -23976,7 +23936,7 @@ func (m *Module) fn277(v0, v1, v2, v3, v4 int32) {
 					goto l6
 				}
 				t22 := int32(load32(mem, uint64(uint32(v1))+200))
-				m.fn336(t22, i32(30095), i32(0))
+				m.fn336(t22, i32(30372), i32(0))
 				mem = m.memory
 				v8 = i64(7)
 				goto l6
@@ -25151,7 +25111,7 @@ l9:
 		if v6 != v4 {
 			goto l9
 		}
-		t10 := m.fn939(v7, v5, v4)
+		t10 := m.fn943(v7, v5, v4)
 		mem = m.memory
 		if t10 != 0 {
 			goto l9
@@ -26109,7 +26069,7 @@ func (m *Module) fn296(v0, v1, v2 int32) {
 						mem = m.memory
 						store32(mem, uint64(uint32(v3))+4, uint32(t35))
 						store32(mem, uint32(v3), uint32(v8))
-						m.fn336(v7, i32(16561), v3)
+						m.fn336(v7, i32(16572), v3)
 						mem = m.memory
 						t36 := int32(load32(mem, uint64(uint32(v1))+200))
 						v7 = t36
@@ -26391,7 +26351,7 @@ func (m *Module) fn296(v0, v1, v2 int32) {
 						t100 := m.fn362(v2)
 						mem = m.memory
 						store32(mem, uint64(uint32(t99))+16, uint32(t100))
-						m.fn336(v4, i32(16694), v3+i32(16))
+						m.fn336(v4, i32(16705), v3+i32(16))
 						mem = m.memory
 						{
 							t101 := int32(mem[uint64(uint32(v1))+212])
@@ -27231,7 +27191,7 @@ func (m *Module) fn302(v0, v1 int32) {
 		p9 = i32(12705)
 	}
 	store32(mem, uint32(t10), uint32(p9))
-	m.fn336(v3, i32(16572), v2)
+	m.fn336(v3, i32(16583), v2)
 	mem = m.memory
 	{
 		{
@@ -28110,7 +28070,7 @@ func (m *Module) fn314(v0, v1, v2 int32) {
 	mem := m.memory
 	store32(mem, uint64(uint32(v0))+16, uint32(v2))
 	store32(mem, uint64(uint32(v0))+12, uint32(v1))
-	store32(mem, uint32(v0), uint32(i32(48216)))
+	store32(mem, uint32(v0), uint32(i32(48632)))
 	store32(mem, uint32(v0+i32(52)), uint32(i32(41)))
 	t0 := int32(load32(mem, uint64(uint32(v1))+64))
 	t1 := v0
@@ -28953,7 +28913,7 @@ func (m *Module) fn323(v0, v1 int32) {
 									if uint32(v8) < uint32(i32(256)) {
 										p41 = v8
 									}
-									t44 := m.fn939(t42, t43, p41)
+									t44 := m.fn943(t42, t43, p41)
 									mem = m.memory
 									if t44 != 0 {
 										goto l4
@@ -29089,7 +29049,7 @@ func (m *Module) fn324(v0, v1, v2 int32) {
 			if t3 != i32(14) {
 				goto l1
 			}
-			t4 := m.fn939(v4+i32(152), i32(35296), i32(14))
+			t4 := m.fn943(v4+i32(152), i32(35714), i32(14))
 			mem = m.memory
 			if t4 == 0 {
 				return
@@ -29254,7 +29214,7 @@ func (m *Module) fn327(v0, v1 int32) int32 {
 				goto l0
 			}
 			t4 := int32(load32(mem, uint32(v3+i32(80))))
-			t5 := m.fn939(v5+i32(152), t4, v4)
+			t5 := m.fn943(v5+i32(152), t4, v4)
 			mem = m.memory
 			if t5 == 0 {
 				goto l1
@@ -29283,7 +29243,7 @@ func (m *Module) fn327(v0, v1 int32) int32 {
 		}
 		v4 = v7
 		t11 := int32(load32(mem, uint64(uint32(v5))+88))
-		t12 := m.fn939(v6+i32(152), t11, v7)
+		t12 := m.fn943(v6+i32(152), t11, v7)
 		mem = m.memory
 		if t12 != 0 {
 			goto l3
@@ -29327,7 +29287,7 @@ func (m *Module) fn328(v0, v1 int32) int32 {
 						if t3 != i32(14) {
 							goto l2
 						}
-						t4 := m.fn939(v3+i32(30), i32(35296), i32(14))
+						t4 := m.fn943(v3+i32(30), i32(35714), i32(14))
 						mem = m.memory
 						if t4 == 0 {
 							goto l1
@@ -29355,7 +29315,7 @@ func (m *Module) fn328(v0, v1 int32) int32 {
 						if uint32(v8) < uint32(i32(256)) {
 							p8 = v8
 						}
-						t11 := m.fn939(t9, t10, p8)
+						t11 := m.fn943(t9, t10, p8)
 						mem = m.memory
 						if t11 != 0 {
 							goto l1
@@ -29817,28 +29777,28 @@ func (m *Module) fn335(v0, v1 int32) int32 {
 			goto l0
 		}
 		t1 := int32(int8(mem[uint64(uint32(v0))+28]))
-		t2 := m.fn938(i32(10220), t1, i32(16))
+		t2 := m.fn942(i32(10220), t1, i32(16))
 		mem = m.memory
 		v1 = t2
 		if v1 == 0 {
 			goto l0
 		}
 		t3 := int32(int8(mem[uint64(uint32(v0))+29]))
-		t4 := m.fn938(i32(10220), t3, i32(16))
+		t4 := m.fn942(i32(10220), t3, i32(16))
 		mem = m.memory
 		v3 = t4
 		if v3 == 0 {
 			goto l0
 		}
 		t5 := int32(int8(mem[uint64(uint32(v0))+30]))
-		t6 := m.fn938(i32(10220), t5, i32(16))
+		t6 := m.fn942(i32(10220), t5, i32(16))
 		mem = m.memory
 		v4 = t6
 		if v4 == 0 {
 			goto l0
 		}
 		t7 := int32(int8(mem[uint64(uint32(v0))+31]))
-		t8 := m.fn938(i32(10220), t7, i32(16))
+		t8 := m.fn942(i32(10220), t7, i32(16))
 		v0 = t8
 		if v0 == 0 {
 			goto l0
@@ -29892,7 +29852,7 @@ func (m *Module) fn336(v0, v1, v2 int32) {
 			goto l0
 		}
 		store32(mem, uint64(uint32(v3))+12, uint32(v2))
-		_ = m.fn925(v3+i32(16), i32(256), v1, v2)
+		_ = m.fn929(v3+i32(16), i32(256), v1, v2)
 		mem = m.memory
 		t4 := int32(load32(mem, uint64(uint32(v0))+4))
 		t5 := int32(load32(mem, uint32(v0)))
@@ -29968,7 +29928,7 @@ func (m *Module) fn340(v0 int32, v1 int64) {
 	{
 		t4 := int32(load32(mem, uint64(uint32(v3))+84))
 		if t4 == 0 {
-			m.fn823(i32(0xaaad), i32(29851), i32(50), i32(28624))
+			m.fn827(i32(44111), i32(30128), i32(50), i32(28771))
 			panic("unreachable")
 		}
 		v5 = v3 + i32(84)
@@ -31994,7 +31954,7 @@ func (m *Module) fn357(v0, v1, v2, v3, v4 int32) int32 {
 	t0 := m.g0
 	v5 = t0 - i32(192)
 	m.g0 = v5
-	t1 := m.fn956(v3)
+	t1 := m.fn959(v3)
 	v6 = t1 + i32(1)
 	v7 = i32(0)
 	mem := m.memory
@@ -32014,12 +31974,12 @@ func (m *Module) fn357(v0, v1, v2, v3, v4 int32) int32 {
 			if v10 == 0 {
 				goto l1
 			}
-			t5 := m.fn956(v10)
+			t5 := m.fn959(v10)
 			mem = m.memory
 			v7 = v7 + t5 + i32(1)
 		}
 	l1:
-		v9 = v9 + i32(5712)
+		v9 = v9 + i32(5760)
 		v8 = v8 + i32(-1)
 		if v8 != 0 {
 			goto l2
@@ -32041,13 +32001,13 @@ l0:
 			goto l4
 		}
 	l3:
-		t8 := m.fn946(v11, v3)
+		t8 := m.fn950(v11, v3)
 		mem = m.memory
 		v12 = t8
 		{
 			{
 				{
-					t9 := m.fn949(v11, i32(10))
+					t9 := m.fn952(v11, i32(10))
 					mem = m.memory
 					v8 = t9
 					if v8 != 0 {
@@ -32061,7 +32021,7 @@ l0:
 			l7:
 				{
 					v9 = v9 + i32(1)
-					t10 := m.fn949(v8+i32(1), i32(10))
+					t10 := m.fn952(v8+i32(1), i32(10))
 					mem = m.memory
 					v8 = t10
 					if v8 != 0 {
@@ -32107,7 +32067,7 @@ l0:
 			l10:
 				t15 := int32(mem[uint32(v10)])
 				store32(mem, uint64(uint32(v5))+16, uint32(t15))
-				t16 := m.fn406(v4, i32(-1), i32(28978), v5+i32(16))
+				t16 := m.fn406(v4, i32(-1), i32(29125), v5+i32(16))
 				mem = m.memory
 				v7 = t16
 				if v7 != 0 {
@@ -32132,7 +32092,7 @@ l0:
 						goto l14
 					}
 					v7 = i32(0)
-					t18 := m.fn953(v8, i32(48078))
+					t18 := m.fn956(v8, i32(48496))
 					mem = m.memory
 					mem[uint32(v8+t18)] = byte(i32(0))
 					t19 := m.fn466(v5+i32(176), v8)
@@ -32145,7 +32105,7 @@ l0:
 					}
 					store32(mem, uint64(uint32(v5))+4, uint32(v13))
 					store32(mem, uint32(v5), uint32(v8))
-					t20 := m.fn406(v4, i32(-1), i32(16623), v5)
+					t20 := m.fn406(v4, i32(-1), i32(16634), v5)
 					mem = m.memory
 					v7 = t20
 				}
@@ -32154,7 +32114,7 @@ l0:
 					if uint32(v10) >= uint32(v9) {
 						goto l15
 					}
-					t21 := m.fn956(v8)
+					t21 := m.fn959(v8)
 					mem = m.memory
 					v8 = t21 + v8 + i32(1)
 				}
@@ -32169,7 +32129,7 @@ l0:
 		l8:
 			store32(mem, uint64(uint32(v5))+36, uint32(v8))
 			store32(mem, uint64(uint32(v5))+32, uint32(v9))
-			t22 := m.fn406(v4, i32(-1), i32(15657), v5+i32(32))
+			t22 := m.fn406(v4, i32(-1), i32(15668), v5+i32(32))
 			mem = m.memory
 			v7 = t22
 			if v7 == 0 {
@@ -32200,14 +32160,14 @@ l0:
 					goto l18
 				}
 				store32(mem, uint32(v6), uint32(v10))
-				t26 := m.fn946(v10, v13)
+				t26 := m.fn950(v10, v13)
 				mem = m.memory
 				v10 = t26 + i32(1)
 				t27 := int32(load32(mem, uint64(uint32(v0))+328))
 				v7 = t27
 			}
 		l18:
-			v9 = v9 + i32(5712)
+			v9 = v9 + i32(5760)
 			v8 = v8 + i32(1)
 			if uint32(v8) < uint32(v7) {
 				goto l19
@@ -32244,7 +32204,7 @@ l0:
 					v7 = t31
 				}
 			l22:
-				store32(mem, uint64(uint32(v6+v7*i32(5712)))+1676, uint32(v13))
+				store32(mem, uint64(uint32(v6+v7*i32(5760)))+1676, uint32(v13))
 				t32 := int32(load32(mem, uint32(v9+i32(4))))
 				v7 = t32
 				{
@@ -32258,7 +32218,7 @@ l0:
 					v13 = t33
 				}
 			l24:
-				store32(mem, uint64(uint32(v6+v13*i32(5712)))+1676, uint32(v7))
+				store32(mem, uint64(uint32(v6+v13*i32(5760)))+1676, uint32(v7))
 				v10 = v10 + i32(8)
 				v9 = v9 + i32(8)
 				t34 := v1
@@ -32283,7 +32243,7 @@ l0:
 				v8 = t37
 			}
 		l26:
-			store32(mem, uint64(uint32(v6+v8*i32(5712)))+1676, uint32(v9))
+			store32(mem, uint64(uint32(v6+v8*i32(5760)))+1676, uint32(v9))
 		}
 	l20:
 		t38 := int32(load32(mem, uint64(uint32(v0))+252))
@@ -32293,7 +32253,7 @@ l0:
 		v7 = i32(0)
 		v9 = i32(0)
 		{
-			t39 := m.fn949(v3, i32(10))
+			t39 := m.fn952(v3, i32(10))
 			mem = m.memory
 			v8 = t39
 			if v8 == 0 {
@@ -32303,7 +32263,7 @@ l0:
 		l28:
 			{
 				v9 = v9 + i32(1)
-				t40 := m.fn949(v8+i32(1), i32(10))
+				t40 := m.fn952(v8+i32(1), i32(10))
 				mem = m.memory
 				v8 = t40
 				if v8 != 0 {
@@ -32341,7 +32301,7 @@ func (m *Module) fn358(v0, v1, v2, v3, v4 int32) int32 {
 					if v6&i32(255) != 0 {
 						goto l1
 					}
-					t2 := m.fn949(v3, i32(10))
+					t2 := m.fn952(v3, i32(10))
 					mem = m.memory
 					v7 = t2
 					if v7 == 0 {
@@ -32351,7 +32311,7 @@ func (m *Module) fn358(v0, v1, v2, v3, v4 int32) int32 {
 				l3:
 					{
 						v8 = v8 + i32(1)
-						t3 := m.fn949(v7+i32(1), i32(10))
+						t3 := m.fn952(v7+i32(1), i32(10))
 						mem = m.memory
 						v7 = t3
 						if v7 != 0 {
@@ -32375,12 +32335,12 @@ func (m *Module) fn358(v0, v1, v2, v3, v4 int32) int32 {
 						v11 = i32(0)
 					l9:
 						{
-							t6 := int32(load32(mem, uint64(uint32(v10+v11*i32(5712)))+1676))
+							t6 := int32(load32(mem, uint64(uint32(v10+v11*i32(5760)))+1676))
 							v12 = t6
 							if v12 == 0 {
 								goto l5
 							}
-							t7 := m.fn956(v12)
+							t7 := m.fn959(v12)
 							mem = m.memory
 							v13 = t7
 							t8 := int32(mem[uint32(v3)])
@@ -32391,13 +32351,13 @@ func (m *Module) fn358(v0, v1, v2, v3, v4 int32) int32 {
 						l8:
 							{
 								{
-									t9 := m.fn953(v8, i32(48078))
+									t9 := m.fn956(v8, i32(48496))
 									mem = m.memory
 									v7 = t9
 									if v7 != v13 {
 										goto l6
 									}
-									t10 := m.fn939(v8, v12, v13)
+									t10 := m.fn943(v8, v12, v13)
 									mem = m.memory
 									if t10 == 0 {
 										goto l7
@@ -32483,7 +32443,7 @@ func (m *Module) fn358(v0, v1, v2, v3, v4 int32) int32 {
 		l12:
 			t24 := int32(mem[uint32(v13)])
 			store32(mem, uint32(v5), uint32(t24))
-			t25 := m.fn406(v4, i32(-1), i32(28978), v5)
+			t25 := m.fn406(v4, i32(-1), i32(29125), v5)
 			mem = m.memory
 			v6 = t25
 			if v6 != 0 {
@@ -32518,13 +32478,13 @@ func (m *Module) fn358(v0, v1, v2, v3, v4 int32) int32 {
 		l16:
 			{
 				t29 := int32(load32(mem, uint32(v8)))
-				store32(mem, uint64(uint32(v7+t29*i32(5712)))+1676, uint32(v13))
+				store32(mem, uint64(uint32(v7+t29*i32(5760)))+1676, uint32(v13))
 				t30 := int32(load32(mem, uint32(v8+i32(4))))
-				store32(mem, uint64(uint32(v7+t30*i32(5712)))+1676, uint32(v13))
+				store32(mem, uint64(uint32(v7+t30*i32(5760)))+1676, uint32(v13))
 				t31 := int32(load32(mem, uint32(v8+i32(8))))
-				store32(mem, uint64(uint32(v7+t31*i32(5712)))+1676, uint32(v13))
+				store32(mem, uint64(uint32(v7+t31*i32(5760)))+1676, uint32(v13))
 				t32 := int32(load32(mem, uint32(v8+i32(12))))
-				store32(mem, uint64(uint32(v7+t32*i32(5712)))+1676, uint32(v13))
+				store32(mem, uint64(uint32(v7+t32*i32(5760)))+1676, uint32(v13))
 				v8 = v8 + i32(16)
 				t33 := v3
 				v11 = v11 + i32(4)
@@ -32545,7 +32505,7 @@ func (m *Module) fn358(v0, v1, v2, v3, v4 int32) int32 {
 	l17:
 		{
 			t36 := int32(load32(mem, uint32(v8)))
-			store32(mem, uint64(uint32(v7+t36*i32(5712)))+1676, uint32(v13))
+			store32(mem, uint64(uint32(v7+t36*i32(5760)))+1676, uint32(v13))
 			v8 = v8 + i32(4)
 			v12 = v12 + i32(-1)
 			if v12 != 0 {
@@ -32604,7 +32564,7 @@ l4:
 				goto l3
 			}
 		l2:
-			t8 := m.fn814()
+			t8 := m.fn817()
 			mem = m.memory
 			t9 := int32(load32(mem, uint64(uint32(v0))+8))
 			var p10 int32
@@ -32689,7 +32649,7 @@ func (m *Module) fn362(v0 int32) int32 {
 		if uint32(v0) > uint32(i32(16)) {
 			goto l0
 		}
-		t0 := int32(load32(m.memory, uint32(v0<<2+i32(48256))))
+		t0 := int32(load32(m.memory, uint32(v0<<2+i32(48672))))
 		v1 = t0
 	}
 l0:
@@ -32697,13 +32657,13 @@ l0:
 }
 func (m *Module) fn363(v0 int32) int32 {
 	var v1 int32
-	v1 = i32(27966)
+	v1 = i32(27977)
 	{
 		v0 = v0 + i32(16)
 		if uint32(v0) > uint32(i32(16)) {
 			goto l0
 		}
-		t0 := int32(load32(m.memory, uint32(v0<<2+i32(48324))))
+		t0 := int32(load32(m.memory, uint32(v0<<2+i32(48740))))
 		v1 = t0
 	}
 l0:
@@ -32711,12 +32671,12 @@ l0:
 }
 func (m *Module) fn364(v0 int32) int32 {
 	var v1 int32
-	v1 = i32(27966)
+	v1 = i32(27977)
 	{
 		if uint32(v0) > uint32(i32(7)) {
 			goto l0
 		}
-		t0 := int32(load32(m.memory, uint32(v0<<2+i32(48224))))
+		t0 := int32(load32(m.memory, uint32(v0<<2+i32(48640))))
 		v1 = t0
 	}
 l0:
@@ -32806,7 +32766,7 @@ l0:
 				goto l1
 			}
 		l3:
-			t6 := m.fn814()
+			t6 := m.fn817()
 			mem = m.memory
 			t7 := int32(load32(mem, uint32(v8+i32(8))))
 			if t6 != t7 {
@@ -32835,7 +32795,7 @@ l0:
 				}
 			l4:
 				v8 = i32(-13)
-				t11 := m.fn814()
+				t11 := m.fn817()
 				mem = m.memory
 				t12 := int32(load32(mem, uint32(v7+i32(8))))
 				if t11 != t12 {
@@ -33011,7 +32971,7 @@ func (m *Module) fn370(v0 int32) {
 		}
 		t0 := int32(mem[uint32(v0+i32(96))])
 		if t0 != 0 {
-			m.fn823(i32(47594), i32(35974), i32(122), i32(33829))
+			m.fn827(i32(48012), i32(36392), i32(122), i32(34247))
 			panic("unreachable")
 		}
 		{
@@ -33038,7 +32998,7 @@ func (m *Module) fn370(v0 int32) {
 				goto l4
 			}
 		l3:
-			t6 := m.fn814()
+			t6 := m.fn817()
 			mem = m.memory
 			t7 := int32(load32(mem, uint32(v1+i32(8))))
 			if t6 == t7 {
@@ -33063,7 +33023,7 @@ func (m *Module) fn370(v0 int32) {
 			}
 		l5:
 			v2 = v1 + i32(8)
-			t11 := m.fn814()
+			t11 := m.fn817()
 			mem = m.memory
 			v3 = t11
 			t12 := int32(load32(mem, uint32(v0)))
@@ -33090,7 +33050,7 @@ l7:
 	m.fn231(v0 + i32(80))
 	return
 l4:
-	m.fn823(i32(47369), i32(35974), i32(123), i32(33829))
+	m.fn827(i32(47787), i32(36392), i32(123), i32(34247))
 	panic("unreachable")
 }
 func (m *Module) fn371(v0 int32, v1 int64, v2, v3 int32) int32 {
@@ -33296,7 +33256,7 @@ func (m *Module) fn375(v0 int32) int32 {
 			}
 		l1:
 			v1 = i32(-13)
-			t3 := m.fn814()
+			t3 := m.fn817()
 			mem = m.memory
 			t4 := int32(load32(mem, uint32(v2+i32(8))))
 			if t3 != t4 {
@@ -33330,7 +33290,7 @@ func (m *Module) fn375(v0 int32) int32 {
 			}
 		l4:
 			v1 = i32(-14)
-			t10 := m.fn814()
+			t10 := m.fn817()
 			mem = m.memory
 			t11 := int32(load32(mem, uint32(v2+i32(8))))
 			if t10 == t11 {
@@ -33411,7 +33371,7 @@ func (m *Module) fn376(v0 int32) int32 {
 				goto l0
 			}
 		l1:
-			t3 := m.fn814()
+			t3 := m.fn817()
 			mem = m.memory
 			t4 := int32(load32(mem, uint32(v2+i32(8))))
 			if t3 != t4 {
@@ -33419,7 +33379,7 @@ func (m *Module) fn376(v0 int32) int32 {
 			}
 		}
 	l2:
-		t5 := m.fn836()
+		t5 := m.fn840()
 		mem = m.memory
 		t6 := int64(load64(mem, uint32(v0+i32(272))))
 		var p7 int32
@@ -33457,7 +33417,7 @@ func (m *Module) fn377(v0 int32) int64 {
 				goto l0
 			}
 		l1:
-			t3 := m.fn814()
+			t3 := m.fn817()
 			mem = m.memory
 			t4 := int32(load32(mem, uint32(v2+i32(8))))
 			if t3 != t4 {
@@ -33467,7 +33427,7 @@ func (m *Module) fn377(v0 int32) int64 {
 	l2:
 		t5 := int64(load64(mem, uint32(v0+i32(272))))
 		v1 = t5
-		t6 := m.fn836()
+		t6 := m.fn840()
 		v4 = v1 - t6
 		p7 := v4
 		if uint64(v4) > uint64(v1) {
@@ -33503,7 +33463,7 @@ func (m *Module) fn378(v0, v1 int32) int32 {
 				goto l0
 			}
 		l1:
-			t3 := m.fn814()
+			t3 := m.fn817()
 			mem = m.memory
 			t4 := int32(load32(mem, uint32(v3+i32(8))))
 			if t3 != t4 {
@@ -33511,7 +33471,7 @@ func (m *Module) fn378(v0, v1 int32) int32 {
 			}
 		}
 	l2:
-		t5 := m.fn836()
+		t5 := m.fn840()
 		mem = m.memory
 		t6 := int64(load64(mem, uint32(v0+i32(272))))
 		if uint64(t5) >= uint64(t6) {
@@ -33558,7 +33518,7 @@ func (m *Module) fn379(v0 int32) int64 {
 				goto l0
 			}
 		l1:
-			t3 := m.fn814()
+			t3 := m.fn817()
 			mem = m.memory
 			t4 := int32(load32(mem, uint32(v2+i32(8))))
 			if t3 != t4 {
@@ -33566,7 +33526,7 @@ func (m *Module) fn379(v0 int32) int64 {
 			}
 		}
 	l2:
-		t5 := m.fn836()
+		t5 := m.fn840()
 		mem = m.memory
 		t6 := int64(load64(mem, uint32(v0+i32(272))))
 		if uint64(t5) >= uint64(t6) {
@@ -33608,16 +33568,16 @@ func (m *Module) fn380(v0 int32, v1 int64) {
 func (m *Module) fn381(v0 int32) int32 {
 	var v1, v2, v3, v4, v5 int32
 	t0 := m.g0
-	v1 = t0 - i32(1584)
+	v1 = t0 - i32(1600)
 	m.g0 = v1
 	mem := m.memory
 	t1 := int32(load32(mem, uint32(v0+i32(220))))
 	v2 = t1
-	memory_zero(mem, uint32(v1+i32(288)), uint32(i32(256)))
-	store32(mem, uint64(uint32(v1))+156, uint32(i32(256)))
+	memory_zero(mem, uint32(v1+i32(304)), uint32(i32(256)))
+	store32(mem, uint64(uint32(v1))+172, uint32(i32(256)))
 	{
 		t2 := int32(load32(mem, uint32(v0+i32(172))))
-		t3 := m.fn956(t2)
+		t3 := m.fn959(t2)
 		mem = m.memory
 		t4 := m.fn391(v0, t3+i32(554))
 		mem = m.memory
@@ -33625,116 +33585,130 @@ func (m *Module) fn381(v0 int32) int32 {
 		if v3 == 0 {
 			goto l0
 		}
-		_ = m.fn813(v1+i32(288), v1+i32(156))
+		_ = m.fn816(v1+i32(304), v1+i32(172))
 		mem = m.memory
-		t6 := m.fn819()
+		t6 := m.fn823()
 		mem = m.memory
 		v4 = t6
-		t7 := m.fn909(i32(34240), i32(31250))
-		mem = m.memory
-		v5 = t7
-		store32(mem, uint64(uint32(v1))+144, uint32(v4))
-		_ = m.fn913(v1+i32(240), i32(33), i32(10287), v1+i32(144))
-		mem = m.memory
-		if v5 == 0 {
-			goto l1
-		}
-	l3:
-		{
-			t9 := m.fn897(v1+i32(560), i32(512), v5)
-			mem = m.memory
-			if t9 == 0 {
-				goto l2
-			}
-			store32(mem, uint64(uint32(v1))+132, uint32(v1+i32(556)))
-			store32(mem, uint64(uint32(v1))+128, uint32(v1+i32(160)))
-			t10 := m.fn915(v1+i32(560), i32(39259), v1+i32(128))
-			mem = m.memory
-			if t10 != i32(2) {
-				goto l3
-			}
-			t11 := int32(load32(mem, uint64(uint32(v1))+556))
-			if t11 != v4 {
-				goto l3
-			}
-		}
-		store32(mem, uint64(uint32(v1))+112, uint32(v1+i32(160)))
-		_ = m.fn913(v1+i32(240), i32(33), i32(16797), v1+i32(112))
-		mem = m.memory
-	l2:
-		_ = m.fn893(v5)
-		mem = m.memory
-	l1:
-		store32(mem, uint64(uint32(v1))+556, uint32(i32(1024)))
 		{
 			{
-				t14 := m.fn812(v1+i32(560), v1+i32(556))
+				t7 := m.fn818()
 				mem = m.memory
-				if t14 == 0 {
-					goto l4
+				if t7 == 0 {
+					goto l1
 				}
-				mem[uint64(uint32(v1))+160] = byte(i32(0))
-				goto l5
+				store32(mem, uint64(uint32(v1))+112, uint32(v4))
+				_ = m.fn917(v1+i32(256), i32(33), i32(10287), v1+i32(112))
+				mem = m.memory
+				goto l2
+			}
+		l1:
+			t9 := m.fn913(i32(34658), i32(31527))
+			mem = m.memory
+			v5 = t9
+			store32(mem, uint64(uint32(v1))+160, uint32(v4))
+			_ = m.fn917(v1+i32(256), i32(33), i32(10287), v1+i32(160))
+			mem = m.memory
+			if v5 == 0 {
+				goto l2
 			}
 		l4:
-			t15 := m.fn962(v1+i32(560), i32(47))
-			mem = m.memory
-			v5 = t15
-			store32(mem, uint64(uint32(v1))+96, uint32(i32(64)))
-			t17 := v1
-			p16 := v1 + i32(560)
-			if v5 != 0 {
-				p16 = v5 + i32(1)
+			{
+				t11 := m.fn901(v1+i32(576), i32(512), v5)
+				mem = m.memory
+				if t11 == 0 {
+					goto l3
+				}
+				store32(mem, uint64(uint32(v1))+148, uint32(v1+i32(572)))
+				store32(mem, uint64(uint32(v1))+144, uint32(v1+i32(176)))
+				t12 := m.fn919(v1+i32(576), i32(39677), v1+i32(144))
+				mem = m.memory
+				if t12 != i32(2) {
+					goto l4
+				}
+				t13 := int32(load32(mem, uint64(uint32(v1))+572))
+				if t13 != v4 {
+					goto l4
+				}
 			}
-			store32(mem, uint64(uint32(t17))+100, uint32(p16))
-			_ = m.fn913(v1+i32(160), i32(65), i32(16064), v1+i32(96))
+			store32(mem, uint64(uint32(v1))+128, uint32(v1+i32(176)))
+			_ = m.fn917(v1+i32(256), i32(33), i32(16808), v1+i32(128))
+			mem = m.memory
+		l3:
+			_ = m.fn897(v5)
 			mem = m.memory
 		}
-	l5:
-		t19 := m.fn814()
+	l2:
+		store32(mem, uint64(uint32(v1))+572, uint32(i32(1024)))
+		{
+			{
+				t16 := m.fn815(v1+i32(576), v1+i32(572))
+				mem = m.memory
+				if t16 == 0 {
+					goto l5
+				}
+				mem[uint64(uint32(v1))+176] = byte(i32(0))
+				goto l6
+			}
+		l5:
+			t17 := m.fn965(v1+i32(576), i32(47))
+			mem = m.memory
+			v5 = t17
+			store32(mem, uint64(uint32(v1))+96, uint32(i32(64)))
+			t19 := v1
+			p18 := v1 + i32(576)
+			if v5 != 0 {
+				p18 = v5 + i32(1)
+			}
+			store32(mem, uint64(uint32(t19))+100, uint32(p18))
+			_ = m.fn917(v1+i32(176), i32(65), i32(16075), v1+i32(96))
+			mem = m.memory
+		}
+	l6:
+		t21 := m.fn817()
 		mem = m.memory
-		store32(mem, uint64(uint32(v1))+80, uint32(t19))
-		_ = m.fn913(v1+i32(560), i32(24), i32(35001), v1+i32(80))
+		store32(mem, uint64(uint32(v1))+80, uint32(t21))
+		_ = m.fn917(v1+i32(576), i32(24), i32(35419), v1+i32(80))
 		mem = m.memory
-		t21 := int32(load32(mem, uint64(uint32(v0))+172))
-		t22 := m.fn946(v3, t21)
-		mem = m.memory
-		v5 = t22
-		store32(mem, uint64(uint32(v1))+64, uint32(i32(10636)))
-		t23 := m.fn914(v5, i32(39233), v1+i32(64))
-		mem = m.memory
-		t24 := m.fn703(v5+t23, v1+i32(288), i32(64), i32(44779))
+		t23 := int32(load32(mem, uint64(uint32(v0))+172))
+		t24 := m.fn950(v3, t23)
 		mem = m.memory
 		v5 = t24
-		store32(mem, uint64(uint32(v1))+48, uint32(i32(35005)))
-		t25 := m.fn914(v5, i32(39233), v1+i32(48))
+		store32(mem, uint64(uint32(v1))+64, uint32(i32(10636)))
+		t25 := m.fn918(v5, i32(39651), v1+i32(64))
 		mem = m.memory
-		t26 := m.fn703(v5+t25, v1+i32(560), i32(24), i32(44779))
+		t26 := m.fn703(v5+t25, v1+i32(304), i32(64), i32(45197))
 		mem = m.memory
 		v5 = t26
-		store32(mem, uint64(uint32(v1))+32, uint32(i32(27380)))
-		t27 := m.fn914(v5, i32(39233), v1+i32(32))
+		store32(mem, uint64(uint32(v1))+48, uint32(i32(35423)))
+		t27 := m.fn918(v5, i32(39651), v1+i32(48))
 		mem = m.memory
-		t28 := m.fn703(v5+t27, v1+i32(240), i32(32), i32(44779))
+		t28 := m.fn703(v5+t27, v1+i32(576), i32(24), i32(45197))
 		mem = m.memory
 		v5 = t28
-		store32(mem, uint64(uint32(v1))+16, uint32(i32(16864)))
-		t29 := m.fn914(v5, i32(39233), v1+i32(16))
+		store32(mem, uint64(uint32(v1))+32, uint32(i32(27391)))
+		t29 := m.fn918(v5, i32(39651), v1+i32(32))
 		mem = m.memory
-		t31 := v5 + t29
-		p30 := v1 + i32(160)
+		t30 := m.fn703(v5+t29, v1+i32(256), i32(32), i32(45197))
+		mem = m.memory
+		v5 = t30
+		store32(mem, uint64(uint32(v1))+16, uint32(i32(16875)))
+		t31 := m.fn918(v5, i32(39651), v1+i32(16))
+		mem = m.memory
+		t33 := v5 + t31
+		p32 := v1 + i32(176)
 		if v2 != 0 {
-			p30 = v2
+			p32 = v2
 		}
-		t32 := m.fn703(t31, p30, i32(64), i32(44779))
+		t34 := m.fn703(t33, p32, i32(64), i32(45197))
 		mem = m.memory
-		v5 = t32
-		store32(mem, uint64(uint32(v1))+4, uint32(v0+i32(55101)))
+		v5 = t34
+		store32(mem, uint64(uint32(v1))+4, uint32(v0+i32(55102)))
 		store32(mem, uint32(v1), uint32(i32(10)))
-		_ = m.fn914(v5, i32(16035), v1)
+		_ = m.fn918(v5, i32(16046), v1)
 	}
 l0:
-	m.g0 = v1 + i32(1584)
+	m.g0 = v1 + i32(1600)
 	return v3
 }
 func (m *Module) fn382(v0 int32, v1 int64) {
@@ -33922,7 +33896,7 @@ func (m *Module) fn386(v0, v1, v2, v3, v4 int32) int32 {
 				goto l1
 			}
 			t3 := int32(load32(mem, uint64(uint32(v5))+144))
-			t4 := m.fn406(t3, i32(-1), i32(35561), i32(0))
+			t4 := m.fn406(t3, i32(-1), i32(35979), i32(0))
 			mem = m.memory
 			v4 = t4
 			goto l0
@@ -33938,7 +33912,7 @@ func (m *Module) fn386(v0, v1, v2, v3, v4 int32) int32 {
 		l2:
 			store32(mem, uint32(v5), uint32(i32(16)))
 			t5 := int32(load32(mem, uint64(uint32(v5))+144))
-			t6 := m.fn406(t5, i32(-1), i32(35723), v5)
+			t6 := m.fn406(t5, i32(-1), i32(36141), v5)
 			mem = m.memory
 			v4 = t6
 			goto l0
@@ -33948,12 +33922,12 @@ func (m *Module) fn386(v0, v1, v2, v3, v4 int32) int32 {
 			if uint32(v3) < uint32(i32(2)) {
 				goto l4
 			}
-			v4 = i32(27974)
+			v4 = i32(27985)
 			t7 := int32(mem[uint64(uint32(v5))+113])
 			if t7 != 0 {
 				goto l5
 			}
-			v4 = i32(34006)
+			v4 = i32(34424)
 			t8 := int32(mem[uint64(uint32(v5))+136])
 			if t8 != 0 {
 				goto l5
@@ -33970,7 +33944,7 @@ func (m *Module) fn386(v0, v1, v2, v3, v4 int32) int32 {
 			if v8 != 0 {
 				goto l6
 			}
-			v4 = i32(38328)
+			v4 = i32(38746)
 			goto l5
 		}
 	l6:
@@ -33980,7 +33954,7 @@ func (m *Module) fn386(v0, v1, v2, v3, v4 int32) int32 {
 			if v9 != i32(-1) {
 				goto l7
 			}
-			t11 := m.fn956(v8)
+			t11 := m.fn959(v8)
 			mem = m.memory
 			v9 = t11
 		}
@@ -34007,7 +33981,7 @@ func (m *Module) fn386(v0, v1, v2, v3, v4 int32) int32 {
 			if v12 != 0 {
 				p18 = t15
 			}
-			t19 := m.fn939(t14, t12, p18)
+			t19 := m.fn943(t14, t12, p18)
 			mem = m.memory
 			v13 = t19
 			t20 := v13
@@ -34024,7 +33998,7 @@ func (m *Module) fn386(v0, v1, v2, v3, v4 int32) int32 {
 				if v11 != 0 {
 					goto l11
 				}
-				v4 = i32(34143)
+				v4 = i32(34561)
 				goto l5
 			}
 			t23 := int64(load64(mem, uint32(v4)))
@@ -34096,10 +34070,10 @@ func (m *Module) fn386(v0, v1, v2, v3, v4 int32) int32 {
 						if uint32(v3) < uint32(i32(2)) {
 							goto l18
 						}
-						v10 = i32(15760)
+						v10 = i32(15771)
 						goto l19
 					l18:
-						v10 = i32(28694)
+						v10 = i32(28841)
 						t36 := int32(load32(mem, uint64(uint32(v5))+116))
 						if t36 != 0 {
 							goto l17
@@ -34107,7 +34081,7 @@ func (m *Module) fn386(v0, v1, v2, v3, v4 int32) int32 {
 						t37 := int32(mem[uint64(uint32(v5))+136])
 						p38 := i32(0)
 						if t37 != 0 {
-							p38 = i32(35304)
+							p38 = i32(35722)
 						}
 						v10 = p38
 					}
@@ -34165,7 +34139,7 @@ func (m *Module) fn386(v0, v1, v2, v3, v4 int32) int32 {
 						}
 						store32(mem, uint64(uint32(v5))+64, uint32(v10))
 						t43 := int32(load32(mem, uint64(uint32(v5))+144))
-						t44 := m.fn406(t43, i32(-11), i32(33592), v5+i32(64))
+						t44 := m.fn406(t43, i32(-11), i32(34010), v5+i32(64))
 						mem = m.memory
 						v4 = t44
 						goto l26
@@ -34202,7 +34176,7 @@ func (m *Module) fn386(v0, v1, v2, v3, v4 int32) int32 {
 												goto l29
 											}
 										l27:
-											t50 := m.fn814()
+											t50 := m.fn817()
 											mem = m.memory
 											t51 := int32(load32(mem, uint32(v1+i32(8))))
 											if t50 != t51 {
@@ -34234,7 +34208,7 @@ func (m *Module) fn386(v0, v1, v2, v3, v4 int32) int32 {
 							}
 						l32:
 							v4 = i32(-13)
-							t56 := m.fn814()
+							t56 := m.fn817()
 							mem = m.memory
 							t57 := int32(load32(mem, uint32(v1+i32(8))))
 							if t56 != t57 {
@@ -34494,10 +34468,10 @@ func (m *Module) fn386(v0, v1, v2, v3, v4 int32) int32 {
 										if uint32(v4) < uint32(i32(6)) {
 											goto l50
 										}
-										v10 = i32(34071)
+										v10 = i32(34489)
 										t114 := int32(load32(mem, uint64(uint32(v5))+328))
 										v11 = t114 + v4
-										t115 := m.fn939(v11+i32(-6), i32(34071), i32(6))
+										t115 := m.fn943(v11+i32(-6), i32(34489), i32(6))
 										mem = m.memory
 										if t115 == 0 {
 											goto l51
@@ -34516,7 +34490,7 @@ func (m *Module) fn386(v0, v1, v2, v3, v4 int32) int32 {
 												v10 = i32(14337)
 												goto l51
 											}
-											v10 = i32(28226)
+											v10 = i32(28373)
 											goto l51
 										}
 									}
@@ -34530,7 +34504,7 @@ func (m *Module) fn386(v0, v1, v2, v3, v4 int32) int32 {
 								}
 							l51:
 								store32(mem, uint64(uint32(v5))+48, uint32(v10))
-								t119 := m.fn406(v12, i32(-1), i32(27894), v5+i32(48))
+								t119 := m.fn406(v12, i32(-1), i32(27905), v5+i32(48))
 								mem = m.memory
 								v4 = t119
 								if v4 != 0 {
@@ -34597,7 +34571,7 @@ func (m *Module) fn386(v0, v1, v2, v3, v4 int32) int32 {
 				mem = m.memory
 				t133 := int64(load64(mem, uint64(uint32(v5))+152))
 				store64(mem, uint64(uint32(v13))+16, uint64(t133))
-				m.fn219(v13+i32(80), v1+i32(264), v9, v5+i32(296), i32(48392))
+				m.fn219(v13+i32(80), v1+i32(264), v9, v5+i32(296), i32(48808))
 				mem = m.memory
 				store32(mem, uint32(v0), uint32(v13))
 				v4 = i32(0)
@@ -34605,13 +34579,13 @@ func (m *Module) fn386(v0, v1, v2, v3, v4 int32) int32 {
 			}
 		l13:
 			t25 := v5
-			p24 := i32(38301)
+			p24 := i32(38719)
 			if v0 != 0 {
-				p24 = i32(39192)
+				p24 = i32(39610)
 			}
 			store32(mem, uint64(uint32(t25))+32, uint32(p24))
 			t26 := int32(load32(mem, uint64(uint32(v5))+144))
-			t27 := m.fn406(t26, i32(-1), i32(16797), v5+i32(32))
+			t27 := m.fn406(t26, i32(-1), i32(16808), v5+i32(32))
 			mem = m.memory
 			v4 = t27
 			goto l0
@@ -34619,7 +34593,7 @@ func (m *Module) fn386(v0, v1, v2, v3, v4 int32) int32 {
 	l5:
 		store32(mem, uint64(uint32(v5))+16, uint32(v4))
 		t134 := int32(load32(mem, uint64(uint32(v5))+144))
-		t135 := m.fn406(t134, i32(-1), i32(16797), v5+i32(16))
+		t135 := m.fn406(t134, i32(-1), i32(16808), v5+i32(16))
 		v4 = t135
 	}
 l0:
@@ -34659,7 +34633,7 @@ func (m *Module) fn387(v0, v1, v2, v3, v4 int32) int32 {
 					goto l0
 				}
 			l1:
-				t5 := m.fn814()
+				t5 := m.fn817()
 				mem = m.memory
 				t6 := int32(load32(mem, uint32(v1+i32(8))))
 				if t5 != t6 {
@@ -34708,11 +34682,11 @@ func (m *Module) fn388(v0, v1, v2, v3, v4 int32) int32 {
 	return v0
 }
 func (m *Module) fn389(v0, v1, v2 int32) int32 {
-	t0 := m.fn853(v0, v1)
+	t0 := m.fn857(v0, v1)
 	return t0
 }
 func (m *Module) fn390(v0, v1 int32) {
-	m.fn851(v0)
+	m.fn855(v0)
 }
 func (m *Module) fn391(v0, v1 int32) int32 {
 	mem := m.memory
@@ -34735,7 +34709,7 @@ func (m *Module) fn392(v0, v1 int32) {
 func (m *Module) fn393(v0, v1 int32) int32 {
 	var v2 int32
 	{
-		t0 := m.fn956(v1)
+		t0 := m.fn959(v1)
 		v2 = t0 + i32(1)
 		t1 := int32(load32(m.memory, uint32(v0+i32(112))))
 		t2 := int32(load32(m.memory, uint64(uint32(v0))+104))
@@ -34809,7 +34783,7 @@ func (m *Module) fn395(v0, v1, v2 int32) int32 {
 		if v2 != i32(-1) {
 			goto l0
 		}
-		t0 := m.fn956(v1)
+		t0 := m.fn959(v1)
 		v2 = t0
 	}
 l0:
@@ -34923,7 +34897,7 @@ func (m *Module) fn396(v0, v1, v2 int32) int32 {
 				if v5 != i32(-1) {
 					goto l3
 				}
-				t3 := m.fn956(v6)
+				t3 := m.fn959(v6)
 				mem = m.memory
 				v5 = t3
 			}
@@ -35244,15 +35218,15 @@ l10:
 func (m *Module) fn397(v0 int32) int32 {
 	var v1, v2, v3, v4 int32
 	if v0 != 0 {
-		v1 = i32(48416)
+		v1 = i32(48832)
 		{
 			{
-				t0 := m.fn964(v0, i32(29565))
+				t0 := m.fn967(v0, i32(29712))
 				if t0 != 0 {
 					goto l1
 				}
 				v2 = i32(0)
-				v3 = i32(48424)
+				v3 = i32(48840)
 			l3:
 				{
 					v1 = v3
@@ -35263,7 +35237,7 @@ func (m *Module) fn397(v0 int32) int32 {
 					v2 = v4 + i32(1)
 					v3 = v1 + i32(8)
 					t1 := int32(load32(m.memory, uint32(v1)))
-					t2 := m.fn964(v0, t1)
+					t2 := m.fn967(v0, t1)
 					if t2 == 0 {
 						goto l3
 					}
@@ -35272,13 +35246,13 @@ func (m *Module) fn397(v0 int32) int32 {
 				if uint32(v4) < uint32(i32(30)) {
 					goto l1
 				}
-				v1 = i32(48672)
-				t3 := m.fn964(v0, i32(33975))
+				v1 = i32(49088)
+				t3 := m.fn967(v0, i32(34393))
 				if t3 != 0 {
 					goto l1
 				}
 				v2 = i32(0)
-				v3 = i32(48680)
+				v3 = i32(49096)
 			l5:
 				{
 					v1 = v3
@@ -35289,7 +35263,7 @@ func (m *Module) fn397(v0 int32) int32 {
 					v2 = v4 + i32(1)
 					v3 = v1 + i32(8)
 					t4 := int32(load32(m.memory, uint32(v1)))
-					t5 := m.fn964(v0, t4)
+					t5 := m.fn967(v0, t4)
 					if t5 == 0 {
 						goto l5
 					}
@@ -35380,12 +35354,12 @@ func (m *Module) fn398(v0, v1, v2, v3, v4 int32) int32 {
 								if v10 != 0 {
 									goto l7
 								}
-								v1 = i32(30032)
+								v1 = i32(30309)
 								goto l8
 							}
 						l4:
 							v9 = v9 + i32(1)
-							v1 = i32(30032)
+							v1 = i32(30309)
 							t8 := int32(load32(mem, uint32(v6)))
 							if t8 != i32(32) {
 								goto l8
@@ -35393,7 +35367,7 @@ func (m *Module) fn398(v0, v1, v2, v3, v4 int32) int32 {
 						}
 					l6:
 						store32(mem, uint32(v5), uint32(i32(32)))
-						t9 := m.fn406(v4, i32(-1), i32(15995), v5)
+						t9 := m.fn406(v4, i32(-1), i32(16006), v5)
 						mem = m.memory
 						v1 = t9
 						goto l9
@@ -35465,7 +35439,7 @@ func (m *Module) fn398(v0, v1, v2, v3, v4 int32) int32 {
 								l17:
 									store32(mem, uint64(uint32(v5))+32, uint32(v9))
 									store32(mem, uint64(uint32(v5))+36, uint32(v6+v10+i32(1408)))
-									t26 := m.fn406(v4, i32(-1), i32(38118), v5+i32(32))
+									t26 := m.fn406(v4, i32(-1), i32(38536), v5+i32(32))
 									mem = m.memory
 									v1 = t26
 									goto l16
@@ -35475,7 +35449,7 @@ func (m *Module) fn398(v0, v1, v2, v3, v4 int32) int32 {
 								store32(mem, uint64(uint32(v5))+56, uint32(v6+v13*i32(1668)+i32(1408)))
 								store32(mem, uint64(uint32(v5))+52, uint32(v1))
 								store32(mem, uint64(uint32(v5))+48, uint32(v9))
-								t20 := m.fn406(v4, i32(-1), i32(34078), v5+i32(48))
+								t20 := m.fn406(v4, i32(-1), i32(34496), v5+i32(48))
 								mem = m.memory
 								v1 = t20
 								goto l16
@@ -35495,7 +35469,7 @@ func (m *Module) fn398(v0, v1, v2, v3, v4 int32) int32 {
 			l8:
 				store32(mem, uint64(uint32(v5))+20, uint32(v1))
 				store32(mem, uint64(uint32(v5))+16, uint32(v9))
-				t12 := m.fn406(v4, i32(-1), i32(16542), v5+i32(16))
+				t12 := m.fn406(v4, i32(-1), i32(16553), v5+i32(16))
 				mem = m.memory
 				v1 = t12
 				goto l9
@@ -35513,7 +35487,7 @@ func (m *Module) fn398(v0, v1, v2, v3, v4 int32) int32 {
 				goto l1
 			}
 		l3:
-			v0 = i32(46952)
+			v0 = i32(47370)
 			t29 := int32(load32(mem, uint64(uint32(v6))+4))
 			if t29 == 0 {
 				goto l18
@@ -35601,7 +35575,7 @@ l4:
 		m.fn456(t7+v3, v6, v1)
 		mem = m.memory
 		v1 = v1 + i32(1400)
-		v3 = v3 + i32(5712)
+		v3 = v3 + i32(5760)
 		v4 = v4 + i32(1)
 		t8 := int32(load32(mem, uint64(uint32(v0))+328))
 		t9 := v4
@@ -36034,7 +36008,7 @@ func (m *Module) fn404(v0, v1, v2, v3, v4 int32) int32 {
 					if t1 != 0 {
 						goto l1
 					}
-					v3 = i32(33870)
+					v3 = i32(34288)
 					goto l0
 				}
 			l1:
@@ -36048,7 +36022,7 @@ func (m *Module) fn404(v0, v1, v2, v3, v4 int32) int32 {
 		l0:
 			store32(mem, uint64(uint32(v5))+4, uint32(v3))
 			store32(mem, uint32(v5), uint32(v2))
-			t3 := m.fn406(v4, i32(-1), i32(16641), v5)
+			t3 := m.fn406(v4, i32(-1), i32(16652), v5)
 			mem = m.memory
 			v3 = t3
 			goto l3
@@ -36059,7 +36033,7 @@ func (m *Module) fn404(v0, v1, v2, v3, v4 int32) int32 {
 		v2 = v6<<2 + i32(8)
 		{
 			if v6 == 0 {
-				t8 := m.fn849(v2)
+				t8 := m.fn853(v2)
 				mem = m.memory
 				v8 = t8
 				if v8 != 0 {
@@ -36075,7 +36049,7 @@ func (m *Module) fn404(v0, v1, v2, v3, v4 int32) int32 {
 		l5:
 			{
 				t5 := int32(load32(mem, uint32(v3)))
-				t6 := m.fn956(t5)
+				t6 := m.fn959(t5)
 				mem = m.memory
 				v2 = v2 + t6 + i32(1)
 				v3 = v3 + i32(4)
@@ -36084,7 +36058,7 @@ func (m *Module) fn404(v0, v1, v2, v3, v4 int32) int32 {
 					goto l5
 				}
 			}
-			t7 := m.fn849(v2)
+			t7 := m.fn853(v2)
 			mem = m.memory
 			v8 = t7
 			if v8 != 0 {
@@ -36104,7 +36078,7 @@ func (m *Module) fn404(v0, v1, v2, v3, v4 int32) int32 {
 			store32(mem, uint32(v2), uint32(v3))
 			v2 = v2 + i32(4)
 			t9 := int32(load32(mem, uint32(v7)))
-			t10 := m.fn946(v3, t9)
+			t10 := m.fn950(v3, t9)
 			mem = m.memory
 			v3 = t10 + i32(1)
 			v7 = v7 + i32(4)
@@ -36152,18 +36126,18 @@ func (m *Module) fn405(v0, v1, v2 int32) int32 {
 			}
 		l0:
 			t2 := v3
-			p1 := i32(15754)
+			p1 := i32(15765)
 			if v0 != 0 {
 				p1 = i32(10392)
 			}
 			store32(mem, uint32(t2), uint32(p1))
-			t3 := m.fn406(v2, i32(-1), i32(38292), v3)
+			t3 := m.fn406(v2, i32(-1), i32(38710), v3)
 			v0 = t3
 			goto l2
 		}
 	l1:
 		t4 := m.fn694(v3+i32(8), v1)
-		t5 := m.fn404(v0, v3+i32(8), i32(15754), t4, v2)
+		t5 := m.fn404(v0, v3+i32(8), i32(15765), t4, v2)
 		v0 = t5
 	}
 l2:
@@ -36181,7 +36155,7 @@ func (m *Module) fn406(v0, v1, v2, v3 int32) int32 {
 	}
 	store32(mem, uint32(v0), uint32(v1))
 	store32(mem, uint64(uint32(v4))+12, uint32(v3))
-	_ = m.fn925(v0+i32(4), i32(1024), v2, v3)
+	_ = m.fn929(v0+i32(4), i32(1024), v2, v3)
 l0:
 	m.g0 = v4 + i32(16)
 	return v1
@@ -36193,7 +36167,7 @@ func (m *Module) fn407(v0, v1 int32) int32 {
 	m.g0 = v2
 	t1 := m.fn362(v1)
 	store32(m.memory, uint32(v2), uint32(t1))
-	t2 := m.fn406(v0, v1, i32(16797), v2)
+	t2 := m.fn406(v0, v1, i32(16808), v2)
 	v1 = t2
 	m.g0 = v2 + i32(16)
 	return v1
@@ -36214,7 +36188,7 @@ func (m *Module) fn408(v0, v1 int32) {
 		if uint32(v1) < uint32(i32(124)) {
 			p0 = v1
 		}
-		memory_copy(mem, uint32(t1), uint32(i32(48952)), uint32(p0))
+		memory_copy(mem, uint32(t1), uint32(i32(49368)), uint32(p0))
 		store32(mem, uint32(v0), uint32(v1))
 	}
 }
@@ -36269,7 +36243,7 @@ l0:
 func (m *Module) fn412(v0 int32) int32 {
 	var v1, v2, v3, v4 int32
 	var v5, v6, v7 int64
-	v1 = i32(41846)
+	v1 = i32(42264)
 	mem := m.memory
 	{
 		t0 := int32(load32(mem, uint64(uint32(v0))+8))
@@ -36286,13 +36260,13 @@ func (m *Module) fn412(v0 int32) int32 {
 		if uint32(v3) > uint32(v2) {
 			goto l0
 		}
-		v1 = i32(41811)
+		v1 = i32(42229)
 		t2 := int32(load32(mem, uint64(uint32(v0))+12))
 		v2 = t2
 		if uint32(v2) > uint32(i32(500000)) {
 			goto l0
 		}
-		v1 = i32(39367)
+		v1 = i32(39785)
 		t3 := int32(load32(mem, uint64(uint32(v0))+24))
 		v4 = t3
 		if uint32(v4) > uint32(i32(99)) {
@@ -36340,7 +36314,7 @@ func (m *Module) fn412(v0 int32) int32 {
 			if t11 != 0 {
 				goto l1
 			}
-			return i32(40032)
+			return i32(40450)
 		}
 	l1:
 		{
@@ -36348,15 +36322,15 @@ func (m *Module) fn412(v0 int32) int32 {
 			if t12 != 0 {
 				goto l2
 			}
-			return i32(39997)
+			return i32(40415)
 		}
 	l2:
-		v1 = i32(30537)
+		v1 = i32(30814)
 		t13 := int32(load32(mem, uint64(uint32(v0))+48))
 		if uint32(t13) > uint32(i32(3)) {
 			goto l0
 		}
-		v1 = i32(30492)
+		v1 = i32(30769)
 		t14 := int32(load32(mem, uint64(uint32(v0))+120))
 		if uint32(t14) > uint32(i32(3)) {
 			goto l0
@@ -36369,7 +36343,7 @@ l0:
 }
 func (m *Module) fn413(v0 int32) int32 {
 	var v1, v2, v3, v4, v5 int32
-	v1 = i32(45005)
+	v1 = i32(45423)
 	mem := m.memory
 	{
 		t0 := int32(load32(mem, uint64(uint32(v0))+52))
@@ -36410,13 +36384,13 @@ func (m *Module) fn413(v0 int32) int32 {
 		if v3 != i32(1) {
 			goto l0
 		}
-		v1 = i32(29954)
-		t3 := m.fn956(v2)
+		v1 = i32(30231)
+		t3 := m.fn959(v2)
 		mem = m.memory
 		if uint32(t3) > uint32(i32(1024)) {
 			goto l0
 		}
-		v1 = i32(15778)
+		v1 = i32(15789)
 		t4 := int32(load32(mem, uint64(uint32(v0))+56))
 		v5 = t4
 		if v5 == 0 {
@@ -36446,7 +36420,7 @@ func (m *Module) fn413(v0 int32) int32 {
 			if v4 == 0 {
 				goto l6
 			}
-			v1 = i32(35403)
+			v1 = i32(35821)
 			t8 := int32(load32(mem, uint32(v4)))
 			if t8 == 0 {
 				goto l0
@@ -36467,7 +36441,7 @@ func (m *Module) fn413(v0 int32) int32 {
 		if t11 == 0 {
 			p13 = 1
 		}
-		p14 := i32(27568)
+		p14 := i32(0x6bbb)
 		if p12^p13 != 0 {
 			p14 = i32(0)
 		}
@@ -36479,7 +36453,7 @@ l0:
 func (m *Module) fn414(v0, v1, v2 int32) int32 {
 	var v3, v4 int32
 	mem := m.memory
-	memory_copy(mem, uint32(v0), uint32(i32(48952)), uint32(i32(124)))
+	memory_copy(mem, uint32(v0), uint32(i32(49368)), uint32(i32(124)))
 	v3 = i32(0)
 	if v1 == 0 {
 		goto l0
@@ -36531,7 +36505,7 @@ func (m *Module) fn415(v0, v1, v2 int32) int32 {
 	v3 = t0 - i32(16)
 	m.g0 = v3
 	mem := m.memory
-	memory_copy(mem, uint32(v0), uint32(i32(48952)), uint32(i32(124)))
+	memory_copy(mem, uint32(v0), uint32(i32(49368)), uint32(i32(124)))
 	if v1 == 0 {
 		goto l0
 	}
@@ -36589,7 +36563,7 @@ l0:
 l4:
 	store32(mem, uint32(v3), uint32(v1))
 	v1 = i32(-1)
-	_ = m.fn406(v2, i32(-1), i32(16797), v3)
+	_ = m.fn406(v2, i32(-1), i32(16808), v3)
 l3:
 	m.g0 = v3 + i32(16)
 	return v1
@@ -36648,7 +36622,7 @@ func (m *Module) fn416(v0, v1 int32) int32 {
 				if v1 == 0 {
 					goto l3
 				}
-				v3 = i32(14782)
+				v3 = i32(14793)
 				t7 := int32(load32(mem, uint64(uint32(v0))+32))
 				v4 = t7
 				if uint32(v4+i32(-65)) < uint32(i32(-64)) {
@@ -36658,16 +36632,16 @@ func (m *Module) fn416(v0, v1 int32) int32 {
 					if v4 != i32(14) {
 						goto l4
 					}
-					t8 := m.fn939(v1, i32(35296), i32(14))
+					t8 := m.fn943(v1, i32(35714), i32(14))
 					mem = m.memory
 					if t8 != 0 {
 						goto l4
 					}
-					v3 = i32(27407)
+					v3 = i32(27418)
 					goto l1
 				}
 			l4:
-				v3 = i32(27466)
+				v3 = i32(27477)
 				t9 := int32(mem[uint64(uint32(v0))+60])
 				if t9 != 0 {
 					goto l1
@@ -36690,7 +36664,7 @@ func (m *Module) fn416(v0, v1 int32) int32 {
 		v4 = t12
 		store32(mem, uint32(v2), uint32(v3))
 		v1 = i32(-1)
-		_ = m.fn406(v4, i32(-1), i32(16797), v2)
+		_ = m.fn406(v4, i32(-1), i32(16808), v2)
 	}
 l5:
 	m.g0 = v2 + i32(16)
@@ -36772,7 +36746,7 @@ func (m *Module) fn418(v0, v1, v2 int32) int32 {
 		store32(mem, uint64(uint32(v3))+4, uint32(v4))
 		store32(mem, uint32(v3), uint32(v1))
 		v4 = i32(-1)
-		_ = m.fn406(v2, i32(-1), i32(15546), v3)
+		_ = m.fn406(v2, i32(-1), i32(15557), v3)
 		mem = m.memory
 		goto l1
 	}
@@ -36976,7 +36950,7 @@ func (m *Module) fn424(v0 int32, v1 int64) int32 {
 	t1 := m.fn136(t0 + i32(648))
 	mem = m.memory
 	v2 = t1
-	t2 := m.fn836()
+	t2 := m.fn840()
 	mem = m.memory
 	t3 := v0
 	v3 = t2
@@ -37072,7 +37046,7 @@ func (m *Module) fn425(v0 int32) int32 {
 				l3:
 					t14 := int64(load64(mem, uint64(uint32(v2))+112))
 					v7 = t14
-					t15 := m.fn836()
+					t15 := m.fn840()
 					mem = m.memory
 					v8 = t15
 					v6 = i64(-1)
@@ -37147,7 +37121,7 @@ func (m *Module) fn426(v0, v1, v2, v3 int32) {
 					store32(mem, uint64(uint32(v3))+8, uint32(i32(0)))
 					v5 = v1 + i32(7)
 					if uint32(v5) < uint32(i32(4)) {
-						t6 := int32(load32(mem, uint32(v5<<2+i32(49076))))
+						t6 := int32(load32(mem, uint32(v5<<2+i32(49492))))
 						v5 = t6
 						{
 							t7 := int32(load32(mem, uint64(uint32(v0))+92))
@@ -37156,7 +37130,7 @@ func (m *Module) fn426(v0, v1, v2, v3 int32) {
 							if uint32(v7) > uint32(i32(3)) {
 								goto l4
 							}
-							t8 := int32(load32(mem, uint32(v7<<2+i32(49076))))
+							t8 := int32(load32(mem, uint32(v7<<2+i32(49492))))
 							v2 = t8
 						}
 					l4:
@@ -37182,7 +37156,7 @@ func (m *Module) fn426(v0, v1, v2, v3 int32) {
 									if t11 != 0 {
 										goto l7
 									}
-									t12 := m.fn836()
+									t12 := m.fn840()
 									mem = m.memory
 									t13 := int64(load64(mem, uint64(uint32(v0))+112))
 									if uint64(t12) < uint64(t13) {
@@ -37312,7 +37286,7 @@ func (m *Module) fn427(v0 int32) {
 		l1:
 			t5 := int64(load64(mem, uint64(uint32(v1))+112))
 			v4 = t5
-			t6 := m.fn836()
+			t6 := m.fn840()
 			mem = m.memory
 			v5 = t6
 			v3 = i64(-1)
@@ -37411,7 +37385,7 @@ l0:
 	mem = m.memory
 	t9 := int32(load32(mem, uint64(uint32(v0))+100))
 	store32(mem, uint64(uint32(v3))+16, uint32(t9))
-	t10 := m.fn836()
+	t10 := m.fn840()
 	mem = m.memory
 	t11 := v3
 	v8 = t10
@@ -37519,7 +37493,7 @@ func (m *Module) fn431(v0 int32) int32 {
 	t0 := m.g0
 	v1 = t0 - i32(112)
 	m.g0 = v1
-	t1 := m.fn836()
+	t1 := m.fn840()
 	t2 := v1
 	t3 := v0 + i32(264)
 	v2 = t1
@@ -37874,11 +37848,11 @@ func (m *Module) fn435(v0 int32) int32 {
 		if t0 == 0 {
 			goto l0
 		}
-		t1 := int32(mem[uint64(uint32(v0))+3728])
+		t1 := int32(mem[uint64(uint32(v0))+3776])
 		if t1 != 0 {
 			goto l0
 		}
-		t2 := int32(mem[uint32(v0+i32(3818))])
+		t2 := int32(mem[uint32(v0+i32(3866))])
 		var p3 int32
 		if t2 != i32(0) {
 			p3 = 1
@@ -37899,21 +37873,21 @@ func (m *Module) fn436(v0 int32) {
 	mem := m.memory
 	{
 		{
-			t2 := int32(load32(mem, uint32(v0+i32(3820))))
+			t2 := int32(load32(mem, uint32(v0+i32(3868))))
 			v3 = t2
 			if v3 == 0 {
 				goto l0
 			}
-			mem[uint32(v0+i32(3819))] = byte(i32(1))
-			v2 = v0 + i32(4184)
+			mem[uint32(v0+i32(3867))] = byte(i32(1))
+			v2 = v0 + i32(4232)
 			if v2 == v3 {
 				goto l1
 			}
 			store32(mem, uint64(uint32(v1))+48, uint32(v3))
-			_ = m.fn913(v2, i32(192), i32(16797), v1+i32(48))
+			_ = m.fn917(v2, i32(192), i32(16808), v1+i32(48))
 			mem = m.memory
 		l1:
-			store32(mem, uint64(uint32(v0))+3820, uint32(v2))
+			store32(mem, uint64(uint32(v0))+3868, uint32(v2))
 			m.fn472(v0, i64(0), i64(0))
 			mem = m.memory
 			t4 := int32(load32(mem, uint32(v0)))
@@ -37927,18 +37901,18 @@ func (m *Module) fn436(v0 int32) {
 				goto l3
 			}
 			store32(mem, uint64(uint32(v1))+32, uint32(v2))
-			_ = m.fn913(v1+i32(64), i32(192), i32(26914), v1+i32(32))
+			_ = m.fn917(v1+i32(64), i32(192), i32(26925), v1+i32(32))
 			mem = m.memory
-			mem[uint32(v0+i32(3819))] = byte(i32(1))
-			v3 = v0 + i32(4184)
+			mem[uint32(v0+i32(3867))] = byte(i32(1))
+			v3 = v0 + i32(4232)
 			if v3 == v1+i32(64) {
 				goto l4
 			}
 			store32(mem, uint64(uint32(v1))+16, uint32(v1+i32(64)))
-			_ = m.fn913(v3, i32(192), i32(16797), v1+i32(16))
+			_ = m.fn917(v3, i32(192), i32(16808), v1+i32(16))
 			mem = m.memory
 		l4:
-			store32(mem, uint64(uint32(v0))+3820, uint32(v3))
+			store32(mem, uint64(uint32(v0))+3868, uint32(v3))
 			m.fn472(v0, i64(0), i64(0))
 			mem = m.memory
 			t7 := int32(load32(mem, uint32(v0)))
@@ -37956,11 +37930,11 @@ func (m *Module) fn436(v0 int32) {
 		t12 := int64(load32(mem, uint32(v3+i32(12))))
 		t13 := int64(uint64(t12*v4+i64(999)) / uint64(i64(1000)))
 		store64(mem, uint32(t10), uint64(v4*i64(1000)+t13+i64(2000)))
-		_ = m.fn913(v1+i32(64), i32(24), i32(10282), v1)
+		_ = m.fn917(v1+i32(64), i32(24), i32(10282), v1)
 		mem = m.memory
-		store32(mem, uint64(uint32(v1))+268, uint32(i32(48082)))
+		store32(mem, uint64(uint32(v1))+268, uint32(i32(48500)))
 		store32(mem, uint64(uint32(v1))+264, uint32(v1+i32(64)))
-		m.fn484(v0, i32(57), i32(24130), v1+i32(264), i32(2))
+		m.fn484(v0, i32(57), i32(24141), v1+i32(264), i32(2))
 	}
 l2:
 	m.g0 = v1 + i32(272)
@@ -37993,11 +37967,11 @@ func (m *Module) fn437(v0 int32) {
 					goto l1
 				}
 				v7 = i32(0)
-				t5 := int32(mem[uint32(v3+i32(3728))])
+				t5 := int32(mem[uint32(v3+i32(3776))])
 				if t5 != 0 {
 					goto l1
 				}
-				t6 := int32(mem[uint32(v3+i32(3818))])
+				t6 := int32(mem[uint32(v3+i32(3866))])
 				var p7 int32
 				if t6 != i32(0) {
 					p7 = 1
@@ -38005,13 +37979,13 @@ func (m *Module) fn437(v0 int32) {
 				v7 = p7
 			}
 		l1:
-			t8 := int32(mem[uint32(v3+i32(3819))])
+			t8 := int32(mem[uint32(v3+i32(3867))])
 			p9 := v5
 			if t8 != 0 {
 				p9 = v3
 			}
 			v5 = p9
-			v3 = v3 + i32(5712)
+			v3 = v3 + i32(5760)
 			v6 = v6 + v7
 			v4 = v4 + i32(-1)
 			if v4 != 0 {
@@ -38039,11 +38013,11 @@ func (m *Module) fn437(v0 int32) {
 			if t13 == 0 {
 				goto l3
 			}
-			t14 := int32(mem[uint32(v7+i32(3728))])
+			t14 := int32(mem[uint32(v7+i32(3776))])
 			if t14 != 0 {
 				goto l3
 			}
-			v6 = v7 + i32(3818)
+			v6 = v7 + i32(3866)
 			t15 := int32(mem[uint32(v6)])
 			var p16 int32
 			if t15 == 0 {
@@ -38066,11 +38040,11 @@ func (m *Module) fn437(v0 int32) {
 				t21 := int64(load32(mem, uint32(v6+i32(12))))
 				t22 := int64(uint64(t21*v8+i64(999)) / uint64(i64(1000)))
 				store64(mem, uint32(t19), uint64(v8*i64(1000)+t22+i64(2000)))
-				_ = m.fn913(v1+i32(256), i32(24), i32(10282), v1)
+				_ = m.fn917(v1+i32(256), i32(24), i32(10282), v1)
 				mem = m.memory
-				store32(mem, uint64(uint32(v1))+252, uint32(i32(41881)))
+				store32(mem, uint64(uint32(v1))+252, uint32(i32(42299)))
 				store32(mem, uint64(uint32(v1))+248, uint32(v1+i32(256)))
-				m.fn484(v7, i32(57), i32(24130), v1+i32(248), i32(2))
+				m.fn484(v7, i32(57), i32(24141), v1+i32(248), i32(2))
 				mem = m.memory
 				goto l3
 			}
@@ -38078,22 +38052,22 @@ func (m *Module) fn437(v0 int32) {
 			t24 := int32(load32(mem, uint64(uint32(v5))+4))
 			t25 := int32(load32(mem, uint64(uint32(t24))+4))
 			store32(mem, uint64(uint32(v1))+32, uint32(t25+i32(1)))
-			_ = m.fn913(v1+i32(48), i32(192), i32(32931), v1+i32(32))
+			_ = m.fn917(v1+i32(48), i32(192), i32(33208), v1+i32(32))
 			mem = m.memory
-			v6 = v7 + i32(4184)
+			v6 = v7 + i32(4232)
 			if v6 == v1+i32(48) {
 				goto l5
 			}
 			store32(mem, uint64(uint32(v1))+16, uint32(v1+i32(48)))
-			_ = m.fn913(v6, i32(192), i32(16797), v1+i32(16))
+			_ = m.fn917(v6, i32(192), i32(16808), v1+i32(16))
 			mem = m.memory
 		l5:
-			store32(mem, uint32(v7+i32(3820)), uint32(v6))
+			store32(mem, uint32(v7+i32(3868)), uint32(v6))
 			m.fn472(v7, i64(0), i64(0))
 			mem = m.memory
 		}
 	l3:
-		v3 = v3 + i32(5712)
+		v3 = v3 + i32(5760)
 		v2 = v2 + i32(-1)
 		if v2 != 0 {
 			goto l6
@@ -38139,7 +38113,7 @@ func (m *Module) fn438(v0, v1, v2 int32) {
 						goto l4
 					}
 					t7 := int32(load32(mem, uint64(uint32(v4))+28))
-					t8 := m.fn951(t7, i32(10216))
+					t8 := m.fn954(t7, i32(10216))
 					mem = m.memory
 					if t8 != 0 {
 						goto l4
@@ -38151,20 +38125,20 @@ func (m *Module) fn438(v0, v1, v2 int32) {
 					t11 := int32(load32(mem, uint64(uint32(v4))+300))
 					t12 := v3
 					v4 = t11
-					t13 := m.fn964(v4, i32(28165))
+					t13 := m.fn967(v4, i32(28312))
 					mem = m.memory
 					v5 = t13
 					v6 = v5 + i32(19)
 					store32(mem, uint64(uint32(t12))+52, uint32(v6))
 					store32(mem, uint64(uint32(v3))+48, uint32(v4))
-					store32(mem, uint64(uint32(v3))+44, uint32(i32(43712)))
-					store32(mem, uint64(uint32(v3))+40, uint32(i32(43712)))
-					store32(mem, uint64(uint32(v3))+36, uint32(i32(49104)))
-					store32(mem, uint64(uint32(v3))+32, uint32(i32(38378)))
+					store32(mem, uint64(uint32(v3))+44, uint32(i32(44130)))
+					store32(mem, uint64(uint32(v3))+40, uint32(i32(44130)))
+					store32(mem, uint64(uint32(v3))+36, uint32(i32(49520)))
+					store32(mem, uint64(uint32(v3))+32, uint32(i32(38796)))
 					store32(mem, uint64(uint32(v3))+16, uint32(v5-v4))
 					store64(mem, uint64(uint32(v3))+8, uint64(i64(0x100000001)))
 					store64(mem, uint32(v3), uint64(i64(0x2a400000004)))
-					t14 := m.fn956(v6)
+					t14 := m.fn959(v6)
 					mem = m.memory
 					store32(mem, uint64(uint32(v3))+20, uint32(t14))
 					t15 := int32(load32(mem, uint64(uint32(v1))+4))
@@ -38173,7 +38147,7 @@ func (m *Module) fn438(v0, v1, v2 int32) {
 					t18 := m.t0[uint(t17)].(func(int32) int64)(t15)
 					mem = m.memory
 					t19 := v1 + i32(96)
-					t20 := v0 + i32(3696)
+					t20 := v0 + i32(3744)
 					v7 = t18
 					t21 := int64(load32(mem, uint32(v1+i32(20))))
 					v8 = v7 + t21*i64(1000)
@@ -38197,19 +38171,19 @@ func (m *Module) fn438(v0, v1, v2 int32) {
 						goto l5
 					}
 					t26 := int32(load32(mem, uint64(uint32(v4))+28))
-					t27 := m.fn951(t26, i32(35119))
+					t27 := m.fn954(t26, i32(35537))
 					mem = m.memory
 					if t27 != 0 {
 						goto l5
 					}
-					mem[uint32(v0+i32(3819))] = byte(i32(1))
-					v1 = v0 + i32(4184)
-					if v1 == i32(27115) {
+					mem[uint32(v0+i32(3867))] = byte(i32(1))
+					v1 = v0 + i32(4232)
+					if v1 == i32(27126) {
 						goto l6
 					}
-					memory_copy(mem, uint32(v1), uint32(i32(27115)), uint32(i32(112)))
+					memory_copy(mem, uint32(v1), uint32(i32(27126)), uint32(i32(112)))
 				l6:
-					store32(mem, uint32(v0+i32(3820)), uint32(v1))
+					store32(mem, uint32(v0+i32(3868)), uint32(v1))
 					m.fn472(v0, i64(0), i64(0))
 					mem = m.memory
 					t28 := int32(load32(mem, uint32(v0)))
@@ -38226,12 +38200,12 @@ func (m *Module) fn438(v0, v1, v2 int32) {
 					goto l2
 				}
 				t32 := int32(load32(mem, uint64(uint32(v4))+28))
-				t33 := m.fn951(t32, i32(14812))
+				t33 := m.fn954(t32, i32(14823))
 				mem = m.memory
 				if t33 != 0 {
 					goto l2
 				}
-				mem[uint32(v0+i32(3819))] = byte(i32(1))
+				mem[uint32(v0+i32(3867))] = byte(i32(1))
 				m.fn485(v0)
 				mem = m.memory
 				t34 := int32(load32(mem, uint32(v0)))
@@ -38261,7 +38235,7 @@ func (m *Module) fn439(v0, v1, v2 int32) {
 			goto l0
 		}
 		t3 := int32(load32(mem, uint64(uint32(v1))+28))
-		t4 := m.fn964(t3, i32(34397))
+		t4 := m.fn967(t3, i32(34815))
 		mem = m.memory
 		if t4 == 0 {
 			goto l0
@@ -38269,29 +38243,29 @@ func (m *Module) fn439(v0, v1, v2 int32) {
 		store32(mem, uint64(uint32(v3))+36, uint32(i32(128)))
 		store32(mem, uint64(uint32(v3))+32, uint32(v2))
 		store32(mem, uint64(uint32(v3))+40, uint32(v3+i32(368)))
-		_ = m.fn913(v3+i32(176), i32(192), i32(16044), v3+i32(32))
+		_ = m.fn917(v3+i32(176), i32(192), i32(16055), v3+i32(32))
 		mem = m.memory
-		mem[uint32(v0+i32(3819))] = byte(i32(1))
-		v1 = v0 + i32(4184)
+		mem[uint32(v0+i32(3867))] = byte(i32(1))
+		v1 = v0 + i32(4232)
 		if v1 == v3+i32(176) {
 			goto l1
 		}
 		store32(mem, uint64(uint32(v3))+16, uint32(v3+i32(176)))
-		_ = m.fn913(v1, i32(192), i32(16797), v3+i32(16))
+		_ = m.fn917(v1, i32(192), i32(16808), v3+i32(16))
 		mem = m.memory
 		goto l1
 	}
 l0:
-	mem[uint32(v0+i32(3819))] = byte(i32(1))
-	v1 = v0 + i32(4184)
+	mem[uint32(v0+i32(3867))] = byte(i32(1))
+	v1 = v0 + i32(4232)
 	if v1 == v3+i32(368) {
 		goto l1
 	}
 	store32(mem, uint32(v3), uint32(v3+i32(368)))
-	_ = m.fn913(v1, i32(192), i32(16797), v3)
+	_ = m.fn917(v1, i32(192), i32(16808), v3)
 	mem = m.memory
 l1:
-	store32(mem, uint32(v0+i32(3820)), uint32(v1))
+	store32(mem, uint32(v0+i32(3868)), uint32(v1))
 	m.fn472(v0, i64(0), i64(0))
 	mem = m.memory
 	t8 := int32(load32(mem, uint32(v0)))
@@ -38338,7 +38312,7 @@ func (m *Module) fn440(v0, v1, v2 int32) {
 			}
 		}
 	l2:
-		m.fn529(v0, i32(38358))
+		m.fn529(v0, i32(38776))
 		mem = m.memory
 		goto l0
 	l4:
@@ -38360,12 +38334,12 @@ func (m *Module) fn440(v0, v1, v2 int32) {
 		{
 			t9 := int32(load32(mem, uint64(uint32(v1))+28))
 			v4 = t9
-			t10 := m.fn951(v4, i32(43712))
+			t10 := m.fn954(v4, i32(44130))
 			mem = m.memory
 			if t10 != 0 {
 				goto l6
 			}
-			mem[uint32(v0+i32(3818))] = byte(i32(1))
+			mem[uint32(v0+i32(3866))] = byte(i32(1))
 			t11 := int32(load32(mem, uint32(v0)))
 			m.fn437(t11)
 			mem = m.memory
@@ -38379,24 +38353,24 @@ func (m *Module) fn440(v0, v1, v2 int32) {
 		t14 := int32(load32(mem, uint64(uint32(v5))+300))
 		t15 := v3
 		v5 = t14
-		t16 := m.fn964(v5, i32(28165))
+		t16 := m.fn967(v5, i32(28312))
 		mem = m.memory
 		v6 = t16
 		v7 = v6 + i32(19)
 		store32(mem, uint64(uint32(t15))+52, uint32(v7))
 		store32(mem, uint64(uint32(v3))+48, uint32(v5))
 		store32(mem, uint64(uint32(v3))+44, uint32(v4))
-		store32(mem, uint64(uint32(v3))+40, uint32(i32(43712)))
-		store32(mem, uint64(uint32(v3))+36, uint32(i32(49104)))
-		store32(mem, uint64(uint32(v3))+32, uint32(i32(38378)))
+		store32(mem, uint64(uint32(v3))+40, uint32(i32(44130)))
+		store32(mem, uint64(uint32(v3))+36, uint32(i32(49520)))
+		store32(mem, uint64(uint32(v3))+32, uint32(i32(38796)))
 		store32(mem, uint64(uint32(v3))+8, uint32(i32(1)))
 		store64(mem, uint32(v3), uint64(i64(0x2a400000004)))
-		t17 := m.fn956(v4)
+		t17 := m.fn959(v4)
 		mem = m.memory
 		v4 = t17
 		store32(mem, uint64(uint32(v3))+16, uint32(v6-v5))
 		store32(mem, uint64(uint32(v3))+12, uint32(v4))
-		t18 := m.fn956(v7)
+		t18 := m.fn959(v7)
 		mem = m.memory
 		store32(mem, uint64(uint32(v3))+20, uint32(t18))
 		t19 := int32(load32(mem, uint64(uint32(v1))+4))
@@ -38405,7 +38379,7 @@ func (m *Module) fn440(v0, v1, v2 int32) {
 		t22 := m.t0[uint(t21)].(func(int32) int64)(t19)
 		mem = m.memory
 		t23 := v1 + i32(96)
-		t24 := v0 + i32(3696)
+		t24 := v0 + i32(3744)
 		v8 = t22
 		t25 := int64(load32(mem, uint32(v1+i32(20))))
 		v9 = v8 + t25*i64(1000)
@@ -38430,18 +38404,18 @@ func (m *Module) fn441(v0, v1 int32) {
 	m.fn602(v0, v2+i32(224), i32(64), t1, t2)
 	mem = m.memory
 	store32(mem, uint64(uint32(v2))+16, uint32(v2+i32(224)))
-	_ = m.fn913(v2+i32(32), i32(192), i32(33042), v2+i32(16))
+	_ = m.fn917(v2+i32(32), i32(192), i32(33319), v2+i32(16))
 	mem = m.memory
-	mem[uint32(v0+i32(3819))] = byte(i32(1))
-	v1 = v0 + i32(4184)
+	mem[uint32(v0+i32(3867))] = byte(i32(1))
+	v1 = v0 + i32(4232)
 	if v1 == v2+i32(32) {
 		goto l0
 	}
 	store32(mem, uint32(v2), uint32(v2+i32(32)))
-	_ = m.fn913(v1, i32(192), i32(16797), v2)
+	_ = m.fn917(v1, i32(192), i32(16808), v2)
 	mem = m.memory
 l0:
-	store32(mem, uint32(v0+i32(3820)), uint32(v1))
+	store32(mem, uint32(v0+i32(3868)), uint32(v1))
 	m.fn472(v0, i64(0), i64(0))
 	mem = m.memory
 	t5 := int32(load32(mem, uint32(v0)))
@@ -38527,7 +38501,7 @@ func (m *Module) fn444(v0, v1, v2 int32) int32 {
 		t2 := m.t0[uint(t1)].(func(int32, int32, int32) int32)(v0, v1, v2)
 		return t2
 	}
-	store32(mem, uint64(uint32(v3))+60, uint32(i32(29929)))
+	store32(mem, uint64(uint32(v3))+60, uint32(i32(30206)))
 	return i32(0)
 }
 func (m *Module) fn445(v0, v1, v2 int32) int32 {
@@ -38540,7 +38514,7 @@ func (m *Module) fn445(v0, v1, v2 int32) int32 {
 				goto l0
 			}
 			t1 := int32(load32(mem, uint64(uint32(v1))+132))
-			t2 := m.fn86(t1, i32(5))
+			t2 := m.fn87(t1, i32(5))
 			mem = m.memory
 			v3 = t2
 			if v3 == 0 {
@@ -38554,7 +38528,7 @@ func (m *Module) fn445(v0, v1, v2 int32) int32 {
 			mem[uint32(v0+i32(4))] = byte(i32(0))
 		}
 	l0:
-		t4 := m.fn78(v1, v2)
+		t4 := m.fn79(v1, v2)
 		mem = m.memory
 		var p5 int32
 		if t4 == 0 {
@@ -38581,7 +38555,7 @@ func (m *Module) fn447(v0 int32) int32 {
 			if uint32(v0) >= uint32(i32(5)) {
 				goto l1
 			}
-			t2 := int32(load32(mem, uint32(v0<<2+i32(49784))))
+			t2 := int32(load32(mem, uint32(v0<<2+i32(50200))))
 			return t2
 		}
 	l0:
@@ -38596,7 +38570,7 @@ func (m *Module) fn447(v0 int32) int32 {
 			if uint32(v2) >= uint32(i32(5)) {
 				goto l1
 			}
-			t5 := int32(load32(mem, uint32(v2<<2+i32(49804))))
+			t5 := int32(load32(mem, uint32(v2<<2+i32(50220))))
 			return t5
 		}
 	l2:
@@ -38671,7 +38645,7 @@ func (m *Module) fn448(v0, v1 int32) int32 {
 		if uint32(v1) > uint32(i32(9)) {
 			goto l2
 		}
-		v2 = i32(32863)
+		v2 = i32(33140)
 		if i32_shl(i32(1), v1)&i32(832) != 0 {
 			goto l1
 		}
@@ -38679,7 +38653,7 @@ func (m *Module) fn448(v0, v1 int32) int32 {
 		t1 := int64(load64(mem, uint64(uint32(v0))+24))
 		p2 := i32(0)
 		if t1 != i64(0) {
-			p2 = i32(34071)
+			p2 = i32(34489)
 		}
 		p3 := i32(0)
 		if v1 != 0 {
@@ -38697,39 +38671,39 @@ func (m *Module) fn449(v0 int32) {
 	v1 = t0 - i32(48)
 	m.g0 = v1
 	mem := m.memory
-	store16(mem, uint64(uint32(v0))+3689, uint16(i32(0)))
-	mem[uint64(uint32(v0))+3728] = byte(i32(0))
-	mem[uint64(uint32(v0))+2653] = byte(i32(0))
-	mem[uint64(uint32(v0))+5520] = byte(i32(0))
-	store32(mem, uint64(uint32(v0))+3684, uint32(i32(0)))
+	store16(mem, uint64(uint32(v0))+3737, uint16(i32(0)))
+	mem[uint64(uint32(v0))+3776] = byte(i32(0))
+	mem[uint64(uint32(v0))+2701] = byte(i32(0))
+	mem[uint64(uint32(v0))+5568] = byte(i32(0))
+	store32(mem, uint64(uint32(v0))+3732, uint32(i32(0)))
 	{
 		{
 			t1 := int32(load32(mem, uint64(uint32(v0))+8))
 			if t1 != i32(2) {
 				goto l0
 			}
-			store32(mem, uint64(uint32(v0))+3680, uint32(i32(1)))
+			store32(mem, uint64(uint32(v0))+3728, uint32(i32(1)))
 			goto l1
 		}
 	l0:
 		{
 			v2 = v0 + i32(12)
-			t2 := m.fn801(v2)
+			t2 := m.fn804(v2)
 			mem = m.memory
 			if t2 != 0 {
-				store32(mem, uint64(uint32(v0))+3680, uint32(i32(1)))
+				store32(mem, uint64(uint32(v0))+3728, uint32(i32(1)))
 				t25 := int32(load32(mem, uint64(uint32(v0))+8))
 				if t25 == i32(2) {
 					goto l1
 				}
 				store32(mem, uint64(uint32(v1))+4, uint32(v2))
 				store32(mem, uint32(v1), uint32(i32(63)))
-				_ = m.fn913(v0+i32(2654), i32(64), i32(16064), v1)
+				_ = m.fn917(v0+i32(2702), i32(64), i32(16075), v1)
 				mem = m.memory
 				goto l1
 			}
 			{
-				t3 := int32(load32(mem, uint64(uint32(v0))+2648))
+				t3 := int32(load32(mem, uint64(uint32(v0))+2696))
 				v3 = t3
 				if v3 != 0 {
 					goto l3
@@ -38742,7 +38716,7 @@ func (m *Module) fn449(v0 int32) {
 					if v3 != 0 {
 						goto l4
 					}
-					t6 := m.fn802(v4, i32(61), v4)
+					t6 := m.fn805(v4, i32(61), v4)
 					mem = m.memory
 					t7 := v4
 					v3 = t6
@@ -38754,8 +38728,8 @@ func (m *Module) fn449(v0 int32) {
 					goto l5
 				}
 			l4:
-				v4 = v0 + i32(2648)
-				t8 := m.fn805(v4, v3, v2)
+				v4 = v0 + i32(2696)
+				t8 := m.fn808(v4, v3, v2)
 				mem = m.memory
 				v2 = t8
 				if v2 != 0 {
@@ -38766,12 +38740,12 @@ func (m *Module) fn449(v0 int32) {
 			}
 		l3:
 			{
-				t10 := m.fn808(v3)
+				t10 := m.fn811(v3)
 				mem = m.memory
 				v2 = t10
 				if v2 == 0 {
-					mem[uint64(uint32(v0))+2652] = byte(i32(1))
-					t11 := int32(load32(mem, uint64(uint32(v0))+3680))
+					mem[uint64(uint32(v0))+2700] = byte(i32(1))
+					t11 := int32(load32(mem, uint64(uint32(v0))+3728))
 					v3 = t11
 					t12 := int32(load32(mem, uint32(v0)))
 					t13 := int32(load32(mem, uint64(uint32(t12))+40))
@@ -38782,7 +38756,7 @@ func (m *Module) fn449(v0 int32) {
 					t17 := m.t0[uint(t16)].(func(int32) int64)(t14)
 					mem = m.memory
 					t18 := v2 + i32(96)
-					t19 := v0 + i32(3696)
+					t19 := v0 + i32(3744)
 					v5 = t17
 					t20 := int64(load32(mem, uint32(v2+i32(20))))
 					t21 := v5
@@ -38806,10 +38780,10 @@ func (m *Module) fn449(v0 int32) {
 			}
 		}
 	l5:
-		t27 := m.fn887(v2)
+		t27 := m.fn891(v2)
 		mem = m.memory
 		v2 = t27
-		t28 := int32(load32(mem, uint64(uint32(v0))+3680))
+		t28 := int32(load32(mem, uint64(uint32(v0))+3728))
 		v3 = t28
 		if v3 == 0 {
 			goto l8
@@ -38827,20 +38801,20 @@ func (m *Module) fn449(v0 int32) {
 		v4 = t33
 		store32(mem, uint64(uint32(v1))+36, uint32(v2))
 		store32(mem, uint64(uint32(v1))+32, uint32(v4+i32(1)))
-		m.fn336(v3, i32(15871), v1+i32(32))
+		m.fn336(v3, i32(15882), v1+i32(32))
 		mem = m.memory
-		mem[uint64(uint32(v0))+2653] = byte(i32(1))
-		store32(mem, uint64(uint32(v0))+3684, uint32(i32(0)))
+		mem[uint64(uint32(v0))+2701] = byte(i32(1))
+		store32(mem, uint64(uint32(v0))+3732, uint32(i32(0)))
 	}
 l1:
 	m.fn452(v0)
 	mem = m.memory
 	goto l7
 l8:
-	store32(mem, uint64(uint32(v0))+3684, uint32(v3))
+	store32(mem, uint64(uint32(v0))+3732, uint32(v3))
 	store32(mem, uint64(uint32(v1))+16, uint32(v2))
-	v2 = v0 + i32(5520)
-	_ = m.fn913(v2, i32(192), i32(16666), v1+i32(16))
+	v2 = v0 + i32(5568)
+	_ = m.fn917(v2, i32(192), i32(16677), v1+i32(16))
 	m.fn529(v0, v2)
 l7:
 	m.g0 = v1 + i32(48)
@@ -38861,19 +38835,19 @@ func (m *Module) fn450(v0 int32) {
 			{
 				t2 := int32(load32(mem, uint64(uint32(v0))+272))
 				v3 = t2 + v1
-				t3 := int32(load32(mem, uint32(v3+i32(2648))))
+				t3 := int32(load32(mem, uint32(v3+i32(2696))))
 				v4 = t3
 				if v4 == 0 {
 					goto l1
 				}
-				t4 := m.fn808(v4)
+				t4 := m.fn811(v4)
 				mem = m.memory
 				v4 = t4
 				if v4 == 0 {
 					goto l1
 				}
 				{
-					t5 := int32(mem[uint32(v3+i32(2652))])
+					t5 := int32(mem[uint32(v3+i32(2700))])
 					if t5 == 0 {
 						goto l2
 					}
@@ -38891,7 +38865,7 @@ func (m *Module) fn450(v0 int32) {
 				mem = m.memory
 			}
 		l1:
-			v1 = v1 + i32(5712)
+			v1 = v1 + i32(5760)
 			v2 = v2 + i32(1)
 			t8 := int32(load32(mem, uint64(uint32(v0))+40))
 			t9 := int32(load32(mem, uint64(uint32(t8))+64))
@@ -38919,13 +38893,13 @@ func (m *Module) fn451(v0, v1 int32) {
 			}
 		}
 	l0:
-		memory_copy(mem, uint32(v0+i32(2654)), uint32(v1), uint32(i32(1024)))
+		memory_copy(mem, uint32(v0+i32(2702)), uint32(v1), uint32(i32(1024)))
 		t3 := int32(load32(mem, uint64(uint32(v1))+1024))
-		store32(mem, uint64(uint32(v0))+3680, uint32(t3))
+		store32(mem, uint64(uint32(v0))+3728, uint32(t3))
 	}
 l1:
 	store32(mem, uint64(uint32(v2))+32, uint32(v1+i32(1028)))
-	_ = m.fn913(v2+i32(48), i32(128), i32(16797), v2+i32(32))
+	_ = m.fn917(v2+i32(48), i32(128), i32(16808), v2+i32(32))
 	mem = m.memory
 	m.fn531(v0)
 	mem = m.memory
@@ -38935,7 +38909,7 @@ l1:
 			goto l2
 		}
 		{
-			t6 := int32(load32(mem, uint64(uint32(v0))+3680))
+			t6 := int32(load32(mem, uint64(uint32(v0))+3728))
 			v1 = t6
 			if v1 == 0 {
 				goto l3
@@ -38952,25 +38926,25 @@ l1:
 			t11 := int32(load32(mem, uint64(uint32(v3))+4))
 			store32(mem, uint64(uint32(v2))+16, uint32(t11+i32(1)))
 			store32(mem, uint64(uint32(v2))+20, uint32(v2+i32(48)))
-			m.fn336(v1, i32(15871), v2+i32(16))
+			m.fn336(v1, i32(15882), v2+i32(16))
 			mem = m.memory
-			mem[uint64(uint32(v0))+2653] = byte(i32(1))
-			store32(mem, uint64(uint32(v0))+3684, uint32(i32(0)))
+			mem[uint64(uint32(v0))+2701] = byte(i32(1))
+			store32(mem, uint64(uint32(v0))+3732, uint32(i32(0)))
 			goto l4
 		}
 	l3:
-		store32(mem, uint64(uint32(v0))+3684, uint32(v1))
+		store32(mem, uint64(uint32(v0))+3732, uint32(v1))
 		store32(mem, uint32(v2), uint32(v2+i32(48)))
-		v1 = v0 + i32(5520)
-		_ = m.fn913(v1, i32(192), i32(16666), v2)
+		v1 = v0 + i32(5568)
+		_ = m.fn917(v1, i32(192), i32(16677), v2)
 		mem = m.memory
 		m.fn529(v0, v1)
 		mem = m.memory
 		goto l5
 	}
 l2:
-	mem[uint64(uint32(v0))+2653] = byte(i32(0))
-	store32(mem, uint64(uint32(v0))+3684, uint32(i32(0)))
+	mem[uint64(uint32(v0))+2701] = byte(i32(0))
+	store32(mem, uint64(uint32(v0))+3732, uint32(i32(0)))
 l4:
 	m.fn452(v0)
 l5:
@@ -38980,17 +38954,17 @@ func (m *Module) fn452(v0 int32) {
 	var v1, v2 int32
 	var v3, v4 int64
 	mem := m.memory
-	t0 := int32(load32(mem, uint64(uint32(v0))+3684))
+	t0 := int32(load32(mem, uint64(uint32(v0))+3732))
 	t1 := v0
 	v1 = t0 + i32(1)
-	store32(mem, uint64(uint32(t1))+3684, uint32(v1))
+	store32(mem, uint64(uint32(t1))+3732, uint32(v1))
 	v2 = i32(0)
 	{
-		t2 := int32(mem[uint64(uint32(v0))+3690])
+		t2 := int32(mem[uint64(uint32(v0))+3738])
 		if t2 != 0 {
 			goto l0
 		}
-		t3 := int32(load32(mem, uint64(uint32(v0))+3680))
+		t3 := int32(load32(mem, uint64(uint32(v0))+3728))
 		var p4 int32
 		if uint32(v1) < uint32(t3) {
 			p4 = 1
@@ -38998,12 +38972,12 @@ func (m *Module) fn452(v0 int32) {
 		v2 = p4
 	}
 l0:
-	mem[uint64(uint32(v0))+3688] = byte(v2)
+	mem[uint64(uint32(v0))+3736] = byte(v2)
 	{
 		t5 := v0
-		t6 := v0 + i32(1944)
-		v1 = v0 + i32(5520)
-		t7 := m.fn468(t5, i32(49824), t6, v1, i32(192))
+		t6 := v0 + i32(1960)
+		v1 = v0 + i32(5568)
+		t7 := m.fn468(t5, i32(50240), t6, v1, i32(192))
 		mem = m.memory
 		v2 = t7
 		if v2 != 0 {
@@ -39016,15 +38990,15 @@ l0:
 l1:
 	store32(mem, uint64(uint32(v2))+212, uint32(v0))
 	store32(mem, uint64(uint32(v0))+1680, uint32(v2))
-	store64(mem, uint64(uint32(v0))+4792, uint64(i64(0)))
-	store64(mem, uint32(v0+i32(4800)), uint64(i64(0)))
-	store64(mem, uint32(v0+i32(4808)), uint64(i64(0)))
-	mem[uint32(v0+i32(3740))] = byte(i32(0))
-	_ = m.fn44(v2, i32(62))
+	store64(mem, uint64(uint32(v0))+4840, uint64(i64(0)))
+	store64(mem, uint32(v0+i32(4848)), uint64(i64(0)))
+	store64(mem, uint32(v0+i32(4856)), uint64(i64(0)))
+	mem[uint32(v0+i32(3788))] = byte(i32(0))
+	_ = m.fn45(v2, i32(62))
 	mem = m.memory
-	_ = m.fn43(v2, i32(63))
+	_ = m.fn44(v2, i32(63))
 	mem = m.memory
-	t10 := int64(mem[uint64(uint32(v0))+3688])
+	t10 := int64(mem[uint64(uint32(v0))+3736])
 	v3 = t10
 	t11 := int32(load32(mem, uint32(v0)))
 	t12 := int32(load32(mem, uint64(uint32(t11))+40))
@@ -39035,7 +39009,7 @@ l1:
 	t16 := m.t0[uint(t15)].(func(int32) int64)(t13)
 	mem = m.memory
 	t17 := v2 + i32(96)
-	t18 := v0 + i32(3696)
+	t18 := v0 + i32(3744)
 	v4 = t16
 	t19 := int64(load32(mem, uint32(v2+i32(20))))
 	v3 = v4 + i64_shr_u(t19*i64(1000), v3<<1)
@@ -39060,13 +39034,13 @@ func (m *Module) fn453(v0, v1 int32) {
 		store32(mem, uint64(uint32(v3))+1680, uint32(i32(0)))
 		m.fn611(v3)
 		mem = m.memory
-		m.fn540(v3 + i32(2152))
+		m.fn540(v3 + i32(0x888))
 		mem = m.memory
 		t2 := int32(load32(mem, uint64(uint32(v3))+4))
 		t3 := int32(load32(mem, uint64(uint32(t2))+8))
 		t4 := v3
 		t5 := v0
-		t6 := v3 + i32(1944)
+		t6 := v3 + i32(1960)
 		var p7 int32
 		if t3 == i32(2) {
 			p7 = 1
@@ -39085,14 +39059,14 @@ func (m *Module) fn453(v0, v1 int32) {
 				goto l2
 			}
 		l1:
-			t10 := int32(mem[uint64(uint32(v3))+3728])
+			t10 := int32(mem[uint64(uint32(v3))+3776])
 			if t10 != 0 {
 				goto l2
 			}
 			m.fn529(v3, v2)
 		}
 	l2:
-		m.fn463(v3 + i32(4760))
+		m.fn463(v3 + i32(4808))
 	}
 l0:
 	m.g0 = v2 + i32(192)
@@ -39114,11 +39088,11 @@ func (m *Module) fn454(v0, v1 int32) {
 			store32(mem, uint64(uint32(v2))+1680, uint32(i32(0)))
 			goto l2
 		l1:
-			t1 := int32(mem[uint64(uint32(v2))+3688])
+			t1 := int32(mem[uint64(uint32(v2))+3736])
 			if t1 == 0 {
 				goto l2
 			}
-			mem[uint64(uint32(v2))+3688] = byte(i32(0))
+			mem[uint64(uint32(v2))+3736] = byte(i32(0))
 			t2 := int32(load32(mem, uint32(v2)))
 			t3 := int32(load32(mem, uint64(uint32(t2))+40))
 			v3 = t3
@@ -39128,7 +39102,7 @@ func (m *Module) fn454(v0, v1 int32) {
 			t7 := m.t0[uint(t6)].(func(int32) int64)(t4)
 			mem = m.memory
 			t8 := v3 + i32(96)
-			t9 := v2 + i32(3696)
+			t9 := v2 + i32(3744)
 			v4 = t7
 			t10 := int64(load32(mem, uint32(v3+i32(20))))
 			v5 = v4 + t10*i64(1000)
@@ -39142,8 +39116,8 @@ func (m *Module) fn454(v0, v1 int32) {
 		t12 := v2
 		t13 := v0
 		t14 := v1
-		t15 := v2 + i32(1944)
-		v3 = v2 + i32(5520)
+		t15 := v2 + i32(1960)
+		v3 = v2 + i32(5568)
 		t16 := m.fn469(t12, t13, t14, t15, v3, i32(192))
 		if t16 != 0 {
 			return
@@ -39155,27 +39129,27 @@ func (m *Module) fn455(v0 int32) {
 	mem := m.memory
 	t0 := int32(load32(mem, uint32(v0)))
 	t1 := int32(load32(mem, uint64(uint32(t0))+40))
-	m.fn330(t1+i32(96), v0+i32(3696))
+	m.fn330(t1+i32(96), v0+i32(3744))
 	mem = m.memory
-	mem[uint64(uint32(v0))+2652] = byte(i32(0))
+	mem[uint64(uint32(v0))+2700] = byte(i32(0))
 	m.fn528(v0)
 }
 func (m *Module) fn456(v0, v1, v2 int32) {
 	mem := m.memory
 	store32(mem, uint64(uint32(v0))+4, uint32(v2))
 	store32(mem, uint32(v0), uint32(v1))
-	store32(mem, uint32(v0+i32(3724)), uint32(i32(64)))
-	m.fn548(v0 + i32(2152))
+	store32(mem, uint32(v0+i32(3772)), uint32(i32(64)))
+	m.fn548(v0 + i32(0x888))
 	m.fn612(v0+i32(1688), i32(65))
 }
 func (m *Module) fn457(v0 int32, v1 int64) {
-	var v2, v3, v4, v5 int32
+	var v2, v3, v4, v5, v6 int32
 	t0 := m.g0
 	v2 = t0 - i32(48)
 	m.g0 = v2
-	v3 = v0 + i32(-3696)
+	v3 = v0 + i32(-3744)
 	mem := m.memory
-	t1 := int32(mem[uint32(v0+i32(32))])
+	t1 := int32(mem[uint64(uint32(v0))+32])
 	v4 = t1
 	{
 		{
@@ -39186,39 +39160,39 @@ func (m *Module) fn457(v0 int32, v1 int64) {
 			if v4&i32(255) != 0 {
 				goto l1
 			}
-			mem[uint64(uint32(v3))+2652] = byte(i32(0))
+			mem[uint64(uint32(v3))+2700] = byte(i32(0))
 			{
-				t3 := int32(load32(mem, uint64(uint32(v3))+3680))
-				v0 = t3
-				if v0 == 0 {
+				t3 := int32(load32(mem, uint32(v0+i32(-16))))
+				v4 = t3
+				if v4 == 0 {
 					goto l2
 				}
-				t4 := int32(load32(mem, uint64(uint32(v3))+4))
-				v4 = t4
-				t5 := int32(mem[uint64(uint32(v4))+504])
+				t4 := int32(load32(mem, uint32(v0+i32(-3740))))
+				v5 = t4
+				t5 := int32(mem[uint64(uint32(v5))+504])
 				if t5 == 0 {
 					goto l2
 				}
 				t6 := int32(load32(mem, uint32(v3)))
 				t7 := int32(load32(mem, uint64(uint32(t6))+40))
 				v0 = t7
-				t8 := int32(load32(mem, uint64(uint32(v4))+4))
+				t8 := int32(load32(mem, uint64(uint32(v5))+4))
 				v4 = t8
 				store32(mem, uint64(uint32(v2))+36, uint32(i32(12891)))
 				store32(mem, uint64(uint32(v2))+32, uint32(v4+i32(1)))
-				m.fn336(v0, i32(15871), v2+i32(32))
+				m.fn336(v0, i32(15882), v2+i32(32))
 				mem = m.memory
-				mem[uint64(uint32(v3))+2653] = byte(i32(1))
-				store32(mem, uint64(uint32(v3))+3684, uint32(i32(0)))
+				mem[uint64(uint32(v3))+2701] = byte(i32(1))
+				store32(mem, uint64(uint32(v3))+3732, uint32(i32(0)))
 				m.fn452(v3)
 				mem = m.memory
 				goto l3
 			}
 		l2:
-			store32(mem, uint64(uint32(v3))+3684, uint32(v0))
+			store32(mem, uint64(uint32(v3))+3732, uint32(v4))
 			store32(mem, uint64(uint32(v2))+16, uint32(i32(12891)))
-			v0 = v3 + i32(5520)
-			_ = m.fn913(v0, i32(192), i32(16666), v2+i32(16))
+			v0 = v0 + i32(1824)
+			_ = m.fn917(v0, i32(192), i32(16677), v2+i32(16))
 			mem = m.memory
 			m.fn529(v3, v0)
 			mem = m.memory
@@ -39228,65 +39202,65 @@ func (m *Module) fn457(v0 int32, v1 int64) {
 		if v4&i32(255) != 0 {
 			goto l1
 		}
-		v4 = v3 + i32(5520)
-		v0 = i32(30780)
+		v5 = v0 + i32(1824)
+		v4 = i32(31057)
 		{
 			t10 := m.fn435(v3)
 			mem = m.memory
 			if t10 != 0 {
 				goto l4
 			}
-			t11 := int32(load32(mem, uint64(uint32(v3))+1680))
-			t12 := m.fn471(t11, v3+i32(1944))
+			t11 := int32(load32(mem, uint32(v0+i32(-2064))))
+			t12 := m.fn471(t11, v0+i32(-1784))
 			mem = m.memory
-			v0 = t12
+			v4 = t12
 		}
 	l4:
-		store32(mem, uint32(v2), uint32(v0))
-		_ = m.fn913(v4, i32(192), i32(16797), v2)
+		store32(mem, uint32(v2), uint32(v4))
+		_ = m.fn917(v5, i32(192), i32(16808), v2)
 		mem = m.memory
-		t14 := int32(mem[uint64(uint32(v3))+3689])
-		t15 := int32(mem[uint64(uint32(v3))+3688])
-		mem[uint64(uint32(v3))+3689] = byte(t14 | t15)
+		t14 := int32(mem[uint64(uint32(v3))+3737])
+		t15 := int32(mem[uint32(v0+i32(-8))])
+		mem[uint64(uint32(v3))+3737] = byte(t14 | t15)
 	}
 l1:
 	m.fn528(v3)
 	mem = m.memory
-	mem[uint64(uint32(v3))+3728] = byte(i32(0))
+	mem[uint64(uint32(v0))+32] = byte(i32(0))
 	{
-		t16 := int32(load32(mem, uint64(uint32(v3))+4))
-		v0 = t16
-		t17 := int32(load32(mem, uint64(uint32(v0))+8))
+		t16 := int32(load32(mem, uint32(v0+i32(-3740))))
+		v4 = t16
+		t17 := int32(load32(mem, uint64(uint32(v4))+8))
 		if t17 == i32(2) {
 			goto l5
 		}
 		{
-			t18 := int32(load32(mem, uint64(uint32(v3))+3684))
-			v4 = t18
-			t19 := int32(load32(mem, uint64(uint32(v3))+3680))
-			t20 := v4
-			v5 = t19
-			if t20 != v5 {
+			t18 := int32(load32(mem, uint64(uint32(v3))+3732))
+			v5 = t18
+			t19 := int32(load32(mem, uint32(v0+i32(-16))))
+			t20 := v5
+			v6 = t19
+			if t20 != v6 {
 				goto l6
 			}
-			t21 := int32(mem[uint64(uint32(v3))+3689])
+			t21 := int32(mem[uint64(uint32(v3))+3737])
 			if t21 == 0 {
 				goto l6
 			}
-			store16(mem, uint64(uint32(v3))+3689, uint16(i32(256)))
-			v4 = i32(0)
-			store32(mem, uint64(uint32(v3))+3684, uint32(i32(0)))
+			store16(mem, uint64(uint32(v3))+3737, uint16(i32(256)))
+			v5 = i32(0)
+			store32(mem, uint64(uint32(v3))+3732, uint32(i32(0)))
 		}
 	l6:
-		t22 := int32(mem[uint64(uint32(v3))+3690])
-		if uint32(v4+t22) >= uint32(v5) {
+		t22 := int32(mem[uint64(uint32(v3))+3738])
+		if uint32(v5+t22) >= uint32(v6) {
 			goto l5
 		}
 		m.fn452(v3)
 		goto l3
 	}
 l5:
-	m.fn147(v0, v3+i32(5520))
+	m.fn147(v4, v0+i32(1824))
 l3:
 	m.g0 = v2 + i32(48)
 }
@@ -39303,8 +39277,8 @@ func (m *Module) fn459(v0, v1, v2, v3 int32) {
 		}
 		store32(mem, uint64(uint32(v0))+4, uint32(v2))
 		store32(mem, uint32(v0), uint32(v1))
-		store32(mem, uint32(v0+i32(3724)), uint32(i32(64)))
-		m.fn548(v0 + i32(2152))
+		store32(mem, uint32(v0+i32(3772)), uint32(i32(64)))
+		m.fn548(v0 + i32(0x888))
 		mem = m.memory
 		m.fn612(v0+i32(1688), i32(65))
 		mem = m.memory
@@ -39313,8 +39287,8 @@ l0:
 	m.fn531(v0)
 	mem = m.memory
 	memory_copy(mem, uint32(v0+i32(8)), uint32(v3), uint32(i32(1668)))
-	mem[uint64(uint32(v0))+4976] = byte(i32(0))
-	store64(mem, uint64(uint32(v0))+3680, uint64(i64(0)))
+	mem[uint64(uint32(v0))+5024] = byte(i32(0))
+	store64(mem, uint64(uint32(v0))+3728, uint64(i64(0)))
 }
 func (m *Module) fn460(v0 int32) {
 	var v1, v2 int32
@@ -39332,7 +39306,7 @@ func (m *Module) fn460(v0 int32) {
 			t2 := int32(load32(mem, uint64(uint32(v0))+272))
 			m.fn531(t2 + v1)
 			mem = m.memory
-			v1 = v1 + i32(5712)
+			v1 = v1 + i32(5760)
 			v2 = v2 + i32(1)
 			t3 := int32(load32(mem, uint64(uint32(v0))+40))
 			t4 := int32(load32(mem, uint64(uint32(t3))+64))
@@ -39348,7 +39322,7 @@ l0:
 		if v1 == 0 {
 			return
 		}
-		m.fn803(v1)
+		m.fn806(v1)
 		mem = m.memory
 		store32(mem, uint64(uint32(v0))+276, uint32(i32(0)))
 	}
@@ -39361,7 +39335,7 @@ func (m *Module) fn461(v0 int32) {
 		if v0 == 0 {
 			return
 		}
-		t1 := int32(mem[uint64(uint32(v0))+3728])
+		t1 := int32(mem[uint64(uint32(v0))+3776])
 		if t1 != 0 {
 			return
 		}
@@ -39383,15 +39357,15 @@ func (m *Module) fn462(v0, v1, v2 int32) int32 {
 		if t0 == 0 {
 			goto l0
 		}
-		p1 := i32(48082)
+		p1 := i32(48500)
 		if v1 != 0 {
 			p1 = v1
 		}
 		v4 = p1
-		t2 := m.fn956(v4)
+		t2 := m.fn959(v4)
 		mem = m.memory
 		v1 = t2
-		t3 := m.fn956(v2)
+		t3 := m.fn959(v2)
 		mem = m.memory
 		v5 = t3
 		v1 = v1 + i32(1)
@@ -39524,14 +39498,14 @@ func (m *Module) fn464(v0, v1 int32) int32 {
 		}
 		t2 := int32(load32(mem, uint64(uint32(v0))+24))
 		v4 = t2
-		t3 := m.fn956(v1)
+		t3 := m.fn959(v1)
 		mem = m.memory
 		v5 = t3
 		t4 := int32(load32(mem, uint64(uint32(v0))+8))
 		t5 := v2
 		v0 = t4
 		store32(mem, uint64(uint32(t5))+8, uint32(v0))
-		t6 := m.fn956(v0)
+		t6 := m.fn959(v0)
 		mem = m.memory
 		v0 = t6
 		store64(mem, uint32(v2+i32(8)+i32(16)), uint64(i64(0)))
@@ -39554,15 +39528,15 @@ func (m *Module) fn465(v0, v1, v2, v3, v4, v5 int32) int32 {
 	store32(mem, uint64(uint32(v0))+24, uint32(v5))
 	store32(mem, uint64(uint32(v0))+20, uint32(v4))
 	store64(mem, uint64(uint32(v0))+12, uint64(i64(0)))
-	store32(mem, uint64(uint32(v0))+8, uint32(i32(48082)))
-	store32(mem, uint64(uint32(v0))+4, uint32(i32(48082)))
+	store32(mem, uint64(uint32(v0))+8, uint32(i32(48500)))
+	store32(mem, uint64(uint32(v0))+4, uint32(i32(48500)))
 	store32(mem, uint32(v0), uint32(v7))
 	{
 		t2 := int32(load32(mem, uint32(v1)))
 		if t2 == 0 {
 			goto l0
 		}
-		_ = m.fn913(v4, v5, i32(30245), i32(0))
+		_ = m.fn917(v4, v5, i32(30522), i32(0))
 		mem = m.memory
 		t4 := int32(load32(mem, uint64(uint32(v1))+8))
 		t5 := int32(load32(mem, uint64(uint32(v1))+4))
@@ -39577,7 +39551,7 @@ l0:
 		goto l2
 	}
 	v1 = i32(0)
-	_ = m.fn913(v4, v5, i32(47827), i32(0))
+	_ = m.fn917(v4, v5, i32(48245), i32(0))
 	mem = m.memory
 	v4 = i32(-1)
 	{
@@ -39604,7 +39578,7 @@ l0:
 l3:
 	store32(mem, uint64(uint32(v6))+4, uint32(v5))
 	store32(mem, uint32(v6), uint32(v3))
-	_ = m.fn913(v6+i32(16), i32(512), i32(16641), v6)
+	_ = m.fn917(v6+i32(16), i32(512), i32(16652), v6)
 	mem = m.memory
 	{
 		t15 := int32(load32(mem, uint64(uint32(v0))+20))
@@ -39614,14 +39588,14 @@ l3:
 		}
 		t16 := int32(load32(mem, uint64(uint32(v0))+24))
 		v5 = t16
-		t17 := m.fn956(v6 + i32(16))
+		t17 := m.fn959(v6 + i32(16))
 		mem = m.memory
 		v7 = t17
 		t18 := int32(load32(mem, uint64(uint32(v0))+8))
 		t19 := v6
 		v2 = t18
 		store32(mem, uint64(uint32(t19))+552, uint32(v2))
-		t20 := m.fn956(v2)
+		t20 := m.fn959(v2)
 		mem = m.memory
 		v2 = t20
 		store64(mem, uint32(v6+i32(552)+i32(16)), uint64(i64(0)))
@@ -39687,43 +39661,43 @@ func (m *Module) fn466(v0, v1 int32) int32 {
 	{
 		{
 			{
-				t1 := m.fn867(v1, i32(0x4000004), i32(0))
+				t1 := m.fn871(v1, i32(0x4000004), i32(0))
 				mem = m.memory
 				v1 = t1
 				if v1 < i32(0) {
-					t5 := int32(load32(mem, uint32(m.g1+i32(58968))))
-					t6 := m.fn887(t5)
+					t5 := int32(load32(mem, uint32(m.g1+i32(58464))))
+					t6 := m.fn891(t5)
 					mem = m.memory
 					v3 = t6
 					goto l3
 				}
-				t2 := m.fn858(v1, v2)
+				t2 := m.fn862(v1, v2)
 				mem = m.memory
 				if t2 == 0 {
 					goto l1
 				}
-				t3 := int32(load32(mem, uint32(m.g1+i32(58968))))
-				t4 := m.fn887(t3)
+				t3 := int32(load32(mem, uint32(m.g1+i32(58464))))
+				t4 := m.fn891(t3)
 				mem = m.memory
 				v3 = t4
 				goto l2
 			}
 		l1:
-			v3 = i32(28441)
+			v3 = i32(28588)
 			t7 := int32(load32(mem, uint64(uint32(v2))+24))
 			if t7&i32(57344) == i32(0x8000) {
 				goto l4
 			}
 		}
 	l2:
-		_ = m.fn857(v1)
+		_ = m.fn861(v1)
 		mem = m.memory
 	l3:
 		store64(mem, uint32(v0), uint64(i64(0)))
 		store64(mem, uint32(v0+i32(8)), uint64(i64(0)))
 		goto l5
 	l4:
-		t9 := m.fn849(i32(0x20001))
+		t9 := m.fn853(i32(0x20001))
 		mem = m.memory
 		v4 = t9
 		store64(mem, uint32(v0+i32(8)), uint64(i64(0)))
@@ -39732,7 +39706,7 @@ func (m *Module) fn466(v0, v1 int32) int32 {
 			if v4 != 0 {
 				goto l6
 			}
-			t10 := m.fn887(i32(48))
+			t10 := m.fn891(i32(48))
 			mem = m.memory
 			v3 = t10
 			goto l7
@@ -39746,14 +39720,14 @@ func (m *Module) fn466(v0, v1 int32) int32 {
 				if v5 > i32(-1) {
 					goto l8
 				}
-				t12 := int32(load32(mem, uint32(m.g1+i32(58968))))
-				t13 := m.fn887(t12)
+				t12 := int32(load32(mem, uint32(m.g1+i32(58464))))
+				t13 := m.fn891(t12)
 				mem = m.memory
 				v3 = t13
 				goto l9
 			}
 		l8:
-			v3 = i32(49840)
+			v3 = i32(50256)
 			if uint32(v5) > uint32(i32(0x20000)) {
 				goto l9
 			}
@@ -39768,11 +39742,11 @@ func (m *Module) fn466(v0, v1 int32) int32 {
 			v3 = i32(10351)
 			goto l9
 		l10:
-			t16 := m.fn956(v5)
+			t16 := m.fn959(v5)
 			mem = m.memory
 			store32(mem, uint64(uint32(v0))+12, uint32(t16))
 			{
-				t17 := m.fn956(v5)
+				t17 := m.fn959(v5)
 				mem = m.memory
 				v3 = t17
 				if v3 == 0 {
@@ -39796,12 +39770,12 @@ func (m *Module) fn466(v0, v1 int32) int32 {
 				}
 			}
 		l11:
-			t20 := m.fn949(v5, i32(10))
+			t20 := m.fn952(v5, i32(10))
 			mem = m.memory
 			t21 := v0
 			t22 := v5
 			v3 = t20
-			p23 := i32(48082)
+			p23 := i32(48500)
 			if v3 != 0 {
 				p23 = t22
 			}
@@ -39828,33 +39802,33 @@ func (m *Module) fn466(v0, v1 int32) int32 {
 				goto l9
 			}
 		l15:
-			v3 = i32(34290)
-			t26 := m.fn949(v5, i32(10))
+			v3 = i32(34708)
+			t26 := m.fn952(v5, i32(10))
 			mem = m.memory
 			if t26 != 0 {
 				goto l9
 			}
-			v3 = i32(49840)
+			v3 = i32(50256)
 			t27 := int32(load32(mem, uint32(v0)))
-			t28 := m.fn956(t27)
+			t28 := m.fn959(t27)
 			mem = m.memory
 			if uint32(t28) > uint32(i32(0xffff)) {
 				goto l9
 			}
-			t29 := m.fn956(v5)
+			t29 := m.fn959(v5)
 			mem = m.memory
 			p30 := i32(0)
 			if uint32(t29) > uint32(i32(0xffff)) {
-				p30 = i32(49840)
+				p30 = i32(50256)
 			}
 			v3 = p30
 		}
 	l9:
 		memory_zero(mem, uint32(v4), uint32(i32(0x20001)))
 	l7:
-		m.fn851(v4)
+		m.fn855(v4)
 		mem = m.memory
-		_ = m.fn857(v1)
+		_ = m.fn861(v1)
 		mem = m.memory
 		if v3 != 0 {
 			goto l16
@@ -39879,7 +39853,7 @@ func (m *Module) fn466(v0, v1 int32) int32 {
 				v1 = t34
 			}
 		l18:
-			m.fn851(v1)
+			m.fn855(v1)
 			mem = m.memory
 		}
 	l17:
@@ -39910,7 +39884,7 @@ func (m *Module) fn467(v0 int32) {
 			v1 = t2
 		}
 	l1:
-		m.fn851(v1)
+		m.fn855(v1)
 		mem = m.memory
 	}
 l0:
@@ -39929,24 +39903,24 @@ func (m *Module) fn468(v0, v1, v2, v3, v4 int32) int32 {
 			if t1 != i32(2) {
 				goto l0
 			}
-			t2 := m.fn42(v0 + i32(272))
+			t2 := m.fn43(v0 + i32(272))
 			mem = m.memory
 			v6 = t2
 			goto l1
 		}
 	l0:
-		t3 := int32(load32(mem, uint64(uint32(v0))+3684))
+		t3 := int32(load32(mem, uint64(uint32(v0))+3732))
 		t4 := int32(load32(mem, uint32(v0+i32(268))))
-		t5 := m.fn41(t3<<6+v0+i32(2590), t4)
+		t5 := m.fn42(t3<<6+v0+i32(2638), t4)
 		mem = m.memory
 		v6 = t5
 	}
 l1:
 	v7 = i32(0)
-	memory_zero(mem, uint32(v2), uint32(i32(204)))
+	memory_zero(mem, uint32(v2), uint32(i32(220)))
 	{
 		{
-			t6 := fn779(v6, v3, v4)
+			t6 := fn782(v6, v3, v4)
 			mem = m.memory
 			if t6 != 0 {
 				goto l2
@@ -39961,7 +39935,7 @@ l1:
 			goto l5
 		}
 		v7 = i32(0)
-		_ = m.fn913(v3, v4, i32(9444), i32(0))
+		_ = m.fn917(v3, v4, i32(9444), i32(0))
 		mem = m.memory
 		goto l4
 	l5:
@@ -39972,13 +39946,13 @@ l1:
 			}
 			t9 := int32(load32(mem, uint64(uint32(v6))+208))
 			store32(mem, uint32(v5), uint32(t9))
-			_ = m.fn913(v3, v4, i32(16797), v5)
+			_ = m.fn917(v3, v4, i32(16808), v5)
 			mem = m.memory
 			goto l3
 		}
 	l6:
 		t11 := int32(load32(mem, uint64(uint32(v6))+136))
-		m.fn780(t11, v0+i32(8))
+		m.fn783(t11, v0+i32(8))
 		mem = m.memory
 		v7 = i32(0)
 		{
@@ -39998,10 +39972,10 @@ l1:
 			goto l4
 		}
 	l7:
-		_ = m.fn913(v3, v4, i32(9444), i32(0))
+		_ = m.fn917(v3, v4, i32(9444), i32(0))
 	}
 l3:
-	m.fn45(v6)
+	m.fn46(v6)
 l4:
 	m.g0 = v5 + i32(16)
 	return v7
@@ -40026,14 +40000,14 @@ func (m *Module) fn469(v0, v1, v2, v3, v4, v5 int32) int32 {
 				goto l2
 			}
 		l1:
-			t2 := int32(load32(mem, uint32(m.g1+i32(58968))))
-			t3 := m.fn887(t2)
+			t2 := int32(load32(mem, uint32(m.g1+i32(58464))))
+			t3 := m.fn891(t2)
 			mem = m.memory
 			v2 = t3
 		}
 	l2:
 		store32(mem, uint64(uint32(v6))+16, uint32(v2))
-		_ = m.fn913(v4, v5, i32(16797), v6+i32(16))
+		_ = m.fn917(v4, v5, i32(16808), v6+i32(16))
 		mem = m.memory
 		v2 = i32(0)
 		goto l3
@@ -40045,7 +40019,7 @@ func (m *Module) fn469(v0, v1, v2, v3, v4, v5 int32) int32 {
 		}
 		{
 			t6 := int32(load32(mem, uint32(v0)))
-			t7 := fn825(t6+i32(112), v6+i32(32), i32(192))
+			t7 := fn829(t6+i32(112), v6+i32(32), i32(192))
 			mem = m.memory
 			if t7 == 0 {
 				goto l4
@@ -40054,7 +40028,7 @@ func (m *Module) fn469(v0, v1, v2, v3, v4, v5 int32) int32 {
 			t9 := int32(load32(mem, uint64(uint32(t8))+40))
 			v2 = t9
 			store32(mem, uint32(v6), uint32(v6+i32(32)))
-			m.fn336(v2, i32(16710), v6)
+			m.fn336(v2, i32(16721), v6)
 			mem = m.memory
 		}
 	l4:
@@ -40064,7 +40038,7 @@ func (m *Module) fn469(v0, v1, v2, v3, v4, v5 int32) int32 {
 			goto l3
 		}
 		t11 := int32(load32(mem, uint32(v0)))
-		t12 := m.fn827(t11+i32(112), v3, v1, v0+i32(12), v4, v5)
+		t12 := m.fn831(t11+i32(112), v3, v1, v0+i32(12), v4, v5)
 		v2 = t12
 	}
 l3:
@@ -40076,21 +40050,21 @@ func (m *Module) fn470(v0, v1, v2, v3, v4, v5 int32) {
 	t0 := int32(m.memory[uint64(uint32(v1))+8])
 	v6 = t0
 	{
-		t1 := m.fn831(v2, v1, v3, v4, v5)
+		t1 := m.fn835(v2, v1, v3, v4, v5)
 		if t1 != 0 {
 			return
 		}
 		v7 = v1 + i32(8)
-		p2 := i32(35162)
+		p2 := i32(35580)
 		if v6 != 0 {
 			p2 = v7
 		}
 		v2 = p2
-		t3 := m.fn913(v4, v5, i32(47809), i32(0))
+		t3 := m.fn917(v4, v5, i32(48227), i32(0))
 		t4 := v0
 		t5 := v4
 		v6 = t3
-		t6 := m.fn956(v2)
+		t6 := m.fn959(v2)
 		m.fn602(t4, t5+v6, v5-v6, v2, t6)
 		if v3 != 0 {
 			return
@@ -40099,7 +40073,7 @@ func (m *Module) fn470(v0, v1, v2, v3, v4, v5 int32) {
 		if t7 != 0 {
 			return
 		}
-		t8 := int32(m.memory[uint32(v0+i32(3740))])
+		t8 := int32(m.memory[uint32(v0+i32(3788))])
 		if t8 != 0 {
 			return
 		}
@@ -40108,34 +40082,33 @@ func (m *Module) fn470(v0, v1, v2, v3, v4, v5 int32) {
 			if t9 != i32(4) {
 				goto l1
 			}
-			t10 := m.fn964(v7, i32(39680))
+			t10 := m.fn967(v7, i32(40098))
 			if t10 == 0 {
 				return
 			}
 		}
 	l1:
-		t11 := m.fn956(v4)
+		t11 := m.fn959(v4)
 		t12 := v4
 		v1 = t11
-		_ = m.fn913(t12+v1, v5-v1, i32(43816), i32(0))
+		_ = m.fn917(t12+v1, v5-v1, i32(44234), i32(0))
 	}
 }
 func (m *Module) fn471(v0, v1 int32) int32 {
-	var v2 int32
 	{
 		if v0 == 0 {
 			goto l0
 		}
-		v2 = i32(10722)
-		t0 := m.fn832(v1, v0)
+		v0 = i32(10722)
+		t0 := m.fn836(v1)
 		if t0 != 0 {
 			goto l1
 		}
 	}
 l0:
-	v2 = i32(29999)
+	v0 = i32(30276)
 l1:
-	return v2
+	return v0
 }
 func (m *Module) fn472(v0 int32, v1, v2 int64) {
 	var v3, v4, v5, v6, v7 int32
@@ -40143,11 +40116,11 @@ func (m *Module) fn472(v0 int32, v1, v2 int64) {
 	v3 = t0 - i32(176)
 	m.g0 = v3
 	t1 := v3
-	v4 = v0 + i32(3824)
+	v4 = v0 + i32(3872)
 	mem := m.memory
 	store32(mem, uint64(uint32(t1))+40, uint32(v4))
 	t2 := v3
-	v5 = v0 + i32(3820)
+	v5 = v0 + i32(3868)
 	t3 := int32(load32(mem, uint32(v5)))
 	store32(mem, uint64(uint32(t2))+44, uint32(t3))
 	t4 := m.fn495(v0)
@@ -40169,18 +40142,18 @@ func (m *Module) fn472(v0 int32, v1, v2 int64) {
 	t9 := v3
 	v2 = t8
 	store64(mem, uint64(uint32(t9))+64, uint64(v2))
-	memory_copy(mem, uint32(v3+i32(72)), uint32(v0+i32(3912)), uint32(i32(104)))
-	store32(mem, uint32(v3+i32(32)), uint32(v0+i32(3751)))
+	memory_copy(mem, uint32(v3+i32(72)), uint32(v0+i32(3960)), uint32(i32(104)))
+	store32(mem, uint32(v3+i32(32)), uint32(v0+i32(3799)))
 	store64(mem, uint64(uint32(v3))+24, uint64(v1))
 	store32(mem, uint64(uint32(v3))+16, uint32(v4))
-	v4 = v0 + i32(4816)
-	_ = m.fn913(v4, i32(160), i32(16236), v3+i32(16))
+	v4 = v0 + i32(4864)
+	_ = m.fn917(v4, i32(160), i32(16247), v3+i32(16))
 	mem = m.memory
-	store32(mem, uint32(v0+i32(4808)), uint32(v4))
-	store64(mem, uint64(uint32(v0))+4792, uint64(v2))
-	store64(mem, uint32(v0+i32(3896)), uint64(v1))
+	store32(mem, uint32(v0+i32(4856)), uint32(v4))
+	store64(mem, uint64(uint32(v0))+4840, uint64(v2))
+	store64(mem, uint32(v0+i32(3944)), uint64(v1))
 	t11 := int32(load32(mem, uint32(v0)))
-	t12 := v0 + i32(4812)
+	t12 := v0 + i32(4860)
 	v4 = t11
 	t13 := int32(load32(mem, uint64(uint32(v4))+300))
 	store32(mem, uint32(t12), uint32(t13))
@@ -40218,22 +40191,22 @@ l0:
 		store32(mem, uint64(uint32(v3))+8, uint32(v6))
 		store32(mem, uint64(uint32(v3))+4, uint32(v7))
 		store32(mem, uint32(v3), uint32(v5+i32(1)))
-		m.fn336(v4, i32(16737), v3)
+		m.fn336(v4, i32(16748), v3)
 		mem = m.memory
 		t24 := int32(load32(mem, uint32(v0)))
 		v4 = t24
 	}
 l1:
 	t25 := int32(load32(mem, uint64(uint32(v4))+40))
-	m.fn330(t25+i32(96), v0+i32(3696))
+	m.fn330(t25+i32(96), v0+i32(3744))
 	mem = m.memory
 	{
-		t26 := int32(load32(mem, uint64(uint32(v0))+2648))
+		t26 := int32(load32(mem, uint64(uint32(v0))+2696))
 		v4 = t26
 		if v4 == 0 {
 			goto l2
 		}
-		t27 := m.fn808(v4)
+		t27 := m.fn811(v4)
 		mem = m.memory
 		if t27 == 0 {
 			goto l2
@@ -40252,32 +40225,32 @@ func (m *Module) fn473(v0, v1, v2, v3 int32) {
 	v4 = t0 - i32(16)
 	m.g0 = v4
 	store32(m.memory, uint32(v4), uint32(v1))
-	v1 = v0 + i32(4184)
-	t1 := m.fn913(v1, i32(192), i32(47860), v4)
+	v1 = v0 + i32(4232)
+	t1 := m.fn917(v1, i32(192), i32(48278), v4)
 	t2 := v0
 	t3 := v1
 	v5 = t1
 	m.fn606(t2, t3+v5, i32(192)-v5, v2, v3)
-	store32(m.memory, uint32(v0+i32(3820)), uint32(v1))
+	store32(m.memory, uint32(v0+i32(3868)), uint32(v1))
 	m.g0 = v4 + i32(16)
 }
 func (m *Module) fn474(v0 int32) int32 {
 	var v1 int32
 	v1 = i32(1)
 	{
-		t0 := m.fn582(v0, i32(36476))
+		t0 := m.fn582(v0, i32(36894))
 		if t0 != 0 {
 			goto l0
 		}
-		t1 := m.fn582(v0, i32(38763))
+		t1 := m.fn582(v0, i32(39181))
 		if t1 != 0 {
 			goto l0
 		}
-		t2 := m.fn582(v0, i32(37286))
+		t2 := m.fn582(v0, i32(37704))
 		if t2 != 0 {
 			goto l0
 		}
-		t3 := m.fn582(v0, i32(36498))
+		t3 := m.fn582(v0, i32(36916))
 		v1 = t3
 	}
 l0:
@@ -40289,8 +40262,8 @@ func (m *Module) fn475(v0 int32, v1, v2 int64) {
 	v3 = t0 - i32(224)
 	m.g0 = v3
 	mem := m.memory
-	store64(mem, uint32(v0+i32(3904)), uint64(v2))
-	store64(mem, uint32(v0+i32(3896)), uint64(v1))
+	store64(mem, uint32(v0+i32(3952)), uint64(v2))
+	store64(mem, uint32(v0+i32(3944)), uint64(v1))
 	{
 		t1 := int32(load32(mem, uint32(v0)))
 		v4 = t1
@@ -40301,20 +40274,20 @@ func (m *Module) fn475(v0 int32, v1, v2 int64) {
 		}
 		t4 := int32(load32(mem, uint64(uint32(v4))+300))
 		v4 = t4
-		store32(mem, uint32(v3+i32(16)), uint32(v0+i32(3751)))
-		store32(mem, uint32(v3), uint32(v0+i32(3824)))
+		store32(mem, uint32(v3+i32(16)), uint32(v0+i32(3799)))
+		store32(mem, uint32(v3), uint32(v0+i32(3872)))
 		store64(mem, uint64(uint32(v3))+8, uint64(v1))
-		_ = m.fn913(v3+i32(64), i32(160), i32(16236), v3)
+		_ = m.fn917(v3+i32(64), i32(160), i32(16247), v3)
 		mem = m.memory
-		store32(mem, uint64(uint32(v3))+56, uint32(i32(43712)))
-		store32(mem, uint64(uint32(v3))+52, uint32(i32(41809)))
-		store32(mem, uint64(uint32(v3))+48, uint32(i32(39218)))
+		store32(mem, uint64(uint32(v3))+56, uint32(i32(44130)))
+		store32(mem, uint64(uint32(v3))+52, uint32(i32(42227)))
+		store32(mem, uint64(uint32(v3))+48, uint32(i32(39636)))
 		store32(mem, uint64(uint32(v3))+44, uint32(v4))
 		store32(mem, uint64(uint32(v3))+40, uint32(v4))
-		store32(mem, uint64(uint32(v3))+36, uint32(i32(39988)))
-		t6 := int32(load32(mem, uint64(uint32(i32(50288)))+8))
+		store32(mem, uint64(uint32(v3))+36, uint32(i32(40406)))
+		t6 := int32(load32(mem, uint64(uint32(i32(50704)))+8))
 		store32(mem, uint64(uint32(v3))+32, uint32(t6))
-		store32(mem, uint64(uint32(v3))+28, uint32(i32(38378)))
+		store32(mem, uint64(uint32(v3))+28, uint32(i32(38796)))
 		store32(mem, uint64(uint32(v3))+60, uint32(v3+i32(64)))
 		m.fn533(v0, i32(68), i32(9), v3+i32(28), i32(0))
 		goto l1
@@ -40347,19 +40320,19 @@ func (m *Module) fn476(v0, v1, v2 int32) {
 				{
 					t3 := int32(load32(m.memory, uint64(uint32(v1))+28))
 					v4 = t3
-					t4 := m.fn582(v4, i32(36476))
+					t4 := m.fn582(v4, i32(36894))
 					if t4 != 0 {
 						goto l4
 					}
-					t5 := m.fn582(v4, i32(38763))
+					t5 := m.fn582(v4, i32(39181))
 					if t5 != 0 {
 						goto l4
 					}
-					t6 := m.fn582(v4, i32(37286))
+					t6 := m.fn582(v4, i32(37704))
 					if t6 != 0 {
 						goto l4
 					}
-					t7 := m.fn582(v4, i32(36498))
+					t7 := m.fn582(v4, i32(36916))
 					if t7 == 0 {
 						goto l5
 					}
@@ -40372,10 +40345,10 @@ func (m *Module) fn476(v0, v1, v2 int32) {
 				if t8 != i32(6) {
 					goto l1
 				}
-				v4 = i32(26595)
+				v4 = i32(26606)
 				{
 					t9 := int32(load32(m.memory, uint64(uint32(v1))+28))
-					t10 := m.fn582(t9, i32(39003))
+					t10 := m.fn582(t9, i32(39421))
 					if t10 != 0 {
 						goto l6
 					}
@@ -40384,20 +40357,20 @@ func (m *Module) fn476(v0, v1, v2 int32) {
 						goto l1
 					}
 					store32(m.memory, uint32(v3), uint32(i32(13477)))
-					v4 = v0 + i32(4184)
-					t12 := m.fn913(v4, i32(192), i32(47860), v3)
+					v4 = v0 + i32(4232)
+					t12 := m.fn917(v4, i32(192), i32(48278), v3)
 					t13 := v0
 					t14 := v4
 					v5 = t12
 					m.fn606(t13, t14+v5, i32(192)-v5, v1, i32(1))
 				}
 			l6:
-				store32(m.memory, uint32(v0+i32(3820)), uint32(v4))
+				store32(m.memory, uint32(v0+i32(3868)), uint32(v4))
 			}
 		}
 	l1:
-		t15 := int64(load64(m.memory, uint32(v0+i32(3896))))
-		t16 := int64(load64(m.memory, uint32(v0+i32(3904))))
+		t15 := int64(load64(m.memory, uint32(v0+i32(3944))))
+		t16 := int64(load64(m.memory, uint32(v0+i32(3952))))
 		m.fn472(v0, t15, t16)
 	}
 l0:
@@ -40409,22 +40382,22 @@ func (m *Module) fn477(v0 int32) {
 	v1 = t0 - i32(32)
 	m.g0 = v1
 	mem := m.memory
-	store64(mem, uint32(v0+i32(3904)), uint64(i64(0)))
-	v2 = v0 + i32(4020)
+	store64(mem, uint32(v0+i32(3952)), uint64(i64(0)))
+	v2 = v0 + i32(4068)
 	t1 := int32(load32(mem, uint32(v2)))
 	store32(mem, uint32(v2), uint32(t1+i32(1)))
-	store32(mem, uint64(uint32(v1))+28, uint32(i32(38833)))
+	store32(mem, uint64(uint32(v1))+28, uint32(i32(39251)))
 	t2 := int32(load32(mem, uint32(v0)))
 	t3 := int32(load32(mem, uint64(uint32(t2))+300))
 	v2 = t3
 	m.fn533(v0, i32(69), i32(1), v1+i32(28), i32(0))
 	mem = m.memory
-	store32(mem, uint64(uint32(v1))+24, uint32(i32(36800)))
-	store32(mem, uint64(uint32(v1))+20, uint32(i32(39218)))
-	store32(mem, uint64(uint32(v1))+16, uint32(i32(37160)))
-	store32(mem, uint64(uint32(v1))+12, uint32(i32(39218)))
+	store32(mem, uint64(uint32(v1))+24, uint32(i32(37218)))
+	store32(mem, uint64(uint32(v1))+20, uint32(i32(39636)))
+	store32(mem, uint64(uint32(v1))+16, uint32(i32(37578)))
+	store32(mem, uint64(uint32(v1))+12, uint32(i32(39636)))
 	store32(mem, uint64(uint32(v1))+8, uint32(v2))
-	store32(mem, uint64(uint32(v1))+4, uint32(i32(36789)))
+	store32(mem, uint64(uint32(v1))+4, uint32(i32(37207)))
 	m.fn533(v0, i32(70), i32(6), v1+i32(4), i32(0))
 	m.g0 = v1 + i32(32)
 }
@@ -40480,7 +40453,7 @@ func (m *Module) fn478(v0, v1, v2 int32) {
 				if uint64(v6) > uint64(i64(999999)) {
 					goto l2
 				}
-				store64(mem, uint32(v4+i32(3904)), uint64(v5*i64(1000000)+v6))
+				store64(mem, uint32(v4+i32(3952)), uint64(v5*i64(1000000)+v6))
 				goto l0
 			}
 		l2:
@@ -40491,7 +40464,7 @@ func (m *Module) fn478(v0, v1, v2 int32) {
 		if v0 == i32(6) {
 			goto l3
 		}
-		m.fn529(v4, i32(38813))
+		m.fn529(v4, i32(39231))
 		mem = m.memory
 		goto l0
 	l3:
@@ -40527,7 +40500,7 @@ func (m *Module) fn479(v0, v1, v2 int32) {
 				t3 := int32(load32(mem, uint32(v0)))
 				t4 := int32(load32(mem, uint64(uint32(t3))+40))
 				v5 = t4
-				t5 := v0 + i32(4016)
+				t5 := v0 + i32(4064)
 				var p6 int32
 				if v4 == i32(1) {
 					p6 = 1
@@ -40539,22 +40512,22 @@ func (m *Module) fn479(v0, v1, v2 int32) {
 					}
 					t7 := int32(load32(mem, uint64(uint32(v1))+28))
 					store32(mem, uint64(uint32(v3))+32, uint32(t7))
-					v4 = v0 + i32(4024)
-					_ = m.fn913(v4, i32(160), i32(16797), v3+i32(32))
+					v4 = v0 + i32(4072)
+					_ = m.fn917(v4, i32(160), i32(16808), v3+i32(32))
 					mem = m.memory
-					t9 := m.fn956(v4)
+					t9 := m.fn959(v4)
 					mem = m.memory
 					t10 := int32(load32(mem, uint64(uint32(v1))+24))
 					if t9 == t10 {
 						goto l4
 					}
-					m.fn529(v0, i32(30419))
+					m.fn529(v0, i32(30696))
 					mem = m.memory
 					goto l0
 				}
 			l4:
 				{
-					t11 := int64(load64(mem, uint32(v0+i32(3904))))
+					t11 := int64(load64(mem, uint32(v0+i32(3952))))
 					if t11 != i64(0) {
 						t14 := m.fn480(v0, v3+i32(48))
 						mem = m.memory
@@ -40570,33 +40543,33 @@ func (m *Module) fn479(v0, v1, v2 int32) {
 								mem = m.memory
 								store32(mem, uint32(v3+i32(16)), uint32(t19))
 								store64(mem, uint64(uint32(v3))+8, uint64(v6))
-								store32(mem, uint32(v3), uint32(v0+i32(3824)))
-								_ = m.fn913(v3+i32(96), i32(160), i32(35712), v3)
+								store32(mem, uint32(v3), uint32(v0+i32(3872)))
+								_ = m.fn917(v3+i32(96), i32(160), i32(36130), v3)
 								mem = m.memory
 								{
-									t21 := int32(mem[uint64(uint32(v0))+4016])
+									t21 := int32(mem[uint64(uint32(v0))+4064])
 									if t21 == 0 {
-										store32(mem, uint64(uint32(v3))+72, uint32(i32(36510)))
+										store32(mem, uint64(uint32(v3))+72, uint32(i32(36928)))
 										store32(mem, uint64(uint32(v3))+64, uint32(v1))
-										store32(mem, uint64(uint32(v3))+60, uint32(i32(36789)))
+										store32(mem, uint64(uint32(v3))+60, uint32(i32(37207)))
 										store32(mem, uint64(uint32(v3))+68, uint32(v3+i32(96)))
 										m.fn533(v0, i32(71), i32(4), v3+i32(60), i32(0))
 										mem = m.memory
 										goto l0
 									}
-									store32(mem, uint64(uint32(v3))+88, uint32(i32(37160)))
+									store32(mem, uint64(uint32(v3))+88, uint32(i32(37578)))
 									store32(mem, uint64(uint32(v3))+80, uint32(v1))
-									store32(mem, uint64(uint32(v3))+76, uint32(i32(36789)))
-									store32(mem, uint64(uint32(v3))+92, uint32(v0+i32(4024)))
+									store32(mem, uint64(uint32(v3))+76, uint32(i32(37207)))
+									store32(mem, uint64(uint32(v3))+92, uint32(v0+i32(4072)))
 									store32(mem, uint64(uint32(v3))+84, uint32(v3+i32(96)))
 									m.fn533(v0, i32(71), i32(5), v3+i32(76), i32(0))
 									mem = m.memory
 									goto l0
 								}
 							}
-							mem[uint32(v0+i32(4805))] = byte(i32(1))
-							store32(mem, uint32(v0+i32(3820)), uint32(i32(0)))
-							t16 := int64(load64(mem, uint64(uint32(v0))+3904))
+							mem[uint32(v0+i32(4853))] = byte(i32(1))
+							store32(mem, uint32(v0+i32(3868)), uint32(i32(0)))
+							t16 := int64(load64(mem, uint64(uint32(v0))+3952))
 							m.fn472(v0, v6, t16)
 							mem = m.memory
 							goto l0
@@ -40616,21 +40589,21 @@ func (m *Module) fn479(v0, v1, v2 int32) {
 						goto l0
 					}
 				l6:
-					mem[uint32(v0+i32(4805))] = byte(i32(1))
-					store32(mem, uint32(v0+i32(3820)), uint32(i32(0)))
+					mem[uint32(v0+i32(4853))] = byte(i32(1))
+					store32(mem, uint32(v0+i32(3868)), uint32(i32(0)))
 					m.fn472(v0, i64(0), i64(0))
 					mem = m.memory
 					goto l0
 				}
 			default:
-				m.fn529(v0, i32(36769))
+				m.fn529(v0, i32(37187))
 				mem = m.memory
 				goto l0
 			case 5:
 				{
 					t22 := int32(load32(mem, uint64(uint32(v1))+28))
 					v4 = t22
-					t23 := m.fn964(v4, i32(16805))
+					t23 := m.fn967(v4, i32(16816))
 					if t23 != 0 {
 						goto l9
 					}
@@ -40654,28 +40627,28 @@ func (m *Module) fn480(v0, v1 int32) int32 {
 	var v2, v3, v4, v5, v6, v7, v8, v9 int32
 	var v10, v11 int64
 	mem := m.memory
-	t0 := int64(load64(mem, uint32(v0+i32(3904))))
+	t0 := int64(load64(mem, uint32(v0+i32(3952))))
 	store64(mem, uint32(v1), uint64(t0))
 	v2 = i32(0)
 	{
 		{
-			t1 := int32(mem[uint32(v0+i32(4016))])
+			t1 := int32(mem[uint32(v0+i32(4064))])
 			if t1 == 0 {
 				goto l0
 			}
-			v3 = v0 + i32(4024)
-			t2 := m.fn956(v3)
+			v3 = v0 + i32(4072)
+			t2 := m.fn959(v3)
 			mem = m.memory
 			v4 = t2
 			if uint32(v4) < uint32(i32(4)) {
 				goto l0
 			}
 			v5 = v4 + v0
-			t3 := int32(mem[uint32(v5+i32(4022))])
+			t3 := int32(mem[uint32(v5+i32(4070))])
 			if t3 != i32(58) {
 				goto l0
 			}
-			t4 := int32(mem[uint32(v5+i32(4023))])
+			t4 := int32(mem[uint32(v5+i32(4071))])
 			v6 = t4
 			if uint32((v6+i32(-58))&i32(255)) < uint32(i32(246)) {
 				goto l0
@@ -40684,7 +40657,7 @@ func (m *Module) fn480(v0, v1 int32) int32 {
 		l2:
 			{
 				v8 = v5 + v7
-				t5 := int32(mem[uint32(v8+i32(4021))])
+				t5 := int32(mem[uint32(v8+i32(4069))])
 				v9 = t5
 				if uint32((v9+i32(-48))&i32(255)) > uint32(i32(9)) {
 					goto l1
@@ -40705,20 +40678,20 @@ func (m *Module) fn480(v0, v1 int32) int32 {
 				goto l0
 			}
 			v2 = i32(0)
-			t7 := m.fn970(v8+i32(4022), i32(0), i32(10))
+			t7 := m.fn973(v8+i32(4070), i32(0), i32(10))
 			mem = m.memory
 			v10 = t7
 			if uint64(v10+i64(-1)) > uint64(i64(0x1ffffffffffffe)) {
 				goto l0
 			}
-			t8 := int64(load64(mem, uint64(uint32(v0))+3904))
+			t8 := int64(load64(mem, uint64(uint32(v0))+3952))
 			v11 = t8
 			{
 				{
 					{
 						t9 := v4
-						v5 = v0 + i32(3824)
-						t10 := m.fn956(v5)
+						v5 = v0 + i32(3872)
+						t10 := m.fn959(v5)
 						mem = m.memory
 						if t9-t10+v7 != i32(3) {
 							v7 = i32(0)
@@ -40737,7 +40710,7 @@ func (m *Module) fn480(v0, v1 int32) int32 {
 							}
 							goto l0
 						}
-						t11 := m.fn939(v3, v5, v4+v7+i32(-3))
+						t11 := m.fn943(v3, v5, v4+v7+i32(-3))
 						mem = m.memory
 						if t11 != 0 {
 							goto l5
@@ -40797,7 +40770,7 @@ func (m *Module) fn480(v0, v1 int32) int32 {
 	l0:
 		return v2
 	l12:
-		t19 := int64(load64(mem, uint64(uint32(v0))+3904))
+		t19 := int64(load64(mem, uint64(uint32(v0))+3952))
 		v10 = t19
 	}
 l11:
@@ -40829,40 +40802,40 @@ func (m *Module) fn481(v0, v1, v2 int32) {
 			case 1:
 				_ = m.fn480(v0, v3)
 				mem = m.memory
-				mem[uint32(v0+i32(4805))] = byte(i32(1))
-				store32(mem, uint32(v0+i32(3820)), uint32(i32(0)))
+				mem[uint32(v0+i32(4853))] = byte(i32(1))
+				store32(mem, uint32(v0+i32(3868)), uint32(i32(0)))
 				t4 := int64(load64(mem, uint32(v3)))
-				t5 := int64(load64(mem, uint32(v0+i32(3904))))
+				t5 := int64(load64(mem, uint32(v0+i32(3952))))
 				m.fn472(v0, t4, t5)
 				mem = m.memory
 				goto l0
 			case 0:
-				t6 := int32(load32(mem, uint32(v0+i32(4020))))
+				t6 := int32(load32(mem, uint32(v0+i32(4068))))
 				v1 = t6
 				if uint32(v1) > uint32(i32(4)) {
 					goto l4
 				}
-				store32(mem, uint64(uint32(v0))+4020, uint32(v1+i32(1)))
-				store64(mem, uint32(v0+i32(3904)), uint64(i64(0)))
+				store32(mem, uint64(uint32(v0))+4068, uint32(v1+i32(1)))
+				store64(mem, uint32(v0+i32(3952)), uint64(i64(0)))
 				t7 := int32(load32(mem, uint32(v0)))
 				v1 = t7
-				store32(mem, uint64(uint32(v3))+28, uint32(i32(38833)))
+				store32(mem, uint64(uint32(v3))+28, uint32(i32(39251)))
 				t8 := int32(load32(mem, uint64(uint32(v1))+300))
 				v1 = t8
 				m.fn533(v0, i32(69), i32(1), v3+i32(28), i32(0))
 				mem = m.memory
-				store32(mem, uint64(uint32(v3))+20, uint32(i32(36800)))
-				store32(mem, uint64(uint32(v3))+16, uint32(i32(39218)))
-				store32(mem, uint64(uint32(v3))+12, uint32(i32(37160)))
-				store32(mem, uint64(uint32(v3))+8, uint32(i32(39218)))
+				store32(mem, uint64(uint32(v3))+20, uint32(i32(37218)))
+				store32(mem, uint64(uint32(v3))+16, uint32(i32(39636)))
+				store32(mem, uint64(uint32(v3))+12, uint32(i32(37578)))
+				store32(mem, uint64(uint32(v3))+8, uint32(i32(39636)))
 				store32(mem, uint64(uint32(v3))+4, uint32(v1))
-				store32(mem, uint32(v3), uint32(i32(36789)))
+				store32(mem, uint32(v3), uint32(i32(37207)))
 				m.fn533(v0, i32(70), i32(6), v3, i32(0))
 				goto l0
 			}
 		}
 	l4:
-		m.fn529(v0, i32(28353))
+		m.fn529(v0, i32(28500))
 	}
 l0:
 	m.g0 = v3 + i32(32)
@@ -40890,17 +40863,17 @@ func (m *Module) fn482(v0, v1 int32) {
 	t1 := int32(load32(mem, uint32(v1)))
 	v3 = t1
 	store32(mem, uint32(v2), uint32(v2+i32(56)))
-	v4 = i32(48082)
+	v4 = i32(48500)
 	{
 		if v3 != i32(1) {
 			goto l0
 		}
 		t2 := int32(load32(mem, uint64(uint32(v1))+28))
 		v4 = t2
-		t3 := m.fn956(v4)
+		t3 := m.fn959(v4)
 		mem = m.memory
 		t4 := int32(load32(mem, uint64(uint32(v1))+24))
-		p5 := i32(48082)
+		p5 := i32(48500)
 		if t3 == t4 {
 			p5 = v4
 		}
@@ -40912,7 +40885,7 @@ l0:
 l4:
 	{
 		{
-			t6 := m.fn963(v4, i32(39460))
+			t6 := m.fn966(v4, i32(39878))
 			mem = m.memory
 			v5 = t6
 			if uint32(v5+i32(-17)) < uint32(i32(-16)) {
@@ -40933,7 +40906,7 @@ l4:
 		memory_zero(mem, uint32(v0), uint32(i32(104)))
 		goto l3
 	l2:
-		t10 := m.fn970(v4, i32(0), i32(10))
+		t10 := m.fn973(v4, i32(0), i32(10))
 		mem = m.memory
 		v6 = t10
 		t11 := int32(load32(mem, uint32(v3)))
@@ -41010,7 +40983,7 @@ l1:
 		}
 		t15 := int32(load32(mem, uint64(uint32(v5))+28))
 		store32(mem, uint32(v2), uint32(t15))
-		_ = m.fn913(v0+i32(4976), i32(64), i32(16797), v2)
+		_ = m.fn917(v0+i32(5024), i32(64), i32(16808), v2)
 		mem = m.memory
 		t17 := int32(load32(mem, uint64(uint32(v1))+36))
 		v4 = t17
@@ -41018,14 +40991,14 @@ l1:
 		v3 = t18
 	}
 l3:
-	store64(mem, uint32(v0+i32(3896)), uint64(v3))
+	store64(mem, uint32(v0+i32(3944)), uint64(v3))
 	switch v4 + i32(-4) {
 	case 0, 2:
 		t19 := int32(load32(mem, uint64(uint32(v1))+40))
 		t20 := int32(load32(mem, uint32(v4<<2+t19+i32(-4))))
 		m.fn482(v2+i32(8), t20)
 		mem = m.memory
-		memory_copy(mem, uint32(v0+i32(3912)), uint32(v2+i32(8)), uint32(i32(104)))
+		memory_copy(mem, uint32(v0+i32(3960)), uint32(v2+i32(8)), uint32(i32(104)))
 		t21 := int32(load32(mem, uint64(uint32(v1))+36))
 		v4 = t21
 		fallthrough
@@ -41060,26 +41033,26 @@ func (m *Module) fn484(v0, v1, v2, v3, v4 int32) {
 	store64(mem, uint64(uint32(v5))+176, uint64(i64(0)))
 	memory_zero(mem, uint32(v5+i32(80)), uint32(i32(88)))
 	store32(mem, uint64(uint32(v5))+36, uint32(v2))
-	store32(mem, uint64(uint32(v5))+32, uint32(i32(38378)))
-	store32(mem, uint64(uint32(v5))+48, uint32(v0+i32(3824)))
+	store32(mem, uint64(uint32(v5))+32, uint32(i32(38796)))
+	store32(mem, uint64(uint32(v5))+48, uint32(v0+i32(3872)))
 	t1 := int32(load32(mem, uint32(v0)))
 	t2 := int32(load32(mem, uint64(uint32(t1))+300))
 	store32(mem, uint64(uint32(v5))+44, uint32(t2))
-	store32(mem, uint64(uint32(v5))+40, uint32(i32(41809)))
+	store32(mem, uint64(uint32(v5))+40, uint32(i32(42227)))
 	t3 := m.fn495(v0)
 	mem = m.memory
 	t5 := v5
-	p4 := i32(43712)
+	p4 := i32(44130)
 	if t3 != 0 {
-		p4 = i32(41809)
+		p4 = i32(42227)
 	}
 	store32(mem, uint64(uint32(t5))+52, uint32(p4))
 	t6 := m.fn496(v0)
 	mem = m.memory
 	t8 := v5
-	p7 := i32(43712)
+	p7 := i32(44130)
 	if t6 != 0 {
-		p7 = i32(41809)
+		p7 = i32(42227)
 	}
 	store32(mem, uint64(uint32(t8))+56, uint32(p7))
 	store32(mem, uint64(uint32(v5))+64, uint32(v5+i32(80)))
@@ -41115,7 +41088,7 @@ func (m *Module) fn484(v0, v1, v2, v3, v4 int32) {
 l3:
 	store32(mem, uint64(uint32(v5))+76, uint32(v2))
 	{
-		t12 := int32(mem[uint64(uint32(v0))+4976])
+		t12 := int32(mem[uint64(uint32(v0))+5024])
 		if t12 == 0 {
 			goto l4
 		}
@@ -41131,7 +41104,7 @@ l3:
 		t19 := int32(load32(mem, uint64(uint32(v0))+4))
 		t20 := int64(load64(mem, uint64(uint32(t19))+48))
 		v7 = t20
-		store32(mem, uint64(uint32(v5))+16, uint32(v0+i32(4976)))
+		store32(mem, uint64(uint32(v5))+16, uint32(v0+i32(5024)))
 		t21 := v5
 		v7 = v6 - v7
 		p22 := v7
@@ -41139,17 +41112,17 @@ l3:
 			p22 = i64(0)
 		}
 		store64(mem, uint64(uint32(t21))+24, uint64(p22))
-		_ = m.fn913(v5+i32(80), i32(88), i32(10279), v5+i32(16))
+		_ = m.fn917(v5+i32(80), i32(88), i32(10279), v5+i32(16))
 		mem = m.memory
 	}
 l4:
 	{
-		t24 := int32(mem[uint32(v0+i32(3746))])
+		t24 := int32(mem[uint32(v0+i32(3794))])
 		if t24 == 0 {
 			goto l5
 		}
-		store32(mem, uint32(v5), uint32(v0+i32(3751)))
-		_ = m.fn913(v5+i32(176), i32(16), i32(16022), v5)
+		store32(mem, uint32(v5), uint32(v0+i32(3799)))
+		_ = m.fn917(v5+i32(176), i32(16), i32(16033), v5)
 	}
 l5:
 	m.fn533(v0, v1, v4+i32(9), v5+i32(32), i32(0))
@@ -41160,7 +41133,7 @@ func (m *Module) fn485(v0 int32) {
 	t0 := m.g0
 	v1 = t0 - i32(16)
 	m.g0 = v1
-	t1 := int32(load32(m.memory, uint64(uint32(i32(50288)))+32))
+	t1 := int32(load32(m.memory, uint64(uint32(i32(50704)))+32))
 	t2 := m.fn567(v0, v1+i32(4))
 	m.fn484(v0, i32(72), t1, v1+i32(4), t2)
 	m.g0 = v1 + i32(16)
@@ -41221,7 +41194,7 @@ func (m *Module) fn486(v0, v1, v2 int32) {
 				return
 			}
 		l3:
-			v4 = i32(33627)
+			v4 = i32(34045)
 			{
 				t11 := int32(mem[uint32(v3+i32(59))])
 				if t11 != 0 {
@@ -41235,7 +41208,7 @@ func (m *Module) fn486(v0, v1, v2 int32) {
 				if t13 != 0 {
 					goto l4
 				}
-				v4 = i32(34376)
+				v4 = i32(34794)
 			}
 		l5:
 			m.fn473(v0, v4, v1, i32(4))
@@ -41248,9 +41221,9 @@ func (m *Module) fn486(v0, v1, v2 int32) {
 	}
 }
 func (m *Module) fn487(v0 int32) int32 {
-	t0 := int32(m.memory[uint64(uint32(v0))+5200])
+	t0 := int32(m.memory[uint64(uint32(v0))+5248])
 	if t0 != 0 {
-		t1 := m.fn951(v0+i32(5200), i32(27271))
+		t1 := m.fn954(v0+i32(5248), i32(27282))
 		var p2 int32
 		if t1 != i32(0) {
 			p2 = 1
@@ -41260,7 +41233,7 @@ func (m *Module) fn487(v0 int32) int32 {
 	return i32(0)
 }
 func (m *Module) fn488(v0 int32) int32 {
-	t0 := m.fn951(v0+i32(5264), i32(29116))
+	t0 := m.fn954(v0+i32(5312), i32(29263))
 	var p1 int32
 	if t0 == 0 {
 		p1 = 1
@@ -41268,7 +41241,7 @@ func (m *Module) fn488(v0 int32) int32 {
 	return p1
 }
 func (m *Module) fn489(v0 int32) int32 {
-	t0 := m.fn951(v0+i32(5264), i32(27227))
+	t0 := m.fn954(v0+i32(5312), i32(27238))
 	var p1 int32
 	if t0 == 0 {
 		p1 = 1
@@ -41288,42 +41261,42 @@ func (m *Module) fn490(v0, v1 int32) {
 		if t1 != i32(1) {
 			goto l0
 		}
-		mem[uint32(v0+i32(3816))] = byte(i32(1))
+		mem[uint32(v0+i32(3864))] = byte(i32(1))
 		t2 := int32(load32(mem, uint64(uint32(v1))+28))
-		_ = m.fn491(t2, i32(0x88dd), v0+i32(3824))
+		_ = m.fn491(t2, i32(35455), v0+i32(3872))
 		mem = m.memory
 		{
 			t4 := int32(load32(mem, uint64(uint32(v1))+28))
-			t5 := m.fn491(t4, i32(15853), v2)
+			t5 := m.fn491(t4, i32(15864), v2)
 			mem = m.memory
 			if t5 == 0 {
 				goto l1
 			}
-			t6 := m.fn970(v2, i32(0), i32(10))
+			t6 := m.fn973(v2, i32(0), i32(10))
 			mem = m.memory
 			v3 = t6
-			mem[uint32(v0+i32(3817))] = byte(i32(1))
-			store64(mem, uint32(v0+i32(3888)), uint64(v3))
+			mem[uint32(v0+i32(3865))] = byte(i32(1))
+			store64(mem, uint32(v0+i32(3936)), uint64(v3))
 		}
 	l1:
 		{
 			t7 := int32(load32(mem, uint64(uint32(v1))+28))
-			t8 := m.fn491(t7, i32(28197), v2)
+			t8 := m.fn491(t7, i32(28344), v2)
 			mem = m.memory
 			if t8 == 0 {
 				goto l2
 			}
-			store32(mem, uint32(v0+i32(3820)), uint32(i32(35763)))
+			store32(mem, uint32(v0+i32(3868)), uint32(i32(36181)))
 		}
 	l2:
 		{
 			t9 := int32(load32(mem, uint64(uint32(v1))+28))
-			t10 := m.fn491(t9, i32(33112), v2)
+			t10 := m.fn491(t9, i32(33389), v2)
 			mem = m.memory
 			if t10 == 0 {
 				goto l3
 			}
-			t11 := m.fn956(v2)
+			t11 := m.fn959(v2)
 			mem = m.memory
 			m.fn492(v0, v2, t11)
 			mem = m.memory
@@ -41336,9 +41309,9 @@ func (m *Module) fn490(v0, v1 int32) {
 			if t13 == 0 {
 				goto l4
 			}
-			t14 := m.fn939(v2, i32(39994), i32(3))
+			t14 := m.fn943(v2, i32(40412), i32(3))
 			mem = m.memory
-			t15 := v0 + i32(3746)
+			t15 := v0 + i32(3794)
 			var p16 int32
 			if t14 != i32(0) {
 				p16 = 1
@@ -41348,13 +41321,13 @@ func (m *Module) fn490(v0, v1 int32) {
 	l4:
 		{
 			t17 := int32(load32(mem, uint64(uint32(v1))+28))
-			t18 := m.fn491(t17, i32(14749), v2)
+			t18 := m.fn491(t17, i32(14760), v2)
 			mem = m.memory
 			if t18 == 0 {
 				goto l5
 			}
 			t19 := int32(load16(mem, uint32(v2)))
-			t20 := v0 + i32(3747)
+			t20 := v0 + i32(3795)
 			var p21 int32
 			if t19 != i32(48) {
 				p21 = 1
@@ -41363,13 +41336,13 @@ func (m *Module) fn490(v0, v1 int32) {
 		}
 	l5:
 		t22 := int32(load32(mem, uint64(uint32(v1))+28))
-		_ = m.fn491(t22, i32(35009), v0+i32(3751))
+		_ = m.fn491(t22, i32(35427), v0+i32(3799))
 		mem = m.memory
 		{
 			{
 				t24 := int32(load32(mem, uint64(uint32(v1))+28))
 				v4 = t24
-				t25 := m.fn491(v4, i32(35847), v2+i32(64))
+				t25 := m.fn491(v4, i32(36265), v2+i32(64))
 				mem = m.memory
 				if t25 != 0 {
 					goto l6
@@ -41379,7 +41352,7 @@ func (m *Module) fn490(v0, v1 int32) {
 			}
 		l6:
 			v5 = i32(0)
-			t26 := m.fn939(v2+i32(64), i32(39994), i32(3))
+			t26 := m.fn943(v2+i32(64), i32(40412), i32(3))
 			mem = m.memory
 			if t26 != 0 {
 				goto l7
@@ -41394,7 +41367,7 @@ func (m *Module) fn490(v0, v1 int32) {
 				goto l7
 			}
 			v5 = i32(0)
-			t29 := m.fn491(v4, i32(35323), v2+i32(64))
+			t29 := m.fn491(v4, i32(35741), v2+i32(64))
 			mem = m.memory
 			if t29 == 0 {
 				goto l7
@@ -41407,38 +41380,38 @@ func (m *Module) fn490(v0, v1 int32) {
 			v5 = p31
 		}
 	l7:
-		v6 = v0 + i32(3748)
+		v6 = v0 + i32(3796)
 		t32 := int32(mem[uint32(v6)])
 		mem[uint32(v6)] = byte(t32 | v5)
-		v5 = v0 + i32(3749)
-		t33 := m.fn491(v4, i32(37502), v2+i32(64))
+		v5 = v0 + i32(3797)
+		t33 := m.fn491(v4, i32(37920), v2+i32(64))
 		mem = m.memory
 		t34 := int32(mem[uint32(v5)])
 		mem[uint32(v5)] = byte(t33 | t34)
 		t35 := int32(load32(mem, uint64(uint32(v1))+28))
-		v4 = v0 + i32(5264)
-		_ = m.fn491(t35, i32(33924), v4)
+		v4 = v0 + i32(5312)
+		_ = m.fn491(t35, i32(34342), v4)
 		mem = m.memory
 		t37 := int32(load32(mem, uint64(uint32(v1))+28))
-		_ = m.fn491(t37, i32(33935), v4)
+		_ = m.fn491(t37, i32(34353), v4)
 		mem = m.memory
 		t39 := int32(load32(mem, uint64(uint32(v1))+28))
-		_ = m.fn491(t39, i32(10000), v0+i32(5328))
+		_ = m.fn491(t39, i32(10000), v0+i32(5376))
 		mem = m.memory
-		t41 := int32(mem[uint64(uint32(v0))+5136])
+		t41 := int32(mem[uint64(uint32(v0))+5184])
 		if t41 != 0 {
 			goto l0
 		}
 		t42 := int32(load32(mem, uint64(uint32(v1))+28))
-		t43 := m.fn491(t42, i32(28212), v0+i32(5136))
+		t43 := m.fn491(t42, i32(28359), v0+i32(5184))
 		mem = m.memory
 		if t43 == 0 {
 			goto l0
 		}
-		t44 := int32(load16(mem, uint64(uint32(i32(0)))+14711))
-		store16(mem, uint32(v0+i32(5076)), uint16(t44))
-		t45 := int32(load32(mem, uint64(uint32(i32(0)))+14707))
-		store32(mem, uint64(uint32(v0))+5072, uint32(t45))
+		t44 := int32(load16(mem, uint64(uint32(i32(0)))+14722))
+		store16(mem, uint32(v0+i32(5124)), uint16(t44))
+		t45 := int32(load32(mem, uint64(uint32(i32(0)))+14718))
+		store32(mem, uint64(uint32(v0))+5120, uint32(t45))
 	}
 l0:
 	m.g0 = v2 + i32(128)
@@ -41449,7 +41422,7 @@ func (m *Module) fn491(v0, v1, v2 int32) int32 {
 	v3 = t0 - i32(16)
 	m.g0 = v3
 	v4 = i32(0)
-	t1 := m.fn956(v1)
+	t1 := m.fn959(v1)
 	v5 = t1
 	if v0 == 0 {
 		goto l0
@@ -41457,7 +41430,7 @@ func (m *Module) fn491(v0, v1, v2 int32) int32 {
 l2:
 	{
 		{
-			t2 := m.fn958(v0, v1, v5)
+			t2 := m.fn961(v0, v1, v5)
 			if t2 != 0 {
 				goto l1
 			}
@@ -41468,15 +41441,15 @@ l2:
 			}
 			v4 = i32(1)
 			v0 = v6 + i32(1)
-			t4 := m.fn953(v0, i32(48077))
+			t4 := m.fn956(v0, i32(48495))
 			v6 = t4
 			store32(m.memory, uint64(uint32(v3))+4, uint32(v0))
 			store32(m.memory, uint32(v3), uint32(v6))
-			_ = m.fn913(v2, i32(64), i32(16064), v3)
+			_ = m.fn917(v2, i32(64), i32(16075), v3)
 			goto l0
 		}
 	l1:
-		t6 := m.fn949(v0, i32(10))
+		t6 := m.fn952(v0, i32(10))
 		v6 = t6
 		v0 = v6 + i32(1)
 		if v6 != 0 {
@@ -41496,13 +41469,13 @@ func (m *Module) fn492(v0, v1, v2 int32) {
 	if v2 == 0 {
 		goto l0
 	}
-	v4 = v0 + i32(5200)
+	v4 = v0 + i32(5248)
 	{
-		t1 := int32(mem[uint64(uint32(v0))+5200])
+		t1 := int32(mem[uint64(uint32(v0))+5248])
 		if t1 == 0 {
 			goto l1
 		}
-		t2 := m.fn951(v4, i32(27271))
+		t2 := m.fn954(v4, i32(27282))
 		mem = m.memory
 		if t2 != 0 {
 			goto l0
@@ -41513,25 +41486,25 @@ l1:
 	default:
 		goto l5
 	case 1:
-		t3 := m.fn939(i32(27271), v1, i32(6))
+		t3 := m.fn943(i32(27282), v1, i32(6))
 		mem = m.memory
 		if t3 != 0 {
 			goto l5
 		}
-		t4 := int32(load32(mem, uint64(uint32(i32(0)))+27274))
+		t4 := int32(load32(mem, uint64(uint32(i32(0)))+27285))
 		store32(mem, uint32(v4+i32(3)), uint32(t4))
-		t5 := int32(load32(mem, uint64(uint32(i32(0)))+27271))
+		t5 := int32(load32(mem, uint64(uint32(i32(0)))+27282))
 		store32(mem, uint32(v4), uint32(t5))
 		goto l0
 	case 2:
-		t6 := m.fn939(i32(36176), v1, v2)
+		t6 := m.fn943(i32(36594), v1, v2)
 		mem = m.memory
 		if t6 != 0 {
 			goto l5
 		}
 		goto l6
 	case 0:
-		t7 := m.fn939(i32(30290), v1, v2)
+		t7 := m.fn943(i32(30567), v1, v2)
 		mem = m.memory
 		if t7 == 0 {
 			goto l6
@@ -41541,14 +41514,14 @@ l5:
 	m.fn602(v0, v4, i32(64), v1, v2)
 	mem = m.memory
 	store32(mem, uint32(v3), uint32(v4))
-	v2 = v0 + i32(4184)
-	_ = m.fn913(v2, i32(192), i32(47158), v3)
+	v2 = v0 + i32(4232)
+	_ = m.fn917(v2, i32(192), i32(47576), v3)
 	mem = m.memory
-	store32(mem, uint32(v0+i32(3820)), uint32(v2))
+	store32(mem, uint32(v0+i32(3868)), uint32(v2))
 	goto l0
 l6:
-	store64(mem, uint64(uint32(v0))+5200, uint64(i64(27412377182954866)))
-	store32(mem, uint32(v0+i32(3820)), uint32(i32(27251)))
+	store64(mem, uint64(uint32(v0))+5248, uint64(i64(27412377182954866)))
+	store32(mem, uint32(v0+i32(3868)), uint32(i32(27262)))
 l0:
 	m.g0 = v3 + i32(16)
 }
@@ -41556,7 +41529,7 @@ func (m *Module) fn493(v0, v1 int32) {
 	var v2, v3, v4, v5 int32
 	mem := m.memory
 	t0 := int32(load32(mem, uint32(v1)))
-	t1 := v0 + i32(3815)
+	t1 := v0 + i32(3863)
 	v2 = t0
 	var p2 int32
 	if v2 == i32(2) {
@@ -41592,60 +41565,60 @@ func (m *Module) fn493(v0, v1 int32) {
 			{
 				t9 := int32(load32(mem, uint64(uint32(v4))+28))
 				v4 = t9
-				t10 := m.fn951(v4, i32(9799))
+				t10 := m.fn954(v4, i32(9799))
 				mem = m.memory
 				if t10 != 0 {
 					goto l2
 				}
 				t11 := int32(load32(mem, uint64(uint32(v5))+28))
-				t12 := m.fn951(t11, i32(0x3999))
+				t12 := m.fn954(t11, i32(14756))
 				mem = m.memory
 				t13 := v0
 				var p14 int32
 				if t12 == 0 {
 					p14 = 1
 				}
-				mem[uint64(uint32(t13))+3743] = byte(p14)
+				mem[uint64(uint32(t13))+3791] = byte(p14)
 				goto l1
 			}
 		l2:
 			{
-				t15 := m.fn951(v4, i32(35751))
+				t15 := m.fn954(v4, i32(36169))
 				mem = m.memory
 				if t15 != 0 {
 					goto l3
 				}
 				t16 := int32(load32(mem, uint64(uint32(v5))+28))
-				t17 := m.fn951(t16, i32(13423))
+				t17 := m.fn954(t16, i32(13423))
 				mem = m.memory
 				t18 := v0
 				var p19 int32
 				if t17 == 0 {
 					p19 = 1
 				}
-				mem[uint64(uint32(t18))+3744] = byte(p19)
+				mem[uint64(uint32(t18))+3792] = byte(p19)
 				goto l1
 			}
 		l3:
 			{
-				t20 := m.fn951(v4, i32(30701))
+				t20 := m.fn954(v4, i32(30978))
 				mem = m.memory
 				if t20 != 0 {
 					goto l4
 				}
 				t21 := int32(load32(mem, uint64(uint32(v5))+28))
-				t22 := m.fn951(t21, i32(27870))
+				t22 := m.fn954(t21, i32(27881))
 				mem = m.memory
 				t23 := v0
 				var p24 int32
 				if t22 != i32(0) {
 					p24 = 1
 				}
-				mem[uint64(uint32(t23))+3745] = byte(p24)
+				mem[uint64(uint32(t23))+3793] = byte(p24)
 				goto l1
 			}
 		l4:
-			t25 := m.fn951(v4, i32(33190))
+			t25 := m.fn954(v4, i32(33518))
 			mem = m.memory
 			if t25 != 0 {
 				goto l1
@@ -41656,7 +41629,7 @@ func (m *Module) fn493(v0, v1 int32) {
 			if t26 != i32(0) {
 				p28 = 1
 			}
-			mem[uint64(uint32(t27))+3750] = byte(p28)
+			mem[uint64(uint32(t27))+3798] = byte(p28)
 		}
 	l1:
 		v1 = v1 + i32(8)
@@ -41677,9 +41650,9 @@ func (m *Module) fn494(v0, v1 int32) {
 		if t1 != i32(2) {
 			goto l0
 		}
-		v3 = v0 + i32(5072)
-		v4 = v0 + i32(5136)
-		v5 = v0 + i32(5264)
+		v3 = v0 + i32(5120)
+		v4 = v0 + i32(5184)
+		v5 = v0 + i32(5312)
 		v6 = i32(0)
 		v7 = i32(-1)
 	l6:
@@ -41707,46 +41680,46 @@ func (m *Module) fn494(v0, v1 int32) {
 				{
 					t8 := int32(load32(mem, uint64(uint32(v9))+28))
 					v9 = t8
-					t9 := m.fn951(v9, i32(26789))
+					t9 := m.fn954(v9, i32(26800))
 					mem = m.memory
 					if t9 != 0 {
 						goto l2
 					}
 					t10 := int64(load64(mem, uint64(uint32(v8))+24))
 					store64(mem, uint32(v2), uint64(t10))
-					_ = m.fn913(v3, i32(64), i32(16064), v2)
+					_ = m.fn917(v3, i32(64), i32(16075), v2)
 					mem = m.memory
 					goto l1
 				}
 			l2:
 				{
-					t12 := m.fn951(v9, i32(28218))
+					t12 := m.fn954(v9, i32(28365))
 					mem = m.memory
 					if t12 != 0 {
 						goto l3
 					}
 					t13 := int64(load64(mem, uint64(uint32(v8))+24))
 					store64(mem, uint64(uint32(v2))+16, uint64(t13))
-					_ = m.fn913(v4, i32(64), i32(16064), v2+i32(16))
+					_ = m.fn917(v4, i32(64), i32(16075), v2+i32(16))
 					mem = m.memory
 					goto l1
 				}
 			l3:
 				{
-					t15 := m.fn951(v9, i32(33985))
+					t15 := m.fn954(v9, i32(34403))
 					mem = m.memory
 					if t15 != 0 {
 						goto l4
 					}
 					t16 := int64(load64(mem, uint64(uint32(v8))+24))
 					store64(mem, uint64(uint32(v2))+32, uint64(t16))
-					_ = m.fn913(v5, i32(64), i32(16064), v2+i32(32))
+					_ = m.fn917(v5, i32(64), i32(16075), v2+i32(32))
 					mem = m.memory
 					goto l1
 				}
 			l4:
 				{
-					t18 := m.fn951(v9, i32(33112))
+					t18 := m.fn954(v9, i32(33389))
 					mem = m.memory
 					if t18 != 0 {
 						goto l5
@@ -41758,12 +41731,12 @@ func (m *Module) fn494(v0, v1 int32) {
 					goto l1
 				}
 			l5:
-				t21 := m.fn951(v9, i32(28197))
+				t21 := m.fn954(v9, i32(28344))
 				mem = m.memory
 				if t21 != 0 {
 					goto l1
 				}
-				store32(mem, uint64(uint32(v0))+3820, uint32(i32(35763)))
+				store32(mem, uint64(uint32(v0))+3868, uint32(i32(36181)))
 			}
 		l1:
 			v6 = v6 + i32(8)
@@ -41781,23 +41754,23 @@ func (m *Module) fn495(v0 int32) int32 {
 	v1 = i32(0)
 	mem := m.memory
 	{
-		t0 := int32(mem[uint32(v0+i32(3743))])
+		t0 := int32(mem[uint32(v0+i32(3791))])
 		if t0 == 0 {
 			goto l0
 		}
-		t1 := int32(mem[uint32(v0+i32(3744))])
+		t1 := int32(mem[uint32(v0+i32(3792))])
 		if t1 == 0 {
 			goto l0
 		}
-		t2 := int32(mem[uint32(v0+i32(3745))])
+		t2 := int32(mem[uint32(v0+i32(3793))])
 		if t2 != 0 {
 			goto l0
 		}
-		t3 := int32(mem[uint32(v0+i32(3746))])
+		t3 := int32(mem[uint32(v0+i32(3794))])
 		if t3 != 0 {
 			goto l0
 		}
-		t4 := int32(mem[uint32(v0+i32(3747))])
+		t4 := int32(mem[uint32(v0+i32(3795))])
 		if t4 != 0 {
 			goto l0
 		}
@@ -41818,15 +41791,15 @@ func (m *Module) fn496(v0 int32) int32 {
 	v1 = i32(0)
 	mem := m.memory
 	{
-		t0 := int32(mem[uint32(v0+i32(3748))])
+		t0 := int32(mem[uint32(v0+i32(3796))])
 		if t0 == 0 {
 			goto l0
 		}
-		t1 := int32(mem[uint32(v0+i32(3749))])
+		t1 := int32(mem[uint32(v0+i32(3797))])
 		if t1 != 0 {
 			goto l0
 		}
-		t2 := int32(mem[uint32(v0+i32(3750))])
+		t2 := int32(mem[uint32(v0+i32(3798))])
 		var p3 int32
 		if t2 == 0 {
 			p3 = 1
@@ -41842,7 +41815,7 @@ func (m *Module) fn497(v0 int32, v1, v2 int64) int64 {
 	mem := m.memory
 	{
 		{
-			t0 := int32(mem[uint32(v0+i32(3824))])
+			t0 := int32(mem[uint32(v0+i32(3872))])
 			if t0 != 0 {
 				goto l0
 			}
@@ -41850,7 +41823,7 @@ func (m *Module) fn497(v0 int32, v1, v2 int64) int64 {
 			goto l1
 		}
 	l0:
-		t1 := int32(mem[uint32(v0+i32(3750))])
+		t1 := int32(mem[uint32(v0+i32(3798))])
 		var p2 int32
 		if t1 == 0 {
 			p2 = 1
@@ -41865,13 +41838,13 @@ l1:
 		if v3 != 0 {
 			goto l2
 		}
-		t3 := int32(mem[uint32(v0+i32(3817))])
+		t3 := int32(mem[uint32(v0+i32(3865))])
 		if t3 == 0 {
 			goto l2
 		}
 		t4 := int64(uint64(v2) / uint64(i64(1000000)))
 		v4 = t4
-		t5 := int64(load64(mem, uint32(v0+i32(3888))))
+		t5 := int64(load64(mem, uint32(v0+i32(3936))))
 		t6 := v4
 		v5 = t5
 		p7 := v2
@@ -41889,7 +41862,7 @@ l2:
 	return v1
 }
 func (m *Module) fn498(v0 int32) int32 {
-	t0 := int32(m.memory[uint32(v0+i32(3817))])
+	t0 := int32(m.memory[uint32(v0+i32(3865))])
 	p1 := i32(14292)
 	if t0 != 0 {
 		p1 = i32(14305)
@@ -41901,19 +41874,19 @@ func (m *Module) fn499(v0 int32) int32 {
 	v1 = i32(0)
 	mem := m.memory
 	{
-		t0 := int32(mem[uint32(v0+i32(3824))])
+		t0 := int32(mem[uint32(v0+i32(3872))])
 		if t0 != 0 {
 			goto l0
 		}
-		v1 = i32(37220)
-		t1 := int32(mem[uint32(v0+i32(3816))])
+		v1 = i32(37638)
+		t1 := int32(mem[uint32(v0+i32(3864))])
 		if t1 != 0 {
 			goto l0
 		}
-		t2 := m.fn964(v0+i32(5392), i32(27888))
-		p3 := i32(37259)
+		t2 := m.fn967(v0+i32(5440), i32(27899))
+		p3 := i32(37677)
 		if t2 != 0 {
-			p3 = i32(37242)
+			p3 = i32(37660)
 		}
 		v1 = p3
 	}
@@ -41923,8 +41896,8 @@ l0:
 func (m *Module) fn500(v0, v1, v2 int32) int32 {
 	var v3 int32
 	mem := m.memory
-	store32(mem, uint64(uint32(v2))+4, uint32(i32(39988)))
-	store32(mem, uint32(v2), uint32(i32(37193)))
+	store32(mem, uint64(uint32(v2))+4, uint32(i32(40406)))
+	store32(mem, uint32(v2), uint32(i32(37611)))
 	v3 = i32(2)
 	{
 		t0 := int32(load32(mem, uint64(uint32(v0))+8))
@@ -41932,7 +41905,7 @@ func (m *Module) fn500(v0, v1, v2 int32) int32 {
 		if t1 == 0 {
 			goto l0
 		}
-		store32(mem, uint64(uint32(v2))+8, uint32(i32(38421)))
+		store32(mem, uint64(uint32(v2))+8, uint32(i32(38839)))
 		t2 := int32(load32(mem, uint64(uint32(v0))+4))
 		t3 := v2
 		v3 = t2
@@ -41948,7 +41921,7 @@ func (m *Module) fn500(v0, v1, v2 int32) int32 {
 	}
 l0:
 	v2 = v2 + v3<<2
-	store32(mem, uint32(v2), uint32(i32(38838)))
+	store32(mem, uint32(v2), uint32(i32(39256)))
 	store32(mem, uint32(v2+i32(4)), uint32(v1))
 	return v3 + i32(2)
 }
@@ -41959,7 +41932,7 @@ func (m *Module) fn501(v0, v1 int32) int32 {
 		t0 := int32(load32(mem, uint64(uint32(v0))+8))
 		t1 := int32(mem[uint32(t0)])
 		if t1 != 0 {
-			store32(mem, uint32(v1), uint32(i32(38421)))
+			store32(mem, uint32(v1), uint32(i32(38839)))
 			v2 = i32(1)
 			{
 				t2 := int32(load32(mem, uint64(uint32(v0))+4))
@@ -41990,13 +41963,13 @@ func (m *Module) fn502(v0 int32) int32 {
 		t1 := int32(load32(m.memory, uint64(uint32(v0))+28))
 		v2 = t1
 		v3 = i32(0)
-		v0 = i32(49888)
+		v0 = i32(50304)
 	l1:
 		{
 			t2 := int32(load32(m.memory, uint32(v0)))
 			v4 = t2
-			t3 := m.fn956(v4)
-			t4 := m.fn958(v2, v4, t3)
+			t3 := m.fn959(v4)
+			t4 := m.fn961(v2, v4, t3)
 			v4 = t4
 			var p5 int32
 			if v4 == 0 {
@@ -42116,7 +42089,7 @@ func (m *Module) fn503(v0, v1, v2 int32) int32 {
 				if uint32(v1) > uint32(i32(1114111)) {
 					goto l1
 				}
-				t11 := int32(load32(mem, uint32(v2<<2+i32(49904))))
+				t11 := int32(load32(mem, uint32(v2<<2+i32(50320))))
 				if uint32(v1) < uint32(t11) {
 					goto l1
 				}
@@ -42538,7 +42511,7 @@ l18:
 						l27:
 							store32(mem, uint32(v0), uint32(v8+i32(1)))
 							t58 := int32(uint32(v6) % uint32(v5))
-							t59 := int32(mem[uint32(t58+v4+i32(39409))])
+							t59 := int32(mem[uint32(t58+v4+i32(39827))])
 							mem[uint32(v8)] = byte(t59)
 						}
 					l28:
@@ -42586,7 +42559,7 @@ l18:
 					}
 				l30:
 					store32(mem, uint32(v0), uint32(v7+i32(1)))
-					t68 := int32(mem[uint32(v6+i32(39409))])
+					t68 := int32(mem[uint32(v6+i32(39827))])
 					mem[uint32(v7)] = byte(t68)
 				}
 			l31:
@@ -42833,7 +42806,7 @@ func (m *Module) fn511(v0, v1, v2 int32) int32 {
 												goto l1
 											}
 											t5 := int32(load32(mem, uint64(uint32(v5))+132))
-											m.fn85(t5)
+											m.fn86(t5)
 											mem = m.memory
 											store64(mem, uint64(uint32(v5))+136, uint64(i64(0)))
 										}
@@ -42899,7 +42872,7 @@ func (m *Module) fn511(v0, v1, v2 int32) int32 {
 												goto l5
 											}
 											{
-												t21 := m.fn938(v8, i32(10), v10)
+												t21 := m.fn942(v8, i32(10), v10)
 												mem = m.memory
 												v9 = t21
 												if v9 == 0 {
@@ -42909,7 +42882,7 @@ func (m *Module) fn511(v0, v1, v2 int32) int32 {
 												if uint32(t22+i32(-48)) > uint32(i32(9)) {
 													goto l5
 												}
-												t23 := m.fn970(v8+i32(1), i32(0), i32(10))
+												t23 := m.fn973(v8+i32(1), i32(0), i32(10))
 												mem = m.memory
 												v11 = t23
 												if uint64(v11+i64(-0x800001)) > uint64(i64(0x7f7ffffd)) {
@@ -42966,7 +42939,7 @@ func (m *Module) fn511(v0, v1, v2 int32) int32 {
 										goto l8
 									}
 									t34 := int32(load32(mem, uint64(uint32(v5))+132))
-									m.fn85(t34)
+									m.fn86(t34)
 									mem = m.memory
 									store64(mem, uint64(uint32(v5))+136, uint64(i64(0)))
 									t35 := int32(load32(mem, uint32(v7)))
@@ -42996,7 +42969,7 @@ func (m *Module) fn511(v0, v1, v2 int32) int32 {
 					l9:
 						t38 := int32(load32(mem, uint64(uint32(v5))+176))
 						t39 := int32(load32(mem, uint32(t38)))
-						t40 := m.t0[uint(t39)].(func(int32, int32, int32) int32)(v3+i32(16), i32(49920), i32(28))
+						t40 := m.t0[uint(t39)].(func(int32, int32, int32) int32)(v3+i32(16), i32(50336), i32(28))
 						mem = m.memory
 						t41 := v3
 						v5 = t40
@@ -43046,7 +43019,7 @@ func (m *Module) fn511(v0, v1, v2 int32) int32 {
 							if t51 == 0 {
 								goto l16
 							}
-							v6 = i32(30131)
+							v6 = i32(30408)
 							if v5 == i32(12) {
 								goto l17
 							}
@@ -43090,11 +43063,11 @@ func (m *Module) fn511(v0, v1, v2 int32) int32 {
 							if v5 == i32(6) {
 								goto l18
 							}
-							p65 := i32(28095)
+							p65 := i32(28106)
 							if v5 == i32(12) {
-								p65 = i32(30131)
+								p65 = i32(30408)
 							}
-							p66 := i32(30131)
+							p66 := i32(30408)
 							if v6 != 0 {
 								p66 = p65
 							}
@@ -43108,7 +43081,7 @@ func (m *Module) fn511(v0, v1, v2 int32) int32 {
 				l17:
 					store32(mem, uint32(v3), uint32(v6))
 					v5 = v0 + i32(568)
-					_ = m.fn913(v5, i32(128), i32(16797), v3)
+					_ = m.fn917(v5, i32(128), i32(16808), v3)
 					mem = m.memory
 					t69 := int32(load32(mem, uint64(uint32(v3))+12))
 					m.fn596(t69)
@@ -43166,7 +43139,7 @@ func (m *Module) fn511(v0, v1, v2 int32) int32 {
 	l19:
 		p81 := i32(0)
 		if uint32(v6) > uint32(v5) {
-			p81 = i32(29929)
+			p81 = i32(30206)
 		}
 		v5 = p81
 	}
@@ -43181,23 +43154,27 @@ func (m *Module) fn512(v0, v1, v2, v3, v4 int32) int32 {
 	{
 		t0 := int32(load32(mem, uint64(uint32(v0))+220))
 		v6 = t0
-		v7 = v6 + i32(64)
-		t1 := m.fn507(v7)
-		mem = m.memory
+		t1 := int32(mem[uint64(uint32(v6))+50])
 		if t1 == 0 {
 			goto l0
 		}
-		t2 := int32(load32(mem, uint64(uint32(v0))+4))
-		if t2 != 0 {
+		v7 = v6 + i32(56)
+		t2 := m.fn507(v7)
+		mem = m.memory
+		if t2 == 0 {
+			goto l0
+		}
+		t3 := int32(load32(mem, uint64(uint32(v0))+4))
+		if t3 != 0 {
 			goto l0
 		}
 		v8 = i32(0)
 		v9 = i32(0)
 		{
-			t3 := int32(load32(mem, uint64(uint32(v0))+144))
-			v5 = t3
-			t4 := int32(mem[uint32(v5+i32(-1))])
-			v10 = t4
+			t4 := int32(load32(mem, uint64(uint32(v0))+144))
+			v5 = t4
+			t5 := int32(mem[uint32(v5+i32(-1))])
+			v10 = t5
 			v11 = v10 & i32(7)
 			switch v11 {
 			default:
@@ -43206,20 +43183,20 @@ func (m *Module) fn512(v0, v1, v2, v3, v4 int32) int32 {
 				v9 = int32(uint32(v10) >> 3)
 				goto l6
 			case 1:
-				t5 := int32(mem[uint32(v5+i32(-3))])
-				v9 = t5
-				goto l6
-			case 2:
-				t6 := int32(load16(mem, uint32(v5+i32(-5))))
+				t6 := int32(mem[uint32(v5+i32(-3))])
 				v9 = t6
 				goto l6
-			case 3:
-				t7 := int32(load32(mem, uint32(v5+i32(-9))))
+			case 2:
+				t7 := int32(load16(mem, uint32(v5+i32(-5))))
 				v9 = t7
 				goto l6
-			case 4:
-				t8 := int32(load32(mem, uint32(v5+i32(-17))))
+			case 3:
+				t8 := int32(load32(mem, uint32(v5+i32(-9))))
 				v9 = t8
+				goto l6
+			case 4:
+				t9 := int32(load32(mem, uint32(v5+i32(-17))))
+				v9 = t9
 			}
 		}
 	l6:
@@ -43227,24 +43204,24 @@ func (m *Module) fn512(v0, v1, v2, v3, v4 int32) int32 {
 		default:
 			goto l11
 		case 0:
-			t9 := int32(mem[uint32(v5+i32(-2))])
-			t10 := int32(mem[uint32(v5+i32(-3))])
-			v8 = t9 - t10
+			t10 := int32(mem[uint32(v5+i32(-2))])
+			t11 := int32(mem[uint32(v5+i32(-3))])
+			v8 = t10 - t11
 			goto l11
 		case 1:
-			t11 := int32(load16(mem, uint32(v5+i32(-3))))
-			t12 := int32(load16(mem, uint32(v5+i32(-5))))
-			v8 = t11 - t12
+			t12 := int32(load16(mem, uint32(v5+i32(-3))))
+			t13 := int32(load16(mem, uint32(v5+i32(-5))))
+			v8 = t12 - t13
 			goto l11
 		case 2:
-			t13 := int32(load32(mem, uint32(v5+i32(-5))))
-			t14 := int32(load32(mem, uint32(v5+i32(-9))))
-			v8 = t13 - t14
+			t14 := int32(load32(mem, uint32(v5+i32(-5))))
+			t15 := int32(load32(mem, uint32(v5+i32(-9))))
+			v8 = t14 - t15
 			goto l11
 		case 3:
-			t15 := int64(load64(mem, uint32(v5+i32(-9))))
-			t16 := int64(load64(mem, uint32(v5+i32(-17))))
-			v8 = int32(t15 - t16)
+			t16 := int64(load64(mem, uint32(v5+i32(-9))))
+			t17 := int64(load64(mem, uint32(v5+i32(-17))))
+			v8 = int32(t16 - t17)
 		}
 	l11:
 		{
@@ -43253,15 +43230,15 @@ func (m *Module) fn512(v0, v1, v2, v3, v4 int32) int32 {
 					goto l12
 				}
 				memory_copy(mem, uint32(v5+v9), uint32(v3), uint32(v4))
-				t17 := int32(load32(mem, uint64(uint32(v0))+144))
+				t18 := int32(load32(mem, uint64(uint32(v0))+144))
 				v5 = v9 + v4
-				mem[uint32(t17+v5)] = byte(i32(0))
+				mem[uint32(t18+v5)] = byte(i32(0))
 				{
-					t18 := int32(load32(mem, uint64(uint32(v0))+144))
-					v4 = t18
+					t19 := int32(load32(mem, uint64(uint32(v0))+144))
+					v4 = t19
 					v3 = v4 + i32(-1)
-					t19 := int32(mem[uint32(v3)])
-					switch t19 & i32(7) {
+					t20 := int32(mem[uint32(v3)])
+					switch t20 & i32(7) {
 					default:
 						goto l18
 					case 0:
@@ -43284,9 +43261,9 @@ func (m *Module) fn512(v0, v1, v2, v3, v4 int32) int32 {
 			}
 		l12:
 			v5 = i32(0)
-			t20 := m.fn67(v0, v3, v4)
+			t21 := m.fn68(v0, v3, v4)
 			mem = m.memory
-			if t20 != 0 {
+			if t21 != 0 {
 				goto l0
 			}
 		}
@@ -43294,17 +43271,13 @@ func (m *Module) fn512(v0, v1, v2, v3, v4 int32) int32 {
 		m.fn508(v7, v1, v2)
 		mem = m.memory
 		v5 = i32(1)
-		t21 := int32(load32(mem, uint64(uint32(v6))+8))
-		v4 = t21
+		t22 := int32(load32(mem, uint64(uint32(v6))+8))
+		v4 = t22
 		if v4 == 0 {
 			goto l0
 		}
 		{
-			t22 := int32(mem[uint64(uint32(v6))+48])
-			if t22 != 0 {
-				goto l19
-			}
-			t23 := int32(mem[uint64(uint32(v6))+56])
+			t23 := int32(mem[uint64(uint32(v6))+48])
 			if t23 != 0 {
 				goto l19
 			}
@@ -43355,7 +43328,7 @@ func (m *Module) fn512(v0, v1, v2, v3, v4 int32) int32 {
 				goto l0
 			}
 		l20:
-			t35 := m.fn814()
+			t35 := m.fn817()
 			mem = m.memory
 			t36 := int32(load32(mem, uint64(uint32(v4))+4))
 			if t35 != t36 {
@@ -43398,12 +43371,12 @@ func (m *Module) fn513(v0 int32) int32 {
 }
 func (m *Module) fn514(v0 int32) int32 {
 	var v1, v2, v3, v4, v5, v6, v7, v8 int32
-	v1 = v0 + i32(64)
+	v1 = v0 + i32(56)
 	mem := m.memory
 	t0 := int32(load32(mem, uint64(uint32(v0))+8))
 	v2 = t0
 	v3 = i32(0)
-l32:
+l14:
 	{
 		{
 			t1 := int32(load32(mem, uint64(uint32(v2))+144))
@@ -43465,7 +43438,7 @@ l32:
 		}
 	l12:
 		{
-			t12 := m.fn781(v8, v4, v7)
+			t12 := m.fn784(v8, v4, v7)
 			mem = m.memory
 			v4 = t12
 			if v4 < i32(1) {
@@ -43473,111 +43446,22 @@ l32:
 			}
 			m.fn509(v1)
 			mem = m.memory
+			m.fn516(v0, v4)
+			mem = m.memory
 			goto l14
 		}
 	l13:
 		if v4 < i32(0) {
 			goto l15
 		}
-	l14:
-		v7 = i32(0)
-		{
-			t13 := int32(load32(mem, uint64(uint32(v2))+144))
-			v6 = t13
-			t14 := int32(mem[uint32(v6+i32(-1))])
-			v8 = t14
-			switch v8 & i32(7) {
-			default:
-				goto l21
-			case 0:
-				v7 = int32(uint32(v8) >> 3)
-				goto l21
-			case 1:
-				t15 := int32(mem[uint32(v6+i32(-3))])
-				v7 = t15
-				goto l21
-			case 2:
-				t16 := int32(load16(mem, uint32(v6+i32(-5))))
-				v7 = t16
-				goto l21
-			case 3:
-				t17 := int32(load32(mem, uint32(v6+i32(-9))))
-				v7 = t17
-				goto l21
-			case 4:
-				t18 := int32(load32(mem, uint32(v6+i32(-17))))
-				v7 = t18
-			}
-		}
-	l21:
-		if v4 != v7 {
-			_ = m.fn88(v6, v4, i32(-1))
-			mem = m.memory
-			goto l32
-		}
-		{
-			t19 := int32(mem[uint64(uint32(v0))+49])
-			if t19 == 0 {
-				m.fn85(v6)
-				mem = m.memory
-				goto l32
-			}
-			{
-				t20 := int32(load32(mem, uint64(uint32(v0))+8))
-				v6 = t20
-				t21 := int32(load32(mem, uint64(uint32(v6))+144))
-				v4 = t21
-				if v4 == 0 {
-					goto l24
-				}
-				{
-					{
-						t22 := int32(mem[uint32(v4+i32(-1))])
-						v7 = t22
-						switch v7 & i32(7) {
-						default:
-							goto l30
-						case 0:
-							v7 = int32(uint32(v7) >> 3)
-							goto l31
-						case 1:
-							t23 := int32(mem[uint32(v4+i32(-2))])
-							v7 = t23
-							goto l31
-						case 2:
-							t24 := int32(load16(mem, uint32(v4+i32(-3))))
-							v7 = t24
-							goto l31
-						case 3:
-							t25 := int32(load32(mem, uint32(v4+i32(-5))))
-							v7 = t25
-							goto l31
-						case 4:
-							t26 := int32(load32(mem, uint32(v4+i32(-9))))
-							v7 = t26
-						}
-					}
-				l31:
-					if v7 == 0 {
-						goto l30
-					}
-					memory_zero(mem, uint32(v4), uint32(v7))
-					t27 := int32(load32(mem, uint64(uint32(v6))+144))
-					v4 = t27
-				}
-			l30:
-				m.fn85(v4)
-				mem = m.memory
-			}
-		l24:
-			mem[uint64(uint32(v0))+49] = byte(i32(0))
-			goto l32
-		}
+		m.fn516(v0, v4)
+		mem = m.memory
+		goto l14
 	l15:
-		t29 := int32(load32(mem, uint32(m.g1+i32(58968))))
-		v4 = t29
+		t13 := int32(load32(mem, uint32(m.g1+i32(58464))))
+		v4 = t13
 		if v4 == i32(27) {
-			goto l32
+			goto l14
 		}
 	}
 	v3 = i32(0)
@@ -43600,31 +43484,112 @@ func (m *Module) fn515(v0 int32) {
 		if t1 != 0 {
 			return
 		}
-		t2 := int32(mem[uint64(uint32(v0))+56])
-		if t2 != 0 {
-			return
-		}
-		t3 := int32(mem[uint64(uint32(v0))+44])
-		if t3&i32(2) != 0 {
+		t2 := int32(mem[uint64(uint32(v0))+44])
+		if t2&i32(2) != 0 {
 			return
 		}
 		mem[uint64(uint32(v0))+48] = byte(i32(1))
-		t4 := int32(load32(mem, uint32(v0)))
-		v1 = t4
-		t5 := int32(load32(mem, uint64(uint32(v1))+12))
-		v2 = t5
+		t3 := int32(load32(mem, uint32(v0)))
+		v1 = t3
+		t4 := int32(load32(mem, uint64(uint32(v1))+12))
+		v2 = t4
 		store32(mem, uint64(uint32(v1))+12, uint32(v0))
 		store32(mem, uint64(uint32(v0))+4, uint32(v2))
 	}
 }
-func (m *Module) fn516(v0, v1, v2, v3, v4 int32) int32 {
+func (m *Module) fn516(v0, v1 int32) {
+	var v2, v3, v4, v5, v6 int32
+	v2 = i32(0)
+	mem := m.memory
+	{
+		t0 := int32(load32(mem, uint64(uint32(v0))+8))
+		v3 = t0
+		t1 := int32(load32(mem, uint64(uint32(v3))+144))
+		v4 = t1
+		t2 := int32(mem[uint32(v4+i32(-1))])
+		v5 = t2
+		v6 = v5 & i32(7)
+		switch v6 {
+		default:
+			goto l5
+		case 0:
+			v2 = int32(uint32(v5) >> 3)
+			goto l5
+		case 1:
+			t3 := int32(mem[uint32(v4+i32(-3))])
+			v2 = t3
+			goto l5
+		case 2:
+			t4 := int32(load16(mem, uint32(v4+i32(-5))))
+			v2 = t4
+			goto l5
+		case 3:
+			t5 := int32(load32(mem, uint32(v4+i32(-9))))
+			v2 = t5
+			goto l5
+		case 4:
+			t6 := int32(load32(mem, uint32(v4+i32(-17))))
+			v2 = t6
+		}
+	}
+l5:
+	if v2 != v1 {
+		goto l6
+	}
+	{
+		t7 := int32(mem[uint64(uint32(v0))+49])
+		if t7 == 0 {
+			m.fn86(v4)
+			return
+		}
+		{
+			switch v6 {
+			default:
+				goto l13
+			case 0:
+				v2 = int32(uint32(v5) >> 3)
+				goto l14
+			case 1:
+				t8 := int32(mem[uint32(v4+i32(-2))])
+				v2 = t8
+				goto l14
+			case 2:
+				t9 := int32(load16(mem, uint32(v4+i32(-3))))
+				v2 = t9
+				goto l14
+			case 3:
+				t10 := int32(load32(mem, uint32(v4+i32(-5))))
+				v2 = t10
+				goto l14
+			case 4:
+				t11 := int32(load32(mem, uint32(v4+i32(-9))))
+				v2 = t11
+			}
+		l14:
+			if v2 == 0 {
+				goto l13
+			}
+			memory_zero(mem, uint32(v4), uint32(v2))
+			t12 := int32(load32(mem, uint64(uint32(v3))+144))
+			v4 = t12
+		}
+	l13:
+		m.fn86(v4)
+		mem = m.memory
+		mem[uint64(uint32(v0))+49] = byte(i32(0))
+		return
+	}
+l6:
+	_ = m.fn89(v4, v1, i32(-1))
+}
+func (m *Module) fn517(v0, v1, v2, v3, v4 int32) int32 {
 	var v5, v6 int32
 	mem := m.memory
 	t0 := int32(load32(mem, uint64(uint32(v0))+220))
 	v5 = t0
 	{
 		t1 := int32(load32(mem, uint64(uint32(v0))+144))
-		t2 := m.fn86(t1, v4+i32(256))
+		t2 := m.fn87(t1, v4+i32(256))
 		mem = m.memory
 		v6 = t2
 		if v6 != 0 {
@@ -43637,7 +43602,7 @@ func (m *Module) fn516(v0, v1, v2, v3, v4 int32) int32 {
 		return i32(0)
 	}
 }
-func (m *Module) fn517(v0 int32) {
+func (m *Module) fn518(v0 int32) {
 	var v1, v2 int32
 	mem := m.memory
 	{
@@ -43662,7 +43627,7 @@ func (m *Module) fn517(v0 int32) {
 					if t3&i32(2) == 0 {
 						goto l2
 					}
-					m.fn518(v1)
+					m.fn519(v1)
 					mem = m.memory
 					goto l1
 				}
@@ -43675,7 +43640,7 @@ func (m *Module) fn517(v0 int32) {
 					goto l1
 				}
 				store32(mem, uint64(uint32(v1))+44, uint32(v2))
-				_ = m.fn773(v1+i32(16), v2, i32(73))
+				_ = m.fn776(v1+i32(16), v2, i32(73))
 				mem = m.memory
 			}
 		l1:
@@ -43687,108 +43652,161 @@ func (m *Module) fn517(v0 int32) {
 		}
 	}
 }
-func (m *Module) fn518(v0 int32) {
-	var v1, v2, v3 int32
+func (m *Module) fn519(v0 int32) {
+	var v1, v2, v3, v4 int32
 	t0 := m.g0
 	v1 = t0 - i32(16)
 	m.g0 = v1
 	mem := m.memory
 	{
 		{
-			t1 := int32(load32(mem, uint64(uint32(v0))+52))
-			if t1 == 0 {
+			t1 := int32(load32(mem, uint64(uint32(v0))+8))
+			v2 = t1
+			t2 := int32(load32(mem, uint64(uint32(v2))+4))
+			if t2 != 0 {
 				goto l0
 			}
-			m.fn520(v0)
-			mem = m.memory
-			goto l1
-		}
-	l0:
-		{
-			t2 := int32(load32(mem, uint64(uint32(v0))+8))
-			v2 = t2
-			t3 := int32(load32(mem, uint64(uint32(v2))+4))
-			if t3 != 0 {
-				goto l2
-			}
 			{
-				t4 := m.fn514(v0)
+				{
+					t3 := int32(load32(mem, uint64(uint32(v0))+52))
+					if t3 == 0 {
+						goto l1
+					}
+					{
+						t4 := int32(load32(mem, uint64(uint32(v2))+144))
+						v3 = t4
+						t5 := int32(mem[uint32(v3+i32(-1))])
+						v4 = t5
+						switch v4 & i32(7) {
+						default:
+							goto l7
+						case 0:
+							v3 = int32(uint32(v4) >> 3)
+							goto l8
+						case 1:
+							t6 := int32(mem[uint32(v3+i32(-3))])
+							v3 = t6
+							goto l8
+						case 2:
+							t7 := int32(load16(mem, uint32(v3+i32(-5))))
+							v3 = t7
+							goto l8
+						case 3:
+							t8 := int32(load32(mem, uint32(v3+i32(-9))))
+							v3 = t8
+							goto l8
+						case 4:
+							t9 := int32(load32(mem, uint32(v3+i32(-17))))
+							v3 = t9
+						}
+					}
+				l8:
+					if v3 == 0 {
+						goto l7
+					}
+					m.fn509(v0 + i32(56))
+					mem = m.memory
+					t10 := int32(load32(mem, uint64(uint32(v0))+52))
+					t11 := m.fn832(t10, v2)
+					mem = m.memory
+					m.fn516(v0, t11)
+					mem = m.memory
+					goto l7
+				}
+			l1:
+				t12 := m.fn514(v0)
 				mem = m.memory
-				v3 = t4
+				v3 = t12
 				if v3 == 0 {
-					goto l3
+					goto l7
 				}
 				store32(mem, uint64(uint32(v2))+4, uint32(i32(1)))
-				t5 := m.fn887(v3)
+				t13 := m.fn891(v3)
 				mem = m.memory
-				store32(mem, uint32(v1), uint32(t5))
-				_ = m.fn913(v2+i32(8), i32(128), i32(16797), v1)
+				store32(mem, uint32(v1), uint32(t13))
+				_ = m.fn917(v2+i32(8), i32(128), i32(16808), v1)
 				mem = m.memory
 			}
-		l3:
-			t7 := int32(load32(mem, uint64(uint32(v2))+4))
-			if t7 == 0 {
-				goto l4
+		l7:
+			t15 := int32(load32(mem, uint64(uint32(v2))+4))
+			if t15 == 0 {
+				goto l9
 			}
-			t8 := int32(load32(mem, uint64(uint32(v0))+8))
-			v2 = t8
+			t16 := int32(load32(mem, uint64(uint32(v0))+8))
+			v2 = t16
 		}
-	l2:
-		m.fn49(v2)
+	l0:
+		m.fn50(v2)
 		mem = m.memory
-		goto l1
-	l4:
+		goto l10
+	l9:
+		v3 = i32(1)
 		{
-			t9 := int32(load32(mem, uint64(uint32(v2))+144))
-			v2 = t9
-			t10 := int32(mem[uint32(v2+i32(-1))])
-			v3 = t10
-			switch v3 & i32(7) {
-			default:
-				goto l10
-			case 0:
-				v3 = int32(uint32(v3) >> 3)
-				goto l11
-			case 1:
-				t11 := int32(mem[uint32(v2+i32(-3))])
-				v3 = t11
-				goto l11
-			case 2:
-				t12 := int32(load16(mem, uint32(v2+i32(-5))))
-				v3 = t12
-				goto l11
-			case 3:
-				t13 := int32(load32(mem, uint32(v2+i32(-9))))
-				v3 = t13
-				goto l11
-			case 4:
-				t14 := int32(load32(mem, uint32(v2+i32(-17))))
-				v3 = t14
+			{
+				t17 := int32(load32(mem, uint64(uint32(v2))+144))
+				v2 = t17
+				t18 := int32(mem[uint32(v2+i32(-1))])
+				v4 = t18
+				switch v4 & i32(7) {
+				default:
+					goto l16
+				case 0:
+					v2 = int32(uint32(v4) >> 3)
+					goto l17
+				case 1:
+					t19 := int32(mem[uint32(v2+i32(-3))])
+					v2 = t19
+					goto l17
+				case 2:
+					t20 := int32(load16(mem, uint32(v2+i32(-5))))
+					v2 = t20
+					goto l17
+				case 3:
+					t21 := int32(load32(mem, uint32(v2+i32(-9))))
+					v2 = t21
+					goto l17
+				case 4:
+					t22 := int32(load32(mem, uint32(v2+i32(-17))))
+					v2 = t22
+				}
 			}
+		l17:
+			if v2 == 0 {
+				goto l16
+			}
+			{
+				t23 := int32(load32(mem, uint64(uint32(v0))+52))
+				v2 = t23
+				if v2 != 0 {
+					goto l18
+				}
+				v3 = i32(3)
+				goto l16
+			}
+		l18:
+			t24 := int32(mem[uint64(uint32(v2))+12])
+			p25 := i32(1)
+			if t24 != 0 {
+				p25 = i32(3)
+			}
+			v3 = p25
 		}
-	l11:
-		v2 = i32(3)
-		if v3 != 0 {
-			goto l12
+	l16:
+		t26 := int32(load32(mem, uint64(uint32(v0))+8))
+		if t26 == 0 {
+			goto l10
 		}
-	l10:
-		v2 = i32(1)
-	l12:
-		t15 := int32(load32(mem, uint64(uint32(v0))+8))
-		if t15 == 0 {
-			goto l1
+		t27 := int32(load32(mem, uint64(uint32(v0))+44))
+		if t27 == v3 {
+			goto l10
 		}
-		t16 := int32(load32(mem, uint64(uint32(v0))+44))
-		if t16 == v2 {
-			goto l1
-		}
-		store32(mem, uint64(uint32(v0))+44, uint32(v2))
-		_ = m.fn773(v0+i32(16), v2, i32(73))
+		store32(mem, uint64(uint32(v0))+44, uint32(v3))
+		_ = m.fn776(v0+i32(16), v3, i32(73))
 	}
-l1:
+l10:
 	m.g0 = v1 + i32(16)
 }
-func (m *Module) fn519(v0, v1, v2 int32) {
+func (m *Module) fn520(v0, v1, v2 int32) {
 	var v3, v4 int32
 	mem := m.memory
 	{
@@ -43811,7 +43829,7 @@ func (m *Module) fn519(v0, v1, v2 int32) {
 				return
 			}
 		l0:
-			t5 := m.fn814()
+			t5 := m.fn817()
 			mem = m.memory
 			t6 := int32(load32(mem, uint64(uint32(v3))+4))
 			if t5 != t6 {
@@ -43835,306 +43853,68 @@ func (m *Module) fn519(v0, v1, v2 int32) {
 			if t8&i32(2) != 0 {
 				goto l4
 			}
-			{
-				t9 := int32(load32(mem, uint64(uint32(v0))+52))
-				if t9 != 0 {
-					goto l5
-				}
-				m.fn53(v4)
-				mem = m.memory
-				goto l6
-			}
-		l5:
-			if v2&i32(2) == 0 {
-				goto l6
-			}
-			m.fn520(v0)
+			m.fn54(v4)
 			mem = m.memory
-		l6:
-			t10 := int32(load32(mem, uint64(uint32(v0))+8))
-			v2 = t10
-			if v2 == 0 {
-				return
-			}
-			t11 := int32(mem[uint64(uint32(v2))+140])
-			if t11&i32(2) == 0 {
-				return
-			}
 			{
-				t12 := int32(load32(mem, uint64(uint32(v0))+52))
-				if t12 != 0 {
-					goto l7
-				}
-				m.fn527(v0)
-				mem = m.memory
-				t13 := int32(load32(mem, uint64(uint32(v0))+8))
-				v2 = t13
-				if v2 == 0 {
+				t9 := int32(load32(mem, uint64(uint32(v0))+8))
+				v4 = t9
+				if v4 != 0 {
+					t10 := int32(load32(mem, uint64(uint32(v4))+140))
+					t11 := v0
+					v4 = t10
+					mem[uint64(uint32(t11))+50] = byte(int32(uint32(v4)>>1) & i32(1))
+					if v4&i32(2) == 0 {
+						return
+					}
+					m.fn527(v0)
+					mem = m.memory
+					t12 := int32(load32(mem, uint64(uint32(v0))+8))
+					v4 = t12
+					if v4 == 0 {
+						return
+					}
+					t13 := int32(mem[uint64(uint32(v4))+140])
+					if t13&i32(2) == 0 {
+						return
+					}
+					t14 := int32(load32(mem, uint64(uint32(v0))+12))
+					t15 := int32(load32(mem, uint32(t14)))
+					m.t0[uint(t15)].(func(int32))(v4)
+					mem = m.memory
+					t16 := int32(load32(mem, uint64(uint32(v0))+8))
+					v4 = t16
+					if v4 == 0 {
+						return
+					}
+					t17 := int32(mem[uint64(uint32(v4))+140])
+					if t17&i32(2) != 0 {
+						goto l6
+					}
 					return
 				}
-				t14 := int32(mem[uint64(uint32(v2))+140])
-				if t14&i32(2) == 0 {
-					return
-				}
-			}
-		l7:
-			t15 := int32(load32(mem, uint64(uint32(v0))+12))
-			t16 := int32(load32(mem, uint32(t15)))
-			m.t0[uint(t16)].(func(int32))(v2)
-			mem = m.memory
-			t17 := int32(load32(mem, uint64(uint32(v0))+8))
-			v2 = t17
-			if v2 == 0 {
+				mem[uint64(uint32(v0))+50] = byte(i32(0))
 				return
 			}
-			t18 := int32(mem[uint64(uint32(v2))+140])
-			if t18&i32(2) != 0 {
-				goto l8
-			}
-			return
 		}
 	l4:
 		{
 			if v2&i32(1) == 0 {
-				goto l9
+				goto l7
 			}
 			m.fn527(v0)
 			mem = m.memory
-			t19 := int32(load32(mem, uint64(uint32(v0))+8))
-			v4 = t19
+			t18 := int32(load32(mem, uint64(uint32(v0))+8))
+			v4 = t18
 		}
-	l9:
+	l7:
 		if v2&i32(2) == 0 {
 			return
 		}
 		if v4 == 0 {
 			return
 		}
-	l8:
-		m.fn518(v0)
-	}
-}
-func (m *Module) fn520(v0 int32) {
-	var v1, v2, v3, v4, v5, v6 int32
-	mem := m.memory
-	mem[uint64(uint32(v0))+56] = byte(i32(1))
-	m.fn509(v0 + i32(64))
-	mem = m.memory
-	fn830()
-	mem = m.memory
-	t0 := int32(load32(mem, uint64(uint32(v0))+8))
-	v1 = t0
-	{
-		t1 := int32(mem[uint64(uint32(v0))+49])
-		if t1 == 0 {
-			goto l0
-		}
-		t2 := int32(load32(mem, uint64(uint32(v1))+4))
-		if t2 != 0 {
-			goto l0
-		}
-		t3 := int32(load32(mem, uint64(uint32(v0))+52))
-		v2 = t3
-		t4 := int32(load32(mem, uint32(v2)))
-		if t4 == 0 {
-			goto l0
-		}
-		{
-			t5 := int32(load32(mem, uint64(uint32(v1))+144))
-			v3 = t5
-			t6 := int32(mem[uint32(v3+i32(-1))])
-			v4 = t6
-			v5 = v4 & i32(7)
-			switch v5 {
-			default:
-				goto l0
-			case 0:
-				v6 = int32(uint32(v4) >> 3)
-				goto l6
-			case 1:
-				t7 := int32(mem[uint32(v3+i32(-3))])
-				v6 = t7
-				goto l6
-			case 2:
-				t8 := int32(load16(mem, uint32(v3+i32(-5))))
-				v6 = t8
-				goto l6
-			case 3:
-				t9 := int32(load32(mem, uint32(v3+i32(-9))))
-				v6 = t9
-				goto l6
-			case 4:
-				t10 := int32(load32(mem, uint32(v3+i32(-17))))
-				v6 = t10
-			}
-		}
 	l6:
-		if v6 == 0 {
-			goto l0
-		}
-		v1 = i32(0)
-		switch v5 {
-		default:
-			goto l12
-		case 0:
-			v1 = int32(uint32(v4) >> 3)
-			goto l12
-		case 1:
-			t11 := int32(mem[uint32(v3+i32(-3))])
-			v1 = t11
-			goto l12
-		case 2:
-			t12 := int32(load16(mem, uint32(v3+i32(-5))))
-			v1 = t12
-			goto l12
-		case 3:
-			t13 := int32(load32(mem, uint32(v3+i32(-9))))
-			v1 = t13
-			goto l12
-		case 4:
-			t14 := int32(load32(mem, uint32(v3+i32(-17))))
-			v1 = t14
-		}
-	l12:
-		{
-			t15 := m.fn828(v2, v3, v1)
-			mem = m.memory
-			switch t15 {
-			default:
-				goto l14
-			case 0:
-				{
-					t16 := int32(mem[uint64(uint32(v0))+49])
-					if t16 == 0 {
-						goto l16
-					}
-					t17 := int32(load32(mem, uint64(uint32(v0))+8))
-					v2 = t17
-					t18 := int32(load32(mem, uint64(uint32(v2))+144))
-					v1 = t18
-					if v1 == 0 {
-						goto l16
-					}
-					{
-						{
-							t19 := int32(mem[uint32(v1+i32(-1))])
-							v3 = t19
-							switch v3 & i32(7) {
-							default:
-								goto l22
-							case 0:
-								v3 = int32(uint32(v3) >> 3)
-								goto l23
-							case 1:
-								t20 := int32(mem[uint32(v1+i32(-2))])
-								v3 = t20
-								goto l23
-							case 2:
-								t21 := int32(load16(mem, uint32(v1+i32(-3))))
-								v3 = t21
-								goto l23
-							case 3:
-								t22 := int32(load32(mem, uint32(v1+i32(-5))))
-								v3 = t22
-								goto l23
-							case 4:
-								t23 := int32(load32(mem, uint32(v1+i32(-9))))
-								v3 = t23
-							}
-						}
-					l23:
-						if v3 == 0 {
-							goto l22
-						}
-						memory_zero(mem, uint32(v1), uint32(v3))
-						t24 := int32(load32(mem, uint64(uint32(v2))+144))
-						v1 = t24
-					}
-				l22:
-					m.fn85(v1)
-					mem = m.memory
-				}
-			l16:
-				mem[uint64(uint32(v0))+49] = byte(i32(0))
-				goto l14
-			case 2:
-				t25 := int32(load32(mem, uint64(uint32(v0))+8))
-				v1 = t25
-			}
-		}
-	}
-l0:
-	m.fn53(v1)
-	mem = m.memory
-l14:
-	fn830()
-	mem = m.memory
-	mem[uint64(uint32(v0))+56] = byte(i32(0))
-	{
-		t26 := int32(load32(mem, uint64(uint32(v0))+8))
-		v1 = t26
-		if v1 == 0 {
-			return
-		}
-		t27 := int32(mem[uint64(uint32(v1))+140])
-		if t27&i32(2) == 0 {
-			return
-		}
-		v3 = i32(1)
-		{
-			{
-				t28 := int32(load32(mem, uint64(uint32(v1))+144))
-				v1 = t28
-				t29 := int32(mem[uint32(v1+i32(-1))])
-				v2 = t29
-				switch v2 & i32(7) {
-				default:
-					goto l30
-				case 0:
-					v1 = int32(uint32(v2) >> 3)
-					goto l31
-				case 1:
-					t30 := int32(mem[uint32(v1+i32(-3))])
-					v1 = t30
-					goto l31
-				case 2:
-					t31 := int32(load16(mem, uint32(v1+i32(-5))))
-					v1 = t31
-					goto l31
-				case 3:
-					t32 := int32(load32(mem, uint32(v1+i32(-9))))
-					v1 = t32
-					goto l31
-				case 4:
-					t33 := int32(load32(mem, uint32(v1+i32(-17))))
-					v1 = t33
-				}
-			}
-		l31:
-			if v1 == 0 {
-				goto l30
-			}
-			t34 := int32(load32(mem, uint64(uint32(v0))+52))
-			t35 := fn829(t34)
-			mem = m.memory
-			v1 = t35
-			t36 := int32(load32(mem, uint64(uint32(v0))+8))
-			if t36 == 0 {
-				return
-			}
-			p37 := i32(1)
-			if v1 != 0 {
-				p37 = i32(3)
-			}
-			v3 = p37
-		}
-	l30:
-		t38 := int32(load32(mem, uint64(uint32(v0))+44))
-		if t38 == v3 {
-			return
-		}
-		store32(mem, uint64(uint32(v0))+44, uint32(v3))
-		_ = m.fn773(v0+i32(16), v3, i32(73))
+		m.fn519(v0)
 	}
 }
 func (m *Module) fn521(v0, v1, v2, v3 int32) int32 {
@@ -44146,7 +43926,7 @@ func (m *Module) fn521(v0, v1, v2, v3 int32) int32 {
 		v5 = t0
 		t1 := int32(load32(mem, uint64(uint32(v5))+8))
 		t2 := int32(load32(mem, uint32(v5)))
-		t3 := m.t0[uint(t2)].(func(int32, int32, int32) int32)(i32(1), i32(760), t1)
+		t3 := m.t0[uint(t2)].(func(int32, int32, int32) int32)(i32(1), i32(752), t1)
 		mem = m.memory
 		v5 = t3
 		if v5 == 0 {
@@ -44155,7 +43935,7 @@ func (m *Module) fn521(v0, v1, v2, v3 int32) int32 {
 		{
 			t4 := int32(load32(mem, uint32(v0)))
 			t5 := int32(load32(mem, uint64(uint32(v1))+136))
-			t6 := m.fn772(t4, v5+i32(16), t5)
+			t6 := m.fn775(t4, v5+i32(16), t5)
 			mem = m.memory
 			if t6 == 0 {
 				goto l1
@@ -44178,7 +43958,7 @@ func (m *Module) fn521(v0, v1, v2, v3 int32) int32 {
 		t12 := int32(load32(mem, uint64(uint32(v1))+148))
 		t13 := int32(load32(mem, uint64(uint32(v2))+4))
 		t14 := int32(load32(mem, uint64(uint32(v2))+8))
-		m.fn505(v5+i32(64), t11, t12, t13, t14)
+		m.fn505(v5+i32(56), t11, t12, t13, t14)
 		mem = m.memory
 		store32(mem, uint32(v1+i32(240)), uint32(i32(74)))
 		store32(mem, uint32(v1+i32(236)), uint32(i32(75)))
@@ -44252,45 +44032,55 @@ func (m *Module) fn522(v0 int32) {
 				v2 = t8
 			}
 		l7:
-			m.fn85(v2)
+			m.fn86(v2)
 			mem = m.memory
 		}
 	l1:
-		store32(mem, uint64(uint32(v0))+8, uint32(i32(0)))
 		mem[uint64(uint32(v0))+49] = byte(i32(0))
 		{
-			t9 := int32(mem[uint64(uint32(v0))+48])
-			if t9 == 0 {
-				goto l9
-			}
-			t10 := int32(load32(mem, uint32(v0)))
-			v2 = t10
-			t11 := int32(load32(mem, uint64(uint32(v2))+12))
-			v1 = t11
+			t9 := int32(load32(mem, uint64(uint32(v0))+52))
+			v1 = t9
 			if v1 == 0 {
 				goto l9
 			}
-			v2 = v2 + i32(12)
-		l11:
-			{
-				if v1 == v0 {
-					goto l10
-				}
-				v2 = v1 + i32(4)
-				t12 := int32(load32(mem, uint32(v2)))
-				v1 = t12
-				if v1 == 0 {
-					goto l9
-				}
-				goto l11
-			}
-		l10:
-			mem[uint64(uint32(v0))+48] = byte(i32(0))
-			t13 := int32(load32(mem, uint64(uint32(v0))+4))
-			store32(mem, uint32(v2), uint32(t13))
+			fn834(v1)
+			mem = m.memory
 		}
 	l9:
-		m.fn775(v0+i32(16), i32(79))
+		store32(mem, uint64(uint32(v0))+8, uint32(i32(0)))
+		{
+			t10 := int32(mem[uint64(uint32(v0))+48])
+			if t10 == 0 {
+				goto l10
+			}
+			t11 := int32(load32(mem, uint32(v0)))
+			v2 = t11
+			t12 := int32(load32(mem, uint64(uint32(v2))+12))
+			v1 = t12
+			if v1 == 0 {
+				goto l10
+			}
+			v2 = v2 + i32(12)
+		l12:
+			{
+				if v1 == v0 {
+					goto l11
+				}
+				v2 = v1 + i32(4)
+				t13 := int32(load32(mem, uint32(v2)))
+				v1 = t13
+				if v1 == 0 {
+					goto l10
+				}
+				goto l12
+			}
+		l11:
+			mem[uint64(uint32(v0))+48] = byte(i32(0))
+			t14 := int32(load32(mem, uint64(uint32(v0))+4))
+			store32(mem, uint32(v2), uint32(t14))
+		}
+	l10:
+		m.fn778(v0+i32(16), i32(79))
 	}
 }
 func fn523(v0 int32) {
@@ -44315,10 +44105,10 @@ func (m *Module) fn524(v0 int32) {
 		if v1 == 0 {
 			goto l1
 		}
-		_ = m.fn773(v0, v1, i32(73))
+		_ = m.fn776(v0, v1, i32(73))
 		return
 	l1:
-		_ = m.fn774(v0)
+		_ = m.fn777(v0)
 	}
 }
 func (m *Module) fn525(v0 int32) {
@@ -44337,7 +44127,7 @@ func (m *Module) fn525(v0 int32) {
 			return
 		}
 		store32(mem, uint64(uint32(v0))+44, uint32(v1))
-		_ = m.fn773(v0+i32(16), v1, i32(73))
+		_ = m.fn776(v0+i32(16), v1, i32(73))
 	}
 }
 func (m *Module) fn526(v0 int32) {
@@ -44347,7 +44137,7 @@ func (m *Module) fn526(v0 int32) {
 	v1 = t0
 	t1 := int32(load32(mem, uint32(v1)))
 	v0 = t1
-	m.fn506(v1 + i32(64))
+	m.fn506(v1 + i32(56))
 	mem = m.memory
 	t2 := int32(load32(mem, uint64(uint32(v0))+8))
 	t3 := v1
@@ -44362,139 +44152,165 @@ func (m *Module) fn526(v0 int32) {
 	m.t0[uint(t7)].(func(int32))(v0)
 }
 func (m *Module) fn527(v0 int32) {
-	var v1, v2, v3, v4 int32
+	var v1, v2, v3, v4, v5 int32
 	t0 := m.g0
 	v1 = t0 - i32(16)
 	m.g0 = v1
 	mem := m.memory
-	t1 := int32(load32(mem, uint64(uint32(v0))+8))
+	t1 := int32(load32(mem, uint32(v0)))
 	v2 = t1
+	t2 := int64(load64(mem, uint64(uint32(v2))+24))
+	store64(mem, uint64(uint32(v2))+24, uint64(t2+i64(1)))
+	t3 := int32(load32(mem, uint64(uint32(v0))+8))
+	v3 = t3
+	t4 := int32(load32(mem, uint64(uint32(v3))+148))
+	t5 := int32(load32(mem, uint64(uint32(t4))+140))
+	v4 = t5
 	{
 		{
-			t2 := int32(load32(mem, uint64(uint32(v0))+52))
-			if t2 == 0 {
+			t6 := int32(load32(mem, uint64(uint32(v0))+52))
+			v2 = t6
+			if v2 == 0 {
 				goto l0
 			}
-			{
-				t3 := int32(load32(mem, uint64(uint32(v2))+144))
-				v3 = t3
-				t4 := int32(mem[uint32(v3+i32(-1))])
-				v4 = t4
-				switch v4 & i32(7) {
-				default:
-					goto l0
-				case 0:
-					v3 = int32(uint32(v4) >> 3)
-					goto l6
-				case 1:
-					t5 := int32(mem[uint32(v3+i32(-3))])
-					v3 = t5
-					goto l6
-				case 2:
-					t6 := int32(load16(mem, uint32(v3+i32(-5))))
-					v3 = t6
-					goto l6
-				case 3:
-					t7 := int32(load32(mem, uint32(v3+i32(-9))))
-					v3 = t7
-					goto l6
-				case 4:
-					t8 := int32(load32(mem, uint32(v3+i32(-17))))
-					v3 = t8
-				}
-			}
-		l6:
-			if v3 == 0 {
-				goto l0
-			}
-			m.fn520(v0)
+			t7 := m.fn833(v2, v3)
 			mem = m.memory
-			t9 := int32(load32(mem, uint64(uint32(v0))+8))
-			v3 = t9
-			if v3 == 0 {
-				goto l7
-			}
-			t10 := int32(mem[uint64(uint32(v3))+140])
-			if t10&i32(2) == 0 {
-				goto l7
-			}
+			v2 = t7
+			goto l1
 		}
 	l0:
-		t11 := int32(load32(mem, uint32(v0)))
-		v3 = t11
-		t12 := int64(load64(mem, uint64(uint32(v3))+24))
-		store64(mem, uint64(uint32(v3))+24, uint64(t12+i64(1)))
-		fn830()
+		t8 := m.fn65(v3)
 		mem = m.memory
-		t13 := int32(load32(mem, uint64(uint32(v2))+148))
-		t14 := int32(load32(mem, uint64(uint32(t13))+140))
-		v4 = t14
-		{
-			{
-				t15 := m.fn64(v2)
-				mem = m.memory
-				if t15 == 0 {
-					goto l8
-				}
-				t16 := int32(load32(mem, uint64(uint32(v0))+8))
-				m.fn49(t16)
-				mem = m.memory
-				goto l9
-			}
-		l8:
-			v3 = v0 + i32(64)
-			t17 := int32(load32(mem, uint64(uint32(v2))+148))
-			t18 := int32(load32(mem, uint64(uint32(t17))+140))
-			m.fn510(v3, t18-v4)
-			mem = m.memory
-			t19 := int32(load32(mem, uint64(uint32(v0))+8))
-			if t19 == 0 {
-				goto l9
-			}
-		l11:
-			{
-				{
-					t20 := m.fn511(v3, v1+i32(4), v1+i32(8))
-					mem = m.memory
-					v2 = t20
-					if v2 == 0 {
-						goto l10
-					}
-					t21 := int32(load32(mem, uint64(uint32(v0))+8))
-					v3 = t21
-					store32(mem, uint64(uint32(v3))+4, uint32(i32(4)))
-					store32(mem, uint32(v1), uint32(v2))
-					_ = m.fn913(v3+i32(8), i32(128), i32(16797), v1)
-					mem = m.memory
-					t23 := int32(load32(mem, uint64(uint32(v0))+8))
-					m.fn49(t23)
-					mem = m.memory
-					goto l9
-				}
-			l10:
-				t24 := int32(load32(mem, uint64(uint32(v1))+4))
-				v2 = t24
-				if v2 == 0 {
-					goto l9
-				}
-				t25 := int32(load32(mem, uint64(uint32(v0))+8))
-				t26 := int32(load32(mem, uint64(uint32(v1))+12))
-				t27 := int32(load32(mem, uint64(uint32(v1))+8))
-				m.t0[uint(t27)].(func(int32, int32, int32))(t25, v2, t26)
-				mem = m.memory
-				t28 := int32(load32(mem, uint64(uint32(v1))+4))
-				m.fn596(t28)
-				mem = m.memory
-				t29 := int32(load32(mem, uint64(uint32(v0))+8))
-				if t29 != 0 {
-					goto l11
-				}
-			}
-		}
-	l9:
-		fn830()
+		v2 = t8
 	}
-l7:
+l1:
+	{
+		{
+			if v2 == 0 {
+				goto l2
+			}
+			t9 := int32(load32(mem, uint64(uint32(v0))+8))
+			m.fn50(t9)
+			mem = m.memory
+			goto l3
+		}
+	l2:
+		{
+			t10 := int32(load32(mem, uint64(uint32(v0))+52))
+			if t10 == 0 {
+				goto l4
+			}
+			{
+				t11 := int32(load32(mem, uint64(uint32(v3))+144))
+				v2 = t11
+				t12 := int32(mem[uint32(v2+i32(-1))])
+				v5 = t12
+				switch v5 & i32(7) {
+				default:
+					goto l4
+				case 0:
+					v2 = int32(uint32(v5) >> 3)
+					goto l10
+				case 1:
+					t13 := int32(mem[uint32(v2+i32(-3))])
+					v2 = t13
+					goto l10
+				case 2:
+					t14 := int32(load16(mem, uint32(v2+i32(-5))))
+					v2 = t14
+					goto l10
+				case 3:
+					t15 := int32(load32(mem, uint32(v2+i32(-9))))
+					v2 = t15
+					goto l10
+				case 4:
+					t16 := int32(load32(mem, uint32(v2+i32(-17))))
+					v2 = t16
+				}
+			}
+		l10:
+			if v2 == 0 {
+				goto l4
+			}
+			t17 := int32(load32(mem, uint64(uint32(v0))+8))
+			if t17 == 0 {
+				goto l4
+			}
+			t18 := int32(mem[uint64(uint32(v0))+48])
+			if t18 != 0 {
+				goto l4
+			}
+			t19 := int32(mem[uint64(uint32(v0))+44])
+			if t19&i32(2) != 0 {
+				goto l4
+			}
+			mem[uint64(uint32(v0))+48] = byte(i32(1))
+			t20 := int32(load32(mem, uint32(v0)))
+			v2 = t20
+			t21 := int32(load32(mem, uint64(uint32(v2))+12))
+			v5 = t21
+			store32(mem, uint64(uint32(v2))+12, uint32(v0))
+			store32(mem, uint64(uint32(v0))+4, uint32(v5))
+		}
+	l4:
+		v5 = v0 + i32(56)
+		t22 := int32(load32(mem, uint64(uint32(v3))+148))
+		t23 := int32(load32(mem, uint64(uint32(t22))+140))
+		m.fn510(v5, t23-v4)
+		mem = m.memory
+		t24 := int32(load32(mem, uint64(uint32(v0))+8))
+		if t24 == 0 {
+			goto l3
+		}
+	l13:
+		{
+			t25 := m.fn511(v5, v1+i32(4), v1+i32(8))
+			mem = m.memory
+			v2 = t25
+			if v2 == 0 {
+				t29 := int32(load32(mem, uint64(uint32(v1))+4))
+				v2 = t29
+				if v2 == 0 {
+					goto l12
+				}
+				t30 := int32(load32(mem, uint64(uint32(v0))+8))
+				t31 := int32(load32(mem, uint64(uint32(v1))+12))
+				t32 := int32(load32(mem, uint64(uint32(v1))+8))
+				m.t0[uint(t32)].(func(int32, int32, int32))(t30, v2, t31)
+				mem = m.memory
+				t33 := int32(load32(mem, uint64(uint32(v1))+4))
+				m.fn596(t33)
+				mem = m.memory
+				t34 := int32(load32(mem, uint64(uint32(v0))+8))
+				if t34 != 0 {
+					goto l13
+				}
+				goto l3
+			}
+			t26 := int32(load32(mem, uint64(uint32(v0))+8))
+			v5 = t26
+			store32(mem, uint64(uint32(v5))+4, uint32(i32(4)))
+			store32(mem, uint32(v1), uint32(v2))
+			_ = m.fn917(v5+i32(8), i32(128), i32(16808), v1)
+			mem = m.memory
+			t28 := int32(load32(mem, uint64(uint32(v0))+8))
+			m.fn50(t28)
+			mem = m.memory
+			goto l12
+		}
+	l12:
+		t35 := int32(load32(mem, uint64(uint32(v0))+8))
+		v0 = t35
+		if v0 == 0 {
+			goto l3
+		}
+		t36 := int32(load32(mem, uint64(uint32(v3))+4))
+		if t36 == 0 {
+			goto l3
+		}
+		m.fn50(v0)
+	}
+l3:
 	m.g0 = v1 + i32(16)
 }
 func (m *Module) fn528(v0 int32) {
@@ -44502,14 +44318,14 @@ func (m *Module) fn528(v0 int32) {
 	t0 := int32(load32(m.memory, uint64(uint32(v0))+1680))
 	v1 = t0
 	m.fn611(v0)
-	m.fn540(v0 + i32(2152))
-	m.fn463(v0 + i32(4760))
+	m.fn540(v0 + i32(0x888))
+	m.fn463(v0 + i32(4808))
 	store32(m.memory, uint64(uint32(v0))+1680, uint32(i32(0)))
 	if v1 == 0 {
 		return
 	}
 	store32(m.memory, uint64(uint32(v1))+212, uint32(i32(0)))
-	m.fn45(v1)
+	m.fn46(v1)
 }
 func (m *Module) fn529(v0, v1 int32) {
 	var v2, v3 int32
@@ -44517,37 +44333,37 @@ func (m *Module) fn529(v0, v1 int32) {
 	v2 = t0 - i32(16)
 	m.g0 = v2
 	mem := m.memory
-	v3 = v0 + i32(5520)
+	v3 = v0 + i32(5568)
 	if v3 == v1 {
 		goto l0
 	}
 	store32(mem, uint32(v2), uint32(v1))
-	_ = m.fn913(v3, i32(192), i32(16797), v2)
+	_ = m.fn917(v3, i32(192), i32(16808), v2)
 	mem = m.memory
 l0:
-	mem[uint64(uint32(v0))+3728] = byte(i32(1))
+	mem[uint64(uint32(v0))+3776] = byte(i32(1))
 	t2 := int32(load32(mem, uint32(v0)))
 	t3 := int32(load32(mem, uint64(uint32(t2))+40))
-	m.fn331(t3+i32(96), v0+i32(3696), i64(0))
+	m.fn331(t3+i32(96), v0+i32(3744), i64(0))
 	m.g0 = v2 + i32(16)
 }
 func (m *Module) fn530(v0, v1 int32) {
 	mem := m.memory
-	mem[uint64(uint32(v0))+3728] = byte(i32(0))
+	mem[uint64(uint32(v0))+3776] = byte(i32(0))
 	t0 := int32(load32(mem, uint32(v0)))
 	t1 := int32(load32(mem, uint64(uint32(t0))+40))
-	m.fn330(t1+i32(96), v0+i32(3696))
+	m.fn330(t1+i32(96), v0+i32(3744))
 	mem = m.memory
 	t2 := int32(load32(mem, uint64(uint32(v0))+4))
 	m.fn147(t2, v1)
 }
 func (m *Module) fn531(v0 int32) {
 	mem := m.memory
-	t0 := int32(load32(mem, uint64(uint32(v0))+2648))
-	m.fn809(t0)
+	t0 := int32(load32(mem, uint64(uint32(v0))+2696))
+	m.fn812(t0)
 	mem = m.memory
-	mem[uint64(uint32(v0))+2652] = byte(i32(0))
-	store32(mem, uint64(uint32(v0))+2648, uint32(i32(0)))
+	mem[uint64(uint32(v0))+2700] = byte(i32(0))
+	store32(mem, uint64(uint32(v0))+2696, uint32(i32(0)))
 }
 func (m *Module) fn532(v0, v1, v2 int32) {
 	var v3, v4, v5 int32
@@ -44574,7 +44390,7 @@ func (m *Module) fn532(v0, v1, v2 int32) {
 			v5 = v3 + i32(48)
 			t3 := int32(load32(mem, uint32(v3+i32(52))))
 			t4 := int32(load32(mem, uint32(v3+i32(56))))
-			t5 := m.fn516(v4, v1, v2, t3, t4)
+			t5 := m.fn517(v4, v1, v2, t3, t4)
 			mem = m.memory
 			if t5 != 0 {
 				goto l3
@@ -44582,26 +44398,26 @@ func (m *Module) fn532(v0, v1, v2 int32) {
 		}
 	l2:
 		{
-			v3 = v0 + i32(5520)
-			if v3 == i32(30040) {
+			v3 = v0 + i32(5568)
+			if v3 == i32(30317) {
 				goto l4
 			}
-			t6 := int64(load64(mem, uint64(uint32(i32(0)))+30071))
+			t6 := int64(load64(mem, uint64(uint32(i32(0)))+30348))
 			store64(mem, uint32(v3+i32(31)), uint64(t6))
-			t7 := int64(load64(mem, uint64(uint32(i32(0)))+30064))
+			t7 := int64(load64(mem, uint64(uint32(i32(0)))+30341))
 			store64(mem, uint32(v3+i32(24)), uint64(t7))
-			t8 := int64(load64(mem, uint64(uint32(i32(0)))+30056))
+			t8 := int64(load64(mem, uint64(uint32(i32(0)))+30333))
 			store64(mem, uint32(v3+i32(16)), uint64(t8))
-			t9 := int64(load64(mem, uint64(uint32(i32(0)))+30048))
+			t9 := int64(load64(mem, uint64(uint32(i32(0)))+30325))
 			store64(mem, uint32(v3+i32(8)), uint64(t9))
-			t10 := int64(load64(mem, uint64(uint32(i32(0)))+30040))
+			t10 := int64(load64(mem, uint64(uint32(i32(0)))+30317))
 			store64(mem, uint32(v3), uint64(t10))
 		}
 	l4:
-		mem[uint64(uint32(v0))+3728] = byte(i32(1))
+		mem[uint64(uint32(v0))+3776] = byte(i32(1))
 		t11 := int32(load32(mem, uint32(v0)))
 		t12 := int32(load32(mem, uint64(uint32(t11))+40))
-		m.fn331(t12+i32(96), v0+i32(3696), i64(0))
+		m.fn331(t12+i32(96), v0+i32(3744), i64(0))
 	}
 l3:
 	m.fn592(v5)
@@ -44611,8 +44427,8 @@ func (m *Module) fn533(v0, v1, v2, v3, v4 int32) {
 	t0 := int32(load32(mem, uint32(v0)))
 	m.fn627(t0+i32(48), v2, v3, v4)
 	mem = m.memory
-	t1 := int32(load32(mem, uint64(uint32(v0))+3736))
-	store32(mem, uint64(uint32(v0))+3736, uint32(t1+i32(1)))
+	t1 := int32(load32(mem, uint64(uint32(v0))+3784))
+	store32(mem, uint64(uint32(v0))+3784, uint32(t1+i32(1)))
 	{
 		{
 			t2 := int32(load32(mem, uint64(uint32(v0))+1680))
@@ -44636,26 +44452,26 @@ func (m *Module) fn533(v0, v1, v2, v3, v4 int32) {
 		}
 	l0:
 		{
-			v2 = v0 + i32(5520)
-			if v2 == i32(30040) {
+			v2 = v0 + i32(5568)
+			if v2 == i32(30317) {
 				goto l2
 			}
-			t8 := int64(load64(mem, uint64(uint32(i32(0)))+30071))
+			t8 := int64(load64(mem, uint64(uint32(i32(0)))+30348))
 			store64(mem, uint32(v2+i32(31)), uint64(t8))
-			t9 := int64(load64(mem, uint64(uint32(i32(0)))+30064))
+			t9 := int64(load64(mem, uint64(uint32(i32(0)))+30341))
 			store64(mem, uint32(v2+i32(24)), uint64(t9))
-			t10 := int64(load64(mem, uint64(uint32(i32(0)))+30056))
+			t10 := int64(load64(mem, uint64(uint32(i32(0)))+30333))
 			store64(mem, uint32(v2+i32(16)), uint64(t10))
-			t11 := int64(load64(mem, uint64(uint32(i32(0)))+30048))
+			t11 := int64(load64(mem, uint64(uint32(i32(0)))+30325))
 			store64(mem, uint32(v2+i32(8)), uint64(t11))
-			t12 := int64(load64(mem, uint64(uint32(i32(0)))+30040))
+			t12 := int64(load64(mem, uint64(uint32(i32(0)))+30317))
 			store64(mem, uint32(v2), uint64(t12))
 		}
 	l2:
-		mem[uint64(uint32(v0))+3728] = byte(i32(1))
+		mem[uint64(uint32(v0))+3776] = byte(i32(1))
 		t13 := int32(load32(mem, uint32(v0)))
 		t14 := int32(load32(mem, uint64(uint32(t13))+40))
-		m.fn331(t14+i32(96), v0+i32(3696), i64(0))
+		m.fn331(t14+i32(96), v0+i32(3744), i64(0))
 	}
 }
 func (m *Module) fn534(v0, v1 int32) int32 {
@@ -44671,13 +44487,13 @@ func (m *Module) fn534(v0, v1 int32) int32 {
 		if v1 == 0 {
 			goto l0
 		}
-		t1 := int32(mem[uint64(uint32(v1))+3728])
+		t1 := int32(mem[uint64(uint32(v1))+3776])
 		if t1 != 0 {
 			goto l0
 		}
-		mem[uint32(v1+i32(3740))] = byte(i32(1))
-		t2 := int32(load32(mem, uint64(uint32(v1))+3736))
-		store32(mem, uint64(uint32(v1))+3736, uint32(t2+i32(-1)))
+		mem[uint32(v1+i32(3788))] = byte(i32(1))
+		t2 := int32(load32(mem, uint64(uint32(v1))+3784))
+		store32(mem, uint64(uint32(v1))+3784, uint32(t2+i32(-1)))
 		v2 = v1
 	}
 l0:
@@ -44690,18 +44506,18 @@ func (m *Module) fn535(v0, v1 int32) {
 	m.g0 = v2
 	m.fn606(v0, v2+i32(16), i32(192), v1, i32(16))
 	mem := m.memory
-	v1 = v0 + i32(5520)
+	v1 = v0 + i32(5568)
 	if v1 == v2+i32(16) {
 		goto l0
 	}
 	store32(mem, uint32(v2), uint32(v2+i32(16)))
-	_ = m.fn913(v1, i32(192), i32(16797), v2)
+	_ = m.fn917(v1, i32(192), i32(16808), v2)
 	mem = m.memory
 l0:
-	mem[uint64(uint32(v0))+3728] = byte(i32(1))
+	mem[uint64(uint32(v0))+3776] = byte(i32(1))
 	t2 := int32(load32(mem, uint32(v0)))
 	t3 := int32(load32(mem, uint64(uint32(t2))+40))
-	m.fn331(t3+i32(96), v0+i32(3696), i64(0))
+	m.fn331(t3+i32(96), v0+i32(3744), i64(0))
 	m.g0 = v2 + i32(208)
 }
 func (m *Module) fn536(v0, v1, v2 int32) {
@@ -44743,7 +44559,7 @@ func (m *Module) fn537(v0, v1, v2 int32) {
 			if t4&i32(2) != 0 {
 				goto l2
 			}
-			t5 := int32(mem[uint64(uint32(v4))+3728])
+			t5 := int32(mem[uint64(uint32(v4))+3776])
 			if t5 != 0 {
 				goto l2
 			}
@@ -44751,22 +44567,22 @@ func (m *Module) fn537(v0, v1, v2 int32) {
 				{
 					t6 := int32(load32(mem, uint64(uint32(v1))+28))
 					v5 = t6
-					t7 := m.fn582(v5, i32(37512))
+					t7 := m.fn582(v5, i32(37930))
 					mem = m.memory
 					if t7 == 0 {
 						goto l3
 					}
-					t8 := m.fn964(v5, i32(47253))
+					t8 := m.fn967(v5, i32(47671))
 					mem = m.memory
 					if t8 == 0 {
 						goto l3
 					}
-					mem[uint32(v4+i32(4804))] = byte(i32(1))
+					mem[uint32(v4+i32(4852))] = byte(i32(1))
 					goto l4
 				}
 			l3:
 				t9 := int32(load32(mem, uint64(uint32(v1))+28))
-				t10 := m.fn582(t9, i32(36743))
+				t10 := m.fn582(t9, i32(37161))
 				mem = m.memory
 				if t10 == 0 {
 					goto l2
@@ -44795,14 +44611,14 @@ func (m *Module) fn537(v0, v1, v2 int32) {
 			t14 := int32(load32(mem, uint32(t13)))
 			m.t0[uint(t14)].(func(int32, int32, int32))(v1, v2, v3+i32(48))
 			mem = m.memory
-			store32(mem, uint32(v4+i32(4800)), uint32(i32(0)))
+			store32(mem, uint32(v4+i32(4848)), uint32(i32(0)))
 			t15 := int32(mem[uint64(uint32(v2))+23])
 			mem[uint64(uint32(v2))+23] = byte(t15 | i32(2))
 			{
 				t16 := int32(mem[uint64(uint32(v3))+103])
 				if t16 == 0 {
 					t28 := int32(load32(mem, uint32(v4)))
-					t29 := m.fn630(t28+i32(48), v3+i32(48), v4+i32(4792))
+					t29 := m.fn630(t28+i32(48), v3+i32(48), v4+i32(4840))
 					mem = m.memory
 					v0 = t29
 					t30 := int32(load32(mem, uint32(v4)))
@@ -44817,12 +44633,12 @@ func (m *Module) fn537(v0, v1, v2 int32) {
 						if v0 == i32(16) {
 							goto l8
 						}
-						t34 := int32(mem[uint32(v4+i32(4804))])
+						t34 := int32(mem[uint32(v4+i32(4852))])
 						if t34 != 0 {
 							goto l8
 						}
-						t35 := int32(load32(mem, uint64(uint32(v4))+4800))
-						store32(mem, uint64(uint32(v4))+4800, uint32(t35|i32_shl(i32(1), v0)))
+						t35 := int32(load32(mem, uint64(uint32(v4))+4848))
+						store32(mem, uint64(uint32(v4))+4848, uint32(t35|i32_shl(i32(1), v0)))
 					}
 				l8:
 					{
@@ -44847,26 +44663,26 @@ func (m *Module) fn537(v0, v1, v2 int32) {
 					}
 				l9:
 					{
-						v2 = v4 + i32(5520)
-						if v2 == i32(30040) {
+						v2 = v4 + i32(5568)
+						if v2 == i32(30317) {
 							goto l10
 						}
-						t42 := int64(load64(mem, uint64(uint32(i32(0)))+30071))
+						t42 := int64(load64(mem, uint64(uint32(i32(0)))+30348))
 						store64(mem, uint32(v2+i32(31)), uint64(t42))
-						t43 := int64(load64(mem, uint64(uint32(i32(0)))+30064))
+						t43 := int64(load64(mem, uint64(uint32(i32(0)))+30341))
 						store64(mem, uint32(v2+i32(24)), uint64(t43))
-						t44 := int64(load64(mem, uint64(uint32(i32(0)))+30056))
+						t44 := int64(load64(mem, uint64(uint32(i32(0)))+30333))
 						store64(mem, uint32(v2+i32(16)), uint64(t44))
-						t45 := int64(load64(mem, uint64(uint32(i32(0)))+30048))
+						t45 := int64(load64(mem, uint64(uint32(i32(0)))+30325))
 						store64(mem, uint32(v2+i32(8)), uint64(t45))
-						t46 := int64(load64(mem, uint64(uint32(i32(0)))+30040))
+						t46 := int64(load64(mem, uint64(uint32(i32(0)))+30317))
 						store64(mem, uint32(v2), uint64(t46))
 					}
 				l10:
-					mem[uint64(uint32(v4))+3728] = byte(i32(1))
+					mem[uint64(uint32(v4))+3776] = byte(i32(1))
 					t47 := int32(load32(mem, uint32(v4)))
 					t48 := int32(load32(mem, uint64(uint32(t47))+40))
-					m.fn331(t48+i32(96), v4+i32(3696), i64(0))
+					m.fn331(t48+i32(96), v4+i32(3744), i64(0))
 					mem = m.memory
 					goto l0
 				}
@@ -44923,7 +44739,7 @@ func (m *Module) fn537(v0, v1, v2 int32) {
 	l11:
 		{
 			{
-				t54 := int32(mem[uint32(v4+i32(4805))])
+				t54 := int32(mem[uint32(v4+i32(4853))])
 				if t54 == 0 {
 					goto l12
 				}
@@ -44982,7 +44798,7 @@ func (m *Module) fn537(v0, v1, v2 int32) {
 				m.fn608(v4, v3+i32(48), i32(192), t67, t68, v3+i32(240))
 				mem = m.memory
 				store32(mem, uint64(uint32(v3))+40, uint32(v3+i32(48)))
-				t69 := m.fn956(v3 + i32(48))
+				t69 := m.fn959(v3 + i32(48))
 				mem = m.memory
 				store32(mem, uint64(uint32(v3))+44, uint32(t69))
 				t70 := int32(load32(mem, uint64(uint32(v4))+4))
@@ -45064,18 +44880,18 @@ func (m *Module) fn537(v0, v1, v2 int32) {
 			}
 			m.fn611(v4)
 			mem = m.memory
-			m.fn540(v4 + i32(2152))
+			m.fn540(v4 + i32(0x888))
 			mem = m.memory
-			m.fn463(v4 + i32(4760))
+			m.fn463(v4 + i32(4808))
 			mem = m.memory
 			store32(mem, uint64(uint32(v0))+212, uint32(i32(0)))
 			store32(mem, uint64(uint32(v4))+1680, uint32(i32(0)))
-			m.fn45(v0)
+			m.fn46(v0)
 			mem = m.memory
-			mem[uint64(uint32(v4))+3728] = byte(i32(0))
+			mem[uint64(uint32(v4))+3776] = byte(i32(0))
 			t93 := int32(load32(mem, uint32(v4)))
 			t94 := int32(load32(mem, uint64(uint32(t93))+40))
-			m.fn330(t94+i32(96), v4+i32(3696))
+			m.fn330(t94+i32(96), v4+i32(3744))
 			mem = m.memory
 			t95 := int32(load32(mem, uint64(uint32(v4))+4))
 			m.fn147(t95, i32(9782))
@@ -45090,22 +44906,22 @@ func (m *Module) fn537(v0, v1, v2 int32) {
 		{
 			t97 := int32(load32(mem, uint64(uint32(v1))+28))
 			v2 = t97
-			t98 := m.fn582(v2, i32(36498))
+			t98 := m.fn582(v2, i32(36916))
 			mem = m.memory
 			if t98 != 0 {
 				goto l21
 			}
-			t99 := m.fn582(v2, i32(38763))
+			t99 := m.fn582(v2, i32(39181))
 			mem = m.memory
 			if t99 != 0 {
 				goto l21
 			}
-			t100 := m.fn582(v2, i32(37286))
+			t100 := m.fn582(v2, i32(37704))
 			mem = m.memory
 			if t100 != 0 {
 				goto l21
 			}
-			t101 := m.fn582(v2, i32(39003))
+			t101 := m.fn582(v2, i32(39421))
 			mem = m.memory
 			if t101 != 0 {
 				goto l21
@@ -45114,12 +44930,12 @@ func (m *Module) fn537(v0, v1, v2 int32) {
 			v0 = t102
 			{
 				{
-					t103 := m.fn582(v2, i32(38890))
+					t103 := m.fn582(v2, i32(39308))
 					mem = m.memory
 					if t103 != 0 {
 						goto l22
 					}
-					t104 := m.fn582(v2, i32(37274))
+					t104 := m.fn582(v2, i32(37692))
 					mem = m.memory
 					if t104 == 0 {
 						goto l23
@@ -45166,7 +44982,7 @@ func (m *Module) fn537(v0, v1, v2 int32) {
 				}
 			}
 		l23:
-			t118 := int32(mem[uint64(uint32(v4))+4805])
+			t118 := int32(mem[uint64(uint32(v4))+4853])
 			if t118 != 0 {
 				goto l0
 			}
@@ -45175,7 +44991,7 @@ func (m *Module) fn537(v0, v1, v2 int32) {
 			if t120 != 0 {
 				goto l0
 			}
-			t121 := m.fn538(v2, i32(47192))
+			t121 := m.fn538(v2, i32(47610))
 			mem = m.memory
 			if t121 == 0 {
 				goto l0
@@ -45183,7 +44999,7 @@ func (m *Module) fn537(v0, v1, v2 int32) {
 		}
 	l21:
 		{
-			v2 = v4 + i32(5520)
+			v2 = v4 + i32(5568)
 			t122 := int32(load32(mem, uint64(uint32(v4))+4))
 			t123 := v2
 			v1 = t122 + i32(632)
@@ -45191,14 +45007,14 @@ func (m *Module) fn537(v0, v1, v2 int32) {
 				goto l26
 			}
 			store32(mem, uint32(v3), uint32(v1))
-			_ = m.fn913(v2, i32(192), i32(16797), v3)
+			_ = m.fn917(v2, i32(192), i32(16808), v3)
 			mem = m.memory
 		}
 	l26:
-		mem[uint64(uint32(v4))+3728] = byte(i32(1))
+		mem[uint64(uint32(v4))+3776] = byte(i32(1))
 		t125 := int32(load32(mem, uint32(v4)))
 		t126 := int32(load32(mem, uint64(uint32(t125))+40))
-		m.fn331(t126+i32(96), v4+i32(3696), i64(0))
+		m.fn331(t126+i32(96), v4+i32(3744), i64(0))
 	}
 l0:
 	m.g0 = v3 + i32(304)
@@ -45207,11 +45023,11 @@ func (m *Module) fn538(v0, v1 int32) int32 {
 	var v2 int32
 	v2 = i32(0)
 	{
-		t0 := m.fn582(v0, i32(37512))
+		t0 := m.fn582(v0, i32(37930))
 		if t0 == 0 {
 			goto l0
 		}
-		t1 := m.fn964(v0, v1)
+		t1 := m.fn967(v0, v1)
 		var p2 int32
 		if t1 != i32(0) {
 			p2 = 1
@@ -45233,7 +45049,7 @@ func (m *Module) fn539(v0, v1 int32) {
 		v3 = t1 + i32(48)
 		t2 := v3
 		t3 := v1
-		v4 = v0 + i32(4792)
+		v4 = v0 + i32(4840)
 		t4 := m.fn629(t2, t3, v4)
 		mem = m.memory
 		if t4 != 0 {
@@ -45279,7 +45095,7 @@ func (m *Module) fn539(v0, v1 int32) {
 		t16 := int64(load64(mem, uint64(uint32(v2))+64))
 		store64(mem, uint32(v2), uint64(t16))
 		{
-			t17 := int32(mem[uint32(v0+i32(4805))])
+			t17 := int32(mem[uint32(v0+i32(4853))])
 			if t17 == 0 {
 				goto l1
 			}
@@ -45305,11 +45121,11 @@ func (m *Module) fn539(v0, v1 int32) {
 		if v3 == i32(16) {
 			goto l0
 		}
-		t25 := int32(mem[uint32(v0+i32(4804))])
+		t25 := int32(mem[uint32(v0+i32(4852))])
 		if t25 != 0 {
 			goto l0
 		}
-		v4 = v0 + i32(4800)
+		v4 = v0 + i32(4848)
 		t26 := int32(load32(mem, uint32(v4)))
 		store32(mem, uint32(v4), uint32(t26|i32_shl(i32(1), v3)))
 	}
@@ -45371,26 +45187,26 @@ l3:
 		}
 	l4:
 		{
-			v4 = v0 + i32(5520)
-			if v4 == i32(30040) {
+			v4 = v0 + i32(5568)
+			if v4 == i32(30317) {
 				goto l6
 			}
-			t39 := int64(load64(mem, uint64(uint32(i32(0)))+30071))
+			t39 := int64(load64(mem, uint64(uint32(i32(0)))+30348))
 			store64(mem, uint32(v4+i32(31)), uint64(t39))
-			t40 := int64(load64(mem, uint64(uint32(i32(0)))+30064))
+			t40 := int64(load64(mem, uint64(uint32(i32(0)))+30341))
 			store64(mem, uint32(v4+i32(24)), uint64(t40))
-			t41 := int64(load64(mem, uint64(uint32(i32(0)))+30056))
+			t41 := int64(load64(mem, uint64(uint32(i32(0)))+30333))
 			store64(mem, uint32(v4+i32(16)), uint64(t41))
-			t42 := int64(load64(mem, uint64(uint32(i32(0)))+30048))
+			t42 := int64(load64(mem, uint64(uint32(i32(0)))+30325))
 			store64(mem, uint32(v4+i32(8)), uint64(t42))
-			t43 := int64(load64(mem, uint64(uint32(i32(0)))+30040))
+			t43 := int64(load64(mem, uint64(uint32(i32(0)))+30317))
 			store64(mem, uint32(v4), uint64(t43))
 		}
 	l6:
-		mem[uint64(uint32(v0))+3728] = byte(i32(1))
+		mem[uint64(uint32(v0))+3776] = byte(i32(1))
 		t44 := int32(load32(mem, uint32(v0)))
 		t45 := int32(load32(mem, uint64(uint32(t44))+40))
-		m.fn331(t45+i32(96), v0+i32(3696), i64(0))
+		m.fn331(t45+i32(96), v0+i32(3744), i64(0))
 		mem = m.memory
 	}
 l5:
@@ -45422,19 +45238,19 @@ func (m *Module) fn540(v0 int32) {
 	mem := m.memory
 	t0 := int32(load32(mem, uint32(v0)))
 	v1 = t0
-	t1 := int32(load32(mem, uint32(v0+i32(-2152))))
+	t1 := int32(load32(mem, uint32(v0+i32(-0x888))))
 	t2 := int32(load32(mem, uint64(uint32(t1))+40))
-	m.fn330(t2+i32(96), v0+i32(240))
+	m.fn330(t2+i32(96), v0+i32(256))
 	mem = m.memory
-	m.fn463(v0 + i32(208))
+	m.fn463(v0 + i32(224))
 	mem = m.memory
-	mem[uint64(uint32(v0))+299] = byte(i32(0))
+	mem[uint64(uint32(v0))+315] = byte(i32(0))
 	store32(mem, uint32(v0), uint32(i32(0)))
 	if v1 == 0 {
 		return
 	}
 	store32(mem, uint64(uint32(v1))+212, uint32(i32(0)))
-	m.fn45(v1)
+	m.fn46(v1)
 }
 func (m *Module) fn541(v0 int32) {
 	var v1, v2, v3, v4 int32
@@ -45444,31 +45260,31 @@ func (m *Module) fn541(v0 int32) {
 	m.g0 = v1
 	mem := m.memory
 	{
-		t1 := int32(load32(mem, uint64(uint32(v0))+3684))
+		t1 := int32(load32(mem, uint64(uint32(v0))+3732))
 		if t1 == 0 {
-			m.fn823(i32(0xaa77), i32(36040), i32(305), i32(28606))
+			m.fn827(i32(44057), i32(36458), i32(305), i32(28753))
 			panic("unreachable")
 		}
-		v2 = v0 + i32(2152)
+		v2 = v0 + i32(0x888)
 		t2 := int32(load32(mem, uint32(v2)))
 		if t2 != 0 {
-			m.fn823(i32(38245), i32(36040), i32(306), i32(28606))
+			m.fn827(i32(38663), i32(36458), i32(306), i32(28753))
 			panic("unreachable")
 		}
-		t3 := int32(mem[uint32(v0+i32(2451))])
+		t3 := int32(mem[uint32(v0+i32(2499))])
 		if t3 != 0 {
-			m.fn823(i32(35355), i32(36040), i32(307), i32(28606))
+			m.fn827(i32(35773), i32(36458), i32(307), i32(28753))
 			panic("unreachable")
 		}
 		t4 := int32(load32(mem, uint32(v0)))
 		t5 := int32(load32(mem, uint64(uint32(t4))+40))
 		v3 = t5
-		mem[uint32(v0+i32(2450))] = byte(i32(0))
+		mem[uint32(v0+i32(2498))] = byte(i32(0))
 		store32(mem, uint32(v1), uint32(v3+i32(312)))
-		_ = m.fn913(v0+i32(2424), i32(26), i32(16299), v1)
+		_ = m.fn917(v0+i32(2472), i32(26), i32(16310), v1)
 		mem = m.memory
 		t7 := v3 + i32(96)
-		v4 = v0 + i32(2392)
+		v4 = v0 + i32(2440)
 		t8 := int32(load32(mem, uint64(uint32(v3))+4))
 		t9 := int32(load32(mem, uint32(v3)))
 		t10 := int32(load32(mem, uint32(t9)))
@@ -45485,18 +45301,18 @@ func (m *Module) fn541(v0 int32) {
 		m.fn331(t7, t12, p14)
 		mem = m.memory
 		{
-			t15 := m.fn468(v0, i32(49952), v0+i32(2156), v0+i32(2453), i32(192))
+			t15 := m.fn468(v0, i32(50368), v0+i32(2188), v0+i32(2501), i32(192))
 			mem = m.memory
 			v3 = t15
 			if v3 != 0 {
 				goto l3
 			}
-			t16 := int32(mem[uint64(uint32(v0))+2451])
+			t16 := int32(mem[uint64(uint32(v0))+2499])
 			if t16 != 0 {
 				goto l4
 			}
-			store16(mem, uint64(uint32(v0))+2451, uint16(i32(1)))
-			t17 := int32(load32(mem, uint32(v2+i32(-2152))))
+			store16(mem, uint64(uint32(v0))+2499, uint16(i32(1)))
+			t17 := int32(load32(mem, uint32(v2+i32(-0x888))))
 			t18 := int32(load32(mem, uint64(uint32(t17))+40))
 			m.fn331(t18+i32(96), v4, i64(0))
 			mem = m.memory
@@ -45505,8 +45321,8 @@ func (m *Module) fn541(v0 int32) {
 	l3:
 		store32(mem, uint64(uint32(v3))+212, uint32(v2))
 		store32(mem, uint32(v2), uint32(v3))
-		_ = m.fn44(v3, i32(81))
-		_ = m.fn43(v3, i32(82))
+		_ = m.fn45(v3, i32(81))
+		_ = m.fn44(v3, i32(82))
 	l4:
 		m.g0 = v1 + i32(16)
 		return
@@ -45525,28 +45341,28 @@ func (m *Module) fn542(v0, v1 int32) {
 			goto l0
 		}
 		store32(mem, uint32(v3), uint32(i32(0)))
-		v4 = v3 + i32(-2152)
-		t2 := int32(mem[uint64(uint32(v3))+298])
+		v4 = v3 + i32(-0x888)
+		t2 := int32(mem[uint64(uint32(v3))+314])
 		m.fn470(v4, v0, v3+i32(4), t2, v2+i32(16), i32(192))
 		mem = m.memory
-		m.fn463(v3 + i32(208))
+		m.fn463(v3 + i32(224))
 		mem = m.memory
-		t3 := int32(mem[uint64(uint32(v3))+299])
+		t3 := int32(mem[uint64(uint32(v3))+315])
 		if t3 != 0 {
 			goto l0
 		}
-		v0 = v3 + i32(301)
+		v0 = v3 + i32(317)
 		if v0 == v2+i32(16) {
 			goto l1
 		}
 		store32(mem, uint32(v2), uint32(v2+i32(16)))
-		_ = m.fn913(v0, i32(192), i32(16797), v2)
+		_ = m.fn917(v0, i32(192), i32(16808), v2)
 		mem = m.memory
 	l1:
-		store16(mem, uint64(uint32(v3))+299, uint16(i32(1)))
+		store16(mem, uint64(uint32(v3))+315, uint16(i32(1)))
 		t5 := int32(load32(mem, uint32(v4)))
 		t6 := int32(load32(mem, uint64(uint32(t5))+40))
-		m.fn331(t6+i32(96), v3+i32(240), i64(0))
+		m.fn331(t6+i32(96), v3+i32(256), i64(0))
 	}
 l0:
 	m.g0 = v2 + i32(208)
@@ -45568,28 +45384,28 @@ func (m *Module) fn543(v0, v1 int32) {
 		}
 		store32(mem, uint32(v3), uint32(i32(0)))
 	l1:
-		v4 = v3 + i32(-2152)
+		v4 = v3 + i32(-0x888)
 		t2 := m.fn469(v4, v0, v1, v3+i32(4), v2+i32(16), i32(192))
 		mem = m.memory
 		if t2 != 0 {
 			goto l0
 		}
-		t3 := int32(mem[uint64(uint32(v3))+299])
+		t3 := int32(mem[uint64(uint32(v3))+315])
 		if t3 != 0 {
 			goto l0
 		}
-		v0 = v3 + i32(301)
+		v0 = v3 + i32(317)
 		if v0 == v2+i32(16) {
 			goto l2
 		}
 		store32(mem, uint32(v2), uint32(v2+i32(16)))
-		_ = m.fn913(v0, i32(192), i32(16797), v2)
+		_ = m.fn917(v0, i32(192), i32(16808), v2)
 		mem = m.memory
 	l2:
-		store16(mem, uint64(uint32(v3))+299, uint16(i32(1)))
+		store16(mem, uint64(uint32(v3))+315, uint16(i32(1)))
 		t5 := int32(load32(mem, uint32(v4)))
 		t6 := int32(load32(mem, uint64(uint32(t5))+40))
-		m.fn331(t6+i32(96), v3+i32(240), i64(0))
+		m.fn331(t6+i32(96), v3+i32(256), i64(0))
 	}
 l0:
 	m.g0 = v2 + i32(208)
@@ -45606,44 +45422,44 @@ func (m *Module) fn544(v0 int32) {
 		if v0 == 0 {
 			goto l0
 		}
-		t2 := int32(mem[uint64(uint32(v0))+299])
+		t2 := int32(mem[uint64(uint32(v0))+315])
 		if t2 != 0 {
 			goto l0
 		}
 		{
-			v2 = v0 + i32(208)
+			v2 = v0 + i32(224)
 			t3 := v2
-			v3 = v0 + i32(-2152)
+			v3 = v0 + i32(-0x888)
 			t4 := int32(load32(mem, uint32(v3)))
-			t5 := int32(load32(mem, uint32(v0+i32(-476))))
-			t6 := m.fn465(t3, t4+i32(280), v0+i32(-2144), t5, v1+i32(16), i32(192))
+			t5 := int32(load32(mem, uint32(v0+i32(-508))))
+			t6 := m.fn465(t3, t4+i32(280), v0+i32(-2176), t5, v1+i32(16), i32(192))
 			mem = m.memory
 			if t6 != 0 {
 				goto l1
 			}
-			t7 := int32(mem[uint64(uint32(v0))+299])
+			t7 := int32(mem[uint64(uint32(v0))+315])
 			if t7 != 0 {
 				goto l0
 			}
-			v2 = v0 + i32(301)
+			v2 = v0 + i32(317)
 			if v2 == v1+i32(16) {
 				goto l2
 			}
 			store32(mem, uint32(v1), uint32(v1+i32(16)))
-			_ = m.fn913(v2, i32(192), i32(16797), v1)
+			_ = m.fn917(v2, i32(192), i32(16808), v1)
 			mem = m.memory
 		l2:
-			store16(mem, uint64(uint32(v0))+299, uint16(i32(1)))
+			store16(mem, uint64(uint32(v0))+315, uint16(i32(1)))
 			t9 := int32(load32(mem, uint32(v3)))
 			t10 := int32(load32(mem, uint64(uint32(t9))+40))
-			m.fn331(t10+i32(96), v0+i32(240), i64(0))
+			m.fn331(t10+i32(96), v0+i32(256), i64(0))
 			mem = m.memory
 			goto l0
 		}
 	l1:
 		{
 			{
-				t11 := int32(mem[uint32(v0+i32(1589))])
+				t11 := int32(mem[uint32(v0+i32(1605))])
 				if t11 == 0 {
 					goto l3
 				}
@@ -45664,7 +45480,7 @@ func (m *Module) fn544(v0 int32) {
 			if v2 < i32(1) {
 				goto l5
 			}
-			t16 := int32(mem[uint64(uint32(v0))+299])
+			t16 := int32(mem[uint64(uint32(v0))+315])
 			if t16 != 0 {
 				goto l5
 			}
@@ -45682,38 +45498,38 @@ func (m *Module) fn544(v0 int32) {
 					t19 := int32(load32(mem, uint32(v0)))
 					t20 := int32(load32(mem, uint32(v4+i32(52))))
 					t21 := int32(load32(mem, uint32(v4+i32(56))))
-					t22 := m.fn516(t19, i32(83), i32(0), t20, t21)
+					t22 := m.fn517(t19, i32(83), i32(0), t20, t21)
 					mem = m.memory
 					if t22 != 0 {
 						goto l7
 					}
 				}
 			l6:
-				t23 := int32(mem[uint64(uint32(v0))+299])
+				t23 := int32(mem[uint64(uint32(v0))+315])
 				if t23 != 0 {
 					goto l7
 				}
 				{
-					v2 = v0 + i32(301)
-					if v2 == i32(30040) {
+					v2 = v0 + i32(317)
+					if v2 == i32(30317) {
 						goto l8
 					}
-					t24 := int64(load64(mem, uint64(uint32(i32(0)))+30071))
+					t24 := int64(load64(mem, uint64(uint32(i32(0)))+30348))
 					store64(mem, uint32(v2+i32(31)), uint64(t24))
-					t25 := int64(load64(mem, uint64(uint32(i32(0)))+30064))
+					t25 := int64(load64(mem, uint64(uint32(i32(0)))+30341))
 					store64(mem, uint32(v2+i32(24)), uint64(t25))
-					t26 := int64(load64(mem, uint64(uint32(i32(0)))+30056))
+					t26 := int64(load64(mem, uint64(uint32(i32(0)))+30333))
 					store64(mem, uint32(v2+i32(16)), uint64(t26))
-					t27 := int64(load64(mem, uint64(uint32(i32(0)))+30048))
+					t27 := int64(load64(mem, uint64(uint32(i32(0)))+30325))
 					store64(mem, uint32(v2+i32(8)), uint64(t27))
-					t28 := int64(load64(mem, uint64(uint32(i32(0)))+30040))
+					t28 := int64(load64(mem, uint64(uint32(i32(0)))+30317))
 					store64(mem, uint32(v2), uint64(t28))
 				}
 			l8:
-				store16(mem, uint64(uint32(v0))+299, uint16(i32(1)))
+				store16(mem, uint64(uint32(v0))+315, uint16(i32(1)))
 				t29 := int32(load32(mem, uint32(v3)))
 				t30 := int32(load32(mem, uint64(uint32(t29))+40))
-				m.fn331(t30+i32(96), v0+i32(240), i64(0))
+				m.fn331(t30+i32(96), v0+i32(256), i64(0))
 				mem = m.memory
 			}
 		l7:
@@ -45721,9 +45537,9 @@ func (m *Module) fn544(v0 int32) {
 			mem = m.memory
 		}
 	l5:
-		store32(mem, uint64(uint32(v1))+8, uint32(i32(38866)))
-		store32(mem, uint64(uint32(v1))+12, uint32(v0+i32(272)))
-		t31 := int32(mem[uint64(uint32(v0))+299])
+		store32(mem, uint64(uint32(v1))+8, uint32(i32(39284)))
+		store32(mem, uint64(uint32(v1))+12, uint32(v0+i32(288)))
+		t31 := int32(mem[uint64(uint32(v0))+315])
 		if t31 != 0 {
 			goto l0
 		}
@@ -45748,31 +45564,31 @@ func (m *Module) fn544(v0 int32) {
 				}
 			}
 		l9:
-			t38 := int32(mem[uint64(uint32(v0))+299])
+			t38 := int32(mem[uint64(uint32(v0))+315])
 			if t38 != 0 {
 				goto l10
 			}
 			{
-				v2 = v0 + i32(301)
-				if v2 == i32(30040) {
+				v2 = v0 + i32(317)
+				if v2 == i32(30317) {
 					goto l11
 				}
-				t39 := int64(load64(mem, uint64(uint32(i32(0)))+30071))
+				t39 := int64(load64(mem, uint64(uint32(i32(0)))+30348))
 				store64(mem, uint32(v2+i32(31)), uint64(t39))
-				t40 := int64(load64(mem, uint64(uint32(i32(0)))+30064))
+				t40 := int64(load64(mem, uint64(uint32(i32(0)))+30341))
 				store64(mem, uint32(v2+i32(24)), uint64(t40))
-				t41 := int64(load64(mem, uint64(uint32(i32(0)))+30056))
+				t41 := int64(load64(mem, uint64(uint32(i32(0)))+30333))
 				store64(mem, uint32(v2+i32(16)), uint64(t41))
-				t42 := int64(load64(mem, uint64(uint32(i32(0)))+30048))
+				t42 := int64(load64(mem, uint64(uint32(i32(0)))+30325))
 				store64(mem, uint32(v2+i32(8)), uint64(t42))
-				t43 := int64(load64(mem, uint64(uint32(i32(0)))+30040))
+				t43 := int64(load64(mem, uint64(uint32(i32(0)))+30317))
 				store64(mem, uint32(v2), uint64(t43))
 			}
 		l11:
-			store16(mem, uint64(uint32(v0))+299, uint16(i32(1)))
+			store16(mem, uint64(uint32(v0))+315, uint16(i32(1)))
 			t44 := int32(load32(mem, uint32(v3)))
 			t45 := int32(load32(mem, uint64(uint32(t44))+40))
-			m.fn331(t45+i32(96), v0+i32(240), i64(0))
+			m.fn331(t45+i32(96), v0+i32(256), i64(0))
 		}
 	l10:
 		m.fn592(v4)
@@ -45795,7 +45611,7 @@ func (m *Module) fn545(v0, v1, v2 int32) {
 		if v1 == 0 {
 			goto l0
 		}
-		t2 := int32(mem[uint64(uint32(v0))+299])
+		t2 := int32(mem[uint64(uint32(v0))+315])
 		p3 := v0
 		if t2 != 0 {
 			p3 = i32(0)
@@ -45804,7 +45620,7 @@ func (m *Module) fn545(v0, v1, v2 int32) {
 		if v0 == 0 {
 			goto l0
 		}
-		v4 = v0 + i32(-2152)
+		v4 = v0 + i32(-0x888)
 		{
 			{
 				{
@@ -45815,18 +45631,18 @@ func (m *Module) fn545(v0, v1, v2 int32) {
 					}
 					t5 := m.fn502(v1)
 					mem = m.memory
-					t6 := int32(mem[uint64(uint32(v0))+1589])
-					mem[uint64(uint32(v0))+1589] = byte(t5 | t6)
-					m.fn606(v4, v0+i32(301), i32(192), v1, i32(16))
+					t6 := int32(mem[uint64(uint32(v0))+1605])
+					mem[uint64(uint32(v0))+1605] = byte(t5 | t6)
+					m.fn606(v4, v0+i32(317), i32(192), v1, i32(16))
 					mem = m.memory
-					t7 := int32(mem[uint64(uint32(v0))+299])
+					t7 := int32(mem[uint64(uint32(v0))+315])
 					if t7 == 0 {
 						goto l2
 					}
 					goto l3
 				}
 			l1:
-				t8 := int32(mem[uint32(v0+i32(1589))])
+				t8 := int32(mem[uint32(v0+i32(1605))])
 				t9 := v5
 				v1 = t8 & i32(255)
 				p10 := i32(2)
@@ -45836,32 +45652,32 @@ func (m *Module) fn545(v0, v1, v2 int32) {
 				if t9 == p10 {
 					goto l3
 				}
-				t11 := int32(mem[uint64(uint32(v0))+299])
+				t11 := int32(mem[uint64(uint32(v0))+315])
 				if t11 != 0 {
 					goto l3
 				}
-				v5 = v0 + i32(301)
+				v5 = v0 + i32(317)
 				t13 := v5
-				p12 := i32(37173)
+				p12 := i32(37591)
 				if v1 != 0 {
-					p12 = i32(38401)
+					p12 = i32(38819)
 				}
 				v1 = p12
 				if t13 == v1 {
 					goto l2
 				}
 				store32(mem, uint32(v3), uint32(v1))
-				_ = m.fn913(v5, i32(192), i32(16797), v3)
+				_ = m.fn917(v5, i32(192), i32(16808), v3)
 				mem = m.memory
 			}
 		l2:
-			store16(mem, uint64(uint32(v0))+299, uint16(i32(1)))
+			store16(mem, uint64(uint32(v0))+315, uint16(i32(1)))
 			t15 := int32(load32(mem, uint32(v4)))
 			t16 := int32(load32(mem, uint64(uint32(t15))+40))
-			m.fn331(t16+i32(96), v0+i32(240), i64(0))
+			m.fn331(t16+i32(96), v0+i32(256), i64(0))
 		}
 	l3:
-		m.fn463(v0 + i32(208))
+		m.fn463(v0 + i32(224))
 	}
 l0:
 	m.g0 = v3 + i32(16)
@@ -45878,7 +45694,7 @@ func (m *Module) fn546(v0, v1, v2 int32) {
 		if v1 == 0 {
 			return
 		}
-		t1 := int32(mem[uint64(uint32(v0))+299])
+		t1 := int32(mem[uint64(uint32(v0))+315])
 		t2 := v0
 		v3 = t1
 		p3 := t2
@@ -45900,7 +45716,7 @@ func (m *Module) fn546(v0, v1, v2 int32) {
 						{
 							t5 := int32(load32(mem, uint64(uint32(v1))+28))
 							v0 = t5
-							t6 := m.fn958(v0, i32(37512), i32(6))
+							t6 := m.fn961(v0, i32(37930), i32(6))
 							mem = m.memory
 							if t6 != 0 {
 								goto l4
@@ -45909,7 +45725,7 @@ func (m *Module) fn546(v0, v1, v2 int32) {
 							goto l5
 						}
 					l4:
-						t7 := m.fn964(v0, i32(34424))
+						t7 := m.fn967(v0, i32(34842))
 						mem = m.memory
 						var p8 int32
 						if t7 != i32(0) {
@@ -45918,18 +45734,18 @@ func (m *Module) fn546(v0, v1, v2 int32) {
 						v0 = p8
 					}
 				l5:
-					v3 = v4 + i32(-2152)
-					m.fn606(v3, v4+i32(301), i32(192), v1, i32(16))
+					v3 = v4 + i32(-0x888)
+					m.fn606(v3, v4+i32(317), i32(192), v1, i32(16))
 					mem = m.memory
-					t9 := int32(mem[uint64(uint32(v4))+299])
+					t9 := int32(mem[uint64(uint32(v4))+315])
 					if t9 != 0 {
 						return
 					}
-					mem[uint64(uint32(v4))+300] = byte(v0)
-					mem[uint64(uint32(v4))+299] = byte(i32(1))
+					mem[uint64(uint32(v4))+316] = byte(v0)
+					mem[uint64(uint32(v4))+315] = byte(i32(1))
 					t10 := int32(load32(mem, uint32(v3)))
 					t11 := int32(load32(mem, uint64(uint32(t10))+40))
-					m.fn331(t11+i32(96), v4+i32(240), i64(0))
+					m.fn331(t11+i32(96), v4+i32(256), i64(0))
 					mem = m.memory
 					return
 				case 0:
@@ -45950,7 +45766,7 @@ func (m *Module) fn546(v0, v1, v2 int32) {
 						goto l2
 					}
 					t17 := int32(load32(mem, uint64(uint32(v1))+28))
-					t18 := m.fn939(t17, i32(34189), i32(9))
+					t18 := m.fn943(t17, i32(34607), i32(9))
 					mem = m.memory
 					if t18 != 0 {
 						goto l2
@@ -45964,14 +45780,14 @@ func (m *Module) fn546(v0, v1, v2 int32) {
 					t21 := int32(load32(mem, uint64(uint32(v1))+24))
 					v6 = t21
 					t22 := v6
-					v7 = v4 + i32(272)
-					t23 := m.fn956(v7)
+					v7 = v4 + i32(288)
+					t23 := m.fn959(v7)
 					mem = m.memory
 					if t22 != t23 {
 						goto l2
 					}
 					t24 := int32(load32(mem, uint64(uint32(v1))+28))
-					t25 := m.fn939(t24, v7, v6)
+					t25 := m.fn943(t24, v7, v6)
 					mem = m.memory
 					if t25 != 0 {
 						goto l2
@@ -45993,34 +45809,34 @@ func (m *Module) fn546(v0, v1, v2 int32) {
 				return
 			}
 			{
-				v1 = v0 + i32(301)
-				if v1 == i32(38846) {
+				v1 = v0 + i32(317)
+				if v1 == i32(39264) {
 					goto l7
 				}
-				t29 := int64(load64(mem, uint64(uint32(i32(0)))+38868))
+				t29 := int64(load64(mem, uint64(uint32(i32(0)))+39286))
 				store64(mem, uint32(v1+i32(22)), uint64(t29))
-				t30 := int64(load64(mem, uint64(uint32(i32(0)))+38862))
+				t30 := int64(load64(mem, uint64(uint32(i32(0)))+39280))
 				store64(mem, uint32(v1+i32(16)), uint64(t30))
-				t31 := int64(load64(mem, uint64(uint32(i32(0)))+38854))
+				t31 := int64(load64(mem, uint64(uint32(i32(0)))+39272))
 				store64(mem, uint32(v1+i32(8)), uint64(t31))
-				t32 := int64(load64(mem, uint64(uint32(i32(0)))+38846))
+				t32 := int64(load64(mem, uint64(uint32(i32(0)))+39264))
 				store64(mem, uint32(v1), uint64(t32))
 			}
 		l7:
-			store16(mem, uint64(uint32(v0))+299, uint16(i32(1)))
-			t33 := int32(load32(mem, uint32(v0+i32(-2152))))
+			store16(mem, uint64(uint32(v0))+315, uint16(i32(1)))
+			t33 := int32(load32(mem, uint32(v0+i32(-0x888))))
 			t34 := int32(load32(mem, uint64(uint32(t33))+40))
-			m.fn331(t34+i32(96), v0+i32(240), i64(0))
+			m.fn331(t34+i32(96), v0+i32(256), i64(0))
 			mem = m.memory
 			return
 		}
 	l6:
-		t35 := int32(load32(mem, uint32(v4+i32(-2152))))
+		t35 := int32(load32(mem, uint32(v4+i32(-0x888))))
 		t36 := int32(load32(mem, uint64(uint32(t35))+40))
-		m.fn330(t36+i32(96), v4+i32(240))
+		m.fn330(t36+i32(96), v4+i32(256))
 		mem = m.memory
-		mem[uint64(uint32(v4))+298] = byte(i32(1))
-		t37 := int32(load32(mem, uint32(v4+i32(-2148))))
+		mem[uint64(uint32(v4))+314] = byte(i32(1))
+		t37 := int32(load32(mem, uint32(v4+i32(-2180))))
 		m.fn276(t37)
 	}
 }
@@ -46036,7 +45852,7 @@ func (m *Module) fn547(v0, v1, v2 int32) {
 		if v0 == 0 {
 			goto l0
 		}
-		t2 := int32(mem[uint64(uint32(v0))+299])
+		t2 := int32(mem[uint64(uint32(v0))+315])
 		if t2 != 0 {
 			goto l0
 		}
@@ -46046,24 +45862,24 @@ func (m *Module) fn547(v0, v1, v2 int32) {
 			if v4 != i32(6) {
 				goto l1
 			}
-			v4 = v0 + i32(-2152)
-			m.fn606(v4, v0+i32(301), i32(192), v1, i32(16))
+			v4 = v0 + i32(-0x888)
+			m.fn606(v4, v0+i32(317), i32(192), v1, i32(16))
 			mem = m.memory
-			t4 := int32(mem[uint64(uint32(v0))+299])
+			t4 := int32(mem[uint64(uint32(v0))+315])
 			if t4 != 0 {
 				goto l0
 			}
-			store16(mem, uint64(uint32(v0))+299, uint16(i32(1)))
+			store16(mem, uint64(uint32(v0))+315, uint16(i32(1)))
 			t5 := int32(load32(mem, uint32(v4)))
 			t6 := int32(load32(mem, uint64(uint32(t5))+40))
-			m.fn331(t6+i32(96), v0+i32(240), i64(0))
+			m.fn331(t6+i32(96), v0+i32(256), i64(0))
 			mem = m.memory
 			goto l0
 		}
 	l1:
 		{
 			{
-				t7 := int32(mem[uint64(uint32(v0))+298])
+				t7 := int32(mem[uint64(uint32(v0))+314])
 				if t7 == 0 {
 					goto l2
 				}
@@ -46087,7 +45903,7 @@ func (m *Module) fn547(v0, v1, v2 int32) {
 					goto l2
 				}
 				t13 := int32(load32(mem, uint64(uint32(v1))+28))
-				t14 := m.fn939(t13, i32(33792), i32(7))
+				t14 := m.fn943(t13, i32(34210), i32(7))
 				mem = m.memory
 				if t14 != 0 {
 					goto l2
@@ -46107,22 +45923,22 @@ func (m *Module) fn547(v0, v1, v2 int32) {
 			}
 		l2:
 			{
-				v1 = v0 + i32(301)
-				if v1 == i32(30131) {
+				v1 = v0 + i32(317)
+				if v1 == i32(30408) {
 					goto l4
 				}
-				t19 := int32(load32(mem, uint64(uint32(i32(0)))+30146))
+				t19 := int32(load32(mem, uint64(uint32(i32(0)))+30423))
 				store32(mem, uint32(v1+i32(15)), uint32(t19))
-				t20 := int64(load64(mem, uint64(uint32(i32(0)))+30139))
+				t20 := int64(load64(mem, uint64(uint32(i32(0)))+30416))
 				store64(mem, uint32(v1+i32(8)), uint64(t20))
-				t21 := int64(load64(mem, uint64(uint32(i32(0)))+30131))
+				t21 := int64(load64(mem, uint64(uint32(i32(0)))+30408))
 				store64(mem, uint32(v1), uint64(t21))
 			}
 		l4:
-			store16(mem, uint64(uint32(v0))+299, uint16(i32(1)))
-			t22 := int32(load32(mem, uint32(v0+i32(-2152))))
+			store16(mem, uint64(uint32(v0))+315, uint16(i32(1)))
+			t22 := int32(load32(mem, uint32(v0+i32(-0x888))))
 			t23 := int32(load32(mem, uint64(uint32(t22))+40))
-			m.fn331(t23+i32(96), v0+i32(240), i64(0))
+			m.fn331(t23+i32(96), v0+i32(256), i64(0))
 			mem = m.memory
 			goto l0
 		}
@@ -46130,14 +45946,14 @@ func (m *Module) fn547(v0, v1, v2 int32) {
 		t24 := int32(load32(mem, uint64(uint32(v1))+24))
 		v5 = t24
 		t25 := v5
-		v6 = v0 + i32(272)
-		t26 := m.fn956(v6)
+		v6 = v0 + i32(288)
+		t26 := m.fn959(v6)
 		mem = m.memory
 		if t25 != t26 {
 			goto l0
 		}
 		t27 := int32(load32(mem, uint64(uint32(v1))+28))
-		t28 := m.fn939(t27, v6, v5)
+		t28 := m.fn943(t27, v6, v5)
 		mem = m.memory
 		if t28 != 0 {
 			goto l0
@@ -46179,119 +45995,119 @@ func (m *Module) fn547(v0, v1, v2 int32) {
 		}
 	l6:
 		t35 := int32(int8(mem[uint64(uint32(v4))+1]))
-		t36 := m.fn938(i32(49968), t35, i32(16))
+		t36 := m.fn942(i32(50384), t35, i32(16))
 		mem = m.memory
 		v6 = t36
 		if v6 == 0 {
 			goto l0
 		}
 		t37 := int32(int8(mem[uint64(uint32(v4))+2]))
-		t38 := m.fn938(i32(49968), t37, i32(16))
+		t38 := m.fn942(i32(50384), t37, i32(16))
 		mem = m.memory
 		v7 = t38
 		if v7 == 0 {
 			goto l0
 		}
 		t39 := int32(int8(mem[uint64(uint32(v4))+3]))
-		t40 := m.fn938(i32(49968), t39, i32(16))
+		t40 := m.fn942(i32(50384), t39, i32(16))
 		mem = m.memory
 		v8 = t40
 		if v8 == 0 {
 			goto l0
 		}
 		t41 := int32(int8(mem[uint64(uint32(v4))+4]))
-		t42 := m.fn938(i32(49968), t41, i32(16))
+		t42 := m.fn942(i32(50384), t41, i32(16))
 		mem = m.memory
 		v9 = t42
 		if v9 == 0 {
 			goto l0
 		}
 		t43 := int32(int8(mem[uint64(uint32(v4))+5]))
-		t44 := m.fn938(i32(49968), t43, i32(16))
+		t44 := m.fn942(i32(50384), t43, i32(16))
 		mem = m.memory
 		v10 = t44
 		if v10 == 0 {
 			goto l0
 		}
 		t45 := int32(int8(mem[uint64(uint32(v4))+6]))
-		t46 := m.fn938(i32(49968), t45, i32(16))
+		t46 := m.fn942(i32(50384), t45, i32(16))
 		mem = m.memory
 		v11 = t46
 		if v11 == 0 {
 			goto l0
 		}
 		t47 := int32(int8(mem[uint64(uint32(v4))+7]))
-		t48 := m.fn938(i32(49968), t47, i32(16))
+		t48 := m.fn942(i32(50384), t47, i32(16))
 		mem = m.memory
 		v12 = t48
 		if v12 == 0 {
 			goto l0
 		}
 		t49 := int32(int8(mem[uint64(uint32(v4))+8]))
-		t50 := m.fn938(i32(49968), t49, i32(16))
+		t50 := m.fn942(i32(50384), t49, i32(16))
 		mem = m.memory
 		v13 = t50
 		if v13 == 0 {
 			goto l0
 		}
-		store32(mem, uint64(uint32(v3))+4, uint32((v12-i32(49968)+(v11-i32(49968)+(v10-i32(49968)+(v9-i32(49968)+(v8-i32(49968)+(v7-i32(49968)+(v6-i32(49968))<<4)<<4)<<4)<<4)<<4)<<4)<<4-i32(49968)+v13))
+		store32(mem, uint64(uint32(v3))+4, uint32((v12-i32(50384)+(v11-i32(50384)+(v10-i32(50384)+(v9-i32(50384)+(v8-i32(50384)+(v7-i32(50384)+(v6-i32(50384))<<4)<<4)<<4)<<4)<<4)<<4)<<4-i32(50384)+v13))
 		t51 := int32(int8(mem[uint64(uint32(v4))+9]))
-		t52 := m.fn938(i32(49968), t51, i32(16))
+		t52 := m.fn942(i32(50384), t51, i32(16))
 		mem = m.memory
 		v6 = t52
 		if v6 == 0 {
 			goto l0
 		}
 		t53 := int32(int8(mem[uint64(uint32(v4))+10]))
-		t54 := m.fn938(i32(49968), t53, i32(16))
+		t54 := m.fn942(i32(50384), t53, i32(16))
 		mem = m.memory
 		v7 = t54
 		if v7 == 0 {
 			goto l0
 		}
 		t55 := int32(int8(mem[uint64(uint32(v4))+11]))
-		t56 := m.fn938(i32(49968), t55, i32(16))
+		t56 := m.fn942(i32(50384), t55, i32(16))
 		mem = m.memory
 		v8 = t56
 		if v8 == 0 {
 			goto l0
 		}
 		t57 := int32(int8(mem[uint64(uint32(v4))+12]))
-		t58 := m.fn938(i32(49968), t57, i32(16))
+		t58 := m.fn942(i32(50384), t57, i32(16))
 		mem = m.memory
 		v9 = t58
 		if v9 == 0 {
 			goto l0
 		}
 		t59 := int32(int8(mem[uint64(uint32(v4))+13]))
-		t60 := m.fn938(i32(49968), t59, i32(16))
+		t60 := m.fn942(i32(50384), t59, i32(16))
 		mem = m.memory
 		v10 = t60
 		if v10 == 0 {
 			goto l0
 		}
 		t61 := int32(int8(mem[uint64(uint32(v4))+14]))
-		t62 := m.fn938(i32(49968), t61, i32(16))
+		t62 := m.fn942(i32(50384), t61, i32(16))
 		mem = m.memory
 		v11 = t62
 		if v11 == 0 {
 			goto l0
 		}
 		t63 := int32(int8(mem[uint64(uint32(v4))+15]))
-		t64 := m.fn938(i32(49968), t63, i32(16))
+		t64 := m.fn942(i32(50384), t63, i32(16))
 		mem = m.memory
 		v12 = t64
 		if v12 == 0 {
 			goto l0
 		}
 		t65 := int32(int8(mem[uint64(uint32(v4))+16]))
-		t66 := m.fn938(i32(49968), t65, i32(16))
+		t66 := m.fn942(i32(50384), t65, i32(16))
 		mem = m.memory
 		v13 = t66
 		if v13 == 0 {
 			goto l0
 		}
-		store32(mem, uint64(uint32(v3))+8, uint32((v12-i32(49968)+(v11-i32(49968)+(v10-i32(49968)+(v9-i32(49968)+(v8-i32(49968)+(v7-i32(49968)+(v6-i32(49968))<<4)<<4)<<4)<<4)<<4)<<4)<<4-i32(49968)+v13))
+		store32(mem, uint64(uint32(v3))+8, uint32((v12-i32(50384)+(v11-i32(50384)+(v10-i32(50384)+(v9-i32(50384)+(v8-i32(50384)+(v7-i32(50384)+(v6-i32(50384))<<4)<<4)<<4)<<4)<<4)<<4)<<4-i32(50384)+v13))
 		{
 			if v5 != i32(121) {
 				goto l7
@@ -46306,7 +46122,7 @@ func (m *Module) fn547(v0, v1, v2 int32) {
 				goto l0
 			}
 			t67 := int32(int8(mem[uint64(uint32(v4))+17]))
-			t68 := m.fn938(i32(49968), t67, i32(10))
+			t68 := m.fn942(i32(50384), t67, i32(10))
 			mem = m.memory
 			v5 = t68
 			if v5 == 0 {
@@ -46319,7 +46135,7 @@ func (m *Module) fn547(v0, v1, v2 int32) {
 		l9:
 			{
 				t69 := v3
-				v4 = v4*i32(10) + (v5 - i32(49968))
+				v4 = v4*i32(10) + (v5 - i32(50384))
 				store32(mem, uint64(uint32(t69))+12, uint32(v4))
 				if v6 == v1 {
 					goto l8
@@ -46328,7 +46144,7 @@ func (m *Module) fn547(v0, v1, v2 int32) {
 				v8 = v1 + i32(1)
 				v1 = v8
 				t70 := int32(int8(mem[uint32(v5)]))
-				t71 := m.fn938(i32(49968), t70, i32(10))
+				t71 := m.fn942(i32(50384), t70, i32(10))
 				mem = m.memory
 				v5 = t71
 				if v5 != 0 {
@@ -46340,9 +46156,9 @@ func (m *Module) fn547(v0, v1, v2 int32) {
 			}
 		}
 	l8:
-		t72 := int32(load32(mem, uint32(v0+i32(-2152))))
+		t72 := int32(load32(mem, uint32(v0+i32(-0x888))))
 		t73 := int32(load32(mem, uint64(uint32(t72))+40))
-		t74 := int32(load32(mem, uint32(v0+i32(-2148))))
+		t74 := int32(load32(mem, uint32(v0+i32(-2180))))
 		t75 := int32(load32(mem, uint64(uint32(t74))+4))
 		m.fn308(t73, t75, v3)
 	}
@@ -46350,14 +46166,14 @@ l0:
 	m.g0 = v3 + i32(16)
 }
 func (m *Module) fn548(v0 int32) {
-	store32(m.memory, uint32(v0+i32(268)), uint32(i32(85)))
+	store32(m.memory, uint32(v0+i32(284)), uint32(i32(85)))
 }
 func (m *Module) fn549(v0 int32, v1 int64) {
-	var v2, v3, v4, v5 int32
+	var v2, v3, v4, v5, v6 int32
 	t0 := m.g0
 	v2 = t0 - i32(208)
 	m.g0 = v2
-	v3 = v0 + i32(-240)
+	v3 = v0 + i32(-256)
 	mem := m.memory
 	{
 		{
@@ -46365,46 +46181,46 @@ func (m *Module) fn549(v0 int32, v1 int64) {
 			if t1 == 0 {
 				goto l0
 			}
-			v0 = v3 + i32(301)
-			t2 := int32(mem[uint64(uint32(v3))+300])
+			v4 = v3 + i32(317)
+			t2 := int32(mem[uint32(v0+i32(60))])
 			var p3 int32
 			if t2 != i32(0) {
 				p3 = 1
 			}
-			v4 = p3
+			v5 = p3
 			goto l1
 		}
 	l0:
-		v4 = i32(0)
+		v5 = i32(0)
 		t4 := int32(load32(mem, uint32(v3)))
-		t5 := m.fn471(t4, v3+i32(4))
+		t5 := m.fn471(t4, v0+i32(-252))
 		mem = m.memory
-		v0 = t5
+		v4 = t5
 	}
 l1:
-	store32(mem, uint32(v2), uint32(v0))
-	_ = m.fn913(v2+i32(16), i32(192), i32(16797), v2)
+	store32(mem, uint32(v2), uint32(v4))
+	_ = m.fn917(v2+i32(16), i32(192), i32(16808), v2)
 	mem = m.memory
 	t7 := int32(load32(mem, uint32(v3)))
-	v0 = t7
-	v5 = v3 + i32(-2152)
-	t8 := int32(load32(mem, uint32(v5)))
+	v4 = t7
+	v6 = v0 + i32(-2440)
+	t8 := int32(load32(mem, uint32(v6)))
 	t9 := int32(load32(mem, uint64(uint32(t8))+40))
-	m.fn330(t9+i32(96), v3+i32(240))
+	m.fn330(t9+i32(96), v0)
 	mem = m.memory
-	m.fn463(v3 + i32(208))
+	m.fn463(v0 + i32(-32))
 	mem = m.memory
-	mem[uint64(uint32(v3))+299] = byte(i32(0))
+	mem[uint64(uint32(v0))+59] = byte(i32(0))
 	store32(mem, uint32(v3), uint32(i32(0)))
-	if v0 == 0 {
+	if v4 == 0 {
 		goto l2
 	}
-	store32(mem, uint64(uint32(v0))+212, uint32(i32(0)))
-	m.fn45(v0)
+	store32(mem, uint64(uint32(v4))+212, uint32(i32(0)))
+	m.fn46(v4)
 	mem = m.memory
 l2:
-	t10 := int32(load32(mem, uint64(uint32(v5))+4))
-	m.fn268(t10, v4, v2+i32(16))
+	t10 := int32(load32(mem, uint64(uint32(v6))+4))
+	m.fn268(t10, v5, v2+i32(16))
 	m.g0 = v2 + i32(208)
 }
 func (m *Module) fn550(v0 int32) {
@@ -46414,17 +46230,17 @@ func (m *Module) fn550(v0 int32) {
 	m.g0 = v1
 	v2 = i32(0)
 	mem := m.memory
-	memory_zero(mem, uint32(v0+i32(3736)), uint32(i32(1024)))
-	mem[uint64(uint32(v0))+5200] = byte(i32(0))
-	mem[uint64(uint32(v0))+5392] = byte(i32(0))
-	mem[uint64(uint32(v0))+5136] = byte(i32(0))
-	mem[uint64(uint32(v0))+5328] = byte(i32(0))
-	mem[uint64(uint32(v0))+5072] = byte(i32(0))
-	mem[uint64(uint32(v0))+5264] = byte(i32(0))
-	mem[uint64(uint32(v0))+5040] = byte(i32(0))
+	memory_zero(mem, uint32(v0+i32(3784)), uint32(i32(1024)))
+	mem[uint64(uint32(v0))+5248] = byte(i32(0))
+	mem[uint64(uint32(v0))+5440] = byte(i32(0))
+	mem[uint64(uint32(v0))+5184] = byte(i32(0))
+	mem[uint64(uint32(v0))+5376] = byte(i32(0))
+	mem[uint64(uint32(v0))+5120] = byte(i32(0))
+	mem[uint64(uint32(v0))+5312] = byte(i32(0))
+	mem[uint64(uint32(v0))+5088] = byte(i32(0))
 	{
 		{
-			v3 = v0 + i32(4760)
+			v3 = v0 + i32(4808)
 			t1 := int32(load32(mem, uint32(v0)))
 			t2 := int32(load32(mem, uint64(uint32(v0))+1676))
 			t3 := m.fn465(v3, t1+i32(280), v0+i32(8), t2, v1, i32(192))
@@ -46438,7 +46254,7 @@ func (m *Module) fn550(v0 int32) {
 		}
 	l0:
 		{
-			t4 := int32(load32(mem, uint32(v0+i32(4764))))
+			t4 := int32(load32(mem, uint32(v0+i32(4812))))
 			v4 = t4
 			if v4 == 0 {
 				goto l2
@@ -46447,7 +46263,7 @@ func (m *Module) fn550(v0 int32) {
 			if t5 == 0 {
 				goto l2
 			}
-			t6 := m.fn951(v4, i32(11412))
+			t6 := m.fn954(v4, i32(11412))
 			mem = m.memory
 			var p7 int32
 			if t6 != i32(0) {
@@ -46456,7 +46272,7 @@ func (m *Module) fn550(v0 int32) {
 			v2 = p7
 		}
 	l2:
-		mem[uint32(v0+i32(3742))] = byte(v2)
+		mem[uint32(v0+i32(3790))] = byte(v2)
 		t8 := int32(load32(mem, uint32(v0)))
 		t9 := int32(load32(mem, uint64(uint32(t8))+296))
 		t10 := m.fn500(v3, t9, v1+i32(192))
@@ -46465,8 +46281,8 @@ func (m *Module) fn550(v0 int32) {
 		t11 := int32(load32(mem, uint32(v0)))
 		m.fn627(t11+i32(48), v2, v1+i32(192), i32(0))
 		mem = m.memory
-		t12 := int32(load32(mem, uint64(uint32(v0))+3736))
-		store32(mem, uint64(uint32(v0))+3736, uint32(t12+i32(1)))
+		t12 := int32(load32(mem, uint64(uint32(v0))+3784))
+		store32(mem, uint64(uint32(v0))+3784, uint32(t12+i32(1)))
 		m.fn532(v0, i32(88), i32(0))
 	}
 l1:
@@ -46487,8 +46303,8 @@ func (m *Module) fn551(v0, v1, v2 int32) {
 			t2 := int32(load32(m.memory, uint32(v1)))
 			switch t2 + i32(-2) {
 			default:
-				store32(m.memory, uint32(v3), uint32(i32(37193)))
-				_ = m.fn913(v3+i32(16), i32(192), i32(16351), v3)
+				store32(m.memory, uint32(v3), uint32(i32(37611)))
+				_ = m.fn917(v3+i32(16), i32(192), i32(16362), v3)
 				m.fn529(v0, v3+i32(16))
 				goto l0
 			case 0, 4:
@@ -46497,15 +46313,15 @@ func (m *Module) fn551(v0, v1, v2 int32) {
 					if t4 == 0 {
 						goto l3
 					}
-					m.memory[uint32(v0+i32(3741))] = byte(i32(1))
+					m.memory[uint32(v0+i32(3789))] = byte(i32(1))
 					{
-						t5 := m.fn501(v0+i32(4760), v3+i32(16))
+						t5 := m.fn501(v0+i32(4808), v3+i32(16))
 						v1 = t5
 						if v1 != 0 {
 							t6 := int32(load32(m.memory, uint32(v0)))
 							m.fn627(t6+i32(48), v1, v3+i32(16), i32(0))
-							t7 := int32(load32(m.memory, uint64(uint32(v0))+3736))
-							store32(m.memory, uint64(uint32(v0))+3736, uint32(t7+i32(1)))
+							t7 := int32(load32(m.memory, uint64(uint32(v0))+3784))
+							store32(m.memory, uint64(uint32(v0))+3784, uint32(t7+i32(1)))
 							m.fn532(v0, i32(89), i32(0))
 							goto l0
 						}
@@ -46526,7 +46342,7 @@ func (m *Module) fn551(v0, v1, v2 int32) {
 				m.fn494(v0, v1)
 				m.fn552(v0)
 			l6:
-				m.fn463(v0 + i32(4760))
+				m.fn463(v0 + i32(4808))
 			}
 		}
 	}
@@ -46538,7 +46354,7 @@ func (m *Module) fn552(v0 int32) {
 	t0 := m.g0
 	v1 = t0 - i32(96)
 	m.g0 = v1
-	t1 := m.fn971(v0+i32(5136), i32(0), i32(10))
+	t1 := m.fn974(v0+i32(5184), i32(0), i32(10))
 	v2 = t1
 	mem := m.memory
 	{
@@ -46548,38 +46364,38 @@ func (m *Module) fn552(v0 int32) {
 			goto l0
 		}
 		store32(mem, uint32(v1), uint32(v3))
-		_ = m.fn913(v1+i32(80), i32(16), i32(10348), v1)
+		_ = m.fn917(v1+i32(80), i32(16), i32(10348), v1)
 		mem = m.memory
-		store32(mem, uint64(uint32(v1))+72, uint32(i32(36804)))
+		store32(mem, uint64(uint32(v1))+72, uint32(i32(37222)))
 		store32(mem, uint64(uint32(v1))+76, uint32(v1+i32(80)))
 		m.fn533(v0, i32(90), i32(2), v1+i32(72), i32(0))
 		mem = m.memory
 	}
 l0:
-	store32(mem, uint64(uint32(v1))+68, uint32(i32(26789)))
-	store32(mem, uint64(uint32(v1))+64, uint32(i32(37269)))
+	store32(mem, uint64(uint32(v1))+68, uint32(i32(26800)))
+	store32(mem, uint64(uint32(v1))+64, uint32(i32(37687)))
 	m.fn533(v0, i32(91), i32(2), v1+i32(64), i32(0))
 	mem = m.memory
 	store32(mem, uint64(uint32(v1))+60, uint32(i32(9465)))
-	store32(mem, uint64(uint32(v1))+56, uint32(i32(37269)))
+	store32(mem, uint64(uint32(v1))+56, uint32(i32(37687)))
 	m.fn533(v0, i32(91), i32(2), v1+i32(56), i32(0))
 	mem = m.memory
-	store32(mem, uint64(uint32(v1))+52, uint32(i32(28185)))
-	store32(mem, uint64(uint32(v1))+48, uint32(i32(37269)))
+	store32(mem, uint64(uint32(v1))+52, uint32(i32(28332)))
+	store32(mem, uint64(uint32(v1))+48, uint32(i32(37687)))
 	m.fn533(v0, i32(91), i32(2), v1+i32(48), i32(0))
 	mem = m.memory
-	store32(mem, uint64(uint32(v1))+44, uint32(i32(34059)))
-	store32(mem, uint64(uint32(v1))+40, uint32(i32(37269)))
+	store32(mem, uint64(uint32(v1))+44, uint32(i32(34477)))
+	store32(mem, uint64(uint32(v1))+40, uint32(i32(37687)))
 	m.fn533(v0, i32(91), i32(2), v1+i32(40), i32(0))
 	mem = m.memory
 	store32(mem, uint64(uint32(v1))+36, uint32(i32(14059)))
-	store32(mem, uint64(uint32(v1))+32, uint32(i32(37269)))
+	store32(mem, uint64(uint32(v1))+32, uint32(i32(37687)))
 	m.fn533(v0, i32(91), i32(2), v1+i32(32), i32(0))
 	mem = m.memory
-	store32(mem, uint64(uint32(v1))+28, uint32(i32(33190)))
-	store32(mem, uint64(uint32(v1))+24, uint32(i32(44791)))
-	store32(mem, uint64(uint32(v1))+20, uint32(i32(36800)))
-	store32(mem, uint64(uint32(v1))+16, uint32(i32(38779)))
+	store32(mem, uint64(uint32(v1))+28, uint32(i32(33518)))
+	store32(mem, uint64(uint32(v1))+24, uint32(i32(45209)))
+	store32(mem, uint64(uint32(v1))+20, uint32(i32(37218)))
+	store32(mem, uint64(uint32(v1))+16, uint32(i32(39197)))
 	t5 := v0
 	p4 := i32(3)
 	if uint32(v2) > uint32(i32(7)) {
@@ -46605,8 +46421,8 @@ func (m *Module) fn553(v0, v1, v2 int32) {
 			if uint32(v4+i32(-5)) < uint32(i32(2)) {
 				goto l1
 			}
-			store32(m.memory, uint32(v3), uint32(i32(38421)))
-			_ = m.fn913(v3+i32(16), i32(192), i32(16351), v3)
+			store32(m.memory, uint32(v3), uint32(i32(38839)))
+			_ = m.fn917(v3+i32(16), i32(192), i32(16362), v3)
 			m.fn529(v0, v3+i32(16))
 			goto l0
 		}
@@ -46616,8 +46432,8 @@ func (m *Module) fn553(v0, v1, v2 int32) {
 		}
 		m.fn535(v0, v1)
 	l2:
-		m.fn463(v0 + i32(4760))
-		t4 := int32(m.memory[uint64(uint32(v0))+3728])
+		m.fn463(v0 + i32(4808))
+		t4 := int32(m.memory[uint64(uint32(v0))+3776])
 		if t4 != 0 {
 			goto l0
 		}
@@ -46643,8 +46459,8 @@ func (m *Module) fn554(v0, v1, v2 int32) {
 			if uint32(v4+i32(-5)) < uint32(i32(2)) {
 				goto l1
 			}
-			store32(m.memory, uint32(v3), uint32(i32(36804)))
-			_ = m.fn913(v3+i32(16), i32(192), i32(16351), v3)
+			store32(m.memory, uint32(v3), uint32(i32(37222)))
+			_ = m.fn917(v3+i32(16), i32(192), i32(16362), v3)
 			m.fn529(v0, v3+i32(16))
 			goto l0
 		}
@@ -46654,11 +46470,11 @@ func (m *Module) fn554(v0, v1, v2 int32) {
 				goto l2
 			}
 			t4 := int32(load32(m.memory, uint64(uint32(v1))+28))
-			t5 := m.fn964(t4, i32(34424))
+			t5 := m.fn967(t4, i32(34842))
 			if t5 == 0 {
 				goto l3
 			}
-			m.fn606(v0, v0+i32(4376), i32(192), v1, i32(16))
+			m.fn606(v0, v0+i32(4424), i32(192), v1, i32(16))
 		}
 	l2:
 		m.fn557(v0)
@@ -46685,8 +46501,8 @@ func (m *Module) fn555(v0, v1, v2 int32) {
 			v4 = t2
 			switch v4 + i32(-1) {
 			default:
-				store32(m.memory, uint32(v3), uint32(i32(37269)))
-				_ = m.fn913(v3+i32(16), i32(192), i32(16351), v3)
+				store32(m.memory, uint32(v3), uint32(i32(37687)))
+				_ = m.fn917(v3+i32(16), i32(192), i32(16362), v3)
 				m.fn529(v0, v3+i32(16))
 				goto l0
 			case 0, 5:
@@ -46733,8 +46549,8 @@ func (m *Module) fn556(v0, v1, v2 int32) {
 			v4 = t2
 			switch v4 + i32(-2) {
 			default:
-				store32(m.memory, uint32(v3), uint32(i32(36793)))
-				_ = m.fn913(v3+i32(16), i32(192), i32(16351), v3)
+				store32(m.memory, uint32(v3), uint32(i32(37211)))
+				_ = m.fn917(v3+i32(16), i32(192), i32(16362), v3)
 				m.fn529(v0, v3+i32(16))
 				goto l0
 			case 0, 4:
@@ -46772,11 +46588,11 @@ func (m *Module) fn557(v0 int32) {
 	m.g0 = v1
 	mem := m.memory
 	{
-		t1 := int32(load32(mem, uint64(uint32(v0))+3736))
+		t1 := int32(load32(mem, uint64(uint32(v0))+3784))
 		if t1 != 0 {
 			goto l0
 		}
-		t2 := int32(mem[uint64(uint32(v0))+3728])
+		t2 := int32(mem[uint64(uint32(v0))+3776])
 		if t2 != 0 {
 			goto l0
 		}
@@ -46784,7 +46600,7 @@ func (m *Module) fn557(v0 int32) {
 			t3 := m.fn488(v0)
 			mem = m.memory
 			if t3 == 0 {
-				v2 = v0 + i32(4376)
+				v2 = v0 + i32(4424)
 				t4 := int32(mem[uint32(v2)])
 				if t4 == 0 {
 					goto l2
@@ -46793,13 +46609,13 @@ func (m *Module) fn557(v0 int32) {
 				mem = m.memory
 				goto l0
 			}
-			store32(mem, uint32(v0+i32(3820)), uint32(i32(14649)))
+			store32(mem, uint32(v0+i32(3868)), uint32(i32(14660)))
 			goto l2
 		}
 	l2:
 		{
-			t5 := int32(load32(mem, uint64(uint32(v0))+3684))
-			t6 := int32(load32(mem, uint64(uint32(v0))+3680))
+			t5 := int32(load32(mem, uint64(uint32(v0))+3732))
+			t6 := int32(load32(mem, uint64(uint32(v0))+3728))
 			if uint32(t5) >= uint32(t6) {
 				goto l3
 			}
@@ -46808,32 +46624,32 @@ func (m *Module) fn557(v0 int32) {
 			if t7 == 0 {
 				goto l3
 			}
-			t8 := int32(load32(mem, uint32(v0+i32(3820))))
+			t8 := int32(load32(mem, uint32(v0+i32(3868))))
 			m.fn529(v0, t8)
 			mem = m.memory
 			goto l0
 		}
 	l3:
 		{
-			t9 := int32(mem[uint64(uint32(v0))+2653])
+			t9 := int32(mem[uint64(uint32(v0))+2701])
 			if t9 == 0 {
 				goto l4
 			}
 			{
-				v2 = v0 + i32(3824)
+				v2 = v0 + i32(3872)
 				t10 := int32(mem[uint32(v2)])
 				if t10 == 0 {
 					goto l5
 				}
 				t11 := int32(load32(mem, uint64(uint32(v0))+4))
-				t12 := m.fn951(v2, t11+i32(504))
+				t12 := m.fn954(v2, t11+i32(504))
 				mem = m.memory
 				if t12 == 0 {
 					goto l4
 				}
 			}
 		l5:
-			m.fn529(v0, i32(15929))
+			m.fn529(v0, i32(15940))
 			mem = m.memory
 			goto l0
 		}
@@ -46841,7 +46657,7 @@ func (m *Module) fn557(v0 int32) {
 		t13 := m.fn499(v0)
 		mem = m.memory
 		v2 = t13
-		t14 := int32(load32(mem, uint32(v0+i32(3820))))
+		t14 := int32(load32(mem, uint32(v0+i32(3868))))
 		v3 = t14
 		{
 			{
@@ -46851,7 +46667,7 @@ func (m *Module) fn557(v0 int32) {
 				if v3 != 0 {
 					goto l7
 				}
-				v3 = v0 + i32(4184)
+				v3 = v0 + i32(4232)
 				{
 					t15 := int32(load32(mem, uint32(v0)))
 					v4 = t15
@@ -46867,15 +46683,15 @@ func (m *Module) fn557(v0 int32) {
 						v4 = t20
 						store32(mem, uint64(uint32(v1))+20, uint32(v2))
 						store32(mem, uint64(uint32(v1))+16, uint32(v4))
-						_ = m.fn913(v3, i32(192), i32(16746), v1+i32(16))
+						_ = m.fn917(v3, i32(192), i32(16757), v1+i32(16))
 						mem = m.memory
-						store32(mem, uint64(uint32(v0))+3820, uint32(v3))
+						store32(mem, uint64(uint32(v0))+3868, uint32(v3))
 						goto l7
 					}
 					store32(mem, uint64(uint32(v1))+32, uint32(v2))
-					_ = m.fn913(v3, i32(192), i32(26652), v1+i32(32))
+					_ = m.fn917(v3, i32(192), i32(26663), v1+i32(32))
 					mem = m.memory
-					store32(mem, uint64(uint32(v0))+3820, uint32(v3))
+					store32(mem, uint64(uint32(v0))+3868, uint32(v3))
 					goto l7
 				}
 			l6:
@@ -46898,7 +46714,7 @@ func (m *Module) fn557(v0 int32) {
 			if t25 != 0 {
 				goto l7
 			}
-			t26 := m.fn949(v2, i32(123))
+			t26 := m.fn952(v2, i32(123))
 			mem = m.memory
 			v3 = t26
 			store32(mem, uint64(uint32(v1))+8, uint32(i32(4011)))
@@ -46909,9 +46725,9 @@ func (m *Module) fn557(v0 int32) {
 				p27 = i32(0)
 			}
 			store32(mem, uint32(t28), uint32(p27))
-			_ = m.fn913(v1+i32(48), i32(202), i32(16112), v1)
+			_ = m.fn917(v1+i32(48), i32(202), i32(16123), v1)
 			mem = m.memory
-			store32(mem, uint64(uint32(v1))+40, uint32(i32(37538)))
+			store32(mem, uint64(uint32(v1))+40, uint32(i32(0x9444)))
 			store32(mem, uint64(uint32(v1))+44, uint32(v1+i32(48)))
 			m.fn533(v0, i32(93), i32(2), v1+i32(40), i32(0))
 			mem = m.memory
@@ -46929,7 +46745,7 @@ func (m *Module) fn557(v0 int32) {
 		}
 	l10:
 		{
-			t32 := int32(load32(mem, uint64(uint32(v0))+3820))
+			t32 := int32(load32(mem, uint64(uint32(v0))+3868))
 			if t32 == 0 {
 				goto l11
 			}
@@ -46963,10 +46779,10 @@ func (m *Module) fn558(v0, v1, v2 int32) {
 			case 0:
 				store32(mem, uint32(v3), uint32(i32(191)))
 				store32(mem, uint64(uint32(v3))+4, uint32(v0+i32(1404)))
-				_ = m.fn913(v0+i32(4568), i32(192), i32(16064), v3)
+				_ = m.fn917(v0+i32(4616), i32(192), i32(16075), v3)
 				goto l0
 			case 3:
-				m.fn604(v0, v0+i32(4568), v1)
+				m.fn604(v0, v0+i32(4616), v1)
 			}
 		}
 	}
@@ -46981,19 +46797,19 @@ func (m *Module) fn559(v0, v1 int32) {
 	mem := m.memory
 	t1 := int64(load64(mem, uint32(v1)))
 	store64(mem, uint64(uint32(v2))+40, uint64(t1))
-	m.fn560(v2+i32(40), i32(39227), v2+i32(192), i32(65))
+	m.fn560(v2+i32(40), i32(39645), v2+i32(192), i32(65))
 	mem = m.memory
 	t2 := int64(load64(mem, uint32(v1)))
 	store64(mem, uint64(uint32(v2))+32, uint64(t2))
-	m.fn560(v2+i32(32), i32(39249), v2+i32(176), i32(16))
+	m.fn560(v2+i32(32), i32(39667), v2+i32(176), i32(16))
 	mem = m.memory
 	t3 := int64(load64(mem, uint32(v1)))
 	store64(mem, uint64(uint32(v2))+24, uint64(t3))
-	m.fn560(v2+i32(24), i32(39243), v2+i32(128), i32(33))
+	m.fn560(v2+i32(24), i32(39661), v2+i32(128), i32(33))
 	mem = m.memory
 	t4 := int64(load64(mem, uint32(v1)))
 	store64(mem, uint64(uint32(v2))+16, uint64(t4))
-	m.fn560(v2+i32(16), i32(39238), v2+i32(48), i32(65))
+	m.fn560(v2+i32(16), i32(39656), v2+i32(48), i32(65))
 	mem = m.memory
 	{
 		{
@@ -47018,7 +46834,7 @@ l1:
 	store32(mem, uint64(uint32(v2))+8, uint32(v2+i32(176)))
 	store32(mem, uint64(uint32(v2))+4, uint32(v2+i32(48)))
 	store32(mem, uint32(v2), uint32(v2+i32(192)))
-	_ = m.fn913(v0, i32(256), i32(44953), v2)
+	_ = m.fn917(v0, i32(256), i32(45371), v2)
 l2:
 	m.g0 = v2 + i32(272)
 }
@@ -47029,7 +46845,7 @@ func (m *Module) fn560(v0, v1, v2, v3 int32) {
 	v4 = t0
 	t1 := int32(load32(mem, uint32(v0)))
 	v0 = t1
-	t2 := m.fn956(v1)
+	t2 := m.fn959(v1)
 	mem = m.memory
 	v5 = t2
 	mem[uint32(v2)] = byte(i32(0))
@@ -47039,7 +46855,7 @@ func (m *Module) fn560(v0, v1, v2, v3 int32) {
 	v4 = v0 + v4
 l4:
 	{
-		t3 := m.fn938(v0, i32(47), v4-v0)
+		t3 := m.fn942(v0, i32(47), v4-v0)
 		mem = m.memory
 		v6 = t3
 		p4 := v4
@@ -47051,7 +46867,7 @@ l4:
 		if uint32(v7) <= uint32(v5) {
 			goto l1
 		}
-		t5 := m.fn939(v0, v1, v5)
+		t5 := m.fn943(v0, v1, v5)
 		mem = m.memory
 		if t5 != 0 {
 			goto l1
@@ -47395,7 +47211,7 @@ l13:
 		store32(mem, uint64(uint32(v4))+80, uint32(v1+i32(400)))
 		store32(mem, uint64(uint32(v4))+88, uint32(v4+i32(912)))
 		store32(mem, uint64(uint32(v4))+84, uint32(v4+i32(400)))
-		m.fn564(v2, v3, i32(15047), v4+i32(80))
+		m.fn564(v2, v3, i32(15058), v4+i32(80))
 		mem = m.memory
 		goto l19
 	}
@@ -47406,7 +47222,7 @@ l18:
 	store32(mem, uint64(uint32(v4))+104, uint32(v14))
 	store32(mem, uint64(uint32(v4))+100, uint32(v16))
 	store32(mem, uint64(uint32(v4))+96, uint32(v1+i32(400)))
-	m.fn564(v2, v3, i32(15162), v4+i32(96))
+	m.fn564(v2, v3, i32(15173), v4+i32(96))
 	mem = m.memory
 	goto l19
 l20:
@@ -47417,14 +47233,14 @@ l20:
 	store32(mem, uint64(uint32(v4))+120, uint32(v17))
 	store32(mem, uint64(uint32(v4))+116, uint32(v14))
 	store32(mem, uint64(uint32(v4))+112, uint32(v21))
-	m.fn564(v2, v3, i32(14927), v4+i32(112))
+	m.fn564(v2, v3, i32(14938), v4+i32(112))
 	mem = m.memory
 	goto l19
 l21:
 	store32(mem, uint64(uint32(v4))+136, uint32(v17))
 	store32(mem, uint64(uint32(v4))+132, uint32(v16))
 	store32(mem, uint64(uint32(v4))+128, uint32(v21))
-	m.fn564(v2, v3, i32(15285), v4+i32(128))
+	m.fn564(v2, v3, i32(15296), v4+i32(128))
 	mem = m.memory
 l19:
 	v14 = i32(2)
@@ -47522,12 +47338,12 @@ l22:
 		}
 		store32(mem, uint64(uint32(t57))+32, uint32(p60))
 		t62 := v4
-		p61 := i32(16798)
+		p61 := i32(16809)
 		if v20 != 0 {
 			p61 = i32(14601)
 		}
 		store32(mem, uint64(uint32(t62))+36, uint32(p61))
-		_ = m.fn913(v4+i32(400), i32(24), i32(16345), v4+i32(32))
+		_ = m.fn917(v4+i32(400), i32(24), i32(16356), v4+i32(32))
 		mem = m.memory
 		t64 := int32(load32(mem, uint32(v0)))
 		t65 := v4
@@ -47536,7 +47352,7 @@ l22:
 		t67 := v21
 		v20 = t66
 		v19 = t67 - v20*i32(1000)
-		p68 := i32(16798)
+		p68 := i32(16809)
 		if v19 != 0 {
 			p68 = i32(14601)
 		}
@@ -47547,12 +47363,12 @@ l22:
 			p69 = v21
 		}
 		store32(mem, uint64(uint32(t70))+16, uint32(p69))
-		_ = m.fn913(v4+i32(912), i32(24), i32(16345), v4+i32(16))
+		_ = m.fn917(v4+i32(912), i32(24), i32(16356), v4+i32(16))
 		mem = m.memory
 		store32(mem, uint32(v4), uint32(v1+i32(400)))
 		store32(mem, uint64(uint32(v4))+8, uint32(v4+i32(912)))
 		store32(mem, uint64(uint32(v4))+4, uint32(v4+i32(400)))
-		m.fn564(v2, v3, i32(37616), v4)
+		m.fn564(v2, v3, i32(38034), v4)
 		v14 = i32(2)
 	}
 l29:
@@ -47748,34 +47564,34 @@ func (m *Module) fn563(v0, v1, v2, v3 int32) {
 			}
 		l2:
 			{
-				t9 := m.fn949(v4+i32(16), i32(64))
+				t9 := m.fn952(v4+i32(16), i32(64))
 				mem = m.memory
 				v5 = t9
 				if v5 != 0 {
 					goto l5
 				}
-				v1 = i32(48082)
+				v1 = i32(48500)
 				goto l6
 			}
 		l5:
 			mem[uint32(v5)] = byte(i32(0))
-			v1 = i32(47764)
+			v1 = i32(48182)
 		l6:
 			store32(mem, uint64(uint32(v4))+8, uint32(v1))
 			t11 := v4
-			p10 := i32(48082)
+			p10 := i32(48500)
 			if v8 != 0 {
-				p10 = i32(47769)
+				p10 = i32(48187)
 			}
 			store32(mem, uint32(t11), uint32(p10))
 			t13 := v4
-			p12 := i32(48082)
+			p12 := i32(48500)
 			if v5 != 0 {
 				p12 = v5 + i32(1)
 			}
 			store32(mem, uint64(uint32(t13))+12, uint32(p12))
 			store32(mem, uint64(uint32(v4))+4, uint32(v4+i32(16)))
-			t14 := m.fn913(v3+v8, i32(512)-v8, i32(16130), v4)
+			t14 := m.fn917(v3+v8, i32(512)-v8, i32(16141), v4)
 			mem = m.memory
 			v8 = t14 + v8
 			t15 := int32(load32(mem, uint64(uint32(v0))+12))
@@ -47800,7 +47616,7 @@ func (m *Module) fn564(v0, v1, v2, v3 int32) {
 	m.g0 = v4
 	v5 = i32(0)
 	{
-		t1 := m.fn956(v0)
+		t1 := m.fn959(v0)
 		v6 = t1
 		if v6 == 0 {
 			goto l0
@@ -47818,7 +47634,7 @@ l0:
 	{
 		t2 := v0 + v5
 		v5 = v1 - v5
-		t3 := m.fn925(t2, v5, v2, v3)
+		t3 := m.fn929(t2, v5, v2, v3)
 		v3 = t3
 		if v3 < i32(0) {
 			goto l1
@@ -48055,7 +47871,7 @@ func (m *Module) fn565(v0, v1, v2, v3, v4 int32) int32 {
 	l17:
 		store32(mem, uint64(uint32(v5))+20, uint32(v6))
 		store32(mem, uint64(uint32(v5))+16, uint32(v2))
-		m.fn564(v3, v4, i32(31326), v5+i32(16))
+		m.fn564(v3, v4, i32(31603), v5+i32(16))
 		mem = m.memory
 		goto l18
 	l13:
@@ -48103,7 +47919,7 @@ func (m *Module) fn565(v0, v1, v2, v3, v4 int32) int32 {
 	l20:
 		store32(mem, uint64(uint32(v5))+4, uint32(v6))
 		store32(mem, uint32(v5), uint32(v11))
-		m.fn564(v3, v4, i32(33659), v5)
+		m.fn564(v3, v4, i32(34077), v5)
 	l18:
 		v6 = i32(1)
 	}
@@ -48118,21 +47934,21 @@ func (m *Module) fn566(v0, v1 int32) int32 {
 	m.g0 = v2
 	v3 = i32(0)
 	mem := m.memory
-	t1 := int64(load64(mem, uint64(uint32(i32(0)))+50024))
+	t1 := int64(load64(mem, uint64(uint32(i32(0)))+50440))
 	store64(mem, uint32(v2+i32(48)+i32(24)), uint64(t1))
-	t2 := int64(load64(mem, uint64(uint32(i32(0)))+50016))
+	t2 := int64(load64(mem, uint64(uint32(i32(0)))+50432))
 	store64(mem, uint32(v2+i32(48)+i32(16)), uint64(t2))
-	t3 := int64(load64(mem, uint64(uint32(i32(0)))+50008))
+	t3 := int64(load64(mem, uint64(uint32(i32(0)))+50424))
 	store64(mem, uint64(uint32(v2))+56, uint64(t3))
-	t4 := int64(load64(mem, uint64(uint32(i32(0)))+50000))
+	t4 := int64(load64(mem, uint64(uint32(i32(0)))+50416))
 	store64(mem, uint64(uint32(v2))+48, uint64(t4))
-	t5 := int64(load64(mem, uint64(uint32(i32(0)))+50056))
+	t5 := int64(load64(mem, uint64(uint32(i32(0)))+50472))
 	store64(mem, uint32(v2+i32(16)+i32(24)), uint64(t5))
-	t6 := int64(load64(mem, uint64(uint32(i32(0)))+50048))
+	t6 := int64(load64(mem, uint64(uint32(i32(0)))+50464))
 	store64(mem, uint32(v2+i32(16)+i32(16)), uint64(t6))
-	t7 := int64(load64(mem, uint64(uint32(i32(0)))+50040))
+	t7 := int64(load64(mem, uint64(uint32(i32(0)))+50456))
 	store64(mem, uint64(uint32(v2))+24, uint64(t7))
-	t8 := int64(load64(mem, uint64(uint32(i32(0)))+50032))
+	t8 := int64(load64(mem, uint64(uint32(i32(0)))+50448))
 	store64(mem, uint64(uint32(v2))+16, uint64(t8))
 	{
 		t9 := int32(mem[uint64(uint32(v1))+54])
@@ -48165,15 +47981,15 @@ func (m *Module) fn566(v0, v1 int32) int32 {
 		default:
 			goto l0
 		case 0, 2:
-			store32(mem, uint64(uint32(v2))+64, uint32(i32(36507)))
-			v6 = i32(36510)
-			store32(mem, uint64(uint32(v2))+60, uint32(i32(36510)))
+			store32(mem, uint64(uint32(v2))+64, uint32(i32(36925)))
+			v6 = i32(36928)
+			store32(mem, uint64(uint32(v2))+60, uint32(i32(36928)))
 			v3 = i32(5)
 			goto l5
 		case 1:
-			v6 = i32(37160)
-			store32(mem, uint64(uint32(v2))+60, uint32(i32(37160)))
-			store32(mem, uint64(uint32(v2))+68, uint32(i32(36507)))
+			v6 = i32(37578)
+			store32(mem, uint64(uint32(v2))+60, uint32(i32(37578)))
+			store32(mem, uint64(uint32(v2))+68, uint32(i32(36925)))
 			t15 := int32(load32(mem, uint64(uint32(v1))+8))
 			store32(mem, uint64(uint32(v2))+64, uint32(t15))
 			t16 := int32(load32(mem, uint64(uint32(v1))+20))
@@ -48187,9 +48003,9 @@ func (m *Module) fn566(v0, v1 int32) int32 {
 			v3 = i32(6)
 			goto l5
 		case 4:
-			v6 = i32(37160)
-			store32(mem, uint64(uint32(v2))+60, uint32(i32(37160)))
-			store32(mem, uint64(uint32(v2))+68, uint32(i32(36811)))
+			v6 = i32(37578)
+			store32(mem, uint64(uint32(v2))+60, uint32(i32(37578)))
+			store32(mem, uint64(uint32(v2))+68, uint32(i32(37229)))
 			t19 := int32(load32(mem, uint64(uint32(v1))+8))
 			store32(mem, uint64(uint32(v2))+64, uint32(t19))
 			v3 = i32(6)
@@ -48197,7 +48013,7 @@ func (m *Module) fn566(v0, v1 int32) int32 {
 		}
 	l5:
 		store32(mem, uint32(v2), uint32(v4))
-		_ = m.fn913(v2+i32(4), i32(12), i32(10348), v2)
+		_ = m.fn917(v2+i32(4), i32(12), i32(10348), v2)
 		mem = m.memory
 		store32(mem, uint32(v2+i32(48)+v3<<2), uint32(v2+i32(4)))
 		v7 = v3 + i32(1)
@@ -48206,7 +48022,7 @@ func (m *Module) fn566(v0, v1 int32) int32 {
 			if t21 != i32(1) {
 				goto l6
 			}
-			store32(mem, uint32(v2+i32(48)+v7<<2), uint32(i32(36800)))
+			store32(mem, uint32(v2+i32(48)+v7<<2), uint32(i32(37218)))
 			v7 = v3 + i32(2)
 		}
 	l6:
@@ -48226,7 +48042,7 @@ func (m *Module) fn566(v0, v1 int32) int32 {
 				goto l8
 			}
 		l7:
-			t24 := m.fn956(v6)
+			t24 := m.fn959(v6)
 			mem = m.memory
 			v6 = t24
 		}
@@ -48278,19 +48094,19 @@ func (m *Module) fn567(v0, v1 int32) int32 {
 		_ = m.fn576(v3, v0)
 		mem = m.memory
 		v2 = i32(3)
-		v4 = i32(48082)
+		v4 = i32(48500)
 		t4 := int32(load32(mem, uint64(uint32(v3))+304))
 		t6 := v1
 		p5 := v3 + i32(344)
 		if t4 == i32(3) {
-			p5 = i32(48082)
+			p5 = i32(48500)
 		}
 		store32(mem, uint32(t6), uint32(p5))
 		t7 := m.fn575(v3)
 		mem = m.memory
 		store32(mem, uint64(uint32(v1))+4, uint32(t7))
 		{
-			t8 := int32(mem[uint32(v0+i32(3742))])
+			t8 := int32(mem[uint32(v0+i32(3790))])
 			if t8 != 0 {
 				goto l1
 			}
@@ -48298,7 +48114,7 @@ func (m *Module) fn567(v0, v1 int32) int32 {
 			mem = m.memory
 			p10 := i32(13567)
 			if t9 != 0 {
-				p10 = i32(48082)
+				p10 = i32(48500)
 			}
 			v4 = p10
 		}
@@ -48346,7 +48162,7 @@ func (m *Module) fn568(v0 int32, v1 int64, v2 int32) {
 			t13 := int32(load32(mem, uint64(uint32(v4))+24))
 			memory_copy(mem, uint32(v5), uint32(t12), uint32(t13))
 			{
-				t14 := int32(load32(mem, uint32(v0+i32(5044))))
+				t14 := int32(load32(mem, uint32(v0+i32(5092))))
 				v2 = t14
 				if v2 == 0 {
 					goto l2
@@ -48361,7 +48177,7 @@ func (m *Module) fn568(v0 int32, v1 int64, v2 int32) {
 				mem = m.memory
 			}
 		l2:
-			store32(mem, uint64(uint32(v0))+5044, uint32(v5))
+			store32(mem, uint64(uint32(v0))+5092, uint32(v5))
 			v2 = i32(0)
 			v6 = v5
 		l4:
@@ -48371,7 +48187,7 @@ func (m *Module) fn568(v0 int32, v1 int64, v2 int32) {
 				if v2 != i32(0) {
 					p21 = 1
 				}
-				t22 := m.fn949(t20+p21, i32(10))
+				t22 := m.fn952(t20+p21, i32(10))
 				mem = m.memory
 				v6 = t22
 				if uint32(v2) > uint32(i32(7)) {
@@ -48409,14 +48225,14 @@ func (m *Module) fn568(v0 int32, v1 int64, v2 int32) {
 				v2 = p25
 			}
 		l6:
-			mem[uint32(v0+i32(5048))] = byte(v2)
+			mem[uint32(v0+i32(5096))] = byte(v2)
 		}
 	l1:
 		t26 := int32(load32(mem, uint32(v0)))
 		v2 = t26
 		v6 = i32(0)
 		{
-			t27 := int32(mem[uint64(uint32(v0))+5040])
+			t27 := int32(mem[uint64(uint32(v0))+5088])
 			if t27 == 0 {
 				goto l8
 			}
@@ -48432,7 +48248,7 @@ func (m *Module) fn568(v0 int32, v1 int64, v2 int32) {
 			v6 = p30
 		}
 	l8:
-		v4 = v0 + i32(5048)
+		v4 = v0 + i32(5096)
 		t31 := int32(mem[uint32(v4)])
 		mem[uint32(v4)] = byte(t31 | v6)
 		t32 := int32(load32(mem, uint64(uint32(v2))+40))
@@ -48443,8 +48259,8 @@ func (m *Module) fn568(v0 int32, v1 int64, v2 int32) {
 		t36 := m.t0[uint(t35)].(func(int32) int64)(t33)
 		mem = m.memory
 		v7 = t36
-		store64(mem, uint32(v0+i32(5064)), uint64(v1))
-		store64(mem, uint32(v0+i32(5056)), uint64(v7))
+		store64(mem, uint32(v0+i32(5112)), uint64(v1))
+		store64(mem, uint32(v0+i32(5104)), uint64(v7))
 		t37 := int32(load32(mem, uint32(v0)))
 		v2 = t37
 		t38 := m.fn577(v2)
@@ -48504,7 +48320,7 @@ func (m *Module) fn569(v0 int32) {
 	var v1 int32
 	var v2, v3 int64
 	mem := m.memory
-	store16(mem, uint64(uint32(v0))+5040, uint16(i32(1)))
+	store16(mem, uint64(uint32(v0))+5088, uint16(i32(1)))
 	t0 := int32(load32(mem, uint32(v0)))
 	v0 = t0
 	store32(mem, uint32(v0+i32(340)), uint32(i32(94)))
@@ -48617,7 +48433,7 @@ func (m *Module) fn571(v0 int32) {
 		if t2 == 0 {
 			goto l0
 		}
-		t3 := int32(load32(mem, uint64(uint32(i32(50288)))+40))
+		t3 := int32(load32(mem, uint64(uint32(i32(50704)))+40))
 		v3 = t3
 		v4 = i32(0)
 		v5 = i32(0)
@@ -48631,9 +48447,9 @@ func (m *Module) fn571(v0 int32) {
 			v6 = t5 + v4
 			t6 := int32(load32(mem, uint32(v6)))
 			v2 = t6
-			store32(mem, uint64(uint32(v1))+8, uint32(i32(41809)))
+			store32(mem, uint64(uint32(v1))+8, uint32(i32(42227)))
 			store32(mem, uint64(uint32(v1))+4, uint32(v3))
-			store32(mem, uint32(v1), uint32(i32(38378)))
+			store32(mem, uint32(v1), uint32(i32(38796)))
 			t7 := int32(load32(mem, uint64(uint32(v2))+300))
 			store32(mem, uint64(uint32(v1))+12, uint32(t7))
 			{
@@ -48647,19 +48463,19 @@ func (m *Module) fn571(v0 int32) {
 				}
 				_ = m.fn576(v2, v6)
 				mem = m.memory
-				v7 = i32(48082)
+				v7 = i32(48500)
 				t11 := int32(load32(mem, uint64(uint32(v2))+304))
 				t13 := v1
 				p12 := v2 + i32(344)
 				if t11 == i32(3) {
-					p12 = i32(48082)
+					p12 = i32(48500)
 				}
 				store32(mem, uint64(uint32(t13))+16, uint32(p12))
 				t14 := m.fn575(v2)
 				mem = m.memory
 				store32(mem, uint64(uint32(v1))+20, uint32(t14))
 				{
-					t15 := int32(mem[uint32(v6+i32(3742))])
+					t15 := int32(mem[uint32(v6+i32(3790))])
 					if t15 != 0 {
 						goto l2
 					}
@@ -48667,22 +48483,22 @@ func (m *Module) fn571(v0 int32) {
 					mem = m.memory
 					p17 := i32(13567)
 					if t16 != 0 {
-						p17 = i32(48082)
+						p17 = i32(48500)
 					}
 					v7 = p17
 				}
 			l2:
 				store32(mem, uint64(uint32(v1))+24, uint32(v7))
-				t18 := int32(mem[uint32(v6+i32(5040))])
+				t18 := int32(mem[uint32(v6+i32(5088))])
 				if t18 == 0 {
 					goto l1
 				}
-				v7 = v6 + i32(5041)
+				v7 = v6 + i32(5089)
 				t19 := int32(mem[uint32(v7)])
 				if t19 != 0 {
 					goto l1
 				}
-				t20 := int32(mem[uint32(v6+i32(3728))])
+				t20 := int32(mem[uint32(v6+i32(3776))])
 				if t20 != 0 {
 					goto l1
 				}
@@ -48715,7 +48531,7 @@ func (m *Module) fn571(v0 int32) {
 				mem[uint32(v7)] = byte(v6)
 			}
 		l1:
-			v4 = v4 + i32(5712)
+			v4 = v4 + i32(5760)
 			v5 = v5 + i32(1)
 			t29 := int32(load32(mem, uint64(uint32(v0))+40))
 			t30 := v5
@@ -48746,20 +48562,20 @@ func (m *Module) fn572(v0 int32) {
 		if uint32(v1+i32(-1)) < uint32(i32(7)) {
 			goto l1
 		}
-		v5 = v3 + i32(27889)
+		v5 = v3 + i32(28129)
 		v1 = v1 & i32(-8)
 		v4 = i32(0)
 	l2:
 		{
 			mem[uint32(v5)] = byte(i32(0))
-			mem[uint32(v5+i32(17136))] = byte(i32(0))
-			mem[uint32(v5+i32(11424))] = byte(i32(0))
-			mem[uint32(v5+i32(5712))] = byte(i32(0))
-			mem[uint32(v5+i32(-5712))] = byte(i32(0))
-			mem[uint32(v5+i32(-11424))] = byte(i32(0))
-			mem[uint32(v5+i32(-17136))] = byte(i32(0))
-			mem[uint32(v5+i32(-22848))] = byte(i32(0))
-			v5 = v5 + i32(45696)
+			mem[uint32(v5+i32(17280))] = byte(i32(0))
+			mem[uint32(v5+i32(11520))] = byte(i32(0))
+			mem[uint32(v5+i32(5760))] = byte(i32(0))
+			mem[uint32(v5+i32(-5760))] = byte(i32(0))
+			mem[uint32(v5+i32(-11520))] = byte(i32(0))
+			mem[uint32(v5+i32(-17280))] = byte(i32(0))
+			mem[uint32(v5+i32(-23040))] = byte(i32(0))
+			v5 = v5 + i32(46080)
 			t3 := v1
 			v4 = v4 + i32(8)
 			if t3 != v4 {
@@ -48770,10 +48586,10 @@ func (m *Module) fn572(v0 int32) {
 		if v2 == 0 {
 			goto l0
 		}
-		v5 = v3 + v4*i32(5712) + i32(5041)
+		v5 = v3 + v4*i32(5760) + i32(5089)
 	l3:
 		mem[uint32(v5)] = byte(i32(0))
-		v5 = v5 + i32(5712)
+		v5 = v5 + i32(5760)
 		v2 = v2 + i32(-1)
 		if v2 != 0 {
 			goto l3
@@ -48797,7 +48613,7 @@ func (m *Module) fn573(v0, v1, v2 int32) {
 		if v0 == 0 {
 			goto l0
 		}
-		mem[uint32(v0+i32(5041))] = byte(i32(0))
+		mem[uint32(v0+i32(5089))] = byte(i32(0))
 		{
 			t2 := int32(load32(mem, uint64(uint32(v0))+1688))
 			if t2 == 0 {
@@ -48838,7 +48654,7 @@ func (m *Module) fn573(v0, v1, v2 int32) {
 			if t10 == 0 {
 				goto l0
 			}
-			mem[uint64(uint32(v0))+5040] = byte(i32(0))
+			mem[uint64(uint32(v0))+5088] = byte(i32(0))
 			goto l0
 		}
 	l3:
@@ -48859,7 +48675,7 @@ func (m *Module) fn574(v0 int32) {
 			return
 		}
 		v2 = i32(-1)
-		v3 = i32(5044)
+		v3 = i32(5092)
 	l2:
 		{
 			v2 = v2 + i32(1)
@@ -48885,7 +48701,7 @@ func (m *Module) fn574(v0 int32) {
 				v1 = t8
 			}
 		l1:
-			v3 = v3 + i32(5712)
+			v3 = v3 + i32(5760)
 			if v1 != 0 {
 				goto l2
 			}
@@ -48899,7 +48715,7 @@ func (m *Module) fn575(v0 int32) int32 {
 l0:
 	{
 		v1 = v0
-		t1 := m.fn964(v1, i32(39226))
+		t1 := m.fn967(v1, i32(39644))
 		v2 = t1
 		v0 = v2 + i32(1)
 		if v2 != 0 {
@@ -48919,7 +48735,7 @@ func (m *Module) fn576(v0, v1 int32) int32 {
 l0:
 	{
 		v4 = v3
-		t2 := m.fn964(v4, i32(39226))
+		t2 := m.fn967(v4, i32(39644))
 		mem = m.memory
 		v5 = t2
 		v3 = v5 + i32(1)
@@ -48928,12 +48744,12 @@ l0:
 		}
 	}
 	v3 = v4 + i32(5)
-	t3 := m.fn953(v3, i32(43866))
+	t3 := m.fn956(v3, i32(44284))
 	mem = m.memory
 	v5 = t3
 	store32(mem, uint64(uint32(v2))+20, uint32(v3))
 	store32(mem, uint64(uint32(v2))+16, uint32(v5))
-	_ = m.fn913(v2+i32(32), i32(72), i32(16064), v2+i32(16))
+	_ = m.fn917(v2+i32(32), i32(72), i32(16075), v2+i32(16))
 	mem = m.memory
 	v5 = v0 + i32(344)
 	t5 := int32(load32(mem, uint64(uint32(v1))+4))
@@ -48971,7 +48787,7 @@ l3:
 	v3 = int32(uint32((int32(uint32(v3)>>4)+v3)&i32(252645135)*i32(16843009))>>24) + i32(1)
 l2:
 	store32(mem, uint32(v2), uint32(v3))
-	t10 := m.fn914(v5, i32(47730), v2)
+	t10 := m.fn918(v5, i32(48148), v2)
 	mem = m.memory
 	v7 = v0 + t10 + i32(344)
 	t11 := int32(load32(mem, uint64(uint32(v0))+40))
@@ -49006,7 +48822,7 @@ l2:
 				v6 = i32(44)
 			}
 		l5:
-			v4 = v4 + i32(5712)
+			v4 = v4 + i32(5760)
 			v5 = v5 + i32(1)
 			t21 := int32(load32(mem, uint64(uint32(v3))+64))
 			t22 := v5
@@ -49037,7 +48853,7 @@ l2:
 				v6 = i32(44)
 			}
 		l7:
-			v4 = v4 + i32(5712)
+			v4 = v4 + i32(5760)
 			v5 = v5 + i32(1)
 			t27 := int32(load32(mem, uint64(uint32(v3))+64))
 			if uint32(v5) < uint32(t27) {
@@ -49077,7 +48893,7 @@ func (m *Module) fn577(v0 int32) int32 {
 	v4 = i32(0)
 	memory_zero(mem, uint32(v1+i32(512)), uint32(i32(2048)))
 	{
-		t8 := m.fn956(v2)
+		t8 := m.fn959(v2)
 		mem = m.memory
 		t9 := m.fn626(v1+i32(112), v2, t8)
 		mem = m.memory
@@ -49110,7 +48926,7 @@ func (m *Module) fn577(v0 int32) int32 {
 	l31:
 		{
 			t12 := int32(load32(mem, uint64(uint32(v0))+272))
-			t13 := int32(load32(mem, uint32(t12+v16*i32(5712)+i32(5044))))
+			t13 := int32(load32(mem, uint32(t12+v16*i32(5760)+i32(5092))))
 			store32(mem, uint64(uint32(v1))+2564, uint32(t13))
 			{
 				t14 := m.fn578(v1+i32(2564), v1+i32(72))
@@ -49133,7 +48949,7 @@ func (m *Module) fn577(v0 int32) int32 {
 							t16 := int32(load32(mem, uint64(uint32(v0))+272))
 							v19 = t16
 							store64(mem, uint64(uint32(v1))+2568, uint64(v17))
-							t17 := int32(load32(mem, uint32(v19+v4*i32(5712)+i32(5044))))
+							t17 := int32(load32(mem, uint32(v19+v4*i32(5760)+i32(5092))))
 							store32(mem, uint64(uint32(v1))+5312, uint32(t17))
 						l6:
 							{
@@ -49233,9 +49049,9 @@ func (m *Module) fn577(v0 int32) int32 {
 									store32(mem, uint64(uint32(v1))+5312, uint32(v21))
 									t32 := v1
 									t33 := v27
-									v29 = v4 * i32(5712)
+									v29 = v4 * i32(5760)
 									v19 = t33 + v29
-									v28 = v19 + i32(5044)
+									v28 = v19 + i32(5092)
 									t34 := int32(load32(mem, uint32(v28)))
 									store32(mem, uint64(uint32(t32))+5324, uint32(t34))
 									{
@@ -49256,9 +49072,9 @@ func (m *Module) fn577(v0 int32) int32 {
 												goto l15
 											}
 										}
-										t39 := int64(load64(mem, uint32(v19+i32(5056))))
+										t39 := int64(load64(mem, uint32(v19+i32(5104))))
 										v30 = t39
-										t40 := int64(load64(mem, uint32(v19+i32(5064))))
+										t40 := int64(load64(mem, uint32(v19+i32(5112))))
 										v17 = t40
 										t41 := int32(load32(mem, uint64(uint32(v1))+3280))
 										mem[uint32(v1+i32(2568)+v26+i32(656))] = byte(t41)
@@ -49318,15 +49134,15 @@ func (m *Module) fn577(v0 int32) int32 {
 											}
 											{
 												{
-													t54 := int32(mem[uint32(v19+i32(5048))])
+													t54 := int32(mem[uint32(v19+i32(5096))])
 													v28 = t54
 													if v28 != 0 {
 														goto l17
 													}
 													t55 := int32(load32(mem, uint64(uint32(v0))+272))
 													v27 = t55 + v29
-													t56 := int64(load64(mem, uint32(v27+i32(5064))))
-													t57 := int64(load64(mem, uint32(v27+i32(3896))))
+													t56 := int64(load64(mem, uint32(v27+i32(5112))))
+													t57 := int64(load64(mem, uint32(v27+i32(3944))))
 													v17 = t57
 													v30 = v17 + i64(8000000)
 													p58 := v30
@@ -49334,7 +49150,7 @@ func (m *Module) fn577(v0 int32) int32 {
 														p58 = i64(-1)
 													}
 													if uint64(t56) >= uint64(p58) {
-														t60 := int64(load64(mem, uint32(v19+i32(5056))))
+														t60 := int64(load64(mem, uint32(v19+i32(5104))))
 														v17 = v3 - t60
 														p61 := v17
 														if uint64(v17) > uint64(v3) {
@@ -49569,26 +49385,26 @@ func (m *Module) fn577(v0 int32) int32 {
 					l29:
 						_ = m.fn565(v1+i32(112), v1+i32(2568), v28, v1+i32(3264), i32(2048))
 						mem = m.memory
-						t109 := m.fn956(v1 + i32(512))
+						t109 := m.fn959(v1 + i32(512))
 						mem = m.memory
 						v4 = t109
 						t110 := int32(mem[uint64(uint32(v1))+3264])
 						if t110 == 0 {
 							goto l7
 						}
-						t111 := m.fn956(v1 + i32(3264))
+						t111 := m.fn959(v1 + i32(3264))
 						mem = m.memory
 						if uint32(v4+t111+i32(1)) > uint32(i32(2047)) {
 							goto l7
 						}
 						t113 := v1
-						p112 := i32(48082)
+						p112 := i32(48500)
 						if v4 != 0 {
-							p112 = i32(48078)
+							p112 = i32(48496)
 						}
 						store32(mem, uint64(uint32(t113))+16, uint32(p112))
 						store32(mem, uint64(uint32(v1))+20, uint32(v1+i32(3264)))
-						_ = m.fn913(v1+i32(512)+v4, i32(2048)-v4, i32(16193), v1+i32(16))
+						_ = m.fn917(v1+i32(512)+v4, i32(2048)-v4, i32(16204), v1+i32(16))
 						mem = m.memory
 					}
 				l7:
@@ -49708,12 +49524,12 @@ func (m *Module) fn577(v0 int32) int32 {
 		t134 := v0
 		t135 := v1 + i32(512)
 		v2 = v0 + i32(5196)
-		m.fn579(t134, i32(29842), t135, v2)
+		m.fn579(t134, i32(30119), t135, v2)
 		mem = m.memory
-		m.fn579(v0, i32(31026), v2, v1+i32(512))
+		m.fn579(v0, i32(31303), v2, v1+i32(512))
 		mem = m.memory
 		store32(mem, uint32(v1), uint32(v1+i32(512)))
-		_ = m.fn913(v2, i32(2048), i32(16797), v1)
+		_ = m.fn917(v2, i32(2048), i32(16808), v1)
 		mem = m.memory
 		{
 			t137 := int32(load32(mem, uint64(uint32(v0))+304))
@@ -49764,7 +49580,7 @@ l5:
 		if t2 == 0 {
 			goto l1
 		}
-		t3 := m.fn953(v3, i32(48078))
+		t3 := m.fn956(v3, i32(48496))
 		mem = m.memory
 		t4 := v0
 		v5 = v3 + t3
@@ -49775,7 +49591,7 @@ l5:
 			p7 = 1
 		}
 		store32(mem, uint32(t4), uint32(t6+p7))
-		t8 := m.fn970(v3, v2+i32(4), i32(10))
+		t8 := m.fn973(v3, v2+i32(4), i32(10))
 		mem = m.memory
 		store64(mem, uint32(v1), uint64(t8))
 		{
@@ -49790,7 +49606,7 @@ l5:
 			}
 			t11 := v1
 			v3 = v6 + i32(1)
-			t12 := m.fn970(v3, v2+i32(8), i32(10))
+			t12 := m.fn973(v3, v2+i32(8), i32(10))
 			mem = m.memory
 			store64(mem, uint64(uint32(t11))+8, uint64(t12))
 			t13 := int32(load32(mem, uint64(uint32(v2))+8))
@@ -49803,7 +49619,7 @@ l5:
 				goto l2
 			}
 			v3 = v6 + i32(1)
-			t15 := m.fn970(v3, v2+i32(12), i32(10))
+			t15 := m.fn973(v3, v2+i32(12), i32(10))
 			mem = m.memory
 			v7 = t15
 			t16 := int32(load32(mem, uint64(uint32(v2))+12))
@@ -49877,7 +49693,7 @@ func (m *Module) fn579(v0, v1, v2, v3 int32) {
 		}
 	l5:
 		{
-			t2 := m.fn953(v2, i32(48078))
+			t2 := m.fn956(v2, i32(48496))
 			mem = m.memory
 			v5 = t2
 			{
@@ -49890,13 +49706,13 @@ func (m *Module) fn579(v0, v1, v2, v3 int32) {
 				l4:
 					{
 						{
-							t4 := m.fn953(v6, i32(48078))
+							t4 := m.fn956(v6, i32(48496))
 							mem = m.memory
 							v7 = t4
 							if v7 != v5 {
 								goto l2
 							}
-							t5 := m.fn939(v6, v2, v5)
+							t5 := m.fn943(v6, v2, v5)
 							mem = m.memory
 							if t5 == 0 {
 								goto l3
@@ -49923,7 +49739,7 @@ func (m *Module) fn579(v0, v1, v2, v3 int32) {
 				store32(mem, uint64(uint32(v4))+8, uint32(v2))
 				store32(mem, uint64(uint32(v4))+4, uint32(v5))
 				store32(mem, uint32(v4), uint32(v1))
-				m.fn336(v6, i32(16060), v4)
+				m.fn336(v6, i32(16071), v4)
 				mem = m.memory
 			}
 		l3:
@@ -49949,7 +49765,7 @@ func (m *Module) fn580(v0, v1, v2, v3, v4 int32) {
 	v5 = i32(0)
 	mem := m.memory
 	{
-		p0 := i32(50064)
+		p0 := i32(50480)
 		if v3 != 0 {
 			p0 = v2
 		}
@@ -49960,7 +49776,7 @@ func (m *Module) fn580(v0, v1, v2, v3, v4 int32) {
 			p1 = v3
 		}
 		v2 = p1
-		t3 := m.fn941(t2, v2, i32(50128), i32(26))
+		t3 := m.fn945(t2, v2, i32(50544), i32(26))
 		mem = m.memory
 		v7 = t3
 		p4 := v2
@@ -49971,7 +49787,7 @@ func (m *Module) fn580(v0, v1, v2, v3, v4 int32) {
 		if v8 == 0 {
 			goto l0
 		}
-		p5 := i32(50096)
+		p5 := i32(50512)
 		if v3 != 0 {
 			p5 = v4
 		}
@@ -49991,7 +49807,7 @@ func (m *Module) fn580(v0, v1, v2, v3, v4 int32) {
 					goto l1
 				}
 				t8 := int32(load32(mem, uint32(v2)))
-				t9 := m.fn939(v9, t8, v7)
+				t9 := m.fn943(v9, t8, v7)
 				mem = m.memory
 				p10 := v7
 				if t9 != 0 {
@@ -50010,7 +49826,7 @@ func (m *Module) fn580(v0, v1, v2, v3, v4 int32) {
 					goto l2
 				}
 				t12 := int32(load32(mem, uint64(uint32(v2))+8))
-				t13 := m.fn939(v9, t12, v7)
+				t13 := m.fn943(v9, t12, v7)
 				mem = m.memory
 				p14 := v7
 				if t13 != 0 {
@@ -50030,7 +49846,7 @@ func (m *Module) fn580(v0, v1, v2, v3, v4 int32) {
 						goto l3
 					}
 					t16 := int32(load32(mem, uint64(uint32(v2))+16))
-					t17 := m.fn939(v9, t16, v7)
+					t17 := m.fn943(v9, t16, v7)
 					mem = m.memory
 					if t17 == 0 {
 						goto l4
@@ -50146,11 +49962,11 @@ l0:
 }
 func (m *Module) fn582(v0, v1 int32) int32 {
 	var v2, v3 int32
-	t0 := m.fn956(v1)
+	t0 := m.fn959(v1)
 	v2 = t0
 	mem := m.memory
 	{
-		t1 := m.fn964(v0, v1)
+		t1 := m.fn967(v0, v1)
 		mem = m.memory
 		v3 = t1
 		if v3 == 0 {
@@ -50179,7 +49995,7 @@ func (m *Module) fn582(v0, v1 int32) int32 {
 				return i32(1)
 			}
 		l2:
-			t4 := m.fn964(v3+v2, v1)
+			t4 := m.fn967(v3+v2, v1)
 			mem = m.memory
 			v3 = t4
 			if v3 != 0 {
@@ -50213,7 +50029,7 @@ func (m *Module) fn583(v0, v1, v2 int32) int32 {
 			t3 := v2
 			v1 = t2
 			store32(mem, uint64(uint32(t3))+32, uint32(v1))
-			t4 := m.fn582(v1, i32(38803))
+			t4 := m.fn582(v1, i32(39221))
 			mem = m.memory
 			v3 = t4
 			v1 = i32(1)
@@ -50246,7 +50062,7 @@ func (m *Module) fn583(v0, v1, v2 int32) int32 {
 					goto l9
 				}
 				t6 := int32(load32(mem, uint64(uint32(v1))+28))
-				t7 := m.fn951(t6, i32(38391))
+				t7 := m.fn954(t6, i32(38809))
 				mem = m.memory
 				if t7 == 0 {
 					goto l7
@@ -50254,7 +50070,7 @@ func (m *Module) fn583(v0, v1, v2 int32) int32 {
 			}
 		l9:
 			store32(mem, uint64(uint32(v2))+36, uint32(i32(16)))
-			store32(mem, uint64(uint32(v2))+32, uint32(i32(50160)))
+			store32(mem, uint64(uint32(v2))+32, uint32(i32(50576)))
 			store32(mem, uint32(v2), uint32(i32(6)))
 			goto l7
 		case 3:
@@ -50311,14 +50127,14 @@ func (m *Module) fn583(v0, v1, v2 int32) int32 {
 					}
 				l15:
 					store32(mem, uint64(uint32(v2))+36, uint32(i32(16)))
-					store32(mem, uint64(uint32(v2))+32, uint32(i32(50160)))
+					store32(mem, uint64(uint32(v2))+32, uint32(i32(50576)))
 					store32(mem, uint32(v2), uint32(i32(6)))
 					goto l7
 				}
 			}
 		l12:
 			store32(mem, uint64(uint32(v2))+36, uint32(i32(16)))
-			store32(mem, uint64(uint32(v2))+32, uint32(i32(50160)))
+			store32(mem, uint64(uint32(v2))+32, uint32(i32(50576)))
 			store32(mem, uint32(v2), uint32(i32(6)))
 			goto l7
 		case 1, 4, 6:
@@ -50349,7 +50165,7 @@ func (m *Module) fn583(v0, v1, v2 int32) int32 {
 						goto l7
 					l20:
 						store32(mem, uint64(uint32(v2))+36, uint32(i32(16)))
-						store32(mem, uint64(uint32(v2))+32, uint32(i32(50160)))
+						store32(mem, uint64(uint32(v2))+32, uint32(i32(50576)))
 						store32(mem, uint32(v2), uint32(i32(6)))
 						goto l7
 					}
@@ -50372,7 +50188,7 @@ func (m *Module) fn583(v0, v1, v2 int32) int32 {
 				goto l7
 			}
 			store32(mem, uint64(uint32(v2))+36, uint32(i32(16)))
-			store32(mem, uint64(uint32(v2))+32, uint32(i32(50160)))
+			store32(mem, uint64(uint32(v2))+32, uint32(i32(50576)))
 			store32(mem, uint32(v2), uint32(i32(6)))
 			goto l7
 		case 7:
@@ -50434,7 +50250,7 @@ func (m *Module) fn583(v0, v1, v2 int32) int32 {
 							goto l7
 						default:
 							store32(mem, uint64(uint32(v2))+36, uint32(i32(16)))
-							store32(mem, uint64(uint32(v2))+32, uint32(i32(50160)))
+							store32(mem, uint64(uint32(v2))+32, uint32(i32(50576)))
 							store32(mem, uint32(v2), uint32(i32(6)))
 							goto l7
 						}
@@ -50443,7 +50259,7 @@ func (m *Module) fn583(v0, v1, v2 int32) int32 {
 			}
 		l23:
 			store32(mem, uint64(uint32(v2))+36, uint32(i32(16)))
-			store32(mem, uint64(uint32(v2))+32, uint32(i32(50160)))
+			store32(mem, uint64(uint32(v2))+32, uint32(i32(50576)))
 			store32(mem, uint32(v2), uint32(i32(6)))
 			goto l7
 		}
@@ -50457,7 +50273,7 @@ func (m *Module) fn583(v0, v1, v2 int32) int32 {
 		}
 		t41 := int32(load32(mem, uint64(uint32(v2))+32))
 		var p42 int32
-		if t41 != i32(50160) {
+		if t41 != i32(50576) {
 			p42 = 1
 		}
 		v1 = p42
@@ -50498,7 +50314,7 @@ func (m *Module) fn584(v0, v1, v2 int32) {
 	}
 l0:
 	store32(mem, uint64(uint32(v2))+36, uint32(i32(16)))
-	store32(mem, uint64(uint32(v2))+32, uint32(i32(50160)))
+	store32(mem, uint64(uint32(v2))+32, uint32(i32(50576)))
 	store32(mem, uint32(v2), uint32(i32(6)))
 	return
 l1:
@@ -50551,7 +50367,7 @@ l2:
 		v7 = t14 + i64(4)
 		if uint64(v7) > uint64(i64(5)) {
 			store32(mem, uint64(uint32(v2))+36, uint32(i32(16)))
-			store32(mem, uint64(uint32(v2))+32, uint32(i32(50160)))
+			store32(mem, uint64(uint32(v2))+32, uint32(i32(50576)))
 			store32(mem, uint32(v2), uint32(i32(6)))
 			return
 		}
@@ -50570,13 +50386,13 @@ l2:
 			return
 		case 1:
 			store32(mem, uint64(uint32(v2))+36, uint32(i32(54)))
-			store32(mem, uint64(uint32(v2))+32, uint32(i32(50192)))
+			store32(mem, uint64(uint32(v2))+32, uint32(i32(50608)))
 			store32(mem, uint32(v2), uint32(i32(6)))
 			return
 		default:
 			if v0 != i32(3) {
 				store32(mem, uint64(uint32(v2))+36, uint32(i32(16)))
-				store32(mem, uint64(uint32(v2))+32, uint32(i32(50160)))
+				store32(mem, uint64(uint32(v2))+32, uint32(i32(50576)))
 				store32(mem, uint32(v2), uint32(i32(6)))
 				return
 			}
@@ -50593,7 +50409,7 @@ l8:
 		return
 	}
 	store32(mem, uint64(uint32(v2))+36, uint32(i32(16)))
-	store32(mem, uint64(uint32(v2))+32, uint32(i32(50160)))
+	store32(mem, uint64(uint32(v2))+32, uint32(i32(50576)))
 	store32(mem, uint32(v2), uint32(i32(6)))
 }
 func (m *Module) fn585(v0, v1, v2 int32) int32 {
@@ -50764,7 +50580,7 @@ func (m *Module) fn586(v0, v1, v2 int32) int32 {
 									goto l11
 								}
 								t17 := int32(load32(mem, uint64(uint32(v1))+28))
-								t18 := m.fn951(t17, i32(38391))
+								t18 := m.fn954(t17, i32(38809))
 								mem = m.memory
 								if t18 != 0 {
 									goto l11
@@ -50778,7 +50594,7 @@ func (m *Module) fn586(v0, v1, v2 int32) int32 {
 							return i32(1)
 						default:
 							store32(mem, uint64(uint32(v2))+36, uint32(i32(16)))
-							store32(mem, uint64(uint32(v2))+32, uint32(i32(50160)))
+							store32(mem, uint64(uint32(v2))+32, uint32(i32(50576)))
 							store32(mem, uint32(v2), uint32(i32(6)))
 							return i32(0)
 						case 0:
@@ -50790,7 +50606,7 @@ func (m *Module) fn586(v0, v1, v2 int32) int32 {
 							}
 							t13 := int32(load32(mem, uint64(uint32(v1))+28))
 							t14 := int32(load32(mem, uint64(uint32(v0))+8))
-							t15 := m.fn939(t13, t14, v3)
+							t15 := m.fn943(t13, t14, v3)
 							mem = m.memory
 							if t15 != 0 {
 								goto l9
@@ -50803,7 +50619,7 @@ func (m *Module) fn586(v0, v1, v2 int32) int32 {
 					return i32(1)
 				l11:
 					store32(mem, uint64(uint32(v2))+36, uint32(i32(16)))
-					store32(mem, uint64(uint32(v2))+32, uint32(i32(50160)))
+					store32(mem, uint64(uint32(v2))+32, uint32(i32(50576)))
 					store32(mem, uint32(v2), uint32(i32(6)))
 					return i32(0)
 				}
@@ -50821,13 +50637,13 @@ func (m *Module) fn586(v0, v1, v2 int32) int32 {
 		}
 		t4 := int32(load32(mem, uint64(uint32(v1))+28))
 		v0 = t4
-		t5 := m.fn582(v0, i32(37512))
+		t5 := m.fn582(v0, i32(37930))
 		mem = m.memory
 		if t5 == 0 {
 			goto l3
 		}
 		v3 = i32(4)
-		t6 := m.fn964(v0, i32(47192))
+		t6 := m.fn967(v0, i32(47610))
 		mem = m.memory
 		if t6 == 0 {
 			goto l2
@@ -50856,7 +50672,7 @@ func (m *Module) fn587(v0, v1, v2 int32) {
 	{
 		{
 			{
-				t1 := m.fn964(v1, i32(13396))
+				t1 := m.fn967(v1, i32(13396))
 				mem = m.memory
 				if t1 == 0 {
 					goto l0
@@ -50865,10 +50681,10 @@ func (m *Module) fn587(v0, v1, v2 int32) {
 				goto l1
 			}
 		l0:
-			t2 := m.fn958(v1, i32(37512), i32(6))
+			t2 := m.fn961(v1, i32(37930), i32(6))
 			mem = m.memory
 			v4 = t2
-			t3 := m.fn964(v1, i32(10951))
+			t3 := m.fn967(v1, i32(10951))
 			mem = m.memory
 			v5 = t3
 			mem[uint32(v0)] = byte(i32(0))
@@ -50881,7 +50697,7 @@ func (m *Module) fn587(v0, v1, v2 int32) {
 		}
 	l1:
 		{
-			t4 := m.fn964(v1, i32(50247))
+			t4 := m.fn967(v1, i32(50663))
 			mem = m.memory
 			v4 = t4
 			if v4 == 0 {
@@ -50892,7 +50708,7 @@ func (m *Module) fn587(v0, v1, v2 int32) {
 				p5 = v4 + i32(9)
 			}
 			v5 = p5
-			t6 := m.fn949(v5, i32(39))
+			t6 := m.fn952(v5, i32(39))
 			mem = m.memory
 			v4 = t6
 			if v4 == 0 {
@@ -50905,8 +50721,8 @@ func (m *Module) fn587(v0, v1, v2 int32) {
 			if v6 > i32(32) {
 				goto l3
 			}
-			store32(mem, uint32(v3), uint32(i32(48082)))
-			t7 := m.fn913(v0, i32(128), i32(44787), v3)
+			store32(mem, uint32(v3), uint32(i32(48500)))
+			t7 := m.fn917(v0, i32(128), i32(45205), v3)
 			mem = m.memory
 			v7 = t7
 			if v6 == 0 {
@@ -50925,7 +50741,7 @@ func (m *Module) fn587(v0, v1, v2 int32) {
 				if uint32(v2+i32(-33)) > uint32(i32(93)) {
 					goto l5
 				}
-				t9 := fn978(v2 << 24 >> 24)
+				t9 := fn981(v2 << 24 >> 24)
 				mem = m.memory
 				v4 = t9
 			}
@@ -50948,20 +50764,20 @@ func (m *Module) fn587(v0, v1, v2 int32) {
 		}
 	l3:
 		{
-			t10 := m.fn964(v1, i32(29107))
+			t10 := m.fn967(v1, i32(29254))
 			mem = m.memory
 			if t10 == 0 {
 				goto l8
 			}
-			t11 := int64(load64(mem, uint64(uint32(i32(0)))+44808))
+			t11 := int64(load64(mem, uint64(uint32(i32(0)))+45226))
 			store64(mem, uint32(v0+i32(8)), uint64(t11))
-			t12 := int64(load64(mem, uint64(uint32(i32(0)))+44800))
+			t12 := int64(load64(mem, uint64(uint32(i32(0)))+45218))
 			store64(mem, uint32(v0), uint64(t12))
 			goto l2
 		}
 	l8:
 		{
-			t13 := m.fn964(v1, i32(9995))
+			t13 := m.fn967(v1, i32(9995))
 			mem = m.memory
 			if t13 == 0 {
 				goto l9
@@ -50973,7 +50789,7 @@ func (m *Module) fn587(v0, v1, v2 int32) {
 		if v2 == i32(16) {
 			goto l2
 		}
-		t14 := int32(load32(mem, uint32(i32(50288)+v2<<3)))
+		t14 := int32(load32(mem, uint32(i32(50704)+v2<<3)))
 		m.fn588(v0, v1, t14)
 	}
 l2:
@@ -50986,13 +50802,13 @@ func (m *Module) fn588(v0, v1, v2 int32) {
 	m.g0 = v3
 	mem := m.memory
 	{
-		t1 := m.fn964(v1, i32(50257))
+		t1 := m.fn967(v1, i32(50673))
 		mem = m.memory
 		v1 = t1
 		if v1 == 0 {
 			goto l0
 		}
-		t2 := m.fn971(v1+i32(12), i32(0), i32(10))
+		t2 := m.fn974(v1+i32(12), i32(0), i32(10))
 		mem = m.memory
 		v4 = t2
 		if v4 == 0 {
@@ -51012,7 +50828,7 @@ func (m *Module) fn588(v0, v1, v2 int32) {
 		v4 = v4 + i32(-2)
 	l2:
 		{
-			t4 := m.fn949(v2, i32(10))
+			t4 := m.fn952(v2, i32(10))
 			mem = m.memory
 			v1 = t4
 			p5 := i32(0)
@@ -51037,13 +50853,13 @@ func (m *Module) fn588(v0, v1, v2 int32) {
 		if v1 == 0 {
 			goto l0
 		}
-		t7 := m.fn953(v2, i32(48078))
+		t7 := m.fn956(v2, i32(48496))
 		mem = m.memory
 		v1 = t7
 		if v1 == 0 {
 			goto l0
 		}
-		t8 := m.fn964(v2+i32(1), i32(50270))
+		t8 := m.fn967(v2+i32(1), i32(50686))
 		mem = m.memory
 		v5 = t8
 		if v5 == 0 {
@@ -51058,7 +50874,7 @@ func (m *Module) fn588(v0, v1, v2 int32) {
 	l16:
 		{
 			v8 = v5 + i32(6)
-			t10 := m.fn949(v8, i32(39))
+			t10 := m.fn952(v8, i32(39))
 			mem = m.memory
 			v1 = t10
 			if v1 == 0 {
@@ -51074,8 +50890,8 @@ func (m *Module) fn588(v0, v1, v2 int32) {
 			if uint32(v7+i32(-81)) < uint32(i32(-129)) {
 				goto l0
 			}
-			store32(mem, uint64(uint32(v3))+16, uint32(i32(48082)))
-			t11 := m.fn913(v3+i32(32), i32(128), i32(44787), v3+i32(16))
+			store32(mem, uint64(uint32(v3))+16, uint32(i32(48500)))
+			t11 := m.fn917(v3+i32(32), i32(128), i32(45205), v3+i32(16))
 			mem = m.memory
 			v10 = t11
 			if v9 == 0 {
@@ -51094,7 +50910,7 @@ func (m *Module) fn588(v0, v1, v2 int32) {
 				if uint32(v2+i32(-33)) > uint32(i32(93)) {
 					goto l4
 				}
-				t13 := fn978(v2 << 24 >> 24)
+				t13 := fn981(v2 << 24 >> 24)
 				mem = m.memory
 				v4 = t13
 			}
@@ -51118,11 +50934,11 @@ func (m *Module) fn588(v0, v1, v2 int32) {
 				if t14 == i32(112) {
 					goto l7
 				}
-				t15 := m.fn956(v3 + i32(32))
+				t15 := m.fn959(v3 + i32(32))
 				mem = m.memory
 				v4 = t15
 				{
-					t16 := m.fn964(v0, v3+i32(32))
+					t16 := m.fn967(v0, v3+i32(32))
 					mem = m.memory
 					v1 = t16
 					if v1 == 0 {
@@ -51147,7 +50963,7 @@ func (m *Module) fn588(v0, v1, v2 int32) {
 							}
 						}
 					l10:
-						t19 := m.fn964(v1+v4, v3+i32(32))
+						t19 := m.fn967(v1+v4, v3+i32(32))
 						mem = m.memory
 						v1 = t19
 						if v1 != 0 {
@@ -51157,12 +50973,12 @@ func (m *Module) fn588(v0, v1, v2 int32) {
 				}
 			l8:
 				t21 := v3
-				p20 := i32(48082)
+				p20 := i32(48500)
 				if v7 != 0 {
-					p20 = i32(47759)
+					p20 = i32(48177)
 				}
 				store32(mem, uint32(t21), uint32(p20))
-				t22 := m.fn913(v0+v7, i32(128)-v7, i32(44787), v3)
+				t22 := m.fn917(v0+v7, i32(128)-v7, i32(45205), v3)
 				mem = m.memory
 				v7 = t22 + v7
 				if v9 == 0 {
@@ -51181,7 +50997,7 @@ func (m *Module) fn588(v0, v1, v2 int32) {
 					if uint32(v2+i32(-33)) > uint32(i32(93)) {
 						goto l13
 					}
-					t24 := fn978(v2 << 24 >> 24)
+					t24 := fn981(v2 << 24 >> 24)
 					mem = m.memory
 					v4 = t24
 				}
@@ -51202,7 +51018,7 @@ func (m *Module) fn588(v0, v1, v2 int32) {
 				mem[uint32(v0+v7)] = byte(i32(0))
 			}
 		l7:
-			t25 := m.fn964(v8, i32(50270))
+			t25 := m.fn967(v8, i32(50686))
 			mem = m.memory
 			v5 = t25
 			if v5 == 0 {
@@ -51221,7 +51037,7 @@ func (m *Module) fn589(v0, v1 int32) {
 	t0 := m.g0
 	v2 = t0 - i32(16)
 	m.g0 = v2
-	t1 := m.fn956(v0)
+	t1 := m.fn959(v0)
 	v3 = t1
 	mem := m.memory
 	{
@@ -51233,11 +51049,11 @@ func (m *Module) fn589(v0, v1 int32) {
 		if v4 == i32(126) {
 			goto l0
 		}
-		t3 := m.fn956(v1)
+		t3 := m.fn959(v1)
 		mem = m.memory
 		v5 = t3
 		{
-			t4 := m.fn964(v0, v1)
+			t4 := m.fn967(v0, v1)
 			mem = m.memory
 			v4 = t4
 			if v4 == 0 {
@@ -51262,7 +51078,7 @@ func (m *Module) fn589(v0, v1 int32) {
 					}
 				}
 			l3:
-				t7 := m.fn964(v4+v5, v1)
+				t7 := m.fn967(v4+v5, v1)
 				mem = m.memory
 				v4 = t7
 				if v4 != 0 {
@@ -51271,19 +51087,19 @@ func (m *Module) fn589(v0, v1 int32) {
 			}
 		}
 	l1:
-		t8 := m.fn956(v1)
+		t8 := m.fn959(v1)
 		mem = m.memory
 		if uint32(v3+t8+i32(2)) > uint32(i32(127)) {
 			goto l0
 		}
 		store32(mem, uint64(uint32(v2))+4, uint32(v1))
 		t10 := v2
-		p9 := i32(48082)
+		p9 := i32(48500)
 		if v3 != 0 {
-			p9 = i32(47879)
+			p9 = i32(48297)
 		}
 		store32(mem, uint32(t10), uint32(p9))
-		_ = m.fn913(v0+v3, i32(128)-v3, i32(16193), v2)
+		_ = m.fn917(v0+v3, i32(128)-v3, i32(16204), v2)
 	}
 l0:
 	m.g0 = v2 + i32(16)
@@ -51292,23 +51108,23 @@ func (m *Module) fn590(v0 int32) int32 {
 	var v1 int32
 	v1 = i32(1)
 	{
-		t0 := m.fn958(v0, i32(37512), i32(6))
+		t0 := m.fn961(v0, i32(37930), i32(6))
 		if t0 == 0 {
 			goto l0
 		}
-		t1 := m.fn964(v0, i32(30935))
+		t1 := m.fn967(v0, i32(31212))
 		if t1 != 0 {
 			goto l0
 		}
-		t2 := m.fn964(v0, i32(34397))
+		t2 := m.fn967(v0, i32(34815))
 		if t2 != 0 {
 			goto l0
 		}
-		t3 := m.fn964(v0, i32(14094))
+		t3 := m.fn967(v0, i32(14094))
 		if t3 != 0 {
 			goto l0
 		}
-		t4 := m.fn964(v0, i32(34424))
+		t4 := m.fn967(v0, i32(34842))
 		var p5 int32
 		if t4 != i32(0) {
 			p5 = 1
@@ -51322,20 +51138,20 @@ func (m *Module) fn591(v0 int32) int32 {
 	var v1 int32
 	v1 = i32(1)
 	{
-		t0 := m.fn958(v0, i32(34420), i32(19))
+		t0 := m.fn961(v0, i32(34838), i32(19))
 		if t0 == 0 {
 			goto l0
 		}
-		t1 := m.fn958(v0, i32(32869), i32(35))
+		t1 := m.fn961(v0, i32(33146), i32(35))
 		if t1 == 0 {
 			goto l0
 		}
 		v1 = i32(0)
-		t2 := m.fn958(v0, i32(37512), i32(6))
+		t2 := m.fn961(v0, i32(37930), i32(6))
 		if t2 != 0 {
 			goto l0
 		}
-		t3 := m.fn964(v0, i32(47192))
+		t3 := m.fn967(v0, i32(47610))
 		var p4 int32
 		if t3 != i32(0) {
 			p4 = 1
@@ -51504,7 +51320,7 @@ func (m *Module) fn595(v0, v1 int32) int32 {
 			if uint32(v4) < uint32(i32(5)) {
 				goto l0
 			}
-			t6 := m.fn939(v3, i32(48074), i32(5))
+			t6 := m.fn943(v3, i32(48492), i32(5))
 			mem = m.memory
 			if t6 != 0 {
 				goto l0
@@ -51512,10 +51328,10 @@ func (m *Module) fn595(v0, v1 int32) int32 {
 			v2 = i32(5)
 			store32(mem, uint64(uint32(v0))+120, uint32(i32(5)))
 			store64(mem, uint64(uint32(v5))+4, uint64(i64(0)))
-			t7 := int32(mem[uint64(uint32(i32(0)))+38393])
+			t7 := int32(mem[uint64(uint32(i32(0)))+38811])
 			mem[uint32(v0+i32(170))] = byte(t7)
 			v3 = v0 + i32(168)
-			t8 := int32(load16(mem, uint64(uint32(i32(0)))+38391))
+			t8 := int32(load16(mem, uint64(uint32(i32(0)))+38809))
 			store16(mem, uint32(v3), uint16(t8))
 			store64(mem, uint32(v5+i32(12)), uint64(i64(0)))
 			store32(mem, uint32(v5+i32(20)), uint32(i32(0)))
@@ -51576,7 +51392,7 @@ func (m *Module) fn596(v0 int32) {
 		return
 	}
 l0:
-	m.fn59(v0)
+	m.fn60(v0)
 }
 func (m *Module) fn597(v0, v1 int32) {
 	var v2, v3, v4 int32
@@ -51909,10 +51725,10 @@ func (m *Module) fn602(v0, v1, v2, v3, v4 int32) {
 	v6 = v0 + i32(892)
 	mem := m.memory
 	store32(mem, uint64(uint32(t1))+8, uint32(v6))
-	t2 := m.fn956(v6)
+	t2 := m.fn959(v6)
 	mem = m.memory
 	store32(mem, uint64(uint32(v5))+12, uint32(t2))
-	t3 := int32(load32(mem, uint32(v0+i32(4768))))
+	t3 := int32(load32(mem, uint32(v0+i32(4816))))
 	t4 := v5
 	v6 = t3
 	store32(mem, uint64(uint32(t4))+16, uint32(v6))
@@ -51922,13 +51738,13 @@ func (m *Module) fn602(v0, v1, v2, v3, v4 int32) {
 		if v6 == 0 {
 			goto l0
 		}
-		t5 := m.fn956(v6)
+		t5 := m.fn959(v6)
 		mem = m.memory
 		v8 = t5
 	}
 l0:
 	store32(mem, uint32(v5+i32(20)), uint32(v8))
-	t6 := int32(load32(mem, uint32(v0+i32(2368))))
+	t6 := int32(load32(mem, uint32(v0+i32(2416))))
 	t7 := v5
 	v0 = t6
 	store32(mem, uint64(uint32(t7))+24, uint32(v0))
@@ -51936,7 +51752,7 @@ l0:
 		if v0 == 0 {
 			goto l1
 		}
-		t8 := m.fn956(v0)
+		t8 := m.fn959(v0)
 		mem = m.memory
 		v7 = t8
 	}
@@ -51958,7 +51774,7 @@ func (m *Module) fn603(v0 int32) int32 {
 			v0 = i32(0)
 		l3:
 			{
-				t3 := m.fn958(v1, i32(16797), i32(2))
+				t3 := m.fn961(v1, i32(16808), i32(2))
 				mem = m.memory
 				if t3 == 0 {
 					goto l1
@@ -52019,10 +51835,10 @@ func (m *Module) fn604(v0, v1, v2 int32) {
 	t3 := v3
 	v2 = v0 + i32(892)
 	store32(mem, uint64(uint32(t3))+200, uint32(v2))
-	t4 := m.fn956(v2)
+	t4 := m.fn959(v2)
 	mem = m.memory
 	store32(mem, uint64(uint32(v3))+204, uint32(t4))
-	t5 := int32(load32(mem, uint32(v0+i32(4768))))
+	t5 := int32(load32(mem, uint32(v0+i32(4816))))
 	t6 := v3
 	v2 = t5
 	store32(mem, uint64(uint32(t6))+208, uint32(v2))
@@ -52032,13 +51848,13 @@ func (m *Module) fn604(v0, v1, v2 int32) {
 		if v2 == 0 {
 			goto l0
 		}
-		t7 := m.fn956(v2)
+		t7 := m.fn959(v2)
 		mem = m.memory
 		v7 = t7
 	}
 l0:
 	store32(mem, uint32(v3+i32(212)), uint32(v7))
-	t8 := int32(load32(mem, uint32(v0+i32(2368))))
+	t8 := int32(load32(mem, uint32(v0+i32(2416))))
 	t9 := v3
 	v2 = t8
 	store32(mem, uint64(uint32(t9))+216, uint32(v2))
@@ -52046,7 +51862,7 @@ l0:
 		if v2 == 0 {
 			goto l1
 		}
-		t10 := m.fn956(v2)
+		t10 := m.fn959(v2)
 		mem = m.memory
 		v6 = t10
 	}
@@ -52063,18 +51879,18 @@ func (m *Module) fn605(v0, v1, v2 int32) {
 	m.g0 = v3
 	m.memory[uint32(v1)] = byte(i32(0))
 	{
-		t1 := m.fn958(v2, i32(47780), i32(6))
+		t1 := m.fn961(v2, i32(48198), i32(6))
 		if t1 != 0 {
 			goto l0
 		}
-		t2 := m.fn956(v2)
+		t2 := m.fn959(v2)
 		if uint32(t2+i32(-191)) < uint32(i32(-192)) {
 			goto l0
 		}
 		v2 = v2 + i32(6)
-		t3 := m.fn963(v2, i32(39460))
+		t3 := m.fn966(v2, i32(39878))
 		v2 = v2 + t3
-		t4 := m.fn962(v2, i32(58))
+		t4 := m.fn965(v2, i32(58))
 		v4 = t4
 		t5 := int32(m.memory[uint32(v2)])
 		if t5 != i32(32) {
@@ -52084,7 +51900,7 @@ func (m *Module) fn605(v0, v1, v2 int32) {
 			goto l0
 		}
 		v2 = v2 + i32(1)
-		t6 := m.fn963(v2, i32(39297))
+		t6 := m.fn966(v2, i32(39715))
 		t7 := int32(m.memory[uint32(v2+t6)])
 		if t7 != 0 {
 			goto l0
@@ -52093,7 +51909,7 @@ func (m *Module) fn605(v0, v1, v2 int32) {
 		if t8 == 0 {
 			goto l0
 		}
-		t9 := m.fn963(v4+i32(1), i32(39460))
+		t9 := m.fn966(v4+i32(1), i32(39878))
 		t10 := int32(m.memory[uint32(t9+v4+i32(1))])
 		if t10 != 0 {
 			goto l0
@@ -52105,16 +51921,16 @@ func (m *Module) fn605(v0, v1, v2 int32) {
 					if v5 == 0 {
 						goto l1
 					}
-					t11 := m.fn938(v2, i32(58), v5)
+					t11 := m.fn942(v2, i32(58), v5)
 					v0 = t11
 					goto l2
 				}
 			l1:
 				v2 = v0 + i32(12)
-				t12 := m.fn956(v2)
+				t12 := m.fn959(v2)
 				t13 := v2
 				v5 = t12
-				t14 := m.fn938(t13, i32(58), v5)
+				t14 := m.fn942(t13, i32(58), v5)
 				v0 = t14
 				if v5 == 0 {
 					goto l3
@@ -52125,18 +51941,18 @@ func (m *Module) fn605(v0, v1, v2 int32) {
 			store32(m.memory, uint64(uint32(v3))+8, uint32(v2))
 			store32(m.memory, uint64(uint32(v3))+4, uint32(v5))
 			t16 := v3
-			p15 := i32(48082)
+			p15 := i32(48500)
 			if v0 != 0 {
-				p15 = i32(36405)
+				p15 = i32(36823)
 			}
 			store32(m.memory, uint64(uint32(t16))+12, uint32(p15))
 			t18 := v3
-			p17 := i32(48082)
+			p17 := i32(48500)
 			if v0 != 0 {
-				p17 = i32(36412)
+				p17 = i32(36830)
 			}
 			store32(m.memory, uint32(t18), uint32(p17))
-			t19 := m.fn913(v1, i32(192), i32(16119), v3)
+			t19 := m.fn917(v1, i32(192), i32(16130), v3)
 			if t19 < i32(192) {
 				goto l0
 			}
@@ -52156,13 +51972,13 @@ func (m *Module) fn606(v0, v1, v2, v3, v4 int32) {
 	t1 := int32(load32(mem, uint64(uint32(v3))+28))
 	t2 := v5 + i32(16)
 	v6 = t1
-	p3 := i32(48082)
+	p3 := i32(48500)
 	if v6 != 0 {
 		p3 = v6
 	}
 	m.fn587(t2, p3, v4)
 	mem = m.memory
-	m.fn589(v0+i32(5392), v5+i32(16))
+	m.fn589(v0+i32(5440), v5+i32(16))
 	mem = m.memory
 	v6 = i32(0)
 	v4 = i32(0)
@@ -52172,7 +51988,7 @@ func (m *Module) fn606(v0, v1, v2, v3, v4 int32) {
 			goto l0
 		}
 		store32(mem, uint32(v5), uint32(v5+i32(16)))
-		t5 := m.fn913(v1, v2, i32(47844), v5)
+		t5 := m.fn917(v1, v2, i32(48262), v5)
 		mem = m.memory
 		v4 = t5
 	}
@@ -52184,10 +52000,10 @@ l0:
 	t8 := v5
 	v3 = v0 + i32(892)
 	store32(mem, uint64(uint32(t8))+16, uint32(v3))
-	t9 := m.fn956(v3)
+	t9 := m.fn959(v3)
 	mem = m.memory
 	store32(mem, uint64(uint32(v5))+20, uint32(t9))
-	t10 := int32(load32(mem, uint32(v0+i32(4768))))
+	t10 := int32(load32(mem, uint32(v0+i32(4816))))
 	t11 := v5
 	v9 = t10
 	store32(mem, uint64(uint32(t11))+24, uint32(v9))
@@ -52200,7 +52016,7 @@ l0:
 		if v9 == 0 {
 			goto l1
 		}
-		t13 := m.fn956(v9)
+		t13 := m.fn959(v9)
 		mem = m.memory
 		v6 = t13
 	}
@@ -52208,7 +52024,7 @@ l1:
 	v2 = v2 - v3
 	v3 = v1 + v3
 	store32(mem, uint32(v5+i32(28)), uint32(v6))
-	t14 := int32(load32(mem, uint32(v0+i32(2368))))
+	t14 := int32(load32(mem, uint32(v0+i32(2416))))
 	t15 := v5
 	v4 = t14
 	store32(mem, uint64(uint32(t15))+32, uint32(v4))
@@ -52219,7 +52035,7 @@ l1:
 		v4 = i32(0)
 		goto l3
 	l2:
-		t16 := m.fn956(v4)
+		t16 := m.fn959(v4)
 		mem = m.memory
 		v4 = t16
 	}
@@ -52238,23 +52054,23 @@ func (m *Module) fn607(v0, v1, v2 int32) {
 	{
 		{
 			{
-				t1 := m.fn958(v1, i32(47780), i32(6))
+				t1 := m.fn961(v1, i32(48198), i32(6))
 				mem = m.memory
 				if t1 != 0 {
 					goto l0
 				}
-				v4 = i32(38890)
+				v4 = i32(39308)
 				goto l1
 			}
 		l0:
 			v4 = i32(9905)
-			t2 := m.fn964(v1, i32(9919))
+			t2 := m.fn967(v1, i32(9919))
 			mem = m.memory
 			if t2 != 0 {
 				goto l1
 			}
-			v4 = i32(36752)
-			t3 := m.fn964(v1, i32(11018))
+			v4 = i32(37170)
+			t3 := m.fn967(v1, i32(11018))
 			mem = m.memory
 			if t3 == 0 {
 				goto l2
@@ -52268,7 +52084,7 @@ func (m *Module) fn607(v0, v1, v2 int32) {
 		mem = m.memory
 		{
 			{
-				v6 = v0 + i32(4568)
+				v6 = v0 + i32(4616)
 				t6 := int32(mem[uint32(v6)])
 				if t6 == 0 {
 					goto l3
@@ -52276,7 +52092,7 @@ func (m *Module) fn607(v0, v1, v2 int32) {
 				store32(mem, uint64(uint32(v3))+24, uint32(v6))
 				store32(mem, uint64(uint32(v3))+20, uint32(i32(4011)))
 				store32(mem, uint64(uint32(v3))+16, uint32(v4))
-				t7 := m.fn913(v3+i32(32), i32(384), i32(16439), v3+i32(16))
+				t7 := m.fn917(v3+i32(32), i32(384), i32(16450), v3+i32(16))
 				mem = m.memory
 				v0 = t7
 				goto l4
@@ -52297,7 +52113,7 @@ func (m *Module) fn607(v0, v1, v2 int32) {
 			v0 = i32(0)
 		l7:
 			{
-				t12 := m.fn958(v6, i32(16797), i32(2))
+				t12 := m.fn961(v6, i32(16808), i32(2))
 				mem = m.memory
 				if t12 == 0 {
 					goto l2
@@ -52339,18 +52155,18 @@ func (m *Module) fn607(v0, v1, v2 int32) {
 			if uint32(v6) <= uint32(v0+i32(1)) {
 				goto l2
 			}
-			t19 := m.fn956(v5)
+			t19 := m.fn959(v5)
 			mem = m.memory
 			v0 = t19
 			if uint32(v0) > uint32(i32(64)) {
 				goto l2
 			}
-			m.fn580(v3+i32(416), i32(65), v5, v0, i32(50416))
+			m.fn580(v3+i32(416), i32(65), v5, v0, i32(50832))
 			mem = m.memory
 			store32(mem, uint32(v3), uint32(v4))
 			store32(mem, uint64(uint32(v3))+8, uint32(v3+i32(496)))
 			store32(mem, uint64(uint32(v3))+4, uint32(v3+i32(416)))
-			t20 := m.fn913(v3+i32(32), i32(384), i32(16374), v3)
+			t20 := m.fn917(v3+i32(32), i32(384), i32(16385), v3)
 			mem = m.memory
 			v0 = t20
 		}
@@ -52372,13 +52188,13 @@ func (m *Module) fn608(v0, v1, v2, v3, v4, v5 int32) {
 	v6 = t0 - i32(160)
 	m.g0 = v6
 	t2 := v6 + i32(32)
-	p1 := i32(48082)
+	p1 := i32(48500)
 	if v3 != 0 {
 		p1 = v3
 	}
 	t3 := m.fn447(v5)
 	m.fn587(t2, p1, t3)
-	m.fn589(v0+i32(5392), v6+i32(32))
+	m.fn589(v0+i32(5440), v6+i32(32))
 	v7 = i32(0)
 	v8 = i32(0)
 	mem := m.memory
@@ -52388,7 +52204,7 @@ func (m *Module) fn608(v0, v1, v2, v3, v4, v5 int32) {
 			goto l0
 		}
 		store32(mem, uint32(v6), uint32(v6+i32(32)))
-		t5 := m.fn913(v1, v2, i32(47844), v6)
+		t5 := m.fn917(v1, v2, i32(48262), v6)
 		mem = m.memory
 		v8 = t5
 	}
@@ -52398,10 +52214,10 @@ l0:
 	store32(mem, uint64(uint32(t6))+16, uint32(v9))
 	t7 := int64(load64(mem, uint64(uint32(v5))+8))
 	store64(mem, uint64(uint32(v6))+8, uint64(t7))
-	t8 := m.fn956(v9)
+	t8 := m.fn959(v9)
 	mem = m.memory
 	store32(mem, uint32(v6+i32(20)), uint32(t8))
-	t9 := int32(load32(mem, uint32(v0+i32(2368))))
+	t9 := int32(load32(mem, uint32(v0+i32(2416))))
 	t10 := v6
 	v9 = t9
 	store32(mem, uint64(uint32(t10))+24, uint32(v9))
@@ -52411,7 +52227,7 @@ l0:
 		if v9 == 0 {
 			goto l1
 		}
-		t11 := m.fn956(v9)
+		t11 := m.fn959(v9)
 		mem = m.memory
 		v7 = t11
 	}
@@ -52429,19 +52245,19 @@ func (m *Module) fn609(v0, v1, v2 int32) {
 	t1 := int32(load32(m.memory, uint64(uint32(v1))+28))
 	t2 := v3 + i32(208)
 	v1 = t1
-	p3 := i32(48082)
+	p3 := i32(48500)
 	if v1 != 0 {
 		p3 = v1
 	}
 	m.fn587(t2, p3, v2)
-	m.fn589(v0+i32(5392), v3+i32(208))
+	m.fn589(v0+i32(5440), v3+i32(208))
 	{
 		t4 := int32(m.memory[uint64(uint32(v3))+208])
 		if t4 == 0 {
 			goto l0
 		}
 		store32(m.memory, uint32(v3), uint32(v3+i32(208)))
-		_ = m.fn913(v3+i32(16), i32(192), i32(47844), v3)
+		_ = m.fn917(v3+i32(16), i32(192), i32(48262), v3)
 	}
 l0:
 	m.g0 = v3 + i32(336)
@@ -52466,7 +52282,7 @@ func (m *Module) fn610(v0 int32) {
 		t7 := int32(load32(mem, uint32(t6)))
 		t8 := m.t0[uint(t7)].(func(int32) int64)(t5)
 		t9 := v1 + i32(96)
-		t10 := v0 + i32(1904)
+		t10 := v0 + i32(1920)
 		t11 := t4 << 1
 		v2 = t8
 		v3 = t11 + v2 + i64(50000)
@@ -52482,7 +52298,7 @@ func (m *Module) fn611(v0 int32) {
 	mem := m.memory
 	t0 := int32(load32(mem, uint32(v0)))
 	t1 := int32(load32(mem, uint64(uint32(t0))+40))
-	m.fn330(t1+i32(96), v0+i32(1904))
+	m.fn330(t1+i32(96), v0+i32(1920))
 	mem = m.memory
 	v1 = v0 + i32(1692)
 	t2 := int32(load32(mem, uint32(v1)))
@@ -52492,15 +52308,15 @@ func (m *Module) fn611(v0 int32) {
 		goto l0
 	}
 	store32(mem, uint64(uint32(v2))+212, uint32(i32(0)))
-	m.fn45(v2)
+	m.fn46(v2)
 	mem = m.memory
 l0:
 	store32(mem, uint64(uint32(v0))+1688, uint32(i32(0)))
 }
 func (m *Module) fn612(v0, v1 int32) {
 	mem := m.memory
-	store32(mem, uint64(uint32(v0))+248, uint32(v1))
-	store32(mem, uint32(v0+i32(244)), uint32(i32(101)))
+	store32(mem, uint64(uint32(v0))+264, uint32(v1))
+	store32(mem, uint32(v0+i32(260)), uint32(i32(101)))
 }
 func (m *Module) fn613(v0 int32, v1 int64) {
 	var v2, v3, v4, v5 int32
@@ -52508,27 +52324,27 @@ func (m *Module) fn613(v0 int32, v1 int64) {
 	t0 := m.g0
 	v2 = t0 - i32(192)
 	m.g0 = v2
-	v3 = v0 + i32(-1904)
+	v3 = v0 + i32(-1920)
 	mem := m.memory
 	{
 		{
-			v0 = v0 + i32(-216)
+			v0 = v0 + i32(-232)
 			t1 := int32(load32(mem, uint32(v0)))
 			v4 = t1
 			if v4 != i32(1) {
 				goto l0
 			}
-			t2 := m.fn468(v3, i32(50440), v0+i32(8), v2, i32(192))
+			t2 := m.fn468(v3, i32(50856), v0+i32(8), v2, i32(192))
 			mem = m.memory
 			t3 := v0
 			v5 = t2
 			store32(mem, uint64(uint32(t3))+4, uint32(v5))
 			if v5 != 0 {
 				store32(mem, uint64(uint32(v5))+212, uint32(v0))
-				_ = m.fn44(v5, i32(102))
+				_ = m.fn45(v5, i32(102))
 				mem = m.memory
 				t5 := int32(load32(mem, uint64(uint32(v0))+4))
-				_ = m.fn43(t5, i32(103))
+				_ = m.fn44(t5, i32(103))
 				mem = m.memory
 				store32(mem, uint32(v0), uint32(i32(2)))
 				t7 := int32(load32(mem, uint32(v3)))
@@ -52542,7 +52358,7 @@ func (m *Module) fn613(v0 int32, v1 int64) {
 				t13 := m.t0[uint(t12)].(func(int32) int64)(t10)
 				mem = m.memory
 				t14 := v3 + i32(96)
-				t15 := v0 + i32(216)
+				t15 := v0 + i32(232)
 				v7 = t13
 				v6 = v7 + v6*i64(1000)
 				p16 := v6
@@ -52564,14 +52380,14 @@ func (m *Module) fn613(v0 int32, v1 int64) {
 			goto l3
 		}
 		store32(mem, uint64(uint32(v5))+212, uint32(i32(0)))
-		m.fn45(v5)
+		m.fn46(v5)
 		mem = m.memory
 	l3:
 		store32(mem, uint32(v0), uint32(i32(4)))
 		if v4 != i32(3) {
 			goto l2
 		}
-		t18 := int32(load32(mem, uint64(uint32(v0))+248))
+		t18 := int32(load32(mem, uint64(uint32(v0))+264))
 		m.t0[uint(t18)].(func(int32))(v3)
 	}
 l2:
@@ -52594,7 +52410,7 @@ func (m *Module) fn614(v0, v1 int32) {
 		t4 := int32(load32(mem, uint32(v2)))
 		t5 := int32(load32(mem, uint32(t4)))
 		t6 := m.t0[uint(t5)].(func(int32) int64)(t3)
-		m.fn331(v2+i32(96), v0+i32(216), t6)
+		m.fn331(v2+i32(96), v0+i32(232), t6)
 	}
 }
 func (m *Module) fn615(v0, v1 int32) {
@@ -52627,7 +52443,7 @@ func (m *Module) fn615(v0, v1 int32) {
 		t6 := int32(load32(mem, uint32(v0)))
 		t7 := int32(load32(mem, uint32(t6)))
 		t8 := m.t0[uint(t7)].(func(int32) int64)(t5)
-		m.fn331(v0+i32(96), v3+i32(216), t8)
+		m.fn331(v0+i32(96), v3+i32(232), t8)
 	}
 l0:
 	m.g0 = v2 + i32(192)
@@ -52640,7 +52456,7 @@ func (m *Module) fn616(v0 int32) {
 		if t0 == 0 {
 			return
 		}
-		t1 := m.fn512(v0, i32(104), i32(0), i32(50452), i32(14))
+		t1 := m.fn512(v0, i32(104), i32(0), i32(50868), i32(14))
 		mem = m.memory
 		if t1 != 0 {
 			return
@@ -52654,7 +52470,7 @@ func (m *Module) fn616(v0 int32) {
 		t6 := int32(load32(mem, uint32(v0)))
 		t7 := int32(load32(mem, uint32(t6)))
 		t8 := m.t0[uint(t7)].(func(int32) int64)(t5)
-		m.fn331(v0+i32(96), v1+i32(216), t8)
+		m.fn331(v0+i32(96), v1+i32(232), t8)
 	}
 }
 func (m *Module) fn617(v0, v1, v2 int32) {
@@ -52680,13 +52496,13 @@ func (m *Module) fn617(v0, v1, v2 int32) {
 				goto l3
 			case 1:
 				t2 := int32(load32(mem, uint64(uint32(v1))+28))
-				t3 := m.fn582(t2, i32(38394))
+				t3 := m.fn582(t2, i32(38812))
 				mem = m.memory
 				if t3 != 0 {
 					goto l1
 				}
 				t4 := int32(load32(mem, uint64(uint32(v1))+28))
-				t5 := m.fn582(t4, i32(37512))
+				t5 := m.fn582(t4, i32(37930))
 				mem = m.memory
 				if t5 == 0 {
 					goto l3
@@ -52705,7 +52521,7 @@ func (m *Module) fn617(v0, v1, v2 int32) {
 		t10 := int32(load32(mem, uint32(t9)))
 		t11 := m.t0[uint(t10)].(func(int32) int64)(t8)
 		t12 := v1 + i32(96)
-		t13 := v0 + i32(216)
+		t13 := v0 + i32(232)
 		v4 = t11
 		v5 = v4 + i64(1000)
 		p14 := v5
@@ -52723,7 +52539,7 @@ func (m *Module) fn618(v0, v1 int32) int32 {
 	v3 = i32(0)
 	mem := m.memory
 	memory_zero(mem, uint32(v0), uint32(i32(1668)))
-	v4 = i32(14818)
+	v4 = i32(14829)
 	{
 		t1 := int32(mem[uint32(v1)])
 		switch t1 + i32(-34) {
@@ -52732,7 +52548,7 @@ func (m *Module) fn618(v0, v1 int32) int32 {
 		default:
 			{
 				{
-					t2 := m.fn957(v1, i32(43859), i32(8))
+					t2 := m.fn960(v1, i32(44277), i32(8))
 					mem = m.memory
 					if t2 != 0 {
 						goto l2
@@ -52743,7 +52559,7 @@ func (m *Module) fn618(v0, v1 int32) int32 {
 			l2:
 				v3 = i32(0)
 				{
-					t3 := m.fn957(v1, i32(43849), i32(9))
+					t3 := m.fn960(v1, i32(44267), i32(9))
 					mem = m.memory
 					if t3 != 0 {
 						goto l4
@@ -52753,7 +52569,7 @@ func (m *Module) fn618(v0, v1 int32) int32 {
 				}
 			l4:
 				{
-					t4 := m.fn957(v1, i32(0xaacc), i32(9))
+					t4 := m.fn960(v1, i32(44142), i32(9))
 					mem = m.memory
 					if t4 != 0 {
 						goto l5
@@ -52763,7 +52579,7 @@ func (m *Module) fn618(v0, v1 int32) int32 {
 				}
 			l5:
 				{
-					t5 := m.fn957(v1, i32(43805), i32(10))
+					t5 := m.fn960(v1, i32(44223), i32(10))
 					mem = m.memory
 					if t5 != 0 {
 						goto l6
@@ -52772,8 +52588,8 @@ func (m *Module) fn618(v0, v1 int32) int32 {
 					goto l3
 				}
 			l6:
-				v4 = i32(43734)
-				t6 := m.fn957(v1, i32(43797), i32(7))
+				v4 = i32(44152)
+				t6 := m.fn960(v1, i32(44215), i32(7))
 				mem = m.memory
 				if t6 != 0 {
 					goto l0
@@ -52784,14 +52600,14 @@ func (m *Module) fn618(v0, v1 int32) int32 {
 		l3:
 			t7 := v0
 			v4 = v4 << 3
-			t8 := int32(load32(mem, uint32(v4+i32(50484))))
+			t8 := int32(load32(mem, uint32(v4+i32(50900))))
 			v5 = t8
 			store32(mem, uint32(t7), uint32(v5))
-			t9 := int32(load32(mem, uint32(v4+i32(50480))))
-			t10 := m.fn956(t9)
+			t9 := int32(load32(mem, uint32(v4+i32(50896))))
+			t10 := m.fn959(t9)
 			mem = m.memory
 			v6 = v1 + t10
-			t11 := m.fn953(v6, i32(47346))
+			t11 := m.fn956(v6, i32(47764))
 			mem = m.memory
 			v1 = t11
 			{
@@ -52803,15 +52619,15 @@ func (m *Module) fn618(v0, v1 int32) int32 {
 					if t12 == i32(47) {
 						goto l8
 					}
-					t13 := m.fn938(v6, i32(64), v1)
+					t13 := m.fn942(v6, i32(64), v1)
 					mem = m.memory
 					if t13 != 0 {
 						goto l8
 					}
 				}
 			l7:
-				v4 = i32(39808)
-				t14 := m.fn949(v6+v1, i32(64))
+				v4 = i32(40226)
+				t14 := m.fn952(v6+v1, i32(64))
 				mem = m.memory
 				if t14 != 0 {
 					goto l0
@@ -52832,12 +52648,12 @@ func (m *Module) fn618(v0, v1 int32) int32 {
 						goto l10
 					}
 				}
-				t16 := m.fn938(v6, i32(58), v3)
+				t16 := m.fn942(v6, i32(58), v3)
 				mem = m.memory
 				v1 = t16
 				store32(mem, uint64(uint32(v2))+68, uint32(v3))
 				store32(mem, uint64(uint32(v2))+64, uint32(v6))
-				t17 := int64(load64(mem, uint64(uint32(i32(0)))+50520))
+				t17 := int64(load64(mem, uint64(uint32(i32(0)))+50936))
 				store64(mem, uint64(uint32(v2))+328, uint64(t17))
 				if v1 == 0 {
 					goto l11
@@ -52848,7 +52664,7 @@ func (m *Module) fn618(v0, v1 int32) int32 {
 			l11:
 				t18 := int64(load64(mem, uint64(uint32(v2))+64))
 				store64(mem, uint64(uint32(v2))+56, uint64(t18))
-				v4 = i32(45168)
+				v4 = i32(45586)
 				t19 := v2 + i32(56)
 				v1 = v0 + i32(372)
 				t20 := m.fn619(t19, v1, i32(512))
@@ -52858,7 +52674,7 @@ func (m *Module) fn618(v0, v1 int32) int32 {
 				}
 				t21 := int64(load64(mem, uint64(uint32(v2))+328))
 				store64(mem, uint64(uint32(v2))+48, uint64(t21))
-				v4 = i32(45219)
+				v4 = i32(45637)
 				t22 := v2 + i32(48)
 				v5 = v0 + i32(884)
 				t23 := m.fn619(t22, v5, i32(512))
@@ -52871,7 +52687,7 @@ func (m *Module) fn618(v0, v1 int32) int32 {
 					if t24 != 0 {
 						goto l12
 					}
-					v4 = i32(44820)
+					v4 = i32(45238)
 					if v3 != 0 {
 						goto l0
 					}
@@ -52879,14 +52695,14 @@ func (m *Module) fn618(v0, v1 int32) int32 {
 					if t25&i32(255) != 0 {
 						goto l0
 					}
-					v4 = i32(47306)
+					v4 = i32(47724)
 					goto l0
 				}
 			l12:
 				if v3 != 0 {
 					goto l13
 				}
-				v4 = i32(47306)
+				v4 = i32(47724)
 				goto l0
 			l13:
 				v6 = v6 + v3 + i32(1)
@@ -52896,7 +52712,7 @@ func (m *Module) fn618(v0, v1 int32) int32 {
 		l9:
 			{
 				if v5 != i32(2) {
-					t41 := m.fn953(v6, i32(47346))
+					t41 := m.fn956(v6, i32(47764))
 					mem = m.memory
 					t42 := v2
 					v3 = t41
@@ -52911,7 +52727,7 @@ func (m *Module) fn618(v0, v1 int32) int32 {
 								goto l22
 							}
 							{
-								t44 := m.fn938(v6, i32(93), v3)
+								t44 := m.fn942(v6, i32(93), v3)
 								mem = m.memory
 								v4 = t44
 								if v4 != 0 {
@@ -52924,12 +52740,12 @@ func (m *Module) fn618(v0, v1 int32) int32 {
 									v7 = v4 + i32(1)
 									goto l24
 								}
-								v4 = i32(47263)
+								v4 = i32(47681)
 								goto l0
 							}
 						}
 					l22:
-						t47 := m.fn938(v6, i32(58), v3)
+						t47 := m.fn942(v6, i32(58), v3)
 						mem = m.memory
 						t48 := v2
 						v1 = t47
@@ -52945,7 +52761,7 @@ func (m *Module) fn618(v0, v1 int32) int32 {
 					if v1 != 0 {
 						t50 := int64(load64(mem, uint64(uint32(v2))+328))
 						store64(mem, uint64(uint32(v2))+40, uint64(t50))
-						v4 = i32(31253)
+						v4 = i32(31530)
 						t51 := v2 + i32(40)
 						v5 = v0 + i32(4)
 						t52 := m.fn619(t51, v5, i32(256))
@@ -52953,7 +52769,7 @@ func (m *Module) fn618(v0, v1 int32) int32 {
 						if t52 == 0 {
 							goto l0
 						}
-						v4 = i32(39524)
+						v4 = i32(39942)
 						t53 := m.fn503(v5, v2+i32(64), i32(256))
 						mem = m.memory
 						if t53 == 0 {
@@ -52968,10 +52784,10 @@ func (m *Module) fn618(v0, v1 int32) int32 {
 							v4 = v0 + i32(5)
 						l28:
 							{
-								t55 := fn977(v1 & i32(255))
+								t55 := fn980(v1 & i32(255))
 								mem = m.memory
 								if t55 != 0 {
-									v4 = i32(27286)
+									v4 = i32(27297)
 									goto l0
 								}
 								t56 := int32(mem[uint32(v4)])
@@ -52984,8 +52800,8 @@ func (m *Module) fn618(v0, v1 int32) int32 {
 							}
 						}
 					l26:
-						v4 = i32(27286)
-						t57 := m.fn949(v5, i32(32))
+						v4 = i32(27297)
+						t57 := m.fn952(v5, i32(32))
 						mem = m.memory
 						if t57 != 0 {
 							goto l0
@@ -52997,14 +52813,14 @@ func (m *Module) fn618(v0, v1 int32) int32 {
 							if v6 == 0 {
 								goto l29
 							}
-							v4 = i32(47285)
+							v4 = i32(47703)
 							t58 := int32(mem[uint32(v7)])
 							if t58 != i32(58) {
 								goto l0
 							}
 							v1 = i32(0)
 							store32(mem, uint64(uint32(v0))+260, uint32(i32(0)))
-							v4 = i32(44878)
+							v4 = i32(45296)
 							v3 = v6 + i32(-1)
 							if v3 == 0 {
 								goto l0
@@ -53034,7 +52850,7 @@ func (m *Module) fn618(v0, v1 int32) int32 {
 							}
 						}
 					l29:
-						v4 = i32(35057)
+						v4 = i32(35475)
 						t61 := int32(mem[uint32(v8)])
 						v1 = t61
 						if v1 == i32(35) {
@@ -53049,7 +52865,7 @@ func (m *Module) fn618(v0, v1 int32) int32 {
 							p63 = 1
 						}
 						v1 = t62 + p63
-						t64 := m.fn956(v1)
+						t64 := m.fn959(v1)
 						mem = m.memory
 						v3 = t64
 						if v3 == 0 {
@@ -53059,7 +52875,7 @@ func (m *Module) fn618(v0, v1 int32) int32 {
 						store32(mem, uint64(uint32(v0))+368, uint32(i32(0)))
 					l31:
 						{
-							v4 = i32(27634)
+							v4 = i32(27645)
 							t65 := int32(mem[uint32(v1)])
 							v5 = t65
 							if uint32((v5+i32(-58))&i32(255)) < uint32(i32(246)) {
@@ -53079,10 +52895,10 @@ func (m *Module) fn618(v0, v1 int32) int32 {
 							goto l31
 						}
 					}
-					v4 = i32(30026)
+					v4 = i32(30303)
 					goto l0
 				}
-				t27 := m.fn949(v6, i32(63))
+				t27 := m.fn952(v6, i32(63))
 				mem = m.memory
 				v3 = t27
 				store32(mem, uint64(uint32(v2))+64, uint32(v6))
@@ -53090,7 +52906,7 @@ func (m *Module) fn618(v0, v1 int32) int32 {
 					if v3 != 0 {
 						goto l15
 					}
-					t28 := m.fn956(v6)
+					t28 := m.fn959(v6)
 					mem = m.memory
 					v1 = t28
 					goto l16
@@ -53109,7 +52925,7 @@ func (m *Module) fn618(v0, v1 int32) int32 {
 				}
 				t30 := int64(load64(mem, uint64(uint32(v2))+64))
 				store64(mem, uint64(uint32(v2))+32, uint64(t30))
-				v4 = i32(31287)
+				v4 = i32(31564)
 				t31 := v2 + i32(32)
 				v1 = v0 + i32(264)
 				t32 := m.fn619(t31, v1, i32(104))
@@ -53126,10 +52942,10 @@ func (m *Module) fn618(v0, v1 int32) int32 {
 					v4 = v0 + i32(265)
 				l19:
 					{
-						t34 := fn977(v1 & i32(255))
+						t34 := fn980(v1 & i32(255))
 						mem = m.memory
 						if t34 != 0 {
-							v4 = i32(27323)
+							v4 = i32(27334)
 							goto l0
 						}
 						t35 := int32(mem[uint32(v4)])
@@ -53145,8 +52961,8 @@ func (m *Module) fn618(v0, v1 int32) int32 {
 				if v3 == 0 {
 					goto l20
 				}
-				v4 = i32(28825)
-				t36 := m.fn958(v3, i32(39254), i32(4))
+				v4 = i32(28972)
+				t36 := m.fn961(v3, i32(39672), i32(4))
 				mem = m.memory
 				if t36 != 0 {
 					goto l0
@@ -53156,7 +52972,7 @@ func (m *Module) fn618(v0, v1 int32) int32 {
 					goto l0
 				}
 				v1 = v3 + i32(4)
-				t38 := m.fn956(v1)
+				t38 := m.fn959(v1)
 				mem = m.memory
 				v3 = t38
 				if v3 == 0 {
@@ -53166,7 +52982,7 @@ func (m *Module) fn618(v0, v1 int32) int32 {
 				store32(mem, uint64(uint32(v0))+368, uint32(i32(0)))
 			l21:
 				{
-					v4 = i32(27634)
+					v4 = i32(27645)
 					t39 := int32(mem[uint32(v1)])
 					v5 = t39
 					if uint32((v5+i32(-58))&i32(255)) < uint32(i32(246)) {
@@ -53203,13 +53019,13 @@ l20:
 				goto l33
 			}
 			store32(mem, uint32(v2), uint32(v0+i32(264)))
-			_ = m.fn913(v1, i32(272), i32(16797), v2)
+			_ = m.fn917(v1, i32(272), i32(16808), v2)
 			mem = m.memory
 			goto l34
 		}
 	l33:
 		v4 = v0 + i32(4)
-		t69 := m.fn949(v4, i32(58))
+		t69 := m.fn952(v4, i32(58))
 		mem = m.memory
 		v6 = t69
 		t70 := int32(load32(mem, uint64(uint32(v0))+260))
@@ -53220,7 +53036,7 @@ l20:
 		if v6 != 0 {
 			p71 = i32(10305)
 		}
-		_ = m.fn913(t72, i32(272), p71, v2+i32(16))
+		_ = m.fn917(t72, i32(272), p71, v2+i32(16))
 	}
 l34:
 	v4 = i32(0)
@@ -53268,7 +53084,7 @@ func (m *Module) fn619(v0, v1, v2 int32) int32 {
 				if uint32(v2&i32(255)) <= uint32(i32(9)) {
 					goto l3
 				}
-				t5 := fn978(v7)
+				t5 := fn981(v7)
 				mem = m.memory
 				v2 = t5 << 24
 				p6 := i32(-1)
@@ -53285,7 +53101,7 @@ func (m *Module) fn619(v0, v1, v2 int32) int32 {
 				if uint32(v7&i32(255)) <= uint32(i32(9)) {
 					goto l4
 				}
-				t8 := fn978(v8)
+				t8 := fn981(v8)
 				mem = m.memory
 				v7 = t8 << 24
 				p9 := i32(-1)
@@ -53357,7 +53173,7 @@ func (m *Module) fn621(v0, v1 int32) int32 {
 			if v3 != i32(2) {
 				goto l1
 			}
-			t4 := m.fn951(v0+i32(264), v1+i32(264))
+			t4 := m.fn954(v0+i32(264), v1+i32(264))
 			mem = m.memory
 			var p5 int32
 			if t4 == 0 {
@@ -53371,7 +53187,7 @@ func (m *Module) fn621(v0, v1 int32) int32 {
 		if t6 != t7 {
 			goto l0
 		}
-		t8 := m.fn947(v0+i32(4), v1+i32(4))
+		t8 := m.fn951(v0+i32(4), v1+i32(4))
 		var p9 int32
 		if t8 == 0 {
 			p9 = 1
@@ -53390,16 +53206,16 @@ func (m *Module) fn622(v0 int32) int32 {
 			goto l0
 		}
 		v2 = v0 + i32(4)
-		t1 := m.fn947(v2, i32(10615))
+		t1 := m.fn951(v2, i32(10615))
 		if t1 == 0 {
 			goto l0
 		}
-		t2 := m.fn951(v2, i32(39990))
+		t2 := m.fn954(v2, i32(40408))
 		if t2 == 0 {
 			goto l0
 		}
 		{
-			t3 := m.fn958(v2, i32(44709), i32(4))
+			t3 := m.fn961(v2, i32(45127), i32(4))
 			if t3 == 0 {
 				goto l1
 			}
@@ -53407,7 +53223,7 @@ func (m *Module) fn622(v0 int32) int32 {
 		}
 	l1:
 		{
-			t4 := m.fn963(v2, i32(39460))
+			t4 := m.fn966(v2, i32(39878))
 			v3 = t4
 			if uint32(v3+i32(-4)) >= uint32(i32(-3)) {
 				goto l2
@@ -53431,7 +53247,7 @@ func (m *Module) fn622(v0 int32) int32 {
 				goto l3
 			}
 			v1 = i32(0)
-			t6 := m.fn958(v2, i32(39635), i32(3))
+			t6 := m.fn961(v2, i32(40053), i32(3))
 			if t6 > i32(0) {
 				goto l0
 			}
@@ -53448,7 +53264,7 @@ func (m *Module) fn622(v0 int32) int32 {
 	l5:
 		{
 			v2 = v0 + i32(5)
-			t8 := m.fn963(v2, i32(39460))
+			t8 := m.fn966(v2, i32(39878))
 			v0 = t8
 			if uint32(v0+i32(-4)) >= uint32(i32(-3)) {
 				goto l6
@@ -53472,7 +53288,7 @@ func (m *Module) fn622(v0 int32) int32 {
 				goto l7
 			}
 			v1 = i32(0)
-			t10 := m.fn958(v2, i32(39635), i32(3))
+			t10 := m.fn961(v2, i32(40053), i32(3))
 			if t10 > i32(0) {
 				goto l0
 			}
@@ -53489,7 +53305,7 @@ func (m *Module) fn622(v0 int32) int32 {
 	l9:
 		{
 			v2 = v0 + i32(1)
-			t12 := m.fn963(v2, i32(39460))
+			t12 := m.fn966(v2, i32(39878))
 			v0 = t12
 			if uint32(v0+i32(-4)) >= uint32(i32(-3)) {
 				goto l10
@@ -53513,7 +53329,7 @@ func (m *Module) fn622(v0 int32) int32 {
 				goto l11
 			}
 			v1 = i32(0)
-			t14 := m.fn958(v2, i32(39635), i32(3))
+			t14 := m.fn961(v2, i32(40053), i32(3))
 			if t14 > i32(0) {
 				goto l0
 			}
@@ -53530,7 +53346,7 @@ func (m *Module) fn622(v0 int32) int32 {
 	l13:
 		{
 			v2 = v0 + i32(1)
-			t16 := m.fn963(v2, i32(39460))
+			t16 := m.fn966(v2, i32(39878))
 			v0 = t16
 			if uint32(v0+i32(-4)) >= uint32(i32(-3)) {
 				goto l14
@@ -53551,7 +53367,7 @@ func (m *Module) fn622(v0 int32) int32 {
 				goto l15
 			}
 			v1 = i32(0)
-			t18 := m.fn958(v2, i32(39635), i32(3))
+			t18 := m.fn961(v2, i32(40053), i32(3))
 			if t18 > i32(0) {
 				goto l0
 			}
@@ -53580,7 +53396,7 @@ func (m *Module) fn623(v0, v1 int32) int32 {
 		}
 		t2 := int32(load32(mem, uint32(v0)))
 		t3 := int32(load32(mem, uint32(v1)))
-		t4 := m.fn939(t2, t3, v3)
+		t4 := m.fn943(t2, t3, v3)
 		var p5 int32
 		if t4 == 0 {
 			p5 = 1
@@ -53597,7 +53413,7 @@ func (m *Module) fn624(v0, v1, v2 int32) int32 {
 	m.g0 = v3
 	mem := m.memory
 	store32(mem, uint64(uint32(v3))+16, uint32(v1))
-	t1 := m.fn914(v0, i32(47730), v3+i32(16))
+	t1 := m.fn918(v0, i32(48148), v3+i32(16))
 	mem = m.memory
 	v4 = v0 + t1
 	{
@@ -53638,7 +53454,7 @@ func (m *Module) fn624(v0, v1, v2 int32) int32 {
 		store32(mem, uint64(uint32(v3))+8, uint32(v1))
 		store32(mem, uint32(v3), uint32(i32(151)))
 		store32(mem, uint64(uint32(v3))+4, uint32(v3+i32(32)))
-		t5 := m.fn914(v4, i32(10120), v3)
+		t5 := m.fn918(v4, i32(10120), v3)
 		v0 = t5
 	}
 l1:
@@ -53655,29 +53471,29 @@ func (m *Module) fn625(v0, v1, v2, v3 int32) int32 {
 	{
 		{
 			{
-				t1 := m.fn958(v2, i32(44709), i32(4))
+				t1 := m.fn961(v2, i32(45127), i32(4))
 				mem = m.memory
 				if t1 == 0 {
 					goto l0
 				}
-				t2 := m.fn958(v2, i32(39279), i32(10))
+				t2 := m.fn961(v2, i32(39697), i32(10))
 				mem = m.memory
 				if t2 == 0 {
 					goto l0
 				}
-				t3 := m.fn958(v2, i32(39290), i32(6))
+				t3 := m.fn961(v2, i32(39708), i32(6))
 				mem = m.memory
 				if t3 != 0 {
 					goto l1
 				}
 			}
 		l0:
-			t4 := m.fn962(v2, i32(58))
+			t4 := m.fn965(v2, i32(58))
 			mem = m.memory
 			v2 = t4
 			store32(mem, uint64(uint32(v4))+20, uint32(v3))
 			store32(mem, uint64(uint32(v4))+16, uint32(v2))
-			_ = m.fn913(v4+i32(48), i32(1024), i32(16221), v4+i32(16))
+			_ = m.fn917(v4+i32(48), i32(1024), i32(16232), v4+i32(16))
 			mem = m.memory
 			v2 = v4 + i32(48)
 			goto l2
@@ -53689,7 +53505,7 @@ func (m *Module) fn625(v0, v1, v2, v3 int32) int32 {
 		}
 		store32(mem, uint64(uint32(v4))+36, uint32(v3))
 		store32(mem, uint64(uint32(v4))+32, uint32(v2))
-		_ = m.fn913(v4+i32(48), i32(1024), i32(16230), v4+i32(32))
+		_ = m.fn917(v4+i32(48), i32(1024), i32(16241), v4+i32(32))
 		mem = m.memory
 		v2 = v4 + i32(48)
 	}
@@ -53697,7 +53513,7 @@ l2:
 	v3 = v0 + i32(1)
 	{
 		{
-			t8 := m.fn703(v4+i32(1072), v2, i32(1024), i32(47336))
+			t8 := m.fn703(v4+i32(1072), v2, i32(1024), i32(47754))
 			mem = m.memory
 			v0 = t8 - (v4 + i32(1072))
 			if uint32(v0) > uint32(i32(72)) {
@@ -53733,7 +53549,7 @@ l2:
 		store32(mem, uint64(uint32(v4))+8, uint32(v1))
 		store32(mem, uint32(v4), uint32(i32(63)))
 		store32(mem, uint64(uint32(v4))+4, uint32(v4+i32(1072)))
-		t11 := m.fn914(v3, i32(10120), v4)
+		t11 := m.fn918(v3, i32(10120), v4)
 		v0 = t11
 	}
 l4:
@@ -53910,7 +53726,7 @@ l1:
 				v11 = i32(1)
 				{
 					t9 := int32(int8(mem[uint32(v6)]))
-					t10 := m.fn938(i32(9337), t9, i32(3))
+					t10 := m.fn942(i32(9337), t9, i32(3))
 					mem = m.memory
 					if t10 != 0 {
 						goto l18
@@ -53927,7 +53743,7 @@ l1:
 						v8 = v8 + i32(-1)
 						v1 = v10 + i32(1)
 						t11 := int32(int8(mem[uint32(v10)]))
-						t12 := m.fn938(i32(9337), t11, i32(3))
+						t12 := m.fn942(i32(9337), t11, i32(3))
 						mem = m.memory
 						if t12 != 0 {
 							goto l20
@@ -53965,7 +53781,7 @@ l1:
 								goto l24
 							}
 							t16 := int32(load32(mem, uint32(v8)))
-							t17 := m.fn939(t16, v6, v1)
+							t17 := m.fn943(t16, v6, v1)
 							mem = m.memory
 							if t17 == 0 {
 								goto l25
@@ -54072,7 +53888,7 @@ l3:
 				goto l2
 			}
 		l1:
-			t3 := m.fn956(v8)
+			t3 := m.fn959(v8)
 			mem = m.memory
 			v9 = t3
 		}
@@ -54112,7 +53928,7 @@ func (m *Module) fn628(v0, v1 int32) {
 		}
 	l0:
 		t2 := int32(load32(mem, uint64(uint32(v1))+8))
-		t3 := m.fn956(t2)
+		t3 := m.fn959(t2)
 		mem = m.memory
 		v3 = t3
 	}
@@ -54516,20 +54332,20 @@ func (m *Module) fn630(v0, v1, v2 int32) int32 {
 				}
 				store32(mem, uint64(uint32(t5))+108, uint32(p4))
 				t7 := v3
-				p6 := i32(38378)
+				p6 := i32(38796)
 				if v5 != 0 {
-					p6 = i32(39055)
+					p6 = i32(39473)
 				}
 				store32(mem, uint64(uint32(t7))+20, uint32(p6))
 				t8 := v3 + i32(112)
-				v6 = i32(50288) + v4<<3
+				v6 = i32(50704) + v4<<3
 				p9 := v6
 				if v5 != 0 {
 					p9 = v6 + i32(4)
 				}
 				t10 := int32(load32(mem, uint32(p9)))
 				v6 = t10
-				t11 := m.fn956(v6)
+				t11 := m.fn959(v6)
 				mem = m.memory
 				store32(mem, uint32(t8), uint32(t11))
 				store32(mem, uint32(v3+i32(24)), uint32(v6))
@@ -54756,9 +54572,9 @@ func (m *Module) fn630(v0, v1, v2 int32) int32 {
 					v2 = v3 + i32(8) + v2<<2
 					t53 := int32(load32(mem, uint32(v1)))
 					t55 := v2 + i32(12)
-					p54 := i32(43712)
+					p54 := i32(44130)
 					if t53 == i32(2) {
-						p54 = i32(41809)
+						p54 = i32(42227)
 					}
 					store32(mem, uint32(t55), uint32(p54))
 					store32(mem, uint32(v2+i32(100)), uint32(i32(1)))
@@ -54785,25 +54601,25 @@ func (m *Module) fn630(v0, v1, v2 int32) int32 {
 					t58 := int32(mem[uint64(uint32(v1))+56])
 					if t58 != i32(2) {
 						store32(mem, uint64(uint32(v3))+8, uint32(i32(1)))
-						store32(mem, uint64(uint32(v3))+20, uint32(i32(38758)))
+						store32(mem, uint64(uint32(v3))+20, uint32(i32(39176)))
 						v2 = i32(4)
 						v6 = i32(0)
 						goto l24
 					}
-					store32(mem, uint32(v3+i32(24)), uint32(i32(36606)))
+					store32(mem, uint32(v3+i32(24)), uint32(i32(37024)))
 					store64(mem, uint32(v3+i32(112)), uint64(i64(0x400000004)))
-					store32(mem, uint32(v3+i32(28)), uint32(i32(38808)))
-					store32(mem, uint32(v3+i32(32)), uint32(i32(29449)))
+					store32(mem, uint32(v3+i32(28)), uint32(i32(39226)))
+					store32(mem, uint32(v3+i32(32)), uint32(i32(29596)))
 					v2 = i32(6)
 					store32(mem, uint64(uint32(v3))+108, uint32(i32(6)))
-					store32(mem, uint64(uint32(v3))+20, uint32(i32(36762)))
+					store32(mem, uint64(uint32(v3))+20, uint32(i32(37180)))
 					store32(mem, uint64(uint32(v3))+8, uint32(i32(4)))
 					v6 = i32(3)
 					goto l24
 				case 0:
 					store32(mem, uint32(v3+i32(24)), uint32(v11+i32(64)))
 					store32(mem, uint64(uint32(v3))+108, uint32(i32(4)))
-					store32(mem, uint64(uint32(v3))+20, uint32(i32(37538)))
+					store32(mem, uint64(uint32(v3))+20, uint32(i32(0x9444)))
 					store32(mem, uint64(uint32(v3))+8, uint32(i32(2)))
 					t59 := int32(load32(mem, uint64(uint32(v11))+60))
 					v2 = t59
@@ -54813,15 +54629,15 @@ func (m *Module) fn630(v0, v1, v2 int32) int32 {
 					store32(mem, uint32(v3+i32(24)), uint32(v11+i32(64)))
 					t60 := int32(load32(mem, uint64(uint32(v1))+8))
 					store32(mem, uint32(v3+i32(28)), uint32(t60))
-					store32(mem, uint32(v3+i32(32)), uint32(i32(36510)))
-					store32(mem, uint32(v3+i32(36)), uint32(i32(36507)))
+					store32(mem, uint32(v3+i32(32)), uint32(i32(36928)))
+					store32(mem, uint32(v3+i32(36)), uint32(i32(36925)))
 					store32(mem, uint64(uint32(v3))+108, uint32(i32(3)))
 					t61 := int32(load32(mem, uint64(uint32(v11))+60))
 					store32(mem, uint32(v3+i32(112)), uint32(t61))
 					store64(mem, uint32(v3+i32(120)), uint64(i64(0x200000002)))
 					t62 := int32(load32(mem, uint64(uint32(v1))+12))
 					store32(mem, uint32(v3+i32(116)), uint32(t62))
-					store32(mem, uint64(uint32(v3))+20, uint32(i32(36789)))
+					store32(mem, uint64(uint32(v3))+20, uint32(i32(37207)))
 					store32(mem, uint64(uint32(v3))+8, uint32(i32(5)))
 					store32(mem, uint64(uint32(v3))+340, uint32(i32(1)))
 					t63 := int64(load32(mem, uint64(uint32(v1))+16))
@@ -54913,7 +54729,7 @@ func (m *Module) fn630(v0, v1, v2 int32) int32 {
 				store32(mem, uint32(v3+i32(8)+v6<<2+i32(100)), uint32(v2))
 				goto l32
 			}
-			m.fn823(i32(29410), i32(36103), i32(344), i32(33990))
+			m.fn827(i32(29557), i32(36521), i32(344), i32(34408))
 			mem = m.memory
 			panic("unreachable")
 		l2:
@@ -54930,42 +54746,42 @@ func (m *Module) fn630(v0, v1, v2 int32) int32 {
 				}
 				store32(mem, uint64(uint32(t196))+108, uint32(p195))
 				t198 := v3
-				p197 := i32(38378)
+				p197 := i32(38796)
 				if v5 != 0 {
-					p197 = i32(39055)
+					p197 = i32(39473)
 				}
 				store32(mem, uint64(uint32(t198))+20, uint32(p197))
 				t199 := v3 + i32(112)
-				v10 = i32(50288) + v4<<3
+				v10 = i32(50704) + v4<<3
 				p200 := v10
 				if v5 != 0 {
 					p200 = v10 + i32(4)
 				}
 				t201 := int32(load32(mem, uint32(p200)))
 				v10 = t201
-				t202 := m.fn956(v10)
+				t202 := m.fn959(v10)
 				mem = m.memory
 				store32(mem, uint32(t199), uint32(t202))
 				store32(mem, uint32(v3+i32(24)), uint32(v10))
 				store32(mem, uint32(v3+i32(116)), uint32(i32(1)))
-				store32(mem, uint32(v3+i32(28)), uint32(i32(39988)))
-				t203 := m.fn956(v6)
+				store32(mem, uint32(v3+i32(28)), uint32(i32(40406)))
+				t203 := m.fn959(v6)
 				mem = m.memory
 				t204 := v3 + i32(120)
 				v13 = t203
 				store32(mem, uint32(t204), uint32(v13))
 				store32(mem, uint32(v3+i32(32)), uint32(v6))
 				store32(mem, uint32(v3+i32(132)), uint32(i32(1)))
-				store32(mem, uint32(v3+i32(44)), uint32(i32(41809)))
+				store32(mem, uint32(v3+i32(44)), uint32(i32(42227)))
 				t205 := int32(load32(mem, uint64(uint32(v2))+16))
 				t206 := v3 + i32(136)
 				v2 = t205
-				t207 := m.fn956(v2)
+				t207 := m.fn959(v2)
 				mem = m.memory
 				store32(mem, uint32(t206), uint32(t207))
 				store32(mem, uint32(v3+i32(48)), uint32(v2))
 				v2 = i32(13)
-				v10 = i32(29456)
+				v10 = i32(29603)
 				goto l70
 			}
 			v6 = i32(0)
@@ -54978,20 +54794,20 @@ func (m *Module) fn630(v0, v1, v2 int32) int32 {
 			}
 			store32(mem, uint64(uint32(t78))+108, uint32(p77))
 			t80 := v3
-			p79 := i32(38378)
+			p79 := i32(38796)
 			if v5 != 0 {
-				p79 = i32(39055)
+				p79 = i32(39473)
 			}
 			store32(mem, uint64(uint32(t80))+20, uint32(p79))
 			t81 := v3 + i32(112)
-			v11 = i32(50288) + v4<<3
+			v11 = i32(50704) + v4<<3
 			p82 := v11
 			if v5 != 0 {
 				p82 = v11 + i32(4)
 			}
 			t83 := int32(load32(mem, uint32(p82)))
 			v11 = t83
-			t84 := m.fn956(v11)
+			t84 := m.fn959(v11)
 			mem = m.memory
 			store32(mem, uint32(t81), uint32(t84))
 			store32(mem, uint32(v3+i32(24)), uint32(v11))
@@ -55046,7 +54862,7 @@ func (m *Module) fn630(v0, v1, v2 int32) int32 {
 				}
 				t95 := int32(load32(mem, uint64(uint32(v2))+20))
 				v6 = t95
-				t96 := m.fn956(v6)
+				t96 := m.fn959(v6)
 				mem = m.memory
 				v11 = t96
 				v10 = v3 + i32(8) + v13<<2
@@ -55405,13 +55221,13 @@ func (m *Module) fn630(v0, v1, v2 int32) int32 {
 										t168 := int32(load32(mem, uint32(v1)))
 										t169 := v11 + i32(12)
 										v10 = t168
-										p170 := i32(43712)
+										p170 := i32(44130)
 										if v10 == i32(3) {
-											p170 = i32(39988)
+											p170 = i32(40406)
 										}
 										p171 := p170
 										if v10 == i32(2) {
-											p171 = i32(41809)
+											p171 = i32(42227)
 										}
 										store32(mem, uint32(t169), uint32(p171))
 										store32(mem, uint32(v11+i32(100)), uint32(i32(1)))
@@ -55424,7 +55240,7 @@ func (m *Module) fn630(v0, v1, v2 int32) int32 {
 										}
 										t174 := int32(load32(mem, uint64(uint32(v2))+16))
 										v2 = t174
-										t175 := m.fn956(v2)
+										t175 := m.fn959(v2)
 										mem = m.memory
 										v10 = t175
 										v11 = v3 + i32(8) + v11<<2
@@ -55435,7 +55251,7 @@ func (m *Module) fn630(v0, v1, v2 int32) int32 {
 									}
 									t161 := int32(load32(mem, uint64(uint32(v2))+16))
 									v2 = t161
-									t162 := m.fn956(v2)
+									t162 := m.fn959(v2)
 									mem = m.memory
 									v6 = t162
 									t163 := int32(load32(mem, uint64(uint32(v3))+8))
@@ -55452,9 +55268,9 @@ func (m *Module) fn630(v0, v1, v2 int32) int32 {
 								v2 = t156
 								v11 = t157 + v2<<2
 								t159 := v11 + i32(12)
-								p158 := i32(43712)
+								p158 := i32(44130)
 								if v6 == i32(2) {
-									p158 = i32(41809)
+									p158 = i32(42227)
 								}
 								store32(mem, uint32(t159), uint32(p158))
 								store32(mem, uint32(v11+i32(100)), uint32(i32(1)))
@@ -55570,7 +55386,7 @@ func (m *Module) fn630(v0, v1, v2 int32) int32 {
 					}
 					t192 := int32(load32(mem, uint64(uint32(v2))+16))
 					v2 = t192
-					t193 := m.fn956(v2)
+					t193 := m.fn959(v2)
 					mem = m.memory
 					v10 = t193
 					v6 = v3 + i32(8) + v6<<2
@@ -55589,19 +55405,19 @@ func (m *Module) fn630(v0, v1, v2 int32) int32 {
 		v2 = t208
 		memory_zero(mem, uint32(v3+i32(8)|i32(4)), uint32(i32(400)))
 		store32(mem, uint64(uint32(v3))+108, uint32(i32(3)))
-		store32(mem, uint64(uint32(v3))+20, uint32(i32(36789)))
-		t209 := m.fn956(v2)
+		store32(mem, uint64(uint32(v3))+20, uint32(i32(37207)))
+		t209 := m.fn959(v2)
 		mem = m.memory
 		store32(mem, uint32(v3+i32(112)), uint32(t209))
 		store32(mem, uint32(v3+i32(24)), uint32(v2))
-		store32(mem, uint32(v3+i32(28)), uint32(i32(29456)))
+		store32(mem, uint32(v3+i32(28)), uint32(i32(29603)))
 		store64(mem, uint32(v3+i32(116)), uint64(i64(0x20000000d)))
-		store32(mem, uint32(v3+i32(32)), uint32(i32(36510)))
+		store32(mem, uint32(v3+i32(32)), uint32(i32(36928)))
 		v2 = i32(1)
 		v11 = i32(6)
-		v10 = i32(41809)
+		v10 = i32(42227)
 		v13 = i32(2)
-		v6 = i32(36507)
+		v6 = i32(36925)
 	}
 l70:
 	store32(mem, uint32(v3+i32(124)), uint32(v13))
@@ -55696,40 +55512,40 @@ func (m *Module) fn631(v0, v1 int32) {
 	t19 := int32(load32(mem, uint64(uint32(t18))+8))
 	t20 := v0 + i32(391)
 	v2 = t19
-	t21 := int32(mem[uint32(v2&i32(15)+i32(50528))])
+	t21 := int32(mem[uint32(v2&i32(15)+i32(50944))])
 	mem[uint32(t20)] = byte(t21)
-	t22 := int32(mem[uint32(int32(uint32(v2)>>28)+i32(50528))])
+	t22 := int32(mem[uint32(int32(uint32(v2)>>28)+i32(50944))])
 	mem[uint32(v0+i32(384))] = byte(t22)
-	t23 := int32(mem[uint32(int32(uint32(v2)>>4)&i32(15)+i32(50528))])
+	t23 := int32(mem[uint32(int32(uint32(v2)>>4)&i32(15)+i32(50944))])
 	mem[uint32(v0+i32(390))] = byte(t23)
-	t24 := int32(mem[uint32(int32(uint32(v2)>>8)&i32(15)+i32(50528))])
+	t24 := int32(mem[uint32(int32(uint32(v2)>>8)&i32(15)+i32(50944))])
 	mem[uint32(v0+i32(389))] = byte(t24)
-	t25 := int32(mem[uint32(int32(uint32(v2)>>12)&i32(15)+i32(50528))])
+	t25 := int32(mem[uint32(int32(uint32(v2)>>12)&i32(15)+i32(50944))])
 	mem[uint32(v0+i32(388))] = byte(t25)
-	t26 := int32(mem[uint32(int32(uint32(v2)>>16)&i32(15)+i32(50528))])
+	t26 := int32(mem[uint32(int32(uint32(v2)>>16)&i32(15)+i32(50944))])
 	mem[uint32(v0+i32(387))] = byte(t26)
-	t27 := int32(mem[uint32(int32(uint32(v2)>>20)&i32(15)+i32(50528))])
+	t27 := int32(mem[uint32(int32(uint32(v2)>>20)&i32(15)+i32(50944))])
 	mem[uint32(v0+i32(386))] = byte(t27)
-	t28 := int32(mem[uint32(int32(uint32(v2)>>24)&i32(15)+i32(50528))])
+	t28 := int32(mem[uint32(int32(uint32(v2)>>24)&i32(15)+i32(50944))])
 	mem[uint32(v0+i32(385))] = byte(t28)
 	t29 := int32(load32(mem, uint32(v1+i32(40))))
 	t30 := v0 + i32(399)
 	v2 = t29
-	t31 := int32(mem[uint32(v2&i32(15)+i32(50528))])
+	t31 := int32(mem[uint32(v2&i32(15)+i32(50944))])
 	mem[uint32(t30)] = byte(t31)
-	t32 := int32(mem[uint32(int32(uint32(v2)>>28)+i32(50528))])
+	t32 := int32(mem[uint32(int32(uint32(v2)>>28)+i32(50944))])
 	mem[uint32(v0+i32(392))] = byte(t32)
-	t33 := int32(mem[uint32(int32(uint32(v2)>>4)&i32(15)+i32(50528))])
+	t33 := int32(mem[uint32(int32(uint32(v2)>>4)&i32(15)+i32(50944))])
 	mem[uint32(v0+i32(398))] = byte(t33)
-	t34 := int32(mem[uint32(int32(uint32(v2)>>8)&i32(15)+i32(50528))])
+	t34 := int32(mem[uint32(int32(uint32(v2)>>8)&i32(15)+i32(50944))])
 	mem[uint32(v0+i32(397))] = byte(t34)
-	t35 := int32(mem[uint32(int32(uint32(v2)>>12)&i32(15)+i32(50528))])
+	t35 := int32(mem[uint32(int32(uint32(v2)>>12)&i32(15)+i32(50944))])
 	mem[uint32(v0+i32(396))] = byte(t35)
-	t36 := int32(mem[uint32(int32(uint32(v2)>>16)&i32(15)+i32(50528))])
+	t36 := int32(mem[uint32(int32(uint32(v2)>>16)&i32(15)+i32(50944))])
 	mem[uint32(v0+i32(395))] = byte(t36)
-	t37 := int32(mem[uint32(int32(uint32(v2)>>20)&i32(15)+i32(50528))])
+	t37 := int32(mem[uint32(int32(uint32(v2)>>20)&i32(15)+i32(50944))])
 	mem[uint32(v0+i32(394))] = byte(t37)
-	t38 := int32(mem[uint32(int32(uint32(v2)>>24)&i32(15)+i32(50528))])
+	t38 := int32(mem[uint32(int32(uint32(v2)>>24)&i32(15)+i32(50944))])
 	mem[uint32(v0+i32(393))] = byte(t38)
 	t39 := int32(load32(mem, uint32(v0)))
 	t40 := v0
@@ -55849,7 +55665,7 @@ func (m *Module) fn633(v0 int32) int32 {
 			}
 		l0:
 			v1 = i32(-13)
-			t2 := m.fn814()
+			t2 := m.fn817()
 			mem = m.memory
 			t3 := int32(load32(mem, uint32(v0+i32(8))))
 			if t2 != t3 {
@@ -55886,7 +55702,7 @@ func (m *Module) fn633(v0 int32) int32 {
 		}
 	l3:
 		v3 = i32(-14)
-		t9 := m.fn814()
+		t9 := m.fn817()
 		mem = m.memory
 		t10 := int32(load32(mem, uint32(v0+i32(8))))
 		if t9 == t10 {
@@ -55907,7 +55723,7 @@ func (m *Module) fn634(v0, v1, v2 int32) int32 {
 		if v2 != i32(-1) {
 			goto l0
 		}
-		t0 := m.fn956(v1)
+		t0 := m.fn959(v1)
 		v2 = t0
 	}
 l0:
@@ -55942,7 +55758,7 @@ l0:
 			}
 		l2:
 			v2 = i32(-13)
-			t3 := m.fn814()
+			t3 := m.fn817()
 			mem = m.memory
 			t4 := int32(load32(mem, uint32(v0+i32(8))))
 			if t3 != t4 {
@@ -55979,7 +55795,7 @@ l0:
 		}
 	l5:
 		v3 = i32(-14)
-		t10 := m.fn814()
+		t10 := m.fn817()
 		mem = m.memory
 		t11 := int32(load32(mem, uint32(v0+i32(8))))
 		if t10 == t11 {
@@ -56010,7 +55826,7 @@ func (m *Module) fn635(v0, v1 int32) {
 			goto l1
 		}
 	l0:
-		t2 := m.fn836()
+		t2 := m.fn840()
 		mem = m.memory
 		v4 = v3 - t2
 		p3 := v4
@@ -56056,14 +55872,14 @@ l6:
 				if t12&i32(3) == 0 {
 					goto l4
 				}
-				v15 = i32(28674)
+				v15 = i32(28821)
 				v3 = i64(-1)
 				goto l5
 			}
 		l4:
 			t13 := int64(load64(mem, uint32(v8+i32(360))))
 			v3 = t13
-			v15 = i32(48082)
+			v15 = i32(48500)
 			if uint32(v13) < uint32(i32(4)) {
 				goto l5
 			}
@@ -56084,7 +55900,7 @@ l6:
 		store64(mem, uint32(v8+i32(55664)), uint64(v3))
 		store32(mem, uint32(v8+i32(55656)), uint32(v11))
 		store32(mem, uint32(v8+i32(55652)), uint32(v13))
-		store32(mem, uint32(v8+i32(55648)), uint32(v14+v7*i32(5712)+i32(1404)))
+		store32(mem, uint32(v8+i32(55648)), uint32(v14+v7*i32(5760)+i32(1404)))
 		v9 = v9 + i32(32)
 		v8 = v10 + i32(1)
 		t19 := int32(mem[uint32(v12)])
@@ -56210,7 +56026,7 @@ func (m *Module) fn636(v0, v1, v2, v3 int32) int32 {
 	v4 = t0 - i32(32)
 	m.g0 = v4
 	v5 = v0 + v1*i32(1400)
-	v6 = i32(32913)
+	v6 = i32(33190)
 	mem := m.memory
 	switch v2 + i32(-4) {
 	case 1:
@@ -56256,7 +56072,7 @@ func (m *Module) fn636(v0, v1, v2, v3 int32) int32 {
 		goto l1
 	case 3:
 		v6 = v5 + i32(824)
-		t10 := m.fn836()
+		t10 := m.fn840()
 		mem = m.memory
 		t11 := v6
 		v7 = t10
@@ -56267,8 +56083,8 @@ func (m *Module) fn636(v0, v1, v2, v3 int32) int32 {
 		mem = m.memory
 		v6 = t13
 		t14 := int32(load32(mem, uint64(uint32(v0))+55056))
-		v2 = t14 + v1*i32(5712)
-		t15 := int64(load64(mem, uint32(v2+i32(3888))))
+		v2 = t14 + v1*i32(5760)
+		t15 := int64(load64(mem, uint32(v2+i32(3936))))
 		v9 = t15
 		t16 := int64(load32(mem, uint32(v0+i32(276))))
 		v10 = t16
@@ -56278,11 +56094,11 @@ func (m *Module) fn636(v0, v1, v2, v3 int32) int32 {
 		v12 = t18
 		t19 := int64(load64(mem, uint32(v5+i32(880))))
 		v13 = t19
-		t20 := int32(load32(mem, uint32(v6<<2+i32(50548))))
-		t21 := int32(mem[uint32(v2+i32(3824))])
+		t20 := int32(load32(mem, uint32(v6<<2+i32(50964))))
+		t21 := int32(mem[uint32(v2+i32(3872))])
 		t22 := v4 + i32(16)
 		v6 = t21
-		p23 := i32(48082)
+		p23 := i32(48500)
 		if v6 != 0 {
 			p23 = t20
 		}
@@ -56315,13 +56131,13 @@ func (m *Module) fn636(v0, v1, v2, v3 int32) int32 {
 			p33 = 1
 		}
 		v5 = p33
-		p34 := i32(28574)
+		p34 := i32(28721)
 		if v5 != 0 {
-			p34 = i32(28555)
+			p34 = i32(28702)
 		}
-		p35 := i32(28521)
+		p35 := i32(28668)
 		if v5 != 0 {
-			p35 = i32(28500)
+			p35 = i32(28647)
 		}
 		p36 := p35
 		if v6 != 0 {
@@ -56329,10 +56145,10 @@ func (m *Module) fn636(v0, v1, v2, v3 int32) int32 {
 		}
 		store32(mem, uint32(t28), uint32(p36))
 		v6 = v0 + v1*i32(96) + i32(56672)
-		_ = m.fn913(v6, i32(96), i32(16198), v4)
+		_ = m.fn917(v6, i32(96), i32(16209), v4)
 		goto l1
 	default:
-		v6 = i32(48082)
+		v6 = i32(48500)
 	}
 l1:
 	m.g0 = v4 + i32(32)
@@ -56389,8 +56205,8 @@ l1:
 		v9 = v4 + i32(55652)
 		store64(mem, uint32(v9), uint64(i64(0)))
 		v4 = v4 + i32(55648)
-		store32(mem, uint32(v4), uint32(v8+v3*i32(5712)+i32(1404)))
-		t8 := m.fn836()
+		store32(mem, uint32(v4), uint32(v8+v3*i32(5760)+i32(1404)))
+		t8 := m.fn840()
 		mem = m.memory
 		m.fn638(v0, v3, v4, i64(0), t8)
 		mem = m.memory
@@ -56409,7 +56225,7 @@ l1:
 		}
 	}
 l0:
-	t12 := m.fn836()
+	t12 := m.fn840()
 	mem = m.memory
 	t13 := m.fn166(v0+i32(264), t12)
 	mem = m.memory
@@ -56532,7 +56348,7 @@ func (m *Module) fn639(v0, v1, v2 int32) {
 		}
 		v4 = v0 + i32(56672)
 		v5 = v0 + i32(880)
-		v6 = i32(3888)
+		v6 = i32(3936)
 		v7 = v3 + i32(16)
 		v8 = i32(0)
 	l4:
@@ -56547,7 +56363,7 @@ func (m *Module) fn639(v0, v1, v2 int32) {
 				store32(mem, uint32(t3), uint32(v9+i32(1)))
 				t4 := int64(load64(mem, uint32(v5)))
 				v10 = t4
-				t5 := m.fn836()
+				t5 := m.fn840()
 				mem = m.memory
 				v11 = t5
 				v9 = v0 + v9<<5
@@ -56560,8 +56376,8 @@ func (m *Module) fn639(v0, v1, v2 int32) {
 				v15 = v9 + i32(55664)
 				store64(mem, uint32(v15), uint64(i64(-1)))
 				v9 = v9 + i32(55648)
-				store32(mem, uint32(v9), uint32(v14+v6+i32(-2484)))
-				t7 := m.fn836()
+				store32(mem, uint32(v9), uint32(v14+v6+i32(-2532)))
+				t7 := m.fn840()
 				mem = m.memory
 				m.fn638(v0, v8, v9, i64(0), t7)
 				mem = m.memory
@@ -56608,7 +56424,7 @@ func (m *Module) fn639(v0, v1, v2 int32) {
 				v10 = t17
 				t18 := int64(load64(mem, uint32(v5)))
 				v11 = t18
-				store32(mem, uint32(v7), uint32(i32(48082)))
+				store32(mem, uint32(v7), uint32(i32(48500)))
 				t19 := int64(uint64(v16) / uint64(i64(1000000)))
 				store64(mem, uint64(uint32(v3))+8, uint64(t19+i64(1)))
 				t20 := int64(uint64(v19*v10+i64(999)) / uint64(i64(1000)))
@@ -56631,26 +56447,26 @@ func (m *Module) fn639(v0, v1, v2 int32) {
 					p26 = 1
 				}
 				v9 = p26
-				p27 := i32(28574)
+				p27 := i32(28721)
 				if v9 != 0 {
-					p27 = i32(28555)
+					p27 = i32(28702)
 				}
-				p28 := i32(28521)
+				p28 := i32(28668)
 				if v9 != 0 {
-					p28 = i32(28500)
+					p28 = i32(28647)
 				}
 				p29 := p28
 				if v13 != 0 {
 					p29 = p27
 				}
 				store32(mem, uint32(t21), uint32(p29))
-				_ = m.fn913(v4, i32(96), i32(16198), v3)
+				_ = m.fn917(v4, i32(96), i32(16209), v3)
 				mem = m.memory
 				store32(mem, uint32(v12), uint32(v4))
 			}
 		l1:
 			v4 = v4 + i32(96)
-			v6 = v6 + i32(5712)
+			v6 = v6 + i32(5760)
 			v5 = v5 + i32(1400)
 			v8 = v8 + i32(1)
 			t31 := int32(load32(mem, uint64(uint32(v0))+328))
@@ -56671,7 +56487,7 @@ func (m *Module) fn640(v0, v1 int32) int32 {
 		if uint32((t0+i32(-1))&i32(255)) > uint32(i32(3)) {
 			goto l0
 		}
-		t1 := m.fn836()
+		t1 := m.fn840()
 		mem = m.memory
 		t2 := m.fn641(v0+i32(80), t1)
 		mem = m.memory
@@ -56897,7 +56713,7 @@ func (m *Module) fn642(v0, v1, v2 int32) {
 	v4 = t2
 	t3 := int32(mem[uint32(v0+i32(292))])
 	v5 = t3
-	t4 := m.fn836()
+	t4 := m.fn840()
 	mem = m.memory
 	v6 = t4
 	t5 := v4
@@ -57278,7 +57094,7 @@ func (m *Module) fn645(v0 int32) {
 			return
 		}
 		t1 := int32(load32(mem, uint32(v0)))
-		t2 := m.fn836()
+		t2 := m.fn840()
 		t3 := t1 + i32(360)
 		t4 := v1
 		v2 = t2
@@ -57317,7 +57133,7 @@ func (m *Module) fn647(v0, v1 int32) {
 			goto l0
 		}
 		v3 = v0 + i32(4)
-		t1 := m.fn956(v3)
+		t1 := m.fn959(v3)
 		mem = m.memory
 		v4 = t1
 		m.fn648(v0, v1, i32(0))
@@ -57333,11 +57149,11 @@ func (m *Module) fn647(v0, v1 int32) {
 			if v6 == 0 {
 				goto l0
 			}
-			t4 := m.fn956(v3)
+			t4 := m.fn959(v3)
 			mem = m.memory
 			v5 = t4
 			store32(mem, uint32(v2), uint32(v6))
-			_ = m.fn913(v0+v5+i32(4), i32(1024)-v5, i32(16795), v2)
+			_ = m.fn917(v0+v5+i32(4), i32(1024)-v5, i32(16806), v2)
 			mem = m.memory
 			t6 := int32(load32(mem, uint32(v0)))
 			v5 = t6
@@ -57486,7 +57302,7 @@ func (m *Module) fn648(v0, v1, v2 int32) {
 			v8 = v8 + i32(1)
 			goto l1
 		l2:
-			t4 := m.fn956(v5)
+			t4 := m.fn959(v5)
 			mem = m.memory
 			v4 = t4
 			t5 := int32(load32(mem, uint32(v9)))
@@ -57502,12 +57318,12 @@ func (m *Module) fn648(v0, v1, v2 int32) {
 			store32(mem, uint64(uint32(v3))+20, uint32(v10))
 			store32(mem, uint64(uint32(v3))+16, uint32(v11))
 			t10 := v3
-			p9 := i32(48082)
+			p9 := i32(48500)
 			if v12 != 0 {
-				p9 = i32(47878)
+				p9 = i32(48296)
 			}
 			store32(mem, uint64(uint32(t10))+24, uint32(p9))
-			_ = m.fn913(v0+v4+i32(4), i32(1024)-v4, i32(16155), v3+i32(16))
+			_ = m.fn917(v0+v4+i32(4), i32(1024)-v4, i32(16166), v3+i32(16))
 			mem = m.memory
 			t12 := int32(load32(mem, uint32(v1)))
 			v4 = t12
@@ -57522,11 +57338,11 @@ func (m *Module) fn648(v0, v1, v2 int32) {
 			goto l0
 		}
 		v7 = v0 + i32(4)
-		t13 := m.fn956(v7)
+		t13 := m.fn959(v7)
 		mem = m.memory
 		v6 = t13
 		store32(mem, uint32(v3), uint32(v8))
-		_ = m.fn913(v7+v6, i32(1024)-v6, i32(34910), v3)
+		_ = m.fn917(v7+v6, i32(1024)-v6, i32(35328), v3)
 	}
 l0:
 	m.g0 = v3 + i32(32)
@@ -57623,7 +57439,7 @@ func (m *Module) fn649(v0, v1 int32) int32 {
 				v5 = v7
 			}
 		l8:
-			t12 := m.fn956(v0 + i32(4))
+			t12 := m.fn959(v0 + i32(4))
 			mem = m.memory
 			v4 = t12
 			if v2 == 0 {
@@ -57668,19 +57484,19 @@ func (m *Module) fn650(v0, v1, v2 int32) int32 {
 	t1 := int32(load32(m.memory, uint64(uint32(v2))+24))
 	t2 := m.fn397(t1)
 	v2 = t2
-	t3 := m.fn956(v0 + i32(4))
+	t3 := m.fn959(v0 + i32(4))
 	v4 = t3
 	{
 		if v1 != 0 {
 			goto l0
 		}
-		v5 = i32(47800)
+		v5 = i32(48218)
 		goto l1
 	l0:
 		t4 := int32(m.memory[uint32(v1+v0+i32(3))])
-		p5 := i32(47800)
+		p5 := i32(48218)
 		if t4 == i32(46) {
-			p5 = i32(47801)
+			p5 = i32(48219)
 		}
 		v5 = p5
 	}
@@ -57690,24 +57506,24 @@ l1:
 		if v2 == 0 {
 			goto l2
 		}
-		t6 := m.fn964(v0+v1+i32(4), v2)
+		t6 := m.fn967(v0+v1+i32(4), v2)
 		if t6 != 0 {
 			goto l2
 		}
 		v6 = i32(0)
 		p7 := v5
 		if uint32(v4) > uint32(v1) {
-			p7 = i32(47787)
+			p7 = i32(48205)
 		}
 		v1 = p7
-		t8 := m.fn956(v1)
-		t9 := m.fn956(v2)
+		t8 := m.fn959(v1)
+		t9 := m.fn959(v2)
 		if uint32(t8+v4+t9) > uint32(i32(1023)) {
 			goto l2
 		}
 		store32(m.memory, uint64(uint32(v3))+4, uint32(v2))
 		store32(m.memory, uint32(v3), uint32(v1))
-		_ = m.fn913(v0+v4+i32(4), i32(1024)-v4, i32(16193), v3)
+		_ = m.fn917(v0+v4+i32(4), i32(1024)-v4, i32(16204), v3)
 		v6 = i32(1)
 	}
 l2:
@@ -57726,7 +57542,7 @@ func (m *Module) fn651(v0, v1, v2, v3, v4, v5 int32) int32 {
 		if v3 != i32(-1) {
 			goto l0
 		}
-		t1 := m.fn956(v2)
+		t1 := m.fn959(v2)
 		v3 = t1
 	}
 l0:
@@ -57741,7 +57557,7 @@ l0:
 			goto l1
 		}
 		t3 := int32(load32(mem, uint64(uint32(v6))+92))
-		t4 := m.fn406(t3, i32(-1), i32(38312), i32(0))
+		t4 := m.fn406(t3, i32(-1), i32(38730), i32(0))
 		mem = m.memory
 		v5 = t4
 	}
@@ -57757,7 +57573,7 @@ l1:
 				if v1 != 0 {
 					goto l3
 				}
-				t6 := m.fn406(v5, i32(-1), i32(39192), i32(0))
+				t6 := m.fn406(v5, i32(-1), i32(39610), i32(0))
 				mem = m.memory
 				v5 = t6
 				goto l4
@@ -57899,7 +57715,7 @@ l1:
 			l14:
 				{
 					store32(mem, uint32(v6), uint32(v4+i32(-1)))
-					t37 := m.fn913(v9, i32(4), i32(10313), v6)
+					t37 := m.fn917(v9, i32(4), i32(10313), v6)
 					mem = m.memory
 					v5 = t37
 					store32(mem, uint32(v2), uint32(v8))
@@ -58027,7 +57843,7 @@ func (m *Module) fn654(v0, v1, v2, v3 int32) {
 		if v5+t3*i32(12)+i32(136) != v3 {
 			goto l0
 		}
-		t4 := m.fn836()
+		t4 := m.fn840()
 		mem = m.memory
 		v6 = t4
 		t5 := int32(load32(mem, uint64(uint32(v5))+68))
@@ -58059,7 +57875,7 @@ func (m *Module) fn655(v0 int32) {
 		}
 		t0 := int32(mem[uint64(uint32(v0))+65])
 		if t0 != 0 {
-			m.fn823(i32(47644), i32(36087), i32(226), i32(33847))
+			m.fn827(i32(0xbbbe), i32(36505), i32(226), i32(34265))
 			panic("unreachable")
 		}
 		{
@@ -58086,7 +57902,7 @@ func (m *Module) fn655(v0 int32) {
 				goto l4
 			}
 		l3:
-			t6 := m.fn814()
+			t6 := m.fn817()
 			mem = m.memory
 			t7 := int32(load32(mem, uint32(v1+i32(8))))
 			if t6 == t7 {
@@ -58133,7 +57949,7 @@ func (m *Module) fn655(v0 int32) {
 	}
 	return
 l4:
-	m.fn823(i32(47452), i32(36087), i32(228), i32(33847))
+	m.fn827(i32(47870), i32(36505), i32(228), i32(34265))
 	panic("unreachable")
 }
 func (m *Module) fn656(v0 int32, v1 int64, v2, v3 int32) int32 {
@@ -58350,7 +58166,7 @@ func (m *Module) fn661(v0 int32) int32 {
 			}
 		l1:
 			v1 = i32(-13)
-			t3 := m.fn814()
+			t3 := m.fn817()
 			mem = m.memory
 			t4 := int32(load32(mem, uint32(v2+i32(8))))
 			if t3 != t4 {
@@ -58539,7 +58355,7 @@ func (m *Module) fn668(v0, v1, v2 int32) int32 {
 			default:
 				goto l0
 			case 0:
-				_ = m.fn406(v2, i32(-5), i32(31047), i32(0))
+				_ = m.fn406(v2, i32(-5), i32(31324), i32(0))
 				t6 := int32(load32(m.memory, uint32(v5+i32(40))))
 				t7 := int32(load32(m.memory, uint64(uint32(v5))+36))
 				m.fn639(v0, t6|t7, v3)
@@ -58550,7 +58366,7 @@ func (m *Module) fn668(v0, v1, v2 int32) int32 {
 				store32(m.memory, uint32(v2), uint32(i32(-6)))
 				goto l3
 			case 1:
-				_ = m.fn406(v2, i32(-6), i32(35169), i32(0))
+				_ = m.fn406(v2, i32(-6), i32(35587), i32(0))
 			}
 		}
 	l3:
@@ -58562,9 +58378,9 @@ l0:
 	return v4
 }
 func (m *Module) fn669(v0, v1, v2, v3, v4, v5, v6 int32) int32 {
-	var v7, v8, v9, v10, v11, v12 int32
+	var v7, v8, v9, v10, v11 int32
 	t0 := m.g0
-	v7 = t0 - i32(320)
+	v7 = t0 - i32(304)
 	m.g0 = v7
 	mem := m.memory
 	{
@@ -58592,21 +58408,21 @@ func (m *Module) fn669(v0, v1, v2, v3, v4, v5, v6 int32) int32 {
 		store64(mem, uint32(v8+i32(16)), uint64(i64(0)))
 		store64(mem, uint32(v8+i32(8)), uint64(i64(0)))
 		{
-			t3 := m.fn398(v0, v7+i32(28), v1, v2, v6)
+			t3 := m.fn398(v0, v7+i32(12), v1, v2, v6)
 			mem = m.memory
 			v1 = t3
 			if v1 != 0 {
 				goto l2
 			}
-			t4 := int32(load32(mem, uint64(uint32(v7))+28))
+			t4 := int32(load32(mem, uint64(uint32(v7))+12))
 			t5 := v7
 			v9 = t4
 			t6 := int32(load32(mem, uint32(v9)))
 			v2 = t6
-			store32(mem, uint64(uint32(t5))+32, uint32(v2))
-			memory_zero(mem, uint32(v7+i32(32)+i32(12)), uint32(i32(276)))
+			store32(mem, uint64(uint32(t5))+16, uint32(v2))
+			memory_zero(mem, uint32(v7+i32(16)+i32(12)), uint32(i32(276)))
 			t7 := int64(load64(mem, uint64(uint32(v9))+4))
-			store64(mem, uint64(uint32(v7))+36, uint64(t7))
+			store64(mem, uint64(uint32(v7))+20, uint64(t7))
 			{
 				if v2 == 0 {
 					goto l3
@@ -58620,7 +58436,7 @@ func (m *Module) fn669(v0, v1, v2, v3, v4, v5, v6 int32) int32 {
 					if v1 == 0 {
 						goto l4
 					}
-					v4 = v7 + i32(32) + v10<<2 + i32(12)
+					v4 = v7 + i32(16) + v10<<2 + i32(12)
 					v11 = v9 + v10*i32(1668) + i32(12)
 					v1 = i32(0)
 					v2 = i32(8)
@@ -58631,7 +58447,7 @@ func (m *Module) fn669(v0, v1, v2, v3, v4, v5, v6 int32) int32 {
 						mem = m.memory
 						t11 := int32(load32(mem, uint32(v4)))
 						store32(mem, uint32(v4), uint32(i32_shl(t10, v1)|t11))
-						v2 = v2 + i32(5712)
+						v2 = v2 + i32(5760)
 						v1 = v1 + i32(1)
 						t12 := int32(load32(mem, uint64(uint32(v0))+328))
 						t13 := v1
@@ -58652,27 +58468,27 @@ func (m *Module) fn669(v0, v1, v2, v3, v4, v5, v6 int32) int32 {
 			}
 		l3:
 			{
-				v12 = v0 + i32(264)
-				t15 := m.fn140(v12, v7+i32(32))
+				v10 = v0 + i32(264)
+				t15 := m.fn140(v10, v7+i32(16))
 				mem = m.memory
 				switch t15 + i32(-1) {
 				default:
 					goto l9
 				case 0:
-					t16 := int32(load32(mem, uint64(uint32(v7))+304))
-					store32(mem, uint64(uint32(v7))+20, uint32(t16))
-					t17 := int32(load32(mem, uint64(uint32(v7))+300))
+					t16 := int32(load32(mem, uint64(uint32(v7))+288))
+					store32(mem, uint64(uint32(v7))+4, uint32(t16))
+					t17 := int32(load32(mem, uint64(uint32(v7))+284))
 					t18 := v7
 					v1 = t17
 					v1 = v1 - int32(uint32(v1)>>1)&i32(0x55555555)
 					v1 = int32(uint32(v1)>>2)&i32(0x33333333) + v1&i32(0x33333333)
-					store32(mem, uint64(uint32(t18))+16, uint32(int32(uint32((int32(uint32(v1)>>4)+v1)&i32(252645135)*i32(16843009))>>24)))
-					t19 := m.fn406(v6, i32(-1), i32(11222), v7+i32(16))
+					store32(mem, uint32(t18), uint32(int32(uint32((int32(uint32(v1)>>4)+v1)&i32(252645135)*i32(16843009))>>24)))
+					t19 := m.fn406(v6, i32(-1), i32(11222), v7)
 					mem = m.memory
 					v1 = t19
 					goto l10
 				case 1:
-					t20 := m.fn406(v6, i32(-1), i32(46988), i32(0))
+					t20 := m.fn406(v6, i32(-1), i32(47406), i32(0))
 					mem = m.memory
 					v1 = t20
 				}
@@ -58682,103 +58498,71 @@ func (m *Module) fn669(v0, v1, v2, v3, v4, v5, v6 int32) int32 {
 				goto l2
 			}
 		l9:
-			{
-				t21 := int32(load32(mem, uint32(v9)))
-				v2 = t21
-				if v2 == 0 {
-					goto l11
-				}
-				v1 = v9 + i32(12)
-				v4 = v9 + i32(53388)
-			l14:
-				{
-					t22 := int32(load32(mem, uint32(v1)))
-					if t22 != i32(1) {
-						goto l12
-					}
-					t23 := int32(mem[uint64(uint32(v0))+55100])
-					if t23 == 0 {
-						goto l13
-					}
-				}
-			l12:
-				v1 = v1 + i32(1668)
-				v4 = v4 + i32(1)
-				v2 = v2 + i32(-1)
-				if v2 != 0 {
-					goto l14
-				}
-				goto l11
-			l13:
-				t24 := int32(mem[uint32(v4)])
-				store32(mem, uint32(v7), uint32(t24))
-				t25 := m.fn406(v6, i32(-1), i32(32682), v7)
-				mem = m.memory
-				v1 = t25
-				if v1 != 0 {
-					goto l2
-				}
-			}
-		l11:
-			t26 := m.fn358(v0, v9, v7+i32(172), v3, v6)
+			t21 := m.fn716(v0, v9, v3, v6)
 			mem = m.memory
-			v1 = t26
+			v1 = t21
+			if v1 != 0 {
+				goto l2
+			}
+			t22 := m.fn358(v0, v9, v7+i32(156), v3, v6)
+			mem = m.memory
+			v1 = t22
 			if v1 != 0 {
 				goto l2
 			}
 			{
-				t27 := int32(load32(mem, uint32(v9)))
-				if t27 == 0 {
-					goto l15
+				t23 := int32(load32(mem, uint32(v9)))
+				if t23 == 0 {
+					goto l11
 				}
 				v4 = v9 + i32(12)
-				v10 = v0 + i32(45624)
-				v1 = v7 + i32(172)
+				v6 = v0 + i32(45624)
+				v1 = v7 + i32(156)
 				v2 = i32(0)
-			l18:
+			l14:
 				{
-					t28 := int32(load32(mem, uint64(uint32(v0))+55056))
-					v11 = t28
-					t29 := int32(load32(mem, uint32(v1)))
-					v5 = t29
+					t24 := int32(load32(mem, uint64(uint32(v0))+55056))
+					v11 = t24
+					t25 := int32(load32(mem, uint32(v1)))
+					v5 = t25
 					{
-						t30 := int32(load32(mem, uint64(uint32(v7))+300))
-						if i32_shr_u(t30, v2)&i32(1) == 0 {
-							goto l16
+						t26 := int32(load32(mem, uint64(uint32(v7))+284))
+						if i32_shr_u(t26, v2)&i32(1) == 0 {
+							goto l12
 						}
-						m.fn459(v11+v5*i32(5712), v10, v0+v5*i32(1400)+i32(824), v4)
+						m.fn459(v11+v5*i32(5760), v6, v0+v5*i32(1400)+i32(824), v4)
 						mem = m.memory
-						goto l17
+						goto l13
 					}
-				l16:
-					memory_copy(mem, uint32(v11+v5*i32(5712)+i32(8)), uint32(v4), uint32(i32(1668)))
-				l17:
+				l12:
+					memory_copy(mem, uint32(v11+v5*i32(5760)+i32(8)), uint32(v4), uint32(i32(1668)))
+				l13:
 					v1 = v1 + i32(4)
 					v4 = v4 + i32(1668)
 					v2 = v2 + i32(1)
-					t31 := int32(load32(mem, uint32(v9)))
-					if uint32(v2) < uint32(t31) {
-						goto l18
+					t27 := int32(load32(mem, uint32(v9)))
+					if uint32(v2) < uint32(t27) {
+						goto l14
 					}
 				}
 			}
-		l15:
-			m.fn142(v12, v8, v7+i32(32))
+		l11:
+			m.fn142(v10, v8, v7+i32(16))
 			mem = m.memory
 			m.fn714(v0)
 			mem = m.memory
 			v1 = i32(0)
-			goto l19
+			goto l15
 		}
 	l2:
 		m.fn392(v0, v8)
 		mem = m.memory
-	l19:
-		t32 := int32(load32(mem, uint64(uint32(v7))+28))
-		m.fn399(v0, t32)
+	l15:
+		t28 := int32(load32(mem, uint64(uint32(v7))+12))
+		m.fn399(v0, t28)
 	}
 l1:
-	m.g0 = v7 + i32(320)
+	m.g0 = v7 + i32(304)
 	return v1
 }
 func (m *Module) fn670(v0, v1, v2 int32) {
@@ -58944,7 +58728,7 @@ l1:
 					v3 = i32(0)
 					v5 = i32(0)
 					{
-						t8 := m.fn958(v1, i32(10715), i32(6))
+						t8 := m.fn961(v1, i32(10715), i32(6))
 						if t8 != 0 {
 							goto l6
 						}
@@ -58973,7 +58757,7 @@ l1:
 					}
 				l6:
 					v1 = v1 + v5
-					t13 := m.fn958(v1, i32(44771), i32(2))
+					t13 := m.fn961(v1, i32(45189), i32(2))
 					t14 := v1
 					var p15 int32
 					if t13 == 0 {
@@ -58985,7 +58769,7 @@ l1:
 						v5 = v6 + v3
 						t16 := int32(m.memory[uint32(v5)])
 						v1 = t16
-						t17 := fn976(v1)
+						t17 := fn979(v1)
 						if t17 != 0 {
 							goto l8
 						}
@@ -59064,7 +58848,7 @@ l1:
 								if v5 == 0 {
 									goto l18
 								}
-								t25 := fn978(v5)
+								t25 := fn981(v5)
 								v3 = t25 << 24 >> 24
 							}
 						l17:
@@ -59072,7 +58856,7 @@ l1:
 							v1 = v1 + i32(1)
 							goto l19
 						l18:
-							t26 := m.fn958(v6, i32(44762), i32(8))
+							t26 := m.fn961(v6, i32(45180), i32(8))
 							t27 := v6
 							var p28 int32
 							if t26 == 0 {
@@ -59120,7 +58904,7 @@ func (m *Module) fn673(v0 int32) int32 {
 			case 0, 2:
 				goto l1
 			default:
-				v4 = i32(35124)
+				v4 = i32(35542)
 				v5 = v2 + v1
 				t4 := int32(mem[uint32(v5)])
 				if t4 == 0 {
@@ -59190,7 +58974,7 @@ func (m *Module) fn673(v0 int32) int32 {
 							if v2 == i32(59) {
 								goto l11
 							}
-							v4 = i32(30662)
+							v4 = i32(30939)
 							if v2 != i32(35) {
 								goto l3
 							}
@@ -59260,41 +59044,41 @@ func (m *Module) fn673(v0 int32) int32 {
 		if t24 != 0 {
 			goto l3
 		}
-		v4 = i32(30319)
+		v4 = i32(30596)
 	}
 l3:
 	return v4
 }
 func (m *Module) fn674(v0 int32) int32 {
-	t0 := int32(load32(m.memory, uint32(v0<<2+i32(50560))))
+	t0 := int32(load32(m.memory, uint32(v0<<2+i32(50976))))
 	return t0
 }
 func (m *Module) fn675(v0 int32) int32 {
-	t0 := m.fn951(i32(15754), v0)
+	t0 := m.fn954(i32(15765), v0)
 	if t0 != 0 {
-		t1 := m.fn951(i32(33919), v0)
+		t1 := m.fn954(i32(34337), v0)
 		if t1 != 0 {
-			t2 := m.fn951(i32(13210), v0)
+			t2 := m.fn954(i32(13210), v0)
 			if t2 != 0 {
-				t3 := m.fn951(i32(36223), v0)
+				t3 := m.fn954(i32(36641), v0)
 				if t3 != 0 {
-					t4 := m.fn951(i32(10841), v0)
+					t4 := m.fn954(i32(10841), v0)
 					if t4 != 0 {
-						t5 := m.fn951(i32(9897), v0)
+						t5 := m.fn954(i32(9897), v0)
 						if t5 != 0 {
-							t6 := m.fn951(i32(33173), v0)
+							t6 := m.fn954(i32(33501), v0)
 							if t6 != 0 {
-								t7 := m.fn951(i32(29087), v0)
+								t7 := m.fn954(i32(29234), v0)
 								if t7 != 0 {
-									t8 := m.fn951(i32(29091), v0)
+									t8 := m.fn954(i32(29238), v0)
 									if t8 != 0 {
-										t9 := m.fn951(i32(10475), v0)
+										t9 := m.fn954(i32(10475), v0)
 										if t9 != 0 {
-											t10 := m.fn951(i32(33643), v0)
+											t10 := m.fn954(i32(34061), v0)
 											if t10 != 0 {
-												t11 := m.fn951(i32(14177), v0)
+												t11 := m.fn954(i32(14177), v0)
 												if t11 != 0 {
-													t12 := m.fn951(i32(29842), v0)
+													t12 := m.fn954(i32(30119), v0)
 													p13 := i32(12)
 													if t12 != 0 {
 														p13 = i32(13)
@@ -59333,7 +59117,7 @@ func (m *Module) fn676(v0 int32) int32 {
 	v2 = v1 | i32(4)
 	v3 = v1 + i32(16)
 	v4 = i32(0)
-	t1 := m.fn956(v0)
+	t1 := m.fn959(v0)
 	var p2 int32
 	if uint32(t1) > uint32(i32(32)) {
 		p2 = 1
@@ -59342,9 +59126,9 @@ func (m *Module) fn676(v0 int32) int32 {
 	mem := m.memory
 l11:
 	{
-		t3 := int32(load32(mem, uint32(v4<<2+i32(50560))))
+		t3 := int32(load32(mem, uint32(v4<<2+i32(50976))))
 		v6 = t3
-		t4 := m.fn956(v6)
+		t4 := m.fn959(v6)
 		mem = m.memory
 		v7 = t4
 		{
@@ -59355,7 +59139,7 @@ l11:
 				goto l0
 			}
 			{
-				t5 := m.fn958(v0, v6, v7)
+				t5 := m.fn961(v0, v6, v7)
 				mem = m.memory
 				if t5 != 0 {
 					goto l1
@@ -59504,7 +59288,7 @@ func (m *Module) fn677(v0, v1 int32) {
 		t2 := int32(load32(mem, uint64(uint32(v2))+52))
 		t3 := v3
 		v4 = t2
-		t4 := m.fn951(t3, v4)
+		t4 := m.fn954(t3, v4)
 		mem = m.memory
 		if t4 != 0 {
 			goto l0
@@ -59516,15 +59300,15 @@ l0:
 l3:
 	{
 		{
-			t5 := int32(load32(mem, uint32(v3+i32(50808))))
+			t5 := int32(load32(mem, uint32(v3+i32(51224))))
 			t6 := v1
 			v4 = t5
 			v5 = t6 + v4
-			t7 := int32(load32(mem, uint32(v3+i32(50812))))
+			t7 := int32(load32(mem, uint32(v3+i32(51228))))
 			t8 := v5
 			t9 := v2 + v4
 			v6 = t7
-			t10 := m.fn939(t8, t9, v6)
+			t10 := m.fn943(t8, t9, v6)
 			mem = m.memory
 			if t10 != 0 {
 				goto l1
@@ -59534,7 +59318,7 @@ l3:
 			goto l2
 		}
 	l1:
-		t12 := int32(load32(mem, uint32(v3+i32(50800))))
+		t12 := int32(load32(mem, uint32(v3+i32(51216))))
 		store32(mem, uint32(v0+t12<<2+i32(540)), uint32(i32(0)))
 	}
 l2:
@@ -59550,14 +59334,14 @@ func (m *Module) fn678(v0, v1, v2, v3 int32) int32 {
 	v4 = t0 - i32(16)
 	m.g0 = v4
 	v5 = i32(0)
-	v6 = i32(50624)
+	v6 = i32(51040)
 	v7 = i32(1)
 	mem := m.memory
 l2:
 	{
 		t1 := int32(load32(mem, uint32(v6+i32(4))))
 		v8 = t1
-		t2 := m.fn956(v8)
+		t2 := m.fn959(v8)
 		mem = m.memory
 		v9 = t2
 		{
@@ -59569,7 +59353,7 @@ l2:
 			if v11 == 0 {
 				goto l0
 			}
-			t6 := m.fn958(v1, v8, v9)
+			t6 := m.fn961(v1, v8, v9)
 			mem = m.memory
 			if t6 != 0 {
 				goto l0
@@ -59585,7 +59369,7 @@ l2:
 			store32(mem, uint64(uint32(v4))+8, uint32(v9))
 			store32(mem, uint64(uint32(v4))+4, uint32(v6))
 			store32(mem, uint32(v4), uint32(v11))
-			_ = m.fn913(v2, v3, i32(16184), v4)
+			_ = m.fn917(v2, v3, i32(16195), v4)
 			mem = m.memory
 			goto l1
 		}
@@ -59628,7 +59412,7 @@ func (m *Module) fn679(v0, v1 int32) {
 			t4 := int32(load32(mem, uint32(v0+i32(1172))))
 			store32(mem, uint32(v2), uint32(t4))
 			store32(mem, uint64(uint32(v2))+4, uint32(v2+i32(32)))
-			_ = m.fn406(v1, v3, i32(16641), v2)
+			_ = m.fn406(v1, v3, i32(16652), v2)
 			mem = m.memory
 			goto l0
 		}
@@ -59639,7 +59423,7 @@ func (m *Module) fn679(v0, v1 int32) {
 		t7 := int32(load32(mem, uint32(v1)))
 		v0 = t7
 		store32(mem, uint64(uint32(v2))+16, uint32(v2+i32(32)))
-		_ = m.fn406(v1, v0, i32(16797), v2+i32(16))
+		_ = m.fn406(v1, v0, i32(16808), v2+i32(16))
 	}
 l0:
 	m.g0 = v2 + i32(544)
@@ -59647,7 +59431,7 @@ l0:
 func (m *Module) fn680(v0, v1, v2 int32) int32 {
 	var v3, v4, v5, v6, v7, v8, v9, v10, v11 int32
 	t0 := m.g0
-	v3 = t0 - i32(2352)
+	v3 = t0 - i32(2368)
 	m.g0 = v3
 	mem := m.memory
 	{
@@ -59655,7 +59439,7 @@ func (m *Module) fn680(v0, v1, v2 int32) int32 {
 			if v0 != 0 {
 				goto l0
 			}
-			t1 := m.fn406(v2, i32(-1), i32(38277), i32(0))
+			t1 := m.fn406(v2, i32(-1), i32(38695), i32(0))
 			mem = m.memory
 			v1 = t1
 			goto l1
@@ -59663,7 +59447,7 @@ func (m *Module) fn680(v0, v1, v2 int32) int32 {
 	l0:
 		{
 			{
-				t2 := m.fn853(i32(1), i32(1176))
+				t2 := m.fn857(i32(1), i32(1176))
 				mem = m.memory
 				v4 = t2
 				if v4 == 0 {
@@ -59675,7 +59459,7 @@ func (m *Module) fn680(v0, v1, v2 int32) int32 {
 					p3 = v1
 				}
 				v5 = p3
-				t5 := m.fn853(i32(1), v5)
+				t5 := m.fn857(i32(1), v5)
 				mem = m.memory
 				v1 = t5
 				store32(mem, uint32(t4), uint32(v1))
@@ -59684,7 +59468,7 @@ func (m *Module) fn680(v0, v1, v2 int32) int32 {
 				}
 			}
 		l2:
-			m.fn851(v4)
+			m.fn855(v4)
 			mem = m.memory
 			t6 := m.fn407(v2, i32(-2))
 			mem = m.memory
@@ -59694,78 +59478,81 @@ func (m *Module) fn680(v0, v1, v2 int32) int32 {
 	l3:
 		m.fn408(v1, v5)
 		mem = m.memory
-		v1 = i32(30177)
+		t7 := m.fn818()
+		mem = m.memory
+		mem[uint32(v4+i32(565))] = byte(t7)
+		v1 = i32(30454)
 		v5 = i32(1)
 		{
 			{
 				{
 					{
-						t7 := m.fn820()
+						t8 := m.fn824()
 						mem = m.memory
-						t8 := m.fn819()
+						t9 := m.fn823()
 						mem = m.memory
-						if t7 != t8 {
+						if t8 != t9 {
 							goto l4
 						}
-						t9 := fn821()
+						t10 := fn825()
 						mem = m.memory
-						t10 := fn822()
+						t11 := fn826()
 						mem = m.memory
-						if t9 != t10 {
+						if t10 != t11 {
 							goto l4
 						}
-						t11 := m.fn891(i32(38771))
+						t12 := m.fn895(i32(39189))
 						mem = m.memory
-						v6 = t11
+						v6 = t12
 						if v6 == 0 {
 							goto l4
 						}
 						v5 = i32(0)
 						v1 = v6
-						t12 := int32(mem[uint32(v6)])
-						if t12 != 0 {
+						t13 := int32(mem[uint32(v6)])
+						if t13 != 0 {
 							goto l4
 						}
-						t13 := m.fn406(v2, i32(-1), i32(33315), i32(0))
+						t14 := m.fn406(v2, i32(-1), i32(33733), i32(0))
 						mem = m.memory
-						v1 = t13
+						v1 = t14
 						goto l5
 					}
 				l4:
-					t14 := m.fn954(v1)
+					t15 := m.fn957(v1)
 					mem = m.memory
-					t15 := v4
-					v1 = t14
-					store32(mem, uint64(uint32(t15))+1172, uint32(v1))
+					t16 := v4
+					v1 = t15
+					store32(mem, uint64(uint32(t16))+1172, uint32(v1))
 					{
 						if v1 != 0 {
 							goto l6
 						}
-						t16 := m.fn407(v2, i32(-2))
+						t17 := m.fn407(v2, i32(-2))
 						mem = m.memory
-						v1 = t16
+						v1 = t17
 						goto l5
 					}
 				l6:
-					t17 := m.fn867(v1, i32(0x4000000), i32(0))
+					t18 := m.fn871(v1, i32(0x4000000), i32(0))
 					mem = m.memory
-					t18 := v5
-					v7 = t17
-					t19 := int32(load32(mem, uint32(m.g1+i32(58968))))
-					var p20 int32
-					if v7 < i32(0) {
-						p20 = 1
-					}
-					v1 = t19
+					t19 := v5
+					v6 = t18
+					t20 := int32(load32(mem, uint32(m.g1+i32(58464))))
 					var p21 int32
-					if v1 == i32(44) {
+					if v6 < i32(0) {
 						p21 = 1
 					}
-					if t18&(p20&p21) != 0 {
+					v1 = t20
+					var p22 int32
+					if v1 == i32(44) {
+						p22 = 1
+					}
+					if t19&(p21&p22) != 0 {
 						goto l7
 					}
 					{
-						if v7 > i32(-1) {
+						if v6 > i32(-1) {
 							goto l8
 						}
 						v5 = i32(12736)
@@ -59773,371 +59560,404 @@ func (m *Module) fn680(v0, v1, v2 int32) int32 {
 							if v1 == i32(2) {
 								goto l9
 							}
-							t22 := m.fn887(v1)
+							t23 := m.fn891(v1)
 							mem = m.memory
-							v5 = t22
+							v5 = t23
 						}
 					l9:
-						t23 := int32(load32(mem, uint64(uint32(v4))+1172))
-						v1 = t23
+						t24 := int32(load32(mem, uint64(uint32(v4))+1172))
+						v1 = t24
 						store32(mem, uint64(uint32(v3))+84, uint32(v5))
 						store32(mem, uint64(uint32(v3))+80, uint32(v1))
-						t24 := m.fn406(v2, i32(-1), i32(16641), v3+i32(80))
+						t25 := m.fn406(v2, i32(-1), i32(16652), v3+i32(80))
 						mem = m.memory
-						v1 = t24
+						v1 = t25
 						goto l5
 					}
 				l8:
-					t25 := int32(load32(mem, uint64(uint32(v4))+1172))
-					store32(mem, uint64(uint32(v4))+12, uint32(t25))
+					t26 := int32(load32(mem, uint64(uint32(v4))+1172))
+					t27 := v4
+					v1 = t26
+					store32(mem, uint64(uint32(t27))+12, uint32(v1))
 					{
-						t26 := m.fn849(i32(65537))
-						mem = m.memory
-						v5 = t26
-						if v5 != 0 {
+						if v5 == 0 {
 							goto l10
 						}
-						t27 := m.fn407(v2, i32(-2))
+						t28 := int32(mem[uint64(uint32(v4))+565])
+						if t28 == 0 {
+							goto l10
+						}
+						store32(mem, uint64(uint32(v3))+164, uint32(i32(29832)))
+						store32(mem, uint64(uint32(v3))+160, uint32(v1))
+						t29 := m.fn406(v2, i32(-1), i32(16652), v3+i32(160))
 						mem = m.memory
-						v1 = t27
+						v1 = t29
 						goto l11
 					}
 				l10:
 					{
+						t30 := m.fn853(i32(65537))
+						mem = m.memory
+						v5 = t30
+						if v5 != 0 {
+							goto l12
+						}
+						t31 := m.fn407(v2, i32(-2))
+						mem = m.memory
+						v1 = t31
+						goto l11
+					}
+				l12:
+					{
 						{
-							t28 := m.fn690(v7, v5, i32(65537))
-							mem = m.memory
-							v1 = t28
-							if v1 > i32(-1) {
-								goto l12
-							}
-							t29 := int32(load32(mem, uint32(m.g1+i32(58968))))
-							t30 := m.fn887(t29)
-							mem = m.memory
-							v1 = t30
-							t31 := int32(load32(mem, uint64(uint32(v4))+1172))
-							v6 = t31
-							store32(mem, uint64(uint32(v3))+100, uint32(v1))
-							store32(mem, uint64(uint32(v3))+96, uint32(v6))
-							t32 := m.fn406(v2, i32(-1), i32(16641), v3+i32(96))
+							t32 := m.fn690(v6, v5, i32(65537))
 							mem = m.memory
 							v1 = t32
-							goto l13
-						}
-					l12:
-						{
-							if uint32(v1) < uint32(i32(65537)) {
-								goto l14
+							if v1 > i32(-1) {
+								goto l13
 							}
-							t33 := int32(load32(mem, uint64(uint32(v4))+1172))
-							v1 = t33
-							store32(mem, uint64(uint32(v3))+116, uint32(i32(14713)))
-							store32(mem, uint64(uint32(v3))+112, uint32(v1))
-							t34 := m.fn406(v2, i32(-1), i32(16641), v3+i32(112))
+							t33 := int32(load32(mem, uint32(m.g1+i32(58464))))
+							t34 := m.fn891(t33)
 							mem = m.memory
 							v1 = t34
-							goto l13
-						}
-					l14:
-						{
-							v6 = v4 + i32(28)
-							t35 := m.fn683(v6, v5, v1, v3+i32(160), i32(512))
+							t35 := int32(load32(mem, uint64(uint32(v4))+1172))
+							v7 = t35
+							store32(mem, uint64(uint32(v3))+100, uint32(v1))
+							store32(mem, uint64(uint32(v3))+96, uint32(v7))
+							t36 := m.fn406(v2, i32(-1), i32(16652), v3+i32(96))
 							mem = m.memory
-							if t35 != 0 {
+							v1 = t36
+							goto l14
+						}
+					l13:
+						{
+							if uint32(v1) < uint32(i32(65537)) {
 								goto l15
 							}
-							t36 := int32(load32(mem, uint64(uint32(v4))+1172))
-							store32(mem, uint64(uint32(v3))+144, uint32(t36))
-							store32(mem, uint64(uint32(v3))+148, uint32(v3+i32(160)))
-							t37 := m.fn406(v2, i32(-1), i32(16641), v3+i32(144))
-							mem = m.memory
+							t37 := int32(load32(mem, uint64(uint32(v4))+1172))
 							v1 = t37
-							goto l13
+							store32(mem, uint64(uint32(v3))+116, uint32(i32(14724)))
+							store32(mem, uint64(uint32(v3))+112, uint32(v1))
+							t38 := m.fn406(v2, i32(-1), i32(16652), v3+i32(112))
+							mem = m.memory
+							v1 = t38
+							goto l14
 						}
 					l15:
 						{
-							t38 := int32(load32(mem, uint64(uint32(v4))+560))
-							t39 := m.fn412(t38)
+							v7 = v4 + i32(28)
+							t39 := m.fn683(v7, v5, v1, v3+i32(176), i32(512))
 							mem = m.memory
-							v1 = t39
-							if v1 != 0 {
+							if t39 != 0 {
 								goto l16
 							}
-							v1 = i32(0)
-							goto l13
+							t40 := int32(load32(mem, uint64(uint32(v4))+1172))
+							store32(mem, uint64(uint32(v3))+144, uint32(t40))
+							store32(mem, uint64(uint32(v3))+148, uint32(v3+i32(176)))
+							t41 := m.fn406(v2, i32(-1), i32(16652), v3+i32(144))
+							mem = m.memory
+							v1 = t41
+							goto l14
 						}
 					l16:
-						t40 := m.fn678(v6, v1, v3+i32(1840), i32(512))
-						mem = m.memory
-						v6 = t40
-						t41 := int32(load32(mem, uint64(uint32(v4))+1172))
-						v8 = t41
-						t43 := v3
-						p42 := v1
-						if v6 != 0 {
-							p42 = v3 + i32(1840)
+						{
+							t42 := int32(load32(mem, uint64(uint32(v4))+560))
+							t43 := m.fn412(t42)
+							mem = m.memory
+							v1 = t43
+							if v1 != 0 {
+								goto l17
+							}
+							v1 = i32(0)
+							goto l14
 						}
-						store32(mem, uint64(uint32(t43))+132, uint32(p42))
-						store32(mem, uint64(uint32(v3))+128, uint32(v8))
-						t44 := m.fn406(v2, i32(-1), i32(16641), v3+i32(128))
+					l17:
+						t44 := m.fn678(v7, v1, v3+i32(1856), i32(512))
 						mem = m.memory
-						v1 = t44
+						v7 = t44
+						t45 := int32(load32(mem, uint64(uint32(v4))+1172))
+						v8 = t45
+						t47 := v3
+						p46 := v1
+						if v7 != 0 {
+							p46 = v3 + i32(1856)
+						}
+						store32(mem, uint64(uint32(t47))+132, uint32(p46))
+						store32(mem, uint64(uint32(v3))+128, uint32(v8))
+						t48 := m.fn406(v2, i32(-1), i32(16652), v3+i32(128))
+						mem = m.memory
+						v1 = t48
 					}
-				l13:
+				l14:
 					v9 = i32(0)
 					memory_zero(mem, uint32(v5), uint32(i32(65537)))
-					m.fn851(v5)
+					m.fn855(v5)
 					mem = m.memory
 					{
-						t45 := int32(load32(mem, uint32(v4+i32(292))))
-						v10 = t45
+						t49 := int32(load32(mem, uint32(v4+i32(292))))
+						v10 = t49
 						if v10 == 0 {
-							goto l17
+							goto l18
 						}
 						{
-							t46 := int32(load32(mem, uint64(uint32(v4))+28))
-							t47 := m.fn949(t46, i32(64))
+							t50 := int32(load32(mem, uint64(uint32(v4))+28))
+							t51 := m.fn952(t50, i32(64))
 							mem = m.memory
-							if t47 != 0 {
-								goto l18
+							if t51 != 0 {
+								goto l19
 							}
 							v11 = v10 + i32(-1)
-							v6 = v4 + i32(32)
+							v7 = v4 + i32(32)
 							v9 = i32(0)
 							v5 = i32(0)
-						l19:
+						l20:
 							{
 								if v11 == v5 {
-									goto l17
+									goto l18
 								}
 								v5 = v5 + i32(1)
-								t48 := int32(load32(mem, uint32(v6)))
-								v8 = t48
-								v6 = v6 + i32(4)
-								t49 := m.fn949(v8, i32(64))
+								t52 := int32(load32(mem, uint32(v7)))
+								v8 = t52
+								v7 = v7 + i32(4)
+								t53 := m.fn952(v8, i32(64))
 								mem = m.memory
-								if t49 == 0 {
-									goto l19
+								if t53 == 0 {
+									goto l20
 								}
 							}
 							if uint32(v5) >= uint32(v10) {
-								goto l17
+								goto l18
 							}
 						}
-					l18:
+					l19:
 						v9 = i32(0)
-						t50 := m.fn858(v7, v3+i32(160))
+						t54 := m.fn862(v6, v3+i32(176))
 						mem = m.memory
-						if t50 != 0 {
-							goto l17
+						if t54 != 0 {
+							goto l18
 						}
-						t51 := int32(mem[uint64(uint32(v3))+184])
-						v9 = int32(uint32(t51&i32(4)) >> 2)
+						t55 := int32(mem[uint64(uint32(v3))+200])
+						v9 = int32(uint32(t55&i32(4)) >> 2)
 					}
-				l17:
+				l18:
 					mem[uint64(uint32(v4))+25] = byte(v9)
 				l11:
-					_ = m.fn857(v7)
+					_ = m.fn861(v6)
 					mem = m.memory
 				}
 			l5:
 				if v1 != 0 {
-					goto l20
+					goto l21
 				}
 			l7:
 				{
 					{
 						{
-							t53 := m.fn820()
+							t57 := m.fn824()
 							mem = m.memory
-							t54 := m.fn819()
+							t58 := m.fn823()
 							mem = m.memory
-							if t53 != t54 {
-								goto l21
+							if t57 != t58 {
+								goto l22
 							}
-							t55 := fn821()
+							t59 := fn825()
 							mem = m.memory
-							t56 := fn822()
+							t60 := fn826()
 							mem = m.memory
-							if t55 == t56 {
-								t59 := m.fn891(i32(36977))
+							if t59 == t60 {
+								t63 := m.fn895(i32(37395))
 								mem = m.memory
-								v5 = t59
+								v5 = t63
 								store32(mem, uint64(uint32(v4))+1168, uint32(v4+i32(28)))
-								t60 := int32(load32(mem, uint64(uint32(v4))+1172))
-								t61 := v4 + i32(296)
-								v1 = t60
-								store32(mem, uint32(t61), uint32(v1))
+								t64 := int32(load32(mem, uint64(uint32(v4))+1172))
+								t65 := v4 + i32(296)
+								v1 = t64
+								store32(mem, uint32(t65), uint32(v1))
 								if v5 == 0 {
-									goto l23
+									goto l24
 								}
-								store32(mem, uint32(v4+i32(904)), uint32(i32(36977)))
-								t62 := v4
+								store32(mem, uint32(v4+i32(904)), uint32(i32(37395)))
+								t66 := v4
 								v6 = v4 + i32(636)
-								store32(mem, uint64(uint32(t62))+1168, uint32(v6))
+								store32(mem, uint64(uint32(t66))+1168, uint32(v6))
 								{
-									t63 := m.fn694(v6, v5)
+									t67 := m.fn694(v6, v5)
 									mem = m.memory
-									v1 = t63
+									v1 = t67
 									if v1 != 0 {
-										goto l24
+										goto l25
 									}
 									{
-										t64 := int32(load32(mem, uint32(v4+i32(900))))
-										if t64 != 0 {
-											goto l25
+										t68 := int32(load32(mem, uint32(v4+i32(900))))
+										if t68 != 0 {
+											goto l26
 										}
-										v1 = i32(44714)
-										goto l24
+										v1 = i32(45132)
+										goto l25
 									}
-								l25:
-									t65 := m.fn700(v6)
+								l26:
+									t69 := m.fn700(v6)
 									mem = m.memory
-									v1 = t65
+									v1 = t69
 									if v1 == 0 {
-										goto l26
+										goto l27
 									}
 								}
-							l24:
+							l25:
 								store32(mem, uint64(uint32(v3))+64, uint32(v1))
-								t66 := m.fn406(v2, i32(-1), i32(16782), v3+i32(64))
+								t70 := m.fn406(v2, i32(-1), i32(16793), v3+i32(64))
 								mem = m.memory
-								v1 = t66
-								goto l27
+								v1 = t70
+								goto l28
 							}
 						}
-					l21:
+					l22:
 						store32(mem, uint64(uint32(v4))+1168, uint32(v4+i32(28)))
-						t57 := int32(load32(mem, uint64(uint32(v4))+1172))
-						t58 := v4 + i32(296)
-						v1 = t57
-						store32(mem, uint32(t58), uint32(v1))
-						goto l23
+						t61 := int32(load32(mem, uint64(uint32(v4))+1172))
+						t62 := v4 + i32(296)
+						v1 = t61
+						store32(mem, uint32(t62), uint32(v1))
+						goto l24
 					}
-				l23:
-					t67 := int32(load32(mem, uint32(v4+i32(292))))
-					if t67 != 0 {
-						goto l26
+				l24:
+					t71 := int32(load32(mem, uint32(v4+i32(292))))
+					if t71 != 0 {
+						goto l27
 					}
-					store32(mem, uint64(uint32(v3))+48, uint32(v1))
-					t68 := m.fn406(v2, i32(-1), i32(36845), v3+i32(48))
-					mem = m.memory
-					v1 = t68
-				}
-			l27:
-				if v1 != 0 {
-					goto l20
-				}
-			l26:
-				v1 = i32(0)
-				v6 = i32(-1)
-				v8 = i32(0)
-			l30:
-				{
-					v6 = v6 + i32(1)
-					t69 := int32(load32(mem, uint64(uint32(v4))+1168))
-					t70 := v6
-					v7 = t69
-					t71 := int32(load32(mem, uint64(uint32(v7))+264))
-					if uint32(t70) >= uint32(t71) {
-						goto l28
-					}
-					v5 = i32(0)
 					{
-						t72 := int32(load32(mem, uint32(v7+v1)))
-						t73 := m.fn693(t72)
-						mem = m.memory
+						t72 := int32(mem[uint64(uint32(v4))+565])
+						if t72 == 0 {
+							goto l29
+						}
+						t73 := int32(load32(mem, uint64(uint32(v4))+12))
 						if t73 != 0 {
 							goto l29
 						}
-						v8 = v8 + i32(1)
-						t74 := int32(load32(mem, uint64(uint32(v4))+1168))
-						t75 := int32(load32(mem, uint32(t74+v1)))
-						t76 := m.fn618(v3+i32(160), t75)
+						t74 := m.fn406(v2, i32(-1), i32(33643), i32(0))
 						mem = m.memory
-						v5 = t76
+						v1 = t74
+						goto l28
 					}
 				l29:
-					v1 = v1 + i32(4)
-					if v5 == 0 {
+					store32(mem, uint64(uint32(v3))+48, uint32(v1))
+					t75 := m.fn406(v2, i32(-1), i32(37263), v3+i32(48))
+					mem = m.memory
+					v1 = t75
+				}
+			l28:
+				if v1 != 0 {
+					goto l21
+				}
+			l27:
+				v1 = i32(0)
+				v6 = i32(-1)
+				v8 = i32(0)
+			l32:
+				{
+					v6 = v6 + i32(1)
+					t76 := int32(load32(mem, uint64(uint32(v4))+1168))
+					t77 := v6
+					v7 = t76
+					t78 := int32(load32(mem, uint64(uint32(v7))+264))
+					if uint32(t77) >= uint32(t78) {
 						goto l30
 					}
+					v5 = i32(0)
+					{
+						t79 := int32(load32(mem, uint32(v7+v1)))
+						t80 := m.fn693(t79)
+						mem = m.memory
+						if t80 != 0 {
+							goto l31
+						}
+						v8 = v8 + i32(1)
+						t81 := int32(load32(mem, uint64(uint32(v4))+1168))
+						t82 := int32(load32(mem, uint32(t81+v1)))
+						t83 := m.fn618(v3+i32(176), t82)
+						mem = m.memory
+						v5 = t83
+					}
+				l31:
+					v1 = v1 + i32(4)
+					if v5 == 0 {
+						goto l32
+					}
 				}
-				m.fn620(v3 + i32(160))
+				m.fn620(v3 + i32(176))
 				mem = m.memory
 				store32(mem, uint64(uint32(v3))+36, uint32(v5))
 				store32(mem, uint64(uint32(v3))+32, uint32(v8))
 				v1 = i32(-1)
-				_ = m.fn406(v2, i32(-1), i32(16522), v3+i32(32))
+				_ = m.fn406(v2, i32(-1), i32(16533), v3+i32(32))
 				mem = m.memory
 				if v2 == 0 {
-					goto l20
+					goto l21
 				}
 				{
-					t78 := v4 + i32(28)
+					t85 := v4 + i32(28)
 					v5 = v2 + i32(4)
-					t79 := m.fn678(t78, v5, v3+i32(1840), i32(512))
+					t86 := m.fn678(t85, v5, v3+i32(1856), i32(512))
 					mem = m.memory
-					if t79 == 0 {
-						goto l31
+					if t86 == 0 {
+						goto l33
 					}
-					t80 := int32(load32(mem, uint32(v2)))
-					v5 = t80
-					t81 := int32(load32(mem, uint32(v4+i32(1172))))
-					store32(mem, uint32(v3), uint32(t81))
-					store32(mem, uint64(uint32(v3))+4, uint32(v3+i32(1840)))
-					_ = m.fn406(v2, v5, i32(16641), v3)
+					t87 := int32(load32(mem, uint32(v2)))
+					v5 = t87
+					t88 := int32(load32(mem, uint32(v4+i32(1172))))
+					store32(mem, uint32(v3), uint32(t88))
+					store32(mem, uint64(uint32(v3))+4, uint32(v3+i32(1856)))
+					_ = m.fn406(v2, v5, i32(16652), v3)
 					mem = m.memory
-					goto l20
+					goto l21
 				}
-			l31:
-				t83 := int32(load32(mem, uint32(v4+i32(1168))))
-				m.fn701(t83, v5, v3+i32(1840), i32(512))
+			l33:
+				t90 := int32(load32(mem, uint32(v4+i32(1168))))
+				m.fn701(t90, v5, v3+i32(1856), i32(512))
 				mem = m.memory
-				t84 := int32(load32(mem, uint32(v2)))
-				v5 = t84
-				store32(mem, uint64(uint32(v3))+16, uint32(v3+i32(1840)))
-				_ = m.fn406(v2, v5, i32(16797), v3+i32(16))
+				t91 := int32(load32(mem, uint32(v2)))
+				v5 = t91
+				store32(mem, uint64(uint32(v3))+16, uint32(v3+i32(1856)))
+				_ = m.fn406(v2, v5, i32(16808), v3+i32(16))
 				mem = m.memory
 			}
-		l20:
+		l21:
 			m.fn684(v4 + i32(28))
 			mem = m.memory
 			m.fn702(v4 + i32(636))
 			mem = m.memory
-			t86 := int32(load32(mem, uint64(uint32(v4))+560))
-			m.fn851(t86)
+			t93 := int32(load32(mem, uint64(uint32(v4))+560))
+			m.fn855(t93)
 			mem = m.memory
-			t87 := int32(load32(mem, uint32(v4+i32(1172))))
-			m.fn851(t87)
+			t94 := int32(load32(mem, uint32(v4+i32(1172))))
+			m.fn855(t94)
 			mem = m.memory
-			m.fn851(v4)
+			m.fn855(v4)
 			mem = m.memory
 			goto l1
 		}
-	l28:
-		m.fn620(v3 + i32(160))
+	l30:
+		m.fn620(v3 + i32(176))
 		mem = m.memory
-		t88 := int32(load32(mem, uint64(uint32(v4))+1168))
-		t89 := v4
-		v1 = t88
-		store32(mem, uint64(uint32(t89))+4, uint32(v1))
-		t90 := int32(load32(mem, uint64(uint32(v4))+560))
-		store32(mem, uint64(uint32(v4))+8, uint32(t90))
-		t91 := int32(mem[uint32(v4+i32(564))])
-		mem[uint64(uint32(v4))+24] = byte(t91)
+		t95 := int32(load32(mem, uint64(uint32(v4))+1168))
+		t96 := v4
+		v1 = t95
+		store32(mem, uint64(uint32(t96))+4, uint32(v1))
+		t97 := int32(load32(mem, uint64(uint32(v4))+560))
+		store32(mem, uint64(uint32(v4))+8, uint32(t97))
+		t98 := int32(mem[uint32(v4+i32(564))])
+		mem[uint64(uint32(v4))+24] = byte(t98)
 		store32(mem, uint64(uint32(v4))+20, uint32(v1+i32(132)))
-		t92 := int32(load32(mem, uint64(uint32(v1))+264))
-		store32(mem, uint32(v4), uint32(t92))
-		t93 := int32(load32(mem, uint64(uint32(v1))+268))
-		v1 = t93
+		t99 := int32(load32(mem, uint64(uint32(v1))+264))
+		store32(mem, uint32(v4), uint32(t99))
+		t100 := int32(load32(mem, uint64(uint32(v1))+268))
+		v1 = t100
 		store32(mem, uint32(v0), uint32(v4))
 		store32(mem, uint64(uint32(v4))+16, uint32(v1))
-		t94 := m.fn407(v2, i32(0))
-		v1 = t94
+		t101 := m.fn407(v2, i32(0))
+		v1 = t101
 	}
 l1:
-	m.g0 = v3 + i32(2352)
+	m.g0 = v3 + i32(2368)
 	return v1
 }
 func (m *Module) fn681(v0 int32) {
@@ -60147,10 +59967,10 @@ func (m *Module) fn681(v0 int32) {
 	m.fn684(v0 + i32(28))
 	m.fn702(v0 + i32(636))
 	t0 := int32(load32(m.memory, uint64(uint32(v0))+560))
-	m.fn851(t0)
+	m.fn855(t0)
 	t1 := int32(load32(m.memory, uint32(v0+i32(1172))))
-	m.fn851(t1)
-	m.fn851(v0)
+	m.fn855(t1)
+	m.fn855(v0)
 }
 func (m *Module) fn682(v0, v1, v2 int32) int32 {
 	var v3, v4, v5, v6 int32
@@ -60198,7 +60018,7 @@ func (m *Module) fn682(v0, v1, v2 int32) int32 {
 			store32(mem, uint64(uint32(v3))+8, uint32(v1))
 			store32(mem, uint64(uint32(v3))+4, uint32(v6))
 			store32(mem, uint32(v3), uint32(v5))
-			t10 := m.fn406(v2, i32(-1), i32(15437), v3)
+			t10 := m.fn406(v2, i32(-1), i32(15448), v3)
 			mem = m.memory
 			v1 = t10
 			if v1 == 0 {
@@ -60214,12 +60034,12 @@ func (m *Module) fn682(v0, v1, v2 int32) int32 {
 			m.fn702(v2 + i32(636))
 			mem = m.memory
 			t12 := int32(load32(mem, uint64(uint32(v2))+560))
-			m.fn851(t12)
+			m.fn855(t12)
 			mem = m.memory
 			t13 := int32(load32(mem, uint32(v2+i32(1172))))
-			m.fn851(t13)
+			m.fn855(t13)
 			mem = m.memory
-			m.fn851(v2)
+			m.fn855(v2)
 			mem = m.memory
 			goto l0
 		}
@@ -60248,16 +60068,16 @@ func (m *Module) fn683(v0, v1, v2, v3, v4 int32) int32 {
 			goto l0
 		}
 		v1 = i32(0)
-		_ = m.fn913(v3, v4, i32(10351), i32(0))
+		_ = m.fn917(v3, v4, i32(10351), i32(0))
 		mem = m.memory
 		goto l1
 	l0:
-		t4 := m.fn956(v6)
+		t4 := m.fn959(v6)
 		mem = m.memory
 		t5 := v0
 		v1 = t4 + i32(1)
 		store32(mem, uint64(uint32(t5))+596, uint32(v1))
-		t6 := m.fn853(i32(1), v1)
+		t6 := m.fn857(i32(1), v1)
 		mem = m.memory
 		t7 := v0
 		v1 = t6
@@ -60272,11 +60092,11 @@ func (m *Module) fn683(v0, v1, v2, v3, v4 int32) int32 {
 			v10 = v0 + i32(540)
 			v11 = i32(0)
 			v1 = i32(0)
-		l47:
+		l56:
 			v2 = v6
 			v6 = i32(0)
 			{
-				t8 := m.fn949(v2, i32(10))
+				t8 := m.fn952(v2, i32(10))
 				mem = m.memory
 				v12 = t8
 				if v12 == 0 {
@@ -60312,29 +60132,29 @@ func (m *Module) fn683(v0, v1, v2, v3, v4 int32) int32 {
 								v12 = t13
 								if v12 != 0 {
 									store32(mem, uint64(uint32(v5))+176, uint32(v12))
-									_ = m.fn913(v5+i32(240), i32(64), i32(39079), v5+i32(176))
+									_ = m.fn917(v5+i32(240), i32(64), i32(39497), v5+i32(176))
 									mem = m.memory
 									t16 := int32(mem[uint32(v2)])
 									v12 = t16
 									store32(mem, uint64(uint32(v5))+164, uint32(v2))
 									store32(mem, uint64(uint32(v5))+160, uint32(v1))
 									t18 := v5
-									p17 := i32(48082)
+									p17 := i32(48500)
 									if v12 != 0 {
-										p17 = i32(47878)
+										p17 = i32(48296)
 									}
 									store32(mem, uint64(uint32(t18))+168, uint32(p17))
 									store32(mem, uint64(uint32(v5))+172, uint32(v5+i32(240)))
-									_ = m.fn913(v3, v4, i32(16139), v5+i32(160))
+									_ = m.fn917(v3, v4, i32(16150), v5+i32(160))
 									mem = m.memory
 									v1 = i32(0)
 									goto l1
 								}
-								store32(mem, uint64(uint32(v5))+156, uint32(i32(29685)))
-								store32(mem, uint64(uint32(v5))+152, uint32(i32(48082)))
-								store32(mem, uint64(uint32(v5))+148, uint32(i32(48082)))
+								store32(mem, uint64(uint32(v5))+156, uint32(i32(29962)))
+								store32(mem, uint64(uint32(v5))+152, uint32(i32(48500)))
+								store32(mem, uint64(uint32(v5))+148, uint32(i32(48500)))
 								store32(mem, uint64(uint32(v5))+144, uint32(v1))
-								_ = m.fn913(v3, v4, i32(16139), v5+i32(144))
+								_ = m.fn917(v3, v4, i32(16150), v5+i32(144))
 								mem = m.memory
 								v1 = i32(0)
 								goto l1
@@ -60361,16 +60181,16 @@ func (m *Module) fn683(v0, v1, v2, v3, v4 int32) int32 {
 						v2 = t22
 						t23 := int32(mem[uint32(v2)])
 						v12 = t23
-						store32(mem, uint64(uint32(v5))+140, uint32(i32(32802)))
+						store32(mem, uint64(uint32(v5))+140, uint32(i32(33079)))
 						store32(mem, uint64(uint32(v5))+132, uint32(v2))
 						store32(mem, uint64(uint32(v5))+128, uint32(v1))
 						t25 := v5
-						p24 := i32(48082)
+						p24 := i32(48500)
 						if v12 != 0 {
-							p24 = i32(47878)
+							p24 = i32(48296)
 						}
 						store32(mem, uint64(uint32(t25))+136, uint32(p24))
-						_ = m.fn913(v3, v4, i32(16139), v5+i32(128))
+						_ = m.fn917(v3, v4, i32(16150), v5+i32(128))
 						mem = m.memory
 						v1 = i32(0)
 						goto l1
@@ -60396,7 +60216,7 @@ func (m *Module) fn683(v0, v1, v2, v3, v4 int32) int32 {
 								}
 								t39 := int32(load32(mem, uint64(uint32(v0))+532))
 								v17 = t39
-								v2 = i32(30468)
+								v2 = i32(30745)
 								t40 := int32(load32(mem, uint64(uint32(v5))+236))
 								v12 = t40
 								switch v13 + i32(-2) {
@@ -60410,160 +60230,311 @@ func (m *Module) fn683(v0, v1, v2, v3, v4 int32) int32 {
 									store32(mem, uint64(uint32(v17))+72, uint32(v12))
 									v11 = i32(0)
 									t41 := int32(mem[uint32(v12)])
-									if t41 == i32(47) {
+									v17 = t41
+									if v17 == i32(47) {
 										goto l4
 									}
-									v2 = i32(28235)
-									goto l21
+									{
+										t42 := int32(mem[uint64(uint32(v0))+537])
+										if t42 != 0 {
+											{
+												if uint32((v17|i32(32)+i32(-97))&i32(255)) > uint32(i32(25)) {
+													goto l34
+												}
+												t43 := int32(mem[uint64(uint32(v12))+1])
+												if t43 != i32(58) {
+													goto l34
+												}
+												t44 := int32(mem[uint64(uint32(v12))+2])
+												v2 = t44
+												if v2 == i32(47) {
+													goto l4
+												}
+												if v2 == i32(92) {
+													goto l4
+												}
+											}
+										l34:
+											v2 = i32(33450)
+											if v17 != i32(92) {
+												goto l21
+											}
+											t45 := int32(mem[uint64(uint32(v12))+1])
+											if t45 != i32(92) {
+												goto l21
+											}
+											goto l4
+										}
+										v2 = i32(28382)
+										goto l21
+									}
 								case 2:
 									store32(mem, uint64(uint32(v17))+76, uint32(v12))
 									v11 = i32(0)
-									t42 := int32(mem[uint32(v12)])
-									if t42 == i32(47) {
+									t46 := int32(mem[uint32(v12)])
+									v17 = t46
+									if v17 == i32(47) {
 										goto l4
 									}
-									v2 = i32(28235)
-									goto l21
+									{
+										t47 := int32(mem[uint64(uint32(v0))+537])
+										if t47 != 0 {
+											{
+												if uint32((v17|i32(32)+i32(-97))&i32(255)) > uint32(i32(25)) {
+													goto l36
+												}
+												t48 := int32(mem[uint64(uint32(v12))+1])
+												if t48 != i32(58) {
+													goto l36
+												}
+												t49 := int32(mem[uint64(uint32(v12))+2])
+												v2 = t49
+												if v2 == i32(47) {
+													goto l4
+												}
+												if v2 == i32(92) {
+													goto l4
+												}
+											}
+										l36:
+											v2 = i32(33450)
+											if v17 != i32(92) {
+												goto l21
+											}
+											t50 := int32(mem[uint64(uint32(v12))+1])
+											if t50 != i32(92) {
+												goto l21
+											}
+											goto l4
+										}
+										v2 = i32(28382)
+										goto l21
+									}
 								case 3:
 									store32(mem, uint64(uint32(v17))+80, uint32(v12))
 									v11 = i32(0)
-									t43 := int32(mem[uint32(v12)])
-									if t43 == i32(47) {
+									t51 := int32(mem[uint32(v12)])
+									v17 = t51
+									if v17 == i32(47) {
 										goto l4
 									}
-									v2 = i32(28235)
-									goto l21
-								case 4:
-									t44 := int32(load32(mem, uint64(uint32(v0))+604))
-									t45 := v0
-									v2 = t44
-									store32(mem, uint64(uint32(t45))+604, uint32(v2+i32(1)))
-									if v2 != i32(32) {
-										{
-											t46 := int32(load32(mem, uint64(uint32(v0))+600))
-											v2 = t46
-											t47 := int32(mem[uint32(v2)])
-											if t47 == 0 {
-												goto l34
+									{
+										t52 := int32(mem[uint64(uint32(v0))+537])
+										if t52 != 0 {
+											{
+												if uint32((v17|i32(32)+i32(-97))&i32(255)) > uint32(i32(25)) {
+													goto l38
+												}
+												t53 := int32(mem[uint64(uint32(v12))+1])
+												if t53 != i32(58) {
+													goto l38
+												}
+												t54 := int32(mem[uint64(uint32(v12))+2])
+												v2 = t54
+												if v2 == i32(47) {
+													goto l4
+												}
+												if v2 == i32(92) {
+													goto l4
+												}
 											}
-											t48 := m.fn956(v2)
-											mem = m.memory
-											store16(mem, uint32(v2+t48), uint16(i32(10)))
-											t49 := int32(load32(mem, uint64(uint32(v0))+600))
-											v2 = t49
-										}
-									l34:
-										_ = m.fn948(v2, v12)
-										mem = m.memory
-										t51 := int32(load32(mem, uint64(uint32(v0))+532))
-										t52 := int32(load32(mem, uint64(uint32(v0))+600))
-										store32(mem, uint64(uint32(t51))+108, uint32(t52))
-										v11 = i32(0)
-										t53 := int32(mem[uint32(v12)])
-										if t53 == i32(47) {
+										l38:
+											v2 = i32(33450)
+											if v17 != i32(92) {
+												goto l21
+											}
+											t55 := int32(mem[uint64(uint32(v12))+1])
+											if t55 != i32(92) {
+												goto l21
+											}
 											goto l4
 										}
-										v2 = i32(28235)
+										v2 = i32(28382)
 										goto l21
+									}
+								case 4:
+									t56 := int32(load32(mem, uint64(uint32(v0))+604))
+									t57 := v0
+									v2 = t56
+									store32(mem, uint64(uint32(t57))+604, uint32(v2+i32(1)))
+									if v2 != i32(32) {
+										{
+											t58 := int32(load32(mem, uint64(uint32(v0))+600))
+											v2 = t58
+											t59 := int32(mem[uint32(v2)])
+											if t59 == 0 {
+												goto l40
+											}
+											t60 := m.fn959(v2)
+											mem = m.memory
+											store16(mem, uint32(v2+t60), uint16(i32(10)))
+											t61 := int32(load32(mem, uint64(uint32(v0))+600))
+											v2 = t61
+										}
+									l40:
+										t62 := m.fn959(v2)
+										mem = m.memory
+										t63 := m.fn955(v2+t62, v12)
+										mem = m.memory
+										v2 = t63
+										{
+											t64 := int32(mem[uint64(uint32(v0))+537])
+											if t64 == 0 {
+												goto l41
+											}
+											t65 := int32(mem[uint32(v2)])
+											if t65 != i32(47) {
+												goto l41
+											}
+											t66 := int32(mem[uint64(uint32(v2))+1])
+											if t66 != i32(47) {
+												goto l41
+											}
+											store16(mem, uint32(v2), uint16(i32(23644)))
+										}
+									l41:
+										t67 := int32(load32(mem, uint64(uint32(v0))+532))
+										t68 := int32(load32(mem, uint64(uint32(v0))+600))
+										store32(mem, uint64(uint32(t67))+108, uint32(t68))
+										v11 = i32(0)
+										t69 := int32(mem[uint32(v12)])
+										v17 = t69
+										if v17 == i32(47) {
+											goto l4
+										}
+										{
+											t70 := int32(mem[uint64(uint32(v0))+537])
+											if t70 != 0 {
+												{
+													if uint32((v17|i32(32)+i32(-97))&i32(255)) > uint32(i32(25)) {
+														goto l43
+													}
+													t71 := int32(mem[uint64(uint32(v12))+1])
+													if t71 != i32(58) {
+														goto l43
+													}
+													t72 := int32(mem[uint64(uint32(v12))+2])
+													v2 = t72
+													if v2 == i32(47) {
+														goto l4
+													}
+													if v2 == i32(92) {
+														goto l4
+													}
+												}
+											l43:
+												v2 = i32(33450)
+												if v17 != i32(92) {
+													goto l21
+												}
+												t73 := int32(mem[uint64(uint32(v12))+1])
+												if t73 != i32(92) {
+													goto l21
+												}
+												goto l4
+											}
+											v2 = i32(28382)
+											goto l21
+										}
 									}
 									v2 = i32(10570)
 									goto l21
 								case 5:
 									store64(mem, uint64(uint32(v5))+240, uint64(i64(0)))
-									t54 := m.fn691(v12, i64(86400000), v5+i32(240))
+									t74 := m.fn691(v12, i64(86400000), v5+i32(240))
 									mem = m.memory
-									v2 = t54
-									t55 := int64(load64(mem, uint64(uint32(v5))+240))
-									t56 := v17
-									v18 = t55
-									store32(mem, uint64(uint32(t56))+8, uint32(v18))
+									v2 = t74
+									t75 := int64(load64(mem, uint64(uint32(v5))+240))
+									t76 := v17
+									v18 = t75
+									store32(mem, uint64(uint32(t76))+8, uint32(v18))
 									if v2 != 0 {
-										goto l35
+										goto l44
 									}
 									if !(v18 == 0) {
-										goto l35
+										goto l44
 									}
-									v2 = i32(43466)
+									v2 = i32(43884)
 									goto l21
 								case 6:
 									store64(mem, uint64(uint32(v5))+240, uint64(i64(0)))
-									t57 := m.fn691(v12, i64(86400000), v5+i32(240))
+									t77 := m.fn691(v12, i64(86400000), v5+i32(240))
 									mem = m.memory
-									v2 = t57
-									t58 := int64(load64(mem, uint64(uint32(v5))+240))
-									t59 := v17
-									v18 = t58
-									store32(mem, uint64(uint32(t59))+4, uint32(v18))
+									v2 = t77
+									t78 := int64(load64(mem, uint64(uint32(v5))+240))
+									t79 := v17
+									v18 = t78
+									store32(mem, uint64(uint32(t79))+4, uint32(v18))
 									if v2 != 0 {
-										goto l35
+										goto l44
 									}
 									if !(v18 == 0) {
-										goto l35
+										goto l44
 									}
-									v2 = i32(43466)
+									v2 = i32(43884)
 									goto l21
 								case 7:
 									store64(mem, uint64(uint32(v5))+240, uint64(i64(0)))
-									t60 := m.fn691(v12, i64(86400000), v5+i32(240))
+									t80 := m.fn691(v12, i64(86400000), v5+i32(240))
 									mem = m.memory
-									v2 = t60
-									t61 := int64(load64(mem, uint64(uint32(v5))+240))
-									t62 := v17
-									v18 = t61
-									store32(mem, uint64(uint32(t62))+16, uint32(v18))
+									v2 = t80
+									t81 := int64(load64(mem, uint64(uint32(v5))+240))
+									t82 := v17
+									v18 = t81
+									store32(mem, uint64(uint32(t82))+16, uint32(v18))
 									if v2 != 0 {
-										goto l35
+										goto l44
 									}
 									if !(v18 == 0) {
-										goto l35
+										goto l44
 									}
-									v2 = i32(43466)
+									v2 = i32(43884)
 									goto l21
 								case 8:
 									v11 = i32(0)
 									v2 = i32(0)
-									t63 := m.fn947(v12, i32(27870))
+									t83 := m.fn951(v12, i32(27881))
 									mem = m.memory
-									if t63 == 0 {
-										goto l36
+									if t83 == 0 {
+										goto l45
 									}
 									{
-										t64 := m.fn947(v12, i32(0x3999))
+										t84 := m.fn951(v12, i32(14756))
 										mem = m.memory
-										if t64 != 0 {
+										if t84 != 0 {
 											v2 = i32(0)
-											t65 := m.fn947(v12, i32(30880))
+											t85 := m.fn951(v12, i32(31157))
 											mem = m.memory
-											if t65 == 0 {
-												goto l36
+											if t85 == 0 {
+												goto l45
 											}
 											{
-												t66 := m.fn947(v12, i32(30296))
+												t86 := m.fn951(v12, i32(30573))
 												mem = m.memory
-												if t66 != 0 {
+												if t86 != 0 {
 													v2 = i32(0)
-													t67 := m.fn947(v12, i32(30205))
+													t87 := m.fn951(v12, i32(30482))
 													mem = m.memory
-													if t67 == 0 {
-														goto l36
+													if t87 == 0 {
+														goto l45
 													}
 													{
-														t68 := m.fn947(v12, i32(28267))
+														t88 := m.fn951(v12, i32(28414))
 														mem = m.memory
-														if t68 != 0 {
+														if t88 != 0 {
 															v2 = i32(0)
-															t69 := m.fn947(v12, i32(43712))
+															t89 := m.fn951(v12, i32(44130))
 															mem = m.memory
-															if t69 == 0 {
-																goto l36
+															if t89 == 0 {
+																goto l45
 															}
 															v2 = i32(1)
-															t70 := m.fn947(v12, i32(41809))
+															t90 := m.fn951(v12, i32(42227))
 															mem = m.memory
-															if t70 == 0 {
-																goto l36
+															if t90 == 0 {
+																goto l45
 															}
-															v2 = i32(27800)
+															v2 = i32(27811)
 															goto l21
 														}
 														mem[uint64(uint32(v17))+84] = byte(i32(1))
@@ -60578,24 +60549,24 @@ func (m *Module) fn683(v0, v1, v2, v3, v4 int32) int32 {
 										goto l4
 									}
 								case 9:
-									t71 := m.fn947(v12, i32(11011))
+									t91 := m.fn951(v12, i32(11011))
 									mem = m.memory
-									t72 := v0
-									v2 = t71
-									var p73 int32
+									t92 := v0
+									v2 = t91
+									var p93 int32
 									if v2 == 0 {
-										p73 = 1
+										p93 = 1
 									}
-									mem[uint64(uint32(t72))+536] = byte(p73)
-									t74 := m.fn947(v12, i32(30773))
+									mem[uint64(uint32(t92))+536] = byte(p93)
+									t94 := m.fn951(v12, i32(31050))
 									mem = m.memory
-									t75 := v17
-									v12 = t74
-									var p76 int32
+									t95 := v17
+									v12 = t94
+									var p96 int32
 									if v12 == 0 {
-										p76 = 1
+										p96 = 1
 									}
-									mem[uint64(uint32(t75))+100] = byte(p76)
+									mem[uint64(uint32(t95))+100] = byte(p96)
 									v11 = i32(0)
 									if v2 == 0 {
 										goto l4
@@ -60603,55 +60574,55 @@ func (m *Module) fn683(v0, v1, v2, v3, v4 int32) int32 {
 									if v12 == 0 {
 										goto l4
 									}
-									v2 = i32(30754)
+									v2 = i32(31031)
 									goto l21
 								case 10:
 									v11 = i32(0)
 									v2 = i32(0)
-									t77 := m.fn947(i32(29102), v12)
+									t97 := m.fn951(i32(29249), v12)
 									mem = m.memory
-									if t77 == 0 {
-										goto l40
+									if t97 == 0 {
+										goto l49
 									}
 									{
-										t78 := m.fn947(i32(30773), v12)
+										t98 := m.fn951(i32(31050), v12)
 										mem = m.memory
-										if t78 != 0 {
+										if t98 != 0 {
 											v2 = i32(2)
-											t79 := m.fn947(i32(30972), v12)
+											t99 := m.fn951(i32(31249), v12)
 											mem = m.memory
-											if t79 == 0 {
-												goto l40
+											if t99 == 0 {
+												goto l49
 											}
-											v2 = i32(30947)
+											v2 = i32(31224)
 											goto l21
 										}
 										v2 = i32(1)
-										goto l40
+										goto l49
 									}
 								}
-							l35:
+							l44:
 								v11 = i32(0)
 								if v2 == 0 {
 									goto l4
 								}
 							}
 						l21:
-							t80 := m.fn674(v13)
+							t100 := m.fn674(v13)
 							mem = m.memory
-							v12 = t80
-							t81 := int32(mem[uint32(v12)])
-							v17 = t81
+							v12 = t100
+							t101 := int32(mem[uint32(v12)])
+							v17 = t101
 							store32(mem, uint64(uint32(v5))+124, uint32(v2))
 							store32(mem, uint64(uint32(v5))+116, uint32(v12))
 							store32(mem, uint64(uint32(v5))+112, uint32(v1))
-							t83 := v5
-							p82 := i32(48082)
+							t103 := v5
+							p102 := i32(48500)
 							if v17 != 0 {
-								p82 = i32(47878)
+								p102 = i32(48296)
 							}
-							store32(mem, uint64(uint32(t83))+120, uint32(p82))
-							_ = m.fn913(v3, v4, i32(16139), v5+i32(112))
+							store32(mem, uint64(uint32(t103))+120, uint32(p102))
+							_ = m.fn917(v3, v4, i32(16150), v5+i32(112))
 							mem = m.memory
 							v1 = i32(0)
 							goto l1
@@ -60715,12 +60686,12 @@ func (m *Module) fn683(v0, v1, v2, v3, v4 int32) int32 {
 								store32(mem, uint64(uint32(v5))+100, uint32(v14))
 								store32(mem, uint64(uint32(v5))+96, uint32(v1))
 								t36 := v5
-								p35 := i32(48082)
+								p35 := i32(48500)
 								if v2 != 0 {
-									p35 = i32(47878)
+									p35 = i32(48296)
 								}
 								store32(mem, uint64(uint32(t36))+104, uint32(p35))
-								_ = m.fn913(v3, v4, i32(16139), v5+i32(96))
+								_ = m.fn917(v3, v4, i32(16150), v5+i32(96))
 								mem = m.memory
 								v1 = i32(0)
 								goto l1
@@ -60735,48 +60706,48 @@ func (m *Module) fn683(v0, v1, v2, v3, v4 int32) int32 {
 					}
 				case 2:
 					if v11&i32(255) == 0 {
-						store32(mem, uint64(uint32(v5))+204, uint32(i32(38179)))
-						store32(mem, uint64(uint32(v5))+200, uint32(i32(48082)))
-						store32(mem, uint64(uint32(v5))+196, uint32(i32(48082)))
+						store32(mem, uint64(uint32(v5))+204, uint32(i32(38597)))
+						store32(mem, uint64(uint32(v5))+200, uint32(i32(48500)))
+						store32(mem, uint64(uint32(v5))+196, uint32(i32(48500)))
 						store32(mem, uint64(uint32(v5))+192, uint32(v1))
-						_ = m.fn913(v3, v4, i32(16139), v5+i32(192))
+						_ = m.fn917(v3, v4, i32(16150), v5+i32(192))
 						mem = m.memory
 						v1 = i32(0)
 						goto l1
 					}
-					t85 := int32(load32(mem, uint64(uint32(v0))+264))
-					v12 = t85
-					t86 := int32(load32(mem, uint64(uint32(v5))+236))
-					t87 := m.fn699(v0, t86)
+					t105 := int32(load32(mem, uint64(uint32(v0))+264))
+					v12 = t105
+					t106 := int32(load32(mem, uint64(uint32(v5))+236))
+					t107 := m.fn699(v0, t106)
 					mem = m.memory
-					v15 = t87
+					v15 = t107
 					{
-						t88 := int32(load32(mem, uint64(uint32(v0))+264))
-						v13 = t88
+						t108 := int32(load32(mem, uint64(uint32(v0))+264))
+						v13 = t108
 						if uint32(v13) <= uint32(v12) {
-							goto l43
+							goto l52
 						}
 						v14 = v13 + (v12 ^ i32(-1))
 						v17 = (v13 - v12) & i32(7)
 						if v17 == 0 {
-							goto l44
+							goto l53
 						}
 						v2 = v8 + v12<<2
-					l45:
+					l54:
 						store32(mem, uint32(v2), uint32(v1))
 						v2 = v2 + i32(4)
 						v12 = v12 + i32(1)
 						v17 = v17 + i32(-1)
 						if v17 != 0 {
-							goto l45
+							goto l54
 						}
-					l44:
+					l53:
 						if uint32(v14) < uint32(i32(7)) {
-							goto l43
+							goto l52
 						}
 						v17 = v13 - v12
 						v2 = v7 + v12<<2
-					l46:
+					l55:
 						store32(mem, uint32(v2), uint32(v1))
 						store32(mem, uint32(v2+i32(-4)), uint32(v1))
 						store32(mem, uint32(v2+i32(-8)), uint32(v1))
@@ -60788,190 +60759,190 @@ func (m *Module) fn683(v0, v1, v2, v3, v4 int32) int32 {
 						v2 = v2 + i32(32)
 						v17 = v17 + i32(-8)
 						if v17 != 0 {
-							goto l46
+							goto l55
 						}
 					}
-				l43:
+				l52:
 					if v15 == 0 {
 						goto l4
 					}
 					store32(mem, uint64(uint32(v5))+220, uint32(v15))
-					store32(mem, uint64(uint32(v5))+216, uint32(i32(47878)))
-					store32(mem, uint64(uint32(v5))+212, uint32(i32(15754)))
+					store32(mem, uint64(uint32(v5))+216, uint32(i32(48296)))
+					store32(mem, uint64(uint32(v5))+212, uint32(i32(15765)))
 					store32(mem, uint64(uint32(v5))+208, uint32(v1))
-					_ = m.fn913(v3, v4, i32(16139), v5+i32(208))
+					_ = m.fn917(v3, v4, i32(16150), v5+i32(208))
 					mem = m.memory
 					v1 = i32(0)
 					goto l1
 				default:
-					store32(mem, uint64(uint32(v5))+12, uint32(i32(16247)))
-					store32(mem, uint64(uint32(v5))+8, uint32(i32(48082)))
-					store32(mem, uint64(uint32(v5))+4, uint32(i32(48082)))
+					store32(mem, uint64(uint32(v5))+12, uint32(i32(16258)))
+					store32(mem, uint64(uint32(v5))+8, uint32(i32(48500)))
+					store32(mem, uint64(uint32(v5))+4, uint32(i32(48500)))
 					store32(mem, uint32(v5), uint32(v1))
-					_ = m.fn913(v3, v4, i32(16139), v5)
+					_ = m.fn917(v3, v4, i32(16150), v5)
 					mem = m.memory
 					v1 = i32(0)
 					goto l1
 				}
 			}
-		l40:
+		l49:
 			store32(mem, uint64(uint32(v17))+120, uint32(v2))
 			goto l4
-		l36:
+		l45:
 			mem[uint64(uint32(v17))+84] = byte(v2)
 		l4:
 			if v6 != 0 {
-				goto l47
+				goto l56
 			}
-			t92 := int32(load32(mem, uint64(uint32(v0))+532))
-			v2 = t92
+			t112 := int32(load32(mem, uint64(uint32(v0))+532))
+			v2 = t112
 			{
 				{
-					t93 := int32(load32(mem, uint64(uint32(v0))+540))
-					v1 = t93
+					t113 := int32(load32(mem, uint64(uint32(v0))+540))
+					v1 = t113
 					if v1 != 0 {
-						goto l48
+						goto l57
 					}
-					t94 := int32(load32(mem, uint32(v0+i32(544))))
-					if t94 == 0 {
-						goto l49
+					t114 := int32(load32(mem, uint32(v0+i32(544))))
+					if t114 == 0 {
+						goto l58
 					}
 				}
-			l48:
-				t95 := int32(load32(mem, uint64(uint32(v0))+264))
-				if t95 != 0 {
-					goto l49
+			l57:
+				t115 := int32(load32(mem, uint64(uint32(v0))+264))
+				if t115 != 0 {
+					goto l58
 				}
-				t96 := v0
-				var p97 int32
+				t116 := v0
+				var p117 int32
 				if v1 == 0 {
-					p97 = 1
+					p117 = 1
 				}
-				v1 = p97
-				t98 := int32(load32(mem, uint32(t96+v1<<2+i32(540))))
-				v2 = t98
-				t99 := m.fn674(v1)
+				v1 = p117
+				t118 := int32(load32(mem, uint32(t116+v1<<2+i32(540))))
+				v2 = t118
+				t119 := m.fn674(v1)
 				mem = m.memory
-				v1 = t99
-				t100 := int32(mem[uint32(v1)])
-				v12 = t100
-				store32(mem, uint64(uint32(v5))+92, uint32(i32(36611)))
+				v1 = t119
+				t120 := int32(mem[uint32(v1)])
+				v12 = t120
+				store32(mem, uint64(uint32(v5))+92, uint32(i32(37029)))
 				store32(mem, uint64(uint32(v5))+84, uint32(v1))
 				store32(mem, uint64(uint32(v5))+80, uint32(v2))
-				t102 := v5
-				p101 := i32(48082)
+				t122 := v5
+				p121 := i32(48500)
 				if v12 != 0 {
-					p101 = i32(47878)
+					p121 = i32(48296)
 				}
-				store32(mem, uint64(uint32(t102))+88, uint32(p101))
-				_ = m.fn913(v3, v4, i32(16139), v5+i32(80))
+				store32(mem, uint64(uint32(t122))+88, uint32(p121))
+				_ = m.fn917(v3, v4, i32(16150), v5+i32(80))
 				mem = m.memory
 				v1 = i32(0)
 				goto l1
 			}
-		l49:
+		l58:
 			{
-				t104 := m.fn700(v0)
+				t124 := m.fn700(v0)
 				mem = m.memory
-				v1 = t104
+				v1 = t124
 				if v1 == 0 {
-					t106 := int32(load32(mem, uint64(uint32(v2))+80))
-					v1 = t106
+					t126 := int32(load32(mem, uint64(uint32(v2))+80))
+					v1 = t126
 					{
-						t107 := int32(load32(mem, uint64(uint32(v2))+76))
-						if t107 == 0 {
+						t127 := int32(load32(mem, uint64(uint32(v2))+76))
+						if t127 == 0 {
 							if v1 == 0 {
-								goto l52
+								goto l61
 							}
-							t114 := int32(load32(mem, uint32(v0+i32(560))))
-							v1 = t114
-							t115 := m.fn674(i32(5))
+							t134 := int32(load32(mem, uint32(v0+i32(560))))
+							v1 = t134
+							t135 := m.fn674(i32(5))
 							mem = m.memory
-							v2 = t115
-							t116 := int32(mem[uint32(v2)])
-							v12 = t116
-							store32(mem, uint64(uint32(v5))+44, uint32(i32(27780)))
+							v2 = t135
+							t136 := int32(mem[uint32(v2)])
+							v12 = t136
+							store32(mem, uint64(uint32(v5))+44, uint32(i32(27791)))
 							store32(mem, uint64(uint32(v5))+36, uint32(v2))
 							store32(mem, uint64(uint32(v5))+32, uint32(v1))
-							t118 := v5
-							p117 := i32(48082)
+							t138 := v5
+							p137 := i32(48500)
 							if v12 != 0 {
-								p117 = i32(47878)
+								p137 = i32(48296)
 							}
-							store32(mem, uint64(uint32(t118))+40, uint32(p117))
-							_ = m.fn913(v3, v4, i32(16139), v5+i32(32))
+							store32(mem, uint64(uint32(t138))+40, uint32(p137))
+							_ = m.fn917(v3, v4, i32(16150), v5+i32(32))
 							mem = m.memory
 							v1 = i32(0)
 							goto l1
 						}
 						if v1 != 0 {
-							goto l52
+							goto l61
 						}
-						t108 := int32(load32(mem, uint32(v0+i32(556))))
-						v1 = t108
-						t109 := m.fn674(i32(4))
+						t128 := int32(load32(mem, uint32(v0+i32(556))))
+						v1 = t128
+						t129 := m.fn674(i32(4))
 						mem = m.memory
-						v2 = t109
-						t110 := int32(mem[uint32(v2)])
-						v12 = t110
-						store32(mem, uint64(uint32(v5))+60, uint32(i32(27761)))
+						v2 = t129
+						t130 := int32(mem[uint32(v2)])
+						v12 = t130
+						store32(mem, uint64(uint32(v5))+60, uint32(i32(27772)))
 						store32(mem, uint64(uint32(v5))+52, uint32(v2))
 						store32(mem, uint64(uint32(v5))+48, uint32(v1))
-						t112 := v5
-						p111 := i32(48082)
+						t132 := v5
+						p131 := i32(48500)
 						if v12 != 0 {
-							p111 = i32(47878)
+							p131 = i32(48296)
 						}
-						store32(mem, uint64(uint32(t112))+56, uint32(p111))
-						_ = m.fn913(v3, v4, i32(16139), v5+i32(48))
+						store32(mem, uint64(uint32(t132))+56, uint32(p131))
+						_ = m.fn917(v3, v4, i32(16150), v5+i32(48))
 						mem = m.memory
 						v1 = i32(0)
 						goto l1
 					}
-				l52:
+				l61:
 					v1 = i32(1)
-					t120 := int32(load32(mem, uint64(uint32(v2))+4))
-					t121 := int32(load32(mem, uint64(uint32(v2))+8))
-					v12 = t121
-					if uint32(t120) <= uint32(v12) {
+					t140 := int32(load32(mem, uint64(uint32(v2))+4))
+					t141 := int32(load32(mem, uint64(uint32(v2))+8))
+					v12 = t141
+					if uint32(t140) <= uint32(v12) {
 						goto l1
 					}
 					{
-						t122 := int32(load32(mem, uint32(v0+i32(572))))
-						v17 = t122
+						t142 := int32(load32(mem, uint32(v0+i32(572))))
+						v17 = t142
 						if v17 == 0 {
 							store32(mem, uint64(uint32(v2))+4, uint32(v12))
 							goto l1
 						}
-						t123 := int32(load32(mem, uint32(v0+i32(568))))
-						v1 = t123
-						t124 := m.fn674(i32(8))
+						t143 := int32(load32(mem, uint32(v0+i32(568))))
+						v1 = t143
+						t144 := m.fn674(i32(8))
 						mem = m.memory
-						v2 = t124
-						t125 := int32(mem[uint32(v2)])
-						v12 = t125
-						t127 := v5
-						p126 := i32(11370)
+						v2 = t144
+						t145 := int32(mem[uint32(v2)])
+						v12 = t145
+						t147 := v5
+						p146 := i32(11370)
 						if v1 != 0 {
-							p126 = i32(29075)
+							p146 = i32(29222)
 						}
-						store32(mem, uint64(uint32(t127))+28, uint32(p126))
+						store32(mem, uint64(uint32(t147))+28, uint32(p146))
 						store32(mem, uint64(uint32(v5))+20, uint32(v2))
 						store32(mem, uint64(uint32(v5))+16, uint32(v17))
-						t129 := v5
-						p128 := i32(48082)
+						t149 := v5
+						p148 := i32(48500)
 						if v12 != 0 {
-							p128 = i32(47878)
+							p148 = i32(48296)
 						}
-						store32(mem, uint64(uint32(t129))+24, uint32(p128))
-						_ = m.fn913(v3, v4, i32(16139), v5+i32(16))
+						store32(mem, uint64(uint32(t149))+24, uint32(p148))
+						_ = m.fn917(v3, v4, i32(16150), v5+i32(16))
 						mem = m.memory
 						v1 = i32(0)
 						goto l1
 					}
 				}
 				store32(mem, uint64(uint32(v5))+64, uint32(v1))
-				_ = m.fn913(v3, v4, i32(16797), v5+i32(64))
+				_ = m.fn917(v3, v4, i32(16808), v5+i32(64))
 				mem = m.memory
 				v1 = i32(0)
 				goto l1
@@ -60979,7 +60950,7 @@ func (m *Module) fn683(v0, v1, v2, v3, v4 int32) int32 {
 		}
 	l2:
 		v1 = i32(0)
-		_ = m.fn913(v3, v4, i32(9444), i32(0))
+		_ = m.fn917(v3, v4, i32(9444), i32(0))
 	}
 l1:
 	m.g0 = v5 + i32(304)
@@ -61011,10 +60982,10 @@ func (m *Module) fn684(v0 int32) {
 		v1 = t2
 	}
 l0:
-	m.fn851(v1)
+	m.fn855(v1)
 	mem = m.memory
 	t3 := int32(load32(mem, uint64(uint32(v0))+600))
-	m.fn851(t3)
+	m.fn855(t3)
 	mem = m.memory
 	store32(mem, uint64(uint32(v0))+592, uint32(i32(0)))
 	store32(mem, uint64(uint32(v0))+600, uint32(i32(0)))
@@ -61253,7 +61224,7 @@ func (m *Module) fn686(v0, v1, v2, v3 int32) int32 {
 		store64(mem, uint64(uint32(v4))+32, uint64(v10))
 		store64(mem, uint64(uint32(v4))+16, uint64(v9))
 		store32(mem, uint64(uint32(v4))+12, uint32(v7))
-		store32(mem, uint64(uint32(v4))+8, uint32(v6+v1*i32(5712)+i32(1404)))
+		store32(mem, uint64(uint32(v4))+8, uint32(v6+v1*i32(5760)+i32(1404)))
 		store64(mem, uint64(uint32(v4))+264, uint64(uint32(v5)))
 		t22 := v4
 		v9 = v8 - v18
@@ -61334,263 +61305,263 @@ l0:
 		if t3 != 0 {
 			goto l1
 		}
-		store32(mem, uint64(uint32(v4))+1056, uint32(i32(29179)))
-		store32(mem, uint64(uint32(v4))+1060, uint32(i32(44266)))
-		store32(mem, uint64(uint32(v4))+1064, uint32(i32(29179)))
-		store32(mem, uint64(uint32(v4))+1068, uint32(i32(27278)))
+		store32(mem, uint64(uint32(v4))+1056, uint32(i32(29326)))
+		store32(mem, uint64(uint32(v4))+1060, uint32(i32(44684)))
+		store32(mem, uint64(uint32(v4))+1064, uint32(i32(29326)))
+		store32(mem, uint64(uint32(v4))+1068, uint32(i32(27289)))
 		t4 := int64(load64(mem, uint64(uint32(v4))+1080))
 		v5 = t4
-		m.fn688(v4+i32(1224), i32(47900), v4+i32(1056))
+		m.fn688(v4+i32(1224), i32(48318), v4+i32(1056))
 		mem = m.memory
-		store32(mem, uint64(uint32(v4))+1040, uint32(i32(29179)))
-		m.fn688(v4+i32(1224), i32(16210), v4+i32(1040))
+		store32(mem, uint64(uint32(v4))+1040, uint32(i32(29326)))
+		m.fn688(v4+i32(1224), i32(16221), v4+i32(1040))
 		mem = m.memory
 		m.fn689(v4+i32(1224), i32(0), i32(0), i32(0))
 		mem = m.memory
 		store64(mem, uint64(uint32(v4))+1024, uint64(v5))
-		m.fn688(v4+i32(1224), i32(47894), v4+i32(1024))
+		m.fn688(v4+i32(1224), i32(48312), v4+i32(1024))
 		mem = m.memory
-		store32(mem, uint64(uint32(v4))+1008, uint32(i32(29194)))
-		store32(mem, uint64(uint32(v4))+1012, uint32(i32(44484)))
-		store32(mem, uint64(uint32(v4))+1016, uint32(i32(29194)))
-		store32(mem, uint64(uint32(v4))+1020, uint32(i32(27278)))
+		store32(mem, uint64(uint32(v4))+1008, uint32(i32(29341)))
+		store32(mem, uint64(uint32(v4))+1012, uint32(i32(44902)))
+		store32(mem, uint64(uint32(v4))+1016, uint32(i32(29341)))
+		store32(mem, uint64(uint32(v4))+1020, uint32(i32(27289)))
 		t5 := int64(load64(mem, uint64(uint32(v4))+1088))
 		v5 = t5
-		m.fn688(v4+i32(1224), i32(47900), v4+i32(1008))
+		m.fn688(v4+i32(1224), i32(48318), v4+i32(1008))
 		mem = m.memory
-		store32(mem, uint64(uint32(v4))+992, uint32(i32(29194)))
-		m.fn688(v4+i32(1224), i32(16210), v4+i32(992))
+		store32(mem, uint64(uint32(v4))+992, uint32(i32(29341)))
+		m.fn688(v4+i32(1224), i32(16221), v4+i32(992))
 		mem = m.memory
 		m.fn689(v4+i32(1224), i32(0), i32(0), i32(0))
 		mem = m.memory
 		store64(mem, uint64(uint32(v4))+976, uint64(v5))
-		m.fn688(v4+i32(1224), i32(47894), v4+i32(976))
+		m.fn688(v4+i32(1224), i32(48312), v4+i32(976))
 		mem = m.memory
-		store32(mem, uint64(uint32(v4))+972, uint32(i32(27278)))
-		store32(mem, uint64(uint32(v4))+968, uint32(i32(29295)))
-		store32(mem, uint64(uint32(v4))+964, uint32(i32(44138)))
-		store32(mem, uint64(uint32(v4))+960, uint32(i32(29295)))
-		m.fn688(v4+i32(1224), i32(47900), v4+i32(960))
+		store32(mem, uint64(uint32(v4))+972, uint32(i32(27289)))
+		store32(mem, uint64(uint32(v4))+968, uint32(i32(29442)))
+		store32(mem, uint64(uint32(v4))+964, uint32(i32(44556)))
+		store32(mem, uint64(uint32(v4))+960, uint32(i32(29442)))
+		m.fn688(v4+i32(1224), i32(48318), v4+i32(960))
 		mem = m.memory
-		store32(mem, uint64(uint32(v4))+944, uint32(i32(29295)))
+		store32(mem, uint64(uint32(v4))+944, uint32(i32(29442)))
 		t6 := int64(load64(mem, uint64(uint32(v4))+1096))
 		v5 = t6
-		m.fn688(v4+i32(1224), i32(16210), v4+i32(944))
+		m.fn688(v4+i32(1224), i32(16221), v4+i32(944))
 		mem = m.memory
-		m.fn689(v4+i32(1224), i32(0), i32(28047), i32(34936))
+		m.fn689(v4+i32(1224), i32(0), i32(28058), i32(35354))
 		mem = m.memory
 		store64(mem, uint64(uint32(v4))+928, uint64(v5))
-		m.fn688(v4+i32(1224), i32(47894), v4+i32(928))
+		m.fn688(v4+i32(1224), i32(48312), v4+i32(928))
 		mem = m.memory
-		store32(mem, uint64(uint32(v4))+912, uint32(i32(29295)))
+		store32(mem, uint64(uint32(v4))+912, uint32(i32(29442)))
 		t7 := int64(load64(mem, uint64(uint32(v4))+1104))
 		v5 = t7
-		m.fn688(v4+i32(1224), i32(16210), v4+i32(912))
+		m.fn688(v4+i32(1224), i32(16221), v4+i32(912))
 		mem = m.memory
-		m.fn689(v4+i32(1224), i32(0), i32(28047), i32(28938))
+		m.fn689(v4+i32(1224), i32(0), i32(28058), i32(29085))
 		mem = m.memory
 		store64(mem, uint64(uint32(v4))+896, uint64(v5))
-		m.fn688(v4+i32(1224), i32(47894), v4+i32(896))
+		m.fn688(v4+i32(1224), i32(48312), v4+i32(896))
 		mem = m.memory
-		store32(mem, uint64(uint32(v4))+880, uint32(i32(29295)))
+		store32(mem, uint64(uint32(v4))+880, uint32(i32(29442)))
 		t8 := int64(load64(mem, uint64(uint32(v4))+1112))
 		v5 = t8
-		m.fn688(v4+i32(1224), i32(16210), v4+i32(880))
+		m.fn688(v4+i32(1224), i32(16221), v4+i32(880))
 		mem = m.memory
-		m.fn689(v4+i32(1224), i32(0), i32(28047), i32(30749))
+		m.fn689(v4+i32(1224), i32(0), i32(28058), i32(31026))
 		mem = m.memory
 		store64(mem, uint64(uint32(v4))+864, uint64(v5))
-		m.fn688(v4+i32(1224), i32(47894), v4+i32(864))
+		m.fn688(v4+i32(1224), i32(48312), v4+i32(864))
 		mem = m.memory
-		store32(mem, uint64(uint32(v4))+860, uint32(i32(27278)))
-		store32(mem, uint64(uint32(v4))+856, uint32(i32(29207)))
-		store32(mem, uint64(uint32(v4))+852, uint32(i32(44420)))
-		store32(mem, uint64(uint32(v4))+848, uint32(i32(29207)))
-		m.fn688(v4+i32(1224), i32(47900), v4+i32(848))
+		store32(mem, uint64(uint32(v4))+860, uint32(i32(27289)))
+		store32(mem, uint64(uint32(v4))+856, uint32(i32(29354)))
+		store32(mem, uint64(uint32(v4))+852, uint32(i32(44838)))
+		store32(mem, uint64(uint32(v4))+848, uint32(i32(29354)))
+		m.fn688(v4+i32(1224), i32(48318), v4+i32(848))
 		mem = m.memory
-		store32(mem, uint64(uint32(v4))+832, uint32(i32(29207)))
+		store32(mem, uint64(uint32(v4))+832, uint32(i32(29354)))
 		t9 := int64(load64(mem, uint64(uint32(v4))+1120))
 		v5 = t9
-		m.fn688(v4+i32(1224), i32(16210), v4+i32(832))
+		m.fn688(v4+i32(1224), i32(16221), v4+i32(832))
 		mem = m.memory
 		m.fn689(v4+i32(1224), i32(0), i32(10052), i32(11344))
 		mem = m.memory
 		store64(mem, uint64(uint32(v4))+816, uint64(v5))
-		m.fn688(v4+i32(1224), i32(47894), v4+i32(816))
+		m.fn688(v4+i32(1224), i32(48312), v4+i32(816))
 		mem = m.memory
-		store32(mem, uint64(uint32(v4))+800, uint32(i32(29207)))
+		store32(mem, uint64(uint32(v4))+800, uint32(i32(29354)))
 		t10 := int64(load64(mem, uint64(uint32(v4))+1128))
 		v5 = t10
-		m.fn688(v4+i32(1224), i32(16210), v4+i32(800))
+		m.fn688(v4+i32(1224), i32(16221), v4+i32(800))
 		mem = m.memory
-		m.fn689(v4+i32(1224), i32(0), i32(10052), i32(32864))
+		m.fn689(v4+i32(1224), i32(0), i32(10052), i32(33141))
 		mem = m.memory
 		store64(mem, uint64(uint32(v4))+784, uint64(v5))
-		m.fn688(v4+i32(1224), i32(47894), v4+i32(784))
+		m.fn688(v4+i32(1224), i32(48312), v4+i32(784))
 		mem = m.memory
-		store32(mem, uint64(uint32(v4))+768, uint32(i32(29207)))
+		store32(mem, uint64(uint32(v4))+768, uint32(i32(29354)))
 		t11 := int64(load64(mem, uint64(uint32(v4))+1136))
 		v5 = t11
-		m.fn688(v4+i32(1224), i32(16210), v4+i32(768))
+		m.fn688(v4+i32(1224), i32(16221), v4+i32(768))
 		mem = m.memory
-		m.fn689(v4+i32(1224), i32(0), i32(10052), i32(14888))
+		m.fn689(v4+i32(1224), i32(0), i32(10052), i32(14899))
 		mem = m.memory
 		store64(mem, uint64(uint32(v4))+752, uint64(v5))
-		m.fn688(v4+i32(1224), i32(47894), v4+i32(752))
+		m.fn688(v4+i32(1224), i32(48312), v4+i32(752))
 		mem = m.memory
-		store32(mem, uint64(uint32(v4))+736, uint32(i32(29397)))
-		store32(mem, uint64(uint32(v4))+740, uint32(i32(44347)))
-		store32(mem, uint64(uint32(v4))+744, uint32(i32(29397)))
-		store32(mem, uint64(uint32(v4))+748, uint32(i32(27278)))
+		store32(mem, uint64(uint32(v4))+736, uint32(i32(29544)))
+		store32(mem, uint64(uint32(v4))+740, uint32(i32(44765)))
+		store32(mem, uint64(uint32(v4))+744, uint32(i32(29544)))
+		store32(mem, uint64(uint32(v4))+748, uint32(i32(27289)))
 		t12 := int64(load64(mem, uint64(uint32(v4))+1144))
 		v5 = t12
-		m.fn688(v4+i32(1224), i32(47900), v4+i32(736))
+		m.fn688(v4+i32(1224), i32(48318), v4+i32(736))
 		mem = m.memory
-		store32(mem, uint64(uint32(v4))+720, uint32(i32(29397)))
-		m.fn688(v4+i32(1224), i32(16210), v4+i32(720))
+		store32(mem, uint64(uint32(v4))+720, uint32(i32(29544)))
+		m.fn688(v4+i32(1224), i32(16221), v4+i32(720))
 		mem = m.memory
 		m.fn689(v4+i32(1224), i32(0), i32(0), i32(0))
 		mem = m.memory
 		store64(mem, uint64(uint32(v4))+704, uint64(v5))
-		m.fn688(v4+i32(1224), i32(47894), v4+i32(704))
+		m.fn688(v4+i32(1224), i32(48312), v4+i32(704))
 		mem = m.memory
-		store32(mem, uint64(uint32(v4))+688, uint32(i32(29381)))
-		store32(mem, uint64(uint32(v4))+692, uint32(i32(43957)))
-		store32(mem, uint64(uint32(v4))+696, uint32(i32(29381)))
-		store32(mem, uint64(uint32(v4))+700, uint32(i32(27278)))
+		store32(mem, uint64(uint32(v4))+688, uint32(i32(29528)))
+		store32(mem, uint64(uint32(v4))+692, uint32(i32(44375)))
+		store32(mem, uint64(uint32(v4))+696, uint32(i32(29528)))
+		store32(mem, uint64(uint32(v4))+700, uint32(i32(27289)))
 		t13 := int64(load64(mem, uint64(uint32(v4))+1152))
 		v5 = t13
-		m.fn688(v4+i32(1224), i32(47900), v4+i32(688))
+		m.fn688(v4+i32(1224), i32(48318), v4+i32(688))
 		mem = m.memory
-		store32(mem, uint64(uint32(v4))+672, uint32(i32(29381)))
-		m.fn688(v4+i32(1224), i32(16210), v4+i32(672))
+		store32(mem, uint64(uint32(v4))+672, uint32(i32(29528)))
+		m.fn688(v4+i32(1224), i32(16221), v4+i32(672))
 		mem = m.memory
 		m.fn689(v4+i32(1224), i32(0), i32(0), i32(0))
 		mem = m.memory
 		store64(mem, uint64(uint32(v4))+656, uint64(v5))
-		m.fn688(v4+i32(1224), i32(47894), v4+i32(656))
+		m.fn688(v4+i32(1224), i32(48312), v4+i32(656))
 		mem = m.memory
-		store32(mem, uint64(uint32(v4))+652, uint32(i32(27278)))
-		store32(mem, uint64(uint32(v4))+648, uint32(i32(29280)))
-		store32(mem, uint64(uint32(v4))+644, uint32(i32(44295)))
-		store32(mem, uint64(uint32(v4))+640, uint32(i32(29280)))
-		m.fn688(v4+i32(1224), i32(47900), v4+i32(640))
+		store32(mem, uint64(uint32(v4))+652, uint32(i32(27289)))
+		store32(mem, uint64(uint32(v4))+648, uint32(i32(29427)))
+		store32(mem, uint64(uint32(v4))+644, uint32(i32(44713)))
+		store32(mem, uint64(uint32(v4))+640, uint32(i32(29427)))
+		m.fn688(v4+i32(1224), i32(48318), v4+i32(640))
 		mem = m.memory
-		store32(mem, uint64(uint32(v4))+624, uint32(i32(29280)))
+		store32(mem, uint64(uint32(v4))+624, uint32(i32(29427)))
 		t14 := int64(load64(mem, uint64(uint32(v4))+1160))
 		v5 = t14
-		m.fn688(v4+i32(1224), i32(16210), v4+i32(624))
+		m.fn688(v4+i32(1224), i32(16221), v4+i32(624))
 		mem = m.memory
-		m.fn689(v4+i32(1224), i32(0), i32(32905), i32(29551))
+		m.fn689(v4+i32(1224), i32(0), i32(33182), i32(29698))
 		mem = m.memory
 		store64(mem, uint64(uint32(v4))+608, uint64(v5))
-		m.fn688(v4+i32(1224), i32(47894), v4+i32(608))
+		m.fn688(v4+i32(1224), i32(48312), v4+i32(608))
 		mem = m.memory
-		store32(mem, uint64(uint32(v4))+592, uint32(i32(29280)))
+		store32(mem, uint64(uint32(v4))+592, uint32(i32(29427)))
 		t15 := int64(load64(mem, uint64(uint32(v4))+1168))
 		v5 = t15
-		m.fn688(v4+i32(1224), i32(16210), v4+i32(592))
+		m.fn688(v4+i32(1224), i32(16221), v4+i32(592))
 		mem = m.memory
-		m.fn689(v4+i32(1224), i32(0), i32(32905), i32(35366))
+		m.fn689(v4+i32(1224), i32(0), i32(33182), i32(35784))
 		mem = m.memory
 		store64(mem, uint64(uint32(v4))+576, uint64(v5))
-		m.fn688(v4+i32(1224), i32(47894), v4+i32(576))
+		m.fn688(v4+i32(1224), i32(48312), v4+i32(576))
 		mem = m.memory
-		store32(mem, uint64(uint32(v4))+560, uint32(i32(29323)))
-		store32(mem, uint64(uint32(v4))+564, uint32(i32(44467)))
-		store32(mem, uint64(uint32(v4))+568, uint32(i32(29323)))
-		store32(mem, uint64(uint32(v4))+572, uint32(i32(27278)))
+		store32(mem, uint64(uint32(v4))+560, uint32(i32(29470)))
+		store32(mem, uint64(uint32(v4))+564, uint32(i32(44885)))
+		store32(mem, uint64(uint32(v4))+568, uint32(i32(29470)))
+		store32(mem, uint64(uint32(v4))+572, uint32(i32(27289)))
 		t16 := int64(load64(mem, uint64(uint32(v4))+1176))
 		v5 = t16
-		m.fn688(v4+i32(1224), i32(47900), v4+i32(560))
+		m.fn688(v4+i32(1224), i32(48318), v4+i32(560))
 		mem = m.memory
-		store32(mem, uint64(uint32(v4))+544, uint32(i32(29323)))
-		m.fn688(v4+i32(1224), i32(16210), v4+i32(544))
+		store32(mem, uint64(uint32(v4))+544, uint32(i32(29470)))
+		m.fn688(v4+i32(1224), i32(16221), v4+i32(544))
 		mem = m.memory
 		m.fn689(v4+i32(1224), i32(0), i32(0), i32(0))
 		mem = m.memory
 		store64(mem, uint64(uint32(v4))+528, uint64(v5))
-		m.fn688(v4+i32(1224), i32(47894), v4+i32(528))
+		m.fn688(v4+i32(1224), i32(48312), v4+i32(528))
 		mem = m.memory
-		store32(mem, uint64(uint32(v4))+512, uint32(i32(29310)))
-		store32(mem, uint64(uint32(v4))+516, uint32(i32(44229)))
-		store32(mem, uint64(uint32(v4))+520, uint32(i32(29310)))
-		store32(mem, uint64(uint32(v4))+524, uint32(i32(27278)))
+		store32(mem, uint64(uint32(v4))+512, uint32(i32(29457)))
+		store32(mem, uint64(uint32(v4))+516, uint32(i32(44647)))
+		store32(mem, uint64(uint32(v4))+520, uint32(i32(29457)))
+		store32(mem, uint64(uint32(v4))+524, uint32(i32(27289)))
 		t17 := int64(load64(mem, uint64(uint32(v4))+1184))
 		v5 = t17
-		m.fn688(v4+i32(1224), i32(47900), v4+i32(512))
+		m.fn688(v4+i32(1224), i32(48318), v4+i32(512))
 		mem = m.memory
-		store32(mem, uint64(uint32(v4))+496, uint32(i32(29310)))
-		m.fn688(v4+i32(1224), i32(16210), v4+i32(496))
+		store32(mem, uint64(uint32(v4))+496, uint32(i32(29457)))
+		m.fn688(v4+i32(1224), i32(16221), v4+i32(496))
 		mem = m.memory
 		m.fn689(v4+i32(1224), i32(0), i32(0), i32(0))
 		mem = m.memory
 		store64(mem, uint64(uint32(v4))+480, uint64(v5))
-		m.fn688(v4+i32(1224), i32(47894), v4+i32(480))
+		m.fn688(v4+i32(1224), i32(48312), v4+i32(480))
 		mem = m.memory
-		store32(mem, uint64(uint32(v4))+464, uint32(i32(14679)))
-		store32(mem, uint64(uint32(v4))+468, uint32(i32(44022)))
-		store32(mem, uint64(uint32(v4))+472, uint32(i32(14679)))
-		store32(mem, uint64(uint32(v4))+476, uint32(i32(33472)))
+		store32(mem, uint64(uint32(v4))+464, uint32(i32(14690)))
+		store32(mem, uint64(uint32(v4))+468, uint32(i32(44440)))
+		store32(mem, uint64(uint32(v4))+472, uint32(i32(14690)))
+		store32(mem, uint64(uint32(v4))+476, uint32(i32(33890)))
 		t18 := int64(load64(mem, uint64(uint32(v4))+1192))
 		v5 = t18
-		m.fn688(v4+i32(1224), i32(47900), v4+i32(464))
+		m.fn688(v4+i32(1224), i32(48318), v4+i32(464))
 		mem = m.memory
-		store32(mem, uint64(uint32(v4))+448, uint32(i32(14679)))
-		m.fn688(v4+i32(1224), i32(16210), v4+i32(448))
+		store32(mem, uint64(uint32(v4))+448, uint32(i32(14690)))
+		m.fn688(v4+i32(1224), i32(16221), v4+i32(448))
 		mem = m.memory
 		m.fn689(v4+i32(1224), i32(0), i32(0), i32(0))
 		mem = m.memory
 		store64(mem, uint64(uint32(v4))+432, uint64(v5))
-		m.fn688(v4+i32(1224), i32(47894), v4+i32(432))
+		m.fn688(v4+i32(1224), i32(48312), v4+i32(432))
 		mem = m.memory
-		store32(mem, uint64(uint32(v4))+416, uint32(i32(34930)))
-		store32(mem, uint64(uint32(v4))+420, uint32(i32(44397)))
-		store32(mem, uint64(uint32(v4))+424, uint32(i32(34930)))
-		store32(mem, uint64(uint32(v4))+428, uint32(i32(33472)))
+		store32(mem, uint64(uint32(v4))+416, uint32(i32(35348)))
+		store32(mem, uint64(uint32(v4))+420, uint32(i32(44815)))
+		store32(mem, uint64(uint32(v4))+424, uint32(i32(35348)))
+		store32(mem, uint64(uint32(v4))+428, uint32(i32(33890)))
 		t19 := int64(load64(mem, uint64(uint32(v4))+1200))
 		v5 = t19
-		m.fn688(v4+i32(1224), i32(47900), v4+i32(416))
+		m.fn688(v4+i32(1224), i32(48318), v4+i32(416))
 		mem = m.memory
-		store32(mem, uint64(uint32(v4))+400, uint32(i32(34930)))
-		m.fn688(v4+i32(1224), i32(16210), v4+i32(400))
+		store32(mem, uint64(uint32(v4))+400, uint32(i32(35348)))
+		m.fn688(v4+i32(1224), i32(16221), v4+i32(400))
 		mem = m.memory
 		m.fn689(v4+i32(1224), i32(0), i32(0), i32(0))
 		mem = m.memory
 		store64(mem, uint64(uint32(v4))+384, uint64(v5))
-		m.fn688(v4+i32(1224), i32(47894), v4+i32(384))
+		m.fn688(v4+i32(1224), i32(48312), v4+i32(384))
 		mem = m.memory
-		store32(mem, uint64(uint32(v4))+368, uint32(i32(29975)))
-		store32(mem, uint64(uint32(v4))+372, uint32(i32(43876)))
-		store32(mem, uint64(uint32(v4))+376, uint32(i32(29975)))
-		store32(mem, uint64(uint32(v4))+380, uint32(i32(33472)))
+		store32(mem, uint64(uint32(v4))+368, uint32(i32(30252)))
+		store32(mem, uint64(uint32(v4))+372, uint32(i32(44294)))
+		store32(mem, uint64(uint32(v4))+376, uint32(i32(30252)))
+		store32(mem, uint64(uint32(v4))+380, uint32(i32(33890)))
 		t20 := int64(load64(mem, uint64(uint32(v4))+1208))
 		v5 = t20
-		m.fn688(v4+i32(1224), i32(47900), v4+i32(368))
+		m.fn688(v4+i32(1224), i32(48318), v4+i32(368))
 		mem = m.memory
-		store32(mem, uint64(uint32(v4))+352, uint32(i32(29975)))
-		m.fn688(v4+i32(1224), i32(16210), v4+i32(352))
+		store32(mem, uint64(uint32(v4))+352, uint32(i32(30252)))
+		m.fn688(v4+i32(1224), i32(16221), v4+i32(352))
 		mem = m.memory
 		m.fn689(v4+i32(1224), i32(0), i32(0), i32(0))
 		mem = m.memory
 		store64(mem, uint64(uint32(v4))+336, uint64(v5))
-		m.fn688(v4+i32(1224), i32(47894), v4+i32(336))
+		m.fn688(v4+i32(1224), i32(48312), v4+i32(336))
 		mem = m.memory
 		store32(mem, uint64(uint32(v4))+320, uint32(i32(14053)))
-		store32(mem, uint64(uint32(v4))+324, uint32(i32(44543)))
+		store32(mem, uint64(uint32(v4))+324, uint32(i32(44961)))
 		store32(mem, uint64(uint32(v4))+328, uint32(i32(14053)))
-		store32(mem, uint64(uint32(v4))+332, uint32(i32(33472)))
+		store32(mem, uint64(uint32(v4))+332, uint32(i32(33890)))
 		t21 := int64(load64(mem, uint64(uint32(v4))+1216))
 		v5 = t21
-		m.fn688(v4+i32(1224), i32(47900), v4+i32(320))
+		m.fn688(v4+i32(1224), i32(48318), v4+i32(320))
 		mem = m.memory
 		store32(mem, uint64(uint32(v4))+304, uint32(i32(14053)))
-		m.fn688(v4+i32(1224), i32(16210), v4+i32(304))
+		m.fn688(v4+i32(1224), i32(16221), v4+i32(304))
 		mem = m.memory
 		m.fn689(v4+i32(1224), i32(0), i32(0), i32(0))
 		mem = m.memory
 		store64(mem, uint64(uint32(v4))+288, uint64(v5))
-		m.fn688(v4+i32(1224), i32(47894), v4+i32(288))
+		m.fn688(v4+i32(1224), i32(48312), v4+i32(288))
 		mem = m.memory
 		t22 := m.fn94(v0)
 		mem = m.memory
@@ -61598,11 +61569,11 @@ l0:
 		t23 := m.fn94(v0)
 		mem = m.memory
 		v3 = t23
-		store32(mem, uint64(uint32(v4))+272, uint32(i32(27656)))
-		store32(mem, uint64(uint32(v4))+276, uint32(i32(43896)))
-		store32(mem, uint64(uint32(v4))+280, uint32(i32(27656)))
-		store32(mem, uint64(uint32(v4))+284, uint32(i32(33472)))
-		m.fn688(v4+i32(1224), i32(47900), v4+i32(272))
+		store32(mem, uint64(uint32(v4))+272, uint32(i32(27667)))
+		store32(mem, uint64(uint32(v4))+276, uint32(i32(44314)))
+		store32(mem, uint64(uint32(v4))+280, uint32(i32(27667)))
+		store32(mem, uint64(uint32(v4))+284, uint32(i32(33890)))
+		m.fn688(v4+i32(1224), i32(48318), v4+i32(272))
 		mem = m.memory
 		if v3 == 0 {
 			goto l2
@@ -61658,13 +61629,13 @@ l0:
 					v1 = p37
 				}
 			l5:
-				store32(mem, uint64(uint32(v4))+256, uint32(i32(27656)))
-				m.fn688(v4+i32(1224), i32(16210), v4+i32(256))
+				store32(mem, uint64(uint32(v4))+256, uint32(i32(27667)))
+				m.fn688(v4+i32(1224), i32(16221), v4+i32(256))
 				mem = m.memory
 				m.fn689(v4+i32(1224), v7, i32(0), i32(0))
 				mem = m.memory
 				store64(mem, uint64(uint32(v4))+240, uint64(uint32(v1)))
-				m.fn688(v4+i32(1224), i32(47894), v4+i32(240))
+				m.fn688(v4+i32(1224), i32(48312), v4+i32(240))
 				mem = m.memory
 			}
 		l4:
@@ -61674,11 +61645,11 @@ l0:
 				goto l6
 			}
 		}
-		store32(mem, uint64(uint32(v4))+236, uint32(i32(33472)))
-		store32(mem, uint64(uint32(v4))+232, uint32(i32(30625)))
-		store32(mem, uint64(uint32(v4))+228, uint32(i32(44092)))
-		store32(mem, uint64(uint32(v4))+224, uint32(i32(30625)))
-		m.fn688(v4+i32(1224), i32(47900), v4+i32(224))
+		store32(mem, uint64(uint32(v4))+236, uint32(i32(33890)))
+		store32(mem, uint64(uint32(v4))+232, uint32(i32(30902)))
+		store32(mem, uint64(uint32(v4))+228, uint32(i32(44510)))
+		store32(mem, uint64(uint32(v4))+224, uint32(i32(30902)))
+		m.fn688(v4+i32(1224), i32(48318), v4+i32(224))
 		mem = m.memory
 		v2 = i32(0)
 	l9:
@@ -61697,17 +61668,17 @@ l0:
 					}
 				}
 			l7:
-				store32(mem, uint64(uint32(v4))+208, uint32(i32(30625)))
+				store32(mem, uint64(uint32(v4))+208, uint32(i32(30902)))
 				t42 := int64(load64(mem, uint64(uint32(v4))+1496))
 				v5 = t42
 				t43 := int32(load32(mem, uint64(uint32(v4))+1240))
 				v1 = t43
-				m.fn688(v4+i32(1224), i32(16210), v4+i32(208))
+				m.fn688(v4+i32(1224), i32(16221), v4+i32(208))
 				mem = m.memory
 				m.fn689(v4+i32(1224), v1, i32(0), i32(0))
 				mem = m.memory
 				store64(mem, uint64(uint32(v4))+192, uint64(v5))
-				m.fn688(v4+i32(1224), i32(47894), v4+i32(192))
+				m.fn688(v4+i32(1224), i32(48312), v4+i32(192))
 				mem = m.memory
 			}
 		l8:
@@ -61719,11 +61690,11 @@ l0:
 			goto l10
 		}
 	l2:
-		store32(mem, uint64(uint32(v4))+188, uint32(i32(33472)))
-		store32(mem, uint64(uint32(v4))+184, uint32(i32(30625)))
-		store32(mem, uint64(uint32(v4))+180, uint32(i32(44092)))
-		store32(mem, uint64(uint32(v4))+176, uint32(i32(30625)))
-		m.fn688(v4+i32(1224), i32(47900), v4+i32(176))
+		store32(mem, uint64(uint32(v4))+188, uint32(i32(33890)))
+		store32(mem, uint64(uint32(v4))+184, uint32(i32(30902)))
+		store32(mem, uint64(uint32(v4))+180, uint32(i32(44510)))
+		store32(mem, uint64(uint32(v4))+176, uint32(i32(30902)))
+		m.fn688(v4+i32(1224), i32(48318), v4+i32(176))
 		mem = m.memory
 	l10:
 		v9 = i32(0)
@@ -61731,21 +61702,21 @@ l0:
 		{
 			t45 := v4
 			v2 = v9 << 4
-			t46 := int32(load32(mem, uint32(v2+i32(50836))))
+			t46 := int32(load32(mem, uint32(v2+i32(51252))))
 			store32(mem, uint64(uint32(t45))+172, uint32(t46))
-			t47 := int32(load32(mem, uint32(v2+i32(50832))))
+			t47 := int32(load32(mem, uint32(v2+i32(51248))))
 			t48 := v4
 			v1 = t47
 			store32(mem, uint64(uint32(t48))+168, uint32(v1))
-			t49 := int32(load32(mem, uint32(v2+i32(50840))))
+			t49 := int32(load32(mem, uint32(v2+i32(51256))))
 			store32(mem, uint64(uint32(v4))+164, uint32(t49))
 			store32(mem, uint64(uint32(v4))+160, uint32(v1))
-			m.fn688(v4+i32(1224), i32(47900), v4+i32(160))
+			m.fn688(v4+i32(1224), i32(48318), v4+i32(160))
 			mem = m.memory
 			if v6 == 0 {
 				goto l11
 			}
-			v7 = v2 + i32(50844)
+			v7 = v2 + i32(51260)
 			v2 = i32(0)
 		l12:
 			{
@@ -61757,12 +61728,12 @@ l0:
 				v5 = t52
 				t53 := int32(load32(mem, uint64(uint32(v4))+1240))
 				v3 = t53
-				m.fn688(v4+i32(1224), i32(16210), v4+i32(144))
+				m.fn688(v4+i32(1224), i32(16221), v4+i32(144))
 				mem = m.memory
 				m.fn689(v4+i32(1224), v3, i32(0), i32(0))
 				mem = m.memory
 				store64(mem, uint64(uint32(v4))+128, uint64(v5))
-				m.fn688(v4+i32(1224), i32(47894), v4+i32(128))
+				m.fn688(v4+i32(1224), i32(48312), v4+i32(128))
 				mem = m.memory
 				t54 := v6
 				v2 = v2 + i32(1)
@@ -61774,11 +61745,11 @@ l0:
 			if v9 != i32(9) {
 				goto l13
 			}
-			store32(mem, uint64(uint32(v4))+124, uint32(i32(29065)))
-			store32(mem, uint64(uint32(v4))+120, uint32(i32(15836)))
-			store32(mem, uint64(uint32(v4))+116, uint32(i32(44062)))
-			store32(mem, uint64(uint32(v4))+112, uint32(i32(15836)))
-			m.fn688(v4+i32(1224), i32(47900), v4+i32(112))
+			store32(mem, uint64(uint32(v4))+124, uint32(i32(29212)))
+			store32(mem, uint64(uint32(v4))+120, uint32(i32(15847)))
+			store32(mem, uint64(uint32(v4))+116, uint32(i32(44480)))
+			store32(mem, uint64(uint32(v4))+112, uint32(i32(15847)))
+			m.fn688(v4+i32(1224), i32(48318), v4+i32(112))
 			mem = m.memory
 			v8 = v4 + i32(1336)
 			v9 = i32(0)
@@ -61798,9 +61769,9 @@ l0:
 							if v2 != i32(19) {
 								goto l14
 							}
-							t57 := int32(mem[uint64(uint32(i32(0)))+30204])
+							t57 := int32(mem[uint64(uint32(i32(0)))+0x7711])
 							mem[uint64(uint32(v4))+1508] = byte(t57)
-							t58 := int32(load32(mem, uint64(uint32(i32(0)))+30200))
+							t58 := int32(load32(mem, uint64(uint32(i32(0)))+30477))
 							store32(mem, uint64(uint32(v4))+1504, uint32(t58))
 							goto l15
 						}
@@ -61811,19 +61782,19 @@ l0:
 						v7 = t60
 						store32(mem, uint64(uint32(t59))+96, uint32(v7))
 						store32(mem, uint64(uint32(v4))+100, uint32(v1-v7*i32(1000000)))
-						_ = m.fn913(v4+i32(1504), i32(24), i32(10291), v4+i32(96))
+						_ = m.fn917(v4+i32(1504), i32(24), i32(10291), v4+i32(96))
 						mem = m.memory
 					}
 				l15:
 					store32(mem, uint64(uint32(v4))+80, uint32(i32(12982)))
 					t62 := int32(load32(mem, uint64(uint32(v4))+1240))
 					v1 = t62
-					m.fn688(v4+i32(1224), i32(16210), v4+i32(80))
+					m.fn688(v4+i32(1224), i32(16221), v4+i32(80))
 					mem = m.memory
-					m.fn689(v4+i32(1224), v1, i32(33469), v4+i32(1504))
+					m.fn689(v4+i32(1224), v1, i32(33887), v4+i32(1504))
 					mem = m.memory
 					store64(mem, uint64(uint32(v4))+64, uint64(v5))
-					m.fn688(v4+i32(1224), i32(47894), v4+i32(64))
+					m.fn688(v4+i32(1224), i32(48312), v4+i32(64))
 					mem = m.memory
 					v3 = v3 + i32(8)
 					v2 = v2 + i32(1)
@@ -61831,7 +61802,7 @@ l0:
 						goto l16
 					}
 				}
-				m.fn688(v4+i32(1224), i32(28909), i32(0))
+				m.fn688(v4+i32(1224), i32(29056), i32(0))
 				mem = m.memory
 				t63 := int32(load32(mem, uint64(uint32(v4))+1240))
 				m.fn689(v4+i32(1224), t63, i32(0), i32(0))
@@ -61843,17 +61814,17 @@ l0:
 				v11 = t66
 				store64(mem, uint64(uint32(t65))+48, uint64(v11))
 				store64(mem, uint64(uint32(v4))+56, uint64(v10-v11*i64(1000000)))
-				m.fn688(v4+i32(1224), i32(47881), v4+i32(48))
+				m.fn688(v4+i32(1224), i32(48299), v4+i32(48))
 				mem = m.memory
 				store32(mem, uint64(uint32(v4))+32, uint32(i32(11040)))
 				t67 := int32(load32(mem, uint64(uint32(v4))+1240))
 				v2 = t67
-				m.fn688(v4+i32(1224), i32(16210), v4+i32(32))
+				m.fn688(v4+i32(1224), i32(16221), v4+i32(32))
 				mem = m.memory
 				m.fn689(v4+i32(1224), v2, i32(0), i32(0))
 				mem = m.memory
 				store64(mem, uint64(uint32(v4))+16, uint64(v5))
-				m.fn688(v4+i32(1224), i32(47894), v4+i32(16))
+				m.fn688(v4+i32(1224), i32(48312), v4+i32(16))
 				mem = m.memory
 				v9 = v9 + i32(1)
 				if v9 != v6 {
@@ -61867,11 +61838,11 @@ l0:
 				goto l13
 			}
 		}
-		store32(mem, uint64(uint32(v4))+12, uint32(i32(29065)))
-		store32(mem, uint64(uint32(v4))+8, uint32(i32(15836)))
-		store32(mem, uint64(uint32(v4))+4, uint32(i32(44062)))
-		store32(mem, uint32(v4), uint32(i32(15836)))
-		m.fn688(v4+i32(1224), i32(47900), v4)
+		store32(mem, uint64(uint32(v4))+12, uint32(i32(29212)))
+		store32(mem, uint64(uint32(v4))+8, uint32(i32(15847)))
+		store32(mem, uint64(uint32(v4))+4, uint32(i32(44480)))
+		store32(mem, uint32(v4), uint32(i32(15847)))
+		m.fn688(v4+i32(1224), i32(48318), v4)
 		mem = m.memory
 	}
 l1:
@@ -61906,7 +61877,7 @@ func (m *Module) fn688(v0, v1, v2 int32) {
 	}
 l0:
 	t6 := int32(load32(mem, uint64(uint32(v3))+12))
-	t7 := m.fn925(v2, v6, v1, t6)
+	t7 := m.fn929(v2, v6, v1, t6)
 	mem = m.memory
 	v2 = t7
 	t8 := int32(load32(mem, uint64(uint32(v0))+8))
@@ -61928,7 +61899,7 @@ func (m *Module) fn689(v0, v1, v2, v3 int32) {
 	store32(mem, uint64(uint32(v4))+64, uint32(i32(11344)))
 	store32(mem, uint64(uint32(v4))+80, uint32(v2))
 	store32(mem, uint64(uint32(v4))+76, uint32(v1))
-	store32(mem, uint64(uint32(v4))+72, uint32(i32(33919)))
+	store32(mem, uint64(uint32(v4))+72, uint32(i32(34337)))
 	t1 := int32(load32(mem, uint64(uint32(v0))+12))
 	t2 := v4
 	v2 = t1
@@ -61943,7 +61914,7 @@ l12:
 		store32(mem, uint64(uint32(v4))+48, uint32(v1))
 		t3 := int32(load32(mem, uint32(v4+i32(64)+v5<<3)))
 		store32(mem, uint64(uint32(v4))+52, uint32(t3))
-		m.fn688(v0, i32(47720), v4+i32(48))
+		m.fn688(v0, i32(48138), v4+i32(48))
 		mem = m.memory
 	l10:
 		{
@@ -61951,9 +61922,9 @@ l12:
 				t4 := int32(mem[uint32(v2)])
 				v1 = t4
 				if v1 == 0 {
-					m.fn688(v0, i32(47725), i32(0))
+					m.fn688(v0, i32(48143), i32(0))
 					mem = m.memory
-					v1 = i32(44785)
+					v1 = i32(45203)
 					goto l0
 				}
 				if v1<<24>>24 > i32(-1) {
@@ -61987,7 +61958,7 @@ l12:
 				if v3&i32(192) != i32(128) {
 					goto l6
 				}
-				t6 := int32(mem[uint32(v8<<3+i32(50801))])
+				t6 := int32(mem[uint32(v8<<3+i32(51217))])
 				v3 = v3&i32(63) | v1&(t6^i32(255))<<6
 				if v6 != 0 {
 					goto l7
@@ -62019,7 +61990,7 @@ l12:
 			if uint32(v3) > uint32(i32(1114111)) {
 				goto l6
 			}
-			t9 := int32(load32(mem, uint32(v8<<3+i32(50804))))
+			t9 := int32(load32(mem, uint32(v8<<3+i32(51220))))
 			if uint32(v3) < uint32(t9) {
 				goto l6
 			}
@@ -62031,21 +62002,21 @@ l12:
 			if v1 == i32(34) {
 				goto l8
 			}
-			v8 = i32(48082)
+			v8 = i32(48500)
 			if v1 != i32(10) {
 				goto l9
 			}
-			m.fn688(v0, i32(28822), i32(0))
+			m.fn688(v0, i32(28969), i32(0))
 			mem = m.memory
 			v2 = v2 + v3
 			goto l10
 		l8:
-			v8 = i32(36410)
+			v8 = i32(36828)
 		l9:
 			store32(mem, uint64(uint32(v4))+40, uint32(v2))
 			store32(mem, uint64(uint32(v4))+36, uint32(v3))
 			store32(mem, uint64(uint32(v4))+32, uint32(v8))
-			m.fn688(v0, i32(16028), v4+i32(32))
+			m.fn688(v0, i32(16039), v4+i32(32))
 			mem = m.memory
 			v2 = v2 + v3
 			goto l10
@@ -62070,12 +62041,12 @@ l0:
 l11:
 	t11 := int32(mem[uint32(v1)])
 	t13 := v4
-	p12 := i32(47879)
+	p12 := i32(48297)
 	if t11 == i32(44) {
-		p12 = i32(47727)
+		p12 = i32(48145)
 	}
 	store32(mem, uint32(t13), uint32(p12))
-	m.fn688(v0, i32(16797), v4)
+	m.fn688(v0, i32(16808), v4)
 	m.g0 = v4 + i32(96)
 }
 func (m *Module) fn690(v0, v1, v2 int32) int32 {
@@ -62083,7 +62054,7 @@ func (m *Module) fn690(v0, v1, v2 int32) int32 {
 	v3 = i32(0)
 l0:
 	{
-		t0 := m.fn856(v0, v1+v3, v2-v3)
+		t0 := m.fn860(v0, v1+v3, v2-v3)
 		v4 = t0
 		t1 := v4
 		var p2 int32
@@ -62104,7 +62075,7 @@ l0:
 			if v4 == 0 {
 				goto l1
 			}
-			t4 := int32(load32(m.memory, uint32(v5+i32(58968))))
+			t4 := int32(load32(m.memory, uint32(v5+i32(58464))))
 			if t4 == i32(27) {
 				goto l0
 			}
@@ -62129,7 +62100,7 @@ func (m *Module) fn691(v0 int32, v1 int64, v2 int32) int32 {
 	var v16 int32
 	var v17 int64
 	var v18 int32
-	v3 = i32(30224)
+	v3 = i32(30501)
 	mem := m.memory
 	{
 		t0 := int32(mem[uint32(v0)])
@@ -62284,7 +62255,7 @@ func (m *Module) fn691(v0 int32, v1 int64, v2 int32) int32 {
 						p15 = 1
 					}
 					v18 = t14 + p15
-					t16 := m.fn963(v18, i32(9342))
+					t16 := m.fn966(v18, i32(9342))
 					mem = m.memory
 					v14 = t16
 					if v14 == 0 {
@@ -62297,15 +62268,15 @@ func (m *Module) fn691(v0 int32, v1 int64, v2 int32) int32 {
 						if t25&p26 != 0 {
 							goto l20
 						}
-						return i32(50976)
+						return i32(51392)
 					}
 					v3 = i32(-176)
 				l18:
 					v12 = i32(0)
 					{
-						t17 := int32(load32(mem, uint32(v3+i32(51232))))
+						t17 := int32(load32(mem, uint32(v3+i32(51648))))
 						v9 = t17
-						t18 := m.fn956(v9)
+						t18 := m.fn959(v9)
 						mem = m.memory
 						v4 = t18
 						if uint32(v4) < uint32(i32(3)) {
@@ -62330,10 +62301,10 @@ func (m *Module) fn691(v0 int32, v1 int64, v2 int32) int32 {
 							goto l16
 						}
 					l15:
-						t21 := m.fn939(v9, v18, v4)
+						t21 := m.fn943(v9, v18, v4)
 						mem = m.memory
 						if t21 == 0 {
-							t22 := int64(load64(mem, uint32(v3+i32(51240))))
+							t22 := int64(load64(mem, uint32(v3+i32(51656))))
 							t23 := v16
 							v13 = t22
 							var p24 int32
@@ -62343,7 +62314,7 @@ func (m *Module) fn691(v0 int32, v1 int64, v2 int32) int32 {
 							if t23&p24 != 0 {
 								goto l19
 							}
-							return i32(50976)
+							return i32(51392)
 						}
 					}
 				l16:
@@ -62351,7 +62322,7 @@ func (m *Module) fn691(v0 int32, v1 int64, v2 int32) int32 {
 					if v3 != 0 {
 						goto l18
 					}
-					return i32(50976)
+					return i32(51392)
 				}
 			l19:
 				v12 = v18 + v14
@@ -62360,7 +62331,7 @@ func (m *Module) fn691(v0 int32, v1 int64, v2 int32) int32 {
 					goto l21
 				}
 			l20:
-				v3 = i32(50976)
+				v3 = i32(51392)
 				if v7 != v0 {
 					goto l0
 				}
@@ -62397,7 +62368,7 @@ func (m *Module) fn691(v0 int32, v1 int64, v2 int32) int32 {
 				goto l23
 			}
 		}
-		v3 = i32(51040)
+		v3 = i32(51456)
 		if v8 == 0 {
 			goto l0
 		}
@@ -62412,24 +62383,24 @@ func (m *Module) fn692(v0, v1, v2 int32) int32 {
 	t0 := m.g0
 	v3 = t0 - i32(32)
 	m.g0 = v3
-	t1 := m.fn963(v2, i32(36414))
+	t1 := m.fn966(v2, i32(36832))
 	t2 := v2
 	v4 = t1
-	t3 := m.fn958(v2+v4, i32(43864), i32(3))
+	t3 := m.fn961(v2+v4, i32(44282), i32(3))
 	p4 := v4 + i32(3)
 	if t3 != 0 {
 		p4 = i32(0)
 	}
 	v5 = p4
 	v4 = t2 + v5
-	t5 := m.fn962(v4, i32(64))
+	t5 := m.fn965(v4, i32(64))
 	v6 = t5
 	p6 := v4
 	if v6 != 0 {
 		p6 = v6 + i32(1)
 	}
 	v4 = p6
-	t7 := m.fn963(v4, i32(36339))
+	t7 := m.fn966(v4, i32(36757))
 	v7 = t7
 	mem := m.memory
 	{
@@ -62437,7 +62408,7 @@ func (m *Module) fn692(v0, v1, v2 int32) int32 {
 		if t8 != i32(91) {
 			goto l0
 		}
-		t9 := m.fn963(v4+i32(1), i32(39446))
+		t9 := m.fn966(v4+i32(1), i32(39864))
 		mem = m.memory
 		v7 = t9 + i32(1)
 		t10 := int32(mem[uint32(v4+v7)])
@@ -62456,7 +62427,7 @@ l0:
 			goto l1
 		}
 		v8 = v8 + i32(1)
-		t14 := m.fn963(v8, i32(39460))
+		t14 := m.fn966(v8, i32(39878))
 		mem = m.memory
 		v9 = t14
 		if uint32(v9+i32(-1)) > uint32(i32(4)) {
@@ -62490,7 +62461,7 @@ l1:
 						goto l5
 					}
 					v9 = i32(0)
-					t16 := m.fn938(v4, i32(58), v7)
+					t16 := m.fn942(v4, i32(58), v7)
 					mem = m.memory
 					if t16 != 0 {
 						goto l4
@@ -62505,7 +62476,7 @@ l1:
 				}
 			l6:
 				v8 = v4 + v7
-				t17 := m.fn951(v8, i32(39365))
+				t17 := m.fn954(v8, i32(39783))
 				mem = m.memory
 				if t17 == 0 {
 					goto l7
@@ -62517,37 +62488,37 @@ l1:
 				}
 				v9 = i32(1)
 				if v10 == i32(47) {
-					p20 := i32(48082)
+					p20 := i32(48500)
 					if v6 != 0 {
-						p20 = i32(39074)
+						p20 = i32(39492)
 					}
 					v6 = p20
 					v9 = i32(1)
-					t21 := m.fn963(v8+i32(1), i32(39460))
+					t21 := m.fn966(v8+i32(1), i32(39878))
 					mem = m.memory
 					t22 := int32(mem[uint32(t21+v8+i32(1))])
 					if t22 == 0 {
 						goto l10
 					}
 					v10 = v7
-					v8 = i32(44816)
+					v8 = i32(45234)
 					goto l9
 				}
 				v10 = v7
 			}
 		l5:
-			p19 := i32(48082)
+			p19 := i32(48500)
 			if v6 != 0 {
-				p19 = i32(39074)
+				p19 = i32(39492)
 			}
 			v6 = p19
-			v8 = i32(44816)
+			v8 = i32(45234)
 			goto l9
 		}
 	l7:
-		p23 := i32(48082)
+		p23 := i32(48500)
 		if v6 != 0 {
-			p23 = i32(39074)
+			p23 = i32(39492)
 		}
 		v6 = p23
 	}
@@ -62561,7 +62532,7 @@ l9:
 	store32(mem, uint64(uint32(v3))+8, uint32(v6))
 	store32(mem, uint64(uint32(v3))+4, uint32(v2))
 	store32(mem, uint32(v3), uint32(v5))
-	_ = m.fn913(v0, v1, i32(16106), v3)
+	_ = m.fn917(v0, v1, i32(16117), v3)
 	m.g0 = v3 + i32(32)
 	t25 := v9
 	var p26 int32
@@ -62571,7 +62542,7 @@ l9:
 	return t25 | p26
 }
 func (m *Module) fn693(v0 int32) int32 {
-	t0 := m.fn951(v0, i32(9338))
+	t0 := m.fn954(v0, i32(9338))
 	var p1 int32
 	if t0 == 0 {
 		p1 = 1
@@ -62579,7 +62550,7 @@ func (m *Module) fn693(v0 int32) int32 {
 	return p1
 }
 func (m *Module) fn694(v0, v1 int32) int32 {
-	t0 := m.fn956(v1)
+	t0 := m.fn959(v1)
 	t1 := m.fn695(v0, v1, t0, i32(0))
 	return t1
 }
@@ -62613,7 +62584,7 @@ func (m *Module) fn695(v0, v1, v2, v3 int32) int32 {
 		}
 		v8 = p5
 		v2 = t4 + v8
-		t6 := m.fn956(v6)
+		t6 := m.fn959(v6)
 		v9 = t6
 		v10 = i32(0)
 		v3 = v6
@@ -62621,7 +62592,7 @@ func (m *Module) fn695(v0, v1, v2, v3 int32) int32 {
 		v7 = i32(0)
 		v1 = i32(0)
 		{
-			t7 := m.fn949(v3, i32(10))
+			t7 := m.fn952(v3, i32(10))
 			v11 = t7
 			if v11 == 0 {
 				goto l2
@@ -62631,19 +62602,19 @@ func (m *Module) fn695(v0, v1, v2, v3 int32) int32 {
 		}
 	l2:
 		{
-			t8 := m.fn963(v3, i32(48080))
+			t8 := m.fn966(v3, i32(48498))
 			t9 := int32(m.memory[uint32(v3+t8)])
 			if t9 == i32(35) {
 				goto l3
 			}
 			{
-				t10 := m.fn963(v3, i32(48080))
+				t10 := m.fn966(v3, i32(48498))
 				v11 = v3 + t10
-				t11 := m.fn958(v11, i32(36271), i32(3))
+				t11 := m.fn961(v11, i32(36689), i32(3))
 				if t11 != 0 {
 					goto l4
 				}
-				t12 := m.fn963(v11+i32(3), i32(36275))
+				t12 := m.fn966(v11+i32(3), i32(36693))
 				t13 := int32(m.memory[uint32(t12+v11+i32(3))])
 				if t13 == 0 {
 					goto l3
@@ -62654,19 +62625,19 @@ func (m *Module) fn695(v0, v1, v2, v3 int32) int32 {
 				{
 					{
 						{
-							t14 := m.fn696(v3, i32(36977))
+							t14 := m.fn696(v3, i32(37395))
 							v11 = t14
 							if v11 != 0 {
 								goto l5
 							}
-							t15 := m.fn696(v3, i32(15754))
+							t15 := m.fn696(v3, i32(15765))
 							v11 = t15
 							if v11 == 0 {
 								goto l6
 							}
 						}
 					l5:
-						v3 = i32(32757)
+						v3 = i32(33034)
 						if v10&i32(255) != 0 {
 							goto l7
 						}
@@ -62679,10 +62650,10 @@ func (m *Module) fn695(v0, v1, v2, v3 int32) int32 {
 						goto l8
 					}
 				l6:
-					t17 := m.fn963(v3, i32(44774))
+					t17 := m.fn966(v3, i32(45192))
 					v11 = v3 + t17
 					{
-						t18 := m.fn958(v11, i32(47734), i32(7))
+						t18 := m.fn961(v11, i32(48152), i32(7))
 						t20 := v11
 						p19 := i32(7)
 						if t18 != 0 {
@@ -62691,7 +62662,7 @@ func (m *Module) fn695(v0, v1, v2, v3 int32) int32 {
 						v11 = t20 + p19
 						t21 := int32(m.memory[uint32(v11)])
 						if t21 != i32(34) {
-							t23 := m.fn963(v11, i32(36275))
+							t23 := m.fn966(v11, i32(36693))
 							v12 = t23
 							if v12 != 0 {
 								t24 := int32(m.memory[uint32(v11+v12)])
@@ -62705,10 +62676,10 @@ func (m *Module) fn695(v0, v1, v2, v3 int32) int32 {
 							goto l8
 						}
 						v11 = v11 + i32(1)
-						t22 := m.fn963(v11, i32(36275))
+						t22 := m.fn966(v11, i32(36693))
 						v12 = t22
 						if v12 != 0 {
-							t25 := m.fn958(v11+v12, i32(39364), i32(2))
+							t25 := m.fn961(v11+v12, i32(39782), i32(2))
 							if t25 == 0 {
 								goto l12
 							}
@@ -62723,7 +62694,7 @@ func (m *Module) fn695(v0, v1, v2, v3 int32) int32 {
 					if t26 == 0 {
 						goto l3
 					}
-					v3 = i32(31444)
+					v3 = i32(31721)
 				}
 			l7:
 				t27 := m.fn697(v4, v3, i32(0))
@@ -62750,7 +62721,7 @@ func (m *Module) fn695(v0, v1, v2, v3 int32) int32 {
 		}
 		memory_zero(m.memory, uint32(v6), uint32(v9))
 	l15:
-		m.fn851(v6)
+		m.fn855(v6)
 	}
 l1:
 	m.g0 = v4 + i32(16)
@@ -62758,10 +62729,10 @@ l1:
 }
 func (m *Module) fn696(v0, v1 int32) int32 {
 	var v2, v3, v4, v5 int32
-	t0 := m.fn964(v0, i32(43864))
+	t0 := m.fn967(v0, i32(44282))
 	v2 = t0
 	{
-		t1 := m.fn964(v0, v1)
+		t1 := m.fn967(v0, v1)
 		v3 = t1
 		if v3 == 0 {
 			goto l0
@@ -62784,7 +62755,7 @@ func (m *Module) fn696(v0, v1 int32) int32 {
 			l2:
 				t2 := int32(m.memory[uint32(v3+i32(-1))])
 				v4 = t2
-				t3 := fn976(v4)
+				t3 := fn979(v4)
 				var p4 int32
 				if t3 == 0 {
 					p4 = 1
@@ -62796,9 +62767,9 @@ func (m *Module) fn696(v0, v1 int32) int32 {
 				v4 = p4 & p5
 			}
 		l3:
-			t6 := m.fn956(v1)
+			t6 := m.fn959(v1)
 			v3 = v3 + t6
-			t7 := m.fn963(v3, i32(47331))
+			t7 := m.fn966(v3, i32(47749))
 			v5 = t7
 			if v4 == 0 {
 				goto l4
@@ -62825,7 +62796,7 @@ func (m *Module) fn696(v0, v1 int32) int32 {
 				}
 			}
 		l4:
-			t10 := m.fn964(v3, v1)
+			t10 := m.fn967(v3, v1)
 			v3 = t10
 			if v3 != 0 {
 				goto l7
@@ -62856,13 +62827,13 @@ func (m *Module) fn697(v0, v1, v2 int32) int32 {
 		}
 	l0:
 		store32(mem, uint32(v3), uint32(v0))
-		t3 := m.fn913(v5, i32(256), i32(47790), v3)
+		t3 := m.fn917(v5, i32(256), i32(48208), v3)
 		mem = m.memory
 		v0 = t3
 	}
 l1:
 	store32(mem, uint64(uint32(v3))+12, uint32(v2))
-	_ = m.fn925(v4+v0+i32(273), i32(256)-v0, v1, v2)
+	_ = m.fn929(v4+v0+i32(273), i32(256)-v0, v1, v2)
 	m.g0 = v3 + i32(16)
 	return v5
 }
@@ -62891,13 +62862,13 @@ l29:
 		{
 			t2 := int32(load32(mem, uint64(uint32(v2))+8))
 			v6 = t2
-			t3 := m.fn963(v6, i32(36275))
+			t3 := m.fn966(v6, i32(36693))
 			mem = m.memory
 			v5 = t3
 			if v5 == 0 {
 				goto l2
 			}
-			t4 := m.fn958(v6+v5, i32(39364), i32(2))
+			t4 := m.fn961(v6+v5, i32(39782), i32(2))
 			mem = m.memory
 			if t4 != 0 {
 				goto l2
@@ -63026,7 +62997,7 @@ l29:
 				l15:
 					{
 						t38 := int32(load32(mem, uint32(v9)))
-						t39 := m.fn951(t38, i32(9338))
+						t39 := m.fn954(t38, i32(9338))
 						mem = m.memory
 						if t39 == 0 {
 							goto l14
@@ -63047,7 +63018,7 @@ l29:
 							p42 = 1
 						}
 						if t41-p42 != i32(32) {
-							t44 := m.fn959(v6, v4)
+							t44 := m.fn962(v6, v4)
 							mem = m.memory
 							v7 = t44
 							v9 = v7
@@ -63066,13 +63037,13 @@ l29:
 												goto l20
 											}
 											mem[uint32(v9)] = byte(i32(0))
-											t47 := m.fn964(v7, i32(43864))
+											t47 := m.fn967(v7, i32(44282))
 											mem = m.memory
 											if t47 != 0 {
-												t52 := m.fn964(v7, i32(43864))
+												t52 := m.fn967(v7, i32(44282))
 												mem = m.memory
 												v5 = t52 + i32(3)
-												t53 := m.fn962(v5, i32(64))
+												t53 := m.fn965(v5, i32(64))
 												mem = m.memory
 												v9 = t53
 												p54 := v5
@@ -63082,7 +63053,7 @@ l29:
 												v5 = p54
 												{
 													{
-														t55 := m.fn953(v5, i32(43714))
+														t55 := m.fn956(v5, i32(44132))
 														mem = m.memory
 														t56 := int32(mem[uint32(v5+t55)])
 														v5 = t56
@@ -63104,9 +63075,9 @@ l29:
 														}
 													}
 												l25:
-													m.fn851(v7)
+													m.fn855(v7)
 													mem = m.memory
-													t57 := m.fn697(v0, i32(33884), i32(0))
+													t57 := m.fn697(v0, i32(34302), i32(0))
 													mem = m.memory
 													v5 = t57
 													goto l17
@@ -63115,16 +63086,16 @@ l29:
 											t48 := m.fn692(v2+i32(16), i32(160), v7)
 											mem = m.memory
 											v5 = t48
-											m.fn851(v7)
+											m.fn855(v7)
 											mem = m.memory
 											if v5 == 0 {
-												t51 := m.fn697(v0, i32(36709), i32(0))
+												t51 := m.fn697(v0, i32(37127), i32(0))
 												mem = m.memory
 												v5 = t51
 												goto l17
 											}
 											store32(mem, uint32(v2), uint32(v2+i32(16)))
-											t49 := m.fn697(v0, i32(36666), v2)
+											t49 := m.fn697(v0, i32(37084), v2)
 											mem = m.memory
 											v5 = t49
 											goto l17
@@ -63142,7 +63113,7 @@ l29:
 									v5 = v5 + i32(1)
 									goto l24
 								}
-								t45 := m.fn887(i32(48))
+								t45 := m.fn891(i32(48))
 								mem = m.memory
 								v5 = t45
 								goto l17
@@ -63157,7 +63128,7 @@ l29:
 				t32 := int32(load32(mem, uint64(uint32(v9))+264))
 				v7 = t32
 				if v7 == 0 {
-					t62 := m.fn697(v0, i32(46952), i32(0))
+					t62 := m.fn697(v0, i32(47370), i32(0))
 					mem = m.memory
 					v5 = t62
 					goto l1
@@ -63167,13 +63138,13 @@ l29:
 			l11:
 				{
 					t33 := int32(load32(mem, uint32(v5)))
-					t34 := m.fn951(t33, i32(9338))
+					t34 := m.fn954(t33, i32(9338))
 					mem = m.memory
 					if t34 == 0 {
 						if uint32(v8) >= uint32(v7) {
 							goto l12
 						}
-						t36 := m.fn697(v0, i32(36991), i32(0))
+						t36 := m.fn697(v0, i32(37409), i32(0))
 						mem = m.memory
 						v5 = t36
 						goto l1
@@ -63189,13 +63160,13 @@ l29:
 			}
 		l12:
 			{
-				t63 := m.fn954(i32(9338))
+				t63 := m.fn957(i32(9338))
 				mem = m.memory
 				v5 = t63
 				if v5 != 0 {
 					goto l28
 				}
-				t64 := m.fn887(i32(48))
+				t64 := m.fn891(i32(48))
 				mem = m.memory
 				v5 = t64
 				goto l17
@@ -63253,14 +63224,14 @@ func (m *Module) fn700(v0 int32) int32 {
 		}
 		v0 = v0 + (v3+i32(-1))<<2
 		t2 := int32(load32(mem, uint32(v0)))
-		t3 := m.fn951(t2, i32(9338))
+		t3 := m.fn954(t2, i32(9338))
 		mem = m.memory
 		if t3 != 0 {
 			goto l0
 		}
 		t4 := int32(load32(mem, uint32(v0+i32(132))))
 		store32(mem, uint64(uint32(v1))+4, uint32(t4))
-		t5 := m.fn697(v1, i32(46952), i32(0))
+		t5 := m.fn697(v1, i32(47370), i32(0))
 		v2 = t5
 	}
 l0:
@@ -63283,7 +63254,7 @@ func (m *Module) fn701(v0, v1, v2, v3 int32) {
 	store32(mem, uint64(uint32(v4))+68, uint32(v4+i32(72)))
 	{
 		{
-			t1 := m.fn915(v1, i32(28890), v4+i32(64))
+			t1 := m.fn919(v1, i32(29037), v4+i32(64))
 			mem = m.memory
 			if t1 != i32(1) {
 				goto l0
@@ -63305,7 +63276,7 @@ func (m *Module) fn701(v0, v1, v2, v3 int32) {
 			l2:
 				{
 					t5 := int32(load32(mem, uint32(v8)))
-					t6 := m.fn951(t5, i32(9338))
+					t6 := m.fn954(t5, i32(9338))
 					mem = m.memory
 					if t6 == 0 {
 						goto l1
@@ -63341,13 +63312,13 @@ func (m *Module) fn701(v0, v1, v2, v3 int32) {
 		}
 	l0:
 		store32(mem, uint32(v4), uint32(v1))
-		_ = m.fn913(v2, v3, i32(16797), v4)
+		_ = m.fn917(v2, v3, i32(16808), v4)
 		mem = m.memory
 		goto l4
 	l3:
 		t13 := int32(load32(mem, uint64(uint32(v0))+268))
 		v6 = t13
-		p14 := i32(48082)
+		p14 := i32(48500)
 		if v6 != 0 {
 			p14 = v6
 		}
@@ -63360,7 +63331,7 @@ func (m *Module) fn701(v0, v1, v2, v3 int32) {
 				goto l5
 			}
 			store32(mem, uint64(uint32(v4))+48, uint32(v7))
-			_ = m.fn913(v4+i32(80), i32(32), i32(47790), v4+i32(48))
+			_ = m.fn917(v4+i32(80), i32(32), i32(48208), v4+i32(48))
 			mem = m.memory
 		}
 	l5:
@@ -63376,13 +63347,13 @@ func (m *Module) fn701(v0, v1, v2, v3 int32) {
 		store32(mem, uint64(uint32(v4))+28, uint32(t21))
 		store32(mem, uint32(v4+i32(32)), uint32(v4+i32(112)))
 		t23 := v4
-		p22 := i32(48082)
+		p22 := i32(48500)
 		if v8 != 0 {
-			p22 = i32(47878)
+			p22 = i32(48296)
 		}
 		store32(mem, uint64(uint32(t23))+20, uint32(p22))
 		store32(mem, uint64(uint32(v4))+24, uint32(v4+i32(80)))
-		_ = m.fn913(v2, v3, i32(16315), v4+i32(16))
+		_ = m.fn917(v2, v3, i32(16326), v4+i32(16))
 	}
 l4:
 	m.g0 = v4 + i32(272)
@@ -63402,7 +63373,7 @@ func (m *Module) fn702(v0 int32) {
 			{
 				t1 := int32(load32(mem, uint32(v1)))
 				v3 = t1
-				t2 := m.fn956(v3)
+				t2 := m.fn959(v3)
 				mem = m.memory
 				v4 = t2
 				if v4 == 0 {
@@ -63413,7 +63384,7 @@ func (m *Module) fn702(v0 int32) {
 				v3 = t3
 			}
 		l1:
-			m.fn851(v3)
+			m.fn855(v3)
 			mem = m.memory
 			v1 = v1 + i32(4)
 			v2 = v2 + i32(1)
@@ -63452,7 +63423,7 @@ func (m *Module) fn703(v0, v1, v2, v3 int32) int32 {
 					if uint32((v5&i32(-33)+i32(-65))&i32(255)) < uint32(i32(26)) {
 						goto l1
 					}
-					t2 := m.fn949(v3, v5<<24>>24)
+					t2 := m.fn952(v3, v5<<24>>24)
 					mem = m.memory
 					if t2 == 0 {
 						goto l2
@@ -63464,7 +63435,7 @@ func (m *Module) fn703(v0, v1, v2, v3 int32) int32 {
 				goto l3
 			l2:
 				store32(mem, uint32(v4), uint32(v5&i32(255)))
-				t3 := m.fn914(v0, i32(36513), v4)
+				t3 := m.fn918(v0, i32(36931), v4)
 				mem = m.memory
 				v0 = v0 + t3
 			}
@@ -63517,13 +63488,13 @@ l3:
 		if v6 == 0 {
 			goto l1
 		}
-		t2 := m.fn938(i32(51232), v6, i32(17))
+		t2 := m.fn942(i32(51648), v6, i32(17))
 		mem = m.memory
 		v7 = t2
 		if v7 == 0 {
 			goto l1
 		}
-		if v7-i32(51232) < i32(0) {
+		if v7-i32(51648) < i32(0) {
 			goto l1
 		}
 		t3 := int32(int8(mem[uint64(uint32(v0))+2]))
@@ -63531,23 +63502,23 @@ l3:
 		if v7 == 0 {
 			goto l1
 		}
-		t4 := m.fn938(i32(51232), v7, i32(17))
+		t4 := m.fn942(i32(51648), v7, i32(17))
 		mem = m.memory
 		v7 = t4
 		if v7 == 0 {
 			goto l1
 		}
-		v7 = v7 - i32(51232)
+		v7 = v7 - i32(51648)
 		if v7 < i32(0) {
 			goto l1
 		}
-		t5 := m.fn938(i32(51232), v6, i32(17))
+		t5 := m.fn942(i32(51648), v6, i32(17))
 		mem = m.memory
 		t6 := v2 + v5
 		v4 = t5
 		p7 := i32(240)
 		if v4 != 0 {
-			p7 = (v4 - i32(51232)) << 4
+			p7 = (v4 - i32(51648)) << 4
 		}
 		mem[uint32(t6)] = byte(p7 + v7)
 		v0 = v0 + i32(3)
@@ -63602,37 +63573,37 @@ func (m *Module) fn705(v0 int32) int32 {
 			goto l0
 		}
 		v1 = i32(2)
-		t7 := m.fn958(v0, i32(1059), i32(2))
+		t7 := m.fn961(v0, i32(1059), i32(2))
 		if t7 == 0 {
 			goto l0
 		}
 		v1 = i32(2)
-		t8 := m.fn958(v0, i32(1041), i32(2))
+		t8 := m.fn961(v0, i32(1041), i32(2))
 		if t8 == 0 {
 			goto l0
 		}
 		v1 = i32(3)
-		t9 := m.fn958(v0, i32(1037), i32(3))
+		t9 := m.fn961(v0, i32(1037), i32(3))
 		if t9 == 0 {
 			goto l0
 		}
 		v1 = i32(3)
-		t10 := m.fn958(v0, i32(1062), i32(3))
+		t10 := m.fn961(v0, i32(1062), i32(3))
 		if t10 == 0 {
 			goto l0
 		}
 		v1 = i32(3)
-		t11 := m.fn958(v0, i32(1069), i32(3))
+		t11 := m.fn961(v0, i32(1069), i32(3))
 		if t11 == 0 {
 			goto l0
 		}
 		v1 = i32(3)
-		t12 := m.fn958(v0, i32(1030), i32(3))
+		t12 := m.fn961(v0, i32(1030), i32(3))
 		if t12 == 0 {
 			goto l0
 		}
 		v1 = i32(0)
-		t13 := m.fn958(v0, i32(1066), i32(2))
+		t13 := m.fn961(v0, i32(1066), i32(2))
 		if t13 != 0 {
 			goto l0
 		}
@@ -63656,24 +63627,24 @@ func (m *Module) fn706(v0 int32) int32 {
 				goto l0
 			}
 			v2 = i32(1)
-			t1 := m.fn938(i32(39220), v1, i32(6))
+			t1 := m.fn942(i32(39638), v1, i32(6))
 			if t1 != 0 {
 				goto l1
 			}
 		}
 	l0:
 		v2 = i32(2)
-		t2 := m.fn958(v0, i32(1044), i32(2))
+		t2 := m.fn961(v0, i32(1044), i32(2))
 		if t2 == 0 {
 			goto l1
 		}
 		v2 = i32(2)
-		t3 := m.fn958(v0, i32(1034), i32(2))
+		t3 := m.fn961(v0, i32(1034), i32(2))
 		if t3 == 0 {
 			goto l1
 		}
 		v2 = i32(0)
-		t4 := m.fn958(v0, i32(1066), i32(2))
+		t4 := m.fn961(v0, i32(1066), i32(2))
 		if t4 != 0 {
 			goto l1
 		}
@@ -63690,13 +63661,13 @@ l1:
 func (m *Module) fn707(v0 int32) int32 {
 	var v1 int32
 	{
-		t0 := m.fn963(v0, i32(36414))
+		t0 := m.fn966(v0, i32(36832))
 		v1 = t0
 		if v1 != 0 {
 			v0 = v0 + v1
-			t1 := m.fn958(v0, i32(43864), i32(3))
+			t1 := m.fn961(v0, i32(44282), i32(3))
 			if t1 != 0 {
-				t2 := m.fn958(v0, i32(43718), i32(5))
+				t2 := m.fn961(v0, i32(44136), i32(5))
 				var p3 int32
 				if t2 == 0 {
 					p3 = 1
@@ -63745,12 +63716,12 @@ l33:
 				goto l2
 			}
 			{
-				t6 := m.fn938(i32(36407), v2<<24>>24, i32(5))
+				t6 := m.fn942(i32(36825), v2<<24>>24, i32(5))
 				mem = m.memory
 				if t6 == 0 {
 					goto l3
 				}
-				t7 := m.fn963(v6, i32(9326))
+				t7 := m.fn966(v6, i32(9326))
 				mem = m.memory
 				v2 = v6 + t7
 				t8 := int32(mem[uint32(v2)])
@@ -63783,19 +63754,19 @@ l33:
 					}
 				}
 			l4:
-				t14 := m.fn963(v2, i32(36414))
+				t14 := m.fn966(v2, i32(36832))
 				mem = m.memory
 				v7 = t14
 				if v7 == 0 {
 					goto l3
 				}
 				v2 = v2 + v7
-				t15 := m.fn958(v2, i32(43864), i32(3))
+				t15 := m.fn961(v2, i32(44282), i32(3))
 				mem = m.memory
 				if t15 == 0 {
 					goto l2
 				}
-				t16 := m.fn958(v2, i32(43718), i32(5))
+				t16 := m.fn961(v2, i32(44136), i32(5))
 				mem = m.memory
 				if t16 == 0 {
 					goto l2
@@ -63837,7 +63808,7 @@ l33:
 				goto l8
 			}
 			v9 = i32(-1)
-			t22 := m.fn938(i32(39220), v8<<24>>24, i32(6))
+			t22 := m.fn942(i32(39638), v8<<24>>24, i32(6))
 			mem = m.memory
 			if t22 != 0 {
 				goto l9
@@ -63856,7 +63827,7 @@ l33:
 					if v7 == 0 {
 						goto l11
 					}
-					t24 := m.fn938(i32(39220), v7, i32(6))
+					t24 := m.fn942(i32(39638), v7, i32(6))
 					mem = m.memory
 					if t24 != 0 {
 						goto l12
@@ -63864,12 +63835,12 @@ l33:
 				}
 			l11:
 				v9 = i32(-2)
-				t25 := m.fn958(v6, i32(1044), i32(2))
+				t25 := m.fn961(v6, i32(1044), i32(2))
 				mem = m.memory
 				if t25 == 0 {
 					goto l9
 				}
-				t26 := m.fn958(v6, i32(1034), i32(2))
+				t26 := m.fn961(v6, i32(1034), i32(2))
 				mem = m.memory
 				if t26 == 0 {
 					goto l9
@@ -63886,24 +63857,24 @@ l33:
 				if v6 == 0 {
 					goto l13
 				}
-				t28 := m.fn938(i32(39220), v6, i32(6))
+				t28 := m.fn942(i32(39638), v6, i32(6))
 				mem = m.memory
 				if t28 != 0 {
 					goto l10
 				}
 			}
 		l13:
-			t29 := m.fn958(v2, i32(1044), i32(2))
+			t29 := m.fn961(v2, i32(1044), i32(2))
 			mem = m.memory
 			if t29 == 0 {
 				goto l10
 			}
-			t30 := m.fn958(v2, i32(1034), i32(2))
+			t30 := m.fn961(v2, i32(1034), i32(2))
 			mem = m.memory
 			if t30 == 0 {
 				goto l10
 			}
-			t31 := m.fn958(v2, i32(1066), i32(2))
+			t31 := m.fn961(v2, i32(1066), i32(2))
 			mem = m.memory
 			if t31 != 0 {
 				goto l10
@@ -64145,11 +64116,11 @@ l33:
 		if v5 != 0 {
 			t80 := int32(load32(mem, uint32(v0)))
 			v2 = t80
-			t81 := m.fn963(v2, i32(39460))
+			t81 := m.fn966(v2, i32(39878))
 			mem = m.memory
 			v6 = t81
 			{
-				t82 := m.fn963(v2, i32(43868))
+				t82 := m.fn966(v2, i32(44286))
 				mem = m.memory
 				if uint32(t82) >= uint32(v5) {
 					goto l30
@@ -64171,7 +64142,7 @@ l33:
 				goto l0
 			l32:
 				v4 = i32(3)
-				t84 := m.fn958(v2, i32(1055), i32(3))
+				t84 := m.fn961(v2, i32(1055), i32(3))
 				mem = m.memory
 				if t84 != 0 {
 					goto l0
@@ -64217,28 +64188,28 @@ l4:
 				}
 				v2 = i32(1)
 				v4 = v3 << 24 >> 24
-				t3 := m.fn938(i32(1091), v4, i32(10))
+				t3 := m.fn942(i32(1091), v4, i32(10))
 				if t3 != 0 {
 					goto l0
 				}
-				t4 := m.fn938(i32(39220), v4, i32(6))
+				t4 := m.fn942(i32(39638), v4, i32(6))
 				if t4 != 0 {
 					goto l2
 				}
 			}
 		l1:
 			v2 = i32(2)
-			t5 := m.fn958(v1, i32(1044), i32(2))
+			t5 := m.fn961(v1, i32(1044), i32(2))
 			if t5 == 0 {
 				goto l0
 			}
 			v2 = i32(2)
-			t6 := m.fn958(v1, i32(1034), i32(2))
+			t6 := m.fn961(v1, i32(1034), i32(2))
 			if t6 == 0 {
 				goto l0
 			}
 			{
-				t7 := m.fn958(v1, i32(1066), i32(2))
+				t7 := m.fn961(v1, i32(1066), i32(2))
 				if t7 != 0 {
 					goto l3
 				}
@@ -64292,7 +64263,7 @@ l0:
 			goto l2
 		}
 		v1 = v1 + i32(1)
-		t3 := m.fn963(v1, i32(39471))
+		t3 := m.fn966(v1, i32(39889))
 		v4 = v1 + t3
 		v1 = v4
 		{
@@ -64360,7 +64331,7 @@ func (m *Module) fn711(v0, v1 int32) int32 {
 						goto l4
 					}
 				l3:
-					t3 := m.fn939(v0, i32(1030), i32(3))
+					t3 := m.fn943(v0, i32(1030), i32(3))
 					mem = m.memory
 					if t3 != 0 {
 						goto l5
@@ -64391,11 +64362,11 @@ func (m *Module) fn711(v0, v1 int32) int32 {
 			}
 		l2:
 			v3 = v3 << 4
-			t6 := int32(load32(mem, uint32(v3+i32(51276))))
+			t6 := int32(load32(mem, uint32(v3+i32(51692))))
 			v4 = t6
-			t7 := int32(mem[uint32(v3+i32(51272))])
+			t7 := int32(mem[uint32(v3+i32(51688))])
 			v5 = t7
-			t8 := int32(load32(mem, uint32(v3+i32(51268))))
+			t8 := int32(load32(mem, uint32(v3+i32(51684))))
 			v6 = t8
 			goto l9
 		}
@@ -64499,7 +64470,7 @@ l15:
 	v4 = i32(0)
 l9:
 	{
-		t29 := m.fn849(int32(uint32(v1)>>1)*i32(3) + i32(4))
+		t29 := m.fn853(int32(uint32(v1)>>1)*i32(3) + i32(4))
 		mem = m.memory
 		v8 = t29
 		if v8 != 0 {
@@ -64597,7 +64568,7 @@ l36:
 					p44 = i32(1)
 				}
 				v7 = p44
-				t45 := int32(mem[uint32(v7+i32(51354))])
+				t45 := int32(mem[uint32(v7+i32(51770))])
 				t46 := v16
 				v3 = v7 * i32(6)
 				mem[uint32(t43)] = byte(t45 | i32_shr_u(t46, v3)&i32(63))
@@ -64669,7 +64640,7 @@ l36:
 			t50 := v9
 			t51 := v7
 			v3 = v5 * i32(6)
-			t52 := int32(mem[uint32(v5+i32(51354))])
+			t52 := int32(mem[uint32(v5+i32(51770))])
 			mem[uint32(t50)] = byte(i32_shr_u(t51, v3)&i32(63) | t52)
 			v15 = v5 + i32(-1)
 			v9 = v9 + i32(1)
@@ -64718,7 +64689,7 @@ l18:
 	v3 = i32(0)
 	mem[uint32(v9)] = byte(i32(0))
 	{
-		t53 := m.fn956(v8)
+		t53 := m.fn959(v8)
 		mem = m.memory
 		if t53 != v9-v8 {
 			goto l37
@@ -64746,12 +64717,12 @@ l18:
 				goto l41
 			default:
 				{
-					t58 := m.fn958(v3, i32(1051), i32(3))
+					t58 := m.fn961(v3, i32(1051), i32(3))
 					mem = m.memory
 					if t58 == 0 {
 						goto l42
 					}
-					t59 := m.fn958(v3, i32(1047), i32(3))
+					t59 := m.fn961(v3, i32(1047), i32(3))
 					mem = m.memory
 					if t59 != 0 {
 						goto l41
@@ -64769,7 +64740,7 @@ l18:
 		goto l43
 	}
 l37:
-	m.fn851(v8)
+	m.fn855(v8)
 l17:
 	m.g0 = v2 + i32(16)
 	return v3
@@ -64809,7 +64780,7 @@ func (m *Module) fn712(v0, v1 int32) {
 				if v2 != i64(-1) {
 					goto l3
 				}
-				_ = m.fn770(v0 + i32(56))
+				_ = m.fn773(v0 + i32(56))
 				mem = m.memory
 				return
 			}
@@ -64822,11 +64793,11 @@ func (m *Module) fn712(v0, v1 int32) {
 			store64(mem, uint64(uint32(v0))+88, uint64(i64(0)))
 		}
 	l3:
-		t7 := m.fn836()
+		t7 := m.fn840()
 		mem = m.memory
 		v3 = t7
 		t8 := int32(load32(mem, uint32(v0)))
-		fn771(t8)
+		fn774(t8)
 		t9 := v0 + i32(56)
 		v3 = v2 - v3
 		p10 := v3
@@ -64841,14 +64812,14 @@ func (m *Module) fn712(v0, v1 int32) {
 		if v2-v3*i64(1000) != i64(0) {
 			p13 = 1
 		}
-		_ = m.fn769(t9, i32(113), t12+int64(uint32(p13)), i64(0))
+		_ = m.fn772(t9, i32(113), t12+int64(uint32(p13)), i64(0))
 	}
 }
 func (m *Module) fn713(v0 int32) {
 	mem := m.memory
 	t0 := int32(load32(mem, uint32(v0)))
 	store64(mem, uint64(uint32(t0))+88, uint64(i64(0)))
-	_ = m.fn769(v0, i32(113), i64(1), i64(0))
+	_ = m.fn772(v0, i32(113), i64(1), i64(0))
 }
 func (m *Module) fn714(v0 int32) {
 	mem := m.memory
@@ -64879,25 +64850,329 @@ l0:
 			return
 		}
 		store64(mem, uint64(uint32(v0))+88, uint64(i64(0)))
-		_ = m.fn769(v0+i32(56), i32(113), i64(0), i64(0))
+		_ = m.fn772(v0+i32(56), i32(113), i64(0), i64(0))
 	}
 }
+func (m *Module) fn715(v0, v1, v2 int32) int32 {
+	var v3, v4, v5, v6, v7, v8 int32
+	t0 := m.g0
+	v3 = t0 - i32(1072)
+	m.g0 = v3
+	mem := m.memory
+	{
+		{
+			{
+				t1 := int32(load32(mem, uint32(v1)))
+				v4 = t1
+				if v4 != 0 {
+					v6 = v1 + i32(12)
+					v5 = i32(0)
+				l2:
+					{
+						t2 := int32(load32(mem, uint32(v6)))
+						if t2 == i32(1) {
+							goto l1
+						}
+						v6 = v6 + i32(1668)
+						t3 := v4
+						v5 = v5 + i32(1)
+						if t3 != v5 {
+							goto l2
+						}
+					}
+					mem[uint64(uint32(v0))+55100] = byte(i32(0))
+					goto l3
+				}
+				v5 = i32(0)
+				goto l1
+			}
+		l1:
+			t4 := v0
+			var p5 int32
+			if uint32(v5) < uint32(v4) {
+				p5 = 1
+			}
+			mem[uint64(uint32(t4))+55100] = byte(p5)
+			if uint32(v5) >= uint32(v4) {
+				goto l3
+			}
+			v6 = i32(0)
+			t6 := m.fn828(v0+i32(45736), v0+i32(116), v3+i32(48), i32(1024))
+			mem = m.memory
+			v5 = t6
+			store32(mem, uint32(v0+i32(196)), uint32(i32(0)))
+			store64(mem, uint32(v0+i32(188)), uint64(i64(0)))
+			if v5 == 0 {
+				goto l4
+			}
+			store32(mem, uint32(v3), uint32(v3+i32(48)))
+			t7 := m.fn406(v2, v5, i32(16808), v3)
+			mem = m.memory
+			v6 = t7
+			goto l4
+		}
+	l3:
+		{
+			{
+				t8 := int32(mem[uint64(uint32(v0))+55101])
+				if t8 == 0 {
+					goto l5
+				}
+				v5 = i32(1)
+				{
+					t9 := int32(load32(mem, uint32(v0+i32(208))))
+					if t9 != 0 {
+						goto l6
+					}
+					t10 := int32(load32(mem, uint64(uint32(v0))+252))
+					var p11 int32
+					if t10 != i32(0) {
+						p11 = 1
+					}
+					v5 = p11
+				}
+			l6:
+				if v4 == 0 {
+					goto l7
+				}
+				v7 = v4 & i32(3)
+				if uint32(v4+i32(-1)) >= uint32(i32(3)) {
+					goto l8
+				}
+				v4 = i32(0)
+				goto l9
+			l8:
+				v6 = v1 + i32(4232)
+				v8 = v4 & i32(-4)
+				v4 = i32(0)
+			l10:
+				{
+					t12 := int32(mem[uint32(v6+i32(-3336))])
+					t13 := int32(mem[uint32(v6+i32(-1668))])
+					t14 := int32(mem[uint32(v6)])
+					t15 := int32(mem[uint32(v6+i32(1668))])
+					var p16 int32
+					if t12|t13|t14|t15 != i32(0) {
+						p16 = 1
+					}
+					v5 = p16 | v5
+					v6 = v6 + i32(6672)
+					t17 := v8
+					v4 = v4 + i32(4)
+					if t17 != v4 {
+						goto l10
+					}
+				}
+			l9:
+				if v7 == 0 {
+					goto l7
+				}
+				v6 = v4*i32(1668) + v1 + i32(896)
+			l11:
+				{
+					t18 := int32(mem[uint32(v6)])
+					t19 := v5
+					var p20 int32
+					if t18 != i32(0) {
+						p20 = 1
+					}
+					v5 = t19 | p20
+					v6 = v6 + i32(1668)
+					v7 = v7 + i32(-1)
+					if v7 != 0 {
+						goto l11
+					}
+				}
+			l7:
+				v4 = i32(14604)
+				if v5&i32(1) == 0 {
+					goto l12
+				}
+				t21 := m.fn406(v2, i32(-1), i32(28136), i32(0))
+				mem = m.memory
+				v6 = t21
+				if v6 != 0 {
+					goto l4
+				}
+				t22 := int32(mem[uint64(uint32(v0))+55101])
+				if t22 != 0 {
+					goto l12
+				}
+			}
+		l5:
+			v4 = i32(33438)
+			t23 := int32(load32(mem, uint32(v0+i32(188))))
+			if t23 != 0 {
+				goto l12
+			}
+			v4 = i32(33407)
+			t24 := int32(load32(mem, uint32(v0+i32(192))))
+			if t24 != 0 {
+				goto l12
+			}
+			v6 = i32(0)
+			goto l4
+		}
+	l12:
+		store32(mem, uint64(uint32(v3))+36, uint32(i32(51776)))
+		store32(mem, uint64(uint32(v3))+32, uint32(v4))
+		m.fn336(v0+i32(264), i32(16652), v3+i32(32))
+		mem = m.memory
+		store32(mem, uint64(uint32(v3))+20, uint32(i32(51776)))
+		store32(mem, uint64(uint32(v3))+16, uint32(v4))
+		t25 := m.fn406(v2, i32(0), i32(16652), v3+i32(16))
+		v6 = t25
+	}
+l4:
+	m.g0 = v3 + i32(1072)
+	return v6
+}
+func (m *Module) fn716(v0, v1, v2, v3 int32) int32 {
+	var v4, v5, v6, v7, v8 int32
+	t0 := m.g0
+	v4 = t0 - i32(16)
+	m.g0 = v4
+	mem := m.memory
+	{
+		{
+			{
+				t1 := int32(load32(mem, uint32(v1)))
+				v5 = t1
+				if v5 != 0 {
+					v7 = v1 + i32(12)
+					v6 = i32(0)
+				l2:
+					{
+						t2 := int32(load32(mem, uint32(v7)))
+						if t2 == i32(1) {
+							goto l1
+						}
+						v7 = v7 + i32(1668)
+						t3 := v5
+						v6 = v6 + i32(1)
+						if t3 != v6 {
+							goto l2
+						}
+						goto l3
+					}
+				}
+				v6 = i32(0)
+				goto l1
+			}
+		l1:
+			if v6 == v5 {
+				goto l3
+			}
+			v8 = i32(0)
+			t4 := int32(mem[uint64(uint32(v0))+55100])
+			if t4 != 0 {
+				goto l4
+			}
+			t5 := int32(mem[uint32(v1+v6+i32(53388))])
+			store32(mem, uint32(v4), uint32(t5))
+			t6 := m.fn406(v3, i32(-1), i32(32959), v4)
+			mem = m.memory
+			v8 = t6
+			goto l4
+		}
+	l3:
+		v8 = i32(0)
+		t7 := int32(mem[uint64(uint32(v0))+55101])
+		if t7 == 0 {
+			goto l4
+		}
+		v6 = i32(1)
+		{
+			t8 := int32(load32(mem, uint32(v0+i32(208))))
+			if t8 != 0 {
+				goto l5
+			}
+			t9 := int32(load32(mem, uint64(uint32(v0))+252))
+			var p10 int32
+			if v2|t9 != i32(0) {
+				p10 = 1
+			}
+			v6 = p10
+		}
+	l5:
+		if v5 == 0 {
+			goto l6
+		}
+		v0 = v5 & i32(3)
+		if uint32(v5+i32(-1)) >= uint32(i32(3)) {
+			goto l7
+		}
+		v5 = i32(0)
+		goto l8
+	l7:
+		v7 = v1 + i32(4232)
+		v2 = v5 & i32(-4)
+		v5 = i32(0)
+	l9:
+		{
+			t11 := int32(mem[uint32(v7+i32(-3336))])
+			t12 := int32(mem[uint32(v7+i32(-1668))])
+			t13 := int32(mem[uint32(v7)])
+			t14 := int32(mem[uint32(v7+i32(1668))])
+			var p15 int32
+			if t11|t12|t13|t14 != i32(0) {
+				p15 = 1
+			}
+			v6 = p15 | v6
+			v7 = v7 + i32(6672)
+			t16 := v2
+			v5 = v5 + i32(4)
+			if t16 != v5 {
+				goto l9
+			}
+		}
+	l8:
+		if v0 == 0 {
+			goto l6
+		}
+		v7 = v5*i32(1668) + v1 + i32(896)
+	l10:
+		{
+			t17 := int32(mem[uint32(v7)])
+			t18 := v6
+			var p19 int32
+			if t17 != i32(0) {
+				p19 = 1
+			}
+			v6 = t18 | p19
+			v7 = v7 + i32(1668)
+			v0 = v0 + i32(-1)
+			if v0 != 0 {
+				goto l10
+			}
+		}
+	l6:
+		if v6&i32(1) == 0 {
+			goto l4
+		}
+		t20 := m.fn406(v3, i32(-1), i32(28136), i32(0))
+		v8 = t20
+	}
+l4:
+	m.g0 = v4 + i32(16)
+	return v8
+}
 func (m *Module) Xalloc(v0 int32) int32 {
-	t0 := m.fn849(v0)
+	t0 := m.fn853(v0)
 	return t0
 }
 func (m *Module) Xrelease(v0 int32) {
-	m.fn851(v0)
+	m.fn855(v0)
 }
 func (m *Module) XerrorText() int32 {
-	return i32(55140)
+	return i32(55668)
 }
 func (m *Module) XstatusName(v0 int32) int32 {
 	t0 := m.fn363(v0)
 	return t0
 }
 func (m *Module) XerrorStatus() int32 {
-	t0 := int32(load32(m.memory, uint64(uint32(i32(0)))+55136))
+	t0 := int32(load32(m.memory, uint64(uint32(i32(0)))+55664))
 	return t0
 }
 func (m *Module) Xopen(v0, v1 int32) int32 {
@@ -64906,35 +65181,36 @@ func (m *Module) Xopen(v0, v1 int32) int32 {
 	v2 = t0 - i32(272)
 	m.g0 = v2
 	mem := m.memory
-	t1 := int32(mem[uint64(uint32(i32(57216)))+125])
+	t1 := int32(mem[uint64(uint32(i32(57744)))+125])
 	p2 := i32(0)
 	if t1 != 0 {
 		p2 = i32(114)
 	}
-	store32(mem, uint64(uint32(i32(57216)))+64, uint32(p2))
-	t3 := int32(mem[uint64(uint32(i32(57216)))+126])
+	store32(mem, uint64(uint32(i32(57744)))+64, uint32(p2))
+	t3 := int32(mem[uint64(uint32(i32(57744)))+126])
 	p4 := i32(0)
 	if t3 != 0 {
 		p4 = i32(115)
 	}
-	store32(mem, uint64(uint32(i32(57216)))+112, uint32(p4))
-	t5 := int32(mem[uint64(uint32(i32(57216)))+124])
+	store32(mem, uint64(uint32(i32(57744)))+112, uint32(p4))
+	t5 := int32(mem[uint64(uint32(i32(57744)))+124])
 	p6 := i32(0)
 	if t5 != 0 {
 		p6 = i32(116)
 	}
-	store32(mem, uint64(uint32(i32(57216)))+92, uint32(p6))
+	store32(mem, uint64(uint32(i32(57744)))+92, uint32(p6))
 	memory_zero(mem, uint32(v2), uint32(i32(264)))
 	{
 		{
 			if v0 != 0 {
 				goto l0
 			}
-			t7 := fn763()
+			t7 := fn766()
 			mem = m.memory
-			t8 := m.fn89(i32(56164), t7, i32(0), i32(0), i32(57216), i32(55136))
+			t8 := int32(mem[uint64(uint32(i32(57744)))+127])
+			t9 := m.fn90(i32(56692), t7, i32(0), i32(0), i32(57744), t8, i32(55664))
 			mem = m.memory
-			v0 = t8
+			v0 = t9
 			goto l1
 		}
 	l0:
@@ -64943,67 +65219,69 @@ func (m *Module) Xopen(v0, v1 int32) int32 {
 				goto l2
 			}
 			v1 = v1 + i32(-1)
-			p9 := i32(65)
+			p10 := i32(65)
 			if uint32(v1) < uint32(i32(65)) {
-				p9 = v1
+				p10 = v1
 			}
-			v3 = p9
+			v3 = p10
 			v4 = v3 + i32(1)
 			v1 = v2
 		l3:
 			{
 				store32(mem, uint32(v1), uint32(v0))
 				v1 = v1 + i32(4)
-				t10 := m.fn956(v0)
+				t11 := m.fn959(v0)
 				mem = m.memory
-				v0 = t10 + v0 + i32(1)
+				v0 = t11 + v0 + i32(1)
 				v4 = v4 + i32(-1)
 				if v4 != 0 {
 					goto l3
 				}
 			}
-			t11 := fn763()
+			t12 := fn766()
 			mem = m.memory
-			t12 := m.fn89(i32(56164), t11, v2, v3+i32(1), i32(57216), i32(55136))
+			t13 := int32(mem[uint64(uint32(i32(57744)))+127])
+			t14 := m.fn90(i32(56692), t12, v2, v3+i32(1), i32(57744), t13, i32(55664))
 			mem = m.memory
-			v0 = t12
+			v0 = t14
 			goto l1
 		}
 	l2:
-		t13 := m.fn405(v2+i32(268), v0, i32(55136))
+		t15 := m.fn405(v2+i32(268), v0, i32(55664))
 		mem = m.memory
-		v0 = t13
+		v0 = t15
 		if v0 != 0 {
 			goto l1
 		}
-		t14 := int32(load32(mem, uint64(uint32(v2))+268))
-		v0 = t14
-		t15 := int32(load32(mem, uint32(v0)))
-		v1 = t15
-		t16 := int32(load32(mem, uint64(uint32(v0))+4))
+		t16 := int32(load32(mem, uint64(uint32(v2))+268))
 		v0 = t16
-		t17 := fn763()
-		mem = m.memory
-		t18 := m.fn89(i32(56164), t17, v0, v1, i32(57216), i32(55136))
-		mem = m.memory
+		t17 := int32(load32(mem, uint32(v0)))
+		v1 = t17
+		t18 := int32(load32(mem, uint64(uint32(v0))+4))
 		v0 = t18
-		t19 := int32(load32(mem, uint64(uint32(v2))+268))
-		m.fn851(t19)
+		t19 := fn766()
+		mem = m.memory
+		t20 := int32(mem[uint64(uint32(i32(57744)))+127])
+		t21 := m.fn90(i32(56692), t19, v0, v1, i32(57744), t20, i32(55664))
+		mem = m.memory
+		v0 = t21
+		t22 := int32(load32(mem, uint64(uint32(v2))+268))
+		m.fn855(t22)
 	}
 l1:
 	m.g0 = v2 + i32(272)
 	return v0
 }
-func (m *Module) fn721(v0, v1, v2 int32) {
+func (m *Module) fn723(v0, v1, v2 int32) {
 	m.fn0(v1)
 }
-func (m *Module) fn722(v0, v1, v2, v3 int32) {
-	m.fn739(i32(0), i32(7), v1, v2)
+func (m *Module) fn724(v0, v1, v2, v3 int32) {
+	m.fn742(i32(0), i32(7), v1, v2)
 }
-func (m *Module) fn723(v0, v1, v2, v3 int32) int32 {
+func (m *Module) fn725(v0, v1, v2, v3 int32) int32 {
 	var v4 int32
 	{
-		t0 := m.fn853(i32(2), i32(65536))
+		t0 := m.fn857(i32(2), i32(65536))
 		v4 = t0
 		if v4 != 0 {
 			{
@@ -65017,24 +65295,33 @@ func (m *Module) fn723(v0, v1, v2, v3 int32) int32 {
 					goto l2
 				}
 			l1:
-				t3 := m.fn956(v4)
+				t3 := m.fn959(v4)
 				t4 := m.fn462(v2, v4, v4+t3+i32(1))
 				v1 = t4
 			}
 		l2:
 			memory_zero(m.memory, uint32(v4), uint32(i32(0x20000)))
-			m.fn851(v4)
+			m.fn855(v4)
 			return v1
 		}
 		return i32(-2)
 	}
+}
+func (m *Module) Xwarning() int32 {
+	t0 := m.fn362(i32(0))
+	t1 := m.fn954(i32(55668), t0)
+	p2 := i32(0)
+	if t1 != 0 {
+		p2 = i32(55668)
+	}
+	return p2
 }
 func (m *Module) XisReady() int32 {
 	var v0, v1 int32
 	v0 = i32(0)
 	mem := m.memory
 	{
-		t0 := int32(load32(mem, uint64(uint32(i32(0)))+56164))
+		t0 := int32(load32(mem, uint64(uint32(i32(0)))+56692))
 		v1 = t0
 		if v1 == 0 {
 			goto l0
@@ -65050,21 +65337,21 @@ l0:
 	return v0
 }
 func (m *Module) Xclose() {
-	m.fn740()
-	t0 := int32(load32(m.memory, uint64(uint32(i32(0)))+56164))
+	m.fn743()
+	t0 := int32(load32(m.memory, uint64(uint32(i32(0)))+56692))
 	_ = m.fn102(t0, i32(117), i32(0))
 }
-func (m *Module) fn726(v0, v1, v2, v3 int32) {
+func (m *Module) fn729(v0, v1, v2, v3 int32) {
 	m.fn2(i32(0), i32(6), v1, i32(0))
 }
 func (m *Module) Xdrain(v0 int32) int32 {
-	t0 := int32(load32(m.memory, uint64(uint32(i32(0)))+56164))
+	t0 := int32(load32(m.memory, uint64(uint32(i32(0)))+56692))
 	t1 := m.fn360(t0, i32(118), v0)
-	t2 := m.fn407(i32(55136), t1)
+	t2 := m.fn407(i32(55664), t1)
 	return t2
 }
-func (m *Module) fn728(v0, v1, v2, v3 int32) {
-	m.fn739(v3, i32(8), v1, i32(0))
+func (m *Module) fn731(v0, v1, v2, v3 int32) {
+	m.fn742(v3, i32(8), v1, i32(0))
 }
 func (m *Module) XsetNodes(v0, v1, v2 int32) int32 {
 	var v3, v4, v5 int32
@@ -65077,10 +65364,10 @@ func (m *Module) XsetNodes(v0, v1, v2 int32) int32 {
 			if v0 != 0 {
 				goto l0
 			}
-			m.fn815()
+			m.fn819()
 			mem = m.memory
-			t1 := int32(load32(mem, uint64(uint32(i32(0)))+56164))
-			t2 := m.fn671(t1, i32(0), i32(0), i32(119), v2, i32(55136))
+			t1 := int32(load32(mem, uint64(uint32(i32(0)))+56692))
+			t2 := m.fn671(t1, i32(0), i32(0), i32(119), v2, i32(55664))
 			mem = m.memory
 			v0 = t2
 			goto l1
@@ -65103,7 +65390,7 @@ func (m *Module) XsetNodes(v0, v1, v2 int32) int32 {
 			{
 				store32(mem, uint32(v1), uint32(v0))
 				v1 = v1 + i32(4)
-				t4 := m.fn956(v0)
+				t4 := m.fn959(v0)
 				mem = m.memory
 				v0 = t4 + v0 + i32(1)
 				v5 = v5 + i32(-1)
@@ -65111,42 +65398,42 @@ func (m *Module) XsetNodes(v0, v1, v2 int32) int32 {
 					goto l3
 				}
 			}
-			t5 := int32(load32(mem, uint64(uint32(i32(0)))+56164))
-			t6 := m.fn671(t5, v3, v4+i32(1), i32(119), v2, i32(55136))
+			t5 := int32(load32(mem, uint64(uint32(i32(0)))+56692))
+			t6 := m.fn671(t5, v3, v4+i32(1), i32(119), v2, i32(55664))
 			mem = m.memory
 			v0 = t6
 			goto l1
 		}
 	l2:
-		t7 := m.fn405(v3+i32(268), v0, i32(55136))
+		t7 := m.fn405(v3+i32(268), v0, i32(55664))
 		mem = m.memory
 		v0 = t7
 		if v0 != 0 {
 			goto l1
 		}
-		t8 := int32(load32(mem, uint64(uint32(i32(0)))+56164))
+		t8 := int32(load32(mem, uint64(uint32(i32(0)))+56692))
 		t9 := int32(load32(mem, uint64(uint32(v3))+268))
 		v0 = t9
 		t10 := int32(load32(mem, uint64(uint32(v0))+4))
 		t11 := int32(load32(mem, uint32(v0)))
-		t12 := m.fn671(t8, t10, t11, i32(119), v2, i32(55136))
+		t12 := m.fn671(t8, t10, t11, i32(119), v2, i32(55664))
 		mem = m.memory
 		v0 = t12
 		t13 := int32(load32(mem, uint64(uint32(v3))+268))
-		m.fn851(t13)
+		m.fn855(t13)
 	}
 l1:
 	m.g0 = v3 + i32(272)
 	return v0
 }
-func (m *Module) fn730(v0, v1, v2, v3 int32) {
+func (m *Module) fn733(v0, v1, v2, v3 int32) {
 	if v1 != i32(-9) {
 		goto l0
 	}
-	m.fn2(v3, i32(9), i32(-9), i32(27067))
+	m.fn2(v3, i32(9), i32(-9), i32(27078))
 	return
 l0:
-	m.fn739(v3, i32(9), v1, i32(0))
+	m.fn742(v3, i32(9), v1, i32(0))
 }
 func (m *Module) XleaveNodes(v0 int32) {
 	var v1 int32
@@ -65154,7 +65441,7 @@ func (m *Module) XleaveNodes(v0 int32) {
 	v1 = t0 - i32(1040)
 	m.g0 = v1
 	{
-		t1 := int32(load32(m.memory, uint64(uint32(i32(0)))+56164))
+		t1 := int32(load32(m.memory, uint64(uint32(i32(0)))+56692))
 		t2 := m.fn668(t1, v0, v1+i32(8))
 		if t2 == 0 {
 			goto l0
@@ -65168,15 +65455,15 @@ l0:
 func (m *Module) Xmetrics(v0 int32) int32 {
 	var v1, v2 int32
 	{
-		t0 := int32(load32(m.memory, uint64(uint32(i32(0)))+56164))
+		t0 := int32(load32(m.memory, uint64(uint32(i32(0)))+56692))
 		t1 := m.fn687(t0, v0, i32(0), i32(0))
 		v1 = t1 + i32(1)
-		t2 := m.fn849(v1)
+		t2 := m.fn853(v1)
 		v2 = t2
 		if v2 == 0 {
 			goto l0
 		}
-		t3 := int32(load32(m.memory, uint64(uint32(i32(0)))+56164))
+		t3 := int32(load32(m.memory, uint64(uint32(i32(0)))+56692))
 		_ = m.fn687(t3, v0, v2, v1)
 	}
 l0:
@@ -65190,7 +65477,7 @@ func (m *Module) Xpeek(v0, v1, v2 int32) int32 {
 	mem := m.memory
 	{
 		{
-			t1 := int32(load32(mem, uint64(uint32(i32(0)))+56164))
+			t1 := int32(load32(mem, uint64(uint32(i32(0)))+56692))
 			t2 := m.fn419(t1, v0, v1, i32(120), v2)
 			mem = m.memory
 			v0 = t2
@@ -65199,19 +65486,19 @@ func (m *Module) Xpeek(v0, v1, v2 int32) int32 {
 			}
 			store32(mem, uint64(uint32(v3))+4, uint32(v1))
 			store32(mem, uint32(v3), uint32(i32(65536)))
-			t3 := m.fn406(i32(55136), i32(-1), i32(10237), v3)
+			t3 := m.fn406(i32(55664), i32(-1), i32(10237), v3)
 			v1 = t3
 			goto l1
 		}
 	l0:
-		t4 := m.fn407(i32(55136), v0)
+		t4 := m.fn407(i32(55664), v0)
 		v1 = t4
 	}
 l1:
 	m.g0 = v3 + i32(16)
 	return v1
 }
-func (m *Module) fn734(v0, v1, v2, v3 int32) {
+func (m *Module) fn737(v0, v1, v2, v3 int32) {
 	var v4 int32
 	var v5 float64
 	var v6, v7 int32
@@ -65228,7 +65515,7 @@ func (m *Module) fn734(v0, v1, v2, v3 int32) {
 		v7 = i32(0)
 		goto l1
 	l0:
-		t2 := m.fn951(v2+i32(16), i32(35296))
+		t2 := m.fn954(v2+i32(16), i32(35714))
 		v6 = t2
 		_ = m.fn407(v4+i32(8), v1)
 		var p4 int32
@@ -65256,13 +65543,13 @@ func (m *Module) XlateTurn(v0 float64, v1 int32) float64 {
 	t0 := m.g0
 	v2 = t0 - i32(32)
 	m.g0 = v2
-	t1 := m.fn836()
+	t1 := m.fn840()
 	v3 = t1
 	mem := m.memory
-	t2 := int32(load32(mem, uint64(uint32(i32(0)))+56164))
+	t2 := int32(load32(mem, uint64(uint32(i32(0)))+56692))
 	v4 = t2
 	{
-		t3 := fn763()
+		t3 := fn766()
 		mem = m.memory
 		t4 := int32(load32(mem, uint64(uint32(t3))+4))
 		if t4 == 0 {
@@ -65504,7 +65791,7 @@ func (m *Module) Xending(v0 int32) int32 {
 			}
 		}
 	l2:
-		t5 := int32(load32(mem, uint64(uint32(i32(0)))+56164))
+		t5 := int32(load32(mem, uint64(uint32(i32(0)))+56692))
 		_ = m.fn171(t5 + i32(264))
 		mem = m.memory
 		t7 := int32(load32(mem, uint64(uint32(v0))+56))
@@ -65537,7 +65824,7 @@ func (m *Module) Xconfirm(v0 int32) {
 		store32(mem, uint64(uint32(v0))+64, uint32(i32(0)))
 	}
 }
-func (m *Module) fn739(v0, v1, v2, v3 int32) {
+func (m *Module) fn742(v0, v1, v2, v3 int32) {
 	var v4, v5, v6, v7 int32
 	t0 := m.g0
 	v4 = t0 - i32(1040)
@@ -65609,7 +65896,7 @@ l2:
 	if v1 != i32(3) {
 		goto l6
 	}
-	_ = m.fn406(v4+i32(8), v2, i32(28054), i32(0))
+	_ = m.fn406(v4+i32(8), v2, i32(28065), i32(0))
 	goto l7
 l6:
 	_ = m.fn407(v4+i32(8), v2)
@@ -65622,14 +65909,14 @@ l1:
 l8:
 	m.g0 = v4 + i32(1040)
 }
-func (m *Module) fn740() {
+func (m *Module) fn743() {
 	var v0, v1, v2, v3 int32
 	t0 := m.g0
 	v0 = t0 - i32(1040)
 	m.g0 = v0
 	mem := m.memory
 	{
-		t1 := int32(load32(mem, uint64(uint32(i32(0)))+56168))
+		t1 := int32(load32(mem, uint64(uint32(i32(0)))+56696))
 		v1 = t1
 		if v1 == 0 {
 			goto l0
@@ -65653,7 +65940,7 @@ func (m *Module) fn740() {
 					if t5 != 0 {
 						goto l1
 					}
-					m.fn851(v1)
+					m.fn855(v1)
 					mem = m.memory
 					goto l1
 				}
@@ -65688,11 +65975,11 @@ func (m *Module) Xlease(v0, v1, v2, v3 int32) int32 {
 	{
 		{
 			{
-				t1 := m.fn853(i32(1), i32(72))
+				t1 := m.fn857(i32(1), i32(72))
 				mem = m.memory
 				v5 = t1
 				if v5 == 0 {
-					_ = m.fn407(i32(55136), i32(-2))
+					_ = m.fn407(i32(55664), i32(-2))
 					mem = m.memory
 					v5 = i32(0)
 					goto l4
@@ -65754,11 +66041,11 @@ func (m *Module) Xlease(v0, v1, v2, v3 int32) int32 {
 	l1:
 		store32(mem, uint64(uint32(v5))+56, uint32(i32(-7)))
 		store32(mem, uint64(uint32(v5))+8, uint32(v0))
-		t11 := int64(load64(mem, uint32(i32(57216)+i32(200))))
+		t11 := int64(load64(mem, uint32(i32(57744)+i32(200))))
 		store64(mem, uint64(uint32(v5))+16, uint64(t11))
 		{
 			{
-				t12 := int32(load32(mem, uint32(i32(57216)+i32(208))))
+				t12 := int32(load32(mem, uint32(i32(57744)+i32(208))))
 				if t12 == 0 {
 					goto l6
 				}
@@ -65767,30 +66054,30 @@ func (m *Module) Xlease(v0, v1, v2, v3 int32) int32 {
 						if v3 != i32(1) {
 							goto l7
 						}
-						t13 := int32(load32(mem, uint32(i32(57216)+i32(156))))
+						t13 := int32(load32(mem, uint32(i32(57744)+i32(156))))
 						if t13 != 0 {
 							goto l7
 						}
-						t14 := int32(mem[uint32(i32(57216)+i32(176))])
+						t14 := int32(mem[uint32(i32(57744)+i32(176))])
 						if t14&i32(255) != 0 {
 							goto l7
 						}
-						t15 := int32(mem[uint32(i32(57216)+i32(189))])
+						t15 := int32(mem[uint32(i32(57744)+i32(189))])
 						if t15&i32(255) == 0 {
 							m.fn410(v4+i32(136), i32(56))
 							mem = m.memory
 							store32(mem, uint64(uint32(v4))+168, uint32(i32(121)))
 							store32(mem, uint64(uint32(v4))+164, uint32(i32(122)))
-							store32(mem, uint64(uint32(v4))+180, uint32(i32(55136)))
-							t17 := int64(load64(mem, uint32(i32(57216)+i32(132))))
+							store32(mem, uint64(uint32(v4))+180, uint32(i32(55664)))
+							t17 := int64(load64(mem, uint32(i32(57744)+i32(132))))
 							store64(mem, uint64(uint32(v4))+140, uint64(t17))
-							t18 := int64(load64(mem, uint32(i32(57216)+i32(144))))
+							t18 := int64(load64(mem, uint32(i32(57744)+i32(144))))
 							store64(mem, uint64(uint32(v4))+152, uint64(t18))
-							t19 := int32(load16(mem, uint32(i32(57216)+i32(152))))
+							t19 := int32(load16(mem, uint32(i32(57744)+i32(152))))
 							store16(mem, uint64(uint32(v4))+160, uint16(t19))
-							t20 := int64(load64(mem, uint32(i32(57216)+i32(192))))
+							t20 := int64(load64(mem, uint32(i32(57744)+i32(192))))
 							store64(mem, uint64(uint32(v4))+184, uint64(t20))
-							t21 := int32(mem[uint32(i32(57216)+i32(212))])
+							t21 := int32(mem[uint32(i32(57744)+i32(212))])
 							t23 := v4
 							p22 := i32(0)
 							if t21 != 0 {
@@ -65798,10 +66085,10 @@ func (m *Module) Xlease(v0, v1, v2, v3 int32) int32 {
 							}
 							store32(mem, uint64(uint32(t23))+176, uint32(p22))
 							store32(mem, uint64(uint32(v4))+172, uint32(v5))
-							t24 := int32(load32(mem, uint64(uint32(i32(0)))+56164))
+							t24 := int32(load32(mem, uint64(uint32(i32(0)))+56692))
 							t25 := int32(load32(mem, uint32(v4)))
 							t26 := int32(load32(mem, uint64(uint32(v4))+4))
-							t27 := int32(load32(mem, uint32(i32(57216)+i32(208))))
+							t27 := int32(load32(mem, uint32(i32(57744)+i32(208))))
 							t28 := m.fn651(v5+i32(4), t24, t25, t26, t27, v4+i32(136))
 							mem = m.memory
 							v6 = t28
@@ -65809,7 +66096,7 @@ func (m *Module) Xlease(v0, v1, v2, v3 int32) int32 {
 						}
 					}
 				l7:
-					t16 := m.fn406(i32(55136), i32(-1), i32(34941), i32(0))
+					t16 := m.fn406(i32(55664), i32(-1), i32(35359), i32(0))
 					mem = m.memory
 					v6 = t16
 					goto l9
@@ -65817,33 +66104,33 @@ func (m *Module) Xlease(v0, v1, v2, v3 int32) int32 {
 			}
 		l6:
 			{
-				t29 := int32(mem[uint32(i32(57216)+i32(176))])
+				t29 := int32(mem[uint32(i32(57744)+i32(176))])
 				if t29 == 0 {
 					goto l10
 				}
-				t30 := int32(load32(mem, uint32(i32(57216)+i32(156))))
+				t30 := int32(load32(mem, uint32(i32(57744)+i32(156))))
 				if t30 == 0 {
 					goto l10
 				}
-				t31 := m.fn406(i32(55136), i32(-1), i32(45104), i32(0))
+				t31 := m.fn406(i32(55664), i32(-1), i32(45522), i32(0))
 				mem = m.memory
 				v6 = t31
 				goto l9
 			}
 		l10:
-			store32(mem, uint32(i32(57216)+i32(168)), uint32(i32(124)))
-			store32(mem, uint32(i32(57216)+i32(164)), uint32(i32(125)))
-			store32(mem, uint32(i32(57216)+i32(184)), uint32(i32(55136)))
-			store32(mem, uint32(i32(57216)+i32(172)), uint32(v5))
-			t32 := int32(mem[uint32(i32(57216)+i32(212))])
-			t34 := i32(57216) + i32(180)
+			store32(mem, uint32(i32(57744)+i32(168)), uint32(i32(124)))
+			store32(mem, uint32(i32(57744)+i32(164)), uint32(i32(125)))
+			store32(mem, uint32(i32(57744)+i32(184)), uint32(i32(55664)))
+			store32(mem, uint32(i32(57744)+i32(172)), uint32(v5))
+			t32 := int32(mem[uint32(i32(57744)+i32(212))])
+			t34 := i32(57744) + i32(180)
 			p33 := i32(0)
 			if t32 != 0 {
 				p33 = i32(126)
 			}
 			store32(mem, uint32(t34), uint32(p33))
-			t35 := int32(load32(mem, uint64(uint32(i32(0)))+56164))
-			t36 := m.fn387(v5, t35, v4, v3, i32(57216)+i32(128))
+			t35 := int32(load32(mem, uint64(uint32(i32(0)))+56692))
+			t36 := m.fn387(v5, t35, v4, v3, i32(57744)+i32(128))
 			mem = m.memory
 			v6 = t36
 		}
@@ -65851,7 +66138,7 @@ func (m *Module) Xlease(v0, v1, v2, v3 int32) int32 {
 		if v6 == 0 {
 			goto l11
 		}
-		m.fn851(v5)
+		m.fn855(v5)
 		mem = m.memory
 		v5 = i32(0)
 		goto l4
@@ -65861,100 +66148,12 @@ func (m *Module) Xlease(v0, v1, v2, v3 int32) int32 {
 		store32(mem, uint32(v5+i32(48)), uint32(v0))
 		t37 := int64(load64(mem, uint32(v5)))
 		store64(mem, uint32(v5+i32(40)), uint64(t37))
-		t38 := int32(mem[uint32(i32(57216)+i32(212))])
+		t38 := int32(mem[uint32(i32(57744)+i32(212))])
 		mem[uint64(uint32(v5))+30] = byte(t38)
 	}
 l4:
 	m.g0 = v4 + i32(192)
 	return v5
-}
-func (m *Module) fn742(v0, v1, v2, v3 int32) {
-	mem := m.memory
-	{
-		{
-			t0 := int32(mem[uint64(uint32(v3))+29])
-			if t0 == 0 {
-				goto l0
-			}
-			t1 := int32(load32(mem, uint64(uint32(v3))+24))
-			if t1 != 0 {
-				return
-			}
-			m.fn851(v3)
-			mem = m.memory
-			return
-		}
-	l0:
-		store32(mem, uint64(uint32(v3))+56, uint32(v1))
-		t2 := int32(load32(mem, uint64(uint32(v3))+8))
-		m.fn739(t2, i32(4), v1, v2)
-	}
-}
-func (m *Module) fn743(v0, v1, v2, v3 int32) {
-	var v4 int32
-	mem := m.memory
-	{
-		{
-			t0 := int32(mem[uint64(uint32(v3))+29])
-			if t0 == 0 {
-				goto l0
-			}
-			t1 := int32(load32(mem, uint64(uint32(v3))+24))
-			if t1 != 0 {
-				return
-			}
-			m.fn851(v3)
-			mem = m.memory
-			return
-		}
-	l0:
-		{
-			{
-				t2 := int32(load32(mem, uint32(v3)))
-				v4 = t2
-				if v4 == 0 {
-					goto l2
-				}
-				t3 := m.fn376(v4)
-				mem = m.memory
-				if t3 != 0 {
-					goto l3
-				}
-				return
-			}
-		l2:
-			t4 := int32(load32(mem, uint64(uint32(v3))+4))
-			t5 := m.fn662(t4)
-			mem = m.memory
-			if t5 == 0 {
-				return
-			}
-		}
-	l3:
-		t6 := int32(load32(mem, uint64(uint32(v3))+8))
-		m.fn739(t6, i32(3), v1, v2)
-	}
-}
-func (m *Module) fn744(v0, v1, v2, v3 int32) {
-	mem := m.memory
-	{
-		{
-			t0 := int32(mem[uint64(uint32(v3))+29])
-			if t0 == 0 {
-				goto l0
-			}
-			t1 := int32(load32(mem, uint64(uint32(v3))+24))
-			if t1 != 0 {
-				return
-			}
-			m.fn851(v3)
-			mem = m.memory
-			return
-		}
-	l0:
-		t2 := int32(load32(mem, uint64(uint32(v3))+8))
-		m.fn739(t2, i32(5), v1, v2)
-	}
 }
 func (m *Module) fn745(v0, v1, v2, v3 int32) {
 	mem := m.memory
@@ -65968,14 +66167,14 @@ func (m *Module) fn745(v0, v1, v2, v3 int32) {
 			if t1 != 0 {
 				return
 			}
-			m.fn851(v3)
+			m.fn855(v3)
 			mem = m.memory
 			return
 		}
 	l0:
 		store32(mem, uint64(uint32(v3))+56, uint32(v1))
 		t2 := int32(load32(mem, uint64(uint32(v3))+8))
-		m.fn739(t2, i32(4), v1, v2)
+		m.fn742(t2, i32(4), v1, v2)
 	}
 }
 func (m *Module) fn746(v0, v1, v2, v3 int32) {
@@ -65991,7 +66190,7 @@ func (m *Module) fn746(v0, v1, v2, v3 int32) {
 			if t1 != 0 {
 				return
 			}
-			m.fn851(v3)
+			m.fn855(v3)
 			mem = m.memory
 			return
 		}
@@ -66020,7 +66219,7 @@ func (m *Module) fn746(v0, v1, v2, v3 int32) {
 		}
 	l3:
 		t6 := int32(load32(mem, uint64(uint32(v3))+8))
-		m.fn739(t6, i32(3), v1, v2)
+		m.fn742(t6, i32(3), v1, v2)
 	}
 }
 func (m *Module) fn747(v0, v1, v2, v3 int32) {
@@ -66035,13 +66234,101 @@ func (m *Module) fn747(v0, v1, v2, v3 int32) {
 			if t1 != 0 {
 				return
 			}
-			m.fn851(v3)
+			m.fn855(v3)
 			mem = m.memory
 			return
 		}
 	l0:
 		t2 := int32(load32(mem, uint64(uint32(v3))+8))
-		m.fn739(t2, i32(5), v1, v2)
+		m.fn742(t2, i32(5), v1, v2)
+	}
+}
+func (m *Module) fn748(v0, v1, v2, v3 int32) {
+	mem := m.memory
+	{
+		{
+			t0 := int32(mem[uint64(uint32(v3))+29])
+			if t0 == 0 {
+				goto l0
+			}
+			t1 := int32(load32(mem, uint64(uint32(v3))+24))
+			if t1 != 0 {
+				return
+			}
+			m.fn855(v3)
+			mem = m.memory
+			return
+		}
+	l0:
+		store32(mem, uint64(uint32(v3))+56, uint32(v1))
+		t2 := int32(load32(mem, uint64(uint32(v3))+8))
+		m.fn742(t2, i32(4), v1, v2)
+	}
+}
+func (m *Module) fn749(v0, v1, v2, v3 int32) {
+	var v4 int32
+	mem := m.memory
+	{
+		{
+			t0 := int32(mem[uint64(uint32(v3))+29])
+			if t0 == 0 {
+				goto l0
+			}
+			t1 := int32(load32(mem, uint64(uint32(v3))+24))
+			if t1 != 0 {
+				return
+			}
+			m.fn855(v3)
+			mem = m.memory
+			return
+		}
+	l0:
+		{
+			{
+				t2 := int32(load32(mem, uint32(v3)))
+				v4 = t2
+				if v4 == 0 {
+					goto l2
+				}
+				t3 := m.fn376(v4)
+				mem = m.memory
+				if t3 != 0 {
+					goto l3
+				}
+				return
+			}
+		l2:
+			t4 := int32(load32(mem, uint64(uint32(v3))+4))
+			t5 := m.fn662(t4)
+			mem = m.memory
+			if t5 == 0 {
+				return
+			}
+		}
+	l3:
+		t6 := int32(load32(mem, uint64(uint32(v3))+8))
+		m.fn742(t6, i32(3), v1, v2)
+	}
+}
+func (m *Module) fn750(v0, v1, v2, v3 int32) {
+	mem := m.memory
+	{
+		{
+			t0 := int32(mem[uint64(uint32(v3))+29])
+			if t0 == 0 {
+				goto l0
+			}
+			t1 := int32(load32(mem, uint64(uint32(v3))+24))
+			if t1 != 0 {
+				return
+			}
+			m.fn855(v3)
+			mem = m.memory
+			return
+		}
+	l0:
+		t2 := int32(load32(mem, uint64(uint32(v3))+8))
+		m.fn742(t2, i32(5), v1, v2)
 	}
 }
 func (m *Module) Xstart(v0, v1 int32) int32 {
@@ -66076,7 +66363,7 @@ func (m *Module) Xstart(v0, v1 int32) int32 {
 				}
 			}
 		l2:
-			t5 := int32(load32(mem, uint64(uint32(i32(0)))+56164))
+			t5 := int32(load32(mem, uint64(uint32(i32(0)))+56692))
 			_ = m.fn171(t5 + i32(264))
 			mem = m.memory
 			t7 := int32(load32(mem, uint64(uint32(v0))+56))
@@ -66144,7 +66431,7 @@ func (m *Module) Xstart(v0, v1 int32) int32 {
 				if t22 != 0 {
 					goto l14
 				}
-				m.fn833(v0 + i32(32))
+				m.fn837(v0 + i32(32))
 				mem = m.memory
 				return i32(0)
 			case 2:
@@ -66154,125 +66441,16 @@ func (m *Module) Xstart(v0, v1 int32) int32 {
 			return i32(0)
 		}
 	l3:
-		t20 := m.fn407(i32(55136), v2)
+		t20 := m.fn407(i32(55664), v2)
 		mem = m.memory
 		return t20
-	}
-}
-func (m *Module) fn749(v0, v1, v2, v3 int32) {
-	mem := m.memory
-	t0 := int32(load32(mem, uint64(uint32(v3))+24))
-	store32(mem, uint64(uint32(v3))+24, uint32(t0+i32(-1)))
-	m.fn834(v3 + i32(32))
-	mem = m.memory
-	{
-		{
-			t1 := int32(mem[uint64(uint32(v3))+29])
-			if t1 == 0 {
-				goto l0
-			}
-			t2 := int32(load32(mem, uint64(uint32(v3))+24))
-			if t2 != 0 {
-				return
-			}
-			m.fn851(v3)
-			mem = m.memory
-			return
-		}
-	l0:
-		{
-			if v1 != 0 {
-				goto l2
-			}
-			t3 := int32(mem[uint64(uint32(v3))+28])
-			if t3 != 0 {
-				goto l2
-			}
-			mem[uint64(uint32(v3))+28] = byte(i32(1))
-		}
-	l2:
-		t4 := int32(load32(mem, uint64(uint32(v3))+8))
-		m.fn739(t4, i32(0), v1, v2)
-	}
-}
-func (m *Module) fn750(v0, v1, v2, v3 int32) {
-	var v4 int32
-	mem := m.memory
-	t0 := int32(load32(mem, uint64(uint32(v3))+24))
-	t1 := v3
-	v4 = t0 + i32(-1)
-	store32(mem, uint64(uint32(t1))+24, uint32(v4))
-	{
-		{
-			t2 := int32(mem[uint64(uint32(v3))+29])
-			if t2 == 0 {
-				goto l0
-			}
-			if v4 != 0 {
-				return
-			}
-			m.fn851(v3)
-			mem = m.memory
-			return
-		}
-	l0:
-		{
-			if v1 != 0 {
-				goto l2
-			}
-			t3 := int32(mem[uint64(uint32(v3))+28])
-			if t3 != 0 {
-				goto l2
-			}
-			mem[uint64(uint32(v3))+28] = byte(i32(1))
-			store32(mem, uint64(uint32(v3))+64, uint32(i32(56168)))
-			t4 := int32(load32(mem, uint64(uint32(i32(0)))+56168))
-			t5 := v3
-			v4 = t4
-			store32(mem, uint64(uint32(t5))+60, uint32(v4))
-			if v4 == 0 {
-				goto l3
-			}
-			store32(mem, uint64(uint32(v4))+64, uint32(v3+i32(60)))
-		l3:
-			store32(mem, uint64(uint32(i32(0)))+56168, uint32(v3))
-		}
-	l2:
-		t6 := int32(load32(mem, uint64(uint32(v3))+8))
-		m.fn739(t6, i32(1), v1, v2)
-	}
-}
-func (m *Module) fn751(v0, v1, v2, v3 int32) {
-	var v4 int32
-	mem := m.memory
-	t0 := int32(load32(mem, uint64(uint32(v3))+24))
-	t1 := v3
-	v4 = t0 + i32(-1)
-	store32(mem, uint64(uint32(t1))+24, uint32(v4))
-	{
-		{
-			t2 := int32(mem[uint64(uint32(v3))+29])
-			if t2 == 0 {
-				goto l0
-			}
-			if v4 != 0 {
-				return
-			}
-			m.fn851(v3)
-			mem = m.memory
-			return
-		}
-	l0:
-		store32(mem, uint64(uint32(v3))+56, uint32(i32(-7)))
-		t3 := int32(load32(mem, uint64(uint32(v3))+8))
-		m.fn739(t3, i32(2), v1, v2)
 	}
 }
 func (m *Module) fn752(v0, v1, v2, v3 int32) {
 	mem := m.memory
 	t0 := int32(load32(mem, uint64(uint32(v3))+24))
 	store32(mem, uint64(uint32(v3))+24, uint32(t0+i32(-1)))
-	m.fn834(v3 + i32(32))
+	m.fn838(v3 + i32(32))
 	mem = m.memory
 	{
 		{
@@ -66284,7 +66462,7 @@ func (m *Module) fn752(v0, v1, v2, v3 int32) {
 			if t2 != 0 {
 				return
 			}
-			m.fn851(v3)
+			m.fn855(v3)
 			mem = m.memory
 			return
 		}
@@ -66301,7 +66479,7 @@ func (m *Module) fn752(v0, v1, v2, v3 int32) {
 		}
 	l2:
 		t4 := int32(load32(mem, uint64(uint32(v3))+8))
-		m.fn739(t4, i32(0), v1, v2)
+		m.fn742(t4, i32(0), v1, v2)
 	}
 }
 func (m *Module) fn753(v0, v1, v2, v3 int32) {
@@ -66320,7 +66498,7 @@ func (m *Module) fn753(v0, v1, v2, v3 int32) {
 			if v4 != 0 {
 				return
 			}
-			m.fn851(v3)
+			m.fn855(v3)
 			mem = m.memory
 			return
 		}
@@ -66334,8 +66512,8 @@ func (m *Module) fn753(v0, v1, v2, v3 int32) {
 				goto l2
 			}
 			mem[uint64(uint32(v3))+28] = byte(i32(1))
-			store32(mem, uint64(uint32(v3))+64, uint32(i32(56168)))
-			t4 := int32(load32(mem, uint64(uint32(i32(0)))+56168))
+			store32(mem, uint64(uint32(v3))+64, uint32(i32(56696)))
+			t4 := int32(load32(mem, uint64(uint32(i32(0)))+56696))
 			t5 := v3
 			v4 = t4
 			store32(mem, uint64(uint32(t5))+60, uint32(v4))
@@ -66344,11 +66522,11 @@ func (m *Module) fn753(v0, v1, v2, v3 int32) {
 			}
 			store32(mem, uint64(uint32(v4))+64, uint32(v3+i32(60)))
 		l3:
-			store32(mem, uint64(uint32(i32(0)))+56168, uint32(v3))
+			store32(mem, uint64(uint32(i32(0)))+56696, uint32(v3))
 		}
 	l2:
 		t6 := int32(load32(mem, uint64(uint32(v3))+8))
-		m.fn739(t6, i32(1), v1, v2)
+		m.fn742(t6, i32(1), v1, v2)
 	}
 }
 func (m *Module) fn754(v0, v1, v2, v3 int32) {
@@ -66367,14 +66545,123 @@ func (m *Module) fn754(v0, v1, v2, v3 int32) {
 			if v4 != 0 {
 				return
 			}
-			m.fn851(v3)
+			m.fn855(v3)
 			mem = m.memory
 			return
 		}
 	l0:
 		store32(mem, uint64(uint32(v3))+56, uint32(i32(-7)))
 		t3 := int32(load32(mem, uint64(uint32(v3))+8))
-		m.fn739(t3, i32(2), v1, v2)
+		m.fn742(t3, i32(2), v1, v2)
+	}
+}
+func (m *Module) fn755(v0, v1, v2, v3 int32) {
+	mem := m.memory
+	t0 := int32(load32(mem, uint64(uint32(v3))+24))
+	store32(mem, uint64(uint32(v3))+24, uint32(t0+i32(-1)))
+	m.fn838(v3 + i32(32))
+	mem = m.memory
+	{
+		{
+			t1 := int32(mem[uint64(uint32(v3))+29])
+			if t1 == 0 {
+				goto l0
+			}
+			t2 := int32(load32(mem, uint64(uint32(v3))+24))
+			if t2 != 0 {
+				return
+			}
+			m.fn855(v3)
+			mem = m.memory
+			return
+		}
+	l0:
+		{
+			if v1 != 0 {
+				goto l2
+			}
+			t3 := int32(mem[uint64(uint32(v3))+28])
+			if t3 != 0 {
+				goto l2
+			}
+			mem[uint64(uint32(v3))+28] = byte(i32(1))
+		}
+	l2:
+		t4 := int32(load32(mem, uint64(uint32(v3))+8))
+		m.fn742(t4, i32(0), v1, v2)
+	}
+}
+func (m *Module) fn756(v0, v1, v2, v3 int32) {
+	var v4 int32
+	mem := m.memory
+	t0 := int32(load32(mem, uint64(uint32(v3))+24))
+	t1 := v3
+	v4 = t0 + i32(-1)
+	store32(mem, uint64(uint32(t1))+24, uint32(v4))
+	{
+		{
+			t2 := int32(mem[uint64(uint32(v3))+29])
+			if t2 == 0 {
+				goto l0
+			}
+			if v4 != 0 {
+				return
+			}
+			m.fn855(v3)
+			mem = m.memory
+			return
+		}
+	l0:
+		{
+			if v1 != 0 {
+				goto l2
+			}
+			t3 := int32(mem[uint64(uint32(v3))+28])
+			if t3 != 0 {
+				goto l2
+			}
+			mem[uint64(uint32(v3))+28] = byte(i32(1))
+			store32(mem, uint64(uint32(v3))+64, uint32(i32(56696)))
+			t4 := int32(load32(mem, uint64(uint32(i32(0)))+56696))
+			t5 := v3
+			v4 = t4
+			store32(mem, uint64(uint32(t5))+60, uint32(v4))
+			if v4 == 0 {
+				goto l3
+			}
+			store32(mem, uint64(uint32(v4))+64, uint32(v3+i32(60)))
+		l3:
+			store32(mem, uint64(uint32(i32(0)))+56696, uint32(v3))
+		}
+	l2:
+		t6 := int32(load32(mem, uint64(uint32(v3))+8))
+		m.fn742(t6, i32(1), v1, v2)
+	}
+}
+func (m *Module) fn757(v0, v1, v2, v3 int32) {
+	var v4 int32
+	mem := m.memory
+	t0 := int32(load32(mem, uint64(uint32(v3))+24))
+	t1 := v3
+	v4 = t0 + i32(-1)
+	store32(mem, uint64(uint32(t1))+24, uint32(v4))
+	{
+		{
+			t2 := int32(mem[uint64(uint32(v3))+29])
+			if t2 == 0 {
+				goto l0
+			}
+			if v4 != 0 {
+				return
+			}
+			m.fn855(v3)
+			mem = m.memory
+			return
+		}
+	l0:
+		store32(mem, uint64(uint32(v3))+56, uint32(i32(-7)))
+		t3 := int32(load32(mem, uint64(uint32(v3))+8))
+		m.fn742(t3, i32(2), v1, v2)
 	}
 }
 func (m *Module) Xcancel(v0 int32) {
@@ -66452,7 +66739,7 @@ func (m *Module) Xleave(v0 int32) int32 {
 			if t2 != 0 {
 				goto l2
 			}
-			t3 := int32(load32(mem, uint64(uint32(i32(0)))+56164))
+			t3 := int32(load32(mem, uint64(uint32(i32(0)))+56692))
 			_ = m.fn171(t3 + i32(264))
 			mem = m.memory
 			t5 := int32(load32(mem, uint64(uint32(v0))+56))
@@ -66467,7 +66754,7 @@ func (m *Module) Xleave(v0 int32) int32 {
 		v1 = t7
 	}
 l1:
-	t8 := m.fn407(i32(55136), v1)
+	t8 := m.fn407(i32(55664), v1)
 	return t8
 }
 func (m *Module) Xdrop(v0 int32) {
@@ -66527,7 +66814,7 @@ l2:
 		store32(mem, uint64(uint32(v0))+64, uint32(i32(0)))
 	}
 l3:
-	m.fn834(v0 + i32(32))
+	m.fn838(v0 + i32(32))
 	mem = m.memory
 	t11 := int32(load32(mem, uint32(v0)))
 	m.fn370(t11)
@@ -66541,7 +66828,7 @@ l3:
 		if t13 != 0 {
 			return
 		}
-		m.fn851(v0)
+		m.fn855(v0)
 	}
 }
 func (m *Module) Xvalidity(v0 int32) float64 {
@@ -66602,51 +66889,51 @@ func (m *Module) Xtoken(v0 int32) int32 {
 		return t1
 	}
 }
-func fn763() int32 {
-	return i32(56172)
+func fn766() int32 {
+	return i32(56700)
 }
-func (m *Module) fn764(v0, v1 int32) int32 {
+func (m *Module) fn767(v0, v1 int32) int32 {
 	store32(m.memory, uint64(uint32(v1))+4, uint32(v0))
 	return i32(0)
 }
-func (m *Module) fn765(v0, v1 int32) int32 {
+func (m *Module) fn768(v0, v1 int32) int32 {
 	mem := m.memory
 	store32(mem, uint64(uint32(v0))+16, uint32(v1))
 	t0 := int32(load32(mem, uint64(uint32(v0))+4))
 	store32(mem, uint32(t0), uint32(v0))
 	return i32(0)
 }
-func (m *Module) fn766(v0, v1 int32) int32 {
+func (m *Module) fn769(v0, v1 int32) int32 {
 	store32(m.memory, uint64(uint32(v1))+4, uint32(v0))
 	return i32(0)
 }
-func (m *Module) fn767(v0, v1 int32) int32 {
+func (m *Module) fn770(v0, v1 int32) int32 {
 	mem := m.memory
 	store32(mem, uint64(uint32(v0))+16, uint32(v1))
 	t0 := int32(load32(mem, uint64(uint32(v0))+4))
 	store32(mem, uint64(uint32(t0))+4, uint32(v0))
 	return i32(0)
 }
-func (m *Module) fn768(v0, v1 int32) int32 {
+func (m *Module) fn771(v0, v1 int32) int32 {
 	mem := m.memory
 	store64(mem, uint64(uint32(v1))+24, uint64(i64(-0x4010000000000000)))
 	store32(mem, uint64(uint32(v1))+4, uint32(v0))
 	store32(mem, uint64(uint32(v0))+8, uint32(v1))
 	return i32(0)
 }
-func (m *Module) fn769(v0, v1 int32, v2, v3 int64) int32 {
+func (m *Module) fn772(v0, v1 int32, v2, v3 int64) int32 {
 	store32(m.memory, uint64(uint32(v0))+16, uint32(v1))
 	t0 := m.fn6()
 	store64(m.memory, uint64(uint32(v0))+24, math.Float64bits(float64(t0+float64(uint64(v2)))))
 	return i32(0)
 }
-func (m *Module) fn770(v0 int32) int32 {
+func (m *Module) fn773(v0 int32) int32 {
 	store64(m.memory, uint64(uint32(v0))+24, uint64(i64(-0x4010000000000000)))
 	return i32(0)
 }
-func fn771(v0 int32) {
+func fn774(v0 int32) {
 }
-func (m *Module) fn772(v0, v1, v2 int32) int32 {
+func (m *Module) fn775(v0, v1, v2 int32) int32 {
 	var v3 int32
 	v3 = i32(-1)
 	mem := m.memory
@@ -66657,11 +66944,11 @@ func (m *Module) fn772(v0, v1, v2 int32) int32 {
 	v3 = i32(0)
 	store32(mem, uint64(uint32(v1))+24, uint32(i32(0)))
 	store32(mem, uint64(uint32(v1))+20, uint32(v2))
-	store32(mem, uint32(v2<<2+i32(56192)), uint32(v1))
+	store32(mem, uint32(v2<<2+i32(56720)), uint32(v1))
 l0:
 	return v3
 }
-func (m *Module) fn773(v0, v1, v2 int32) int32 {
+func (m *Module) fn776(v0, v1, v2 int32) int32 {
 	mem := m.memory
 	store32(mem, uint64(uint32(v0))+16, uint32(v2))
 	store32(mem, uint64(uint32(v0))+24, uint32(v1))
@@ -66669,11 +66956,11 @@ func (m *Module) fn773(v0, v1, v2 int32) int32 {
 	m.fn7(t0, v1)
 	return i32(0)
 }
-func (m *Module) fn774(v0 int32) int32 {
+func (m *Module) fn777(v0 int32) int32 {
 	store32(m.memory, uint64(uint32(v0))+24, uint32(i32(0)))
 	return i32(0)
 }
-func (m *Module) fn775(v0, v1 int32) {
+func (m *Module) fn778(v0, v1 int32) {
 	var v2, v3, v4 int32
 	mem := m.memory
 	{
@@ -66707,7 +66994,7 @@ l1:
 	v3 = i32(-1024)
 l7:
 	{
-		v4 = v3 + i32(57216)
+		v4 = v3 + i32(57744)
 		t4 := int32(load32(mem, uint32(v4)))
 		if t4 != v0 {
 			goto l3
@@ -66716,7 +67003,7 @@ l7:
 	}
 l3:
 	{
-		v4 = v3 + i32(57220)
+		v4 = v3 + i32(57748)
 		t5 := int32(load32(mem, uint32(v4)))
 		if t5 != v0 {
 			goto l4
@@ -66725,7 +67012,7 @@ l3:
 	}
 l4:
 	{
-		v4 = v3 + i32(57224)
+		v4 = v3 + i32(57752)
 		t6 := int32(load32(mem, uint32(v4)))
 		if t6 != v0 {
 			goto l5
@@ -66734,7 +67021,7 @@ l4:
 	}
 l5:
 	{
-		v4 = v3 + i32(57228)
+		v4 = v3 + i32(57756)
 		t7 := int32(load32(mem, uint32(v4)))
 		if t7 != v0 {
 			goto l6
@@ -66763,7 +67050,7 @@ func (m *Module) Xready(v0, v1 int32) int32 {
 			goto l0
 		}
 		{
-			t0 := int32(load32(mem, uint32(v0<<2+i32(56192))))
+			t0 := int32(load32(mem, uint32(v0<<2+i32(56720))))
 			v3 = t0
 			if v3 != 0 {
 				goto l1
@@ -66793,7 +67080,7 @@ func (m *Module) Xflush() float64 {
 	var v0, v1, v2 int32
 	mem := m.memory
 	{
-		t0 := int32(load32(mem, uint64(uint32(i32(0)))+56172))
+		t0 := int32(load32(mem, uint64(uint32(i32(0)))+56700))
 		v0 = t0
 		if v0 == 0 {
 			goto l0
@@ -66804,14 +67091,14 @@ func (m *Module) Xflush() float64 {
 	}
 l0:
 	{
-		t2 := int32(load32(mem, uint64(uint32(i32(0)))+56184))
+		t2 := int32(load32(mem, uint64(uint32(i32(0)))+0xdd88))
 		v0 = t2
 		if v0 == 0 {
 			goto l1
 		}
 	l4:
 		{
-			store32(mem, uint64(uint32(i32(0)))+56184, uint32(i32(0)))
+			store32(mem, uint64(uint32(i32(0)))+0xdd88, uint32(i32(0)))
 		l3:
 			{
 				t3 := int32(load32(mem, uint64(uint32(v0))+12))
@@ -66831,7 +67118,7 @@ l0:
 					goto l3
 				}
 			}
-			t5 := int32(load32(mem, uint64(uint32(i32(0)))+56184))
+			t5 := int32(load32(mem, uint64(uint32(i32(0)))+0xdd88))
 			v0 = t5
 			if v0 != 0 {
 				goto l4
@@ -66840,7 +67127,7 @@ l0:
 	}
 l1:
 	{
-		t6 := int32(load32(mem, uint64(uint32(i32(0)))+56180))
+		t6 := int32(load32(mem, uint64(uint32(i32(0)))+56708))
 		v0 = t6
 		if v0 != 0 {
 			t7 := math.Float64frombits(load64(mem, uint64(uint32(v0))+24))
@@ -66855,7 +67142,7 @@ func (m *Module) Xturn() float64 {
 	var v2, v3 int32
 	mem := m.memory
 	{
-		t0 := int32(load32(mem, uint64(uint32(i32(0)))+56180))
+		t0 := int32(load32(mem, uint64(uint32(i32(0)))+56708))
 		v0 = t0
 		if v0 == 0 {
 			goto l0
@@ -66877,7 +67164,7 @@ func (m *Module) Xturn() float64 {
 	}
 l0:
 	{
-		t4 := int32(load32(mem, uint64(uint32(i32(0)))+56176))
+		t4 := int32(load32(mem, uint64(uint32(i32(0)))+56704))
 		v0 = t4
 		if v0 == 0 {
 			goto l1
@@ -66888,7 +67175,7 @@ l0:
 	}
 l1:
 	{
-		t6 := int32(load32(mem, uint64(uint32(i32(0)))+56172))
+		t6 := int32(load32(mem, uint64(uint32(i32(0)))+56700))
 		v0 = t6
 		if v0 == 0 {
 			goto l2
@@ -66899,14 +67186,14 @@ l1:
 	}
 l2:
 	{
-		t8 := int32(load32(mem, uint64(uint32(i32(0)))+56184))
+		t8 := int32(load32(mem, uint64(uint32(i32(0)))+0xdd88))
 		v0 = t8
 		if v0 == 0 {
 			goto l3
 		}
 	l6:
 		{
-			store32(mem, uint64(uint32(i32(0)))+56184, uint32(i32(0)))
+			store32(mem, uint64(uint32(i32(0)))+0xdd88, uint32(i32(0)))
 		l5:
 			{
 				t9 := int32(load32(mem, uint64(uint32(v0))+12))
@@ -66926,7 +67213,7 @@ l2:
 					goto l5
 				}
 			}
-			t11 := int32(load32(mem, uint64(uint32(i32(0)))+56184))
+			t11 := int32(load32(mem, uint64(uint32(i32(0)))+0xdd88))
 			v0 = t11
 			if v0 != 0 {
 				goto l6
@@ -66935,7 +67222,7 @@ l2:
 	}
 l3:
 	{
-		t12 := int32(load32(mem, uint64(uint32(i32(0)))+56180))
+		t12 := int32(load32(mem, uint64(uint32(i32(0)))+56708))
 		v0 = t12
 		if v0 != 0 {
 			t13 := math.Float64frombits(load64(mem, uint64(uint32(v0))+24))
@@ -66944,25 +67231,25 @@ l3:
 		return float64(-1)
 	}
 }
-func fn779(v0, v1, v2 int32) int32 {
+func fn782(v0, v1, v2 int32) int32 {
 	return i32(1)
 }
-func (m *Module) fn780(v0, v1 int32) {
+func (m *Module) fn783(v0, v1 int32) {
 	m.fn8(v0, v1+i32(1396))
 }
-func (m *Module) fn781(v0, v1, v2 int32) int32 {
+func (m *Module) fn784(v0, v1, v2 int32) int32 {
 	{
 		t0 := m.fn9(v0, v1, v2)
 		if t0 == 0 {
 			goto l0
 		}
-		store32(m.memory, uint32(m.g1+i32(58968)), uint32(i32(29)))
+		store32(m.memory, uint32(m.g1+i32(58464)), uint32(i32(29)))
 		v2 = i32(-1)
 	}
 l0:
 	return v2
 }
-func (m *Module) fn782(v0 int32) int32 {
+func (m *Module) fn785(v0 int32) int32 {
 	var v1, v2, v3 int32
 	v1 = i32(0)
 	mem := m.memory
@@ -67010,7 +67297,7 @@ l5:
 l6:
 	return v1
 }
-func (m *Module) fn783(v0, v1, v2 int32) int32 {
+func (m *Module) fn786(v0, v1, v2 int32) int32 {
 	var v3 int32
 	v3 = i32(0)
 	mem := m.memory
@@ -67024,13 +67311,13 @@ func (m *Module) fn783(v0, v1, v2 int32) int32 {
 			goto l0
 		case 6:
 			store32(mem, uint64(uint32(v0))+4, uint32(i32(3)))
-			t2 := int64(load64(mem, uint64(uint32(i32(0)))+28136))
+			t2 := int64(load64(mem, uint64(uint32(i32(0)))+28283))
 			store64(mem, uint64(uint32(v0))+8, uint64(t2))
-			t3 := int64(load64(mem, uint64(uint32(i32(0)))+28144))
+			t3 := int64(load64(mem, uint64(uint32(i32(0)))+28291))
 			store64(mem, uint32(v0+i32(16)), uint64(t3))
-			t4 := int64(load64(mem, uint64(uint32(i32(0)))+28152))
+			t4 := int64(load64(mem, uint64(uint32(i32(0)))+28299))
 			store64(mem, uint32(v0+i32(24)), uint64(t4))
-			t5 := int64(load64(mem, uint64(uint32(i32(0)))+28157))
+			t5 := int64(load64(mem, uint64(uint32(i32(0)))+28304))
 			store64(mem, uint32(v0+i32(29)), uint64(t5))
 			goto l3
 		default:
@@ -67048,7 +67335,7 @@ l3:
 l0:
 	return v3
 }
-func (m *Module) fn784(v0, v1, v2, v3, v4 int32) int32 {
+func (m *Module) fn787(v0, v1, v2, v3, v4 int32) int32 {
 	mem := m.memory
 	store32(mem, uint64(uint32(v0))+152, uint32(i32(0)))
 	t0 := m.fn12(v1, v2)
@@ -67058,7 +67345,7 @@ func (m *Module) fn784(v0, v1, v2, v3, v4 int32) int32 {
 	store32(mem, uint64(uint32(v0))+140, uint32(t1|i32(2)))
 	return i32(0)
 }
-func (m *Module) fn785(v0, v1, v2 int32) int32 {
+func (m *Module) fn788(v0, v1, v2 int32) int32 {
 	mem := m.memory
 	store32(mem, uint64(uint32(v0))+152, uint32(i32(1)))
 	t0 := m.fn12(v1, i32(0))
@@ -67068,7 +67355,7 @@ func (m *Module) fn785(v0, v1, v2 int32) int32 {
 	store32(mem, uint64(uint32(v0))+140, uint32(t1|i32(2)))
 	return i32(0)
 }
-func (m *Module) fn786(v0 int32) int32 {
+func (m *Module) fn789(v0 int32) int32 {
 	var v1 int32
 	v1 = i32(0)
 	mem := m.memory
@@ -67087,7 +67374,7 @@ func (m *Module) fn786(v0 int32) int32 {
 l0:
 	return v1
 }
-func (m *Module) fn787(v0, v1 int32) int32 {
+func (m *Module) fn790(v0, v1 int32) int32 {
 	t0 := int32(load32(m.memory, uint64(uint32(v0))+136))
 	t1 := m.fn10(t0, i32(0), i32(0))
 	t2 := v1
@@ -67103,7 +67390,7 @@ func (m *Module) fn787(v0, v1 int32) int32 {
 	}
 	return p4
 }
-func (m *Module) fn788(v0 int32) {
+func (m *Module) fn791(v0 int32) {
 	var v1 int32
 	{
 		if v0 == 0 {
@@ -67118,26 +67405,26 @@ func (m *Module) fn788(v0 int32) {
 		store32(m.memory, uint64(uint32(v0))+136, uint32(i32(-1)))
 	}
 }
-func fn789(v0, v1 int32) int32 {
+func fn792(v0, v1 int32) int32 {
 	return i32(0)
 }
-func fn790(v0, v1 int32) int32 {
+func fn793(v0, v1 int32) int32 {
 	return i32(0)
 }
-func fn791(v0, v1 int32) int32 {
+func fn794(v0, v1 int32) int32 {
 	return i32(0)
 }
-func fn792(v0 int32) int32 {
+func fn795(v0 int32) int32 {
 	return i32(0)
 }
 func (m *Module) XoptionName(v0 int32) int32 {
 	var v1 int32
-	v1 = i32(48082)
+	v1 = i32(48500)
 	{
-		if uint32(v0) > uint32(i32(38)) {
+		if uint32(v0) > uint32(i32(39)) {
 			goto l0
 		}
-		t0 := int32(load32(m.memory, uint32(v0<<4+i32(51360))))
+		t0 := int32(load32(m.memory, uint32(v0<<4+i32(51872))))
 		v1 = t0
 	}
 l0:
@@ -67145,35 +67432,35 @@ l0:
 }
 func (m *Module) XoptionOfLock(v0 int32) int32 {
 	var p0 int32
-	if uint32(v0+i32(-27)) < uint32(i32(12)) {
+	if uint32(v0+i32(-28)) < uint32(i32(12)) {
 		p0 = 1
 	}
 	return p0
 }
 func (m *Module) Xbegin() {
-	memory_zero(m.memory, uint32(i32(57216)), uint32(i32(216)))
-	m.fn408(i32(57216), i32(124))
-	m.fn409(i32(57344), i32(72))
-	store64(m.memory, uint64(uint32(i32(0)))+57416, uint64(i64(-1)))
+	memory_zero(m.memory, uint32(i32(57744)), uint32(i32(216)))
+	m.fn408(i32(57744), i32(124))
+	m.fn409(i32(57872), i32(72))
+	store64(m.memory, uint64(uint32(i32(0)))+57944, uint64(i64(-1)))
 }
 func (m *Module) Xexpected(v0 int32) int32 {
 	mem := m.memory
-	t0 := int32(load32(mem, uint32(v0<<4+i32(51364))))
-	t1 := int32(load32(mem, uint32(t0<<2+i32(51984))))
+	t0 := int32(load32(mem, uint32(v0<<4+i32(51876))))
+	t1 := int32(load32(mem, uint32(t0<<2+i32(52512))))
 	return t1
 }
 func (m *Module) XsetText(v0, v1, v2 int32) int32 {
 	var v3 int32
 	{
-		if v0 == i32(24) {
+		if v0 == i32(25) {
 			v0 = i32(0)
 			{
-				t3 := m.fn951(i32(29102), v1)
+				t3 := m.fn954(i32(29249), v1)
 				if t3 == 0 {
 					goto l5
 				}
 				{
-					t4 := m.fn951(i32(30773), v1)
+					t4 := m.fn954(i32(31050), v1)
 					if t4 != 0 {
 						goto l6
 					}
@@ -67181,15 +67468,15 @@ func (m *Module) XsetText(v0, v1, v2 int32) int32 {
 					goto l5
 				}
 			l6:
-				v3 = i32(47199)
-				t5 := m.fn951(i32(30972), v1)
+				v3 = i32(47617)
+				t5 := m.fn954(i32(31249), v1)
 				if t5 != 0 {
 					goto l4
 				}
 				v0 = i32(2)
 			}
 		l5:
-			store32(m.memory, uint64(uint32(i32(0)))+57336, uint32(v0))
+			store32(m.memory, uint64(uint32(i32(0)))+57864, uint32(v0))
 			return i32(0)
 		}
 		if v0 != i32(2) {
@@ -67197,12 +67484,12 @@ func (m *Module) XsetText(v0, v1, v2 int32) int32 {
 		}
 		v0 = i32(0)
 		{
-			t0 := m.fn951(i32(28267), v1)
+			t0 := m.fn954(i32(28414), v1)
 			if t0 == 0 {
 				goto l2
 			}
 			{
-				t1 := m.fn951(i32(30205), v1)
+				t1 := m.fn954(i32(30482), v1)
 				if t1 != 0 {
 					goto l3
 				}
@@ -67210,42 +67497,42 @@ func (m *Module) XsetText(v0, v1, v2 int32) int32 {
 				goto l2
 			}
 		l3:
-			v3 = i32(47228)
-			t2 := m.fn951(i32(33418), v1)
+			v3 = i32(47646)
+			t2 := m.fn954(i32(33836), v1)
 			if t2 != 0 {
 				goto l4
 			}
 			v0 = i32(2)
 		}
 	l2:
-		store32(m.memory, uint64(uint32(i32(0)))+57264, uint32(v0))
+		store32(m.memory, uint64(uint32(i32(0)))+57792, uint32(v0))
 		return i32(0)
 	l1:
 		{
-			if i64_shr_u(i64(0x2000007e8), int64(uint32(v0)))&i64(1) == 0 {
+			if i64_shr_u(i64(0x400000fa8), int64(uint32(v0)))&i64(1) == 0 {
 				goto l7
 			}
 			{
-				if v0 != i32(33) {
+				if v0 != i32(34) {
 					goto l8
 				}
-				store32(m.memory, uint64(uint32(i32(0)))+57376, uint32(v2))
+				store32(m.memory, uint64(uint32(i32(0)))+57904, uint32(v2))
 				goto l9
 			l8:
-				v3 = i32(27349)
-				t6 := m.fn956(v1)
+				v3 = i32(27360)
+				t6 := m.fn959(v1)
 				if t6 != v2 {
 					goto l4
 				}
 			}
 		l9:
-			t7 := int32(load32(m.memory, uint32(v0<<4+i32(51368))))
-			store32(m.memory, uint32(t7+i32(57216)), uint32(v1))
+			t7 := int32(load32(m.memory, uint32(v0<<4+i32(51880))))
+			store32(m.memory, uint32(t7+i32(57744)), uint32(v1))
 			return i32(0)
 		}
 	l7:
-		t8 := int32(load32(m.memory, uint32(v0<<4+i32(51364))))
-		t9 := int32(load32(m.memory, uint32(t8<<2+i32(51984))))
+		t8 := int32(load32(m.memory, uint32(v0<<4+i32(51876))))
+		t9 := int32(load32(m.memory, uint32(t8<<2+i32(52512))))
 		v3 = t9
 	}
 l4:
@@ -67263,7 +67550,7 @@ func (m *Module) XsetNumber(v0 int32, v1 float64) int32 {
 	t2 := i64_trunc_sat_f64_u(v1)
 	v3 = int64(uint32(v0))
 	p3 := i64(0x1fffffffffffff)
-	if i64_shr_u(i64(0x1048000000), v3)&i64(1) == 0 {
+	if i64_shr_u(i64(0x2090000000), v3)&i64(1) == 0 {
 		p3 = i64(0xffffffff)
 	}
 	v4 = float64(p3)
@@ -67279,14 +67566,14 @@ func (m *Module) XsetNumber(v0 int32, v1 float64) int32 {
 	mem := m.memory
 	store64(mem, uint64(uint32(t1))+8, uint64(v5))
 	v6 = v0 << 4
-	t6 := int32(load32(mem, uint32(v6+i32(51364))))
+	t6 := int32(load32(mem, uint32(v6+i32(51876))))
 	v7 = t6
 	{
 		{
-			if int32(i64_shr_u(i64(0x81ff002), v3))&i32(1) != 0 {
+			if int32(i64_shr_u(i64(272621570), v3))&i32(1) != 0 {
 				goto l0
 			}
-			if i64_shr_u(i64(0x3070000801), v3)&i64(1) == 0 {
+			if i64_shr_u(i64(0x60e0001001), v3)&i64(1) == 0 {
 				goto l1
 			}
 		l0:
@@ -67295,7 +67582,7 @@ func (m *Module) XsetNumber(v0 int32, v1 float64) int32 {
 			}
 			v8 = i32(0)
 			{
-				t7 := int32(load32(mem, uint32(v0<<4+i32(51368))))
+				t7 := int32(load32(mem, uint32(v0<<4+i32(51880))))
 				v9 = t7
 				switch v9 + i32(-192) {
 				case 0, 8:
@@ -67316,25 +67603,25 @@ func (m *Module) XsetNumber(v0 int32, v1 float64) int32 {
 				if v5 != i64(0) {
 					goto l6
 				}
-				if i64_shr_u(i64(0x3070000801), v3)&i64(1) == 0 {
+				if i64_shr_u(i64(0x60e0001001), v3)&i64(1) == 0 {
 					goto l6
 				}
 			l5:
-				v8 = i32(27617)
+				v8 = i32(27628)
 				if v4 < v1 {
 					goto l3
 				}
-				t8 := int32(load32(mem, uint32(v7<<2+i32(51984))))
+				t8 := int32(load32(mem, uint32(v7<<2+i32(52512))))
 				return t8
 			}
 		l6:
-			t9 := int32(load32(mem, uint32(v0<<4+i32(51368))))
-			t10 := int32(load32(mem, uint32(v6+i32(51372))))
-			memory_copy(mem, uint32(t9+i32(57216)), uint32(v2+i32(8)), uint32(t10))
+			t9 := int32(load32(mem, uint32(v0<<4+i32(51880))))
+			t10 := int32(load32(mem, uint32(v6+i32(51884))))
+			memory_copy(mem, uint32(t9+i32(57744)), uint32(v2+i32(8)), uint32(t10))
 			return i32(0)
 		}
 	l1:
-		t11 := int32(load32(mem, uint32(v7<<2+i32(51984))))
+		t11 := int32(load32(mem, uint32(v7<<2+i32(52512))))
 		v8 = t11
 	}
 l3:
@@ -67342,26 +67629,26 @@ l3:
 }
 func (m *Module) XsetFlag(v0, v1 int32) int32 {
 	var v2 int32
-	v2 = i32(32824)
+	v2 = i32(33101)
 	mem := m.memory
 	{
 		v0 = v0 << 4
-		t0 := int32(load32(mem, uint32(v0+i32(51364))))
+		t0 := int32(load32(mem, uint32(v0+i32(51876))))
 		switch t0 {
 		case 1:
-			return i32(43486)
+			return i32(43904)
 		case 4:
-			return i32(47228)
+			return i32(47646)
 		case 5:
-			return i32(47199)
+			return i32(47617)
 		case 6:
-			return i32(0x6ddd)
+			return i32(28272)
 		default:
 			return i32(10390)
 		case 2:
 			v2 = i32(0)
-			t1 := int32(load32(mem, uint32(v0+i32(51368))))
-			t2 := t1 + i32(57216)
+			t1 := int32(load32(mem, uint32(v0+i32(51880))))
+			t2 := t1 + i32(57744)
 			var p3 int32
 			if v1 != i32(0) {
 				p3 = 1
@@ -67375,25 +67662,25 @@ func (m *Module) XsetFlag(v0, v1 int32) int32 {
 }
 func (m *Module) XsetFunction(v0 int32) int32 {
 	var v1 int32
-	v1 = i32(32824)
+	v1 = i32(33101)
 	mem := m.memory
 	{
 		v0 = v0 << 4
-		t0 := int32(load32(mem, uint32(v0+i32(51364))))
+		t0 := int32(load32(mem, uint32(v0+i32(51876))))
 		switch t0 {
 		case 1:
-			return i32(43486)
+			return i32(43904)
 		case 4:
-			return i32(47228)
+			return i32(47646)
 		case 5:
-			return i32(47199)
+			return i32(47617)
 		case 2:
-			return i32(30872)
+			return i32(31149)
 		default:
 			return i32(10390)
 		case 6:
-			t1 := int32(load32(mem, uint32(v0+i32(51368))))
-			mem[uint32(t1+i32(57216))] = byte(i32(1))
+			t1 := int32(load32(mem, uint32(v0+i32(51880))))
+			mem[uint32(t1+i32(57744))] = byte(i32(1))
 			v1 = i32(0)
 			fallthrough
 		case 0:
@@ -67401,18 +67688,18 @@ func (m *Module) XsetFunction(v0 int32) int32 {
 		}
 	}
 }
-func (m *Module) fn801(v0 int32) int32 {
+func (m *Module) fn804(v0 int32) int32 {
 	var v1, v2 int32
 	t0 := m.g0
 	v1 = t0 - i32(16)
 	m.g0 = v1
 	v2 = i32(1)
 	{
-		t1 := m.fn949(v0, i32(58))
+		t1 := m.fn952(v0, i32(58))
 		if t1 != 0 {
 			goto l0
 		}
-		t2 := m.fn888(i32(1), v0, v1+i32(8))
+		t2 := m.fn892(i32(1), v0, v1+i32(8))
 		var p3 int32
 		if t2 == i32(1) {
 			p3 = 1
@@ -67423,11 +67710,11 @@ l0:
 	m.g0 = v1 + i32(16)
 	return v2
 }
-func (m *Module) fn802(v0, v1, v2 int32) int32 {
+func (m *Module) fn805(v0, v1, v2 int32) int32 {
 	var v3 int32
 	mem := m.memory
 	{
-		t0 := m.fn853(i32(1), i32(28))
+		t0 := m.fn857(i32(1), i32(28))
 		mem = m.memory
 		v3 = t0
 		if v3 == 0 {
@@ -67444,28 +67731,28 @@ func (m *Module) fn802(v0, v1, v2 int32) int32 {
 l0:
 	return v3
 }
-func (m *Module) fn803(v0 int32) {
-	m.fn775(v0, i32(133))
+func (m *Module) fn806(v0 int32) {
+	m.fn778(v0, i32(133))
 }
-func (m *Module) fn804(v0 int32) {
+func (m *Module) fn807(v0 int32) {
 	var v1 int32
 	mem := m.memory
 	t0 := int32(load32(mem, uint64(uint32(v0))+16))
 	v1 = t0
-	m.fn851(v0)
+	m.fn855(v0)
 	mem = m.memory
 	t1 := int32(load32(mem, uint64(uint32(v1))+16))
 	store32(mem, uint64(uint32(v1))+16, uint32(t1+i32(-1)))
 	t2 := int32(load32(mem, uint64(uint32(v1))+32))
 	m.t0[uint(t2)].(func(int32))(v1)
 }
-func (m *Module) fn805(v0, v1, v2 int32) int32 {
+func (m *Module) fn808(v0, v1, v2 int32) int32 {
 	var v3, v4 int32
 	t0 := m.g0
 	v3 = t0 - i32(256)
 	m.g0 = v3
 	{
-		t1 := m.fn853(i32(1), i32(1168))
+		t1 := m.fn857(i32(1), i32(1168))
 		v4 = t1
 		if v4 != 0 {
 			goto l0
@@ -67479,7 +67766,7 @@ l0:
 		if t2 != 0 {
 			goto l2
 		}
-		m.fn851(v4)
+		m.fn855(v4)
 		v4 = i32(37)
 		goto l1
 	}
@@ -67500,12 +67787,12 @@ func (m *Module) Xfound(v0, v1 int32) {
 		if uint32(v2) > uint32(i32(15)) {
 			return
 		}
-		t1 := m.fn956(v1)
+		t1 := m.fn959(v1)
 		if uint32(t1) > uint32(i32(63)) {
 			return
 		}
 		store32(m.memory, uint64(uint32(v0))+1032, uint32(v2+i32(1)))
-		_ = m.fn952(v0+v2<<6+i32(8), v1)
+		_ = m.fn955(v0+v2<<6+i32(8), v1)
 	}
 }
 func (m *Module) Xresolved(v0, v1, v2 int32) {
@@ -67520,7 +67807,7 @@ func (m *Module) Xresolved(v0, v1, v2 int32) {
 			if t1 == 0 {
 				goto l0
 			}
-			m.fn851(v0)
+			m.fn855(v0)
 			mem = m.memory
 			goto l1
 		}
@@ -67533,7 +67820,7 @@ func (m *Module) Xresolved(v0, v1, v2 int32) {
 				goto l2
 			}
 			store32(mem, uint32(v3), uint32(v1))
-			_ = m.fn913(v0+i32(1036), i32(128), i32(16797), v3)
+			_ = m.fn917(v0+i32(1036), i32(128), i32(16808), v3)
 			mem = m.memory
 			t5 := v0 + i32(1164)
 			var p6 int32
@@ -67551,7 +67838,7 @@ func (m *Module) Xresolved(v0, v1, v2 int32) {
 l1:
 	m.g0 = v3 + i32(16)
 }
-func (m *Module) fn808(v0 int32) int32 {
+func (m *Module) fn811(v0 int32) int32 {
 	t0 := int32(m.memory[uint64(uint32(v0))+4])
 	p1 := i32(0)
 	if t0 != 0 {
@@ -67559,7 +67846,7 @@ func (m *Module) fn808(v0 int32) int32 {
 	}
 	return p1
 }
-func (m *Module) fn809(v0 int32) {
+func (m *Module) fn812(v0 int32) {
 	if v0 == 0 {
 		return
 	}
@@ -67568,18 +67855,18 @@ func (m *Module) fn809(v0 int32) {
 		if t0 == 0 {
 			goto l1
 		}
-		m.fn851(v0)
+		m.fn855(v0)
 		return
 	}
 l1:
 	m.memory[uint64(uint32(v0))+5] = byte(i32(1))
 }
-func (m *Module) fn810(v0, v1 int32) int32 {
+func (m *Module) fn813(v0, v1 int32) int32 {
 	var v2 float64
 	var v3 int64
 	{
 		{
-			if v0 != i32(52132) {
+			if v0 != i32(52660) {
 				goto l0
 			}
 			t0 := m.fn15()
@@ -67598,7 +67885,7 @@ l1:
 	store32(mem, uint64(uint32(v1))+8, uint32(i32_trunc_sat_f64_s(float64(float64(v2-float64(float64(v3)*float64(1000)))*float64(1e+06)))))
 	return i32(0)
 }
-func (m *Module) fn811(v0, v1, v2, v3, v4, v5 int32) int32 {
+func (m *Module) fn814(v0, v1, v2, v3, v4, v5 int32) int32 {
 	t0 := m.fn16(v2, v3)
 	p1 := i32(-1)
 	if t0 != 0 {
@@ -67606,57 +67893,65 @@ func (m *Module) fn811(v0, v1, v2, v3, v4, v5 int32) int32 {
 	}
 	return p1
 }
-func (m *Module) fn812(v0, v1 int32) int32 {
+func (m *Module) fn815(v0, v1 int32) int32 {
 	t0 := int32(load32(m.memory, uint32(v1)))
 	m.fn17(i32(1), v0, t0)
 	return i32(0)
 }
-func (m *Module) fn813(v0, v1 int32) int32 {
+func (m *Module) fn816(v0, v1 int32) int32 {
 	t0 := int32(load32(m.memory, uint32(v1)))
 	m.fn17(i32(0), v0, t0)
 	return i32(0)
 }
-func (m *Module) fn814() int32 {
+func (m *Module) fn817() int32 {
 	t0 := m.fn18()
 	return t0
 }
-func (m *Module) fn815() {
+func (m *Module) fn818() int32 {
+	t0 := m.fn19()
+	var p1 int32
+	if t0 != i32(0) {
+		p1 = 1
+	}
+	return p1
+}
+func (m *Module) fn819() {
 	var v0, v1 int32
-	t0 := m.fn886()
+	t0 := m.fn890()
 	v0 = t0
 	t1 := int32(load32(m.memory, uint32(v0)))
 	v1 = t1
-	m.fn885()
+	m.fn889()
 	if v1 == 0 {
 		return
 	}
-	m.fn851(v1)
-	m.fn851(v0)
+	m.fn855(v1)
+	m.fn855(v0)
 }
-func (m *Module) fn816(v0 int32) {
-	store32(m.memory, uint32(v0), uint32(i32(52012)))
+func (m *Module) fn820(v0 int32) {
+	store32(m.memory, uint32(v0), uint32(i32(52540)))
 	t0 := m.fn18()
 	store32(m.memory, uint64(uint32(v0))+4, uint32(t0))
 }
-func fn817(v0 int32) {
+func fn821(v0 int32) {
 }
-func fn818(v0 int32) {
+func fn822(v0 int32) {
 }
-func (m *Module) fn819() int32 {
-	t0 := m.fn19()
+func (m *Module) fn823() int32 {
+	t0 := m.fn20()
 	return t0
 }
-func (m *Module) fn820() int32 {
-	t0 := m.fn19()
+func (m *Module) fn824() int32 {
+	t0 := m.fn20()
 	return t0
 }
-func fn821() int32 {
+func fn825() int32 {
 	return i32(0)
 }
-func fn822() int32 {
+func fn826() int32 {
 	return i32(0)
 }
-func (m *Module) fn823(v0, v1, v2, v3 int32) {
+func (m *Module) fn827(v0, v1, v2, v3 int32) {
 	var v4 int32
 	t0 := m.g0
 	v4 = t0 - i32(272)
@@ -67666,61 +67961,54 @@ func (m *Module) fn823(v0, v1, v2, v3 int32) {
 	store32(mem, uint64(uint32(v4))+4, uint32(v1))
 	store32(mem, uint64(uint32(v4))+8, uint32(v2))
 	store32(mem, uint64(uint32(v4))+12, uint32(v3))
-	_ = m.fn913(v4+i32(16), i32(256), i32(45274), v4)
-	m.fn20(v4 + i32(16))
+	_ = m.fn917(v4+i32(16), i32(256), i32(45692), v4)
+	m.fn21(v4 + i32(16))
 	panic("unreachable")
 }
-func (m *Module) fn824(v0, v1, v2, v3 int32) int32 {
+func (m *Module) fn828(v0, v1, v2, v3 int32) int32 {
 	mem := m.memory
 	t0 := int32(load32(mem, uint64(uint32(v1))+72))
 	t1 := int32(load32(mem, uint64(uint32(v1))+76))
 	t2 := int32(load32(mem, uint64(uint32(v1))+80))
-	t3 := m.fn21(t0, t1, t2, v2, v3)
+	t3 := m.fn22(t0, t1, t2, i32(0x1000000), v2, v3)
 	p4 := i32(-1)
 	if t3 != 0 {
 		p4 = i32(0)
 	}
 	return p4
 }
-func fn825(v0, v1, v2 int32) int32 {
+func fn829(v0, v1, v2 int32) int32 {
 	return i32(0)
 }
-func fn826(v0 int32) {
+func fn830(v0 int32) {
 }
-func (m *Module) fn827(v0, v1, v2, v3, v4, v5 int32) int32 {
-	var v6 int32
+func (m *Module) fn831(v0, v1, v2, v3, v4, v5 int32) int32 {
 	mem := m.memory
 	t0 := int32(load32(mem, uint64(uint32(v2))+136))
-	v6 = t0
+	store32(mem, uint64(uint32(v1))+8, uint32(t0))
 	store32(mem, uint64(uint32(v1))+4, uint32(v3))
-	t1 := v1
-	v6 = v6<<2 + i32(57440)
-	store32(mem, uint32(t1), uint32(v6))
-	memory_zero(mem, uint32(v1+i32(8)), uint32(i32(196)))
-	t2 := int32(load32(mem, uint64(uint32(v2))+136))
-	t3 := v6
-	v1 = t2
-	store32(mem, uint32(t3), uint32(v1))
-	m.fn22(v1, v3)
+	store32(mem, uint32(v1), uint32(i32(0)))
+	memory_zero(mem, uint32(v1+i32(12)), uint32(i32(208)))
+	t1 := int32(load32(mem, uint64(uint32(v2))+136))
+	m.fn23(t1, v3)
 	return i32(1)
 }
-func (m *Module) fn828(v0, v1, v2 int32) int32 {
-	mem := m.memory
-	t0 := int32(load32(mem, uint32(v0)))
-	t1 := int32(load32(mem, uint32(t0)))
-	t2 := m.fn9(t1, v1, v2)
-	var p3 int32
-	if t2 != i32(0) {
-		p3 = 1
+func (m *Module) fn832(v0, v1 int32) int32 {
+	t0 := m.fn785(v1)
+	v1 = t0
+	p1 := i32(0)
+	if v1 > i32(0) {
+		p1 = v1
 	}
-	return p3 << 1
+	return p1
 }
-func fn829(v0 int32) int32 {
-	return i32(0)
+func (m *Module) fn833(v0, v1 int32) int32 {
+	t0 := m.fn65(v1)
+	return t0
 }
-func fn830() {
+func fn834(v0 int32) {
 }
-func (m *Module) fn831(v0, v1, v2, v3, v4 int32) int32 {
+func (m *Module) fn835(v0, v1, v2, v3, v4 int32) int32 {
 	var v5, v6 int32
 	t0 := m.g0
 	v5 = t0 - i32(16)
@@ -67728,7 +68016,7 @@ func (m *Module) fn831(v0, v1, v2, v3, v4 int32) int32 {
 	v6 = i32(0)
 	mem := m.memory
 	{
-		t1 := int32(load32(mem, uint32(v0)))
+		t1 := int32(load32(mem, uint64(uint32(v0))+4))
 		if t1 == 0 {
 			goto l0
 		}
@@ -67740,21 +68028,20 @@ func (m *Module) fn831(v0, v1, v2, v3, v4 int32) int32 {
 			goto l0
 		}
 		store32(mem, uint32(v5), uint32(v1+i32(8)))
-		_ = m.fn913(v3, v4, i32(16774), v5)
+		_ = m.fn917(v3, v4, i32(16785), v5)
 		v6 = i32(1)
 	}
 l0:
 	m.g0 = v5 + i32(16)
 	return v6
 }
-func (m *Module) fn832(v0, v1 int32) int32 {
+func (m *Module) fn836(v0 int32) int32 {
 	mem := m.memory
 	{
-		t0 := int32(load32(mem, uint32(v0)))
-		v0 = t0
-		if v0 != 0 {
-			t1 := int32(load32(mem, uint32(v0)))
-			t2 := m.fn23(t1)
+		t0 := int32(load32(mem, uint64(uint32(v0))+4))
+		if t0 != 0 {
+			t1 := int32(load32(mem, uint64(uint32(v0))+8))
+			t2 := m.fn24(t1)
 			var p3 int32
 			if t2 != i32(0) {
 				p3 = 1
@@ -67764,30 +68051,30 @@ func (m *Module) fn832(v0, v1 int32) int32 {
 		return i32(0)
 	}
 }
-func (m *Module) fn833(v0 int32) {
+func (m *Module) fn837(v0 int32) {
 	var v1 int32
 	mem := m.memory
-	t0 := int32(load32(mem, uint64(uint32(i32(0)))+58464))
+	t0 := int32(load32(mem, uint64(uint32(i32(0)))+57960))
 	store32(mem, uint64(uint32(v0))+20, uint32(t0))
 	{
-		t1 := int32(load32(mem, uint64(uint32(i32(0)))+58468))
+		t1 := int32(load32(mem, uint64(uint32(i32(0)))+57964))
 		v1 = t1
 		if v1 != 0 {
 			goto l0
 		}
-		t2 := int32(load32(mem, uint64(uint32(i32(0)))+56164))
-		t3 := m.fn836()
+		t2 := int32(load32(mem, uint64(uint32(i32(0)))+56692))
+		t3 := m.fn840()
 		mem = m.memory
-		m.fn331(t2+i32(360), i32(54976), t3+i64(1000000))
+		m.fn331(t2+i32(360), i32(55504), t3+i64(1000000))
 		mem = m.memory
-		t4 := int32(load32(mem, uint64(uint32(i32(0)))+58468))
+		t4 := int32(load32(mem, uint64(uint32(i32(0)))+57964))
 		v1 = t4
 	}
 l0:
 	store32(mem, uint32(v0), uint32(v1))
-	store32(mem, uint64(uint32(v0))+4, uint32(i32(58468)))
+	store32(mem, uint64(uint32(v0))+4, uint32(i32(57964)))
 	{
-		t5 := int32(load32(mem, uint64(uint32(i32(0)))+58468))
+		t5 := int32(load32(mem, uint64(uint32(i32(0)))+57964))
 		v1 = t5
 		if v1 == 0 {
 			goto l1
@@ -67795,9 +68082,9 @@ l0:
 		store32(mem, uint64(uint32(v1))+4, uint32(v0))
 	}
 l1:
-	store32(mem, uint64(uint32(i32(0)))+58468, uint32(v0))
+	store32(mem, uint64(uint32(i32(0)))+57964, uint32(v0))
 }
-func (m *Module) fn834(v0 int32) {
+func (m *Module) fn838(v0 int32) {
 	var v1 int32
 	mem := m.memory
 	{
@@ -67819,32 +68106,32 @@ func (m *Module) fn834(v0 int32) {
 		}
 	l1:
 		store32(mem, uint64(uint32(v0))+4, uint32(i32(0)))
-		t4 := int32(load32(mem, uint64(uint32(i32(0)))+58468))
+		t4 := int32(load32(mem, uint64(uint32(i32(0)))+57964))
 		if t4 != 0 {
 			return
 		}
-		t5 := int32(load32(mem, uint64(uint32(i32(0)))+56164))
-		m.fn330(t5+i32(360), i32(54976))
+		t5 := int32(load32(mem, uint64(uint32(i32(0)))+56692))
+		m.fn330(t5+i32(360), i32(55504))
 	}
 }
-func (m *Module) fn835(v0 int32, v1 int64) {
+func (m *Module) fn839(v0 int32, v1 int64) {
 	var v2, v3, v4, v5, v6, v7, v8, v9, v10 int32
 	t0 := m.g0
 	v2 = t0 - i32(96)
 	m.g0 = v2
 	mem := m.memory
-	t1 := int32(load32(mem, uint64(uint32(i32(0)))+58464))
-	store32(mem, uint64(uint32(i32(0)))+58464, uint32(t1+i32(1)))
-	t2 := int32(load32(mem, uint64(uint32(i32(0)))+56164))
+	t1 := int32(load32(mem, uint64(uint32(i32(0)))+57960))
+	store32(mem, uint64(uint32(i32(0)))+57960, uint32(t1+i32(1)))
+	t2 := int32(load32(mem, uint64(uint32(i32(0)))+56692))
 	m.fn331(t2+i32(360), v0, v1+i64(1000000))
 	mem = m.memory
 	{
-		t3 := int32(load32(mem, uint64(uint32(i32(0)))+58468))
+		t3 := int32(load32(mem, uint64(uint32(i32(0)))+57964))
 		v0 = t3
 		if v0 == 0 {
 			goto l0
 		}
-		t4 := int32(load32(mem, uint64(uint32(i32(0)))+58464))
+		t4 := int32(load32(mem, uint64(uint32(i32(0)))+57960))
 		v3 = t4
 		v4 = i32(0)
 		{
@@ -67873,7 +68160,7 @@ func (m *Module) fn835(v0 int32, v1 int64) {
 					t9 := m.fn640(t8, v2)
 					mem = m.memory
 					v7 = t9
-					t10 := int32(load32(mem, uint64(uint32(i32(0)))+58464))
+					t10 := int32(load32(mem, uint64(uint32(i32(0)))+57960))
 					v3 = t10
 					if v7 == i32(-1) {
 						goto l1
@@ -67937,7 +68224,7 @@ func (m *Module) fn835(v0 int32, v1 int64) {
 			if v5 == 0 {
 				goto l0
 			}
-			t16 := int32(load32(mem, uint64(uint32(i32(0)))+58464))
+			t16 := int32(load32(mem, uint64(uint32(i32(0)))+57960))
 			t17 := int32(load32(mem, uint64(uint32(v5))+20))
 			v0 = t16 - t17
 			if uint32(v0) < uint32(i32(2)) {
@@ -68014,12 +68301,12 @@ func (m *Module) fn835(v0 int32, v1 int64) {
 		v5 = v0
 	l13:
 		t26 := int32(load32(mem, uint64(uint32(v5))+16))
-		m.fn739(t26, i32(5), v7, v2)
+		m.fn742(t26, i32(5), v7, v2)
 	}
 l0:
 	m.g0 = v2 + i32(96)
 }
-func (m *Module) fn836() int64 {
+func (m *Module) fn840() int64 {
 	var v0 int32
 	var v1 int64
 	t0 := m.g0
@@ -68027,7 +68314,7 @@ func (m *Module) fn836() int64 {
 	m.g0 = v0
 	v1 = i64(0)
 	{
-		t1 := m.fn810(i32(52136), v0)
+		t1 := m.fn813(i32(52664), v0)
 		if t1 != 0 {
 			goto l0
 		}
@@ -68040,15 +68327,15 @@ l0:
 	m.g0 = v0 + i32(16)
 	return v1
 }
-func (m *Module) fn837(v0, v1 int32) int32 {
-	t0 := m.fn811(i32(0), i32(0), v0, v1, i32(0), i32(0))
+func (m *Module) fn841(v0, v1 int32) int32 {
+	t0 := m.fn814(i32(0), i32(0), v0, v1, i32(0), i32(0))
 	var p1 int32
 	if t0 == 0 {
 		p1 = 1
 	}
 	return p1
 }
-func (m *Module) fn838(v0 int32) int64 {
+func (m *Module) fn842(v0 int32) int64 {
 	var v1 int32
 	var v2 int64
 	t0 := m.g0
@@ -68056,7 +68343,7 @@ func (m *Module) fn838(v0 int32) int64 {
 	m.g0 = v1
 	v2 = i64(0)
 	{
-		t1 := m.fn810(i32(52136), v1)
+		t1 := m.fn813(i32(52664), v1)
 		if t1 != 0 {
 			goto l0
 		}
@@ -68069,7 +68356,7 @@ l0:
 	m.g0 = v1 + i32(16)
 	return v2
 }
-func (m *Module) fn839(v0 int32) int64 {
+func (m *Module) fn843(v0 int32) int64 {
 	var v1 int32
 	var v2 int64
 	t0 := m.g0
@@ -68077,7 +68364,7 @@ func (m *Module) fn839(v0 int32) int64 {
 	m.g0 = v1
 	v2 = i64(0)
 	{
-		t1 := m.fn810(i32(52132), v1)
+		t1 := m.fn813(i32(52660), v1)
 		if t1 != 0 {
 			goto l0
 		}
@@ -68090,7 +68377,7 @@ l0:
 	m.g0 = v1 + i32(16)
 	return v2
 }
-func (m *Module) fn840(v0, v1 int32) int32 {
+func (m *Module) fn844(v0, v1 int32) int32 {
 	var v2, v3, v4 int32
 	var v5 int64
 	t0 := m.g0
@@ -68108,7 +68395,7 @@ func (m *Module) fn840(v0, v1 int32) int32 {
 			}
 			v4 = i32(0)
 			v3 = i32(512)
-			t2 := m.fn811(i32(0), i32(0), v0+i32(55128), i32(512), i32(0), i32(0))
+			t2 := m.fn814(i32(0), i32(0), v0+i32(55128), i32(512), i32(0), i32(0))
 			mem = m.memory
 			if t2 != 0 {
 				goto l1
@@ -68118,7 +68405,7 @@ func (m *Module) fn840(v0, v1 int32) int32 {
 		t3 := v0
 		v3 = v3 + i32(-8)
 		store32(mem, uint64(uint32(t3))+55640, uint32(v3))
-		_ = m.fn810(i32(52132), v2)
+		_ = m.fn813(i32(52660), v2)
 		mem = m.memory
 		v3 = v0 + v3 + i32(55128)
 		{
@@ -68129,62 +68416,62 @@ func (m *Module) fn840(v0, v1 int32) int32 {
 				goto l2
 			}
 			store64(mem, uint64(uint32(v0))+55120, uint64(v5))
-			m.fn382(v0+i32(55111), v5)
+			m.fn382(v0+i32(55112), v5)
 			mem = m.memory
 		}
 	l2:
-		t7 := int64(load64(mem, uint64(uint32(v0))+55101))
+		t7 := int64(load64(mem, uint64(uint32(v0))+55102))
 		store64(mem, uint32(v1), uint64(t7))
-		t8 := int64(load64(mem, uint32(v0+i32(55109))))
+		t8 := int64(load64(mem, uint32(v0+i32(55110))))
 		store64(mem, uint32(v1+i32(8)), uint64(t8))
 		mem[uint64(uint32(v1))+32] = byte(i32(0))
 		t9 := int32(mem[uint32(v3)])
-		t10 := int32(mem[uint32(int32(uint32(t9)>>4)+i32(52112))])
+		t10 := int32(mem[uint32(int32(uint32(t9)>>4)+i32(52640))])
 		mem[uint64(uint32(v1))+16] = byte(t10)
 		t11 := int32(mem[uint32(v3)])
-		t12 := int32(mem[uint32(t11&i32(15)+i32(52112))])
+		t12 := int32(mem[uint32(t11&i32(15)+i32(52640))])
 		mem[uint64(uint32(v1))+17] = byte(t12)
 		t13 := int32(mem[uint64(uint32(v3))+1])
-		t14 := int32(mem[uint32(int32(uint32(t13)>>4)+i32(52112))])
+		t14 := int32(mem[uint32(int32(uint32(t13)>>4)+i32(52640))])
 		mem[uint64(uint32(v1))+18] = byte(t14)
 		t15 := int32(mem[uint64(uint32(v3))+1])
-		t16 := int32(mem[uint32(t15&i32(15)+i32(52112))])
+		t16 := int32(mem[uint32(t15&i32(15)+i32(52640))])
 		mem[uint64(uint32(v1))+19] = byte(t16)
 		t17 := int32(mem[uint64(uint32(v3))+2])
-		t18 := int32(mem[uint32(int32(uint32(t17)>>4)+i32(52112))])
+		t18 := int32(mem[uint32(int32(uint32(t17)>>4)+i32(52640))])
 		mem[uint64(uint32(v1))+20] = byte(t18)
 		t19 := int32(mem[uint64(uint32(v3))+2])
-		t20 := int32(mem[uint32(t19&i32(15)+i32(52112))])
+		t20 := int32(mem[uint32(t19&i32(15)+i32(52640))])
 		mem[uint64(uint32(v1))+21] = byte(t20)
 		t21 := int32(mem[uint64(uint32(v3))+3])
-		t22 := int32(mem[uint32(int32(uint32(t21)>>4)+i32(52112))])
+		t22 := int32(mem[uint32(int32(uint32(t21)>>4)+i32(52640))])
 		mem[uint64(uint32(v1))+22] = byte(t22)
 		t23 := int32(mem[uint64(uint32(v3))+3])
-		t24 := int32(mem[uint32(t23&i32(15)+i32(52112))])
+		t24 := int32(mem[uint32(t23&i32(15)+i32(52640))])
 		mem[uint64(uint32(v1))+23] = byte(t24)
 		t25 := int32(mem[uint64(uint32(v3))+4])
-		t26 := int32(mem[uint32(int32(uint32(t25)>>4)+i32(52112))])
+		t26 := int32(mem[uint32(int32(uint32(t25)>>4)+i32(52640))])
 		mem[uint64(uint32(v1))+24] = byte(t26)
 		t27 := int32(mem[uint64(uint32(v3))+4])
-		t28 := int32(mem[uint32(t27&i32(15)+i32(52112))])
+		t28 := int32(mem[uint32(t27&i32(15)+i32(52640))])
 		mem[uint64(uint32(v1))+25] = byte(t28)
 		t29 := int32(mem[uint64(uint32(v3))+5])
-		t30 := int32(mem[uint32(int32(uint32(t29)>>4)+i32(52112))])
+		t30 := int32(mem[uint32(int32(uint32(t29)>>4)+i32(52640))])
 		mem[uint64(uint32(v1))+26] = byte(t30)
 		t31 := int32(mem[uint64(uint32(v3))+5])
-		t32 := int32(mem[uint32(t31&i32(15)+i32(52112))])
+		t32 := int32(mem[uint32(t31&i32(15)+i32(52640))])
 		mem[uint64(uint32(v1))+27] = byte(t32)
 		t33 := int32(mem[uint64(uint32(v3))+6])
-		t34 := int32(mem[uint32(int32(uint32(t33)>>4)+i32(52112))])
+		t34 := int32(mem[uint32(int32(uint32(t33)>>4)+i32(52640))])
 		mem[uint64(uint32(v1))+28] = byte(t34)
 		t35 := int32(mem[uint64(uint32(v3))+6])
-		t36 := int32(mem[uint32(t35&i32(15)+i32(52112))])
+		t36 := int32(mem[uint32(t35&i32(15)+i32(52640))])
 		mem[uint64(uint32(v1))+29] = byte(t36)
 		t37 := int32(mem[uint64(uint32(v3))+7])
-		t38 := int32(mem[uint32(int32(uint32(t37)>>4)+i32(52112))])
+		t38 := int32(mem[uint32(int32(uint32(t37)>>4)+i32(52640))])
 		mem[uint64(uint32(v1))+30] = byte(t38)
 		t39 := int32(mem[uint64(uint32(v3))+7])
-		t40 := int32(mem[uint32(t39&i32(15)+i32(52112))])
+		t40 := int32(mem[uint32(t39&i32(15)+i32(52640))])
 		mem[uint64(uint32(v1))+31] = byte(t40)
 		store64(mem, uint32(v3), uint64(i64(0)))
 		v4 = i32(1)
@@ -68193,118 +68480,118 @@ l1:
 	m.g0 = v2 + i32(16)
 	return v4
 }
-func (m *Module) fn841(v0, v1 int32) int32 {
+func (m *Module) fn845(v0, v1 int32) int32 {
 	t0 := m.fn391(v0, v1)
 	return t0
 }
-func (m *Module) fn842(v0, v1 int32) {
+func (m *Module) fn846(v0, v1 int32) {
 	m.fn392(v0, v1)
 }
-func (m *Module) fn843(v0, v1 int32) {
+func (m *Module) fn847(v0, v1 int32) {
 	t0 := int32(load32(m.memory, uint64(uint32(v0))+55056))
-	m.fn449(t0 + v1*i32(5712))
-}
-func (m *Module) fn844(v0, v1 int32) {
-	t0 := int32(load32(m.memory, uint64(uint32(v0))+55056))
-	m.fn455(t0 + v1*i32(5712))
-}
-func (m *Module) fn845(v0, v1 int32) {
-	t0 := int32(load32(m.memory, uint64(uint32(v0))+55056))
-	m.fn610(t0 + v1*i32(5712))
-}
-func (m *Module) fn846(v0, v1 int32) {
-	t0 := int32(load32(m.memory, uint64(uint32(v0))+55056))
-	m.fn541(t0 + v1*i32(5712))
-}
-func (m *Module) fn847(v0, v1, v2 int32) {
-	t0 := int32(load32(m.memory, uint64(uint32(v0))+55056))
-	m.fn539(t0+v1*i32(5712), v2)
+	m.fn449(t0 + v1*i32(5760))
 }
 func (m *Module) fn848(v0, v1 int32) {
+	t0 := int32(load32(m.memory, uint64(uint32(v0))+55056))
+	m.fn455(t0 + v1*i32(5760))
+}
+func (m *Module) fn849(v0, v1 int32) {
+	t0 := int32(load32(m.memory, uint64(uint32(v0))+55056))
+	m.fn610(t0 + v1*i32(5760))
+}
+func (m *Module) fn850(v0, v1 int32) {
+	t0 := int32(load32(m.memory, uint64(uint32(v0))+55056))
+	m.fn541(t0 + v1*i32(5760))
+}
+func (m *Module) fn851(v0, v1, v2 int32) {
+	t0 := int32(load32(m.memory, uint64(uint32(v0))+55056))
+	m.fn539(t0+v1*i32(5760), v2)
+}
+func (m *Module) fn852(v0, v1 int32) {
 	mem := m.memory
 	t0 := int32(load32(mem, uint64(uint32(v0))+184))
 	t1 := int32(load32(mem, uint64(uint32(v0))+180))
 	m.t0[uint(t1)].(func(int32, int32, int32))(v0, v1, t0)
 }
-func (m *Module) fn849(v0 int32) int32 {
-	t0 := m.fn850(v0)
+func (m *Module) fn853(v0 int32) int32 {
+	t0 := m.fn854(v0)
 	return t0
 }
-func (m *Module) fn850(v0 int32) int32 {
+func (m *Module) fn854(v0 int32) int32 {
 	var v1, v2, v3, v4, v5, v6, v7, v8, v9, v10, v11 int32
 	t0 := m.g0
 	v1 = t0 - i32(16)
 	m.g0 = v1
 	mem := m.memory
 	{
-		t1 := int32(load32(mem, uint64(uint32(i32(0)))+58496))
+		t1 := int32(load32(mem, uint64(uint32(i32(0)))+57992))
 		if t1 != 0 {
 			goto l0
 		}
-		t2 := m.fn859(i32(0))
+		t2 := m.fn863(i32(0))
 		mem = m.memory
-		v2 = t2 - i32(321200)
+		v2 = t2 - i32(320688)
 		if uint32(v2) < uint32(i32(89)) {
 			goto l0
 		}
 		v3 = i32(0)
 		{
-			t3 := int32(load32(mem, uint64(uint32(i32(0)))+58944))
+			t3 := int32(load32(mem, uint64(uint32(i32(0)))+58440))
 			v4 = t3
 			if v4 != 0 {
 				goto l1
 			}
-			store64(mem, uint64(uint32(i32(0)))+58956, uint64(i64(-1)))
-			store64(mem, uint64(uint32(i32(0)))+58948, uint64(i64(0x1000000010000)))
+			store64(mem, uint64(uint32(i32(0)))+58452, uint64(i64(-1)))
+			store64(mem, uint64(uint32(i32(0)))+58444, uint64(i64(0x1000000010000)))
 			v4 = (v1+i32(8))&i32(-16) ^ i32(0x55555558)
-			store32(mem, uint64(uint32(i32(0)))+58944, uint32(v4))
-			store32(mem, uint64(uint32(i32(0)))+58964, uint32(i32(0)))
-			store32(mem, uint64(uint32(i32(0)))+58916, uint32(i32(0)))
+			store32(mem, uint64(uint32(i32(0)))+58440, uint32(v4))
+			store32(mem, uint64(uint32(i32(0)))+58460, uint32(i32(0)))
+			store32(mem, uint64(uint32(i32(0)))+58412, uint32(i32(0)))
 		}
 	l1:
-		store32(mem, uint64(uint32(i32(0)))+58924, uint32(v2))
-		store32(mem, uint64(uint32(i32(0)))+58920, uint32(i32(321200)))
-		store32(mem, uint64(uint32(i32(0)))+58488, uint32(i32(321200)))
-		store32(mem, uint64(uint32(i32(0)))+58508, uint32(v4))
-		store32(mem, uint64(uint32(i32(0)))+58504, uint32(i32(-1)))
+		store32(mem, uint64(uint32(i32(0)))+58420, uint32(v2))
+		store32(mem, uint64(uint32(i32(0)))+58416, uint32(i32(320688)))
+		store32(mem, uint64(uint32(i32(0)))+57984, uint32(i32(320688)))
+		store32(mem, uint64(uint32(i32(0)))+58004, uint32(v4))
+		store32(mem, uint64(uint32(i32(0)))+58000, uint32(i32(-1)))
 	l2:
 		{
-			t4 := v3 + i32(58532)
-			v4 = v3 + i32(58520)
+			t4 := v3 + i32(58028)
+			v4 = v3 + i32(58016)
 			store32(mem, uint32(t4), uint32(v4))
 			t5 := v4
-			v5 = v3 + i32(58512)
+			v5 = v3 + i32(58008)
 			store32(mem, uint32(t5), uint32(v5))
-			store32(mem, uint32(v3+i32(58524)), uint32(v5))
-			t6 := v3 + i32(58540)
-			v5 = v3 + i32(58528)
+			store32(mem, uint32(v3+i32(58020)), uint32(v5))
+			t6 := v3 + i32(58036)
+			v5 = v3 + i32(58024)
 			store32(mem, uint32(t6), uint32(v5))
 			store32(mem, uint32(v5), uint32(v4))
-			t7 := v3 + i32(58548)
-			v4 = v3 + i32(58536)
+			t7 := v3 + i32(58044)
+			v4 = v3 + i32(58032)
 			store32(mem, uint32(t7), uint32(v4))
 			store32(mem, uint32(v4), uint32(v5))
-			store32(mem, uint32(v3+i32(58544)), uint32(v4))
+			store32(mem, uint32(v3+i32(58040)), uint32(v4))
 			v3 = v3 + i32(32)
 			if v3 != i32(256) {
 				goto l2
 			}
 		}
 		p8 := i32(0)
-		if (i32(321200)+i32(8))&i32(15) != 0 {
-			p8 = (i32(-8) - i32(321200)) & i32(15)
+		if (i32(320688)+i32(8))&i32(15) != 0 {
+			p8 = (i32(-8) - i32(320688)) & i32(15)
 		}
 		v3 = p8
-		v4 = i32(321200) + v3
+		v4 = i32(320688) + v3
 		t9 := v4 + i32(4)
 		v5 = v2 + i32(-56)
 		v3 = v5 - v3
 		store32(mem, uint32(t9), uint32(v3|i32(1)))
-		t10 := int32(load32(mem, uint64(uint32(i32(0)))+58960))
-		store32(mem, uint64(uint32(i32(0)))+58500, uint32(t10))
-		store32(mem, uint64(uint32(i32(0)))+58484, uint32(v3))
-		store32(mem, uint64(uint32(i32(0)))+58496, uint32(v4))
-		store32(mem, uint64(uint32(i32(321200)+v5))+4, uint32(i32(56)))
+		t10 := int32(load32(mem, uint64(uint32(i32(0)))+58456))
+		store32(mem, uint64(uint32(i32(0)))+57996, uint32(t10))
+		store32(mem, uint64(uint32(i32(0)))+57980, uint32(v3))
+		store32(mem, uint64(uint32(i32(0)))+57992, uint32(v4))
+		store32(mem, uint64(uint32(i32(320688)+v5))+4, uint32(i32(56)))
 	}
 l0:
 	{
@@ -68317,7 +68604,7 @@ l0:
 					}
 					v3 = v0 + i32(19)
 					v2 = v3 & i32(-16)
-					t58 := int32(load32(mem, uint64(uint32(i32(0)))+58476))
+					t58 := int32(load32(mem, uint64(uint32(i32(0)))+57972))
 					v7 = t58
 					if v7 == 0 {
 						goto l8
@@ -68347,7 +68634,7 @@ l0:
 					v4 = i32(0) - v2
 					{
 						{
-							t62 := int32(load32(mem, uint32(v11<<2+i32(58776))))
+							t62 := int32(load32(mem, uint32(v11<<2+i32(58272))))
 							v5 = t62
 							if v5 != 0 {
 								goto l24
@@ -68431,7 +68718,7 @@ l0:
 						t76 := t75 | v5
 						v3 = i32_shr_u(v3, v5)
 						v5 = int32(uint32(v3)>>1) & i32(1)
-						t77 := int32(load32(mem, uint32((t76|v5+i32_shr_u(v3, v5))<<2+i32(58776))))
+						t77 := int32(load32(mem, uint32((t76|v5+i32_shr_u(v3, v5))<<2+i32(58272))))
 						v3 = t77
 					}
 				l29:
@@ -68476,7 +68763,7 @@ l0:
 					if v8 == 0 {
 						goto l8
 					}
-					t84 := int32(load32(mem, uint64(uint32(i32(0)))+58480))
+					t84 := int32(load32(mem, uint64(uint32(i32(0)))+57976))
 					if uint32(v4) >= uint32(t84-v2) {
 						goto l8
 					}
@@ -68521,7 +68808,7 @@ l0:
 							store32(mem, uint32(v6), uint32(i32(0)))
 							goto l34
 						}
-						t87 := int32(load32(mem, uint64(uint32(i32(0)))+58488))
+						t87 := int32(load32(mem, uint64(uint32(i32(0)))+57984))
 						t88 := int32(load32(mem, uint64(uint32(v8))+8))
 						v3 = t88
 						var p89 int32
@@ -68535,7 +68822,7 @@ l0:
 					}
 				}
 				{
-					t11 := int32(load32(mem, uint64(uint32(i32(0)))+58472))
+					t11 := int32(load32(mem, uint64(uint32(i32(0)))+57968))
 					v6 = t11
 					t13 := v6
 					p12 := (v0 + i32(19)) & i32(-16)
@@ -68546,7 +68833,7 @@ l0:
 					v4 = int32(uint32(v2) >> 3)
 					v3 = i32_shr_u(t13, v4)
 					if v3&i32(3) == 0 {
-						t19 := int32(load32(mem, uint64(uint32(i32(0)))+58480))
+						t19 := int32(load32(mem, uint64(uint32(i32(0)))+57976))
 						t20 := v2
 						v7 = t19
 						if uint32(t20) <= uint32(v7) {
@@ -68554,7 +68841,7 @@ l0:
 						}
 						{
 							if v3 == 0 {
-								t34 := int32(load32(mem, uint64(uint32(i32(0)))+58476))
+								t34 := int32(load32(mem, uint64(uint32(i32(0)))+57972))
 								v9 = t34
 								if v9 == 0 {
 									goto l8
@@ -68573,7 +68860,7 @@ l0:
 								t38 := t37 | v4
 								v3 = i32_shr_u(v3, v4)
 								v4 = int32(uint32(v3)>>1) & i32(1)
-								t39 := int32(load32(mem, uint32((t38|v4+i32_shr_u(v3, v4))<<2+i32(58776))))
+								t39 := int32(load32(mem, uint32((t38|v4+i32_shr_u(v3, v4))<<2+i32(58272))))
 								v0 = t39
 								t40 := int32(load32(mem, uint64(uint32(v0))+4))
 								v4 = t40&i32(-8) - v2
@@ -68630,7 +68917,7 @@ l0:
 													store32(mem, uint32(v11), uint32(i32(0)))
 													goto l19
 												}
-												t51 := int32(load32(mem, uint64(uint32(i32(0)))+58488))
+												t51 := int32(load32(mem, uint64(uint32(i32(0)))+57984))
 												t52 := int32(load32(mem, uint64(uint32(v0))+8))
 												v3 = t52
 												var p53 int32
@@ -68688,17 +68975,17 @@ l0:
 								v4 = int32(uint32(v3)>>1) & i32(1)
 								v5 = t25 | v4 + i32_shr_u(v3, v4)
 								v0 = v5 << 3
-								t26 := int32(load32(mem, uint32(v0+i32(58520))))
+								t26 := int32(load32(mem, uint32(v0+i32(58016))))
 								v4 = t26
 								t27 := int32(load32(mem, uint64(uint32(v4))+8))
 								v3 = t27
 								t28 := v3
-								v0 = v0 + i32(58512)
+								v0 = v0 + i32(58008)
 								if t28 != v0 {
 									goto l10
 								}
 								v6 = v6 & i32_rotl(i32(-2), v5)
-								store32(mem, uint64(uint32(i32(0)))+58472, uint32(v6))
+								store32(mem, uint64(uint32(i32(0)))+57968, uint32(v6))
 								goto l11
 							}
 						l10:
@@ -68719,8 +69006,8 @@ l0:
 									goto l12
 								}
 								v8 = int32(uint32(v7) >> 3)
-								v2 = v8<<3 + i32(58512)
-								t31 := int32(load32(mem, uint64(uint32(i32(0)))+58492))
+								v2 = v8<<3 + i32(58008)
+								t31 := int32(load32(mem, uint64(uint32(i32(0)))+57988))
 								v4 = t31
 								{
 									{
@@ -68729,7 +69016,7 @@ l0:
 										if t32&v8 != 0 {
 											goto l13
 										}
-										store32(mem, uint64(uint32(i32(0)))+58472, uint32(v6|v8))
+										store32(mem, uint64(uint32(i32(0)))+57968, uint32(v6|v8))
 										v8 = v2
 										goto l14
 									}
@@ -68744,25 +69031,25 @@ l0:
 								store32(mem, uint64(uint32(v4))+8, uint32(v8))
 							}
 						l12:
-							store32(mem, uint64(uint32(i32(0)))+58492, uint32(v0))
-							store32(mem, uint64(uint32(i32(0)))+58480, uint32(v5))
+							store32(mem, uint64(uint32(i32(0)))+57988, uint32(v0))
+							store32(mem, uint64(uint32(i32(0)))+57976, uint32(v5))
 							goto l7
 						}
 					}
 					v5 = v3&i32(1) | v4 ^ i32(1)
 					v0 = v5 << 3
-					t14 := int32(load32(mem, uint32(v0+i32(58520))))
+					t14 := int32(load32(mem, uint32(v0+i32(58016))))
 					v4 = t14
 					v3 = v4 + i32(8)
 					{
 						t15 := int32(load32(mem, uint64(uint32(v4))+8))
 						v2 = t15
 						t16 := v2
-						v0 = v0 + i32(58512)
+						v0 = v0 + i32(58008)
 						if t16 != v0 {
 							goto l5
 						}
-						store32(mem, uint64(uint32(i32(0)))+58472, uint32(v6&i32_rotl(i32(-2), v5)))
+						store32(mem, uint64(uint32(i32(0)))+57968, uint32(v6&i32_rotl(i32(-2), v5)))
 						goto l6
 					}
 				l5:
@@ -68779,27 +69066,27 @@ l0:
 				}
 			l8:
 				{
-					t94 := int32(load32(mem, uint64(uint32(i32(0)))+58480))
+					t94 := int32(load32(mem, uint64(uint32(i32(0)))+57976))
 					v3 = t94
 					if uint32(v3) < uint32(v2) {
-						t97 := int32(load32(mem, uint64(uint32(i32(0)))+58484))
+						t97 := int32(load32(mem, uint64(uint32(i32(0)))+57980))
 						v0 = t97
 						if uint32(v0) <= uint32(v2) {
 							{
-								t100 := int32(load32(mem, uint64(uint32(i32(0)))+58944))
+								t100 := int32(load32(mem, uint64(uint32(i32(0)))+58440))
 								if t100 == 0 {
 									goto l42
 								}
-								t101 := int32(load32(mem, uint64(uint32(i32(0)))+58952))
+								t101 := int32(load32(mem, uint64(uint32(i32(0)))+58448))
 								v4 = t101
 								goto l43
 							}
 						l42:
-							store64(mem, uint64(uint32(i32(0)))+58956, uint64(i64(-1)))
-							store64(mem, uint64(uint32(i32(0)))+58948, uint64(i64(0x1000000010000)))
-							store32(mem, uint64(uint32(i32(0)))+58944, uint32((v1+i32(12))&i32(-16)^i32(0x55555558)))
-							store32(mem, uint64(uint32(i32(0)))+58964, uint32(i32(0)))
-							store32(mem, uint64(uint32(i32(0)))+58916, uint32(i32(0)))
+							store64(mem, uint64(uint32(i32(0)))+58452, uint64(i64(-1)))
+							store64(mem, uint64(uint32(i32(0)))+58444, uint64(i64(0x1000000010000)))
+							store32(mem, uint64(uint32(i32(0)))+58440, uint32((v1+i32(12))&i32(-16)^i32(0x55555558)))
+							store32(mem, uint64(uint32(i32(0)))+58460, uint32(i32(0)))
+							store32(mem, uint64(uint32(i32(0)))+58412, uint32(i32(0)))
 							v4 = i32(65536)
 						l43:
 							v3 = i32(0)
@@ -68812,13 +69099,13 @@ l0:
 								v8 = t103 & v11
 								if uint32(v8) > uint32(v2) {
 									{
-										t104 := int32(load32(mem, uint64(uint32(i32(0)))+58912))
+										t104 := int32(load32(mem, uint64(uint32(i32(0)))+58408))
 										v3 = t104
 										if v3 == 0 {
 											goto l45
 										}
 										{
-											t105 := int32(load32(mem, uint64(uint32(i32(0)))+58904))
+											t105 := int32(load32(mem, uint64(uint32(i32(0)))+58400))
 											v4 = t105
 											v5 = v4 + v8
 											if uint32(v5) <= uint32(v4) {
@@ -68830,23 +69117,23 @@ l0:
 										}
 									l46:
 										v3 = i32(0)
-										store32(mem, uint64(uint32(i32(0)))+58968, uint32(i32(48)))
+										store32(mem, uint64(uint32(i32(0)))+58464, uint32(i32(48)))
 										goto l7
 									}
 								l45:
-									t106 := int32(mem[uint64(uint32(i32(0)))+58916])
+									t106 := int32(mem[uint64(uint32(i32(0)))+58412])
 									if t106&i32(4) != 0 {
 										goto l47
 									}
 									{
 										{
 											{
-												t107 := int32(load32(mem, uint64(uint32(i32(0)))+58496))
+												t107 := int32(load32(mem, uint64(uint32(i32(0)))+57992))
 												v4 = t107
 												if v4 == 0 {
 													goto l48
 												}
-												v3 = i32(58920)
+												v3 = i32(58416)
 											l51:
 												{
 													{
@@ -68869,7 +69156,7 @@ l0:
 												}
 											}
 										l48:
-											t111 := m.fn859(i32(0))
+											t111 := m.fn863(i32(0))
 											mem = m.memory
 											v0 = t111
 											if v0 == i32(-1) {
@@ -68877,7 +69164,7 @@ l0:
 											}
 											v6 = v8
 											{
-												t112 := int32(load32(mem, uint64(uint32(i32(0)))+58948))
+												t112 := int32(load32(mem, uint64(uint32(i32(0)))+58444))
 												v3 = t112
 												v4 = v3 + i32(-1)
 												if v4&v0 == 0 {
@@ -68893,12 +69180,12 @@ l0:
 												goto l52
 											}
 											{
-												t113 := int32(load32(mem, uint64(uint32(i32(0)))+58912))
+												t113 := int32(load32(mem, uint64(uint32(i32(0)))+58408))
 												v3 = t113
 												if v3 == 0 {
 													goto l54
 												}
-												t114 := int32(load32(mem, uint64(uint32(i32(0)))+58904))
+												t114 := int32(load32(mem, uint64(uint32(i32(0)))+58400))
 												v4 = t114
 												v5 = v4 + v6
 												if uint32(v5) <= uint32(v4) {
@@ -68909,7 +69196,7 @@ l0:
 												}
 											}
 										l54:
-											t115 := m.fn859(v6)
+											t115 := m.fn863(v6)
 											mem = m.memory
 											v3 = t115
 											if v3 != v0 {
@@ -68922,7 +69209,7 @@ l0:
 										if uint32(v6) > uint32(i32(0x7ffffffe)) {
 											goto l52
 										}
-										t116 := m.fn859(v6)
+										t116 := m.fn863(v6)
 										mem = m.memory
 										v0 = t116
 										t117 := int32(load32(mem, uint32(v3)))
@@ -68940,15 +69227,15 @@ l0:
 										goto l58
 									}
 									{
-										t119 := int32(load32(mem, uint64(uint32(i32(0)))+58952))
+										t119 := int32(load32(mem, uint64(uint32(i32(0)))+58448))
 										t120 := v7 - v6
 										v4 = t119
 										v4 = (t120 + v4) & (i32(0) - v4)
 										if uint32(v4) <= uint32(i32(0x7ffffffe)) {
-											t121 := m.fn859(v4)
+											t121 := m.fn863(v4)
 											mem = m.memory
 											if t121 == i32(-1) {
-												_ = m.fn859(i32(0) - v6)
+												_ = m.fn863(i32(0) - v6)
 												mem = m.memory
 												goto l52
 											}
@@ -68966,23 +69253,23 @@ l0:
 									}
 									goto l52
 								}
-								store32(mem, uint64(uint32(i32(0)))+58968, uint32(i32(48)))
+								store32(mem, uint64(uint32(i32(0)))+58464, uint32(i32(48)))
 								goto l7
 							}
 						}
-						t98 := int32(load32(mem, uint64(uint32(i32(0)))+58496))
+						t98 := int32(load32(mem, uint64(uint32(i32(0)))+57992))
 						v3 = t98
 						v4 = v3 + v2
 						t99 := v4
 						v5 = v0 - v2
 						store32(mem, uint64(uint32(t99))+4, uint32(v5|i32(1)))
-						store32(mem, uint64(uint32(i32(0)))+58484, uint32(v5))
-						store32(mem, uint64(uint32(i32(0)))+58496, uint32(v4))
+						store32(mem, uint64(uint32(i32(0)))+57980, uint32(v5))
+						store32(mem, uint64(uint32(i32(0)))+57992, uint32(v4))
 						store32(mem, uint64(uint32(v3))+4, uint32(v2|i32(3)))
 						v3 = v3 + i32(8)
 						goto l7
 					}
-					t95 := int32(load32(mem, uint64(uint32(i32(0)))+58492))
+					t95 := int32(load32(mem, uint64(uint32(i32(0)))+57988))
 					v4 = t95
 					{
 						v5 = v3 - v2
@@ -68991,8 +69278,8 @@ l0:
 						}
 						v0 = v4 + v2
 						store32(mem, uint64(uint32(v0))+4, uint32(v5|i32(1)))
-						store32(mem, uint64(uint32(i32(0)))+58480, uint32(v5))
-						store32(mem, uint64(uint32(i32(0)))+58492, uint32(v0))
+						store32(mem, uint64(uint32(i32(0)))+57976, uint32(v5))
+						store32(mem, uint64(uint32(i32(0)))+57988, uint32(v0))
 						store32(mem, uint32(v4+v3), uint32(v5))
 						store32(mem, uint64(uint32(v4))+4, uint32(v2|i32(3)))
 						goto l40
@@ -69001,8 +69288,8 @@ l0:
 						v3 = v4 + v3
 						t96 := int32(load32(mem, uint64(uint32(v3))+4))
 						store32(mem, uint64(uint32(v3))+4, uint32(t96|i32(1)))
-						store32(mem, uint64(uint32(i32(0)))+58492, uint32(i32(0)))
-						store32(mem, uint64(uint32(i32(0)))+58480, uint32(i32(0)))
+						store32(mem, uint64(uint32(i32(0)))+57988, uint32(i32(0)))
+						store32(mem, uint64(uint32(i32(0)))+57976, uint32(i32(0)))
 					}
 				l40:
 					v3 = v4 + i32(8)
@@ -69013,17 +69300,17 @@ l0:
 					goto l56
 				}
 			l52:
-				t123 := int32(load32(mem, uint64(uint32(i32(0)))+58916))
-				store32(mem, uint64(uint32(i32(0)))+58916, uint32(t123|i32(4)))
+				t123 := int32(load32(mem, uint64(uint32(i32(0)))+58412))
+				store32(mem, uint64(uint32(i32(0)))+58412, uint32(t123|i32(4)))
 			}
 		l47:
 			if uint32(v8) > uint32(i32(0x7ffffffe)) {
 				goto l61
 			}
-			t124 := m.fn859(v8)
+			t124 := m.fn863(v8)
 			mem = m.memory
 			v0 = t124
-			t125 := m.fn859(i32(0))
+			t125 := m.fn863(i32(0))
 			mem = m.memory
 			v3 = t125
 			if v0 == i32(-1) {
@@ -69041,24 +69328,24 @@ l0:
 			}
 		}
 	l56:
-		t126 := int32(load32(mem, uint64(uint32(i32(0)))+58904))
+		t126 := int32(load32(mem, uint64(uint32(i32(0)))+58400))
 		v3 = t126 + v6
-		store32(mem, uint64(uint32(i32(0)))+58904, uint32(v3))
+		store32(mem, uint64(uint32(i32(0)))+58400, uint32(v3))
 		{
-			t127 := int32(load32(mem, uint64(uint32(i32(0)))+58908))
+			t127 := int32(load32(mem, uint64(uint32(i32(0)))+58404))
 			if uint32(v3) <= uint32(t127) {
 				goto l62
 			}
-			store32(mem, uint64(uint32(i32(0)))+58908, uint32(v3))
+			store32(mem, uint64(uint32(i32(0)))+58404, uint32(v3))
 		}
 	l62:
 		{
 			{
-				t128 := int32(load32(mem, uint64(uint32(i32(0)))+58496))
+				t128 := int32(load32(mem, uint64(uint32(i32(0)))+57992))
 				v4 = t128
 				if v4 == 0 {
 					{
-						t134 := int32(load32(mem, uint64(uint32(i32(0)))+58488))
+						t134 := int32(load32(mem, uint64(uint32(i32(0)))+57984))
 						v3 = t134
 						if v3 == 0 {
 							goto l67
@@ -69068,33 +69355,33 @@ l0:
 						}
 					}
 				l67:
-					store32(mem, uint64(uint32(i32(0)))+58488, uint32(v0))
+					store32(mem, uint64(uint32(i32(0)))+57984, uint32(v0))
 				l68:
 					v3 = i32(0)
-					store32(mem, uint64(uint32(i32(0)))+58924, uint32(v6))
-					store32(mem, uint64(uint32(i32(0)))+58920, uint32(v0))
-					store32(mem, uint64(uint32(i32(0)))+58504, uint32(i32(-1)))
-					t135 := int32(load32(mem, uint64(uint32(i32(0)))+58944))
-					store32(mem, uint64(uint32(i32(0)))+58508, uint32(t135))
-					store32(mem, uint64(uint32(i32(0)))+58932, uint32(i32(0)))
+					store32(mem, uint64(uint32(i32(0)))+58420, uint32(v6))
+					store32(mem, uint64(uint32(i32(0)))+58416, uint32(v0))
+					store32(mem, uint64(uint32(i32(0)))+58000, uint32(i32(-1)))
+					t135 := int32(load32(mem, uint64(uint32(i32(0)))+58440))
+					store32(mem, uint64(uint32(i32(0)))+58004, uint32(t135))
+					store32(mem, uint64(uint32(i32(0)))+58428, uint32(i32(0)))
 				l69:
 					{
-						t136 := v3 + i32(58532)
-						v4 = v3 + i32(58520)
+						t136 := v3 + i32(58028)
+						v4 = v3 + i32(58016)
 						store32(mem, uint32(t136), uint32(v4))
 						t137 := v4
-						v5 = v3 + i32(58512)
+						v5 = v3 + i32(58008)
 						store32(mem, uint32(t137), uint32(v5))
-						store32(mem, uint32(v3+i32(58524)), uint32(v5))
-						t138 := v3 + i32(58540)
-						v5 = v3 + i32(58528)
+						store32(mem, uint32(v3+i32(58020)), uint32(v5))
+						t138 := v3 + i32(58036)
+						v5 = v3 + i32(58024)
 						store32(mem, uint32(t138), uint32(v5))
 						store32(mem, uint32(v5), uint32(v4))
-						t139 := v3 + i32(58548)
-						v4 = v3 + i32(58536)
+						t139 := v3 + i32(58044)
+						v4 = v3 + i32(58032)
 						store32(mem, uint32(t139), uint32(v4))
 						store32(mem, uint32(v4), uint32(v5))
-						store32(mem, uint32(v3+i32(58544)), uint32(v4))
+						store32(mem, uint32(v3+i32(58040)), uint32(v4))
 						v3 = v3 + i32(32)
 						if v3 != i32(256) {
 							goto l69
@@ -69111,14 +69398,14 @@ l0:
 					v5 = v6 + i32(-56)
 					v3 = v5 - v3
 					store32(mem, uint64(uint32(t142))+4, uint32(v3|i32(1)))
-					t143 := int32(load32(mem, uint64(uint32(i32(0)))+58960))
-					store32(mem, uint64(uint32(i32(0)))+58500, uint32(t143))
-					store32(mem, uint64(uint32(i32(0)))+58484, uint32(v3))
-					store32(mem, uint64(uint32(i32(0)))+58496, uint32(v4))
+					t143 := int32(load32(mem, uint64(uint32(i32(0)))+58456))
+					store32(mem, uint64(uint32(i32(0)))+57996, uint32(t143))
+					store32(mem, uint64(uint32(i32(0)))+57980, uint32(v3))
+					store32(mem, uint64(uint32(i32(0)))+57992, uint32(v4))
 					store32(mem, uint64(uint32(v0+v5))+4, uint32(i32(56)))
 					goto l70
 				}
-				v3 = i32(58920)
+				v3 = i32(58416)
 			l65:
 				{
 					t129 := int32(load32(mem, uint32(v3)))
@@ -69145,16 +69432,16 @@ l0:
 						}
 						v5 = p145
 						v0 = t146 + v5
-						t147 := int32(load32(mem, uint64(uint32(i32(0)))+58484))
+						t147 := int32(load32(mem, uint64(uint32(i32(0)))+57980))
 						t148 := v0
 						v11 = t147 + v6
 						v5 = v11 - v5
 						store32(mem, uint64(uint32(t148))+4, uint32(v5|i32(1)))
 						store32(mem, uint64(uint32(v3))+4, uint32(v8+v6))
-						t149 := int32(load32(mem, uint64(uint32(i32(0)))+58960))
-						store32(mem, uint64(uint32(i32(0)))+58500, uint32(t149))
-						store32(mem, uint64(uint32(i32(0)))+58484, uint32(v5))
-						store32(mem, uint64(uint32(i32(0)))+58496, uint32(v0))
+						t149 := int32(load32(mem, uint64(uint32(i32(0)))+58456))
+						store32(mem, uint64(uint32(i32(0)))+57996, uint32(t149))
+						store32(mem, uint64(uint32(i32(0)))+57980, uint32(v5))
+						store32(mem, uint64(uint32(i32(0)))+57992, uint32(v0))
 						store32(mem, uint64(uint32(v4+v11))+4, uint32(i32(56)))
 						goto l70
 					}
@@ -69168,18 +69455,18 @@ l0:
 			}
 		l66:
 			{
-				t150 := int32(load32(mem, uint64(uint32(i32(0)))+58488))
+				t150 := int32(load32(mem, uint64(uint32(i32(0)))+57984))
 				t151 := v0
 				v8 = t150
 				if uint32(t151) >= uint32(v8) {
 					goto l71
 				}
-				store32(mem, uint64(uint32(i32(0)))+58488, uint32(v0))
+				store32(mem, uint64(uint32(i32(0)))+57984, uint32(v0))
 				v8 = v0
 			}
 		l71:
 			v5 = v0 + v6
-			v3 = i32(58920)
+			v3 = i32(58416)
 			{
 				{
 				l73:
@@ -69219,7 +69506,7 @@ l0:
 						v5 = t163 - v2
 						{
 							if v4 != v6 {
-								t165 := int32(load32(mem, uint64(uint32(i32(0)))+58492))
+								t165 := int32(load32(mem, uint64(uint32(i32(0)))+57988))
 								if t165 != v6 {
 									{
 										t167 := int32(load32(mem, uint64(uint32(v6))+4))
@@ -69237,7 +69524,7 @@ l0:
 												v4 = t168
 												t169 := v4
 												v8 = int32(uint32(v3) >> 3)
-												v0 = v8<<3 + i32(58512)
+												v0 = v8<<3 + i32(58008)
 												var p170 int32
 												if t169 == v0 {
 													p170 = 1
@@ -69256,8 +69543,8 @@ l0:
 														store32(mem, uint64(uint32(v4))+12, uint32(v3))
 														goto l85
 													}
-													t172 := int32(load32(mem, uint64(uint32(i32(0)))+58472))
-													store32(mem, uint64(uint32(i32(0)))+58472, uint32(t172&i32_rotl(i32(-2), v8)))
+													t172 := int32(load32(mem, uint64(uint32(i32(0)))+57968))
+													store32(mem, uint64(uint32(i32(0)))+57968, uint32(t172&i32_rotl(i32(-2), v8)))
 													goto l85
 												}
 											}
@@ -69325,7 +69612,7 @@ l0:
 												{
 													t183 := int32(load32(mem, uint64(uint32(v6))+28))
 													v4 = t183
-													v3 = v4<<2 + i32(58776)
+													v3 = v4<<2 + i32(58272)
 													t184 := int32(load32(mem, uint32(v3)))
 													if t184 != v6 {
 														goto l90
@@ -69334,8 +69621,8 @@ l0:
 													if v0 != 0 {
 														goto l91
 													}
-													t185 := int32(load32(mem, uint64(uint32(i32(0)))+58476))
-													store32(mem, uint64(uint32(i32(0)))+58476, uint32(t185&i32_rotl(i32(-2), v4)))
+													t185 := int32(load32(mem, uint64(uint32(i32(0)))+57972))
+													store32(mem, uint64(uint32(i32(0)))+57972, uint32(t185&i32_rotl(i32(-2), v4)))
 													goto l85
 												}
 											l90:
@@ -69400,9 +69687,9 @@ l0:
 									l96:
 										store32(mem, uint64(uint32(v2))+28, uint32(v3))
 										store64(mem, uint64(uint32(v2))+16, uint64(i64(0)))
-										v4 = v3<<2 + i32(58776)
+										v4 = v3<<2 + i32(58272)
 										{
-											t198 := int32(load32(mem, uint64(uint32(i32(0)))+58476))
+											t198 := int32(load32(mem, uint64(uint32(i32(0)))+57972))
 											v0 = t198
 											t199 := v0
 											v8 = i32_shl(i32(1), v3)
@@ -69438,7 +69725,7 @@ l0:
 												goto l80
 											}
 											store32(mem, uint32(v4), uint32(v2))
-											store32(mem, uint64(uint32(i32(0)))+58476, uint32(v0|v8))
+											store32(mem, uint64(uint32(i32(0)))+57972, uint32(v0|v8))
 											store32(mem, uint64(uint32(v2))+24, uint32(v4))
 											store32(mem, uint64(uint32(v2))+8, uint32(v2))
 											store32(mem, uint64(uint32(v2))+12, uint32(v2))
@@ -69446,17 +69733,17 @@ l0:
 										}
 									}
 									v4 = int32(uint32(v5) >> 3)
-									v3 = v4<<3 + i32(58512)
+									v3 = v4<<3 + i32(58008)
 									{
 										{
-											t192 := int32(load32(mem, uint64(uint32(i32(0)))+58472))
+											t192 := int32(load32(mem, uint64(uint32(i32(0)))+57968))
 											v5 = t192
 											t193 := v5
 											v4 = i32_shl(i32(1), v4)
 											if t193&v4 != 0 {
 												goto l94
 											}
-											store32(mem, uint64(uint32(i32(0)))+58472, uint32(v5|v4))
+											store32(mem, uint64(uint32(i32(0)))+57968, uint32(v5|v4))
 											v4 = v3
 											goto l95
 										}
@@ -69471,25 +69758,25 @@ l0:
 									store32(mem, uint64(uint32(v2))+8, uint32(v4))
 									goto l80
 								}
-								store32(mem, uint64(uint32(i32(0)))+58492, uint32(v2))
-								t166 := int32(load32(mem, uint64(uint32(i32(0)))+58480))
+								store32(mem, uint64(uint32(i32(0)))+57988, uint32(v2))
+								t166 := int32(load32(mem, uint64(uint32(i32(0)))+57976))
 								v3 = t166 + v5
-								store32(mem, uint64(uint32(i32(0)))+58480, uint32(v3))
+								store32(mem, uint64(uint32(i32(0)))+57976, uint32(v3))
 								store32(mem, uint64(uint32(v2))+4, uint32(v3|i32(1)))
 								store32(mem, uint32(v2+v3), uint32(v3))
 								goto l80
 							}
-							store32(mem, uint64(uint32(i32(0)))+58496, uint32(v2))
-							t164 := int32(load32(mem, uint64(uint32(i32(0)))+58484))
+							store32(mem, uint64(uint32(i32(0)))+57992, uint32(v2))
+							t164 := int32(load32(mem, uint64(uint32(i32(0)))+57980))
 							v3 = t164 + v5
-							store32(mem, uint64(uint32(i32(0)))+58484, uint32(v3))
+							store32(mem, uint64(uint32(i32(0)))+57980, uint32(v3))
 							store32(mem, uint64(uint32(v2))+4, uint32(v3|i32(1)))
 							goto l80
 						}
 					}
 				}
 			l74:
-				v3 = i32(58920)
+				v3 = i32(58416)
 			l78:
 				{
 					{
@@ -69526,18 +69813,18 @@ l0:
 							}
 							v8 = p211
 							store32(mem, uint64(uint32(v8))+4, uint32(i32(35)))
-							t212 := int32(load32(mem, uint64(uint32(i32(0)))+58960))
-							store32(mem, uint64(uint32(i32(0)))+58500, uint32(t212))
-							store32(mem, uint64(uint32(i32(0)))+58484, uint32(v3))
-							store32(mem, uint64(uint32(i32(0)))+58496, uint32(v11))
-							t213 := int64(load64(mem, uint64(uint32(i32(0)))+58928))
+							t212 := int32(load32(mem, uint64(uint32(i32(0)))+58456))
+							store32(mem, uint64(uint32(i32(0)))+57996, uint32(t212))
+							store32(mem, uint64(uint32(i32(0)))+57980, uint32(v3))
+							store32(mem, uint64(uint32(i32(0)))+57992, uint32(v11))
+							t213 := int64(load64(mem, uint64(uint32(i32(0)))+58424))
 							store64(mem, uint32(v8+i32(16)), uint64(t213))
-							t214 := int64(load64(mem, uint64(uint32(i32(0)))+58920))
+							t214 := int64(load64(mem, uint64(uint32(i32(0)))+58416))
 							store64(mem, uint64(uint32(v8))+8, uint64(t214))
-							store32(mem, uint64(uint32(i32(0)))+58928, uint32(v8+i32(8)))
-							store32(mem, uint64(uint32(i32(0)))+58924, uint32(v6))
-							store32(mem, uint64(uint32(i32(0)))+58920, uint32(v0))
-							store32(mem, uint64(uint32(i32(0)))+58932, uint32(i32(0)))
+							store32(mem, uint64(uint32(i32(0)))+58424, uint32(v8+i32(8)))
+							store32(mem, uint64(uint32(i32(0)))+58420, uint32(v6))
+							store32(mem, uint64(uint32(i32(0)))+58416, uint32(v0))
+							store32(mem, uint64(uint32(i32(0)))+58428, uint32(i32(0)))
 							v3 = v8 + i32(36)
 						l100:
 							{
@@ -69578,9 +69865,9 @@ l0:
 							l104:
 								store64(mem, uint64(uint32(v4))+16, uint64(i64(0)))
 								store32(mem, uint32(v4+i32(28)), uint32(v3))
-								v5 = v3<<2 + i32(58776)
+								v5 = v3<<2 + i32(58272)
 								{
-									t224 := int32(load32(mem, uint64(uint32(i32(0)))+58476))
+									t224 := int32(load32(mem, uint64(uint32(i32(0)))+57972))
 									v0 = t224
 									t225 := v0
 									v8 = i32_shl(i32(1), v3)
@@ -69616,7 +69903,7 @@ l0:
 										goto l70
 									}
 									store32(mem, uint32(v5), uint32(v4))
-									store32(mem, uint64(uint32(i32(0)))+58476, uint32(v0|v8))
+									store32(mem, uint64(uint32(i32(0)))+57972, uint32(v0|v8))
 									store32(mem, uint32(v4+i32(24)), uint32(v5))
 									store32(mem, uint64(uint32(v4))+8, uint32(v4))
 									store32(mem, uint64(uint32(v4))+12, uint32(v4))
@@ -69624,17 +69911,17 @@ l0:
 								}
 							}
 							v5 = int32(uint32(v6) >> 3)
-							v3 = v5<<3 + i32(58512)
+							v3 = v5<<3 + i32(58008)
 							{
 								{
-									t218 := int32(load32(mem, uint64(uint32(i32(0)))+58472))
+									t218 := int32(load32(mem, uint64(uint32(i32(0)))+57968))
 									v0 = t218
 									t219 := v0
 									v5 = i32_shl(i32(1), v5)
 									if t219&v5 != 0 {
 										goto l102
 									}
-									store32(mem, uint64(uint32(i32(0)))+58472, uint32(v0|v5))
+									store32(mem, uint64(uint32(i32(0)))+57968, uint32(v0|v5))
 									v5 = v3
 									goto l103
 								}
@@ -69677,26 +69964,26 @@ l0:
 			store32(mem, uint64(uint32(v4))+8, uint32(v3))
 		}
 	l70:
-		t233 := int32(load32(mem, uint64(uint32(i32(0)))+58484))
+		t233 := int32(load32(mem, uint64(uint32(i32(0)))+57980))
 		v3 = t233
 		if uint32(v3) <= uint32(v2) {
 			goto l61
 		}
-		t234 := int32(load32(mem, uint64(uint32(i32(0)))+58496))
+		t234 := int32(load32(mem, uint64(uint32(i32(0)))+57992))
 		v4 = t234
 		v5 = v4 + v2
 		t235 := v5
 		v3 = v3 - v2
 		store32(mem, uint64(uint32(t235))+4, uint32(v3|i32(1)))
-		store32(mem, uint64(uint32(i32(0)))+58484, uint32(v3))
-		store32(mem, uint64(uint32(i32(0)))+58496, uint32(v5))
+		store32(mem, uint64(uint32(i32(0)))+57980, uint32(v3))
+		store32(mem, uint64(uint32(i32(0)))+57992, uint32(v5))
 		store32(mem, uint64(uint32(v4))+4, uint32(v2|i32(3)))
 		v3 = v4 + i32(8)
 		goto l7
 	}
 l61:
 	v3 = i32(0)
-	store32(mem, uint64(uint32(i32(0)))+58968, uint32(i32(48)))
+	store32(mem, uint64(uint32(i32(0)))+58464, uint32(i32(48)))
 	goto l7
 l34:
 	{
@@ -69708,7 +69995,7 @@ l34:
 				t236 := int32(load32(mem, uint64(uint32(v8))+28))
 				t237 := v8
 				v5 = t236
-				v3 = v5<<2 + i32(58776)
+				v3 = v5<<2 + i32(58272)
 				t238 := int32(load32(mem, uint32(v3)))
 				if t237 != t238 {
 					goto l109
@@ -69718,7 +70005,7 @@ l34:
 					goto l110
 				}
 				v7 = v7 & i32_rotl(i32(-2), v5)
-				store32(mem, uint64(uint32(i32(0)))+58476, uint32(v7))
+				store32(mem, uint64(uint32(i32(0)))+57972, uint32(v7))
 				goto l108
 			}
 		l109:
@@ -69776,17 +70063,17 @@ l108:
 			goto l114
 		}
 		v4 = int32(uint32(v4) >> 3)
-		v3 = v4<<3 + i32(58512)
+		v3 = v4<<3 + i32(58008)
 		{
 			{
-				t246 := int32(load32(mem, uint64(uint32(i32(0)))+58472))
+				t246 := int32(load32(mem, uint64(uint32(i32(0)))+57968))
 				v5 = t246
 				t247 := v5
 				v4 = i32_shl(i32(1), v4)
 				if t247&v4 != 0 {
 					goto l115
 				}
-				store32(mem, uint64(uint32(i32(0)))+58472, uint32(v5|v4))
+				store32(mem, uint64(uint32(i32(0)))+57968, uint32(v5|v4))
 				v4 = v3
 				goto l116
 			}
@@ -69821,7 +70108,7 @@ l108:
 	l117:
 		store32(mem, uint64(uint32(v0))+28, uint32(v3))
 		store64(mem, uint64(uint32(v0))+16, uint64(i64(0)))
-		v5 = v3<<2 + i32(58776)
+		v5 = v3<<2 + i32(58272)
 		{
 			t252 := v7
 			v2 = i32_shl(i32(1), v3)
@@ -69829,7 +70116,7 @@ l108:
 				goto l118
 			}
 			store32(mem, uint32(v5), uint32(v0))
-			store32(mem, uint64(uint32(i32(0)))+58476, uint32(v7|v2))
+			store32(mem, uint64(uint32(i32(0)))+57972, uint32(v7|v2))
 			store32(mem, uint64(uint32(v0))+24, uint32(v5))
 			store32(mem, uint64(uint32(v0))+8, uint32(v0))
 			store32(mem, uint64(uint32(v0))+12, uint32(v0))
@@ -69887,7 +70174,7 @@ l19:
 				t259 := int32(load32(mem, uint64(uint32(v0))+28))
 				t260 := v0
 				v5 = t259
-				v3 = v5<<2 + i32(58776)
+				v3 = v5<<2 + i32(58272)
 				t261 := int32(load32(mem, uint32(v3)))
 				if t260 != t261 {
 					goto l122
@@ -69896,7 +70183,7 @@ l19:
 				if v8 != 0 {
 					goto l123
 				}
-				store32(mem, uint64(uint32(i32(0)))+58476, uint32(v9&i32_rotl(i32(-2), v5)))
+				store32(mem, uint64(uint32(i32(0)))+57972, uint32(v9&i32_rotl(i32(-2), v5)))
 				goto l121
 			}
 		l122:
@@ -69954,15 +70241,15 @@ l125:
 			goto l127
 		}
 		v8 = int32(uint32(v7) >> 3)
-		v2 = v8<<3 + i32(58512)
-		t269 := int32(load32(mem, uint64(uint32(i32(0)))+58492))
+		v2 = v8<<3 + i32(58008)
+		t269 := int32(load32(mem, uint64(uint32(i32(0)))+57988))
 		v3 = t269
 		{
 			v8 = i32_shl(i32(1), v8)
 			if v8&v6 != 0 {
 				goto l128
 			}
-			store32(mem, uint64(uint32(i32(0)))+58472, uint32(v8|v6))
+			store32(mem, uint64(uint32(i32(0)))+57968, uint32(v8|v6))
 			v8 = v2
 			goto l129
 		l128:
@@ -69976,18 +70263,18 @@ l125:
 		store32(mem, uint64(uint32(v3))+8, uint32(v8))
 	}
 l127:
-	store32(mem, uint64(uint32(i32(0)))+58492, uint32(v5))
-	store32(mem, uint64(uint32(i32(0)))+58480, uint32(v4))
+	store32(mem, uint64(uint32(i32(0)))+57988, uint32(v5))
+	store32(mem, uint64(uint32(i32(0)))+57976, uint32(v4))
 l126:
 	v3 = v0 + i32(8)
 l7:
 	m.g0 = v1 + i32(16)
 	return v3
 }
-func (m *Module) fn851(v0 int32) {
-	m.fn852(v0)
+func (m *Module) fn855(v0 int32) {
+	m.fn856(v0)
 }
-func (m *Module) fn852(v0 int32) {
+func (m *Module) fn856(v0 int32) {
 	var v1, v2, v3, v4, v5, v6, v7 int32
 	mem := m.memory
 	{
@@ -70011,7 +70298,7 @@ func (m *Module) fn852(v0 int32) {
 			t3 := v1
 			v2 = t2
 			v1 = t3 - v2
-			t4 := int32(load32(mem, uint64(uint32(i32(0)))+58488))
+			t4 := int32(load32(mem, uint64(uint32(i32(0)))+57984))
 			t5 := v1
 			v4 = t4
 			if uint32(t5) < uint32(v4) {
@@ -70019,7 +70306,7 @@ func (m *Module) fn852(v0 int32) {
 			}
 			v0 = v2 + v0
 			{
-				t6 := int32(load32(mem, uint64(uint32(i32(0)))+58492))
+				t6 := int32(load32(mem, uint64(uint32(i32(0)))+57988))
 				if t6 == v1 {
 					t30 := int32(load32(mem, uint64(uint32(v3))+4))
 					v2 = t30
@@ -70027,7 +70314,7 @@ func (m *Module) fn852(v0 int32) {
 						goto l1
 					}
 					store32(mem, uint64(uint32(v3))+4, uint32(v2&i32(-2)))
-					store32(mem, uint64(uint32(i32(0)))+58480, uint32(v0))
+					store32(mem, uint64(uint32(i32(0)))+57976, uint32(v0))
 					store32(mem, uint32(v1+v0), uint32(v0))
 					store32(mem, uint64(uint32(v1))+4, uint32(v0|i32(1)))
 					return
@@ -70097,7 +70384,7 @@ func (m *Module) fn852(v0 int32) {
 							{
 								t22 := int32(load32(mem, uint64(uint32(v1))+28))
 								v4 = t22
-								v2 = v4<<2 + i32(58776)
+								v2 = v4<<2 + i32(58272)
 								t23 := int32(load32(mem, uint32(v2)))
 								if t23 != v1 {
 									goto l9
@@ -70106,8 +70393,8 @@ func (m *Module) fn852(v0 int32) {
 								if v6 != 0 {
 									goto l10
 								}
-								t24 := int32(load32(mem, uint64(uint32(i32(0)))+58476))
-								store32(mem, uint64(uint32(i32(0)))+58476, uint32(t24&i32_rotl(i32(-2), v4)))
+								t24 := int32(load32(mem, uint64(uint32(i32(0)))+57972))
+								store32(mem, uint64(uint32(i32(0)))+57972, uint32(t24&i32_rotl(i32(-2), v4)))
 								goto l1
 							}
 						l9:
@@ -70147,7 +70434,7 @@ func (m *Module) fn852(v0 int32) {
 					v4 = t7
 					t8 := v4
 					v5 = int32(uint32(v2) >> 3)
-					v6 = v5<<3 + i32(58512)
+					v6 = v5<<3 + i32(58008)
 					var p9 int32
 					if t8 == v6 {
 						p9 = 1
@@ -70166,8 +70453,8 @@ func (m *Module) fn852(v0 int32) {
 							store32(mem, uint64(uint32(v4))+12, uint32(v2))
 							goto l1
 						}
-						t11 := int32(load32(mem, uint64(uint32(i32(0)))+58472))
-						store32(mem, uint64(uint32(i32(0)))+58472, uint32(t11&i32_rotl(i32(-2), v5)))
+						t11 := int32(load32(mem, uint64(uint32(i32(0)))+57968))
+						store32(mem, uint64(uint32(i32(0)))+57968, uint32(t11&i32_rotl(i32(-2), v5)))
 						goto l1
 					}
 				}
@@ -70186,9 +70473,9 @@ func (m *Module) fn852(v0 int32) {
 			goto l12
 		}
 		{
-			t32 := int32(load32(mem, uint64(uint32(i32(0)))+58496))
+			t32 := int32(load32(mem, uint64(uint32(i32(0)))+57992))
 			if t32 != v3 {
-				t35 := int32(load32(mem, uint64(uint32(i32(0)))+58492))
+				t35 := int32(load32(mem, uint64(uint32(i32(0)))+57988))
 				if t35 != v3 {
 					v0 = v2&i32(-8) + v0
 					{
@@ -70200,7 +70487,7 @@ func (m *Module) fn852(v0 int32) {
 							v4 = t37
 							t38 := v4
 							v5 = int32(uint32(v2) >> 3)
-							v6 = v5<<3 + i32(58512)
+							v6 = v5<<3 + i32(58008)
 							var p39 int32
 							if t38 == v6 {
 								p39 = 1
@@ -70219,8 +70506,8 @@ func (m *Module) fn852(v0 int32) {
 									store32(mem, uint64(uint32(v4))+12, uint32(v2))
 									goto l17
 								}
-								t41 := int32(load32(mem, uint64(uint32(i32(0)))+58472))
-								store32(mem, uint64(uint32(i32(0)))+58472, uint32(t41&i32_rotl(i32(-2), v5)))
+								t41 := int32(load32(mem, uint64(uint32(i32(0)))+57968))
+								store32(mem, uint64(uint32(i32(0)))+57968, uint32(t41&i32_rotl(i32(-2), v5)))
 								goto l17
 							}
 						}
@@ -70233,7 +70520,7 @@ func (m *Module) fn852(v0 int32) {
 							if v6 == v3 {
 								goto l18
 							}
-							t45 := int32(load32(mem, uint64(uint32(i32(0)))+58488))
+							t45 := int32(load32(mem, uint64(uint32(i32(0)))+57984))
 							t46 := int32(load32(mem, uint64(uint32(v3))+8))
 							v2 = t46
 							var p47 int32
@@ -70288,7 +70575,7 @@ func (m *Module) fn852(v0 int32) {
 							{
 								t52 := int32(load32(mem, uint64(uint32(v3))+28))
 								v4 = t52
-								v2 = v4<<2 + i32(58776)
+								v2 = v4<<2 + i32(58272)
 								t53 := int32(load32(mem, uint32(v2)))
 								if t53 != v3 {
 									goto l22
@@ -70297,8 +70584,8 @@ func (m *Module) fn852(v0 int32) {
 								if v6 != 0 {
 									goto l23
 								}
-								t54 := int32(load32(mem, uint64(uint32(i32(0)))+58476))
-								store32(mem, uint64(uint32(i32(0)))+58476, uint32(t54&i32_rotl(i32(-2), v4)))
+								t54 := int32(load32(mem, uint64(uint32(i32(0)))+57972))
+								store32(mem, uint64(uint32(i32(0)))+57972, uint32(t54&i32_rotl(i32(-2), v4)))
 								goto l17
 							}
 						l22:
@@ -70336,32 +70623,32 @@ func (m *Module) fn852(v0 int32) {
 				l17:
 					store32(mem, uint32(v1+v0), uint32(v0))
 					store32(mem, uint64(uint32(v1))+4, uint32(v0|i32(1)))
-					t60 := int32(load32(mem, uint64(uint32(i32(0)))+58492))
+					t60 := int32(load32(mem, uint64(uint32(i32(0)))+57988))
 					if v1 != t60 {
 						goto l25
 					}
-					store32(mem, uint64(uint32(i32(0)))+58480, uint32(v0))
+					store32(mem, uint64(uint32(i32(0)))+57976, uint32(v0))
 					return
 				}
-				store32(mem, uint64(uint32(i32(0)))+58492, uint32(v1))
-				t36 := int32(load32(mem, uint64(uint32(i32(0)))+58480))
+				store32(mem, uint64(uint32(i32(0)))+57988, uint32(v1))
+				t36 := int32(load32(mem, uint64(uint32(i32(0)))+57976))
 				v0 = t36 + v0
-				store32(mem, uint64(uint32(i32(0)))+58480, uint32(v0))
+				store32(mem, uint64(uint32(i32(0)))+57976, uint32(v0))
 				store32(mem, uint64(uint32(v1))+4, uint32(v0|i32(1)))
 				store32(mem, uint32(v1+v0), uint32(v0))
 				return
 			}
-			store32(mem, uint64(uint32(i32(0)))+58496, uint32(v1))
-			t33 := int32(load32(mem, uint64(uint32(i32(0)))+58484))
+			store32(mem, uint64(uint32(i32(0)))+57992, uint32(v1))
+			t33 := int32(load32(mem, uint64(uint32(i32(0)))+57980))
 			v0 = t33 + v0
-			store32(mem, uint64(uint32(i32(0)))+58484, uint32(v0))
+			store32(mem, uint64(uint32(i32(0)))+57980, uint32(v0))
 			store32(mem, uint64(uint32(v1))+4, uint32(v0|i32(1)))
-			t34 := int32(load32(mem, uint64(uint32(i32(0)))+58492))
+			t34 := int32(load32(mem, uint64(uint32(i32(0)))+57988))
 			if v1 != t34 {
 				return
 			}
-			store32(mem, uint64(uint32(i32(0)))+58480, uint32(i32(0)))
-			store32(mem, uint64(uint32(i32(0)))+58492, uint32(i32(0)))
+			store32(mem, uint64(uint32(i32(0)))+57976, uint32(i32(0)))
+			store32(mem, uint64(uint32(i32(0)))+57988, uint32(i32(0)))
 			return
 		}
 	l12:
@@ -70373,17 +70660,17 @@ func (m *Module) fn852(v0 int32) {
 			goto l26
 		}
 		v2 = int32(uint32(v0) >> 3)
-		v0 = v2<<3 + i32(58512)
+		v0 = v2<<3 + i32(58008)
 		{
 			{
-				t61 := int32(load32(mem, uint64(uint32(i32(0)))+58472))
+				t61 := int32(load32(mem, uint64(uint32(i32(0)))+57968))
 				v4 = t61
 				t62 := v4
 				v2 = i32_shl(i32(1), v2)
 				if t62&v2 != 0 {
 					goto l27
 				}
-				store32(mem, uint64(uint32(i32(0)))+58472, uint32(v4|v2))
+				store32(mem, uint64(uint32(i32(0)))+57968, uint32(v4|v2))
 				v2 = v0
 				goto l28
 			}
@@ -70418,10 +70705,10 @@ func (m *Module) fn852(v0 int32) {
 	l29:
 		store64(mem, uint64(uint32(v1))+16, uint64(i64(0)))
 		store32(mem, uint32(v1+i32(28)), uint32(v2))
-		v4 = v2<<2 + i32(58776)
+		v4 = v2<<2 + i32(58272)
 		{
 			{
-				t67 := int32(load32(mem, uint64(uint32(i32(0)))+58476))
+				t67 := int32(load32(mem, uint64(uint32(i32(0)))+57972))
 				v6 = t67
 				t68 := v6
 				v3 = i32_shl(i32(1), v2)
@@ -70429,7 +70716,7 @@ func (m *Module) fn852(v0 int32) {
 					goto l30
 				}
 				store32(mem, uint32(v4), uint32(v1))
-				store32(mem, uint64(uint32(i32(0)))+58476, uint32(v6|v3))
+				store32(mem, uint64(uint32(i32(0)))+57972, uint32(v6|v3))
 				store32(mem, uint32(v1+i32(24)), uint32(v4))
 				store32(mem, uint64(uint32(v1))+8, uint32(v1))
 				store32(mem, uint64(uint32(v1))+12, uint32(v1))
@@ -70475,16 +70762,16 @@ func (m *Module) fn852(v0 int32) {
 			store32(mem, uint64(uint32(v1))+8, uint32(v0))
 		}
 	l31:
-		t75 := int32(load32(mem, uint64(uint32(i32(0)))+58504))
+		t75 := int32(load32(mem, uint64(uint32(i32(0)))+58000))
 		v1 = t75 + i32(-1)
 		p76 := i32(-1)
 		if v1 != 0 {
 			p76 = v1
 		}
-		store32(mem, uint64(uint32(i32(0)))+58504, uint32(p76))
+		store32(mem, uint64(uint32(i32(0)))+58000, uint32(p76))
 	}
 }
-func (m *Module) fn853(v0, v1 int32) int32 {
+func (m *Module) fn857(v0, v1 int32) int32 {
 	var v2 int32
 	var v3 int64
 	{
@@ -70507,7 +70794,7 @@ func (m *Module) fn853(v0, v1 int32) int32 {
 	}
 l1:
 	{
-		t1 := m.fn850(v2)
+		t1 := m.fn854(v2)
 		v0 = t1
 		if v0 == 0 {
 			goto l2
@@ -70516,12 +70803,12 @@ l1:
 		if t2&i32(3) == 0 {
 			goto l2
 		}
-		_ = m.fn945(v0, i32(0), v2)
+		_ = m.fn949(v0, i32(0), v2)
 	}
 l2:
 	return v0
 }
-func (m *Module) fn854(v0, v1 int32) int32 {
+func (m *Module) fn858(v0, v1 int32) int32 {
 	var v2, v3, v4, v5, v6, v7, v8, v9, v10, v11, v12 int32
 	{
 		if v0 != 0 {
@@ -70543,9 +70830,9 @@ func (m *Module) fn854(v0, v1 int32) int32 {
 							v7 = v6 + v5
 							{
 								if uint32(v5) < uint32(v2) {
-									t5 := int32(load32(mem, uint64(uint32(i32(0)))+58496))
+									t5 := int32(load32(mem, uint64(uint32(i32(0)))+57992))
 									if t5 != v7 {
-										t7 := int32(load32(mem, uint64(uint32(i32(0)))+58492))
+										t7 := int32(load32(mem, uint64(uint32(i32(0)))+57988))
 										if t7 != v7 {
 											t11 := int32(load32(mem, uint64(uint32(v7))+4))
 											v8 = t11
@@ -70566,7 +70853,7 @@ func (m *Module) fn854(v0, v1 int32) int32 {
 													v1 = t12
 													t13 := v1
 													v11 = int32(uint32(v8) >> 3)
-													v8 = v11<<3 + i32(58512)
+													v8 = v11<<3 + i32(58008)
 													var p14 int32
 													if t13 == v8 {
 														p14 = 1
@@ -70585,8 +70872,8 @@ func (m *Module) fn854(v0, v1 int32) int32 {
 															store32(mem, uint64(uint32(v1))+12, uint32(v5))
 															goto l12
 														}
-														t16 := int32(load32(mem, uint64(uint32(i32(0)))+58472))
-														store32(mem, uint64(uint32(i32(0)))+58472, uint32(t16&i32_rotl(i32(-2), v11)))
+														t16 := int32(load32(mem, uint64(uint32(i32(0)))+57968))
+														store32(mem, uint64(uint32(i32(0)))+57968, uint32(t16&i32_rotl(i32(-2), v11)))
 														goto l12
 													}
 												}
@@ -70599,7 +70886,7 @@ func (m *Module) fn854(v0, v1 int32) int32 {
 													if v8 == v7 {
 														goto l13
 													}
-													t20 := int32(load32(mem, uint64(uint32(i32(0)))+58488))
+													t20 := int32(load32(mem, uint64(uint32(i32(0)))+57984))
 													t21 := int32(load32(mem, uint64(uint32(v7))+8))
 													v1 = t21
 													var p22 int32
@@ -70654,7 +70941,7 @@ func (m *Module) fn854(v0, v1 int32) int32 {
 													{
 														t27 := int32(load32(mem, uint64(uint32(v7))+28))
 														v5 = t27
-														v1 = v5<<2 + i32(58776)
+														v1 = v5<<2 + i32(58272)
 														t28 := int32(load32(mem, uint32(v1)))
 														if t28 != v7 {
 															goto l17
@@ -70663,8 +70950,8 @@ func (m *Module) fn854(v0, v1 int32) int32 {
 														if v8 != 0 {
 															goto l18
 														}
-														t29 := int32(load32(mem, uint64(uint32(i32(0)))+58476))
-														store32(mem, uint64(uint32(i32(0)))+58476, uint32(t29&i32_rotl(i32(-2), v5)))
+														t29 := int32(load32(mem, uint64(uint32(i32(0)))+57972))
+														store32(mem, uint64(uint32(i32(0)))+57972, uint32(t29&i32_rotl(i32(-2), v5)))
 														goto l12
 													}
 												l17:
@@ -70708,7 +70995,7 @@ func (m *Module) fn854(v0, v1 int32) int32 {
 													v2 = v6 + v9
 													t36 := int32(load32(mem, uint64(uint32(v2))+4))
 													store32(mem, uint64(uint32(v2))+4, uint32(t36|i32(1)))
-													m.fn855(v1, v10)
+													m.fn859(v1, v10)
 													mem = m.memory
 													return v0
 												}
@@ -70719,7 +71006,7 @@ func (m *Module) fn854(v0, v1 int32) int32 {
 												return v0
 											}
 										}
-										t8 := int32(load32(mem, uint64(uint32(i32(0)))+58480))
+										t8 := int32(load32(mem, uint64(uint32(i32(0)))+57976))
 										v5 = t8 + v5
 										if uint32(v5) < uint32(v2) {
 											goto l3
@@ -70748,20 +71035,20 @@ func (m *Module) fn854(v0, v1 int32) int32 {
 											v2 = i32(0)
 										}
 									l9:
-										store32(mem, uint64(uint32(i32(0)))+58492, uint32(v2))
-										store32(mem, uint64(uint32(i32(0)))+58480, uint32(v1))
+										store32(mem, uint64(uint32(i32(0)))+57988, uint32(v2))
+										store32(mem, uint64(uint32(i32(0)))+57976, uint32(v1))
 										return v0
 									}
-									t6 := int32(load32(mem, uint64(uint32(i32(0)))+58484))
+									t6 := int32(load32(mem, uint64(uint32(i32(0)))+57980))
 									v5 = t6 + v5
 									if uint32(v5) <= uint32(v2) {
 										goto l3
 									}
 									store32(mem, uint32(v3), uint32(v2|v4&i32(1)|i32(2)))
 									v1 = v6 + v2
-									store32(mem, uint64(uint32(i32(0)))+58496, uint32(v1))
+									store32(mem, uint64(uint32(i32(0)))+57992, uint32(v1))
 									v2 = v5 - v2
-									store32(mem, uint64(uint32(i32(0)))+58484, uint32(v2))
+									store32(mem, uint64(uint32(i32(0)))+57980, uint32(v2))
 									store32(mem, uint64(uint32(v1))+4, uint32(v2|i32(1)))
 									return v0
 								}
@@ -70774,7 +71061,7 @@ func (m *Module) fn854(v0, v1 int32) int32 {
 								store32(mem, uint64(uint32(v2))+4, uint32(v1|i32(3)))
 								t4 := int32(load32(mem, uint64(uint32(v7))+4))
 								store32(mem, uint64(uint32(v7))+4, uint32(t4|i32(1)))
-								m.fn855(v2, v1)
+								m.fn859(v2, v1)
 								mem = m.memory
 								return v0
 							}
@@ -70785,7 +71072,7 @@ func (m *Module) fn854(v0, v1 int32) int32 {
 						if uint32(v5) < uint32(v2|i32(4)) {
 							goto l3
 						}
-						t3 := int32(load32(mem, uint64(uint32(i32(0)))+58952))
+						t3 := int32(load32(mem, uint64(uint32(i32(0)))+58448))
 						if uint32(v5-v2) <= uint32(t3<<1) {
 							goto l4
 						}
@@ -70793,7 +71080,7 @@ func (m *Module) fn854(v0, v1 int32) int32 {
 					}
 				l3:
 					{
-						t37 := m.fn850(v1)
+						t37 := m.fn854(v1)
 						mem = m.memory
 						v2 = t37
 						if v2 != 0 {
@@ -70815,22 +71102,22 @@ func (m *Module) fn854(v0, v1 int32) int32 {
 					if uint32(v5) < uint32(v1) {
 						p42 = v5
 					}
-					t43 := m.fn940(t39, t40, p42)
+					t43 := m.fn944(t39, t40, p42)
 					v1 = t43
-					m.fn852(v0)
+					m.fn856(v0)
 					v0 = v1
 				}
 			l4:
 				return v0
 			}
-			store32(mem, uint64(uint32(i32(0)))+58968, uint32(i32(48)))
+			store32(mem, uint64(uint32(i32(0)))+58464, uint32(i32(48)))
 			return i32(0)
 		}
-		t0 := m.fn850(v1)
+		t0 := m.fn854(v1)
 		return t0
 	}
 }
-func (m *Module) fn855(v0, v1 int32) {
+func (m *Module) fn859(v0, v1 int32) {
 	var v2, v3, v4, v5, v6, v7 int32
 	v2 = v0 + v1
 	mem := m.memory
@@ -70848,7 +71135,7 @@ func (m *Module) fn855(v0, v1 int32) {
 			v3 = t1
 			v1 = v3 + v1
 			{
-				t2 := int32(load32(mem, uint64(uint32(i32(0)))+58492))
+				t2 := int32(load32(mem, uint64(uint32(i32(0)))+57988))
 				v0 = v0 - v3
 				if t2 == v0 {
 					t25 := int32(load32(mem, uint64(uint32(v2))+4))
@@ -70857,7 +71144,7 @@ func (m *Module) fn855(v0, v1 int32) {
 						goto l0
 					}
 					store32(mem, uint64(uint32(v2))+4, uint32(v3&i32(-2)))
-					store32(mem, uint64(uint32(i32(0)))+58480, uint32(v1))
+					store32(mem, uint64(uint32(i32(0)))+57976, uint32(v1))
 					store32(mem, uint32(v2), uint32(v1))
 					store32(mem, uint64(uint32(v0))+4, uint32(v1|i32(1)))
 					return
@@ -70872,7 +71159,7 @@ func (m *Module) fn855(v0, v1 int32) {
 							if v6 == v0 {
 								goto l5
 							}
-							t10 := int32(load32(mem, uint64(uint32(i32(0)))+58488))
+							t10 := int32(load32(mem, uint64(uint32(i32(0)))+57984))
 							t11 := int32(load32(mem, uint64(uint32(v0))+8))
 							v3 = t11
 							var p12 int32
@@ -70927,7 +71214,7 @@ func (m *Module) fn855(v0, v1 int32) {
 							{
 								t17 := int32(load32(mem, uint64(uint32(v0))+28))
 								v4 = t17
-								v3 = v4<<2 + i32(58776)
+								v3 = v4<<2 + i32(58272)
 								t18 := int32(load32(mem, uint32(v3)))
 								if t18 != v0 {
 									goto l9
@@ -70936,8 +71223,8 @@ func (m *Module) fn855(v0, v1 int32) {
 								if v6 != 0 {
 									goto l10
 								}
-								t19 := int32(load32(mem, uint64(uint32(i32(0)))+58476))
-								store32(mem, uint64(uint32(i32(0)))+58476, uint32(t19&i32_rotl(i32(-2), v4)))
+								t19 := int32(load32(mem, uint64(uint32(i32(0)))+57972))
+								store32(mem, uint64(uint32(i32(0)))+57972, uint32(t19&i32_rotl(i32(-2), v4)))
 								goto l0
 							}
 						l9:
@@ -70977,7 +71264,7 @@ func (m *Module) fn855(v0, v1 int32) {
 					v4 = t3
 					t4 := v4
 					v5 = int32(uint32(v3) >> 3)
-					v6 = v5<<3 + i32(58512)
+					v6 = v5<<3 + i32(58008)
 					var p5 int32
 					if t4 == v6 {
 						p5 = 1
@@ -70988,8 +71275,8 @@ func (m *Module) fn855(v0, v1 int32) {
 					if v3 != v4 {
 						goto l4
 					}
-					t7 := int32(load32(mem, uint64(uint32(i32(0)))+58472))
-					store32(mem, uint64(uint32(i32(0)))+58472, uint32(t7&i32_rotl(i32(-2), v5)))
+					t7 := int32(load32(mem, uint64(uint32(i32(0)))+57968))
+					store32(mem, uint64(uint32(i32(0)))+57968, uint32(t7&i32_rotl(i32(-2), v5)))
 					goto l0
 				}
 			}
@@ -71011,9 +71298,9 @@ func (m *Module) fn855(v0, v1 int32) {
 				goto l12
 			}
 			{
-				t28 := int32(load32(mem, uint64(uint32(i32(0)))+58496))
+				t28 := int32(load32(mem, uint64(uint32(i32(0)))+57992))
 				if t28 != v2 {
-					t31 := int32(load32(mem, uint64(uint32(i32(0)))+58492))
+					t31 := int32(load32(mem, uint64(uint32(i32(0)))+57988))
 					if t31 != v2 {
 						v1 = v3&i32(-8) + v1
 						{
@@ -71025,7 +71312,7 @@ func (m *Module) fn855(v0, v1 int32) {
 								v4 = t33
 								t34 := v4
 								v5 = int32(uint32(v3) >> 3)
-								v6 = v5<<3 + i32(58512)
+								v6 = v5<<3 + i32(58008)
 								var p35 int32
 								if t34 == v6 {
 									p35 = 1
@@ -71044,8 +71331,8 @@ func (m *Module) fn855(v0, v1 int32) {
 										store32(mem, uint64(uint32(v4))+12, uint32(v3))
 										goto l17
 									}
-									t37 := int32(load32(mem, uint64(uint32(i32(0)))+58472))
-									store32(mem, uint64(uint32(i32(0)))+58472, uint32(t37&i32_rotl(i32(-2), v5)))
+									t37 := int32(load32(mem, uint64(uint32(i32(0)))+57968))
+									store32(mem, uint64(uint32(i32(0)))+57968, uint32(t37&i32_rotl(i32(-2), v5)))
 									goto l17
 								}
 							}
@@ -71058,7 +71345,7 @@ func (m *Module) fn855(v0, v1 int32) {
 								if v6 == v2 {
 									goto l18
 								}
-								t41 := int32(load32(mem, uint64(uint32(i32(0)))+58488))
+								t41 := int32(load32(mem, uint64(uint32(i32(0)))+57984))
 								t42 := int32(load32(mem, uint64(uint32(v2))+8))
 								v3 = t42
 								var p43 int32
@@ -71113,7 +71400,7 @@ func (m *Module) fn855(v0, v1 int32) {
 								{
 									t48 := int32(load32(mem, uint64(uint32(v2))+28))
 									v4 = t48
-									v3 = v4<<2 + i32(58776)
+									v3 = v4<<2 + i32(58272)
 									t49 := int32(load32(mem, uint32(v3)))
 									if t49 != v2 {
 										goto l22
@@ -71122,8 +71409,8 @@ func (m *Module) fn855(v0, v1 int32) {
 									if v6 != 0 {
 										goto l23
 									}
-									t50 := int32(load32(mem, uint64(uint32(i32(0)))+58476))
-									store32(mem, uint64(uint32(i32(0)))+58476, uint32(t50&i32_rotl(i32(-2), v4)))
+									t50 := int32(load32(mem, uint64(uint32(i32(0)))+57972))
+									store32(mem, uint64(uint32(i32(0)))+57972, uint32(t50&i32_rotl(i32(-2), v4)))
 									goto l17
 								}
 							l22:
@@ -71161,32 +71448,32 @@ func (m *Module) fn855(v0, v1 int32) {
 					l17:
 						store32(mem, uint32(v0+v1), uint32(v1))
 						store32(mem, uint64(uint32(v0))+4, uint32(v1|i32(1)))
-						t56 := int32(load32(mem, uint64(uint32(i32(0)))+58492))
+						t56 := int32(load32(mem, uint64(uint32(i32(0)))+57988))
 						if v0 != t56 {
 							goto l25
 						}
-						store32(mem, uint64(uint32(i32(0)))+58480, uint32(v1))
+						store32(mem, uint64(uint32(i32(0)))+57976, uint32(v1))
 						return
 					}
-					store32(mem, uint64(uint32(i32(0)))+58492, uint32(v0))
-					t32 := int32(load32(mem, uint64(uint32(i32(0)))+58480))
+					store32(mem, uint64(uint32(i32(0)))+57988, uint32(v0))
+					t32 := int32(load32(mem, uint64(uint32(i32(0)))+57976))
 					v1 = t32 + v1
-					store32(mem, uint64(uint32(i32(0)))+58480, uint32(v1))
+					store32(mem, uint64(uint32(i32(0)))+57976, uint32(v1))
 					store32(mem, uint64(uint32(v0))+4, uint32(v1|i32(1)))
 					store32(mem, uint32(v0+v1), uint32(v1))
 					return
 				}
-				store32(mem, uint64(uint32(i32(0)))+58496, uint32(v0))
-				t29 := int32(load32(mem, uint64(uint32(i32(0)))+58484))
+				store32(mem, uint64(uint32(i32(0)))+57992, uint32(v0))
+				t29 := int32(load32(mem, uint64(uint32(i32(0)))+57980))
 				v1 = t29 + v1
-				store32(mem, uint64(uint32(i32(0)))+58484, uint32(v1))
+				store32(mem, uint64(uint32(i32(0)))+57980, uint32(v1))
 				store32(mem, uint64(uint32(v0))+4, uint32(v1|i32(1)))
-				t30 := int32(load32(mem, uint64(uint32(i32(0)))+58492))
+				t30 := int32(load32(mem, uint64(uint32(i32(0)))+57988))
 				if v0 != t30 {
 					return
 				}
-				store32(mem, uint64(uint32(i32(0)))+58480, uint32(i32(0)))
-				store32(mem, uint64(uint32(i32(0)))+58492, uint32(i32(0)))
+				store32(mem, uint64(uint32(i32(0)))+57976, uint32(i32(0)))
+				store32(mem, uint64(uint32(i32(0)))+57988, uint32(i32(0)))
 				return
 			}
 		}
@@ -71199,17 +71486,17 @@ func (m *Module) fn855(v0, v1 int32) {
 			goto l26
 		}
 		v3 = int32(uint32(v1) >> 3)
-		v1 = v3<<3 + i32(58512)
+		v1 = v3<<3 + i32(58008)
 		{
 			{
-				t57 := int32(load32(mem, uint64(uint32(i32(0)))+58472))
+				t57 := int32(load32(mem, uint64(uint32(i32(0)))+57968))
 				v4 = t57
 				t58 := v4
 				v3 = i32_shl(i32(1), v3)
 				if t58&v3 != 0 {
 					goto l27
 				}
-				store32(mem, uint64(uint32(i32(0)))+58472, uint32(v4|v3))
+				store32(mem, uint64(uint32(i32(0)))+57968, uint32(v4|v3))
 				v3 = v1
 				goto l28
 			}
@@ -71244,9 +71531,9 @@ func (m *Module) fn855(v0, v1 int32) {
 	l29:
 		store64(mem, uint64(uint32(v0))+16, uint64(i64(0)))
 		store32(mem, uint32(v0+i32(28)), uint32(v3))
-		v4 = v3<<2 + i32(58776)
+		v4 = v3<<2 + i32(58272)
 		{
-			t63 := int32(load32(mem, uint64(uint32(i32(0)))+58476))
+			t63 := int32(load32(mem, uint64(uint32(i32(0)))+57972))
 			v6 = t63
 			t64 := v6
 			v2 = i32_shl(i32(1), v3)
@@ -71254,7 +71541,7 @@ func (m *Module) fn855(v0, v1 int32) {
 				goto l30
 			}
 			store32(mem, uint32(v4), uint32(v0))
-			store32(mem, uint64(uint32(i32(0)))+58476, uint32(v6|v2))
+			store32(mem, uint64(uint32(i32(0)))+57972, uint32(v6|v2))
 			store32(mem, uint32(v0+i32(24)), uint32(v4))
 			store32(mem, uint64(uint32(v0))+8, uint32(v0))
 			store32(mem, uint64(uint32(v0))+12, uint32(v0))
@@ -71300,7 +71587,7 @@ func (m *Module) fn855(v0, v1 int32) {
 		store32(mem, uint64(uint32(v0))+8, uint32(v1))
 	}
 }
-func (m *Module) fn856(v0, v1, v2 int32) int32 {
+func (m *Module) fn860(v0, v1, v2 int32) int32 {
 	var v3 int32
 	t0 := m.g0
 	v3 = t0 - i32(16)
@@ -71310,7 +71597,7 @@ func (m *Module) fn856(v0, v1, v2 int32) int32 {
 	store32(mem, uint64(uint32(v3))+8, uint32(v1))
 	{
 		{
-			t1 := m.fn878(v0, v3+i32(8), i32(1), v3+i32(4))
+			t1 := m.fn882(v0, v3+i32(8), i32(1), v3+i32(4))
 			mem = m.memory
 			v0 = t1
 			if v0 == 0 {
@@ -71320,7 +71607,7 @@ func (m *Module) fn856(v0, v1, v2 int32) int32 {
 			if v0 == i32(76) {
 				p2 = i32(8)
 			}
-			store32(mem, uint64(uint32(i32(0)))+58968, uint32(p2))
+			store32(mem, uint64(uint32(i32(0)))+58464, uint32(p2))
 			v0 = i32(-1)
 			goto l1
 		}
@@ -71332,16 +71619,16 @@ l1:
 	m.g0 = v3 + i32(16)
 	return v0
 }
-func (m *Module) fn857(v0 int32) int32 {
-	t0 := m.fn872(v0)
+func (m *Module) fn861(v0 int32) int32 {
+	t0 := m.fn876(v0)
 	v0 = t0
 	if v0 != 0 {
-		store32(m.memory, uint64(uint32(i32(0)))+58968, uint32(v0))
+		store32(m.memory, uint64(uint32(i32(0)))+58464, uint32(v0))
 		return i32(-1)
 	}
 	return i32(0)
 }
-func (m *Module) fn858(v0, v1 int32) int32 {
+func (m *Module) fn862(v0, v1 int32) int32 {
 	var v2 int32
 	var v3, v4, v5, v6, v7, v8 int64
 	var v9 int32
@@ -71351,13 +71638,13 @@ func (m *Module) fn858(v0, v1 int32) int32 {
 	mem := m.memory
 	{
 		{
-			t1 := m.fn875(v0, v2)
+			t1 := m.fn879(v0, v2)
 			mem = m.memory
 			v0 = t1
 			if v0 == 0 {
 				goto l0
 			}
-			store32(mem, uint64(uint32(i32(0)))+58968, uint32(v0))
+			store32(mem, uint64(uint32(i32(0)))+58464, uint32(v0))
 			v0 = i32(-1)
 			goto l1
 		}
@@ -71413,14 +71700,14 @@ func (m *Module) fn858(v0, v1 int32) int32 {
 		if uint32(v9&i32(255)) > uint32(i32(6)) {
 			goto l1
 		}
-		t20 := int32(load32(mem, uint32(v9<<24>>24<<2+i32(52140))))
+		t20 := int32(load32(mem, uint32(v9<<24>>24<<2+i32(52668))))
 		store32(mem, uint32(v1+i32(24)), uint32(t20))
 	}
 l1:
 	m.g0 = v2 + i32(96)
 	return v0
 }
-func (m *Module) fn859(v0 int32) int32 {
+func (m *Module) fn863(v0 int32) int32 {
 	if v0 != 0 {
 		if v0&i32(0xffff) != 0 {
 			goto l1
@@ -71434,23 +71721,23 @@ func (m *Module) fn859(v0 int32) int32 {
 			if v0 != i32(-1) {
 				return v0 << 16
 			}
-			store32(m.memory, uint64(uint32(i32(0)))+58968, uint32(i32(48)))
+			store32(m.memory, uint64(uint32(i32(0)))+58464, uint32(i32(48)))
 			return i32(-1)
 		}
 	l1:
-		fn869()
+		fn873()
 		panic("unreachable")
 	}
 	t0 := int32(len(m.memory) >> 16)
 	return t0 << 16
 }
-func (m *Module) fn860(v0 int32) {
-	m.fn882(v0)
+func (m *Module) fn864(v0 int32) {
+	m.fn886(v0)
 	panic("unreachable")
 }
-func (m *Module) fn861(v0, v1 int32) int32 {
+func (m *Module) fn865(v0, v1 int32) int32 {
 	var v2, v3, v4, v5 int32
-	m.fn862()
+	m.fn866()
 	mem := m.memory
 	switch v0 + i32(2) {
 	case 0, 1:
@@ -71460,13 +71747,13 @@ func (m *Module) fn861(v0, v1 int32) int32 {
 			goto l0
 		}
 		{
-			t0 := int32(load32(mem, uint64(uint32(i32(0)))+58972))
+			t0 := int32(load32(mem, uint64(uint32(i32(0)))+58468))
 			v2 = t0
-			t1 := int32(load32(mem, uint64(uint32(i32(0)))+58980))
+			t1 := int32(load32(mem, uint64(uint32(i32(0)))+58476))
 			if v2 != t1 {
 				goto l7
 			}
-			t2 := int32(load32(mem, uint64(uint32(i32(0)))+58976))
+			t2 := int32(load32(mem, uint64(uint32(i32(0)))+58472))
 			v3 = t2
 			{
 				p3 := i32(4)
@@ -71474,7 +71761,7 @@ func (m *Module) fn861(v0, v1 int32) int32 {
 					p3 = v2 << 1
 				}
 				v4 = p3
-				t4 := m.fn853(i32(8), v4)
+				t4 := m.fn857(i32(8), v4)
 				mem = m.memory
 				v5 = t4
 				if v5 != 0 {
@@ -71483,14 +71770,14 @@ func (m *Module) fn861(v0, v1 int32) int32 {
 				return i32(-1)
 			}
 		l3:
-			t5 := m.fn940(v5, v3, v2<<3)
+			t5 := m.fn944(v5, v3, v2<<3)
 			mem = m.memory
 			v2 = t5
-			store32(mem, uint64(uint32(i32(0)))+58980, uint32(v4))
-			store32(mem, uint64(uint32(i32(0)))+58976, uint32(v2))
-			m.fn851(v3)
+			store32(mem, uint64(uint32(i32(0)))+58476, uint32(v4))
+			store32(mem, uint64(uint32(i32(0)))+58472, uint32(v2))
+			m.fn855(v3)
 			mem = m.memory
-			m.fn862()
+			m.fn866()
 			mem = m.memory
 		}
 	l7:
@@ -71519,40 +71806,40 @@ func (m *Module) fn861(v0, v1 int32) int32 {
 		}
 	l6:
 		{
-			t8 := m.fn954(v2)
+			t8 := m.fn957(v2)
 			mem = m.memory
 			v2 = t8
 			if v2 != 0 {
-				t9 := int32(load32(mem, uint64(uint32(i32(0)))+58972))
+				t9 := int32(load32(mem, uint64(uint32(i32(0)))+58468))
 				v1 = t9
-				store32(mem, uint64(uint32(i32(0)))+58972, uint32(v1+i32(1)))
-				t10 := int32(load32(mem, uint64(uint32(i32(0)))+58976))
+				store32(mem, uint64(uint32(i32(0)))+58468, uint32(v1+i32(1)))
+				t10 := int32(load32(mem, uint64(uint32(i32(0)))+58472))
 				v1 = t10 + v1<<3
 				store32(mem, uint64(uint32(v1))+4, uint32(v0))
 				store32(mem, uint32(v1), uint32(v2))
-				m.fn862()
+				m.fn866()
 				return i32(0)
 			}
 			return i32(-1)
 		}
 	}
 l0:
-	fn869()
+	fn873()
 	panic("unreachable")
 }
-func (m *Module) fn862() {
+func (m *Module) fn866() {
 	var v0, v1, v2 int32
 	mem := m.memory
 	{
-		t0 := int32(load32(mem, uint64(uint32(i32(0)))+58972))
+		t0 := int32(load32(mem, uint64(uint32(i32(0)))+58468))
 		v0 = t0
-		t1 := int32(load32(mem, uint64(uint32(i32(0)))+58980))
+		t1 := int32(load32(mem, uint64(uint32(i32(0)))+58476))
 		t2 := v0
 		v1 = t1
 		if uint32(t2) > uint32(v1) {
 			goto l0
 		}
-		t3 := int32(load32(mem, uint64(uint32(i32(0)))+58976))
+		t3 := int32(load32(mem, uint64(uint32(i32(0)))+58472))
 		v2 = t3
 		if v1 == 0 {
 			goto l1
@@ -71595,10 +71882,10 @@ func (m *Module) fn862() {
 		}
 	}
 l0:
-	fn869()
+	fn873()
 	panic("unreachable")
 }
-func (m *Module) fn863(v0, v1, v2, v3 int32) int32 {
+func (m *Module) fn867(v0, v1, v2, v3 int32) int32 {
 	var v4 int32
 	t0 := m.g0
 	v4 = t0 - i32(16)
@@ -71609,19 +71896,19 @@ func (m *Module) fn863(v0, v1, v2, v3 int32) int32 {
 			if i32(0) == 0 {
 				goto l0
 			}
-			t1 := fn38(v0, v1, v2, v4+i32(12), i32(0))
+			t1 := fn39(v0, v1, v2, v4+i32(12), i32(0))
 			v0 = t1
 			goto l1
 		}
 	l0:
-		t2 := m.fn864(v0, v1, v2)
+		t2 := m.fn868(v0, v1, v2)
 		v0 = t2
 	}
 l1:
 	m.g0 = v4 + i32(16)
 	return v0
 }
-func (m *Module) fn864(v0, v1, v2 int32) int32 {
+func (m *Module) fn868(v0, v1, v2 int32) int32 {
 	var v3, v4, v5, v6, v7, v8, v9, v10, v11, v12 int32
 	v3 = v0 + i32(-1)
 	mem := m.memory
@@ -71635,12 +71922,12 @@ l0:
 	}
 	v4 = i32(0)
 	{
-		t1 := int32(load32(mem, uint64(uint32(i32(0)))+58972))
+		t1 := int32(load32(mem, uint64(uint32(i32(0)))+58468))
 		v5 = t1
 		if v5 == 0 {
 			goto l1
 		}
-		t2 := int32(load32(mem, uint64(uint32(i32(0)))+58976))
+		t2 := int32(load32(mem, uint64(uint32(i32(0)))+58472))
 		v6 = t2
 		v7 = i32(-1)
 	l8:
@@ -71650,7 +71937,7 @@ l0:
 			v8 = t3 + v5<<3
 			t4 := int32(load32(mem, uint32(v8)))
 			v9 = t4
-			t5 := m.fn956(v9)
+			t5 := m.fn959(v9)
 			mem = m.memory
 			v10 = t5
 			{
@@ -71672,7 +71959,7 @@ l0:
 						}
 					}
 				l4:
-					t7 := m.fn939(v3, v9, v10)
+					t7 := m.fn943(v3, v9, v10)
 					mem = m.memory
 					if t7 != 0 {
 						goto l3
@@ -71724,7 +72011,7 @@ l0:
 				}
 			}
 			t13 := v2
-			p12 := i32(44760)
+			p12 := i32(45178)
 			if v3 != 0 {
 				p12 = v0
 			}
@@ -71733,10 +72020,10 @@ l0:
 		}
 	}
 l1:
-	store32(mem, uint64(uint32(i32(0)))+58968, uint32(i32(44)))
+	store32(mem, uint64(uint32(i32(0)))+58464, uint32(i32(44)))
 	return i32(-1)
 }
-func (m *Module) fn865() {
+func (m *Module) fn869() {
 	var v0, v1, v2, v3 int32
 	t0 := m.g0
 	v0 = t0 - i32(16)
@@ -71744,7 +72031,7 @@ func (m *Module) fn865() {
 	v1 = i32(3)
 l4:
 	{
-		t1 := m.fn876(v1, v0+i32(8))
+		t1 := m.fn880(v1, v0+i32(8))
 		v2 = t1
 		if v2 == 0 {
 			{
@@ -71754,22 +72041,22 @@ l4:
 				}
 				t3 := int32(load32(m.memory, uint64(uint32(v0))+12))
 				v3 = t3
-				t4 := m.fn849(v3 + i32(1))
+				t4 := m.fn853(v3 + i32(1))
 				v2 = t4
 				if v2 == 0 {
 					goto l3
 				}
-				t5 := m.fn877(v1, v2, v3)
+				t5 := m.fn881(v1, v2, v3)
 				if t5 != 0 {
 					goto l1
 				}
 				t6 := int32(load32(m.memory, uint64(uint32(v0))+12))
 				m.memory[uint32(v2+t6)] = byte(i32(0))
-				t7 := m.fn861(v1, v2)
+				t7 := m.fn865(v1, v2)
 				if t7 != 0 {
 					goto l3
 				}
-				m.fn851(v2)
+				m.fn855(v2)
 			}
 		l2:
 			v1 = v1 + i32(1)
@@ -71782,13 +72069,13 @@ l4:
 		return
 	}
 l1:
-	m.fn860(i32(71))
+	m.fn864(i32(71))
 	panic("unreachable")
 l3:
-	m.fn860(i32(70))
+	m.fn864(i32(70))
 	panic("unreachable")
 }
-func (m *Module) fn866(v0, v1, v2 int32) int32 {
+func (m *Module) fn870(v0, v1, v2 int32) int32 {
 	var v3, v4 int32
 	var v5, v6 int64
 	t0 := m.g0
@@ -71810,7 +72097,7 @@ func (m *Module) fn866(v0, v1, v2 int32) int32 {
 				goto l2
 			}
 		l0:
-			store32(mem, uint64(uint32(i32(0)))+58968, uint32(i32(28)))
+			store32(mem, uint64(uint32(i32(0)))+58464, uint32(i32(28)))
 			v4 = i32(-1)
 			goto l3
 		l1:
@@ -71827,13 +72114,13 @@ func (m *Module) fn866(v0, v1, v2 int32) int32 {
 		}
 	l2:
 		{
-			t3 := m.fn873(v0, v3+i32(8))
+			t3 := m.fn877(v0, v3+i32(8))
 			mem = m.memory
 			v4 = t3
 			if v4 == 0 {
 				goto l4
 			}
-			store32(mem, uint64(uint32(i32(0)))+58968, uint32(v4))
+			store32(mem, uint64(uint32(i32(0)))+58464, uint32(v4))
 			v4 = i32(-1)
 			goto l3
 		}
@@ -71846,13 +72133,13 @@ func (m *Module) fn866(v0, v1, v2 int32) int32 {
 			t7 := v1
 			t8 := int32(uint32(v2)>>12) & i32(0xfff)
 			v6 = t4
-			t9 := m.fn881(t5, t6, t7, t8, v6&v5, v6, v2&i32(0xfff), v3+i32(4))
+			t9 := m.fn885(t5, t6, t7, t8, v6&v5, v6, v2&i32(0xfff), v3+i32(4))
 			mem = m.memory
 			v2 = t9
 			if v2 == 0 {
 				goto l5
 			}
-			store32(mem, uint64(uint32(i32(0)))+58968, uint32(v2))
+			store32(mem, uint64(uint32(i32(0)))+58464, uint32(v2))
 			goto l3
 		}
 	l5:
@@ -71863,7 +72150,7 @@ l3:
 	m.g0 = v3 + i32(32)
 	return v4
 }
-func (m *Module) fn867(v0, v1, v2 int32) int32 {
+func (m *Module) fn871(v0, v1, v2 int32) int32 {
 	var v3, v4 int32
 	t0 := m.g0
 	v3 = t0 - i32(16)
@@ -71873,13 +72160,13 @@ func (m *Module) fn867(v0, v1, v2 int32) int32 {
 			if i32(0) == 0 {
 				goto l0
 			}
-			t1 := fn38(v0, v3+i32(12), i32(58984), i32(58988), i32(1))
+			t1 := fn39(v0, v3+i32(12), i32(58480), i32(58484), i32(1))
 			v4 = t1
 			goto l1
 		}
 	l0:
-		t2 := int32(load32(m.memory, uint64(uint32(i32(0)))+58988))
-		t3 := m.fn863(v0, v3+i32(12), i32(58984), t2)
+		t2 := int32(load32(m.memory, uint64(uint32(i32(0)))+58484))
+		t3 := m.fn867(v0, v3+i32(12), i32(58480), t2)
 		v4 = t3
 	}
 l1:
@@ -71888,18 +72175,18 @@ l1:
 		if v4 != i32(-1) {
 			goto l2
 		}
-		store32(m.memory, uint64(uint32(i32(0)))+58968, uint32(i32(76)))
+		store32(m.memory, uint64(uint32(i32(0)))+58464, uint32(i32(76)))
 		goto l3
 	l2:
-		t4 := int32(load32(m.memory, uint64(uint32(i32(0)))+58984))
-		t5 := m.fn866(v4, t4, v1)
+		t4 := int32(load32(m.memory, uint64(uint32(i32(0)))+58480))
+		t5 := m.fn870(v4, t4, v1)
 		v0 = t5
 	}
 l3:
 	m.g0 = v3 + i32(16)
 	return v0
 }
-func (m *Module) fn868(v0, v1 int32) int32 {
+func (m *Module) fn872(v0, v1 int32) int32 {
 	var v2, v3 int32
 	t0 := m.g0
 	v2 = t0 - i32(16)
@@ -71909,13 +72196,13 @@ func (m *Module) fn868(v0, v1 int32) int32 {
 			if i32(0) == 0 {
 				goto l0
 			}
-			t1 := fn38(v0, v2+i32(12), i32(58984), i32(58988), i32(1))
+			t1 := fn39(v0, v2+i32(12), i32(58480), i32(58484), i32(1))
 			v3 = t1
 			goto l1
 		}
 	l0:
-		t2 := int32(load32(m.memory, uint64(uint32(i32(0)))+58988))
-		t3 := m.fn863(v0, v2+i32(12), i32(58984), t2)
+		t2 := int32(load32(m.memory, uint64(uint32(i32(0)))+58484))
+		t3 := m.fn867(v0, v2+i32(12), i32(58480), t2)
 		v3 = t3
 	}
 l1:
@@ -71924,87 +72211,87 @@ l1:
 		if v3 != i32(-1) {
 			goto l2
 		}
-		store32(m.memory, uint64(uint32(i32(0)))+58968, uint32(i32(76)))
+		store32(m.memory, uint64(uint32(i32(0)))+58464, uint32(i32(76)))
 		goto l3
 	l2:
-		t4 := int32(load32(m.memory, uint64(uint32(i32(0)))+58984))
-		t5 := m.fn866(v3, t4, v1)
+		t4 := int32(load32(m.memory, uint64(uint32(i32(0)))+58480))
+		t5 := m.fn870(v3, t4, v1)
 		v0 = t5
 	}
 l3:
 	m.g0 = v2 + i32(16)
 	return v0
 }
-func fn869() {
+func fn873() {
 	panic("unreachable")
 }
-func (m *Module) fn870(v0, v1 int32) int32 {
-	t0 := m.fn24(v0, v1)
-	return t0 & i32(0xffff)
-}
-func (m *Module) fn871(v0, v1 int32) int32 {
+func (m *Module) fn874(v0, v1 int32) int32 {
 	t0 := m.fn25(v0, v1)
 	return t0 & i32(0xffff)
 }
-func (m *Module) fn872(v0 int32) int32 {
-	t0 := m.fn26(v0)
+func (m *Module) fn875(v0, v1 int32) int32 {
+	t0 := m.fn26(v0, v1)
 	return t0 & i32(0xffff)
 }
-func (m *Module) fn873(v0, v1 int32) int32 {
-	t0 := m.fn27(v0, v1)
+func (m *Module) fn876(v0 int32) int32 {
+	t0 := m.fn27(v0)
 	return t0 & i32(0xffff)
 }
-func (m *Module) fn874(v0, v1 int32) int32 {
+func (m *Module) fn877(v0, v1 int32) int32 {
 	t0 := m.fn28(v0, v1)
 	return t0 & i32(0xffff)
 }
-func (m *Module) fn875(v0, v1 int32) int32 {
+func (m *Module) fn878(v0, v1 int32) int32 {
 	t0 := m.fn29(v0, v1)
 	return t0 & i32(0xffff)
 }
-func (m *Module) fn876(v0, v1 int32) int32 {
+func (m *Module) fn879(v0, v1 int32) int32 {
 	t0 := m.fn30(v0, v1)
 	return t0 & i32(0xffff)
 }
-func (m *Module) fn877(v0, v1, v2 int32) int32 {
-	t0 := m.fn31(v0, v1, v2)
+func (m *Module) fn880(v0, v1 int32) int32 {
+	t0 := m.fn31(v0, v1)
 	return t0 & i32(0xffff)
 }
-func (m *Module) fn878(v0, v1, v2, v3 int32) int32 {
-	t0 := m.fn32(v0, v1, v2, v3)
+func (m *Module) fn881(v0, v1, v2 int32) int32 {
+	t0 := m.fn32(v0, v1, v2)
 	return t0 & i32(0xffff)
 }
-func (m *Module) fn879(v0 int32, v1 int64, v2, v3 int32) int32 {
+func (m *Module) fn882(v0, v1, v2, v3 int32) int32 {
 	t0 := m.fn33(v0, v1, v2, v3)
 	return t0 & i32(0xffff)
 }
-func (m *Module) fn880(v0, v1, v2, v3 int32) int32 {
+func (m *Module) fn883(v0 int32, v1 int64, v2, v3 int32) int32 {
 	t0 := m.fn34(v0, v1, v2, v3)
 	return t0 & i32(0xffff)
 }
-func (m *Module) fn881(v0, v1, v2, v3 int32, v4, v5 int64, v6, v7 int32) int32 {
-	t0 := m.fn956(v2)
-	t1 := m.fn35(v0, v1, v2, t0, v3, v4, v5, v6, v7)
+func (m *Module) fn884(v0, v1, v2, v3 int32) int32 {
+	t0 := m.fn35(v0, v1, v2, v3)
+	return t0 & i32(0xffff)
+}
+func (m *Module) fn885(v0, v1, v2, v3 int32, v4, v5 int64, v6, v7 int32) int32 {
+	t0 := m.fn959(v2)
+	t1 := m.fn36(v0, v1, v2, t0, v3, v4, v5, v6, v7)
 	return t1 & i32(0xffff)
 }
-func (m *Module) fn882(v0 int32) {
-	m.fn36(v0)
+func (m *Module) fn886(v0 int32) {
+	m.fn37(v0)
 	panic("unreachable")
 }
-func (m *Module) fn883() {
-	t0 := int32(load32(m.memory, uint64(uint32(i32(0)))+55008))
+func (m *Module) fn887() {
+	t0 := int32(load32(m.memory, uint64(uint32(i32(0)))+55536))
 	if t0 != i32(-1) {
 		return
 	}
-	m.fn884()
+	m.fn888()
 }
-func (m *Module) fn884() {
+func (m *Module) fn888() {
 	var v0, v1, v2, v3 int32
 	t0 := m.g0
 	v0 = t0 - i32(16)
 	m.g0 = v0
 	{
-		t1 := m.fn871(v0+i32(12), v0+i32(8))
+		t1 := m.fn875(v0+i32(12), v0+i32(8))
 		if t1 != 0 {
 			goto l0
 		}
@@ -72014,7 +72301,7 @@ func (m *Module) fn884() {
 			if v1 != 0 {
 				goto l1
 			}
-			store32(m.memory, uint64(uint32(i32(0)))+55008, uint32(i32(58992)))
+			store32(m.memory, uint64(uint32(i32(0)))+55536, uint32(i32(58488)))
 			goto l2
 		}
 	l1:
@@ -72024,73 +72311,73 @@ func (m *Module) fn884() {
 				goto l3
 			}
 			t3 := int32(load32(m.memory, uint64(uint32(v0))+8))
-			t4 := m.fn849(t3)
+			t4 := m.fn853(t3)
 			v3 = t4
 			if v3 == 0 {
 				goto l3
 			}
-			t5 := m.fn853(v2, i32(4))
+			t5 := m.fn857(v2, i32(4))
 			v1 = t5
 			if v1 != 0 {
 				goto l4
 			}
-			m.fn851(v3)
+			m.fn855(v3)
 		}
 	l3:
-		m.fn860(i32(70))
+		m.fn864(i32(70))
 		panic("unreachable")
 	l4:
-		t6 := m.fn870(v1, v3)
+		t6 := m.fn874(v1, v3)
 		if t6 == 0 {
 			goto l5
 		}
-		m.fn851(v3)
-		m.fn851(v1)
+		m.fn855(v3)
+		m.fn855(v1)
 	}
 l0:
-	m.fn860(i32(71))
+	m.fn864(i32(71))
 	panic("unreachable")
 l5:
-	store32(m.memory, uint64(uint32(i32(0)))+55008, uint32(v1))
+	store32(m.memory, uint64(uint32(i32(0)))+55536, uint32(v1))
 l2:
 	m.g0 = v0 + i32(16)
 }
-func (m *Module) fn885() {
-	t0 := int32(load32(m.memory, uint64(uint32(i32(0)))+55008))
+func (m *Module) fn889() {
+	t0 := int32(load32(m.memory, uint64(uint32(i32(0)))+55536))
 	if t0 == i32(-1) {
 		return
 	}
-	_ = m.fn890()
-	store32(m.memory, uint64(uint32(i32(0)))+55008, uint32(i32(-1)))
+	_ = m.fn894()
+	store32(m.memory, uint64(uint32(i32(0)))+55536, uint32(i32(-1)))
 }
-func (m *Module) fn886() int32 {
-	m.fn883()
-	t0 := int32(load32(m.memory, uint64(uint32(i32(0)))+55008))
+func (m *Module) fn890() int32 {
+	m.fn887()
+	t0 := int32(load32(m.memory, uint64(uint32(i32(0)))+55536))
 	return t0
 }
-func (m *Module) fn887(v0 int32) int32 {
+func (m *Module) fn891(v0 int32) int32 {
 	var v1 int32
 	mem := m.memory
 	{
-		t0 := int32(load32(mem, uint64(uint32(i32(0)))+59020))
+		t0 := int32(load32(mem, uint64(uint32(i32(0)))+58516))
 		v1 = t0
 		if v1 != 0 {
 			goto l0
 		}
-		v1 = i32(58996)
-		store32(mem, uint64(uint32(i32(0)))+59020, uint32(i32(58996)))
+		v1 = i32(58492)
+		store32(mem, uint64(uint32(i32(0)))+58516, uint32(i32(58492)))
 	}
 l0:
 	p1 := v0
 	if uint32(v0) > uint32(i32(76)) {
 		p1 = i32(0)
 	}
-	t2 := int32(load16(mem, uint32(p1<<1+i32(53728))))
+	t2 := int32(load16(mem, uint32(p1<<1+i32(54256))))
 	t3 := int32(load32(mem, uint64(uint32(v1))+20))
-	t4 := fn968(t2+i32(52168), t3)
+	t4 := fn971(t2+i32(52696), t3)
 	return t4
 }
-func (m *Module) fn888(v0, v1, v2 int32) int32 {
+func (m *Module) fn892(v0, v1, v2 int32) int32 {
 	var v3, v4, v5, v6, v7, v8 int32
 	t0 := m.g0
 	v3 = t0 - i32(16)
@@ -72298,7 +72585,7 @@ func (m *Module) fn888(v0, v1, v2 int32) int32 {
 		v4 = p41
 		goto l3
 	default:
-		store32(mem, uint64(uint32(i32(0)))+58968, uint32(i32(5)))
+		store32(mem, uint64(uint32(i32(0)))+58464, uint32(i32(5)))
 		goto l3
 	case 1:
 		{
@@ -72454,7 +72741,7 @@ func (m *Module) fn888(v0, v1, v2 int32) int32 {
 						goto l23
 					}
 					v5 = v3 + v6<<1
-					_ = m.fn944(v5-v0<<1+i32(14), v5, (v0-v6)<<1+i32(2))
+					_ = m.fn948(v5-v0<<1+i32(14), v5, (v0-v6)<<1+i32(2))
 					mem = m.memory
 					if v0 > i32(6) {
 						goto l23
@@ -72465,7 +72752,7 @@ func (m *Module) fn888(v0, v1, v2 int32) int32 {
 					if v0 > i32(1) {
 						p51 = v0
 					}
-					_ = m.fn945(t50, i32(0), p51<<1)
+					_ = m.fn949(t50, i32(0), p51<<1)
 					mem = m.memory
 				}
 			l23:
@@ -72718,15 +73005,15 @@ l3:
 	m.g0 = v3 + i32(16)
 	return v4
 }
-func fn889(v0, v1 int32) {
+func fn893(v0, v1 int32) {
 }
-func (m *Module) fn890() int32 {
+func (m *Module) fn894() int32 {
 	var v0, v1 int32
-	m.fn883()
+	m.fn887()
 	mem := m.memory
-	t0 := int32(load32(mem, uint64(uint32(i32(0)))+55008))
+	t0 := int32(load32(mem, uint64(uint32(i32(0)))+55536))
 	v0 = t0
-	store32(mem, uint64(uint32(i32(0)))+55008, uint32(i32(0)))
+	store32(mem, uint64(uint32(i32(0)))+55536, uint32(i32(0)))
 	{
 		if v0 == 0 {
 			goto l0
@@ -72739,7 +73026,7 @@ func (m *Module) fn890() int32 {
 		v0 = v0 + i32(4)
 	l1:
 		{
-			fn889(v1, i32(0))
+			fn893(v1, i32(0))
 			mem = m.memory
 			t2 := int32(load32(mem, uint32(v0)))
 			v1 = t2
@@ -72752,11 +73039,11 @@ func (m *Module) fn890() int32 {
 l0:
 	return i32(0)
 }
-func (m *Module) fn891(v0 int32) int32 {
+func (m *Module) fn895(v0 int32) int32 {
 	var v1, v2, v3, v4 int32
-	m.fn883()
+	m.fn887()
 	{
-		t0 := m.fn950(v0, i32(61))
+		t0 := m.fn953(v0, i32(61))
 		v1 = t0 - v0
 		if v1 != 0 {
 			v2 = i32(0)
@@ -72766,7 +73053,7 @@ func (m *Module) fn891(v0 int32) int32 {
 				if t1 != 0 {
 					goto l1
 				}
-				t2 := int32(load32(mem, uint64(uint32(i32(0)))+55008))
+				t2 := int32(load32(mem, uint64(uint32(i32(0)))+55536))
 				v3 = t2
 				if v3 == 0 {
 					goto l1
@@ -72780,7 +73067,7 @@ func (m *Module) fn891(v0 int32) int32 {
 			l4:
 				{
 					{
-						t4 := m.fn958(v0, v4, v1)
+						t4 := m.fn961(v0, v4, v1)
 						mem = m.memory
 						if t4 != 0 {
 							goto l2
@@ -72809,11 +73096,11 @@ func (m *Module) fn891(v0 int32) int32 {
 		return i32(0)
 	}
 }
-func fn892(v0 int32) {
+func fn896(v0 int32) {
 }
-func (m *Module) fn893(v0 int32) int32 {
+func (m *Module) fn897(v0 int32) int32 {
 	var v1, v2, v3, v4, v5 int32
-	t0 := m.fn894(v0)
+	t0 := m.fn898(v0)
 	v1 = t0
 	mem := m.memory
 	t1 := int32(load32(mem, uint64(uint32(v0))+12))
@@ -72825,9 +73112,9 @@ func (m *Module) fn893(v0 int32) int32 {
 		if t3&i32(1) != 0 {
 			goto l0
 		}
-		fn892(v0)
+		fn896(v0)
 		mem = m.memory
-		t4 := fn910()
+		t4 := fn914()
 		mem = m.memory
 		v3 = t4
 		{
@@ -72857,16 +73144,16 @@ func (m *Module) fn893(v0 int32) int32 {
 			store32(mem, uint32(v3), uint32(v5))
 		}
 	l3:
-		fn911()
+		fn915()
 		mem = m.memory
 		t9 := int32(load32(mem, uint64(uint32(v0))+80))
-		m.fn851(t9)
-		m.fn851(v0)
+		m.fn855(t9)
+		m.fn855(v0)
 	}
 l0:
 	return v2 | v1
 }
-func (m *Module) fn894(v0 int32) int32 {
+func (m *Module) fn898(v0 int32) int32 {
 	var v1, v2, v3 int32
 	mem := m.memory
 	if v0 != 0 {
@@ -72907,29 +73194,29 @@ func (m *Module) fn894(v0 int32) int32 {
 	}
 	v1 = i32(0)
 	{
-		t0 := int32(load32(mem, uint64(uint32(i32(0)))+59024))
+		t0 := int32(load32(mem, uint64(uint32(i32(0)))+58520))
 		if t0 == 0 {
 			goto l1
 		}
-		t1 := int32(load32(mem, uint64(uint32(i32(0)))+59024))
-		t2 := m.fn894(t1)
+		t1 := int32(load32(mem, uint64(uint32(i32(0)))+58520))
+		t2 := m.fn898(t1)
 		mem = m.memory
 		v1 = t2
 	}
 l1:
 	{
-		t3 := int32(load32(mem, uint64(uint32(i32(0)))+55128))
+		t3 := int32(load32(mem, uint64(uint32(i32(0)))+55656))
 		if t3 == 0 {
 			goto l2
 		}
-		t4 := int32(load32(mem, uint64(uint32(i32(0)))+55128))
-		t5 := m.fn894(t4)
+		t4 := int32(load32(mem, uint64(uint32(i32(0)))+55656))
+		t5 := m.fn898(t4)
 		mem = m.memory
 		v1 = t5 | v1
 	}
 l2:
 	{
-		t6 := fn910()
+		t6 := fn914()
 		mem = m.memory
 		t7 := int32(load32(mem, uint32(t6)))
 		v0 = t7
@@ -72986,11 +73273,11 @@ l2:
 		}
 	}
 l3:
-	fn911()
+	fn915()
 	mem = m.memory
 	return v1
 }
-func (m *Module) fn895(v0 int32) int32 {
+func (m *Module) fn899(v0 int32) int32 {
 	var v1, v2 int32
 	mem := m.memory
 	t0 := int32(load32(mem, uint64(uint32(v0))+60))
@@ -73026,14 +73313,14 @@ l0:
 		return i32(-1)
 	}
 }
-func (m *Module) fn896(v0 int32) int32 {
+func (m *Module) fn900(v0 int32) int32 {
 	var v1, v2 int32
 	t0 := m.g0
 	v1 = t0 - i32(16)
 	m.g0 = v1
 	v2 = i32(-1)
 	{
-		t1 := m.fn895(v0)
+		t1 := m.fn899(v0)
 		if t1 != 0 {
 			goto l0
 		}
@@ -73049,7 +73336,7 @@ l0:
 	m.g0 = v1 + i32(16)
 	return v2
 }
-func (m *Module) fn897(v0, v1, v2 int32) int32 {
+func (m *Module) fn901(v0, v1, v2 int32) int32 {
 	var v3, v4, v5, v6 int32
 	v3 = v1 + i32(-1)
 	mem := m.memory
@@ -73073,7 +73360,7 @@ func (m *Module) fn897(v0, v1, v2 int32) int32 {
 				t4 := v4
 				t5 := v4
 				v5 = v5 - v4
-				t6 := m.fn938(t5, i32(10), v5)
+				t6 := m.fn942(t5, i32(10), v5)
 				mem = m.memory
 				v6 = t6
 				p7 := v5
@@ -73086,7 +73373,7 @@ func (m *Module) fn897(v0, v1, v2 int32) int32 {
 					p8 = v5
 				}
 				v5 = p8
-				t9 := m.fn940(t3, t4, v5)
+				t9 := m.fn944(t3, t4, v5)
 				mem = m.memory
 				v1 = t9
 				t10 := int32(load32(mem, uint64(uint32(v2))+4))
@@ -73111,7 +73398,7 @@ func (m *Module) fn897(v0, v1, v2 int32) int32 {
 				goto l3
 			}
 		l1:
-			t14 := m.fn896(v2)
+			t14 := m.fn900(v2)
 			mem = m.memory
 			v4 = t14
 			if v4 > i32(-1) {
@@ -73159,7 +73446,7 @@ l6:
 l4:
 	return v4
 }
-func (m *Module) fn898(v0 int32) int32 {
+func (m *Module) fn902(v0 int32) int32 {
 	var v1, v2, v3 int32
 	t0 := int32(m.memory[uint32(v0)])
 	v1 = t0
@@ -73172,13 +73459,13 @@ func (m *Module) fn898(v0 int32) int32 {
 	if v2 != 0 {
 		p2 = i32(0x4000000)
 	}
-	t3 := m.fn949(v0, i32(43))
+	t3 := m.fn952(v0, i32(43))
 	p4 := p2
 	if t3 != 0 {
 		p4 = i32(0x14000000)
 	}
 	v3 = p4
-	t5 := m.fn949(v0, i32(120))
+	t5 := m.fn952(v0, i32(120))
 	p6 := v3
 	if t5 != 0 {
 		p6 = v3 | i32(0x4000)
@@ -73199,7 +73486,7 @@ func (m *Module) fn898(v0 int32) int32 {
 	}
 	return p8 | p9
 }
-func (m *Module) fn899(v0, v1, v2 int32) int32 {
+func (m *Module) fn903(v0, v1, v2 int32) int32 {
 	var v3 int32
 	var v4, v5 int64
 	t0 := m.g0
@@ -73213,7 +73500,7 @@ func (m *Module) fn899(v0, v1, v2 int32) int32 {
 		v1 = i32(0)
 		goto l0
 	case 2:
-		t1 := m.fn873(v0, v3+i32(8))
+		t1 := m.fn877(v0, v3+i32(8))
 		mem = m.memory
 		v1 = t1
 		if v1 == 0 {
@@ -73237,24 +73524,24 @@ func (m *Module) fn899(v0, v1, v2 int32) int32 {
 			v1 = v1 | i32(0x14000000)
 			goto l0
 		}
-		store32(mem, uint64(uint32(i32(0)))+58968, uint32(v1))
+		store32(mem, uint64(uint32(i32(0)))+58464, uint32(v1))
 		goto l6
 	case 3:
 		store32(mem, uint64(uint32(v3))+8, uint32(v2+i32(4)))
 		{
 			t4 := int32(load32(mem, uint32(v2)))
-			t5 := m.fn874(v0, t4&i32(0xfff))
+			t5 := m.fn878(v0, t4&i32(0xfff))
 			mem = m.memory
 			v1 = t5
 			if v1 != 0 {
-				store32(mem, uint64(uint32(i32(0)))+58968, uint32(v1))
+				store32(mem, uint64(uint32(i32(0)))+58464, uint32(v1))
 				goto l6
 			}
 			v1 = i32(0)
 			goto l0
 		}
 	default:
-		store32(mem, uint64(uint32(i32(0)))+58968, uint32(i32(28)))
+		store32(mem, uint64(uint32(i32(0)))+58464, uint32(i32(28)))
 	}
 l6:
 	v1 = i32(-1)
@@ -73262,14 +73549,14 @@ l0:
 	m.g0 = v3 + i32(32)
 	return v1
 }
-func (m *Module) fn900(v0 int32) int32 {
+func (m *Module) fn904(v0 int32) int32 {
 	var v1, v2 int32
 	t0 := m.g0
 	v1 = t0 - i32(32)
 	m.g0 = v1
 	mem := m.memory
 	{
-		t1 := m.fn873(v0, v1+i32(8))
+		t1 := m.fn877(v0, v1+i32(8))
 		mem = m.memory
 		v0 = t1
 		if v0 != 0 {
@@ -73289,19 +73576,19 @@ func (m *Module) fn900(v0 int32) int32 {
 	}
 l0:
 	v2 = i32(0)
-	store32(mem, uint64(uint32(i32(0)))+58968, uint32(v0))
+	store32(mem, uint64(uint32(i32(0)))+58464, uint32(v0))
 l1:
 	m.g0 = v1 + i32(32)
 	return v2
 }
-func (m *Module) fn901(v0 int32, v1 int64, v2 int32) int64 {
+func (m *Module) fn905(v0 int32, v1 int64, v2 int32) int64 {
 	var v3 int32
 	t0 := m.g0
 	v3 = t0 - i32(16)
 	m.g0 = v3
 	{
 		{
-			t1 := m.fn879(v0, v1, v2&i32(255), v3+i32(8))
+			t1 := m.fn883(v0, v1, v2&i32(255), v3+i32(8))
 			v0 = t1
 			if v0 == 0 {
 				goto l0
@@ -73310,7 +73597,7 @@ func (m *Module) fn901(v0 int32, v1 int64, v2 int32) int64 {
 			if v0 == i32(76) {
 				p2 = i32(70)
 			}
-			store32(m.memory, uint64(uint32(i32(0)))+58968, uint32(p2))
+			store32(m.memory, uint64(uint32(i32(0)))+58464, uint32(p2))
 			v1 = i64(-1)
 			goto l1
 		}
@@ -73322,12 +73609,12 @@ l1:
 	m.g0 = v3 + i32(16)
 	return v1
 }
-func (m *Module) fn902(v0 int32, v1 int64, v2 int32) int64 {
+func (m *Module) fn906(v0 int32, v1 int64, v2 int32) int64 {
 	t0 := int32(load32(m.memory, uint64(uint32(v0))+56))
-	t1 := m.fn901(t0, v1, v2)
+	t1 := m.fn905(t0, v1, v2)
 	return t1
 }
-func (m *Module) fn903(v0, v1, v2 int32) int32 {
+func (m *Module) fn907(v0, v1, v2 int32) int32 {
 	var v3, v4 int32
 	t0 := m.g0
 	v3 = t0 - i32(16)
@@ -73338,17 +73625,17 @@ func (m *Module) fn903(v0, v1, v2 int32) int32 {
 		if v2 > i32(-1) {
 			goto l0
 		}
-		store32(mem, uint64(uint32(i32(0)))+58968, uint32(i32(28)))
+		store32(mem, uint64(uint32(i32(0)))+58464, uint32(i32(28)))
 		goto l1
 	l0:
 		{
-			t1 := m.fn880(v0, v1, v2, v3+i32(12))
+			t1 := m.fn884(v0, v1, v2, v3+i32(12))
 			mem = m.memory
 			v2 = t1
 			if v2 == 0 {
 				goto l2
 			}
-			store32(mem, uint64(uint32(i32(0)))+58968, uint32(v2))
+			store32(mem, uint64(uint32(i32(0)))+58464, uint32(v2))
 			v4 = i32(-1)
 			goto l1
 		}
@@ -73360,7 +73647,7 @@ l1:
 	m.g0 = v3 + i32(16)
 	return v4
 }
-func (m *Module) fn904(v0, v1, v2 int32) int32 {
+func (m *Module) fn908(v0, v1, v2 int32) int32 {
 	var v3, v4, v5, v6, v7, v8, v9 int32
 	t0 := m.g0
 	v3 = t0 - i32(16)
@@ -73381,7 +73668,7 @@ func (m *Module) fn904(v0, v1, v2 int32) int32 {
 		{
 			v5 = v1 + v2
 			t5 := int32(load32(mem, uint64(uint32(v0))+56))
-			t6 := m.fn903(t5, v3, i32(2))
+			t6 := m.fn907(t5, v3, i32(2))
 			mem = m.memory
 			t7 := v5
 			v6 = t6
@@ -73445,7 +73732,7 @@ func (m *Module) fn904(v0, v1, v2 int32) int32 {
 				v1 = p22
 				t24 := v1
 				v4 = v4 - v8
-				t25 := m.fn903(t21, t24, v4)
+				t25 := m.fn907(t21, t24, v4)
 				mem = m.memory
 				v6 = t25
 				if t23 != v6 {
@@ -73467,7 +73754,7 @@ l2:
 	m.g0 = v3 + i32(16)
 	return v6
 }
-func (m *Module) fn905(v0, v1, v2 int32) int32 {
+func (m *Module) fn909(v0, v1, v2 int32) int32 {
 	var v3, v4 int32
 	t0 := m.g0
 	v3 = t0 - i32(16)
@@ -73478,17 +73765,17 @@ func (m *Module) fn905(v0, v1, v2 int32) int32 {
 		if v2 > i32(-1) {
 			goto l0
 		}
-		store32(mem, uint64(uint32(i32(0)))+58968, uint32(i32(28)))
+		store32(mem, uint64(uint32(i32(0)))+58464, uint32(i32(28)))
 		goto l1
 	l0:
 		{
-			t1 := m.fn878(v0, v1, v2, v3+i32(12))
+			t1 := m.fn882(v0, v1, v2, v3+i32(12))
 			mem = m.memory
 			v2 = t1
 			if v2 == 0 {
 				goto l2
 			}
-			store32(mem, uint64(uint32(i32(0)))+58968, uint32(v2))
+			store32(mem, uint64(uint32(i32(0)))+58464, uint32(v2))
 			v4 = i32(-1)
 			goto l1
 		}
@@ -73500,7 +73787,7 @@ l1:
 	m.g0 = v3 + i32(16)
 	return v4
 }
-func (m *Module) fn906(v0, v1, v2 int32) int32 {
+func (m *Module) fn910(v0, v1, v2 int32) int32 {
 	var v3, v4, v5, v6 int32
 	t0 := m.g0
 	v3 = t0 - i32(16)
@@ -73529,14 +73816,14 @@ func (m *Module) fn906(v0, v1, v2 int32) int32 {
 				goto l0
 			}
 			t8 := int32(load32(mem, uint64(uint32(v0))+56))
-			t9 := m.fn905(t8, v3, i32(2))
+			t9 := m.fn909(t8, v3, i32(2))
 			mem = m.memory
 			v4 = t9
 			goto l1
 		}
 	l0:
 		t10 := int32(load32(mem, uint64(uint32(v0))+56))
-		t11 := m.fn856(t10, v5, v4)
+		t11 := m.fn860(t10, v5, v4)
 		mem = m.memory
 		v4 = t11
 	}
@@ -73589,12 +73876,12 @@ l3:
 	m.g0 = v3 + i32(16)
 	return v6
 }
-func (m *Module) fn907(v0 int32) int32 {
+func (m *Module) fn911(v0 int32) int32 {
 	t0 := int32(load32(m.memory, uint64(uint32(v0))+56))
-	t1 := m.fn857(t0)
+	t1 := m.fn861(t0)
 	return t1
 }
-func (m *Module) fn908(v0, v1 int32) int32 {
+func (m *Module) fn912(v0, v1 int32) int32 {
 	var v2, v3, v4, v5 int32
 	t0 := m.g0
 	v2 = t0 - i32(32)
@@ -73604,18 +73891,18 @@ func (m *Module) fn908(v0, v1 int32) int32 {
 		{
 			t1 := int32(int8(mem[uint32(v1)]))
 			v3 = t1
-			t2 := m.fn938(i32(36167), v3, i32(4))
+			t2 := m.fn942(i32(36585), v3, i32(4))
 			mem = m.memory
 			if t2 != 0 {
 				goto l0
 			}
 			v4 = i32(0)
-			store32(mem, uint64(uint32(i32(0)))+58968, uint32(i32(28)))
+			store32(mem, uint64(uint32(i32(0)))+58464, uint32(i32(28)))
 			goto l1
 		}
 	l0:
 		{
-			t3 := m.fn849(i32(1144))
+			t3 := m.fn853(i32(1144))
 			mem = m.memory
 			v4 = t3
 			if v4 != 0 {
@@ -73626,11 +73913,11 @@ func (m *Module) fn908(v0, v1 int32) int32 {
 		}
 	l2:
 		v5 = i32(0)
-		t4 := m.fn945(v4, i32(0), i32(112))
+		t4 := m.fn949(v4, i32(0), i32(112))
 		mem = m.memory
 		v4 = t4
 		{
-			t5 := m.fn949(v1, i32(43))
+			t5 := m.fn952(v1, i32(43))
 			mem = m.memory
 			if t5 != 0 {
 				goto l3
@@ -73645,13 +73932,13 @@ func (m *Module) fn908(v0, v1 int32) int32 {
 		}
 	l3:
 		{
-			t8 := m.fn949(v1, i32(101))
+			t8 := m.fn952(v1, i32(101))
 			mem = m.memory
 			if t8 == 0 {
 				goto l4
 			}
 			store32(mem, uint64(uint32(v2))+16, uint32(i32(1)))
-			_ = m.fn899(v0, i32(2), v2+i32(16))
+			_ = m.fn903(v0, i32(2), v2+i32(16))
 			mem = m.memory
 			t10 := int32(mem[uint32(v1)])
 			v3 = t10
@@ -73662,14 +73949,14 @@ func (m *Module) fn908(v0, v1 int32) int32 {
 				goto l5
 			}
 			{
-				t11 := m.fn899(v0, i32(3), i32(0))
+				t11 := m.fn903(v0, i32(3), i32(0))
 				mem = m.memory
 				v1 = t11
 				if v1&i32(1) != 0 {
 					goto l6
 				}
 				store32(mem, uint32(v2), uint32(v1|i32(1)))
-				_ = m.fn899(v0, i32(4), v2)
+				_ = m.fn903(v0, i32(4), v2)
 				mem = m.memory
 			}
 		l6:
@@ -73686,7 +73973,7 @@ func (m *Module) fn908(v0, v1 int32) int32 {
 			if v5&i32(8) != 0 {
 				goto l7
 			}
-			t14 := m.fn900(v0)
+			t14 := m.fn904(v0)
 			mem = m.memory
 			if t14 == 0 {
 				goto l7
@@ -73698,50 +73985,50 @@ func (m *Module) fn908(v0, v1 int32) int32 {
 		store32(mem, uint64(uint32(v4))+32, uint32(i32(147)))
 		store32(mem, uint64(uint32(v4))+28, uint32(i32(148)))
 		store32(mem, uint64(uint32(v4))+12, uint32(i32(149)))
-		t15 := m.fn912(v4)
+		t15 := m.fn916(v4)
 		v4 = t15
 	}
 l1:
 	m.g0 = v2 + i32(32)
 	return v4
 }
-func (m *Module) fn909(v0, v1 int32) int32 {
+func (m *Module) fn913(v0, v1 int32) int32 {
 	var v2 int32
 	{
 		t0 := int32(int8(m.memory[uint32(v1)]))
-		t1 := m.fn938(i32(36167), t0, i32(4))
+		t1 := m.fn942(i32(36585), t0, i32(4))
 		if t1 != 0 {
 			v2 = i32(0)
 			{
-				t2 := m.fn898(v1)
-				t3 := m.fn868(v0, t2)
+				t2 := m.fn902(v1)
+				t3 := m.fn872(v0, t2)
 				v0 = t3
 				if v0 < i32(0) {
 					goto l1
 				}
-				t4 := m.fn908(v0, v1)
+				t4 := m.fn912(v0, v1)
 				v2 = t4
 				if v2 != 0 {
 					goto l1
 				}
-				_ = m.fn857(v0)
+				_ = m.fn861(v0)
 				v2 = i32(0)
 			}
 		l1:
 			return v2
 		}
-		store32(m.memory, uint64(uint32(i32(0)))+58968, uint32(i32(28)))
+		store32(m.memory, uint64(uint32(i32(0)))+58464, uint32(i32(28)))
 		return i32(0)
 	}
 }
-func fn910() int32 {
-	return i32(59028)
+func fn914() int32 {
+	return i32(58524)
 }
-func fn911() {
+func fn915() {
 }
-func (m *Module) fn912(v0 int32) int32 {
+func (m *Module) fn916(v0 int32) int32 {
 	var v1, v2 int32
-	t0 := fn910()
+	t0 := fn914()
 	t1 := v0
 	v1 = t0
 	mem := m.memory
@@ -73757,43 +74044,43 @@ func (m *Module) fn912(v0 int32) int32 {
 	}
 l0:
 	store32(mem, uint32(v1), uint32(v0))
-	fn911()
+	fn915()
 	return v0
 }
-func (m *Module) fn913(v0, v1, v2, v3 int32) int32 {
+func (m *Module) fn917(v0, v1, v2, v3 int32) int32 {
 	var v4 int32
 	t0 := m.g0
 	v4 = t0 - i32(16)
 	m.g0 = v4
 	store32(m.memory, uint64(uint32(v4))+12, uint32(v3))
-	t1 := m.fn925(v0, v1, v2, v3)
+	t1 := m.fn929(v0, v1, v2, v3)
 	v3 = t1
 	m.g0 = v4 + i32(16)
 	return v3
 }
-func (m *Module) fn914(v0, v1, v2 int32) int32 {
+func (m *Module) fn918(v0, v1, v2 int32) int32 {
 	var v3 int32
 	t0 := m.g0
 	v3 = t0 - i32(16)
 	m.g0 = v3
 	store32(m.memory, uint64(uint32(v3))+12, uint32(v2))
-	t1 := m.fn927(v0, v1, v2)
+	t1 := m.fn931(v0, v1, v2)
 	v2 = t1
 	m.g0 = v3 + i32(16)
 	return v2
 }
-func (m *Module) fn915(v0, v1, v2 int32) int32 {
+func (m *Module) fn919(v0, v1, v2 int32) int32 {
 	var v3 int32
 	t0 := m.g0
 	v3 = t0 - i32(16)
 	m.g0 = v3
 	store32(m.memory, uint64(uint32(v3))+12, uint32(v2))
-	t1 := m.fn936(v0, v1, v2)
+	t1 := m.fn940(v0, v1, v2)
 	v2 = t1
 	m.g0 = v3 + i32(16)
 	return v2
 }
-func (m *Module) fn916(v0 int32) int32 {
+func (m *Module) fn920(v0 int32) int32 {
 	var v1 int32
 	mem := m.memory
 	t0 := int32(load32(mem, uint64(uint32(v0))+60))
@@ -73818,7 +74105,7 @@ func (m *Module) fn916(v0 int32) int32 {
 		return i32(-1)
 	}
 }
-func (m *Module) fn917(v0, v1, v2 int32) int32 {
+func (m *Module) fn921(v0, v1, v2 int32) int32 {
 	var v3, v4, v5, v6, v7, v8 int32
 	mem := m.memory
 	{
@@ -73829,7 +74116,7 @@ func (m *Module) fn917(v0, v1, v2 int32) int32 {
 				goto l0
 			}
 			v4 = i32(0)
-			t1 := m.fn916(v2)
+			t1 := m.fn920(v2)
 			mem = m.memory
 			if t1 != 0 {
 				goto l1
@@ -73898,7 +74185,7 @@ func (m *Module) fn917(v0, v1, v2 int32) int32 {
 			v5 = t13
 		}
 	l4:
-		_ = m.fn940(v5, v0, v3)
+		_ = m.fn944(v5, v0, v3)
 		mem = m.memory
 		t15 := int32(load32(mem, uint64(uint32(v2))+20))
 		store32(mem, uint64(uint32(v2))+20, uint32(t15+v3))
@@ -73907,7 +74194,7 @@ func (m *Module) fn917(v0, v1, v2 int32) int32 {
 l1:
 	return v4
 }
-func (m *Module) fn918(v0, v1, v2, v3 int32) int32 {
+func (m *Module) fn922(v0, v1, v2, v3 int32) int32 {
 	var v4, v5, v6, v7, v8, v9, v10 int32
 	v4 = v2 * v1
 	mem := m.memory
@@ -73919,7 +74206,7 @@ func (m *Module) fn918(v0, v1, v2, v3 int32) int32 {
 				goto l0
 			}
 			v5 = i32(0)
-			t1 := m.fn916(v3)
+			t1 := m.fn920(v3)
 			mem = m.memory
 			if t1 != 0 {
 				goto l1
@@ -73988,7 +74275,7 @@ func (m *Module) fn918(v0, v1, v2, v3 int32) int32 {
 			v6 = t13
 		}
 	l4:
-		_ = m.fn940(v6, v0, v5)
+		_ = m.fn944(v6, v0, v5)
 		mem = m.memory
 		t15 := int32(load32(mem, uint64(uint32(v3))+20))
 		store32(mem, uint64(uint32(v3))+20, uint32(t15+v5))
@@ -74007,18 +74294,18 @@ l1:
 		return p16
 	}
 }
-func (m *Module) fn919(v0, v1 int32) int32 {
+func (m *Module) fn923(v0, v1 int32) int32 {
 	var v2 int32
-	t0 := m.fn956(v0)
+	t0 := m.fn959(v0)
 	v2 = t0
-	t1 := m.fn918(v0, i32(1), v2, v1)
+	t1 := m.fn922(v0, i32(1), v2, v1)
 	p2 := i32(0)
 	if v2 != t1 {
 		p2 = i32(-1)
 	}
 	return p2
 }
-func (m *Module) fn920(v0, v1, v2 int32) int32 {
+func (m *Module) fn924(v0, v1, v2 int32) int32 {
 	var v3, v4, v5 int32
 	t0 := m.g0
 	v3 = t0 - i32(208)
@@ -74033,7 +74320,7 @@ func (m *Module) fn920(v0, v1, v2 int32) int32 {
 	store32(mem, uint64(uint32(v3))+200, uint32(v2))
 	{
 		{
-			t1 := m.fn921(i32(0), v1, v3+i32(200), v3+i32(80), v3+i32(160))
+			t1 := m.fn925(i32(0), v1, v3+i32(200), v3+i32(80), v3+i32(160))
 			mem = m.memory
 			if t1 >= i32(0) {
 				goto l0
@@ -74077,14 +74364,14 @@ func (m *Module) fn920(v0, v1, v2 int32) int32 {
 				}
 			l4:
 				v2 = i32(-1)
-				t7 := m.fn916(v0)
+				t7 := m.fn920(v0)
 				mem = m.memory
 				if t7 != 0 {
 					goto l6
 				}
 			}
 		l5:
-			t8 := m.fn921(v0, v1, v3+i32(200), v3+i32(80), v3+i32(160))
+			t8 := m.fn925(v0, v1, v3+i32(200), v3+i32(80), v3+i32(160))
 			mem = m.memory
 			v2 = t8
 		}
@@ -74124,7 +74411,7 @@ l1:
 	m.g0 = v3 + i32(208)
 	return v0
 }
-func (m *Module) fn921(v0, v1, v2, v3, v4 int32) int32 {
+func (m *Module) fn925(v0, v1, v2, v3, v4 int32) int32 {
 	var v5, v6, v7, v8, v9, v10, v11, v12, v13, v14, v15, v16, v17, v18, v19, v20, v21, v22, v23, v24, v25, v26, v27, v28, v29, v30, v31, v32 int32
 	var v33, v34 int64
 	var v35 float64
@@ -74169,55 +74456,55 @@ l7:
 							t22 := int32(load32(mem, uint64(uint32(v4))+4))
 							v1 = t22
 							if v1 != 0 {
-								m.fn922(v3+i32(8), v1, v2)
+								m.fn926(v3+i32(8), v1, v2)
 								mem = m.memory
 								{
 									t23 := int32(load32(mem, uint64(uint32(v4))+8))
 									v1 = t23
 									if v1 != 0 {
-										m.fn922(v3+i32(16), v1, v2)
+										m.fn926(v3+i32(16), v1, v2)
 										mem = m.memory
 										{
 											t24 := int32(load32(mem, uint64(uint32(v4))+12))
 											v1 = t24
 											if v1 != 0 {
-												m.fn922(v3+i32(24), v1, v2)
+												m.fn926(v3+i32(24), v1, v2)
 												mem = m.memory
 												{
 													t25 := int32(load32(mem, uint64(uint32(v4))+16))
 													v1 = t25
 													if v1 != 0 {
-														m.fn922(v3+i32(32), v1, v2)
+														m.fn926(v3+i32(32), v1, v2)
 														mem = m.memory
 														{
 															t26 := int32(load32(mem, uint64(uint32(v4))+20))
 															v1 = t26
 															if v1 != 0 {
-																m.fn922(v3+i32(40), v1, v2)
+																m.fn926(v3+i32(40), v1, v2)
 																mem = m.memory
 																{
 																	t27 := int32(load32(mem, uint64(uint32(v4))+24))
 																	v1 = t27
 																	if v1 != 0 {
-																		m.fn922(v3+i32(48), v1, v2)
+																		m.fn926(v3+i32(48), v1, v2)
 																		mem = m.memory
 																		{
 																			t28 := int32(load32(mem, uint64(uint32(v4))+28))
 																			v1 = t28
 																			if v1 != 0 {
-																				m.fn922(v3+i32(56), v1, v2)
+																				m.fn926(v3+i32(56), v1, v2)
 																				mem = m.memory
 																				{
 																					t29 := int32(load32(mem, uint64(uint32(v4))+32))
 																					v1 = t29
 																					if v1 != 0 {
-																						m.fn922(v3+i32(64), v1, v2)
+																						m.fn926(v3+i32(64), v1, v2)
 																						mem = m.memory
 																						{
 																							t30 := int32(load32(mem, uint64(uint32(v4))+36))
 																							v1 = t30
 																							if v1 != 0 {
-																								m.fn922(v3+i32(72), v1, v2)
+																								m.fn926(v3+i32(72), v1, v2)
 																								mem = m.memory
 																								v19 = i32(1)
 																								goto l21
@@ -74321,7 +74608,7 @@ l7:
 						if t5&i32(32) != 0 {
 							goto l6
 						}
-						_ = m.fn917(v21, v20, v0)
+						_ = m.fn921(v21, v20, v0)
 						mem = m.memory
 					}
 				l6:
@@ -74568,7 +74855,7 @@ l7:
 					goto l14
 				}
 				v1 = v1 + i32(1)
-				t44 := int32(mem[uint32(v20+v25*i32(58)+i32(53823))])
+				t44 := int32(mem[uint32(v20+v25*i32(58)+i32(54351))])
 				v20 = t44
 				if uint32(v20+i32(-1)) < uint32(i32(8)) {
 					goto l43
@@ -74583,7 +74870,7 @@ l7:
 			{
 				if v23 < i32(0) {
 					if v0 != 0 {
-						m.fn922(v5+i32(56), v20, v2)
+						m.fn926(v5+i32(56), v20, v2)
 						mem = m.memory
 						goto l48
 					}
@@ -74675,7 +74962,7 @@ l7:
 											if math.Abs(v35) < math.Float64frombits(0x7ff0000000000000) {
 												{
 													{
-														t151 := m.fn980(v35, v5+i32(108))
+														t151 := m.fn983(v35, v5+i32(108))
 														mem = m.memory
 														v35 = t151
 														v35 = float64(v35 + v35)
@@ -75290,7 +75577,7 @@ l7:
 														goto l163
 													}
 													v21 = v21 + (v13 - v25)
-													_ = m.fn945(v21, i32(48), v12+v25)
+													_ = m.fn949(v21, i32(48), v12+v25)
 													mem = m.memory
 												l163:
 													v28 = v21 + i32(-2)
@@ -75332,7 +75619,7 @@ l7:
 													if v21 != 0 {
 														p246 = t244
 													}
-													_ = m.fn945(t243, i32(32), p246)
+													_ = m.fn949(t243, i32(32), p246)
 													mem = m.memory
 													if v21 != 0 {
 														goto l165
@@ -75343,7 +75630,7 @@ l7:
 														if t248&i32(32) != 0 {
 															goto l166
 														}
-														_ = m.fn917(v5+i32(624), i32(256), v0)
+														_ = m.fn921(v5+i32(624), i32(256), v0)
 														mem = m.memory
 													}
 												l166:
@@ -75356,7 +75643,7 @@ l7:
 													if t250&i32(32) != 0 {
 														goto l164
 													}
-													_ = m.fn917(v5+i32(624), v20, v0)
+													_ = m.fn921(v5+i32(624), v20, v0)
 													mem = m.memory
 												}
 											l164:
@@ -75365,7 +75652,7 @@ l7:
 													if t252&i32(32) != 0 {
 														goto l168
 													}
-													_ = m.fn917(v38, v36, v0)
+													_ = m.fn921(v38, v36, v0)
 													mem = m.memory
 												}
 											l168:
@@ -75388,7 +75675,7 @@ l7:
 													if v21 != 0 {
 														p257 = t255
 													}
-													_ = m.fn945(t254, i32(48), p257)
+													_ = m.fn949(t254, i32(48), p257)
 													mem = m.memory
 													if v21 != 0 {
 														goto l170
@@ -75399,7 +75686,7 @@ l7:
 														if t259&i32(32) != 0 {
 															goto l171
 														}
-														_ = m.fn917(v5+i32(624), i32(256), v0)
+														_ = m.fn921(v5+i32(624), i32(256), v0)
 														mem = m.memory
 													}
 												l171:
@@ -75412,7 +75699,7 @@ l7:
 													if t261&i32(32) != 0 {
 														goto l169
 													}
-													_ = m.fn917(v5+i32(624), v20, v0)
+													_ = m.fn921(v5+i32(624), v20, v0)
 													mem = m.memory
 												}
 											l169:
@@ -75468,7 +75755,7 @@ l7:
 															goto l178
 														}
 														v21 = v21 + (v5 + i32(80)) - v22
-														_ = m.fn945(v21, i32(48), v22-(v5+i32(80)))
+														_ = m.fn949(v21, i32(48), v22-(v5+i32(80)))
 														mem = m.memory
 														goto l178
 													l177:
@@ -75483,7 +75770,7 @@ l7:
 															if t270&i32(32) != 0 {
 																goto l179
 															}
-															_ = m.fn917(v21, v11-v21, v0)
+															_ = m.fn921(v21, v11-v21, v0)
 															mem = m.memory
 														}
 													l179:
@@ -75499,7 +75786,7 @@ l7:
 															if t272&i32(32) != 0 {
 																goto l181
 															}
-															_ = m.fn917(i32(44760), i32(1), v0)
+															_ = m.fn921(i32(45178), i32(1), v0)
 															mem = m.memory
 														}
 													l181:
@@ -75553,7 +75840,7 @@ l7:
 															}
 														l186:
 															v21 = v21 + (v5 + i32(80)) - v22
-															_ = m.fn945(v21, i32(48), v22-(v5+i32(80)))
+															_ = m.fn949(v21, i32(48), v22-(v5+i32(80)))
 															mem = m.memory
 														l188:
 															{
@@ -75566,7 +75853,7 @@ l7:
 																if v23 < i32(9) {
 																	p281 = v23
 																}
-																_ = m.fn917(t282, p281, v0)
+																_ = m.fn921(t282, p281, v0)
 																mem = m.memory
 															}
 														l189:
@@ -75586,7 +75873,7 @@ l7:
 															}
 														}
 													l183:
-														m.fn923(v0, i32(48), v20+i32(9), i32(9), i32(0))
+														m.fn927(v0, i32(48), v20+i32(9), i32(9), i32(0))
 														mem = m.memory
 														goto l191
 													}
@@ -75644,7 +75931,7 @@ l7:
 															if uint32(v20) <= uint32(v5+i32(80)) {
 																goto l197
 															}
-															_ = m.fn945(v5+i32(80), i32(48), v20-(v5+i32(80)))
+															_ = m.fn949(v5+i32(80), i32(48), v20-(v5+i32(80)))
 															mem = m.memory
 															v20 = v5 + i32(80)
 															goto l197
@@ -75654,7 +75941,7 @@ l7:
 																if t292&i32(32) != 0 {
 																	goto l198
 																}
-																_ = m.fn917(v20, i32(1), v0)
+																_ = m.fn921(v20, i32(1), v0)
 																mem = m.memory
 															}
 														l198:
@@ -75670,7 +75957,7 @@ l7:
 															if t294&i32(32) != 0 {
 																goto l197
 															}
-															_ = m.fn917(i32(44760), i32(1), v0)
+															_ = m.fn921(i32(45178), i32(1), v0)
 															mem = m.memory
 														}
 													l197:
@@ -75685,7 +75972,7 @@ l7:
 															if v23 > v21 {
 																p297 = v21
 															}
-															_ = m.fn917(t298, p297, v0)
+															_ = m.fn921(t298, p297, v0)
 															mem = m.memory
 														}
 													l200:
@@ -75699,13 +75986,13 @@ l7:
 														}
 													}
 												l192:
-													m.fn923(v0, i32(48), v23+i32(18), i32(18), i32(0))
+													m.fn927(v0, i32(48), v23+i32(18), i32(18), i32(0))
 													mem = m.memory
 													t300 := int32(mem[uint32(v0)])
 													if t300&i32(32) != 0 {
 														goto l191
 													}
-													_ = m.fn917(v28, v6-v28, v0)
+													_ = m.fn921(v28, v6-v28, v0)
 													mem = m.memory
 												}
 											l191:
@@ -75728,7 +76015,7 @@ l7:
 													if v21 != 0 {
 														p305 = t303
 													}
-													_ = m.fn945(t302, i32(32), p305)
+													_ = m.fn949(t302, i32(32), p305)
 													mem = m.memory
 													if v21 != 0 {
 														goto l203
@@ -75739,7 +76026,7 @@ l7:
 														if t307&i32(32) != 0 {
 															goto l204
 														}
-														_ = m.fn917(v5+i32(624), i32(256), v0)
+														_ = m.fn921(v5+i32(624), i32(256), v0)
 														mem = m.memory
 													}
 												l204:
@@ -75752,7 +76039,7 @@ l7:
 													if t309&i32(32) != 0 {
 														goto l202
 													}
-													_ = m.fn917(v5+i32(624), v20, v0)
+													_ = m.fn921(v5+i32(624), v20, v0)
 													mem = m.memory
 												}
 											l202:
@@ -75783,7 +76070,7 @@ l7:
 												if v22 != 0 {
 													p128 = t126
 												}
-												_ = m.fn945(t125, i32(32), p128)
+												_ = m.fn949(t125, i32(32), p128)
 												mem = m.memory
 												if v22 != 0 {
 													goto l108
@@ -75794,7 +76081,7 @@ l7:
 													if t130&i32(32) != 0 {
 														goto l109
 													}
-													_ = m.fn917(v5+i32(624), i32(256), v0)
+													_ = m.fn921(v5+i32(624), i32(256), v0)
 													mem = m.memory
 												}
 											l109:
@@ -75807,7 +76094,7 @@ l7:
 												if t132&i32(32) != 0 {
 													goto l107
 												}
-												_ = m.fn917(v5+i32(624), v20, v0)
+												_ = m.fn921(v5+i32(624), v20, v0)
 												mem = m.memory
 											}
 										l107:
@@ -75817,7 +76104,7 @@ l7:
 												if v20&i32(32) != 0 {
 													goto l111
 												}
-												_ = m.fn917(v38, v36, v0)
+												_ = m.fn921(v38, v36, v0)
 												mem = m.memory
 												t136 := int32(load32(mem, uint32(v0)))
 												v20 = t136
@@ -75828,19 +76115,19 @@ l7:
 													goto l112
 												}
 												v20 = v31 & i32(32)
-												p137 := i32(37306)
+												p137 := i32(37724)
 												if v20 != 0 {
-													p137 = i32(28818)
+													p137 = i32(28965)
 												}
-												p138 := i32(38799)
+												p138 := i32(39217)
 												if v20 != 0 {
-													p138 = i32(30196)
+													p138 = i32(30473)
 												}
 												p139 := p138
 												if v35 != v35 {
 													p139 = p137
 												}
-												_ = m.fn917(p139, i32(3), v0)
+												_ = m.fn921(p139, i32(3), v0)
 												mem = m.memory
 											}
 										l112:
@@ -75863,7 +76150,7 @@ l7:
 												if v22 != 0 {
 													p144 = t142
 												}
-												_ = m.fn945(t141, i32(32), p144)
+												_ = m.fn949(t141, i32(32), p144)
 												mem = m.memory
 												if v22 != 0 {
 													goto l114
@@ -75874,7 +76161,7 @@ l7:
 													if t146&i32(32) != 0 {
 														goto l115
 													}
-													_ = m.fn917(v5+i32(624), i32(256), v0)
+													_ = m.fn921(v5+i32(624), i32(256), v0)
 													mem = m.memory
 												}
 											l115:
@@ -75887,7 +76174,7 @@ l7:
 												if t148&i32(32) != 0 {
 													goto l113
 												}
-												_ = m.fn917(v5+i32(624), v20, v0)
+												_ = m.fn921(v5+i32(624), v20, v0)
 												mem = m.memory
 											}
 										l113:
@@ -75918,8 +76205,8 @@ l7:
 										v20 = v17
 										goto l83
 									case 44:
-										t84 := int32(load32(mem, uint64(uint32(i32(0)))+58968))
-										t85 := m.fn887(t84)
+										t84 := int32(load32(mem, uint64(uint32(i32(0)))+58464))
+										t85 := m.fn891(t84)
 										mem = m.memory
 										v21 = t85
 										goto l84
@@ -75988,7 +76275,7 @@ l7:
 											l72:
 												{
 													v21 = v21 + i32(-1)
-													t60 := int32(mem[uint32(int32(v33)&i32(15)+i32(54352))])
+													t60 := int32(mem[uint32(int32(v33)&i32(15)+i32(54880))])
 													mem[uint32(v21)] = byte(t60 | v25)
 													var p61 int32
 													if uint64(v33) > uint64(i64(15)) {
@@ -76174,7 +76461,7 @@ l7:
 						l60:
 							t86 := int32(load32(mem, uint64(uint32(v5))+56))
 							v20 = t86
-							p87 := i32(45069)
+							p87 := i32(45487)
 							if v20 != 0 {
 								p87 = v20
 							}
@@ -76188,7 +76475,7 @@ l7:
 						if v24 < i32(0) {
 							p88 = i32(0x7fffffff)
 						}
-						t91 := m.fn960(t90, p88)
+						t91 := m.fn963(t90, p88)
 						mem = m.memory
 						v26 = t91
 						v20 = t89 + v26
@@ -76221,7 +76508,7 @@ l7:
 						goto l87
 					}
 					{
-						t96 := m.fn975(v5+i32(4), v22)
+						t96 := m.fn978(v5+i32(4), v22)
 						mem = m.memory
 						v22 = t96
 						var p97 int32
@@ -76273,7 +76560,7 @@ l7:
 					if v22 != 0 {
 						p102 = t100
 					}
-					_ = m.fn945(t99, i32(32), p102)
+					_ = m.fn949(t99, i32(32), p102)
 					mem = m.memory
 					if v22 != 0 {
 						goto l92
@@ -76284,7 +76571,7 @@ l7:
 						if t104&i32(32) != 0 {
 							goto l93
 						}
-						_ = m.fn917(v5+i32(112), i32(256), v0)
+						_ = m.fn921(v5+i32(112), i32(256), v0)
 						mem = m.memory
 					}
 				l93:
@@ -76297,7 +76584,7 @@ l7:
 					if t106&i32(32) != 0 {
 						goto l91
 					}
-					_ = m.fn917(v5+i32(112), v21, v0)
+					_ = m.fn921(v5+i32(112), v21, v0)
 					mem = m.memory
 				}
 			l91:
@@ -76312,7 +76599,7 @@ l7:
 					if v22 == 0 {
 						goto l95
 					}
-					t109 := m.fn975(v5+i32(4), v22)
+					t109 := m.fn978(v5+i32(4), v22)
 					mem = m.memory
 					v22 = t109
 					v21 = v22 + v21
@@ -76324,7 +76611,7 @@ l7:
 						if t110&i32(32) != 0 {
 							goto l96
 						}
-						_ = m.fn917(v5+i32(4), v22, v0)
+						_ = m.fn921(v5+i32(4), v22, v0)
 						mem = m.memory
 					}
 				l96:
@@ -76353,7 +76640,7 @@ l7:
 					if v22 != 0 {
 						p115 = t113
 					}
-					_ = m.fn945(t112, i32(32), p115)
+					_ = m.fn949(t112, i32(32), p115)
 					mem = m.memory
 					if v22 != 0 {
 						goto l99
@@ -76364,7 +76651,7 @@ l7:
 						if t117&i32(32) != 0 {
 							goto l100
 						}
-						_ = m.fn917(v5+i32(112), i32(256), v0)
+						_ = m.fn921(v5+i32(112), i32(256), v0)
 						mem = m.memory
 					}
 				l100:
@@ -76377,7 +76664,7 @@ l7:
 					if t119&i32(32) != 0 {
 						goto l98
 					}
-					_ = m.fn917(v5+i32(112), v21, v0)
+					_ = m.fn921(v5+i32(112), v21, v0)
 					mem = m.memory
 				}
 			l98:
@@ -76433,7 +76720,7 @@ l7:
 				if v30 != 0 {
 					p317 = t315
 				}
-				_ = m.fn945(t314, i32(32), p317)
+				_ = m.fn949(t314, i32(32), p317)
 				mem = m.memory
 				if v30 != 0 {
 					goto l208
@@ -76444,7 +76731,7 @@ l7:
 					if t319&i32(32) != 0 {
 						goto l209
 					}
-					_ = m.fn917(v5+i32(112), i32(256), v0)
+					_ = m.fn921(v5+i32(112), i32(256), v0)
 					mem = m.memory
 				}
 			l209:
@@ -76457,7 +76744,7 @@ l7:
 				if t321&i32(32) != 0 {
 					goto l207
 				}
-				_ = m.fn917(v5+i32(112), v22, v0)
+				_ = m.fn921(v5+i32(112), v22, v0)
 				mem = m.memory
 			}
 		l207:
@@ -76466,7 +76753,7 @@ l7:
 				if t323&i32(32) != 0 {
 					goto l211
 				}
-				_ = m.fn917(v32, v23, v0)
+				_ = m.fn921(v32, v23, v0)
 				mem = m.memory
 			}
 		l211:
@@ -76489,7 +76776,7 @@ l7:
 				if v23 != 0 {
 					p328 = t326
 				}
-				_ = m.fn945(t325, i32(48), p328)
+				_ = m.fn949(t325, i32(48), p328)
 				mem = m.memory
 				if v23 != 0 {
 					goto l213
@@ -76500,7 +76787,7 @@ l7:
 					if t330&i32(32) != 0 {
 						goto l214
 					}
-					_ = m.fn917(v5+i32(112), i32(256), v0)
+					_ = m.fn921(v5+i32(112), i32(256), v0)
 					mem = m.memory
 				}
 			l214:
@@ -76513,7 +76800,7 @@ l7:
 				if t332&i32(32) != 0 {
 					goto l212
 				}
-				_ = m.fn917(v5+i32(112), v22, v0)
+				_ = m.fn921(v5+i32(112), v22, v0)
 				mem = m.memory
 			}
 		l212:
@@ -76533,7 +76820,7 @@ l7:
 				if v26 != 0 {
 					p337 = t335
 				}
-				_ = m.fn945(t334, i32(48), p337)
+				_ = m.fn949(t334, i32(48), p337)
 				mem = m.memory
 				if v26 != 0 {
 					goto l217
@@ -76544,7 +76831,7 @@ l7:
 					if t339&i32(32) != 0 {
 						goto l218
 					}
-					_ = m.fn917(v5+i32(112), i32(256), v0)
+					_ = m.fn921(v5+i32(112), i32(256), v0)
 					mem = m.memory
 				}
 			l218:
@@ -76557,7 +76844,7 @@ l7:
 				if t341&i32(32) != 0 {
 					goto l216
 				}
-				_ = m.fn917(v5+i32(112), v22, v0)
+				_ = m.fn921(v5+i32(112), v22, v0)
 				mem = m.memory
 			}
 		l216:
@@ -76566,7 +76853,7 @@ l7:
 				if t343&i32(32) != 0 {
 					goto l220
 				}
-				_ = m.fn917(v21, v24, v0)
+				_ = m.fn921(v21, v24, v0)
 				mem = m.memory
 			}
 		l220:
@@ -76588,7 +76875,7 @@ l7:
 			if v22 != 0 {
 				p348 = t346
 			}
-			_ = m.fn945(t345, i32(32), p348)
+			_ = m.fn949(t345, i32(32), p348)
 			mem = m.memory
 			if v22 != 0 {
 				goto l221
@@ -76599,7 +76886,7 @@ l7:
 				if t350&i32(32) != 0 {
 					goto l222
 				}
-				_ = m.fn917(v5+i32(112), i32(256), v0)
+				_ = m.fn921(v5+i32(112), i32(256), v0)
 				mem = m.memory
 			}
 		l222:
@@ -76612,12 +76899,12 @@ l7:
 			if t352&i32(32) != 0 {
 				goto l7
 			}
-			_ = m.fn917(v5+i32(112), v21, v0)
+			_ = m.fn921(v5+i32(112), v21, v0)
 			mem = m.memory
 			goto l7
 		}
 	l14:
-		store32(mem, uint64(uint32(i32(0)))+58968, uint32(i32(28)))
+		store32(mem, uint64(uint32(i32(0)))+58464, uint32(i32(28)))
 		goto l90
 	l119:
 		v23 = v38 + v31<<26>>31&i32(9)
@@ -76728,7 +77015,7 @@ l7:
 		l234:
 			v21 = i32(-0x80000000)
 		l235:
-			t364 := int32(mem[uint32(v21+i32(54352))])
+			t364 := int32(mem[uint32(v21+i32(54880))])
 			mem[uint32(v20)] = byte(t364 | v22)
 			v35 = float64(float64(v35-float64(v21)) * float64(16))
 			v21 = v20 + i32(1)
@@ -76789,7 +77076,7 @@ l7:
 			if v24 != 0 {
 				p371 = t369
 			}
-			_ = m.fn945(t368, i32(32), p371)
+			_ = m.fn949(t368, i32(32), p371)
 			mem = m.memory
 			if v24 != 0 {
 				goto l240
@@ -76800,7 +77087,7 @@ l7:
 				if t373&i32(32) != 0 {
 					goto l241
 				}
-				_ = m.fn917(v5+i32(624), i32(256), v0)
+				_ = m.fn921(v5+i32(624), i32(256), v0)
 				mem = m.memory
 			}
 		l241:
@@ -76813,7 +77100,7 @@ l7:
 			if t375&i32(32) != 0 {
 				goto l239
 			}
-			_ = m.fn917(v5+i32(624), v20, v0)
+			_ = m.fn921(v5+i32(624), v20, v0)
 			mem = m.memory
 		}
 	l239:
@@ -76822,7 +77109,7 @@ l7:
 			if t377&i32(32) != 0 {
 				goto l243
 			}
-			_ = m.fn917(v23, v28, v0)
+			_ = m.fn921(v23, v28, v0)
 			mem = m.memory
 		}
 	l243:
@@ -76845,7 +77132,7 @@ l7:
 			if v24 != 0 {
 				p382 = t380
 			}
-			_ = m.fn945(t379, i32(48), p382)
+			_ = m.fn949(t379, i32(48), p382)
 			mem = m.memory
 			if v24 != 0 {
 				goto l245
@@ -76856,7 +77143,7 @@ l7:
 				if t384&i32(32) != 0 {
 					goto l246
 				}
-				_ = m.fn917(v5+i32(624), i32(256), v0)
+				_ = m.fn921(v5+i32(624), i32(256), v0)
 				mem = m.memory
 			}
 		l246:
@@ -76869,7 +77156,7 @@ l7:
 			if t386&i32(32) != 0 {
 				goto l244
 			}
-			_ = m.fn917(v5+i32(624), v20, v0)
+			_ = m.fn921(v5+i32(624), v20, v0)
 			mem = m.memory
 		}
 	l244:
@@ -76878,7 +77165,7 @@ l7:
 			if t388&i32(32) != 0 {
 				goto l248
 			}
-			_ = m.fn917(v5+i32(80), v22, v0)
+			_ = m.fn921(v5+i32(80), v22, v0)
 			mem = m.memory
 		}
 	l248:
@@ -76898,7 +77185,7 @@ l7:
 			if v22 != 0 {
 				p393 = t391
 			}
-			_ = m.fn945(t390, i32(48), p393)
+			_ = m.fn949(t390, i32(48), p393)
 			mem = m.memory
 			if v22 != 0 {
 				goto l250
@@ -76909,7 +77196,7 @@ l7:
 				if t395&i32(32) != 0 {
 					goto l251
 				}
-				_ = m.fn917(v5+i32(624), i32(256), v0)
+				_ = m.fn921(v5+i32(624), i32(256), v0)
 				mem = m.memory
 			}
 		l251:
@@ -76922,7 +77209,7 @@ l7:
 			if t397&i32(32) != 0 {
 				goto l249
 			}
-			_ = m.fn917(v5+i32(624), v20, v0)
+			_ = m.fn921(v5+i32(624), v20, v0)
 			mem = m.memory
 		}
 	l249:
@@ -76931,7 +77218,7 @@ l7:
 			if t399&i32(32) != 0 {
 				goto l253
 			}
-			_ = m.fn917(v29, v32, v0)
+			_ = m.fn921(v29, v32, v0)
 			mem = m.memory
 		}
 	l253:
@@ -76954,7 +77241,7 @@ l7:
 			if v22 != 0 {
 				p404 = t402
 			}
-			_ = m.fn945(t401, i32(32), p404)
+			_ = m.fn949(t401, i32(32), p404)
 			mem = m.memory
 			if v22 != 0 {
 				goto l255
@@ -76965,7 +77252,7 @@ l7:
 				if t406&i32(32) != 0 {
 					goto l256
 				}
-				_ = m.fn917(v5+i32(624), i32(256), v0)
+				_ = m.fn921(v5+i32(624), i32(256), v0)
 				mem = m.memory
 			}
 		l256:
@@ -76978,7 +77265,7 @@ l7:
 			if t408&i32(32) != 0 {
 				goto l254
 			}
-			_ = m.fn917(v5+i32(624), v20, v0)
+			_ = m.fn921(v5+i32(624), v20, v0)
 			mem = m.memory
 		}
 	l254:
@@ -76993,14 +77280,14 @@ l206:
 		goto l7
 	}
 l0:
-	store32(mem, uint64(uint32(i32(0)))+58968, uint32(i32(61)))
+	store32(mem, uint64(uint32(i32(0)))+58464, uint32(i32(61)))
 l90:
 	v19 = i32(-1)
 l21:
 	m.g0 = v5 + i32(880)
 	return v19
 }
-func (m *Module) fn922(v0, v1, v2 int32) {
+func (m *Module) fn926(v0, v1, v2 int32) {
 	mem := m.memory
 	switch v1 + i32(-9) {
 	case 1:
@@ -77132,7 +77419,7 @@ func (m *Module) fn922(v0, v1, v2 int32) {
 		store64(mem, uint32(v0), math.Float64bits(t47))
 		return
 	case 17:
-		m.fn924()
+		m.fn928()
 		mem = m.memory
 		panic("unreachable")
 	case 0:
@@ -77146,7 +77433,7 @@ func (m *Module) fn922(v0, v1, v2 int32) {
 	default:
 	}
 }
-func (m *Module) fn923(v0, v1, v2, v3, v4 int32) {
+func (m *Module) fn927(v0, v1, v2, v3, v4 int32) {
 	var v5 int32
 	t0 := m.g0
 	v5 = t0 - i32(256)
@@ -77171,7 +77458,7 @@ func (m *Module) fn923(v0, v1, v2, v3, v4 int32) {
 		if v4 != 0 {
 			p5 = t3
 		}
-		t6 := m.fn945(t1, t2, p5)
+		t6 := m.fn949(t1, t2, p5)
 		v3 = t6
 		if v4 != 0 {
 			goto l1
@@ -77182,7 +77469,7 @@ func (m *Module) fn923(v0, v1, v2, v3, v4 int32) {
 			if t7&i32(32) != 0 {
 				goto l2
 			}
-			_ = m.fn917(v3, i32(256), v0)
+			_ = m.fn921(v3, i32(256), v0)
 		}
 	l2:
 		v2 = v2 + i32(-256)
@@ -77194,17 +77481,17 @@ func (m *Module) fn923(v0, v1, v2, v3, v4 int32) {
 		if t9&i32(32) != 0 {
 			goto l0
 		}
-		_ = m.fn917(v3, v2, v0)
+		_ = m.fn921(v3, v2, v0)
 	}
 l0:
 	m.g0 = v5 + i32(256)
 }
-func (m *Module) fn924() {
-	_ = m.fn919(i32(47943), i32(55016))
-	fn869()
+func (m *Module) fn928() {
+	_ = m.fn923(i32(48361), i32(55544))
+	fn873()
 	panic("unreachable")
 }
-func (m *Module) fn925(v0, v1, v2, v3 int32) int32 {
+func (m *Module) fn929(v0, v1, v2, v3 int32) int32 {
 	var v4, v5 int32
 	t0 := m.g0
 	v4 = t0 - i32(128)
@@ -77224,7 +77511,7 @@ func (m *Module) fn925(v0, v1, v2, v3 int32) int32 {
 	}
 	v0 = p3
 	store32(mem, uint64(uint32(t4))+112, uint32(v0))
-	t5 := m.fn945(v4, i32(0), i32(112))
+	t5 := m.fn949(v4, i32(0), i32(112))
 	mem = m.memory
 	v4 = t5
 	store32(mem, uint64(uint32(v4))+64, uint32(i32(-1)))
@@ -77235,18 +77522,18 @@ func (m *Module) fn925(v0, v1, v2, v3 int32) int32 {
 		if v1 > i32(-1) {
 			goto l0
 		}
-		store32(mem, uint64(uint32(i32(0)))+58968, uint32(i32(61)))
+		store32(mem, uint64(uint32(i32(0)))+58464, uint32(i32(61)))
 		goto l1
 	l0:
 		mem[uint32(v0)] = byte(i32(0))
-		t6 := m.fn920(v4, v2, v3)
+		t6 := m.fn924(v4, v2, v3)
 		v5 = t6
 	}
 l1:
 	m.g0 = v4 + i32(128)
 	return v5
 }
-func (m *Module) fn926(v0, v1, v2 int32) int32 {
+func (m *Module) fn930(v0, v1, v2 int32) int32 {
 	var v3, v4, v5, v6 int32
 	mem := m.memory
 	{
@@ -77268,7 +77555,7 @@ func (m *Module) fn926(v0, v1, v2 int32) int32 {
 			goto l0
 		}
 		t6 := int32(load32(mem, uint32(v3)))
-		_ = m.fn940(t6, v5, v6)
+		_ = m.fn944(t6, v5, v6)
 		mem = m.memory
 		t8 := int32(load32(mem, uint32(v3)))
 		store32(mem, uint32(v3), uint32(t8+v6))
@@ -77289,7 +77576,7 @@ l0:
 		if v4 == 0 {
 			goto l1
 		}
-		_ = m.fn940(v6, v1, v4)
+		_ = m.fn944(v6, v1, v4)
 		mem = m.memory
 		t14 := int32(load32(mem, uint32(v3)))
 		t15 := v3
@@ -77307,11 +77594,11 @@ l1:
 	store32(mem, uint64(uint32(v0))+20, uint32(v3))
 	return v2
 }
-func (m *Module) fn927(v0, v1, v2 int32) int32 {
-	t0 := m.fn925(v0, i32(0x7fffffff), v1, v2)
+func (m *Module) fn931(v0, v1, v2 int32) int32 {
+	t0 := m.fn929(v0, i32(0x7fffffff), v1, v2)
 	return t0
 }
-func (m *Module) fn928(v0 int32, v1 int64) {
+func (m *Module) fn932(v0 int32, v1 int64) {
 	var v2, v3 int32
 	mem := m.memory
 	store64(mem, uint64(uint32(v0))+88, uint64(v1))
@@ -77332,7 +77619,7 @@ func (m *Module) fn928(v0 int32, v1 int64) {
 l0:
 	store32(mem, uint64(uint32(v0))+84, uint32(v3))
 }
-func (m *Module) fn929(v0 int32) int32 {
+func (m *Module) fn933(v0 int32) int32 {
 	var v1, v2 int32
 	var v3, v4 int64
 	var v5 int32
@@ -77356,7 +77643,7 @@ func (m *Module) fn929(v0 int32) int32 {
 			}
 		}
 	l0:
-		t5 := m.fn896(v0)
+		t5 := m.fn900(v0)
 		mem = m.memory
 		v2 = t5
 		if v2 > i32(-1) {
@@ -77402,7 +77689,7 @@ l1:
 	store64(mem, uint64(uint32(v0))+96, uint64(v3+int64(v2-v1)))
 	return i32(-1)
 }
-func (m *Module) fn930(v0, v1, v2 int32, v3 int64) int64 {
+func (m *Module) fn934(v0, v1, v2 int32, v3 int64) int64 {
 	var v4, v5, v6 int32
 	var v7, v8, v9 int64
 	var v10 int32
@@ -77437,7 +77724,7 @@ func (m *Module) fn930(v0, v1, v2 int32, v3 int64) int64 {
 							goto l2
 						}
 					l1:
-						t4 := m.fn929(v0)
+						t4 := m.fn933(v0)
 						mem = m.memory
 						v5 = t4
 					}
@@ -77462,7 +77749,7 @@ func (m *Module) fn930(v0, v1, v2 int32, v3 int64) int64 {
 						v5 = t6
 						t7 := int32(load32(mem, uint64(uint32(v0))+84))
 						if v5 == t7 {
-							t9 := m.fn929(v0)
+							t9 := m.fn933(v0)
 							mem = m.memory
 							v5 = t9
 							goto l7
@@ -77497,7 +77784,7 @@ func (m *Module) fn930(v0, v1, v2 int32, v3 int64) int64 {
 							goto l10
 						}
 					l9:
-						t13 := m.fn929(v0)
+						t13 := m.fn933(v0)
 						mem = m.memory
 						v5 = t13
 					}
@@ -77524,13 +77811,13 @@ func (m *Module) fn930(v0, v1, v2 int32, v3 int64) int64 {
 								goto l13
 							}
 						l12:
-							t17 := m.fn929(v0)
+							t17 := m.fn933(v0)
 							mem = m.memory
 							v5 = t17
 						}
 					l13:
 						v1 = i32(16)
-						t18 := int32(mem[uint32(v5+i32(54369))])
+						t18 := int32(mem[uint32(v5+i32(54897))])
 						if uint32(t18) < uint32(i32(16)) {
 							goto l14
 						}
@@ -77556,7 +77843,7 @@ func (m *Module) fn930(v0, v1, v2 int32, v3 int64) int64 {
 						}
 					l16:
 						v3 = i64(0)
-						m.fn928(v0, i64(0))
+						m.fn932(v0, i64(0))
 						mem = m.memory
 						goto l17
 					}
@@ -77566,7 +77853,7 @@ func (m *Module) fn930(v0, v1, v2 int32, v3 int64) int64 {
 						p22 = v1
 					}
 					v1 = p22
-					t23 := int32(mem[uint32(v5+i32(54369))])
+					t23 := int32(mem[uint32(v5+i32(54897))])
 					if uint32(v1) > uint32(t23) {
 						goto l18
 					}
@@ -77580,9 +77867,9 @@ func (m *Module) fn930(v0, v1, v2 int32, v3 int64) int64 {
 						store32(mem, uint64(uint32(v0))+4, uint32(t25+i32(-1)))
 					}
 				l19:
-					m.fn928(v0, i64(0))
+					m.fn932(v0, i64(0))
 					mem = m.memory
-					store32(mem, uint64(uint32(i32(0)))+58968, uint32(i32(28)))
+					store32(mem, uint64(uint32(i32(0)))+58464, uint32(i32(28)))
 					goto l17
 				}
 			l18:
@@ -77611,7 +77898,7 @@ func (m *Module) fn930(v0, v1, v2 int32, v3 int64) int64 {
 						goto l22
 					}
 				l21:
-					t29 := m.fn929(v0)
+					t29 := m.fn933(v0)
 					mem = m.memory
 					v5 = t29
 				}
@@ -77648,7 +77935,7 @@ func (m *Module) fn930(v0, v1, v2 int32, v3 int64) int64 {
 							goto l27
 						}
 					l26:
-						t33 := m.fn929(v0)
+						t33 := m.fn933(v0)
 						mem = m.memory
 						v5 = t33
 					}
@@ -77671,7 +77958,7 @@ func (m *Module) fn930(v0, v1, v2 int32, v3 int64) int64 {
 				v1 = i32(10)
 				goto l29
 			l0:
-				store32(mem, uint64(uint32(i32(0)))+58968, uint32(i32(28)))
+				store32(mem, uint64(uint32(i32(0)))+58464, uint32(i32(28)))
 				v3 = i64(0)
 				goto l17
 			l25:
@@ -77686,7 +77973,7 @@ func (m *Module) fn930(v0, v1, v2 int32, v3 int64) int64 {
 				}
 				v7 = i64(0)
 				{
-					t35 := int32(mem[uint32(v5+i32(54369))])
+					t35 := int32(mem[uint32(v5+i32(54897))])
 					t36 := v1
 					v10 = t35
 					if uint32(t36) <= uint32(v10) {
@@ -77709,14 +77996,14 @@ func (m *Module) fn930(v0, v1, v2 int32, v3 int64) int64 {
 							goto l34
 						}
 					l33:
-						t40 := m.fn929(v0)
+						t40 := m.fn933(v0)
 						mem = m.memory
 						v5 = t40
 					}
 				l34:
 					v2 = v10 + v2
 					{
-						t41 := int32(mem[uint32(v5+i32(54369))])
+						t41 := int32(mem[uint32(v5+i32(54897))])
 						t42 := v1
 						v10 = t41
 						if uint32(t42) <= uint32(v10) {
@@ -77756,19 +78043,19 @@ func (m *Module) fn930(v0, v1, v2 int32, v3 int64) int64 {
 							goto l38
 						}
 					l37:
-						t47 := m.fn929(v0)
+						t47 := m.fn933(v0)
 						mem = m.memory
 						v5 = t47
 					}
 				l38:
 					v7 = v9 + v11
-					t48 := int32(mem[uint32(v5+i32(54369))])
+					t48 := int32(mem[uint32(v5+i32(54897))])
 					t49 := v1
 					v10 = t48
 					if uint32(t49) <= uint32(v10) {
 						goto l29
 					}
-					m.fn982(v4, v8, i64(0), v7, i64(0))
+					m.fn985(v4, v8, i64(0), v7, i64(0))
 					mem = m.memory
 					t50 := int64(load64(mem, uint64(uint32(v4))+8))
 					if t50 != i64(0) {
@@ -77777,11 +78064,11 @@ func (m *Module) fn930(v0, v1, v2 int32, v3 int64) int64 {
 					goto l39
 				}
 			l31:
-				t51 := int32(int8(mem[uint32(int32(uint32(v1*i32(23))>>5)&i32(7)+i32(54625))]))
+				t51 := int32(int8(mem[uint32(int32(uint32(v1*i32(23))>>5)&i32(7)+i32(55153))]))
 				v12 = t51
 				v7 = i64(0)
 				{
-					t52 := int32(mem[uint32(v5+i32(54369))])
+					t52 := int32(mem[uint32(v5+i32(54897))])
 					t53 := v1
 					v2 = t52
 					if uint32(t53) <= uint32(v2) {
@@ -77804,14 +78091,14 @@ func (m *Module) fn930(v0, v1, v2 int32, v3 int64) int64 {
 							goto l42
 						}
 					l41:
-						t57 := m.fn929(v0)
+						t57 := m.fn933(v0)
 						mem = m.memory
 						v5 = t57
 					}
 				l42:
 					v10 = v2 | v10
 					{
-						t58 := int32(mem[uint32(v5+i32(54369))])
+						t58 := int32(mem[uint32(v5+i32(54897))])
 						t59 := v1
 						v2 = t58
 						if uint32(t59) <= uint32(v2) {
@@ -77851,13 +78138,13 @@ func (m *Module) fn930(v0, v1, v2 int32, v3 int64) int64 {
 							goto l46
 						}
 					l45:
-						t63 := m.fn929(v0)
+						t63 := m.fn933(v0)
 						mem = m.memory
 						v5 = t63
 					}
 				l46:
 					v7 = v7 | v8
-					t64 := int32(mem[uint32(v5+i32(54369))])
+					t64 := int32(mem[uint32(v5+i32(54897))])
 					t65 := v1
 					v2 = t64
 					if uint32(t65) <= uint32(v2) {
@@ -77869,7 +78156,7 @@ func (m *Module) fn930(v0, v1, v2 int32, v3 int64) int64 {
 				}
 			}
 		l29:
-			t66 := int32(mem[uint32(v5+i32(54369))])
+			t66 := int32(mem[uint32(v5+i32(54897))])
 			if uint32(v1) <= uint32(t66) {
 				goto l30
 			}
@@ -77889,17 +78176,17 @@ func (m *Module) fn930(v0, v1, v2 int32, v3 int64) int64 {
 						goto l49
 					}
 				l48:
-					t70 := m.fn929(v0)
+					t70 := m.fn933(v0)
 					mem = m.memory
 					v5 = t70
 				}
 			l49:
-				t71 := int32(mem[uint32(v5+i32(54369))])
+				t71 := int32(mem[uint32(v5+i32(54897))])
 				if uint32(v1) > uint32(t71) {
 					goto l50
 				}
 			}
-			store32(mem, uint64(uint32(i32(0)))+58968, uint32(i32(68)))
+			store32(mem, uint64(uint32(i32(0)))+58464, uint32(i32(68)))
 			p72 := i32(0)
 			if v3&i64(1) == 0 {
 				p72 = v6
@@ -77926,14 +78213,14 @@ func (m *Module) fn930(v0, v1, v2 int32, v3 int64) int64 {
 		if v6 != 0 {
 			goto l53
 		}
-		store32(mem, uint64(uint32(i32(0)))+58968, uint32(i32(68)))
+		store32(mem, uint64(uint32(i32(0)))+58464, uint32(i32(68)))
 		v3 = v3 + i64(-1)
 		goto l17
 	l53:
 		if uint64(v7) <= uint64(v3) {
 			goto l52
 		}
-		store32(mem, uint64(uint32(i32(0)))+58968, uint32(i32(68)))
+		store32(mem, uint64(uint32(i32(0)))+58464, uint32(i32(68)))
 		goto l17
 	l52:
 		t75 := v7
@@ -77944,7 +78231,7 @@ l17:
 	m.g0 = v4 + i32(16)
 	return v3
 }
-func (m *Module) fn931(v0, v1, v2 int32) float64 {
+func (m *Module) fn935(v0, v1, v2 int32) float64 {
 	var v3, v4, v5, v6 int32
 	var v7 float64
 	var v8, v9, v10, v11 int32
@@ -77988,7 +78275,7 @@ func (m *Module) fn931(v0, v1, v2 int32) float64 {
 					goto l4
 				}
 			l3:
-				t4 := m.fn929(v0)
+				t4 := m.fn933(v0)
 				mem = m.memory
 				v1 = t4
 			}
@@ -78013,7 +78300,7 @@ func (m *Module) fn931(v0, v1, v2 int32) float64 {
 				v1 = t6
 				t7 := int32(load32(mem, uint64(uint32(v0))+84))
 				if v1 == t7 {
-					t9 := m.fn929(v0)
+					t9 := m.fn933(v0)
 					mem = m.memory
 					v1 = t9
 					goto l9
@@ -78046,7 +78333,7 @@ func (m *Module) fn931(v0, v1, v2 int32) float64 {
 					goto l35
 				}
 			l34:
-				t47 := m.fn929(v0)
+				t47 := m.fn933(v0)
 				mem = m.memory
 				v1 = t47
 			}
@@ -78068,7 +78355,7 @@ func (m *Module) fn931(v0, v1, v2 int32) float64 {
 					goto l37
 				}
 			l36:
-				t51 := m.fn929(v0)
+				t51 := m.fn933(v0)
 				mem = m.memory
 				v1 = t51
 			}
@@ -78090,7 +78377,7 @@ func (m *Module) fn931(v0, v1, v2 int32) float64 {
 					goto l39
 				}
 			l38:
-				t55 := m.fn929(v0)
+				t55 := m.fn933(v0)
 				mem = m.memory
 				v1 = t55
 			}
@@ -78122,7 +78409,7 @@ func (m *Module) fn931(v0, v1, v2 int32) float64 {
 					goto l43
 				}
 			l42:
-				t61 := m.fn929(v0)
+				t61 := m.fn933(v0)
 				mem = m.memory
 				v1 = t61
 			}
@@ -78151,8 +78438,8 @@ func (m *Module) fn931(v0, v1, v2 int32) float64 {
 					}
 				l48:
 					if v2 == 0 {
-						store32(mem, uint64(uint32(i32(0)))+58968, uint32(i32(28)))
-						m.fn928(v0, i64(0))
+						store32(mem, uint64(uint32(i32(0)))+58464, uint32(i32(28)))
+						m.fn932(v0, i64(0))
 						mem = m.memory
 						goto l2
 					}
@@ -78239,7 +78526,7 @@ func (m *Module) fn931(v0, v1, v2 int32) float64 {
 				goto l12
 			}
 		l11:
-			t13 := m.fn929(v0)
+			t13 := m.fn933(v0)
 			mem = m.memory
 			v1 = t13
 		}
@@ -78261,7 +78548,7 @@ func (m *Module) fn931(v0, v1, v2 int32) float64 {
 				goto l15
 			}
 		l14:
-			t17 := m.fn929(v0)
+			t17 := m.fn933(v0)
 			mem = m.memory
 			v1 = t17
 		}
@@ -78283,7 +78570,7 @@ func (m *Module) fn931(v0, v1, v2 int32) float64 {
 				goto l17
 			}
 		l16:
-			t21 := m.fn929(v0)
+			t21 := m.fn933(v0)
 			mem = m.memory
 			v10 = t21
 		}
@@ -78308,7 +78595,7 @@ func (m *Module) fn931(v0, v1, v2 int32) float64 {
 					goto l20
 				}
 			l19:
-				t25 := m.fn929(v0)
+				t25 := m.fn933(v0)
 				mem = m.memory
 				v11 = t25
 			}
@@ -78331,7 +78618,7 @@ func (m *Module) fn931(v0, v1, v2 int32) float64 {
 					goto l23
 				}
 			l22:
-				t29 := m.fn929(v0)
+				t29 := m.fn933(v0)
 				mem = m.memory
 				v11 = t29
 			}
@@ -78354,7 +78641,7 @@ func (m *Module) fn931(v0, v1, v2 int32) float64 {
 					goto l25
 				}
 			l24:
-				t33 := m.fn929(v0)
+				t33 := m.fn933(v0)
 				mem = m.memory
 				v11 = t33
 			}
@@ -78377,7 +78664,7 @@ func (m *Module) fn931(v0, v1, v2 int32) float64 {
 					goto l27
 				}
 			l26:
-				t37 := m.fn929(v0)
+				t37 := m.fn933(v0)
 				mem = m.memory
 				v11 = t37
 			}
@@ -78459,8 +78746,8 @@ func (m *Module) fn931(v0, v1, v2 int32) float64 {
 			store32(mem, uint32(v8), uint32(t70+i32(-1)))
 		}
 	l58:
-		store32(mem, uint64(uint32(i32(0)))+58968, uint32(i32(28)))
-		m.fn928(v0, i64(0))
+		store32(mem, uint64(uint32(i32(0)))+58464, uint32(i32(28)))
+		m.fn932(v0, i64(0))
 		mem = m.memory
 		goto l2
 	l33:
@@ -78482,7 +78769,7 @@ func (m *Module) fn931(v0, v1, v2 int32) float64 {
 					goto l61
 				}
 			l60:
-				t74 := m.fn929(v0)
+				t74 := m.fn933(v0)
 				mem = m.memory
 				v10 = t74
 			}
@@ -78491,7 +78778,7 @@ func (m *Module) fn931(v0, v1, v2 int32) float64 {
 				if v10&i32(-33) != i32(88) {
 					goto l62
 				}
-				t75 := m.fn932(v0, v5, v4, v9, v2)
+				t75 := m.fn936(v0, v5, v4, v9, v2)
 				mem = m.memory
 				v7 = t75
 				goto l2
@@ -78515,7 +78802,7 @@ func (m *Module) fn931(v0, v1, v2 int32) float64 {
 			t79 := int32(load32(mem, uint64(uint32(v0))+84))
 			if v1 == t79 {
 				v13 = i32(1)
-				t81 := m.fn929(v0)
+				t81 := m.fn933(v0)
 				mem = m.memory
 				v1 = t81
 				goto l67
@@ -78547,7 +78834,7 @@ func (m *Module) fn931(v0, v1, v2 int32) float64 {
 				goto l69
 			}
 		l68:
-			t85 := m.fn929(v0)
+			t85 := m.fn933(v0)
 			mem = m.memory
 			v1 = t85
 		}
@@ -78575,7 +78862,7 @@ func (m *Module) fn931(v0, v1, v2 int32) float64 {
 				goto l72
 			}
 		l71:
-			t89 := m.fn929(v0)
+			t89 := m.fn933(v0)
 			mem = m.memory
 			v1 = t89
 		}
@@ -78697,7 +78984,7 @@ func (m *Module) fn931(v0, v1, v2 int32) float64 {
 							goto l83
 						}
 					l82:
-						t102 := m.fn929(v0)
+						t102 := m.fn933(v0)
 						mem = m.memory
 						v1 = t102
 					}
@@ -78728,14 +79015,14 @@ func (m *Module) fn931(v0, v1, v2 int32) float64 {
 					goto l85
 				}
 				{
-					t105 := m.fn933(v0, v2)
+					t105 := m.fn937(v0, v2)
 					mem = m.memory
 					v22 = t105
 					if v22 != i64(-0x8000000000000000) {
 						goto l86
 					}
 					if v2 == 0 {
-						m.fn928(v0, i64(0))
+						m.fn932(v0, i64(0))
 						mem = m.memory
 						v7 = float64(0)
 						goto l2
@@ -78778,8 +79065,8 @@ func (m *Module) fn931(v0, v1, v2 int32) float64 {
 			goto l89
 		}
 	l88:
-		store32(mem, uint64(uint32(i32(0)))+58968, uint32(i32(28)))
-		m.fn928(v0, i64(0))
+		store32(mem, uint64(uint32(i32(0)))+58464, uint32(i32(28)))
+		m.fn932(v0, i64(0))
 		mem = m.memory
 		v7 = float64(0)
 		goto l2
@@ -78816,14 +79103,14 @@ func (m *Module) fn931(v0, v1, v2 int32) float64 {
 		if v12 <= int64(uint32(v4/i32(-2))) {
 			goto l93
 		}
-		store32(mem, uint64(uint32(i32(0)))+58968, uint32(i32(68)))
+		store32(mem, uint64(uint32(i32(0)))+58464, uint32(i32(68)))
 		v7 = float64(float64(float64(v9)*float64(0x1.fffffffffffffp+1023)) * float64(0x1.fffffffffffffp+1023))
 		goto l2
 	l93:
 		if v12 >= int64(v4+i32(-106)) {
 			goto l94
 		}
-		store32(mem, uint64(uint32(i32(0)))+58968, uint32(i32(68)))
+		store32(mem, uint64(uint32(i32(0)))+58464, uint32(i32(68)))
 		v7 = float64(float64(float64(v9)*float64(0x1p-1022)) * float64(0x1p-1022))
 		goto l2
 	l94:
@@ -78892,12 +79179,12 @@ func (m *Module) fn931(v0, v1, v2 int32) float64 {
 						goto l102
 					}
 				l105:
-					t119 := int32(load32(mem, uint32(v16<<2+i32(54600))))
+					t119 := int32(load32(mem, uint32(v16<<2+i32(55128))))
 					v7 = float64(float64(float64(v9)*float64(uint32(v0))) * float64(t119))
 					goto l2
 				}
 				t116 := int32(load32(mem, uint32(v3)))
-				t117 := int32(load32(mem, uint32((i32(8)-v16)<<2+i32(54640))))
+				t117 := int32(load32(mem, uint32((i32(8)-v16)<<2+i32(55168))))
 				v7 = float64(float64(float64(v9)*float64(uint32(t116))) / float64(t117))
 				goto l2
 			}
@@ -78945,7 +79232,7 @@ func (m *Module) fn931(v0, v1, v2 int32) float64 {
 				v1 = i32(0)
 				goto l110
 			l109:
-				t124 := int32(load32(mem, uint32((i32(8)-v21)<<2+i32(54640))))
+				t124 := int32(load32(mem, uint32((i32(8)-v21)<<2+i32(55168))))
 				v6 = t124
 				t125 := i32_div_s(i32(1000000000), v6)
 				v17 = t125
@@ -79239,12 +79526,12 @@ func (m *Module) fn931(v0, v1, v2 int32) float64 {
 				goto l132
 			}
 		l131:
-			t170 := fn981(float64(1), i32(105)-v8)
+			t170 := fn984(float64(1), i32(105)-v8)
 			mem = m.memory
 			v25 = math.Copysign(t170, v24)
-			t171 := fn981(float64(1), i32(53)-v8)
+			t171 := fn984(float64(1), i32(53)-v8)
 			mem = m.memory
-			t172 := fn979(v24, t171)
+			t172 := fn982(v24, t171)
 			mem = m.memory
 			t173 := v25
 			t174 := v24
@@ -79289,7 +79576,7 @@ func (m *Module) fn931(v0, v1, v2 int32) float64 {
 		l138:
 			v7 = float64(float64(v23*float64(0.75)) + v7)
 		l136:
-			t176 := fn979(v7, float64(1))
+			t176 := fn982(v7, float64(1))
 			mem = m.memory
 			t178 := v7
 			p177 := float64(v7 + float64(1))
@@ -79345,17 +79632,17 @@ func (m *Module) fn931(v0, v1, v2 int32) float64 {
 				}
 			}
 		l141:
-			store32(mem, uint64(uint32(i32(0)))+58968, uint32(i32(68)))
+			store32(mem, uint64(uint32(i32(0)))+58464, uint32(i32(68)))
 		}
 	l140:
-		t187 := fn981(v24, v0)
+		t187 := fn984(v24, v0)
 		v7 = t187
 	}
 l2:
 	m.g0 = v3 + i32(512)
 	return v7
 }
-func (m *Module) fn932(v0, v1, v2, v3, v4 int32) float64 {
+func (m *Module) fn936(v0, v1, v2, v3, v4 int32) float64 {
 	var v5, v6 int32
 	var v7 int64
 	var v8 int32
@@ -79379,7 +79666,7 @@ func (m *Module) fn932(v0, v1, v2, v3, v4 int32) float64 {
 			goto l1
 		}
 	l0:
-		t3 := m.fn929(v0)
+		t3 := m.fn933(v0)
 		mem = m.memory
 		v5 = t3
 	}
@@ -79392,7 +79679,7 @@ l6:
 		t5 := int32(load32(mem, uint64(uint32(v0))+84))
 		if v5 == t5 {
 			v6 = i32(1)
-			t7 := m.fn929(v0)
+			t7 := m.fn933(v0)
 			mem = m.memory
 			v5 = t7
 			goto l6
@@ -79424,7 +79711,7 @@ l3:
 			goto l8
 		}
 	l7:
-		t11 := m.fn929(v0)
+		t11 := m.fn933(v0)
 		mem = m.memory
 		v5 = t11
 	}
@@ -79450,7 +79737,7 @@ l12:
 			goto l11
 		}
 	l10:
-		t15 := m.fn929(v0)
+		t15 := m.fn933(v0)
 		mem = m.memory
 		v5 = t15
 	}
@@ -79545,7 +79832,7 @@ l17:
 		v5 = t24
 		t25 := int32(load32(mem, uint64(uint32(v0))+84))
 		if v5 == t25 {
-			t27 := m.fn929(v0)
+			t27 := m.fn933(v0)
 			mem = m.memory
 			v5 = t27
 			goto l22
@@ -79595,7 +79882,7 @@ l15:
 					if v5&i32(-33) != i32(80) {
 						goto l32
 					}
-					t31 := m.fn933(v0, v4)
+					t31 := m.fn937(v0, v4)
 					mem = m.memory
 					v17 = t31
 					if v17 != i64(-0x8000000000000000) {
@@ -79603,7 +79890,7 @@ l15:
 					}
 					{
 						if v4 == 0 {
-							m.fn928(v0, i64(0))
+							m.fn932(v0, i64(0))
 							mem = m.memory
 							return float64(0)
 						}
@@ -79636,7 +79923,7 @@ l15:
 			v9 = p35<<2 + v17 + i64(-32)
 			if v9 <= int64(uint32(i32(0)-v2)) {
 				if v9 < int64(v2+i32(-106)) {
-					store32(mem, uint64(uint32(i32(0)))+58968, uint32(i32(68)))
+					store32(mem, uint64(uint32(i32(0)))+58464, uint32(i32(68)))
 					return float64(float64(float64(v3)*float64(0x1p-1022)) * float64(0x1p-1022))
 				}
 				if v12 < i32(0) {
@@ -79685,7 +79972,7 @@ l15:
 						goto l43
 					}
 				l42:
-					t43 := fn981(float64(1), i32(84)-v5)
+					t43 := fn984(float64(1), i32(84)-v5)
 					mem = m.memory
 					v10 = float64(v3)
 					v18 = math.Copysign(t43, v10)
@@ -79716,14 +80003,14 @@ l15:
 					if v11 != float64(0) {
 						goto l44
 					}
-					store32(mem, uint64(uint32(i32(0)))+58968, uint32(i32(68)))
+					store32(mem, uint64(uint32(i32(0)))+58464, uint32(i32(68)))
 				}
 			l44:
-				t51 := fn981(v11, int32(v9))
+				t51 := fn984(v11, int32(v9))
 				mem = m.memory
 				return t51
 			}
-			store32(mem, uint64(uint32(i32(0)))+58968, uint32(i32(68)))
+			store32(mem, uint64(uint32(i32(0)))+58464, uint32(i32(68)))
 			return float64(float64(float64(v3)*float64(0x1.fffffffffffffp+1023)) * float64(0x1.fffffffffffffp+1023))
 		}
 		return float64(float64(v3) * float64(0))
@@ -79752,12 +80039,12 @@ l24:
 		goto l26
 	}
 l25:
-	m.fn928(v0, i64(0))
+	m.fn932(v0, i64(0))
 	mem = m.memory
 l26:
 	return float64(float64(v3) * float64(0))
 }
-func (m *Module) fn933(v0, v1 int32) int64 {
+func (m *Module) fn937(v0, v1 int32) int64 {
 	var v2, v3, v4, v5 int32
 	var v6 int64
 	mem := m.memory
@@ -79775,7 +80062,7 @@ func (m *Module) fn933(v0, v1 int32) int64 {
 			goto l1
 		}
 	l0:
-		t3 := m.fn929(v0)
+		t3 := m.fn933(v0)
 		mem = m.memory
 		v3 = t3
 	}
@@ -79798,7 +80085,7 @@ l1:
 						goto l5
 					}
 				l4:
-					t7 := m.fn929(v0)
+					t7 := m.fn933(v0)
 					mem = m.memory
 					v2 = t7
 				}
@@ -79854,7 +80141,7 @@ l1:
 					goto l10
 				}
 			l9:
-				t14 := m.fn929(v0)
+				t14 := m.fn933(v0)
 				mem = m.memory
 				v2 = t14
 			}
@@ -79889,7 +80176,7 @@ l1:
 					goto l15
 				}
 			l14:
-				t18 := m.fn929(v0)
+				t18 := m.fn933(v0)
 				mem = m.memory
 				v2 = t18
 			}
@@ -79921,7 +80208,7 @@ l1:
 					goto l19
 				}
 			l18:
-				t22 := m.fn929(v0)
+				t22 := m.fn933(v0)
 				mem = m.memory
 				v2 = t22
 			}
@@ -79959,7 +80246,7 @@ l1:
 l22:
 	return v6
 }
-func (m *Module) fn934(v0, v1, v2 int32) int32 {
+func (m *Module) fn938(v0, v1, v2 int32) int32 {
 	var v3, v4, v5, v6, v7, v8 int32
 	var v9 int64
 	var v10, v11, v12, v13, v14, v15, v16, v17, v18 int32
@@ -79975,7 +80262,7 @@ func (m *Module) fn934(v0, v1, v2 int32) int32 {
 		if t1 != 0 {
 			goto l0
 		}
-		_ = m.fn895(v0)
+		_ = m.fn899(v0)
 		mem = m.memory
 		t3 := int32(load32(mem, uint64(uint32(v0))+4))
 		if t3 != 0 {
@@ -80027,7 +80314,7 @@ l118:
 						goto l6
 					}
 				}
-				m.fn928(v0, i64(0))
+				m.fn932(v0, i64(0))
 				mem = m.memory
 				v10 = v11 + i32(-2)
 			l9:
@@ -80045,7 +80332,7 @@ l118:
 						goto l8
 					}
 				l7:
-					t9 := m.fn929(v0)
+					t9 := m.fn933(v0)
 					mem = m.memory
 					v5 = t9
 				}
@@ -80093,7 +80380,7 @@ l118:
 					}
 				}
 			l12:
-				m.fn928(v0, i64(0))
+				m.fn932(v0, i64(0))
 				mem = m.memory
 				{
 					{
@@ -80116,7 +80403,7 @@ l118:
 								goto l17
 							}
 						l16:
-							t20 := m.fn929(v0)
+							t20 := m.fn933(v0)
 							mem = m.memory
 							v5 = t20
 						}
@@ -80144,7 +80431,7 @@ l118:
 						goto l19
 					}
 				l20:
-					t24 := m.fn929(v0)
+					t24 := m.fn933(v0)
 					mem = m.memory
 					v5 = t24
 				}
@@ -80359,7 +80646,7 @@ l118:
 						goto l11
 					}
 				default:
-					m.fn928(v0, i64(0))
+					m.fn932(v0, i64(0))
 					mem = m.memory
 				l47:
 					{
@@ -80376,7 +80663,7 @@ l118:
 							goto l46
 						}
 					l45:
-						t62 := m.fn929(v0)
+						t62 := m.fn933(v0)
 						mem = m.memory
 						v5 = t62
 					}
@@ -80407,7 +80694,7 @@ l118:
 		l37:
 			t68 := v0
 			v19 = int64(v11)
-			m.fn928(t68, v19)
+			m.fn932(t68, v19)
 			mem = m.memory
 			{
 				{
@@ -80421,7 +80708,7 @@ l118:
 					goto l50
 				}
 			l49:
-				t71 := m.fn929(v0)
+				t71 := m.fn933(v0)
 				mem = m.memory
 				if t71 < i32(0) {
 					goto l51
@@ -80442,7 +80729,7 @@ l118:
 				{
 					switch v14 + i32(-65) {
 					case 0, 4, 5, 6, 32, 36, 37, 38:
-						t89 := m.fn931(v0, v18, i32(0))
+						t89 := m.fn935(v0, v18, i32(0))
 						mem = m.memory
 						v20 = t89
 						{
@@ -80463,7 +80750,7 @@ l118:
 									store64(mem, uint32(v12), math.Float64bits(v20))
 									goto l54
 								case 2:
-									m.fn935()
+									m.fn939()
 									mem = m.memory
 									panic("unreachable")
 								}
@@ -80484,7 +80771,7 @@ l118:
 								p77 = 1
 							}
 							v1 = p77
-							_ = m.fn945(t76, v1, i32(257))
+							_ = m.fn949(t76, v1, i32(257))
 							mem = m.memory
 							mem[uint64(uint32(v3))+16] = byte(i32(0))
 							p79 := v10 + i32(1)
@@ -80522,7 +80809,7 @@ l118:
 							v1 = i32(0)
 							goto l80
 						}
-						_ = m.fn945(v3+i32(16), i32(255), i32(257))
+						_ = m.fn949(v3+i32(16), i32(255), i32(257))
 						mem = m.memory
 						mem[uint64(uint32(v3))+16] = byte(i32(0))
 						if v14 != i32(115) {
@@ -80542,7 +80829,7 @@ l118:
 						v5 = i32(0)
 					}
 				l55:
-					t85 := m.fn930(v0, v5, i32(0), i64(-1))
+					t85 := m.fn934(v0, v5, i32(0), i64(-1))
 					mem = m.memory
 					v19 = t85
 					{
@@ -80673,7 +80960,7 @@ l118:
 						if v13 == 0 {
 							goto l87
 						}
-						t102 := m.fn849(v11 << 2)
+						t102 := m.fn853(v11 << 2)
 						mem = m.memory
 						v1 = t102
 						if v1 == 0 {
@@ -80707,14 +80994,14 @@ l118:
 									goto l90
 								}
 							l89:
-								t107 := m.fn929(v0)
+								t107 := m.fn933(v0)
 								mem = m.memory
 								v1 = t107
 							}
 						l90:
 							t108 := int32(mem[uint32(v1+(v3+i32(16))+i32(1))])
 							if t108 == 0 {
-								t115 := m.fn973(v3 + i32(288))
+								t115 := m.fn976(v3 + i32(288))
 								mem = m.memory
 								if t115 == 0 {
 									goto l93
@@ -80723,7 +81010,7 @@ l118:
 								goto l96
 							}
 							mem[uint64(uint32(v3))+11] = byte(v1)
-							t109 := m.fn972(v3+i32(12), v3+i32(11), i32(1), v3+i32(288))
+							t109 := m.fn975(v3+i32(12), v3+i32(11), i32(1), v3+i32(288))
 							mem = m.memory
 							v1 = t109
 							if v1 == i32(-2) {
@@ -80752,7 +81039,7 @@ l118:
 						}
 						t113 := v16
 						v11 = v11<<1 | i32(1)
-						t114 := m.fn854(t113, v11<<2)
+						t114 := m.fn858(t113, v11<<2)
 						mem = m.memory
 						v1 = t114
 						if v1 != 0 {
@@ -80768,7 +81055,7 @@ l118:
 					if v13 == 0 {
 						goto l97
 					}
-					t116 := m.fn849(v11)
+					t116 := m.fn853(v11)
 					mem = m.memory
 					v1 = t116
 					if v1 == 0 {
@@ -80794,7 +81081,7 @@ l118:
 									goto l99
 								}
 							l98:
-								t120 := m.fn929(v0)
+								t120 := m.fn933(v0)
 								mem = m.memory
 								v1 = t120
 							}
@@ -80819,7 +81106,7 @@ l118:
 						v16 = i32(0)
 						t123 := v15
 						v11 = v11<<1 | i32(1)
-						t124 := m.fn854(t123, v11)
+						t124 := m.fn858(t123, v11)
 						mem = m.memory
 						v1 = t124
 						if v1 != 0 {
@@ -80848,7 +81135,7 @@ l118:
 						goto l105
 					}
 				l104:
-					t128 := m.fn929(v0)
+					t128 := m.fn933(v0)
 					mem = m.memory
 					v1 = t128
 				}
@@ -80880,7 +81167,7 @@ l118:
 							goto l109
 						}
 					l108:
-						t133 := m.fn929(v0)
+						t133 := m.fn933(v0)
 						mem = m.memory
 						v5 = t133
 					}
@@ -80993,34 +81280,34 @@ l68:
 	if v4 == 0 {
 		goto l3
 	}
-	m.fn851(v15)
-	m.fn851(v16)
+	m.fn855(v15)
+	m.fn855(v16)
 l3:
 	m.g0 = v3 + i32(304)
 	return v6
 }
-func (m *Module) fn935() {
-	_ = m.fn919(i32(47943), i32(55016))
-	fn869()
+func (m *Module) fn939() {
+	_ = m.fn923(i32(48361), i32(55544))
+	fn873()
 	panic("unreachable")
 }
-func (m *Module) fn936(v0, v1, v2 int32) int32 {
+func (m *Module) fn940(v0, v1, v2 int32) int32 {
 	var v3 int32
 	t0 := m.g0
 	v3 = t0 - i32(112)
 	m.g0 = v3
-	t1 := m.fn945(v3, i32(0), i32(112))
+	t1 := m.fn949(v3, i32(0), i32(112))
 	v3 = t1
 	mem := m.memory
 	store32(mem, uint64(uint32(v3))+68, uint32(v0))
 	store32(mem, uint64(uint32(v3))+40, uint32(v0))
 	store32(mem, uint64(uint32(v3))+28, uint32(i32(151)))
-	t2 := m.fn934(v3, v1, v2)
+	t2 := m.fn938(v3, v1, v2)
 	v0 = t2
 	m.g0 = v3 + i32(112)
 	return v0
 }
-func (m *Module) fn937(v0, v1, v2 int32) int32 {
+func (m *Module) fn941(v0, v1, v2 int32) int32 {
 	var v3, v4, v5 int32
 	mem := m.memory
 	t0 := int32(load32(mem, uint64(uint32(v0))+68))
@@ -81029,7 +81316,7 @@ func (m *Module) fn937(v0, v1, v2 int32) int32 {
 	t2 := v3
 	t3 := v3
 	v4 = v2 + i32(256)
-	t4 := m.fn938(t3, i32(0), v4)
+	t4 := m.fn942(t3, i32(0), v4)
 	mem = m.memory
 	v5 = t4
 	p5 := v4
@@ -81042,7 +81329,7 @@ func (m *Module) fn937(v0, v1, v2 int32) int32 {
 		p6 = v4
 	}
 	v2 = p6
-	_ = m.fn940(t1, t2, v2)
+	_ = m.fn944(t1, t2, v2)
 	mem = m.memory
 	t8 := v0
 	v4 = v3 + v4
@@ -81051,7 +81338,7 @@ func (m *Module) fn937(v0, v1, v2 int32) int32 {
 	store32(mem, uint64(uint32(v0))+4, uint32(v3+v2))
 	return v2
 }
-func (m *Module) fn938(v0, v1, v2 int32) int32 {
+func (m *Module) fn942(v0, v1, v2 int32) int32 {
 	var v3, v4, v5 int32
 	var p0 int32
 	if v2 != i32(0) {
@@ -81185,7 +81472,7 @@ l7:
 l4:
 	return i32(0)
 }
-func (m *Module) fn939(v0, v1, v2 int32) int32 {
+func (m *Module) fn943(v0, v1, v2 int32) int32 {
 	var v3, v4, v5 int32
 	v3 = i32(0)
 	mem := m.memory
@@ -81215,7 +81502,7 @@ l1:
 l0:
 	return v3
 }
-func (m *Module) fn940(v0, v1, v2 int32) int32 {
+func (m *Module) fn944(v0, v1, v2 int32) int32 {
 	var v3, v4, v5, v6, v7, v8 int32
 	mem := m.memory
 	{
@@ -81528,7 +81815,7 @@ l1:
 l11:
 	return v0
 }
-func (m *Module) fn941(v0, v1, v2, v3 int32) int32 {
+func (m *Module) fn945(v0, v1, v2, v3 int32) int32 {
 	var v4, v5, v6 int32
 	if v3 != 0 {
 		v4 = i32(0)
@@ -81540,7 +81827,7 @@ func (m *Module) fn941(v0, v1, v2, v3 int32) int32 {
 			t0 := int32(mem[uint32(v2)])
 			t1 := v0
 			v5 = t0
-			t2 := m.fn938(t1, v5, v1)
+			t2 := m.fn942(t1, v5, v1)
 			mem = m.memory
 			v6 = t2
 			if v3 != i32(1) {
@@ -81559,7 +81846,7 @@ func (m *Module) fn941(v0, v1, v2, v3 int32) int32 {
 			}
 			switch v3 + i32(-2) {
 			case 0:
-				t3 := m.fn942(v6, v0, v2)
+				t3 := m.fn946(v6, v0, v2)
 				mem = m.memory
 				return t3
 			case 1:
@@ -81627,7 +81914,7 @@ func (m *Module) fn941(v0, v1, v2, v3 int32) int32 {
 				}
 				return p16
 			default:
-				t17 := m.fn943(v6, v6+v0, v2, v3)
+				t17 := m.fn947(v6, v6+v0, v2, v3)
 				v4 = t17
 			}
 		}
@@ -81636,7 +81923,7 @@ func (m *Module) fn941(v0, v1, v2, v3 int32) int32 {
 	}
 	return v0
 }
-func (m *Module) fn942(v0, v1, v2 int32) int32 {
+func (m *Module) fn946(v0, v1, v2 int32) int32 {
 	var v3, v4, v5 int32
 	mem := m.memory
 	t0 := int32(load16(mem, uint32(v0)))
@@ -81674,7 +81961,7 @@ func (m *Module) fn942(v0, v1, v2 int32) int32 {
 l1:
 	return v2
 }
-func (m *Module) fn943(v0, v1, v2, v3 int32) int32 {
+func (m *Module) fn947(v0, v1, v2, v3 int32) int32 {
 	var v4, v5, v6, v7, v8, v9, v10, v11, v12, v13, v14, v15, v16 int32
 	t0 := m.g0
 	v4 = t0 - i32(1056)
@@ -81855,7 +82142,7 @@ l1:
 		}
 		v6 = p23
 		v12 = v6 + i32(1)
-		t25 := m.fn939(t17, t24, v12)
+		t25 := m.fn943(t17, t24, v12)
 		mem = m.memory
 		if t25 == 0 {
 			goto l16
@@ -81971,7 +82258,7 @@ l18:
 	m.g0 = v4 + i32(1056)
 	return v9
 }
-func (m *Module) fn944(v0, v1, v2 int32) int32 {
+func (m *Module) fn948(v0, v1, v2 int32) int32 {
 	var v3, v4, v5, v6 int32
 	mem := m.memory
 	if v0 == v1 {
@@ -81983,7 +82270,7 @@ func (m *Module) fn944(v0, v1, v2 int32) int32 {
 		if uint32(t0-v3) > uint32(i32(0)-v2<<1) {
 			goto l1
 		}
-		_ = m.fn940(v0, v1, v2)
+		_ = m.fn944(v0, v1, v2)
 		mem = m.memory
 		goto l0
 	}
@@ -82294,7 +82581,7 @@ l26:
 l0:
 	return v0
 }
-func (m *Module) fn945(v0, v1, v2 int32) int32 {
+func (m *Module) fn949(v0, v1, v2 int32) int32 {
 	var v3, v4, v5 int32
 	var v6 int64
 	mem := m.memory
@@ -82370,7 +82657,7 @@ func (m *Module) fn945(v0, v1, v2 int32) int32 {
 l0:
 	return v0
 }
-func (m *Module) fn946(v0, v1 int32) int32 {
+func (m *Module) fn950(v0, v1 int32) int32 {
 	var v2, v3 int32
 	mem := m.memory
 	{
@@ -82488,7 +82775,7 @@ func (m *Module) fn946(v0, v1 int32) int32 {
 l6:
 	return v2
 }
-func (m *Module) fn947(v0, v1 int32) int32 {
+func (m *Module) fn951(v0, v1 int32) int32 {
 	var v2, v3, v4, v5 int32
 	v2 = i32(0)
 	{
@@ -82515,8 +82802,8 @@ func (m *Module) fn947(v0, v1 int32) int32 {
 				if v5 == v4 {
 					goto l2
 				}
-				t2 := fn978(v5)
-				t3 := fn978(v4)
+				t2 := fn981(v5)
+				t3 := fn981(v4)
 				if t2 == t3 {
 					goto l2
 				}
@@ -82534,18 +82821,13 @@ func (m *Module) fn947(v0, v1 int32) int32 {
 		}
 	}
 l0:
-	t5 := fn978(v2 & i32(255))
+	t5 := fn981(v2 & i32(255))
 	t6 := int32(m.memory[uint32(v1)])
-	t7 := fn978(t6)
+	t7 := fn981(t6)
 	return t5 - t7
 }
-func (m *Module) fn948(v0, v1 int32) int32 {
-	t0 := m.fn956(v0)
-	_ = m.fn952(v0+t0, v1)
-	return v0
-}
-func (m *Module) fn949(v0, v1 int32) int32 {
-	t0 := m.fn950(v0, v1)
+func (m *Module) fn952(v0, v1 int32) int32 {
+	t0 := m.fn953(v0, v1)
 	v0 = t0
 	t1 := int32(m.memory[uint32(v0)])
 	p2 := i32(0)
@@ -82554,13 +82836,13 @@ func (m *Module) fn949(v0, v1 int32) int32 {
 	}
 	return p2
 }
-func (m *Module) fn950(v0, v1 int32) int32 {
+func (m *Module) fn953(v0, v1 int32) int32 {
 	var v2, v3, v4 int32
 	mem := m.memory
 	{
 		v2 = v1 & i32(255)
 		if v2 == 0 {
-			t1 := m.fn956(v0)
+			t1 := m.fn959(v0)
 			mem = m.memory
 			return v0 + t1
 		}
@@ -82665,7 +82947,7 @@ l10:
 l5:
 	return v3
 }
-func (m *Module) fn951(v0, v1 int32) int32 {
+func (m *Module) fn954(v0, v1 int32) int32 {
 	var v2, v3 int32
 	mem := m.memory
 	t0 := int32(mem[uint32(v1)])
@@ -82700,11 +82982,11 @@ func (m *Module) fn951(v0, v1 int32) int32 {
 l0:
 	return v3 - v2&i32(255)
 }
-func (m *Module) fn952(v0, v1 int32) int32 {
-	_ = m.fn946(v0, v1)
+func (m *Module) fn955(v0, v1 int32) int32 {
+	_ = m.fn950(v0, v1)
 	return v0
 }
-func (m *Module) fn953(v0, v1 int32) int32 {
+func (m *Module) fn956(v0, v1 int32) int32 {
 	var v2, v3, v4, v5 int32
 	t0 := m.g0
 	v2 = t0 - i32(32)
@@ -82726,7 +83008,7 @@ func (m *Module) fn953(v0, v1 int32) int32 {
 				}
 			}
 		l0:
-			t3 := m.fn950(v0, v3)
+			t3 := m.fn953(v0, v3)
 			mem = m.memory
 			v1 = t3
 			goto l2
@@ -82777,27 +83059,27 @@ l2:
 	m.g0 = v2 + i32(32)
 	return v1 - v0
 }
-func (m *Module) fn954(v0 int32) int32 {
+func (m *Module) fn957(v0 int32) int32 {
 	var v1, v2 int32
 	{
-		t0 := m.fn956(v0)
+		t0 := m.fn959(v0)
 		v1 = t0 + i32(1)
-		t1 := m.fn849(v1)
+		t1 := m.fn853(v1)
 		v2 = t1
 		if v2 == 0 {
 			goto l0
 		}
-		_ = m.fn940(v2, v0, v1)
+		_ = m.fn944(v2, v0, v1)
 	}
 l0:
 	return v2
 }
-func (m *Module) fn955(v0, v1, v2 int32) int32 {
+func (m *Module) fn958(v0, v1, v2 int32) int32 {
 	var v3 int32
 	{
-		t0 := m.fn887(v0)
+		t0 := m.fn891(v0)
 		v0 = t0
-		t1 := m.fn956(v0)
+		t1 := m.fn959(v0)
 		v3 = t1
 		if uint32(v3) < uint32(v2) {
 			goto l0
@@ -82809,17 +83091,17 @@ func (m *Module) fn955(v0, v1, v2 int32) int32 {
 		t2 := v1
 		t3 := v0
 		v2 = v2 + i32(-1)
-		t4 := m.fn940(t2, t3, v2)
+		t4 := m.fn944(t2, t3, v2)
 		m.memory[uint32(t4+v2)] = byte(i32(0))
 		return i32(68)
 	}
 l0:
-	_ = m.fn940(v1, v0, v3+i32(1))
+	_ = m.fn944(v1, v0, v3+i32(1))
 	v3 = i32(0)
 l1:
 	return v3
 }
-func (m *Module) fn956(v0 int32) int32 {
+func (m *Module) fn959(v0 int32) int32 {
 	var v1, v2 int32
 	v1 = v0
 	mem := m.memory
@@ -82883,7 +83165,7 @@ l3:
 l1:
 	return v1 - v0
 }
-func (m *Module) fn957(v0, v1, v2 int32) int32 {
+func (m *Module) fn960(v0, v1, v2 int32) int32 {
 	var v3, v4, v5, v6 int32
 	if v2 != 0 {
 		v3 = i32(0)
@@ -82918,8 +83200,8 @@ func (m *Module) fn957(v0, v1, v2 int32) int32 {
 					if v6 == v5 {
 						goto l4
 					}
-					t2 := fn978(v6)
-					t3 := fn978(v5)
+					t2 := fn981(v6)
+					t3 := fn981(v5)
 					if t2 == t3 {
 						goto l4
 					}
@@ -82938,14 +83220,14 @@ func (m *Module) fn957(v0, v1, v2 int32) int32 {
 			}
 		}
 	l1:
-		t5 := fn978(v3 & i32(255))
+		t5 := fn981(v3 & i32(255))
 		t6 := int32(m.memory[uint32(v1)])
-		t7 := fn978(t6)
+		t7 := fn981(t6)
 		return t5 - t7
 	}
 	return i32(0)
 }
-func (m *Module) fn958(v0, v1, v2 int32) int32 {
+func (m *Module) fn961(v0, v1, v2 int32) int32 {
 	var v3, v4, v5 int32
 	if v2 != 0 {
 		v3 = i32(0)
@@ -82998,25 +83280,25 @@ func (m *Module) fn958(v0, v1, v2 int32) int32 {
 	}
 	return i32(0)
 }
-func (m *Module) fn959(v0, v1 int32) int32 {
+func (m *Module) fn962(v0, v1 int32) int32 {
 	var v2 int32
 	{
-		t0 := m.fn960(v0, v1)
+		t0 := m.fn963(v0, v1)
 		v2 = t0
-		t1 := m.fn849(v2 + i32(1))
+		t1 := m.fn853(v2 + i32(1))
 		v1 = t1
 		if v1 == 0 {
 			goto l0
 		}
-		t2 := m.fn940(v1, v0, v2)
+		t2 := m.fn944(v1, v0, v2)
 		m.memory[uint32(t2+v2)] = byte(i32(0))
 	}
 l0:
 	return v1
 }
-func (m *Module) fn960(v0, v1 int32) int32 {
+func (m *Module) fn963(v0, v1 int32) int32 {
 	var v2 int32
-	t0 := m.fn938(v0, i32(0), v1)
+	t0 := m.fn942(v0, i32(0), v1)
 	v2 = t0
 	p1 := v1
 	if v2 != 0 {
@@ -83024,7 +83306,7 @@ func (m *Module) fn960(v0, v1 int32) int32 {
 	}
 	return p1
 }
-func (m *Module) fn961(v0, v1, v2 int32) int32 {
+func (m *Module) fn964(v0, v1, v2 int32) int32 {
 	var v3 int32
 	v3 = v1 & i32(255)
 	mem := m.memory
@@ -83044,12 +83326,12 @@ l1:
 	}
 	return v0 + v2
 }
-func (m *Module) fn962(v0, v1 int32) int32 {
-	t0 := m.fn956(v0)
-	t1 := m.fn961(v0, v1, t0+i32(1))
+func (m *Module) fn965(v0, v1 int32) int32 {
+	t0 := m.fn959(v0)
+	t1 := m.fn964(v0, v1, t0+i32(1))
 	return t1
 }
-func (m *Module) fn963(v0, v1 int32) int32 {
+func (m *Module) fn966(v0, v1 int32) int32 {
 	var v2, v3, v4, v5 int32
 	t0 := m.g0
 	v2 = t0 - i32(32)
@@ -83122,7 +83404,7 @@ func (m *Module) fn963(v0, v1 int32) int32 {
 		return i32(0)
 	}
 }
-func (m *Module) fn964(v0, v1 int32) int32 {
+func (m *Module) fn967(v0, v1 int32) int32 {
 	var v2, v3, v4, v5, v6, v7 int32
 	mem := m.memory
 	{
@@ -83132,7 +83414,7 @@ func (m *Module) fn964(v0, v1 int32) int32 {
 		if v3 != 0 {
 			v4 = i32(0)
 			{
-				t1 := m.fn949(v0, v2)
+				t1 := m.fn952(v0, v2)
 				mem = m.memory
 				v0 = t1
 				if v0 == 0 {
@@ -83238,11 +83520,11 @@ func (m *Module) fn964(v0, v1 int32) int32 {
 					if t14 != 0 {
 						goto l11
 					}
-					t15 := m.fn965(v0, v1)
+					t15 := m.fn968(v0, v1)
 					return t15
 				}
 			l11:
-				t16 := m.fn966(v0, v1)
+				t16 := m.fn969(v0, v1)
 				v4 = t16
 			}
 		l1:
@@ -83251,7 +83533,7 @@ func (m *Module) fn964(v0, v1 int32) int32 {
 		return v0
 	}
 }
-func (m *Module) fn965(v0, v1 int32) int32 {
+func (m *Module) fn968(v0, v1 int32) int32 {
 	var v2, v3, v4 int32
 	v2 = v0 + i32(3)
 	mem := m.memory
@@ -83303,7 +83585,7 @@ l0:
 	}
 	return p9
 }
-func (m *Module) fn966(v0, v1 int32) int32 {
+func (m *Module) fn969(v0, v1 int32) int32 {
 	var v2, v3, v4, v5, v6, v7, v8, v9, v10, v11, v12, v13, v14, v15, v16, v17 int32
 	t0 := m.g0
 	v2 = t0 - i32(1056)
@@ -83471,7 +83753,7 @@ l5:
 		}
 		v12 = p19
 		v14 = v12 + i32(1)
-		t21 := m.fn939(t13, t20, v14)
+		t21 := m.fn943(t13, t20, v14)
 		mem = m.memory
 		if t21 == 0 {
 			goto l17
@@ -83500,7 +83782,7 @@ l27:
 		goto l19
 	}
 	{
-		t24 := m.fn938(v0, i32(0), v11)
+		t24 := m.fn942(v0, i32(0), v11)
 		mem = m.memory
 		v9 = t24
 		if v9 == 0 {
@@ -83594,14 +83876,14 @@ l2:
 	m.g0 = v2 + i32(1056)
 	return v8
 }
-func fn967(v0, v1 int32) int32 {
+func fn970(v0, v1 int32) int32 {
 	return v0
 }
-func fn968(v0, v1 int32) int32 {
-	t0 := fn967(v0, v1)
+func fn971(v0, v1 int32) int32 {
+	t0 := fn970(v0, v1)
 	return t0
 }
-func (m *Module) fn969(v0, v1 int32) float64 {
+func (m *Module) fn972(v0, v1 int32) float64 {
 	var v2 int32
 	var v3 float64
 	t0 := m.g0
@@ -83611,9 +83893,9 @@ func (m *Module) fn969(v0, v1 int32) float64 {
 	store32(mem, uint64(uint32(v2))+40, uint32(v0))
 	store32(mem, uint64(uint32(v2))+4, uint32(v0))
 	store32(mem, uint64(uint32(v2))+8, uint32(i32(-1)))
-	m.fn928(v2, i64(0))
+	m.fn932(v2, i64(0))
 	mem = m.memory
-	t1 := m.fn931(v2, i32(1), i32(1))
+	t1 := m.fn935(v2, i32(1), i32(1))
 	mem = m.memory
 	v3 = t1
 	{
@@ -83629,7 +83911,7 @@ l0:
 	m.g0 = v2 + i32(112)
 	return v3
 }
-func (m *Module) fn970(v0, v1, v2 int32) int64 {
+func (m *Module) fn973(v0, v1, v2 int32) int64 {
 	var v3 int32
 	var v4 int64
 	t0 := m.g0
@@ -83639,9 +83921,9 @@ func (m *Module) fn970(v0, v1, v2 int32) int64 {
 	store32(mem, uint64(uint32(v3))+40, uint32(v0))
 	store32(mem, uint64(uint32(v3))+4, uint32(v0))
 	store32(mem, uint64(uint32(v3))+8, uint32(i32(-1)))
-	m.fn928(v3, i64(0))
+	m.fn932(v3, i64(0))
 	mem = m.memory
-	t1 := m.fn930(v3, v2, i32(1), i64(-1))
+	t1 := m.fn934(v3, v2, i32(1), i64(-1))
 	mem = m.memory
 	v4 = t1
 	{
@@ -83657,7 +83939,7 @@ l0:
 	m.g0 = v3 + i32(112)
 	return v4
 }
-func (m *Module) fn971(v0, v1, v2 int32) int32 {
+func (m *Module) fn974(v0, v1, v2 int32) int32 {
 	var v3 int32
 	var v4 int64
 	t0 := m.g0
@@ -83667,9 +83949,9 @@ func (m *Module) fn971(v0, v1, v2 int32) int32 {
 	store32(mem, uint64(uint32(v3))+40, uint32(v0))
 	store32(mem, uint64(uint32(v3))+4, uint32(v0))
 	store32(mem, uint64(uint32(v3))+8, uint32(i32(-1)))
-	m.fn928(v3, i64(0))
+	m.fn932(v3, i64(0))
 	mem = m.memory
-	t1 := m.fn930(v3, v2, i32(1), i64(0xffffffff))
+	t1 := m.fn934(v3, v2, i32(1), i64(0xffffffff))
 	mem = m.memory
 	v4 = t1
 	{
@@ -83685,11 +83967,11 @@ l0:
 	m.g0 = v3 + i32(112)
 	return int32(v4)
 }
-func (m *Module) fn972(v0, v1, v2, v3 int32) int32 {
+func (m *Module) fn975(v0, v1, v2, v3 int32) int32 {
 	var v4, v5, v6, v7 int32
 	t0 := m.g0
 	v4 = t0 - i32(16)
-	p1 := i32(59040)
+	p1 := i32(58536)
 	if v3 != 0 {
 		p1 = v3
 	}
@@ -83738,7 +84020,7 @@ func (m *Module) fn972(v0, v1, v2, v3 int32) int32 {
 			}
 		l5:
 			{
-				t6 := int32(load32(mem, uint64(uint32(i32(0)))+58996))
+				t6 := int32(load32(mem, uint64(uint32(i32(0)))+58492))
 				if t6 != 0 {
 					goto l6
 				}
@@ -83750,7 +84032,7 @@ func (m *Module) fn972(v0, v1, v2, v3 int32) int32 {
 			if uint32(v3) > uint32(i32(50)) {
 				goto l1
 			}
-			t7 := int32(load32(mem, uint32(v3<<2+i32(54672))))
+			t7 := int32(load32(mem, uint32(v3<<2+i32(55200))))
 			v3 = t7
 			v7 = v2 + i32(-1)
 			if v7 == 0 {
@@ -83790,7 +84072,7 @@ func (m *Module) fn972(v0, v1, v2, v3 int32) int32 {
 		}
 	}
 l1:
-	store32(mem, uint64(uint32(i32(0)))+58968, uint32(i32(25)))
+	store32(mem, uint64(uint32(i32(0)))+58464, uint32(i32(25)))
 	store32(mem, uint32(v5), uint32(i32(0)))
 	v6 = i32(-1)
 l2:
@@ -83799,7 +84081,7 @@ l7:
 	store32(mem, uint32(v5), uint32(v3))
 	return i32(-2)
 }
-func (m *Module) fn973(v0 int32) int32 {
+func (m *Module) fn976(v0 int32) int32 {
 	if v0 != 0 {
 		t0 := int32(load32(m.memory, uint32(v0)))
 		var p1 int32
@@ -83810,7 +84092,7 @@ func (m *Module) fn973(v0 int32) int32 {
 	}
 	return i32(1)
 }
-func (m *Module) fn974(v0, v1, v2 int32) int32 {
+func (m *Module) fn977(v0, v1, v2 int32) int32 {
 	var v3 int32
 	v3 = i32(1)
 	mem := m.memory
@@ -83824,7 +84106,7 @@ func (m *Module) fn974(v0, v1, v2 int32) int32 {
 	return i32(1)
 l1:
 	{
-		t0 := int32(load32(mem, uint64(uint32(i32(0)))+58996))
+		t0 := int32(load32(mem, uint64(uint32(i32(0)))+58492))
 		if t0 != 0 {
 			goto l2
 		}
@@ -83832,7 +84114,7 @@ l1:
 			mem[uint32(v0)] = byte(v1)
 			return i32(1)
 		}
-		store32(mem, uint64(uint32(i32(0)))+58968, uint32(i32(25)))
+		store32(mem, uint64(uint32(i32(0)))+58464, uint32(i32(25)))
 		goto l4
 	}
 l2:
@@ -83864,20 +84146,20 @@ l7:
 	mem[uint64(uint32(v0))+1] = byte(int32(uint32(v1)>>12)&i32(63) | i32(128))
 	return i32(4)
 l8:
-	store32(mem, uint64(uint32(i32(0)))+58968, uint32(i32(25)))
+	store32(mem, uint64(uint32(i32(0)))+58464, uint32(i32(25)))
 l4:
 	v3 = i32(-1)
 l0:
 	return v3
 }
-func (m *Module) fn975(v0, v1 int32) int32 {
+func (m *Module) fn978(v0, v1 int32) int32 {
 	if v0 != 0 {
-		t0 := m.fn974(v0, v1, i32(0))
+		t0 := m.fn977(v0, v1, i32(0))
 		return t0
 	}
 	return i32(0)
 }
-func fn976(v0 int32) int32 {
+func fn979(v0 int32) int32 {
 	var p0 int32
 	if uint32(v0+i32(-48)) < uint32(i32(10)) {
 		p0 = 1
@@ -83888,7 +84170,7 @@ func fn976(v0 int32) int32 {
 	}
 	return p0 | p1
 }
-func fn977(v0 int32) int32 {
+func fn980(v0 int32) int32 {
 	var p0 int32
 	if uint32(v0) < uint32(i32(32)) {
 		p0 = 1
@@ -83899,14 +84181,14 @@ func fn977(v0 int32) int32 {
 	}
 	return p0 | p1
 }
-func fn978(v0 int32) int32 {
+func fn981(v0 int32) int32 {
 	p0 := v0
 	if uint32(v0+i32(-65)) < uint32(i32(26)) {
 		p0 = v0 | i32(32)
 	}
 	return p0
 }
-func fn979(v0, v1 float64) float64 {
+func fn982(v0, v1 float64) float64 {
 	var v2, v3, v4 int64
 	var v5 int32
 	var v6 int64
@@ -84037,7 +84319,7 @@ l0:
 	v1 = float64(v0 * v1)
 	return float64(v1 / v1)
 }
-func (m *Module) fn980(v0 float64, v1 int32) float64 {
+func (m *Module) fn983(v0 float64, v1 int32) float64 {
 	var v2 int64
 	var v3 int32
 	mem := m.memory
@@ -84050,7 +84332,7 @@ func (m *Module) fn980(v0 float64, v1 int32) float64 {
 		goto l1
 	}
 	if v0 != float64(0) {
-		t0 := m.fn980(float64(v0*float64(0x1p+64)), v1)
+		t0 := m.fn983(float64(v0*float64(0x1p+64)), v1)
 		mem = m.memory
 		v0 = t0
 		t1 := int32(load32(mem, uint32(v1)))
@@ -84065,7 +84347,7 @@ l1:
 l0:
 	return v0
 }
-func fn981(v0 float64, v1 int32) float64 {
+func fn984(v0 float64, v1 int32) float64 {
 	{
 		if v1 < i32(1024) {
 			goto l0
@@ -84103,7 +84385,7 @@ func fn981(v0 float64, v1 int32) float64 {
 l2:
 	return float64(v0 * math.Float64frombits(uint64(int64(uint32(v1+i32(1023)))<<52)))
 }
-func (m *Module) fn982(v0 int32, v1, v2, v3, v4 int64) {
+func (m *Module) fn985(v0 int32, v1, v2, v3, v4 int64) {
 	var v5 int64
 	t0 := v0
 	t1 := v4*v1 + v2*v3
@@ -84329,4 +84611,4 @@ func table_init[T1, T2, T3 int | int32 | int64](tab, elems []any, dest T1, src T
 	copy(tab[x:y:len(tab)], elems[z:w:len(elems)])
 }
 
-const data0 = "\xfe\xff\x00\xff\xfe\x00\ufeff\x00»\x00\u202f\x00\u00ad\x00«\x00\u2029\x00\u2028\x00•\x00\u00a0\x00\u2060\x00\xe2\x80\x00\u3000\x00lacks the right ~\x00,;\\()[]{}\x00-_.:/{}\x00local t = redis.call('TIME')\nlocal now = t[1] * 1000000 + t[2]\nlocal shown, came, others, history = string.format('%.0f', now)\nif ARGV[1] then\n  local key, may = ARGV[3], redis.acl_check_cmd\n  if key == '' or may and not may('SET', key, '') then key = KEYS[1] .. ':clients' end\n  local text, kept, mine = redis.pcall('GET', key), {}, nil\n  local function past(time) return time + 0 > now and shown or time end\n  for line in string.gmatch(type(text) == 'string' and text or '', '[^\\n]+') do\n    local first, seen, used, who = string.match(line, '^(%d+) (%d+) (%d+ %d+ %S+ %S+) (%S+)$')\n    if used == ARGV[1] then\n      mine = {came = past(first), ago = now - past(seen), last = not kept[1]}\n    elseif used and #kept < 8 and #line < 7000 and now - past(seen) < 86400000000 then\n      kept[#kept + 1] = table.concat({past(first), past(seen), used, who}, ' ')\n    end\n  end\n  came, others = shown, table.concat(kept, '\\n')\n  local all = #kept < 7\n  if ARGV[1] ~= '' then\n    local ttl = string.match(ARGV[1], ' (%d+)') * 1000\n    if mine and (mine.last or mine.ago < ttl) then came = mine.came end\n    if not mine or mine.ago > ttl / 8 then\n      kept[8] = nil\n      table.insert(kept, 1, table.concat({came, shown, ARGV[1], ARGV[2]}, ' '))\n      all = not redis.pcall('SET', key, table.concat(kept, '\\n'), 'PX', 86400000).err and all\n    end\n  end\n  if not all then others = others .. '\\n?' end\nend\nreturn {shown, came, others}\x00local line = KEYS[2]\nlocal owner = redis.pcall('GET', KEYS[1])\nif type(owner) == 'table' then return string.find(owner.err, 'WRONGTYPE', 1, true) and {0, '-1 0 1'} or owner end\nlocal left = redis.call('PTTL', KEYS[1])\nlocal life = math.max(redis.call('PTTL', line), math.max(left, 0) + ARGV[3])\nredis.call('PSETEX', KEYS[1] .. ':line:on', life, '')\nredis.call('ZADD', line, ARGV[2], ARGV[1])\nredis.call('PEXPIRE', line, life)\nif not owner then\nfor _ = 1, 128 do\n  local t = redis.pcall('ZPOPMIN', line)[1]\n  if not t then break end\n  local n = t == ARGV[1] or redis.pcall('PUBLISH', 'redlock:wake:' .. string.sub(t, 33, 44), 'y' .. string.sub(t, 49))\n  if (n == true or type(n) == 'number' and n > 0 and n ~= redis.pcall('PUBLISH', 'redlock:wake:000000000000', ''))\n      and not redis.pcall('PSETEX', KEYS[1], tonumber(string.sub(t, 45, 48)), string.sub(t, 1, 32)).err then\n    for i, s in ipairs(redis.pcall('ZRANGE', line, 0, 1)) do\n      redis.pcall('PUBLISH', 'redlock:wake:' .. string.sub(s, 33, 44), 'n' .. string.sub(s, 49) .. i * string.sub(t, 45, 48))\n    end\n    owner, left = string.sub(t, 1, 32), string.sub(t, 45, 48) + 0 break\n  end\nend\nend\nif owner == string.sub(ARGV[1], 1, 32) then\n  redis.call('ZREM', line, ARGV[1])\n  return {1, ''}\nend\nlocal foreign = owner and owner ~= 'redlock:shared' and (#owner ~= 32 or string.find(owner, '[^g-v]')) and 1 or 0\nreturn {0, string.format('%.0f ', left) .. (redis.call('ZRANK', line, ARGV[1]) or 0) .. ' ' .. foreign}\x00{redlock}\x00local owner = redis.call('GET', KEYS[1])\nlocal line = redis.pcall('ZRANGE', KEYS[2], 0, 999)\nlocal call = redis.pcall('PUBLISH', 'redlock:wake:', '')\nreturn {owner and string.sub(owner, 1, 256), redis.call('PTTL', KEYS[1]),\n  (line.err or type(call) ~= 'number') and -1 or #line}\x00local run, since, id = string.match(ARGV[3], '^([^:]*):(%d+):?(.*)$')\nif string.match(redis.call('GET', KEYS[2]) or '', '^(.*):') ~= run .. ':' .. since\n    or not string.find(redis.call('INFO', 'server'), run, 1, true)\n    or not string.find(redis.call('INFO', 'replication'), id, 1, true) then\n  return redis.error_reply('CHANGED another server answers here')\nend\nif redis.call('SET', KEYS[1], ARGV[1], 'NX', 'PX', ARGV[2]) then return {1, ''} end\nif redis.call('GET', KEYS[1]) ~= ARGV[1] then return {0, tostring(redis.call('PTTL', KEYS[1]))} end\nif redis.call('PTTL', KEYS[1]) < tonumber(ARGV[2]) then redis.call('PEXPIRE', KEYS[1], ARGV[2]) end\nreturn {1, ''}\x00local left\nfor _, key in ipairs(KEYS) do\n  local ms = redis.call('PTTL', key)\n  if ms ~= -2 and (ARGV[3] == '0' or redis.call('GET', key) ~= ARGV[1]) then\n    left = (ms < 0 or left == -1) and -1 or math.max(left or 0, ms)\n  end\nend\nif left then return {0, string.format('%.0f', left)} end\nfor _, key in ipairs(KEYS) do\n  if redis.call('PTTL', key) < tonumber(ARGV[2]) then redis.call('SET', key, ARGV[1], 'PX', ARGV[2]) end\nend\nreturn {1, ''}\x00local key, set, line = KEYS[1], KEYS[2], KEYS[1] .. ':line'\nlocal owner = redis.call('GET', key)\nlocal left = redis.call('PTTL', key)\nif owner and owner ~= 'redlock:shared' then return {0, tostring(left)} end\nlocal t = redis.call('TIME')\nlocal now = t[1] * 1000 + math.floor(t[2] / 1000)\nlocal ends = tonumber(redis.call('ZSCORE', set, ARGV[1]) or 0)\nif ARGV[3] == '0' then\n  if ends > now then return {0, tostring(ends - now)} end\n  if not owner and redis.pcall('ZRANGE', line, 0, 0)[1] then\nfor _ = 1, 128 do\n  local t = redis.pcall('ZPOPMIN', line)[1]\n  if not t then break end\n  local n = t == ARGV[1] or redis.pcall('PUBLISH', 'redlock:wake:' .. string.sub(t, 33, 44), 'y' .. string.sub(t, 49))\n  if (n == true or type(n) == 'number' and n > 0 and n ~= redis.pcall('PUBLISH', 'redlock:wake:000000000000', ''))\n      and not redis.pcall('PSETEX', KEYS[1], tonumber(string.sub(t, 45, 48)), string.sub(t, 1, 32)).err then\n    for i, s in ipairs(redis.pcall('ZRANGE', line, 0, 1)) do\n      redis.pcall('PUBLISH', 'redlock:wake:' .. string.sub(s, 33, 44), 'n' .. string.sub(s, 49) .. i * string.sub(t, 45, 48))\n    end\n    return {0, tostring(string.sub(t, 45, 48) + 0)}\n  end\nend\n  end\n  for _ = 1, 128 do\n    local s = redis.pcall('ZRANGE', line, 0, 0)[1]\n    if not s then break end\n    local n = redis.pcall('PUBLISH', 'redlock:wake:' .. string.sub(s, 33, 44), 'n' .. string.sub(s, 49) .. math.max(1, math.min(left, 9999999)))\n    if n ~= 0 and n ~= redis.pcall('PUBLISH', 'redlock:wake:000000000000', '') then return {0, tostring(left)} end\n    redis.call('ZREM', line, s)\n  end\nend\nredis.call('ZADD', set, math.max(ends, now + ARGV[2]), ARGV[1])\nredis.call('ZREMRANGEBYSCORE', set, 0, now)\nif not owner then redis.call('SET', key, 'redlock:shared', 'PX', ARGV[2]) end\nlocal last = redis.call('ZRANGE', set, -1, -1, 'WITHSCORES')[2]\nif last then\n  last = string.format('%.0f', last + 0)\n  redis.call('PEXPIREAT', key, last)\n  redis.call('PEXPIREAT', set, last)\nend\nreturn {1, ''}\x00local owner = redis.call('GET', KEYS[1])\nif owner and owner ~= ARGV[1] then return {0, tostring(redis.call('PTTL', KEYS[1]))} end\nif not owner then\n  redis.call('PSETEX', KEYS[1], ARGV[2], ARGV[1])\n  redis.pcall('ZREM', KEYS[2], ARGV[3])\nelseif redis.call('PTTL', KEYS[1]) < tonumber(ARGV[2]) then\n  redis.call('PEXPIRE', KEYS[1], ARGV[2])\nend\nreturn {1, ''}\x00if KEYS[3] then\nlocal run, since, id = string.match(ARGV[8], '^([^:]*):(%d+):?(.*)$')\nif string.match(redis.call('GET', KEYS[3]) or '', '^(.*):') ~= run .. ':' .. since\n    or not string.find(redis.call('INFO', 'server'), run, 1, true)\n    or not string.find(redis.call('INFO', 'replication'), id, 1, true) then\n  return redis.error_reply('CHANGED another server answers here')\nend\nend\nif ARGV[4] == '0' then return {-3, ''} end\nlocal t = redis.call('TIME')\nlocal now = t[1] * 1000000 + t[2]\nlocal owner = redis.call('GET', KEYS[1])\nif owner and owner ~= ARGV[1] then return {0, tostring(redis.call('PTTL', KEYS[1]))} end\nlocal T, delta = tonumber(ARGV[3]), tonumber(ARGV[5])\nlocal repair, advance = ARGV[7] == '1', ARGV[7] == '2'\nif advance and not owner then return {-4, ''} end\nlocal known = tonumber(redis.call('GET', KEYS[2]) or '0')\nlocal floor = math.max(known, tonumber(ARGV[4]) + delta)\nif known == 0 then floor = math.max(floor, now + delta - tonumber(ARGV[6]) * 1000) end\nif repair then\n  if T < known then return {-1, string.format('%.0f', known)} end\nelse\n  floor = math.max(floor, now - delta)\n  if T <= floor then return {-1, string.format('%.0f', math.max(floor, now))} end\n  if T > now + delta and T ~= known + 1 then return {-2, string.format('%.0f', now)} end\nend\nif not owner then\n  redis.call('SET', KEYS[1], ARGV[1], 'PX', ARGV[2])\nelseif redis.call('PTTL', KEYS[1]) < tonumber(ARGV[2]) then\n  redis.call('PEXPIRE', KEYS[1], ARGV[2])\nend\nredis.call('SET', KEYS[2], T < floor and string.format('%.0f', floor) or ARGV[3], 'PX', ARGV[6])\nreturn {1, ''}\x00,;\\()[]{}|\x00,|\x00{\x00abcdefghijklmnopqrstuvwxyz\x00empty\x00its memory is full: raise maxmemory\x00too many unanswered requests, or out of memory\x00Out of memory\x00options: not set up by redlock_options_init(), or for a newer library\x00options: not set up by redlock_lock_options_init(), or for a newer library\x00options: not set up by redlock_semaphore_options_init(), or for a newer library\x00use a master whose INFO has a run_id, and that clients reach directly\x00, except early\x00unexpected reply\x00appendonly\x00use Redis or Valkey\x00give a certificate that the server accepts, and its key: tls-cert, tls-key\x00non-local key\x00non local key\x00use the key format of the other clients, or allow its user the key\x00maxmemory_policy\x00an operation on this lock is under way\x00day\x00%012llx\x00ERR syntax\x00ERR Syntax\x00retryMax\x00reconnectMax\x00handMax\x00%.*s~%08x\x00\\\\x%02x\x00-+   0X0x\x00-0X+0X 0X-0x+0x 0x\x00renew\x00expected two lists of nodes at most: old | new\x00ghijklmnopqrstuv\x00resource: expected 1 to %d bytes, got %zu\x00%s %llu\x00%lu\x00%u.%06u\x00%s:%u\x00[%s]:%u\x00#%u\x00permits: expected 1 to %d, got %u\x00not a text file: save it as plain text\x00a text\x00shared, fence: not both, since a fencing token tells one holder from the next\x00node-timeout\x00connectTimeout\x00nodeTimeout\x00the lease ran out\x00timed out\x00too many nodes: 32 at most\x00too many of them, 32 at most\x00connection lost\x00localhost\x00o route to host\x00the new list\x00another list\x00same server as node %u of the list\x00the old list\x00export\x00TLS: no answer to the handshake: perhaps no TLS on that port\x00write redis:// instead of rediss://, or give its TLS port\x00tls-cert\x00a script does not end there: SCRIPT KILL ends it, or a restart\x00unexpected reply to the log-in script\x00ACL failure in script\x00unexpected reply to the extend script\x00accept\x00hash to the same slot\x00node_rtt_seconds_count\x00request->sent\x00invalid argument\x00credentials_file: each node has one of its own, so add the new nodes and their files to the settings file, or make a new client\x00%u new nodes, and this client has room for %u more: make a new client\x00handed over to the next lock of this client\x00another client\x00minValidityPercent\x00longer than max-ttl, which is a minute by default\x00rlk_cluster_init\x00wait. This happens once after a server starts or is first used, because clients cannot rule out that it has lost locks. For throw-away servers, set a short max-ttl, such as 10 s, in all clients. If no lock was ever acquired with this list of nodes, 'redlock admit' with the same options (in C, REDLOCK_GUARD_NEW) ends the wait\x00wait. This happens once after a server starts or is first used, because a server that has just started looks like one that crashed and lost its locks. For throw-away servers, set a short max-ttl, such as 10 s, in all clients. If no lock was ever acquired with this list of nodes, 'redlock admit' with the same options (in C, REDLOCK_GUARD_NEW) ends the wait\x00wait. This happens once after a server starts or is first used, because a single remote server may have just replaced one that held locks. For throw-away servers, set a short max-ttl, such as 10 s, in all clients. If no lock was ever acquired with this list of nodes, 'redlock admit' with the same options (in C, REDLOCK_GUARD_NEW) ends the wait\x00it is reading its data: wait\x00quorumWait\x00connection lost: the server answers, but not on it\x00ttl_ms: %u is too short: drift and min_validity_percent leave nothing of it\x00ttl_ms: too short: drift and min_validity_percent leave nothing of it\x00another client may have had it\x00Permission denied: let the user that runs this read it\x00set the clocks of the server and of this machine right\x00node_in_flight\x00maxInFlight\x00not connected yet\x00no answer from DNS yet\x00second_repl_offset\x00+time, +get or +set\x00no password is set\x00is Garnet\x00node_rtt_seconds_bucket\x00path: expected unix:///path/to/socket\x00+scan, +strlen or +get\x00__redisAsyncDisconnect\x00createArrayObject\x00createIntegerObject\x00createBoolObject\x00createNilObject\x00createStringObject\x00createDoubleObject\x00key_format\x00key-format\x00%s uses the key format '%s', and this client '%s': their locks do not exclude each other. Next: give all clients the same key format\x00in this cluster, the key format\x00keyFormat\x00executing the script can't\x00always\x00unknown status\x00two lists\x00both lists\x00no scripts\x00node_may_change: no INFO in scripts\x00cur->idx < prv->elements\x00a reply of too many elements\x00redlock:incarnation:clients\x00make all nodes available, or wait. This happens once after a server starts or is first used, because a majority alone cannot show that no locks were lost. For throw-away servers, set a short max-ttl, such as 10 s, in all clients\x00wait. This happens once after a server starts or is first used, because clients cannot rule out that it has lost locks. For throw-away servers, set a short max-ttl, such as 10 s, in all clients\x00max number of clients\x00permits\x00node_debts\x00errorstats\x00aof_rewrite_in_progress\x00can't access\x00not supported by this build or by the servers\x00refuse_unseen_failovers\x00unseen-failovers\x00use a master whose INFO has a run_id, and that clients reach directly, or accept unseen failovers\x00restarts and failovers\x00refuseUnseenFailovers\x00:readers\x00raise maxclients there, or close other connections\x00attempt->pins >= pins\x00retry_min_ms: expected 1 to retry_max_ms\x00reconnect_min_ms: expected 1 to reconnect_max_ms\x00node_timeout_ms\x00ttl_ms: expected 1 to max_ttl_ms\x00held for %llu ms\x00node %u: no answer for %u ms\x00allow it there: tls-protocols\x00no credentials\x00is a Sentinel, which keeps no locks\x00redisProcessCallbacks\x00redis\x00too long for a file of settings\x00yes\x00connected_slaves\x00no random bytes\x00token: expected 1 to 64 bytes\x00votes\x00scheme: there is a quote in front of it; write the URL without quotes\x00pauses\x00waitInPauses\x00oo many open files\x00%s uses %u of the %u nodes of this client: two clients may hold one lock. Next: give all clients the same list of nodes\x00%s has %s in its list in place of %s: two clients may hold one lock. Next: give all clients the same list of nodes\x00%s uses %u nodes, and this client %u of them: two clients may hold one lock. Next: give all clients the same list of nodes\x00%s uses %u nodes, and this client %u, and not enough of them are the same: two clients may hold one lock. Next: give all clients the same list of nodes\x00ttl_ms: %u is above max-ttl, %u, of %s: line %u: ask for less, or raise max-ttl for all clients of the nodes\x00ttl_ms: %u is above the client's max_ttl_ms, %u: ask for less, or raise max_ttl_ms in all clients of the nodes\x00credentials_file: %zu files for %u nodes: give one for all, or one for each, in the order of the nodes\x00several resources\x00client_name: expected printable characters without spaces\x00node_rtt_seconds\x00uptime_in_seconds\x00node %u: cannot resolve the name: %s; trying where it was\x00cannot resolve the name, and another server is where the node was\x00expected 1 to %d node URLs\x00+%.8s\x00%s%.*s\x00/id=%.*s\x00lacks the right %s: %.*s\x00node %u: does not vote for %llu ms%s\x00%.*s%s%.*s%s\x00%s%.*s%s%s\x00%s%s%s%s\x00line %u: %s%s%s\x00; %s: %s%s%s\x00node %u: up%s%s\x00line %u: %s%s\x00%s %llu s%s\x00redlock_%s\x00localhost%s@%s\x00%s:%llu:%s\x00expected NAME = VALUE, such as key-format = lock:%s\x00redlock:wake:%s\x00%s%s%sURL of node %zu (%s):%s\x00%u %s\x00unexpected reply to %s\x00%s: in this cluster, the key format '%s' belongs to the shard %s\x00%s: a cluster needs a hash tag, and the key format '%s%%s' belongs to the shard %s\x00URL of node %zu: %s\x00URL of node %u: %s\x00attempt %u lost: %s\x00node %u: has no queue for this client: %s\x00credentials_file: %s: %s\x00node %u: down: %s\x00cannot resolve the name: %s\x00not renewed: %s\x00TLS files have changed: %s\x00node %u: its %s may go unnoticed: %s\x00TLS: %s\x00REDLOCK_NODES: %s\x00hour\x00syntax error\x00Protocol error\x00__redisSetError\x00certificate is for\x00rlk_node_answer\x00local answer, fault = 1, nil\nfor _, key in ipairs(KEYS) do\nlocal owner = redis.pcall('GET', key)\nif type(owner) == 'table' and not string.find(owner.err, 'WRONGTYPE', 1, true) then fault = owner end\nlocal n = owner == ARGV[1] and redis.pcall('DEL', key, key .. ':line:on')\nif not n then answer = 0 end\nif n and n ~= 1 then\nlocal line, done = key .. ':line', 0\nif n == 2 then\ndone = 1\nfor _ = 1, 128 do\n  local t = redis.pcall('ZPOPMIN', line)[1]\n  if not t then break end\n  local n = t == ARGV[1] or redis.pcall('PUBLISH', 'redlock:wake:' .. string.sub(t, 33, 44), 'y' .. string.sub(t, 49))\n  if (n == true or type(n) == 'number' and n > 0 and n ~= redis.pcall('PUBLISH', 'redlock:wake:000000000000', ''))\n      and not redis.pcall('PSETEX', key, tonumber(string.sub(t, 45, 48)), string.sub(t, 1, 32)).err then\n    for i, s in ipairs(redis.pcall('ZRANGE', line, 0, 1)) do\n      redis.pcall('PUBLISH', 'redlock:wake:' .. string.sub(s, 33, 44), 'n' .. string.sub(s, 49) .. i * string.sub(t, 45, 48))\n    end\n    done = 2 break\n  end\nend\nelseif n then\n  done = redis.call('DEL', key)\nend\nlocal life = redis.pcall('PTTL', line)\nif life == -2 then\n  redis.pcall('DEL', key .. ':line:on')\nelseif type(life) == 'number' and life > 0 then\n  redis.pcall('PSETEX', key .. ':line:on', life, '')\nend\nif done == 2 and answer == 1 then answer = 2 end\nend\nend\nreturn fault or answer\x00no answer\x00local t = redis.call('TIME')\nlocal now = t[1] * 1000000 + t[2]\nlocal shown, came, others, history = string.format('%.0f', now)\nif ARGV[6] then\n  local key, may = ARGV[8], redis.acl_check_cmd\n  if key == '' or may and not may('SET', key, '') then key = KEYS[1] .. ':clients' end\n  local text, kept, mine = redis.pcall('GET', key), {}, nil\n  local function past(time) return time + 0 > now and shown or time end\n  for line in string.gmatch(type(text) == 'string' and text or '', '[^\\n]+') do\n    local first, seen, used, who = string.match(line, '^(%d+) (%d+) (%d+ %d+ %S+ %S+) (%S+)$')\n    if used == ARGV[6] then\n      mine = {came = past(first), ago = now - past(seen), last = not kept[1]}\n    elseif used and #kept < 8 and #line < 7000 and now - past(seen) < 86400000000 then\n      kept[#kept + 1] = table.concat({past(first), past(seen), used, who}, ' ')\n    end\n  end\n  came, others = shown, table.concat(kept, '\\n')\n  local all = #kept < 7\n  if ARGV[6] ~= '' then\n    local ttl = string.match(ARGV[6], ' (%d+)') * 1000\n    if mine and (mine.last or mine.ago < ttl) then came = mine.came end\n    if not mine or mine.ago > ttl / 8 then\n      kept[8] = nil\n      table.insert(kept, 1, table.concat({came, shown, ARGV[6], ARGV[7]}, ' '))\n      all = not redis.pcall('SET', key, table.concat(kept, '\\n'), 'PX', 86400000).err and all\n    end\n  end\n  if not all then others = others .. '\\n?' end\nend\nlocal old = redis.call('GET', KEYS[1]) or ''\nlocal run, was, synced = string.match(old, '^(.-):(%d+):(%d)$')\nif was and was + 0 > now then was = shown end\nif was and ARGV[1] == '' then return {was, shown, '', came, others} end\nlocal list, lives = redis.pcall('GET', KEYS[1] .. ':lives'), {}\nlocal allowed = type(list) ~= 'table'\nfor word in string.gmatch(was and allowed and list or '', '%S+') do lives[#lives + 1] = word end\nlocal first, count = table.remove(lives, 1), tonumber(table.remove(lives, 1) or 0)\nlocal process, last = string.sub(ARGV[1], 1, 8), lives[#lives]\nlocal life = process .. ARGV[4]\nlocal origin, number, seen, ago = string.match(ARGV[5], '^(%S+) (%d+) (%S+) ?(%d*)$')\nlocal back = origin and origin == first and\n  (number + 0 > count or (lives[#lives - count + number] or seen) ~= seen)\nlocal promoted = ARGV[4] ~= '' and allowed and\n  (not last or last ~= life and string.sub(last, 1, 8) == process)\nlocal whole = run == ARGV[1] or synced == '1' and ARGV[2] == '1' and ARGV[3] == '1'\nlocal goes_on = was and whole and not back and not promoted\nlocal born = goes_on and was or shown\nif was and not goes_on then count = math.max(count, 1) end\nif not goes_on or not first then first, lives = life, {} end\nif lives[#lives] ~= life then\n  count = count + 1\n  lives[#lives + 1] = life\n  if #lives > 8 then table.remove(lives, 1) end\nend\nlocal function may(...)\n  return not redis.acl_check_cmd or select(2, pcall(redis.acl_check_cmd, ...)) == true\nend\nlocal function gather(rewound)\n  local info = ''\n  for part in string.gmatch('server stats cpu commandstats', '%S+') do\n    local text = redis.pcall('INFO', part)\n    if type(text) ~= 'string' then return end\n    info = info .. text\n  end\n  for _, field in ipairs({'run_id:' .. ARGV[1], 'hz:', 'evicted_keys:'}) do\n    if not string.find(info, '\\n' .. field, 1, true) then return end\n  end\n  local function sum(names, before, after)\n    local total = 0\n    for name in string.gmatch(names, '%S+') do\n      local field = '\\n' .. (before or '') .. name .. (after or ':') .. '(%d+%.?%d*)'\n      total = total + (string.match(info, field) or 0)\n    end\n    return total\n  end\n  local function calls(names) return sum(names, 'cmdstat_', ':calls=') end\n  local cycles = sum('eventloop_cycles')\n  local idle = math.max(cycles - sum('total_reads_processed total_connections_received'), 0)\n  local numbers = {sum('uptime_in_seconds'), cycles > 0 and idle + 1 or 0,\n    sum('configured_hz'), math.max(sum('hz'), sum('clients_hz')),\n    sum('used_cpu_sys used_cpu_user') * 1e6,\n    sum('used_cpu_sys_main_thread used_cpu_user_main_thread') * 1e6,\n    calls('time'), calls('config|resetstat'),\n    calls('replicaof slaveof') + sum('total_net_repl_input_bytes') + #ARGV[4],\n    calls('flushall flushdb swapdb debug trimslots cluster|flushslot'),\n    sum('evicted_keys'), rewound and 1 or 0, was or 0}\n  for i, number in ipairs(numbers) do\n    numbers[i] = string.format('%.0f', math.min(number, 9e15))\n  end\n  return table.concat(numbers, ' ')\nend\nlocal ran, head = KEYS[1] .. ':ran', ARGV[1] .. ':' .. born .. ' '\nif allowed and ARGV[1] ~= '' and may('SET', ran, '') and may('GET', ran) then\n  local stored = redis.pcall('GET', ran)\n  if not goes_on then\n    local deleted = not was and (old ~= '' or list or stored)\n    history = may('INFO') and gather(deleted or back or seen == life) or nil\n  elseif type(stored) == 'string' and #stored < 400 and\n    string.sub(stored, 1, #head) == head then\n    history = string.sub(stored, #head + 1)\n  end\n  if history and seen and seen ~= life then\n    history = string.gsub(history, '%d+$', function(other)\n      return string.format('%.0f', math.max(other, now - (tonumber(ago) or 0)))\n    end)\n  end\n  if history and head .. history ~= stored then\n    if redis.pcall('SET', ran, head .. history, 'PX', 86400000).err then history = nil end\n  end\nend\nlocal text = ARGV[1] .. ':' .. born .. ':' .. ARGV[2]\nlocal listed = first .. ' ' .. count .. ' ' .. table.concat(lives, ' ')\nif text ~= old or allowed and listed ~= list then\n  local done = redis.pcall('SET', KEYS[1], text)\n  if done.err and not string.find(done.err, 'OOM', 1, true) then return done end\n  allowed = not redis.pcall('SET', KEYS[1] .. ':lives', listed).err\n  if not allowed then redis.pcall('SET', KEYS[1], text) end\nend\nlocal answer = {born, shown, allowed and first .. ' ' .. count .. ' ' .. life or ''}\nif came then answer[4], answer[5] = came, others end\nanswer[#answer + 1] = history\nreturn answer\x00local t = redis.call('TIME')\nlocal now = t[1] * 1000000 + t[2]\nlocal shown, came, others, history = string.format('%.0f', now)\nlocal old = redis.call('GET', KEYS[1]) or ''\nlocal run, was, synced = string.match(old, '^(.-):(%d+):(%d)$')\nif was and was + 0 > now then was = shown end\nif was and ARGV[1] == '' then return {was, shown, '', came, others} end\nlocal list, lives = redis.pcall('GET', KEYS[1] .. ':lives'), {}\nlocal allowed = type(list) ~= 'table'\nfor word in string.gmatch(was and allowed and list or '', '%S+') do lives[#lives + 1] = word end\nlocal first, count = table.remove(lives, 1), tonumber(table.remove(lives, 1) or 0)\nlocal process, last = string.sub(ARGV[1], 1, 8), lives[#lives]\nlocal life = process .. ARGV[4]\nlocal origin, number, seen, ago = string.match(ARGV[5], '^(%S+) (%d+) (%S+) ?(%d*)$')\nlocal back = origin and origin == first and\n  (number + 0 > count or (lives[#lives - count + number] or seen) ~= seen)\nlocal promoted = ARGV[4] ~= '' and allowed and\n  (not last or last ~= life and string.sub(last, 1, 8) == process)\nlocal whole = run == ARGV[1] or synced == '1' and ARGV[2] == '1' and ARGV[3] == '1'\nlocal goes_on = was and whole and not back and not promoted\nlocal born = goes_on and was or shown\nif was and not goes_on then count = math.max(count, 1) end\nif not goes_on or not first then first, lives = life, {} end\nif lives[#lives] ~= life then\n  count = count + 1\n  lives[#lives + 1] = life\n  if #lives > 8 then table.remove(lives, 1) end\nend\nif was and born + ARGV[6] <= now then return {'votes', shown, ''} end\nlocal changed = last and last ~= life and string.sub(last, 1, 8) == process\nif was and not goes_on or changed or count > #lives or not was and allowed and list then\n  return {'used', shown, ''}\nend\nif ARGV[7] == '' then return {'new', shown, ''} end\nborn = string.format('%.0f', now - ARGV[7])\nlocal text = ARGV[1] .. ':' .. born .. ':' .. ARGV[2]\nlocal listed = first .. ' ' .. count .. ' ' .. table.concat(lives, ' ')\nif text ~= old or allowed and listed ~= list then\n  local done = redis.pcall('SET', KEYS[1], text)\n  if done.err and not string.find(done.err, 'OOM', 1, true) then return done end\n  allowed = not redis.pcall('SET', KEYS[1] .. ':lives', listed).err\n  if not allowed then redis.pcall('SET', KEYS[1], text) end\nend\nlocal answer = {born, shown, allowed and first .. ' ' .. count .. ' ' .. life or ''}\nif came then answer[4], answer[5] = came, others end\nanswer[#answer + 1] = history\nreturn answer\x00node_may_change: INFO in scripts is about another server\x00node_may_change: %s, so it cannot be told from another server\x00a single remote server\x00same server\x00check that this machine reaches its DNS server\x00use a server that allows it; or set node-may-change for no client, and two of them may hold one lock after a failover\x00%s, so it could not be told from a restarted node: it votes by itself, once the restart guard is over\x00still held by another owner when the wait was over\x00other servers were given before these took over\x00was restarted since it was first used, and may have forgotten locks: it votes by itself when they would be over\x00cluster\x00is not a master\x00is a replica, not a master\x00counter\x00host: a blank or a control character\x00path: a control character\x00a text without a NUL character\x00user\x00held by another owner\x00token: \"redlock:shared\" stands for readers, choose another\x00token, per_thread: not both, since two threads with the same owner token would not exclude each other\x00tls_cert_file, tls_key_file: one needs the other\x00a smaller number\x00db: expected a number\x00node_up\x00called on another thread than that of the event loop\x00expected a place for the client, and a loop\x00needs tls-key, too\x00needs tls-cert, too\x00expected yes or no\x00use a server that runs alone, with cluster-enabled no\x00allow its user +info\x00resource: its key may not end in \"%s\", as helper keys of other locks do\x00unknown\x00fence: only with one resource, since each has a fencing token of its own\x00reason\x00the lease was not renewed, and ends soon\x00a reply ahead of its question\x00a function\x00Server closed the connection\x00redlock:incarnation\x00replication\x00garnet_version\x00redis_version\x00:line:on\x00expected the whole path, from / on\x00unpin\x00min\x00node %u: answers again\x00no answer; connecting again\x00retryMin\x00reconnectMin\x00unexpected reply to SET at log-in\x00correct that: they are asked for again at each log-in\x00not a regular file, which can be read again at each log-in\x00new server, votes in\x00new or restarted server, votes in\x00new node, votes in\x00new or restarted node, votes in\x00rlk_listener_open\x00rlk_round_open\x00no random bytes for an owner token\x00refused the fencing token\x00check that the host is up, and no firewall in between\x00check that the server is not stuck, and no firewall in between\x00-nan\x00\\n\x00query: expected ?db=n\x00allow this program more of them: ulimit -n\x00URL of node %zu:%n\x00redlock_node_rtt_seconds_sum\x00no_quorum\x00onQuorum\x00driftPpm\x00processItem\x00credentials_file: the URL of node %u names a user or a password, too: keep one of them\x00histogram\x00longer than max-ttl\x00maxTtl\x00tell\x00 channel\x00sentinel\x00is a Sentinel\x00node_timeouts_total\x00node_requests_total\x00attempts_total\x00grants_total\x00waits_total\x00node_disconnects_total\x00node_connects_total\x00node_errors_total\x00renewals_total\x00refusals_total\x00losses_total\x00releases_total\x00node_late_replies_total\x00node_replies_total\x00handed_on_total\x00called_total\x00id != RLK_SCRIPTS || !command->several\x00normal\x00redlock:trial\x00atRisk\x00moveToNextTask\x00check that the host is up, and this machine in its network\x00ok\x00libredlock\x00in use, as the lock\x00__redisGetSubscribeCallback\x00give_back\x00rlk_cluster_fini\x00Bad multi-bulk length\x00Bad bulk string length\x00no such setting: there are nodes, key-format, tls-ca, tls-cert, tls-key, credentials-file, max-ttl, ttl, node-timeout, node-may-change, unseen-failovers and mismatch\x00lib/core/round.h\x00it cannot write to its disk: make room there, or see its log\x00a reply that is too long\x00key_format: too long\x00locks_waiting\x00onWaiting\x00no answer while connecting\x00host: missing\x00cannot send: out of memory, or closing\x00is busy running\x00too few nodes have a queue: polling\x00a reply to nothing\x00a cluster needs a hash tag\x00/etc/redlock.conf\x00-inf\x00+Inf\x00off\x00cannot resolve\x00must not be negative\x00no credentials: the program has none to give\x00slave\x00true\x00Bad integer value\x00has no value\x00Bad bignum value\x00Bad bool value\x00Bad nil value\x00Bad simple string value\x00Bad double value\x00the key redlock:incarnation has an invalid value\x00no setting with a value\x00mismatch: expected a REDLOCK_MISMATCH_ value\x00guard: expected a REDLOCK_GUARD_ value\x00Protocol error, got %s as reply type byte\x00minute\x00node_can_vote\x00too few nodes can vote\x00there is more behind its closing quote\x00no-appendfsync-on-rewrite\x00redisAsyncHandleWrite\x00late\x00expected accept or refuse\x00not all nodes of the list have answered, and one may be in use\x00purpose\x00redlock_client_close\x00true or false\x00a majority of the nodes no longer has this lease\x00ACL failure\x00expected tell, refuse or ignore\x00node %u: left, since it is in no list any more\x00no mismatch any more\x00too few of these nodes can vote yet, so the client goes on with those before\x00check that a Redis or Valkey server is there\x00let your user write to the socket: unixsocketperm there\x00renew the certificate there\x00host: too long, or a bad %-escape\x00path: too long, or a bad %-escape\x00none\x00%s lacks %s of nodes, and other clients may too. Next: give all clients both lists before any gets the new list alone\x00expected URLs alone\x00local key = KEYS[1]\nlocal n = redis.call('GET', key) == ARGV[1] and redis.pcall('DEL', key, key .. ':line:on')\nif n == 1 then return 1 end\nif not n and not ARGV[2] then return 0 end\nlocal line, done = key .. ':line', 0\nif ARGV[2] then redis.pcall('ZREM', line, ARGV[2]) end\nif n == 2 then\ndone = 1\nfor _ = 1, 128 do\n  local t = redis.pcall('ZPOPMIN', line)[1]\n  if not t then break end\n  local n = t == ARGV[1] or redis.pcall('PUBLISH', 'redlock:wake:' .. string.sub(t, 33, 44), 'y' .. string.sub(t, 49))\n  if (n == true or type(n) == 'number' and n > 0 and n ~= redis.pcall('PUBLISH', 'redlock:wake:000000000000', ''))\n      and not redis.pcall('PSETEX', KEYS[1], tonumber(string.sub(t, 45, 48)), string.sub(t, 1, 32)).err then\n    for i, s in ipairs(redis.pcall('ZRANGE', line, 0, 1)) do\n      redis.pcall('PUBLISH', 'redlock:wake:' .. string.sub(s, 33, 44), 'n' .. string.sub(s, 49) .. i * string.sub(t, 45, 48))\n    end\n    done = 2 break\n  end\nend\nelseif n then\n  done = redis.call('DEL', key)\nend\nlocal life = redis.pcall('PTTL', line)\nif life == -2 then\n  redis.pcall('DEL', key .. ':line:on')\nelseif type(life) == 'number' and life > 0 then\n  redis.pcall('PSETEX', key .. ':line:on', life, '')\nend\nreturn done\x00URL of node %u: this client was made for nodes without TLS: make a new one\x00a second list of nodes begins here: keep one\x00given twice: keep one\x00a whole number, and not a negative one\x00:line\x00ERR Could not find scripting engine\x00outcome\x00no answer in time\x00may have forgotten locks, unless all nodes of the list are new, and node %u is not: it votes by itself in time\x00in use, as the lock '%s' shows: it votes by itself in time\x00clientName\x00role\x00tls_key_file\x00tls_cert_file\x00credentials_file\x00tls_ca_file\x00credentials-file\x00preload-file\x00correct the user or password in its URL or credentials file\x00correct the password in its URL or credentials file\x00REDLOCK_CONFIG: is set, but names no file\x00o such file\x00tlsKeyFile\x00tlsCertFile\x00credentialsFile\x00tlsCaFile\x00durable\x00, or once all nodes are available\x00unreachable\x00gauge\x00Double value is too large\x00DB index is out of range\x00Multi-bulk length out of range\x00Bulk string length out of range\x00%s: not supported by a client with node_may_change\x00node-may-change\x00%s has %s of nodes, and other clients may too. Next: give all clients the same list before the next step of the change\x00nodeMayChange\x00message\x00rlk_names_free\x00rlk_lock_free\x00redlock_lock_free\x00redlock_semaphore_free\x00names no node\x00expected redis:// in front of each node\x00redis_mode\x00server_mode\x00not allowed in cluster mode\x00protected mode\x00rlk_wire_encode\x00shared: only with one resource\x00list each server once\x00persistence\x00:fence\x00URL of node %u: same server as node %u (%s); it would vote twice\x00resources: one of them is there twice\x00trace\x00unsubscribe\x00252c90c30a9d74543e91a27d5ea561887425920e\x00/etc/passwd\x00without any password\x00invalid password\x00more than two lines: expected a password, or a user and, on the next line, a password\x00restart guard\x00second\x00can't run this command\x00ERR unknown command\x00list only that shard of the cluster, and keep the key format; see docs/deployments.md\x00give all clients a key format with a hash tag, such as '{redlock}%s', and then list only the shard that MOVED names; see docs/deployments.md\x00list masters that share nothing instead, such as a separate Redis server on each Sentinel machine; see docs/deployments.md\x00list only that shard of the cluster, and give all clients the key format '{redlock}%s'; see docs/deployments.md\x00maxHold\x00; %zu more withheld\x00locks_held\x00permits: for one name, without token, shared and unlessHeld\x00%ld\x00pid\x00master_replid\x00not yet valid\x00run_id\x00!claim->owed\x00query: not supported\x00granted\x00connection refused\x00Connection refused\x00its quote is not closed\x00the client is closed\x00a lock is held that was not renewed since the last change of nodes: these take over when it is renewed or released\x00has expired\x00redlock:shared\x00self-signed\x00aof_rewrite_scheduled\x00cancelled\x00!listener->failed\x00ermission denied\x00!lock->freed\x00allocator: calloc and free are both needed\x00go unnoticed\x00list a master that shares no data with other servers instead\x00it is a replica: list its master instead\x00per_thread: only for redlock_mutex_new(), since the locks of a loop belong to its thread\x00redisAsyncHandleRead\x00b1abe10a364192f22a3eb5c12013dd865638422d\x00%s:%llu:%d\x00resources: expected 1 to %d\x00appendfsync\x00is Garnet, whose scripts may not be atomic\x00965f79ebe57de455cf134766b32288f54cd6c1fc\x00aof_last_rewrite_time_sec\x002a96d8550c04bdab9bcbf086da6b34def39de8dc\x00eed2a9aedb52c5879b77cdbd1393048c89ccf93c\x00lib/core/attempt.c\x00lib/front.c\x00hiredis/hiredis.c\x00lib/core/names.c\x00lib/core/cluster.c\x00lib/redis/listen.c\x00lib/core/lock.c\x00lib/close.c\x00lib/semaphore.c\x00lib/redis/wire.c\x00lib/core/node.c\x00hiredis/read.c\x00hiredis/async.c\x00rwa\x00is a replica\x00give the certificate of its authority: tls-ca\x00f95fc9a0e1688b03b4325a716a169f2de1348e4a\x00```\x00ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz0123456789_\x00abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ0123456789-._\x00]\x00,;|\\\x00[\x00abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ\x00REDLOCK_EBUSY\x00REDLOCK_EENTROPY\x00READONLY\x00PX\x00NX\x00%%%02X\x00REDLOCK_ETIMEDOUT\x00REDLOCK_ELOST\x00put its password into its URL: redis://:PASSWORD@HOST\x00LIST\x00names no node: expected URLs such as redis://HOST:PORT\x00'%s' is no URL: expected redis://HOST:PORT\x00expected a URL: redis://HOST:PORT\x00NOSCRIPT\x00CROSSSLOT\x00CLIENT\x00unexpected reply to SET\x00CONFIG GET\x00SELECT\x00PXAT\x00WRONGPASS\x00no answer from DNS\x00no nodes: set REDLOCK_NODES=URL,URL,..., or write nodes = URL, URL, ... into %s. To try it: eval \"$(redlock cluster start)\"; export REDLOCK_NODES\x00more than one '|': expected OLD NODES | NEW NODES\x00NOREPLICAS\x00ret == REDIS_ERR\x00give the user this right there: ACL SETUSER\x00reply->element[2]->type == REDIS_REPLY_INTEGER\x00IFEQ\x00NOPROTO\x00unexpected reply to HELLO\x00type == REDIS_ERR_IO\x00no run_id in its INFO\x00no right to INFO\x00it has no INFO\x00CLUSTERDOWN\x00MASTERDOWN\x00TRYAGAIN\x00NAN\x00REDLOCK_ENOQUORUM\x00task->type == REDIS_REPLY_ERROR || task->type == REDIS_REPLY_STATUS || task->type == REDIS_REPLY_STRING || task->type == REDIS_REPLY_VERB || task->type == REDIS_REPLY_BIGNUM\x00errorstat_NOPERM\x00OOM\x00REDLOCK_ENOMEM\x00PTTL\x00other clients use other nodes, another key format or another longest TTL\x00%s uses a longest TTL of %s, and this client %s: a restarted server may vote too early. Next: give all clients the same longest TTL\x00set a password there, and put it into its URL\x00write a name that the certificate has into its URL\x00start the server there, or correct host and port in its URL\x00start the server there, or correct the path in its URL\x00correct the host name in its URL\x00leave the database number out of its URL\x00leave the password out of its URL\x00correct the database number at the end of its URL\x00URL of node %u: %s is in both lists, but not by the same URL\x00a URL without a name: expected nodes = URL\x00cluster->locks == NULL\x00listener->ac == NULL\x00cb != NULL\x00settings: NULL\x00%s: NULL\x00lock: NULL\x00semaphore: NULL\x00resource: NULL\x00REDLOCK_EINVAL\x00unexpected reply to EVAL\x00REDLOCK_OK\x00NOAUTH\x00unexpected reply to AUTH\x00prv->type == REDIS_REPLY_ARRAY || prv->type == REDIS_REPLY_MAP || prv->type == REDIS_REPLY_SET || prv->type == REDIS_REPLY_PUSH\x00parent->type == REDIS_REPLY_ARRAY || parent->type == REDIS_REPLY_MAP || parent->type == REDIS_REPLY_SET || parent->type == REDIS_REPLY_PUSH\x00REDLOCK_EMISMATCH\x00reply->element[0]->type == REDIS_REPLY_STRING\x00PING\x00LOADING\x00REDLOCK_CONFIG\x00tTfF\x00MISCONF\x00INF\x00WRONGTYPE\x00unexpected reply to TIME\x00SETNAME\x00unexpected reply to SUBSCRIBE\x00REDLOCK_EHELD\x00MOVED\x00REDLOCK_EUNSUPPORTED\x00REDLOCK_ECLOSED\x00REDLOCK_EEXPIRED\x00REDLOCK_EABANDONED\x00REDLOCK_ECANCELED\x00REDLOCK_EFORKED\x00CHANGED\x00c->flags & REDIS_SUBSCRIBED\x00REDLOCK_ETHREAD\x00EVALSHA\x00unknown CA\x00***@\x00no such setting: did you mean %s?\x00allow this command there: is it disabled by rename-command, or by the service?\x00client: NULL, is it closed?\x00\"'`<>\x00/host=\x00/%s=\x00for=\x00user=\x00pid=\x00?db=\x00%32[^:]:%*[^:]:%lu:\x00localhost:\x00[::1]:\x000123456789abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ-_.:\x00\":\x00min_validity_percent: expected at most 99\x00abcdefghijklmnopqrstuvwxyz0123456789\x00abcdefABCDEF:.0123456789\x00+-123456789\x00e8c12887319596723d95dddc56fb08103be9f709\x00host: too long, or not UTF-8\x00f8aa71b5f95d8157c116dd27d65edcfb24af9b47\x00b97f33138464c78e6a1ce8c16f24e789f40a1b26\x00255\x0017760ad9ccc7a2b376134c23528f25fca0a03225\x00\\x15\x002da5d93741910c9440ed86d7d261e2065be611c4\x002bd9ee7c72f8f95dde65bdedf66606b1c34ded84\x001064b8ac1facbfc433907231153aaddb2ffc8a33\x00password: write / as %2F, ? as %3F and # as %23\x00b5456dd4ff5e9b48c52af078a78df512ec991803\x003e2cef5b15cf9386fc5e781101b3c10ef4fc6492\x00fb139420da957a0046098b4ed9af47313854d542\x00no TLS 1.2\x00::1\x00-1\x00max_in_flight: expected at least 1\x00connect_timeout_ms: expected at least 1\x00if ARGV[4] then\nlocal run, since, id = string.match(ARGV[4], '^([^:]*):(%d+):?(.*)$')\nif string.match(redis.call('GET', KEYS[#KEYS]) or '', '^(.*):') ~= run .. ':' .. since\n    or not string.find(redis.call('INFO', 'server'), run, 1, true)\n    or not string.find(redis.call('INFO', 'replication'), id, 1, true) then\n  return redis.error_reply('CHANGED another server answers here')\nend\nend\nlocal owner = redis.call('GET', KEYS[1])\nif not owner then return -1 end\nif owner ~= ARGV[1] then return 0 end\nif redis.call('PTTL', KEYS[1]) < tonumber(ARGV[2]) then redis.call('PEXPIRE', KEYS[1], ARGV[2]) end\nif ARGV[3] and ARGV[3] ~= '0' then redis.call('PEXPIRE', KEYS[2], ARGV[3]) end\nreturn 1\x00local all = true\nfor _, key in ipairs(KEYS) do\n  local owner = redis.call('GET', key)\n  if owner and owner ~= ARGV[1] then return 0 end\n  all = all and owner\nend\nif not all then return -1 end\nfor _, key in ipairs(KEYS) do\n  if redis.call('PTTL', key) < tonumber(ARGV[2]) then redis.call('PEXPIRE', key, ARGV[2]) end\nend\nreturn 1\x00local key, set = KEYS[1], KEYS[2]\nlocal owner = redis.call('GET', key)\nif owner and owner ~= 'redlock:shared' then redis.pcall('ZREM', set, ARGV[1]) return 0 end\nlocal t = redis.call('TIME')\nlocal now = t[1] * 1000 + math.floor(t[2] / 1000)\nlocal ends = owner and tonumber(redis.call('ZSCORE', set, ARGV[1]) or 0) or 0\nif ends <= now then redis.pcall('ZREM', set, ARGV[1]) return -1 end\nif ends < now + ARGV[2] then\n  redis.call('ZREMRANGEBYSCORE', set, 0, now)\n  redis.call('ZADD', set, now + ARGV[2], ARGV[1])\nend\nlocal last = redis.call('ZRANGE', set, -1, -1, 'WITHSCORES')[2]\nif last then\n  last = string.format('%.0f', last + 0)\n  redis.call('PEXPIREAT', key, last)\n  redis.call('PEXPIREAT', set, last)\nend\nreturn 1\x00drift_ppm: expected at most 500000\x00max_ttl_ms: expected 1 to 86400000\x00172800000000\x00local key, set = KEYS[1], KEYS[2]\nlocal t = redis.call('TIME')\nlocal now = t[1] * 1000 + math.floor(t[2] / 1000)\nredis.call('ZREMRANGEBYSCORE', set, 0, now)\nlocal was = redis.call('ZREM', set, ARGV[1])\nif redis.call('GET', key) ~= 'redlock:shared' then return 0 end\nlocal last = redis.call('ZRANGE', set, -1, -1, 'WITHSCORES')[2]\nif last then\n  last = string.format('%.0f', last + 0)\n  redis.call('PEXPIREAT', key, last)\n  redis.call('PEXPIREAT', set, last)\nend\nif last then return was end\nlocal n = redis.pcall('DEL', key, key .. ':line:on')\nif n == 1 then return was end\nlocal line, done = key .. ':line', 0\nif n == 2 then\ndone = 1\nfor _ = 1, 128 do\n  local t = redis.pcall('ZPOPMIN', line)[1]\n  if not t then break end\n  local n = t == ARGV[1] or redis.pcall('PUBLISH', 'redlock:wake:' .. string.sub(t, 33, 44), 'y' .. string.sub(t, 49))\n  if (n == true or type(n) == 'number' and n > 0 and n ~= redis.pcall('PUBLISH', 'redlock:wake:000000000000', ''))\n      and not redis.pcall('PSETEX', KEYS[1], tonumber(string.sub(t, 45, 48)), string.sub(t, 1, 32)).err then\n    for i, s in ipairs(redis.pcall('ZRANGE', line, 0, 1)) do\n      redis.pcall('PUBLISH', 'redlock:wake:' .. string.sub(s, 33, 44), 'n' .. string.sub(s, 49) .. i * string.sub(t, 45, 48))\n    end\n    done = 2 break\n  end\nend\nelseif n then\n  done = redis.call('DEL', key)\nend\nlocal life = redis.pcall('PTTL', line)\nif life == -2 then\n  redis.pcall('DEL', key .. ':line:on')\nelseif type(life) == 'number' and life > 0 then\n  redis.pcall('PSETEX', key .. ':line:on', life, '')\nend\nreturn was == 1 and done or 0\x00must be more than 0\x00a whole number above 0\x00it takes no writes without its replicas: bring them back; or, if none ever takes over from it, CONFIG SET min-replicas-to-write 0\x00link->address > 0\x00cluster->names.count == 0\x00seed != 0\x00lists->nodes[0] != 0\x00,|/\x00:\\/\\/\x00valkey://\x00scheme: expected redis://, rediss://, valkey://, valkeys:// or unix://\x00valkeys://\x00; if that port speaks TLS, write rediss://\x00redis://\x00-*=+_~.\x00Acquires under way.\x001: connected, answering, and its votes count.\x00Commands sent.\x00Leases handed over within the client.\x00Commands not answered yet.\x00Lock objects.\x00Answers that were errors.\x00From a command to its answer.\x001: the node grants locks, as far as is known.\x00Attempts that failed, by reason.\x00Answers that came too late.\x00Connections that were of use.\x00Leases that ended without a release.\x00Attempts to acquire a lease.\x00Extends, by outcome.\x00Commands not answered in time.\x00Leases acquired after a notification from a node.\x00Leases that are valid.\x00Acquires that have waited, by how they waited.\x00Leases released.\x00Leases acquired.\x00Releases that the node has not confirmed.\x00Releases that a node has not confirmed.\x00Answers, errors included.\x00Verbatim string 4 bytes of content type are missing or incorrectly encoded.\x00Connections that ended.\x00127.\x00is set, but names no node: expected URL,URL,...\x00redlock-\x00--\x00 \t{,\x00-_.:@+,\x00%s+\x00*append*\x00&redlock:wake:*\x00***\x00password: missing (user:password@host, or :password@host)\x00port: expected a number from 1 to 65535 (an IPv6 address goes in brackets)\x00%s (%s, process %s of %s)\x00 (a single remote server)\x00key_format: expected exactly one %s (and %% for a percent sign)\x00(null)\x00certificate (tls_cert_file)\x00token: not for readers (shared)\x00!(c->flags & REDIS_IN_CALLBACK)\x00user: too long, or a bad %-escape (write % as %25)\x00password: too long, or a bad %-escape (write % as %25)\x00%s, %s:%d, %s()\x00made by the parent process: make a client after fork() or daemon()\x00its thread has ended without redlock_mutex_unlock()\x00local out, queue, readers = {}, {}, 0\nlocal function tell(kind, number, ms, token)\n  local ours = #token == 32 and not string.find(token, '[^g-v]')\n  local head = string.sub(token, 1, ours and 16 or math.min(8, math.floor(#token / 2)))\n  out[#out + 1] = string.format('%s %d %.0f %s %s', kind, number, ms,\n    string.sub(redis.sha1hex(token), 1, 8), (string.gsub(head, '[^!-~]', '?')))\nend\nlocal function look(kind, number, key)\n  local owner = redis.pcall('GET', key)\n  if type(owner) ~= 'string' then return owner end\n  local line = redis.pcall('ZRANGE', key .. ':line', 0, 999, 'WITHSCORES')\n  if not line.err and #line > #queue then queue = line end\n  if owner ~= 'redlock:shared' then tell(kind, number, redis.call('PTTL', key), owner) end\n  return owner\nend\nlocal key = KEYS[1]\nlocal owner = look('h', 0, key)\nif type(owner) == 'table' then return owner end\nif owner == 'redlock:shared' then\nlocal t = redis.call('TIME')\nlocal now = t[1] * 1000 + math.floor(t[2] / 1000)\n  local set = redis.call('ZRANGE', key .. ':readers', 0, 999, 'WITHSCORES')\n  for i = 1, #set, 2 do\n    if set[i + 1] - now > 0 then\n      readers = readers + 1\n      if readers <= 100 then tell('r', 0, set[i + 1] - now, set[i]) end\n    end\n  end\nend\nlocal at = #key - ARGV[1]\nfor i = 0, 63 do look('p', i, string.sub(key, 1, at) .. '#' .. i .. string.sub(key, at + 1)) end\nfor i = 1, math.min(#queue, 200), 2 do tell('w', 0, queue[i + 1], string.sub(queue[i], 1, 32)) end\nout[#out + 1] = string.format('n %d %d', readers, #queue / 2)\nreturn table.concat(out, '\\n')\x00expected nodes on both sides of '|'\x00these nodes share no majority with the present ones, so two clients could hold one lock: give both lists first, 'old | new'\x00give all clients the key format '{redlock}%s'\x00is not a master: its role is '%s'\x00'eval'\x00'tell', 'refuse' or 'ignore'\x00'on', 'off' or 'durable'\x00'evalsha'\x00host: '[' without ']'\x00host: text after ']'\x00user: missing before '@'\x00 \t\"'\x00-_.:/[]@%\x00/?#\x00\"\\x%02x\"\x00\"\\t\"\x00\"\\r\"\x00!rlk_is_elsewhere(lock->client) && \"on another thread than that of the event loop\"\x00!rlk_is_elsewhere(semaphore->client) && \"on another thread than that of the event loop\"\x00\"\\n\"\x00!client->gone && \"this client was closed before\"\x00!lock->core.freed && \"this lock was freed before\"\x00!semaphore->freed && \"this semaphore was freed before\"\x00\"\\%c\"\x00\"%c\"\x00\"\\b\"\x00\"\\a\"\x00%s%s=\"\x00} \x00%u \x00export \x00lacks the right \x00 or \x00 of \x00 and \x00ASK \x00MOVED \x00; \x00line %u: \x00. Next: \x00connection lost: \x00no credentials: \x00lacks the right %s: \x00, cannot vote: \x00%llu.%06llu\n\x00%llu\n\x00# HELP redlock_%s %s\n# TYPE redlock_%s %s\n\x00Support for formatting long double values is currently disabled.\nTo enable it, add -lc-printscan-long-double to the link command.\n\x00+OK\r\n\x00 \t\x00\x00\x01\x00\x00\x00\x03\x00\x00\x00\x05\x00\x00\x00\t\x00\x00\x00\x11\x00\x00\x00\xff\xff\xff\xff\xfd\xff\xff\xff\xfb\xff\xff\xff\xf7\xff\xff\xff\xef\xff\xff\xff\x1e\x00\x00\x00\x1f\x00\x00\x00\x00\x00\x00\x00\b\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\xff\xff\xff\xff\xff\xff\xff\xff\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\a\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\xff\xff\xff\xff\xff\xff\xff\xff\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00*\x00\x00\x00+\x00\x00\x00Yz\x00\x00\x06\x89\x00\x00x\x88\x00\x00Pu\x00\x00\xbbA\x00\x00%)\x00\x00\xb4\x82\x00\x00i\x88\x00\x00\xa7\x92\x00\x00-\xb1\x00\x00\x10l\x00\x00\xea\xb0\x00\x00\xdfo\x00\x00\x1b7\x00\x00L\x89\x00\x00\x11\x8a\x00\x00\xa6x\x00\x00\x13)\x00\x00\x88i\x00\x00\xafw\x00\x00\xf9j\x00\x00!'\x00\x00\xe4$\x00\x00E+\x00\x00os\x00\x00&\x97\x00\x00&\x98\x00\x00\x7f\x98\x00\x00K\x98\x00\x00\x81\x8e\x00\x00\xf0\x97\x00\x00\x05\x98\x00\x009\x98\x00\x00\xba\x8e\x00\x00\x15\x98\x00\x00\xa8\x8e\x00\x00\xbe\x91\x00\x00ܗ\x00\x00s\x8e\x00\x00\x93\x92\x00\x00Ǖ\x00\x00\xef\x95\x00\x001\x00\x00\x002\x00\x00\x003\x00\x00\x004\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00}s\x00\x00\x00\x00\x00\x00*4\x00\x00\x88\x86\x00\x00\xc6u\x00\x00\xe6\x87\x00\x00\xc5q\x00\x00k\x87\x00\x00*9\x00\x00\xe3n\x00\x001\x04\x00\x00\xcd&\x00\x00~\xba\x00\x00͐\x00\x00z\x91\x00\x00\xe1l\x00\x00v\x8a\x00\x00r7\x00\x00Ah\x00\x00\xe1%\x00\x00\xb94\x00\x00\xach\x00\x00Zh\x00\x00Z/\x00\x00\x97\x82\x00\x00\x1b5\x00\x00\xa5o\x00\x00\xf4-\x00\x00\xafo\x00\x00\xad,\x00\x00zo\x00\x00\x006\x00\x00K\x8d\x00\x00ъ\x00\x00cj\x00\x00\x83\x8a\x00\x00\xac2\x00\x00R&\x00\x00qh\x00\x00\xf5\x84\x00\x006&\x00\x00\x94y\x00\x00\x01v\x00\x00H\x94\x00\x00\v*\x00\x00\x1f*\x00\x00+\x9c\x00\x00\f9\x00\x00\x14\xb0\x00\x00f&\x00\x00\xd1A\x00\x00\xa2\x93\x00\x00\x97\x98\x00\x00X\x8d\x00\x00\xef\x89\x00\x00X\x8d\x00\x00ڏ\x00\x00}h\x00\x00LG\x00\x00Rp\x00\x00I2\x00\x00\x1cp\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\xb7\x84\x00\x00t\x93\x00\x00\xc26\x00\x00\n8\x00\x00Џ\x00\x00\xb3\x81\x00\x00\xe1\x85\x00\x00\xef\x81\x00\x00\xfa\x95\x00\x00Ȏ\x00\x00\x992\x00\x00\x92\x94\x00\x00̅\x00\x00\x92\x94\x00\x00\x88\x92\x00\x00͐\x00\x00\x92\x8e\x00\x00\xc0\x8a\x00\x00\xa6\x91\x00\x00\xc0\x8a\x00\x00k\x97\x00\x00\xb40\x00\x00\x7fu\x00\x00b*\x00\x00\x87\x97\x00\x00\xact\x00\x00\x8f\x92\x00\x00\x9f$\x00\x00\xb1\x90\x00\x00\xf5\xa9\x00\x00\x9b\x84\x00\x00i\x94\x00\x00\xe0\x82\x00\x00\xb4\x94\x00\x00\x90\x8f\x00\x00\b\xb8\x00\x00\xbf&\x00\x00ކ\x00\x00\xa4\xba\x00\x00ކ\x00\x00\x9f\xba\x00\x00\xabl\x00\x00\xb1\x91\x00\x00\xabl\x00\x00\x9a\x91\x00\x00\xabl\x00\x00[j\x00\x00\xabl\x00\x00x\x86\x00\x00ɘ\x00\x00\xb2A\x00\x00\x94y\x00\x00!\x89\x00\x00Փ\x00\x00\x0e\x89\x00\x00Փ\x00\x00M\x82\x00\x00\x11\x94\x00\x00-\x8a\x00\x00\xc1y\x00\x00\xb4\x82\x00\x004s\x00\x00\x81)\x00\x004s\x00\x00ԉ\x00\x00\xf9y\x00\x00ψ\x00\x00\xf71\x00\x00<:\x00\x00\xafp\x00\x00\x00\x00\x00\x00\x10'\x00\x00`\xea\x00\x00\x10'\x00\x00\x00\x00\x00\x00\xd0\a\x00\x00\x14\x00\x00\x00\x05\x00\x00\x00\xfa\x00\x00\x002\x00\x00\x00\x88\x13\x00\x00\x00\x00\x01\x00\x00\x00\x00\x00\x9dA\x00\x00rs\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x10\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x02\x00\x00\x00\x01\x00\x00\x00\x03\x00\x00\x00\x01\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00redis.call('STRLEN', ARGV[2] .. 'redlock:incarnation' .. ARGV[3])\nlocal found = redis.call('SCAN', ARGV[1], 'COUNT', 1000)\nfor _, key in ipairs(found[2]) do\n  local fenced = string.match(key, '^(.*):fence$')\n  local lock = fenced or key\n  local len = redis.pcall('STRLEN', key)\n  if string.sub(lock, 1, #ARGV[2]) == ARGV[2] and\n     string.sub(lock, #lock - #ARGV[3] + 1) == ARGV[3] and\n     (len == 14 or len == 16 or len == 32) then\n    local v = redis.call('GET', key)\n    if fenced and len == 16 and string.match(v, '^%d+$') or\n       len == 32 and string.match(v, '^[g-v]+$') or v == 'redlock:shared' then\n      return {found[1], lock}\n    end\n  end\nend\nreturn {found[1]}\x00\x00\x00\x00\n\x00\x00\x00\v\x00\x00\x00\n\x00\x00\x00\x10\x00\x00\x00\f\x00\x00\x00\r\x00\x00\x00\x0e\x00\x00\x00\r\x00\x00\x00\x10\x00\x00\x00\x0f\x00\x00\x00B\x00\x00\x00\x00\x00\x00\x00C\x00\x00\x00\x00\x00\x00\x00too long for a user and a password\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00t\x86\x00\x00-\x91\x00\x00T'\x00\x00_'\x00\x00\x00\x00\x00\x00\x80\x00\x00\x00\x00\b\x00\x00\x00\x00\x01\x00too many connections to list\x00\x00\x00\x00V\x00\x00\x00W\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x000123456789abcdef\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\xb5\x8f\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x03\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00an error without a text\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00, with args beginning with\x00\x00\x00\x00\x00\x00unexpected reply\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00start time unknown: it cannot vote for a fencing token\x00run the '\x00user_script:\x00call('\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\xe8z\x00\x00\x81\x9a\x00\x00\x88\x9c\x00\x00\x97\x85\x00\x00J\x1e\x00\x00\xb0\x9b\x00\x00\xcd\x10\x00\x00W\x8b\x00\x00VG\x00\x00ٛ\x00\x00U\x04\x00\x00W\x9b\x00\x00\xb5\x0f\x00\x00J\x8c\x00\x00a\xb1\x00\x00\x05\x9b\x00\x00\xe8\t\x00\x00;\x9a\x00\x00\xe3\x1c\x00\x00!\x8c\x00\x00f\x13\x00\x00.\x9b\x00\x009\x9f\x00\x00\xaa\x9a\x00\x00\xf4A\x00\x00ދ\x00\x00\"\x15\x00\x00\x02\x9c\x00\x00\x82\xa0\x00\x00ך\x00\x00\xa6\xa3\x00\x00\x86\x8d\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00i\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00*1\r\n$4\r\nPING\r\n\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00S\xab\x00\x00\x00\x00\x00\x00I\xab\x00\x00\x01\x00\x00\x00̪\x00\x00\x00\x00\x00\x00\x1d\xab\x00\x00\x01\x00\x00\x00\x15\xab\x00\x00\x02\x00\x00\x00һ\x00\x00\x00\x00\x00\x000123456789abcdef\x00\x00\x00\x00һ\x00\x00\xb3\xaf\x00\x00\x92\x82\x00\x00\x8a=\x00\x00\x7f\x84\x00\x00\x9a3\x00\x00\x7f\x8d\x00\x00Y*\x00\x00\xa9&\x00\x00\x95\x81\x00\x00\x9fq\x00\x00\xa3q\x00\x00\xeb(\x00\x00k\x83\x00\x00a7\x00\x00\x92t\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x02\x00\x00\x00\x8f3\x00\x004\x00\x00\x00\x04\x00\x00\x00\x03\x00\x00\x00\x89\x81\x00\x00H\x00\x00\x00\x04\x00\x00\x00\x04\x00\x00\x00j\x81\x00\x00L\x00\x00\x00\x04\x00\x00\x00\x05\x00\x00\x00]\x81\x00\x00P\x00\x00\x00\x04\x00\x00\x00\x06\x00\x00\x00x\x81\x00\x00l\x00\x00\x00\x04\x00\x00\x00\a\x00\x00\x00\xd38\x00\x00\b\x00\x00\x00\x04\x00\x00\x00\b\x00\x00\x00\xd78\x00\x00\x04\x00\x00\x00\x04\x00\x00\x00\t\x00\x00\x00\xad8\x00\x00\x10\x00\x00\x00\x04\x00\x00\x00\n\x00\x00\x00[\x83\x00\x00T\x00\x00\x00\x01\x00\x00\x00\v\x00\x00\x00I7\x00\x00d\x00\x00\x00\x01\x00\x00\x00\f\x00\x00\x00\x92t\x00\x00x\x00\x00\x00\x04\x00\x00\x00\x00\x80\x00\x00\x00\x00\x00\x00\xc0\xe0\x00\x00\x80\x00\x00\x00\xe0\xf0\x00\x00\x00\b\x00\x00\xf0\xf8\x00\x00\x00\x00\x01\x00\xe7q\x00\x00\x8ej\x00\x00\xa6\xab\x00\x00\b\x00\x00\x00\xb2r\x00\x00\x8ej\x00\x00'\xae\x00\x00\x10\x00\x00\x00Nr\x00\x00\x8ej\x00\x00\x04\xac\x00\x00\x18\x00\x00\x00\xd3q\x00\x00\x8ej\x00\x00\x1c\xad\x00\x00 \x00\x00\x00\x9ar\x00\x00\x8ej\x00\x00\x8b\xac\x00\x00(\x00\x00\x00:r\x00\x00\x8ej\x00\x00\xa7\xac\x00\x000\x00\x00\x00#r\x00\x00\x8ej\x00\x00\x8d\xae\x00\x008\x00\x00\x00.2\x00\x00\xc0\x82\x00\x00۫\x00\x00@\x00\x00\x00\xe06\x00\x00\xc0\x82\x00\x00խ\x00\x00H\x00\x00\x00expected a duration: 500ms, 10s, 1m30s, 2h, 1d or plain seconds\x00too long a time\x00\t9\x00\x00\x00\x00\x00\x00\x01\x00\x00\x00\x00\x00\x00\x00\x9eA\x00\x00\x00\x00\x00\x00\xe8\x03\x00\x00\x00\x00\x00\x00\x1d\x8c\x00\x00\x00\x00\x00\x00\xe8\x03\x00\x00\x00\x00\x00\x00V\x86\x00\x00\x00\x00\x00\x00\xe8\x03\x00\x00\x00\x00\x00\x00\x91q\x00\x00\x00\x00\x00\x00`\xea\x00\x00\x00\x00\x00\x00tn\x00\x00\x00\x00\x00\x00`\xea\x00\x00\x00\x00\x00\x00\x9aw\x00\x00\x00\x00\x00\x00`\xea\x00\x00\x00\x00\x00\x00\xaat\x00\x00\x00\x00\x00\x00\x80\xee6\x00\x00\x00\x00\x00\xa0A\x00\x00\x00\x00\x00\x00\x80\xee6\x00\x00\x00\x00\x00\xa5\x8b\x00\x00\x00\x00\x00\x00\x00\\&\x05\x00\x00\x00\x00H'\x00\x00\x00\x00\x00\x00\x00\\&\x05\x00\x00\x00\x000123456789ABCDEF\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x90\xc8\x00\x00\x04\x00\x00\x00\x01\x00\x00\x00\x04\x00\x00\x00\x95\xc8\x00\x00\x04\x00\x00\x00\x00\x00\x00\x00\x04\x00\x00\x00\x06\x04\x00\x00\x01\x00\x00\x00\x01\x00\x00\x00\x03\x00\x00\x00\x03\x04\x00\x00\x02\x00\x00\x00\x01\x00\x00\x00\x02\x00\x00\x00\x00\x04\x00\x00\x02\x00\x00\x00\x00\x00\x00\x00\x02\x00\x00\x00\xff\xfe\x00\x00\x00\x00\x00\xfe\xff\x00\x00\xc0\xe0\xf0\x00\x00\xa3q\x00\x00\x01\x00\x00\x00\x04\x00\x00\x00\x04\x00\x00\x00\xa7q\x00\x00\x00\x00\x00\x00\b\x00\x00\x00\x04\x00\x00\x00P\x86\x00\x00\x04\x00\x00\x000\x00\x00\x00\x04\x00\x00\x00J4\x00\x00\x03\x00\x00\x004\x00\x00\x00\x04\x00\x00\x00-9\x00\x00\x06\x00\x00\x00|\x00\x00\x00\x01\x00\x00\x00p\x82\x00\x00\x03\x00\x00\x00l\x00\x00\x00\x04\x00\x00\x00\x80\x82\x00\x00\x03\x00\x00\x00H\x00\x00\x00\x04\x00\x00\x00d\x82\x00\x00\x03\x00\x00\x00L\x00\x00\x00\x04\x00\x00\x00Y\x82\x00\x00\x03\x00\x00\x00P\x00\x00\x00\x04\x00\x00\x00M\x81\x00\x00\x03\x00\x00\x008\x00\x00\x00\x04\x00\x00\x00{x\x00\x00\x03\x00\x00\x00h\x00\x00\x00\x04\x00\x00\x00\a)\x00\x00\x01\x00\x00\x00\x10\x00\x00\x00\x04\x00\x00\x00\xf8(\x00\x00\x00\x00\x00\x00\x14\x00\x00\x00\x04\x00\x00\x00\xabn\x00\x00\x00\x00\x00\x00\x1c\x00\x00\x00\x04\x00\x00\x00j'\x00\x00\x00\x00\x00\x00 \x00\x00\x00\x04\x00\x00\x00\xb4n\x00\x00\x00\x00\x00\x00$\x00\x00\x00\x04\x00\x00\x00s'\x00\x00\x00\x00\x00\x00(\x00\x00\x00\x04\x00\x00\x00\x1dq\x00\x00\x00\x00\x00\x00\f\x00\x00\x00\x04\x00\x00\x00W,\x00\x00\x00\x00\x00\x00\x18\x00\x00\x00\x04\x00\x00\x00=2\x00\x00\x00\x00\x00\x00,\x00\x00\x00\x04\x00\x00\x00\x80'\x00\x00\x00\x00\x00\x00X\x00\x00\x00\x04\x00\x00\x00\xf2\x83\x00\x00\x02\x00\x00\x00T\x00\x00\x00\x01\x00\x00\x00/:\x00\x00\x02\x00\x00\x00U\x00\x00\x00\x01\x00\x00\x00\xeb7\x00\x00\x02\x00\x00\x00d\x00\x00\x00\x01\x00\x00\x00\x92t\x00\x00\x05\x00\x00\x00x\x00\x00\x00\x04\x00\x00\x00\x85\x85\x00\x00\x06\x00\x00\x00}\x00\x00\x00\x01\x00\x00\x00\x14q\x00\x00\x06\x00\x00\x00~\x00\x00\x00\x01\x00\x00\x00\xcc0\x00\x00\x00\x00\x00\x00\xc8\x00\x00\x00\b\x00\x00\x00\xa3q\x00\x00\x01\x00\x00\x00\x84\x00\x00\x00\x04\x00\x00\x00\x1es\x00\x00\x01\x00\x00\x00\x88\x00\x00\x00\x04\x00\x00\x00V\x88\x00\x00\x01\x00\x00\x00\x90\x00\x00\x00\b\x00\x00\x00\xb7'\x00\x00\x02\x00\x00\x00\x98\x00\x00\x00\x01\x00\x00\x00\x18\x85\x00\x00\x02\x00\x00\x00\x99\x00\x00\x00\x01\x00\x00\x00\x16p\x00\x00\x03\x00\x00\x00\x9c\x00\x00\x00\x04\x00\x00\x00\xe8\x89\x00\x00\x02\x00\x00\x00\xb0\x00\x00\x00\x01\x00\x00\x00\xae\x88\x00\x00\x02\x00\x00\x00\xbd\x00\x00\x00\x01\x00\x00\x00\xd10\x00\x00\x01\x00\x00\x00\xc0\x00\x00\x00\b\x00\x00\x00\xd86\x00\x00\x01\x00\x00\x00\xd0\x00\x00\x00\x04\x00\x00\x00%u\x00\x00\x06\x00\x00\x00\xd4\x00\x00\x00\x01\x00\x00\x008\x80\x00\x00ީ\x00\x00\x98x\x00\x00\x96(\x00\x00|\xb8\x00\x00_\xb8\x00\x00\xddm\x00\x00\x01\x00\x00\x00\x87\x00\x00\x00\x88\x00\x00\x00\x89\x00\x00\x00\x8a\x00\x00\x00\x8b\x00\x00\x00\x8c\x00\x00\x00\x8d\x00\x00\x00\x8e\x00\x00\x00\x8f\x00\x00\x00\x90\x00\x00\x00\x00\x00\x00\x00\x87\x00\x00\x00\x88\x00\x00\x00\x89\x00\x00\x00\x8a\x00\x00\x00\x8b\x00\x00\x00\x8c\x00\x00\x00\x8d\x00\x00\x00\x8e\x00\x00\x00\x8f\x00\x00\x00\x90\x00\x00\x00\x91\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00ghijklmnopqrstuv\x00\x00\x00\x00\x00\x00\x00\x00\x01\x00\x00\x00\x00`\x00\x00\x00 \x00\x00\x00@\x00\x00\x00\x80\x00\x00\x00\xc0\x00\x00\x00\xc0\x00\x00\x00\xa0\x00\x00Success\x00Illegal byte sequence\x00Domain error\x00Result not representable\x00Not a tty\x00Permission denied\x00Operation not permitted\x00No such file or directory\x00No such process\x00File exists\x00Value too large for data type\x00No space left on device\x00Out of memory\x00Resource busy\x00Interrupted system call\x00Resource temporarily unavailable\x00Invalid seek\x00Cross-device link\x00Read-only file system\x00Directory not empty\x00Connection reset by peer\x00Operation timed out\x00Connection refused\x00Host is unreachable\x00Address in use\x00Broken pipe\x00I/O error\x00No such device or address\x00No such device\x00Not a directory\x00Is a directory\x00Text file busy\x00Exec format error\x00Invalid argument\x00Argument list too long\x00Symbolic link loop\x00Filename too long\x00Too many open files in system\x00No file descriptors available\x00Bad file descriptor\x00No child process\x00Bad address\x00File too large\x00Too many links\x00No locks available\x00Resource deadlock would occur\x00State not recoverable\x00Previous owner died\x00Operation canceled\x00Function not implemented\x00No message of desired type\x00Identifier removed\x00Link has been severed\x00Protocol error\x00Bad message\x00Not a socket\x00Destination address required\x00Message too large\x00Protocol wrong type for socket\x00Protocol not available\x00Protocol not supported\x00Not supported\x00Address family not supported by protocol\x00Address not available\x00Network is down\x00Network unreachable\x00Connection reset by network\x00Connection aborted\x00No buffer space available\x00Socket is connected\x00Socket not connected\x00Operation already in progress\x00Operation in progress\x00Stale file handle\x00Quota exceeded\x00Multihop attempted\x00Capabilities insufficient\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00u\x02N\x00\xd6\x01\xe2\x04\xb9\x04\x18\x01\x8e\x05\xed\x02\x16\x04\xf2\x00\x97\x03\x01\x038\x05\xaf\x01\x82\x01O\x03/\x04\x1e\x00\xd4\x05\xa2\x00\x12\x03\x1e\x03\xc2\x01\xde\x03\b\x00\xac\x05\x00\x01d\x02\xf1\x01e\x054\x02\x8c\x02\xcf\x02-\x03L\x04\xe3\x05\x9f\x02\xf8\x04\x1c\x05\b\x05\xb1\x02K\x05\x15\x02x\x00R\x02<\x03\xf1\x03\xe4\x00\xc3\x03}\x04\xcc\x00\xaa\x03y\x05$\x02n\x01m\x03\"\x04\xab\x04D\x00\xfb\x01\xae\x00\x83\x03`\x00\xe5\x01\a\x04\x94\x04^\x04+\x00X\x019\x01\x92\x00\xc2\x05\x9b\x01C\x02F\x01\xf6\x05\x00\x00\x00\x00\x00\x00\x19\x00\n\x00\x19\x19\x19\x00\x00\x00\x00\x05\x00\x00\x00\x00\x00\x00\t\x00\x00\x00\x00\v\x00\x00\x00\x00\x00\x00\x00\x00\x19\x00\x11\n\x19\x19\x19\x03\n\a\x00\x01\x1b\t\v\x18\x00\x00\t\x06\v\x00\x00\v\x00\x06\x19\x00\x00\x00\x19\x19\x19\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x0e\x00\x00\x00\x00\x00\x00\x00\x00\x19\x00\n\r\x19\x19\x19\x00\r\x00\x00\x02\x00\t\x0e\x00\x00\x00\t\x00\x0e\x00\x00\x0e\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\f\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x13\x00\x00\x00\x00\x13\x00\x00\x00\x00\t\f\x00\x00\x00\x00\x00\f\x00\x00\f\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x10\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x0f\x00\x00\x00\x04\x0f\x00\x00\x00\x00\t\x10\x00\x00\x00\x00\x00\x10\x00\x00\x10\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x12\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x11\x00\x00\x00\x00\x11\x00\x00\x00\x00\t\x12\x00\x00\x00\x00\x00\x12\x00\x00\x12\x00\x00\x1a\x00\x00\x00\x1a\x1a\x1a\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x1a\x00\x00\x00\x1a\x1a\x1a\x00\x00\x00\x00\x00\x00\t\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x14\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x17\x00\x00\x00\x00\x17\x00\x00\x00\x00\t\x14\x00\x00\x00\x00\x00\x14\x00\x00\x14\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x16\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x15\x00\x00\x00\x00\x15\x00\x00\x00\x00\t\x16\x00\x00\x00\x00\x00\x16\x00\x00\x16\x00\x000123456789ABCDEF\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\x00\x01\x02\x03\x04\x05\x06\a\b\t\xff\xff\xff\xff\xff\xff\xff\n\v\f\r\x0e\x0f\x10\x11\x12\x13\x14\x15\x16\x17\x18\x19\x1a\x1b\x1c\x1d\x1e\x1f !\"#\xff\xff\xff\xff\xff\xff\n\v\f\r\x0e\x0f\x10\x11\x12\x13\x14\x15\x16\x17\x18\x19\x1a\x1b\x1c\x1d\x1e\x1f !\"#\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\x00\x01\x02\x04\a\x03\x06\x05\x00\x00\x00\x00\x00\x00\x00\n\x00\x00\x00d\x00\x00\x00\xe8\x03\x00\x00\x10'\x00\x00\xa0\x86\x01\x00@B\x0f\x00\x80\x96\x98\x00\x00\xe1\xf5\x05\x02\x00\x00\xc0\x03\x00\x00\xc0\x04\x00\x00\xc0\x05\x00\x00\xc0\x06\x00\x00\xc0\a\x00\x00\xc0\b\x00\x00\xc0\t\x00\x00\xc0\n\x00\x00\xc0\v\x00\x00\xc0\f\x00\x00\xc0\r\x00\x00\xc0\x0e\x00\x00\xc0\x0f\x00\x00\xc0\x10\x00\x00\xc0\x11\x00\x00\xc0\x12\x00\x00\xc0\x13\x00\x00\xc0\x14\x00\x00\xc0\x15\x00\x00\xc0\x16\x00\x00\xc0\x17\x00\x00\xc0\x18\x00\x00\xc0\x19\x00\x00\xc0\x1a\x00\x00\xc0\x1b\x00\x00\xc0\x1c\x00\x00\xc0\x1d\x00\x00\xc0\x1e\x00\x00\xc0\x1f\x00\x00\xc0\x00\x00\x00\xb3\x01\x00\x00\xc3\x02\x00\x00\xc3\x03\x00\x00\xc3\x04\x00\x00\xc3\x05\x00\x00\xc3\x06\x00\x00\xc3\a\x00\x00\xc3\b\x00\x00\xc3\t\x00\x00\xc3\n\x00\x00\xc3\v\x00\x00\xc3\f\x00\x00\xc3\r\x00\x00\xd3\x0e\x00\x00\xc3\x0f\x00\x00\xc3\x00\x00\f\xbb\x01\x00\f\xc3\x02\x00\f\xc3\x03\x00\f\xc3\x04\x00\f\xdb\x00\x00\x00\x00\x01\x00\x00\x00\x02\x00\x00\x00\x03\x00\x00\x00\x04\x00\x00\x00\x05\x00\x00\x00\x06\x00\x00\x00\x00\x00\x00\x00\a\x00\x00\x00\b\x00\x00\x00\t\x00\x00\x00\n\x00\x00\x00\f\x00\x00\x00\r\x00\x00\x00\x0e\x00\x00\x00\x0f\x00\x00\x00\x10\x00\x00\x00\x11\x00\x00\x00\x12\x00\x00\x00\x13\x00\x00\x00\x00\x00\x00\x00\x14\x00\x00\x00\x15\x00\x00\x00\x16\x00\x00\x00\x17\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x86\x00\x00\x00\xff\xff\xff\xff\x00\x00\x00\x00\x05\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x95\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x93\x00\x00\x00\x92\x00\x00\x00\xa0\xe6\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x02\x00\x00\x00\x00\x00\x00\x00\xff\xff\xff\xff\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\xe8\xd6\x00\x00"
+const data0 = "\xfe\xff\x00\xff\xfe\x00\ufeff\x00»\x00\u202f\x00\u00ad\x00«\x00\u2029\x00\u2028\x00•\x00\u00a0\x00\u2060\x00\xe2\x80\x00\u3000\x00lacks the right ~\x00,;\\()[]{}\x00-_.:/{}\x00local t = redis.call('TIME')\nlocal now = t[1] * 1000000 + t[2]\nlocal shown, came, others, history = string.format('%.0f', now)\nif ARGV[1] then\n  local key, may = ARGV[3], redis.acl_check_cmd\n  if key == '' or may and not may('SET', key, '') then key = KEYS[1] .. ':clients' end\n  local text, kept, mine = redis.pcall('GET', key), {}, nil\n  local function past(time) return time + 0 > now and shown or time end\n  for line in string.gmatch(type(text) == 'string' and text or '', '[^\\n]+') do\n    local first, seen, used, who = string.match(line, '^(%d+) (%d+) (%d+ %d+ %S+ %S+) (%S+)$')\n    if used == ARGV[1] then\n      mine = {came = past(first), ago = now - past(seen), last = not kept[1]}\n    elseif used and #kept < 8 and #line < 7000 and now - past(seen) < 86400000000 then\n      kept[#kept + 1] = table.concat({past(first), past(seen), used, who}, ' ')\n    end\n  end\n  came, others = shown, table.concat(kept, '\\n')\n  local all = #kept < 7\n  if ARGV[1] ~= '' then\n    local ttl = string.match(ARGV[1], ' (%d+)') * 1000\n    if mine and (mine.last or mine.ago < ttl) then came = mine.came end\n    if not mine or mine.ago > ttl / 8 then\n      kept[8] = nil\n      table.insert(kept, 1, table.concat({came, shown, ARGV[1], ARGV[2]}, ' '))\n      all = not redis.pcall('SET', key, table.concat(kept, '\\n'), 'PX', 86400000).err and all\n    end\n  end\n  if not all then others = others .. '\\n?' end\nend\nreturn {shown, came, others}\x00local line = KEYS[2]\nlocal owner = redis.pcall('GET', KEYS[1])\nif type(owner) == 'table' then return string.find(owner.err, 'WRONGTYPE', 1, true) and {0, '-1 0 1'} or owner end\nlocal left = redis.call('PTTL', KEYS[1])\nlocal life = math.max(redis.call('PTTL', line), math.max(left, 0) + ARGV[3])\nredis.call('PSETEX', KEYS[1] .. ':line:on', life, '')\nredis.call('ZADD', line, ARGV[2], ARGV[1])\nredis.call('PEXPIRE', line, life)\nif not owner then\nfor _ = 1, 128 do\n  local t = redis.pcall('ZPOPMIN', line)[1]\n  if not t then break end\n  local n = t == ARGV[1] or redis.pcall('PUBLISH', 'redlock:wake:' .. string.sub(t, 33, 44), 'y' .. string.sub(t, 49))\n  if (n == true or type(n) == 'number' and n > 0 and n ~= redis.pcall('PUBLISH', 'redlock:wake:000000000000', ''))\n      and not redis.pcall('PSETEX', KEYS[1], tonumber(string.sub(t, 45, 48)), string.sub(t, 1, 32)).err then\n    for i, s in ipairs(redis.pcall('ZRANGE', line, 0, 1)) do\n      redis.pcall('PUBLISH', 'redlock:wake:' .. string.sub(s, 33, 44), 'n' .. string.sub(s, 49) .. i * string.sub(t, 45, 48))\n    end\n    owner, left = string.sub(t, 1, 32), string.sub(t, 45, 48) + 0 break\n  end\nend\nend\nif owner == string.sub(ARGV[1], 1, 32) then\n  redis.call('ZREM', line, ARGV[1])\n  return {1, ''}\nend\nlocal foreign = owner and owner ~= 'redlock:shared' and (#owner ~= 32 or string.find(owner, '[^g-v]')) and 1 or 0\nreturn {0, string.format('%.0f ', left) .. (redis.call('ZRANK', line, ARGV[1]) or 0) .. ' ' .. foreign}\x00{redlock}\x00local owner = redis.call('GET', KEYS[1])\nlocal line = redis.pcall('ZRANGE', KEYS[2], 0, 999)\nlocal call = redis.pcall('PUBLISH', 'redlock:wake:', '')\nreturn {owner and string.sub(owner, 1, 256), redis.call('PTTL', KEYS[1]),\n  (line.err or type(call) ~= 'number') and -1 or #line}\x00local run, since, id = string.match(ARGV[3], '^([^:]*):(%d+):?(.*)$')\nif string.match(redis.call('GET', KEYS[2]) or '', '^(.*):') ~= run .. ':' .. since\n    or not string.find(redis.call('INFO', 'server'), run, 1, true)\n    or not string.find(redis.call('INFO', 'replication'), id, 1, true) then\n  return redis.error_reply('CHANGED another server answers here')\nend\nif redis.call('SET', KEYS[1], ARGV[1], 'NX', 'PX', ARGV[2]) then return {1, ''} end\nif redis.call('GET', KEYS[1]) ~= ARGV[1] then return {0, tostring(redis.call('PTTL', KEYS[1]))} end\nif redis.call('PTTL', KEYS[1]) < tonumber(ARGV[2]) then redis.call('PEXPIRE', KEYS[1], ARGV[2]) end\nreturn {1, ''}\x00local left\nfor _, key in ipairs(KEYS) do\n  local ms = redis.call('PTTL', key)\n  if ms ~= -2 and (ARGV[3] == '0' or redis.call('GET', key) ~= ARGV[1]) then\n    left = (ms < 0 or left == -1) and -1 or math.max(left or 0, ms)\n  end\nend\nif left then return {0, string.format('%.0f', left)} end\nfor _, key in ipairs(KEYS) do\n  if redis.call('PTTL', key) < tonumber(ARGV[2]) then redis.call('SET', key, ARGV[1], 'PX', ARGV[2]) end\nend\nreturn {1, ''}\x00local key, set, line = KEYS[1], KEYS[2], KEYS[1] .. ':line'\nlocal owner = redis.call('GET', key)\nlocal left = redis.call('PTTL', key)\nif owner and owner ~= 'redlock:shared' then return {0, tostring(left)} end\nlocal t = redis.call('TIME')\nlocal now = t[1] * 1000 + math.floor(t[2] / 1000)\nlocal ends = tonumber(redis.call('ZSCORE', set, ARGV[1]) or 0)\nif ARGV[3] == '0' then\n  if ends > now then return {0, tostring(ends - now)} end\n  if not owner and redis.pcall('ZRANGE', line, 0, 0)[1] then\nfor _ = 1, 128 do\n  local t = redis.pcall('ZPOPMIN', line)[1]\n  if not t then break end\n  local n = t == ARGV[1] or redis.pcall('PUBLISH', 'redlock:wake:' .. string.sub(t, 33, 44), 'y' .. string.sub(t, 49))\n  if (n == true or type(n) == 'number' and n > 0 and n ~= redis.pcall('PUBLISH', 'redlock:wake:000000000000', ''))\n      and not redis.pcall('PSETEX', KEYS[1], tonumber(string.sub(t, 45, 48)), string.sub(t, 1, 32)).err then\n    for i, s in ipairs(redis.pcall('ZRANGE', line, 0, 1)) do\n      redis.pcall('PUBLISH', 'redlock:wake:' .. string.sub(s, 33, 44), 'n' .. string.sub(s, 49) .. i * string.sub(t, 45, 48))\n    end\n    return {0, tostring(string.sub(t, 45, 48) + 0)}\n  end\nend\n  end\n  for _ = 1, 128 do\n    local s = redis.pcall('ZRANGE', line, 0, 0)[1]\n    if not s then break end\n    local n = redis.pcall('PUBLISH', 'redlock:wake:' .. string.sub(s, 33, 44), 'n' .. string.sub(s, 49) .. math.max(1, math.min(left, 9999999)))\n    if n ~= 0 and n ~= redis.pcall('PUBLISH', 'redlock:wake:000000000000', '') then return {0, tostring(left)} end\n    redis.call('ZREM', line, s)\n  end\nend\nredis.call('ZADD', set, math.max(ends, now + ARGV[2]), ARGV[1])\nredis.call('ZREMRANGEBYSCORE', set, 0, now)\nif not owner then redis.call('SET', key, 'redlock:shared', 'PX', ARGV[2]) end\nlocal last = redis.call('ZRANGE', set, -1, -1, 'WITHSCORES')[2]\nif last then\n  last = string.format('%.0f', last + 0)\n  redis.call('PEXPIREAT', key, last)\n  redis.call('PEXPIREAT', set, last)\nend\nreturn {1, ''}\x00local owner = redis.call('GET', KEYS[1])\nif owner and owner ~= ARGV[1] then return {0, tostring(redis.call('PTTL', KEYS[1]))} end\nif not owner then\n  redis.call('PSETEX', KEYS[1], ARGV[2], ARGV[1])\n  redis.pcall('ZREM', KEYS[2], ARGV[3])\nelseif redis.call('PTTL', KEYS[1]) < tonumber(ARGV[2]) then\n  redis.call('PEXPIRE', KEYS[1], ARGV[2])\nend\nreturn {1, ''}\x00if KEYS[3] then\nlocal run, since, id = string.match(ARGV[8], '^([^:]*):(%d+):?(.*)$')\nif string.match(redis.call('GET', KEYS[3]) or '', '^(.*):') ~= run .. ':' .. since\n    or not string.find(redis.call('INFO', 'server'), run, 1, true)\n    or not string.find(redis.call('INFO', 'replication'), id, 1, true) then\n  return redis.error_reply('CHANGED another server answers here')\nend\nend\nif ARGV[4] == '0' then return {-3, ''} end\nlocal t = redis.call('TIME')\nlocal now = t[1] * 1000000 + t[2]\nlocal owner = redis.call('GET', KEYS[1])\nif owner and owner ~= ARGV[1] then return {0, tostring(redis.call('PTTL', KEYS[1]))} end\nlocal T, delta = tonumber(ARGV[3]), tonumber(ARGV[5])\nlocal repair, advance = ARGV[7] == '1', ARGV[7] == '2'\nif advance and not owner then return {-4, ''} end\nlocal known = tonumber(redis.call('GET', KEYS[2]) or '0')\nlocal floor = math.max(known, tonumber(ARGV[4]) + delta)\nif known == 0 then floor = math.max(floor, now + delta - tonumber(ARGV[6]) * 1000) end\nif repair then\n  if T < known then return {-1, string.format('%.0f', known)} end\nelse\n  floor = math.max(floor, now - delta)\n  if T <= floor then return {-1, string.format('%.0f', math.max(floor, now))} end\n  if T > now + delta and T ~= known + 1 then return {-2, string.format('%.0f', now)} end\nend\nif not owner then\n  redis.call('SET', KEYS[1], ARGV[1], 'PX', ARGV[2])\nelseif redis.call('PTTL', KEYS[1]) < tonumber(ARGV[2]) then\n  redis.call('PEXPIRE', KEYS[1], ARGV[2])\nend\nredis.call('SET', KEYS[2], T < floor and string.format('%.0f', floor) or ARGV[3], 'PX', ARGV[6])\nreturn {1, ''}\x00,;\\()[]{}|\x00,|\x00{\x00abcdefghijklmnopqrstuvwxyz\x00empty\x00its memory is full: raise maxmemory\x00too many unanswered requests, or out of memory\x00Out of memory\x00options: not set up by redlock_options_init(), or for a newer library\x00options: not set up by redlock_lock_options_init(), or for a newer library\x00options: not set up by redlock_semaphore_options_init(), or for a newer library\x00use a master whose INFO has a run_id, and that clients reach directly\x00, except early\x00unexpected reply\x00appendonly\x00use Redis or Valkey\x00give a certificate that the server accepts, and its key: tls-cert, tls-key\x00non-local key\x00non local key\x00use the key format of the other clients, or allow its user the key\x00maxmemory_policy\x00an operation on this lock is under way\x00day\x00%012llx\x00ERR syntax\x00ERR Syntax\x00retryMax\x00reconnectMax\x00handMax\x00%.*s~%08x\x00\\\\x%02x\x00-+   0X0x\x00-0X+0X 0X-0x+0x 0x\x00renew\x00expected two lists of nodes at most: old | new\x00ghijklmnopqrstuv\x00resource: expected 1 to %d bytes, got %zu\x00%s %llu\x00%lu\x00%u.%06u\x00%s:%u\x00[%s]:%u\x00#%u\x00permits: expected 1 to %d, got %u\x00not a text file: save it as plain text\x00a text\x00shared, fence: not both, since a fencing token tells one holder from the next\x00node-timeout\x00connectTimeout\x00nodeTimeout\x00the lease ran out\x00timed out\x00too many nodes: 32 at most\x00too many of them, 32 at most\x00connection lost\x00localhost\x00o route to host\x00the new list\x00another list\x00same server as node %u of the list\x00the old list\x00export\x00TLS: no answer to the handshake: perhaps no TLS on that port\x00write redis:// instead of rediss://, or give its TLS port\x00tls-cert\x00a script does not end there: SCRIPT KILL ends it, or a restart\x00unexpected reply to the log-in script\x00ACL failure in script\x00unexpected reply to the extend script\x00accept\x00hash to the same slot\x00node_rtt_seconds_count\x00request->sent\x00invalid argument\x00credentials_file: each node has one of its own, so add the new nodes and their files to the settings file, or make a new client\x00%u new nodes, and this client has room for %u more: make a new client\x00handed over to the next lock of this client\x00another client\x00minValidityPercent\x00longer than max-ttl, which is a minute by default\x00rlk_cluster_init\x00wait. This happens once after a server starts or is first used, because clients cannot rule out that it has lost locks. For throw-away servers, set a short max-ttl, such as 10 s, in all clients. If no lock was ever acquired with this list of nodes, 'redlock admit' with the same options (in C, REDLOCK_GUARD_NEW) ends the wait\x00wait. This happens once after a server starts or is first used, because a server that has just started looks like one that crashed and lost its locks. For throw-away servers, set a short max-ttl, such as 10 s, in all clients. If no lock was ever acquired with this list of nodes, 'redlock admit' with the same options (in C, REDLOCK_GUARD_NEW) ends the wait\x00wait. This happens once after a server starts or is first used, because a single remote server may have just replaced one that held locks. For throw-away servers, set a short max-ttl, such as 10 s, in all clients. If no lock was ever acquired with this list of nodes, 'redlock admit' with the same options (in C, REDLOCK_GUARD_NEW) ends the wait\x00it is reading its data: wait\x00quorumWait\x00connection lost: the server answers, but not on it\x00ttl_ms: %u is too short: drift and min_validity_percent leave nothing of it\x00ttl_ms: too short: drift and min_validity_percent leave nothing of it\x00another client may have had it\x00Permission denied: let the user that runs this read it\x00set the clocks of the server and of this machine right\x00node_in_flight\x00maxInFlight\x00not connected yet\x00no answer from DNS yet\x00second_repl_offset\x00+time, +get or +set\x00no password is set\x00is Garnet\x00node_rtt_seconds_bucket\x00path: expected unix:///path/to/socket\x00+scan, +strlen or +get\x00__redisAsyncDisconnect\x00createArrayObject\x00createIntegerObject\x00createBoolObject\x00createNilObject\x00createStringObject\x00createDoubleObject\x00key_format\x00key-format\x00%s uses the key format '%s', and this client '%s': their locks do not exclude each other. Next: give all clients the same key format\x00in this cluster, the key format\x00keyFormat\x00executing the script can't\x00always\x00unknown status\x00two lists\x00both lists\x00no scripts\x00node_may_change: no INFO in scripts\x00cur->idx < prv->elements\x00a reply of too many elements\x00redlock:incarnation:clients\x00make all nodes available, or wait. This happens once after a server starts or is first used, because a majority alone cannot show that no locks were lost. For throw-away servers, set a short max-ttl, such as 10 s, in all clients\x00wait. This happens once after a server starts or is first used, because clients cannot rule out that it has lost locks. For throw-away servers, set a short max-ttl, such as 10 s, in all clients\x00max number of clients\x00permits\x00node_debts\x00errorstats\x00aof_rewrite_in_progress\x00can't access\x00not supported by this build or by the servers\x00refuse_unseen_failovers\x00unseen-failovers\x00use a master whose INFO has a run_id, and that clients reach directly, or accept unseen failovers\x00restarts and failovers\x00refuseUnseenFailovers\x00:readers\x00raise maxclients there, or close other connections\x00attempt->pins >= pins\x00retry_min_ms: expected 1 to retry_max_ms\x00reconnect_min_ms: expected 1 to reconnect_max_ms\x00node_timeout_ms\x00ttl_ms: expected 1 to max_ttl_ms\x00held for %llu ms\x00node %u: no answer for %u ms\x00option tls\x00allow it there: tls-protocols\x00no credentials\x00is a Sentinel, which keeps no locks\x00redisProcessCallbacks\x00redis\x00too long for a file of settings\x00yes\x00connected_slaves\x00no random bytes\x00token: expected 1 to 64 bytes\x00votes\x00scheme: there is a quote in front of it; write the URL without quotes\x00pauses\x00waitInPauses\x00oo many open files\x00%s uses %u of the %u nodes of this client: two clients may hold one lock. Next: give all clients the same list of nodes\x00%s has %s in its list in place of %s: two clients may hold one lock. Next: give all clients the same list of nodes\x00%s uses %u nodes, and this client %u of them: two clients may hold one lock. Next: give all clients the same list of nodes\x00%s uses %u nodes, and this client %u, and not enough of them are the same: two clients may hold one lock. Next: give all clients the same list of nodes\x00ttl_ms: %u is above max-ttl, %u, of %s: line %u: ask for less, or raise max-ttl for all clients of the nodes\x00ttl_ms: %u is above the client's max_ttl_ms, %u: ask for less, or raise max_ttl_ms in all clients of the nodes\x00credentials_file: %zu files for %u nodes: give one for all, or one for each, in the order of the nodes\x00several resources\x00client_name: expected printable characters without spaces\x00node_rtt_seconds\x00uptime_in_seconds\x00node %u: cannot resolve the name: %s; trying where it was\x00cannot resolve the name, and another server is where the node was\x00expected 1 to %d node URLs\x00+%.8s\x00%s%.*s\x00/id=%.*s\x00lacks the right %s: %.*s\x00node %u: does not vote for %llu ms%s\x00%.*s%s%.*s%s\x00%s%.*s%s%s\x00%s%s%s%s\x00line %u: %s%s%s\x00; %s: %s%s%s\x00node %u: up%s%s\x00line %u: %s%s\x00%s %llu s%s\x00redlock_%s\x00localhost%s@%s\x00%s:%llu:%s\x00expected NAME = VALUE, such as key-format = lock:%s\x00redlock:wake:%s\x00%s%s%sURL of node %zu (%s):%s\x00%u %s\x00unexpected reply to %s\x00%s: in this cluster, the key format '%s' belongs to the shard %s\x00%s: a cluster needs a hash tag, and the key format '%s%%s' belongs to the shard %s\x00URL of node %zu: %s\x00URL of node %u: %s\x00attempt %u lost: %s\x00node %u: has no queue for this client: %s\x00credentials_file: %s: %s\x00node %u: down: %s\x00cannot resolve the name: %s\x00not renewed: %s\x00TLS files have changed: %s\x00node %u: its %s may go unnoticed: %s\x00TLS: %s\x00REDLOCK_NODES: %s\x00hour\x00syntax error\x00Protocol error\x00__redisSetError\x00certificate is for\x00rlk_node_answer\x00local answer, fault = 1, nil\nfor _, key in ipairs(KEYS) do\nlocal owner = redis.pcall('GET', key)\nif type(owner) == 'table' and not string.find(owner.err, 'WRONGTYPE', 1, true) then fault = owner end\nlocal n = owner == ARGV[1] and redis.pcall('DEL', key, key .. ':line:on')\nif not n then answer = 0 end\nif n and n ~= 1 then\nlocal line, done = key .. ':line', 0\nif n == 2 then\ndone = 1\nfor _ = 1, 128 do\n  local t = redis.pcall('ZPOPMIN', line)[1]\n  if not t then break end\n  local n = t == ARGV[1] or redis.pcall('PUBLISH', 'redlock:wake:' .. string.sub(t, 33, 44), 'y' .. string.sub(t, 49))\n  if (n == true or type(n) == 'number' and n > 0 and n ~= redis.pcall('PUBLISH', 'redlock:wake:000000000000', ''))\n      and not redis.pcall('PSETEX', key, tonumber(string.sub(t, 45, 48)), string.sub(t, 1, 32)).err then\n    for i, s in ipairs(redis.pcall('ZRANGE', line, 0, 1)) do\n      redis.pcall('PUBLISH', 'redlock:wake:' .. string.sub(s, 33, 44), 'n' .. string.sub(s, 49) .. i * string.sub(t, 45, 48))\n    end\n    done = 2 break\n  end\nend\nelseif n then\n  done = redis.call('DEL', key)\nend\nlocal life = redis.pcall('PTTL', line)\nif life == -2 then\n  redis.pcall('DEL', key .. ':line:on')\nelseif type(life) == 'number' and life > 0 then\n  redis.pcall('PSETEX', key .. ':line:on', life, '')\nend\nif done == 2 and answer == 1 then answer = 2 end\nend\nend\nreturn fault or answer\x00no answer\x00local t = redis.call('TIME')\nlocal now = t[1] * 1000000 + t[2]\nlocal shown, came, others, history = string.format('%.0f', now)\nif ARGV[6] then\n  local key, may = ARGV[8], redis.acl_check_cmd\n  if key == '' or may and not may('SET', key, '') then key = KEYS[1] .. ':clients' end\n  local text, kept, mine = redis.pcall('GET', key), {}, nil\n  local function past(time) return time + 0 > now and shown or time end\n  for line in string.gmatch(type(text) == 'string' and text or '', '[^\\n]+') do\n    local first, seen, used, who = string.match(line, '^(%d+) (%d+) (%d+ %d+ %S+ %S+) (%S+)$')\n    if used == ARGV[6] then\n      mine = {came = past(first), ago = now - past(seen), last = not kept[1]}\n    elseif used and #kept < 8 and #line < 7000 and now - past(seen) < 86400000000 then\n      kept[#kept + 1] = table.concat({past(first), past(seen), used, who}, ' ')\n    end\n  end\n  came, others = shown, table.concat(kept, '\\n')\n  local all = #kept < 7\n  if ARGV[6] ~= '' then\n    local ttl = string.match(ARGV[6], ' (%d+)') * 1000\n    if mine and (mine.last or mine.ago < ttl) then came = mine.came end\n    if not mine or mine.ago > ttl / 8 then\n      kept[8] = nil\n      table.insert(kept, 1, table.concat({came, shown, ARGV[6], ARGV[7]}, ' '))\n      all = not redis.pcall('SET', key, table.concat(kept, '\\n'), 'PX', 86400000).err and all\n    end\n  end\n  if not all then others = others .. '\\n?' end\nend\nlocal old = redis.call('GET', KEYS[1]) or ''\nlocal run, was, synced = string.match(old, '^(.-):(%d+):(%d)$')\nif was and was + 0 > now then was = shown end\nif was and ARGV[1] == '' then return {was, shown, '', came, others} end\nlocal list, lives = redis.pcall('GET', KEYS[1] .. ':lives'), {}\nlocal allowed = type(list) ~= 'table'\nfor word in string.gmatch(was and allowed and list or '', '%S+') do lives[#lives + 1] = word end\nlocal first, count = table.remove(lives, 1), tonumber(table.remove(lives, 1) or 0)\nlocal process, last = string.sub(ARGV[1], 1, 8), lives[#lives]\nlocal life = process .. ARGV[4]\nlocal origin, number, seen, ago = string.match(ARGV[5], '^(%S+) (%d+) (%S+) ?(%d*)$')\nlocal back = origin and origin == first and\n  (number + 0 > count or (lives[#lives - count + number] or seen) ~= seen)\nlocal promoted = ARGV[4] ~= '' and allowed and\n  (not last or last ~= life and string.sub(last, 1, 8) == process)\nlocal whole = run == ARGV[1] or synced == '1' and ARGV[2] == '1' and ARGV[3] == '1'\nlocal goes_on = was and whole and not back and not promoted\nlocal born = goes_on and was or shown\nif was and not goes_on then count = math.max(count, 1) end\nif not goes_on or not first then first, lives = life, {} end\nif lives[#lives] ~= life then\n  count = count + 1\n  lives[#lives + 1] = life\n  if #lives > 8 then table.remove(lives, 1) end\nend\nlocal function may(...)\n  return not redis.acl_check_cmd or select(2, pcall(redis.acl_check_cmd, ...)) == true\nend\nlocal function gather(rewound)\n  local info = ''\n  for part in string.gmatch('server stats cpu commandstats', '%S+') do\n    local text = redis.pcall('INFO', part)\n    if type(text) ~= 'string' then return end\n    info = info .. text\n  end\n  for _, field in ipairs({'run_id:' .. ARGV[1], 'hz:', 'evicted_keys:'}) do\n    if not string.find(info, '\\n' .. field, 1, true) then return end\n  end\n  local function sum(names, before, after)\n    local total = 0\n    for name in string.gmatch(names, '%S+') do\n      local field = '\\n' .. (before or '') .. name .. (after or ':') .. '(%d+%.?%d*)'\n      total = total + (string.match(info, field) or 0)\n    end\n    return total\n  end\n  local function calls(names) return sum(names, 'cmdstat_', ':calls=') end\n  local cycles = sum('eventloop_cycles')\n  local idle = math.max(cycles - sum('total_reads_processed total_connections_received'), 0)\n  local numbers = {sum('uptime_in_seconds'), cycles > 0 and idle + 1 or 0,\n    sum('configured_hz'), math.max(sum('hz'), sum('clients_hz')),\n    sum('used_cpu_sys used_cpu_user') * 1e6,\n    sum('used_cpu_sys_main_thread used_cpu_user_main_thread') * 1e6,\n    calls('time'), calls('config|resetstat'),\n    calls('replicaof slaveof') + sum('total_net_repl_input_bytes') + #ARGV[4],\n    calls('flushall flushdb swapdb debug trimslots cluster|flushslot'),\n    sum('evicted_keys'), rewound and 1 or 0, was or 0}\n  for i, number in ipairs(numbers) do\n    numbers[i] = string.format('%.0f', math.min(number, 9e15))\n  end\n  return table.concat(numbers, ' ')\nend\nlocal ran, head = KEYS[1] .. ':ran', ARGV[1] .. ':' .. born .. ' '\nif allowed and ARGV[1] ~= '' and may('SET', ran, '') and may('GET', ran) then\n  local stored = redis.pcall('GET', ran)\n  if not goes_on then\n    local deleted = not was and (old ~= '' or list or stored)\n    history = may('INFO') and gather(deleted or back or seen == life) or nil\n  elseif type(stored) == 'string' and #stored < 400 and\n    string.sub(stored, 1, #head) == head then\n    history = string.sub(stored, #head + 1)\n  end\n  if history and seen and seen ~= life then\n    history = string.gsub(history, '%d+$', function(other)\n      return string.format('%.0f', math.max(other, now - (tonumber(ago) or 0)))\n    end)\n  end\n  if history and head .. history ~= stored then\n    if redis.pcall('SET', ran, head .. history, 'PX', 86400000).err then history = nil end\n  end\nend\nlocal text = ARGV[1] .. ':' .. born .. ':' .. ARGV[2]\nlocal listed = first .. ' ' .. count .. ' ' .. table.concat(lives, ' ')\nif text ~= old or allowed and listed ~= list then\n  local done = redis.pcall('SET', KEYS[1], text)\n  if done.err and not string.find(done.err, 'OOM', 1, true) then return done end\n  allowed = not redis.pcall('SET', KEYS[1] .. ':lives', listed).err\n  if not allowed then redis.pcall('SET', KEYS[1], text) end\nend\nlocal answer = {born, shown, allowed and first .. ' ' .. count .. ' ' .. life or ''}\nif came then answer[4], answer[5] = came, others end\nanswer[#answer + 1] = history\nreturn answer\x00local t = redis.call('TIME')\nlocal now = t[1] * 1000000 + t[2]\nlocal shown, came, others, history = string.format('%.0f', now)\nlocal old = redis.call('GET', KEYS[1]) or ''\nlocal run, was, synced = string.match(old, '^(.-):(%d+):(%d)$')\nif was and was + 0 > now then was = shown end\nif was and ARGV[1] == '' then return {was, shown, '', came, others} end\nlocal list, lives = redis.pcall('GET', KEYS[1] .. ':lives'), {}\nlocal allowed = type(list) ~= 'table'\nfor word in string.gmatch(was and allowed and list or '', '%S+') do lives[#lives + 1] = word end\nlocal first, count = table.remove(lives, 1), tonumber(table.remove(lives, 1) or 0)\nlocal process, last = string.sub(ARGV[1], 1, 8), lives[#lives]\nlocal life = process .. ARGV[4]\nlocal origin, number, seen, ago = string.match(ARGV[5], '^(%S+) (%d+) (%S+) ?(%d*)$')\nlocal back = origin and origin == first and\n  (number + 0 > count or (lives[#lives - count + number] or seen) ~= seen)\nlocal promoted = ARGV[4] ~= '' and allowed and\n  (not last or last ~= life and string.sub(last, 1, 8) == process)\nlocal whole = run == ARGV[1] or synced == '1' and ARGV[2] == '1' and ARGV[3] == '1'\nlocal goes_on = was and whole and not back and not promoted\nlocal born = goes_on and was or shown\nif was and not goes_on then count = math.max(count, 1) end\nif not goes_on or not first then first, lives = life, {} end\nif lives[#lives] ~= life then\n  count = count + 1\n  lives[#lives + 1] = life\n  if #lives > 8 then table.remove(lives, 1) end\nend\nif was and born + ARGV[6] <= now then return {'votes', shown, ''} end\nlocal changed = last and last ~= life and string.sub(last, 1, 8) == process\nif was and not goes_on or changed or count > #lives or not was and allowed and list then\n  return {'used', shown, ''}\nend\nif ARGV[7] == '' then return {'new', shown, ''} end\nborn = string.format('%.0f', now - ARGV[7])\nlocal text = ARGV[1] .. ':' .. born .. ':' .. ARGV[2]\nlocal listed = first .. ' ' .. count .. ' ' .. table.concat(lives, ' ')\nif text ~= old or allowed and listed ~= list then\n  local done = redis.pcall('SET', KEYS[1], text)\n  if done.err and not string.find(done.err, 'OOM', 1, true) then return done end\n  allowed = not redis.pcall('SET', KEYS[1] .. ':lives', listed).err\n  if not allowed then redis.pcall('SET', KEYS[1], text) end\nend\nlocal answer = {born, shown, allowed and first .. ' ' .. count .. ' ' .. life or ''}\nif came then answer[4], answer[5] = came, others end\nanswer[#answer + 1] = history\nreturn answer\x00node_may_change: INFO in scripts is about another server\x00node_may_change: %s, so it cannot be told from another server\x00a single remote server\x00same server\x00check that this machine reaches its DNS server\x00use a server that allows it; or set node-may-change for no client, and two of them may hold one lock after a failover\x00%s, so it could not be told from a restarted node: it votes by itself, once the restart guard is over\x00still held by another owner when the wait was over\x00other servers were given before these took over\x00was restarted since it was first used, and may have forgotten locks: it votes by itself when they would be over\x00cluster\x00is not a master\x00is a replica, not a master\x00counter\x00host: a blank or a control character\x00path: a control character\x00a text without a NUL character\x00user\x00held by another owner\x00token: \"redlock:shared\" stands for readers, choose another\x00token, per_thread: not both, since two threads with the same owner token would not exclude each other\x00tls_cert_file, tls_key_file: one needs the other\x00a smaller number\x00db: expected a number\x00node_up\x00called on another thread than that of the event loop\x00expected a place for the client, and a loop\x00needs tls-key, too\x00needs tls-cert, too\x00expected yes or no\x00use a server that runs alone, with cluster-enabled no\x00allow its user +info\x00resource: its key may not end in \"%s\", as helper keys of other locks do\x00unknown\x00fence: only with one resource, since each has a fencing token of its own\x00reason\x00the lease was not renewed, and ends soon\x00a reply ahead of its question\x00option tls: no node has a rediss:// URL, so the password would be sent in clear text: write rediss:// in the URLs, or remove the option\x00a function\x00Server closed the connection\x00redlock:incarnation\x00replication\x00garnet_version\x00redis_version\x00:line:on\x00expected the whole path, from / on\x00unpin\x00min\x00node %u: answers again\x00no answer; connecting again\x00retryMin\x00reconnectMin\x00unexpected reply to SET at log-in\x00correct that: they are asked for again at each log-in\x00not a regular file, which can be read again at each log-in\x00new server, votes in\x00new or restarted server, votes in\x00new node, votes in\x00new or restarted node, votes in\x00rlk_listener_open\x00rlk_round_open\x00no random bytes for an owner token\x00refused the fencing token\x00check that the host is up, and no firewall in between\x00check that the server is not stuck, and no firewall in between\x00-nan\x00\\n\x00query: expected ?db=n\x00allow this program more of them: ulimit -n\x00URL of node %zu:%n\x00redlock_node_rtt_seconds_sum\x00no_quorum\x00onQuorum\x00driftPpm\x00processItem\x00credentials_file: the URL of node %u names a user or a password, too: keep one of them\x00histogram\x00longer than max-ttl\x00maxTtl\x00tell\x00 channel\x00sentinel\x00is a Sentinel\x00node_timeouts_total\x00node_requests_total\x00attempts_total\x00grants_total\x00waits_total\x00node_disconnects_total\x00node_connects_total\x00node_errors_total\x00renewals_total\x00refusals_total\x00losses_total\x00releases_total\x00node_late_replies_total\x00node_replies_total\x00handed_on_total\x00called_total\x00id != RLK_SCRIPTS || !command->several\x00normal\x00redlock:trial\x00atRisk\x00moveToNextTask\x00check that the host is up, and this machine in its network\x00ok\x00libredlock\x00in use, as the lock\x00__redisGetSubscribeCallback\x00give_back\x00rlk_cluster_fini\x00Bad multi-bulk length\x00Bad bulk string length\x00not read on Windows, where any user can create it: delete it, or move it to a protected folder and set REDLOCK_CONFIG to its path\x00no such setting: there are nodes, key-format, tls-ca, tls-cert, tls-key, credentials-file, max-ttl, ttl, node-timeout, node-may-change, unseen-failovers and mismatch\x00lib/core/round.h\x00it cannot write to its disk: make room there, or see its log\x00a reply that is too long\x00key_format: too long\x00locks_waiting\x00onWaiting\x00no answer while connecting\x00host: missing\x00cannot send: out of memory, or closing\x00is busy running\x00too few nodes have a queue: polling\x00a reply to nothing\x00a cluster needs a hash tag\x00/etc/redlock.conf\x00-inf\x00+Inf\x00off\x00cannot resolve\x00must not be negative\x00no credentials: the program has none to give\x00slave\x00true\x00Bad integer value\x00has no value\x00Bad bignum value\x00Bad bool value\x00Bad nil value\x00Bad simple string value\x00Bad double value\x00the key redlock:incarnation has an invalid value\x00no setting with a value\x00mismatch: expected a REDLOCK_MISMATCH_ value\x00guard: expected a REDLOCK_GUARD_ value\x00Protocol error, got %s as reply type byte\x00minute\x00node_can_vote\x00too few nodes can vote\x00there is more behind its closing quote\x00no-appendfsync-on-rewrite\x00redisAsyncHandleWrite\x00late\x00expected accept or refuse\x00not all nodes of the list have answered, and one may be in use\x00purpose\x00redlock_client_close\x00true or false\x00a majority of the nodes no longer has this lease\x00ACL failure\x00expected tell, refuse or ignore\x00node %u: left, since it is in no list any more\x00no mismatch any more\x00too few of these nodes can vote yet, so the client goes on with those before\x00check that a Redis or Valkey server is there\x00let your user write to the socket: unixsocketperm there\x00renew the certificate there\x00host: too long, or a bad %-escape\x00path: too long, or a bad %-escape\x00none\x00%s lacks %s of nodes, and other clients may too. Next: give all clients both lists before any gets the new list alone\x00expected URLs alone\x00local key = KEYS[1]\nlocal n = redis.call('GET', key) == ARGV[1] and redis.pcall('DEL', key, key .. ':line:on')\nif n == 1 then return 1 end\nif not n and not ARGV[2] then return 0 end\nlocal line, done = key .. ':line', 0\nif ARGV[2] then redis.pcall('ZREM', line, ARGV[2]) end\nif n == 2 then\ndone = 1\nfor _ = 1, 128 do\n  local t = redis.pcall('ZPOPMIN', line)[1]\n  if not t then break end\n  local n = t == ARGV[1] or redis.pcall('PUBLISH', 'redlock:wake:' .. string.sub(t, 33, 44), 'y' .. string.sub(t, 49))\n  if (n == true or type(n) == 'number' and n > 0 and n ~= redis.pcall('PUBLISH', 'redlock:wake:000000000000', ''))\n      and not redis.pcall('PSETEX', KEYS[1], tonumber(string.sub(t, 45, 48)), string.sub(t, 1, 32)).err then\n    for i, s in ipairs(redis.pcall('ZRANGE', line, 0, 1)) do\n      redis.pcall('PUBLISH', 'redlock:wake:' .. string.sub(s, 33, 44), 'n' .. string.sub(s, 49) .. i * string.sub(t, 45, 48))\n    end\n    done = 2 break\n  end\nend\nelseif n then\n  done = redis.call('DEL', key)\nend\nlocal life = redis.pcall('PTTL', line)\nif life == -2 then\n  redis.pcall('DEL', key .. ':line:on')\nelseif type(life) == 'number' and life > 0 then\n  redis.pcall('PSETEX', key .. ':line:on', life, '')\nend\nreturn done\x00URL of node %u: this client was made for nodes without TLS: make a new one\x00a second list of nodes begins here: keep one\x00given twice: keep one\x00a whole number, and not a negative one\x00:line\x00ERR Could not find scripting engine\x00outcome\x00no answer in time\x00may have forgotten locks, unless all nodes of the list are new, and node %u is not: it votes by itself in time\x00in use, as the lock '%s' shows: it votes by itself in time\x00clientName\x00role\x00tls_key_file\x00tls_cert_file\x00credentials_file\x00tls_ca_file\x00expected an absolute path, such as C:\\redlock\\file\x00credentials-file\x00preload-file\x00correct the user or password in its URL or credentials file\x00correct the password in its URL or credentials file\x00no nodes: set REDLOCK_NODES=URL,URL,..., or REDLOCK_CONFIG to the path of a settings file\x00REDLOCK_CONFIG: is set, but names no file\x00o such file\x00tlsKeyFile\x00tlsCertFile\x00credentialsFile\x00tlsCaFile\x00durable\x00, or once all nodes are available\x00unreachable\x00gauge\x00Double value is too large\x00DB index is out of range\x00Multi-bulk length out of range\x00Bulk string length out of range\x00%s: not supported by a client with node_may_change\x00node-may-change\x00%s has %s of nodes, and other clients may too. Next: give all clients the same list before the next step of the change\x00nodeMayChange\x00message\x00rlk_names_free\x00rlk_lock_free\x00redlock_lock_free\x00redlock_semaphore_free\x00names no node\x00expected redis:// in front of each node\x00redis_mode\x00server_mode\x00not allowed in cluster mode\x00protected mode\x00rlk_wire_encode\x00shared: only with one resource\x00list each server once\x00persistence\x00:fence\x00URL of node %u: same server as node %u (%s); it would vote twice\x00resources: one of them is there twice\x00trace\x00unsubscribe\x00252c90c30a9d74543e91a27d5ea561887425920e\x00/etc/passwd\x00without any password\x00invalid password\x00more than two lines: expected a password, or a user and, on the next line, a password\x00restart guard\x00second\x00can't run this command\x00ERR unknown command\x00list only that shard of the cluster, and keep the key format; see docs/deployments.md\x00give all clients a key format with a hash tag, such as '{redlock}%s', and then list only the shard that MOVED names; see docs/deployments.md\x00list masters that share nothing instead, such as a separate Redis server on each Sentinel machine; see docs/deployments.md\x00list only that shard of the cluster, and give all clients the key format '{redlock}%s'; see docs/deployments.md\x00maxHold\x00; %zu more withheld\x00locks_held\x00permits: for one name, without token, shared and unlessHeld\x00%ld\x00pid\x00master_replid\x00not yet valid\x00run_id\x00!claim->owed\x00query: not supported\x00granted\x00connection refused\x00Connection refused\x00its quote is not closed\x00the client is closed\x00a lock is held that was not renewed since the last change of nodes: these take over when it is renewed or released\x00has expired\x00redlock:shared\x00self-signed\x00aof_rewrite_scheduled\x00cancelled\x00!listener->failed\x00ermission denied\x00!lock->freed\x00allocator: calloc and free are both needed\x00go unnoticed\x00list a master that shares no data with other servers instead\x00it is a replica: list its master instead\x00per_thread: only for redlock_mutex_new(), since the locks of a loop belong to its thread\x00redisAsyncHandleRead\x00b1abe10a364192f22a3eb5c12013dd865638422d\x00%s:%llu:%d\x00resources: expected 1 to %d\x00appendfsync\x00is Garnet, whose scripts may not be atomic\x00965f79ebe57de455cf134766b32288f54cd6c1fc\x00aof_last_rewrite_time_sec\x002a96d8550c04bdab9bcbf086da6b34def39de8dc\x00eed2a9aedb52c5879b77cdbd1393048c89ccf93c\x00lib/core/attempt.c\x00lib/front.c\x00hiredis/hiredis.c\x00lib/core/names.c\x00lib/core/cluster.c\x00lib/redis/listen.c\x00lib/core/lock.c\x00lib/close.c\x00lib/semaphore.c\x00lib/redis/wire.c\x00lib/core/node.c\x00hiredis/read.c\x00hiredis/async.c\x00rwa\x00is a replica\x00give the certificate of its authority: tls-ca\x00f95fc9a0e1688b03b4325a716a169f2de1348e4a\x00```\x00ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz0123456789_\x00abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ0123456789-._\x00]\x00,;|\\\x00[\x00abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ\x00REDLOCK_EBUSY\x00REDLOCK_EENTROPY\x00READONLY\x00PX\x00NX\x00%%%02X\x00REDLOCK_ETIMEDOUT\x00REDLOCK_ELOST\x00put its password into its URL: redis://:PASSWORD@HOST\x00LIST\x00names no node: expected URLs such as redis://HOST:PORT\x00'%s' is no URL: expected redis://HOST:PORT\x00expected a URL: redis://HOST:PORT\x00NOSCRIPT\x00CROSSSLOT\x00CLIENT\x00unexpected reply to SET\x00CONFIG GET\x00SELECT\x00PXAT\x00WRONGPASS\x00no answer from DNS\x00no nodes: set REDLOCK_NODES=URL,URL,..., or write nodes = URL, URL, ... into %s. To try it: eval \"$(redlock cluster start)\"; export REDLOCK_NODES\x00more than one '|': expected OLD NODES | NEW NODES\x00NOREPLICAS\x00ret == REDIS_ERR\x00give the user this right there: ACL SETUSER\x00reply->element[2]->type == REDIS_REPLY_INTEGER\x00IFEQ\x00NOPROTO\x00unexpected reply to HELLO\x00type == REDIS_ERR_IO\x00no run_id in its INFO\x00no right to INFO\x00it has no INFO\x00CLUSTERDOWN\x00MASTERDOWN\x00TRYAGAIN\x00NAN\x00REDLOCK_ENOQUORUM\x00task->type == REDIS_REPLY_ERROR || task->type == REDIS_REPLY_STATUS || task->type == REDIS_REPLY_STRING || task->type == REDIS_REPLY_VERB || task->type == REDIS_REPLY_BIGNUM\x00errorstat_NOPERM\x00OOM\x00REDLOCK_ENOMEM\x00PTTL\x00other clients use other nodes, another key format or another longest TTL\x00%s uses a longest TTL of %s, and this client %s: a restarted server may vote too early. Next: give all clients the same longest TTL\x00set a password there, and put it into its URL\x00write a name that the certificate has into its URL\x00start the server there, or correct host and port in its URL\x00start the server there, or correct the path in its URL\x00correct the host name in its URL\x00leave the database number out of its URL\x00leave the password out of its URL\x00correct the database number at the end of its URL\x00URL of node %u: %s is in both lists, but not by the same URL\x00a URL without a name: expected nodes = URL\x00cluster->locks == NULL\x00listener->ac == NULL\x00cb != NULL\x00settings: NULL\x00%s: NULL\x00lock: NULL\x00semaphore: NULL\x00resource: NULL\x00REDLOCK_EINVAL\x00unexpected reply to EVAL\x00REDLOCK_OK\x00NOAUTH\x00unexpected reply to AUTH\x00prv->type == REDIS_REPLY_ARRAY || prv->type == REDIS_REPLY_MAP || prv->type == REDIS_REPLY_SET || prv->type == REDIS_REPLY_PUSH\x00parent->type == REDIS_REPLY_ARRAY || parent->type == REDIS_REPLY_MAP || parent->type == REDIS_REPLY_SET || parent->type == REDIS_REPLY_PUSH\x00REDLOCK_EMISMATCH\x00reply->element[0]->type == REDIS_REPLY_STRING\x00PING\x00LOADING\x00REDLOCK_CONFIG\x00tTfF\x00MISCONF\x00INF\x00WRONGTYPE\x00unexpected reply to TIME\x00SETNAME\x00unexpected reply to SUBSCRIBE\x00REDLOCK_EHELD\x00MOVED\x00REDLOCK_EUNSUPPORTED\x00REDLOCK_ECLOSED\x00REDLOCK_EEXPIRED\x00REDLOCK_EABANDONED\x00REDLOCK_ECANCELED\x00REDLOCK_EFORKED\x00CHANGED\x00c->flags & REDIS_SUBSCRIBED\x00REDLOCK_ETHREAD\x00EVALSHA\x00unknown CA\x00***@\x00no such setting: did you mean %s?\x00allow this command there: is it disabled by rename-command, or by the service?\x00client: NULL, is it closed?\x00\"'`<>\x00/host=\x00/%s=\x00for=\x00user=\x00pid=\x00?db=\x00%32[^:]:%*[^:]:%lu:\x00localhost:\x00[::1]:\x000123456789abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ-_.:\x00\":\x00min_validity_percent: expected at most 99\x00abcdefghijklmnopqrstuvwxyz0123456789\x00abcdefABCDEF:.0123456789\x00+-123456789\x00e8c12887319596723d95dddc56fb08103be9f709\x00host: too long, or not UTF-8\x00f8aa71b5f95d8157c116dd27d65edcfb24af9b47\x00b97f33138464c78e6a1ce8c16f24e789f40a1b26\x00255\x0017760ad9ccc7a2b376134c23528f25fca0a03225\x00\\x15\x002da5d93741910c9440ed86d7d261e2065be611c4\x002bd9ee7c72f8f95dde65bdedf66606b1c34ded84\x001064b8ac1facbfc433907231153aaddb2ffc8a33\x00password: write / as %2F, ? as %3F and # as %23\x00b5456dd4ff5e9b48c52af078a78df512ec991803\x003e2cef5b15cf9386fc5e781101b3c10ef4fc6492\x00fb139420da957a0046098b4ed9af47313854d542\x00no TLS 1.2\x00::1\x00-1\x00max_in_flight: expected at least 1\x00connect_timeout_ms: expected at least 1\x00if ARGV[4] then\nlocal run, since, id = string.match(ARGV[4], '^([^:]*):(%d+):?(.*)$')\nif string.match(redis.call('GET', KEYS[#KEYS]) or '', '^(.*):') ~= run .. ':' .. since\n    or not string.find(redis.call('INFO', 'server'), run, 1, true)\n    or not string.find(redis.call('INFO', 'replication'), id, 1, true) then\n  return redis.error_reply('CHANGED another server answers here')\nend\nend\nlocal owner = redis.call('GET', KEYS[1])\nif not owner then return -1 end\nif owner ~= ARGV[1] then return 0 end\nif redis.call('PTTL', KEYS[1]) < tonumber(ARGV[2]) then redis.call('PEXPIRE', KEYS[1], ARGV[2]) end\nif ARGV[3] and ARGV[3] ~= '0' then redis.call('PEXPIRE', KEYS[2], ARGV[3]) end\nreturn 1\x00local all = true\nfor _, key in ipairs(KEYS) do\n  local owner = redis.call('GET', key)\n  if owner and owner ~= ARGV[1] then return 0 end\n  all = all and owner\nend\nif not all then return -1 end\nfor _, key in ipairs(KEYS) do\n  if redis.call('PTTL', key) < tonumber(ARGV[2]) then redis.call('PEXPIRE', key, ARGV[2]) end\nend\nreturn 1\x00local key, set = KEYS[1], KEYS[2]\nlocal owner = redis.call('GET', key)\nif owner and owner ~= 'redlock:shared' then redis.pcall('ZREM', set, ARGV[1]) return 0 end\nlocal t = redis.call('TIME')\nlocal now = t[1] * 1000 + math.floor(t[2] / 1000)\nlocal ends = owner and tonumber(redis.call('ZSCORE', set, ARGV[1]) or 0) or 0\nif ends <= now then redis.pcall('ZREM', set, ARGV[1]) return -1 end\nif ends < now + ARGV[2] then\n  redis.call('ZREMRANGEBYSCORE', set, 0, now)\n  redis.call('ZADD', set, now + ARGV[2], ARGV[1])\nend\nlocal last = redis.call('ZRANGE', set, -1, -1, 'WITHSCORES')[2]\nif last then\n  last = string.format('%.0f', last + 0)\n  redis.call('PEXPIREAT', key, last)\n  redis.call('PEXPIREAT', set, last)\nend\nreturn 1\x00drift_ppm: expected at most 500000\x00max_ttl_ms: expected 1 to 86400000\x00172800000000\x00local key, set = KEYS[1], KEYS[2]\nlocal t = redis.call('TIME')\nlocal now = t[1] * 1000 + math.floor(t[2] / 1000)\nredis.call('ZREMRANGEBYSCORE', set, 0, now)\nlocal was = redis.call('ZREM', set, ARGV[1])\nif redis.call('GET', key) ~= 'redlock:shared' then return 0 end\nlocal last = redis.call('ZRANGE', set, -1, -1, 'WITHSCORES')[2]\nif last then\n  last = string.format('%.0f', last + 0)\n  redis.call('PEXPIREAT', key, last)\n  redis.call('PEXPIREAT', set, last)\nend\nif last then return was end\nlocal n = redis.pcall('DEL', key, key .. ':line:on')\nif n == 1 then return was end\nlocal line, done = key .. ':line', 0\nif n == 2 then\ndone = 1\nfor _ = 1, 128 do\n  local t = redis.pcall('ZPOPMIN', line)[1]\n  if not t then break end\n  local n = t == ARGV[1] or redis.pcall('PUBLISH', 'redlock:wake:' .. string.sub(t, 33, 44), 'y' .. string.sub(t, 49))\n  if (n == true or type(n) == 'number' and n > 0 and n ~= redis.pcall('PUBLISH', 'redlock:wake:000000000000', ''))\n      and not redis.pcall('PSETEX', KEYS[1], tonumber(string.sub(t, 45, 48)), string.sub(t, 1, 32)).err then\n    for i, s in ipairs(redis.pcall('ZRANGE', line, 0, 1)) do\n      redis.pcall('PUBLISH', 'redlock:wake:' .. string.sub(s, 33, 44), 'n' .. string.sub(s, 49) .. i * string.sub(t, 45, 48))\n    end\n    done = 2 break\n  end\nend\nelseif n then\n  done = redis.call('DEL', key)\nend\nlocal life = redis.pcall('PTTL', line)\nif life == -2 then\n  redis.pcall('DEL', key .. ':line:on')\nelseif type(life) == 'number' and life > 0 then\n  redis.pcall('PSETEX', key .. ':line:on', life, '')\nend\nreturn was == 1 and done or 0\x00must be more than 0\x00a whole number above 0\x00it takes no writes without its replicas: bring them back; or, if none ever takes over from it, CONFIG SET min-replicas-to-write 0\x00link->address > 0\x00cluster->names.count == 0\x00seed != 0\x00lists->nodes[0] != 0\x00,|/\x00:\\/\\/\x00valkey://\x00scheme: expected redis://, rediss://, valkey://, valkeys:// or unix://\x00valkeys://\x00; if that port speaks TLS, write rediss://\x00redis://\x00-*=+_~.\x00Acquires under way.\x001: connected, answering, and its votes count.\x00Commands sent.\x00Leases handed over within the client.\x00Commands not answered yet.\x00Lock objects.\x00Answers that were errors.\x00From a command to its answer.\x001: the node grants locks, as far as is known.\x00Attempts that failed, by reason.\x00Answers that came too late.\x00Connections that were of use.\x00Leases that ended without a release.\x00Attempts to acquire a lease.\x00Extends, by outcome.\x00Commands not answered in time.\x00Leases acquired after a notification from a node.\x00Leases that are valid.\x00Acquires that have waited, by how they waited.\x00Leases released.\x00Leases acquired.\x00Releases that the node has not confirmed.\x00Releases that a node has not confirmed.\x00Answers, errors included.\x00Verbatim string 4 bytes of content type are missing or incorrectly encoded.\x00Connections that ended.\x00127.\x00is set, but names no node: expected URL,URL,...\x00redlock-\x00--\x00 \t{,\x00-_.:@+,\x00%s+\x00*append*\x00&redlock:wake:*\x00***\x00password: missing (user:password@host, or :password@host)\x00port: expected a number from 1 to 65535 (an IPv6 address goes in brackets)\x00%s (%s, process %s of %s)\x00 (a single remote server)\x00key_format: expected exactly one %s (and %% for a percent sign)\x00(null)\x00certificate (tls_cert_file)\x00token: not for readers (shared)\x00!(c->flags & REDIS_IN_CALLBACK)\x00user: too long, or a bad %-escape (write % as %25)\x00password: too long, or a bad %-escape (write % as %25)\x00%s, %s:%d, %s()\x00made by the parent process: make a client after fork() or daemon()\x00its thread has ended without redlock_mutex_unlock()\x00local out, queue, readers = {}, {}, 0\nlocal function tell(kind, number, ms, token)\n  local ours = #token == 32 and not string.find(token, '[^g-v]')\n  local head = string.sub(token, 1, ours and 16 or math.min(8, math.floor(#token / 2)))\n  out[#out + 1] = string.format('%s %d %.0f %s %s', kind, number, ms,\n    string.sub(redis.sha1hex(token), 1, 8), (string.gsub(head, '[^!-~]', '?')))\nend\nlocal function look(kind, number, key)\n  local owner = redis.pcall('GET', key)\n  if type(owner) ~= 'string' then return owner end\n  local line = redis.pcall('ZRANGE', key .. ':line', 0, 999, 'WITHSCORES')\n  if not line.err and #line > #queue then queue = line end\n  if owner ~= 'redlock:shared' then tell(kind, number, redis.call('PTTL', key), owner) end\n  return owner\nend\nlocal key = KEYS[1]\nlocal owner = look('h', 0, key)\nif type(owner) == 'table' then return owner end\nif owner == 'redlock:shared' then\nlocal t = redis.call('TIME')\nlocal now = t[1] * 1000 + math.floor(t[2] / 1000)\n  local set = redis.call('ZRANGE', key .. ':readers', 0, 999, 'WITHSCORES')\n  for i = 1, #set, 2 do\n    if set[i + 1] - now > 0 then\n      readers = readers + 1\n      if readers <= 100 then tell('r', 0, set[i + 1] - now, set[i]) end\n    end\n  end\nend\nlocal at = #key - ARGV[1]\nfor i = 0, 63 do look('p', i, string.sub(key, 1, at) .. '#' .. i .. string.sub(key, at + 1)) end\nfor i = 1, math.min(#queue, 200), 2 do tell('w', 0, queue[i + 1], string.sub(queue[i], 1, 32)) end\nout[#out + 1] = string.format('n %d %d', readers, #queue / 2)\nreturn table.concat(out, '\\n')\x00expected nodes on both sides of '|'\x00these nodes share no majority with the present ones, so two clients could hold one lock: give both lists first, 'old | new'\x00give all clients the key format '{redlock}%s'\x00is not a master: its role is '%s'\x00'eval'\x00'tell', 'refuse' or 'ignore'\x00'on', 'off' or 'durable'\x00'evalsha'\x00host: '[' without ']'\x00host: text after ']'\x00user: missing before '@'\x00 \t\"'\x00-_.:/[]@%\x00/?#\x00\"\\x%02x\"\x00\"\\t\"\x00\"\\r\"\x00!rlk_is_elsewhere(lock->client) && \"on another thread than that of the event loop\"\x00!rlk_is_elsewhere(semaphore->client) && \"on another thread than that of the event loop\"\x00\"\\n\"\x00!client->gone && \"this client was closed before\"\x00!lock->core.freed && \"this lock was freed before\"\x00!semaphore->freed && \"this semaphore was freed before\"\x00\"\\%c\"\x00\"%c\"\x00\"\\b\"\x00\"\\a\"\x00%s%s=\"\x00} \x00%u \x00export \x00lacks the right \x00 or \x00 of \x00 and \x00ASK \x00MOVED \x00; \x00line %u: \x00. Next: \x00connection lost: \x00no credentials: \x00lacks the right %s: \x00, cannot vote: \x00%llu.%06llu\n\x00%llu\n\x00# HELP redlock_%s %s\n# TYPE redlock_%s %s\n\x00Support for formatting long double values is currently disabled.\nTo enable it, add -lc-printscan-long-double to the link command.\n\x00+OK\r\n\x00 \t\x00\x00\x00\x00\x01\x00\x00\x00\x03\x00\x00\x00\x05\x00\x00\x00\t\x00\x00\x00\x11\x00\x00\x00\xff\xff\xff\xff\xfd\xff\xff\xff\xfb\xff\xff\xff\xf7\xff\xff\xff\xef\xff\xff\xff\x1e\x00\x00\x00\x1f\x00\x00\x00\b\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\xff\xff\xff\xff\xff\xff\xff\xff\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\a\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\xff\xff\xff\xff\xff\xff\xff\xff\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00*\x00\x00\x00+\x00\x00\x00n{\x00\x00\xa8\x8a\x00\x00\x1a\x8a\x00\x00ev\x00\x00\xc6A\x00\x00%)\x00\x00V\x84\x00\x00\v\x8a\x00\x00I\x94\x00\x00ϲ\x00\x00\x1bl\x00\x00\x8c\xb2\x00\x00rp\x00\x00\x1b7\x00\x00\xee\x8a\x00\x00\xb3\x8b\x00\x00\xbby\x00\x00\x13)\x00\x00\x93i\x00\x00\xc4x\x00\x00\x04k\x00\x00!'\x00\x00\xe4$\x00\x00E+\x00\x00\x02t\x00\x00Ș\x00\x00ș\x00\x00!\x9a\x00\x00\xed\x99\x00\x00#\x90\x00\x00\x92\x99\x00\x00\xa7\x99\x00\x00ۙ\x00\x00\\\x90\x00\x00\xb7\x99\x00\x00J\x90\x00\x00`\x93\x00\x00~\x99\x00\x00\x15\x90\x00\x005\x94\x00\x00i\x97\x00\x00\x91\x97\x00\x001\x00\x00\x002\x00\x00\x003\x00\x00\x004\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x10t\x00\x00\x00\x00\x00\x00*4\x00\x00*\x88\x00\x00\xdbv\x00\x00\x88\x89\x00\x00Xr\x00\x00\r\x89\x00\x0059\x00\x00vo\x00\x001\x04\x00\x00\xcd&\x00\x00 \xbc\x00\x00o\x92\x00\x00\x1c\x93\x00\x00\xecl\x00\x00\x18\x8c\x00\x00r7\x00\x00Lh\x00\x00\xe1%\x00\x00\xb94\x00\x00\xb7h\x00\x00eh\x00\x00Z/\x00\x009\x84\x00\x00\x1b5\x00\x008p\x00\x00\xf4-\x00\x00Bp\x00\x00\xad,\x00\x00\rp\x00\x00\x006\x00\x00\xed\x8e\x00\x00s\x8c\x00\x00nj\x00\x00%\x8c\x00\x00\xac2\x00\x00R&\x00\x00|h\x00\x00\x97\x86\x00\x006&\x00\x00\xa9z\x00\x00\x16w\x00\x00\xea\x95\x00\x00\v*\x00\x00\x1f*\x00\x00͝\x00\x00\x179\x00\x00\xb6\xb1\x00\x00f&\x00\x00\xdcA\x00\x00D\x95\x00\x009\x9a\x00\x00\xfa\x8e\x00\x00\x91\x8b\x00\x00\xfa\x8e\x00\x00|\x91\x00\x00\x88h\x00\x00WG\x00\x00\xe5p\x00\x00I2\x00\x00\xafp\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00Y\x86\x00\x00\x16\x95\x00\x00\xc26\x00\x00\n8\x00\x00r\x91\x00\x00\xfb\x82\x00\x00\x83\x87\x00\x007\x83\x00\x00\x9c\x97\x00\x00j\x90\x00\x00\x992\x00\x004\x96\x00\x00n\x87\x00\x004\x96\x00\x00*\x94\x00\x00o\x92\x00\x004\x90\x00\x00b\x8c\x00\x00H\x93\x00\x00b\x8c\x00\x00\r\x99\x00\x00\xb40\x00\x00\x94v\x00\x00b*\x00\x00)\x99\x00\x00\xc1u\x00\x001\x94\x00\x00\x9f$\x00\x00S\x92\x00\x00\x97\xab\x00\x00=\x86\x00\x00\v\x96\x00\x00\x82\x84\x00\x00V\x96\x00\x002\x91\x00\x00\xaa\xb9\x00\x00\xbf&\x00\x00\x80\x88\x00\x00F\xbc\x00\x00\x80\x88\x00\x00A\xbc\x00\x00\xb6l\x00\x00S\x93\x00\x00\xb6l\x00\x00<\x93\x00\x00\xb6l\x00\x00fj\x00\x00\xb6l\x00\x00\x1a\x88\x00\x00k\x9a\x00\x00\xbdA\x00\x00\xa9z\x00\x00Ê\x00\x00w\x95\x00\x00\xb0\x8a\x00\x00w\x95\x00\x00\xef\x83\x00\x00\xb3\x95\x00\x00ϋ\x00\x00\xd6z\x00\x00V\x84\x00\x00\xc7s\x00\x00\x81)\x00\x00\xc7s\x00\x00v\x8b\x00\x00\x0e{\x00\x00q\x8a\x00\x00\xf71\x00\x00G:\x00\x00Bq\x00\x00\x00\x00\x00\x00\x10'\x00\x00`\xea\x00\x00\x10'\x00\x00\x00\x00\x00\x00\xd0\a\x00\x00\x14\x00\x00\x00\x05\x00\x00\x00\xfa\x00\x00\x002\x00\x00\x00\x88\x13\x00\x00\x00\x00\x01\x00\x00\x00\x00\x00\xa8A\x00\x00\x05t\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x10\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x02\x00\x00\x00\x01\x00\x00\x00\x03\x00\x00\x00\x01\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00redis.call('STRLEN', ARGV[2] .. 'redlock:incarnation' .. ARGV[3])\nlocal found = redis.call('SCAN', ARGV[1], 'COUNT', 1000)\nfor _, key in ipairs(found[2]) do\n  local fenced = string.match(key, '^(.*):fence$')\n  local lock = fenced or key\n  local len = redis.pcall('STRLEN', key)\n  if string.sub(lock, 1, #ARGV[2]) == ARGV[2] and\n     string.sub(lock, #lock - #ARGV[3] + 1) == ARGV[3] and\n     (len == 14 or len == 16 or len == 32) then\n    local v = redis.call('GET', key)\n    if fenced and len == 16 and string.match(v, '^%d+$') or\n       len == 32 and string.match(v, '^[g-v]+$') or v == 'redlock:shared' then\n      return {found[1], lock}\n    end\n  end\nend\nreturn {found[1]}\x00\x00\x00\x00\n\x00\x00\x00\v\x00\x00\x00\n\x00\x00\x00\x10\x00\x00\x00\f\x00\x00\x00\r\x00\x00\x00\x0e\x00\x00\x00\r\x00\x00\x00\x10\x00\x00\x00\x0f\x00\x00\x00B\x00\x00\x00\x00\x00\x00\x00C\x00\x00\x00\x00\x00\x00\x00too long for a user and a password\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x16\x88\x00\x00ϒ\x00\x00T'\x00\x00_'\x00\x00\x00\x00\x00\x00\x80\x00\x00\x00\x00\b\x00\x00\x00\x00\x01\x00too many connections to list\x00\x00\x00\x00V\x00\x00\x00W\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x000123456789abcdef\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00W\x91\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x03\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00an error without a text\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00, with args beginning with\x00\x00\x00\x00\x00\x00unexpected reply\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00start time unknown: it cannot vote for a fencing token\x00run the '\x00user_script:\x00call('\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\xfd{\x00\x00#\x9c\x00\x00*\x9e\x00\x009\x87\x00\x00J\x1e\x00\x00R\x9d\x00\x00\xcd\x10\x00\x00\xf9\x8c\x00\x00aG\x00\x00{\x9d\x00\x00U\x04\x00\x00\xf9\x9c\x00\x00\xb5\x0f\x00\x00\xec\x8d\x00\x00\x03\xb3\x00\x00\xa7\x9c\x00\x00\xe8\t\x00\x00ݛ\x00\x00\xe3\x1c\x00\x00Í\x00\x00f\x13\x00\x00М\x00\x00۠\x00\x00L\x9c\x00\x00\xffA\x00\x00\x80\x8d\x00\x00\"\x15\x00\x00\xa4\x9d\x00\x00$\xa2\x00\x00y\x9c\x00\x00H\xa5\x00\x00(\x8f\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00i\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00*1\r\n$4\r\nPING\r\n\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\xf5\xac\x00\x00\x00\x00\x00\x00\xeb\xac\x00\x00\x01\x00\x00\x00n\xac\x00\x00\x00\x00\x00\x00\xbf\xac\x00\x00\x01\x00\x00\x00\xb7\xac\x00\x00\x02\x00\x00\x00t\xbd\x00\x00\x00\x00\x00\x000123456789abcdef\x00\x00\x00\x00t\xbd\x00\x00U\xb1\x00\x004\x84\x00\x00\x95=\x00\x00!\x86\x00\x00\x9a3\x00\x00!\x8f\x00\x00Y*\x00\x00\xa9&\x00\x00݂\x00\x002r\x00\x006r\x00\x00\xeb(\x00\x00\r\x85\x00\x00a7\x00\x00\xa7u\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x02\x00\x00\x00\x8f3\x00\x004\x00\x00\x00\x04\x00\x00\x00\x03\x00\x00\x00\x9e\x82\x00\x00H\x00\x00\x00\x04\x00\x00\x00\x04\x00\x00\x00\x7f\x82\x00\x00L\x00\x00\x00\x04\x00\x00\x00\x05\x00\x00\x00r\x82\x00\x00P\x00\x00\x00\x04\x00\x00\x00\x06\x00\x00\x00\x8d\x82\x00\x00l\x00\x00\x00\x04\x00\x00\x00\a\x00\x00\x00\xd38\x00\x00\b\x00\x00\x00\x04\x00\x00\x00\b\x00\x00\x00\xd78\x00\x00\x04\x00\x00\x00\x04\x00\x00\x00\t\x00\x00\x00\xad8\x00\x00\x10\x00\x00\x00\x04\x00\x00\x00\n\x00\x00\x00\xfd\x84\x00\x00T\x00\x00\x00\x01\x00\x00\x00\v\x00\x00\x00I7\x00\x00d\x00\x00\x00\x01\x00\x00\x00\f\x00\x00\x00\xa7u\x00\x00x\x00\x00\x00\x04\x00\x00\x00\x00\x80\x00\x00\x00\x00\x00\x00\xc0\xe0\x00\x00\x80\x00\x00\x00\xe0\xf0\x00\x00\x00\b\x00\x00\xf0\xf8\x00\x00\x00\x00\x01\x00zr\x00\x00\x99j\x00\x00H\xad\x00\x00\b\x00\x00\x00Es\x00\x00\x99j\x00\x00ɯ\x00\x00\x10\x00\x00\x00\xe1r\x00\x00\x99j\x00\x00\xa6\xad\x00\x00\x18\x00\x00\x00fr\x00\x00\x99j\x00\x00\xbe\xae\x00\x00 \x00\x00\x00-s\x00\x00\x99j\x00\x00-\xae\x00\x00(\x00\x00\x00\xcdr\x00\x00\x99j\x00\x00I\xae\x00\x000\x00\x00\x00\xb6r\x00\x00\x99j\x00\x00/\xb0\x00\x008\x00\x00\x00.2\x00\x00b\x84\x00\x00}\xad\x00\x00@\x00\x00\x00\xe06\x00\x00b\x84\x00\x00w\xaf\x00\x00H\x00\x00\x00expected a duration: 500ms, 10s, 1m30s, 2h, 1d or plain seconds\x00too long a time\x00\t9\x00\x00\x00\x00\x00\x00\x01\x00\x00\x00\x00\x00\x00\x00\xa9A\x00\x00\x00\x00\x00\x00\xe8\x03\x00\x00\x00\x00\x00\x00\xbf\x8d\x00\x00\x00\x00\x00\x00\xe8\x03\x00\x00\x00\x00\x00\x00\xf8\x87\x00\x00\x00\x00\x00\x00\xe8\x03\x00\x00\x00\x00\x00\x00$r\x00\x00\x00\x00\x00\x00`\xea\x00\x00\x00\x00\x00\x00\ao\x00\x00\x00\x00\x00\x00`\xea\x00\x00\x00\x00\x00\x00\xafx\x00\x00\x00\x00\x00\x00`\xea\x00\x00\x00\x00\x00\x00\xbfu\x00\x00\x00\x00\x00\x00\x80\xee6\x00\x00\x00\x00\x00\xabA\x00\x00\x00\x00\x00\x00\x80\xee6\x00\x00\x00\x00\x00G\x8d\x00\x00\x00\x00\x00\x00\x00\\&\x05\x00\x00\x00\x00H'\x00\x00\x00\x00\x00\x00\x00\\&\x05\x00\x00\x00\x000123456789ABCDEF\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x000\xca\x00\x00\x04\x00\x00\x00\x01\x00\x00\x00\x04\x00\x00\x005\xca\x00\x00\x04\x00\x00\x00\x00\x00\x00\x00\x04\x00\x00\x00\x06\x04\x00\x00\x01\x00\x00\x00\x01\x00\x00\x00\x03\x00\x00\x00\x03\x04\x00\x00\x02\x00\x00\x00\x01\x00\x00\x00\x02\x00\x00\x00\x00\x04\x00\x00\x02\x00\x00\x00\x00\x00\x00\x00\x02\x00\x00\x00\xff\xfe\x00\x00\x00\x00\x00\xfe\xff\x00\x00\xc0\xe0\xf0\x00\x00no node has a rediss:// URL, so the TLS settings are ignored and connections are not encrypted\x00\x006r\x00\x00\x01\x00\x00\x00\x04\x00\x00\x00\x04\x00\x00\x00:r\x00\x00\x00\x00\x00\x00\b\x00\x00\x00\x04\x00\x00\x00\xf2\x87\x00\x00\x04\x00\x00\x000\x00\x00\x00\x04\x00\x00\x00J4\x00\x00\x03\x00\x00\x004\x00\x00\x00\x04\x00\x00\x0089\x00\x00\x06\x00\x00\x00|\x00\x00\x00\x01\x00\x00\x00\x12\x84\x00\x00\x03\x00\x00\x00l\x00\x00\x00\x04\x00\x00\x00\x139\x00\x00\x02\x00\x00\x00\x7f\x00\x00\x00\x01\x00\x00\x00\"\x84\x00\x00\x03\x00\x00\x00H\x00\x00\x00\x04\x00\x00\x00\x06\x84\x00\x00\x03\x00\x00\x00L\x00\x00\x00\x04\x00\x00\x00\xfb\x83\x00\x00\x03\x00\x00\x00P\x00\x00\x00\x04\x00\x00\x00b\x82\x00\x00\x03\x00\x00\x008\x00\x00\x00\x04\x00\x00\x00\x90y\x00\x00\x03\x00\x00\x00h\x00\x00\x00\x04\x00\x00\x00\a)\x00\x00\x01\x00\x00\x00\x10\x00\x00\x00\x04\x00\x00\x00\xf8(\x00\x00\x00\x00\x00\x00\x14\x00\x00\x00\x04\x00\x00\x00>o\x00\x00\x00\x00\x00\x00\x1c\x00\x00\x00\x04\x00\x00\x00j'\x00\x00\x00\x00\x00\x00 \x00\x00\x00\x04\x00\x00\x00Go\x00\x00\x00\x00\x00\x00$\x00\x00\x00\x04\x00\x00\x00s'\x00\x00\x00\x00\x00\x00(\x00\x00\x00\x04\x00\x00\x00\xb0q\x00\x00\x00\x00\x00\x00\f\x00\x00\x00\x04\x00\x00\x00W,\x00\x00\x00\x00\x00\x00\x18\x00\x00\x00\x04\x00\x00\x00=2\x00\x00\x00\x00\x00\x00,\x00\x00\x00\x04\x00\x00\x00\x80'\x00\x00\x00\x00\x00\x00X\x00\x00\x00\x04\x00\x00\x00\x94\x85\x00\x00\x02\x00\x00\x00T\x00\x00\x00\x01\x00\x00\x00::\x00\x00\x02\x00\x00\x00U\x00\x00\x00\x01\x00\x00\x00\xeb7\x00\x00\x02\x00\x00\x00d\x00\x00\x00\x01\x00\x00\x00\xa7u\x00\x00\x05\x00\x00\x00x\x00\x00\x00\x04\x00\x00\x00'\x87\x00\x00\x06\x00\x00\x00}\x00\x00\x00\x01\x00\x00\x00\xa7q\x00\x00\x06\x00\x00\x00~\x00\x00\x00\x01\x00\x00\x00\xcc0\x00\x00\x00\x00\x00\x00\xc8\x00\x00\x00\b\x00\x00\x006r\x00\x00\x01\x00\x00\x00\x84\x00\x00\x00\x04\x00\x00\x00\xb1s\x00\x00\x01\x00\x00\x00\x88\x00\x00\x00\x04\x00\x00\x00\xf8\x89\x00\x00\x01\x00\x00\x00\x90\x00\x00\x00\b\x00\x00\x00\xb7'\x00\x00\x02\x00\x00\x00\x98\x00\x00\x00\x01\x00\x00\x00\xba\x86\x00\x00\x02\x00\x00\x00\x99\x00\x00\x00\x01\x00\x00\x00\xa9p\x00\x00\x03\x00\x00\x00\x9c\x00\x00\x00\x04\x00\x00\x00\x8a\x8b\x00\x00\x02\x00\x00\x00\xb0\x00\x00\x00\x01\x00\x00\x00P\x8a\x00\x00\x02\x00\x00\x00\xbd\x00\x00\x00\x01\x00\x00\x00\xd10\x00\x00\x01\x00\x00\x00\xc0\x00\x00\x00\b\x00\x00\x00\xd86\x00\x00\x01\x00\x00\x00\xd0\x00\x00\x00\x04\x00\x00\x00:v\x00\x00\x06\x00\x00\x00\xd4\x00\x00\x00\x01\x00\x00\x00M\x81\x00\x00\x80\xab\x00\x00\xady\x00\x00\x96(\x00\x00\x1e\xba\x00\x00\x01\xba\x00\x00pn\x00\x00\x01\x00\x00\x00\x87\x00\x00\x00\x88\x00\x00\x00\x89\x00\x00\x00\x8a\x00\x00\x00\x8b\x00\x00\x00\x8c\x00\x00\x00\x8d\x00\x00\x00\x8e\x00\x00\x00\x8f\x00\x00\x00\x90\x00\x00\x00\x00\x00\x00\x00\x87\x00\x00\x00\x88\x00\x00\x00\x89\x00\x00\x00\x8a\x00\x00\x00\x8b\x00\x00\x00\x8c\x00\x00\x00\x8d\x00\x00\x00\x8e\x00\x00\x00\x8f\x00\x00\x00\x90\x00\x00\x00\x91\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00ghijklmnopqrstuv\x00\x00\x00\x00\x00\x00\x00\x00\x01\x00\x00\x00\x00`\x00\x00\x00 \x00\x00\x00@\x00\x00\x00\x80\x00\x00\x00\xc0\x00\x00\x00\xc0\x00\x00\x00\xa0\x00\x00Success\x00Illegal byte sequence\x00Domain error\x00Result not representable\x00Not a tty\x00Permission denied\x00Operation not permitted\x00No such file or directory\x00No such process\x00File exists\x00Value too large for data type\x00No space left on device\x00Out of memory\x00Resource busy\x00Interrupted system call\x00Resource temporarily unavailable\x00Invalid seek\x00Cross-device link\x00Read-only file system\x00Directory not empty\x00Connection reset by peer\x00Operation timed out\x00Connection refused\x00Host is unreachable\x00Address in use\x00Broken pipe\x00I/O error\x00No such device or address\x00No such device\x00Not a directory\x00Is a directory\x00Text file busy\x00Exec format error\x00Invalid argument\x00Argument list too long\x00Symbolic link loop\x00Filename too long\x00Too many open files in system\x00No file descriptors available\x00Bad file descriptor\x00No child process\x00Bad address\x00File too large\x00Too many links\x00No locks available\x00Resource deadlock would occur\x00State not recoverable\x00Previous owner died\x00Operation canceled\x00Function not implemented\x00No message of desired type\x00Identifier removed\x00Link has been severed\x00Protocol error\x00Bad message\x00Not a socket\x00Destination address required\x00Message too large\x00Protocol wrong type for socket\x00Protocol not available\x00Protocol not supported\x00Not supported\x00Address family not supported by protocol\x00Address not available\x00Network is down\x00Network unreachable\x00Connection reset by network\x00Connection aborted\x00No buffer space available\x00Socket is connected\x00Socket not connected\x00Operation already in progress\x00Operation in progress\x00Stale file handle\x00Quota exceeded\x00Multihop attempted\x00Capabilities insufficient\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00u\x02N\x00\xd6\x01\xe2\x04\xb9\x04\x18\x01\x8e\x05\xed\x02\x16\x04\xf2\x00\x97\x03\x01\x038\x05\xaf\x01\x82\x01O\x03/\x04\x1e\x00\xd4\x05\xa2\x00\x12\x03\x1e\x03\xc2\x01\xde\x03\b\x00\xac\x05\x00\x01d\x02\xf1\x01e\x054\x02\x8c\x02\xcf\x02-\x03L\x04\xe3\x05\x9f\x02\xf8\x04\x1c\x05\b\x05\xb1\x02K\x05\x15\x02x\x00R\x02<\x03\xf1\x03\xe4\x00\xc3\x03}\x04\xcc\x00\xaa\x03y\x05$\x02n\x01m\x03\"\x04\xab\x04D\x00\xfb\x01\xae\x00\x83\x03`\x00\xe5\x01\a\x04\x94\x04^\x04+\x00X\x019\x01\x92\x00\xc2\x05\x9b\x01C\x02F\x01\xf6\x05\x00\x00\x00\x00\x00\x00\x19\x00\n\x00\x19\x19\x19\x00\x00\x00\x00\x05\x00\x00\x00\x00\x00\x00\t\x00\x00\x00\x00\v\x00\x00\x00\x00\x00\x00\x00\x00\x19\x00\x11\n\x19\x19\x19\x03\n\a\x00\x01\x1b\t\v\x18\x00\x00\t\x06\v\x00\x00\v\x00\x06\x19\x00\x00\x00\x19\x19\x19\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x0e\x00\x00\x00\x00\x00\x00\x00\x00\x19\x00\n\r\x19\x19\x19\x00\r\x00\x00\x02\x00\t\x0e\x00\x00\x00\t\x00\x0e\x00\x00\x0e\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\f\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x13\x00\x00\x00\x00\x13\x00\x00\x00\x00\t\f\x00\x00\x00\x00\x00\f\x00\x00\f\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x10\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x0f\x00\x00\x00\x04\x0f\x00\x00\x00\x00\t\x10\x00\x00\x00\x00\x00\x10\x00\x00\x10\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x12\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x11\x00\x00\x00\x00\x11\x00\x00\x00\x00\t\x12\x00\x00\x00\x00\x00\x12\x00\x00\x12\x00\x00\x1a\x00\x00\x00\x1a\x1a\x1a\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x1a\x00\x00\x00\x1a\x1a\x1a\x00\x00\x00\x00\x00\x00\t\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x14\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x17\x00\x00\x00\x00\x17\x00\x00\x00\x00\t\x14\x00\x00\x00\x00\x00\x14\x00\x00\x14\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x16\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x15\x00\x00\x00\x00\x15\x00\x00\x00\x00\t\x16\x00\x00\x00\x00\x00\x16\x00\x00\x16\x00\x000123456789ABCDEF\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\x00\x01\x02\x03\x04\x05\x06\a\b\t\xff\xff\xff\xff\xff\xff\xff\n\v\f\r\x0e\x0f\x10\x11\x12\x13\x14\x15\x16\x17\x18\x19\x1a\x1b\x1c\x1d\x1e\x1f !\"#\xff\xff\xff\xff\xff\xff\n\v\f\r\x0e\x0f\x10\x11\x12\x13\x14\x15\x16\x17\x18\x19\x1a\x1b\x1c\x1d\x1e\x1f !\"#\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\x00\x01\x02\x04\a\x03\x06\x05\x00\x00\x00\x00\x00\x00\x00\n\x00\x00\x00d\x00\x00\x00\xe8\x03\x00\x00\x10'\x00\x00\xa0\x86\x01\x00@B\x0f\x00\x80\x96\x98\x00\x00\xe1\xf5\x05\x02\x00\x00\xc0\x03\x00\x00\xc0\x04\x00\x00\xc0\x05\x00\x00\xc0\x06\x00\x00\xc0\a\x00\x00\xc0\b\x00\x00\xc0\t\x00\x00\xc0\n\x00\x00\xc0\v\x00\x00\xc0\f\x00\x00\xc0\r\x00\x00\xc0\x0e\x00\x00\xc0\x0f\x00\x00\xc0\x10\x00\x00\xc0\x11\x00\x00\xc0\x12\x00\x00\xc0\x13\x00\x00\xc0\x14\x00\x00\xc0\x15\x00\x00\xc0\x16\x00\x00\xc0\x17\x00\x00\xc0\x18\x00\x00\xc0\x19\x00\x00\xc0\x1a\x00\x00\xc0\x1b\x00\x00\xc0\x1c\x00\x00\xc0\x1d\x00\x00\xc0\x1e\x00\x00\xc0\x1f\x00\x00\xc0\x00\x00\x00\xb3\x01\x00\x00\xc3\x02\x00\x00\xc3\x03\x00\x00\xc3\x04\x00\x00\xc3\x05\x00\x00\xc3\x06\x00\x00\xc3\a\x00\x00\xc3\b\x00\x00\xc3\t\x00\x00\xc3\n\x00\x00\xc3\v\x00\x00\xc3\f\x00\x00\xc3\r\x00\x00\xd3\x0e\x00\x00\xc3\x0f\x00\x00\xc3\x00\x00\f\xbb\x01\x00\f\xc3\x02\x00\f\xc3\x03\x00\f\xc3\x04\x00\f\xdb\x00\x00\x00\x00\x01\x00\x00\x00\x02\x00\x00\x00\x03\x00\x00\x00\x04\x00\x00\x00\x05\x00\x00\x00\x06\x00\x00\x00\x00\x00\x00\x00\a\x00\x00\x00\b\x00\x00\x00\t\x00\x00\x00\n\x00\x00\x00\f\x00\x00\x00\r\x00\x00\x00\x0e\x00\x00\x00\x0f\x00\x00\x00\x10\x00\x00\x00\x11\x00\x00\x00\x12\x00\x00\x00\x13\x00\x00\x00\x00\x00\x00\x00\x14\x00\x00\x00\x15\x00\x00\x00\x16\x00\x00\x00\x17\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x86\x00\x00\x00\xff\xff\xff\xff\x00\x00\x00\x00\x05\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x95\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x93\x00\x00\x00\x92\x00\x00\x00\xa8\xe4\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x02\x00\x00\x00\x00\x00\x00\x00\xff\xff\xff\xff\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\xf8\xd8\x00\x00"
