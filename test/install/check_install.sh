@@ -24,7 +24,8 @@ here=$source/test/install
 
 install_tree()
 {
-	meson setup "$dir/build" "$source" --prefix "$tree" --libdir lib \
+	# Optimisation would only make the test slower.
+	meson setup "$dir/build" "$source" --prefix "$tree" --libdir lib --buildtype plain \
 		-Dtests=disabled -Dbench=disabled -Dexamples=disabled >"$dir/log" &&
 		ninja -C "$dir/build" -j2 install >>"$dir/log"
 }

@@ -51,6 +51,8 @@ foreach theme : ['acquire', 'any_moment', 'blocking', 'blocking_nodes', 'complet
       override_options: ['c_std=gnu11'],
       kwargs: needs.get(theme, {'dependencies': live_support_dep})),
     suite: by_server.contains(theme) ? ['live', 'servers'] : 'live',
+    # These mostly wait, so they start beside the tests that keep the processors busy.
+    priority: ['idle', 'mismatch'].contains(theme) ? 1 : 0,
     # As in lib/meson.build: what a test finds in memory is not to be of hiredis's first calls.
     env: ['LD_BIND_NOW=1'])
 endforeach

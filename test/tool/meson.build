@@ -32,6 +32,7 @@ if have_cli and pytest.found()
         'PYTHONPATH': root / 'test', 'COLUMNS': '200'},
       depends: [redlock_tool, tool_client, wall_clock],
       suite: 'tool',
+      priority: theme == 'cron' ? 1 : 0, # It mostly waits: see ../live.
       timeout: 60)
   endforeach
   # It builds the released command first, so it has a suite of its own.
