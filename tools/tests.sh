@@ -204,6 +204,7 @@ test_verb()
 		servers_test "$servers" "${suites[@]:-live}"
 	elif [ ${#suites[@]} = 0 ]; then
 		say "this takes about $test_minutes minutes on 2 processors: ${test_suites[*]}"
+		test_processes=$((4 * $(nproc))) # With fewer, these suites leave the processors idle.
 		here_tests $cluster "${test_suites[@]}"
 	else
 		here_tests $cluster "${suites[@]}"
