@@ -39,7 +39,7 @@ struct rlk_io {
 	int events;
 	bool dirty;
 	bool secret;		  /* The buffer holds a secret, or has held one. */
-	bool ready;		  /* hiredis has done its only write, of nothing. */
+	bool ready;		  /* Connected: from now on, hiredis does not write. */
 	struct rlk_tls_peer *tls; /* NULL: plain. */
 	struct rlk_inbox inbox;
 };
@@ -159,7 +159,7 @@ static void read_in(struct rlk_io *io)
 	rlk_inbox_came(&io->inbox, c->reader->len - had);
 	hand_out(io);
 	if (io->ac != NULL && c->err != 0) {
-		redisAsyncHandleRead(io->ac); /* The end has come with the last replies. */
+		redisAsyncHandleRead(io->ac); /* The connection closed after these replies. */
 	}
 }
 
@@ -218,7 +218,7 @@ static void send_all(struct rlk_io *io)
 		redisAsyncHandleRead(io->ac); /* Sees c->err, and ends the connection. */
 		return;
 	}
-	/* What waits for the handshake does not wait for room. */
+	/* Data that waits for the handshake needs a readable socket, not a writable one. */
 	full = sdslen(c->obuf) > 0 && (io->tls == NULL || io->tls->full);
 	arm(io, UV_READABLE | (full ? UV_WRITABLE : 0));
 }

@@ -36,8 +36,8 @@ struct rlk_io_use {
 bool rlk_io_attach(struct rlk_ios *ios, redisAsyncContext *ac, const struct rlk_io_use *use,
 		   struct rlk_tls_peer *tls);
 /* Queue a command; @cb gets its reply, unless the connection ends before. It may call
- * redisAsyncFree(). Returns false before the callback ready, if memory is out, or if the
- * connection is about to end. */
+ * redisAsyncFree(). Returns false if the connection is not ready yet or is about to end, or if
+ * memory is out. */
 bool rlk_io_command(redisAsyncContext *ac, redisCallbackFn *cb, void *data, const char *bytes,
 		    size_t len);
 /* The same for a secret, which is wiped from memory once it is sent or the connection ends. */

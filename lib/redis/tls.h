@@ -40,8 +40,8 @@ struct rlk_tls_peer {
 	bool full;			/* The last write waits for room in the socket. */
 	bool may_read;			/* The socket is read once for each event. */
 	bool shaken;			/* The handshake was over when the connection failed. */
-	int broken;			/* The errno value of the socket; -1: its end. */
-	unsigned long error;		/* OpenSSL's, or 0. */
+	int broken;			/* First errno value of the socket; -1: end of file. */
+	unsigned long error;		/* OpenSSL's error code, or 0. */
 	bool asked;			/* The server wants a client certificate; we have none. */
 	char fault[RLK_NODE_ERROR_MAX]; /* Why its certificate is refused, or "". */
 };

@@ -21,7 +21,7 @@
 #include "../redis/url.h"
 #include "openssl.h"
 
-/* The most that one record holds. */
+/* Maximum payload of a TLS record. */
 #define RECORD_MAX 16384
 
 /* ---- The socket ------------------------------------------------------------------------------ */
