@@ -14,13 +14,13 @@ from typing import Any
 from output import note
 
 ROOT = pathlib.Path(__file__).resolve().parent.parent
-sys.path.insert(0, str(ROOT / "test/chaos"))
+sys.path.insert(0, str(ROOT / "test/soak"))
 from servers import NODES, Proxy, ServerError, Servers, program, volatile_servers  # noqa: E402
 from free_ports import free_ports  # noqa: E402  Importing servers has put it on the path.
 
 BUILD = pathlib.Path(os.environ.get("BENCH_BUILD", ROOT / "build"))
 BENCH = str(BUILD / "bench/redlock-bench")
-PEERS = BUILD / "bench/peers/peers"
+PEERS = BUILD / "bench/go/peers"
 CLUSTER = [f"redis://127.0.0.1:{port}" for port in range(6401, 6406)]
 # Contenders that do not use the library: the one that shows whether they can run, and its name.
 BASELINES = {
@@ -127,7 +127,7 @@ class Lab:
         if not delays:
             return self.urls
         if not self.proxy:
-            self.proxy = Proxy(BUILD / "test/chaos/chaos_proxy", self.servers)
+            self.proxy = Proxy(BUILD / "test/soak/chaos_proxy", self.servers)
         for node, delay_ms in enumerate(delays):
             self.proxy.say(f"delay {node} {delay_ms} 0")
         return [
@@ -235,7 +235,7 @@ def certificates(servers: Any) -> pathlib.Path:
     if not shutil.which("openssl"):
         raise Failure("the openssl command, which creates the certificates, is not installed")
     if not folder.exists():
-        subprocess.run([ROOT / "test/tls/make_certs.sh", folder], check=True)
+        subprocess.run([ROOT / "test/live/tls/make_certs.sh", folder], check=True)
     return folder
 
 
@@ -275,7 +275,7 @@ def given_lab(nodes: str) -> Lab:
 
 def have_peers() -> bool:
     """Build them. Exit code 77: this machine has no Go, or Go does not get their modules."""
-    command = [ROOT / "bench/peers/build.sh", PEERS]
+    command = [ROOT / "bench/go/build.sh", PEERS]
     code = subprocess.run(command, check=False, stdout=sys.stderr).returncode
     if code not in (0, 77):
         sys.exit(code)

@@ -69,7 +69,7 @@ if have_cli and have_server
 	foreach name, port : examples_tested
 		test(
 			'example ' + name,
-			find_program('test_' + name + '.sh'),
+			find_program('../test/examples/test_' + name + '.sh'),
 			args: [meson.project_build_root(), port],
 			depends: examples_needed,
 			suite: 'examples',
@@ -80,7 +80,7 @@ if have_cli and have_server
 	if find_program('bash', required: false).found()
 		test(
 			'demo, short',
-			find_program('test_demo.sh'),
+			find_program('../test/examples/test_demo.sh'),
 			args: [meson.project_build_root(), '23300'],
 			depends: examples_needed,
 			suite: 'examples',
@@ -91,7 +91,7 @@ endif
 
 test(
 	'example kubernetes, types',
-	find_program('test_kubernetes_types.sh'),
+	find_program('../test/examples/test_kubernetes_types.sh'),
 	suite: 'examples',
 	# Building the types for the first time takes minutes.
 	timeout: 90,

@@ -21,12 +21,12 @@ elif have_cli and have_server
     'go tests',
     output: 'package.test',
     depfile: 'package.test.d',
-    command: [bash, '-euc', '. "$1/tools/go.sh"; go_target "$@"', 'bash', '@SOURCE_ROOT@', '@OUTPUT@',
+    command: [bash, '-euc', '. "$1/tools/package/go.sh"; go_target "$@"', 'bash', '@SOURCE_ROOT@', '@OUTPUT@',
       '@DEPFILE@'],
   )
   # Many at once by themselves.
-  test('go package', files('../examples/test_go_package.sh'), suite: 'go', timeout: 300, is_parallel: false,
+  test('go package', files('../test/examples/test_go_package.sh'), suite: 'go', timeout: 300, is_parallel: false,
     args: [meson.project_build_root(), '27500', go_tests], depends: redlock_tool)
-  test('go programs', files('../examples/test_go.sh'), suite: 'go', timeout: 300,
+  test('go programs', files('../test/examples/test_go.sh'), suite: 'go', timeout: 300,
     args: [meson.project_build_root(), '27900'], depends: redlock_tool)
 endif

@@ -21,12 +21,12 @@ var certificates struct {
 	err    error
 }
 
-// fileOf returns the path of a certificate or key of test/tls/make_certs.sh.
+// fileOf returns the path of a certificate or key of test/live/tls/make_certs.sh.
 func fileOf(t *testing.T, name string) string {
 	t.Helper()
 	certificates.Do(func() {
 		if certificates.folder, certificates.err = os.MkdirTemp("", "rl-go-tls-"); certificates.err == nil {
-			certificates.err = exec.Command("../test/tls/make_certs.sh", certificates.folder).Run()
+			certificates.err = exec.Command("../test/live/tls/make_certs.sh", certificates.folder).Run()
 		}
 	})
 	if certificates.err != nil {

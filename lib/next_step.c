@@ -30,7 +30,7 @@ struct rule {
 	const char *step;
 };
 
-/* What the library says: test/check_next_steps.py finds each of these texts in its sources. The
+/* What the library says: test/tree/check_next_steps.py finds each of these texts in its sources. The
  * first rule that fits counts: what is more special stands before what is more general. */
 static const struct rule ours[] = {
 	/* The name of a lock may be any word. */

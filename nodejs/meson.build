@@ -1,5 +1,5 @@
 # build/nodejs is the package for Node.js as npm unpacks it, for tests and for those who develop it. What is
-# to be published is made by tools/nodejs.sh, with the same compiler on each machine.
+# to be published is made by tools/package/npm.sh, with the same compiler on each machine.
 
 node = find_program('node', 'nodejs', version: '>= 18', required: false)
 bash = find_program('bash', required: false)
@@ -7,7 +7,7 @@ bash = find_program('bash', required: false)
 nodejs_hiredis = '../build-hiredis/1.2.0/src'
 nodejs_missing = 'Node.js 18 or bash'
 if node.found() and bash.found()
-  nodejs_missing = run_command(bash, '-c', '''. ../tools/common.sh; . ../tools/packages.sh
+  nodejs_missing = run_command(bash, '-c', '''. ../tools/dev/common.sh; . ../tools/dev/apt.sh
     missing_wasm; [ -e "$1/hiredis.c" ] || echo "the source of hiredis"''', 'bash', nodejs_hiredis,
     check: true).stdout().strip()
 endif
@@ -20,7 +20,7 @@ if have_nodejs
       'redlock.wasm',
       output: 'redlock.wasm',
       depfile: 'redlock.wasm.d',
-      command: [bash, '-euc', '. "$1/tools/wasm.sh"; wasm_target "$@"', 'bash', '@SOURCE_ROOT@',
+      command: [bash, '-euc', '. "$1/tools/package/wasm.sh"; wasm_target "$@"', 'bash', '@SOURCE_ROOT@',
         'nodejs' / nodejs_hiredis, '@OUTPUT@', '@DEPFILE@'],
       build_by_default: true,
     ),
@@ -28,7 +28,7 @@ if have_nodejs
       'nodejs package',
       output: 'package.json',
       depfile: 'package.json.d',
-      command: [bash, '-euc', '. "$1/tools/nodejs.sh"; nodejs_target "$@"', 'bash', '@SOURCE_ROOT@',
+      command: [bash, '-euc', '. "$1/tools/package/npm.sh"; nodejs_target "$@"', 'bash', '@SOURCE_ROOT@',
         meson.project_version(), '@OUTPUT@', '@DEPFILE@'],
       build_by_default: true,
     ),

@@ -54,7 +54,7 @@ def record(files: dict[str, bytes]) -> str:
 
 def pack(directory: str, systems: str = "any", inside: str = "") -> str:
     """Make a wheel, the same bytes each time. It may be for some systems alone, with the C library
-    and the folder licenses/ that are in the folder @inside: see tools/wheel.sh."""
+    and the folder licenses/ that are in the folder @inside: see tools/package/wheel.sh."""
     about = f"libredlock-{version()}.dist-info"
     files = {f"redlock/{path.name}": path.read_bytes() for path in sources()}
     metadata = METADATA.format(version(), LICENCES_INSIDE if inside else "MIT")

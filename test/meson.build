@@ -10,52 +10,52 @@ root = meson.project_source_root()
 patient = ['CK_DEFAULT_TIMEOUT=120']
 cxx_args = have_cpp ? ['--'] + meson.get_compiler('cpp').cmd_array() : []
 
-test('includes', python, args: [files('check_includes.py'), root], suite: 'guard')
-test('text', python, args: [files('check_text.py'), root], suite: 'guard')
-test('names', python, args: [files('check_names.py'), root], suite: 'guard')
-test('next steps', python, args: [files('check_next_steps.py'), root], suite: 'guard')
-test('patches', find_program('check_patches.sh'), args: [root], suite: 'guard')
-test('recipes', python, args: [files('check_recipes.py'), root], suite: 'guard')
-test('release', python, args: [files('check_release.py'), root], suite: 'guard')
-test('compose file', python, args: [files('check_compose.py'), root], suite: 'guard')
-test('tally', python, args: [files('check_tally.py'), root / 'tools/tally.py'], suite: 'guard')
-test('public header', find_program('check_header.sh'), suite: 'guard',
+test('includes', python, args: [files('tree/check_includes.py'), root], suite: 'guard')
+test('text', python, args: [files('tree/check_text.py'), root], suite: 'guard')
+test('names', python, args: [files('docs/check_names.py'), root], suite: 'guard')
+test('next steps', python, args: [files('tree/check_next_steps.py'), root], suite: 'guard')
+test('patches', find_program('tree/check_patches.sh'), args: [root], suite: 'guard')
+test('recipes', python, args: [files('docs/check_recipes.py'), root], suite: 'guard')
+test('release', python, args: [files('tree/check_release.py'), root], suite: 'guard')
+test('compose file', python, args: [files('docs/check_compose.py'), root], suite: 'guard')
+test('tally', python, args: [files('tree/check_tally.py'), root / 'tools/test/tally.py'], suite: 'guard')
+test('public header', find_program('tree/check_header.sh'), suite: 'guard',
   args: [root / 'include'] + cc.cmd_array() + cxx_args)
-test('without assertions', find_program('check_ndebug.sh'), suite: 'guard',
+test('without assertions', find_program('tree/check_ndebug.sh'), suite: 'guard',
   args: [root] + cc.cmd_array())
-test('other systems', find_program('check_systems.sh'), suite: 'guard',
+test('other systems', find_program('tree/check_systems.sh'), suite: 'guard',
   args: [root] + cc.cmd_array())
-test('dev on other systems', find_program('check_dev.sh'), suite: 'guard', args: root)
+test('dev on other systems', find_program('tree/check_dev.sh'), suite: 'guard', args: root)
 test('exported symbols', python, suite: 'guard',
-  args: [files('check_symbols.py'), nm.full_path(), redlock_lib.get_shared_lib(),
+  args: [files('tree/check_symbols.py'), nm.full_path(), redlock_lib.get_shared_lib(),
     redlock_lib.get_static_lib(), redlock_map, root / 'include/redlock/redlock.h',
     root / 'include/redlock/blocking.h', root / 'include/redlock/completions.h',
     root / 'include/redlock/semaphore.h'])
 test('abi', python, suite: 'guard',
-  args: [files('check_abi.py'), root, redlock_lib.get_shared_lib()])
+  args: [files('tree/check_abi.py'), root, redlock_lib.get_shared_lib()])
 test('manners', python, suite: 'guard',
-  args: [files('check_manners.py'), nm.full_path(), redlock_lib.get_static_lib()])
+  args: [files('tree/check_manners.py'), nm.full_path(), redlock_lib.get_static_lib()])
 test('calls', python, suite: 'guard',
-  args: [files('check_calls.py'), nm.full_path(), redlock_lib.get_static_lib()])
+  args: [files('tree/check_calls.py'), nm.full_path(), redlock_lib.get_static_lib()])
 test('manual pages', python, suite: 'guard',
-  args: [files('check_man.py'), root, have_man ? scdoc.full_path() : '']
+  args: [files('docs/check_man.py'), root, have_man ? scdoc.full_path() : '']
     + (have_cli ? [redlock_tool] : []))
 test('api reference', python, suite: 'guard',
   args: [root / 'docs/man/api_reference.py', '--check', root / 'include/redlock', root / 'docs/api.md'])
 test('documents', python, suite: 'guard',
-  args: [files('check_docs.py'), root] + (have_cli ? [redlock_tool] : [])
+  args: [files('docs/check_docs.py'), root] + (have_cli ? [redlock_tool] : [])
     + ['--'] + cc.cmd_array() + cxx_args)
 if have_cli
   test('completion', python, suite: 'guard',
-    args: [files('check_completion.py'), root / 'cli/completion', redlock_tool])
+    args: [files('tree/check_completion.py'), root / 'cli/completion', redlock_tool])
   test('shown', python, suite: 'guard',
-    args: [files('check_shown.py'), root, redlock_tool])
+    args: [files('docs/check_shown.py'), root, redlock_tool])
   test('sql', python, suite: 'guard',
-    args: [files('check_sql.py'), root, redlock_tool])
+    args: [files('docs/check_sql.py'), root, redlock_tool])
   test('setup', python, suite: 'guard',
-    args: [files('check_setup.py'), root, redlock_tool] + (have_tls ? ['tls'] : []))
+    args: [files('docs/check_setup.py'), root, redlock_tool] + (have_tls ? ['tls'] : []))
   test('protocol', python, suite: 'guard',
-    args: [files('check_protocol.py'), root, redlock_tool])
+    args: [files('docs/check_protocol.py'), root, redlock_tool])
 endif
 test('installed tree', find_program('install/check_install.sh'), suite: 'guard',
   args: [root] + cc.cmd_array() + cxx_args)
@@ -66,16 +66,16 @@ subdir('support')
 subdir('unit')
 subdir('sim')
 subdir('live')
-subdir('node')
+subdir('hostile')
 if have_tls
-  subdir('tls')
+  subdir('live/tls')
 endif
-subdir('tool')
+subdir('cli')
 # What is loaded in front of a server is not linked with a sanitizer's library.
 if get_option('b_sanitize') == 'none'
-  subdir('chaos')
+  subdir('soak')
 endif
-subdir('neighbours')
+subdir('interop')
 subdir('cluster')
 subdir('fuzz')
 

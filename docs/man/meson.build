@@ -1,6 +1,6 @@
 # Manual pages, all by scdoc. Those of the library are made from the comments in its headers; the
 # functions that stand on a page lead to it. That of the tool is made from its help.
-# test/check_man.py holds them against the headers and the tool.
+# test/docs/check_man.py holds them against the headers and the tool.
 
 headers = files('../../include/redlock/redlock.h', '../../include/redlock/blocking.h',
   '../../include/redlock/completions.h', '../../include/redlock/semaphore.h',

@@ -14,7 +14,7 @@ const fileOf = (name) => path.join(certificates, name);
 const tlsCaFile = fileOf('ca.crt');
 
 before(() => {
-  execFileSync(path.join(__dirname, '../../test/tls/make_certs.sh'), [certificates]);
+  execFileSync(path.join(__dirname, '../../test/live/tls/make_certs.sh'), [certificates]);
 });
 
 /** Servers that speak TLS, and their URLs. */

@@ -13,7 +13,7 @@ const fileOf = (name) => path.join(certificates, name);
 let servers;
 let words;
 before(async () => {
-  execFileSync(path.join(__dirname, '../../test/tls/make_certs.sh'), [certificates]);
+  execFileSync(path.join(__dirname, '../../test/live/tls/make_certs.sh'), [certificates]);
   servers = await startServers(3, 'port 0', 'tls-port PORT', 'tls-auth-clients no',
     `tls-cert-file ${fileOf('server.crt')}`, `tls-key-file ${fileOf('server.key')}`,
     `tls-ca-cert-file ${fileOf('ca.crt')}`);

@@ -17,7 +17,7 @@ const textOf = (name) => fs.readFileSync(fileOf(name), 'utf8');
 const tlsCaFile = fileOf('ca.crt');
 
 before(() => {
-  execFileSync(path.join(__dirname, '../../test/tls/make_certs.sh'), [certificates]);
+  execFileSync(path.join(__dirname, '../../test/live/tls/make_certs.sh'), [certificates]);
 });
 
 /** Three servers that speak TLS alone. @param clients 'yes': they need certificates, too. */

@@ -1,4 +1,4 @@
-"""Locks over TLS, on the servers of tls_servers.sh. tools/wheel.sh also runs this file."""
+"""Locks over TLS, on the servers of tls_servers.sh. tools/package/wheel.sh also runs this file."""
 
 import asyncio
 import os

@@ -1,4 +1,4 @@
-"""The wheel with the C library inside, where nothing else is installed: see tools/wheel.sh.
+"""The wheel with the C library inside, where nothing else is installed: see tools/package/wheel.sh.
 
 That also runs test_tls.py. The tests here are about where OpenSSL comes from.
 """

@@ -1,5 +1,5 @@
 # shellcheck shell=sh
-# tls_servers.sh - the servers for test_tls.py, sourced by run.sh and tools/wheel.sh. The test does not
+# tls_servers.sh - the servers for test_tls.py, sourced by run.sh and tools/package/wheel.sh. The test does not
 # start them itself, because the systems in which wheels are tested have nothing but Python.
 
 # start_tls_server DIR CERTIFICATE PORT - adds its process to $children.
@@ -21,7 +21,7 @@ start_tls_server()
 start_tls_servers()
 {
 	export TLS_NODE="rediss://localhost:$3" TLS_WRONG_HOST="rediss://localhost:$(($3 + 1))"
-	"$1/test/tls/make_certs.sh" "$2" &&
+	"$1/test/live/tls/make_certs.sh" "$2" &&
 		start_tls_server "$2" server "$3" &&
 		start_tls_server "$2" other $(($3 + 1))
 }

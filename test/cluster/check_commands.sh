@@ -6,10 +6,10 @@
 # It needs Docker, and no cluster may exist yet.
 set -euo pipefail
 cd "$(dirname "$0")/../.."
-. tools/common.sh
-. tools/packages.sh
-. tools/cluster.sh
-. tools/package.sh
+. tools/dev/common.sh
+. tools/dev/apt.sh
+. tools/test/compose.sh
+. tools/package/debian.sh
 
 [ -z "$(cluster_containers)" ] || die "the cluster is up: run ./dev cluster down first"
 cluster_choose_image

@@ -103,7 +103,7 @@ def main():
         make_good(nodes)
         try:
             for number in range(CLIENTS):
-                command = [build / "test/chaos/chaos_client", "--log", cast.log(f"client{number}")]
+                command = [build / "test/soak/chaos_client", "--log", cast.log(f"client{number}")]
                 command += ["--prefix", cast.prefix, "--seed", number + 1, "--max-ttl", 2000]
                 cast.launch(f"client{number}", [*command, *map(nodes.url, range(NODES))])
             cast.journal.say("begin")

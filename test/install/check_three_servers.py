@@ -5,7 +5,7 @@ of its own. The job of the page runs once in a night, also after all servers wer
 usage: unshare --mount --net check_three_servers.py SOURCE_ROOT SYSTEM
 
 SYSTEM is the root of a Debian system that has what the page installs. It is not changed.
-tools/package.sh makes it.
+tools/package/debian.sh makes it.
 """
 
 import pathlib

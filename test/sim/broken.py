@@ -1,4 +1,4 @@
-"""The simulator's programs with one rule broken, as a patch in test/mutants has it.
+"""The simulator's programs with one rule broken, as a patch in test/sim/mutants has it.
 
 The patch is applied to a copy of the sources. Only the files of the core and of the simulated
 servers that it changes are compiled; linked in front of the libraries, they take the place of the
@@ -13,7 +13,7 @@ import subprocess
 import sys
 
 ROOT = pathlib.Path(__file__).resolve().parents[2]
-PATCHES = ROOT / "test/mutants"
+PATCHES = ROOT / "test/sim/mutants"
 SOURCES = ("cli", "include", "lib", "test/sim")
 SCENES, CHAOS = PROGRAMS = ("test/sim/test_sim_scenes", "test/sim/test_sim_chaos")
 

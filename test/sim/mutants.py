@@ -3,7 +3,7 @@
 
 usage: mutants.py [-n SCHEDULES] [-s SEED] [-j JOBS] BUILD [NAME...]
 
-BUILD is the build directory, with test_sim_scenes and test_sim_chaos. Each patch in test/mutants
+BUILD is the build directory, with test_sim_scenes and test_sim_chaos. Each patch in test/sim/mutants
 breaks a rule: its first line says which one, and how. The random schedules are to notice it, from
 SEED on, within that many of them; a few that need a coincidence are noticed by the scenes alone.
 To save time, one that a scene has noticed gets only a tenth of the schedules.

@@ -1,0 +1,48 @@
+# The tool as its users run it: the built program, servers, shells and terminals. The programs in C
+# alone look inside.
+tool_parts = []
+foreach part : ['child', 'guardian', 'json', 'leftover', 'lists', 'no_command', 'nodes', 'once', 'out',
+    'plan', 'process', 'step', 'survivor', 'terminal', 'values', 'ward']
+  tool_parts += files('../../cli/' + part + '.c')
+endforeach
+foreach theme : ['once_parts', 'parts', 'reading', 'ward']
+  test('tool ' + theme,
+    executable('test_tool_' + theme, 'test_' + theme + '.c', tool_parts, redlock_text_sources,
+      include_directories: include_directories('../../cli', '../../lib', '../support'),
+      c_args: ['-D_GNU_SOURCE'],
+      dependencies: [redlock_dep, uv_dep, check_dep]),
+    suite: 'tool')
+endforeach
+
+# Debian's name comes first: its Python has pytest, whichever other one PATH names.
+pytest = find_program('pytest-3', 'pytest', required: false)
+if have_cli and pytest.found()
+  # Loaded into a server, which then has a wall clock of its own.
+  wall_clock = shared_module('tool_wall_clock', files('../soak/wall_clock.c'), name_prefix: '')
+  # Takes a lock as any program does, and tells its numbers.
+  tool_client = executable('tool_client', 'client.c', dependencies: redlock_dep)
+  # Those that take longest come first.
+  foreach theme : ['cron', 'guardian', 'follow', 'waiting', 'run', 'once', 'once_servers', 'early', 'alarms',
+      'warnings', 'credentials', 'admit', 'deployments', 'lock', 'mismatch', 'cluster', 'guard', 'usage', 'settings', 'terminal', 'tls', 'hold', 'status', 'states', 'two_lists']
+    test('tool ' + theme, pytest,
+      args: ['--tb=short', '-p', 'no:cacheprovider', files('test_' + theme + '.py')],
+      env: {'REDLOCK_TOOL': redlock_tool.full_path(), 'WALL_CLOCK': wall_clock.full_path(),
+        'REDLOCK_CLIENT': tool_client.full_path(),
+        'REDLOCK_HAS_TLS': have_tls and openssl.found() ? 'yes' : '',
+        'PYTHONPATH': root / 'test', 'COLUMNS': '200'},
+      depends: [redlock_tool, tool_client, wall_clock],
+      suite: 'tool',
+      priority: theme == 'cron' ? 1 : 0, # It mostly waits: see ../live.
+      timeout: 60)
+  endforeach
+  # It builds the released command first, so it has a suite of its own.
+  test('beside the released command', pytest,
+    args: ['--tb=short', '-p', 'no:cacheprovider', files('test_released.py')],
+    env: {'REDLOCK_TOOL': redlock_tool.full_path(), 'PYTHONPATH': root / 'test'},
+    depends: redlock_tool,
+    suite: 'released',
+    timeout: 60)
+elif have_cli
+  test('tool (install python3-pytest first)', find_program('sh'), suite: 'tool',
+    args: ['-c', 'echo "pytest is missing: install python3-pytest"; exit 77'])
+endif

@@ -1,0 +1,36 @@
+# rediss:// against servers of the tests' own, with certificates made anew for each run.
+openssl = find_program('openssl', required: false)
+if not openssl.found()
+  warning('there is no openssl command to make certificates with: no tests of TLS')
+  subdir_done()
+endif
+
+tls_rig_dep = declare_dependency(
+  link_with: static_library('tls_rig', 'tls_rig.c',
+    include_directories: include_directories('..'),
+    link_with: live_rig,
+    dependencies: live_support_dep,
+    c_args: '-DMAKE_CERTS="@0@"'.format(meson.current_source_dir() / 'make_certs.sh'),
+    override_options: ['c_std=gnu11']),
+  include_directories: include_directories('..'),
+  dependencies: live_support_dep)
+
+foreach theme, more : {'listen': [], 'wire': ['mock.c']}
+  test('tls ' + theme,
+    executable('test_tls_' + theme, 'test_' + theme + '.c', more,
+      dependencies: [ear_dep, tls_rig_dep, openssl_dep],
+      c_args: '-DRLK_HAVE_TLS',
+      override_options: ['c_std=gnu11']),
+    suite: ['live', 'tls'])
+endforeach
+
+foreach theme : ['credentials', 'ends', 'features', 'files', 'names', 'renewed', 'trust']
+  test('tls ' + theme,
+    executable('test_tls_' + theme, 'test_' + theme + '.c',
+      dependencies: [tls_rig_dep, redlock_core_dep, openssl_dep],
+      c_args: '-DRLK_HAVE_TLS',
+      override_options: ['c_std=gnu11']),
+    suite: ['live', 'tls'],
+    env: ['LD_BIND_NOW=1'], # As in ..
+    timeout: 300)
+endforeach

@@ -1,0 +1,89 @@
+#!/bin/sh
+# ./dev on a system that is not Debian: a PATH without apt-get, nproc and readlink, in which meson,
+# ninja and pkg-config are stand-ins. OLD_BASH may name a real bash 3.2.
+# usage: check_dev.sh SOURCE_ROOT
+set -eu
+
+dir=$(mktemp -d)
+trap 'rm -rf "$dir"' EXIT
+mkdir "$dir/bin" "$dir/tree"
+cp -R "$1/dev" "$1/tools" "$dir/tree"
+for program in bash cat dirname getconf grep tr; do
+	ln -s "$(command -v $program)" "$dir/bin"
+done
+
+# stand_in NAME COMMAND
+stand_in()
+{
+	printf '#!/bin/sh\n%s\n' "$2" >"$dir/bin/$1"
+	chmod +x "$dir/bin/$1"
+}
+
+# expect STATUS COMMAND... - no program may be missed on the way.
+expect()
+{
+	wanted=$1 status=0
+	shift
+	(cd "$dir" && env PATH="$dir/bin" "$@") >"$dir/out" 2>&1 || status=$?
+	[ $status = "$wanted" ] || fail "$*: exit status $status, not $wanted"
+	! grep -qE 'not found|syntax error|invalid option' "$dir/out" || fail "$*: an obscure error"
+}
+
+fail()
+{
+	echo "$1; the output was:" && cat "$dir/out" && exit 1
+}
+
+says()
+{
+	for pattern; do
+		grep -q -- "$pattern" "$dir/out" || fail "no '$pattern'"
+	done
+}
+
+says_steps()
+{
+	says 'brew install .*openssl' 'pkg install .*openssl' 'dnf install .*openssl-devel' \
+		'meson setup build' 'meson compile -C build' 'meson install -C build'
+}
+
+stand_in uname 'echo Linux'
+expect 0 tree/dev help
+says 'usage: ./dev VERB'
+
+for verb in build demo; do
+	expect 1 tree/dev $verb
+	says 'no apt-get.* meson .*libssl-dev'
+	says_steps
+done
+
+# Everything is installed but OpenSSL.
+for program in cc meson ninja scdoc python3 redis-cli redis-server pytest pgrep openssl patch; do
+	stand_in $program "echo ran $program \"\$@\""
+done
+stand_in python3 :
+stand_in pkg-config 'case "$*" in *openssl*) exit 1 ;; esac'
+expect 1 tree/dev build
+says ': libssl-dev$'
+says_steps
+
+# Everything is installed. Only a static link would need zlib.
+stand_in pkg-config 'case "$*" in *--static*) echo -lssl -lz ;; *zlib*) exit 1 ;; esac'
+for system in Linux Darwin; do
+	stand_in uname "echo $system"
+	expect 0 tree/dev build
+	says 'ran meson setup build' 'ran ninja -C build'
+done
+expect 1 tree/dev demo
+says 'need Linux'
+
+# BASH_VERSINFO is read-only, so the copy reads another variable.
+if [ -z "${OLD_BASH:-}" ]; then
+	sed 's/BASH_VERSINFO/old_version/g' "$1/tools/dev/apt.sh" >"$dir/tree/tools/dev/apt.sh"
+	echo 'old_version=(3 2); enable -n mapfile' >"$dir/old.sh"
+fi
+for verb in help build demo; do
+	expect 1 BASH_ENV="$dir/old.sh" "${OLD_BASH:-bash}" tree/dev $verb
+	says 'needs bash 4.4'
+	says_steps
+done

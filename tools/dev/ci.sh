@@ -1,0 +1,492 @@
+# shellcheck shell=bash
+# tools/dev/ci.sh - what a change has to pass beyond `./dev test`: CI runs the checks that the changed
+# files call for, `./dev nightly` all of them, for longer. Sourced after the other files of this folder.
+
+# CI has a quarter of an hour; ./dev nightly has the whole suites, and longer.
+fuzz_seconds=10
+hiredis_tested=(--suite unit --suite tls)
+servers_suite=servers
+# CI plays the same schedules each time, so that a failure comes from the change. Nightly plays new ones.
+schedules_seed=(--seed 1)
+
+# What failed, and its last words: said again at the end of a run.
+checks_home=build-ci
+failures=$checks_home/failures.log
+
+# In the order in which CI runs them, the likeliest to fail first. A check; the changed files that call
+# for it in CI, as an extended regular expression over paths, or - for nightly alone; what it does.
+checks_table='
+clang        ^(include|lib|cli|test)/|meson       clang, without assertions and without TLS, warnings as errors; unit and sim
+release      ^(include|lib|cli)/|meson            gcc, optimised, warnings as errors
+sanitizers   ^(include|lib|test)/                 address and undefined-behaviour sanitizers, on all that runs the library
+threads      ^(include|lib)/                      thread sanitizer, on the blocking API
+hiredis      ^(lib|test/live/tls)/|^tools/hiredis      a newer hiredis, 1.2.0
+python       ^(python|include|lib)/               the Python package, also in gunicorn, Celery and Django
+portable     ^(include|lib|python)/               the library and the Python package on the code paths of macOS and FreeBSD, with OpenSSL loaded at run time
+nodejs       ^(nodejs|include|lib)/               the package for Node.js
+golang       ^(go|include|lib)/|^tools/(go|wasm)|^examples/test_go  the Go package: its core is what lib/ gives; other versions, systems and processors; in an empty system
+examples     ^(examples|cli)/|^README             the demo, and the programs to copy
+compose      compose|^(\.env|dev|README|test/cluster/|tools/(bench|cluster|common|tests))  the README in a checkout of another name: Compose, ./dev and the installed library on one cluster
+bench        ^bench/|^docs/benchmarks|^tools/bench  the benchmarks run, also on servers with passwords
+servers      ^lib/redis/|^tools/servers           servers of other versions
+released     ^lib/redis/|^test/cli/test_released  the released redlock command beside this one, on the same servers
+schedules    ^(lib/core|test/sim)/                200,000 random schedules in the simulator
+mutants      ^(lib/core|test/(sim|mutants))/  rules that are broken on purpose, each of which a test must notice
+cleartext    ^(lib/redis|test/live/tls)/               mutants that send clear text to a rediss:// node
+coverage     ^(lib/core|test/sim|test/unit)/      how much of the core the tests run
+fuzz         ^(lib/(redis|settings|text)|test/fuzz)/|^tools/fuzz  arbitrary bytes as input; replies also with 32 bits
+instructions ^(lib|bench)/                        instructions of a cycle, against the committed ones
+models       ^docs/model/                         the models of the safety rules
+packages     ^debian/|^tools/package|three.servers  Debian packages, built in a clean system and tried in another one; docs/three-servers.md
+npm          ^(nodejs|lib/wasm|examples/nodejs)/|^tools/(nodejs|wasm|package)  the package for Node.js, the same bytes each time, tried in a Debian with npm
+wheel        ^python/|^tools/wheel|meson|^lib/redlock.map  Python packages that need nothing installed, tried with each Python of Debian
+commands     -                                    what the library says to servers, broken on purpose
+valgrind     -                                    the simulator in valgrind
+processors   -                                    unit and sim on ARM with 32 bits, on s390x, and with musl
+chaos        -                                    processes compete for locks while servers and network fail
+'
+
+list_checks()
+{
+	grep . <<<"$checks_table" | awk '{ $2 = ""; sub(/  /, " "); printf "  %-13s", $1; $1 = ""; print $0 }'
+}
+
+# checks_for FILE... - those that the changed files call for. All of the names are read: a pipe that is
+# closed early would end as a failure.
+checks_for()
+{
+	local name pattern _
+	while read -r name pattern _; do
+		if [ -n "$name" ] && [ "$pattern" != - ] && printf '%s\n' "$@" | grep -E "$pattern" >/dev/null; then
+			echo "$name"
+		fi
+	done <<<"$checks_table"
+}
+
+# What has changed since the commit in REDLOCK_BASE, or else in the last day: CI may see many commits at
+# once. Where that cannot be told, everything has.
+changed_files()
+{
+	local base=${REDLOCK_BASE:-}
+	[ -n "$base" ] || base=$(git rev-list -1 --before='24 hours ago' HEAD 2>/dev/null)
+	if [ -n "$base" ] && git cat-file -e "$base^{commit}" 2>/dev/null; then
+		git diff --name-only "$base" HEAD
+	else
+		git ls-files
+	fi
+}
+
+# dev_test [ARG...] - ./dev test, whose tally becomes a part of ours: our last lines tell what failed in it.
+dev_test()
+{
+	local theirs=$checks_home/test.tally
+	say "./dev test${*:+ $*}"
+	rm -f "$theirs"
+	REDLOCK_TALLY=$theirs ./dev test "$@" || true
+	if [ -s "$theirs" ]; then
+		cat "$theirs" >>"$tally"
+	else
+		tally_add failed "./dev test${*:+ $*}: it did not come to its end"
+	fi
+}
+
+# failed NAME LOG
+failed()
+{
+	tally_add failed "$1"
+	{
+		say "last words of: $1"
+		tail -n 40 "$2"
+	} >>"$failures"
+}
+
+# step NAME COMMAND... - one check that passes or fails as a whole.
+step()
+{
+	local name=$1 log=$checks_home/step.log
+	shift
+	say "$name"
+	if "$@" 2>&1 | tee "$log"; then
+		tally_add passed "$name"
+	else
+		failed "$name" "$log"
+		return 1
+	fi
+}
+
+# build_in DIR CC [TARGET...] -- OPTION... - warnings are errors; without targets all of the tree. After
+# "for", targets are suites of tests.
+build_in()
+{
+	local dir=$1 compiler=$2 targets=()
+	shift 2
+	while [ "$1" != -- ]; do
+		targets+=("$1")
+		shift
+	done
+	CC=$compiler configure "$dir" --werror "${@:2}" || return 1
+	if [ "${targets[0]:-}" = for ]; then
+		ninja_for "$dir" "${targets[@]:1}"
+	else
+		ninja -C "$dir" "${targets[@]}"
+	fi
+}
+
+# Assertions must not do work of their own: here there are none. This is also the only build without TLS.
+check_clang()
+{
+	local dir=$checks_home/clang
+	if step "clang -Werror, without assertions and TLS" build_in "$dir" clang -- -Db_ndebug=true \
+		-Dtls=disabled -Dfuzz=disabled -Dbench=disabled -Dexamples=disabled; then
+		meson_tests "$dir" testlog --suite unit --suite sim
+	fi
+}
+
+check_release()
+{
+	step "gcc -Werror, optimised" build_in $checks_home/release gcc -- -Dbuildtype=release \
+		-Dtests=disabled || true
+}
+
+check_sanitizers()
+{
+	local dir=$checks_home/sanitizers
+	export UBSAN_OPTIONS=print_stacktrace=1:halt_on_error=1
+	if step "gcc with ASan and UBSan" build_in "$dir" gcc for unit fuzz sim live node -- -Db_sanitize=address,undefined \
+		-Dc_args=-fno-sanitize-recover=all -Dbench=disabled -Dexamples=disabled; then
+		meson_tests "$dir" testlog --num-processes "$test_processes" --suite unit --suite fuzz --suite sim \
+			--suite live --suite node
+	fi
+}
+
+# The programs that call from many threads.
+check_threads()
+{
+	local dir=$checks_home/threads theme targets=() names=()
+	for theme in blocking completions drain hpp mutex mutex_any mutex_at_once names semaphore_handle; do
+		targets+=("test/live/test_live_$theme") names+=("live $theme")
+	done
+	if step "gcc with TSan" build_in "$dir" gcc "${targets[@]}" -- -Db_sanitize=thread; then
+		TSAN_OPTIONS=halt_on_error=1 meson_tests "$dir" testlog "${names[@]}"
+	fi
+}
+
+# Debian 12 has hiredis 0.14, so the other checks do not cover a newer one.
+check_hiredis()
+{
+	hiredis_tests 1.2.0 "${hiredis_tested[@]}"
+}
+
+# portable_build DIR - fails if the library still calls what this build is meant to do without.
+portable_build()
+{
+	local imports
+	build_in "$1" clang for unit live node python -- -Dc_args=-DRLK_PORTABLE -Dtls=enabled -Dload_openssl=true \
+		-Ddebug=false -Dfuzz=disabled -Dbench=disabled -Ddocs=disabled -Dman=disabled ||
+		return 1
+	imports=$(nm -D --undefined-only "$1/lib/libredlock.so") || return 1
+	! grep -E ' (eventfd|madvise|SSL_)' <<<"$imports"
+}
+
+# The suite live includes tls. The tests of the Python package load the library of their build directory,
+# and use the frameworks that the check python has installed.
+check_portable()
+{
+	local dir=$checks_home/portable
+	if step "clang with RLK_PORTABLE and load_openssl" portable_build "$dir"; then
+		meson_tests "$dir" testlog --num-processes "$test_processes" --suite unit --suite live --suite node \
+			--suite python
+	fi
+}
+
+# Where a framework is missing, its tests are skipped: so here all of them are there.
+python_build()
+{
+	local wanted
+	mapfile -t wanted < <(missing_frameworks)
+	install_packages "${wanted[@]}"
+	test_build python
+}
+
+check_python()
+{
+	if step "frameworks for the tests of the Python package" python_build; then
+		meson_tests build testlog --num-processes "$test_processes" --suite python
+	fi
+}
+
+check_nodejs()
+{
+	if step "the package for Node.js" test_build nodejs; then
+		meson_tests build testlog --num-processes "$(nproc)" --suite nodejs
+	fi
+}
+
+check_examples()
+{
+	if step "the examples are built" test_build examples; then
+		meson_tests build testlog --num-processes "$(nproc)" --suite examples
+	fi
+}
+
+check_compose()
+{
+	local name="the README on the compose cluster" obstacle
+	obstacle=$(cluster_obstacle)
+	[ -n "$obstacle" ] || obstacle=$(cluster_port_obstacle)
+	if [ -n "$obstacle" ] || [ -n "$(cluster_containers)" ]; then
+		tally_add skipped "$name: ${obstacle:-a cluster is already up}"
+	else
+		step "$name" test/cluster/check_commands.sh || true
+	fi
+}
+
+check_bench()
+{
+	if step "the benchmarks are built" bench_build; then
+		meson_tests build testlog --suite bench
+	fi
+}
+
+# Where these are missing, parts of the test are left out.
+bench_build()
+{
+	local wanted
+	mapfile -t wanted < <(missing_programs gnuplot=gnuplot-nox && missing_neighbours)
+	install_packages "${wanted[@]}"
+	test_build bench
+}
+
+check_servers()
+{
+	test_build live
+	servers_test "$(servers_names | xargs)" "$servers_suite"
+}
+
+check_released()
+{
+	if step "the redlock command is built" test_build released; then
+		meson_tests build testlog --suite released
+	fi
+}
+
+check_schedules()
+{
+	step "200,000 random schedules" ./dev sim "${schedules_seed[@]}" --seeds 200000 || true
+}
+
+check_mutants()
+{
+	step "mutants of the core" ./dev mutants || true
+}
+
+check_cleartext()
+{
+	step "mutants that send clear text" test/live/mutants.py build TLS_NOT_READY TLS_BYPASSED \
+		TLS_LARGE_BYPASSED || true
+}
+
+# Without Valkey 9.1 one of them is skipped.
+check_commands()
+{
+	if step "mutants of what the library says to servers" servers_fetch valkey-9.1; then
+		step "mutants of commands and scripts" test/live/mutants.py build || true
+	fi
+}
+
+check_coverage()
+{
+	step "coverage of lib/core" coverage || true
+}
+
+check_fuzz()
+{
+	local targets
+	mapfile -t targets < <(fuzz_targets)
+	if step "clang with libFuzzer" fuzz_build "${targets[@]}"; then
+		step "fuzz, $fuzz_seconds s each: ${targets[*]}" fuzz_all "$fuzz_seconds" "${targets[@]}" || true
+	fi
+}
+
+# With another compiler or other libraries there is nothing to compare.
+check_instructions()
+{
+	local name="instructions of a cycle" code=0
+	say "$name"
+	./dev bench instructions || code=$?
+	case $code in
+	0) tally_add passed "$name" ;;
+	77) tally_add skipped "$name: the baseline was made with another compiler or other libraries" ;;
+	*) tally_add failed "$name" ;;
+	esac
+}
+
+check_models()
+{
+	step "the models of the rules" ./dev model || true
+}
+
+check_packages()
+{
+	local name="Debian packages, built and tried in clean systems" obstacle suite
+	obstacle=$(package_obstacle)
+	if [ -z "$obstacle" ]; then
+		for suite in "${package_suites[@]}"; do
+			step "$name: $suite" ./dev package "$suite" || true
+		done
+	else
+		tally_add skipped "$name: $obstacle"
+	fi
+}
+
+check_wheel()
+{
+	local name="Python packages that need nothing installed" obstacle
+	obstacle=$(package_obstacle)
+	if [ -z "$obstacle" ]; then
+		step "$name" ./dev package wheel || true
+	else
+		tally_add skipped "$name: $obstacle"
+	fi
+}
+
+# Another folder, as on another machine, gives the same bytes.
+npm_again()
+{
+	local copy status=0
+	copy=$(mktemp -d)
+	source_tree "$copy" libredlock &&
+		git init -q "$copy/libredlock" &&
+		mkdir -p "$copy/libredlock/build-package/node" &&
+		cp build-package/node/builder.tar "$copy/libredlock/build-package/node" &&
+		"$copy/libredlock/dev" package node &&
+		cmp build/libredlock-*.tgz "$copy"/libredlock/build/libredlock-*.tgz || status=1
+	rm -rf "$copy"
+	return $status
+}
+
+check_npm()
+{
+	local name="the package for Node.js, with Debian's npm" obstacle
+	obstacle=$(package_obstacle)
+	if [ -n "$obstacle" ]; then
+		tally_add skipped "$name: $obstacle"
+	elif step "$name" ./dev package node try; then
+		step "the same package from another folder" npm_again || true
+	fi
+}
+
+# Some dozen times slower, so fewer schedules.
+check_valgrind()
+{
+	SIM_SCHEDULES=100 meson_tests build memcheck --setup valgrind --suite sim
+}
+
+check_processors()
+{
+	local obstacle
+	obstacle=$(package_obstacle)
+	if [ -n "$obstacle" ]; then
+		tally_add skipped "other processors: $obstacle"
+	elif step "a system with compilers for other processors" processors_get; then
+		processors_tests
+	fi
+}
+
+check_chaos()
+{
+	step "chaos on real parts" ./dev soak ci || true
+}
+
+is_formatted()
+{
+	c_files | xargs -r clang-format --dry-run -Werror
+}
+
+# Versions of clang-format differ in details; one of them is the judge.
+check_format()
+{
+	local version
+	version=$(clang-format --version | sed 's/.*version \([0-9]*\).*/\1/')
+	if [ "$version" = 14 ]; then
+		step "clang-format" is_formatted || true
+	else
+		tally_add skipped "clang-format: version 14 is asked for, this is $version"
+	fi
+}
+
+check_lint()
+{
+	local obstacle
+	obstacle=$(lint_obstacle)
+	if [ -z "$obstacle" ]; then
+		step "linters" lint || true
+	else
+		tally_add skipped "linters: $obstacle"
+	fi
+}
+
+# All at once, so that a machine that cannot have them says so in the first minute.
+checks_install()
+{
+	local tools
+	install_missing
+	mapfile -t tools < <(
+		missing_programs gcc=gcc g++=g++ clang=clang clang-format=clang-format valgrind=valgrind git=git \
+			gcovr=gcovr spin=spin scdoc=scdoc mandoc=mandoc abidiff=abigail-tools zsh=zsh fish=fish \
+			promtool=prometheus node=nodejs
+		missing_neighbours
+		missing_database
+	)
+	install_packages "${tools[@]}"
+	mapfile -t tools < <(fuzz_runtime && missing_wasm)
+	install_packages "${tools[@]}"
+}
+
+# checks_open - before the first check; checks_close says what failed, and why.
+checks_open()
+{
+	mkdir -p "$checks_home"
+	: >"$failures"
+	tally_open
+}
+
+checks_close()
+{
+	cat "$failures"
+	tally_close
+}
+
+# run_checks NAME...
+run_checks()
+{
+	local name start
+	for name in "$@"; do
+		start=$SECONDS
+		"check_$name"
+		say "$name took $((SECONDS - start)) s"
+	done
+}
+
+# nightly_verb [CHECK...]
+nightly_verb()
+{
+	local all name
+	mapfile -t all < <(list_checks | awk '{ print $1 }')
+	for name in "$@"; do
+		wants "$name" "${all[@]}" || die "there is no check '$name': ./dev help nightly lists them"
+	done
+	fuzz_seconds=300
+	hiredis_tested=(--suite unit --suite node --suite live)
+	servers_suite=live
+	schedules_seed=()
+	checks_install
+	checks_open
+	if [ $# = 0 ]; then
+		run_checks format lint
+		dev_test all
+		set -- "${all[@]}"
+	fi
+	run_checks "$@"
+	checks_close
+}

@@ -1,0 +1,91 @@
+# shellcheck shell=bash
+# tools/dev/lint.sh - the usual linters, over the files that are newer than the linting. Sourced after
+# common.sh and packages.sh.
+
+# The released version. Its files change when their behaviour does, not to please a linter.
+lint_since=92ccdcd
+
+# Variables of files that are sourced together look unassigned, or unused, in each of them.
+lint_sourced=SC2034,SC2154
+
+# lint_files PATTERN... - files added since then that match one of git's patterns.
+lint_files()
+{
+	local file
+	{
+		git diff --name-only --diff-filter=A --find-renames "$lint_since" -- "$@"
+		git ls-files --others --exclude-standard -- "$@"
+	} | sort -u | while read -r file; do
+		[ ! -e "$file" ] || printf '%s\n' "$file"
+	done
+}
+
+# lint_with NAME COMMAND... - run it over the files that are read; there may be none.
+lint_with()
+{
+	local name=$1 files
+	shift
+	mapfile -t files
+	if [ ${#files[@]} = 0 ]; then
+		echo "$name: no new files"
+		return 0
+	fi
+	echo "$name: ${files[*]}"
+	"$@" "${files[@]}"
+}
+
+# Each Go module as a whole.
+lint_go()
+{
+	local folder bad=0
+	while read -r folder; do
+		echo "go vet: $folder"
+		(cd "$folder" && go vet ./... && [ -z "$(gofmt -l . | tee -a /dev/stderr)" ]) || bad=1
+	done < <(git ls-files --cached --others --exclude-standard '*go.mod' | xargs dirname)
+	return $bad
+}
+
+# Node.js reads one file at a time.
+lint_js()
+{
+	local file bad=0
+	for file in "$@"; do
+		node --check "$file" || bad=1
+	done
+	return $bad
+}
+
+lint_obstacle()
+{
+	if ! git cat-file -e "$lint_since^{commit}" 2>/dev/null; then
+		echo "the history of this checkout does not reach back to $lint_since"
+	fi
+}
+
+# False if one of the linters has found something; all of them are run.
+lint()
+{
+	local wanted bad=0
+	mapfile -t wanted < <(missing_programs shellcheck=shellcheck flake8=flake8 mypy=mypy node=nodejs)
+	install_packages "${wanted[@]}"
+	{
+		lint_files '*.sh' tools/test/local-image
+		lint_files | xargs -r grep -d skip -lE -m 1 '^#!.*\b(ba)?sh$' || true
+	} | sort -u | lint_with shellcheck \
+		shellcheck --external-sources --source-path SCRIPTDIR --exclude "$lint_sourced" || bad=1
+	lint_files '*.py' | lint_with flake8 flake8 --max-line-length 100 || bad=1
+	lint_files '*.py' ':!test/*' ':!*/test_*' ':!*/tests/*' | lint_with mypy mypy --strict --ignore-missing-imports || bad=1
+	lint_files '*.js' '*.mjs' | lint_with "node --check" lint_js || bad=1
+	if have go; then
+		lint_go || bad=1
+	fi
+	return $bad
+}
+
+lint_verb()
+{
+	local obstacle
+	obstacle=$(lint_obstacle)
+	[ -z "$obstacle" ] || die "$obstacle"
+	lint
+}

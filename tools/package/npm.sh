@@ -1,0 +1,118 @@
+# shellcheck shell=bash
+# tools/package/npm.sh - the package for Node.js: what npm installs. Sourced after wasm.sh.
+
+# nodejs_files SOURCE VERSION DIR - what programs need of it, but redlock.wasm.
+nodejs_files()
+{
+	mkdir -p "$3"
+	cp "$1"/nodejs/*.{js,mjs,d.ts} "$3"
+	sed "s/@version@/$2/" "$1/nodejs/package.json" >"$3/package.json"
+}
+
+# nodejs_readme PAGE - its beginning: how to install it, and the first lock. Links to other pages lead nowhere
+# in a package.
+nodejs_readme()
+{
+	perl -0pe 's/(\n## .*?\n## .*?)\n## .*/$1/s; s/\[([^\]]*)\]\((?!https?:)[^)]*\)/$1/g' "$1"
+	printf '\n%s\n' "All options and errors are described in index.d.ts."
+}
+
+# nodejs_target SOURCE VERSION PACKAGE_JSON DEPFILE - for ninja: the same, and what it is made of. The folder is new
+# when a file is.
+nodejs_target()
+{
+	local dir
+	dir=$(dirname "$3")
+	rm -f "$dir"/*.{js,mjs,ts}
+	nodejs_files "$1" "$2" "$dir"
+	find "$1/nodejs" "$1/tools/package/npm.sh" -maxdepth 1 -exec echo "$3:" {} + >"$4"
+}
+
+# nodejs_pack - in the builder. Names, times and owners are the same each time.
+nodejs_pack()
+{
+	local version
+	version=$(package_version)
+	unpack_sources
+	wasm_build /source/hiredis_*/ /out/package
+	nodejs_files . "$version" /out/package
+	nodejs_readme docs/nodejs.md >/out/package/README.md
+	cp LICENSE /out/package
+	cd /out || return
+	find package -type f | sort | tar --format=ustar --mode=644 --owner=0 --group=0 --numeric-owner \
+		--mtime=1985-10-26T08:15:00Z --files-from=- -cf - | gzip -9n >"libredlock-$version.tgz"
+}
+
+# nodejs_make_system SITE
+nodejs_make_system()
+{
+	extracted_root system "$wasm_builder" "deb $1 $wasm_builder main" \
+		--include=base-files,coreutils,dash,nodejs,node-typescript,npm,sed
+}
+
+# nodejs_try DIR - in a Debian with Node.js, npm and TypeScript: a program that imports the package, and the same
+# one with require(), keep their locks while two of five servers die.
+nodejs_try()
+{
+	local dir=$1 urls job trial
+	export REDLOCK_CONFIG=/dev/null REDLOCK_NODES
+	ip link set lo up
+	build/cli/redlock cluster start --nodes 5 --dir "$dir/nodes" --port 7001
+	urls=(redis://localhost:700{1..5})
+	REDLOCK_NODES=$(IFS=, && echo "${urls[*]}")
+	clean_unpack "$package_dir/system.tar" "$dir/system"
+	mkdir "$dir/system/try"
+	cp "$dir"/builder/out/*.tgz examples/nodejs/report.mjs nodejs/test/types.ts "$dir/system/try"
+	# shellcheck disable=SC2016 # For the shell in there.
+	clean_run "$dir/system" dash -euxc '
+		cd /try
+		export REDLOCK_NODES="$1"
+		npm install --offline --no-audit --no-fund ./*.tgz
+		for module in commonjs node16; do
+			tsc --strict --noEmit --target es2022 --module $module --moduleResolution node16 \
+				--typeRoots /usr/share/nodejs/@types --types node types.ts
+		done
+		{
+			echo "const { setTimeout: sleep } = require(\"node:timers/promises\");"
+			echo "const { Redlock } = require(\"libredlock\");"
+			echo "(async () => {"
+			sed "/^import/d; s/report/summary/" report.mjs
+			echo "})();"
+		} >summary.cjs
+		node summary.cjs &
+		node report.mjs
+		wait $!
+	' dash "$REDLOCK_NODES" &
+	trial=$!
+	for job in report summary; do
+		until build/cli/redlock status --json "$job" | grep '"held": *true'; do
+			kill -0 "$trial" # It has not failed.
+			sleep 0.2
+		done
+	done
+	cat "$dir"/nodes/700{2,4}/redis.pid | xargs kill -KILL
+	wait "$trial"
+}
+
+# node_verb [try]
+node_verb()
+{
+	if [ "${1:-}" = try ]; then
+		install_missing
+		configure build
+		ninja -C build cli/redlock # It starts the servers.
+	fi
+	package_dir=build-package/node
+	package_start node "$@"
+	extracted_build wasm_make_builder "building the package" nodejs_pack
+	if [ "${1:-}" = try ]; then
+		[ -n "$(find "$package_dir" -name system.tar -mtime -1)" ] ||
+			logged system "a Debian with Node.js, npm and TypeScript" nodejs_make_system "$(package_site)"
+		extracted_try "installing it there, and holding a lock while servers die" nodejs_try "$package_work"
+	fi
+	mkdir -p build
+	rm -f build/libredlock-*.tgz
+	cp "$package_work"/builder/out/*.tgz build/
+	[ -z "${SUDO_UID:-}" ] || chown -R "$SUDO_UID" build build-package
+	ls -l build/libredlock-*.tgz
+}

@@ -1,0 +1,173 @@
+# shellcheck shell=bash
+# tools/package/wheel.sh - the Python package as wheels that need nothing installed: libredlock, hiredis and
+# libuv are one library inside. OpenSSL is not, since each of its fixes would need new wheels: the
+# library loads it when a client has a rediss:// node. Sourced after package.sh.
+#
+# They are built in an old Debian, so they run on old systems; since nothing changes there, the same
+# sources give the same bytes on each machine. hiredis and libuv are those of a Debian that still gets
+# fixes.
+
+wheel_builder=bullseye
+wheel_sources=trixie
+wheel_pythons=(bullseye bookworm trixie)
+
+# wheel_make_builder SITE - the meson of that Debian is too old for us.
+wheel_make_builder()
+{
+	# shellcheck disable=SC2016 # For the shell of mmdebstrap.
+	extracted_root builder "$wheel_builder" "deb $1 $wheel_builder main" "deb $1 bookworm main" \
+		"deb-src $1 $wheel_sources main" --aptopt="APT::Default-Release \"$wheel_builder\"" \
+		--include=base-files,bash,coreutils,findutils,grep,gzip,sed,xz-utils \
+		--include=cmake,dpkg-dev,gcc,libc6-dev,libssl-dev,meson/bookworm,musl-tools,pkgconf \
+		--extract-hook='ln -s bash "$1/bin/sh"' \
+		"$(extracted_sources {hiredis,libuv1}/"$wheel_sources")"
+}
+
+# wheel_make_pythons SITE - pip does not start without certificates.
+wheel_make_pythons()
+{
+	local suite
+	for suite in "${wheel_pythons[@]}"; do
+		# shellcheck disable=SC2016 # For the shell of mmdebstrap.
+		[ -e "$package_dir/$suite.tar" ] ||
+			extracted_root "$suite" "$suite" "deb $1 $suite main" \
+				--include=base-files,ca-certificates,dash,python3-venv \
+				--extract-hook='cat "$1"/usr/share/ca-certificates/*/*.crt \
+					>"$1/etc/ssl/certs/ca-certificates.crt"' || return 1
+	done
+}
+
+# wheel_library COMPILER DIR - in the builder, as all up to wheel_build().
+wheel_library()
+{
+	local dir=$2 source
+	export CC=$1 REALGCC=gcc DEB_VENDOR=Debian PKG_CONFIG_LIBDIR=$dir/lib/pkgconfig
+	eval "$(dpkg-buildflags --export=sh)"
+	# Where a long has 64 bits, _FILE_OFFSET_BITS does no more than to ask for functions of glibc 2.28.
+	CFLAGS+=" -U_FILE_OFFSET_BITS -ffunction-sections -fdata-sections"
+	LDFLAGS+=" -Wl,--gc-sections"
+	for source in /source/*/; do
+		cmake -S "$source" -B "$dir/$source" -G Ninja -DCMAKE_BUILD_TYPE=None \
+			-DCMAKE_INSTALL_PREFIX="$dir" -DCMAKE_INSTALL_LIBDIR=lib -DBUILD_SHARED_LIBS=OFF \
+			-DCMAKE_POSITION_INDEPENDENT_CODE=ON -DBUILD_TESTING=OFF -DDISABLE_TESTS=ON \
+			-DLIBUV_BUILD_SHARED=OFF
+		ninja -C "$dir/$source" install
+	done
+	mv "$PKG_CONFIG_LIBDIR"/libuv{-static,}.pc
+	sed -i 's/-D_FILE_OFFSET_BITS=64//' "$PKG_CONFIG_LIBDIR/hiredis.pc"
+	# Only the headers of OpenSSL are needed. They are copied, because musl-gcc must not see those of
+	# glibc next to them.
+	cp -r /usr/include/openssl /usr/include/*-linux-gnu/openssl "$dir/include"
+	printf '%s\n' 'Name: openssl' 'Description: headers' 'Version: 1.1.1' "Cflags: -I$dir/include" \
+		>"$PKG_CONFIG_LIBDIR/openssl.pc"
+	meson setup "$dir/redlock" --buildtype=plain -Dauto_features=disabled -Dtls=enabled \
+		-Dload_openssl=true
+	ninja -C "$dir/redlock"
+	if nm "$dir/redlock/lib/libredlock.so" | grep -E ' (OPENSSL|SSL|BIO|ERR|X509)_'; then
+		die "the library must neither contain nor link OpenSSL"
+	fi
+	strip -o "$dir/libredlock.so" "$dir/redlock/lib/libredlock.so"
+}
+
+# wheel_systems LIBRARY - those that it runs on, as pip calls them: from what it needs.
+wheel_systems()
+{
+	local needs version musl
+	needs=$(objdump -p "$1" | sed -n 's/^ *NEEDED *//p')
+	if [ "$needs" = libc.so ]; then
+		musl=$(echo /lib/ld-musl-*.so.1)
+		version=$("$musl" 2>&1 | sed -n 's/^Version \([0-9]*\)\.\([0-9]*\).*/\1_\2/p')
+		echo "musllinux_${version}_$(uname -m)"
+	elif [ -z "$needs" ] || grep -vE '^(ld-linux.*|lib(c|dl|pthread|rt))\.so\.[0-9]$' <<<"$needs" >&2; then
+		die "$1 has to need the C library, and no other"
+	else
+		version=$(objdump -T "$1" | grep -o 'GLIBC_[0-9.]*' | sort -uV | tail -n 1)
+		version=${version#GLIBC_}
+		echo "manylinux_${version/./_}_$(uname -m)$(
+			# Its name for pip before 20.3.
+			[ "$version" != 2.17 ] || echo ".manylinux2014_$(uname -m)"
+		)"
+	fi
+}
+
+wheel_build()
+{
+	local source compiler dir systems
+	unpack_sources
+	# Debian's musl-gcc does not find these here. Without the last one, a second libc would be in the
+	# library.
+	ln -s /usr/include/{linux,asm-generic} /usr/include/*-linux-gnu/asm /usr/include/*-linux-musl/
+	ln -s /lib/*-linux-musl/libc.so /usr/lib/*-linux-musl/
+	mkdir /wheels
+	for compiler in gcc musl-gcc; do
+		dir=/$compiler
+		wheel_library "$compiler" "$dir"
+		systems=$(wheel_systems "$dir/libredlock.so")
+		mkdir "$dir/licenses"
+		cp LICENSE "$dir/licenses/libredlock"
+		for source in /source/*/; do
+			# Without those of documents and build scripts.
+			perl -00 -ne 'print unless /^License: (Apache|CC|GPL)/m' "$source/debian/copyright" \
+				>"$dir/licenses/$(basename "$source")"
+		done
+		PYTHONPATH=python python3 -c 'import sys, build_redlock as b; b.pack(*sys.argv[1:])' \
+			/wheels "$systems" "$dir"
+	done
+	# A program for musl: there is no Python on it in Debian.
+	ln -s libredlock.so "$dir/libredlock.so.0"
+	musl-gcc -Iinclude examples/threads.c -o /threads -L"$dir" -lredlock -Wl,-rpath,"$dir"
+}
+
+# wheel_try DIR - in a network of its own: each Python has the wheel, and nothing else. pip has to find
+# out which one is for it.
+wheel_try()
+{
+	local dir=$1 suite root urls=(redis://localhost:700{1,2,3})
+	# The oldest systems that docs/python.md promises.
+	ls "$dir"/builder/wheels/*-{manylinux_2_17,musllinux_1_2}_*.whl
+	ip link set lo up
+	build/cli/redlock cluster start --nodes 3 --dir "$dir/nodes" --port 7001
+	# shellcheck source=/dev/null
+	. python/tests/tls_servers.sh
+	start_tls_servers . "$dir/certs" 7004
+	for suite in "${wheel_pythons[@]}"; do
+		root=$dir/$suite
+		clean_unpack "$package_dir/$suite.tar" "$root"
+		mkdir "$root/try"
+		cp -r "$dir"/builder/wheels/* "$dir/certs" python/tests/{support,test_{wheel,asyncio,tls}}.py \
+			"$root/try"
+		# shellcheck disable=SC2016 # For the shell in there.
+		clean_run "$root" dash -euxc '
+			cd /try
+			export REDLOCK_NODES="$1" TLS_NODE="$2" TLS_WRONG_HOST="$3" TEST_DIR=/try
+			python3 -m venv venv
+			venv/bin/pip install --no-index --find-links . libredlock
+			venv/bin/python -X dev -W error -m unittest -v test_wheel test_asyncio test_tls
+		' dash "$(IFS=, && echo "${urls[*]}")" "$TLS_NODE" "$TLS_WRONG_HOST"
+	done
+	clean_run "$dir/builder" /threads "${urls[@]}"
+	# Debian has no libssl for musl either.
+	{ clean_run "$dir/builder" /threads "$TLS_NODE" 2>&1 || true; } | grep 'needs OpenSSL.*install'
+}
+
+wheel_verb()
+{
+	local wanted
+	install_missing
+	mapfile -t wanted < <(missing_programs openssl=openssl) # For the certificates of the test.
+	install_packages "${wanted[@]}"
+	configure build
+	ninja -C build cli/redlock # It starts the servers.
+	package_dir=build-package/wheel
+	package_start wheel
+	logged pythons "systems with Python and nothing else: ${wheel_pythons[*]}" \
+		wheel_make_pythons "$(package_site)"
+	# A builder from an earlier version of this file may lack a package.
+	[ "$package_dir/builder.tar" -nt tools/package/wheel.sh ] || rm -f "$package_dir/builder.tar"
+	extracted_build wheel_make_builder "building the wheels" wheel_build
+	extracted_try "installing them into empty environments, and taking locks" wheel_try "$package_work"
+	rm -f build/libredlock-*.whl
+	cp "$package_work"/builder/wheels/* build/
+	[ -z "${SUDO_UID:-}" ] || chown -R "$SUDO_UID" build-package build/libredlock-*.whl
+	ls -l build/libredlock-*.whl
+}

@@ -1,0 +1,156 @@
+# shellcheck shell=bash
+# tools/test/other_cpus.sh - unit and simulator tests on other processors, and on musl in place of glibc.
+# Sourced after roots.sh.
+#
+# A small Debian in build-roots/ has the cross compilers and the libraries of each processor; qemu runs
+# what comes out. armel has no atomic operations on 64 bits, s390x is big-endian. The libraries for musl
+# are built from Debian's sources.
+
+processors=(armel armhf s390x)
+processors_root=bookworm
+processors_packages=(gcc libc6-dev meson ninja-build pkgconf patch qemu-user musl-tools dpkg-dev cmake make)
+musl_home=$roots_home/$processors_root/musl
+
+processors_install()
+{
+	local each wanted=()
+	for each in "${processors[@]}"; do
+		in_root "$processors_root" dpkg --add-architecture "$each" || return 1
+		wanted+=("gcc-$(processor_name "$each")" "libc6-dev:$each" "libhiredis-dev:$each"
+			"libuv1-dev:$each" "check:$each")
+	done
+	in_root "$processors_root" apt-get -q update &&
+		in_root "$processors_root" env DEBIAN_FRONTEND=noninteractive apt-get -q install -y \
+			--no-install-recommends "${wanted[@]}"
+}
+
+# musl-gcc looks in folders of its own alone, which lack the headers of Linux.
+musl_install()
+{
+	# shellcheck disable=SC2016 # For the shell in there.
+	in_root "$processors_root" sh -ec '
+		sed "s/^deb /deb-src /" /etc/apt/sources.list >/etc/apt/sources.list.d/source.list
+		apt-get -q update
+		for each in /usr/include/linux /usr/include/asm-generic /usr/include/*-linux-gnu/asm; do
+			ln -sfn "$each" /usr/include/*-linux-musl/
+		done
+		rm -rf "$1"
+		mkdir "$1"
+		cd "$1"
+		apt-get -q source libuv1 hiredis check
+		export CC=musl-gcc
+		for each in libuv1-*/ check-*/; do
+			cmake -S "$each" -B "$each/build" -DCMAKE_INSTALL_PREFIX="$1/prefix" \
+				-DCMAKE_INSTALL_LIBDIR=lib -DBUILD_TESTING=OFF
+			make -C "$each/build" install
+		done
+		make -C hiredis-*/ CC="$CC" PREFIX="$1/prefix" LIBRARY_PATH=lib install
+		ln -s libcheck.a prefix/lib/libcheck_pic.a # As Debian calls it in check.pc.
+	' sh "$musl_home"
+}
+
+musl_file()
+{
+	cat <<FILE
+[binaries]
+c = 'musl-gcc'
+pkgconfig = 'pkg-config'
+
+[properties]
+pkg_config_libdir = '$musl_home/prefix/lib/pkgconfig'
+
+[host_machine]
+system = 'linux'
+cpu_family = '$(uname -m)'
+cpu = '$(uname -m)'
+endian = 'little'
+FILE
+}
+
+# The compiler's name of it.
+processor_name()
+{
+	case $1 in
+	armel) echo arm-linux-gnueabi ;;
+	armhf) echo arm-linux-gnueabihf ;;
+	s390x) echo s390x-linux-gnu ;;
+	esac
+}
+
+processor_qemu()
+{
+	case $1 in
+	arm*) echo qemu-arm ;;
+	*) echo "qemu-$1" ;;
+	esac
+}
+
+# processor_file PROCESSOR - what meson wants to know of it.
+processor_file()
+{
+	local name endian=little
+	name=$(processor_name "$1")
+	[ "$1" != s390x ] || endian=big
+	cat <<FILE
+[binaries]
+c = '$name-gcc'
+ar = '$name-ar'
+nm = '$name-nm'
+strip = '$name-strip'
+pkgconfig = 'pkg-config'
+exe_wrapper = '$(processor_qemu "$1")'
+
+[properties]
+pkg_config_libdir = ['/usr/lib/$name/pkgconfig', '/usr/share/pkgconfig']
+
+[host_machine]
+system = 'linux'
+cpu_family = '${1%[eh][lf]}'
+cpu = '$1'
+endian = '$endian'
+FILE
+}
+
+processors_get()
+{
+	local home=$roots_home/$processors_root root_packages=("${processors_packages[@]}")
+	root_get "$processors_root" || return 1
+	[ ! -e "$home/system/processors" ] || return 0
+	say "installing the cross compilers into $home"
+	(processors_install && musl_install) >"$home/log" 2>&1 || {
+		tail -n 20 "$home/log" >&2
+		return 1
+	}
+	touch "$home/system/processors"
+}
+
+# processor_build PROCESSOR DIR
+processor_build()
+{
+	local dir=$2 targets
+	if [ ! -e "$dir/build.ninja" ]; then
+		if [ "$1" = musl ]; then
+			musl_file >"$dir.txt"
+		else
+			processor_file "$1" >"$dir.txt"
+		fi
+		in_root "$processors_root" meson setup "$dir" --cross-file "$dir.txt" --werror -Dtls=disabled \
+			-Dcli=disabled -Dfuzz=disabled -Dbench=disabled -Dexamples=disabled -Ddocs=disabled || return 1
+	fi
+	mapfile -t targets < <(in_root "$processors_root" tools/test/needed_targets.py "$dir" unit sim)
+	in_root "$processors_root" ninja -C "$dir" "${targets[@]}"
+}
+
+# Fewer schedules: qemu is some ten times slower than the processor.
+processors_tests()
+{
+	local each dir
+	meson_runner=(in_root "$processors_root" env SIM_SCHEDULES=2000 meson)
+	for each in "${processors[@]}" musl; do
+		dir=$roots_home/$processors_root/build-$each
+		if step "a build for $each" processor_build "$each" "$dir"; then
+			meson_tests "$dir" testlog --suite unit --suite sim
+		fi
+	done
+	meson_runner=(meson)
+}
