@@ -21,7 +21,7 @@ redlock_bench = executable(
 	'c/settle.c',
 	'c/stage.c',
 	# The baseline client reads URLs with the library's parser.
-	files('../lib/redis/idna.c', '../lib/redis/url.c'),
+	files('../lib/text/idna.c', '../lib/redis/url.c'),
 	c_args: c_args_warn + ['-D_GNU_SOURCE'],
 	dependencies: [redlock_dep, uv_dep],
 	export_dynamic: true,

@@ -7,11 +7,11 @@
  *
  * So the list has to be complete: a single empty node always looks new. With an old and a new list,
  * only the new list is admitted, since the old nodes are in use. */
-#include "args.h"
-#include "codes.h"
-#include "json.h"
-#include "step.h"
-#include "survey.h"
+#include "args/args.h"
+#include "tool.h"
+#include "output/json.h"
+#include "output/step.h"
+#include "common/inspection.h"
 #include "verbs.h"
 
 #include <stdlib.h>

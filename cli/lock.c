@@ -3,16 +3,16 @@
  * A lease that was acquired and whose token was printed outlives the process, so on that one path
  * nothing is closed. On every other path the client is closed, which releases whatever any attempt
  * may have set. */
-#include "args.h"
-#include "codes.h"
-#include "mismatch.h"
-#include "outcome.h"
-#include "owner.h"
-#include "reason.h"
-#include "session.h"
-#include "signals.h"
+#include "args/args.h"
+#include "tool.h"
+#include "common/mismatch.h"
+#include "common/outcome.h"
+#include "common/explain.h"
+#include "common/reason.h"
+#include "common/session.h"
+#include "common/signals.h"
 #include "verbs.h"
-#include "waiting.h"
+#include "common/waiting.h"
 
 #include <errno.h>
 #include <signal.h>

@@ -1,6 +1,6 @@
 /* main.c - the verbs of the tool. */
-#include "args.h"
-#include "codes.h"
+#include "args/args.h"
+#include "tool.h"
 #include "help.h"
 #include "verbs.h"
 

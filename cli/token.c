@@ -1,9 +1,9 @@
 /* token.c - the verbs that go on with a lease by its owner token: extend, unlock. */
-#include "args.h"
-#include "codes.h"
-#include "outcome.h"
-#include "reason.h"
-#include "session.h"
+#include "args/args.h"
+#include "tool.h"
+#include "common/outcome.h"
+#include "common/reason.h"
+#include "common/session.h"
 #include "verbs.h"
 
 #include <errno.h>

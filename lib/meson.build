@@ -2,26 +2,26 @@ redlock_inc = include_directories('../include')
 redlock_lib_inc = include_directories('.')
 
 redlock_sources = files(
-  'client.c', 'close.c', 'credentials_files.c', 'drain.c', 'find_clients.c', 'front.c', 'identity.c', 'idle.c', 'inspect.c', 'lock_new.c',
-  'memory.c', 'nodes.c', 'nodes_read.c', 'options.c', 'parties.c', 'peek.c', 'permits.c', 'quorum.c', 'refusal.c', 'report.c', 'say.c', 'semaphore.c', 'set_nodes.c',
-  'semaphore_state.c', 'settings_read.c',
-  'stats.c', 'stats_text.c', 'timer.c', 'tls_options.c', 'world.c',
+  'client/client.c', 'client/close.c', 'client/credentials_files.c', 'client/drain.c', 'inspect/find_clients.c', 'lock/front.c', 'client/identity.c', 'client/idle.c', 'inspect/inspect.c', 'lock/lock.c',
+  'client/memory.c', 'client/nodes.c', 'config/nodes_read.c', 'config/options.c', 'inspect/parties.c', 'inspect/peek.c', 'lock/permits.c', 'client/health.c', 'client/refusal.c', 'client/report.c', 'client/explain.c', 'lock/semaphore.c', 'client/set_nodes.c',
+  'lock/semaphore_state.c', 'config/settings.c',
+  'client/stats.c', 'client/stats_text.c', 'client/loop.c', 'client/tls_options.c', 'client/ports.c',
 )
 # A client with a thread of its own, for programs without an event loop.
 redlock_thread_sources = files(
-  'threads/abandon.c', 'threads/blocking.c', 'threads/blocking_call.c', 'threads/blocking_inspect.c', 'threads/blocking_stats.c',
-  'threads/completions.c', 'threads/drain.c', 'threads/loop.c', 'threads/mutex.c', 'threads/mutex_data.c', 'threads/mutex_end.c', 'threads/mutex_new.c',
-  'threads/mutex_order.c',
-  'threads/mutex_run.c', 'threads/mutex_start.c', 'threads/peek_start.c', 'threads/set_nodes.c', 'threads/threads.c',
+  'blocking/abandon.c', 'blocking/client.c', 'blocking/call.c', 'blocking/blocking_inspect.c', 'blocking/blocking_stats.c',
+  'blocking/completions.c', 'blocking/drain.c', 'blocking/loop.c', 'blocking/mutex.c', 'blocking/mutex_data.c', 'blocking/mutex_end.c', 'blocking/mutex_new.c',
+  'blocking/mutex_order.c',
+  'blocking/mutex_run.c', 'blocking/mutex_start.c', 'blocking/peek_start.c', 'blocking/requests.c', 'blocking/threads.c',
 )
 # Sockets, names and processes of this system; wasm/ has the same for a WebAssembly module.
 redlock_system_sources = files(
-  'system/fit.c', 'system/forked.c', 'system/resolve.c', 'system/socket.c', 'system/thread.c',
+  'system/hiredis_version.c', 'system/fork.c', 'system/resolve.c', 'system/socket.c', 'system/thread.c',
 )
-redlock_error_sources = files('error.c', 'next_step.c')
+redlock_error_sources = files('text/status.c', 'client/next_step.c')
 # Compiled into the tool, too.
-redlock_text_sources = files('text/bytes.c', 'text/duration.c', 'text/hide.c', 'text/node_file.c', 'text/node_list.c', 'text/percent.c', 'text/pick.c', 'text/plain.c')
-redlock_settings_sources = files('settings/line.c', 'settings/names.c', 'settings/override.c', 'settings/settings.c')
+redlock_text_sources = files('text/bytes.c', 'text/duration.c', 'text/hide.c', 'text/node_file.c', 'text/node_list.c', 'text/percent.c', 'text/node_scan.c', 'text/file.c')
+redlock_settings_sources = files('config/line.c', 'config/names.c', 'config/override.c', 'config/settings_parse.c')
 redlock_core_sources = files(
   'core/acquire.c', 'core/admission.c', 'core/attempt.c', 'core/change.c', 'core/cluster.c',
   'core/early.c', 'core/events.c', 'core/fence.c', 'core/copies.c', 'core/guard.c', 'core/lease.c', 'core/leave.c',
@@ -30,22 +30,22 @@ redlock_core_sources = files(
   'core/history.c', 'core/holder.c', 'core/survey.c', 'core/taken.c', 'core/timers.c', 'core/told_ttl.c', 'core/trace.c', 'core/votes.c',
 )
 redlock_redis_sources = files(
-  'redis/admit.c', 'redis/idna.c',
-  'redis/bounds.c', 'redis/choose.c', 'redis/connect.c', 'redis/credentials.c', 'redis/credentials_file.c', 'redis/dial.c', 'redis/enrol.c', 'redis/enrol_native.c', 'redis/enrol_script.c', 'redis/facts.c',
+  'redis/admit.c', 'text/idna.c',
+  'redis/bounds.c', 'redis/choose.c', 'redis/connect.c', 'redis/credentials.c', 'redis/credentials_file.c', 'redis/dial.c', 'redis/enrol.c', 'redis/restart_guard.c', 'redis/enrol_script.c', 'redis/server_info.c',
   'redis/greet.c', 'redis/inbox.c', 'redis/io.c',
-  'redis/link.c', 'redis/listen.c', 'redis/login.c', 'redis/mismatch.c', 'redis/native.c', 'redis/others.c', 'redis/others_lines.c',
-  'redis/quote.c', 'redis/reply.c', 'redis/rights.c', 'redis/room.c', 'redis/script.c',
+  'redis/link.c', 'redis/subscribe.c', 'redis/login.c', 'redis/mismatch_rules.c', 'redis/native.c', 'redis/others.c', 'redis/mismatch.c',
+  'redis/quote.c', 'redis/decode.c', 'redis/rights.c', 'redis/room.c', 'redis/script.c',
   'redis/slots.c',
-  'redis/tell.c', 'redis/trial.c',
+  'redis/server_error.c', 'redis/liveness.c',
   'redis/url.c', 'redis/used.c',
-  'redis/wire.c',
+  'redis/encode.c',
 )
 
 # dladdr() is in libc since glibc 2.34.
 redlock_deps = [hiredis_dep, uv_dep, threads_dep, atomic_dep, cc.find_library('dl', required: false)]
 redlock_c_args = []
 if have_tls
-  redlock_system_sources += files('system/tls.c', 'system/tls_fault.c', 'system/tls_files.c',
+  redlock_system_sources += files('system/tls.c', 'system/tls_error.c', 'system/tls_files.c',
     'system/tls_pem.c')
   if get_option('load_openssl')
     redlock_system_sources += files('system/openssl.c')

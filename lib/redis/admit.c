@@ -17,7 +17,7 @@
 #include <string.h>
 
 #include "../core/validity.h"
-#include "enrol_text.h"
+#include "restart_guard_lua.h"
 #include "link.h"
 
 /* Longer than any lease, with its drift. */

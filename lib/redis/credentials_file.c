@@ -13,7 +13,7 @@
 #include <unistd.h>
 
 #include "../text/bytes.h"
-#include "../text/plain.h"
+#include "../text/file.h"
 #include "../text/secret.h"
 
 #define TEXT_MAX 65536 /* As redlock_credentials_set() has it. */

@@ -1,5 +1,5 @@
 /* enrol_script.c - ask a node since when it has kept its data; enrol_text.h has the script. */
-#include "enrol_script.h"
+#include "restart_guard.h"
 
 #include <inttypes.h>
 #include <stdio.h>

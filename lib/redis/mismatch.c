@@ -1,361 +1,319 @@
-/* mismatch.c - can a client with other settings hold a lock that this one holds, too? pure. */
-#include "mismatch.h"
-
+/* mismatch.c - what is in the lines that clients leave on the servers: ours, and those of
+ * others that do not fit. */
 #include <inttypes.h>
-#include <stdarg.h>
 #include <stdio.h>
+#include <stdlib.h>
 #include <string.h>
 
-#include "../core/lists.h"
-#include "../text/percent.h"
+#include "../core/validity.h"
+#include "../text/words.h"
+#include "link.h"
 
-#define NOWHERE RLK_NODES_MAX
-/* At most this many replaced servers are named. */
-#define NAMED_MAX 2
+/* ---- Our line -------------------------------------------------------------------------------- */
 
-/* ---- Words ----------------------------------------------------------------------------------- */
-
-/* Text from other clients may hold anything: it must not end a line, or colour a terminal. */
-static void read_word(struct rlk_word word, char *text, size_t size)
+/* The number of @node in our line: the nodes of the first list come first, then those that are only
+ * in the second. 0: the node is in no list. */
+static unsigned number_of(const struct rlk_cluster *cluster, unsigned node)
 {
-	rlk_percent_read(word.at, word.at + word.len, text, size);
-	for (; *text != '\0'; text++) {
-		if (*text < ' ' || *text > '~') {
-			*text = '?';
-		}
+	const uint32_t *lists = cluster->given.nodes;
+	uint32_t bit = UINT32_C(1) << node, before = bit - 1;
+
+	if ((lists[0] & bit) != 0) {
+		return 1 + rlk_count(lists[0] & before);
 	}
+	return (lists[1] & bit) != 0 ? 1 + rlk_count(lists[0] | (lists[1] & before)) : 0;
 }
 
-/* The value of "key=value", up to the next '/'. */
-static void read_part(struct rlk_word name, const char *key, char *text, size_t size)
+static char *add_list(const struct rlk_links *all, char *end, unsigned list, const char *host)
 {
-	const char *at = name.at, *end = name.at + name.len, *slash;
-	size_t len = strlen(key);
-
-	text[0] = '\0';
-	while (at < end) {
-		slash = memchr(at, '/', (size_t)(end - at));
-		slash = slash != NULL ? slash : end;
-		if ((size_t)(slash - at) > len && memcmp(at, key, len) == 0) {
-			read_word((struct rlk_word){at + len, (size_t)(slash - at) - len}, text,
-				  size);
-			return;
-		}
-		at = slash + 1;
-	}
-}
-
-void rlk_other_name(char who[RLK_WHO_MAX], struct rlk_word name)
-{
-	char host[65], pid[16], user[33], purpose[65];
-
-	read_part(name, "host=", host, sizeof host);
-	read_part(name, "pid=", pid, sizeof pid);
-	read_part(name, "user=", user, sizeof user);
-	read_part(name, "for=", purpose, sizeof purpose);
-	if (host[0] == '\0' || pid[0] == '\0') {
-		snprintf(who, RLK_WHO_MAX, "another client");
-		return;
-	}
-	snprintf(who, RLK_WHO_MAX, "%s (%s, process %s of %s)", host, purpose, pid, user);
-}
-
-/* Append a whole line, or nothing if it does not fit. */
-static void add_line(char *words, size_t size, const char *format, ...)
-	__attribute__((format(printf, 3, 4)));
-
-static void add_line(char *words, size_t size, const char *format, ...)
-{
-	size_t used = strlen(words), start = used;
-	va_list args;
-	int len;
-
-	if (used > 0 && used + 1 < size) {
-		words[used++] = '\n';
-	}
-	va_start(args, format);
-	len = vsnprintf(words + used, size - used, format, args);
-	va_end(args);
-	if (len < 0 || (size_t)len >= size - used) {
-		words[start] = '\0';
-	}
-}
-
-/* ---- Which nodes are the same? --------------------------------------------------------------- */
-
-static unsigned find_name(const struct rlk_used *used, struct rlk_word name)
-{
-	unsigned i = 0;
-
-	while (i < used->node_count && !rlk_word_is(used->nodes[i].name, name)) {
-		i++;
-	}
-	return i < used->node_count ? i : NOWHERE;
-}
-
-/* For each node of one client, its position in the other client's list, or NOWHERE. The number in
- * the line that the other client has left on a server counts for more than equal names. */
-struct pairs {
-	unsigned theirs[RLK_NODES_MAX], ours[RLK_NODES_MAX];
-};
-
-static void pair_up(const struct rlk_used *ours, const struct rlk_other *other, struct pairs *pairs)
-{
-	unsigned i, at;
-
-	for (i = 0; i < RLK_NODES_MAX; i++) {
-		pairs->theirs[i] = pairs->ours[i] = NOWHERE;
-	}
-	for (i = 0; i < ours->node_count; i++) {
-		if (other->number[i] != 0 && other->number[i] <= other->used.node_count) {
-			pairs->theirs[i] = other->number[i] - 1U;
-			pairs->ours[other->number[i] - 1] = i;
-		}
-	}
-	for (i = 0; i < ours->node_count; i++) {
-		at = find_name(&other->used, ours->nodes[i].name);
-		if (pairs->theirs[i] == NOWHERE && at != NOWHERE && pairs->ours[at] == NOWHERE) {
-			pairs->theirs[i] = at;
-			pairs->ours[at] = i;
-		}
-	}
-}
-
-/* ---- Do two lists fit? ----------------------------------------------------------------------- */
-
-struct count {
-	unsigned ours, theirs; /* Nodes in the list. */
-	unsigned common;       /* Nodes that are surely in both lists. */
-	unsigned most;	       /* Nodes that may be in both lists. */
-};
-
-static bool is_in(const struct rlk_used *used, unsigned i, unsigned list)
-{
-	return i != NOWHERE && (used->nodes[i].listed >> list & 1) != 0;
-}
-
-static struct count count(const struct rlk_used *ours, unsigned list, const struct rlk_other *other,
-			  unsigned their_list, const struct pairs *pairs)
-{
-	struct count count = {0};
-	unsigned i, open = 0, unknown = 0;
-
-	for (i = 0; i < ours->node_count; i++) {
-		if (is_in(ours, i, list)) {
-			count.ours++;
-			count.common += is_in(&other->used, pairs->theirs[i], their_list);
-			open += pairs->theirs[i] == NOWHERE && (other->open >> i & 1) != 0;
-		}
-	}
-	for (i = 0; i < other->used.node_count; i++) {
-		if (is_in(&other->used, i, their_list)) {
-			count.theirs++;
-			unknown += pairs->ours[i] == NOWHERE;
-		}
-	}
-	count.most = count.common + (open < unknown ? open : unknown);
-	return count;
-}
-
-/* The least overlap of two majorities, if @common nodes are in both lists. */
-static int overlap(const struct count *count, unsigned common)
-{
-	unsigned majorities = rlk_quorum(count->ours) + rlk_quorum(count->theirs);
-
-	return (int)majorities - (int)(count->ours + count->theirs - common);
-}
-
-/* ---- What differs? --------------------------------------------------------------------------- */
-
-#define NODES_STEP "two clients may hold one lock. Next: give all clients the same list of nodes"
-
-/* The names of the nodes in @list that have no pair, as "a" or "a and b"; a name of another machine
- * with that machine. */
-static void name_unpaired(const struct rlk_used *used, unsigned list, const unsigned *pairs,
-			  char *text, size_t size)
-{
-	char name[RLK_USED_NAME_MAX + 1], *at;
-	size_t len = 0;
+	char before = list == 0 ? ' ' : '|';
 	unsigned i;
 
-	text[0] = '\0';
-	for (i = 0; i < used->node_count && len < size; i++) {
-		if (is_in(used, i, list) && pairs[i] == NOWHERE) {
-			read_word(used->nodes[i].name, name, sizeof name);
-			at = strchr(name, '@');
-			if (at != NULL) {
-				*at = '\0';
-			}
-			len += (size_t)snprintf(text + len, size - len, "%s%s%s%s",
-						len > 0 ? " and " : "", name,
-						at != NULL ? " of " : "", at != NULL ? at + 1 : "");
+	for (i = 0; i < all->cluster->node_count; i++) {
+		if ((all->cluster->given.nodes[list] >> i & 1) != 0) {
+			end = rlk_used_add(end, before, all->links[i].url.address, host);
+			before = ',';
 		}
 	}
+	return end;
 }
 
-static void tell_nodes(const struct rlk_used *ours, unsigned list, const struct rlk_other *other,
-		       unsigned their_list, const struct pairs *pairs, char *words, size_t size)
+const char *rlk_others_name(const struct rlk_links *all)
 {
-	struct count n = count(ours, list, other, their_list, pairs);
-	char mine[512], theirs[512];
+	const char *at = all->client_name, *next = at;
 
-	name_unpaired(ours, list, pairs->theirs, mine, sizeof mine);
-	name_unpaired(&other->used, their_list, pairs->ours, theirs, sizeof theirs);
-	if (n.ours == n.theirs && n.ours - n.common <= NAMED_MAX && mine[0] != '\0' &&
-	    theirs[0] != '\0') {
-		add_line(words, size, "%s has %s in its list in place of %s: " NODES_STEP,
-			 other->who, theirs, mine);
-	} else if (n.common == n.ours) {
-		add_line(words, size, "%s uses %u nodes, and this client %u of them: " NODES_STEP,
-			 other->who, n.theirs, n.ours);
-	} else if (n.common == n.theirs) {
-		add_line(words, size, "%s uses %u of the %u nodes of this client: " NODES_STEP,
-			 other->who, n.theirs, n.ours);
-	} else {
-		add_line(words, size,
-			 "%s uses %u nodes, and this client %u, and not enough of them are the "
-			 "same: " NODES_STEP,
-			 other->who, n.theirs, n.ours);
+	while ((next = strstr(next, "/host=")) != NULL) {
+		at = ++next;
 	}
+	return at;
 }
 
-/* If no lists fit, the message is about the two that come closest. */
-static enum rlk_match judge_nodes(const struct rlk_used *ours, const struct rlk_other *other,
-				  char *words, size_t size)
+const char *rlk_others_write(struct rlk_links *all, const struct rlk_link *link)
 {
-	enum rlk_match match = RLK_MISMATCHES;
-	unsigned pair, best = 0;
-	int most = -2 * RLK_NODES_MAX;
-	struct pairs pairs;
+	char *start = all->others.own, host[RLK_USED_NAME_MAX], *end;
+	const char *name = rlk_others_name(all) + strlen("host=");
 
-	pair_up(ours, other, &pairs);
-	for (pair = 0; pair < 4; pair++) {
-		struct count n = count(ours, pair & 1, other, pair >> 1, &pairs);
-
-		if (n.ours == 0 || n.theirs == 0) {
-			continue;
-		}
-		if (overlap(&n, n.common) > 0) {
-			return RLK_MATCHES;
-		}
-		match = overlap(&n, n.most) > 0 ? RLK_MAY_MATCH : match;
-		if (overlap(&n, n.common) > most) {
-			most = overlap(&n, n.common);
-			best = pair;
-		}
-	}
-	if (match == RLK_MISMATCHES) {
-		tell_nodes(ours, best & 1, other, best >> 1, &pairs, words, size);
-	}
-	return match;
+	snprintf(host, sizeof host, "%.*s", (int)strcspn(name, "/"), name);
+	start += sprintf(start, "%u ", number_of(all->cluster, link->node->index));
+	end = rlk_used_begin(start, all->cluster->config.max_ttl_ms, all->others.key_format);
+	end = add_list(all, end, 0, host);
+	add_list(all, end, 1, host);
+	return start;
 }
 
-static void tell_format(const struct rlk_used *ours, const struct rlk_other *other, char *words,
-			size_t size)
+/* ---- What the servers have ------------------------------------------------------------------- */
+
+struct line {
+	uint64_t came_us, seen_us; /* By the server's clock. */
+	unsigned number;	   /* Of the server, in the list of that client. */
+	struct rlk_word used, name;
+};
+
+static bool read_time(const char **at, uint64_t *number)
 {
-	char mine[RLK_USED_FORMAT_MAX + 1], theirs[RLK_USED_FORMAT_MAX + 1];
+	char *end;
 
-	read_word(ours->key_format, mine, sizeof mine);
-	read_word(other->used.key_format, theirs, sizeof theirs);
-	add_line(words, size,
-		 "%s uses the key format '%s', and this client '%s': their locks do not exclude "
-		 "each other. Next: give all clients the same key format",
-		 other->who, theirs, mine);
-}
-
-/* "60 s", or "1500 ms". */
-static const char *duration(uint32_t ms, char text[24])
-{
-	bool whole = ms % 1000 == 0;
-
-	snprintf(text, 24, "%" PRIu32 " %s", whole ? ms / 1000 : ms, whole ? "s" : "ms");
-	return text;
-}
-
-static void tell_ttl(const struct rlk_used *ours, const struct rlk_other *other, char *words,
-		     size_t size)
-{
-	char mine[24], theirs[24];
-
-	add_line(words, size,
-		 "%s uses a longest TTL of %s, and this client %s: a restarted server may vote too "
-		 "early. Next: give all clients the same longest TTL",
-		 other->who, duration(other->used.max_ttl_ms, theirs),
-		 duration(ours->max_ttl_ms, mine));
-}
-
-enum rlk_match rlk_mismatch(const struct rlk_used *ours, const struct rlk_other *other, char *words,
-			    size_t size)
-{
-	enum rlk_match match;
-
-	words[0] = '\0';
-	match = judge_nodes(ours, other, words, size);
-	if (!rlk_word_is(ours->key_format, other->used.key_format)) {
-		tell_format(ours, other, words, size);
-		match = RLK_MISMATCHES;
-	}
-	if (ours->max_ttl_ms != other->used.max_ttl_ms) {
-		tell_ttl(ours, other, words, size);
-		match = RLK_MISMATCHES;
-	}
-	return match;
-}
-
-/* ---- Is the other client at the same step of a change? --------------------------------------- */
-
-#define BOTH_STEP "Next: give all clients both lists before any gets the new list alone"
-#define SAME_STEP "Next: give all clients the same list before the next step of the change"
-
-/* A node that cannot be identified yet is taken for the same, if it can be. */
-static bool is_same(const struct rlk_used *ours, unsigned list, const struct rlk_other *other,
-		    unsigned their_list, const struct pairs *pairs)
-{
-	struct count n = count(ours, list, other, their_list, pairs);
-
-	return n.ours == n.theirs && n.most == n.ours;
-}
-
-static bool has_two_lists(const struct rlk_used *used)
-{
-	unsigned i = 0;
-
-	while (i < used->node_count && !is_in(used, i, 1)) {
-		i++;
-	}
-	return i < used->node_count;
-}
-
-static bool is_at_other_step(const struct rlk_used *ours, const struct rlk_other *other,
-			     char *words, size_t size)
-{
-	bool same[RLK_LISTS_MAX][RLK_LISTS_MAX];
-	struct pairs pairs;
-	unsigned i;
-
-	pair_up(ours, other, &pairs);
-	for (i = 0; i < 4; i++) {
-		same[i & 1][i >> 1] = is_same(ours, i & 1, other, i >> 1, &pairs);
-	}
-	if ((same[0][0] && same[1][1]) || (same[0][1] && same[1][0])) {
+	*number = strtoull(*at, &end, 10);
+	if (end == *at || *end != ' ') {
 		return false;
 	}
-	if (has_two_lists(ours)) {
-		add_line(words, size, "%s lacks %s of nodes, and other clients may too. " BOTH_STEP,
-			 other->who,
-			 same[0][0] || same[0][1]   ? "the new list"
-			 : same[1][0] || same[1][1] ? "the old list"
-						    : "both lists");
-	} else {
-		add_line(words, size, "%s has %s of nodes, and other clients may too. " SAME_STEP,
-			 other->who, has_two_lists(&other->used) ? "two lists" : "another list");
-	}
+	*at = end + 1;
 	return true;
 }
 
-bool rlk_objection(const struct rlk_used *ours, const struct rlk_other *other, bool checks,
-		   char *words, size_t size)
+/* Read the next line at *@at. False: there are no more. */
+static bool next_line(const char **at, struct line *line)
 {
-	return rlk_mismatch(ours, other, words, size) == RLK_MISMATCHES ||
-	       (checks && is_at_other_step(ours, other, words, size));
+	uint64_t number;
+	const char *text, *end, *name;
+
+	while (*at != NULL && **at != '\0') {
+		text = *at;
+		end = text + strcspn(text, "\n");
+		*at = *end != '\0' ? end + 1 : end;
+		if (!read_time(&text, &line->came_us) || !read_time(&text, &line->seen_us) ||
+		    !read_time(&text, &number) || text > end) {
+			continue;
+		}
+		for (name = end; name > text && name[-1] != ' '; name--) {
+		}
+		line->number = number <= RLK_NODES_MAX ? (unsigned)number : 0;
+		line->name = (struct rlk_word){name, (size_t)(end - name)};
+		line->used = (struct rlk_word){text, name > text ? (size_t)(name - text) - 1 : 0};
+		return true;
+	}
+	return false;
+}
+
+static bool find_line(const struct rlk_found_others *found, struct rlk_word used, struct line *line)
+{
+	const char *at = found->lines;
+
+	while (next_line(&at, line)) {
+		if (rlk_word_is(line->used, used)) {
+			return true;
+		}
+	}
+	return false;
+}
+
+/* How long ago the server's time @server_us was. */
+static uint64_t ago_us(const struct rlk_found_others *found, uint64_t server_us, uint64_t now_us)
+{
+	return rlk_later(rlk_until(now_us, found->heard_us),
+			 rlk_until(found->server_us, server_us));
+}
+
+/* The server may just have lost its data, and other clients may not have logged in again. */
+static bool is_young(const struct rlk_link *link)
+{
+	return link->found.server_us < rlk_later(link->login.born_us, RLK_OTHERS_ARRIVAL_US);
+}
+
+struct search {
+	struct rlk_links *all;
+	uint64_t now_us;
+	bool early; /* Some clients may not have logged in to all of our nodes yet. */
+};
+
+/* Gather the clients with the line @used. False: they are gone. */
+static bool gather(struct search *search, struct rlk_word used, struct rlk_other *other)
+{
+	const struct rlk_cluster *cluster = search->all->cluster;
+	uint64_t seen_us = RLK_NEVER, came_us = 0, absent_us = RLK_NEVER, life_us;
+	struct line line;
+	unsigned i;
+
+	memset(other, 0, sizeof *other);
+	if (!rlk_used_read(&other->used, used.at, used.len)) {
+		return false;
+	}
+	for (i = 0; i < cluster->node_count; i++) {
+		const struct rlk_found_others *found = &search->all->links[i].found;
+		unsigned at = number_of(cluster, i) - 1;
+
+		if (at >= RLK_NODES_MAX) {
+			continue; /* In none of our lists yet, or any more. */
+		}
+		if (find_line(found, used, &line)) {
+			uint64_t ago = ago_us(found, line.seen_us, search->now_us);
+			uint64_t came = ago_us(found, line.came_us, search->now_us);
+
+			other->number[at] = (uint8_t)line.number;
+			came_us = came > came_us ? came : came_us;
+			if (ago < seen_us) {
+				rlk_other_name(other->who, line.name);
+				seen_us = ago;
+			}
+		} else if (found->lines == NULL || found->partial ||
+			   is_young(&search->all->links[i])) {
+			other->open |= UINT32_C(1) << at;
+			search->early |= found->lines != NULL && !found->partial;
+		} else {
+			uint64_t ago = rlk_until(search->now_us, found->heard_us);
+
+			absent_us = ago > absent_us || absent_us == RLK_NEVER ? ago : absent_us;
+		}
+	}
+	if (absent_us != RLK_NEVER && came_us < rlk_later(absent_us, RLK_OTHERS_ARRIVAL_US)) {
+		other->open = ~UINT32_C(0);
+		search->early = true;
+	}
+	life_us = rlk_key_life_us(other->used.max_ttl_ms, cluster->config.drift_ppm);
+	return seen_us < life_us;
+}
+
+/* ---- In words -------------------------------------------------------------------------------- */
+
+/* The lines of @text that @other does not have. */
+static void trace_lines(const struct rlk_links *all, const char *what, const char *text,
+			const char *other)
+{
+	while (*text != '\0') {
+		size_t n = strcspn(text, "\n");
+
+		if (!rlk_has_line(other, text, n)) {
+			rlk_trace(all->cluster, "%s: %.*s", what, (int)n, text);
+		}
+		text += n + (text[n] != '\0');
+	}
+}
+
+static void tell(struct rlk_links *all, const char *text)
+{
+	struct rlk_others *others = &all->others;
+
+	trace_lines(all, "mismatch", text, others->text);
+	trace_lines(all, "no mismatch any more", others->text, text);
+	snprintf(others->text, sizeof others->text, "%s", text);
+	all->cluster->mismatched =
+		others->manner == REDLOCK_MISMATCH_REFUSE && others->text[0] != '\0';
+}
+
+static uint64_t digest(struct rlk_word word)
+{
+	uint64_t hash = UINT64_C(14695981039346656037); /* FNV-1a. */
+	size_t i;
+
+	for (i = 0; i < word.len; i++) {
+		hash = (hash ^ (unsigned char)word.at[i]) * UINT64_C(1099511628211);
+	}
+	return hash | 1;
+}
+
+/* Keep naming the client that was named first for this line. */
+static void keep_name(struct rlk_others *others, struct rlk_word used, struct rlk_other *other)
+{
+	uint64_t hash = digest(used);
+	struct rlk_named *at = NULL;
+	unsigned i;
+
+	for (i = 0; i < RLK_OTHERS_NAMED; i++) {
+		if (others->named[i].used == hash) {
+			memcpy(other->who, others->named[i].who, sizeof other->who);
+			others->named[i].found = true;
+			return;
+		}
+		at = others->named[i].used == 0 ? &others->named[i] : at;
+	}
+	if (at != NULL) {
+		at->used = hash;
+		at->found = true;
+		memcpy(at->who, other->who, sizeof at->who);
+	}
+}
+
+static void forget_names(struct rlk_others *others)
+{
+	unsigned i;
+
+	for (i = 0; i < RLK_OTHERS_NAMED; i++) {
+		others->named[i].used = others->named[i].found ? others->named[i].used : 0;
+		others->named[i].found = false;
+	}
+}
+
+/* Append a whole line, or nothing if it does not fit. */
+static void add(char *text, const char *more)
+{
+	size_t len = strlen(text);
+
+	if (more[0] != '\0' && len + 1 + strlen(more) < RLK_OTHERS_TEXT_MAX) {
+		snprintf(text + len, RLK_OTHERS_TEXT_MAX - len, "%s%s", len > 0 ? "\n" : "", more);
+	}
+}
+
+static void judge(struct search *search, const struct rlk_used *ours, struct rlk_word used,
+		  char *text)
+{
+	bool checks = search->all->others.manner == REDLOCK_MISMATCH_LOOK;
+	char words[RLK_OTHERS_TEXT_MAX];
+	struct rlk_other other;
+
+	if (!gather(search, used, &other) ||
+	    !rlk_objection(ours, &other, checks, words, sizeof words)) {
+		return;
+	}
+	keep_name(&search->all->others, used, &other);
+	(void)rlk_objection(ours, &other, checks, words, sizeof words);
+	add(text, words);
+}
+
+/* Is this line also on a node with a lower index? */
+static bool is_known(const struct rlk_links *all, unsigned node, struct rlk_word used)
+{
+	struct line line;
+	unsigned i;
+
+	for (i = 0; i < node; i++) {
+		if (find_line(&all->links[i].found, used, &line)) {
+			return true;
+		}
+	}
+	return false;
+}
+
+bool rlk_others_judge(struct rlk_links *all)
+{
+	struct search search = {.all = all, .now_us = rlk_now(all->cluster)};
+	const char *own = rlk_others_write(all, all->links), *at;
+	char text[RLK_OTHERS_TEXT_MAX] = "";
+	struct rlk_used ours;
+	struct line line;
+	unsigned i;
+
+	if (!rlk_used_read(&ours, own, strlen(own))) {
+		return false;
+	}
+	for (i = 0; i < all->cluster->node_count; i++) {
+		at = all->links[i].found.lines;
+		while (next_line(&at, &line)) {
+			if (!is_known(all, i, line.used)) {
+				judge(&search, &ours, line.used, text);
+			}
+		}
+	}
+	forget_names(&all->others);
+	tell(all, text);
+	return search.early;
 }

@@ -3,7 +3,7 @@
  * Servers say it in different ways. They name a command that was sent directly. They name a command
  * inside a script since Redis 7.2; older ones give the line of the script, and the commands of that
  * line are looked up in its text. They do not say which key or channel was refused. */
-#include "rights.h"
+#include "server_error.h"
 
 #include <ctype.h>
 #include <stdio.h>

@@ -5,7 +5,7 @@
 
 #include <redlock/redlock.h>
 
-#include "enrol_text.h"
+#include "restart_guard_lua.h"
 
 /* Pass @key on to the first waiting client that is subscribed, then run @heir. PUBLISH also counts
  * subscribers of patterns, such as monitoring tools. WATCHERS counts those alone, on a channel that

@@ -12,7 +12,7 @@
 #include <strings.h>
 
 #include "../text/secret.h"
-#include "idna.h"
+#include "../text/idna.h"
 
 #define PORT_DEFAULT 6379
 

@@ -11,7 +11,7 @@
  *
  *   thread:  getaddrinfo() -> found -> guard: over, wake the loop if it is open, else free
  *   loop:    woken -> guard: over? -> use what was found -> drop */
-#include "../redis/resolve.h"
+#include "../redis/platform.h"
 
 #include <errno.h>
 #include <netdb.h>
@@ -20,7 +20,7 @@
 #include <string.h>
 #include <sys/socket.h>
 
-#include "../redis/idna.h"
+#include "../text/idna.h"
 #include "../redis/io.h"
 #include "../redis/url.h"
 #include "thread.h"

@@ -3,7 +3,7 @@
 
 #include <fcntl.h>
 
-#include "system.h"
+#include "socket_compat.h"
 
 static void no_pipe_signal(int fd)
 {

@@ -16,7 +16,7 @@
 #include <string.h>
 #include <sys/socket.h>
 
-#include "../redis/idna.h"
+#include "../text/idna.h"
 #include "../redis/socket.h"
 #include "../redis/url.h"
 #include "openssl.h"

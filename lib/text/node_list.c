@@ -6,7 +6,7 @@
 
 #include "hide.h"
 #include "pick.h"
-#include "plain.h"
+#include "file.h"
 #include "secret.h"
 
 #include <ctype.h>

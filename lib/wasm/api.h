@@ -2,7 +2,7 @@
 #ifndef RLK_WASM_API_H
 #define RLK_WASM_API_H
 
-#include "../client.h"
+#include "../client/client.h"
 
 /* For the program: these values stand in nodejs/client.js, too. */
 enum rlk_operation { ACQUIRE, EXTEND, RELEASE };

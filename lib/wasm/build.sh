@@ -16,8 +16,9 @@ ln -s "$hiredis" "$objects/include/hiredis"
 launcher=$(command -v ccache || true)
 
 {
-	# All but lib/threads and lib/system.
-	ls lib/*.c lib/core/*.c lib/redis/*.c lib/settings/*.c lib/text/*.c lib/wasm/*.c
+	# All but lib/blocking and lib/system.
+	ls lib/client/*.c lib/config/*.c lib/core/*.c lib/inspect/*.c lib/lock/*.c lib/redis/*.c lib/text/*.c \
+		lib/wasm/*.c
 	for name in alloc async hiredis read sds; do
 		echo "$objects/include/hiredis/$name.c"
 	done

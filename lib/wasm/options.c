@@ -8,7 +8,7 @@
 #include <math.h>
 #include <string.h>
 
-#include "../client.h"
+#include "../client/client.h"
 #include "../text/words.h"
 #include "host.h"
 

@@ -1,5 +1,5 @@
 /* resolve.c - names, which the program looks up. */
-#include "../redis/resolve.h"
+#include "../redis/platform.h"
 
 #include <arpa/inet.h>
 #include <errno.h>
@@ -7,7 +7,7 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "../redis/idna.h"
+#include "../text/idna.h"
 #include "../redis/io.h"
 #include "../redis/url.h"
 #include "host.h"

@@ -7,7 +7,7 @@
 #include <wasi/libc-environ.h>
 
 #include "../redis/forked.h"
-#include "../settings_read.h"
+#include "../config/settings_read.h"
 #include "api.h"
 #include "host.h"
 

@@ -6,7 +6,7 @@
 #include "waiters.h"
 
 #include "../core/list.h"
-#include "../permits.h"
+#include "../lock/semaphore.h"
 #include "api.h"
 
 #define TICK_US 1000000

@@ -1,13 +1,9 @@
 # The tool as its users run it: the built program, servers, shells and terminals. The programs in C
 # alone look inside.
-tool_parts = []
-foreach part : ['child', 'guardian', 'json', 'leftover', 'lists', 'no_command', 'nodes', 'once', 'out',
-    'plan', 'process', 'step', 'survivor', 'terminal', 'values', 'ward']
-  tool_parts += files('../../cli/' + part + '.c')
-endforeach
-foreach theme : ['once_parts', 'parts', 'reading', 'ward']
+foreach theme : have_cli ? ['once_parts', 'parts', 'reading', 'ward'] : []
   test('tool ' + theme,
-    executable('test_tool_' + theme, 'test_' + theme + '.c', tool_parts, redlock_text_sources,
+    executable('test_tool_' + theme, 'test_' + theme + '.c',
+      link_with: cli_parts,
       include_directories: include_directories('../../cli', '../../lib', '../support'),
       c_args: ['-D_GNU_SOURCE'],
       dependencies: [redlock_dep, uv_dep, check_dep]),

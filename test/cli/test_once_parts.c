@@ -1,5 +1,5 @@
 /* test_once_parts.c - for how long `run --once` goes on trying, by what the nodes say. */
-#include "once.h"
+#include "run/once.h"
 
 #include "suite.h"
 

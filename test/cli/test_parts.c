@@ -1,11 +1,11 @@
 /* test_parts.c - the parts of the tool that need no process and no server. */
-#include "json.h"
-#include "lists.h"
-#include "nodes.h"
-#include "out.h"
-#include "plan.h"
-#include "step.h"
-#include "values.h"
+#include "output/json.h"
+#include "common/majority.h"
+#include "args/nodes.h"
+#include "output/output.h"
+#include "run/plan.h"
+#include "output/step.h"
+#include "args/values.h"
 
 #include <string.h>
 #include <sys/stat.h>

@@ -1,9 +1,9 @@
 /* test_reading.c - lists of nodes and durations as people, editors and programs write them. */
-#include "nodes.h"
+#include "args/nodes.h"
 #include "text/hide.h"
 #include "text/pick.h"
-#include "text/plain.h"
-#include "values.h"
+#include "text/file.h"
+#include "args/values.h"
 
 #include <stdio.h>
 #include <string.h>

@@ -10,7 +10,7 @@
 #include <unistd.h>
 #include <uv.h>
 
-#include "client.h"
+#include "client/client.h"
 #include "fuzz.h"
 #include "session_server.h"
 

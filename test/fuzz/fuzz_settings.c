@@ -6,7 +6,7 @@
 #include <string.h>
 
 #include "fuzz.h"
-#include "settings/settings.h"
+#include "config/settings.h"
 
 struct result {
 	struct rlk_settings settings;

@@ -5,7 +5,7 @@
 #ifndef REDLOCK_TEST_EAR_H
 #define REDLOCK_TEST_EAR_H
 
-#include "client.h"
+#include "client/client.h"
 #include "core/node_queue.h"
 
 #define EAR_CALLS_MAX 16

@@ -5,7 +5,7 @@
  * table has its own server, and all of them grow old together. */
 #include "blocking.h"
 #include "early.h"
-#include "redis/enrol_text.h"
+#include "redis/restart_guard_lua.h"
 #include "sandbox.h"
 
 #define DEBUG_ALLOWED "enable-debug-command yes"

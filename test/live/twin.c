@@ -1,7 +1,7 @@
 /* twin.c - a real server, the commands that it gets, and its subscribers. */
 #include "twin.h"
 
-#include "client.h"
+#include "client/client.h"
 
 #include <inttypes.h>
 #include <stdio.h>

@@ -1,5 +1,5 @@
 /* client.c - a process with the library in it: the core's ports, the loop's turn and the close
- * handshake, as lib/client.c and lib/redis/connect.c have them. */
+ * handshake, as lib/client/client.c and lib/redis/connect.c have them. */
 #include <stdio.h>
 #include <stdlib.h>
 

@@ -1,5 +1,5 @@
 /* job.c - a machine that starts a job: it acquires the lock with unless_held, runs the job, and
- * keeps the others from running it again, as cli/min_hold.c decides. */
+ * keeps the others from running it again, as cli/run/min_hold.c decides. */
 #include "job.h"
 
 static bool is_there(const struct sim_contender *contender)

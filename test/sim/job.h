@@ -2,7 +2,7 @@
 #ifndef REDLOCK_TEST_JOB_H
 #define REDLOCK_TEST_JOB_H
 
-#include "../../cli/min_hold.h"
+#include "../../cli/run/min_hold.h"
 #include "sim.h"
 
 #define SIM_CONTENDERS_MAX 4

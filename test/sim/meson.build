@@ -1,6 +1,6 @@
 # The core alone, on a simulated network and clock: see sim.h.
 sim_sources = files('arrive.c', 'client.c', 'ear.c', 'job.c', 'judge.c', 'judge_change.c', 'judge_job.c', 'judge_nodes.c', 'judge_outage.c', 'judge_rules.c', 'message.c', 'move.c', 'pipe.c', 'question.c', 'server.c', 'server_enrol.c', 'server_history.c', 'server_life.c', 'server_line.c', 'server_native.c', 'server_set.c', 'server_several.c', 'server_shared.c', 'user.c', 'world.c')
-sim_lib = static_library('sim', sim_sources, '../../cli/min_hold.c',
+sim_lib = static_library('sim', sim_sources, '../../cli/run/min_hold.c',
   dependencies: [redlock_core_dep, check_dep])
 sim_dep = declare_dependency(link_with: sim_lib, dependencies: [redlock_core_dep, check_dep])
 

@@ -1,5 +1,5 @@
 /* move.c - a client changes its lists of nodes while it runs: the driver of lib/core/change.c, as
- * lib/set_nodes.c is in the library.
+ * lib/client/set_nodes.c is in the library.
  *
  * Sets are of servers. Where a client has a server among its nodes is the client's own affair. */
 #include <stdlib.h>

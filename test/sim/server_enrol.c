@@ -1,4 +1,4 @@
-/* server_enrol.c - since when has a node been remembering? What lib/redis/enrol_text.h has a server
+/* server_enrol.c - since when has a node been remembering? What lib/redis/restart_guard_lua.h has a server
  * find out at each log-in. */
 #include <string.h>
 

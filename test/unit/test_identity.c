@@ -2,9 +2,9 @@
 #include <string.h>
 #include <unistd.h>
 
-#include "client.h"
+#include "client/client.h"
 #include "core/told_ttl.h"
-#include "identity.h"
+#include "client/identity.h"
 #include "suite.h"
 
 TEST(the_time_in_a_token_is_read_as_the_latest_that_fits)

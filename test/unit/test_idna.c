@@ -1,5 +1,5 @@
 /* test_idna.c - host names with letters beyond ASCII, as DNS wants them. */
-#include "redis/idna.h"
+#include "text/idna.h"
 
 #include <string.h>
 

@@ -3,7 +3,7 @@
 
 #include <string.h>
 
-#include "client.h"
+#include "client/client.h"
 #include "suite.h"
 
 static struct rlk_inbox inbox;

@@ -1,7 +1,7 @@
 /* test_options.c - defaults, bounds, and structs of older and newer callers. */
 #include <string.h>
 
-#include "client.h"
+#include "client/client.h"
 #include "suite.h"
 
 static struct redlock_options options, imported;

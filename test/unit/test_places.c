@@ -4,7 +4,7 @@
 #include <unistd.h>
 #include <uv.h>
 
-#include "client.h"
+#include "client/client.h"
 #include "suite.h"
 
 #define FIRST 24

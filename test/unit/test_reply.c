@@ -3,8 +3,8 @@
 #include <stdio.h>
 #include <string.h>
 
-#include "client.h"
-#include "redis/enrol_script.h"
+#include "client/client.h"
+#include "redis/restart_guard.h"
 #include "redis/wire.h"
 #include "suite.h"
 

@@ -1,5 +1,5 @@
 /* test_rights.c - the right that is missing, from what servers of all versions say. */
-#include "redis/rights.h"
+#include "redis/server_error.h"
 
 #include <string.h>
 

@@ -5,10 +5,10 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
-#include "client.h"
-#include "settings/settings.h"
+#include "client/client.h"
+#include "config/settings.h"
 #include "settings_file.h"
-#include "settings_read.h"
+#include "config/settings_read.h"
 
 static struct redlock_settings *settings;
 static struct redlock_error error;

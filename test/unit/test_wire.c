@@ -4,7 +4,7 @@
 #include <stdio.h>
 #include <string.h>
 
-#include "client.h"
+#include "client/client.h"
 #include "suite.h"
 
 #define OWNER "0123456789abcdef0123456789abcdef"

@@ -1,7 +1,7 @@
 /* test_names.c - below the client: for which hosts a certificate is good. Names that do not resolve
  * can be tried here, since the connection always goes to 127.0.0.1. And what no client can be made
  * to meet: a connection that breaks before the first byte of TLS. */
-#include "client.h"
+#include "client/client.h"
 #include "tls_rig.h"
 
 #include <hiredis/async.h>

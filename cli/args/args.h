@@ -1,0 +1,123 @@
+/* args.h - the command line, read and checked. */
+#ifndef CLI_ARGS_H
+#define CLI_ARGS_H
+
+#include "nodes.h"
+#include "../output/output.h"
+
+#include <redlock/redlock.h>
+
+#include <stdbool.h>
+#include <stdint.h>
+
+struct args;
+
+/* Groups of options; a verb takes those of its groups. */
+enum option_group {
+	OPTIONS_OUTPUT = 1,   /* --json -v -q --help --version */
+	OPTIONS_NODES = 2,    /* Where the servers are, and how to treat them. */
+	OPTIONS_TTL = 4,      /* --ttl */
+	OPTIONS_WAIT = 8,     /* -n -w --quorum-wait */
+	OPTIONS_RUN = 16,     /* What only run has. */
+	OPTIONS_CLUSTER = 32, /* --nodes --dir --port --server */
+	OPTIONS_STATUS = 64,  /* --watch --permits --free */
+	OPTIONS_TRUST = 128,  /* How far to trust nodes and other clients. */
+	OPTIONS_EVERYWHERE = OPTIONS_OUTPUT | OPTIONS_NODES
+};
+
+/* As messages have them. */
+#define VERB_NAMES "run, lock, extend, unlock, status, admit, cluster or help"
+
+struct verb {
+	const char *name;
+	int (*run)(struct args *args); /* Returns the exit code. */
+	unsigned options;	       /* Groups of options it takes. */
+	int operands_min;
+	int operands_max;     /* -1: any number, none of them an option. */
+	bool options_later;   /* Options may follow the first operand. */
+	const char *operands; /* As named in messages. */
+};
+
+/* What to do with nodes whose restarts and failovers may go unnoticed. */
+enum unseen {
+	UNSEEN_TELL,   /* Let them vote, and say so. */
+	UNSEEN_ACCEPT, /* Let them vote. */
+	UNSEEN_REFUSE
+};
+
+/* With user and password: one for all nodes, or one for each, in their order. */
+struct credentials_files {
+	const char *paths[REDLOCK_NODES_MAX];
+	size_t count;
+	char *names; /* Owns the paths if they come from the settings. */
+};
+
+struct args {
+	const struct verb *verb;
+	struct out_manner manner;
+	struct rlk_node_list nodes;
+	const char *nodes_file;
+	struct redlock_settings *settings;   /* Of this machine; NULL: not read. */
+	struct redlock_error settings_error; /* Why the settings were not read. */
+	struct credentials_files credentials;
+	const char *key_format; /* NULL: the library's. */
+	const char *tls_ca;
+	const char *tls_cert;
+	const char *tls_key;
+	uint32_t node_timeout_ms; /* 0: the library's. */
+	uint32_t max_ttl_ms;
+	uint32_t ttl_ms;
+	bool ttl_set;
+	bool no_restart_guard;
+	bool node_may_change; /* Another server may take over a node's address. */
+	enum unseen unseen_failovers;
+	enum redlock_mismatch mismatch;
+	bool mismatch_set;
+	bool no_wait;
+	bool wait_set;
+	uint64_t wait_ms;
+	uint64_t quorum_wait_ms; /* 0: not given. */
+	int held_code;
+	bool held_code_set;
+	bool vouches;	    /* The nodes were never used for locks. */
+	bool quiet_if_held; /* Say nothing if another owner has the lock. */
+	uint64_t min_hold_ms;
+	uint64_t once_ms; /* 0: not given. */
+	bool kill_after_set;
+	uint32_t kill_after_ms;
+	bool fence;
+	unsigned permits;			     /* 0: not given, so a plain lock. */
+	const char *also[REDLOCK_RESOURCES_MAX - 1]; /* Names to lock together with NAME. */
+	unsigned also_count;
+	bool shared;
+	const char *shell_command;
+	const char *stats;	/* File to keep statistics in, or NULL. */
+	unsigned cluster_nodes; /* 0: not given. */
+	unsigned cluster_port;	/* 0: not given. */
+	const char *cluster_dir;
+	const char *cluster_server;
+	bool watch;
+	bool free; /* The exit code says whether NAME is free. */
+	bool help;
+	bool version;
+	char **operands;
+	int operand_count;
+	bool empty_command; /* "NAME --", and nothing behind it. */
+};
+
+/* Find a verb; NULL if there is none of that name. */
+const struct verb *verb_find(const char *name);
+
+/* Read the command line. Returns 0, or CODE_USAGE when something is wrong with
+ * it (and has been said). With help or version set, the rest is not checked. */
+int args_read(struct args *args, int argc, char **argv);
+
+/* Settle the nodes: --node, or --nodes-file, or the machine's settings. 0 or CODE_USAGE. */
+int args_find_nodes(struct args *args);
+
+/* How long to wait for a lock: -n, -w, or for ever. */
+uint64_t args_wait_ms(const struct args *args);
+
+void args_clear(struct args *args);
+
+#endif

@@ -1,0 +1,190 @@
+/* clients.c - the clients that hold a resource, and those that wait for it. */
+#include "clients.h"
+
+#include "../output/table.h"
+
+#include <inttypes.h>
+#include <string.h>
+#include <time.h>
+
+static void copy_text(char *text, size_t size, const char *from)
+{
+	out_escape(text, size, from, strlen(from));
+}
+
+static void copy_client(struct client_shown *client, const struct redlock_client_info *from)
+{
+	*client = (struct client_shown){
+		.role = from->role,
+		.slot = from->slot,
+		.nodes = from->nodes,
+		.remaining_ms = from->remaining_ms,
+		.asked_ms = from->asked_ms,
+		.lease = from->lease,
+		.pid = from->pid,
+	};
+	copy_text(client->token, sizeof client->token, from->token);
+	copy_text(client->host, sizeof client->host, from->host);
+	copy_text(client->user, sizeof client->user, from->user);
+	copy_text(client->purpose, sizeof client->purpose, from->purpose);
+	copy_text(client->unknown, sizeof client->unknown, from->unknown);
+}
+
+static void on_found(struct redlock_client *client, int status, const struct redlock_clients *found,
+		     void *data)
+{
+	struct clients *clients = data;
+	(void)client;
+	clients->done = true;
+	clients->status = status;
+	if (status != 0) {
+		return;
+	}
+	clients->readers = found->readers;
+	clients->permits = found->permits;
+	clients->waiting = found->waiting;
+	for (size_t i = 0; i < found->count; i++) {
+		const struct redlock_client_info *info = found->clients[i];
+		if (info->role == REDLOCK_ROLE_PERMIT &&
+		    (clients->permit_ms < 0 || info->remaining_ms < clients->permit_ms)) {
+			clients->permit_ms = info->remaining_ms;
+		}
+		if (clients->listed < CLIENTS_MAX) {
+			copy_client(&clients->at[clients->listed++], info);
+		}
+	}
+}
+
+void clients_take(struct clients *clients, struct session *session, const char *name)
+{
+	*clients = (struct clients){.permit_ms = -1};
+	clients->status =
+		redlock_find_clients(session->client, name, strlen(name), on_found, clients);
+	if (clients->status == 0) {
+		session_run(session, &clients->done);
+	}
+}
+
+static void name_client(const struct client_shown *client, char *text, size_t size)
+{
+	if (client->unknown[0] != '\0') {
+		snprintf(text, size, "client not known: %s", client->unknown);
+	} else {
+		snprintf(text, size, "%s, process %" PRIu32 " of %s on %s", client->purpose,
+			 client->pid, client->user, client->host);
+	}
+}
+
+void clients_name(const struct redlock_client_info *info, char *text, size_t size)
+{
+	struct client_shown client;
+	copy_client(&client, info);
+	name_client(&client, text, size);
+}
+
+/* Numbers follow the word, so that the words are aligned. */
+static void describe_role(const struct client_shown *client, size_t place, char *text, size_t size)
+{
+	switch (client->role) {
+	case REDLOCK_ROLE_HOLDER:
+		snprintf(text, size, "holder");
+		break;
+	case REDLOCK_ROLE_READER:
+		snprintf(text, size, "reader");
+		break;
+	case REDLOCK_ROLE_PERMIT:
+		snprintf(text, size, "permit %u", client->slot);
+		break;
+	case REDLOCK_ROLE_WAITING:
+		snprintf(text, size, "waiting %zu", place);
+		break;
+	}
+}
+
+/* The time of day; with the date if that is another one. */
+static void describe_time(int64_t unix_ms, char *text, size_t size)
+{
+	time_t at = (time_t)(unix_ms / 1000);
+	time_t now = time(NULL);
+	struct tm parts, today;
+	snprintf(text, size, "-");
+	if (unix_ms >= 0 && localtime_r(&at, &parts) != NULL && localtime_r(&now, &today) != NULL) {
+		bool same_day = parts.tm_yday == today.tm_yday && parts.tm_year == today.tm_year;
+		strftime(text, size, same_day ? "%H:%M:%S" : "%Y-%m-%d %H:%M:%S", &parts);
+	}
+}
+
+static void add_client(struct table *table, const struct client_shown *client, size_t place)
+{
+	char role[32];
+	char asked[32];
+	char name[900];
+	describe_role(client, place, role, sizeof role);
+	describe_time(client->asked_ms, asked, sizeof asked);
+	name_client(client, name, sizeof name);
+	const char *cells[] = {"", role, asked, name};
+	table_add(table, cells);
+}
+
+void clients_print(const struct clients *clients)
+{
+	static const char *const head[] = {"", "ROLE", "ASKED AT", "CLIENT"};
+	struct table table;
+	size_t place = 0;
+	size_t all = clients->permits + clients->waiting + clients->readers;
+	if (clients->listed == 0) {
+		return;
+	}
+	table_init(&table, 4);
+	table_add(&table, head);
+	for (size_t i = 0; i < clients->listed; i++) {
+		place += clients->at[i].role == REDLOCK_ROLE_WAITING;
+		add_client(&table, &clients->at[i], place);
+	}
+	table_write(&table, stdout);
+	if (all > CLIENTS_MAX) {
+		printf("  and others: %zu readers, %zu permits held, %zu waiting in all\n",
+		       clients->readers, clients->permits, clients->waiting);
+	}
+}
+
+static const char *role_name(enum redlock_role role)
+{
+	static const char *const names[] = {"holder", "reader", "permit", "waiting"};
+	return names[role];
+}
+
+static void client_json(struct json *json, const struct client_shown *client)
+{
+	bool known = client->unknown[0] == '\0';
+	json_open(json, NULL, '{');
+	json_string(json, "role", role_name(client->role));
+	if (client->role == REDLOCK_ROLE_PERMIT) {
+		json_uint(json, "slot", client->slot);
+	}
+	json_string(json, "host", known ? client->host : NULL);
+	if (known) {
+		json_uint(json, "pid", client->pid);
+	} else {
+		json_null(json, "pid");
+	}
+	json_string(json, "user", known ? client->user : NULL);
+	json_string(json, "purpose", known ? client->purpose : NULL);
+	json_string(json, "unknown", known ? NULL : client->unknown);
+	json_uint(json, "lease", client->lease);
+	json_int(json, "asked_ms", client->asked_ms);
+	json_int(json, "remaining_ms", client->remaining_ms);
+	json_uint(json, "nodes", client->nodes);
+	json_close(json, '{');
+}
+
+void clients_json(struct json *json, const struct clients *clients)
+{
+	json_uint(json, "readers", clients->readers);
+	json_uint(json, "permits", clients->permits);
+	json_open(json, "clients", '[');
+	for (size_t i = 0; i < clients->listed; i++) {
+		client_json(json, &clients->at[i]);
+	}
+	json_close(json, '[');
+}

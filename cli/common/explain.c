@@ -1,0 +1,224 @@
+/* explain.c - what holds a lock that cannot be acquired, as far as it matters for the next step. */
+#include "explain.h"
+
+#include "clients.h"
+#include "../output/output.h"
+
+#include <stdlib.h>
+#include <string.h>
+#include <unistd.h>
+
+/* The longest delay that a better message is worth. */
+#define FIND_MS 100
+
+/* One question at a time: the tool wants one lock, which may have several names. */
+static struct {
+	struct redlock_client *client;
+	const struct args *args;
+	unsigned also; /* How many names of args->also have been asked for, after NAME. */
+	const char *name;
+	owner_cb cb;
+	void *data;
+} asked;
+
+static bool is_word_of(const char *word, size_t length, const char *list)
+{
+	while (list != NULL && *list != '\0') {
+		size_t next = strcspn(list, " ");
+		if (next == length && memcmp(list, word, length) == 0) {
+			return true;
+		}
+		list += next + (list[next] == ' ');
+	}
+	return false;
+}
+
+/* COMMAND of `redlock run`, and every process that COMMAND starts, has the tokens of the enclosing
+ * locks in its environment. Readers have no token, so for them the name is compared. */
+static bool is_callers(const struct redlock_holder *holder)
+{
+	const char *name = getenv("REDLOCK_NAME");
+	if (holder == NULL || !holder->held || holder->owner_len > REDLOCK_TOKEN_MAX) {
+		return false;
+	}
+	if (holder->owner_len == strlen(REDLOCK_OWNER_READERS) &&
+	    memcmp(holder->owner, REDLOCK_OWNER_READERS, holder->owner_len) == 0) {
+		return !asked.args->shared && name != NULL && strcmp(name, asked.name) == 0 &&
+		       getenv("REDLOCK_SLOT") == NULL;
+	}
+	return is_word_of(holder->owner, holder->owner_len, getenv("REDLOCK_TOKENS")) ||
+	       is_word_of(holder->owner, holder->owner_len, getenv("REDLOCK_TOKEN"));
+}
+
+/* A hash, a list...; or a value without end, which no lock has. */
+static bool is_data(const struct redlock_node_status *node)
+{
+	return strstr(node->error, "WRONGTYPE") != NULL ||
+	       (node->answered && node->held && node->remaining_ms < 0);
+}
+
+static int ask_for(const char *name);
+
+static void on_inspected(struct redlock_client *client, int status,
+			 const struct redlock_inspection *inspection, void *data)
+{
+	uint32_t with_data = 0;
+	struct lists lists = {0};
+	enum owner owner = OWNER_OTHER;
+	(void)client;
+	(void)status;
+	(void)data;
+	for (size_t i = 0; inspection != NULL && i < inspection->node_count; i++) {
+		with_data |= (uint32_t)is_data(&inspection->nodes[i]) << i;
+	}
+	if (inspection != NULL) {
+		lists = lists_keep(inspection->lists, inspection->list_count);
+	}
+	if (inspection != NULL && is_callers(inspection->holder)) {
+		owner = OWNER_CALLER;
+	} else if (inspection != NULL && lists_decide(&lists, with_data)) {
+		owner = OWNER_DATA;
+	}
+	if (owner != OWNER_OTHER || asked.also == asked.args->also_count ||
+	    ask_for(asked.args->also[asked.also++]) != 0) {
+		asked.cb(owner, asked.data);
+	}
+}
+
+static int ask_for(const char *name)
+{
+	asked.name = name;
+	return redlock_inspect(asked.client, name, strlen(name), on_inspected, NULL);
+}
+
+int owner_ask(struct redlock_client *client, const struct args *args, owner_cb cb, void *data)
+{
+	asked.client = client;
+	asked.args = args;
+	asked.also = 0;
+	asked.cb = cb;
+	asked.data = data;
+	return ask_for(args->operands[0]);
+}
+
+struct finding {
+	enum owner owner;
+	bool done;
+	bool closed;
+};
+
+/* Static: the answer may come after the time is over. */
+static struct finding finding;
+
+static void on_found(enum owner owner, void *data)
+{
+	(void)data;
+	finding.owner = owner;
+	finding.done = true;
+}
+
+static void on_timer(uv_timer_t *timer)
+{
+	(void)timer;
+	finding.done = true;
+}
+
+static void on_timer_closed(uv_handle_t *timer)
+{
+	(void)timer;
+	finding.closed = true;
+}
+
+/* Find the holder's name, but only for a person at a terminal. A node has to go through all its
+ * connections to answer, which is too costly for cron jobs that are refused on all machines at
+ * once. */
+static char client_name[600];
+
+static void on_client(struct redlock_client *client, int status,
+		      const struct redlock_clients *clients, void *data)
+{
+	(void)client;
+	(void)data;
+	finding.done = true;
+	if (status == 0 && clients->count > 0 && clients->clients[0]->role == REDLOCK_ROLE_HOLDER &&
+	    clients->clients[0]->unknown[0] == '\0') {
+		clients_name(clients->clients[0], client_name, sizeof client_name);
+	}
+}
+
+const char *owner_client(void)
+{
+	return client_name;
+}
+
+static void find_client(struct session *session, const char *name)
+{
+	finding.done = false;
+	if (isatty(STDERR_FILENO) &&
+	    redlock_find_clients(session->client, name, strlen(name), on_client, NULL) == 0) {
+		session_run(session, &finding.done);
+	}
+}
+
+/* Is the owner worth asking for? With --once the exit code depends on the answer. But a held lock
+ * is then nearly always another machine's: it can be the caller's only inside `redlock run`. */
+static bool is_asked_for(const struct args *args, const struct outcome *outcome)
+{
+	if (args->once_ms > 0) {
+		return outcome->status == REDLOCK_ETIMEDOUT || getenv("REDLOCK_NAME") != NULL;
+	}
+	return !args->manner.quiet && !args->manner.json;
+}
+
+enum owner owner_find(struct session *session, const struct args *args,
+		      const struct outcome *outcome)
+{
+	uv_timer_t timer;
+	bool held = outcome->status == REDLOCK_EHELD || outcome->status == REDLOCK_ETIMEDOUT;
+	finding = (struct finding){.owner = OWNER_OTHER};
+	if (!held || !is_asked_for(args, outcome) ||
+	    owner_ask(session->client, args, on_found, NULL) != 0) {
+		return OWNER_OTHER;
+	}
+	uv_timer_init(&session->loop, &timer);
+	uv_timer_start(&timer, on_timer, FIND_MS, 0);
+	session_run(session, &finding.done);
+	enum owner owner = finding.owner;
+	if (owner == OWNER_OTHER && !args->quiet_if_held && uv_is_active((uv_handle_t *)&timer)) {
+		find_client(session, args->operands[0]);
+	}
+	uv_close((uv_handle_t *)&timer, on_timer_closed);
+	session_run(session, &finding.closed);
+	return owner;
+}
+
+static const char *text_of(enum owner owner)
+{
+	switch (owner) {
+	case OWNER_CALLER:
+		return "this command was started by the 'redlock run' that has the lock, so it "
+		       "would wait for itself: leave out the inner 'redlock', or give it another "
+		       "NAME";
+	case OWNER_DATA:
+		return "no lock can be there: the servers have a key of that name with other data "
+		       "in it; choose another NAME, or a --key-format such as 'lock:%s' for all "
+		       "clients";
+	case OWNER_OTHER:
+		break;
+	}
+	return NULL;
+}
+
+void owner_say(enum owner owner, bool waits)
+{
+	static bool said;
+	if (owner == OWNER_OTHER) {
+		return;
+	}
+	if (said) {
+		out_note(asked.name, "gave up waiting");
+	} else {
+		out_note(asked.name, "%s%s", waits ? "waiting in vain: " : "", text_of(owner));
+	}
+	said = true;
+}

@@ -1,0 +1,288 @@
+/* inspection.c - what an inspection of the nodes found, kept after its callback. */
+#include "inspection.h"
+
+#include "../args/credentials.h"
+
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+
+static void copy_text(char *text, size_t size, const char *from)
+{
+	out_escape(text, size, from != NULL ? from : "", from != NULL ? strlen(from) : 0);
+}
+
+/* The first eight characters; less of a short one, so that it is never shown whole. */
+static void abbreviate(struct survey_node *node, const struct redlock_node_status *from)
+{
+	size_t shown = from->owner_len / 2 < 8 ? from->owner_len / 2 : 8;
+	char start[40];
+	if (from->owner_len == sizeof REDLOCK_OWNER_READERS - 1 &&
+	    memcmp(from->owner, REDLOCK_OWNER_READERS, from->owner_len) == 0) {
+		snprintf(node->owner_shown, sizeof node->owner_shown, "readers");
+		return;
+	}
+	out_escape(start, sizeof start, from->owner, shown);
+	snprintf(node->owner_shown, sizeof node->owner_shown, "%s\u2026", start);
+}
+
+static void copy_node(struct survey_node *node, const struct redlock_node_status *from)
+{
+	*node = (struct survey_node){
+		.state = from->state,
+		.rtt_us = from->rtt_us,
+		.guard_ms = from->guard_ms,
+		.durable = from->durable,
+		.answered = from->answered,
+		.held = from->answered && from->held,
+		.remaining_ms = from->remaining_ms,
+		.in_line = from->in_line,
+		.clock_ahead_ms = from->clock_ahead_ms,
+		.same_as = from->same_as,
+		.unseen = from->unseen,
+	};
+	copy_text(node->address, sizeof node->address, from->address);
+	copy_text(node->product, sizeof node->product, from->product);
+	copy_text(node->version, sizeof node->version, from->version);
+	copy_text(node->role, sizeof node->role, from->role);
+	copy_text(node->error, sizeof node->error, from->error);
+	copy_text(node->mode, sizeof node->mode, from->mode);
+	copy_text(node->eviction, sizeof node->eviction, from->eviction);
+	copy_text(node->lacks, sizeof node->lacks, from->lacks);
+	/* WRONGTYPE is the server's error for a key of another type. */
+	if (from->state == REDLOCK_NODE_UP && strstr(node->error, "WRONGTYPE") != NULL) {
+		node->other_data = true;
+		snprintf(node->error, sizeof node->error, "other data under this key");
+	}
+}
+
+static uint64_t early_ms_of(struct redlock_client *client, size_t index,
+			    const struct survey_node *node)
+{
+	struct redlock_node_stats stats;
+	bool is_asked = node->state == REDLOCK_NODE_UP && node->guard_ms == 0;
+	return is_asked && redlock_client_node_stats(client, index, &stats) == 0
+		       ? stats.guard_now_ms
+		       : 0;
+}
+
+static void on_inspected(struct redlock_client *client, int status,
+			 const struct redlock_inspection *inspection, void *data)
+{
+	struct survey *survey = data;
+	survey->done = true;
+	survey->status = status;
+	if (status != 0 || inspection == NULL) {
+		return;
+	}
+	survey->node_count = inspection->node_count;
+	survey->quorum = inspection->quorum;
+	survey->holder_nodes = inspection->holder_nodes;
+	if (inspection->holder != NULL) {
+		survey->verdict = inspection->holder->held ? VERDICT_HELD : VERDICT_NOT_HELD;
+		survey->remaining_ms = inspection->holder->remaining_ms;
+	}
+	snprintf(survey->mismatch, sizeof survey->mismatch, "%s", inspection->mismatch);
+	survey->lists = lists_keep(inspection->lists, inspection->list_count);
+	for (size_t i = 0; i < inspection->node_count && i < REDLOCK_NODES_MAX; i++) {
+		struct survey_node *node = &survey->nodes[i];
+		copy_node(node, &inspection->nodes[i]);
+		node->can_vote = inspection->can_vote[i];
+		node->early_ms = early_ms_of(client, i, node);
+		if (node->held) {
+			abbreviate(node, &inspection->nodes[i]);
+		}
+	}
+}
+
+void survey_take(struct survey *survey, struct session *session, const char *name)
+{
+	*survey =
+		(struct survey){.exposed = credentials_exposed(session->args), .remaining_ms = -1};
+	int status = redlock_inspect(session->client, name, name != NULL ? strlen(name) : 0,
+				     on_inspected, survey);
+	if (status != 0) {
+		survey->status = status;
+		return;
+	}
+	session_run(session, &survey->done);
+}
+
+struct slots {
+	unsigned pending;
+	bool done;
+	bool has_free;
+};
+
+static void on_slot(struct redlock_client *client, int status, const struct redlock_holder *holder,
+		    void *data)
+{
+	struct slots *slots = data;
+	(void)client;
+	slots->has_free = slots->has_free || (status == 0 && !holder->held);
+	slots->done = --slots->pending == 0;
+}
+
+bool survey_has_free_permit(struct session *session, const char *name, unsigned permits)
+{
+	struct slots slots = {0};
+	for (unsigned i = 0; i < permits; i++) {
+		char *slot;
+		int length = asprintf(&slot, "%s#%u", name, i);
+		if (length >= 0) {
+			slots.pending += redlock_peek(session->client, slot, (size_t)length,
+						      on_slot, &slots) == 0;
+			free(slot);
+		}
+	}
+	slots.done = slots.pending == 0;
+	session_run(session, &slots.done);
+	return slots.has_free;
+}
+
+bool survey_is_connected(const struct survey_node *node)
+{
+	return node->state != REDLOCK_NODE_DOWN && node->state != REDLOCK_NODE_CONNECTING;
+}
+
+bool survey_can_vote(const struct survey_node *node)
+{
+	return node->can_vote;
+}
+
+static uint32_t find(const struct survey *survey, bool (*is_so)(const struct survey_node *node))
+{
+	uint32_t nodes = 0;
+	for (size_t i = 0; i < survey->node_count; i++) {
+		nodes |= (uint32_t)is_so(&survey->nodes[i]) << i;
+	}
+	return nodes;
+}
+
+uint32_t survey_voters(const struct survey *survey)
+{
+	return find(survey, survey_can_vote);
+}
+
+bool survey_has_quorum(const struct survey *survey)
+{
+	const struct lists *lists = &survey->lists;
+	size_t i = 0;
+	while (i < lists->count && lists->at[i].agree >= lists->at[i].quorum) {
+		i++;
+	}
+	return i > 0 && i == lists->count;
+}
+
+uint64_t survey_early_ms(const struct survey *survey)
+{
+	uint64_t most = 0;
+	for (size_t i = 0; i < survey->node_count; i++) {
+		most = survey->nodes[i].early_ms > most ? survey->nodes[i].early_ms : most;
+	}
+	return most;
+}
+
+static bool has_answered(const struct survey_node *node)
+{
+	return node->answered;
+}
+
+uint32_t survey_answers(const struct survey *survey)
+{
+	return find(survey, has_answered);
+}
+
+static bool is_empty(const struct survey_node *node)
+{
+	return node->answered && !node->held;
+}
+
+uint32_t survey_empty(const struct survey *survey)
+{
+	return find(survey, is_empty);
+}
+
+static bool is_guarded(const struct survey_node *node)
+{
+	return node->answered && node->guard_ms > 0;
+}
+
+uint32_t survey_guarded(const struct survey *survey)
+{
+	return find(survey, is_guarded);
+}
+
+static bool has_other_data(const struct survey_node *node)
+{
+	return node->other_data;
+}
+
+uint32_t survey_other_data(const struct survey *survey)
+{
+	return find(survey, has_other_data);
+}
+
+static bool has_refused(const struct survey_node *node)
+{
+	return node->state == REDLOCK_NODE_UP && !node->answered && node->error[0] != '\0';
+}
+
+uint32_t survey_refusals(const struct survey *survey)
+{
+	return find(survey, has_refused);
+}
+
+int32_t survey_in_line(const struct survey *survey)
+{
+	uint32_t known = 0;
+	int32_t most = 0;
+	for (size_t i = 0; i < survey->node_count; i++) {
+		const struct survey_node *node = &survey->nodes[i];
+		if (node->answered && node->in_line >= 0) {
+			most = node->in_line > most ? node->in_line : most;
+			known |= UINT32_C(1) << i;
+		}
+	}
+	return lists_agree(&survey->lists, known) && survey_early_ms(survey) == 0 ? most : -1;
+}
+
+const char *survey_state(const struct survey_node *node)
+{
+	switch (node->state) {
+	case REDLOCK_NODE_DOWN:
+		return "down";
+	case REDLOCK_NODE_CONNECTING:
+		return "connecting";
+	case REDLOCK_NODE_UP:
+		return node->guard_ms > 0 ? "guarded" : "up";
+	case REDLOCK_NODE_SUSPECT:
+		return "suspect";
+	case REDLOCK_NODE_BARRED:
+		return "barred";
+	}
+	return "unknown";
+}
+
+const char *survey_state_text(const struct survey_node *node)
+{
+	switch (node->state) {
+	case REDLOCK_NODE_UP:
+		return node->guard_ms > 0 ? "no vote yet" : "up";
+	case REDLOCK_NODE_SUSPECT:
+		return "no answer";
+	case REDLOCK_NODE_BARRED:
+		return "cannot vote";
+	default:
+		return survey_state(node);
+	}
+}
+
+const char *survey_server(const struct survey_node *node, char *text, size_t size)
+{
+	if (node->product[0] == '\0' && node->version[0] == '\0') {
+		return "-";
+	}
+	snprintf(text, size, "%s %s", node->product, node->version);
+	return text;
+}

@@ -1,0 +1,91 @@
+/* inspection.h - what an inspection of the nodes found, kept after its callback. */
+#ifndef CLI_SURVEY_H
+#define CLI_SURVEY_H
+
+#include "majority.h"
+#include "session.h"
+
+struct survey_node {
+	char address[256];
+	char product[32];
+	char version[32];
+	char role[32];
+	char error[256];
+	char lacks[128];
+	enum redlock_node_state state;
+	uint32_t rtt_us;
+	uint64_t guard_ms; /* Until it votes. */
+	uint64_t early_ms; /* It votes early: what is left of its restart guard. Else 0. */
+	bool durable;
+	bool can_vote;
+	bool answered;
+	bool held;
+	bool other_data; /* Under the resource's key is something that no lock is, as a hash. */
+	/* The token itself is not kept: any client that knows the token can release the lock. */
+	char owner_shown[48];
+	int64_t remaining_ms;
+	int32_t in_line; /* -1: the node has no queue, or not known. */
+	char mode[32];
+	char eviction[32];
+	int64_t clock_ahead_ms;
+	unsigned same_as; /* Counts from 1. */
+	unsigned unseen;
+};
+
+/* What the library concludes from the answers about a resource. */
+enum verdict { VERDICT_NONE, VERDICT_HELD, VERDICT_NOT_HELD };
+
+struct survey {
+	const char *exposed; /* A file with a password that every user may read, or NULL. */
+	bool done;
+	int status;
+	size_t node_count;
+	size_t quorum;
+	struct lists lists;
+	enum verdict verdict;
+	uint32_t holder_nodes; /* With the key of the holder, or of the most common owner. */
+	int64_t remaining_ms;  /* Of the holder's lease; -1: no holder, or no expiry. */
+	struct survey_node nodes[REDLOCK_NODES_MAX];
+	char mismatch[2048]; /* How other clients' settings differ: a line for each. */
+};
+
+/* Ask all nodes, and run the loop until they have answered or will not.
+ * @name may be NULL. */
+void survey_take(struct survey *survey, struct session *session, const char *name);
+
+/* Does the library call one of the slots of the semaphore @name free? Runs the loop. */
+bool survey_has_free_permit(struct session *session, const char *name, unsigned permits);
+
+/* Has the node completed the login? */
+bool survey_is_connected(const struct survey_node *node);
+/* Does the node grant locks now? */
+bool survey_can_vote(const struct survey_node *node);
+/* The nodes, as a set, that answered about the resource; those of them that have no key; and those
+ * of them that are in their restart guard. */
+uint32_t survey_answers(const struct survey *survey);
+uint32_t survey_empty(const struct survey *survey);
+uint32_t survey_guarded(const struct survey *survey);
+/* On these nodes, as a set, the key is in use for something else. */
+uint32_t survey_other_data(const struct survey *survey);
+/* The nodes that are up, and answered with an error instead of the key. */
+uint32_t survey_refusals(const struct survey *survey);
+/* How many clients wait in the resource's queue: the largest count of any node. -1: too few nodes
+ * have a queue, or votes are early, and so clients poll. */
+int32_t survey_in_line(const struct survey *survey);
+/* The nodes that grant locks now. */
+uint32_t survey_voters(const struct survey *survey);
+
+/* Do enough nodes of each list grant locks now? */
+bool survey_has_quorum(const struct survey *survey);
+/* For how long some votes are still early; 0: none is. */
+uint64_t survey_early_ms(const struct survey *survey);
+
+/* The node's state in JSON. Programs compare these values, so they never change. */
+const char *survey_state(const struct survey_node *node);
+/* The node's state for people. */
+const char *survey_state_text(const struct survey_node *node);
+
+/* "redis 7.0.15", or "-" while unknown. */
+const char *survey_server(const struct survey_node *node, char *text, size_t size);
+
+#endif

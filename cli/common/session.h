@@ -1,0 +1,42 @@
+/* session.h - one loop and one client: what every verb that asks the nodes has. */
+#ifndef CLI_SESSION_H
+#define CLI_SESSION_H
+
+#include "../args/args.h"
+
+#include <redlock/redlock.h>
+
+#include <stdbool.h>
+#include <uv.h>
+
+struct session {
+	uv_loop_t loop;
+	struct redlock_client *client;
+	const struct args *args;
+	bool closed;
+};
+
+/* Open; says what is wrong. Returns 0 or an exit code, and then nothing is open. From here on the
+ * process ignores SIGPIPE and SIGTTOU: a closed pipe or a terminal lent to COMMAND must not end the
+ * tool before the lock is released. */
+int session_open(struct session *session, const struct args *args);
+
+/* Say why the library refuses what was asked for. Returns an exit code. */
+int session_refused(const struct args *args, int status, const struct redlock_error *error);
+
+/* Run the loop until *@done. */
+void session_run(struct session *session, const bool *done);
+
+/* Close the client, which releases all that it holds or may hold, and the loop. The verb's own
+ * handles have to be closing already. */
+void session_close(struct session *session);
+
+/* End the process without releasing anything: the lease outlives the tool. */
+_Noreturn void session_keep(int code);
+
+/* Make a lock object of @args->operands[0], and of those to be locked with it; says what is wrong.
+ * 0 or an exit code. */
+int session_lock(struct session *session, const struct args *args,
+		 struct redlock_lock_options *options, struct redlock_lock **lock);
+
+#endif

@@ -1,0 +1,374 @@
+/* guardian.c - the process between the tool and COMMAND.
+ *
+ *     tool ----socket---- guardian ----fork---- COMMAND and its process group
+ *
+ * A command must never run without the lock. The tool alone cannot see to that:
+ * it may be killed, stopped or starved. The guardian handles three cases:
+ *   1. The socket ends, so the tool is dead: KILL the group.
+ *   2. The guardian knows when the lease ends and keeps the time itself: TERM at
+ *      term_at, KILL at kill_at, unless the tool has reported a renewal before. So the
+ *      command ends in time even if the tool is stopped or swapped out.
+ *   3. When COMMAND ends and leaves others of its group behind, they get a moment to
+ *      leave the group, then TERM and, after the grace, KILL. Only then the tool learns
+ *      of the end, and releases the lock.
+ * The guardian blocks all signals, is in a group of its own, and outlives the
+ * tool only to clean up. If the guardian is killed, COMMAND dies with it
+ * (PR_SET_PDEATHSIG, Linux) and the tool kills the group.
+ *
+ * Process ids are safe to signal: COMMAND is our child, so its id stays taken
+ * until we reap it, and the group's until its last member is gone. What leaves
+ * the group (setsid, a daemon) is not followed. */
+#include "guardian.h"
+
+#include "child.h"
+#include "../clock.h"
+#include "leftover.h"
+#include "survivor.h"
+#include "terminal.h"
+
+#include <errno.h>
+#include <poll.h>
+#include <string.h>
+#include <sys/socket.h>
+#include <sys/wait.h>
+#include <unistd.h>
+#ifdef __linux__
+#include <sys/prctl.h>
+#endif
+
+/* Look at the clock this often at least: poll() does not count the time that
+ * the machine slept. */
+#define LOOK_MS 200
+/* Pause between looks while waiting for processes that are not our children. */
+#define LINGER_MS 5
+/* A process with KILL pending runs no further instruction of its own. So wait no longer than this
+ * for its parent to reap it. */
+#define REMAINS_MS 2000
+/* A daemon forks first and calls setsid() afterwards, by when COMMAND may have exited. Nothing
+ * tells such a process from one that will stay in the group, so all get this long to leave it. */
+#define DETACH_MS 1000
+
+struct guardian {
+	const struct command *command;
+	int socket;
+	sigset_t waiting; /* Signal mask while waiting: SIGCHLD gets through. */
+	struct child child;
+	pid_t group; /* 0 until COMMAND is started. */
+	uint64_t term_at_ms;
+	uint64_t kill_at_ms;
+	bool ending; /* TERM was sent: later renewals change nothing. */
+	bool killed;
+	uint64_t killed_at_ms;
+	bool survived; /* A process survived KILL, and that was reported. */
+	bool for_lease;
+	bool leader_gone;
+	int leader_status;
+	uint64_t leader_gone_at_ms;
+	int refusal; /* errno of the execution, or 0. */
+	bool stop_asked;
+	bool end_asked; /* The whole group got a signal, so the rest is ending. */
+	bool by_signal; /* COMMAND was still running then. */
+	struct terminal terminal;
+};
+
+static void on_child(int signum)
+{
+	(void)signum;
+}
+
+static void tell(const struct guardian *guardian, enum news_kind kind, int value)
+{
+	struct news news = {.kind = kind,
+			    .value = value,
+			    .for_lease = guardian->for_lease,
+			    .by_signal = guardian->by_signal};
+	/* The surviving process may have ended since. */
+	news.goes_on = guardian->survived && survivor_lives(guardian->group);
+	/* A tool that is gone shows as the end of the socket. */
+	send(guardian->socket, &news, sizeof news, MSG_NOSIGNAL);
+}
+
+static void signal_group(const struct guardian *guardian, int signum)
+{
+	if (guardian->group > 0) {
+		kill(-guardian->group, signum);
+	}
+}
+
+static bool group_gone(const struct guardian *guardian)
+{
+	return kill(-guardian->group, 0) != 0 && errno == ESRCH;
+}
+
+static void kill_group(struct guardian *guardian)
+{
+	if (guardian->group == 0) {
+		return;
+	}
+	signal_group(guardian, SIGKILL);
+	guardian->ending = true;
+	if (!guardian->killed) {
+		guardian->killed = true;
+		guardian->killed_at_ms = clock_ms();
+		guardian->survived = survivor_tell(guardian->command->lock_name, guardian->group);
+	}
+}
+
+/* TERM, and KILL after the grace or when the lease ends, whatever is first. */
+static void end_group(struct guardian *guardian, uint64_t now_ms)
+{
+	uint64_t grace_ends_ms = now_ms + guardian->command->grace_ms;
+	if (guardian->kill_at_ms > grace_ends_ms) {
+		guardian->kill_at_ms = grace_ends_ms;
+	}
+	guardian->ending = true;
+	signal_group(guardian, SIGTERM);
+	/* A stopped process cannot end itself. */
+	signal_group(guardian, SIGCONT);
+}
+
+static void start(struct guardian *guardian, const struct order *order)
+{
+	if (guardian->group != 0) {
+		return;
+	}
+	guardian->term_at_ms = order->term_at_ms;
+	guardian->kill_at_ms = order->kill_at_ms;
+	int error = child_fork(&guardian->child, guardian->command, order);
+	if (error != 0) {
+		tell(guardian, NEWS_REFUSED, error);
+		return;
+	}
+	guardian->group = guardian->child.pid;
+	tell(guardian, NEWS_STARTED, guardian->child.pid);
+	child_go(&guardian->child);
+}
+
+/* Leaves COMMAND unreaped. */
+static bool has_exited(const struct guardian *guardian)
+{
+	siginfo_t info = {0};
+	return guardian->leader_gone ||
+	       (waitid(P_PID, (id_t)guardian->group, &info, WEXITED | WNOHANG | WNOWAIT) == 0 &&
+		info.si_pid != 0);
+}
+
+static void pass_on(struct guardian *guardian, int signum)
+{
+	if (signum == SIGTSTP) {
+		guardian->stop_asked = true;
+	} else if (signum != SIGUSR1 && signum != SIGUSR2) {
+		guardian->end_asked = true;
+		guardian->by_signal = guardian->by_signal || !has_exited(guardian);
+	}
+	signal_group(guardian, signum);
+}
+
+static void obey(struct guardian *guardian, const struct order *order)
+{
+	switch (order->kind) {
+	case ORDER_START:
+		start(guardian, order);
+		break;
+	case ORDER_LEASE:
+		if (!guardian->ending) {
+			guardian->term_at_ms = order->term_at_ms;
+			guardian->kill_at_ms = order->kill_at_ms;
+		}
+		break;
+	case ORDER_SIGNAL:
+		pass_on(guardian, order->signum);
+		break;
+	case ORDER_RESUME:
+		guardian->stop_asked = false;
+		signal_group(guardian, SIGCONT);
+		break;
+	case ORDER_KILL:
+		guardian->for_lease = guardian->for_lease || !guardian->leader_gone;
+		kill_group(guardian);
+		break;
+	}
+}
+
+/* False when the tool is gone. */
+static bool hear_tool(struct guardian *guardian)
+{
+	struct order order;
+	for (;;) {
+		ssize_t got = recv(guardian->socket, &order, sizeof order, MSG_DONTWAIT);
+		if (got == (ssize_t)sizeof order) {
+			obey(guardian, &order);
+		} else if (got >= 0 || errno != EINTR) {
+			return got < 0 && (errno == EAGAIN || errno == EWOULDBLOCK);
+		}
+	}
+}
+
+/* The pipe brings an errno, or ends when COMMAND has begun to execute. */
+static void hear_refusal(struct guardian *guardian)
+{
+	int error = 0;
+	if (read(guardian->child.refusal_fd, &error, sizeof error) == (ssize_t)sizeof error) {
+		guardian->refusal = error;
+	}
+	close(guardian->child.refusal_fd);
+	guardian->child.refusal_fd = -1;
+}
+
+static void watch_stop(struct guardian *guardian)
+{
+	siginfo_t info = {0};
+	if (waitid(P_PID, (id_t)guardian->group, &info, WSTOPPED | WNOHANG) != 0 ||
+	    info.si_pid == 0 || guardian->stop_asked) {
+		return;
+	}
+	if (!terminal_lend(&guardian->terminal, guardian->group, info.si_status)) {
+		tell(guardian, NEWS_STOPPED, info.si_status);
+	}
+}
+
+static void reap(struct guardian *guardian)
+{
+	int status;
+	pid_t pid;
+	if (!guardian->leader_gone) {
+		watch_stop(guardian);
+	}
+	while ((pid = waitpid(-1, &status, WNOHANG)) > 0) {
+		if (pid == guardian->group) {
+			guardian->leader_gone = true;
+			guardian->leader_status = status;
+			guardian->leader_gone_at_ms = clock_ms();
+		}
+	}
+}
+
+/* COMMAND has ended, and its group has not. The lease is still renewed meanwhile. */
+static void watch_leftovers(struct guardian *guardian, uint64_t now_ms)
+{
+	if (guardian->end_asked || !WIFEXITED(guardian->leader_status)) {
+		end_group(guardian, now_ms);
+	} else if (now_ms >= guardian->leader_gone_at_ms + DETACH_MS ||
+		   now_ms >= guardian->term_at_ms) {
+		leftover_tell(guardian->command->lock_name, guardian->group);
+		end_group(guardian, now_ms);
+	}
+}
+
+static void watch_clock(struct guardian *guardian)
+{
+	uint64_t now_ms = clock_ms();
+	if (now_ms >= guardian->kill_at_ms) {
+		guardian->for_lease = guardian->for_lease || !guardian->leader_gone;
+		kill_group(guardian);
+	} else if (guardian->ending) {
+		return;
+	} else if (guardian->leader_gone) {
+		watch_leftovers(guardian, now_ms);
+	} else if (now_ms >= guardian->term_at_ms) {
+		guardian->for_lease = true;
+		end_group(guardian, now_ms);
+		tell(guardian, NEWS_ENDING, 0);
+	}
+}
+
+static bool all_gone(const struct guardian *guardian)
+{
+	if (!guardian->leader_gone) {
+		return false;
+	}
+	return group_gone(guardian) ||
+	       (guardian->killed && clock_ms() >= guardian->killed_at_ms + REMAINS_MS);
+}
+
+static int pause_ms(const struct guardian *guardian)
+{
+	uint64_t now_ms = clock_ms();
+	uint64_t next_ms = guardian->ending ? guardian->kill_at_ms : guardian->term_at_ms;
+	if (guardian->group == 0) {
+		return -1;
+	}
+	if (guardian->killed || guardian->leader_gone) {
+		return LINGER_MS;
+	}
+	if (next_ms <= now_ms) {
+		return 0;
+	}
+	return next_ms - now_ms < LOOK_MS ? (int)(next_ms - now_ms) : LOOK_MS;
+}
+
+/* Wait for the tool, for COMMAND or for the time. False when the tool is gone. */
+static bool wait_for_any(struct guardian *guardian)
+{
+	struct pollfd polled[] = {
+		{.fd = guardian->socket, .events = POLLIN},
+		{.fd = guardian->child.refusal_fd, .events = POLLIN},
+	};
+	int ms = pause_ms(guardian);
+	struct timespec pause = {.tv_sec = ms / 1000, .tv_nsec = (long)(ms % 1000) * 1000000};
+	if (ppoll(polled, 2, ms < 0 ? NULL : &pause, &guardian->waiting) <= 0) {
+		return true;
+	}
+	if (polled[1].revents != 0) {
+		hear_refusal(guardian);
+	}
+	return polled[0].revents == 0 || hear_tool(guardian);
+}
+
+static void watch_command(struct guardian *guardian)
+{
+	while (wait_for_any(guardian)) {
+		if (guardian->group == 0) {
+			continue;
+		}
+		reap(guardian);
+		if (all_gone(guardian)) {
+			return;
+		}
+		watch_clock(guardian);
+	}
+	/* The tool is dead. */
+	kill_group(guardian);
+	while (guardian->group > 0 && !all_gone(guardian)) {
+		kill_group(guardian);
+		reap(guardian);
+		clock_sleep_ms(LINGER_MS);
+	}
+}
+
+static void prepare(struct guardian *guardian)
+{
+	struct sigaction action = {.sa_handler = on_child};
+	setpgid(0, 0);
+	sigaction(SIGCHLD, &action, NULL);
+	sigfillset(&guardian->waiting);
+	sigdelset(&guardian->waiting, SIGCHLD);
+#ifdef __linux__
+	/* Adopt the command's orphans, so that they are reaped in time. */
+	prctl(PR_SET_CHILD_SUBREAPER, 1);
+	prctl(PR_SET_NAME, "redlock-guard");
+#endif
+}
+
+void guardian_run(const struct command *command, int socket)
+{
+	struct guardian guardian = {
+		.command = command,
+		.socket = socket,
+		.child = {.go_fd = -1, .refusal_fd = -1, .tool_fd = socket},
+		.terminal = {.fd = command->terminal, .tool_group = command->tool_group},
+	};
+	prepare(&guardian);
+	watch_command(&guardian);
+	terminal_return(&guardian.terminal, guardian.group);
+	if (guardian.child.refusal_fd >= 0) {
+		/* The child's exit may have been seen before its errno was read. */
+		hear_refusal(&guardian);
+	}
+	if (guardian.refusal != 0) {
+		tell(&guardian, NEWS_REFUSED, guardian.refusal);
+	} else if (guardian.group > 0) {
+		tell(&guardian, NEWS_GONE, guardian.leader_status);
+	}
+	_exit(0);
+}

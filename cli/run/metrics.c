@@ -1,0 +1,225 @@
+/* metrics.c - a client's numbers in a file, as node_exporter's textfile collector reads it. */
+#include "exporter.h"
+
+#include "../output/output.h"
+
+#include <errno.h>
+#include <fcntl.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+#include <unistd.h>
+
+#define INTERVAL_MS 10000
+
+static bool write_whole(const char *path, const char *text, size_t len)
+{
+	/* Do not follow a link that another user has put there. */
+	unlink(path);
+	int fd = open(path, O_WRONLY | O_CREAT | O_EXCL | O_NOFOLLOW | O_CLOEXEC, 0644);
+	FILE *file = fd < 0 ? NULL : fdopen(fd, "w");
+	if (file == NULL) {
+		return false;
+	}
+	bool good = fwrite(text, 1, len, file) == len;
+	return fclose(file) == 0 && good;
+}
+
+/* A reader sees either the old text or the new one. */
+static bool replace(const char *path, const char *text, size_t len)
+{
+	size_t size = strlen(path) + 32;
+	char *part = malloc(size);
+	if (part == NULL) {
+		return false;
+	}
+	snprintf(part, size, "%s.%ld", path, (long)getpid());
+	bool good = write_whole(part, text, len) && rename(part, path) == 0;
+	if (!good) {
+		int error = errno;
+		unlink(part);
+		errno = error;
+	}
+	free(part);
+	return good;
+}
+
+static bool ends_in(const char *line, size_t len, const char *end)
+{
+	size_t end_len = strlen(end);
+	return len >= end_len && memcmp(line + len - end_len, end, end_len) == 0;
+}
+
+/* A gauge describes a moment, and must not stay in the file for days after the run. Each metric has
+ * two comment lines before it; the second one gives its type. */
+static void drop_gauges(char *text)
+{
+	char *to = text, *help = text;
+	bool dropping = false;
+	for (char *line = text, *end; *line != '\0'; line = end) {
+		end = strchr(line, '\n') + 1;
+		size_t len = (size_t)(end - line);
+		if (strncmp(line, "# HELP ", 7) == 0) {
+			help = to;
+			dropping = false;
+		} else if (ends_in(line, len, " gauge\n")) {
+			to = help;
+			dropping = true;
+		}
+		if (!dropping) {
+			memmove(to, line, len);
+			to += len;
+		}
+	}
+	*to = '\0';
+}
+
+/* ---- Labels ---------------------------------------------------------------------------------- */
+
+/* Two commands of one machine may have the same lock, as readers or with a permit each.
+ * node_exporter drops lines that differ in nothing but their number, so each line names its file,
+ * too. */
+static void put_file(FILE *to, const char *path)
+{
+	const char *slash = strrchr(path, '/');
+	fputs(",file=\"", to);
+	for (const char *at = slash != NULL ? slash + 1 : path; *at != '\0'; at++) {
+		unsigned char byte = (unsigned char)*at;
+		if (byte < ' ' || byte >= 127) {
+			fprintf(to, "\\\\x%02x", byte);
+		} else {
+			fprintf(to, byte == '"' || byte == '\\' ? "\\%c" : "%c", byte);
+		}
+	}
+	fputs("\"", to);
+}
+
+/* The length of what the library writes of the lock's name in each line: {client="NAME". */
+static size_t client_label(const char *counted, const char **label)
+{
+	static const char line[] = "\nredlock_attempts_total";
+	*label = strstr(counted, line) + strlen(line);
+	size_t len = strcspn(*label, "\n");
+	while ((*label)[len - 1] != '}') {
+		len--;
+	}
+	return len - 1;
+}
+
+static void put_lines(FILE *to, const char *counted, size_t label_len, const char *path)
+{
+	for (const char *line = counted, *end; *line != '\0'; line = end) {
+		end = strchr(line, '\n') + 1;
+		if (*line != '#') {
+			size_t len = strcspn(line, "{") + label_len;
+			fwrite(line, 1, len, to);
+			put_file(to, path);
+			line += len;
+		}
+		fwrite(line, 1, (size_t)(end - line), to);
+	}
+}
+
+/* ---- The file -------------------------------------------------------------------------------- */
+
+static char *client_text(const struct exporter *exporter)
+{
+	size_t len = redlock_client_stats_text(exporter->client, exporter->name, NULL, 0);
+	char *text = malloc(len + 1);
+	if (text != NULL) {
+		redlock_client_stats_text(exporter->client, exporter->name, text, len + 1);
+	}
+	return text;
+}
+
+/* What became of the command itself: a gauge that stays. */
+static void put_outcome(FILE *to, const struct exporter *exporter, const char *label,
+			size_t label_len, const char *name, const char *help, bool so)
+{
+	fprintf(to, "# HELP redlock_run_%s %s\n# TYPE redlock_run_%s gauge\nredlock_run_%s", name,
+		help, name, name);
+	fwrite(label, 1, label_len, to);
+	put_file(to, exporter->path);
+	fprintf(to, "} %d\n", so);
+}
+
+static bool export_whole(const struct exporter *exporter, bool last, enum run_end end)
+{
+	char *counted = client_text(exporter), *text = NULL;
+	size_t len = 0;
+	FILE *page = counted != NULL ? open_memstream(&text, &len) : NULL;
+	bool good = page != NULL;
+	if (good) {
+		if (last) {
+			drop_gauges(counted);
+		}
+		const char *label;
+		size_t label_len = client_label(counted, &label);
+		put_lines(page, counted, label_len, exporter->path);
+		put_outcome(page, exporter, label, label_len, "lost",
+			    "Its lease was lost, and the command stopped.", end == RUN_LOST);
+		put_outcome(page, exporter, label, label_len, "no_quorum",
+			    "Too few nodes granted the lock, and the command was not started.",
+			    end == RUN_NO_QUORUM);
+		good = fclose(page) == 0 && replace(exporter->path, text, len);
+	}
+	int error = errno;
+	free(text);
+	free(counted);
+	errno = error;
+	return good;
+}
+
+static void export(struct exporter *exporter, bool last, enum run_end end)
+{
+	if (!export_whole(exporter, last, end) && !exporter->told) {
+		exporter->told = true; /* The command continues without statistics. */
+		out_error(exporter->name, "--stats: %s: %s; the command goes on without statistics",
+			  exporter->path, strerror(errno));
+	}
+}
+
+static void on_inspected(struct redlock_client *client, int status,
+			 const struct redlock_inspection *inspection, void *data)
+{
+	struct exporter *exporter = data;
+	(void)client;
+	(void)status;
+	(void)inspection;
+	exporter->asks = false;
+	if (!exporter->over) {
+		export(exporter, false, RUN_WELL);
+	}
+}
+
+/* Renewals do not show whether the nodes still grant new locks, so the nodes are inspected. The
+ * first result comes when each node has connected or failed to. */
+static void on_timer(uv_timer_t *timer)
+{
+	struct exporter *exporter = timer->data;
+	if (!exporter->asks) {
+		exporter->asks =
+			redlock_inspect(exporter->client, NULL, 0, on_inspected, exporter) == 0;
+	}
+}
+
+void exporter_start(struct exporter *exporter, uv_loop_t *loop, struct redlock_client *client,
+		    const char *name, const char *path)
+{
+	*exporter = (struct exporter){.client = client, .name = name, .path = path};
+	uv_timer_init(loop, &exporter->timer);
+	exporter->timer.data = exporter;
+	if (path != NULL) {
+		uv_timer_start(&exporter->timer, on_timer, 0, INTERVAL_MS);
+		uv_unref((uv_handle_t *)&exporter->timer);
+	}
+}
+
+void exporter_stop(struct exporter *exporter, enum run_end end)
+{
+	exporter->over = true;
+	if (exporter->path != NULL) {
+		export(exporter, true, end);
+	}
+	uv_close((uv_handle_t *)&exporter->timer, NULL);
+}

@@ -1,0 +1,222 @@
+/* reload.c - gives a running command the new list of nodes when its file changes.
+ *
+ * An administrator changes the servers while commands run for days, and every signal belongs to the
+ * command. So the file is polled. The file is read when it has not changed for one interval: a file
+ * that is being written, or replaced, is left alone.
+ *
+ *   the file changes ---> it is at rest ---> its list is another one ---> the client takes it
+ *                                                                    \--> or refuses it: ask again
+ *
+ * The client may accept a refused list later. The client has to have "old | new" before it can have
+ * "new", and the first step takes as long as new servers do not vote. */
+#include "follow.h"
+
+#include "../args/settings.h"
+#include "../common/waiting.h"
+
+#include <errno.h>
+#include <string.h>
+#include <sys/stat.h>
+
+#define INTERVAL_MS 2000
+/* A change that is still pending after this many intervals is reported. */
+#define PENDING_INTERVALS 3
+
+/* ---- The file -------------------------------------------------------------------------------- */
+
+/* Links are followed: a ConfigMap changes behind one. Only a regular file counts: reading a pipe
+ * may block, and works only once. The call is synchronous, since libuv ends the process if it
+ * cannot start a worker thread. */
+static uv_stat_t look(const char *path)
+{
+	uv_fs_t request;
+	uv_stat_t seen = {0};
+	if (uv_fs_stat(NULL, &request, path, NULL) == 0 && S_ISREG(request.statbuf.st_mode)) {
+		seen = request.statbuf;
+	}
+	uv_fs_req_cleanup(&request);
+	return seen;
+}
+
+static bool same_time(const uv_timespec_t *a, const uv_timespec_t *b)
+{
+	return a->tv_sec == b->tv_sec && a->tv_nsec == b->tv_nsec;
+}
+
+static bool same_file(const uv_stat_t *a, const uv_stat_t *b)
+{
+	return a->st_dev == b->st_dev && a->st_ino == b->st_ino && a->st_size == b->st_size &&
+	       same_time(&a->st_mtim, &b->st_mtim) && same_time(&a->st_ctim, &b->st_ctim);
+}
+
+/* ---- The nodes ------------------------------------------------------------------------------- */
+
+static const char *name_of(const struct follow *follow)
+{
+	return follow->args->operands[0];
+}
+
+/* Said with --quiet and --json, too: the command will lose its lock when the old nodes go. */
+static void refuse(const struct follow *follow, const char *why)
+{
+	waiting_hide();
+	out_alarm(name_of(follow), "goes on with the nodes that it has: %s", why);
+}
+
+/* On failure returns false, and @error says why. */
+static bool read_file(const struct follow *follow, struct rlk_node_list *nodes,
+		      struct redlock_error *error)
+{
+	if (follow->seen.st_ino == 0) {
+		snprintf(error->text, sizeof error->text, "%s is no file any more", follow->path);
+		return false;
+	}
+	if (follow->args->nodes_file == NULL) {
+		return settings_read_nodes(nodes, error);
+	}
+	const char *wrong = rlk_node_list_read(nodes, follow->path);
+	if (wrong != NULL) {
+		snprintf(error->text, sizeof error->text, "%s: %s", follow->path, wrong);
+	}
+	return wrong == NULL;
+}
+
+static bool same_nodes(const struct rlk_node_list *a, const struct rlk_node_list *b)
+{
+	size_t i = 0;
+	while (i < a->count && i < b->count && strcmp(a->urls[i], b->urls[i]) == 0) {
+		i++;
+	}
+	return i == a->count && i == b->count;
+}
+
+static void on_changed(struct redlock_client *client, int status,
+		       const struct redlock_report *report, void *data)
+{
+	struct follow *follow = data;
+	(void)client;
+	if (status != 0) {
+		return;
+	}
+	waiting_hide();
+	/* Whoever was told of the delay is told of its end, too. */
+	(follow->reported ? out_alarm : out_note)(
+		name_of(follow), "goes on with %zu node%s: %s has changed", report->node_count,
+		report->node_count == 1 ? "" : "s", follow->path);
+	follow->pending = follow->reported = false;
+}
+
+static void report_if_late(struct follow *follow)
+{
+	if (!follow->pending || ++follow->pending_intervals != PENDING_INTERVALS) {
+		return;
+	}
+	follow->reported = true;
+	waiting_hide();
+	out_alarm(name_of(follow),
+		  "the nodes in %s are not in use yet: too few of them can vote, or the lease has "
+		  "to be renewed first. Next: run 'redlock status' here, and take no further step "
+		  "until this command uses them",
+		  follow->path);
+}
+
+/* Offer @nodes to the client. True: the client has accepted them, and follow->args owns them. */
+static bool give(struct follow *follow, struct rlk_node_list *nodes, struct redlock_error *error)
+{
+	/* Without URLs the library reads the settings itself, and so gets the credentials files. */
+	size_t count = follow->args->nodes_file != NULL ? nodes->count : 0;
+	if (redlock_client_set_nodes(follow->client, (const char *const *)nodes->urls, count,
+				     on_changed, follow, error) != 0) {
+		return false;
+	}
+	follow->pending = true;
+	follow->pending_intervals = 0;
+	out_detail(name_of(follow), "%s has changed: its nodes take over when enough can vote",
+		   follow->path);
+	rlk_node_list_clear(&follow->args->nodes);
+	follow->args->nodes = *nodes;
+	*nodes = (struct rlk_node_list){0};
+	return true;
+}
+
+/* Report a refused list, with the file and the line of the URL at fault. */
+static void refuse_nodes(const struct follow *follow, const struct rlk_node_list *nodes,
+			 const char *refusal)
+{
+	char placed[600];
+	char why[800];
+	rlk_node_list_explain(nodes, refusal, placed, sizeof placed);
+	bool has_file = strncmp(placed, follow->path, strlen(follow->path)) == 0;
+	snprintf(why, sizeof why, "%s%s%s", has_file ? "" : follow->path, has_file ? "" : ": ",
+		 placed);
+	refuse(follow, why);
+}
+
+static void read_again(struct follow *follow)
+{
+	struct rlk_node_list nodes = {0};
+	struct redlock_error error = {0};
+	rlk_node_list_clear(&follow->refused);
+	if (!read_file(follow, &nodes, &error)) {
+		refuse(follow, error.text);
+		rlk_node_list_clear(&nodes);
+		return;
+	}
+	nodes.source = follow->path;
+	/* While a change is pending, the edit may have corrected the name of a credentials file. */
+	if (!follow->pending && same_nodes(&nodes, &follow->args->nodes)) {
+		rlk_node_list_clear(&nodes);
+	} else if (!give(follow, &nodes, &error)) {
+		refuse_nodes(follow, &nodes, error.text);
+		follow->refused = nodes;
+	}
+}
+
+/* ---- The time -------------------------------------------------------------------------------- */
+
+static void on_timer(uv_timer_t *timer)
+{
+	struct follow *follow = timer->data;
+	uv_stat_t now = look(follow->path);
+	report_if_late(follow);
+	if (!same_file(&now, &follow->seen)) {
+		follow->seen = now;
+		follow->changed = true;
+	} else if (follow->changed) {
+		follow->changed = false;
+		read_again(follow);
+	} else if (follow->refused.count > 0) {
+		give(follow, &follow->refused, NULL);
+	}
+}
+
+static const char *find_path(const struct args *args)
+{
+	const struct redlock_settings *settings = args->settings;
+	if (args->nodes_file != NULL) {
+		return args->nodes_file;
+	}
+	/* NULL if the nodes come from REDLOCK_NODES. */
+	return settings != NULL && settings->file != NULL &&
+			       strcmp(settings->file, settings->nodes_from) == 0
+		       ? settings->file
+		       : NULL;
+}
+
+void follow_start(struct follow *follow, uv_loop_t *loop, struct redlock_client *client,
+		  struct args *args)
+{
+	*follow = (struct follow){.client = client, .args = args, .path = find_path(args)};
+	uv_timer_init(loop, &follow->timer);
+	follow->timer.data = follow;
+	/* follow->seen starts empty, so a change since the nodes were read is found, too. */
+	if (follow->path != NULL && look(follow->path).st_ino != 0) {
+		uv_timer_start(&follow->timer, on_timer, INTERVAL_MS, INTERVAL_MS);
+	}
+}
+
+void follow_stop(struct follow *follow)
+{
+	rlk_node_list_clear(&follow->refused);
+	uv_close((uv_handle_t *)&follow->timer, NULL);
+}

@@ -1,0 +1,171 @@
+/* holder.c - the library's verdict on a resource, as a state and in words; pure. */
+#include "status.h"
+
+#include "../tool.h"
+
+#include <string.h>
+
+static void describe_held(struct holder *holder, const char *nodes)
+{
+	char left[48] = "without end";
+	if (holder->remaining_ms >= 0) {
+		snprintf(left, sizeof left, "%.1f s left", (double)holder->remaining_ms / 1000);
+	}
+	snprintf(holder->text, sizeof holder->text, "held by %s on %s nodes, %s", holder->owner,
+		 nodes, left);
+}
+
+static void describe(struct holder *holder, const struct survey *survey)
+{
+	const struct lists *lists = &survey->lists;
+	uint32_t answers = survey_answers(survey);
+	struct lists_text nodes = lists_say(lists, survey->holder_nodes);
+	char *text = holder->text;
+	size_t size = sizeof holder->text;
+	switch (holder->state) {
+	case HOLDER_HELD:
+		describe_held(holder, nodes.text);
+		break;
+	case HOLDER_UNKNOWN:
+		if (lists_agree(lists, answers)) {
+			snprintf(text, size, "not known: too few nodes can vote");
+			break;
+		}
+		snprintf(text, size, "no majority: %s nodes answered, %s needed",
+			 lists_say(lists, answers).text, lists_say_quorum(lists).text);
+		break;
+	case HOLDER_SPLIT:
+		snprintf(text, size, "neither held nor free: %s has %s nodes", holder->owner,
+			 nodes.text);
+		break;
+	case HOLDER_FREE:
+		if (holder->owner != NULL) {
+			snprintf(text, size, "free (%s on %s nodes)", holder->owner, nodes.text);
+		} else {
+			snprintf(text, size, "free");
+		}
+		break;
+	}
+}
+
+/* Two cases get their own text. A key with the application's data is neither held nor free, and no
+ * wait helps. And nodes that answer with an error must not be reported as missing. */
+static void name_cause(struct holder *holder, const struct survey *survey)
+{
+	static const char advice[] =
+		"choose another NAME, or give all clients --key-format 'lock:%s'";
+	char held[sizeof holder->text];
+	const struct lists *lists = &survey->lists;
+	if (lists_decide(lists, survey_other_data(survey))) {
+		snprintf(holder->text, sizeof holder->text,
+			 "cannot be locked: %s nodes have other data under this key; %s",
+			 lists_say(lists, survey_other_data(survey)).text, advice);
+	} else if (lists_decide(lists, survey_refusals(survey))) {
+		snprintf(holder->text, sizeof holder->text,
+			 "not known: %s nodes answered with an error instead of the holder: see "
+			 "the note of each node",
+			 lists_say(lists, survey_refusals(survey)).text);
+	} else if (holder->state == HOLDER_HELD && holder->remaining_ms < 0) {
+		/* A key without expiry is not a lock. */
+		memcpy(held, holder->text, sizeof held);
+		snprintf(holder->text, sizeof holder->text, "%.*s: other data, not a lock; %s", 120,
+			 held, advice);
+	}
+}
+
+static void name_guard(struct holder *holder, const struct survey *survey)
+{
+	uint32_t guarded = survey_guarded(survey);
+	size_t used = strlen(holder->text);
+	if (guarded != 0) {
+		snprintf(holder->text + used, sizeof holder->text - used,
+			 "; %s nodes are new or restarted, and may have lost a holder's key: ask "
+			 "again when they vote",
+			 lists_say(&survey->lists, guarded).text);
+	}
+}
+
+/* Only the library says whether a client holds the lock. If none does, keys may still be in the
+ * way of the next one, and then the lock is not called free. */
+static enum holder_state state_of(const struct survey *survey)
+{
+	if (survey->verdict == VERDICT_HELD) {
+		return HOLDER_HELD;
+	}
+	if (survey->verdict == VERDICT_NOT_HELD &&
+	    lists_agree(&survey->lists, survey_empty(survey))) {
+		return HOLDER_FREE;
+	}
+	return survey->holder_nodes != 0 && lists_agree(&survey->lists, survey_answers(survey))
+		       ? HOLDER_SPLIT
+		       : HOLDER_UNKNOWN;
+}
+
+void holder_find(struct holder *holder, const struct survey *survey)
+{
+	*holder = (struct holder){
+		.state = state_of(survey),
+		.nodes = lists_size(survey->holder_nodes),
+		.remaining_ms = survey->remaining_ms,
+	};
+	for (size_t i = 0; i < survey->node_count && holder->owner == NULL; i++) {
+		if (survey->holder_nodes >> i & 1) {
+			holder->owner = survey->nodes[i].owner_shown;
+		}
+	}
+	describe(holder, survey);
+	if (survey->verdict == VERDICT_NONE) {
+		name_guard(holder, survey);
+	}
+	name_cause(holder, survey);
+}
+
+static void count_permits(struct holder *holder, const struct clients *clients, unsigned permits)
+{
+	const char *s = clients->permits == 1 ? "" : "s";
+	char *text = holder->text;
+	size_t size = sizeof holder->text;
+	if (permits > clients->permits) {
+		snprintf(text, size, "free: %zu of %u permits held", clients->permits, permits);
+		return;
+	}
+	holder->state = HOLDER_HELD;
+	holder->remaining_ms = clients->permit_ms;
+	if (permits > 0) {
+		snprintf(text, size, "all %u permits held", permits);
+	} else {
+		snprintf(text, size, "%zu permit%s held (give --permits N to see the total)",
+			 clients->permits, s);
+	}
+}
+
+void holder_count(struct holder *holder, const struct clients *clients, unsigned permits)
+{
+	if (holder->state == HOLDER_FREE && clients->permits > 0) {
+		count_permits(holder, clients, permits);
+	} else if (holder->state == HOLDER_HELD && clients->readers > 0) {
+		size_t used = strlen(holder->text);
+		snprintf(holder->text + used, sizeof holder->text - used, "; %zu reader%s",
+			 clients->readers, clients->readers == 1 ? "" : "s");
+	}
+}
+
+void holder_doubt_permits(struct holder *holder, const struct survey *survey)
+{
+	holder->state = HOLDER_SPLIT;
+	snprintf(holder->text, sizeof holder->text, "no permit is known to be free");
+	name_guard(holder, survey);
+}
+
+const char *holder_state_name(enum holder_state state)
+{
+	static const char *const names[] = {"free", "held", "split", "unknown"};
+	return names[state];
+}
+
+int holder_code(const struct holder *holder)
+{
+	return holder->state == HOLDER_FREE	 ? CODE_OK
+	       : holder->state == HOLDER_UNKNOWN ? CODE_NO_QUORUM
+						 : CODE_HELD;
+}

@@ -1,0 +1,394 @@
+/* status.c - the verb status: the state of the nodes, and the holder of a resource. */
+#include "../args/args.h"
+#include "../common/clients.h"
+#include "clocks.h"
+#include "../tool.h"
+#include "status.h"
+#include "../output/json.h"
+#include "../args/settings.h"
+#include "../output/step.h"
+#include "../common/inspection.h"
+#include "../output/table.h"
+#include "../verbs.h"
+#include "warnings.h"
+#include "watch.h"
+
+#include <inttypes.h>
+#include <stdlib.h>
+#include <string.h>
+
+#define NODE_COLUMNS "LIST", "NODE", "STATE", "ROLE", "SERVER", "RTT", "VOTES IN"
+
+static const char *or_dash(const char *text)
+{
+	return text[0] != '\0' ? text : "-";
+}
+
+static void show_ms(char *text, size_t size, int64_t ms)
+{
+	if (ms < 0) {
+		snprintf(text, size, "no end");
+	} else {
+		snprintf(text, size, "%.1f s", (double)ms / 1000);
+	}
+}
+
+/* The nodes, and one name, or NULL. */
+struct view {
+	const char *name;
+	const char *partner; /* An earlier name that was locked together with this one, or NULL. */
+	struct survey survey;
+	struct holder holder;
+	struct clients clients;
+	struct clocks clocks;
+};
+
+/* Why the node cannot vote, and what to do; or else the rights that its user lacks. */
+static const char *remark(const struct survey_node *node, char *text, size_t size)
+{
+	if (node->error[0] != '\0' || node->lacks[0] == '\0') {
+		step_append(node->error, text, size);
+	} else {
+		snprintf(text, size, "its user lacks %s", node->lacks);
+	}
+	return text;
+}
+
+/* @list: the name of the node's list if there are two lists, else NULL. */
+static void add_node(struct table *table, const struct survey_node *node, bool named,
+		     const char *list)
+{
+	char server[80];
+	char trip[32] = "-";
+	char guard[32] = "-";
+	char left[32] = "";
+	char text[500];
+	const char *why = remark(node, text, sizeof text);
+	const char *owner = node->answered ? "free" : "?";
+	if (node->rtt_us > 0) {
+		snprintf(trip, sizeof trip, "%.2f ms", (double)node->rtt_us / 1000);
+	}
+	if (node->guard_ms > 0) {
+		show_ms(guard, sizeof guard, (int64_t)node->guard_ms);
+	}
+	if (node->held) {
+		owner = node->owner_shown;
+		show_ms(left, sizeof left, node->remaining_ms);
+	}
+	const char *cells[] = {list,
+			       node->address,
+			       survey_state_text(node),
+			       or_dash(node->role),
+			       survey_server(node, server, sizeof server),
+			       trip,
+			       guard,
+			       named ? owner : why,
+			       named ? or_dash(left) : "",
+			       why};
+	table_add(table, list != NULL ? cells : cells + 1);
+}
+
+/* How many clients wait for the lock, or for a permit; -1: too few nodes have a queue. */
+static int64_t in_line(const struct view *view)
+{
+	int64_t count = survey_in_line(&view->survey);
+	return count >= 0 && view->clients.permits > 0 ? (int64_t)view->clients.waiting : count;
+}
+
+/* Whether clients queue or poll, and how many are in the queue. */
+static void print_waiting(const struct survey *survey, int64_t in_line)
+{
+	if (survey_early_ms(survey) > 0) {
+		printf("waiting: clients try again and again until the restart guard is over\n");
+	} else if (in_line < 0) {
+		printf("waiting: clients try again and again, since too few nodes let them "
+		       "queue\n");
+	} else {
+		printf("waiting: %" PRId64 " in the queue\n", in_line);
+	}
+}
+
+static void print_warnings(const struct survey *survey, const struct clocks *clocks)
+{
+	struct warnings warnings;
+	warnings_find(&warnings, survey, clocks);
+	for (size_t i = 0; i < warnings.count; i++) {
+		const struct warning *warning = &warnings.at[i];
+		const char *colon = warning->address[0] != '\0' ? ": " : "";
+		printf("warning: %s%s%s\n", warning->address, colon, warning->text);
+	}
+}
+
+static void print_nodes(const struct survey *survey, bool named)
+{
+	static const char *const head[] = {NODE_COLUMNS, "NOTE"};
+	static const char *const named_head[] = {NODE_COLUMNS, "OWNER", "LEFT", "NOTE"};
+	bool listed = survey->lists.count > 1;
+	struct table table;
+	table_init(&table, (named ? 9 : 7) + (size_t)listed);
+	table_add(&table, (named ? named_head : head) + !listed);
+	for (size_t i = 0; i < survey->node_count; i++) {
+		add_node(&table, &survey->nodes[i], named,
+			 listed ? lists_name_of(&survey->lists, i) : NULL);
+	}
+	table_write(&table, stdout);
+}
+
+static void print_name(const struct view *view)
+{
+	char shown[256];
+	out_escape(shown, sizeof shown, view->name, strlen(view->name));
+	printf("%s: %s", shown, view->holder.text);
+	if (view->partner != NULL) {
+		out_escape(shown, sizeof shown, view->partner, strlen(view->partner));
+		printf(", together with %s", shown);
+	}
+	printf("\n");
+	clients_print(&view->clients);
+	if (view->holder.state != HOLDER_UNKNOWN &&
+	    !lists_decide(&view->survey.lists, survey_refusals(&view->survey))) {
+		print_waiting(&view->survey, in_line(view));
+	}
+}
+
+static void print_votes(const struct survey *survey)
+{
+	struct lists later = lists_after_guard(&survey->lists);
+	struct lists_text needed = lists_say_quorum(&survey->lists);
+	struct lists_text majority = lists_say_quorum(&later);
+	printf("%s nodes can vote, %s needed",
+	       lists_say(&survey->lists, survey_voters(survey)).text, needed.text);
+	if (lists_need_all(&survey->lists)) {
+		printf(" until the restart guard is over in %" PRIu64 " s, then %s",
+		       survey_early_ms(survey) / 1000 + 1, majority.text);
+	}
+	printf("\n");
+}
+
+static void warnings_json(struct json *json, const struct view *view)
+{
+	struct warnings warnings;
+	warnings_find(&warnings, &view->survey, &view->clocks);
+	json_open(json, "warnings", '[');
+	for (size_t i = 0; i < warnings.count; i++) {
+		const char *address = warnings.at[i].address;
+		json_open(json, NULL, '{');
+		json_string(json, "address", address[0] != '\0' ? address : NULL);
+		json_string(json, "message", warnings.at[i].text);
+		json_close(json, '{');
+	}
+	json_close(json, '[');
+}
+
+static void holder_json(struct json *json, const struct holder *holder, const char *name)
+{
+	json_string(json, "name", name);
+	json_string(json, "holding", holder_state_name(holder->state));
+	json_string(json, "message", holder->text);
+	json_string(json, "owner", holder->owner);
+	json_uint(json, "owner_nodes", holder->nodes);
+	json_int(json, "remaining_ms", holder->remaining_ms);
+}
+
+static void node_json(struct json *json, const struct survey_node *node, bool named)
+{
+	json_open(json, NULL, '{');
+	json_string(json, "address", node->address);
+	json_string(json, "state", survey_state(node));
+	json_bool(json, "can_vote", survey_can_vote(node));
+	json_string(json, "role", node->role);
+	json_string(json, "product", node->product);
+	json_string(json, "version", node->version);
+	json_uint(json, "rtt_us", node->rtt_us);
+	json_uint(json, "guard_ms", node->guard_ms);
+	json_uint(json, "early_ms", node->early_ms);
+	json_bool(json, "durable", node->durable);
+	json_string(json, "mode", node->mode);
+	json_string(json, "eviction", node->eviction);
+	json_int(json, "clock_ahead_ms", node->clock_ahead_ms);
+	json_string(json, "error", node->error);
+	json_string(json, "lacks", node->lacks);
+	if (named) {
+		json_bool(json, "answered", node->answered);
+		json_bool(json, "held", node->held);
+		json_string(json, "owner", node->held ? node->owner_shown : NULL);
+		json_int(json, "remaining_ms", node->held ? node->remaining_ms : -1);
+		json_int(json, "in_line", node->in_line);
+	}
+	json_close(json, '{');
+}
+
+static const char *address_of(const void *data, size_t node)
+{
+	const struct survey *survey = data;
+	return survey->nodes[node].address;
+}
+
+static void print_json(const struct view *view, int code)
+{
+	const struct survey *survey = &view->survey;
+	const char *name = view->name;
+	struct json json;
+	json_begin(&json, stdout);
+	json_string(&json, "event", "status");
+	json_string(&json, "status",
+		    redlock_status_name(code == CODE_OK	    ? REDLOCK_OK
+					: code == CODE_HELD ? REDLOCK_EHELD
+							    : REDLOCK_ENOQUORUM));
+	json_int(&json, "exit", code);
+	json_uint(&json, "quorum", survey->quorum);
+	lists_json(&json, &survey->lists, address_of, survey);
+	json_uint(&json, "voters", lists_size(survey_voters(survey)));
+	if (name != NULL) {
+		holder_json(&json, &view->holder, name);
+		clients_json(&json, &view->clients);
+		json_string(&json, "waiting", in_line(view) < 0 ? "pauses" : "line");
+		json_int(&json, "in_line", in_line(view));
+	}
+	json_open(&json, "nodes", '[');
+	for (size_t i = 0; i < survey->node_count; i++) {
+		node_json(&json, &survey->nodes[i], name != NULL);
+	}
+	json_close(&json, '[');
+	warnings_json(&json, view);
+	json_end(&json);
+}
+
+/* Ask the nodes. Returns the exit code. */
+static int look_at(struct view *view, const struct args *args, struct session *session,
+		   const char *name)
+{
+	view->name = name;
+	view->clients = (struct clients){0};
+	survey_take(&view->survey, session, name);
+	if (view->survey.status == REDLOCK_EINVAL) {
+		return out_usage("status", "NAME: longer than 64 KiB");
+	}
+	if (name != NULL && view->survey.status == 0 &&
+	    (!args->manner.quiet || args->permits > 0)) {
+		clients_take(&view->clients, session, name);
+	}
+	if (view->survey.status != 0) {
+		out_note(name, "%s", redlock_strerror(view->survey.status));
+		return CODE_SYSTEM;
+	}
+	holder_find(&view->holder, &view->survey);
+	holder_count(&view->holder, &view->clients, args->permits);
+	if (view->holder.state == HOLDER_FREE && args->permits > 0 &&
+	    !survey_has_free_permit(session, name, args->permits)) {
+		holder_doubt_permits(&view->holder, &view->survey);
+	}
+	if (!survey_has_quorum(&view->survey)) {
+		return CODE_NO_QUORUM;
+	}
+	return args->free && name != NULL ? holder_code(&view->holder) : CODE_OK;
+}
+
+static bool goes_on(int code)
+{
+	return code == CODE_OK || code == CODE_NO_QUORUM || code == CODE_HELD;
+}
+
+/* Names of one lock have one lease. @leases: of the names so far. */
+static void find_partner(struct view *view, char *const *names, uint32_t *leases, int at)
+{
+	const struct clients *clients = &view->clients;
+	view->partner = NULL;
+	if (clients->listed == 0 || clients->at[0].role != REDLOCK_ROLE_HOLDER) {
+		return;
+	}
+	leases[at] = clients->at[0].lease;
+	for (int i = 0; i < at && view->partner == NULL; i++) {
+		view->partner = leases[i] == leases[at] ? names[i] : NULL;
+	}
+}
+
+/* The worse of the exit codes for two names. */
+static int worse(int code, int other)
+{
+	return !goes_on(other) || other == CODE_NO_QUORUM || code == CODE_OK ? other : code;
+}
+
+/* The nodes once, then each name. With --json, an object for each name. */
+static int print_all(const struct args *args, struct session *session, struct view *view,
+		     uint32_t *leases)
+{
+	int names = args->operand_count;
+	bool text = !args->manner.json && !args->manner.quiet;
+	struct survey nodes;
+	int code = look_at(view, args, session, names == 1 ? args->operands[0] : NULL);
+	nodes = view->survey;
+	if (text && goes_on(code)) {
+		if (args->watch) {
+			watch_turn_page();
+		}
+		print_nodes(&nodes, names == 1);
+	} else if (args->manner.json && goes_on(code)) {
+		clocks_compare(&view->clocks, args, &nodes);
+	}
+	for (int i = 0; i < names && goes_on(code); i++) {
+		if (names > 1) {
+			code = worse(code, look_at(view, args, session, args->operands[i]));
+		}
+		find_partner(view, args->operands, leases, i);
+		if (text && goes_on(code)) {
+			print_name(view);
+		} else if (args->manner.json && goes_on(code)) {
+			print_json(view, code);
+		}
+	}
+	if (names == 0 && args->manner.json && goes_on(code)) {
+		print_json(view, code);
+	}
+	if (text && goes_on(code)) {
+		print_votes(&nodes);
+		fflush(stdout); /* Show this much before the clocks are compared. */
+		clocks_compare(&view->clocks, args, &nodes);
+		print_warnings(&nodes, &view->clocks);
+	}
+	return code;
+}
+
+static int look(const struct args *args, struct session *session)
+{
+	struct view *view = calloc(1, sizeof *view);
+	uint32_t *leases = calloc((size_t)args->operand_count + 1, sizeof *leases);
+	int code = CODE_SYSTEM;
+	if (view == NULL || leases == NULL) {
+		out_note(NULL, "out of memory");
+	} else {
+		code = print_all(args, session, view, leases);
+	}
+	free(view);
+	free(leases);
+	return out_flush() || code != CODE_OK ? code : CODE_OUTPUT;
+}
+
+static int keep_looking(const struct args *args, struct session *session, struct watch *watch)
+{
+	int code = watch_open(watch, session);
+	if (code == 0) {
+		do {
+			code = look(args, session);
+		} while (goes_on(code) && watch_wait(watch));
+	}
+	watch_close(watch);
+	return code;
+}
+
+int verb_status(struct args *args)
+{
+	struct session session;
+	struct watch watch; /* Its handles are closed with the session. */
+	int code = args_find_nodes(args);
+	if (code == 0) {
+		out_detail(NULL, "the nodes are from %s", settings_nodes_from(args));
+		code = session_open(&session, args);
+	}
+	if (code != 0) {
+		return code;
+	}
+	code = args->watch ? keep_looking(args, &session, &watch) : look(args, &session);
+	session_close(&session);
+	return code;
+}

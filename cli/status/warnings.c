@@ -1,0 +1,304 @@
+/* warnings.c - what is wrong with nodes that are up, as far as it can be seen from here.
+ *
+ * The table already shows nodes that are down or cannot vote. The warnings are about nodes that
+ * look healthy and are not, and about what could not be checked. */
+#include "warnings.h"
+
+#include "../output/step.h"
+
+#include <inttypes.h>
+#include <stdarg.h>
+#include <stdio.h>
+#include <string.h>
+#include <time.h>
+
+/* Clocks that are this far apart are not synchronized. A slow login causes a smaller error. */
+#define CLOCK_FAR_MS 2000
+
+static void add(struct warnings *warnings, const char *address, const char *format, ...)
+	OUT_FORMAT(3, 4);
+
+static void add(struct warnings *warnings, const char *address, const char *format, ...)
+{
+	va_list list;
+	if (warnings->count == WARNINGS_MAX) {
+		return;
+	}
+	struct warning *warning = &warnings->at[warnings->count++];
+	warning->address = address;
+	va_start(list, format);
+	vsnprintf(warning->text, sizeof warning->text, format, list);
+	va_end(list);
+}
+
+/* @which: in front of "nodes", if there are two lists. */
+static void look_at_number(struct warnings *warnings, const struct redlock_list *list,
+			   const char *which)
+{
+	size_t count = list->node_count;
+	size_t spare = count - list->quorum;
+	if (count <= 2) {
+		add(warnings, "",
+		    "%s %snode%s: no client gets a lock while %s is down; use three or five nodes",
+		    count == 1 ? "one" : "two", which, count == 1 ? "" : "s",
+		    count == 1 ? "it" : "either");
+	} else if (count % 2 == 0) {
+		add(warnings, "",
+		    "%zu %snodes can do without %zu of them, no more than %zu could: use an odd "
+		    "number",
+		    count, which, spare, count - 1);
+	}
+}
+
+static void look_at_numbers(struct warnings *warnings, const struct lists *lists)
+{
+	for (size_t i = 0; i < lists->count; i++) {
+		const char *which = i == 0 ? "old " : "new ";
+		look_at_number(warnings, &lists->at[i], lists->count > 1 ? which : "");
+	}
+}
+
+static bool tells_time(const struct survey_node *node)
+{
+	return survey_is_connected(node) && !(node->unseen & REDLOCK_UNSEEN_CLOCK);
+}
+
+/* How far ahead the median clock is. Of two clocks, there is no telling which one is wrong. */
+static int64_t middle_clock_ms(const struct survey *survey)
+{
+	int64_t clocks[REDLOCK_NODES_MAX];
+	size_t count = 0;
+	for (size_t i = 0; i < survey->node_count; i++) {
+		int64_t ms = survey->nodes[i].clock_ahead_ms;
+		if (!tells_time(&survey->nodes[i])) {
+			continue;
+		}
+		size_t at = count++;
+		for (; at > 0 && clocks[at - 1] > ms; at--) {
+			clocks[at] = clocks[at - 1];
+		}
+		clocks[at] = ms;
+	}
+	return count == 0 ? 0 : clocks[(count - 1) / 2];
+}
+
+static bool is_far(int64_t ms)
+{
+	return ms >= CLOCK_FAR_MS || ms <= -CLOCK_FAR_MS;
+}
+
+/* The restart guard ends at a time on the node's clock. If that clock is corrected while the server
+ * runs, it may jump past that time, and the node votes although it may have lost leases. After a
+ * power failure all nodes may be behind alike, so a node that is in its guard is compared with
+ * this machine, too. */
+static void look_at_clock(struct warnings *warnings, const struct survey *survey,
+			  const struct survey_node *node)
+{
+	int64_t off_ms = tells_time(node) ? node->clock_ahead_ms - middle_clock_ms(survey) : 0;
+	const char *whose = "the others'";
+	bool guarded = node->guard_ms > 0 || node->early_ms > 0;
+	if (guarded && tells_time(node) && !is_far(off_ms)) {
+		off_ms = node->clock_ahead_ms;
+		whose = "this machine's";
+	}
+	if (!is_far(off_ms)) {
+		return;
+	}
+	add(warnings, node->address, "its clock is %.0f s %s %s: %s",
+	    (double)(off_ms < 0 ? -off_ms : off_ms) / 1000, off_ms < 0 ? "behind" : "ahead of",
+	    whose,
+	    guarded ? "stop the server, set the clock, then start it; if the clock is set while it "
+		      "runs, the node may vote too early, and two clients may hold one lock"
+		    : "let chrony slew it, with 'maxslewrate 5000'; a step ends leases early, or "
+		      "late");
+}
+
+static void look_at_rate(struct warnings *warnings, const struct survey_node *node, double faster)
+{
+	if (faster != 0) {
+		add(warnings, node->address,
+		    "its clock runs %.0f %% %s than this machine's, and leases allow for 1 %%, so "
+		    "two clients may hold one lock: correct clocks more slowly, as with chrony's "
+		    "'maxslewrate 5000'",
+		    faster < 0 ? -faster : faster, faster < 0 ? "slower" : "faster");
+	}
+}
+
+static void look_at_guard(struct warnings *warnings, const struct survey_node *node)
+{
+	if (node->guard_ms == 0 || node->state == REDLOCK_NODE_BARRED) {
+		return;
+	}
+	char when[32] = "?";
+	time_t until = time(NULL) + (time_t)((node->guard_ms + 999) / 1000);
+	struct tm parts;
+	if (localtime_r(&until, &parts) != NULL) {
+		strftime(when, sizeof when, "%H:%M:%S", &parts);
+	}
+	/* admit has to know the server process. */
+	add(warnings, node->address,
+	    "does not vote until %s (%.1f s): it may have been restarted and have forgotten locks. "
+	    "Wait%s",
+	    when, (double)node->guard_ms / 1000,
+	    node->unseen & REDLOCK_UNSEEN_PROCESS
+		    ? " until then"
+		    : "; or, if no lock was ever acquired with this list of nodes, run "
+		      "'redlock admit' once, with the same options");
+}
+
+static void look_at_refusal(struct warnings *warnings, const struct survey_node *node)
+{
+	char why[500];
+	if (node->state == REDLOCK_NODE_UP && node->guard_ms == 0 && !survey_can_vote(node)) {
+		step_append(node->error, why, sizeof why);
+		add(warnings, node->address, "is connected, but grants no lock: %s", why);
+	}
+}
+
+static void look_at_role(struct warnings *warnings, const struct survey *survey,
+			 const struct survey_node *node)
+{
+	if (strcmp(node->role, "replica") == 0) {
+		add(warnings, node->address,
+		    "is a replica, which never votes: list a master instead");
+	} else if (node->role[0] != '\0' && strcmp(node->role, "master") != 0) {
+		add(warnings, node->address,
+		    "has the role '%s', and only masters vote: list a master that shares no data "
+		    "with other servers instead",
+		    node->role);
+	}
+	if (node->same_as > 0 && node->same_as <= survey->node_count) {
+		add(warnings, node->address,
+		    "is the same server as %s, and has no vote of its own: list each server once",
+		    survey->nodes[node->same_as - 1].address);
+	}
+}
+
+static bool is_sentinel(const struct survey_node *node)
+{
+	return strcmp(node->mode, "sentinel") == 0;
+}
+
+/* A cluster node without slots fails the login, but has reported its mode by then. */
+static void look_at_mode(struct warnings *warnings, const struct survey_node *node)
+{
+	const char *step = redlock_next_step(node->error);
+	if (is_sentinel(node) && step != NULL) {
+		add(warnings, node->address, "%s: %s", node->error, step);
+	}
+	if (strcmp(node->mode, "cluster") == 0) {
+		add(warnings, node->address,
+		    "runs in cluster mode, where a whole cluster counts as one server: list only "
+		    "one of its shards, with a hash tag as in --key-format '{redlock}%%s', or use "
+		    "masters that share nothing (cluster-enabled no)");
+	}
+}
+
+static bool starts_with(const char *text, const char *start)
+{
+	return strncmp(text, start, strlen(start)) == 0;
+}
+
+/* A hosted service may remove a command, or part of its reply, for all users. Then no right is
+ * missing. */
+static bool lacks(const struct survey_node *node, const char *right)
+{
+	return strstr(node->lacks, right) != NULL;
+}
+
+static bool has_no_config(const struct survey_node *node)
+{
+	return (node->unseen & REDLOCK_UNSEEN_DISK) && !lacks(node, "+config");
+}
+
+static void look_at_eviction(struct warnings *warnings, const struct survey_node *node)
+{
+	/* Locks have an expiry, so the volatile-* policies may evict them, too. */
+	if (starts_with(node->eviction, "allkeys-") || starts_with(node->eviction, "volatile-")) {
+		add(warnings, node->address, "maxmemory-policy %s may delete locks: %s",
+		    node->eviction,
+		    has_no_config(node) ? "choose noeviction in the settings of that service"
+					: "CONFIG SET maxmemory-policy noeviction");
+	}
+}
+
+static void look_at_info(struct warnings *warnings, const struct survey_node *node)
+{
+	bool process = node->unseen & REDLOCK_UNSEEN_PROCESS;
+	bool eviction = node->unseen & REDLOCK_UNSEEN_EVICTION;
+	if ((process || eviction) && lacks(node, "+info")) {
+		add(warnings, node->address, "cannot see whether it %s%s%s: allow its user +info",
+		    process ? "came back from an old copy, or is listed twice" : "",
+		    process && eviction ? ", or " : "", eviction ? "may delete locks" : "");
+		return;
+	}
+	if (process) {
+		add(warnings, node->address,
+		    "its INFO has no run_id, so clients cannot see a failover, or that it is "
+		    "listed "
+		    "twice, and they see a restart from an old copy only if INFO has "
+		    "uptime_in_seconds. If they miss one of these, two clients may hold one lock: "
+		    "list it once, and let no other server take over its address");
+	}
+	if (eviction) {
+		add(warnings, node->address,
+		    "cannot see whether it may delete locks: make sure that its maxmemory-policy "
+		    "is "
+		    "noeviction");
+	}
+}
+
+static void look_at_rights(struct warnings *warnings, const struct survey_node *node)
+{
+	if (has_no_config(node)) {
+		add(warnings, node->address,
+		    "has no CONFIG command, so clients cannot see whether it writes every change "
+		    "to disk: to be safe, it does not vote for a while after a restart");
+	} else if (node->unseen & REDLOCK_UNSEEN_DISK) {
+		add(warnings, node->address,
+		    "cannot see whether it writes every change to disk, so it does not vote for a "
+		    "while after a restart: allow its user +config|get");
+	}
+	if ((node->unseen & REDLOCK_UNSEEN_CLOCK) && node->state != REDLOCK_NODE_BARRED) {
+		add(warnings, node->address,
+		    "cannot see its clock: allow its user +time and +eval");
+	}
+}
+
+static void look_at_others(struct warnings *warnings, const struct survey *survey)
+{
+	for (const char *line = survey->mismatch; *line != '\0';) {
+		size_t length = strcspn(line, "\n");
+		add(warnings, "", "%.*s", (int)length, line);
+		line += length + (line[length] != '\0');
+	}
+}
+
+void warnings_find(struct warnings *warnings, const struct survey *survey,
+		   const struct clocks *clocks)
+{
+	warnings->count = 0;
+	struct lists lists = lists_after_guard(&survey->lists);
+	look_at_numbers(warnings, &lists);
+	look_at_others(warnings, survey);
+	if (survey->exposed != NULL) {
+		add(warnings, "",
+		    "%s: every user of this machine may read this password: chmod 600",
+		    survey->exposed);
+	}
+	for (size_t i = 0; i < survey->node_count; i++) {
+		const struct survey_node *node = &survey->nodes[i];
+		look_at_mode(warnings, node);
+		if (!survey_is_connected(node) || is_sentinel(node)) {
+			continue;
+		}
+		look_at_role(warnings, survey, node);
+		look_at_guard(warnings, node);
+		look_at_refusal(warnings, node);
+		look_at_eviction(warnings, node);
+		look_at_clock(warnings, survey, node);
+		look_at_rate(warnings, node, clocks->faster[i]);
+		look_at_info(warnings, node);
+		look_at_rights(warnings, node);
+	}
+}

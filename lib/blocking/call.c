@@ -1,0 +1,293 @@
+/* call.c - hand calls to the thread of a client, and keep the client for as long.
+ *
+ *   any thread:  call on its stack --> list, wake the loop --> sleep until it is done
+ *   its thread:  list --> run each --> callback of the library: done, wake the sleeper
+ *
+ * All of the library but the two questions that any thread may ask happens on
+ * the client's thread, so there is one lock here and none elsewhere. */
+#include <stdlib.h>
+
+#include "blocking_parts.h"
+
+/* At most this many calls with can_wait pile up before the client's thread is woken. */
+#define WAITING_MAX 64
+
+bool rlk_blocking_is_inside(const struct redlock_blocking *client)
+{
+	return !client->over && pthread_equal(pthread_self(), client->thread) != 0;
+}
+
+bool rlk_blocking_is_forked(const struct redlock_blocking *client)
+{
+	return rlk_is_forked(&client->process);
+}
+
+bool rlk_blocking_has_allocator(const struct redlock_blocking *client)
+{
+	return client->has_allocator;
+}
+
+struct redlock_client *rlk_blocking_client(struct redlock_blocking *client)
+{
+	return client->client;
+}
+
+/* ---- Calls ----------------------------------------------------------------------------------- */
+
+/* With the guard. */
+static void append(struct redlock_blocking *client, struct rlk_call *call)
+{
+	call->next = NULL;
+	call->at = client->last;
+	call->batch = client->batch;
+	*client->last = call;
+	client->last = &call->next;
+}
+
+void rlk_calls_put(struct redlock_blocking *client, struct rlk_call *call)
+{
+	append(client, call);
+	if (!client->deaf) {
+		uv_async_send(&client->wake);
+	}
+}
+
+struct rlk_call *rlk_calls_take(struct redlock_blocking *client)
+{
+	struct rlk_call *calls = client->first;
+
+	client->first = NULL;
+	client->last = &client->first;
+	client->batch++;
+	client->waiting = 0;
+	return calls;
+}
+
+/* With the guard. Returns false if it was taken, or never put. */
+static bool withdraw(struct redlock_blocking *client, struct rlk_call *call)
+{
+	if (call->batch != client->batch) {
+		return false;
+	}
+	*call->at = call->next;
+	if (call->next != NULL) {
+		call->next->at = call->at;
+	} else {
+		client->last = call->at;
+	}
+	return true;
+}
+
+/* With the guard. The client stays until this thread is through with it, even if another one has
+ * closed it meanwhile. */
+static void wait_for(struct redlock_blocking *client, struct rlk_call *call)
+{
+	pthread_cond_t over;
+
+	client->users++;
+	pthread_cond_init(&over, NULL);
+	call->over = &over;
+	rlk_calls_put(client, call);
+	while (!call->done) {
+		pthread_cond_wait(&over, &client->guard);
+	}
+	pthread_cond_destroy(&over);
+}
+
+int rlk_call(struct redlock_blocking *client, struct rlk_call *call, void (*run)(struct rlk_call *))
+{
+	bool waits;
+	int cancelling;
+
+	if (rlk_blocking_is_forked(client)) {
+		return REDLOCK_EFORKED;
+	}
+	if (rlk_blocking_is_inside(client)) {
+		return REDLOCK_EBUSY; /* It would wait for itself. */
+	}
+	call->run = run;
+	call->on_done = NULL;
+	call->client = client;
+	call->done = false;
+	call->status = REDLOCK_ECLOSED;
+	/* A thread that ended here would leave the guard locked, and a call on no stack. */
+	pthread_setcancelstate(PTHREAD_CANCEL_DISABLE, &cancelling);
+	pthread_mutex_lock(&client->guard);
+	waits = !client->over;
+	if (waits) {
+		wait_for(client, call);
+	}
+	pthread_mutex_unlock(&client->guard);
+	if (waits) {
+		rlk_blocking_drop(client);
+	}
+	pthread_setcancelstate(cancelling, NULL);
+	return call->status;
+}
+
+int rlk_call_start(struct redlock_blocking *client, struct rlk_call *call,
+		   void (*run)(struct rlk_call *), void (*on_done)(struct rlk_call *))
+{
+	int cancelling;
+	bool over;
+
+	if (rlk_blocking_is_forked(client)) {
+		return REDLOCK_EFORKED;
+	}
+	call->run = run;
+	call->on_done = on_done;
+	call->client = client;
+	pthread_setcancelstate(PTHREAD_CANCEL_DISABLE, &cancelling);
+	pthread_mutex_lock(&client->guard);
+	over = client->over;
+	if (!over && call->can_wait && client->waiting < WAITING_MAX) {
+		client->waiting++;
+		append(client, call);
+	} else if (!over) {
+		rlk_calls_put(client, call);
+	}
+	pthread_mutex_unlock(&client->guard);
+	pthread_setcancelstate(cancelling, NULL);
+	return over ? REDLOCK_ECLOSED : 0;
+}
+
+int rlk_call_start_kept(struct redlock_blocking *client, struct rlk_call *call,
+			void (*run)(struct rlk_call *), void (*on_done)(struct rlk_call *))
+{
+	int status;
+
+	if (rlk_blocking_is_forked(client)) {
+		return REDLOCK_EFORKED; /* Where its guard may be locked for ever. */
+	}
+	rlk_blocking_keep(client);
+	status = rlk_call_start(client, call, run, on_done);
+	if (status != 0) {
+		rlk_blocking_drop(client);
+	}
+	return status;
+}
+
+int rlk_call_here(struct redlock_blocking *client, int (*make)(void *data), void *data,
+		  struct rlk_call *enter)
+{
+	int status, cancelling;
+
+	if (rlk_blocking_is_forked(client)) {
+		return REDLOCK_EFORKED;
+	}
+	if (rlk_blocking_is_inside(client)) {
+		return REDLOCK_EBUSY;
+	}
+	pthread_setcancelstate(PTHREAD_CANCEL_DISABLE, &cancelling);
+	pthread_mutex_lock(&client->guard);
+	status = client->closing ? REDLOCK_ECLOSED : make(data);
+	if (status == 0) {
+		client->users++;
+		append(client, enter); /* Ahead of the call that closes the client. */
+	}
+	pthread_mutex_unlock(&client->guard);
+	pthread_setcancelstate(cancelling, NULL);
+	return status;
+}
+
+bool rlk_call_undo(struct redlock_blocking *client, void (*undo)(void *data), void *data,
+		   struct rlk_call *enter)
+{
+	bool undone;
+
+	pthread_mutex_lock(&client->guard);
+	undone = withdraw(client, enter);
+	if (undone) {
+		undo(data); /* The client is not closed meanwhile: that would be a later call. */
+	}
+	pthread_mutex_unlock(&client->guard);
+	if (undone) {
+		rlk_blocking_drop(client);
+	}
+	return undone;
+}
+
+void rlk_call_done(struct rlk_call *call, int status)
+{
+	struct redlock_blocking *client = call->client;
+
+	if (call->on_done != NULL) {
+		call->status = status;
+		call->on_done(call);
+		return;
+	}
+	pthread_mutex_lock(&client->guard);
+	call->status = status;
+	call->done = true;
+	pthread_cond_signal(call->over); /* @call may be gone after the unlock. */
+	pthread_mutex_unlock(&client->guard);
+}
+
+void rlk_calls_run_all(struct rlk_call *calls)
+{
+	struct rlk_call *call, *next;
+
+	for (call = calls; call != NULL; call = next) {
+		next = call->next;
+		call->run(call);
+	}
+}
+
+void rlk_calls_run(uv_async_t *wake)
+{
+	struct redlock_blocking *client = wake->data;
+	struct rlk_call *calls;
+
+	pthread_mutex_lock(&client->guard);
+	calls = rlk_calls_take(client);
+	pthread_mutex_unlock(&client->guard);
+	rlk_calls_run_all(calls);
+}
+
+/* ---- References to the client ---------------------------------------------------------------- */
+
+void rlk_blocking_keep(struct redlock_blocking *client)
+{
+	pthread_mutex_lock(&client->guard);
+	client->users++;
+	pthread_mutex_unlock(&client->guard);
+}
+
+void rlk_blocking_leave(struct redlock_blocking *client)
+{
+	pthread_mutex_lock(&client->guard);
+	client->leaving++;
+	pthread_mutex_unlock(&client->guard);
+}
+
+static void drop(struct redlock_blocking *client, bool left)
+{
+	bool last;
+
+	pthread_mutex_lock(&client->guard);
+	client->leaving -= left;
+	last = --client->users == 0;
+	pthread_mutex_unlock(&client->guard);
+	if (last) {
+		rlk_process_forget(&client->process);
+		pthread_mutex_destroy(&client->guard);
+		free(client);
+	}
+}
+
+void rlk_blocking_drop(struct redlock_blocking *client)
+{
+	drop(client, false);
+}
+
+void rlk_blocking_drop_left(struct redlock_blocking *client)
+{
+	drop(client, true);
+}
+
+void rlk_blocking_alone(struct redlock_blocking *client, void (*act)(void *), void *data)
+{
+	pthread_mutex_lock(&client->guard);
+	act(data);
+	pthread_mutex_unlock(&client->guard);
+}

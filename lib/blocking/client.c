@@ -1,0 +1,199 @@
+/* client.c - a client with a thread of its own: how it is opened, lives and is closed. */
+#include "blocking_parts.h"
+
+#include <assert.h>
+#include <stdlib.h>
+#include <string.h>
+
+#include "../client/client.h"
+#include "../system/thread.h"
+#include "mutex.h"
+
+static void *live(void *data)
+{
+	struct redlock_blocking *client = data;
+	struct rlk_call *call, *next;
+	bool unused;
+
+	pthread_mutex_lock(&client->guard); /* Wait until client->thread is set. */
+	pthread_mutex_unlock(&client->guard);
+	uv_run(&client->loop, UV_RUN_DEFAULT);
+	uv_loop_close(&client->loop);
+	pthread_mutex_lock(&client->guard);
+	client->over = true;
+	unused = client->unused;
+	call = rlk_calls_take(client);
+	pthread_mutex_unlock(&client->guard);
+	for (; call != NULL; call = next) {
+		next = call->next;
+		rlk_call_done(call, REDLOCK_ECLOSED);
+	}
+	if (unused) {
+		rlk_blocking_drop(client); /* No other thread knows it. */
+	}
+	return NULL;
+}
+
+static int start_thread(struct redlock_blocking *client, struct redlock_error *error)
+{
+	int failed;
+
+	pthread_mutex_lock(&client->guard);
+	failed = rlk_thread_start(&client->thread, 0, live, client);
+	pthread_mutex_unlock(&client->guard);
+	return failed == 0 ? 0
+			   : rlk_error(error, REDLOCK_ENOMEM, "cannot start a thread: %s",
+				       strerror(failed));
+}
+
+static void on_gone(struct redlock_client *gone, int status, const void *unused, void *data)
+{
+	struct redlock_blocking *client = data;
+
+	(void)gone, (void)status, (void)unused;
+	pthread_mutex_lock(&client->guard);
+	client->deaf = true;
+	pthread_mutex_unlock(&client->guard);
+	uv_close((uv_handle_t *)&client->wake, NULL);
+}
+
+static void close_itself(struct rlk_call *call)
+{
+	rlk_mutexes_leave_unreported(call->client->client);
+	redlock_client_close(call->client->client, on_gone, call->client);
+}
+
+static void close_it(struct rlk_call *call)
+{
+	close_itself(call);
+	rlk_call_done(call, 0);
+}
+
+/* What was opened without a thread is closed without one. */
+static void undo(struct redlock_blocking *client)
+{
+	if (client->client != NULL) {
+		redlock_client_close(client->client, on_gone, client);
+	} else {
+		uv_close((uv_handle_t *)&client->wake, NULL);
+	}
+	uv_run(&client->loop, UV_RUN_DEFAULT);
+	uv_loop_close(&client->loop);
+}
+
+static int start(struct redlock_blocking *client, const char *const *urls, size_t url_count,
+		 const struct redlock_options *options, struct redlock_error *error)
+{
+	int status = rlk_loop_open(&client->loop, &client->wake, rlk_calls_run, error);
+
+	if (status != 0) {
+		return status;
+	}
+	client->wake.data = client;
+	status =
+		redlock_client_new(&client->client, &client->loop, urls, url_count, options, error);
+	if (status == 0) {
+		client->has_allocator =
+			client->client->allocator.calloc != rlk_libc_allocator.calloc;
+		status = start_thread(client, error);
+	}
+	if (status != 0) {
+		undo(client);
+	}
+	return status;
+}
+
+static void tell(struct redlock_error *error, int status)
+{
+	if (error != NULL) {
+		error->status = status;
+		strcpy(error->text, redlock_strerror(status));
+	}
+}
+
+int redlock_blocking_open(struct redlock_blocking **out, const char *const *urls, size_t url_count,
+			  const struct redlock_options *options, struct redlock_error *error)
+{
+	struct redlock_blocking *client;
+	int status;
+
+	if (out == NULL) {
+		tell(error, REDLOCK_EINVAL);
+		return REDLOCK_EINVAL;
+	}
+	client = calloc(1, sizeof *client);
+	if (client == NULL || pthread_mutex_init(&client->guard, NULL) != 0) {
+		free(client);
+		tell(error, REDLOCK_ENOMEM);
+		return REDLOCK_ENOMEM;
+	}
+	tell(error, REDLOCK_ENOMEM); /* redlock_client_new() has better words for its own. */
+	client->last = &client->first;
+	client->batch = 1;
+	client->users = 1;
+	rlk_process_note(&client->process);
+	status = start(client, urls, url_count, options, error);
+	if (status != 0) {
+		rlk_blocking_drop(client);
+		return status;
+	}
+	*out = client;
+	return 0;
+}
+
+int redlock_blocking_close(struct redlock_blocking *client)
+{
+	struct rlk_call call;
+	int status, cancelling;
+	bool late;
+
+	if (client == NULL) {
+		return 0;
+	}
+	assert(!client->closed && "this client was closed before");
+	if (rlk_blocking_is_forked(client)) {
+		return REDLOCK_EFORKED;
+	}
+	pthread_mutex_lock(&client->guard);
+	late = client->closing;
+	client->closing = client->closing || !rlk_blocking_is_inside(client);
+	pthread_mutex_unlock(&client->guard);
+	if (late) {
+		return REDLOCK_ECLOSED;
+	}
+	status = rlk_call(client, &call, close_it);
+	if (status == 0) {
+		pthread_setcancelstate(PTHREAD_CANCEL_DISABLE, &cancelling);
+		pthread_join(client->thread, NULL);
+		client->closed = true;
+		rlk_blocking_drop(client);
+		pthread_setcancelstate(cancelling, NULL);
+	}
+	return status;
+}
+
+int redlock_blocking_close_unused(struct redlock_blocking *client)
+{
+	int status = 0;
+
+	if (client == NULL) {
+		return 0;
+	}
+	if (rlk_blocking_is_forked(client)) {
+		return REDLOCK_EFORKED;
+	}
+	pthread_mutex_lock(&client->guard);
+	if (client->closing) {
+		status = REDLOCK_ECLOSED;
+	} else if (client->users - client->leaving > 1) { /* One is the program. */
+		status = REDLOCK_EBUSY;
+	} else {
+		client->closing = client->unused = true;
+		client->last_call.run = close_itself;
+		client->last_call.client = client;
+		pthread_detach(client->thread);
+		rlk_calls_put(client, &client->last_call);
+	}
+	pthread_mutex_unlock(&client->guard);
+	return status;
+}

@@ -1,0 +1,247 @@
+/* completions.c - operations that are over, for a program that waits for many at once.
+ *
+ * The file is readable for as long as there is something to take: it is written to for the first
+ * entry, and read when the last one is taken. */
+#include "completions.h"
+
+#include <pthread.h>
+#include <stdlib.h>
+#include <string.h>
+#include <unistd.h>
+#include <uv.h>
+#if defined __linux__ && !defined RLK_PORTABLE
+#include <sys/eventfd.h>
+#define HAVE_EVENTFD
+#endif
+
+#include "../client/client.h"
+#include "../redis/forked.h"
+#include "../text/secret.h"
+
+struct redlock_completions {
+	pthread_mutex_t guard;
+	struct rlk_entry *first, **last;
+	int files[2];	/* To read, and to write: one and the same with eventfd(). */
+	unsigned users; /* The program, and each operation under way. */
+	struct rlk_process process;
+};
+
+/* ---- The file -------------------------------------------------------------------------------- */
+
+static int open_files(int files[2])
+{
+#ifdef HAVE_EVENTFD
+	files[0] = files[1] = eventfd(0, EFD_CLOEXEC | EFD_NONBLOCK);
+	return files[0] < 0 ? -1 : 0;
+#else
+	return uv_pipe(files, UV_NONBLOCK_PIPE, UV_NONBLOCK_PIPE);
+#endif
+}
+
+static void close_files(const int files[2])
+{
+	close(files[0]);
+	if (files[1] != files[0]) {
+		close(files[1]);
+	}
+}
+
+/* It holds one write at most, and that fits in. */
+static void set_readable(const struct redlock_completions *completions, bool readable)
+{
+	uint64_t one = 1;
+	ssize_t done = readable ? write(completions->files[1], &one, sizeof one)
+				: read(completions->files[0], &one, sizeof one);
+
+	(void)done;
+}
+
+/* ---- Entries --------------------------------------------------------------------------------- */
+
+/* Reading and writing are points where a thread may be cancelled: not with the guard. */
+static int enter(struct redlock_completions *completions)
+{
+	int cancelling;
+
+	pthread_setcancelstate(PTHREAD_CANCEL_DISABLE, &cancelling);
+	pthread_mutex_lock(&completions->guard);
+	return cancelling;
+}
+
+static void leave(struct redlock_completions *completions, int cancelling)
+{
+	pthread_mutex_unlock(&completions->guard);
+	pthread_setcancelstate(cancelling, NULL);
+}
+
+static void free_entry(struct rlk_entry *entry)
+{
+	if (entry->on_end != NULL) {
+		entry->on_end(entry, false);
+	}
+	rlk_wipe(&entry->over.holder, sizeof entry->over.holder);
+	free(entry);
+}
+
+static void drop(struct redlock_completions *completions)
+{
+	int cancelling = enter(completions);
+	bool last = --completions->users == 0;
+	struct rlk_entry *entry, *next;
+
+	leave(completions, cancelling);
+	if (!last) {
+		return;
+	}
+	for (entry = completions->first; entry != NULL; entry = next) {
+		next = entry->next;
+		free_entry(entry);
+	}
+	close_files(completions->files);
+	pthread_mutex_destroy(&completions->guard);
+	rlk_process_forget(&completions->process);
+	free(completions);
+}
+
+int rlk_entry_open(struct rlk_entry *entry, struct redlock_completions *completions, void *data)
+{
+	int cancelling;
+
+	entry->over.data = data;
+	if (completions == NULL) {
+		return 0;
+	}
+	if (rlk_is_forked(&completions->process)) {
+		return REDLOCK_EFORKED;
+	}
+	cancelling = enter(completions);
+	completions->users++;
+	leave(completions, cancelling);
+	entry->completions = completions;
+	return 0;
+}
+
+void rlk_entry_drop(struct rlk_entry *entry)
+{
+	struct redlock_completions *completions = entry->completions;
+
+	free_entry(entry);
+	if (completions != NULL) {
+		drop(completions);
+	}
+}
+
+void rlk_entry_done(struct rlk_entry *entry, int status)
+{
+	struct redlock_completions *completions = entry->completions;
+	int cancelling;
+
+	if (completions == NULL) {
+		free_entry(entry);
+		return;
+	}
+	/* An error without a text of its own gets that of its status. */
+	if (entry->over.error.status != status || entry->over.error.text[0] == '\0') {
+		rlk_error_of_status(&entry->over.error, status);
+	}
+	cancelling = enter(completions);
+	if (completions->first == NULL) {
+		set_readable(completions, true);
+	}
+	entry->next = NULL;
+	*completions->last = entry;
+	completions->last = &entry->next;
+	leave(completions, cancelling);
+	drop(completions);
+}
+
+void rlk_entry_done_kept(struct rlk_entry *entry, struct rlk_call *call)
+{
+	struct redlock_blocking *client = call->client;
+	int status = call->status; /* The call goes with the entry. */
+
+	rlk_blocking_leave(client); /* The program may close it as soon as it has the answer. */
+	rlk_entry_done(entry, status);
+	rlk_blocking_drop_left(client);
+}
+
+/* ---- The program's --------------------------------------------------------------------------- */
+
+int redlock_completions_new(struct redlock_completions **out)
+{
+	struct redlock_completions *completions;
+
+	if (out == NULL) {
+		return REDLOCK_EINVAL;
+	}
+	completions = calloc(1, sizeof *completions);
+	if (completions == NULL || open_files(completions->files) != 0) {
+		free(completions);
+		return REDLOCK_ENOMEM;
+	}
+	if (pthread_mutex_init(&completions->guard, NULL) != 0) {
+		close_files(completions->files);
+		free(completions);
+		return REDLOCK_ENOMEM;
+	}
+	completions->last = &completions->first;
+	completions->users = 1;
+	rlk_process_note(&completions->process);
+	*out = completions;
+	return 0;
+}
+
+int redlock_completions_fd(const struct redlock_completions *completions)
+{
+	return completions == NULL ? -1 : completions->files[0];
+}
+
+static struct rlk_entry *take(struct redlock_completions *completions)
+{
+	int cancelling = enter(completions);
+	struct rlk_entry *entry = completions->first;
+
+	if (entry != NULL) {
+		completions->first = entry->next;
+	}
+	if (entry != NULL && completions->first == NULL) {
+		completions->last = &completions->first;
+		set_readable(completions, false);
+	}
+	leave(completions, cancelling);
+	return entry;
+}
+
+bool redlock_completions_take_sized(struct redlock_completions *completions,
+				    struct redlock_completion *completion, size_t size)
+{
+	struct rlk_entry *entry;
+
+	if (completions == NULL || completion == NULL || rlk_is_forked(&completions->process)) {
+		return false;
+	}
+	entry = take(completions);
+	if (entry == NULL) {
+		return false;
+	}
+	if (entry->on_end != NULL) {
+		entry->on_end(entry, true);
+		entry->on_end = NULL;
+	}
+	memset(completion, 0, size);
+	memcpy(completion, &entry->over, size < sizeof entry->over ? size : sizeof entry->over);
+	free_entry(entry);
+	return true;
+}
+
+void redlock_completions_free(struct redlock_completions *completions)
+{
+	if (completions == NULL) {
+		return;
+	}
+	if (rlk_is_forked(&completions->process)) {
+		close_files(completions->files); /* The guard may be locked here for ever. */
+		return;
+	}
+	drop(completions);
+}

@@ -1,0 +1,318 @@
+/* client.c - wiring: nodes, links and locks on the caller's loop.
+ *
+ * One turn does all there is to do: make the callbacks that are due, send what was queued. It runs
+ * before and after the loop polls, so that whatever a phase of the loop caused leaves in one write
+ * for each node, and no callback of the user ever runs inside hiredis. */
+#include "client.h"
+
+#include <string.h>
+
+#include "nodes.h"
+#include "../config/settings_read.h"
+
+#define INCARNATION "redlock:incarnation"
+
+/* ---- Turning --------------------------------------------------------------------------------- */
+
+/* Check for a fork, and disown the client in the child. Call this after callbacks too, which may
+ * fork. */
+static bool is_forked(struct redlock_client *client)
+{
+	if (!rlk_is_forked(&client->process)) {
+		return false;
+	}
+	rlk_client_disown(client);
+	return true;
+}
+
+/* Returns whether callbacks were made. */
+static bool turn(struct redlock_client *client)
+{
+	bool told = client->quorum.watched && rlk_quorum_look(client);
+
+	told |= rlk_cluster_deliver(&client->cluster);
+	told |= client->cluster.changes != NULL && rlk_set_nodes_look(client);
+	told |= client->drains != NULL && rlk_drain_look(client);
+	if (is_forked(client)) {
+		return told; /* What is to be sent is the parent's. */
+	}
+	if (client->cluster.flushes.asked_us != RLK_NEVER) {
+		rlk_nodes_flush(&client->cluster, rlk_clock_us());
+	}
+	rlk_ios_flush(&client->links.ios);
+	if (client->closing && !client->stopped) {
+		rlk_client_close_when_ready(client);
+	}
+	return told;
+}
+
+/* While the loop sleeps, calls from other threads are refused. */
+static void fall_asleep(struct redlock_client *client)
+{
+	if (client->lets_loop_end) {
+		rlk_client_keep_loop(client, false);
+	}
+	client->thread = uv_thread_self();
+	atomic_store_explicit(&client->sleeping, true, memory_order_release);
+}
+
+static void on_prepare(uv_prepare_t *prepare)
+{
+	struct redlock_client *client = prepare->data;
+	bool told;
+
+	client->turning = true;
+	told = turn(client);
+	client->turning = false;
+	if (!client->stopped) {
+		/* After a callback, do not sleep: the program may run the loop once and wait for
+		 * just that. */
+		rlk_client_set_timer(client, told);
+		fall_asleep(client);
+	}
+}
+
+/* Deadlines come after the answers that were waiting: a loop that was kept busy for long must not
+ * take its own delay for the silence of all nodes. */
+static void on_check(uv_check_t *check)
+{
+	struct redlock_client *client = check->data;
+	uint64_t now_us;
+
+	atomic_store_explicit(&client->sleeping, false, memory_order_relaxed);
+	client->turning = true;
+	/* Deliver before an alarm begins the next round, since a report is about the last round. */
+	rlk_cluster_deliver(&client->cluster);
+	if (is_forked(client)) {
+		return;
+	}
+	now_us = rlk_clock_us();
+	/* A request that has not left must not time out. */
+	if (client->cluster.flushes.asked_us != RLK_NEVER) {
+		rlk_nodes_flush(&client->cluster, now_us);
+		rlk_ios_flush(&client->links.ios);
+	}
+	rlk_timers_run(&client->cluster.timers, now_us);
+	turn(client);
+	client->turning = false;
+	if (!client->stopped) {
+		/* A program that sleeps in a loop of its own asks uv_backend_timeout() next. */
+		rlk_client_set_timer(client, false);
+	}
+}
+
+/* ---- Opening --------------------------------------------------------------------------------- */
+
+static struct rlk_config config_of(const struct redlock_options *options)
+{
+	return (struct rlk_config){
+		.max_ttl_ms = options->max_ttl_ms,
+		.drift_ppm = options->drift_ppm,
+		.node_timeout_ms = rlk_options_node_timeout_ms(options),
+		.connect_timeout_ms = options->connect_timeout_ms,
+		.min_validity_percent = options->min_validity_percent,
+		.retry_min_ms = options->retry_min_ms,
+		.retry_max_ms = options->retry_max_ms,
+		.reconnect_min_ms = options->reconnect_min_ms,
+		.reconnect_max_ms = options->reconnect_max_ms,
+		.max_in_flight = options->max_in_flight,
+		.pace = options->max_in_flight < RLK_PACE_MOST ? options->max_in_flight
+							       : RLK_PACE_MOST,
+		.hand_max = options->hand_max,
+		.in_pauses = options->wait_in_pauses,
+		.guard = options->guard == REDLOCK_GUARD_ON || options->guard == REDLOCK_GUARD_NEW,
+		.durable = options->guard == REDLOCK_GUARD_DURABLE,
+		.may_change = options->node_may_change,
+	};
+}
+
+static bool copy_options(struct redlock_client *client)
+{
+	const char *format = client->options.key_format;
+	size_t len;
+
+	client->key_format = rlk_copy_text(client, format);
+	client->client_name = rlk_identity_write(client);
+	len = rlk_format_key(format, INCARNATION, strlen(INCARNATION), NULL);
+	client->incarnation_key = rlk_calloc(client, len + 1);
+	if (client->key_format == NULL || client->client_name == NULL ||
+	    client->incarnation_key == NULL) {
+		return false;
+	}
+	rlk_format_key(format, INCARNATION, strlen(INCARNATION), client->incarnation_key);
+	client->options.key_format = client->key_format;
+	client->options.client_name = client->client_name;
+	client->options.purpose = NULL; /* The program's text; client_name has a copy. */
+	client->options.allocator = &client->allocator;
+	return true;
+}
+
+static void open_handles(struct redlock_client *client)
+{
+	uv_prepare_init(client->loop, &client->prepare);
+	uv_check_init(client->loop, &client->check);
+	uv_timer_init(client->loop, &client->timer);
+	client->prepare.data = client->check.data = client->timer.data = client;
+	client->handles = 3;
+	client->timer_us = RLK_NEVER;
+	uv_prepare_start(&client->prepare, on_prepare);
+	uv_check_start(&client->check, on_check);
+	/* One handle keeps the loop alive for all of ours: idle.c. */
+	uv_unref((uv_handle_t *)&client->check);
+	uv_unref((uv_handle_t *)&client->timer);
+}
+
+/* Also make room for nodes that are added while the client runs. */
+static bool make_links(struct redlock_client *client, const struct rlk_given *given)
+{
+	unsigned i, room = given->count + RLK_ROOM_MORE;
+
+	client->room = room < REDLOCK_NODES_MAX ? room : REDLOCK_NODES_MAX;
+	client->link = rlk_calloc(client, client->room * sizeof *client->link);
+	for (i = 0; client->link != NULL && i < given->count; i++) {
+		client->link[i].url = given->urls[i];
+	}
+	return client->link != NULL;
+}
+
+static int set_up(struct redlock_client *client, const struct rlk_given *given,
+		  struct redlock_error *error)
+{
+	const struct rlk_ports *ports =
+		client->options.trace != NULL ? &rlk_world_traced : &rlk_world;
+	struct rlk_config config = config_of(&client->options);
+	uint64_t seed = 0, mark = 0;
+	int status;
+
+	if (!rlk_entropy(&seed, sizeof seed) || !rlk_entropy(&mark, sizeof mark)) {
+		return rlk_error(error, REDLOCK_EENTROPY, "no random bytes");
+	}
+	rlk_mark_write(client->token_head, mark);
+	if (!make_links(client, given) || !copy_options(client)) {
+		return rlk_error(error, REDLOCK_ENOMEM, "out of memory");
+	}
+	rlk_cluster_init(&client->cluster, ports, client, &config, client->nodes, given->count,
+			 seed | 1);
+	status = rlk_client_open_credentials(client, given, error);
+	if (status != 0) {
+		return status;
+	}
+	client->links = (struct rlk_links){
+		.ios = {.loop = client->loop,
+			.process = &client->process,
+			.allocator = &client->allocator,
+			.closed = rlk_client_io_closed},
+		.cluster = &client->cluster,
+		.allocator = &client->allocator,
+		.wire = {.allocator = &client->allocator},
+		.links = client->link,
+		.credentials = {.ask = client->options.credentials,
+				.data = client->options.credentials_data,
+				.client = client,
+				.allocator = &client->allocator},
+		.client_name = client->client_name,
+		.incarnation_key = client->incarnation_key,
+		.others = {.manner = client->options.mismatch, .key_format = client->key_format},
+		.admits = client->options.guard == REDLOCK_GUARD_NEW,
+		.refuses_unseen = client->options.refuse_unseen_failovers,
+	};
+	client->cluster.hears_all = client->options.mismatch == REDLOCK_MISMATCH_REFUSE;
+	rlk_nodes_open(client, given);
+	return rlk_client_open_tls(client, given, error);
+}
+
+static int read_and_set_up(struct redlock_client *client, const char *const *urls, size_t url_count,
+			   struct redlock_error *error)
+{
+	struct rlk_given *given;
+	int status = rlk_given_read(client, &given, urls, url_count, error);
+
+	if (status == 0) {
+		status = set_up(client, given, error);
+	}
+	rlk_given_free(client, given);
+	return status;
+}
+
+/* The program names no nodes: the machine's settings do. */
+static int new_by_settings(struct redlock_client **out, struct uv_loop_s *loop,
+			   const struct redlock_options *given, bool tls_option,
+			   struct redlock_error *error)
+{
+	struct redlock_settings *settings;
+	int status = rlk_settings_for(&settings, given, error);
+
+	if (status != 0) {
+		return status;
+	}
+	status = rlk_client_new(out, loop, settings->urls, settings->url_count, settings->options,
+				tls_option, error);
+	rlk_settings_place(settings, error); /* An error, or a warning. */
+	redlock_settings_free(settings);
+	return status;
+}
+
+int rlk_client_new(struct redlock_client **out, struct uv_loop_s *loop, const char *const *urls,
+		   size_t url_count, const struct redlock_options *given, bool tls_option,
+		   struct redlock_error *error)
+{
+	struct redlock_client *client;
+	const struct redlock_allocator *allocator;
+	struct redlock_options options;
+	int status;
+
+	if (out == NULL || loop == NULL) {
+		return rlk_error(error, REDLOCK_EINVAL,
+				 "expected a place for the client, and a loop");
+	}
+	if (url_count == 0) {
+		return new_by_settings(out, loop, given, tls_option, error);
+	}
+	if (urls == NULL) {
+		return rlk_error(error, REDLOCK_EINVAL, "expected 1 to %d node URLs",
+				 REDLOCK_NODES_MAX);
+	}
+	status = rlk_options_import(&options, given, error);
+	if (status != 0) {
+		return status;
+	}
+	allocator = options.allocator != NULL ? options.allocator : &rlk_libc_allocator;
+	client = allocator->calloc(1, sizeof *client, allocator->data);
+	if (client == NULL) {
+		return rlk_error(error, REDLOCK_ENOMEM, "out of memory");
+	}
+	client->allocator = *allocator;
+	client->options = options;
+	client->loop = loop;
+	client->has_tls_option = tls_option;
+	rlk_process_note(&client->process);
+	rlk_error_of_status(error, 0); /* A warning may replace the text. */
+	status = read_and_set_up(client, urls, url_count, error);
+	if (status != 0) {
+		rlk_client_destroy(client);
+		return status;
+	}
+	open_handles(client);
+	rlk_quorum_open(client);
+	rlk_cluster_start(&client->cluster);
+	rlk_client_wake(client);
+	*out = client;
+	return 0;
+}
+
+int redlock_client_new(struct redlock_client **out, struct uv_loop_s *loop, const char *const *urls,
+		       size_t url_count, const struct redlock_options *given,
+		       struct redlock_error *error)
+{
+	return rlk_client_new(out, loop, urls, url_count, given, false, error);
+}
+
+size_t redlock_client_node_count(const struct redlock_client *client)
+{
+	return client == NULL ? 0 : client->shown_count;
+}
+
+size_t redlock_client_quorum(const struct redlock_client *client)
+{
+	return client == NULL ? 0 : rlk_lists_fewest(&client->cluster.lists);
+}

@@ -1,0 +1,187 @@
+/* close.c - the way out: a handshake.
+ *
+ * Operations end, and their callbacks run; leases are released, and pending releases get at most a
+ * node timeout; connections and handles close; the close callback runs; and the memory goes with
+ * the last lock. */
+#include <assert.h>
+
+#include "client.h"
+#include "../core/validity.h"
+
+void rlk_client_destroy(struct redlock_client *client)
+{
+	size_t i;
+
+	rlk_cluster_fini(&client->cluster);
+	for (i = 0; client->link != NULL && i < client->room; i++) {
+		rlk_url_wipe(&client->link[i].url);
+	}
+	rlk_wire_free(&client->links.wire);
+	rlk_tls_close(&client->links.tls);
+	rlk_others_free(&client->links);
+	rlk_free(client, client->link);
+	rlk_free(client, client->key_format);
+	rlk_free(client, client->client_name);
+	rlk_free(client, client->incarnation_key);
+	rlk_free(client, client->credentials_files);
+	rlk_process_forget(&client->process);
+	rlk_free(client, client);
+}
+
+void rlk_client_gone(struct redlock_client *client)
+{
+	if (client->gone && client->lock_count == 0) {
+		rlk_client_destroy(client);
+	}
+}
+
+static void all_closed(struct redlock_client *client)
+{
+	redlock_close_cb cb = client->on_close;
+	void *data = client->on_close_data;
+
+	if (client->handles > 0 || client->links.ios.open > 0 || client->gone) {
+		return;
+	}
+	if (!client->closing) {
+		return; /* Disowned after a fork, and not closed by the program yet. */
+	}
+	if (cb != NULL) {
+		cb(client, 0, NULL, data);
+	}
+	client->gone = true;
+	rlk_client_gone(client);
+}
+
+static void on_handle_closed(uv_handle_t *handle)
+{
+	struct redlock_client *client = handle->data;
+
+	client->handles--;
+	all_closed(client);
+}
+
+void rlk_client_io_closed(struct rlk_ios *ios)
+{
+	struct redlock_client *client =
+		(struct redlock_client *)((char *)ios - offsetof(struct redlock_client, links.ios));
+
+	if (client->stopped) {
+		all_closed(client);
+	}
+}
+
+static void stop(struct redlock_client *client)
+{
+	client->stopped = true;
+	rlk_timer_stop(&client->cluster.timers, &client->grace);
+	rlk_cluster_stop(&client->cluster);
+	rlk_links_close(&client->links);
+	uv_close((uv_handle_t *)&client->prepare, on_handle_closed);
+	uv_close((uv_handle_t *)&client->check, on_handle_closed);
+	uv_close((uv_handle_t *)&client->timer, on_handle_closed);
+}
+
+void rlk_client_close_when_ready(struct redlock_client *client)
+{
+	bool owed = client->grace.armed && rlk_cluster_owed(&client->cluster) > 0;
+	bool untold = client->cluster.news != NULL;
+	struct rlk_survey *survey;
+
+	for (survey = client->cluster.surveys; survey != NULL; survey = survey->next) {
+		untold |= !survey->told;
+	}
+	if (!owed && !untold) {
+		stop(client);
+	}
+}
+
+/* ---- In a forked child ----------------------------------------------------------------------- */
+
+/* The child may have dropped the loop, or made another one in its memory. So the client is left as
+ * it is until the child is seen to run the loop. Locks that the child has freed before are really
+ * freed then. */
+
+static void end_locks(struct rlk_cluster *cluster)
+{
+	struct rlk_lock *lock, *next;
+
+	cluster->closing = true; /* So that no lock begins anything. */
+	for (lock = cluster->locks; lock != NULL; lock = next) {
+		next = lock->next;
+		if (rlk_lock_of(lock)->dropped) {
+			rlk_lock_free(lock);
+		} else {
+			rlk_lock_end(lock, REDLOCK_EFORKED);
+		}
+	}
+}
+
+void rlk_client_disown(struct redlock_client *client)
+{
+	struct rlk_cluster *cluster = &client->cluster;
+
+	if (client->disowned || client->stopped) {
+		return;
+	}
+	client->disowned = true;
+	rlk_links_forked(&client->links);
+	end_locks(cluster);
+	rlk_cluster_stop(cluster);
+	rlk_surveys_close(cluster);
+	rlk_timers_run(&cluster->timers, 0); /* They are told by an alarm. */
+	while (cluster->news != NULL) {
+		rlk_cluster_deliver(cluster);
+	}
+	rlk_drain_look(client);
+	rlk_set_nodes_look(client);
+	stop(client);
+}
+
+static void close_disowned(struct redlock_client *client)
+{
+	client->closing = true;
+	if (client->stopped) {
+		all_closed(client);
+	}
+}
+
+/* ---- The beginning of the end ---------------------------------------------------------------- */
+
+/* The timer only has to run out, one node timeout after the releases were flushed. */
+static void on_grace(struct rlk_timer *timer, uint64_t now_us)
+{
+	struct rlk_cluster *cluster =
+		&RLK_CONTAINER_OF(timer, struct redlock_client, grace)->cluster;
+	uint64_t timeout_us = rlk_us(cluster->config.node_timeout_ms);
+	uint64_t end_us = rlk_nodes_flushed_us(cluster, timer->at_us - timeout_us) + timeout_us;
+
+	if (end_us > now_us) {
+		rlk_timer_set(&cluster->timers, timer, end_us);
+	}
+}
+
+int redlock_client_close(struct redlock_client *client, redlock_close_cb cb, void *data)
+{
+	if (client == NULL) {
+		return REDLOCK_EINVAL;
+	}
+	assert(!client->gone && "this client was closed before");
+	if (rlk_is_forked(&client->process)) {
+		close_disowned(client);
+		return REDLOCK_EFORKED;
+	}
+	if (rlk_client_refusal(client) != 0) {
+		return rlk_client_refusal(client);
+	}
+	rlk_client_wake(client);
+	client->closing = true;
+	client->on_close = cb;
+	client->on_close_data = data;
+	rlk_cluster_close(&client->cluster);
+	rlk_surveys_close(&client->cluster);
+	client->grace.fire = on_grace;
+	rlk_timer_set(&client->cluster.timers, &client->grace,
+		      rlk_later(rlk_clock_us(), rlk_us(client->cluster.config.node_timeout_ms)));
+	return 0;
+}

@@ -1,0 +1,144 @@
+/* health.c - can enough nodes vote?
+ *
+ * The program is told when that changes, if it asks for it by on_quorum; and a lock with the option
+ * quorum_wait_ms waits no longer than that while too few can. A client without either looks at
+ * nothing here.
+ *
+ *   UNKNOWN ---> ENOUGH <---> TOO_FEW
+ *      `--------------------------^
+ *
+ * Between the two lies what is not decided yet: a node that is connecting may vote soon. */
+#include "client.h"
+#include "../core/early.h"
+#include "../core/validity.h"
+
+/* An attempt is under way, which may find out that things are better now: look again. */
+#define LOOK_AGAIN_US 20000
+
+/* ---- Locks that wait ------------------------------------------------------------------------- */
+
+static bool is_waiting(const struct rlk_lock *core)
+{
+	return rlk_lock_wants(core) && core->acquiring.deadline_us != 0;
+}
+
+/* Its first attempt is always finished: the nodes may be better than this client knows. */
+static bool has_just_begun(const struct rlk_lock *core)
+{
+	return core->state == RLK_ACQUIRING && !core->acquiring.retries;
+}
+
+/* End the waits that have lasted too long. Returns when the next one will. */
+static uint64_t end_waits(struct redlock_client *client, uint64_t now_us)
+{
+	uint64_t next_us = RLK_NEVER, since_us, until_us;
+	struct rlk_lock *core;
+
+	for (core = client->cluster.locks; core != NULL; core = core->next) {
+		uint64_t most_ms = rlk_lock_of(core)->quorum_wait_ms;
+
+		if (most_ms == 0 || !is_waiting(core)) {
+			continue;
+		}
+		since_us = core->asked_us > client->quorum.since_us ? core->asked_us
+								    : client->quorum.since_us;
+		until_us = rlk_later(since_us, rlk_us(most_ms - 1));
+		if (until_us <= now_us && has_just_begun(core)) {
+			until_us = rlk_later(now_us, LOOK_AGAIN_US);
+		}
+		if (until_us <= now_us) {
+			rlk_lock_end(core, REDLOCK_ENOQUORUM);
+		} else if (until_us < next_us) {
+			next_us = until_us;
+		}
+	}
+	return next_us;
+}
+
+/* ---- The nodes ------------------------------------------------------------------------------- */
+
+/* Returns when a node will vote that does not yet. */
+static uint64_t find_voters(const struct redlock_client *client, uint64_t now_us, uint32_t *voters,
+			    uint32_t *undecided)
+{
+	uint64_t next_us = RLK_NEVER;
+	unsigned i;
+
+	*voters = *undecided = 0;
+	for (i = 0; i < client->cluster.node_count; i++) {
+		const struct rlk_node *node = &client->nodes[i];
+
+		*voters |= (uint32_t)rlk_node_can_vote(node) << i;
+		*undecided |= (uint32_t)(rlk_node_state_of(node) == REDLOCK_NODE_CONNECTING) << i;
+		if (rlk_early_withholds(node, now_us) &&
+		    rlk_early_from_us(node, now_us) < next_us) {
+			next_us = rlk_early_from_us(node, now_us);
+		}
+	}
+	return next_us;
+}
+
+/* Returns whether the program was called back. */
+static bool change(struct redlock_client *client, enum rlk_quorum_state state, uint64_t now_us)
+{
+	struct redlock_report report;
+
+	client->quorum.state = state;
+	client->quorum.since_us = now_us;
+	client->quorum.look_us = 0;
+	if (client->options.on_quorum == NULL) {
+		return false;
+	}
+	rlk_report_nodes(client, &report);
+	client->options.on_quorum(client, state == RLK_ENOUGH ? 0 : REDLOCK_ENOQUORUM, &report,
+				  client->options.on_quorum_data);
+	return true;
+}
+
+bool rlk_quorum_look(struct redlock_client *client)
+{
+	struct rlk_quorum_watch *watch = &client->quorum;
+	uint64_t now_us = rlk_clock_us(), next_us;
+	const struct rlk_lists needed = rlk_early_needed(&client->cluster, now_us),
+			       *lists = &needed;
+	uint32_t voters, undecided;
+	bool told = false;
+
+	if (client->closing) {
+		return false;
+	}
+	next_us = find_voters(client, now_us, &voters, &undecided);
+	if (rlk_lists_agree(lists, voters)) {
+		return watch->state != RLK_ENOUGH && change(client, RLK_ENOUGH, now_us);
+	}
+	if (watch->state != RLK_TOO_FEW && !rlk_lists_agree(lists, voters | undecided)) {
+		told = change(client, RLK_TOO_FEW, now_us);
+	}
+	if (watch->state == RLK_TOO_FEW && watch->look_us <= now_us) {
+		watch->look_us = end_waits(client, now_us);
+	}
+	next_us = watch->look_us < next_us ? watch->look_us : next_us;
+	if (next_us != RLK_NEVER && !client->closing) {
+		rlk_timer_set(&client->cluster.timers, &watch->timer, next_us);
+	}
+	return told;
+}
+
+static void on_timer(struct rlk_timer *timer, uint64_t now_us)
+{
+	(void)timer, (void)now_us; /* It only wakes the loop. */
+}
+
+void rlk_quorum_open(struct redlock_client *client)
+{
+	client->quorum.timer.fire = on_timer;
+	client->quorum.watched = client->options.on_quorum != NULL;
+}
+
+void rlk_quorum_wait_begin(struct redlock_lock *lock)
+{
+	if (lock->quorum_wait_ms != 0) {
+		lock->client->quorum.watched = true;
+		lock->client->quorum.look_us = 0;
+	}
+}

@@ -1,0 +1,52 @@
+/* loop.c - when the loop has to run next for a client. */
+#include "client.h"
+#include "../core/validity.h"
+
+static void on_timer(uv_timer_t *timer)
+{
+	struct redlock_client *client = timer->data;
+
+	/* The turn that follows does the work. Since libuv 1.45 it comes when the loop runs next:
+	 * without a timer, uv_backend_timeout() would let a loop that has ours in it sleep. */
+	client->timer_us = 0;
+	uv_timer_start(timer, on_timer, 1, 0);
+}
+
+/* Is the callback of a drain due? */
+static bool is_drained(const struct redlock_client *client)
+{
+	return client->drains != NULL && rlk_cluster_is_drained(&client->cluster);
+}
+
+void rlk_client_set_timer(struct redlock_client *client, bool at_once)
+{
+	uint64_t next_us = rlk_timers_next_us(&client->cluster.timers), left_us;
+
+	if (at_once || client->cluster.news != NULL || is_drained(client)) {
+		next_us = 0;
+	}
+	if (next_us == client->timer_us) {
+		return;
+	}
+	client->timer_us = next_us;
+	if (next_us == RLK_NEVER) {
+		uv_timer_stop(&client->timer);
+		return;
+	}
+	left_us = rlk_until(next_us, rlk_clock_us());
+	uv_update_time(client->loop); /* The timer counts from the loop's idea of now. */
+	uv_timer_start(&client->timer, on_timer, left_us / 1000 + (left_us % 1000 != 0), 0);
+}
+
+/* What is asked for is sent when the loop runs. If the loop is embedded in another one, it may have
+ * run already, and be asked next how long the outer loop may sleep. */
+void rlk_client_wake(struct redlock_client *client)
+{
+	if (client->lets_loop_end && !client->stopped) {
+		rlk_client_keep_loop(client, true);
+	}
+	if (!client->turning && !client->stopped && client->timer_us != 0) {
+		client->timer_us = 0;
+		uv_timer_start(&client->timer, on_timer, 0, 0);
+	}
+}

@@ -1,0 +1,395 @@
+/* report.c - what became of a lock's last vote, or is in the way of the next, in the caller's
+ * terms.
+ */
+#include <inttypes.h>
+#include <stdio.h>
+#include <string.h>
+
+#include "client.h"
+#include "../core/early.h"
+#include "../core/sort.h"
+#include "../core/validity.h"
+#include "nodes.h"
+
+/* How often a program hears what it waits for. */
+#define WAIT_REPORT_US 1000000
+/* A vote is under way then, and about to be decided: look again. */
+#define WAIT_LOOK_US 20000
+
+/* ---- Why a node has not granted -------------------------------------------------------------- */
+
+/* What the node had to say; it may have logged in anew since the vote. */
+static const char *words_of(const struct rlk_node *node, const char *otherwise)
+{
+	const char *words = node->error[0] != '\0' ? node->error : node->past_error;
+
+	return words[0] != '\0' ? words : otherwise;
+}
+
+/* Is the node new, and not restarted? If its process had run for longer than any lease before born,
+ * no restart can have made it forget one. It was never used, or emptied, or not used under this key
+ * format. */
+static bool is_new(const struct redlock_client *client, unsigned i)
+{
+	const struct rlk_node *node = &client->nodes[i];
+	const struct rlk_config *config = &client->cluster.config;
+	uint64_t life_us = rlk_key_life_us(config->max_ttl_ms, config->drift_ppm);
+	uint64_t guard_us = rlk_until(node->guard_until_us, node->up_since_us);
+	uint64_t age_us = rlk_until(life_us, guard_us); /* Time since born, at log-in. */
+
+	return client->link[i].login.uptime_s * 1000000 > age_us + life_us;
+}
+
+/* next_step.c chooses its explanation by these words. It advises 'redlock admit' for a "node", and
+ * that needs a run_id. */
+static const char *say_withheld(struct redlock_client *client, unsigned i, uint64_t left_us,
+				const char *cause)
+{
+	const char *what =
+		is_new(client, i) ? "new node, votes in" : "new or restarted node, votes in";
+
+	if (client->link[i].login.run_id[0] == '\0') {
+		what = is_new(client, i) ? "new server, votes in"
+					 : "new or restarted server, votes in";
+		cause = "";
+	}
+	snprintf(client->withheld[i], RLK_WITHHELD_MAX, "%s %" PRIu64 " s%s", what,
+		 left_us / 1000000 + 1, cause);
+	return client->withheld[i];
+}
+
+static const char *why_withheld(struct redlock_client *client, unsigned i)
+{
+	static const char *const causes[] = {
+		[RLK_EARLY_OTHER] = "",
+		[RLK_EARLY_ALONE] = " (a single remote server)",
+		[RLK_EARLY_INCOMPLETE] = ", or once all nodes are available",
+	};
+	const struct rlk_node *node = &client->nodes[i];
+	uint64_t now_us = rlk_clock_us();
+
+	return say_withheld(client, i, rlk_until(rlk_early_from_us(node, now_us), now_us),
+			    causes[rlk_early_obstacle(node, now_us)]);
+}
+
+/* Most nodes have voted, and need no words: this is part of each cycle. */
+static bool has_voted(enum redlock_vote vote)
+{
+	return vote < REDLOCK_VOTE_ERROR;
+}
+
+static const char *reason(struct redlock_client *client, unsigned i, enum redlock_vote vote,
+			  bool answered)
+{
+	const struct rlk_node *node = &client->nodes[i];
+
+	switch (vote) {
+	case REDLOCK_VOTE_ERROR:
+		return answered || node->error[0] != '\0'
+			       ? words_of(node, "unexpected reply")
+			       : "too many unanswered requests, or out of memory";
+	case REDLOCK_VOTE_UNREACHABLE:
+		return words_of(node, "not connected yet");
+	case REDLOCK_VOTE_TIMED_OUT:
+		return "no answer in time";
+	case REDLOCK_VOTE_WITHHELD:
+		return why_withheld(client, i);
+	default:
+		return "";
+	}
+}
+
+static void report_node(struct redlock_client *client, unsigned i, const struct rlk_vote_note *note,
+			struct redlock_node_report *report)
+{
+	*report = (struct redlock_node_report){
+		.address = client->link[i].url.address,
+		.vote = (enum redlock_vote)note->vote,
+		.rtt_us = note->rtt_us,
+		.remaining_ms = note->fence == RLK_FENCE_FINE ? note->remaining_ms : -1,
+		.error = note->fence != RLK_FENCE_FINE ? "refused the fencing token"
+			 : has_voted((enum redlock_vote)note->vote)
+				 ? ""
+				 : reason(client, i, (enum redlock_vote)note->vote,
+					  note->rtt_us != 0),
+	};
+}
+
+/* A round with early votes may have been lost before all nodes in their guard had answered. */
+static uint32_t early_of(const struct rlk_lock *core)
+{
+	return core->round.early == 0
+		       ? 0
+		       : core->round.early |
+				 rlk_early_guarded(core->cluster, rlk_now(core->cluster));
+}
+
+void rlk_report(struct redlock_lock *lock, struct redlock_report *report)
+{
+	struct redlock_client *client = lock->client;
+	const struct rlk_lock *core = &lock->core;
+	uint64_t valid_us = atomic_load(&core->valid_until_us);
+	uint64_t left_us = valid_us != 0 ? rlk_until(valid_us, rlk_clock_us()) : 0;
+	uint32_t unseen = client->links.unseen_failovers, agreed = 0;
+	unsigned i, node;
+
+	for (i = 0; i < client->shown_count; i++) {
+		node = client->shown[i];
+		report_node(client, node, &core->votes[node], &client->node_reports[i]);
+		agreed |= (uint32_t)(core->votes[node].vote == REDLOCK_VOTE_GRANTED) << node;
+	}
+	*report = (struct redlock_report){
+		.node_count = client->shown_count,
+		.nodes = client->node_reports,
+		.elapsed_us = (uint32_t)rlk_until(core->decided_us, core->round.start_us),
+		.attempts = core->attempts,
+		.waited_ms = rlk_until(core->decided_us, core->asked_us) / 1000,
+		.validity_ms = left_us / 1000,
+		.fence = left_us > 0 ? core->attempt->fence : 0,
+		.way = (enum redlock_way)core->way,
+		.ahead = -1,
+		.unseen_failovers = unseen != 0 ? rlk_nodes_shown(client, unseen) : 0,
+		.mismatch = client->links.others.text,
+		.resource = lock->resource,
+		.resource_len = lock->resource_len,
+		.list_count = rlk_nodes_list_count(client),
+		.reason = 0, /* The caller sets it, where there is one. */
+	};
+	report->lists = rlk_nodes_lists(client, agreed, early_of(core), &report->quorum);
+}
+
+/* ---- While it waits -------------------------------------------------------------------------- */
+
+struct rlk_wait {
+	struct rlk_timer timer; /* First: the timer is the wait. */
+	struct redlock_lock *lock;
+	redlock_lock_cb cb;
+};
+
+/* Is a round under way that too few nodes have answered, and that has not timed out yet? */
+static bool is_about_to_know(const struct rlk_lock *core, uint64_t now_us)
+{
+	uint64_t timeout_us = rlk_us(core->cluster->config.node_timeout_ms);
+	struct rlk_lists needed = rlk_lists_needed(&core->cluster->lists, core->round.early);
+	uint32_t known = 0;
+	unsigned i;
+
+	for (i = 0; i < core->cluster->node_count; i++) {
+		known |= (uint32_t)(core->votes[i].vote != REDLOCK_VOTE_NONE) << i;
+	}
+	return (core->state == RLK_ACQUIRING || core->state == RLK_WAITING) &&
+	       !rlk_lists_agree(&needed, known) &&
+	       now_us < rlk_later(rlk_nodes_flushed_us(core->cluster, core->round.start_us),
+				  timeout_us + WAIT_LOOK_US);
+}
+
+static int why_it_waits(const struct rlk_lock *core)
+{
+	if (core->state == RLK_QUEUED) {
+		return core->name->why != 0 ? core->name->why : REDLOCK_EHELD;
+	}
+	/* If the first round is still open by now, too few nodes answer. */
+	return core->state == RLK_ACQUIRING && !core->acquiring.retries
+		       ? REDLOCK_ENOQUORUM
+		       : core->acquiring.last_status;
+}
+
+/* The lock's position in the queue, as the median of the nodes; -1: it does not wait there. */
+static int64_t count_ahead(const struct rlk_lock *core)
+{
+	uint64_t ranks[REDLOCK_NODES_MAX];
+	unsigned i, known = 0;
+
+	for (i = 0; core->state == RLK_WAITING && i < core->cluster->node_count; i++) {
+		if (core->votes[i].vote == REDLOCK_VOTE_HELD) {
+			ranks[known++] = core->votes[i].rank;
+		}
+	}
+	if (known == 0) {
+		return -1;
+	}
+	return (int64_t)rlk_kth(ranks, known, (known + 1) / 2);
+}
+
+/* The node has not answered in this round: what would it say? */
+static enum redlock_vote foresee(const struct rlk_node *node, uint64_t now_us)
+{
+	if (node->state != RLK_UP) {
+		return REDLOCK_VOTE_UNREACHABLE;
+	}
+	if (node->barred || node->refusal[0] != '\0') {
+		return REDLOCK_VOTE_ERROR;
+	}
+	if (node->suspect) {
+		return REDLOCK_VOTE_TIMED_OUT;
+	}
+	return rlk_early_withholds(node, now_us) ? REDLOCK_VOTE_WITHHELD : REDLOCK_VOTE_NONE;
+}
+
+/* As it is now, and not when the node answered. */
+static void bring_up_to_date(struct redlock_client *client, unsigned i,
+			     struct redlock_node_report *node, uint64_t age_us, uint64_t now_us)
+{
+	int64_t age_ms = (int64_t)(age_us / 1000);
+
+	if (node->vote == REDLOCK_VOTE_NONE) {
+		node->vote = foresee(&client->nodes[i], now_us);
+		node->error = reason(client, i, node->vote, false);
+	}
+	if (node->vote == REDLOCK_VOTE_WITHHELD) {
+		uint64_t from_us = rlk_early_from_us(&client->nodes[i], now_us);
+
+		node->remaining_ms = (int64_t)(rlk_until(from_us, now_us) / 1000 + 1);
+	} else if (node->vote == REDLOCK_VOTE_HELD && node->remaining_ms >= 0) {
+		node->remaining_ms = node->remaining_ms > age_ms ? node->remaining_ms - age_ms : 0;
+	}
+}
+
+/* Node @i, as it is now. Returns whether it would vote, as far as is known. */
+static bool report_now(struct redlock_client *client, unsigned i,
+		       struct redlock_node_report *report)
+{
+	*report = (struct redlock_node_report){.address = client->link[i].url.address,
+					       .remaining_ms = -1};
+	bring_up_to_date(client, i, report, 0, rlk_clock_us());
+	return report->vote == REDLOCK_VOTE_NONE;
+}
+
+void rlk_report_nodes(struct redlock_client *client, struct redlock_report *report)
+{
+	uint32_t voters = 0;
+	unsigned i;
+
+	*report = (struct redlock_report){
+		.node_count = client->shown_count,
+		.nodes = client->node_reports,
+		.ahead = -1,
+		.unseen_failovers = rlk_nodes_shown(client, client->links.unseen_failovers),
+		.list_count = rlk_nodes_list_count(client),
+		.mismatch = client->links.others.text,
+	};
+	for (i = 0; i < report->node_count; i++) {
+		unsigned node = client->shown[i];
+
+		voters |= (uint32_t)report_now(client, node, &client->node_reports[i]) << node;
+	}
+	report->lists = rlk_nodes_lists(
+		client, voters, rlk_early_nodes(&client->cluster, rlk_clock_us()), &report->quorum);
+}
+
+/* A change of servers waits for ordinary votes, so early ones do not count here. */
+static void report_for_change(struct redlock_client *client, unsigned i,
+			      struct redlock_node_report *report)
+{
+	uint64_t left_us = rlk_until(client->nodes[i].guard_until_us, rlk_clock_us());
+
+	if ((report_now(client, i, report) || report->vote == REDLOCK_VOTE_WITHHELD) &&
+	    left_us > 0) {
+		report->vote = REDLOCK_VOTE_WITHHELD;
+		report->remaining_ms = (int64_t)(left_us / 1000 + 1);
+		report->error = say_withheld(client, i, left_us, "");
+	}
+}
+
+void rlk_report_set(struct redlock_client *client, uint32_t set, struct redlock_report *report)
+{
+	unsigned i;
+
+	*report = (struct redlock_report){.nodes = client->node_reports, .ahead = -1};
+	for (i = 0; i < client->cluster.node_count; i++) {
+		if ((set >> i & 1) != 0) {
+			report_for_change(client, i, &client->node_reports[report->node_count++]);
+		}
+	}
+}
+
+static void report_wait(struct redlock_lock *lock, int status, struct redlock_report *report)
+{
+	struct rlk_lock *core = &lock->core, *keeper = core->name->keeper;
+	/* A lock that waits behind another one of this client has asked no node. */
+	struct rlk_lock *asker =
+		core->state == RLK_QUEUED && status != REDLOCK_EHELD && keeper != NULL ? keeper
+										       : core;
+	uint64_t now_us = rlk_clock_us();
+	unsigned i;
+
+	rlk_report(rlk_lock_of(asker), report);
+	for (i = 0; i < report->node_count; i++) {
+		bring_up_to_date(lock->client, lock->client->shown[i],
+				 &lock->client->node_reports[i],
+				 rlk_until(now_us, asker->round.start_us), now_us);
+	}
+	report->elapsed_us = 0;
+	report->attempts = core->attempts;
+	report->waited_ms = rlk_until(now_us, core->asked_us) / 1000;
+	report->validity_ms = report->fence = 0;
+	report->way = (enum redlock_way)core->way;
+	report->ahead = count_ahead(core);
+}
+
+static void on_wait_timer(struct rlk_timer *timer, uint64_t now_us)
+{
+	struct rlk_wait *wait = (struct rlk_wait *)timer;
+	struct redlock_lock *lock = wait->lock;
+	struct rlk_timers *timers = &lock->client->cluster.timers;
+	struct redlock_report report;
+	int status;
+
+	if ((lock->core.events & 1U << RLK_ACQUIRED) != 0) {
+		return; /* It is over, and the program is about to be told. */
+	}
+	if (is_about_to_know(&lock->core, now_us)) {
+		rlk_timer_set(timers, timer, rlk_later(now_us, WAIT_LOOK_US));
+		return;
+	}
+	rlk_timer_set(timers, timer, rlk_later(now_us, WAIT_REPORT_US));
+	status = why_it_waits(&lock->core);
+	report_wait(lock, status, &report);
+	/* The lock may be gone after this. */
+	wait->cb(lock, status, &report, lock->data[RLK_AT_RISK]);
+}
+
+int rlk_wait_why(struct redlock_lock *lock, struct redlock_report *report)
+{
+	const struct rlk_lock *core = &lock->core;
+	int status;
+
+	if (!rlk_lock_wants(core) || is_about_to_know(core, rlk_clock_us())) {
+		return REDLOCK_EINVAL;
+	}
+	status = why_it_waits(core);
+	report_wait(lock, status, report);
+	return status;
+}
+
+int rlk_wait_open(struct redlock_lock *lock, const struct redlock_lock_options *options)
+{
+	if (options->on_waiting == NULL) {
+		return 0;
+	}
+	lock->wait = rlk_calloc(lock->client, sizeof *lock->wait);
+	if (lock->wait == NULL) {
+		return REDLOCK_ENOMEM;
+	}
+	*lock->wait = (struct rlk_wait){
+		.timer.fire = on_wait_timer,
+		.lock = lock,
+		.cb = options->on_waiting,
+	};
+	return 0;
+}
+
+void rlk_wait_begin(struct redlock_lock *lock)
+{
+	if (lock->wait != NULL) {
+		rlk_timer_set(&lock->client->cluster.timers, &lock->wait->timer,
+			      rlk_later(rlk_clock_us(), WAIT_REPORT_US));
+	}
+}
+
+void rlk_wait_end(struct redlock_lock *lock)
+{
+	if (lock->wait != NULL) {
+		rlk_timer_stop(&lock->client->cluster.timers, &lock->wait->timer);
+	}
+}

@@ -1,0 +1,212 @@
+/* set_nodes.c - redlock_client_set_nodes(): other nodes, while everything runs.
+ *
+ *   the program gives new lists ---> the client connects to nodes that it has not got yet
+ *     ---> a majority of each new list can vote ---> the new lists count, for every lock at once
+ *
+ * core/change.c makes the decisions. This file knows the addresses, and words the errors. */
+#include "client.h"
+#include "../core/change.h"
+#include "nodes.h"
+#include "../config/settings_read.h"
+
+struct call {
+	struct rlk_change change;
+	redlock_quorum_cb cb;
+	void *data;
+};
+
+/* ---- The plan -------------------------------------------------------------------------------- */
+
+static int make_plan(const struct redlock_client *client, const struct rlk_given *given,
+		     struct rlk_plan *plan, struct redlock_error *error)
+{
+	unsigned i, node;
+
+	*plan = (struct rlk_plan){.count = given->count};
+	memcpy(plan->lists, given->lists, sizeof plan->lists);
+	for (i = 0; i < given->count; i++) {
+		for (node = 0; node < client->cluster.node_count; node++) {
+			bool same = rlk_url_same(&client->link[node].url, &given->urls[i]);
+
+			plan->same[i] |= (uint32_t)same << node;
+		}
+	}
+	switch (rlk_change_plan(&client->cluster, plan)) {
+	case RLK_PLAN_NO_ROOM:
+		return rlk_error(error, REDLOCK_EINVAL,
+				 "%u new nodes, and this client has room for %u more: make a new "
+				 "client",
+				 rlk_count(plan->added), plan->room);
+	case RLK_PLAN_UNSAFE:
+		return rlk_error(error, REDLOCK_EINVAL,
+				 "these nodes share no majority with the present ones, so two "
+				 "clients could hold one lock: give both lists first, 'old | new'");
+	default:
+		return 0;
+	}
+}
+
+static void set_addresses(struct redlock_client *client, const struct rlk_given *given,
+			  const struct rlk_plan *plan)
+{
+	unsigned i;
+
+	for (i = 0; i < given->count; i++) {
+		unsigned at = plan->places[i];
+
+		if ((plan->added >> i & 1) != 0) {
+			rlk_link_move(&client->link[at], &client->links, &client->nodes[at],
+				      &given->urls[i]);
+		} else {
+			client->link[at].url = given->urls[i]; /* With another password, perhaps. */
+		}
+	}
+}
+
+/* ---- The change ------------------------------------------------------------------------------ */
+
+static void on_over(struct rlk_cluster *cluster, struct rlk_change *change, int status)
+{
+	struct redlock_client *client = RLK_CONTAINER_OF(cluster, struct redlock_client, cluster);
+	struct call *call = RLK_CONTAINER_OF(change, struct call, change);
+	struct redlock_report report;
+
+	if (status == 0) {
+		rlk_nodes_show(client);
+		rlk_others_changed(&client->links);
+	}
+	if (call->cb != NULL) {
+		rlk_report_nodes(client, &report);
+		call->cb(client, status, &report, call->data);
+	}
+	rlk_free(client, call);
+}
+
+bool rlk_set_nodes_look(struct redlock_client *client)
+{
+	return rlk_changes_look(&client->cluster, rlk_client_refusal(client));
+}
+
+/* Name each node that cannot vote, and what to do about that. */
+static void say_too_few(struct redlock_client *client, const struct rlk_change *change,
+			struct redlock_error *error)
+{
+	struct redlock_report report;
+
+	/* With this status, the text has the next steps. */
+	rlk_error(error, REDLOCK_ENOQUORUM,
+		  "too few of these nodes can vote yet, so the client goes on with those before");
+	rlk_report_set(client, rlk_lists_nodes(&change->lists), &report);
+	rlk_error_add_report(error, &report);
+	if (error != NULL) {
+		error->status = REDLOCK_ETIMEDOUT;
+	}
+}
+
+bool rlk_set_nodes_leave(struct redlock_client *client, const void *data,
+			 struct redlock_error *error)
+{
+	struct rlk_change *change = client->cluster.changes; /* Only the newest is pending. */
+	struct call *call = change != NULL ? RLK_CONTAINER_OF(change, struct call, change) : NULL;
+
+	if (call == NULL || call->data != data || rlk_client_refusal(client) != 0) {
+		return false;
+	}
+	switch (rlk_change_obstacle(&client->cluster, change)) {
+	case RLK_TOO_FEW_VOTERS:
+		say_too_few(client, change, error);
+		break;
+	case RLK_OLD_LEASE:
+		rlk_error(error, REDLOCK_ETIMEDOUT,
+			  "a lock is held that was not renewed since the last change of nodes: "
+			  "these take over when it is renewed or released");
+		break;
+	default:
+		return false;
+	}
+	call->cb = NULL;
+	call->data = NULL;
+	return true;
+}
+
+/* @files: the credentials files of the settings that the nodes are from, or NULL. */
+static int begin(struct redlock_client *client, const struct rlk_given *given, const char *files,
+		 struct call *call, struct redlock_error *error)
+{
+	struct rlk_plan plan;
+	int status = make_plan(client, given, &plan, error);
+
+	if (status == 0) {
+		status = rlk_tls_check_change(client, given, files, error);
+	}
+	if (status == 0) {
+		status = rlk_credentials_change(client, given, plan.places, files, error);
+	}
+	if (status == 0) {
+		set_addresses(client, given, &plan);
+		rlk_change_begin(&client->cluster, &call->change, &plan);
+		rlk_client_wake(client);
+	}
+	return status;
+}
+
+static int set_nodes(struct redlock_client *client, const char *const *urls, size_t url_count,
+		     const char *files, redlock_quorum_cb cb, void *data,
+		     struct redlock_error *error)
+{
+	struct call *call = rlk_calloc(client, sizeof *call);
+	struct rlk_given *given;
+	int status;
+
+	if (call == NULL) {
+		return rlk_error_of_status(error, REDLOCK_ENOMEM);
+	}
+	*call = (struct call){.change.over = on_over, .cb = cb, .data = data};
+	status = rlk_given_read(client, &given, urls, url_count, error);
+	if (status == 0) {
+		status = begin(client, given, files, call, error);
+	}
+	if (status != 0) {
+		rlk_free(client, call);
+	}
+	rlk_given_free(client, given);
+	return status;
+}
+
+int rlk_set_nodes_of(struct redlock_client *client, const struct redlock_settings *settings,
+		     redlock_quorum_cb cb, void *data, struct redlock_error *error)
+{
+	int status = rlk_client_refusal(client);
+
+	if (status != 0) {
+		return rlk_error_of_status(error, status);
+	}
+	status = set_nodes(client, settings->urls, settings->url_count,
+			   settings->options->credentials_file, cb, data, error);
+	if (status != 0) {
+		rlk_settings_place(settings, error);
+	}
+	return status;
+}
+
+int redlock_client_set_nodes(struct redlock_client *client, const char *const *urls,
+			     size_t url_count, redlock_quorum_cb cb, void *data,
+			     struct redlock_error *error)
+{
+	struct redlock_settings *settings;
+	int status = client == NULL ? REDLOCK_EINVAL : rlk_client_refusal(client);
+
+	if (status != 0) {
+		return rlk_error_of_status(error, status);
+	}
+	if (url_count > 0) {
+		return urls == NULL ? rlk_error_of_status(error, REDLOCK_EINVAL)
+				    : set_nodes(client, urls, url_count, NULL, cb, data, error);
+	}
+	status = redlock_settings_read(&settings, error);
+	if (status == 0) {
+		status = rlk_set_nodes_of(client, settings, cb, data, error);
+		redlock_settings_free(settings);
+	}
+	return status;
+}

@@ -1,0 +1,329 @@
+/* settings.c - the settings of this machine: a file, and REDLOCK_NODES.
+ *
+ * All programs of a machine read them here, so that they ask the same nodes for the same keys, and
+ * know the same longest TTL. */
+#include "settings_read.h"
+
+#include <errno.h>
+#include <fcntl.h>
+#include <inttypes.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+#include <sys/stat.h>
+#include <unistd.h>
+
+#include "../client/client.h"
+#include "../redis/url.h"
+#include "override.h"
+#include "settings.h"
+#include "../text/bytes.h"
+#include "../text/secret.h"
+
+#define FILE_VARIABLE "REDLOCK_CONFIG"
+#define NODES_VARIABLE "REDLOCK_NODES"
+#define USUAL_FILE "/etc/redlock.conf"
+#define FILE_MAX_BYTES 65536 /* A longer file was named by mistake. */
+
+/* The program gets a pointer to the first member. */
+struct found {
+	struct redlock_settings seen;
+	struct rlk_settings settings;
+	struct rlk_node_list variable; /* REDLOCK_NODES. */
+	const struct rlk_node_list *nodes;
+	char *file;
+};
+
+/* A setuid or setgid program must not trust the environment of the user who started it. */
+static const char *variable(const char *name)
+{
+	return getuid() == geteuid() && getgid() == getegid() ? getenv(name) : NULL;
+}
+
+/* ---- The file -------------------------------------------------------------------------------- */
+
+static int fail(const struct found *found, const char *why, struct redlock_error *error)
+{
+	return rlk_error(error, REDLOCK_EINVAL, "%s: %s", found->file, why);
+}
+
+static int parse(struct found *found, const char *bytes, ssize_t length,
+		 struct redlock_error *error)
+{
+	char wrong[512], placed[512];
+	const char *bad;
+
+	if (length < 0) {
+		return fail(found, strerror(errno), error);
+	}
+	if (length > FILE_MAX_BYTES) {
+		return fail(found, "too long for a file of settings", error);
+	}
+	if (!rlk_settings_parse(&found->settings, bytes, (size_t)length, wrong, sizeof wrong)) {
+		return fail(found, wrong, error);
+	}
+	bad = rlk_options_find_bad(found->settings.options);
+	if (bad != NULL) {
+		bool explained = rlk_settings_explain(&found->settings, bad, placed, sizeof placed);
+		return fail(found, explained ? placed : bad, error);
+	}
+	return 0;
+}
+
+static bool has_password(const struct rlk_node_list *nodes)
+{
+	size_t i;
+
+	for (i = 0; i < nodes->count; i++) {
+		if (strchr(nodes->urls[i], '@') != NULL) {
+			return true;
+		}
+	}
+	return false;
+}
+
+static int read_open_file(struct found *found, int file, struct redlock_error *error)
+{
+	char *bytes = malloc(FILE_MAX_BYTES + 1);
+	struct stat about;
+	int status;
+
+	if (bytes == NULL) {
+		return rlk_error_of_status(error, REDLOCK_ENOMEM);
+	}
+	status = parse(found, bytes, rlk_read_bytes(file, bytes, FILE_MAX_BYTES + 1), error);
+	rlk_wipe(bytes, FILE_MAX_BYTES + 1);
+	free(bytes);
+	found->seen.exposed = has_password(&found->settings.nodes) && fstat(file, &about) == 0 &&
+			      (about.st_mode & S_IROTH) != 0;
+	return status;
+}
+
+/* On Windows, the usual file is in \etc of the current drive, which any user can create. It cannot
+ * be trusted, but neither can it be ignored: without its key format, a client would lock other keys
+ * than those that read it. */
+static int refuse_usual_file(const struct found *found, struct redlock_error *error)
+{
+	return fail(found,
+		    "not read on Windows, where any user can create it: delete it, or move it to a "
+		    "protected folder and set " FILE_VARIABLE " to its path",
+		    error);
+}
+
+/* The usual file may be missing; one that was named may not. */
+static int read_file(struct found *found, struct redlock_error *error)
+{
+	const char *named = variable(FILE_VARIABLE);
+	int file, status;
+
+	if (named != NULL && named[0] == '\0') {
+		return rlk_error(error, REDLOCK_EINVAL,
+				 FILE_VARIABLE ": is set, but names no file");
+	}
+	found->file = strdup(named != NULL ? named : USUAL_FILE);
+	if (found->file == NULL) {
+		return rlk_error_of_status(error, REDLOCK_ENOMEM);
+	}
+	file = open(found->file, O_RDONLY | O_CLOEXEC | O_NOCTTY);
+	if (file < 0 && errno == ENOENT && named == NULL) {
+		return 0;
+	}
+	if (file < 0) {
+		return fail(found,
+			    errno == EACCES
+				    ? "Permission denied: let the user that runs this read it"
+				    : strerror(errno),
+			    error);
+	}
+	found->seen.file = found->file;
+	status = named == NULL && found->settings.windows ? refuse_usual_file(found, error)
+							  : read_open_file(found, file, error);
+	close(file);
+	return status;
+}
+
+/* ---- The nodes ------------------------------------------------------------------------------- */
+
+static int choose_nodes(struct found *found, struct redlock_error *error)
+{
+	const char *list = variable(NODES_VARIABLE), *wrong;
+
+	found->nodes = &found->settings.nodes;
+	found->settings.nodes.source = found->file;
+	if (list != NULL) {
+		found->nodes = &found->variable;
+		found->variable.source = NODES_VARIABLE;
+		wrong = rlk_node_list_add(&found->variable, list);
+		if (wrong == NULL && found->variable.count == 0) {
+			wrong = "is set, but names no node: expected URL,URL,...";
+		}
+		if (wrong == NULL) {
+			wrong = rlk_node_list_end(&found->variable);
+		}
+		return wrong == NULL
+			       ? 0
+			       : rlk_error(error, REDLOCK_EINVAL, NODES_VARIABLE ": %s", wrong);
+	}
+	if (found->nodes->count == 0 && found->settings.windows && found->seen.file == NULL) {
+		return rlk_error(error, REDLOCK_EINVAL,
+				 "no nodes: set " NODES_VARIABLE "=URL,URL,..., or " FILE_VARIABLE
+				 " to the path of a settings file");
+	}
+	return found->nodes->count > 0
+		       ? 0
+		       : rlk_error(error, REDLOCK_EINVAL,
+				   "no nodes: set " NODES_VARIABLE "=URL,URL,..., or write nodes = "
+				   "URL, URL, ... into %s. To try it: eval \"$(redlock cluster "
+				   "start)\"; export "
+				   "REDLOCK_NODES",
+				   found->file);
+}
+
+static int check_urls(const struct found *found, struct redlock_error *error)
+{
+	struct rlk_url url;
+	const char *bad = NULL;
+	size_t i, number = 0;
+
+	for (i = 0; bad == NULL && i < found->nodes->count; i++) {
+		if (!rlk_node_list_is_bar(found->nodes->urls[i])) {
+			bad = rlk_url_parse(&url, found->nodes->urls[i]);
+			number++;
+		}
+	}
+	rlk_url_wipe(&url);
+	if (bad == NULL) {
+		return 0;
+	}
+	rlk_error(error, REDLOCK_EINVAL, "URL of node %zu: %s", number, bad);
+	rlk_settings_place(&found->seen, error);
+	return REDLOCK_EINVAL;
+}
+
+void rlk_settings_place(const struct redlock_settings *settings, struct redlock_error *error)
+{
+	const struct found *found = (const struct found *)settings;
+	char text[sizeof error->text / 2];
+
+	if (error == NULL) {
+		return;
+	}
+	if (rlk_settings_explain(&found->settings, error->text, text, sizeof text)) {
+		rlk_error(error, error->status, "%s: %s", found->file, text);
+		return;
+	}
+	rlk_node_list_explain(found->nodes, error->text, text, sizeof text);
+	rlk_error(error, error->status, "%s", text);
+}
+
+/* ---- Both ------------------------------------------------------------------------------------ */
+
+static int fill(struct found *found, struct redlock_error *error)
+{
+	int status = read_file(found, error);
+
+	if (status == 0) {
+		status = choose_nodes(found, error);
+	}
+	if (status == 0) {
+		status = check_urls(found, error);
+	}
+	if (status == 0) {
+		found->seen.url_count = found->nodes->count;
+		found->seen.urls = (const char *const *)found->nodes->urls;
+		found->seen.lines = found->nodes->lines;
+		found->seen.nodes_from = found->nodes->source;
+		found->seen.options = found->settings.options;
+		found->seen.accepts_unseen_failovers = found->settings.accepts_unseen_failovers;
+	}
+	return status;
+}
+
+int redlock_settings_read_sized(struct redlock_settings **settings, size_t options_size,
+				struct redlock_error *error)
+{
+	struct found *found;
+	int status;
+
+	if (settings == NULL) {
+		return rlk_error(error, REDLOCK_EINVAL, "settings: NULL");
+	}
+	/* A program may know more options than this library, or fewer. */
+	if (options_size < sizeof(struct redlock_options)) {
+		options_size = sizeof(struct redlock_options);
+	}
+	found = calloc(1, sizeof *found);
+	if (found != NULL) {
+		found->settings.options = calloc(1, options_size);
+	}
+	if (found == NULL || found->settings.options == NULL) {
+		free(found);
+		return rlk_error_of_status(error, REDLOCK_ENOMEM);
+	}
+	redlock_options_init_sized(found->settings.options, options_size);
+	found->settings.windows = rlk_is_windows();
+	status = fill(found, error);
+	if (status != 0) {
+		redlock_settings_free(&found->seen);
+		return status;
+	}
+	*settings = &found->seen;
+	return rlk_error_of_status(error, 0);
+}
+
+void redlock_settings_free(struct redlock_settings *settings)
+{
+	struct found *found = (struct found *)settings;
+
+	if (found == NULL) {
+		return;
+	}
+	rlk_settings_clear(&found->settings);
+	rlk_node_list_clear(&found->variable);
+	free(found->settings.options);
+	free(found->file);
+	free(found);
+}
+
+/* All clients share the file's longest TTL, so the program's ttl_ms must not exceed it. */
+static int check_ttl(const struct found *found, const struct redlock_options *options,
+		     struct redlock_error *error)
+{
+	unsigned line = found->settings.lines[RLK_SETTING_MAX_TTL];
+
+	if (line == 0 || options->ttl_ms <= options->max_ttl_ms) {
+		return 0;
+	}
+	return rlk_error(error, REDLOCK_EINVAL,
+			 "ttl_ms: %" PRIu32 " is above max-ttl, %" PRIu32
+			 ", of %s: line %u: ask for "
+			 "less, or raise max-ttl for all clients of the nodes",
+			 options->ttl_ms, options->max_ttl_ms, found->file, line);
+}
+
+int rlk_settings_for(struct redlock_settings **settings, const struct redlock_options *given,
+		     struct redlock_error *error)
+{
+	struct redlock_settings *seen;
+	struct redlock_options options;
+	struct found *found;
+	int status = rlk_options_copy(&options, given, error);
+
+	if (status == 0) {
+		status = redlock_settings_read(&seen, error);
+	}
+	if (status != 0) {
+		return status;
+	}
+	found = (struct found *)seen;
+	rlk_settings_override(&found->settings, &options);
+	options.size = sizeof options;
+	*found->settings.options = options;
+	status = check_ttl(found, &options, error);
+	if (status != 0) {
+		redlock_settings_free(seen);
+		return status;
+	}
+	*settings = seen;
+	return 0;
+}

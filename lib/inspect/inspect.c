@@ -1,0 +1,171 @@
+/* inspect.c - redlock_inspect(): a survey of the nodes, told in the caller's terms. */
+#include "../client/client.h"
+#include "../core/early.h"
+#include "../core/holder.h"
+#include "../core/validity.h"
+#include "../client/nodes.h"
+
+enum redlock_node_state rlk_node_state_of(const struct rlk_node *node)
+{
+	switch (node->state) {
+	case RLK_DOWN:
+		return REDLOCK_NODE_DOWN;
+	case RLK_CONNECTING:
+		/* Known to be bad unless this is its first connection. */
+		return node->fresh ? REDLOCK_NODE_CONNECTING : REDLOCK_NODE_DOWN;
+	case RLK_UP:
+		break;
+	}
+	if (node->barred) {
+		return REDLOCK_NODE_BARRED;
+	}
+	return node->suspect ? REDLOCK_NODE_SUSPECT : REDLOCK_NODE_UP;
+}
+
+bool rlk_node_can_vote(const struct rlk_node *node)
+{
+	return rlk_node_state_of(node) == REDLOCK_NODE_UP &&
+	       !rlk_early_withholds(node, rlk_now(node->cluster)) && node->refusal[0] == '\0';
+}
+
+/* @unanswered: the node was asked for a key, and answered with an error. */
+static const char *error_of(const struct rlk_node *node, bool unanswered)
+{
+	switch (rlk_node_state_of(node)) {
+	case REDLOCK_NODE_DOWN:
+		return node->error[0] != '\0' ? node->error : "not connected";
+	case REDLOCK_NODE_CONNECTING:
+		return "still connecting";
+	case REDLOCK_NODE_SUSPECT:
+		return "no answer in time";
+	case REDLOCK_NODE_BARRED:
+		return node->error;
+	case REDLOCK_NODE_UP:
+		return node->refusal[0] != '\0' ? node->refusal : unanswered ? node->error : "";
+	}
+	return "";
+}
+
+/* How far the node's wall clock is ahead of this machine's. */
+static int64_t clock_ahead_ms(const struct redlock_client *client, const struct rlk_node *node)
+{
+	/* Both clocks run at the same rate, so the offset of the log-in still holds. */
+	uint64_t there_us = rlk_clock_us() + node->clock_ahead_us;
+
+	return (int64_t)(there_us - client->cluster.ports->wall_us(client->cluster.world)) / 1000;
+}
+
+/* What the node does not let this client see. That is known only after its log-in. */
+static unsigned unseen_of(const struct rlk_link *link, const struct rlk_node *node)
+{
+	unsigned unseen = 0;
+
+	if (node->state != RLK_UP) {
+		return 0;
+	}
+	unseen |= link->login.run_id[0] == '\0' ? REDLOCK_UNSEEN_PROCESS : 0;
+	unseen |= !link->login.sees_config ? REDLOCK_UNSEEN_DISK : 0;
+	unseen |= link->eviction[0] == '\0' ? REDLOCK_UNSEEN_EVICTION : 0;
+	unseen |= !node->tells_time ? REDLOCK_UNSEEN_CLOCK : 0;
+	return unseen;
+}
+
+/* The number of its other address in the list; 0: there is none. */
+static unsigned same_as(const struct redlock_client *client, const struct rlk_node *node)
+{
+	uint32_t other = rlk_nodes_shown(client, UINT32_C(1) << node->same_as);
+
+	return node->is_duplicate && other != 0 ? (unsigned)__builtin_ctz(other) + 1 : 0;
+}
+
+static void fill(const struct rlk_survey *survey, unsigned i, struct redlock_node_status *status)
+{
+	const struct redlock_client *client = survey->cluster->world;
+	const struct rlk_finding *finding = &survey->findings[i];
+	const struct rlk_node *node = &client->nodes[i];
+	uint64_t now_us = rlk_clock_us();
+	uint64_t guard_us = rlk_until(rlk_early_from_us(node, now_us), now_us);
+
+	*status = (struct redlock_node_status){
+		.address = client->link[i].url.address,
+		.state = rlk_node_state_of(node),
+		.product = client->link[i].product,
+		.version = client->link[i].version,
+		.role = client->link[i].role,
+		.error = error_of(node, survey->name != NULL && !finding->answered),
+		.rtt_us = finding->rtt_us,
+		.guard_ms = guard_us / 1000 + (guard_us % 1000 != 0),
+		.durable = node->durable,
+		.answered = finding->answered && survey->name != NULL,
+		.held = finding->held,
+		.owner = finding->held ? finding->owner : NULL,
+		.owner_len =
+			finding->owner_len < RLK_OWNER_MAX ? finding->owner_len : RLK_OWNER_MAX,
+		.remaining_ms = finding->held ? finding->remaining_ms : -1,
+		.lacks = client->link[i].lacks,
+		.in_line = finding->answered && survey->name != NULL ? finding->in_line : -1,
+		.mode = client->link[i].mode,
+		.eviction = client->link[i].eviction,
+		.clock_ahead_ms = node->tells_time ? clock_ahead_ms(client, node) : 0,
+		.same_as = same_as(client, node),
+		.unseen = unseen_of(&client->link[i], node),
+	};
+}
+
+static void done(const struct rlk_query *query, const struct rlk_survey *survey,
+		 const struct rlk_ruling *ruling)
+{
+	struct redlock_client *client = survey->cluster->world;
+	struct redlock_inspection result = {
+		.node_count = client->shown_count,
+		.nodes = client->node_statuses,
+		.can_vote = client->node_can_vote,
+		.mismatch = client->links.others.text,
+		.holder = survey->name != NULL && ruling->known ? &ruling->holder : NULL,
+		.holder_nodes = rlk_nodes_shown(client, ruling->nodes),
+	};
+	uint32_t voters = 0;
+	unsigned i;
+
+	for (i = 0; i < client->shown_count; i++) {
+		unsigned node = client->shown[i];
+
+		fill(survey, node, &client->node_statuses[i]);
+		client->node_can_vote[i] = rlk_node_can_vote(&client->nodes[node]);
+		voters |= (uint32_t)client->node_can_vote[i] << node;
+	}
+	result.voters = rlk_count(voters);
+	result.lists = rlk_nodes_lists(
+		client, voters, rlk_early_nodes(&client->cluster, rlk_clock_us()), &result.quorum);
+	result.list_count = rlk_nodes_list_count(client);
+	((redlock_inspect_cb)query->cb)(client, survey->closed ? rlk_client_refusal(client) : 0,
+					&result, query->data);
+}
+
+int redlock_inspect(struct redlock_client *client, const void *resource, size_t resource_len,
+		    redlock_inspect_cb cb, void *data)
+{
+	const struct rlk_query query = {true, done, (void (*)(void))cb, data};
+	struct rlk_name *name;
+	int status;
+
+	if (client == NULL || cb == NULL) {
+		return REDLOCK_EINVAL;
+	}
+	status = resource == NULL ? rlk_client_refusal(client)
+				  : rlk_resource_refusal(client, resource, resource_len);
+	if (status != 0) {
+		return status;
+	}
+	name = resource != NULL ? rlk_key(client, resource, resource_len) : NULL;
+	if (resource != NULL && name == NULL) {
+		return REDLOCK_ENOMEM;
+	}
+	rlk_client_wake(client);
+	return rlk_query_start(&client->cluster, name, &query);
+}
+
+const char *redlock_client_mismatch(const struct redlock_client *client)
+{
+	return client == NULL ? "" : client->links.others.text;
+}

@@ -1,0 +1,79 @@
+/* semaphore.h - a semaphore, as semaphore.c and permits.c see it. */
+#ifndef RLK_PERMITS_H
+#define RLK_PERMITS_H
+
+#include <redlock/semaphore.h>
+#include <stdatomic.h>
+
+#include "../client/client.h"
+
+enum rlk_permit_state {
+	RLK_PERMIT_IDLE,
+	RLK_PERMIT_ASKED,   /* The acquire waits for this slot. */
+	RLK_PERMIT_HELD,    /* The permit. */
+	RLK_PERMIT_LEAVING, /* Not wanted any more, but a callback of its lock is due. */
+	RLK_PERMIT_AWAITED  /* The same, but wanted again: that callback asks for it. */
+};
+
+/* A slot: one lock, for as long as the handle lives. */
+struct rlk_permit {
+	struct redlock_semaphore *semaphore;
+	struct redlock_lock *lock;
+	enum rlk_permit_state state;
+};
+
+struct rlk_permit_call {
+	redlock_semaphore_cb cb; /* NULL: none is due. */
+	void *data;
+};
+
+struct redlock_semaphore {
+	struct redlock_client *client; /* There for as long as its locks are. */
+	struct redlock_allocator allocator;
+	struct rlk_permit_call acquire, extend, release, at_risk, lost, waiting;
+	bool releasing;	  /* Maybe without a callback. */
+	bool freed;	  /* The locks are gone, or about to; callbacks are due. */
+	unsigned due;	  /* Callbacks of locks. */
+	_Atomic int held; /* The slot of the permit, or -1. Read by any thread. */
+
+	/* The acquire under way; see permits.c. */
+	bool canceled; /* Its callback is still due. */
+	bool in_queue;
+	unsigned first;		    /* The slot that is asked first. */
+	unsigned tried;		    /* How many were asked, from there on. */
+	unsigned asked;		    /* Those of them that have not answered. */
+	int worst;		    /* The refusal to report. */
+	struct rlk_permit *witness; /* The slot that it came from. */
+	uint32_t attempts;
+	uint64_t asked_us, deadline_us;
+
+	struct redlock_mutex *mutex; /* The mutex that it belongs to, or NULL. */
+	const char *resource;	     /* Behind the permits. */
+	size_t resource_len;
+	unsigned count;
+	struct rlk_permit permits[];
+};
+
+/* The one that is held, or NULL. */
+static inline struct redlock_lock *rlk_permit_lock(const struct redlock_semaphore *semaphore)
+{
+	int held = semaphore == NULL ? -1 : atomic_load(&semaphore->held);
+
+	return held < 0 ? NULL : semaphore->permits[held].lock;
+}
+
+/* permits.c */
+/* Call the program back, once. */
+void rlk_semaphore_report(struct redlock_semaphore *semaphore, struct rlk_permit_call *call,
+			  int status, const struct redlock_report *report);
+void rlk_semaphore_destroy(struct redlock_semaphore *semaphore);
+/* Begin an acquire; 0, or why the lock of the first slot refuses to begin. */
+int rlk_permits_seek(struct redlock_semaphore *semaphore, uint64_t wait_ms);
+/* End it: no slot is wanted any more. */
+void rlk_permits_leave(struct redlock_semaphore *semaphore);
+/* The last call in each callback of a slot's lock. The semaphore may be gone afterwards. */
+void rlk_permit_end_callback(struct rlk_permit *permit);
+/* The lock of a slot is idle again: ask for it at once if the acquire waits for that. */
+void rlk_permit_reuse(struct rlk_permit *permit);
+
+#endif

@@ -1,0 +1,167 @@
+/* liveness.c - is it the server that is silent, or only the connection?
+ *
+ * A connection can vanish without a word: while the program or its machine was suspended, or
+ * because a firewall or a load balancer has forgotten it. Nothing tells that from a slow server but
+ * a new connection. So a second one asks for a PING if the first command after a long pause is not
+ * answered within a few round trips, or any other a little after the node timeout:
+ *   - The old connection answers after all: the new one is closed.
+ *   - Only the new one answers: the old one is dropped, and the node is connected to again at once.
+ *     The core then releases whatever its commands may have set.
+ *   - Neither does: the server hangs, or is gone. The new one is closed, and there is no other
+ * until the server has answered something: many clients must not make it worse.
+ *
+ * PING needs no log-in: NOAUTH is an answer, too. */
+#include "liveness.h"
+
+#include <stddef.h>
+#include <string.h>
+
+#include "../core/validity.h"
+#include "link.h"
+
+/* What a healthy server takes at most, besides two round trips. A node timeout may be as short. */
+#define PATIENCE_US 50000
+/* An answer on the old connection may be here already, and not have been read. */
+#define LAST_CALL_US 1000
+
+static struct rlk_link *link_of(struct rlk_trial *trial)
+{
+	return (struct rlk_link *)((char *)trial - offsetof(struct rlk_link, trial));
+}
+
+static void go_on_in(struct rlk_trial *trial, uint64_t us)
+{
+	struct rlk_cluster *cluster = link_of(trial)->all->cluster;
+
+	rlk_timer_set(&cluster->timers, &trial->next, rlk_later(rlk_now(cluster), us));
+}
+
+void rlk_trial_begin(struct rlk_link *link)
+{
+	struct rlk_trial *trial = &link->trial;
+
+	if (trial->state == RLK_TRIAL_NONE) {
+		trial->state = RLK_TRIAL_WAITS;
+		go_on_in(trial, PATIENCE_US + 2 * (uint64_t)link->node->rtt_us);
+	}
+}
+
+static void hang_up(struct rlk_trial *trial)
+{
+	redisAsyncContext *ac = trial->ac;
+
+	trial->ac = NULL;
+	if (ac != NULL) {
+		ac->data = NULL;
+		redisAsyncFree(ac);
+	}
+}
+
+void rlk_trial_end(struct rlk_link *link)
+{
+	rlk_timer_stop(&link->all->cluster->timers, &link->trial.next);
+	hang_up(&link->trial);
+	link->trial.state = RLK_TRIAL_NONE;
+}
+
+/* ---- The new connection ---------------------------------------------------------------------- */
+
+/* A server that is full or busy answers with another error: then the old connection is kept. */
+static bool would_serve(const redisReply *reply)
+{
+	return reply->type == REDIS_REPLY_STATUS ||
+	       (reply->type == REDIS_REPLY_ERROR && (rlk_wire_is_error(reply->str, "NOAUTH") ||
+						     rlk_wire_is_error(reply->str, "NOPERM")));
+}
+
+static void on_pong(redisAsyncContext *ac, void *r, void *data)
+{
+	struct rlk_trial *trial = ac->data;
+	const redisReply *reply = r;
+
+	(void)data;
+	if (trial != NULL && reply != NULL) {
+		trial->state = would_serve(reply) ? RLK_TRIAL_ANSWERED : RLK_TRIAL_ASKS;
+		go_on_in(trial, LAST_CALL_US);
+	}
+}
+
+static void on_ready(redisAsyncContext *ac)
+{
+	static const char ping[] = "*1\r\n$4\r\nPING\r\n";
+
+	if (ac->data != NULL && !rlk_io_command(ac, on_pong, NULL, ping, sizeof ping - 1)) {
+		go_on_in(ac->data, 0);
+	}
+}
+
+static void on_connect(const redisAsyncContext *ac, int status)
+{
+	struct rlk_trial *trial = ac->data;
+	char why[RLK_NODE_ERROR_MAX];
+
+	if (trial == NULL) {
+		return;
+	}
+	if (status != REDIS_OK) {
+		trial->ac = NULL; /* hiredis frees it. */
+	}
+	if (!rlk_dial_done(link_of(trial), ac, status, &trial->tls, why, sizeof why)) {
+		go_on_in(trial, 0);
+	}
+}
+
+static void on_disconnect(const redisAsyncContext *ac, int status)
+{
+	struct rlk_trial *trial = ac->data;
+
+	(void)status;
+	if (trial != NULL) {
+		trial->ac = NULL;   /* hiredis frees it. */
+		go_on_in(trial, 0); /* An answer that has come still counts. */
+	}
+}
+
+static bool dial(struct rlk_link *link)
+{
+	static const struct rlk_io_use use = {.ready = on_ready};
+	struct rlk_trial *trial = &link->trial;
+	char why[RLK_NODE_ERROR_MAX];
+
+	trial->ac = rlk_dial(link, &use, &trial->tls, why, sizeof why);
+	if (trial->ac == NULL) {
+		return false;
+	}
+	trial->ac->data = trial;
+	redisAsyncSetDisconnectCallback(trial->ac, on_disconnect);
+	redisAsyncSetConnectCallback(trial->ac, on_connect);
+	return true;
+}
+
+/* ---- What comes next ------------------------------------------------------------------------- */
+
+static void on_next(struct rlk_timer *timer, uint64_t now_us)
+{
+	struct rlk_trial *trial =
+		(struct rlk_trial *)((char *)timer - offsetof(struct rlk_trial, next));
+	struct rlk_link *link = link_of(trial);
+	enum rlk_trial_state state = trial->state;
+
+	(void)now_us;
+	if (state == RLK_TRIAL_WAITS && dial(link)) {
+		trial->state = RLK_TRIAL_ASKS;
+		go_on_in(trial, rlk_us(link->all->cluster->config.connect_timeout_ms));
+		return;
+	}
+	hang_up(trial);
+	trial->state = RLK_TRIAL_IN_VAIN;
+	if (state == RLK_TRIAL_ANSWERED) {
+		trial->vanished(link);
+	}
+}
+
+void rlk_trial_init(struct rlk_trial *trial, void (*vanished)(struct rlk_link *link))
+{
+	trial->next.fire = on_next;
+	trial->vanished = vanished;
+}

@@ -1,0 +1,361 @@
+/* mismatch_rules.c - can a client with other settings hold a lock that this one holds, too? pure. */
+#include "mismatch.h"
+
+#include <inttypes.h>
+#include <stdarg.h>
+#include <stdio.h>
+#include <string.h>
+
+#include "../core/lists.h"
+#include "../text/percent.h"
+
+#define NOWHERE RLK_NODES_MAX
+/* At most this many replaced servers are named. */
+#define NAMED_MAX 2
+
+/* ---- Words ----------------------------------------------------------------------------------- */
+
+/* Text from other clients may hold anything: it must not end a line, or colour a terminal. */
+static void read_word(struct rlk_word word, char *text, size_t size)
+{
+	rlk_percent_read(word.at, word.at + word.len, text, size);
+	for (; *text != '\0'; text++) {
+		if (*text < ' ' || *text > '~') {
+			*text = '?';
+		}
+	}
+}
+
+/* The value of "key=value", up to the next '/'. */
+static void read_part(struct rlk_word name, const char *key, char *text, size_t size)
+{
+	const char *at = name.at, *end = name.at + name.len, *slash;
+	size_t len = strlen(key);
+
+	text[0] = '\0';
+	while (at < end) {
+		slash = memchr(at, '/', (size_t)(end - at));
+		slash = slash != NULL ? slash : end;
+		if ((size_t)(slash - at) > len && memcmp(at, key, len) == 0) {
+			read_word((struct rlk_word){at + len, (size_t)(slash - at) - len}, text,
+				  size);
+			return;
+		}
+		at = slash + 1;
+	}
+}
+
+void rlk_other_name(char who[RLK_WHO_MAX], struct rlk_word name)
+{
+	char host[65], pid[16], user[33], purpose[65];
+
+	read_part(name, "host=", host, sizeof host);
+	read_part(name, "pid=", pid, sizeof pid);
+	read_part(name, "user=", user, sizeof user);
+	read_part(name, "for=", purpose, sizeof purpose);
+	if (host[0] == '\0' || pid[0] == '\0') {
+		snprintf(who, RLK_WHO_MAX, "another client");
+		return;
+	}
+	snprintf(who, RLK_WHO_MAX, "%s (%s, process %s of %s)", host, purpose, pid, user);
+}
+
+/* Append a whole line, or nothing if it does not fit. */
+static void add_line(char *words, size_t size, const char *format, ...)
+	__attribute__((format(printf, 3, 4)));
+
+static void add_line(char *words, size_t size, const char *format, ...)
+{
+	size_t used = strlen(words), start = used;
+	va_list args;
+	int len;
+
+	if (used > 0 && used + 1 < size) {
+		words[used++] = '\n';
+	}
+	va_start(args, format);
+	len = vsnprintf(words + used, size - used, format, args);
+	va_end(args);
+	if (len < 0 || (size_t)len >= size - used) {
+		words[start] = '\0';
+	}
+}
+
+/* ---- Which nodes are the same? --------------------------------------------------------------- */
+
+static unsigned find_name(const struct rlk_used *used, struct rlk_word name)
+{
+	unsigned i = 0;
+
+	while (i < used->node_count && !rlk_word_is(used->nodes[i].name, name)) {
+		i++;
+	}
+	return i < used->node_count ? i : NOWHERE;
+}
+
+/* For each node of one client, its position in the other client's list, or NOWHERE. The number in
+ * the line that the other client has left on a server counts for more than equal names. */
+struct pairs {
+	unsigned theirs[RLK_NODES_MAX], ours[RLK_NODES_MAX];
+};
+
+static void pair_up(const struct rlk_used *ours, const struct rlk_other *other, struct pairs *pairs)
+{
+	unsigned i, at;
+
+	for (i = 0; i < RLK_NODES_MAX; i++) {
+		pairs->theirs[i] = pairs->ours[i] = NOWHERE;
+	}
+	for (i = 0; i < ours->node_count; i++) {
+		if (other->number[i] != 0 && other->number[i] <= other->used.node_count) {
+			pairs->theirs[i] = other->number[i] - 1U;
+			pairs->ours[other->number[i] - 1] = i;
+		}
+	}
+	for (i = 0; i < ours->node_count; i++) {
+		at = find_name(&other->used, ours->nodes[i].name);
+		if (pairs->theirs[i] == NOWHERE && at != NOWHERE && pairs->ours[at] == NOWHERE) {
+			pairs->theirs[i] = at;
+			pairs->ours[at] = i;
+		}
+	}
+}
+
+/* ---- Do two lists fit? ----------------------------------------------------------------------- */
+
+struct count {
+	unsigned ours, theirs; /* Nodes in the list. */
+	unsigned common;       /* Nodes that are surely in both lists. */
+	unsigned most;	       /* Nodes that may be in both lists. */
+};
+
+static bool is_in(const struct rlk_used *used, unsigned i, unsigned list)
+{
+	return i != NOWHERE && (used->nodes[i].listed >> list & 1) != 0;
+}
+
+static struct count count(const struct rlk_used *ours, unsigned list, const struct rlk_other *other,
+			  unsigned their_list, const struct pairs *pairs)
+{
+	struct count count = {0};
+	unsigned i, open = 0, unknown = 0;
+
+	for (i = 0; i < ours->node_count; i++) {
+		if (is_in(ours, i, list)) {
+			count.ours++;
+			count.common += is_in(&other->used, pairs->theirs[i], their_list);
+			open += pairs->theirs[i] == NOWHERE && (other->open >> i & 1) != 0;
+		}
+	}
+	for (i = 0; i < other->used.node_count; i++) {
+		if (is_in(&other->used, i, their_list)) {
+			count.theirs++;
+			unknown += pairs->ours[i] == NOWHERE;
+		}
+	}
+	count.most = count.common + (open < unknown ? open : unknown);
+	return count;
+}
+
+/* The least overlap of two majorities, if @common nodes are in both lists. */
+static int overlap(const struct count *count, unsigned common)
+{
+	unsigned majorities = rlk_quorum(count->ours) + rlk_quorum(count->theirs);
+
+	return (int)majorities - (int)(count->ours + count->theirs - common);
+}
+
+/* ---- What differs? --------------------------------------------------------------------------- */
+
+#define NODES_STEP "two clients may hold one lock. Next: give all clients the same list of nodes"
+
+/* The names of the nodes in @list that have no pair, as "a" or "a and b"; a name of another machine
+ * with that machine. */
+static void name_unpaired(const struct rlk_used *used, unsigned list, const unsigned *pairs,
+			  char *text, size_t size)
+{
+	char name[RLK_USED_NAME_MAX + 1], *at;
+	size_t len = 0;
+	unsigned i;
+
+	text[0] = '\0';
+	for (i = 0; i < used->node_count && len < size; i++) {
+		if (is_in(used, i, list) && pairs[i] == NOWHERE) {
+			read_word(used->nodes[i].name, name, sizeof name);
+			at = strchr(name, '@');
+			if (at != NULL) {
+				*at = '\0';
+			}
+			len += (size_t)snprintf(text + len, size - len, "%s%s%s%s",
+						len > 0 ? " and " : "", name,
+						at != NULL ? " of " : "", at != NULL ? at + 1 : "");
+		}
+	}
+}
+
+static void tell_nodes(const struct rlk_used *ours, unsigned list, const struct rlk_other *other,
+		       unsigned their_list, const struct pairs *pairs, char *words, size_t size)
+{
+	struct count n = count(ours, list, other, their_list, pairs);
+	char mine[512], theirs[512];
+
+	name_unpaired(ours, list, pairs->theirs, mine, sizeof mine);
+	name_unpaired(&other->used, their_list, pairs->ours, theirs, sizeof theirs);
+	if (n.ours == n.theirs && n.ours - n.common <= NAMED_MAX && mine[0] != '\0' &&
+	    theirs[0] != '\0') {
+		add_line(words, size, "%s has %s in its list in place of %s: " NODES_STEP,
+			 other->who, theirs, mine);
+	} else if (n.common == n.ours) {
+		add_line(words, size, "%s uses %u nodes, and this client %u of them: " NODES_STEP,
+			 other->who, n.theirs, n.ours);
+	} else if (n.common == n.theirs) {
+		add_line(words, size, "%s uses %u of the %u nodes of this client: " NODES_STEP,
+			 other->who, n.theirs, n.ours);
+	} else {
+		add_line(words, size,
+			 "%s uses %u nodes, and this client %u, and not enough of them are the "
+			 "same: " NODES_STEP,
+			 other->who, n.theirs, n.ours);
+	}
+}
+
+/* If no lists fit, the message is about the two that come closest. */
+static enum rlk_match judge_nodes(const struct rlk_used *ours, const struct rlk_other *other,
+				  char *words, size_t size)
+{
+	enum rlk_match match = RLK_MISMATCHES;
+	unsigned pair, best = 0;
+	int most = -2 * RLK_NODES_MAX;
+	struct pairs pairs;
+
+	pair_up(ours, other, &pairs);
+	for (pair = 0; pair < 4; pair++) {
+		struct count n = count(ours, pair & 1, other, pair >> 1, &pairs);
+
+		if (n.ours == 0 || n.theirs == 0) {
+			continue;
+		}
+		if (overlap(&n, n.common) > 0) {
+			return RLK_MATCHES;
+		}
+		match = overlap(&n, n.most) > 0 ? RLK_MAY_MATCH : match;
+		if (overlap(&n, n.common) > most) {
+			most = overlap(&n, n.common);
+			best = pair;
+		}
+	}
+	if (match == RLK_MISMATCHES) {
+		tell_nodes(ours, best & 1, other, best >> 1, &pairs, words, size);
+	}
+	return match;
+}
+
+static void tell_format(const struct rlk_used *ours, const struct rlk_other *other, char *words,
+			size_t size)
+{
+	char mine[RLK_USED_FORMAT_MAX + 1], theirs[RLK_USED_FORMAT_MAX + 1];
+
+	read_word(ours->key_format, mine, sizeof mine);
+	read_word(other->used.key_format, theirs, sizeof theirs);
+	add_line(words, size,
+		 "%s uses the key format '%s', and this client '%s': their locks do not exclude "
+		 "each other. Next: give all clients the same key format",
+		 other->who, theirs, mine);
+}
+
+/* "60 s", or "1500 ms". */
+static const char *duration(uint32_t ms, char text[24])
+{
+	bool whole = ms % 1000 == 0;
+
+	snprintf(text, 24, "%" PRIu32 " %s", whole ? ms / 1000 : ms, whole ? "s" : "ms");
+	return text;
+}
+
+static void tell_ttl(const struct rlk_used *ours, const struct rlk_other *other, char *words,
+		     size_t size)
+{
+	char mine[24], theirs[24];
+
+	add_line(words, size,
+		 "%s uses a longest TTL of %s, and this client %s: a restarted server may vote too "
+		 "early. Next: give all clients the same longest TTL",
+		 other->who, duration(other->used.max_ttl_ms, theirs),
+		 duration(ours->max_ttl_ms, mine));
+}
+
+enum rlk_match rlk_mismatch(const struct rlk_used *ours, const struct rlk_other *other, char *words,
+			    size_t size)
+{
+	enum rlk_match match;
+
+	words[0] = '\0';
+	match = judge_nodes(ours, other, words, size);
+	if (!rlk_word_is(ours->key_format, other->used.key_format)) {
+		tell_format(ours, other, words, size);
+		match = RLK_MISMATCHES;
+	}
+	if (ours->max_ttl_ms != other->used.max_ttl_ms) {
+		tell_ttl(ours, other, words, size);
+		match = RLK_MISMATCHES;
+	}
+	return match;
+}
+
+/* ---- Is the other client at the same step of a change? --------------------------------------- */
+
+#define BOTH_STEP "Next: give all clients both lists before any gets the new list alone"
+#define SAME_STEP "Next: give all clients the same list before the next step of the change"
+
+/* A node that cannot be identified yet is taken for the same, if it can be. */
+static bool is_same(const struct rlk_used *ours, unsigned list, const struct rlk_other *other,
+		    unsigned their_list, const struct pairs *pairs)
+{
+	struct count n = count(ours, list, other, their_list, pairs);
+
+	return n.ours == n.theirs && n.most == n.ours;
+}
+
+static bool has_two_lists(const struct rlk_used *used)
+{
+	unsigned i = 0;
+
+	while (i < used->node_count && !is_in(used, i, 1)) {
+		i++;
+	}
+	return i < used->node_count;
+}
+
+static bool is_at_other_step(const struct rlk_used *ours, const struct rlk_other *other,
+			     char *words, size_t size)
+{
+	bool same[RLK_LISTS_MAX][RLK_LISTS_MAX];
+	struct pairs pairs;
+	unsigned i;
+
+	pair_up(ours, other, &pairs);
+	for (i = 0; i < 4; i++) {
+		same[i & 1][i >> 1] = is_same(ours, i & 1, other, i >> 1, &pairs);
+	}
+	if ((same[0][0] && same[1][1]) || (same[0][1] && same[1][0])) {
+		return false;
+	}
+	if (has_two_lists(ours)) {
+		add_line(words, size, "%s lacks %s of nodes, and other clients may too. " BOTH_STEP,
+			 other->who,
+			 same[0][0] || same[0][1]   ? "the new list"
+			 : same[1][0] || same[1][1] ? "the old list"
+						    : "both lists");
+	} else {
+		add_line(words, size, "%s has %s of nodes, and other clients may too. " SAME_STEP,
+			 other->who, has_two_lists(&other->used) ? "two lists" : "another list");
+	}
+	return true;
+}
+
+bool rlk_objection(const struct rlk_used *ours, const struct rlk_other *other, bool checks,
+		   char *words, size_t size)
+{
+	return rlk_mismatch(ours, other, words, size) == RLK_MISMATCHES ||
+	       (checks && is_at_other_step(ours, other, words, size));
+}

@@ -1,0 +1,233 @@
+/* server_info.c - what a server tells of itself at log-in: which process, which role, how durable. */
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+
+#include "../core/uptime.h"
+#include "link.h"
+
+static void copy_word(char *out, size_t size, const char *from, size_t len)
+{
+	snprintf(out, size, "%.*s", (int)len, from);
+}
+
+/* The value of "name:value\r\n" in INFO's text. */
+static bool info_field(const char *info, const char *name, char *out, size_t size)
+{
+	size_t len = strlen(name);
+	const char *line = info;
+
+	while (line != NULL) {
+		if (strncmp(line, name, len) == 0 && line[len] == ':') {
+			line += len + 1;
+			copy_word(out, size, line, strcspn(line, "\r\n"));
+			return true;
+		}
+		line = strchr(line, '\n');
+		line = line == NULL ? NULL : line + 1;
+	}
+	return false;
+}
+
+static bool is_word(const char *word, const char *text, size_t len)
+{
+	return strlen(word) == len && memcmp(word, text, len) == 0;
+}
+
+bool rlk_facts_is_no_master(const struct rlk_link *link)
+{
+	return link->role[0] != '\0' && strcmp(link->role, "master") != 0;
+}
+
+bool rlk_facts_is_sentinel(const struct rlk_link *link)
+{
+	return strcmp(link->mode, "sentinel") == 0;
+}
+
+bool rlk_facts_is_cluster(const struct rlk_link *link)
+{
+	return strcmp(link->mode, "cluster") == 0;
+}
+
+/* Only a master is independent. KeyDB's "active-replica", for example, takes writes, and those of
+ * other servers overwrite them. If HELLO and INFO disagree, the bad news counts. */
+static void note_role(struct rlk_link *link, const char *role, size_t len)
+{
+	struct rlk_login *login = &link->login;
+
+	if (len == 0 || rlk_facts_is_no_master(link)) {
+		return;
+	}
+	if (is_word("master", role, len)) {
+		snprintf(link->role, sizeof link->role, "master");
+	} else if (is_word("slave", role, len) || is_word("replica", role, len)) {
+		snprintf(link->role, sizeof link->role, "replica");
+		login->excluded = "is a replica, not a master";
+	} else {
+		rlk_tell(link, link->role, sizeof link->role, role, len);
+		snprintf(login->excluded_text, sizeof login->excluded_text,
+			 "is not a master: its role is '%s'", link->role);
+		login->excluded = login->excluded_text;
+	}
+}
+
+/* By default Garnet runs scripts beside other commands, so a script that has found a key free, or
+ * its own, may write to another client's. With --lua-transaction-mode it locks the keys that a
+ * script declares, but neither INFO nor CONFIG GET shows that setting. */
+static void note_garnet(struct rlk_link *link)
+{
+	link->login.excluded = "is Garnet, whose scripts may not be atomic";
+}
+
+static bool info_says(const char *info, const char *name, const char *expected)
+{
+	char word[RLK_WORD_MAX];
+
+	return info_field(info, name, word, sizeof word) && strcmp(word, expected) == 0;
+}
+
+/* Has this process loaded all that was synced? Not if its file was begun anew since: then it may
+ * have started without one, from an older snapshot. Nor if it has counted a NOPERM error: when they
+ * load the file, many versions skip the transactions that the default user has no right to, and
+ * that count is the only sign of it. */
+static void note_start(struct rlk_login *login, const char *info)
+{
+	char word[RLK_WORD_MAX];
+
+	login->first_file |= info_says(info, "aof_last_rewrite_time_sec", "-1") &&
+			     info_says(info, "aof_rewrite_in_progress", "0") &&
+			     info_says(info, "aof_rewrite_scheduled", "0");
+	login->has_refused |= info_field(info, "errorstat_NOPERM", word, sizeof word);
+}
+
+void rlk_facts_info(struct rlk_link *link, const redisReply *reply)
+{
+	char word[RLK_WORD_MAX];
+
+	if (reply->type != REDIS_REPLY_STRING) {
+		return;
+	}
+	link->login.has_info = true;
+	info_field(reply->str, "run_id", link->login.run_id, sizeof link->login.run_id);
+	if (info_field(reply->str, "uptime_in_seconds", word, sizeof word)) {
+		link->login.uptime_s = strtoull(word, NULL, 10);
+		link->login.has_uptime = true;
+	}
+	if (info_field(reply->str, "garnet_version", word, sizeof word)) {
+		note_garnet(link);
+	}
+	if (info_field(reply->str, "role", word, sizeof word)) {
+		note_role(link, word, strlen(word));
+	}
+	if (info_field(reply->str, "second_repl_offset", word, sizeof word)) {
+		link->login.was_replica = strcmp(word, "-1") != 0;
+	}
+	if (info_field(reply->str, "connected_slaves", word, sizeof word)) {
+		link->login.has_replicas = strcmp(word, "0") != 0;
+	}
+	info_field(reply->str, "master_replid", link->login.replication_id,
+		   sizeof link->login.replication_id);
+	note_start(&link->login, reply->str);
+	info_field(reply->str, "redis_mode", link->mode, sizeof link->mode);
+	info_field(reply->str, "server_mode", link->mode, sizeof link->mode); /* Valkey 8 on. */
+	info_field(reply->str, "maxmemory_policy", link->eviction, sizeof link->eviction);
+	if (link->version[0] == '\0' &&
+	    info_field(reply->str, "redis_version", link->version, sizeof link->version)) {
+		snprintf(link->product, sizeof link->product, "redis");
+	}
+}
+
+void rlk_facts_config(struct rlk_link *link, const redisReply *reply)
+{
+	size_t i;
+
+	link->login.sees_config = reply->type == REDIS_REPLY_ARRAY;
+	for (i = 0; reply->type == REDIS_REPLY_ARRAY && i + 1 < reply->elements; i += 2) {
+		const redisReply *name = reply->element[i], *value = reply->element[i + 1];
+		if (name->type != REDIS_REPLY_STRING || value->type != REDIS_REPLY_STRING) {
+			continue;
+		}
+		if (strcmp(name->str, "appendonly") == 0) {
+			link->login.durable_aof = strcmp(value->str, "yes") == 0;
+		} else if (strcmp(name->str, "appendfsync") == 0) {
+			link->login.durable_always = strcmp(value->str, "always") == 0;
+		} else if (strcmp(name->str, "no-appendfsync-on-rewrite") == 0) {
+			/* Then nothing is synced while a child process writes. */
+			link->login.pauses_sync = strcmp(value->str, "no") != 0;
+		} else if (strcmp(name->str, "preload-file") == 0) {
+			/* It has started from that file, and may have made it its own without a
+			 * rewrite. */
+			link->login.preloads = value->len > 0;
+		}
+	}
+}
+
+void rlk_facts_hello(struct rlk_link *link, const redisReply *reply)
+{
+	size_t i;
+
+	for (i = 0; reply->type == REDIS_REPLY_ARRAY && i + 1 < reply->elements; i += 2) {
+		const redisReply *name = reply->element[i], *value = reply->element[i + 1];
+		if (name->type != REDIS_REPLY_STRING || value->type != REDIS_REPLY_STRING) {
+			continue;
+		}
+		if (strcmp(name->str, "server") == 0) {
+			copy_word(link->product, sizeof link->product, value->str,
+				  (size_t)value->len);
+		} else if (strcmp(name->str, "version") == 0) {
+			copy_word(link->version, sizeof link->version, value->str,
+				  (size_t)value->len);
+		} else if (strcmp(name->str, "mode") == 0) {
+			copy_word(link->mode, sizeof link->mode, value->str, (size_t)value->len);
+		} else if (strcmp(name->str, "role") == 0) {
+			note_role(link, value->str, (size_t)value->len);
+		} else if (strcmp(name->str, "garnet_version") == 0) {
+			note_garnet(link);
+		}
+	}
+}
+
+/* Does the server keep all that it has granted, whatever happens to it? Not if it has taken over
+ * from another server, or may do so unnoticed, since its data is then a copy. Nor if it has
+ * replicas, which may take over from it. */
+bool rlk_facts_durable(const struct rlk_link *link)
+{
+	const struct rlk_login *login = &link->login;
+
+	return login->durable_aof && login->durable_always && !login->pauses_sync &&
+	       !login->was_replica && !login->has_replicas &&
+	       !link->all->cluster->config.may_change;
+}
+
+bool rlk_facts_loaded_all(const struct rlk_link *link)
+{
+	return link->login.first_file && !link->login.has_refused && !link->login.preloads;
+}
+
+/* With preload-file, a client that does not ask for that setting may have logged in first, and have
+ * passed the old born on to this process. */
+uint64_t rlk_facts_born(const struct rlk_link *link, uint64_t born_us, uint64_t node_now_us)
+{
+	const struct rlk_login *login = &link->login;
+	bool in_doubt = login->run_id[0] == '\0' || login->preloads;
+
+	return born_us != 0 && in_doubt && login->has_uptime
+		       ? rlk_born_by_uptime(born_us, node_now_us, login->uptime_s)
+		       : born_us;
+}
+
+const char *rlk_facts_unnoticed(const struct rlk_link *link)
+{
+	return link->login.has_uptime ? "failovers" : "restarts and failovers";
+}
+
+const char *rlk_facts_unseen(const struct rlk_link *link)
+{
+	if (link->login.run_id[0] != '\0') {
+		return NULL;
+	}
+	if (link->login.has_info) {
+		return "no run_id in its INFO";
+	}
+	return strstr(link->lacks, "+info") != NULL ? "no right to INFO" : "it has no INFO";
+}

@@ -1,0 +1,70 @@
+/* fork.c - what a forked child has of its parent's connections.
+ *
+ * Both have the same sockets and, unless the child has called uv_loop_fork(), the same epoll set.
+ * So the child must not read or write, nor shut a connection down, nor take it out of the epoll
+ * set. The set knows a socket by its descriptor and by what is behind that. Once the child has
+ * closed its descriptor, whatever libuv and hiredis do to end the connection does not reach the
+ * parent's. */
+#include "../redis/forked.h"
+
+#include <sys/mman.h>
+
+#include "../redis/link.h"
+
+void rlk_process_note(struct rlk_process *process)
+{
+	process->pid = getpid();
+	process->here = NULL;
+#if defined MADV_WIPEONFORK && !defined RLK_PORTABLE
+	size_t size = (size_t)sysconf(_SC_PAGESIZE);
+	unsigned char *page =
+		mmap(NULL, size, PROT_READ | PROT_WRITE, MAP_PRIVATE | MAP_ANONYMOUS, -1, 0);
+
+	if (page == MAP_FAILED) {
+		return;
+	}
+	/* Emulators may say yes to any advice, and do nothing: they do so to nonsense, too. */
+	if (madvise(page, size, -1) == 0 || madvise(page, size, MADV_WIPEONFORK) != 0) {
+		munmap(page, size);
+		return;
+	}
+	*page = 1;
+	process->here = page;
+#endif
+}
+
+void rlk_process_forget(struct rlk_process *process)
+{
+	if (process->here != NULL) {
+		munmap((void *)process->here, (size_t)sysconf(_SC_PAGESIZE));
+		process->here = NULL;
+	}
+}
+
+static void close_copy(redisAsyncContext *ac)
+{
+	if (ac != NULL && ac->c.fd >= 0) {
+		close(ac->c.fd);
+		ac->c.fd = -1; /* Another file may have its number soon. */
+	}
+}
+
+void rlk_links_forked(struct rlk_links *all)
+{
+	unsigned i;
+
+	for (i = 0; i < all->cluster->node_count; i++) {
+		struct rlk_link *link = &all->links[i];
+
+		close_copy(link->ac);
+		close_copy(link->listener.ac);
+		close_copy(link->trial.ac);
+		rlk_link_disconnect(link);
+	}
+	if (all->resolver != NULL && !rlk_resolver_forked(all->resolver)) {
+		for (i = 0; i < all->cluster->node_count; i++) {
+			all->links[i].lookup = NULL;
+		}
+		all->resolver = NULL;
+	}
+}

@@ -1,0 +1,135 @@
+/* file.c - text as editors, shells and spreadsheets save it, made plain; pure.
+ *
+ * Windows programs write a byte-order mark, PowerShell's '>' writes UTF-16, and line ends are of
+ * four kinds. A program that passes such bytes on looks for a server whose name has invisible
+ * characters. */
+#include "file.h"
+
+#include <stdbool.h>
+#include <stdint.h>
+#include <stdlib.h>
+#include <string.h>
+
+struct coding {
+	size_t unit; /* Bytes: 1 for UTF-8, or another one that has ASCII in it. */
+	bool little; /* The low byte comes first. */
+	size_t mark; /* Bytes of its byte-order mark. */
+};
+
+/* The longest marks first: one of UTF-32 begins like one of UTF-16. */
+static const struct {
+	const char *mark;
+	struct coding coding;
+} marks[] = {
+	{"\xff\xfe\0\0", {4, true, 4}}, {"\0\0\xfe\xff", {4, false, 4}},
+	{"\xef\xbb\xbf", {1, true, 3}}, {"\xff\xfe", {2, true, 2}},
+	{"\xfe\xff", {2, false, 2}},
+};
+
+/* Without a mark the zeros tell, as the first character is one of ASCII. */
+static struct coding guess(const char *bytes, size_t length)
+{
+	bool zero[4] = {false};
+	for (size_t i = 0; i < 4 && i < length; i++) {
+		zero[i] = bytes[i] == '\0';
+	}
+	if (length >= 4 && zero[2] && zero[0] != zero[3] && zero[1]) {
+		return (struct coding){4, zero[3], 0};
+	}
+	if (length >= 2 && zero[0] != zero[1]) {
+		return (struct coding){2, zero[1], 0};
+	}
+	return (struct coding){1, true, 0};
+}
+
+static struct coding find_coding(const char *bytes, size_t length)
+{
+	for (size_t i = 0; i < sizeof marks / sizeof *marks; i++) {
+		size_t size = marks[i].coding.mark;
+		if (length >= size && memcmp(bytes, marks[i].mark, size) == 0) {
+			return marks[i].coding;
+		}
+	}
+	return guess(bytes, length);
+}
+
+static uint32_t read_unit(const char *bytes, const struct coding *coding)
+{
+	uint32_t value = 0;
+	for (size_t i = 0; i < coding->unit; i++) {
+		size_t at = coding->little ? coding->unit - 1 - i : i;
+		value = value << 8 | (unsigned char)bytes[at];
+	}
+	return value;
+}
+
+static char *put_utf8(char *to, uint32_t point)
+{
+	if (point < 0x80) {
+		*to++ = (char)point;
+		return to;
+	}
+	unsigned extra = point < 0x800 ? 1 : point < 0x10000 ? 2 : 3;
+	static const unsigned char leads[] = {0, 0xc0, 0xe0, 0xf0};
+	*to++ = (char)(leads[extra] | (point >> (6 * extra) & 0x3f));
+	while (extra-- > 0) {
+		*to++ = (char)(0x80 | (point >> (6 * extra) & 0x3f));
+	}
+	return to;
+}
+
+/* Into UTF-8, which takes at most three bytes for two, and four for four. */
+static char *decode(char *to, const char *bytes, size_t length, const struct coding *coding)
+{
+	uint32_t high = 0;
+	for (size_t i = coding->mark; i + coding->unit <= length; i += coding->unit) {
+		uint32_t value = read_unit(bytes + i, coding);
+		if (coding->unit == 1) {
+			*to++ = (char)value;
+		} else if (value >= 0xd800 && value < 0xdc00) {
+			high = value;
+		} else if (value >= 0xdc00 && value < 0xe000 && high != 0) {
+			to = put_utf8(to, 0x10000 + ((high - 0xd800) << 10) + (value - 0xdc00));
+			high = 0;
+		} else {
+			to = put_utf8(to, value < 0x110000 ? value : 0xfffd);
+		}
+	}
+	return to;
+}
+
+/* CR LF, CR alone, and the line ends of Unicode. */
+static void end_lines(char *text)
+{
+	char *to = text;
+	for (const char *at = text; *at != '\0'; at++) {
+		if (*at == '\r') {
+			at += at[1] == '\n';
+			*to++ = '\n';
+		} else if (strncmp(at, "\xe2\x80\xa8", 3) == 0 ||
+			   strncmp(at, "\xe2\x80\xa9", 3) == 0) {
+			at += 2;
+			*to++ = '\n';
+		} else {
+			*to++ = *at;
+		}
+	}
+	*to = '\0';
+}
+
+char *rlk_plain_text(const char *bytes, size_t length)
+{
+	struct coding coding = find_coding(bytes, length);
+	char *text = malloc(length / 2 * 3 + 4);
+	if (text == NULL) {
+		return NULL;
+	}
+	char *end = decode(text, bytes, length, &coding);
+	*end = '\0';
+	if (strlen(text) != (size_t)(end - text)) {
+		free(text);
+		return NULL;
+	}
+	end_lines(text);
+	return text;
+}
