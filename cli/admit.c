@@ -8,11 +8,9 @@
  * So the list has to be complete: a single empty node always looks new. With an old and a new list,
  * only the new list is admitted, since the old nodes are in use. */
 #include "args/args.h"
-#include "tool.h"
-#include "output/json.h"
-#include "output/step.h"
 #include "common/inspection.h"
-#include "verbs.h"
+#include "output/output.h"
+#include "tool.h"
 
 #include <stdlib.h>
 #include <string.h>

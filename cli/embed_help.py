@@ -1,5 +1,5 @@
 #!/usr/bin/env python3
-"""Print the C source of help_pages (see help.h), with the text of each file.
+"""Print the C source of help_pages (see tool.h), with the text of each file.
 
 usage: embed_help.py FILE...
 """
@@ -16,7 +16,7 @@ def literal(line: str) -> str:
 
 
 def main() -> None:
-    print('/* Made from cli/help/ by embed_help.py. */\n#include "help.h"\n')
+    print('/* Made from cli/help/ by embed_help.py. */\n#include "tool.h"\n')
     print("const struct help_page help_pages[] = {")
     for path in map(pathlib.Path, sys.argv[1:]):
         lines = path.read_text(encoding="ascii").splitlines()

@@ -1,12 +1,25 @@
-/* main.c - the verbs of the tool. */
+/* main.c */
 #include "args/args.h"
 #include "tool.h"
-#include "help.h"
-#include "verbs.h"
-
 #include <fcntl.h>
 #include <stdio.h>
 #include <string.h>
+
+/* help.c - finds the text of --help. */
+
+/* Help of a verb, or of the tool for NULL; NULL if there is no such verb. */
+static const char *help_text(const char *verb)
+{
+	const char *name = verb == NULL || strcmp(verb, "help") == 0 ? "redlock" : verb;
+	for (const struct help_page *page = help_pages; page->name != NULL; page++) {
+		if (strcmp(page->name, name) == 0) {
+			return page->text;
+		}
+	}
+	return NULL;
+}
+
+/* main.c - the verbs of the tool. */
 
 static int print(const char *text)
 {

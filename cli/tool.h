@@ -1,6 +1,12 @@
+/* tool.h */
+#ifndef CLI_TOOL_H
+#define CLI_TOOL_H
+
+#include <stddef.h>
+#include <stdint.h>
+#include <time.h>
+
 /* tool.h - exit codes of the tool; part of its contract (see `redlock help`). */
-#ifndef CLI_CODES_H
-#define CLI_CODES_H
 
 enum code {
 	CODE_OK = 0,
@@ -15,5 +21,50 @@ enum code {
 	CODE_NOT_FOUND = 127,
 	CODE_SIGNAL = 128 /* Added to the number of a signal. */
 };
+
+/* clock.h - milliseconds of the clock that leases are measured on. */
+
+/* Counts while the machine sleeps, as a lease does on the servers. */
+#ifdef CLOCK_BOOTTIME
+#define CLI_CLOCK CLOCK_BOOTTIME
+#else
+#define CLI_CLOCK CLOCK_MONOTONIC
+#endif
+
+static inline uint64_t clock_ms(void)
+{
+	struct timespec now;
+	clock_gettime(CLI_CLOCK, &now);
+	return (uint64_t)now.tv_sec * 1000 + (uint64_t)now.tv_nsec / 1000000;
+}
+
+static inline void clock_sleep_ms(unsigned ms)
+{
+	struct timespec pause = {.tv_sec = ms / 1000, .tv_nsec = (long)(ms % 1000) * 1000000};
+	nanosleep(&pause, NULL);
+}
+
+/* verbs.h - what main() can be asked to do. Each returns the exit code. */
+
+struct args;
+
+int verb_run(struct args *args);
+int verb_lock(struct args *args);
+int verb_extend(struct args *args);
+int verb_unlock(struct args *args);
+int verb_status(struct args *args);
+int verb_cluster(struct args *args);
+int verb_admit(struct args *args);
+
+/* help.h - the texts of --help. They are written in help/, and are also the source of redlock(1):
+ * docs/man/from_help.py says how to lay them out. */
+
+struct help_page {
+	const char *name; /* A verb, or "redlock" for the whole tool. */
+	const char *text;
+};
+
+/* Made by embed_help.py. The last name is NULL. */
+extern const struct help_page help_pages[];
 
 #endif

@@ -1,44 +1,39 @@
 redlock_inc = include_directories('../include')
 redlock_lib_inc = include_directories('.')
 
-redlock_sources = files(
-  'client/client.c', 'client/close.c', 'client/credentials_files.c', 'client/drain.c', 'inspect/find_clients.c', 'lock/front.c', 'client/identity.c', 'client/idle.c', 'inspect/inspect.c', 'lock/lock.c',
-  'client/memory.c', 'client/nodes.c', 'config/nodes_read.c', 'config/options.c', 'inspect/parties.c', 'inspect/peek.c', 'lock/permits.c', 'client/health.c', 'client/refusal.c', 'client/report.c', 'client/explain.c', 'lock/semaphore.c', 'client/set_nodes.c',
-  'lock/semaphore_state.c', 'config/settings.c',
-  'client/stats.c', 'client/stats_text.c', 'client/loop.c', 'client/tls_options.c', 'client/ports.c',
+redlock_blocking_sources = files(
+  'blocking/call.c', 'blocking/client.c', 'blocking/completions.c', 'blocking/mutex.c',
+  'blocking/mutex_end.c', 'blocking/mutex_new.c', 'blocking/mutex_order.c', 'blocking/requests.c',
 )
-# A client with a thread of its own, for programs without an event loop.
-redlock_thread_sources = files(
-  'blocking/abandon.c', 'blocking/client.c', 'blocking/call.c', 'blocking/blocking_inspect.c', 'blocking/blocking_stats.c',
-  'blocking/completions.c', 'blocking/drain.c', 'blocking/loop.c', 'blocking/mutex.c', 'blocking/mutex_data.c', 'blocking/mutex_end.c', 'blocking/mutex_new.c',
-  'blocking/mutex_order.c',
-  'blocking/mutex_run.c', 'blocking/mutex_start.c', 'blocking/peek_start.c', 'blocking/requests.c', 'blocking/threads.c',
+# Also compiled into the redlock command.
+redlock_text_sources = files(
+  'text/duration.c', 'text/file.c', 'text/node_list.c', 'text/node_scan.c', 'text/percent.c',
 )
-# Sockets, names and processes of this system; wasm/ has the same for a WebAssembly module.
-redlock_system_sources = files(
-  'system/hiredis_version.c', 'system/fork.c', 'system/resolve.c', 'system/socket.c', 'system/thread.c',
-)
-redlock_error_sources = files('text/status.c', 'client/next_step.c')
-# Compiled into the tool, too.
-redlock_text_sources = files('text/bytes.c', 'text/duration.c', 'text/hide.c', 'text/node_file.c', 'text/node_list.c', 'text/percent.c', 'text/node_scan.c', 'text/file.c')
-redlock_settings_sources = files('config/line.c', 'config/names.c', 'config/override.c', 'config/settings_parse.c')
-redlock_core_sources = files(
-  'core/acquire.c', 'core/admission.c', 'core/attempt.c', 'core/change.c', 'core/cluster.c',
-  'core/early.c', 'core/events.c', 'core/fence.c', 'core/copies.c', 'core/guard.c', 'core/lease.c', 'core/leave.c',
+# What every platform has, WebAssembly included.
+redlock_sources = redlock_text_sources + files(
+  'lock/lock.c', 'lock/semaphore.c',
+  'inspect/find_clients.c', 'inspect/inspect.c', 'inspect/peek.c',
+  'client/client.c', 'client/close.c', 'client/explain.c', 'client/health.c', 'client/identity.c',
+  'client/loop.c', 'client/memory.c', 'client/nodes.c', 'client/ports.c', 'client/report.c',
+  'client/set_nodes.c', 'client/stats.c', 'client/tls_options.c',
+  'config/options.c', 'config/settings.c', 'config/settings_parse.c',
+  'redis/admit.c', 'redis/connect.c', 'redis/credentials.c', 'redis/decode.c', 'redis/dial.c',
+  'redis/encode.c', 'redis/inbox.c', 'redis/io.c', 'redis/link.c', 'redis/liveness.c',
+  'redis/login.c', 'redis/mismatch.c', 'redis/mismatch_rules.c', 'redis/restart_guard.c',
+  'redis/script.c', 'redis/server_error.c', 'redis/server_info.c', 'redis/subscribe.c',
+  'redis/url.c',
+  'core/acquire.c', 'core/admission.c', 'core/attempt.c', 'core/backoff.c', 'core/change.c',
+  'core/cluster.c', 'core/copies.c', 'core/early.c', 'core/events.c', 'core/fence.c',
+  'core/guard.c', 'core/history.c', 'core/holder.c', 'core/lease.c', 'core/leave.c',
   'core/local_queue.c', 'core/lock.c', 'core/loss.c', 'core/names.c', 'core/node.c',
-  'core/node_queue.c', 'core/parts.c', 'core/backoff.c', 'core/pool.c', 'core/steps.c',
-  'core/history.c', 'core/holder.c', 'core/survey.c', 'core/taken.c', 'core/timers.c', 'core/told_ttl.c', 'core/trace.c', 'core/votes.c',
+  'core/node_queue.c', 'core/parts.c', 'core/pool.c', 'core/steps.c', 'core/survey.c',
+  'core/taken.c', 'core/timers.c', 'core/told_ttl.c', 'core/trace.c', 'core/votes.c',
+  'text/idna.c', 'text/status.c',
 )
-redlock_redis_sources = files(
-  'redis/admit.c', 'text/idna.c',
-  'redis/bounds.c', 'redis/choose.c', 'redis/connect.c', 'redis/credentials.c', 'redis/credentials_file.c', 'redis/dial.c', 'redis/enrol.c', 'redis/restart_guard.c', 'redis/enrol_script.c', 'redis/server_info.c',
-  'redis/greet.c', 'redis/inbox.c', 'redis/io.c',
-  'redis/link.c', 'redis/subscribe.c', 'redis/login.c', 'redis/mismatch_rules.c', 'redis/native.c', 'redis/others.c', 'redis/mismatch.c',
-  'redis/quote.c', 'redis/decode.c', 'redis/rights.c', 'redis/room.c', 'redis/script.c',
-  'redis/slots.c',
-  'redis/server_error.c', 'redis/liveness.c',
-  'redis/url.c', 'redis/used.c',
-  'redis/encode.c',
+# The native platform. wasm/ takes its place in the WebAssembly module: see wasm/build.sh.
+redlock_system_sources = files(
+  'system/fork.c', 'system/hiredis_version.c', 'system/resolve.c', 'system/socket.c',
+  'system/thread.c',
 )
 
 # dladdr() is in libc since glibc 2.34.
@@ -65,8 +60,7 @@ redlock_link_args = []
 if host_machine.system() != 'darwin'
   redlock_link_args = ['-Wl,--version-script,' + redlock_map, '-Wl,-z,now', '-Wl,-z,nodelete']
 endif
-redlock_parts = [redlock_sources, redlock_thread_sources, redlock_system_sources, redlock_error_sources, redlock_core_sources, redlock_redis_sources, redlock_settings_sources,
-  redlock_text_sources]
+redlock_parts = [redlock_blocking_sources, redlock_sources, redlock_system_sources]
 redlock_how = {
   'include_directories': redlock_inc,
   'dependencies': redlock_deps,

@@ -6,8 +6,6 @@
 #include "args.h"
 
 #include "../tool.h"
-#include "options.h"
-#include "settings.h"
 
 #include <string.h>
 

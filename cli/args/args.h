@@ -1,14 +1,38 @@
-/* args.h - the command line, read and checked. */
-#ifndef CLI_ARGS_H
-#define CLI_ARGS_H
+/* args.h */
+#ifndef CLI_ARGS_ARGS_H
+#define CLI_ARGS_ARGS_H
 
-#include "nodes.h"
+#include "../../lib/text/duration.h"
+#include "../../lib/text/node_list.h"
 #include "../output/output.h"
-
 #include <redlock/redlock.h>
-
 #include <stdbool.h>
 #include <stdint.h>
+
+/* nodes.h - lists of nodes as the command line has them. */
+
+/* Blot out what may be a password in a list of URLs. Done to the program's own
+ * arguments once they are copied, so that `ps` does not go on showing it. */
+void nodes_blot(char *list);
+
+/* Do two URLs lead to one server, as far as the text tells? */
+bool nodes_same(const char *url, const char *other);
+/* The URL of the node that has this index in reports: there, a server of both lists is one node. */
+char *nodes_url(const struct rlk_node_list *nodes, size_t index);
+
+/* values.h - numbers and durations as people write them; pure. */
+
+/* No duration may be longer: a thousand years, so that sums never overflow. */
+#define VALUE_DURATION_MAX_MS UINT64_C(31622400000000)
+
+/* Both return NULL and set the value, or return what is wrong with @text. */
+static inline const char *value_duration(const char *text, uint64_t max_ms, uint64_t *ms)
+{
+	return rlk_duration(text, max_ms, ms);
+}
+const char *value_number(const char *text, uint64_t max, uint64_t *number);
+
+/* args.h - the command line, read and checked. */
 
 struct args;
 
@@ -119,5 +143,40 @@ int args_find_nodes(struct args *args);
 uint64_t args_wait_ms(const struct args *args);
 
 void args_clear(struct args *args);
+
+/* options.h - every option: its names, where it belongs, how it is stored. */
+
+struct option {
+	const char *name; /* Without the dashes. */
+	char letter;	  /* Or '\0'. */
+	bool takes_value;
+	unsigned group;
+	/* Returns NULL, or what is wrong with the value. */
+	const char *(*store)(struct args *args, char *value);
+};
+
+const struct option *option_by_name(const char *name, size_t length);
+const struct option *option_by_letter(char letter);
+
+/* credentials.h - the files with user and password for the nodes. */
+
+/* The file names in the form of redlock_options.credentials_file, to be freed; NULL: no files. */
+char *credentials_names(const struct credentials_files *files);
+
+/* A file with a password that every user of this machine may read, or NULL. */
+const char *credentials_exposed(const struct args *args);
+
+/* settings.h - the settings of this machine, for what the command line leaves open. */
+
+/* Read the settings, unless the command line names nodes. args_find_nodes() reports errors. */
+void settings_fill(struct args *args);
+void settings_clear(struct args *args);
+/* Read only the nodes of the settings again. On failure returns false, and @error says why. */
+bool settings_read_nodes(struct rlk_node_list *nodes, struct redlock_error *error);
+
+/* Does this pointer come from the settings file, and not from the command line? */
+bool settings_have(const struct args *args, const char *text);
+/* Where the nodes were named, in words. */
+const char *settings_nodes_from(const struct args *args);
 
 #endif

@@ -1,11 +1,23 @@
-/* options.c - every option: its names, where it belongs, how it is stored. */
-#include "options.h"
-
+/* options.c */
 #include "../../lib/text/words.h"
-#include "values.h"
-
+#include "args.h"
 #include <redlock/semaphore.h>
+#include <stddef.h>
 #include <string.h>
+
+/* values.c - numbers as people write them; pure. */
+
+const char *value_number(const char *text, uint64_t max, uint64_t *number)
+{
+	const char *at = text;
+	bool fits = rlk_digits(&at, number);
+	if (at == text || *at != '\0') {
+		return "expected a whole number";
+	}
+	return fits && *number <= max ? NULL : "too large a number";
+}
+
+/* options.c - every option: its names, where it belongs, how it is stored. */
 
 #define ONCE_MAX_MS UINT64_C(86400000)
 

@@ -1,11 +1,102 @@
+/* settings.c */
+#include "args.h"
+#include <stdlib.h>
+#include <string.h>
+#include <strings.h>
+#include <sys/stat.h>
+
+/* nodes.c - lists of nodes as the command line has them. */
+
+void nodes_blot(char *list)
+{
+	char *at = strstr(list, "://");
+	at = at != NULL ? at + 3 : list;
+	for (char *end = strrchr(at, '@'); end != NULL && at < end; at++) {
+		*at = '*';
+	}
+}
+
+/* Where a URL leads: its host and port, or its path. */
+static size_t find_place(const char *url, const char **place)
+{
+	static const char usual_port[] = ":6379";
+	const size_t port = strlen(usual_port);
+	const char *at = strstr(url, "://");
+	at = at != NULL ? at + 3 : url;
+	const char *host = strrchr(at, '@');
+	*place = host != NULL ? host + 1 : at;
+	if (**place == '/') {
+		return strcspn(*place, "?");
+	}
+	size_t length = strcspn(*place, "/?");
+	bool usual = length > port && strncmp(*place + length - port, usual_port, port) == 0;
+	return usual ? length - port : length;
+}
+
+bool nodes_same(const char *url, const char *other)
+{
+	const char *place, *second;
+	size_t length = find_place(url, &place);
+	return find_place(other, &second) == length &&
+	       (*place == '/' ? strncmp(place, second, length) == 0
+			      : strncasecmp(place, second, length) == 0);
+}
+
+static bool is_there_before(const struct rlk_node_list *nodes, size_t at)
+{
+	size_t i = 0;
+	while (i < at && !nodes_same(nodes->urls[i], nodes->urls[at])) {
+		i++;
+	}
+	return i < at;
+}
+
+char *nodes_url(const struct rlk_node_list *nodes, size_t index)
+{
+	for (size_t i = 0; i < nodes->count; i++) {
+		if (rlk_node_list_is_bar(nodes->urls[i]) || is_there_before(nodes, i)) {
+			continue;
+		}
+		if (index-- == 0) {
+			return nodes->urls[i];
+		}
+	}
+	return NULL;
+}
+
+/* credentials.c - the files with user and password for the nodes. The library reads them. */
+
+char *credentials_names(const struct credentials_files *files)
+{
+	size_t size = 1;
+	for (size_t i = 0; i < files->count; i++) {
+		size += strlen(files->paths[i]) + 1;
+	}
+	char *names = files->count > 0 ? malloc(size) : NULL;
+	char *at = names;
+	for (size_t i = 0; names != NULL && i < files->count; i++) {
+		at = stpcpy(at, i > 0 ? "\n" : "");
+		at = stpcpy(at, files->paths[i]);
+	}
+	return names;
+}
+
+const char *credentials_exposed(const struct args *args)
+{
+	struct stat about;
+	for (size_t i = 0; i < args->credentials.count; i++) {
+		const char *path = args->credentials.paths[i];
+		if (stat(path, &about) == 0 && (about.st_mode & S_IROTH) != 0) {
+			return path;
+		}
+	}
+	return args->settings != NULL && args->settings->exposed ? args->settings->file : NULL;
+}
+
 /* settings.c - the settings of this machine, for what the command line leaves open.
  *
  * The library reads them, as it does for every program without nodes of its own. Each option that
  * was given counts in place of its own setting alone. */
-#include "settings.h"
-
-#include <stdlib.h>
-#include <string.h>
 
 /* Copy all nodes or none: a client that leaves out a node has another majority. */
 static bool copy_nodes(const struct redlock_settings *settings, struct rlk_node_list *nodes,

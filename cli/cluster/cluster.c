@@ -1,11 +1,8 @@
 /* cluster.c - the verb cluster: local servers for trying things out and for tests. */
-#include "../clock.h"
-#include "../tool.h"
-#include "fleet.h"
-#include "../output/json.h"
 #include "../common/inspection.h"
-#include "../output/table.h"
-#include "../verbs.h"
+#include "../output/output.h"
+#include "../tool.h"
+#include "servers.h"
 
 #include <errno.h>
 #include <stdlib.h>

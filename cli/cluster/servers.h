@@ -1,10 +1,13 @@
-/* servers.h - one local server process of `redlock cluster`. */
-#ifndef CLI_SERVER_H
-#define CLI_SERVER_H
+/* servers.h */
+#ifndef CLI_CLUSTER_SERVERS_H
+#define CLI_CLUSTER_SERVERS_H
 
+#include "../args/args.h"
 #include <limits.h>
 #include <stdbool.h>
 #include <sys/types.h>
+
+/* servers.h - one local server process of `redlock cluster`. */
 
 struct server {
 	unsigned port;
@@ -34,5 +37,33 @@ bool server_failed(struct server *server);
 pid_t server_ask_to_end(struct server *server);
 /* Wait until the server has ended; kill it if it does not. */
 void server_await_end(const struct server *server, pid_t pid);
+
+/* fleet.h - the servers of one `redlock cluster`, and the directory they share. */
+
+#define FLEET_PORT 7301
+#define FLEET_NODES 5
+
+struct fleet {
+	char dir[PATH_MAX];
+	struct server servers[REDLOCK_NODES_MAX];
+	size_t count;
+	int lock_fd; /* Held while servers are started or stopped. */
+};
+
+/* The servers that --dir, --port and --nodes speak of. Each says what is wrong
+ * and returns 0 or an exit code. _named: ports given or by default; _found:
+ * those that have been started in the directory before, unless ports are given. */
+int fleet_named(struct fleet *fleet, const struct args *args);
+int fleet_found(struct fleet *fleet, const struct args *args);
+
+/* Make the directory, private to this user, and lock it. 0 or an exit code. */
+int fleet_claim(struct fleet *fleet);
+void fleet_unclaim(struct fleet *fleet);
+
+/* Their URLs as --node options. */
+void fleet_urls(const struct fleet *fleet, struct rlk_node_list *nodes);
+
+/* Stop the servers that run; returns their number. */
+size_t fleet_stop(struct fleet *fleet);
 
 #endif

@@ -1,7 +1,7 @@
 /* clients.c - the clients that hold a resource, and those that wait for it. */
-#include "clients.h"
+#include "inspection.h"
 
-#include "../output/table.h"
+#include "../output/output.h"
 
 #include <inttypes.h>
 #include <string.h>

@@ -1,7 +1,7 @@
 /* inspection.c - what an inspection of the nodes found, kept after its callback. */
 #include "inspection.h"
 
-#include "../args/credentials.h"
+#include "../args/args.h"
 
 #include <stdio.h>
 #include <stdlib.h>

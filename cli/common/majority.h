@@ -5,7 +5,7 @@
 #ifndef CLI_LISTS_H
 #define CLI_LISTS_H
 
-#include "../output/json.h"
+#include "../output/output.h"
 
 #include <redlock/redlock.h>
 

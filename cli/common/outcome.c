@@ -1,8 +1,8 @@
 /* outcome.c - how an operation on a lock ended, kept after its callback. */
 #include "outcome.h"
 
-#include "../tool.h"
 #include "../output/output.h"
+#include "../tool.h"
 
 #include <inttypes.h>
 #include <stdio.h>

@@ -1,9 +1,7 @@
 /* progress.c - what a wait for the lock shows of itself. */
-#include "waiting.h"
+#include "explain.h"
 
 #include "majority.h"
-#include "mismatch.h"
-#include "reason.h"
 
 #include <inttypes.h>
 #include <stdlib.h>

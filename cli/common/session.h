@@ -1,13 +1,14 @@
-/* session.h - one loop and one client: what every verb that asks the nodes has. */
-#ifndef CLI_SESSION_H
-#define CLI_SESSION_H
+/* session.h */
+#ifndef CLI_COMMON_SESSION_H
+#define CLI_COMMON_SESSION_H
 
 #include "../args/args.h"
-
 #include <redlock/redlock.h>
-
 #include <stdbool.h>
+#include <stddef.h>
 #include <uv.h>
+
+/* session.h - one loop and one client: what every verb that asks the nodes has. */
 
 struct session {
 	uv_loop_t loop;
@@ -38,5 +39,25 @@ _Noreturn void session_keep(int code);
  * 0 or an exit code. */
 int session_lock(struct session *session, const struct args *args,
 		 struct redlock_lock_options *options, struct redlock_lock **lock);
+
+/* signals.h - signals as events of the loop. */
+
+#define SIGNALS_MAX 8
+
+typedef void (*signals_cb)(int signum, void *data);
+
+struct signals {
+	uv_signal_t handles[SIGNALS_MAX];
+	size_t count;
+	signals_cb cb;
+	void *data;
+};
+
+/* Watch the signals of a list that ends with 0. One that is ignored when the
+ * tool starts stays ignored (nohup; a job in the background of a script), for
+ * it and for COMMAND alike. Returns 0 or a libuv error. */
+int signals_watch(struct signals *signals, uv_loop_t *loop, const int *list, signals_cb cb,
+		  void *data);
+void signals_close(struct signals *signals);
 
 #endif

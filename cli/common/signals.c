@@ -1,5 +1,5 @@
 /* signals.c - signals as events of the loop. */
-#include "signals.h"
+#include "session.h"
 
 #include <signal.h>
 #include <stdbool.h>

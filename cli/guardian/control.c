@@ -1,9 +1,7 @@
 /* control.c - the tool's end of the guardian. */
-#include "ward.h"
+#include "guardian.h"
 
-#include "../clock.h"
-#include "survivor.h"
-#include "terminal.h"
+#include "../tool.h"
 
 #include <errno.h>
 #include <fcntl.h>

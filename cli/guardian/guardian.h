@@ -1,14 +1,17 @@
-/* guardian.h - the process between the tool and COMMAND; what the two say to
- * each other. See guardian.c. */
-#ifndef CLI_GUARDIAN_H
-#define CLI_GUARDIAN_H
+/* guardian.h */
+#ifndef CLI_GUARDIAN_GUARDIAN_H
+#define CLI_GUARDIAN_GUARDIAN_H
 
 #include <redlock/redlock.h>
-
 #include <signal.h>
 #include <stdbool.h>
+#include <stddef.h>
 #include <stdint.h>
 #include <sys/types.h>
+#include <uv.h>
+
+/* guardian.h - the process between the tool and COMMAND; what the two say to
+ * each other. See guardian.c. */
 
 /* What to run, and how. Known before the guardian is forked. */
 struct command {
@@ -60,5 +63,94 @@ struct news {
 
 /* The life of the guardian, in a forked child with all signals blocked. */
 _Noreturn void guardian_run(const struct command *command, int socket);
+
+/* ward.h - the tool's end of the guardian. */
+
+struct ward;
+typedef void (*ward_cb)(struct ward *ward, const struct news *news, void *data);
+
+struct ward {
+	pid_t guardian; /* 0 when there is none. */
+	int socket;
+	uv_poll_t poll;
+	bool polling;
+	pid_t group;  /* COMMAND's, once it was started. */
+	bool over;    /* GONE or REFUSED came, or the guardian died. */
+	bool goes_on; /* A process of the group could not be ended: see survivor.h. */
+	const char *lock_name;
+	ward_cb cb;
+	void *data;
+};
+
+/* Fork the guardian. To be done before there is a loop, a thread or a socket to
+ * a node. Returns 0 or an errno. */
+int ward_fork(struct ward *ward, const struct command *command);
+
+/* Receive the guardian's reports on the loop. When the guardian dies before its time, COMMAND's
+ * group is killed and @cb gets NULL. Returns 0 or a libuv error. */
+int ward_watch(struct ward *ward, uv_loop_t *loop, ward_cb cb, void *data);
+
+void ward_order(struct ward *ward, const struct order *order);
+void ward_signal(struct ward *ward, int signum);
+
+/* The lease is over: KILL the group. */
+void ward_kill(struct ward *ward);
+/* Have the guardian check its clock, in case a signal has stopped the guardian. */
+void ward_wake(const struct ward *ward);
+
+/* Stop listening; the handle closes with the loop's next turns. */
+void ward_unwatch(struct ward *ward);
+
+/* Let the guardian go, and wait for it. */
+void ward_dismiss(struct ward *ward);
+
+/* terminal.h - lends the terminal to COMMAND when it asks for it.
+ *
+ * COMMAND runs in a process group of its own, in the background of the
+ * terminal: it may write, and Ctrl-C and Ctrl-Z reach the tool, which passes
+ * them on, and all others of the same job, as people expect of a pipe or a
+ * script. Only when it reads the terminal or changes its settings does the
+ * kernel stop it with SIGTTIN or SIGTTOU; then the terminal is lent to it, if
+ * it is the tool's to lend. */
+
+struct terminal {
+	int fd; /* The controlling terminal, or -1. */
+	pid_t tool_group;
+};
+
+/* The controlling terminal, or -1. Not inherited by programs. */
+int terminal_open(void);
+
+/* COMMAND's group was stopped by @signum. True if the stop is dealt with; false
+ * if the tool has to stop as well, as the whole job would. When that is continued
+ * in the foreground, COMMAND asks again. */
+bool terminal_lend(const struct terminal *terminal, pid_t group, int signum);
+
+/* COMMAND's group is over: the terminal is the tool's again. */
+void terminal_return(const struct terminal *terminal, pid_t group);
+
+/* child.h - COMMAND itself: fork, set up, execute. */
+
+struct child {
+	pid_t pid;	/* Also its process group. */
+	int go_fd;	/* Close after writing a byte: COMMAND may start. */
+	int refusal_fd; /* Yields an errno, or ends when COMMAND runs. */
+	int tool_fd;	/* The guardian's socket, which the child closes. */
+};
+
+/* leftover.h - what COMMAND has started, and left running when it ended. */
+
+/* For the guardian, whose children the orphans are: say what is about to be ended with the group,
+ * and how to let it go on. */
+void leftover_tell(const char *lock_name, pid_t group);
+
+/* survivor.h - a process of the command's group that this user may not end. */
+
+/* Does the group have such a process? A command that was started by sudo runs as root, and only
+ * root can end it. */
+bool survivor_lives(pid_t group);
+
+/* The same, and name the process on standard error at once: two holders may now be at work. */
+bool survivor_tell(const char *lock_name, pid_t group);
 
 #endif

@@ -1,5 +1,5 @@
 /* terminal.c - lends the terminal to COMMAND when it asks for it. */
-#include "terminal.h"
+#include "guardian.h"
 
 #include <fcntl.h>
 #include <signal.h>

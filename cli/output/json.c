@@ -1,5 +1,5 @@
 /* json.c - writes one JSON object, on one line. */
-#include "json.h"
+#include "output.h"
 
 #include <inttypes.h>
 #include <stddef.h>

@@ -1,10 +1,13 @@
-/* output.h - what the tool says to people, on stderr. */
-#ifndef CLI_OUT_H
-#define CLI_OUT_H
+/* output.h */
+#ifndef CLI_OUTPUT_OUTPUT_H
+#define CLI_OUTPUT_OUTPUT_H
 
 #include <stdbool.h>
 #include <stddef.h>
+#include <stdint.h>
 #include <stdio.h>
+
+/* output.h - what the tool says to people, on stderr. */
 
 #if defined(__GNUC__)
 #define OUT_FORMAT(text, first) __attribute__((format(printf, text, first)))
@@ -40,5 +43,49 @@ void out_escape(char *text, size_t size, const void *bytes, size_t length);
 
 /* Flush stdout; false if anything written to it was lost. */
 bool out_flush(void);
+
+/* step.h - the error of a node, with what to do about it. */
+
+/* "ERROR (NEXT STEP)". If there is a next step, only the first sentence of the error is kept. */
+void step_append(const char *error, char *text, size_t size);
+
+/* table.h - text in columns. */
+
+#define TABLE_COLUMNS_MAX 10
+#define TABLE_ROWS_MAX 40
+
+struct table {
+	size_t columns;
+	size_t rows;
+	char *cells[TABLE_ROWS_MAX][TABLE_COLUMNS_MAX];
+};
+
+/* Start a table with this many columns. The first row is the head. */
+void table_init(struct table *table, size_t columns);
+/* One row of @table->columns texts, copied. */
+void table_add(struct table *table, const char *const *texts);
+/* Write it, then free the copies. */
+void table_write(struct table *table, FILE *file);
+
+/* json.h - writes one JSON object, on one line. */
+
+struct json {
+	FILE *file;
+	bool comma; /* The next member follows another one. */
+};
+
+void json_begin(struct json *json, FILE *file);
+/* Ends the line and flushes; false if the write failed. */
+bool json_end(struct json *json);
+
+/* @key is NULL inside an array; a NULL @value is null. */
+void json_string(struct json *json, const char *key, const char *value);
+void json_int(struct json *json, const char *key, int64_t value);
+void json_uint(struct json *json, const char *key, uint64_t value);
+void json_bool(struct json *json, const char *key, bool value);
+void json_null(struct json *json, const char *key);
+/* @bracket: '{' or '['. */
+void json_open(struct json *json, const char *key, char bracket);
+void json_close(struct json *json, char bracket);
 
 #endif

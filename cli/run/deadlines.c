@@ -1,5 +1,5 @@
 /* deadlines.c - when a command gets TERM, and when it has to be dead; pure. */
-#include "plan.h"
+#include "run.h"
 
 #define SLACK_MIN_MS 20
 #define SLACK_MAX_MS 500

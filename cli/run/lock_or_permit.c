@@ -1,7 +1,7 @@
 /* lock_or_permit.c - what run holds: a lock, or one permit of several. */
-#include "grip.h"
+#include "run.h"
 
-#include "../common/waiting.h"
+#include "../common/explain.h"
 
 #include <string.h>
 

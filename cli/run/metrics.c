@@ -1,5 +1,5 @@
 /* metrics.c - a client's numbers in a file, as node_exporter's textfile collector reads it. */
-#include "exporter.h"
+#include "run.h"
 
 #include "../output/output.h"
 

@@ -9,10 +9,10 @@
  *
  * The client may accept a refused list later. The client has to have "old | new" before it can have
  * "new", and the first step takes as long as new servers do not vote. */
-#include "follow.h"
+#include "run.h"
 
-#include "../args/settings.h"
-#include "../common/waiting.h"
+#include "../args/args.h"
+#include "../common/explain.h"
 
 #include <errno.h>
 #include <string.h>

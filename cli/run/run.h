@@ -1,18 +1,159 @@
-/* run.h - the verb run: its state, shared by its two files. */
-#ifndef CLI_RUN_H
-#define CLI_RUN_H
+/* run.h */
+#ifndef CLI_RUN_RUN_H
+#define CLI_RUN_RUN_H
 
 #include "../args/args.h"
-#include "exporter.h"
-#include "follow.h"
-#include "grip.h"
-#include "once.h"
-#include "../common/outcome.h"
 #include "../common/explain.h"
-#include "plan.h"
+#include "../common/outcome.h"
 #include "../common/session.h"
-#include "../common/signals.h"
-#include "../guardian/ward.h"
+#include "../guardian/guardian.h"
+#include <redlock/redlock.h>
+#include <redlock/semaphore.h>
+#include <stdbool.h>
+#include <stdint.h>
+#include <uv.h>
+
+/* plan.h - when a command gets TERM, and when it has to be dead; pure.
+ *
+ *   |---------------- validity ----------------|
+ *   |   renewals from ttl / 3 on    |  grace | slack |
+ *                                  TERM     KILL    over
+ *
+ * The slack is for what lies between our clock and the death of the last
+ * process: timers that fire late, a scheduler with more to do, dying itself. */
+
+/* Below this there is no time to stop a command before the lease is over. */
+#define PLAN_TTL_MIN_MS 100
+
+struct plan {
+	uint32_t slack_ms;
+	uint32_t grace_ms;
+	uint32_t at_risk_ms; /* grace + slack: TERM when no more than this is left. */
+	uint32_t step_ms;    /* Tell the guardian of a renewal that gained this much. */
+};
+
+/* Longest grace that leaves half of the TTL for renewals. */
+uint32_t plan_grace_max_ms(uint32_t ttl_ms);
+
+/* @grace_ms must not exceed plan_grace_max_ms(); the default is a third of the TTL less the
+ * slack. */
+void plan_make(struct plan *plan, uint32_t ttl_ms, bool grace_set, uint32_t grace_ms);
+
+/* When to send TERM and KILL, for a lease with this much validity left now. */
+uint64_t plan_kill_at_ms(const struct plan *plan, uint64_t now_ms, uint64_t validity_ms);
+uint64_t plan_term_at_ms(const struct plan *plan, uint64_t now_ms, uint64_t validity_ms);
+
+/* Pause until the lease should be looked at again. */
+uint64_t plan_pause_ms(const struct plan *plan, uint64_t validity_ms);
+
+/* grip.h - what run holds: a lock, or one permit of several. */
+
+/* An event of the lease, as in a redlock_lock_cb. */
+typedef void (*grip_cb)(int status, const struct redlock_report *report, void *data);
+
+struct grip {
+	struct redlock_lock *lock;	     /* NULL with --permits. */
+	struct redlock_semaphore *semaphore; /* NULL without --permits. */
+	grip_cb on_at_risk;
+	grip_cb on_lost;
+	grip_cb on_waiting; /* May be NULL. Not called for a semaphore. */
+	void *data;
+};
+
+/* Make the lock or semaphore for @args->operands[0], renewed until it is released; the callbacks
+ * are set already. Says what is wrong. 0 or an exit code. */
+int grip_open(struct grip *grip, struct session *session, const struct args *args,
+	      uint32_t at_risk_ms);
+void grip_free(struct grip *grip);
+
+/* As redlock_acquire() and its neighbours; the result is stored in @outcome. */
+int grip_acquire(struct grip *grip, uint64_t wait_ms, struct outcome *outcome);
+int grip_release(struct grip *grip, struct outcome *outcome);
+int grip_cancel(struct grip *grip);
+
+uint64_t grip_validity_ms(const struct grip *grip);
+const char *grip_token(const struct grip *grip);
+/* Which permit; -1 without --permits. */
+int grip_slot(const struct grip *grip);
+
+/* once.h - run --once: one of several machines runs COMMAND, and the others leave it alone; pure.
+ *
+ * The library tells when another machine has the lock (unless_held). Until then a machine goes on
+ * trying, for as long as what is in the way may take to pass by itself:
+ *
+ *   the votes are split, or keys of a dead client are left      the longest TTL
+ *   servers are new or restarted, and may have forgotten locks  the longest TTL
+ *   restarted servers load their data                           as long
+ *   anything else: servers down, wrong passwords...             a few seconds
+ *
+ * Each of the first three is timed from when it was first seen, so that servers which restart again
+ * and again cannot make a machine wait for ever. */
+
+enum once_state { ONCE_HELD, ONCE_RESTARTED, ONCE_LOADING, ONCE_TROUBLE, ONCE_STATES };
+
+/* A wait for the lock. */
+struct once {
+	uint64_t patience_ms[ONCE_STATES];
+	uint64_t since_ms[ONCE_STATES]; /* From the beginning of the wait. */
+	bool seen[ONCE_STATES];
+	uint64_t last_ms; /* Time of the last report. */
+};
+
+/* What does not go together with --once; NULL: nothing, or it is not given. */
+const char *once_refusal(const struct args *args);
+/* Set the options that --once implies. */
+void once_choose(struct args *args);
+
+void once_begin(struct once *once, uint32_t max_ttl_ms);
+/* May the wait go on? For each report of on_waiting. */
+bool once_goes_on(struct once *once, int status, const struct redlock_report *report);
+
+/* follow.h - gives a running command the new list of nodes when its file changes. */
+
+struct follow {
+	struct redlock_client *client;
+	struct args *args;
+	const char *path; /* The file. NULL: the nodes are not from one. */
+	uv_timer_t timer;
+	uv_stat_t seen; /* The file at the last check. All 0: no file. */
+	bool changed;	/* Read the file once it stops changing. */
+	bool pending;	/* The client has accepted a list, and does not use it yet... */
+	unsigned pending_intervals;
+	bool reported; /* ...and that was reported. */
+	/* A list that the client refused; offered again. */
+	struct rlk_node_list refused;
+};
+
+/* Poll the file as long as the loop runs, and give the client each new list of nodes. Reports when
+ * a new list is in use or stays pending, or why the client refuses it. @args has the client's
+ * present nodes. */
+void follow_start(struct follow *follow, uv_loop_t *loop, struct redlock_client *client,
+		  struct args *args);
+void follow_stop(struct follow *follow);
+
+/* exporter.h - a client's metrics, kept in a file for a collector. */
+
+/* What became of the command, as far as the lock is to blame. */
+enum run_end { RUN_WELL, RUN_LOST, RUN_NO_QUORUM };
+
+struct exporter {
+	struct redlock_client *client;
+	const char *name; /* Of the lock, in messages and labels. */
+	const char *path; /* NULL: nothing to keep. */
+	bool told;	  /* A write error has been reported. */
+	bool asks;	  /* An inspection of the nodes is under way. */
+	bool over;
+	uv_timer_t timer;
+};
+
+/* Write the file when each node has connected or failed to, and then every ten seconds, as long as
+ * the loop runs. */
+void exporter_start(struct exporter *exporter, uv_loop_t *loop, struct redlock_client *client,
+		    const char *name, const char *path);
+/* Write the file for the last time, without the client's gauges. */
+void exporter_stop(struct exporter *exporter, enum run_end end);
+
+/* run.h - the verb run: its state, shared by its two files. */
 
 struct run {
 	struct args *args;
@@ -64,14 +205,6 @@ static inline const char *run_how_lost(const struct run *run)
 	return run->outcome.status == REDLOCK_ELOST ? "lost its keys on the servers" : "ran out";
 }
 
-/* Hold the lock while the command runs: from the win to its end, and to the end of --min-hold. The
- * lease is still held, over or left when this returns. */
-void run_hold(struct run *run);
-
-/* grip_cb; data is the run. */
-void run_on_at_risk(int status, const struct redlock_report *report, void *data);
-void run_on_lost(int status, const struct redlock_report *report, void *data);
-
 /* With --once. grip_cb of a lock that waits: give up in time. */
 void once_heard(int status, const struct redlock_report *report, void *data);
 /* The wait is over: if it was given up, the outcome says why. */
@@ -84,11 +217,5 @@ void once_judge(struct run *run);
 bool once_acquire_again(struct run *run, uint64_t wait_ms);
 /* Stop renewing the lease, and have it last for @ttl_ms if the servers agree. */
 void once_leave(struct run *run, uint32_t ttl_ms);
-
-/* ward_cb. */
-void run_on_news(struct ward *ward, const struct news *news, void *data);
-
-/* signals_cb for all that run watches. */
-void run_on_signal(int signum, void *data);
 
 #endif

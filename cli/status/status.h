@@ -1,9 +1,21 @@
-/* status.h - the library's verdict on a resource, as a state and in words; pure. */
-#ifndef CLI_HOLDER_H
-#define CLI_HOLDER_H
+/* status.h */
+#ifndef CLI_STATUS_STATUS_H
+#define CLI_STATUS_STATUS_H
 
-#include "../common/clients.h"
 #include "../common/inspection.h"
+#include "../common/session.h"
+
+/* watch.h - the same again every second, until a signal comes. */
+
+struct watch {
+	struct session *session;
+	struct signals signals;
+	uv_timer_t timer;
+	bool due;
+	bool over; /* A signal came. */
+};
+
+/* status.h - the library's verdict on a resource, as a state and in words; pure. */
 
 enum holder_state {
 	HOLDER_FREE,   /* No client holds it, and a majority has no key. */
@@ -29,5 +41,36 @@ void holder_doubt_permits(struct holder *holder, const struct survey *survey);
 const char *holder_state_name(enum holder_state state);
 /* Exit code for status --free. A lock that is being acquired is not free. */
 int holder_code(const struct holder *holder);
+
+/* clocks.h - does a node's clock run faster or slower than this machine's? */
+
+struct clocks {
+	/* In percent; below 0: the node's clock is slower. 0: no more than leases allow for, or it
+	 * cannot be told. */
+	double faster[REDLOCK_NODES_MAX];
+};
+
+/* Read the clocks that are being corrected, or should be. The others are not asked again, so that
+ * this takes no time if all is well. */
+void clocks_compare(struct clocks *clocks, const struct args *args, const struct survey *survey);
+
+/* warnings.h - what is wrong with nodes that are up, as far as it can be seen from here. */
+
+/* Of one node; all that can be wrong with it at once, and a few to spare. */
+#define WARNINGS_MAX (8 * REDLOCK_NODES_MAX)
+
+struct warning {
+	const char *address; /* Of the node, in the survey; "" if it is about all of them. */
+	char text[800];	     /* The problem, and what to do. */
+};
+
+struct warnings {
+	size_t count;
+	struct warning at[WARNINGS_MAX];
+};
+
+/* In the order of the nodes. The survey must stay as it is meanwhile. */
+void warnings_find(struct warnings *warnings, const struct survey *survey,
+		   const struct clocks *clocks);
 
 #endif

@@ -7,7 +7,7 @@
  * the client's thread, so there is one lock here and none elsewhere. */
 #include <stdlib.h>
 
-#include "blocking_parts.h"
+#include "call.h"
 
 /* At most this many calls with can_wait pile up before the client's thread is woken. */
 #define WAITING_MAX 64

@@ -1,9 +1,14 @@
-/* call.h - a call that one thread makes and another one carries out. */
-#ifndef RLK_BLOCKING_H
-#define RLK_BLOCKING_H
+/* call.h */
+#ifndef LIB_BLOCKING_CALL_H
+#define LIB_BLOCKING_CALL_H
 
+#include "../redis/platform.h"
 #include <pthread.h>
 #include <redlock/blocking.h>
+#include <redlock/completions.h>
+#include <uv.h>
+
+/* call.h - a call that one thread makes and another one carries out. */
 
 /* On the stack of the thread that waits; or of the heap, if no thread does. */
 struct rlk_call {
@@ -61,5 +66,55 @@ void rlk_blocking_leave(struct redlock_blocking *client);
 void rlk_blocking_drop_left(struct redlock_blocking *client);
 /* Run @act under the client's guard, after the client's thread has ended. */
 void rlk_blocking_alone(struct redlock_blocking *client, void (*act)(void *), void *data);
+
+/* blocking_parts.h - a client with a thread, as blocking.c and blocking_call.c see it. */
+
+struct redlock_blocking {
+	pthread_mutex_t guard; /* Of the list, and all flags. */
+	struct rlk_call *first, **last;
+	unsigned waiting;  /* Calls in it that can wait for others. */
+	uint64_t batch;	   /* How often the list was taken; never 0. */
+	bool closing;	   /* A thread is closing it. */
+	bool unused;	   /* It closes itself, and frees its memory. */
+	bool deaf;	   /* The loop is not to be woken any more. */
+	_Atomic bool over; /* Its thread takes no calls any more, and its id may be another's. */
+	unsigned users, leaving;    /* References; and those that are about to go. */
+	struct rlk_process process; /* The process that opened it. */
+	pthread_t thread;
+	uv_loop_t loop;
+	uv_async_t wake;
+	struct redlock_client *client;
+	_Atomic bool closed; /* The program must not use it any more. */
+	bool has_allocator;  /* The program has one, which only the client's thread may call. */
+	struct rlk_call last_call; /* Of one that closes itself. */
+};
+
+/* blocking_call.c */
+/* With the guard: append a call; remove and return all calls. */
+void rlk_calls_put(struct redlock_blocking *client, struct rlk_call *call);
+struct rlk_call *rlk_calls_take(struct redlock_blocking *client);
+/* When the loop is woken. */
+void rlk_calls_run(uv_async_t *wake);
+
+/* completions.h - an operation that reports its end to the program's completions. */
+
+/* The first member of what calloc() has made for the operation: it is freed with it. */
+struct rlk_entry {
+	struct redlock_completions *completions; /* NULL: its end is not reported. */
+	struct rlk_entry *next;
+	struct redlock_completion over;
+	/* Or NULL. Called once before the entry is freed: as the program takes it, or when it is
+	 * clear that the program never will. It may still change the result. */
+	void (*on_end)(struct rlk_entry *entry, bool taken);
+};
+
+/* The operation begins: the completions stay until its end. Returns REDLOCK_EFORKED in a child. */
+int rlk_entry_open(struct rlk_entry *entry, struct redlock_completions *completions, void *data);
+/* It did not begin: free it. */
+void rlk_entry_drop(struct rlk_entry *entry);
+/* It is over: the program may take it, and frees it so. @entry->over has the rest. */
+void rlk_entry_done(struct rlk_entry *entry, int status);
+/* The same for a call of rlk_call_start_kept(): drops the client. */
+void rlk_entry_done_kept(struct rlk_entry *entry, struct rlk_call *call);
 
 #endif

@@ -2,7 +2,7 @@
  *
  * The file is readable for as long as there is something to take: it is written to for the first
  * entry, and read when the last one is taken. */
-#include "completions.h"
+#include "call.h"
 
 #include <pthread.h>
 #include <stdlib.h>
@@ -15,7 +15,7 @@
 #endif
 
 #include "../client/client.h"
-#include "../redis/forked.h"
+#include "../redis/platform.h"
 #include "../text/secret.h"
 
 struct redlock_completions {

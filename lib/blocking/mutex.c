@@ -1,8 +1,240 @@
-/* mutex.c - a lock or a permit whose operations are waited for. */
+/* mutex.c */
 #include "mutex.h"
-
 #include "../client/client.h"
+#include "../lock/semaphore.h"
 #include "call.h"
+#include <stdlib.h>
+#include <string.h>
+
+/* mutex_run.c - the operations of a mutex, on the thread of its client. */
+
+static struct rlk_operation *operation_of(struct rlk_call *call)
+{
+	return (struct rlk_operation *)((char *)call - offsetof(struct rlk_operation, call));
+}
+
+/* ---- Operations ------------------------------------------------------------------------------ */
+
+/* Copy the tokens into the mutex: other threads cannot ask the lock, whose lease may end at any
+ * time. */
+static void note_tokens(struct redlock_mutex *mutex, uint64_t fence)
+{
+	size_t len = 0;
+	const char *token = mutex->lock != NULL ? redlock_lock_token(mutex->lock, &len)
+						: redlock_semaphore_token(mutex->semaphore, &len);
+
+	atomic_store(&mutex->fence, fence);
+	if (token != NULL) {
+		memcpy(mutex->token, token, len);
+	}
+	mutex->token[len] = '\0';
+	mutex->token_len = len;
+}
+
+/* An error names the lock. */
+static void say(const struct rlk_operation *operation, int status,
+		const struct redlock_report *report)
+{
+	if (status != 0) {
+		rlk_mutex_say(operation->mutex, operation->error, status, report);
+	} else {
+		rlk_error_of_status(operation->error, 0);
+	}
+}
+
+static void over(struct rlk_operation *operation, int status, const struct redlock_report *report)
+{
+	struct rlk_call *postponed = rlk_mutex_take_postponed(operation->mutex);
+
+	if (status == 0) {
+		note_tokens(operation->mutex, report->fence);
+	}
+	say(operation, status, status != 0 ? report : NULL);
+	rlk_call_done(&operation->call, status); /* This may free the mutex. */
+	rlk_calls_run_all(postponed);
+}
+
+static void on_over(struct redlock_lock *lock, int status, const struct redlock_report *report,
+		    void *operation)
+{
+	(void)lock;
+	over(operation, status, report);
+}
+
+static void on_permit_over(struct redlock_semaphore *semaphore, int status,
+			   const struct redlock_report *report, void *operation)
+{
+	(void)semaphore;
+	over(operation, status, report);
+}
+
+static void on_extended(struct redlock_lock *lock, int status, const struct redlock_report *report,
+			void *data)
+{
+	struct rlk_operation *operation = data;
+
+	if (status != 0 && operation->adopts) {
+		rlk_adoption_revoke(operation->mutex);
+	} else if (status == 0 && operation->call.on_done == NULL) { /* A thread waits for it. */
+		status = rlk_adoption_report(operation);
+	}
+	on_over(lock, status, report, operation);
+}
+
+/* The lock says only that it has no lease. The mutex knows why not. */
+static int with_reason(const struct redlock_mutex *mutex, int status)
+{
+	return status == REDLOCK_EEXPIRED && mutex->taken ? REDLOCK_ELOST : status;
+}
+
+/* The result of a release or leave. A loss that was reported this way is not reported again. */
+static int given_up(struct redlock_mutex *mutex, int status)
+{
+	status = with_reason(mutex, status);
+	if (status == 0 || status == REDLOCK_ELOST) {
+		rlk_mutex_forget_lease(mutex);
+	}
+	return status;
+}
+
+static void started(struct rlk_operation *operation, int status)
+{
+	if (status != 0) {
+		say(operation, status, NULL);
+		rlk_call_done(&operation->call, status);
+	}
+}
+
+/* mutex_run.c: for rlk_call() and rlk_call_start(), with the call of an operation. */
+static void rlk_run_acquire(struct rlk_call *call)
+{
+	struct rlk_operation *operation = operation_of(call);
+	struct redlock_mutex *mutex = operation->mutex;
+	int status;
+
+	operation->cancellable = true;
+	if (rlk_mutex_postpone(operation)) {
+		return;
+	}
+	status = mutex->lock != NULL
+			 ? redlock_acquire(mutex->lock, operation->wait_ms, on_over, operation)
+			 : redlock_semaphore_acquire(mutex->semaphore, operation->wait_ms,
+						     on_permit_over, operation);
+	if (status == 0) {
+		rlk_mutex_forget_lease(mutex);
+		atomic_store(&mutex->fence, 0); /* It was another lease's. */
+	}
+	started(operation, status);
+}
+
+static void rlk_run_extend(struct rlk_call *call)
+{
+	struct rlk_operation *operation = operation_of(call);
+	struct redlock_mutex *mutex = operation->mutex;
+	int status;
+
+	operation->cancellable = true;
+	if (rlk_mutex_postpone(operation)) {
+		return;
+	}
+	operation->adopts = !rlk_mutex_is_valid(mutex);
+	status = mutex->lock != NULL
+			 ? redlock_extend(mutex->lock, on_extended, operation)
+			 : redlock_semaphore_extend(mutex->semaphore, on_permit_over, operation);
+	if (status == 0 && operation->adopts) {
+		rlk_mutex_forget_lease(mutex);
+	}
+	if (status == 0) {
+		rlk_adoption_note(operation);
+	}
+	started(operation, with_reason(mutex, status));
+}
+
+static void released(struct rlk_operation *operation, int status,
+		     const struct redlock_report *report)
+{
+	/* A destructor that releases the mutex cannot report an error, so the trace has it. */
+	if (status != 0) {
+		rlk_trace(&rlk_blocking_client(operation->call.client)->cluster,
+			  "release not confirmed by a majority: %s", redlock_strerror(status));
+	}
+	operation->mutex->releasing = false;
+	over(operation, status, report);
+}
+
+static void on_released(struct redlock_lock *lock, int status, const struct redlock_report *report,
+			void *operation)
+{
+	(void)lock;
+	released(operation, status, report);
+}
+
+static void on_permit_released(struct redlock_semaphore *semaphore, int status,
+			       const struct redlock_report *report, void *operation)
+{
+	(void)semaphore;
+	released(operation, status, report);
+}
+
+static void rlk_run_release(struct rlk_call *call)
+{
+	struct rlk_operation *operation = operation_of(call);
+	struct redlock_mutex *mutex = operation->mutex;
+	int status;
+
+	if (rlk_mutex_postpone(operation)) {
+		return;
+	}
+	status = mutex->lock != NULL ? redlock_release(mutex->lock, on_released, operation)
+				     : redlock_semaphore_release(mutex->semaphore,
+								 on_permit_released, operation);
+	mutex->releasing = status == 0;
+	started(operation, given_up(mutex, status));
+}
+
+static void rlk_run_leave(struct rlk_call *call)
+{
+	struct rlk_operation *operation = operation_of(call);
+	struct redlock_mutex *mutex = operation->mutex;
+
+	if (mutex->lock == NULL) {
+		rlk_call_done(call, REDLOCK_EUNSUPPORTED);
+	} else if (!rlk_mutex_postpone(operation)) {
+		rlk_call_done(call, given_up(mutex, redlock_leave(mutex->lock)));
+	}
+}
+
+/* In a callback, too. */
+static int rlk_mutex_cancel_now(struct redlock_mutex *mutex)
+{
+	int status = mutex->lock != NULL ? redlock_cancel(mutex->lock)
+					 : redlock_semaphore_cancel(mutex->semaphore);
+	bool postponed = rlk_mutex_cancel_postponed(mutex);
+
+	return rlk_mutex_leave_unreported(mutex) || postponed ? 0 : status;
+}
+
+static void rlk_run_cancel(struct rlk_call *call)
+{
+	rlk_call_done(call, rlk_mutex_cancel_now(operation_of(call)->mutex));
+}
+
+/* A semaphore waits for all slots, and reports the state of the one that was asked first. */
+/* Why the lock waits. */
+static void rlk_run_why(struct rlk_call *call)
+{
+	struct rlk_operation *operation = operation_of(call);
+	struct redlock_semaphore *semaphore = operation->mutex->semaphore;
+	struct redlock_lock *lock = semaphore == NULL ? operation->mutex->lock
+						      : semaphore->permits[semaphore->first].lock;
+	struct redlock_report report;
+	int status = rlk_wait_why(lock, &report);
+
+	say(operation, status, status == REDLOCK_EINVAL ? NULL : &report);
+	rlk_call_done(call, status);
+}
+
+/* mutex.c - a lock or a permit whose operations are waited for. */
 
 static int carry_out(struct redlock_mutex *mutex, struct rlk_operation *operation,
 		     void (*run)(struct rlk_call *))
@@ -171,4 +403,123 @@ int redlock_mutex_slot(const struct redlock_mutex *mutex)
 	const struct redlock_mutex *own = held_one(mutex);
 
 	return own == NULL || own->semaphore == NULL ? -1 : redlock_semaphore_slot(own->semaphore);
+}
+
+/* mutex_start.c - operations of a mutex that no thread waits for. */
+
+struct started {
+	struct rlk_entry entry; /* First. */
+	struct rlk_operation operation;
+	enum redlock_operation what;
+	struct rlk_watch watch;
+};
+
+static struct started *started_of(struct rlk_call *call)
+{
+	return (struct started *)((char *)call - offsetof(struct started, operation.call));
+}
+
+static void on_watch_over(struct rlk_watch *watch, int status)
+{
+	struct started *started =
+		(struct started *)((char *)watch - offsetof(struct started, watch));
+	const struct redlock_mutex *mutex = started->operation.mutex;
+
+	if (status != 0 && !mutex->ended) {
+		rlk_mutex_say(mutex, started->operation.error, status, NULL);
+	}
+	rlk_call_done(&started->operation.call, status);
+}
+
+static void begin(struct rlk_call *call)
+{
+	struct started *started = started_of(call);
+
+	/* The program may free the mutex in a callback, before this has begun. */
+	if (started->operation.mutex->ended) {
+		rlk_call_done(call, REDLOCK_ECANCELED);
+		return;
+	}
+	switch (started->what) {
+	case REDLOCK_LOCK:
+		rlk_run_acquire(call);
+		break;
+	case REDLOCK_EXTEND:
+		rlk_run_extend(call);
+		break;
+	case REDLOCK_UNLOCK:
+		rlk_run_release(call);
+		break;
+	case REDLOCK_UNTIL_AT_RISK:
+	case REDLOCK_UNTIL_LOST:
+		started->watch.until_at_risk = started->what == REDLOCK_UNTIL_AT_RISK;
+		started->watch.over = on_watch_over;
+		rlk_mutex_watch(started->operation.mutex, &started->watch);
+		break;
+	}
+}
+
+static void keep_mutex(struct started *started)
+{
+	atomic_fetch_add(&started->operation.mutex->users, 1);
+	atomic_fetch_add(&started->operation.mutex->releases, started->what == REDLOCK_UNLOCK);
+}
+
+static void drop_mutex(struct started *started)
+{
+	atomic_fetch_sub(&started->operation.mutex->releases, started->what == REDLOCK_UNLOCK);
+	rlk_mutex_drop(started->operation.mutex);
+}
+
+/* The mutex may have been freed by now: only its memory is left then. */
+static void on_adoption_end(struct rlk_entry *entry, bool taken)
+{
+	struct started *started = (struct started *)entry;
+	int status = taken ? rlk_adoption_report(&started->operation) : 0;
+
+	if (status != 0) {
+		rlk_error_of_status(&entry->over.error, status);
+	}
+	drop_mutex(started);
+}
+
+static void on_done(struct rlk_call *call)
+{
+	struct started *started = started_of(call);
+
+	if (call->status == 0 && started->operation.adoption != 0) {
+		started->entry.on_end = on_adoption_end;
+	} else {
+		drop_mutex(started);
+	}
+	rlk_entry_done(&started->entry, call->status);
+}
+
+int redlock_mutex_start(struct redlock_mutex *mutex, enum redlock_operation operation,
+			uint64_t wait_ms, struct redlock_completions *completions, void *data)
+{
+	struct started *started;
+	int status;
+
+	if (mutex == NULL || mutex->pattern != NULL || (unsigned)operation > REDLOCK_UNTIL_LOST) {
+		return REDLOCK_EINVAL;
+	}
+	started = calloc(1, sizeof *started);
+	if (started == NULL) {
+		return REDLOCK_ENOMEM;
+	}
+	started->what = operation;
+	started->operation = (struct rlk_operation){
+		.mutex = mutex, .wait_ms = wait_ms, .error = &started->entry.over.error};
+	status = rlk_entry_open(&started->entry, completions, data);
+	if (status == 0) {
+		keep_mutex(started);
+		status = rlk_call_start(mutex->client, &started->operation.call, begin, on_done);
+		if (status == 0) {
+			return 0;
+		}
+		drop_mutex(started);
+	}
+	rlk_entry_drop(&started->entry);
+	return status;
 }

@@ -100,21 +100,7 @@ struct rlk_operation {
 	unsigned adoption;	     /* Of the mutex, if this success would report it; else 0. */
 };
 
-/* mutex_run.c: for rlk_call() and rlk_call_start(), with the call of an operation. */
-void rlk_run_acquire(struct rlk_call *call);
-void rlk_run_extend(struct rlk_call *call);
-void rlk_run_release(struct rlk_call *call);
-void rlk_run_leave(struct rlk_call *call);
-void rlk_run_cancel(struct rlk_call *call);
-/* Why the lock waits. */
-void rlk_run_why(struct rlk_call *call);
-/* In a callback, too. */
-int rlk_mutex_cancel_now(struct redlock_mutex *mutex);
-
 /* mutex_new.c */
-/* Make one for another thread. */
-int rlk_mutex_new_like(struct redlock_mutex **out, const struct redlock_mutex *mutex,
-		       struct redlock_error *error);
 
 /* mutex_end.c */
 /* Its memory stays until nothing refers to it any more. */
@@ -169,13 +155,5 @@ void rlk_thread_leave(struct redlock_mutex *own);
 /* An error in words, which names the lock. */
 void rlk_mutex_say(const struct redlock_mutex *mutex, struct redlock_error *error, int status,
 		   const struct redlock_report *report);
-
-/* abandon.c */
-/* Hear of threads that end with a mutex. */
-void rlk_threads_watch(void);
-/* This thread has locked it, or tries to. The mutex stays until the thread has forgotten it, and is
- * to be dropped then. */
-void rlk_thread_note(struct redlock_mutex *own);
-void rlk_thread_forget(struct redlock_mutex *own);
 
 #endif

@@ -7,8 +7,8 @@
 
 #include <string.h>
 
+#include "../config/settings.h"
 #include "nodes.h"
-#include "../config/settings_read.h"
 
 #define INCARNATION "redlock:incarnation"
 

@@ -12,9 +12,9 @@
 #include "../core/parts.h"
 #include "../core/survey.h"
 #include "../core/taken.h"
-#include "identity.h"
-#include "../redis/forked.h"
 #include "../redis/link.h"
+#include "../redis/platform.h"
+#include "identity.h"
 
 #define RLK_RESOURCE_MAX 65536 /* Bytes. */
 #define RLK_TOKENS_AHEAD 64
@@ -256,10 +256,6 @@ void rlk_lock_unmake(struct redlock_lock *lock);
 extern const struct rlk_lock_user rlk_front;
 /* What rlk_lock_make() has made becomes a lock of its client. */
 void rlk_front_enter(struct redlock_lock *lock);
-/* Free what the options on_waiting and unless_held have added to a lock. */
-void rlk_lock_free_extras(struct redlock_lock *lock);
-/* Note the callbacks on_at_risk and on_lost. */
-void rlk_front_open(struct redlock_lock *lock, const struct redlock_lock_options *options);
 
 /* close.c */
 /* Free what a client has; no handle of it may be open. */

@@ -8,9 +8,9 @@
  *      `--------------------------^
  *
  * Between the two lies what is not decided yet: a node that is connecting may vote soon. */
-#include "client.h"
 #include "../core/early.h"
 #include "../core/validity.h"
+#include "client.h"
 
 /* An attempt is under way, which may find out that things are better now: look again. */
 #define LOOK_AGAIN_US 20000

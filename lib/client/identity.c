@@ -14,9 +14,9 @@
 #include <string.h>
 #include <unistd.h>
 
-#include "client.h"
-#include "../config/settings_read.h"
+#include "../config/settings.h"
 #include "../text/percent.h"
+#include "client.h"
 
 #define ID "/id="
 #define ID_LEN (sizeof ID - 1)

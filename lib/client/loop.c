@@ -1,6 +1,76 @@
-/* loop.c - when the loop has to run next for a client. */
-#include "client.h"
+/* loop.c */
 #include "../core/validity.h"
+#include "client.h"
+
+/* refusal.c - why a client begins nothing now. */
+
+int rlk_client_refusal(const struct redlock_client *client)
+{
+	int status = rlk_client_end(client);
+
+	return status == 0 && rlk_is_elsewhere(client) ? REDLOCK_ETHREAD : status;
+}
+
+int rlk_resource_refusal(const struct redlock_client *client, const void *resource,
+			 size_t resource_len)
+{
+	resource_len = rlk_name_len(resource, resource_len);
+	if (client == NULL || resource == NULL || resource_len == 0 ||
+	    resource_len > RLK_RESOURCE_MAX) {
+		return REDLOCK_EINVAL;
+	}
+	return rlk_client_refusal(client);
+}
+
+/* idle.c - has a client anything to do? If not, it need not keep the loop alive. */
+
+static bool has_question(const struct redlock_client *client)
+{
+	const struct rlk_survey *survey = client->cluster.surveys;
+
+	while (survey != NULL && survey->told) {
+		survey = survey->next;
+	}
+	return survey != NULL;
+}
+
+/* Is a release under way? A node that hangs keeps no program from its end. */
+static bool has_release(const struct redlock_client *client)
+{
+	const struct rlk_node *node = client->nodes;
+	const struct rlk_node *end = node + client->cluster.node_count;
+
+	while (node < end &&
+	       (node->state != RLK_UP || node->suspect || rlk_debts_unanswered(node) == 0)) {
+		node++;
+	}
+	return node < end;
+}
+
+static bool is_client_idle(const struct redlock_client *client)
+{
+	return client->drains == NULL && rlk_cluster_is_drained(&client->cluster) &&
+	       !has_question(client) && !has_release(client);
+}
+
+void rlk_client_keep_loop(struct redlock_client *client, bool busy)
+{
+	if (busy || !is_client_idle(client)) {
+		uv_ref((uv_handle_t *)&client->prepare);
+	} else {
+		uv_unref((uv_handle_t *)&client->prepare);
+	}
+}
+
+void redlock_client_unref(struct redlock_client *client)
+{
+	if (client != NULL && !client->closing) {
+		client->lets_loop_end = true;
+		rlk_client_keep_loop(client, false);
+	}
+}
+
+/* loop.c - when the loop has to run next for a client. */
 
 static void on_timer(uv_timer_t *timer)
 {

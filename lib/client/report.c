@@ -5,10 +5,10 @@
 #include <stdio.h>
 #include <string.h>
 
-#include "client.h"
 #include "../core/early.h"
 #include "../core/sort.h"
 #include "../core/validity.h"
+#include "client.h"
 #include "nodes.h"
 
 /* How often a program hears what it waits for. */

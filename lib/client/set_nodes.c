@@ -4,10 +4,10 @@
  *     ---> a majority of each new list can vote ---> the new lists count, for every lock at once
  *
  * core/change.c makes the decisions. This file knows the addresses, and words the errors. */
-#include "client.h"
+#include "../config/settings.h"
 #include "../core/change.h"
+#include "client.h"
 #include "nodes.h"
-#include "../config/settings_read.h"
 
 struct call {
 	struct rlk_change change;

@@ -1,8 +1,13 @@
-/* stats.c - a client's counts, in the caller's terms. */
+/* stats.c */
+#include "../core/early.h"
+#include "../core/validity.h"
+#include "client.h"
+#include <inttypes.h>
+#include <stdarg.h>
+#include <stdio.h>
 #include <string.h>
 
-#include "client.h"
-#include "../core/validity.h"
+/* stats.c - a client's counts, in the caller's terms. */
 
 _Static_assert(REDLOCK_RTT_BUCKETS == RLK_RTT_BUCKETS, "one histogram");
 
@@ -92,4 +97,253 @@ int redlock_client_node_stats_sized(const struct redlock_client *client, size_t 
 	}
 	hand_out(stats, size, &all, sizeof all);
 	return 0;
+}
+
+/* stats_text.c - a client's numbers as Prometheus reads them. */
+
+/* As much as fits; len counts all. */
+struct page {
+	char *text;
+	size_t size, len;
+	const char *label;
+};
+
+static void put(struct page *page, const char *format, ...) __attribute__((format(printf, 2, 3)));
+
+static void put(struct page *page, const char *format, ...)
+{
+	bool fits = page->len < page->size;
+	va_list args;
+	int n;
+
+	va_start(args, format);
+	n = vsnprintf(fits ? page->text + page->len : NULL, fits ? page->size - page->len : 0,
+		      format, args);
+	va_end(args);
+	page->len += n > 0 ? (size_t)n : 0;
+}
+
+/* Bytes of the UTF-8 character here; 0 if there is none. */
+static size_t character(const char *text)
+{
+	static const struct {
+		unsigned char lead, mask;
+		uint32_t least;
+	} forms[] = {
+		{0x00, 0x80, 0}, {0xc0, 0xe0, 0x80}, {0xe0, 0xf0, 0x800}, {0xf0, 0xf8, 0x10000}};
+	const unsigned char *bytes = (const unsigned char *)text;
+	size_t extra = 0, i;
+	uint32_t point;
+
+	while (extra < 4 && (bytes[0] & forms[extra].mask) != forms[extra].lead) {
+		extra++;
+	}
+	if (extra == 4) {
+		return 0;
+	}
+	point = bytes[0] & (unsigned char)~forms[extra].mask;
+	for (i = 1; i <= extra; i++) {
+		if ((bytes[i] & 0xc0) != 0x80) {
+			return 0;
+		}
+		point = point << 6 | (bytes[i] & 0x3f);
+	}
+	return point < forms[extra].least || point > 0x10ffff || (point >> 11) == 0x1b ? 0
+										       : extra + 1;
+}
+
+/* A label's value: quotes, backslashes and newlines have to be marked. One byte that is not UTF-8
+ * would make a scraper drop the whole page, so that it is written as \xNN. */
+static void put_value(struct page *page, const char *value)
+{
+	size_t len;
+
+	for (; *value != '\0'; value += len > 0 ? len : 1) {
+		len = character(value);
+		if (len == 0) {
+			put(page, "\\\\x%02x", (unsigned char)*value);
+		} else if (*value == '\n') {
+			put(page, "\\n");
+		} else {
+			put(page, "%s%.*s", *value == '"' || *value == '\\' ? "\\" : "", (int)len,
+			    value);
+		}
+	}
+}
+
+/* The labels of a line, which are the client's, @node's, and one more pair; each may be NULL. */
+static void put_labels(struct page *page, const char *node, const char *name, const char *value)
+{
+	const char *pairs[][2] = {{"client", page->label}, {"node", node}, {name, value}};
+	const char *before = "{";
+	size_t i;
+
+	for (i = 0; i < sizeof pairs / sizeof pairs[0]; i++) {
+		if (pairs[i][1] != NULL) {
+			put(page, "%s%s=\"", before, pairs[i][0]);
+			put_value(page, pairs[i][1]);
+			put(page, "\"");
+			before = ",";
+		}
+	}
+	put(page, "%s", before[0] == ',' ? "} " : " ");
+}
+
+static void head(struct page *page, const char *name, const char *type, const char *help)
+{
+	put(page, "# HELP redlock_%s %s\n# TYPE redlock_%s %s\n", name, help, name, type);
+}
+
+static void line(struct page *page, const char *name, const char *node, const char *label,
+		 const char *value, uint64_t number)
+{
+	put(page, "redlock_%s", name);
+	put_labels(page, node, label, value);
+	put(page, "%" PRIu64 "\n", number);
+}
+
+static void one(struct page *page, const char *name, const char *type, const char *help,
+		uint64_t number)
+{
+	head(page, name, type, help);
+	line(page, name, NULL, NULL, NULL, number);
+}
+
+static void put_client(struct page *page, const struct redlock_stats *stats)
+{
+	one(page, "attempts_total", "counter", "Attempts to acquire a lease.", stats->attempts);
+	one(page, "grants_total", "counter", "Leases acquired.", stats->grants);
+	head(page, "refusals_total", "counter", "Attempts that failed, by reason.");
+	line(page, "refusals_total", NULL, "reason", "held", stats->refused_held);
+	line(page, "refusals_total", NULL, "reason", "no_quorum", stats->refused_no_quorum);
+	line(page, "refusals_total", NULL, "reason", "late", stats->refused_late);
+	head(page, "waits_total", "counter", "Acquires that have waited, by how they waited.");
+	line(page, "waits_total", NULL, "way", "client", stats->waits_client);
+	line(page, "waits_total", NULL, "way", "line", stats->waits_line);
+	line(page, "waits_total", NULL, "way", "pauses", stats->waits_pauses);
+	one(page, "called_total", "counter", "Leases acquired after a notification from a node.",
+	    stats->called);
+	one(page, "handed_on_total", "counter", "Leases handed over within the client.",
+	    stats->handed_on);
+	head(page, "renewals_total", "counter", "Extends, by outcome.");
+	line(page, "renewals_total", NULL, "outcome", "ok", stats->renewals);
+	line(page, "renewals_total", NULL, "outcome", "failed", stats->renewals_failed);
+	one(page, "releases_total", "counter", "Leases released.", stats->releases);
+	one(page, "losses_total", "counter", "Leases that ended without a release.", stats->losses);
+	one(page, "locks", "gauge", "Lock objects.", stats->locks_now);
+	one(page, "locks_held", "gauge", "Leases that are valid.", stats->held_now);
+	one(page, "locks_waiting", "gauge", "Acquires under way.", stats->waiting_now);
+	one(page, "debts", "gauge", "Releases that a node has not confirmed.", stats->debts_now);
+}
+
+/* The metrics that are one plain number for each node. */
+static const struct {
+	const char *name, *type, *help;
+	size_t at;
+} columns[] = {
+#define COLUMN(name, type, field, help)                                                            \
+	{                                                                                          \
+		name, type, help, offsetof(struct redlock_node_stats, field)                       \
+	}
+	COLUMN("node_requests_total", "counter", requests, "Commands sent."),
+	COLUMN("node_replies_total", "counter", replies, "Answers, errors included."),
+	COLUMN("node_errors_total", "counter", errors, "Answers that were errors."),
+	COLUMN("node_timeouts_total", "counter", timeouts, "Commands not answered in time."),
+	COLUMN("node_late_replies_total", "counter", late_replies, "Answers that came too late."),
+	COLUMN("node_connects_total", "counter", connects, "Connections that were of use."),
+	COLUMN("node_disconnects_total", "counter", disconnects, "Connections that ended."),
+	COLUMN("node_in_flight", "gauge", in_flight_now, "Commands not answered yet."),
+	COLUMN("node_debts", "gauge", debts_now, "Releases that the node has not confirmed."),
+#undef COLUMN
+};
+
+static void put_histogram(struct page *page, const struct redlock_node_stats *node)
+{
+	uint64_t sum = 0;
+	char edge[24];
+	unsigned i;
+
+	for (i = 0; i < REDLOCK_RTT_BUCKETS; i++) {
+		sum += node->rtt[i];
+		if (i == REDLOCK_RTT_BUCKETS - 1) {
+			strcpy(edge, "+Inf");
+		} else {
+			snprintf(edge, sizeof edge, "%u.%06u", (64U << i) / 1000000,
+				 (64U << i) % 1000000);
+		}
+		line(page, "node_rtt_seconds_bucket", node->address, "le", edge, sum);
+	}
+	put(page, "redlock_node_rtt_seconds_sum");
+	put_labels(page, node->address, NULL, NULL);
+	put(page, "%" PRIu64 ".%06" PRIu64 "\n", node->rtt_sum_us / 1000000,
+	    node->rtt_sum_us % 1000000);
+	line(page, "node_rtt_seconds_count", node->address, NULL, NULL, sum);
+}
+
+static bool is_up(const struct redlock_client *client, size_t index)
+{
+	const struct rlk_node *node = &client->nodes[client->shown[index]];
+
+	return rlk_node_state_of(node) == REDLOCK_NODE_UP &&
+	       !rlk_early_withholds(node, rlk_now(node->cluster));
+}
+
+/* A node whose first connection is under way is left out: it is not known to be down. */
+static void put_gauges(struct page *page, const struct redlock_client *client)
+{
+	size_t count = redlock_client_node_count(client), i;
+	struct redlock_node_stats node;
+	int votes;
+
+	for (votes = 0; votes < 2; votes++) {
+		const char *name = votes ? "node_can_vote" : "node_up";
+		head(page, name, "gauge",
+		     votes ? "1: the node grants locks, as far as is known."
+			   : "1: connected, answering, and its votes count.");
+		for (i = 0; i < count; i++) {
+			redlock_client_node_stats(client, i, &node);
+			if (node.state != REDLOCK_NODE_CONNECTING || node.connects > 0) {
+				line(page, name, node.address, NULL, NULL,
+				     votes ? node.can_vote_now : is_up(client, i));
+			}
+		}
+	}
+}
+
+static void put_nodes(struct page *page, const struct redlock_client *client)
+{
+	size_t count = redlock_client_node_count(client), i, column;
+	struct redlock_node_stats node;
+
+	put_gauges(page, client);
+	for (column = 0; column < sizeof columns / sizeof columns[0]; column++) {
+		head(page, columns[column].name, columns[column].type, columns[column].help);
+		for (i = 0; i < count; i++) {
+			uint64_t number;
+			redlock_client_node_stats(client, i, &node);
+			memcpy(&number, (const char *)&node + columns[column].at, sizeof number);
+			line(page, columns[column].name, node.address, NULL, NULL, number);
+		}
+	}
+	head(page, "node_rtt_seconds", "histogram", "From a command to its answer.");
+	for (i = 0; i < count; i++) {
+		redlock_client_node_stats(client, i, &node);
+		put_histogram(page, &node);
+	}
+}
+
+size_t redlock_client_stats_text(const struct redlock_client *client, const char *label, char *text,
+				 size_t size)
+{
+	struct page page = {.text = text, .size = text != NULL ? size : 0, .label = label};
+	struct redlock_stats stats;
+
+	if (page.size > 0) {
+		text[0] = '\0';
+	}
+	if (redlock_client_stats(client, &stats) == 0) {
+		put_client(&page, &stats);
+		put_nodes(&page, client);
+	}
+	return page.len;
 }

@@ -1,9 +1,10 @@
-/* settings.c - the settings of this machine: a file, and REDLOCK_NODES.
- *
- * All programs of a machine read them here, so that they ask the same nodes for the same keys, and
- * know the same longest TTL. */
-#include "settings_read.h"
-
+/* settings.c */
+#include "settings.h"
+#include "../client/client.h"
+#include "../redis/url.h"
+#include "../text/file.h"
+#include "../text/node_list.h"
+#include "../text/secret.h"
 #include <errno.h>
 #include <fcntl.h>
 #include <inttypes.h>
@@ -13,12 +14,82 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
-#include "../client/client.h"
-#include "../redis/url.h"
-#include "override.h"
-#include "settings.h"
-#include "../text/bytes.h"
-#include "../text/secret.h"
+/* override.c - the options of a program beside those of the settings file.
+ *
+ * A program that sets an option to its default cannot be told from one that does not set it. */
+
+#define MEMBER(which, member)                                                                      \
+	{                                                                                          \
+		RLK_SETTING_##which, #member, offsetof(struct redlock_options, member),            \
+			sizeof((struct redlock_options *)NULL)->member                             \
+	}
+
+static const struct member {
+	enum rlk_setting which;
+	const char *name;
+	size_t at, size;
+} members[] = {
+	MEMBER(KEY_FORMAT, key_format),
+	MEMBER(TLS_CA, tls_ca_file),
+	MEMBER(TLS_CERT, tls_cert_file),
+	MEMBER(TLS_KEY, tls_key_file),
+	MEMBER(CREDENTIALS_FILE, credentials_file),
+	MEMBER(MAX_TTL, max_ttl_ms),
+	MEMBER(TTL, ttl_ms),
+	MEMBER(NODE_TIMEOUT, node_timeout_ms),
+	MEMBER(NODE_MAY_CHANGE, node_may_change),
+	MEMBER(UNSEEN_FAILOVERS, refuse_unseen_failovers),
+	MEMBER(MISMATCH, mismatch),
+};
+#define MEMBERS (sizeof members / sizeof *members)
+
+/* Fill the program's @options from the file, wherever they have their default. Where they do not,
+ * the program's value counts, and the file's is ignored. */
+static void rlk_settings_override(struct rlk_settings *settings, struct redlock_options *options)
+{
+	struct redlock_options defaults;
+	char *to = (char *)options;
+	size_t i;
+
+	redlock_options_init(&defaults);
+	if (options->key_format != NULL && strcmp(options->key_format, defaults.key_format) == 0) {
+		options->key_format = defaults.key_format;
+	}
+	for (i = 0; i < MEMBERS; i++) {
+		const struct member *member = &members[i];
+		if (memcmp(to + member->at, (char *)&defaults + member->at, member->size) == 0) {
+			memcpy(to + member->at, (char *)settings->options + member->at,
+			       member->size);
+		} else {
+			settings->lines[member->which] = 0;
+		}
+	}
+}
+
+/* Rewrite the library's @refusal of an option, such as "key_format: too long", with the line and
+ * the name that the option has in the file. False, and nothing is written: the option is not from
+ * the file. */
+static bool rlk_settings_explain(const struct rlk_settings *settings, const char *refusal,
+				 char *text, size_t size)
+{
+	size_t i, length;
+
+	for (i = 0; i < MEMBERS; i++) {
+		length = strlen(members[i].name);
+		if (settings->lines[members[i].which] > 0 &&
+		    strncmp(refusal, members[i].name, length) == 0 && refusal[length] == ':') {
+			snprintf(text, size, "line %u: %s%s", settings->lines[members[i].which],
+				 rlk_setting_name(members[i].which), refusal + length);
+			return true;
+		}
+	}
+	return false;
+}
+
+/* settings.c - the settings of this machine: a file, and REDLOCK_NODES.
+ *
+ * All programs of a machine read them here, so that they ask the same nodes for the same keys, and
+ * know the same longest TTL. */
 
 #define FILE_VARIABLE "REDLOCK_CONFIG"
 #define NODES_VARIABLE "REDLOCK_NODES"
@@ -326,4 +397,83 @@ int rlk_settings_for(struct redlock_settings **settings, const struct redlock_op
 	}
 	*settings = seen;
 	return 0;
+}
+
+/* nodes_read.c - the URLs of the nodes, from REDLOCK_NODES, a file or a text.
+ *
+ * Nothing is left out but comments: a client that asks fewer nodes than the others has another
+ * quorum, and then two clients may hold one lock. */
+
+#define VARIABLE "REDLOCK_NODES"
+
+/* What the program gets, in one piece. */
+static struct redlock_nodes *copy(const struct rlk_node_list *list)
+{
+	size_t size = sizeof(struct redlock_nodes) + list->count * sizeof(char *), i;
+	struct redlock_nodes *nodes;
+	const char **urls;
+	char *to;
+
+	for (i = 0; i < list->count; i++) {
+		size += strlen(list->urls[i]) + 1;
+	}
+	nodes = malloc(size);
+	if (nodes == NULL) {
+		return NULL;
+	}
+	urls = (const char **)(nodes + 1);
+	to = (char *)(urls + list->count);
+	for (i = 0; i < list->count; i++) {
+		urls[i] = to;
+		to = stpcpy(to, list->urls[i]) + 1;
+	}
+	nodes->count = list->count;
+	nodes->urls = urls;
+	return nodes;
+}
+
+/* @wrong: what is wrong with the list, or NULL. @source: where the list is from. Frees the list. */
+static int finish(struct redlock_nodes **nodes, struct rlk_node_list *list, const char *source,
+		  const char *wrong, struct redlock_error *error)
+{
+	int status;
+
+	if (wrong == NULL) {
+		wrong = list->count == 0 ? "names no node" : rlk_node_list_end(list);
+	}
+	if (wrong != NULL) {
+		status = rlk_error(error, REDLOCK_EINVAL, "%s: %s", source, wrong);
+	} else {
+		*nodes = copy(list);
+		status = rlk_error_of_status(error, *nodes != NULL ? 0 : REDLOCK_ENOMEM);
+	}
+	rlk_node_list_clear(list);
+	return status;
+}
+
+int redlock_nodes_read(struct redlock_nodes **nodes, const char *path, struct redlock_error *error)
+{
+	const char *text = path == NULL ? getenv(VARIABLE) : "", *wrong;
+	struct rlk_node_list list = {.alone = true};
+
+	if (nodes == NULL) {
+		return rlk_error(error, REDLOCK_EINVAL, "nodes: NULL");
+	}
+	if (text == NULL) {
+		return rlk_error(error, REDLOCK_EINVAL,
+				 VARIABLE ": not set, expected URL,URL,... of the nodes");
+	}
+	wrong = path == NULL ? rlk_node_list_add(&list, text) : rlk_node_list_read(&list, path);
+	return finish(nodes, &list, path != NULL ? path : VARIABLE, wrong, error);
+}
+
+int redlock_nodes_parse(struct redlock_nodes **nodes, const char *text, struct redlock_error *error)
+{
+	struct rlk_node_list list = {.alone = true};
+
+	if (nodes == NULL || text == NULL) {
+		return rlk_error(error, REDLOCK_EINVAL, "%s: NULL",
+				 nodes == NULL ? "nodes" : "text");
+	}
+	return finish(nodes, &list, "nodes", rlk_node_list_add(&list, text), error);
 }

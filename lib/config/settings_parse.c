@@ -1,20 +1,258 @@
-/* settings_parse.c - what a settings file says: a setting on each line, named like the tool's options.
- *
- * Nothing is skipped but comments: a client that has another list of nodes, another key format or
- * another longest TTL than the others may hold a lock together with one of them. */
+/* settings_parse.c */
+#include "../text/duration.h"
+#include "../text/file.h"
+#include "../text/node_list.h"
+#include "../text/secret.h"
+#include "../text/words.h"
 #include "settings.h"
-
+#include <ctype.h>
+#include <stdbool.h>
+#include <stddef.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 #include <strings.h>
 
-#include "../text/duration.h"
-#include "../text/file.h"
-#include "../text/secret.h"
-#include "../text/words.h"
-#include "line.h"
-#include "names.h"
+/* names.c - the names of settings, and which one was meant; pure. */
+
+#define WORD_MAX 32
+#define SLIPS_MAX 2
+
+static const char *const names[RLK_SETTINGS] = {
+	[RLK_SETTING_NODES] = "nodes",
+	[RLK_SETTING_NODE] = "node",
+	[RLK_SETTING_KEY_FORMAT] = "key-format",
+	[RLK_SETTING_TLS_CA] = "tls-ca",
+	[RLK_SETTING_TLS_CERT] = "tls-cert",
+	[RLK_SETTING_TLS_KEY] = "tls-key",
+	[RLK_SETTING_CREDENTIALS_FILE] = "credentials-file",
+	[RLK_SETTING_MAX_TTL] = "max-ttl",
+	[RLK_SETTING_TTL] = "ttl",
+	[RLK_SETTING_NODE_TIMEOUT] = "node-timeout",
+	[RLK_SETTING_NODE_MAY_CHANGE] = "node-may-change",
+	[RLK_SETTING_UNSEEN_FAILOVERS] = "unseen-failovers",
+	[RLK_SETTING_MISMATCH] = "mismatch",
+};
+
+const char *rlk_setting_name(enum rlk_setting which)
+{
+	return names[which];
+}
+
+/* RLK_SETTINGS: there is none of that name. */
+static enum rlk_setting rlk_setting_find(const char *name)
+{
+	enum rlk_setting which = 0;
+
+	while (which < RLK_SETTINGS && strcmp(names[which], name) != 0) {
+		which++;
+	}
+	return which;
+}
+
+static size_t least(size_t a, size_t b, size_t c)
+{
+	size_t ab = a < b ? a : b;
+
+	return ab < c ? ab : c;
+}
+
+/* How many letters have to be put in, left out or changed. */
+static size_t count_slips(const char *word, const char *known)
+{
+	size_t row[WORD_MAX + 1], above, corner, i, j;
+	size_t length = strlen(known);
+
+	for (j = 0; j <= length; j++) {
+		row[j] = j;
+	}
+	for (i = 0; word[i] != '\0'; i++) {
+		corner = row[0];
+		row[0] = i + 1;
+		for (j = 0; j < length; j++) {
+			above = row[j + 1];
+			row[j + 1] = least(above + 1, row[j] + 1, corner + (word[i] != known[j]));
+			corner = above;
+		}
+	}
+	return row[length];
+}
+
+/* Is @word a slip of the pen for @known, or a longer form of it? */
+static bool is_near(const char *word, const char *known)
+{
+	size_t length = strlen(known);
+
+	if (strlen(word) > WORD_MAX || length > WORD_MAX) {
+		return false;
+	}
+	/* As "tls-ca-file" for "tls-ca". */
+	if (strncmp(word, known, length) == 0 && word[length] == '-') {
+		return true;
+	}
+	return count_slips(word, known) <= (length > SLIPS_MAX + 2 ? SLIPS_MAX : 1);
+}
+
+/* The name that was probably meant by an unknown @name; or NULL. */
+static const char *rlk_setting_near(const char *name)
+{
+	size_t i;
+
+	for (i = 0; i < RLK_SETTINGS; i++) {
+		if (is_near(name, names[i])) {
+			return names[i];
+		}
+	}
+	return NULL;
+}
+
+/* line.c - a line of a settings file, taken apart; pure.
+ *
+ * People copy lines from shells, units and other programs' files: so ":" does for "=", "export",
+ * "--" and "REDLOCK_" may stand in front of the name, and quotes around the value. */
+
+#define PREFIX "redlock-"
+
+static char *skip_blanks(char *at)
+{
+	size_t length;
+
+	while ((length = rlk_blank_at(at)) > 0) {
+		at += length;
+	}
+	return at;
+}
+
+static bool is_comment(const char *at)
+{
+	return *at == '#' || *at == ';';
+}
+
+/* ---- Name and value -------------------------------------------------------------------------- */
+
+static char *skip_export(char *at)
+{
+	char *behind = strncmp(at, "export", 6) == 0 ? skip_blanks(at + 6) : at;
+
+	return behind > at + 6 ? behind : at;
+}
+
+static void make_plain(char *name)
+{
+	for (; *name != '\0'; name++) {
+		*name = *name == '_' ? '-' : (char)tolower((unsigned char)*name);
+	}
+}
+
+static bool split_setting(struct rlk_line *line, char *at)
+{
+	char *end, *sign, *value;
+
+	at = skip_export(at);
+	at += strncmp(at, "--", 2) == 0 ? 2 : 0;
+	end = at;
+	while (isalnum((unsigned char)*end) || *end == '-' || *end == '_') {
+		end++;
+	}
+	sign = skip_blanks(end);
+	if (end == at || (*sign != '=' && *sign != ':')) {
+		return false;
+	}
+	value = skip_blanks(sign + 1);
+	value += *sign == ':' ? rlk_block_sign(value) : 0;
+	*end = '\0';
+	make_plain(at);
+	line->name = at + (strncmp(at, PREFIX, strlen(PREFIX)) == 0 ? strlen(PREFIX) : 0);
+	line->value = value;
+	return true;
+}
+
+static enum rlk_line_kind rlk_line_split(struct rlk_line *line, char *text)
+{
+	char *at = skip_blanks(text);
+	struct rlk_pick pick = {.at = at};
+
+	if (*at == '\0' || is_comment(at)) {
+		return RLK_LINE_EMPTY;
+	}
+	/* The brackets around a list may have lines of their own. */
+	if (rlk_pick_next(&pick) == 0) {
+		return RLK_LINE_EMPTY;
+	}
+	if (rlk_starts_url(pick.at) || *pick.at == '|') {
+		*line = (struct rlk_line){.name = at, .value = at};
+		return RLK_LINE_URLS;
+	}
+	return split_setting(line, at) ? RLK_LINE_SETTING : RLK_LINE_OTHER;
+}
+
+/* ---- Around a value -------------------------------------------------------------------------- */
+
+/* If the quote that began at @open ends at @at: the length of the closing quote; else 0. */
+static size_t closes(const char *open, const char *at)
+{
+	size_t length = rlk_quote_at(at);
+
+	/* There are many pairs of the typographic ones. */
+	return length > 1 || *at == *open ? length : 0;
+}
+
+static const char *unquote(struct rlk_line *line, size_t length)
+{
+	const char *open = line->value;
+	char *end = line->value + length, *behind;
+
+	while (*end != '\0' && closes(open, end) == 0) {
+		end++;
+	}
+	if (*end == '\0') {
+		return "its quote is not closed";
+	}
+	behind = skip_blanks(end + closes(open, end));
+	if (*behind != '\0' && !is_comment(behind)) {
+		return "there is more behind its closing quote";
+	}
+	*end = '\0';
+	line->value += length;
+	return NULL;
+}
+
+/* A comment is set off by a blank: a key may have a "#" in it. */
+static void cut_comment(char *at)
+{
+	char *end = at;
+	size_t length;
+	bool set_off = true;
+
+	while (*at != '\0' && !(set_off && is_comment(at))) {
+		length = rlk_blank_at(at);
+		set_off = length > 0;
+		at += set_off ? length : 1;
+		end = set_off ? end : at;
+	}
+	*end = '\0';
+}
+
+/* The value without quotes, blanks around it and a comment behind it. Returns NULL, or what is
+ * wrong. */
+static const char *rlk_line_unwrap(struct rlk_line *line)
+{
+	size_t length = rlk_quote_at(line->value);
+	const char *wrong = NULL;
+
+	if (length > 0 && *line->value != '<' && *line->value != '>') {
+		wrong = unquote(line, length);
+	} else {
+		cut_comment(line->value);
+	}
+	return wrong == NULL && line->value[0] == '\0' ? "has no value" : wrong;
+}
+
+/* settings_parse.c - what a settings file says: a setting on each line, named like the tool's
+ * options.
+ *
+ * Nothing is skipped but comments: a client that has another list of nodes, another key format or
+ * another longest TTL than the others may hold a lock together with one of them. */
 
 #define DAY_MS 86400000
 #define NAMES                                                                                      \

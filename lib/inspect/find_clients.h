@@ -1,4 +1,5 @@
-/* find_clients.h - the clients that were found on the nodes, as redlock_find_clients() tells them. */
+/* find_clients.h - the clients that were found on the nodes, as redlock_find_clients() tells them.
+ */
 #ifndef RLK_PARTIES_H
 #define RLK_PARTIES_H
 
@@ -23,15 +24,5 @@ struct rlk_parties {
 	size_t readers[REDLOCK_NODES_MAX], waiting[REDLOCK_NODES_MAX], answers;
 	char refusal[RLK_NODE_ERROR_MAX]; /* Why a node did not tell its connections. */
 };
-
-/* What the script "holders" says on a node. False: out of memory. */
-bool rlk_parties_note(struct rlk_parties *parties, unsigned node, const char *text);
-/* Has one of them an owner token of this library? */
-bool rlk_parties_ours(const struct rlk_parties *parties);
-/* What CLIENT LIST says on a node. */
-void rlk_parties_name(struct rlk_parties *parties, const char *text);
-/* Those on a quorum of the nodes. @clients->clients is to be freed. False: out of memory. */
-bool rlk_parties_list(struct rlk_parties *parties, struct redlock_clients *clients);
-void rlk_parties_free(struct rlk_parties *parties);
 
 #endif

@@ -1,9 +1,9 @@
 /* inspect.c - redlock_inspect(): a survey of the nodes, told in the caller's terms. */
 #include "../client/client.h"
+#include "../client/nodes.h"
 #include "../core/early.h"
 #include "../core/holder.h"
 #include "../core/validity.h"
-#include "../client/nodes.h"
 
 enum redlock_node_state rlk_node_state_of(const struct rlk_node *node)
 {

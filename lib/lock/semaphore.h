@@ -62,18 +62,4 @@ static inline struct redlock_lock *rlk_permit_lock(const struct redlock_semaphor
 	return held < 0 ? NULL : semaphore->permits[held].lock;
 }
 
-/* permits.c */
-/* Call the program back, once. */
-void rlk_semaphore_report(struct redlock_semaphore *semaphore, struct rlk_permit_call *call,
-			  int status, const struct redlock_report *report);
-void rlk_semaphore_destroy(struct redlock_semaphore *semaphore);
-/* Begin an acquire; 0, or why the lock of the first slot refuses to begin. */
-int rlk_permits_seek(struct redlock_semaphore *semaphore, uint64_t wait_ms);
-/* End it: no slot is wanted any more. */
-void rlk_permits_leave(struct redlock_semaphore *semaphore);
-/* The last call in each callback of a slot's lock. The semaphore may be gone afterwards. */
-void rlk_permit_end_callback(struct rlk_permit *permit);
-/* The lock of a slot is idle again: ask for it at once if the acquire waits for that. */
-void rlk_permit_reuse(struct rlk_permit *permit);
-
 #endif

@@ -17,8 +17,8 @@
 #include <string.h>
 
 #include "../core/validity.h"
-#include "restart_guard_lua.h"
 #include "link.h"
+#include "restart_guard_lua.h"
 
 /* Longer than any lease, with its drift. */
 #define AGE_US "172800000000"

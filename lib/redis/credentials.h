@@ -1,10 +1,12 @@
-/* credentials.h - user and password for one log-in to a node. */
-#ifndef RLK_CREDENTIALS_H
-#define RLK_CREDENTIALS_H
-
-#include <redlock/redlock.h>
+/* credentials.h */
+#ifndef LIB_REDIS_CREDENTIALS_H
+#define LIB_REDIS_CREDENTIALS_H
 
 #include "url.h"
+#include <redlock/redlock.h>
+#include <stddef.h>
+
+/* credentials.h - user and password for one log-in to a node. */
 
 /* All zero: there are none. The texts point into the URL, or into block. */
 struct redlock_credentials {
@@ -31,5 +33,20 @@ bool rlk_credentials_get(struct redlock_credentials *credentials,
 			 const char *file, char *why, size_t size);
 /* Overwrite and free the block; @credentials is all zero afterwards. */
 void rlk_credentials_drop(struct redlock_credentials *credentials);
+
+/* credentials_file.h - user and password from a file. */
+
+/* The contents of such a file; all zero: nothing was read. */
+struct rlk_credentials_file {
+	const char *user; /* "": the default one. */
+	const char *password;
+	char *text;
+	size_t size;
+};
+
+/* Returns NULL, or what is wrong; then there is nothing in @file. */
+const char *rlk_credentials_file_read(struct rlk_credentials_file *file, const char *path);
+/* Overwrite it, and free it. */
+void rlk_credentials_file_drop(struct rlk_credentials_file *file);
 
 #endif

@@ -1,11 +1,145 @@
+/* encode.c */
+#include "../text/secret.h"
+#include "wire.h"
+#include <assert.h>
+#include <inttypes.h>
+#include <stdio.h>
+#include <string.h>
+
+/* room.c - the buffer for a command; it is wiped before it is freed. */
+
+/* Room for any script with a name of usual length, so that a client without memory can still
+ * release. */
+#define RESERVE_BYTES 4096
+
+void rlk_wire_wipe(struct rlk_wire *wire)
+{
+	rlk_wipe(wire->bytes, wire->cap);
+	wire->for_all = false;
+}
+
+void rlk_wire_free(struct rlk_wire *wire)
+{
+	if (wire->bytes != NULL) {
+		rlk_wire_wipe(wire);
+		wire->allocator->free(wire->bytes, wire->allocator->data);
+	}
+	wire->bytes = NULL;
+	wire->len = wire->cap = 0;
+}
+
+/* Make room for @len bytes; the old contents may be lost. */
+static bool rlk_wire_reserve(struct rlk_wire *wire, size_t len)
+{
+	const struct redlock_allocator *allocator = wire->allocator;
+	size_t cap = wire->cap == 0 ? RESERVE_BYTES : wire->cap;
+	char *bytes;
+
+	while (cap < len) {
+		cap *= 2;
+	}
+	if (cap == wire->cap) {
+		return true;
+	}
+	bytes = allocator->calloc(1, cap, allocator->data);
+	if (bytes == NULL) {
+		return false;
+	}
+	rlk_wire_free(wire);
+	wire->bytes = bytes;
+	wire->cap = cap;
+	return true;
+}
+
+/* choose.c - which script does what a command says, and with which helper key. */
+
+/* Several resources are locked together or not at all: each command for them is a script. */
+static enum rlk_script_id script_for_several(enum rlk_op op)
+{
+	switch (op) {
+	case RLK_OP_ACQUIRE:
+	case RLK_OP_REPAIR:
+		return RLK_SCRIPT_TAKE_ALL;
+	case RLK_OP_EXTEND:
+		return RLK_SCRIPT_EXTEND_ALL;
+	case RLK_OP_RELEASE:
+		return RLK_SCRIPT_RELEASE_ALL;
+	default:
+		return RLK_SCRIPTS;
+	}
+}
+
+static enum rlk_script_id script_for_reader(enum rlk_op op)
+{
+	switch (op) {
+	case RLK_OP_ACQUIRE:
+	case RLK_OP_REPAIR:
+		return RLK_SCRIPT_SHARE;
+	case RLK_OP_EXTEND:
+		return RLK_SCRIPT_SHARED_EXTEND;
+	case RLK_OP_RELEASE:
+		return RLK_SCRIPT_SHARED_RELEASE;
+	default:
+		return RLK_SCRIPTS;
+	}
+}
+
+enum rlk_script_id rlk_wire_script(const struct rlk_command *command)
+{
+	if (command->several) {
+		return script_for_several(command->op);
+	}
+	if (command->shared) {
+		return script_for_reader(command->op);
+	}
+	switch (command->op) {
+	case RLK_OP_ACQUIRE:
+	case RLK_OP_REPAIR:
+		if (command->fence != 0) {
+			return RLK_SCRIPT_FENCED;
+		}
+		if (command->checked) {
+			return RLK_SCRIPT_CHECKED;
+		}
+		/* A lock that waited in the queue may find the key reserved for it. */
+		return command->ticket.seq != 0 ? RLK_SCRIPT_CONFIRM : RLK_SCRIPTS;
+	case RLK_OP_JOIN:
+		return RLK_SCRIPT_JOIN;
+	case RLK_OP_ADVANCE:
+		return RLK_SCRIPT_FENCED;
+	case RLK_OP_EXTEND:
+		return RLK_SCRIPT_EXTEND;
+	case RLK_OP_RELEASE:
+		return RLK_SCRIPT_RELEASE;
+	case RLK_OP_INSPECT:
+		if (command->look == RLK_LOOK_HOLDERS) {
+			return RLK_SCRIPT_HOLDERS;
+		}
+		return command->name != NULL ? RLK_SCRIPT_INSPECT : RLK_SCRIPTS;
+	case RLK_OP_TRY:
+		return command->checked ? RLK_SCRIPT_CHECKED : RLK_SCRIPTS;
+	case RLK_OP_REMAINING:
+		break;
+	}
+	return RLK_SCRIPTS;
+}
+
+/* The suffix of the helper key that it wants beside the resource's, or NULL. */
+static const char *rlk_wire_helper(const struct rlk_command *command, enum rlk_script_id id)
+{
+	if (command->shared && id != RLK_SCRIPTS) {
+		return RLK_READERS_SUFFIX;
+	}
+	if (id == RLK_SCRIPT_JOIN || id == RLK_SCRIPT_CONFIRM || id == RLK_SCRIPT_INSPECT) {
+		return RLK_LINE_SUFFIX;
+	}
+	return command->fence != 0 && id != RLK_SCRIPT_RELEASE ? RLK_FENCE_SUFFIX : NULL;
+}
+
 /* encode.c - commands, byte for byte; docs/protocol.md is its other half.
  *
  * They are written with lengths, so that a resource or a token may hold any
  * byte. What comes back is read in reply.c. */
-#include "wire.h"
-
-#include <assert.h>
-#include <string.h>
 
 #define ARGS_MAX RLK_WIRE_ARGS_MAX
 /* A kind, a number, an end of line. */
@@ -360,4 +494,78 @@ enum rlk_script_id rlk_wire_encode(struct rlk_wire *wire, const struct rlk_comma
 	wire->script = id;
 	wire->for_all = !wire->failed && is_for_all(command) && (by_digest || id == RLK_SCRIPTS);
 	return id;
+}
+
+/* native.c - the commands of a lock for users who may run no scripts.
+ *
+ * SET with IFEQ (Valkey 8.1, Redis 8.4) sets a key only if it has the given value: it overwrites no
+ * other client's key, and creates none. That is enough for a plain lock:
+ *
+ *   acquire  SET key token NX PX ttl             +OK: granted; nil: held
+ *   extend   SET key token IFEQ token PX ms GET  the token: extended; other text: another owner;
+ *                                                nil: no key
+ *   release  SET key token IFEQ token PXAT 1     +OK: deleted; nil: the key lacks this token
+ *
+ * Each is one command, with a right that the user needs anyway. DELIFEQ and DELEX would delete too,
+ * but each exists on some servers only and needs a right of its own; and DELEX deletes any value if
+ * the words behind it are lost. With the log-in (enrol_native.c), the user needs:
+ *
+ *   ACL SETUSER plain on >PASSWORD resetkeys ~lock:* resetchannels -@all
+ *       +set +get +pttl +time +info +config|get
+ *
+ * An extension cannot see how long the key lives. So ms is the longest TTL that the key may have
+ * been given, and nothing is shortened. A release cannot pass the key on, so such a user cannot
+ * wait in the queue. Nor can it see which client holds a lock. Where scripts may run, the client
+ * uses them: only a script can release a key and pass it on in one step. */
+
+#define ARGS_MAX_native 8
+
+bool rlk_native_encode(struct rlk_wire *wire, const struct rlk_command *command)
+{
+	const char *argv[ARGS_MAX_native] = {"SET"};
+	size_t lens[ARGS_MAX_native] = {3};
+	uint32_t ttl_ms = command->ttl_ms;
+	char number[12];
+	int argc = 3, i;
+
+	/* These look at more than one key, which only a script does in one step. */
+	if (command->shared || command->several ||
+	    (rlk_is_vote(command->op) && (command->fence != 0 || command->checked))) {
+		return false;
+	}
+	switch (command->op) {
+	case RLK_OP_ACQUIRE:
+	case RLK_OP_REPAIR:
+		argv[argc++] = "NX";
+		argv[argc++] = "PX";
+		break;
+	case RLK_OP_EXTEND:
+		ttl_ms = ttl_ms > command->longest_ms ? ttl_ms : command->longest_ms;
+		argv[argc++] = "IFEQ";
+		argv[argc++] = command->token;
+		argv[argc++] = "PX";
+		break;
+	case RLK_OP_RELEASE:
+		ttl_ms = 1;
+		argv[argc++] = "IFEQ";
+		argv[argc++] = command->token;
+		argv[argc++] = "PXAT";
+		break;
+	default:
+		return false;
+	}
+	snprintf(number, sizeof number, "%" PRIu32, ttl_ms);
+	argv[argc++] = number;
+	if (command->op == RLK_OP_EXTEND) {
+		argv[argc++] = "GET"; /* Tells a missing key from another owner. */
+	}
+	for (i = 3; i < argc; i++) {
+		lens[i] = argv[i] == command->token ? command->token_len : strlen(argv[i]);
+	}
+	argv[1] = command->name->bytes;
+	lens[1] = command->name->len;
+	argv[2] = command->token;
+	lens[2] = command->token_len;
+	rlk_wire_args(wire, argc, argv, lens);
+	return true;
 }

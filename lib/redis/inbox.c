@@ -1,3 +1,265 @@
+/* inbox.c */
+#include "inbox.h"
+#include <ctype.h>
+#include <limits.h>
+#include <stdbool.h>
+#include <stdint.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+
+/* bounds.c - hiredis believes the lengths that a reply announces.
+ *
+ * It allocates an array as large as its header says, before any element has come: a dozen bytes,
+ * "*2000000000", would make it allocate 16 GB, and walk through all of it to free it again. And
+ * where size_t has 32 bits, as in WebAssembly, its sums wrap around:
+ *
+ *   $4294967295  looks complete after one more byte, and 4 GB are copied
+ *   =4294967294  the same; and the format of this verbatim string is read before it has come
+ *   %2147483648  has twice as many elements, that is 0, and the first one is stored through NULL
+ *
+ * So a reply that announces more than any command of ours can get is an error of the reader, which
+ * ends that connection. A length that does not wrap makes hiredis wait for the bytes, and inbox.c
+ * limits those. */
+
+static void *create_string(const redisReadTask *task, char *text, size_t len)
+{
+	struct rlk_bounds *bounds = task->privdata;
+
+	if (len > RLK_STRING_MAX) {
+		bounds->overrun = RLK_TOO_LONG;
+		return NULL;
+	}
+	return bounds->unbounded.createString(task, text, len);
+}
+
+static void *create_array(const redisReadTask *task, rlk_array_len len)
+{
+	struct rlk_bounds *bounds = task->privdata;
+
+	if (len > RLK_ARRAY_MAX || (size_t)len > RLK_ELEMENTS_MAX - bounds->elements) {
+		bounds->overrun = "a reply of too many elements";
+		return NULL;
+	}
+	bounds->elements += (size_t)len;
+	return bounds->unbounded.createArray(task, len);
+}
+
+void rlk_bounds_set(struct rlk_bounds *bounds, redisReader *reader)
+{
+	*bounds = (struct rlk_bounds){.functions = *reader->fn, .unbounded = *reader->fn};
+	bounds->functions.createString = create_string;
+	bounds->functions.createArray = create_array;
+	reader->fn = &bounds->functions;
+	reader->privdata = bounds;
+#if HIREDIS_MAJOR >= 1
+	reader->maxelements = INT_MAX; /* As in 0.14. Twice as many still fit into a size_t. */
+#endif
+}
+
+/* hiredis looks at the format of a verbatim string, "txt:", before any function of ours sees its
+ * length. So that many bytes behind the input must be readable. False: out of memory. */
+static bool pad(redisReader *reader)
+{
+#if HIREDIS_MAJOR >= 1 && SIZE_MAX <= UINT32_MAX
+	sds padded = sdsMakeRoomFor(reader->buf, sizeof "txt:");
+
+	if (padded == NULL) {
+		return false;
+	}
+	reader->buf = padded;
+	memset(padded + reader->len, 0, sizeof "txt:");
+#else
+	(void)reader;
+#endif
+	return true;
+}
+
+/* As redisReaderGetReply(). False: the bytes are not a valid reply. */
+static bool rlk_bounds_read(struct rlk_bounds *bounds, redisReader *reader, void **reply)
+{
+	if (reader->err == 0 && !pad(reader)) {
+		bounds->overrun = "out of memory";
+		return false;
+	}
+	return redisReaderGetReply(reader, reply) == REDIS_OK;
+}
+
+void rlk_bounds_next(struct rlk_bounds *bounds)
+{
+	bounds->elements = 0;
+}
+
+/* slots.c - hiredis builds a reply of several blocks of memory, to be looked at
+ * once and freed. The short ones, that is almost all, are put into slots here.
+ *
+ * hiredis frees what is not complete by freeObject(), with nothing but the
+ * reply. So a slot is told from a block by a mark in a field that its type does
+ * not use: an odd address, which no block has. */
+
+/* ---- Marks ----------------------------------------------------------------------------------- */
+
+static char *mark_of(const redisReply *reply)
+{
+	return (char *)reply + 1;
+}
+
+static void mark(redisReply *reply)
+{
+	if (reply->type == REDIS_REPLY_ARRAY) {
+		reply->str = mark_of(reply);
+	} else {
+		reply->element = (redisReply **)(void *)mark_of(reply);
+	}
+}
+
+static bool is_slot(const redisReply *reply)
+{
+	return (reply->type == REDIS_REPLY_ARRAY ? reply->str : (char *)reply->element) ==
+	       mark_of(reply);
+}
+
+/* ---- hiredis's functions --------------------------------------------------------------------- */
+
+/* The slot for a top-level reply, or for an element of a reply that is in a slot. NULL: there is no
+ * such slot, or it is in use. */
+static struct rlk_slot *slot_of(const redisReadTask *task)
+{
+	struct rlk_slots *slots = task->privdata;
+	struct rlk_slot *slot = NULL;
+
+	if (task->parent == NULL) {
+		slot = &slots->root;
+	} else if (task->parent->obj == &slots->root.reply && task->idx >= 0 &&
+		   task->idx < RLK_SLOT_ELEMENTS) {
+		slot = &slots->child[task->idx];
+	}
+	return slot != NULL && slot->reply.type == 0 ? slot : NULL;
+}
+
+static redisReply *put(const redisReadTask *task, struct rlk_slot *slot, int type)
+{
+	struct rlk_slots *slots = task->privdata;
+
+	slot->reply = (redisReply){.type = type};
+	mark(&slot->reply);
+	if (task->parent != NULL) {
+		slots->element[task->idx] = &slot->reply;
+	}
+	return &slot->reply;
+}
+
+static void *create_string_slots(const redisReadTask *task, char *text, size_t len)
+{
+	struct rlk_slots *slots = task->privdata;
+	struct rlk_slot *slot = slot_of(task);
+	redisReply *reply;
+
+	if (slot == NULL || len >= sizeof slot->text ||
+	    (task->type != REDIS_REPLY_STRING && task->type != REDIS_REPLY_STATUS &&
+	     task->type != REDIS_REPLY_ERROR)) {
+		return slots->otherwise.createString(task, text, len);
+	}
+	reply = put(task, slot, task->type);
+	memcpy(slot->text, text, len);
+	slot->text[len] = '\0';
+	reply->str = slot->text;
+	reply->len = len;
+	return reply;
+}
+
+static void *create_integer(const redisReadTask *task, long long integer)
+{
+	struct rlk_slots *slots = task->privdata;
+	struct rlk_slot *slot = slot_of(task);
+	redisReply *reply;
+
+	if (slot == NULL) {
+		return slots->otherwise.createInteger(task, integer);
+	}
+	reply = put(task, slot, REDIS_REPLY_INTEGER);
+	reply->integer = integer;
+	return reply;
+}
+
+static void *create_nil(const redisReadTask *task)
+{
+	struct rlk_slots *slots = task->privdata;
+	struct rlk_slot *slot = slot_of(task);
+
+	return slot == NULL ? slots->otherwise.createNil(task) : put(task, slot, REDIS_REPLY_NIL);
+}
+
+static void *create_array_slots(const redisReadTask *task, rlk_array_len len)
+{
+	struct rlk_slots *slots = task->privdata;
+	struct rlk_slot *slot = slot_of(task);
+	redisReply *reply;
+
+	if (slot != &slots->root || task->type != REDIS_REPLY_ARRAY || len > RLK_SLOT_ELEMENTS) {
+		return slots->otherwise.createArray(task, len);
+	}
+	memset(slots->element, 0, sizeof slots->element);
+	reply = put(task, slot, REDIS_REPLY_ARRAY);
+	reply->element = slots->element;
+	reply->elements = (size_t)len;
+	return reply;
+}
+
+redisReply *rlk_slots_read(struct rlk_slots *slots, redisReader *reader)
+{
+	const char *at = reader->buf + reader->pos;
+	size_t len = reader->len - reader->pos;
+	redisReply *reply = &slots->root.reply;
+
+	if (len < 4 || reader->ridx != -1 || reply->type != 0) {
+		return NULL; /* A reply is half read, or the slot is still in use. */
+	}
+	if (memcmp(at, ":1\r\n", 4) == 0) {
+		*reply = (redisReply){.type = REDIS_REPLY_INTEGER, .integer = 1};
+		reader->pos += 4;
+	} else if (len >= 5 && memcmp(at, "+OK\r\n", 5) == 0) {
+		memcpy(slots->root.text, "OK", 3);
+		*reply =
+			(redisReply){.type = REDIS_REPLY_STATUS, .str = slots->root.text, .len = 2};
+		reader->pos += 5;
+	} else {
+		return NULL;
+	}
+	mark(reply);
+	return reply;
+}
+
+void rlk_slots_free(void *object)
+{
+	redisReply *reply = object;
+	size_t i;
+
+	if (reply == NULL || !is_slot(reply)) {
+		freeReplyObject(reply);
+		return;
+	}
+	for (i = 0; i < reply->elements; i++) {
+		rlk_slots_free(reply->element[i]); /* NULL, if it has not come. */
+	}
+	reply->type = 0; /* The slot is free. */
+}
+
+void rlk_slots_set(struct rlk_slots *slots, redisReader *reader)
+{
+	memset(slots, 0, sizeof *slots);
+	rlk_bounds_set(&slots->bounds, reader);
+	slots->otherwise = *reader->fn;
+	slots->functions = *reader->fn;
+	slots->functions.createString = create_string_slots;
+	slots->functions.createInteger = create_integer;
+	slots->functions.createNil = create_nil;
+	slots->functions.createArray = create_array_slots;
+	slots->functions.freeObject = rlk_slots_free;
+	reader->fn = &slots->functions;
+	reader->privdata = slots;
+}
+
 /* inbox.c - replies as they come in, matched to the callbacks that wait for them.
  *
  * hiredis would do this, but it aborts the program on a reply that no command waits for, and
@@ -10,13 +272,6 @@
  * out (the votes that waited for the log-in), and what has been read by then cannot answer them. If
  * a part of the queued bytes has left, all count as sent: only the socket, or OpenSSL, knows which
  * questions the server has. */
-#include "inbox.h"
-
-#include <ctype.h>
-#include <stdint.h>
-#include <stdio.h>
-#include <stdlib.h>
-#include <string.h>
 
 /* The limit for one reply, except for the list of a server's connections. */
 #define BYTES_MAX 65536

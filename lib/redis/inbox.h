@@ -1,12 +1,73 @@
-/* inbox.h - the replies of one connection: the callback for each, and limits on their size. */
-#ifndef RLK_INBOX_H
-#define RLK_INBOX_H
+/* inbox.h */
+#ifndef LIB_REDIS_INBOX_H
+#define LIB_REDIS_INBOX_H
 
 #include <hiredis/async.h>
+#include <hiredis/hiredis.h>
 #include <redlock/redlock.h>
 #include <stdbool.h>
 
-#include "slots.h"
+/* bounds.h - which lengths a reply may announce. */
+
+/* The longest string is the list of a server's connections, with about 350 bytes for each: room for
+ * 24,000 of them, where servers allow 10,000 unless they are told otherwise. */
+#define RLK_STRING_MAX (8U << 20)
+#define RLK_TOO_LONG "a reply that is too long"
+/* Far above what we ask for: the longest is that of HELLO or CONFIG GET. */
+#define RLK_ARRAY_MAX 1024
+/* Of all arrays of one reply; it also bounds how deep one is nested. */
+#define RLK_ELEMENTS_MAX 4096
+
+/* As hiredis has it. */
+#if HIREDIS_MAJOR < 1
+typedef int rlk_array_len;
+#else
+typedef size_t rlk_array_len;
+#endif
+
+/* hiredis's functions that build replies, and ours that check the bounds first. */
+struct rlk_bounds {
+	redisReplyObjectFunctions functions;
+	redisReplyObjectFunctions unbounded;
+	size_t elements;     /* Announced so far. */
+	const char *overrun; /* Why the reader has failed, if it was for a bound; else NULL. */
+};
+
+/* @bounds must outlive @reader, whose private data it takes. */
+void rlk_bounds_set(struct rlk_bounds *bounds, redisReader *reader);
+/* The reply is complete, and the next one begins. */
+void rlk_bounds_next(struct rlk_bounds *bounds);
+
+/* slots.h - the reply at hand, in memory of its connection. */
+
+/* What almost every reply is: a word, a number, nothing, or two of them; or three, as a message on
+ * a channel is. */
+#define RLK_SLOT_ELEMENTS 3
+#define RLK_SLOT_TEXT 48
+
+struct rlk_slot {
+	redisReply reply;
+	char text[RLK_SLOT_TEXT];
+};
+
+struct rlk_slots {
+	struct rlk_bounds bounds; /* First: the reader's private data is both. */
+	redisReplyObjectFunctions functions;
+	redisReplyObjectFunctions otherwise; /* A block of memory for each. */
+	struct rlk_slot root, child[RLK_SLOT_ELEMENTS];
+	redisReply *element[RLK_SLOT_ELEMENTS];
+};
+
+/* Sets the bounds too. @slots must outlive @reader, whose private data it takes, and its replies.
+ */
+void rlk_slots_set(struct rlk_slots *slots, redisReader *reader);
+/* The next reply, if it is :1 or +OK as most are: hiredis takes ten times as long for it. NULL: it
+ * is something else. */
+redisReply *rlk_slots_read(struct rlk_slots *slots, redisReader *reader);
+/* Free a reply, in a slot or not. Its slot is good for the next one then. */
+void rlk_slots_free(void *reply);
+
+/* inbox.h - the replies of one connection: the callback for each, and limits on their size. */
 
 struct rlk_due {
 	redisCallbackFn *cb;

@@ -21,8 +21,7 @@
 
 #include "../text/secret.h"
 #include "inbox.h"
-#include "outbox.h"
-#include "socket.h"
+#include "platform.h"
 #include "tls.h"
 
 /* This many bytes are sent at once, so that the server works while the client does. */

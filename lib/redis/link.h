@@ -5,12 +5,12 @@
 #include "../core/cluster.h"
 #include "credentials.h"
 #include "io.h"
-#include "subscribe.h"
-#include "others.h"
+#include "liveness.h"
+#include "mismatch.h"
 #include "platform.h"
 #include "server_error.h"
+#include "subscribe.h"
 #include "tls.h"
-#include "liveness.h"
 #include "url.h"
 #include "wire.h"
 
@@ -221,17 +221,8 @@ void rlk_admit(struct rlk_link *link);
 /* Does this node look new, and wait for other nodes of the list? */
 bool rlk_admit_waits(const struct rlk_link *link);
 
-/* enrol.c: the end of a login, whichever way it went.
- *
- * Exclude the node: @what the client needs, and the server's refusal as the reason. @script: what
- * was run. */
-void rlk_enrol_exclude(struct rlk_link *link, const char *what, const redisReply *why,
-		       enum rlk_script_id script);
 /* Does the error say what the server is doing, and not what it allows? */
 bool rlk_enrol_may_pass(const char *error);
-/* The incarnation began at @born_us. With node_may_change, see whether votes can be checked, and
- * then tell the core. */
-void rlk_enrol_check(struct rlk_link *link, uint64_t born_us, uint64_t node_now_us);
 /* Tell the core. @born_us: 0 if no incarnation is known. */
 void rlk_enrol_end(struct rlk_link *link, uint64_t born_us, uint64_t node_now_us);
 

@@ -1,3 +1,96 @@
+/* mismatch.h */
+#ifndef LIB_REDIS_MISMATCH_H
+#define LIB_REDIS_MISMATCH_H
+
+#include "../core/ports.h"
+#include "../core/timers.h"
+#include <hiredis/hiredis.h>
+#include <redlock/redlock.h>
+#include <stdbool.h>
+#include <stddef.h>
+#include <stdint.h>
+
+/* used.h - the settings that a client uses, as one line that it leaves on the servers; pure.
+ *
+ * Two clients can hold one lock at the same time if their lists of nodes share no majority, or if
+ * their key formats or longest TTLs differ. So each client leaves its settings on each server, and
+ * reads those of other clients. The last three arguments of the script enrol do that; they may be
+ * missing:
+ *
+ *   used    1 60000 lock:%25s lock1:6379,lock2:6379,lock3:6379|lock4:6379,lock5:6379,lock6:6379
+ *           The number of this server in the client's list, the longest TTL in ms, the key format,
+ *           and the names of the nodes, with a '|' before a second list. '': only read. The
+ *           functions below write and read what follows the first number.
+ *   client  the end of the name of the client's connections, host=web1/pid=4711/...: identity.h
+ *   common  the key for the lines. It is redlock:incarnation:clients for the default user, unless
+ *           the server is in cluster mode. Else '': then the key is that of the incarnation with
+ *           ":clients" behind it, as it is if the user may not write the common key.
+ *
+ * Letters, digits and -_.:/ are written as they are; so are {} in a key format, and []@% in a name.
+ * All else is written as %XX. A local socket and a loopback address lead to another server on each
+ * machine, so '@' and the name of the machine follow them; a loopback address is always called
+ * localhost. A name of more than 72 characters, or a key format of more than 160, is cut to that
+ * length and ends in '~' and a digest (FNV-1a, 8 hex digits). No password is ever among them.
+ *
+ * The key is a string that lives for 24 h after the last write. It has one line for all clients
+ * with the same used, and at most eight lines, the one seen last at the top:
+ *
+ *   <came> <seen> <used> <client>
+ *
+ * came is when the line was added, and seen when a client with it was last seen, both in us of the
+ * server's clock. With these arguments enrol answers two more elements:
+ *
+ *   came    of this client's line; now, if the line was not there
+ *   lines   those of other clients; then a line "?" if some may be missing
+ *
+ * A client that stays connected runs the script clients on the same connection, after a third of
+ * its longest TTL, but at least every 20 s. The arguments are the same three, and the answer is
+ * {the server's time, came, lines}. No lock waits for it.
+ *
+ * A line counts for its longest TTL, with drift, after seen. Two clients fit if key format and
+ * longest TTL are the same, and each has a list such that any majorities of the two lists meet. A
+ * node is the same for both if it has the same name, or if the other client's line is on it with
+ * its number.
+ *
+ * These clients are not noticed:
+ *   - clients that share no server, or use different databases of it;
+ *   - named users whose key formats differ; a named user and the default user, unless the key
+ *     format is %s;
+ *   - clients without a right to scripts, and other libraries. */
+
+#define RLK_USED_NAME_MAX 72
+#define RLK_USED_FORMAT_MAX 160
+/* Twice the nodes, since each may be in both lists. */
+#define RLK_USED_MAX (16 + RLK_USED_FORMAT_MAX + 2 * RLK_NODES_MAX * (RLK_USED_NAME_MAX + 1))
+
+struct rlk_word {
+	const char *at; /* Points into the line. */
+	size_t len;
+};
+
+struct rlk_used_node {
+	struct rlk_word name;
+	uint8_t listed; /* Bit 0: in the first list; bit 1: in the second one. */
+};
+
+struct rlk_used {
+	uint32_t max_ttl_ms;
+	struct rlk_word key_format;
+	unsigned node_count;
+	struct rlk_used_node nodes[RLK_NODES_MAX]; /* Each once, in the order of the line. */
+};
+
+bool rlk_word_is(struct rlk_word a, struct rlk_word b);
+
+/* Begin a line. Returns where it ends. */
+char *rlk_used_begin(char *line, uint32_t max_ttl_ms, const char *key_format);
+/* Add a node to it. @before: ' ' for the first one, '|' for the first of the second list, else ','.
+ * @host: the name of this machine, of plain characters. */
+char *rlk_used_add(char *end, char before, const char *address, const char *host);
+
+/* False: @line does not have this format. */
+bool rlk_used_read(struct rlk_used *used, const char *line, size_t len);
+
 /* mismatch.h - can a client with other settings hold a lock that this one holds, too? pure.
  *
  * Not if both use the same key format, and each has a list such that the majorities of the two
@@ -6,10 +99,6 @@
  *
  * Two clients may know one server by different names. So the line that a client leaves on a server
  * says which number that server has in the client's list. */
-#ifndef RLK_MISMATCH_H
-#define RLK_MISMATCH_H
-
-#include "used.h"
 
 /* Of a client, as "web2 (backup.sh, process 4711 of bob)". */
 #define RLK_WHO_MAX 256
@@ -41,5 +130,59 @@ enum rlk_match rlk_mismatch(const struct rlk_used *ours, const struct rlk_other 
  * client is at another step of the change. */
 bool rlk_objection(const struct rlk_used *ours, const struct rlk_other *other, bool checks,
 		   char *words, size_t size);
+
+/* others.h - what other clients of the servers use: is there one whose settings do not fit? */
+
+/* The room for this text in a report. */
+#define RLK_OTHERS_TEXT_MAX 2048
+/* used, client and common: see used.h. */
+#define RLK_OTHERS_ARGS 3
+#define RLK_OTHERS_NAMED 8
+/* A client that has logged in to one server has logged in to all that it can reach within this
+ * time, and again to a server that was restarted without its data. So only then does a server
+ * without the line of that client count as one that the client does not use. */
+#define RLK_OTHERS_ARRIVAL_US 8000000
+
+struct rlk_link;
+struct rlk_links;
+
+/* Of all links of a client. */
+struct rlk_others {
+	enum redlock_mismatch manner;
+	const char *key_format;
+	struct rlk_timer timer;		/* When to look again. */
+	char own[RLK_USED_MAX + 4];	/* Our line, as the last server had it. */
+	char text[RLK_OTHERS_TEXT_MAX]; /* What does not fit, in words. */
+	/* Of the clients with one line, the same one is named for as long as the line does not fit,
+	 * so that the message does not change. */
+	struct rlk_named {
+		uint64_t used; /* A digest of their line; 0: free. */
+		bool found;    /* It was there when we looked last. */
+		char who[RLK_WHO_MAX];
+	} named[RLK_OTHERS_NAMED];
+};
+
+/* Of one link. */
+struct rlk_found_others {
+	bool asks;	    /* The server has answered once, and may be asked again. */
+	bool asked;	    /* It has not answered yet. */
+	char *lines;	    /* Of other clients; NULL: it has never answered. */
+	bool partial;	    /* Some may be missing. */
+	uint64_t heard_us;  /* When the lines came, by our clock. */
+	uint64_t server_us; /* The same by the server's clock. */
+};
+
+/* others.c
+ *
+ * Fill @argv with the arguments for the scripts that leave our line and read the others. Returns
+ * how many; 0: this client does neither. */
+int rlk_others_args(struct rlk_link *link, const char *argv[RLK_OTHERS_ARGS]);
+/* Note the script's answer: @reply[0] is came, @reply[1] the lines. */
+void rlk_others_told(struct rlk_link *link, uint64_t server_us, redisReply *const *reply);
+/* The server has answered at log-in: ask it again from time to time. */
+void rlk_others_stay(struct rlk_link *link);
+/* This client uses other nodes from now on: tell the servers at once. */
+void rlk_others_changed(struct rlk_links *all);
+void rlk_others_free(struct rlk_links *all);
 
 #endif

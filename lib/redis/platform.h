@@ -1,9 +1,53 @@
-/* platform.h - host names to addresses, off the loop. */
-#ifndef RLK_RESOLVE_H
-#define RLK_RESOLVE_H
+/* platform.h */
+#ifndef LIB_REDIS_PLATFORM_H
+#define LIB_REDIS_PLATFORM_H
 
+#include "url.h"
+#include <hiredis/async.h>
 #include <stdbool.h>
+#include <sys/types.h>
+#include <unistd.h>
 #include <uv.h>
+
+/* fit.h - is it the hiredis that this library was built with? */
+
+/* Check a context that has just been made, before any other use; @ac may be NULL. False: the
+ * context is of another hiredis, and @why says what to do. */
+bool rlk_hiredis_fits(const redisAsyncContext *ac, char *why, size_t size);
+
+/* forked.h - is this the process that made a client, or a child of it? */
+
+struct rlk_links;
+
+/* The process that made the client. */
+struct rlk_process {
+	/* Points to 1, which the kernel turns into 0 in a forked child, so that the check needs no
+	 * system call. NULL: this system cannot do that. */
+	const volatile unsigned char *here;
+	pid_t pid;
+};
+
+void rlk_process_note(struct rlk_process *process);
+void rlk_process_forget(struct rlk_process *process);
+
+/* Any thread may ask. A child of vfork() is the same process: it shares all memory. */
+static inline bool rlk_is_forked(const struct rlk_process *process)
+{
+	return process->here != NULL ? *process->here == 0 : getpid() != process->pid;
+}
+
+/* In the child: close its copies of all connections, so that the parent's are as they were. Nothing
+ * is sent. */
+void rlk_links_forked(struct rlk_links *all);
+
+/* socket.h - sockets of the system, or of the program around the library. */
+
+/* Set up a new socket to the server of @url: no delay, a dead peer is noticed, and no SIGPIPE. */
+void rlk_socket_tune(int fd, const struct rlk_url *url);
+/* As send(), without a signal. */
+ssize_t rlk_socket_send(int fd, const void *bytes, size_t len);
+
+/* platform.h - host names to addresses, off the loop. */
 
 #define RLK_ADDRESSES_MAX 16
 #define RLK_ADDRESS_MAX 64 /* Numeric, with a scope. */

@@ -1,3 +1,142 @@
+/* restart_guard.c */
+#include "restart_guard.h"
+#include "../core/validity.h"
+#include "link.h"
+#include <inttypes.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+
+/* enrol.c - the last step of a log-in: tell the core since when the node has kept its data, and
+ * whether it may vote. */
+
+/* Does this client notice when another server process comes to answer? */
+static void note_unseen(struct rlk_link *link)
+{
+	const char *unseen = link->login.excluded == NULL ? rlk_facts_unseen(link) : NULL;
+	uint32_t bit = UINT32_C(1) << link->node->index;
+
+	link->all->unseen_failovers &= ~bit;
+	if (unseen != NULL) {
+		link->all->unseen_failovers |= bit;
+		rlk_trace(link->all->cluster, "node %u: its %s may go unnoticed: %s",
+			  link->node->index + 1, rlk_facts_unnoticed(link), unseen);
+	}
+}
+
+/* "run_id:born:replication id", which the scripts compare with node_may_change. */
+static void name_incarnation(const struct rlk_login *login, uint64_t born_us,
+			     char text[RLK_INCARNATION_MAX])
+{
+	snprintf(text, RLK_INCARNATION_MAX, "%s:%" PRIu64 ":%s", login->run_id, born_us,
+		 login->replication_id);
+}
+
+void rlk_enrol_end(struct rlk_link *link, uint64_t born_us, uint64_t node_now_us)
+{
+	const struct rlk_login *login = &link->login;
+	struct rlk_enrolment enrolment = {
+		.run_id = login->run_id,
+		.barred = login->excluded,
+		.durable = rlk_facts_durable(link),
+		.is_local = rlk_url_is_local(&link->url),
+		.enrolled = born_us != 0,
+		.born_us = rlk_facts_born(link, born_us, node_now_us),
+		.node_now_us = node_now_us,
+		.history = login->history,
+	};
+
+	name_incarnation(login, born_us, link->incarnation);
+	link->login.born_us = born_us;
+	link->wire_node.born_us = enrolment.born_us;
+	link->wire_node.incarnation = link->incarnation;
+	link->wire_node.incarnation_key = link->all->incarnation_key;
+	note_unseen(link);
+	rlk_timer_stop(&link->all->cluster->timers, &link->patience);
+	if (link->lookup != NULL && rlk_lookup_found(link->lookup) != NULL) {
+		rlk_link_forget_lookup(link); /* It would be stale by the next attempt. */
+	}
+	rlk_node_up(link->node, &enrolment);
+}
+
+/* enrol.c: the end of a login, whichever way it went.
+ *
+ * Exclude the node: @what the client needs, and the server's refusal as the reason. @script: what
+ * was run. */
+static void rlk_enrol_exclude(struct rlk_link *link, const char *what, const redisReply *why,
+			      enum rlk_script_id script)
+{
+	char *text = link->login.excluded_text;
+	size_t size = sizeof link->login.excluded_text;
+	size_t len = (size_t)snprintf(text, size, "%s: ", what);
+
+	rlk_tell_refusal(link, text + len, size - len, why, script);
+	link->login.excluded = text;
+}
+
+/* ---- Can a vote be checked? ------------------------------------------------------------------ */
+
+/* These errors are about a passing state of the server, not about rights. */
+bool rlk_enrol_may_pass(const char *error)
+{
+	return rlk_wire_is_error(error, "BUSY") || rlk_wire_is_error(error, "LOADING") ||
+	       rlk_wire_is_error(error, "MASTERDOWN") || rlk_wire_is_error(error, "READONLY");
+}
+
+static void on_checked(redisAsyncContext *ac, void *r, void *data)
+{
+	const redisReply *reply = r;
+	struct rlk_link *link = rlk_link_answered(ac, reply);
+
+	(void)data;
+	if (link == NULL) {
+		return;
+	}
+	if (reply->type != REDIS_REPLY_ERROR && reply->type != REDIS_REPLY_INTEGER) {
+		rlk_link_fail(link, "unexpected reply to the extend script");
+		return;
+	}
+	if (reply->type == REDIS_REPLY_ERROR && rlk_enrol_may_pass(reply->str)) {
+		rlk_link_refused(link, reply);
+		return;
+	}
+	if (reply->type == REDIS_REPLY_ERROR && rlk_wire_is_error(reply->str, "CHANGED")) {
+		link->login.excluded = "node_may_change: INFO in scripts is about another server";
+	} else if (reply->type == REDIS_REPLY_ERROR) {
+		rlk_enrol_exclude(link, "node_may_change: no INFO in scripts", reply,
+				  RLK_SCRIPT_EXTEND);
+	}
+	rlk_enrol_end(link, link->login.born_us, link->login.node_now_us);
+}
+
+/* On some servers a user may run INFO, but not inside a script, as every vote does with
+ * node_may_change. So the script extend is tried on the incarnation key, which is no lock: it
+ * checks the server first, and then answers that the key has another owner. */
+static void check_a_vote(struct rlk_link *link)
+{
+	const char *key = link->all->incarnation_key;
+	char incarnation[RLK_INCARNATION_MAX];
+
+	name_incarnation(&link->login, link->login.born_us, incarnation);
+	rlk_link_ask(link, on_checked, 9,
+		     (const char *[]){"EVAL", rlk_scripts[RLK_SCRIPT_EXTEND].text, "2", key, key,
+				      "?", "1", "0", incarnation},
+		     NULL);
+}
+
+/* The incarnation began at @born_us. With node_may_change, see whether votes can be checked, and
+ * then tell the core. */
+static void rlk_enrol_check(struct rlk_link *link, uint64_t born_us, uint64_t node_now_us)
+{
+	link->login.born_us = born_us;
+	link->login.node_now_us = node_now_us;
+	if (link->all->cluster->config.may_change) {
+		check_a_vote(link);
+	} else {
+		rlk_enrol_end(link, born_us, node_now_us);
+	}
+}
+
 /* restart_guard.c - what the enrol script does, in steps, for users who may not run it.
  *
  *   TIME                          the server's clock
@@ -9,12 +148,6 @@
  * atomic step. The time comes from the process that will vote, so it is later than all that this
  * process may have forgotten; and the write replaces only the value that was read. A server without
  * IFEQ refuses the first SET, and is left as it was. */
-#include <inttypes.h>
-#include <stdio.h>
-#include <stdlib.h>
-#include <string.h>
-
-#include "link.h"
 
 #define LOOKS_MAX 5
 #define NOBODY "?"
@@ -207,4 +340,136 @@ void rlk_enrol_native(struct rlk_link *link)
 	rlk_link_ask(link, on_time, 1, (const char *[]){"TIME"}, NULL);
 	rlk_link_ask(link, on_found, 6, (const char *[]){"SET", key, NOBODY, "IFEQ", NOBODY, "GET"},
 		     NULL);
+}
+
+/* enrol_script.c - ask a node since when it has kept its data; enrol_text.h has the script. */
+
+/* The enrol script reads the incarnation of the node, or begins one. Where this user may run no
+ * scripts, other commands do the same, if the server has them. Else the node is excluded, and the
+ * reason names the missing right: a lease from there could be neither renewed nor released. */
+static void not_enrolled(struct rlk_link *link, const redisReply *reply)
+{
+	const struct rlk_config *config = &link->all->cluster->config;
+
+	if (!rlk_rights_forbid_scripts(reply->str) && !rlk_rights_forbid(reply->str)) {
+		rlk_link_refused(link, reply); /* It may pass: LOADING, OOM... */
+		return;
+	}
+	rlk_tell_nobody(link, reply, RLK_SCRIPT_ENROL);
+	if (rlk_rights_forbid_scripts(reply->str)) {
+		rlk_enrol_exclude(link, "no scripts", reply, RLK_SCRIPT_ENROL);
+		if (!config->may_change) { /* Else each vote has to be checked by a script. */
+			rlk_enrol_native(link);
+			return;
+		}
+	} else if (config->may_change) {
+		/* Votes would ask for a key that is not there. */
+		rlk_enrol_exclude(link, "node_may_change", reply, RLK_SCRIPT_ENROL);
+	} else if (config->guard && !config->durable) {
+		rlk_enrol_exclude(link, "restart guard", reply, RLK_SCRIPT_ENROL);
+	}
+	rlk_enrol_end(link, 0, 0);
+}
+
+/* A further number may be a sign of lost data that this version does not know. */
+struct rlk_history rlk_enrol_read_history(const redisReply *reply)
+{
+	struct rlk_history history = {0};
+	uint64_t *const members[] = {
+		&history.uptime_s,    &history.wakeups,	    &history.hz,	 &history.top_hz,
+		&history.cpu_us,      &history.main_cpu_us, &history.time_calls, &history.resets,
+		&history.replication, &history.flushes,	    &history.evictions,	 &history.rewound,
+		&history.other_us,
+	};
+	const size_t count = sizeof members / sizeof members[0];
+	bool is_text = reply->type == REDIS_REPLY_STRING && strlen(reply->str) == reply->len;
+	const char *text = is_text ? reply->str : "";
+	size_t i, digits;
+
+	for (i = 0; i < count; i++) {
+		digits = strspn(text, "0123456789");
+		if (digits == 0 || digits > 16 || text[digits] != (i + 1 < count ? ' ' : '\0')) {
+			return (struct rlk_history){0};
+		}
+		*members[i] = strtoull(text, NULL, 10);
+		text += digits + 1;
+	}
+	return history;
+}
+
+void rlk_enrol_told(struct rlk_link *link, const redisReply *reply)
+{
+	uint64_t born_us, now_us;
+
+	if (reply->type != REDIS_REPLY_ARRAY || reply->elements < 2 ||
+	    !rlk_wire_number(reply->element[0], &born_us) ||
+	    !rlk_wire_number(reply->element[1], &now_us) || born_us == 0 || now_us == 0) {
+		rlk_link_fail(link, "unexpected reply to the log-in script");
+		return;
+	}
+	if (reply->elements > 2 && reply->element[2]->type == REDIS_REPLY_STRING) {
+		snprintf(link->seen, sizeof link->seen, "%s", reply->element[2]->str);
+	}
+	link->login.born_us = born_us;
+	if (reply->elements == 4 || reply->elements == 6) {
+		link->login.history = rlk_enrol_read_history(reply->element[reply->elements - 1]);
+	}
+	if (reply->elements == 5 || reply->elements == 6) {
+		rlk_others_told(link, now_us, reply->element + 3);
+		rlk_others_stay(link);
+	}
+	rlk_enrol_check(link, born_us, now_us);
+}
+
+static void on_enrolled(redisAsyncContext *ac, void *r, void *data)
+{
+	const redisReply *reply = r;
+	struct rlk_link *link = rlk_link_answered(ac, reply);
+
+	(void)data;
+	if (link == NULL) {
+		return;
+	}
+	if (reply->type == REDIS_REPLY_ERROR) {
+		not_enrolled(link, reply);
+	} else {
+		rlk_enrol_told(link, reply);
+	}
+}
+
+void rlk_enrol_ask(struct rlk_link *link, redisCallbackFn *cb, const char *text,
+		   const char *const *more, int count)
+{
+	const struct rlk_login *login = &link->login;
+	char promotion[16] = "", seen[RLK_SEEN_MAX + 24] = "";
+	const char *argv[] = {"EVAL",
+			      text,
+			      "1",
+			      link->all->incarnation_key,
+			      login->run_id,
+			      rlk_facts_durable(link) ? "1" : "0",
+			      rlk_facts_loaded_all(link) ? "1" : "0",
+			      promotion,
+			      seen,
+			      count > 0 ? more[0] : NULL,
+			      count > 1 ? more[1] : NULL,
+			      count > 2 ? more[2] : NULL};
+
+	if (link->seen[0] != '\0') {
+		snprintf(seen, sizeof seen, "%s %" PRIu64, link->seen,
+			 rlk_until(rlk_now(link->all->cluster), link->node->heard_us));
+	}
+	/* Each promotion gives the server a replication id of its own. */
+	if (login->was_replica) {
+		snprintf(promotion, sizeof promotion, "+%.8s", login->replication_id);
+	}
+	rlk_link_ask(link, cb, 9 + count, argv, NULL);
+}
+
+void rlk_enrol_by_script(struct rlk_link *link)
+{
+	const char *more[RLK_OTHERS_ARGS];
+	int count = rlk_others_args(link, more);
+
+	rlk_enrol_ask(link, on_enrolled, rlk_scripts[RLK_SCRIPT_ENROL].text, more, count);
 }

@@ -1,10 +1,215 @@
-/* server_error.c - a server's error, made fit for users: without secrets, and with the name of the missing
- * right in front. The errors of a Redis Cluster name the shard and the key format to use. */
+/* server_error.c */
+#define _GNU_SOURCE /* memmem */
+#include "server_error.h"
+#include "link.h"
+#include <ctype.h>
 #include <stdio.h>
+#include <stdlib.h>
 #include <string.h>
 
-#include "link.h"
-#include "quote.h"
+/* quote.c - an error text is the server's, and may be anything.
+ *
+ * Servers repeat the arguments of a command that they do not know, and so would show a password or
+ * an owner token in a report. What they repeat is left out, and a secret that is found elsewhere is
+ * starred. Bytes that are not printable ASCII could end a line of a log, or colour a terminal. */
+
+static size_t before_arguments(const char *text, size_t len)
+{
+	static const char head[] = ", with args beginning with";
+	const char *at = memmem(text, len, head, sizeof head - 1);
+
+	return at == NULL ? len : (size_t)(at - text);
+}
+
+/* The length of the secret that is at @text, or 0. */
+static size_t secret_at(const char *text, size_t len, const struct rlk_secret *secrets)
+{
+	size_t i, longest = 0;
+
+	for (i = 0; i < RLK_SECRETS_MAX; i++) {
+		size_t n = secrets[i].len;
+		if (n > longest && n <= len && memcmp(text, secrets[i].bytes, n) == 0) {
+			longest = n;
+		}
+	}
+	return longest;
+}
+
+static void put(char *out, size_t size, size_t *n, char c)
+{
+	if (*n + 1 < size) {
+		out[(*n)++] = c;
+	}
+}
+
+void rlk_quote(char *out, size_t size, const char *text, size_t len,
+	       const struct rlk_secret secrets[RLK_SECRETS_MAX])
+{
+	static const char nothing[] = "an error without a text";
+	static const struct rlk_secret none[RLK_SECRETS_MAX];
+	size_t i = 0, n = 0, secret;
+
+	if (len == 0) {
+		text = nothing;
+		len = sizeof nothing - 1;
+		secrets = none;
+	}
+	len = before_arguments(text, len);
+	while (i < len) {
+		secret = secret_at(text + i, len - i, secrets);
+		if (secret > 0) {
+			put(out, size, &n, '*');
+			put(out, size, &n, '*');
+			put(out, size, &n, '*');
+			i += secret;
+		} else {
+			put(out, size, &n, text[i] < ' ' || text[i] > '~' ? '?' : text[i]);
+			i++;
+		}
+	}
+	out[n] = '\0';
+}
+
+/* rights.c - which right a user lacks, in the words of ACL SETUSER.
+ *
+ * Servers say it in different ways. They name a command that was sent directly. They name a command
+ * inside a script since Redis 7.2; older ones give the line of the script, and the commands of that
+ * line are looked up in its text. They do not say which key or channel was refused. */
+
+/* "+" and the name, in lower case. */
+static size_t add_command(char *out, size_t n, const char *name, size_t len)
+{
+	size_t i;
+
+	n += (size_t)snprintf(out + n, RLK_RIGHTS_MAX - n, "%s+", n > 0 ? " or " : "");
+	for (i = 0; i < len && n + 1 < RLK_RIGHTS_MAX; i++) {
+		out[n++] = isgraph((unsigned char)name[i]) ? (char)tolower(name[i]) : '?';
+	}
+	out[n] = '\0';
+	return n;
+}
+
+/* "... to run the 'config|get' command". */
+static bool name_command(char *out, const char *text)
+{
+	static const char before[] = "run the '";
+	const char *from = strstr(text, before), *to;
+
+	from = from == NULL ? NULL : from + sizeof before - 1;
+	to = from == NULL ? NULL : strchr(from, '\'');
+	if (to == NULL || to == from || to - from > 32) {
+		return false;
+	}
+	add_command(out, 0, from, (size_t)(to - from));
+	return true;
+}
+
+static bool is_listed(const char *list, const char *right)
+{
+	size_t len = strlen(right);
+	const char *at = list;
+
+	while ((at = strstr(at, right)) != NULL) {
+		if ((at == list || at[-1] == ' ') && (at[len] == '\0' || at[len] == ' ')) {
+			return true;
+		}
+		at += len;
+	}
+	return false;
+}
+
+/* Name the commands that one line of a script runs by call('X'. Those of pcall() are left out,
+ * since their refusal does not end the script. */
+static void name_calls(char *out, const char *line, size_t len)
+{
+	static const char before[] = "call('";
+	const char *end = line + len, *from = line + 1, *to;
+	char right[RLK_RIGHTS_MAX];
+	size_t n = 0;
+
+	while (len > 0 && (from = strstr(from, before)) != NULL && from < end) {
+		from += sizeof before - 1;
+		to = strchr(from, '\'');
+		if (to == NULL || to > end || to - from > 32 || n + 48 > RLK_RIGHTS_MAX) {
+			return;
+		}
+		add_command(right, 0, from, (size_t)(to - from));
+		if (from[-1 - (ptrdiff_t)strlen(before)] != 'p' && !is_listed(out, right)) {
+			n = add_command(out, n, from, (size_t)(to - from));
+		}
+	}
+}
+
+/* "... script: <sha1>, on @user_script:7." */
+static void name_line(char *out, const char *text, const char *script)
+{
+	static const char before[] = "user_script:";
+	const char *at = strstr(text, before);
+	unsigned long line = at == NULL ? 0 : strtoul(at + sizeof before - 1, NULL, 10);
+
+	if (line == 0) {
+		return;
+	}
+	while (--line > 0 && script != NULL) {
+		script = strchr(script, '\n');
+		script = script == NULL ? NULL : script + 1;
+	}
+	if (script != NULL) {
+		name_calls(out, script, strcspn(script, "\n"));
+	}
+}
+
+void rlk_rights_missing(char out[RLK_RIGHTS_MAX], const char *text, enum rlk_script_id script)
+{
+	bool noperm = strncmp(text, "NOPERM", 6) == 0;
+	bool inside = strstr(text, "executing the script can't") != NULL ||
+		      strstr(text, "ACL failure in script") != NULL;
+
+	out[0] = '\0';
+	if ((!noperm && !inside) || name_command(out, text)) {
+		return;
+	}
+	if (strstr(text, " channel") != NULL) {
+		snprintf(out, RLK_RIGHTS_MAX, "&redlock:wake:*");
+	} else if (strstr(text, " key") != NULL) {
+		snprintf(out, RLK_RIGHTS_MAX, "~");
+	} else if (script != RLK_SCRIPTS) {
+		name_line(out, text, rlk_scripts[script].text);
+	}
+}
+
+void rlk_rights_note(char list[RLK_RIGHTS_MAX], const char *right)
+{
+	size_t n = strlen(list);
+
+	if (right[0] != '\0' && right[0] != '~' && !is_listed(list, right) &&
+	    n + strlen(right) + 2 < RLK_RIGHTS_MAX) {
+		snprintf(list + n, RLK_RIGHTS_MAX - n, "%s%s", n > 0 ? " " : "", right);
+	}
+}
+
+static bool starts_with(const char *text, const char *prefix)
+{
+	return strncmp(text, prefix, strlen(prefix)) == 0;
+}
+
+bool rlk_rights_forbid(const char *error)
+{
+	return starts_with(error, "NOPERM") || strstr(error, "ACL failure") != NULL ||
+	       strstr(error, "can't run this command") != NULL ||
+	       strstr(error, "can't access") != NULL || strstr(error, "unknown command") != NULL;
+}
+
+bool rlk_rights_forbid_scripts(const char *error)
+{
+	return starts_with(error, "ERR unknown command") ||
+	       starts_with(error, "ERR Could not find scripting engine") ||
+	       (starts_with(error, "NOPERM") && strstr(error, "'eval'") != NULL);
+}
+
+/* server_error.c - a server's error, made fit for users: without secrets, and with the name of the
+ * missing right in front. The errors of a Redis Cluster name the shard and the key format to use.
+ */
 
 #define DIGITS "0123456789"
 #define HOST_LETTERS DIGITS "abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ-_.:"

@@ -1,11 +1,26 @@
-/* server_error.h - which right a user lacks, in the words of ACL SETUSER. */
-#ifndef RLK_RIGHTS_H
-#define RLK_RIGHTS_H
+/* server_error.h */
+#ifndef LIB_REDIS_SERVER_ERROR_H
+#define LIB_REDIS_SERVER_ERROR_H
 
+#include "script.h"
 #include <stdbool.h>
 #include <stddef.h>
 
-#include "script.h"
+/* quote.h - a server's words, made fit to be shown. */
+
+/* What must not be shown; of length 0: nothing. */
+struct rlk_secret {
+	const char *bytes;
+	size_t len;
+};
+
+#define RLK_SECRETS_MAX 3
+
+/* Write what is fit of @text to @out, NUL-terminated, cut to @size. */
+void rlk_quote(char *out, size_t size, const char *text, size_t len,
+	       const struct rlk_secret secrets[RLK_SECRETS_MAX]);
+
+/* server_error.h - which right a user lacks, in the words of ACL SETUSER. */
 
 #define RLK_RIGHTS_MAX 128
 

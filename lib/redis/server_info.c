@@ -1,4 +1,5 @@
-/* server_info.c - what a server tells of itself at log-in: which process, which role, how durable. */
+/* server_info.c - what a server tells of itself at log-in: which process, which role, how durable.
+ */
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>

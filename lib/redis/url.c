@@ -11,8 +11,8 @@
 #include <string.h>
 #include <strings.h>
 
-#include "../text/secret.h"
 #include "../text/idna.h"
+#include "../text/secret.h"
 
 #define PORT_DEFAULT 6379
 

@@ -57,8 +57,6 @@ bool rlk_wire_is_made(const struct rlk_wire *wire, const struct rlk_request *req
 		      const struct rlk_wire_node *node);
 
 /* room.c */
-/* Make room for @len bytes; the old contents may be lost. */
-bool rlk_wire_reserve(struct rlk_wire *wire, size_t len);
 /* Overwrite what is in it. */
 void rlk_wire_wipe(struct rlk_wire *wire);
 void rlk_wire_free(struct rlk_wire *wire);
@@ -66,8 +64,6 @@ void rlk_wire_free(struct rlk_wire *wire);
 /* choose.c */
 /* The script that @command runs on a node, or RLK_SCRIPTS for none. */
 enum rlk_script_id rlk_wire_script(const struct rlk_command *command);
-/* The suffix of the helper key that it wants beside the resource's, or NULL. */
-const char *rlk_wire_helper(const struct rlk_command *command, enum rlk_script_id id);
 
 /* native.c: fill @wire with a command that does the same without a script. False: there is none,
  * and nothing is changed. */

@@ -5,7 +5,7 @@
  * set. The set knows a socket by its descriptor and by what is behind that. Once the child has
  * closed its descriptor, whatever libuv and hiredis do to end the connection does not reach the
  * parent's. */
-#include "../redis/forked.h"
+#include "../redis/platform.h"
 
 #include <sys/mman.h>
 

@@ -5,7 +5,7 @@
  * are in other places. That cannot be helped from here; but it can be seen before they are used,
  * and the person who reads the reason can do something about it. */
 #define _GNU_SOURCE /* dladdr() */
-#include "../redis/fit.h"
+#include "../redis/platform.h"
 
 #include <dlfcn.h>
 #include <stdint.h>

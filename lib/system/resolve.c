@@ -20,9 +20,9 @@
 #include <string.h>
 #include <sys/socket.h>
 
-#include "../text/idna.h"
 #include "../redis/io.h"
 #include "../redis/url.h"
+#include "../text/idna.h"
 #include "thread.h"
 
 /* The system's resolver calls modules that are no concern of ours. */

@@ -1,5 +1,5 @@
 /* socket.c - sockets as this system has them. */
-#include "../redis/socket.h"
+#include "../redis/platform.h"
 
 #include <fcntl.h>
 

@@ -16,9 +16,9 @@
 #include <string.h>
 #include <sys/socket.h>
 
-#include "../text/idna.h"
-#include "../redis/socket.h"
+#include "../redis/platform.h"
 #include "../redis/url.h"
+#include "../text/idna.h"
 #include "openssl.h"
 
 /* Maximum payload of a TLS record. */

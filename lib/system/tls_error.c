@@ -7,9 +7,9 @@
 #include <string.h>
 #include <sys/socket.h>
 
-#include "../text/idna.h"
 #include "../redis/tls.h"
 #include "../redis/url.h"
+#include "../text/idna.h"
 #include "openssl.h"
 
 /* ---- Whose certificate? ---------------------------------------------------------------------- */

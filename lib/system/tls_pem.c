@@ -9,7 +9,7 @@
 #include <unistd.h>
 
 #include "../redis/tls.h"
-#include "../text/bytes.h"
+#include "../text/file.h"
 #include "../text/secret.h"
 #include "openssl.h"
 

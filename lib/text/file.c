@@ -1,14 +1,31 @@
+/* file.c */
+#include "file.h"
+#include <errno.h>
+#include <stdbool.h>
+#include <stdint.h>
+#include <stdlib.h>
+#include <string.h>
+#include <unistd.h>
+
+/* bytes.c - what is in a file. */
+
+ssize_t rlk_read_bytes(int fd, char *bytes, size_t size)
+{
+	size_t used = 0;
+	ssize_t got;
+
+	do {
+		got = read(fd, bytes + used, size - used);
+		used += got > 0 ? (size_t)got : 0;
+	} while (got > 0 || (got < 0 && errno == EINTR));
+	return got < 0 ? -1 : (ssize_t)used;
+}
+
 /* file.c - text as editors, shells and spreadsheets save it, made plain; pure.
  *
  * Windows programs write a byte-order mark, PowerShell's '>' writes UTF-16, and line ends are of
  * four kinds. A program that passes such bytes on looks for a server whose name has invisible
  * characters. */
-#include "file.h"
-
-#include <stdbool.h>
-#include <stdint.h>
-#include <stdlib.h>
-#include <string.h>
 
 struct coding {
 	size_t unit; /* Bytes: 1 for UTF-8, or another one that has ASCII in it. */

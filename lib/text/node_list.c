@@ -1,21 +1,68 @@
-/* node_list.c - URLs of nodes, as people and programs write lists of them; pure.
- *
- * Nothing that may be a node is skipped in silence: a client that asks fewer nodes than the others
- * has another quorum, and then two clients may hold one lock. */
+/* node_list.c */
 #include "node_list.h"
-
-#include "hide.h"
-#include "pick.h"
 #include "file.h"
 #include "secret.h"
-
 #include <ctype.h>
 #include <errno.h>
+#include <fcntl.h>
 #include <stdarg.h>
 #include <stdbool.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
+#include <unistd.h>
+
+/* hide.c - shows a URL without its password; pure.
+ *
+ * What is shown is often malformed: that is why it is shown. So nothing is trusted to stand where a
+ * URL has it, and only what looks like a host, a port or a number is let through. */
+
+#define DIGITS "0123456789"
+#define LETTERS "abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ"
+
+/* Length of "host", "host:port" or "[address]:port" at the start of @text. */
+static size_t address_length(const char *text)
+{
+	size_t length = strspn(text, LETTERS DIGITS "-._");
+	if (*text == '[') {
+		length = 1 + strspn(text + 1, "abcdefABCDEF:." DIGITS);
+		length += text[length] == ']';
+	}
+	size_t port = text[length] == ':' ? strspn(text + length + 1, DIGITS) : 0;
+	const char *behind = text + length + 1 + port;
+	/* A longer number is no port, but perhaps the password of "redis://user:password". */
+	return port > 0 && port <= 5 && (*behind == '\0' || *behind == '/')
+		       ? (size_t)(behind - text)
+		       : length;
+}
+
+/* "/0", a colon without a port, or nothing. */
+static bool is_harmless(const char *path)
+{
+	return strcmp(path, ":") == 0 || *path == '\0' ||
+	       (*path == '/' && path[1 + strspn(path + 1, DIGITS)] == '\0');
+}
+
+bool rlk_hide_password(char *shown, size_t size, const char *url)
+{
+	size_t scheme = strspn(url, LETTERS);
+	scheme = strncmp(url + scheme, "://", 3) == 0 ? scheme + 3 : 0;
+	const char *at = strrchr(url + scheme, '@');
+	const char *host = at != NULL ? at + 1 : url + scheme;
+	size_t length = address_length(host);
+	if (scheme == 0 && memchr(host, ':', length) == NULL) {
+		length = 0; /* A single word may be anything. */
+	}
+	bool whole = length > 0 && is_harmless(host + length);
+	snprintf(shown, size, "%.*s%s%.*s%s", (int)scheme, url, at != NULL ? "***@" : "",
+		 (int)length, host, whole ? host + length : "***");
+	return length > 0 || scheme > 0;
+}
+
+/* node_list.c - URLs of nodes, as people and programs write lists of them; pure.
+ *
+ * Nothing that may be a node is skipped in silence: a client that asks fewer nodes than the others
+ * has another quorum, and then two clients may hold one lock. */
 
 #define BOTH_SIDES "expected nodes on both sides of '|'"
 
@@ -253,7 +300,9 @@ const char *rlk_node_list_add(struct rlk_node_list *list, const char *text)
 	return add_text(list, text, strlen(text), 0);
 }
 
-const char *rlk_node_list_add_file(struct rlk_node_list *list, const char *bytes, size_t length)
+/* The same from the bytes of a file. */
+static const char *rlk_node_list_add_file(struct rlk_node_list *list, const char *bytes,
+					  size_t length)
 {
 	return add_text(list, bytes, length, 1);
 }
@@ -313,4 +362,45 @@ void rlk_node_list_clear(struct rlk_node_list *list)
 		free(list->urls[i]);
 	}
 	list->count = 0;
+}
+
+/* node_file.c - a file with a list of nodes. */
+
+#define FILE_MAX_BYTES 1000000 /* A longer one was named by mistake. */
+
+static const char *add_bytes(struct rlk_node_list *list, const char *bytes, ssize_t length)
+{
+	size_t before = list->count;
+	const char *wrong;
+
+	if (length < 0) {
+		return errno == EACCES ? "Permission denied: let the user that runs this read it"
+				       : strerror(errno);
+	}
+	if (length > FILE_MAX_BYTES) {
+		return "too long for a list of nodes";
+	}
+	wrong = rlk_node_list_add_file(list, bytes, (size_t)length);
+	if (wrong == NULL && list->count == before) {
+		return "no node in this file";
+	}
+	return wrong == NULL ? rlk_node_list_end(list) : wrong;
+}
+
+const char *rlk_node_list_read(struct rlk_node_list *list, const char *path)
+{
+	int file = open(path, O_RDONLY | O_CLOEXEC);
+	char *bytes = file < 0 ? NULL : malloc(FILE_MAX_BYTES + 1);
+	ssize_t length = bytes == NULL ? -1 : rlk_read_bytes(file, bytes, FILE_MAX_BYTES + 1);
+	const char *wrong = add_bytes(list, bytes, length);
+
+	list->source = path;
+	if (file >= 0) {
+		close(file);
+	}
+	if (length > 0) {
+		rlk_wipe(bytes, (size_t)length);
+	}
+	free(bytes);
+	return wrong;
 }

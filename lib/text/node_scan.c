@@ -1,6 +1,7 @@
-/* node_scan.c - the URLs in a line of text, between whatever people and programs put around them; pure.
+/* node_scan.c - the URLs in a line of text, between whatever people and programs put around them;
+ * pure.
  */
-#include "pick.h"
+#include "node_list.h"
 
 #include <string.h>
 

@@ -5,8 +5,7 @@
 #include <stdio.h>
 #include <string.h>
 
-#include "../redis/fit.h"
-#include "../redis/socket.h"
+#include "../redis/platform.h"
 #include "host.h"
 
 /* There is one hiredis in here. */

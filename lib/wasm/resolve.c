@@ -7,9 +7,9 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "../text/idna.h"
 #include "../redis/io.h"
 #include "../redis/url.h"
+#include "../text/idna.h"
 #include "host.h"
 
 struct rlk_resolver {

@@ -6,8 +6,8 @@
 #include <uv.h>
 #include <wasi/libc-environ.h>
 
-#include "../redis/forked.h"
-#include "../config/settings_read.h"
+#include "../config/settings.h"
+#include "../redis/platform.h"
 #include "api.h"
 #include "host.h"
 

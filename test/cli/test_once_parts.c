@@ -1,5 +1,5 @@
 /* test_once_parts.c - for how long `run --once` goes on trying, by what the nodes say. */
-#include "run/once.h"
+#include "run/run.h"
 
 #include "suite.h"
 

@@ -1,11 +1,8 @@
 /* test_parts.c - the parts of the tool that need no process and no server. */
-#include "output/json.h"
+#include "args/args.h"
 #include "common/majority.h"
-#include "args/nodes.h"
 #include "output/output.h"
-#include "run/plan.h"
-#include "output/step.h"
-#include "args/values.h"
+#include "run/run.h"
 
 #include <string.h>
 #include <sys/stat.h>

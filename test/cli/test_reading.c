@@ -1,9 +1,7 @@
 /* test_reading.c - lists of nodes and durations as people, editors and programs write them. */
-#include "args/nodes.h"
-#include "text/hide.h"
-#include "text/pick.h"
+#include "args/args.h"
 #include "text/file.h"
-#include "args/values.h"
+#include "text/node_list.h"
 
 #include <stdio.h>
 #include <string.h>

@@ -1,5 +1,5 @@
 /* test_ward.c - what the tool makes of a guardian that ends. The test has the guardian's socket. */
-#include "guardian/ward.h"
+#include "guardian/guardian.h"
 
 #include "suite.h"
 

@@ -5,8 +5,8 @@
 #include <ctype.h>
 #include <string.h>
 
-#include "fuzz.h"
 #include "config/settings.h"
+#include "fuzz.h"
 
 struct result {
 	struct rlk_settings settings;

@@ -26,8 +26,7 @@ have_fuzz = get_option('fuzz').require(
 
 if have_fuzz
   fuzz_lib = static_library('redlock-fuzz',
-    redlock_sources, redlock_system_sources, redlock_error_sources, redlock_core_sources, redlock_redis_sources,
-    redlock_settings_sources, redlock_text_sources,
+    redlock_sources, redlock_system_sources,
     include_directories: redlock_inc,
     dependencies: redlock_deps,
     c_args: redlock_c_args + fuzz_c_args)

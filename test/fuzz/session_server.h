@@ -12,7 +12,7 @@
 #include <stddef.h>
 #include <stdint.h>
 
-#include "redis/bounds.h"
+#include "redis/inbox.h"
 #include "redis/script.h"
 
 #define QUESTIONS_MAX 64

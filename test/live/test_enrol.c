@@ -1,8 +1,8 @@
 /* test_enrol.c - a real server judges its own memory as a node of the simulator does.
  *
  * The simulator decides with server_enrol.c since when a node has been remembering, a real server
- * with the scripts of lib/redis/restart_guard_lua.h. Here both hear the same of processes, promotions and
- * old files, as several clients log in, and have to come to the same end. */
+ * with the scripts of lib/redis/restart_guard_lua.h. Here both hear the same of processes,
+ * promotions and old files, as several clients log in, and have to come to the same end. */
 #include "../sim/sim.h"
 #include "redis/restart_guard_lua.h"
 #include "redis/script.h"

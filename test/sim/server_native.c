@@ -1,5 +1,5 @@
 /* server_native.c - a node whose users have no right to scripts, and what it does for them: SET
- * with NX or IFEQ, as lib/redis/native.c sends it. */
+ * with NX or IFEQ, as lib/redis/encode.c sends it. */
 #include "sim.h"
 
 void sim_native_execute(const struct sim_server *server, struct sim_key *key,

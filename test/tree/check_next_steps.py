@@ -1,5 +1,5 @@
 #!/usr/bin/env python3
-"""lib/client/next_step.c looks for texts of the library in errors of nodes: does it still say them?
+"""lib/client/explain.c looks for texts of the library in errors of nodes: does it still say them?
 
 usage: check_next_steps.py SOURCE_ROOT
 """
@@ -27,7 +27,7 @@ def main():
     # The key that a user lacks is put in as "~".
     lost = [text for text in wanted if not any(text.removesuffix("~") in each for each in said)]
     for text in lost:
-        print(f'lib/client/next_step.c: the library does not say "{text}" any more: what does it say now?')
+        print(f'lib/client/explain.c: the library does not say "{text}" any more: what does it say now?')
     print(f"{len(wanted)} texts, {len(lost)} lost")
     sys.exit(1 if lost or not wanted else 0)
 

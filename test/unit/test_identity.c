@@ -3,8 +3,8 @@
 #include <unistd.h>
 
 #include "client/client.h"
-#include "core/told_ttl.h"
 #include "client/identity.h"
+#include "core/told_ttl.h"
 #include "suite.h"
 
 TEST(the_time_in_a_token_is_read_as_the_latest_that_fits)

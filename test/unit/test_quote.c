@@ -1,6 +1,6 @@
 /* test_quote.c - a server's words are shown without secrets, and without what could harm a reader.
  */
-#include "redis/quote.h"
+#include "redis/server_error.h"
 
 #include <string.h>
 

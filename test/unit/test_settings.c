@@ -8,7 +8,6 @@
 #include "client/client.h"
 #include "config/settings.h"
 #include "settings_file.h"
-#include "config/settings_read.h"
 
 static struct redlock_settings *settings;
 static struct redlock_error error;

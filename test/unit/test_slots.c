@@ -1,6 +1,6 @@
 /* test_slots.c - a reply in a slot is the reply that hiredis would have made, and an announcement
  * alone costs nothing. */
-#include "redis/slots.h"
+#include "redis/inbox.h"
 
 #include <string.h>
 
