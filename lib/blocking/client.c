@@ -1,6 +1,8 @@
 /* client.c */
 #include "../client/client.h"
+#include "../client/memory.h"
 #include "../system/thread.h"
+#include "../text/status.h"
 #include "call.h"
 #include "mutex.h"
 #include <assert.h>

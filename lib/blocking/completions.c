@@ -17,10 +17,11 @@
 #include "../client/client.h"
 #include "../redis/platform.h"
 #include "../text/secret.h"
+#include "../text/status.h"
 
 struct redlock_completions {
 	pthread_mutex_t guard;
-	struct rlk_entry *first, **last;
+	struct rlk_completion *first, **last;
 	int files[2];	/* To read, and to write: one and the same with eventfd(). */
 	unsigned users; /* The program, and each operation under way. */
 	struct rlk_process process;
@@ -74,7 +75,7 @@ static void leave(struct redlock_completions *completions, int cancelling)
 	pthread_setcancelstate(cancelling, NULL);
 }
 
-static void free_entry(struct rlk_entry *entry)
+static void free_entry(struct rlk_completion *entry)
 {
 	if (entry->on_end != NULL) {
 		entry->on_end(entry, false);
@@ -87,7 +88,7 @@ static void drop(struct redlock_completions *completions)
 {
 	int cancelling = enter(completions);
 	bool last = --completions->users == 0;
-	struct rlk_entry *entry, *next;
+	struct rlk_completion *entry, *next;
 
 	leave(completions, cancelling);
 	if (!last) {
@@ -103,7 +104,8 @@ static void drop(struct redlock_completions *completions)
 	free(completions);
 }
 
-int rlk_entry_open(struct rlk_entry *entry, struct redlock_completions *completions, void *data)
+int rlk_completion_open(struct rlk_completion *entry, struct redlock_completions *completions,
+			void *data)
 {
 	int cancelling;
 
@@ -121,7 +123,7 @@ int rlk_entry_open(struct rlk_entry *entry, struct redlock_completions *completi
 	return 0;
 }
 
-void rlk_entry_drop(struct rlk_entry *entry)
+void rlk_completion_drop(struct rlk_completion *entry)
 {
 	struct redlock_completions *completions = entry->completions;
 
@@ -131,7 +133,7 @@ void rlk_entry_drop(struct rlk_entry *entry)
 	}
 }
 
-void rlk_entry_done(struct rlk_entry *entry, int status)
+void rlk_completion_done(struct rlk_completion *entry, int status)
 {
 	struct redlock_completions *completions = entry->completions;
 	int cancelling;
@@ -155,13 +157,13 @@ void rlk_entry_done(struct rlk_entry *entry, int status)
 	drop(completions);
 }
 
-void rlk_entry_done_kept(struct rlk_entry *entry, struct rlk_call *call)
+void rlk_completion_done_kept(struct rlk_completion *entry, struct rlk_call *call)
 {
 	struct redlock_blocking *client = call->client;
 	int status = call->status; /* The call goes with the entry. */
 
 	rlk_blocking_leave(client); /* The program may close it as soon as it has the answer. */
-	rlk_entry_done(entry, status);
+	rlk_completion_done(entry, status);
 	rlk_blocking_drop_left(client);
 }
 
@@ -196,10 +198,10 @@ int redlock_completions_fd(const struct redlock_completions *completions)
 	return completions == NULL ? -1 : completions->files[0];
 }
 
-static struct rlk_entry *take(struct redlock_completions *completions)
+static struct rlk_completion *take(struct redlock_completions *completions)
 {
 	int cancelling = enter(completions);
-	struct rlk_entry *entry = completions->first;
+	struct rlk_completion *entry = completions->first;
 
 	if (entry != NULL) {
 		completions->first = entry->next;
@@ -215,7 +217,7 @@ static struct rlk_entry *take(struct redlock_completions *completions)
 bool redlock_completions_take_sized(struct redlock_completions *completions,
 				    struct redlock_completion *completion, size_t size)
 {
-	struct rlk_entry *entry;
+	struct rlk_completion *entry;
 
 	if (completions == NULL || completion == NULL || rlk_is_forked(&completions->process)) {
 		return false;

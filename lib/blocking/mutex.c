@@ -1,7 +1,9 @@
 /* mutex.c */
 #include "mutex.h"
 #include "../client/client.h"
+#include "../client/report.h"
 #include "../lock/semaphore.h"
+#include "../text/status.h"
 #include "call.h"
 #include <stdlib.h>
 #include <string.h>
@@ -36,7 +38,7 @@ static void say(const struct rlk_operation *operation, int status,
 		const struct redlock_report *report)
 {
 	if (status != 0) {
-		rlk_mutex_say(operation->mutex, operation->error, status, report);
+		rlk_mutex_explain(operation->mutex, operation->error, status, report);
 	} else {
 		rlk_error_of_status(operation->error, 0);
 	}
@@ -247,7 +249,7 @@ static int carry_out(struct redlock_mutex *mutex, struct rlk_operation *operatio
 	status = rlk_call(mutex->client, &operation->call, run);
 	/* An error without a text of its own gets that of its status. */
 	if (operation->error != NULL && operation->error->status != status) {
-		rlk_mutex_say(mutex, operation->error, status, NULL);
+		rlk_mutex_explain(mutex, operation->error, status, NULL);
 	}
 	return status;
 }
@@ -408,7 +410,7 @@ int redlock_mutex_slot(const struct redlock_mutex *mutex)
 /* mutex_start.c - operations of a mutex that no thread waits for. */
 
 struct started {
-	struct rlk_entry entry; /* First. */
+	struct rlk_completion entry; /* First. */
 	struct rlk_operation operation;
 	enum redlock_operation what;
 	struct rlk_watch watch;
@@ -426,7 +428,7 @@ static void on_watch_over(struct rlk_watch *watch, int status)
 	const struct redlock_mutex *mutex = started->operation.mutex;
 
 	if (status != 0 && !mutex->ended) {
-		rlk_mutex_say(mutex, started->operation.error, status, NULL);
+		rlk_mutex_explain(mutex, started->operation.error, status, NULL);
 	}
 	rlk_call_done(&started->operation.call, status);
 }
@@ -472,7 +474,7 @@ static void drop_mutex(struct started *started)
 }
 
 /* The mutex may have been freed by now: only its memory is left then. */
-static void on_adoption_end(struct rlk_entry *entry, bool taken)
+static void on_adoption_end(struct rlk_completion *entry, bool taken)
 {
 	struct started *started = (struct started *)entry;
 	int status = taken ? rlk_adoption_report(&started->operation) : 0;
@@ -492,7 +494,7 @@ static void on_done(struct rlk_call *call)
 	} else {
 		drop_mutex(started);
 	}
-	rlk_entry_done(&started->entry, call->status);
+	rlk_completion_done(&started->entry, call->status);
 }
 
 int redlock_mutex_start(struct redlock_mutex *mutex, enum redlock_operation operation,
@@ -511,7 +513,7 @@ int redlock_mutex_start(struct redlock_mutex *mutex, enum redlock_operation oper
 	started->what = operation;
 	started->operation = (struct rlk_operation){
 		.mutex = mutex, .wait_ms = wait_ms, .error = &started->entry.over.error};
-	status = rlk_entry_open(&started->entry, completions, data);
+	status = rlk_completion_open(&started->entry, completions, data);
 	if (status == 0) {
 		keep_mutex(started);
 		status = rlk_call_start(mutex->client, &started->operation.call, begin, on_done);
@@ -520,6 +522,6 @@ int redlock_mutex_start(struct redlock_mutex *mutex, enum redlock_operation oper
 		}
 		drop_mutex(started);
 	}
-	rlk_entry_drop(&started->entry);
+	rlk_completion_drop(&started->entry);
 	return status;
 }

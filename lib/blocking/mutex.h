@@ -9,6 +9,7 @@
 #include <redlock/blocking.h>
 #include <stdatomic.h>
 
+#include "../client/lock_handle.h"
 #include "../lock/semaphore.h"
 #include "call.h"
 
@@ -153,7 +154,7 @@ void rlk_thread_leave(struct redlock_mutex *own);
 
 /* mutex_data.c */
 /* An error in words, which names the lock. */
-void rlk_mutex_say(const struct redlock_mutex *mutex, struct redlock_error *error, int status,
-		   const struct redlock_report *report);
+void rlk_mutex_explain(const struct redlock_mutex *mutex, struct redlock_error *error, int status,
+		       const struct redlock_report *report);
 
 #endif

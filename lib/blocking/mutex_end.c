@@ -1,5 +1,8 @@
 /* mutex_end.c */
 #include "../client/client.h"
+#include "../client/explain.h"
+#include "../client/lock_handle.h"
+#include "../lock/lock.h"
 #include "../lock/semaphore.h"
 #include "call.h"
 #include "mutex.h"
@@ -23,13 +26,13 @@ const char *redlock_mutex_resource(const struct redlock_mutex *mutex, size_t *le
 				   : redlock_semaphore_resource(any->semaphore, len);
 }
 
-void rlk_mutex_say(const struct redlock_mutex *mutex, struct redlock_error *error, int status,
-		   const struct redlock_report *report)
+void rlk_mutex_explain(const struct redlock_mutex *mutex, struct redlock_error *error, int status,
+		       const struct redlock_report *report)
 {
 	size_t len = 0;
 	const char *resource = redlock_mutex_resource(mutex, &len);
 
-	rlk_say(error, resource, len, status, report);
+	rlk_explain(error, resource, len, status, report);
 }
 
 void *redlock_mutex_data(const struct redlock_mutex *mutex)
@@ -397,7 +400,7 @@ static void unmake(void *data)
 {
 	const struct redlock_mutex *mutex = data;
 
-	rlk_lock_unmake(mutex->lock);
+	rlk_lock_discard(mutex->lock);
 }
 
 /* Free a mutex on this thread, if the client's thread has not seen it yet. So threads that make and

@@ -1,6 +1,10 @@
 /* mutex_new.c */
 #include "../client/client.h"
+#include "../client/lock_handle.h"
+#include "../config/options.h"
+#include "../lock/lock.h"
 #include "../lock/semaphore.h"
+#include "../text/status.h"
 #include "call.h"
 #include "mutex.h"
 #include <pthread.h>
@@ -149,8 +153,8 @@ static int make_here(void *data)
 {
 	struct making *making = data;
 	struct redlock_mutex *mutex = making->mutex;
-	int status = rlk_lock_make(&mutex->lock, rlk_blocking_client(mutex->client),
-				   making->resources, making->count, making->options);
+	int status = rlk_lock_create(&mutex->lock, rlk_blocking_client(mutex->client),
+				     making->resources, making->count, making->options);
 
 	making->made = true;
 	if (status == 0) {
@@ -164,7 +168,7 @@ static void enter(struct rlk_call *call)
 	struct redlock_mutex *mutex =
 		(struct redlock_mutex *)((char *)call - offsetof(struct redlock_mutex, entering));
 
-	rlk_front_enter(mutex->lock);
+	rlk_lock_register(mutex->lock);
 	mutex->entered = true;
 }
 

@@ -1,8 +1,14 @@
 /* requests.c */
 #include "../client/client.h"
+#include "../client/close.h"
+#include "../client/lock_handle.h"
+#include "../client/loop.h"
 #include "../client/nodes.h"
+#include "../client/ports.h"
+#include "../client/set_nodes.h"
 #include "../core/validity.h"
 #include "../text/secret.h"
+#include "../text/status.h"
 #include "call.h"
 #include <stdlib.h>
 #include <string.h>
@@ -259,14 +265,15 @@ int redlock_blocking_peek(struct redlock_blocking *client, const void *resource,
 /* ---- Without waiting ------------------------------------------------------------------------- */
 
 struct started {
-	struct rlk_entry entry; /* First. */
+	struct rlk_completion entry; /* First. */
 	struct question_peek_start question;
 	char resource[];
 };
 
 static void on_done(struct rlk_call *call)
 {
-	rlk_entry_done_kept(&RLK_CONTAINER_OF(call, struct started, question.call)->entry, call);
+	rlk_completion_done_kept(&RLK_CONTAINER_OF(call, struct started, question.call)->entry,
+				 call);
 }
 
 int redlock_peek_start(struct redlock_blocking *client, const void *resource, size_t given_len,
@@ -288,13 +295,13 @@ int redlock_peek_start(struct redlock_blocking *client, const void *resource, si
 	started->question = (struct question_peek_start){.resource = started->resource,
 							 .resource_len = resource_len,
 							 .holder = &started->entry.over.holder};
-	status = rlk_entry_open(&started->entry, completions, data);
+	status = rlk_completion_open(&started->entry, completions, data);
 	if (status == 0) {
 		status = rlk_call_start_kept(client, &started->question.call, ask_peek_start,
 					     on_done);
 	}
 	if (status != 0) {
-		rlk_entry_drop(&started->entry);
+		rlk_completion_drop(&started->entry);
 	}
 	return status;
 }
@@ -357,13 +364,14 @@ int redlock_blocking_drain(struct redlock_blocking *client, uint64_t wait_ms)
 /* ---- Without waiting ------------------------------------------------------------------------- */
 
 struct started_drain {
-	struct rlk_entry entry; /* First. */
+	struct rlk_completion entry; /* First. */
 	struct draining wait;
 };
 
 static void on_done_drain(struct rlk_call *call)
 {
-	rlk_entry_done_kept(&RLK_CONTAINER_OF(call, struct started_drain, wait.call)->entry, call);
+	rlk_completion_done_kept(&RLK_CONTAINER_OF(call, struct started_drain, wait.call)->entry,
+				 call);
 }
 
 int redlock_drain_start(struct redlock_blocking *client, uint64_t wait_ms,
@@ -376,12 +384,12 @@ int redlock_drain_start(struct redlock_blocking *client, uint64_t wait_ms,
 		return client == NULL ? REDLOCK_EINVAL : REDLOCK_ENOMEM;
 	}
 	started->wait.wait_ms = wait_ms;
-	status = rlk_entry_open(&started->entry, completions, data);
+	status = rlk_completion_open(&started->entry, completions, data);
 	if (status == 0) {
 		status = rlk_call_start_kept(client, &started->wait.call, begin, on_done_drain);
 	}
 	if (status != 0) {
-		rlk_entry_drop(&started->entry);
+		rlk_completion_drop(&started->entry);
 	}
 	return status;
 }
@@ -492,7 +500,7 @@ int redlock_blocking_set_nodes(struct redlock_blocking *client, const char *cons
 /* ---- Without waiting ------------------------------------------------------------------------- */
 
 struct started_requests {
-	struct rlk_entry entry; /* First. */
+	struct rlk_completion entry; /* First. */
 	struct change change;
 	size_t size;	    /* Of the URLs and their texts, which may have passwords. */
 	const char *urls[]; /* Their texts follow. */
@@ -529,7 +537,7 @@ static void on_done_requests(struct rlk_call *call)
 
 	finish(&started->change, call->status);
 	rlk_wipe(started->urls, started->size);
-	rlk_entry_done_kept(&started->entry, call);
+	rlk_completion_done_kept(&started->entry, call);
 }
 
 int redlock_set_nodes_start(struct redlock_blocking *client, const char *const *urls,
@@ -552,7 +560,7 @@ int redlock_set_nodes_start(struct redlock_blocking *client, const char *const *
 		started->change.unread =
 			redlock_settings_read(&started->change.settings, started->change.error);
 	}
-	status = rlk_entry_open(&started->entry, completions, data);
+	status = rlk_completion_open(&started->entry, completions, data);
 	if (status == 0) {
 		status = rlk_call_start_kept(client, &started->change.call, begin_requests,
 					     on_done_requests);
@@ -560,7 +568,7 @@ int redlock_set_nodes_start(struct redlock_blocking *client, const char *const *
 	if (status != 0) {
 		finish(&started->change, status);
 		rlk_wipe(started->urls, started->size);
-		rlk_entry_drop(&started->entry);
+		rlk_completion_drop(&started->entry);
 	}
 	return status;
 }

@@ -7,8 +7,17 @@
 
 #include <string.h>
 
+#include "../config/options.h"
 #include "../config/settings.h"
+#include "../text/status.h"
+#include "close.h"
+#include "health.h"
+#include "loop.h"
+#include "memory.h"
 #include "nodes.h"
+#include "ports.h"
+#include "set_nodes.h"
+#include "tls_options.h"
 
 #define INCARNATION "redlock:incarnation"
 
@@ -28,11 +37,11 @@ static bool is_forked(struct redlock_client *client)
 /* Returns whether callbacks were made. */
 static bool turn(struct redlock_client *client)
 {
-	bool told = client->quorum.watched && rlk_quorum_look(client);
+	bool told = client->health.watched && rlk_health_check(client);
 
 	told |= rlk_cluster_deliver(&client->cluster);
-	told |= client->cluster.changes != NULL && rlk_set_nodes_look(client);
-	told |= client->drains != NULL && rlk_drain_look(client);
+	told |= client->cluster.changes != NULL && rlk_set_nodes_check(client);
+	told |= client->drains != NULL && rlk_drain_check(client);
 	if (is_forked(client)) {
 		return told; /* What is to be sent is the parent's. */
 	}
@@ -40,7 +49,7 @@ static bool turn(struct redlock_client *client)
 		rlk_nodes_flush(&client->cluster, rlk_clock_us());
 	}
 	rlk_ios_flush(&client->links.ios);
-	if (client->closing && !client->stopped) {
+	if (client->closing.requested && !client->closing.stopped) {
 		rlk_client_close_when_ready(client);
 	}
 	return told;
@@ -64,7 +73,7 @@ static void on_prepare(uv_prepare_t *prepare)
 	client->turning = true;
 	told = turn(client);
 	client->turning = false;
-	if (!client->stopped) {
+	if (!client->closing.stopped) {
 		/* After a callback, do not sleep: the program may run the loop once and wait for
 		 * just that. */
 		rlk_client_set_timer(client, told);
@@ -95,7 +104,7 @@ static void on_check(uv_check_t *check)
 	rlk_timers_run(&client->cluster.timers, now_us);
 	turn(client);
 	client->turning = false;
-	if (!client->stopped) {
+	if (!client->closing.stopped) {
 		/* A program that sleeps in a loop of its own asks uv_backend_timeout() next. */
 		rlk_client_set_timer(client, false);
 	}
@@ -153,7 +162,7 @@ static void open_handles(struct redlock_client *client)
 	uv_check_init(client->loop, &client->check);
 	uv_timer_init(client->loop, &client->timer);
 	client->prepare.data = client->check.data = client->timer.data = client;
-	client->handles = 3;
+	client->closing.handles = 3;
 	client->timer_us = RLK_NEVER;
 	uv_prepare_start(&client->prepare, on_prepare);
 	uv_check_start(&client->check, on_check);
@@ -163,7 +172,7 @@ static void open_handles(struct redlock_client *client)
 }
 
 /* Also make room for nodes that are added while the client runs. */
-static bool make_links(struct redlock_client *client, const struct rlk_given *given)
+static bool make_links(struct redlock_client *client, const struct rlk_parsed_nodes *given)
 {
 	unsigned i, room = given->count + RLK_ROOM_MORE;
 
@@ -175,11 +184,11 @@ static bool make_links(struct redlock_client *client, const struct rlk_given *gi
 	return client->link != NULL;
 }
 
-static int set_up(struct redlock_client *client, const struct rlk_given *given,
+static int set_up(struct redlock_client *client, const struct rlk_parsed_nodes *given,
 		  struct redlock_error *error)
 {
 	const struct rlk_ports *ports =
-		client->options.trace != NULL ? &rlk_world_traced : &rlk_world;
+		client->options.trace != NULL ? &rlk_client_ports_traced : &rlk_client_ports;
 	struct rlk_config config = config_of(&client->options);
 	uint64_t seed = 0, mark = 0;
 	int status;
@@ -187,7 +196,7 @@ static int set_up(struct redlock_client *client, const struct rlk_given *given,
 	if (!rlk_entropy(&seed, sizeof seed) || !rlk_entropy(&mark, sizeof mark)) {
 		return rlk_error(error, REDLOCK_EENTROPY, "no random bytes");
 	}
-	rlk_mark_write(client->token_head, mark);
+	rlk_mark_write(client->tokens.head, mark);
 	if (!make_links(client, given) || !copy_options(client)) {
 		return rlk_error(error, REDLOCK_ENOMEM, "out of memory");
 	}
@@ -224,13 +233,13 @@ static int set_up(struct redlock_client *client, const struct rlk_given *given,
 static int read_and_set_up(struct redlock_client *client, const char *const *urls, size_t url_count,
 			   struct redlock_error *error)
 {
-	struct rlk_given *given;
-	int status = rlk_given_read(client, &given, urls, url_count, error);
+	struct rlk_parsed_nodes *given;
+	int status = rlk_parsed_nodes_read(client, &given, urls, url_count, error);
 
 	if (status == 0) {
 		status = set_up(client, given, error);
 	}
-	rlk_given_free(client, given);
+	rlk_parsed_nodes_free(client, given);
 	return status;
 }
 
@@ -293,7 +302,7 @@ int rlk_client_new(struct redlock_client **out, struct uv_loop_s *loop, const ch
 		return status;
 	}
 	open_handles(client);
-	rlk_quorum_open(client);
+	rlk_health_init(client);
 	rlk_cluster_start(&client->cluster);
 	rlk_client_wake(client);
 	*out = client;

@@ -1,6 +1,13 @@
 /* close.c */
+#include "close.h"
 #include "../core/validity.h"
+#include "../redis/connect.h"
 #include "client.h"
+#include "lock_handle.h"
+#include "loop.h"
+#include "memory.h"
+#include "ports.h"
+#include "set_nodes.h"
 #include <assert.h>
 
 /* drain.c - before a client is closed: it acquires nothing new, and says when nothing is held. */
@@ -23,7 +30,7 @@ void rlk_drain_end(struct redlock_client *client, struct rlk_drain *drain)
 	*at = drain->next;
 }
 
-bool rlk_drain_look(struct redlock_client *client)
+bool rlk_drain_check(struct redlock_client *client)
 {
 	struct rlk_drain *drain = client->drains, *next;
 	int status = rlk_client_refusal(client);
@@ -89,7 +96,7 @@ void rlk_client_destroy(struct redlock_client *client)
 	}
 	rlk_wire_free(&client->links.wire);
 	rlk_tls_close(&client->links.tls);
-	rlk_others_free(&client->links);
+	rlk_mismatch_free(&client->links);
 	rlk_free(client, client->link);
 	rlk_free(client, client->key_format);
 	rlk_free(client, client->client_name);
@@ -101,26 +108,26 @@ void rlk_client_destroy(struct redlock_client *client)
 
 void rlk_client_gone(struct redlock_client *client)
 {
-	if (client->gone && client->lock_count == 0) {
+	if (client->closing.gone && client->lock_count == 0) {
 		rlk_client_destroy(client);
 	}
 }
 
 static void all_closed(struct redlock_client *client)
 {
-	redlock_close_cb cb = client->on_close;
-	void *data = client->on_close_data;
+	redlock_close_cb cb = client->closing.cb;
+	void *data = client->closing.data;
 
-	if (client->handles > 0 || client->links.ios.open > 0 || client->gone) {
+	if (client->closing.handles > 0 || client->links.ios.open > 0 || client->closing.gone) {
 		return;
 	}
-	if (!client->closing) {
+	if (!client->closing.requested) {
 		return; /* Disowned after a fork, and not closed by the program yet. */
 	}
 	if (cb != NULL) {
 		cb(client, 0, NULL, data);
 	}
-	client->gone = true;
+	client->closing.gone = true;
 	rlk_client_gone(client);
 }
 
@@ -128,7 +135,7 @@ static void on_handle_closed(uv_handle_t *handle)
 {
 	struct redlock_client *client = handle->data;
 
-	client->handles--;
+	client->closing.handles--;
 	all_closed(client);
 }
 
@@ -137,15 +144,15 @@ void rlk_client_io_closed(struct rlk_ios *ios)
 	struct redlock_client *client =
 		(struct redlock_client *)((char *)ios - offsetof(struct redlock_client, links.ios));
 
-	if (client->stopped) {
+	if (client->closing.stopped) {
 		all_closed(client);
 	}
 }
 
 static void stop(struct redlock_client *client)
 {
-	client->stopped = true;
-	rlk_timer_stop(&client->cluster.timers, &client->grace);
+	client->closing.stopped = true;
+	rlk_timer_stop(&client->cluster.timers, &client->closing.grace);
 	rlk_cluster_stop(&client->cluster);
 	rlk_links_close(&client->links);
 	uv_close((uv_handle_t *)&client->prepare, on_handle_closed);
@@ -155,7 +162,7 @@ static void stop(struct redlock_client *client)
 
 void rlk_client_close_when_ready(struct redlock_client *client)
 {
-	bool owed = client->grace.armed && rlk_cluster_owed(&client->cluster) > 0;
+	bool owed = client->closing.grace.armed && rlk_cluster_owed(&client->cluster) > 0;
 	bool untold = client->cluster.news != NULL;
 	struct rlk_survey *survey;
 
@@ -192,10 +199,10 @@ void rlk_client_disown(struct redlock_client *client)
 {
 	struct rlk_cluster *cluster = &client->cluster;
 
-	if (client->disowned || client->stopped) {
+	if (client->closing.disowned || client->closing.stopped) {
 		return;
 	}
-	client->disowned = true;
+	client->closing.disowned = true;
 	rlk_links_forked(&client->links);
 	end_locks(cluster);
 	rlk_cluster_stop(cluster);
@@ -204,15 +211,15 @@ void rlk_client_disown(struct redlock_client *client)
 	while (cluster->news != NULL) {
 		rlk_cluster_deliver(cluster);
 	}
-	rlk_drain_look(client);
-	rlk_set_nodes_look(client);
+	rlk_drain_check(client);
+	rlk_set_nodes_check(client);
 	stop(client);
 }
 
 static void close_disowned(struct redlock_client *client)
 {
-	client->closing = true;
-	if (client->stopped) {
+	client->closing.requested = true;
+	if (client->closing.stopped) {
 		all_closed(client);
 	}
 }
@@ -223,7 +230,7 @@ static void close_disowned(struct redlock_client *client)
 static void on_grace(struct rlk_timer *timer, uint64_t now_us)
 {
 	struct rlk_cluster *cluster =
-		&RLK_CONTAINER_OF(timer, struct redlock_client, grace)->cluster;
+		&RLK_CONTAINER_OF(timer, struct redlock_client, closing.grace)->cluster;
 	uint64_t timeout_us = rlk_us(cluster->config.node_timeout_ms);
 	uint64_t end_us = rlk_nodes_flushed_us(cluster, timer->at_us - timeout_us) + timeout_us;
 
@@ -237,7 +244,7 @@ int redlock_client_close(struct redlock_client *client, redlock_close_cb cb, voi
 	if (client == NULL) {
 		return REDLOCK_EINVAL;
 	}
-	assert(!client->gone && "this client was closed before");
+	assert(!client->closing.gone && "this client was closed before");
 	if (rlk_is_forked(&client->process)) {
 		close_disowned(client);
 		return REDLOCK_EFORKED;
@@ -246,13 +253,13 @@ int redlock_client_close(struct redlock_client *client, redlock_close_cb cb, voi
 		return rlk_client_refusal(client);
 	}
 	rlk_client_wake(client);
-	client->closing = true;
-	client->on_close = cb;
-	client->on_close_data = data;
+	client->closing.requested = true;
+	client->closing.cb = cb;
+	client->closing.data = data;
 	rlk_cluster_close(&client->cluster);
 	rlk_surveys_close(&client->cluster);
-	client->grace.fire = on_grace;
-	rlk_timer_set(&client->cluster.timers, &client->grace,
+	client->closing.grace.fire = on_grace;
+	rlk_timer_set(&client->cluster.timers, &client->closing.grace,
 		      rlk_later(rlk_clock_us(), rlk_us(client->cluster.config.node_timeout_ms)));
 	return 0;
 }

@@ -1,4 +1,5 @@
 /* explain.c */
+#include "explain.h"
 #include "client.h"
 #include <inttypes.h>
 #include <redlock/redlock.h>
@@ -292,7 +293,7 @@ static void add_nodes(struct redlock_error *error, const struct redlock_report *
 	}
 }
 
-void rlk_error_add_report(struct redlock_error *error, const struct redlock_report *report)
+void rlk_explain_nodes(struct redlock_error *error, const struct redlock_report *report)
 {
 	size_t start, len;
 
@@ -349,8 +350,8 @@ static int reason_of(const struct redlock_report *report)
 	return report != NULL && report->node_count > 0 ? report->reason : 0;
 }
 
-int rlk_say(struct redlock_error *error, const char *resource, size_t resource_len, int status,
-	    const struct redlock_report *report)
+int rlk_explain(struct redlock_error *error, const char *resource, size_t resource_len, int status,
+		const struct redlock_report *report)
 {
 	size_t len;
 
@@ -383,7 +384,7 @@ int rlk_say(struct redlock_error *error, const char *resource, size_t resource_l
 	if (status == REDLOCK_ENOQUORUM || status == REDLOCK_EEXPIRED) {
 		add_early(error, report);
 	}
-	rlk_error_add_report(error, status != 0 ? report : NULL);
+	rlk_explain_nodes(error, status != 0 ? report : NULL);
 	return status;
 }
 
@@ -394,9 +395,9 @@ const char *redlock_report_text(const struct redlock_report *report, int status,
 		return redlock_strerror(status);
 	}
 	if (report != NULL) {
-		rlk_say(why, report->resource, report->resource_len, status, report);
+		rlk_explain(why, report->resource, report->resource_len, status, report);
 	} else {
-		rlk_say(why, NULL, 0, status, NULL);
+		rlk_explain(why, NULL, 0, status, NULL);
 	}
 	return why->text;
 }

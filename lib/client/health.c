@@ -8,9 +8,13 @@
  *      `--------------------------^
  *
  * Between the two lies what is not decided yet: a node that is connecting may vote soon. */
+#include "health.h"
 #include "../core/early.h"
 #include "../core/validity.h"
 #include "client.h"
+#include "lock_handle.h"
+#include "ports.h"
+#include "report.h"
 
 /* An attempt is under way, which may find out that things are better now: look again. */
 #define LOOK_AGAIN_US 20000
@@ -40,8 +44,8 @@ static uint64_t end_waits(struct redlock_client *client, uint64_t now_us)
 		if (most_ms == 0 || !is_waiting(core)) {
 			continue;
 		}
-		since_us = core->asked_us > client->quorum.since_us ? core->asked_us
-								    : client->quorum.since_us;
+		since_us = core->asked_us > client->health.since_us ? core->asked_us
+								    : client->health.since_us;
 		until_us = rlk_later(since_us, rlk_us(most_ms - 1));
 		if (until_us <= now_us && has_just_begun(core)) {
 			until_us = rlk_later(now_us, LOOK_AGAIN_US);
@@ -83,9 +87,9 @@ static bool change(struct redlock_client *client, enum rlk_quorum_state state, u
 {
 	struct redlock_report report;
 
-	client->quorum.state = state;
-	client->quorum.since_us = now_us;
-	client->quorum.look_us = 0;
+	client->health.state = state;
+	client->health.since_us = now_us;
+	client->health.check_us = 0;
 	if (client->options.on_quorum == NULL) {
 		return false;
 	}
@@ -95,16 +99,16 @@ static bool change(struct redlock_client *client, enum rlk_quorum_state state, u
 	return true;
 }
 
-bool rlk_quorum_look(struct redlock_client *client)
+bool rlk_health_check(struct redlock_client *client)
 {
-	struct rlk_quorum_watch *watch = &client->quorum;
+	struct rlk_health *watch = &client->health;
 	uint64_t now_us = rlk_clock_us(), next_us;
 	const struct rlk_lists needed = rlk_early_needed(&client->cluster, now_us),
 			       *lists = &needed;
 	uint32_t voters, undecided;
 	bool told = false;
 
-	if (client->closing) {
+	if (client->closing.requested) {
 		return false;
 	}
 	next_us = find_voters(client, now_us, &voters, &undecided);
@@ -114,11 +118,11 @@ bool rlk_quorum_look(struct redlock_client *client)
 	if (watch->state != RLK_TOO_FEW && !rlk_lists_agree(lists, voters | undecided)) {
 		told = change(client, RLK_TOO_FEW, now_us);
 	}
-	if (watch->state == RLK_TOO_FEW && watch->look_us <= now_us) {
-		watch->look_us = end_waits(client, now_us);
+	if (watch->state == RLK_TOO_FEW && watch->check_us <= now_us) {
+		watch->check_us = end_waits(client, now_us);
 	}
-	next_us = watch->look_us < next_us ? watch->look_us : next_us;
-	if (next_us != RLK_NEVER && !client->closing) {
+	next_us = watch->check_us < next_us ? watch->check_us : next_us;
+	if (next_us != RLK_NEVER && !client->closing.requested) {
 		rlk_timer_set(&client->cluster.timers, &watch->timer, next_us);
 	}
 	return told;
@@ -129,16 +133,16 @@ static void on_timer(struct rlk_timer *timer, uint64_t now_us)
 	(void)timer, (void)now_us; /* It only wakes the loop. */
 }
 
-void rlk_quorum_open(struct redlock_client *client)
+void rlk_health_init(struct redlock_client *client)
 {
-	client->quorum.timer.fire = on_timer;
-	client->quorum.watched = client->options.on_quorum != NULL;
+	client->health.timer.fire = on_timer;
+	client->health.watched = client->options.on_quorum != NULL;
 }
 
-void rlk_quorum_wait_begin(struct redlock_lock *lock)
+void rlk_health_wait_begin(struct redlock_lock *lock)
 {
 	if (lock->quorum_wait_ms != 0) {
-		lock->client->quorum.watched = true;
-		lock->client->quorum.look_us = 0;
+		lock->client->health.watched = true;
+		lock->client->health.check_us = 0;
 	}
 }

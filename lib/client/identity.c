@@ -17,6 +17,7 @@
 #include "../config/settings.h"
 #include "../text/percent.h"
 #include "client.h"
+#include "memory.h"
 
 #define ID "/id="
 #define ID_LEN (sizeof ID - 1)
@@ -104,7 +105,7 @@ char *rlk_identity_write(struct redlock_client *client)
 	at = add_part(at, "pid", pid, sizeof pid);
 	at = add_part(at, "user", user, RLK_TOLD_USER_MAX);
 	at = add_part(at, "for", purpose != NULL ? purpose : program, RLK_TOLD_PURPOSE_MAX);
-	sprintf(at, ID "%.*s", RLK_MARK_LEN, client->token_head);
+	sprintf(at, ID "%.*s", RLK_MARK_LEN, client->tokens.head);
 	return name;
 }
 

@@ -1,6 +1,9 @@
 /* loop.c */
+#include "loop.h"
 #include "../core/validity.h"
 #include "client.h"
+#include "lock_handle.h"
+#include "ports.h"
 
 /* refusal.c - why a client begins nothing now. */
 
@@ -64,7 +67,7 @@ void rlk_client_keep_loop(struct redlock_client *client, bool busy)
 
 void redlock_client_unref(struct redlock_client *client)
 {
-	if (client != NULL && !client->closing) {
+	if (client != NULL && !client->closing.requested) {
 		client->lets_loop_end = true;
 		rlk_client_keep_loop(client, false);
 	}
@@ -112,10 +115,10 @@ void rlk_client_set_timer(struct redlock_client *client, bool at_once)
  * run already, and be asked next how long the outer loop may sleep. */
 void rlk_client_wake(struct redlock_client *client)
 {
-	if (client->lets_loop_end && !client->stopped) {
+	if (client->lets_loop_end && !client->closing.stopped) {
 		rlk_client_keep_loop(client, true);
 	}
-	if (!client->turning && !client->stopped && client->timer_us != 0) {
+	if (!client->turning && !client->closing.stopped && client->timer_us != 0) {
 		client->timer_us = 0;
 		uv_timer_start(&client->timer, on_timer, 0, 0);
 	}

@@ -3,6 +3,8 @@
 #include <string.h>
 
 #include "client.h"
+#include "lock_handle.h"
+#include "memory.h"
 
 static void *libc_calloc(size_t count, size_t size, void *data)
 {

@@ -1,10 +1,13 @@
 /* nodes.c */
 #include "nodes.h"
+#include "../redis/connect.h"
 #include "../redis/credentials.h"
 #include "../text/node_list.h"
 #include "../text/secret.h"
+#include "../text/status.h"
 #include "../text/words.h"
 #include "client.h"
+#include "memory.h"
 #include <stdlib.h>
 #include <string.h>
 
@@ -18,7 +21,7 @@
 /* ---- What a program gives -------------------------------------------------------------------- */
 
 /* The index of @url, or given->count if it is not there. */
-static unsigned find(const struct rlk_given *given, const struct rlk_url *url)
+static unsigned find(const struct rlk_parsed_nodes *given, const struct rlk_url *url)
 {
 	unsigned i = 0;
 
@@ -30,7 +33,7 @@ static unsigned find(const struct rlk_given *given, const struct rlk_url *url)
 
 /* The server is at @index already. That is an error, unless this is the same URL in the other
  * list. */
-static int refuse_again(const struct rlk_given *given, unsigned list, unsigned index,
+static int refuse_again(const struct rlk_parsed_nodes *given, unsigned list, unsigned index,
 			const struct rlk_url *url, unsigned number, struct redlock_error *error)
 {
 	const struct rlk_url *same = &given->urls[index];
@@ -49,7 +52,7 @@ static int refuse_again(const struct rlk_given *given, unsigned list, unsigned i
 }
 
 /* @number: of the URL; the "|" does not count. */
-static int add(struct rlk_given *given, unsigned list, const char *text, unsigned number,
+static int add(struct rlk_parsed_nodes *given, unsigned list, const char *text, unsigned number,
 	       struct redlock_error *error)
 {
 	struct rlk_url *url;
@@ -81,7 +84,7 @@ static int add(struct rlk_given *given, unsigned list, const char *text, unsigne
 	return status;
 }
 
-static int read_lists(struct rlk_given *given, const char *const *urls, size_t url_count,
+static int read_lists(struct rlk_parsed_nodes *given, const char *const *urls, size_t url_count,
 		      struct redlock_error *error)
 {
 	unsigned list = 0, number = 0;
@@ -102,15 +105,15 @@ static int read_lists(struct rlk_given *given, const char *const *urls, size_t u
 	return status;
 }
 
-int rlk_given_read(struct redlock_client *client, struct rlk_given **given, const char *const *urls,
-		   size_t url_count, struct redlock_error *error)
+int rlk_parsed_nodes_read(struct redlock_client *client, struct rlk_parsed_nodes **given,
+			  const char *const *urls, size_t url_count, struct redlock_error *error)
 {
 	*given = rlk_calloc(client, sizeof **given);
 	return *given == NULL ? rlk_error_of_status(error, REDLOCK_ENOMEM)
 			      : read_lists(*given, urls, url_count, error);
 }
 
-void rlk_given_free(struct redlock_client *client, struct rlk_given *given)
+void rlk_parsed_nodes_free(struct redlock_client *client, struct rlk_parsed_nodes *given)
 {
 	if (given != NULL) {
 		rlk_wipe(given->urls, sizeof given->urls);
@@ -120,7 +123,7 @@ void rlk_given_free(struct redlock_client *client, struct rlk_given *given)
 
 /* ---- What a client has ----------------------------------------------------------------------- */
 
-void rlk_nodes_open(struct redlock_client *client, const struct rlk_given *given)
+void rlk_nodes_open(struct redlock_client *client, const struct rlk_parsed_nodes *given)
 {
 	struct rlk_lists lists = {0};
 	unsigned i;
@@ -141,7 +144,7 @@ void rlk_nodes_show(struct redlock_client *client)
 	unsigned list, i;
 
 	client->shown_count = 0;
-	client->reported[0] = 0;
+	client->report.list_nodes[0] = 0;
 	for (list = 0; list < RLK_LISTS_MAX; list++) {
 		for (i = 0; i < client->cluster.node_count; i++) {
 			uint32_t bit = UINT32_C(1) << i;
@@ -170,12 +173,12 @@ static void report_lists(struct redlock_client *client, const struct rlk_lists *
 	unsigned i;
 
 	for (i = 0; i < RLK_LISTS_MAX; i++) {
-		client->list_reports[i] = (struct redlock_list){
+		client->report.lists[i] = (struct redlock_list){
 			.node_count = rlk_count(lists->nodes[i]),
 			.nodes = rlk_nodes_shown(client, lists->nodes[i]),
 		};
 	}
-	memcpy(client->reported, lists->nodes, sizeof client->reported);
+	memcpy(client->report.list_nodes, lists->nodes, sizeof client->report.list_nodes);
 }
 
 /* This is part of each cycle, and the lists rarely change. */
@@ -185,21 +188,22 @@ const struct redlock_list *rlk_nodes_lists(struct redlock_client *client, uint32
 	const struct rlk_lists *lists = &client->cluster.lists;
 	struct rlk_lists needed;
 
-	if (lists->nodes[0] != client->reported[0] || lists->nodes[1] != client->reported[1]) {
+	if (lists->nodes[0] != client->report.list_nodes[0] ||
+	    lists->nodes[1] != client->report.list_nodes[1]) {
 		report_lists(client, lists);
 	}
 	if (early != 0) {
 		needed = rlk_lists_needed(lists, early);
 		lists = &needed;
 	}
-	client->list_reports[0].quorum = lists->quorum[0];
-	client->list_reports[0].agree = rlk_count(lists->nodes[0] & agree);
+	client->report.lists[0].quorum = lists->quorum[0];
+	client->report.lists[0].agree = rlk_count(lists->nodes[0] & agree);
 	if (lists->nodes[1] != 0) {
-		client->list_reports[1].quorum = lists->quorum[1];
-		client->list_reports[1].agree = rlk_count(lists->nodes[1] & agree);
+		client->report.lists[1].quorum = lists->quorum[1];
+		client->report.lists[1].agree = rlk_count(lists->nodes[1] & agree);
 	}
 	*quorum = rlk_lists_fewest(lists);
-	return client->list_reports;
+	return client->report.lists;
 }
 
 /* credentials_files.c - options.credentials_file: assign the files to the nodes, and check them.
@@ -220,7 +224,7 @@ static size_t count_names(const char *names)
 	return count;
 }
 
-static int check_urls(const struct rlk_given *given, struct redlock_error *error)
+static int check_urls(const struct rlk_parsed_nodes *given, struct redlock_error *error)
 {
 	unsigned i;
 
@@ -248,7 +252,7 @@ static int check_file(const char *name, struct redlock_error *error)
 
 /* Split @names in place into a name for each of the nodes in @given, and check the files. There is
  * one name for all nodes, or one for each. */
-static int split(char *names, const struct rlk_given *given, const char **files,
+static int split(char *names, const struct rlk_parsed_nodes *given, const char **files,
 		 struct redlock_error *error)
 {
 	size_t i, count = count_names(names);
@@ -289,7 +293,7 @@ static size_t present_size(const struct redlock_client *client)
 
 /* Give the nodes in @given the files in @names. Other nodes keep theirs, since they may still be in
  * use. @places: NULL for a new client. After an error, nothing has changed. */
-static int assign(struct redlock_client *client, const struct rlk_given *given,
+static int assign(struct redlock_client *client, const struct rlk_parsed_nodes *given,
 		  const unsigned *places, const char *names, struct redlock_error *error)
 {
 	char *block = rlk_calloc(client, strlen(names) + 1 + present_size(client)), *end;
@@ -322,7 +326,7 @@ static int assign(struct redlock_client *client, const struct rlk_given *given,
 	return 0;
 }
 
-int rlk_client_open_credentials(struct redlock_client *client, const struct rlk_given *given,
+int rlk_client_open_credentials(struct redlock_client *client, const struct rlk_parsed_nodes *given,
 				struct redlock_error *error)
 {
 	const char *names = client->options.credentials_file;
@@ -353,7 +357,7 @@ static bool follows_settings(const struct redlock_client *client, const char *na
 	return client->credentials_files == NULL && client->options.credentials == NULL;
 }
 
-int rlk_credentials_change(struct redlock_client *client, const struct rlk_given *given,
+int rlk_credentials_change(struct redlock_client *client, const struct rlk_parsed_nodes *given,
 			   const unsigned *places, const char *names, struct redlock_error *error)
 {
 	unsigned i;

@@ -2,7 +2,10 @@
 #include <string.h>
 #include <time.h>
 
+#include "../redis/connect.h"
 #include "client.h"
+#include "memory.h"
+#include "ports.h"
 
 static uint64_t read_clock(clockid_t id)
 {
@@ -55,20 +58,20 @@ static bool token(void *world, char *out)
 	struct timespec now = {0};
 	unsigned char *bytes;
 
-	if (client->entropy_left < need) {
-		if (!rlk_entropy(client->entropy, sizeof client->entropy)) {
+	if (client->tokens.entropy_left < need) {
+		if (!rlk_entropy(client->tokens.entropy, sizeof client->tokens.entropy)) {
 			return false;
 		}
-		client->entropy_left = sizeof client->entropy;
+		client->tokens.entropy_left = sizeof client->tokens.entropy;
 	}
-	client->entropy_left -= need;
-	bytes = client->entropy + client->entropy_left;
+	client->tokens.entropy_left -= need;
+	bytes = client->tokens.entropy + client->tokens.entropy_left;
 	clock_gettime(CLOCK_REALTIME, &now);
-	if (now.tv_sec != client->head_s) {
-		client->head_s = now.tv_sec;
-		rlk_asked_write(client->token_head + RLK_MARK_LEN, (uint64_t)now.tv_sec);
+	if (now.tv_sec != client->tokens.head_s) {
+		client->tokens.head_s = now.tv_sec;
+		rlk_asked_write(client->tokens.head + RLK_MARK_LEN, (uint64_t)now.tv_sec);
 	}
-	memcpy(out, client->token_head, RLK_TOKEN_HEAD_LEN);
+	memcpy(out, client->tokens.head, RLK_TOKEN_HEAD_LEN);
 	out[RLK_TOKEN_LEN] = '\0';
 	out += RLK_TOKEN_HEAD_LEN;
 	for (i = 0; i < need; i++) {
@@ -110,13 +113,13 @@ static void send_command(void *world, unsigned node, struct rlk_request *request
 static void doubt_node(void *world, unsigned node)
 {
 	struct redlock_client *client = world;
-	rlk_trial_begin(&client->link[node]);
+	rlk_liveness_begin(&client->link[node]);
 }
 
 static void listen_to_node(void *world, unsigned node)
 {
 	struct redlock_client *client = world;
-	rlk_listener_open(&client->link[node]);
+	rlk_subscriber_open(&client->link[node]);
 }
 
 static void trace(void *world, const char *line)
@@ -125,7 +128,7 @@ static void trace(void *world, const char *line)
 	client->options.trace(client, line, client->options.trace_data);
 }
 
-const struct rlk_ports rlk_world = {
+const struct rlk_ports rlk_client_ports = {
 	.now_us = now_us,
 	.wall_us = wall_us,
 	.token = token,
@@ -138,7 +141,7 @@ const struct rlk_ports rlk_world = {
 	.listen = listen_to_node,
 };
 
-const struct rlk_ports rlk_world_traced = {
+const struct rlk_ports rlk_client_ports_traced = {
 	.now_us = now_us,
 	.wall_us = wall_us,
 	.token = token,

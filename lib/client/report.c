@@ -9,7 +9,34 @@
 #include "../core/sort.h"
 #include "../core/validity.h"
 #include "client.h"
+#include "lock_handle.h"
+#include "memory.h"
 #include "nodes.h"
+#include "ports.h"
+#include "report.h"
+
+enum redlock_node_state rlk_node_state_of(const struct rlk_node *node)
+{
+	switch (node->state) {
+	case RLK_DOWN:
+		return REDLOCK_NODE_DOWN;
+	case RLK_CONNECTING:
+		/* Known to be bad unless this is its first connection. */
+		return node->fresh ? REDLOCK_NODE_CONNECTING : REDLOCK_NODE_DOWN;
+	case RLK_UP:
+		break;
+	}
+	if (node->barred) {
+		return REDLOCK_NODE_BARRED;
+	}
+	return node->suspect ? REDLOCK_NODE_SUSPECT : REDLOCK_NODE_UP;
+}
+
+bool rlk_node_can_vote(const struct rlk_node *node)
+{
+	return rlk_node_state_of(node) == REDLOCK_NODE_UP &&
+	       !rlk_early_withholds(node, rlk_now(node->cluster)) && node->refusal[0] == '\0';
+}
 
 /* How often a program hears what it waits for. */
 #define WAIT_REPORT_US 1000000
@@ -37,7 +64,7 @@ static bool is_new(const struct redlock_client *client, unsigned i)
 	uint64_t guard_us = rlk_until(node->guard_until_us, node->up_since_us);
 	uint64_t age_us = rlk_until(life_us, guard_us); /* Time since born, at log-in. */
 
-	return client->link[i].login.uptime_s * 1000000 > age_us + life_us;
+	return client->link[i].server.uptime_s * 1000000 > age_us + life_us;
 }
 
 /* next_step.c chooses its explanation by these words. It advises 'redlock admit' for a "node", and
@@ -48,14 +75,14 @@ static const char *say_withheld(struct redlock_client *client, unsigned i, uint6
 	const char *what =
 		is_new(client, i) ? "new node, votes in" : "new or restarted node, votes in";
 
-	if (client->link[i].login.run_id[0] == '\0') {
+	if (client->link[i].server.run_id[0] == '\0') {
 		what = is_new(client, i) ? "new server, votes in"
 					 : "new or restarted server, votes in";
 		cause = "";
 	}
-	snprintf(client->withheld[i], RLK_WITHHELD_MAX, "%s %" PRIu64 " s%s", what,
+	snprintf(client->report.withheld[i], RLK_WITHHELD_MAX, "%s %" PRIu64 " s%s", what,
 		 left_us / 1000000 + 1, cause);
-	return client->withheld[i];
+	return client->report.withheld[i];
 }
 
 static const char *why_withheld(struct redlock_client *client, unsigned i)
@@ -135,12 +162,12 @@ void rlk_report(struct redlock_lock *lock, struct redlock_report *report)
 
 	for (i = 0; i < client->shown_count; i++) {
 		node = client->shown[i];
-		report_node(client, node, &core->votes[node], &client->node_reports[i]);
+		report_node(client, node, &core->votes[node], &client->report.nodes[i]);
 		agreed |= (uint32_t)(core->votes[node].vote == REDLOCK_VOTE_GRANTED) << node;
 	}
 	*report = (struct redlock_report){
 		.node_count = client->shown_count,
-		.nodes = client->node_reports,
+		.nodes = client->report.nodes,
 		.elapsed_us = (uint32_t)rlk_until(core->decided_us, core->round.start_us),
 		.attempts = core->attempts,
 		.waited_ms = rlk_until(core->decided_us, core->asked_us) / 1000,
@@ -262,7 +289,7 @@ void rlk_report_nodes(struct redlock_client *client, struct redlock_report *repo
 
 	*report = (struct redlock_report){
 		.node_count = client->shown_count,
-		.nodes = client->node_reports,
+		.nodes = client->report.nodes,
 		.ahead = -1,
 		.unseen_failovers = rlk_nodes_shown(client, client->links.unseen_failovers),
 		.list_count = rlk_nodes_list_count(client),
@@ -271,7 +298,7 @@ void rlk_report_nodes(struct redlock_client *client, struct redlock_report *repo
 	for (i = 0; i < report->node_count; i++) {
 		unsigned node = client->shown[i];
 
-		voters |= (uint32_t)report_now(client, node, &client->node_reports[i]) << node;
+		voters |= (uint32_t)report_now(client, node, &client->report.nodes[i]) << node;
 	}
 	report->lists = rlk_nodes_lists(
 		client, voters, rlk_early_nodes(&client->cluster, rlk_clock_us()), &report->quorum);
@@ -295,10 +322,10 @@ void rlk_report_set(struct redlock_client *client, uint32_t set, struct redlock_
 {
 	unsigned i;
 
-	*report = (struct redlock_report){.nodes = client->node_reports, .ahead = -1};
+	*report = (struct redlock_report){.nodes = client->report.nodes, .ahead = -1};
 	for (i = 0; i < client->cluster.node_count; i++) {
 		if ((set >> i & 1) != 0) {
-			report_for_change(client, i, &client->node_reports[report->node_count++]);
+			report_for_change(client, i, &client->report.nodes[report->node_count++]);
 		}
 	}
 }
@@ -316,7 +343,7 @@ static void report_wait(struct redlock_lock *lock, int status, struct redlock_re
 	rlk_report(rlk_lock_of(asker), report);
 	for (i = 0; i < report->node_count; i++) {
 		bring_up_to_date(lock->client, lock->client->shown[i],
-				 &lock->client->node_reports[i],
+				 &lock->client->report.nodes[i],
 				 rlk_until(now_us, asker->round.start_us), now_us);
 	}
 	report->elapsed_us = 0;

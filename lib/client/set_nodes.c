@@ -4,10 +4,18 @@
  *     ---> a majority of each new list can vote ---> the new lists count, for every lock at once
  *
  * core/change.c makes the decisions. This file knows the addresses, and words the errors. */
+#include "set_nodes.h"
 #include "../config/settings.h"
 #include "../core/change.h"
+#include "../redis/connect.h"
+#include "../text/status.h"
 #include "client.h"
+#include "explain.h"
+#include "loop.h"
+#include "memory.h"
 #include "nodes.h"
+#include "report.h"
+#include "tls_options.h"
 
 struct call {
 	struct rlk_change change;
@@ -17,7 +25,7 @@ struct call {
 
 /* ---- The plan -------------------------------------------------------------------------------- */
 
-static int make_plan(const struct redlock_client *client, const struct rlk_given *given,
+static int make_plan(const struct redlock_client *client, const struct rlk_parsed_nodes *given,
 		     struct rlk_plan *plan, struct redlock_error *error)
 {
 	unsigned i, node;
@@ -46,7 +54,7 @@ static int make_plan(const struct redlock_client *client, const struct rlk_given
 	}
 }
 
-static void set_addresses(struct redlock_client *client, const struct rlk_given *given,
+static void set_addresses(struct redlock_client *client, const struct rlk_parsed_nodes *given,
 			  const struct rlk_plan *plan)
 {
 	unsigned i;
@@ -73,7 +81,7 @@ static void on_over(struct rlk_cluster *cluster, struct rlk_change *change, int 
 
 	if (status == 0) {
 		rlk_nodes_show(client);
-		rlk_others_changed(&client->links);
+		rlk_mismatch_changed(&client->links);
 	}
 	if (call->cb != NULL) {
 		rlk_report_nodes(client, &report);
@@ -82,7 +90,7 @@ static void on_over(struct rlk_cluster *cluster, struct rlk_change *change, int 
 	rlk_free(client, call);
 }
 
-bool rlk_set_nodes_look(struct redlock_client *client)
+bool rlk_set_nodes_check(struct redlock_client *client)
 {
 	return rlk_changes_look(&client->cluster, rlk_client_refusal(client));
 }
@@ -97,7 +105,7 @@ static void say_too_few(struct redlock_client *client, const struct rlk_change *
 	rlk_error(error, REDLOCK_ENOQUORUM,
 		  "too few of these nodes can vote yet, so the client goes on with those before");
 	rlk_report_set(client, rlk_lists_nodes(&change->lists), &report);
-	rlk_error_add_report(error, &report);
+	rlk_explain_nodes(error, &report);
 	if (error != NULL) {
 		error->status = REDLOCK_ETIMEDOUT;
 	}
@@ -130,8 +138,8 @@ bool rlk_set_nodes_leave(struct redlock_client *client, const void *data,
 }
 
 /* @files: the credentials files of the settings that the nodes are from, or NULL. */
-static int begin(struct redlock_client *client, const struct rlk_given *given, const char *files,
-		 struct call *call, struct redlock_error *error)
+static int begin(struct redlock_client *client, const struct rlk_parsed_nodes *given,
+		 const char *files, struct call *call, struct redlock_error *error)
 {
 	struct rlk_plan plan;
 	int status = make_plan(client, given, &plan, error);
@@ -155,21 +163,21 @@ static int set_nodes(struct redlock_client *client, const char *const *urls, siz
 		     struct redlock_error *error)
 {
 	struct call *call = rlk_calloc(client, sizeof *call);
-	struct rlk_given *given;
+	struct rlk_parsed_nodes *given;
 	int status;
 
 	if (call == NULL) {
 		return rlk_error_of_status(error, REDLOCK_ENOMEM);
 	}
 	*call = (struct call){.change.over = on_over, .cb = cb, .data = data};
-	status = rlk_given_read(client, &given, urls, url_count, error);
+	status = rlk_parsed_nodes_read(client, &given, urls, url_count, error);
 	if (status == 0) {
 		status = begin(client, given, files, call, error);
 	}
 	if (status != 0) {
 		rlk_free(client, call);
 	}
-	rlk_given_free(client, given);
+	rlk_parsed_nodes_free(client, given);
 	return status;
 }
 

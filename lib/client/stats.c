@@ -2,6 +2,7 @@
 #include "../core/early.h"
 #include "../core/validity.h"
 #include "client.h"
+#include "report.h"
 #include <inttypes.h>
 #include <stdarg.h>
 #include <stdio.h>

@@ -5,11 +5,13 @@
  *
  * The exception is the option tls of the Node.js and Go packages. In other Redis clients it turns
  * TLS on, so its users believe that their password is encrypted. */
+#include "tls_options.h"
+#include "../text/status.h"
 #include "client.h"
 #include "nodes.h"
 
 /* The index of the first node with a rediss:// URL, or the number of nodes. */
-static unsigned first_tls_node(const struct rlk_given *given)
+static unsigned first_tls_node(const struct rlk_parsed_nodes *given)
 {
 	unsigned i = 0;
 
@@ -19,8 +21,8 @@ static unsigned first_tls_node(const struct rlk_given *given)
 	return i;
 }
 
-static bool sends_password(const struct redlock_client *client, const struct rlk_given *given,
-			   const char *files)
+static bool sends_password(const struct redlock_client *client,
+			   const struct rlk_parsed_nodes *given, const char *files)
 {
 	bool sends = client->options.credentials != NULL || client->credentials_files != NULL ||
 		     files != NULL;
@@ -32,8 +34,9 @@ static bool sends_password(const struct redlock_client *client, const struct rlk
 	return sends;
 }
 
-static int refuse_clear_text(const struct redlock_client *client, const struct rlk_given *given,
-			     const char *files, struct redlock_error *error)
+static int refuse_clear_text(const struct redlock_client *client,
+			     const struct rlk_parsed_nodes *given, const char *files,
+			     struct redlock_error *error)
 {
 	if (!client->has_tls_option || !sends_password(client, given, files)) {
 		return 0;
@@ -80,7 +83,7 @@ static int open_files(struct redlock_client *client, struct redlock_error *error
 	return status == 0 ? 0 : rlk_error(error, status, "%s", why);
 }
 
-int rlk_client_open_tls(struct redlock_client *client, const struct rlk_given *given,
+int rlk_client_open_tls(struct redlock_client *client, const struct rlk_parsed_nodes *given,
 			struct redlock_error *error)
 {
 	int status;
@@ -93,7 +96,7 @@ int rlk_client_open_tls(struct redlock_client *client, const struct rlk_given *g
 	return status != 0 ? status : warn_if_unused(client, error);
 }
 
-int rlk_tls_check_change(const struct redlock_client *client, const struct rlk_given *given,
+int rlk_tls_check_change(const struct redlock_client *client, const struct rlk_parsed_nodes *given,
 			 const char *files, struct redlock_error *error)
 {
 	unsigned node = first_tls_node(given);

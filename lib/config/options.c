@@ -4,36 +4,18 @@
  * older caller does not have is a default, what a newer one asks for and we do
  * not know is an error, unless it is zero. */
 #include <inttypes.h>
-#include <stdarg.h>
 #include <stdio.h>
 #include <string.h>
 
-#include "../client/client.h"
 #include "../core/validity.h"
+#include "../text/status.h"
+#include "options.h"
 
 #define TTL_MS_MAX 86400000 /* A day: then it is no lease any more. */
 
 _Static_assert(offsetof(struct redlock_options, ttl_ms) == sizeof(size_t), "append only");
 _Static_assert(offsetof(struct redlock_lock_options, ttl_ms) == sizeof(size_t), "append only");
 _Static_assert(offsetof(struct redlock_semaphore_options, ttl_ms) == sizeof(size_t), "append only");
-
-int rlk_error(struct redlock_error *error, int status, const char *format, ...)
-{
-	va_list args;
-
-	if (error != NULL) {
-		error->status = status;
-		va_start(args, format);
-		vsnprintf(error->text, sizeof error->text, format, args);
-		va_end(args);
-	}
-	return status;
-}
-
-int rlk_error_of_status(struct redlock_error *error, int status)
-{
-	return rlk_error(error, status, "%s", redlock_strerror(status));
-}
 
 static const struct redlock_options defaults = {
 	.ttl_ms = 10000,

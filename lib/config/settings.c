@@ -5,6 +5,8 @@
 #include "../text/file.h"
 #include "../text/node_list.h"
 #include "../text/secret.h"
+#include "../text/status.h"
+#include "options.h"
 #include <errno.h>
 #include <fcntl.h>
 #include <inttypes.h>
@@ -162,7 +164,7 @@ static int read_open_file(struct found *found, int file, struct redlock_error *e
 	if (bytes == NULL) {
 		return rlk_error_of_status(error, REDLOCK_ENOMEM);
 	}
-	status = parse(found, bytes, rlk_read_bytes(file, bytes, FILE_MAX_BYTES + 1), error);
+	status = parse(found, bytes, rlk_file_read(file, bytes, FILE_MAX_BYTES + 1), error);
 	rlk_wipe(bytes, FILE_MAX_BYTES + 1);
 	free(bytes);
 	found->seen.exposed = has_password(&found->settings.nodes) && fstat(file, &about) == 0 &&

@@ -170,13 +170,13 @@ static bool split_setting(struct rlk_line *line, char *at)
 static enum rlk_line_kind rlk_line_split(struct rlk_line *line, char *text)
 {
 	char *at = skip_blanks(text);
-	struct rlk_pick pick = {.at = at};
+	struct rlk_node_scan pick = {.at = at};
 
 	if (*at == '\0' || is_comment(at)) {
 		return RLK_LINE_EMPTY;
 	}
 	/* The brackets around a list may have lines of their own. */
-	if (rlk_pick_next(&pick) == 0) {
+	if (rlk_node_scan_next(&pick) == 0) {
 		return RLK_LINE_EMPTY;
 	}
 	if (rlk_starts_url(pick.at) || *pick.at == '|') {
@@ -542,7 +542,7 @@ bool rlk_settings_parse(struct rlk_settings *settings, const char *bytes, size_t
 			char *wrong, size_t size)
 {
 	struct reader reader = {.settings = settings, .wrong = wrong, .size = size};
-	char *text = settings->text = rlk_plain_text(bytes, length), *end;
+	char *text = settings->text = rlk_file_normalize(bytes, length), *end;
 	bool right = true;
 
 	if (text == NULL) {

@@ -1,5 +1,7 @@
 /* find_clients.c */
 #include "find_clients.h"
+#include "../client/loop.h"
+#include "../client/memory.h"
 #include <inttypes.h>
 #include <stdio.h>
 #include <stdlib.h>

@@ -1,32 +1,13 @@
 /* inspect.c - redlock_inspect(): a survey of the nodes, told in the caller's terms. */
 #include "../client/client.h"
+#include "../client/loop.h"
+#include "../client/memory.h"
 #include "../client/nodes.h"
+#include "../client/ports.h"
+#include "../client/report.h"
 #include "../core/early.h"
 #include "../core/holder.h"
 #include "../core/validity.h"
-
-enum redlock_node_state rlk_node_state_of(const struct rlk_node *node)
-{
-	switch (node->state) {
-	case RLK_DOWN:
-		return REDLOCK_NODE_DOWN;
-	case RLK_CONNECTING:
-		/* Known to be bad unless this is its first connection. */
-		return node->fresh ? REDLOCK_NODE_CONNECTING : REDLOCK_NODE_DOWN;
-	case RLK_UP:
-		break;
-	}
-	if (node->barred) {
-		return REDLOCK_NODE_BARRED;
-	}
-	return node->suspect ? REDLOCK_NODE_SUSPECT : REDLOCK_NODE_UP;
-}
-
-bool rlk_node_can_vote(const struct rlk_node *node)
-{
-	return rlk_node_state_of(node) == REDLOCK_NODE_UP &&
-	       !rlk_early_withholds(node, rlk_now(node->cluster)) && node->refusal[0] == '\0';
-}
 
 /* @unanswered: the node was asked for a key, and answered with an error. */
 static const char *error_of(const struct rlk_node *node, bool unanswered)
@@ -63,9 +44,9 @@ static unsigned unseen_of(const struct rlk_link *link, const struct rlk_node *no
 	if (node->state != RLK_UP) {
 		return 0;
 	}
-	unseen |= link->login.run_id[0] == '\0' ? REDLOCK_UNSEEN_PROCESS : 0;
-	unseen |= !link->login.sees_config ? REDLOCK_UNSEEN_DISK : 0;
-	unseen |= link->eviction[0] == '\0' ? REDLOCK_UNSEEN_EVICTION : 0;
+	unseen |= link->server.run_id[0] == '\0' ? REDLOCK_UNSEEN_PROCESS : 0;
+	unseen |= !link->server.sees_config ? REDLOCK_UNSEEN_DISK : 0;
+	unseen |= link->server.eviction[0] == '\0' ? REDLOCK_UNSEEN_EVICTION : 0;
 	unseen |= !node->tells_time ? REDLOCK_UNSEEN_CLOCK : 0;
 	return unseen;
 }
@@ -89,9 +70,9 @@ static void fill(const struct rlk_survey *survey, unsigned i, struct redlock_nod
 	*status = (struct redlock_node_status){
 		.address = client->link[i].url.address,
 		.state = rlk_node_state_of(node),
-		.product = client->link[i].product,
-		.version = client->link[i].version,
-		.role = client->link[i].role,
+		.product = client->link[i].server.product,
+		.version = client->link[i].server.version,
+		.role = client->link[i].server.role,
 		.error = error_of(node, survey->name != NULL && !finding->answered),
 		.rtt_us = finding->rtt_us,
 		.guard_ms = guard_us / 1000 + (guard_us % 1000 != 0),
@@ -104,8 +85,8 @@ static void fill(const struct rlk_survey *survey, unsigned i, struct redlock_nod
 		.remaining_ms = finding->held ? finding->remaining_ms : -1,
 		.lacks = client->link[i].lacks,
 		.in_line = finding->answered && survey->name != NULL ? finding->in_line : -1,
-		.mode = client->link[i].mode,
-		.eviction = client->link[i].eviction,
+		.mode = client->link[i].server.mode,
+		.eviction = client->link[i].server.eviction,
 		.clock_ahead_ms = node->tells_time ? clock_ahead_ms(client, node) : 0,
 		.same_as = same_as(client, node),
 		.unseen = unseen_of(&client->link[i], node),
@@ -116,10 +97,12 @@ static void done(const struct rlk_query *query, const struct rlk_survey *survey,
 		 const struct rlk_ruling *ruling)
 {
 	struct redlock_client *client = survey->cluster->world;
+	struct redlock_node_status statuses[REDLOCK_NODES_MAX];
+	bool can_vote[REDLOCK_NODES_MAX];
 	struct redlock_inspection result = {
 		.node_count = client->shown_count,
-		.nodes = client->node_statuses,
-		.can_vote = client->node_can_vote,
+		.nodes = statuses,
+		.can_vote = can_vote,
 		.mismatch = client->links.others.text,
 		.holder = survey->name != NULL && ruling->known ? &ruling->holder : NULL,
 		.holder_nodes = rlk_nodes_shown(client, ruling->nodes),
@@ -130,9 +113,9 @@ static void done(const struct rlk_query *query, const struct rlk_survey *survey,
 	for (i = 0; i < client->shown_count; i++) {
 		unsigned node = client->shown[i];
 
-		fill(survey, node, &client->node_statuses[i]);
-		client->node_can_vote[i] = rlk_node_can_vote(&client->nodes[node]);
-		voters |= (uint32_t)client->node_can_vote[i] << node;
+		fill(survey, node, &statuses[i]);
+		can_vote[i] = rlk_node_can_vote(&client->nodes[node]);
+		voters |= (uint32_t)can_vote[i] << node;
 	}
 	result.voters = rlk_count(voters);
 	result.lists = rlk_nodes_lists(

@@ -1,5 +1,7 @@
 /* peek.c - redlock_peek(): does any client have a lock? core/holder.c decides. */
 #include "../client/client.h"
+#include "../client/loop.h"
+#include "../client/memory.h"
 #include "../core/holder.h"
 
 static void done(const struct rlk_query *query, const struct rlk_survey *survey,

@@ -1,9 +1,19 @@
 /* lock.c */
+#include "lock.h"
 #include "../client/client.h"
+#include "../client/close.h"
+#include "../client/health.h"
+#include "../client/lock_handle.h"
+#include "../client/loop.h"
+#include "../client/memory.h"
+#include "../client/ports.h"
+#include "../client/report.h"
+#include "../config/options.h"
 #include "../core/told_ttl.h"
 #include "../core/validity.h"
 #include "../redis/wire.h"
 #include "../text/secret.h"
+#include "../text/status.h"
 #include <assert.h>
 #include <string.h>
 
@@ -103,13 +113,13 @@ static void gone(struct rlk_lock *core)
 	rlk_client_gone(client);
 }
 
-void rlk_front_enter(struct redlock_lock *lock)
+void rlk_lock_register(struct redlock_lock *lock)
 {
 	rlk_lock_enter(&lock->core);
 	lock->client->lock_count++;
 }
 
-const struct rlk_lock_user rlk_front = {tell, gone};
+static const struct rlk_lock_user lock_user = {tell, gone};
 
 /* Note the callbacks on_at_risk and on_lost. */
 static void rlk_front_open(struct redlock_lock *lock, const struct redlock_lock_options *options)
@@ -128,8 +138,8 @@ void redlock_lock_free(struct redlock_lock *lock)
 	}
 	assert(!lock->core.freed && "this lock was freed before");
 	assert(!rlk_is_elsewhere(lock->client) && "on another thread than that of the event loop");
-	if (rlk_is_forked(&lock->client->process) && !lock->client->disowned &&
-	    !lock->client->stopped) {
+	if (rlk_is_forked(&lock->client->process) && !lock->client->closing.disowned &&
+	    !lock->client->closing.stopped) {
 		lock->dropped = true; /* rlk_client_disown() frees it. */
 		return;
 	}
@@ -169,7 +179,7 @@ int redlock_acquire(struct redlock_lock *lock, uint64_t wait_ms, redlock_lock_cb
 		begin(lock, RLK_ACQUIRED, cb, data);
 		if (wait_ms != 0) {
 			rlk_wait_begin(lock);
-			rlk_quorum_wait_begin(lock);
+			rlk_health_wait_begin(lock);
 		}
 		if (wait_ms != 0 && lock->taken != NULL) {
 			rlk_taken_begin(lock->taken);
@@ -443,7 +453,7 @@ static void discard(struct redlock_client *client, struct redlock_lock *lock, st
 	rlk_free(client, name);
 }
 
-void rlk_lock_unmake(struct redlock_lock *lock)
+void rlk_lock_discard(struct redlock_lock *lock)
 {
 	struct redlock_client *client = lock->client;
 
@@ -531,7 +541,7 @@ static int lock_new(struct redlock_lock **out, struct redlock_client *client,
 	}
 	rlk_front_open(lock, options);
 	lock->quorum_wait_ms = options->quorum_wait_ms;
-	rlk_lock_init(&lock->core, &client->cluster, name, &config, &rlk_front);
+	rlk_lock_init(&lock->core, &client->cluster, name, &config, &lock_user);
 	*out = lock;
 	return 0;
 }
@@ -581,9 +591,9 @@ static const char *sort(struct redlock_resource *sorted, const struct redlock_re
 	return NULL;
 }
 
-int rlk_lock_make(struct redlock_lock **lock, struct redlock_client *client,
-		  const struct redlock_resource *resources, size_t count,
-		  const struct redlock_lock_options *given)
+int rlk_lock_create(struct redlock_lock **lock, struct redlock_client *client,
+		    const struct redlock_resource *resources, size_t count,
+		    const struct redlock_lock_options *given)
 {
 	struct redlock_resource sorted[REDLOCK_RESOURCES_MAX];
 	struct redlock_lock_options options;
@@ -623,9 +633,9 @@ int redlock_lock_new_all(struct redlock_lock **lock, struct redlock_client *clie
 		status = rlk_lock_options_import(&known, options);
 		return status != 0 ? status : rlk_error_of_status(known.error, REDLOCK_ETHREAD);
 	}
-	status = rlk_lock_make(lock, client, resources, count, options);
+	status = rlk_lock_create(lock, client, resources, count, options);
 	if (status == 0) {
-		rlk_front_enter(*lock);
+		rlk_lock_register(*lock);
 	}
 	return status;
 }

@@ -1,7 +1,14 @@
 /* semaphore.c */
 #include "semaphore.h"
+#include "../client/lock_handle.h"
+#include "../client/loop.h"
+#include "../client/memory.h"
+#include "../client/ports.h"
+#include "../client/report.h"
+#include "../config/options.h"
 #include "../core/backoff.h"
 #include "../core/validity.h"
+#include "../text/status.h"
 #include <assert.h>
 #include <inttypes.h>
 #include <stdio.h>

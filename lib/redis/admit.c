@@ -17,8 +17,12 @@
 #include <string.h>
 
 #include "../core/validity.h"
+#include "admit.h"
 #include "link.h"
+#include "restart_guard.h"
 #include "restart_guard_lua.h"
+#include "server_error.h"
+#include "server_info.h"
 
 /* Longer than any lease, with its drift. */
 #define AGE_US "172800000000"
@@ -61,7 +65,7 @@ static void bar(struct rlk_link *link, const char *why)
 		snprintf(text, sizeof link->login.excluded_text, "%s", why);
 	}
 	link->login.excluded = text;
-	rlk_enrol_end(link, 0, 0);
+	rlk_restart_guard_finish(link, 0, 0);
 }
 
 static void decide(struct rlk_links *all);
@@ -80,7 +84,7 @@ static void refused(struct rlk_link *link, const redisReply *reply, const char *
 {
 	char why[RLK_NODE_ERROR_MAX], text[RLK_NODE_ERROR_MAX], named[RLK_RIGHTS_MAX];
 
-	rlk_tell_refusal(link, why, sizeof why, reply, RLK_SCRIPTS);
+	rlk_server_error_of_script(link, why, sizeof why, reply, RLK_SCRIPTS);
 	rlk_rights_missing(named, reply->str, RLK_SCRIPTS);
 	if (named[0] == '\0' && strstr(reply->str, "can't run this command") != NULL) {
 		snprintf(text, sizeof text, "lacks the right %s: %.*s", rights,
@@ -103,7 +107,8 @@ static void judge(struct rlk_link *link, const char *age)
 
 	snprintf(life, sizeof life, "%" PRIu64,
 		 rlk_key_life_us(config->max_ttl_ms, config->drift_ppm));
-	rlk_enrol_ask(link, on_judged, RLK_TEXT_ADMIT, (const char *[]){life, age}, 2);
+	rlk_restart_guard_run_script(link, on_judged, RLK_TEXT_ADMIT, (const char *[]){life, age},
+				     2);
 }
 
 static bool says(const redisReply *reply, const char *word)
@@ -132,10 +137,10 @@ static void on_judged(redisAsyncContext *ac, void *r, void *data)
 		       "votes by itself when they would be over");
 	} else if (says(reply, "votes")) {
 		link->login.not_new = true;
-		rlk_enrol_by_script(link);
+		rlk_restart_guard_by_script(link);
 		decide(link->all);
 	} else {
-		rlk_enrol_told(link, reply);
+		rlk_restart_guard_on_reply(link, reply);
 	}
 }
 
@@ -143,7 +148,7 @@ static void on_judged(redisAsyncContext *ac, void *r, void *data)
 
 bool rlk_admit_waits(const struct rlk_link *link)
 {
-	return link->ac != NULL && !link->failed && link->login.looks_new;
+	return link->ac != NULL && !link->connecting.failed && link->login.looks_new;
 }
 
 static void decide(struct rlk_links *all)
@@ -181,7 +186,7 @@ static void found_lock(struct rlk_link *link, const redisReply *key)
 {
 	char shown[64], why[RLK_NODE_ERROR_MAX];
 
-	rlk_tell(link, shown, sizeof shown, key->str, (size_t)key->len);
+	rlk_server_text(link, shown, sizeof shown, key->str, (size_t)key->len);
 	snprintf(why, sizeof why, "in use, as the lock '%s' shows: it votes by itself in time",
 		 shown);
 	refuse(link, why);
@@ -220,14 +225,14 @@ static void look(struct rlk_link *link, const char *cursor)
 	size_t lens[] = {4, strlen(find_locks), 1, strlen(cursor), before, strlen(argv[5])};
 
 	/* After each answer the node has the whole connect timeout again. */
-	rlk_timer_set(&cluster->timers, &link->patience,
+	rlk_timer_set(&cluster->timers, &link->connecting.patience,
 		      rlk_later(rlk_now(cluster), rlk_us(cluster->config.connect_timeout_ms)));
 	rlk_link_ask(link, on_looked, 6, argv, lens);
 }
 
 void rlk_admit(struct rlk_link *link)
 {
-	const char *unseen = rlk_facts_unseen(link);
+	const char *unseen = rlk_server_info_unseen(link);
 	char why[RLK_NODE_ERROR_MAX];
 
 	if (link->login.excluded != NULL) {

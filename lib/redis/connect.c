@@ -19,7 +19,11 @@
 #include <string.h>
 
 #include "../core/validity.h"
+#include "admit.h"
+#include "connect.h"
+#include "dial.h"
 #include "link.h"
+#include "login.h"
 
 /* If there is a fallback, the first choice gets only this fraction of the connect timeout: DNS if
  * older addresses are known, and an address if there are more. */
@@ -33,7 +37,7 @@ static void set_patience(struct rlk_link *link, unsigned part)
 	struct rlk_cluster *cluster = link->all->cluster;
 
 	rlk_timer_set(
-		&cluster->timers, &link->patience,
+		&cluster->timers, &link->connecting.patience,
 		rlk_later(rlk_now(cluster), rlk_us(cluster->config.connect_timeout_ms) / part));
 }
 
@@ -46,8 +50,9 @@ static void on_connect(const redisAsyncContext *ac, int status)
 	}
 	if (status != REDIS_OK) {
 		link->ac = NULL; /* hiredis frees it. */
-	} else if (link->hurried) {
-		link->hurried = false; /* The address answers: it gets the whole timeout. */
+	} else if (link->connecting.hurried) {
+		link->connecting.hurried =
+			false; /* The address answers: it gets the whole timeout. */
 		set_patience(link, 1);
 	}
 	if (!rlk_dial_done(link, ac, status, &link->tls, link->error, sizeof link->error)) {
@@ -59,7 +64,7 @@ static void on_ready(redisAsyncContext *ac)
 {
 	struct rlk_link *link = ac->data;
 
-	if (link != NULL && !link->failed) {
+	if (link != NULL && !link->connecting.failed) {
 		rlk_login_start(link);
 	}
 }
@@ -74,12 +79,12 @@ static void on_disconnect(const redisAsyncContext *ac, int status)
 		return;
 	}
 	link->ac = NULL; /* hiredis frees it. */
-	rlk_trial_end(link);
-	rlk_listener_close(&link->listener);
+	rlk_liveness_end(link);
+	rlk_subscriber_close(&link->subscriber);
 	rlk_dial_lost(link, ac, &link->tls, link->node->state == RLK_UP, why, sizeof why);
 	if (link->node->state == RLK_UP) {
 		rlk_link_lost(link, why);
-	} else if (!link->failed) {
+	} else if (!link->connecting.failed) {
 		rlk_link_fail(link, why);
 	}
 	rlk_credentials_drop(&link->credentials);
@@ -93,8 +98,9 @@ static void connect_to_next(struct rlk_link *link)
 	static const struct rlk_io_use use = {.ready = on_ready, .lists = rlk_link_heard_list};
 	redisAsyncContext *ac;
 
-	link->address++;
-	link->hurried = !link->second_time && link->address < link->address_count;
+	link->connecting.address++;
+	link->connecting.hurried = !link->connecting.second_time &&
+				   link->connecting.address < link->connecting.address_count;
 	ac = rlk_dial(link, &use, &link->tls, link->error, sizeof link->error);
 	if (ac == NULL) {
 		rlk_link_fail(link, link->error);
@@ -106,29 +112,29 @@ static void connect_to_next(struct rlk_link *link)
 	link->login.greeted = false;
 	redisAsyncSetDisconnectCallback(ac, on_disconnect);
 	redisAsyncSetConnectCallback(ac, on_connect);
-	set_patience(link, link->hurried ? PATIENCE_PART : 1);
+	set_patience(link, link->connecting.hurried ? PATIENCE_PART : 1);
 }
 
 /* ---- The addresses of a name ----------------------------------------------------------------- */
 
 static void connect_to_first(struct rlk_link *link, bool recalled)
 {
-	link->address = 0;
-	link->recalled = recalled;
+	link->connecting.address = 0;
+	link->connecting.recalled = recalled;
 	connect_to_next(link);
 }
 
 /* DNS has not answered: use the addresses of the last look-up, if there was one. */
 static void recall(struct rlk_link *link, const char *why)
 {
-	if (link->address_count > 0 && link->node->run_id[0] != '\0') {
+	if (link->connecting.address_count > 0 && link->node->run_id[0] != '\0') {
 		rlk_trace(link->all->cluster,
 			  "node %u: cannot resolve the name: %s; trying where it was",
 			  link->node->index + 1, why);
 		connect_to_first(link, true);
 		return;
 	}
-	link->address = link->address_count; /* None is to be tried. */
+	link->connecting.address = link->connecting.address_count; /* None is to be tried. */
 	snprintf(link->error, sizeof link->error, "cannot resolve the name: %s", why);
 	rlk_link_fail(link, link->error);
 }
@@ -138,8 +144,9 @@ static void use_found(struct rlk_link *link, const struct rlk_found *found)
 	char why[sizeof found->why];
 
 	if (found->count > 0 || found->no_name) {
-		memcpy(link->addresses, found->addresses, sizeof link->addresses);
-		link->address_count = found->count;
+		memcpy(link->connecting.addresses, found->addresses,
+		       sizeof link->connecting.addresses);
+		link->connecting.address_count = found->count;
 	}
 	snprintf(why, sizeof why, "%s", found->why);
 	rlk_link_forget_lookup(link);
@@ -159,10 +166,11 @@ static void on_lookups_answered(void *data)
 
 	for (i = 0; i < all->cluster->node_count; i++) {
 		struct rlk_link *link = &all->links[i];
-		const struct rlk_found *found =
-			link->lookup != NULL ? rlk_lookup_found(link->lookup) : NULL;
+		const struct rlk_found *found = link->connecting.lookup != NULL
+							? rlk_lookup_found(link->connecting.lookup)
+							: NULL;
 
-		if (found != NULL && link->resolving) {
+		if (found != NULL && link->connecting.resolving) {
 			use_found(link, found);
 		} else if (found != NULL && link->node->state == RLK_UP) {
 			rlk_link_forget_lookup(link);
@@ -180,25 +188,25 @@ static int start_lookup(struct rlk_link *link)
 	}
 	return all->resolver == NULL
 		       ? ENOMEM
-		       : rlk_lookup_start(&link->lookup, all->resolver, link->url.host);
+		       : rlk_lookup_start(&link->connecting.lookup, all->resolver, link->url.host);
 }
 
 static void resolve(struct rlk_link *link)
 {
 	const struct rlk_found *found;
-	int failed = link->lookup == NULL ? start_lookup(link) : 0;
+	int failed = link->connecting.lookup == NULL ? start_lookup(link) : 0;
 
 	if (failed != 0) {
 		recall(link, strerror(failed));
 		return;
 	}
-	found = rlk_lookup_found(link->lookup);
+	found = rlk_lookup_found(link->connecting.lookup);
 	if (found != NULL) {
 		use_found(link, found);
 		return;
 	}
-	link->resolving = true;
-	set_patience(link, link->address_count > 0 ? PATIENCE_PART : 1);
+	link->connecting.resolving = true;
+	set_patience(link, link->connecting.address_count > 0 ? PATIENCE_PART : 1);
 }
 
 /* ---- The link -------------------------------------------------------------------------------- */
@@ -206,36 +214,38 @@ static void resolve(struct rlk_link *link)
 /* Is there an address to try? */
 static bool is_another_left(struct rlk_link *link)
 {
-	if (link->address == link->address_count && link->left_one) {
-		link->left_one = false;
-		link->second_time = true;
-		link->address = 0;
+	if (link->connecting.address == link->connecting.address_count &&
+	    link->connecting.left_one) {
+		link->connecting.left_one = false;
+		link->connecting.second_time = true;
+		link->connecting.address = 0;
 	}
 	/* The second pass skips the last address, which has had the whole timeout already. */
-	return link->address + link->second_time < link->address_count;
+	return link->connecting.address + link->connecting.second_time <
+	       link->connecting.address_count;
 }
 
 /* Something has failed, or has taken too long: the look-up, the connection or the login. */
 static void on_patience(struct rlk_timer *timer, uint64_t now_us)
 {
 	struct rlk_link *link =
-		(struct rlk_link *)((char *)timer - offsetof(struct rlk_link, patience));
+		(struct rlk_link *)((char *)timer - offsetof(struct rlk_link, connecting.patience));
 
 	(void)now_us;
-	if (link->resolving && !link->failed) {
-		link->resolving = false;
+	if (link->connecting.resolving && !link->connecting.failed) {
+		link->connecting.resolving = false;
 		recall(link, "no answer from DNS yet");
 		return;
 	}
-	if (!link->failed) {
+	if (!link->connecting.failed) {
 		snprintf(link->error, sizeof link->error, "%s",
 			 rlk_admit_waits(link) ? "not all nodes of the list have answered, and "
 						 "one may be in use"
 					       : rlk_dial_silence(link->ac, &link->tls));
-		link->left_one |= link->hurried;
+		link->connecting.left_one |= link->connecting.hurried;
 	}
 	rlk_link_close(link);
-	link->failed = false;
+	link->connecting.failed = false;
 	if (link->node->state != RLK_UP && is_another_left(link)) {
 		connect_to_next(link);
 	} else {
@@ -245,17 +255,18 @@ static void on_patience(struct rlk_timer *timer, uint64_t now_us)
 
 void rlk_link_connect(struct rlk_link *link)
 {
-	link->failed = link->recalled = link->left_one = link->second_time = false;
-	link->address = 0;
+	link->connecting.failed = link->connecting.recalled = link->connecting.left_one =
+		link->connecting.second_time = false;
+	link->connecting.address = 0;
 	link->error[0] = '\0';
 	if (link->url.kind != RLK_URL_UNIX && !rlk_is_address(link->url.host)) {
 		resolve(link);
 		return;
 	}
-	link->address_count = 1;
+	link->connecting.address_count = 1;
 	if (link->url.kind != RLK_URL_UNIX) {
-		snprintf(link->addresses[0], sizeof link->addresses[0], "%.*s",
-			 (int)sizeof link->addresses[0] - 1, link->url.host);
+		snprintf(link->connecting.addresses[0], sizeof link->connecting.addresses[0],
+			 "%.*s", (int)sizeof link->connecting.addresses[0] - 1, link->url.host);
 	}
 	connect_to_next(link);
 }
@@ -268,8 +279,8 @@ static void on_vanished(struct rlk_link *link)
 
 void rlk_link_disconnect(struct rlk_link *link)
 {
-	rlk_timer_stop(&link->all->cluster->timers, &link->patience);
-	link->resolving = false;
+	rlk_timer_stop(&link->all->cluster->timers, &link->connecting.patience);
+	link->connecting.resolving = false;
 	rlk_link_close(link);
 }
 
@@ -277,9 +288,9 @@ void rlk_link_init(struct rlk_link *link, struct rlk_links *all, struct rlk_node
 {
 	link->all = all;
 	link->node = node;
-	link->patience.fire = on_patience;
-	rlk_listener_init(&link->listener);
-	rlk_trial_init(&link->trial, on_vanished);
+	link->connecting.patience.fire = on_patience;
+	rlk_subscriber_init(&link->subscriber);
+	rlk_liveness_init(&link->liveness, on_vanished);
 }
 
 void rlk_link_move(struct rlk_link *link, struct rlk_links *all, struct rlk_node *node,
@@ -290,7 +301,7 @@ void rlk_link_move(struct rlk_link *link, struct rlk_links *all, struct rlk_node
 	}
 	rlk_link_forget_lookup(link);
 	link->url = *url;
-	link->address_count = link->address = 0;
+	link->connecting.address_count = link->connecting.address = 0;
 	link->seen[0] = '\0';
 }
 

@@ -75,7 +75,7 @@ static const char *use_bytes(struct rlk_credentials_file *file, const char *byte
 	if (length > FILE_MAX_BYTES) {
 		return too_long;
 	}
-	file->text = rlk_plain_text(bytes, (size_t)length);
+	file->text = rlk_file_normalize(bytes, (size_t)length);
 	if (file->text == NULL) {
 		return "not a text file: save it as plain text";
 	}
@@ -97,7 +97,7 @@ const char *rlk_credentials_file_read(struct rlk_credentials_file *file, const c
 	if (bytes == NULL) {
 		wrong = strerror(ENOMEM);
 	} else {
-		wrong = use_bytes(file, bytes, rlk_read_bytes(fd, bytes, FILE_MAX_BYTES + 1));
+		wrong = use_bytes(file, bytes, rlk_file_read(fd, bytes, FILE_MAX_BYTES + 1));
 		rlk_wipe(bytes, FILE_MAX_BYTES + 1);
 	}
 	free(bytes);

@@ -245,7 +245,7 @@ static bool is_wrong_type(const redisReply *reply)
 	return rlk_wire_is_error(reply->str, "WRONGTYPE");
 }
 
-bool rlk_wire_decode(enum rlk_op op, const redisReply *reply, struct rlk_answer *answer)
+bool rlk_decode(enum rlk_op op, const redisReply *reply, struct rlk_answer *answer)
 {
 	*answer = (struct rlk_answer){.remaining_ms = -1};
 	if (reply->type == REDIS_REPLY_ERROR) {
@@ -307,7 +307,7 @@ static bool is_needless(const struct rlk_command *command, const redisReply *rep
 	       rlk_wire_is_error(reply->str, "NOPERM") && strstr(reply->str, "'eval'") != NULL;
 }
 
-bool rlk_native_decode(const struct rlk_command *command, const redisReply *reply,
+bool rlk_decode_native(const struct rlk_command *command, const redisReply *reply,
 		       struct rlk_answer *answer)
 {
 	bool is_script = command->shared || command->several;
@@ -318,7 +318,7 @@ bool rlk_native_decode(const struct rlk_command *command, const redisReply *repl
 	}
 	if (reply->type == REDIS_REPLY_ERROR || is_script ||
 	    (command->op != RLK_OP_EXTEND && command->op != RLK_OP_RELEASE)) {
-		return rlk_wire_decode(command->op, reply, answer);
+		return rlk_decode(command->op, reply, answer);
 	}
 	*answer = (struct rlk_answer){.remaining_ms = -1};
 	if (command->op == RLK_OP_EXTEND) {

@@ -1,6 +1,8 @@
 /* dial.c */
+#include "dial.h"
 #include "link.h"
 #include "platform.h"
+#include "server_error.h"
 #include <errno.h>
 #include <stdio.h>
 #include <string.h>
@@ -8,8 +10,8 @@
 /* greet.c - the first command of a log-in: HELLO with user, password and name, or AUTH for older
  * servers. */
 
-int rlk_greet_hello(const struct redlock_credentials *credentials, const char *client_name,
-		    const char *argv[RLK_GREETING_MAX])
+int rlk_dial_hello_args(const struct redlock_credentials *credentials, const char *client_name,
+			const char *argv[RLK_GREETING_MAX])
 {
 	int argc = 0;
 
@@ -25,8 +27,8 @@ int rlk_greet_hello(const struct redlock_credentials *credentials, const char *c
 	return argc;
 }
 
-int rlk_greet_auth(const struct redlock_credentials *credentials,
-		   const char *argv[RLK_GREETING_MAX])
+int rlk_dial_auth_args(const struct redlock_credentials *credentials,
+		       const char *argv[RLK_GREETING_MAX])
 {
 	int argc = 0;
 
@@ -41,7 +43,7 @@ int rlk_greet_auth(const struct redlock_credentials *credentials,
 	return argc;
 }
 
-bool rlk_greet_is_unknown(const redisReply *reply)
+bool rlk_dial_lacks_hello(const redisReply *reply)
 {
 	static const char *const words[] = {"ERR unknown command", "NOPROTO", "ERR syntax",
 					    "ERR Syntax"};
@@ -63,7 +65,8 @@ static redisAsyncContext *begin(const struct rlk_link *link)
 
 	return url->kind == RLK_URL_UNIX
 		       ? redisAsyncConnectUnix(url->path)
-		       : redisAsyncConnect(link->addresses[link->address - 1], (int)url->port);
+		       : redisAsyncConnect(link->connecting.addresses[link->connecting.address - 1],
+					   (int)url->port);
 }
 
 redisAsyncContext *rlk_dial(struct rlk_link *link, const struct rlk_io_use *use,
@@ -72,7 +75,7 @@ redisAsyncContext *rlk_dial(struct rlk_link *link, const struct rlk_io_use *use,
 	redisAsyncContext *ac = begin(link);
 
 	*tls = (struct rlk_tls_peer){0};
-	if (!rlk_hiredis_fits(ac, why, size)) {
+	if (!rlk_hiredis_version_matches(ac, why, size)) {
 		if (ac != NULL) {
 			redisAsyncFree(ac);
 		}
@@ -130,7 +133,7 @@ void rlk_dial_lost(const struct rlk_link *link, const redisAsyncContext *ac,
 		return;
 	}
 	len = (size_t)snprintf(why, size, "connection lost: ");
-	rlk_tell(link, why + len, size - len, text, strlen(text));
+	rlk_server_text(link, why + len, size - len, text, strlen(text));
 	if (!logged_in && wants_tls(link, ac)) {
 		len = strlen(why);
 		snprintf(why + len, size - len, "; if that port speaks TLS, write rediss://");

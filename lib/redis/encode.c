@@ -255,7 +255,7 @@ static void put_all(struct rlk_wire *wire, struct args *args)
 	wire->len = (size_t)(at - wire->bytes);
 }
 
-void rlk_wire_args(struct rlk_wire *wire, int argc, const char *const *argv, const size_t *lens)
+void rlk_encode_args(struct rlk_wire *wire, int argc, const char *const *argv, const size_t *lens)
 {
 	struct args args = {0};
 	int i;
@@ -468,8 +468,8 @@ bool rlk_wire_is_made(const struct rlk_wire *wire, const struct rlk_request *req
 	       !node->native && (wire->script == RLK_SCRIPTS || is_loaded(node, wire->script));
 }
 
-enum rlk_script_id rlk_wire_encode(struct rlk_wire *wire, const struct rlk_command *command,
-				   const struct rlk_wire_node *node)
+enum rlk_script_id rlk_encode(struct rlk_wire *wire, const struct rlk_command *command,
+			      const struct rlk_wire_node *node)
 {
 	enum rlk_script_id id = rlk_wire_script(command);
 	bool by_digest = is_loaded(node, id);
@@ -520,7 +520,7 @@ enum rlk_script_id rlk_wire_encode(struct rlk_wire *wire, const struct rlk_comma
 
 #define ARGS_MAX_native 8
 
-bool rlk_native_encode(struct rlk_wire *wire, const struct rlk_command *command)
+bool rlk_encode_native(struct rlk_wire *wire, const struct rlk_command *command)
 {
 	const char *argv[ARGS_MAX_native] = {"SET"};
 	size_t lens[ARGS_MAX_native] = {3};
@@ -566,6 +566,6 @@ bool rlk_native_encode(struct rlk_wire *wire, const struct rlk_command *command)
 	lens[1] = command->name->len;
 	argv[2] = command->token;
 	lens[2] = command->token_len;
-	rlk_wire_args(wire, argc, argv, lens);
+	rlk_encode_args(wire, argc, argv, lens);
 	return true;
 }

@@ -6,6 +6,7 @@
 
 #include "../core/lock.h"
 #include "../core/validity.h"
+#include "server_error.h"
 
 /* No firewall or load balancer forgets an idle connection sooner than this. */
 #define LONG_IDLE_US 5000000
@@ -16,8 +17,8 @@ void rlk_link_close(struct rlk_link *link)
 {
 	redisAsyncContext *ac = link->ac;
 
-	rlk_trial_end(link);
-	rlk_listener_close(&link->listener);
+	rlk_liveness_end(link);
+	rlk_subscriber_close(&link->subscriber);
 	rlk_credentials_drop(&link->credentials);
 	link->ac = NULL;
 	if (ac != NULL) {
@@ -31,22 +32,22 @@ void rlk_link_fail(struct rlk_link *link, const char *why)
 	if (why != link->error) {
 		snprintf(link->error, sizeof link->error, "%s", why);
 	}
-	link->failed = true;
-	rlk_timer_set(&link->all->cluster->timers, &link->patience, 0);
+	link->connecting.failed = true;
+	rlk_timer_set(&link->all->cluster->timers, &link->connecting.patience, 0);
 }
 
 void rlk_link_lost(struct rlk_link *link, const char *why)
 {
-	link->failed = false;
-	rlk_timer_stop(&link->all->cluster->timers, &link->patience);
+	link->connecting.failed = false;
+	rlk_timer_stop(&link->all->cluster->timers, &link->connecting.patience);
 	rlk_node_down(link->node, why);
 }
 
 void rlk_link_forget_lookup(struct rlk_link *link)
 {
-	rlk_lookup_drop(link->lookup);
-	link->lookup = NULL;
-	link->resolving = false;
+	rlk_lookup_drop(link->connecting.lookup);
+	link->connecting.lookup = NULL;
+	link->connecting.resolving = false;
 }
 
 /* ---- While it logs in ------------------------------------------------------------------------ */
@@ -80,7 +81,7 @@ void rlk_link_write_secret(struct rlk_link *link, redisCallbackFn *cb, void *dat
 void rlk_link_ask(struct rlk_link *link, redisCallbackFn *cb, int argc, const char *const *argv,
 		  const size_t *lens)
 {
-	rlk_wire_args(&link->all->wire, argc, argv, lens);
+	rlk_encode_args(&link->all->wire, argc, argv, lens);
 	link->login.replies_due++;
 	rlk_link_write(link, cb, NULL);
 }
@@ -89,7 +90,7 @@ struct rlk_link *rlk_link_answered(redisAsyncContext *ac, const redisReply *repl
 {
 	struct rlk_link *link = ac->data;
 
-	if (link == NULL || reply == NULL || link->failed) {
+	if (link == NULL || reply == NULL || link->connecting.failed) {
 		return NULL;
 	}
 	link->login.replies_due--;
@@ -101,7 +102,7 @@ void rlk_link_refused(struct rlk_link *link, const redisReply *reply)
 {
 	char why[RLK_NODE_ERROR_MAX];
 
-	rlk_tell_refusal(link, why, sizeof why, reply, RLK_SCRIPTS);
+	rlk_server_error_of_script(link, why, sizeof why, reply, RLK_SCRIPTS);
 	rlk_link_fail(link, why);
 }
 
@@ -112,7 +113,7 @@ static void on_reply(redisAsyncContext *ac, void *r, void *data);
 static void encode(struct rlk_link *link, const struct rlk_request *request,
 		   const struct rlk_command *command)
 {
-	enum rlk_script_id script = rlk_wire_encode(&link->all->wire, command, &link->wire_node);
+	enum rlk_script_id script = rlk_encode(&link->all->wire, command, &link->wire_node);
 
 	link->all->wire.made_for = *request;
 	if (script != RLK_SCRIPTS && !link->wire_node.text_only) {
@@ -161,7 +162,7 @@ static void answer_error(struct rlk_link *link, struct rlk_request *request,
 	const struct rlk_command command = rlk_request_describe(request);
 	char words[RLK_NODE_ERROR_MAX];
 
-	rlk_tell_error(link, words, sizeof words, given->text, given->text_len, &command);
+	rlk_server_error(link, words, sizeof words, given->text, given->text_len, &command);
 	given->text = words;
 	given->text_len = strlen(words);
 	rlk_node_answer(link->node, request, given, came_us(link->all));
@@ -192,7 +193,7 @@ static bool decode_native(struct rlk_request *request, const redisReply *reply,
 {
 	const struct rlk_command command = rlk_request_describe(request);
 
-	return rlk_native_decode(&command, reply, given);
+	return rlk_decode_native(&command, reply, given);
 }
 
 /* Send the text instead, once. */
@@ -223,19 +224,18 @@ static void on_reply(redisAsyncContext *ac, void *r, void *data)
 	if (link == NULL || reply == NULL) {
 		return; /* The core hears of the connection, not of each command. */
 	}
-	if (link->trial.state != RLK_TRIAL_NONE) {
-		rlk_trial_end(link);
+	if (link->liveness.state != RLK_LIVENESS_NONE) {
+		rlk_liveness_end(link);
 	}
 	/* A connection that is given up takes no more commands. */
-	if (reply->type == REDIS_REPLY_ERROR && !request->again && !link->failed &&
+	if (reply->type == REDIS_REPLY_ERROR && !request->again && !link->connecting.failed &&
 	    wants_text(link, reply)) {
 		ask_again(link, request);
 		return;
 	}
 	rlk_lock_look_ahead(request);
-	makes_sense = link->wire_node.native
-			      ? decode_native(request, reply, &given)
-			      : rlk_wire_decode((enum rlk_op)request->op, reply, &given);
+	makes_sense = link->wire_node.native ? decode_native(request, reply, &given)
+					     : rlk_decode((enum rlk_op)request->op, reply, &given);
 	if (given.kind == RLK_ERROR) {
 		answer_error(link, request, &given);
 	} else {
@@ -279,12 +279,12 @@ void rlk_link_send(struct rlk_link *link, struct rlk_request *request)
 	/* Most commands go to all nodes, one after the other: this is part of each cycle. */
 	if (!rlk_wire_is_made(wire, request, &link->wire_node)) {
 		command = rlk_request_describe(request);
-		if (!link->wire_node.native || !rlk_native_encode(wire, &command)) {
+		if (!link->wire_node.native || !rlk_encode_native(wire, &command)) {
 			encode(link, request, &command);
 		}
 	}
 	rlk_link_write(link, asks_for_list(request) ? rlk_link_heard_list : on_reply, request);
 	if (was_idle(link->node, request)) {
-		rlk_trial_begin(link);
+		rlk_liveness_begin(link);
 	}
 }

@@ -17,6 +17,7 @@
 #include <string.h>
 
 #include "../core/validity.h"
+#include "dial.h"
 #include "link.h"
 
 /* What a healthy server takes at most, besides two round trips. A node timeout may be as short. */
@@ -24,29 +25,29 @@
 /* An answer on the old connection may be here already, and not have been read. */
 #define LAST_CALL_US 1000
 
-static struct rlk_link *link_of(struct rlk_trial *trial)
+static struct rlk_link *link_of(struct rlk_liveness *trial)
 {
-	return (struct rlk_link *)((char *)trial - offsetof(struct rlk_link, trial));
+	return (struct rlk_link *)((char *)trial - offsetof(struct rlk_link, liveness));
 }
 
-static void go_on_in(struct rlk_trial *trial, uint64_t us)
+static void go_on_in(struct rlk_liveness *trial, uint64_t us)
 {
 	struct rlk_cluster *cluster = link_of(trial)->all->cluster;
 
 	rlk_timer_set(&cluster->timers, &trial->next, rlk_later(rlk_now(cluster), us));
 }
 
-void rlk_trial_begin(struct rlk_link *link)
+void rlk_liveness_begin(struct rlk_link *link)
 {
-	struct rlk_trial *trial = &link->trial;
+	struct rlk_liveness *trial = &link->liveness;
 
-	if (trial->state == RLK_TRIAL_NONE) {
-		trial->state = RLK_TRIAL_WAITS;
+	if (trial->state == RLK_LIVENESS_NONE) {
+		trial->state = RLK_LIVENESS_WAITS;
 		go_on_in(trial, PATIENCE_US + 2 * (uint64_t)link->node->rtt_us);
 	}
 }
 
-static void hang_up(struct rlk_trial *trial)
+static void hang_up(struct rlk_liveness *trial)
 {
 	redisAsyncContext *ac = trial->ac;
 
@@ -57,11 +58,11 @@ static void hang_up(struct rlk_trial *trial)
 	}
 }
 
-void rlk_trial_end(struct rlk_link *link)
+void rlk_liveness_end(struct rlk_link *link)
 {
-	rlk_timer_stop(&link->all->cluster->timers, &link->trial.next);
-	hang_up(&link->trial);
-	link->trial.state = RLK_TRIAL_NONE;
+	rlk_timer_stop(&link->all->cluster->timers, &link->liveness.next);
+	hang_up(&link->liveness);
+	link->liveness.state = RLK_LIVENESS_NONE;
 }
 
 /* ---- The new connection ---------------------------------------------------------------------- */
@@ -76,12 +77,12 @@ static bool would_serve(const redisReply *reply)
 
 static void on_pong(redisAsyncContext *ac, void *r, void *data)
 {
-	struct rlk_trial *trial = ac->data;
+	struct rlk_liveness *trial = ac->data;
 	const redisReply *reply = r;
 
 	(void)data;
 	if (trial != NULL && reply != NULL) {
-		trial->state = would_serve(reply) ? RLK_TRIAL_ANSWERED : RLK_TRIAL_ASKS;
+		trial->state = would_serve(reply) ? RLK_LIVENESS_ANSWERED : RLK_LIVENESS_ASKS;
 		go_on_in(trial, LAST_CALL_US);
 	}
 }
@@ -97,7 +98,7 @@ static void on_ready(redisAsyncContext *ac)
 
 static void on_connect(const redisAsyncContext *ac, int status)
 {
-	struct rlk_trial *trial = ac->data;
+	struct rlk_liveness *trial = ac->data;
 	char why[RLK_NODE_ERROR_MAX];
 
 	if (trial == NULL) {
@@ -113,7 +114,7 @@ static void on_connect(const redisAsyncContext *ac, int status)
 
 static void on_disconnect(const redisAsyncContext *ac, int status)
 {
-	struct rlk_trial *trial = ac->data;
+	struct rlk_liveness *trial = ac->data;
 
 	(void)status;
 	if (trial != NULL) {
@@ -125,7 +126,7 @@ static void on_disconnect(const redisAsyncContext *ac, int status)
 static bool dial(struct rlk_link *link)
 {
 	static const struct rlk_io_use use = {.ready = on_ready};
-	struct rlk_trial *trial = &link->trial;
+	struct rlk_liveness *trial = &link->liveness;
 	char why[RLK_NODE_ERROR_MAX];
 
 	trial->ac = rlk_dial(link, &use, &trial->tls, why, sizeof why);
@@ -142,25 +143,25 @@ static bool dial(struct rlk_link *link)
 
 static void on_next(struct rlk_timer *timer, uint64_t now_us)
 {
-	struct rlk_trial *trial =
-		(struct rlk_trial *)((char *)timer - offsetof(struct rlk_trial, next));
+	struct rlk_liveness *trial =
+		(struct rlk_liveness *)((char *)timer - offsetof(struct rlk_liveness, next));
 	struct rlk_link *link = link_of(trial);
-	enum rlk_trial_state state = trial->state;
+	enum rlk_liveness_state state = trial->state;
 
 	(void)now_us;
-	if (state == RLK_TRIAL_WAITS && dial(link)) {
-		trial->state = RLK_TRIAL_ASKS;
+	if (state == RLK_LIVENESS_WAITS && dial(link)) {
+		trial->state = RLK_LIVENESS_ASKS;
 		go_on_in(trial, rlk_us(link->all->cluster->config.connect_timeout_ms));
 		return;
 	}
 	hang_up(trial);
-	trial->state = RLK_TRIAL_IN_VAIN;
-	if (state == RLK_TRIAL_ANSWERED) {
+	trial->state = RLK_LIVENESS_IN_VAIN;
+	if (state == RLK_LIVENESS_ANSWERED) {
 		trial->vanished(link);
 	}
 }
 
-void rlk_trial_init(struct rlk_trial *trial, void (*vanished)(struct rlk_link *link))
+void rlk_liveness_init(struct rlk_liveness *trial, void (*vanished)(struct rlk_link *link))
 {
 	trial->next.fire = on_next;
 	trial->vanished = vanished;

@@ -12,7 +12,13 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "admit.h"
+#include "dial.h"
 #include "link.h"
+#include "login.h"
+#include "restart_guard.h"
+#include "server_error.h"
+#include "server_info.h"
 
 /* ---- May it be asked? -------------------------------------------------------------------------
  */
@@ -21,20 +27,21 @@
  * the next address tried. A master is the node, even if it may not vote yet. */
 static bool is_beside_its_master(const struct rlk_link *link)
 {
-	return link->address < link->address_count && rlk_facts_is_no_master(link);
+	return link->connecting.address < link->connecting.address_count &&
+	       rlk_server_info_is_no_master(link);
 }
 
 /* After a look-up failed: is this the very server that was there before? */
 static bool is_trusted(const struct rlk_link *link)
 {
-	return !link->recalled || (link->login.run_id[0] != '\0' &&
-				   strcmp(link->login.run_id, link->node->run_id) == 0);
+	return !link->connecting.recalled || (link->server.run_id[0] != '\0' &&
+					      strcmp(link->server.run_id, link->node->run_id) == 0);
 }
 
 /* The program may have asked to do without nodes whose restarts this client cannot notice. */
 static void exclude_unseen(struct rlk_link *link)
 {
-	const char *unseen = rlk_facts_unseen(link);
+	const char *unseen = rlk_server_info_unseen(link);
 	char *text = link->login.excluded_text;
 	size_t size = sizeof link->login.excluded_text;
 
@@ -46,7 +53,7 @@ static void exclude_unseen(struct rlk_link *link)
 			 "node_may_change: %s, so it cannot be told from another server", unseen);
 		link->login.excluded = text;
 	} else if (link->all->refuses_unseen) {
-		snprintf(text, size, "its %s may go unnoticed: %s", rlk_facts_unnoticed(link),
+		snprintf(text, size, "its %s may go unnoticed: %s", rlk_server_info_unnoticed(link),
 			 unseen);
 		link->login.excluded = text;
 	}
@@ -62,7 +69,7 @@ static void on_tag_shard(redisAsyncContext *ac, void *r, void *data)
 		snprintf(link->login.tag_shard, sizeof link->login.tag_shard, "%.*s",
 			 (int)sizeof link->login.tag_shard - 1, link->url.address);
 	} else if (link != NULL && reply->type == REDIS_REPLY_ERROR) {
-		rlk_tell_shard(link, link->login.tag_shard, reply);
+		rlk_server_error_shard(link, link->login.tag_shard, reply);
 	}
 }
 
@@ -74,7 +81,7 @@ static void ask_for_tag_shard(struct rlk_link *link)
 	const char *ours = link->all->incarnation_key;
 	char key[RLK_NODE_ERROR_MAX + sizeof RLK_HASH_TAG];
 
-	if (!rlk_facts_is_cluster(link) || rlk_tell_has_tag(link)) {
+	if (!rlk_server_info_is_cluster(link) || rlk_key_format_has_hash_tag(link)) {
 		return;
 	}
 	snprintf(key, sizeof key, "%.*s%s", strchr(ours, '{') == NULL ? RLK_NODE_ERROR_MAX : 0,
@@ -86,7 +93,7 @@ static void enrol(struct rlk_link *link)
 {
 	struct rlk_login *login = &link->login;
 
-	if (rlk_facts_is_sentinel(link)) {
+	if (rlk_server_info_is_sentinel(link)) {
 		login->excluded = "is a Sentinel, which keeps no locks";
 	} else if (login->no_select[0] != '\0') {
 		rlk_link_fail(link, login->no_select);
@@ -110,10 +117,10 @@ static void enrol(struct rlk_link *link)
 		return;
 	}
 	if (login->excluded != NULL) {
-		rlk_enrol_end(link, 0, 0); /* A replica would refuse to write. */
+		rlk_restart_guard_finish(link, 0, 0); /* A replica would refuse to write. */
 		return;
 	}
-	rlk_enrol_by_script(link);
+	rlk_restart_guard_by_script(link);
 }
 
 /* ---- Which server is it? --------------------------------------------------------------------- */
@@ -121,7 +128,7 @@ static void enrol(struct rlk_link *link)
 /* When all questions are answered. */
 static void go_on(struct rlk_link *link)
 {
-	if (link->login.replies_due == 0 && !link->failed) {
+	if (link->login.replies_due == 0 && !link->connecting.failed) {
 		enrol(link);
 	}
 }
@@ -148,12 +155,12 @@ static bool makes_sense(struct rlk_link *link, const redisReply *reply, int type
  * right is noted, and the log-in goes on. */
 static bool note_refusal(struct rlk_link *link, const redisReply *reply)
 {
-	if (is_error(reply) && rlk_enrol_may_pass(reply->str)) {
+	if (is_error(reply) && rlk_server_error_is_temporary(reply->str)) {
 		rlk_link_refused(link, reply);
 		return true;
 	}
 	if (is_error(reply)) {
-		rlk_tell_nobody(link, reply, RLK_SCRIPTS);
+		rlk_server_error_note_right(link, reply, RLK_SCRIPTS);
 	}
 	return false;
 }
@@ -170,7 +177,7 @@ static void on_info(redisAsyncContext *ac, void *r, void *data)
 	if (note_refusal(link, reply)) {
 		return;
 	}
-	rlk_facts_info(link, reply);
+	rlk_server_info_info(link, reply);
 	go_on(link);
 }
 
@@ -186,7 +193,7 @@ static void on_config(redisAsyncContext *ac, void *r, void *data)
 	if (note_refusal(link, reply)) {
 		return;
 	}
-	rlk_facts_config(link, reply);
+	rlk_server_info_config(link, reply);
 	go_on(link);
 }
 
@@ -201,8 +208,8 @@ static void on_select(redisAsyncContext *ac, void *r, void *data)
 	}
 	if (is_error(reply) && strstr(reply->str, "unknown command") != NULL) {
 		/* A Sentinel has no SELECT. The log-in fails unless INFO shows that this is one. */
-		rlk_tell_refusal(link, link->login.no_select, sizeof link->login.no_select, reply,
-				 RLK_SCRIPTS);
+		rlk_server_error_of_script(link, link->login.no_select,
+					   sizeof link->login.no_select, reply, RLK_SCRIPTS);
 	} else if (is_error(reply)) {
 		rlk_link_refused(link, reply);
 		return;
@@ -218,7 +225,7 @@ static void ask(struct rlk_link *link, redisCallbackFn *cb, int argc, const char
 static void send_facts(struct rlk_link *link)
 {
 	/* No server before version 8 has preload-file, and old ones take only one pattern. */
-	int patterns = strtoul(link->version, NULL, 10) >= 8 ? 2 : 1;
+	int patterns = strtoul(link->server.version, NULL, 10) >= 8 ? 2 : 1;
 	char db[16];
 
 	if (link->url.db != 0) {
@@ -239,7 +246,7 @@ static void send_facts(struct rlk_link *link)
 static void ask_secretly(struct rlk_link *link, redisCallbackFn *cb, int argc,
 			 const char *const *argv)
 {
-	rlk_wire_args(&link->all->wire, argc, argv, NULL);
+	rlk_encode_args(&link->all->wire, argc, argv, NULL);
 	link->login.replies_due++;
 	rlk_link_write_secret(link, cb, NULL);
 }
@@ -257,7 +264,7 @@ static void on_auth(redisAsyncContext *ac, void *r, void *data)
 		rlk_link_refused(link, reply);
 	}
 	rlk_credentials_drop(&link->credentials);
-	if (!link->failed) {
+	if (!link->connecting.failed) {
 		send_facts(link);
 	}
 }
@@ -265,7 +272,7 @@ static void on_auth(redisAsyncContext *ac, void *r, void *data)
 static void send_auth(struct rlk_link *link)
 {
 	const char *argv[RLK_GREETING_MAX];
-	int argc = rlk_greet_auth(&link->credentials, argv);
+	int argc = rlk_dial_auth_args(&link->credentials, argv);
 
 	if (argc == 0) {
 		send_facts(link);
@@ -283,7 +290,7 @@ static void on_hello(redisAsyncContext *ac, void *r, void *data)
 	if (link == NULL || !makes_sense(link, reply, REDIS_REPLY_ARRAY, "HELLO")) {
 		return;
 	}
-	if (rlk_greet_is_unknown(reply)) {
+	if (rlk_dial_lacks_hello(reply)) {
 		link->login.plain = true;
 		send_auth(link);
 		return;
@@ -291,7 +298,7 @@ static void on_hello(redisAsyncContext *ac, void *r, void *data)
 	if (is_error(reply)) {
 		rlk_link_refused(link, reply);
 	} else {
-		rlk_facts_hello(link, reply);
+		rlk_server_info_hello(link, reply);
 		send_facts(link);
 	}
 	rlk_credentials_drop(&link->credentials);
@@ -310,14 +317,14 @@ static void send_hello(struct rlk_link *link)
 	link->login.named = link->credentials.user != NULL && link->credentials.user[0] != '\0' &&
 			    strcmp(link->credentials.user, "default") != 0;
 	ask_secretly(link, on_hello,
-		     rlk_greet_hello(&link->credentials, link->all->client_name, argv), argv);
+		     rlk_dial_hello_args(&link->credentials, link->all->client_name, argv), argv);
 }
 
 void rlk_login_start(struct rlk_link *link)
 {
 	memset(&link->login, 0, sizeof link->login);
-	link->product[0] = link->version[0] = link->role[0] = link->lacks[0] = '\0';
-	link->mode[0] = link->eviction[0] = '\0';
+	memset(&link->server, 0, sizeof link->server);
+	link->lacks[0] = '\0';
 	link->found.asks = false;
 	send_hello(link);
 }

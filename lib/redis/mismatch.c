@@ -2,6 +2,7 @@
 #include "../core/validity.h"
 #include "../text/words.h"
 #include "link.h"
+#include "server_info.h"
 #include <inttypes.h>
 #include <stdio.h>
 #include <stdlib.h>
@@ -347,10 +348,10 @@ static bool rlk_others_judge(struct rlk_links *all)
  * that key. */
 static const char *common_key(const struct rlk_link *link)
 {
-	return link->login.named || rlk_facts_is_cluster(link) ? "" : COMMON_KEY;
+	return link->login.named || rlk_server_info_is_cluster(link) ? "" : COMMON_KEY;
 }
 
-int rlk_others_args(struct rlk_link *link, const char *argv[RLK_OTHERS_ARGS])
+int rlk_mismatch_args(struct rlk_link *link, const char *argv[RLK_OTHERS_ARGS])
 {
 	struct rlk_links *all = link->all;
 
@@ -416,7 +417,7 @@ static void keep_lines(struct rlk_link *link, const redisReply *reply)
 	found->partial = cut(lines) || (reply->len > 0 && lines[reply->len - 1] == '?');
 }
 
-void rlk_others_told(struct rlk_link *link, uint64_t server_us, redisReply *const *reply)
+void rlk_mismatch_on_reply(struct rlk_link *link, uint64_t server_us, redisReply *const *reply)
 {
 	struct rlk_found_others *found = &link->found;
 	uint64_t came_us; /* Our own line. */
@@ -444,12 +445,12 @@ static void on_told(redisAsyncContext *ac, void *r, void *data)
 		return;
 	}
 	link->found.asked = false;
-	if (link->trial.state != RLK_TRIAL_NONE) {
-		rlk_trial_end(link); /* The connection is alive. */
+	if (link->liveness.state != RLK_LIVENESS_NONE) {
+		rlk_liveness_end(link); /* The connection is alive. */
 	}
 	if (reply->type == REDIS_REPLY_ARRAY && reply->elements == 3 &&
 	    rlk_wire_number(reply->element[0], &server_us)) {
-		rlk_others_told(link, server_us, reply->element + 1);
+		rlk_mismatch_on_reply(link, server_us, reply->element + 1);
 	} else if (reply->type == REDIS_REPLY_ERROR && rlk_rights_forbid(reply->str)) {
 		link->found.asks = false; /* Until the next log-in. */
 	}
@@ -460,13 +461,13 @@ static void ask(struct rlk_link *link)
 	struct rlk_wire *wire = &link->all->wire;
 	const char *argv[4 + RLK_OTHERS_ARGS] = {"EVAL", rlk_scripts[RLK_SCRIPT_CLIENTS].text, "1",
 						 link->all->incarnation_key};
-	int more = rlk_others_args(link, argv + 4);
+	int more = rlk_mismatch_args(link, argv + 4);
 
-	if (more == 0 || !link->found.asks || link->found.asked || link->failed ||
+	if (more == 0 || !link->found.asks || link->found.asked || link->connecting.failed ||
 	    link->ac == NULL || link->node->state != RLK_UP) {
 		return;
 	}
-	rlk_wire_args(wire, 4 + more, argv, NULL);
+	rlk_encode_args(wire, 4 + more, argv, NULL);
 	link->found.asked =
 		!wire->failed && rlk_io_command(link->ac, on_told, NULL, wire->bytes, wire->len);
 }
@@ -492,7 +493,7 @@ static void on_timer(struct rlk_timer *timer, uint64_t now_us)
 	}
 }
 
-void rlk_others_stay(struct rlk_link *link)
+void rlk_mismatch_refresh(struct rlk_link *link)
 {
 	link->all->others.timer.fire = on_timer;
 	link->found.asks = true;
@@ -500,7 +501,7 @@ void rlk_others_stay(struct rlk_link *link)
 	look_again(link->all, false);
 }
 
-void rlk_others_changed(struct rlk_links *all)
+void rlk_mismatch_changed(struct rlk_links *all)
 {
 	unsigned i;
 
@@ -510,7 +511,7 @@ void rlk_others_changed(struct rlk_links *all)
 	ask_all(all);
 }
 
-void rlk_others_free(struct rlk_links *all)
+void rlk_mismatch_free(struct rlk_links *all)
 {
 	unsigned i;
 

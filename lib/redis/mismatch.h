@@ -176,13 +176,13 @@ struct rlk_found_others {
  *
  * Fill @argv with the arguments for the scripts that leave our line and read the others. Returns
  * how many; 0: this client does neither. */
-int rlk_others_args(struct rlk_link *link, const char *argv[RLK_OTHERS_ARGS]);
+int rlk_mismatch_args(struct rlk_link *link, const char *argv[RLK_OTHERS_ARGS]);
 /* Note the script's answer: @reply[0] is came, @reply[1] the lines. */
-void rlk_others_told(struct rlk_link *link, uint64_t server_us, redisReply *const *reply);
+void rlk_mismatch_on_reply(struct rlk_link *link, uint64_t server_us, redisReply *const *reply);
 /* The server has answered at log-in: ask it again from time to time. */
-void rlk_others_stay(struct rlk_link *link);
+void rlk_mismatch_refresh(struct rlk_link *link);
 /* This client uses other nodes from now on: tell the servers at once. */
-void rlk_others_changed(struct rlk_links *all);
-void rlk_others_free(struct rlk_links *all);
+void rlk_mismatch_changed(struct rlk_links *all);
+void rlk_mismatch_free(struct rlk_links *all);
 
 #endif

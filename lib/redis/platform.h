@@ -13,7 +13,7 @@
 
 /* Check a context that has just been made, before any other use; @ac may be NULL. False: the
  * context is of another hiredis, and @why says what to do. */
-bool rlk_hiredis_fits(const redisAsyncContext *ac, char *why, size_t size);
+bool rlk_hiredis_version_matches(const redisAsyncContext *ac, char *why, size_t size);
 
 /* forked.h - is this the process that made a client, or a child of it? */
 

@@ -2,6 +2,9 @@
 #include "restart_guard.h"
 #include "../core/validity.h"
 #include "link.h"
+#include "login.h"
+#include "server_error.h"
+#include "server_info.h"
 #include <inttypes.h>
 #include <stdio.h>
 #include <stdlib.h>
@@ -13,47 +16,47 @@
 /* Does this client notice when another server process comes to answer? */
 static void note_unseen(struct rlk_link *link)
 {
-	const char *unseen = link->login.excluded == NULL ? rlk_facts_unseen(link) : NULL;
+	const char *unseen = link->login.excluded == NULL ? rlk_server_info_unseen(link) : NULL;
 	uint32_t bit = UINT32_C(1) << link->node->index;
 
 	link->all->unseen_failovers &= ~bit;
 	if (unseen != NULL) {
 		link->all->unseen_failovers |= bit;
 		rlk_trace(link->all->cluster, "node %u: its %s may go unnoticed: %s",
-			  link->node->index + 1, rlk_facts_unnoticed(link), unseen);
+			  link->node->index + 1, rlk_server_info_unnoticed(link), unseen);
 	}
 }
 
 /* "run_id:born:replication id", which the scripts compare with node_may_change. */
-static void name_incarnation(const struct rlk_login *login, uint64_t born_us,
+static void name_incarnation(const struct rlk_link *link, uint64_t born_us,
 			     char text[RLK_INCARNATION_MAX])
 {
-	snprintf(text, RLK_INCARNATION_MAX, "%s:%" PRIu64 ":%s", login->run_id, born_us,
-		 login->replication_id);
+	snprintf(text, RLK_INCARNATION_MAX, "%s:%" PRIu64 ":%s", link->server.run_id, born_us,
+		 link->server.replication_id);
 }
 
-void rlk_enrol_end(struct rlk_link *link, uint64_t born_us, uint64_t node_now_us)
+void rlk_restart_guard_finish(struct rlk_link *link, uint64_t born_us, uint64_t node_now_us)
 {
 	const struct rlk_login *login = &link->login;
 	struct rlk_enrolment enrolment = {
-		.run_id = login->run_id,
+		.run_id = link->server.run_id,
 		.barred = login->excluded,
-		.durable = rlk_facts_durable(link),
+		.durable = rlk_server_info_durable(link),
 		.is_local = rlk_url_is_local(&link->url),
 		.enrolled = born_us != 0,
-		.born_us = rlk_facts_born(link, born_us, node_now_us),
+		.born_us = rlk_server_info_born(link, born_us, node_now_us),
 		.node_now_us = node_now_us,
 		.history = login->history,
 	};
 
-	name_incarnation(login, born_us, link->incarnation);
+	name_incarnation(link, born_us, link->incarnation);
 	link->login.born_us = born_us;
 	link->wire_node.born_us = enrolment.born_us;
 	link->wire_node.incarnation = link->incarnation;
 	link->wire_node.incarnation_key = link->all->incarnation_key;
 	note_unseen(link);
-	rlk_timer_stop(&link->all->cluster->timers, &link->patience);
-	if (link->lookup != NULL && rlk_lookup_found(link->lookup) != NULL) {
+	rlk_timer_stop(&link->all->cluster->timers, &link->connecting.patience);
+	if (link->connecting.lookup != NULL && rlk_lookup_found(link->connecting.lookup) != NULL) {
 		rlk_link_forget_lookup(link); /* It would be stale by the next attempt. */
 	}
 	rlk_node_up(link->node, &enrolment);
@@ -70,14 +73,14 @@ static void rlk_enrol_exclude(struct rlk_link *link, const char *what, const red
 	size_t size = sizeof link->login.excluded_text;
 	size_t len = (size_t)snprintf(text, size, "%s: ", what);
 
-	rlk_tell_refusal(link, text + len, size - len, why, script);
+	rlk_server_error_of_script(link, text + len, size - len, why, script);
 	link->login.excluded = text;
 }
 
 /* ---- Can a vote be checked? ------------------------------------------------------------------ */
 
 /* These errors are about a passing state of the server, not about rights. */
-bool rlk_enrol_may_pass(const char *error)
+bool rlk_server_error_is_temporary(const char *error)
 {
 	return rlk_wire_is_error(error, "BUSY") || rlk_wire_is_error(error, "LOADING") ||
 	       rlk_wire_is_error(error, "MASTERDOWN") || rlk_wire_is_error(error, "READONLY");
@@ -96,7 +99,7 @@ static void on_checked(redisAsyncContext *ac, void *r, void *data)
 		rlk_link_fail(link, "unexpected reply to the extend script");
 		return;
 	}
-	if (reply->type == REDIS_REPLY_ERROR && rlk_enrol_may_pass(reply->str)) {
+	if (reply->type == REDIS_REPLY_ERROR && rlk_server_error_is_temporary(reply->str)) {
 		rlk_link_refused(link, reply);
 		return;
 	}
@@ -106,7 +109,7 @@ static void on_checked(redisAsyncContext *ac, void *r, void *data)
 		rlk_enrol_exclude(link, "node_may_change: no INFO in scripts", reply,
 				  RLK_SCRIPT_EXTEND);
 	}
-	rlk_enrol_end(link, link->login.born_us, link->login.node_now_us);
+	rlk_restart_guard_finish(link, link->login.born_us, link->login.node_now_us);
 }
 
 /* On some servers a user may run INFO, but not inside a script, as every vote does with
@@ -117,7 +120,7 @@ static void check_a_vote(struct rlk_link *link)
 	const char *key = link->all->incarnation_key;
 	char incarnation[RLK_INCARNATION_MAX];
 
-	name_incarnation(&link->login, link->login.born_us, incarnation);
+	name_incarnation(link, link->login.born_us, incarnation);
 	rlk_link_ask(link, on_checked, 9,
 		     (const char *[]){"EVAL", rlk_scripts[RLK_SCRIPT_EXTEND].text, "2", key, key,
 				      "?", "1", "0", incarnation},
@@ -133,7 +136,7 @@ static void rlk_enrol_check(struct rlk_link *link, uint64_t born_us, uint64_t no
 	if (link->all->cluster->config.may_change) {
 		check_a_vote(link);
 	} else {
-		rlk_enrol_end(link, born_us, node_now_us);
+		rlk_restart_guard_finish(link, born_us, node_now_us);
 	}
 }
 
@@ -154,7 +157,7 @@ static void rlk_enrol_check(struct rlk_link *link, uint64_t born_us, uint64_t no
 
 static bool is_synced(const struct rlk_link *link)
 {
-	return rlk_facts_durable(link);
+	return rlk_server_info_durable(link);
 }
 
 /* End the log-in as after the script, but note that this server gets no scripts. */
@@ -162,13 +165,13 @@ static void end(struct rlk_link *link, uint64_t born_us)
 {
 	link->login.excluded = NULL;
 	link->wire_node.native = true;
-	rlk_enrol_end(link, born_us, link->login.node_now_us);
+	rlk_restart_guard_finish(link, born_us, link->login.node_now_us);
 }
 
 /* The server cannot be used without scripts either. */
 static void give_up(struct rlk_link *link)
 {
-	rlk_enrol_end(link, 0, 0);
+	rlk_restart_guard_finish(link, 0, 0);
 }
 
 /* ---- What is there --------------------------------------------------------------------------- */
@@ -212,12 +215,13 @@ static bool judge(const struct rlk_link *link, uint64_t *born_us)
 		return false;
 	}
 	future = was.born_us > login->node_now_us; /* The clock was ahead: it counts as now. */
-	same = was.run_len == strlen(login->run_id) &&
-	       memcmp(login->was, login->run_id, was.run_len) == 0;
-	if (!future && (same || (was.synced && is_synced(link) && rlk_facts_loaded_all(link)))) {
+	same = was.run_len == strlen(link->server.run_id) &&
+	       memcmp(login->was, link->server.run_id, was.run_len) == 0;
+	if (!future &&
+	    (same || (was.synced && is_synced(link) && rlk_server_info_loaded_all(link)))) {
 		*born_us = was.born_us;
 	}
-	if (login->run_id[0] == '\0') { /* The process is unknown: leave the key alone. */
+	if (link->server.run_id[0] == '\0') { /* The process is unknown: leave the key alone. */
 		*born_us = future ? login->node_now_us : was.born_us;
 		return true;
 	}
@@ -242,7 +246,7 @@ static void on_written(redisAsyncContext *ac, void *r, void *data)
 		judge(link, &born_us);
 		end(link, born_us);
 	} else if (reply->type == REDIS_REPLY_NIL && link->login.looks < LOOKS_MAX) {
-		rlk_enrol_native(link);
+		rlk_restart_guard_native(link);
 	} else {
 		rlk_link_fail(link, "unexpected reply to SET at log-in");
 	}
@@ -254,7 +258,8 @@ static void write_it(struct rlk_link *link, uint64_t born_us)
 	const char *key = link->all->incarnation_key;
 	char now[RLK_INCARNATION_MAX];
 
-	snprintf(now, sizeof now, "%s:%" PRIu64 ":%d", login->run_id, born_us, is_synced(link));
+	snprintf(now, sizeof now, "%s:%" PRIu64 ":%d", link->server.run_id, born_us,
+		 is_synced(link));
 	if (login->found) {
 		rlk_link_ask(link, on_written, 5,
 			     (const char *[]){"SET", key, now, "IFEQ", login->was}, NULL);
@@ -331,7 +336,7 @@ static void on_time(redisAsyncContext *ac, void *r, void *data)
 	}
 }
 
-void rlk_enrol_native(struct rlk_link *link)
+void rlk_restart_guard_native(struct rlk_link *link)
 {
 	const char *key = link->all->incarnation_key;
 
@@ -355,11 +360,11 @@ static void not_enrolled(struct rlk_link *link, const redisReply *reply)
 		rlk_link_refused(link, reply); /* It may pass: LOADING, OOM... */
 		return;
 	}
-	rlk_tell_nobody(link, reply, RLK_SCRIPT_ENROL);
+	rlk_server_error_note_right(link, reply, RLK_SCRIPT_ENROL);
 	if (rlk_rights_forbid_scripts(reply->str)) {
 		rlk_enrol_exclude(link, "no scripts", reply, RLK_SCRIPT_ENROL);
 		if (!config->may_change) { /* Else each vote has to be checked by a script. */
-			rlk_enrol_native(link);
+			rlk_restart_guard_native(link);
 			return;
 		}
 	} else if (config->may_change) {
@@ -368,11 +373,11 @@ static void not_enrolled(struct rlk_link *link, const redisReply *reply)
 	} else if (config->guard && !config->durable) {
 		rlk_enrol_exclude(link, "restart guard", reply, RLK_SCRIPT_ENROL);
 	}
-	rlk_enrol_end(link, 0, 0);
+	rlk_restart_guard_finish(link, 0, 0);
 }
 
 /* A further number may be a sign of lost data that this version does not know. */
-struct rlk_history rlk_enrol_read_history(const redisReply *reply)
+struct rlk_history rlk_restart_guard_read_history(const redisReply *reply)
 {
 	struct rlk_history history = {0};
 	uint64_t *const members[] = {
@@ -397,7 +402,7 @@ struct rlk_history rlk_enrol_read_history(const redisReply *reply)
 	return history;
 }
 
-void rlk_enrol_told(struct rlk_link *link, const redisReply *reply)
+void rlk_restart_guard_on_reply(struct rlk_link *link, const redisReply *reply)
 {
 	uint64_t born_us, now_us;
 
@@ -412,11 +417,12 @@ void rlk_enrol_told(struct rlk_link *link, const redisReply *reply)
 	}
 	link->login.born_us = born_us;
 	if (reply->elements == 4 || reply->elements == 6) {
-		link->login.history = rlk_enrol_read_history(reply->element[reply->elements - 1]);
+		link->login.history =
+			rlk_restart_guard_read_history(reply->element[reply->elements - 1]);
 	}
 	if (reply->elements == 5 || reply->elements == 6) {
-		rlk_others_told(link, now_us, reply->element + 3);
-		rlk_others_stay(link);
+		rlk_mismatch_on_reply(link, now_us, reply->element + 3);
+		rlk_mismatch_refresh(link);
 	}
 	rlk_enrol_check(link, born_us, now_us);
 }
@@ -433,22 +439,21 @@ static void on_enrolled(redisAsyncContext *ac, void *r, void *data)
 	if (reply->type == REDIS_REPLY_ERROR) {
 		not_enrolled(link, reply);
 	} else {
-		rlk_enrol_told(link, reply);
+		rlk_restart_guard_on_reply(link, reply);
 	}
 }
 
-void rlk_enrol_ask(struct rlk_link *link, redisCallbackFn *cb, const char *text,
-		   const char *const *more, int count)
+void rlk_restart_guard_run_script(struct rlk_link *link, redisCallbackFn *cb, const char *text,
+				  const char *const *more, int count)
 {
-	const struct rlk_login *login = &link->login;
 	char promotion[16] = "", seen[RLK_SEEN_MAX + 24] = "";
 	const char *argv[] = {"EVAL",
 			      text,
 			      "1",
 			      link->all->incarnation_key,
-			      login->run_id,
-			      rlk_facts_durable(link) ? "1" : "0",
-			      rlk_facts_loaded_all(link) ? "1" : "0",
+			      link->server.run_id,
+			      rlk_server_info_durable(link) ? "1" : "0",
+			      rlk_server_info_loaded_all(link) ? "1" : "0",
 			      promotion,
 			      seen,
 			      count > 0 ? more[0] : NULL,
@@ -460,16 +465,17 @@ void rlk_enrol_ask(struct rlk_link *link, redisCallbackFn *cb, const char *text,
 			 rlk_until(rlk_now(link->all->cluster), link->node->heard_us));
 	}
 	/* Each promotion gives the server a replication id of its own. */
-	if (login->was_replica) {
-		snprintf(promotion, sizeof promotion, "+%.8s", login->replication_id);
+	if (link->server.was_replica) {
+		snprintf(promotion, sizeof promotion, "+%.8s", link->server.replication_id);
 	}
 	rlk_link_ask(link, cb, 9 + count, argv, NULL);
 }
 
-void rlk_enrol_by_script(struct rlk_link *link)
+void rlk_restart_guard_by_script(struct rlk_link *link)
 {
 	const char *more[RLK_OTHERS_ARGS];
-	int count = rlk_others_args(link, more);
+	int count = rlk_mismatch_args(link, more);
 
-	rlk_enrol_ask(link, on_enrolled, rlk_scripts[RLK_SCRIPT_ENROL].text, more, count);
+	rlk_restart_guard_run_script(link, on_enrolled, rlk_scripts[RLK_SCRIPT_ENROL].text, more,
+				     count);
 }

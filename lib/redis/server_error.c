@@ -220,20 +220,21 @@ static struct rlk_secret secret(const char *password)
 	return (struct rlk_secret){password, password == NULL ? 0 : strlen(password)};
 }
 
-void rlk_tell(const struct rlk_link *link, char *out, size_t size, const char *text, size_t len)
+void rlk_server_text(const struct rlk_link *link, char *out, size_t size, const char *text,
+		     size_t len)
 {
 	rlk_quote(out, size, text, len,
 		  (struct rlk_secret[RLK_SECRETS_MAX]){
 			  secret(link->url.password),
 			  secret(link->credentials.password),
-			  secret(link->listener.credentials.password),
+			  secret(link->subscriber.credentials.password),
 		  });
 }
 
 /* ---- Redis Cluster --------------------------------------------------------------------------- */
 
 /* Only the first pair of braces in a key counts, so it must come before the name. */
-bool rlk_tell_has_tag(const struct rlk_link *link)
+bool rlk_key_format_has_hash_tag(const struct rlk_link *link)
 {
 	const char *at = link->all->others.key_format, *open = NULL;
 
@@ -277,12 +278,12 @@ static void read_moved(const struct rlk_link *link, char out[RLK_NODE_ERROR_MAX]
 	}
 }
 
-void rlk_tell_shard(const struct rlk_link *link, char out[RLK_NODE_ERROR_MAX],
-		    const redisReply *error)
+void rlk_server_error_shard(const struct rlk_link *link, char out[RLK_NODE_ERROR_MAX],
+			    const redisReply *error)
 {
 	char text[RLK_NODE_ERROR_MAX];
 
-	rlk_tell(link, text, sizeof text, error->str, (size_t)error->len);
+	rlk_server_text(link, text, sizeof text, error->str, (size_t)error->len);
 	read_moved(link, out, text);
 }
 
@@ -317,7 +318,8 @@ static void name_shard(const struct rlk_link *link, char *text, size_t size)
 			       "%s: a cluster needs a hash tag, and the key format '%s%%s' belongs "
 			       "to the shard %s",
 			       error, RLK_HASH_TAG, link->login.tag_shard);
-	} else if (shard[0] != '\0' && rlk_tell_has_tag(link) && strlen(ours) < sizeof format) {
+	} else if (shard[0] != '\0' && rlk_key_format_has_hash_tag(link) &&
+		   strlen(ours) < sizeof format) {
 		rlk_quote(format, sizeof format, ours, strlen(ours), none);
 		len = snprintf(words, sizeof words,
 			       "%s: in this cluster, the key format '%s' belongs to the shard %s",
@@ -341,18 +343,18 @@ static size_t tell_right(struct rlk_link *link, char *out, size_t size, const ch
 	return right[0] == '\0' ? 0 : (size_t)snprintf(out, size, "lacks the right %s: ", right);
 }
 
-void rlk_tell_refusal(struct rlk_link *link, char *out, size_t size, const redisReply *error,
-		      enum rlk_script_id script)
+void rlk_server_error_of_script(struct rlk_link *link, char *out, size_t size,
+				const redisReply *error, enum rlk_script_id script)
 {
 	size_t n = tell_right(link, out, size, error->str, script);
 
 	n = n < size ? n : size - 1;
-	rlk_tell(link, out + n, size - n, error->str, (size_t)error->len);
+	rlk_server_text(link, out + n, size - n, error->str, (size_t)error->len);
 	name_shard(link, out + n, size - n);
 }
 
-void rlk_tell_error(struct rlk_link *link, char *out, size_t size, const char *text, size_t len,
-		    const struct rlk_command *command)
+void rlk_server_error(struct rlk_link *link, char *out, size_t size, const char *text, size_t len,
+		      const struct rlk_command *command)
 {
 	size_t n = tell_right(link, out, size, text, rlk_wire_script(command));
 
@@ -360,12 +362,13 @@ void rlk_tell_error(struct rlk_link *link, char *out, size_t size, const char *t
 		  (struct rlk_secret[RLK_SECRETS_MAX]){
 			  {command->token, command->token_len},
 			  secret(link->url.password),
-			  secret(link->listener.credentials.password),
+			  secret(link->subscriber.credentials.password),
 		  });
 	name_shard(link, out + n, size - n);
 }
 
-void rlk_tell_nobody(struct rlk_link *link, const redisReply *error, enum rlk_script_id script)
+void rlk_server_error_note_right(struct rlk_link *link, const redisReply *error,
+				 enum rlk_script_id script)
 {
 	char nowhere[RLK_NODE_ERROR_MAX];
 

@@ -2,7 +2,10 @@
 #ifndef LIB_REDIS_SERVER_ERROR_H
 #define LIB_REDIS_SERVER_ERROR_H
 
+#include "../core/node.h"
 #include "script.h"
+#include "wire.h"
+
 #include <stdbool.h>
 #include <stddef.h>
 
@@ -36,5 +39,31 @@ void rlk_rights_note(char list[RLK_RIGHTS_MAX], const char *right);
 bool rlk_rights_forbid(const char *error);
 /* Does it forbid all scripts? */
 bool rlk_rights_forbid_scripts(const char *error);
+
+struct rlk_link;
+
+/* The hash tag that errors suggest for a Redis Cluster. It is the same for all clients, since those
+ * with different key formats do not exclude each other. */
+#define RLK_HASH_TAG "{redlock}"
+
+/* Write the server's text to @out, without secrets. The next two functions also put the
+ * missing right in front of an error, and note it in link->lacks. */
+void rlk_server_text(const struct rlk_link *link, char *out, size_t size, const char *text,
+		     size_t len);
+/* @script: what was run, or RLK_SCRIPTS. */
+void rlk_server_error_of_script(struct rlk_link *link, char *out, size_t size,
+				const redisReply *error, enum rlk_script_id script);
+/* In answer to @command. */
+void rlk_server_error(struct rlk_link *link, char *out, size_t size, const char *text, size_t len,
+		      const struct rlk_command *command);
+/* Only note the missing right. */
+void rlk_server_error_note_right(struct rlk_link *link, const redisReply *error,
+				 enum rlk_script_id script);
+/* Does the key format put all keys into one slot of a Redis Cluster, whatever their names? */
+bool rlk_key_format_has_hash_tag(const struct rlk_link *link);
+/* If @error is MOVED, write the address that it names to @out, as it would be in a URL. Otherwise,
+ * or if that is no address, @out is empty. It is for messages only: nothing connects to it. */
+void rlk_server_error_shard(const struct rlk_link *link, char out[RLK_NODE_ERROR_MAX],
+			    const redisReply *error);
 
 #endif

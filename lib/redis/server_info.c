@@ -6,6 +6,8 @@
 
 #include "../core/uptime.h"
 #include "link.h"
+#include "server_error.h"
+#include "server_info.h"
 
 static void copy_word(char *out, size_t size, const char *from, size_t len)
 {
@@ -35,19 +37,19 @@ static bool is_word(const char *word, const char *text, size_t len)
 	return strlen(word) == len && memcmp(word, text, len) == 0;
 }
 
-bool rlk_facts_is_no_master(const struct rlk_link *link)
+bool rlk_server_info_is_no_master(const struct rlk_link *link)
 {
-	return link->role[0] != '\0' && strcmp(link->role, "master") != 0;
+	return link->server.role[0] != '\0' && strcmp(link->server.role, "master") != 0;
 }
 
-bool rlk_facts_is_sentinel(const struct rlk_link *link)
+bool rlk_server_info_is_sentinel(const struct rlk_link *link)
 {
-	return strcmp(link->mode, "sentinel") == 0;
+	return strcmp(link->server.mode, "sentinel") == 0;
 }
 
-bool rlk_facts_is_cluster(const struct rlk_link *link)
+bool rlk_server_info_is_cluster(const struct rlk_link *link)
 {
-	return strcmp(link->mode, "cluster") == 0;
+	return strcmp(link->server.mode, "cluster") == 0;
 }
 
 /* Only a master is independent. KeyDB's "active-replica", for example, takes writes, and those of
@@ -56,18 +58,18 @@ static void note_role(struct rlk_link *link, const char *role, size_t len)
 {
 	struct rlk_login *login = &link->login;
 
-	if (len == 0 || rlk_facts_is_no_master(link)) {
+	if (len == 0 || rlk_server_info_is_no_master(link)) {
 		return;
 	}
 	if (is_word("master", role, len)) {
-		snprintf(link->role, sizeof link->role, "master");
+		snprintf(link->server.role, sizeof link->server.role, "master");
 	} else if (is_word("slave", role, len) || is_word("replica", role, len)) {
-		snprintf(link->role, sizeof link->role, "replica");
+		snprintf(link->server.role, sizeof link->server.role, "replica");
 		login->excluded = "is a replica, not a master";
 	} else {
-		rlk_tell(link, link->role, sizeof link->role, role, len);
+		rlk_server_text(link, link->server.role, sizeof link->server.role, role, len);
 		snprintf(login->excluded_text, sizeof login->excluded_text,
-			 "is not a master: its role is '%s'", link->role);
+			 "is not a master: its role is '%s'", link->server.role);
 		login->excluded = login->excluded_text;
 	}
 }
@@ -91,28 +93,28 @@ static bool info_says(const char *info, const char *name, const char *expected)
  * have started without one, from an older snapshot. Nor if it has counted a NOPERM error: when they
  * load the file, many versions skip the transactions that the default user has no right to, and
  * that count is the only sign of it. */
-static void note_start(struct rlk_login *login, const char *info)
+static void note_start(struct rlk_link *link, const char *info)
 {
 	char word[RLK_WORD_MAX];
 
-	login->first_file |= info_says(info, "aof_last_rewrite_time_sec", "-1") &&
-			     info_says(info, "aof_rewrite_in_progress", "0") &&
-			     info_says(info, "aof_rewrite_scheduled", "0");
-	login->has_refused |= info_field(info, "errorstat_NOPERM", word, sizeof word);
+	link->server.first_file |= info_says(info, "aof_last_rewrite_time_sec", "-1") &&
+				   info_says(info, "aof_rewrite_in_progress", "0") &&
+				   info_says(info, "aof_rewrite_scheduled", "0");
+	link->server.has_refused |= info_field(info, "errorstat_NOPERM", word, sizeof word);
 }
 
-void rlk_facts_info(struct rlk_link *link, const redisReply *reply)
+void rlk_server_info_info(struct rlk_link *link, const redisReply *reply)
 {
 	char word[RLK_WORD_MAX];
 
 	if (reply->type != REDIS_REPLY_STRING) {
 		return;
 	}
-	link->login.has_info = true;
-	info_field(reply->str, "run_id", link->login.run_id, sizeof link->login.run_id);
+	link->server.has_info = true;
+	info_field(reply->str, "run_id", link->server.run_id, sizeof link->server.run_id);
 	if (info_field(reply->str, "uptime_in_seconds", word, sizeof word)) {
-		link->login.uptime_s = strtoull(word, NULL, 10);
-		link->login.has_uptime = true;
+		link->server.uptime_s = strtoull(word, NULL, 10);
+		link->server.has_uptime = true;
 	}
 	if (info_field(reply->str, "garnet_version", word, sizeof word)) {
 		note_garnet(link);
@@ -121,49 +123,52 @@ void rlk_facts_info(struct rlk_link *link, const redisReply *reply)
 		note_role(link, word, strlen(word));
 	}
 	if (info_field(reply->str, "second_repl_offset", word, sizeof word)) {
-		link->login.was_replica = strcmp(word, "-1") != 0;
+		link->server.was_replica = strcmp(word, "-1") != 0;
 	}
 	if (info_field(reply->str, "connected_slaves", word, sizeof word)) {
-		link->login.has_replicas = strcmp(word, "0") != 0;
+		link->server.has_replicas = strcmp(word, "0") != 0;
 	}
-	info_field(reply->str, "master_replid", link->login.replication_id,
-		   sizeof link->login.replication_id);
-	note_start(&link->login, reply->str);
-	info_field(reply->str, "redis_mode", link->mode, sizeof link->mode);
-	info_field(reply->str, "server_mode", link->mode, sizeof link->mode); /* Valkey 8 on. */
-	info_field(reply->str, "maxmemory_policy", link->eviction, sizeof link->eviction);
-	if (link->version[0] == '\0' &&
-	    info_field(reply->str, "redis_version", link->version, sizeof link->version)) {
-		snprintf(link->product, sizeof link->product, "redis");
+	info_field(reply->str, "master_replid", link->server.replication_id,
+		   sizeof link->server.replication_id);
+	note_start(link, reply->str);
+	info_field(reply->str, "redis_mode", link->server.mode, sizeof link->server.mode);
+	info_field(reply->str, "server_mode", link->server.mode,
+		   sizeof link->server.mode); /* Valkey 8 on. */
+	info_field(reply->str, "maxmemory_policy", link->server.eviction,
+		   sizeof link->server.eviction);
+	if (link->server.version[0] == '\0' &&
+	    info_field(reply->str, "redis_version", link->server.version,
+		       sizeof link->server.version)) {
+		snprintf(link->server.product, sizeof link->server.product, "redis");
 	}
 }
 
-void rlk_facts_config(struct rlk_link *link, const redisReply *reply)
+void rlk_server_info_config(struct rlk_link *link, const redisReply *reply)
 {
 	size_t i;
 
-	link->login.sees_config = reply->type == REDIS_REPLY_ARRAY;
+	link->server.sees_config = reply->type == REDIS_REPLY_ARRAY;
 	for (i = 0; reply->type == REDIS_REPLY_ARRAY && i + 1 < reply->elements; i += 2) {
 		const redisReply *name = reply->element[i], *value = reply->element[i + 1];
 		if (name->type != REDIS_REPLY_STRING || value->type != REDIS_REPLY_STRING) {
 			continue;
 		}
 		if (strcmp(name->str, "appendonly") == 0) {
-			link->login.durable_aof = strcmp(value->str, "yes") == 0;
+			link->server.durable_aof = strcmp(value->str, "yes") == 0;
 		} else if (strcmp(name->str, "appendfsync") == 0) {
-			link->login.durable_always = strcmp(value->str, "always") == 0;
+			link->server.durable_always = strcmp(value->str, "always") == 0;
 		} else if (strcmp(name->str, "no-appendfsync-on-rewrite") == 0) {
 			/* Then nothing is synced while a child process writes. */
-			link->login.pauses_sync = strcmp(value->str, "no") != 0;
+			link->server.pauses_sync = strcmp(value->str, "no") != 0;
 		} else if (strcmp(name->str, "preload-file") == 0) {
 			/* It has started from that file, and may have made it its own without a
 			 * rewrite. */
-			link->login.preloads = value->len > 0;
+			link->server.preloads = value->len > 0;
 		}
 	}
 }
 
-void rlk_facts_hello(struct rlk_link *link, const redisReply *reply)
+void rlk_server_info_hello(struct rlk_link *link, const redisReply *reply)
 {
 	size_t i;
 
@@ -173,13 +178,14 @@ void rlk_facts_hello(struct rlk_link *link, const redisReply *reply)
 			continue;
 		}
 		if (strcmp(name->str, "server") == 0) {
-			copy_word(link->product, sizeof link->product, value->str,
+			copy_word(link->server.product, sizeof link->server.product, value->str,
 				  (size_t)value->len);
 		} else if (strcmp(name->str, "version") == 0) {
-			copy_word(link->version, sizeof link->version, value->str,
+			copy_word(link->server.version, sizeof link->server.version, value->str,
 				  (size_t)value->len);
 		} else if (strcmp(name->str, "mode") == 0) {
-			copy_word(link->mode, sizeof link->mode, value->str, (size_t)value->len);
+			copy_word(link->server.mode, sizeof link->server.mode, value->str,
+				  (size_t)value->len);
 		} else if (strcmp(name->str, "role") == 0) {
 			note_role(link, value->str, (size_t)value->len);
 		} else if (strcmp(name->str, "garnet_version") == 0) {
@@ -191,43 +197,40 @@ void rlk_facts_hello(struct rlk_link *link, const redisReply *reply)
 /* Does the server keep all that it has granted, whatever happens to it? Not if it has taken over
  * from another server, or may do so unnoticed, since its data is then a copy. Nor if it has
  * replicas, which may take over from it. */
-bool rlk_facts_durable(const struct rlk_link *link)
+bool rlk_server_info_durable(const struct rlk_link *link)
 {
-	const struct rlk_login *login = &link->login;
-
-	return login->durable_aof && login->durable_always && !login->pauses_sync &&
-	       !login->was_replica && !login->has_replicas &&
-	       !link->all->cluster->config.may_change;
+	return link->server.durable_aof && link->server.durable_always &&
+	       !link->server.pauses_sync && !link->server.was_replica &&
+	       !link->server.has_replicas && !link->all->cluster->config.may_change;
 }
 
-bool rlk_facts_loaded_all(const struct rlk_link *link)
+bool rlk_server_info_loaded_all(const struct rlk_link *link)
 {
-	return link->login.first_file && !link->login.has_refused && !link->login.preloads;
+	return link->server.first_file && !link->server.has_refused && !link->server.preloads;
 }
 
 /* With preload-file, a client that does not ask for that setting may have logged in first, and have
  * passed the old born on to this process. */
-uint64_t rlk_facts_born(const struct rlk_link *link, uint64_t born_us, uint64_t node_now_us)
+uint64_t rlk_server_info_born(const struct rlk_link *link, uint64_t born_us, uint64_t node_now_us)
 {
-	const struct rlk_login *login = &link->login;
-	bool in_doubt = login->run_id[0] == '\0' || login->preloads;
+	bool in_doubt = link->server.run_id[0] == '\0' || link->server.preloads;
 
-	return born_us != 0 && in_doubt && login->has_uptime
-		       ? rlk_born_by_uptime(born_us, node_now_us, login->uptime_s)
+	return born_us != 0 && in_doubt && link->server.has_uptime
+		       ? rlk_born_by_uptime(born_us, node_now_us, link->server.uptime_s)
 		       : born_us;
 }
 
-const char *rlk_facts_unnoticed(const struct rlk_link *link)
+const char *rlk_server_info_unnoticed(const struct rlk_link *link)
 {
-	return link->login.has_uptime ? "failovers" : "restarts and failovers";
+	return link->server.has_uptime ? "failovers" : "restarts and failovers";
 }
 
-const char *rlk_facts_unseen(const struct rlk_link *link)
+const char *rlk_server_info_unseen(const struct rlk_link *link)
 {
-	if (link->login.run_id[0] != '\0') {
+	if (link->server.run_id[0] != '\0') {
 		return NULL;
 	}
-	if (link->login.has_info) {
+	if (link->server.has_info) {
 		return "no run_id in its INFO";
 	}
 	return strstr(link->lacks, "+info") != NULL ? "no right to INFO" : "it has no INFO";

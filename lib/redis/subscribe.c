@@ -16,21 +16,23 @@
 
 #include "../core/node_queue.h"
 #include "../core/validity.h"
+#include "dial.h"
 #include "link.h"
+#include "server_error.h"
 
-static struct rlk_link *link_of(struct rlk_listener *listener)
+static struct rlk_link *link_of(struct rlk_subscriber *listener)
 {
-	return (struct rlk_link *)((char *)listener - offsetof(struct rlk_link, listener));
+	return (struct rlk_link *)((char *)listener - offsetof(struct rlk_link, subscriber));
 }
 
-static struct rlk_cluster *cluster_of(struct rlk_listener *listener)
+static struct rlk_cluster *cluster_of(struct rlk_subscriber *listener)
 {
 	return link_of(listener)->all->cluster;
 }
 
 /* ---- The end --------------------------------------------------------------------------------- */
 
-void rlk_listener_close(struct rlk_listener *listener)
+void rlk_subscriber_close(struct rlk_subscriber *listener)
 {
 	redisAsyncContext *ac = listener->ac;
 
@@ -45,7 +47,7 @@ void rlk_listener_close(struct rlk_listener *listener)
 }
 
 /* Only the first reason is kept. */
-static void fail(struct rlk_listener *listener, bool for_good, const char *why)
+static void fail(struct rlk_subscriber *listener, bool for_good, const char *why)
 {
 	if (listener->failed) {
 		return;
@@ -60,8 +62,9 @@ static void fail(struct rlk_listener *listener, bool for_good, const char *why)
 
 static void on_patience(struct rlk_timer *timer, uint64_t now_us)
 {
-	struct rlk_listener *listener =
-		(struct rlk_listener *)((char *)timer - offsetof(struct rlk_listener, patience));
+	struct rlk_subscriber *listener =
+		(struct rlk_subscriber *)((char *)timer -
+					  offsetof(struct rlk_subscriber, patience));
 	char why[RLK_NODE_ERROR_MAX];
 	bool for_good = listener->failed && listener->for_good;
 
@@ -70,22 +73,22 @@ static void on_patience(struct rlk_timer *timer, uint64_t now_us)
 	snprintf(why, sizeof why, "%s",
 		 listener->failed ? listener->error
 				  : rlk_dial_silence(listener->ac, &listener->tls));
-	rlk_listener_close(listener);
+	rlk_subscriber_close(listener);
 	rlk_node_unsubscribed(link_of(listener)->node, for_good, why);
 }
 
 /* The listener of a reply, or NULL if there is nothing to do with it. */
-static struct rlk_listener *listener_of(const redisAsyncContext *ac)
+static struct rlk_subscriber *listener_of(const redisAsyncContext *ac)
 {
-	struct rlk_listener *listener = ac->data;
+	struct rlk_subscriber *listener = ac->data;
 
 	return listener == NULL || listener->failed ? NULL : listener;
 }
 
-static void refused(struct rlk_listener *listener, bool for_good, const redisReply *error)
+static void refused(struct rlk_subscriber *listener, bool for_good, const redisReply *error)
 {
-	rlk_tell_refusal(link_of(listener), listener->error, sizeof listener->error, error,
-			 RLK_SCRIPTS);
+	rlk_server_error_of_script(link_of(listener), listener->error, sizeof listener->error,
+				   error, RLK_SCRIPTS);
 	fail(listener, for_good, listener->error);
 }
 
@@ -140,7 +143,7 @@ static bool is_message(const redisReply *reply)
 /* Any user may publish on the channel, so a message that is no notification is ignored. */
 static void on_unasked(redisAsyncContext *ac, void *r, void *data)
 {
-	struct rlk_listener *listener = listener_of(ac);
+	struct rlk_subscriber *listener = listener_of(ac);
 	const redisReply *reply = r;
 	struct rlk_notification call;
 
@@ -167,7 +170,7 @@ static void on_unasked(redisAsyncContext *ac, void *r, void *data)
 typedef bool send_fn(redisAsyncContext *ac, redisCallbackFn *cb, void *data, const char *bytes,
 		     size_t len);
 
-static void ask(struct rlk_listener *listener, send_fn *send, redisCallbackFn *cb, int argc,
+static void ask(struct rlk_subscriber *listener, send_fn *send, redisCallbackFn *cb, int argc,
 		const char *const *argv)
 {
 	struct rlk_wire *wire = &link_of(listener)->all->wire;
@@ -175,7 +178,7 @@ static void ask(struct rlk_listener *listener, send_fn *send, redisCallbackFn *c
 	if (listener->failed) {
 		return;
 	}
-	rlk_wire_args(wire, argc, argv, NULL);
+	rlk_encode_args(wire, argc, argv, NULL);
 	if (wire->failed || !send(listener->ac, cb, NULL, wire->bytes, wire->len)) {
 		fail(listener, false, "cannot send: out of memory, or closing");
 	}
@@ -185,7 +188,7 @@ static void ask(struct rlk_listener *listener, send_fn *send, redisCallbackFn *c
 /* To HELLO, or to AUTH. */
 static void on_greeted(redisAsyncContext *ac, void *r, void *data)
 {
-	struct rlk_listener *listener = listener_of(ac);
+	struct rlk_subscriber *listener = listener_of(ac);
 	const redisReply *reply = r;
 	bool plain;
 
@@ -196,7 +199,7 @@ static void on_greeted(redisAsyncContext *ac, void *r, void *data)
 	plain = link_of(listener)->login.plain;
 	if (reply->type == REDIS_REPLY_ERROR) {
 		/* This server has no HELLO after all: use AUTH the next time. */
-		link_of(listener)->login.plain |= rlk_greet_is_unknown(reply);
+		link_of(listener)->login.plain |= rlk_dial_lacks_hello(reply);
 		refused(listener, false, reply);
 	} else if (reply->type != (plain ? REDIS_REPLY_STATUS : REDIS_REPLY_ARRAY)) {
 		fail(listener, false,
@@ -214,7 +217,7 @@ static bool is_for_good(const redisReply *error)
 
 static void on_subscribed(redisAsyncContext *ac, void *r, void *data)
 {
-	struct rlk_listener *listener = listener_of(ac);
+	struct rlk_subscriber *listener = listener_of(ac);
 	const redisReply *reply = r;
 
 	(void)data;
@@ -239,7 +242,7 @@ static void on_subscribed(redisAsyncContext *ac, void *r, void *data)
 
 static void on_ready(redisAsyncContext *ac)
 {
-	struct rlk_listener *listener = listener_of(ac);
+	struct rlk_subscriber *listener = listener_of(ac);
 	const char *argv[RLK_GREETING_MAX];
 	char why[RLK_NODE_ERROR_MAX];
 	const struct rlk_link *link;
@@ -255,8 +258,8 @@ static void on_ready(redisAsyncContext *ac)
 		return;
 	}
 	argc = link->login.plain
-		       ? rlk_greet_auth(&listener->credentials, argv)
-		       : rlk_greet_hello(&listener->credentials, link->all->client_name, argv);
+		       ? rlk_dial_auth_args(&listener->credentials, argv)
+		       : rlk_dial_hello_args(&listener->credentials, link->all->client_name, argv);
 	if (argc > 0) {
 		ask(listener, rlk_io_secret, on_greeted, argc, argv);
 	}
@@ -266,7 +269,7 @@ static void on_ready(redisAsyncContext *ac)
 
 static void on_connect(const redisAsyncContext *ac, int status)
 {
-	struct rlk_listener *listener = ac->data;
+	struct rlk_subscriber *listener = ac->data;
 	char why[RLK_NODE_ERROR_MAX];
 
 	if (listener == NULL) {
@@ -282,7 +285,7 @@ static void on_connect(const redisAsyncContext *ac, int status)
 
 static void on_disconnect(const redisAsyncContext *ac, int status)
 {
-	struct rlk_listener *listener = ac->data;
+	struct rlk_subscriber *listener = ac->data;
 	char why[RLK_NODE_ERROR_MAX];
 
 	(void)status;
@@ -295,14 +298,14 @@ static void on_disconnect(const redisAsyncContext *ac, int status)
 	fail(listener, false, why);
 }
 
-void rlk_listener_open(struct rlk_link *link)
+void rlk_subscriber_open(struct rlk_link *link)
 {
 	static const struct rlk_io_use use = {.ready = on_ready, .unasked = on_unasked};
-	struct rlk_listener *listener = &link->listener;
+	struct rlk_subscriber *listener = &link->subscriber;
 	struct rlk_cluster *cluster = link->all->cluster;
 	redisAsyncContext *ac;
 
-	assert(link->address > 0);
+	assert(link->connecting.address > 0);
 	assert(listener->ac == NULL);
 	assert(!listener->failed);
 	listener->subscribed = false;
@@ -320,7 +323,7 @@ void rlk_listener_open(struct rlk_link *link)
 	redisAsyncSetConnectCallback(ac, on_connect);
 }
 
-void rlk_listener_init(struct rlk_listener *listener)
+void rlk_subscriber_init(struct rlk_subscriber *listener)
 {
 	listener->patience.fire = on_patience;
 }

@@ -17,7 +17,7 @@
 struct rlk_link;
 
 /* A part of its link. */
-struct rlk_listener {
+struct rlk_subscriber {
 	redisAsyncContext *ac;
 	struct rlk_tls_peer tls;		/* Of ac. */
 	struct redlock_credentials credentials; /* Until they are answered. */
@@ -28,11 +28,11 @@ struct rlk_listener {
 	char error[RLK_NODE_ERROR_MAX];
 };
 
-void rlk_listener_init(struct rlk_listener *listener);
+void rlk_subscriber_init(struct rlk_subscriber *listener);
 /* The port of the core: connect to where the link is connected to, and subscribe. It must not be
  * open. */
-void rlk_listener_open(struct rlk_link *link);
+void rlk_subscriber_open(struct rlk_link *link);
 /* Close it if it is open. The core is not told. */
-void rlk_listener_close(struct rlk_listener *listener);
+void rlk_subscriber_close(struct rlk_subscriber *listener);
 
 #endif

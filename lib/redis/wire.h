@@ -47,11 +47,11 @@ struct rlk_wire_node {
 };
 
 /* Fill @wire with any command, of RLK_WIRE_ARGS_MAX arguments at most; without @lens, of texts. */
-void rlk_wire_args(struct rlk_wire *wire, int argc, const char *const *argv, const size_t *lens);
+void rlk_encode_args(struct rlk_wire *wire, int argc, const char *const *argv, const size_t *lens);
 /* Fill @wire. Scripts go by digest if the connection has seen them, else with their text. Returns
  * the script, as rlk_wire_script(). */
-enum rlk_script_id rlk_wire_encode(struct rlk_wire *wire, const struct rlk_command *command,
-				   const struct rlk_wire_node *node);
+enum rlk_script_id rlk_encode(struct rlk_wire *wire, const struct rlk_command *command,
+			      const struct rlk_wire_node *node);
 /* Does @wire already hold the command that @node is to be sent for @request? */
 bool rlk_wire_is_made(const struct rlk_wire *wire, const struct rlk_request *request,
 		      const struct rlk_wire_node *node);
@@ -67,14 +67,14 @@ enum rlk_script_id rlk_wire_script(const struct rlk_command *command);
 
 /* native.c: fill @wire with a command that does the same without a script. False: there is none,
  * and nothing is changed. */
-bool rlk_native_encode(struct rlk_wire *wire, const struct rlk_command *command);
+bool rlk_encode_native(struct rlk_wire *wire, const struct rlk_command *command);
 
 /* reply.c */
 /* Lends parts of @reply to @answer. Any reply at all is an answer; what is not understood is an
  * RLK_ERROR. Returns false if no server would answer @op like that. */
-bool rlk_wire_decode(enum rlk_op op, const redisReply *reply, struct rlk_answer *answer);
-/* The same for the answer to a command of rlk_native_encode(). */
-bool rlk_native_decode(const struct rlk_command *command, const redisReply *reply,
+bool rlk_decode(enum rlk_op op, const redisReply *reply, struct rlk_answer *answer);
+/* The same for the answer to a command of rlk_encode_native(). */
+bool rlk_decode_native(const struct rlk_command *command, const redisReply *reply,
 		       struct rlk_answer *answer);
 /* Is it the error of that code, such as "READONLY"? Redis before 7 says what a script was told in
  * the middle of a text of its own. */

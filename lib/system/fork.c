@@ -9,6 +9,7 @@
 
 #include <sys/mman.h>
 
+#include "../redis/connect.h"
 #include "../redis/link.h"
 
 void rlk_process_note(struct rlk_process *process)
@@ -57,13 +58,13 @@ void rlk_links_forked(struct rlk_links *all)
 		struct rlk_link *link = &all->links[i];
 
 		close_copy(link->ac);
-		close_copy(link->listener.ac);
-		close_copy(link->trial.ac);
+		close_copy(link->subscriber.ac);
+		close_copy(link->liveness.ac);
 		rlk_link_disconnect(link);
 	}
 	if (all->resolver != NULL && !rlk_resolver_forked(all->resolver)) {
 		for (i = 0; i < all->cluster->node_count; i++) {
-			all->links[i].lookup = NULL;
+			all->links[i].connecting.lookup = NULL;
 		}
 		all->resolver = NULL;
 	}

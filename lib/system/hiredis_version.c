@@ -32,7 +32,7 @@ static bool has_our_layout(const redisAsyncContext *ac)
 	return ac->errstr == ac->c.errstr;
 }
 
-bool rlk_hiredis_fits(const redisAsyncContext *ac, char *why, size_t size)
+bool rlk_hiredis_version_matches(const redisAsyncContext *ac, char *why, size_t size)
 {
 	Dl_info connects = place_of((void (*)(void))redisAsyncConnect);
 	Dl_info frees = place_of((void (*)(void))redisAsyncFree);

@@ -26,7 +26,7 @@ static const char *copy(int fd, BIO *pem)
 	size_t total = 0;
 	ssize_t got = 0;
 
-	while (wrong == NULL && (got = rlk_read_bytes(fd, bytes, sizeof bytes)) > 0) {
+	while (wrong == NULL && (got = rlk_file_read(fd, bytes, sizeof bytes)) > 0) {
 		total += (size_t)got;
 		if (total > RLK_TLS_FILE_MAX) {
 			wrong = "larger than " RLK_TLS_FILE_MAX_TEXT;

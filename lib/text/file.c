@@ -9,7 +9,7 @@
 
 /* bytes.c - what is in a file. */
 
-ssize_t rlk_read_bytes(int fd, char *bytes, size_t size)
+ssize_t rlk_file_read(int fd, char *bytes, size_t size)
 {
 	size_t used = 0;
 	ssize_t got;
@@ -134,7 +134,7 @@ static void end_lines(char *text)
 	*to = '\0';
 }
 
-char *rlk_plain_text(const char *bytes, size_t length)
+char *rlk_file_normalize(const char *bytes, size_t length)
 {
 	struct coding coding = find_coding(bytes, length);
 	char *text = malloc(length / 2 * 3 + 4);

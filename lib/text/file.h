@@ -8,13 +8,13 @@
 /* bytes.h - what is in a file. */
 
 /* Read up to the end, or up to @size. Returns how many bytes, or -1 with errno. */
-ssize_t rlk_read_bytes(int fd, char *bytes, size_t size);
+ssize_t rlk_file_read(int fd, char *bytes, size_t size);
 
 /* file.h - text as editors, shells and spreadsheets save it, made plain; pure. */
 
 /* A copy in UTF-8 without a byte-order mark, whose lines end in '\n' alone; to be freed. From
  * UTF-8, UTF-16 and UTF-32; other bytes stay as they are. NULL: it is no text, or there is no
  * memory. */
-char *rlk_plain_text(const char *bytes, size_t length);
+char *rlk_file_normalize(const char *bytes, size_t length);
 
 #endif

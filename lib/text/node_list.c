@@ -236,10 +236,10 @@ static bool is_other(const char *line)
 static const char *add_urls(struct reader *reader, const char *from)
 {
 	const char *wrong = NULL;
-	struct rlk_pick pick = {.at = from};
+	struct rlk_node_scan pick = {.at = from};
 	size_t length;
 
-	while (wrong == NULL && (length = rlk_pick_next(&pick)) > 0) {
+	while (wrong == NULL && (length = rlk_node_scan_next(&pick)) > 0) {
 		if (is_member(pick.at) && is_closed(from, pick.at)) {
 			break;
 		}
@@ -273,7 +273,7 @@ static const char *add_text(struct rlk_node_list *list, const char *bytes, size_
 {
 	struct reader reader = {.list = list, .line = line, .count_first = list->count};
 	const char *wrong = NULL;
-	char *text = rlk_plain_text(bytes, length);
+	char *text = rlk_file_normalize(bytes, length);
 	char *next = text;
 	if (text == NULL) {
 		return "not a text file: save it as plain text";
@@ -391,7 +391,7 @@ const char *rlk_node_list_read(struct rlk_node_list *list, const char *path)
 {
 	int file = open(path, O_RDONLY | O_CLOEXEC);
 	char *bytes = file < 0 ? NULL : malloc(FILE_MAX_BYTES + 1);
-	ssize_t length = bytes == NULL ? -1 : rlk_read_bytes(file, bytes, FILE_MAX_BYTES + 1);
+	ssize_t length = bytes == NULL ? -1 : rlk_file_read(file, bytes, FILE_MAX_BYTES + 1);
 	const char *wrong = add_bytes(list, bytes, length);
 
 	list->source = path;

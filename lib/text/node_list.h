@@ -18,7 +18,7 @@ bool rlk_hide_password(char *shown, size_t size, const char *url);
 /* pick.h - the URLs in a line of text, between whatever people and programs put around them; pure.
  */
 
-struct rlk_pick {
+struct rlk_node_scan {
 	const char *at; /* Where to look; then where the URL begins. */
 	char quote;	/* The one that is open, or '\0'. */
 };
@@ -26,7 +26,7 @@ struct rlk_pick {
 /* The length of the next URL, or of what stands in its place: nothing that may be one is skipped.
  * The "|" between two lists is a word of its own. 0: there is none in front of the end, or of a
  * comment. Go on behind it. */
-size_t rlk_pick_next(struct rlk_pick *pick);
+size_t rlk_node_scan_next(struct rlk_node_scan *pick);
 
 /* Does a URL start here: a scheme and "://"? */
 bool rlk_starts_url(const char *text);

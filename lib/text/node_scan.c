@@ -50,7 +50,7 @@ bool rlk_starts_url(const char *text)
 	       (strncmp(text + scheme, "://", 3) == 0 || strncmp(text + scheme, ":\\/\\/", 5) == 0);
 }
 
-static const char *skip_between(struct rlk_pick *pick, const char *at)
+static const char *skip_between(struct rlk_node_scan *pick, const char *at)
 {
 	for (;;) {
 		size_t length = rlk_blank_at(at);
@@ -70,7 +70,7 @@ static const char *skip_between(struct rlk_pick *pick, const char *at)
 /* Does a URL come next, be it in the next list? */
 static bool is_before_url(const char *at)
 {
-	struct rlk_pick ignored = {0};
+	struct rlk_node_scan ignored = {0};
 	at = skip_between(&ignored, at);
 	while (*at == '|') {
 		at = skip_between(&ignored, at + 1);
@@ -126,7 +126,7 @@ static size_t trim_end(const char *text, size_t length)
 	}
 }
 
-static size_t url_length(const struct rlk_pick *pick, const char *text)
+static size_t url_length(const struct rlk_node_scan *pick, const char *text)
 {
 	size_t length = 0;
 	while (text[length] != '\0' && rlk_blank_at(text + length) == 0 &&
@@ -144,7 +144,7 @@ static bool is_ornament(const char *text, size_t length)
 	       (length == 3 && strncmp(text, "\xe2\x80\xa2", 3) == 0);
 }
 
-size_t rlk_pick_next(struct rlk_pick *pick)
+size_t rlk_node_scan_next(struct rlk_node_scan *pick)
 {
 	for (;;) {
 		pick->at = skip_between(pick, pick->at);

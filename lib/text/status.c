@@ -1,5 +1,8 @@
 /* status.c - names and texts, from the one table in the public header. */
-#include <redlock/redlock.h>
+#include "status.h"
+
+#include <stdarg.h>
+#include <stdio.h>
 
 const char *redlock_version(void)
 {
@@ -48,4 +51,22 @@ const char *redlock_way_name(enum redlock_way way)
 	static const char *const names[] = {"none", "client", "line", "pauses"};
 
 	return (unsigned)way < sizeof names / sizeof names[0] ? names[way] : "unknown";
+}
+
+int rlk_error(struct redlock_error *error, int status, const char *format, ...)
+{
+	va_list args;
+
+	if (error != NULL) {
+		error->status = status;
+		va_start(args, format);
+		vsnprintf(error->text, sizeof error->text, format, args);
+		va_end(args);
+	}
+	return status;
+}
+
+int rlk_error_of_status(struct redlock_error *error, int status)
+{
+	return rlk_error(error, status, "%s", redlock_strerror(status));
 }

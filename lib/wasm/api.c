@@ -5,7 +5,10 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "../client/lock_handle.h"
+#include "../client/set_nodes.h"
 #include "../text/secret.h"
+#include "../text/status.h"
 #include "host.h"
 #include "options.h"
 

@@ -3,6 +3,7 @@
  * Answers may have arrived that the host has not read, so an ordinary turn() would take the
  * program's delay for the silence of all nodes. But only the timeouts of answers may wait for the
  * host to read: a renewal has to begin on time, and a lease has to end on time. */
+#include "../client/ports.h"
 #include "../core/lock_parts.h"
 #include "../core/validity.h"
 #include "api.h"

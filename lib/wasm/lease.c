@@ -11,7 +11,10 @@
  *   end; the library would take it for an operation by token, on the keys of the next holder. */
 #include <stdlib.h>
 
+#include "../client/explain.h"
+#include "../client/lock_handle.h"
 #include "../core/list.h"
+#include "../text/status.h"
 #include "api.h"
 #include "host.h"
 #include "options.h"
@@ -90,7 +93,7 @@ void rlk_notify(uint32_t number, enum rlk_notice event, int status,
 	} else {
 		rlk_error_of_status(&why, status);
 	}
-	rlk_error_add_report(&why, report);
+	rlk_explain_nodes(&why, report);
 	host_notify(number, event, status, why.text);
 }
 

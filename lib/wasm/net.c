@@ -9,7 +9,7 @@
 #include "host.h"
 
 /* There is one hiredis in here. */
-bool rlk_hiredis_fits(const redisAsyncContext *ac, char *why, size_t size)
+bool rlk_hiredis_version_matches(const redisAsyncContext *ac, char *why, size_t size)
 {
 	(void)ac, (void)why, (void)size;
 	return true;

@@ -5,6 +5,8 @@
  * together: of a lock that waits for servers, or else of the one that has waited longest. */
 #include "waiters.h"
 
+#include "../client/ports.h"
+#include "../client/report.h"
 #include "../core/list.h"
 #include "../lock/semaphore.h"
 #include "api.h"

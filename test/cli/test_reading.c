@@ -101,10 +101,10 @@ TEST(a_list_may_be_written_in_many_ways)
 /* Half a character at the end of the text must not hide where that is. */
 TEST(nothing_behind_the_end_is_read)
 {
-	struct rlk_pick pick = {.at = "\xe2\x80\0redis://behind:1"};
-	ck_assert_uint_eq(rlk_pick_next(&pick), 2);
+	struct rlk_node_scan pick = {.at = "\xe2\x80\0redis://behind:1"};
+	ck_assert_uint_eq(rlk_node_scan_next(&pick), 2);
 	pick.at += 2;
-	ck_assert_uint_eq(rlk_pick_next(&pick), 0);
+	ck_assert_uint_eq(rlk_node_scan_next(&pick), 0);
 }
 
 /* ---- Encodings ------------------------------------------------------------------------------- */
@@ -142,7 +142,7 @@ TEST(a_list_may_be_saved_in_any_unicode_encoding)
 TEST(characters_beyond_ascii_are_kept)
 {
 	/* U+00FC, U+20AC, U+1F512 as a pair. */
-	char *text = rlk_plain_text("\xff\xfe\xfc\x00\xac\x20\x3d\xd8\x12\xdd\x0d\x00", 12);
+	char *text = rlk_file_normalize("\xff\xfe\xfc\x00\xac\x20\x3d\xd8\x12\xdd\x0d\x00", 12);
 	ck_assert_str_eq(text, "\xc3\xbc\xe2\x82\xac\xf0\x9f\x94\x92\n");
 	free(text);
 }

@@ -101,7 +101,7 @@ static void check(enum rlk_op op, const redisReply *reply)
 	struct rlk_answer answer;
 
 	memset(&answer, 0xa5, sizeof answer);
-	rlk_wire_decode(op, reply, &answer);
+	rlk_decode(op, reply, &answer);
 	REQUIRE(answer.remaining_ms >= -1);
 	REQUIRE((answer.kind == RLK_YES) == (!is_question && may_be_yes(op, reply)));
 	REQUIRE((answer.kind == RLK_NO) == (!is_question && may_be_no(op, reply)));

@@ -11,7 +11,9 @@
 #include <uv.h>
 
 #include "client/client.h"
+#include "client/ports.h"
 #include "fuzz.h"
+#include "redis/server_info.h"
 #include "session_server.h"
 
 #define TTL_MS 10000

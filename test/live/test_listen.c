@@ -78,9 +78,11 @@ RIG_TEST(it_is_listened_to_at_the_address_that_let_us_in, rig_1_apart)
 
 	rig_connect();
 	link = &rig.client->link[0];
-	(void)snprintf(link->addresses[0], sizeof link->addresses[0], "127.0.0.2");
-	(void)snprintf(link->addresses[1], sizeof link->addresses[1], "127.0.0.1");
-	link->address_count = link->address = 2;
+	(void)snprintf(link->connecting.addresses[0], sizeof link->connecting.addresses[0],
+		       "127.0.0.2");
+	(void)snprintf(link->connecting.addresses[1], sizeof link->connecting.addresses[1],
+		       "127.0.0.1");
+	link->connecting.address_count = link->connecting.address = 2;
 	expect_works(0);
 }
 
@@ -142,7 +144,7 @@ RIG_TEST(it_goes_with_the_connection_of_its_node_untold, rig_3)
 	ear_expect_listens(rig.client, 0);
 	server_do(&rig.servers.at[0], "CLIENT KILL TYPE normal SKIPME yes");
 	loop_until(&rig.loop, is_down, NULL, "the node is down");
-	ck_assert_ptr_null(rig.client->link[0].listener.ac);
+	ck_assert_ptr_null(rig.client->link[0].subscriber.ac);
 	rig_wait_up(rig.client, 3);
 	ck_assert_uint_eq(ear.deaf, 0);
 	loop_until(&rig.loop, is_alone, NULL, "no client listens");
@@ -166,7 +168,7 @@ RIG_TEST(the_node_may_go_at_any_stage_of_the_opening, rig_3)
 		server_do(&rig.servers.at[0], "CLIENT KILL TYPE normal SKIPME yes");
 		loop_run_ms(&rig.loop, 2);
 		rig_wait_up(rig.client, 3);
-		if (rig.client->link[0].listener.ac == NULL) {
+		if (rig.client->link[0].subscriber.ac == NULL) {
 			expect_works(0);
 		}
 		rig.client->cluster.ports->disconnect(rig.client->cluster.world, 0);

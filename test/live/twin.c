@@ -2,6 +2,7 @@
 #include "twin.h"
 
 #include "client/client.h"
+#include "client/memory.h"
 
 #include <inttypes.h>
 #include <stdio.h>
@@ -171,15 +172,15 @@ redisReply *twin_ask(const struct rlk_command *command, bool native, struct rlk_
 {
 	redisReply *reply = NULL;
 
-	native = native && rlk_native_encode(&wire, command);
+	native = native && rlk_encode_native(&wire, command);
 	if (!native) {
-		(void)rlk_wire_encode(&wire, command, &twin.login);
+		(void)rlk_encode(&wire, command, &twin.login);
 	}
 	ck_assert_int_eq(redisAppendFormattedCommand(twin.server->control, wire.bytes, wire.len),
 			 0);
 	ck_assert_int_eq(redisGetReply(twin.server->control, (void **)&reply), 0);
-	if (!(native ? rlk_native_decode(command, reply, answer)
-		     : rlk_wire_decode(command->op, reply, answer))) {
+	if (!(native ? rlk_decode_native(command, reply, answer)
+		     : rlk_decode(command->op, reply, answer))) {
 		answer->kind = RLK_BROKEN; /* A client would hang up. */
 	}
 	return reply;

@@ -4,7 +4,9 @@
 #include <string.h>
 
 #include "client/client.h"
+#include "client/explain.h"
 #include "suite.h"
+#include "text/status.h"
 
 static const struct {
 	int status, number;
@@ -162,7 +164,7 @@ static const char *text_of(int status, const char *const *reasons, size_t count)
 		};
 	}
 	rlk_error_of_status(&error, status);
-	rlk_error_add_report(&error, &report);
+	rlk_explain_nodes(&error, &report);
 	return error.text;
 }
 
@@ -200,7 +202,7 @@ TEST(the_restart_guard_is_explained_once_however_many_nodes_wait)
 					: "new node, votes in 9 s",
 		};
 		rlk_error_of_status(&error, REDLOCK_ENOQUORUM);
-		rlk_error_add_report(&error, &report);
+		rlk_explain_nodes(&error, &report);
 		const char *once = strstr(error.text, "happens once");
 		ck_assert_msg(once != NULL && strstr(once + 1, "happens once") == NULL, "%s",
 			      error.text);

@@ -4,6 +4,7 @@
 
 #include "client/client.h"
 #include "client/identity.h"
+#include "client/memory.h"
 #include "core/told_ttl.h"
 #include "suite.h"
 
@@ -50,7 +51,7 @@ TEST(a_name_of_a_connection_is_read_as_it_was_written)
 	client.allocator = rlk_libc_allocator;
 	client.options.client_name = "a/user=eve/id=gggggggggg";
 	client.options.purpose = "50 % of \"M\xc3\xbcnchen\" /id=\n";
-	rlk_mark_write(client.token_head, 0x123456789a);
+	rlk_mark_write(client.tokens.head, 0x123456789a);
 	written = rlk_identity_write(&client);
 	ck_assert_ptr_nonnull(written);
 	for (at = written; *at != '\0'; at++) {
@@ -60,7 +61,7 @@ TEST(a_name_of_a_connection_is_read_as_it_was_written)
 	at = list;
 	name = rlk_identity_next(&at, &mark);
 	ck_assert_ptr_nonnull(name);
-	ck_assert(memcmp(mark, client.token_head, RLK_MARK_LEN) == 0);
+	ck_assert(memcmp(mark, client.tokens.head, RLK_MARK_LEN) == 0);
 	rlk_identity_read(name, mark, &identity);
 	ck_assert_str_eq(identity.purpose, client.options.purpose);
 	ck_assert_str_ne(identity.user, "eve");
@@ -82,7 +83,7 @@ TEST(a_purpose_that_is_too_long_is_cut)
 	client.allocator = rlk_libc_allocator;
 	client.options.client_name = "x";
 	client.options.purpose = purpose;
-	rlk_mark_write(client.token_head, 7);
+	rlk_mark_write(client.tokens.head, 7);
 	written = rlk_identity_write(&client);
 	rlk_identity_read(written, written + strlen(written) - RLK_MARK_LEN, &identity);
 	ck_assert_uint_eq(strlen(identity.purpose), RLK_TOLD_PURPOSE_MAX);

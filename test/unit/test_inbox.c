@@ -4,6 +4,7 @@
 #include <string.h>
 
 #include "client/client.h"
+#include "client/memory.h"
 #include "suite.h"
 
 static struct rlk_inbox inbox;

@@ -2,6 +2,8 @@
 #include <string.h>
 
 #include "client/client.h"
+#include "client/memory.h"
+#include "config/options.h"
 #include "suite.h"
 
 static struct redlock_options options, imported;

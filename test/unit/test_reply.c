@@ -42,8 +42,8 @@ static const char *meaning(unsigned how, enum rlk_op op, const char *text)
 					    .several = how & SEVERAL};
 	redisReply *reply = reply_of(text);
 	struct rlk_answer answer;
-	bool sense = how & NATIVE ? rlk_native_decode(&command, reply, &answer)
-				  : rlk_wire_decode(op, reply, &answer);
+	bool sense = how & NATIVE ? rlk_decode_native(&command, reply, &answer)
+				  : rlk_decode(op, reply, &answer);
 	static char words[200];
 	FILE *out = fmemopen(words, sizeof words, "w");
 
@@ -237,7 +237,7 @@ static struct rlk_history history_of(int type, const char *text, size_t len)
 	char copy[128];
 
 	memcpy(copy, text, len + 1);
-	return rlk_enrol_read_history(&(redisReply){.type = type, .str = copy, .len = len});
+	return rlk_restart_guard_read_history(&(redisReply){.type = type, .str = copy, .len = len});
 }
 
 TEST(a_history_is_thirteen_numbers_in_the_order_of_the_protocol)
@@ -292,7 +292,7 @@ TEST(anything_else_is_no_history)
 	ck_assert_mem_eq(&read, &none, sizeof none);
 	read = history_of(REDIS_REPLY_ERROR, cut, strlen(cut));
 	ck_assert_mem_eq(&read, &none, sizeof none);
-	read = rlk_enrol_read_history(&(redisReply){.type = REDIS_REPLY_NIL});
+	read = rlk_restart_guard_read_history(&(redisReply){.type = REDIS_REPLY_NIL});
 	ck_assert_mem_eq(&read, &none, sizeof none);
 }
 

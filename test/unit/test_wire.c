@@ -5,6 +5,7 @@
 #include <string.h>
 
 #include "client/client.h"
+#include "client/memory.h"
 #include "suite.h"
 
 #define OWNER "0123456789abcdef0123456789abcdef"
@@ -155,7 +156,7 @@ static void expect_command(size_t i, bool loaded)
 
 	prepare(commands[i].op, commands[i].how);
 	node.loaded = loaded ? ~0U : 0;
-	ck_assert_int_eq(rlk_wire_encode(&wire, &command, &node), commands[i].script);
+	ck_assert_int_eq(rlk_encode(&wire, &command, &node), commands[i].script);
 	(void)snprintf(wanted, sizeof wanted, "%s %s %s", loaded ? "EVALSHA" : "EVAL",
 		       loaded ? script->sha1 : script->text, commands[i].words);
 	expect_words(commands[i].script == ALONE ? commands[i].words : wanted);
@@ -173,7 +174,7 @@ TEST(a_script_goes_by_its_digest_to_a_connection_that_has_seen_it)
 	prepare(RLK_OP_INSPECT, 0);
 	free((void *)command.name);
 	command.name = NULL;
-	rlk_wire_encode(&wire, &command, &node);
+	rlk_encode(&wire, &command, &node);
 	expect_words("PING");
 }
 
@@ -183,11 +184,11 @@ TEST(a_trial_is_an_acquire_of_the_incarnation)
 	static char wanted[8192];
 
 	prepare(RLK_OP_TRY, 0);
-	ck_assert_int_eq(rlk_wire_encode(&wire, &command, &node), RLK_SCRIPTS);
+	ck_assert_int_eq(rlk_encode(&wire, &command, &node), RLK_SCRIPTS);
 	expect_words("SET inc redlock:trial NX PX 1");
 	prepare(RLK_OP_TRY, CHECKED);
 	node.loaded = 0;
-	ck_assert_int_eq(rlk_wire_encode(&wire, &command, &node), RLK_SCRIPT_CHECKED);
+	ck_assert_int_eq(rlk_encode(&wire, &command, &node), RLK_SCRIPT_CHECKED);
 	(void)snprintf(wanted, sizeof wanted, "EVAL %s 2 inc inc redlock:trial 1 run:77",
 		       rlk_scripts[RLK_SCRIPT_CHECKED].text);
 	expect_words(wanted);
@@ -202,7 +203,7 @@ TEST(bytes_that_serve_the_next_node_are_made_anew_for_any_other_command)
 
 		prepare(change == 7 ? RLK_OP_REPAIR : RLK_OP_RELEASE, SHARED);
 		request.op = (uint8_t)command.op;
-		rlk_wire_encode(&wire, &command, &node);
+		rlk_encode(&wire, &command, &node);
 		ck_assert(!rlk_wire_is_made(&wire, &request, &node)); /* made_for is not set yet. */
 		wire.made_for = request;
 		request.asker += change == 1;
@@ -211,7 +212,7 @@ TEST(bytes_that_serve_the_next_node_are_made_anew_for_any_other_command)
 		node.loaded = change == 4 ? 0 : node.loaded;
 		node.native = change == 5;
 		if (change == 6) {
-			rlk_wire_args(&wire, 1, (const char *[]){"PING"}, NULL);
+			rlk_encode_args(&wire, 1, (const char *[]){"PING"}, NULL);
 		}
 		ck_assert_int_eq(rlk_wire_is_made(&wire, &request, &node), change == 0);
 	}
@@ -233,7 +234,7 @@ TEST(large_names_and_many_of_them_fit)
 		*at++ = 'y';
 	}
 	name->len = (size_t)(at - name->bytes);
-	rlk_wire_encode(&wire, &command, &node);
+	rlk_encode(&wire, &command, &node);
 	ck_assert(!wire.failed);
 	ck_assert_mem_eq(wire.bytes, "*22\r\n", 5);
 	ck_assert_ptr_nonnull(strstr(wire.bytes, "\r\n$70000\r\nxxx"));
@@ -297,7 +298,7 @@ TEST(whatever_changes_a_key_names_its_owner)
 {
 	for (size_t i = 0; i < COUNT(natives); i++) {
 		prepare(natives[i].op, natives[i].how);
-		ck_assert(rlk_native_encode(&wire, &command));
+		ck_assert(rlk_encode_native(&wire, &command));
 		expect_words(natives[i].words);
 	}
 }
@@ -311,7 +312,7 @@ TEST(what_takes_a_script_is_left_to_it)
 			bool is_deleted = op == RLK_OP_RELEASE && hows[i] <= CHECKED;
 
 			prepare((enum rlk_op)op, hows[i]);
-			ck_assert_int_eq(rlk_native_encode(&wire, &command), is_deleted);
+			ck_assert_int_eq(rlk_encode_native(&wire, &command), is_deleted);
 		}
 	}
 }

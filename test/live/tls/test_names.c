@@ -17,6 +17,7 @@
 #include <sys/socket.h>
 #include <unistd.h>
 
+#include "client/memory.h"
 #include "redis/tls.h"
 
 #define HANDSHAKE_MS 20000

@@ -24,10 +24,10 @@ static void keep_dialling(enum kind kind)
 	if (kind == SUBSCRIBER && link->node->subscription == RLK_NOT_SUBSCRIBED) {
 		ear_open(rig.client, 0);
 	} else if (kind == TRIAL) {
-		if (link->trial.state == RLK_TRIAL_IN_VAIN) {
-			rlk_trial_end(link);
+		if (link->liveness.state == RLK_LIVENESS_IN_VAIN) {
+			rlk_liveness_end(link);
 		}
-		rlk_trial_begin(link);
+		rlk_liveness_begin(link);
 	}
 }
 
@@ -119,7 +119,7 @@ RIG_TEST(a_command_is_refused_until_the_connection_is_ready, tls_certs)
 	mock_open(TLS1_3_VERSION, PASSWORD);
 	rig_connect();
 	ear_open(rig.client, 0);
-	ac = rig.client->link[0].listener.ac;
+	ac = rig.client->link[0].subscriber.ac;
 	queued = rlk_io_command(ac, on_nothing, NULL, auth, sizeof auth - 1);
 	queued |= rlk_io_secret(ac, on_nothing, NULL, auth, sizeof auth - 1);
 	ear_wait();

@@ -1,0 +1,14 @@
+/* explain.h - turns a status and a report into an error message. */
+#ifndef RLK_CLIENT_EXPLAIN_H
+#define RLK_CLIENT_EXPLAIN_H
+
+#include <redlock/redlock.h>
+
+/* Write to @error: the lock, unless @resource is NULL; the status; and why each node has not
+ * granted. Returns @status. */
+int rlk_explain(struct redlock_error *error, const char *resource, size_t len, int status,
+		const struct redlock_report *report);
+/* Append to @error why each node has not granted, as far as there is room. Both may be NULL. */
+void rlk_explain_nodes(struct redlock_error *error, const struct redlock_report *report);
+
+#endif

@@ -1,0 +1,39 @@
+/* lock_handle.h - the lock that a program holds a pointer to. */
+#ifndef RLK_CLIENT_LOCK_HANDLE_H
+#define RLK_CLIENT_LOCK_HANDLE_H
+
+#include <redlock/redlock.h>
+#include <string.h>
+
+#include "../core/lock.h"
+#include "../core/taken.h"
+
+#define RLK_RESOURCE_MAX 65536 /* Bytes. */
+struct redlock_lock {
+	struct redlock_client *client;
+	struct rlk_wait *wait;	     /* NULL: the program does not ask to hear while it waits. */
+	struct rlk_taken *taken;     /* NULL: without the option unless_held. */
+	uint64_t quorum_wait_ms;     /* 0: no limit of its own. */
+	struct redlock_mutex *mutex; /* The mutex that it belongs to, or NULL. */
+	const char *resource;	     /* Behind the core. */
+	size_t resource_len;
+	redlock_lock_cb cb[RLK_EVENT_KINDS];
+	void *data[RLK_EVENT_KINDS - 1]; /* At-risk and lost share one entry. */
+	uint8_t cancelled;		 /* A bit for each cancelled operation. */
+	bool abandoned;			 /* By a thread that has ended. */
+	bool dropped;			 /* Freed in a forked child, whose loop has not run yet. */
+	struct rlk_lock core;		 /* Last: it ends in an array. */
+};
+
+static inline struct redlock_lock *rlk_lock_of(struct rlk_lock *core)
+{
+	return (struct redlock_lock *)((char *)core - offsetof(struct redlock_lock, core));
+}
+
+/* The length of a name, which may be REDLOCK_TEXT. */
+static inline size_t rlk_name_len(const void *name, size_t len)
+{
+	return len == REDLOCK_TEXT && name != NULL ? strlen(name) : len;
+}
+
+#endif

@@ -1,0 +1,28 @@
+/* ports.h - the clock, entropy, memory and connections that the core uses. */
+#ifndef RLK_CLIENT_PORTS_H
+#define RLK_CLIENT_PORTS_H
+
+#include <redlock/redlock.h>
+
+#include "../core/ports.h"
+#include "identity.h"
+
+#define RLK_TOKENS_AHEAD 64
+/* Random bytes of an owner token: two letters each, behind its head. */
+#define RLK_TOKEN_RANDOM ((RLK_TOKEN_LEN - RLK_TOKEN_HEAD_LEN) / 2)
+
+/* What the owner tokens of a client are made from. */
+struct rlk_tokens {
+	char head[RLK_TOKEN_HEAD_LEN]; /* This client's mark, and the time. */
+	int64_t head_s;		       /* That time, in Unix seconds. */
+	unsigned char entropy[RLK_TOKENS_AHEAD * RLK_TOKEN_RANDOM];
+	size_t entropy_left;
+};
+
+/* The core's ports. */
+extern const struct rlk_ports rlk_client_ports;
+extern const struct rlk_ports rlk_client_ports_traced;
+uint64_t rlk_clock_us(void);
+bool rlk_entropy(void *bytes, size_t len);
+
+#endif

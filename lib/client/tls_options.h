@@ -1,0 +1,17 @@
+/* tls_options.h - decides whether the TLS options are used, refused or reported as unused. */
+#ifndef RLK_CLIENT_TLS_OPTIONS_H
+#define RLK_CLIENT_TLS_OPTIONS_H
+
+#include <redlock/redlock.h>
+
+#include "nodes.h"
+
+/* Read the TLS files if a node needs them, after the credentials are assigned. If
+ * the options are unused, this returns 0 and puts a warning into @error. */
+int rlk_client_open_tls(struct redlock_client *client, const struct rlk_parsed_nodes *given,
+			struct redlock_error *error);
+/* Check that the TLS options fit the nodes of a change. @files: as @names above. */
+int rlk_tls_check_change(const struct redlock_client *client, const struct rlk_parsed_nodes *given,
+			 const char *files, struct redlock_error *error);
+
+#endif

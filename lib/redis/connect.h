@@ -1,0 +1,35 @@
+/* connect.h - resolves the host of a node, and tries its addresses in turn. */
+#ifndef RLK_REDIS_CONNECT_H
+#define RLK_REDIS_CONNECT_H
+
+#include "../core/node.h"
+#include "platform.h"
+#include "url.h"
+
+struct rlk_link;
+struct rlk_links;
+
+/* An attempt to connect: the addresses of the host, and which one is being tried. */
+struct rlk_connecting {
+	struct rlk_lookup *lookup; /* Under way, or over and not used yet. */
+	bool resolving;		   /* This attempt to connect waits for it. */
+	bool recalled;		   /* The addresses are from an earlier look-up. */
+	char addresses[RLK_ADDRESSES_MAX][RLK_ADDRESS_MAX];
+	unsigned address_count, address; /* The next to try; ac has the one before. */
+	bool hurried;			 /* That address has a short timeout. */
+	bool left_one, second_time;	 /* One ran out of it; now is the second pass. */
+	struct rlk_timer patience;	 /* For one address, login included. */
+	bool failed;			 /* The alarm is to try the next address. */
+};
+
+/* The core's ports that make and end connections. */
+void rlk_link_init(struct rlk_link *link, struct rlk_links *all, struct rlk_node *node);
+/* Point the link to a new server, or to its first one. It must not be connected. */
+void rlk_link_move(struct rlk_link *link, struct rlk_links *all, struct rlk_node *node,
+		   const struct rlk_url *url);
+void rlk_link_connect(struct rlk_link *link);
+void rlk_link_disconnect(struct rlk_link *link);
+/* End all look-ups, and close the resolver's handle on the loop. */
+void rlk_links_close(struct rlk_links *all);
+
+#endif

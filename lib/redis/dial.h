@@ -1,0 +1,35 @@
+/* dial.h - opens one connection, builds its first command, and explains why it ended. */
+#ifndef RLK_REDIS_DIAL_H
+#define RLK_REDIS_DIAL_H
+
+#include "credentials.h"
+#include "io.h"
+#include "tls.h"
+
+struct rlk_link;
+
+#define RLK_GREETING_MAX 7
+
+/* Connect to the current address, and say why a connection has ended. */
+/* Begin to connect; the caller sets the callbacks and the data of the context, which @tls must
+ * outlive. NULL: it has failed, and @why has the reason. */
+redisAsyncContext *rlk_dial(struct rlk_link *link, const struct rlk_io_use *use,
+			    struct rlk_tls_peer *tls, char *why, size_t size);
+/* Call in the connect callback. False: the connection has failed, and @why has the reason. */
+bool rlk_dial_done(struct rlk_link *link, const redisAsyncContext *ac, int status,
+		   struct rlk_tls_peer *tls, char *why, size_t size);
+/* Call in the disconnect callback: writes the reason to @why. */
+void rlk_dial_lost(const struct rlk_link *link, const redisAsyncContext *ac,
+		   const struct rlk_tls_peer *tls, bool logged_in, char *why, size_t size);
+/* The reason for a connection that has timed out; @ac may be NULL. */
+const char *rlk_dial_silence(const redisAsyncContext *ac, const struct rlk_tls_peer *tls);
+/* The first command of a log-in. Both functions fill @argv, and return the count. */
+int rlk_dial_hello_args(const struct redlock_credentials *credentials, const char *client_name,
+			const char *argv[RLK_GREETING_MAX]);
+/* Where there is no HELLO. 0: nothing needs to be said. */
+int rlk_dial_auth_args(const struct redlock_credentials *credentials,
+		       const char *argv[RLK_GREETING_MAX]);
+/* Does the reply to HELLO say that the server has no such command? */
+bool rlk_dial_lacks_hello(const redisReply *reply);
+
+#endif

@@ -1,0 +1,37 @@
+/* login.h - takes a new connection to the point where its node may vote. */
+#ifndef RLK_REDIS_LOGIN_H
+#define RLK_REDIS_LOGIN_H
+
+#include "../core/history.h"
+#include "../core/node.h"
+
+struct rlk_link;
+
+/* A run_id, numbers and a replication id. */
+#define RLK_INCARNATION_MAX (2 * RLK_RUN_ID_MAX + 32)
+
+/* The state of a log-in. */
+struct rlk_login {
+	unsigned replies_due;
+	bool greeted; /* The server has said something. */
+	bool plain;   /* It has no HELLO. */
+	bool named;   /* We are another user than the default one. */
+	/* admit.c: the node looks new, and waits for the others; it does not look new. */
+	bool looks_new, not_new;
+	const char *excluded; /* Why the votes of this node cannot be counted; or NULL. */
+	/* While enrolling: born, the server's time and its history. Without scripts, whether the
+	 * incarnation key was found, how often it was read, and its value. */
+	uint64_t born_us, node_now_us;
+	struct rlk_history history;
+	bool found;
+	unsigned looks;
+	char was[RLK_INCARNATION_MAX];
+	char excluded_text[RLK_NODE_ERROR_MAX];
+	char no_select[RLK_NODE_ERROR_MAX]; /* The error of a server without SELECT; or empty. */
+	char tag_shard[RLK_NODE_ERROR_MAX]; /* The shard that has RLK_HASH_TAG; empty if unknown. */
+};
+
+/* From a fresh connection to rlk_node_up() or rlk_link_fail(). */
+void rlk_login_start(struct rlk_link *link);
+
+#endif

@@ -1,0 +1,12 @@
+/* status.h - fills a struct redlock_error. */
+#ifndef RLK_TEXT_STATUS_H
+#define RLK_TEXT_STATUS_H
+
+#include <redlock/redlock.h>
+
+int rlk_error(struct redlock_error *error, int status, const char *format, ...)
+	__attribute__((format(printf, 3, 4)));
+/* With the words of redlock_strerror(). */
+int rlk_error_of_status(struct redlock_error *error, int status);
+
+#endif
