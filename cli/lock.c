@@ -175,7 +175,7 @@ int verb_lock(struct args *args)
 	redlock_lock_options_init(&options);
 	options.ttl_ms = args->ttl_ms;
 	options.ttl_in_token = true;
-	options.quorum_wait_ms = args->quorum_wait_ms;
+	options.quorum_wait_ms = args->wait.quorum_ms;
 	code = session_lock(&errand.session, args, &options, &errand.lock);
 	if (code == 0) {
 		signals_watch(&errand.signals, &errand.session.loop, ending_signals, on_signal,

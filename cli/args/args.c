@@ -179,7 +179,7 @@ static int take_words(struct reader *reader)
 	bool dashed = args->operand_count > 1 && strcmp(args->operands[1], "--") == 0;
 	if (dashed) {
 		drop_dashes(args);
-		args->empty_command = args->operand_count == 1;
+		args->run.empty_command = args->operand_count == 1;
 	} else if (args->operand_count > 1) {
 		return check_stray(reader, args->operands[1]);
 	}
@@ -207,7 +207,7 @@ static int take_operands(struct reader *reader)
 static int check_together(const struct args *args)
 {
 	const char *verb = args->verb->name;
-	if (args->no_wait && args->wait_set) {
+	if (args->wait.never && args->wait.limit_set) {
 		return out_usage(verb, "-n and -w: only one of them, since -n does not wait");
 	}
 	if (args->nodes.count > 0 && args->nodes_file != NULL) {
@@ -215,7 +215,7 @@ static int check_together(const struct args *args)
 				 "--node and --nodes-file: only one of them: two clients whose "
 				 "lists of nodes differ may hold a lock at the same time");
 	}
-	if (args->node_may_change && (args->shared || args->also_count > 0)) {
+	if (args->node_may_change && (args->run.shared || args->run.also_count > 0)) {
 		return out_usage(verb, "--node-may-change: not together with --shared or --also");
 	}
 	if ((args->tls_cert != NULL) != (args->tls_key != NULL)) {
@@ -254,7 +254,7 @@ static void fill_defaults(struct args *args)
 int args_read(struct args *args, int argc, char **argv)
 {
 	struct reader reader = {.args = args, .argv = argv, .argc = argc, .at = 1};
-	*args = (struct args){.held_code = CODE_HELD};
+	*args = (struct args){.run.held_code = CODE_HELD};
 	int code = take_options(&reader);
 	if (code == 0) {
 		code = take_verb(&reader);
@@ -295,10 +295,10 @@ int args_find_nodes(struct args *args)
 
 uint64_t args_wait_ms(const struct args *args)
 {
-	if (args->no_wait) {
+	if (args->wait.never) {
 		return 0;
 	}
-	return args->wait_set ? args->wait_ms : REDLOCK_WAIT_FOREVER;
+	return args->wait.limit_set ? args->wait.limit_ms : REDLOCK_WAIT_FOREVER;
 }
 
 void args_clear(struct args *args)

@@ -76,6 +76,43 @@ struct credentials_files {
 	char *names; /* Owns the paths if they come from the settings. */
 };
 
+/* How run and lock wait for the lock. */
+struct wait_args {
+	bool never; /* --no-wait */
+	bool limit_set;
+	uint64_t limit_ms;
+	uint64_t quorum_ms; /* 0: not given. */
+	bool quiet_if_held; /* Say nothing if another owner has the lock. */
+};
+
+struct run_args {
+	int held_code;
+	bool held_code_set;
+	uint64_t min_hold_ms;
+	uint64_t once_ms; /* 0: not given. */
+	bool kill_after_set;
+	uint32_t kill_after_ms;
+	bool fence;
+	const char *also[REDLOCK_RESOURCES_MAX - 1]; /* Names to lock together with NAME. */
+	unsigned also_count;
+	bool shared;
+	const char *shell_command;
+	const char *stats;  /* File to keep statistics in, or NULL. */
+	bool empty_command; /* "NAME --", and nothing behind it. */
+};
+
+struct status_args {
+	bool watch;
+	bool free; /* The exit code says whether NAME is free. */
+};
+
+struct cluster_args {
+	unsigned nodes; /* 0: not given. */
+	unsigned port;	/* 0: not given. */
+	const char *dir;
+	const char *server;
+};
+
 struct args {
 	const struct verb *verb;
 	struct out_manner manner;
@@ -97,36 +134,16 @@ struct args {
 	enum unseen unseen_failovers;
 	enum redlock_mismatch mismatch;
 	bool mismatch_set;
-	bool no_wait;
-	bool wait_set;
-	uint64_t wait_ms;
-	uint64_t quorum_wait_ms; /* 0: not given. */
-	int held_code;
-	bool held_code_set;
-	bool vouches;	    /* The nodes were never used for locks. */
-	bool quiet_if_held; /* Say nothing if another owner has the lock. */
-	uint64_t min_hold_ms;
-	uint64_t once_ms; /* 0: not given. */
-	bool kill_after_set;
-	uint32_t kill_after_ms;
-	bool fence;
-	unsigned permits;			     /* 0: not given, so a plain lock. */
-	const char *also[REDLOCK_RESOURCES_MAX - 1]; /* Names to lock together with NAME. */
-	unsigned also_count;
-	bool shared;
-	const char *shell_command;
-	const char *stats;	/* File to keep statistics in, or NULL. */
-	unsigned cluster_nodes; /* 0: not given. */
-	unsigned cluster_port;	/* 0: not given. */
-	const char *cluster_dir;
-	const char *cluster_server;
-	bool watch;
-	bool free; /* The exit code says whether NAME is free. */
+	bool vouches;	  /* The nodes were never used for locks. */
+	unsigned permits; /* 0: not given, so a plain lock. */
+	struct wait_args wait;
+	struct run_args run;
+	struct status_args status;
+	struct cluster_args cluster;
 	bool help;
 	bool version;
 	char **operands;
 	int operand_count;
-	bool empty_command; /* "NAME --", and nothing behind it. */
 };
 
 /* Find a verb; NULL if there is none of that name. */

@@ -178,20 +178,20 @@ static const char *store_mismatch(struct args *args, char *value)
 static const char *store_no_wait(struct args *args, char *value)
 {
 	(void)value;
-	args->no_wait = true;
+	args->wait.never = true;
 	return NULL;
 }
 
 static const char *store_wait(struct args *args, char *value)
 {
-	args->wait_set = true;
-	return value_duration(value, VALUE_DURATION_MAX_MS, &args->wait_ms);
+	args->wait.limit_set = true;
+	return value_duration(value, VALUE_DURATION_MAX_MS, &args->wait.limit_ms);
 }
 
 static const char *store_quorum_wait(struct args *args, char *value)
 {
-	const char *wrong = value_duration(value, VALUE_DURATION_MAX_MS, &args->quorum_wait_ms);
-	args->quorum_wait_ms += args->quorum_wait_ms == 0; /* 0 would mean no limit. */
+	const char *wrong = value_duration(value, VALUE_DURATION_MAX_MS, &args->wait.quorum_ms);
+	args->wait.quorum_ms += args->wait.quorum_ms == 0; /* 0 would mean no limit. */
 	return wrong;
 }
 
@@ -201,31 +201,31 @@ static const char *store_held_code(struct args *args, char *value)
 	if (value_number(value, 255, &code) != NULL) {
 		return "expected an exit code from 0 to 255";
 	}
-	args->held_code = (int)code;
-	args->held_code_set = true;
+	args->run.held_code = (int)code;
+	args->run.held_code_set = true;
 	return NULL;
 }
 
 static const char *store_quiet_if_held(struct args *args, char *value)
 {
 	(void)value;
-	args->quiet_if_held = true;
+	args->wait.quiet_if_held = true;
 	return NULL;
 }
 
 static const char *store_min_hold(struct args *args, char *value)
 {
-	return value_duration(value, VALUE_DURATION_MAX_MS, &args->min_hold_ms);
+	return value_duration(value, VALUE_DURATION_MAX_MS, &args->run.min_hold_ms);
 }
 
 /* Longer than a day is a mistake: clocks do not differ by that much. */
 static const char *store_once(struct args *args, char *value)
 {
-	const char *wrong = value_duration(value, VALUE_DURATION_MAX_MS, &args->once_ms);
-	if (wrong == NULL && args->once_ms == 0) {
+	const char *wrong = value_duration(value, VALUE_DURATION_MAX_MS, &args->run.once_ms);
+	if (wrong == NULL && args->run.once_ms == 0) {
 		return "must be more than 0";
 	}
-	return wrong == NULL && args->once_ms > ONCE_MAX_MS
+	return wrong == NULL && args->run.once_ms > ONCE_MAX_MS
 		       ? "expected at most 24h (a plain number is seconds)"
 		       : wrong;
 }
@@ -234,15 +234,15 @@ static const char *store_kill_after(struct args *args, char *value)
 {
 	uint64_t ms = 0;
 	const char *wrong = value_duration(value, UINT32_MAX, &ms);
-	args->kill_after_set = true;
-	args->kill_after_ms = (uint32_t)ms;
+	args->run.kill_after_set = true;
+	args->run.kill_after_ms = (uint32_t)ms;
 	return wrong;
 }
 
 static const char *store_fence(struct args *args, char *value)
 {
 	(void)value;
-	args->fence = true;
+	args->run.fence = true;
 	return NULL;
 }
 
@@ -261,43 +261,43 @@ static const char *store_also(struct args *args, char *value)
 	if (*value == '\0') {
 		return "must not be empty";
 	}
-	if (args->also_count == REDLOCK_RESOURCES_MAX - 1) {
+	if (args->run.also_count == REDLOCK_RESOURCES_MAX - 1) {
 		return "too many of them, 15 at most";
 	}
-	args->also[args->also_count++] = value;
+	args->run.also[args->run.also_count++] = value;
 	return NULL;
 }
 
 static const char *store_shared(struct args *args, char *value)
 {
 	(void)value;
-	args->shared = true;
+	args->run.shared = true;
 	return NULL;
 }
 
 static const char *store_shell_command(struct args *args, char *value)
 {
-	args->shell_command = value;
+	args->run.shell_command = value;
 	return NULL;
 }
 
 static const char *store_stats(struct args *args, char *value)
 {
-	args->stats = value;
+	args->run.stats = value;
 	return *value == '\0' ? "expected a file" : NULL;
 }
 
 static const char *store_watch(struct args *args, char *value)
 {
 	(void)value;
-	args->watch = true;
+	args->status.watch = true;
 	return NULL;
 }
 
 static const char *store_free(struct args *args, char *value)
 {
 	(void)value;
-	args->free = true;
+	args->status.free = true;
 	return NULL;
 }
 
@@ -307,7 +307,7 @@ static const char *store_cluster_nodes(struct args *args, char *value)
 	if (value_number(value, REDLOCK_NODES_MAX, &count) != NULL || count == 0) {
 		return "expected a number from 1 to 32";
 	}
-	args->cluster_nodes = (unsigned)count;
+	args->cluster.nodes = (unsigned)count;
 	return NULL;
 }
 
@@ -317,19 +317,19 @@ static const char *store_cluster_port(struct args *args, char *value)
 	if (value_number(value, 65535, &port) != NULL || port == 0) {
 		return "expected a port from 1 to 65535";
 	}
-	args->cluster_port = (unsigned)port;
+	args->cluster.port = (unsigned)port;
 	return NULL;
 }
 
 static const char *store_cluster_dir(struct args *args, char *value)
 {
-	args->cluster_dir = value;
+	args->cluster.dir = value;
 	return *value == '\0' ? "expected a directory" : NULL;
 }
 
 static const char *store_cluster_server(struct args *args, char *value)
 {
-	args->cluster_server = value;
+	args->cluster.server = value;
 	return *value == '\0' ? "expected a program" : NULL;
 }
 

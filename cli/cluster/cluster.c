@@ -171,11 +171,11 @@ static void stop_launched(struct fleet *fleet)
 static int bring_up(struct fleet *fleet, struct args *args)
 {
 	struct session session;
-	int code = launch(fleet, args->cluster_server);
+	int code = launch(fleet, args->cluster.server);
 	if (code == 0) {
 		code = session_open(&session, args);
 		if (code == 0) {
-			code = await_ready(fleet, &session, args->cluster_server);
+			code = await_ready(fleet, &session, args->cluster.server);
 			session_close(&session);
 		}
 	}

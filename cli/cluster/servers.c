@@ -276,12 +276,12 @@ static int choose_dir(struct fleet *fleet, const struct args *args)
 	char real[PATH_MAX];
 	int length;
 	*fleet = (struct fleet){.lock_fd = -1};
-	if (args->cluster_dir != NULL && args->cluster_dir[0] == '/') {
-		length = snprintf(fleet->dir, sizeof fleet->dir, "%s", args->cluster_dir);
-	} else if (args->cluster_dir != NULL) {
+	if (args->cluster.dir != NULL && args->cluster.dir[0] == '/') {
+		length = snprintf(fleet->dir, sizeof fleet->dir, "%s", args->cluster.dir);
+	} else if (args->cluster.dir != NULL) {
 		const char *here = getcwd(real, sizeof real);
 		length = snprintf(fleet->dir, sizeof fleet->dir, "%s/%s", here != NULL ? here : ".",
-				  args->cluster_dir);
+				  args->cluster.dir);
 	} else {
 		bool given = runtime != NULL && runtime[0] == '/';
 		length = snprintf(fleet->dir, sizeof fleet->dir, "%s/redlock-cluster-%u",
@@ -307,8 +307,8 @@ static int add(struct fleet *fleet, unsigned port)
 
 static int add_range(struct fleet *fleet, const struct args *args)
 {
-	unsigned first = args->cluster_port != 0 ? args->cluster_port : FLEET_PORT;
-	unsigned count = args->cluster_nodes != 0 ? args->cluster_nodes : FLEET_NODES;
+	unsigned first = args->cluster.port != 0 ? args->cluster.port : FLEET_PORT;
+	unsigned count = args->cluster.nodes != 0 ? args->cluster.nodes : FLEET_NODES;
 	int code = 0;
 	if (first + count - 1 > 65535) {
 		return out_usage("cluster", "--port: no room for %u ports up to 65535", count);
@@ -357,7 +357,7 @@ int fleet_found(struct fleet *fleet, const struct args *args)
 	if (code != 0) {
 		return code;
 	}
-	bool given = args->cluster_port != 0 || args->cluster_nodes != 0;
+	bool given = args->cluster.port != 0 || args->cluster.nodes != 0;
 	return given ? add_range(fleet, args) : add_found(fleet);
 }
 

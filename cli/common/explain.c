@@ -38,7 +38,7 @@ void mismatch_warn(const struct redlock_client *client, const char *name)
 static struct {
 	struct redlock_client *client;
 	const struct args *args;
-	unsigned also; /* How many names of args->also have been asked for, after NAME. */
+	unsigned also; /* How many names of args->run.also have been asked for, after NAME. */
 	const char *name;
 	owner_cb cb;
 	void *data;
@@ -66,7 +66,7 @@ static bool is_callers(const struct redlock_holder *holder)
 	}
 	if (holder->owner_len == strlen(REDLOCK_OWNER_READERS) &&
 	    memcmp(holder->owner, REDLOCK_OWNER_READERS, holder->owner_len) == 0) {
-		return !asked.args->shared && name != NULL && strcmp(name, asked.name) == 0 &&
+		return !asked.args->run.shared && name != NULL && strcmp(name, asked.name) == 0 &&
 		       getenv("REDLOCK_SLOT") == NULL;
 	}
 	return is_word_of(holder->owner, holder->owner_len, getenv("REDLOCK_TOKENS")) ||
@@ -102,8 +102,8 @@ static void on_inspected(struct redlock_client *client, int status,
 	} else if (inspection != NULL && lists_decide(&lists, with_data)) {
 		owner = OWNER_DATA;
 	}
-	if (owner != OWNER_OTHER || asked.also == asked.args->also_count ||
-	    ask_for(asked.args->also[asked.also++]) != 0) {
+	if (owner != OWNER_OTHER || asked.also == asked.args->run.also_count ||
+	    ask_for(asked.args->run.also[asked.also++]) != 0) {
 		asked.cb(owner, asked.data);
 	}
 }
@@ -189,7 +189,7 @@ static void find_client(struct session *session, const char *name)
  * is then nearly always another machine's: it can be the caller's only inside `redlock run`. */
 static bool is_asked_for(const struct args *args, const struct outcome *outcome)
 {
-	if (args->once_ms > 0) {
+	if (args->run.once_ms > 0) {
 		return outcome->status == REDLOCK_ETIMEDOUT || getenv("REDLOCK_NAME") != NULL;
 	}
 	return !args->manner.quiet && !args->manner.json;
@@ -209,7 +209,8 @@ enum owner owner_find(struct session *session, const struct args *args,
 	uv_timer_start(&timer, on_timer, FIND_MS, 0);
 	session_run(session, &finding.done);
 	enum owner owner = finding.owner;
-	if (owner == OWNER_OTHER && !args->quiet_if_held && uv_is_active((uv_handle_t *)&timer)) {
+	if (owner == OWNER_OTHER && !args->wait.quiet_if_held &&
+	    uv_is_active((uv_handle_t *)&timer)) {
 		find_client(session, args->operands[0]);
 	}
 	uv_close((uv_handle_t *)&timer, on_timer_closed);
@@ -343,7 +344,7 @@ void reason_say(const struct args *args, const struct outcome *outcome, enum own
 	if (held && owner != OWNER_OTHER) {
 		owner_say(owner, false);
 	} else if (held) {
-		if (!args->quiet_if_held) {
+		if (!args->wait.quiet_if_held) {
 			const char *client = owner_client();
 			out_note(name, "%s%s%s", message, client[0] != '\0' ? ": " : "", client);
 		} else {

@@ -34,7 +34,7 @@ static bool has_terminal(void)
 	const struct args *args = waiting.args;
 	const char *kind = getenv("TERM");
 	return !args->manner.quiet && !args->manner.json &&
-	       (!args->quiet_if_held || args->once_ms > 0) && !out_verbose(1) &&
+	       (!args->wait.quiet_if_held || args->run.once_ms > 0) && !out_verbose(1) &&
 	       isatty(STDERR_FILENO) && tcgetpgrp(STDERR_FILENO) == getpgrp() && kind != NULL &&
 	       strcmp(kind, "dumb") != 0;
 }
@@ -200,7 +200,7 @@ static void say_no_quorum(const struct redlock_report *report)
 	waiting_hide();
 	/* With --once, a log gets this only with -v: every machine waits for restarted servers, and
 	 * cron would send mail from each. */
-	(waiting.args->once_ms > 0 && !has_terminal() ? out_detail : out_note)(
+	(waiting.args->run.once_ms > 0 && !has_terminal() ? out_detail : out_note)(
 		waiting.args->operands[0], "waiting: too few nodes can vote, %s needed: %s",
 		lists_say_majority(&outcome.lists).text, why);
 }
@@ -209,7 +209,7 @@ static void on_owner(enum owner owner, void *data)
 {
 	(void)data;
 	waiting.owner = owner;
-	if (waiting.session != NULL && owner != OWNER_OTHER && waiting.args->once_ms == 0) {
+	if (waiting.session != NULL && owner != OWNER_OTHER && waiting.args->run.once_ms == 0) {
 		waiting_hide();
 		owner_say(owner, true);
 	}

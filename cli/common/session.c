@@ -25,9 +25,9 @@ static void purpose_of(const struct args *args, char *text, size_t size)
 {
 	char *const *command = args->operands + 1;
 	if (strcmp(args->verb->name, "run") != 0 ||
-	    (args->shell_command == NULL && args->operand_count < 2)) {
+	    (args->run.shell_command == NULL && args->operand_count < 2)) {
 		snprintf(text, size, "redlock %s", args->verb->name);
-	} else if (args->shell_command != NULL) {
+	} else if (args->run.shell_command != NULL) {
 		snprintf(text, size, "sh -c");
 	} else if (args->operand_count > 2 && access(command[1], F_OK) == 0) {
 		snprintf(text, size, "%s %s", last_part(command[0]), last_part(command[1]));
@@ -236,8 +236,8 @@ static size_t list_names(const struct args *args, struct redlock_resource *list)
 {
 	size_t count = 0;
 	list[count++] = resource(args->operands[0]);
-	for (unsigned i = 0; i < args->also_count; i++) {
-		list[count++] = resource(args->also[i]);
+	for (unsigned i = 0; i < args->run.also_count; i++) {
+		list[count++] = resource(args->run.also[i]);
 	}
 	return count;
 }

@@ -73,13 +73,13 @@ static int open_lock(struct grip *grip, struct session *session, const struct ar
 	options.ttl_ms = args->ttl_ms;
 	options.at_risk_ms = at_risk_ms;
 	options.auto_renew = true;
-	options.fence = args->fence;
-	options.shared = args->shared;
+	options.fence = args->run.fence;
+	options.shared = args->run.shared;
 	options.on_at_risk = lock_at_risk;
 	options.on_lost = lock_lost;
 	options.on_waiting = lock_waits;
-	options.unless_held = args->once_ms > 0;
-	options.quorum_wait_ms = args->quorum_wait_ms;
+	options.unless_held = args->run.once_ms > 0;
+	options.quorum_wait_ms = args->wait.quorum_ms;
 	options.data = grip;
 	return session_lock(session, args, &options, &grip->lock);
 }
@@ -94,11 +94,11 @@ static int open_semaphore(struct grip *grip, struct session *session, const stru
 	options.ttl_ms = args->ttl_ms;
 	options.at_risk_ms = at_risk_ms;
 	options.auto_renew = true;
-	options.fence = args->fence;
+	options.fence = args->run.fence;
 	options.on_at_risk = permit_at_risk;
 	options.on_lost = permit_lost;
 	options.on_waiting = permit_waits;
-	options.quorum_wait_ms = args->quorum_wait_ms;
+	options.quorum_wait_ms = args->wait.quorum_ms;
 	options.data = grip;
 	options.error = &error;
 	int status = redlock_semaphore_new(&grip->semaphore, session->client, name, strlen(name),

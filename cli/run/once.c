@@ -16,29 +16,29 @@
 
 const char *once_refusal(const struct args *args)
 {
-	if (args->once_ms == 0) {
+	if (args->run.once_ms == 0) {
 		return NULL;
 	}
-	if (args->operand_count < 2 && args->shell_command == NULL) {
+	if (args->operand_count < 2 && args->run.shell_command == NULL) {
 		return "--once: needs a COMMAND to run";
 	}
-	if (args->no_wait || args->wait_set) {
+	if (args->wait.never || args->wait.limit_set) {
 		return "--once and -n or -w: only one of them, since --once goes on trying until "
 		       "one machine has the lock";
 	}
-	if (args->min_hold_ms > 0) {
+	if (args->run.min_hold_ms > 0) {
 		return "--once and --min-hold: only one of them, since --once holds the lock for "
 		       "its own time";
 	}
-	if (args->quiet_if_held || args->held_code_set) {
+	if (args->wait.quiet_if_held || args->run.held_code_set) {
 		return "--once: needs no --quiet-if-held and no -E, since it says nothing and ends "
 		       "with 0 if another machine has the lock";
 	}
-	if (args->permits > 0 || args->shared) {
+	if (args->permits > 0 || args->run.shared) {
 		return "--once: not together with --permits or --shared, which let several "
 		       "machines run COMMAND";
 	}
-	if (args->once_ms < args->ttl_ms) {
+	if (args->run.once_ms < args->ttl_ms) {
 		return "--once: shorter than --ttl, so that a machine whose clock is late could "
 		       "run COMMAND again (a plain number is seconds)";
 	}
@@ -47,9 +47,9 @@ const char *once_refusal(const struct args *args)
 
 void once_choose(struct args *args)
 {
-	if (args->once_ms > 0) {
-		args->quiet_if_held = true;
-		args->held_code = CODE_OK;
+	if (args->run.once_ms > 0) {
+		args->wait.quiet_if_held = true;
+		args->run.held_code = CODE_OK;
 	}
 }
 
@@ -127,11 +127,11 @@ void once_end_wait(struct run *run)
 void once_judge(struct run *run)
 {
 	struct args *args = run->args;
-	if (args->once_ms > 0 &&
+	if (args->run.once_ms > 0 &&
 	    (run->outcome.status != REDLOCK_EHELD || run->owner != OWNER_OTHER)) {
 		/* No other machine is known to hold the lock, so COMMAND may have run nowhere. */
-		args->quiet_if_held = false;
-		args->held_code = CODE_NO_QUORUM;
+		args->wait.quiet_if_held = false;
+		args->run.held_code = CODE_NO_QUORUM;
 	}
 }
 

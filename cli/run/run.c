@@ -332,9 +332,9 @@ static void wait_ms(struct run *run, uint64_t ms)
 static void keep(struct run *run, uint64_t rest_ms)
 {
 	out_detail(run->name, "held for another %" PRIu64 " ms (%s)", rest_ms,
-		   run->args->once_ms > 0 ? "--once" : "--min-hold");
+		   run->args->run.once_ms > 0 ? "--once" : "--min-hold");
 	wait_ms(run, rest_ms);
-	if (run->lost && run->args->once_ms == 0) {
+	if (run->lost && run->args->run.once_ms == 0) {
 		out_note(run->name,
 			 "the lease %s before --min-hold had passed: another machine may have "
 			 "the lock now",
@@ -353,7 +353,8 @@ static bool ran_to_its_end(const struct run *run)
 static void obey_min_hold(struct run *run)
 {
 	const struct args *args = run->args;
-	struct min_hold hold = min_hold_begin(run->began_at_ms, args->min_hold_ms, args->once_ms);
+	struct min_hold hold =
+		min_hold_begin(run->began_at_ms, args->run.min_hold_ms, args->run.once_ms);
 	for (;;) {
 		uint64_t now_ms = clock_ms();
 		switch (min_hold_next(&hold, now_ms, !run->lost, run->interrupted)) {
@@ -401,29 +402,29 @@ static const int watched_signals[] = {SIGINT,  SIGTERM, SIGHUP,	 SIGQUIT, SIGUSR
 static int check(struct args *args)
 {
 	const char *beside_once = once_refusal(args);
-	if (args->shell_command != NULL && args->operand_count > 1) {
+	if (args->run.shell_command != NULL && args->operand_count > 1) {
 		return out_usage("run", "-c: takes the place of COMMAND, give only one of them");
 	}
-	if (args->shell_command == NULL && args->empty_command) {
+	if (args->run.shell_command == NULL && args->run.empty_command) {
 		return out_usage("run", "--: expected a COMMAND behind it (was a variable not "
 					"set?); to hold the lock without one, leave out the '--'");
 	}
 	if (beside_once != NULL) {
 		return out_usage("run", "%s", beside_once);
 	}
-	if (args->fence && args->also_count > 0) {
+	if (args->run.fence && args->run.also_count > 0) {
 		return out_usage("run", "--fence and --also: a fencing token is of one name");
 	}
-	if (args->shared && args->fence) {
+	if (args->run.shared && args->run.fence) {
 		return out_usage("run", "--shared, --fence: not both");
 	}
-	if (args->shared && args->permits > 0) {
+	if (args->run.shared && args->permits > 0) {
 		return out_usage("run", "--shared, --permits: not both");
 	}
-	if (args->shared && args->also_count > 0) {
+	if (args->run.shared && args->run.also_count > 0) {
 		return out_usage("run", "--shared and --also: only one of them");
 	}
-	if (args->permits > 0 && args->also_count > 0) {
+	if (args->permits > 0 && args->run.also_count > 0) {
 		return out_usage("run", "--permits and --also: only one of them");
 	}
 	if (args->ttl_ms < PLAN_TTL_MIN_MS) {
@@ -432,7 +433,7 @@ static int check(struct args *args)
 				 "stop the command",
 				 PLAN_TTL_MIN_MS);
 	}
-	if (args->kill_after_set && args->kill_after_ms > plan_grace_max_ms(args->ttl_ms)) {
+	if (args->run.kill_after_set && args->run.kill_after_ms > plan_grace_max_ms(args->ttl_ms)) {
 		return out_usage("run",
 				 "--kill-after: expected at most %u ms with a TTL of %u ms (half "
 				 "of it is for renewals)",
@@ -443,7 +444,8 @@ static int check(struct args *args)
 
 static void warn_of_wait(const struct args *args)
 {
-	if (args->wait_set && args->min_hold_ms > 0 && args->wait_ms >= args->min_hold_ms) {
+	if (args->wait.limit_set && args->run.min_hold_ms > 0 &&
+	    args->wait.limit_ms >= args->run.min_hold_ms) {
 		out_note(args->operands[0],
 			 "warning: --wait is not shorter than --min-hold, so every machine that "
 			 "waits runs the command, one after the other; for one machine alone, use "
@@ -455,12 +457,12 @@ static void choose_command(struct run *run)
 {
 	struct args *args = run->args;
 	struct command *command = &run->command;
-	plan_make(&run->plan, args->ttl_ms, args->kill_after_set, args->kill_after_ms);
+	plan_make(&run->plan, args->ttl_ms, args->run.kill_after_set, args->run.kill_after_ms);
 	command->argv = args->operands + 1;
-	if (args->shell_command != NULL) {
+	if (args->run.shell_command != NULL) {
 		run->shell_argv[0] = "/bin/sh";
 		run->shell_argv[1] = "-c";
-		run->shell_argv[2] = args->shell_command;
+		run->shell_argv[2] = args->run.shell_command;
 		command->argv = (char *const *)run->shell_argv;
 	}
 	command->lock_name = run->name;
@@ -476,7 +478,7 @@ static int open_grip(struct run *run)
 {
 	run->grip.on_at_risk = run_on_at_risk;
 	run->grip.on_lost = run_on_lost;
-	run->grip.on_waiting = run->args->once_ms > 0 ? once_heard : NULL;
+	run->grip.on_waiting = run->args->run.once_ms > 0 ? once_heard : NULL;
 	run->grip.data = run;
 	return grip_open(&run->grip, &run->session, run->args, run->plan.at_risk_ms);
 }
@@ -486,7 +488,7 @@ static int watch(struct run *run)
 	uv_loop_t *loop = &run->session.loop;
 	uv_timer_init(loop, &run->timer);
 	run->timer.data = run;
-	exporter_start(&run->exporter, loop, run->session.client, run->name, run->args->stats);
+	exporter_start(&run->exporter, loop, run->session.client, run->name, run->args->run.stats);
 	follow_start(&run->follow, loop, run->session.client, run->args);
 	int error = ward_watch(&run->ward, loop, run_on_news, run);
 	if (error == 0) {
@@ -571,7 +573,7 @@ static int exit_code(const struct run *run)
 	if (run->signum != 0) {
 		return CODE_SIGNAL + run->signum;
 	}
-	return outcome_acquire_code(&run->outcome, run->args->held_code);
+	return outcome_acquire_code(&run->outcome, run->args->run.held_code);
 }
 
 /* A hold without a command ended, and not because it was asked to. */

@@ -341,7 +341,7 @@ static int look_at(struct view *view, const struct args *args, struct session *s
 	if (!survey_has_quorum(&view->survey)) {
 		return CODE_NO_QUORUM;
 	}
-	return args->free && name != NULL ? holder_code(&view->holder) : CODE_OK;
+	return args->status.free && name != NULL ? holder_code(&view->holder) : CODE_OK;
 }
 
 static bool goes_on(int code)
@@ -379,7 +379,7 @@ static int print_all(const struct args *args, struct session *session, struct vi
 	int code = look_at(view, args, session, names == 1 ? args->operands[0] : NULL);
 	nodes = view->survey;
 	if (text && goes_on(code)) {
-		if (args->watch) {
+		if (args->status.watch) {
 			watch_turn_page();
 		}
 		print_nodes(&nodes, names == 1);
@@ -448,7 +448,7 @@ int verb_status(struct args *args)
 	if (code != 0) {
 		return code;
 	}
-	code = args->watch ? keep_looking(args, &session, &watch) : look(args, &session);
+	code = args->status.watch ? keep_looking(args, &session, &watch) : look(args, &session);
 	session_close(&session);
 	return code;
 }
