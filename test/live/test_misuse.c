@@ -2,6 +2,7 @@
  * message that names the function and the mistake. */
 #include <errno.h>
 #include <limits.h>
+#include <malloc.h>
 #include <pthread.h>
 #include <signal.h>
 #include <string.h>
@@ -138,6 +139,11 @@ static void make_mistake(int i, int to)
 	dup2(to, STDERR_FILENO);
 	signal(SIGABRT, SIG_DFL);
 	alarm(10);
+#ifdef M_PERTURB
+	/* The library reads a flag in the freed object, which meson would have glibc overwrite with
+	 * a random byte (MALLOC_PERTURB_). */
+	mallopt(M_PERTURB, 0);
+#endif
 	mistakes[i].make(opened());
 	_exit(0);
 }
