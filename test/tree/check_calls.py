@@ -1,35 +1,44 @@
 #!/usr/bin/env python3
-"""Calls between the files of the library go one way: no file is called by a file that it calls,
-directly or through others.
+"""Calls between the files of the library and of the command go one way: no file is called by a file
+that it calls, directly or through others.
 
 What has to go up (answers, alarms, events) goes through function pointers that the upper file hands
 down: a lower file that names a function of an upper one counts as calling it.
 
-usage: check_calls.py NM LIBREDLOCK.A
+usage: check_calls.py NM ARCHIVE_OR_OBJECT...
 """
 
 import collections
+import pathlib
 import re
 import subprocess
 import sys
 
 
-def source_of(member):
-    """The source of an object: meson writes core_lock.c.o for core/lock.c."""
-    return "lib/" + re.sub(r"^(core|redis|settings|text)_", r"\1/", member).removesuffix(".o")
+def source_of(binary, member):
+    """The source of an object. For lib/core/lock.c, meson writes core_lock.c.o below lib/ in the
+    build directory, and .._lib_core_lock.c.o if it is compiled for another folder."""
+    folders = pathlib.Path(binary).parts
+    top = [folder for folder in folders if folder in ("lib", "cli")][-1]
+    name = pathlib.Path(member).name.removesuffix(".o")
+    if name.startswith(".._lib_"):
+        top, name = "lib", name.removeprefix(".._lib_")
+    return f"{top}/{name.replace('_', '/', 1)}"
 
 
-def read_calls(nm, archive):
+def read_calls(nm, *binaries):
     """{file: {file that it calls: what it calls there}}"""
-    listed = subprocess.run([nm, archive], check=True, capture_output=True, text=True).stdout
-    defined, used, source = {}, [], ""
-    for line in listed.splitlines():
-        if line.endswith(":"):
-            source = source_of(line[:-1])
-        elif re.search(" [TDRB] ", line):
-            defined[line.split()[-1]] = source
-        elif " U " in line:
-            used.append((source, line.split()[-1]))
+    defined, used = {}, []
+    for binary in binaries:
+        listed = subprocess.run([nm, binary], check=True, capture_output=True, text=True).stdout
+        source = source_of(binary, binary)
+        for line in listed.splitlines():
+            if line.endswith(":"):
+                source = source_of(binary, line[:-1])
+            elif re.search(" [TDRB] ", line):
+                defined[line.split()[-1]] = source
+            elif " U " in line:
+                used.append((source, line.split()[-1]))
     calls = collections.defaultdict(lambda: collections.defaultdict(list))
     for source, name in used:
         if name in defined:

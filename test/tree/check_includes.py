@@ -1,5 +1,5 @@
 #!/usr/bin/env python3
-"""Arrows between the rooms of the house point one way: walk every #include and check.
+"""Each #include stays within what its folder may depend on, and no header includes itself.
 
 usage: check_includes.py SOURCE_ROOT
 """
@@ -10,31 +10,32 @@ import sys
 
 INCLUDE = re.compile(r'^\s*#\s*include\s*([<"])([^>"]+)[>"]', re.MULTILINE)
 
-# A room, and the rooms whose headers it may see. A file belongs to the longest prefix that fits.
-ROOMS = {
+# The folders of the library from the top down, as in lib/README.md. Each may include those below it.
+LAYERS = ["lib/blocking", "lib/lock", "lib/inspect", "lib/client", "lib/config", "lib/redis",
+          "lib/core", "lib/text"]
+# A folder, and the folders whose headers it may include.
+FOLDERS = {layer: {"include", *LAYERS[i:]} for i, layer in enumerate(LAYERS)}
+FOLDERS["lib/blocking"].add("lib/system")
+FOLDERS["lib/lock"].remove("lib/inspect")
+FOLDERS["lib/core"].remove("lib/text")
+FOLDERS |= {
     "include": {"include"},
-    "lib/core": {"include", "lib/core"},
-    "lib/text": {"include", "lib/text"},
-    "lib/redis": {"include", "lib/text", "lib/core", "lib/redis"},
-    "lib/settings": {"include", "lib/text", "lib/settings"},
-    "lib": {"include", "lib/text", "lib/settings", "lib/core", "lib/redis", "lib"},
-    "lib/threads": {"include", "lib/text", "lib/redis", "lib/core", "lib/system", "lib", "lib/threads"},
-    "lib/system": {"include", "lib/text", "lib/core", "lib/redis", "lib/system"},
-    "lib/wasm": {"include", "lib/text", "lib/core", "lib/redis", "lib", "lib/wasm"},
+    "lib/system": FOLDERS["lib/redis"] | {"lib/system"},
+    "lib/wasm": FOLDERS["lib/lock"] | {"lib/wasm"},
     "cli": {"include", "lib/text", "cli"},
     "examples": {"include", "examples"},
     "bench": {"include", "bench"},
-    "test": {"include", "lib", "lib/text", "lib/settings", "lib/core", "lib/redis", "cli", "test"},
+    "test": {"include", *LAYERS, "cli", "test"},
 }
 # The baseline client of the benchmark must read a URL exactly as the library does.
 SINGLE_HEADERS = {"bench": {"lib/redis/url.h"}}
 
-# Other people's headers, and the rooms that may see them.
+# Other people's headers, and the folders that may see them.
 HIREDIS = re.compile(r"^(hiredis/.*|hiredis\w*\.h|async\.h|sds\.h|read\.h|alloc\.h)$")
 FOREIGN = [
     # An example is a user's program, and may have business of its own with a server.
     (HIREDIS, {"lib/redis", "lib/system", "lib/wasm", "examples", "test"}),
-    (re.compile(r"^uv(/.*|\.h)$"), {"lib/redis", "lib", "lib/threads", "lib/system", "lib/wasm", "cli", "examples", "bench", "test"}),
+    (re.compile(r"^uv(/.*|\.h)$"), set(FOLDERS) - {"include", "lib/core", "lib/text"}),
     (re.compile(r"^openssl/"), {"lib/system", "test"}),
     (re.compile(r"^check\.h$"), {"test"}),
 ]
@@ -54,19 +55,19 @@ PURE = {"validity", "backoff", "lists", "round", "sort", "timers"}
 PURE_SEES = PURE | {"ports"}
 
 
-class House:
+class Tree:
     def __init__(self, root):
         self.root = root
         self.faults = []
         self.quoted = {}  # File -> files of ours that it includes.
 
-    def room(self, path):
+    def folder(self, path):
         name = path.relative_to(self.root).as_posix()
-        fits = [room for room in ROOMS if name.startswith(room + "/")]
+        fits = [folder for folder in FOLDERS if name.startswith(folder + "/")]
         return max(fits, key=len)
 
     def files(self):
-        for top in sorted({room.split("/")[0] for room in ROOMS}):
+        for top in sorted({folder.split("/")[0] for folder in FOLDERS}):
             for path in sorted((self.root / top).rglob("*")):
                 if path.suffix in (".c", ".h", ".cc", ".hpp"):
                     yield path
@@ -77,7 +78,7 @@ class House:
     def find(self, path, name):
         """The file of ours that an include means, or None."""
         places = [path.parent, self.root / "include"]
-        if self.room(path) == "test":
+        if self.folder(path) == "test":
             places += [self.root / "lib", self.root / "lib/core", self.root / "lib/redis"]
             places += [self.root / "cli", *(self.root / "test").iterdir()]
         for place in places:
@@ -86,25 +87,25 @@ class House:
         return None
 
     def check_ours(self, path, name, target):
-        room = self.room(path)
-        is_listed = target.relative_to(self.root).as_posix() in SINGLE_HEADERS.get(room, ())
-        if self.room(target) not in ROOMS[room] and not is_listed:
-            self.fault(path, f"{room}/ must not see {name} of {self.room(target)}/")
-        if room == "lib/core" and path.stem in PURE and target.stem not in PURE_SEES:
+        folder = self.folder(path)
+        is_listed = target.relative_to(self.root).as_posix() in SINGLE_HEADERS.get(folder, ())
+        if self.folder(target) not in FOLDERS[folder] and not is_listed:
+            self.fault(path, f"{folder}/ must not see {name} of {self.folder(target)}/")
+        if folder == "lib/core" and path.stem in PURE and target.stem not in PURE_SEES:
             self.fault(path, f"is pure, and must not see {name}")
-        if room in ("cli", "examples", "bench") and self.room(target) == "include":
+        if folder in ("cli", "examples", "bench") and self.folder(target) == "include":
             if not name.startswith("redlock/"):
                 self.fault(path, f"must write <redlock/...> for {name}")
 
     def check_foreign(self, path, name):
-        room = self.room(path)
-        for pattern, rooms in FOREIGN:
-            if pattern.match(name) and room not in rooms:
-                self.fault(path, f"{room}/ must not see <{name}>")
-        if room == "lib/core" and name.removesuffix(".h") not in CORE_SYSTEM:
+        folder = self.folder(path)
+        for pattern, folders in FOREIGN:
+            if pattern.match(name) and folder not in folders:
+                self.fault(path, f"{folder}/ must not see <{name}>")
+        if folder == "lib/core" and name.removesuffix(".h") not in CORE_SYSTEM:
             self.fault(path, f"the core must not see <{name}>")
         allowed = PUBLIC_CPP if path.suffix == ".hpp" else PUBLIC_SYSTEM
-        if room == "include" and name.removesuffix(".h") not in allowed:
+        if folder == "include" and name.removesuffix(".h") not in allowed:
             self.fault(path, f"a public header must not see <{name}>")
 
     def check_file(self, path):
@@ -135,15 +136,15 @@ class House:
 
 
 def main():
-    house = House(pathlib.Path(sys.argv[1]).resolve())
+    tree = Tree(pathlib.Path(sys.argv[1]).resolve())
     count = 0
-    for path in house.files():
-        house.check_file(path)
+    for path in tree.files():
+        tree.check_file(path)
         count += 1
-    house.check_circles()
-    print(f"{count} files, {len(house.faults)} wrong arrows")
-    print("\n".join(house.faults))
-    sys.exit(1 if house.faults or count == 0 else 0)
+    tree.check_circles()
+    print(f"{count} files, {len(tree.faults)} wrong includes")
+    print("\n".join(tree.faults))
+    sys.exit(1 if tree.faults or count == 0 else 0)
 
 
 main()
