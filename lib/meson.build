@@ -3,7 +3,7 @@ redlock_lib_inc = include_directories('.')
 
 redlock_blocking_sources = files(
   'blocking/call.c', 'blocking/client.c', 'blocking/completions.c', 'blocking/mutex.c',
-  'blocking/mutex_end.c', 'blocking/mutex_new.c', 'blocking/mutex_order.c', 'blocking/requests.c',
+  'blocking/mutex_lease.c', 'blocking/mutex_new.c', 'blocking/mutex_order.c', 'blocking/inspect.c',
 )
 # Also compiled into the redlock command.
 redlock_text_sources = files(
