@@ -13,7 +13,8 @@ redlock_text_sources = files(
 redlock_sources = redlock_text_sources + files(
   'lock/lock.c', 'lock/semaphore.c',
   'inspect/find_clients.c', 'inspect/inspect.c', 'inspect/peek.c',
-  'client/client.c', 'client/close.c', 'client/explain.c', 'client/health.c', 'client/identity.c',
+  'client/client.c', 'client/close.c', 'client/credentials_files.c', 'client/drain.c',
+  'client/explain.c', 'client/health.c', 'client/identity.c',
   'client/loop.c', 'client/memory.c', 'client/nodes.c', 'client/ports.c', 'client/report.c',
   'client/set_nodes.c', 'client/stats.c', 'client/tls_options.c',
   'config/options.c', 'config/settings.c', 'config/settings_parse.c',

@@ -1,4 +1,4 @@
-/* client.c - wiring: nodes, links and locks on the caller's loop.
+/* client.c - creates a client, and runs its nodes, links and locks on the caller's loop.
  *
  * One turn does all there is to do: make the callbacks that are due, send what was queued. It runs
  * before and after the loop polls, so that whatever a phase of the loop caused leaves in one write
@@ -11,6 +11,8 @@
 #include "../config/settings.h"
 #include "../text/status.h"
 #include "close.h"
+#include "credentials_files.h"
+#include "drain.h"
 #include "health.h"
 #include "loop.h"
 #include "memory.h"
@@ -58,11 +60,11 @@ static bool turn(struct redlock_client *client)
 /* While the loop sleeps, calls from other threads are refused. */
 static void fall_asleep(struct redlock_client *client)
 {
-	if (client->lets_loop_end) {
+	if (client->loop_state.lets_loop_end) {
 		rlk_client_keep_loop(client, false);
 	}
-	client->thread = uv_thread_self();
-	atomic_store_explicit(&client->sleeping, true, memory_order_release);
+	client->loop_state.thread = uv_thread_self();
+	atomic_store_explicit(&client->loop_state.sleeping, true, memory_order_release);
 }
 
 static void on_prepare(uv_prepare_t *prepare)
@@ -70,9 +72,9 @@ static void on_prepare(uv_prepare_t *prepare)
 	struct redlock_client *client = prepare->data;
 	bool told;
 
-	client->turning = true;
+	client->loop_state.turning = true;
 	told = turn(client);
-	client->turning = false;
+	client->loop_state.turning = false;
 	if (!client->closing.stopped) {
 		/* After a callback, do not sleep: the program may run the loop once and wait for
 		 * just that. */
@@ -88,8 +90,8 @@ static void on_check(uv_check_t *check)
 	struct redlock_client *client = check->data;
 	uint64_t now_us;
 
-	atomic_store_explicit(&client->sleeping, false, memory_order_relaxed);
-	client->turning = true;
+	atomic_store_explicit(&client->loop_state.sleeping, false, memory_order_relaxed);
+	client->loop_state.turning = true;
 	/* Deliver before an alarm begins the next round, since a report is about the last round. */
 	rlk_cluster_deliver(&client->cluster);
 	if (is_forked(client)) {
@@ -103,7 +105,7 @@ static void on_check(uv_check_t *check)
 	}
 	rlk_timers_run(&client->cluster.timers, now_us);
 	turn(client);
-	client->turning = false;
+	client->loop_state.turning = false;
 	if (!client->closing.stopped) {
 		/* A program that sleeps in a loop of its own asks uv_backend_timeout() next. */
 		rlk_client_set_timer(client, false);
@@ -158,17 +160,18 @@ static bool copy_options(struct redlock_client *client)
 
 static void open_handles(struct redlock_client *client)
 {
-	uv_prepare_init(client->loop, &client->prepare);
-	uv_check_init(client->loop, &client->check);
-	uv_timer_init(client->loop, &client->timer);
-	client->prepare.data = client->check.data = client->timer.data = client;
+	uv_prepare_init(client->loop, &client->loop_state.prepare);
+	uv_check_init(client->loop, &client->loop_state.check);
+	uv_timer_init(client->loop, &client->loop_state.timer);
+	client->loop_state.prepare.data = client->loop_state.check.data =
+		client->loop_state.timer.data = client;
 	client->closing.handles = 3;
-	client->timer_us = RLK_NEVER;
-	uv_prepare_start(&client->prepare, on_prepare);
-	uv_check_start(&client->check, on_check);
-	/* One handle keeps the loop alive for all of ours: idle.c. */
-	uv_unref((uv_handle_t *)&client->check);
-	uv_unref((uv_handle_t *)&client->timer);
+	client->loop_state.timer_us = RLK_NEVER;
+	uv_prepare_start(&client->loop_state.prepare, on_prepare);
+	uv_check_start(&client->loop_state.check, on_check);
+	/* One handle keeps the loop alive for all three: see rlk_client_keep_loop(). */
+	uv_unref((uv_handle_t *)&client->loop_state.check);
+	uv_unref((uv_handle_t *)&client->loop_state.timer);
 }
 
 /* Also make room for nodes that are added while the client runs. */
@@ -202,7 +205,7 @@ static int set_up(struct redlock_client *client, const struct rlk_parsed_nodes *
 	}
 	rlk_cluster_init(&client->cluster, ports, client, &config, client->nodes, given->count,
 			 seed | 1);
-	status = rlk_client_open_credentials(client, given, error);
+	status = rlk_credentials_files_open(client, given, error);
 	if (status != 0) {
 		return status;
 	}

@@ -1,90 +1,28 @@
-/* close.c */
+/* close.c - redlock_client_close(): shut a client down step by step, and free it.
+ *
+ * 1. Operations end, and their callbacks run.
+ * 2. Leases are released. Pending releases get at most one node timeout.
+ * 3. Connections and handles are closed.
+ * 4. The close callback runs.
+ * 5. The memory is freed with the last lock.
+ *
+ * A forked child shuts down its copy of a client too, but sends nothing to the nodes. */
 #include "close.h"
+
+#include <assert.h>
+
+#include "../core/survey.h"
 #include "../core/validity.h"
 #include "../redis/connect.h"
 #include "client.h"
+#include "drain.h"
 #include "lock_handle.h"
 #include "loop.h"
 #include "memory.h"
 #include "ports.h"
 #include "set_nodes.h"
-#include <assert.h>
 
-/* drain.c - before a client is closed: it acquires nothing new, and says when nothing is held. */
-
-void rlk_drain_begin(struct redlock_client *client, struct rlk_drain *drain)
-{
-	drain->next = client->drains;
-	client->drains = drain;
-	rlk_cluster_drain(&client->cluster);
-	rlk_client_wake(client);
-}
-
-void rlk_drain_end(struct redlock_client *client, struct rlk_drain *drain)
-{
-	struct rlk_drain **at = &client->drains;
-
-	while (*at != drain) {
-		at = &(*at)->next;
-	}
-	*at = drain->next;
-}
-
-bool rlk_drain_check(struct redlock_client *client)
-{
-	struct rlk_drain *drain = client->drains, *next;
-	int status = rlk_client_refusal(client);
-
-	if (status == 0 && !rlk_cluster_is_drained(&client->cluster)) {
-		return false;
-	}
-	/* A callback that drains again must not keep the loop from turning. */
-	client->drains = NULL;
-	for (; drain != NULL; drain = next) {
-		next = drain->next;
-		/* The callback before may have forked. */
-		drain->over(client, drain,
-			    rlk_is_forked(&client->process) ? REDLOCK_EFORKED : status);
-	}
-	return true;
-}
-
-struct drain {
-	struct rlk_drain drain; /* First. */
-	redlock_close_cb cb;
-	void *data;
-};
-
-static void over(struct redlock_client *client, struct rlk_drain *ended, int status)
-{
-	struct drain drain = *(struct drain *)ended;
-
-	rlk_free(client, ended);
-	drain.cb(client, status, NULL, drain.data);
-}
-
-int redlock_client_drain(struct redlock_client *client, redlock_close_cb cb, void *data)
-{
-	struct drain *drain;
-	int status = client == NULL || cb == NULL ? REDLOCK_EINVAL : rlk_client_refusal(client);
-
-	if (status != 0) {
-		return status;
-	}
-	drain = rlk_calloc(client, sizeof *drain);
-	if (drain == NULL) {
-		return REDLOCK_ENOMEM;
-	}
-	*drain = (struct drain){{.over = over}, cb, data};
-	rlk_drain_begin(client, &drain->drain);
-	return 0;
-}
-
-/* close.c - the way out: a handshake.
- *
- * Operations end, and their callbacks run; leases are released, and pending releases get at most a
- * node timeout; connections and handles close; the close callback runs; and the memory goes with
- * the last lock. */
+/* ---- Freeing the client ---------------------------------------------------------------------- */
 
 void rlk_client_destroy(struct redlock_client *client)
 {
@@ -101,7 +39,7 @@ void rlk_client_destroy(struct redlock_client *client)
 	rlk_free(client, client->key_format);
 	rlk_free(client, client->client_name);
 	rlk_free(client, client->incarnation_key);
-	rlk_free(client, client->credentials_files);
+	rlk_free(client, client->credentials_files.names);
 	rlk_process_forget(&client->process);
 	rlk_free(client, client);
 }
@@ -113,7 +51,9 @@ void rlk_client_gone(struct redlock_client *client)
 	}
 }
 
-static void all_closed(struct redlock_client *client)
+/* ---- Closing connections and handles --------------------------------------------------------- */
+
+static void finish_if_closed(struct redlock_client *client)
 {
 	redlock_close_cb cb = client->closing.cb;
 	void *data = client->closing.data;
@@ -136,16 +76,15 @@ static void on_handle_closed(uv_handle_t *handle)
 	struct redlock_client *client = handle->data;
 
 	client->closing.handles--;
-	all_closed(client);
+	finish_if_closed(client);
 }
 
 void rlk_client_io_closed(struct rlk_ios *ios)
 {
-	struct redlock_client *client =
-		(struct redlock_client *)((char *)ios - offsetof(struct redlock_client, links.ios));
+	struct redlock_client *client = RLK_CONTAINER_OF(ios, struct redlock_client, links.ios);
 
 	if (client->closing.stopped) {
-		all_closed(client);
+		finish_if_closed(client);
 	}
 }
 
@@ -155,9 +94,9 @@ static void stop(struct redlock_client *client)
 	rlk_timer_stop(&client->cluster.timers, &client->closing.grace);
 	rlk_cluster_stop(&client->cluster);
 	rlk_links_close(&client->links);
-	uv_close((uv_handle_t *)&client->prepare, on_handle_closed);
-	uv_close((uv_handle_t *)&client->check, on_handle_closed);
-	uv_close((uv_handle_t *)&client->timer, on_handle_closed);
+	uv_close((uv_handle_t *)&client->loop_state.prepare, on_handle_closed);
+	uv_close((uv_handle_t *)&client->loop_state.check, on_handle_closed);
+	uv_close((uv_handle_t *)&client->loop_state.timer, on_handle_closed);
 }
 
 void rlk_client_close_when_ready(struct redlock_client *client)
@@ -220,11 +159,11 @@ static void close_disowned(struct redlock_client *client)
 {
 	client->closing.requested = true;
 	if (client->closing.stopped) {
-		all_closed(client);
+		finish_if_closed(client);
 	}
 }
 
-/* ---- The beginning of the end ---------------------------------------------------------------- */
+/* ---- Starting to close ----------------------------------------------------------------------- */
 
 /* The timer only has to run out, one node timeout after the releases were flushed. */
 static void on_grace(struct rlk_timer *timer, uint64_t now_us)

@@ -9,6 +9,7 @@
  *
  * Between the two lies what is not decided yet: a node that is connecting may vote soon. */
 #include "health.h"
+
 #include "../core/early.h"
 #include "../core/validity.h"
 #include "client.h"
@@ -101,7 +102,7 @@ static bool change(struct redlock_client *client, enum rlk_quorum_state state, u
 
 bool rlk_health_check(struct redlock_client *client)
 {
-	struct rlk_health *watch = &client->health;
+	struct rlk_health *health = &client->health;
 	uint64_t now_us = rlk_clock_us(), next_us;
 	const struct rlk_lists needed = rlk_early_needed(&client->cluster, now_us),
 			       *lists = &needed;
@@ -113,17 +114,17 @@ bool rlk_health_check(struct redlock_client *client)
 	}
 	next_us = find_voters(client, now_us, &voters, &undecided);
 	if (rlk_lists_agree(lists, voters)) {
-		return watch->state != RLK_ENOUGH && change(client, RLK_ENOUGH, now_us);
+		return health->state != RLK_ENOUGH && change(client, RLK_ENOUGH, now_us);
 	}
-	if (watch->state != RLK_TOO_FEW && !rlk_lists_agree(lists, voters | undecided)) {
+	if (health->state != RLK_TOO_FEW && !rlk_lists_agree(lists, voters | undecided)) {
 		told = change(client, RLK_TOO_FEW, now_us);
 	}
-	if (watch->state == RLK_TOO_FEW && watch->check_us <= now_us) {
-		watch->check_us = end_waits(client, now_us);
+	if (health->state == RLK_TOO_FEW && health->check_us <= now_us) {
+		health->check_us = end_waits(client, now_us);
 	}
-	next_us = watch->check_us < next_us ? watch->check_us : next_us;
+	next_us = health->check_us < next_us ? health->check_us : next_us;
 	if (next_us != RLK_NEVER && !client->closing.requested) {
-		rlk_timer_set(&client->cluster.timers, &watch->timer, next_us);
+		rlk_timer_set(&client->cluster.timers, &health->timer, next_us);
 	}
 	return told;
 }

@@ -11,16 +11,16 @@ enum rlk_quorum_state { RLK_UNKNOWN, RLK_ENOUGH, RLK_TOO_FEW };
 struct rlk_health {
 	bool watched; /* on_quorum is set, or a lock has quorum_wait_ms. */
 	enum rlk_quorum_state state;
-	uint64_t since_us; /* It is so since then. */
-	uint64_t check_us; /* A lock that waits may have to end then. */
+	uint64_t since_us; /* When the state last changed. */
+	uint64_t check_us; /* When the next waiting lock may have to give up. */
 	struct rlk_timer timer;
 };
 
 void rlk_health_init(struct redlock_client *client);
-/* Call while quorum.watched: report changes, and end waits. Returns whether the program was called
- * back. */
+/* Call in each turn while health.watched is set: reports a change of the state, and ends waits
+ * that have exceeded quorum_wait_ms. Returns whether the program was called back. */
 bool rlk_health_check(struct redlock_client *client);
-/* The lock has begun to wait. */
+/* Call when @lock begins to wait, so that its quorum_wait_ms is enforced. */
 void rlk_health_wait_begin(struct redlock_lock *lock);
 
 #endif

@@ -17,8 +17,8 @@
  * shows the first 16 letters of a token, and CLIENT LIST TYPE normal has the connection whose name
  * ends in the same mark. Other libraries may draw their tokens as they like: their holders are
  * shown without a name. */
-#ifndef RLK_IDENTITY_H
-#define RLK_IDENTITY_H
+#ifndef RLK_CLIENT_IDENTITY_H
+#define RLK_CLIENT_IDENTITY_H
 
 #include <stdbool.h>
 #include <stddef.h>

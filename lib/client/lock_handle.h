@@ -1,4 +1,7 @@
-/* lock_handle.h - the lock that a program holds a pointer to. */
+/* lock_handle.h - struct redlock_lock: what the library keeps around the core's lock.
+ *
+ * lock/lock.c has its functions. It is declared here because reports, health checks and closing
+ * need its members, too. */
 #ifndef RLK_CLIENT_LOCK_HANDLE_H
 #define RLK_CLIENT_LOCK_HANDLE_H
 
@@ -9,18 +12,19 @@
 #include "../core/taken.h"
 
 #define RLK_RESOURCE_MAX 65536 /* Bytes. */
+
 struct redlock_lock {
 	struct redlock_client *client;
-	struct rlk_wait *wait;	     /* NULL: the program does not ask to hear while it waits. */
-	struct rlk_taken *taken;     /* NULL: without the option unless_held. */
+	struct rlk_wait *wait;	     /* For on_waiting, or NULL. */
+	struct rlk_taken *taken;     /* For unless_held, or NULL. */
 	uint64_t quorum_wait_ms;     /* 0: no limit of its own. */
 	struct redlock_mutex *mutex; /* The mutex that it belongs to, or NULL. */
-	const char *resource;	     /* Behind the core. */
+	const char *resource;	     /* Stored after the core. */
 	size_t resource_len;
 	redlock_lock_cb cb[RLK_EVENT_KINDS];
 	void *data[RLK_EVENT_KINDS - 1]; /* At-risk and lost share one entry. */
 	uint8_t cancelled;		 /* A bit for each cancelled operation. */
-	bool abandoned;			 /* By a thread that has ended. */
+	bool abandoned;			 /* Its thread has exited without unlocking it. */
 	bool dropped;			 /* Freed in a forked child, whose loop has not run yet. */
 	struct rlk_lock core;		 /* Last: it ends in an array. */
 };

@@ -1,11 +1,18 @@
-/* loop.c */
+/* loop.c - when a client needs its event loop, and which calls it refuses.
+ *
+ * The work itself is done in the turns of client.c. This file sets the timer so that the next turn
+ * comes in time, and lets the loop end while a client that allows it is idle. It also refuses calls
+ * that no turn could serve: after a fork, after the client was closed, and from another thread than
+ * the loop's. */
 #include "loop.h"
+
+#include "../core/survey.h"
 #include "../core/validity.h"
 #include "client.h"
 #include "lock_handle.h"
 #include "ports.h"
 
-/* refusal.c - why a client begins nothing now. */
+/* ---- Refusing calls -------------------------------------------------------------------------- */
 
 int rlk_client_refusal(const struct redlock_client *client)
 {
@@ -25,9 +32,9 @@ int rlk_resource_refusal(const struct redlock_client *client, const void *resour
 	return rlk_client_refusal(client);
 }
 
-/* idle.c - has a client anything to do? If not, it need not keep the loop alive. */
+/* ---- Keeping the loop alive ------------------------------------------------------------------ */
 
-static bool has_question(const struct redlock_client *client)
+static bool has_survey(const struct redlock_client *client)
 {
 	const struct rlk_survey *survey = client->cluster.surveys;
 
@@ -37,7 +44,7 @@ static bool has_question(const struct redlock_client *client)
 	return survey != NULL;
 }
 
-/* Is a release under way? A node that hangs keeps no program from its end. */
+/* Is a release under way? A node that hangs must not keep the program from exiting. */
 static bool has_release(const struct redlock_client *client)
 {
 	const struct rlk_node *node = client->nodes;
@@ -53,27 +60,27 @@ static bool has_release(const struct redlock_client *client)
 static bool is_client_idle(const struct redlock_client *client)
 {
 	return client->drains == NULL && rlk_cluster_is_drained(&client->cluster) &&
-	       !has_question(client) && !has_release(client);
+	       !has_survey(client) && !has_release(client);
 }
 
 void rlk_client_keep_loop(struct redlock_client *client, bool busy)
 {
 	if (busy || !is_client_idle(client)) {
-		uv_ref((uv_handle_t *)&client->prepare);
+		uv_ref((uv_handle_t *)&client->loop_state.prepare);
 	} else {
-		uv_unref((uv_handle_t *)&client->prepare);
+		uv_unref((uv_handle_t *)&client->loop_state.prepare);
 	}
 }
 
 void redlock_client_unref(struct redlock_client *client)
 {
 	if (client != NULL && !client->closing.requested) {
-		client->lets_loop_end = true;
+		client->loop_state.lets_loop_end = true;
 		rlk_client_keep_loop(client, false);
 	}
 }
 
-/* loop.c - when the loop has to run next for a client. */
+/* ---- The timer ------------------------------------------------------------------------------- */
 
 static void on_timer(uv_timer_t *timer)
 {
@@ -81,7 +88,7 @@ static void on_timer(uv_timer_t *timer)
 
 	/* The turn that follows does the work. Since libuv 1.45 it comes when the loop runs next:
 	 * without a timer, uv_backend_timeout() would let a loop that has ours in it sleep. */
-	client->timer_us = 0;
+	client->loop_state.timer_us = 0;
 	uv_timer_start(timer, on_timer, 1, 0);
 }
 
@@ -98,28 +105,30 @@ void rlk_client_set_timer(struct redlock_client *client, bool at_once)
 	if (at_once || client->cluster.news != NULL || is_drained(client)) {
 		next_us = 0;
 	}
-	if (next_us == client->timer_us) {
+	if (next_us == client->loop_state.timer_us) {
 		return;
 	}
-	client->timer_us = next_us;
+	client->loop_state.timer_us = next_us;
 	if (next_us == RLK_NEVER) {
-		uv_timer_stop(&client->timer);
+		uv_timer_stop(&client->loop_state.timer);
 		return;
 	}
 	left_us = rlk_until(next_us, rlk_clock_us());
 	uv_update_time(client->loop); /* The timer counts from the loop's idea of now. */
-	uv_timer_start(&client->timer, on_timer, left_us / 1000 + (left_us % 1000 != 0), 0);
+	uv_timer_start(&client->loop_state.timer, on_timer, left_us / 1000 + (left_us % 1000 != 0),
+		       0);
 }
 
 /* What is asked for is sent when the loop runs. If the loop is embedded in another one, it may have
  * run already, and be asked next how long the outer loop may sleep. */
 void rlk_client_wake(struct redlock_client *client)
 {
-	if (client->lets_loop_end && !client->closing.stopped) {
+	if (client->loop_state.lets_loop_end && !client->closing.stopped) {
 		rlk_client_keep_loop(client, true);
 	}
-	if (!client->turning && !client->closing.stopped && client->timer_us != 0) {
-		client->timer_us = 0;
-		uv_timer_start(&client->timer, on_timer, 0, 0);
+	if (!client->loop_state.turning && !client->closing.stopped &&
+	    client->loop_state.timer_us != 0) {
+		client->loop_state.timer_us = 0;
+		uv_timer_start(&client->loop_state.timer, on_timer, 0, 0);
 	}
 }

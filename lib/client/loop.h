@@ -3,40 +3,32 @@
 #define RLK_CLIENT_LOOP_H
 
 #include <redlock/redlock.h>
+#include <uv.h>
 
-#include "client.h"
+/* The handles that a client has on its loop, and what the loop is doing. */
+struct rlk_loop_state {
+	uv_prepare_t prepare;
+	uv_check_t check;
+	uv_timer_t timer;
+	uint64_t timer_us;     /* When the timer fires; RLK_NEVER if it is not set. */
+	bool turning;	       /* Callbacks are running; the timer is set after them. */
+	bool lets_loop_end;    /* An idle client does not keep the loop alive. */
+	_Atomic bool sleeping; /* The loop is waiting for events. */
+	uv_thread_t thread;    /* The thread that it waits on. */
+};
 
-/* Is this a call from another thread, while the loop sleeps? Callbacks run on the loop's own
- * thread, and a forked child gets REDLOCK_EFORKED instead. */
-static inline bool rlk_is_elsewhere(const struct redlock_client *asked)
-{
-	uv_thread_t here;
-
-	if (!atomic_load_explicit(&asked->sleeping, memory_order_acquire)) {
-		return false;
-	}
-	here = uv_thread_self();
-	return !uv_thread_equal(&here, &asked->thread) && !rlk_is_forked(&asked->process);
-}
-
-/* Why nothing can be begun any more, on whichever thread; 0: it can. */
-static inline int rlk_client_end(const struct redlock_client *asked)
-{
-	return rlk_is_forked(&asked->process) ? REDLOCK_EFORKED
-	       : asked->closing.requested     ? REDLOCK_ECLOSED
-					      : 0;
-}
-
-/* Why nothing can be begun any more; 0: it can. */
+/* Returns REDLOCK_EFORKED, REDLOCK_ECLOSED or REDLOCK_ETHREAD if the caller cannot start an
+ * operation, else 0. */
 int rlk_client_refusal(const struct redlock_client *client);
-/* Why the nodes cannot be asked about this resource; 0: they can. */
+/* Like rlk_client_refusal(), but first returns REDLOCK_EINVAL if an argument is invalid. */
 int rlk_resource_refusal(const struct redlock_client *client, const void *resource,
 			 size_t resource_len);
-/* Of a client that lets the loop end: keep it alive if the client is @busy, or not idle. */
+/* After redlock_client_unref(): keep the loop alive only if @busy is true or the client has work
+ * to do. */
 void rlk_client_keep_loop(struct redlock_client *client, bool busy);
-/* For the next deadline, or @at_once. */
+/* Set the timer for the next deadline, or to fire @at_once. */
 void rlk_client_set_timer(struct redlock_client *client, bool at_once);
-/* The program has asked for something: the loop must run before it sleeps. */
+/* The program has started an operation: have the loop run once more before it sleeps. */
 void rlk_client_wake(struct redlock_client *client);
 
 #endif

@@ -1,10 +1,12 @@
-/* memory.c - the client's memory, and the keys and texts in it. */
+/* memory.c - allocation through the allocator of a client, and the keys of resources. */
+#include "memory.h"
+
 #include <stdlib.h>
 #include <string.h>
 
+#include "../core/parts.h"
 #include "client.h"
 #include "lock_handle.h"
-#include "memory.h"
 
 static void *libc_calloc(size_t count, size_t size, void *data)
 {
@@ -43,7 +45,6 @@ char *rlk_copy_text(struct redlock_client *client, const char *text)
 	return copy;
 }
 
-/* Through the key format; returns the length, and writes it if @out is not NULL. */
 size_t rlk_format_key(const char *format, const void *resource, size_t len, char *out)
 {
 	size_t n = 0, piece;

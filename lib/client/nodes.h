@@ -1,6 +1,6 @@
 /* nodes.h - the nodes of a client: from the URLs of a program to lists, and back to reports. */
-#ifndef RLK_NODES_H
-#define RLK_NODES_H
+#ifndef RLK_CLIENT_NODES_H
+#define RLK_CLIENT_NODES_H
 
 #include "client.h"
 
@@ -15,14 +15,14 @@ struct rlk_parsed_nodes {
 	uint8_t numbers[REDLOCK_NODES_MAX]; /* Of each URL, as messages have it: "node 3". */
 };
 
-/* Returns 0 and sets *@given; or a status. Free it in both cases. */
+/* Parse @urls into *@given. Returns 0 or an error; free *@given in both cases. */
 int rlk_parsed_nodes_read(struct redlock_client *client, struct rlk_parsed_nodes **given,
 			  const char *const *urls, size_t url_count, struct redlock_error *error);
 void rlk_parsed_nodes_free(struct redlock_client *client, struct rlk_parsed_nodes *given);
 
-/* The nodes of a new client. Before this, client->link has room for client->cluster.room. */
+/* Set up the nodes of a new client. client->link must have room for client->room links. */
 void rlk_nodes_open(struct redlock_client *client, const struct rlk_parsed_nodes *given);
-/* Which nodes reports name, in the order of the lists. */
+/* Update client->shown: the nodes that reports name, in the order of the lists. */
 void rlk_nodes_show(struct redlock_client *client);
 /* A set of nodes, as reports have it: bit i stands for the i-th that they name. */
 uint32_t rlk_nodes_shown(const struct redlock_client *client, uint32_t set);
@@ -36,14 +36,5 @@ static inline size_t rlk_nodes_list_count(const struct redlock_client *client)
  * that are enough for all lists. */
 const struct redlock_list *rlk_nodes_lists(struct redlock_client *client, uint32_t agree,
 					   uint32_t early, size_t *quorum);
-
-/* Assign files to the nodes of a change, which go to @places. @names: those of
- * the settings that the nodes are from, or NULL. After an error, nothing has changed. */
-int rlk_credentials_change(struct redlock_client *client, const struct rlk_parsed_nodes *given,
-			   const unsigned *places, const char *names, struct redlock_error *error);
-
-/* Assign the files to the nodes, and check that they can be used. */
-int rlk_client_open_credentials(struct redlock_client *client, const struct rlk_parsed_nodes *given,
-				struct redlock_error *error);
 
 #endif

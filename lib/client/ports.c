@@ -1,11 +1,12 @@
-/* ports.c - the core's ports, as this machine has them: clock, entropy, memory, links. */
+/* ports.c - the core's ports on a real machine: clock, entropy, memory and connections. */
+#include "ports.h"
+
 #include <string.h>
 #include <time.h>
 
 #include "../redis/connect.h"
 #include "client.h"
 #include "memory.h"
-#include "ports.h"
 
 static uint64_t read_clock(clockid_t id)
 {

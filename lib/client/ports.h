@@ -16,13 +16,16 @@ struct rlk_tokens {
 	char head[RLK_TOKEN_HEAD_LEN]; /* This client's mark, and the time. */
 	int64_t head_s;		       /* That time, in Unix seconds. */
 	unsigned char entropy[RLK_TOKENS_AHEAD * RLK_TOKEN_RANDOM];
-	size_t entropy_left;
+	size_t entropy_left; /* Bytes of it that are not used yet. */
 };
 
-/* The core's ports. */
+/* The core's ports, without and with options.trace. */
 extern const struct rlk_ports rlk_client_ports;
 extern const struct rlk_ports rlk_client_ports_traced;
+
+/* A monotonic clock that keeps running while the machine is suspended. */
 uint64_t rlk_clock_us(void);
+/* Fill @bytes with random bytes. Returns false if the system has none. */
 bool rlk_entropy(void *bytes, size_t len);
 
 #endif

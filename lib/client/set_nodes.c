@@ -5,11 +5,15 @@
  *
  * core/change.c makes the decisions. This file knows the addresses, and words the errors. */
 #include "set_nodes.h"
+
+#include <string.h>
+
 #include "../config/settings.h"
 #include "../core/change.h"
 #include "../redis/connect.h"
 #include "../text/status.h"
 #include "client.h"
+#include "credentials_files.h"
 #include "explain.h"
 #include "loop.h"
 #include "memory.h"
@@ -148,7 +152,7 @@ static int begin(struct redlock_client *client, const struct rlk_parsed_nodes *g
 		status = rlk_tls_check_change(client, given, files, error);
 	}
 	if (status == 0) {
-		status = rlk_credentials_change(client, given, plan.places, files, error);
+		status = rlk_credentials_files_change(client, given, plan.places, files, error);
 	}
 	if (status == 0) {
 		set_addresses(client, given, &plan);

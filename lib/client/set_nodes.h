@@ -6,13 +6,14 @@
 
 struct redlock_settings;
 
-/* Are enough of the new nodes ready? Returns whether the program was called back. */
+/* Complete a pending change if enough of its nodes are ready. Returns whether the program was
+ * called back. */
 bool rlk_set_nodes_check(struct redlock_client *client);
-/* Stop listening to the change with this data, which goes on, and say in @error why it is not over
- * yet. Returns false, and does nothing, if its callback is about to come. */
+/* Stop waiting for the change that was started with @data, and write to @error why it is not
+ * complete. The change itself goes on. Returns false, and does nothing, if its callback is due. */
 bool rlk_set_nodes_leave(struct redlock_client *client, const void *data,
 			 struct redlock_error *error);
-/* Redlock_client_set_nodes() with the nodes and the credentials files of @settings. */
+/* Like redlock_client_set_nodes(), with the nodes and the credentials files of @settings. */
 int rlk_set_nodes_of(struct redlock_client *client, const struct redlock_settings *settings,
 		     redlock_quorum_cb cb, void *data, struct redlock_error *error);
 

@@ -1,14 +1,15 @@
-/* stats.c */
-#include "../core/early.h"
-#include "../core/validity.h"
-#include "client.h"
-#include "report.h"
+/* stats.c - the statistics of a client and its nodes, as structs and as text for Prometheus. */
 #include <inttypes.h>
 #include <stdarg.h>
 #include <stdio.h>
 #include <string.h>
 
-/* stats.c - a client's counts, in the caller's terms. */
+#include "../core/early.h"
+#include "../core/validity.h"
+#include "client.h"
+#include "report.h"
+
+/* ---- Structs --------------------------------------------------------------------------------- */
 
 _Static_assert(REDLOCK_RTT_BUCKETS == RLK_RTT_BUCKETS, "one histogram");
 
@@ -100,7 +101,7 @@ int redlock_client_node_stats_sized(const struct redlock_client *client, size_t 
 	return 0;
 }
 
-/* stats_text.c - a client's numbers as Prometheus reads them. */
+/* ---- Text for Prometheus --------------------------------------------------------------------- */
 
 /* As much as fits; len counts all. */
 struct page {

@@ -6,6 +6,7 @@
  * The exception is the option tls of the Node.js and Go packages. In other Redis clients it turns
  * TLS on, so its users believe that their password is encrypted. */
 #include "tls_options.h"
+
 #include "../text/status.h"
 #include "client.h"
 #include "nodes.h"
@@ -24,8 +25,8 @@ static unsigned first_tls_node(const struct rlk_parsed_nodes *given)
 static bool sends_password(const struct redlock_client *client,
 			   const struct rlk_parsed_nodes *given, const char *files)
 {
-	bool sends = client->options.credentials != NULL || client->credentials_files != NULL ||
-		     files != NULL;
+	bool sends = client->options.credentials != NULL ||
+		     client->credentials_files.names != NULL || files != NULL;
 	unsigned i;
 
 	for (i = 0; i < given->count; i++) {

@@ -4,13 +4,14 @@
 
 #include <redlock/redlock.h>
 
-#include "nodes.h"
+struct rlk_parsed_nodes;
 
-/* Read the TLS files if a node needs them, after the credentials are assigned. If
- * the options are unused, this returns 0 and puts a warning into @error. */
+/* Read the TLS files if a node needs them. Call this after the credentials files are assigned. If
+ * the options are unused, it returns 0 and puts a warning into @error. */
 int rlk_client_open_tls(struct redlock_client *client, const struct rlk_parsed_nodes *given,
 			struct redlock_error *error);
-/* Check that the TLS options fit the nodes of a change. @files: as @names above. */
+/* Check that the TLS options fit the nodes of a change. @files: the credentials files of the
+ * settings that the nodes come from, or NULL. */
 int rlk_tls_check_change(const struct redlock_client *client, const struct rlk_parsed_nodes *given,
 			 const char *files, struct redlock_error *error);
 

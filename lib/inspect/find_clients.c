@@ -2,6 +2,7 @@
 #include "find_clients.h"
 #include "../client/loop.h"
 #include "../client/memory.h"
+#include "../core/survey.h"
 #include <inttypes.h>
 #include <stdio.h>
 #include <stdlib.h>

@@ -9,6 +9,7 @@
 #include "../client/ports.h"
 #include "../client/report.h"
 #include "../config/options.h"
+#include "../core/parts.h"
 #include "../core/told_ttl.h"
 #include "../core/validity.h"
 #include "../redis/wire.h"

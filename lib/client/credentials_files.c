@@ -1,0 +1,185 @@
+/* credentials_files.c - options.credentials_file: assign the files to the nodes, and check them.
+ *
+ * They are checked when the client is made, and when it takes over the files of other nodes, so
+ * that a wrong name is reported as a mistake. If a file is missing later, only that log-in fails.
+ *
+ * All names are kept in one block, and each link points into it. redis/credentials.c reads the
+ * files. */
+#include "credentials_files.h"
+
+#include <string.h>
+
+#include "../redis/credentials.h"
+#include "../text/status.h"
+#include "../text/words.h"
+#include "client.h"
+#include "memory.h"
+#include "nodes.h"
+
+static size_t count_names(const char *names)
+{
+	size_t count = 1;
+
+	while ((names = strchr(names, '\n')) != NULL) {
+		names++;
+		count++;
+	}
+	return count;
+}
+
+static int check_urls(const struct rlk_parsed_nodes *given, struct redlock_error *error)
+{
+	unsigned i;
+
+	for (i = 0; i < given->count; i++) {
+		if (given->urls[i].user[0] != '\0' || given->urls[i].password[0] != '\0') {
+			return rlk_error(error, REDLOCK_EINVAL,
+					 "credentials_file: the URL of node %u names a user or a "
+					 "password, too: keep one of them",
+					 given->numbers[i]);
+		}
+	}
+	return 0;
+}
+
+static int check_file(const char *name, struct redlock_error *error)
+{
+	struct rlk_credentials_file file;
+	const char *wrong = rlk_credentials_file_read(&file, name);
+
+	rlk_credentials_file_drop(&file);
+	return wrong == NULL
+		       ? 0
+		       : rlk_error(error, REDLOCK_EINVAL, "credentials_file: %s: %s", name, wrong);
+}
+
+/* Split @names in place into a name for each of the nodes in @given, and check the files. There is
+ * one name for all nodes, or one for each. */
+static int split(char *names, const struct rlk_parsed_nodes *given, const char **files,
+		 struct redlock_error *error)
+{
+	size_t i, count = count_names(names);
+	int status;
+
+	if (count > 1 && count != given->count) {
+		return rlk_error(error, REDLOCK_EINVAL,
+				 "credentials_file: %zu files for %u nodes: give one for all, or "
+				 "one for each, in the order of the nodes",
+				 count, given->count);
+	}
+	status = check_urls(given, error);
+	for (i = 0; status == 0 && i < given->count; i++) {
+		files[i] = names;
+		if (i < count) {
+			names[strcspn(names, "\n")] = '\0';
+			status = check_file(names, error);
+		}
+		if (i + 1 < count) {
+			names += strlen(names) + 1;
+		}
+	}
+	return status;
+}
+
+/* The room for the names that the links have now. */
+static size_t present_size(const struct redlock_client *client)
+{
+	size_t i, size = 0;
+
+	for (i = 0; i < client->cluster.node_count; i++) {
+		if (client->link[i].credentials_file != NULL) {
+			size += strlen(client->link[i].credentials_file) + 1;
+		}
+	}
+	return size;
+}
+
+/* Give the nodes in @given the files in @names. Other nodes keep theirs, since they may still be in
+ * use. @places: NULL for a new client. After an error, nothing has changed. */
+static int assign(struct redlock_client *client, const struct rlk_parsed_nodes *given,
+		  const unsigned *places, const char *names, struct redlock_error *error)
+{
+	char *block = rlk_calloc(client, strlen(names) + 1 + present_size(client)), *end;
+	const char *files[REDLOCK_NODES_MAX] = {0}, *file;
+	unsigned i;
+	int status;
+
+	if (block == NULL) {
+		return rlk_error(error, REDLOCK_ENOMEM, "out of memory");
+	}
+	end = stpcpy(block, names) + 1;
+	status = split(block, given, files, error);
+	if (status != 0) {
+		rlk_free(client, block);
+		return status;
+	}
+	for (i = 0; i < client->cluster.node_count; i++) {
+		file = client->link[i].credentials_file;
+		if (file != NULL) {
+			client->link[i].credentials_file = end;
+			end = stpcpy(end, file) + 1;
+		}
+	}
+	for (i = 0; i < given->count; i++) {
+		client->link[places != NULL ? places[i] : i].credentials_file = files[i];
+	}
+	rlk_free(client, client->credentials_files.names);
+	client->credentials_files.names = block;
+	client->credentials_files.one_per_node = count_names(names) > 1;
+	return 0;
+}
+
+int rlk_credentials_files_open(struct redlock_client *client, const struct rlk_parsed_nodes *given,
+			       struct redlock_error *error)
+{
+	const char *names = client->options.credentials_file;
+
+	client->options.credentials_file = NULL; /* The caller's. */
+	if (names == NULL || client->options.credentials != NULL) {
+		return 0;
+	}
+	return assign(client, given, NULL, names, error);
+}
+
+/* ---- When the nodes change ------------------------------------------------------------------- */
+
+/* An option of the program overrides the settings. The client cannot be asked where its files came
+ * from, since programs such as the redlock command read the settings themselves. However, every
+ * change keeps a node, so the settings still name one of the files that were taken from them. */
+static bool follows_settings(const struct redlock_client *client, const char *names)
+{
+	const char *file;
+	unsigned i;
+
+	for (i = 0; i < client->cluster.node_count; i++) {
+		file = client->link[i].credentials_file;
+		if (file != NULL && rlk_has_line(names, file, strlen(file))) {
+			return true;
+		}
+	}
+	return client->credentials_files.names == NULL && client->options.credentials == NULL;
+}
+
+int rlk_credentials_files_change(struct redlock_client *client,
+				 const struct rlk_parsed_nodes *given, const unsigned *places,
+				 const char *names, struct redlock_error *error)
+{
+	unsigned i;
+	int status;
+
+	if (names != NULL && (client->credentials_files.one_per_node || count_names(names) > 1) &&
+	    follows_settings(client, names)) {
+		return assign(client, given, places, names, error);
+	}
+	if (client->credentials_files.one_per_node) {
+		return rlk_error(
+			error, REDLOCK_EINVAL,
+			"credentials_file: each node has one of its own, so add the new nodes "
+			"and their files to the settings file, or make a new client");
+	}
+	status = client->credentials_files.names != NULL ? check_urls(given, error) : 0;
+	for (i = 0; status == 0 && i < given->count; i++) {
+		client->link[places[i]].credentials_file = client->credentials_files.names;
+	}
+	return status;
+}

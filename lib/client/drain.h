@@ -1,0 +1,21 @@
+/* drain.h - stop acquiring locks, and report when none is held. */
+#ifndef RLK_CLIENT_DRAIN_H
+#define RLK_CLIENT_DRAIN_H
+
+#include <redlock/redlock.h>
+
+/* A caller that waits until the client holds no lock. */
+struct rlk_drain {
+	struct rlk_drain *next;
+	void (*over)(struct redlock_client *drained, struct rlk_drain *drain, int status);
+};
+
+/* Stop acquiring locks, and call @drain->over() when none is held. */
+void rlk_drain_begin(struct redlock_client *client, struct rlk_drain *drain);
+/* Withdraw @drain without calling it. The client still acquires no locks. */
+void rlk_drain_end(struct redlock_client *client, struct rlk_drain *drain);
+/* Complete all drains if no lock is held, or if the client is closed or forked. Returns whether it
+ * did. */
+bool rlk_drain_check(struct redlock_client *client);
+
+#endif
