@@ -75,9 +75,12 @@ static uint64_t find_voters(const struct redlock_client *client, uint64_t now_us
 
 		*voters |= (uint32_t)rlk_node_can_vote(node) << i;
 		*undecided |= (uint32_t)(rlk_node_state_of(node) == REDLOCK_NODE_CONNECTING) << i;
-		if (rlk_early_withholds(node, now_us) &&
-		    rlk_early_from_us(node, now_us) < next_us) {
-			next_us = rlk_early_from_us(node, now_us);
+		if (rlk_node_guarded(node, now_us)) {
+			uint64_t from_us = rlk_early_from_us(node, now_us);
+
+			if (now_us < from_us && from_us < next_us) {
+				next_us = from_us;
+			}
 		}
 	}
 	return next_us;
