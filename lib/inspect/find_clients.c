@@ -1,16 +1,41 @@
-/* find_clients.c */
-#include "find_clients.h"
-#include "../client/loop.h"
-#include "../client/memory.h"
-#include "../core/survey.h"
+/* find_clients.c - redlock_find_clients(): the clients that hold a resource or wait for it.
+ *
+ * This takes two surveys. First each node is asked which owner tokens it has; what a quorum reports
+ * counts. Then, unless none of the tokens is from this library, each node is asked for its
+ * connections, whose names describe the client that created a token: see client/identity.h. */
 #include <inttypes.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 
-/* parties.c - the clients that were found on the nodes, as redlock_find_clients() tells them. */
+#include "../client/client.h"
+#include "../client/identity.h"
+#include "../client/loop.h"
+#include "../client/memory.h"
+#include "../core/survey.h"
 
-/* ---- Owner tokens ---------------------------------------------------------------------------- */
+#define DIGEST_LEN 8 /* Too short to reveal the token. */
+
+/* A client that holds the resource or waits for it, as the nodes have shown it so far. */
+struct party {
+	struct redlock_client_info info;
+	struct rlk_identity identity;
+	char digest[DIGEST_LEN + 1], head[RLK_TOKEN_HEAD_LEN + 1];
+	uint32_t on;	   /* Set of the nodes that tell of it. */
+	uint64_t since_us; /* It waits since then, by the clocks of the nodes. */
+	int64_t left_ms[REDLOCK_NODES_MAX];
+	struct party *next;
+};
+
+/* All clients that a search has found so far. */
+struct parties {
+	struct redlock_client *client;
+	struct party *first; /* In no order. */
+	size_t readers[REDLOCK_NODES_MAX], waiting[REDLOCK_NODES_MAX], answers;
+	char refusal[RLK_NODE_ERROR_MAX]; /* Why a node did not tell its connections. */
+};
+
+/* ---- Parsing owner tokens -------------------------------------------------------------------- */
 
 static enum redlock_role role_of(char kind)
 {
@@ -27,10 +52,10 @@ static enum redlock_role role_of(char kind)
 }
 
 /* Find the party, which another node may have shown before, or add it. NULL: out of memory. */
-static struct rlk_party *find(struct rlk_parties *parties, enum redlock_role role, unsigned slot,
-			      const char *digest, const char *head)
+static struct party *find(struct parties *parties, enum redlock_role role, unsigned slot,
+			  const char *digest, const char *head)
 {
-	struct rlk_party *party;
+	struct party *party;
 
 	for (party = parties->first; party != NULL; party = party->next) {
 		if (party->info.role == role && party->info.slot == slot &&
@@ -54,11 +79,11 @@ static struct rlk_party *find(struct rlk_parties *parties, enum redlock_role rol
 }
 
 /* "kind slot ms digest head", or "n readers waiting". */
-static bool note_line(struct rlk_parties *parties, unsigned node, const char *line)
+static bool note_line(struct parties *parties, unsigned node, const char *line)
 {
-	char kind, digest[RLK_DIGEST_LEN + 1], head[RLK_TOKEN_HEAD_LEN + 1] = "";
+	char kind, digest[DIGEST_LEN + 1], head[RLK_TOKEN_HEAD_LEN + 1] = "";
 	unsigned slot, readers, waiting;
-	struct rlk_party *party;
+	struct party *party;
 	int64_t ms;
 
 	if (sscanf(line, "n %u %u", &readers, &waiting) == 2) {
@@ -82,7 +107,7 @@ static bool note_line(struct rlk_parties *parties, unsigned node, const char *li
 }
 
 /* What the script "holders" says on a node. False: out of memory. */
-static bool rlk_parties_note(struct rlk_parties *parties, unsigned node, const char *text)
+static bool note_holders(struct parties *parties, unsigned node, const char *text)
 {
 	parties->answers++;
 	while (note_line(parties, node, text)) {
@@ -95,15 +120,15 @@ static bool rlk_parties_note(struct rlk_parties *parties, unsigned node, const c
 	return false;
 }
 
-static bool is_ours(const struct rlk_party *party)
+static bool is_ours(const struct party *party)
 {
 	return strlen(party->head) == RLK_TOKEN_HEAD_LEN;
 }
 
 /* Has one of them an owner token of this library? */
-static bool rlk_parties_ours(const struct rlk_parties *parties)
+static bool any_is_ours(const struct parties *parties)
 {
-	const struct rlk_party *party;
+	const struct party *party;
 
 	for (party = parties->first; party != NULL; party = party->next) {
 		if (is_ours(party)) {
@@ -113,13 +138,13 @@ static bool rlk_parties_ours(const struct rlk_parties *parties)
 	return false;
 }
 
-/* ---- Connections ----------------------------------------------------------------------------- */
+/* ---- Parsing connections --------------------------------------------------------------------- */
 
 /* What CLIENT LIST says on a node. */
-static void rlk_parties_name(struct rlk_parties *parties, const char *text)
+static void note_connections(struct parties *parties, const char *text)
 {
 	const char *name, *mark;
-	struct rlk_party *party;
+	struct party *party;
 
 	while ((name = rlk_identity_next(&text, &mark)) != NULL) {
 		for (party = parties->first; party != NULL; party = party->next) {
@@ -157,7 +182,7 @@ static size_t quorum_count(const struct redlock_client *client, const size_t *co
 }
 
 /* What is on too few nodes comes last. */
-static bool comes_before(const struct rlk_party *a, const struct rlk_party *b,
+static bool comes_before(const struct party *a, const struct party *b,
 			 const struct rlk_lists *lists)
 {
 	if (rlk_lists_any_agrees(lists, a->on) != rlk_lists_any_agrees(lists, b->on)) {
@@ -174,10 +199,10 @@ static bool comes_before(const struct rlk_party *a, const struct rlk_party *b,
 }
 
 /* Returns how many parties are on a quorum of the nodes. */
-static size_t sort(struct rlk_parties *parties)
+static size_t sort(struct parties *parties)
 {
 	const struct rlk_lists *lists = &parties->client->cluster.lists;
-	struct rlk_party *party, *next, **at, *sorted = NULL;
+	struct party *party, *next, **at, *sorted = NULL;
 	size_t count = 0;
 
 	for (party = parties->first; party != NULL; party = next) {
@@ -194,7 +219,7 @@ static size_t sort(struct rlk_parties *parties)
 	return count;
 }
 
-static const char *why_unknown(const struct rlk_parties *parties, const struct rlk_party *party)
+static const char *why_unknown(const struct parties *parties, const struct party *party)
 {
 	if (party->identity.pid != 0) {
 		return "";
@@ -207,7 +232,7 @@ static const char *why_unknown(const struct rlk_parties *parties, const struct r
 		       : "it is not connected any more, or has an older version of libredlock";
 }
 
-static void complete(const struct rlk_parties *parties, struct rlk_party *party)
+static void complete(const struct parties *parties, struct party *party)
 {
 	uint64_t now_us = parties->client->cluster.ports->wall_us(parties->client);
 	struct redlock_client_info *info = &party->info;
@@ -231,11 +256,11 @@ static void complete(const struct rlk_parties *parties, struct rlk_party *party)
 }
 
 /* Those on a quorum of the nodes. @clients->clients is to be freed. False: out of memory. */
-static bool rlk_parties_list(struct rlk_parties *parties, struct redlock_clients *clients)
+static bool list_parties(struct parties *parties, struct redlock_clients *clients)
 {
 	const struct redlock_client_info **list;
 	size_t i, count = sort(parties);
-	struct rlk_party *party;
+	struct party *party;
 
 	list = rlk_calloc(parties->client, (count + 1) * sizeof *list);
 	clients->clients = list;
@@ -254,9 +279,9 @@ static bool rlk_parties_list(struct rlk_parties *parties, struct redlock_clients
 	return true;
 }
 
-static void rlk_parties_free(struct rlk_parties *parties)
+static void free_parties(struct parties *parties)
 {
-	struct rlk_party *party;
+	struct party *party;
 
 	while ((party = parties->first) != NULL) {
 		parties->first = party->next;
@@ -264,20 +289,16 @@ static void rlk_parties_free(struct rlk_parties *parties)
 	}
 }
 
-/* find_clients.c - redlock_find_clients(): the clients that hold a resource or wait for it.
- *
- * First each node is asked which owner tokens it has; what a quorum says counts. Then, unless there
- * are none of ours, each node is asked for its connections: the names of these say more about the
- * client that drew a token. */
+/* ---- Surveys --------------------------------------------------------------------------------- */
 
 struct search {
 	redlock_clients_cb cb;
 	void *data;
 	int status;
-	struct rlk_parties parties;
+	struct parties parties;
 };
 
-/* A look at all nodes. It may outlive the search, since late answers refer to it. */
+/* A survey of a search. It may outlive the search, since late answers refer to it. */
 struct look {
 	struct search *search;
 	struct redlock_client *client;
@@ -286,7 +307,7 @@ struct look {
 
 static struct look *look_of(struct rlk_survey *survey)
 {
-	return (struct look *)((char *)survey - offsetof(struct look, survey));
+	return RLK_CONTAINER_OF(survey, struct look, survey);
 }
 
 static void gone(struct rlk_survey *survey)
@@ -295,8 +316,9 @@ static void gone(struct rlk_survey *survey)
 	rlk_free(look->client, look);
 }
 
-/* What differs between the two looks is in @survey. False: out of memory. */
-static bool start(struct search *search, struct rlk_name *name, const struct rlk_survey *survey)
+/* What differs between the two surveys is in @survey. False: out of memory. */
+static bool start_survey(struct search *search, struct rlk_name *name,
+			 const struct rlk_survey *survey)
 {
 	struct redlock_client *client = search->parties.client;
 	struct look *look = rlk_calloc(client, offsetof(struct look, survey) +
@@ -314,7 +336,7 @@ static bool start(struct search *search, struct rlk_name *name, const struct rlk
 	return true;
 }
 
-static void tell(struct search *search)
+static void finish_search(struct search *search)
 {
 	struct redlock_client *client = search->parties.client;
 	struct redlock_clients clients = {
@@ -322,19 +344,18 @@ static void tell(struct search *search)
 		.quorum = rlk_lists_fewest(&client->cluster.lists),
 	};
 
-	if (!rlk_parties_list(&search->parties, &clients)) {
+	if (!list_parties(&search->parties, &clients)) {
 		search->status = REDLOCK_ENOMEM;
 	}
 	search->cb(client, search->status, &clients, search->data);
 	rlk_free(client, (void *)clients.clients);
-	rlk_parties_free(&search->parties);
+	free_parties(&search->parties);
 	rlk_free(client, search);
 }
 
-/* ---- Second look: connections ---------------------------------------------------------------- */
+/* ---- Second survey: connections -------------------------------------------------------------- */
 
-static void note_refusal(struct rlk_parties *parties, unsigned node,
-			 const struct rlk_answer *answer)
+static void note_refusal(struct parties *parties, unsigned node, const struct rlk_answer *answer)
 {
 	/* Older servers say "+client". */
 	if (strstr(parties->client->link[node].lacks, "+client") != NULL) {
@@ -349,12 +370,12 @@ static void note_refusal(struct rlk_parties *parties, unsigned node,
 static void heard_connections(struct rlk_survey *survey, unsigned node,
 			      const struct rlk_answer *answer)
 {
-	struct rlk_parties *parties = &look_of(survey)->search->parties;
+	struct parties *parties = &look_of(survey)->search->parties;
 
 	if (answer->kind == RLK_ERROR) {
 		note_refusal(parties, node, answer);
 	} else if (answer->kind == RLK_VALUE && answer->text != NULL) {
-		rlk_parties_name(parties, answer->text);
+		note_connections(parties, answer->text);
 	}
 }
 
@@ -363,17 +384,17 @@ static void done_connections(struct rlk_survey *survey, bool closed)
 	struct search *search = look_of(survey)->search;
 
 	search->status = closed ? rlk_client_refusal(search->parties.client) : search->status;
-	tell(search);
+	finish_search(search);
 }
 
-/* ---- First look: owner tokens ---------------------------------------------------------------- */
+/* ---- First survey: owner tokens -------------------------------------------------------------- */
 
 static void heard_holders(struct rlk_survey *survey, unsigned node, const struct rlk_answer *answer)
 {
 	struct search *search = look_of(survey)->search;
 
 	if (answer->kind == RLK_VALUE && answer->text != NULL &&
-	    !rlk_parties_note(&search->parties, node, answer->text)) {
+	    !note_holders(&search->parties, node, answer->text)) {
 		search->status = REDLOCK_ENOMEM;
 	}
 }
@@ -385,11 +406,11 @@ static void done_holders(struct rlk_survey *survey, bool closed)
 	struct search *search = look_of(survey)->search;
 
 	search->status = closed ? rlk_client_refusal(search->parties.client) : search->status;
-	if (search->status != 0 || !rlk_parties_ours(&search->parties)) {
-		tell(search);
-	} else if (!start(search, NULL, &connections)) {
+	if (search->status != 0 || !any_is_ours(&search->parties)) {
+		finish_search(search);
+	} else if (!start_survey(search, NULL, &connections)) {
 		search->status = REDLOCK_ENOMEM;
-		tell(search);
+		finish_search(search);
 	}
 }
 
@@ -422,7 +443,7 @@ int redlock_find_clients(struct redlock_client *client, const void *resource, si
 	if (search != NULL) {
 		*search = (struct search){.cb = cb, .data = data, .parties.client = client};
 	}
-	if (search == NULL || name == NULL || !start(search, name, &holders)) {
+	if (search == NULL || name == NULL || !start_survey(search, name, &holders)) {
 		rlk_free(client, name);
 		rlk_free(client, search);
 		return REDLOCK_ENOMEM;

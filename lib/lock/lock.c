@@ -1,5 +1,12 @@
-/* lock.c */
+/* lock.c - the public functions of a lock on an event loop.
+ *
+ * The core (core/lock.h) makes all decisions about a lease. This file checks what the program asks
+ * for, passes it on to the core, and turns the core's events into the program's callbacks. */
 #include "lock.h"
+
+#include <assert.h>
+#include <string.h>
+
 #include "../client/client.h"
 #include "../client/close.h"
 #include "../client/health.h"
@@ -10,15 +17,12 @@
 #include "../client/report.h"
 #include "../config/options.h"
 #include "../core/parts.h"
+#include "../core/taken.h"
 #include "../core/told_ttl.h"
 #include "../core/validity.h"
 #include "../redis/wire.h"
 #include "../text/secret.h"
 #include "../text/status.h"
-#include <assert.h>
-#include <string.h>
-
-/* front.c - the public functions of a lock: check, pass on to the core, tell the program. */
 
 static void **data_of(struct redlock_lock *lock, enum rlk_event news)
 {
@@ -94,7 +98,7 @@ static void tell(struct rlk_lock *core, enum rlk_event news, int status)
 }
 
 /* Free what the options on_waiting and unless_held have added to a lock. */
-static void rlk_lock_free_extras(struct redlock_lock *lock)
+static void free_extras(struct redlock_lock *lock)
 {
 	if (lock->taken != NULL && lock->taken->key != NULL) {
 		rlk_name_drop(&lock->client->cluster, lock->taken->key);
@@ -108,48 +112,19 @@ static void gone(struct rlk_lock *core)
 	struct redlock_lock *lock = rlk_lock_of(core);
 	struct redlock_client *client = lock->client;
 
-	rlk_lock_free_extras(lock);
+	free_extras(lock);
 	rlk_free(client, lock);
 	client->lock_count--;
 	rlk_client_gone(client);
 }
 
-void rlk_lock_register(struct redlock_lock *lock)
-{
-	rlk_lock_enter(&lock->core);
-	lock->client->lock_count++;
-}
-
 static const struct rlk_lock_user lock_user = {tell, gone};
-
-/* Note the callbacks on_at_risk and on_lost. */
-static void rlk_front_open(struct redlock_lock *lock, const struct redlock_lock_options *options)
-{
-	lock->cb[RLK_AT_RISK] = options->on_at_risk;
-	lock->cb[RLK_LOST] = options->on_lost;
-	*data_of(lock, RLK_LOST) = options->data;
-}
 
 /* ---- Operations ------------------------------------------------------------------------------ */
 
-void redlock_lock_free(struct redlock_lock *lock)
-{
-	if (lock == NULL) {
-		return;
-	}
-	assert(!lock->core.freed && "this lock was freed before");
-	assert(!rlk_is_elsewhere(lock->client) && "on another thread than that of the event loop");
-	if (rlk_is_forked(&lock->client->process) && !lock->client->closing.disowned &&
-	    !lock->client->closing.stopped) {
-		lock->dropped = true; /* rlk_client_disown() frees it. */
-		return;
-	}
-	rlk_client_wake(lock->client);
-	rlk_lock_free(&lock->core);
-}
-
-/* Why nothing can be begun now; 0: as far as can be seen here, it can. The core may have decided an
- * acquire already: a lease that the program has not heard of is neither extended nor released. */
+/* Returns why no operation can start now, or 0 to let the core decide. The core may have decided
+ * an acquire already, but a lease that the program does not know of yet must be neither extended
+ * nor released. */
 static int refusal(const struct redlock_lock *lock)
 {
 	int status = rlk_client_refusal(lock->client);
@@ -272,7 +247,7 @@ int redlock_cancel(struct redlock_lock *lock)
 	return 0;
 }
 
-/* ---- Questions ------------------------------------------------------------------------------- */
+/* ---- Getters and setters --------------------------------------------------------------------- */
 
 const char *redlock_lock_resource(const struct redlock_lock *lock, size_t *len)
 {
@@ -327,7 +302,7 @@ uint64_t redlock_lock_fence(const struct redlock_lock *lock)
 	return redlock_lock_held(lock) ? lock->core.attempt->fence : 0;
 }
 
-/* lock.c - make a lock: check what the program asks for, and hand it to the core. */
+/* ---- Creating a lock ------------------------------------------------------------------------- */
 
 _Static_assert(REDLOCK_RESOURCES_MAX == RLK_PARTS_MAX, "a name has room for them");
 
@@ -448,7 +423,7 @@ static int check(const struct redlock_client *client, const struct redlock_resou
 static void discard(struct redlock_client *client, struct redlock_lock *lock, struct rlk_name *name)
 {
 	if (lock != NULL) {
-		rlk_lock_free_extras(lock);
+		free_extras(lock);
 	}
 	rlk_free(client, lock);
 	rlk_free(client, name);
@@ -479,7 +454,7 @@ static size_t write_names(char *out, const struct redlock_resource *resources, s
 }
 
 /* Allocate the lock, with its name behind it. */
-static struct redlock_lock *new_lock(struct redlock_client *client, size_t token_len,
+static struct redlock_lock *allocate(struct redlock_client *client, size_t token_len,
 				     const struct redlock_resource *resources, size_t count)
 {
 	size_t len = write_names(NULL, resources, count);
@@ -507,10 +482,10 @@ static int open_taken(struct redlock_lock *lock, const struct redlock_resource *
 }
 
 /* @resources: sorted, without duplicates. @first: the one that the program named first. */
-static int lock_new(struct redlock_lock **out, struct redlock_client *client,
-		    const struct redlock_resource *resources, size_t count,
-		    const struct redlock_resource *first,
-		    const struct redlock_lock_options *options)
+static int create_sorted(struct redlock_lock **out, struct redlock_client *client,
+			 const struct redlock_resource *resources, size_t count,
+			 const struct redlock_resource *first,
+			 const struct redlock_lock_options *options)
 {
 	struct rlk_lock_config config;
 	struct redlock_lock *lock;
@@ -526,7 +501,7 @@ static int lock_new(struct redlock_lock **out, struct redlock_client *client,
 		return status;
 	}
 	config = config_of(client, options);
-	lock = new_lock(client, config.token_len, resources, count);
+	lock = allocate(client, config.token_len, resources, count);
 	name = rlk_keys(client, resources, count);
 	status = lock == NULL || name == NULL ? REDLOCK_ENOMEM : check_keys(name, options->error);
 	if (status == 0) {
@@ -540,7 +515,9 @@ static int lock_new(struct redlock_lock **out, struct redlock_client *client,
 		return status == REDLOCK_ENOMEM ? rlk_error_of_status(options->error, status)
 						: status;
 	}
-	rlk_front_open(lock, options);
+	lock->cb[RLK_AT_RISK] = options->on_at_risk;
+	lock->cb[RLK_LOST] = options->on_lost;
+	*data_of(lock, RLK_LOST) = options->data;
 	lock->quorum_wait_ms = options->quorum_wait_ms;
 	rlk_lock_init(&lock->core, &client->cluster, name, &config, &lock_user);
 	*out = lock;
@@ -620,7 +597,13 @@ int rlk_lock_create(struct redlock_lock **lock, struct redlock_client *client,
 	if (bad != NULL) {
 		return rlk_error(options.error, REDLOCK_EINVAL, "%s", bad);
 	}
-	return lock_new(lock, client, sorted, count, &resources[0], &options);
+	return create_sorted(lock, client, sorted, count, &resources[0], &options);
+}
+
+void rlk_lock_register(struct redlock_lock *lock)
+{
+	rlk_lock_enter(&lock->core);
+	lock->client->lock_count++;
 }
 
 int redlock_lock_new_all(struct redlock_lock **lock, struct redlock_client *client,
@@ -647,4 +630,22 @@ int redlock_lock_new(struct redlock_lock **out, struct redlock_client *client, c
 	const struct redlock_resource one = {resource, resource_len};
 
 	return redlock_lock_new_all(out, client, &one, 1, options);
+}
+
+/* ---- Freeing a lock -------------------------------------------------------------------------- */
+
+void redlock_lock_free(struct redlock_lock *lock)
+{
+	if (lock == NULL) {
+		return;
+	}
+	assert(!lock->core.freed && "this lock was freed before");
+	assert(!rlk_is_elsewhere(lock->client) && "on another thread than that of the event loop");
+	if (rlk_is_forked(&lock->client->process) && !lock->client->closing.disowned &&
+	    !lock->client->closing.stopped) {
+		lock->dropped = true; /* rlk_client_disown() frees it. */
+		return;
+	}
+	rlk_client_wake(lock->client);
+	rlk_lock_free(&lock->core);
 }

@@ -4,16 +4,16 @@
 
 #include <redlock/redlock.h>
 
-/* redlock_lock_new_all() but for its last step, rlk_lock_register(). This changes nothing of the
- * client. So any thread may do it, if the client cannot be closed meanwhile and has no allocator of
- * the program. */
+/* The first step of redlock_lock_new_all(): check the arguments and allocate the lock. It changes
+ * nothing in the client, so any thread may call it, provided that the client cannot be closed
+ * meanwhile and does not use an allocator of the program. */
 int rlk_lock_create(struct redlock_lock **out, struct redlock_client *client,
 		    const struct redlock_resource *resources, size_t count,
 		    const struct redlock_lock_options *options);
-/* Free what rlk_lock_create() has made, in place of rlk_lock_register(). Any thread may do it, as
- * there. */
+/* Free a lock that was created but never registered. Any thread may call this, on the same
+ * conditions as rlk_lock_create(). */
 void rlk_lock_discard(struct redlock_lock *lock);
-/* What rlk_lock_create() has made becomes a lock of its client. */
+/* The second step, on the thread of the loop: add the lock to its client. */
 void rlk_lock_register(struct redlock_lock *lock);
 
 #endif

@@ -1,5 +1,33 @@
-/* semaphore.c */
+/* semaphore.c - the public functions of a semaphore, which is built from one lock for each slot.
+ *
+ * A permit is the lease of a slot's lock, so nothing has to be counted, neither here nor on the
+ * nodes. This file makes sure that a semaphore keeps at most one lease, and asks for the slots in
+ * an order that costs little:
+ *
+ *   try ------ all slots are taken, and time is left ----> wait in the queue of every slot
+ *    |                                                       |
+ *    `--------- one slot is granted: the permit <------------'
+ *
+ * Try: ask for slots without waiting. The first slot is chosen at random, so that the permits of
+ * several clients spread over the slots. It is asked for alone, since a free permit should cost no
+ * more than a lock. The more slots were taken, the fewer are likely to be free among the next
+ * ones, so the number asked for at once doubles: about one of them will be free, if any, and log2
+ * rounds show that the semaphore is full.
+ *
+ * Wait: in the queues of all slots at once, since any of them may be released first. The node
+ * notifies this client then.
+ *
+ * A slot that is not wanted any more may still be granted, as its callback may have been due
+ * already: the slot is released in that callback. If the slot is wanted again before the callback,
+ * it is asked for in the callback. */
 #include "semaphore.h"
+
+#include <assert.h>
+#include <inttypes.h>
+#include <stdio.h>
+#include <string.h>
+
+#include "../client/client.h"
 #include "../client/lock_handle.h"
 #include "../client/loop.h"
 #include "../client/memory.h"
@@ -9,61 +37,13 @@
 #include "../core/backoff.h"
 #include "../core/validity.h"
 #include "../text/status.h"
-#include <assert.h>
-#include <inttypes.h>
-#include <stdio.h>
-#include <string.h>
 
-/* permits.c - from the wish for a permit to the lease of one slot.
- *
- *   try ------ all slots are taken, and time is left ----> wait in the queue of every slot
- *    |                                                       |
- *    `--------- one slot is granted: the permit <------------'
- *
- * A slot is a lock, and a permit is the lease of that lock. So nothing has to be
- * counted, neither here nor on the nodes. This file sees to it that the semaphore
- * keeps one lease at most, and asks for slots in an order that costs little.
- *
- * Try: ask for slots without waiting. The first slot is drawn by lot, so that the
- * permits of several clients spread over the slots. It is asked for alone, since a
- * free permit should cost no more than a lock. The more slots were taken, the fewer
- * are likely to be free among the next ones, so the number asked for at once
- * doubles: about one of them will be free, if any, and log2 rounds show that the
- * semaphore is full.
- *
- * Wait: in the queues of all slots at once, since any of them may be released first.
- * The node notifies this client then.
- *
- * A slot that is not wanted any more may still be granted, as its callback may have
- * been due already: the slot is released in that callback. If the slot is wanted
- * again before the callback, it is asked for in the callback. */
+#define SUFFIX_MAX 3 /* "#63" */
 
 static void on_acquired(struct redlock_lock *lock, int status, const struct redlock_report *report,
 			void *data);
 
-/* ---- The end --------------------------------------------------------------------------------- */
-
-/* Call the program back, once. */
-static void rlk_semaphore_report(struct redlock_semaphore *semaphore, struct rlk_permit_call *call,
-				 int status, const struct redlock_report *report)
-{
-	struct rlk_permit_call copy = *call;
-	struct redlock_report told = *report;
-
-	told.resource = semaphore->resource; /* Not that of a slot. */
-	told.resource_len = semaphore->resource_len;
-	if (semaphore->freed) {
-		status = REDLOCK_ECANCELED; /* By this the program knows that its data may be gone.
-					     */
-	}
-	call->cb = NULL; /* First: the callback may begin the next operation. */
-	if (copy.cb != NULL) {
-		copy.cb(semaphore, status, &told, copy.data);
-	}
-}
-
-/* permits.c */
-static void rlk_semaphore_destroy(struct redlock_semaphore *semaphore)
+static void destroy(struct redlock_semaphore *semaphore)
 {
 	struct redlock_allocator allocator = semaphore->allocator;
 
@@ -71,8 +51,40 @@ static void rlk_semaphore_destroy(struct redlock_semaphore *semaphore)
 	allocator.free(semaphore, allocator.data);
 }
 
-/* End it: no slot is wanted any more. */
-static void rlk_permits_leave(struct redlock_semaphore *semaphore)
+/* ---- Calling the program --------------------------------------------------------------------- */
+
+/* Call the program back, once. */
+static void call_back(struct redlock_semaphore *semaphore, struct rlk_permit_call *call, int status,
+		      const struct redlock_report *report)
+{
+	struct rlk_permit_call copy = *call;
+	struct redlock_report told = *report;
+
+	told.resource = semaphore->resource; /* Not that of a slot. */
+	told.resource_len = semaphore->resource_len;
+	if (semaphore->freed) {
+		/* This tells the program that its data may be gone. */
+		status = REDLOCK_ECANCELED;
+	}
+	call->cb = NULL; /* First: the callback may begin the next operation. */
+	if (copy.cb != NULL) {
+		copy.cb(semaphore, status, &told, copy.data);
+	}
+}
+
+/* An event of which more may come: its callback stays. */
+static void report_event(struct redlock_semaphore *semaphore, const struct rlk_permit_call *call,
+			 int status, const struct redlock_report *report)
+{
+	struct rlk_permit_call copy = *call;
+
+	call_back(semaphore, &copy, status, report);
+}
+
+/* ---- Ending an acquire ----------------------------------------------------------------------- */
+
+/* No slot is wanted any more: cancel the acquires of their locks. */
+static void cancel_slots(struct redlock_semaphore *semaphore)
 {
 	unsigned i;
 
@@ -91,19 +103,19 @@ static void rlk_permits_leave(struct redlock_semaphore *semaphore)
 }
 
 /* End the acquire, with the votes on the slot @witness as the report. */
-static void over(struct redlock_semaphore *semaphore, int status, struct rlk_permit *witness)
+static void end_acquire(struct redlock_semaphore *semaphore, int status, struct rlk_permit *witness)
 {
 	struct redlock_report report;
 
 	semaphore->canceled = false;
-	rlk_permits_leave(semaphore);
+	cancel_slots(semaphore);
 	rlk_report(witness->lock, &report);
 	report.attempts = semaphore->attempts;
 	report.waited_ms = rlk_until(rlk_clock_us(), semaphore->asked_us) / 1000;
-	rlk_semaphore_report(semaphore, &semaphore->acquire, status, &report);
+	call_back(semaphore, &semaphore->acquire, status, &report);
 }
 
-/* ---- Asking ---------------------------------------------------------------------------------- */
+/* ---- Asking for slots ------------------------------------------------------------------------ */
 
 static uint64_t left_ms(const struct redlock_semaphore *semaphore)
 {
@@ -151,7 +163,8 @@ static int ask_more(struct redlock_semaphore *semaphore)
 	return status;
 }
 
-static void begin(struct redlock_semaphore *semaphore, bool in_queue)
+/* Begin to try the slots, or to wait @in_queue. */
+static void begin_phase(struct redlock_semaphore *semaphore, bool in_queue)
 {
 	semaphore->in_queue = in_queue;
 	semaphore->tried = semaphore->asked = 0;
@@ -160,7 +173,7 @@ static void begin(struct redlock_semaphore *semaphore, bool in_queue)
 }
 
 /* Begin an acquire; 0, or why the lock of the first slot refuses to begin. */
-static int rlk_permits_seek(struct redlock_semaphore *semaphore, uint64_t wait_ms)
+static int begin_acquire(struct redlock_semaphore *semaphore, uint64_t wait_ms)
 {
 	uint64_t lot = rlk_random(&semaphore->client->cluster.random);
 
@@ -168,13 +181,13 @@ static int rlk_permits_seek(struct redlock_semaphore *semaphore, uint64_t wait_m
 	semaphore->deadline_us = wait_ms == 0 ? 0 : rlk_later(semaphore->asked_us, rlk_us(wait_ms));
 	semaphore->attempts = 0;
 	semaphore->first = (unsigned)(lot % semaphore->count);
-	begin(semaphore, false);
+	begin_phase(semaphore, false);
 	return ask_more(semaphore);
 }
 
-/* ---- Answers --------------------------------------------------------------------------------- */
+/* ---- Grants and refusals --------------------------------------------------------------------- */
 
-static int over_status(const struct redlock_semaphore *semaphore)
+static int failure_status(const struct redlock_semaphore *semaphore)
 {
 	bool waited = semaphore->deadline_us != 0;
 
@@ -188,15 +201,15 @@ static void go_on(struct redlock_semaphore *semaphore, struct rlk_permit *last)
 	int status;
 
 	if (all && (semaphore->in_queue || rlk_clock_us() >= semaphore->deadline_us)) {
-		over(semaphore, over_status(semaphore), semaphore->witness);
+		end_acquire(semaphore, failure_status(semaphore), semaphore->witness);
 		return;
 	}
 	if (all) {
-		begin(semaphore, true);
+		begin_phase(semaphore, true);
 	}
 	status = ask_more(semaphore);
 	if (status != 0) {
-		over(semaphore, status, last);
+		end_acquire(semaphore, status, last);
 	}
 }
 
@@ -223,7 +236,7 @@ static void refused(struct rlk_permit *permit, int status)
 
 	permit->state = RLK_PERMIT_IDLE;
 	if (weight_of(status) == 0) {
-		over(semaphore, status, permit);
+		end_acquire(semaphore, status, permit);
 		return;
 	}
 	if (weight_of(status) > weight_of(semaphore->worst)) {
@@ -241,7 +254,7 @@ static void granted(struct rlk_permit *permit)
 
 	permit->state = RLK_PERMIT_HELD;
 	atomic_store(&semaphore->held, (int)(permit - semaphore->permits));
-	over(semaphore, 0, permit);
+	end_acquire(semaphore, 0, permit);
 }
 
 static void answered(struct rlk_permit *permit, int status, const struct redlock_report *report)
@@ -255,10 +268,10 @@ static void answered(struct rlk_permit *permit, int status, const struct redlock
 	}
 }
 
-/* ---- Callbacks ------------------------------------------------------------------------------- */
+/* ---- Callbacks of the slots' locks ----------------------------------------------------------- */
 
 /* The lock of a slot is idle again: ask for it at once if the acquire waits for that. */
-static void rlk_permit_reuse(struct rlk_permit *permit)
+static void reuse_slot(struct rlk_permit *permit)
 {
 	struct redlock_semaphore *semaphore = permit->semaphore;
 	bool awaited = permit->state == RLK_PERMIT_AWAITED;
@@ -271,21 +284,21 @@ static void rlk_permit_reuse(struct rlk_permit *permit)
 	semaphore->asked--;
 	status = ask(permit);
 	if (status != 0) {
-		over(semaphore, status, permit);
+		end_acquire(semaphore, status, permit);
 	}
 }
 
 /* The last call in each callback of a slot's lock. The semaphore may be gone afterwards. */
-static void rlk_permit_end_callback(struct rlk_permit *permit)
+static void end_callback(struct rlk_permit *permit)
 {
 	struct redlock_semaphore *semaphore = permit->semaphore;
 
 	if (semaphore->canceled) {
-		over(semaphore, REDLOCK_ECANCELED, permit);
+		end_acquire(semaphore, REDLOCK_ECANCELED, permit);
 	}
 	semaphore->due--;
 	if (semaphore->freed && semaphore->due == 0) {
-		rlk_semaphore_destroy(semaphore);
+		destroy(semaphore);
 	}
 }
 
@@ -293,8 +306,8 @@ static void on_unwanted_released(struct redlock_lock *lock, int status,
 				 const struct redlock_report *report, void *data)
 {
 	(void)lock, (void)status, (void)report;
-	rlk_permit_reuse(data);
-	rlk_permit_end_callback(data);
+	reuse_slot(data);
+	end_callback(data);
 }
 
 static void on_acquired(struct redlock_lock *lock, int status, const struct redlock_report *report,
@@ -305,28 +318,13 @@ static void on_acquired(struct redlock_lock *lock, int status, const struct redl
 	if (permit->state == RLK_PERMIT_ASKED) {
 		answered(permit, status, report);
 	} else if (status != 0) {
-		rlk_permit_reuse(permit);
+		reuse_slot(permit);
 	} else if (redlock_release(lock, on_unwanted_released, permit) == 0) {
 		permit->semaphore->due++; /* The slot is not wanted any more. */
 	} else {
 		return; /* Lost since it was granted: on_lost() follows, and does the rest. */
 	}
-	rlk_permit_end_callback(permit);
-}
-
-/* semaphore.c - the public functions of a semaphore, and the life of its handle. */
-
-#define SUFFIX_MAX 3 /* "#63" */
-
-/* ---- Events ---------------------------------------------------------------------------------- */
-
-/* An event of which more may come: its callback stays. */
-static void report_event(struct redlock_semaphore *semaphore, const struct rlk_permit_call *call,
-			 int status, const struct redlock_report *report)
-{
-	struct rlk_permit_call copy = *call;
-
-	rlk_semaphore_report(semaphore, &copy, status, report);
+	end_callback(permit);
 }
 
 static void on_at_risk(struct redlock_lock *lock, int status, const struct redlock_report *report,
@@ -338,7 +336,7 @@ static void on_at_risk(struct redlock_lock *lock, int status, const struct redlo
 	if (permit->state == RLK_PERMIT_HELD) {
 		permit->semaphore->due++; /* This callback. */
 		report_event(permit->semaphore, &permit->semaphore->at_risk, status, report);
-		rlk_permit_end_callback(permit);
+		end_callback(permit);
 	}
 }
 
@@ -356,7 +354,7 @@ static void on_waiting(struct redlock_lock *lock, int status, const struct redlo
 		told.ahead = -1; /* In the queue for this slot; another one may be free first. */
 		semaphore->due++;
 		report_event(semaphore, &semaphore->waiting, status, &told);
-		rlk_permit_end_callback(permit);
+		end_callback(permit);
 	}
 }
 
@@ -373,9 +371,9 @@ static void on_lost(struct redlock_lock *lock, int status, const struct redlock_
 		atomic_store(&semaphore->held, -1);
 		report_event(semaphore, &semaphore->lost, status, report);
 	} else {
-		rlk_permit_reuse(permit); /* It was about to be released. */
+		reuse_slot(permit); /* It was about to be released. */
 	}
-	rlk_permit_end_callback(permit);
+	end_callback(permit);
 }
 
 static void on_extended(struct redlock_lock *lock, int status, const struct redlock_report *report,
@@ -384,8 +382,8 @@ static void on_extended(struct redlock_lock *lock, int status, const struct redl
 	struct rlk_permit *permit = data;
 
 	(void)lock;
-	rlk_semaphore_report(permit->semaphore, &permit->semaphore->extend, status, report);
-	rlk_permit_end_callback(permit);
+	call_back(permit->semaphore, &permit->semaphore->extend, status, report);
+	end_callback(permit);
 }
 
 static void on_released(struct redlock_lock *lock, int status, const struct redlock_report *report,
@@ -394,13 +392,13 @@ static void on_released(struct redlock_lock *lock, int status, const struct redl
 	struct rlk_permit *permit = data;
 
 	(void)lock;
-	rlk_permit_reuse(permit);
+	reuse_slot(permit);
 	permit->semaphore->releasing = false;
-	rlk_semaphore_report(permit->semaphore, &permit->semaphore->release, status, report);
-	rlk_permit_end_callback(permit);
+	call_back(permit->semaphore, &permit->semaphore->release, status, report);
+	end_callback(permit);
 }
 
-/* ---- Life ------------------------------------------------------------------------------------ */
+/* ---- Creating and freeing a semaphore -------------------------------------------------------- */
 
 static void free_locks(struct redlock_semaphore *semaphore)
 {
@@ -472,7 +470,7 @@ static int make(struct redlock_semaphore **out, struct redlock_client *client, c
 	status = make_locks(semaphore, name, len, options);
 	if (status != 0) {
 		free_locks(semaphore);
-		rlk_semaphore_destroy(semaphore);
+		destroy(semaphore);
 		return status;
 	}
 	*out = semaphore;
@@ -537,10 +535,10 @@ void redlock_semaphore_free(struct redlock_semaphore *semaphore)
 	       "on another thread than that of the event loop");
 	semaphore->freed = true;
 	semaphore->canceled = semaphore->acquire.cb != NULL;
-	rlk_permits_leave(semaphore);
+	cancel_slots(semaphore);
 	free_locks(semaphore);
 	if (semaphore->due == 0) {
-		rlk_semaphore_destroy(semaphore);
+		destroy(semaphore);
 	}
 }
 
@@ -581,7 +579,7 @@ int redlock_semaphore_acquire(struct redlock_semaphore *semaphore, uint64_t wait
 	    semaphore->extend.cb != NULL || semaphore->releasing) {
 		return REDLOCK_EBUSY;
 	}
-	status = rlk_permits_seek(semaphore, wait_ms);
+	status = begin_acquire(semaphore, wait_ms);
 	if (status == 0) {
 		semaphore->acquire = (struct rlk_permit_call){cb, data};
 	}
@@ -643,12 +641,12 @@ int redlock_semaphore_cancel(struct redlock_semaphore *semaphore)
 	if (semaphore->canceled) {
 		return REDLOCK_EINVAL;
 	}
-	rlk_permits_leave(semaphore);
+	cancel_slots(semaphore);
 	semaphore->canceled = true;
 	return 0;
 }
 
-/* semaphore_state.c - what a handle of a semaphore is, and what it holds. */
+/* ---- Getters and setters --------------------------------------------------------------------- */
 
 bool redlock_semaphore_held(const struct redlock_semaphore *semaphore)
 {
@@ -688,7 +686,7 @@ const char *redlock_semaphore_resource(const struct redlock_semaphore *semaphore
 	return semaphore->resource;
 }
 
-/* That of all three callbacks. */
+/* on_at_risk, on_lost and on_waiting have the same data. */
 void *redlock_semaphore_data(const struct redlock_semaphore *semaphore)
 {
 	return semaphore == NULL ? NULL : semaphore->lost.data;

@@ -1,18 +1,16 @@
-/* semaphore.h - a semaphore, as semaphore.c and permits.c see it. */
-#ifndef RLK_PERMITS_H
-#define RLK_PERMITS_H
+/* semaphore.h - the state of a semaphore. semaphore.c owns it; blocking/ and wasm/ use it, too. */
+#ifndef RLK_LOCK_SEMAPHORE_H
+#define RLK_LOCK_SEMAPHORE_H
 
 #include <redlock/semaphore.h>
 #include <stdatomic.h>
-
-#include "../client/client.h"
 
 enum rlk_permit_state {
 	RLK_PERMIT_IDLE,
 	RLK_PERMIT_ASKED,   /* The acquire waits for this slot. */
 	RLK_PERMIT_HELD,    /* The permit. */
 	RLK_PERMIT_LEAVING, /* Not wanted any more, but a callback of its lock is due. */
-	RLK_PERMIT_AWAITED  /* The same, but wanted again: that callback asks for it. */
+	RLK_PERMIT_AWAITED  /* Leaving, but wanted again: that callback asks for it. */
 };
 
 /* A slot: one lock, for as long as the handle lives. */
@@ -36,7 +34,7 @@ struct redlock_semaphore {
 	unsigned due;	  /* Callbacks of locks. */
 	_Atomic int held; /* The slot of the permit, or -1. Read by any thread. */
 
-	/* The acquire under way; see permits.c. */
+	/* The acquire under way; see the drawing in semaphore.c. */
 	bool canceled; /* Its callback is still due. */
 	bool in_queue;
 	unsigned first;		    /* The slot that is asked first. */
@@ -54,7 +52,7 @@ struct redlock_semaphore {
 	struct rlk_permit permits[];
 };
 
-/* The one that is held, or NULL. */
+/* The lock of the permit that is held, or NULL. */
 static inline struct redlock_lock *rlk_permit_lock(const struct redlock_semaphore *semaphore)
 {
 	int held = semaphore == NULL ? -1 : atomic_load(&semaphore->held);

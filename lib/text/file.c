@@ -1,13 +1,16 @@
-/* file.c */
+/* file.c - reads a file, and converts its text to plain UTF-8.
+ *
+ * Windows programs write a byte-order mark, PowerShell's '>' writes UTF-16, and line ends are of
+ * four kinds. A program that passes such bytes on looks for a server whose name has invisible
+ * characters. */
 #include "file.h"
+
 #include <errno.h>
 #include <stdbool.h>
 #include <stdint.h>
 #include <stdlib.h>
 #include <string.h>
 #include <unistd.h>
-
-/* bytes.c - what is in a file. */
 
 ssize_t rlk_file_read(int fd, char *bytes, size_t size)
 {
@@ -21,11 +24,7 @@ ssize_t rlk_file_read(int fd, char *bytes, size_t size)
 	return got < 0 ? -1 : (ssize_t)used;
 }
 
-/* file.c - text as editors, shells and spreadsheets save it, made plain; pure.
- *
- * Windows programs write a byte-order mark, PowerShell's '>' writes UTF-16, and line ends are of
- * four kinds. A program that passes such bytes on looks for a server whose name has invisible
- * characters. */
+/* ---- Encodings and line ends ----------------------------------------------------------------- */
 
 struct coding {
 	size_t unit; /* Bytes: 1 for UTF-8, or another one that has ASCII in it. */

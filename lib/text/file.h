@@ -1,16 +1,12 @@
-/* file.h */
-#ifndef LIB_TEXT_FILE_H
-#define LIB_TEXT_FILE_H
+/* file.h - reads a file, and converts its text to plain UTF-8. */
+#ifndef RLK_TEXT_FILE_H
+#define RLK_TEXT_FILE_H
 
 #include <stddef.h>
 #include <sys/types.h>
 
-/* bytes.h - what is in a file. */
-
 /* Read up to the end, or up to @size. Returns how many bytes, or -1 with errno. */
 ssize_t rlk_file_read(int fd, char *bytes, size_t size);
-
-/* file.h - text as editors, shells and spreadsheets save it, made plain; pure. */
 
 /* A copy in UTF-8 without a byte-order mark, whose lines end in '\n' alone; to be freed. From
  * UTF-8, UTF-16 and UTF-32; other bytes stay as they are. NULL: it is no text, or there is no

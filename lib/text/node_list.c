@@ -1,21 +1,27 @@
-/* node_list.c */
+/* node_list.c - reads lists of node URLs, as people and programs write them.
+ *
+ * Nothing that may be a node is skipped silently: a client that asks fewer nodes than the others
+ * has another quorum, and then two clients may hold one lock. Error messages never show a password.
+ *
+ * node_scan.c finds the URLs within a line. */
 #include "node_list.h"
-#include "file.h"
-#include "secret.h"
+
 #include <ctype.h>
 #include <errno.h>
 #include <fcntl.h>
 #include <stdarg.h>
-#include <stdbool.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 #include <unistd.h>
 
-/* hide.c - shows a URL without its password; pure.
- *
- * What is shown is often malformed: that is why it is shown. So nothing is trusted to stand where a
- * URL has it, and only what looks like a host, a port or a number is let through. */
+#include "file.h"
+#include "secret.h"
+
+/* ---- Showing a URL without its password ------------------------------------------------------ */
+
+/* A URL that is shown is often malformed: that is why it is shown. So nothing is trusted to stand
+ * where a URL has it, and only what looks like a host, a port or a number is let through. */
 
 #define DIGITS "0123456789"
 #define LETTERS "abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ"
@@ -59,10 +65,7 @@ bool rlk_hide_password(char *shown, size_t size, const char *url)
 	return length > 0 || scheme > 0;
 }
 
-/* node_list.c - URLs of nodes, as people and programs write lists of them; pure.
- *
- * Nothing that may be a node is skipped in silence: a client that asks fewer nodes than the others
- * has another quorum, and then two clients may hold one lock. */
+/* ---- Adding one URL -------------------------------------------------------------------------- */
 
 #define BOTH_SIDES "expected nodes on both sides of '|'"
 
@@ -236,15 +239,15 @@ static bool is_other(const char *line)
 static const char *add_urls(struct reader *reader, const char *from)
 {
 	const char *wrong = NULL;
-	struct rlk_node_scan pick = {.at = from};
+	struct rlk_node_scan scan = {.at = from};
 	size_t length;
 
-	while (wrong == NULL && (length = rlk_node_scan_next(&pick)) > 0) {
-		if (is_member(pick.at) && is_closed(from, pick.at)) {
+	while (wrong == NULL && (length = rlk_node_scan_next(&scan)) > 0) {
+		if (is_member(scan.at) && is_closed(from, scan.at)) {
 			break;
 		}
-		wrong = *pick.at == '|' ? add_bar(reader) : add_url(reader, pick.at, length);
-		pick.at += length;
+		wrong = *scan.at == '|' ? add_bar(reader) : add_url(reader, scan.at, length);
+		scan.at += length;
 	}
 	return wrong;
 }
@@ -267,7 +270,7 @@ static const char *add_line(struct reader *reader, const char *line)
 	return add_urls(reader, at != NULL ? at : line);
 }
 
-/* @line: of the first one, or 0. */
+/* @line: the number of the first line, or 0 if the text is not from a file. */
 static const char *add_text(struct rlk_node_list *list, const char *bytes, size_t length,
 			    unsigned line)
 {
@@ -295,16 +298,11 @@ static const char *add_text(struct rlk_node_list *list, const char *bytes, size_
 	return wrong;
 }
 
+/* ---- Lists ----------------------------------------------------------------------------------- */
+
 const char *rlk_node_list_add(struct rlk_node_list *list, const char *text)
 {
 	return add_text(list, text, strlen(text), 0);
-}
-
-/* The same from the bytes of a file. */
-static const char *rlk_node_list_add_file(struct rlk_node_list *list, const char *bytes,
-					  size_t length)
-{
-	return add_text(list, bytes, length, 1);
 }
 
 const char *rlk_node_list_add_urls(struct rlk_node_list *list, const char *line)
@@ -364,7 +362,7 @@ void rlk_node_list_clear(struct rlk_node_list *list)
 	list->count = 0;
 }
 
-/* node_file.c - a file with a list of nodes. */
+/* ---- Files ----------------------------------------------------------------------------------- */
 
 #define FILE_MAX_BYTES 1000000 /* A longer one was named by mistake. */
 
@@ -380,7 +378,7 @@ static const char *add_bytes(struct rlk_node_list *list, const char *bytes, ssiz
 	if (length > FILE_MAX_BYTES) {
 		return "too long for a list of nodes";
 	}
-	wrong = rlk_node_list_add_file(list, bytes, (size_t)length);
+	wrong = add_text(list, bytes, (size_t)length, 1);
 	if (wrong == NULL && list->count == before) {
 		return "no node in this file";
 	}

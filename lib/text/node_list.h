@@ -1,47 +1,10 @@
-/* node_list.h */
-#ifndef LIB_TEXT_NODE_LIST_H
-#define LIB_TEXT_NODE_LIST_H
+/* node_list.h - reads lists of node URLs, as people and programs write them. */
+#ifndef RLK_TEXT_NODE_LIST_H
+#define RLK_TEXT_NODE_LIST_H
 
 #include <redlock/redlock.h>
 #include <stdbool.h>
 #include <stddef.h>
-
-/* hide.h - shows a URL without its password; pure. */
-
-/* Enough for a long host name. */
-#define RLK_SHOWN_MAX 160
-
-/* @url as it may be shown, on a terminal, too: what may be a password is "***", and so is all that
- * cannot be told from one. False if nothing else is left. */
-bool rlk_hide_password(char *shown, size_t size, const char *url);
-
-/* pick.h - the URLs in a line of text, between whatever people and programs put around them; pure.
- */
-
-struct rlk_node_scan {
-	const char *at; /* Where to look; then where the URL begins. */
-	char quote;	/* The one that is open, or '\0'. */
-};
-
-/* The length of the next URL, or of what stands in its place: nothing that may be one is skipped.
- * The "|" between two lists is a word of its own. 0: there is none in front of the end, or of a
- * comment. Go on behind it. */
-size_t rlk_node_scan_next(struct rlk_node_scan *pick);
-
-/* Does a URL start here: a scheme and "://"? */
-bool rlk_starts_url(const char *text);
-
-/* Bytes up to the end of the "|" that YAML has behind "name:" if the value begins on the next line;
- * or 0. */
-size_t rlk_block_sign(const char *value);
-
-/* Bytes of the blank here, or 0: what copying from a document puts between words looks like one, or
- * cannot be seen at all. */
-size_t rlk_blank_at(const char *at);
-/* Bytes of the quote here, or 0. */
-size_t rlk_quote_at(const char *at);
-
-/* node_list.h - URLs of nodes, as people and programs write lists of them. */
 
 /* This entry stands among the URLs, between the old nodes and the new ones. It is no node. */
 #define RLK_NODE_LIST_BAR "|"
@@ -60,9 +23,10 @@ struct rlk_node_list {
  * be between them. Returns NULL, or what is wrong, in words that never quote what may be a
  * password. */
 const char *rlk_node_list_add(struct rlk_node_list *list, const char *text);
-/* The same from a file that is read and has the whole list; one without a node is wrong. */
+/* Like rlk_node_list_add(), from a file that has the whole list. A file without a node is an
+ * error. */
 const char *rlk_node_list_read(struct rlk_node_list *list, const char *path);
-/* The same from a single line that has URLs alone. */
+/* Like rlk_node_list_add(), from a single line that has only URLs. */
 const char *rlk_node_list_add_urls(struct rlk_node_list *list, const char *line);
 /* Once all is added: NULL, or what is wrong with a '|' that nothing follows. */
 const char *rlk_node_list_end(struct rlk_node_list *list);
@@ -76,5 +40,39 @@ void rlk_node_list_explain(const struct rlk_node_list *list, const char *refusal
 
 /* Free the URLs, and overwrite them first. */
 void rlk_node_list_clear(struct rlk_node_list *list);
+
+/* ---- Showing a URL without its password ------------------------------------------------------ */
+
+/* Enough for a long host name. */
+#define RLK_SHOWN_MAX 160
+
+/* @url as it may be shown, on a terminal, too: what may be a password is "***", and so is all that
+ * cannot be told from one. False if nothing else is left. */
+bool rlk_hide_password(char *shown, size_t size, const char *url);
+
+/* ---- Finding the URLs in a line: node_scan.c ------------------------------------------------- */
+
+struct rlk_node_scan {
+	const char *at; /* Where to look; then where the URL begins. */
+	char quote;	/* The one that is open, or '\0'. */
+};
+
+/* The length of the next URL, or of what stands in its place: nothing that may be one is skipped.
+ * The "|" between two lists is a word of its own. 0: there is none in front of the end, or of a
+ * comment. Go on behind it. */
+size_t rlk_node_scan_next(struct rlk_node_scan *scan);
+
+/* Does a URL start here: a scheme and "://"? */
+bool rlk_starts_url(const char *text);
+
+/* Bytes up to the end of the "|" that YAML has behind "name:" if the value begins on the next line;
+ * or 0. */
+size_t rlk_block_sign(const char *value);
+
+/* Bytes of the blank here, or 0: what copying from a document puts between words looks like one, or
+ * cannot be seen at all. */
+size_t rlk_blank_at(const char *at);
+/* Bytes of the quote here, or 0. */
+size_t rlk_quote_at(const char *at);
 
 #endif

@@ -1,6 +1,5 @@
-/* node_scan.c - the URLs in a line of text, between whatever people and programs put around them;
- * pure.
- */
+/* node_scan.c - finds the URLs in a line of text, between whatever people and programs put around
+ * them. node_list.h declares its functions. */
 #include "node_list.h"
 
 #include <string.h>
@@ -50,7 +49,7 @@ bool rlk_starts_url(const char *text)
 	       (strncmp(text + scheme, "://", 3) == 0 || strncmp(text + scheme, ":\\/\\/", 5) == 0);
 }
 
-static const char *skip_between(struct rlk_node_scan *pick, const char *at)
+static const char *skip_between(struct rlk_node_scan *scan, const char *at)
 {
 	for (;;) {
 		size_t length = rlk_blank_at(at);
@@ -58,7 +57,7 @@ static const char *skip_between(struct rlk_node_scan *pick, const char *at)
 			length = 1;
 		}
 		if (length == 0 && (length = rlk_quote_at(at)) == 1) {
-			pick->quote = pick->quote == *at ? '\0' : *at;
+			scan->quote = scan->quote == *at ? '\0' : *at;
 		}
 		if (length == 0) {
 			return at;
@@ -126,11 +125,11 @@ static size_t trim_end(const char *text, size_t length)
 	}
 }
 
-static size_t url_length(const struct rlk_node_scan *pick, const char *text)
+static size_t url_length(const struct rlk_node_scan *scan, const char *text)
 {
 	size_t length = 0;
 	while (text[length] != '\0' && rlk_blank_at(text + length) == 0 &&
-	       !ends_url(text + length) && (pick->quote == '\0' || text[length] != pick->quote)) {
+	       !ends_url(text + length) && (scan->quote == '\0' || text[length] != scan->quote)) {
 		length++;
 	}
 	return trim_end(text, length);
@@ -144,18 +143,18 @@ static bool is_ornament(const char *text, size_t length)
 	       (length == 3 && strncmp(text, "\xe2\x80\xa2", 3) == 0);
 }
 
-size_t rlk_node_scan_next(struct rlk_node_scan *pick)
+size_t rlk_node_scan_next(struct rlk_node_scan *scan)
 {
 	for (;;) {
-		pick->at = skip_between(pick, pick->at);
-		if (*pick->at == '|') {
+		scan->at = skip_between(scan, scan->at);
+		if (*scan->at == '|') {
 			return 1;
 		}
-		size_t length = *pick->at == '#' ? 0 : url_length(pick, pick->at);
-		if (length == 0 || !is_ornament(pick->at, length)) {
+		size_t length = *scan->at == '#' ? 0 : url_length(scan, scan->at);
+		if (length == 0 || !is_ornament(scan->at, length)) {
 			return length;
 		}
-		pick->at += length;
+		scan->at += length;
 	}
 }
 
