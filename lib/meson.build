@@ -2,8 +2,10 @@ redlock_inc = include_directories('../include')
 redlock_lib_inc = include_directories('.')
 
 redlock_blocking_sources = files(
-  'blocking/call.c', 'blocking/client.c', 'blocking/completions.c', 'blocking/mutex.c',
-  'blocking/mutex_lease.c', 'blocking/mutex_new.c', 'blocking/mutex_order.c', 'blocking/inspect.c',
+  'blocking/call.c', 'blocking/client.c', 'blocking/completions.c', 'blocking/drain.c',
+  'blocking/inspect.c', 'blocking/mutex.c', 'blocking/mutex_free.c', 'blocking/mutex_lease.c',
+  'blocking/mutex_new.c', 'blocking/mutex_order.c', 'blocking/mutex_per_thread.c',
+  'blocking/mutex_thread_exit.c', 'blocking/peek.c', 'blocking/set_nodes.c', 'blocking/stats.c',
 )
 # Also compiled into the redlock command.
 redlock_text_sources = files(

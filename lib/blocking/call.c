@@ -5,9 +5,9 @@
  *
  * All of the library but the two questions that any thread may ask happens on
  * the client's thread, so there is one lock here and none elsewhere. */
-#include <stdlib.h>
-
 #include "call.h"
+
+#include <stdlib.h>
 
 /* At most this many calls with can_wait pile up before the client's thread is woken. */
 #define WAITING_MAX 64

@@ -1,16 +1,15 @@
-/* call.h */
-#ifndef LIB_BLOCKING_CALL_H
-#define LIB_BLOCKING_CALL_H
+/* call.h - a client with a thread of its own, and the calls that other threads hand to it. */
+#ifndef RLK_BLOCKING_CALL_H
+#define RLK_BLOCKING_CALL_H
 
-#include "../redis/platform.h"
 #include <pthread.h>
 #include <redlock/blocking.h>
-#include <redlock/completions.h>
 #include <uv.h>
 
-/* call.h - a call that one thread makes and another one carries out. */
+#include "../redis/platform.h"
 
-/* On the stack of the thread that waits; or of the heap, if no thread does. */
+/* A call that one thread makes and the client's thread runs. It is on the stack of the thread that
+ * waits for it, or on the heap if no thread does. */
 struct rlk_call {
 	/* On the client's thread; rlk_call_done() follows, then or later. */
 	void (*run)(struct rlk_call *call);
@@ -24,50 +23,6 @@ struct rlk_call {
 	/* If no thread waits: hears of the end, and owns the call from then on. */
 	void (*on_done)(struct rlk_call *call);
 };
-
-/* Carry out, and wait. Returns what it is done with; REDLOCK_ECLOSED, REDLOCK_EBUSY (in a callback)
- * and REDLOCK_EFORKED if it was not run. */
-int rlk_call(struct redlock_blocking *client, struct rlk_call *call,
-	     void (*run)(struct rlk_call *));
-/* The same, and do not wait. Callbacks may do this, too. The caller must keep the client until
- * @on_done. That runs on the client's thread, with the status REDLOCK_ECLOSED if the client was
- * closed before @run. It never runs if this function returns REDLOCK_ECLOSED or REDLOCK_EFORKED. */
-int rlk_call_start(struct redlock_blocking *client, struct rlk_call *call,
-		   void (*run)(struct rlk_call *), void (*on_done)(struct rlk_call *));
-/* The same, and keep the client until @on_done, which drops it. */
-int rlk_call_start_kept(struct redlock_blocking *client, struct rlk_call *call,
-			void (*run)(struct rlk_call *), void (*on_done)(struct rlk_call *));
-void rlk_call_done(struct rlk_call *call, int status);
-/* On the client's thread: run each call of a list. */
-void rlk_calls_run_all(struct rlk_call *calls);
-/* Run @make on this thread, while no other thread can close the client. If @make returns 0, the
- * client is kept, and @enter->run comes before all later calls; the client's thread is not woken
- * for it. Returns the result of @make, or an error as rlk_call() does if @make was not run. */
-int rlk_call_here(struct redlock_blocking *client, int (*make)(void *data), void *data,
-		  struct rlk_call *enter);
-/* If the client's thread has not taken @enter yet, it never will: undo what was made, and do not
- * keep the client for it any more. Returns whether that is so. */
-bool rlk_call_undo(struct redlock_blocking *client, void (*undo)(void *data), void *data,
-		   struct rlk_call *enter);
-
-/* Is this the client's thread? */
-bool rlk_blocking_is_inside(const struct redlock_blocking *client);
-/* In a child of the process that opened it? */
-bool rlk_blocking_is_forked(const struct redlock_blocking *client);
-/* Does the program have an allocator? Only the client's thread may call it. */
-bool rlk_blocking_has_allocator(const struct redlock_blocking *client);
-struct redlock_client *rlk_blocking_client(struct redlock_blocking *client);
-/* Count references: the client's memory stays until the last one is dropped. */
-void rlk_blocking_keep(struct redlock_blocking *client);
-void rlk_blocking_drop(struct redlock_blocking *client);
-/* It will be dropped soon, and does not stand in the way of redlock_blocking_close_unused(). */
-void rlk_blocking_leave(struct redlock_blocking *client);
-/* The same as rlk_blocking_drop(), after rlk_blocking_leave(). */
-void rlk_blocking_drop_left(struct redlock_blocking *client);
-/* Run @act under the client's guard, after the client's thread has ended. */
-void rlk_blocking_alone(struct redlock_blocking *client, void (*act)(void *), void *data);
-
-/* blocking_parts.h - a client with a thread, as blocking.c and blocking_call.c see it. */
 
 struct redlock_blocking {
 	pthread_mutex_t guard; /* Of the list, and all flags. */
@@ -89,33 +44,61 @@ struct redlock_blocking {
 	struct rlk_call last_call; /* Of one that closes itself. */
 };
 
-/* blocking_call.c */
-/* With the guard: append a call; remove and return all calls. */
+/* ---- Calls ----------------------------------------------------------------------------------- */
+
+/* Have the client's thread call @run, and wait for rlk_call_done(). Returns the status given to
+ * that; or REDLOCK_ECLOSED, REDLOCK_EBUSY (in a callback) or REDLOCK_EFORKED if @run was not
+ * called. */
+int rlk_call(struct redlock_blocking *client, struct rlk_call *call,
+	     void (*run)(struct rlk_call *));
+/* Like rlk_call(), but without waiting, so callbacks may use it. The caller must keep the client
+ * until
+ * @on_done. That runs on the client's thread, with the status REDLOCK_ECLOSED if the client was
+ * closed before @run. It never runs if this function returns REDLOCK_ECLOSED or REDLOCK_EFORKED. */
+int rlk_call_start(struct redlock_blocking *client, struct rlk_call *call,
+		   void (*run)(struct rlk_call *), void (*on_done)(struct rlk_call *));
+/* Like rlk_call_start(), and takes a reference to the client, which @on_done must drop. */
+int rlk_call_start_kept(struct redlock_blocking *client, struct rlk_call *call,
+			void (*run)(struct rlk_call *), void (*on_done)(struct rlk_call *));
+/* Complete a call: wake the thread that waits for it, or run its on_done. */
+void rlk_call_done(struct rlk_call *call, int status);
+/* On the client's thread: run each call of a list. */
+void rlk_calls_run_all(struct rlk_call *calls);
+/* Run @make on this thread, while no other thread can close the client. If @make returns 0, the
+ * client is kept, and @enter->run comes before all later calls; the client's thread is not woken
+ * for it. Returns the result of @make, or an error as rlk_call() does if @make was not run. */
+int rlk_call_here(struct redlock_blocking *client, int (*make)(void *data), void *data,
+		  struct rlk_call *enter);
+/* If the client's thread has not taken @enter yet, it never will: undo what was made, and do not
+ * keep the client for it any more. Returns whether that is so. */
+bool rlk_call_undo(struct redlock_blocking *client, void (*undo)(void *data), void *data,
+		   struct rlk_call *enter);
+
+/* With the guard held: append a call, and wake the client's thread. */
 void rlk_calls_put(struct redlock_blocking *client, struct rlk_call *call);
+/* With the guard held: remove and return all calls. */
 struct rlk_call *rlk_calls_take(struct redlock_blocking *client);
-/* When the loop is woken. */
+/* The callback of client->wake: runs all calls. */
 void rlk_calls_run(uv_async_t *wake);
 
-/* completions.h - an operation that reports its end to the program's completions. */
+/* ---- The client ------------------------------------------------------------------------------ */
 
-/* The first member of what calloc() has made for the operation: it is freed with it. */
-struct rlk_completion {
-	struct redlock_completions *completions; /* NULL: its end is not reported. */
-	struct rlk_completion *next;
-	struct redlock_completion over;
-	/* Or NULL. Called once before the entry is freed: as the program takes it, or when it is
-	 * clear that the program never will. It may still change the result. */
-	void (*on_end)(struct rlk_completion *entry, bool taken);
-};
-
-/* The operation begins: the completions stay until its end. Returns REDLOCK_EFORKED in a child. */
-int rlk_completion_open(struct rlk_completion *entry, struct redlock_completions *completions,
-			void *data);
-/* It did not begin: free it. */
-void rlk_completion_drop(struct rlk_completion *entry);
-/* It is over: the program may take it, and frees it so. @entry->over has the rest. */
-void rlk_completion_done(struct rlk_completion *entry, int status);
-/* The same for a call of rlk_call_start_kept(): drops the client. */
-void rlk_completion_done_kept(struct rlk_completion *entry, struct rlk_call *call);
+/* Is this the client's thread? */
+bool rlk_blocking_is_inside(const struct redlock_blocking *client);
+/* In a child of the process that opened it? */
+bool rlk_blocking_is_forked(const struct redlock_blocking *client);
+/* Does the program have an allocator? Only the client's thread may call it. */
+bool rlk_blocking_has_allocator(const struct redlock_blocking *client);
+struct redlock_client *rlk_blocking_client(struct redlock_blocking *client);
+/* Count references: the client's memory stays until the last one is dropped. */
+void rlk_blocking_keep(struct redlock_blocking *client);
+void rlk_blocking_drop(struct redlock_blocking *client);
+/* Announce that a reference is about to be dropped, so that it no longer prevents
+ * redlock_blocking_close_unused(). */
+void rlk_blocking_leave(struct redlock_blocking *client);
+/* Drop a reference that was announced with rlk_blocking_leave(). */
+void rlk_blocking_drop_left(struct redlock_blocking *client);
+/* Run @act under the client's guard, after the client's thread has ended. */
+void rlk_blocking_alone(struct redlock_blocking *client, void (*act)(void *), void *data);
 
 #endif

@@ -1,17 +1,21 @@
-/* client.c */
-#include "../client/client.h"
-#include "../client/memory.h"
-#include "../system/thread.h"
-#include "../text/status.h"
-#include "call.h"
-#include "mutex.h"
+/* client.c - redlock_blocking_open() and redlock_blocking_close(): a client with its own thread.
+ *
+ * The thread runs an event loop with an ordinary client on it, until that client is closed. Other
+ * threads reach it through the calls of call.c. */
 #include <assert.h>
 #include <stdlib.h>
 #include <string.h>
 #include <unistd.h>
 #include <uv.h>
 
-/* loop.c - the loop of a client that has a thread of its own. */
+#include "../client/client.h"
+#include "../client/memory.h"
+#include "../system/thread.h"
+#include "../text/status.h"
+#include "call.h"
+#include "mutex.h"
+
+/* ---- The loop -------------------------------------------------------------------------------- */
 
 /* Of libuv 1.44: what it polls, its wake-up, and two pipes for signals. */
 #define FILES_OF_A_LOOP 6
@@ -33,9 +37,8 @@ static bool may_open_files(void)
 	return error == 0;
 }
 
-/* loop.c */
-static int rlk_loop_open(uv_loop_t *loop, uv_async_t *wake, uv_async_cb on_wake,
-			 struct redlock_error *error)
+static int open_loop(uv_loop_t *loop, uv_async_t *wake, uv_async_cb on_wake,
+		     struct redlock_error *error)
 {
 	int failed = may_open_files() ? uv_loop_init(loop) : UV_EMFILE;
 
@@ -54,9 +57,9 @@ static int rlk_loop_open(uv_loop_t *loop, uv_async_t *wake, uv_async_cb on_wake,
 	return failed == 0 ? 0 : REDLOCK_ENOMEM;
 }
 
-/* client.c - a client with a thread of its own: how it is opened, lives and is closed. */
+/* ---- The thread ------------------------------------------------------------------------------ */
 
-static void *live(void *data)
+static void *run_thread(void *data)
 {
 	struct redlock_blocking *client = data;
 	struct rlk_call *call, *next;
@@ -86,7 +89,7 @@ static int start_thread(struct redlock_blocking *client, struct redlock_error *e
 	int failed;
 
 	pthread_mutex_lock(&client->guard);
-	failed = rlk_thread_start(&client->thread, 0, live, client);
+	failed = rlk_thread_start(&client->thread, 0, run_thread, client);
 	pthread_mutex_unlock(&client->guard);
 	return failed == 0 ? 0
 			   : rlk_error(error, REDLOCK_ENOMEM, "cannot start a thread: %s",
@@ -104,17 +107,7 @@ static void on_gone(struct redlock_client *gone, int status, const void *unused,
 	uv_close((uv_handle_t *)&client->wake, NULL);
 }
 
-static void close_itself(struct rlk_call *call)
-{
-	rlk_mutexes_leave_unreported(call->client->client);
-	redlock_client_close(call->client->client, on_gone, call->client);
-}
-
-static void close_it(struct rlk_call *call)
-{
-	close_itself(call);
-	rlk_call_done(call, 0);
-}
+/* ---- Opening --------------------------------------------------------------------------------- */
 
 /* What was opened without a thread is closed without one. */
 static void undo(struct redlock_blocking *client)
@@ -131,7 +124,7 @@ static void undo(struct redlock_blocking *client)
 static int start(struct redlock_blocking *client, const char *const *urls, size_t url_count,
 		 const struct redlock_options *options, struct redlock_error *error)
 {
-	int status = rlk_loop_open(&client->loop, &client->wake, rlk_calls_run, error);
+	int status = open_loop(&client->loop, &client->wake, rlk_calls_run, error);
 
 	if (status != 0) {
 		return status;
@@ -150,14 +143,6 @@ static int start(struct redlock_blocking *client, const char *const *urls, size_
 	return status;
 }
 
-static void tell(struct redlock_error *error, int status)
-{
-	if (error != NULL) {
-		error->status = status;
-		strcpy(error->text, redlock_strerror(status));
-	}
-}
-
 int redlock_blocking_open(struct redlock_blocking **out, const char *const *urls, size_t url_count,
 			  const struct redlock_options *options, struct redlock_error *error)
 {
@@ -165,16 +150,14 @@ int redlock_blocking_open(struct redlock_blocking **out, const char *const *urls
 	int status;
 
 	if (out == NULL) {
-		tell(error, REDLOCK_EINVAL);
-		return REDLOCK_EINVAL;
+		return rlk_error_of_status(error, REDLOCK_EINVAL);
 	}
 	client = calloc(1, sizeof *client);
 	if (client == NULL || pthread_mutex_init(&client->guard, NULL) != 0) {
 		free(client);
-		tell(error, REDLOCK_ENOMEM);
-		return REDLOCK_ENOMEM;
+		return rlk_error_of_status(error, REDLOCK_ENOMEM);
 	}
-	tell(error, REDLOCK_ENOMEM); /* redlock_client_new() has better words for its own. */
+	rlk_error_of_status(error, REDLOCK_ENOMEM); /* For failures that write no message. */
 	client->last = &client->first;
 	client->batch = 1;
 	client->users = 1;
@@ -186,6 +169,20 @@ int redlock_blocking_open(struct redlock_blocking **out, const char *const *urls
 	}
 	*out = client;
 	return 0;
+}
+
+/* ---- Closing --------------------------------------------------------------------------------- */
+
+static void begin_close(struct rlk_call *call)
+{
+	rlk_mutexes_leave_unreported(call->client->client);
+	redlock_client_close(call->client->client, on_gone, call->client);
+}
+
+static void run_close(struct rlk_call *call)
+{
+	begin_close(call);
+	rlk_call_done(call, 0);
 }
 
 int redlock_blocking_close(struct redlock_blocking *client)
@@ -208,7 +205,7 @@ int redlock_blocking_close(struct redlock_blocking *client)
 	if (late) {
 		return REDLOCK_ECLOSED;
 	}
-	status = rlk_call(client, &call, close_it);
+	status = rlk_call(client, &call, run_close);
 	if (status == 0) {
 		pthread_setcancelstate(PTHREAD_CANCEL_DISABLE, &cancelling);
 		pthread_join(client->thread, NULL);
@@ -236,7 +233,7 @@ int redlock_blocking_close_unused(struct redlock_blocking *client)
 		status = REDLOCK_EBUSY;
 	} else {
 		client->closing = client->unused = true;
-		client->last_call.run = close_itself;
+		client->last_call.run = begin_close;
 		client->last_call.client = client;
 		pthread_detach(client->thread);
 		rlk_calls_put(client, &client->last_call);

@@ -2,7 +2,7 @@
  *
  * The file is readable for as long as there is something to take: it is written to for the first
  * entry, and read when the last one is taken. */
-#include "call.h"
+#include "completions.h"
 
 #include <pthread.h>
 #include <stdlib.h>
@@ -14,10 +14,10 @@
 #define HAVE_EVENTFD
 #endif
 
-#include "../client/client.h"
 #include "../redis/platform.h"
 #include "../text/secret.h"
 #include "../text/status.h"
+#include "call.h"
 
 struct redlock_completions {
 	pthread_mutex_t guard;

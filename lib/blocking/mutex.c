@@ -1,21 +1,26 @@
-/* mutex.c */
-#include "mutex.h"
+/* mutex.c - the operations of a mutex: a lock or a permit that any thread may use.
+ *
+ * Each operation is a call (call.h) whose run_ function works on the client's thread. The caller
+ * either waits for it, as in redlock_mutex_lock(), or gets its result as a completion, after
+ * redlock_mutex_start(). The getters need no call. */
+#include <stdlib.h>
+#include <string.h>
+
 #include "../client/client.h"
+#include "../client/explain.h"
 #include "../client/report.h"
 #include "../lock/semaphore.h"
 #include "../text/status.h"
 #include "call.h"
-#include <stdlib.h>
-#include <string.h>
-
-/* mutex_run.c - the operations of a mutex, on the thread of its client. */
+#include "completions.h"
+#include "mutex.h"
 
 static struct rlk_operation *operation_of(struct rlk_call *call)
 {
-	return (struct rlk_operation *)((char *)call - offsetof(struct rlk_operation, call));
+	return RLK_CONTAINER_OF(call, struct rlk_operation, call);
 }
 
-/* ---- Operations ------------------------------------------------------------------------------ */
+/* ---- On the client's thread ------------------------------------------------------------------ */
 
 /* Copy the tokens into the mutex: other threads cannot ask the lock, whose lease may end at any
  * time. */
@@ -33,25 +38,35 @@ static void note_tokens(struct redlock_mutex *mutex, uint64_t fence)
 	mutex->token_len = len;
 }
 
-/* An error names the lock. */
-static void say(const struct rlk_operation *operation, int status,
-		const struct redlock_report *report)
+/* Write an error message that names the lock. */
+static void explain(const struct redlock_mutex *mutex, struct redlock_error *error, int status,
+		    const struct redlock_report *report)
+{
+	size_t len = 0;
+	const char *resource = redlock_mutex_resource(mutex, &len);
+
+	rlk_explain(error, resource, len, status, report);
+}
+
+/* Write the result of an operation to its error. */
+static void set_error(const struct rlk_operation *operation, int status,
+		      const struct redlock_report *report)
 {
 	if (status != 0) {
-		rlk_mutex_explain(operation->mutex, operation->error, status, report);
+		explain(operation->mutex, operation->error, status, report);
 	} else {
 		rlk_error_of_status(operation->error, 0);
 	}
 }
 
-static void over(struct rlk_operation *operation, int status, const struct redlock_report *report)
+static void finish(struct rlk_operation *operation, int status, const struct redlock_report *report)
 {
 	struct rlk_call *postponed = rlk_mutex_take_postponed(operation->mutex);
 
 	if (status == 0) {
 		note_tokens(operation->mutex, report->fence);
 	}
-	say(operation, status, status != 0 ? report : NULL);
+	set_error(operation, status, status != 0 ? report : NULL);
 	rlk_call_done(&operation->call, status); /* This may free the mutex. */
 	rlk_calls_run_all(postponed);
 }
@@ -60,14 +75,14 @@ static void on_over(struct redlock_lock *lock, int status, const struct redlock_
 		    void *operation)
 {
 	(void)lock;
-	over(operation, status, report);
+	finish(operation, status, report);
 }
 
 static void on_permit_over(struct redlock_semaphore *semaphore, int status,
 			   const struct redlock_report *report, void *operation)
 {
 	(void)semaphore;
-	over(operation, status, report);
+	finish(operation, status, report);
 }
 
 static void on_extended(struct redlock_lock *lock, int status, const struct redlock_report *report,
@@ -99,16 +114,15 @@ static int given_up(struct redlock_mutex *mutex, int status)
 	return status;
 }
 
-static void started(struct rlk_operation *operation, int status)
+static void fail_if_refused(struct rlk_operation *operation, int status)
 {
 	if (status != 0) {
-		say(operation, status, NULL);
+		set_error(operation, status, NULL);
 		rlk_call_done(&operation->call, status);
 	}
 }
 
-/* mutex_run.c: for rlk_call() and rlk_call_start(), with the call of an operation. */
-static void rlk_run_acquire(struct rlk_call *call)
+static void run_acquire(struct rlk_call *call)
 {
 	struct rlk_operation *operation = operation_of(call);
 	struct redlock_mutex *mutex = operation->mutex;
@@ -126,10 +140,10 @@ static void rlk_run_acquire(struct rlk_call *call)
 		rlk_mutex_forget_lease(mutex);
 		atomic_store(&mutex->fence, 0); /* It was another lease's. */
 	}
-	started(operation, status);
+	fail_if_refused(operation, status);
 }
 
-static void rlk_run_extend(struct rlk_call *call)
+static void run_extend(struct rlk_call *call)
 {
 	struct rlk_operation *operation = operation_of(call);
 	struct redlock_mutex *mutex = operation->mutex;
@@ -149,7 +163,7 @@ static void rlk_run_extend(struct rlk_call *call)
 	if (status == 0) {
 		rlk_adoption_note(operation);
 	}
-	started(operation, with_reason(mutex, status));
+	fail_if_refused(operation, with_reason(mutex, status));
 }
 
 static void released(struct rlk_operation *operation, int status,
@@ -161,7 +175,7 @@ static void released(struct rlk_operation *operation, int status,
 			  "release not confirmed by a majority: %s", redlock_strerror(status));
 	}
 	operation->mutex->releasing = false;
-	over(operation, status, report);
+	finish(operation, status, report);
 }
 
 static void on_released(struct redlock_lock *lock, int status, const struct redlock_report *report,
@@ -178,7 +192,7 @@ static void on_permit_released(struct redlock_semaphore *semaphore, int status,
 	released(operation, status, report);
 }
 
-static void rlk_run_release(struct rlk_call *call)
+static void run_release(struct rlk_call *call)
 {
 	struct rlk_operation *operation = operation_of(call);
 	struct redlock_mutex *mutex = operation->mutex;
@@ -191,10 +205,10 @@ static void rlk_run_release(struct rlk_call *call)
 				     : redlock_semaphore_release(mutex->semaphore,
 								 on_permit_released, operation);
 	mutex->releasing = status == 0;
-	started(operation, given_up(mutex, status));
+	fail_if_refused(operation, given_up(mutex, status));
 }
 
-static void rlk_run_leave(struct rlk_call *call)
+static void run_leave(struct rlk_call *call)
 {
 	struct rlk_operation *operation = operation_of(call);
 	struct redlock_mutex *mutex = operation->mutex;
@@ -206,8 +220,8 @@ static void rlk_run_leave(struct rlk_call *call)
 	}
 }
 
-/* In a callback, too. */
-static int rlk_mutex_cancel_now(struct redlock_mutex *mutex)
+/* On the client's thread, which may be inside a callback. */
+static int cancel_now(struct redlock_mutex *mutex)
 {
 	int status = mutex->lock != NULL ? redlock_cancel(mutex->lock)
 					 : redlock_semaphore_cancel(mutex->semaphore);
@@ -216,14 +230,14 @@ static int rlk_mutex_cancel_now(struct redlock_mutex *mutex)
 	return rlk_mutex_leave_unreported(mutex) || postponed ? 0 : status;
 }
 
-static void rlk_run_cancel(struct rlk_call *call)
+static void run_cancel(struct rlk_call *call)
 {
-	rlk_call_done(call, rlk_mutex_cancel_now(operation_of(call)->mutex));
+	rlk_call_done(call, cancel_now(operation_of(call)->mutex));
 }
 
-/* A semaphore waits for all slots, and reports the state of the one that was asked first. */
-/* Why the lock waits. */
-static void rlk_run_why(struct rlk_call *call)
+/* Report why the lock waits. A semaphore waits for all slots, and reports the state of the one
+ * that was asked first. */
+static void run_why(struct rlk_call *call)
 {
 	struct rlk_operation *operation = operation_of(call);
 	struct redlock_semaphore *semaphore = operation->mutex->semaphore;
@@ -232,11 +246,11 @@ static void rlk_run_why(struct rlk_call *call)
 	struct redlock_report report;
 	int status = rlk_wait_why(lock, &report);
 
-	say(operation, status, status == REDLOCK_EINVAL ? NULL : &report);
+	set_error(operation, status, status == REDLOCK_EINVAL ? NULL : &report);
 	rlk_call_done(call, status);
 }
 
-/* mutex.c - a lock or a permit whose operations are waited for. */
+/* ---- Waiting for an operation ---------------------------------------------------------------- */
 
 static int carry_out(struct redlock_mutex *mutex, struct rlk_operation *operation,
 		     void (*run)(struct rlk_call *))
@@ -249,7 +263,7 @@ static int carry_out(struct redlock_mutex *mutex, struct rlk_operation *operatio
 	status = rlk_call(mutex->client, &operation->call, run);
 	/* An error without a text of its own gets that of its status. */
 	if (operation->error != NULL && operation->error->status != status) {
-		rlk_mutex_explain(mutex, operation->error, status, NULL);
+		explain(mutex, operation->error, status, NULL);
 	}
 	return status;
 }
@@ -273,7 +287,7 @@ int redlock_mutex_lock(struct redlock_mutex *mutex, uint64_t wait_ms, struct red
 	if (status != 0) {
 		return status;
 	}
-	status = carry_out(own, &operation, rlk_run_acquire);
+	status = carry_out(own, &operation, run_acquire);
 	if (status != 0 && status != REDLOCK_EBUSY) { /* Busy: this thread may hold it. */
 		rlk_thread_leave(own);
 	}
@@ -295,7 +309,7 @@ static int carry_out_own(struct redlock_mutex *mutex, struct redlock_error *erro
 		return rlk_error(error, REDLOCK_EEXPIRED, "this thread does not hold the mutex");
 	}
 	status = carry_out(own, &operation, run);
-	if (run != rlk_run_extend && status != REDLOCK_EBUSY) {
+	if (run != run_extend && status != REDLOCK_EBUSY) {
 		rlk_thread_leave(own);
 	}
 	return status;
@@ -304,18 +318,18 @@ static int carry_out_own(struct redlock_mutex *mutex, struct redlock_error *erro
 int redlock_mutex_extend(struct redlock_mutex *mutex, struct redlock_error *error)
 {
 	RLK_EXPECT_MUTEX(mutex);
-	return carry_out_own(mutex, error, rlk_run_extend);
+	return carry_out_own(mutex, error, run_extend);
 }
 
 int redlock_mutex_unlock(struct redlock_mutex *mutex, struct redlock_error *error)
 {
 	RLK_EXPECT_MUTEX(mutex);
-	return carry_out_own(mutex, error, rlk_run_release);
+	return carry_out_own(mutex, error, run_release);
 }
 
 int redlock_mutex_leave(struct redlock_mutex *mutex)
 {
-	return carry_out_own(mutex, NULL, rlk_run_leave);
+	return carry_out_own(mutex, NULL, run_leave);
 }
 
 static int cancel_one(struct redlock_mutex *mutex)
@@ -323,8 +337,8 @@ static int cancel_one(struct redlock_mutex *mutex)
 	struct rlk_operation operation = {0};
 
 	return !rlk_blocking_is_forked(mutex->client) && rlk_blocking_is_inside(mutex->client)
-		       ? rlk_mutex_cancel_now(mutex)
-		       : carry_out(mutex, &operation, rlk_run_cancel);
+		       ? cancel_now(mutex)
+		       : carry_out(mutex, &operation, run_cancel);
 }
 
 int redlock_mutex_cancel(struct redlock_mutex *mutex)
@@ -350,64 +364,10 @@ int redlock_mutex_why(struct redlock_mutex *mutex, struct redlock_error *error)
 		return mutex == NULL ? refuse_null(error)
 				     : rlk_error_of_status(error, REDLOCK_EINVAL);
 	}
-	return carry_out(mutex, &operation, rlk_run_why);
+	return carry_out(mutex, &operation, run_why);
 }
 
-/* ---- Questions ------------------------------------------------------------------------------- */
-
-/* NULL: this thread does not hold it. */
-static const struct redlock_mutex *held_one(const struct redlock_mutex *mutex)
-{
-	const struct redlock_mutex *own = rlk_thread_mutex(mutex);
-	bool held = own != NULL && !rlk_blocking_is_forked(own->client) && rlk_mutex_is_valid(own);
-
-	return held ? own : NULL;
-}
-
-bool redlock_mutex_held(const struct redlock_mutex *mutex)
-{
-	return held_one(mutex) != NULL;
-}
-
-uint64_t redlock_mutex_validity_ms(const struct redlock_mutex *mutex)
-{
-	const struct redlock_mutex *own = held_one(mutex);
-
-	if (own == NULL) {
-		return 0;
-	}
-	return own->lock != NULL ? redlock_lock_validity_ms(own->lock)
-				 : redlock_semaphore_validity_ms(own->semaphore);
-}
-
-uint64_t redlock_mutex_fence(const struct redlock_mutex *mutex)
-{
-	const struct redlock_mutex *own = held_one(mutex);
-
-	return own == NULL ? 0 : atomic_load(&own->fence);
-}
-
-const char *redlock_mutex_token(const struct redlock_mutex *mutex, size_t *len)
-{
-	const struct redlock_mutex *own = held_one(mutex);
-
-	if (own == NULL) {
-		return NULL;
-	}
-	if (len != NULL) {
-		*len = own->token_len;
-	}
-	return own->token;
-}
-
-int redlock_mutex_slot(const struct redlock_mutex *mutex)
-{
-	const struct redlock_mutex *own = held_one(mutex);
-
-	return own == NULL || own->semaphore == NULL ? -1 : redlock_semaphore_slot(own->semaphore);
-}
-
-/* mutex_start.c - operations of a mutex that no thread waits for. */
+/* ---- Starting an operation without waiting --------------------------------------------------- */
 
 struct started {
 	struct rlk_completion entry; /* First. */
@@ -418,22 +378,21 @@ struct started {
 
 static struct started *started_of(struct rlk_call *call)
 {
-	return (struct started *)((char *)call - offsetof(struct started, operation.call));
+	return RLK_CONTAINER_OF(call, struct started, operation.call);
 }
 
 static void on_watch_over(struct rlk_watch *watch, int status)
 {
-	struct started *started =
-		(struct started *)((char *)watch - offsetof(struct started, watch));
+	struct started *started = RLK_CONTAINER_OF(watch, struct started, watch);
 	const struct redlock_mutex *mutex = started->operation.mutex;
 
 	if (status != 0 && !mutex->ended) {
-		rlk_mutex_explain(mutex, started->operation.error, status, NULL);
+		explain(mutex, started->operation.error, status, NULL);
 	}
 	rlk_call_done(&started->operation.call, status);
 }
 
-static void begin(struct rlk_call *call)
+static void run_started(struct rlk_call *call)
 {
 	struct started *started = started_of(call);
 
@@ -444,13 +403,13 @@ static void begin(struct rlk_call *call)
 	}
 	switch (started->what) {
 	case REDLOCK_LOCK:
-		rlk_run_acquire(call);
+		run_acquire(call);
 		break;
 	case REDLOCK_EXTEND:
-		rlk_run_extend(call);
+		run_extend(call);
 		break;
 	case REDLOCK_UNLOCK:
-		rlk_run_release(call);
+		run_release(call);
 		break;
 	case REDLOCK_UNTIL_AT_RISK:
 	case REDLOCK_UNTIL_LOST:
@@ -516,7 +475,8 @@ int redlock_mutex_start(struct redlock_mutex *mutex, enum redlock_operation oper
 	status = rlk_completion_open(&started->entry, completions, data);
 	if (status == 0) {
 		keep_mutex(started);
-		status = rlk_call_start(mutex->client, &started->operation.call, begin, on_done);
+		status = rlk_call_start(mutex->client, &started->operation.call, run_started,
+					on_done);
 		if (status == 0) {
 			return 0;
 		}
@@ -524,4 +484,109 @@ int redlock_mutex_start(struct redlock_mutex *mutex, enum redlock_operation oper
 	}
 	rlk_completion_drop(&started->entry);
 	return status;
+}
+
+/* ---- The lease that this thread holds -------------------------------------------------------- */
+
+/* NULL: this thread does not hold it. */
+static const struct redlock_mutex *held_one(const struct redlock_mutex *mutex)
+{
+	const struct redlock_mutex *own = rlk_thread_mutex(mutex);
+	bool held = own != NULL && !rlk_blocking_is_forked(own->client) && rlk_mutex_is_valid(own);
+
+	return held ? own : NULL;
+}
+
+bool redlock_mutex_held(const struct redlock_mutex *mutex)
+{
+	return held_one(mutex) != NULL;
+}
+
+uint64_t redlock_mutex_validity_ms(const struct redlock_mutex *mutex)
+{
+	const struct redlock_mutex *own = held_one(mutex);
+
+	if (own == NULL) {
+		return 0;
+	}
+	return own->lock != NULL ? redlock_lock_validity_ms(own->lock)
+				 : redlock_semaphore_validity_ms(own->semaphore);
+}
+
+uint64_t redlock_mutex_fence(const struct redlock_mutex *mutex)
+{
+	const struct redlock_mutex *own = held_one(mutex);
+
+	return own == NULL ? 0 : atomic_load(&own->fence);
+}
+
+const char *redlock_mutex_token(const struct redlock_mutex *mutex, size_t *len)
+{
+	const struct redlock_mutex *own = held_one(mutex);
+
+	if (own == NULL) {
+		return NULL;
+	}
+	if (len != NULL) {
+		*len = own->token_len;
+	}
+	return own->token;
+}
+
+int redlock_mutex_slot(const struct redlock_mutex *mutex)
+{
+	const struct redlock_mutex *own = held_one(mutex);
+
+	return own == NULL || own->semaphore == NULL ? -1 : redlock_semaphore_slot(own->semaphore);
+}
+
+/* ---- The name, the data and the handle ------------------------------------------------------- */
+
+/* With per_thread, the mutexes of all threads have the same name and data. */
+static const struct redlock_mutex *any_of(const struct redlock_mutex *mutex)
+{
+	return mutex != NULL && mutex->pattern != NULL ? atomic_load(&mutex->next) : mutex;
+}
+
+const char *redlock_mutex_resource(const struct redlock_mutex *mutex, size_t *len)
+{
+	const struct redlock_mutex *any = any_of(mutex);
+
+	return any == NULL	   ? NULL
+	       : any->lock != NULL ? redlock_lock_resource(any->lock, len)
+				   : redlock_semaphore_resource(any->semaphore, len);
+}
+
+void *redlock_mutex_data(const struct redlock_mutex *mutex)
+{
+	const struct redlock_mutex *any = any_of(mutex);
+
+	return any == NULL	   ? NULL
+	       : any->lock != NULL ? redlock_lock_data(any->lock)
+				   : redlock_semaphore_data(any->semaphore);
+}
+
+void redlock_mutex_set_data(struct redlock_mutex *mutex, void *data)
+{
+	struct redlock_mutex *own = (struct redlock_mutex *)any_of(mutex);
+
+	for (; own != NULL; own = atomic_load(&own->next)) {
+		redlock_lock_set_data(own->lock, data);
+		redlock_semaphore_set_data(own->semaphore, data);
+	}
+}
+
+static struct redlock_mutex *whole_of(const struct redlock_mutex *mutex)
+{
+	return mutex == NULL || mutex->gone ? NULL : mutex->whole;
+}
+
+struct redlock_mutex *redlock_lock_mutex(const struct redlock_lock *lock)
+{
+	return lock == NULL ? NULL : whole_of(lock->mutex);
+}
+
+struct redlock_mutex *redlock_semaphore_mutex(const struct redlock_semaphore *semaphore)
+{
+	return semaphore == NULL ? NULL : whole_of(semaphore->mutex);
 }

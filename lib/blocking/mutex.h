@@ -1,11 +1,19 @@
-/* mutex.h - a mutex, as the files that make it and use it see it.
+/* mutex.h - the state of a mutex, and what its files share.
  *
- * Calls go down: mutex.c and mutex_start.c, threads.c, mutex_new.c, mutex_run.c, mutex_data.c and
- * abandon.c, mutex_end.c, mutex_order.c. */
-#ifndef RLK_MUTEX_H
-#define RLK_MUTEX_H
+ * Calls go down this list:
+ *
+ *   mutex.c              the operations and the getters
+ *   mutex_per_thread.c   finds the calling thread's own mutex
+ *   mutex_new.c          creates mutexes
+ *   mutex_free.c         frees and detaches them
+ *   mutex_thread_exit.c  stops renewing when a thread exits
+ *   mutex_lease.c        follows the lease until it ends
+ *   mutex_order.c        orders operations that overlap */
+#ifndef RLK_BLOCKING_MUTEX_H
+#define RLK_BLOCKING_MUTEX_H
 
 #include <assert.h>
+#include <pthread.h>
 #include <redlock/blocking.h>
 #include <stdatomic.h>
 
@@ -57,8 +65,8 @@ struct redlock_mutex {
 	struct rlk_pattern *pattern;
 	_Atomic(struct redlock_mutex *) next; /* Those of its threads. */
 	_Atomic uintptr_t thread;	      /* Which thread uses it. 0: none. */
-	bool noted;			      /* That thread knows it: see abandon.c. */
-	struct redlock_mutex *held_before;    /* By the same thread. */
+	bool noted;			   /* It is in that thread's list: mutex_thread_exit.c. */
+	struct redlock_mutex *held_before; /* By the same thread. */
 	struct rlk_call abandoning;
 };
 
@@ -82,14 +90,6 @@ static inline const struct rlk_lock *rlk_mutex_core(const struct redlock_mutex *
 	return lock == NULL ? NULL : &lock->core;
 }
 
-/* Has the lease ended, and on_lost is still to come? */
-static inline bool rlk_mutex_loss_is_due(const struct redlock_mutex *mutex)
-{
-	const struct rlk_lock *core = rlk_mutex_core(mutex);
-
-	return core != NULL && ((core->events | core->delivered) & 1U << RLK_LOST) != 0;
-}
-
 /* One operation. */
 struct rlk_operation {
 	struct rlk_call call;
@@ -101,22 +101,57 @@ struct rlk_operation {
 	unsigned adoption;	     /* Of the mutex, if this success would report it; else 0. */
 };
 
-/* mutex_new.c */
-
-/* mutex_end.c */
-/* Its memory stays until nothing refers to it any more. */
-void rlk_mutex_drop(struct redlock_mutex *mutex);
-/* The program has let go of what one thread uses: redlock_mutex_detach(), or free it. Returns
- * whether the client keeps it. */
-bool rlk_mutex_end(struct redlock_mutex *mutex, bool detach);
-
 /* Waits until the lease is at risk, or over. */
 struct rlk_watch {
 	struct rlk_watch *next;
 	bool until_at_risk;
 	void (*over)(struct rlk_watch *watch, int status);
 };
-/* On the client's thread. Without a lease, the watch is over at once. */
+/* ---- mutex_per_thread.c ---------------------------------------------------------------------- */
+
+/* The calling thread, as the member thread stores it. */
+static inline uintptr_t rlk_thread_id(void)
+{
+	return (uintptr_t)pthread_self();
+}
+
+/* The mutex that this thread uses: @mutex itself or, with per_thread, its own one behind it. NULL
+ * if it has none. */
+struct redlock_mutex *rlk_thread_mutex(const struct redlock_mutex *mutex);
+/* Set *@own to rlk_thread_mutex(), after giving this thread a mutex if it has none. */
+int rlk_thread_enter(struct redlock_mutex **own, struct redlock_mutex *mutex,
+		     struct redlock_error *error);
+/* This thread is done with @own, so another one may reuse it. */
+void rlk_thread_leave(struct redlock_mutex *own);
+
+/* ---- mutex_new.c ----------------------------------------------------------------------------- */
+
+/* Create the mutex of another thread for @mutex, which has the option per_thread. */
+int rlk_mutex_new_like(struct redlock_mutex **out, const struct redlock_mutex *mutex,
+		       struct redlock_error *error);
+
+/* ---- mutex_free.c ---------------------------------------------------------------------------- */
+
+/* Free or @detach a single mutex, not a per_thread handle. Returns whether the client keeps it. */
+bool rlk_mutex_end(struct redlock_mutex *mutex, bool detach);
+
+/* ---- mutex_thread_exit.c --------------------------------------------------------------------- */
+
+/* Start to watch for threads that exit with a mutex. Only the first call has an effect. */
+void rlk_threads_watch(void);
+/* Add @own to the list of this thread, which has locked it or tries to. If that sets own->noted,
+ * the list has a reference to the mutex. */
+void rlk_thread_note(struct redlock_mutex *own);
+/* Remove @own from the list of this thread. The caller must drop the list's reference. */
+void rlk_thread_forget(struct redlock_mutex *own);
+
+/* ---- mutex_lease.c --------------------------------------------------------------------------- */
+
+/* Drop a reference. The memory of the mutex is freed with the last one. */
+void rlk_mutex_drop(struct redlock_mutex *mutex);
+/* Neither the program nor the library needs the mutex any more: drop the program's reference. */
+void rlk_mutex_let_go(struct redlock_mutex *mutex);
+/* Add a watch, on the client's thread. Without a lease, it is over at once. */
 void rlk_mutex_watch(struct redlock_mutex *mutex, struct rlk_watch *watch);
 /* Put the callbacks of the mutex in front of the program's. Once, when it is made. */
 void rlk_mutex_listen(struct redlock_mutex *mutex);
@@ -125,10 +160,19 @@ void rlk_mutex_forget_lease(struct redlock_mutex *mutex);
 /* If the program has not learned that the mutex has adopted a lease, leave that lease. Returns
  * whether there was one. */
 bool rlk_mutex_leave_unreported(struct redlock_mutex *mutex);
-/* The same for all mutexes of a client that is about to close. */
+/* Call rlk_mutex_leave_unreported() for all mutexes of a client that is about to close. */
 void rlk_mutexes_leave_unreported(struct redlock_client *client);
+/* On the client's thread: free the lock or semaphore, which releases its lease. With @detach, a
+ * lease that is held is kept instead: then this returns true, and the mutex stays until the lease
+ * is over. */
+bool rlk_mutex_end_lease(struct redlock_mutex *mutex, bool detach);
+/* Only free the lock or semaphore of the mutex @data. It fits rlk_blocking_alone(). */
+void rlk_mutex_free_lease(void *data);
 
-/* mutex_order.c */
+/* ---- mutex_order.c --------------------------------------------------------------------------- */
+
+/* Has the lease ended, and on_lost is still to come? */
+bool rlk_mutex_loss_is_due(const struct redlock_mutex *mutex);
 /* Returns true if @operation cannot begin yet. It is then run again later. */
 bool rlk_mutex_postpone(struct rlk_operation *operation);
 /* Remove the postponed operations from the mutex, for rlk_calls_run_all(). */
@@ -142,19 +186,5 @@ void rlk_adoption_note(struct rlk_operation *operation);
 int rlk_adoption_report(const struct rlk_operation *operation);
 /* From now on, no operation reports the adoption as a success. False: there is none, or one has. */
 bool rlk_adoption_revoke(struct redlock_mutex *mutex);
-
-/* threads.c */
-/* What this thread uses: the mutex itself, or its own one behind it. NULL: none yet. */
-struct redlock_mutex *rlk_thread_mutex(const struct redlock_mutex *mutex);
-/* The same, but give it one if it has none. */
-int rlk_thread_enter(struct redlock_mutex **own, struct redlock_mutex *mutex,
-		     struct redlock_error *error);
-/* This thread has done with it. */
-void rlk_thread_leave(struct redlock_mutex *own);
-
-/* mutex_data.c */
-/* An error in words, which names the lock. */
-void rlk_mutex_explain(const struct redlock_mutex *mutex, struct redlock_error *error, int status,
-		       const struct redlock_report *report);
 
 #endif

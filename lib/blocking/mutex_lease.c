@@ -1,79 +1,15 @@
-/* mutex_end.c */
-#include "../client/client.h"
-#include "../client/explain.h"
-#include "../client/lock_handle.h"
-#include "../lock/lock.h"
-#include "../lock/semaphore.h"
-#include "call.h"
-#include "mutex.h"
-#include <stdlib.h>
-
-/* mutex_data.c - the name of a mutex, the data of its program, and the way back to it from what its
- * callbacks get. */
-
-/* All threads have the same. */
-static const struct redlock_mutex *any_of(const struct redlock_mutex *mutex)
-{
-	return mutex != NULL && mutex->pattern != NULL ? atomic_load(&mutex->next) : mutex;
-}
-
-const char *redlock_mutex_resource(const struct redlock_mutex *mutex, size_t *len)
-{
-	const struct redlock_mutex *any = any_of(mutex);
-
-	return any == NULL	   ? NULL
-	       : any->lock != NULL ? redlock_lock_resource(any->lock, len)
-				   : redlock_semaphore_resource(any->semaphore, len);
-}
-
-void rlk_mutex_explain(const struct redlock_mutex *mutex, struct redlock_error *error, int status,
-		       const struct redlock_report *report)
-{
-	size_t len = 0;
-	const char *resource = redlock_mutex_resource(mutex, &len);
-
-	rlk_explain(error, resource, len, status, report);
-}
-
-void *redlock_mutex_data(const struct redlock_mutex *mutex)
-{
-	const struct redlock_mutex *any = any_of(mutex);
-
-	return any == NULL	   ? NULL
-	       : any->lock != NULL ? redlock_lock_data(any->lock)
-				   : redlock_semaphore_data(any->semaphore);
-}
-
-void redlock_mutex_set_data(struct redlock_mutex *mutex, void *data)
-{
-	struct redlock_mutex *own = (struct redlock_mutex *)any_of(mutex);
-
-	for (; own != NULL; own = atomic_load(&own->next)) {
-		redlock_lock_set_data(own->lock, data);
-		redlock_semaphore_set_data(own->semaphore, data);
-	}
-}
-
-static struct redlock_mutex *whole_of(const struct redlock_mutex *mutex)
-{
-	return mutex == NULL || mutex->gone ? NULL : mutex->whole;
-}
-
-struct redlock_mutex *redlock_lock_mutex(const struct redlock_lock *lock)
-{
-	return lock == NULL ? NULL : whole_of(lock->mutex);
-}
-
-struct redlock_mutex *redlock_semaphore_mutex(const struct redlock_semaphore *semaphore)
-{
-	return semaphore == NULL ? NULL : whole_of(semaphore->mutex);
-}
-
-/* mutex_end.c - how a lease ends, and how a mutex does.
+/* mutex_lease.c - follows the lease of a mutex until it ends.
  *
  * The mutex puts its own callbacks between the lock or permit and those of the program. It needs
  * them for operations that wait for the end of the lease or begin after it, and to free a detached
  * mutex with its lease. */
+#include <stdlib.h>
+
+#include "../client/client.h"
+#include "../client/lock_handle.h"
+#include "../lock/semaphore.h"
+#include "call.h"
+#include "mutex.h"
 
 static void end_detached(struct redlock_mutex *mutex);
 
@@ -114,7 +50,7 @@ void rlk_mutex_forget_lease(struct redlock_mutex *mutex)
 	end_watches(mutex, true, REDLOCK_ECANCELED);
 }
 
-/* ---- Hearing of the lease -------------------------------------------------------------------- */
+/* ---- Callbacks of the lock or permit --------------------------------------------------------- */
 
 static void on_at_risk(struct redlock_lock *lock, int status, const struct redlock_report *report,
 		       void *data)
@@ -265,9 +201,9 @@ void rlk_mutexes_leave_unreported(struct redlock_client *client)
 	}
 }
 
-/* ---- The end --------------------------------------------------------------------------------- */
+/* ---- Ending the lease ------------------------------------------------------------------------ */
 
-static void free_lease(void *data)
+void rlk_mutex_free_lease(void *data)
 {
 	struct redlock_mutex *mutex = data;
 
@@ -276,9 +212,7 @@ static void free_lease(void *data)
 	redlock_semaphore_free(mutex->semaphore);
 }
 
-/* @detach: do not release what is held. Returns whether that is so: then the mutex stays until its
- * lease is over. */
-static bool end_lease(struct redlock_mutex *mutex, bool detach)
+bool rlk_mutex_end_lease(struct redlock_mutex *mutex, bool detach)
 {
 	rlk_mutex_leave_unreported(mutex);
 	if (detach && is_held(mutex)) {
@@ -286,13 +220,12 @@ static bool end_lease(struct redlock_mutex *mutex, bool detach)
 		return true;
 	}
 	rlk_mutex_forget_lease(mutex); /* Its watches name the lock. */
-	free_lease(mutex);
+	rlk_mutex_free_lease(mutex);
 	rlk_calls_run_all(rlk_mutex_take_postponed(mutex)); /* They find that it has ended. */
 	return false;
 }
 
-/* Neither the program nor the library needs the mutex any more. */
-static void leave(struct redlock_mutex *mutex)
+void rlk_mutex_let_go(struct redlock_mutex *mutex)
 {
 	rlk_blocking_leave(mutex->client);
 	rlk_mutex_drop(mutex);
@@ -300,135 +233,6 @@ static void leave(struct redlock_mutex *mutex)
 
 static void end_detached(struct redlock_mutex *mutex)
 {
-	end_lease(mutex, false);
-	leave(mutex);
-}
-
-/* ---- With callbacks: none may come when the program has freed the mutex ---------------------- */
-
-struct ending {
-	struct rlk_call call;
-	struct redlock_mutex *mutex;
-	bool detach, kept;
-};
-
-static void end_on_thread(struct rlk_call *call)
-{
-	struct ending *ending = (struct ending *)((char *)call - offsetof(struct ending, call));
-
-	ending->kept = end_lease(ending->mutex, ending->detach);
-	rlk_call_done(call, 0);
-}
-
-/* Returns whether the client keeps the mutex. */
-static bool end_and_wait(struct redlock_mutex *mutex, bool detach)
-{
-	struct ending ending = {.mutex = mutex, .detach = detach};
-
-	switch (rlk_call(mutex->client, &ending.call, end_on_thread)) {
-	case REDLOCK_EBUSY: /* In a callback. */
-		ending.kept = end_lease(mutex, detach);
-		break;
-	case REDLOCK_ECLOSED:
-		rlk_blocking_alone(mutex->client, free_lease, mutex);
-		break;
-	default:
-		break;
-	}
-	if (!ending.kept) { /* Else its lease may be over by now, and the mutex gone. */
-		leave(mutex);
-	}
-	return ending.kept;
-}
-
-/* ---- Without callbacks: no thread waits ------------------------------------------------------ */
-
-static struct redlock_mutex *mutex_of(struct rlk_call *call)
-{
-	return (struct redlock_mutex *)((char *)call - offsetof(struct redlock_mutex, ending));
-}
-
-static void run_end(struct rlk_call *call)
-{
-	struct redlock_mutex *mutex = mutex_of(call);
-
-	end_lease(mutex, mutex->detaches);
-	rlk_call_done(call, 0);
-}
-
-static void on_end(struct rlk_call *call)
-{
-	struct redlock_mutex *mutex = mutex_of(call);
-
-	if (mutex->detached) {
-		return; /* It goes with its lease. */
-	}
-	if (call->status == REDLOCK_ECLOSED) {
-		rlk_blocking_alone(mutex->client, free_lease, mutex);
-	}
-	if (mutex->detaches) {
-		rlk_blocking_leave(mutex->client);
-	}
-	rlk_mutex_drop(mutex);
-}
-
-/* A mutex that is not to be kept counts no more from now on: redlock_blocking_close_unused() may be
- * next. */
-static bool end_later(struct redlock_mutex *mutex, bool detach)
-{
-	bool held = rlk_mutex_is_valid(mutex);
-	bool kept = detach && held && atomic_load(&mutex->adoption) % 2 == 0 &&
-		    atomic_load(&mutex->releases) == 0; /* Releases come first. */
-	int status;
-
-	mutex->detaches = kept;
-	mutex->ending.can_wait = !held && atomic_load(&mutex->users) == 1; /* Memory alone. */
-	if (!kept) {
-		rlk_blocking_leave(mutex->client);
-	}
-	status = rlk_call_start(mutex->client, &mutex->ending, run_end, on_end);
-	if (status != 0) {
-		mutex->ending.status = status;
-		on_end(&mutex->ending);
-	}
-	return kept && status == 0;
-}
-
-/* ---- Without a use: the client's thread has not heard of it ---------------------------------- */
-
-static void unmake(void *data)
-{
-	const struct redlock_mutex *mutex = data;
-
-	rlk_lock_discard(mutex->lock);
-}
-
-/* Free a mutex on this thread, if the client's thread has not seen it yet. So threads that make and
- * free mutexes all the time leave no backlog there. False: the client's thread has to end it. */
-static bool end_unused(struct redlock_mutex *mutex)
-{
-	bool ended = atomic_load(&mutex->users) == 1 &&
-		     rlk_call_undo(mutex->client, unmake, mutex, &mutex->entering);
-
-	if (ended) {
-		free(mutex);
-	}
-	return ended;
-}
-
-/* ---- Any of these ---------------------------------------------------------------------------- */
-
-/* May the mutex call the program before the client's thread handles its next calls? Inside a
- * callback, on that thread, it cannot if that thread has not seen the mutex yet. */
-static bool may_call_back(const struct redlock_mutex *mutex)
-{
-	return mutex->calls_back && (!rlk_blocking_is_inside(mutex->client) || mutex->entered);
-}
-
-bool rlk_mutex_end(struct redlock_mutex *mutex, bool detach)
-{
-	if (end_unused(mutex)) {
-		return false;
-	}
-	return may_call_back(mutex) ? end_and_wait(mutex, detach) : end_later(mutex, detach);
+	rlk_mutex_end_lease(mutex, false);
+	rlk_mutex_let_go(mutex);
 }

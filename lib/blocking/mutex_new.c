@@ -1,105 +1,19 @@
-/* mutex_new.c */
-#include "../client/client.h"
+/* mutex_new.c - redlock_mutex_new() and its variants.
+ *
+ * A lock is created on the calling thread, and joins its client with that client's next call, so
+ * neither thread waits for the other. Permits, and locks in memory of the program's own allocator,
+ * are created on the client's thread. */
+#include <stdlib.h>
+#include <string.h>
+
 #include "../client/lock_handle.h"
 #include "../config/options.h"
+#include "../core/list.h"
 #include "../lock/lock.h"
 #include "../lock/semaphore.h"
 #include "../text/status.h"
 #include "call.h"
 #include "mutex.h"
-#include <pthread.h>
-#include <stdlib.h>
-#include <string.h>
-
-/* abandon.c - threads that end and have not unlocked a mutex with the option per_thread.
- *
- * Nothing would ever release the lock then: its lease would be renewed for as long as the program
- * runs. So the lease is left to its end. Each thread keeps the list of such mutexes that it has
- * locked under a pthread key, whose destructor runs when the thread ends. */
-
-#define ENDED ((uintptr_t)1) /* Its thread has ended: no other thread may use it. */
-
-static void run_abandon(struct rlk_call *call)
-{
-	struct redlock_mutex *own = RLK_CONTAINER_OF(call, struct redlock_mutex, abandoning);
-	struct rlk_lock *core = own->ended ? NULL : &own->lock->core;
-
-	if (core != NULL && (core->state == RLK_HELD || core->state == RLK_EXTENDING)) {
-		own->lock->abandoned = true;
-		core->config.auto_renew = false;
-		core->holding.renew_us = RLK_NEVER;
-		rlk_trace(core->cluster, "not renewed any more: %s",
-			  redlock_strerror(REDLOCK_EABANDONED));
-	}
-	rlk_call_done(call, 0);
-}
-
-static void on_abandoned(struct rlk_call *call)
-{
-	rlk_mutex_drop(RLK_CONTAINER_OF(call, struct redlock_mutex, abandoning));
-}
-
-static void on_thread_end(void *last)
-{
-	struct redlock_mutex *own = last, *next;
-
-	for (; own != NULL; own = next) {
-		next = own->held_before;
-		atomic_store(&own->thread, ENDED);
-		if (rlk_call_start(own->client, &own->abandoning, run_abandon, on_abandoned) != 0) {
-			rlk_mutex_drop(own);
-		}
-	}
-}
-
-/* One key for all clients, never deleted: a process has few keys. */
-static pthread_once_t once = PTHREAD_ONCE_INIT;
-static pthread_key_t key;
-static bool has_key; /* The process had one left. */
-
-static void make_key(void)
-{
-	has_key = pthread_key_create(&key, on_thread_end) == 0;
-}
-
-/* Hear of threads that end with a mutex. */
-static void rlk_threads_watch(void)
-{
-	pthread_once(&once, make_key);
-}
-
-/* This thread has locked it, or tries to. The mutex stays until the thread has forgotten it, and is
- * to be dropped then. */
-static void rlk_thread_note(struct redlock_mutex *own)
-{
-	if (has_key) {
-		own->held_before = pthread_getspecific(key);
-		own->noted = pthread_setspecific(key, own) == 0;
-		atomic_fetch_add(&own->users, own->noted);
-	}
-}
-
-/* abandon.c */
-static void rlk_thread_forget(struct redlock_mutex *own)
-{
-	struct redlock_mutex *at = pthread_getspecific(key);
-
-	own->noted = false;
-	if (at == own) {
-		pthread_setspecific(key, own->held_before);
-	} else {
-		while (at->held_before != own) {
-			at = at->held_before;
-		}
-		at->held_before = own->held_before;
-	}
-}
-
-/* mutex_new.c - make mutexes.
- *
- * A lock is made on the calling thread, and joins its client with that client's next call, so
- * neither thread waits for the other. Permits, and locks in memory of the program's own allocator,
- * are made on the client's thread. */
 
 /* ---- One mutex ------------------------------------------------------------------------------- */
 
@@ -128,7 +42,7 @@ static void belong(struct redlock_mutex *mutex)
 
 static void make(struct rlk_call *call)
 {
-	struct making *making = (struct making *)((char *)call - offsetof(struct making, call));
+	struct making *making = RLK_CONTAINER_OF(call, struct making, call);
 	struct redlock_client *client = rlk_blocking_client(call->client);
 	int status;
 
@@ -165,8 +79,7 @@ static int make_here(void *data)
 
 static void enter(struct rlk_call *call)
 {
-	struct redlock_mutex *mutex =
-		(struct redlock_mutex *)((char *)call - offsetof(struct redlock_mutex, entering));
+	struct redlock_mutex *mutex = RLK_CONTAINER_OF(call, struct redlock_mutex, entering);
 
 	rlk_lock_register(mutex->lock);
 	mutex->entered = true;
@@ -221,21 +134,9 @@ static int new_one(struct redlock_mutex **out, struct redlock_blocking *client,
 	return 0;
 }
 
-int redlock_mutex_new_permit(struct redlock_mutex **out, struct redlock_blocking *client,
-			     const void *resource, size_t resource_len, uint32_t permits,
-			     const struct redlock_semaphore_options *options)
-{
-	const struct redlock_resource one = {resource, resource_len};
-	struct redlock_semaphore_options known;
-	struct making making = {.resources = &one, .permits = permits, .permit_options = &known};
-	int status = rlk_semaphore_options_import(&known, options);
+/* ---- With the option per_thread -------------------------------------------------------------- */
 
-	known.size = sizeof known;
-	return status != 0 ? status : new_one(out, client, &making, known.error);
-}
-
-/* ---- One for each thread --------------------------------------------------------------------- */
-
+/* What is needed to create the mutex of another thread: see mutex_per_thread.c. */
 struct rlk_pattern {
 	struct redlock_lock_options options;
 	size_t count;
@@ -270,9 +171,8 @@ static struct rlk_pattern *new_pattern(const struct redlock_resource *resources,
 	return pattern;
 }
 
-/* Make one for another thread. */
-static int rlk_mutex_new_like(struct redlock_mutex **out, const struct redlock_mutex *mutex,
-			      struct redlock_error *error)
+int rlk_mutex_new_like(struct redlock_mutex **out, const struct redlock_mutex *mutex,
+		       struct redlock_error *error)
 {
 	struct redlock_lock_options options = mutex->pattern->options;
 	struct making making = {
@@ -283,7 +183,7 @@ static int rlk_mutex_new_like(struct redlock_mutex **out, const struct redlock_m
 	int status;
 
 	options.error = error;
-	options.data = redlock_mutex_data(mutex);
+	options.data = redlock_lock_data(atomic_load(&mutex->next)->lock); /* All have the same. */
 	status = new_one(out, mutex->client, &making, error);
 	if (status == 0) {
 		(*out)->whole = mutex->whole;
@@ -291,8 +191,8 @@ static int rlk_mutex_new_like(struct redlock_mutex **out, const struct redlock_m
 	return status;
 }
 
-/* @first: the mutex of the first thread, which is made at once, so that all that is wrong is told.
- */
+/* @first: the mutex of the first thread. It is created at once, so that invalid arguments are
+ * reported here. */
 static int new_for_threads(struct redlock_mutex **out, struct redlock_mutex *first,
 			   const struct making *making)
 {
@@ -315,6 +215,8 @@ static int new_for_threads(struct redlock_mutex **out, struct redlock_mutex *fir
 	*out = mutex;
 	return 0;
 }
+
+/* ---- The public functions -------------------------------------------------------------------- */
 
 int redlock_mutex_new_all(struct redlock_mutex **out, struct redlock_blocking *client,
 			  const struct redlock_resource *resources, size_t count,
@@ -352,134 +254,15 @@ int redlock_mutex_new(struct redlock_mutex **out, struct redlock_blocking *clien
 	return redlock_mutex_new_all(out, client, &one, 1, options);
 }
 
-/* threads.c - a mutex for any number of threads: each has one of its own behind it.
- *
- * So threads wait for each other in the client's queue, and each has a lease of its own: a thread
- * whose lease has ended cannot release that of the next one.
- *
- * When a thread has released its mutex, another thread may use that again. Until all is freed the
- * list only grows, at its head. So it needs no lock, and callbacks may ask whether the mutex is
- * held. */
-
-static uintptr_t this_thread(void)
+int redlock_mutex_new_permit(struct redlock_mutex **out, struct redlock_blocking *client,
+			     const void *resource, size_t resource_len, uint32_t permits,
+			     const struct redlock_semaphore_options *options)
 {
-	return (uintptr_t)pthread_self();
-}
+	const struct redlock_resource one = {resource, resource_len};
+	struct redlock_semaphore_options known;
+	struct making making = {.resources = &one, .permits = permits, .permit_options = &known};
+	int status = rlk_semaphore_options_import(&known, options);
 
-struct redlock_mutex *rlk_thread_mutex(const struct redlock_mutex *mutex)
-{
-	struct redlock_mutex *own;
-
-	if (mutex == NULL || mutex->pattern == NULL) {
-		return (struct redlock_mutex *)mutex;
-	}
-	own = atomic_load(&mutex->next);
-	while (own != NULL && atomic_load(&own->thread) != this_thread()) {
-		own = atomic_load(&own->next);
-	}
-	return own;
-}
-
-static struct redlock_mutex *take_unused(const struct redlock_mutex *mutex)
-{
-	struct redlock_mutex *unused = atomic_load(&mutex->next);
-	uintptr_t none = 0;
-
-	while (unused != NULL &&
-	       !atomic_compare_exchange_strong(&unused->thread, &none, this_thread())) {
-		none = 0;
-		unused = atomic_load(&unused->next);
-	}
-	return unused;
-}
-
-int rlk_thread_enter(struct redlock_mutex **own, struct redlock_mutex *mutex,
-		     struct redlock_error *error)
-{
-	struct redlock_mutex *first;
-	int status;
-
-	*own = rlk_thread_mutex(mutex);
-	if (*own != NULL || mutex == NULL) {
-		return 0;
-	}
-	*own = take_unused(mutex);
-	if (*own != NULL) {
-		rlk_thread_note(*own);
-		return 0;
-	}
-	status = rlk_mutex_new_like(own, mutex, error);
-	if (status != 0) {
-		return status;
-	}
-	atomic_store(&(*own)->thread, this_thread());
-	rlk_thread_note(*own);
-	first = atomic_load(&mutex->next);
-	do {
-		atomic_store(&(*own)->next, first);
-	} while (!atomic_compare_exchange_strong(&mutex->next, &first, *own));
-	return 0;
-}
-
-void rlk_thread_leave(struct redlock_mutex *own)
-{
-	bool noted;
-
-	if (own != NULL) {
-		noted = own->noted;
-		if (noted) {
-			rlk_thread_forget(own);
-		}
-		atomic_store(&own->thread, 0);
-		if (noted) {
-			rlk_mutex_drop(own);
-		}
-	}
-}
-
-/* ---- The end of them all --------------------------------------------------------------------- */
-
-/* If this thread has not unlocked @own, drop its reference now: the thread may run for long, and
- * would keep the memory. */
-static bool end_own(struct redlock_mutex *own, bool detach)
-{
-	own->gone = true;
-	if (atomic_load(&own->thread) == this_thread() && own->noted) {
-		rlk_thread_forget(own);
-		rlk_mutex_drop(own);
-	}
-	return rlk_mutex_end(own, detach);
-}
-
-static bool end_all(struct redlock_mutex *mutex, bool detach)
-{
-	struct redlock_mutex *own, *next;
-	bool kept = false;
-
-	if (mutex == NULL || rlk_blocking_is_forked(mutex->client)) {
-		return false; /* In a child: the parent's thread is not here to ask. */
-	}
-	mutex->gone = true;
-	if (mutex->pattern == NULL) {
-		return rlk_mutex_end(mutex, detach);
-	}
-	for (own = atomic_load(&mutex->next); own != NULL; own = next) {
-		next = atomic_load(&own->next);
-		kept |= end_own(own, detach);
-	}
-	free(mutex->pattern);
-	free(mutex);
-	return kept;
-}
-
-void redlock_mutex_free(struct redlock_mutex *mutex)
-{
-	RLK_EXPECT_MUTEX(mutex);
-	end_all(mutex, false);
-}
-
-bool redlock_mutex_detach(struct redlock_mutex *mutex)
-{
-	RLK_EXPECT_MUTEX(mutex);
-	return end_all(mutex, true);
+	known.size = sizeof known;
+	return status != 0 ? status : new_one(out, client, &making, known.error);
 }

@@ -11,9 +11,17 @@
  *
  *   n (even) --begun--> n + 1 --collected--> n + 2    the program owns the lease
  *                         `-----revoked----> n + 4    the result becomes an error */
+#include "../core/lock_parts.h"
 #include "mutex.h"
 
 /* ---- Postponed operations -------------------------------------------------------------------- */
+
+bool rlk_mutex_loss_is_due(const struct redlock_mutex *mutex)
+{
+	const struct rlk_lock *core = rlk_mutex_core(mutex);
+
+	return core != NULL && rlk_event_is_due(core, RLK_LOST);
+}
 
 bool rlk_mutex_postpone(struct rlk_operation *operation)
 {

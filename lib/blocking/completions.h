@@ -1,0 +1,33 @@
+/* completions.h - operations that report their result through struct redlock_completions. */
+#ifndef RLK_BLOCKING_COMPLETIONS_H
+#define RLK_BLOCKING_COMPLETIONS_H
+
+#include <redlock/completions.h>
+
+#include "call.h"
+
+/* The first member of the block that calloc() returned for an operation. Freeing the entry frees
+ * the whole block. */
+struct rlk_completion {
+	struct redlock_completions *completions; /* NULL: its end is not reported. */
+	struct rlk_completion *next;
+	struct redlock_completion over;
+	/* Or NULL. Called once before the entry is freed: as the program takes it, or when it is
+	 * clear that the program never will. It may still change the result. */
+	void (*on_end)(struct rlk_completion *entry, bool taken);
+};
+
+/* Call before the operation starts: keeps @completions alive until it ends. Returns
+ * REDLOCK_EFORKED in a forked child. */
+int rlk_completion_open(struct rlk_completion *entry, struct redlock_completions *completions,
+			void *data);
+/* Free the entry of an operation that could not be started. */
+void rlk_completion_drop(struct rlk_completion *entry);
+/* Queue the result for the program, which frees the entry by taking it. @entry->over has all of
+ * the result but @status. */
+void rlk_completion_done(struct rlk_completion *entry, int status);
+/* Like rlk_completion_done(), in the on_done of rlk_call_start_kept(): also drops the reference
+ * to the client. */
+void rlk_completion_done_kept(struct rlk_completion *entry, struct rlk_call *call);
+
+#endif

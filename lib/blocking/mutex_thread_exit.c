@@ -1,0 +1,85 @@
+/* mutex_thread_exit.c - threads that exit without unlocking a mutex with the option per_thread.
+ *
+ * Nothing would ever release the lock then: its lease would be renewed for as long as the program
+ * runs. So renewal stops, and the lease expires. Each thread keeps the list of such mutexes that it
+ * has locked under a pthread key, whose destructor runs when the thread exits. */
+#include <pthread.h>
+
+#include "../client/lock_handle.h"
+#include "../core/list.h"
+#include "call.h"
+#include "mutex.h"
+
+#define ENDED ((uintptr_t)1) /* Its thread has ended: no other thread may use it. */
+
+static void run_abandon(struct rlk_call *call)
+{
+	struct redlock_mutex *own = RLK_CONTAINER_OF(call, struct redlock_mutex, abandoning);
+	struct rlk_lock *core = own->ended ? NULL : &own->lock->core;
+
+	if (core != NULL && (core->state == RLK_HELD || core->state == RLK_EXTENDING)) {
+		own->lock->abandoned = true;
+		core->config.auto_renew = false;
+		core->holding.renew_us = RLK_NEVER;
+		rlk_trace(core->cluster, "not renewed any more: %s",
+			  redlock_strerror(REDLOCK_EABANDONED));
+	}
+	rlk_call_done(call, 0);
+}
+
+static void on_abandoned(struct rlk_call *call)
+{
+	rlk_mutex_drop(RLK_CONTAINER_OF(call, struct redlock_mutex, abandoning));
+}
+
+static void on_thread_end(void *last)
+{
+	struct redlock_mutex *own = last, *next;
+
+	for (; own != NULL; own = next) {
+		next = own->held_before;
+		atomic_store(&own->thread, ENDED);
+		if (rlk_call_start(own->client, &own->abandoning, run_abandon, on_abandoned) != 0) {
+			rlk_mutex_drop(own);
+		}
+	}
+}
+
+/* One key for all clients, never deleted: a process has few keys. */
+static pthread_once_t once = PTHREAD_ONCE_INIT;
+static pthread_key_t key;
+static bool has_key; /* The process had one left. */
+
+static void make_key(void)
+{
+	has_key = pthread_key_create(&key, on_thread_end) == 0;
+}
+
+void rlk_threads_watch(void)
+{
+	pthread_once(&once, make_key);
+}
+
+void rlk_thread_note(struct redlock_mutex *own)
+{
+	if (has_key) {
+		own->held_before = pthread_getspecific(key);
+		own->noted = pthread_setspecific(key, own) == 0;
+		atomic_fetch_add(&own->users, own->noted);
+	}
+}
+
+void rlk_thread_forget(struct redlock_mutex *own)
+{
+	struct redlock_mutex *at = pthread_getspecific(key);
+
+	own->noted = false;
+	if (at == own) {
+		pthread_setspecific(key, own->held_before);
+	} else {
+		while (at->held_before != own) {
+			at = at->held_before;
+		}
+		at->held_before = own->held_before;
+	}
+}

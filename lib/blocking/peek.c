@@ -1,0 +1,91 @@
+/* peek.c - redlock_blocking_peek() and redlock_peek_start(): redlock_peek() from any thread. */
+#include <stdlib.h>
+#include <string.h>
+
+#include "../client/lock_handle.h"
+#include "../core/list.h"
+#include "call.h"
+#include "completions.h"
+
+struct question {
+	struct rlk_call call;
+	const void *resource;
+	size_t resource_len;
+	struct redlock_holder *holder;
+};
+
+static void on_answer(struct redlock_client *client, int status,
+		      const struct redlock_holder *holder, void *data)
+{
+	struct question *question = data;
+
+	(void)client;
+	if (status == 0) {
+		*question->holder = *holder;
+	}
+	rlk_call_done(&question->call, status);
+}
+
+static void run_peek(struct rlk_call *call)
+{
+	struct question *question = RLK_CONTAINER_OF(call, struct question, call);
+	int status = redlock_peek(rlk_blocking_client(call->client), question->resource,
+				  question->resource_len, on_answer, question);
+
+	if (status != 0) {
+		rlk_call_done(call, status);
+	}
+}
+
+int redlock_blocking_peek(struct redlock_blocking *client, const void *resource,
+			  size_t resource_len, struct redlock_holder *holder)
+{
+	struct question question = {
+		.resource = resource, .resource_len = resource_len, .holder = holder};
+
+	return client == NULL || holder == NULL ? REDLOCK_EINVAL
+						: rlk_call(client, &question.call, run_peek);
+}
+
+/* ---- Without waiting ------------------------------------------------------------------------- */
+
+struct started {
+	struct rlk_completion entry; /* First. */
+	struct question question;
+	char resource[];
+};
+
+static void on_done(struct rlk_call *call)
+{
+	rlk_completion_done_kept(&RLK_CONTAINER_OF(call, struct started, question.call)->entry,
+				 call);
+}
+
+int redlock_peek_start(struct redlock_blocking *client, const void *resource, size_t given_len,
+		       struct redlock_completions *completions, void *data)
+{
+	size_t resource_len = rlk_name_len(resource, given_len);
+	struct started *started;
+	int status;
+
+	if (client == NULL || resource == NULL || resource_len == 0 ||
+	    resource_len > RLK_RESOURCE_MAX) {
+		return REDLOCK_EINVAL;
+	}
+	started = calloc(1, sizeof *started + resource_len);
+	if (started == NULL) {
+		return REDLOCK_ENOMEM;
+	}
+	memcpy(started->resource, resource, resource_len);
+	started->question = (struct question){.resource = started->resource,
+					      .resource_len = resource_len,
+					      .holder = &started->entry.over.holder};
+	status = rlk_completion_open(&started->entry, completions, data);
+	if (status == 0) {
+		status = rlk_call_start_kept(client, &started->question.call, run_peek, on_done);
+	}
+	if (status != 0) {
+		rlk_completion_drop(&started->entry);
+	}
+	return status;
+}
