@@ -52,9 +52,9 @@ struct redlock_blocking {
 int rlk_call(struct redlock_blocking *client, struct rlk_call *call,
 	     void (*run)(struct rlk_call *));
 /* Like rlk_call(), but without waiting, so callbacks may use it. The caller must keep the client
- * until
- * @on_done. That runs on the client's thread, with the status REDLOCK_ECLOSED if the client was
- * closed before @run. It never runs if this function returns REDLOCK_ECLOSED or REDLOCK_EFORKED. */
+ * until @on_done. That runs on the client's thread, with the status REDLOCK_ECLOSED if the client
+ * was closed before @run. It never runs if this function returns REDLOCK_ECLOSED or
+ * REDLOCK_EFORKED. */
 int rlk_call_start(struct redlock_blocking *client, struct rlk_call *call,
 		   void (*run)(struct rlk_call *), void (*on_done)(struct rlk_call *));
 /* Like rlk_call_start(), and takes a reference to the client, which @on_done must drop. */

@@ -107,6 +107,7 @@ struct rlk_watch {
 	bool until_at_risk;
 	void (*over)(struct rlk_watch *watch, int status);
 };
+
 /* ---- mutex_per_thread.c ---------------------------------------------------------------------- */
 
 /* The calling thread, as the member thread stores it. */
@@ -166,7 +167,7 @@ void rlk_mutexes_leave_unreported(struct redlock_client *client);
  * lease that is held is kept instead: then this returns true, and the mutex stays until the lease
  * is over. */
 bool rlk_mutex_end_lease(struct redlock_mutex *mutex, bool detach);
-/* Only free the lock or semaphore of the mutex @data. It fits rlk_blocking_alone(). */
+/* Only free the lock or semaphore of the mutex @data. For rlk_blocking_alone(). */
 void rlk_mutex_free_lease(void *data);
 
 /* ---- mutex_order.c --------------------------------------------------------------------------- */

@@ -129,29 +129,10 @@ static void trace(void *world, const char *line)
 	client->options.trace(client, line, client->options.trace_data);
 }
 
-const struct rlk_ports rlk_client_ports = {
-	.now_us = now_us,
-	.wall_us = wall_us,
-	.token = token,
-	.alloc = alloc,
-	.free = release,
-	.connect = connect_node,
-	.disconnect = disconnect_node,
-	.send = send_command,
-	.doubt = doubt_node,
-	.listen = listen_to_node,
-};
+#define COMMON_PORTS                                                                               \
+	.now_us = now_us, .wall_us = wall_us, .token = token, .alloc = alloc, .free = release,     \
+	.connect = connect_node, .disconnect = disconnect_node, .send = send_command,              \
+	.doubt = doubt_node, .listen = listen_to_node
 
-const struct rlk_ports rlk_client_ports_traced = {
-	.now_us = now_us,
-	.wall_us = wall_us,
-	.token = token,
-	.alloc = alloc,
-	.free = release,
-	.connect = connect_node,
-	.disconnect = disconnect_node,
-	.send = send_command,
-	.doubt = doubt_node,
-	.listen = listen_to_node,
-	.trace = trace,
-};
+const struct rlk_ports rlk_client_ports = {COMMON_PORTS};
+const struct rlk_ports rlk_client_ports_traced = {COMMON_PORTS, .trace = trace};
