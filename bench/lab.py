@@ -14,9 +14,9 @@ from typing import Any
 from output import note
 
 ROOT = pathlib.Path(__file__).resolve().parent.parent
-sys.path.insert(0, str(ROOT / "test/soak"))
+sys.path.insert(0, str(ROOT / "test/support"))
+from free_ports import free_ports  # noqa: E402
 from servers import NODES, Proxy, ServerError, Servers, program, volatile_servers  # noqa: E402
-from free_ports import free_ports  # noqa: E402  Importing servers has put it on the path.
 
 BUILD = pathlib.Path(os.environ.get("BENCH_BUILD", ROOT / "build"))
 BENCH = str(BUILD / "bench/redlock-bench")

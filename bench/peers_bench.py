@@ -20,7 +20,7 @@ SCRIPTS = pathlib.Path(__file__).resolve().parent / "nodejs"
 CYCLES, ONE_LOCK = str(SCRIPTS / "cycles.js"), str(SCRIPTS / "one_lock.js")
 # Node.js compiles while it runs. So much longer than a block it does that before.
 WARM_UP = 5
-# Of redlock-bench, nodejs/contenders.js, and peers/. Those that are made for one node get one.
+# Of redlock-bench, nodejs/contenders.js, and go/. Those that are made for one node get one.
 C = {"floor": "baseline", "ours": "libredlock"}
 NODEJS = {
     "libredlock": "libredlock in Node.js",

@@ -7,24 +7,26 @@ import pathlib
 import subprocess
 import sys
 
-from contender import PATIENCE_S
 from lab import BUILD, ROOT, Lab, converse
 from output import note
 from tables import (
     Form, Length, Rows, add, cell, in_turns, micros, print_table, unit, whole, with_ratio,
 )  # fmt: skip
 
-HERE = pathlib.Path(__file__).resolve().parent
+PROGRAMS = pathlib.Path(__file__).resolve().parent / "python"
+sys.path.append(str(PROGRAMS))
+from contender import PATIENCE_S  # noqa: E402
+
 VERSIONS = """import platform, redis
 print(f"redis-py {redis.__version__}, Python {platform.python_version()}.")"""
-# The style of python_cycles.py, and how many cycles at once.
+# The style of python/cycles.py, and how many cycles at once.
 STYLES = {
     "one thread": ("threads", "1"),
     "64 threads": ("threads", "64"),
     "asyncio, one task": ("asyncio", "1"),
     "asyncio, 64 tasks": ("asyncio", "64"),
 }
-# The library and the style of python_waiting.py, and how many wait.
+# The library and the style of python/waiting.py, and how many wait.
 CROWDS = {
     "redis-py, asyncio": ("redis-py", "asyncio", "5000"),
     "libredlock, asyncio": ("redlock", "asyncio", "5000"),
@@ -57,7 +59,7 @@ def play(rows: Rows, key: tuple[str, ...], python: str | None, program: str, *wo
     os.environ.setdefault("PYTHONPATH", str(ROOT / "python"))
     os.environ.setdefault("REDLOCK_LIBRARY", str(BUILD / "lib/libredlock.so.0"))
     if python:
-        add(rows, key, converse([python, str(HERE / program), *words], {})["figures"])
+        add(rows, key, converse([python, str(PROGRAMS / program), *words], {})["figures"])
 
 
 def python(asked: argparse.Namespace, lab: Lab) -> None:
@@ -75,7 +77,7 @@ def python(asked: argparse.Namespace, lab: Lab) -> None:
     for style, library, count in in_turns(length, groups):
         words = library, *STYLES[style], str(length.seconds), *lab.urls[:count]
         python = with_redis_py or (sys.executable if library == "redlock" else None)
-        play(found, (style, library, str(count)), python, "python_cycles.py", *words)
+        play(found, (style, library, str(count)), python, "cycles.py", *words)
     length.record("python", ("style", "client", "nodes"), found)
     rows = []
     for style in STYLES:
@@ -110,7 +112,7 @@ def waiting(asked: argparse.Namespace, lab: Lab) -> None:
         python = python_with("redis.lock" if library == "redis-py" else style)
         urls = lab.urls[:1] if library == "redis-py" else lab.urls
         words = library, style, sizes[name], seconds, *urls
-        play(found, (name,), python, "python_waiting.py", *words)
+        play(found, (name,), python, "waiting.py", *words)
     rows = [["waiters", *(whole(int(size)) for size in sizes.values())]]
     for title, (figure, form) in WAITING.items():
         series = [found.get((name,), {}).get(figure, []) for name in CROWDS]
@@ -118,7 +120,7 @@ def waiting(asked: argparse.Namespace, lab: Lab) -> None:
     print_table(["Process that waits for one lock", *CROWDS], rows)
     for _ in range(length.rounds):
         for what in ("cancelled", "ended"):
-            play(found, (what,), sys.executable, "python_ends.py", what, seconds, *lab.urls)
+            play(found, (what,), sys.executable, "ends.py", what, seconds, *lab.urls)
     length.record("waiting", ("case",), found)
     count, next_us, free_us = (
         [value for value in found[what,][figure] if value is not None]

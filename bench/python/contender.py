@@ -14,7 +14,7 @@ PATIENCE_S = 20  # For those that wait, after the lock was released.
 
 
 def wait(moment: str) -> None:
-    """As harness_wait() of harness.h."""
+    """As harness_wait() of c/harness.h."""
     print(moment, flush=True)
     sys.stdin.readline()
 
@@ -36,7 +36,7 @@ def connect(
         return client, functools.partial(client.lock, timeout=lease_s)
     import redlock.asyncio
 
-    # Without URLs, the nodes are those of REDLOCK_NODES. session.h explains the options.
+    # Without URLs, the nodes are those of REDLOCK_NODES. c/session.h explains the options.
     package = redlock.asyncio if is_async else redlock
     client = package.Client(urls or None, restart_guard=False, mismatch="ignore")
     return client, functools.partial(client.lock, ttl=lease_s)

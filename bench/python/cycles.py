@@ -1,6 +1,6 @@
 """Acquire and release, each time with a new lock object, as the users of a library write it.
 
-usage: python_cycles.py redis-py|redlock threads|asyncio AT_ONCE SECONDS URL...
+usage: cycles.py redis-py|redlock threads|asyncio AT_ONCE SECONDS URL...
 
 Each thread or task has names of its own, and another one in each cycle. A single thread is the main
 one.

@@ -1,6 +1,6 @@
 """How soon a lock is free for others when what had it, or waited for it, does not go on.
 
-usage: python_ends.py cancelled|ended SECONDS URL...
+usage: ends.py cancelled|ended SECONDS URL...
 
 cancelled: tasks, at moments that are drawn; how long the next one waits, at the most
 ended:     programs that do not release it, each in its way

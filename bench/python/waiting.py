@@ -1,6 +1,6 @@
 """Many wait for one lock in one process: what that costs, and whether each gets its turn.
 
-usage: python_waiting.py redis-py|redlock asyncio|gevent|eventlet WAITERS SECONDS URL...
+usage: waiting.py redis-py|redlock asyncio|gevent|eventlet WAITERS SECONDS URL...
 
 They wait for so many seconds. Then the lock is released, and each is to hold it for a moment.
 """

@@ -1,6 +1,7 @@
 # shellcheck shell=bash
 # tools/dev/ci.sh - what a change has to pass beyond `./dev test`: CI runs the checks that the changed
-# files call for, `./dev nightly` all of them, for longer. Sourced after the other files of this folder.
+# files call for, `./dev nightly` all of them, for longer. Sourced after the files of tools/test and
+# tools/package.
 
 # CI has a quarter of an hour; ./dev nightly has the whole suites, and longer.
 fuzz_seconds=10

@@ -1,6 +1,6 @@
 # shellcheck shell=bash
 # tools/dev/lint.sh - the usual linters, over the files that are newer than the linting. Sourced after
-# common.sh and packages.sh.
+# common.sh and apt.sh.
 
 # The released version. Its files change when their behaviour does, not to please a linter.
 lint_since=92ccdcd

@@ -1,5 +1,5 @@
 # tools/package/debian.sh - the Debian packages: made in one clean root, tried in another. Sourced after
-# common.sh and packages.sh.
+# common.sh and apt.sh.
 #
 # Runs as root. A root tree is a tar file in build-package/SUITE/, made once by mmdebstrap, and unpacked
 # for each use. Whatever runs in it ends with it.
@@ -253,7 +253,7 @@ logged()
 
 # package_here COMMAND... - a function of these files, in a shell that ends at the first error.
 package_here='set -euo pipefail
-	for file in common package wheel wasm nodejs go; do . "tools/$file.sh"; done
+	for file in tools/dev/common.sh tools/package/{debian,wheel,wasm,npm,go}.sh; do . "$file"; done
 	"$@"'
 
 # extracted_build MAKE_ROOT WORDS COMMAND... - run it on our sources, without a network, in the root that

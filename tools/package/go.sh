@@ -1,6 +1,6 @@
 # shellcheck shell=bash
 # tools/package/go.sh - the Go module in go/. Its core is made here: redlock.wasm, translated to Go, so that programs need no
-# C compiler. Sourced after nodejs.sh.
+# C compiler. Sourced after npm.sh.
 
 go_core=go/internal/core
 go_translator=github.com/ncruces/wasm2go@v0.4.22

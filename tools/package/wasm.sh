@@ -1,6 +1,6 @@
 # shellcheck shell=bash
 # tools/package/wasm.sh - the library as a WebAssembly module, the same bytes on each machine: built by one
-# Debian's compiler, of the hiredis of a Debian that still gets fixes. Sourced after package.sh.
+# Debian's compiler, of the hiredis of a Debian that still gets fixes. Sourced after debian.sh.
 
 wasm_builder=bookworm
 wasm_sources=trixie

@@ -1,7 +1,7 @@
 # shellcheck shell=bash
 # tools/package/wheel.sh - the Python package as wheels that need nothing installed: libredlock, hiredis and
 # libuv are one library inside. OpenSSL is not, since each of its fixes would need new wheels: the
-# library loads it when a client has a rediss:// node. Sourced after package.sh.
+# library loads it when a client has a rediss:// node. Sourced after debian.sh.
 #
 # They are built in an old Debian, so they run on old systems; since nothing changes there, the same
 # sources give the same bytes on each machine. hiredis and libuv are those of a Debian that still gets

@@ -1,4 +1,4 @@
-# tools/test/compose.sh - the five masters of docker-compose.yml. Sourced after common.sh and packages.sh.
+# tools/test/compose.sh - the five masters of docker-compose.yml. Sourced after common.sh and apt.sh.
 
 cluster_nodes=(node{1..5})
 cluster_network=libredlock-nodes

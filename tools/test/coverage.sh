@@ -1,5 +1,5 @@
 # tools/test/coverage.sh - how much of lib/core the tests without I/O run. Sourced after common.sh and
-# packages.sh.
+# apt.sh.
 
 coverage_dir=build-coverage
 coverage_lines=95

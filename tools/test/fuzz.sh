@@ -1,4 +1,4 @@
-# tools/test/fuzz.sh - the fuzzers, for a while. Sourced after common.sh, packages.sh and hiredis.sh.
+# tools/test/fuzz.sh - the fuzzers, for a while. Sourced after common.sh, apt.sh and other_hiredis.sh.
 
 fuzz_dir=build-fuzz
 fuzz_found=$fuzz_dir/found
@@ -45,7 +45,7 @@ fuzz_build_32()
 	# The headers of Linux are the same for both processors.
 	clang -m32 -g -O1 -w -fsanitize=fuzzer,address,undefined -fno-sanitize-recover=all \
 		-Iinclude -Ilib -isystem "$include" -idirafter /usr/include/x86_64-linux-gnu \
-		test/fuzz/fuzz_reply.c lib/redis/{bounds,inbox,reply,slots}.c \
+		test/fuzz/fuzz_reply.c lib/redis/{decode,inbox}.c \
 		"$hiredis"/{alloc,async,hiredis,net,read,sds}.c -o "$fuzz_dir/test/fuzz/fuzz_$1"
 }
 

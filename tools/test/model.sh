@@ -1,5 +1,5 @@
 # tools/test/model.sh - search the models of the rules from end to end. Sourced after common.sh and
-# packages.sh.
+# apt.sh.
 
 models=docs/model
 

@@ -1,6 +1,6 @@
 # shellcheck shell=bash
 # tools/test/other_cpus.sh - unit and simulator tests on other processors, and on musl in place of glibc.
-# Sourced after roots.sh.
+# Sourced after other_debian.sh.
 #
 # A small Debian in build-roots/ has the cross compilers and the libraries of each processor; qemu runs
 # what comes out. armel has no atomic operations on 64 bits, s390x is big-endian. The libraries for musl

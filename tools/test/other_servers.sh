@@ -1,5 +1,5 @@
 # tools/test/other_servers.sh - servers of other versions than the machine's own: fetch them, and run tests against
-# each. Sourced after common.sh, packages.sh and tests.sh.
+# each. Sourced after common.sh, apt.sh and tests.sh.
 #
 # They are Debian's packages, unpacked with all that they load, their own C library included: they run
 # on any machine with apt, beside whatever is installed there.

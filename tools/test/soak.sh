@@ -1,5 +1,5 @@
-# tools/test/soak.sh - chaos on real parts, for as long as asked. Sourced after common.sh, packages.sh,
-# tests.sh and cluster.sh.
+# tools/test/soak.sh - chaos on real parts, for as long as asked. Sourced after common.sh, apt.sh,
+# tests.sh and compose.sh.
 
 # The server's command line in the containers: a socket for the driver, and slow loading on demand.
 soak_server_options="--unixsocket /chaos/socket --unixsocketperm 777 --enable-debug-command yes \

@@ -1,4 +1,4 @@
-# tools/test/tests.sh - run tests, and keep a tally of them. Sourced after common.sh and cluster.sh.
+# tools/test/tests.sh - run tests, and keep a tally of them. Sourced after common.sh and compose.sh.
 
 tally=
 
