@@ -69,7 +69,7 @@ lint()
 	mapfile -t wanted < <(missing_programs shellcheck=shellcheck flake8=flake8 mypy=mypy node=nodejs)
 	install_packages "${wanted[@]}"
 	{
-		lint_files '*.sh' tools/test/local-image
+		lint_files '*.sh'
 		lint_files | xargs -r grep -d skip -lE -m 1 '^#!.*\b(ba)?sh$' || true
 	} | sort -u | lint_with shellcheck \
 		shellcheck --external-sources --source-path SCRIPTDIR --exclude "$lint_sourced" || bad=1

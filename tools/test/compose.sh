@@ -89,7 +89,7 @@ have_image()
 cluster_make_image()
 {
 	have valkey-server || install_missing missing_server
-	tools/test/local-image "$1"
+	tools/test/local_redis_image.sh "$1"
 }
 
 # Choose an image: the caller's, that of the existing containers, redis:8, or a local one.

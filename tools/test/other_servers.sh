@@ -71,7 +71,7 @@ servers_program()
 	libraries=$(cd "$new/tree" && find . -path ./usr/share -prune -o -name 'lib*.so.*' -printf '%h\n' | sort -u)
 	[ -n "$loader" ] || return 1
 	cp "$new/tree/usr/bin/$kind-check-rdb" "$new/tree/$kind-server" || return 1
-	tools/test/own_loader.py "$new/tree/$kind-server" "$at/$loader" || return 1
+	tools/test/set_elf_interpreter.py "$new/tree/$kind-server" "$at/$loader" || return 1
 	cat >"$new/bin/redis-server" <<END
 #!/bin/sh
 export LD_LIBRARY_PATH="$(sed "s|^.|$at|" <<<"$libraries" | paste -sd:)"

@@ -1,5 +1,5 @@
 #!/usr/bin/env python3
-"""own_loader.py PROGRAM LOADER - let a program of another system be started by that system's loader.
+"""set_elf_interpreter.py PROGRAM LOADER - start another system's program with that system's loader.
 
 The kernel reads the loader's name where the program header says. A longer name has no room there, so it
 goes to the end of the file, and the header is made to point to it. Started like this, a server has its

@@ -1,16 +1,16 @@
 #!/usr/bin/env bash
-# tools/test/local-image TAG - make a container image of the redis-server (or valkey-server) that this
+# tools/test/local_redis_image.sh TAG - make a container image of the redis-server (or valkey-server) that this
 # machine has installed: the server, its client, a shell, and the libraries that they load.
 # For machines that cannot pull one. About 18 MB; nothing is downloaded.
 set -euo pipefail
 
-tag=${1:?usage: tools/test/local-image TAG}
+tag=${1:?usage: tools/test/local_redis_image.sh TAG}
 root=$(mktemp -d /tmp/redlock-image-XXXXXX)
 trap 'rm -rf "$root"' EXIT
 
 die()
 {
-	printf 'local-image: %s\n' "$*" >&2
+	printf 'local_redis_image.sh: %s\n' "$*" >&2
 	exit 1
 }
 
