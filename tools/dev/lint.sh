@@ -8,14 +8,26 @@ lint_since=92ccdcd
 # Variables of files that are sourced together look unassigned, or unused, in each of them.
 lint_sourced=SC2034,SC2154
 
+# The files of that version, under their present names. Renames are followed commit by commit, because a
+# single diff does not recognise a file that has both moved and changed a lot since then.
+lint_exempt_files()
+{
+	{
+		git ls-tree -r --name-only "$lint_since"
+		git log --reverse --topo-order --format= --name-status --find-renames --diff-filter=R "$lint_since.."
+		git diff --name-status --find-renames --diff-filter=R HEAD
+	} | awk -F '\t' '
+		NF == 1 { exempt[$1] }
+		NF == 3 && $2 in exempt { delete exempt[$2]; exempt[$3] }
+		END { for (file in exempt) print file }'
+}
+
 # lint_files PATTERN... - files added since then that match one of git's patterns.
 lint_files()
 {
 	local file
-	{
-		git diff --name-only --diff-filter=A --find-renames "$lint_since" -- "$@"
-		git ls-files --others --exclude-standard -- "$@"
-	} | sort -u | while read -r file; do
+	git ls-files --cached --others --exclude-standard -- "$@" | sort -u |
+		comm -23 - <(lint_exempt_files | sort) | while read -r file; do
 		[ ! -e "$file" ] || printf '%s\n' "$file"
 	done
 }
