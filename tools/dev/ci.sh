@@ -233,8 +233,8 @@ check_examples()
 check_compose()
 {
 	local name="the README on the compose cluster" obstacle
-	obstacle=$(cluster_obstacle)
-	[ -n "$obstacle" ] || obstacle=$(cluster_port_obstacle)
+	obstacle=$(compose_obstacle)
+	[ -n "$obstacle" ] || obstacle=$(compose_port_obstacle)
 	if [ -n "$obstacle" ] || [ -n "$(cluster_containers)" ]; then
 		tally_add skipped "$name: ${obstacle:-a cluster is already up}"
 	else
@@ -389,8 +389,8 @@ check_processors()
 	obstacle=$(package_obstacle)
 	if [ -n "$obstacle" ]; then
 		tally_add skipped "other processors: $obstacle"
-	elif step "a system with compilers for other processors" processors_get; then
-		processors_tests
+	elif step "a system with compilers for other processors" cpus_get; then
+		cpus_tests
 	fi
 }
 

@@ -1,5 +1,5 @@
-# tools/package/debian.sh - the Debian packages: made in one clean root, tried in another. Sourced after
-# common.sh and apt.sh.
+# tools/package/debian.sh - the Debian packages: made in one clean root, tried in another. It also has
+# ./dev package, and the clean roots that the other packages use. Sourced after common.sh and apt.sh.
 #
 # Runs as root. A root tree is a tar file in build-package/SUITE/, made once by mmdebstrap, and unpacked
 # for each use. Whatever runs in it ends with it.

@@ -1,17 +1,17 @@
 # shellcheck shell=bash
 # tools/package/npm.sh - the package for Node.js: what npm installs. Sourced after wasm.sh.
 
-# nodejs_files SOURCE VERSION DIR - what programs need of it, but redlock.wasm.
-nodejs_files()
+# npm_files SOURCE VERSION DIR - what programs need of it, but redlock.wasm.
+npm_files()
 {
 	mkdir -p "$3"
 	cp "$1"/nodejs/*.{js,mjs,d.ts} "$3"
 	sed "s/@version@/$2/" "$1/nodejs/package.json" >"$3/package.json"
 }
 
-# nodejs_readme PAGE - its beginning: how to install it, and the first lock. Links to other pages lead nowhere
+# npm_readme PAGE - its beginning: how to install it, and the first lock. Links to other pages lead nowhere
 # in a package.
-nodejs_readme()
+npm_readme()
 {
 	perl -0pe 's/(\n## .*?\n## .*?)\n## .*/$1/s; s/\[([^\]]*)\]\((?!https?:)[^)]*\)/$1/g' "$1"
 	printf '\n%s\n' "All options and errors are described in index.d.ts."
@@ -24,35 +24,35 @@ nodejs_target()
 	local dir
 	dir=$(dirname "$3")
 	rm -f "$dir"/*.{js,mjs,ts}
-	nodejs_files "$1" "$2" "$dir"
+	npm_files "$1" "$2" "$dir"
 	find "$1/nodejs" "$1/tools/package/npm.sh" -maxdepth 1 -exec echo "$3:" {} + >"$4"
 }
 
-# nodejs_pack - in the builder. Names, times and owners are the same each time.
-nodejs_pack()
+# npm_pack - in the builder. Names, times and owners are the same each time.
+npm_pack()
 {
 	local version
 	version=$(package_version)
 	unpack_sources
 	wasm_build /source/hiredis_*/ /out/package
-	nodejs_files . "$version" /out/package
-	nodejs_readme docs/nodejs.md >/out/package/README.md
+	npm_files . "$version" /out/package
+	npm_readme docs/nodejs.md >/out/package/README.md
 	cp LICENSE /out/package
 	cd /out || return
 	find package -type f | sort | tar --format=ustar --mode=644 --owner=0 --group=0 --numeric-owner \
 		--mtime=1985-10-26T08:15:00Z --files-from=- -cf - | gzip -9n >"libredlock-$version.tgz"
 }
 
-# nodejs_make_system SITE
-nodejs_make_system()
+# npm_make_system SITE
+npm_make_system()
 {
 	extracted_root system "$wasm_builder" "deb $1 $wasm_builder main" \
 		--include=base-files,coreutils,dash,nodejs,node-typescript,npm,sed
 }
 
-# nodejs_try DIR - in a Debian with Node.js, npm and TypeScript: a program that imports the package, and the same
+# npm_try DIR - in a Debian with Node.js, npm and TypeScript: a program that imports the package, and the same
 # one with require(), keep their locks while two of five servers die.
-nodejs_try()
+npm_try()
 {
 	local dir=$1 urls job trial
 	export REDLOCK_CONFIG=/dev/null REDLOCK_NODES
@@ -104,11 +104,11 @@ node_verb()
 	fi
 	package_dir=build-package/node
 	package_start node "$@"
-	extracted_build wasm_make_builder "building the package" nodejs_pack
+	extracted_build wasm_make_builder "building the package" npm_pack
 	if [ "${1:-}" = try ]; then
 		[ -n "$(find "$package_dir" -name system.tar -mtime -1)" ] ||
-			logged system "a Debian with Node.js, npm and TypeScript" nodejs_make_system "$(package_site)"
-		extracted_try "installing it there, and holding a lock while servers die" nodejs_try "$package_work"
+			logged system "a Debian with Node.js, npm and TypeScript" npm_make_system "$(package_site)"
+		extracted_try "installing it there, and holding a lock while servers die" npm_try "$package_work"
 	fi
 	mkdir -p build
 	rm -f build/libredlock-*.tgz

@@ -50,14 +50,14 @@ bench_instructions()
 # A cluster that is running is measured as it is, even if some of its nodes are down.
 bench_borrow_cluster()
 {
-	cluster_needs_docker
-	cluster_take_turn
-	cluster_needs_ports
+	compose_needs_docker
+	compose_take_turn
+	compose_needs_ports
 	if [ -z "$(cluster_containers --filter status=running)" ]; then
-		trap 'cluster_give_back >&2' EXIT
+		trap 'compose_give_back >&2' EXIT
 		trap 'exit 130' INT
 		trap 'exit 143' TERM
-		cluster_borrow
+		compose_borrow
 	fi
 }
 

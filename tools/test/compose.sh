@@ -1,14 +1,14 @@
 # tools/test/compose.sh - the five masters of docker-compose.yml. Sourced after common.sh and apt.sh.
 
 cluster_nodes=(node{1..5})
-cluster_network=libredlock-nodes
-cluster_local_image=libredlock/redis:local
-cluster_default_image=redis:8
-cluster_start_seconds=120
-cluster_lock=/tmp/libredlock-cluster.lock
+compose_network=libredlock-nodes
+compose_local_image=libredlock/redis:local
+compose_default_image=redis:8
+compose_start_seconds=120
+compose_lock=/tmp/libredlock-cluster.lock
 
 # Why there can be no cluster on this machine; nothing if there can.
-cluster_obstacle()
+compose_obstacle()
 {
 	if ! have docker; then
 		echo "there is no docker command"
@@ -20,7 +20,7 @@ cluster_obstacle()
 }
 
 # The same where another program has one of the ports.
-cluster_port_obstacle()
+compose_port_obstacle()
 {
 	local port
 	if [ -n "$(cluster_containers)" ]; then
@@ -34,19 +34,19 @@ cluster_port_obstacle()
 	done
 }
 
-cluster_needs_docker()
+compose_needs_docker()
 {
 	local obstacle
-	obstacle=$(cluster_obstacle)
+	obstacle=$(compose_obstacle)
 	if [ -n "$obstacle" ]; then
 		die "$obstacle"
 	fi
 }
 
-cluster_needs_ports()
+compose_needs_ports()
 {
 	local obstacle
-	obstacle=$(cluster_port_obstacle)
+	obstacle=$(compose_port_obstacle)
 	[ -z "$obstacle" ] || die "$obstacle"
 }
 
@@ -56,27 +56,27 @@ cluster_containers()
 	docker ps -aq --filter 'name=^/?libredlock-node[1-5]$' "$@"
 }
 
-# cluster_fact FORMAT - what docker inspect says about an existing container; nothing if there is none.
-cluster_fact()
+# compose_fact FORMAT - what docker inspect says about an existing container; nothing if there is none.
+compose_fact()
 {
 	cluster_containers | sed -n 1p | xargs -r docker inspect --format "$1"
 }
 
 # The Compose project that owns the containers, which -p may have given another name; or else the one
 # that plain Compose would create.
-cluster_project()
+compose_project()
 {
 	local name
-	name=$(cluster_fact '{{index .Config.Labels "com.docker.compose.project"}}')
+	name=$(compose_fact '{{index .Config.Labels "com.docker.compose.project"}}')
 	echo "${name:-${COMPOSE_PROJECT_NAME:-$(sed -n 's/^COMPOSE_PROJECT_NAME=//p' .env)}}"
 }
 
 compose()
 {
 	if docker compose version >/dev/null 2>&1; then
-		docker compose -p "$(cluster_project)" "$@"
+		docker compose -p "$(compose_project)" "$@"
 	else
-		docker-compose -p "$(cluster_project)" "$@"
+		docker-compose -p "$(compose_project)" "$@"
 	fi
 }
 
@@ -85,8 +85,8 @@ have_image()
 	docker image inspect "$1" >/dev/null 2>&1
 }
 
-# cluster_make_image TAG - from this machine's own server.
-cluster_make_image()
+# compose_make_image TAG - from this machine's own server.
+compose_make_image()
 {
 	have valkey-server || install_missing missing_server
 	tools/test/local_redis_image.sh "$1"
@@ -95,16 +95,16 @@ cluster_make_image()
 # Choose an image: the caller's, that of the existing containers, redis:8, or a local one.
 cluster_choose_image()
 {
-	REDLOCK_REDIS_IMAGE=${REDLOCK_REDIS_IMAGE:-$(cluster_fact '{{.Config.Image}}')}
+	REDLOCK_REDIS_IMAGE=${REDLOCK_REDIS_IMAGE:-$(compose_fact '{{.Config.Image}}')}
 	if [ -n "$REDLOCK_REDIS_IMAGE" ]; then
 		:
-	elif have_image "$cluster_default_image" ||
-		timeout 120 docker pull -q "$cluster_default_image" >/dev/null 2>&1; then
-		REDLOCK_REDIS_IMAGE=$cluster_default_image
+	elif have_image "$compose_default_image" ||
+		timeout 120 docker pull -q "$compose_default_image" >/dev/null 2>&1; then
+		REDLOCK_REDIS_IMAGE=$compose_default_image
 	else
-		REDLOCK_REDIS_IMAGE=$cluster_local_image
-		say "$cluster_default_image cannot be pulled, so the nodes run this machine's own server"
-		have_image "$REDLOCK_REDIS_IMAGE" || cluster_make_image "$REDLOCK_REDIS_IMAGE"
+		REDLOCK_REDIS_IMAGE=$compose_local_image
+		say "$compose_default_image cannot be pulled, so the nodes run this machine's own server"
+		have_image "$REDLOCK_REDIS_IMAGE" || compose_make_image "$REDLOCK_REDIS_IMAGE"
 	fi
 	export REDLOCK_REDIS_IMAGE
 }
@@ -112,36 +112,36 @@ cluster_choose_image()
 # Until all five nodes are healthy.
 cluster_wait()
 {
-	local end=$((SECONDS + cluster_start_seconds))
+	local end=$((SECONDS + compose_start_seconds))
 	until [ "$(cluster_containers --filter status=running --filter health=healthy | wc -l)" = 5 ]; do
 		if [ $SECONDS -ge $end ]; then
 			compose ps >&2
-			warn "the five nodes are not healthy after $cluster_start_seconds s: see ./dev cluster logs"
+			warn "the five nodes are not healthy after $compose_start_seconds s: see ./dev cluster logs"
 			return 1
 		fi
 		sleep 0.5
 	done
 }
 
-# cluster_state NODE - running, paused, exited, created or absent; followed by "cut-off" if it is not on
+# compose_state NODE - running, paused, exited, created or absent; followed by "cut-off" if it is not on
 # the cluster's network.
-cluster_state()
+compose_state()
 {
 	local format='{{.State.Status}}{{if not .NetworkSettings.Networks}} cut-off{{end}}'
 	docker container inspect --format "$format" "libredlock-$1" 2>/dev/null | grep . || echo absent
 }
 
 # Undo what a test or a person has done to existing containers, without recreating any.
-cluster_heal()
+compose_heal()
 {
 	local node state subnet
 	for node in "${cluster_nodes[@]}"; do
-		state=$(cluster_state "$node")
+		state=$(compose_state "$node")
 		[[ $state != paused* ]] || docker unpause "libredlock-$node"
 		if [[ $state = *cut-off ]]; then
-			subnet=$(docker network inspect -f '{{(index .IPAM.Config 0).Subnet}}' $cluster_network)
+			subnet=$(docker network inspect -f '{{(index .IPAM.Config 0).Subnet}}' $compose_network)
 			docker network connect --ip "${subnet%.*}.1${node#node}" --alias "$node" \
-				$cluster_network "libredlock-$node"
+				$compose_network "libredlock-$node"
 		fi
 		[[ $state != exited* && $state != created* ]] || docker start "libredlock-$node"
 	done >/dev/null
@@ -149,18 +149,18 @@ cluster_heal()
 
 # The containers' names and ports are one for the whole machine: two runs of the tests, from two
 # checkouts, take turns. Where there can be no such file, there is no such promise.
-cluster_take_turn()
+compose_take_turn()
 {
-	if ! have flock || ! { exec 9>>"$cluster_lock"; } 2>/dev/null; then
+	if ! have flock || ! { exec 9>>"$compose_lock"; } 2>/dev/null; then
 		return 0
 	fi
 	if ! flock -n 9; then
-		say "waiting for another run's cluster to be free ($cluster_lock)"
+		say "waiting for another run's cluster to be free ($compose_lock)"
 		flock 9
 	fi
 }
 
-cluster_end_turn()
+compose_end_turn()
 {
 	exec 9>&-
 }
@@ -178,12 +178,12 @@ compose_quietly()
 	fi
 }
 
-# cluster_up [OPTION...] - the options are for compose up.
-cluster_up()
+# compose_up [OPTION...] - the options are for compose up.
+compose_up()
 {
 	cluster_choose_image
 	say "starting five masters in containers, from the image $REDLOCK_REDIS_IMAGE"
-	cluster_heal && compose_quietly up -d "$@" && cluster_wait
+	compose_heal && compose_quietly up -d "$@" && cluster_wait
 }
 
 # Containers, network and data.
@@ -196,29 +196,29 @@ cluster_down()
 # ---- Borrowing the cluster for a test or a benchmark ---------------------------------------------
 
 # The state of each node before the cluster was borrowed, and whether it had data.
-declare -A cluster_found=()
-cluster_had_data=
+declare -A compose_found=()
+compose_had_data=
 
-# Have five healthy nodes until cluster_give_back.
-cluster_borrow()
+# Have five healthy nodes until compose_give_back.
+compose_borrow()
 {
 	local node
-	cluster_had_data=$(docker volume ls -q --filter "name=^$(cluster_project)_made$")
+	compose_had_data=$(docker volume ls -q --filter "name=^$(compose_project)_made$")
 	for node in "${cluster_nodes[@]}"; do
-		cluster_found[$node]=$(cluster_state "$node")
+		compose_found[$node]=$(compose_state "$node")
 	done
-	if [[ ${cluster_found[*]} = *absent* ]]; then
-		cluster_up --no-recreate
+	if [[ ${compose_found[*]} = *absent* ]]; then
+		compose_up --no-recreate
 	else
 		say "using the existing cluster"
-		cluster_heal && cluster_wait
+		compose_heal && cluster_wait
 	fi
 }
 
-# cluster_restore NODE STATE - from a healthy node.
-cluster_restore()
+# compose_restore NODE STATE - from a healthy node.
+compose_restore()
 {
-	[[ $2 != *cut-off ]] || docker network disconnect $cluster_network "libredlock-$1"
+	[[ $2 != *cut-off ]] || docker network disconnect $compose_network "libredlock-$1"
 	case $2 in
 	paused*) docker pause "libredlock-$1" ;;
 	exited* | created*) docker stop "libredlock-$1" ;;
@@ -226,30 +226,30 @@ cluster_restore()
 	esac
 }
 
-# Leave the cluster as cluster_borrow found it. Does nothing if it is not borrowed.
-cluster_give_back()
+# Leave the cluster as compose_borrow found it. Does nothing if it is not borrowed.
+compose_give_back()
 {
 	local node
-	if [ ${#cluster_found[@]} = 0 ]; then
+	if [ ${#compose_found[@]} = 0 ]; then
 		return 0
-	elif [ "${cluster_found[*]}" != "absent absent absent absent absent" ]; then
+	elif [ "${compose_found[*]}" != "absent absent absent absent absent" ]; then
 		say "leaving the cluster as it was"
-		cluster_heal && cluster_wait || true
+		compose_heal && cluster_wait || true
 		for node in "${cluster_nodes[@]}"; do
-			cluster_restore "$node" "${cluster_found[$node]}" >/dev/null || true
+			compose_restore "$node" "${compose_found[$node]}" >/dev/null || true
 		done
-	elif [ -n "$cluster_had_data" ]; then
+	elif [ -n "$compose_had_data" ]; then
 		say "removing the containers, and keeping the data that was there before"
 		compose_quietly down --timeout 5 || true
 	else
 		cluster_down || true
 	fi
-	cluster_found=()
+	compose_found=()
 }
 
 # ---- ./dev cluster -------------------------------------------------------------------------------
 
-cluster_urls()
+compose_urls()
 {
 	echo redis://127.0.0.1:{6401..6405}
 }
@@ -261,14 +261,14 @@ cluster_verb()
 		shift
 	fi
 	case "$verb" in
-	image | up | down | status | logs) cluster_needs_docker ;;
+	image | up | down | status | logs) compose_needs_docker ;;
 	esac
 	case "$verb" in
-	image) cluster_make_image "${1:-$cluster_local_image}" ;;
+	image) compose_make_image "${1:-$compose_local_image}" ;;
 	up)
-		cluster_needs_ports
-		cluster_up
-		say "five masters are up: export REDLOCK_NODES=\"$(cluster_urls)\""
+		compose_needs_ports
+		compose_up
+		say "five masters are up: export REDLOCK_NODES=\"$(compose_urls)\""
 		;;
 	down) cluster_down ;;
 	status) compose ps ;;

@@ -6,21 +6,21 @@
 # what comes out. armel has no atomic operations on 64 bits, s390x is big-endian. The libraries for musl
 # are built from Debian's sources.
 
-processors=(armel armhf s390x)
-processors_root=bookworm
-processors_packages=(gcc libc6-dev meson ninja-build pkgconf patch qemu-user musl-tools dpkg-dev cmake make)
-musl_home=$roots_home/$processors_root/musl
+cpus=(armel armhf s390x)
+cpus_root=bookworm
+cpus_packages=(gcc libc6-dev meson ninja-build pkgconf patch qemu-user musl-tools dpkg-dev cmake make)
+musl_home=$roots_home/$cpus_root/musl
 
-processors_install()
+cpus_install()
 {
 	local each wanted=()
-	for each in "${processors[@]}"; do
-		in_root "$processors_root" dpkg --add-architecture "$each" || return 1
-		wanted+=("gcc-$(processor_name "$each")" "libc6-dev:$each" "libhiredis-dev:$each"
+	for each in "${cpus[@]}"; do
+		in_root "$cpus_root" dpkg --add-architecture "$each" || return 1
+		wanted+=("gcc-$(cpu_name "$each")" "libc6-dev:$each" "libhiredis-dev:$each"
 			"libuv1-dev:$each" "check:$each")
 	done
-	in_root "$processors_root" apt-get -q update &&
-		in_root "$processors_root" env DEBIAN_FRONTEND=noninteractive apt-get -q install -y \
+	in_root "$cpus_root" apt-get -q update &&
+		in_root "$cpus_root" env DEBIAN_FRONTEND=noninteractive apt-get -q install -y \
 			--no-install-recommends "${wanted[@]}"
 }
 
@@ -28,7 +28,7 @@ processors_install()
 musl_install()
 {
 	# shellcheck disable=SC2016 # For the shell in there.
-	in_root "$processors_root" sh -ec '
+	in_root "$cpus_root" sh -ec '
 		sed "s/^deb /deb-src /" /etc/apt/sources.list >/etc/apt/sources.list.d/source.list
 		apt-get -q update
 		for each in /usr/include/linux /usr/include/asm-generic /usr/include/*-linux-gnu/asm; do
@@ -68,7 +68,7 @@ FILE
 }
 
 # The compiler's name of it.
-processor_name()
+cpu_name()
 {
 	case $1 in
 	armel) echo arm-linux-gnueabi ;;
@@ -77,7 +77,7 @@ processor_name()
 	esac
 }
 
-processor_qemu()
+cpu_qemu()
 {
 	case $1 in
 	arm*) echo qemu-arm ;;
@@ -85,11 +85,11 @@ processor_qemu()
 	esac
 }
 
-# processor_file PROCESSOR - what meson wants to know of it.
-processor_file()
+# cpu_file PROCESSOR - what meson wants to know of it.
+cpu_file()
 {
 	local name endian=little
-	name=$(processor_name "$1")
+	name=$(cpu_name "$1")
 	[ "$1" != s390x ] || endian=big
 	cat <<FILE
 [binaries]
@@ -98,7 +98,7 @@ ar = '$name-ar'
 nm = '$name-nm'
 strip = '$name-strip'
 pkgconfig = 'pkg-config'
-exe_wrapper = '$(processor_qemu "$1")'
+exe_wrapper = '$(cpu_qemu "$1")'
 
 [properties]
 pkg_config_libdir = ['/usr/lib/$name/pkgconfig', '/usr/share/pkgconfig']
@@ -111,44 +111,44 @@ endian = '$endian'
 FILE
 }
 
-processors_get()
+cpus_get()
 {
-	local home=$roots_home/$processors_root root_packages=("${processors_packages[@]}")
-	root_get "$processors_root" || return 1
+	local home=$roots_home/$cpus_root root_packages=("${cpus_packages[@]}")
+	root_get "$cpus_root" || return 1
 	[ ! -e "$home/system/processors" ] || return 0
 	say "installing the cross compilers into $home"
-	(processors_install && musl_install) >"$home/log" 2>&1 || {
+	(cpus_install && musl_install) >"$home/log" 2>&1 || {
 		tail -n 20 "$home/log" >&2
 		return 1
 	}
 	touch "$home/system/processors"
 }
 
-# processor_build PROCESSOR DIR
-processor_build()
+# cpu_build PROCESSOR DIR
+cpu_build()
 {
 	local dir=$2 targets
 	if [ ! -e "$dir/build.ninja" ]; then
 		if [ "$1" = musl ]; then
 			musl_file >"$dir.txt"
 		else
-			processor_file "$1" >"$dir.txt"
+			cpu_file "$1" >"$dir.txt"
 		fi
-		in_root "$processors_root" meson setup "$dir" --cross-file "$dir.txt" --werror -Dtls=disabled \
+		in_root "$cpus_root" meson setup "$dir" --cross-file "$dir.txt" --werror -Dtls=disabled \
 			-Dcli=disabled -Dfuzz=disabled -Dbench=disabled -Dexamples=disabled -Ddocs=disabled || return 1
 	fi
-	mapfile -t targets < <(in_root "$processors_root" tools/test/needed_targets.py "$dir" unit sim)
-	in_root "$processors_root" ninja -C "$dir" "${targets[@]}"
+	mapfile -t targets < <(in_root "$cpus_root" tools/test/needed_targets.py "$dir" unit sim)
+	in_root "$cpus_root" ninja -C "$dir" "${targets[@]}"
 }
 
 # Fewer schedules: qemu is some ten times slower than the processor.
-processors_tests()
+cpus_tests()
 {
 	local each dir
-	meson_runner=(in_root "$processors_root" env SIM_SCHEDULES=2000 meson)
-	for each in "${processors[@]}" musl; do
-		dir=$roots_home/$processors_root/build-$each
-		if step "a build for $each" processor_build "$each" "$dir"; then
+	meson_runner=(in_root "$cpus_root" env SIM_SCHEDULES=2000 meson)
+	for each in "${cpus[@]}" musl; do
+		dir=$roots_home/$cpus_root/build-$each
+		if step "a build for $each" cpu_build "$each" "$dir"; then
 			meson_tests "$dir" testlog --suite unit --suite sim
 		fi
 	done

@@ -23,19 +23,19 @@ soak_make_room()
 soak_compose()
 {
 	local status=0 tools
-	cluster_needs_docker
+	compose_needs_docker
 	mapfile -t tools < <(missing_programs nft=nftables ip=iproute2)
 	install_packages "${tools[@]}"
-	cluster_take_turn
-	cluster_needs_ports
+	compose_take_turn
+	compose_needs_ports
 	[ -z "$(cluster_containers)" ] || die "the cluster is up: ./dev cluster down first"
 	CHAOS_ROOM=$(soak_make_room)
 	export CHAOS_ROOM REDLOCK_SERVER_OPTIONS=$soak_server_options
 	export COMPOSE_FILE=docker-compose.yml:test/soak/compose.yml
-	trap 'cluster_down; rm -rf "$CHAOS_ROOM"; cluster_end_turn' EXIT
+	trap 'cluster_down; rm -rf "$CHAOS_ROOM"; compose_end_turn' EXIT
 	trap 'exit 130' INT
 	trap 'exit 143' TERM
-	cluster_up || die "the containers did not come up"
+	compose_up || die "the containers did not come up"
 	say "what the faults do in containers"
 	as_root python3 test/soak/check_faults.py build --room "$CHAOS_ROOM" || die "a fault does not bite"
 	say "chaos"
@@ -52,7 +52,7 @@ soak_ci()
 	soak_local 40s --scenario majority --out build/soak/ci-majority || status=1
 	soak_local 12s --plant overstay --out build/soak/ci-overstay || status=1
 	soak_local 60s --plant QUORUM_LESS_ONE --out build/soak/ci-mutant || status=1
-	obstacle=$(cluster_obstacle)
+	obstacle=$(compose_obstacle)
 	if [ -n "$obstacle" ]; then
 		say "no chaos in containers: $obstacle"
 	else

@@ -13,14 +13,14 @@ tally_open()
 
 tidy()
 {
-	tidy_cluster
+	tidy_compose
 	rm -f "$tally"
 }
 
-tidy_cluster()
+tidy_compose()
 {
-	cluster_give_back
-	cluster_end_turn
+	compose_give_back
+	compose_end_turn
 }
 
 # tally_add passed|failed|skipped NAME
@@ -54,20 +54,20 @@ meson_tests()
 # Tests with servers of their own wait for most of their time.
 test_processes=$((3 * $(nproc)))
 
-# Borrow the cluster for its suite, until tidy_cluster; false, with a word in the tally, if there is none.
-cluster_for_tests()
+# Borrow the cluster for its suite, until tidy_compose; false, with a word in the tally, if there is none.
+compose_for_tests()
 {
 	local obstacle
-	obstacle=$(cluster_obstacle)
+	obstacle=$(compose_obstacle)
 	if [ -z "$obstacle" ]; then
-		cluster_take_turn
-		obstacle=$(cluster_port_obstacle)
+		compose_take_turn
+		obstacle=$(compose_port_obstacle)
 	fi
 	if [ -n "$obstacle" ]; then
 		tally_add skipped "cluster quorum: $obstacle"
 		return 1
 	fi
-	if ! cluster_borrow; then
+	if ! compose_borrow; then
 		tally_add failed "cluster quorum: the containers did not come up"
 		return 1
 	fi
@@ -149,7 +149,7 @@ here_tests()
 	for each in "$@"; do
 		if [ "$each" = cluster ] && [ "$cluster" = no ]; then
 			tally_add skipped "cluster quorum: --no-cluster"
-		elif [ "$each" != cluster ] || cluster_for_tests; then
+		elif [ "$each" != cluster ] || compose_for_tests; then
 			suites+=(--suite "$each")
 		fi
 	done
@@ -160,7 +160,7 @@ here_tests()
 	if [ ${#suites[@]} -gt 0 ]; then
 		REDLOCK_CLUSTER_REQUIRED=1 meson_tests build testlog "${manner[@]}" "${suites[@]}"
 	fi
-	tidy_cluster
+	tidy_compose
 }
 
 # test_verb [--no-cluster] [--hiredis VERSION | --root SUITE | --server NAME|all]... [all | SUITE...]
