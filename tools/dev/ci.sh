@@ -153,10 +153,10 @@ check_sanitizers()
 {
 	local dir=$checks_home/sanitizers
 	export UBSAN_OPTIONS=print_stacktrace=1:halt_on_error=1
-	if step "gcc with ASan and UBSan" build_in "$dir" gcc for unit fuzz sim live node -- -Db_sanitize=address,undefined \
+	if step "gcc with ASan and UBSan" build_in "$dir" gcc for unit fuzz sim live hostile -- -Db_sanitize=address,undefined \
 		-Dc_args=-fno-sanitize-recover=all -Dbench=disabled -Dexamples=disabled; then
 		meson_tests "$dir" testlog --num-processes "$test_processes" --suite unit --suite fuzz --suite sim \
-			--suite live --suite node
+			--suite live --suite hostile
 	fi
 }
 
@@ -182,7 +182,7 @@ check_hiredis()
 portable_build()
 {
 	local imports
-	build_in "$1" clang for unit live node python -- -Dc_args=-DRLK_PORTABLE -Dtls=enabled -Dload_openssl=true \
+	build_in "$1" clang for unit live hostile python -- -Dc_args=-DRLK_PORTABLE -Dtls=enabled -Dload_openssl=true \
 		-Ddebug=false -Dfuzz=disabled -Dbench=disabled -Ddocs=disabled -Dman=disabled ||
 		return 1
 	imports=$(nm -D --undefined-only "$1/lib/libredlock.so") || return 1
@@ -195,7 +195,7 @@ check_portable()
 {
 	local dir=$checks_home/portable
 	if step "clang with RLK_PORTABLE and load_openssl" portable_build "$dir"; then
-		meson_tests "$dir" testlog --num-processes "$test_processes" --suite unit --suite live --suite node \
+		meson_tests "$dir" testlog --num-processes "$test_processes" --suite unit --suite live --suite hostile \
 			--suite python
 	fi
 }
@@ -478,7 +478,7 @@ nightly_verb()
 		wants "$name" "${all[@]}" || die "there is no check '$name': ./dev help nightly lists them"
 	done
 	fuzz_seconds=300
-	hiredis_tested=(--suite unit --suite node --suite live)
+	hiredis_tested=(--suite unit --suite hostile --suite live)
 	servers_suite=live
 	schedules_seed=()
 	checks_install

@@ -33,6 +33,7 @@ Maintain
   format     clang-format over all C files
   lint       shellcheck, flake8, mypy, node and go vet over the new files
   docs       check the links and examples of the manual, or regenerate the API reference
+  generate   regenerate the files that are derived from the table of options and the headers
   clean      remove build/
 
 The verbs install the Debian packages that they need with apt-get, and say so.
@@ -58,15 +59,19 @@ DETAILS
 		;;
 	test)
 		cat <<'DETAILS'
-./dev test                              the suites guard, unit, sim, live, tls, node, tool and cluster
-./dev test all                          ... and fuzz, neighbours, examples, bench and chaos
+./dev test                              the suites tree, docs, install, unit, sim, live, tls, hostile, cli
+                                        and cluster
+./dev test all                          ... and fuzz, interop, python, nodejs, go, examples, bench and soak
 ./dev test SUITE...                     only these
 ./dev test cluster                      the quorum tests on the compose cluster, printed as they pass
 ./dev test --no-cluster [SUITE...]      without containers
-./dev test --hiredis VERSION [SUITE...] unit, node, live and tls on another hiredis
+./dev test --hiredis VERSION [SUITE...] unit, hostile, live and tls on another hiredis
 ./dev test --root SUITE [SUITE...]      ... in another Debian, with its compiler, libraries and servers:
                                         trixie, forky, sid
 ./dev test --server NAME|all [SUITE...] live, or the suites named, on servers of other versions
+
+The former names still work: guard (tree, docs and install), node (hostile), tool (cli),
+neighbours (interop) and chaos (soak).
 DETAILS
 		;;
 	nightly)
@@ -136,6 +141,12 @@ DETAILS
 	format) echo "./dev format" ;;
 	lint) echo "./dev lint   checks new files; old ones are left as they are" ;;
 	docs) echo "./dev docs check|api   api: regenerate docs/api.md from the headers" ;;
+	generate)
+		cat <<'DETAILS'
+./dev generate   regenerate the option blocks of the help, redlock.conf(5), the shell completions and
+                 the packages, and docs/api.md; commit what changes
+DETAILS
+		;;
 	clean) echo "./dev clean" ;;
 	*) return 1 ;;
 	esac

@@ -72,7 +72,7 @@ soak_verb()
 	[[ ${1:-} == [0-9]* || ${1:-} == ci ]] || die "$(printf 'usage:\n'; verb_details soak)"
 	install_missing
 	configure_build
-	ninja_for build chaos
+	ninja_for build soak
 	if [ "$1" = ci ]; then
 		soak_ci
 	elif [[ "$*" =~ --ground[\ =]compose ]]; then

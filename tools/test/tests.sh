@@ -88,9 +88,12 @@ wants()
 
 # What a change to the product can break, and the rest: other libraries, programs to copy, and tools for
 # measuring and testing.
-test_suites=(guard unit sim live tls node tool cluster)
-rest_suites=(fuzz neighbours python nodejs go examples bench chaos)
+test_suites=(tree docs install unit sim live tls hostile cli cluster)
+rest_suites=(fuzz interop python nodejs go examples bench soak)
 test_minutes=5
+
+# Former names of suites, which ./dev test still accepts.
+declare -A suite_aliases=([guard]='tree docs install' [node]=hostile [tool]=cli [chaos]=soak [neighbours]=interop)
 
 # ninja_for DIR SUITE... - build no more than these suites need.
 ninja_for()
@@ -126,7 +129,7 @@ elsewhere_tests()
 {
 	local where=$1 what=$2
 	shift 2
-	[ $# -gt 0 ] || set -- --suite unit --suite node --suite live --suite tls
+	[ $# -gt 0 ] || set -- --suite unit --suite hostile --suite live --suite tls
 	tally_open
 	"${where}_tests" "$what" "$@"
 	tally_close
@@ -166,7 +169,7 @@ here_tests()
 # test_verb [--no-cluster] [--hiredis VERSION | --root SUITE | --server NAME|all]... [all | SUITE...]
 test_verb()
 {
-	local cluster=yes suites=() others=() servers='' each where= what=
+	local cluster=yes suites=() others=() servers='' named each where= what=
 	while [ $# -gt 0 ]; do
 		case "$1" in
 		--no-cluster) cluster=no ;;
@@ -183,9 +186,10 @@ test_verb()
 		-*) test_usage ;;
 		all) suites+=("${test_suites[@]}" "${rest_suites[@]}") ;;
 		*)
-			wants "$1" "${test_suites[@]}" "${rest_suites[@]}" servers released ||
+			wants "$1" "${test_suites[@]}" "${rest_suites[@]}" "${!suite_aliases[@]}" servers released ||
 				die "there is no suite '$1': ${test_suites[*]} released ${rest_suites[*]}, or all"
-			suites+=("$1")
+			read -ra named <<<"${suite_aliases[$1]:-$1}"
+			suites+=("${named[@]}")
 			;;
 		esac
 		shift
