@@ -24,10 +24,10 @@ import chart
 import command_line
 import instructions
 import output
-import timeline
-from lab import BENCH, BUILD, CLUSTER, ROOT, Failure, Lab, add_tls_ports, given_lab, local_lab
-from peers_bench import peers
-from python_bench import python, waiting
+import outage_timeline
+from testbed import BENCH, BUILD, CLUSTER, ROOT, Failure, Lab, add_tls_ports, given_lab, local_lab
+from compare_libraries import peers
+from compare_python import python, waiting
 from tables import (
     Form, Length, Rows, Series, add, cell, compared, in_turns, medians, micros, print_table,
     unit, whole, without_empty_columns,
@@ -109,7 +109,7 @@ def describe(lab: Lab) -> None:
         "virtual": " hypervisor" in info,
         "kernel": platform.release(),
         "load": os.getloadavg()[0],
-        **json.loads((BUILD / "bench/surroundings.json").read_text()),
+        **json.loads((BUILD / "bench/build_info.json").read_text()),
     }
     output.document.update(machine=machine, servers=lab.nodes)
     products = dict.fromkeys(f"{node['product']} {node['version']}" for node in lab.available)
@@ -341,7 +341,7 @@ def growth(asked: argparse.Namespace, lab: Lab) -> None:
 
 
 def picture(asked: argparse.Namespace, _lab: Lab) -> None:
-    timeline.draw(2 if asked.quick else 10, picture_path(asked, "timeline.svg"))
+    outage_timeline.draw(2 if asked.quick else 10, picture_path(asked, "timeline.svg"))
 
 
 # ---- The command line ----------------------------------------------------------------------------

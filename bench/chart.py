@@ -5,7 +5,7 @@ import pathlib
 import re
 import subprocess
 
-from lab import Figures
+from testbed import Figures
 
 INK = "#7d8590"
 COLOURS = ("#2f81f7", "#d4761c", "#2da44e", "#a371f7", "#e5534b")

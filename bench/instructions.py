@@ -25,8 +25,8 @@ import sys
 import tempfile
 from typing import Any
 
-from lab import add_tls_ports
-from servers import NODES, volatile_servers  # Importing lab has put it on the path.
+from testbed import add_tls_ports
+from servers import NODES, volatile_servers  # Importing testbed has put it on the path.
 
 # Cycles in flight, and how many of them the short and the long run have.
 LEVELS = {"1": (100, 500), "64": (640, 2560)}
@@ -61,7 +61,7 @@ def per_cycle(bench: str, level: str, tls: bool = False) -> int:
 
 def surroundings(bench: str) -> dict[str, str]:
     """What the count depends on beside the sources."""
-    path = pathlib.Path(bench).resolve().parent / "surroundings.json"
+    path = pathlib.Path(bench).resolve().parent / "build_info.json"
     return {**json.loads(path.read_text()), "libc": " ".join(platform.libc_ver())}
 
 

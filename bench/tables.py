@@ -9,7 +9,7 @@ from collections.abc import Callable, Iterator
 from typing import TypeVar
 
 import output
-from lab import Figures
+from testbed import Figures
 
 # A figure in each round; None where it is not known.
 Series = list[float | None]

@@ -18,16 +18,16 @@ from xml.etree import ElementTree
 os.environ["BENCH_BUILD"] = sys.argv[1]
 os.environ["REDLOCK_CONFIG"] = "/dev/null"
 import instructions  # noqa: E402
-from lab import BUILD, Lab, add_tls_ports, certificates, converse, local_lab  # noqa: E402
-from one_lock import hand_overs_us  # noqa: E402  pylint: disable=wrong-import-position
-from peers_bench import play_script, scripts  # noqa: E402  pylint: disable=wrong-import-position
+from testbed import BUILD, Lab, add_tls_ports, certificates, converse, local_lab  # noqa: E402
+from contended_lock import hand_overs_us  # noqa: E402  pylint: disable=wrong-import-position
+from compare_libraries import play_script, scripts  # noqa: E402  pylint: disable=wrong-import-position
 
 HERE = pathlib.Path(__file__).resolve().parent
 CYCLES = {"cycles": 60}
 PAGES = HERE.parent / "docs/benchmarks.md", HERE / "README.md"
 # Every password here contains this.
 SECRET = "s3cret"
-HAVE_TLS = json.loads((BUILD / "bench/surroundings.json").read_text())["tls"] != "none"
+HAVE_TLS = json.loads((BUILD / "bench/build_info.json").read_text())["tls"] != "none"
 UNITS = {"µs": 1, "ms": 1e3, "s": 1e6}
 
 

@@ -6,8 +6,8 @@
 #include <string.h>
 
 #include "clock.h"
-#include "harness.h"
-#include "stage.h"
+#include "driver_protocol.h"
+#include "child_process.h"
 
 #define PATIENCE_MS 60000
 #define HEAD_START_NS 20000000 /* All processes see the beginning before it comes. */

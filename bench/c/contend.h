@@ -5,7 +5,7 @@
 
 #include <stdatomic.h>
 
-#include "crowd.h"
+#include "workload.h"
 #include "histogram.h"
 
 /* Of one process. */

@@ -8,7 +8,7 @@
 
 #include "clock.h"
 #include "contend.h"
-#include "floor.h"
+#include "baseline.h"
 
 #define SILENCE_MS 10000
 #define PAUSE_NS (5 * NS_PER_MS)

@@ -2,8 +2,8 @@
 // releases, and starts over. One run measures one library, and writes a line of JSON. The lease is
 // 30 s for each of them; how they wait and retry is their own.
 //
-// With -waiters or -resource, many want one lock instead: see one_lock.go; and with -neighbour, beside
-// other programs, neighbour.go.
+// With -waiters or -resource, many want one lock instead: see contended_lock.go; and with -neighbour, beside
+// other programs, interop.go.
 package main
 
 import (

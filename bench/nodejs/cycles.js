@@ -8,8 +8,8 @@
 // Node.js compiles while it runs: hence the warm-up. Without bench.py, as under a profiler, give it
 // /dev/null as input.
 
-const contenders = require('./contenders.js');
-const { wait } = require('./harness.js');
+const contenders = require('./libraries.js');
+const { wait } = require('./driver_protocol.js');
 
 const AFTER_ERROR_MS = 1; // One that fails at once must not do nothing else.
 

@@ -16,7 +16,7 @@ from concurrent.futures import ThreadPoolExecutor
 from types import TracebackType
 from typing import Any
 
-import contender
+import common
 
 WARM_UP_S = 0.1
 MakeLock = Callable[..., Any]
@@ -28,15 +28,15 @@ class Meter:
     cycles = 0
 
     def __enter__(self) -> None:
-        contender.wait("begin")
+        common.wait("begin")
         self.begin_s, self.begin_cpu_s = time.monotonic(), time.process_time()
 
     def __exit__(self, kind: type[BaseException] | None, *_: BaseException | TracebackType) -> None:
         wall_s, cpu_s = time.monotonic() - self.begin_s, time.process_time() - self.begin_cpu_s
-        contender.wait("end")
+        common.wait("end")
         if kind is None:
             each_us = 1e6 / self.cycles
-            contender.tell(self.cycles, [], wall_us=wall_s * each_us, cpu_us=cpu_s * each_us)
+            common.tell(self.cycles, [], wall_us=wall_s * each_us, cpu_us=cpu_s * each_us)
 
 
 def names(worker: int) -> Callable[[], str]:
@@ -93,11 +93,11 @@ def main() -> None:
     if style == "asyncio":
 
         async def run() -> None:
-            await in_tasks(*contender.connect(library, urls, is_async=True), *load)
+            await in_tasks(*common.connect(library, urls, is_async=True), *load)
 
         asyncio.run(run())
     else:
-        in_threads(*contender.connect(library, urls), *load)
+        in_threads(*common.connect(library, urls), *load)
 
 
 main()

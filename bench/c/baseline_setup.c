@@ -1,0 +1,236 @@
+/* baseline_setup.c - all that happens before the clock starts: connections, and requests with blanks
+ * in them. */
+#include <netdb.h>
+#include <netinet/in.h>
+#include <netinet/tcp.h>
+#include <stdio.h>
+#include <string.h>
+#include <sys/socket.h>
+#include <sys/time.h>
+#include <sys/un.h>
+#include <unistd.h>
+
+#include "../../lib/redis/url.h"
+#include "baseline.h"
+
+#define PATIENCE_S 5
+#define LINE_MAX_LEN 128
+
+/* ---- Requests -------------------------------------------------------------------------------- */
+
+void floor_key(char key[FLOOR_KEY_MAX], const struct plan *plan, const char *name)
+{
+	const char *format;
+
+	/* floor_obstacle() has checked the length, and the library the format. */
+	for (format = plan->settings->key_format; *format != '\0'; format++) {
+		if (*format == '%' && *++format == 's') {
+			key = stpcpy(key, name);
+		} else {
+			*key++ = *format;
+		}
+	}
+	*key = '\0';
+}
+
+/* Returns the length of the command, or 0 if it does not fit. */
+static size_t encode(char *bytes, size_t size, const char *const *args, size_t count)
+{
+	size_t len = (size_t)snprintf(bytes, size, "*%zu\r\n", count);
+	size_t i;
+
+	for (i = 0; i < count && len < size; i++) {
+		len += (size_t)snprintf(bytes + len, size - len, "$%zu\r\n%s\r\n", strlen(args[i]),
+					args[i]);
+	}
+	return len < size ? len : 0;
+}
+
+void floor_template_build(struct floor_template *template, const char *const *args, size_t count)
+{
+	const char *digits;
+
+	template->len = encode(template->bytes, sizeof(template->bytes), args, count);
+	digits = strstr(template->bytes, ":0000000");
+	template->digits_at = digits ? (size_t)(digits + 1 - template->bytes) : 0;
+}
+
+void floor_template_leave_token(struct floor_template *template, const char *token)
+{
+	template->token_at = (size_t)(strstr(template->bytes, token) - template->bytes);
+}
+
+void floor_draw_token(uint64_t *random, char token[FLOOR_TOKEN_LEN])
+{
+	size_t i;
+
+	for (i = 0; i < FLOOR_TOKEN_LEN; i++) {
+		if (i % 16 == 0) {
+			*random = *random * UINT64_C(6364136223846793005) + 1;
+		}
+		token[i] = "0123456789abcdef"[*random >> (60 - i % 16 * 4) & 15];
+	}
+}
+
+/* ---- What the floor supports ----------------------------------------------------------------- */
+
+const char *floor_obstacle(const struct plan *plan)
+{
+	struct rlk_url url;
+	size_t i;
+
+	if (plan->settings->credentials_file) {
+		return "it does not read credentials files";
+	}
+	if (strlen(plan->settings->key_format) > FLOOR_KEY_MAX - CROWD_NAME_MAX) {
+		return "the key format is too long for it";
+	}
+	for (i = 0; i < plan->node_count; i++) {
+		if (strcmp(plan->urls[i], "|") == 0) {
+			return "it does not support two lists of nodes";
+		}
+		if (rlk_url_parse(&url, plan->urls[i]) != NULL) {
+			return "a URL is not valid";
+		}
+		if (url.kind == RLK_URL_TLS) {
+			return "it does not support TLS";
+		}
+	}
+	return NULL;
+}
+
+bool floor_is_plain(const struct plan *plan)
+{
+	bool plain = !floor_obstacle(plan) && strcmp(plan->settings->key_format, "%s") == 0;
+	struct rlk_url url;
+	size_t i;
+
+	for (i = 0; plain && i < plan->node_count; i++) {
+		rlk_url_parse(&url, plan->urls[i]);
+		plain = url.kind == RLK_URL_TCP && url.db == 0 && url.password[0] == '\0';
+	}
+	return plain;
+}
+
+/* ---- Connections ----------------------------------------------------------------------------- */
+
+static int connect_to(const struct sockaddr *address, socklen_t len)
+{
+	struct timeval patience = {.tv_sec = PATIENCE_S};
+	int fd = socket(address->sa_family, SOCK_STREAM | SOCK_CLOEXEC, 0);
+	int yes = 1;
+
+	if (fd < 0) {
+		return -1;
+	}
+	setsockopt(fd, SOL_SOCKET, SO_RCVTIMEO, &patience, sizeof(patience));
+	setsockopt(fd, SOL_SOCKET, SO_SNDTIMEO, &patience, sizeof(patience));
+	setsockopt(fd, IPPROTO_TCP, TCP_NODELAY, &yes, sizeof(yes));
+	if (connect(fd, address, len) != 0) {
+		close(fd);
+		return -1;
+	}
+	return fd;
+}
+
+static int open_socket(const struct rlk_url *url)
+{
+	struct addrinfo hints = {.ai_socktype = SOCK_STREAM};
+	struct sockaddr_un local = {.sun_family = AF_UNIX};
+	struct addrinfo *found;
+	struct addrinfo *each;
+	char port[8];
+	int fd = -1;
+
+	if (url->kind == RLK_URL_UNIX) {
+		snprintf(local.sun_path, sizeof(local.sun_path), "%s", url->path);
+		return connect_to((struct sockaddr *)&local, sizeof(local));
+	}
+	snprintf(port, sizeof(port), "%u", url->port);
+	if (getaddrinfo(url->host, port, &hints, &found) != 0) {
+		return -1;
+	}
+	for (each = found; each && fd < 0; each = each->ai_next) {
+		fd = connect_to(each->ai_addr, each->ai_addrlen);
+	}
+	freeaddrinfo(found);
+	return fd;
+}
+
+/* Send a command, and read a reply of one line. Returns false if there is none, or it is an error.
+ * The error's text is never shown, because a server may quote the arguments of AUTH in it. */
+static bool call(int fd, const char *const *args, size_t count, char reply[LINE_MAX_LEN])
+{
+	char request[2 * RLK_SECRET_MAX + FLOOR_REQUEST_MAX];
+	size_t len = encode(request, sizeof(request), args, count);
+	char byte = '\0';
+
+	if (len == 0 || send(fd, request, len, MSG_NOSIGNAL) != (ssize_t)len) {
+		return false;
+	}
+	for (len = 0; len < LINE_MAX_LEN - 1 && byte != '\n'; len++) {
+		if (recv(fd, &byte, 1, 0) != 1) {
+			return false;
+		}
+		reply[len] = byte;
+	}
+	reply[len] = '\0';
+	return byte == '\n' && reply[0] != '-';
+}
+
+/* Returns NULL, or what failed. */
+static const char *log_in(int fd, const struct rlk_url *url)
+{
+	char reply[LINE_MAX_LEN];
+	char db[16];
+	bool has_user = url->user[0] != '\0';
+	const char *auth[] = {"AUTH", has_user ? url->user : url->password, url->password};
+	const char *select_db[] = {"SELECT", db};
+
+	snprintf(db, sizeof(db), "%u", url->db);
+	if (url->password[0] != '\0' && !call(fd, auth, has_user ? 3 : 2, reply)) {
+		return "log in to";
+	}
+	return url->db == 0 || call(fd, select_db, 2, reply) ? NULL : "select the database on";
+}
+
+/* With EVAL, since the library's ACL user need not have permission for SCRIPT LOAD. The script
+ * changes nothing when the owner token does not match. */
+static bool load_script(int fd, const struct plan *plan, const char *script,
+			char sha[FLOOR_SHA_LEN + 1])
+{
+	char reply[LINE_MAX_LEN];
+	char key[FLOOR_KEY_MAX];
+	const char *run[] = {"EVAL", script, "1", key, "no owner"};
+	const char *digest[] = {"EVAL", "return {ok = redis.sha1hex(ARGV[1])}", "0", script};
+
+	floor_key(key, plan, "bench:unused");
+	if (!call(fd, run, 5, reply) || !call(fd, digest, 4, reply)) {
+		return false;
+	}
+	snprintf(sha, FLOOR_SHA_LEN + 1, "%.*s", FLOOR_SHA_LEN, reply + 1);
+	return true;
+}
+
+int floor_connect(const struct plan *plan, size_t node, const char *script,
+		  char sha[FLOOR_SHA_LEN + 1], char *why, size_t why_len)
+{
+	struct rlk_url url;
+	const char *failed;
+	int fd;
+
+	rlk_url_parse(&url, plan->urls[node]);
+	fd = open_socket(&url);
+	failed = fd < 0 ? "connect to" : log_in(fd, &url);
+	if (!failed && script && !load_script(fd, plan, script, sha)) {
+		failed = "run scripts on";
+	}
+	if (!failed) {
+		return fd;
+	}
+	snprintf(why, why_len, "it cannot %s %s", failed, url.address);
+	if (fd >= 0) {
+		close(fd);
+	}
+	return -1;
+}

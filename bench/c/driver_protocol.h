@@ -1,0 +1,21 @@
+/* driver_protocol.h - talk to bench.py, which has started the nodes. */
+#ifndef BENCH_HARNESS_H
+#define BENCH_HARNESS_H
+
+#include "histogram.h"
+
+/** Say that this moment has come, and go on when bench.py has done its part:
+ *
+ *   hurt   stop the nodes that are to be silent
+ *   begin  what is measured begins: read the accounts of the nodes
+ *   heal   let them go on
+ *   end    it is over: read their accounts again */
+void harness_wait(const char *moment);
+
+/** Members of a JSON object: p50, p99 and p99.9, if there are any. */
+void harness_percentiles(const char *step, const struct histogram *histogram);
+
+/** The same with enough percentiles for a chart. 99.5 is written p995. */
+void harness_distribution(const char *step, const struct histogram *histogram);
+
+#endif

@@ -1,0 +1,78 @@
+#include <redlock/redlock.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+#include <unistd.h>
+#include <uv.h>
+
+#include "contend.h"
+#include "library_session.h"
+
+struct one_lock {
+	const struct plan *plan;
+	struct redlock_client *client;
+	char name[32];
+};
+
+static void end(int status)
+{
+	fprintf(stderr, "redlock-bench: a wait has ended: %s\n", redlock_status_name(status));
+	exit(EXIT_FAILURE);
+}
+
+static void acquire(struct one_lock *one, redlock_lock_cb on_acquired)
+{
+	struct redlock_lock *lock;
+	int rv = redlock_lock_new(&lock, one->client, one->name, strlen(one->name), NULL);
+
+	if (rv == REDLOCK_OK) {
+		rv = redlock_acquire(lock, REDLOCK_WAIT_FOREVER, on_acquired, one);
+	}
+	if (rv != REDLOCK_OK) {
+		end(rv);
+	}
+}
+
+static void on_ended(struct redlock_lock *lock, int status, const struct redlock_report *report,
+		     void *data)
+{
+	(void)lock;
+	(void)report;
+	(void)data;
+	end(status);
+}
+
+static void on_held(struct redlock_lock *lock, int status, const struct redlock_report *report,
+		    void *data)
+{
+	struct one_lock *one = data;
+	uint32_t i;
+
+	(void)lock;
+	(void)report;
+	if (status != REDLOCK_OK) {
+		end(status);
+	}
+	puts("held");
+	fflush(stdout);
+	for (i = 0; i < one->plan->others; i++) {
+		acquire(one, on_ended);
+	}
+}
+
+int one_lock(const struct plan *plan)
+{
+	struct one_lock one = {.plan = plan};
+	struct redlock_options options;
+	int rv;
+
+	snprintf(one.name, sizeof(one.name), "bench:%ld", (long)getpid());
+	session_options(&options, plan);
+	rv = redlock_client_new(&one.client, uv_default_loop(), plan->urls, plan->node_count,
+				&options, NULL);
+	if (rv != REDLOCK_OK) {
+		end(rv);
+	}
+	acquire(&one, on_held);
+	return uv_run(uv_default_loop(), UV_RUN_DEFAULT);
+}

@@ -1,0 +1,85 @@
+/* workload.h - what a contender is asked to do, and the contenders with many cycles in flight. */
+#ifndef BENCH_CROWD_H
+#define BENCH_CROWD_H
+
+#include <redlock/redlock.h>
+#include <stdbool.h>
+#include <stddef.h>
+#include <stdint.h>
+
+#include "timed_run.h"
+
+#define NODES_MAX REDLOCK_NODES_MAX
+#define IN_FLIGHT_MAX 100000
+#define PROCESSES_MAX 16
+#define WAITERS_MAX 512
+#define WHY_MAX 256
+
+/* Names of the resources; all of one length, and the contenders never meet. */
+#define CROWD_NAME_FORMAT "bench:%c:%07u"
+#define CROWD_NAME_MAX 24
+
+struct plan {
+	const char *const *urls; /* As for redlock_client_new(). They may contain passwords. */
+	size_t node_count;	 /* Length of urls, including the "|" between two lists. */
+	const struct redlock_options *settings; /* Key format, credentials and TLS files. */
+	uint32_t absent;			/* So many nodes are unavailable from the start. */
+	uint32_t ttl_ms;
+	uint32_t node_timeout_ms;
+	uint32_t in_flight;
+	uint32_t others; /* Other locks of the client, for those contenders that have them. */
+	uint32_t warmup; /* Cycles before the clock starts; each in flight has two at least. */
+	uint32_t cycles; /* 0: by time. */
+	uint32_t ms;
+	uint32_t silent;      /* So many nodes do not answer meanwhile. */
+	uint32_t interval_ms; /* Tell the slowest cycle of each; 0: do not. */
+	uint32_t settle_us;   /* See epoll_delay.h. All is done in one process then. */
+	/* Of those that all want one resource. */
+	uint32_t processes;
+	uint32_t waiters; /* In all processes together. */
+	uint32_t hold_ms;
+	uint32_t think_min_ms; /* After a release, before it wants the lock again. */
+	uint32_t think_max_ms;
+};
+
+/* How one contender is opened, put under load and closed. open() returns NULL with the reason in
+ * @why. */
+struct crowd {
+	const char *name;
+	int kind; /* Passed to open(). */
+	void *(*open)(int kind, const struct plan *plan, char *why, size_t why_len);
+	void (*run)(void *self, struct run *run);
+	void (*close)(void *self);
+};
+
+/* Bare sockets. A cycle is SET NX PX to all nodes, decided at the vote that makes a quorum, and
+ * EVALSHA of what the library's release does when no client waits, decided likewise. */
+extern const struct crowd crowd_floor;
+
+/* The same sockets; a cycle is a PING to all, decided at the reply that makes a quorum. */
+extern const struct crowd crowd_ping;
+
+/* The same sockets; a cycle extends what is held, by EVALSHA of compare-and-expire. */
+extern const struct crowd crowd_floor_extend;
+
+/* The library's asynchronous API. */
+extern const struct crowd crowd_ours;
+
+/* A cycle extends what is held. */
+extern const struct crowd crowd_ours_extend;
+
+/* Two locks of one client on one resource: a cycle is a release, until the other one has the lock.
+ */
+extern const struct crowd crowd_ours_hand;
+
+/* Each acquire waits until it is granted, whatever happens to the nodes. */
+extern const struct crowd crowd_ours_patient;
+
+/* The client holds many other locks meanwhile; or as many wait for another client. */
+extern const struct crowd crowd_ours_held;
+extern const struct crowd crowd_ours_waiting;
+
+/* They wait, and the client does nothing else. */
+extern const struct crowd crowd_ours_idle;
+
+#endif

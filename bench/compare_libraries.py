@@ -1,0 +1,187 @@
+"""The tables about other lock libraries, and ours in Node.js and Go, beside the library in C."""
+
+import argparse
+import functools
+import os
+import pathlib
+import shutil
+import subprocess
+import time
+from typing import Any
+
+import contended_lock
+from testbed import BENCH, BUILD, PEERS, Figures, Lab, have_peers, hosts, play_peer
+from output import note
+from tables import (
+    Form, Length, Rows, add, cell, in_turns, micros, print_table, unit, whole, with_ratio,
+)  # fmt: skip
+
+SCRIPTS = pathlib.Path(__file__).resolve().parent / "nodejs"
+CYCLES, ONE_LOCK = str(SCRIPTS / "cycles.js"), str(SCRIPTS / "contended_lock.js")
+# Node.js compiles while it runs. So much longer than a block it does that before.
+WARM_UP = 5
+# Of redlock-bench, nodejs/libraries.js, and go/. Those that are made for one node get one.
+C = {"floor": "baseline", "ours": "libredlock"}
+NODEJS = {
+    "libredlock": "libredlock in Node.js",
+    "lean": "baseline in Node.js",
+    "node-redlock": "node-redlock",
+    "node-redis": "node-redis, by hand",
+}
+GO = {
+    "redlock": "libredlock in Go",
+    "redsync": "redsync",
+    "redsync-failfast": "redsync-failfast",
+}
+GO_ONE_NODE = {"rueidislock": "rueidislock"}
+FIGURES: dict[str, Form] = {
+    "acquire_p50_us": micros,
+    "acquire_p99_us": micros,
+    "cycles_per_s": whole,
+    "client_cpu_us_per_cycle": micros,
+    "rss_mib": unit("MiB"),
+}
+# Those without a way to wait for a lock.
+IMPATIENT = "lean", "node-redis"
+WAITERS = 10000
+# In which part of the measurement, and its name there.
+PROGRAMS: dict[str, tuple[str, str, Form]] = {
+    "first lock after": ("alone", "first_us", micros),
+    "memory": ("alone", "memory_mib", unit("MiB")),
+    "hand over in a client": ("one process", "handover_p50_us", micros),
+    "to another process": ("two processes", "handover_p50_us", micros),
+    "while many wait: memory": ("crowd", "memory_mib", unit("MiB")),
+    "threads": ("crowd", "threads", whole),
+    "share of a core": ("crowd", "cpu_percent", unit("%")),
+}
+# A lab, what is said about it, and those that are measured there.
+Fields = list[tuple[Lab, str, dict[str, str]]]
+
+
+@functools.cache
+def scripts() -> list[str]:
+    """Those of nodejs/libraries.js that this machine has; it tells what the others lack."""
+    if not shutil.which("node"):
+        note("Node.js is left out because it is not installed")
+        return []
+    os.environ.setdefault("REDLOCK_PACKAGE", str(BUILD / "nodejs"))
+    # A distribution's packages are for its own Node.js, which need not be the first one in PATH.
+    os.environ["NODE_PATH"] = f"{os.environ.get('NODE_PATH', '')}:/usr/share/nodejs"
+    listed = subprocess.run(["node", CYCLES], stdout=subprocess.PIPE, text=True, check=True)
+    return listed.stdout.split()
+
+
+def play_script(lab: Lab, name: str, in_flight: str, seconds: float) -> dict[str, Any]:
+    words = name, in_flight, str(seconds), str(WARM_UP * seconds), *lab.urls
+    return lab.converse(["node", CYCLES, *words])
+
+
+def play(lab: Lab, who: str, in_flight: str, seconds: float) -> dict[str, Any]:
+    if who in C:
+        return {"figures": lab.play(who, in_flight=int(in_flight), ms=int(1000 * seconds))}
+    if who in NODEJS:
+        return play_script(lab, who, in_flight, seconds)
+    return play_peer(who, lab.urls, {}, "-in-flight", in_flight, "-measured", f"{seconds}s")
+
+
+def hold(lab: Lab, who: str, waiters: int, seconds: float) -> Figures:
+    if who in C:
+        words = [BENCH, "one-lock", *lab.urls, f"others={waiters}"]
+    elif who in NODEJS:
+        words = ["node", ONE_LOCK, "hold", who, str(waiters), *lab.urls]
+    else:
+        words = [str(PEERS), "-peer", who, "-nodes", hosts(lab.urls), "-waiters", str(waiters)]
+    return contended_lock.hold(words, seconds)
+
+
+def hand_over(lab: Lab, who: str, processes: int, seconds: float) -> Figures:
+    """Between two workers. Those in C do as in contended_lock.js."""
+    if who in C:
+        return lab.play(
+            "contend", processes=processes, ms=int(1000 * seconds),
+            waiters=2, hold_ms=10, think_min_ms=0, think_max_ms=5,
+        )  # fmt: skip
+    name, workers = f"bench:{time.monotonic_ns()}", str(2 // processes)
+    if who in NODEJS:
+        words = ["node", ONE_LOCK, "compete", who, name, workers, str(seconds), *lab.urls]
+    else:
+        words = [str(PEERS), "-peer", who, "-nodes", hosts(lab.urls), "-resource", name]
+        words += ["-in-flight", workers, "-measured", f"{seconds}s"]
+    return contended_lock.compete(words, processes)
+
+
+def play_program(lab: Lab, who: str, part: str, waiters: int, seconds: float) -> Figures:
+    if part == "alone":
+        return hold(lab, who, 0, 0)
+    if who in IMPATIENT:
+        return {}
+    if part == "crowd":
+        return hold(lab, who, waiters, seconds)
+    return hand_over(lab, who, 1 if part == "one process" else 2, seconds)
+
+
+def programs(asked: argparse.Namespace, fields: Fields) -> None:
+    """What does not depend on how many cycles are in flight."""
+    length = Length(asked, 5, 1)
+    waiters = int(asked.waiters[0]) if asked.waiters else 50 if asked.quick else WAITERS
+    found: Rows = {}
+    contenders = [
+        (some, who, title + words)
+        for some, words, titles in fields
+        for who, title in titles.items()
+        if who != "floor"
+    ]
+    parts = dict.fromkeys(part for part, *_ in PROGRAMS.values())
+    groups = [[(part, *contender) for contender in contenders] for part in parts]
+    for part, some, who, title in in_turns(length, groups):
+        add(found, (title, part), play_program(some, who, part, waiters, length.seconds))
+    length.record("programs", ("client", "part"), found)
+    rows = [
+        [title, *(cell(found[title, part][name], form) for part, name, form in PROGRAMS.values())]
+        for *_, title in contenders
+    ]
+    print_table(["Program", *PROGRAMS], rows)
+
+
+def peers(asked: argparse.Namespace, lab: Lab) -> None:
+    """Five nodes for those that implement Redlock, one for the one that is made for it."""
+    length, levels = Length(asked, 5, 0.4), asked.in_flight or ["1", "64"]
+    in_c = {who: title for who, title in C.items() if lab.can_run(who)}
+    others = lab.suits_other_libraries()
+    nodejs = {name: title for name, title in NODEJS.items() if others and name in scripts()}
+    with_go = others and have_peers()
+    fields: Fields = [(lab, "", {**in_c, **nodejs, **(GO if with_go else {})})]
+    if with_go:
+        fields.append((Lab(lab.urls[:1]), ", one server", {**C, **GO_ONE_NODE}))
+    found: Rows = {}
+    versions: dict[str, str] = {}
+    groups = [
+        [(some, level, who, title + words) for who, title in titles.items()]
+        for level in levels
+        for some, words, titles in fields
+    ]
+    for some, level, who, title in in_turns(length, groups):
+        told = play(some, who, level, length.seconds)
+        versions |= told.get("versions", {})
+        add(found, (level, title), told["figures"])
+    length.record("peers", ("in_flight", "client"), found)
+    rows = []
+    for level in levels:
+        first = level
+        for _, words, titles in fields:
+            ours = found[level, C["ours"] + words]["acquire_p50_us"]
+            for title in titles.values():
+                mine = found[level, title + words]
+                cells = [cell(mine[figure], form) for figure, form in FIGURES.items()]
+                cells[0] = with_ratio(mine["acquire_p50_us"], ours)
+                rows.append([first, title + words, *cells])
+                first = ""
+    heading = ["In flight", "Client", "acquire p50", "p99", "cycles/s"]
+    print_table([*heading, "client CPU", "memory"], rows)
+    print("\nIn parentheses: the ratio to libredlock in C on the same servers.\n", flush=True)
+    programs(asked, fields)
+    # "go go1.26", it would be.
+    built = [f"{name} {each}".removeprefix("go ") for name, each in versions.items()]
+    if built:
+        print(f"\nBuilt on {', '.join(built)}.".replace("github.com/", ""))
+    length.print_caption()

@@ -1,0 +1,134 @@
+"""Tables about the Python package, beside redis-py's Lock, which is for one server."""
+
+import argparse
+import functools
+import os
+import pathlib
+import subprocess
+import sys
+
+from testbed import BUILD, ROOT, Lab, converse
+from output import note
+from tables import (
+    Form, Length, Rows, add, cell, in_turns, micros, print_table, unit, whole, with_ratio,
+)  # fmt: skip
+
+PROGRAMS = pathlib.Path(__file__).resolve().parent / "python"
+sys.path.append(str(PROGRAMS))
+from common import PATIENCE_S  # noqa: E402
+
+VERSIONS = """import platform, redis
+print(f"redis-py {redis.__version__}, Python {platform.python_version()}.")"""
+# The style of python/cycles.py, and how many cycles at once.
+STYLES = {
+    "one thread": ("threads", "1"),
+    "64 threads": ("threads", "64"),
+    "asyncio, one task": ("asyncio", "1"),
+    "asyncio, 64 tasks": ("asyncio", "64"),
+}
+# The library and the style of python/many_waiters.py, and how many wait.
+CROWDS = {
+    "redis-py, asyncio": ("redis-py", "asyncio", "5000"),
+    "libredlock, asyncio": ("redlock", "asyncio", "5000"),
+    "gevent": ("redlock", "gevent", "3000"),
+    "eventlet": ("redlock", "eventlet", "3000"),
+}
+WAITING: dict[str, tuple[str, Form]] = {
+    "threads": ("threads", whole),
+    "open files": ("files", whole),
+    "memory for the waiters": ("memory_mib", unit("MiB")),
+    "share of a core": ("cpu_percent", unit("%")),
+    "time of release()": ("release_us", micros),
+    f"waiters that had their turn within {PATIENCE_S} s": ("served", whole),
+    "until all had it": ("all_us", micros),
+}
+
+
+@functools.cache
+def python_with(module: str) -> str | None:
+    """A distribution's package is for its own Python, which need not be the first one in PATH."""
+    for python in (sys.executable, "/usr/bin/python3"):
+        if subprocess.run([python, "-c", f"import {module}"], capture_output=True).returncode == 0:
+            return python
+    note(f"{module} is left out because no Python here has that module")
+    return None
+
+
+def play(rows: Rows, key: tuple[str, ...], python: str | None, program: str, *words: str) -> None:
+    """With the package and the library of this tree, if the environment names no other ones."""
+    os.environ.setdefault("PYTHONPATH", str(ROOT / "python"))
+    os.environ.setdefault("REDLOCK_LIBRARY", str(BUILD / "lib/libredlock.so.0"))
+    if python:
+        add(rows, key, converse([python, str(PROGRAMS / program), *words], {})["figures"])
+
+
+def python(asked: argparse.Namespace, lab: Lab) -> None:
+    if asked.waiting:
+        waiting(asked, lab)
+        return
+    length = Length(asked, 9, 1)
+    found: Rows = {}
+    contenders = [("redlock", len(lab.nodes))]
+    with_redis_py = None
+    if lab.suits_other_libraries():
+        with_redis_py = python_with("redis.lock")
+        contenders = list(dict.fromkeys([("redis-py", 1), ("redlock", 1), *contenders]))
+    groups = [[(style, *each) for each in contenders] for style in STYLES]
+    for style, library, count in in_turns(length, groups):
+        words = library, *STYLES[style], str(length.seconds), *lab.urls[:count]
+        python = with_redis_py or (sys.executable if library == "redlock" else None)
+        play(found, (style, library, str(count)), python, "cycles.py", *words)
+    length.record("python", ("style", "client", "nodes"), found)
+    rows = []
+    for style in STYLES:
+        first = style
+        for library, count in contenders:
+            mine = found.get((style, library, str(count)), {})
+            base = found.get((style, "redis-py", "1"), {})
+            name = library.replace("redlock", "libredlock")
+            row = [first, f"{name}, {count} server{'s' * (count > 1)}"]
+            for figure in ("wall_us", "cpu_us"):
+                row.append(with_ratio(mine.get(figure, []), base.get(figure, [])))
+            rows.append(row)
+            first = ""
+    print_table(["Python", "Client", "cycle", "client CPU"], rows)
+    if with_redis_py:
+        versions = subprocess.check_output([with_redis_py, "-c", VERSIONS], text=True)
+        print(f"\nIn parentheses: the ratio to {versions}", end="")
+    length.print_caption()
+
+
+def waiting(asked: argparse.Namespace, lab: Lab) -> None:
+    length = Length(asked, 3, 5)
+    found: Rows = {}
+    seconds = str(length.seconds)
+    sizes = {name: size for name, (*_, size) in CROWDS.items()}
+    if asked.waiters or asked.quick:
+        sizes = dict.fromkeys(CROWDS, asked.waiters[0] if asked.waiters else "50")
+    for name in in_turns(length, [list(CROWDS)]):
+        library, style, _ = CROWDS[name]
+        if library == "redis-py" and not lab.suits_other_libraries():
+            continue
+        python = python_with("redis.lock" if library == "redis-py" else style)
+        urls = lab.urls[:1] if library == "redis-py" else lab.urls
+        words = library, style, sizes[name], seconds, *urls
+        play(found, (name,), python, "many_waiters.py", *words)
+    rows = [["waiters", *(whole(int(size)) for size in sizes.values())]]
+    for title, (figure, form) in WAITING.items():
+        series = [found.get((name,), {}).get(figure, []) for name in CROWDS]
+        rows.append([title, *(cell(each, form) for each in series)])
+    print_table(["Process that waits for one lock", *CROWDS], rows)
+    for _ in range(length.rounds):
+        for what in ("cancelled", "ended"):
+            play(found, (what,), sys.executable, "abandoned_lock.py", what, seconds, *lab.urls)
+    length.record("waiting", ("case",), found)
+    count, next_us, free_us = (
+        [value for value in found[what,][figure] if value is not None]
+        for what, figure in (("cancelled", "count"), ("cancelled", "next_us"), ("ended", "free_us"))
+    )
+    print(
+        f"\nWhen tasks were cancelled at random moments, {whole(sum(count))} in all, the next one "
+        f"had the lock within {micros(max(next_us))}. When a program ended without a release, the "
+        f"lock was free within {micros(max(free_us))}."
+    )
+    length.print_caption()

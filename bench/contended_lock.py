@@ -1,0 +1,87 @@
+"""Programs with a lock that many want, as they look from outside, whatever they are written in."""
+
+import bisect
+import concurrent.futures
+import itertools
+import os
+import pathlib
+import statistics
+import subprocess
+import sys
+import threading
+import time
+
+from testbed import Figures, converse
+
+PATIENCE_S = 60  # For a process that does not begin.
+# When a worker asked for the lock, had it, and released it, in µs.
+Turn = tuple[int, int, int]
+
+
+class Process:
+    """What the kernel says about it."""
+
+    def __init__(self, number: int) -> None:
+        self.folder = pathlib.Path(f"/proc/{number}")
+
+    def memory_mib(self) -> float:
+        pages = int((self.folder / "statm").read_text().split()[1])
+        return pages * os.sysconf("SC_PAGE_SIZE") / 2**20
+
+    def threads(self) -> int:
+        return len(list((self.folder / "task").iterdir()))
+
+    def cpu_s(self) -> float:
+        accounts = (self.folder / "task").glob("*/schedstat")
+        return sum(int(account.read_text().split()[0]) for account in accounts) / 1e9
+
+
+def hold(command: list[str], seconds: float) -> Figures:
+    """The program has its first lock, and says so. Then others of its own wait for it, if at all:
+    they are watched for so long, after twice that time to begin."""
+    begin_s = time.monotonic()
+    with subprocess.Popen(command, text=True, stdout=subprocess.PIPE) as running:
+        assert running.stdout
+        if running.stdout.readline() != "held\n":
+            sys.exit(f"error: {' '.join(command)}")
+        figures = {"first_us": 1e6 * (time.monotonic() - begin_s)}
+        process = Process(running.pid)
+        if seconds > 0:
+            time.sleep(2 * seconds)
+            begin_s, cpu_s = time.monotonic(), process.cpu_s()
+            time.sleep(seconds)
+            share = (process.cpu_s() - cpu_s) / (time.monotonic() - begin_s)
+            figures["cpu_percent"] = 100 * share
+        figures["memory_mib"], figures["threads"] = process.memory_mib(), process.threads()
+        running.kill()
+    return figures
+
+
+def hand_overs_us(turns: list[Turn]) -> list[int]:
+    """From the first release that a worker waited for until it has the lock."""
+    turns.sort(key=lambda turn: turn[1])
+    if any(after[1] < before[2] for before, after in itertools.pairwise(turns)):
+        print("TWO HELD THE LOCK AT ONCE", file=sys.stderr)
+    releases = [released for _, _, released in turns]
+    took = []
+    for asked, acquired, _ in turns:
+        place = bisect.bisect(releases, asked)
+        if releases[place] <= acquired:
+            took.append(acquired - releases[place])
+    return took
+
+
+def compete(command: list[str], processes: int) -> Figures:
+    """The median of all processes together; there is none if no worker had to wait."""
+    ready = threading.Barrier(processes, timeout=PATIENCE_S)
+
+    def all_begin() -> None:
+        ready.wait()
+
+    def run(_: int) -> list[Turn]:
+        turns: list[Turn] = converse(command, {"begin": all_begin})["turns"]
+        return turns
+
+    with concurrent.futures.ThreadPoolExecutor() as pool:
+        took = hand_overs_us(list(itertools.chain(*pool.map(run, range(processes)))))
+    return {"handover_p50_us": statistics.median(took)} if took else {}

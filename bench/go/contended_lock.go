@@ -1,0 +1,107 @@
+package main
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"math/rand/v2"
+	"os"
+	"sync"
+	"time"
+
+	"golang.org/x/sys/unix"
+)
+
+// A lock that many want, as in ../nodejs/contended_lock.js.
+
+// How long a worker holds the lock, and within what time it wants the lock again.
+const (
+	holds  = 10 * time.Millisecond
+	thinks = 5 * time.Millisecond
+)
+
+// hold holds a lock, and has so many goroutines wait for it, until the process is ended.
+func hold(p plan) error {
+	peer, err := kinds[p.peer](p.nodes)
+	if err != nil {
+		return err
+	}
+	ctx, name := context.Background(), fmt.Sprintf("bench:%d", os.Getpid())
+	if err := peer.lock(name).acquire(ctx); err != nil {
+		return err
+	}
+	fmt.Println("held")
+	ended := make(chan error)
+	for range p.waiters {
+		go func() { ended <- peer.lock(name).acquire(ctx) }()
+	}
+	return errors.Join(errors.New("a wait has ended"), <-ended)
+}
+
+// turn has the moments when a worker asked for the lock, had it, and released it, in µs.
+type turn [3]int64
+
+// moment is by a clock that all processes have in common.
+func moment() int64 {
+	var now unix.Timespec
+	if err := unix.ClockGettime(unix.CLOCK_MONOTONIC, &now); err != nil {
+		panic(err)
+	}
+	return now.Nano() / 1000
+}
+
+func takeTurns(ctx context.Context, lock lock, until time.Time) ([]turn, error) {
+	var turns []turn
+	for time.Now().Before(until) {
+		asked := moment()
+		if err := lock.acquire(ctx); err != nil {
+			return turns, fmt.Errorf("acquire: %w", err)
+		}
+		acquired := moment()
+		time.Sleep(holds)
+		turns = append(turns, turn{asked, acquired, moment()})
+		if err := lock.release(); err != nil {
+			return turns, fmt.Errorf("release: %w", err)
+		}
+		time.Sleep(rand.N(thinks))
+	}
+	return turns, nil
+}
+
+// competed is what compete writes.
+type competed struct {
+	Errors     int    `json:"errors"`
+	FirstError string `json:"first_error"`
+	Turns      []turn `json:"turns"`
+}
+
+// compete has workers take turns with each other, and with those of other processes.
+func compete(p plan) (*competed, error) {
+	peer, err := kinds[p.peer](p.nodes)
+	if err != nil {
+		return nil, err
+	}
+	defer peer.close()
+	fmt.Println("begin")
+	fmt.Scanln() // As harness_wait() of c/driver_protocol.h.
+	ctx, cancel := context.WithCancel(context.Background())
+	defer cancel()
+	time.AfterFunc(p.measured+grace, cancel) // There are libraries that do not notice a free lock.
+	until := time.Now().Add(p.measured)
+	var guard sync.Mutex
+	var running sync.WaitGroup
+	all := &competed{Turns: []turn{}}
+	for range p.concurrency {
+		running.Go(func() {
+			turns, err := takeTurns(ctx, peer.lock(p.resource), until)
+			guard.Lock()
+			defer guard.Unlock()
+			all.Turns = append(all.Turns, turns...)
+			if err != nil {
+				all.Errors, all.FirstError = all.Errors+1, err.Error()
+			}
+		})
+	}
+	running.Wait()
+	return all, nil
+}

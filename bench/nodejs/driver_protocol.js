@@ -1,0 +1,11 @@
+'use strict';
+
+const fs = require('node:fs');
+
+/** As harness_wait() of c/driver_protocol.h. */
+function wait(moment) {
+  fs.writeSync(1, `${moment}\n`);
+  fs.readSync(0, Buffer.alloc(8));
+}
+
+module.exports = { wait };

@@ -1,0 +1,95 @@
+'use strict';
+// libraries.js - lock libraries, each as its users write it.
+//
+// REDLOCK_PACKAGE is the folder of our package, NODE_REDLOCK one with node_modules/redlock and
+// node_modules/ioredis in it.
+
+const { randomUUID } = require('node:crypto');
+const fs = require('node:fs');
+const path = require('node:path');
+
+const TTL_MS = 30000;
+const DELETE =
+  "if redis.call('get',KEYS[1])==ARGV[1] then return redis.call('del',KEYS[1]) end return 0";
+
+function versionOf(folder) {
+  return JSON.parse(fs.readFileSync(path.join(folder, 'package.json'), 'utf8')).version;
+}
+
+/** Is fulfilled as soon as a majority has given this answer. */
+function majority(answers, wanted) {
+  let missing = Math.floor(answers.length / 2) + 1;
+  return new Promise((resolve, reject) => {
+    for (const answer of answers) {
+      answer.then((given) => given === wanted && --missing === 0 && resolve(), reject);
+    }
+  });
+}
+
+// Each returns how to connect, and of which versions it consists; or throws, if it is not there.
+module.exports = {
+  libredlock() {
+    const { Redlock } = require(path.resolve(process.env.REDLOCK_PACKAGE));
+    const connect = (urls) => {
+      const redlock = new Redlock(urls, { ttl: TTL_MS, guard: 'off', mismatch: 'ignore' });
+      return {
+        acquire: (name) => redlock.acquire(name),
+        release: (lock) => lock.release(),
+        close: () => redlock.close(),
+      };
+    };
+    return { connect, versions: {} };
+  },
+
+  lean() {
+    const { Lean } = require('./baseline.js');
+    return { connect: (urls) => new Lean(urls, TTL_MS), versions: {} };
+  },
+
+  'node-redlock'() {
+    if (!process.env.NODE_REDLOCK) throw new Error('NODE_REDLOCK names no folder');
+    const folder = (name) => path.resolve(process.env.NODE_REDLOCK, 'node_modules', name);
+    const { default: Redlock } = require(folder('redlock'));
+    const { Redis } = require(folder('ioredis'));
+    const connect = (urls) => {
+      const clients = urls.map((url) => new Redis(url));
+      const redlock = new Redlock(clients, { retryCount: -1 }); // It would give up after 10 tries.
+      return {
+        acquire: (name) => redlock.acquire([name], TTL_MS),
+        release: (lock) => lock.release(),
+        close: () => clients.forEach((client) => client.disconnect()),
+      };
+    };
+    const versions = {
+      'node-redlock': versionOf(folder('redlock')).replace(/^v/, ''),
+      ioredis: versionOf(folder('ioredis')),
+    };
+    return { connect, versions };
+  },
+
+  // It is no lock library: this is what people write who have none.
+  'node-redis'() {
+    const { createClient, defineScript } = require('redis');
+    const release = defineScript({
+      SCRIPT: DELETE,
+      NUMBER_OF_KEYS: 1,
+      transformArguments: (name, token) => [name, token],
+    });
+    const connect = async (urls) => {
+      const clients = urls.map((url) => createClient({ url, scripts: { release } }));
+      await Promise.all(clients.map((client) => client.connect()));
+      return {
+        async acquire(name) {
+          const token = randomUUID();
+          const options = { NX: true, PX: TTL_MS };
+          await majority(clients.map((client) => client.set(name, token, options)), 'OK');
+          return { name, token };
+        },
+        release: ({ name, token }) =>
+          majority(clients.map((client) => client.release(name, token)), 1),
+        close: () => Promise.all(clients.map((client) => client.disconnect())),
+      };
+    };
+    return { connect, versions: { 'node-redis': require('redis/package.json').version } };
+  },
+};

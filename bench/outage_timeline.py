@@ -1,0 +1,67 @@
+"""The picture of docs/benchmarks.md: one client acquires and releases a lock on five nodes, while
+one node is killed and another one is stopped for a while."""
+
+import pathlib
+import threading
+import time
+
+from chart import INK, render
+from testbed import BENCH, Lab, converse, have_peers, local_lab, play_peer
+
+INTERVAL_MS = 50
+COLOURS = {"libredlock": "#2f81f7", "redsync": "#e5534b", "redsync-failfast": "#d4761c"}
+# At which share of the time.
+EVENTS = {0.3: "node 5 killed", 0.6: "node 4 frozen", 0.8: "node 4 resumed"}
+GNUPLOT = f"""set bmargin 6.5
+set title "The slowest acquire and release that began in each {INTERVAL_MS} ms" offset 0,0.8
+set xlabel "seconds"
+set ytics ("100 µs" 100, "1 ms" 1e3, "10 ms" 1e4, "100 ms" 1e5, "1 s" 1e6, "10 s" 1e7)
+"""
+
+
+def play(lab: Lab, who: str, seconds: float) -> list[float]:
+    """The slowest cycle of each interval, in µs."""
+    acts = [(lab.servers.kill, 4), (lab.servers.pause, 3), (lab.servers.unpause, 3)]
+
+    def happen() -> None:
+        begin = time.monotonic()
+        for share, (act, node) in zip(EVENTS, acts):
+            time.sleep(max(0, begin + share * seconds - time.monotonic()))
+            act(node)
+
+    moments = {"begin": threading.Thread(target=happen).start}
+    if who == "libredlock":
+        words = [f"ms={int(1000 * seconds)}", f"interval_ms={INTERVAL_MS}", "node_timeout_ms=500"]
+        words.append("absent=1")  # The node that is killed does not come back.
+        told = converse([BENCH, "patient", *lab.urls, *words], moments)
+    else:
+        words = ["-measured", f"{seconds}s", "-interval", f"{INTERVAL_MS}ms"]
+        told = play_peer(who, lab.urls, moments, *words)
+    slowest: list[float] = told["slowest_us"]
+    return slowest
+
+
+def curve(slowest: list[float]) -> str:
+    """Nothing else begins while a cycle lasts: it is drawn until its end. Without one is a gap."""
+    lines, wait_us, until_s = [], 0.0, 0.0
+    for place, cycle_us in enumerate(slowest):
+        at_s = place * INTERVAL_MS / 1000
+        if cycle_us > 0:
+            wait_us, until_s = cycle_us, at_s + cycle_us / 1e6 + INTERVAL_MS / 1000
+        lines.append(f"{at_s:.5g} {wait_us:.5g}" if at_s <= until_s else "")
+    return "\n".join(lines)
+
+
+def draw(seconds: int, path: pathlib.Path) -> None:
+    script, plots = GNUPLOT + f"set xrange [0:{seconds}]\n", []
+    for share, words in EVENTS.items():
+        at = share * seconds
+        script += f'set arrow from {at}, graph 0 to {at}, graph 1 nohead lc rgb "{INK}" dt 3\n'
+        script += f'set label "{words}" at {at}, graph 1.03 center tc rgb "{INK}" font ",11"\n'
+    for place, who in enumerate(COLOURS if have_peers() else ["libredlock"]):
+        with local_lab() as lab:
+            script += f"$d{place} << END\n{curve(play(lab, who, seconds))}\nEND\n"
+        look = f'lc rgb "{COLOURS[who]}" lw {2 if place else 3}'
+        plots.append(f'$d{place} with lines {look} title "{who}"')
+    render(script + "plot " + ", ".join(plots) + "\n", 440, path)
+    print(f"The picture is {path}.\n")

@@ -1,0 +1,290 @@
+"""The nodes of a measurement, what is wrong with them meanwhile, and one contender at work."""
+
+import contextlib
+import json
+import os
+import pathlib
+import shutil
+import subprocess
+import sys
+import tempfile
+from collections.abc import Callable, Iterator
+from typing import Any
+
+from output import note
+
+ROOT = pathlib.Path(__file__).resolve().parent.parent
+sys.path.insert(0, str(ROOT / "test/support"))
+from free_ports import free_ports  # noqa: E402
+from servers import NODES, Proxy, ServerError, Servers, program, volatile_servers  # noqa: E402
+
+BUILD = pathlib.Path(os.environ.get("BENCH_BUILD", ROOT / "build"))
+BENCH = str(BUILD / "bench/redlock-bench")
+PEERS = BUILD / "bench/go/peers"
+CLUSTER = [f"redis://127.0.0.1:{port}" for port in range(6401, 6406)]
+# Contenders that do not use the library: the one that shows whether they can run, and its name.
+BASELINES = {
+    "floor": ("floor", "the baseline client"),
+    "extend-floor": ("floor", "the baseline client"),
+    "polling": ("floor", "the baseline client"),
+    "ping": ("ping", "the PING client"),
+}
+# So many of the last nodes do not answer. The first ones asked are well in every condition.
+SILENT = {"hung1": 1, "hung2": 2, "dead1": 1}
+# How much later bytes arrive at each node, and from it.
+DELAYS_MS = {"slow1": (0, 0, 0, 0, 50), "rtt": (1, 2, 3, 4, 5)}
+# What scripts call, and what we ask ourselves.
+NOT_COUNTED = set(
+    "get del pexpire pttl psetex zadd zrem zrank zrange zpopmin publish exists info".split()
+)
+# Beyond this round trip, the usual warm-up would take longer than the measurement.
+FAR_US = 2000
+Figures = dict[str, float]
+Moments = dict[str, Callable[[], None]]
+Environment = dict[str, str] | None
+
+
+class Failure(Exception):
+    """A contender could not run. The text is its own explanation, which has no password."""
+
+
+def converse(
+    command: list[str], moments: Moments, quiet: bool = False, env: Environment = None
+) -> dict[str, Any]:
+    """What a contender tells at its end. It waits at the moments of driver_protocol.h."""
+    told: dict[str, Any] = {}
+    with tempfile.TemporaryFile("w+", errors="replace") as errors, subprocess.Popen(
+        command, text=True, stdin=subprocess.PIPE, stdout=subprocess.PIPE, stderr=errors, env=env
+    ) as running:
+        assert running.stdin and running.stdout
+        for line in running.stdout:
+            if line.startswith("{"):
+                told = json.loads(line)
+                continue
+            moments.get(line.strip(), lambda: None)()
+            with contextlib.suppress(BrokenPipeError):
+                running.stdin.write("\n")
+                running.stdin.flush()
+        if running.wait() != 0 or not told:
+            errors.seek(0)
+            program = pathlib.Path(command[0]).name
+            raise Failure(errors.read().strip() or f"{program} failed ({running.returncode})")
+    if told["errors"] and not quiet:
+        name = next(word for word in command[1:] if not word.startswith("-"))
+        note(f"{name} had {told['errors']} errors; the first: {told['first_error']}")
+    return told
+
+
+class Lab:
+    """The nodes of a measurement. Only servers that the benchmark started are stopped or emptied.
+
+    Without URLs, the nodes are those of REDLOCK_NODES, and the settings file applies."""
+
+    def __init__(
+        self, urls: list[str], servers: Any = None, what: str = "", env: Environment = None
+    ) -> None:
+        self.urls, self.servers, self.what, self.env = urls, servers, what, env
+        self.proxy: Any = None
+        self.usable: dict[str, bool] = {}
+        found = converse([BENCH, "probe", *urls], {}, env=env)
+        if found["warning"]:
+            note(found["warning"])
+        self.nodes: list[dict[str, Any]] = found["nodes"]
+        self.available = [node for node in self.nodes if node["available"]]
+        self.is_far = max(node["rtt_us"] for node in self.nodes) > FAR_US
+        for node in self.nodes:
+            if not node["available"]:
+                note(f"{node['address']} is unavailable ({node['error'] or 'no answer'})")
+        # Other lock libraries are given nothing but host and port.
+        self.is_plain = found["plain"] and self.available == self.nodes
+        if self.is_plain and not urls:
+            self.urls = [f"redis://{node['address']}" for node in self.nodes]
+
+    def can_run(self, who: str) -> bool:
+        """A baseline client is left out where it lacks a feature, a permission or a node."""
+        if self.servers or who not in BASELINES:
+            return True
+        trial, name = BASELINES[who]
+        if trial not in self.usable:
+            try:
+                command = [BENCH, trial, *self.urls, "warmup=1", "cycles=1"]
+                why = converse(command, {}, quiet=True, env=self.env)["first_error"]
+            except Failure as failure:
+                why = str(failure)
+            self.usable[trial] = not why
+            if why:
+                note(f"{name} is left out: {why}")
+        return self.usable[trial]
+
+    def suits_other_libraries(self) -> bool:
+        if not self.is_plain:
+            note("other lock libraries are left out: they are set up only for nodes that are all "
+                 "available, without a password, database, TLS or key format")  # fmt: skip
+        return bool(self.is_plain)
+
+    def urls_under(self, condition: str) -> list[str]:
+        delays = DELAYS_MS.get(condition)
+        if not delays:
+            return self.urls
+        if not self.proxy:
+            self.proxy = Proxy(BUILD / "test/soak/chaos_proxy", self.servers)
+        for node, delay_ms in enumerate(delays):
+            self.proxy.say(f"delay {node} {delay_ms} 0")
+        return [
+            self.proxy.url(node) if delay_ms else self.urls[node]
+            for node, delay_ms in enumerate(delays)
+        ]
+
+    def commands(self) -> int:
+        """That clients sent, to all nodes."""
+        count = 0
+        for node in range(NODES):
+            for name, stats in self.servers.facts(node, "commandstats").items():
+                if name.removeprefix("cmdstat_") not in NOT_COUNTED:
+                    count += int(stats.split(",")[0].removeprefix("calls="))
+        return count
+
+    def cpu_ns(self) -> int:
+        """Of all servers, by the kernel's account."""
+        paths = [f"/proc/{server.pid}/schedstat" for server in self.servers.servers]
+        return sum(int(pathlib.Path(path).read_text().split()[0]) for path in paths)
+
+    def converse(self, command: list[str]) -> dict[str, Any]:
+        """... and what a cycle costs the servers, if we may ask them."""
+        seen: dict[str, int] = {}
+
+        def on_begin() -> None:
+            if self.servers:
+                seen["commands"], seen["cpu_ns"] = -self.commands(), -self.cpu_ns()
+
+        def on_end() -> None:
+            if seen:  # What asking costs is outside, on both sides.
+                seen["cpu_ns"] += self.cpu_ns()
+                seen["commands"] += self.commands()
+
+        told = converse(command, {"begin": on_begin, "end": on_end}, env=self.env)
+        if seen and told["cycles"]:
+            told["figures"]["commands_per_cycle"] = seen["commands"] / told["cycles"]
+            told["figures"]["server_cpu_us_per_cycle"] = seen["cpu_ns"] / told["cycles"] / 1000
+        return told
+
+    def play(self, who: str, condition: str = "healthy", **numbers: int) -> Figures:
+        """One contender under one condition. There are no figures if it is left out."""
+        if not self.can_run(who):
+            return {}
+        silent = range(NODES - SILENT.get(condition, 0), NODES)
+        most = max(numbers.get("in_flight", 1), numbers.get("others", 0))
+        harsh = condition != "healthy" or who in ("contend", "polling")
+        numbers = {
+            # So many requests at once queue at the nodes.
+            "node_timeout_ms": 500 if harsh else max(5000, most // 4),
+            "warmup": 20 if condition in DELAYS_MS or self.is_far and not self.servers else 200,
+            "silent": len(silent),
+            "absent": len(self.nodes) - len(self.available),
+            **numbers,
+        }
+
+        def on_hurt() -> None:
+            for node in silent:
+                (self.servers.kill if condition == "dead1" else self.servers.pause)(node)
+
+        def on_heal() -> None:
+            for node in silent:
+                if condition != "dead1":
+                    self.servers.unpause(node)
+
+        words = [f"{name}={value}" for name, value in numbers.items()]
+        command = [BENCH, who, *self.urls_under(condition), *words]
+        if silent:
+            told = converse(command, {"hurt": on_hurt, "heal": on_heal}, env=self.env)
+        else:
+            told = self.converse(command)
+        self.repair(silent, condition == "dead1")
+        figures: Figures = told["figures"]
+        return figures
+
+    def repair(self, silent: range, dead: bool) -> None:
+        """What was on its way to a node may have been carried out when its sender was gone."""
+        for node in range(NODES) if self.servers else ():
+            if dead and node in silent:
+                self.servers.restart(node, False)
+            self.servers.ask(node, "FLUSHALL")
+
+
+@contextlib.contextmanager
+def durable_servers() -> Iterator[Any]:
+    # /tmp is often in memory, where fsync costs nothing.
+    with tempfile.TemporaryDirectory(prefix="redlock-servers-", dir="/var/tmp") as room:
+        with Servers(room) as servers:
+            yield servers
+
+
+@contextlib.contextmanager
+def local_lab(durable: bool = False) -> Iterator[Lab]:
+    """On five servers of the benchmark's own."""
+    if not program():
+        raise Failure("redis-server is not installed")
+    with durable_servers() if durable else volatile_servers() as servers:
+        what = "with appendfsync always" if durable else "without persistence"
+        yield Lab([servers.url(node) for node in range(NODES)], servers, f"on this machine, {what}")
+
+
+def certificates(servers: Any) -> pathlib.Path:
+    """The directory with the certificates of the TLS tests, which is removed with the servers."""
+    folder = pathlib.Path(servers.home, "certs")
+    if not shutil.which("openssl"):
+        raise Failure("the openssl command, which creates the certificates, is not installed")
+    if not folder.exists():
+        subprocess.run([ROOT / "test/live/tls/make_certs.sh", folder], check=True)
+    return folder
+
+
+def add_tls_ports(servers: Any, certificate: str = "server") -> tuple[list[str], Environment]:
+    """Give each server a TLS port beside its plain one. Returns their URLs, and an environment in
+    which clients trust the certificate."""
+    folder, first_port = certificates(servers), free_ports(NODES)
+    for node in range(NODES):
+        settings = {
+            "tls-cert-file": folder / f"{certificate}.crt",
+            "tls-key-file": folder / f"{certificate}.key",
+            "tls-ca-cert-file": folder / "ca.crt",
+            "tls-auth-clients": "no",
+            "tls-port": first_port + node,
+        }
+        for name, value in settings.items():
+            try:
+                servers.ask(node, "CONFIG", "SET", name, value)
+            except ServerError as error:
+                raise Failure(f"{program()} cannot turn TLS on: {error}") from None
+    urls = [f"rediss://127.0.0.1:{first_port + node}" for node in range(NODES)]
+    return urls, {**os.environ, "SSL_CERT_FILE": str(folder / "ca.crt")}
+
+
+def given_lab(nodes: str) -> Lab:
+    """On the user's servers. The library parses the list, which reaches it through the environment
+    so that the passwords are on no further command line."""
+    os.environ["REDLOCK_NODES"] = nodes
+    try:
+        return Lab([], what="given by --nodes")
+    except Failure as failure:
+        raise Failure(str(failure).replace("REDLOCK_NODES", "--nodes")) from None
+
+
+# ---- Other libraries -----------------------------------------------------------------------------
+
+
+def have_peers() -> bool:
+    """Build them. Exit code 77: this machine has no Go, or Go does not get their modules."""
+    command = [ROOT / "bench/go/build.sh", PEERS]
+    code = subprocess.run(command, check=False, stdout=sys.stderr).returncode
+    if code not in (0, 77):
+        sys.exit(code)
+    return code == 0
+
+
+def hosts(urls: list[str]) -> str:
+    return ",".join(url.removeprefix("redis://") for url in urls)
+
+
+def play_peer(name: str, urls: list[str], moments: Moments, *words: str) -> dict[str, Any]:
+    return converse([str(PEERS), "-peer", name, "-nodes", hosts(urls), *words], moments)
