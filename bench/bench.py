@@ -23,14 +23,16 @@ from typing import Any
 import chart
 import command_line
 import instructions
-import output
 import outage_timeline
-from testbed import BENCH, BUILD, CLUSTER, ROOT, Failure, Lab, add_tls_ports, given_lab, local_lab
+import output
 from compare_libraries import peers
 from compare_python import python, waiting
 from tables import (
     Form, Length, Rows, Series, add, cell, compared, in_turns, medians, micros, print_table,
     unit, whole, without_empty_columns,
+)  # fmt: skip
+from testbed import (
+    BENCH, BUILD, CLUSTER, ROOT, Failure, Testbed, add_tls_ports, given_testbed, local_testbed,
 )  # fmt: skip
 
 CONDITIONS = {
@@ -43,7 +45,7 @@ CONDITIONS = {
 }
 # The key of a row, where it is measured, its contender, under which condition, and the numbers of
 # redlock-bench.
-Block = tuple[tuple[str, ...], Lab, str, str, dict[str, int]]
+Block = tuple[tuple[str, ...], Testbed, str, str, dict[str, int]]
 BOTH_AND_PING = ("ours", "floor", "ping")
 COMPARED = ["libredlock", "baseline", "ratio"]
 ENOUGH_FOR_P99 = 100
@@ -64,23 +66,25 @@ TLS_FIGURES = {**LOAD_FIGURES, "client instructions per cycle": ("instructions_p
 
 def measure(length: Length, groups: list[list[Block]]) -> Rows:
     rows: Rows = {}
-    for key, lab, who, condition, numbers in in_turns(length, groups):
+    for key, testbed, who, condition, numbers in in_turns(length, groups):
         numbers = {"ms": int(1000 * length.seconds), **numbers}
-        add(rows, key, lab.play(who, condition, **numbers))
+        add(rows, key, testbed.play(who, condition, **numbers))
     return rows
 
 
-def load_groups(lab: Lab, levels: list[str], *prefix: str) -> list[list[Block]]:
+def load_groups(testbed: Testbed, levels: list[str], *prefix: str) -> list[list[Block]]:
     return [
-        [((*prefix, level, who), lab, who, "healthy", {"in_flight": int(level)})
+        [((*prefix, level, who), testbed, who, "healthy", {"in_flight": int(level)})
          for who in BOTH_AND_PING]
         for level in levels
     ]  # fmt: skip
 
 
-def measure_load(asked: argparse.Namespace, lab: Lab, length: Length, levels: list[str]) -> Rows:
+def measure_load(
+    asked: argparse.Namespace, testbed: Testbed, length: Length, levels: list[str]
+) -> Rows:
     """... and record the figures, and draw them if asked to."""
-    found = measure(length, load_groups(lab, levels))
+    found = measure(length, load_groups(testbed, levels))
     length.record(asked.mode, ("in_flight", "client"), found)
     pairs = {
         f"{level} in flight": (medians(found[level, "ours"]), medians(found[level, "floor"]))
@@ -92,14 +96,14 @@ def measure_load(asked: argparse.Namespace, lab: Lab, length: Length, levels: li
     if fewest < ENOUGH_FOR_P99:
         output.note(f"a turn had only {fewest:.0f} acquires; raise --seconds for a reliable p99")
     if asked.svg:
-        chart.distribution(f"Acquire latency on {len(lab.nodes)} nodes", pairs, asked.svg)
+        chart.distribution(f"Acquire latency on {len(testbed.nodes)} nodes", pairs, asked.svg)
     return found
 
 
 # ---- Tables --------------------------------------------------------------------------------------
 
 
-def describe(lab: Lab) -> None:
+def describe(testbed: Testbed) -> None:
     """What a reader needs to know in order to compare these figures with others."""
     info = pathlib.Path("/proc/cpuinfo").read_text()
     name = re.search(r"^model name\s*: (.*)$", info, re.MULTILINE)
@@ -111,20 +115,21 @@ def describe(lab: Lab) -> None:
         "load": os.getloadavg()[0],
         **json.loads((BUILD / "bench/build_info.json").read_text()),
     }
-    output.document.update(machine=machine, servers=lab.nodes)
-    products = dict.fromkeys(f"{node['product']} {node['version']}" for node in lab.available)
+    output.document.update(machine=machine, servers=testbed.nodes)
+    products = dict.fromkeys(f"{node['product']} {node['version']}" for node in testbed.available)
     print(
         "Client: {processors} processors ({processor}), load {load:.1f}, Linux {kernel}, "
         "{compiler}, hiredis {hiredis}, libuv {libuv}, TLS: {tls}".format(**machine),
-        f"Nodes:  {len(lab.nodes)} {lab.what} ({', '.join(products).strip() or 'version unknown'})",
+        f"Nodes:  {len(testbed.nodes)} {testbed.what} "
+        f"({', '.join(products).strip() or 'version unknown'})",
         sep="\n", end="\n\n", flush=True,
     )  # fmt: skip
 
 
-def summary(asked: argparse.Namespace, lab: Lab) -> None:
+def summary(asked: argparse.Namespace, testbed: Testbed) -> None:
     """The answer to the one question that most people have."""
     length, levels = Length(asked, 3, 0.5), asked.in_flight or ["1", "64", "1024"]
-    found = measure_load(asked, lab, length, levels)
+    found = measure_load(asked, testbed, length, levels)
     rows = []
     for level in levels:
         for rank in ("p50", "p99"):
@@ -152,12 +157,12 @@ def print_load(found: Rows, levels: list[str], *prefix: str) -> None:
     print_table(*without_empty_columns(["In flight", "Figure", *COMPARED, "PING"], rows))
 
 
-def load(asked: argparse.Namespace, lab: Lab) -> None:
+def load(asked: argparse.Namespace, testbed: Testbed) -> None:
     if asked.condition:
-        conditions(asked, lab)
+        conditions(asked, testbed)
         return
     length, levels = Length(asked, 5, 1), asked.in_flight or ["1", "64", "1024"]
-    print_load(measure_load(asked, lab, length, levels), levels)
+    print_load(measure_load(asked, testbed, length, levels), levels)
     length.print_caption()
 
 
@@ -166,22 +171,24 @@ def picture_path(asked: argparse.Namespace, name: str) -> pathlib.Path:
     return (BUILD / "bench" if asked.quick else ROOT / "docs/pictures") / name
 
 
-def latency(asked: argparse.Namespace, lab: Lab) -> None:
+def latency(asked: argparse.Namespace, testbed: Testbed) -> None:
     """The table of load for servers with and without persistence, and the chart of the README."""
     length, levels = Length(asked, 9, 1), asked.in_flight or ["1", "64", "1024"]
-    with local_lab(durable=True) as durable:
-        labs = {"appendfsync always": durable, "in memory": lab}
-        groups = [group for name, each in labs.items() for group in load_groups(each, levels, name)]
+    with local_testbed(durable=True) as durable:
+        testbeds = {"appendfsync always": durable, "in memory": testbed}
+        groups = [
+            group for name, each in testbeds.items() for group in load_groups(each, levels, name)
+        ]
         found = measure(length, groups)
     length.record("latency", ("servers", "in_flight", "client"), found)
-    for name in labs:
+    for name in testbeds:
         print(f"Servers: {name}\n")
         print_load(found, levels, name)
         print()
     length.print_caption()
     pairs = {
         name: (medians(found[name, levels[0], "ours"]), medians(found[name, levels[0], "floor"]))
-        for name in labs
+        for name in testbeds
     }
     title = f"Acquire latency on five local servers with {levels[0]} in flight"
     chart.distribution(title, pairs, picture_path(asked, "latency.svg"))
@@ -199,14 +206,14 @@ def count_instructions(found: Rows) -> None:
             add(found, (level, connection), {"instructions_per_cycle": count})
 
 
-def tls(asked: argparse.Namespace, lab: Lab) -> None:
+def tls(asked: argparse.Namespace, testbed: Testbed) -> None:
     """libredlock on the TLS ports and on the plain ports of the same servers."""
     length, levels = Length(asked, 9, 1), asked.in_flight or ["1", "64"]
-    urls, env = add_tls_ports(lab.servers)
-    labs = {"tls": Lab(urls, lab.servers, env=env), "plain": lab}
+    urls, env = add_tls_ports(testbed.servers)
+    testbeds = {"tls": Testbed(urls, testbed.servers, env=env), "plain": testbed}
     found = measure(length, [
         [((level, name), each, "ours", "healthy", {"in_flight": int(level)})
-         for name, each in labs.items()]
+         for name, each in testbeds.items()]
         for level in levels
     ])  # fmt: skip
     if not asked.quick:
@@ -216,7 +223,7 @@ def tls(asked: argparse.Namespace, lab: Lab) -> None:
     for level in levels:
         first = level
         for words, (key, form) in TLS_FIGURES.items():
-            encrypted, plain = (found[level, name][key] for name in labs)
+            encrypted, plain = (found[level, name][key] for name in testbeds)
             if encrypted:
                 rows.append([first, words, *compared(encrypted, plain, form)])
                 first = ""
@@ -224,11 +231,11 @@ def tls(asked: argparse.Namespace, lab: Lab) -> None:
     length.print_caption()
 
 
-def conditions(asked: argparse.Namespace, lab: Lab) -> None:
+def conditions(asked: argparse.Namespace, testbed: Testbed) -> None:
     length, names = Length(asked, 15, 0.5), asked.condition or list(CONDITIONS)
     level = {"in_flight": int((asked.in_flight or ["1"])[0])}
     found = measure(length, [
-        [((name, who), lab, who, name, level) for who in ("floor", "ours")] for name in names
+        [((name, who), testbed, who, name, level) for who in ("floor", "ours")] for name in names
     ])  # fmt: skip
     length.record("conditions", ("condition", "client"), found)
     rows = []
@@ -241,14 +248,14 @@ def conditions(asked: argparse.Namespace, lab: Lab) -> None:
     length.print_caption()
 
 
-def steps(asked: argparse.Namespace, lab: Lab) -> None:
+def steps(asked: argparse.Namespace, testbed: Testbed) -> None:
     """Nothing hands over sooner than a PING within a client, or than a release and an acquire."""
     length = Length(asked, 5, 0.4)
-    names = asked.condition or ["healthy", *(["hung1", "rtt"] if lab.servers else [])]
+    names = asked.condition or ["healthy", *(["hung1", "rtt"] if testbed.servers else [])]
     pair = {"processes": 2, "waiters": 2, "hold_ms": 10, "think_min_ms": 0, "think_max_ms": 5}
     whos = ["extend-floor", "extend", "ping", "handover", "floor", "contend"]
     found = measure(length, [
-        [((name, who), lab, who, name, pair if who == "contend" else {}) for who in whos]
+        [((name, who), testbed, who, name, pair if who == "contend" else {}) for who in whos]
         for name in names
     ])  # fmt: skip
     length.record("steps", ("condition", "client"), found)
@@ -284,7 +291,7 @@ def possible_handovers(waiters: int) -> float:
     return 1000 * count / free_ms
 
 
-def contend(asked: argparse.Namespace, lab: Lab) -> None:
+def contend(asked: argparse.Namespace, testbed: Testbed) -> None:
     length = Length(asked, 5, 1)
     places = [
         (one, other)
@@ -292,7 +299,8 @@ def contend(asked: argparse.Namespace, lab: Lab) -> None:
         for other in asked.waiters or ["8", "32", "128"]
     ]
     found = measure(length, [
-        [((*place, who), lab, who, "healthy", dict(zip(("processes", "waiters"), map(int, place))))
+        [((*place, who), testbed, who, "healthy",
+          dict(zip(("processes", "waiters"), map(int, place))))
          for who in ("polling", "contend")]
         for place in places
     ])  # fmt: skip
@@ -311,13 +319,13 @@ def contend(asked: argparse.Namespace, lab: Lab) -> None:
     length.print_caption()
 
 
-def growth(asked: argparse.Namespace, lab: Lab) -> None:
+def growth(asked: argparse.Namespace, testbed: Testbed) -> None:
     length = Length(asked, 5, 0.5)
     usual = ["10", "1000"] if asked.quick else ["10", "1000", "10000", "100000"]
     levels = asked.in_flight or usual
     work = {"in_flight": 64, "cycles": asked.cycles or 1000}
     found = measure(length, [
-        [((level, who), lab, who, "healthy", {**work, "others": int(level)})
+        [((level, who), testbed, who, "healthy", {**work, "others": int(level)})
          for who in ("floor", "ours", "held", "waiting", "idle")]
         for level in levels
     ])  # fmt: skip
@@ -334,13 +342,13 @@ def growth(asked: argparse.Namespace, lab: Lab) -> None:
             ("heap per held lock", "held", heap, unit("bytes", whole)),
             ("heap per waiting lock", "waiting", heap, unit("bytes", whole)),
         )
-        if lab.can_run(who)
+        if testbed.can_run(who)
     ]
     print_table(["Other locks", *(whole(int(level)) for level in levels)], rows)
     length.print_caption()
 
 
-def picture(asked: argparse.Namespace, _lab: Lab) -> None:
+def picture(asked: argparse.Namespace, _testbed: Testbed) -> None:
     outage_timeline.draw(2 if asked.quick else 10, picture_path(asked, "timeline.svg"))
 
 
@@ -355,23 +363,23 @@ MODES = {
 }
 
 
-def open_lab(asked: argparse.Namespace) -> contextlib.AbstractContextManager[Lab]:
+def open_testbed(asked: argparse.Namespace) -> contextlib.AbstractContextManager[Testbed]:
     if asked.nodes is not None:
-        return contextlib.nullcontext(given_lab(asked.nodes))
+        return contextlib.nullcontext(given_testbed(asked.nodes))
     if asked.cluster:
-        return contextlib.nullcontext(Lab(CLUSTER, what="in the compose cluster"))
-    return local_lab()
+        return contextlib.nullcontext(Testbed(CLUSTER, what="in the compose cluster"))
+    return local_testbed()
 
 
 def run(asked: argparse.Namespace) -> None:
-    with open_lab(asked) as lab:
-        describe(lab)
+    with open_testbed(asked) as testbed:
+        describe(testbed)
         if asked.mode != "report":
-            MODES[asked.mode](asked, lab)
+            MODES[asked.mode](asked, testbed)
             return
         for name in asked.tables or TABLES:
             print(f"## {name}\n")
-            TABLES[name](asked, lab)
+            TABLES[name](asked, testbed)
             sys.stdout.flush()
 
 

@@ -10,21 +10,21 @@ import time
 from typing import Any
 
 import contended_lock
-from testbed import BENCH, BUILD, PEERS, Figures, Lab, have_peers, hosts, play_peer
 from output import note
 from tables import (
     Form, Length, Rows, add, cell, in_turns, micros, print_table, unit, whole, with_ratio,
 )  # fmt: skip
+from testbed import BENCH, BUILD, PEERS, Figures, Testbed, have_peers, hosts, play_peer
 
 SCRIPTS = pathlib.Path(__file__).resolve().parent / "nodejs"
-CYCLES, ONE_LOCK = str(SCRIPTS / "cycles.js"), str(SCRIPTS / "contended_lock.js")
+CYCLES, CONTENDED_LOCK = str(SCRIPTS / "cycles.js"), str(SCRIPTS / "contended_lock.js")
 # Node.js compiles while it runs. So much longer than a block it does that before.
 WARM_UP = 5
 # Of redlock-bench, nodejs/libraries.js, and go/. Those that are made for one node get one.
 C = {"floor": "baseline", "ours": "libredlock"}
 NODEJS = {
     "libredlock": "libredlock in Node.js",
-    "lean": "baseline in Node.js",
+    "baseline": "baseline in Node.js",
     "node-redlock": "node-redlock",
     "node-redis": "node-redis, by hand",
 }
@@ -42,7 +42,7 @@ FIGURES: dict[str, Form] = {
     "rss_mib": unit("MiB"),
 }
 # Those without a way to wait for a lock.
-IMPATIENT = "lean", "node-redis"
+IMPATIENT = "baseline", "node-redis"
 WAITERS = 10000
 # In which part of the measurement, and its name there.
 PROGRAMS: dict[str, tuple[str, str, Form]] = {
@@ -54,8 +54,8 @@ PROGRAMS: dict[str, tuple[str, str, Form]] = {
     "threads": ("crowd", "threads", whole),
     "share of a core": ("crowd", "cpu_percent", unit("%")),
 }
-# A lab, what is said about it, and those that are measured there.
-Fields = list[tuple[Lab, str, dict[str, str]]]
+# A testbed, what is said about it, and those that are measured there.
+Fields = list[tuple[Testbed, str, dict[str, str]]]
 
 
 @functools.cache
@@ -71,53 +71,53 @@ def scripts() -> list[str]:
     return listed.stdout.split()
 
 
-def play_script(lab: Lab, name: str, in_flight: str, seconds: float) -> dict[str, Any]:
-    words = name, in_flight, str(seconds), str(WARM_UP * seconds), *lab.urls
-    return lab.converse(["node", CYCLES, *words])
+def play_script(testbed: Testbed, name: str, in_flight: str, seconds: float) -> dict[str, Any]:
+    words = name, in_flight, str(seconds), str(WARM_UP * seconds), *testbed.urls
+    return testbed.converse(["node", CYCLES, *words])
 
 
-def play(lab: Lab, who: str, in_flight: str, seconds: float) -> dict[str, Any]:
+def play(testbed: Testbed, who: str, in_flight: str, seconds: float) -> dict[str, Any]:
     if who in C:
-        return {"figures": lab.play(who, in_flight=int(in_flight), ms=int(1000 * seconds))}
+        return {"figures": testbed.play(who, in_flight=int(in_flight), ms=int(1000 * seconds))}
     if who in NODEJS:
-        return play_script(lab, who, in_flight, seconds)
-    return play_peer(who, lab.urls, {}, "-in-flight", in_flight, "-measured", f"{seconds}s")
+        return play_script(testbed, who, in_flight, seconds)
+    return play_peer(who, testbed.urls, {}, "-in-flight", in_flight, "-measured", f"{seconds}s")
 
 
-def hold(lab: Lab, who: str, waiters: int, seconds: float) -> Figures:
+def hold(testbed: Testbed, who: str, waiters: int, seconds: float) -> Figures:
     if who in C:
-        words = [BENCH, "one-lock", *lab.urls, f"others={waiters}"]
+        words = [BENCH, "one-lock", *testbed.urls, f"others={waiters}"]
     elif who in NODEJS:
-        words = ["node", ONE_LOCK, "hold", who, str(waiters), *lab.urls]
+        words = ["node", CONTENDED_LOCK, "hold", who, str(waiters), *testbed.urls]
     else:
-        words = [str(PEERS), "-peer", who, "-nodes", hosts(lab.urls), "-waiters", str(waiters)]
+        words = [str(PEERS), "-peer", who, "-nodes", hosts(testbed.urls), "-waiters", str(waiters)]
     return contended_lock.hold(words, seconds)
 
 
-def hand_over(lab: Lab, who: str, processes: int, seconds: float) -> Figures:
+def hand_over(testbed: Testbed, who: str, processes: int, seconds: float) -> Figures:
     """Between two workers. Those in C do as in contended_lock.js."""
     if who in C:
-        return lab.play(
+        return testbed.play(
             "contend", processes=processes, ms=int(1000 * seconds),
             waiters=2, hold_ms=10, think_min_ms=0, think_max_ms=5,
         )  # fmt: skip
     name, workers = f"bench:{time.monotonic_ns()}", str(2 // processes)
     if who in NODEJS:
-        words = ["node", ONE_LOCK, "compete", who, name, workers, str(seconds), *lab.urls]
+        words = ["node", CONTENDED_LOCK, "compete", who, name, workers, str(seconds), *testbed.urls]
     else:
-        words = [str(PEERS), "-peer", who, "-nodes", hosts(lab.urls), "-resource", name]
+        words = [str(PEERS), "-peer", who, "-nodes", hosts(testbed.urls), "-resource", name]
         words += ["-in-flight", workers, "-measured", f"{seconds}s"]
     return contended_lock.compete(words, processes)
 
 
-def play_program(lab: Lab, who: str, part: str, waiters: int, seconds: float) -> Figures:
+def play_program(testbed: Testbed, who: str, part: str, waiters: int, seconds: float) -> Figures:
     if part == "alone":
-        return hold(lab, who, 0, 0)
+        return hold(testbed, who, 0, 0)
     if who in IMPATIENT:
         return {}
     if part == "crowd":
-        return hold(lab, who, waiters, seconds)
-    return hand_over(lab, who, 1 if part == "one process" else 2, seconds)
+        return hold(testbed, who, waiters, seconds)
+    return hand_over(testbed, who, 1 if part == "one process" else 2, seconds)
 
 
 def programs(asked: argparse.Namespace, fields: Fields) -> None:
@@ -143,16 +143,16 @@ def programs(asked: argparse.Namespace, fields: Fields) -> None:
     print_table(["Program", *PROGRAMS], rows)
 
 
-def peers(asked: argparse.Namespace, lab: Lab) -> None:
+def peers(asked: argparse.Namespace, testbed: Testbed) -> None:
     """Five nodes for those that implement Redlock, one for the one that is made for it."""
     length, levels = Length(asked, 5, 0.4), asked.in_flight or ["1", "64"]
-    in_c = {who: title for who, title in C.items() if lab.can_run(who)}
-    others = lab.suits_other_libraries()
+    in_c = {who: title for who, title in C.items() if testbed.can_run(who)}
+    others = testbed.suits_other_libraries()
     nodejs = {name: title for name, title in NODEJS.items() if others and name in scripts()}
     with_go = others and have_peers()
-    fields: Fields = [(lab, "", {**in_c, **nodejs, **(GO if with_go else {})})]
+    fields: Fields = [(testbed, "", {**in_c, **nodejs, **(GO if with_go else {})})]
     if with_go:
-        fields.append((Lab(lab.urls[:1]), ", one server", {**C, **GO_ONE_NODE}))
+        fields.append((Testbed(testbed.urls[:1]), ", one server", {**C, **GO_ONE_NODE}))
     found: Rows = {}
     versions: dict[str, str] = {}
     groups = [

@@ -7,11 +7,11 @@ import pathlib
 import subprocess
 import sys
 
-from testbed import BUILD, ROOT, Lab, converse
 from output import note
 from tables import (
     Form, Length, Rows, add, cell, in_turns, micros, print_table, unit, whole, with_ratio,
 )  # fmt: skip
+from testbed import BUILD, ROOT, Testbed, converse
 
 PROGRAMS = pathlib.Path(__file__).resolve().parent / "python"
 sys.path.append(str(PROGRAMS))
@@ -27,7 +27,7 @@ STYLES = {
     "asyncio, 64 tasks": ("asyncio", "64"),
 }
 # The library and the style of python/many_waiters.py, and how many wait.
-CROWDS = {
+WAITER_SETS = {
     "redis-py, asyncio": ("redis-py", "asyncio", "5000"),
     "libredlock, asyncio": ("redlock", "asyncio", "5000"),
     "gevent": ("redlock", "gevent", "3000"),
@@ -62,20 +62,20 @@ def play(rows: Rows, key: tuple[str, ...], python: str | None, program: str, *wo
         add(rows, key, converse([python, str(PROGRAMS / program), *words], {})["figures"])
 
 
-def python(asked: argparse.Namespace, lab: Lab) -> None:
+def python(asked: argparse.Namespace, testbed: Testbed) -> None:
     if asked.waiting:
-        waiting(asked, lab)
+        waiting(asked, testbed)
         return
     length = Length(asked, 9, 1)
     found: Rows = {}
-    contenders = [("redlock", len(lab.nodes))]
+    contenders = [("redlock", len(testbed.nodes))]
     with_redis_py = None
-    if lab.suits_other_libraries():
+    if testbed.suits_other_libraries():
         with_redis_py = python_with("redis.lock")
         contenders = list(dict.fromkeys([("redis-py", 1), ("redlock", 1), *contenders]))
     groups = [[(style, *each) for each in contenders] for style in STYLES]
     for style, library, count in in_turns(length, groups):
-        words = library, *STYLES[style], str(length.seconds), *lab.urls[:count]
+        words = library, *STYLES[style], str(length.seconds), *testbed.urls[:count]
         python = with_redis_py or (sys.executable if library == "redlock" else None)
         play(found, (style, library, str(count)), python, "cycles.py", *words)
     length.record("python", ("style", "client", "nodes"), found)
@@ -98,29 +98,29 @@ def python(asked: argparse.Namespace, lab: Lab) -> None:
     length.print_caption()
 
 
-def waiting(asked: argparse.Namespace, lab: Lab) -> None:
+def waiting(asked: argparse.Namespace, testbed: Testbed) -> None:
     length = Length(asked, 3, 5)
     found: Rows = {}
     seconds = str(length.seconds)
-    sizes = {name: size for name, (*_, size) in CROWDS.items()}
+    sizes = {name: size for name, (*_, size) in WAITER_SETS.items()}
     if asked.waiters or asked.quick:
-        sizes = dict.fromkeys(CROWDS, asked.waiters[0] if asked.waiters else "50")
-    for name in in_turns(length, [list(CROWDS)]):
-        library, style, _ = CROWDS[name]
-        if library == "redis-py" and not lab.suits_other_libraries():
+        sizes = dict.fromkeys(WAITER_SETS, asked.waiters[0] if asked.waiters else "50")
+    for name in in_turns(length, [list(WAITER_SETS)]):
+        library, style, _ = WAITER_SETS[name]
+        if library == "redis-py" and not testbed.suits_other_libraries():
             continue
         python = python_with("redis.lock" if library == "redis-py" else style)
-        urls = lab.urls[:1] if library == "redis-py" else lab.urls
+        urls = testbed.urls[:1] if library == "redis-py" else testbed.urls
         words = library, style, sizes[name], seconds, *urls
         play(found, (name,), python, "many_waiters.py", *words)
     rows = [["waiters", *(whole(int(size)) for size in sizes.values())]]
     for title, (figure, form) in WAITING.items():
-        series = [found.get((name,), {}).get(figure, []) for name in CROWDS]
+        series = [found.get((name,), {}).get(figure, []) for name in WAITER_SETS]
         rows.append([title, *(cell(each, form) for each in series)])
-    print_table(["Process that waits for one lock", *CROWDS], rows)
+    print_table(["Process that waits for one lock", *WAITER_SETS], rows)
     for _ in range(length.rounds):
         for what in ("cancelled", "ended"):
-            play(found, (what,), sys.executable, "abandoned_lock.py", what, seconds, *lab.urls)
+            play(found, (what,), sys.executable, "abandoned_lock.py", what, seconds, *testbed.urls)
     length.record("waiting", ("case",), found)
     count, next_us, free_us = (
         [value for value in found[what,][figure] if value is not None]

@@ -6,7 +6,7 @@ import threading
 import time
 
 from chart import INK, render
-from testbed import BENCH, Lab, converse, have_peers, local_lab, play_peer
+from testbed import BENCH, Testbed, converse, have_peers, local_testbed, play_peer
 
 INTERVAL_MS = 50
 COLOURS = {"libredlock": "#2f81f7", "redsync": "#e5534b", "redsync-failfast": "#d4761c"}
@@ -19,9 +19,9 @@ set ytics ("100 µs" 100, "1 ms" 1e3, "10 ms" 1e4, "100 ms" 1e5, "1 s" 1e6, "10 
 """
 
 
-def play(lab: Lab, who: str, seconds: float) -> list[float]:
+def play(testbed: Testbed, who: str, seconds: float) -> list[float]:
     """The slowest cycle of each interval, in µs."""
-    acts = [(lab.servers.kill, 4), (lab.servers.pause, 3), (lab.servers.unpause, 3)]
+    acts = [(testbed.servers.kill, 4), (testbed.servers.pause, 3), (testbed.servers.unpause, 3)]
 
     def happen() -> None:
         begin = time.monotonic()
@@ -33,10 +33,10 @@ def play(lab: Lab, who: str, seconds: float) -> list[float]:
     if who == "libredlock":
         words = [f"ms={int(1000 * seconds)}", f"interval_ms={INTERVAL_MS}", "node_timeout_ms=500"]
         words.append("absent=1")  # The node that is killed does not come back.
-        told = converse([BENCH, "patient", *lab.urls, *words], moments)
+        told = converse([BENCH, "patient", *testbed.urls, *words], moments)
     else:
         words = ["-measured", f"{seconds}s", "-interval", f"{INTERVAL_MS}ms"]
-        told = play_peer(who, lab.urls, moments, *words)
+        told = play_peer(who, testbed.urls, moments, *words)
     slowest: list[float] = told["slowest_us"]
     return slowest
 
@@ -59,8 +59,8 @@ def draw(seconds: int, path: pathlib.Path) -> None:
         script += f'set arrow from {at}, graph 0 to {at}, graph 1 nohead lc rgb "{INK}" dt 3\n'
         script += f'set label "{words}" at {at}, graph 1.03 center tc rgb "{INK}" font ",11"\n'
     for place, who in enumerate(COLOURS if have_peers() else ["libredlock"]):
-        with local_lab() as lab:
-            script += f"$d{place} << END\n{curve(play(lab, who, seconds))}\nEND\n"
+        with local_testbed() as testbed:
+            script += f"$d{place} << END\n{curve(play(testbed, who, seconds))}\nEND\n"
         look = f'lc rgb "{COLOURS[who]}" lw {2 if place else 3}'
         plots.append(f'$d{place} with lines {look} title "{who}"')
     render(script + "plot " + ", ".join(plots) + "\n", 440, path)

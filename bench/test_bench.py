@@ -18,9 +18,11 @@ from xml.etree import ElementTree
 os.environ["BENCH_BUILD"] = sys.argv[1]
 os.environ["REDLOCK_CONFIG"] = "/dev/null"
 import instructions  # noqa: E402
-from testbed import BUILD, Lab, add_tls_ports, certificates, converse, local_lab  # noqa: E402
-from contended_lock import hand_overs_us  # noqa: E402  pylint: disable=wrong-import-position
-from compare_libraries import play_script, scripts  # noqa: E402  pylint: disable=wrong-import-position
+from compare_libraries import play_script, scripts  # noqa: E402
+from contended_lock import hand_overs_us  # noqa: E402
+from testbed import (  # noqa: E402
+    BUILD, Testbed, add_tls_ports, certificates, converse, local_testbed,
+)  # fmt: skip
 
 HERE = pathlib.Path(__file__).resolve().parent
 CYCLES = {"cycles": 60}
@@ -35,10 +37,10 @@ def ranks(figures, step):
     return [figures[f"{step}_{rank}_us"] for rank in ("p50", "p99", "p999")]
 
 
-def test_contenders_under_each_condition(lab):
+def test_contenders_under_each_condition(testbed):
     for condition in ("healthy", "hung1", "hung2", "dead1", "slow1", "rtt"):
         for who, commands in {"floor": 10, "ping": 5, "extend-floor": 5, "ours": 0}.items():
-            figures = lab.play(who, condition, in_flight=20, **CYCLES)
+            figures = testbed.play(who, condition, in_flight=20, **CYCLES)
             assert 0 < ranks(figures, "acquire")[0], figures
             assert ranks(figures, "cycle") == sorted(ranks(figures, "cycle")), figures
             if condition == "healthy" and commands:
@@ -48,40 +50,40 @@ def test_contenders_under_each_condition(lab):
                 assert ranks(figures, "acquire")[0] >= 6000, figures
 
 
-def test_steps_and_growth(lab):
+def test_steps_and_growth(testbed):
     for who in ("extend", "handover", "patient"):
-        assert lab.play(who, **CYCLES)["cycles_per_s"] > 0
+        assert testbed.play(who, **CYCLES)["cycles_per_s"] > 0
     for who in ("held", "waiting", "idle"):
-        figures = lab.play(who, others=30, ms=100, **CYCLES)
+        figures = testbed.play(who, others=30, ms=100, **CYCLES)
         assert figures["lock_heap_bytes"] > 0 and figures["client_cpu_percent"] > 0, figures
 
 
-def test_contention(lab):
+def test_contention(testbed):
     for who in ("polling", "contend"):
-        figures = lab.play(who, "hung1", processes=3, waiters=7, ms=500)
+        figures = testbed.play(who, "hung1", processes=3, waiters=7, ms=500)
         assert 1 / 7 <= figures["jain"] <= 1.0001 and figures["wait_p50_us"] > 0, figures
 
 
-def test_two_holders_at_once_are_seen(lab):
+def test_two_holders_at_once_are_seen(testbed):
     """Clients that keep a lock for longer than its lease."""
-    command = [f"{sys.argv[1]}/bench/redlock-bench", "polling", *lab.urls, "ttl_ms=100"]
+    command = [f"{sys.argv[1]}/bench/redlock-bench", "polling", *testbed.urls, "ttl_ms=100"]
     told = converse([*command, "hold_ms=500", "waiters=8", "ms=2000"], {})
     assert told["first_error"] == "TWO HELD THE LOCK AT ONCE", told
 
 
-def test_a_hand_over_begins_with_the_first_release_that_a_worker_waited_for(_lab):
+def test_a_hand_over_begins_with_the_first_release_that_a_worker_waited_for(_testbed):
     passed_on, missed_one, free = (5, 13, 20), (6, 27, 30), (40, 41, 50)
     assert hand_overs_us([(0, 1, 10), passed_on, missed_one, free]) == [3, 17]
 
 
-def test_libraries_of_nodejs(lab):
+def test_libraries_of_nodejs(testbed):
     """As many as this machine has."""
     for name in scripts():
-        told = play_script(lab, name, "20", 0.1)
+        told = play_script(testbed, name, "20", 0.1)
         figures = told["figures"]
         assert told["errors"] == 0 and told["cycles"] > 0, told
         assert 0 < figures["acquire_p50_us"] <= figures["acquire_p99_us"], figures
-        if name == "lean":  # The answers of a minority may come after the end.
+        if name == "baseline":  # The answers of a minority may come after the end.
             assert round(figures["commands_per_cycle"]) == 10, figures
 
 
@@ -129,24 +131,24 @@ def documented(said):
     return headings
 
 
-def test_ratios_agree_with_the_figures_beside_them(_lab):
+def test_ratios_agree_with_the_figures_beside_them(_testbed):
     assert all(check_ratios(page.read_text(encoding="utf-8")) for page in PAGES)
     assert check_ratios(bench("load", "--rounds", "3", "--seconds", "0.02").stdout) == 21
 
 
-def test_nodes_of_others_are_left_alone(lab):
-    assert Lab(lab.urls).play("ours", **CYCLES)["cycles_per_s"] > 0
-    refused = bench("load", "--nodes", lab.urls[0], "--condition", "hung1")
+def test_nodes_of_others_are_left_alone(testbed):
+    assert Testbed(testbed.urls).play("ours", **CYCLES)["cycles_per_s"] > 0
+    refused = bench("load", "--nodes", testbed.urls[0], "--condition", "hung1")
     assert refused.returncode != 0 and "stop and kill servers" in refused.stderr
 
 
-def test_one_table_without_a_mode(_lab):
+def test_one_table_without_a_mode(_testbed):
     said = bench("--quick", "--in-flight", "1,20")
     assert said.returncode == 0 and len(documented(said)) == 1
     assert "round 1 of 1" in said.stderr
 
 
-def test_json_is_all_that_is_printed(_lab):
+def test_json_is_all_that_is_printed(_testbed):
     for mode in ("summary", "load", "steps", "contend", "growth"):
         found = json.loads(bench(mode, "--quick", "--json", "--processes", "1").stdout)
         assert len(found["servers"]) == 5 and found["machine"]["processors"] > 0
@@ -157,7 +159,7 @@ def test_json_is_all_that_is_printed(_lab):
     assert 0 < figures["acquire_p10_us"] <= figures["acquire_p50_us"] <= figures["acquire_p995_us"]
 
 
-def test_the_chart_has_a_curve_for_each_client(_lab):
+def test_the_chart_has_a_curve_for_each_client(_testbed):
     with tempfile.TemporaryDirectory() as folder:
         refused = bench("--svg", f"{folder}/missing/chart.svg")
         assert refused.returncode != 0 and "Measuring" not in refused.stderr
@@ -172,11 +174,11 @@ def protected_servers():
     """Host and port of three servers with a password, and with the user of docs/operations.md."""
     manual = (HERE.parent / "docs/operations.md").read_text(encoding="utf-8")
     user = re.search(r"^ACL SETUSER lock on .*", manual, re.MULTILINE)[0]
-    with local_lab() as lab:
+    with local_testbed() as testbed:
         for node in range(3):
-            lab.servers.ask(node, *user.replace("PASSWORD", f"{SECRET}-of-lock").split())
-            lab.servers.ask(node, "CONFIG", "SET", "requirepass", f"{SECRET}/@")
-        yield lab.servers, [url.removeprefix("redis://") for url in lab.urls[:3]]
+            testbed.servers.ask(node, *user.replace("PASSWORD", f"{SECRET}-of-lock").split())
+            testbed.servers.ask(node, "CONFIG", "SET", "requirepass", f"{SECRET}/@")
+        yield testbed.servers, [url.removeprefix("redis://") for url in testbed.urls[:3]]
 
 
 def clients(*words, **variables):
@@ -186,7 +188,7 @@ def clients(*words, **variables):
     return [each["client"] for each in found["tables"]["summary"]["results"]], found["notes"]
 
 
-def test_servers_with_passwords_in_every_list_syntax(_lab):
+def test_servers_with_passwords_in_every_list_syntax(_testbed):
     everyone = ["libredlock", "baseline", "ping"]
     with protected_servers() as (servers, hosts), tempfile.NamedTemporaryFile("w") as settings:
         urls = [f"redis://:{SECRET}%2F%40@{host}" for host in hosts]
@@ -209,7 +211,7 @@ def test_servers_with_passwords_in_every_list_syntax(_lab):
             assert words.ask("KEYS", "*:clients") == []
 
 
-def test_the_baseline_is_left_out_where_it_cannot_connect(_lab):
+def test_the_baseline_is_left_out_where_it_cannot_connect(_testbed):
     with protected_servers() as (servers, hosts):
         urls = [f"redis://:{SECRET}%2F%40@{host}" for host in hosts]
         measured, notes = clients(f"{urls[0]} | {urls[1]}")
@@ -221,7 +223,7 @@ def test_the_baseline_is_left_out_where_it_cannot_connect(_lab):
             assert f"baseline client is left out: it cannot connect to {hosts[2]}" in said.stderr
 
 
-def test_mistakes_are_explained_without_the_password(_lab):
+def test_mistakes_are_explained_without_the_password(_testbed):
     with protected_servers() as (_, (host, *_)):
         for cause, *words in (
             ("WRONGPASS", "--nodes", f"redis://:{SECRET}@{host}"),
@@ -239,15 +241,15 @@ def test_mistakes_are_explained_without_the_password(_lab):
 @contextlib.contextmanager
 def tls_servers(certificate="server"):
     """The servers, their rediss:// URLs with a password, and the directory of the certificates."""
-    with local_lab() as lab:
-        urls, _ = add_tls_ports(lab.servers, certificate)
+    with local_testbed() as testbed:
+        urls, _ = add_tls_ports(testbed.servers, certificate)
         for node in range(len(urls)):
-            lab.servers.ask(node, *f"ACL SETUSER bench on >{SECRET} ~* &* +@all".split())
+            testbed.servers.ask(node, *f"ACL SETUSER bench on >{SECRET} ~* &* +@all".split())
         urls = [url.replace("//", f"//bench:{SECRET}@") for url in urls]
-        yield lab.servers, urls, certificates(lab.servers)
+        yield testbed.servers, urls, certificates(testbed.servers)
 
 
-def test_tls_nodes_are_measured_without_the_baseline(lab):
+def test_tls_nodes_are_measured_without_the_baseline(testbed):
     with tls_servers() as (servers, urls, certs):
         measured, notes = clients(*urls, SSL_CERT_FILE=f"{certs}/ca.crt")
         assert measured == ["libredlock"]
@@ -264,22 +266,22 @@ def test_tls_nodes_are_measured_without_the_baseline(lab):
             assert said.returncode == 0 and "baseline" not in said.stdout
             assert re.search(r"\d (µs|ms)", said.stdout) and "errors" not in said.stderr
 
-        notes = clients(*lab.urls, REDLOCK_CONFIG=str(settings))[1]
+        notes = clients(*testbed.urls, REDLOCK_CONFIG=str(settings))[1]
         assert sum("not encrypted" in note for note in notes) == 1, notes
 
 
-def test_tls_errors_name_the_cause(_lab):
+def test_tls_errors_name_the_cause(_testbed):
     for certificate, cause in (("strange", "unknown CA"), ("other", "not 127.0.0.1")):
         with tls_servers(certificate) as (_, urls, certs):
             said = bench("--quick", "--nodes", *urls, SSL_CERT_FILE=f"{certs}/ca.crt")
             assert said.returncode != 0 and cause in said.stderr and not said.stdout, cause
 
 
-def test_tls_is_compared_with_plain_connections(lab):
+def test_tls_is_compared_with_plain_connections(testbed):
     said = bench("tls", "--quick")
     assert said.returncode == 0 and "errors" not in said.stderr
     assert len(documented(said)) == 1 and check_ratios(said.stdout) == 14
-    refused = bench("tls", "--nodes", lab.urls[0])
+    refused = bench("tls", "--nodes", testbed.urls[0])
     assert refused.returncode != 0 and "its own servers" in refused.stderr
 
     said = bench("tls", "--json", "--in-flight", "1", "--rounds", "1", "--seconds", "0.05")
@@ -290,7 +292,7 @@ def test_tls_is_compared_with_plain_connections(lab):
         assert 0 < 2 * counts[0] < counts[1], counts
 
 
-def test_a_plain_cycle_may_not_pay_for_tls(_lab):
+def test_a_plain_cycle_may_not_pay_for_tls(_testbed):
     """Also without a baseline to compare with, for which the status is otherwise 77."""
     for count, status in ((1020, 77), (1021, 1)):
         counts = {"OpenSSL": count, "none": 1000}
@@ -302,7 +304,7 @@ def test_a_plain_cycle_may_not_pay_for_tls(_lab):
             assert instructions.main() == status
 
 
-def test_python_beside_redis_py(_lab):
+def test_python_beside_redis_py(_testbed):
     said = bench("python", "--quick")
     rows = [line for line in said.stdout.splitlines() if "libredlock, " in line]
     assert said.returncode == 0 and "errors" not in said.stderr
@@ -310,27 +312,27 @@ def test_python_beside_redis_py(_lab):
     assert len(documented(said)) == 1
 
 
-def test_each_that_waits_in_python_has_its_turn(_lab):
+def test_each_that_waits_in_python_has_its_turn(_testbed):
     said = bench("python", "--waiting", "--quick", "--waiters", "20")
     assert said.returncode == 0 and "errors" not in said.stderr
     assert re.search(r"turn within.*\| 20 \|", said.stdout), said.stdout
     assert len(documented(said)) == 1
 
 
-def test_the_report_has_the_tables_of_the_document(_lab):
+def test_the_report_has_the_tables_of_the_document(_testbed):
     names = "peers conditions steps contend growth".split()
     said = bench("report", "--quick", *names, *["latency"] * bool(shutil.which("gnuplot")))
     assert said.returncode == 0 and len(documented(said)) >= 6
 
 
 def main():
-    with local_lab() as lab:
+    with local_testbed() as testbed:
         for name, test in list(globals().items()):
             if name.startswith("test_tls_") and not (HAVE_TLS and shutil.which("openssl")):
                 print(f"# {name}: skipped, needs a build with TLS and the openssl command")
             elif name.startswith("test_"):
                 print(f"# {name}", flush=True)
-                test(lab)
+                test(testbed)
 
 
 main()

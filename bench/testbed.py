@@ -1,4 +1,4 @@
-"""The nodes of a measurement, what is wrong with them meanwhile, and one contender at work."""
+"""The nodes of a measurement: start them, inject faults, and run one contender on them."""
 
 import contextlib
 import json
@@ -75,7 +75,7 @@ def converse(
     return told
 
 
-class Lab:
+class Testbed:
     """The nodes of a measurement. Only servers that the benchmark started are stopped or emptied.
 
     Without URLs, the nodes are those of REDLOCK_NODES, and the settings file applies."""
@@ -220,13 +220,14 @@ def durable_servers() -> Iterator[Any]:
 
 
 @contextlib.contextmanager
-def local_lab(durable: bool = False) -> Iterator[Lab]:
+def local_testbed(durable: bool = False) -> Iterator[Testbed]:
     """On five servers of the benchmark's own."""
     if not program():
         raise Failure("redis-server is not installed")
     with durable_servers() if durable else volatile_servers() as servers:
         what = "with appendfsync always" if durable else "without persistence"
-        yield Lab([servers.url(node) for node in range(NODES)], servers, f"on this machine, {what}")
+        urls = [servers.url(node) for node in range(NODES)]
+        yield Testbed(urls, servers, f"on this machine, {what}")
 
 
 def certificates(servers: Any) -> pathlib.Path:
@@ -260,12 +261,12 @@ def add_tls_ports(servers: Any, certificate: str = "server") -> tuple[list[str],
     return urls, {**os.environ, "SSL_CERT_FILE": str(folder / "ca.crt")}
 
 
-def given_lab(nodes: str) -> Lab:
+def given_testbed(nodes: str) -> Testbed:
     """On the user's servers. The library parses the list, which reaches it through the environment
     so that the passwords are on no further command line."""
     os.environ["REDLOCK_NODES"] = nodes
     try:
-        return Lab([], what="given by --nodes")
+        return Testbed([], what="given by --nodes")
     except Failure as failure:
         raise Failure(str(failure).replace("REDLOCK_NODES", "--nodes")) from None
 

@@ -5,8 +5,8 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "clock.h"
 #include "child_process.h"
+#include "clock.h"
 
 #define FAMILY_OF_OTHER 's'
 #define OTHER_TTL_MS 30000
@@ -16,117 +16,120 @@
 #define STILL_MS 200
 #define AT_ONCE 64 /* So the servers are not swamped. */
 
-static bool make_locks(struct many *many, struct session *session, char family, uint32_t count)
+static bool make_locks(struct background_locks *background, struct session *session, char family,
+		       uint32_t count)
 {
 	struct redlock_lock_options options;
-	char name[CROWD_NAME_MAX];
+	char name[RESOURCE_NAME_MAX];
 
 	redlock_lock_options_init(&options);
 	if (family == FAMILY_OF_OTHER) {
 		options.ttl_ms = OTHER_TTL_MS;
 		options.auto_renew = true;
 	}
-	*many = (struct many){.session = session};
-	many->locks = calloc(count, sizeof(struct redlock_lock *));
-	while (many->locks && many->count < count) {
-		snprintf(name, sizeof(name), CROWD_NAME_FORMAT, family, many->count);
-		if (redlock_lock_new(&many->locks[many->count], session->client, name, strlen(name),
-				     &options) != REDLOCK_OK) {
+	*background = (struct background_locks){.session = session};
+	background->locks = calloc(count, sizeof(struct redlock_lock *));
+	while (background->locks && background->count < count) {
+		snprintf(name, sizeof(name), RESOURCE_NAME_FORMAT, family, background->count);
+		if (redlock_lock_new(&background->locks[background->count], session->client, name,
+				     strlen(name), &options) != REDLOCK_OK) {
 			return false;
 		}
-		many->count++;
+		background->count++;
 	}
-	return many->locks != NULL;
+	return background->locks != NULL;
 }
 
-void many_close(struct many *many)
+void background_locks_close(struct background_locks *background)
 {
 	uint32_t i;
 
-	for (i = 0; i < many->count; i++) {
-		redlock_lock_free(many->locks[i]);
+	for (i = 0; i < background->count; i++) {
+		redlock_lock_free(background->locks[i]);
 	}
-	free(many->locks);
+	free(background->locks);
 }
 
-static void start_next(struct many *many, uint64_t wait_ms);
+static void start_next(struct background_locks *background, uint64_t wait_ms);
 
 static void on_acquired(struct redlock_lock *lock, int status, const struct redlock_report *report,
 			void *data)
 {
-	struct many *many = data;
+	struct background_locks *background = data;
 
 	(void)lock;
 	(void)report;
 	if (status == REDLOCK_ECANCELED) {
 		return; /* It was freed while it waited. */
 	}
-	many->errors += status != REDLOCK_OK;
-	many->ended++;
-	start_next(many, 0);
-	if (many->ended == many->count) {
-		uv_stop(&many->session->loop);
+	background->errors += status != REDLOCK_OK;
+	background->ended++;
+	start_next(background, 0);
+	if (background->ended == background->count) {
+		uv_stop(&background->session->loop);
 	}
 }
 
-static void start_next(struct many *many, uint64_t wait_ms)
+static void start_next(struct background_locks *background, uint64_t wait_ms)
 {
-	while (many->started < many->count) {
-		if (redlock_acquire(many->locks[many->started++], wait_ms, on_acquired, many) ==
-		    REDLOCK_OK) {
+	while (background->started < background->count) {
+		if (redlock_acquire(background->locks[background->started++], wait_ms, on_acquired,
+				    background) == REDLOCK_OK) {
 			return;
 		}
-		many->errors++;
-		many->ended++;
+		background->errors++;
+		background->ended++;
 	}
 }
 
-bool many_hold(struct many *many, struct session *session, char family, uint32_t count)
+bool background_locks_hold(struct background_locks *background, struct session *session,
+			   char family, uint32_t count)
 {
 	int i;
 
-	if (!make_locks(many, session, family, count)) {
+	if (!make_locks(background, session, family, count)) {
 		return false;
 	}
 	for (i = 0; i < AT_ONCE; i++) {
-		start_next(many, 0);
+		start_next(background, 0);
 	}
-	if (many->ended < many->count) {
+	if (background->ended < background->count) {
 		uv_run(&session->loop, UV_RUN_DEFAULT);
 	}
-	return many->errors == 0;
+	return background->errors == 0;
 }
 
 /* What the client has asked of all nodes. */
-static uint64_t requests(const struct many *many)
+static uint64_t requests(const struct background_locks *background)
 {
 	struct redlock_node_stats stats;
 	uint64_t sum = 0;
 	size_t i;
 
-	for (i = 0; i < redlock_client_node_count(many->session->client); i++) {
-		redlock_client_node_stats(many->session->client, i, &stats);
+	for (i = 0; i < redlock_client_node_count(background->session->client); i++) {
+		redlock_client_node_stats(background->session->client, i, &stats);
 		sum += stats.requests;
 	}
 	return sum;
 }
 
-bool many_wait(struct many *many, struct session *session, const struct plan *plan)
+bool background_locks_wait(struct background_locks *background, struct session *session,
+			   const struct plan *plan)
 {
 	uint64_t until_ns = now_ns() + OTHER_MS * NS_PER_MS;
 	uint64_t before;
 
-	if (!make_locks(many, session, FAMILY_OF_OTHER, plan->others)) {
+	if (!make_locks(background, session, FAMILY_OF_OTHER, plan->others)) {
 		return false;
 	}
-	while (many->started < many->count) {
-		start_next(many, REDLOCK_WAIT_FOREVER);
+	while (background->started < background->count) {
+		start_next(background, REDLOCK_WAIT_FOREVER);
 	}
 	do {
-		before = requests(many);
+		before = requests(background);
 		session_pass(session, STILL_MS);
-	} while (requests(many) != before && now_ns() < until_ns);
-	return many->errors == 0;
+	} while (requests(background) != before && now_ns() < until_ns);
+	return background->errors == 0;
 }
 
 /* ---- Another client -------------------------------------------------------------------------- */
@@ -134,7 +137,7 @@ bool many_wait(struct many *many, struct session *session, const struct plan *pl
 enum { OTHER_BEGINS, OTHER_HOLDS, OTHER_FAILED, OTHER_ENDS };
 
 struct other_client {
-	struct stage stage;
+	struct shared_memory memory;
 	pid_t pid;
 };
 
@@ -144,7 +147,7 @@ static bool hold_until_told(void *shared, void *data)
 	atomic_int *state = shared;
 	struct redlock_options options;
 	struct session session;
-	struct many many = {0};
+	struct background_locks background = {0};
 	char why[128];
 	bool fine;
 
@@ -153,12 +156,12 @@ static bool hold_until_told(void *shared, void *data)
 		atomic_store(state, OTHER_FAILED);
 		return false;
 	}
-	fine = many_hold(&many, &session, FAMILY_OF_OTHER, plan->others);
+	fine = background_locks_hold(&background, &session, FAMILY_OF_OTHER, plan->others);
 	atomic_store(state, fine ? OTHER_HOLDS : OTHER_FAILED);
 	while (atomic_load(state) == OTHER_HOLDS) {
 		session_pass(&session, LOOK_MS);
 	}
-	many_close(&many);
+	background_locks_close(&background);
 	session_close(&session);
 	return fine;
 }
@@ -169,16 +172,16 @@ struct other_client *other_client_start(const struct plan *plan)
 	uint64_t until_ns = now_ns() + OTHER_MS * NS_PER_MS;
 	struct plan own = *plan;
 
-	if (!other || stage_open(&other->stage, sizeof(atomic_int)) != 0) {
+	if (!other || shared_memory_open(&other->memory, sizeof(atomic_int)) != 0) {
 		free(other);
 		return NULL;
 	}
-	other->pid = stage_fork(&other->stage, hold_until_told, &own);
-	while (other->pid > 0 && atomic_load((atomic_int *)other->stage.shared) == OTHER_BEGINS &&
+	other->pid = child_fork(&other->memory, hold_until_told, &own);
+	while (other->pid > 0 && atomic_load((atomic_int *)other->memory.shared) == OTHER_BEGINS &&
 	       now_ns() < until_ns) {
 		sleep_ns(LOOK_MS * NS_PER_MS);
 	}
-	if (atomic_load((atomic_int *)other->stage.shared) == OTHER_HOLDS) {
+	if (atomic_load((atomic_int *)other->memory.shared) == OTHER_HOLDS) {
 		return other;
 	}
 	other_client_stop(other);
@@ -187,10 +190,10 @@ struct other_client *other_client_start(const struct plan *plan)
 
 void other_client_stop(struct other_client *other)
 {
-	atomic_store((atomic_int *)other->stage.shared, OTHER_ENDS);
+	atomic_store((atomic_int *)other->memory.shared, OTHER_ENDS);
 	if (other->pid > 0) {
-		stage_await(other->pid, now_ns() + OTHER_MS * NS_PER_MS);
+		child_await(other->pid, now_ns() + OTHER_MS * NS_PER_MS);
 	}
-	stage_close(&other->stage);
+	shared_memory_close(&other->memory);
 	free(other);
 }

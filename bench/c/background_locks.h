@@ -1,14 +1,15 @@
-/* background_locks.h - many locks of one client that are held, or wait, while something else is measured. */
-#ifndef BENCH_MANY_H
-#define BENCH_MANY_H
+/* background_locks.h - many locks of one client that are held, or wait, while something else is
+ * measured. */
+#ifndef BENCH_BACKGROUND_LOCKS_H
+#define BENCH_BACKGROUND_LOCKS_H
 
 #include <stdbool.h>
 #include <stdint.h>
 
-#include "workload.h"
 #include "library_session.h"
+#include "workload.h"
 
-struct many {
+struct background_locks {
 	struct session *session;
 	struct redlock_lock **locks;
 	uint32_t count;
@@ -19,14 +20,16 @@ struct many {
 
 /** Make @count locks on resources that @family and a number name, and acquire them all. False if
  * one of them is not granted. */
-bool many_hold(struct many *many, struct session *session, char family, uint32_t count);
+bool background_locks_hold(struct background_locks *background, struct session *session,
+			   char family, uint32_t count);
 
 /** Make as many for the resources that the other client holds, and wait for them: returns when they
  * are in the queue at the nodes. */
-bool many_wait(struct many *many, struct session *session, const struct plan *plan);
+bool background_locks_wait(struct background_locks *background, struct session *session,
+			   const struct plan *plan);
 
 /** Free the locks; the client releases what they hold. */
-void many_close(struct many *many);
+void background_locks_close(struct background_locks *background);
 
 struct other_client;
 

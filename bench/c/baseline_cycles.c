@@ -1,10 +1,10 @@
-/* baseline_cycles.c - the floor with many cycles in flight: nothing but requests and votes. */
+/* baseline_cycles.c - the baseline with many cycles in flight: nothing but requests and votes. */
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 
-#include "clock.h"
 #include "baseline.h"
+#include "clock.h"
 
 #define TOKEN "00112233445566778899aabbccddeeff"
 #define NONE UINT32_MAX
@@ -12,7 +12,7 @@
 /* No answer at all for this long: what is open counts as failed. */
 #define SILENCE_MS 10000
 
-enum floor_kind { FLOOR_CYCLES, FLOOR_PINGS, FLOOR_EXTENDS };
+enum baseline_kind { BASELINE_CYCLES, BASELINE_PINGS, BASELINE_EXTENDS };
 
 /* One client that acquires and releases, again and again, a resource of its own. */
 struct slot {
@@ -24,185 +24,190 @@ struct slot {
 	uint8_t yes;
 	bool releasing;
 	bool won;
-	struct floor_blanks blanks;
+	struct baseline_blanks blanks;
 };
 
-struct floor_crowd {
-	struct floor_conns conns;
+struct baseline_cycles {
+	struct baseline_conns conns;
 	size_t quorum;
-	enum floor_kind kind;
-	struct floor_template acquire;
-	struct floor_template release;
+	enum baseline_kind kind;
+	struct baseline_template acquire;
+	struct baseline_template release;
 	uint32_t idle;
 	uint64_t random;
 	struct slot *slots;
 	struct run *run;
 };
 
-static void fill_up(struct floor_crowd *crowd);
+static void fill_up(struct baseline_cycles *workload);
 
-static void finish(struct floor_crowd *crowd, uint32_t which)
+static void finish(struct baseline_cycles *workload, uint32_t which)
 {
-	crowd->slots[which].next_idle = crowd->idle;
-	crowd->idle = which;
-	fill_up(crowd);
+	workload->slots[which].next_idle = workload->idle;
+	workload->idle = which;
+	fill_up(workload);
 }
 
 /* ---- A round --------------------------------------------------------------------------------- */
 
-static bool undecided(const struct floor_crowd *crowd, const struct slot *slot)
+static bool undecided(const struct baseline_cycles *workload, const struct slot *slot)
 {
-	return slot->yes < crowd->quorum && (size_t)slot->yes + slot->open >= crowd->quorum;
+	return slot->yes < workload->quorum && (size_t)slot->yes + slot->open >= workload->quorum;
 }
 
-static void ask_all(struct floor_crowd *crowd, uint32_t which, bool releasing)
+static void ask_all(struct baseline_cycles *workload, uint32_t which, bool releasing)
 {
-	struct slot *slot = &crowd->slots[which];
-	const struct floor_template *request = releasing ? &crowd->release : &crowd->acquire;
-	struct floor_due due = {.slot = which, .turn = ++slot->turn};
+	struct slot *slot = &workload->slots[which];
+	const struct baseline_template *request =
+		releasing ? &workload->release : &workload->acquire;
+	struct baseline_due due = {.slot = which, .turn = ++slot->turn};
 	size_t i;
 
 	slot->yes = slot->open = 0;
 	slot->releasing = releasing;
 	if (request->token_at > 0 && !releasing) {
-		floor_draw_token(&crowd->random, slot->blanks.token);
+		baseline_draw_token(&workload->random, slot->blanks.token);
 	}
-	for (i = 0; i < crowd->conns.count; i++) {
-		slot->open += floor_conn_ask(&crowd->conns.all[i], request, &slot->blanks, due);
+	for (i = 0; i < workload->conns.count; i++) {
+		slot->open +=
+			baseline_conn_ask(&workload->conns.all[i], request, &slot->blanks, due);
 	}
-	if (!undecided(crowd, slot)) {
-		run_failed(crowd->run, releasing ? "release" : "acquire", "connections broke",
+	if (!undecided(workload, slot)) {
+		run_failed(workload->run, releasing ? "release" : "acquire", "connections broke",
 			   true);
-		crowd->run->over = true; /* It would be so for ever. */
-		finish(crowd, which);
+		workload->run->over = true; /* It would be so for ever. */
+		finish(workload, which);
 	}
 }
 
-static void decided(struct floor_crowd *crowd, uint32_t which, bool yes)
+static void decided(struct baseline_cycles *workload, uint32_t which, bool yes)
 {
-	struct slot *slot = &crowd->slots[which];
+	struct slot *slot = &workload->slots[which];
 	uint64_t now = now_ns();
 
 	if (!slot->releasing) {
 		slot->won = yes;
 		if (yes) {
-			run_granted(crowd->run, now - slot->due_ns);
+			run_granted(workload->run, now - slot->due_ns);
 		} else {
-			run_failed(crowd->run, crowd->kind == FLOOR_PINGS ? "PING" : "acquire",
+			run_failed(workload->run,
+				   workload->kind == BASELINE_PINGS ? "PING" : "acquire",
 				   "refused by the nodes", false);
 		}
-		if (crowd->kind == FLOOR_CYCLES) {
+		if (workload->kind == BASELINE_CYCLES) {
 			slot->step_ns = now;
-			ask_all(crowd, which, true);
+			ask_all(workload, which, true);
 			return;
 		}
 	} else if (slot->won && !yes) {
-		run_failed(crowd->run, "release", "no quorum deleted", false);
+		run_failed(workload->run, "release", "no quorum deleted", false);
 		slot->won = false;
 	}
 	if (slot->won) {
-		run_finished(crowd->run, slot->releasing ? now - slot->step_ns : 0,
+		run_finished(workload->run, slot->releasing ? now - slot->step_ns : 0,
 			     now - slot->due_ns);
 	} else {
-		crowd->run->finished++;
+		workload->run->finished++;
 	}
-	finish(crowd, which);
+	finish(workload, which);
 }
 
-static void answered(void *owner, struct floor_due due, bool yes)
+static void answered(void *owner, struct baseline_due due, bool yes)
 {
-	struct floor_crowd *crowd = owner;
-	struct slot *slot = &crowd->slots[due.slot];
+	struct baseline_cycles *workload = owner;
+	struct slot *slot = &workload->slots[due.slot];
 
 	if (due.turn != slot->turn) {
 		return; /* It has gone on without this one. */
 	}
 	slot->open--;
 	slot->yes += yes;
-	if (!undecided(crowd, slot)) {
+	if (!undecided(workload, slot)) {
 		slot->turn++;
-		decided(crowd, due.slot, slot->yes >= crowd->quorum);
+		decided(workload, due.slot, slot->yes >= workload->quorum);
 	}
 }
 
 /* ---- A run ----------------------------------------------------------------------------------- */
 
-static void fill_up(struct floor_crowd *crowd)
+static void fill_up(struct baseline_cycles *workload)
 {
 	uint64_t due_ns;
 	uint32_t which;
 
-	while ((which = crowd->idle) != NONE && run_next(crowd->run, &due_ns)) {
-		crowd->idle = crowd->slots[which].next_idle;
-		crowd->slots[which].due_ns = due_ns;
-		ask_all(crowd, which, false);
+	while ((which = workload->idle) != NONE && run_next(workload->run, &due_ns)) {
+		workload->idle = workload->slots[which].next_idle;
+		workload->slots[which].due_ns = due_ns;
+		ask_all(workload, which, false);
 	}
 }
 
-static bool turn(struct floor_crowd *crowd, struct run *run)
+static bool turn(struct baseline_cycles *workload, struct run *run)
 {
-	floor_conns_flush(&crowd->conns);
-	if (!floor_conns_turn(&crowd->conns, SILENCE_MS)) {
+	baseline_conns_flush(&workload->conns);
+	if (!baseline_conns_turn(&workload->conns, SILENCE_MS)) {
 		run_failed(run, "wait", "no answer for a long time", false);
 		return false;
 	}
 	return true;
 }
 
-static void run_crowd(void *self, struct run *run)
+static void run_workload(void *self, struct run *run)
 {
-	struct floor_crowd *crowd = self;
+	struct baseline_cycles *workload = self;
 
-	crowd->run = run;
+	workload->run = run;
 	run_begin(run);
-	fill_up(crowd);
-	while (!run_is_done(run) && turn(crowd, run)) {
+	fill_up(workload);
+	while (!run_is_done(run) && turn(workload, run)) {
 	}
-	while (!run->leave_open && floor_conns_owed(&crowd->conns) > 0 && turn(crowd, run)) {
+	while (!run->leave_open && baseline_conns_owed(&workload->conns) > 0 &&
+	       turn(workload, run)) {
 	}
 	run_end(run);
 }
 
 /* ---- Life ------------------------------------------------------------------------------------ */
 
-static void first_key(char key[FLOOR_KEY_MAX], const struct plan *plan, char family)
+static void first_key(char key[BASELINE_KEY_MAX], const struct plan *plan, char family)
 {
-	char name[CROWD_NAME_MAX];
+	char name[RESOURCE_NAME_MAX];
 
-	snprintf(name, sizeof(name), CROWD_NAME_FORMAT, family, 0U);
-	floor_key(key, plan, name);
+	snprintf(name, sizeof(name), RESOURCE_NAME_FORMAT, family, 0U);
+	baseline_key(key, plan, name);
 }
 
 /* The one step of a PING, and of extending, is in the place of acquire. */
-static void build_requests(struct floor_crowd *crowd, const struct plan *plan, const char *sha)
+static void build_requests(struct baseline_cycles *workload, const struct plan *plan,
+			   const char *sha)
 {
-	char name[FLOOR_KEY_MAX];
+	char name[BASELINE_KEY_MAX];
 	char ttl[16];
 	const char *acquire[] = {"SET", name, TOKEN, "NX", "PX", ttl};
 	const char *extend[] = {"EVALSHA", sha, "1", name, TOKEN, ttl};
 	const char *release[] = {"EVALSHA", sha, "1", name, TOKEN};
 	static const char *const ping[] = {"PING"};
 
-	first_key(name, plan, crowd->kind == FLOOR_EXTENDS ? 'e' : 'f');
+	first_key(name, plan, workload->kind == BASELINE_EXTENDS ? 'e' : 'f');
 	snprintf(ttl, sizeof(ttl), "%u", plan->ttl_ms);
-	if (crowd->kind == FLOOR_PINGS) {
-		floor_template_build(&crowd->acquire, ping, 1);
-	} else if (crowd->kind == FLOOR_EXTENDS) {
-		floor_template_build(&crowd->acquire, extend, 6);
+	if (workload->kind == BASELINE_PINGS) {
+		baseline_template_build(&workload->acquire, ping, 1);
+	} else if (workload->kind == BASELINE_EXTENDS) {
+		baseline_template_build(&workload->acquire, extend, 6);
 	} else {
-		floor_template_build(&crowd->acquire, acquire, 6);
-		floor_template_build(&crowd->release, release, 5);
-		floor_template_leave_token(&crowd->acquire, TOKEN);
-		floor_template_leave_token(&crowd->release, TOKEN);
+		baseline_template_build(&workload->acquire, acquire, 6);
+		baseline_template_build(&workload->release, release, 5);
+		baseline_template_leave_token(&workload->acquire, TOKEN);
+		baseline_template_leave_token(&workload->release, TOKEN);
 	}
 }
 
 /* What is to be extended is there, whatever was before. */
-static bool set_keys(struct floor_crowd *crowd, const struct plan *plan)
+static bool set_keys(struct baseline_cycles *workload, const struct plan *plan)
 {
-	const struct floor_due nobody = {.turn = UINT32_MAX};
-	struct floor_template request = {0};
-	char name[FLOOR_KEY_MAX];
+	const struct baseline_due nobody = {.turn = UINT32_MAX};
+	struct baseline_template request = {0};
+	char name[BASELINE_KEY_MAX];
 	char ttl[16];
 	const char *set[] = {"SET", name, TOKEN, "PX", ttl};
 	uint32_t i;
@@ -210,73 +215,76 @@ static bool set_keys(struct floor_crowd *crowd, const struct plan *plan)
 
 	first_key(name, plan, 'e');
 	snprintf(ttl, sizeof(ttl), "%u", plan->ttl_ms);
-	floor_template_build(&request, set, 5);
+	baseline_template_build(&request, set, 5);
 	for (i = 0; i < plan->in_flight; i++) {
-		for (node = 0; node < crowd->conns.count; node++) {
-			floor_conn_ask(&crowd->conns.all[node], &request, &crowd->slots[i].blanks,
-				       nobody);
+		for (node = 0; node < workload->conns.count; node++) {
+			baseline_conn_ask(&workload->conns.all[node], &request,
+					  &workload->slots[i].blanks, nobody);
 		}
 	}
-	floor_conns_flush(&crowd->conns);
-	while (floor_conns_owed(&crowd->conns) > 0) {
-		if (!floor_conns_turn(&crowd->conns, SILENCE_MS)) {
+	baseline_conns_flush(&workload->conns);
+	while (baseline_conns_owed(&workload->conns) > 0) {
+		if (!baseline_conns_turn(&workload->conns, SILENCE_MS)) {
 			return false;
 		}
 	}
 	return true;
 }
 
-static bool make_slots(struct floor_crowd *crowd, uint32_t count)
+static bool make_slots(struct baseline_cycles *workload, uint32_t count)
 {
 	uint32_t i;
 
-	crowd->slots = calloc(count, sizeof(*crowd->slots));
-	for (i = 0; crowd->slots && i < count; i++) {
-		crowd->slots[i].next_idle = i + 1 < count ? i + 1 : NONE;
-		snprintf(crowd->slots[i].blanks.digits, FLOOR_DIGITS + 1, "%07u", i % 10000000U);
+	workload->slots = calloc(count, sizeof(*workload->slots));
+	for (i = 0; workload->slots && i < count; i++) {
+		workload->slots[i].next_idle = i + 1 < count ? i + 1 : NONE;
+		snprintf(workload->slots[i].blanks.digits, BASELINE_DIGITS + 1, "%07u",
+			 i % 10000000U);
 	}
-	return crowd->slots != NULL;
+	return workload->slots != NULL;
 }
 
-static void close_crowd(void *self)
+static void close_workload(void *self)
 {
-	struct floor_crowd *crowd = self;
+	struct baseline_cycles *workload = self;
 
-	floor_conns_close(&crowd->conns);
-	free(crowd->slots);
-	free(crowd);
+	baseline_conns_close(&workload->conns);
+	free(workload->slots);
+	free(workload);
 }
 
-static void *open_crowd(int kind, const struct plan *plan, char *why, size_t why_len)
+static void *open_workload(int kind, const struct plan *plan, char *why, size_t why_len)
 {
-	const char *scripts[] = {[FLOOR_CYCLES] = floor_release_script,
-				 [FLOOR_PINGS] = NULL,
-				 [FLOOR_EXTENDS] = floor_extend_script};
-	struct floor_crowd *crowd = calloc(1, sizeof(*crowd));
-	char sha[FLOOR_SHA_LEN + 1] = "";
+	const char *scripts[] = {[BASELINE_CYCLES] = baseline_release_script,
+				 [BASELINE_PINGS] = NULL,
+				 [BASELINE_EXTENDS] = baseline_extend_script};
+	struct baseline_cycles *workload = calloc(1, sizeof(*workload));
+	char sha[BASELINE_SHA_LEN + 1] = "";
 
-	if (!crowd || !make_slots(crowd, plan->in_flight)) {
+	if (!workload || !make_slots(workload, plan->in_flight)) {
 		abort();
 	}
-	crowd->kind = (enum floor_kind)kind;
-	crowd->random = now_ns();
-	crowd->quorum = plan->node_count / 2 + 1;
-	crowd->conns.owner = crowd;
-	crowd->conns.answered = answered;
-	if (!floor_conns_open(&crowd->conns, plan, scripts[kind], sha, why, why_len)) {
-		close_crowd(crowd);
+	workload->kind = (enum baseline_kind)kind;
+	workload->random = now_ns();
+	workload->quorum = plan->node_count / 2 + 1;
+	workload->conns.owner = workload;
+	workload->conns.answered = answered;
+	if (!baseline_conns_open(&workload->conns, plan, scripts[kind], sha, why, why_len)) {
+		close_workload(workload);
 		return NULL;
 	}
-	build_requests(crowd, plan, sha);
-	if (kind == FLOOR_EXTENDS && !set_keys(crowd, plan)) {
+	build_requests(workload, plan, sha);
+	if (kind == BASELINE_EXTENDS && !set_keys(workload, plan)) {
 		snprintf(why, why_len, "it cannot set its keys");
-		close_crowd(crowd);
+		close_workload(workload);
 		return NULL;
 	}
-	return crowd;
+	return workload;
 }
 
-const struct crowd crowd_floor = {"floor", FLOOR_CYCLES, open_crowd, run_crowd, close_crowd};
-const struct crowd crowd_ping = {"ping", FLOOR_PINGS, open_crowd, run_crowd, close_crowd};
-const struct crowd crowd_floor_extend = {"extend-floor", FLOOR_EXTENDS, open_crowd, run_crowd,
-					 close_crowd};
+const struct workload workload_baseline = {"floor", BASELINE_CYCLES, open_workload, run_workload,
+					   close_workload};
+const struct workload workload_ping = {"ping", BASELINE_PINGS, open_workload, run_workload,
+				       close_workload};
+const struct workload workload_baseline_extend = {"extend-floor", BASELINE_EXTENDS, open_workload,
+						  run_workload, close_workload};

@@ -12,22 +12,22 @@
 
 #define READ_MAX 65536
 
-const char floor_delete_script[] =
+const char baseline_delete_script[] =
 	"if redis.call('get',KEYS[1])==ARGV[1] then return redis.call('del',KEYS[1]) end return 0";
 /* The library's, for a lock without a queue. */
-const char floor_release_script[] = "local key = KEYS[1]\n"
-				    "local n = redis.call('GET', key) == ARGV[1] and "
-				    "redis.pcall('DEL', key, key .. ':line:on')\n"
-				    "if n == 1 then return 1 end\n"
-				    "if not n and not ARGV[2] then return 0 end\n";
-const char floor_extend_script[] = "if redis.call('get',KEYS[1])==ARGV[1] then "
-				   "return redis.call('pexpire',KEYS[1],ARGV[2]) end return 0";
+const char baseline_release_script[] = "local key = KEYS[1]\n"
+				       "local n = redis.call('GET', key) == ARGV[1] and "
+				       "redis.pcall('DEL', key, key .. ':line:on')\n"
+				       "if n == 1 then return 1 end\n"
+				       "if not n and not ARGV[2] then return 0 end\n";
+const char baseline_extend_script[] = "if redis.call('get',KEYS[1])==ARGV[1] then "
+				      "return redis.call('pexpire',KEYS[1],ARGV[2]) end return 0";
 
 static void *grown(void *block, size_t size)
 {
 	block = realloc(block, size);
 	if (!block) {
-		fputs("out of memory for the floor\n", stderr);
+		fputs("out of memory for the baseline client\n", stderr);
 		abort();
 	}
 	return block;
@@ -35,7 +35,7 @@ static void *grown(void *block, size_t size)
 
 /* ---- Asking ---------------------------------------------------------------------------------- */
 
-static void expect(struct floor_conn *conn, struct floor_due due)
+static void expect(struct baseline_conn *conn, struct baseline_due due)
 {
 	uint32_t size = conn->due_size;
 	uint32_t i;
@@ -51,8 +51,8 @@ static void expect(struct floor_conn *conn, struct floor_due due)
 	conn->due[(conn->due_first + conn->due_count++) & (conn->due_size - 1)] = due;
 }
 
-bool floor_conn_ask(struct floor_conn *conn, const struct floor_template *request,
-		    const struct floor_blanks *blanks, struct floor_due due)
+bool baseline_conn_ask(struct baseline_conn *conn, const struct baseline_template *request,
+		       const struct baseline_blanks *blanks, struct baseline_due due)
 {
 	char *at;
 
@@ -66,10 +66,10 @@ bool floor_conn_ask(struct floor_conn *conn, const struct floor_template *reques
 	at = conn->out + conn->out_len;
 	memcpy(at, request->bytes, request->len);
 	if (request->digits_at > 0) {
-		memcpy(at + request->digits_at, blanks->digits, FLOOR_DIGITS);
+		memcpy(at + request->digits_at, blanks->digits, BASELINE_DIGITS);
 	}
 	if (request->token_at > 0) {
-		memcpy(at + request->token_at, blanks->token, FLOOR_TOKEN_LEN);
+		memcpy(at + request->token_at, blanks->token, BASELINE_TOKEN_LEN);
 	}
 	conn->out_len += request->len;
 	expect(conn, due);
@@ -78,7 +78,7 @@ bool floor_conn_ask(struct floor_conn *conn, const struct floor_template *reques
 
 /* ---- Sending --------------------------------------------------------------------------------- */
 
-static void watch(struct floor_conns *conns, struct floor_conn *conn, bool room)
+static void watch(struct baseline_conns *conns, struct baseline_conn *conn, bool room)
 {
 	struct epoll_event event = {.events = EPOLLIN | (room ? (unsigned)EPOLLOUT : 0),
 				    .data.ptr = conn};
@@ -89,7 +89,7 @@ static void watch(struct floor_conns *conns, struct floor_conn *conn, bool room)
 	}
 }
 
-static void send_some(struct floor_conns *conns, struct floor_conn *conn)
+static void send_some(struct baseline_conns *conns, struct baseline_conn *conn)
 {
 	ssize_t sent = send(conn->fd, conn->out + conn->out_sent, conn->out_len - conn->out_sent,
 			    MSG_NOSIGNAL | MSG_DONTWAIT);
@@ -103,12 +103,12 @@ static void send_some(struct floor_conns *conns, struct floor_conn *conn)
 	watch(conns, conn, conn->out_len > 0);
 }
 
-void floor_conns_flush(struct floor_conns *conns)
+void baseline_conns_flush(struct baseline_conns *conns)
 {
 	size_t i;
 
 	for (i = 0; i < conns->count; i++) {
-		struct floor_conn *conn = &conns->all[i];
+		struct baseline_conn *conn = &conns->all[i];
 
 		if (conn->fd >= 0 && conn->out_len > 0 && !conn->wants_room) {
 			send_some(conns, conn);
@@ -118,12 +118,12 @@ void floor_conns_flush(struct floor_conns *conns)
 
 /* ---- Answers --------------------------------------------------------------------------------- */
 
-static void break_off(struct floor_conns *conns, struct floor_conn *conn)
+static void break_off(struct baseline_conns *conns, struct baseline_conn *conn)
 {
 	close(conn->fd);
 	conn->fd = -1;
 	while (conn->due_count > 0) {
-		struct floor_due due = conn->due[conn->due_first];
+		struct baseline_due due = conn->due[conn->due_first];
 
 		conn->due_first = (conn->due_first + 1) & (conn->due_size - 1);
 		conn->due_count--;
@@ -132,10 +132,10 @@ static void break_off(struct floor_conns *conns, struct floor_conn *conn)
 }
 
 /* Every answer is one line: +OK or +PONG, $-1 (held), :1 (deleted), :0 or -ERR. */
-static void hand_out(struct floor_conns *conns, struct floor_conn *conn)
+static void hand_out(struct baseline_conns *conns, struct baseline_conn *conn)
 {
 	bool yes = conn->first[0] == '+' || (conn->first[0] == ':' && conn->first[1] == '1');
-	struct floor_due due = conn->due[conn->due_first];
+	struct baseline_due due = conn->due[conn->due_first];
 
 	conn->due_first = (conn->due_first + 1) & (conn->due_size - 1);
 	conn->due_count--;
@@ -143,7 +143,7 @@ static void hand_out(struct floor_conns *conns, struct floor_conn *conn)
 	conns->answered(conns->owner, due, yes);
 }
 
-static void take_bytes(struct floor_conns *conns, struct floor_conn *conn, const char *at,
+static void take_bytes(struct baseline_conns *conns, struct baseline_conn *conn, const char *at,
 		       const char *end)
 {
 	while (at < end) {
@@ -162,7 +162,7 @@ static void take_bytes(struct floor_conns *conns, struct floor_conn *conn, const
 	}
 }
 
-static void read_some(struct floor_conns *conns, struct floor_conn *conn)
+static void read_some(struct baseline_conns *conns, struct baseline_conn *conn)
 {
 	static char bytes[READ_MAX];
 	ssize_t len = recv(conn->fd, bytes, sizeof(bytes), MSG_DONTWAIT);
@@ -174,14 +174,14 @@ static void read_some(struct floor_conns *conns, struct floor_conn *conn)
 	}
 }
 
-bool floor_conns_turn(struct floor_conns *conns, int patience_ms)
+bool baseline_conns_turn(struct baseline_conns *conns, int patience_ms)
 {
 	struct epoll_event events[NODES_MAX + 1];
 	int ready = epoll_wait(conns->epoll, events, NODES_MAX + 1, patience_ms);
 	int i;
 
 	for (i = 0; i < ready; i++) {
-		struct floor_conn *conn = events[i].data.ptr;
+		struct baseline_conn *conn = events[i].data.ptr;
 
 		if (!conn) {
 			continue; /* An alarm of the owner's. */
@@ -196,7 +196,7 @@ bool floor_conns_turn(struct floor_conns *conns, int patience_ms)
 	return ready != 0;
 }
 
-uint64_t floor_conns_owed(const struct floor_conns *conns)
+uint64_t baseline_conns_owed(const struct baseline_conns *conns)
 {
 	uint64_t owed = 0;
 	size_t i;
@@ -209,10 +209,10 @@ uint64_t floor_conns_owed(const struct floor_conns *conns)
 
 /* ---- Life ------------------------------------------------------------------------------------ */
 
-bool floor_conns_open(struct floor_conns *conns, const struct plan *plan, const char *script,
-		      char sha[FLOOR_SHA_LEN + 1], char *why, size_t why_len)
+bool baseline_conns_open(struct baseline_conns *conns, const struct plan *plan, const char *script,
+			 char sha[BASELINE_SHA_LEN + 1], char *why, size_t why_len)
 {
-	const char *obstacle = floor_obstacle(plan);
+	const char *obstacle = baseline_obstacle(plan);
 	size_t i;
 
 	conns->epoll = epoll_create1(EPOLL_CLOEXEC);
@@ -221,11 +221,11 @@ bool floor_conns_open(struct floor_conns *conns, const struct plan *plan, const 
 		return false;
 	}
 	for (i = 0; i < plan->node_count; i++) {
-		struct floor_conn *conn = &conns->all[i];
+		struct baseline_conn *conn = &conns->all[i];
 		struct epoll_event event = {.events = EPOLLIN, .data.ptr = conn};
 
-		*conn = (struct floor_conn){
-			.fd = floor_connect(plan, i, script, sha, why, why_len)};
+		*conn = (struct baseline_conn){
+			.fd = baseline_connect(plan, i, script, sha, why, why_len)};
 		if (conn->fd < 0) {
 			return false;
 		}
@@ -235,7 +235,7 @@ bool floor_conns_open(struct floor_conns *conns, const struct plan *plan, const 
 	return true;
 }
 
-void floor_conns_close(struct floor_conns *conns)
+void baseline_conns_close(struct baseline_conns *conns)
 {
 	size_t i;
 

@@ -1,5 +1,5 @@
-/* baseline_setup.c - all that happens before the clock starts: connections, and requests with blanks
- * in them. */
+/* baseline_setup.c - all that happens before the clock starts: connections, and requests with
+ * blanks in them. */
 #include <netdb.h>
 #include <netinet/in.h>
 #include <netinet/tcp.h>
@@ -18,11 +18,11 @@
 
 /* ---- Requests -------------------------------------------------------------------------------- */
 
-void floor_key(char key[FLOOR_KEY_MAX], const struct plan *plan, const char *name)
+void baseline_key(char key[BASELINE_KEY_MAX], const struct plan *plan, const char *name)
 {
 	const char *format;
 
-	/* floor_obstacle() has checked the length, and the library the format. */
+	/* baseline_obstacle() has checked the length, and the library the format. */
 	for (format = plan->settings->key_format; *format != '\0'; format++) {
 		if (*format == '%' && *++format == 's') {
 			key = stpcpy(key, name);
@@ -46,7 +46,8 @@ static size_t encode(char *bytes, size_t size, const char *const *args, size_t c
 	return len < size ? len : 0;
 }
 
-void floor_template_build(struct floor_template *template, const char *const *args, size_t count)
+void baseline_template_build(struct baseline_template *template, const char *const *args,
+			     size_t count)
 {
 	const char *digits;
 
@@ -55,16 +56,16 @@ void floor_template_build(struct floor_template *template, const char *const *ar
 	template->digits_at = digits ? (size_t)(digits + 1 - template->bytes) : 0;
 }
 
-void floor_template_leave_token(struct floor_template *template, const char *token)
+void baseline_template_leave_token(struct baseline_template *template, const char *token)
 {
 	template->token_at = (size_t)(strstr(template->bytes, token) - template->bytes);
 }
 
-void floor_draw_token(uint64_t *random, char token[FLOOR_TOKEN_LEN])
+void baseline_draw_token(uint64_t *random, char token[BASELINE_TOKEN_LEN])
 {
 	size_t i;
 
-	for (i = 0; i < FLOOR_TOKEN_LEN; i++) {
+	for (i = 0; i < BASELINE_TOKEN_LEN; i++) {
 		if (i % 16 == 0) {
 			*random = *random * UINT64_C(6364136223846793005) + 1;
 		}
@@ -72,9 +73,10 @@ void floor_draw_token(uint64_t *random, char token[FLOOR_TOKEN_LEN])
 	}
 }
 
-/* ---- What the floor supports ----------------------------------------------------------------- */
+/* ---- What the baseline supports -----------------------------------------------------------------
+ */
 
-const char *floor_obstacle(const struct plan *plan)
+const char *baseline_obstacle(const struct plan *plan)
 {
 	struct rlk_url url;
 	size_t i;
@@ -82,7 +84,7 @@ const char *floor_obstacle(const struct plan *plan)
 	if (plan->settings->credentials_file) {
 		return "it does not read credentials files";
 	}
-	if (strlen(plan->settings->key_format) > FLOOR_KEY_MAX - CROWD_NAME_MAX) {
+	if (strlen(plan->settings->key_format) > BASELINE_KEY_MAX - RESOURCE_NAME_MAX) {
 		return "the key format is too long for it";
 	}
 	for (i = 0; i < plan->node_count; i++) {
@@ -99,9 +101,9 @@ const char *floor_obstacle(const struct plan *plan)
 	return NULL;
 }
 
-bool floor_is_plain(const struct plan *plan)
+bool baseline_is_plain(const struct plan *plan)
 {
-	bool plain = !floor_obstacle(plan) && strcmp(plan->settings->key_format, "%s") == 0;
+	bool plain = !baseline_obstacle(plan) && strcmp(plan->settings->key_format, "%s") == 0;
 	struct rlk_url url;
 	size_t i;
 
@@ -161,7 +163,7 @@ static int open_socket(const struct rlk_url *url)
  * The error's text is never shown, because a server may quote the arguments of AUTH in it. */
 static bool call(int fd, const char *const *args, size_t count, char reply[LINE_MAX_LEN])
 {
-	char request[2 * RLK_SECRET_MAX + FLOOR_REQUEST_MAX];
+	char request[2 * RLK_SECRET_MAX + BASELINE_REQUEST_MAX];
 	size_t len = encode(request, sizeof(request), args, count);
 	char byte = '\0';
 
@@ -197,23 +199,23 @@ static const char *log_in(int fd, const struct rlk_url *url)
 /* With EVAL, since the library's ACL user need not have permission for SCRIPT LOAD. The script
  * changes nothing when the owner token does not match. */
 static bool load_script(int fd, const struct plan *plan, const char *script,
-			char sha[FLOOR_SHA_LEN + 1])
+			char sha[BASELINE_SHA_LEN + 1])
 {
 	char reply[LINE_MAX_LEN];
-	char key[FLOOR_KEY_MAX];
+	char key[BASELINE_KEY_MAX];
 	const char *run[] = {"EVAL", script, "1", key, "no owner"};
 	const char *digest[] = {"EVAL", "return {ok = redis.sha1hex(ARGV[1])}", "0", script};
 
-	floor_key(key, plan, "bench:unused");
+	baseline_key(key, plan, "bench:unused");
 	if (!call(fd, run, 5, reply) || !call(fd, digest, 4, reply)) {
 		return false;
 	}
-	snprintf(sha, FLOOR_SHA_LEN + 1, "%.*s", FLOOR_SHA_LEN, reply + 1);
+	snprintf(sha, BASELINE_SHA_LEN + 1, "%.*s", BASELINE_SHA_LEN, reply + 1);
 	return true;
 }
 
-int floor_connect(const struct plan *plan, size_t node, const char *script,
-		  char sha[FLOOR_SHA_LEN + 1], char *why, size_t why_len)
+int baseline_connect(const struct plan *plan, size_t node, const char *script,
+		     char sha[BASELINE_SHA_LEN + 1], char *why, size_t why_len)
 {
 	struct rlk_url url;
 	const char *failed;

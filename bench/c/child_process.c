@@ -15,23 +15,23 @@
 
 #define LOOK_MS 20
 
-int stage_open(struct stage *stage, size_t size)
+int shared_memory_open(struct shared_memory *memory, size_t size)
 {
 	void *shared = mmap(NULL, size, PROT_READ | PROT_WRITE, MAP_SHARED | MAP_ANONYMOUS, -1, 0);
 
 	if (shared == MAP_FAILED) {
 		return -1;
 	}
-	*stage = (struct stage){.size = size, .shared = shared};
+	*memory = (struct shared_memory){.size = size, .shared = shared};
 	return 0;
 }
 
-void stage_close(struct stage *stage)
+void shared_memory_close(struct shared_memory *memory)
 {
-	if (stage->shared) {
-		munmap(stage->shared, stage->size);
+	if (memory->shared) {
+		munmap(memory->shared, memory->size);
 	}
-	stage->shared = NULL;
+	memory->shared = NULL;
 }
 
 /* The servers are the parent's: no signal to a child may end them, and it must not outlive them. */
@@ -51,7 +51,7 @@ static void become_child(pid_t parent)
 	}
 }
 
-bool stage_await(pid_t child, uint64_t until_ns)
+bool child_await(pid_t child, uint64_t until_ns)
 {
 	struct timespec pause = {.tv_nsec = LOOK_MS * 1000000L};
 	int status;
@@ -67,7 +67,7 @@ bool stage_await(pid_t child, uint64_t until_ns)
 	return WIFEXITED(status) && WEXITSTATUS(status) == 0;
 }
 
-pid_t stage_fork(struct stage *stage, bool (*play)(void *shared, void *data), void *data)
+pid_t child_fork(struct shared_memory *memory, bool (*play)(void *shared, void *data), void *data)
 {
 	pid_t parent = getpid();
 	pid_t child;
@@ -76,7 +76,7 @@ pid_t stage_fork(struct stage *stage, bool (*play)(void *shared, void *data), vo
 	child = fork();
 	if (child == 0) {
 		become_child(parent);
-		_exit(play(stage->shared, data) ? 0 : 1);
+		_exit(play(memory->shared, data) ? 0 : 1);
 	}
 	return child;
 }

@@ -1,3 +1,4 @@
+/* contend.c - start the processes that compete for one resource, and print their figures. */
 #include "contend.h"
 
 #include <inttypes.h>
@@ -5,9 +6,9 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "child_process.h"
 #include "clock.h"
 #include "driver_protocol.h"
-#include "child_process.h"
 
 #define PATIENCE_MS 60000
 #define HEAD_START_NS 20000000 /* All processes see the beginning before it comes. */
@@ -48,8 +49,8 @@ static void print(const struct contend_shared *shared, const struct plan *plan)
 	       ", \"figures\": {",
 	       overlaps + sum.errors, overlaps ? "TWO HELD THE LOCK AT ONCE" : sum.first_error,
 	       sum.wait.count);
-	harness_percentiles("wait", &sum.wait);
-	harness_percentiles("handover", &sum.handover);
+	driver_print_percentiles("wait", &sum.wait);
+	driver_print_percentiles("handover", &sum.handover);
 	printf("\"jain\": %.6g, \"handovers_per_s\": %.6g}}\n",
 	       jain_index(shared->grants, plan->waiters), (double)sum.wait.count * 1000 / plan->ms);
 }
@@ -72,14 +73,14 @@ static void let_them_contend(const struct plan *plan, struct contend_shared *sha
 		sleep_ns(LOOK_NS);
 	}
 	if (plan->silent > 0) {
-		harness_wait("hurt");
+		driver_wait("hurt");
 	}
-	harness_wait("begin");
+	driver_wait("begin");
 	begin_ns = now_ns() + HEAD_START_NS;
 	atomic_store(&shared->begin_ns, begin_ns);
 	sleep_until(begin_ns + plan->ms * NS_PER_MS);
 	if (plan->silent > 0) {
-		harness_wait("heal");
+		driver_wait("heal");
 	}
 }
 
@@ -89,32 +90,32 @@ int contend(const struct plan *plan, bool (*play)(void *shared, void *data))
 	pid_t pids[PROCESSES_MAX];
 	uint64_t until_ns = now_ns() + (PATIENCE_MS + plan->ms) * NS_PER_MS;
 	struct contend_shared *shared;
-	struct stage stage;
+	struct shared_memory memory;
 	uint32_t first = 0;
 	uint32_t i;
 
-	if (stage_open(&stage, sizeof(*shared)) != 0) {
+	if (shared_memory_open(&memory, sizeof(*shared)) != 0) {
 		return EXIT_FAILURE;
 	}
-	shared = stage.shared;
+	shared = memory.shared;
 	for (i = 0; i < plan->processes; i++) {
 		uint32_t count =
 			plan->waiters / plan->processes + (i < plan->waiters % plan->processes);
 
 		parts[i] = (struct contend_part){plan, i, first, count};
 		first += count;
-		pids[i] = stage_fork(&stage, play, &parts[i]);
+		pids[i] = child_fork(&memory, play, &parts[i]);
 	}
 	let_them_contend(plan, shared);
 	for (i = 0; i < plan->processes; i++) {
-		if (pids[i] < 0 || !stage_await(pids[i], until_ns)) {
+		if (pids[i] < 0 || !child_await(pids[i], until_ns)) {
 			fprintf(stderr, "%s\n",
 				shared->process[i].why[0] ? shared->process[i].why
 							  : "a process did not end well");
 			return EXIT_FAILURE;
 		}
 	}
-	harness_wait("end");
+	driver_wait("end");
 	print(shared, plan);
 	return EXIT_SUCCESS;
 }

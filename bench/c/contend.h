@@ -5,8 +5,8 @@
 
 #include <stdatomic.h>
 
-#include "workload.h"
 #include "histogram.h"
+#include "workload.h"
 
 /* Of one process. */
 struct contend_process {
@@ -41,8 +41,8 @@ struct contend_part {
 
 #define CONTEND_RESOURCE "bench:contend:line"
 
-/** Each for stage_fork(): @shared is a contend_shared, @data a contend_part. */
-bool contend_ours(void *shared, void *data);
+/** Each for child_fork(): @shared is a contend_shared, @data a contend_part. */
+bool contend_library(void *shared, void *data);
 /** Bare sockets: SET to all nodes every 5 ms, half more or less, undone without a quorum. */
 bool contend_polling(void *shared, void *data);
 
@@ -51,23 +51,23 @@ int contend(const struct plan *plan, bool (*play)(void *shared, void *data));
 
 /** Hold a lock, say so, and have plan->others other ones wait for it, until the process is ended.
  */
-int one_lock(const struct plan *plan);
+int hold_with_waiters(const struct plan *plan);
 
 /* ---- The waiters of one process: they think, want, hold and release -------------------------- */
 
-enum rival_state { RIVAL_THINKS, RIVAL_WANTS, RIVAL_HOLDS, RIVAL_LEAVES };
+enum waiter_state { WAITER_THINKS, WAITER_WANTS, WAITER_HOLDS, WAITER_LEAVES };
 
-struct rival {
-	enum rival_state state;
+struct waiter {
+	enum waiter_state state;
 	uint64_t asked_ns;
 	uint64_t alarm_ns; /* UINT64_MAX: none. */
 };
 
-struct rivals {
+struct waiters {
 	const struct contend_part *part;
 	struct contend_shared *shared;
 	struct contend_process *own;
-	struct rival *all; /* The last one has the alarm for the end. */
+	struct waiter *all; /* The last one has the alarm for the end. */
 	int clock; /* Readable when an alarm is due: finer than the milliseconds of libuv. */
 	uint64_t clock_ns; /* When it will be. */
 	unsigned seed;
@@ -80,30 +80,30 @@ struct rivals {
 	void (*stop)(void *owner, uint32_t who);  /* It is no longer wanted. */
 };
 
-void rivals_open(struct rivals *rivals, struct contend_shared *shared,
-		 const struct contend_part *part);
-void rivals_close(struct rivals *rivals);
+void waiters_open(struct waiters *waiters, struct contend_shared *shared,
+		  const struct contend_part *part);
+void waiters_close(struct waiters *waiters);
 
 /** Say that this process is ready, wait for all others, and let the waiters think. */
-void rivals_begin(struct rivals *rivals);
+void waiters_begin(struct waiters *waiters);
 
 /** Do what is due. */
-void rivals_ring(struct rivals *rivals);
+void waiters_ring(struct waiters *waiters);
 
 /** Wake @who at this moment (CLOCK_MONOTONIC), in place of an earlier wish. */
-void rivals_wake(struct rivals *rivals, uint32_t who, uint64_t at_ns);
+void waiters_wake(struct waiters *waiters, uint32_t who, uint64_t at_ns);
 
 /** @who holds it now; or does not hold or want it any more, and thinks. */
-void rivals_granted(struct rivals *rivals, uint32_t who);
-void rivals_left(struct rivals *rivals, uint32_t who);
-void rivals_gave_up(struct rivals *rivals, uint32_t who);
+void waiters_granted(struct waiters *waiters, uint32_t who);
+void waiters_left(struct waiters *waiters, uint32_t who);
+void waiters_gave_up(struct waiters *waiters, uint32_t who);
 
-void rivals_failed(struct rivals *rivals, const char *step, const char *why);
+void waiters_failed(struct waiters *waiters, const char *step, const char *why);
 
 /** All is over, and no waiter has anything to do with it any more. */
-bool rivals_are_done(const struct rivals *rivals);
+bool waiters_are_done(const struct waiters *waiters);
 
 /** Evenly drawn. */
-uint64_t rivals_draw(struct rivals *rivals, uint64_t low, uint64_t high);
+uint64_t waiters_draw(struct waiters *waiters, uint64_t low, uint64_t high);
 
 #endif

@@ -7,142 +7,143 @@
 #include "contend.h"
 #include "library_session.h"
 
-struct ours_rivals {
-	struct rivals rivals;
+struct library_waiters {
+	struct waiters waiters;
 	struct session session;
 	struct redlock_lock *locks[WAITERS_MAX];
 	uv_poll_t clock;
 };
 
-static uint32_t who_has(const struct ours_rivals *ours, const struct redlock_lock *lock)
+static uint32_t who_has(const struct library_waiters *library, const struct redlock_lock *lock)
 {
 	uint32_t i = 0;
 
-	while (ours->locks[i] != lock) {
+	while (library->locks[i] != lock) {
 		i++;
 	}
 	return i;
 }
 
-static void stop_if_done(struct ours_rivals *ours)
+static void stop_if_done(struct library_waiters *library)
 {
-	if (rivals_are_done(&ours->rivals)) {
-		uv_stop(&ours->session.loop);
+	if (waiters_are_done(&library->waiters)) {
+		uv_stop(&library->session.loop);
 	}
 }
 
 static void on_acquired(struct redlock_lock *lock, int status, const struct redlock_report *report,
 			void *data)
 {
-	struct ours_rivals *ours = data;
-	uint32_t who = who_has(ours, lock);
+	struct library_waiters *library = data;
+	uint32_t who = who_has(library, lock);
 
 	(void)report;
 	if (status == REDLOCK_OK) {
-		rivals_granted(&ours->rivals, who);
+		waiters_granted(&library->waiters, who);
 	} else {
 		if (status != REDLOCK_ECANCELED) {
-			rivals_failed(&ours->rivals, "acquire", redlock_status_name(status));
+			waiters_failed(&library->waiters, "acquire", redlock_status_name(status));
 		}
-		rivals_gave_up(&ours->rivals, who);
+		waiters_gave_up(&library->waiters, who);
 	}
-	stop_if_done(ours);
+	stop_if_done(library);
 }
 
 static void want(void *owner, uint32_t who)
 {
-	struct ours_rivals *ours = owner;
-	int rv = redlock_acquire(ours->locks[who], REDLOCK_WAIT_FOREVER, on_acquired, ours);
+	struct library_waiters *library = owner;
+	int rv = redlock_acquire(library->locks[who], REDLOCK_WAIT_FOREVER, on_acquired, library);
 
 	if (rv != REDLOCK_OK) {
-		rivals_failed(&ours->rivals, "acquire", redlock_status_name(rv));
-		rivals_gave_up(&ours->rivals, who);
+		waiters_failed(&library->waiters, "acquire", redlock_status_name(rv));
+		waiters_gave_up(&library->waiters, who);
 	}
 }
 
 static void on_released(struct redlock_lock *lock, int status, const struct redlock_report *report,
 			void *data)
 {
-	struct ours_rivals *ours = data;
+	struct library_waiters *library = data;
 
 	(void)report;
 	if (status != REDLOCK_OK) {
-		rivals_failed(&ours->rivals, "release", redlock_status_name(status));
+		waiters_failed(&library->waiters, "release", redlock_status_name(status));
 	}
-	rivals_left(&ours->rivals, who_has(ours, lock));
-	stop_if_done(ours);
+	waiters_left(&library->waiters, who_has(library, lock));
+	stop_if_done(library);
 }
 
 static void leave(void *owner, uint32_t who)
 {
-	struct ours_rivals *ours = owner;
-	int rv = redlock_release(ours->locks[who], on_released, ours);
+	struct library_waiters *library = owner;
+	int rv = redlock_release(library->locks[who], on_released, library);
 
 	if (rv != REDLOCK_OK) {
-		rivals_failed(&ours->rivals, "release", redlock_status_name(rv));
-		rivals_left(&ours->rivals, who);
+		waiters_failed(&library->waiters, "release", redlock_status_name(rv));
+		waiters_left(&library->waiters, who);
 	}
 }
 
 static void stop(void *owner, uint32_t who)
 {
-	struct ours_rivals *ours = owner;
+	struct library_waiters *library = owner;
 
-	redlock_cancel(ours->locks[who]);
+	redlock_cancel(library->locks[who]);
 }
 
 /* ---- A process ------------------------------------------------------------------------------- */
 
 static void on_clock(uv_poll_t *clock, int status, int events)
 {
-	struct ours_rivals *ours = clock->data;
+	struct library_waiters *library = clock->data;
 
 	(void)status;
 	(void)events;
-	rivals_ring(&ours->rivals);
-	stop_if_done(ours);
+	waiters_ring(&library->waiters);
+	stop_if_done(library);
 }
 
-static void run(struct ours_rivals *ours)
+static void run(struct library_waiters *library)
 {
-	uv_poll_init(&ours->session.loop, &ours->clock, ours->rivals.clock);
-	ours->clock.data = ours;
-	uv_poll_start(&ours->clock, UV_READABLE, on_clock);
-	rivals_begin(&ours->rivals);
-	uv_run(&ours->session.loop, UV_RUN_DEFAULT);
-	if (!session_settle(&ours->session)) {
-		rivals_failed(&ours->rivals, "drain", "a node does not answer");
+	uv_poll_init(&library->session.loop, &library->clock, library->waiters.clock);
+	library->clock.data = library;
+	uv_poll_start(&library->clock, UV_READABLE, on_clock);
+	waiters_begin(&library->waiters);
+	uv_run(&library->session.loop, UV_RUN_DEFAULT);
+	if (!session_settle(&library->session)) {
+		waiters_failed(&library->waiters, "drain", "a node does not answer");
 	}
-	uv_close((uv_handle_t *)&ours->clock, NULL);
+	uv_close((uv_handle_t *)&library->clock, NULL);
 }
 
-bool contend_ours(void *shared, void *data)
+bool contend_library(void *shared, void *data)
 {
-	static struct ours_rivals ours;
+	static struct library_waiters library;
 	const struct contend_part *part = data;
 	struct redlock_options options;
 	uint32_t i;
 
-	rivals_open(&ours.rivals, shared, part);
-	ours.rivals.owner = &ours;
-	ours.rivals.want = want;
-	ours.rivals.leave = leave;
-	ours.rivals.stop = stop;
+	waiters_open(&library.waiters, shared, part);
+	library.waiters.owner = &library;
+	library.waiters.want = want;
+	library.waiters.leave = leave;
+	library.waiters.stop = stop;
 	session_options(&options, part->plan);
-	if (session_open(&ours.session, part->plan, &options, ours.rivals.own->why, WHY_MAX) != 0) {
+	if (session_open(&library.session, part->plan, &options, library.waiters.own->why,
+			 WHY_MAX) != 0) {
 		return false;
 	}
 	for (i = 0; i < part->count; i++) {
-		if (redlock_lock_new(&ours.locks[i], ours.session.client, CONTEND_RESOURCE,
+		if (redlock_lock_new(&library.locks[i], library.session.client, CONTEND_RESOURCE,
 				     strlen(CONTEND_RESOURCE), NULL) != REDLOCK_OK) {
 			return false;
 		}
 	}
-	run(&ours);
+	run(&library);
 	for (i = 0; i < part->count; i++) {
-		redlock_lock_free(ours.locks[i]);
+		redlock_lock_free(library.locks[i]);
 	}
-	session_close(&ours.session);
-	rivals_close(&ours.rivals);
+	session_close(&library.session);
+	waiters_close(&library.waiters);
 	return true;
 }

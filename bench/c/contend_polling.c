@@ -6,9 +6,9 @@
 #include <stdio.h>
 #include <sys/epoll.h>
 
+#include "baseline.h"
 #include "clock.h"
 #include "contend.h"
-#include "baseline.h"
 
 #define SILENCE_MS 10000
 #define PAUSE_NS (5 * NS_PER_MS)
@@ -21,26 +21,26 @@ struct ballot {
 };
 
 struct pollers {
-	struct rivals rivals;
-	struct floor_conns conns;
+	struct waiters waiters;
+	struct baseline_conns conns;
 	size_t quorum;
-	struct floor_template acquire;
-	struct floor_template release;
+	struct baseline_template acquire;
+	struct baseline_template release;
 	struct ballot ballots[WAITERS_MAX];
 };
 
-static void ask_all(struct pollers *pollers, const struct floor_template *request, uint32_t who)
+static void ask_all(struct pollers *pollers, const struct baseline_template *request, uint32_t who)
 {
 	struct ballot *ballot = &pollers->ballots[who];
-	struct floor_due due = {.slot = who, .turn = ++ballot->turn};
-	struct floor_blanks blanks;
+	struct baseline_due due = {.slot = who, .turn = ++ballot->turn};
+	struct baseline_blanks blanks;
 	size_t i;
 
 	snprintf(blanks.digits, sizeof(blanks.digits), "%07u",
-		 (pollers->rivals.part->first + who) % 10000000U);
+		 (pollers->waiters.part->first + who) % 10000000U);
 	ballot->yes = ballot->open = 0;
 	for (i = 0; i < pollers->conns.count; i++) {
-		ballot->open += floor_conn_ask(&pollers->conns.all[i], request, &blanks, due);
+		ballot->open += baseline_conn_ask(&pollers->conns.all[i], request, &blanks, due);
 	}
 }
 
@@ -64,27 +64,27 @@ static void stop(void *owner, uint32_t who)
 	struct pollers *pollers = owner;
 
 	if (pollers->ballots[who].open == 0) {
-		rivals_wake(&pollers->rivals, who, UINT64_MAX);
-		rivals_gave_up(&pollers->rivals, who);
+		waiters_wake(&pollers->waiters, who, UINT64_MAX);
+		waiters_gave_up(&pollers->waiters, who);
 	}
 }
 
 /* Draw half as much more or less, so that they do not ask in step for ever. */
 static void lost(struct pollers *pollers, uint32_t who)
 {
-	uint64_t pause_ns = rivals_draw(&pollers->rivals, PAUSE_NS / 2, PAUSE_NS + PAUSE_NS / 2);
+	uint64_t pause_ns = waiters_draw(&pollers->waiters, PAUSE_NS / 2, PAUSE_NS + PAUSE_NS / 2);
 
 	ask_all(pollers, &pollers->release, who);
 	pollers->ballots[who].turn++; /* Whatever the answers are. */
 	pollers->ballots[who].open = 0;
-	if (pollers->rivals.over) {
-		rivals_gave_up(&pollers->rivals, who);
+	if (pollers->waiters.over) {
+		waiters_gave_up(&pollers->waiters, who);
 	} else {
-		rivals_wake(&pollers->rivals, who, now_ns() + pause_ns);
+		waiters_wake(&pollers->waiters, who, now_ns() + pause_ns);
 	}
 }
 
-static void answered(void *owner, struct floor_due due, bool yes)
+static void answered(void *owner, struct baseline_due due, bool yes)
 {
 	struct pollers *pollers = owner;
 	struct ballot *ballot = &pollers->ballots[due.slot];
@@ -100,10 +100,10 @@ static void answered(void *owner, struct floor_due due, bool yes)
 	}
 	ballot->turn++;
 	ballot->open = 0;
-	if (pollers->rivals.all[due.slot].state == RIVAL_LEAVES) {
-		rivals_left(&pollers->rivals, due.slot);
+	if (pollers->waiters.all[due.slot].state == WAITER_LEAVES) {
+		waiters_left(&pollers->waiters, due.slot);
 	} else if (ballot->yes >= pollers->quorum) {
-		rivals_granted(&pollers->rivals, due.slot);
+		waiters_granted(&pollers->waiters, due.slot);
 	} else {
 		lost(pollers, due.slot);
 	}
@@ -115,15 +115,15 @@ static void run(struct pollers *pollers)
 {
 	struct epoll_event alarm = {.events = EPOLLIN};
 
-	epoll_ctl(pollers->conns.epoll, EPOLL_CTL_ADD, pollers->rivals.clock, &alarm);
-	rivals_begin(&pollers->rivals);
-	while (!rivals_are_done(&pollers->rivals) || floor_conns_owed(&pollers->conns) > 0) {
-		floor_conns_flush(&pollers->conns);
-		if (!floor_conns_turn(&pollers->conns, SILENCE_MS)) {
-			rivals_failed(&pollers->rivals, "wait", "no answer for a long time");
+	epoll_ctl(pollers->conns.epoll, EPOLL_CTL_ADD, pollers->waiters.clock, &alarm);
+	waiters_begin(&pollers->waiters);
+	while (!waiters_are_done(&pollers->waiters) || baseline_conns_owed(&pollers->conns) > 0) {
+		baseline_conns_flush(&pollers->conns);
+		if (!baseline_conns_turn(&pollers->conns, SILENCE_MS)) {
+			waiters_failed(&pollers->waiters, "wait", "no answer for a long time");
 			break;
 		}
-		rivals_ring(&pollers->rivals);
+		waiters_ring(&pollers->waiters);
 	}
 }
 
@@ -131,30 +131,30 @@ bool contend_polling(void *shared, void *data)
 {
 	static struct pollers pollers;
 	const struct contend_part *part = data;
-	char sha[FLOOR_SHA_LEN + 1] = "";
-	char key[FLOOR_KEY_MAX];
+	char sha[BASELINE_SHA_LEN + 1] = "";
+	char key[BASELINE_KEY_MAX];
 	char ttl[16];
 	const char *acquire[] = {"SET", key, "plain:0000000", "NX", "PX", ttl};
 	const char *release[] = {"EVALSHA", sha, "1", key, "plain:0000000"};
 
-	rivals_open(&pollers.rivals, shared, part);
-	pollers.rivals.owner = &pollers;
-	pollers.rivals.want = pollers.rivals.again = want;
-	pollers.rivals.leave = leave;
-	pollers.rivals.stop = stop;
+	waiters_open(&pollers.waiters, shared, part);
+	pollers.waiters.owner = &pollers;
+	pollers.waiters.want = pollers.waiters.again = want;
+	pollers.waiters.leave = leave;
+	pollers.waiters.stop = stop;
 	pollers.quorum = part->plan->node_count / 2 + 1;
 	pollers.conns.owner = &pollers;
 	pollers.conns.answered = answered;
-	if (!floor_conns_open(&pollers.conns, part->plan, floor_delete_script, sha,
-			      pollers.rivals.own->why, WHY_MAX)) {
+	if (!baseline_conns_open(&pollers.conns, part->plan, baseline_delete_script, sha,
+				 pollers.waiters.own->why, WHY_MAX)) {
 		return false;
 	}
-	floor_key(key, part->plan, CONTEND_RESOURCE);
+	baseline_key(key, part->plan, CONTEND_RESOURCE);
 	snprintf(ttl, sizeof(ttl), "%u", part->plan->ttl_ms);
-	floor_template_build(&pollers.acquire, acquire, 6);
-	floor_template_build(&pollers.release, release, 5);
+	baseline_template_build(&pollers.acquire, acquire, 6);
+	baseline_template_build(&pollers.release, release, 5);
 	run(&pollers);
-	floor_conns_close(&pollers.conns);
-	rivals_close(&pollers.rivals);
+	baseline_conns_close(&pollers.conns);
+	waiters_close(&pollers.waiters);
 	return true;
 }

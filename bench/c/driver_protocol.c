@@ -2,14 +2,14 @@
 
 #include <stdio.h>
 
-void harness_wait(const char *moment)
+void driver_wait(const char *moment)
 {
 	char answer[8];
 
 	puts(moment);
 	fflush(stdout);
 	if (!fgets(answer, sizeof(answer), stdin)) {
-		return; /* No harness is there, as under a profiler. */
+		return; /* No driver is there, as under a profiler. */
 	}
 }
 
@@ -24,14 +24,14 @@ static void print_ranks(const char *step, const struct histogram *histogram,
 	}
 }
 
-void harness_percentiles(const char *step, const struct histogram *histogram)
+void driver_print_percentiles(const char *step, const struct histogram *histogram)
 {
 	static const unsigned per_mille[] = {500, 990, 999, 0};
 
 	print_ranks(step, histogram, per_mille);
 }
 
-void harness_distribution(const char *step, const struct histogram *histogram)
+void driver_print_distribution(const char *step, const struct histogram *histogram)
 {
 	static const unsigned per_mille[] = {10,  100, 250, 500, 650, 750, 850, 900,
 					     950, 970, 980, 990, 995, 998, 999, 0};

@@ -1,6 +1,6 @@
 /* driver_protocol.h - talk to bench.py, which has started the nodes. */
-#ifndef BENCH_HARNESS_H
-#define BENCH_HARNESS_H
+#ifndef BENCH_DRIVER_PROTOCOL_H
+#define BENCH_DRIVER_PROTOCOL_H
 
 #include "histogram.h"
 
@@ -10,12 +10,12 @@
  *   begin  what is measured begins: read the accounts of the nodes
  *   heal   let them go on
  *   end    it is over: read their accounts again */
-void harness_wait(const char *moment);
+void driver_wait(const char *moment);
 
 /** Members of a JSON object: p50, p99 and p99.9, if there are any. */
-void harness_percentiles(const char *step, const struct histogram *histogram);
+void driver_print_percentiles(const char *step, const struct histogram *histogram);
 
 /** The same with enough percentiles for a chart. 99.5 is written p995. */
-void harness_distribution(const char *step, const struct histogram *histogram);
+void driver_print_distribution(const char *step, const struct histogram *histogram);
 
 #endif

@@ -1,4 +1,4 @@
-/* The program has a function of its own in the place of that by which libuv waits for events. */
+/* epoll_delay.c - replaces epoll_wait() and epoll_pwait(), with which libuv waits for events. */
 #include "epoll_delay.h"
 
 #include <signal.h>
@@ -9,18 +9,18 @@
 
 #include "clock.h"
 
-static unsigned settle_us;
+static unsigned delay_us;
 
-void settle_before_waiting(unsigned pause_us)
+void epoll_delay_set(unsigned pause_us)
 {
-	settle_us = pause_us;
+	delay_us = pause_us;
 }
 
 int epoll_pwait(int epoll, struct epoll_event *events, int max, int timeout_ms,
 		const sigset_t *signals)
 {
-	if (settle_us > 0) {
-		sleep_ns(settle_us * 1000ULL);
+	if (delay_us > 0) {
+		sleep_ns(delay_us * 1000ULL);
 	}
 	/* The kernel's set of signals has 64 bits, whatever libc's has. */
 	return (int)syscall(SYS_epoll_pwait, epoll, events, max, timeout_ms, signals, 8);

@@ -1,3 +1,5 @@
+/* hold_with_waiters.c - hold one lock while others of the same client wait for it, so that
+ * contended_lock.py can measure the process from outside. */
 #include <redlock/redlock.h>
 #include <stdio.h>
 #include <stdlib.h>
@@ -8,7 +10,7 @@
 #include "contend.h"
 #include "library_session.h"
 
-struct one_lock {
+struct hold_with_waiters {
 	const struct plan *plan;
 	struct redlock_client *client;
 	char name[32];
@@ -20,7 +22,7 @@ static void end(int status)
 	exit(EXIT_FAILURE);
 }
 
-static void acquire(struct one_lock *one, redlock_lock_cb on_acquired)
+static void acquire(struct hold_with_waiters *one, redlock_lock_cb on_acquired)
 {
 	struct redlock_lock *lock;
 	int rv = redlock_lock_new(&lock, one->client, one->name, strlen(one->name), NULL);
@@ -45,7 +47,7 @@ static void on_ended(struct redlock_lock *lock, int status, const struct redlock
 static void on_held(struct redlock_lock *lock, int status, const struct redlock_report *report,
 		    void *data)
 {
-	struct one_lock *one = data;
+	struct hold_with_waiters *one = data;
 	uint32_t i;
 
 	(void)lock;
@@ -60,9 +62,9 @@ static void on_held(struct redlock_lock *lock, int status, const struct redlock_
 	}
 }
 
-int one_lock(const struct plan *plan)
+int hold_with_waiters(const struct plan *plan)
 {
-	struct one_lock one = {.plan = plan};
+	struct hold_with_waiters one = {.plan = plan};
 	struct redlock_options options;
 	int rv;
 

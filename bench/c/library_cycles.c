@@ -6,55 +6,62 @@
 #include <string.h>
 #include <uv.h>
 
-#include "clock.h"
-#include "workload.h"
 #include "background_locks.h"
+#include "clock.h"
 #include "library_session.h"
+#include "workload.h"
 
 #define IDLE_BLOCKS 10 /* So much longer than other blocks: there is little to be measured. */
 
-enum ours_kind { OURS_CYCLES, OURS_PATIENT, OURS_EXTENDS, OURS_HELD, OURS_WAITING, OURS_IDLE };
+enum library_kind {
+	LIBRARY_CYCLES,
+	LIBRARY_PATIENT,
+	LIBRARY_EXTENDS,
+	LIBRARY_HELD,
+	LIBRARY_WAITING,
+	LIBRARY_IDLE
+};
 
 /* One lock, acquired and released again and again. */
 struct slot {
-	struct ours_crowd *crowd;
+	struct library_cycles *workload;
 	struct redlock_lock *lock;
 	uint64_t due_ns;
 	uint64_t step_ns;
 	struct slot *next_idle;
 };
 
-struct ours_crowd {
+struct library_cycles {
 	struct session session;
-	enum ours_kind kind;
+	enum library_kind kind;
 	uint64_t wait_ms;
 	uint32_t slot_count;
 	struct slot *slots;
 	struct slot *idle;
 	struct run *run;
-	struct many many; /* Its other locks; or those that are extended. */
+	struct background_locks background; /* Its other locks; or those that are extended. */
 	struct other_client *other;
 	size_t heap_bytes;
 	double lock_bytes;
 };
 
-static void fill_up(struct ours_crowd *crowd);
+static void fill_up(struct library_cycles *workload);
 
 static void finish(struct slot *slot)
 {
-	struct ours_crowd *crowd = slot->crowd;
+	struct library_cycles *workload = slot->workload;
 
-	slot->next_idle = crowd->idle;
-	crowd->idle = slot;
-	fill_up(crowd);
-	if (run_is_done(crowd->run)) {
-		uv_stop(&crowd->session.loop);
+	slot->next_idle = workload->idle;
+	workload->idle = slot;
+	fill_up(workload);
+	if (run_is_done(workload->run)) {
+		uv_stop(&workload->session.loop);
 	}
 }
 
 static void fail(struct slot *slot, const char *step, int status)
 {
-	run_failed(slot->crowd->run, step, redlock_status_name(status), true);
+	run_failed(slot->workload->run, step, redlock_status_name(status), true);
 }
 
 static void on_released(struct redlock_lock *lock, int status, const struct redlock_report *report,
@@ -66,7 +73,7 @@ static void on_released(struct redlock_lock *lock, int status, const struct redl
 	(void)lock;
 	(void)report;
 	if (status == REDLOCK_OK) {
-		run_finished(slot->crowd->run, now - slot->step_ns, now - slot->due_ns);
+		run_finished(slot->workload->run, now - slot->step_ns, now - slot->due_ns);
 	} else {
 		fail(slot, "release", status);
 	}
@@ -86,7 +93,7 @@ static void on_acquired(struct redlock_lock *lock, int status, const struct redl
 		finish(slot);
 		return;
 	}
-	run_granted(slot->crowd->run, now - slot->due_ns);
+	run_granted(slot->workload->run, now - slot->due_ns);
 	slot->step_ns = now;
 	rv = redlock_release(lock, on_released, slot);
 	if (rv != REDLOCK_OK) {
@@ -104,190 +111,193 @@ static void on_extended(struct redlock_lock *lock, int status, const struct redl
 	(void)lock;
 	(void)report;
 	if (status == REDLOCK_OK) {
-		run_granted(slot->crowd->run, took_ns);
-		run_finished(slot->crowd->run, 0, took_ns);
+		run_granted(slot->workload->run, took_ns);
+		run_finished(slot->workload->run, 0, took_ns);
 	} else {
 		fail(slot, "extend", status);
 	}
 	finish(slot);
 }
 
-static void fill_up(struct ours_crowd *crowd)
+static void fill_up(struct library_cycles *workload)
 {
 	struct slot *slot;
 	uint64_t due_ns;
 	int rv;
 
-	while ((slot = crowd->idle) != NULL && run_next(crowd->run, &due_ns)) {
+	while ((slot = workload->idle) != NULL && run_next(workload->run, &due_ns)) {
 		slot->due_ns = due_ns;
-		rv = crowd->kind == OURS_EXTENDS
+		rv = workload->kind == LIBRARY_EXTENDS
 			     ? redlock_extend(slot->lock, on_extended, slot)
-			     : redlock_acquire(slot->lock, crowd->wait_ms, on_acquired, slot);
+			     : redlock_acquire(slot->lock, workload->wait_ms, on_acquired, slot);
 		if (rv != REDLOCK_OK) {
 			fail(slot, "start", rv);
-			crowd->run->over = true; /* It would be so for ever. */
+			workload->run->over = true; /* It would be so for ever. */
 			return;
 		}
-		crowd->idle = slot->next_idle;
+		workload->idle = slot->next_idle;
 	}
 }
 
 /* ---- A run ----------------------------------------------------------------------------------- */
 
-static void run_cycles(struct ours_crowd *crowd, struct run *run)
+static void run_cycles(struct library_cycles *workload, struct run *run)
 {
-	fill_up(crowd);
+	fill_up(workload);
 	if (!run_is_done(run)) {
-		uv_run(&crowd->session.loop, UV_RUN_DEFAULT);
+		uv_run(&workload->session.loop, UV_RUN_DEFAULT);
 	}
-	if (!run->leave_open && !session_settle(&crowd->session)) {
+	if (!run->leave_open && !session_settle(&workload->session)) {
 		run_failed(run, "drain", "a node does not answer", false);
 	}
 }
 
-static void run_crowd(void *self, struct run *run)
+static void run_workload(void *self, struct run *run)
 {
-	struct ours_crowd *crowd = self;
+	struct library_cycles *workload = self;
 
-	crowd->run = run;
+	workload->run = run;
 	run_begin(run);
-	if (crowd->kind == OURS_IDLE) {
-		session_pass(&crowd->session, IDLE_BLOCKS * run->duration_ns / NS_PER_MS);
+	if (workload->kind == LIBRARY_IDLE) {
+		session_pass(&workload->session, IDLE_BLOCKS * run->duration_ns / NS_PER_MS);
 	} else {
-		run_cycles(crowd, run);
+		run_cycles(workload, run);
 	}
 	run_end(run);
-	run->lock_bytes = crowd->lock_bytes;
-	if (crowd->other && crowd->many.ended > 0) {
+	run->lock_bytes = workload->lock_bytes;
+	if (workload->other && workload->background.ended > 0) {
 		run_failed(run, "wait", "the other client has lost its locks", false);
 	}
 }
 
 /* ---- Life ------------------------------------------------------------------------------------ */
 
-static void close_crowd(void *self)
+static void close_workload(void *self)
 {
-	struct ours_crowd *crowd = self;
+	struct library_cycles *workload = self;
 	uint32_t i;
 
-	for (i = 0; i < crowd->slot_count; i++) {
-		redlock_lock_free(crowd->slots[i].lock);
+	for (i = 0; i < workload->slot_count; i++) {
+		redlock_lock_free(workload->slots[i].lock);
 	}
-	many_close(&crowd->many);
-	session_close(&crowd->session);
-	if (crowd->other) {
-		other_client_stop(crowd->other);
+	background_locks_close(&workload->background);
+	session_close(&workload->session);
+	if (workload->other) {
+		other_client_stop(workload->other);
 	}
-	free(crowd->slots);
-	free(crowd);
+	free(workload->slots);
+	free(workload);
 }
 
-static bool make_slots(struct ours_crowd *crowd, const struct plan *plan)
+static bool make_slots(struct library_cycles *workload, const struct plan *plan)
 {
-	char name[CROWD_NAME_MAX];
+	char name[RESOURCE_NAME_MAX];
 	uint32_t i;
 
-	crowd->slots = calloc(plan->in_flight, sizeof(*crowd->slots));
-	if (!crowd->slots) {
+	workload->slots = calloc(plan->in_flight, sizeof(*workload->slots));
+	if (!workload->slots) {
 		return false;
 	}
 	for (i = 0; i < plan->in_flight; i++) {
-		struct slot *slot = &crowd->slots[i];
+		struct slot *slot = &workload->slots[i];
 
-		*slot = (struct slot){.crowd = crowd, .next_idle = crowd->idle};
-		if (crowd->kind == OURS_EXTENDS) {
-			slot->lock = crowd->many.locks[i];
+		*slot = (struct slot){.workload = workload, .next_idle = workload->idle};
+		if (workload->kind == LIBRARY_EXTENDS) {
+			slot->lock = workload->background.locks[i];
 		} else {
-			snprintf(name, sizeof(name), CROWD_NAME_FORMAT, 'o', i);
-			if (redlock_lock_new(&slot->lock, crowd->session.client, name, strlen(name),
-					     NULL) != REDLOCK_OK) {
+			snprintf(name, sizeof(name), RESOURCE_NAME_FORMAT, 'o', i);
+			if (redlock_lock_new(&slot->lock, workload->session.client, name,
+					     strlen(name), NULL) != REDLOCK_OK) {
 				return false;
 			}
-			crowd->slot_count++;
+			workload->slot_count++;
 		}
-		crowd->idle = slot;
+		workload->idle = slot;
 	}
 	return true;
 }
 
-static bool make_many(struct ours_crowd *crowd, const struct plan *plan)
+static bool make_background_locks(struct library_cycles *workload, const struct plan *plan)
 {
-	size_t before = crowd->heap_bytes;
+	size_t before = workload->heap_bytes;
 	bool fine = true;
 
-	if (crowd->kind == OURS_EXTENDS) {
-		return many_hold(&crowd->many, &crowd->session, 'x', plan->in_flight);
+	if (workload->kind == LIBRARY_EXTENDS) {
+		return background_locks_hold(&workload->background, &workload->session, 'x',
+					     plan->in_flight);
 	}
-	if (crowd->kind == OURS_HELD) {
-		fine = many_hold(&crowd->many, &crowd->session, 'm', plan->others);
-	} else if (crowd->other) {
-		fine = many_wait(&crowd->many, &crowd->session, plan);
+	if (workload->kind == LIBRARY_HELD) {
+		fine = background_locks_hold(&workload->background, &workload->session, 'm',
+					     plan->others);
+	} else if (workload->other) {
+		fine = background_locks_wait(&workload->background, &workload->session, plan);
 	}
-	if (crowd->many.count > 0) {
-		crowd->lock_bytes = (double)(crowd->heap_bytes - before) / crowd->many.count;
+	if (workload->background.count > 0) {
+		workload->lock_bytes =
+			(double)(workload->heap_bytes - before) / workload->background.count;
 	}
 	return fine;
 }
 
 static void *counting_calloc(size_t count, size_t size, void *data)
 {
-	struct ours_crowd *crowd = data;
+	struct library_cycles *workload = data;
 	void *block = calloc(count, size);
 
-	crowd->heap_bytes += malloc_usable_size(block);
+	workload->heap_bytes += malloc_usable_size(block);
 	return block;
 }
 
 static void counting_free(void *block, void *data)
 {
-	struct ours_crowd *crowd = data;
+	struct library_cycles *workload = data;
 
-	crowd->heap_bytes -= malloc_usable_size(block);
+	workload->heap_bytes -= malloc_usable_size(block);
 	free(block);
 }
 
-static void *open_crowd(int kind, const struct plan *plan, char *why, size_t why_len)
+static void *open_workload(int kind, const struct plan *plan, char *why, size_t why_len)
 {
-	struct ours_crowd *crowd = calloc(1, sizeof(*crowd));
-	const struct redlock_allocator allocator = {counting_calloc, counting_free, crowd};
+	struct library_cycles *workload = calloc(1, sizeof(*workload));
+	const struct redlock_allocator allocator = {counting_calloc, counting_free, workload};
 	struct redlock_options options;
 
-	if (!crowd) {
+	if (!workload) {
 		snprintf(why, why_len, "out of memory");
 		return NULL;
 	}
-	crowd->kind = (enum ours_kind)kind;
-	crowd->wait_ms = kind == OURS_PATIENT ? REDLOCK_WAIT_FOREVER : 0;
+	workload->kind = (enum library_kind)kind;
+	workload->wait_ms = kind == LIBRARY_PATIENT ? REDLOCK_WAIT_FOREVER : 0;
 	session_options(&options, plan);
-	if (kind >= OURS_HELD) {
+	if (kind >= LIBRARY_HELD) {
 		options.allocator = &allocator;
 	}
-	if (kind >= OURS_WAITING) {
+	if (kind >= LIBRARY_WAITING) {
 		snprintf(why, why_len, "another client does not get the locks to wait for");
-		crowd->other = other_client_start(plan);
+		workload->other = other_client_start(plan);
 	}
-	if ((kind >= OURS_WAITING && !crowd->other) ||
-	    session_open(&crowd->session, plan, &options, why, why_len) != 0) {
+	if ((kind >= LIBRARY_WAITING && !workload->other) ||
+	    session_open(&workload->session, plan, &options, why, why_len) != 0) {
 		/* The process of the block ends, and the other client with it. */
-		free(crowd);
+		free(workload);
 		return NULL;
 	}
-	if (!make_many(crowd, plan) || !make_slots(crowd, plan)) {
+	if (!make_background_locks(workload, plan) || !make_slots(workload, plan)) {
 		snprintf(why, why_len, "the library does not get the locks that it is to have");
-		close_crowd(crowd);
+		close_workload(workload);
 		return NULL;
 	}
-	return crowd;
+	return workload;
 }
 
-#define OURS(name, kind)                                                                           \
+#define LIBRARY(name, kind)                                                                        \
 	{                                                                                          \
-		name, kind, open_crowd, run_crowd, close_crowd                                     \
+		name, kind, open_workload, run_workload, close_workload                            \
 	}
 
-const struct crowd crowd_ours = OURS("ours", OURS_CYCLES);
-const struct crowd crowd_ours_patient = OURS("patient", OURS_PATIENT);
-const struct crowd crowd_ours_extend = OURS("extend", OURS_EXTENDS);
-const struct crowd crowd_ours_held = OURS("held", OURS_HELD);
-const struct crowd crowd_ours_waiting = OURS("waiting", OURS_WAITING);
-const struct crowd crowd_ours_idle = OURS("idle", OURS_IDLE);
+const struct workload workload_library = LIBRARY("ours", LIBRARY_CYCLES);
+const struct workload workload_library_patient = LIBRARY("patient", LIBRARY_PATIENT);
+const struct workload workload_library_extend = LIBRARY("extend", LIBRARY_EXTENDS);
+const struct workload workload_library_held = LIBRARY("held", LIBRARY_HELD);
+const struct workload workload_library_waiting = LIBRARY("waiting", LIBRARY_WAITING);
+const struct workload workload_library_idle = LIBRARY("idle", LIBRARY_IDLE);

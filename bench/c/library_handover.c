@@ -1,4 +1,5 @@
-/* library_handover.c - two locks of one client on one resource: release by one, callback of the other.
+/* library_handover.c - two locks of one client on one resource: release by one, callback of the
+ * other.
  *
  * One holds the lock while the other one waits, so that each release is a
  * handover. Now and then the library gives the lock back all the same, for other
@@ -9,12 +10,12 @@
 #include <string.h>
 
 #include "clock.h"
-#include "workload.h"
 #include "library_session.h"
+#include "workload.h"
 
 #define RESOURCE "bench:handover"
 
-struct hand {
+struct handover {
 	struct session session;
 	struct redlock_lock *lock[2];
 	int holder;
@@ -28,134 +29,136 @@ struct hand {
 static void on_released(struct redlock_lock *lock, int status, const struct redlock_report *report,
 			void *data);
 
-static void stop(struct hand *hand, int status)
+static void stop(struct handover *handover, int status)
 {
-	hand->status = status;
-	uv_stop(&hand->session.loop);
+	handover->status = status;
+	uv_stop(&handover->session.loop);
 }
 
-static void hand_over(struct hand *hand)
+static void handover_over(struct handover *handover)
 {
 	int rv;
 
-	if (!hand->run || !run_next(hand->run, &hand->due_ns)) {
-		uv_stop(&hand->session.loop);
+	if (!handover->run || !run_next(handover->run, &handover->due_ns)) {
+		uv_stop(&handover->session.loop);
 		return;
 	}
-	rv = redlock_release(hand->lock[hand->holder], on_released, hand);
+	rv = redlock_release(handover->lock[handover->holder], on_released, handover);
 	if (rv != REDLOCK_OK) {
-		stop(hand, rv);
+		stop(handover, rv);
 	}
 }
 
 static void on_acquired(struct redlock_lock *lock, int status, const struct redlock_report *report,
 			void *data)
 {
-	struct hand *hand = data;
-	uint64_t took_ns = now_ns() - hand->due_ns;
+	struct handover *handover = data;
+	uint64_t took_ns = now_ns() - handover->due_ns;
 
 	(void)report;
 	if (status == REDLOCK_ECANCELED) {
 		return; /* It was freed while it waited. */
 	}
 	if (status != REDLOCK_OK) {
-		stop(hand, status);
+		stop(handover, status);
 		return;
 	}
-	if (hand->run) {
-		run_granted(hand->run, took_ns);
-		run_finished(hand->run, 0, took_ns);
+	if (handover->run) {
+		run_granted(handover->run, took_ns);
+		run_finished(handover->run, 0, took_ns);
 	}
-	hand->holder = lock == hand->lock[1];
-	hand->granted = true;
-	if (hand->released) {
-		on_released(lock, REDLOCK_OK, NULL, hand);
+	handover->holder = lock == handover->lock[1];
+	handover->granted = true;
+	if (handover->released) {
+		on_released(lock, REDLOCK_OK, NULL, handover);
 	}
 }
 
 static void on_released(struct redlock_lock *lock, int status, const struct redlock_report *report,
 			void *data)
 {
-	struct hand *hand = data;
+	struct handover *handover = data;
 
 	(void)lock;
 	(void)report;
-	hand->released = true;
-	if (status == REDLOCK_OK && hand->granted) {
-		hand->granted = hand->released = false;
-		status = redlock_acquire(hand->lock[!hand->holder], REDLOCK_WAIT_FOREVER,
-					 on_acquired, hand);
+	handover->released = true;
+	if (status == REDLOCK_OK && handover->granted) {
+		handover->granted = handover->released = false;
+		status = redlock_acquire(handover->lock[!handover->holder], REDLOCK_WAIT_FOREVER,
+					 on_acquired, handover);
 		if (status == REDLOCK_OK) {
-			hand_over(hand);
+			handover_over(handover);
 		}
 	}
 	if (status != REDLOCK_OK) {
-		stop(hand, status);
+		stop(handover, status);
 	}
 }
 
-static void run_hand(void *self, struct run *run)
+static void run_handover(void *self, struct run *run)
 {
-	struct hand *hand = self;
+	struct handover *handover = self;
 
-	hand->run = run;
+	handover->run = run;
 	run_begin(run);
-	hand_over(hand);
-	uv_run(&hand->session.loop, UV_RUN_DEFAULT);
-	if (hand->status != REDLOCK_OK) {
-		run_failed(run, "hand over", redlock_status_name(hand->status), false);
-	} else if (!run->leave_open && !session_settle(&hand->session)) {
+	handover_over(handover);
+	uv_run(&handover->session.loop, UV_RUN_DEFAULT);
+	if (handover->status != REDLOCK_OK) {
+		run_failed(run, "hand over", redlock_status_name(handover->status), false);
+	} else if (!run->leave_open && !session_settle(&handover->session)) {
 		run_failed(run, "drain", "a node does not answer", false);
 	}
 	run_end(run);
 }
 
-static void close_hand(void *self)
+static void close_handover(void *self)
 {
-	struct hand *hand = self;
+	struct handover *handover = self;
 
-	redlock_lock_free(hand->lock[0]);
-	redlock_lock_free(hand->lock[1]);
-	session_close(&hand->session);
-	free(hand);
+	redlock_lock_free(handover->lock[0]);
+	redlock_lock_free(handover->lock[1]);
+	session_close(&handover->session);
+	free(handover);
 }
 
 /* One has it, and the other one waits. */
-static bool begin(struct hand *hand)
+static bool begin(struct handover *handover)
 {
 	int i;
 
 	for (i = 0; i < 2; i++) {
-		if (redlock_lock_new(&hand->lock[i], hand->session.client, RESOURCE,
+		if (redlock_lock_new(&handover->lock[i], handover->session.client, RESOURCE,
 				     strlen(RESOURCE), NULL) != REDLOCK_OK) {
 			return false;
 		}
 	}
-	hand->released = true;
-	if (redlock_acquire(hand->lock[0], REDLOCK_WAIT_FOREVER, on_acquired, hand) != REDLOCK_OK) {
+	handover->released = true;
+	if (redlock_acquire(handover->lock[0], REDLOCK_WAIT_FOREVER, on_acquired, handover) !=
+	    REDLOCK_OK) {
 		return false;
 	}
-	uv_run(&hand->session.loop, UV_RUN_DEFAULT);
-	return hand->status == REDLOCK_OK;
+	uv_run(&handover->session.loop, UV_RUN_DEFAULT);
+	return handover->status == REDLOCK_OK;
 }
 
-static void *open_hand(int kind, const struct plan *plan, char *why, size_t why_len)
+static void *open_handover(int kind, const struct plan *plan, char *why, size_t why_len)
 {
-	struct hand *hand = calloc(1, sizeof(*hand));
+	struct handover *handover = calloc(1, sizeof(*handover));
 	struct redlock_options options;
 
 	(void)kind;
 	session_options(&options, plan);
-	if (!hand || session_open(&hand->session, plan, &options, why, why_len) != 0) {
-		free(hand);
+	if (!handover || session_open(&handover->session, plan, &options, why, why_len) != 0) {
+		free(handover);
 		return NULL;
 	}
-	if (!begin(hand)) {
+	if (!begin(handover)) {
 		snprintf(why, why_len, "the library does not get the lock to hand over");
-		close_hand(hand);
+		close_handover(handover);
 		return NULL;
 	}
-	return hand;
+	return handover;
 }
 
-const struct crowd crowd_ours_hand = {"handover", 0, open_hand, run_hand, close_hand};
+const struct workload workload_library_handover = {"handover", 0, open_handover, run_handover,
+						   close_handover};

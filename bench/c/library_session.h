@@ -1,6 +1,6 @@
 /* library_session.h - a client of the library with a loop of its own, opened to be measured. */
-#ifndef BENCH_SESSION_H
-#define BENCH_SESSION_H
+#ifndef BENCH_LIBRARY_SESSION_H
+#define BENCH_LIBRARY_SESSION_H
 
 #include <redlock/redlock.h>
 #include <stdbool.h>

@@ -1,5 +1,5 @@
-/* main.c - one contender at work for a moment, on nodes that are there: bench.py starts
- * them, and makes tables of many such blocks.
+/* main.c - redlock-bench: one contender at work for a moment, on nodes that are already
+ * running: bench.py starts them, and makes tables of many such blocks.
  *
  * usage: redlock-bench CONTENDER [NODE-URL...] [NAME=NUMBER...]
  *
@@ -13,20 +13,21 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "child_process.h"
 #include "clock.h"
 #include "contend.h"
 #include "driver_protocol.h"
-#include "probe_nodes.h"
 #include "epoll_delay.h"
-#include "child_process.h"
+#include "probe_nodes.h"
 
 #define EXIT_USAGE 64
 #define PATIENCE_MS 300000
 
-static const struct crowd *const crowds[] = {
-	&crowd_floor,	     &crowd_ping,      &crowd_ours,	    &crowd_floor_extend,
-	&crowd_ours_extend,  &crowd_ours_hand, &crowd_ours_patient, &crowd_ours_held,
-	&crowd_ours_waiting, &crowd_ours_idle};
+static const struct workload *const workloads[] = {
+	&workload_baseline,	   &workload_ping,	     &workload_library,
+	&workload_baseline_extend, &workload_library_extend, &workload_library_handover,
+	&workload_library_patient, &workload_library_held,   &workload_library_waiting,
+	&workload_library_idle};
 
 #define AT(member) #member, offsetof(struct plan, member)
 
@@ -78,7 +79,7 @@ static bool take_number(struct plan *plan, const char *word)
 /* ---- A block --------------------------------------------------------------------------------- */
 
 struct block {
-	const struct crowd *crowd;
+	const struct workload *workload;
 	const struct plan *plan;
 	bool well; /* It came to its end. */
 	struct run run;
@@ -89,7 +90,7 @@ static void warm_up(struct block *block, void *contender)
 	const struct plan *plan = block->plan;
 
 	block->run.cycles = plan->warmup > 2 * plan->in_flight ? plan->warmup : 2 * plan->in_flight;
-	block->crowd->run(contender, &block->run);
+	block->workload->run(contender, &block->run);
 }
 
 static uint64_t own_memory_kib(void)
@@ -132,9 +133,9 @@ static void print(const struct run *run, uint64_t errors)
 		print_timeline(run);
 	}
 	printf("\"figures\": {\"cycles\": %" PRIu64 ", ", run->finished);
-	harness_distribution("acquire", &run->acquire);
-	harness_percentiles("release", &run->release);
-	harness_percentiles("cycle", &run->cycle);
+	driver_print_distribution("acquire", &run->acquire);
+	driver_print_percentiles("release", &run->release);
+	driver_print_percentiles("cycle", &run->cycle);
 	if (run->finished > 0) {
 		printf("\"cycles_per_s\": %.6g, \"client_cpu_us_per_cycle\": %.6g, ",
 		       cycles * 1e9 / took_ns, (double)run->cpu_ns / cycles / 1e3);
@@ -156,7 +157,7 @@ static void measure(struct block *block, void *contender)
 	warm_up(block, contender);
 	errors = run->errors;
 	if (plan->silent > 0) {
-		harness_wait("hurt");
+		driver_wait("hurt");
 		run->leave_open = true;
 		warm_up(block, contender);
 		errors += run->errors;
@@ -164,12 +165,12 @@ static void measure(struct block *block, void *contender)
 	run->cycles = plan->cycles;
 	run->duration_ns = plan->ms * NS_PER_MS;
 	run->interval_ns = plan->interval_ms * NS_PER_MS;
-	harness_wait("begin");
-	block->crowd->run(contender, run);
+	driver_wait("begin");
+	block->workload->run(contender, run);
 	if (plan->silent > 0) {
-		harness_wait("heal");
+		driver_wait("heal");
 	}
-	harness_wait("end");
+	driver_wait("end");
 	print(run, errors + run->errors);
 }
 
@@ -180,34 +181,34 @@ static bool play(void *shared, void *data)
 	void *contender;
 
 	(void)data;
-	contender = block->crowd->open(block->crowd->kind, block->plan, why, sizeof(why));
+	contender = block->workload->open(block->workload->kind, block->plan, why, sizeof(why));
 	if (!contender) {
 		fprintf(stderr, "%s\n", why);
 		return false;
 	}
-	settle_before_waiting(block->plan->settle_us);
+	epoll_delay_set(block->plan->settle_us);
 	measure(block, contender);
 	fflush(stdout);
-	settle_before_waiting(0);
-	block->crowd->close(contender);
+	epoll_delay_set(0);
+	block->workload->close(contender);
 	return true;
 }
 
 /* In a process of its own, whose memory is the contender's alone. */
-static int load(const struct crowd *crowd, const struct plan *plan)
+static int load(const struct workload *workload, const struct plan *plan)
 {
-	struct stage stage;
+	struct shared_memory memory;
 	struct block *block;
 	bool fine;
 
-	if (stage_open(&stage, sizeof(*block)) != 0) {
+	if (shared_memory_open(&memory, sizeof(*block)) != 0) {
 		return EXIT_FAILURE;
 	}
-	block = stage.shared;
-	block->crowd = crowd;
+	block = memory.shared;
+	block->workload = workload;
 	block->plan = plan;
 	fine = plan->settle_us > 0 ? play(block, NULL)
-				   : stage_await(stage_fork(&stage, play, NULL),
+				   : child_await(child_fork(&memory, play, NULL),
 						 now_ns() + (PATIENCE_MS + plan->ms) * NS_PER_MS);
 	return fine ? EXIT_SUCCESS : EXIT_FAILURE;
 }
@@ -217,17 +218,17 @@ static int play_named(const char *name, const struct plan *plan)
 	size_t i;
 
 	if (strcmp(name, "contend") == 0 || strcmp(name, "polling") == 0) {
-		return contend(plan, name[0] == 'c' ? contend_ours : contend_polling);
+		return contend(plan, name[0] == 'c' ? contend_library : contend_polling);
 	}
 	if (strcmp(name, "probe") == 0) {
-		return probe(plan);
+		return probe_nodes(plan);
 	}
 	if (strcmp(name, "one-lock") == 0) {
-		return one_lock(plan);
+		return hold_with_waiters(plan);
 	}
-	for (i = 0; i < sizeof(crowds) / sizeof(crowds[0]); i++) {
-		if (strcmp(crowds[i]->name, name) == 0) {
-			return load(crowds[i], plan);
+	for (i = 0; i < sizeof(workloads) / sizeof(workloads[0]); i++) {
+		if (strcmp(workloads[i]->name, name) == 0) {
+			return load(workloads[i], plan);
 		}
 	}
 	fprintf(stderr, "redlock-bench: there is no contender '%s'\n", name);

@@ -29,7 +29,7 @@ static void print_nodes(const struct plan *plan, const struct redlock_inspection
 
 	printf("{\"errors\": 0, ");
 	print_string("warning", strcmp(warning, redlock_strerror(REDLOCK_OK)) != 0 ? warning : "");
-	printf("\"plain\": %s, \"nodes\": [", floor_is_plain(plan) ? "true" : "false");
+	printf("\"plain\": %s, \"nodes\": [", baseline_is_plain(plan) ? "true" : "false");
 	for (i = 0; i < inspection->node_count; i++) {
 		const struct redlock_node_status *node = &inspection->nodes[i];
 		bool available = inspection->can_vote[i] && node->state == REDLOCK_NODE_UP;
@@ -49,10 +49,10 @@ static int lock_once(struct redlock_blocking *client, struct redlock_error *erro
 {
 	struct redlock_lock_options options;
 	struct redlock_mutex *mutex = NULL;
-	char name[CROWD_NAME_MAX];
+	char name[RESOURCE_NAME_MAX];
 	int status;
 
-	snprintf(name, sizeof(name), CROWD_NAME_FORMAT, 'p', (unsigned)getpid());
+	snprintf(name, sizeof(name), RESOURCE_NAME_FORMAT, 'p', (unsigned)getpid());
 	redlock_lock_options_init(&options);
 	options.error = error;
 	status = redlock_mutex_new(&mutex, client, name, REDLOCK_TEXT, &options);
@@ -66,7 +66,7 @@ static int lock_once(struct redlock_blocking *client, struct redlock_error *erro
 	return status;
 }
 
-int probe(const struct plan *plan)
+int probe_nodes(const struct plan *plan)
 {
 	struct redlock_inspection *inspection = NULL;
 	struct redlock_blocking *client = NULL;

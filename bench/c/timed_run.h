@@ -3,8 +3,8 @@
  * A cycle starts when another one ends. A run begins and ends with nothing in flight, and with
  * every reply read: all that is counted happened inside it. Where a node is silent that would be
  * its time rather than the contender's: then the run leaves its answers open. */
-#ifndef BENCH_RUN_H
-#define BENCH_RUN_H
+#ifndef BENCH_TIMED_RUN_H
+#define BENCH_TIMED_RUN_H
 
 #include <stdbool.h>
 #include <stdint.h>

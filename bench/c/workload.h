@@ -1,6 +1,6 @@
-/* workload.h - what a contender is asked to do, and the contenders with many cycles in flight. */
-#ifndef BENCH_CROWD_H
-#define BENCH_CROWD_H
+/* workload.h - the parameters of a measurement, and the workloads that keep cycles in flight. */
+#ifndef BENCH_WORKLOAD_H
+#define BENCH_WORKLOAD_H
 
 #include <redlock/redlock.h>
 #include <stdbool.h>
@@ -16,8 +16,8 @@
 #define WHY_MAX 256
 
 /* Names of the resources; all of one length, and the contenders never meet. */
-#define CROWD_NAME_FORMAT "bench:%c:%07u"
-#define CROWD_NAME_MAX 24
+#define RESOURCE_NAME_FORMAT "bench:%c:%07u"
+#define RESOURCE_NAME_MAX 24
 
 struct plan {
 	const char *const *urls; /* As for redlock_client_new(). They may contain passwords. */
@@ -44,7 +44,7 @@ struct plan {
 
 /* How one contender is opened, put under load and closed. open() returns NULL with the reason in
  * @why. */
-struct crowd {
+struct workload {
 	const char *name;
 	int kind; /* Passed to open(). */
 	void *(*open)(int kind, const struct plan *plan, char *why, size_t why_len);
@@ -54,32 +54,32 @@ struct crowd {
 
 /* Bare sockets. A cycle is SET NX PX to all nodes, decided at the vote that makes a quorum, and
  * EVALSHA of what the library's release does when no client waits, decided likewise. */
-extern const struct crowd crowd_floor;
+extern const struct workload workload_baseline;
 
 /* The same sockets; a cycle is a PING to all, decided at the reply that makes a quorum. */
-extern const struct crowd crowd_ping;
+extern const struct workload workload_ping;
 
 /* The same sockets; a cycle extends what is held, by EVALSHA of compare-and-expire. */
-extern const struct crowd crowd_floor_extend;
+extern const struct workload workload_baseline_extend;
 
 /* The library's asynchronous API. */
-extern const struct crowd crowd_ours;
+extern const struct workload workload_library;
 
 /* A cycle extends what is held. */
-extern const struct crowd crowd_ours_extend;
+extern const struct workload workload_library_extend;
 
 /* Two locks of one client on one resource: a cycle is a release, until the other one has the lock.
  */
-extern const struct crowd crowd_ours_hand;
+extern const struct workload workload_library_handover;
 
 /* Each acquire waits until it is granted, whatever happens to the nodes. */
-extern const struct crowd crowd_ours_patient;
+extern const struct workload workload_library_patient;
 
 /* The client holds many other locks meanwhile; or as many wait for another client. */
-extern const struct crowd crowd_ours_held;
-extern const struct crowd crowd_ours_waiting;
+extern const struct workload workload_library_held;
+extern const struct workload workload_library_waiting;
 
 /* They wait, and the client does nothing else. */
-extern const struct crowd crowd_ours_idle;
+extern const struct workload workload_library_idle;
 
 #endif

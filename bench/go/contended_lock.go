@@ -83,7 +83,7 @@ func compete(p plan) (*competed, error) {
 	}
 	defer peer.close()
 	fmt.Println("begin")
-	fmt.Scanln() // As harness_wait() of c/driver_protocol.h.
+	fmt.Scanln() // As driver_wait() of c/driver_protocol.h.
 	ctx, cancel := context.WithCancel(context.Background())
 	defer cancel()
 	time.AfterFunc(p.measured+grace, cancel) // There are libraries that do not notice a free lock.

@@ -40,9 +40,9 @@ func until(mutex *redsync.Mutex) string {
 	return fmt.Sprintf("until=%d nodes=0", (now.Nano()+int64(time.Until(mutex.Until())))/1000)
 }
 
-// neighbour takes one lock with redsync, as it comes, beside others that want it, until TERM.
+// runInterop takes one lock with redsync, as it comes, beside others that want it, until TERM.
 // Its words are RESOURCE TTL_MS HOLD_MS THINK_MS LOG HOST:PORT...
-func neighbour(words []string) error {
+func runInterop(words []string) error {
 	var length [3]time.Duration
 	for i, word := range words[1:4] {
 		number, err := strconv.Atoi(word)

@@ -2,8 +2,8 @@
 // releases, and starts over. One run measures one library, and writes a line of JSON. The lease is
 // 30 s for each of them; how they wait and retry is their own.
 //
-// With -waiters or -resource, many want one lock instead: see contended_lock.go; and with -neighbour, beside
-// other programs, interop.go.
+// With -waiters or -resource, many workers want one lock instead: see contended_lock.go. With
+// -neighbour, it competes with other programs for the tests in test/interop: see interop.go.
 package main
 
 import (
@@ -59,7 +59,7 @@ func run(p plan) (any, error) {
 
 func main() {
 	if len(os.Args) > 7 && os.Args[1] == "-neighbour" {
-		if err := neighbour(os.Args[2:]); err != nil {
+		if err := runInterop(os.Args[2:]); err != nil {
 			log.Fatal(err)
 		}
 		return

@@ -1,6 +1,6 @@
 'use strict';
-// baseline.js - the least JavaScript that has the servers do the same as our package: plain sockets,
-// and a count of the answers that say yes. It has no timeouts, no errors, and no second try.
+// baseline.js - the least JavaScript that has the servers do the same as our package: plain
+// sockets, and a count of the answers that say yes. It has no timeouts, errors or second tries.
 
 const { createHash } = require('node:crypto');
 const net = require('node:net');
@@ -21,7 +21,7 @@ function command(...words) {
   return `*${words.length}\r\n${words.map((word) => `$${word.length}\r\n${word}\r\n`).join('')}`;
 }
 
-class Lean {
+class Baseline {
   #ttl;
   #quorum;
   #servers;
@@ -86,4 +86,4 @@ class Lean {
   }
 }
 
-module.exports = { Lean };
+module.exports = { Baseline };

@@ -8,7 +8,7 @@
 // compete: take turns with each other, and with those of other processes. The result is a line of JSON.
 
 const { setTimeout: sleep } = require('node:timers/promises');
-const contenders = require('./libraries.js');
+const libraries = require('./libraries.js');
 const { wait } = require('./driver_protocol.js');
 
 // A worker holds the lock for HOLDS_MS, and wants it again within THINKS_MS.
@@ -16,7 +16,7 @@ const HOLDS_MS = 10;
 const THINKS_MS = 5;
 
 async function hold(library, waiters, ...urls) {
-  const client = await contenders[library]().connect(urls);
+  const client = await libraries[library]().connect(urls);
   const name = `bench:${process.pid}`;
   await client.acquire(name);
   console.log('held');
@@ -48,7 +48,7 @@ async function takeTurns(client, name, untilUs) {
 }
 
 async function compete(library, name, workers, seconds, ...urls) {
-  const client = await contenders[library]().connect(urls);
+  const client = await libraries[library]().connect(urls);
   wait('begin');
   const untilUs = momentUs() + 1e6 * seconds;
   const all = Array.from({ length: workers }, () => takeTurns(client, name, untilUs));

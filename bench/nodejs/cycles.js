@@ -8,7 +8,7 @@
 // Node.js compiles while it runs: hence the warm-up. Without bench.py, as under a profiler, give it
 // /dev/null as input.
 
-const contenders = require('./libraries.js');
+const libraries = require('./libraries.js');
 const { wait } = require('./driver_protocol.js');
 
 const AFTER_ERROR_MS = 1; // One that fails at once must not do nothing else.
@@ -55,7 +55,7 @@ function figuresOf({ acquiresMs, cycles, tookMs, cpuUs }) {
 }
 
 async function measure(name, inFlight, seconds, warmUp, urls) {
-  const { connect, versions } = contenders[name]();
+  const { connect, versions } = libraries[name]();
   const client = await connect(urls);
   await run(client, inFlight, warmUp);
   wait('begin');
@@ -73,7 +73,7 @@ async function measure(name, inFlight, seconds, warmUp, urls) {
 }
 
 function list() {
-  for (const [name, load] of Object.entries(contenders)) {
+  for (const [name, load] of Object.entries(libraries)) {
     try {
       load();
       console.log(name);

@@ -2,7 +2,7 @@
 
 const fs = require('node:fs');
 
-/** As harness_wait() of c/driver_protocol.h. */
+/** As driver_wait() of c/driver_protocol.h. */
 function wait(moment) {
   fs.writeSync(1, `${moment}\n`);
   fs.readSync(0, Buffer.alloc(8));

@@ -41,9 +41,9 @@ module.exports = {
     return { connect, versions: {} };
   },
 
-  lean() {
-    const { Lean } = require('./baseline.js');
-    return { connect: (urls) => new Lean(urls, TTL_MS), versions: {} };
+  baseline() {
+    const { Baseline } = require('./baseline.js');
+    return { connect: (urls) => new Baseline(urls, TTL_MS), versions: {} };
   },
 
   'node-redlock'() {

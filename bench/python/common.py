@@ -1,4 +1,4 @@
-"""A lock library at work in Python: what such programs of the benchmarks have in common.
+"""What the Python programs of the benchmarks share: connecting, and reporting to bench.py.
 
 Without bench.py, as under a profiler, give them /dev/null as input.
 """
@@ -14,7 +14,7 @@ PATIENCE_S = 20  # For those that wait, after the lock was released.
 
 
 def wait(moment: str) -> None:
-    """As harness_wait() of c/driver_protocol.h."""
+    """As driver_wait() of c/driver_protocol.h."""
     print(moment, flush=True)
     sys.stdin.readline()
 
