@@ -16,7 +16,9 @@ from output import note
 ROOT = pathlib.Path(__file__).resolve().parent.parent
 sys.path.insert(0, str(ROOT / "test/support"))
 from free_ports import free_ports  # noqa: E402
-from servers import NODES, Proxy, ServerError, Servers, program, volatile_servers  # noqa: E402
+from servers import (  # noqa: E402
+    NODES, Proxy, ServerError, Servers, make_certs, program, tls_settings, volatile_servers,
+)  # fmt: skip
 
 BUILD = pathlib.Path(os.environ.get("BENCH_BUILD", ROOT / "build"))
 BENCH = str(BUILD / "bench/redlock-bench")
@@ -236,7 +238,7 @@ def certificates(servers: Any) -> pathlib.Path:
     if not shutil.which("openssl"):
         raise Failure("the openssl command, which creates the certificates, is not installed")
     if not folder.exists():
-        subprocess.run([ROOT / "test/live/tls/make_certs.sh", folder], check=True)
+        make_certs(folder)
     return folder
 
 
@@ -245,13 +247,7 @@ def add_tls_ports(servers: Any, certificate: str = "server") -> tuple[list[str],
     which clients trust the certificate."""
     folder, first_port = certificates(servers), free_ports(NODES)
     for node in range(NODES):
-        settings = {
-            "tls-cert-file": folder / f"{certificate}.crt",
-            "tls-key-file": folder / f"{certificate}.key",
-            "tls-ca-cert-file": folder / "ca.crt",
-            "tls-auth-clients": "no",
-            "tls-port": first_port + node,
-        }
+        settings = tls_settings(first_port + node, folder / f"{certificate}.crt")
         for name, value in settings.items():
             try:
                 servers.ask(node, "CONFIG", "SET", name, value)

@@ -22,11 +22,11 @@ release      ^(include|lib|cli)/|meson            gcc, optimised, warnings as er
 sanitizers   ^(include|lib|test)/                 address and undefined-behaviour sanitizers, on all that runs the library
 threads      ^(include|lib)/                      thread sanitizer, on the blocking API
 hiredis      ^(lib|test/live/tls)/|^tools/test/other_hiredis  a newer hiredis, 1.2.0
-python       ^(python|include|lib)/               the Python package, also in gunicorn, Celery and Django
-portable     ^(include|lib|python)/               the library and the Python package on the code paths of macOS and FreeBSD, with OpenSSL loaded at run time
+python       ^(python|include|lib)/|^test/support/tls_servers  the Python package, also in gunicorn, Celery and Django
+portable     ^(include|lib|python)/|^test/support/tls_servers  the library and the Python package on the code paths of macOS and FreeBSD, with OpenSSL loaded at run time
 nodejs       ^(nodejs|include|lib)/               the package for Node.js
 golang       ^(go|include|lib)/|^tools/package/(go|wasm)|^test/examples/test_go  the Go package: its core is what lib/ gives; other versions, systems and processors; in an empty system
-examples     ^(examples|test/examples|cli)/|^README|^test/support/lib\.sh  the demo, and the programs to copy
+examples     ^(examples|test/examples|cli)/|^README|^test/support/harness\.sh  the demo, and the programs to copy
 compose      compose|^(\.env|dev|README|test/cluster/|tools/dev/(common|load)|tools/test/(bench|tests))  the README in a checkout of another name: Compose, ./dev and the installed library on one cluster
 bench        ^bench/|^docs/benchmarks|^tools/test/bench  the benchmarks run, also on servers with passwords
 servers      ^lib/(redis/|text/idna)|^tools/test/other_servers  servers of other versions
@@ -40,7 +40,7 @@ instructions ^(lib|bench)/                        instructions of a cycle, again
 models       ^docs/model/                         the models of the safety rules
 packages     ^debian/|^tools/(package/debian|dev/apt)|three.servers  Debian packages, built in a clean system and tried in another one; docs/three-servers.md
 npm          ^(nodejs|lib/wasm|examples/nodejs)/|^tools/(package/(npm|wasm|debian)|dev/apt)  the package for Node.js, the same bytes each time, tried in a Debian with npm
-wheel        ^python/|^tools/package/wheel|meson|^lib/redlock.map  Python packages that need nothing installed, tried with each Python of Debian
+wheel        ^python/|^test/support/tls_servers|^tools/package/wheel|meson|^lib/redlock.map  Python packages that need nothing installed, tried with each Python of Debian
 commands     -                                    what the library says to servers, broken on purpose
 valgrind     -                                    the simulator in valgrind
 processors   -                                    unit and sim on ARM with 32 bits, on s390x, and with musl

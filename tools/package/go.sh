@@ -168,7 +168,7 @@ go_test_again()
 	local go=/usr/lib/go/bin/go tests=$PWD/build/go/again.test
 	[ -x $go ] || install_packages golang-go
 	(cd go && CGO_ENABLED=0 GOPROXY=off $go test -c -o "$tests" .) &&
-		test/examples/test_go_package.sh "$PWD/build" 27700 "$tests" -test.shuffle=on
+		go/run_tests.sh "$PWD/build" 27700 "$tests" -test.shuffle=on
 }
 
 check_golang()

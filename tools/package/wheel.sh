@@ -127,9 +127,7 @@ wheel_try()
 	ls "$dir"/builder/wheels/*-{manylinux_2_17,musllinux_1_2}_*.whl
 	ip link set lo up
 	build/cli/redlock cluster start --nodes 3 --dir "$dir/nodes" --port 7001
-	# shellcheck source=/dev/null
-	. python/tests/tls_servers.sh
-	start_tls_servers . "$dir/certs" 7004
+	read -r TLS_NODE TLS_WRONG_HOST < <(python3 -B test/support/tls_servers.py "$dir/certs")
 	for suite in "${wheel_pythons[@]}"; do
 		root=$dir/$suite
 		clean_unpack "$package_dir/$suite.tar" "$root"
