@@ -15,9 +15,9 @@
 #include <stdlib.h>
 #include <string.h>
 
-static const char *say(const struct survey_node *node)
+static const char *say(const struct inspection_node *node)
 {
-	if (survey_can_vote(node)) {
+	if (inspection_can_vote(node)) {
 		return "votes";
 	}
 	if (node->state == REDLOCK_NODE_CONNECTING) {
@@ -27,53 +27,54 @@ static const char *say(const struct survey_node *node)
 				      : "may have forgotten locks: it votes by itself in time";
 }
 
-static void print_json(const struct survey *survey, int code)
+static void print_json(const struct inspection *inspection, int code)
 {
 	struct json json;
 	json_begin(&json, stdout);
 	json_string(&json, "event", "admit");
 	json_int(&json, "exit", code);
 	json_open(&json, "nodes", '[');
-	for (size_t i = 0; i < survey->node_count; i++) {
+	for (size_t i = 0; i < inspection->node_count; i++) {
 		json_open(&json, NULL, '{');
-		json_string(&json, "address", survey->nodes[i].address);
-		json_bool(&json, "can_vote", survey_can_vote(&survey->nodes[i]));
-		json_string(&json, "message", say(&survey->nodes[i]));
+		json_string(&json, "address", inspection->nodes[i].address);
+		json_bool(&json, "can_vote", inspection_can_vote(&inspection->nodes[i]));
+		json_string(&json, "message", say(&inspection->nodes[i]));
 		json_close(&json, '{');
 	}
 	json_close(&json, '[');
 	json_end(&json);
 }
 
-static int report(const struct args *args, const struct survey *survey)
+static int report(const struct args *args, const struct inspection *inspection)
 {
-	int code =
-		lists_size(survey_voters(survey)) == survey->node_count ? CODE_OK : CODE_NO_QUORUM;
+	int code = count_nodes(inspection_voters(inspection)) == inspection->node_count
+			   ? CODE_OK
+			   : CODE_NO_QUORUM;
 	if (args->manner.json) {
-		print_json(survey, code);
+		print_json(inspection, code);
 	} else {
-		for (size_t i = 0; i < survey->node_count && !args->manner.quiet; i++) {
-			const struct survey_node *node = &survey->nodes[i];
+		for (size_t i = 0; i < inspection->node_count && !args->manner.quiet; i++) {
+			const struct inspection_node *node = &inspection->nodes[i];
 			char text[500];
 			step_append(say(node), text, sizeof text);
 			printf("%s: %s%s\n", node->address,
-			       survey_can_vote(node) ? "" : "left as it is: ", text);
+			       inspection_can_vote(node) ? "" : "left as it is: ", text);
 		}
 	}
 	return out_flush() || code != CODE_OK ? code : CODE_OUTPUT;
 }
 
-static int look(const struct args *args, struct survey *survey)
+static int look(const struct args *args, struct inspection *inspection)
 {
 	struct session session;
 	int code = session_open(&session, args);
 	if (code != 0) {
 		return code;
 	}
-	survey_take(survey, &session, NULL);
+	inspection_take(inspection, &session, NULL);
 	session_close(&session);
-	if (survey->status != 0) {
-		out_note(NULL, "%s", redlock_strerror(survey->status));
+	if (inspection->status != 0) {
+		out_note(NULL, "%s", redlock_strerror(inspection->status));
 		return CODE_SYSTEM;
 	}
 	return 0;
@@ -177,7 +178,7 @@ static int leave_old_list(struct args *args)
 
 int verb_admit(struct args *args)
 {
-	struct survey survey;
+	struct inspection inspection;
 	int code = args_find_nodes(args);
 	if (code == 0) {
 		code = refuse_part_of_list(args);
@@ -187,7 +188,7 @@ int verb_admit(struct args *args)
 	}
 	if (code == 0) {
 		args->vouches = true;
-		code = look(args, &survey);
+		code = look(args, &inspection);
 	}
-	return code != 0 ? code : report(args, &survey);
+	return code != 0 ? code : report(args, &inspection);
 }

@@ -18,14 +18,14 @@
 /* How long the nodes that the win did not wait for may take to answer. */
 #define SETTLE_MS 100
 
-struct errand {
+struct acquisition {
 	struct args *args;
 	struct session session;
 	struct signals signals;
 	int signum; /* The first signal that asked the tool to end, or 0. */
 	struct redlock_lock *lock;
 	struct outcome outcome;
-	enum owner owner; /* Of the lock, if it was not acquired. */
+	enum obstacle obstacle; /* Of the lock, if it was not acquired. */
 	bool settled;
 };
 
@@ -33,30 +33,31 @@ static const int ending_signals[] = {SIGINT, SIGTERM, SIGHUP, SIGQUIT, SIGUSR1, 
 
 static void on_signal(int signum, void *data)
 {
-	struct errand *errand = data;
-	if (errand->signum == 0) {
-		errand->signum = signum;
+	struct acquisition *acquisition = data;
+	if (acquisition->signum == 0) {
+		acquisition->signum = signum;
 	}
-	redlock_cancel(errand->lock);
+	redlock_cancel(acquisition->lock);
 }
 
 /* Ends with the outcome's status set, whatever happened. */
-static void acquire(struct errand *errand)
+static void acquire(struct acquisition *acquisition)
 {
-	waiting_begin(&errand->session, errand->args);
-	int status = redlock_acquire(errand->lock, args_wait_ms(errand->args), outcome_on_done,
-				     &errand->outcome);
+	progress_begin(&acquisition->session, acquisition->args);
+	int status = redlock_acquire(acquisition->lock, args_wait_ms(acquisition->args),
+				     outcome_on_done, &acquisition->outcome);
 	if (status != 0) {
-		outcome_set(&errand->outcome, status, NULL);
+		outcome_set(&acquisition->outcome, status, NULL);
 	}
-	session_run(&errand->session, &errand->outcome.done);
-	waiting_end();
-	errand->owner = owner_find(&errand->session, errand->args, &errand->outcome);
+	session_run(&acquisition->session, &acquisition->outcome.done);
+	progress_end();
+	acquisition->obstacle = explain_find_obstacle(&acquisition->session, acquisition->args,
+						      &acquisition->outcome);
 }
 
-static bool print_lease(const struct errand *errand, const char *token)
+static bool print_lease(const struct acquisition *acquisition, const char *token)
 {
-	const struct args *args = errand->args;
+	const struct args *args = acquisition->args;
 	if (!args->manner.json) {
 		printf("%s\n", token);
 		return out_flush();
@@ -67,26 +68,26 @@ static bool print_lease(const struct errand *errand, const char *token)
 	json_string(&json, "name", args->operands[0]);
 	json_string(&json, "token", token);
 	json_uint(&json, "ttl_ms", args->ttl_ms);
-	json_uint(&json, "validity_ms", redlock_lock_validity_ms(errand->lock));
-	outcome_json(&json, &errand->outcome, CODE_OK, "held");
+	json_uint(&json, "validity_ms", redlock_lock_validity_ms(acquisition->lock));
+	outcome_json(&json, &acquisition->outcome, CODE_OK, "held");
 	return json_end(&json);
 }
 
-static void print_failure(const struct errand *errand, int code, const char *message)
+static void print_failure(const struct acquisition *acquisition, int code, const char *message)
 {
-	const struct args *args = errand->args;
-	outcome_explain(&errand->outcome, args->operands[0]);
-	if (errand->signum != 0) {
+	const struct args *args = acquisition->args;
+	outcome_explain(&acquisition->outcome, args->operands[0]);
+	if (acquisition->signum != 0) {
 		out_note(args->operands[0], "%s", message);
 	} else {
-		reason_say(args, &errand->outcome, errand->owner, message);
+		explain_failure(args, &acquisition->outcome, acquisition->obstacle, message);
 	}
 	if (args->manner.json) {
 		struct json json;
 		json_begin(&json, stdout);
 		json_string(&json, "event", "lock");
 		json_string(&json, "name", args->operands[0]);
-		outcome_json(&json, &errand->outcome, code, message);
+		outcome_json(&json, &acquisition->outcome, code, message);
 		json_end(&json);
 	}
 }
@@ -94,80 +95,80 @@ static void print_failure(const struct errand *errand, int code, const char *mes
 static void on_settled(struct redlock_client *client, int status,
 		       const struct redlock_inspection *inspection, void *data)
 {
-	struct errand *errand = data;
+	struct acquisition *acquisition = data;
 	(void)client;
 	(void)status;
 	(void)inspection;
-	errand->settled = true;
+	acquisition->settled = true;
 }
 
 static void on_settle_timer(uv_timer_t *timer)
 {
-	struct errand *errand = timer->data;
-	errand->settled = true;
+	struct acquisition *acquisition = timer->data;
+	acquisition->settled = true;
 }
 
 /* The lease is acquired as soon as a majority has granted it. The requests to the other nodes
  * should arrive as well before the connections close. The answer to a later request proves that
  * they have. */
-static void settle(struct errand *errand)
+static void settle(struct acquisition *acquisition)
 {
 	uv_timer_t timer;
-	uv_timer_init(&errand->session.loop, &timer);
-	timer.data = errand;
+	uv_timer_init(&acquisition->session.loop, &timer);
+	timer.data = acquisition;
 	uv_timer_start(&timer, on_settle_timer, SETTLE_MS, 0);
-	if (redlock_inspect(errand->session.client, NULL, 0, on_settled, errand) == 0) {
-		session_run(&errand->session, &errand->settled);
+	if (redlock_inspect(acquisition->session.client, NULL, 0, on_settled, acquisition) == 0) {
+		session_run(&acquisition->session, &acquisition->settled);
 	}
 }
 
 /* Does not return once the token is out: the lease is the caller's from then on. */
-static int hand_over(struct errand *errand)
+static int hand_over(struct acquisition *acquisition)
 {
-	const char *name = errand->args->operands[0];
-	const char *token = redlock_lock_token(errand->lock, NULL);
+	const char *name = acquisition->args->operands[0];
+	const char *token = redlock_lock_token(acquisition->lock, NULL);
 	if (token == NULL) {
-		outcome_set(&errand->outcome, REDLOCK_EEXPIRED, NULL);
-		print_failure(errand, CODE_NO_QUORUM, redlock_strerror(REDLOCK_EEXPIRED));
+		outcome_set(&acquisition->outcome, REDLOCK_EEXPIRED, NULL);
+		print_failure(acquisition, CODE_NO_QUORUM, redlock_strerror(REDLOCK_EEXPIRED));
 		return CODE_NO_QUORUM;
 	}
-	if (!print_lease(errand, token)) {
+	if (!print_lease(acquisition, token)) {
 		out_note(name, "cannot print the token: %s; releasing the lock", strerror(errno));
 		return CODE_OUTPUT;
 	}
-	outcome_explain(&errand->outcome, name);
-	reason_warn(errand->args, &errand->outcome);
-	mismatch_warn(errand->session.client, name);
-	settle(errand);
+	outcome_explain(&acquisition->outcome, name);
+	explain_unseen_failovers(acquisition->args, &acquisition->outcome);
+	explain_mismatches(acquisition->session.client, name);
+	settle(acquisition);
 	session_keep(CODE_OK);
 }
 
-static int lock_it(struct errand *errand)
+static int lock_it(struct acquisition *acquisition)
 {
 	char message[512];
-	acquire(errand);
-	if (errand->outcome.status == 0 && errand->signum == 0) {
-		return hand_over(errand);
+	acquire(acquisition);
+	if (acquisition->outcome.status == 0 && acquisition->signum == 0) {
+		return hand_over(acquisition);
 	}
-	if (errand->outcome.status == 0) {
-		outcome_set(&errand->outcome, REDLOCK_ECANCELED, NULL);
+	if (acquisition->outcome.status == 0) {
+		outcome_set(&acquisition->outcome, REDLOCK_ECANCELED, NULL);
 	}
-	int code = outcome_acquire_code(&errand->outcome, CODE_HELD);
-	outcome_describe(&errand->outcome, message, sizeof message);
-	if (errand->signum != 0) {
-		code = CODE_SIGNAL + errand->signum;
+	int code = outcome_acquire_code(&acquisition->outcome, CODE_HELD);
+	outcome_describe(&acquisition->outcome, message, sizeof message);
+	if (acquisition->signum != 0) {
+		code = CODE_SIGNAL + acquisition->signum;
 	}
-	print_failure(errand, code, message);
+	print_failure(acquisition, code, message);
 	return code;
 }
 
 int verb_lock(struct args *args)
 {
-	struct errand errand = {.args = args};
+	struct acquisition acquisition = {.args = args};
 	struct redlock_lock_options options;
 	int code = args_find_nodes(args);
 	if (code == 0) {
-		code = session_open(&errand.session, args);
+		code = session_open(&acquisition.session, args);
 	}
 	if (code != 0) {
 		return code;
@@ -176,15 +177,15 @@ int verb_lock(struct args *args)
 	options.ttl_ms = args->ttl_ms;
 	options.ttl_in_token = true;
 	options.quorum_wait_ms = args->wait.quorum_ms;
-	code = session_lock(&errand.session, args, &options, &errand.lock);
+	code = session_lock(&acquisition.session, args, &options, &acquisition.lock);
 	if (code == 0) {
-		signals_watch(&errand.signals, &errand.session.loop, ending_signals, on_signal,
-			      &errand);
-		code = lock_it(&errand);
+		signals_watch(&acquisition.signals, &acquisition.session.loop, ending_signals,
+			      on_signal, &acquisition);
+		code = lock_it(&acquisition);
 	}
-	redlock_lock_free(errand.lock);
-	signals_close(&errand.signals);
-	session_close(&errand.session);
+	redlock_lock_free(acquisition.lock);
+	signals_close(&acquisition.signals);
+	session_close(&acquisition.session);
 	return code;
 }
 
@@ -251,7 +252,7 @@ static int report(const struct args *args, const struct outcome *outcome, const 
 	if (code == CODE_LOST) {
 		out_note(name, "%s: the lease has ended, or the TOKEN is of another one", message);
 	} else if (code != 0) {
-		reason_say(args, outcome, OWNER_OTHER, message);
+		explain_failure(args, outcome, OBSTACLE_OTHER, message);
 	} else {
 		out_detail(name, "%s", message);
 	}

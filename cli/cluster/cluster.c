@@ -20,10 +20,10 @@ static bool is_missing(const struct server *server)
 }
 
 /* The first port that a missing server needs and another program has, or 0. */
-static unsigned find_taken_port(const struct fleet *fleet)
+static unsigned find_taken_port(const struct servers *servers)
 {
-	for (size_t i = 0; i < fleet->count; i++) {
-		const struct server *server = &fleet->servers[i];
+	for (size_t i = 0; i < servers->count; i++) {
+		const struct server *server = &servers->at[i];
 		if (is_missing(server) && !server_port_free(server)) {
 			return server->port;
 		}
@@ -32,12 +32,12 @@ static unsigned find_taken_port(const struct fleet *fleet)
 }
 
 /* Before anything is started: nothing has to be undone if this fails. */
-static int await_ports(const struct fleet *fleet)
+static int await_ports(const struct servers *servers)
 {
 	uint64_t until_ms = clock_ms() + PORT_MS;
 	unsigned port;
 	unsigned told = 0;
-	while ((port = find_taken_port(fleet)) != 0) {
+	while ((port = find_taken_port(servers)) != 0) {
 		if (clock_ms() >= until_ms) {
 			out_error("cluster",
 				  "port %u is taken by another program; choose others with --port",
@@ -68,16 +68,16 @@ static void say_not_started(const char *chosen, int error)
 }
 
 /* Start what is not running yet. Says what is wrong; 0 or an exit code. */
-static int launch(struct fleet *fleet, const char *chosen)
+static int launch(struct servers *servers, const char *chosen)
 {
 	static const char *const programs[] = {"redis-server", "valkey-server"};
 	size_t tries = chosen != NULL ? 1 : 2;
-	int code = await_ports(fleet);
+	int code = await_ports(servers);
 	if (code != 0) {
 		return code;
 	}
-	for (size_t i = 0; i < fleet->count; i++) {
-		struct server *server = &fleet->servers[i];
+	for (size_t i = 0; i < servers->count; i++) {
+		struct server *server = &servers->at[i];
 		int error = is_missing(server) ? ENOENT : 0;
 		for (size_t k = 0; k < tries && error == ENOENT; k++) {
 			error = server_launch(server, chosen != NULL ? chosen : programs[k]);
@@ -90,66 +90,66 @@ static int launch(struct fleet *fleet, const char *chosen)
 	return 0;
 }
 
-static bool all_up(const struct survey *survey)
+static bool all_up(const struct inspection *inspection)
 {
-	for (size_t i = 0; i < survey->node_count; i++) {
-		if (survey->nodes[i].state != REDLOCK_NODE_UP) {
+	for (size_t i = 0; i < inspection->node_count; i++) {
+		if (inspection->nodes[i].state != REDLOCK_NODE_UP) {
 			return false;
 		}
 	}
-	return survey->status == 0;
+	return inspection->status == 0;
 }
 
-static const struct server *find_failed(struct fleet *fleet)
+static const struct server *find_failed(struct servers *servers)
 {
-	for (size_t i = 0; i < fleet->count; i++) {
-		if (server_failed(&fleet->servers[i])) {
-			return &fleet->servers[i];
+	for (size_t i = 0; i < servers->count; i++) {
+		if (server_failed(&servers->at[i])) {
+			return &servers->at[i];
 		}
 	}
 	return NULL;
 }
 
 /* Servers that have lost their data do not vote yet: tell the user why locks will have to wait. */
-static void say_guarded(const struct survey *survey)
+static void say_guarded(const struct inspection *inspection)
 {
 	uint64_t longest_ms = 0;
-	for (size_t i = 0; i < survey->node_count; i++) {
-		uint64_t guard_ms = survey->nodes[i].guard_ms;
+	for (size_t i = 0; i < inspection->node_count; i++) {
+		uint64_t guard_ms = inspection->nodes[i].guard_ms;
 		longest_ms = guard_ms > longest_ms ? guard_ms : longest_ms;
 	}
 	if (longest_ms > 0) {
 		out_note("cluster",
 			 "%zu of %zu servers may vote now, all of them in %.0f s: they have lost "
 			 "their data, and perhaps locks",
-			 lists_size(survey_voters(survey)), survey->node_count,
+			 count_nodes(inspection_voters(inspection)), inspection->node_count,
 			 (double)longest_ms / 1000);
 	}
 }
 
-static int await_ready(struct fleet *fleet, struct session *session, const char *chosen)
+static int await_ready(struct servers *servers, struct session *session, const char *chosen)
 {
-	static struct survey survey;
+	static struct inspection inspection;
 	uint64_t until_ms = clock_ms() + READY_MS;
 	for (;;) {
-		survey_take(&survey, session, NULL);
-		const struct server *failed = find_failed(fleet);
+		inspection_take(&inspection, session, NULL);
+		const struct server *failed = find_failed(servers);
 		if (failed != NULL) {
 			out_error("cluster", "the server of port %u ended: see %s/redis.log",
 				  failed->port, failed->dir);
 			return CODE_NO_QUORUM;
 		}
-		if (all_up(&survey)) {
-			say_guarded(&survey);
+		if (all_up(&inspection)) {
+			say_guarded(&inspection);
 			return 0;
 		}
 		if (clock_ms() >= until_ms) {
 			out_error("cluster", "the servers do not answer: see the logs in %s",
-				  fleet->dir);
+				  servers->dir);
 			return CODE_NO_QUORUM;
 		}
 		/* A server that seemed to run may have been ending: a kill takes a moment. */
-		int code = launch(fleet, chosen);
+		int code = launch(servers, chosen);
 		if (code != 0) {
 			return code;
 		}
@@ -158,29 +158,29 @@ static int await_ready(struct fleet *fleet, struct session *session, const char 
 }
 
 /* Undo what this call has started, and only that. */
-static void stop_launched(struct fleet *fleet)
+static void stop_launched(struct servers *servers)
 {
-	for (size_t i = 0; i < fleet->count; i++) {
-		struct server *server = &fleet->servers[i];
+	for (size_t i = 0; i < servers->count; i++) {
+		struct server *server = &servers->at[i];
 		if (server->launched > 0) {
 			server_await_end(server, server_ask_to_end(server));
 		}
 	}
 }
 
-static int bring_up(struct fleet *fleet, struct args *args)
+static int bring_up(struct servers *servers, struct args *args)
 {
 	struct session session;
-	int code = launch(fleet, args->cluster.server);
+	int code = launch(servers, args->cluster.server);
 	if (code == 0) {
 		code = session_open(&session, args);
 		if (code == 0) {
-			code = await_ready(fleet, &session, args->cluster.server);
+			code = await_ready(servers, &session, args->cluster.server);
 			session_close(&session);
 		}
 	}
 	if (code != 0) {
-		stop_launched(fleet);
+		stop_launched(servers);
 	}
 	return code;
 }
@@ -211,38 +211,38 @@ static bool print_urls(const struct args *args)
 
 static int start(struct args *args)
 {
-	static struct fleet fleet;
-	int code = fleet_named(&fleet, args);
+	static struct servers servers;
+	int code = servers_named(&servers, args);
 	if (code == 0) {
-		code = fleet_claim(&fleet);
+		code = servers_claim(&servers);
 	}
 	if (code != 0) {
 		return code;
 	}
-	fleet_urls(&fleet, &args->nodes);
-	code = bring_up(&fleet, args);
-	fleet_unclaim(&fleet);
+	servers_urls(&servers, &args->nodes);
+	code = bring_up(&servers, args);
+	servers_unclaim(&servers);
 	if (code != 0) {
 		return code;
 	}
-	out_detail("cluster", "%zu servers run in %s", fleet.count, fleet.dir);
+	out_detail("cluster", "%zu servers run in %s", servers.count, servers.dir);
 	return print_urls(args) ? CODE_OK : CODE_OUTPUT;
 }
 
 static int stop(struct args *args)
 {
-	static struct fleet fleet;
+	static struct servers servers;
 	struct json json;
-	int code = fleet_found(&fleet, args);
-	if (code == 0 && fleet.count > 0) {
-		code = fleet_claim(&fleet);
+	int code = servers_found(&servers, args);
+	if (code == 0 && servers.count > 0) {
+		code = servers_claim(&servers);
 	}
 	if (code != 0) {
 		return code;
 	}
-	size_t stopped = fleet_stop(&fleet);
-	fleet_unclaim(&fleet);
-	out_note("cluster", "stopped %zu servers in %s", stopped, fleet.dir);
+	size_t stopped = servers_stop(&servers);
+	servers_unclaim(&servers);
+	out_note("cluster", "stopped %zu servers in %s", stopped, servers.dir);
 	if (args->manner.json) {
 		json_begin(&json, stdout);
 		json_string(&json, "event", "cluster stop");
@@ -253,57 +253,57 @@ static int stop(struct args *args)
 	return out_flush() ? CODE_OK : CODE_OUTPUT;
 }
 
-static int look_at(const struct fleet *fleet, struct args *args, struct survey *survey)
+static int look_at(const struct servers *servers, struct args *args, struct inspection *inspection)
 {
 	struct session session;
-	fleet_urls(fleet, &args->nodes);
+	servers_urls(servers, &args->nodes);
 	int code = session_open(&session, args);
 	if (code == 0) {
-		survey_take(survey, &session, NULL);
+		inspection_take(inspection, &session, NULL);
 		session_close(&session);
 	}
 	return code;
 }
 
-static void print_table(const struct fleet *fleet, const struct survey *survey)
+static void print_table(const struct servers *servers, const struct inspection *inspection)
 {
 	static const char *const head[] = {"NODE", "PID", "STATE", "SERVER", "DIR"};
 	static struct table table;
 	table_init(&table, 5);
 	table_add(&table, head);
-	for (size_t i = 0; i < fleet->count; i++) {
-		const struct survey_node *node = &survey->nodes[i];
+	for (size_t i = 0; i < servers->count; i++) {
+		const struct inspection_node *node = &inspection->nodes[i];
 		char pid[16] = "-";
 		char program[80];
-		pid_t running = server_pid(&fleet->servers[i]);
+		pid_t running = server_pid(&servers->at[i]);
 		if (running > 0) {
 			snprintf(pid, sizeof pid, "%d", (int)running);
 		}
-		const char *cells[] = {node->address, pid, survey_state_text(node),
-				       survey_server(node, program, sizeof program),
-				       fleet->servers[i].dir};
+		const char *cells[] = {node->address, pid, inspection_state_text(node),
+				       inspection_server(node, program, sizeof program),
+				       servers->at[i].dir};
 		table_add(&table, cells);
 	}
 	table_write(&table, stdout);
 }
 
-static void print_json(const struct fleet *fleet, const struct survey *survey, int code)
+static void print_json(const struct servers *servers, const struct inspection *inspection, int code)
 {
 	struct json json;
 	json_begin(&json, stdout);
 	json_string(&json, "event", "cluster status");
 	json_int(&json, "exit", code);
-	json_string(&json, "dir", fleet->dir);
+	json_string(&json, "dir", servers->dir);
 	json_open(&json, "nodes", '[');
-	for (size_t i = 0; i < fleet->count; i++) {
-		const struct survey_node *node = &survey->nodes[i];
+	for (size_t i = 0; i < servers->count; i++) {
+		const struct inspection_node *node = &inspection->nodes[i];
 		json_open(&json, NULL, '{');
 		json_string(&json, "address", node->address);
-		json_int(&json, "pid", server_pid(&fleet->servers[i]));
-		json_string(&json, "state", survey_state(node));
+		json_int(&json, "pid", server_pid(&servers->at[i]));
+		json_string(&json, "state", inspection_state(node));
 		json_string(&json, "product", node->product);
 		json_string(&json, "version", node->version);
-		json_string(&json, "dir", fleet->servers[i].dir);
+		json_string(&json, "dir", servers->at[i].dir);
 		json_close(&json, '{');
 	}
 	json_close(&json, '[');
@@ -312,16 +312,17 @@ static void print_json(const struct fleet *fleet, const struct survey *survey, i
 
 static int status(struct args *args)
 {
-	static struct fleet fleet;
-	static struct survey survey;
-	int code = fleet_found(&fleet, args);
-	if (code == 0 && fleet.count == 0) {
+	static struct servers servers;
+	static struct inspection inspection;
+	int code = servers_found(&servers, args);
+	if (code == 0 && servers.count == 0) {
 		out_note("cluster", "no servers in %s: start them with 'redlock cluster start'",
-			 fleet.dir);
+			 servers.dir);
 		code = CODE_NO_QUORUM;
 	} else if (code == 0) {
-		code = look_at(&fleet, args, &survey);
-		if (code == 0 && !lists_agree(&survey.lists, survey_voters(&survey))) {
+		code = look_at(&servers, args, &inspection);
+		if (code == 0 &&
+		    !majority_reached(&inspection.majority, inspection_voters(&inspection))) {
 			code = CODE_NO_QUORUM;
 		}
 	}
@@ -329,9 +330,9 @@ static int status(struct args *args)
 		return code;
 	}
 	if (args->manner.json) {
-		print_json(&fleet, &survey, code);
-	} else if (!args->manner.quiet && fleet.count > 0) {
-		print_table(&fleet, &survey);
+		print_json(&servers, &inspection, code);
+	} else if (!args->manner.quiet && servers.count > 0) {
+		print_table(&servers, &inspection);
 	}
 	return out_flush() || code != 0 ? code : CODE_OUTPUT;
 }

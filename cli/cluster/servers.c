@@ -270,51 +270,51 @@ void server_await_end(const struct server *server, pid_t pid)
 
 /* fleet.c - the servers of one `redlock cluster`, and the directory they share. */
 
-static int choose_dir(struct fleet *fleet, const struct args *args)
+static int choose_dir(struct servers *servers, const struct args *args)
 {
 	const char *runtime = getenv("XDG_RUNTIME_DIR");
 	char real[PATH_MAX];
 	int length;
-	*fleet = (struct fleet){.lock_fd = -1};
+	*servers = (struct servers){.lock_fd = -1};
 	if (args->cluster.dir != NULL && args->cluster.dir[0] == '/') {
-		length = snprintf(fleet->dir, sizeof fleet->dir, "%s", args->cluster.dir);
+		length = snprintf(servers->dir, sizeof servers->dir, "%s", args->cluster.dir);
 	} else if (args->cluster.dir != NULL) {
 		const char *here = getcwd(real, sizeof real);
-		length = snprintf(fleet->dir, sizeof fleet->dir, "%s/%s", here != NULL ? here : ".",
-				  args->cluster.dir);
+		length = snprintf(servers->dir, sizeof servers->dir, "%s/%s",
+				  here != NULL ? here : ".", args->cluster.dir);
 	} else {
 		bool given = runtime != NULL && runtime[0] == '/';
-		length = snprintf(fleet->dir, sizeof fleet->dir, "%s/redlock-cluster-%u",
+		length = snprintf(servers->dir, sizeof servers->dir, "%s/redlock-cluster-%u",
 				  given ? runtime : "/tmp", (unsigned)getuid());
 	}
-	if (length < 0 || (size_t)length >= sizeof fleet->dir) {
+	if (length < 0 || (size_t)length >= sizeof servers->dir) {
 		return out_usage("cluster", "--dir: too long a path");
 	}
 	return 0;
 }
 
-static int add(struct fleet *fleet, unsigned port)
+static int add(struct servers *servers, unsigned port)
 {
-	if (fleet->count == REDLOCK_NODES_MAX) {
+	if (servers->count == REDLOCK_NODES_MAX) {
 		return 0;
 	}
-	if (!server_init(&fleet->servers[fleet->count], fleet->dir, port)) {
+	if (!server_init(&servers->at[servers->count], servers->dir, port)) {
 		return out_usage("cluster", "--dir: too long a path");
 	}
-	fleet->count++;
+	servers->count++;
 	return 0;
 }
 
-static int add_range(struct fleet *fleet, const struct args *args)
+static int add_range(struct servers *servers, const struct args *args)
 {
-	unsigned first = args->cluster.port != 0 ? args->cluster.port : FLEET_PORT;
-	unsigned count = args->cluster.nodes != 0 ? args->cluster.nodes : FLEET_NODES;
+	unsigned first = args->cluster.port != 0 ? args->cluster.port : SERVERS_DEFAULT_PORT;
+	unsigned count = args->cluster.nodes != 0 ? args->cluster.nodes : SERVERS_DEFAULT_COUNT;
 	int code = 0;
 	if (first + count - 1 > 65535) {
 		return out_usage("cluster", "--port: no room for %u ports up to 65535", count);
 	}
 	for (unsigned i = 0; i < count && code == 0; i++) {
-		code = add(fleet, first + i);
+		code = add(servers, first + i);
 	}
 	return code;
 }
@@ -326,9 +326,9 @@ static int compare_ports(const void *a, const void *b)
 	return (left->port > right->port) - (left->port < right->port);
 }
 
-static int add_found(struct fleet *fleet)
+static int add_found(struct servers *servers)
 {
-	DIR *dir = opendir(fleet->dir);
+	DIR *dir = opendir(servers->dir);
 	struct dirent *entry;
 	int code = 0;
 	if (dir == NULL) {
@@ -337,28 +337,28 @@ static int add_found(struct fleet *fleet)
 	while (code == 0 && (entry = readdir(dir)) != NULL) {
 		uint64_t port = 0;
 		if (value_number(entry->d_name, 65535, &port) == NULL && port > 0) {
-			code = add(fleet, (unsigned)port);
+			code = add(servers, (unsigned)port);
 		}
 	}
 	closedir(dir);
-	qsort(fleet->servers, fleet->count, sizeof *fleet->servers, compare_ports);
+	qsort(servers->at, servers->count, sizeof *servers->at, compare_ports);
 	return code;
 }
 
-int fleet_named(struct fleet *fleet, const struct args *args)
+int servers_named(struct servers *servers, const struct args *args)
 {
-	int code = choose_dir(fleet, args);
-	return code != 0 ? code : add_range(fleet, args);
+	int code = choose_dir(servers, args);
+	return code != 0 ? code : add_range(servers, args);
 }
 
-int fleet_found(struct fleet *fleet, const struct args *args)
+int servers_found(struct servers *servers, const struct args *args)
 {
-	int code = choose_dir(fleet, args);
+	int code = choose_dir(servers, args);
 	if (code != 0) {
 		return code;
 	}
 	bool given = args->cluster.port != 0 || args->cluster.nodes != 0;
-	return given ? add_range(fleet, args) : add_found(fleet);
+	return given ? add_range(servers, args) : add_found(servers);
 }
 
 /* Another user may have prepared a directory of this name in /tmp. */
@@ -369,59 +369,59 @@ static bool ours_alone(const char *dir)
 	       (info.st_mode & (S_IWGRP | S_IWOTH)) == 0;
 }
 
-int fleet_claim(struct fleet *fleet)
+int servers_claim(struct servers *servers)
 {
 	char path[PATH_MAX + 8];
-	if (mkdir(fleet->dir, 0700) != 0 && errno != EEXIST) {
+	if (mkdir(servers->dir, 0700) != 0 && errno != EEXIST) {
 		out_error("cluster", "cannot make %s: %s; choose another directory with --dir",
-			  fleet->dir, strerror(errno));
+			  servers->dir, strerror(errno));
 		return CODE_NO_QUORUM;
 	}
-	if (!ours_alone(fleet->dir)) {
+	if (!ours_alone(servers->dir)) {
 		out_error("cluster",
 			  "%s is not a directory that you alone can write to; choose another with "
 			  "--dir",
-			  fleet->dir);
+			  servers->dir);
 		return CODE_NO_QUORUM;
 	}
-	snprintf(path, sizeof path, "%s/lock", fleet->dir);
-	fleet->lock_fd = open(path, O_RDWR | O_CREAT | O_CLOEXEC | O_NOFOLLOW, 0600);
-	if (fleet->lock_fd < 0 || flock(fleet->lock_fd, LOCK_EX) != 0) {
+	snprintf(path, sizeof path, "%s/lock", servers->dir);
+	servers->lock_fd = open(path, O_RDWR | O_CREAT | O_CLOEXEC | O_NOFOLLOW, 0600);
+	if (servers->lock_fd < 0 || flock(servers->lock_fd, LOCK_EX) != 0) {
 		out_error("cluster", "cannot lock %s: %s", path, strerror(errno));
-		fleet_unclaim(fleet);
+		servers_unclaim(servers);
 		return CODE_NO_QUORUM;
 	}
 	return 0;
 }
 
-void fleet_unclaim(struct fleet *fleet)
+void servers_unclaim(struct servers *servers)
 {
-	if (fleet->lock_fd >= 0) {
-		close(fleet->lock_fd);
-		fleet->lock_fd = -1;
+	if (servers->lock_fd >= 0) {
+		close(servers->lock_fd);
+		servers->lock_fd = -1;
 	}
 }
 
-void fleet_urls(const struct fleet *fleet, struct rlk_node_list *nodes)
+void servers_urls(const struct servers *servers, struct rlk_node_list *nodes)
 {
-	for (size_t i = 0; i < fleet->count; i++) {
+	for (size_t i = 0; i < servers->count; i++) {
 		char url[64];
-		snprintf(url, sizeof url, "redis://127.0.0.1:%u", fleet->servers[i].port);
+		snprintf(url, sizeof url, "redis://127.0.0.1:%u", servers->at[i].port);
 		rlk_node_list_add(nodes, url);
 	}
 }
 
 /* Signal all servers before waiting for any. */
-size_t fleet_stop(struct fleet *fleet)
+size_t servers_stop(struct servers *servers)
 {
 	pid_t pids[REDLOCK_NODES_MAX];
 	size_t running = 0;
-	for (size_t i = 0; i < fleet->count; i++) {
-		pids[i] = server_ask_to_end(&fleet->servers[i]);
+	for (size_t i = 0; i < servers->count; i++) {
+		pids[i] = server_ask_to_end(&servers->at[i]);
 		running += pids[i] > 0;
 	}
-	for (size_t i = 0; i < fleet->count; i++) {
-		server_await_end(&fleet->servers[i], pids[i]);
+	for (size_t i = 0; i < servers->count; i++) {
+		server_await_end(&servers->at[i], pids[i]);
 	}
 	return running;
 }

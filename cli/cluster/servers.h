@@ -40,12 +40,12 @@ void server_await_end(const struct server *server, pid_t pid);
 
 /* fleet.h - the servers of one `redlock cluster`, and the directory they share. */
 
-#define FLEET_PORT 7301
-#define FLEET_NODES 5
+#define SERVERS_DEFAULT_PORT 7301
+#define SERVERS_DEFAULT_COUNT 5
 
-struct fleet {
+struct servers {
 	char dir[PATH_MAX];
-	struct server servers[REDLOCK_NODES_MAX];
+	struct server at[REDLOCK_NODES_MAX];
 	size_t count;
 	int lock_fd; /* Held while servers are started or stopped. */
 };
@@ -53,17 +53,17 @@ struct fleet {
 /* The servers that --dir, --port and --nodes speak of. Each says what is wrong
  * and returns 0 or an exit code. _named: ports given or by default; _found:
  * those that have been started in the directory before, unless ports are given. */
-int fleet_named(struct fleet *fleet, const struct args *args);
-int fleet_found(struct fleet *fleet, const struct args *args);
+int servers_named(struct servers *servers, const struct args *args);
+int servers_found(struct servers *servers, const struct args *args);
 
 /* Make the directory, private to this user, and lock it. 0 or an exit code. */
-int fleet_claim(struct fleet *fleet);
-void fleet_unclaim(struct fleet *fleet);
+int servers_claim(struct servers *servers);
+void servers_unclaim(struct servers *servers);
 
 /* Their URLs as --node options. */
-void fleet_urls(const struct fleet *fleet, struct rlk_node_list *nodes);
+void servers_urls(const struct servers *servers, struct rlk_node_list *nodes);
 
 /* Stop the servers that run; returns their number. */
-size_t fleet_stop(struct fleet *fleet);
+size_t servers_stop(struct servers *servers);
 
 #endif

@@ -15,7 +15,7 @@
 /* All lines so far, each with a newline behind it. A process has one client. */
 static char told[TOLD_MAX];
 
-void mismatch_warn(const struct redlock_client *client, const char *name)
+void explain_mismatches(const struct redlock_client *client, const char *name)
 {
 	const char *line = redlock_client_mismatch(client);
 	while (*line != '\0') {
@@ -40,7 +40,7 @@ static struct {
 	const struct args *args;
 	unsigned also; /* How many names of args->run.also have been asked for, after NAME. */
 	const char *name;
-	owner_cb cb;
+	obstacle_cb cb;
 	void *data;
 } asked;
 
@@ -86,8 +86,8 @@ static void on_inspected(struct redlock_client *client, int status,
 			 const struct redlock_inspection *inspection, void *data)
 {
 	uint32_t with_data = 0;
-	struct lists lists = {0};
-	enum owner owner = OWNER_OTHER;
+	struct majority majority = {0};
+	enum obstacle obstacle = OBSTACLE_OTHER;
 	(void)client;
 	(void)status;
 	(void)data;
@@ -95,16 +95,16 @@ static void on_inspected(struct redlock_client *client, int status,
 		with_data |= (uint32_t)is_data(&inspection->nodes[i]) << i;
 	}
 	if (inspection != NULL) {
-		lists = lists_keep(inspection->lists, inspection->list_count);
+		majority = majority_of(inspection->lists, inspection->list_count);
 	}
 	if (inspection != NULL && is_callers(inspection->holder)) {
-		owner = OWNER_CALLER;
-	} else if (inspection != NULL && lists_decide(&lists, with_data)) {
-		owner = OWNER_DATA;
+		obstacle = OBSTACLE_CALLER;
+	} else if (inspection != NULL && majority_blocked(&majority, with_data)) {
+		obstacle = OBSTACLE_DATA;
 	}
-	if (owner != OWNER_OTHER || asked.also == asked.args->run.also_count ||
+	if (obstacle != OBSTACLE_OTHER || asked.also == asked.args->run.also_count ||
 	    ask_for(asked.args->run.also[asked.also++]) != 0) {
-		asked.cb(owner, asked.data);
+		asked.cb(obstacle, asked.data);
 	}
 }
 
@@ -114,7 +114,8 @@ static int ask_for(const char *name)
 	return redlock_inspect(asked.client, name, strlen(name), on_inspected, NULL);
 }
 
-int owner_ask(struct redlock_client *client, const struct args *args, owner_cb cb, void *data)
+int explain_ask_obstacle(struct redlock_client *client, const struct args *args, obstacle_cb cb,
+			 void *data)
 {
 	asked.client = client;
 	asked.args = args;
@@ -125,7 +126,7 @@ int owner_ask(struct redlock_client *client, const struct args *args, owner_cb c
 }
 
 struct finding {
-	enum owner owner;
+	enum obstacle obstacle;
 	bool done;
 	bool closed;
 };
@@ -133,10 +134,10 @@ struct finding {
 /* Static: the answer may come after the time is over. */
 static struct finding finding;
 
-static void on_found(enum owner owner, void *data)
+static void on_found(enum obstacle obstacle, void *data)
 {
 	(void)data;
-	finding.owner = owner;
+	finding.obstacle = obstacle;
 	finding.done = true;
 }
 
@@ -169,7 +170,8 @@ static void on_client(struct redlock_client *client, int status,
 	}
 }
 
-/* After owner_find(): the client that holds the lock, if known and stderr is a terminal; else
+/* After explain_find_obstacle(): the client that holds the lock, if known and stderr is a terminal;
+ * else
  * "". */
 static const char *owner_client(void)
 {
@@ -195,56 +197,56 @@ static bool is_asked_for(const struct args *args, const struct outcome *outcome)
 	return !args->manner.quiet && !args->manner.json;
 }
 
-enum owner owner_find(struct session *session, const struct args *args,
-		      const struct outcome *outcome)
+enum obstacle explain_find_obstacle(struct session *session, const struct args *args,
+				    const struct outcome *outcome)
 {
 	uv_timer_t timer;
 	bool held = outcome->status == REDLOCK_EHELD || outcome->status == REDLOCK_ETIMEDOUT;
-	finding = (struct finding){.owner = OWNER_OTHER};
+	finding = (struct finding){.obstacle = OBSTACLE_OTHER};
 	if (!held || !is_asked_for(args, outcome) ||
-	    owner_ask(session->client, args, on_found, NULL) != 0) {
-		return OWNER_OTHER;
+	    explain_ask_obstacle(session->client, args, on_found, NULL) != 0) {
+		return OBSTACLE_OTHER;
 	}
 	uv_timer_init(&session->loop, &timer);
 	uv_timer_start(&timer, on_timer, FIND_MS, 0);
 	session_run(session, &finding.done);
-	enum owner owner = finding.owner;
-	if (owner == OWNER_OTHER && !args->wait.quiet_if_held &&
+	enum obstacle obstacle = finding.obstacle;
+	if (obstacle == OBSTACLE_OTHER && !args->wait.quiet_if_held &&
 	    uv_is_active((uv_handle_t *)&timer)) {
 		find_client(session, args->operands[0]);
 	}
 	uv_close((uv_handle_t *)&timer, on_timer_closed);
 	session_run(session, &finding.closed);
-	return owner;
+	return obstacle;
 }
 
-static const char *text_of(enum owner owner)
+static const char *text_of(enum obstacle obstacle)
 {
-	switch (owner) {
-	case OWNER_CALLER:
+	switch (obstacle) {
+	case OBSTACLE_CALLER:
 		return "this command was started by the 'redlock run' that has the lock, so it "
 		       "would wait for itself: leave out the inner 'redlock', or give it another "
 		       "NAME";
-	case OWNER_DATA:
+	case OBSTACLE_DATA:
 		return "no lock can be there: the servers have a key of that name with other data "
 		       "in it; choose another NAME, or a --key-format such as 'lock:%s' for all "
 		       "clients";
-	case OWNER_OTHER:
+	case OBSTACLE_OTHER:
 		break;
 	}
 	return NULL;
 }
 
-void owner_say(enum owner owner, bool waits)
+void explain_obstacle(enum obstacle obstacle, bool waits)
 {
 	static bool said;
-	if (owner == OWNER_OTHER) {
+	if (obstacle == OBSTACLE_OTHER) {
 		return;
 	}
 	if (said) {
 		out_note(asked.name, "gave up waiting");
 	} else {
-		out_note(asked.name, "%s%s", waits ? "waiting in vain: " : "", text_of(owner));
+		out_note(asked.name, "%s%s", waits ? "waiting in vain: " : "", text_of(obstacle));
 	}
 	said = true;
 }
@@ -302,7 +304,7 @@ static void describe(const struct outcome *outcome, size_t at, FILE *to)
 	fprintf(to, ": %s", needs_step(outcome, &nodes[at]) ? text : error_of(&nodes[at]));
 }
 
-void reason_list(const struct outcome *outcome, char *text, size_t size)
+void explain_list_nodes(const struct outcome *outcome, char *text, size_t size)
 {
 	static const char more[] = "... ('redlock status' shows all)";
 	char *whole = NULL;
@@ -317,7 +319,7 @@ void reason_list(const struct outcome *outcome, char *text, size_t size)
 			describe(outcome, i, to);
 		}
 	}
-	if (ftell(to) > 0 && lists_need_all(&outcome->lists)) {
+	if (ftell(to) > 0 && majority_needs_all(&outcome->majority)) {
 		fprintf(to, "; all nodes are needed until the restart guard is over");
 	}
 	if (fclose(to) == 0) {
@@ -329,20 +331,20 @@ void reason_list(const struct outcome *outcome, char *text, size_t size)
 	free(whole);
 }
 
-void reason_note(const struct outcome *outcome, const char *name, const char *message)
+void explain_with_nodes(const struct outcome *outcome, const char *name, const char *message)
 {
-	char why[REASON_MAX];
-	reason_list(outcome, why, sizeof why);
+	char why[EXPLAIN_NODES_MAX];
+	explain_list_nodes(outcome, why, sizeof why);
 	out_note(name, "%s%s%s", message, why[0] != '\0' ? ": " : "", why);
 }
 
-void reason_say(const struct args *args, const struct outcome *outcome, enum owner owner,
-		const char *message)
+void explain_failure(const struct args *args, const struct outcome *outcome, enum obstacle obstacle,
+		     const char *message)
 {
 	const char *name = args->operands[0];
 	bool held = outcome->status == REDLOCK_EHELD || outcome->status == REDLOCK_ETIMEDOUT;
-	if (held && owner != OWNER_OTHER) {
-		owner_say(owner, false);
+	if (held && obstacle != OBSTACLE_OTHER) {
+		explain_obstacle(obstacle, false);
 	} else if (held) {
 		if (!args->wait.quiet_if_held) {
 			const char *client = owner_client();
@@ -360,11 +362,11 @@ void reason_say(const struct args *args, const struct outcome *outcome, enum own
 			 "--ttl",
 			 message, args->ttl_ms);
 	} else {
-		reason_note(outcome, name, message);
+		explain_with_nodes(outcome, name, message);
 	}
 }
 
-void reason_warn(const struct args *args, const struct outcome *outcome)
+void explain_unseen_failovers(const struct args *args, const struct outcome *outcome)
 {
 	bool unseen = false;
 	for (size_t i = 0; i < outcome->node_count; i++) {

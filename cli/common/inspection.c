@@ -13,7 +13,7 @@ static void copy_text(char *text, size_t size, const char *from)
 }
 
 /* The first eight characters; less of a short one, so that it is never shown whole. */
-static void abbreviate(struct survey_node *node, const struct redlock_node_status *from)
+static void abbreviate(struct inspection_node *node, const struct redlock_node_status *from)
 {
 	size_t shown = from->owner_len / 2 < 8 ? from->owner_len / 2 : 8;
 	char start[40];
@@ -26,9 +26,9 @@ static void abbreviate(struct survey_node *node, const struct redlock_node_statu
 	snprintf(node->owner_shown, sizeof node->owner_shown, "%s\u2026", start);
 }
 
-static void copy_node(struct survey_node *node, const struct redlock_node_status *from)
+static void copy_node(struct inspection_node *node, const struct redlock_node_status *from)
 {
-	*node = (struct survey_node){
+	*node = (struct inspection_node){
 		.state = from->state,
 		.rtt_us = from->rtt_us,
 		.guard_ms = from->guard_ms,
@@ -57,7 +57,7 @@ static void copy_node(struct survey_node *node, const struct redlock_node_status
 }
 
 static uint64_t early_ms_of(struct redlock_client *client, size_t index,
-			    const struct survey_node *node)
+			    const struct inspection_node *node)
 {
 	struct redlock_node_stats stats;
 	bool is_asked = node->state == REDLOCK_NODE_UP && node->guard_ms == 0;
@@ -67,45 +67,45 @@ static uint64_t early_ms_of(struct redlock_client *client, size_t index,
 }
 
 static void on_inspected(struct redlock_client *client, int status,
-			 const struct redlock_inspection *inspection, void *data)
+			 const struct redlock_inspection *from, void *data)
 {
-	struct survey *survey = data;
-	survey->done = true;
-	survey->status = status;
-	if (status != 0 || inspection == NULL) {
+	struct inspection *inspection = data;
+	inspection->done = true;
+	inspection->status = status;
+	if (status != 0 || from == NULL) {
 		return;
 	}
-	survey->node_count = inspection->node_count;
-	survey->quorum = inspection->quorum;
-	survey->holder_nodes = inspection->holder_nodes;
-	if (inspection->holder != NULL) {
-		survey->verdict = inspection->holder->held ? VERDICT_HELD : VERDICT_NOT_HELD;
-		survey->remaining_ms = inspection->holder->remaining_ms;
+	inspection->node_count = from->node_count;
+	inspection->quorum = from->quorum;
+	inspection->holder_nodes = from->holder_nodes;
+	if (from->holder != NULL) {
+		inspection->verdict = from->holder->held ? VERDICT_HELD : VERDICT_NOT_HELD;
+		inspection->remaining_ms = from->holder->remaining_ms;
 	}
-	snprintf(survey->mismatch, sizeof survey->mismatch, "%s", inspection->mismatch);
-	survey->lists = lists_keep(inspection->lists, inspection->list_count);
-	for (size_t i = 0; i < inspection->node_count && i < REDLOCK_NODES_MAX; i++) {
-		struct survey_node *node = &survey->nodes[i];
-		copy_node(node, &inspection->nodes[i]);
-		node->can_vote = inspection->can_vote[i];
+	snprintf(inspection->mismatch, sizeof inspection->mismatch, "%s", from->mismatch);
+	inspection->majority = majority_of(from->lists, from->list_count);
+	for (size_t i = 0; i < from->node_count && i < REDLOCK_NODES_MAX; i++) {
+		struct inspection_node *node = &inspection->nodes[i];
+		copy_node(node, &from->nodes[i]);
+		node->can_vote = from->can_vote[i];
 		node->early_ms = early_ms_of(client, i, node);
 		if (node->held) {
-			abbreviate(node, &inspection->nodes[i]);
+			abbreviate(node, &from->nodes[i]);
 		}
 	}
 }
 
-void survey_take(struct survey *survey, struct session *session, const char *name)
+void inspection_take(struct inspection *inspection, struct session *session, const char *name)
 {
-	*survey =
-		(struct survey){.exposed = credentials_exposed(session->args), .remaining_ms = -1};
+	*inspection = (struct inspection){.exposed = credentials_exposed(session->args),
+					  .remaining_ms = -1};
 	int status = redlock_inspect(session->client, name, name != NULL ? strlen(name) : 0,
-				     on_inspected, survey);
+				     on_inspected, inspection);
 	if (status != 0) {
-		survey->status = status;
+		inspection->status = status;
 		return;
 	}
-	session_run(session, &survey->done);
+	session_run(session, &inspection->done);
 }
 
 struct slots {
@@ -123,7 +123,7 @@ static void on_slot(struct redlock_client *client, int status, const struct redl
 	slots->done = --slots->pending == 0;
 }
 
-bool survey_has_free_permit(struct session *session, const char *name, unsigned permits)
+bool inspection_has_free_permit(struct session *session, const char *name, unsigned permits)
 {
 	struct slots slots = {0};
 	for (unsigned i = 0; i < permits; i++) {
@@ -140,114 +140,118 @@ bool survey_has_free_permit(struct session *session, const char *name, unsigned 
 	return slots.has_free;
 }
 
-bool survey_is_connected(const struct survey_node *node)
+bool inspection_is_connected(const struct inspection_node *node)
 {
 	return node->state != REDLOCK_NODE_DOWN && node->state != REDLOCK_NODE_CONNECTING;
 }
 
-bool survey_can_vote(const struct survey_node *node)
+bool inspection_can_vote(const struct inspection_node *node)
 {
 	return node->can_vote;
 }
 
-static uint32_t find(const struct survey *survey, bool (*is_so)(const struct survey_node *node))
+static uint32_t find(const struct inspection *inspection,
+		     bool (*is_so)(const struct inspection_node *node))
 {
 	uint32_t nodes = 0;
-	for (size_t i = 0; i < survey->node_count; i++) {
-		nodes |= (uint32_t)is_so(&survey->nodes[i]) << i;
+	for (size_t i = 0; i < inspection->node_count; i++) {
+		nodes |= (uint32_t)is_so(&inspection->nodes[i]) << i;
 	}
 	return nodes;
 }
 
-uint32_t survey_voters(const struct survey *survey)
+uint32_t inspection_voters(const struct inspection *inspection)
 {
-	return find(survey, survey_can_vote);
+	return find(inspection, inspection_can_vote);
 }
 
-bool survey_has_quorum(const struct survey *survey)
+bool inspection_has_quorum(const struct inspection *inspection)
 {
-	const struct lists *lists = &survey->lists;
+	const struct majority *majority = &inspection->majority;
 	size_t i = 0;
-	while (i < lists->count && lists->at[i].agree >= lists->at[i].quorum) {
+	while (i < majority->list_count && majority->lists[i].agree >= majority->lists[i].quorum) {
 		i++;
 	}
-	return i > 0 && i == lists->count;
+	return i > 0 && i == majority->list_count;
 }
 
-uint64_t survey_early_ms(const struct survey *survey)
+uint64_t inspection_early_ms(const struct inspection *inspection)
 {
 	uint64_t most = 0;
-	for (size_t i = 0; i < survey->node_count; i++) {
-		most = survey->nodes[i].early_ms > most ? survey->nodes[i].early_ms : most;
+	for (size_t i = 0; i < inspection->node_count; i++) {
+		most = inspection->nodes[i].early_ms > most ? inspection->nodes[i].early_ms : most;
 	}
 	return most;
 }
 
-static bool has_answered(const struct survey_node *node)
+static bool has_answered(const struct inspection_node *node)
 {
 	return node->answered;
 }
 
-uint32_t survey_answers(const struct survey *survey)
+uint32_t inspection_answers(const struct inspection *inspection)
 {
-	return find(survey, has_answered);
+	return find(inspection, has_answered);
 }
 
-static bool is_empty(const struct survey_node *node)
+static bool is_empty(const struct inspection_node *node)
 {
 	return node->answered && !node->held;
 }
 
-uint32_t survey_empty(const struct survey *survey)
+uint32_t inspection_empty(const struct inspection *inspection)
 {
-	return find(survey, is_empty);
+	return find(inspection, is_empty);
 }
 
-static bool is_guarded(const struct survey_node *node)
+static bool is_guarded(const struct inspection_node *node)
 {
 	return node->answered && node->guard_ms > 0;
 }
 
-uint32_t survey_guarded(const struct survey *survey)
+uint32_t inspection_guarded(const struct inspection *inspection)
 {
-	return find(survey, is_guarded);
+	return find(inspection, is_guarded);
 }
 
-static bool has_other_data(const struct survey_node *node)
+static bool has_other_data(const struct inspection_node *node)
 {
 	return node->other_data;
 }
 
-uint32_t survey_other_data(const struct survey *survey)
+uint32_t inspection_other_data(const struct inspection *inspection)
 {
-	return find(survey, has_other_data);
+	return find(inspection, has_other_data);
 }
 
-static bool has_refused(const struct survey_node *node)
+static bool has_refused(const struct inspection_node *node)
 {
 	return node->state == REDLOCK_NODE_UP && !node->answered && node->error[0] != '\0';
 }
 
-uint32_t survey_refusals(const struct survey *survey)
+uint32_t inspection_refusals(const struct inspection *inspection)
 {
-	return find(survey, has_refused);
+	return find(inspection, has_refused);
 }
 
-int32_t survey_in_line(const struct survey *survey)
+int32_t inspection_in_line(const struct inspection *inspection)
 {
 	uint32_t known = 0;
 	int32_t most = 0;
-	for (size_t i = 0; i < survey->node_count; i++) {
-		const struct survey_node *node = &survey->nodes[i];
+	for (size_t i = 0; i < inspection->node_count; i++) {
+		const struct inspection_node *node = &inspection->nodes[i];
 		if (node->answered && node->in_line >= 0) {
 			most = node->in_line > most ? node->in_line : most;
 			known |= UINT32_C(1) << i;
 		}
 	}
-	return lists_agree(&survey->lists, known) && survey_early_ms(survey) == 0 ? most : -1;
+	return majority_reached(&inspection->majority, known) &&
+			       inspection_early_ms(inspection) == 0
+		       ? most
+		       : -1;
 }
 
-const char *survey_state(const struct survey_node *node)
+const char *inspection_state(const struct inspection_node *node)
 {
 	switch (node->state) {
 	case REDLOCK_NODE_DOWN:
@@ -264,7 +268,7 @@ const char *survey_state(const struct survey_node *node)
 	return "unknown";
 }
 
-const char *survey_state_text(const struct survey_node *node)
+const char *inspection_state_text(const struct inspection_node *node)
 {
 	switch (node->state) {
 	case REDLOCK_NODE_UP:
@@ -274,11 +278,11 @@ const char *survey_state_text(const struct survey_node *node)
 	case REDLOCK_NODE_BARRED:
 		return "cannot vote";
 	default:
-		return survey_state(node);
+		return inspection_state(node);
 	}
 }
 
-const char *survey_server(const struct survey_node *node, char *text, size_t size)
+const char *inspection_server(const struct inspection_node *node, char *text, size_t size)
 {
 	if (node->product[0] == '\0' && node->version[0] == '\0') {
 		return "-";

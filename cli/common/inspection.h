@@ -8,7 +8,7 @@
 
 /* inspection.h - what an inspection of the nodes found, kept after its callback. */
 
-struct survey_node {
+struct inspection_node {
 	char address[256];
 	char product[32];
 	char version[32];
@@ -38,58 +38,58 @@ struct survey_node {
 /* What the library concludes from the answers about a resource. */
 enum verdict { VERDICT_NONE, VERDICT_HELD, VERDICT_NOT_HELD };
 
-struct survey {
+struct inspection {
 	const char *exposed; /* A file with a password that every user may read, or NULL. */
 	bool done;
 	int status;
 	size_t node_count;
 	size_t quorum;
-	struct lists lists;
+	struct majority majority;
 	enum verdict verdict;
 	uint32_t holder_nodes; /* With the key of the holder, or of the most common owner. */
 	int64_t remaining_ms;  /* Of the holder's lease; -1: no holder, or no expiry. */
-	struct survey_node nodes[REDLOCK_NODES_MAX];
+	struct inspection_node nodes[REDLOCK_NODES_MAX];
 	char mismatch[2048]; /* How other clients' settings differ: a line for each. */
 };
 
 /* Ask all nodes, and run the loop until they have answered or will not.
  * @name may be NULL. */
-void survey_take(struct survey *survey, struct session *session, const char *name);
+void inspection_take(struct inspection *inspection, struct session *session, const char *name);
 
 /* Does the library call one of the slots of the semaphore @name free? Runs the loop. */
-bool survey_has_free_permit(struct session *session, const char *name, unsigned permits);
+bool inspection_has_free_permit(struct session *session, const char *name, unsigned permits);
 
 /* Has the node completed the login? */
-bool survey_is_connected(const struct survey_node *node);
+bool inspection_is_connected(const struct inspection_node *node);
 /* Does the node grant locks now? */
-bool survey_can_vote(const struct survey_node *node);
+bool inspection_can_vote(const struct inspection_node *node);
 /* The nodes, as a set, that answered about the resource; those of them that have no key; and those
  * of them that are in their restart guard. */
-uint32_t survey_answers(const struct survey *survey);
-uint32_t survey_empty(const struct survey *survey);
-uint32_t survey_guarded(const struct survey *survey);
+uint32_t inspection_answers(const struct inspection *inspection);
+uint32_t inspection_empty(const struct inspection *inspection);
+uint32_t inspection_guarded(const struct inspection *inspection);
 /* On these nodes, as a set, the key is in use for something else. */
-uint32_t survey_other_data(const struct survey *survey);
+uint32_t inspection_other_data(const struct inspection *inspection);
 /* The nodes that are up, and answered with an error instead of the key. */
-uint32_t survey_refusals(const struct survey *survey);
+uint32_t inspection_refusals(const struct inspection *inspection);
 /* How many clients wait in the resource's queue: the largest count of any node. -1: too few nodes
  * have a queue, or votes are early, and so clients poll. */
-int32_t survey_in_line(const struct survey *survey);
+int32_t inspection_in_line(const struct inspection *inspection);
 /* The nodes that grant locks now. */
-uint32_t survey_voters(const struct survey *survey);
+uint32_t inspection_voters(const struct inspection *inspection);
 
 /* Do enough nodes of each list grant locks now? */
-bool survey_has_quorum(const struct survey *survey);
+bool inspection_has_quorum(const struct inspection *inspection);
 /* For how long some votes are still early; 0: none is. */
-uint64_t survey_early_ms(const struct survey *survey);
+uint64_t inspection_early_ms(const struct inspection *inspection);
 
 /* The node's state in JSON. Programs compare these values, so they never change. */
-const char *survey_state(const struct survey_node *node);
+const char *inspection_state(const struct inspection_node *node);
 /* The node's state for people. */
-const char *survey_state_text(const struct survey_node *node);
+const char *inspection_state_text(const struct inspection_node *node);
 
 /* "redis 7.0.15", or "-" while unknown. */
-const char *survey_server(const struct survey_node *node, char *text, size_t size);
+const char *inspection_server(const struct inspection_node *node, char *text, size_t size);
 
 /* clients.h - the clients that hold a resource, and those that wait for it. */
 

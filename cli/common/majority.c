@@ -1,32 +1,33 @@
 /* majority.c - which nodes are enough: a majority of each list; pure. */
 #include "majority.h"
 
-struct lists lists_keep(const struct redlock_list *from, size_t count)
+struct majority majority_of(const struct redlock_list *from, size_t count)
 {
-	struct lists lists = {.count = count < LISTS_MAX ? count : LISTS_MAX};
-	for (size_t i = 0; i < lists.count; i++) {
-		lists.at[i] = from[i];
+	struct majority majority = {.list_count = count < MAJORITY_LISTS_MAX ? count
+									     : MAJORITY_LISTS_MAX};
+	for (size_t i = 0; i < majority.list_count; i++) {
+		majority.lists[i] = from[i];
 	}
-	return lists;
+	return majority;
 }
 
-struct lists lists_after_guard(const struct lists *lists)
+struct majority majority_after_guard(const struct majority *majority)
 {
-	struct lists later = *lists;
-	for (size_t i = 0; i < later.count; i++) {
-		later.at[i].quorum = later.at[i].node_count / 2 + 1;
+	struct majority later = *majority;
+	for (size_t i = 0; i < later.list_count; i++) {
+		later.lists[i].quorum = later.lists[i].node_count / 2 + 1;
 	}
 	return later;
 }
 
-bool lists_need_all(const struct lists *lists)
+bool majority_needs_all(const struct majority *majority)
 {
-	struct lists later = lists_after_guard(lists);
-	return later.at[0].quorum != lists->at[0].quorum ||
-	       later.at[1].quorum != lists->at[1].quorum;
+	struct majority later = majority_after_guard(majority);
+	return later.lists[0].quorum != majority->lists[0].quorum ||
+	       later.lists[1].quorum != majority->lists[1].quorum;
 }
 
-size_t lists_size(uint32_t nodes)
+size_t count_nodes(uint32_t nodes)
 {
 	size_t count = 0;
 	for (; nodes != 0; nodes &= nodes - 1) {
@@ -35,39 +36,39 @@ size_t lists_size(uint32_t nodes)
 	return count;
 }
 
-size_t lists_count(const struct redlock_list *list, uint32_t nodes)
+size_t count_nodes_in(const struct redlock_list *list, uint32_t nodes)
 {
-	return lists_size(list->nodes & nodes);
+	return count_nodes(list->nodes & nodes);
 }
 
 /* How many lists have a majority among these nodes. */
-static size_t count_agreeing(const struct lists *lists, uint32_t nodes)
+static size_t count_agreeing(const struct majority *majority, uint32_t nodes)
 {
 	size_t count = 0;
-	for (size_t i = 0; i < lists->count; i++) {
-		count += lists_count(&lists->at[i], nodes) >= lists->at[i].quorum;
+	for (size_t i = 0; i < majority->list_count; i++) {
+		count += count_nodes_in(&majority->lists[i], nodes) >= majority->lists[i].quorum;
 	}
 	return count;
 }
 
-bool lists_agree(const struct lists *lists, uint32_t nodes)
+bool majority_reached(const struct majority *majority, uint32_t nodes)
 {
-	return lists->count > 0 && count_agreeing(lists, nodes) == lists->count;
+	return majority->list_count > 0 && count_agreeing(majority, nodes) == majority->list_count;
 }
 
-bool lists_decide(const struct lists *lists, uint32_t nodes)
+bool majority_blocked(const struct majority *majority, uint32_t nodes)
 {
-	struct lists later = lists_after_guard(lists);
-	return !lists_agree(&later, ~nodes);
+	struct majority later = majority_after_guard(majority);
+	return !majority_reached(&later, ~nodes);
 }
 
 /* ---- In words -------------------------------------------------------------------------------- */
 
-static struct lists_text say(const struct lists *lists, const size_t *numbers)
+static struct majority_text say(const struct majority *majority, const size_t *numbers)
 {
-	const struct redlock_list *at = lists->at;
-	struct lists_text said;
-	if (lists->count < 2) {
+	const struct redlock_list *at = majority->lists;
+	struct majority_text said;
+	if (majority->list_count < 2) {
 		snprintf(said.text, sizeof said.text, "%zu of %zu", numbers[0], at[0].node_count);
 	} else {
 		snprintf(said.text, sizeof said.text, "%zu of %zu old and %zu of %zu new",
@@ -76,28 +77,28 @@ static struct lists_text say(const struct lists *lists, const size_t *numbers)
 	return said;
 }
 
-struct lists_text lists_say(const struct lists *lists, uint32_t nodes)
+struct majority_text majority_format_count(const struct majority *majority, uint32_t nodes)
 {
-	return say(lists, (size_t[]){lists_count(&lists->at[0], nodes),
-				     lists_count(&lists->at[1], nodes)});
+	return say(majority, (size_t[]){count_nodes_in(&majority->lists[0], nodes),
+					count_nodes_in(&majority->lists[1], nodes)});
 }
 
-struct lists_text lists_say_majority(const struct lists *lists)
+struct majority_text majority_format_needed(const struct majority *majority)
 {
-	return say(lists, (size_t[]){lists->at[0].quorum, lists->at[1].quorum});
+	return say(majority, (size_t[]){majority->lists[0].quorum, majority->lists[1].quorum});
 }
 
-struct lists_text lists_say_quorum(const struct lists *lists)
+struct majority_text majority_format_quorum(const struct majority *majority)
 {
-	struct lists_text said;
-	snprintf(said.text, sizeof said.text, lists->count == 2 ? "%zu and %zu" : "%zu",
-		 lists->at[0].quorum, lists->at[1].quorum);
+	struct majority_text said;
+	snprintf(said.text, sizeof said.text, majority->list_count == 2 ? "%zu and %zu" : "%zu",
+		 majority->lists[0].quorum, majority->lists[1].quorum);
 	return said;
 }
 
-const char *lists_name_of(const struct lists *lists, size_t node)
+const char *majority_list_name(const struct majority *majority, size_t node)
 {
-	bool old = lists->at[0].nodes >> node & 1, new = lists->at[1].nodes >> node & 1;
+	bool old = majority->lists[0].nodes >> node & 1, new = majority->lists[1].nodes >> node & 1;
 	return old && new ? "both" : old ? "old" : "new";
 }
 
@@ -105,21 +106,21 @@ const char *lists_name_of(const struct lists *lists, size_t node)
 
 /* Scripts look for "quorum" and "nodes" in the text of the whole object: so here they have other
  * names. */
-void lists_json(struct json *json, const struct lists *lists, lists_address address,
-		const void *data)
+void majority_json(struct json *json, const struct majority *majority, majority_address_cb address,
+		   const void *data)
 {
 	json_open(json, "lists", '[');
-	for (size_t i = 0; i < lists->count; i++) {
+	for (size_t i = 0; i < majority->list_count; i++) {
 		json_open(json, NULL, '{');
 		json_open(json, "addresses", '[');
 		for (size_t node = 0; node < REDLOCK_NODES_MAX; node++) {
-			if (lists->at[i].nodes >> node & 1) {
+			if (majority->lists[i].nodes >> node & 1) {
 				json_string(json, NULL, address(data, node));
 			}
 		}
 		json_close(json, '[');
-		json_uint(json, "needed", lists->at[i].quorum);
-		json_uint(json, "agree", lists->at[i].agree);
+		json_uint(json, "needed", majority->lists[i].quorum);
+		json_uint(json, "agree", majority->lists[i].agree);
 		json_close(json, '{');
 	}
 	json_close(json, '[');

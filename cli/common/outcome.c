@@ -46,7 +46,7 @@ void outcome_keep_nodes(struct outcome *outcome, const struct redlock_report *re
 	}
 	outcome->node_count = report->node_count;
 	outcome->quorum = report->quorum;
-	outcome->lists = lists_keep(report->lists, report->list_count);
+	outcome->majority = majority_of(report->lists, report->list_count);
 	outcome->validity_ms = report->validity_ms;
 	snprintf(outcome->mismatch, sizeof outcome->mismatch, "%s", report->mismatch);
 	for (size_t i = 0; i < report->node_count && i < REDLOCK_NODES_MAX; i++) {
@@ -91,7 +91,7 @@ static void list_votes(const struct outcome *outcome, char *text, size_t size)
 	size_t used = 0;
 	text[0] = '\0';
 	for (size_t i = 0; i < sizeof votes / sizeof *votes; i++) {
-		size_t number = lists_size(voted(outcome, votes[i]));
+		size_t number = count_nodes(voted(outcome, votes[i]));
 		if (number > 0 && used < size) {
 			used += (size_t)snprintf(text + used, size - used, "%s%zu %s",
 						 used > 0 ? ", " : "", number,
@@ -107,15 +107,17 @@ void outcome_describe(const struct outcome *outcome, char *text, size_t size)
 	switch (outcome->status) {
 	case REDLOCK_EHELD:
 	case REDLOCK_ETIMEDOUT:
-		snprintf(text, size, "%s (%s nodes)", what,
-			 lists_say(&outcome->lists, voted(outcome, REDLOCK_VOTE_HELD)).text);
+		snprintf(
+			text, size, "%s (%s nodes)", what,
+			majority_format_count(&outcome->majority, voted(outcome, REDLOCK_VOTE_HELD))
+				.text);
 		break;
 	case REDLOCK_ENOQUORUM:
 	case REDLOCK_EEXPIRED:
 	case REDLOCK_EUNSUPPORTED:
 		list_votes(outcome, list, sizeof list);
 		snprintf(text, size, list[0] != '\0' ? "%s (%s; %s needed)" : "%s", what, list,
-			 lists_say_majority(&outcome->lists).text);
+			 majority_format_needed(&outcome->majority).text);
 		break;
 	default:
 		snprintf(text, size, "%s", what);
@@ -183,7 +185,7 @@ void outcome_json(struct json *json, const struct outcome *outcome, int code, co
 	json_int(json, "exit", code);
 	json_string(json, "message", message);
 	json_uint(json, "quorum", outcome->quorum);
-	lists_json(json, &outcome->lists, address_of, outcome);
+	majority_json(json, &outcome->majority, address_of, outcome);
 	json_uint(json, "attempts", outcome->attempts);
 	json_uint(json, "waited_ms", outcome->waited_ms);
 	json_string(json, "way", redlock_way_name(outcome->way));

@@ -23,7 +23,7 @@ struct outcome {
 	int reason; /* As in struct redlock_report. */
 	size_t node_count;
 	size_t quorum;
-	struct lists lists;
+	struct majority majority;
 	uint32_t attempts;
 	uint64_t waited_ms;
 	enum redlock_way way;

@@ -23,7 +23,7 @@ static struct {
 	bool told_why;	 /* The lack of a majority was reported, and still lasts. */
 	bool told_guard; /* That report included the restart guard. */
 	bool asked;	 /* The nodes were asked for the lock's owner. */
-	enum owner owner;
+	enum obstacle obstacle;
 } waiting;
 
 /* ---- The line -------------------------------------------------------------------------------- */
@@ -69,14 +69,14 @@ static int64_t list_left_ms(const struct redlock_report *report, const struct re
  * or @have is a majority already. */
 static int64_t left_ms(const struct redlock_report *report, enum redlock_vote vote, uint32_t have)
 {
-	struct lists lists = lists_keep(report->lists, report->list_count);
+	struct majority majority = majority_of(report->lists, report->list_count);
 	int64_t longest = -1;
 	if (vote == REDLOCK_VOTE_WITHHELD) {
-		lists = lists_after_guard(&lists);
+		majority = majority_after_guard(&majority);
 	}
-	for (size_t i = 0; i < lists.count; i++) {
-		const struct redlock_list *list = &lists.at[i];
-		size_t count = lists_count(list, have);
+	for (size_t i = 0; i < majority.list_count; i++) {
+		const struct redlock_list *list = &majority.lists[i];
+		size_t count = count_nodes_in(list, have);
 		if (count >= list->quorum) {
 			continue;
 		}
@@ -173,7 +173,7 @@ static void show(int status, const struct redlock_report *report)
 	waiting.shown = true;
 }
 
-void waiting_hide(void)
+void progress_hide(void)
 {
 	if (waiting.shown) {
 		fputs(CLEAR, stderr);
@@ -186,7 +186,7 @@ void waiting_hide(void)
 static void say_no_quorum(const struct redlock_report *report)
 {
 	struct outcome outcome = {0};
-	char why[REASON_MAX];
+	char why[EXPLAIN_NODES_MAX];
 	bool guard = guard_left_ms(report) >= 0;
 	/* Servers that were down at first may come up new, which is another reason to wait. */
 	if ((guard ? waiting.told_guard : waiting.told_why) ||
@@ -196,43 +196,44 @@ static void say_no_quorum(const struct redlock_report *report)
 	waiting.told_why = true;
 	waiting.told_guard = guard;
 	outcome_keep_nodes(&outcome, report);
-	reason_list(&outcome, why, sizeof why);
-	waiting_hide();
+	explain_list_nodes(&outcome, why, sizeof why);
+	progress_hide();
 	/* With --once, a log gets this only with -v: every machine waits for restarted servers, and
 	 * cron would send mail from each. */
 	(waiting.args->run.once_ms > 0 && !has_terminal() ? out_detail : out_note)(
 		waiting.args->operands[0], "waiting: too few nodes can vote, %s needed: %s",
-		lists_say_majority(&outcome.lists).text, why);
+		majority_format_needed(&outcome.majority).text, why);
 }
 
-static void on_owner(enum owner owner, void *data)
+static void on_obstacle(enum obstacle obstacle, void *data)
 {
 	(void)data;
-	waiting.owner = owner;
-	if (waiting.session != NULL && owner != OWNER_OTHER && waiting.args->run.once_ms == 0) {
-		waiting_hide();
-		owner_say(owner, true);
+	waiting.obstacle = obstacle;
+	if (waiting.session != NULL && obstacle != OBSTACLE_OTHER &&
+	    waiting.args->run.once_ms == 0) {
+		progress_hide();
+		explain_obstacle(obstacle, true);
 	}
 }
 
-static void ask_owner(void)
+static void ask_obstacle(void)
 {
 	const struct args *args = waiting.args;
 	/* A semaphore has no single owner. */
 	if (!waiting.asked && args->permits == 0) {
 		waiting.asked = true;
-		owner_ask(waiting.session->client, args, on_owner, NULL);
+		explain_ask_obstacle(waiting.session->client, args, on_obstacle, NULL);
 	}
 }
 
 /* ---- The wait -------------------------------------------------------------------------------- */
 
-void waiting_begin(struct session *session, const struct args *args)
+void progress_begin(struct session *session, const struct args *args)
 {
 	waiting.session = session;
 	waiting.args = args;
 	waiting.shown = waiting.told_why = waiting.told_guard = waiting.asked = false;
-	waiting.owner = OWNER_OTHER;
+	waiting.obstacle = OBSTACLE_OTHER;
 }
 
 void waiting_heard(struct redlock_lock *lock, int status, const struct redlock_report *report,
@@ -245,23 +246,23 @@ void waiting_heard(struct redlock_lock *lock, int status, const struct redlock_r
 	}
 	if (status == REDLOCK_EHELD) {
 		waiting.told_why = waiting.told_guard = false;
-		ask_owner();
+		ask_obstacle();
 	} else if (status == REDLOCK_EMISMATCH) {
-		waiting_hide();
-		mismatch_warn(waiting.session->client, waiting.args->operands[0]);
+		progress_hide();
+		explain_mismatches(waiting.session->client, waiting.args->operands[0]);
 	} else {
 		say_no_quorum(report);
 	}
 	show(status, report);
 }
 
-enum owner waiting_owner(void)
+enum obstacle waiting_owner(void)
 {
-	return waiting.owner;
+	return waiting.obstacle;
 }
 
-void waiting_end(void)
+void progress_end(void)
 {
-	waiting_hide();
+	progress_hide();
 	waiting.session = NULL;
 }

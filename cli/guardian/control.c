@@ -17,12 +17,12 @@
 #define REMAINS_MS 2000
 #define LINGER_MS 5
 
-int ward_fork(struct ward *ward, const struct command *command)
+int control_fork_guardian(struct control *control, const struct command *command)
 {
 	int ends[2];
 	sigset_t all;
 	sigset_t before;
-	*ward = (struct ward){.socket = -1, .lock_name = command->lock_name};
+	*control = (struct control){.socket = -1, .lock_name = command->lock_name};
 	if (socketpair(AF_UNIX, SOCK_SEQPACKET | SOCK_CLOEXEC, 0, ends) != 0) {
 		return errno;
 	}
@@ -30,21 +30,21 @@ int ward_fork(struct ward *ward, const struct command *command)
 	 * Ctrl-C could end it. */
 	sigfillset(&all);
 	sigprocmask(SIG_SETMASK, &all, &before);
-	ward->guardian = fork();
-	if (ward->guardian == 0) {
+	control->guardian = fork();
+	if (control->guardian == 0) {
 		close(ends[0]);
 		guardian_run(command, ends[1]);
 	}
-	int error = ward->guardian < 0 ? errno : 0;
+	int error = control->guardian < 0 ? errno : 0;
 	sigprocmask(SIG_SETMASK, &before, NULL);
 	close(ends[1]);
-	ward->socket = ends[0];
+	control->socket = ends[0];
 	if (error != 0) {
-		close(ward->socket);
-		ward->guardian = 0;
+		close(control->socket);
+		control->guardian = 0;
 		return error;
 	}
-	setpgid(ward->guardian, ward->guardian);
+	setpgid(control->guardian, control->guardian);
 #ifdef __linux__
 	/* If the guardian is killed, the tool adopts COMMAND's processes. */
 	prctl(PR_SET_CHILD_SUBREAPER, 1);
@@ -54,35 +54,35 @@ int ward_fork(struct ward *ward, const struct command *command)
 
 /* The guardian was killed: do its work. Blocks for a short time at most; there
  * is nothing more important to do. */
-static void take_over(struct ward *ward)
+static void take_over(struct control *control)
 {
 	uint64_t until_ms = clock_ms() + REMAINS_MS;
-	if (ward->group == 0) {
+	if (control->group == 0) {
 		return;
 	}
-	while (kill(-ward->group, SIGKILL) == 0 && clock_ms() < until_ms) {
-		while (waitpid(-ward->group, NULL, WNOHANG) > 0) {
+	while (kill(-control->group, SIGKILL) == 0 && clock_ms() < until_ms) {
+		while (waitpid(-control->group, NULL, WNOHANG) > 0) {
 		}
 		clock_sleep_ms(LINGER_MS);
 	}
-	ward->goes_on = survivor_tell(ward->lock_name, ward->group);
+	control->goes_on = orphans_report_unkillable(control->lock_name, control->group);
 }
 
-static void end(struct ward *ward, const struct news *news)
+static void end(struct control *control, const struct news *news)
 {
-	ward->over = true;
-	uv_poll_stop(&ward->poll);
-	ward->cb(ward, news, ward->data);
+	control->over = true;
+	uv_poll_stop(&control->poll);
+	control->cb(control, news, control->data);
 }
 
 static void on_readable(uv_poll_t *poll, int status, int events)
 {
-	struct ward *ward = poll->data;
+	struct control *control = poll->data;
 	struct news news;
 	(void)status;
 	(void)events;
-	while (!ward->over) {
-		ssize_t got = recv(ward->socket, &news, sizeof news, MSG_DONTWAIT);
+	while (!control->over) {
+		ssize_t got = recv(control->socket, &news, sizeof news, MSG_DONTWAIT);
 		if (got < 0 && (errno == EAGAIN || errno == EWOULDBLOCK)) {
 			return;
 		}
@@ -92,75 +92,75 @@ static void on_readable(uv_poll_t *poll, int status, int events)
 			continue;
 		}
 		if (got != (ssize_t)sizeof news) {
-			take_over(ward);
-			end(ward, NULL);
+			take_over(control);
+			end(control, NULL);
 			return;
 		}
 		if (news.kind == NEWS_STARTED) {
-			ward->group = news.value;
+			control->group = news.value;
 		}
 		if (news.kind == NEWS_GONE || news.kind == NEWS_REFUSED) {
-			ward->goes_on = news.goes_on;
-			end(ward, &news);
+			control->goes_on = news.goes_on;
+			end(control, &news);
 			return;
 		}
-		ward->cb(ward, &news, ward->data);
+		control->cb(control, &news, control->data);
 	}
 }
 
-int ward_watch(struct ward *ward, uv_loop_t *loop, ward_cb cb, void *data)
+int control_watch(struct control *control, uv_loop_t *loop, control_cb cb, void *data)
 {
-	ward->cb = cb;
-	ward->data = data;
-	int error = uv_poll_init(loop, &ward->poll, ward->socket);
+	control->cb = cb;
+	control->data = data;
+	int error = uv_poll_init(loop, &control->poll, control->socket);
 	if (error != 0) {
 		return error;
 	}
-	ward->poll.data = ward;
-	ward->polling = true;
-	return uv_poll_start(&ward->poll, UV_READABLE | UV_DISCONNECT, on_readable);
+	control->poll.data = control;
+	control->polling = true;
+	return uv_poll_start(&control->poll, UV_READABLE | UV_DISCONNECT, on_readable);
 }
 
-void ward_order(struct ward *ward, const struct order *order)
+void control_order(struct control *control, const struct order *order)
 {
 	/* If the guardian is gone, the end of the socket will tell. */
-	send(ward->socket, order, sizeof *order, MSG_NOSIGNAL);
+	send(control->socket, order, sizeof *order, MSG_NOSIGNAL);
 }
 
-void ward_signal(struct ward *ward, int signum)
+void control_signal(struct control *control, int signum)
 {
-	ward_order(ward, &(struct order){.kind = ORDER_SIGNAL, .signum = signum});
+	control_order(control, &(struct order){.kind = ORDER_SIGNAL, .signum = signum});
 }
 
-void ward_wake(const struct ward *ward)
+void control_wake(const struct control *control)
 {
-	if (ward->guardian > 0) {
-		kill(ward->guardian, SIGCONT);
+	if (control->guardian > 0) {
+		kill(control->guardian, SIGCONT);
 	}
 }
 
-void ward_kill(struct ward *ward)
+void control_kill(struct control *control)
 {
-	ward_order(ward, &(struct order){.kind = ORDER_KILL});
-	ward_wake(ward);
+	control_order(control, &(struct order){.kind = ORDER_KILL});
+	control_wake(control);
 }
 
-void ward_unwatch(struct ward *ward)
+void control_unwatch(struct control *control)
 {
-	if (ward->polling) {
-		uv_close((uv_handle_t *)&ward->poll, NULL);
-		ward->polling = false;
+	if (control->polling) {
+		uv_close((uv_handle_t *)&control->poll, NULL);
+		control->polling = false;
 	}
 }
 
-void ward_dismiss(struct ward *ward)
+void control_dismiss(struct control *control)
 {
-	if (ward->guardian == 0) {
+	if (control->guardian == 0) {
 		return;
 	}
-	close(ward->socket);
-	ward_wake(ward);
-	while (waitpid(ward->guardian, NULL, 0) < 0 && errno == EINTR) {
+	close(control->socket);
+	control_wake(control);
+	while (waitpid(control->guardian, NULL, 0) < 0 && errno == EINTR) {
 	}
-	ward->guardian = 0;
+	control->guardian = 0;
 }

@@ -156,7 +156,7 @@ static void set_environment(const struct command *command, const struct order *o
 }
 
 /* Die with the guardian, where the system can do that. */
-static void follow_parent(pid_t guardian)
+static void die_with_parent(pid_t guardian)
 {
 #ifdef __linux__
 	prctl(PR_SET_PDEATHSIG, SIGKILL);
@@ -171,7 +171,7 @@ static _Noreturn void become(const struct command *command, const struct order *
 {
 	char word;
 	setpgid(0, 0);
-	follow_parent(guardian);
+	die_with_parent(guardian);
 	set_environment(command, order);
 	if (read(go_fd, &word, 1) != 1) {
 		_exit(CHILD_FAILED);
@@ -313,7 +313,7 @@ static void tell(const struct guardian *guardian, enum news_kind kind, int value
 			    .for_lease = guardian->for_lease,
 			    .by_signal = guardian->by_signal};
 	/* The surviving process may have ended since. */
-	news.goes_on = guardian->survived && survivor_lives(guardian->group);
+	news.goes_on = guardian->survived && orphans_find_unkillable(guardian->group);
 	/* A tool that is gone shows as the end of the socket. */
 	send(guardian->socket, &news, sizeof news, MSG_NOSIGNAL);
 }
@@ -340,7 +340,8 @@ static void kill_group(struct guardian *guardian)
 	if (!guardian->killed) {
 		guardian->killed = true;
 		guardian->killed_at_ms = clock_ms();
-		guardian->survived = survivor_tell(guardian->command->lock_name, guardian->group);
+		guardian->survived =
+			orphans_report_unkillable(guardian->command->lock_name, guardian->group);
 	}
 }
 
@@ -480,7 +481,7 @@ static void watch_leftovers(struct guardian *guardian, uint64_t now_ms)
 		end_group(guardian, now_ms);
 	} else if (now_ms >= guardian->leader_gone_at_ms + DETACH_MS ||
 		   now_ms >= guardian->term_at_ms) {
-		leftover_tell(guardian->command->lock_name, guardian->group);
+		orphans_report(guardian->command->lock_name, guardian->group);
 		end_group(guardian, now_ms);
 	}
 }

@@ -66,10 +66,10 @@ _Noreturn void guardian_run(const struct command *command, int socket);
 
 /* ward.h - the tool's end of the guardian. */
 
-struct ward;
-typedef void (*ward_cb)(struct ward *ward, const struct news *news, void *data);
+struct control;
+typedef void (*control_cb)(struct control *control, const struct news *news, void *data);
 
-struct ward {
+struct control {
 	pid_t guardian; /* 0 when there is none. */
 	int socket;
 	uv_poll_t poll;
@@ -78,31 +78,31 @@ struct ward {
 	bool over;    /* GONE or REFUSED came, or the guardian died. */
 	bool goes_on; /* A process of the group could not be ended: see survivor.h. */
 	const char *lock_name;
-	ward_cb cb;
+	control_cb cb;
 	void *data;
 };
 
 /* Fork the guardian. To be done before there is a loop, a thread or a socket to
  * a node. Returns 0 or an errno. */
-int ward_fork(struct ward *ward, const struct command *command);
+int control_fork_guardian(struct control *control, const struct command *command);
 
 /* Receive the guardian's reports on the loop. When the guardian dies before its time, COMMAND's
  * group is killed and @cb gets NULL. Returns 0 or a libuv error. */
-int ward_watch(struct ward *ward, uv_loop_t *loop, ward_cb cb, void *data);
+int control_watch(struct control *control, uv_loop_t *loop, control_cb cb, void *data);
 
-void ward_order(struct ward *ward, const struct order *order);
-void ward_signal(struct ward *ward, int signum);
+void control_order(struct control *control, const struct order *order);
+void control_signal(struct control *control, int signum);
 
 /* The lease is over: KILL the group. */
-void ward_kill(struct ward *ward);
+void control_kill(struct control *control);
 /* Have the guardian check its clock, in case a signal has stopped the guardian. */
-void ward_wake(const struct ward *ward);
+void control_wake(const struct control *control);
 
 /* Stop listening; the handle closes with the loop's next turns. */
-void ward_unwatch(struct ward *ward);
+void control_unwatch(struct control *control);
 
 /* Let the guardian go, and wait for it. */
-void ward_dismiss(struct ward *ward);
+void control_dismiss(struct control *control);
 
 /* terminal.h - lends the terminal to COMMAND when it asks for it.
  *
@@ -142,15 +142,15 @@ struct child {
 
 /* For the guardian, whose children the orphans are: say what is about to be ended with the group,
  * and how to let it go on. */
-void leftover_tell(const char *lock_name, pid_t group);
+void orphans_report(const char *lock_name, pid_t group);
 
 /* survivor.h - a process of the command's group that this user may not end. */
 
 /* Does the group have such a process? A command that was started by sudo runs as root, and only
  * root can end it. */
-bool survivor_lives(pid_t group);
+bool orphans_find_unkillable(pid_t group);
 
 /* The same, and name the process on standard error at once: two holders may now be at work. */
-bool survivor_tell(const char *lock_name, pid_t group);
+bool orphans_report_unkillable(const char *lock_name, pid_t group);
 
 #endif

@@ -44,7 +44,7 @@ static bool process_name(pid_t pid, char *name, size_t size)
 /* At most this many processes are named; the rest are counted. */
 #define NAMED_MAX 5
 
-void leftover_tell(const char *lock_name, pid_t group)
+void orphans_report(const char *lock_name, pid_t group)
 {
 	char path[64];
 	char list[400] = "";
@@ -83,7 +83,7 @@ void leftover_tell(const char *lock_name, pid_t group)
  * kill() of a group reports success if it reached one of its processes, so the others are looked
  * for one by one. Nothing here may wait for a network: the guardian has a lease to watch. */
 
-struct survivor {
+struct orphan {
 	pid_t pid;	  /* 0: the process exists, but is hidden. */
 	char user[33];	  /* "root", or "uid 1000". */
 	char program[64]; /* Its name without arguments, which may hold secrets. */
@@ -95,74 +95,72 @@ static bool forbidden(pid_t pid)
 }
 
 /* From this machine's own file: the name service may ask a server that does not answer. */
-static void name_user(struct survivor *survivor, uid_t uid)
+static void name_user(struct orphan *orphan, uid_t uid)
 {
 	FILE *file = fopen("/etc/passwd", "re");
 	const struct passwd *entry = NULL;
 	while (file != NULL && (entry = fgetpwent(file)) != NULL && entry->pw_uid != uid) {
 	}
 	if (entry != NULL) {
-		out_escape(survivor->user, sizeof survivor->user, entry->pw_name,
+		out_escape(orphan->user, sizeof orphan->user, entry->pw_name,
 			   strlen(entry->pw_name));
 	} else {
-		snprintf(survivor->user, sizeof survivor->user, "uid %u", (unsigned)uid);
+		snprintf(orphan->user, sizeof orphan->user, "uid %u", (unsigned)uid);
 	}
 	if (file != NULL) {
 		fclose(file);
 	}
 }
 
-static bool describe(struct survivor *survivor, pid_t pid)
+static bool describe(struct orphan *orphan, pid_t pid)
 {
 	char path[64];
 	struct stat info;
-	*survivor = (struct survivor){.pid = pid};
+	*orphan = (struct orphan){.pid = pid};
 	snprintf(path, sizeof path, "/proc/%d", (int)pid);
-	if (!process_name(pid, survivor->program, sizeof survivor->program) ||
-	    stat(path, &info) != 0) {
+	if (!process_name(pid, orphan->program, sizeof orphan->program) || stat(path, &info) != 0) {
 		return false;
 	}
-	name_user(survivor, info.st_uid);
+	name_user(orphan, info.st_uid);
 	return true;
 }
 
-static bool find(struct survivor *survivor, pid_t group)
+static bool find(struct orphan *orphan, pid_t group)
 {
 	DIR *dir = opendir("/proc");
 	const struct dirent *entry;
 	bool found = false;
 	while (!found && dir != NULL && (entry = readdir(dir)) != NULL) {
 		pid_t pid = isdigit((unsigned char)entry->d_name[0]) ? atoi(entry->d_name) : 0;
-		found = pid > 0 && getpgid(pid) == group && forbidden(pid) &&
-			describe(survivor, pid);
+		found = pid > 0 && getpgid(pid) == group && forbidden(pid) && describe(orphan, pid);
 	}
 	if (dir != NULL) {
 		closedir(dir);
 	}
 	if (!found && access("/proc/1", F_OK) != 0) {
 		/* Other users' processes are hidden, or there is no /proc. */
-		*survivor = (struct survivor){.user = "another user", .program = "?"};
+		*orphan = (struct orphan){.user = "another user", .program = "?"};
 		found = forbidden(-group);
 	}
 	return found;
 }
 
-bool survivor_lives(pid_t group)
+bool orphans_find_unkillable(pid_t group)
 {
-	struct survivor survivor;
-	return find(&survivor, group);
+	struct orphan orphan;
+	return find(&orphan, group);
 }
 
-bool survivor_tell(const char *lock_name, pid_t group)
+bool orphans_report_unkillable(const char *lock_name, pid_t group)
 {
-	struct survivor survivor;
-	if (!find(&survivor, group)) {
+	struct orphan orphan;
+	if (!find(&orphan, group)) {
 		return false;
 	}
 	out_error(lock_name,
 		  "process %d (%s, run by %s) goes on without the lock: this user may not end it. "
 		  "End "
 		  "it as %s, and the next time start redlock itself with sudo: 'sudo redlock run'",
-		  (int)survivor.pid, survivor.program, survivor.user, survivor.user);
+		  (int)orphan.pid, orphan.program, orphan.user, orphan.user);
 	return true;
 }

@@ -13,17 +13,17 @@ static uint32_t slack_ms(uint32_t ttl_ms)
 	return slack < SLACK_MAX_MS ? slack : SLACK_MAX_MS;
 }
 
-uint32_t plan_grace_max_ms(uint32_t ttl_ms)
+uint32_t deadlines_grace_max_ms(uint32_t ttl_ms)
 {
 	return ttl_ms / 2 - slack_ms(ttl_ms);
 }
 
-void plan_make(struct plan *plan, uint32_t ttl_ms, bool grace_set, uint32_t grace_ms)
+void deadlines_init(struct deadlines *deadlines, uint32_t ttl_ms, bool grace_set, uint32_t grace_ms)
 {
-	plan->slack_ms = slack_ms(ttl_ms);
-	plan->grace_ms = grace_set ? grace_ms : ttl_ms / 3 - plan->slack_ms;
-	plan->at_risk_ms = plan->grace_ms + plan->slack_ms;
-	plan->step_ms = ttl_ms / 50;
+	deadlines->slack_ms = slack_ms(ttl_ms);
+	deadlines->grace_ms = grace_set ? grace_ms : ttl_ms / 3 - deadlines->slack_ms;
+	deadlines->at_risk_ms = deadlines->grace_ms + deadlines->slack_ms;
+	deadlines->step_ms = ttl_ms / 50;
 }
 
 static uint64_t less(uint64_t value, uint64_t by)
@@ -31,21 +31,23 @@ static uint64_t less(uint64_t value, uint64_t by)
 	return value > by ? value - by : 0;
 }
 
-uint64_t plan_kill_at_ms(const struct plan *plan, uint64_t now_ms, uint64_t validity_ms)
+uint64_t deadlines_kill_at_ms(const struct deadlines *deadlines, uint64_t now_ms,
+			      uint64_t validity_ms)
 {
-	return now_ms + less(validity_ms, plan->slack_ms);
+	return now_ms + less(validity_ms, deadlines->slack_ms);
 }
 
-uint64_t plan_term_at_ms(const struct plan *plan, uint64_t now_ms, uint64_t validity_ms)
+uint64_t deadlines_term_at_ms(const struct deadlines *deadlines, uint64_t now_ms,
+			      uint64_t validity_ms)
 {
-	return now_ms + less(validity_ms, plan->at_risk_ms);
+	return now_ms + less(validity_ms, deadlines->at_risk_ms);
 }
 
 /* Check more often as the end nears: the guardian has to hear of a late renewal before it sends
  * TERM. */
-uint64_t plan_pause_ms(const struct plan *plan, uint64_t validity_ms)
+uint64_t deadlines_pause_ms(const struct deadlines *deadlines, uint64_t validity_ms)
 {
-	uint64_t pause = less(validity_ms, plan->at_risk_ms) / 8;
+	uint64_t pause = less(validity_ms, deadlines->at_risk_ms) / 8;
 	if (pause > 250) {
 		return 250;
 	}

@@ -10,43 +10,43 @@
 static void lock_at_risk(struct redlock_lock *lock, int status, const struct redlock_report *report,
 			 void *data)
 {
-	struct grip *grip = data;
+	struct lock_or_permit *lease = data;
 	(void)lock;
-	grip->on_at_risk(status, report, grip->data);
+	lease->on_at_risk(status, report, lease->data);
 }
 
 static void lock_lost(struct redlock_lock *lock, int status, const struct redlock_report *report,
 		      void *data)
 {
-	struct grip *grip = data;
+	struct lock_or_permit *lease = data;
 	(void)lock;
-	grip->on_lost(status, report, grip->data);
+	lease->on_lost(status, report, lease->data);
 }
 
 static void lock_waits(struct redlock_lock *lock, int status, const struct redlock_report *report,
 		       void *data)
 {
-	struct grip *grip = data;
+	struct lock_or_permit *lease = data;
 	waiting_heard(lock, status, report, data);
-	if (grip->on_waiting != NULL) {
-		grip->on_waiting(status, report, grip->data);
+	if (lease->on_waiting != NULL) {
+		lease->on_waiting(status, report, lease->data);
 	}
 }
 
 static void permit_at_risk(struct redlock_semaphore *semaphore, int status,
 			   const struct redlock_report *report, void *data)
 {
-	struct grip *grip = data;
+	struct lock_or_permit *lease = data;
 	(void)semaphore;
-	grip->on_at_risk(status, report, grip->data);
+	lease->on_at_risk(status, report, lease->data);
 }
 
 static void permit_lost(struct redlock_semaphore *semaphore, int status,
 			const struct redlock_report *report, void *data)
 {
-	struct grip *grip = data;
+	struct lock_or_permit *lease = data;
 	(void)semaphore;
-	grip->on_lost(status, report, grip->data);
+	lease->on_lost(status, report, lease->data);
 }
 
 static void permit_waits(struct redlock_semaphore *semaphore, int status,
@@ -65,7 +65,7 @@ static void permit_done(struct redlock_semaphore *semaphore, int status,
 
 /* ---- Life ------------------------------------------------------------------------------------ */
 
-static int open_lock(struct grip *grip, struct session *session, const struct args *args,
+static int open_lock(struct lock_or_permit *lease, struct session *session, const struct args *args,
 		     uint32_t at_risk_ms)
 {
 	struct redlock_lock_options options;
@@ -80,12 +80,12 @@ static int open_lock(struct grip *grip, struct session *session, const struct ar
 	options.on_waiting = lock_waits;
 	options.unless_held = args->run.once_ms > 0;
 	options.quorum_wait_ms = args->wait.quorum_ms;
-	options.data = grip;
-	return session_lock(session, args, &options, &grip->lock);
+	options.data = lease;
+	return session_lock(session, args, &options, &lease->lock);
 }
 
-static int open_semaphore(struct grip *grip, struct session *session, const struct args *args,
-			  uint32_t at_risk_ms)
+static int open_semaphore(struct lock_or_permit *lease, struct session *session,
+			  const struct args *args, uint32_t at_risk_ms)
 {
 	const char *name = args->operands[0];
 	struct redlock_semaphore_options options;
@@ -99,60 +99,60 @@ static int open_semaphore(struct grip *grip, struct session *session, const stru
 	options.on_lost = permit_lost;
 	options.on_waiting = permit_waits;
 	options.quorum_wait_ms = args->wait.quorum_ms;
-	options.data = grip;
+	options.data = lease;
 	options.error = &error;
-	int status = redlock_semaphore_new(&grip->semaphore, session->client, name, strlen(name),
+	int status = redlock_semaphore_new(&lease->semaphore, session->client, name, strlen(name),
 					   args->permits, &options);
 	return status == 0 ? 0 : session_refused(args, status, &error);
 }
 
-int grip_open(struct grip *grip, struct session *session, const struct args *args,
-	      uint32_t at_risk_ms)
+int lock_or_permit_open(struct lock_or_permit *lease, struct session *session,
+			const struct args *args, uint32_t at_risk_ms)
 {
-	return (args->permits > 0 ? open_semaphore : open_lock)(grip, session, args, at_risk_ms);
+	return (args->permits > 0 ? open_semaphore : open_lock)(lease, session, args, at_risk_ms);
 }
 
-void grip_free(struct grip *grip)
+void lock_or_permit_free(struct lock_or_permit *lease)
 {
-	redlock_lock_free(grip->lock);
-	redlock_semaphore_free(grip->semaphore);
+	redlock_lock_free(lease->lock);
+	redlock_semaphore_free(lease->semaphore);
 }
 
 /* ---- Operations ------------------------------------------------------------------------------ */
 
-int grip_acquire(struct grip *grip, uint64_t wait_ms, struct outcome *outcome)
+int lock_or_permit_acquire(struct lock_or_permit *lease, uint64_t wait_ms, struct outcome *outcome)
 {
-	return grip->lock != NULL
-		       ? redlock_acquire(grip->lock, wait_ms, outcome_on_done, outcome)
-		       : redlock_semaphore_acquire(grip->semaphore, wait_ms, permit_done, outcome);
+	return lease->lock != NULL
+		       ? redlock_acquire(lease->lock, wait_ms, outcome_on_done, outcome)
+		       : redlock_semaphore_acquire(lease->semaphore, wait_ms, permit_done, outcome);
 }
 
-int grip_release(struct grip *grip, struct outcome *outcome)
+int lock_or_permit_release(struct lock_or_permit *lease, struct outcome *outcome)
 {
-	return grip->lock != NULL
-		       ? redlock_release(grip->lock, outcome_on_done, outcome)
-		       : redlock_semaphore_release(grip->semaphore, permit_done, outcome);
+	return lease->lock != NULL
+		       ? redlock_release(lease->lock, outcome_on_done, outcome)
+		       : redlock_semaphore_release(lease->semaphore, permit_done, outcome);
 }
 
-int grip_cancel(struct grip *grip)
+int lock_or_permit_cancel(struct lock_or_permit *lease)
 {
-	return grip->lock != NULL ? redlock_cancel(grip->lock)
-				  : redlock_semaphore_cancel(grip->semaphore);
+	return lease->lock != NULL ? redlock_cancel(lease->lock)
+				   : redlock_semaphore_cancel(lease->semaphore);
 }
 
-uint64_t grip_validity_ms(const struct grip *grip)
+uint64_t lock_or_permit_validity_ms(const struct lock_or_permit *lease)
 {
-	return grip->lock != NULL ? redlock_lock_validity_ms(grip->lock)
-				  : redlock_semaphore_validity_ms(grip->semaphore);
+	return lease->lock != NULL ? redlock_lock_validity_ms(lease->lock)
+				   : redlock_semaphore_validity_ms(lease->semaphore);
 }
 
-const char *grip_token(const struct grip *grip)
+const char *lock_or_permit_token(const struct lock_or_permit *lease)
 {
-	return grip->lock != NULL ? redlock_lock_token(grip->lock, NULL)
-				  : redlock_semaphore_token(grip->semaphore, NULL);
+	return lease->lock != NULL ? redlock_lock_token(lease->lock, NULL)
+				   : redlock_semaphore_token(lease->semaphore, NULL);
 }
 
-int grip_slot(const struct grip *grip)
+int lock_or_permit_slot(const struct lock_or_permit *lease)
 {
-	return redlock_semaphore_slot(grip->semaphore);
+	return redlock_semaphore_slot(lease->semaphore);
 }

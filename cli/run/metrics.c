@@ -122,30 +122,30 @@ static void put_lines(FILE *to, const char *counted, size_t label_len, const cha
 
 /* ---- The file -------------------------------------------------------------------------------- */
 
-static char *client_text(const struct exporter *exporter)
+static char *client_text(const struct metrics *metrics)
 {
-	size_t len = redlock_client_stats_text(exporter->client, exporter->name, NULL, 0);
+	size_t len = redlock_client_stats_text(metrics->client, metrics->name, NULL, 0);
 	char *text = malloc(len + 1);
 	if (text != NULL) {
-		redlock_client_stats_text(exporter->client, exporter->name, text, len + 1);
+		redlock_client_stats_text(metrics->client, metrics->name, text, len + 1);
 	}
 	return text;
 }
 
 /* What became of the command itself: a gauge that stays. */
-static void put_outcome(FILE *to, const struct exporter *exporter, const char *label,
+static void put_outcome(FILE *to, const struct metrics *metrics, const char *label,
 			size_t label_len, const char *name, const char *help, bool so)
 {
 	fprintf(to, "# HELP redlock_run_%s %s\n# TYPE redlock_run_%s gauge\nredlock_run_%s", name,
 		help, name, name);
 	fwrite(label, 1, label_len, to);
-	put_file(to, exporter->path);
+	put_file(to, metrics->path);
 	fprintf(to, "} %d\n", so);
 }
 
-static bool export_whole(const struct exporter *exporter, bool last, enum run_end end)
+static bool export_whole(const struct metrics *metrics, bool last, enum run_end end)
 {
-	char *counted = client_text(exporter), *text = NULL;
+	char *counted = client_text(metrics), *text = NULL;
 	size_t len = 0;
 	FILE *page = counted != NULL ? open_memstream(&text, &len) : NULL;
 	bool good = page != NULL;
@@ -155,13 +155,13 @@ static bool export_whole(const struct exporter *exporter, bool last, enum run_en
 		}
 		const char *label;
 		size_t label_len = client_label(counted, &label);
-		put_lines(page, counted, label_len, exporter->path);
-		put_outcome(page, exporter, label, label_len, "lost",
+		put_lines(page, counted, label_len, metrics->path);
+		put_outcome(page, metrics, label, label_len, "lost",
 			    "Its lease was lost, and the command stopped.", end == RUN_LOST);
-		put_outcome(page, exporter, label, label_len, "no_quorum",
+		put_outcome(page, metrics, label, label_len, "no_quorum",
 			    "Too few nodes granted the lock, and the command was not started.",
 			    end == RUN_NO_QUORUM);
-		good = fclose(page) == 0 && replace(exporter->path, text, len);
+		good = fclose(page) == 0 && replace(metrics->path, text, len);
 	}
 	int error = errno;
 	free(text);
@@ -170,25 +170,25 @@ static bool export_whole(const struct exporter *exporter, bool last, enum run_en
 	return good;
 }
 
-static void export(struct exporter *exporter, bool last, enum run_end end)
+static void export(struct metrics *metrics, bool last, enum run_end end)
 {
-	if (!export_whole(exporter, last, end) && !exporter->told) {
-		exporter->told = true; /* The command continues without statistics. */
-		out_error(exporter->name, "--stats: %s: %s; the command goes on without statistics",
-			  exporter->path, strerror(errno));
+	if (!export_whole(metrics, last, end) && !metrics->told) {
+		metrics->told = true; /* The command continues without statistics. */
+		out_error(metrics->name, "--stats: %s: %s; the command goes on without statistics",
+			  metrics->path, strerror(errno));
 	}
 }
 
 static void on_inspected(struct redlock_client *client, int status,
 			 const struct redlock_inspection *inspection, void *data)
 {
-	struct exporter *exporter = data;
+	struct metrics *metrics = data;
 	(void)client;
 	(void)status;
 	(void)inspection;
-	exporter->asks = false;
-	if (!exporter->over) {
-		export(exporter, false, RUN_WELL);
+	metrics->asks = false;
+	if (!metrics->over) {
+		export(metrics, false, RUN_WELL);
 	}
 }
 
@@ -196,30 +196,30 @@ static void on_inspected(struct redlock_client *client, int status,
  * first result comes when each node has connected or failed to. */
 static void on_timer(uv_timer_t *timer)
 {
-	struct exporter *exporter = timer->data;
-	if (!exporter->asks) {
-		exporter->asks =
-			redlock_inspect(exporter->client, NULL, 0, on_inspected, exporter) == 0;
+	struct metrics *metrics = timer->data;
+	if (!metrics->asks) {
+		metrics->asks =
+			redlock_inspect(metrics->client, NULL, 0, on_inspected, metrics) == 0;
 	}
 }
 
-void exporter_start(struct exporter *exporter, uv_loop_t *loop, struct redlock_client *client,
-		    const char *name, const char *path)
+void metrics_start(struct metrics *metrics, uv_loop_t *loop, struct redlock_client *client,
+		   const char *name, const char *path)
 {
-	*exporter = (struct exporter){.client = client, .name = name, .path = path};
-	uv_timer_init(loop, &exporter->timer);
-	exporter->timer.data = exporter;
+	*metrics = (struct metrics){.client = client, .name = name, .path = path};
+	uv_timer_init(loop, &metrics->timer);
+	metrics->timer.data = metrics;
 	if (path != NULL) {
-		uv_timer_start(&exporter->timer, on_timer, 0, INTERVAL_MS);
-		uv_unref((uv_handle_t *)&exporter->timer);
+		uv_timer_start(&metrics->timer, on_timer, 0, INTERVAL_MS);
+		uv_unref((uv_handle_t *)&metrics->timer);
 	}
 }
 
-void exporter_stop(struct exporter *exporter, enum run_end end)
+void metrics_stop(struct metrics *metrics, enum run_end end)
 {
-	exporter->over = true;
-	if (exporter->path != NULL) {
-		export(exporter, true, end);
+	metrics->over = true;
+	if (metrics->path != NULL) {
+		export(metrics, true, end);
 	}
-	uv_close((uv_handle_t *)&exporter->timer, NULL);
+	uv_close((uv_handle_t *)&metrics->timer, NULL);
 }

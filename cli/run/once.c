@@ -70,8 +70,8 @@ void once_begin(struct once *once, uint32_t max_ttl_ms)
 
 static enum once_state state_of(int status, const struct redlock_report *report)
 {
-	struct lists now = lists_keep(report->lists, report->list_count);
-	struct lists lists = lists_after_guard(&now);
+	struct majority now = majority_of(report->lists, report->list_count);
+	struct majority majority = majority_after_guard(&now);
 	uint32_t well = 0; /* Nodes that vote, or will after their restart. */
 	uint32_t loading = 0;
 	if (status != REDLOCK_ENOQUORUM) {
@@ -84,10 +84,10 @@ static enum once_state state_of(int status, const struct redlock_report *report)
 		well |= (uint32_t)(votes || node->vote == REDLOCK_VOTE_WITHHELD) << i;
 		loading |= (uint32_t)(strstr(node->error, "LOADING") != NULL) << i;
 	}
-	if (lists_agree(&lists, well)) {
+	if (majority_reached(&majority, well)) {
 		return ONCE_RESTARTED;
 	}
-	return lists_agree(&lists, well | loading) ? ONCE_LOADING : ONCE_TROUBLE;
+	return majority_reached(&majority, well | loading) ? ONCE_LOADING : ONCE_TROUBLE;
 }
 
 bool once_goes_on(struct once *once, int status, const struct redlock_report *report)
@@ -109,12 +109,12 @@ bool once_goes_on(struct once *once, int status, const struct redlock_report *re
 void once_heard(int status, const struct redlock_report *report, void *data)
 {
 	struct run *run = data;
-	bool in_vain = waiting_owner() != OWNER_OTHER;
+	bool in_vain = waiting_owner() != OBSTACLE_OTHER;
 	if (!in_vain && once_goes_on(&run->once, status, report)) {
 		return;
 	}
 	outcome_set(&run->trouble, status == REDLOCK_EHELD ? REDLOCK_ETIMEDOUT : status, report);
-	grip_cancel(&run->grip);
+	lock_or_permit_cancel(&run->lease);
 }
 
 void once_end_wait(struct run *run)
@@ -128,7 +128,7 @@ void once_judge(struct run *run)
 {
 	struct args *args = run->args;
 	if (args->run.once_ms > 0 &&
-	    (run->outcome.status != REDLOCK_EHELD || run->owner != OWNER_OTHER)) {
+	    (run->outcome.status != REDLOCK_EHELD || run->obstacle != OBSTACLE_OTHER)) {
 		/* No other machine is known to hold the lock, so COMMAND may have run nowhere. */
 		args->wait.quiet_if_held = false;
 		args->run.held_code = CODE_NO_QUORUM;
@@ -138,8 +138,8 @@ void once_judge(struct run *run)
 bool once_acquire_again(struct run *run, uint64_t wait_ms)
 {
 	struct outcome outcome = {0};
-	run->grip.on_waiting = NULL; /* This wait does not give up early. */
-	if (grip_acquire(&run->grip, wait_ms, &outcome) != 0) {
+	run->lease.on_waiting = NULL; /* This wait does not give up early. */
+	if (lock_or_permit_acquire(&run->lease, wait_ms, &outcome) != 0) {
 		return false;
 	}
 	out_detail(run->name, "the lease %s: acquiring the lock again", run_how_lost(run));
@@ -167,10 +167,10 @@ static uint64_t prolong(struct run *run, const char *token, uint32_t ttl_ms)
 	options.ttl_ms = ttl_ms;
 	options.token = token;
 	options.token_len = strlen(token);
-	grip_free(&run->grip);
-	run->grip.lock = NULL;
-	if (session_lock(&run->session, run->args, &options, &run->grip.lock) != 0 ||
-	    redlock_extend(run->grip.lock, outcome_on_done, &outcome) != 0) {
+	lock_or_permit_free(&run->lease);
+	run->lease.lock = NULL;
+	if (session_lock(&run->session, run->args, &options, &run->lease.lock) != 0 ||
+	    redlock_extend(run->lease.lock, outcome_on_done, &outcome) != 0) {
 		return 0;
 	}
 	session_run(&run->session, &outcome.done);
@@ -180,10 +180,10 @@ static uint64_t prolong(struct run *run, const char *token, uint32_t ttl_ms)
 void once_leave(struct run *run, uint32_t ttl_ms)
 {
 	char token[REDLOCK_TOKEN_MAX + 1];
-	const char *own = grip_token(&run->grip);
-	uint64_t left_ms = grip_validity_ms(&run->grip);
+	const char *own = lock_or_permit_token(&run->lease);
+	uint64_t left_ms = lock_or_permit_validity_ms(&run->lease);
 	snprintf(token, sizeof token, "%s", own != NULL ? own : "");
-	if (redlock_leave(run->grip.lock) != 0) {
+	if (redlock_leave(run->lease.lock) != 0) {
 		return;
 	}
 	run->left = true;

@@ -51,32 +51,32 @@ static bool same_file(const uv_stat_t *a, const uv_stat_t *b)
 
 /* ---- The nodes ------------------------------------------------------------------------------- */
 
-static const char *name_of(const struct follow *follow)
+static const char *name_of(const struct reload *reload)
 {
-	return follow->args->operands[0];
+	return reload->args->operands[0];
 }
 
 /* Said with --quiet and --json, too: the command will lose its lock when the old nodes go. */
-static void refuse(const struct follow *follow, const char *why)
+static void refuse(const struct reload *reload, const char *why)
 {
-	waiting_hide();
-	out_alarm(name_of(follow), "goes on with the nodes that it has: %s", why);
+	progress_hide();
+	out_alarm(name_of(reload), "goes on with the nodes that it has: %s", why);
 }
 
 /* On failure returns false, and @error says why. */
-static bool read_file(const struct follow *follow, struct rlk_node_list *nodes,
+static bool read_file(const struct reload *reload, struct rlk_node_list *nodes,
 		      struct redlock_error *error)
 {
-	if (follow->seen.st_ino == 0) {
-		snprintf(error->text, sizeof error->text, "%s is no file any more", follow->path);
+	if (reload->seen.st_ino == 0) {
+		snprintf(error->text, sizeof error->text, "%s is no file any more", reload->path);
 		return false;
 	}
-	if (follow->args->nodes_file == NULL) {
+	if (reload->args->nodes_file == NULL) {
 		return settings_read_nodes(nodes, error);
 	}
-	const char *wrong = rlk_node_list_read(nodes, follow->path);
+	const char *wrong = rlk_node_list_read(nodes, reload->path);
 	if (wrong != NULL) {
-		snprintf(error->text, sizeof error->text, "%s: %s", follow->path, wrong);
+		snprintf(error->text, sizeof error->text, "%s: %s", reload->path, wrong);
 	}
 	return wrong == NULL;
 }
@@ -93,82 +93,82 @@ static bool same_nodes(const struct rlk_node_list *a, const struct rlk_node_list
 static void on_changed(struct redlock_client *client, int status,
 		       const struct redlock_report *report, void *data)
 {
-	struct follow *follow = data;
+	struct reload *reload = data;
 	(void)client;
 	if (status != 0) {
 		return;
 	}
-	waiting_hide();
+	progress_hide();
 	/* Whoever was told of the delay is told of its end, too. */
-	(follow->reported ? out_alarm : out_note)(
-		name_of(follow), "goes on with %zu node%s: %s has changed", report->node_count,
-		report->node_count == 1 ? "" : "s", follow->path);
-	follow->pending = follow->reported = false;
+	(reload->reported ? out_alarm : out_note)(
+		name_of(reload), "goes on with %zu node%s: %s has changed", report->node_count,
+		report->node_count == 1 ? "" : "s", reload->path);
+	reload->pending = reload->reported = false;
 }
 
-static void report_if_late(struct follow *follow)
+static void report_if_late(struct reload *reload)
 {
-	if (!follow->pending || ++follow->pending_intervals != PENDING_INTERVALS) {
+	if (!reload->pending || ++reload->pending_intervals != PENDING_INTERVALS) {
 		return;
 	}
-	follow->reported = true;
-	waiting_hide();
-	out_alarm(name_of(follow),
+	reload->reported = true;
+	progress_hide();
+	out_alarm(name_of(reload),
 		  "the nodes in %s are not in use yet: too few of them can vote, or the lease has "
 		  "to be renewed first. Next: run 'redlock status' here, and take no further step "
 		  "until this command uses them",
-		  follow->path);
+		  reload->path);
 }
 
-/* Offer @nodes to the client. True: the client has accepted them, and follow->args owns them. */
-static bool give(struct follow *follow, struct rlk_node_list *nodes, struct redlock_error *error)
+/* Offer @nodes to the client. True: the client has accepted them, and reload->args owns them. */
+static bool give(struct reload *reload, struct rlk_node_list *nodes, struct redlock_error *error)
 {
 	/* Without URLs the library reads the settings itself, and so gets the credentials files. */
-	size_t count = follow->args->nodes_file != NULL ? nodes->count : 0;
-	if (redlock_client_set_nodes(follow->client, (const char *const *)nodes->urls, count,
-				     on_changed, follow, error) != 0) {
+	size_t count = reload->args->nodes_file != NULL ? nodes->count : 0;
+	if (redlock_client_set_nodes(reload->client, (const char *const *)nodes->urls, count,
+				     on_changed, reload, error) != 0) {
 		return false;
 	}
-	follow->pending = true;
-	follow->pending_intervals = 0;
-	out_detail(name_of(follow), "%s has changed: its nodes take over when enough can vote",
-		   follow->path);
-	rlk_node_list_clear(&follow->args->nodes);
-	follow->args->nodes = *nodes;
+	reload->pending = true;
+	reload->pending_intervals = 0;
+	out_detail(name_of(reload), "%s has changed: its nodes take over when enough can vote",
+		   reload->path);
+	rlk_node_list_clear(&reload->args->nodes);
+	reload->args->nodes = *nodes;
 	*nodes = (struct rlk_node_list){0};
 	return true;
 }
 
 /* Report a refused list, with the file and the line of the URL at fault. */
-static void refuse_nodes(const struct follow *follow, const struct rlk_node_list *nodes,
+static void refuse_nodes(const struct reload *reload, const struct rlk_node_list *nodes,
 			 const char *refusal)
 {
 	char placed[600];
 	char why[800];
 	rlk_node_list_explain(nodes, refusal, placed, sizeof placed);
-	bool has_file = strncmp(placed, follow->path, strlen(follow->path)) == 0;
-	snprintf(why, sizeof why, "%s%s%s", has_file ? "" : follow->path, has_file ? "" : ": ",
+	bool has_file = strncmp(placed, reload->path, strlen(reload->path)) == 0;
+	snprintf(why, sizeof why, "%s%s%s", has_file ? "" : reload->path, has_file ? "" : ": ",
 		 placed);
-	refuse(follow, why);
+	refuse(reload, why);
 }
 
-static void read_again(struct follow *follow)
+static void read_again(struct reload *reload)
 {
 	struct rlk_node_list nodes = {0};
 	struct redlock_error error = {0};
-	rlk_node_list_clear(&follow->refused);
-	if (!read_file(follow, &nodes, &error)) {
-		refuse(follow, error.text);
+	rlk_node_list_clear(&reload->refused);
+	if (!read_file(reload, &nodes, &error)) {
+		refuse(reload, error.text);
 		rlk_node_list_clear(&nodes);
 		return;
 	}
-	nodes.source = follow->path;
+	nodes.source = reload->path;
 	/* While a change is pending, the edit may have corrected the name of a credentials file. */
-	if (!follow->pending && same_nodes(&nodes, &follow->args->nodes)) {
+	if (!reload->pending && same_nodes(&nodes, &reload->args->nodes)) {
 		rlk_node_list_clear(&nodes);
-	} else if (!give(follow, &nodes, &error)) {
-		refuse_nodes(follow, &nodes, error.text);
-		follow->refused = nodes;
+	} else if (!give(reload, &nodes, &error)) {
+		refuse_nodes(reload, &nodes, error.text);
+		reload->refused = nodes;
 	}
 }
 
@@ -176,17 +176,17 @@ static void read_again(struct follow *follow)
 
 static void on_timer(uv_timer_t *timer)
 {
-	struct follow *follow = timer->data;
-	uv_stat_t now = look(follow->path);
-	report_if_late(follow);
-	if (!same_file(&now, &follow->seen)) {
-		follow->seen = now;
-		follow->changed = true;
-	} else if (follow->changed) {
-		follow->changed = false;
-		read_again(follow);
-	} else if (follow->refused.count > 0) {
-		give(follow, &follow->refused, NULL);
+	struct reload *reload = timer->data;
+	uv_stat_t now = look(reload->path);
+	report_if_late(reload);
+	if (!same_file(&now, &reload->seen)) {
+		reload->seen = now;
+		reload->changed = true;
+	} else if (reload->changed) {
+		reload->changed = false;
+		read_again(reload);
+	} else if (reload->refused.count > 0) {
+		give(reload, &reload->refused, NULL);
 	}
 }
 
@@ -203,20 +203,20 @@ static const char *find_path(const struct args *args)
 		       : NULL;
 }
 
-void follow_start(struct follow *follow, uv_loop_t *loop, struct redlock_client *client,
+void reload_start(struct reload *reload, uv_loop_t *loop, struct redlock_client *client,
 		  struct args *args)
 {
-	*follow = (struct follow){.client = client, .args = args, .path = find_path(args)};
-	uv_timer_init(loop, &follow->timer);
-	follow->timer.data = follow;
-	/* follow->seen starts empty, so a change since the nodes were read is found, too. */
-	if (follow->path != NULL && look(follow->path).st_ino != 0) {
-		uv_timer_start(&follow->timer, on_timer, INTERVAL_MS, INTERVAL_MS);
+	*reload = (struct reload){.client = client, .args = args, .path = find_path(args)};
+	uv_timer_init(loop, &reload->timer);
+	reload->timer.data = reload;
+	/* reload->seen starts empty, so a change since the nodes were read is found, too. */
+	if (reload->path != NULL && look(reload->path).st_ino != 0) {
+		uv_timer_start(&reload->timer, on_timer, INTERVAL_MS, INTERVAL_MS);
 	}
 }
 
-void follow_stop(struct follow *follow)
+void reload_stop(struct reload *reload)
 {
-	rlk_node_list_clear(&follow->refused);
-	uv_close((uv_handle_t *)&follow->timer, NULL);
+	rlk_node_list_clear(&reload->refused);
+	uv_close((uv_handle_t *)&reload->timer, NULL);
 }

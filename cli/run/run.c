@@ -116,16 +116,16 @@ static void end(struct run *run)
 
 static void order_times(struct run *run, struct order *order, uint64_t now_ms, uint64_t validity_ms)
 {
-	order->term_at_ms = plan_term_at_ms(&run->plan, now_ms, validity_ms);
-	order->kill_at_ms = plan_kill_at_ms(&run->plan, now_ms, validity_ms);
+	order->term_at_ms = deadlines_term_at_ms(&run->deadlines, now_ms, validity_ms);
+	order->kill_at_ms = deadlines_kill_at_ms(&run->deadlines, now_ms, validity_ms);
 	run->told_ms = order->kill_at_ms;
-	ward_order(&run->ward, order);
+	control_order(&run->control, order);
 }
 
 static void start(struct run *run, uint64_t now_ms, uint64_t validity_ms)
 {
 	struct order order = {.kind = ORDER_START, .fence = run->fence, .slot = run->slot};
-	const char *token = grip_token(&run->grip);
+	const char *token = lock_or_permit_token(&run->lease);
 	if (token == NULL) {
 		return;
 	}
@@ -143,9 +143,9 @@ static void lose(struct run *run)
 		run->outcome.status = REDLOCK_EEXPIRED;
 	}
 	if (run->started && !run->over) {
-		ward_order(&run->ward,
-			   &(struct order){.kind = ORDER_LEASE, .kill_at_ms = run->told_ms});
-		ward_wake(&run->ward);
+		control_order(&run->control,
+			      &(struct order){.kind = ORDER_LEASE, .kill_at_ms = run->told_ms});
+		control_wake(&run->control);
 	} else {
 		end(run);
 	}
@@ -158,25 +158,25 @@ static void lose(struct run *run)
 static void look(struct run *run)
 {
 	uint64_t now_ms = clock_ms();
-	uint64_t validity_ms = grip_validity_ms(&run->grip);
-	uint64_t kill_at_ms = plan_kill_at_ms(&run->plan, now_ms, validity_ms);
+	uint64_t validity_ms = lock_or_permit_validity_ms(&run->lease);
+	uint64_t kill_at_ms = deadlines_kill_at_ms(&run->deadlines, now_ms, validity_ms);
 	if (run->over) {
 		return;
 	}
-	mismatch_warn(run->session.client, run->name);
+	explain_mismatches(run->session.client, run->name);
 	if (validity_ms == 0) {
 		lose(run);
 		return;
 	}
-	if (!run->started && validity_ms > run->plan.at_risk_ms) {
+	if (!run->started && validity_ms > run->deadlines.at_risk_ms) {
 		start(run, now_ms, validity_ms);
-	} else if (run->started && kill_at_ms >= run->told_ms + run->plan.step_ms) {
+	} else if (run->started && kill_at_ms >= run->told_ms + run->deadlines.step_ms) {
 		order_times(run, &(struct order){.kind = ORDER_LEASE}, now_ms, validity_ms);
 	}
-	arm(run, on_look, plan_pause_ms(&run->plan, validity_ms));
+	arm(run, on_look, deadlines_pause_ms(&run->deadlines, validity_ms));
 }
 
-/* grip_cb; data is the run. */
+/* lock_or_permit_cb; data is the run. */
 static void run_on_at_risk(int status, const struct redlock_report *report, void *data)
 {
 	struct run *run = data;
@@ -191,7 +191,7 @@ static void run_on_at_risk(int status, const struct redlock_report *report, void
 	out_detail(run->name, "the lease is at risk: %" PRIu64 " ms are left",
 		   run->outcome.validity_ms);
 	look(run);
-	ward_wake(&run->ward);
+	control_wake(&run->control);
 }
 
 static void run_on_lost(int status, const struct redlock_report *report, void *data)
@@ -204,7 +204,7 @@ static void run_on_lost(int status, const struct redlock_report *report, void *d
 		out_note(run->name,
 			 "the lease is lost: its keys were deleted or replaced on the servers");
 	} else if (run->started && !run->over) {
-		ward_kill(&run->ward);
+		control_kill(&run->control);
 	}
 }
 
@@ -213,7 +213,7 @@ static void pass_on(struct run *run, int signum)
 	bool asks_to_exit = signum != SIGUSR1 && signum != SIGUSR2;
 	run->interrupted = run->interrupted || asks_to_exit;
 	if (run->started && !run->over) {
-		ward_signal(&run->ward, signum);
+		control_signal(&run->control, signum);
 		return;
 	}
 	if (run->finished && !asks_to_exit) {
@@ -222,7 +222,7 @@ static void pass_on(struct run *run, int signum)
 	if (run->signum == 0) {
 		run->signum = signum;
 	}
-	if (grip_cancel(&run->grip) != 0) {
+	if (lock_or_permit_cancel(&run->lease) != 0) {
 		end(run);
 	}
 }
@@ -232,9 +232,9 @@ static void pass_on(struct run *run, int signum)
 static void stop(struct run *run)
 {
 	if (run->started && !run->over) {
-		ward_signal(&run->ward, SIGTSTP);
+		control_signal(&run->control, SIGTSTP);
 	}
-	waiting_hide();
+	progress_hide();
 	raise(SIGSTOP);
 }
 
@@ -245,7 +245,7 @@ static void resume(struct run *run)
 	}
 	look(run);
 	if (!run->lost) {
-		ward_order(&run->ward, &(struct order){.kind = ORDER_RESUME});
+		control_order(&run->control, &(struct order){.kind = ORDER_RESUME});
 	}
 }
 
@@ -275,14 +275,14 @@ static void on_gone(struct run *run, const struct news *news)
 	}
 }
 
-/* ward_cb. */
-static void run_on_news(struct ward *ward, const struct news *news, void *data)
+/* control_cb. */
+static void run_on_news(struct control *control, const struct news *news, void *data)
 {
 	struct run *run = data;
-	(void)ward;
+	(void)control;
 	if (news == NULL) {
 		run->guardian_died = true;
-		grip_cancel(&run->grip);
+		lock_or_permit_cancel(&run->lease);
 		end(run);
 		return;
 	}
@@ -427,17 +427,18 @@ static int check(struct args *args)
 	if (args->permits > 0 && args->run.also_count > 0) {
 		return out_usage("run", "--permits and --also: only one of them");
 	}
-	if (args->ttl_ms < PLAN_TTL_MIN_MS) {
+	if (args->ttl_ms < DEADLINES_TTL_MIN_MS) {
 		return out_usage("run",
 				 "--ttl: expected at least %d ms, less leaves no time to "
 				 "stop the command",
-				 PLAN_TTL_MIN_MS);
+				 DEADLINES_TTL_MIN_MS);
 	}
-	if (args->run.kill_after_set && args->run.kill_after_ms > plan_grace_max_ms(args->ttl_ms)) {
+	if (args->run.kill_after_set &&
+	    args->run.kill_after_ms > deadlines_grace_max_ms(args->ttl_ms)) {
 		return out_usage("run",
 				 "--kill-after: expected at most %u ms with a TTL of %u ms (half "
 				 "of it is for renewals)",
-				 plan_grace_max_ms(args->ttl_ms), args->ttl_ms);
+				 deadlines_grace_max_ms(args->ttl_ms), args->ttl_ms);
 	}
 	return 0;
 }
@@ -457,7 +458,8 @@ static void choose_command(struct run *run)
 {
 	struct args *args = run->args;
 	struct command *command = &run->command;
-	plan_make(&run->plan, args->ttl_ms, args->run.kill_after_set, args->run.kill_after_ms);
+	deadlines_init(&run->deadlines, args->ttl_ms, args->run.kill_after_set,
+		       args->run.kill_after_ms);
 	command->argv = args->operands + 1;
 	if (args->run.shell_command != NULL) {
 		run->shell_argv[0] = "/bin/sh";
@@ -467,20 +469,21 @@ static void choose_command(struct run *run)
 	}
 	command->lock_name = run->name;
 	command->ttl_ms = args->ttl_ms;
-	command->grace_ms = run->plan.grace_ms;
+	command->grace_ms = run->deadlines.grace_ms;
 	command->terminal = terminal_open();
 	command->tool = getpid();
 	command->tool_group = getpgrp();
 	sigprocmask(SIG_SETMASK, NULL, &command->signals);
 }
 
-static int open_grip(struct run *run)
+static int open_lease(struct run *run)
 {
-	run->grip.on_at_risk = run_on_at_risk;
-	run->grip.on_lost = run_on_lost;
-	run->grip.on_waiting = run->args->run.once_ms > 0 ? once_heard : NULL;
-	run->grip.data = run;
-	return grip_open(&run->grip, &run->session, run->args, run->plan.at_risk_ms);
+	run->lease.on_at_risk = run_on_at_risk;
+	run->lease.on_lost = run_on_lost;
+	run->lease.on_waiting = run->args->run.once_ms > 0 ? once_heard : NULL;
+	run->lease.data = run;
+	return lock_or_permit_open(&run->lease, &run->session, run->args,
+				   run->deadlines.at_risk_ms);
 }
 
 static int watch(struct run *run)
@@ -488,9 +491,9 @@ static int watch(struct run *run)
 	uv_loop_t *loop = &run->session.loop;
 	uv_timer_init(loop, &run->timer);
 	run->timer.data = run;
-	exporter_start(&run->exporter, loop, run->session.client, run->name, run->args->run.stats);
-	follow_start(&run->follow, loop, run->session.client, run->args);
-	int error = ward_watch(&run->ward, loop, run_on_news, run);
+	metrics_start(&run->metrics, loop, run->session.client, run->name, run->args->run.stats);
+	reload_start(&run->reload, loop, run->session.client, run->args);
+	int error = control_watch(&run->control, loop, run_on_news, run);
 	if (error == 0) {
 		error = signals_watch(&run->signals, loop, watched_signals, run_on_signal, run);
 	}
@@ -512,25 +515,25 @@ static enum run_end end_of(const struct run *run)
 static void unwatch(struct run *run)
 {
 	uv_close((uv_handle_t *)&run->timer, NULL);
-	exporter_stop(&run->exporter, end_of(run));
-	follow_stop(&run->follow);
-	ward_unwatch(&run->ward);
+	metrics_stop(&run->metrics, end_of(run));
+	reload_stop(&run->reload);
+	control_unwatch(&run->control);
 	signals_close(&run->signals);
 }
 
 static bool acquire(struct run *run)
 {
-	waiting_begin(&run->session, run->args);
+	progress_begin(&run->session, run->args);
 	once_begin(&run->once, run->args->max_ttl_ms);
-	int status = grip_acquire(&run->grip, args_wait_ms(run->args), &run->outcome);
+	int status = lock_or_permit_acquire(&run->lease, args_wait_ms(run->args), &run->outcome);
 	if (status != 0) {
 		outcome_set(&run->outcome, status, NULL);
 	}
 	session_run(&run->session, &run->outcome.done);
-	waiting_end();
+	progress_end();
 	once_end_wait(run);
 	if (run->args->permits == 0) { /* A semaphore has no single owner. */
-		run->owner = owner_find(&run->session, run->args, &run->outcome);
+		run->obstacle = explain_find_obstacle(&run->session, run->args, &run->outcome);
 	}
 	once_judge(run);
 	return run->outcome.status == 0;
@@ -539,7 +542,7 @@ static bool acquire(struct run *run)
 static void release(struct run *run)
 {
 	struct outcome released = {0};
-	if (grip_release(&run->grip, &released) != 0) {
+	if (lock_or_permit_release(&run->lease, &released) != 0) {
 		return;
 	}
 	session_run(&run->session, &released.done);
@@ -548,9 +551,10 @@ static void release(struct run *run)
 			 "the lock was lost before it was released: its lease had ended, or its "
 			 "keys were deleted on the servers");
 	} else if (released.status == REDLOCK_ENOQUORUM) {
-		reason_note(&released, run->name,
-			    "not released on enough nodes, so it may stay held until its lease is "
-			    "over");
+		explain_with_nodes(
+			&released, run->name,
+			"not released on enough nodes, so it may stay held until its lease is "
+			"over");
 	}
 }
 
@@ -587,7 +591,7 @@ static bool is_broken_off(const struct run *run)
 static void describe_end_of_hold(const struct run *run, char *text, size_t size)
 {
 	const char *why = run->guardian_died ? GUARDIAN_KILLED : "lock lost";
-	uint64_t left_ms = grip_validity_ms(&run->grip);
+	uint64_t left_ms = lock_or_permit_validity_ms(&run->lease);
 	if (left_ms > 0) {
 		snprintf(text, size, "%s: another client may have the lock in %" PRIu64 " ms", why,
 			 left_ms);
@@ -607,12 +611,12 @@ static void describe(const struct run *run, char *text, size_t size)
 		describe_end_of_hold(run, text, size);
 	} else if (run->guardian_died) {
 		snprintf(text, size, GUARDIAN_KILLED ", %s",
-			 run->ward.goes_on ? "but a process of the command goes on"
-					   : "command stopped");
+			 run->control.goes_on ? "but a process of the command goes on"
+					      : "command stopped");
 	} else if (run->stopped_for_lease) {
 		snprintf(text, size,
-			 run->ward.goes_on ? "lock lost, but a process of the command goes on"
-					   : "lock lost, command stopped");
+			 run->control.goes_on ? "lock lost, but a process of the command goes on"
+					      : "lock lost, command stopped");
 	} else if (run->finished) {
 		snprintf(text, size, run_has_command(run) ? "command ended" : "hold ended");
 	} else if (run->signum != 0) {
@@ -648,7 +652,7 @@ static void print_json_run(const struct run *run, int code, const char *message)
 	} else if (run->finished) {
 		json_int(&json, "command_exit", WEXITSTATUS(run->status));
 	}
-	if (run->ward.goes_on) {
+	if (run->control.goes_on) {
 		json_bool(&json, "goes_on", true);
 	}
 	outcome_json(&json, &run->outcome, code, message);
@@ -692,9 +696,9 @@ static int report(struct run *run)
 	if (run->finished && !run->stopped_for_lease) {
 		out_detail(run->name, "%s with exit code %d", message, code);
 	} else if (is_refused(run)) {
-		reason_say(run->args, &run->outcome, run->owner, message);
+		explain_failure(run->args, &run->outcome, run->obstacle, message);
 	} else if (run->stopped_for_lease) {
-		reason_note(&run->outcome, run->name, message);
+		explain_with_nodes(&run->outcome, run->name, message);
 	} else {
 		out_note(run->name, "%s%s", message, refusal_step(run));
 	}
@@ -710,21 +714,21 @@ static _Noreturn void leave(struct run *run)
 {
 	int code = report(run);
 	unwatch(run);
-	ward_dismiss(&run->ward);
+	control_dismiss(&run->control);
 	session_keep(code);
 }
 
 static int under_lock(struct run *run)
 {
-	int code = open_grip(run);
+	int code = open_lease(run);
 	if (code != 0) {
 		return code;
 	}
 	code = watch(run);
 	if (code == 0 && acquire(run)) {
 		run->fence = run->outcome.fence;
-		run->slot = grip_slot(&run->grip);
-		reason_warn(run->args, &run->outcome);
+		run->slot = lock_or_permit_slot(&run->lease);
+		explain_unseen_failovers(run->args, &run->outcome);
 		run_hold(run);
 		if (run->left || is_broken_off(run)) {
 			leave(run);
@@ -732,7 +736,7 @@ static int under_lock(struct run *run)
 		release(run);
 	}
 	unwatch(run);
-	grip_free(&run->grip);
+	lock_or_permit_free(&run->lease);
 	return code;
 }
 
@@ -750,7 +754,7 @@ int verb_run(struct args *args)
 	once_choose(args);
 	run.name = args->operands[0];
 	choose_command(&run);
-	int error = ward_fork(&run.ward, &run.command);
+	int error = control_fork_guardian(&run.control, &run.command);
 	if (error != 0) {
 		out_note(run.name, "cannot start a process: %s", strerror(error));
 		return CODE_SYSTEM;
@@ -760,6 +764,6 @@ int verb_run(struct args *args)
 		code = under_lock(&run);
 		session_close(&run.session);
 	}
-	ward_dismiss(&run.ward);
+	control_dismiss(&run.control);
 	return code != 0 ? code : report(&run);
 }

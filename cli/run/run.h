@@ -23,9 +23,9 @@
  * process: timers that fire late, a scheduler with more to do, dying itself. */
 
 /* Below this there is no time to stop a command before the lease is over. */
-#define PLAN_TTL_MIN_MS 100
+#define DEADLINES_TTL_MIN_MS 100
 
-struct plan {
+struct deadlines {
 	uint32_t slack_ms;
 	uint32_t grace_ms;
 	uint32_t at_risk_ms; /* grace + slack: TERM when no more than this is left. */
@@ -33,48 +33,51 @@ struct plan {
 };
 
 /* Longest grace that leaves half of the TTL for renewals. */
-uint32_t plan_grace_max_ms(uint32_t ttl_ms);
+uint32_t deadlines_grace_max_ms(uint32_t ttl_ms);
 
-/* @grace_ms must not exceed plan_grace_max_ms(); the default is a third of the TTL less the
+/* @grace_ms must not exceed deadlines_grace_max_ms(); the default is a third of the TTL less the
  * slack. */
-void plan_make(struct plan *plan, uint32_t ttl_ms, bool grace_set, uint32_t grace_ms);
+void deadlines_init(struct deadlines *deadlines, uint32_t ttl_ms, bool grace_set,
+		    uint32_t grace_ms);
 
 /* When to send TERM and KILL, for a lease with this much validity left now. */
-uint64_t plan_kill_at_ms(const struct plan *plan, uint64_t now_ms, uint64_t validity_ms);
-uint64_t plan_term_at_ms(const struct plan *plan, uint64_t now_ms, uint64_t validity_ms);
+uint64_t deadlines_kill_at_ms(const struct deadlines *deadlines, uint64_t now_ms,
+			      uint64_t validity_ms);
+uint64_t deadlines_term_at_ms(const struct deadlines *deadlines, uint64_t now_ms,
+			      uint64_t validity_ms);
 
 /* Pause until the lease should be looked at again. */
-uint64_t plan_pause_ms(const struct plan *plan, uint64_t validity_ms);
+uint64_t deadlines_pause_ms(const struct deadlines *deadlines, uint64_t validity_ms);
 
 /* grip.h - what run holds: a lock, or one permit of several. */
 
 /* An event of the lease, as in a redlock_lock_cb. */
-typedef void (*grip_cb)(int status, const struct redlock_report *report, void *data);
+typedef void (*lock_or_permit_cb)(int status, const struct redlock_report *report, void *data);
 
-struct grip {
+struct lock_or_permit {
 	struct redlock_lock *lock;	     /* NULL with --permits. */
 	struct redlock_semaphore *semaphore; /* NULL without --permits. */
-	grip_cb on_at_risk;
-	grip_cb on_lost;
-	grip_cb on_waiting; /* May be NULL. Not called for a semaphore. */
+	lock_or_permit_cb on_at_risk;
+	lock_or_permit_cb on_lost;
+	lock_or_permit_cb on_waiting; /* May be NULL. Not called for a semaphore. */
 	void *data;
 };
 
 /* Make the lock or semaphore for @args->operands[0], renewed until it is released; the callbacks
  * are set already. Says what is wrong. 0 or an exit code. */
-int grip_open(struct grip *grip, struct session *session, const struct args *args,
-	      uint32_t at_risk_ms);
-void grip_free(struct grip *grip);
+int lock_or_permit_open(struct lock_or_permit *lease, struct session *session,
+			const struct args *args, uint32_t at_risk_ms);
+void lock_or_permit_free(struct lock_or_permit *lease);
 
 /* As redlock_acquire() and its neighbours; the result is stored in @outcome. */
-int grip_acquire(struct grip *grip, uint64_t wait_ms, struct outcome *outcome);
-int grip_release(struct grip *grip, struct outcome *outcome);
-int grip_cancel(struct grip *grip);
+int lock_or_permit_acquire(struct lock_or_permit *lease, uint64_t wait_ms, struct outcome *outcome);
+int lock_or_permit_release(struct lock_or_permit *lease, struct outcome *outcome);
+int lock_or_permit_cancel(struct lock_or_permit *lease);
 
-uint64_t grip_validity_ms(const struct grip *grip);
-const char *grip_token(const struct grip *grip);
+uint64_t lock_or_permit_validity_ms(const struct lock_or_permit *lease);
+const char *lock_or_permit_token(const struct lock_or_permit *lease);
 /* Which permit; -1 without --permits. */
-int grip_slot(const struct grip *grip);
+int lock_or_permit_slot(const struct lock_or_permit *lease);
 
 /* once.h - run --once: one of several machines runs COMMAND, and the others leave it alone; pure.
  *
@@ -110,7 +113,7 @@ bool once_goes_on(struct once *once, int status, const struct redlock_report *re
 
 /* follow.h - gives a running command the new list of nodes when its file changes. */
 
-struct follow {
+struct reload {
 	struct redlock_client *client;
 	struct args *args;
 	const char *path; /* The file. NULL: the nodes are not from one. */
@@ -127,16 +130,16 @@ struct follow {
 /* Poll the file as long as the loop runs, and give the client each new list of nodes. Reports when
  * a new list is in use or stays pending, or why the client refuses it. @args has the client's
  * present nodes. */
-void follow_start(struct follow *follow, uv_loop_t *loop, struct redlock_client *client,
+void reload_start(struct reload *reload, uv_loop_t *loop, struct redlock_client *client,
 		  struct args *args);
-void follow_stop(struct follow *follow);
+void reload_stop(struct reload *reload);
 
 /* exporter.h - a client's metrics, kept in a file for a collector. */
 
 /* What became of the command, as far as the lock is to blame. */
 enum run_end { RUN_WELL, RUN_LOST, RUN_NO_QUORUM };
 
-struct exporter {
+struct metrics {
 	struct redlock_client *client;
 	const char *name; /* Of the lock, in messages and labels. */
 	const char *path; /* NULL: nothing to keep. */
@@ -148,28 +151,28 @@ struct exporter {
 
 /* Write the file when each node has connected or failed to, and then every ten seconds, as long as
  * the loop runs. */
-void exporter_start(struct exporter *exporter, uv_loop_t *loop, struct redlock_client *client,
-		    const char *name, const char *path);
+void metrics_start(struct metrics *metrics, uv_loop_t *loop, struct redlock_client *client,
+		   const char *name, const char *path);
 /* Write the file for the last time, without the client's gauges. */
-void exporter_stop(struct exporter *exporter, enum run_end end);
+void metrics_stop(struct metrics *metrics, enum run_end end);
 
 /* run.h - the verb run: its state, shared by its two files. */
 
 struct run {
 	struct args *args;
 	const char *name;
-	struct plan plan;
+	struct deadlines deadlines;
 	struct command command;
 	const char *shell_argv[4]; /* Ends with NULL. */
-	struct ward ward;
+	struct control control;
 	struct session session;
 	struct signals signals;
-	struct exporter exporter;
-	struct follow follow;
+	struct metrics metrics;
+	struct reload reload;
 	uv_timer_t timer;
-	struct grip grip;
+	struct lock_or_permit lease;
 	struct outcome outcome; /* Of the acquire; of the loss if there was one. */
-	enum owner owner;	/* Of the lock, if it was not acquired. */
+	enum obstacle obstacle; /* Of the lock, if it was not acquired. */
 	struct once once;
 	struct outcome trouble; /* Why --once has given up; done if it has. */
 	int signum;		/* Came while there was no command to pass it on to. */
@@ -205,7 +208,7 @@ static inline const char *run_how_lost(const struct run *run)
 	return run->outcome.status == REDLOCK_ELOST ? "lost its keys on the servers" : "ran out";
 }
 
-/* With --once. grip_cb of a lock that waits: give up in time. */
+/* With --once. lock_or_permit_cb of a lock that waits: give up in time. */
 void once_heard(int status, const struct redlock_report *report, void *data);
 /* The wait is over: if it was given up, the outcome says why. */
 void once_end_wait(struct run *run);

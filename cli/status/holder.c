@@ -15,11 +15,11 @@ static void describe_held(struct holder *holder, const char *nodes)
 		 nodes, left);
 }
 
-static void describe(struct holder *holder, const struct survey *survey)
+static void describe(struct holder *holder, const struct inspection *inspection)
 {
-	const struct lists *lists = &survey->lists;
-	uint32_t answers = survey_answers(survey);
-	struct lists_text nodes = lists_say(lists, survey->holder_nodes);
+	const struct majority *majority = &inspection->majority;
+	uint32_t answers = inspection_answers(inspection);
+	struct majority_text nodes = majority_format_count(majority, inspection->holder_nodes);
 	char *text = holder->text;
 	size_t size = sizeof holder->text;
 	switch (holder->state) {
@@ -27,12 +27,13 @@ static void describe(struct holder *holder, const struct survey *survey)
 		describe_held(holder, nodes.text);
 		break;
 	case HOLDER_UNKNOWN:
-		if (lists_agree(lists, answers)) {
+		if (majority_reached(majority, answers)) {
 			snprintf(text, size, "not known: too few nodes can vote");
 			break;
 		}
 		snprintf(text, size, "no majority: %s nodes answered, %s needed",
-			 lists_say(lists, answers).text, lists_say_quorum(lists).text);
+			 majority_format_count(majority, answers).text,
+			 majority_format_quorum(majority).text);
 		break;
 	case HOLDER_SPLIT:
 		snprintf(text, size, "neither held nor free: %s has %s nodes", holder->owner,
@@ -50,21 +51,22 @@ static void describe(struct holder *holder, const struct survey *survey)
 
 /* Two cases get their own text. A key with the application's data is neither held nor free, and no
  * wait helps. And nodes that answer with an error must not be reported as missing. */
-static void name_cause(struct holder *holder, const struct survey *survey)
+static void name_cause(struct holder *holder, const struct inspection *inspection)
 {
 	static const char advice[] =
 		"choose another NAME, or give all clients --key-format 'lock:%s'";
 	char held[sizeof holder->text];
-	const struct lists *lists = &survey->lists;
-	if (lists_decide(lists, survey_other_data(survey))) {
+	const struct majority *majority = &inspection->majority;
+	if (majority_blocked(majority, inspection_other_data(inspection))) {
 		snprintf(holder->text, sizeof holder->text,
 			 "cannot be locked: %s nodes have other data under this key; %s",
-			 lists_say(lists, survey_other_data(survey)).text, advice);
-	} else if (lists_decide(lists, survey_refusals(survey))) {
+			 majority_format_count(majority, inspection_other_data(inspection)).text,
+			 advice);
+	} else if (majority_blocked(majority, inspection_refusals(inspection))) {
 		snprintf(holder->text, sizeof holder->text,
 			 "not known: %s nodes answered with an error instead of the holder: see "
 			 "the note of each node",
-			 lists_say(lists, survey_refusals(survey)).text);
+			 majority_format_count(majority, inspection_refusals(inspection)).text);
 	} else if (holder->state == HOLDER_HELD && holder->remaining_ms < 0) {
 		/* A key without expiry is not a lock. */
 		memcpy(held, holder->text, sizeof held);
@@ -73,51 +75,52 @@ static void name_cause(struct holder *holder, const struct survey *survey)
 	}
 }
 
-static void name_guard(struct holder *holder, const struct survey *survey)
+static void name_guard(struct holder *holder, const struct inspection *inspection)
 {
-	uint32_t guarded = survey_guarded(survey);
+	uint32_t guarded = inspection_guarded(inspection);
 	size_t used = strlen(holder->text);
 	if (guarded != 0) {
 		snprintf(holder->text + used, sizeof holder->text - used,
 			 "; %s nodes are new or restarted, and may have lost a holder's key: ask "
 			 "again when they vote",
-			 lists_say(&survey->lists, guarded).text);
+			 majority_format_count(&inspection->majority, guarded).text);
 	}
 }
 
 /* Only the library says whether a client holds the lock. If none does, keys may still be in the
  * way of the next one, and then the lock is not called free. */
-static enum holder_state state_of(const struct survey *survey)
+static enum holder_state state_of(const struct inspection *inspection)
 {
-	if (survey->verdict == VERDICT_HELD) {
+	if (inspection->verdict == VERDICT_HELD) {
 		return HOLDER_HELD;
 	}
-	if (survey->verdict == VERDICT_NOT_HELD &&
-	    lists_agree(&survey->lists, survey_empty(survey))) {
+	if (inspection->verdict == VERDICT_NOT_HELD &&
+	    majority_reached(&inspection->majority, inspection_empty(inspection))) {
 		return HOLDER_FREE;
 	}
-	return survey->holder_nodes != 0 && lists_agree(&survey->lists, survey_answers(survey))
+	return inspection->holder_nodes != 0 && majority_reached(&inspection->majority,
+								 inspection_answers(inspection))
 		       ? HOLDER_SPLIT
 		       : HOLDER_UNKNOWN;
 }
 
-void holder_find(struct holder *holder, const struct survey *survey)
+void holder_find(struct holder *holder, const struct inspection *inspection)
 {
 	*holder = (struct holder){
-		.state = state_of(survey),
-		.nodes = lists_size(survey->holder_nodes),
-		.remaining_ms = survey->remaining_ms,
+		.state = state_of(inspection),
+		.nodes = count_nodes(inspection->holder_nodes),
+		.remaining_ms = inspection->remaining_ms,
 	};
-	for (size_t i = 0; i < survey->node_count && holder->owner == NULL; i++) {
-		if (survey->holder_nodes >> i & 1) {
-			holder->owner = survey->nodes[i].owner_shown;
+	for (size_t i = 0; i < inspection->node_count && holder->owner == NULL; i++) {
+		if (inspection->holder_nodes >> i & 1) {
+			holder->owner = inspection->nodes[i].owner_shown;
 		}
 	}
-	describe(holder, survey);
-	if (survey->verdict == VERDICT_NONE) {
-		name_guard(holder, survey);
+	describe(holder, inspection);
+	if (inspection->verdict == VERDICT_NONE) {
+		name_guard(holder, inspection);
 	}
-	name_cause(holder, survey);
+	name_cause(holder, inspection);
 }
 
 static void count_permits(struct holder *holder, const struct clients *clients, unsigned permits)
@@ -150,11 +153,11 @@ void holder_count(struct holder *holder, const struct clients *clients, unsigned
 	}
 }
 
-void holder_doubt_permits(struct holder *holder, const struct survey *survey)
+void holder_doubt_permits(struct holder *holder, const struct inspection *inspection)
 {
 	holder->state = HOLDER_SPLIT;
 	snprintf(holder->text, sizeof holder->text, "no permit is known to be free");
-	name_guard(holder, survey);
+	name_guard(holder, inspection);
 }
 
 const char *holder_state_name(enum holder_state state)

@@ -97,14 +97,14 @@ static void show_ms(char *text, size_t size, int64_t ms)
 struct view {
 	const char *name;
 	const char *partner; /* An earlier name that was locked together with this one, or NULL. */
-	struct survey survey;
+	struct inspection inspection;
 	struct holder holder;
 	struct clients clients;
-	struct clocks clocks;
+	struct clock_rates clocks;
 };
 
 /* Why the node cannot vote, and what to do; or else the rights that its user lacks. */
-static const char *remark(const struct survey_node *node, char *text, size_t size)
+static const char *remark(const struct inspection_node *node, char *text, size_t size)
 {
 	if (node->error[0] != '\0' || node->lacks[0] == '\0') {
 		step_append(node->error, text, size);
@@ -115,7 +115,7 @@ static const char *remark(const struct survey_node *node, char *text, size_t siz
 }
 
 /* @list: the name of the node's list if there are two lists, else NULL. */
-static void add_node(struct table *table, const struct survey_node *node, bool named,
+static void add_node(struct table *table, const struct inspection_node *node, bool named,
 		     const char *list)
 {
 	char server[80];
@@ -137,9 +137,9 @@ static void add_node(struct table *table, const struct survey_node *node, bool n
 	}
 	const char *cells[] = {list,
 			       node->address,
-			       survey_state_text(node),
+			       inspection_state_text(node),
 			       or_dash(node->role),
-			       survey_server(node, server, sizeof server),
+			       inspection_server(node, server, sizeof server),
 			       trip,
 			       guard,
 			       named ? owner : why,
@@ -151,14 +151,14 @@ static void add_node(struct table *table, const struct survey_node *node, bool n
 /* How many clients wait for the lock, or for a permit; -1: too few nodes have a queue. */
 static int64_t in_line(const struct view *view)
 {
-	int64_t count = survey_in_line(&view->survey);
+	int64_t count = inspection_in_line(&view->inspection);
 	return count >= 0 && view->clients.permits > 0 ? (int64_t)view->clients.waiting : count;
 }
 
 /* Whether clients queue or poll, and how many are in the queue. */
-static void print_waiting(const struct survey *survey, int64_t in_line)
+static void print_waiting(const struct inspection *inspection, int64_t in_line)
 {
-	if (survey_early_ms(survey) > 0) {
+	if (inspection_early_ms(inspection) > 0) {
 		printf("waiting: clients try again and again until the restart guard is over\n");
 	} else if (in_line < 0) {
 		printf("waiting: clients try again and again, since too few nodes let them "
@@ -168,10 +168,10 @@ static void print_waiting(const struct survey *survey, int64_t in_line)
 	}
 }
 
-static void print_warnings(const struct survey *survey, const struct clocks *clocks)
+static void print_warnings(const struct inspection *inspection, const struct clock_rates *clocks)
 {
 	struct warnings warnings;
-	warnings_find(&warnings, survey, clocks);
+	warnings_find(&warnings, inspection, clocks);
 	for (size_t i = 0; i < warnings.count; i++) {
 		const struct warning *warning = &warnings.at[i];
 		const char *colon = warning->address[0] != '\0' ? ": " : "";
@@ -179,17 +179,17 @@ static void print_warnings(const struct survey *survey, const struct clocks *clo
 	}
 }
 
-static void print_nodes(const struct survey *survey, bool named)
+static void print_nodes(const struct inspection *inspection, bool named)
 {
 	static const char *const head[] = {NODE_COLUMNS, "NOTE"};
 	static const char *const named_head[] = {NODE_COLUMNS, "OWNER", "LEFT", "NOTE"};
-	bool listed = survey->lists.count > 1;
+	bool listed = inspection->majority.list_count > 1;
 	struct table table;
 	table_init(&table, (named ? 9 : 7) + (size_t)listed);
 	table_add(&table, (named ? named_head : head) + !listed);
-	for (size_t i = 0; i < survey->node_count; i++) {
-		add_node(&table, &survey->nodes[i], named,
-			 listed ? lists_name_of(&survey->lists, i) : NULL);
+	for (size_t i = 0; i < inspection->node_count; i++) {
+		add_node(&table, &inspection->nodes[i], named,
+			 listed ? majority_list_name(&inspection->majority, i) : NULL);
 	}
 	table_write(&table, stdout);
 }
@@ -206,21 +206,22 @@ static void print_name(const struct view *view)
 	printf("\n");
 	clients_print(&view->clients);
 	if (view->holder.state != HOLDER_UNKNOWN &&
-	    !lists_decide(&view->survey.lists, survey_refusals(&view->survey))) {
-		print_waiting(&view->survey, in_line(view));
+	    !majority_blocked(&view->inspection.majority, inspection_refusals(&view->inspection))) {
+		print_waiting(&view->inspection, in_line(view));
 	}
 }
 
-static void print_votes(const struct survey *survey)
+static void print_votes(const struct inspection *inspection)
 {
-	struct lists later = lists_after_guard(&survey->lists);
-	struct lists_text needed = lists_say_quorum(&survey->lists);
-	struct lists_text majority = lists_say_quorum(&later);
+	struct majority later = majority_after_guard(&inspection->majority);
+	struct majority_text needed = majority_format_quorum(&inspection->majority);
+	struct majority_text majority = majority_format_quorum(&later);
 	printf("%s nodes can vote, %s needed",
-	       lists_say(&survey->lists, survey_voters(survey)).text, needed.text);
-	if (lists_need_all(&survey->lists)) {
+	       majority_format_count(&inspection->majority, inspection_voters(inspection)).text,
+	       needed.text);
+	if (majority_needs_all(&inspection->majority)) {
 		printf(" until the restart guard is over in %" PRIu64 " s, then %s",
-		       survey_early_ms(survey) / 1000 + 1, majority.text);
+		       inspection_early_ms(inspection) / 1000 + 1, majority.text);
 	}
 	printf("\n");
 }
@@ -228,7 +229,7 @@ static void print_votes(const struct survey *survey)
 static void warnings_json(struct json *json, const struct view *view)
 {
 	struct warnings warnings;
-	warnings_find(&warnings, &view->survey, &view->clocks);
+	warnings_find(&warnings, &view->inspection, &view->clocks);
 	json_open(json, "warnings", '[');
 	for (size_t i = 0; i < warnings.count; i++) {
 		const char *address = warnings.at[i].address;
@@ -250,12 +251,12 @@ static void holder_json(struct json *json, const struct holder *holder, const ch
 	json_int(json, "remaining_ms", holder->remaining_ms);
 }
 
-static void node_json(struct json *json, const struct survey_node *node, bool named)
+static void node_json(struct json *json, const struct inspection_node *node, bool named)
 {
 	json_open(json, NULL, '{');
 	json_string(json, "address", node->address);
-	json_string(json, "state", survey_state(node));
-	json_bool(json, "can_vote", survey_can_vote(node));
+	json_string(json, "state", inspection_state(node));
+	json_bool(json, "can_vote", inspection_can_vote(node));
 	json_string(json, "role", node->role);
 	json_string(json, "product", node->product);
 	json_string(json, "version", node->version);
@@ -280,13 +281,13 @@ static void node_json(struct json *json, const struct survey_node *node, bool na
 
 static const char *address_of(const void *data, size_t node)
 {
-	const struct survey *survey = data;
-	return survey->nodes[node].address;
+	const struct inspection *inspection = data;
+	return inspection->nodes[node].address;
 }
 
 static void print_json(const struct view *view, int code)
 {
-	const struct survey *survey = &view->survey;
+	const struct inspection *inspection = &view->inspection;
 	const char *name = view->name;
 	struct json json;
 	json_begin(&json, stdout);
@@ -296,9 +297,9 @@ static void print_json(const struct view *view, int code)
 					: code == CODE_HELD ? REDLOCK_EHELD
 							    : REDLOCK_ENOQUORUM));
 	json_int(&json, "exit", code);
-	json_uint(&json, "quorum", survey->quorum);
-	lists_json(&json, &survey->lists, address_of, survey);
-	json_uint(&json, "voters", lists_size(survey_voters(survey)));
+	json_uint(&json, "quorum", inspection->quorum);
+	majority_json(&json, &inspection->majority, address_of, inspection);
+	json_uint(&json, "voters", count_nodes(inspection_voters(inspection)));
 	if (name != NULL) {
 		holder_json(&json, &view->holder, name);
 		clients_json(&json, &view->clients);
@@ -306,8 +307,8 @@ static void print_json(const struct view *view, int code)
 		json_int(&json, "in_line", in_line(view));
 	}
 	json_open(&json, "nodes", '[');
-	for (size_t i = 0; i < survey->node_count; i++) {
-		node_json(&json, &survey->nodes[i], name != NULL);
+	for (size_t i = 0; i < inspection->node_count; i++) {
+		node_json(&json, &inspection->nodes[i], name != NULL);
 	}
 	json_close(&json, '[');
 	warnings_json(&json, view);
@@ -320,25 +321,25 @@ static int look_at(struct view *view, const struct args *args, struct session *s
 {
 	view->name = name;
 	view->clients = (struct clients){0};
-	survey_take(&view->survey, session, name);
-	if (view->survey.status == REDLOCK_EINVAL) {
+	inspection_take(&view->inspection, session, name);
+	if (view->inspection.status == REDLOCK_EINVAL) {
 		return out_usage("status", "NAME: longer than 64 KiB");
 	}
-	if (name != NULL && view->survey.status == 0 &&
+	if (name != NULL && view->inspection.status == 0 &&
 	    (!args->manner.quiet || args->permits > 0)) {
 		clients_take(&view->clients, session, name);
 	}
-	if (view->survey.status != 0) {
-		out_note(name, "%s", redlock_strerror(view->survey.status));
+	if (view->inspection.status != 0) {
+		out_note(name, "%s", redlock_strerror(view->inspection.status));
 		return CODE_SYSTEM;
 	}
-	holder_find(&view->holder, &view->survey);
+	holder_find(&view->holder, &view->inspection);
 	holder_count(&view->holder, &view->clients, args->permits);
 	if (view->holder.state == HOLDER_FREE && args->permits > 0 &&
-	    !survey_has_free_permit(session, name, args->permits)) {
-		holder_doubt_permits(&view->holder, &view->survey);
+	    !inspection_has_free_permit(session, name, args->permits)) {
+		holder_doubt_permits(&view->holder, &view->inspection);
 	}
-	if (!survey_has_quorum(&view->survey)) {
+	if (!inspection_has_quorum(&view->inspection)) {
 		return CODE_NO_QUORUM;
 	}
 	return args->status.free && name != NULL ? holder_code(&view->holder) : CODE_OK;
@@ -375,16 +376,16 @@ static int print_all(const struct args *args, struct session *session, struct vi
 {
 	int names = args->operand_count;
 	bool text = !args->manner.json && !args->manner.quiet;
-	struct survey nodes;
+	struct inspection nodes;
 	int code = look_at(view, args, session, names == 1 ? args->operands[0] : NULL);
-	nodes = view->survey;
+	nodes = view->inspection;
 	if (text && goes_on(code)) {
 		if (args->status.watch) {
 			watch_turn_page();
 		}
 		print_nodes(&nodes, names == 1);
 	} else if (args->manner.json && goes_on(code)) {
-		clocks_compare(&view->clocks, args, &nodes);
+		warnings_measure_clocks(&view->clocks, args, &nodes);
 	}
 	for (int i = 0; i < names && goes_on(code); i++) {
 		if (names > 1) {
@@ -403,7 +404,7 @@ static int print_all(const struct args *args, struct session *session, struct vi
 	if (text && goes_on(code)) {
 		print_votes(&nodes);
 		fflush(stdout); /* Show this much before the clocks are compared. */
-		clocks_compare(&view->clocks, args, &nodes);
+		warnings_measure_clocks(&view->clocks, args, &nodes);
 		print_warnings(&nodes, &view->clocks);
 	}
 	return code;

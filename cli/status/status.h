@@ -32,19 +32,19 @@ struct holder {
 	char text[256];
 };
 
-void holder_find(struct holder *holder, const struct survey *survey);
+void holder_find(struct holder *holder, const struct inspection *inspection);
 /* Add the number of readers, or of held permits (a semaphore's own name is not a lock). @permits:
  * how many there are in all; 0: not known. */
 void holder_count(struct holder *holder, const struct clients *clients, unsigned permits);
 /* Fewer permits were counted than there are, but the library calls none of them free. */
-void holder_doubt_permits(struct holder *holder, const struct survey *survey);
+void holder_doubt_permits(struct holder *holder, const struct inspection *inspection);
 const char *holder_state_name(enum holder_state state);
 /* Exit code for status --free. A lock that is being acquired is not free. */
 int holder_code(const struct holder *holder);
 
 /* clocks.h - does a node's clock run faster or slower than this machine's? */
 
-struct clocks {
+struct clock_rates {
 	/* In percent; below 0: the node's clock is slower. 0: no more than leases allow for, or it
 	 * cannot be told. */
 	double faster[REDLOCK_NODES_MAX];
@@ -52,7 +52,8 @@ struct clocks {
 
 /* Read the clocks that are being corrected, or should be. The others are not asked again, so that
  * this takes no time if all is well. */
-void clocks_compare(struct clocks *clocks, const struct args *args, const struct survey *survey);
+void warnings_measure_clocks(struct clock_rates *clocks, const struct args *args,
+			     const struct inspection *inspection);
 
 /* warnings.h - what is wrong with nodes that are up, as far as it can be seen from here. */
 
@@ -70,7 +71,7 @@ struct warnings {
 };
 
 /* In the order of the nodes. The survey must stay as it is meanwhile. */
-void warnings_find(struct warnings *warnings, const struct survey *survey,
-		   const struct clocks *clocks);
+void warnings_find(struct warnings *warnings, const struct inspection *inspection,
+		   const struct clock_rates *clocks);
 
 #endif

@@ -42,9 +42,9 @@ static double read_ms(clockid_t clock)
 	return (double)now.tv_sec * 1e3 + (double)now.tv_nsec / 1e6;
 }
 
-static bool is_suspect(const struct survey_node *node)
+static bool is_suspect(const struct inspection_node *node)
 {
-	return survey_is_connected(node) && !(node->unseen & REDLOCK_UNSEEN_CLOCK) &&
+	return inspection_is_connected(node) && !(node->unseen & REDLOCK_UNSEEN_CLOCK) &&
 	       llabs(node->clock_ahead_ms) >= OFF_MS && node->rtt_us <= RTT_MAX_US;
 }
 
@@ -53,22 +53,23 @@ static struct reading read_clock(const struct args *args, size_t node)
 	struct reading reading = {.opened_ms = read_ms(CLI_CLOCK)};
 	struct args alone = *args;
 	struct session session;
-	struct survey *survey = malloc(sizeof *survey);
+	struct inspection *inspection = malloc(sizeof *inspection);
 	alone.nodes = (struct rlk_node_list){.urls = {nodes_url(&args->nodes, node)}, .count = 1};
 	if (args->credentials.count > 1) {
 		alone.credentials.paths[0] = args->credentials.paths[node];
 		alone.credentials.count = 1;
 	}
-	if (survey != NULL && session_open(&session, &alone) == 0) {
-		survey_take(survey, &session, NULL);
+	if (inspection != NULL && session_open(&session, &alone) == 0) {
+		inspection_take(inspection, &session, NULL);
 		reading.ended_ms = read_ms(CLI_CLOCK);
 		/* The library compares with the wall clock here, which may be set in between. */
-		reading.ahead_ms = (double)survey->nodes[0].clock_ahead_ms +
+		reading.ahead_ms = (double)inspection->nodes[0].clock_ahead_ms +
 				   read_ms(CLOCK_REALTIME) - reading.ended_ms;
-		reading.taken = survey->status == 0 && survey_is_connected(&survey->nodes[0]);
+		reading.taken =
+			inspection->status == 0 && inspection_is_connected(&inspection->nodes[0]);
 		session_close(&session);
 	}
-	free(survey);
+	free(inspection);
 	return reading;
 }
 
@@ -88,15 +89,16 @@ static double compare(const struct reading *first, const struct reading *second)
 	return 100 * (second->ahead_ms - first->ahead_ms) / (second->opened_ms - first->opened_ms);
 }
 
-void clocks_compare(struct clocks *clocks, const struct args *args, const struct survey *survey)
+void warnings_measure_clocks(struct clock_rates *clocks, const struct args *args,
+			     const struct inspection *inspection)
 {
 	struct reading first[REDLOCK_NODES_MAX] = {0};
 	bool any = false;
-	*clocks = (struct clocks){0};
-	for (size_t i = 0; i < survey->node_count; i++) {
-		if (is_suspect(&survey->nodes[i])) {
+	*clocks = (struct clock_rates){0};
+	for (size_t i = 0; i < inspection->node_count; i++) {
+		if (is_suspect(&inspection->nodes[i])) {
 			out_detail(NULL, "%s: its clock is off, and is read twice more",
-				   survey->nodes[i].address);
+				   inspection->nodes[i].address);
 			first[i] = read_clock(args, i);
 			any = any || first[i].taken;
 		}
@@ -104,7 +106,7 @@ void clocks_compare(struct clocks *clocks, const struct args *args, const struct
 	if (any) {
 		clock_sleep_ms(PAUSE_MS);
 	}
-	for (size_t i = 0; i < survey->node_count; i++) {
+	for (size_t i = 0; i < inspection->node_count; i++) {
 		if (first[i].taken) {
 			struct reading second = read_clock(args, i);
 			clocks->faster[i] = compare(&first[i], &second);
@@ -155,27 +157,28 @@ static void look_at_number(struct warnings *warnings, const struct redlock_list 
 	}
 }
 
-static void look_at_numbers(struct warnings *warnings, const struct lists *lists)
+static void look_at_numbers(struct warnings *warnings, const struct majority *majority)
 {
-	for (size_t i = 0; i < lists->count; i++) {
+	for (size_t i = 0; i < majority->list_count; i++) {
 		const char *which = i == 0 ? "old " : "new ";
-		look_at_number(warnings, &lists->at[i], lists->count > 1 ? which : "");
+		look_at_number(warnings, &majority->lists[i],
+			       majority->list_count > 1 ? which : "");
 	}
 }
 
-static bool tells_time(const struct survey_node *node)
+static bool tells_time(const struct inspection_node *node)
 {
-	return survey_is_connected(node) && !(node->unseen & REDLOCK_UNSEEN_CLOCK);
+	return inspection_is_connected(node) && !(node->unseen & REDLOCK_UNSEEN_CLOCK);
 }
 
 /* How far ahead the median clock is. Of two clocks, there is no telling which one is wrong. */
-static int64_t middle_clock_ms(const struct survey *survey)
+static int64_t middle_clock_ms(const struct inspection *inspection)
 {
 	int64_t clocks[REDLOCK_NODES_MAX];
 	size_t count = 0;
-	for (size_t i = 0; i < survey->node_count; i++) {
-		int64_t ms = survey->nodes[i].clock_ahead_ms;
-		if (!tells_time(&survey->nodes[i])) {
+	for (size_t i = 0; i < inspection->node_count; i++) {
+		int64_t ms = inspection->nodes[i].clock_ahead_ms;
+		if (!tells_time(&inspection->nodes[i])) {
 			continue;
 		}
 		size_t at = count++;
@@ -196,10 +199,10 @@ static bool is_far(int64_t ms)
  * runs, it may jump past that time, and the node votes although it may have lost leases. After a
  * power failure all nodes may be behind alike, so a node that is in its guard is compared with
  * this machine, too. */
-static void look_at_clock(struct warnings *warnings, const struct survey *survey,
-			  const struct survey_node *node)
+static void look_at_clock(struct warnings *warnings, const struct inspection *inspection,
+			  const struct inspection_node *node)
 {
-	int64_t off_ms = tells_time(node) ? node->clock_ahead_ms - middle_clock_ms(survey) : 0;
+	int64_t off_ms = tells_time(node) ? node->clock_ahead_ms - middle_clock_ms(inspection) : 0;
 	const char *whose = "the others'";
 	bool guarded = node->guard_ms > 0 || node->early_ms > 0;
 	if (guarded && tells_time(node) && !is_far(off_ms)) {
@@ -218,7 +221,8 @@ static void look_at_clock(struct warnings *warnings, const struct survey *survey
 		      "late");
 }
 
-static void look_at_rate(struct warnings *warnings, const struct survey_node *node, double faster)
+static void look_at_rate(struct warnings *warnings, const struct inspection_node *node,
+			 double faster)
 {
 	if (faster != 0) {
 		add(warnings, node->address,
@@ -229,7 +233,7 @@ static void look_at_rate(struct warnings *warnings, const struct survey_node *no
 	}
 }
 
-static void look_at_guard(struct warnings *warnings, const struct survey_node *node)
+static void look_at_guard(struct warnings *warnings, const struct inspection_node *node)
 {
 	if (node->guard_ms == 0 || node->state == REDLOCK_NODE_BARRED) {
 		return;
@@ -251,17 +255,17 @@ static void look_at_guard(struct warnings *warnings, const struct survey_node *n
 		      "'redlock admit' once, with the same options");
 }
 
-static void look_at_refusal(struct warnings *warnings, const struct survey_node *node)
+static void look_at_refusal(struct warnings *warnings, const struct inspection_node *node)
 {
 	char why[500];
-	if (node->state == REDLOCK_NODE_UP && node->guard_ms == 0 && !survey_can_vote(node)) {
+	if (node->state == REDLOCK_NODE_UP && node->guard_ms == 0 && !inspection_can_vote(node)) {
 		step_append(node->error, why, sizeof why);
 		add(warnings, node->address, "is connected, but grants no lock: %s", why);
 	}
 }
 
-static void look_at_role(struct warnings *warnings, const struct survey *survey,
-			 const struct survey_node *node)
+static void look_at_role(struct warnings *warnings, const struct inspection *inspection,
+			 const struct inspection_node *node)
 {
 	if (strcmp(node->role, "replica") == 0) {
 		add(warnings, node->address,
@@ -272,20 +276,20 @@ static void look_at_role(struct warnings *warnings, const struct survey *survey,
 		    "with other servers instead",
 		    node->role);
 	}
-	if (node->same_as > 0 && node->same_as <= survey->node_count) {
+	if (node->same_as > 0 && node->same_as <= inspection->node_count) {
 		add(warnings, node->address,
 		    "is the same server as %s, and has no vote of its own: list each server once",
-		    survey->nodes[node->same_as - 1].address);
+		    inspection->nodes[node->same_as - 1].address);
 	}
 }
 
-static bool is_sentinel(const struct survey_node *node)
+static bool is_sentinel(const struct inspection_node *node)
 {
 	return strcmp(node->mode, "sentinel") == 0;
 }
 
 /* A cluster node without slots fails the login, but has reported its mode by then. */
-static void look_at_mode(struct warnings *warnings, const struct survey_node *node)
+static void look_at_mode(struct warnings *warnings, const struct inspection_node *node)
 {
 	const char *step = redlock_next_step(node->error);
 	if (is_sentinel(node) && step != NULL) {
@@ -306,17 +310,17 @@ static bool starts_with(const char *text, const char *start)
 
 /* A hosted service may remove a command, or part of its reply, for all users. Then no right is
  * missing. */
-static bool lacks(const struct survey_node *node, const char *right)
+static bool lacks(const struct inspection_node *node, const char *right)
 {
 	return strstr(node->lacks, right) != NULL;
 }
 
-static bool has_no_config(const struct survey_node *node)
+static bool has_no_config(const struct inspection_node *node)
 {
 	return (node->unseen & REDLOCK_UNSEEN_DISK) && !lacks(node, "+config");
 }
 
-static void look_at_eviction(struct warnings *warnings, const struct survey_node *node)
+static void look_at_eviction(struct warnings *warnings, const struct inspection_node *node)
 {
 	/* Locks have an expiry, so the volatile-* policies may evict them, too. */
 	if (starts_with(node->eviction, "allkeys-") || starts_with(node->eviction, "volatile-")) {
@@ -327,7 +331,7 @@ static void look_at_eviction(struct warnings *warnings, const struct survey_node
 	}
 }
 
-static void look_at_info(struct warnings *warnings, const struct survey_node *node)
+static void look_at_info(struct warnings *warnings, const struct inspection_node *node)
 {
 	bool process = node->unseen & REDLOCK_UNSEEN_PROCESS;
 	bool eviction = node->unseen & REDLOCK_UNSEEN_EVICTION;
@@ -353,7 +357,7 @@ static void look_at_info(struct warnings *warnings, const struct survey_node *no
 	}
 }
 
-static void look_at_rights(struct warnings *warnings, const struct survey_node *node)
+static void look_at_rights(struct warnings *warnings, const struct inspection_node *node)
 {
 	if (has_no_config(node)) {
 		add(warnings, node->address,
@@ -370,38 +374,38 @@ static void look_at_rights(struct warnings *warnings, const struct survey_node *
 	}
 }
 
-static void look_at_others(struct warnings *warnings, const struct survey *survey)
+static void look_at_others(struct warnings *warnings, const struct inspection *inspection)
 {
-	for (const char *line = survey->mismatch; *line != '\0';) {
+	for (const char *line = inspection->mismatch; *line != '\0';) {
 		size_t length = strcspn(line, "\n");
 		add(warnings, "", "%.*s", (int)length, line);
 		line += length + (line[length] != '\0');
 	}
 }
 
-void warnings_find(struct warnings *warnings, const struct survey *survey,
-		   const struct clocks *clocks)
+void warnings_find(struct warnings *warnings, const struct inspection *inspection,
+		   const struct clock_rates *clocks)
 {
 	warnings->count = 0;
-	struct lists lists = lists_after_guard(&survey->lists);
-	look_at_numbers(warnings, &lists);
-	look_at_others(warnings, survey);
-	if (survey->exposed != NULL) {
+	struct majority majority = majority_after_guard(&inspection->majority);
+	look_at_numbers(warnings, &majority);
+	look_at_others(warnings, inspection);
+	if (inspection->exposed != NULL) {
 		add(warnings, "",
 		    "%s: every user of this machine may read this password: chmod 600",
-		    survey->exposed);
+		    inspection->exposed);
 	}
-	for (size_t i = 0; i < survey->node_count; i++) {
-		const struct survey_node *node = &survey->nodes[i];
+	for (size_t i = 0; i < inspection->node_count; i++) {
+		const struct inspection_node *node = &inspection->nodes[i];
 		look_at_mode(warnings, node);
-		if (!survey_is_connected(node) || is_sentinel(node)) {
+		if (!inspection_is_connected(node) || is_sentinel(node)) {
 			continue;
 		}
-		look_at_role(warnings, survey, node);
+		look_at_role(warnings, inspection, node);
 		look_at_guard(warnings, node);
 		look_at_refusal(warnings, node);
 		look_at_eviction(warnings, node);
-		look_at_clock(warnings, survey, node);
+		look_at_clock(warnings, inspection, node);
 		look_at_rate(warnings, node, clocks->faster[i]);
 		look_at_info(warnings, node);
 		look_at_rights(warnings, node);

@@ -79,27 +79,28 @@ TEST(a_server_of_both_lists_is_one_node)
 
 TEST(a_command_is_dead_before_its_lease_is_over)
 {
-	for (uint32_t ttl_ms = PLAN_TTL_MIN_MS; ttl_ms < 100000; ttl_ms += 7) {
-		struct plan plan;
-		plan_make(&plan, ttl_ms, false, 0);
-		ck_assert_uint_ge(plan.slack_ms, 20);
-		ck_assert_uint_le(plan.at_risk_ms, ttl_ms / 2);
-		ck_assert_uint_eq(plan_kill_at_ms(&plan, 1000, ttl_ms),
-				  1000 + ttl_ms - plan.slack_ms);
-		ck_assert_uint_le(plan_term_at_ms(&plan, 1000, ttl_ms) + plan.grace_ms,
-				  plan_kill_at_ms(&plan, 1000, ttl_ms));
-		plan_make(&plan, ttl_ms, true, plan_grace_max_ms(ttl_ms));
-		ck_assert_uint_le(plan.at_risk_ms, ttl_ms / 2);
+	for (uint32_t ttl_ms = DEADLINES_TTL_MIN_MS; ttl_ms < 100000; ttl_ms += 7) {
+		struct deadlines deadlines;
+		deadlines_init(&deadlines, ttl_ms, false, 0);
+		ck_assert_uint_ge(deadlines.slack_ms, 20);
+		ck_assert_uint_le(deadlines.at_risk_ms, ttl_ms / 2);
+		ck_assert_uint_eq(deadlines_kill_at_ms(&deadlines, 1000, ttl_ms),
+				  1000 + ttl_ms - deadlines.slack_ms);
+		ck_assert_uint_le(deadlines_term_at_ms(&deadlines, 1000, ttl_ms) +
+					  deadlines.grace_ms,
+				  deadlines_kill_at_ms(&deadlines, 1000, ttl_ms));
+		deadlines_init(&deadlines, ttl_ms, true, deadlines_grace_max_ms(ttl_ms));
+		ck_assert_uint_le(deadlines.at_risk_ms, ttl_ms / 2);
 	}
 }
 
 TEST(a_lease_that_is_over_kills_at_once)
 {
-	struct plan plan;
-	plan_make(&plan, 10000, false, 0);
-	ck_assert_uint_eq(plan_kill_at_ms(&plan, 1000, 0), 1000);
-	ck_assert_uint_eq(plan_term_at_ms(&plan, 1000, 5), 1000);
-	ck_assert_uint_gt(plan_pause_ms(&plan, 0), 0);
+	struct deadlines deadlines;
+	deadlines_init(&deadlines, 10000, false, 0);
+	ck_assert_uint_eq(deadlines_kill_at_ms(&deadlines, 1000, 0), 1000);
+	ck_assert_uint_eq(deadlines_term_at_ms(&deadlines, 1000, 5), 1000);
+	ck_assert_uint_gt(deadlines_pause_ms(&deadlines, 0), 0);
 }
 
 TEST(json_is_well_formed_whatever_the_text)
@@ -156,33 +157,33 @@ TEST(of_a_long_error_the_first_sentence_is_kept)
 }
 
 /* Nodes 0 to 2 are old, 2 to 6 new. */
-static const struct lists two = {
-	.count = 2,
-	.at = {{.node_count = 3, .quorum = 2, .nodes = 0x07},
-	       {.node_count = 5, .quorum = 3, .nodes = 0x7c}},
+static const struct majority two = {
+	.list_count = 2,
+	.lists = {{.node_count = 3, .quorum = 2, .nodes = 0x07},
+		  {.node_count = 5, .quorum = 3, .nodes = 0x7c}},
 };
 
 TEST(a_majority_of_each_list_has_to_agree)
 {
-	static const struct lists none;
-	ck_assert(lists_agree(&two, 0x1e));  /* 1 to 4: node 2 counts in both. */
-	ck_assert(!lists_agree(&two, 0x7a)); /* All but 0 and 2. */
-	ck_assert(lists_decide(&two, 0x03));
-	ck_assert(!lists_decide(&two, 0x19));
-	ck_assert(!lists_agree(&none, 0xff));
+	static const struct majority none;
+	ck_assert(majority_reached(&two, 0x1e));  /* 1 to 4: node 2 counts in both. */
+	ck_assert(!majority_reached(&two, 0x7a)); /* All but 0 and 2. */
+	ck_assert(majority_blocked(&two, 0x03));
+	ck_assert(!majority_blocked(&two, 0x19));
+	ck_assert(!majority_reached(&none, 0xff));
 }
 
 TEST(two_lists_are_told_apart_and_a_single_one_has_no_name)
 {
-	struct lists one = lists_keep(&two.at[1], 1);
-	ck_assert_str_eq(lists_say(&two, 0x1e).text, "2 of 3 old and 3 of 5 new");
-	ck_assert_str_eq(lists_say_majority(&two).text, "2 of 3 old and 3 of 5 new");
-	ck_assert_str_eq(lists_say_quorum(&two).text, "2 and 3");
-	ck_assert_str_eq(lists_say(&one, 0x1e).text, "3 of 5");
-	ck_assert_str_eq(lists_say_quorum(&one).text, "3");
-	ck_assert_str_eq(lists_name_of(&two, 1), "old");
-	ck_assert_str_eq(lists_name_of(&two, 2), "both");
-	ck_assert_str_eq(lists_name_of(&two, 6), "new");
+	struct majority one = majority_of(&two.lists[1], 1);
+	ck_assert_str_eq(majority_format_count(&two, 0x1e).text, "2 of 3 old and 3 of 5 new");
+	ck_assert_str_eq(majority_format_needed(&two).text, "2 of 3 old and 3 of 5 new");
+	ck_assert_str_eq(majority_format_quorum(&two).text, "2 and 3");
+	ck_assert_str_eq(majority_format_count(&one, 0x1e).text, "3 of 5");
+	ck_assert_str_eq(majority_format_quorum(&one).text, "3");
+	ck_assert_str_eq(majority_list_name(&two, 1), "old");
+	ck_assert_str_eq(majority_list_name(&two, 2), "both");
+	ck_assert_str_eq(majority_list_name(&two, 6), "new");
 }
 
 SUITE("parts of the tool", NULL, NULL)

@@ -8,28 +8,28 @@
 
 #define KILLED (-1)
 
-static void on_news(struct ward *ward, const struct news *news, void *data)
+static void on_news(struct control *control, const struct news *news, void *data)
 {
 	*(int *)data = news == NULL ? KILLED : (int)news->kind;
-	ward_unwatch(ward);
+	control_unwatch(control);
 }
 
 /* The guardian sends @last, if any, and ends before it has read a renewal. What is reported? */
 static int end_with_a_renewal_unread(const struct news *last)
 {
-	struct ward ward = {0};
+	struct control control = {0};
 	uv_loop_t loop;
 	int ends[2];
 	int reported = NEWS_STARTED;
 	ck_assert_int_eq(socketpair(AF_UNIX, SOCK_SEQPACKET, 0, ends), 0);
-	ward.socket = ends[0];
-	ward_order(&ward, &(struct order){.kind = ORDER_LEASE});
+	control.socket = ends[0];
+	control_order(&control, &(struct order){.kind = ORDER_LEASE});
 	if (last != NULL) {
 		ck_assert_int_eq(send(ends[1], last, sizeof *last, 0), sizeof *last);
 	}
 	close(ends[1]);
 	ck_assert_int_eq(uv_loop_init(&loop), 0);
-	ck_assert_int_eq(ward_watch(&ward, &loop, on_news, &reported), 0);
+	ck_assert_int_eq(control_watch(&control, &loop, on_news, &reported), 0);
 	uv_run(&loop, UV_RUN_DEFAULT);
 	ck_assert_int_eq(uv_loop_close(&loop), 0);
 	close(ends[0]);
