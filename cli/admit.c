@@ -17,7 +17,7 @@
 
 static const char *say(const struct inspection_node *node)
 {
-	if (inspection_can_vote(node)) {
+	if (node->can_vote) {
 		return "votes";
 	}
 	if (node->state == REDLOCK_NODE_CONNECTING) {
@@ -37,7 +37,7 @@ static void print_json(const struct inspection *inspection, int code)
 	for (size_t i = 0; i < inspection->node_count; i++) {
 		json_open(&json, NULL, '{');
 		json_string(&json, "address", inspection->nodes[i].address);
-		json_bool(&json, "can_vote", inspection_can_vote(&inspection->nodes[i]));
+		json_bool(&json, "can_vote", inspection->nodes[i].can_vote);
 		json_string(&json, "message", say(&inspection->nodes[i]));
 		json_close(&json, '{');
 	}
@@ -47,9 +47,8 @@ static void print_json(const struct inspection *inspection, int code)
 
 static int report(const struct args *args, const struct inspection *inspection)
 {
-	int code = count_nodes(inspection_voters(inspection)) == inspection->node_count
-			   ? CODE_OK
-			   : CODE_NO_QUORUM;
+	int code = count_nodes(inspection->voters) == inspection->node_count ? CODE_OK
+									     : CODE_NO_QUORUM;
 	if (args->manner.json) {
 		print_json(inspection, code);
 	} else {
@@ -58,7 +57,7 @@ static int report(const struct args *args, const struct inspection *inspection)
 			char text[500];
 			step_append(say(node), text, sizeof text);
 			printf("%s: %s%s\n", node->address,
-			       inspection_can_vote(node) ? "" : "left as it is: ", text);
+			       node->can_vote ? "" : "left as it is: ", text);
 		}
 	}
 	return out_flush() || code != CODE_OK ? code : CODE_OUTPUT;

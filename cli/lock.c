@@ -1,19 +1,20 @@
-/* lock.c */
+/* lock.c - the verbs lock, extend and unlock, for a lease that outlives the process.
+ *
+ * lock acquires a lease, prints its owner token and exits; extend and unlock go on with the lease
+ * by that token. Closing the client releases whatever any attempt may have set. So nothing is
+ * closed once lock has printed the token, or after extend; on every other path the client is
+ * closed. */
 #include "args/args.h"
 #include "common/explain.h"
 #include "common/outcome.h"
 #include "common/session.h"
 #include "tool.h"
+
 #include <errno.h>
 #include <signal.h>
-#include <stdlib.h>
 #include <string.h>
 
-/* lock.c - the verb lock: acquire a lease, print its owner token and exit.
- *
- * A lease that was acquired and whose token was printed outlives the process, so on that one path
- * nothing is closed. On every other path the client is closed, which releases whatever any attempt
- * may have set. */
+/* ---- lock ------------------------------------------------------------------------------------ */
 
 /* How long the nodes that the win did not wait for may take to answer. */
 #define SETTLE_MS 100
@@ -25,7 +26,8 @@ struct acquisition {
 	int signum; /* The first signal that asked the tool to end, or 0. */
 	struct redlock_lock *lock;
 	struct outcome outcome;
-	enum obstacle obstacle; /* Of the lock, if it was not acquired. */
+	struct explain explain;
+	struct progress progress;
 	bool settled;
 };
 
@@ -43,16 +45,15 @@ static void on_signal(int signum, void *data)
 /* Ends with the outcome's status set, whatever happened. */
 static void acquire(struct acquisition *acquisition)
 {
-	progress_begin(&acquisition->session, acquisition->args);
+	progress_begin(&acquisition->progress, &acquisition->explain);
 	int status = redlock_acquire(acquisition->lock, args_wait_ms(acquisition->args),
 				     outcome_on_done, &acquisition->outcome);
 	if (status != 0) {
 		outcome_set(&acquisition->outcome, status, NULL);
 	}
 	session_run(&acquisition->session, &acquisition->outcome.done);
-	progress_end();
-	acquisition->obstacle = explain_find_obstacle(&acquisition->session, acquisition->args,
-						      &acquisition->outcome);
+	progress_end(&acquisition->progress);
+	explain_find_obstacle(&acquisition->explain, &acquisition->outcome);
 }
 
 static bool print_lease(const struct acquisition *acquisition, const char *token)
@@ -73,14 +74,14 @@ static bool print_lease(const struct acquisition *acquisition, const char *token
 	return json_end(&json);
 }
 
-static void print_failure(const struct acquisition *acquisition, int code, const char *message)
+static void print_failure(struct acquisition *acquisition, int code, const char *message)
 {
 	const struct args *args = acquisition->args;
 	outcome_explain(&acquisition->outcome, args->operands[0]);
 	if (acquisition->signum != 0) {
 		out_note(args->operands[0], "%s", message);
 	} else {
-		explain_failure(args, &acquisition->outcome, acquisition->obstacle, message);
+		explain_failure(&acquisition->explain, &acquisition->outcome, message);
 	}
 	if (args->manner.json) {
 		struct json json;
@@ -138,7 +139,7 @@ static int hand_over(struct acquisition *acquisition)
 	}
 	outcome_explain(&acquisition->outcome, name);
 	explain_unseen_failovers(acquisition->args, &acquisition->outcome);
-	explain_mismatches(acquisition->session.client, name);
+	explain_mismatches(&acquisition->explain);
 	settle(acquisition);
 	session_keep(CODE_OK);
 }
@@ -164,7 +165,10 @@ static int lock_it(struct acquisition *acquisition)
 
 int verb_lock(struct args *args)
 {
-	struct acquisition acquisition = {.args = args};
+	struct acquisition acquisition = {
+		.args = args,
+		.explain = {.session = &acquisition.session, .args = args},
+	};
 	struct redlock_lock_options options;
 	int code = args_find_nodes(args);
 	if (code == 0) {
@@ -177,6 +181,8 @@ int verb_lock(struct args *args)
 	options.ttl_ms = args->ttl_ms;
 	options.ttl_in_token = true;
 	options.quorum_wait_ms = args->wait.quorum_ms;
+	options.on_waiting = waiting_heard;
+	options.data = &acquisition.progress;
 	code = session_lock(&acquisition.session, args, &options, &acquisition.lock);
 	if (code == 0) {
 		signals_watch(&acquisition.signals, &acquisition.session.loop, ending_signals,
@@ -189,7 +195,7 @@ int verb_lock(struct args *args)
 	return code;
 }
 
-/* token.c - the verbs that go on with a lease by its owner token: extend, unlock. */
+/* ---- extend and unlock ----------------------------------------------------------------------- */
 
 struct token {
 	char text[REDLOCK_TOKEN_MAX + 2]; /* One more than fits, to see what is too long. */
@@ -252,7 +258,7 @@ static int report(const struct args *args, const struct outcome *outcome, const 
 	if (code == CODE_LOST) {
 		out_note(name, "%s: the lease has ended, or the TOKEN is of another one", message);
 	} else if (code != 0) {
-		explain_failure(args, outcome, OBSTACLE_OTHER, message);
+		explain_failure(&(struct explain){.args = args}, outcome, message);
 	} else {
 		out_detail(name, "%s", message);
 	}

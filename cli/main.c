@@ -1,11 +1,10 @@
-/* main.c */
+/* main.c - the redlock command: reads the command line, then runs a verb or prints its help. */
 #include "args/args.h"
 #include "tool.h"
+
 #include <fcntl.h>
 #include <stdio.h>
 #include <string.h>
-
-/* help.c - finds the text of --help. */
 
 /* Help of a verb, or of the tool for NULL; NULL if there is no such verb. */
 static const char *help_text(const char *verb)
@@ -18,8 +17,6 @@ static const char *help_text(const char *verb)
 	}
 	return NULL;
 }
-
-/* main.c - the verbs of the tool. */
 
 static int print(const char *text)
 {

@@ -5,7 +5,7 @@ help_pages = custom_target('help_pages.c',
   capture: true)
 
 cli_c_args = ['-D_GNU_SOURCE'] + c_args_warn
-# Everything but main(), so that tests can link it.
+# An archive, so that tests can link its parts; they have a main() of their own.
 cli_parts = static_library('cli_parts',
   'admit.c',
   'args/args.c',
@@ -21,6 +21,7 @@ cli_parts = static_library('cli_parts',
   'common/progress.c',
   'common/session.c',
   'common/signals.c',
+  'guardian/child.c',
   'guardian/guardian.c',
   'guardian/control.c',
   'guardian/orphans.c',

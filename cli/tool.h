@@ -1,4 +1,4 @@
-/* tool.h */
+/* tool.h - what all parts of the redlock command share: exit codes, the clock, verbs and help. */
 #ifndef CLI_TOOL_H
 #define CLI_TOOL_H
 
@@ -6,8 +6,9 @@
 #include <stdint.h>
 #include <time.h>
 
-/* tool.h - exit codes of the tool; part of its contract (see `redlock help`). */
+/* ---- Exit codes ------------------------------------------------------------------------------ */
 
+/* Scripts rely on them; `redlock help` lists them. */
 enum code {
 	CODE_OK = 0,
 	CODE_USAGE = 64,     /* The command line, or a file or variable it reads, is wrong. */
@@ -22,7 +23,7 @@ enum code {
 	CODE_SIGNAL = 128 /* Added to the number of a signal. */
 };
 
-/* clock.h - milliseconds of the clock that leases are measured on. */
+/* ---- The clock that leases are measured on --------------------------------------------------- */
 
 /* Counts while the machine sleeps, as a lease does on the servers. */
 #ifdef CLOCK_BOOTTIME
@@ -44,10 +45,11 @@ static inline void clock_sleep_ms(unsigned ms)
 	nanosleep(&pause, NULL);
 }
 
-/* verbs.h - what main() can be asked to do. Each returns the exit code. */
+/* ---- Verbs ----------------------------------------------------------------------------------- */
 
 struct args;
 
+/* Each returns the exit code. */
 int verb_run(struct args *args);
 int verb_lock(struct args *args);
 int verb_extend(struct args *args);
@@ -56,9 +58,10 @@ int verb_status(struct args *args);
 int verb_cluster(struct args *args);
 int verb_admit(struct args *args);
 
-/* help.h - the texts of --help. They are written in help/, and are also the source of redlock(1):
- * docs/man/from_help.py says how to lay them out. */
+/* ---- Help ------------------------------------------------------------------------------------ */
 
+/* A text of --help. The texts are written in help/, and are also the source of redlock(1):
+ * docs/man/from_help.py says how to lay them out. */
 struct help_page {
 	const char *name; /* A verb, or "redlock" for the whole tool. */
 	const char *text;

@@ -122,7 +122,7 @@ static void say_guarded(const struct inspection *inspection)
 		out_note("cluster",
 			 "%zu of %zu servers may vote now, all of them in %.0f s: they have lost "
 			 "their data, and perhaps locks",
-			 count_nodes(inspection_voters(inspection)), inspection->node_count,
+			 count_nodes(inspection->voters), inspection->node_count,
 			 (double)longest_ms / 1000);
 	}
 }
@@ -321,8 +321,7 @@ static int status(struct args *args)
 		code = CODE_NO_QUORUM;
 	} else if (code == 0) {
 		code = look_at(&servers, args, &inspection);
-		if (code == 0 &&
-		    !majority_reached(&inspection.majority, inspection_voters(&inspection))) {
+		if (code == 0 && !inspection_has_quorum(&inspection)) {
 			code = CODE_NO_QUORUM;
 		}
 	}

@@ -1,7 +1,11 @@
-/* servers.c */
+/* servers.c - starts, finds and stops the local server processes of `redlock cluster`.
+ *
+ * Each server has a subdirectory of the cluster's directory, named after its port, for its data,
+ * log and pidfile. That is how a later call finds the servers again. */
 #include "servers.h"
-#include "../args/args.h"
+
 #include "../tool.h"
+
 #include <arpa/inet.h>
 #include <ctype.h>
 #include <dirent.h>
@@ -18,11 +22,11 @@
 #include <sys/wait.h>
 #include <unistd.h>
 
-/* servers.c - one local server process of `redlock cluster`. */
-
 /* From asking a server to end until it is forced to. */
 #define STOP_MS 5000
 #define LOOK_MS 10
+
+/* ---- Finding a server ------------------------------------------------------------------------ */
 
 bool server_init(struct server *server, const char *cluster_dir, unsigned port)
 {
@@ -112,6 +116,8 @@ bool server_port_free(const struct server *server)
 	close(fd);
 	return listening;
 }
+
+/* ---- Starting a server ----------------------------------------------------------------------- */
 
 /* The server must not inherit the tool's streams: a reader of the tool's output would wait until
  * the server ends. */
@@ -206,6 +212,8 @@ bool server_failed(struct server *server)
 	return server->launched > 0 && waitpid(server->launched, NULL, WNOHANG) == server->launched;
 }
 
+/* ---- Stopping a server ----------------------------------------------------------------------- */
+
 /* When a process was started, in the kernel's ticks: no other has both its number and this. 0 if it
  * has ended, reaped or not. */
 static unsigned long long born(pid_t pid)
@@ -268,7 +276,7 @@ void server_await_end(const struct server *server, pid_t pid)
 	}
 }
 
-/* fleet.c - the servers of one `redlock cluster`, and the directory they share. */
+/* ---- All servers of the cluster -------------------------------------------------------------- */
 
 static int choose_dir(struct servers *servers, const struct args *args)
 {

@@ -1,19 +1,20 @@
-/* servers.h */
+/* servers.h - the local server processes of `redlock cluster`, and their directory. */
 #ifndef CLI_CLUSTER_SERVERS_H
 #define CLI_CLUSTER_SERVERS_H
 
 #include "../args/args.h"
+
 #include <limits.h>
 #include <stdbool.h>
 #include <sys/types.h>
 
-/* servers.h - one local server process of `redlock cluster`. */
+/* ---- One server ------------------------------------------------------------------------------ */
 
 struct server {
 	unsigned port;
 	char dir[PATH_MAX];	 /* Of its data, log and pidfile; absolute. */
 	pid_t launched;		 /* Started by this process, or 0. */
-	unsigned long long born; /* Of the process that was asked to end; see server.c. */
+	unsigned long long born; /* Start time of the process that was asked to end. */
 };
 
 /* The server of @port under the cluster's directory. False if that is too long. */
@@ -38,7 +39,7 @@ pid_t server_ask_to_end(struct server *server);
 /* Wait until the server has ended; kill it if it does not. */
 void server_await_end(const struct server *server, pid_t pid);
 
-/* fleet.h - the servers of one `redlock cluster`, and the directory they share. */
+/* ---- All servers of the cluster -------------------------------------------------------------- */
 
 #define SERVERS_DEFAULT_PORT 7301
 #define SERVERS_DEFAULT_COUNT 5

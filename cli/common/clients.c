@@ -7,11 +7,6 @@
 #include <string.h>
 #include <time.h>
 
-static void copy_text(char *text, size_t size, const char *from)
-{
-	out_escape(text, size, from, strlen(from));
-}
-
 static void copy_client(struct client_shown *client, const struct redlock_client_info *from)
 {
 	*client = (struct client_shown){
@@ -23,11 +18,11 @@ static void copy_client(struct client_shown *client, const struct redlock_client
 		.lease = from->lease,
 		.pid = from->pid,
 	};
-	copy_text(client->token, sizeof client->token, from->token);
-	copy_text(client->host, sizeof client->host, from->host);
-	copy_text(client->user, sizeof client->user, from->user);
-	copy_text(client->purpose, sizeof client->purpose, from->purpose);
-	copy_text(client->unknown, sizeof client->unknown, from->unknown);
+	out_escape_string(client->token, sizeof client->token, from->token);
+	out_escape_string(client->host, sizeof client->host, from->host);
+	out_escape_string(client->user, sizeof client->user, from->user);
+	out_escape_string(client->purpose, sizeof client->purpose, from->purpose);
+	out_escape_string(client->unknown, sizeof client->unknown, from->unknown);
 }
 
 static void on_found(struct redlock_client *client, int status, const struct redlock_clients *found,

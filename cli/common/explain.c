@@ -1,48 +1,23 @@
-/* explain.c */
+/* explain.c - why a lock was not acquired, and what to do about it, in one message.
+ *
+ * "Held by another owner" can mislead: the owner may be the `redlock run` that started this
+ * process, or the key may not be a lock at all. No wait helps then, so the nodes are asked what is
+ * in the way. If too few nodes vote, the message names them, grouped by their error. */
 #include "explain.h"
+
 #include "../../lib/text/words.h"
 #include "../output/output.h"
 #include "inspection.h"
+
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 #include <unistd.h>
 
-/* mismatch.c - other clients of the nodes whose settings do not fit. */
-
-#define TOLD_MAX 8192
-
-/* All lines so far, each with a newline behind it. A process has one client. */
-static char told[TOLD_MAX];
-
-void explain_mismatches(const struct redlock_client *client, const char *name)
-{
-	const char *line = redlock_client_mismatch(client);
-	while (*line != '\0') {
-		size_t length = strcspn(line, "\n");
-		size_t used = strlen(told);
-		if (!rlk_has_line(told, line, length) && used + length + 2 < sizeof told) {
-			snprintf(told + used, sizeof told - used, "%.*s\n", (int)length, line);
-			out_note(name, "warning: %.*s", (int)length, line);
-		}
-		line += length + (line[length] != '\0');
-	}
-}
-
-/* explain.c - what holds a lock that cannot be acquired, as far as it matters for the next step. */
-
 /* The longest delay that a better message is worth. */
 #define FIND_MS 100
 
-/* One question at a time: the tool wants one lock, which may have several names. */
-static struct {
-	struct redlock_client *client;
-	const struct args *args;
-	unsigned also; /* How many names of args->run.also have been asked for, after NAME. */
-	const char *name;
-	obstacle_cb cb;
-	void *data;
-} asked;
+/* ---- What is in the way ---------------------------------------------------------------------- */
 
 static bool is_word_of(const char *word, size_t length, const char *list)
 {
@@ -58,16 +33,15 @@ static bool is_word_of(const char *word, size_t length, const char *list)
 
 /* COMMAND of `redlock run`, and every process that COMMAND starts, has the tokens of the enclosing
  * locks in its environment. Readers have no token, so for them the name is compared. */
-static bool is_callers(const struct redlock_holder *holder)
+static bool is_callers(const struct explain *explain, const struct redlock_holder *holder)
 {
 	const char *name = getenv("REDLOCK_NAME");
 	if (holder == NULL || !holder->held || holder->owner_len > REDLOCK_TOKEN_MAX) {
 		return false;
 	}
-	if (holder->owner_len == strlen(REDLOCK_OWNER_READERS) &&
-	    memcmp(holder->owner, REDLOCK_OWNER_READERS, holder->owner_len) == 0) {
-		return !asked.args->run.shared && name != NULL && strcmp(name, asked.name) == 0 &&
-		       getenv("REDLOCK_SLOT") == NULL;
+	if (is_readers_token(holder->owner, holder->owner_len)) {
+		return !explain->args->run.shared && name != NULL &&
+		       strcmp(name, explain->question.name) == 0 && getenv("REDLOCK_SLOT") == NULL;
 	}
 	return is_word_of(holder->owner, holder->owner_len, getenv("REDLOCK_TOKENS")) ||
 	       is_word_of(holder->owner, holder->owner_len, getenv("REDLOCK_TOKEN"));
@@ -80,114 +54,101 @@ static bool is_data(const struct redlock_node_status *node)
 	       (node->answered && node->held && node->remaining_ms < 0);
 }
 
-static int ask_for(const char *name);
+static enum obstacle obstacle_of(const struct explain *explain,
+				 const struct redlock_inspection *inspection)
+{
+	struct majority majority = majority_of(inspection->lists, inspection->list_count);
+	uint32_t with_data = 0;
+	if (is_callers(explain, inspection->holder)) {
+		return OBSTACLE_CALLER;
+	}
+	for (size_t i = 0; i < inspection->node_count; i++) {
+		with_data |= (uint32_t)is_data(&inspection->nodes[i]) << i;
+	}
+	return majority_blocked(&majority, with_data) ? OBSTACLE_DATA : OBSTACLE_OTHER;
+}
+
+static int ask_for(struct explain *explain, const char *name);
 
 static void on_inspected(struct redlock_client *client, int status,
 			 const struct redlock_inspection *inspection, void *data)
 {
-	uint32_t with_data = 0;
-	struct majority majority = {0};
-	enum obstacle obstacle = OBSTACLE_OTHER;
+	struct explain *explain = data;
+	const struct run_args *run = &explain->args->run;
+	enum obstacle obstacle =
+		inspection != NULL ? obstacle_of(explain, inspection) : OBSTACLE_OTHER;
 	(void)client;
 	(void)status;
-	(void)data;
-	for (size_t i = 0; inspection != NULL && i < inspection->node_count; i++) {
-		with_data |= (uint32_t)is_data(&inspection->nodes[i]) << i;
-	}
-	if (inspection != NULL) {
-		majority = majority_of(inspection->lists, inspection->list_count);
-	}
-	if (inspection != NULL && is_callers(inspection->holder)) {
-		obstacle = OBSTACLE_CALLER;
-	} else if (inspection != NULL && majority_blocked(&majority, with_data)) {
-		obstacle = OBSTACLE_DATA;
-	}
-	if (obstacle != OBSTACLE_OTHER || asked.also == asked.args->run.also_count ||
-	    ask_for(asked.args->run.also[asked.also++]) != 0) {
-		asked.cb(obstacle, asked.data);
+	if (obstacle != OBSTACLE_OTHER || explain->question.also == run->also_count ||
+	    ask_for(explain, run->also[explain->question.also++]) != 0) {
+		explain->question.cb(obstacle, explain->question.data);
 	}
 }
 
-static int ask_for(const char *name)
+static int ask_for(struct explain *explain, const char *name)
 {
-	asked.name = name;
-	return redlock_inspect(asked.client, name, strlen(name), on_inspected, NULL);
+	explain->question.name = name;
+	return redlock_inspect(explain->session->client, name, strlen(name), on_inspected, explain);
 }
 
-int explain_ask_obstacle(struct redlock_client *client, const struct args *args, obstacle_cb cb,
-			 void *data)
+int explain_ask_obstacle(struct explain *explain, obstacle_cb cb, void *data)
 {
-	asked.client = client;
-	asked.args = args;
-	asked.also = 0;
-	asked.cb = cb;
-	asked.data = data;
-	return ask_for(args->operands[0]);
+	explain->question.also = 0;
+	explain->question.cb = cb;
+	explain->question.data = data;
+	return ask_for(explain, explain->args->operands[0]);
 }
-
-struct finding {
-	enum obstacle obstacle;
-	bool done;
-	bool closed;
-};
-
-/* Static: the answer may come after the time is over. */
-static struct finding finding;
 
 static void on_found(enum obstacle obstacle, void *data)
 {
-	(void)data;
-	finding.obstacle = obstacle;
-	finding.done = true;
+	struct explain *explain = data;
+	explain->search.answer = obstacle;
+	explain->search.done = true;
 }
 
 static void on_timer(uv_timer_t *timer)
 {
-	(void)timer;
-	finding.done = true;
+	struct explain *explain = timer->data;
+	explain->search.done = true;
 }
 
 static void on_timer_closed(uv_handle_t *timer)
 {
-	(void)timer;
-	finding.closed = true;
+	struct explain *explain = timer->data;
+	explain->search.timer_closed = true;
+}
+
+static void on_clients(struct redlock_client *client, int status,
+		       const struct redlock_clients *clients, void *data)
+{
+	struct explain *explain = data;
+	(void)client;
+	explain->search.done = true;
+	if (status == 0 && clients->count > 0 && clients->clients[0]->role == REDLOCK_ROLE_HOLDER &&
+	    clients->clients[0]->unknown[0] == '\0') {
+		clients_name(clients->clients[0], explain->holder, sizeof explain->holder);
+	}
 }
 
 /* Find the holder's name, but only for a person at a terminal. A node has to go through all its
  * connections to answer, which is too costly for cron jobs that are refused on all machines at
  * once. */
-static char client_name[600];
-
-static void on_client(struct redlock_client *client, int status,
-		      const struct redlock_clients *clients, void *data)
+static void find_holder(struct explain *explain)
 {
-	(void)client;
-	(void)data;
-	finding.done = true;
-	if (status == 0 && clients->count > 0 && clients->clients[0]->role == REDLOCK_ROLE_HOLDER &&
-	    clients->clients[0]->unknown[0] == '\0') {
-		clients_name(clients->clients[0], client_name, sizeof client_name);
+	const char *name = explain->args->operands[0];
+	explain->search.done = false;
+	if (isatty(STDERR_FILENO) && redlock_find_clients(explain->session->client, name,
+							  strlen(name), on_clients, explain) == 0) {
+		session_run(explain->session, &explain->search.done);
 	}
 }
 
-/* After explain_find_obstacle(): the client that holds the lock, if known and stderr is a terminal;
- * else
- * "". */
-static const char *owner_client(void)
+static bool is_held(const struct outcome *outcome)
 {
-	return client_name;
+	return outcome->status == REDLOCK_EHELD || outcome->status == REDLOCK_ETIMEDOUT;
 }
 
-static void find_client(struct session *session, const char *name)
-{
-	finding.done = false;
-	if (isatty(STDERR_FILENO) &&
-	    redlock_find_clients(session->client, name, strlen(name), on_client, NULL) == 0) {
-		session_run(session, &finding.done);
-	}
-}
-
-/* Is the owner worth asking for? With --once the exit code depends on the answer. But a held lock
+/* Is the question worth asking? With --once the exit code depends on the answer. But a held lock
  * is then nearly always another machine's: it can be the caller's only inside `redlock run`. */
 static bool is_asked_for(const struct args *args, const struct outcome *outcome)
 {
@@ -197,27 +158,25 @@ static bool is_asked_for(const struct args *args, const struct outcome *outcome)
 	return !args->manner.quiet && !args->manner.json;
 }
 
-enum obstacle explain_find_obstacle(struct session *session, const struct args *args,
-				    const struct outcome *outcome)
+void explain_find_obstacle(struct explain *explain, const struct outcome *outcome)
 {
+	struct session *session = explain->session;
 	uv_timer_t timer;
-	bool held = outcome->status == REDLOCK_EHELD || outcome->status == REDLOCK_ETIMEDOUT;
-	finding = (struct finding){.obstacle = OBSTACLE_OTHER};
-	if (!held || !is_asked_for(args, outcome) ||
-	    explain_ask_obstacle(session->client, args, on_found, NULL) != 0) {
-		return OBSTACLE_OTHER;
+	if (!is_held(outcome) || !is_asked_for(explain->args, outcome) ||
+	    explain_ask_obstacle(explain, on_found, explain) != 0) {
+		return;
 	}
 	uv_timer_init(&session->loop, &timer);
+	timer.data = explain;
 	uv_timer_start(&timer, on_timer, FIND_MS, 0);
-	session_run(session, &finding.done);
-	enum obstacle obstacle = finding.obstacle;
-	if (obstacle == OBSTACLE_OTHER && !args->wait.quiet_if_held &&
+	session_run(session, &explain->search.done);
+	explain->obstacle = explain->search.answer; /* An answer that comes later is ignored. */
+	if (explain->obstacle == OBSTACLE_OTHER && !explain->args->wait.quiet_if_held &&
 	    uv_is_active((uv_handle_t *)&timer)) {
-		find_client(session, args->operands[0]);
+		find_holder(explain);
 	}
 	uv_close((uv_handle_t *)&timer, on_timer_closed);
-	session_run(session, &finding.closed);
-	return obstacle;
+	session_run(session, &explain->search.timer_closed);
 }
 
 static const char *text_of(enum obstacle obstacle)
@@ -237,22 +196,21 @@ static const char *text_of(enum obstacle obstacle)
 	return NULL;
 }
 
-void explain_obstacle(enum obstacle obstacle, bool waits)
+void explain_obstacle(struct explain *explain, enum obstacle obstacle, bool waits)
 {
-	static bool said;
+	const char *name = explain->question.name;
 	if (obstacle == OBSTACLE_OTHER) {
 		return;
 	}
-	if (said) {
-		out_note(asked.name, "gave up waiting");
+	if (explain->obstacle_reported) {
+		out_note(name, "gave up waiting");
 	} else {
-		out_note(asked.name, "%s%s", waits ? "waiting in vain: " : "", text_of(obstacle));
+		out_note(name, "%s%s", waits ? "waiting in vain: " : "", text_of(obstacle));
 	}
-	said = true;
+	explain->obstacle_reported = true;
 }
 
-/* reason.c - why the lock could not be had, in one message: nodes with the same trouble share one
- * text. */
+/* ---- Nodes that do not vote ------------------------------------------------------------------ */
 
 static bool has_voted(const struct outcome_node *node)
 {
@@ -338,17 +296,18 @@ void explain_with_nodes(const struct outcome *outcome, const char *name, const c
 	out_note(name, "%s%s%s", message, why[0] != '\0' ? ": " : "", why);
 }
 
-void explain_failure(const struct args *args, const struct outcome *outcome, enum obstacle obstacle,
-		     const char *message)
+/* ---- Failures and warnings ------------------------------------------------------------------- */
+
+void explain_failure(struct explain *explain, const struct outcome *outcome, const char *message)
 {
+	const struct args *args = explain->args;
 	const char *name = args->operands[0];
-	bool held = outcome->status == REDLOCK_EHELD || outcome->status == REDLOCK_ETIMEDOUT;
-	if (held && obstacle != OBSTACLE_OTHER) {
-		explain_obstacle(obstacle, false);
-	} else if (held) {
+	if (is_held(outcome) && explain->obstacle != OBSTACLE_OTHER) {
+		explain_obstacle(explain, explain->obstacle, false);
+	} else if (is_held(outcome)) {
 		if (!args->wait.quiet_if_held) {
-			const char *client = owner_client();
-			out_note(name, "%s%s%s", message, client[0] != '\0' ? ": " : "", client);
+			const char *holder = explain->holder;
+			out_note(name, "%s%s%s", message, holder[0] != '\0' ? ": " : "", holder);
 		} else {
 			out_detail(name, "%s", message);
 		}
@@ -363,6 +322,22 @@ void explain_failure(const struct args *args, const struct outcome *outcome, enu
 			 message, args->ttl_ms);
 	} else {
 		explain_with_nodes(outcome, name, message);
+	}
+}
+
+void explain_mismatches(struct explain *explain)
+{
+	char *told = explain->mismatches;
+	size_t size = sizeof explain->mismatches;
+	const char *line = redlock_client_mismatch(explain->session->client);
+	while (*line != '\0') {
+		size_t length = strcspn(line, "\n");
+		size_t used = strlen(told);
+		if (!rlk_has_line(told, line, length) && used + length + 2 < size) {
+			snprintf(told + used, size - used, "%.*s\n", (int)length, line);
+			out_note(explain->args->operands[0], "warning: %.*s", (int)length, line);
+		}
+		line += length + (line[length] != '\0');
 	}
 }
 

@@ -1,18 +1,19 @@
-/* explain.h */
+/* explain.h - tells the user why a lock is not acquired, and what to do about it.
+ *
+ * explain.c finds and words the reasons; progress.c reports them while the wait lasts. Their state
+ * belongs to the verb that waits. Answers of the nodes may arrive after the wait is over, so both
+ * structs have to live until the session is closed. */
 #ifndef CLI_COMMON_EXPLAIN_H
 #define CLI_COMMON_EXPLAIN_H
 
 #include "outcome.h"
 #include "session.h"
+
 #include <redlock/redlock.h>
 
-/* mismatch.h - other clients of the nodes whose settings do not fit. */
+/* ---- What is in the way ---------------------------------------------------------------------- */
 
-/* Warn of each difference that the client has found, once. */
-void explain_mismatches(const struct redlock_client *client, const char *name);
-
-/* explain.h - what holds a lock that cannot be acquired, as far as it matters for the next step. */
-
+/* What holds a lock that cannot be acquired, as far as it matters for the next step. */
 enum obstacle {
 	OBSTACLE_OTHER,	 /* Another client, or not known. */
 	OBSTACLE_CALLER, /* The `redlock run` that started this process, and waits for it. */
@@ -21,21 +22,42 @@ enum obstacle {
 
 typedef void (*obstacle_cb)(enum obstacle obstacle, void *data);
 
+/* What is known, and what has been reported, about the lock of one verb. The caller sets session
+ * and args, and the rest to zero. */
+struct explain {
+	struct session *session; /* May be NULL if only explain_failure() is called. */
+	const struct args *args;
+	enum obstacle obstacle; /* The result of explain_find_obstacle(). */
+	bool obstacle_reported;
+	char holder[600]; /* The client that holds the lock, or "". */
+	/* One question at a time: a verb wants one lock, which may have several names. */
+	struct {
+		unsigned also; /* How many names of --also have been asked for, after NAME. */
+		const char *name;
+		obstacle_cb cb;
+		void *data;
+	} question;
+	struct {
+		enum obstacle answer;
+		bool done; /* The nodes have answered, or the time is over. */
+		bool timer_closed;
+	} search;
+	char mismatches[8192]; /* The lines reported so far, each with its newline. */
+};
+
 /* Ask the nodes once for NAME and --also; @cb comes later, unless this returns an error of
  * redlock_inspect(). */
-int explain_ask_obstacle(struct redlock_client *client, const struct args *args, obstacle_cb cb,
-			 void *data);
+int explain_ask_obstacle(struct explain *explain, obstacle_cb cb, void *data);
 
-/* The same, after the wait, if the wait ended with "held by another owner" and the answer is
+/* Set @explain->obstacle after a wait, if that ended with "held by another owner" and the answer is
  * needed. Runs the loop until the nodes have answered, or for a moment. */
-enum obstacle explain_find_obstacle(struct session *session, const struct args *args,
-				    const struct outcome *outcome);
+void explain_find_obstacle(struct explain *explain, const struct outcome *outcome);
 
-/* Report @obstacle, and what to do; nothing for OBSTACLE_OTHER. @waits: the tool is still waiting.
- * A second report is short. */
-void explain_obstacle(enum obstacle obstacle, bool waits);
+/* Report @obstacle, and what to do; nothing for OBSTACLE_OTHER. @waits: the wait goes on. A second
+ * report is short. */
+void explain_obstacle(struct explain *explain, enum obstacle obstacle, bool waits);
 
-/* reason.h - why nodes do not vote, and what to do about it. */
+/* ---- Failures and warnings ------------------------------------------------------------------- */
 
 /* Room for the reasons of several nodes, and for the explanation of the restart guard. */
 #define EXPLAIN_NODES_MAX 1400
@@ -44,35 +66,39 @@ void explain_obstacle(enum obstacle obstacle, bool waits);
  * ...": each node that has neither granted nor refused. "" if there is none. */
 void explain_list_nodes(const struct outcome *outcome, char *text, size_t size);
 
-/* Say @message about the lock @name, and behind it what explain_list_nodes() has. */
+/* Report @message about the lock @name, followed by the text of explain_list_nodes(). */
 void explain_with_nodes(const struct outcome *outcome, const char *name, const char *message);
 
-/* Say why the lock NAME could not be had. @message: the outcome in short, as in JSON. @obstacle:
- * see explain_find_obstacle(). Silent where --quiet-if-held asks for it: another owner has the
- * lock. */
-void explain_failure(const struct args *args, const struct outcome *outcome, enum obstacle obstacle,
-		     const char *message);
+/* Report why an operation on the lock NAME has failed. @message: the outcome in short, as in JSON.
+ * Silent where --quiet-if-held asks for it: another owner has the lock. */
+void explain_failure(struct explain *explain, const struct outcome *outcome, const char *message);
+
+/* Warn once of each setting in which other clients of the nodes differ. */
+void explain_mismatches(struct explain *explain);
 
 /* After an acquire: warn that failovers of its nodes may go unnoticed, unless the user accepts
  * that. */
 void explain_unseen_failovers(const struct args *args, const struct outcome *outcome);
 
-/* waiting.h - what a wait for the lock shows of itself.
- *
- * At a terminal one line stays up to date: how long the other lease can last, the position in the
- * queue, how long the wait has been. It is gone when the wait is over. Elsewhere, as in a log, a
- * wait for another owner prints nothing; a wait that lacks a majority, or can never end, says why,
- * once. */
+/* ---- Progress of a wait ---------------------------------------------------------------------- */
 
-/* The wait for @args->operands[0] begins; there is one at a time. */
-void progress_begin(struct session *session, const struct args *args);
-/* For on_waiting of a lock; @data is not used. */
+/* All zero before the wait. */
+struct progress {
+	struct explain *explain; /* NULL: no wait is under way. */
+	bool shown;		 /* The line is on the terminal. */
+	bool told_why;		 /* The lack of a majority was reported, and still lasts. */
+	bool told_guard;	 /* That report included the restart guard. */
+	bool asked;		 /* The nodes were asked what is in the way. */
+	enum obstacle obstacle;	 /* Their answer, as far as known. */
+};
+
+/* The wait for the lock of @explain begins. */
+void progress_begin(struct progress *progress, struct explain *explain);
+/* An on_waiting callback whose @data is the struct progress. @lock is not used. */
 void waiting_heard(struct redlock_lock *lock, int status, const struct redlock_report *report,
 		   void *data);
-/* The owner of the lock, as far as known. */
-enum obstacle waiting_owner(void);
 /* Clear the line from the terminal. The next report draws the line again. */
-void progress_hide(void);
-void progress_end(void);
+void progress_hide(struct progress *progress);
+void progress_end(struct progress *progress);
 
 #endif

@@ -7,18 +7,20 @@
 #include <stdlib.h>
 #include <string.h>
 
-static void copy_text(char *text, size_t size, const char *from)
+bool is_readers_token(const char *owner, size_t length)
 {
-	out_escape(text, size, from != NULL ? from : "", from != NULL ? strlen(from) : 0);
+	return length == strlen(REDLOCK_OWNER_READERS) &&
+	       memcmp(owner, REDLOCK_OWNER_READERS, length) == 0;
 }
+
+/* ---- Asking the nodes ------------------------------------------------------------------------ */
 
 /* The first eight characters; less of a short one, so that it is never shown whole. */
 static void abbreviate(struct inspection_node *node, const struct redlock_node_status *from)
 {
 	size_t shown = from->owner_len / 2 < 8 ? from->owner_len / 2 : 8;
 	char start[40];
-	if (from->owner_len == sizeof REDLOCK_OWNER_READERS - 1 &&
-	    memcmp(from->owner, REDLOCK_OWNER_READERS, from->owner_len) == 0) {
+	if (is_readers_token(from->owner, from->owner_len)) {
 		snprintf(node->owner_shown, sizeof node->owner_shown, "readers");
 		return;
 	}
@@ -41,14 +43,14 @@ static void copy_node(struct inspection_node *node, const struct redlock_node_st
 		.same_as = from->same_as,
 		.unseen = from->unseen,
 	};
-	copy_text(node->address, sizeof node->address, from->address);
-	copy_text(node->product, sizeof node->product, from->product);
-	copy_text(node->version, sizeof node->version, from->version);
-	copy_text(node->role, sizeof node->role, from->role);
-	copy_text(node->error, sizeof node->error, from->error);
-	copy_text(node->mode, sizeof node->mode, from->mode);
-	copy_text(node->eviction, sizeof node->eviction, from->eviction);
-	copy_text(node->lacks, sizeof node->lacks, from->lacks);
+	out_escape_string(node->address, sizeof node->address, from->address);
+	out_escape_string(node->product, sizeof node->product, from->product);
+	out_escape_string(node->version, sizeof node->version, from->version);
+	out_escape_string(node->role, sizeof node->role, from->role);
+	out_escape_string(node->error, sizeof node->error, from->error);
+	out_escape_string(node->mode, sizeof node->mode, from->mode);
+	out_escape_string(node->eviction, sizeof node->eviction, from->eviction);
+	out_escape_string(node->lacks, sizeof node->lacks, from->lacks);
 	/* WRONGTYPE is the server's error for a key of another type. */
 	if (from->state == REDLOCK_NODE_UP && strstr(node->error, "WRONGTYPE") != NULL) {
 		node->other_data = true;
@@ -64,6 +66,18 @@ static uint64_t early_ms_of(struct redlock_client *client, size_t index,
 	return is_asked && redlock_client_node_stats(client, index, &stats) == 0
 		       ? stats.guard_now_ms
 		       : 0;
+}
+
+static void add_to_sets(struct inspection *inspection, size_t index)
+{
+	const struct inspection_node *node = &inspection->nodes[index];
+	bool refused = node->state == REDLOCK_NODE_UP && !node->answered && node->error[0] != '\0';
+	inspection->voters |= (uint32_t)node->can_vote << index;
+	inspection->answered |= (uint32_t)node->answered << index;
+	inspection->empty |= (uint32_t)(node->answered && !node->held) << index;
+	inspection->guarded |= (uint32_t)(node->answered && node->guard_ms > 0) << index;
+	inspection->other_data |= (uint32_t)node->other_data << index;
+	inspection->refused |= (uint32_t)refused << index;
 }
 
 static void on_inspected(struct redlock_client *client, int status,
@@ -89,6 +103,7 @@ static void on_inspected(struct redlock_client *client, int status,
 		copy_node(node, &from->nodes[i]);
 		node->can_vote = from->can_vote[i];
 		node->early_ms = early_ms_of(client, i, node);
+		add_to_sets(inspection, i);
 		if (node->held) {
 			abbreviate(node, &from->nodes[i]);
 		}
@@ -140,39 +155,16 @@ bool inspection_has_free_permit(struct session *session, const char *name, unsig
 	return slots.has_free;
 }
 
+/* ---- What the answers mean ------------------------------------------------------------------- */
+
 bool inspection_is_connected(const struct inspection_node *node)
 {
 	return node->state != REDLOCK_NODE_DOWN && node->state != REDLOCK_NODE_CONNECTING;
 }
 
-bool inspection_can_vote(const struct inspection_node *node)
-{
-	return node->can_vote;
-}
-
-static uint32_t find(const struct inspection *inspection,
-		     bool (*is_so)(const struct inspection_node *node))
-{
-	uint32_t nodes = 0;
-	for (size_t i = 0; i < inspection->node_count; i++) {
-		nodes |= (uint32_t)is_so(&inspection->nodes[i]) << i;
-	}
-	return nodes;
-}
-
-uint32_t inspection_voters(const struct inspection *inspection)
-{
-	return find(inspection, inspection_can_vote);
-}
-
 bool inspection_has_quorum(const struct inspection *inspection)
 {
-	const struct majority *majority = &inspection->majority;
-	size_t i = 0;
-	while (i < majority->list_count && majority->lists[i].agree >= majority->lists[i].quorum) {
-		i++;
-	}
-	return i > 0 && i == majority->list_count;
+	return majority_reached(&inspection->majority, inspection->voters);
 }
 
 uint64_t inspection_early_ms(const struct inspection *inspection)
@@ -182,56 +174,6 @@ uint64_t inspection_early_ms(const struct inspection *inspection)
 		most = inspection->nodes[i].early_ms > most ? inspection->nodes[i].early_ms : most;
 	}
 	return most;
-}
-
-static bool has_answered(const struct inspection_node *node)
-{
-	return node->answered;
-}
-
-uint32_t inspection_answers(const struct inspection *inspection)
-{
-	return find(inspection, has_answered);
-}
-
-static bool is_empty(const struct inspection_node *node)
-{
-	return node->answered && !node->held;
-}
-
-uint32_t inspection_empty(const struct inspection *inspection)
-{
-	return find(inspection, is_empty);
-}
-
-static bool is_guarded(const struct inspection_node *node)
-{
-	return node->answered && node->guard_ms > 0;
-}
-
-uint32_t inspection_guarded(const struct inspection *inspection)
-{
-	return find(inspection, is_guarded);
-}
-
-static bool has_other_data(const struct inspection_node *node)
-{
-	return node->other_data;
-}
-
-uint32_t inspection_other_data(const struct inspection *inspection)
-{
-	return find(inspection, has_other_data);
-}
-
-static bool has_refused(const struct inspection_node *node)
-{
-	return node->state == REDLOCK_NODE_UP && !node->answered && node->error[0] != '\0';
-}
-
-uint32_t inspection_refusals(const struct inspection *inspection)
-{
-	return find(inspection, has_refused);
 }
 
 int32_t inspection_in_line(const struct inspection *inspection)
@@ -250,6 +192,8 @@ int32_t inspection_in_line(const struct inspection *inspection)
 		       ? most
 		       : -1;
 }
+
+/* ---- In words -------------------------------------------------------------------------------- */
 
 const char *inspection_state(const struct inspection_node *node)
 {

@@ -1,4 +1,6 @@
-/* inspection.h */
+/* inspection.h - asks the nodes about themselves, a resource and its clients.
+ *
+ * What the library passes to a callback is valid only while it runs, so the answers are copied. */
 #ifndef CLI_COMMON_INSPECTION_H
 #define CLI_COMMON_INSPECTION_H
 
@@ -6,7 +8,7 @@
 #include "majority.h"
 #include "session.h"
 
-/* inspection.h - what an inspection of the nodes found, kept after its callback. */
+/* ---- Nodes ----------------------------------------------------------------------------------- */
 
 struct inspection_node {
 	char address[256];
@@ -49,6 +51,13 @@ struct inspection {
 	uint32_t holder_nodes; /* With the key of the holder, or of the most common owner. */
 	int64_t remaining_ms;  /* Of the holder's lease; -1: no holder, or no expiry. */
 	struct inspection_node nodes[REDLOCK_NODES_MAX];
+	/* Sets of nodes, as in majority.h. */
+	uint32_t voters;     /* Grant locks now. */
+	uint32_t answered;   /* Answered about the resource. */
+	uint32_t empty;	     /* Answered, and have no key. */
+	uint32_t guarded;    /* Answered, and are in their restart guard. */
+	uint32_t other_data; /* Have the key in use for something else. */
+	uint32_t refused;    /* Are up, and answered with an error instead of the key. */
 	char mismatch[2048]; /* How other clients' settings differ: a line for each. */
 };
 
@@ -59,25 +68,14 @@ void inspection_take(struct inspection *inspection, struct session *session, con
 /* Does the library call one of the slots of the semaphore @name free? Runs the loop. */
 bool inspection_has_free_permit(struct session *session, const char *name, unsigned permits);
 
+/* Is @owner the value that stands for the readers of a shared lock? */
+bool is_readers_token(const char *owner, size_t length);
+
 /* Has the node completed the login? */
 bool inspection_is_connected(const struct inspection_node *node);
-/* Does the node grant locks now? */
-bool inspection_can_vote(const struct inspection_node *node);
-/* The nodes, as a set, that answered about the resource; those of them that have no key; and those
- * of them that are in their restart guard. */
-uint32_t inspection_answers(const struct inspection *inspection);
-uint32_t inspection_empty(const struct inspection *inspection);
-uint32_t inspection_guarded(const struct inspection *inspection);
-/* On these nodes, as a set, the key is in use for something else. */
-uint32_t inspection_other_data(const struct inspection *inspection);
-/* The nodes that are up, and answered with an error instead of the key. */
-uint32_t inspection_refusals(const struct inspection *inspection);
 /* How many clients wait in the resource's queue: the largest count of any node. -1: too few nodes
  * have a queue, or votes are early, and so clients poll. */
 int32_t inspection_in_line(const struct inspection *inspection);
-/* The nodes that grant locks now. */
-uint32_t inspection_voters(const struct inspection *inspection);
-
 /* Do enough nodes of each list grant locks now? */
 bool inspection_has_quorum(const struct inspection *inspection);
 /* For how long some votes are still early; 0: none is. */
@@ -91,7 +89,7 @@ const char *inspection_state_text(const struct inspection_node *node);
 /* "redis 7.0.15", or "-" while unknown. */
 const char *inspection_server(const struct inspection_node *node, char *text, size_t size);
 
-/* clients.h - the clients that hold a resource, and those that wait for it. */
+/* ---- Clients that hold a resource, or wait for it -------------------------------------------- */
 
 /* More than people read; the counts include the rest. */
 #define CLIENTS_MAX 32

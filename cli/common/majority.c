@@ -1,11 +1,45 @@
 /* majority.c - which nodes are enough: a majority of each list; pure. */
 #include "majority.h"
 
+/* ---- Sets of nodes --------------------------------------------------------------------------- */
+
+size_t count_nodes(uint32_t nodes)
+{
+	size_t count = 0;
+	for (; nodes != 0; nodes &= nodes - 1) {
+		count++;
+	}
+	return count;
+}
+
+size_t count_nodes_in(const struct redlock_list *list, uint32_t nodes)
+{
+	return count_nodes(list->nodes & nodes);
+}
+
+uint32_t nodes_with_vote(const struct redlock_report *report, enum redlock_vote vote)
+{
+	uint32_t nodes = 0;
+	for (size_t i = 0; i < report->node_count; i++) {
+		nodes |= (uint32_t)(report->nodes[i].vote == vote) << i;
+	}
+	return nodes;
+}
+
+uint32_t nodes_that_vote(const struct redlock_report *report)
+{
+	return nodes_with_vote(report, REDLOCK_VOTE_GRANTED) |
+	       nodes_with_vote(report, REDLOCK_VOTE_HELD) |
+	       nodes_with_vote(report, REDLOCK_VOTE_NONE);
+}
+
+/* ---- Majorities ------------------------------------------------------------------------------ */
+
 struct majority majority_of(const struct redlock_list *from, size_t count)
 {
-	struct majority majority = {.list_count = count < MAJORITY_LISTS_MAX ? count
-									     : MAJORITY_LISTS_MAX};
-	for (size_t i = 0; i < majority.list_count; i++) {
+	size_t kept = count < MAJORITY_LISTS_MAX ? count : MAJORITY_LISTS_MAX;
+	struct majority majority = {.list_count = kept};
+	for (size_t i = 0; i < kept; i++) {
 		majority.lists[i] = from[i];
 	}
 	return majority;
@@ -25,20 +59,6 @@ bool majority_needs_all(const struct majority *majority)
 	struct majority later = majority_after_guard(majority);
 	return later.lists[0].quorum != majority->lists[0].quorum ||
 	       later.lists[1].quorum != majority->lists[1].quorum;
-}
-
-size_t count_nodes(uint32_t nodes)
-{
-	size_t count = 0;
-	for (; nodes != 0; nodes &= nodes - 1) {
-		count++;
-	}
-	return count;
-}
-
-size_t count_nodes_in(const struct redlock_list *list, uint32_t nodes)
-{
-	return count_nodes(list->nodes & nodes);
 }
 
 /* How many lists have a majority among these nodes. */
@@ -64,36 +84,37 @@ bool majority_blocked(const struct majority *majority, uint32_t nodes)
 
 /* ---- In words -------------------------------------------------------------------------------- */
 
-static struct majority_text say(const struct majority *majority, const size_t *numbers)
+static struct majority_text format(const struct majority *majority, const size_t *numbers)
 {
 	const struct redlock_list *at = majority->lists;
-	struct majority_text said;
+	struct majority_text result;
 	if (majority->list_count < 2) {
-		snprintf(said.text, sizeof said.text, "%zu of %zu", numbers[0], at[0].node_count);
+		snprintf(result.text, sizeof result.text, "%zu of %zu", numbers[0],
+			 at[0].node_count);
 	} else {
-		snprintf(said.text, sizeof said.text, "%zu of %zu old and %zu of %zu new",
+		snprintf(result.text, sizeof result.text, "%zu of %zu old and %zu of %zu new",
 			 numbers[0], at[0].node_count, numbers[1], at[1].node_count);
 	}
-	return said;
+	return result;
 }
 
 struct majority_text majority_format_count(const struct majority *majority, uint32_t nodes)
 {
-	return say(majority, (size_t[]){count_nodes_in(&majority->lists[0], nodes),
-					count_nodes_in(&majority->lists[1], nodes)});
+	return format(majority, (size_t[]){count_nodes_in(&majority->lists[0], nodes),
+					   count_nodes_in(&majority->lists[1], nodes)});
 }
 
 struct majority_text majority_format_needed(const struct majority *majority)
 {
-	return say(majority, (size_t[]){majority->lists[0].quorum, majority->lists[1].quorum});
+	return format(majority, (size_t[]){majority->lists[0].quorum, majority->lists[1].quorum});
 }
 
 struct majority_text majority_format_quorum(const struct majority *majority)
 {
-	struct majority_text said;
-	snprintf(said.text, sizeof said.text, majority->list_count == 2 ? "%zu and %zu" : "%zu",
+	struct majority_text result;
+	snprintf(result.text, sizeof result.text, majority->list_count == 2 ? "%zu and %zu" : "%zu",
 		 majority->lists[0].quorum, majority->lists[1].quorum);
-	return said;
+	return result;
 }
 
 const char *majority_list_name(const struct majority *majority, size_t node)

@@ -2,45 +2,56 @@
  *
  * Mostly there is one list. While the servers are being changed there are two, the old one and the
  * new one. Sets of nodes are bits: bit i stands for node i of a report or an inspection. */
-#ifndef CLI_LISTS_H
-#define CLI_LISTS_H
+#ifndef CLI_COMMON_MAJORITY_H
+#define CLI_COMMON_MAJORITY_H
 
 #include "../output/output.h"
 
 #include <redlock/redlock.h>
 
-#define MAJORITY_LISTS_MAX 2
-
-struct majority {
-	size_t list_count; /* 0: not known yet. */
-	struct redlock_list lists[MAJORITY_LISTS_MAX];
-};
-
-struct majority_text {
-	char text[80];
-};
-
-/* Those of a report or an inspection, kept after its callback. */
-struct majority majority_of(const struct redlock_list *lists, size_t count);
-
-/* The same lists once the restart guard is over: early votes need all nodes, later ones a majority.
- */
-struct majority majority_after_guard(const struct majority *majority);
-/* Does a list need more than a majority at the moment? */
-bool majority_needs_all(const struct majority *majority);
+/* ---- Sets of nodes --------------------------------------------------------------------------- */
 
 /* How many nodes are in a set. */
 size_t count_nodes(uint32_t nodes);
 /* How many of them are in this list. */
 size_t count_nodes_in(const struct redlock_list *list, uint32_t nodes);
+/* The nodes that answered with @vote. */
+uint32_t nodes_with_vote(const struct redlock_report *report, enum redlock_vote vote);
+/* The nodes that have granted or refused the lock, or were not waited for. */
+uint32_t nodes_that_vote(const struct redlock_report *report);
+
+/* ---- Majorities ------------------------------------------------------------------------------ */
+
+#define MAJORITY_LISTS_MAX 2
+
+/* The lists of nodes, each with the quorum that it needs. */
+struct majority {
+	size_t list_count; /* 0: not known yet. */
+	struct redlock_list lists[MAJORITY_LISTS_MAX];
+};
+
+/* Copy the lists of a report or an inspection, to keep them after its callback. */
+struct majority majority_of(const struct redlock_list *lists, size_t count);
+
+/* The quorums after the restart guard: early votes need all nodes, later ones a majority. */
+struct majority majority_after_guard(const struct majority *majority);
+/* Does a list need more than a majority at the moment? */
+bool majority_needs_all(const struct majority *majority);
+
 /* Are @nodes a quorum of each list? */
 bool majority_reached(const struct majority *majority, uint32_t nodes);
 /* Do @nodes block a majority, whatever the other nodes say? */
 bool majority_blocked(const struct majority *majority, uint32_t nodes);
 
+/* ---- In words and as JSON -------------------------------------------------------------------- */
+
+struct majority_text {
+	char text[80];
+};
+
 /* "3 of 5", or "2 of 3 old and 3 of 5 new". */
 struct majority_text majority_format_count(const struct majority *majority, uint32_t nodes);
-/* The same text for the smallest quorum. */
+/* The smallest quorum, in the form of majority_format_count(). */
 struct majority_text majority_format_needed(const struct majority *majority);
 /* "3", or "2 and 3". */
 struct majority_text majority_format_quorum(const struct majority *majority);

@@ -1,6 +1,6 @@
 /* outcome.h - how an operation on a lock ended, kept after its callback. */
-#ifndef CLI_OUTCOME_H
-#define CLI_OUTCOME_H
+#ifndef CLI_COMMON_OUTCOME_H
+#define CLI_COMMON_OUTCOME_H
 
 #include "majority.h"
 

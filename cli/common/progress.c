@@ -1,4 +1,9 @@
-/* progress.c - what a wait for the lock shows of itself. */
+/* progress.c - shows the progress of a wait for the lock.
+ *
+ * At a terminal one line stays up to date: how long the other lease can last, the position in the
+ * queue, how long the wait has been. It is gone when the wait is over. Elsewhere, as in a log, a
+ * wait for another owner prints nothing; a wait that lacks a majority, or can never end, says why,
+ * once. */
 #include "explain.h"
 
 #include "majority.h"
@@ -16,22 +21,11 @@
 /* Back to the first column, and clear the line. */
 #define CLEAR "\r\033[K"
 
-static struct {
-	struct session *session; /* NULL: no wait is under way. */
-	const struct args *args;
-	bool shown;	 /* The line is on the terminal. */
-	bool told_why;	 /* The lack of a majority was reported, and still lasts. */
-	bool told_guard; /* That report included the restart guard. */
-	bool asked;	 /* The nodes were asked for the lock's owner. */
-	enum obstacle obstacle;
-} waiting;
-
 /* ---- The line -------------------------------------------------------------------------------- */
 
 /* A background job must not write over what its user types, and a file must not get the line. */
-static bool has_terminal(void)
+static bool has_terminal(const struct args *args)
 {
-	const struct args *args = waiting.args;
 	const char *kind = getenv("TERM");
 	return !args->manner.quiet && !args->manner.json &&
 	       (!args->wait.quiet_if_held || args->run.once_ms > 0) && !out_verbose(1) &&
@@ -89,24 +83,16 @@ static int64_t left_ms(const struct redlock_report *report, enum redlock_vote vo
 	return longest;
 }
 
-/* The nodes that answered with @vote. */
-static uint32_t voting(const struct redlock_report *report, enum redlock_vote vote)
-{
-	uint32_t nodes = 0;
-	for (size_t i = 0; i < report->node_count; i++) {
-		nodes |= (uint32_t)(report->nodes[i].vote == vote) << i;
-	}
-	return nodes;
-}
-
 static int64_t seconds(int64_t ms)
 {
 	return (ms + 999) / 1000;
 }
 
-static void describe_held(const struct redlock_report *report, char *text, size_t size)
+static void describe_held(const struct args *args, const struct redlock_report *report, char *text,
+			  size_t size)
 {
-	int64_t ms = left_ms(report, REDLOCK_VOTE_HELD, voting(report, REDLOCK_VOTE_GRANTED));
+	int64_t ms =
+		left_ms(report, REDLOCK_VOTE_HELD, nodes_with_vote(report, REDLOCK_VOTE_GRANTED));
 	char ahead[48] = "";
 	char left[48] = "";
 	if (report->ahead == 0) {
@@ -115,20 +101,17 @@ static void describe_held(const struct redlock_report *report, char *text, size_
 		snprintf(ahead, sizeof ahead, ", position %" PRId64 " in the queue",
 			 report->ahead + 1);
 	}
-	if (ms >= 0 && waiting.args->permits == 0) {
+	if (ms >= 0 && args->permits == 0) {
 		snprintf(left, sizeof left, ", its lease has %" PRId64 " s left", seconds(ms));
 	}
 	snprintf(text, size, "%s%s%s",
-		 waiting.args->permits > 0 ? "all permits are held" : "held by another", left,
-		 ahead);
+		 args->permits > 0 ? "all permits are held" : "held by another", left, ahead);
 }
 
 /* Time until the restart guard lets enough nodes vote. -1: that alone is not enough. */
 static int64_t guard_left_ms(const struct redlock_report *report)
 {
-	uint32_t voters = voting(report, REDLOCK_VOTE_GRANTED) | voting(report, REDLOCK_VOTE_HELD) |
-			  voting(report, REDLOCK_VOTE_NONE);
-	return left_ms(report, REDLOCK_VOTE_WITHHELD, voters);
+	return left_ms(report, REDLOCK_VOTE_WITHHELD, nodes_that_vote(report));
 }
 
 static void describe_no_quorum(const struct redlock_report *report, char *text, size_t size)
@@ -148,18 +131,19 @@ static size_t columns(void)
 										   : 80;
 }
 
-static void show(int status, const struct redlock_report *report)
+static void show(struct progress *progress, int status, const struct redlock_report *report)
 {
+	const struct args *args = progress->explain->args;
 	char name[64];
 	char why[200];
 	char line[400];
-	if (!has_terminal()) {
+	if (!has_terminal(args)) {
 		return;
 	}
-	const char *given = waiting.args->operands[0];
-	out_escape(name, sizeof name, given, strlen(given));
+	const char *given = args->operands[0];
+	out_escape_string(name, sizeof name, given);
 	if (status == REDLOCK_EHELD) {
-		describe_held(report, why, sizeof why);
+		describe_held(args, report, why, sizeof why);
 	} else if (status == REDLOCK_EMISMATCH) {
 		snprintf(why, sizeof why, "other clients have settings that do not fit");
 	} else {
@@ -170,99 +154,91 @@ static void show(int status, const struct redlock_report *report)
 	/* A line that is too long would leave its first half behind. */
 	size_t most = columns() - 1;
 	fprintf(stderr, CLEAR "%.*s", (int)(most < sizeof line ? most : sizeof line), line);
-	waiting.shown = true;
+	progress->shown = true;
 }
 
-void progress_hide(void)
+void progress_hide(struct progress *progress)
 {
-	if (waiting.shown) {
+	if (progress->shown) {
 		fputs(CLEAR, stderr);
-		waiting.shown = false;
+		progress->shown = false;
 	}
 }
 
 /* ---- What has to be said --------------------------------------------------------------------- */
 
-static void say_no_quorum(const struct redlock_report *report)
+static void say_no_quorum(struct progress *progress, const struct redlock_report *report)
 {
+	const struct args *args = progress->explain->args;
 	struct outcome outcome = {0};
 	char why[EXPLAIN_NODES_MAX];
 	bool guard = guard_left_ms(report) >= 0;
 	/* Servers that were down at first may come up new, which is another reason to wait. */
-	if ((guard ? waiting.told_guard : waiting.told_why) ||
+	if ((guard ? progress->told_guard : progress->told_why) ||
 	    report->waited_ms < (guard ? GUARD_PATIENCE_MS : PATIENCE_MS)) {
 		return;
 	}
-	waiting.told_why = true;
-	waiting.told_guard = guard;
+	progress->told_why = true;
+	progress->told_guard = guard;
 	outcome_keep_nodes(&outcome, report);
 	explain_list_nodes(&outcome, why, sizeof why);
-	progress_hide();
+	progress_hide(progress);
 	/* With --once, a log gets this only with -v: every machine waits for restarted servers, and
 	 * cron would send mail from each. */
-	(waiting.args->run.once_ms > 0 && !has_terminal() ? out_detail : out_note)(
-		waiting.args->operands[0], "waiting: too few nodes can vote, %s needed: %s",
+	(args->run.once_ms > 0 && !has_terminal(args) ? out_detail : out_note)(
+		args->operands[0], "waiting: too few nodes can vote, %s needed: %s",
 		majority_format_needed(&outcome.majority).text, why);
 }
 
 static void on_obstacle(enum obstacle obstacle, void *data)
 {
-	(void)data;
-	waiting.obstacle = obstacle;
-	if (waiting.session != NULL && obstacle != OBSTACLE_OTHER &&
-	    waiting.args->run.once_ms == 0) {
-		progress_hide();
-		explain_obstacle(obstacle, true);
+	struct progress *progress = data;
+	struct explain *explain = progress->explain;
+	progress->obstacle = obstacle;
+	if (explain != NULL && obstacle != OBSTACLE_OTHER && explain->args->run.once_ms == 0) {
+		progress_hide(progress);
+		explain_obstacle(explain, obstacle, true);
 	}
 }
 
-static void ask_obstacle(void)
+static void ask_obstacle(struct progress *progress)
 {
-	const struct args *args = waiting.args;
 	/* A semaphore has no single owner. */
-	if (!waiting.asked && args->permits == 0) {
-		waiting.asked = true;
-		explain_ask_obstacle(waiting.session->client, args, on_obstacle, NULL);
+	if (!progress->asked && progress->explain->args->permits == 0) {
+		progress->asked = true;
+		explain_ask_obstacle(progress->explain, on_obstacle, progress);
 	}
 }
 
 /* ---- The wait -------------------------------------------------------------------------------- */
 
-void progress_begin(struct session *session, const struct args *args)
+void progress_begin(struct progress *progress, struct explain *explain)
 {
-	waiting.session = session;
-	waiting.args = args;
-	waiting.shown = waiting.told_why = waiting.told_guard = waiting.asked = false;
-	waiting.obstacle = OBSTACLE_OTHER;
+	*progress = (struct progress){.explain = explain, .obstacle = OBSTACLE_OTHER};
 }
 
 void waiting_heard(struct redlock_lock *lock, int status, const struct redlock_report *report,
 		   void *data)
 {
+	struct progress *progress = data;
 	(void)lock;
-	(void)data;
-	if (waiting.session == NULL) {
+	if (progress->explain == NULL) {
 		return;
 	}
 	if (status == REDLOCK_EHELD) {
-		waiting.told_why = waiting.told_guard = false;
-		ask_obstacle();
+		progress->told_why = progress->told_guard = false;
+		ask_obstacle(progress);
 	} else if (status == REDLOCK_EMISMATCH) {
-		progress_hide();
-		explain_mismatches(waiting.session->client, waiting.args->operands[0]);
+		progress_hide(progress);
+		explain_mismatches(progress->explain);
 	} else {
-		say_no_quorum(report);
+		say_no_quorum(progress, report);
 	}
-	show(status, report);
+	show(progress, status, report);
 }
 
-enum obstacle waiting_owner(void)
+void progress_end(struct progress *progress)
 {
-	return waiting.obstacle;
-}
-
-void progress_end(void)
-{
-	progress_hide();
-	waiting.session = NULL;
+	progress_hide(progress);
+	progress->explain = NULL;
 }

@@ -1,4 +1,5 @@
-/* control.c - the tool's end of the guardian. */
+/* control.c - the tool's end of the guardian: forks it, sends it orders and receives its reports.
+ * If the guardian is killed, this file kills the command in its place. */
 #include "guardian.h"
 
 #include "../tool.h"
@@ -12,10 +13,6 @@
 #ifdef __linux__
 #include <sys/prctl.h>
 #endif
-
-/* How long to wait for the remains of a group whose guardian was killed. */
-#define REMAINS_MS 2000
-#define LINGER_MS 5
 
 int control_fork_guardian(struct control *control, const struct command *command)
 {

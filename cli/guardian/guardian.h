@@ -1,8 +1,13 @@
-/* guardian.h */
+/* guardian.h - the process between the tool and COMMAND, which stops COMMAND before the lease
+ * expires. guardian.c says how.
+ *
+ *     tool ----socket---- guardian ----fork---- COMMAND
+ *     control.c           guardian.c            child.c */
 #ifndef CLI_GUARDIAN_GUARDIAN_H
 #define CLI_GUARDIAN_GUARDIAN_H
 
 #include <redlock/redlock.h>
+
 #include <signal.h>
 #include <stdbool.h>
 #include <stddef.h>
@@ -10,8 +15,13 @@
 #include <sys/types.h>
 #include <uv.h>
 
-/* guardian.h - the process between the tool and COMMAND; what the two say to
- * each other. See guardian.c. */
+/* Pause between looks while waiting for processes that are not our children. */
+#define LINGER_MS 5
+/* A process with KILL pending runs no further instruction of its own. So wait no longer than this
+ * for its parent to reap it. */
+#define REMAINS_MS 2000
+
+/* ---- What the tool and the guardian exchange ------------------------------------------------- */
 
 /* What to run, and how. Known before the guardian is forked. */
 struct command {
@@ -58,13 +68,10 @@ struct news {
 	int value;
 	bool for_lease; /* GONE: COMMAND was stopped as the lease ran out. */
 	bool by_signal; /* GONE: COMMAND was still running when it was asked to exit. */
-	bool goes_on;	/* GONE: a process could not be ended, see survivor.h. */
+	bool goes_on;	/* GONE: a process of the group could not be ended. */
 };
 
-/* The life of the guardian, in a forked child with all signals blocked. */
-_Noreturn void guardian_run(const struct command *command, int socket);
-
-/* ward.h - the tool's end of the guardian. */
+/* ---- The tool's end -------------------------------------------------------------------------- */
 
 struct control;
 typedef void (*control_cb)(struct control *control, const struct news *news, void *data);
@@ -76,7 +83,7 @@ struct control {
 	bool polling;
 	pid_t group;  /* COMMAND's, once it was started. */
 	bool over;    /* GONE or REFUSED came, or the guardian died. */
-	bool goes_on; /* A process of the group could not be ended: see survivor.h. */
+	bool goes_on; /* A process of the group could not be ended. */
 	const char *lock_name;
 	control_cb cb;
 	void *data;
@@ -104,14 +111,23 @@ void control_unwatch(struct control *control);
 /* Let the guardian go, and wait for it. */
 void control_dismiss(struct control *control);
 
-/* terminal.h - lends the terminal to COMMAND when it asks for it.
- *
- * COMMAND runs in a process group of its own, in the background of the
- * terminal: it may write, and Ctrl-C and Ctrl-Z reach the tool, which passes
- * them on, and all others of the same job, as people expect of a pipe or a
- * script. Only when it reads the terminal or changes its settings does the
- * kernel stop it with SIGTTIN or SIGTTOU; then the terminal is lent to it, if
- * it is the tool's to lend. */
+/* ---- The guardian and its child -------------------------------------------------------------- */
+
+/* The life of the guardian, in a forked child with all signals blocked. */
+_Noreturn void guardian_run(const struct command *command, int socket);
+
+struct child {
+	pid_t pid;	/* Also its process group. */
+	int go_fd;	/* Close after writing a byte: COMMAND may start. */
+	int refusal_fd; /* Yields an errno, or ends when COMMAND runs. */
+	int tool_fd;	/* The guardian's socket, which the child closes. */
+};
+
+/* Fork a child that waits for child_go(). Returns 0 or an errno. */
+int child_fork(struct child *child, const struct command *command, const struct order *order);
+void child_go(struct child *child);
+
+/* ---- Lending the terminal to COMMAND --------------------------------------------------------- */
 
 struct terminal {
 	int fd; /* The controlling terminal, or -1. */
@@ -129,28 +145,18 @@ bool terminal_lend(const struct terminal *terminal, pid_t group, int signum);
 /* COMMAND's group is over: the terminal is the tool's again. */
 void terminal_return(const struct terminal *terminal, pid_t group);
 
-/* child.h - COMMAND itself: fork, set up, execute. */
+/* ---- Processes that outlive COMMAND ---------------------------------------------------------- */
 
-struct child {
-	pid_t pid;	/* Also its process group. */
-	int go_fd;	/* Close after writing a byte: COMMAND may start. */
-	int refusal_fd; /* Yields an errno, or ends when COMMAND runs. */
-	int tool_fd;	/* The guardian's socket, which the child closes. */
-};
-
-/* leftover.h - what COMMAND has started, and left running when it ended. */
-
-/* For the guardian, whose children the orphans are: say what is about to be ended with the group,
- * and how to let it go on. */
+/* Report the processes that COMMAND has left running, which are about to be ended with the group,
+ * and how to let them go on. Only for the guardian, whose children they are. */
 void orphans_report(const char *lock_name, pid_t group);
 
-/* survivor.h - a process of the command's group that this user may not end. */
-
-/* Does the group have such a process? A command that was started by sudo runs as root, and only
- * root can end it. */
+/* Does the group have a process that this user may not end? A command that was started by sudo runs
+ * as root, and only root can end it. */
 bool orphans_find_unkillable(pid_t group);
 
-/* The same, and name the process on standard error at once: two holders may now be at work. */
+/* If the group has a process that this user may not end, name it on standard error at once, since
+ * two holders may now be at work, and return true. */
 bool orphans_report_unkillable(const char *lock_name, pid_t group);
 
 #endif

@@ -1,6 +1,14 @@
-/* orphans.c */
-#include "../output/output.h"
+/* orphans.c - finds and names the processes of COMMAND's group that outlive COMMAND, or its lease.
+ *
+ * An application that a deploy script starts in the background ends with the script: nothing may go
+ * on without the lock. Without a message, the user would look for the cause elsewhere. And a
+ * process that this user may not end does go on without the lock, which has to be reported.
+ *
+ * Nothing here may wait for a network: the guardian has a lease to watch. */
 #include "guardian.h"
+
+#include "../output/output.h"
+
 #include <ctype.h>
 #include <dirent.h>
 #include <errno.h>
@@ -12,10 +20,7 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
-/* process.c - what a process of this machine is called. */
-
-/* "4711 (name) S ...": the name may have any bytes in it. */
-/* Its name without arguments, which may hold secrets. False if the process has ended. */
+/* The name of a process without arguments, which may hold secrets. False if it has ended. */
 static bool process_name(pid_t pid, char *name, size_t size)
 {
 	char path[64];
@@ -27,6 +32,7 @@ static bool process_name(pid_t pid, char *name, size_t size)
 	}
 	text[fread(text, 1, sizeof text - 1, file)] = '\0';
 	fclose(file);
+	/* "4711 (name) S ...": the name may have any bytes in it. */
 	const char *from = strchr(text, '(');
 	const char *to = strrchr(text, ')');
 	if (from == NULL || to == NULL || to[1] == '\0' || to[2] == 'Z' || to[2] == 'X') {
@@ -36,10 +42,7 @@ static bool process_name(pid_t pid, char *name, size_t size)
 	return true;
 }
 
-/* leftover.c - what COMMAND has started, and left running when it ended.
- *
- * An application that a deploy script starts in the background ends with the script: nothing may go
- * on without the lock. Without a message, the user would look for the cause elsewhere. */
+/* ---- Processes that COMMAND has left running ------------------------------------------------- */
 
 /* At most this many processes are named; the rest are counted. */
 #define NAMED_MAX 5
@@ -78,10 +81,7 @@ void orphans_report(const char *lock_name, pid_t group)
 	}
 }
 
-/* orphans.c - a process of the command's group that this user may not end.
- *
- * kill() of a group reports success if it reached one of its processes, so the others are looked
- * for one by one. Nothing here may wait for a network: the guardian has a lease to watch. */
+/* ---- Processes that this user may not end ---------------------------------------------------- */
 
 struct orphan {
 	pid_t pid;	  /* 0: the process exists, but is hidden. */
@@ -102,8 +102,7 @@ static void name_user(struct orphan *orphan, uid_t uid)
 	while (file != NULL && (entry = fgetpwent(file)) != NULL && entry->pw_uid != uid) {
 	}
 	if (entry != NULL) {
-		out_escape(orphan->user, sizeof orphan->user, entry->pw_name,
-			   strlen(entry->pw_name));
+		out_escape_string(orphan->user, sizeof orphan->user, entry->pw_name);
 	} else {
 		snprintf(orphan->user, sizeof orphan->user, "uid %u", (unsigned)uid);
 	}
@@ -125,6 +124,8 @@ static bool describe(struct orphan *orphan, pid_t pid)
 	return true;
 }
 
+/* kill() of a group reports success if it reached one of its processes, so the others are looked
+ * for one by one. */
 static bool find(struct orphan *orphan, pid_t group)
 {
 	DIR *dir = opendir("/proc");
@@ -159,8 +160,8 @@ bool orphans_report_unkillable(const char *lock_name, pid_t group)
 	}
 	out_error(lock_name,
 		  "process %d (%s, run by %s) goes on without the lock: this user may not end it. "
-		  "End "
-		  "it as %s, and the next time start redlock itself with sudo: 'sudo redlock run'",
+		  "End it as %s, and the next time start redlock itself with sudo: 'sudo redlock "
+		  "run'",
 		  (int)orphan.pid, orphan.program, orphan.user, orphan.user);
 	return true;
 }

@@ -1,4 +1,11 @@
-/* terminal.c - lends the terminal to COMMAND when it asks for it. */
+/* terminal.c - lends the terminal to COMMAND when it asks for it.
+ *
+ * COMMAND runs in a process group of its own, in the background of the
+ * terminal: it may write, and Ctrl-C and Ctrl-Z reach the tool, which passes
+ * them on, and all others of the same job, as people expect of a pipe or a
+ * script. Only when it reads the terminal or changes its settings does the
+ * kernel stop it with SIGTTIN or SIGTTOU; then the terminal is lent to it, if
+ * it is the tool's to lend. */
 #include "guardian.h"
 
 #include <fcntl.h>

@@ -1,14 +1,15 @@
-/* output.c */
+/* output.c - text for people: messages on stderr, as far as -q, -v and --json allow, and tables. */
 #include "output.h"
+
 #include "../tool.h"
-#include <errno.h>
+
 #include <redlock/redlock.h>
+
 #include <stdarg.h>
-#include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 
-/* output.c - what the tool says to people, on stderr. */
+/* ---- Messages -------------------------------------------------------------------------------- */
 
 static struct out_manner manner;
 
@@ -30,7 +31,7 @@ static void say(const char *name, const char *format, va_list values)
 	char shown[256] = "";
 	vsnprintf(message, sizeof message, format, values);
 	if (name != NULL) {
-		out_escape(shown, sizeof shown, name, strlen(name));
+		out_escape_string(shown, sizeof shown, name);
 	}
 	fprintf(stderr, "redlock: %s%s%s\n", shown, name != NULL ? ": " : "", message);
 }
@@ -103,12 +104,10 @@ void out_escape(char *text, size_t size, const void *bytes, size_t length)
 	text[used] = '\0';
 }
 
-bool out_flush(void)
+void out_escape_string(char *text, size_t size, const char *string)
 {
-	return fflush(stdout) == 0 && !ferror(stdout);
+	out_escape(text, size, string, string != NULL ? strlen(string) : 0);
 }
-
-/* step.c - the error of a node, with what to do about it. */
 
 void step_append(const char *error, char *text, size_t size)
 {
@@ -123,7 +122,12 @@ void step_append(const char *error, char *text, size_t size)
 	}
 }
 
-/* table.c - text in columns. */
+bool out_flush(void)
+{
+	return fflush(stdout) == 0 && !ferror(stdout);
+}
+
+/* ---- Tables ---------------------------------------------------------------------------------- */
 
 void table_init(struct table *table, size_t columns)
 {

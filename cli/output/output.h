@@ -1,4 +1,4 @@
-/* output.h */
+/* output.h - how the command prints: messages on stderr, tables for people, JSON for programs. */
 #ifndef CLI_OUTPUT_OUTPUT_H
 #define CLI_OUTPUT_OUTPUT_H
 
@@ -7,7 +7,7 @@
 #include <stdint.h>
 #include <stdio.h>
 
-/* output.h - what the tool says to people, on stderr. */
+/* ---- Messages -------------------------------------------------------------------------------- */
 
 #if defined(__GNUC__)
 #define OUT_FORMAT(text, first) __attribute__((format(printf, text, first)))
@@ -25,13 +25,15 @@ struct out_manner {
 void out_setup(const struct out_manner *manner);
 bool out_verbose(int level);
 
-/* "redlock: NAME: message"; NAME may be NULL. */
+/* Each of these prints "redlock: NAME: message"; @name may be NULL. */
+
+/* Printed unless --quiet or --json is given. */
 void out_note(const char *name, const char *format, ...) OUT_FORMAT(2, 3);
-/* The same with --json, too: for what no member of the object tells. */
+/* Printed unless --quiet is given: for what no member of the JSON object tells. */
 void out_error(const char *name, const char *format, ...) OUT_FORMAT(2, 3);
-/* The same with --quiet, too: for what an administrator has to know while a command runs. */
+/* Always printed: for what an administrator has to know while a command runs. */
 void out_alarm(const char *name, const char *format, ...) OUT_FORMAT(2, 3);
-/* The same, only with -v. */
+/* Printed only with -v. */
 void out_detail(const char *name, const char *format, ...) OUT_FORMAT(2, 3);
 /* A usage error: always said, with a pointer to the help of @verb (or NULL).
  * Returns CODE_USAGE. */
@@ -41,15 +43,17 @@ int out_usage(const char *verb, const char *format, ...) OUT_FORMAT(2, 3);
  * ASCII. Always terminated; cut if @size is too small. */
 void out_escape(char *text, size_t size, const void *bytes, size_t length);
 
+/* out_escape() of a string; NULL counts as "". */
+void out_escape_string(char *text, size_t size, const char *string);
+
+/* The error of a node, with what to do about it: "ERROR (NEXT STEP)". If there is a next step, only
+ * the first sentence of the error is kept. */
+void step_append(const char *error, char *text, size_t size);
+
 /* Flush stdout; false if anything written to it was lost. */
 bool out_flush(void);
 
-/* step.h - the error of a node, with what to do about it. */
-
-/* "ERROR (NEXT STEP)". If there is a next step, only the first sentence of the error is kept. */
-void step_append(const char *error, char *text, size_t size);
-
-/* table.h - text in columns. */
+/* ---- Tables ---------------------------------------------------------------------------------- */
 
 #define TABLE_COLUMNS_MAX 10
 #define TABLE_ROWS_MAX 40
@@ -67,7 +71,7 @@ void table_add(struct table *table, const char *const *texts);
 /* Write it, then free the copies. */
 void table_write(struct table *table, FILE *file);
 
-/* json.h - writes one JSON object, on one line. */
+/* ---- JSON: one object, on one line ----------------------------------------------------------- */
 
 struct json {
 	FILE *file;

@@ -1,8 +1,6 @@
 /* lock_or_permit.c - what run holds: a lock, or one permit of several. */
 #include "run.h"
 
-#include "../common/explain.h"
-
 #include <string.h>
 
 /* ---- Callbacks ------------------------------------------------------------------------------- */
@@ -27,10 +25,8 @@ static void lock_waits(struct redlock_lock *lock, int status, const struct redlo
 		       void *data)
 {
 	struct lock_or_permit *lease = data;
-	waiting_heard(lock, status, report, data);
-	if (lease->on_waiting != NULL) {
-		lease->on_waiting(status, report, lease->data);
-	}
+	(void)lock;
+	lease->on_waiting(status, report, lease->data);
 }
 
 static void permit_at_risk(struct redlock_semaphore *semaphore, int status,
@@ -52,8 +48,9 @@ static void permit_lost(struct redlock_semaphore *semaphore, int status,
 static void permit_waits(struct redlock_semaphore *semaphore, int status,
 			 const struct redlock_report *report, void *data)
 {
+	struct lock_or_permit *lease = data;
 	(void)semaphore;
-	waiting_heard(NULL, status, report, data);
+	lease->on_waiting(status, report, lease->data);
 }
 
 static void permit_done(struct redlock_semaphore *semaphore, int status,
@@ -63,7 +60,7 @@ static void permit_done(struct redlock_semaphore *semaphore, int status,
 	outcome_set(data, status, report);
 }
 
-/* ---- Life ------------------------------------------------------------------------------------ */
+/* ---- Opening and freeing --------------------------------------------------------------------- */
 
 static int open_lock(struct lock_or_permit *lease, struct session *session, const struct args *args,
 		     uint32_t at_risk_ms)

@@ -4,8 +4,8 @@
  * started, or was stopped by a signal to redlock or for its lease, the lock is released at once.
  *
  * The simulator links this file, so it depends on nothing else. */
-#ifndef CLI_MIN_HOLD_H
-#define CLI_MIN_HOLD_H
+#ifndef CLI_RUN_MIN_HOLD_H
+#define CLI_RUN_MIN_HOLD_H
 
 #include <stdbool.h>
 #include <stdint.h>

@@ -1,13 +1,25 @@
-/* once.c */
-#include "../common/explain.h"
+/* once.c - run --once: one of several machines runs COMMAND, and the others leave it alone.
+ *
+ * The library tells when another machine has the lock (unless_held). Until then a machine goes on
+ * trying, for as long as what is in the way may take to pass by itself:
+ *
+ *   the votes are split, or keys of a dead client are left      the longest TTL
+ *   servers are new or restarted, and may have forgotten locks  the longest TTL
+ *   restarted servers load their data                           as long
+ *   anything else: servers down, wrong passwords...             a few seconds
+ *
+ * Each of the first three is timed from when it was first seen, so that servers which restart again
+ * and again cannot make a machine wait for ever.
+ *
+ * After COMMAND, min_hold.c decides what becomes of the lock; the steps that only --once takes are
+ * at the end of this file. */
+#include "run.h"
+
 #include "../common/majority.h"
 #include "../tool.h"
-#include "run.h"
+
 #include <inttypes.h>
 #include <string.h>
-
-/* once.c - run --once: one of several machines runs COMMAND, and the others leave it alone; pure.
- */
 
 /* For a lost connection, or a slow first one. */
 #define TROUBLE_MS 5000
@@ -72,16 +84,14 @@ static enum once_state state_of(int status, const struct redlock_report *report)
 {
 	struct majority now = majority_of(report->lists, report->list_count);
 	struct majority majority = majority_after_guard(&now);
-	uint32_t well = 0; /* Nodes that vote, or will after their restart. */
+	/* Nodes that vote, or will after their restart. */
+	uint32_t well = nodes_that_vote(report) | nodes_with_vote(report, REDLOCK_VOTE_WITHHELD);
 	uint32_t loading = 0;
 	if (status != REDLOCK_ENOQUORUM) {
 		return status == REDLOCK_EHELD ? ONCE_HELD : ONCE_TROUBLE;
 	}
 	for (size_t i = 0; i < report->node_count; i++) {
 		const struct redlock_node_report *node = &report->nodes[i];
-		bool votes = node->vote == REDLOCK_VOTE_GRANTED ||
-			     node->vote == REDLOCK_VOTE_HELD || node->vote == REDLOCK_VOTE_NONE;
-		well |= (uint32_t)(votes || node->vote == REDLOCK_VOTE_WITHHELD) << i;
 		loading |= (uint32_t)(strstr(node->error, "LOADING") != NULL) << i;
 	}
 	if (majority_reached(&majority, well)) {
@@ -104,12 +114,9 @@ bool once_goes_on(struct once *once, int status, const struct redlock_report *re
 	return report->waited_ms < once->since_ms[state] + once->patience_ms[state];
 }
 
-/* once_run.c - run --once: the wait for the lock, and what becomes of it after COMMAND. */
-
-void once_heard(int status, const struct redlock_report *report, void *data)
+void once_on_waiting(struct run *run, int status, const struct redlock_report *report)
 {
-	struct run *run = data;
-	bool in_vain = waiting_owner() != OBSTACLE_OTHER;
+	bool in_vain = run->progress.obstacle != OBSTACLE_OTHER;
 	if (!in_vain && once_goes_on(&run->once, status, report)) {
 		return;
 	}
@@ -128,17 +135,18 @@ void once_judge(struct run *run)
 {
 	struct args *args = run->args;
 	if (args->run.once_ms > 0 &&
-	    (run->outcome.status != REDLOCK_EHELD || run->obstacle != OBSTACLE_OTHER)) {
+	    (run->outcome.status != REDLOCK_EHELD || run->explain.obstacle != OBSTACLE_OTHER)) {
 		/* No other machine is known to hold the lock, so COMMAND may have run nowhere. */
 		args->wait.quiet_if_held = false;
 		args->run.held_code = CODE_NO_QUORUM;
 	}
 }
 
+/* ---- After the command ----------------------------------------------------------------------- */
+
 bool once_acquire_again(struct run *run, uint64_t wait_ms)
 {
 	struct outcome outcome = {0};
-	run->lease.on_waiting = NULL; /* This wait does not give up early. */
 	if (lock_or_permit_acquire(&run->lease, wait_ms, &outcome) != 0) {
 		return false;
 	}

@@ -59,7 +59,7 @@ static const char *name_of(const struct reload *reload)
 /* Said with --quiet and --json, too: the command will lose its lock when the old nodes go. */
 static void refuse(const struct reload *reload, const char *why)
 {
-	progress_hide();
+	progress_hide(reload->progress);
 	out_alarm(name_of(reload), "goes on with the nodes that it has: %s", why);
 }
 
@@ -98,7 +98,7 @@ static void on_changed(struct redlock_client *client, int status,
 	if (status != 0) {
 		return;
 	}
-	progress_hide();
+	progress_hide(reload->progress);
 	/* Whoever was told of the delay is told of its end, too. */
 	(reload->reported ? out_alarm : out_note)(
 		name_of(reload), "goes on with %zu node%s: %s has changed", report->node_count,
@@ -112,7 +112,7 @@ static void report_if_late(struct reload *reload)
 		return;
 	}
 	reload->reported = true;
-	progress_hide();
+	progress_hide(reload->progress);
 	out_alarm(name_of(reload),
 		  "the nodes in %s are not in use yet: too few of them can vote, or the lease has "
 		  "to be renewed first. Next: run 'redlock status' here, and take no further step "
@@ -139,7 +139,8 @@ static bool give(struct reload *reload, struct rlk_node_list *nodes, struct redl
 	return true;
 }
 
-/* Report a refused list, with the file and the line of the URL at fault. */
+/* Report a refused list, with the file and the line of the URL at fault. The path is printed once:
+ * when the library reads the settings itself, some of its errors begin with it already. */
 static void refuse_nodes(const struct reload *reload, const struct rlk_node_list *nodes,
 			 const char *refusal)
 {
@@ -204,9 +205,10 @@ static const char *find_path(const struct args *args)
 }
 
 void reload_start(struct reload *reload, uv_loop_t *loop, struct redlock_client *client,
-		  struct args *args)
+		  struct args *args, struct progress *progress)
 {
-	*reload = (struct reload){.client = client, .args = args, .path = find_path(args)};
+	*reload = (struct reload){
+		.client = client, .args = args, .progress = progress, .path = find_path(args)};
 	uv_timer_init(loop, &reload->timer);
 	reload->timer.data = reload;
 	/* reload->seen starts empty, so a change since the nodes were read is found, too. */

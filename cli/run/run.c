@@ -1,9 +1,15 @@
-/* run.c */
+/* run.c - the verb run: a command that runs under the lock, and only under it.
+ *
+ *   fork the guardian ---> acquire ---> hold ---> --min-hold, --once ---> release ---> report
+ *
+ * The library renews the lease, and the guardian (../guardian) starts the command and stops it in
+ * time. While the lock is held, this file tells the guardian of renewals, handles the guardian's
+ * reports about the command, and passes signals to the command. */
 #include "run.h"
-#include "../common/explain.h"
-#include "../guardian/guardian.h"
+
 #include "../tool.h"
 #include "min_hold.h"
+
 #include <errno.h>
 #include <inttypes.h>
 #include <signal.h>
@@ -16,388 +22,12 @@
 #include <sys/wait.h>
 #include <unistd.h>
 
-/* ready.c - tells the caller that the lock is held, when there is no COMMAND.
- *
- * The owner token is not printed: standard output may be a log. */
-
-static void print_json(const struct run *run)
-{
-	struct json json;
-	json_begin(&json, stdout);
-	json_string(&json, "event", "held");
-	json_string(&json, "name", run->name);
-	if (run->fence != 0) {
-		json_uint(&json, "fence", run->fence);
-	}
-	if (run->slot >= 0) {
-		json_int(&json, "slot", run->slot);
-	}
-	json_end(&json);
-}
-
-static void print_text(const struct run *run, const char *name)
-{
-	printf("redlock: %s: held until Ctrl-C or TERM", name);
-	if (run->fence != 0) {
-		printf(", fencing token %" PRIu64, run->fence);
-	}
-	if (run->slot >= 0) {
-		printf(", slot %d", run->slot);
-	}
-	printf("\n");
-	fflush(stdout);
-}
-
-/* sd_notify(3) in a few lines, so that the tool does not need libsystemd. */
-static void notify(const char *name)
-{
-	struct sockaddr_un address = {.sun_family = AF_UNIX};
-	char text[300];
-	const char *path = getenv("NOTIFY_SOCKET");
-	size_t length = path != NULL ? strlen(path) : 0;
-	if (length < 2 || length >= sizeof address.sun_path || strchr("/@", path[0]) == NULL) {
-		return;
-	}
-	memcpy(address.sun_path, path, length);
-	if (path[0] == '@') {
-		address.sun_path[0] = '\0'; /* An abstract socket address. */
-	}
-	snprintf(text, sizeof text, "READY=1\nSTATUS=holds the lock %s", name);
-	int fd = socket(AF_UNIX, SOCK_DGRAM | SOCK_CLOEXEC, 0);
-	if (fd < 0) {
-		return;
-	}
-	sendto(fd, text, strlen(text), MSG_NOSIGNAL, (struct sockaddr *)&address,
-	       (socklen_t)(offsetof(struct sockaddr_un, sun_path) + length));
-	close(fd);
-}
-
-/* One line on standard output, and READY=1 for a service manager that waits for it. */
-static void ready_tell(const struct run *run)
-{
-	char name[200];
-	out_escape(name, sizeof name, run->name, strlen(run->name));
-	if (run->args->manner.json) {
-		print_json(run);
-	} else if (!run->args->manner.quiet) {
-		print_text(run, name);
-	}
-	notify(name);
-}
-
-/* hold.c - the time between the win of the lock and its release, for run.
- *
- * The library renews the lease; this file tells the guardian of renewals, handles the guardian's
- * reports about the command, and passes signals to the command. */
-
 /* Pause after a failure to acquire the lock again. */
 #define RETRY_MS 100
 
-static void look(struct run *run);
-
-static void on_look(uv_timer_t *timer)
-{
-	look(timer->data);
-}
-
-static void arm(struct run *run, uv_timer_cb cb, uint64_t pause_ms)
-{
-	/* Timers count from the loop's last look at the clock. */
-	uv_update_time(&run->session.loop);
-	uv_timer_start(&run->timer, cb, pause_ms, 0);
-}
-
-static void end(struct run *run)
-{
-	run->over = true;
-	run->woken = true;
-	uv_timer_stop(&run->timer);
-}
-
-static void order_times(struct run *run, struct order *order, uint64_t now_ms, uint64_t validity_ms)
-{
-	order->term_at_ms = deadlines_term_at_ms(&run->deadlines, now_ms, validity_ms);
-	order->kill_at_ms = deadlines_kill_at_ms(&run->deadlines, now_ms, validity_ms);
-	run->told_ms = order->kill_at_ms;
-	control_order(&run->control, order);
-}
-
-static void start(struct run *run, uint64_t now_ms, uint64_t validity_ms)
-{
-	struct order order = {.kind = ORDER_START, .fence = run->fence, .slot = run->slot};
-	const char *token = lock_or_permit_token(&run->lease);
-	if (token == NULL) {
-		return;
-	}
-	snprintf(order.token, sizeof order.token, "%s", token);
-	run->started = true;
-	order_times(run, &order, now_ms, validity_ms);
-}
-
-/* TERM at once. KILL comes after the grace, or at the time that the guardian knows if that is
- * sooner; for a lease that has expired, that time has passed. */
-static void lose(struct run *run)
-{
-	run->lost = true;
-	if (run->outcome.status == 0) {
-		run->outcome.status = REDLOCK_EEXPIRED;
-	}
-	if (run->started && !run->over) {
-		control_order(&run->control,
-			      &(struct order){.kind = ORDER_LEASE, .kill_at_ms = run->told_ms});
-		control_wake(&run->control);
-	} else {
-		end(run);
-	}
-}
-
-/* Tell the guardian the new times when the lease was renewed. The clock is read before the
- * validity, so a delay in between only makes the times earlier. A command is not started under a
- * lease with little time left, since the command would get TERM at once: the library renews such a
- * lease first. */
-static void look(struct run *run)
-{
-	uint64_t now_ms = clock_ms();
-	uint64_t validity_ms = lock_or_permit_validity_ms(&run->lease);
-	uint64_t kill_at_ms = deadlines_kill_at_ms(&run->deadlines, now_ms, validity_ms);
-	if (run->over) {
-		return;
-	}
-	explain_mismatches(run->session.client, run->name);
-	if (validity_ms == 0) {
-		lose(run);
-		return;
-	}
-	if (!run->started && validity_ms > run->deadlines.at_risk_ms) {
-		start(run, now_ms, validity_ms);
-	} else if (run->started && kill_at_ms >= run->told_ms + run->deadlines.step_ms) {
-		order_times(run, &(struct order){.kind = ORDER_LEASE}, now_ms, validity_ms);
-	}
-	arm(run, on_look, deadlines_pause_ms(&run->deadlines, validity_ms));
-}
-
-/* lock_or_permit_cb; data is the run. */
-static void run_on_at_risk(int status, const struct redlock_report *report, void *data)
-{
-	struct run *run = data;
-	(void)status;
-	/* The guardian's deadline is the same, and its news may have come first. */
-	if (!run->over || run->stopped_for_lease) {
-		outcome_keep_nodes(&run->outcome, report);
-	}
-	if (run->over) {
-		return;
-	}
-	out_detail(run->name, "the lease is at risk: %" PRIu64 " ms are left",
-		   run->outcome.validity_ms);
-	look(run);
-	control_wake(&run->control);
-}
-
-static void run_on_lost(int status, const struct redlock_report *report, void *data)
-{
-	struct run *run = data;
-	run->outcome.status = status;
-	outcome_keep_nodes(&run->outcome, report);
-	lose(run);
-	if (status == REDLOCK_ELOST && !run->over) {
-		out_note(run->name,
-			 "the lease is lost: its keys were deleted or replaced on the servers");
-	} else if (run->started && !run->over) {
-		control_kill(&run->control);
-	}
-}
-
-static void pass_on(struct run *run, int signum)
-{
-	bool asks_to_exit = signum != SIGUSR1 && signum != SIGUSR2;
-	run->interrupted = run->interrupted || asks_to_exit;
-	if (run->started && !run->over) {
-		control_signal(&run->control, signum);
-		return;
-	}
-	if (run->finished && !asks_to_exit) {
-		return;
-	}
-	if (run->signum == 0) {
-		run->signum = signum;
-	}
-	if (lock_or_permit_cancel(&run->lease) != 0) {
-		end(run);
-	}
-}
-
-/* Suspend the tool like any other program, and the command with it. The guardian keeps running, and
- * ends the command in time if the tool is not continued. */
-static void stop(struct run *run)
-{
-	if (run->started && !run->over) {
-		control_signal(&run->control, SIGTSTP);
-	}
-	progress_hide();
-	raise(SIGSTOP);
-}
-
-static void resume(struct run *run)
-{
-	if (!run->started || run->over) {
-		return;
-	}
-	look(run);
-	if (!run->lost) {
-		control_order(&run->control, &(struct order){.kind = ORDER_RESUME});
-	}
-}
-
-/* signals_cb for all that run watches. */
-static void run_on_signal(int signum, void *data)
-{
-	struct run *run = data;
-	if (signum == SIGTSTP) {
-		stop(run);
-	} else if (signum == SIGCONT) {
-		resume(run);
-	} else {
-		pass_on(run, signum);
-	}
-}
-
-static void on_gone(struct run *run, const struct news *news)
-{
-	run->finished = true;
-	run->status = news->value;
-	run->stopped_for_lease = news->for_lease;
-	run->stopped_by_signal = news->by_signal;
-	run->over = true;
-	if (news->for_lease && run->outcome.status == 0) {
-		/* The guardian ended the command shortly before the lease ran out. */
-		run->outcome.status = REDLOCK_EEXPIRED;
-	}
-}
-
-/* control_cb. */
-static void run_on_news(struct control *control, const struct news *news, void *data)
-{
-	struct run *run = data;
-	(void)control;
-	if (news == NULL) {
-		run->guardian_died = true;
-		lock_or_permit_cancel(&run->lease);
-		end(run);
-		return;
-	}
-	switch (news->kind) {
-	case NEWS_STARTED:
-		run->began_at_ms = clock_ms();
-		out_detail(run->name, "started process %d", news->value);
-		if (!run_has_command(run)) {
-			ready_tell(run);
-		}
-		break;
-	case NEWS_REFUSED:
-		run->refusal = news->value;
-		end(run);
-		break;
-	case NEWS_ENDING:
-		if (run_has_command(run) && !run->lost) {
-			out_note(run->name, "the lease is running out, stopping the command");
-		}
-		break;
-	case NEWS_STOPPED:
-		/* Ctrl-Z reached the command only; it was meant for the job. */
-		kill(0, SIGTSTP);
-		break;
-	case NEWS_GONE:
-		on_gone(run, news);
-		break;
-	}
-}
-
-static void on_hold_over(uv_timer_t *timer)
-{
-	struct run *run = timer->data;
-	run->woken = true;
-}
-
-/* Ends early for a signal, or the loss of the lease. */
-static void wait_ms(struct run *run, uint64_t ms)
-{
-	run->woken = false;
-	/* The loop's clock may be up to a millisecond ahead of clock_ms(). */
-	arm(run, on_hold_over, ms + 1);
-	session_run(&run->session, &run->woken);
-	uv_timer_stop(&run->timer);
-}
-
-static void keep(struct run *run, uint64_t rest_ms)
-{
-	out_detail(run->name, "held for another %" PRIu64 " ms (%s)", rest_ms,
-		   run->args->run.once_ms > 0 ? "--once" : "--min-hold");
-	wait_ms(run, rest_ms);
-	if (run->lost && run->args->run.once_ms == 0) {
-		out_note(run->name,
-			 "the lease %s before --min-hold had passed: another machine may have "
-			 "the lock now",
-			 run_how_lost(run));
-	}
-}
-
-/* A service manager signals all processes at once, so the command may have died of the signal
- * before the guardian could pass it on. */
-static bool ran_to_its_end(const struct run *run)
-{
-	return run->finished && !run->stopped_for_lease && !run->stopped_by_signal &&
-	       !(run->interrupted && WIFSIGNALED(run->status));
-}
-
-static void obey_min_hold(struct run *run)
-{
-	const struct args *args = run->args;
-	struct min_hold hold =
-		min_hold_begin(run->began_at_ms, args->run.min_hold_ms, args->run.once_ms);
-	for (;;) {
-		uint64_t now_ms = clock_ms();
-		switch (min_hold_next(&hold, now_ms, !run->lost, run->interrupted)) {
-		case MIN_HOLD_KEEP:
-			keep(run, hold.until_ms - now_ms);
-			break;
-		case MIN_HOLD_ACQUIRE:
-			if (!once_acquire_again(run, hold.until_ms - now_ms)) {
-				return;
-			}
-			if (run->lost && !run->interrupted) {
-				wait_ms(run, RETRY_MS);
-			}
-			break;
-		case MIN_HOLD_LEAVE:
-			once_leave(run, min_hold_leave_ttl_ms(&hold, now_ms, args->max_ttl_ms));
-			return;
-		case MIN_HOLD_RELEASE:
-			return;
-		}
-	}
-}
-
-/* Hold the lock while the command runs: from the win to its end, and to the end of --min-hold. The
- * lease is still held, over or left when this returns. */
-static void run_hold(struct run *run)
-{
-	run->acquired_at_ms = clock_ms();
-	look(run);
-	session_run(&run->session, &run->over);
-	uv_timer_stop(&run->timer);
-	if (ran_to_its_end(run)) {
-		obey_min_hold(run);
-	}
-	run->held_ms = clock_ms() - run->acquired_at_ms;
-}
-
-/* run.c - the verb run: a command that runs under the lock, and only under it. */
-
 #define GUARDIAN_KILLED "the process that watches the lease was killed"
 
-static const int watched_signals[] = {SIGINT,  SIGTERM, SIGHUP,	 SIGQUIT, SIGUSR1,
-				      SIGUSR2, SIGTSTP, SIGCONT, 0};
+/* ---- Options --------------------------------------------------------------------------------- */
 
 static int check(struct args *args)
 {
@@ -476,11 +106,403 @@ static void choose_command(struct run *run)
 	sigprocmask(SIG_SETMASK, NULL, &command->signals);
 }
 
+/* ---- Announcing the lock, when there is no command ------------------------------------------- */
+
+static void fence_and_slot_json(struct json *json, const struct run *run)
+{
+	if (run->fence != 0) {
+		json_uint(json, "fence", run->fence);
+	}
+	if (run->slot >= 0) {
+		json_int(json, "slot", run->slot);
+	}
+}
+
+static void print_held_json(const struct run *run)
+{
+	struct json json;
+	json_begin(&json, stdout);
+	json_string(&json, "event", "held");
+	json_string(&json, "name", run->name);
+	fence_and_slot_json(&json, run);
+	json_end(&json);
+}
+
+static void print_held_text(const struct run *run, const char *name)
+{
+	printf("redlock: %s: held until Ctrl-C or TERM", name);
+	if (run->fence != 0) {
+		printf(", fencing token %" PRIu64, run->fence);
+	}
+	if (run->slot >= 0) {
+		printf(", slot %d", run->slot);
+	}
+	printf("\n");
+	fflush(stdout);
+}
+
+/* sd_notify(3) in a few lines, so that the tool does not need libsystemd. */
+static void notify_service_manager(const char *name)
+{
+	struct sockaddr_un address = {.sun_family = AF_UNIX};
+	char text[300];
+	const char *path = getenv("NOTIFY_SOCKET");
+	size_t length = path != NULL ? strlen(path) : 0;
+	if (length < 2 || length >= sizeof address.sun_path || strchr("/@", path[0]) == NULL) {
+		return;
+	}
+	memcpy(address.sun_path, path, length);
+	if (path[0] == '@') {
+		address.sun_path[0] = '\0'; /* An abstract socket address. */
+	}
+	snprintf(text, sizeof text, "READY=1\nSTATUS=holds the lock %s", name);
+	int fd = socket(AF_UNIX, SOCK_DGRAM | SOCK_CLOEXEC, 0);
+	if (fd < 0) {
+		return;
+	}
+	sendto(fd, text, strlen(text), MSG_NOSIGNAL, (struct sockaddr *)&address,
+	       (socklen_t)(offsetof(struct sockaddr_un, sun_path) + length));
+	close(fd);
+}
+
+/* One line on standard output, and READY=1 for a service manager that waits for it. The owner token
+ * is not printed: standard output may be a log. */
+static void announce_held(const struct run *run)
+{
+	char name[200];
+	out_escape_string(name, sizeof name, run->name);
+	if (run->args->manner.json) {
+		print_held_json(run);
+	} else if (!run->args->manner.quiet) {
+		print_held_text(run, name);
+	}
+	notify_service_manager(name);
+}
+
+/* ---- Keeping the guardian up to date --------------------------------------------------------- */
+
+static void check_lease(struct run *run);
+
+static void on_check_timer(uv_timer_t *timer)
+{
+	check_lease(timer->data);
+}
+
+static void arm(struct run *run, uv_timer_cb cb, uint64_t pause_ms)
+{
+	/* Timers count from the loop's last look at the clock. */
+	uv_update_time(&run->session.loop);
+	uv_timer_start(&run->timer, cb, pause_ms, 0);
+}
+
+static void end(struct run *run)
+{
+	run->over = true;
+	run->woken = true;
+	uv_timer_stop(&run->timer);
+}
+
+static void order_times(struct run *run, struct order *order, uint64_t now_ms, uint64_t validity_ms)
+{
+	order->term_at_ms = deadlines_term_at_ms(&run->deadlines, now_ms, validity_ms);
+	order->kill_at_ms = deadlines_kill_at_ms(&run->deadlines, now_ms, validity_ms);
+	run->told_ms = order->kill_at_ms;
+	control_order(&run->control, order);
+}
+
+static void start(struct run *run, uint64_t now_ms, uint64_t validity_ms)
+{
+	struct order order = {.kind = ORDER_START, .fence = run->fence, .slot = run->slot};
+	const char *token = lock_or_permit_token(&run->lease);
+	if (token == NULL) {
+		return;
+	}
+	snprintf(order.token, sizeof order.token, "%s", token);
+	run->started = true;
+	order_times(run, &order, now_ms, validity_ms);
+}
+
+/* TERM at once. KILL comes after the grace, or at the time that the guardian knows if that is
+ * sooner; for a lease that has expired, that time has passed. */
+static void lose(struct run *run)
+{
+	run->lost = true;
+	if (run->outcome.status == 0) {
+		run->outcome.status = REDLOCK_EEXPIRED;
+	}
+	if (run->started && !run->over) {
+		control_order(&run->control,
+			      &(struct order){.kind = ORDER_LEASE, .kill_at_ms = run->told_ms});
+		control_wake(&run->control);
+	} else {
+		end(run);
+	}
+}
+
+/* Tell the guardian the new times when the lease was renewed. The clock is read before the
+ * validity, so a delay in between only makes the times earlier. A command is not started under a
+ * lease with little time left, since the command would get TERM at once: the library renews such a
+ * lease first. */
+static void check_lease(struct run *run)
+{
+	uint64_t now_ms = clock_ms();
+	uint64_t validity_ms = lock_or_permit_validity_ms(&run->lease);
+	uint64_t kill_at_ms = deadlines_kill_at_ms(&run->deadlines, now_ms, validity_ms);
+	if (run->over) {
+		return;
+	}
+	explain_mismatches(&run->explain);
+	if (validity_ms == 0) {
+		lose(run);
+		return;
+	}
+	if (!run->started && validity_ms > run->deadlines.at_risk_ms) {
+		start(run, now_ms, validity_ms);
+	} else if (run->started && kill_at_ms >= run->told_ms + run->deadlines.step_ms) {
+		order_times(run, &(struct order){.kind = ORDER_LEASE}, now_ms, validity_ms);
+	}
+	arm(run, on_check_timer, deadlines_pause_ms(&run->deadlines, validity_ms));
+}
+
+static void on_at_risk(int status, const struct redlock_report *report, void *data)
+{
+	struct run *run = data;
+	(void)status;
+	/* The guardian's deadline is the same, and its news may have come first. */
+	if (!run->over || run->stopped_for_lease) {
+		outcome_keep_nodes(&run->outcome, report);
+	}
+	if (run->over) {
+		return;
+	}
+	out_detail(run->name, "the lease is at risk: %" PRIu64 " ms are left",
+		   run->outcome.validity_ms);
+	check_lease(run);
+	control_wake(&run->control);
+}
+
+static void on_lost(int status, const struct redlock_report *report, void *data)
+{
+	struct run *run = data;
+	run->outcome.status = status;
+	outcome_keep_nodes(&run->outcome, report);
+	lose(run);
+	if (status == REDLOCK_ELOST && !run->over) {
+		out_note(run->name,
+			 "the lease is lost: its keys were deleted or replaced on the servers");
+	} else if (run->started && !run->over) {
+		control_kill(&run->control);
+	}
+}
+
+/* ---- Signals --------------------------------------------------------------------------------- */
+
+static const int watched_signals[] = {SIGINT,  SIGTERM, SIGHUP,	 SIGQUIT, SIGUSR1,
+				      SIGUSR2, SIGTSTP, SIGCONT, 0};
+
+static void pass_on(struct run *run, int signum)
+{
+	bool asks_to_exit = signum != SIGUSR1 && signum != SIGUSR2;
+	run->interrupted = run->interrupted || asks_to_exit;
+	if (run->started && !run->over) {
+		control_signal(&run->control, signum);
+		return;
+	}
+	if (run->finished && !asks_to_exit) {
+		return;
+	}
+	if (run->signum == 0) {
+		run->signum = signum;
+	}
+	if (lock_or_permit_cancel(&run->lease) != 0) {
+		end(run);
+	}
+}
+
+/* Suspend the tool like any other program, and the command with it. The guardian keeps running, and
+ * ends the command in time if the tool is not continued. */
+static void stop(struct run *run)
+{
+	if (run->started && !run->over) {
+		control_signal(&run->control, SIGTSTP);
+	}
+	progress_hide(&run->progress);
+	raise(SIGSTOP);
+}
+
+static void resume(struct run *run)
+{
+	if (!run->started || run->over) {
+		return;
+	}
+	check_lease(run);
+	if (!run->lost) {
+		control_order(&run->control, &(struct order){.kind = ORDER_RESUME});
+	}
+}
+
+static void on_signal(int signum, void *data)
+{
+	struct run *run = data;
+	if (signum == SIGTSTP) {
+		stop(run);
+	} else if (signum == SIGCONT) {
+		resume(run);
+	} else {
+		pass_on(run, signum);
+	}
+}
+
+/* ---- Reports of the guardian ----------------------------------------------------------------- */
+
+static void on_gone(struct run *run, const struct news *news)
+{
+	run->finished = true;
+	run->status = news->value;
+	run->stopped_for_lease = news->for_lease;
+	run->stopped_by_signal = news->by_signal;
+	run->over = true;
+	if (news->for_lease && run->outcome.status == 0) {
+		/* The guardian ended the command shortly before the lease ran out. */
+		run->outcome.status = REDLOCK_EEXPIRED;
+	}
+}
+
+static void on_news(struct control *control, const struct news *news, void *data)
+{
+	struct run *run = data;
+	(void)control;
+	if (news == NULL) {
+		run->guardian_died = true;
+		lock_or_permit_cancel(&run->lease);
+		end(run);
+		return;
+	}
+	switch (news->kind) {
+	case NEWS_STARTED:
+		run->began_at_ms = clock_ms();
+		out_detail(run->name, "started process %d", news->value);
+		if (!run_has_command(run)) {
+			announce_held(run);
+		}
+		break;
+	case NEWS_REFUSED:
+		run->refusal = news->value;
+		end(run);
+		break;
+	case NEWS_ENDING:
+		if (run_has_command(run) && !run->lost) {
+			out_note(run->name, "the lease is running out, stopping the command");
+		}
+		break;
+	case NEWS_STOPPED:
+		/* Ctrl-Z reached the command only; it was meant for the job. */
+		kill(0, SIGTSTP);
+		break;
+	case NEWS_GONE:
+		on_gone(run, news);
+		break;
+	}
+}
+
+/* ---- Holding the lock ------------------------------------------------------------------------ */
+
+static void on_hold_over(uv_timer_t *timer)
+{
+	struct run *run = timer->data;
+	run->woken = true;
+}
+
+/* Ends early for a signal, or the loss of the lease. */
+static void wait_ms(struct run *run, uint64_t ms)
+{
+	run->woken = false;
+	/* The loop's clock may be up to a millisecond ahead of clock_ms(). */
+	arm(run, on_hold_over, ms + 1);
+	session_run(&run->session, &run->woken);
+	uv_timer_stop(&run->timer);
+}
+
+static void keep(struct run *run, uint64_t rest_ms)
+{
+	out_detail(run->name, "held for another %" PRIu64 " ms (%s)", rest_ms,
+		   run->args->run.once_ms > 0 ? "--once" : "--min-hold");
+	wait_ms(run, rest_ms);
+	if (run->lost && run->args->run.once_ms == 0) {
+		out_note(run->name,
+			 "the lease %s before --min-hold had passed: another machine may have "
+			 "the lock now",
+			 run_how_lost(run));
+	}
+}
+
+/* A service manager signals all processes at once, so the command may have died of the signal
+ * before the guardian could pass it on. */
+static bool ran_to_its_end(const struct run *run)
+{
+	return run->finished && !run->stopped_for_lease && !run->stopped_by_signal &&
+	       !(run->interrupted && WIFSIGNALED(run->status));
+}
+
+static void obey_min_hold(struct run *run)
+{
+	const struct args *args = run->args;
+	struct min_hold hold =
+		min_hold_begin(run->began_at_ms, args->run.min_hold_ms, args->run.once_ms);
+	for (;;) {
+		uint64_t now_ms = clock_ms();
+		switch (min_hold_next(&hold, now_ms, !run->lost, run->interrupted)) {
+		case MIN_HOLD_KEEP:
+			keep(run, hold.until_ms - now_ms);
+			break;
+		case MIN_HOLD_ACQUIRE:
+			if (!once_acquire_again(run, hold.until_ms - now_ms)) {
+				return;
+			}
+			if (run->lost && !run->interrupted) {
+				wait_ms(run, RETRY_MS);
+			}
+			break;
+		case MIN_HOLD_LEAVE:
+			once_leave(run, min_hold_leave_ttl_ms(&hold, now_ms, args->max_ttl_ms));
+			return;
+		case MIN_HOLD_RELEASE:
+			return;
+		}
+	}
+}
+
+/* Hold the lock while the command runs: from the win to its end, and to the end of --min-hold. The
+ * lease is still held, over or left when this returns. */
+static void hold_lock(struct run *run)
+{
+	run->acquired_at_ms = clock_ms();
+	check_lease(run);
+	session_run(&run->session, &run->over);
+	uv_timer_stop(&run->timer);
+	if (ran_to_its_end(run)) {
+		obey_min_hold(run);
+	}
+	run->held_ms = clock_ms() - run->acquired_at_ms;
+}
+
+/* ---- Acquiring and releasing ----------------------------------------------------------------- */
+
+/* --once may give up the first wait; it does not when it acquires the lock again. */
+static void on_waiting(int status, const struct redlock_report *report, void *data)
+{
+	struct run *run = data;
+	waiting_heard(NULL, status, report, &run->progress);
+	if (run->args->run.once_ms > 0 && !run->finished) {
+		once_on_waiting(run, status, report);
+	}
+}
+
 static int open_lease(struct run *run)
 {
-	run->lease.on_at_risk = run_on_at_risk;
-	run->lease.on_lost = run_on_lost;
-	run->lease.on_waiting = run->args->run.once_ms > 0 ? once_heard : NULL;
+	run->lease.on_at_risk = on_at_risk;
+	run->lease.on_lost = on_lost;
+	run->lease.on_waiting = on_waiting;
 	run->lease.data = run;
 	return lock_or_permit_open(&run->lease, &run->session, run->args,
 				   run->deadlines.at_risk_ms);
@@ -492,10 +514,10 @@ static int watch(struct run *run)
 	uv_timer_init(loop, &run->timer);
 	run->timer.data = run;
 	metrics_start(&run->metrics, loop, run->session.client, run->name, run->args->run.stats);
-	reload_start(&run->reload, loop, run->session.client, run->args);
-	int error = control_watch(&run->control, loop, run_on_news, run);
+	reload_start(&run->reload, loop, run->session.client, run->args, &run->progress);
+	int error = control_watch(&run->control, loop, on_news, run);
 	if (error == 0) {
-		error = signals_watch(&run->signals, loop, watched_signals, run_on_signal, run);
+		error = signals_watch(&run->signals, loop, watched_signals, on_signal, run);
 	}
 	if (error != 0) {
 		out_note(run->name, "%s", uv_strerror(error));
@@ -523,17 +545,17 @@ static void unwatch(struct run *run)
 
 static bool acquire(struct run *run)
 {
-	progress_begin(&run->session, run->args);
+	progress_begin(&run->progress, &run->explain);
 	once_begin(&run->once, run->args->max_ttl_ms);
 	int status = lock_or_permit_acquire(&run->lease, args_wait_ms(run->args), &run->outcome);
 	if (status != 0) {
 		outcome_set(&run->outcome, status, NULL);
 	}
 	session_run(&run->session, &run->outcome.done);
-	progress_end();
+	progress_end(&run->progress);
 	once_end_wait(run);
 	if (run->args->permits == 0) { /* A semaphore has no single owner. */
-		run->obstacle = explain_find_obstacle(&run->session, run->args, &run->outcome);
+		explain_find_obstacle(&run->explain, &run->outcome);
 	}
 	once_judge(run);
 	return run->outcome.status == 0;
@@ -557,6 +579,8 @@ static void release(struct run *run)
 			"over");
 	}
 }
+
+/* ---- The result ------------------------------------------------------------------------------ */
 
 static int command_code(int status)
 {
@@ -605,7 +629,7 @@ static void describe(const struct run *run, char *text, size_t size)
 	if (run->refusal != 0) {
 		char shown[200];
 		const char *program = run_has_command(run) ? run->command.argv[0] : "redlock";
-		out_escape(shown, sizeof shown, program, strlen(program));
+		out_escape_string(shown, sizeof shown, program);
 		snprintf(text, size, "cannot run '%s': %s", shown, strerror(run->refusal));
 	} else if (is_broken_off(run)) {
 		describe_end_of_hold(run, text, size);
@@ -631,7 +655,7 @@ static void describe(const struct run *run, char *text, size_t size)
 	}
 }
 
-static void print_json_run(const struct run *run, int code, const char *message)
+static void print_result_json(const struct run *run, int code, const char *message)
 {
 	struct json json;
 	json_begin(&json, stderr);
@@ -639,12 +663,7 @@ static void print_json_run(const struct run *run, int code, const char *message)
 	json_string(&json, "name", run->name);
 	json_uint(&json, "ttl_ms", run->args->ttl_ms);
 	json_uint(&json, "held_ms", run->held_ms);
-	if (run->fence != 0) {
-		json_uint(&json, "fence", run->fence);
-	}
-	if (run->slot >= 0) {
-		json_int(&json, "slot", run->slot);
-	}
+	fence_and_slot_json(&json, run);
 	if (!run_has_command(run)) {
 		/* There is no command to report on. */
 	} else if (run->finished && WIFSIGNALED(run->status)) {
@@ -696,17 +715,19 @@ static int report(struct run *run)
 	if (run->finished && !run->stopped_for_lease) {
 		out_detail(run->name, "%s with exit code %d", message, code);
 	} else if (is_refused(run)) {
-		explain_failure(run->args, &run->outcome, run->obstacle, message);
+		explain_failure(&run->explain, &run->outcome, message);
 	} else if (run->stopped_for_lease) {
 		explain_with_nodes(&run->outcome, run->name, message);
 	} else {
 		out_note(run->name, "%s%s", message, refusal_step(run));
 	}
 	if (run->args->manner.json) {
-		print_json_run(run, code, message);
+		print_result_json(run, code, message);
 	}
 	return code;
 }
+
+/* ---- The verb -------------------------------------------------------------------------------- */
 
 /* Exit at once, and release nothing: the work that relies on the lock has to stop first, or the
  * lease has to keep late machines out. */
@@ -729,7 +750,7 @@ static int under_lock(struct run *run)
 		run->fence = run->outcome.fence;
 		run->slot = lock_or_permit_slot(&run->lease);
 		explain_unseen_failovers(run->args, &run->outcome);
-		run_hold(run);
+		hold_lock(run);
 		if (run->left || is_broken_off(run)) {
 			leave(run);
 		}
@@ -742,7 +763,11 @@ static int under_lock(struct run *run)
 
 int verb_run(struct args *args)
 {
-	struct run run = {.args = args, .slot = -1};
+	struct run run = {
+		.args = args,
+		.explain = {.session = &run.session, .args = args},
+		.slot = -1,
+	};
 	int code = check(args);
 	if (code == 0) {
 		code = args_find_nodes(args);

@@ -1,4 +1,6 @@
-/* run.h */
+/* run.h - the parts of the verb run, and at the end the state of one run, which has one of each.
+ *
+ * min_hold.h is apart, because the simulator uses it. */
 #ifndef CLI_RUN_RUN_H
 #define CLI_RUN_RUN_H
 
@@ -7,13 +9,20 @@
 #include "../common/outcome.h"
 #include "../common/session.h"
 #include "../guardian/guardian.h"
+
 #include <redlock/redlock.h>
 #include <redlock/semaphore.h>
+
 #include <stdbool.h>
 #include <stdint.h>
 #include <uv.h>
 
-/* plan.h - when a command gets TERM, and when it has to be dead; pure.
+/* ---- Deadlines of the command ---------------------------------------------------------------- */
+
+/* Below this there is no time to stop a command before the lease is over. */
+#define DEADLINES_TTL_MIN_MS 100
+
+/* When a command gets TERM, and when it has to be dead.
  *
  *   |---------------- validity ----------------|
  *   |   renewals from ttl / 3 on    |  grace | slack |
@@ -21,10 +30,6 @@
  *
  * The slack is for what lies between our clock and the death of the last
  * process: timers that fire late, a scheduler with more to do, dying itself. */
-
-/* Below this there is no time to stop a command before the lease is over. */
-#define DEADLINES_TTL_MIN_MS 100
-
 struct deadlines {
 	uint32_t slack_ms;
 	uint32_t grace_ms;
@@ -49,7 +54,7 @@ uint64_t deadlines_term_at_ms(const struct deadlines *deadlines, uint64_t now_ms
 /* Pause until the lease should be looked at again. */
 uint64_t deadlines_pause_ms(const struct deadlines *deadlines, uint64_t validity_ms);
 
-/* grip.h - what run holds: a lock, or one permit of several. */
+/* ---- A lock, or one permit of several -------------------------------------------------------- */
 
 /* An event of the lease, as in a redlock_lock_cb. */
 typedef void (*lock_or_permit_cb)(int status, const struct redlock_report *report, void *data);
@@ -59,7 +64,7 @@ struct lock_or_permit {
 	struct redlock_semaphore *semaphore; /* NULL without --permits. */
 	lock_or_permit_cb on_at_risk;
 	lock_or_permit_cb on_lost;
-	lock_or_permit_cb on_waiting; /* May be NULL. Not called for a semaphore. */
+	lock_or_permit_cb on_waiting;
 	void *data;
 };
 
@@ -79,19 +84,11 @@ const char *lock_or_permit_token(const struct lock_or_permit *lease);
 /* Which permit; -1 without --permits. */
 int lock_or_permit_slot(const struct lock_or_permit *lease);
 
-/* once.h - run --once: one of several machines runs COMMAND, and the others leave it alone; pure.
- *
- * The library tells when another machine has the lock (unless_held). Until then a machine goes on
- * trying, for as long as what is in the way may take to pass by itself:
- *
- *   the votes are split, or keys of a dead client are left      the longest TTL
- *   servers are new or restarted, and may have forgotten locks  the longest TTL
- *   restarted servers load their data                           as long
- *   anything else: servers down, wrong passwords...             a few seconds
- *
- * Each of the first three is timed from when it was first seen, so that servers which restart again
- * and again cannot make a machine wait for ever. */
+/* ---- --once ---------------------------------------------------------------------------------- */
 
+struct run;
+
+/* What keeps a machine from acquiring the lock; once.c has the time limit of each. */
 enum once_state { ONCE_HELD, ONCE_RESTARTED, ONCE_LOADING, ONCE_TROUBLE, ONCE_STATES };
 
 /* A wait for the lock. */
@@ -111,12 +108,26 @@ void once_begin(struct once *once, uint32_t max_ttl_ms);
 /* May the wait go on? For each report of on_waiting. */
 bool once_goes_on(struct once *once, int status, const struct redlock_report *report);
 
-/* follow.h - gives a running command the new list of nodes when its file changes. */
+/* Cancel the wait if it has lasted too long, or can never end. */
+void once_on_waiting(struct run *run, int status, const struct redlock_report *report);
+/* The wait is over: if it was given up, the outcome says why. */
+void once_end_wait(struct run *run);
+/* Decide whether another machine holds the lock. Any other failure is reported, and exits with
+ * 69. */
+void once_judge(struct run *run);
+/* The lease ran out after the command had ended: acquire it for the rest of the time, so that no
+ * machine that is late runs the command again. Returns false if there is no use in trying again. */
+bool once_acquire_again(struct run *run, uint64_t wait_ms);
+/* Stop renewing the lease, and have it last for @ttl_ms if the servers agree. */
+void once_leave(struct run *run, uint32_t ttl_ms);
+
+/* ---- Reloading the list of nodes ------------------------------------------------------------- */
 
 struct reload {
 	struct redlock_client *client;
 	struct args *args;
-	const char *path; /* The file. NULL: the nodes are not from one. */
+	struct progress *progress; /* Its line is cleared before a message. */
+	const char *path;	   /* The file. NULL: the nodes are not from one. */
 	uv_timer_t timer;
 	uv_stat_t seen; /* The file at the last check. All 0: no file. */
 	bool changed;	/* Read the file once it stops changing. */
@@ -131,10 +142,10 @@ struct reload {
  * a new list is in use or stays pending, or why the client refuses it. @args has the client's
  * present nodes. */
 void reload_start(struct reload *reload, uv_loop_t *loop, struct redlock_client *client,
-		  struct args *args);
+		  struct args *args, struct progress *progress);
 void reload_stop(struct reload *reload);
 
-/* exporter.h - a client's metrics, kept in a file for a collector. */
+/* ---- The metrics file of --stats ------------------------------------------------------------- */
 
 /* What became of the command, as far as the lock is to blame. */
 enum run_end { RUN_WELL, RUN_LOST, RUN_NO_QUORUM };
@@ -156,7 +167,7 @@ void metrics_start(struct metrics *metrics, uv_loop_t *loop, struct redlock_clie
 /* Write the file for the last time, without the client's gauges. */
 void metrics_stop(struct metrics *metrics, enum run_end end);
 
-/* run.h - the verb run: its state, shared by its two files. */
+/* ---- The state of a run ---------------------------------------------------------------------- */
 
 struct run {
 	struct args *args;
@@ -172,7 +183,8 @@ struct run {
 	uv_timer_t timer;
 	struct lock_or_permit lease;
 	struct outcome outcome; /* Of the acquire; of the loss if there was one. */
-	enum obstacle obstacle; /* Of the lock, if it was not acquired. */
+	struct explain explain;
+	struct progress progress;
 	struct once once;
 	struct outcome trouble; /* Why --once has given up; done if it has. */
 	int signum;		/* Came while there was no command to pass it on to. */
@@ -207,18 +219,5 @@ static inline const char *run_how_lost(const struct run *run)
 {
 	return run->outcome.status == REDLOCK_ELOST ? "lost its keys on the servers" : "ran out";
 }
-
-/* With --once. lock_or_permit_cb of a lock that waits: give up in time. */
-void once_heard(int status, const struct redlock_report *report, void *data);
-/* The wait is over: if it was given up, the outcome says why. */
-void once_end_wait(struct run *run);
-/* Decide whether another machine holds the lock. Any other failure is reported, and exits with
- * 69. */
-void once_judge(struct run *run);
-/* The lease ran out after the command had ended: acquire it for the rest of the time, so that no
- * machine that is late runs the command again. Returns false if there is no use in trying again. */
-bool once_acquire_again(struct run *run, uint64_t wait_ms);
-/* Stop renewing the lease, and have it last for @ttl_ms if the servers agree. */
-void once_leave(struct run *run, uint32_t ttl_ms);
 
 #endif

@@ -18,7 +18,7 @@ static void describe_held(struct holder *holder, const char *nodes)
 static void describe(struct holder *holder, const struct inspection *inspection)
 {
 	const struct majority *majority = &inspection->majority;
-	uint32_t answers = inspection_answers(inspection);
+	uint32_t answers = inspection->answered;
 	struct majority_text nodes = majority_format_count(majority, inspection->holder_nodes);
 	char *text = holder->text;
 	size_t size = sizeof holder->text;
@@ -57,16 +57,15 @@ static void name_cause(struct holder *holder, const struct inspection *inspectio
 		"choose another NAME, or give all clients --key-format 'lock:%s'";
 	char held[sizeof holder->text];
 	const struct majority *majority = &inspection->majority;
-	if (majority_blocked(majority, inspection_other_data(inspection))) {
+	if (majority_blocked(majority, inspection->other_data)) {
 		snprintf(holder->text, sizeof holder->text,
 			 "cannot be locked: %s nodes have other data under this key; %s",
-			 majority_format_count(majority, inspection_other_data(inspection)).text,
-			 advice);
-	} else if (majority_blocked(majority, inspection_refusals(inspection))) {
+			 majority_format_count(majority, inspection->other_data).text, advice);
+	} else if (majority_blocked(majority, inspection->refused)) {
 		snprintf(holder->text, sizeof holder->text,
 			 "not known: %s nodes answered with an error instead of the holder: see "
 			 "the note of each node",
-			 majority_format_count(majority, inspection_refusals(inspection)).text);
+			 majority_format_count(majority, inspection->refused).text);
 	} else if (holder->state == HOLDER_HELD && holder->remaining_ms < 0) {
 		/* A key without expiry is not a lock. */
 		memcpy(held, holder->text, sizeof held);
@@ -77,7 +76,7 @@ static void name_cause(struct holder *holder, const struct inspection *inspectio
 
 static void name_guard(struct holder *holder, const struct inspection *inspection)
 {
-	uint32_t guarded = inspection_guarded(inspection);
+	uint32_t guarded = inspection->guarded;
 	size_t used = strlen(holder->text);
 	if (guarded != 0) {
 		snprintf(holder->text + used, sizeof holder->text - used,
@@ -95,11 +94,11 @@ static enum holder_state state_of(const struct inspection *inspection)
 		return HOLDER_HELD;
 	}
 	if (inspection->verdict == VERDICT_NOT_HELD &&
-	    majority_reached(&inspection->majority, inspection_empty(inspection))) {
+	    majority_reached(&inspection->majority, inspection->empty)) {
 		return HOLDER_FREE;
 	}
-	return inspection->holder_nodes != 0 && majority_reached(&inspection->majority,
-								 inspection_answers(inspection))
+	return inspection->holder_nodes != 0 &&
+			       majority_reached(&inspection->majority, inspection->answered)
 		       ? HOLDER_SPLIT
 		       : HOLDER_UNKNOWN;
 }

@@ -1,9 +1,11 @@
-/* status.c */
+/* status.c - the verb status: the state of the nodes, and the holder of each resource, as a table
+ * or as JSON; once, or with --watch every second until a signal comes. */
 #include "status.h"
+
 #include "../args/args.h"
-#include "../common/inspection.h"
 #include "../output/output.h"
 #include "../tool.h"
+
 #include <inttypes.h>
 #include <signal.h>
 #include <stdio.h>
@@ -12,9 +14,258 @@
 #include <time.h>
 #include <unistd.h>
 
-/* watch.c - when to look again, and when to stop. */
+/* The nodes, and one name, or NULL. */
+struct view {
+	const char *name;
+	const char *partner; /* An earlier name that was locked together with this one, or NULL. */
+	struct inspection inspection;
+	struct holder holder;
+	struct clients clients;
+	struct clock_rates clocks;
+};
+
+/* How many clients wait for the lock, or for a permit; -1: too few nodes have a queue. */
+static int64_t in_line(const struct view *view)
+{
+	int64_t count = inspection_in_line(&view->inspection);
+	return count >= 0 && view->clients.permits > 0 ? (int64_t)view->clients.waiting : count;
+}
+
+/* ---- As text --------------------------------------------------------------------------------- */
+
+#define NODE_COLUMNS "LIST", "NODE", "STATE", "ROLE", "SERVER", "RTT", "VOTES IN"
+
+static const char *or_dash(const char *text)
+{
+	return text[0] != '\0' ? text : "-";
+}
+
+static void show_ms(char *text, size_t size, int64_t ms)
+{
+	if (ms < 0) {
+		snprintf(text, size, "no end");
+	} else {
+		snprintf(text, size, "%.1f s", (double)ms / 1000);
+	}
+}
+
+/* Why the node cannot vote, and what to do; or else the rights that its user lacks. */
+static const char *remark(const struct inspection_node *node, char *text, size_t size)
+{
+	if (node->error[0] != '\0' || node->lacks[0] == '\0') {
+		step_append(node->error, text, size);
+	} else {
+		snprintf(text, size, "its user lacks %s", node->lacks);
+	}
+	return text;
+}
+
+/* @list: the name of the node's list if there are two lists, else NULL. */
+static void add_node(struct table *table, const struct inspection_node *node, bool named,
+		     const char *list)
+{
+	char server[80];
+	char trip[32] = "-";
+	char guard[32] = "-";
+	char left[32] = "";
+	char text[500];
+	const char *why = remark(node, text, sizeof text);
+	const char *owner = node->answered ? "free" : "?";
+	if (node->rtt_us > 0) {
+		snprintf(trip, sizeof trip, "%.2f ms", (double)node->rtt_us / 1000);
+	}
+	if (node->guard_ms > 0) {
+		show_ms(guard, sizeof guard, (int64_t)node->guard_ms);
+	}
+	if (node->held) {
+		owner = node->owner_shown;
+		show_ms(left, sizeof left, node->remaining_ms);
+	}
+	const char *cells[] = {list,
+			       node->address,
+			       inspection_state_text(node),
+			       or_dash(node->role),
+			       inspection_server(node, server, sizeof server),
+			       trip,
+			       guard,
+			       named ? owner : why,
+			       named ? or_dash(left) : "",
+			       why};
+	table_add(table, list != NULL ? cells : cells + 1);
+}
+
+/* Whether clients queue or poll, and how many are in the queue. */
+static void print_waiting(const struct inspection *inspection, int64_t in_line)
+{
+	if (inspection_early_ms(inspection) > 0) {
+		printf("waiting: clients try again and again until the restart guard is over\n");
+	} else if (in_line < 0) {
+		printf("waiting: clients try again and again, since too few nodes let them "
+		       "queue\n");
+	} else {
+		printf("waiting: %" PRId64 " in the queue\n", in_line);
+	}
+}
+
+static void print_warnings(const struct inspection *inspection, const struct clock_rates *clocks)
+{
+	struct warnings warnings;
+	warnings_find(&warnings, inspection, clocks);
+	for (size_t i = 0; i < warnings.count; i++) {
+		const struct warning *warning = &warnings.at[i];
+		const char *colon = warning->address[0] != '\0' ? ": " : "";
+		printf("warning: %s%s%s\n", warning->address, colon, warning->text);
+	}
+}
+
+static void print_nodes(const struct inspection *inspection, bool named)
+{
+	static const char *const head[] = {NODE_COLUMNS, "NOTE"};
+	static const char *const named_head[] = {NODE_COLUMNS, "OWNER", "LEFT", "NOTE"};
+	bool listed = inspection->majority.list_count > 1;
+	struct table table;
+	table_init(&table, (named ? 9 : 7) + (size_t)listed);
+	table_add(&table, (named ? named_head : head) + !listed);
+	for (size_t i = 0; i < inspection->node_count; i++) {
+		add_node(&table, &inspection->nodes[i], named,
+			 listed ? majority_list_name(&inspection->majority, i) : NULL);
+	}
+	table_write(&table, stdout);
+}
+
+static void print_name(const struct view *view)
+{
+	char shown[256];
+	out_escape_string(shown, sizeof shown, view->name);
+	printf("%s: %s", shown, view->holder.text);
+	if (view->partner != NULL) {
+		out_escape_string(shown, sizeof shown, view->partner);
+		printf(", together with %s", shown);
+	}
+	printf("\n");
+	clients_print(&view->clients);
+	if (view->holder.state != HOLDER_UNKNOWN &&
+	    !majority_blocked(&view->inspection.majority, view->inspection.refused)) {
+		print_waiting(&view->inspection, in_line(view));
+	}
+}
+
+static void print_votes(const struct inspection *inspection)
+{
+	struct majority later = majority_after_guard(&inspection->majority);
+	struct majority_text needed = majority_format_quorum(&inspection->majority);
+	struct majority_text majority = majority_format_quorum(&later);
+	printf("%s nodes can vote, %s needed",
+	       majority_format_count(&inspection->majority, inspection->voters).text, needed.text);
+	if (majority_needs_all(&inspection->majority)) {
+		printf(" until the restart guard is over in %" PRIu64 " s, then %s",
+		       inspection_early_ms(inspection) / 1000 + 1, majority.text);
+	}
+	printf("\n");
+}
+
+/* ---- As JSON --------------------------------------------------------------------------------- */
+
+static void warnings_json(struct json *json, const struct view *view)
+{
+	struct warnings warnings;
+	warnings_find(&warnings, &view->inspection, &view->clocks);
+	json_open(json, "warnings", '[');
+	for (size_t i = 0; i < warnings.count; i++) {
+		const char *address = warnings.at[i].address;
+		json_open(json, NULL, '{');
+		json_string(json, "address", address[0] != '\0' ? address : NULL);
+		json_string(json, "message", warnings.at[i].text);
+		json_close(json, '{');
+	}
+	json_close(json, '[');
+}
+
+static void holder_json(struct json *json, const struct holder *holder, const char *name)
+{
+	json_string(json, "name", name);
+	json_string(json, "holding", holder_state_name(holder->state));
+	json_string(json, "message", holder->text);
+	json_string(json, "owner", holder->owner);
+	json_uint(json, "owner_nodes", holder->nodes);
+	json_int(json, "remaining_ms", holder->remaining_ms);
+}
+
+static void node_json(struct json *json, const struct inspection_node *node, bool named)
+{
+	json_open(json, NULL, '{');
+	json_string(json, "address", node->address);
+	json_string(json, "state", inspection_state(node));
+	json_bool(json, "can_vote", node->can_vote);
+	json_string(json, "role", node->role);
+	json_string(json, "product", node->product);
+	json_string(json, "version", node->version);
+	json_uint(json, "rtt_us", node->rtt_us);
+	json_uint(json, "guard_ms", node->guard_ms);
+	json_uint(json, "early_ms", node->early_ms);
+	json_bool(json, "durable", node->durable);
+	json_string(json, "mode", node->mode);
+	json_string(json, "eviction", node->eviction);
+	json_int(json, "clock_ahead_ms", node->clock_ahead_ms);
+	json_string(json, "error", node->error);
+	json_string(json, "lacks", node->lacks);
+	if (named) {
+		json_bool(json, "answered", node->answered);
+		json_bool(json, "held", node->held);
+		json_string(json, "owner", node->held ? node->owner_shown : NULL);
+		json_int(json, "remaining_ms", node->held ? node->remaining_ms : -1);
+		json_int(json, "in_line", node->in_line);
+	}
+	json_close(json, '{');
+}
+
+static const char *address_of(const void *data, size_t node)
+{
+	const struct inspection *inspection = data;
+	return inspection->nodes[node].address;
+}
+
+static void print_json(const struct view *view, int code)
+{
+	const struct inspection *inspection = &view->inspection;
+	const char *name = view->name;
+	struct json json;
+	json_begin(&json, stdout);
+	json_string(&json, "event", "status");
+	json_string(&json, "status",
+		    redlock_status_name(code == CODE_OK	    ? REDLOCK_OK
+					: code == CODE_HELD ? REDLOCK_EHELD
+							    : REDLOCK_ENOQUORUM));
+	json_int(&json, "exit", code);
+	json_uint(&json, "quorum", inspection->quorum);
+	majority_json(&json, &inspection->majority, address_of, inspection);
+	json_uint(&json, "voters", count_nodes(inspection->voters));
+	if (name != NULL) {
+		holder_json(&json, &view->holder, name);
+		clients_json(&json, &view->clients);
+		json_string(&json, "waiting", in_line(view) < 0 ? "pauses" : "line");
+		json_int(&json, "in_line", in_line(view));
+	}
+	json_open(&json, "nodes", '[');
+	for (size_t i = 0; i < inspection->node_count; i++) {
+		node_json(&json, &inspection->nodes[i], name != NULL);
+	}
+	json_close(&json, '[');
+	warnings_json(&json, view);
+	json_end(&json);
+}
+
+/* ---- --watch --------------------------------------------------------------------------------- */
 
 #define INTERVAL_MS 1000
+
+struct watch {
+	struct session *session;
+	struct signals signals;
+	uv_timer_t timer;
+	bool due;
+	bool over; /* A signal came. */
+};
 
 static const int ending[] = {SIGINT, SIGTERM, SIGHUP, SIGQUIT, 0};
 
@@ -75,245 +326,7 @@ static void watch_close(struct watch *watch)
 	signals_close(&watch->signals);
 }
 
-/* status.c - the verb status: the state of the nodes, and the holder of a resource. */
-
-#define NODE_COLUMNS "LIST", "NODE", "STATE", "ROLE", "SERVER", "RTT", "VOTES IN"
-
-static const char *or_dash(const char *text)
-{
-	return text[0] != '\0' ? text : "-";
-}
-
-static void show_ms(char *text, size_t size, int64_t ms)
-{
-	if (ms < 0) {
-		snprintf(text, size, "no end");
-	} else {
-		snprintf(text, size, "%.1f s", (double)ms / 1000);
-	}
-}
-
-/* The nodes, and one name, or NULL. */
-struct view {
-	const char *name;
-	const char *partner; /* An earlier name that was locked together with this one, or NULL. */
-	struct inspection inspection;
-	struct holder holder;
-	struct clients clients;
-	struct clock_rates clocks;
-};
-
-/* Why the node cannot vote, and what to do; or else the rights that its user lacks. */
-static const char *remark(const struct inspection_node *node, char *text, size_t size)
-{
-	if (node->error[0] != '\0' || node->lacks[0] == '\0') {
-		step_append(node->error, text, size);
-	} else {
-		snprintf(text, size, "its user lacks %s", node->lacks);
-	}
-	return text;
-}
-
-/* @list: the name of the node's list if there are two lists, else NULL. */
-static void add_node(struct table *table, const struct inspection_node *node, bool named,
-		     const char *list)
-{
-	char server[80];
-	char trip[32] = "-";
-	char guard[32] = "-";
-	char left[32] = "";
-	char text[500];
-	const char *why = remark(node, text, sizeof text);
-	const char *owner = node->answered ? "free" : "?";
-	if (node->rtt_us > 0) {
-		snprintf(trip, sizeof trip, "%.2f ms", (double)node->rtt_us / 1000);
-	}
-	if (node->guard_ms > 0) {
-		show_ms(guard, sizeof guard, (int64_t)node->guard_ms);
-	}
-	if (node->held) {
-		owner = node->owner_shown;
-		show_ms(left, sizeof left, node->remaining_ms);
-	}
-	const char *cells[] = {list,
-			       node->address,
-			       inspection_state_text(node),
-			       or_dash(node->role),
-			       inspection_server(node, server, sizeof server),
-			       trip,
-			       guard,
-			       named ? owner : why,
-			       named ? or_dash(left) : "",
-			       why};
-	table_add(table, list != NULL ? cells : cells + 1);
-}
-
-/* How many clients wait for the lock, or for a permit; -1: too few nodes have a queue. */
-static int64_t in_line(const struct view *view)
-{
-	int64_t count = inspection_in_line(&view->inspection);
-	return count >= 0 && view->clients.permits > 0 ? (int64_t)view->clients.waiting : count;
-}
-
-/* Whether clients queue or poll, and how many are in the queue. */
-static void print_waiting(const struct inspection *inspection, int64_t in_line)
-{
-	if (inspection_early_ms(inspection) > 0) {
-		printf("waiting: clients try again and again until the restart guard is over\n");
-	} else if (in_line < 0) {
-		printf("waiting: clients try again and again, since too few nodes let them "
-		       "queue\n");
-	} else {
-		printf("waiting: %" PRId64 " in the queue\n", in_line);
-	}
-}
-
-static void print_warnings(const struct inspection *inspection, const struct clock_rates *clocks)
-{
-	struct warnings warnings;
-	warnings_find(&warnings, inspection, clocks);
-	for (size_t i = 0; i < warnings.count; i++) {
-		const struct warning *warning = &warnings.at[i];
-		const char *colon = warning->address[0] != '\0' ? ": " : "";
-		printf("warning: %s%s%s\n", warning->address, colon, warning->text);
-	}
-}
-
-static void print_nodes(const struct inspection *inspection, bool named)
-{
-	static const char *const head[] = {NODE_COLUMNS, "NOTE"};
-	static const char *const named_head[] = {NODE_COLUMNS, "OWNER", "LEFT", "NOTE"};
-	bool listed = inspection->majority.list_count > 1;
-	struct table table;
-	table_init(&table, (named ? 9 : 7) + (size_t)listed);
-	table_add(&table, (named ? named_head : head) + !listed);
-	for (size_t i = 0; i < inspection->node_count; i++) {
-		add_node(&table, &inspection->nodes[i], named,
-			 listed ? majority_list_name(&inspection->majority, i) : NULL);
-	}
-	table_write(&table, stdout);
-}
-
-static void print_name(const struct view *view)
-{
-	char shown[256];
-	out_escape(shown, sizeof shown, view->name, strlen(view->name));
-	printf("%s: %s", shown, view->holder.text);
-	if (view->partner != NULL) {
-		out_escape(shown, sizeof shown, view->partner, strlen(view->partner));
-		printf(", together with %s", shown);
-	}
-	printf("\n");
-	clients_print(&view->clients);
-	if (view->holder.state != HOLDER_UNKNOWN &&
-	    !majority_blocked(&view->inspection.majority, inspection_refusals(&view->inspection))) {
-		print_waiting(&view->inspection, in_line(view));
-	}
-}
-
-static void print_votes(const struct inspection *inspection)
-{
-	struct majority later = majority_after_guard(&inspection->majority);
-	struct majority_text needed = majority_format_quorum(&inspection->majority);
-	struct majority_text majority = majority_format_quorum(&later);
-	printf("%s nodes can vote, %s needed",
-	       majority_format_count(&inspection->majority, inspection_voters(inspection)).text,
-	       needed.text);
-	if (majority_needs_all(&inspection->majority)) {
-		printf(" until the restart guard is over in %" PRIu64 " s, then %s",
-		       inspection_early_ms(inspection) / 1000 + 1, majority.text);
-	}
-	printf("\n");
-}
-
-static void warnings_json(struct json *json, const struct view *view)
-{
-	struct warnings warnings;
-	warnings_find(&warnings, &view->inspection, &view->clocks);
-	json_open(json, "warnings", '[');
-	for (size_t i = 0; i < warnings.count; i++) {
-		const char *address = warnings.at[i].address;
-		json_open(json, NULL, '{');
-		json_string(json, "address", address[0] != '\0' ? address : NULL);
-		json_string(json, "message", warnings.at[i].text);
-		json_close(json, '{');
-	}
-	json_close(json, '[');
-}
-
-static void holder_json(struct json *json, const struct holder *holder, const char *name)
-{
-	json_string(json, "name", name);
-	json_string(json, "holding", holder_state_name(holder->state));
-	json_string(json, "message", holder->text);
-	json_string(json, "owner", holder->owner);
-	json_uint(json, "owner_nodes", holder->nodes);
-	json_int(json, "remaining_ms", holder->remaining_ms);
-}
-
-static void node_json(struct json *json, const struct inspection_node *node, bool named)
-{
-	json_open(json, NULL, '{');
-	json_string(json, "address", node->address);
-	json_string(json, "state", inspection_state(node));
-	json_bool(json, "can_vote", inspection_can_vote(node));
-	json_string(json, "role", node->role);
-	json_string(json, "product", node->product);
-	json_string(json, "version", node->version);
-	json_uint(json, "rtt_us", node->rtt_us);
-	json_uint(json, "guard_ms", node->guard_ms);
-	json_uint(json, "early_ms", node->early_ms);
-	json_bool(json, "durable", node->durable);
-	json_string(json, "mode", node->mode);
-	json_string(json, "eviction", node->eviction);
-	json_int(json, "clock_ahead_ms", node->clock_ahead_ms);
-	json_string(json, "error", node->error);
-	json_string(json, "lacks", node->lacks);
-	if (named) {
-		json_bool(json, "answered", node->answered);
-		json_bool(json, "held", node->held);
-		json_string(json, "owner", node->held ? node->owner_shown : NULL);
-		json_int(json, "remaining_ms", node->held ? node->remaining_ms : -1);
-		json_int(json, "in_line", node->in_line);
-	}
-	json_close(json, '{');
-}
-
-static const char *address_of(const void *data, size_t node)
-{
-	const struct inspection *inspection = data;
-	return inspection->nodes[node].address;
-}
-
-static void print_json(const struct view *view, int code)
-{
-	const struct inspection *inspection = &view->inspection;
-	const char *name = view->name;
-	struct json json;
-	json_begin(&json, stdout);
-	json_string(&json, "event", "status");
-	json_string(&json, "status",
-		    redlock_status_name(code == CODE_OK	    ? REDLOCK_OK
-					: code == CODE_HELD ? REDLOCK_EHELD
-							    : REDLOCK_ENOQUORUM));
-	json_int(&json, "exit", code);
-	json_uint(&json, "quorum", inspection->quorum);
-	majority_json(&json, &inspection->majority, address_of, inspection);
-	json_uint(&json, "voters", count_nodes(inspection_voters(inspection)));
-	if (name != NULL) {
-		holder_json(&json, &view->holder, name);
-		clients_json(&json, &view->clients);
-		json_string(&json, "waiting", in_line(view) < 0 ? "pauses" : "line");
-		json_int(&json, "in_line", in_line(view));
-	}
-	json_open(&json, "nodes", '[');
-	for (size_t i = 0; i < inspection->node_count; i++) {
-		node_json(&json, &inspection->nodes[i], name != NULL);
-	}
-	json_close(&json, '[');
-	warnings_json(&json, view);
-	json_end(&json);
-}
+/* ---- The verb -------------------------------------------------------------------------------- */
 
 /* Ask the nodes. Returns the exit code. */
 static int look_at(struct view *view, const struct args *args, struct session *session,

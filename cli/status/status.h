@@ -1,21 +1,10 @@
-/* status.h */
+/* status.h - what the verb status concludes from an inspection: the holder, and warnings. */
 #ifndef CLI_STATUS_STATUS_H
 #define CLI_STATUS_STATUS_H
 
 #include "../common/inspection.h"
-#include "../common/session.h"
 
-/* watch.h - the same again every second, until a signal comes. */
-
-struct watch {
-	struct session *session;
-	struct signals signals;
-	uv_timer_t timer;
-	bool due;
-	bool over; /* A signal came. */
-};
-
-/* status.h - the library's verdict on a resource, as a state and in words; pure. */
+/* ---- The holder of a resource ---------------------------------------------------------------- */
 
 enum holder_state {
 	HOLDER_FREE,   /* No client holds it, and a majority has no key. */
@@ -42,8 +31,9 @@ const char *holder_state_name(enum holder_state state);
 /* Exit code for status --free. A lock that is being acquired is not free. */
 int holder_code(const struct holder *holder);
 
-/* clocks.h - does a node's clock run faster or slower than this machine's? */
+/* ---- Warnings -------------------------------------------------------------------------------- */
 
+/* How much faster each node's clock runs than this machine's. */
 struct clock_rates {
 	/* In percent; below 0: the node's clock is slower. 0: no more than leases allow for, or it
 	 * cannot be told. */
@@ -55,13 +45,11 @@ struct clock_rates {
 void warnings_measure_clocks(struct clock_rates *clocks, const struct args *args,
 			     const struct inspection *inspection);
 
-/* warnings.h - what is wrong with nodes that are up, as far as it can be seen from here. */
-
 /* Of one node; all that can be wrong with it at once, and a few to spare. */
 #define WARNINGS_MAX (8 * REDLOCK_NODES_MAX)
 
 struct warning {
-	const char *address; /* Of the node, in the survey; "" if it is about all of them. */
+	const char *address; /* Of the node, in the inspection; "" if it is about all of them. */
 	char text[800];	     /* The problem, and what to do. */
 };
 
@@ -70,7 +58,7 @@ struct warnings {
 	struct warning at[WARNINGS_MAX];
 };
 
-/* In the order of the nodes. The survey must stay as it is meanwhile. */
+/* In the order of the nodes. The inspection must stay as it is meanwhile. */
 void warnings_find(struct warnings *warnings, const struct inspection *inspection,
 		   const struct clock_rates *clocks);
 

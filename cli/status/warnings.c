@@ -1,21 +1,41 @@
-/* warnings.c */
+/* warnings.c - what is wrong with nodes that are up, as far as it can be seen from here.
+ *
+ * The table already shows nodes that are down or cannot vote. The warnings are about nodes that
+ * look healthy and are not, and about what could not be checked. */
+#include "status.h"
+
 #include "../output/output.h"
 #include "../tool.h"
-#include "status.h"
-#include <inttypes.h>
+
 #include <stdarg.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 #include <time.h>
 
-/* clocks.c - does a node's clock run faster or slower than this machine's?
- *
- * A time daemon corrects a clock by its rate, chrony by up to 8 %. The node then drops its keys
+static void add(struct warnings *warnings, const char *address, const char *format, ...)
+	OUT_FORMAT(3, 4);
+
+static void add(struct warnings *warnings, const char *address, const char *format, ...)
+{
+	va_list list;
+	if (warnings->count == WARNINGS_MAX) {
+		return;
+	}
+	struct warning *warning = &warnings->at[warnings->count++];
+	warning->address = address;
+	va_start(list, format);
+	vsnprintf(warning->text, sizeof warning->text, format, list);
+	va_end(list);
+}
+
+/* ---- Measuring the rate of a node's clock ---------------------------------------------------- */
+
+/* A time daemon corrects a clock by its rate, chrony by up to 8 %. The node then drops its keys
  * sooner than the holders of the locks expect. The rate is seen in two readings of the clock. Each
  * is taken by a client of its own, since the library learns the time of a node when it logs in:
  *
- *     here    opened |---------- window ----------| survey ends
+ *     here    opened |---------- window ----------| inspection ends
  *     there                  clock is read
  *
  * A reading is uncertain by the length of this window. Both windows are subtracted from the
@@ -42,10 +62,15 @@ static double read_ms(clockid_t clock)
 	return (double)now.tv_sec * 1e3 + (double)now.tv_nsec / 1e6;
 }
 
+static bool tells_time(const struct inspection_node *node)
+{
+	return inspection_is_connected(node) && !(node->unseen & REDLOCK_UNSEEN_CLOCK);
+}
+
 static bool is_suspect(const struct inspection_node *node)
 {
-	return inspection_is_connected(node) && !(node->unseen & REDLOCK_UNSEEN_CLOCK) &&
-	       llabs(node->clock_ahead_ms) >= OFF_MS && node->rtt_us <= RTT_MAX_US;
+	return tells_time(node) && llabs(node->clock_ahead_ms) >= OFF_MS &&
+	       node->rtt_us <= RTT_MAX_US;
 }
 
 static struct reading read_clock(const struct args *args, size_t node)
@@ -114,29 +139,7 @@ void warnings_measure_clocks(struct clock_rates *clocks, const struct args *args
 	}
 }
 
-/* warnings.c - what is wrong with nodes that are up, as far as it can be seen from here.
- *
- * The table already shows nodes that are down or cannot vote. The warnings are about nodes that
- * look healthy and are not, and about what could not be checked. */
-
-/* Clocks that are this far apart are not synchronized. A slow login causes a smaller error. */
-#define CLOCK_FAR_MS 2000
-
-static void add(struct warnings *warnings, const char *address, const char *format, ...)
-	OUT_FORMAT(3, 4);
-
-static void add(struct warnings *warnings, const char *address, const char *format, ...)
-{
-	va_list list;
-	if (warnings->count == WARNINGS_MAX) {
-		return;
-	}
-	struct warning *warning = &warnings->at[warnings->count++];
-	warning->address = address;
-	va_start(list, format);
-	vsnprintf(warning->text, sizeof warning->text, format, list);
-	va_end(list);
-}
+/* ---- Warnings about the lists ---------------------------------------------------------------- */
 
 /* @which: in front of "nodes", if there are two lists. */
 static void look_at_number(struct warnings *warnings, const struct redlock_list *list,
@@ -166,10 +169,19 @@ static void look_at_numbers(struct warnings *warnings, const struct majority *ma
 	}
 }
 
-static bool tells_time(const struct inspection_node *node)
+static void look_at_others(struct warnings *warnings, const struct inspection *inspection)
 {
-	return inspection_is_connected(node) && !(node->unseen & REDLOCK_UNSEEN_CLOCK);
+	for (const char *line = inspection->mismatch; *line != '\0';) {
+		size_t length = strcspn(line, "\n");
+		add(warnings, "", "%.*s", (int)length, line);
+		line += length + (line[length] != '\0');
+	}
 }
+
+/* ---- Warnings about clocks ------------------------------------------------------------------- */
+
+/* Clocks that are this far apart are not synchronized. A slow login causes a smaller error. */
+#define CLOCK_FAR_MS 2000
 
 /* How far ahead the median clock is. Of two clocks, there is no telling which one is wrong. */
 static int64_t middle_clock_ms(const struct inspection *inspection)
@@ -233,6 +245,8 @@ static void look_at_rate(struct warnings *warnings, const struct inspection_node
 	}
 }
 
+/* ---- Warnings about a server ----------------------------------------------------------------- */
+
 static void look_at_guard(struct warnings *warnings, const struct inspection_node *node)
 {
 	if (node->guard_ms == 0 || node->state == REDLOCK_NODE_BARRED) {
@@ -258,7 +272,7 @@ static void look_at_guard(struct warnings *warnings, const struct inspection_nod
 static void look_at_refusal(struct warnings *warnings, const struct inspection_node *node)
 {
 	char why[500];
-	if (node->state == REDLOCK_NODE_UP && node->guard_ms == 0 && !inspection_can_vote(node)) {
+	if (node->state == REDLOCK_NODE_UP && node->guard_ms == 0 && !node->can_vote) {
 		step_append(node->error, why, sizeof why);
 		add(warnings, node->address, "is connected, but grants no lock: %s", why);
 	}
@@ -374,14 +388,7 @@ static void look_at_rights(struct warnings *warnings, const struct inspection_no
 	}
 }
 
-static void look_at_others(struct warnings *warnings, const struct inspection *inspection)
-{
-	for (const char *line = inspection->mismatch; *line != '\0';) {
-		size_t length = strcspn(line, "\n");
-		add(warnings, "", "%.*s", (int)length, line);
-		line += length + (line[length] != '\0');
-	}
-}
+/* ---- All warnings ---------------------------------------------------------------------------- */
 
 void warnings_find(struct warnings *warnings, const struct inspection *inspection,
 		   const struct clock_rates *clocks)
