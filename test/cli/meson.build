@@ -1,6 +1,7 @@
 # The tool as its users run it: the built program, servers, shells and terminals. The programs in C
 # alone look inside.
-foreach theme : have_cli ? ['once_parts', 'parts', 'reading', 'ward'] : []
+foreach theme : have_cli ? ['args', 'deadlines', 'guardian_control', 'majority', 'node_list',
+    'once_wait', 'output'] : []
   test('tool ' + theme,
     executable('test_tool_' + theme, 'test_' + theme + '.c',
       link_with: cli_parts,

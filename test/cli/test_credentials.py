@@ -29,7 +29,7 @@ def run_with(*names):
     return redlock(f"run -n {options} a echo ran")
 
 
-# Encodings are read as in lists of nodes (test_reading.c); a token may be longer than a URL.
+# Encodings are read as in lists of nodes (test_node_list.c); a token may be longer than a URL.
 @pytest.mark.parametrize(
     "data",
     [

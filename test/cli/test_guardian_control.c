@@ -1,4 +1,6 @@
-/* test_ward.c - what the tool makes of a guardian that ends. The test has the guardian's socket. */
+/* test_guardian_control.c - what the tool makes of a guardian that ends.
+ *
+ * The test has the guardian's socket. */
 #include "guardian/guardian.h"
 
 #include "suite.h"
@@ -46,4 +48,4 @@ TEST(a_guardian_that_is_killed_during_a_renewal_is_noticed)
 	ck_assert_int_eq(end_with_a_renewal_unread(NULL), KILLED);
 }
 
-SUITE("ward", NULL, NULL)
+SUITE("guardian control", NULL, NULL)

@@ -1,10 +1,10 @@
-/* test_reading.c - lists of nodes and durations as people, editors and programs write them. */
-#include "args/args.h"
+/* test_node_list.c - lists of nodes as people, editors and programs write them. */
 #include "text/file.h"
 #include "text/node_list.h"
 
 #include <stdio.h>
 #include <string.h>
+#include <sys/stat.h>
 #include <unistd.h>
 
 #include "suite.h"
@@ -182,6 +182,20 @@ TEST(a_file_that_is_no_text_is_told)
 	ck_assert_str_eq(rlk_node_list_read(&nodes, "/dev/zero"), "too long for a list of nodes");
 }
 
+/* As for a cron job whose user is another one. */
+TEST(a_file_that_may_not_be_read_comes_with_the_next_step)
+{
+	ck_assert_int_eq(chmod(path, 0), 0);
+	if (geteuid() == 0) {
+		ck_assert_int_eq(seteuid(65534), 0);
+	}
+	const char *wrong = rlk_node_list_read(&nodes, path);
+	ck_assert_ptr_nonnull(strstr(wrong, "let the user that runs this read it"));
+	if (getuid() == 0) {
+		ck_assert_int_eq(seteuid(0), 0);
+	}
+}
+
 TEST(a_refused_url_is_shown_with_its_place)
 {
 	char text[256];
@@ -223,73 +237,4 @@ TEST(no_password_is_shown_however_a_url_is_malformed)
 	}
 }
 
-/* ---- Durations ------------------------------------------------------------------------------- */
-
-static const struct {
-	const char *text;
-	uint64_t ms;
-} durations[] = {
-	{"0", 0},
-	{"0.000", 0},
-	{"1", 1000},
-	{"007", 7000},
-	{"10s", 10000},
-	{"500ms", 500},
-	{"1h", 3600000},
-	{"0.5", 500},
-	{".5s", 500},
-	{"0.1ms", 1},
-	{"0.0000001s", 1},
-	{"1.0000000001s", 1001},
-	{"4294967295ms", UINT32_MAX},
-	{"1m30s", 90000},
-	{"1m 30s", 90000},
-	{"1h1.5m", 3690000},
-	{"1d12h", 129600000},
-	{"1s500ms", 1500},
-	{"10 s", 10000},
-	{"30sec", 30000},
-	{"1 minute", 60000},
-	{"10min", 600000},
-	{"90 mins", 5400000},
-	{"2 hours", 7200000},
-	{"1 day", 86400000},
-};
-
-TEST(a_duration_may_have_several_parts_and_common_units)
-{
-	for (size_t i = 0; i < COUNT(durations); i++) {
-		uint64_t ms = 12345;
-		const char *wrong = value_duration(durations[i].text, UINT32_MAX, &ms);
-		ck_assert_msg(wrong == NULL, "%s: %s", durations[i].text, wrong);
-		ck_assert_uint_eq(ms, durations[i].ms);
-	}
-}
-
-static const char *const slips[] = {
-	"",    "s",	"+1",	  "1S",	 "1e3", "0x10", "inf",	"nan",	   "1.",   ".",
-	"..5", "1.2.3", "1,5",	  "ms",	 " 5",	"5 ",	"1m30", "30s1m",   "1m1m", "1 30",
-	"5x",  "9x",	"1m-30s", "1mo", "1M",	"10 ",	"1h ",	"1h  30m", "1:30", "1ss"};
-
-TEST(a_slip_is_no_duration)
-{
-	for (size_t i = 0; i < COUNT(slips); i++) {
-		uint64_t ms;
-		const char *wrong = value_duration(slips[i], UINT32_MAX, &ms);
-		ck_assert_msg(wrong != NULL, "taken: %s", slips[i]);
-		ck_assert_ptr_nonnull(strstr(wrong, "1m30s"));
-	}
-}
-
-static const char *const too_long[] = {"4294967296ms", "4294968", "99999999999999999999s",
-				       "99999999999999999999999h", "1193.1h"};
-
-TEST(a_long_time_is_told_from_a_slip)
-{
-	for (size_t i = 0; i < COUNT(too_long); i++) {
-		uint64_t ms;
-		ck_assert_str_eq(value_duration(too_long[i], UINT32_MAX, &ms), "too long a time");
-	}
-}
-
-SUITE("reading", start, finish)
+SUITE("node list", start, finish)

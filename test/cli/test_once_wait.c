@@ -1,4 +1,4 @@
-/* test_once_parts.c - for how long `run --once` goes on trying, by what the nodes say. */
+/* test_once_wait.c - for how long `run --once` goes on trying, by what the nodes say. */
 #include "run/run.h"
 
 #include "suite.h"
