@@ -247,6 +247,68 @@ enum redlock_vote {
 				   * and may have forgotten a lease. */
 };
 
+/* The kind of a node's error, for programs; its text is for people, and may be reworded. The values
+ * never change. Later versions may append more: treat an unknown one as REDLOCK_NODE_ERROR_OTHER.
+ */
+enum redlock_node_error {
+	REDLOCK_NODE_ERROR_NONE = 0,	    /* No error: the text is empty. */
+	REDLOCK_NODE_ERROR_OTHER,	    /* An error without a code of its own. */
+	REDLOCK_NODE_ERROR_REFUSED,	    /* The connection was refused. */
+	REDLOCK_NODE_ERROR_NO_SOCKET,	    /* The Unix socket does not exist. */
+	REDLOCK_NODE_ERROR_SOCKET_DENIED,   /* No permission to use the socket. */
+	REDLOCK_NODE_ERROR_NO_ROUTE,	    /* The host or its network is unreachable. */
+	REDLOCK_NODE_ERROR_TOO_MANY_FILES,  /* No file descriptor is left. */
+	REDLOCK_NODE_ERROR_RESOLVE,	    /* The host name cannot be resolved. */
+	REDLOCK_NODE_ERROR_CONNECTING,	    /* The first connection is not up yet. */
+	REDLOCK_NODE_ERROR_NO_ANSWER,	    /* The server did not answer in time. */
+	REDLOCK_NODE_ERROR_PROTOCOL,	    /* No Redis server would reply like that. */
+	REDLOCK_NODE_ERROR_NO_TLS,	    /* The port does not speak TLS. */
+	REDLOCK_NODE_ERROR_TLS_VERSION,	    /* The server has no TLS 1.2 or newer. */
+	REDLOCK_NODE_ERROR_CLIENT_CERT,	    /* The client certificate is missing or refused. */
+	REDLOCK_NODE_ERROR_CERT_NAME,	    /* The certificate is for another host. */
+	REDLOCK_NODE_ERROR_CERT_AUTHORITY,  /* The certificate's issuer is not trusted. */
+	REDLOCK_NODE_ERROR_CERT_EXPIRED,    /* The certificate has expired. */
+	REDLOCK_NODE_ERROR_CERT_NOT_YET,    /* The certificate is not valid yet. */
+	REDLOCK_NODE_ERROR_NO_CREDENTIALS,  /* The credentials file or callback failed. */
+	REDLOCK_NODE_ERROR_PROTECTED_MODE,  /* The server is in protected mode. */
+	REDLOCK_NODE_ERROR_MAX_CLIENTS,	    /* The server has too many connections. */
+	REDLOCK_NODE_ERROR_WRONGPASS,	    /* Wrong user or password. */
+	REDLOCK_NODE_ERROR_BAD_PASSWORD,    /* Wrong password, on a server without users. */
+	REDLOCK_NODE_ERROR_NOAUTH,	    /* The server needs a password. */
+	REDLOCK_NODE_ERROR_EXTRA_PASSWORD,  /* The server has no password, but got one. */
+	REDLOCK_NODE_ERROR_NOPERM,	    /* The user may not use a command or channel. */
+	REDLOCK_NODE_ERROR_NOPERM_KEY,	    /* The user may not access the key. */
+	REDLOCK_NODE_ERROR_NOPERM_INFO,	    /* The user may not run INFO. */
+	REDLOCK_NODE_ERROR_NO_COMMAND,	    /* The server does not have a command. */
+	REDLOCK_NODE_ERROR_NO_DATABASE,	    /* The database number is out of range. */
+	REDLOCK_NODE_ERROR_REPLICA,	    /* The server was a replica at login. */
+	REDLOCK_NODE_ERROR_READONLY,	    /* The server now answers as a replica. */
+	REDLOCK_NODE_ERROR_NOT_MASTER,	    /* The server is neither master nor replica. */
+	REDLOCK_NODE_ERROR_SENTINEL,	    /* The server is a Sentinel. */
+	REDLOCK_NODE_ERROR_GARNET,	    /* The server is Garnet. */
+	REDLOCK_NODE_ERROR_DUPLICATE,	    /* The server is listed twice. */
+	REDLOCK_NODE_ERROR_UNSEEN_FAILOVER, /* Excluded by refuse_unseen_failovers. */
+	REDLOCK_NODE_ERROR_NO_RUN_ID,	    /* node_may_change needs a run_id. */
+	REDLOCK_NODE_ERROR_SCRIPT_INFO,	    /* node_may_change needs INFO in scripts. */
+	REDLOCK_NODE_ERROR_LOADING,	    /* The server is loading its data. */
+	REDLOCK_NODE_ERROR_BUSY,	    /* The server is running a long script. */
+	REDLOCK_NODE_ERROR_MISCONF,	    /* The server cannot write to its disk. */
+	REDLOCK_NODE_ERROR_OOM,		    /* The server's memory is full. */
+	REDLOCK_NODE_ERROR_NOREPLICAS,	    /* The server has too few replicas to write. */
+	REDLOCK_NODE_ERROR_WRONGTYPE,	    /* The key holds data of another type. */
+	REDLOCK_NODE_ERROR_CLUSTER,	    /* Another error of a Redis Cluster. */
+	REDLOCK_NODE_ERROR_CLUSTER_DB,	    /* A Redis Cluster has only database 0. */
+	REDLOCK_NODE_ERROR_CROSSSLOT,	    /* The keys are in different slots. */
+	REDLOCK_NODE_ERROR_MOVED,	    /* Another shard has the key. */
+	REDLOCK_NODE_ERROR_WRONG_SHARD,	    /* The hash tag belongs to a known other shard. */
+	REDLOCK_NODE_ERROR_NO_HASH_TAG,	    /* The key format needs a hash tag. */
+	REDLOCK_NODE_ERROR_GUARD_NEW,	    /* Restart guard: the node is new. */
+	REDLOCK_NODE_ERROR_GUARD_RESTARTED, /* Restart guard: it is new or was restarted. */
+	REDLOCK_NODE_ERROR_GUARD_NO_RUN_ID, /* Restart guard: its process is unknown. */
+	REDLOCK_NODE_ERROR_GUARD_REMOTE,    /* Restart guard: a single remote server. */
+	REDLOCK_NODE_ERROR_GUARD_PARTIAL    /* Restart guard: not all nodes are available. */
+};
+
 /* One node in a report. */
 struct redlock_node_report {
 	const char *address;	/* host:port, or a path. Without credentials. */
@@ -314,6 +376,7 @@ struct redlock_report {
 	 * that ends with REDLOCK_ENOQUORUM, REDLOCK_EHELD if another owner may have held the lock
 	 * meanwhile. Otherwise 0. */
 	int reason;
+	const enum redlock_node_error *error_codes; /* For each node, the code of its error. */
 };
 
 /** Write the outcome that a callback got into @why, in one line: the lock, @status in words, the
@@ -838,6 +901,7 @@ struct redlock_inspection {
 	/* Bit i is set if nodes[i] has the holder's key or, without a holder, that of the owner
 	 * with the most keys. */
 	uint32_t holder_nodes;
+	const enum redlock_node_error *error_codes; /* For each node, the code of its error. */
 };
 
 /* Called when the nodes have answered. @status is 0, or REDLOCK_ECLOSED. */

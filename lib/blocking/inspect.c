@@ -55,6 +55,7 @@ static struct redlock_inspection *copy_of(const struct redlock_inspection *lent)
 	struct redlock_inspection *copy;
 	struct redlock_node_status node, *nodes;
 	struct redlock_list *lists;
+	enum redlock_node_error *codes;
 	bool *can_vote;
 	struct box box = {0};
 	const char *mismatch = lent->mismatch;
@@ -65,17 +66,20 @@ static struct redlock_inspection *copy_of(const struct redlock_inspection *lent)
 		node = lent->nodes[i];
 		keep_node(&box, &node);
 	}
-	copy = malloc(sizeof *copy + lent->node_count * (sizeof *nodes + sizeof *can_vote) +
+	copy = malloc(sizeof *copy +
+		      lent->node_count * (sizeof *nodes + sizeof *codes + sizeof *can_vote) +
 		      lent->list_count * sizeof *lists + box.used);
 	if (copy == NULL) {
 		return NULL;
 	}
 	nodes = (struct redlock_node_status *)(copy + 1);
 	lists = (struct redlock_list *)(nodes + lent->node_count);
-	can_vote = (bool *)(lists + lent->list_count);
+	codes = (enum redlock_node_error *)(lists + lent->list_count);
+	can_vote = (bool *)(codes + lent->node_count);
 	box = (struct box){.at = (char *)(can_vote + lent->node_count)};
 	for (i = 0; i < lent->node_count; i++) {
 		nodes[i] = lent->nodes[i];
+		codes[i] = lent->error_codes[i];
 		can_vote[i] = lent->can_vote[i];
 		keep_node(&box, &nodes[i]);
 	}
@@ -86,6 +90,7 @@ static struct redlock_inspection *copy_of(const struct redlock_inspection *lent)
 	copy->nodes = nodes;
 	copy->lists = lists;
 	copy->can_vote = can_vote;
+	copy->error_codes = codes;
 	return copy;
 }
 

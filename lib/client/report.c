@@ -8,12 +8,20 @@
 #include "../core/early.h"
 #include "../core/sort.h"
 #include "../core/validity.h"
+#include "../redis/phrases.h"
 #include "client.h"
 #include "lock_handle.h"
 #include "memory.h"
 #include "nodes.h"
 #include "ports.h"
 #include "report.h"
+
+/* How often a program hears what it waits for. */
+#define WAIT_REPORT_US 1000000
+/* A vote is under way then, and about to be decided: look again. */
+#define WAIT_LOOK_US 20000
+
+/* ---- The state of a node --------------------------------------------------------------------- */
 
 enum redlock_node_state rlk_node_state_of(const struct rlk_node *node)
 {
@@ -38,19 +46,25 @@ bool rlk_node_can_vote(const struct rlk_node *node)
 	       !rlk_early_withholds(node, rlk_now(node->cluster)) && node->refusal[0] == '\0';
 }
 
-/* How often a program hears what it waits for. */
-#define WAIT_REPORT_US 1000000
-/* A vote is under way then, and about to be decided: look again. */
-#define WAIT_LOOK_US 20000
+uint64_t rlk_node_votes_in_us(const struct rlk_node *node, uint64_t now_us)
+{
+	return rlk_until(rlk_early_from_us(node, now_us), now_us);
+}
 
 /* ---- Why a node has not granted -------------------------------------------------------------- */
 
-/* What the node had to say; it may have logged in anew since the vote. */
-static const char *words_of(const struct rlk_node *node, const char *otherwise)
-{
-	const char *words = node->error[0] != '\0' ? node->error : node->past_error;
+struct reason {
+	enum redlock_node_error code;
+	const char *text;
+};
 
-	return words[0] != '\0' ? words : otherwise;
+/* The node's last error, or @otherwise. It may have logged in again since the vote. */
+static struct reason last_error(const struct rlk_link *link, struct reason otherwise)
+{
+	const struct rlk_node *node = link->node;
+	const char *text = node->error[0] != '\0' ? node->error : node->past_error;
+
+	return text[0] != '\0' ? (struct reason){rlk_link_error_code(link, text), text} : otherwise;
 }
 
 /* Is the node new, and not restarted? If its process had run for longer than any lease before born,
@@ -67,36 +81,39 @@ static bool is_new(const struct redlock_client *client, unsigned i)
 	return client->link[i].server.uptime_s * 1000000 > age_us + life_us;
 }
 
-/* next_step.c chooses its explanation by these words. It advises 'redlock admit' for a "node", and
- * that needs a run_id. */
-static const char *say_withheld(struct redlock_client *client, unsigned i, uint64_t left_us,
-				const char *cause)
+/* Node @i is in its restart guard for @left_us, and @obstacle prevents early votes. The next steps
+ * for a "node" advise 'redlock admit', which needs a run_id; without one it is a "server". */
+static struct reason withheld(struct redlock_client *client, unsigned i, uint64_t left_us,
+			      enum rlk_early_obstacle obstacle)
 {
-	const char *what =
-		is_new(client, i) ? "new node, votes in" : "new or restarted node, votes in";
+	bool has_run_id = client->link[i].server.run_id[0] != '\0', restarted = !is_new(client, i);
+	enum redlock_node_error code =
+		restarted ? REDLOCK_NODE_ERROR_GUARD_RESTARTED : REDLOCK_NODE_ERROR_GUARD_NEW;
+	const char *cause = "";
 
-	if (client->link[i].server.run_id[0] == '\0') {
-		what = is_new(client, i) ? "new server, votes in"
-					 : "new or restarted server, votes in";
-		cause = "";
+	if (!has_run_id) {
+		code = REDLOCK_NODE_ERROR_GUARD_NO_RUN_ID;
+	} else if (obstacle == RLK_EARLY_ALONE) {
+		code = REDLOCK_NODE_ERROR_GUARD_REMOTE;
+		cause = " (" RLK_PHRASE_REMOTE ")";
+	} else if (obstacle == RLK_EARLY_INCOMPLETE) {
+		code = REDLOCK_NODE_ERROR_GUARD_PARTIAL;
+		cause = ", or " RLK_PHRASE_PARTIAL;
 	}
-	snprintf(client->report.withheld[i], RLK_WITHHELD_MAX, "%s %" PRIu64 " s%s", what,
+	snprintf(client->report.withheld[i], RLK_WITHHELD_MAX, "new %s%s %" PRIu64 " s%s",
+		 restarted ? "or " RLK_PHRASE_RESTARTED : "",
+		 has_run_id ? RLK_PHRASE_NODE_VOTES : RLK_PHRASE_SERVER_VOTES,
 		 left_us / 1000000 + 1, cause);
-	return client->report.withheld[i];
+	return (struct reason){code, client->report.withheld[i]};
 }
 
-static const char *why_withheld(struct redlock_client *client, unsigned i)
+static struct reason why_withheld(struct redlock_client *client, unsigned i)
 {
-	static const char *const causes[] = {
-		[RLK_EARLY_OTHER] = "",
-		[RLK_EARLY_ALONE] = " (a single remote server)",
-		[RLK_EARLY_INCOMPLETE] = ", or once all nodes are available",
-	};
 	const struct rlk_node *node = &client->nodes[i];
 	uint64_t now_us = rlk_clock_us();
 
-	return say_withheld(client, i, rlk_until(rlk_early_from_us(node, now_us), now_us),
-			    causes[rlk_early_obstacle(node, now_us)]);
+	return withheld(client, i, rlk_node_votes_in_us(node, now_us),
+			rlk_early_obstacle(node, now_us));
 }
 
 /* Most nodes have voted, and need no words: this is part of each cycle. */
@@ -105,41 +122,61 @@ static bool has_voted(enum redlock_vote vote)
 	return vote < REDLOCK_VOTE_ERROR;
 }
 
-static const char *reason(struct redlock_client *client, unsigned i, enum redlock_vote vote,
-			  bool answered)
+static struct reason why_no_vote(struct redlock_client *client, unsigned i, enum redlock_vote vote,
+				 bool answered)
 {
-	const struct rlk_node *node = &client->nodes[i];
+	const struct rlk_link *link = &client->link[i];
 
 	switch (vote) {
 	case REDLOCK_VOTE_ERROR:
-		return answered || node->error[0] != '\0'
-			       ? words_of(node, "unexpected reply")
-			       : "too many unanswered requests, or out of memory";
+		if (!answered && link->node->error[0] == '\0') {
+			return (struct reason){REDLOCK_NODE_ERROR_OTHER,
+					       "too many unanswered requests, or out of memory"};
+		}
+		return last_error(
+			link, (struct reason){REDLOCK_NODE_ERROR_PROTOCOL, RLK_PHRASE_UNEXPECTED});
 	case REDLOCK_VOTE_UNREACHABLE:
-		return words_of(node, "not connected yet");
+		return last_error(link, (struct reason){REDLOCK_NODE_ERROR_CONNECTING,
+							RLK_PHRASE_CONNECTING});
 	case REDLOCK_VOTE_TIMED_OUT:
-		return "no answer in time";
+		return (struct reason){REDLOCK_NODE_ERROR_NO_ANSWER,
+				       RLK_PHRASE_NO_ANSWER " in time"};
 	case REDLOCK_VOTE_WITHHELD:
 		return why_withheld(client, i);
 	default:
-		return "";
+		return (struct reason){REDLOCK_NODE_ERROR_NONE, ""};
 	}
 }
 
-static void report_node(struct redlock_client *client, unsigned i, const struct rlk_vote_note *note,
-			struct redlock_node_report *report)
+/* @report is one of the nodes in the client's buffer. */
+static void set_reason(struct redlock_client *client, struct redlock_node_report *report,
+		       struct reason reason)
 {
+	report->error = reason.text;
+	client->report.codes[report - client->report.nodes] = reason.code;
+}
+
+/* Report the vote of node @i at position @at. */
+static void report_node(struct redlock_client *client, unsigned i, const struct rlk_vote_note *note,
+			unsigned at)
+{
+	struct redlock_node_report *report = &client->report.nodes[at];
+
 	*report = (struct redlock_node_report){
 		.address = client->link[i].url.address,
 		.vote = (enum redlock_vote)note->vote,
 		.rtt_us = note->rtt_us,
-		.remaining_ms = note->fence == RLK_FENCE_FINE ? note->remaining_ms : -1,
-		.error = note->fence != RLK_FENCE_FINE ? "refused the fencing token"
-			 : has_voted((enum redlock_vote)note->vote)
-				 ? ""
-				 : reason(client, i, (enum redlock_vote)note->vote,
-					  note->rtt_us != 0),
+		.remaining_ms = note->remaining_ms,
+		.error = "",
 	};
+	client->report.codes[at] = REDLOCK_NODE_ERROR_NONE;
+	if (note->fence != RLK_FENCE_FINE) {
+		report->remaining_ms = -1;
+		set_reason(client, report,
+			   (struct reason){REDLOCK_NODE_ERROR_OTHER, "refused the fencing token"});
+	} else if (!has_voted(report->vote)) {
+		set_reason(client, report, why_no_vote(client, i, report->vote, note->rtt_us != 0));
+	}
 }
 
 /* A round with early votes may have been lost before all nodes in their guard had answered. */
@@ -162,12 +199,13 @@ void rlk_report(struct redlock_lock *lock, struct redlock_report *report)
 
 	for (i = 0; i < client->shown_count; i++) {
 		node = client->shown[i];
-		report_node(client, node, &core->votes[node], &client->report.nodes[i]);
+		report_node(client, node, &core->votes[node], i);
 		agreed |= (uint32_t)(core->votes[node].vote == REDLOCK_VOTE_GRANTED) << node;
 	}
 	*report = (struct redlock_report){
 		.node_count = client->shown_count,
 		.nodes = client->report.nodes,
+		.error_codes = client->report.codes,
 		.elapsed_us = (uint32_t)rlk_until(core->decided_us, core->round.start_us),
 		.attempts = core->attempts,
 		.waited_ms = rlk_until(core->decided_us, core->asked_us) / 1000,
@@ -261,12 +299,12 @@ static void bring_up_to_date(struct redlock_client *client, unsigned i,
 
 	if (node->vote == REDLOCK_VOTE_NONE) {
 		node->vote = foresee(&client->nodes[i], now_us);
-		node->error = reason(client, i, node->vote, false);
+		set_reason(client, node, why_no_vote(client, i, node->vote, false));
 	}
 	if (node->vote == REDLOCK_VOTE_WITHHELD) {
-		uint64_t from_us = rlk_early_from_us(&client->nodes[i], now_us);
+		uint64_t left_us = rlk_node_votes_in_us(&client->nodes[i], now_us);
 
-		node->remaining_ms = (int64_t)(rlk_until(from_us, now_us) / 1000 + 1);
+		node->remaining_ms = (int64_t)(left_us / 1000 + 1);
 	} else if (node->vote == REDLOCK_VOTE_HELD && node->remaining_ms >= 0) {
 		node->remaining_ms = node->remaining_ms > age_ms ? node->remaining_ms - age_ms : 0;
 	}
@@ -290,6 +328,7 @@ void rlk_report_nodes(struct redlock_client *client, struct redlock_report *repo
 	*report = (struct redlock_report){
 		.node_count = client->shown_count,
 		.nodes = client->report.nodes,
+		.error_codes = client->report.codes,
 		.ahead = -1,
 		.unseen_failovers = rlk_nodes_shown(client, client->links.unseen_failovers),
 		.list_count = rlk_nodes_list_count(client),
@@ -314,7 +353,7 @@ static void report_for_change(struct redlock_client *client, unsigned i,
 	    left_us > 0) {
 		report->vote = REDLOCK_VOTE_WITHHELD;
 		report->remaining_ms = (int64_t)(left_us / 1000 + 1);
-		report->error = say_withheld(client, i, left_us, "");
+		set_reason(client, report, withheld(client, i, left_us, RLK_EARLY_OTHER));
 	}
 }
 
@@ -322,7 +361,8 @@ void rlk_report_set(struct redlock_client *client, uint32_t set, struct redlock_
 {
 	unsigned i;
 
-	*report = (struct redlock_report){.nodes = client->report.nodes, .ahead = -1};
+	*report = (struct redlock_report){
+		.nodes = client->report.nodes, .error_codes = client->report.codes, .ahead = -1};
 	for (i = 0; i < client->cluster.node_count; i++) {
 		if ((set >> i & 1) != 0) {
 			report_for_change(client, i, &client->report.nodes[report->node_count++]);

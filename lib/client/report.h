@@ -12,6 +12,7 @@
 /* What a report points to. It is lent to one callback at a time. */
 struct rlk_report_buffer {
 	struct redlock_node_report nodes[REDLOCK_NODES_MAX];
+	enum redlock_node_error codes[REDLOCK_NODES_MAX];
 	char withheld[REDLOCK_NODES_MAX][RLK_WITHHELD_MAX]; /* Why a node does not vote yet. */
 	struct redlock_list lists[RLK_LISTS_MAX];
 	uint32_t list_nodes[RLK_LISTS_MAX]; /* The sets of nodes that lists was computed for. */
@@ -20,10 +21,13 @@ struct rlk_report_buffer {
 enum redlock_node_state rlk_node_state_of(const struct rlk_node *node);
 /* Does its vote count, as far as is known since the last command that sets a key? */
 bool rlk_node_can_vote(const struct rlk_node *node);
+/* Time until the restart guard lets the node vote, early votes included; 0: it does. */
+uint64_t rlk_node_votes_in_us(const struct rlk_node *node, uint64_t now_us);
+/* The report on the last vote of @lock. */
 void rlk_report(struct redlock_lock *lock, struct redlock_report *report);
 /* What each node would say to a lock now, as far as is known. */
 void rlk_report_nodes(struct redlock_client *client, struct redlock_report *report);
-/* The same for these nodes, which may be in no list yet, and nothing else. */
+/* What each node of @set would say now. They may be in no list yet, so the report has no lists. */
 void rlk_report_set(struct redlock_client *client, uint32_t set, struct redlock_report *report);
 /* options.on_waiting: 0, or REDLOCK_ENOMEM. The rest does nothing for a lock without one. */
 int rlk_wait_open(struct redlock_lock *lock, const struct redlock_lock_options *options);

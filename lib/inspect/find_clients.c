@@ -12,6 +12,7 @@
 #include "../client/identity.h"
 #include "../client/loop.h"
 #include "../client/memory.h"
+#include "../text/acl.h"
 #include "../core/survey.h"
 
 #define DIGEST_LEN 8 /* Too short to reveal the token. */
@@ -357,8 +358,7 @@ static void finish_search(struct search *search)
 
 static void note_refusal(struct parties *parties, unsigned node, const struct rlk_answer *answer)
 {
-	/* Older servers say "+client". */
-	if (strstr(parties->client->link[node].lacks, "+client") != NULL) {
+	if (rlk_acl_has_command(parties->client->link[node].lacks, "+client")) {
 		snprintf(parties->refusal, sizeof parties->refusal,
 			 "the user of the nodes lacks the right +client|list");
 	} else {

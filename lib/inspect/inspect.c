@@ -8,23 +8,42 @@
 #include "../core/early.h"
 #include "../core/holder.h"
 #include "../core/validity.h"
+#include "../redis/phrases.h"
 
-/* @unanswered: the node was asked for a key, and answered with an error. */
-static const char *error_of(const struct rlk_node *node, bool unanswered)
+/* One of the texts that the core keeps for the node of @link, and its code. */
+static const char *kept(const struct rlk_link *link, const char *text,
+			enum redlock_node_error *code)
 {
+	*code = rlk_link_error_code(link, text);
+	return text;
+}
+
+/* Returns the node's error, and sets @code. @unanswered: the node was asked for a key, and answered
+ * with an error. */
+static const char *error_of(const struct rlk_link *link, bool unanswered,
+			    enum redlock_node_error *code)
+{
+	const struct rlk_node *node = link->node;
+
+	*code = REDLOCK_NODE_ERROR_OTHER;
 	switch (rlk_node_state_of(node)) {
 	case REDLOCK_NODE_DOWN:
-		return node->error[0] != '\0' ? node->error : "not connected";
+		return node->error[0] != '\0' ? kept(link, node->error, code) : "not connected";
 	case REDLOCK_NODE_CONNECTING:
 		return "still connecting";
 	case REDLOCK_NODE_SUSPECT:
-		return "no answer in time";
+		*code = REDLOCK_NODE_ERROR_NO_ANSWER;
+		return RLK_PHRASE_NO_ANSWER " in time";
 	case REDLOCK_NODE_BARRED:
-		return node->error;
+		return kept(link, node->error, code);
 	case REDLOCK_NODE_UP:
-		return node->refusal[0] != '\0' ? node->refusal : unanswered ? node->error : "";
+		break;
 	}
-	return "";
+	if (node->refusal[0] != '\0') {
+		return kept(link, node->refusal, code);
+	}
+	*code = REDLOCK_NODE_ERROR_NONE;
+	return unanswered ? kept(link, node->error, code) : "";
 }
 
 /* How far the node's wall clock is ahead of this machine's. */
@@ -59,13 +78,13 @@ static unsigned same_as(const struct redlock_client *client, const struct rlk_no
 	return node->is_duplicate && other != 0 ? (unsigned)__builtin_ctz(other) + 1 : 0;
 }
 
-static void fill(const struct rlk_survey *survey, unsigned i, struct redlock_node_status *status)
+static void fill(const struct rlk_survey *survey, unsigned i, struct redlock_node_status *status,
+		 enum redlock_node_error *code)
 {
 	const struct redlock_client *client = survey->cluster->world;
 	const struct rlk_finding *finding = &survey->findings[i];
 	const struct rlk_node *node = &client->nodes[i];
-	uint64_t now_us = rlk_clock_us();
-	uint64_t guard_us = rlk_until(rlk_early_from_us(node, now_us), now_us);
+	uint64_t guard_us = rlk_node_votes_in_us(node, rlk_clock_us());
 
 	*status = (struct redlock_node_status){
 		.address = client->link[i].url.address,
@@ -73,7 +92,8 @@ static void fill(const struct rlk_survey *survey, unsigned i, struct redlock_nod
 		.product = client->link[i].server.product,
 		.version = client->link[i].server.version,
 		.role = client->link[i].server.role,
-		.error = error_of(node, survey->name != NULL && !finding->answered),
+		.error = error_of(&client->link[i], survey->name != NULL && !finding->answered,
+				  code),
 		.rtt_us = finding->rtt_us,
 		.guard_ms = guard_us / 1000 + (guard_us % 1000 != 0),
 		.durable = node->durable,
@@ -98,11 +118,13 @@ static void done(const struct rlk_query *query, const struct rlk_survey *survey,
 {
 	struct redlock_client *client = survey->cluster->world;
 	struct redlock_node_status statuses[REDLOCK_NODES_MAX];
+	enum redlock_node_error codes[REDLOCK_NODES_MAX];
 	bool can_vote[REDLOCK_NODES_MAX];
 	struct redlock_inspection result = {
 		.node_count = client->shown_count,
 		.nodes = statuses,
 		.can_vote = can_vote,
+		.error_codes = codes,
 		.mismatch = client->links.others.text,
 		.holder = survey->name != NULL && ruling->known ? &ruling->holder : NULL,
 		.holder_nodes = rlk_nodes_shown(client, ruling->nodes),
@@ -113,7 +135,7 @@ static void done(const struct rlk_query *query, const struct rlk_survey *survey,
 	for (i = 0; i < client->shown_count; i++) {
 		unsigned node = client->shown[i];
 
-		fill(survey, node, &statuses[i]);
+		fill(survey, node, &statuses[i], &codes[i]);
 		can_vote[i] = rlk_node_can_vote(&client->nodes[node]);
 		voters |= (uint32_t)can_vote[i] << node;
 	}

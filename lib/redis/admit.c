@@ -19,6 +19,7 @@
 #include "../core/validity.h"
 #include "admit.h"
 #include "link.h"
+#include "phrases.h"
 #include "restart_guard.h"
 #include "restart_guard_lua.h"
 #include "server_error.h"
@@ -57,24 +58,14 @@ static const char find_locks[] =
 
 static void look(struct rlk_link *link, const char *cursor);
 
-static void bar(struct rlk_link *link, const char *why)
-{
-	char *text = link->login.excluded_text;
-
-	if (why != text) {
-		snprintf(text, sizeof link->login.excluded_text, "%s", why);
-	}
-	link->login.excluded = text;
-	rlk_restart_guard_finish(link, 0, 0);
-}
-
 static void decide(struct rlk_links *all);
 
-/* This node does not look new, so the other nodes are not admitted either. */
-static void refuse(struct rlk_link *link, const char *why)
+/* This node does not look new, so the other nodes are not admitted either. The caller has
+ * put the reason into login.excluded. */
+static void refuse(struct rlk_link *link)
 {
 	link->login.not_new = true;
-	bar(link, why);
+	rlk_restart_guard_finish(link, 0, 0);
 	decide(link->all);
 }
 
@@ -82,17 +73,19 @@ static void refuse(struct rlk_link *link, const char *why)
  * right: then it is one of @rights. */
 static void refused(struct rlk_link *link, const redisReply *reply, const char *rights)
 {
-	char why[RLK_NODE_ERROR_MAX], text[RLK_NODE_ERROR_MAX], named[RLK_RIGHTS_MAX];
+	struct rlk_node_error why;
+	char named[RLK_RIGHTS_MAX];
 
-	rlk_server_error_of_script(link, why, sizeof why, reply, RLK_SCRIPTS);
+	rlk_server_error_of_script(link, &why, reply, RLK_SCRIPTS);
 	rlk_rights_missing(named, reply->str, RLK_SCRIPTS);
 	if (named[0] == '\0' && strstr(reply->str, "can't run this command") != NULL) {
-		snprintf(text, sizeof text, "lacks the right %s: %.*s", rights,
-			 (int)(sizeof text - 64), why);
-		refuse(link, text);
-		return;
+		rlk_node_error_set(&link->login.excluded, REDLOCK_NODE_ERROR_NOPERM,
+				   RLK_PHRASE_LACKS "%s: %.*s", rights, (int)(sizeof why.text - 64),
+				   why.text);
+	} else {
+		link->login.excluded = why;
 	}
-	refuse(link, why);
+	refuse(link);
 }
 
 /* ---- The incarnation ------------------------------------------------------------------------- */
@@ -132,9 +125,11 @@ static void on_judged(redisAsyncContext *ac, void *r, void *data)
 	} else if (says(reply, "new")) {
 		look(link, "0");
 	} else if (says(reply, "used")) {
-		refuse(link,
-		       "was restarted since it was first used, and may have forgotten locks: it "
-		       "votes by itself when they would be over");
+		rlk_node_error_set(
+			&link->login.excluded, REDLOCK_NODE_ERROR_OTHER,
+			"was restarted since it was first used, and may have forgotten locks: it "
+			"votes by itself when they would be over");
+		refuse(link);
 	} else if (says(reply, "votes")) {
 		link->login.not_new = true;
 		rlk_restart_guard_by_script(link);
@@ -155,7 +150,6 @@ static void decide(struct rlk_links *all)
 {
 	const struct rlk_link *used = NULL;
 	unsigned i, new = 0, count = all->cluster->node_count;
-	char why[RLK_NODE_ERROR_MAX];
 
 	for (i = 0; i < count; i++) {
 		new += rlk_admit_waits(&all->links[i]);
@@ -172,11 +166,12 @@ static void decide(struct rlk_links *all)
 			judge(link, AGE_US);
 			continue;
 		}
-		snprintf(why, sizeof why,
-			 "may have forgotten locks, unless all nodes of the list are new, and node "
-			 "%u is not: it votes by itself in time",
-			 used->node->index + 1);
-		bar(link, why);
+		rlk_node_error_set(
+			&link->login.excluded, REDLOCK_NODE_ERROR_OTHER,
+			"may have forgotten locks, unless all nodes of the list are new, and node "
+			"%u is not: it votes by itself in time",
+			used->node->index + 1);
+		rlk_restart_guard_finish(link, 0, 0);
 	}
 }
 
@@ -184,12 +179,12 @@ static void decide(struct rlk_links *all)
 
 static void found_lock(struct rlk_link *link, const redisReply *key)
 {
-	char shown[64], why[RLK_NODE_ERROR_MAX];
+	char shown[64];
 
 	rlk_server_text(link, shown, sizeof shown, key->str, (size_t)key->len);
-	snprintf(why, sizeof why, "in use, as the lock '%s' shows: it votes by itself in time",
-		 shown);
-	refuse(link, why);
+	rlk_node_error_set(&link->login.excluded, REDLOCK_NODE_ERROR_OTHER,
+			   RLK_PHRASE_IN_USE " '%s' shows: it votes by itself in time", shown);
+	refuse(link);
 }
 
 static void on_looked(redisAsyncContext *ac, void *r, void *data)
@@ -205,7 +200,7 @@ static void on_looked(redisAsyncContext *ac, void *r, void *data)
 		refused(link, reply, "+scan, +strlen or +get");
 	} else if (reply->type != REDIS_REPLY_ARRAY || reply->elements == 0 ||
 		   reply->element[0]->type != REDIS_REPLY_STRING) {
-		rlk_link_fail(link, "unexpected reply to EVAL");
+		rlk_link_unexpected(link, "EVAL");
 	} else if (reply->elements > 1 && reply->element[1]->type == REDIS_REPLY_STRING) {
 		found_lock(link, reply->element[1]);
 	} else if (strcmp(reply->element[0]->str, "0") == 0) {
@@ -233,16 +228,17 @@ static void look(struct rlk_link *link, const char *cursor)
 void rlk_admit(struct rlk_link *link)
 {
 	const char *unseen = rlk_server_info_unseen(link);
-	char why[RLK_NODE_ERROR_MAX];
 
-	if (link->login.excluded != NULL) {
-		refuse(link, link->login.excluded);
+	if (rlk_login_is_excluded(&link->login)) {
+		refuse(link);
 	} else if (unseen != NULL) {
-		snprintf(why, sizeof why,
-			 "%s, so it could not be told from a restarted node: it votes by itself, "
-			 "once the restart guard is over",
-			 unseen);
-		refuse(link, why);
+		rlk_node_error_set(
+			&link->login.excluded,
+			rlk_server_info_unseen_code(link, REDLOCK_NODE_ERROR_OTHER),
+			"%s, so it could not be told from a restarted node: it votes by itself, "
+			"once the restart guard is over",
+			unseen);
+		refuse(link);
 	} else {
 		judge(link, "");
 	}

@@ -24,6 +24,7 @@
 #include "dial.h"
 #include "link.h"
 #include "login.h"
+#include "phrases.h"
 
 /* If there is a fallback, the first choice gets only this fraction of the connect timeout: DNS if
  * older addresses are known, and an address if there are more. */
@@ -51,12 +52,12 @@ static void on_connect(const redisAsyncContext *ac, int status)
 	if (status != REDIS_OK) {
 		link->ac = NULL; /* hiredis frees it. */
 	} else if (link->connecting.hurried) {
-		link->connecting.hurried =
-			false; /* The address answers: it gets the whole timeout. */
+		/* The address answers: it gets the whole timeout. */
+		link->connecting.hurried = false;
 		set_patience(link, 1);
 	}
-	if (!rlk_dial_done(link, ac, status, &link->tls, link->error, sizeof link->error)) {
-		rlk_link_fail(link, link->error);
+	if (!rlk_dial_done(link, ac, status, &link->tls, &link->error)) {
+		rlk_link_fail(link, link->error.code, link->error.text);
 	}
 }
 
@@ -72,7 +73,7 @@ static void on_ready(redisAsyncContext *ac)
 static void on_disconnect(const redisAsyncContext *ac, int status)
 {
 	struct rlk_link *link = ac->data;
-	char why[RLK_NODE_ERROR_MAX];
+	struct rlk_node_error why;
 
 	(void)status;
 	if (link == NULL) {
@@ -81,11 +82,11 @@ static void on_disconnect(const redisAsyncContext *ac, int status)
 	link->ac = NULL; /* hiredis frees it. */
 	rlk_liveness_end(link);
 	rlk_subscriber_close(&link->subscriber);
-	rlk_dial_lost(link, ac, &link->tls, link->node->state == RLK_UP, why, sizeof why);
+	rlk_dial_lost(link, ac, &link->tls, link->node->state == RLK_UP, &why);
 	if (link->node->state == RLK_UP) {
-		rlk_link_lost(link, why);
+		rlk_link_lost(link, &why);
 	} else if (!link->connecting.failed) {
-		rlk_link_fail(link, why);
+		rlk_link_fail(link, why.code, why.text);
 	}
 	rlk_credentials_drop(&link->credentials);
 }
@@ -101,9 +102,9 @@ static void connect_to_next(struct rlk_link *link)
 	link->connecting.address++;
 	link->connecting.hurried = !link->connecting.second_time &&
 				   link->connecting.address < link->connecting.address_count;
-	ac = rlk_dial(link, &use, &link->tls, link->error, sizeof link->error);
+	ac = rlk_dial(link, &use, &link->tls, &link->error);
 	if (ac == NULL) {
-		rlk_link_fail(link, link->error);
+		rlk_link_fail(link, link->error.code, link->error.text);
 		return;
 	}
 	link->ac = ac;
@@ -135,8 +136,9 @@ static void recall(struct rlk_link *link, const char *why)
 		return;
 	}
 	link->connecting.address = link->connecting.address_count; /* None is to be tried. */
-	snprintf(link->error, sizeof link->error, "cannot resolve the name: %s", why);
-	rlk_link_fail(link, link->error);
+	rlk_node_error_set(&link->error, REDLOCK_NODE_ERROR_RESOLVE,
+			   RLK_PHRASE_RESOLVE " the name: %s", why);
+	rlk_link_fail(link, link->error.code, link->error.text);
 }
 
 static void use_found(struct rlk_link *link, const struct rlk_found *found)
@@ -225,6 +227,17 @@ static bool is_another_left(struct rlk_link *link)
 	       link->connecting.address_count;
 }
 
+static void note_timeout(struct rlk_link *link)
+{
+	if (rlk_admit_waits(link)) {
+		rlk_node_error_set(
+			&link->error, REDLOCK_NODE_ERROR_OTHER,
+			"not all nodes of the list have answered, and one may be in use");
+	} else {
+		rlk_dial_silence(link->ac, &link->tls, &link->error);
+	}
+}
+
 /* Something has failed, or has taken too long: the look-up, the connection or the login. */
 static void on_patience(struct rlk_timer *timer, uint64_t now_us)
 {
@@ -234,14 +247,11 @@ static void on_patience(struct rlk_timer *timer, uint64_t now_us)
 	(void)now_us;
 	if (link->connecting.resolving && !link->connecting.failed) {
 		link->connecting.resolving = false;
-		recall(link, "no answer from DNS yet");
+		recall(link, RLK_PHRASE_NO_DNS " yet");
 		return;
 	}
 	if (!link->connecting.failed) {
-		snprintf(link->error, sizeof link->error, "%s",
-			 rlk_admit_waits(link) ? "not all nodes of the list have answered, and "
-						 "one may be in use"
-					       : rlk_dial_silence(link->ac, &link->tls));
+		note_timeout(link);
 		link->connecting.left_one |= link->connecting.hurried;
 	}
 	rlk_link_close(link);
@@ -249,7 +259,7 @@ static void on_patience(struct rlk_timer *timer, uint64_t now_us)
 	if (link->node->state != RLK_UP && is_another_left(link)) {
 		connect_to_next(link);
 	} else {
-		rlk_node_down(link->node, link->error);
+		rlk_link_lost(link, &link->error);
 	}
 }
 
@@ -258,7 +268,7 @@ void rlk_link_connect(struct rlk_link *link)
 	link->connecting.failed = link->connecting.recalled = link->connecting.left_one =
 		link->connecting.second_time = false;
 	link->connecting.address = 0;
-	link->error[0] = '\0';
+	link->error = (struct rlk_node_error){0};
 	if (link->url.kind != RLK_URL_UNIX && !rlk_is_address(link->url.host)) {
 		resolve(link);
 		return;
@@ -273,8 +283,11 @@ void rlk_link_connect(struct rlk_link *link)
 
 static void on_vanished(struct rlk_link *link)
 {
+	static const struct rlk_node_error why = {
+		REDLOCK_NODE_ERROR_OTHER, "connection lost: the server answers, but not on it"};
+
 	rlk_link_close(link);
-	rlk_link_lost(link, "connection lost: the server answers, but not on it");
+	rlk_link_lost(link, &why);
 }
 
 void rlk_link_disconnect(struct rlk_link *link)

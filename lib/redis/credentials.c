@@ -2,6 +2,7 @@
 #include "credentials.h"
 #include "../text/file.h"
 #include "../text/secret.h"
+#include "phrases.h"
 #include "server_error.h"
 #include <errno.h>
 #include <fcntl.h>
@@ -124,7 +125,7 @@ void rlk_credentials_file_drop(struct rlk_credentials_file *file)
  * overwritten before it is freed. */
 
 #define TEXT_MAX_credentials 65536
-#define PREFIX "no credentials: "
+#define PREFIX RLK_PHRASE_NO_CREDENTIALS ": "
 
 int redlock_credentials_set(struct redlock_credentials *credentials, const char *user,
 			    const char *password)
@@ -205,25 +206,26 @@ static int ask_caller(struct redlock_credentials *credentials,
 
 bool rlk_credentials_get(struct redlock_credentials *credentials,
 			 const struct rlk_credentials_source *source, const struct rlk_url *url,
-			 const char *file, char *why, size_t size)
+			 const char *file, struct rlk_node_error *why)
 {
 	int status = 0;
 
 	*credentials = (struct redlock_credentials){.allocator = source->allocator,
 						    .user = "",
 						    .password = "",
-						    .why = why,
-						    .why_size = size};
+						    .why = why->text,
+						    .why_size = sizeof why->text};
 	if (source->ask != NULL) {
 		status = ask_caller(credentials, source, url->address);
 	} else if (file != NULL) {
-		snprintf(why, size, PREFIX);
+		snprintf(why->text, sizeof why->text, PREFIX);
 		status = ask_file(credentials, file);
 	} else {
 		credentials->user = url->user;
 		credentials->password = url->password;
 	}
 	if (status != 0) {
+		why->code = REDLOCK_NODE_ERROR_NO_CREDENTIALS;
 		rlk_credentials_drop(credentials);
 		return false;
 	}

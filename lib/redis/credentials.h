@@ -2,6 +2,7 @@
 #ifndef LIB_REDIS_CREDENTIALS_H
 #define LIB_REDIS_CREDENTIALS_H
 
+#include "node_error.h"
 #include "url.h"
 #include <redlock/redlock.h>
 #include <stddef.h>
@@ -30,7 +31,7 @@ struct rlk_credentials_source {
  * are none, and @why has the reason. */
 bool rlk_credentials_get(struct redlock_credentials *credentials,
 			 const struct rlk_credentials_source *source, const struct rlk_url *url,
-			 const char *file, char *why, size_t size);
+			 const char *file, struct rlk_node_error *why);
 /* Overwrite and free the block; @credentials is all zero afterwards. */
 void rlk_credentials_drop(struct redlock_credentials *credentials);
 

@@ -4,6 +4,7 @@
  * and everything else is an error, which is never read as "not set". */
 #include <string.h>
 
+#include "phrases.h"
 #include "wire.h"
 
 static void error(struct rlk_answer *answer, const char *text, size_t len)
@@ -13,7 +14,7 @@ static void error(struct rlk_answer *answer, const char *text, size_t len)
 	answer->text_len = len;
 }
 
-static const char UNEXPECTED[] = "unexpected reply";
+static const char UNEXPECTED[] = RLK_PHRASE_UNEXPECTED;
 
 static void unexpected(struct rlk_answer *answer)
 {

@@ -1,6 +1,7 @@
 /* dial.c */
 #include "dial.h"
 #include "link.h"
+#include "phrases.h"
 #include "platform.h"
 #include "server_error.h"
 #include <errno.h>
@@ -59,6 +60,11 @@ bool rlk_dial_lacks_hello(const redisReply *reply)
 
 /* dial.c - connect to the current address of a link, and say why a connection has ended. */
 
+static void system_error(struct rlk_node_error *why, const char *text)
+{
+	rlk_node_error_set(why, rlk_node_error_classify(text), "%s", text);
+}
+
 static redisAsyncContext *begin(const struct rlk_link *link)
 {
 	const struct rlk_url *url = &link->url;
@@ -70,19 +76,20 @@ static redisAsyncContext *begin(const struct rlk_link *link)
 }
 
 redisAsyncContext *rlk_dial(struct rlk_link *link, const struct rlk_io_use *use,
-			    struct rlk_tls_peer *tls, char *why, size_t size)
+			    struct rlk_tls_peer *tls, struct rlk_node_error *why)
 {
 	redisAsyncContext *ac = begin(link);
 
 	*tls = (struct rlk_tls_peer){0};
-	if (!rlk_hiredis_version_matches(ac, why, size)) {
+	if (!rlk_hiredis_version_matches(ac, why->text, sizeof why->text)) {
+		why->code = REDLOCK_NODE_ERROR_OTHER;
 		if (ac != NULL) {
 			redisAsyncFree(ac);
 		}
 		return NULL;
 	}
 	if (ac != NULL && ac->err != 0) {
-		snprintf(why, size, "%s", ac->errstr);
+		system_error(why, ac->errstr);
 		redisAsyncFree(ac);
 		return NULL;
 	}
@@ -91,7 +98,7 @@ redisAsyncContext *rlk_dial(struct rlk_link *link, const struct rlk_io_use *use,
 	}
 	if (ac == NULL ||
 	    !rlk_io_attach(&link->all->ios, ac, use, link->url.kind == RLK_URL_TLS ? tls : NULL)) {
-		snprintf(why, size, "out of memory");
+		rlk_node_error_set(why, REDLOCK_NODE_ERROR_OTHER, "out of memory");
 		if (ac != NULL) {
 			redisAsyncFree(ac);
 		}
@@ -101,19 +108,23 @@ redisAsyncContext *rlk_dial(struct rlk_link *link, const struct rlk_io_use *use,
 }
 
 bool rlk_dial_done(struct rlk_link *link, const redisAsyncContext *ac, int status,
-		   struct rlk_tls_peer *tls, char *why, size_t size)
+		   struct rlk_tls_peer *tls, struct rlk_node_error *why)
 {
 	char news[RLK_NODE_ERROR_MAX];
 
 	if (status != REDIS_OK) {
-		snprintf(why, size, "%s", ac->c.errstr[0] != '\0' ? ac->c.errstr : strerror(errno));
+		system_error(why, ac->c.errstr[0] != '\0' ? ac->c.errstr : strerror(errno));
 		return false;
 	}
 	if (link->url.kind == RLK_URL_TLS && rlk_tls_renew(&link->all->tls, news, sizeof news)) {
 		rlk_trace(link->all->cluster, "TLS files have changed: %s", news);
 	}
-	return link->url.kind != RLK_URL_TLS ||
-	       rlk_tls_start(&link->all->tls, tls, ac, link->url.host, why, size);
+	if (link->url.kind == RLK_URL_TLS &&
+	    !rlk_tls_start(&link->all->tls, tls, ac, link->url.host, why->text, sizeof why->text)) {
+		why->code = REDLOCK_NODE_ERROR_OTHER;
+		return false;
+	}
+	return true;
 }
 
 /* A server with TLS answers a plain HELLO by hanging up, or by an alert, which begins with 0x15. */
@@ -124,26 +135,29 @@ static bool wants_tls(const struct rlk_link *link, const redisAsyncContext *ac)
 }
 
 void rlk_dial_lost(const struct rlk_link *link, const redisAsyncContext *ac,
-		   const struct rlk_tls_peer *tls, bool logged_in, char *why, size_t size)
+		   const struct rlk_tls_peer *tls, bool logged_in, struct rlk_node_error *why)
 {
 	const char *text = ac->c.errstr[0] != '\0' ? ac->c.errstr : "closed";
-	size_t len;
+	char quoted[RLK_NODE_ERROR_MAX];
 
-	if (rlk_tls_explain(tls, ac, logged_in, why, size)) {
+	if (rlk_tls_explain(tls, ac, logged_in, why)) {
 		return;
 	}
-	len = (size_t)snprintf(why, size, "connection lost: ");
-	rlk_server_text(link, why + len, size - len, text, strlen(text));
-	if (!logged_in && wants_tls(link, ac)) {
-		len = strlen(why);
-		snprintf(why + len, size - len, "; if that port speaks TLS, write rediss://");
-	}
+	rlk_server_text(link, quoted, sizeof quoted, text, strlen(text));
+	rlk_node_error_set(why, rlk_node_error_classify(quoted), "connection lost: %s%s", quoted,
+			   !logged_in && wants_tls(link, ac)
+				   ? "; if that port speaks TLS, write rediss://"
+				   : "");
 }
 
-const char *rlk_dial_silence(const redisAsyncContext *ac, const struct rlk_tls_peer *tls)
+void rlk_dial_silence(const redisAsyncContext *ac, const struct rlk_tls_peer *tls,
+		      struct rlk_node_error *why)
 {
 	if (ac != NULL && rlk_tls_waits(tls)) {
-		return "TLS: no answer to the handshake: perhaps no TLS on that port";
+		rlk_node_error_set(why, REDLOCK_NODE_ERROR_NO_TLS,
+				   "TLS: no answer to the handshake: perhaps " RLK_PHRASE_NO_TLS);
+	} else {
+		rlk_node_error_set(why, REDLOCK_NODE_ERROR_NO_ANSWER,
+				   RLK_PHRASE_NO_ANSWER " while connecting");
 	}
-	return "no answer while connecting";
 }

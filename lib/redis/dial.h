@@ -4,6 +4,7 @@
 
 #include "credentials.h"
 #include "io.h"
+#include "node_error.h"
 #include "tls.h"
 
 struct rlk_link;
@@ -14,15 +15,16 @@ struct rlk_link;
 /* Begin to connect; the caller sets the callbacks and the data of the context, which @tls must
  * outlive. NULL: it has failed, and @why has the reason. */
 redisAsyncContext *rlk_dial(struct rlk_link *link, const struct rlk_io_use *use,
-			    struct rlk_tls_peer *tls, char *why, size_t size);
+			    struct rlk_tls_peer *tls, struct rlk_node_error *why);
 /* Call in the connect callback. False: the connection has failed, and @why has the reason. */
 bool rlk_dial_done(struct rlk_link *link, const redisAsyncContext *ac, int status,
-		   struct rlk_tls_peer *tls, char *why, size_t size);
+		   struct rlk_tls_peer *tls, struct rlk_node_error *why);
 /* Call in the disconnect callback: writes the reason to @why. */
 void rlk_dial_lost(const struct rlk_link *link, const redisAsyncContext *ac,
-		   const struct rlk_tls_peer *tls, bool logged_in, char *why, size_t size);
+		   const struct rlk_tls_peer *tls, bool logged_in, struct rlk_node_error *why);
 /* The reason for a connection that has timed out; @ac may be NULL. */
-const char *rlk_dial_silence(const redisAsyncContext *ac, const struct rlk_tls_peer *tls);
+void rlk_dial_silence(const redisAsyncContext *ac, const struct rlk_tls_peer *tls,
+		      struct rlk_node_error *why);
 /* The first command of a log-in. Both functions fill @argv, and return the count. */
 int rlk_dial_hello_args(const struct redlock_credentials *credentials, const char *client_name,
 			const char *argv[RLK_GREETING_MAX]);

@@ -6,6 +6,7 @@
 
 #include "../core/lock.h"
 #include "../core/validity.h"
+#include "phrases.h"
 #include "server_error.h"
 
 /* No firewall or load balancer forgets an idle connection sooner than this. */
@@ -27,20 +28,26 @@ void rlk_link_close(struct rlk_link *link)
 	}
 }
 
-void rlk_link_fail(struct rlk_link *link, const char *why)
+void rlk_link_fail(struct rlk_link *link, enum redlock_node_error code, const char *why)
 {
-	if (why != link->error) {
-		snprintf(link->error, sizeof link->error, "%s", why);
+	if (why != link->error.text) {
+		rlk_node_error_set(&link->error, code, "%s", why);
 	}
 	link->connecting.failed = true;
 	rlk_timer_set(&link->all->cluster->timers, &link->connecting.patience, 0);
 }
 
-void rlk_link_lost(struct rlk_link *link, const char *why)
+void rlk_link_lost(struct rlk_link *link, const struct rlk_node_error *why)
 {
 	link->connecting.failed = false;
 	rlk_timer_stop(&link->all->cluster->timers, &link->connecting.patience);
-	rlk_node_down(link->node, why);
+	rlk_error_codes_add(&link->codes, link->node, why);
+	rlk_node_down(link->node, why->text);
+}
+
+enum redlock_node_error rlk_link_error_code(const struct rlk_link *link, const char *text)
+{
+	return rlk_error_codes_get(&link->codes, link->node, text);
 }
 
 void rlk_link_forget_lookup(struct rlk_link *link)
@@ -57,7 +64,8 @@ void rlk_link_forget_lookup(struct rlk_link *link)
 static void expect_written(struct rlk_link *link, bool written)
 {
 	if (!written) {
-		rlk_link_fail(link, "cannot send: out of memory, or closing");
+		rlk_link_fail(link, REDLOCK_NODE_ERROR_OTHER,
+			      "cannot send: out of memory, or closing");
 	}
 }
 
@@ -100,10 +108,17 @@ struct rlk_link *rlk_link_answered(redisAsyncContext *ac, const redisReply *repl
 
 void rlk_link_refused(struct rlk_link *link, const redisReply *reply)
 {
-	char why[RLK_NODE_ERROR_MAX];
+	struct rlk_node_error why;
 
-	rlk_server_error_of_script(link, why, sizeof why, reply, RLK_SCRIPTS);
-	rlk_link_fail(link, why);
+	rlk_server_error_of_script(link, &why, reply, RLK_SCRIPTS);
+	rlk_link_fail(link, why.code, why.text);
+}
+
+void rlk_link_unexpected(struct rlk_link *link, const char *question)
+{
+	rlk_node_error_set(&link->error, REDLOCK_NODE_ERROR_PROTOCOL,
+			   RLK_PHRASE_UNEXPECTED " to %s", question);
+	rlk_link_fail(link, link->error.code, link->error.text);
 }
 
 /* ---- Commands -------------------------------------------------------------------------------- */
@@ -139,10 +154,13 @@ static bool wants_text(struct rlk_link *link, const redisReply *reply)
 
 /* Replies no longer match their questions, or the server is no Redis: its next replies cannot be
  * believed. */
-static void out_of_step(struct rlk_link *link, const char *why)
+static void out_of_step(struct rlk_link *link)
 {
+	static const struct rlk_node_error why = {REDLOCK_NODE_ERROR_PROTOCOL,
+						  RLK_PHRASE_UNEXPECTED};
+
 	rlk_link_close(link);
-	rlk_link_lost(link, why);
+	rlk_link_lost(link, &why);
 }
 
 /* When the bytes that are being read came in. The clock is read once for all their replies. */
@@ -155,16 +173,24 @@ static uint64_t came_us(struct rlk_links *all)
 	return all->came_us;
 }
 
-/* An error in words that the core may pass on to people. */
+/* Pass an error to the core, in words that are fit for people. Unless @reply is an error, the text
+ * in @given is the decoder's. */
 static void answer_error(struct rlk_link *link, struct rlk_request *request,
-			 struct rlk_answer *given)
+			 const redisReply *reply, bool makes_sense, struct rlk_answer *given)
 {
 	const struct rlk_command command = rlk_request_describe(request);
-	char words[RLK_NODE_ERROR_MAX];
+	struct rlk_node_error why;
 
-	rlk_server_error(link, words, sizeof words, given->text, given->text_len, &command);
-	given->text = words;
-	given->text_len = strlen(words);
+	if (reply->type == REDIS_REPLY_ERROR) {
+		rlk_server_error(link, &why, reply, &command);
+	} else {
+		rlk_node_error_set(
+			&why, makes_sense ? REDLOCK_NODE_ERROR_OTHER : REDLOCK_NODE_ERROR_PROTOCOL,
+			"%s", given->text);
+	}
+	rlk_error_codes_add(&link->codes, link->node, &why);
+	given->text = why.text;
+	given->text_len = strlen(why.text);
 	rlk_node_answer(link->node, request, given, came_us(link->all));
 }
 
@@ -237,7 +263,7 @@ static void on_reply(redisAsyncContext *ac, void *r, void *data)
 	makes_sense = link->wire_node.native ? decode_native(request, reply, &given)
 					     : rlk_decode((enum rlk_op)request->op, reply, &given);
 	if (given.kind == RLK_ERROR) {
-		answer_error(link, request, &given);
+		answer_error(link, request, reply, makes_sense, &given);
 	} else {
 		rlk_node_answer(link->node, request, &given, came_us(link->all));
 	}
@@ -245,11 +271,12 @@ static void on_reply(redisAsyncContext *ac, void *r, void *data)
 		return;
 	}
 	if (!makes_sense) {
-		out_of_step(link, "unexpected reply");
+		out_of_step(link);
 	} else if (reply->type == REDIS_REPLY_ERROR && has_changed(link, reply->str)) {
 		/* The server has changed since the log-in: it is a replica now, is loading, or is
 		 * another one; or the user's rights have changed. */
-		rlk_link_fail(link, link->node->error);
+		rlk_link_fail(link, rlk_link_error_code(link, link->node->error),
+			      link->node->error);
 	}
 }
 

@@ -9,6 +9,7 @@
 #include "liveness.h"
 #include "login.h"
 #include "mismatch.h"
+#include "node_error.h"
 #include "platform.h"
 #include "server_error.h"
 #include "server_info.h"
@@ -54,8 +55,9 @@ struct rlk_link {
 	char incarnation[RLK_INCARNATION_MAX]; /* As wire_node has it. */
 	char seen[RLK_SEEN_MAX]; /* The life of the server's data at the last log-in. */
 	struct rlk_found_others found;
-	char lacks[RLK_RIGHTS_MAX]; /* Rights that were found missing since it logged in. */
-	char error[RLK_NODE_ERROR_MAX];
+	char lacks[RLK_RIGHTS_MAX];  /* Rights that were found missing since it logged in. */
+	struct rlk_node_error error; /* Why the last connection or address failed. */
+	struct rlk_error_codes codes;
 };
 
 /* The core's port that sends a command, and what else goes over the connection. */
@@ -75,12 +77,17 @@ struct rlk_link *rlk_link_answered(redisAsyncContext *ac, const redisReply *repl
 /* The server refuses for now: give up this login. */
 void rlk_link_refused(struct rlk_link *link, const redisReply *reply);
 /* This connection, or this address, is of no use. connect.c tries the next one, from a timer. */
-void rlk_link_fail(struct rlk_link *link, const char *why);
+void rlk_link_fail(struct rlk_link *link, enum redlock_node_error code, const char *why);
+/* Fail the login, because no Redis server would reply to @question like that. */
+void rlk_link_unexpected(struct rlk_link *link, const char *question);
 /* Close the connection, and the one of the notifications with it. Not from a connect or disconnect
  * callback of hiredis. */
 void rlk_link_close(struct rlk_link *link);
-/* The connection of a node that was up is gone. The core decides when to connect again. */
-void rlk_link_lost(struct rlk_link *link, const char *why);
+/* Tell the core that the connection is gone, or could not be made. It decides when to connect
+ * again. */
+void rlk_link_lost(struct rlk_link *link, const struct rlk_node_error *why);
+/* The code of @text, which is the error, past_error or refusal of the link's node. */
+enum redlock_node_error rlk_link_error_code(const struct rlk_link *link, const char *text);
 /* What the look-up finds is of no use any more. */
 void rlk_link_forget_lookup(struct rlk_link *link);
 

@@ -99,7 +99,7 @@ static void on_ready(redisAsyncContext *ac)
 static void on_connect(const redisAsyncContext *ac, int status)
 {
 	struct rlk_liveness *trial = ac->data;
-	char why[RLK_NODE_ERROR_MAX];
+	struct rlk_node_error why;
 
 	if (trial == NULL) {
 		return;
@@ -107,7 +107,7 @@ static void on_connect(const redisAsyncContext *ac, int status)
 	if (status != REDIS_OK) {
 		trial->ac = NULL; /* hiredis frees it. */
 	}
-	if (!rlk_dial_done(link_of(trial), ac, status, &trial->tls, why, sizeof why)) {
+	if (!rlk_dial_done(link_of(trial), ac, status, &trial->tls, &why)) {
 		go_on_in(trial, 0);
 	}
 }
@@ -127,9 +127,9 @@ static bool dial(struct rlk_link *link)
 {
 	static const struct rlk_io_use use = {.ready = on_ready};
 	struct rlk_liveness *trial = &link->liveness;
-	char why[RLK_NODE_ERROR_MAX];
+	struct rlk_node_error why;
 
-	trial->ac = rlk_dial(link, &use, &trial->tls, why, sizeof why);
+	trial->ac = rlk_dial(link, &use, &trial->tls, &why);
 	if (trial->ac == NULL) {
 		return false;
 	}

@@ -16,6 +16,7 @@
 #include "dial.h"
 #include "link.h"
 #include "login.h"
+#include "phrases.h"
 #include "restart_guard.h"
 #include "server_error.h"
 #include "server_info.h"
@@ -42,20 +43,20 @@ static bool is_trusted(const struct rlk_link *link)
 static void exclude_unseen(struct rlk_link *link)
 {
 	const char *unseen = rlk_server_info_unseen(link);
-	char *text = link->login.excluded_text;
-	size_t size = sizeof link->login.excluded_text;
+	struct rlk_node_error *why = &link->login.excluded;
 
-	if (unseen == NULL || link->login.excluded != NULL) {
+	if (unseen == NULL || rlk_login_is_excluded(&link->login)) {
 		return;
 	}
 	if (link->all->cluster->config.may_change) {
-		snprintf(text, size,
-			 "node_may_change: %s, so it cannot be told from another server", unseen);
-		link->login.excluded = text;
+		rlk_node_error_set(
+			why, rlk_server_info_unseen_code(link, REDLOCK_NODE_ERROR_NO_RUN_ID),
+			"node_may_change: %s, so it cannot be " RLK_PHRASE_NO_RUN_ID, unseen);
 	} else if (link->all->refuses_unseen) {
-		snprintf(text, size, "its %s may go unnoticed: %s", rlk_server_info_unnoticed(link),
-			 unseen);
-		link->login.excluded = text;
+		rlk_node_error_set(
+			why, rlk_server_info_unseen_code(link, REDLOCK_NODE_ERROR_UNSEEN_FAILOVER),
+			"its %s may " RLK_PHRASE_UNSEEN_FAILOVER ": %s",
+			rlk_server_info_unnoticed(link), unseen);
 	}
 }
 
@@ -94,29 +95,31 @@ static void enrol(struct rlk_link *link)
 	struct rlk_login *login = &link->login;
 
 	if (rlk_server_info_is_sentinel(link)) {
-		login->excluded = "is a Sentinel, which keeps no locks";
-	} else if (login->no_select[0] != '\0') {
-		rlk_link_fail(link, login->no_select);
+		rlk_node_error_set(&login->excluded, REDLOCK_NODE_ERROR_SENTINEL,
+				   RLK_PHRASE_SENTINEL ", which keeps no locks");
+	} else if (login->no_select.code != REDLOCK_NODE_ERROR_NONE) {
+		rlk_link_fail(link, login->no_select.code, login->no_select.text);
 		return;
 	}
 	if (is_beside_its_master(link)) {
-		rlk_link_fail(link, login->excluded);
+		rlk_link_fail(link, login->excluded.code, login->excluded.text);
 		return;
 	}
 	if (!is_trusted(link)) {
-		rlk_link_fail(link,
-			      "cannot resolve the name, and another server is where the node was");
+		rlk_link_fail(link, REDLOCK_NODE_ERROR_RESOLVE,
+			      RLK_PHRASE_RESOLVE
+			      " the name, and another server is where the node was");
 		return;
 	}
 	exclude_unseen(link);
-	if (login->excluded == NULL) {
+	if (!rlk_login_is_excluded(login)) {
 		ask_for_tag_shard(link);
 	}
 	if (link->all->admits) {
 		rlk_admit(link);
 		return;
 	}
-	if (login->excluded != NULL) {
+	if (rlk_login_is_excluded(login)) {
 		rlk_restart_guard_finish(link, 0, 0); /* A replica would refuse to write. */
 		return;
 	}
@@ -141,13 +144,10 @@ static bool is_error(const redisReply *reply)
 /* Is the reply of this type, or an error? Else there is no talking to that server. */
 static bool makes_sense(struct rlk_link *link, const redisReply *reply, int type, const char *to)
 {
-	char why[RLK_NODE_ERROR_MAX];
-
 	if (reply->type == type || is_error(reply)) {
 		return true;
 	}
-	snprintf(why, sizeof why, "unexpected reply to %s", to);
-	rlk_link_fail(link, why);
+	rlk_link_unexpected(link, to);
 	return false;
 }
 
@@ -208,8 +208,7 @@ static void on_select(redisAsyncContext *ac, void *r, void *data)
 	}
 	if (is_error(reply) && strstr(reply->str, "unknown command") != NULL) {
 		/* A Sentinel has no SELECT. The log-in fails unless INFO shows that this is one. */
-		rlk_server_error_of_script(link, link->login.no_select,
-					   sizeof link->login.no_select, reply, RLK_SCRIPTS);
+		rlk_server_error_of_script(link, &link->login.no_select, reply, RLK_SCRIPTS);
 	} else if (is_error(reply)) {
 		rlk_link_refused(link, reply);
 		return;
@@ -307,11 +306,11 @@ static void on_hello(redisAsyncContext *ac, void *r, void *data)
 static void send_hello(struct rlk_link *link)
 {
 	const char *argv[RLK_GREETING_MAX];
-	char why[RLK_NODE_ERROR_MAX];
+	struct rlk_node_error why;
 
 	if (!rlk_credentials_get(&link->credentials, &link->all->credentials, &link->url,
-				 link->credentials_file, why, sizeof why)) {
-		rlk_link_fail(link, why);
+				 link->credentials_file, &why)) {
+		rlk_link_fail(link, why.code, why.text);
 		return;
 	}
 	link->login.named = link->credentials.user != NULL && link->credentials.user[0] != '\0' &&

@@ -4,6 +4,7 @@
 
 #include "../core/history.h"
 #include "../core/node.h"
+#include "node_error.h"
 
 struct rlk_link;
 
@@ -18,7 +19,7 @@ struct rlk_login {
 	bool named;   /* We are another user than the default one. */
 	/* admit.c: the node looks new, and waits for the others; it does not look new. */
 	bool looks_new, not_new;
-	const char *excluded; /* Why the votes of this node cannot be counted; or NULL. */
+	struct rlk_node_error excluded; /* Why the votes of this node cannot be counted. */
 	/* While enrolling: born, the server's time and its history. Without scripts, whether the
 	 * incarnation key was found, how often it was read, and its value. */
 	uint64_t born_us, node_now_us;
@@ -26,10 +27,14 @@ struct rlk_login {
 	bool found;
 	unsigned looks;
 	char was[RLK_INCARNATION_MAX];
-	char excluded_text[RLK_NODE_ERROR_MAX];
-	char no_select[RLK_NODE_ERROR_MAX]; /* The error of a server without SELECT; or empty. */
+	struct rlk_node_error no_select;    /* The error of a server without SELECT. */
 	char tag_shard[RLK_NODE_ERROR_MAX]; /* The shard that has RLK_HASH_TAG; empty if unknown. */
 };
+
+static inline bool rlk_login_is_excluded(const struct rlk_login *login)
+{
+	return login->excluded.code != REDLOCK_NODE_ERROR_NONE;
+}
 
 /* From a fresh connection to rlk_node_up() or rlk_link_fail(). */
 void rlk_login_start(struct rlk_link *link);

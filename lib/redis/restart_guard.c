@@ -3,6 +3,7 @@
 #include "../core/validity.h"
 #include "link.h"
 #include "login.h"
+#include "phrases.h"
 #include "server_error.h"
 #include "server_info.h"
 #include <inttypes.h>
@@ -16,7 +17,8 @@
 /* Does this client notice when another server process comes to answer? */
 static void note_unseen(struct rlk_link *link)
 {
-	const char *unseen = link->login.excluded == NULL ? rlk_server_info_unseen(link) : NULL;
+	const char *unseen =
+		!rlk_login_is_excluded(&link->login) ? rlk_server_info_unseen(link) : NULL;
 	uint32_t bit = UINT32_C(1) << link->node->index;
 
 	link->all->unseen_failovers &= ~bit;
@@ -40,7 +42,7 @@ void rlk_restart_guard_finish(struct rlk_link *link, uint64_t born_us, uint64_t 
 	const struct rlk_login *login = &link->login;
 	struct rlk_enrolment enrolment = {
 		.run_id = link->server.run_id,
-		.barred = login->excluded,
+		.barred = rlk_login_is_excluded(login) ? login->excluded.text : NULL,
 		.durable = rlk_server_info_durable(link),
 		.is_local = rlk_url_is_local(&link->url),
 		.enrolled = born_us != 0,
@@ -59,6 +61,9 @@ void rlk_restart_guard_finish(struct rlk_link *link, uint64_t born_us, uint64_t 
 	if (link->connecting.lookup != NULL && rlk_lookup_found(link->connecting.lookup) != NULL) {
 		rlk_link_forget_lookup(link); /* It would be stale by the next attempt. */
 	}
+	if (enrolment.barred != NULL) {
+		rlk_error_codes_add(&link->codes, link->node, &login->excluded);
+	}
 	rlk_node_up(link->node, &enrolment);
 }
 
@@ -69,12 +74,8 @@ void rlk_restart_guard_finish(struct rlk_link *link, uint64_t born_us, uint64_t 
 static void rlk_enrol_exclude(struct rlk_link *link, const char *what, const redisReply *why,
 			      enum rlk_script_id script)
 {
-	char *text = link->login.excluded_text;
-	size_t size = sizeof link->login.excluded_text;
-	size_t len = (size_t)snprintf(text, size, "%s: ", what);
-
-	rlk_server_error_of_script(link, text + len, size - len, why, script);
-	link->login.excluded = text;
+	rlk_server_error_about(link, &link->login.excluded, what, REDLOCK_NODE_ERROR_NONE, why,
+			       script);
 }
 
 /* ---- Can a vote be checked? ------------------------------------------------------------------ */
@@ -96,7 +97,7 @@ static void on_checked(redisAsyncContext *ac, void *r, void *data)
 		return;
 	}
 	if (reply->type != REDIS_REPLY_ERROR && reply->type != REDIS_REPLY_INTEGER) {
-		rlk_link_fail(link, "unexpected reply to the extend script");
+		rlk_link_unexpected(link, "the extend script");
 		return;
 	}
 	if (reply->type == REDIS_REPLY_ERROR && rlk_server_error_is_temporary(reply->str)) {
@@ -104,10 +105,13 @@ static void on_checked(redisAsyncContext *ac, void *r, void *data)
 		return;
 	}
 	if (reply->type == REDIS_REPLY_ERROR && rlk_wire_is_error(reply->str, "CHANGED")) {
-		link->login.excluded = "node_may_change: INFO in scripts is about another server";
+		rlk_node_error_set(&link->login.excluded, REDLOCK_NODE_ERROR_SCRIPT_INFO,
+				   "node_may_change: " RLK_PHRASE_SCRIPT_INFO
+				   " is about another server");
 	} else if (reply->type == REDIS_REPLY_ERROR) {
-		rlk_enrol_exclude(link, "node_may_change: no INFO in scripts", reply,
-				  RLK_SCRIPT_EXTEND);
+		rlk_server_error_about(link, &link->login.excluded,
+				       "node_may_change: no " RLK_PHRASE_SCRIPT_INFO,
+				       REDLOCK_NODE_ERROR_SCRIPT_INFO, reply, RLK_SCRIPT_EXTEND);
 	}
 	rlk_restart_guard_finish(link, link->login.born_us, link->login.node_now_us);
 }
@@ -163,7 +167,7 @@ static bool is_synced(const struct rlk_link *link)
 /* End the log-in as after the script, but note that this server gets no scripts. */
 static void end(struct rlk_link *link, uint64_t born_us)
 {
-	link->login.excluded = NULL;
+	link->login.excluded = (struct rlk_node_error){0};
 	link->wire_node.native = true;
 	rlk_restart_guard_finish(link, born_us, link->login.node_now_us);
 }
@@ -248,7 +252,7 @@ static void on_written(redisAsyncContext *ac, void *r, void *data)
 	} else if (reply->type == REDIS_REPLY_NIL && link->login.looks < LOOKS_MAX) {
 		rlk_restart_guard_native(link);
 	} else {
-		rlk_link_fail(link, "unexpected reply to SET at log-in");
+		rlk_link_unexpected(link, "SET at log-in");
 	}
 }
 
@@ -278,7 +282,8 @@ static void note_found(struct rlk_link *link, const redisReply *reply)
 	if (login->found) {
 		snprintf(login->was, sizeof login->was, "%s", reply->str);
 		if (strlen(login->was) != (size_t)reply->len) {
-			rlk_link_fail(link, "the key redlock:incarnation has an invalid value");
+			rlk_link_fail(link, REDLOCK_NODE_ERROR_OTHER,
+				      "the key redlock:incarnation has an invalid value");
 			return;
 		}
 	}
@@ -307,7 +312,7 @@ static void on_found(redisAsyncContext *ac, void *r, void *data)
 	if (reply->type == REDIS_REPLY_STRING || reply->type == REDIS_REPLY_NIL) {
 		note_found(link, reply);
 	} else if (reply->type != REDIS_REPLY_ERROR) {
-		rlk_link_fail(link, "unexpected reply to SET");
+		rlk_link_unexpected(link, "SET");
 	} else if (strstr(reply->str, "syntax error") != NULL || rlk_rights_forbid(reply->str)) {
 		give_up(link);
 	} else {
@@ -330,7 +335,7 @@ static void on_time(redisAsyncContext *ac, void *r, void *data)
 	    s > 0 && s < RLK_WIRE_NUMBER_END / 1000000 - 1 && us < 1000000) {
 		link->login.node_now_us = s * 1000000 + us;
 	} else if (reply->type != REDIS_REPLY_ERROR) {
-		rlk_link_fail(link, "unexpected reply to TIME");
+		rlk_link_unexpected(link, "TIME");
 	} else if (!rlk_rights_forbid(reply->str)) {
 		rlk_link_refused(link, reply);
 	}
@@ -409,7 +414,7 @@ void rlk_restart_guard_on_reply(struct rlk_link *link, const redisReply *reply)
 	if (reply->type != REDIS_REPLY_ARRAY || reply->elements < 2 ||
 	    !rlk_wire_number(reply->element[0], &born_us) ||
 	    !rlk_wire_number(reply->element[1], &now_us) || born_us == 0 || now_us == 0) {
-		rlk_link_fail(link, "unexpected reply to the log-in script");
+		rlk_link_unexpected(link, "the log-in script");
 		return;
 	}
 	if (reply->elements > 2 && reply->element[2]->type == REDIS_REPLY_STRING) {

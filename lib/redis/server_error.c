@@ -2,6 +2,7 @@
 #define _GNU_SOURCE /* memmem */
 #include "server_error.h"
 #include "link.h"
+#include "phrases.h"
 #include <ctype.h>
 #include <stdio.h>
 #include <stdlib.h>
@@ -220,15 +221,16 @@ static struct rlk_secret secret(const char *password)
 	return (struct rlk_secret){password, password == NULL ? 0 : strlen(password)};
 }
 
+/* The secrets that the reply to any command of @link may repeat. */
+#define PASSWORDS(link)                                                                            \
+	((struct rlk_secret[RLK_SECRETS_MAX]){secret((link)->url.password),                        \
+					      secret((link)->credentials.password),                \
+					      secret((link)->subscriber.credentials.password)})
+
 void rlk_server_text(const struct rlk_link *link, char *out, size_t size, const char *text,
 		     size_t len)
 {
-	rlk_quote(out, size, text, len,
-		  (struct rlk_secret[RLK_SECRETS_MAX]){
-			  secret(link->url.password),
-			  secret(link->credentials.password),
-			  secret(link->subscriber.credentials.password),
-		  });
+	rlk_quote(out, size, text, len, PASSWORDS(link));
 }
 
 /* ---- Redis Cluster --------------------------------------------------------------------------- */
@@ -300,77 +302,108 @@ static const char *slot_error(const char *text)
 }
 
 /* Replace such an error in @text, which is from rlk_quote(), with the key format and the shard to
- * use. The server's words stay if the shard is unknown, or if its address would be cut off. */
-static void name_shard(const struct rlk_link *link, char *text, size_t size)
+ * use. The server's words stay if the shard is unknown, or if its address would be cut off.
+ * Returns the code of the new text, or REDLOCK_NODE_ERROR_NONE. */
+static enum redlock_node_error name_shard(const struct rlk_link *link, char *text, size_t size)
 {
 	static const struct rlk_secret none[RLK_SECRETS_MAX];
 	const char *error = slot_error(text), *ours = link->all->others.key_format;
 	char shard[RLK_NODE_ERROR_MAX], format[FORMAT_SHOWN_MAX + 1];
 	char words[2 * RLK_NODE_ERROR_MAX];
+	enum redlock_node_error code = REDLOCK_NODE_ERROR_NONE;
 	int len = 0;
 
 	if (error == NULL) {
-		return;
+		return REDLOCK_NODE_ERROR_NONE;
 	}
 	read_moved(link, shard, text);
 	if (link->login.tag_shard[0] != '\0') {
+		code = REDLOCK_NODE_ERROR_NO_HASH_TAG;
 		len = snprintf(words, sizeof words,
-			       "%s: a cluster needs a hash tag, and the key format '%s%%s' belongs "
-			       "to the shard %s",
+			       "%s: " RLK_PHRASE_NO_HASH_TAG
+			       ", and the key format '%s%%s' belongs to the shard %s",
 			       error, RLK_HASH_TAG, link->login.tag_shard);
 	} else if (shard[0] != '\0' && rlk_key_format_has_hash_tag(link) &&
 		   strlen(ours) < sizeof format) {
 		rlk_quote(format, sizeof format, ours, strlen(ours), none);
+		code = REDLOCK_NODE_ERROR_WRONG_SHARD;
 		len = snprintf(words, sizeof words,
-			       "%s: in this cluster, the key format '%s' belongs to the shard %s",
-			       error, format, shard);
+			       "%s: " RLK_PHRASE_WRONG_SHARD " '%s' belongs to the shard %s", error,
+			       format, shard);
 	}
-	if (len > 0 && (size_t)len < size) {
-		memcpy(text, words, (size_t)len + 1);
+	if (len <= 0 || (size_t)len >= size) {
+		return REDLOCK_NODE_ERROR_NONE;
 	}
+	memcpy(text, words, (size_t)len + 1);
+	return code;
 }
 
 /* ---- Errors ---------------------------------------------------------------------------------- */
 
-/* Returns how much it has written. */
-static size_t tell_right(struct rlk_link *link, char *out, size_t size, const char *text,
-			 enum rlk_script_id script)
+static void note_right(struct rlk_link *link, char right[RLK_RIGHTS_MAX], const redisReply *reply,
+		       enum rlk_script_id script)
+{
+	rlk_rights_missing(right, reply->str == NULL ? "" : reply->str, script);
+	rlk_rights_note(link->lacks, right);
+}
+
+/* Append the missing right and the server's text to out->text, and set out->code. The code is that
+ * of the most specific advice: the shard, the right, the caller's code, or the server's text. */
+static void describe(struct rlk_link *link, struct rlk_node_error *out, const redisReply *reply,
+		     enum rlk_script_id script, const struct rlk_secret secrets[RLK_SECRETS_MAX])
 {
 	char right[RLK_RIGHTS_MAX];
+	size_t len = strlen(out->text);
+	enum redlock_node_error shard;
 
-	rlk_rights_missing(right, text == NULL ? "" : text, script);
-	rlk_rights_note(link->lacks, right);
-	return right[0] == '\0' ? 0 : (size_t)snprintf(out, size, "lacks the right %s: ", right);
+	note_right(link, right, reply, script);
+	if (right[0] != '\0') {
+		snprintf(out->text + len, sizeof out->text - len, RLK_PHRASE_LACKS "%s: ", right);
+		len = strlen(out->text);
+		out->code =
+			right[0] == '~' ? REDLOCK_NODE_ERROR_NOPERM_KEY : REDLOCK_NODE_ERROR_NOPERM;
+	}
+	rlk_quote(out->text + len, sizeof out->text - len, reply->str, (size_t)reply->len, secrets);
+	if (out->code == REDLOCK_NODE_ERROR_NONE) {
+		out->code = rlk_node_error_classify(out->text + len);
+	}
+	shard = name_shard(link, out->text + len, sizeof out->text - len);
+	if (shard != REDLOCK_NODE_ERROR_NONE) {
+		out->code = shard;
+	}
 }
 
-void rlk_server_error_of_script(struct rlk_link *link, char *out, size_t size,
-				const redisReply *error, enum rlk_script_id script)
+void rlk_server_error_of_script(struct rlk_link *link, struct rlk_node_error *out,
+				const redisReply *reply, enum rlk_script_id script)
 {
-	size_t n = tell_right(link, out, size, error->str, script);
-
-	n = n < size ? n : size - 1;
-	rlk_server_text(link, out + n, size - n, error->str, (size_t)error->len);
-	name_shard(link, out + n, size - n);
+	*out = (struct rlk_node_error){0};
+	describe(link, out, reply, script, PASSWORDS(link));
 }
 
-void rlk_server_error(struct rlk_link *link, char *out, size_t size, const char *text, size_t len,
+void rlk_server_error_about(struct rlk_link *link, struct rlk_node_error *out, const char *what,
+			    enum redlock_node_error code, const redisReply *reply,
+			    enum rlk_script_id script)
+{
+	rlk_node_error_set(out, code, "%s: ", what);
+	describe(link, out, reply, script, PASSWORDS(link));
+}
+
+void rlk_server_error(struct rlk_link *link, struct rlk_node_error *out, const redisReply *reply,
 		      const struct rlk_command *command)
 {
-	size_t n = tell_right(link, out, size, text, rlk_wire_script(command));
-
-	rlk_quote(out + n, size - n, text, len,
-		  (struct rlk_secret[RLK_SECRETS_MAX]){
-			  {command->token, command->token_len},
-			  secret(link->url.password),
-			  secret(link->subscriber.credentials.password),
-		  });
-	name_shard(link, out + n, size - n);
+	*out = (struct rlk_node_error){0};
+	describe(link, out, reply, rlk_wire_script(command),
+		 (struct rlk_secret[RLK_SECRETS_MAX]){
+			 {command->token, command->token_len},
+			 secret(link->url.password),
+			 secret(link->subscriber.credentials.password),
+		 });
 }
 
 void rlk_server_error_note_right(struct rlk_link *link, const redisReply *error,
 				 enum rlk_script_id script)
 {
-	char nowhere[RLK_NODE_ERROR_MAX];
+	char right[RLK_RIGHTS_MAX];
 
-	(void)tell_right(link, nowhere, sizeof nowhere, error->str, script);
+	note_right(link, right, error, script);
 }

@@ -3,6 +3,7 @@
 #define LIB_REDIS_SERVER_ERROR_H
 
 #include "../core/node.h"
+#include "node_error.h"
 #include "script.h"
 #include "wire.h"
 
@@ -46,15 +47,20 @@ struct rlk_link;
  * with different key formats do not exclude each other. */
 #define RLK_HASH_TAG "{redlock}"
 
-/* Write the server's text to @out, without secrets. The next two functions also put the
- * missing right in front of an error, and note it in link->lacks. */
+/* Write the server's text to @out, without secrets. */
 void rlk_server_text(const struct rlk_link *link, char *out, size_t size, const char *text,
 		     size_t len);
-/* @script: what was run, or RLK_SCRIPTS. */
-void rlk_server_error_of_script(struct rlk_link *link, char *out, size_t size,
-				const redisReply *error, enum rlk_script_id script);
-/* In answer to @command. */
-void rlk_server_error(struct rlk_link *link, char *out, size_t size, const char *text, size_t len,
+/* Describe and classify the error @reply. A missing right is put in front of the server's text, and
+ * noted in link->lacks. @script: what was run, or RLK_SCRIPTS. */
+void rlk_server_error_of_script(struct rlk_link *link, struct rlk_node_error *out,
+				const redisReply *reply, enum rlk_script_id script);
+/* As rlk_server_error_of_script(), with "@what: " in front. If the library cannot name a missing
+ * right or a shard, the code is @code, unless that is REDLOCK_NODE_ERROR_NONE. */
+void rlk_server_error_about(struct rlk_link *link, struct rlk_node_error *out, const char *what,
+			    enum redlock_node_error code, const redisReply *reply,
+			    enum rlk_script_id script);
+/* As rlk_server_error_of_script(), for the reply to @command, whose owner token is a secret. */
+void rlk_server_error(struct rlk_link *link, struct rlk_node_error *out, const redisReply *reply,
 		      const struct rlk_command *command);
 /* Only note the missing right. */
 void rlk_server_error_note_right(struct rlk_link *link, const redisReply *error,

@@ -5,7 +5,9 @@
 #include <string.h>
 
 #include "../core/uptime.h"
+#include "../text/acl.h"
 #include "link.h"
+#include "phrases.h"
 #include "server_error.h"
 #include "server_info.h"
 
@@ -65,12 +67,12 @@ static void note_role(struct rlk_link *link, const char *role, size_t len)
 		snprintf(link->server.role, sizeof link->server.role, "master");
 	} else if (is_word("slave", role, len) || is_word("replica", role, len)) {
 		snprintf(link->server.role, sizeof link->server.role, "replica");
-		login->excluded = "is a replica, not a master";
+		rlk_node_error_set(&login->excluded, REDLOCK_NODE_ERROR_REPLICA,
+				   RLK_PHRASE_REPLICA ", not a master");
 	} else {
 		rlk_server_text(link, link->server.role, sizeof link->server.role, role, len);
-		snprintf(login->excluded_text, sizeof login->excluded_text,
-			 "is not a master: its role is '%s'", link->server.role);
-		login->excluded = login->excluded_text;
+		rlk_node_error_set(&login->excluded, REDLOCK_NODE_ERROR_NOT_MASTER,
+				   RLK_PHRASE_NOT_MASTER ": its role is '%s'", link->server.role);
 	}
 }
 
@@ -79,7 +81,8 @@ static void note_role(struct rlk_link *link, const char *role, size_t len)
  * script declares, but neither INFO nor CONFIG GET shows that setting. */
 static void note_garnet(struct rlk_link *link)
 {
-	link->login.excluded = "is Garnet, whose scripts may not be atomic";
+	rlk_node_error_set(&link->login.excluded, REDLOCK_NODE_ERROR_GARNET,
+			   RLK_PHRASE_GARNET ", whose scripts may not be atomic");
 }
 
 static bool info_says(const char *info, const char *name, const char *expected)
@@ -225,6 +228,11 @@ const char *rlk_server_info_unnoticed(const struct rlk_link *link)
 	return link->server.has_uptime ? "failovers" : "restarts and failovers";
 }
 
+static bool is_info_denied(const struct rlk_link *link)
+{
+	return !link->server.has_info && rlk_acl_has_command(link->lacks, "+info");
+}
+
 const char *rlk_server_info_unseen(const struct rlk_link *link)
 {
 	if (link->server.run_id[0] != '\0') {
@@ -233,5 +241,11 @@ const char *rlk_server_info_unseen(const struct rlk_link *link)
 	if (link->server.has_info) {
 		return "no run_id in its INFO";
 	}
-	return strstr(link->lacks, "+info") != NULL ? "no right to INFO" : "it has no INFO";
+	return is_info_denied(link) ? RLK_PHRASE_NOPERM_INFO : "it has no INFO";
+}
+
+enum redlock_node_error rlk_server_info_unseen_code(const struct rlk_link *link,
+						    enum redlock_node_error otherwise)
+{
+	return is_info_denied(link) ? REDLOCK_NODE_ERROR_NOPERM_INFO : otherwise;
 }

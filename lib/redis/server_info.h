@@ -42,6 +42,10 @@ bool rlk_server_info_loaded_all(const struct rlk_link *link);
 uint64_t rlk_server_info_born(const struct rlk_link *link, uint64_t born_us, uint64_t node_now_us);
 /* Why the client cannot see which server process answers, or NULL if it can. */
 const char *rlk_server_info_unseen(const struct rlk_link *link);
+/* The code of an error that gives this reason: REDLOCK_NODE_ERROR_NOPERM_INFO if that permission is
+ * all that is missing, else @otherwise. */
+enum redlock_node_error rlk_server_info_unseen_code(const struct rlk_link *link,
+						    enum redlock_node_error otherwise);
 /* What it may then miss: failovers; without an uptime, also restarts from an old copy. */
 const char *rlk_server_info_unnoticed(const struct rlk_link *link);
 

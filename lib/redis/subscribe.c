@@ -18,6 +18,7 @@
 #include "../core/validity.h"
 #include "dial.h"
 #include "link.h"
+#include "phrases.h"
 #include "server_error.h"
 
 static struct rlk_link *link_of(struct rlk_subscriber *listener)
@@ -47,13 +48,14 @@ void rlk_subscriber_close(struct rlk_subscriber *listener)
 }
 
 /* Only the first reason is kept. */
-static void fail(struct rlk_subscriber *listener, bool for_good, const char *why)
+static void fail(struct rlk_subscriber *listener, bool for_good, enum redlock_node_error code,
+		 const char *why)
 {
 	if (listener->failed) {
 		return;
 	}
-	if (why != listener->error) {
-		snprintf(listener->error, sizeof listener->error, "%s", why);
+	if (why != listener->error.text) {
+		rlk_node_error_set(&listener->error, code, "%s", why);
 	}
 	listener->failed = true;
 	listener->for_good = for_good;
@@ -65,16 +67,16 @@ static void on_patience(struct rlk_timer *timer, uint64_t now_us)
 	struct rlk_subscriber *listener =
 		(struct rlk_subscriber *)((char *)timer -
 					  offsetof(struct rlk_subscriber, patience));
-	char why[RLK_NODE_ERROR_MAX];
+	/* A copy, since the core may open the listener again during the call below. */
+	struct rlk_node_error why = listener->error;
 	bool for_good = listener->failed && listener->for_good;
 
 	(void)now_us;
-	/* Copy the reason: the core may open the listener again during the call below. */
-	snprintf(why, sizeof why, "%s",
-		 listener->failed ? listener->error
-				  : rlk_dial_silence(listener->ac, &listener->tls));
+	if (!listener->failed) {
+		rlk_dial_silence(listener->ac, &listener->tls, &why);
+	}
 	rlk_subscriber_close(listener);
-	rlk_node_unsubscribed(link_of(listener)->node, for_good, why);
+	rlk_node_unsubscribed(link_of(listener)->node, for_good, why.text);
 }
 
 /* The listener of a reply, or NULL if there is nothing to do with it. */
@@ -87,9 +89,8 @@ static struct rlk_subscriber *listener_of(const redisAsyncContext *ac)
 
 static void refused(struct rlk_subscriber *listener, bool for_good, const redisReply *error)
 {
-	rlk_server_error_of_script(link_of(listener), listener->error, sizeof listener->error,
-				   error, RLK_SCRIPTS);
-	fail(listener, for_good, listener->error);
+	rlk_server_error_of_script(link_of(listener), &listener->error, error, RLK_SCRIPTS);
+	fail(listener, for_good, listener->error.code, listener->error.text);
 }
 
 /* ---- Notifications --------------------------------------------------------------------------- */
@@ -156,7 +157,7 @@ static void on_unasked(redisAsyncContext *ac, void *r, void *data)
 		return;
 	}
 	if (!listener->subscribed || !is_message(reply)) {
-		fail(listener, false, "a reply to nothing");
+		fail(listener, false, REDLOCK_NODE_ERROR_OTHER, "a reply to nothing");
 		return;
 	}
 	if (is_text(reply->element[1], listener->channel) &&
@@ -180,7 +181,8 @@ static void ask(struct rlk_subscriber *listener, send_fn *send, redisCallbackFn 
 	}
 	rlk_encode_args(wire, argc, argv, NULL);
 	if (wire->failed || !send(listener->ac, cb, NULL, wire->bytes, wire->len)) {
-		fail(listener, false, "cannot send: out of memory, or closing");
+		fail(listener, false, REDLOCK_NODE_ERROR_OTHER,
+		     "cannot send: out of memory, or closing");
 	}
 	rlk_wire_wipe(wire);
 }
@@ -202,8 +204,8 @@ static void on_greeted(redisAsyncContext *ac, void *r, void *data)
 		link_of(listener)->login.plain |= rlk_dial_lacks_hello(reply);
 		refused(listener, false, reply);
 	} else if (reply->type != (plain ? REDIS_REPLY_STATUS : REDIS_REPLY_ARRAY)) {
-		fail(listener, false,
-		     plain ? "unexpected reply to AUTH" : "unexpected reply to HELLO");
+		fail(listener, false, REDLOCK_NODE_ERROR_PROTOCOL,
+		     plain ? RLK_PHRASE_UNEXPECTED " to AUTH" : RLK_PHRASE_UNEXPECTED " to HELLO");
 	}
 	rlk_credentials_drop(&listener->credentials);
 }
@@ -232,7 +234,8 @@ static void on_subscribed(redisAsyncContext *ac, void *r, void *data)
 	    !is_text(reply->element[0], "subscribe") ||
 	    !is_text(reply->element[1], listener->channel) ||
 	    reply->element[2]->type != REDIS_REPLY_INTEGER || reply->element[2]->integer != 1) {
-		fail(listener, false, "unexpected reply to SUBSCRIBE");
+		fail(listener, false, REDLOCK_NODE_ERROR_PROTOCOL,
+		     RLK_PHRASE_UNEXPECTED " to SUBSCRIBE");
 		return;
 	}
 	rlk_timer_stop(&cluster_of(listener)->timers, &listener->patience);
@@ -244,7 +247,7 @@ static void on_ready(redisAsyncContext *ac)
 {
 	struct rlk_subscriber *listener = listener_of(ac);
 	const char *argv[RLK_GREETING_MAX];
-	char why[RLK_NODE_ERROR_MAX];
+	struct rlk_node_error why;
 	const struct rlk_link *link;
 	int argc;
 
@@ -253,8 +256,8 @@ static void on_ready(redisAsyncContext *ac)
 	}
 	link = link_of(listener);
 	if (!rlk_credentials_get(&listener->credentials, &link->all->credentials, &link->url,
-				 link->credentials_file, why, sizeof why)) {
-		fail(listener, false, why);
+				 link->credentials_file, &why)) {
+		fail(listener, false, why.code, why.text);
 		return;
 	}
 	argc = link->login.plain
@@ -270,7 +273,7 @@ static void on_ready(redisAsyncContext *ac)
 static void on_connect(const redisAsyncContext *ac, int status)
 {
 	struct rlk_subscriber *listener = ac->data;
-	char why[RLK_NODE_ERROR_MAX];
+	struct rlk_node_error why;
 
 	if (listener == NULL) {
 		return;
@@ -278,24 +281,24 @@ static void on_connect(const redisAsyncContext *ac, int status)
 	if (status != REDIS_OK) {
 		listener->ac = NULL; /* hiredis frees it. */
 	}
-	if (!rlk_dial_done(link_of(listener), ac, status, &listener->tls, why, sizeof why)) {
-		fail(listener, false, why);
+	if (!rlk_dial_done(link_of(listener), ac, status, &listener->tls, &why)) {
+		fail(listener, false, why.code, why.text);
 	}
 }
 
 static void on_disconnect(const redisAsyncContext *ac, int status)
 {
 	struct rlk_subscriber *listener = ac->data;
-	char why[RLK_NODE_ERROR_MAX];
+	struct rlk_node_error why;
 
 	(void)status;
 	if (listener == NULL) {
 		return;
 	}
 	listener->ac = NULL; /* hiredis frees it. */
-	rlk_dial_lost(link_of(listener), ac, &listener->tls, listener->subscribed, why, sizeof why);
+	rlk_dial_lost(link_of(listener), ac, &listener->tls, listener->subscribed, &why);
 	rlk_credentials_drop(&listener->credentials);
-	fail(listener, false, why);
+	fail(listener, false, why.code, why.text);
 }
 
 void rlk_subscriber_open(struct rlk_link *link)
@@ -312,9 +315,9 @@ void rlk_subscriber_open(struct rlk_link *link)
 	snprintf(listener->channel, sizeof listener->channel, RLK_CHANNEL "%s", cluster->caller);
 	rlk_timer_set(&cluster->timers, &listener->patience,
 		      rlk_later(rlk_now(cluster), rlk_us(cluster->config.connect_timeout_ms)));
-	ac = rlk_dial(link, &use, &listener->tls, listener->error, sizeof listener->error);
+	ac = rlk_dial(link, &use, &listener->tls, &listener->error);
 	if (ac == NULL) {
-		fail(listener, false, listener->error);
+		fail(listener, false, listener->error.code, listener->error.text);
 		return;
 	}
 	listener->ac = ac;

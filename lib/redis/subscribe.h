@@ -8,6 +8,7 @@
 #include "../core/node.h"
 #include "../core/timers.h"
 #include "credentials.h"
+#include "node_error.h"
 #include "tls.h"
 
 /* The client's name, cluster->caller, follows. */
@@ -25,7 +26,7 @@ struct rlk_subscriber {
 	char channel[RLK_CHANNEL_MAX];
 	bool subscribed;
 	bool failed, for_good; /* What the alarm is to tell, with error. */
-	char error[RLK_NODE_ERROR_MAX];
+	struct rlk_node_error error;
 };
 
 void rlk_subscriber_init(struct rlk_subscriber *listener);

@@ -5,7 +5,7 @@
 #include <hiredis/async.h>
 #include <redlock/redlock.h>
 
-#include "../core/node.h"
+#include "node_error.h"
 
 /* Many times the size of a system's bundle of authorities: a larger file was named by mistake. */
 #define RLK_TLS_FILE_MAX ((size_t)16 << 20)
@@ -37,13 +37,13 @@ struct rlk_tls_peer {
 	struct ssl_st *ssl; /* From rlk_tls_start() to rlk_tls_end(). */
 	const char *host;   /* As in the URL. */
 	int socket;
-	bool full;			/* The last write waits for room in the socket. */
-	bool may_read;			/* The socket is read once for each event. */
-	bool shaken;			/* The handshake was over when the connection failed. */
-	int broken;			/* First errno value of the socket; -1: end of file. */
-	unsigned long error;		/* OpenSSL's error code, or 0. */
-	bool asked;			/* The server wants a client certificate; we have none. */
-	char fault[RLK_NODE_ERROR_MAX]; /* Why its certificate is refused, or "". */
+	bool full;		     /* The last write waits for room in the socket. */
+	bool may_read;		     /* The socket is read once for each event. */
+	bool shaken;		     /* The handshake was over when the connection failed. */
+	int broken;		     /* First errno value of the socket; -1: end of file. */
+	unsigned long error;	     /* OpenSSL's error code, or 0. */
+	bool asked;		     /* The server wants a client certificate; we have none. */
+	struct rlk_node_error fault; /* Why its certificate is refused. */
 };
 
 /* What to say of a rediss:// URL in a build without TLS. */
@@ -96,7 +96,7 @@ bool rlk_tls_load(struct ssl_ctx_st *context, const struct rlk_tls_file *files, 
 
 /* In the disconnect callback of @ac: write to @why what TLS knows of the cause. False: nothing. */
 bool rlk_tls_explain(const struct rlk_tls_peer *peer, const redisAsyncContext *ac, bool logged_in,
-		     char *why, size_t size);
+		     struct rlk_node_error *why);
 /* Have certificates verified, and faults noted in the peer that is a connection's app data. */
 void rlk_tls_verify(struct ssl_ctx_st *context);
 
@@ -149,9 +149,9 @@ static inline void rlk_tls_end(struct rlk_tls_peer *peer)
 }
 
 static inline bool rlk_tls_explain(const struct rlk_tls_peer *peer, const redisAsyncContext *ac,
-				   bool logged_in, char *why, size_t size)
+				   bool logged_in, struct rlk_node_error *why)
 {
-	(void)peer, (void)ac, (void)logged_in, (void)why, (void)size;
+	(void)peer, (void)ac, (void)logged_in, (void)why;
 	return false;
 }
 

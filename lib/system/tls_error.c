@@ -7,6 +7,7 @@
 #include <string.h>
 #include <sys/socket.h>
 
+#include "../redis/phrases.h"
 #include "../redis/tls.h"
 #include "../redis/url.h"
 #include "../text/idna.h"
@@ -105,27 +106,33 @@ static void note_certificate_fault(struct rlk_tls_peer *peer, X509_STORE_CTX *st
 	case X509_V_ERR_IP_ADDRESS_MISMATCH:
 		list_names(&names, X509_STORE_CTX_get0_cert(store));
 		(void)rlk_idna(peer->host, host, sizeof host); /* tls.c has done it, too. */
-		snprintf(peer->fault, sizeof peer->fault, "certificate is for %s, not %.64s",
-			 names.text, host);
+		rlk_node_error_set(&peer->fault, REDLOCK_NODE_ERROR_CERT_NAME,
+				   RLK_PHRASE_CERT_NAME " %s, not %.64s", names.text, host);
 		break;
 	case X509_V_ERR_UNABLE_TO_GET_ISSUER_CERT:
 	case X509_V_ERR_UNABLE_TO_GET_ISSUER_CERT_LOCALLY:
 	case X509_V_ERR_UNABLE_TO_VERIFY_LEAF_SIGNATURE:
 	case X509_V_ERR_SELF_SIGNED_CERT_IN_CHAIN:
 	case X509_V_ERR_CERT_SIGNATURE_FAILURE: /* Of a CA that only has the name of ours. */
-		snprintf(peer->fault, sizeof peer->fault,
-			 "certificate is from an unknown CA (%s): see tls_ca_file", text);
+		rlk_node_error_set(&peer->fault, REDLOCK_NODE_ERROR_CERT_AUTHORITY,
+				   "certificate is from an " RLK_PHRASE_UNKNOWN_CA
+				   " (%s): see tls_ca_file",
+				   text);
 		break;
 	case X509_V_ERR_DEPTH_ZERO_SELF_SIGNED_CERT:
-		snprintf(peer->fault, sizeof peer->fault,
-			 "certificate is self-signed, and not in tls_ca_file");
+		rlk_node_error_set(&peer->fault, REDLOCK_NODE_ERROR_CERT_AUTHORITY,
+				   "certificate is " RLK_PHRASE_SELF_SIGNED
+				   ", and not in tls_ca_file");
 		break;
 	case X509_V_ERR_CERT_HAS_EXPIRED:
+		rlk_node_error_set(&peer->fault, REDLOCK_NODE_ERROR_CERT_EXPIRED, "%s", text);
+		break;
 	case X509_V_ERR_CERT_NOT_YET_VALID:
-		snprintf(peer->fault, sizeof peer->fault, "%s", text);
+		rlk_node_error_set(&peer->fault, REDLOCK_NODE_ERROR_CERT_NOT_YET, "%s", text);
 		break;
 	default:
-		snprintf(peer->fault, sizeof peer->fault, "certificate refused: %s", text);
+		rlk_node_error_set(&peer->fault, rlk_node_error_classify(text),
+				   "certificate refused: %s", text);
 		break;
 	}
 }
@@ -135,7 +142,7 @@ static int on_certificate(int ok, X509_STORE_CTX *store)
 	SSL *ssl = X509_STORE_CTX_get_ex_data(store, SSL_get_ex_data_X509_STORE_CTX_idx());
 	struct rlk_tls_peer *peer = SSL_get_app_data(ssl);
 
-	if (!ok && peer->fault[0] == '\0') {
+	if (!ok && peer->fault.code == REDLOCK_NODE_ERROR_NONE) {
 		note_certificate_fault(peer, store);
 	}
 	return ok;
@@ -159,48 +166,56 @@ void rlk_tls_verify(SSL_CTX *context)
 
 /* ---- The end of a connection ----------------------------------------------------------------- */
 
-static const char *in_words(unsigned long error)
+static const char *in_words(unsigned long error, enum redlock_node_error *code)
 {
 	const char *reason = ERR_reason_error_string(error);
 
 	switch (ERR_GET_LIB(error) == ERR_LIB_SSL ? ERR_GET_REASON(error) : 0) {
 	case SSL_R_WRONG_VERSION_NUMBER:
 	case SSL_R_PACKET_LENGTH_TOO_LONG:
-		return "no TLS on that port";
+		*code = REDLOCK_NODE_ERROR_NO_TLS;
+		return RLK_PHRASE_NO_TLS;
 	case SSL_R_UNSUPPORTED_PROTOCOL:
 	case SSL_R_TLSV1_ALERT_PROTOCOL_VERSION:
-		return "the server has no TLS 1.2 or newer";
+		*code = REDLOCK_NODE_ERROR_TLS_VERSION;
+		return "the server has " RLK_PHRASE_TLS_VERSION " or newer";
 	case SSL_R_TLSV1_ALERT_UNKNOWN_CA:
 	case SSL_R_SSLV3_ALERT_BAD_CERTIFICATE:
 	case SSL_R_SSLV3_ALERT_UNSUPPORTED_CERTIFICATE:
 	case SSL_R_SSLV3_ALERT_CERTIFICATE_EXPIRED:
 	case SSL_R_SSLV3_ALERT_CERTIFICATE_REVOKED:
 	case SSL_R_SSLV3_ALERT_CERTIFICATE_UNKNOWN:
-		return "the server does not accept the client certificate (tls_cert_file)";
+		*code = REDLOCK_NODE_ERROR_CLIENT_CERT;
+		return "the server does not accept the client " RLK_PHRASE_CLIENT_CERT;
 	default:
+		*code = reason == NULL ? REDLOCK_NODE_ERROR_OTHER : rlk_node_error_classify(reason);
 		return reason == NULL ? "failed" : reason;
 	}
 }
 
 bool rlk_tls_explain(const struct rlk_tls_peer *peer, const redisAsyncContext *ac, bool logged_in,
-		     char *why, size_t size)
+		     struct rlk_node_error *why)
 {
+	enum redlock_node_error code = peer->fault.code;
 	const char *words = NULL;
 
 	if (peer->host == NULL) {
 		return false;
 	}
-	if (peer->fault[0] != '\0') {
-		words = peer->fault;
+	if (code != REDLOCK_NODE_ERROR_NONE) {
+		words = peer->fault.text;
 	} else if (!logged_in && peer->asked) {
-		words = "the server asks for a client certificate (tls_cert_file)";
+		code = REDLOCK_NODE_ERROR_CLIENT_CERT;
+		words = "the server asks for a client " RLK_PHRASE_CLIENT_CERT;
 	} else if (peer->error != 0) {
-		words = in_words(peer->error);
+		words = in_words(peer->error, &code);
 	} else if (!peer->shaken) {
 		words = ac->c.errstr;
+		code = rlk_node_error_classify(words);
 	}
 	if (words != NULL) {
-		snprintf(why, size, "%s: %s", logged_in ? "connection lost" : "TLS", words);
+		rlk_node_error_set(why, code, "%s: %s", logged_in ? "connection lost" : "TLS",
+				   words);
 	}
 	return words != NULL;
 }

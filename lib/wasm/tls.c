@@ -2,7 +2,6 @@
 #include "../redis/tls.h"
 
 #include <hiredis/net.h>
-#include <stdio.h>
 
 #include "host.h"
 
@@ -56,13 +55,13 @@ void rlk_tls_end(struct rlk_tls_peer *peer)
 }
 
 bool rlk_tls_explain(const struct rlk_tls_peer *peer, const redisAsyncContext *ac, bool logged_in,
-		     char *why, size_t size)
+		     struct rlk_node_error *why)
 {
 	/* With TLS 1.3, the server may refuse the client after the handshake. */
 	if (peer->host == NULL || logged_in || ac->c.err == REDIS_ERR_EOF) {
 		return false;
 	}
-	snprintf(why, size, "TLS: %s", ac->c.errstr);
+	rlk_node_error_set(why, rlk_node_error_classify(ac->c.errstr), "TLS: %s", ac->c.errstr);
 	return true;
 }
 

@@ -63,6 +63,7 @@ static void on_look(struct redlock_client *of, int status,
 	for (size_t i = 0; i < inspection->node_count; i++) {
 		const struct redlock_node_status *node = &inspection->nodes[i];
 
+		assert_code_fits(inspection->error_codes[i], node->error);
 		meeting->settled &= i < meeting->reals ? is_up(node) : is_settled(hostility, node);
 		if (i < meeting->reals) {
 			continue;

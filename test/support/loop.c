@@ -6,6 +6,8 @@
 #include <string.h>
 #include <time.h>
 
+#include "../../lib/text/next_step.h"
+
 #define TICK_MS 2
 #define POLL_MS 5
 
@@ -17,12 +19,24 @@ static void copy_text(char *to, size_t size, const char *text)
 	(void)snprintf(to, size, "%s", text);
 }
 
+void assert_code_fits(enum redlock_node_error code, const char *text)
+{
+	const char *by_code = rlk_next_step(code), *by_text = redlock_next_step(text);
+
+	if ((code == REDLOCK_NODE_ERROR_NONE) != (text[0] == '\0') ||
+	    strcmp(by_code != NULL ? by_code : "", by_text != NULL ? by_text : "") != 0) {
+		ck_abort_msg("code %d does not fit the error '%s'", (int)code, text);
+	}
+}
+
 static void copy_report(struct outcome *outcome, const struct redlock_report *report)
 {
 	ck_assert_ptr_nonnull(report);
 	ck_assert_uint_le(report->node_count, REDLOCK_NODES_MAX);
 	outcome->report = *report;
 	for (size_t i = 0; i < report->node_count; i++) {
+		assert_code_fits(report->error_codes[i], report->nodes[i].error);
+		outcome->codes[i] = report->error_codes[i];
 		outcome->nodes[i] = report->nodes[i];
 		copy_text(outcome->errors[i], sizeof outcome->errors[i], report->nodes[i].error);
 		copy_text(outcome->addresses[i], sizeof outcome->addresses[i],
@@ -31,6 +45,7 @@ static void copy_report(struct outcome *outcome, const struct redlock_report *re
 		outcome->nodes[i].address = outcome->addresses[i];
 	}
 	outcome->report.nodes = outcome->nodes;
+	outcome->report.error_codes = outcome->codes;
 }
 
 void outcome_take_freed(struct redlock_lock *lock, int status, const struct redlock_report *report,
@@ -98,6 +113,7 @@ void inspected_take(struct redlock_client *client, int status,
 					&node->eviction, &node->lacks};
 
 		*node = inspection->nodes[i];
+		assert_code_fits(inspection->error_codes[i], node->error);
 		for (size_t j = 0; j < sizeof texts / sizeof *texts; j++) {
 			*texts[j] = keep(inspected, *texts[j], strlen(*texts[j]));
 		}

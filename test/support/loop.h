@@ -13,6 +13,9 @@
 
 #define LOOP_DEADLINE_MS 20000
 
+/* Assert that the code and the text of a node's error lead to the same next step. */
+void assert_code_fits(enum redlock_node_error code, const char *text);
+
 /* What one operation ended with: a copy that outlives its callback. */
 struct outcome {
 	bool done;
@@ -20,6 +23,7 @@ struct outcome {
 	int status;
 	struct redlock_report report;
 	struct redlock_node_report nodes[REDLOCK_NODES_MAX];
+	enum redlock_node_error codes[REDLOCK_NODES_MAX];
 	char errors[REDLOCK_NODES_MAX][256];
 	char addresses[REDLOCK_NODES_MAX][128];
 	bool held;	  /* redlock_lock_held() and redlock_lock_validity_ms() inside the */

@@ -5,7 +5,11 @@
 
 #include "client/client.h"
 #include "client/explain.h"
+#include "client/report.h"
+#include "redis/node_error.h"
 #include "suite.h"
+#include "text/acl.h"
+#include "text/next_step.h"
 #include "text/status.h"
 
 static const struct {
@@ -127,6 +131,8 @@ static const struct {
 	{"lacks the right +set: NOPERM User a has no permissions to run the 'set' command",
 	 "ACL SETUSER"},
 	{"connection refused", "start the server"},
+	{"no answer from DNS yet", "DNS server"},
+	{"cannot resolve the name: no answer from DNS yet", "correct the host name"},
 	{"no such file or directory", "correct the path"},
 	{"Permission denied", "unixsocketperm"},
 	{"No route to host", "the host is up"},
@@ -146,6 +152,110 @@ TEST(each_error_of_a_node_has_a_next_step)
 	ck_assert_ptr_null(redlock_next_step(""));
 	ck_assert_ptr_null(redlock_next_step("refused the fencing token"));
 	ck_assert_ptr_null(redlock_next_step("in use, as the lock 'cluster' shows"));
+}
+
+TEST(every_code_keeps_its_number_and_has_a_next_step)
+{
+	ck_assert_int_eq(REDLOCK_NODE_ERROR_NONE, 0);
+	ck_assert_int_eq(REDLOCK_NODE_ERROR_LOADING, 39);
+	ck_assert_int_eq(REDLOCK_NODE_ERROR_GUARD_PARTIAL, 55);
+	for (int code = 0; code <= REDLOCK_NODE_ERROR_GUARD_PARTIAL + 1; code++) {
+		bool has_none = code <= REDLOCK_NODE_ERROR_OTHER ||
+				code == REDLOCK_NODE_ERROR_WRONGTYPE ||
+				code > REDLOCK_NODE_ERROR_GUARD_PARTIAL;
+		ck_assert_int_eq(rlk_next_step((enum redlock_node_error)code) == NULL, has_none);
+	}
+}
+
+TEST(texts_of_servers_and_hosts_are_classified)
+{
+	static const struct rlk_error_pattern texts[] = {
+		{"LOADING Redis is loading the dataset in memory", REDLOCK_NODE_ERROR_LOADING},
+		{"WRONGTYPE Operation against a key holding the wrong kind of value",
+		 REDLOCK_NODE_ERROR_WRONGTYPE},
+		{"connection refused", REDLOCK_NODE_ERROR_REFUSED},
+		{"no TLS on that port", REDLOCK_NODE_ERROR_NO_TLS},
+		{"self-signed certificate in certificate chain", REDLOCK_NODE_ERROR_CERT_AUTHORITY},
+		{"x509: certificate has expired or is not yet valid",
+		 REDLOCK_NODE_ERROR_CERT_EXPIRED},
+		/* A server cannot pass its error off as one of the library's. */
+		{"ERR new node, votes in 5 s", REDLOCK_NODE_ERROR_OTHER},
+	};
+
+	for (size_t i = 0; i < COUNT(texts); i++) {
+		ck_assert_int_eq(rlk_node_error_classify(texts[i].part), texts[i].code);
+	}
+}
+
+/* Pass an error to the core, which keeps it in @kept. */
+static void pass(struct rlk_error_codes *codes, struct rlk_node *node, char *kept,
+		 enum redlock_node_error code, int number)
+{
+	struct rlk_node_error error;
+
+	rlk_node_error_set(&error, code, "error %d", number);
+	rlk_error_codes_add(codes, node, &error);
+	memcpy(kept, error.text, sizeof error.text);
+}
+
+TEST(a_code_is_known_as_long_as_the_core_keeps_its_text)
+{
+	static struct rlk_node node;
+	static struct rlk_error_codes codes;
+
+	ck_assert_int_eq(rlk_error_codes_get(&codes, &node, node.error), REDLOCK_NODE_ERROR_NONE);
+	pass(&codes, &node, node.past_error, REDLOCK_NODE_ERROR_REFUSED, -1);
+	pass(&codes, &node, node.refusal, REDLOCK_NODE_ERROR_OOM, -2);
+	for (int i = 0; i < 20; i++) {
+		enum redlock_node_error code =
+			i % 2 ? REDLOCK_NODE_ERROR_BUSY : REDLOCK_NODE_ERROR_MOVED;
+
+		pass(&codes, &node, node.error, code, i);
+		ck_assert_int_eq(rlk_error_codes_get(&codes, &node, node.error), code);
+		ck_assert_int_eq(rlk_error_codes_get(&codes, &node, node.refusal),
+				 REDLOCK_NODE_ERROR_OOM);
+		ck_assert_int_eq(rlk_error_codes_get(&codes, &node, node.past_error),
+				 REDLOCK_NODE_ERROR_REFUSED);
+	}
+}
+
+TEST(the_errors_of_the_core_are_known_from_its_state)
+{
+	static struct rlk_node node = {.state = RLK_UP, .is_duplicate = true, .error = "any words"};
+	static struct rlk_error_codes codes;
+
+	ck_assert_int_eq(rlk_error_codes_get(&codes, &node, node.error),
+			 REDLOCK_NODE_ERROR_DUPLICATE);
+	node.state = RLK_DOWN;
+	ck_assert_int_eq(rlk_error_codes_get(&codes, &node, node.error),
+			 REDLOCK_NODE_ERROR_NO_ANSWER);
+}
+
+TEST(the_next_step_of_a_report_follows_the_code_and_not_the_text)
+{
+	static struct rlk_report_buffer buffer = {
+		.nodes = {{.address = "a:1", .vote = REDLOCK_VOTE_ERROR, .error = "NOAUTH"}},
+		.codes = {REDLOCK_NODE_ERROR_OOM},
+	};
+	struct redlock_report report = {
+		.node_count = 1, .nodes = buffer.nodes, .error_codes = buffer.codes};
+	struct redlock_error error;
+
+	ck_assert_ptr_nonnull(
+		strstr(redlock_report_text(&report, REDLOCK_ENOQUORUM, &error), "raise maxmemory"));
+	/* A program that was compiled before the member existed has anything in its place. */
+	memset(&report.error_codes, 0x55, sizeof report.error_codes);
+	ck_assert_ptr_nonnull(strstr(redlock_report_text(&report, REDLOCK_ENOQUORUM, &error),
+				     "put its password"));
+}
+
+TEST(a_list_of_permissions_is_read_word_by_word)
+{
+	ck_assert(rlk_acl_has_command("+info +config|get", "+info"));
+	ck_assert(rlk_acl_has_command("+info +config|get", "+config"));
+	ck_assert(rlk_acl_has_command("+pttl or +client", "+client"));
+	ck_assert(!rlk_acl_has_command("+evalsha +config|get", "+eval"));
+	ck_assert(!rlk_acl_has_command("", "+info"));
 }
 
 /* The text of an error with these reasons, one for each node. */

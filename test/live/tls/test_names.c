@@ -58,7 +58,7 @@ static bool is_for(struct rlk_tls *context, const char *host)
 	words = why;
 	if (good) {
 		good = shake_hands(&peer, &ac->c);
-		words = peer.fault;
+		words = peer.fault.text;
 	}
 	rlk_tls_end(&peer);
 	redisAsyncFree(ac);
@@ -171,6 +171,7 @@ RIG_TEST(a_connection_that_breaks_first_raises_no_signal, tls_certs)
 	struct rlk_tls_peer peer;
 	redisAsyncContext *ac = connect_and_break();
 	sigset_t before, after, pending;
+	struct rlk_node_error error;
 	char why[256] = "";
 
 	tls_open(0, "server", NULL);
@@ -180,8 +181,8 @@ RIG_TEST(a_connection_that_breaks_first_raises_no_signal, tls_certs)
 	ck_assert(rlk_tls_start(&context, &peer, ac, "localhost", why, sizeof why));
 	begin(&peer, &ac->c);
 	rlk_tls_end(&peer);
-	ck_assert(rlk_tls_explain(&peer, ac, false, why, sizeof why));
-	ck_assert_str_eq(why, "TLS: Broken pipe");
+	ck_assert(rlk_tls_explain(&peer, ac, false, &error));
+	ck_assert_str_eq(error.text, "TLS: Broken pipe");
 	ck_assert_int_eq(sigprocmask(SIG_BLOCK, NULL, &after), 0);
 	ck_assert_int_eq(sigpending(&pending), 0);
 	ck_assert_int_eq(sigismember(&after, SIGPIPE), sigismember(&before, SIGPIPE));

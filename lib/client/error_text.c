@@ -1,0 +1,68 @@
+/* error_text.c - redlock_next_step(): finds the code of a node's error from its text.
+ *
+ * Programs may pass a copy of the text, or a report of their own making. This is the only place
+ * that reads the library's own messages, and errors that the library reports never come here. */
+#include "error_text.h"
+
+#include <string.h>
+
+#include "../redis/node_error.h"
+#include "../redis/phrases.h"
+#include "../text/next_step.h"
+
+/* The first match counts, so special phrases come before general ones. */
+static const struct rlk_error_pattern ours[] = {
+	/* The name of a lock, or a key format, may have any words in it. */
+	{RLK_PHRASE_IN_USE, REDLOCK_NODE_ERROR_OTHER},
+	{RLK_PHRASE_WRONG_SHARD, REDLOCK_NODE_ERROR_WRONG_SHARD},
+	{RLK_PHRASE_NO_HASH_TAG, REDLOCK_NODE_ERROR_NO_HASH_TAG},
+	{RLK_PHRASE_SENTINEL, REDLOCK_NODE_ERROR_SENTINEL},
+	{RLK_PHRASE_NO_CREDENTIALS, REDLOCK_NODE_ERROR_NO_CREDENTIALS},
+	{RLK_PHRASE_LACKS "~", REDLOCK_NODE_ERROR_NOPERM_KEY},
+	{RLK_PHRASE_LACKS, REDLOCK_NODE_ERROR_NOPERM},
+	{RLK_PHRASE_NOPERM_INFO, REDLOCK_NODE_ERROR_NOPERM_INFO},
+	{RLK_PHRASE_UNSEEN_FAILOVER, REDLOCK_NODE_ERROR_UNSEEN_FAILOVER},
+	{RLK_PHRASE_NO_RUN_ID, REDLOCK_NODE_ERROR_NO_RUN_ID},
+	{RLK_PHRASE_SCRIPT_INFO, REDLOCK_NODE_ERROR_SCRIPT_INFO},
+	{RLK_PHRASE_REMOTE, REDLOCK_NODE_ERROR_GUARD_REMOTE},
+	{RLK_PHRASE_PARTIAL, REDLOCK_NODE_ERROR_GUARD_PARTIAL},
+	{RLK_PHRASE_RESTARTED RLK_PHRASE_NODE_VOTES, REDLOCK_NODE_ERROR_GUARD_RESTARTED},
+	{RLK_PHRASE_NODE_VOTES, REDLOCK_NODE_ERROR_GUARD_NEW},
+	{RLK_PHRASE_SERVER_VOTES, REDLOCK_NODE_ERROR_GUARD_NO_RUN_ID},
+	{RLK_PHRASE_REPLICA, REDLOCK_NODE_ERROR_REPLICA},
+	{RLK_PHRASE_NOT_MASTER, REDLOCK_NODE_ERROR_NOT_MASTER},
+	{RLK_PHRASE_GARNET, REDLOCK_NODE_ERROR_GARNET},
+	{RLK_PHRASE_DUPLICATE, REDLOCK_NODE_ERROR_DUPLICATE},
+	{RLK_PHRASE_UNEXPECTED, REDLOCK_NODE_ERROR_PROTOCOL},
+	{RLK_PHRASE_RESOLVE, REDLOCK_NODE_ERROR_RESOLVE},
+	{RLK_PHRASE_NO_TLS, REDLOCK_NODE_ERROR_NO_TLS},
+	{RLK_PHRASE_TLS_VERSION, REDLOCK_NODE_ERROR_TLS_VERSION},
+	{RLK_PHRASE_CLIENT_CERT, REDLOCK_NODE_ERROR_CLIENT_CERT},
+	{RLK_PHRASE_CERT_NAME, REDLOCK_NODE_ERROR_CERT_NAME},
+	{RLK_PHRASE_UNKNOWN_CA, REDLOCK_NODE_ERROR_CERT_AUTHORITY},
+	{RLK_PHRASE_SELF_SIGNED, REDLOCK_NODE_ERROR_CERT_AUTHORITY},
+	{RLK_PHRASE_NO_ANSWER, REDLOCK_NODE_ERROR_NO_ANSWER},
+	{RLK_PHRASE_CONNECTING, REDLOCK_NODE_ERROR_CONNECTING},
+};
+
+enum redlock_node_error rlk_error_text_code(const char *text)
+{
+	const struct rlk_error_pattern *match;
+
+	if (text == NULL || text[0] == '\0') {
+		return REDLOCK_NODE_ERROR_NONE;
+	}
+	match = rlk_error_pattern_find(ours, sizeof ours / sizeof ours[0], text);
+	return match != NULL ? match->code : rlk_node_error_classify(text);
+}
+
+const char *redlock_next_step(const char *error)
+{
+	enum redlock_node_error code = rlk_error_text_code(error);
+
+	/* This phrase has no code, since in a node's error it follows RLK_PHRASE_RESOLVE. */
+	if (code == REDLOCK_NODE_ERROR_NO_ANSWER && strstr(error, RLK_PHRASE_NO_DNS) != NULL) {
+		return "check that this machine reaches its DNS server";
+	}
+	return rlk_next_step(code);
+}

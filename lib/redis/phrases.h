@@ -1,0 +1,42 @@
+/* phrases.h - the words by which redlock_next_step() recognizes the library's errors of nodes.
+ *
+ * That function gets only a text. Messages are built from these phrases, so it follows when one of
+ * them is reworded. Nothing else may search for them: errors have codes. */
+#ifndef RLK_REDIS_PHRASES_H
+#define RLK_REDIS_PHRASES_H
+
+#define RLK_PHRASE_IN_USE "in use, as the lock"
+#define RLK_PHRASE_WRONG_SHARD "in this cluster, the key format"
+#define RLK_PHRASE_NO_HASH_TAG "a cluster needs a hash tag"
+#define RLK_PHRASE_SENTINEL "is a Sentinel"
+#define RLK_PHRASE_NO_CREDENTIALS "no credentials"
+#define RLK_PHRASE_LACKS "lacks the right "
+#define RLK_PHRASE_NOPERM_INFO "no right to INFO"
+#define RLK_PHRASE_UNSEEN_FAILOVER "go unnoticed"
+#define RLK_PHRASE_NO_RUN_ID "told from another server"
+#define RLK_PHRASE_SCRIPT_INFO "INFO in scripts"
+#define RLK_PHRASE_REMOTE "a single remote server"
+#define RLK_PHRASE_PARTIAL "once all nodes are available"
+#define RLK_PHRASE_RESTARTED "restarted "
+#define RLK_PHRASE_NODE_VOTES "node, votes in"
+#define RLK_PHRASE_SERVER_VOTES "server, votes in"
+#define RLK_PHRASE_REPLICA "is a replica"
+#define RLK_PHRASE_NOT_MASTER "is not a master"
+#define RLK_PHRASE_GARNET "is Garnet"
+#define RLK_PHRASE_UNEXPECTED "unexpected reply"
+#define RLK_PHRASE_RESOLVE "cannot resolve"
+#define RLK_PHRASE_NO_TLS "no TLS on that port"
+#define RLK_PHRASE_TLS_VERSION "no TLS 1.2"
+#define RLK_PHRASE_CLIENT_CERT "certificate (tls_cert_file)"
+#define RLK_PHRASE_CERT_NAME "certificate is for"
+#define RLK_PHRASE_UNKNOWN_CA "unknown CA"
+#define RLK_PHRASE_SELF_SIGNED "self-signed"
+#define RLK_PHRASE_CONNECTING "not connected yet"
+#define RLK_PHRASE_NO_DNS RLK_PHRASE_NO_ANSWER " from DNS"
+
+/* lib/core writes these two without this header. The live tests notice if they differ, since they
+ * compare the next steps by code and by text for every report. */
+#define RLK_PHRASE_DUPLICATE "same server"
+#define RLK_PHRASE_NO_ANSWER "no answer"
+
+#endif

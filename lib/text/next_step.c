@@ -1,0 +1,105 @@
+/* next_step.c - what to do about the error of a node, for people who see it for the first time.
+ *
+ * Options have the names of the settings file here, which all languages and the command share. */
+#include "next_step.h"
+
+#define REACH_DIRECTLY "use a master whose INFO has a run_id, and that clients reach directly"
+
+/* The restart guard. A max-ttl of 10 s is the shortest that allows the default TTL. */
+#define ONCE "wait. This happens once after a server starts or is first used, because "
+#define SHORTEN ". For throw-away servers, set a short max-ttl, such as 10 s, in all clients"
+#define ADMIT                                                                                      \
+	". If no lock was ever acquired with this list of nodes, 'redlock admit' with the same "   \
+	"options (in C, REDLOCK_GUARD_NEW) ends the wait"
+#define MAY_HAVE_LOST "clients cannot rule out that it has lost locks"
+
+static const char *const steps[] = {
+	[REDLOCK_NODE_ERROR_REFUSED] =
+		"start the server there, or correct host and port in its URL",
+	[REDLOCK_NODE_ERROR_NO_SOCKET] = "start the server there, or correct the path in its URL",
+	[REDLOCK_NODE_ERROR_SOCKET_DENIED] =
+		"let your user write to the socket: unixsocketperm there",
+	[REDLOCK_NODE_ERROR_NO_ROUTE] =
+		"check that the host is up, and this machine in its network",
+	[REDLOCK_NODE_ERROR_TOO_MANY_FILES] = "allow this program more of them: ulimit -n",
+	[REDLOCK_NODE_ERROR_RESOLVE] = "correct the host name in its URL",
+	[REDLOCK_NODE_ERROR_CONNECTING] = "check that the host is up, and no firewall in between",
+	[REDLOCK_NODE_ERROR_NO_ANSWER] =
+		"check that the server is not stuck, and no firewall in between",
+	[REDLOCK_NODE_ERROR_PROTOCOL] = "check that a Redis or Valkey server is there",
+	[REDLOCK_NODE_ERROR_NO_TLS] = "write redis:// instead of rediss://, or give its TLS port",
+	[REDLOCK_NODE_ERROR_TLS_VERSION] = "allow it there: tls-protocols",
+	[REDLOCK_NODE_ERROR_CLIENT_CERT] =
+		"give a certificate that the server accepts, and its key: tls-cert, tls-key",
+	[REDLOCK_NODE_ERROR_CERT_NAME] = "write a name that the certificate has into its URL",
+	[REDLOCK_NODE_ERROR_CERT_AUTHORITY] = "give the certificate of its authority: tls-ca",
+	[REDLOCK_NODE_ERROR_CERT_EXPIRED] = "renew the certificate there",
+	[REDLOCK_NODE_ERROR_CERT_NOT_YET] =
+		"set the clocks of the server and of this machine right",
+	[REDLOCK_NODE_ERROR_NO_CREDENTIALS] =
+		"correct that: they are asked for again at each log-in",
+	[REDLOCK_NODE_ERROR_PROTECTED_MODE] = "set a password there, and put it into its URL",
+	[REDLOCK_NODE_ERROR_MAX_CLIENTS] = "raise maxclients there, or close other connections",
+	[REDLOCK_NODE_ERROR_WRONGPASS] =
+		"correct the user or password in its URL or credentials file",
+	[REDLOCK_NODE_ERROR_BAD_PASSWORD] = "correct the password in its URL or credentials file",
+	[REDLOCK_NODE_ERROR_NOAUTH] = "put its password into its URL: redis://:PASSWORD@HOST",
+	[REDLOCK_NODE_ERROR_EXTRA_PASSWORD] = "leave the password out of its URL",
+	[REDLOCK_NODE_ERROR_NOPERM] = "give the user this right there: ACL SETUSER",
+	[REDLOCK_NODE_ERROR_NOPERM_KEY] =
+		"use the key format of the other clients, or allow its user the key",
+	[REDLOCK_NODE_ERROR_NOPERM_INFO] = "allow its user +info",
+	[REDLOCK_NODE_ERROR_NO_COMMAND] =
+		"allow this command there: is it disabled by rename-command, or by "
+		"the service?",
+	[REDLOCK_NODE_ERROR_NO_DATABASE] = "correct the database number at the end of its URL",
+	[REDLOCK_NODE_ERROR_REPLICA] = "list its master instead",
+	[REDLOCK_NODE_ERROR_READONLY] = "it is a replica: list its master instead",
+	[REDLOCK_NODE_ERROR_NOT_MASTER] =
+		"list a master that shares no data with other servers instead",
+	[REDLOCK_NODE_ERROR_SENTINEL] =
+		"list masters that share nothing instead, such as a separate Redis server "
+		"on each Sentinel machine; see docs/deployments.md",
+	[REDLOCK_NODE_ERROR_GARNET] = "use Redis or Valkey",
+	[REDLOCK_NODE_ERROR_DUPLICATE] = "list each server once",
+	[REDLOCK_NODE_ERROR_UNSEEN_FAILOVER] = REACH_DIRECTLY ", or accept unseen failovers",
+	[REDLOCK_NODE_ERROR_NO_RUN_ID] = REACH_DIRECTLY,
+	[REDLOCK_NODE_ERROR_SCRIPT_INFO] = "use a server that allows it; or set node-may-change "
+					   "for no client, and two of them may "
+					   "hold one lock after a failover",
+	[REDLOCK_NODE_ERROR_LOADING] = "it is reading its data: wait",
+	[REDLOCK_NODE_ERROR_BUSY] =
+		"a script does not end there: SCRIPT KILL ends it, or a restart",
+	[REDLOCK_NODE_ERROR_MISCONF] =
+		"it cannot write to its disk: make room there, or see its log",
+	[REDLOCK_NODE_ERROR_OOM] = "its memory is full: raise maxmemory",
+	[REDLOCK_NODE_ERROR_NOREPLICAS] =
+		"it takes no writes without its replicas: bring them back; or, if none ever "
+		"takes over from it, CONFIG SET min-replicas-to-write 0",
+	[REDLOCK_NODE_ERROR_CLUSTER] = "use a server that runs alone, with cluster-enabled no",
+	[REDLOCK_NODE_ERROR_CLUSTER_DB] = "leave the database number out of its URL",
+	[REDLOCK_NODE_ERROR_CROSSSLOT] = "give all clients the key format '{redlock}%s'",
+	[REDLOCK_NODE_ERROR_MOVED] = "give all clients a key format with a hash tag, such as "
+				     "'{redlock}%s', and then list "
+				     "only the shard that MOVED names; see docs/deployments.md",
+	[REDLOCK_NODE_ERROR_WRONG_SHARD] = "list only that shard of the cluster, and keep the key "
+					   "format; see docs/deployments.md",
+	[REDLOCK_NODE_ERROR_NO_HASH_TAG] =
+		"list only that shard of the cluster, and give all clients "
+		"the key format '{redlock}%s'; see docs/deployments.md",
+	[REDLOCK_NODE_ERROR_GUARD_NEW] = ONCE MAY_HAVE_LOST SHORTEN ADMIT,
+	[REDLOCK_NODE_ERROR_GUARD_RESTARTED] = ONCE
+	"a server that has just started looks like one that crashed and lost its locks" SHORTEN
+		ADMIT,
+	[REDLOCK_NODE_ERROR_GUARD_NO_RUN_ID] = ONCE MAY_HAVE_LOST SHORTEN,
+	[REDLOCK_NODE_ERROR_GUARD_REMOTE] = ONCE
+	"a single remote server may have just replaced one that held locks" SHORTEN ADMIT,
+	[REDLOCK_NODE_ERROR_GUARD_PARTIAL] =
+		"make all nodes available, or " ONCE
+		"a majority alone cannot show that no locks were lost" SHORTEN,
+};
+
+const char *rlk_next_step(enum redlock_node_error code)
+{
+	return (unsigned)code < sizeof steps / sizeof steps[0] ? steps[code] : NULL;
+}
