@@ -12,12 +12,13 @@
  * script would have written two days ago, so every client of these nodes understands it.
  *
  * If a node does not look new, this client does not count its votes, and says why. */
+#include "admit.h"
+
 #include <inttypes.h>
 #include <stdio.h>
 #include <string.h>
 
 #include "../core/validity.h"
-#include "admit.h"
 #include "link.h"
 #include "phrases.h"
 #include "restart_guard.h"

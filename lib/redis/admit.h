@@ -2,7 +2,7 @@
 #ifndef RLK_REDIS_ADMIT_H
 #define RLK_REDIS_ADMIT_H
 
-#include "link.h"
+#include <stdbool.h>
 
 struct rlk_link;
 

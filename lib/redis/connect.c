@@ -14,13 +14,14 @@
  *   - In all other cases we call redisAsyncFree(), which is forbidden inside those two callbacks.
  *     So a failure is only noted, and a timer that is due at once deals with it.
  *   - The callbacks of a context that we have closed find NULL in ac->data, and do nothing. */
+#include "connect.h"
+
 #include <errno.h>
 #include <stdio.h>
 #include <string.h>
 
 #include "../core/validity.h"
 #include "admit.h"
-#include "connect.h"
 #include "dial.h"
 #include "link.h"
 #include "login.h"
@@ -315,7 +316,7 @@ void rlk_link_move(struct rlk_link *link, struct rlk_links *all, struct rlk_node
 	rlk_link_forget_lookup(link);
 	link->url = *url;
 	link->connecting.address_count = link->connecting.address = 0;
-	link->seen[0] = '\0';
+	link->guard.seen[0] = '\0';
 }
 
 void rlk_links_close(struct rlk_links *all)

@@ -19,14 +19,15 @@ struct rlk_connecting {
 	bool hurried;			 /* That address has a short timeout. */
 	bool left_one, second_time;	 /* One ran out of it; now is the second pass. */
 	struct rlk_timer patience;	 /* For one address, login included. */
-	bool failed;			 /* The alarm is to try the next address. */
+	bool failed;			 /* The timer is to try the next address. */
 };
 
-/* The core's ports that make and end connections. */
+/* Call once, before any other function on @link. */
 void rlk_link_init(struct rlk_link *link, struct rlk_links *all, struct rlk_node *node);
 /* Point the link to a new server, or to its first one. It must not be connected. */
 void rlk_link_move(struct rlk_link *link, struct rlk_links *all, struct rlk_node *node,
 		   const struct rlk_url *url);
+/* The core's ports that make and end connections. */
 void rlk_link_connect(struct rlk_link *link);
 void rlk_link_disconnect(struct rlk_link *link);
 /* End all look-ups, and close the resolver's handle on the loop. */

@@ -1,9 +1,10 @@
-/* credentials.c */
+/* credentials.c - user and password for one login: from the node's URL, from a file, or from the
+ * program's callback.
+ *
+ * Those from a file or the callback are kept until the node has answered, in one block that is
+ * overwritten before it is freed. */
 #include "credentials.h"
-#include "../text/file.h"
-#include "../text/secret.h"
-#include "phrases.h"
-#include "server_error.h"
+
 #include <errno.h>
 #include <fcntl.h>
 #include <stdio.h>
@@ -12,14 +13,22 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
-/* credentials_file.c - user and password from a file, which is read again at each log-in.
+#include "../text/file.h"
+#include "../text/secret.h"
+#include "phrases.h"
+#include "server_error.h"
+
+#define TEXT_MAX 65536 /* Of a user or a password, with its NUL. */
+#define FILE_MAX_BYTES (2 * TEXT_MAX)
+#define PREFIX RLK_PHRASE_NO_CREDENTIALS ": "
+
+/* ---- Credentials files ----------------------------------------------------------------------- */
+
+/* The file is read again at each login.
  *
  * A file has the password on one line, or the user and, on the next line, the password. Other
  * programs write it anew while we run, and may be half-way through: what cannot be used fails this
  * log-in, and the next one reads the file again. No message quotes what is in it. */
-
-#define TEXT_MAX 65536 /* As redlock_credentials_set() has it. */
-#define FILE_MAX_BYTES (2 * TEXT_MAX)
 
 static const char too_long[] = "too long for a user and a password";
 
@@ -118,14 +127,7 @@ void rlk_credentials_file_drop(struct rlk_credentials_file *file)
 	*file = (struct rlk_credentials_file){0};
 }
 
-/* credentials.c - user and password for one log-in: from the node's URL, from a file, or from the
- * program's callback.
- *
- * Those from a file or the callback are kept until the node has answered, in one block that is
- * overwritten before it is freed. */
-
-#define TEXT_MAX_credentials 65536
-#define PREFIX RLK_PHRASE_NO_CREDENTIALS ": "
+/* ---- The credentials of one login ------------------------------------------------------------ */
 
 int redlock_credentials_set(struct redlock_credentials *credentials, const char *user,
 			    const char *password)
@@ -140,7 +142,7 @@ int redlock_credentials_set(struct redlock_credentials *credentials, const char 
 	user = user == NULL ? "" : user;
 	user_size = strlen(user) + 1;
 	password_size = strlen(password) + 1;
-	if (user_size > TEXT_MAX_credentials || password_size > TEXT_MAX_credentials) {
+	if (user_size > TEXT_MAX || password_size > TEXT_MAX) {
 		return REDLOCK_EINVAL;
 	}
 	allocator = credentials->allocator;

@@ -1,13 +1,12 @@
-/* credentials.h */
-#ifndef LIB_REDIS_CREDENTIALS_H
-#define LIB_REDIS_CREDENTIALS_H
+/* credentials.h - user and password for one login to a node. */
+#ifndef RLK_REDIS_CREDENTIALS_H
+#define RLK_REDIS_CREDENTIALS_H
 
-#include "node_error.h"
-#include "url.h"
 #include <redlock/redlock.h>
 #include <stddef.h>
 
-/* credentials.h - user and password for one log-in to a node. */
+#include "node_error.h"
+#include "url.h"
 
 /* All zero: there are none. The texts point into the URL, or into block. */
 struct redlock_credentials {
@@ -35,9 +34,9 @@ bool rlk_credentials_get(struct redlock_credentials *credentials,
 /* Overwrite and free the block; @credentials is all zero afterwards. */
 void rlk_credentials_drop(struct redlock_credentials *credentials);
 
-/* credentials_file.h - user and password from a file. */
+/* ---- Credentials files ----------------------------------------------------------------------- */
 
-/* The contents of such a file; all zero: nothing was read. */
+/* The contents of a credentials file; all zero: nothing was read. */
 struct rlk_credentials_file {
 	const char *user; /* "": the default one. */
 	const char *password;
@@ -47,7 +46,7 @@ struct rlk_credentials_file {
 
 /* Returns NULL, or what is wrong; then there is nothing in @file. */
 const char *rlk_credentials_file_read(struct rlk_credentials_file *file, const char *path);
-/* Overwrite it, and free it. */
+/* Overwrite and free the contents. */
 void rlk_credentials_file_drop(struct rlk_credentials_file *file);
 
 #endif

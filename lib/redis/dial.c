@@ -1,64 +1,18 @@
-/* dial.c */
+/* dial.c - what all connections to a node have in common: the one for commands, the subscriber's,
+ * and that of a liveness check. Opens one to the link's current address, builds its first command,
+ * and explains why it has ended. */
 #include "dial.h"
-#include "link.h"
-#include "phrases.h"
-#include "platform.h"
-#include "server_error.h"
+
 #include <errno.h>
 #include <stdio.h>
 #include <string.h>
 
-/* greet.c - the first command of a log-in: HELLO with user, password and name, or AUTH for older
- * servers. */
+#include "link.h"
+#include "phrases.h"
+#include "platform.h"
+#include "server_error.h"
 
-int rlk_dial_hello_args(const struct redlock_credentials *credentials, const char *client_name,
-			const char *argv[RLK_GREETING_MAX])
-{
-	int argc = 0;
-
-	argv[argc++] = "HELLO";
-	argv[argc++] = "2";
-	if (credentials->password[0] != '\0') {
-		argv[argc++] = "AUTH";
-		argv[argc++] = credentials->user[0] != '\0' ? credentials->user : "default";
-		argv[argc++] = credentials->password;
-	}
-	argv[argc++] = "SETNAME";
-	argv[argc++] = client_name;
-	return argc;
-}
-
-int rlk_dial_auth_args(const struct redlock_credentials *credentials,
-		       const char *argv[RLK_GREETING_MAX])
-{
-	int argc = 0;
-
-	if (credentials->password[0] == '\0') {
-		return 0;
-	}
-	argv[argc++] = "AUTH";
-	if (credentials->user[0] != '\0') {
-		argv[argc++] = credentials->user;
-	}
-	argv[argc++] = credentials->password;
-	return argc;
-}
-
-bool rlk_dial_lacks_hello(const redisReply *reply)
-{
-	static const char *const words[] = {"ERR unknown command", "NOPROTO", "ERR syntax",
-					    "ERR Syntax"};
-	size_t i;
-
-	for (i = 0; reply->type == REDIS_REPLY_ERROR && i < sizeof words / sizeof words[0]; i++) {
-		if (strncmp(reply->str, words[i], strlen(words[i])) == 0) {
-			return true;
-		}
-	}
-	return false;
-}
-
-/* dial.c - connect to the current address of a link, and say why a connection has ended. */
+/* ---- Connecting ------------------------------------------------------------------------------ */
 
 static void system_error(struct rlk_node_error *why, const char *text)
 {
@@ -126,6 +80,58 @@ bool rlk_dial_done(struct rlk_link *link, const redisAsyncContext *ac, int statu
 	}
 	return true;
 }
+
+/* ---- The first command ----------------------------------------------------------------------- */
+
+/* HELLO has user, password and name. Older servers get AUTH instead. */
+int rlk_dial_hello_args(const struct redlock_credentials *credentials, const char *client_name,
+			const char *argv[RLK_GREETING_MAX])
+{
+	int argc = 0;
+
+	argv[argc++] = "HELLO";
+	argv[argc++] = "2";
+	if (credentials->password[0] != '\0') {
+		argv[argc++] = "AUTH";
+		argv[argc++] = credentials->user[0] != '\0' ? credentials->user : "default";
+		argv[argc++] = credentials->password;
+	}
+	argv[argc++] = "SETNAME";
+	argv[argc++] = client_name;
+	return argc;
+}
+
+int rlk_dial_auth_args(const struct redlock_credentials *credentials,
+		       const char *argv[RLK_GREETING_MAX])
+{
+	int argc = 0;
+
+	if (credentials->password[0] == '\0') {
+		return 0;
+	}
+	argv[argc++] = "AUTH";
+	if (credentials->user[0] != '\0') {
+		argv[argc++] = credentials->user;
+	}
+	argv[argc++] = credentials->password;
+	return argc;
+}
+
+bool rlk_dial_lacks_hello(const redisReply *reply)
+{
+	static const char *const words[] = {"ERR unknown command", "NOPROTO", "ERR syntax",
+					    "ERR Syntax"};
+	size_t i;
+
+	for (i = 0; reply->type == REDIS_REPLY_ERROR && i < sizeof words / sizeof words[0]; i++) {
+		if (strncmp(reply->str, words[i], strlen(words[i])) == 0) {
+			return true;
+		}
+	}
+	return false;
+}
+
+/* ---- Why a connection has ended -------------------------------------------------------------- */
 
 /* A server with TLS answers a plain HELLO by hanging up, or by an alert, which begins with 0x15. */
 static bool wants_tls(const struct rlk_link *link, const redisAsyncContext *ac)

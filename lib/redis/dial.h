@@ -11,9 +11,8 @@ struct rlk_link;
 
 #define RLK_GREETING_MAX 7
 
-/* Connect to the current address, and say why a connection has ended. */
-/* Begin to connect; the caller sets the callbacks and the data of the context, which @tls must
- * outlive. NULL: it has failed, and @why has the reason. */
+/* Begin to connect to the current address of @link. The caller sets the callbacks and the data of
+ * the context, which @tls must outlive. NULL: it has failed, and @why has the reason. */
 redisAsyncContext *rlk_dial(struct rlk_link *link, const struct rlk_io_use *use,
 			    struct rlk_tls_peer *tls, struct rlk_node_error *why);
 /* Call in the connect callback. False: the connection has failed, and @why has the reason. */
@@ -25,10 +24,11 @@ void rlk_dial_lost(const struct rlk_link *link, const redisAsyncContext *ac,
 /* The reason for a connection that has timed out; @ac may be NULL. */
 void rlk_dial_silence(const redisAsyncContext *ac, const struct rlk_tls_peer *tls,
 		      struct rlk_node_error *why);
-/* The first command of a log-in. Both functions fill @argv, and return the count. */
+
+/* Fill @argv with HELLO, the first command of a login. Returns the count. */
 int rlk_dial_hello_args(const struct redlock_credentials *credentials, const char *client_name,
 			const char *argv[RLK_GREETING_MAX]);
-/* Where there is no HELLO. 0: nothing needs to be said. */
+/* Fill @argv with AUTH, for a server without HELLO. Returns the count; 0: there is no password. */
 int rlk_dial_auth_args(const struct redlock_credentials *credentials,
 		       const char *argv[RLK_GREETING_MAX]);
 /* Does the reply to HELLO say that the server has no such command? */

@@ -1,12 +1,17 @@
-/* encode.c */
-#include "../text/secret.h"
-#include "wire.h"
+/* encode.c - the bytes of each command; docs/protocol.md describes them, and decode.c reads the
+ * replies.
+ *
+ * Commands are written with lengths, so that a resource or a token may hold any byte. The buffer is
+ * wiped before it is freed. */
 #include <assert.h>
 #include <inttypes.h>
 #include <stdio.h>
 #include <string.h>
 
-/* room.c - the buffer for a command; it is wiped before it is freed. */
+#include "../text/secret.h"
+#include "wire.h"
+
+/* ---- The buffer ------------------------------------------------------------------------------ */
 
 /* Room for any script with a name of usual length, so that a client without memory can still
  * release. */
@@ -29,7 +34,7 @@ void rlk_wire_free(struct rlk_wire *wire)
 }
 
 /* Make room for @len bytes; the old contents may be lost. */
-static bool rlk_wire_reserve(struct rlk_wire *wire, size_t len)
+static bool reserve_bytes(struct rlk_wire *wire, size_t len)
 {
 	const struct redlock_allocator *allocator = wire->allocator;
 	size_t cap = wire->cap == 0 ? RESERVE_BYTES : wire->cap;
@@ -51,7 +56,7 @@ static bool rlk_wire_reserve(struct rlk_wire *wire, size_t len)
 	return true;
 }
 
-/* choose.c - which script does what a command says, and with which helper key. */
+/* ---- Which script, and which helper key ------------------------------------------------------ */
 
 /* Several resources are locked together or not at all: each command for them is a script. */
 static enum rlk_script_id script_for_several(enum rlk_op op)
@@ -136,10 +141,7 @@ static const char *rlk_wire_helper(const struct rlk_command *command, enum rlk_s
 	return command->fence != 0 && id != RLK_SCRIPT_RELEASE ? RLK_FENCE_SUFFIX : NULL;
 }
 
-/* encode.c - commands, byte for byte; docs/protocol.md is its other half.
- *
- * They are written with lengths, so that a resource or a token may hold any
- * byte. What comes back is read in reply.c. */
+/* ---- Arguments ------------------------------------------------------------------------------- */
 
 #define ARGS_MAX RLK_WIRE_ARGS_MAX
 /* A kind, a number, an end of line. */
@@ -237,7 +239,7 @@ static void put_all(struct rlk_wire *wire, struct args *args)
 	wire->len = 0;
 	wire->for_all = false;
 	wire->made_for.round = 0; /* For no round, until the caller sets one. */
-	wire->failed = !rlk_wire_reserve(wire, most);
+	wire->failed = !reserve_bytes(wire, most);
 	if (wire->failed) {
 		return;
 	}
@@ -496,7 +498,9 @@ enum rlk_script_id rlk_encode(struct rlk_wire *wire, const struct rlk_command *c
 	return id;
 }
 
-/* native.c - the commands of a lock for users who may run no scripts.
+/* ---- Without scripts ------------------------------------------------------------------------- */
+
+/* The commands of a lock for users who may run no scripts.
  *
  * SET with IFEQ (Valkey 8.1, Redis 8.4) sets a key only if it has the given value: it overwrites no
  * other client's key, and creates none. That is enough for a plain lock:
@@ -508,7 +512,7 @@ enum rlk_script_id rlk_encode(struct rlk_wire *wire, const struct rlk_command *c
  *
  * Each is one command, with a right that the user needs anyway. DELIFEQ and DELEX would delete too,
  * but each exists on some servers only and needs a right of its own; and DELEX deletes any value if
- * the words behind it are lost. With the log-in (enrol_native.c), the user needs:
+ * the words behind it are lost. With the log-in (restart_guard.c), the user needs:
  *
  *   ACL SETUSER plain on >PASSWORD resetkeys ~lock:* resetchannels -@all
  *       +set +get +pttl +time +info +config|get
@@ -518,12 +522,12 @@ enum rlk_script_id rlk_encode(struct rlk_wire *wire, const struct rlk_command *c
  * wait in the queue. Nor can it see which client holds a lock. Where scripts may run, the client
  * uses them: only a script can release a key and pass it on in one step. */
 
-#define ARGS_MAX_native 8
+#define NATIVE_ARGS_MAX 8
 
 bool rlk_encode_native(struct rlk_wire *wire, const struct rlk_command *command)
 {
-	const char *argv[ARGS_MAX_native] = {"SET"};
-	size_t lens[ARGS_MAX_native] = {3};
+	const char *argv[NATIVE_ARGS_MAX] = {"SET"};
+	size_t lens[NATIVE_ARGS_MAX] = {3};
 	uint32_t ttl_ms = command->ttl_ms;
 	char number[12];
 	int argc = 3, i;

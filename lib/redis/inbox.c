@@ -1,5 +1,17 @@
-/* inbox.c */
+/* inbox.c - replies as they come in, matched to the callbacks that wait for them.
+ *
+ * hiredis would do this, but it aborts the program on a reply that no command waits for, and
+ * accepts replies of any size. A server may send anything. So all is a fault that is not a reply to
+ * the oldest question, of a size that such a reply can have; except on the connection for
+ * notifications.
+ *
+ * A reply that came before its question had left is a fault, too: the server is out of step, and
+ * must not be believed. This needs care, since questions are often queued while replies are handed
+ * out (the votes that waited for the log-in), and what has been read by then cannot answer them. If
+ * a part of the queued bytes has left, all count as sent: only the socket, or OpenSSL, knows which
+ * questions the server has. */
 #include "inbox.h"
+
 #include <ctype.h>
 #include <limits.h>
 #include <stdbool.h>
@@ -8,7 +20,9 @@
 #include <stdlib.h>
 #include <string.h>
 
-/* bounds.c - hiredis believes the lengths that a reply announces.
+/* ---- Bounds ---------------------------------------------------------------------------------- */
+
+/* hiredis believes the lengths that a reply announces.
  *
  * It allocates an array as large as its header says, before any element has come: a dozen bytes,
  * "*2000000000", would make it allocate 16 GB, and walk through all of it to free it again. And
@@ -19,10 +33,10 @@
  *   %2147483648  has twice as many elements, that is 0, and the first one is stored through NULL
  *
  * So a reply that announces more than any command of ours can get is an error of the reader, which
- * ends that connection. A length that does not wrap makes hiredis wait for the bytes, and inbox.c
- * limits those. */
+ * ends that connection. A length that does not wrap makes hiredis wait for the bytes, and
+ * rlk_inbox_next() limits those. */
 
-static void *create_string(const redisReadTask *task, char *text, size_t len)
+static void *create_bounded_string(const redisReadTask *task, char *text, size_t len)
 {
 	struct rlk_bounds *bounds = task->privdata;
 
@@ -33,7 +47,7 @@ static void *create_string(const redisReadTask *task, char *text, size_t len)
 	return bounds->unbounded.createString(task, text, len);
 }
 
-static void *create_array(const redisReadTask *task, rlk_array_len len)
+static void *create_bounded_array(const redisReadTask *task, rlk_array_len len)
 {
 	struct rlk_bounds *bounds = task->privdata;
 
@@ -48,8 +62,8 @@ static void *create_array(const redisReadTask *task, rlk_array_len len)
 void rlk_bounds_set(struct rlk_bounds *bounds, redisReader *reader)
 {
 	*bounds = (struct rlk_bounds){.functions = *reader->fn, .unbounded = *reader->fn};
-	bounds->functions.createString = create_string;
-	bounds->functions.createArray = create_array;
+	bounds->functions.createString = create_bounded_string;
+	bounds->functions.createArray = create_bounded_array;
 	reader->fn = &bounds->functions;
 	reader->privdata = bounds;
 #if HIREDIS_MAJOR >= 1
@@ -76,7 +90,7 @@ static bool pad(redisReader *reader)
 }
 
 /* As redisReaderGetReply(). False: the bytes are not a valid reply. */
-static bool rlk_bounds_read(struct rlk_bounds *bounds, redisReader *reader, void **reply)
+static bool read_bounded(struct rlk_bounds *bounds, redisReader *reader, void **reply)
 {
 	if (reader->err == 0 && !pad(reader)) {
 		bounds->overrun = "out of memory";
@@ -90,14 +104,14 @@ void rlk_bounds_next(struct rlk_bounds *bounds)
 	bounds->elements = 0;
 }
 
-/* slots.c - hiredis builds a reply of several blocks of memory, to be looked at
- * once and freed. The short ones, that is almost all, are put into slots here.
+/* ---- Slots ----------------------------------------------------------------------------------- */
+
+/* hiredis builds a reply from several blocks of memory, to be looked at once and freed. The short
+ * ones, that is almost all, are put into slots instead.
  *
  * hiredis frees what is not complete by freeObject(), with nothing but the
  * reply. So a slot is told from a block by a mark in a field that its type does
  * not use: an odd address, which no block has. */
-
-/* ---- Marks ----------------------------------------------------------------------------------- */
 
 static char *mark_of(const redisReply *reply)
 {
@@ -119,7 +133,7 @@ static bool is_slot(const redisReply *reply)
 	       mark_of(reply);
 }
 
-/* ---- hiredis's functions --------------------------------------------------------------------- */
+/* ---- hiredis's functions that build a reply in slots ----------------------------------------- */
 
 /* The slot for a top-level reply, or for an element of a reply that is in a slot. NULL: there is no
  * such slot, or it is in use. */
@@ -149,7 +163,7 @@ static redisReply *put(const redisReadTask *task, struct rlk_slot *slot, int typ
 	return &slot->reply;
 }
 
-static void *create_string_slots(const redisReadTask *task, char *text, size_t len)
+static void *create_string(const redisReadTask *task, char *text, size_t len)
 {
 	struct rlk_slots *slots = task->privdata;
 	struct rlk_slot *slot = slot_of(task);
@@ -190,7 +204,7 @@ static void *create_nil(const redisReadTask *task)
 	return slot == NULL ? slots->otherwise.createNil(task) : put(task, slot, REDIS_REPLY_NIL);
 }
 
-static void *create_array_slots(const redisReadTask *task, rlk_array_len len)
+static void *create_array(const redisReadTask *task, rlk_array_len len)
 {
 	struct rlk_slots *slots = task->privdata;
 	struct rlk_slot *slot = slot_of(task);
@@ -251,27 +265,16 @@ void rlk_slots_set(struct rlk_slots *slots, redisReader *reader)
 	rlk_bounds_set(&slots->bounds, reader);
 	slots->otherwise = *reader->fn;
 	slots->functions = *reader->fn;
-	slots->functions.createString = create_string_slots;
+	slots->functions.createString = create_string;
 	slots->functions.createInteger = create_integer;
 	slots->functions.createNil = create_nil;
-	slots->functions.createArray = create_array_slots;
+	slots->functions.createArray = create_array;
 	slots->functions.freeObject = rlk_slots_free;
 	reader->fn = &slots->functions;
 	reader->privdata = slots;
 }
 
-/* inbox.c - replies as they come in, matched to the callbacks that wait for them.
- *
- * hiredis would do this, but it aborts the program on a reply that no command waits for, and
- * accepts replies of any size. A server may send anything. So all is a fault that is not a reply to
- * the oldest question, of a size that such a reply can have; except on the connection for
- * notifications.
- *
- * A reply that came before its question had left is a fault, too: the server is out of step, and
- * must not be believed. This needs care, since questions are often queued while replies are handed
- * out (the votes that waited for the log-in), and what has been read by then cannot answer them. If
- * a part of the queued bytes has left, all count as sent: only the socket, or OpenSSL, knows which
- * questions the server has. */
+/* ---- The callbacks that wait ----------------------------------------------------------------- */
 
 /* The limit for one reply, except for the list of a server's connections. */
 #define BYTES_MAX 65536
@@ -448,7 +451,7 @@ static bool read_reply(struct rlk_inbox *inbox, void **built)
 		*built = skip(inbox);
 		return *built != NULL || inbox->skip > 0;
 	}
-	return rlk_bounds_read(&inbox->slots.bounds, reader, built);
+	return read_bounded(&inbox->slots.bounds, reader, built);
 }
 
 const char *rlk_inbox_next(struct rlk_inbox *inbox, redisReply **reply, struct rlk_due *due)

@@ -1,13 +1,13 @@
-/* inbox.h */
-#ifndef LIB_REDIS_INBOX_H
-#define LIB_REDIS_INBOX_H
+/* inbox.h - the replies of one connection: the callback for each, and limits on their size. */
+#ifndef RLK_REDIS_INBOX_H
+#define RLK_REDIS_INBOX_H
 
 #include <hiredis/async.h>
 #include <hiredis/hiredis.h>
 #include <redlock/redlock.h>
 #include <stdbool.h>
 
-/* bounds.h - which lengths a reply may announce. */
+/* ---- Bounds: which lengths a reply may announce ---------------------------------------------- */
 
 /* The longest string is the list of a server's connections, with about 350 bytes for each: room for
  * 24,000 of them, where servers allow 10,000 unless they are told otherwise. */
@@ -38,7 +38,7 @@ void rlk_bounds_set(struct rlk_bounds *bounds, redisReader *reader);
 /* The reply is complete, and the next one begins. */
 void rlk_bounds_next(struct rlk_bounds *bounds);
 
-/* slots.h - the reply at hand, in memory of its connection. */
+/* ---- Slots: the current reply, in memory of its connection ----------------------------------- */
 
 /* What almost every reply is: a word, a number, nothing, or two of them; or three, as a message on
  * a channel is. */
@@ -67,7 +67,7 @@ redisReply *rlk_slots_read(struct rlk_slots *slots, redisReader *reader);
 /* Free a reply, in a slot or not. Its slot is good for the next one then. */
 void rlk_slots_free(void *reply);
 
-/* inbox.h - the replies of one connection: the callback for each, and limits on their size. */
+/* ---- The inbox ------------------------------------------------------------------------------- */
 
 struct rlk_due {
 	redisCallbackFn *cb;

@@ -3,8 +3,8 @@
  * hiredis's own one loses poll errors with 0.14 (a refused connection would never be heard of),
  * lets the second write after a reset raise SIGPIPE, and calls epoll_ctl for every write. Here:
  *   - poll errors count as readable and writable, so that hiredis finds the error on the socket;
- *   - writes raise no signal, and leave once per connection and loop phase, or sooner if it is
- * much;
+ *   - writes raise no signal, and leave once per connection and loop phase, or sooner if many
+ *     bytes are queued;
  *   - replies are handed out here: hiredis would abort the program for an unexpected one;
  *   - the handle stays readable, and is writable only while the socket is full: no epoll_ctl.
  *
@@ -162,6 +162,20 @@ static void read_in(struct rlk_io *io)
 	}
 }
 
+/* As redisAppendFormattedCommand(), which is several calls deep for what is mostly a copy. */
+static bool append(redisContext *c, const char *bytes, size_t len)
+{
+	size_t had = sdslen(c->obuf);
+
+	if (sdsavail(c->obuf) < len) {
+		return redisAppendFormattedCommand(c, bytes, len) == REDIS_OK;
+	}
+	memcpy(c->obuf + had, bytes, len);
+	c->obuf[had + len] = '\0';
+	sdssetlen(c->obuf, had + len);
+	return true;
+}
+
 bool rlk_io_command(redisAsyncContext *ac, redisCallbackFn *cb, void *data, const char *bytes,
 		    size_t len)
 {
@@ -171,7 +185,7 @@ bool rlk_io_command(redisAsyncContext *ac, redisCallbackFn *cb, void *data, cons
 	if (!io->ready || !rlk_inbox_reserve(&io->inbox)) {
 		return false;
 	}
-	if (ac->c.err != 0 || !rlk_outbox_append(&ac->c, bytes, len)) {
+	if (ac->c.err != 0 || !append(&ac->c, bytes, len)) {
 		return false;
 	}
 	rlk_inbox_expect(&io->inbox, cb, data);

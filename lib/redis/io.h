@@ -1,17 +1,15 @@
-/* io.h */
-#ifndef LIB_REDIS_IO_H
-#define LIB_REDIS_IO_H
+/* io.h - one hiredis context on one libuv poll handle. */
+#ifndef RLK_REDIS_IO_H
+#define RLK_REDIS_IO_H
 
-#include "platform.h"
 #include <hiredis/async.h>
 #include <hiredis/hiredis.h>
 #include <hiredis/sds.h>
 #include <redlock/redlock.h>
 #include <stdbool.h>
-#include <string.h>
 #include <uv.h>
 
-/* io.h - one hiredis context on one libuv poll handle. */
+#include "platform.h"
 
 struct rlk_io;
 struct rlk_tls_peer;
@@ -45,26 +43,11 @@ bool rlk_io_attach(struct rlk_ios *ios, redisAsyncContext *ac, const struct rlk_
  * memory is out. */
 bool rlk_io_command(redisAsyncContext *ac, redisCallbackFn *cb, void *data, const char *bytes,
 		    size_t len);
-/* The same for a secret, which is wiped from memory once it is sent or the connection ends. */
+/* As rlk_io_command(), for a secret, which is wiped from memory once it is sent or the connection
+ * ends. */
 bool rlk_io_secret(redisAsyncContext *ac, redisCallbackFn *cb, void *data, const char *bytes,
 		   size_t len);
 /* Send what has been queued since the last time: one write for each connection. */
 void rlk_ios_flush(struct rlk_ios *ios);
-
-/* outbox.h - the buffer that a connection is sent from. */
-
-/* As redisAppendFormattedCommand(), which is several calls deep for what is mostly a copy. */
-static inline bool rlk_outbox_append(redisContext *c, const char *bytes, size_t len)
-{
-	size_t had = sdslen(c->obuf);
-
-	if (sdsavail(c->obuf) < len) {
-		return redisAppendFormattedCommand(c, bytes, len) == REDIS_OK;
-	}
-	memcpy(c->obuf + had, bytes, len);
-	c->obuf[had + len] = '\0';
-	sdssetlen(c->obuf, had + len);
-	return true;
-}
 
 #endif

@@ -1,6 +1,13 @@
-/* link.h - the connection to one node, from its URL to its next command. */
-#ifndef RLK_LINK_H
-#define RLK_LINK_H
+/* link.h - the connection to one node, and the commands that go over it.
+ *
+ * A link is made of the states of the modules that work on it, in this order:
+ *
+ *     connect.c -> login.c, server_info.c -> restart_guard.c or admit.c -> link.c
+ *     an address   which server is it?       may it vote?                  commands
+ *
+ * subscribe.c and liveness.c each open a further connection beside it. */
+#ifndef RLK_REDIS_LINK_H
+#define RLK_REDIS_LINK_H
 
 #include "../core/cluster.h"
 #include "connect.h"
@@ -11,6 +18,7 @@
 #include "mismatch.h"
 #include "node_error.h"
 #include "platform.h"
+#include "restart_guard.h"
 #include "server_error.h"
 #include "server_info.h"
 #include "subscribe.h"
@@ -18,7 +26,6 @@
 #include "url.h"
 #include "wire.h"
 
-#define RLK_SEEN_MAX 64
 /* What all links of a client share. */
 struct rlk_links {
 	struct rlk_ios ios;
@@ -52,23 +59,27 @@ struct rlk_link {
 	struct rlk_server_info server;
 	struct redlock_credentials credentials; /* Until the node has answered them. */
 	struct rlk_wire_node wire_node;
-	char incarnation[RLK_INCARNATION_MAX]; /* As wire_node has it. */
-	char seen[RLK_SEEN_MAX]; /* The life of the server's data at the last log-in. */
+	struct rlk_restart_guard guard;
 	struct rlk_found_others found;
 	char lacks[RLK_RIGHTS_MAX];  /* Rights that were found missing since it logged in. */
 	struct rlk_node_error error; /* Why the last connection or address failed. */
 	struct rlk_error_codes codes;
 };
 
-/* The core's port that sends a command, and what else goes over the connection. */
+/* ---- Commands -------------------------------------------------------------------------------- */
+
+/* The core's port that sends a command. */
 void rlk_link_send(struct rlk_link *link, struct rlk_request *request);
 /* The callback of its commands that ask for a list of connections. */
 void rlk_link_heard_list(redisAsyncContext *ac, void *reply, void *data);
 /* Send the bytes in all->wire; @cb as hiredis has it. */
 void rlk_link_write(struct rlk_link *link, redisCallbackFn *cb, void *data);
-/* The same, and wipe the bytes afterwards. */
+/* As rlk_link_write(), and wipe the bytes afterwards. */
 void rlk_link_write_secret(struct rlk_link *link, redisCallbackFn *cb, void *data);
-/* A question of the login. Without @lens its arguments are texts. */
+
+/* ---- While it logs in ------------------------------------------------------------------------ */
+
+/* Send a question of the login. Without @lens its arguments are texts. */
 void rlk_link_ask(struct rlk_link *link, redisCallbackFn *cb, int argc, const char *const *argv,
 		  const size_t *lens);
 /* Call first in the callback of such a question. Returns the link, or NULL if the reply is of no
@@ -76,10 +87,13 @@ void rlk_link_ask(struct rlk_link *link, redisCallbackFn *cb, int argc, const ch
 struct rlk_link *rlk_link_answered(redisAsyncContext *ac, const redisReply *reply);
 /* The server refuses for now: give up this login. */
 void rlk_link_refused(struct rlk_link *link, const redisReply *reply);
-/* This connection, or this address, is of no use. connect.c tries the next one, from a timer. */
-void rlk_link_fail(struct rlk_link *link, enum redlock_node_error code, const char *why);
 /* Fail the login, because no Redis server would reply to @question like that. */
 void rlk_link_unexpected(struct rlk_link *link, const char *question);
+
+/* ---- The end --------------------------------------------------------------------------------- */
+
+/* This connection, or this address, is of no use. connect.c tries the next one, from a timer. */
+void rlk_link_fail(struct rlk_link *link, enum redlock_node_error code, const char *why);
 /* Close the connection, and the one of the notifications with it. Not from a connect or disconnect
  * callback of hiredis. */
 void rlk_link_close(struct rlk_link *link);
@@ -88,7 +102,7 @@ void rlk_link_close(struct rlk_link *link);
 void rlk_link_lost(struct rlk_link *link, const struct rlk_node_error *why);
 /* The code of @text, which is the error, past_error or refusal of the link's node. */
 enum redlock_node_error rlk_link_error_code(const struct rlk_link *link, const char *text);
-/* What the look-up finds is of no use any more. */
+/* Drop the look-up of the host name, whether it is under way or over. */
 void rlk_link_forget_lookup(struct rlk_link *link);
 
 #endif

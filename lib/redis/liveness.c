@@ -8,7 +8,7 @@
  *   - Only the new one answers: the old one is dropped, and the node is connected to again at once.
  *     The core then releases whatever its commands may have set.
  *   - Neither does: the server hangs, or is gone. The new one is closed, and there is no other
- * until the server has answered something: many clients must not make it worse.
+ *     until the server has answered something: many clients must not make it worse.
  *
  * PING needs no log-in: NOAUTH is an answer, too. */
 #include "liveness.h"

@@ -1,6 +1,6 @@
 /* liveness.h - is it the server that is silent, or only the connection? */
-#ifndef RLK_LIVENESS_H
-#define RLK_LIVENESS_H
+#ifndef RLK_REDIS_LIVENESS_H
+#define RLK_REDIS_LIVENESS_H
 
 #include <hiredis/async.h>
 

@@ -8,6 +8,8 @@
  * A restart breaks every connection, so asking on each new one is enough to notice it. What a
  * server's ACL does not let us know is treated as bad news: not durable, or, where the restart
  * guard needs it, not to be believed. */
+#include "login.h"
+
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -15,14 +17,12 @@
 #include "admit.h"
 #include "dial.h"
 #include "link.h"
-#include "login.h"
 #include "phrases.h"
 #include "restart_guard.h"
 #include "server_error.h"
 #include "server_info.h"
 
-/* ---- May it be asked? -------------------------------------------------------------------------
- */
+/* ---- May it be asked? ------------------------------------------------------------------------ */
 
 /* A name may stand for a master and its replicas, in any order. So a replica is passed over, and
  * the next address tried. A master is the node, even if it may not vote yet. */

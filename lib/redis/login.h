@@ -5,11 +5,9 @@
 #include "../core/history.h"
 #include "../core/node.h"
 #include "node_error.h"
+#include "restart_guard.h"
 
 struct rlk_link;
-
-/* A run_id, numbers and a replication id. */
-#define RLK_INCARNATION_MAX (2 * RLK_RUN_ID_MAX + 32)
 
 /* The state of a log-in. */
 struct rlk_login {

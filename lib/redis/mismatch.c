@@ -1,15 +1,30 @@
-/* mismatch.c */
-#include "../core/validity.h"
-#include "../text/words.h"
-#include "link.h"
-#include "server_info.h"
+/* mismatch.c - finds other clients of the servers whose settings do not fit this client's.
+ * mismatch_rules.c decides what fits.
+ *
+ * Each client leaves a line on each server when it logs in, and reads those of the others:
+ * restart_guard_lua.h has what the server does. While the client stays, it does so again from time
+ * to time. That is no command of a lock: nothing waits for it, and nothing is said if it fails. */
+#include "mismatch.h"
+
 #include <inttypes.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 
-/* mismatch.c - what is in the lines that clients leave on the servers: ours, and those of
- * others that do not fit. */
+#include "../core/validity.h"
+#include "../text/words.h"
+#include "link.h"
+#include "mismatch_rules.h"
+#include "server_info.h"
+
+#define COMMON_KEY "redlock:incarnation:clients"
+/* A running client notices a new one within this time. */
+#define PAUSE_MAX_US 20000000
+#define PAUSE_MIN_US 50000
+/* The pause while a new client may not have logged in to all servers yet. */
+#define PAUSE_EARLY_US 3000000
+/* A server answers at most eight lines and a '?'. Further lines are not from the script. */
+#define LINES_MAX 9
 
 /* ---- Our line -------------------------------------------------------------------------------- */
 
@@ -41,7 +56,7 @@ static char *add_list(const struct rlk_links *all, char *end, unsigned list, con
 }
 
 /* The name of our connections from "host=" on, without the option client_name. */
-static const char *rlk_others_name(const struct rlk_links *all)
+static const char *own_name(const struct rlk_links *all)
 {
 	const char *at = all->client_name, *next = at;
 
@@ -51,14 +66,12 @@ static const char *rlk_others_name(const struct rlk_links *all)
 	return at;
 }
 
-/* others_lines.c
- *
- * Write our line for the server of @link into all->others.own; it begins with the number of that
+/* Write our line for the server of @link into all->others.own; it begins with the number of that
  * server. Returns what follows the number. Both are valid until the next call. */
-static const char *rlk_others_write(struct rlk_links *all, const struct rlk_link *link)
+static const char *write_own_line(struct rlk_links *all, const struct rlk_link *link)
 {
 	char *start = all->others.own, host[RLK_USED_NAME_MAX], *end;
-	const char *name = rlk_others_name(all) + strlen("host=");
+	const char *name = own_name(all) + strlen("host=");
 
 	snprintf(host, sizeof host, "%.*s", (int)strcspn(name, "/"), name);
 	start += sprintf(start, "%u ", number_of(all->cluster, link->node->index));
@@ -301,10 +314,10 @@ static bool is_known(const struct rlk_links *all, unsigned node, struct rlk_word
 }
 
 /* See what does not fit, and say so. True: look again soon, since some clients have just come. */
-static bool rlk_others_judge(struct rlk_links *all)
+static bool judge_all(struct rlk_links *all)
 {
 	struct search search = {.all = all, .now_us = rlk_now(all->cluster)};
-	const char *own = rlk_others_write(all, all->links), *at;
+	const char *own = write_own_line(all, all->links), *at;
 	char text[RLK_OTHERS_TEXT_MAX] = "";
 	struct rlk_used ours;
 	struct line line;
@@ -326,21 +339,6 @@ static bool rlk_others_judge(struct rlk_links *all)
 	return search.early;
 }
 
-/* others.c - what other clients of the servers use: is there one whose settings do not fit?
- *
- * Each client leaves a line on each server when it logs in, and reads those of the others:
- * enrol_text.h has what the server does. While the client stays, it does so again from time to
- * time. That is no command of a lock: nothing waits for it, and nothing is said if it fails. */
-
-#define COMMON_KEY "redlock:incarnation:clients"
-/* A running client notices a new one within this time. */
-#define PAUSE_MAX_US 20000000
-#define PAUSE_MIN_US 50000
-/* The pause while a new client may not have logged in to all servers yet. */
-#define PAUSE_EARLY_US 3000000
-/* A server answers at most eight lines and a '?'. Further lines are not from the script. */
-#define LINES_MAX 9
-
 /* ---- What is sent ---------------------------------------------------------------------------- */
 
 /* Clients of all key formats share one key where that is possible. It is not for a named user, who
@@ -358,9 +356,9 @@ int rlk_mismatch_args(struct rlk_link *link, const char *argv[RLK_OTHERS_ARGS])
 	if (all->others.manner == REDLOCK_MISMATCH_IGNORE || all->admits) {
 		return 0;
 	}
-	rlk_others_write(all, link);
+	write_own_line(all, link);
 	argv[0] = all->others.manner == REDLOCK_MISMATCH_LOOK ? "" : all->others.own;
-	argv[1] = rlk_others_name(all);
+	argv[1] = own_name(all);
 	argv[2] = common_key(link);
 	return RLK_OTHERS_ARGS;
 }
@@ -431,7 +429,7 @@ void rlk_mismatch_on_reply(struct rlk_link *link, uint64_t server_us, redisReply
 			  link->all->others.manner != REDLOCK_MISMATCH_LOOK;
 	found->heard_us = rlk_now(link->all->cluster);
 	found->server_us = server_us;
-	look_again(link->all, rlk_others_judge(link->all));
+	look_again(link->all, judge_all(link->all));
 }
 
 static void on_told(redisAsyncContext *ac, void *r, void *data)

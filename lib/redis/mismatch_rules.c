@@ -1,23 +1,27 @@
-/* mismatch_rules.c */
-#include "../core/lists.h"
-#include "../text/percent.h"
-#include "mismatch.h"
+/* mismatch_rules.c - writes and reads the line of settings that a client leaves on the servers, and
+ * decides whether a client with another line can hold a lock that this one holds, too; pure. */
+#include "mismatch_rules.h"
+
 #include <inttypes.h>
 #include <stdarg.h>
 #include <stdio.h>
 #include <string.h>
 
-/* used.c - what a client uses, as one line that it leaves on the servers; pure. */
+#include "../core/lists.h"
+#include "../text/percent.h"
 
 #define TEXT_MAX 1024 /* Of a key format. Addresses are shorter. */
 #define DIGEST_LEN 9
+#define NOWHERE RLK_NODES_MAX
+/* At most this many replaced servers are named. */
+#define NAMED_MAX 2
 
 bool rlk_word_is(struct rlk_word a, struct rlk_word b)
 {
 	return a.len == b.len && memcmp(a.at, b.at, a.len) == 0;
 }
 
-/* ---- Writing --------------------------------------------------------------------------------- */
+/* ---- Writing a line -------------------------------------------------------------------------- */
 
 static uint32_t digest(const char *text)
 {
@@ -74,7 +78,7 @@ char *rlk_used_add(char *end, char before, const char *address, const char *host
 	return add_word(end, shown, RLK_USED_NAME_MAX, "-_.:/[]@%");
 }
 
-/* ---- Reading --------------------------------------------------------------------------------- */
+/* ---- Reading a line -------------------------------------------------------------------------- */
 
 /* The word at *@at, which moves past the word and its delimiter. */
 static struct rlk_word next_word(const char **at, const char *end, const char *ends_it)
@@ -138,13 +142,6 @@ bool rlk_used_read(struct rlk_used *used, const char *line, size_t len)
 	}
 	return used->key_format.len > 0 && used->node_count > 0;
 }
-
-/* mismatch_rules.c - can a client with other settings hold a lock that this one holds, too? pure.
- */
-
-#define NOWHERE RLK_NODES_MAX
-/* At most this many replaced servers are named. */
-#define NAMED_MAX 2
 
 /* ---- Words ----------------------------------------------------------------------------------- */
 

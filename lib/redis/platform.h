@@ -1,21 +1,30 @@
-/* platform.h */
-#ifndef LIB_REDIS_PLATFORM_H
-#define LIB_REDIS_PLATFORM_H
+/* platform.h - what a platform supplies to the connections, besides TLS (tls.h), libuv and hiredis.
+ *
+ *                       lib/system (POSIX)    lib/wasm (the host program)
+ *     hiredis version   hiredis_version.c     net.c
+ *     fork()            fork.c                system.c
+ *     sockets           socket.c              net.c
+ *     host names        resolve.c             resolve.c
+ *
+ * Every platform defines all of these functions. */
+#ifndef RLK_REDIS_PLATFORM_H
+#define RLK_REDIS_PLATFORM_H
 
-#include "url.h"
 #include <hiredis/async.h>
 #include <stdbool.h>
 #include <sys/types.h>
 #include <unistd.h>
 #include <uv.h>
 
-/* fit.h - is it the hiredis that this library was built with? */
+#include "url.h"
+
+/* ---- Is it the hiredis that this library was built with? ------------------------------------- */
 
 /* Check a context that has just been made, before any other use; @ac may be NULL. False: the
  * context is of another hiredis, and @why says what to do. */
 bool rlk_hiredis_version_matches(const redisAsyncContext *ac, char *why, size_t size);
 
-/* forked.h - is this the process that made a client, or a child of it? */
+/* ---- Is this the process that made a client, or a child of it? ------------------------------- */
 
 struct rlk_links;
 
@@ -40,14 +49,14 @@ static inline bool rlk_is_forked(const struct rlk_process *process)
  * is sent. */
 void rlk_links_forked(struct rlk_links *all);
 
-/* socket.h - sockets of the system, or of the program around the library. */
+/* ---- Sockets --------------------------------------------------------------------------------- */
 
 /* Set up a new socket to the server of @url: no delay, a dead peer is noticed, and no SIGPIPE. */
 void rlk_socket_tune(int fd, const struct rlk_url *url);
 /* As send(), without a signal. */
 ssize_t rlk_socket_send(int fd, const void *bytes, size_t len);
 
-/* platform.h - host names to addresses, off the loop. */
+/* ---- Host names to addresses, off the loop --------------------------------------------------- */
 
 #define RLK_ADDRESSES_MAX 16
 #define RLK_ADDRESS_MAX 64 /* Numeric, with a scope. */

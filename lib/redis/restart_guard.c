@@ -1,18 +1,25 @@
-/* restart_guard.c */
+/* restart_guard.c - the last step of a login: find out since when the node has kept its data, and
+ * tell the core that, and whether the node may vote.
+ *
+ *     the enrol script --+--> check a vote (with node_may_change) --+--> tell the core
+ *                        '--> no scripts allowed: plain commands ---'
+ *
+ * restart_guard_lua.h has the script, and explains what it finds out. */
 #include "restart_guard.h"
+
+#include <inttypes.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+
 #include "../core/validity.h"
 #include "link.h"
 #include "login.h"
 #include "phrases.h"
 #include "server_error.h"
 #include "server_info.h"
-#include <inttypes.h>
-#include <stdio.h>
-#include <stdlib.h>
-#include <string.h>
 
-/* enrol.c - the last step of a log-in: tell the core since when the node has kept its data, and
- * whether it may vote. */
+/* ---- Telling the core ------------------------------------------------------------------------ */
 
 /* Does this client notice when another server process comes to answer? */
 static void note_unseen(struct rlk_link *link)
@@ -51,10 +58,10 @@ void rlk_restart_guard_finish(struct rlk_link *link, uint64_t born_us, uint64_t 
 		.history = login->history,
 	};
 
-	name_incarnation(link, born_us, link->incarnation);
+	name_incarnation(link, born_us, link->guard.incarnation);
 	link->login.born_us = born_us;
 	link->wire_node.born_us = enrolment.born_us;
-	link->wire_node.incarnation = link->incarnation;
+	link->wire_node.incarnation = link->guard.incarnation;
 	link->wire_node.incarnation_key = link->all->incarnation_key;
 	note_unseen(link);
 	rlk_timer_stop(&link->all->cluster->timers, &link->connecting.patience);
@@ -67,25 +74,16 @@ void rlk_restart_guard_finish(struct rlk_link *link, uint64_t born_us, uint64_t 
 	rlk_node_up(link->node, &enrolment);
 }
 
-/* enrol.c: the end of a login, whichever way it went.
- *
- * Exclude the node: @what the client needs, and the server's refusal as the reason. @script: what
+/* Exclude the node: @what the client needs, and the server's refusal as the reason. @script: what
  * was run. */
-static void rlk_enrol_exclude(struct rlk_link *link, const char *what, const redisReply *why,
-			      enum rlk_script_id script)
+static void exclude(struct rlk_link *link, const char *what, const redisReply *why,
+		    enum rlk_script_id script)
 {
 	rlk_server_error_about(link, &link->login.excluded, what, REDLOCK_NODE_ERROR_NONE, why,
 			       script);
 }
 
 /* ---- Can a vote be checked? ------------------------------------------------------------------ */
-
-/* These errors are about a passing state of the server, not about rights. */
-bool rlk_server_error_is_temporary(const char *error)
-{
-	return rlk_wire_is_error(error, "BUSY") || rlk_wire_is_error(error, "LOADING") ||
-	       rlk_wire_is_error(error, "MASTERDOWN") || rlk_wire_is_error(error, "READONLY");
-}
 
 static void on_checked(redisAsyncContext *ac, void *r, void *data)
 {
@@ -133,7 +131,7 @@ static void check_a_vote(struct rlk_link *link)
 
 /* The incarnation began at @born_us. With node_may_change, see whether votes can be checked, and
  * then tell the core. */
-static void rlk_enrol_check(struct rlk_link *link, uint64_t born_us, uint64_t node_now_us)
+static void check_and_finish(struct rlk_link *link, uint64_t born_us, uint64_t node_now_us)
 {
 	link->login.born_us = born_us;
 	link->login.node_now_us = node_now_us;
@@ -144,7 +142,9 @@ static void rlk_enrol_check(struct rlk_link *link, uint64_t born_us, uint64_t no
 	}
 }
 
-/* restart_guard.c - what the enrol script does, in steps, for users who may not run it.
+/* ---- Without scripts ------------------------------------------------------------------------- */
+
+/* What the enrol script does, in steps, for users who may not run it.
  *
  *   TIME                          the server's clock
  *   SET incarnation ? IFEQ ? GET  reads the key: its value is never "?", so nothing is set
@@ -159,13 +159,8 @@ static void rlk_enrol_check(struct rlk_link *link, uint64_t born_us, uint64_t no
 #define LOOKS_MAX 5
 #define NOBODY "?"
 
-static bool is_synced(const struct rlk_link *link)
-{
-	return rlk_server_info_durable(link);
-}
-
 /* End the log-in as after the script, but note that this server gets no scripts. */
-static void end(struct rlk_link *link, uint64_t born_us)
+static void finish_native(struct rlk_link *link, uint64_t born_us)
 {
 	link->login.excluded = (struct rlk_node_error){0};
 	link->wire_node.native = true;
@@ -178,7 +173,7 @@ static void give_up(struct rlk_link *link)
 	rlk_restart_guard_finish(link, 0, 0);
 }
 
-/* ---- What is there --------------------------------------------------------------------------- */
+/* ---- Without scripts: the value of the key --------------------------------------------------- */
 
 struct incarnation {
 	size_t run_len; /* Of the run_id, with which it begins. */
@@ -221,18 +216,18 @@ static bool judge(const struct rlk_link *link, uint64_t *born_us)
 	future = was.born_us > login->node_now_us; /* The clock was ahead: it counts as now. */
 	same = was.run_len == strlen(link->server.run_id) &&
 	       memcmp(login->was, link->server.run_id, was.run_len) == 0;
-	if (!future &&
-	    (same || (was.synced && is_synced(link) && rlk_server_info_loaded_all(link)))) {
+	if (!future && (same || (was.synced && rlk_server_info_durable(link) &&
+				 rlk_server_info_loaded_all(link)))) {
 		*born_us = was.born_us;
 	}
 	if (link->server.run_id[0] == '\0') { /* The process is unknown: leave the key alone. */
 		*born_us = future ? login->node_now_us : was.born_us;
 		return true;
 	}
-	return same && !future && was.synced == is_synced(link);
+	return same && !future && was.synced == rlk_server_info_durable(link);
 }
 
-/* ---- The steps ------------------------------------------------------------------------------- */
+/* ---- Without scripts: the steps -------------------------------------------------------------- */
 
 static void on_written(redisAsyncContext *ac, void *r, void *data)
 {
@@ -248,7 +243,7 @@ static void on_written(redisAsyncContext *ac, void *r, void *data)
 		rlk_link_refused(link, reply);
 	} else if (reply->type == REDIS_REPLY_STATUS) {
 		judge(link, &born_us);
-		end(link, born_us);
+		finish_native(link, born_us);
 	} else if (reply->type == REDIS_REPLY_NIL && link->login.looks < LOOKS_MAX) {
 		rlk_restart_guard_native(link);
 	} else {
@@ -256,14 +251,14 @@ static void on_written(redisAsyncContext *ac, void *r, void *data)
 	}
 }
 
-static void write_it(struct rlk_link *link, uint64_t born_us)
+static void write_incarnation(struct rlk_link *link, uint64_t born_us)
 {
 	const struct rlk_login *login = &link->login;
 	const char *key = link->all->incarnation_key;
 	char now[RLK_INCARNATION_MAX];
 
 	snprintf(now, sizeof now, "%s:%" PRIu64 ":%d", link->server.run_id, born_us,
-		 is_synced(link));
+		 rlk_server_info_durable(link));
 	if (login->found) {
 		rlk_link_ask(link, on_written, 5,
 			     (const char *[]){"SET", key, now, "IFEQ", login->was}, NULL);
@@ -291,12 +286,12 @@ static void note_found(struct rlk_link *link, const redisReply *reply)
 		if (config->guard && !config->durable) {
 			give_up(link);
 		} else {
-			end(link, 0);
+			finish_native(link, 0);
 		}
 	} else if (judge(link, &born_us)) {
-		end(link, born_us);
+		finish_native(link, born_us);
 	} else {
-		write_it(link, born_us);
+		write_incarnation(link, born_us);
 	}
 }
 
@@ -352,7 +347,7 @@ void rlk_restart_guard_native(struct rlk_link *link)
 		     NULL);
 }
 
-/* enrol_script.c - ask a node since when it has kept its data; enrol_text.h has the script. */
+/* ---- With the enrol script ------------------------------------------------------------------- */
 
 /* The enrol script reads the incarnation of the node, or begins one. Where this user may run no
  * scripts, other commands do the same, if the server has them. Else the node is excluded, and the
@@ -367,16 +362,16 @@ static void not_enrolled(struct rlk_link *link, const redisReply *reply)
 	}
 	rlk_server_error_note_right(link, reply, RLK_SCRIPT_ENROL);
 	if (rlk_rights_forbid_scripts(reply->str)) {
-		rlk_enrol_exclude(link, "no scripts", reply, RLK_SCRIPT_ENROL);
+		exclude(link, "no scripts", reply, RLK_SCRIPT_ENROL);
 		if (!config->may_change) { /* Else each vote has to be checked by a script. */
 			rlk_restart_guard_native(link);
 			return;
 		}
 	} else if (config->may_change) {
 		/* Votes would ask for a key that is not there. */
-		rlk_enrol_exclude(link, "node_may_change", reply, RLK_SCRIPT_ENROL);
+		exclude(link, "node_may_change", reply, RLK_SCRIPT_ENROL);
 	} else if (config->guard && !config->durable) {
-		rlk_enrol_exclude(link, "restart guard", reply, RLK_SCRIPT_ENROL);
+		exclude(link, "restart guard", reply, RLK_SCRIPT_ENROL);
 	}
 	rlk_restart_guard_finish(link, 0, 0);
 }
@@ -418,7 +413,7 @@ void rlk_restart_guard_on_reply(struct rlk_link *link, const redisReply *reply)
 		return;
 	}
 	if (reply->elements > 2 && reply->element[2]->type == REDIS_REPLY_STRING) {
-		snprintf(link->seen, sizeof link->seen, "%s", reply->element[2]->str);
+		snprintf(link->guard.seen, sizeof link->guard.seen, "%s", reply->element[2]->str);
 	}
 	link->login.born_us = born_us;
 	if (reply->elements == 4 || reply->elements == 6) {
@@ -429,7 +424,7 @@ void rlk_restart_guard_on_reply(struct rlk_link *link, const redisReply *reply)
 		rlk_mismatch_on_reply(link, now_us, reply->element + 3);
 		rlk_mismatch_refresh(link);
 	}
-	rlk_enrol_check(link, born_us, now_us);
+	check_and_finish(link, born_us, now_us);
 }
 
 static void on_enrolled(redisAsyncContext *ac, void *r, void *data)
@@ -465,8 +460,8 @@ void rlk_restart_guard_run_script(struct rlk_link *link, redisCallbackFn *cb, co
 			      count > 1 ? more[1] : NULL,
 			      count > 2 ? more[2] : NULL};
 
-	if (link->seen[0] != '\0') {
-		snprintf(seen, sizeof seen, "%s %" PRIu64, link->seen,
+	if (link->guard.seen[0] != '\0') {
+		snprintf(seen, sizeof seen, "%s %" PRIu64, link->guard.seen,
 			 rlk_until(rlk_now(link->all->cluster), link->node->heard_us));
 	}
 	/* Each promotion gives the server a replication id of its own. */

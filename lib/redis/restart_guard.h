@@ -1,17 +1,24 @@
-/* restart_guard.h - the part of the log-in script's answer that needs no connection to read. */
-#ifndef RLK_ENROL_SCRIPT_H
-#define RLK_ENROL_SCRIPT_H
+/* restart_guard.h - the last step of a login: since when has the node kept its data? */
+#ifndef RLK_REDIS_RESTART_GUARD_H
+#define RLK_REDIS_RESTART_GUARD_H
+
+#include <hiredis/async.h>
+#include <stdint.h>
 
 #include "../core/history.h"
-#include "io.h"
-#include "script.h"
-#include "wire.h"
-
-/* Returns a history of zeros, which gives no early votes, unless @reply has exactly the numbers
- * that RLK_TEXT_HISTORY gathers. */
-struct rlk_history rlk_restart_guard_read_history(const redisReply *reply);
+#include "../core/node.h"
 
 struct rlk_link;
+
+/* A run_id, numbers and a replication id. */
+#define RLK_INCARNATION_MAX (2 * RLK_RUN_ID_MAX + 32)
+#define RLK_SEEN_MAX 64
+
+/* What a link keeps of the server's data beyond a login. */
+struct rlk_restart_guard {
+	char incarnation[RLK_INCARNATION_MAX]; /* As wire_node has it. */
+	char seen[RLK_SEEN_MAX]; /* The life of the server's data at the last login. */
+};
 
 /* Ask a node since when it has kept its data. Ends in rlk_restart_guard_finish(). */
 void rlk_restart_guard_by_script(struct rlk_link *link);
@@ -24,9 +31,11 @@ void rlk_restart_guard_on_reply(struct rlk_link *link, const redisReply *reply);
 /* Find out the incarnation of a node where this user may run no scripts. If that is
  * impossible, login.excluded stays as it is. Ends in rlk_restart_guard_finish(). */
 void rlk_restart_guard_native(struct rlk_link *link);
-/* Does the error say what the server is doing, and not what it allows? */
-bool rlk_server_error_is_temporary(const char *error);
 /* Tell the core. @born_us: 0 if no incarnation is known. */
 void rlk_restart_guard_finish(struct rlk_link *link, uint64_t born_us, uint64_t node_now_us);
+
+/* Returns a history of zeros, which gives no early votes, unless @reply has exactly the numbers
+ * that RLK_TEXT_HISTORY gathers. */
+struct rlk_history rlk_restart_guard_read_history(const redisReply *reply);
 
 #endif

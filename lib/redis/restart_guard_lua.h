@@ -24,8 +24,8 @@
  *   promotion  '+' and 8 digits of master_replid if second_repl_offset is not -1; else ''
  *   life       what the script answered this client the last time, and how many us ago this client
  *              last heard from that server; or ''
- * Three more may follow: see used.h. The answer is {born, the server's time, life}. The two answers
- * of used.h may follow, and then the history.
+ * Three more may follow: see mismatch_rules.h. The answer is {born, the server's time, life}. The
+ * two answers of mismatch_rules.h may follow, and then the history.
  *
  * born begins anew, at the server's time, if there is no incarnation, or if:
  *   - the process is another one; unless every write was synced before, still is, and the process
@@ -42,8 +42,8 @@
  *
  * Both keys are set in one script, and so in one transaction of the server's file, as most locks
  * are: a server that skips transactions when it loads the file skips this one, too. */
-#ifndef RLK_ENROL_TEXT_H
-#define RLK_ENROL_TEXT_H
+#ifndef RLK_REDIS_RESTART_GUARD_LUA_H
+#define RLK_REDIS_RESTART_GUARD_LUA_H
 
 /* clang-format off */
 
@@ -54,7 +54,7 @@
 	"local now = t[1] * 1000000 + t[2]\n" \
 	"local shown, came, others, history = string.format('%.0f', now)\n"
 
-/* Write this client's line of settings, and read the lines of other clients: used.h has the format,
+/* Write this client's line of settings, and read the lines of other clients: mismatch_rules.h has the format,
  * and calls the three arguments used, client and common. Sets came and others to the two answers. A
  * line that is fresh is left as it is, so that most log-ins write nothing. */
 #define RLK_TEXT_CLIENTS(ours, name, common) \

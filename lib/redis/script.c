@@ -148,7 +148,7 @@ const struct rlk_script rlk_scripts[RLK_SCRIPTS] = {
 		"return {1, ''}",
 		"b1abe10a364192f22a3eb5c12013dd865638422d",
 	},
-	/* At log-in: since when has the server kept its data? enrol_text.h has the details.
+	/* At log-in: since when has the server kept its data? restart_guard_lua.h has the details.
 	 * KEYS incarnation. ARGV run_id, synced, loaded, promotion, life [, used, client, common].
 	 * Answers {born (us), server time (us), life [, came (us), lines of other clients]
 	 * [, history]}. */
@@ -157,7 +157,7 @@ const struct rlk_script rlk_scripts[RLK_SCRIPTS] = {
 		RLK_TEXT_JUDGE RLK_TEXT_HISTORY RLK_TEXT_REMEMBER,
 		"3e2cef5b15cf9386fc5e781101b3c10ef4fc6492",
 	},
-	/* Refresh this client's line of settings, and read those of other clients: see used.h.
+	/* Refresh this client's line of settings, and read those of other clients: see mismatch_rules.h.
 	 * KEYS incarnation. ARGV used, client, common. Answers {server time (us), came, lines}. */
 	[RLK_SCRIPT_CLIENTS] = {
 		RLK_TEXT_CLOCK RLK_TEXT_CLIENTS("ARGV[1]", "ARGV[2]", "ARGV[3]")

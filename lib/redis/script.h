@@ -54,7 +54,7 @@
  * A server grants a fencing token T only above the *floor*: the greatest token that it may have
  * granted before, including those that it has forgotten.
  *   - It accepts no T more than delta ahead of its clock. So born + delta bounds all tokens that a
- *     restart has lost (enrol_text.h explains born).
+ *     restart has lost (restart_guard_lua.h explains born).
  *   - It accepts no T more than delta behind its clock, since tokens of a server that it has
  *     replaced are older than that. This bound moves with the clock, so a client below it is told
  *     the clock, which stays above the bound.
@@ -63,8 +63,8 @@
  *   - T must be above the stored token even if the key has the client's owner token, since an
  *     earlier holder may have chosen the same owner token. Only a repair may repeat the stored one.
  * Numbers travel as decimal strings, since Lua's tostring() keeps 14 digits. */
-#ifndef RLK_SCRIPT_H
-#define RLK_SCRIPT_H
+#ifndef RLK_REDIS_SCRIPT_H
+#define RLK_REDIS_SCRIPT_H
 
 enum rlk_script_id {
 	RLK_SCRIPT_RELEASE,

@@ -1,14 +1,25 @@
-/* server_error.c */
+/* server_error.c - makes a server's error fit for users, and gives it its code.
+ *
+ * Secrets are removed, and the missing ACL right is put in front. The errors of a Redis Cluster
+ * name the shard and the key format to use. */
 #define _GNU_SOURCE /* memmem */
 #include "server_error.h"
-#include "link.h"
-#include "phrases.h"
+
 #include <ctype.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 
-/* quote.c - an error text is the server's, and may be anything.
+#include "link.h"
+#include "phrases.h"
+
+#define DIGITS "0123456789"
+#define HOST_LETTERS DIGITS "abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ-_.:"
+#define FORMAT_SHOWN_MAX 64
+
+/* ---- Quoting --------------------------------------------------------------------------------- */
+
+/* An error text is the server's, and may be anything.
  *
  * Servers repeat the arguments of a command that they do not know, and so would show a password or
  * an owner token in a report. What they repeat is left out, and a secret that is found elsewhere is
@@ -71,7 +82,26 @@ void rlk_quote(char *out, size_t size, const char *text, size_t len,
 	out[n] = '\0';
 }
 
-/* rights.c - which right a user lacks, in the words of ACL SETUSER.
+static struct rlk_secret secret(const char *password)
+{
+	return (struct rlk_secret){password, password == NULL ? 0 : strlen(password)};
+}
+
+/* The secrets that the reply to any command of @link may repeat. */
+#define PASSWORDS(link)                                                                            \
+	((struct rlk_secret[RLK_SECRETS_MAX]){secret((link)->url.password),                        \
+					      secret((link)->credentials.password),                \
+					      secret((link)->subscriber.credentials.password)})
+
+void rlk_server_text(const struct rlk_link *link, char *out, size_t size, const char *text,
+		     size_t len)
+{
+	rlk_quote(out, size, text, len, PASSWORDS(link));
+}
+
+/* ---- Missing rights -------------------------------------------------------------------------- */
+
+/* Which right a user lacks, in the words of ACL SETUSER.
  *
  * Servers say it in different ways. They name a command that was sent directly. They name a command
  * inside a script since Redis 7.2; older ones give the line of the script, and the commands of that
@@ -206,31 +236,6 @@ bool rlk_rights_forbid_scripts(const char *error)
 	return starts_with(error, "ERR unknown command") ||
 	       starts_with(error, "ERR Could not find scripting engine") ||
 	       (starts_with(error, "NOPERM") && strstr(error, "'eval'") != NULL);
-}
-
-/* server_error.c - a server's error, made fit for users: without secrets, and with the name of the
- * missing right in front. The errors of a Redis Cluster name the shard and the key format to use.
- */
-
-#define DIGITS "0123456789"
-#define HOST_LETTERS DIGITS "abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ-_.:"
-#define FORMAT_SHOWN_MAX 64
-
-static struct rlk_secret secret(const char *password)
-{
-	return (struct rlk_secret){password, password == NULL ? 0 : strlen(password)};
-}
-
-/* The secrets that the reply to any command of @link may repeat. */
-#define PASSWORDS(link)                                                                            \
-	((struct rlk_secret[RLK_SECRETS_MAX]){secret((link)->url.password),                        \
-					      secret((link)->credentials.password),                \
-					      secret((link)->subscriber.credentials.password)})
-
-void rlk_server_text(const struct rlk_link *link, char *out, size_t size, const char *text,
-		     size_t len)
-{
-	rlk_quote(out, size, text, len, PASSWORDS(link));
 }
 
 /* ---- Redis Cluster --------------------------------------------------------------------------- */
@@ -406,4 +411,10 @@ void rlk_server_error_note_right(struct rlk_link *link, const redisReply *error,
 	char right[RLK_RIGHTS_MAX];
 
 	note_right(link, right, error, script);
+}
+
+bool rlk_server_error_is_temporary(const char *error)
+{
+	return rlk_wire_is_error(error, "BUSY") || rlk_wire_is_error(error, "LOADING") ||
+	       rlk_wire_is_error(error, "MASTERDOWN") || rlk_wire_is_error(error, "READONLY");
 }

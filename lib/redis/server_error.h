@@ -1,16 +1,18 @@
-/* server_error.h */
-#ifndef LIB_REDIS_SERVER_ERROR_H
-#define LIB_REDIS_SERVER_ERROR_H
+/* server_error.h - makes a server's error fit for users, and gives it its code. */
+#ifndef RLK_REDIS_SERVER_ERROR_H
+#define RLK_REDIS_SERVER_ERROR_H
+
+#include <stdbool.h>
+#include <stddef.h>
 
 #include "../core/node.h"
 #include "node_error.h"
 #include "script.h"
 #include "wire.h"
 
-#include <stdbool.h>
-#include <stddef.h>
+struct rlk_link;
 
-/* quote.h - a server's words, made fit to be shown. */
+/* ---- Quoting --------------------------------------------------------------------------------- */
 
 /* What must not be shown; of length 0: nothing. */
 struct rlk_secret {
@@ -23,8 +25,11 @@ struct rlk_secret {
 /* Write what is fit of @text to @out, NUL-terminated, cut to @size. */
 void rlk_quote(char *out, size_t size, const char *text, size_t len,
 	       const struct rlk_secret secrets[RLK_SECRETS_MAX]);
+/* Write the server's text to @out, without secrets. */
+void rlk_server_text(const struct rlk_link *link, char *out, size_t size, const char *text,
+		     size_t len);
 
-/* server_error.h - which right a user lacks, in the words of ACL SETUSER. */
+/* ---- Missing rights, in the words of ACL SETUSER --------------------------------------------- */
 
 #define RLK_RIGHTS_MAX 128
 
@@ -41,15 +46,21 @@ bool rlk_rights_forbid(const char *error);
 /* Does it forbid all scripts? */
 bool rlk_rights_forbid_scripts(const char *error);
 
-struct rlk_link;
+/* ---- Redis Cluster --------------------------------------------------------------------------- */
 
 /* The hash tag that errors suggest for a Redis Cluster. It is the same for all clients, since those
  * with different key formats do not exclude each other. */
 #define RLK_HASH_TAG "{redlock}"
 
-/* Write the server's text to @out, without secrets. */
-void rlk_server_text(const struct rlk_link *link, char *out, size_t size, const char *text,
-		     size_t len);
+/* Does the key format put all keys into one slot of a Redis Cluster, whatever their names? */
+bool rlk_key_format_has_hash_tag(const struct rlk_link *link);
+/* If @error is MOVED, write the address that it names to @out, as it would be in a URL. Otherwise,
+ * or if that is no address, @out is empty. It is for messages only: nothing connects to it. */
+void rlk_server_error_shard(const struct rlk_link *link, char out[RLK_NODE_ERROR_MAX],
+			    const redisReply *error);
+
+/* ---- Errors ---------------------------------------------------------------------------------- */
+
 /* Describe and classify the error @reply. A missing right is put in front of the server's text, and
  * noted in link->lacks. @script: what was run, or RLK_SCRIPTS. */
 void rlk_server_error_of_script(struct rlk_link *link, struct rlk_node_error *out,
@@ -65,11 +76,7 @@ void rlk_server_error(struct rlk_link *link, struct rlk_node_error *out, const r
 /* Only note the missing right. */
 void rlk_server_error_note_right(struct rlk_link *link, const redisReply *error,
 				 enum rlk_script_id script);
-/* Does the key format put all keys into one slot of a Redis Cluster, whatever their names? */
-bool rlk_key_format_has_hash_tag(const struct rlk_link *link);
-/* If @error is MOVED, write the address that it names to @out, as it would be in a URL. Otherwise,
- * or if that is no address, @out is empty. It is for messages only: nothing connects to it. */
-void rlk_server_error_shard(const struct rlk_link *link, char out[RLK_NODE_ERROR_MAX],
-			    const redisReply *error);
+/* Is the error about a passing state of the server, and not about what it allows? */
+bool rlk_server_error_is_temporary(const char *error);
 
 #endif

@@ -1,5 +1,6 @@
-/* server_info.c - what a server tells of itself at log-in: which process, which role, how durable.
- */
+/* server_info.c - what a server states at login: which process, which role, how durable. */
+#include "server_info.h"
+
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -9,7 +10,6 @@
 #include "link.h"
 #include "phrases.h"
 #include "server_error.h"
-#include "server_info.h"
 
 static void copy_word(char *out, size_t size, const char *from, size_t len)
 {

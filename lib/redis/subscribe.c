@@ -21,26 +21,26 @@
 #include "phrases.h"
 #include "server_error.h"
 
-static struct rlk_link *link_of(struct rlk_subscriber *listener)
+static struct rlk_link *link_of(struct rlk_subscriber *subscriber)
 {
-	return (struct rlk_link *)((char *)listener - offsetof(struct rlk_link, subscriber));
+	return (struct rlk_link *)((char *)subscriber - offsetof(struct rlk_link, subscriber));
 }
 
-static struct rlk_cluster *cluster_of(struct rlk_subscriber *listener)
+static struct rlk_cluster *cluster_of(struct rlk_subscriber *subscriber)
 {
-	return link_of(listener)->all->cluster;
+	return link_of(subscriber)->all->cluster;
 }
 
 /* ---- The end --------------------------------------------------------------------------------- */
 
-void rlk_subscriber_close(struct rlk_subscriber *listener)
+void rlk_subscriber_close(struct rlk_subscriber *subscriber)
 {
-	redisAsyncContext *ac = listener->ac;
+	redisAsyncContext *ac = subscriber->ac;
 
-	rlk_timer_stop(&cluster_of(listener)->timers, &listener->patience);
-	rlk_credentials_drop(&listener->credentials);
-	listener->ac = NULL;
-	listener->failed = false;
+	rlk_timer_stop(&cluster_of(subscriber)->timers, &subscriber->patience);
+	rlk_credentials_drop(&subscriber->credentials);
+	subscriber->ac = NULL;
+	subscriber->failed = false;
 	if (ac != NULL) {
 		ac->data = NULL;
 		redisAsyncFree(ac);
@@ -48,49 +48,49 @@ void rlk_subscriber_close(struct rlk_subscriber *listener)
 }
 
 /* Only the first reason is kept. */
-static void fail(struct rlk_subscriber *listener, bool for_good, enum redlock_node_error code,
+static void fail(struct rlk_subscriber *subscriber, bool for_good, enum redlock_node_error code,
 		 const char *why)
 {
-	if (listener->failed) {
+	if (subscriber->failed) {
 		return;
 	}
-	if (why != listener->error.text) {
-		rlk_node_error_set(&listener->error, code, "%s", why);
+	if (why != subscriber->error.text) {
+		rlk_node_error_set(&subscriber->error, code, "%s", why);
 	}
-	listener->failed = true;
-	listener->for_good = for_good;
-	rlk_timer_set(&cluster_of(listener)->timers, &listener->patience, 0);
+	subscriber->failed = true;
+	subscriber->for_good = for_good;
+	rlk_timer_set(&cluster_of(subscriber)->timers, &subscriber->patience, 0);
 }
 
 static void on_patience(struct rlk_timer *timer, uint64_t now_us)
 {
-	struct rlk_subscriber *listener =
+	struct rlk_subscriber *subscriber =
 		(struct rlk_subscriber *)((char *)timer -
 					  offsetof(struct rlk_subscriber, patience));
-	/* A copy, since the core may open the listener again during the call below. */
-	struct rlk_node_error why = listener->error;
-	bool for_good = listener->failed && listener->for_good;
+	/* A copy, since the core may open the subscriber again during the call below. */
+	struct rlk_node_error why = subscriber->error;
+	bool for_good = subscriber->failed && subscriber->for_good;
 
 	(void)now_us;
-	if (!listener->failed) {
-		rlk_dial_silence(listener->ac, &listener->tls, &why);
+	if (!subscriber->failed) {
+		rlk_dial_silence(subscriber->ac, &subscriber->tls, &why);
 	}
-	rlk_subscriber_close(listener);
-	rlk_node_unsubscribed(link_of(listener)->node, for_good, why.text);
+	rlk_subscriber_close(subscriber);
+	rlk_node_unsubscribed(link_of(subscriber)->node, for_good, why.text);
 }
 
-/* The listener of a reply, or NULL if there is nothing to do with it. */
-static struct rlk_subscriber *listener_of(const redisAsyncContext *ac)
+/* The subscriber of a reply, or NULL if there is nothing to do with it. */
+static struct rlk_subscriber *subscriber_of(const redisAsyncContext *ac)
 {
-	struct rlk_subscriber *listener = ac->data;
+	struct rlk_subscriber *subscriber = ac->data;
 
-	return listener == NULL || listener->failed ? NULL : listener;
+	return subscriber == NULL || subscriber->failed ? NULL : subscriber;
 }
 
-static void refused(struct rlk_subscriber *listener, bool for_good, const redisReply *error)
+static void refused(struct rlk_subscriber *subscriber, bool for_good, const redisReply *error)
 {
-	rlk_server_error_of_script(link_of(listener), &listener->error, error, RLK_SCRIPTS);
-	fail(listener, for_good, listener->error.code, listener->error.text);
+	rlk_server_error_of_script(link_of(subscriber), &subscriber->error, error, RLK_SCRIPTS);
+	fail(subscriber, for_good, subscriber->error.code, subscriber->error.text);
 }
 
 /* ---- Notifications --------------------------------------------------------------------------- */
@@ -144,25 +144,25 @@ static bool is_message(const redisReply *reply)
 /* Any user may publish on the channel, so a message that is no notification is ignored. */
 static void on_unasked(redisAsyncContext *ac, void *r, void *data)
 {
-	struct rlk_subscriber *listener = listener_of(ac);
+	struct rlk_subscriber *subscriber = subscriber_of(ac);
 	const redisReply *reply = r;
 	struct rlk_notification call;
 
 	(void)data;
-	if (listener == NULL) {
+	if (subscriber == NULL) {
 		return;
 	}
 	if (reply->type == REDIS_REPLY_ERROR) {
-		refused(listener, false, reply);
+		refused(subscriber, false, reply);
 		return;
 	}
-	if (!listener->subscribed || !is_message(reply)) {
-		fail(listener, false, REDLOCK_NODE_ERROR_OTHER, "a reply to nothing");
+	if (!subscriber->subscribed || !is_message(reply)) {
+		fail(subscriber, false, REDLOCK_NODE_ERROR_OTHER, "a reply to nothing");
 		return;
 	}
-	if (is_text(reply->element[1], listener->channel) &&
+	if (is_text(reply->element[1], subscriber->channel) &&
 	    read_call(reply->element[2]->str, (size_t)reply->element[2]->len, &call)) {
-		rlk_node_notified(cluster_of(listener), link_of(listener)->node->index, &call);
+		rlk_node_notified(cluster_of(subscriber), link_of(subscriber)->node->index, &call);
 	}
 }
 
@@ -171,17 +171,17 @@ static void on_unasked(redisAsyncContext *ac, void *r, void *data)
 typedef bool send_fn(redisAsyncContext *ac, redisCallbackFn *cb, void *data, const char *bytes,
 		     size_t len);
 
-static void ask(struct rlk_subscriber *listener, send_fn *send, redisCallbackFn *cb, int argc,
+static void ask(struct rlk_subscriber *subscriber, send_fn *send, redisCallbackFn *cb, int argc,
 		const char *const *argv)
 {
-	struct rlk_wire *wire = &link_of(listener)->all->wire;
+	struct rlk_wire *wire = &link_of(subscriber)->all->wire;
 
-	if (listener->failed) {
+	if (subscriber->failed) {
 		return;
 	}
 	rlk_encode_args(wire, argc, argv, NULL);
-	if (wire->failed || !send(listener->ac, cb, NULL, wire->bytes, wire->len)) {
-		fail(listener, false, REDLOCK_NODE_ERROR_OTHER,
+	if (wire->failed || !send(subscriber->ac, cb, NULL, wire->bytes, wire->len)) {
+		fail(subscriber, false, REDLOCK_NODE_ERROR_OTHER,
 		     "cannot send: out of memory, or closing");
 	}
 	rlk_wire_wipe(wire);
@@ -190,24 +190,24 @@ static void ask(struct rlk_subscriber *listener, send_fn *send, redisCallbackFn 
 /* To HELLO, or to AUTH. */
 static void on_greeted(redisAsyncContext *ac, void *r, void *data)
 {
-	struct rlk_subscriber *listener = listener_of(ac);
+	struct rlk_subscriber *subscriber = subscriber_of(ac);
 	const redisReply *reply = r;
 	bool plain;
 
 	(void)data;
-	if (listener == NULL || reply == NULL) {
+	if (subscriber == NULL || reply == NULL) {
 		return;
 	}
-	plain = link_of(listener)->login.plain;
+	plain = link_of(subscriber)->login.plain;
 	if (reply->type == REDIS_REPLY_ERROR) {
 		/* This server has no HELLO after all: use AUTH the next time. */
-		link_of(listener)->login.plain |= rlk_dial_lacks_hello(reply);
-		refused(listener, false, reply);
+		link_of(subscriber)->login.plain |= rlk_dial_lacks_hello(reply);
+		refused(subscriber, false, reply);
 	} else if (reply->type != (plain ? REDIS_REPLY_STATUS : REDIS_REPLY_ARRAY)) {
-		fail(listener, false, REDLOCK_NODE_ERROR_PROTOCOL,
+		fail(subscriber, false, REDLOCK_NODE_ERROR_PROTOCOL,
 		     plain ? RLK_PHRASE_UNEXPECTED " to AUTH" : RLK_PHRASE_UNEXPECTED " to HELLO");
 	}
-	rlk_credentials_drop(&listener->credentials);
+	rlk_credentials_drop(&subscriber->credentials);
 }
 
 /* The right or the command is missing: another try would fail, too. */
@@ -219,114 +219,115 @@ static bool is_for_good(const redisReply *error)
 
 static void on_subscribed(redisAsyncContext *ac, void *r, void *data)
 {
-	struct rlk_subscriber *listener = listener_of(ac);
+	struct rlk_subscriber *subscriber = subscriber_of(ac);
 	const redisReply *reply = r;
 
 	(void)data;
-	if (listener == NULL || reply == NULL) {
+	if (subscriber == NULL || reply == NULL) {
 		return;
 	}
 	if (reply->type == REDIS_REPLY_ERROR) {
-		refused(listener, is_for_good(reply), reply);
+		refused(subscriber, is_for_good(reply), reply);
 		return;
 	}
 	if (reply->type != REDIS_REPLY_ARRAY || reply->elements != 3 ||
 	    !is_text(reply->element[0], "subscribe") ||
-	    !is_text(reply->element[1], listener->channel) ||
+	    !is_text(reply->element[1], subscriber->channel) ||
 	    reply->element[2]->type != REDIS_REPLY_INTEGER || reply->element[2]->integer != 1) {
-		fail(listener, false, REDLOCK_NODE_ERROR_PROTOCOL,
+		fail(subscriber, false, REDLOCK_NODE_ERROR_PROTOCOL,
 		     RLK_PHRASE_UNEXPECTED " to SUBSCRIBE");
 		return;
 	}
-	rlk_timer_stop(&cluster_of(listener)->timers, &listener->patience);
-	listener->subscribed = true;
-	rlk_node_subscribed(link_of(listener)->node);
+	rlk_timer_stop(&cluster_of(subscriber)->timers, &subscriber->patience);
+	subscriber->subscribed = true;
+	rlk_node_subscribed(link_of(subscriber)->node);
 }
 
 static void on_ready(redisAsyncContext *ac)
 {
-	struct rlk_subscriber *listener = listener_of(ac);
+	struct rlk_subscriber *subscriber = subscriber_of(ac);
 	const char *argv[RLK_GREETING_MAX];
 	struct rlk_node_error why;
 	const struct rlk_link *link;
 	int argc;
 
-	if (listener == NULL) {
+	if (subscriber == NULL) {
 		return;
 	}
-	link = link_of(listener);
-	if (!rlk_credentials_get(&listener->credentials, &link->all->credentials, &link->url,
+	link = link_of(subscriber);
+	if (!rlk_credentials_get(&subscriber->credentials, &link->all->credentials, &link->url,
 				 link->credentials_file, &why)) {
-		fail(listener, false, why.code, why.text);
+		fail(subscriber, false, why.code, why.text);
 		return;
 	}
-	argc = link->login.plain
-		       ? rlk_dial_auth_args(&listener->credentials, argv)
-		       : rlk_dial_hello_args(&listener->credentials, link->all->client_name, argv);
+	argc = link->login.plain ? rlk_dial_auth_args(&subscriber->credentials, argv)
+				 : rlk_dial_hello_args(&subscriber->credentials,
+						       link->all->client_name, argv);
 	if (argc > 0) {
-		ask(listener, rlk_io_secret, on_greeted, argc, argv);
+		ask(subscriber, rlk_io_secret, on_greeted, argc, argv);
 	}
-	ask(listener, rlk_io_command, on_subscribed, 2,
-	    (const char *[]){"SUBSCRIBE", listener->channel});
+	ask(subscriber, rlk_io_command, on_subscribed, 2,
+	    (const char *[]){"SUBSCRIBE", subscriber->channel});
 }
 
 static void on_connect(const redisAsyncContext *ac, int status)
 {
-	struct rlk_subscriber *listener = ac->data;
+	struct rlk_subscriber *subscriber = ac->data;
 	struct rlk_node_error why;
 
-	if (listener == NULL) {
+	if (subscriber == NULL) {
 		return;
 	}
 	if (status != REDIS_OK) {
-		listener->ac = NULL; /* hiredis frees it. */
+		subscriber->ac = NULL; /* hiredis frees it. */
 	}
-	if (!rlk_dial_done(link_of(listener), ac, status, &listener->tls, &why)) {
-		fail(listener, false, why.code, why.text);
+	if (!rlk_dial_done(link_of(subscriber), ac, status, &subscriber->tls, &why)) {
+		fail(subscriber, false, why.code, why.text);
 	}
 }
 
 static void on_disconnect(const redisAsyncContext *ac, int status)
 {
-	struct rlk_subscriber *listener = ac->data;
+	struct rlk_subscriber *subscriber = ac->data;
 	struct rlk_node_error why;
 
 	(void)status;
-	if (listener == NULL) {
+	if (subscriber == NULL) {
 		return;
 	}
-	listener->ac = NULL; /* hiredis frees it. */
-	rlk_dial_lost(link_of(listener), ac, &listener->tls, listener->subscribed, &why);
-	rlk_credentials_drop(&listener->credentials);
-	fail(listener, false, why.code, why.text);
+	subscriber->ac = NULL; /* hiredis frees it. */
+	rlk_dial_lost(link_of(subscriber), ac, &subscriber->tls, subscriber->subscribed, &why);
+	rlk_credentials_drop(&subscriber->credentials);
+	fail(subscriber, false, why.code, why.text);
 }
 
 void rlk_subscriber_open(struct rlk_link *link)
 {
 	static const struct rlk_io_use use = {.ready = on_ready, .unasked = on_unasked};
-	struct rlk_subscriber *listener = &link->subscriber;
+	struct rlk_subscriber *subscriber = &link->subscriber;
 	struct rlk_cluster *cluster = link->all->cluster;
 	redisAsyncContext *ac;
 
 	assert(link->connecting.address > 0);
-	assert(listener->ac == NULL);
-	assert(!listener->failed);
-	listener->subscribed = false;
-	snprintf(listener->channel, sizeof listener->channel, RLK_CHANNEL "%s", cluster->caller);
-	rlk_timer_set(&cluster->timers, &listener->patience,
+	assert(subscriber->ac == NULL);
+	assert(!subscriber->failed);
+	subscriber->subscribed = false;
+	snprintf(subscriber->channel, sizeof subscriber->channel, RLK_CHANNEL "%s",
+		 cluster->caller);
+	rlk_timer_set(&cluster->timers, &subscriber->patience,
 		      rlk_later(rlk_now(cluster), rlk_us(cluster->config.connect_timeout_ms)));
-	ac = rlk_dial(link, &use, &listener->tls, &listener->error);
+	ac = rlk_dial(link, &use, &subscriber->tls, &subscriber->error);
 	if (ac == NULL) {
-		fail(listener, false, listener->error.code, listener->error.text);
+		fail(subscriber, false, subscriber->error.code, subscriber->error.text);
 		return;
 	}
-	listener->ac = ac;
-	ac->data = listener;
+	subscriber->ac = ac;
+	ac->data = subscriber;
 	redisAsyncSetDisconnectCallback(ac, on_disconnect);
 	redisAsyncSetConnectCallback(ac, on_connect);
 }
 
-void rlk_subscriber_init(struct rlk_subscriber *listener)
+void rlk_subscriber_init(struct rlk_subscriber *subscriber)
 {
-	listener->patience.fire = on_patience;
+	subscriber->patience.fire = on_patience;
 }

@@ -1,6 +1,6 @@
 /* subscribe.h - the second connection to a node, on which notifications from its queues arrive. */
-#ifndef RLK_LISTEN_H
-#define RLK_LISTEN_H
+#ifndef RLK_REDIS_SUBSCRIBE_H
+#define RLK_REDIS_SUBSCRIBE_H
 
 #include <hiredis/async.h>
 #include <stdbool.h>
@@ -25,15 +25,15 @@ struct rlk_subscriber {
 	struct rlk_timer patience; /* Until it is subscribed; or at once, to tell of its end. */
 	char channel[RLK_CHANNEL_MAX];
 	bool subscribed;
-	bool failed, for_good; /* What the alarm is to tell, with error. */
+	bool failed, for_good; /* What the timer is to tell, with error. */
 	struct rlk_node_error error;
 };
 
-void rlk_subscriber_init(struct rlk_subscriber *listener);
+void rlk_subscriber_init(struct rlk_subscriber *subscriber);
 /* The port of the core: connect to where the link is connected to, and subscribe. It must not be
  * open. */
 void rlk_subscriber_open(struct rlk_link *link);
 /* Close it if it is open. The core is not told. */
-void rlk_subscriber_close(struct rlk_subscriber *listener);
+void rlk_subscriber_close(struct rlk_subscriber *subscriber);
 
 #endif

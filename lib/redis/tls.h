@@ -1,6 +1,10 @@
-/* tls.h - TLS on the socket of a hiredis context. The certificate must be for the URL's host. */
-#ifndef RLK_TLS_H
-#define RLK_TLS_H
+/* tls.h - what a platform supplies for TLS on the socket of a hiredis context. The certificate must
+ * be for the URL's host.
+ *
+ * lib/system does it with OpenSSL, and lib/wasm/tls.c leaves it to the host program. A build
+ * without TLS gets the stubs at the end. */
+#ifndef RLK_REDIS_TLS_H
+#define RLK_REDIS_TLS_H
 
 #include <hiredis/async.h>
 #include <redlock/redlock.h>
@@ -54,6 +58,8 @@ struct rlk_tls_peer {
 
 #define RLK_TLS_BUILT true
 
+/* ---- One connection -------------------------------------------------------------------------- */
+
 /* Prepare the connection, in the connect callback of @ac. @peer and @host must outlive it. Returns
  * false and the reason in @why on failure; then end @ac as after any failure. */
 bool rlk_tls_start(struct rlk_tls *tls, struct rlk_tls_peer *peer, const redisAsyncContext *ac,
@@ -70,11 +76,11 @@ int rlk_tls_read(struct rlk_tls_peer *peer, redisContext *c);
 void rlk_tls_end(struct rlk_tls_peer *peer);
 /* Is it connected, but still waiting for the other end of the handshake? */
 bool rlk_tls_waits(const struct rlk_tls_peer *peer);
+/* In the disconnect callback of @ac: write to @why what TLS knows of the cause. False: nothing. */
+bool rlk_tls_explain(const struct rlk_tls_peer *peer, const redisAsyncContext *ac, bool logged_in,
+		     struct rlk_node_error *why);
 
-/* The method by which OpenSSL uses a socket; NULL: out of memory. */
-struct bio_method_st *rlk_tls_socket(void);
-
-/* tls_files.c */
+/* ---- The files of the options ---------------------------------------------------------------- */
 
 /* Read the files of @options. Returns a status, and for an error the reason in @why; then
  * rlk_tls_close() what there is. */
@@ -85,18 +91,16 @@ int rlk_tls_open(struct rlk_tls *tls, const struct redlock_options *options, cha
 bool rlk_tls_renew(struct rlk_tls *tls, char *news, size_t size);
 void rlk_tls_close(struct rlk_tls *tls);
 
-/* tls_pem.c */
+/* ---- Only between the files of lib/system ---------------------------------------------------- */
+
+/* The method by which OpenSSL uses a socket; NULL: out of memory. */
+struct bio_method_st *rlk_tls_socket(void);
 
 /* Load those of the @files that are set. Returns false, and the reason in @why, if one cannot be
  * used. Either way, OpenSSL's queue of errors is left to be cleared. */
 bool rlk_tls_load(struct ssl_ctx_st *context, const struct rlk_tls_file *files, char *why,
 		  size_t size);
 
-/* tls_fault.c */
-
-/* In the disconnect callback of @ac: write to @why what TLS knows of the cause. False: nothing. */
-bool rlk_tls_explain(const struct rlk_tls_peer *peer, const redisAsyncContext *ac, bool logged_in,
-		     struct rlk_node_error *why);
 /* Have certificates verified, and faults noted in the peer that is a connection's app data. */
 void rlk_tls_verify(struct ssl_ctx_st *context);
 

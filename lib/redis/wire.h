@@ -1,6 +1,6 @@
-/* wire.h - commands to bytes, replies to answers. */
-#ifndef RLK_WIRE_H
-#define RLK_WIRE_H
+/* wire.h - commands to bytes (encode.c), and replies to answers (decode.c). */
+#ifndef RLK_REDIS_WIRE_H
+#define RLK_REDIS_WIRE_H
 
 #include <hiredis/hiredis.h>
 #include <redlock/redlock.h>
@@ -38,13 +38,15 @@ struct rlk_wire {
 
 /* What of the node goes into a command. */
 struct rlk_wire_node {
-	uint64_t born_us; /* 0: unknown. See enrol_text.h. */
+	uint64_t born_us; /* 0: unknown. See restart_guard_lua.h. */
 	unsigned loaded;  /* Scripts that its connection has seen: bit = id. */
 	bool text_only;	  /* It has no right to EVALSHA. */
-	bool native;	  /* It has no right to scripts, and does without: native.c. */
+	bool native;	  /* It has no right to scripts, and does without. */
 	/* For commands that are checked: what the node was when it logged in. */
 	const char *incarnation, *incarnation_key;
 };
+
+/* ---- Encoding -------------------------------------------------------------------------------- */
 
 /* Fill @wire with any command, of RLK_WIRE_ARGS_MAX arguments at most; without @lens, of texts. */
 void rlk_encode_args(struct rlk_wire *wire, int argc, const char *const *argv, const size_t *lens);
@@ -56,24 +58,23 @@ enum rlk_script_id rlk_encode(struct rlk_wire *wire, const struct rlk_command *c
 bool rlk_wire_is_made(const struct rlk_wire *wire, const struct rlk_request *request,
 		      const struct rlk_wire_node *node);
 
-/* room.c */
-/* Overwrite what is in it. */
+/* Overwrite the bytes in @wire. */
 void rlk_wire_wipe(struct rlk_wire *wire);
 void rlk_wire_free(struct rlk_wire *wire);
 
-/* choose.c */
 /* The script that @command runs on a node, or RLK_SCRIPTS for none. */
 enum rlk_script_id rlk_wire_script(const struct rlk_command *command);
 
-/* native.c: fill @wire with a command that does the same without a script. False: there is none,
+/* Fill @wire with a command that does the same without a script. False: there is none,
  * and nothing is changed. */
 bool rlk_encode_native(struct rlk_wire *wire, const struct rlk_command *command);
 
-/* reply.c */
+/* ---- Decoding -------------------------------------------------------------------------------- */
+
 /* Lends parts of @reply to @answer. Any reply at all is an answer; what is not understood is an
  * RLK_ERROR. Returns false if no server would answer @op like that. */
 bool rlk_decode(enum rlk_op op, const redisReply *reply, struct rlk_answer *answer);
-/* The same for the answer to a command of rlk_encode_native(). */
+/* As rlk_decode(), for the reply to a command of rlk_encode_native(). */
 bool rlk_decode_native(const struct rlk_command *command, const redisReply *reply,
 		       struct rlk_answer *answer);
 /* Is it the error of that code, such as "READONLY"? Redis before 7 says what a script was told in

@@ -2,8 +2,8 @@
  *
  * A loaded OpenSSL may be 1.1.1 or 3, whichever version the headers had. So use none of its structs
  * and inline functions. A function must be in both lists below, or that build fails. */
-#ifndef RLK_OPENSSL_H
-#define RLK_OPENSSL_H
+#ifndef RLK_SYSTEM_OPENSSL_H
+#define RLK_SYSTEM_OPENSSL_H
 
 #include <openssl/err.h>
 #include <openssl/pem.h>

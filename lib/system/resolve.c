@@ -194,7 +194,7 @@ static void *run(void *data)
 	return NULL;
 }
 
-/* ---- The same, on the loop ------------------------------------------------------------------- */
+/* ---- A look-up, on the loop ------------------------------------------------------------------ */
 
 int rlk_lookup_start(struct rlk_lookup **out, struct rlk_resolver *resolver, const char *host)
 {

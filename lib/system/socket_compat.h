@@ -1,6 +1,6 @@
 /* socket_compat.h - the names that sockets have on macOS and FreeBSD. */
-#ifndef RLK_SYSTEM_H
-#define RLK_SYSTEM_H
+#ifndef RLK_SYSTEM_SOCKET_COMPAT_H
+#define RLK_SYSTEM_SOCKET_COMPAT_H
 
 #include <errno.h>
 #include <netinet/in.h>

@@ -1,6 +1,6 @@
 /* thread.h - a thread of the library's own. */
-#ifndef RLK_THREAD_H
-#define RLK_THREAD_H
+#ifndef RLK_SYSTEM_THREAD_H
+#define RLK_SYSTEM_THREAD_H
 
 #include <pthread.h>
 #include <stddef.h>

@@ -1,4 +1,5 @@
-/* status.c - names and texts, from the one table in the public header. */
+/* status.c - the names and texts of statuses, votes and ways, and filling a struct redlock_error.
+ */
 #include "status.h"
 
 #include <stdarg.h>

@@ -4,9 +4,10 @@
 
 #include <redlock/redlock.h>
 
+/* Write @status and the text to @error, which may be NULL. Returns @status. */
 int rlk_error(struct redlock_error *error, int status, const char *format, ...)
 	__attribute__((format(printf, 3, 4)));
-/* With the words of redlock_strerror(). */
+/* As rlk_error(), with the text of redlock_strerror(). */
 int rlk_error_of_status(struct redlock_error *error, int status);
 
 #endif

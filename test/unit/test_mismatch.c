@@ -2,7 +2,7 @@
 #include <stdio.h>
 #include <string.h>
 
-#include "redis/mismatch.h"
+#include "redis/mismatch_rules.h"
 #include "suite.h"
 
 #define NAME "host=web2/pid=4711/user=bob/for=backup.sh/id=ghijklmnop"
