@@ -9,7 +9,6 @@
 
 #include "../core/lists.h"
 #include "../text/next_step.h"
-#include "client.h"
 #include "error_text.h"
 #include "report.h"
 

@@ -4,7 +4,6 @@
 #include "dial.h"
 
 #include <errno.h>
-#include <stdio.h>
 #include <string.h>
 
 #include "link.h"

@@ -1,7 +1,6 @@
 /* link.c - what goes over the connection of a node, and how that ends. connect.c makes it. */
 #include "link.h"
 
-#include <stdio.h>
 #include <string.h>
 
 #include "../core/lock.h"

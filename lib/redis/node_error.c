@@ -35,7 +35,8 @@ void rlk_node_error_set(struct rlk_node_error *error, enum redlock_node_error co
 
 /* The first match counts, so special patterns come before general ones. */
 static const struct rlk_error_pattern theirs[] = {
-	/* TLS in a WebAssembly host, which reports a failure as a text only. */
+	/* TLS in a WebAssembly host, which reports a failure as a text only. go/tls.go and
+	 * nodejs/tls.js must use the first phrase as it is. */
 	{RLK_PHRASE_NO_TLS, REDLOCK_NODE_ERROR_NO_TLS},
 	{"self-signed", REDLOCK_NODE_ERROR_CERT_AUTHORITY},
 

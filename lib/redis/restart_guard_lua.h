@@ -54,9 +54,9 @@
 	"local now = t[1] * 1000000 + t[2]\n" \
 	"local shown, came, others, history = string.format('%.0f', now)\n"
 
-/* Write this client's line of settings, and read the lines of other clients: mismatch_rules.h has the format,
- * and calls the three arguments used, client and common. Sets came and others to the two answers. A
- * line that is fresh is left as it is, so that most log-ins write nothing. */
+/* Write this client's line of settings, and read the lines of other clients: mismatch_rules.h has
+ * the format, and calls the three arguments used, client and common. Sets came and others to the
+ * two answers. A line that is fresh is left as it is, so that most log-ins write nothing. */
 #define RLK_TEXT_CLIENTS(ours, name, common) \
 	"if " ours " then\n" \
 	"  local key, may = " common ", redis.acl_check_cmd\n" \

@@ -157,7 +157,8 @@ const struct rlk_script rlk_scripts[RLK_SCRIPTS] = {
 		RLK_TEXT_JUDGE RLK_TEXT_HISTORY RLK_TEXT_REMEMBER,
 		"3e2cef5b15cf9386fc5e781101b3c10ef4fc6492",
 	},
-	/* Refresh this client's line of settings, and read those of other clients: see mismatch_rules.h.
+	/* Refresh this client's line of settings, and read those of other clients: see
+	 * mismatch_rules.h.
 	 * KEYS incarnation. ARGV used, client, common. Answers {server time (us), came, lines}. */
 	[RLK_SCRIPT_CLIENTS] = {
 		RLK_TEXT_CLOCK RLK_TEXT_CLIENTS("ARGV[1]", "ARGV[2]", "ARGV[3]")
