@@ -71,18 +71,18 @@ static const struct redlock_node_report *find_withheld(const struct redlock_repo
 
 /* The code of the error of @node, which is one of the nodes of @report.
  *
- * Programs may pass a report that they have built or copied themselves. If such a program was
- * compiled before error_codes existed, whatever lies in its place is no pointer. So the codes are
- * used only if they are where the library keeps them, and any other report has only its texts. */
+ * A program may pass a report that it has built or copied itself, and if it was compiled before
+ * error_codes existed, its struct ends before that member. So the codes are taken from the
+ * library's buffer if the report points into it, and any other report has only its texts. */
 static enum redlock_node_error code_of(const struct redlock_report *report,
 				       const struct redlock_node_report *node)
 {
 	uintptr_t buffer = (uintptr_t)report->nodes - offsetof(struct rlk_report_buffer, nodes);
 
-	if ((uintptr_t)report->error_codes != buffer + offsetof(struct rlk_report_buffer, codes)) {
+	if ((uintptr_t)report->lists != buffer + offsetof(struct rlk_report_buffer, lists)) {
 		return rlk_error_text_code(node->error);
 	}
-	return report->error_codes[node - report->nodes];
+	return ((const struct rlk_report_buffer *)buffer)->codes[node - report->nodes];
 }
 
 /* Add the next step for @code as a whole or not at all, unless it is there already. The steps begin

@@ -362,7 +362,11 @@ void rlk_report_set(struct redlock_client *client, uint32_t set, struct redlock_
 	unsigned i;
 
 	*report = (struct redlock_report){
-		.nodes = client->report.nodes, .error_codes = client->report.codes, .ahead = -1};
+		.nodes = client->report.nodes,
+		.error_codes = client->report.codes,
+		.lists = client->report.lists,
+		.ahead = -1,
+	};
 	for (i = 0; i < client->cluster.node_count; i++) {
 		if ((set >> i & 1) != 0) {
 			report_for_change(client, i, &client->report.nodes[report->node_count++]);

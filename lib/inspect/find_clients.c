@@ -12,8 +12,8 @@
 #include "../client/identity.h"
 #include "../client/loop.h"
 #include "../client/memory.h"
-#include "../text/acl.h"
 #include "../core/survey.h"
+#include "../text/acl.h"
 
 #define DIGEST_LEN 8 /* Too short to reveal the token. */
 

@@ -237,14 +237,16 @@ TEST(the_next_step_of_a_report_follows_the_code_and_not_the_text)
 		.nodes = {{.address = "a:1", .vote = REDLOCK_VOTE_ERROR, .error = "NOAUTH"}},
 		.codes = {REDLOCK_NODE_ERROR_OOM},
 	};
+	/* Without error_codes, as in a copy made by a program with an older header. */
 	struct redlock_report report = {
-		.node_count = 1, .nodes = buffer.nodes, .error_codes = buffer.codes};
+		.node_count = 1, .nodes = buffer.nodes, .lists = buffer.lists};
+	struct redlock_node_report own = buffer.nodes[0];
 	struct redlock_error error;
 
 	ck_assert_ptr_nonnull(
 		strstr(redlock_report_text(&report, REDLOCK_ENOQUORUM, &error), "raise maxmemory"));
-	/* A program that was compiled before the member existed has anything in its place. */
-	memset(&report.error_codes, 0x55, sizeof report.error_codes);
+	/* A program's own copy of the nodes has only their texts. */
+	report.nodes = &own;
 	ck_assert_ptr_nonnull(strstr(redlock_report_text(&report, REDLOCK_ENOQUORUM, &error),
 				     "put its password"));
 }
