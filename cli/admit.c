@@ -15,16 +15,23 @@
 #include <stdlib.h>
 #include <string.h>
 
+static bool shows_error(const struct inspection_node *node)
+{
+	return !node->can_vote && node->state != REDLOCK_NODE_CONNECTING && node->error[0] != '\0';
+}
+
 static const char *say(const struct inspection_node *node)
 {
+	if (shows_error(node)) {
+		return node->error;
+	}
 	if (node->can_vote) {
 		return "votes";
 	}
 	if (node->state == REDLOCK_NODE_CONNECTING) {
 		return "not all nodes of the list have answered, and one may be in use";
 	}
-	return node->error[0] != '\0' ? node->error
-				      : "may have forgotten locks: it votes by itself in time";
+	return "may have forgotten locks: it votes by itself in time";
 }
 
 static void print_json(const struct inspection *inspection, int code)
@@ -55,7 +62,9 @@ static int report(const struct args *args, const struct inspection *inspection)
 		for (size_t i = 0; i < inspection->node_count && !args->manner.quiet; i++) {
 			const struct inspection_node *node = &inspection->nodes[i];
 			char text[500];
-			step_append(say(node), text, sizeof text);
+			out_node_error(text, sizeof text, say(node),
+				       shows_error(node) ? node->error_code
+							 : REDLOCK_NODE_ERROR_NONE);
 			printf("%s: %s%s\n", node->address,
 			       node->can_vote ? "" : "left as it is: ", text);
 		}

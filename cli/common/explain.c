@@ -48,9 +48,9 @@ static bool is_callers(const struct explain *explain, const struct redlock_holde
 }
 
 /* A hash, a list...; or a value without end, which no lock has. */
-static bool is_data(const struct redlock_node_status *node)
+static bool is_data(const struct redlock_node_status *node, enum redlock_node_error code)
 {
-	return strstr(node->error, "WRONGTYPE") != NULL ||
+	return code == REDLOCK_NODE_ERROR_WRONGTYPE ||
 	       (node->answered && node->held && node->remaining_ms < 0);
 }
 
@@ -63,7 +63,8 @@ static enum obstacle obstacle_of(const struct explain *explain,
 		return OBSTACLE_CALLER;
 	}
 	for (size_t i = 0; i < inspection->node_count; i++) {
-		with_data |= (uint32_t)is_data(&inspection->nodes[i]) << i;
+		with_data |= (uint32_t)is_data(&inspection->nodes[i], inspection->error_codes[i])
+			     << i;
 	}
 	return majority_blocked(&majority, with_data) ? OBSTACLE_DATA : OBSTACLE_OTHER;
 }
@@ -258,7 +259,7 @@ static void describe(const struct outcome *outcome, size_t at, FILE *to)
 		}
 	}
 	char text[600];
-	step_append(error_of(&nodes[at]), text, sizeof text);
+	out_node_error(text, sizeof text, error_of(&nodes[at]), nodes[at].error_code);
 	fprintf(to, ": %s", needs_step(outcome, &nodes[at]) ? text : error_of(&nodes[at]));
 }
 

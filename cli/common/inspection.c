@@ -28,9 +28,11 @@ static void abbreviate(struct inspection_node *node, const struct redlock_node_s
 	snprintf(node->owner_shown, sizeof node->owner_shown, "%s\u2026", start);
 }
 
-static void copy_node(struct inspection_node *node, const struct redlock_node_status *from)
+static void copy_node(struct inspection_node *node, const struct redlock_node_status *from,
+		      enum redlock_node_error code)
 {
 	*node = (struct inspection_node){
+		.error_code = code,
 		.state = from->state,
 		.rtt_us = from->rtt_us,
 		.guard_ms = from->guard_ms,
@@ -51,8 +53,7 @@ static void copy_node(struct inspection_node *node, const struct redlock_node_st
 	out_escape_string(node->mode, sizeof node->mode, from->mode);
 	out_escape_string(node->eviction, sizeof node->eviction, from->eviction);
 	out_escape_string(node->lacks, sizeof node->lacks, from->lacks);
-	/* WRONGTYPE is the server's error for a key of another type. */
-	if (from->state == REDLOCK_NODE_UP && strstr(node->error, "WRONGTYPE") != NULL) {
+	if (from->state == REDLOCK_NODE_UP && code == REDLOCK_NODE_ERROR_WRONGTYPE) {
 		node->other_data = true;
 		snprintf(node->error, sizeof node->error, "other data under this key");
 	}
@@ -100,7 +101,7 @@ static void on_inspected(struct redlock_client *client, int status,
 	inspection->majority = majority_of(from->lists, from->list_count);
 	for (size_t i = 0; i < from->node_count && i < REDLOCK_NODES_MAX; i++) {
 		struct inspection_node *node = &inspection->nodes[i];
-		copy_node(node, &from->nodes[i]);
+		copy_node(node, &from->nodes[i], from->error_codes[i]);
 		node->can_vote = from->can_vote[i];
 		node->early_ms = early_ms_of(client, i, node);
 		add_to_sets(inspection, i);

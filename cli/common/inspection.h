@@ -16,6 +16,7 @@ struct inspection_node {
 	char version[32];
 	char role[32];
 	char error[256];
+	enum redlock_node_error error_code;
 	char lacks[128];
 	enum redlock_node_state state;
 	uint32_t rtt_us;

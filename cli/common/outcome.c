@@ -26,14 +26,15 @@ const char *outcome_vote_text(enum redlock_vote vote, size_t nodes)
 	}
 }
 
-static void copy_node(struct outcome_node *node, const struct redlock_node_report *from,
-		      bool unseen_failovers)
+static void copy_node(struct outcome_node *node, const struct redlock_report *report, size_t index)
 {
+	const struct redlock_node_report *from = &report->nodes[index];
 	*node = (struct outcome_node){
 		.vote = from->vote,
 		.rtt_us = from->rtt_us,
 		.remaining_ms = from->remaining_ms,
-		.unseen_failovers = unseen_failovers,
+		.error_code = report->error_codes[index],
+		.unseen_failovers = (report->unseen_failovers >> index & 1) != 0,
 	};
 	snprintf(node->address, sizeof node->address, "%s", from->address);
 	snprintf(node->error, sizeof node->error, "%s", from->error != NULL ? from->error : "");
@@ -50,8 +51,7 @@ void outcome_keep_nodes(struct outcome *outcome, const struct redlock_report *re
 	outcome->validity_ms = report->validity_ms;
 	snprintf(outcome->mismatch, sizeof outcome->mismatch, "%s", report->mismatch);
 	for (size_t i = 0; i < report->node_count && i < REDLOCK_NODES_MAX; i++) {
-		copy_node(&outcome->nodes[i], &report->nodes[i],
-			  (report->unseen_failovers >> i & 1) != 0);
+		copy_node(&outcome->nodes[i], report, i);
 	}
 }
 

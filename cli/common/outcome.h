@@ -11,6 +11,7 @@
 struct outcome_node {
 	char address[256];
 	char error[256];
+	enum redlock_node_error error_code;
 	enum redlock_vote vote;
 	uint32_t rtt_us;
 	int64_t remaining_ms;

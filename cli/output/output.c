@@ -1,6 +1,7 @@
 /* output.c - text for people: messages on stderr, as far as -q, -v and --json allow, and tables. */
 #include "output.h"
 
+#include "../../lib/text/next_step.h"
 #include "../tool.h"
 
 #include <redlock/redlock.h>
@@ -109,9 +110,9 @@ void out_escape_string(char *text, size_t size, const char *string)
 	out_escape(text, size, string, string != NULL ? strlen(string) : 0);
 }
 
-void step_append(const char *error, char *text, size_t size)
+void out_node_error(char *text, size_t size, const char *error, enum redlock_node_error code)
 {
-	const char *step = redlock_next_step(error);
+	const char *step = rlk_next_step(code);
 	const char *more = strstr(error, ". ");
 	size_t length = more != NULL ? (size_t)(more - error) : strlen(error);
 	length -= length > 0 && error[length - 1] == '.';

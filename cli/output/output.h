@@ -2,6 +2,8 @@
 #ifndef CLI_OUTPUT_OUTPUT_H
 #define CLI_OUTPUT_OUTPUT_H
 
+#include <redlock/redlock.h>
+
 #include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
@@ -48,7 +50,7 @@ void out_escape_string(char *text, size_t size, const char *string);
 
 /* The error of a node, with what to do about it: "ERROR (NEXT STEP)". If there is a next step, only
  * the first sentence of the error is kept. */
-void step_append(const char *error, char *text, size_t size);
+void out_node_error(char *text, size_t size, const char *error, enum redlock_node_error code);
 
 /* Flush stdout; false if anything written to it was lost. */
 bool out_flush(void);

@@ -91,8 +91,7 @@ static enum once_state state_of(int status, const struct redlock_report *report)
 		return status == REDLOCK_EHELD ? ONCE_HELD : ONCE_TROUBLE;
 	}
 	for (size_t i = 0; i < report->node_count; i++) {
-		const struct redlock_node_report *node = &report->nodes[i];
-		loading |= (uint32_t)(strstr(node->error, "LOADING") != NULL) << i;
+		loading |= (uint32_t)(report->error_codes[i] == REDLOCK_NODE_ERROR_LOADING) << i;
 	}
 	if (majority_reached(&majority, well)) {
 		return ONCE_RESTARTED;

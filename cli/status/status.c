@@ -53,7 +53,7 @@ static void show_ms(char *text, size_t size, int64_t ms)
 static const char *remark(const struct inspection_node *node, char *text, size_t size)
 {
 	if (node->error[0] != '\0' || node->lacks[0] == '\0') {
-		step_append(node->error, text, size);
+		out_node_error(text, size, node->error, node->error_code);
 	} else {
 		snprintf(text, size, "its user lacks %s", node->lacks);
 	}

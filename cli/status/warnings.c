@@ -4,6 +4,8 @@
  * look healthy and are not, and about what could not be checked. */
 #include "status.h"
 
+#include "../../lib/text/acl.h"
+#include "../../lib/text/next_step.h"
 #include "../output/output.h"
 #include "../tool.h"
 
@@ -273,7 +275,7 @@ static void look_at_refusal(struct warnings *warnings, const struct inspection_n
 {
 	char why[500];
 	if (node->state == REDLOCK_NODE_UP && node->guard_ms == 0 && !node->can_vote) {
-		step_append(node->error, why, sizeof why);
+		out_node_error(why, sizeof why, node->error, node->error_code);
 		add(warnings, node->address, "is connected, but grants no lock: %s", why);
 	}
 }
@@ -305,7 +307,7 @@ static bool is_sentinel(const struct inspection_node *node)
 /* A cluster node without slots fails the login, but has reported its mode by then. */
 static void look_at_mode(struct warnings *warnings, const struct inspection_node *node)
 {
-	const char *step = redlock_next_step(node->error);
+	const char *step = rlk_next_step(node->error_code);
 	if (is_sentinel(node) && step != NULL) {
 		add(warnings, node->address, "%s: %s", node->error, step);
 	}
@@ -326,7 +328,7 @@ static bool starts_with(const char *text, const char *start)
  * missing. */
 static bool lacks(const struct inspection_node *node, const char *right)
 {
-	return strstr(node->lacks, right) != NULL;
+	return rlk_acl_has_command(node->lacks, right);
 }
 
 static bool has_no_config(const struct inspection_node *node)

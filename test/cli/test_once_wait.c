@@ -6,6 +6,7 @@
 #define MAX_TTL_MS 60000
 
 static struct redlock_node_report nodes[3];
+static enum redlock_node_error codes[3];
 static struct once once;
 
 /* Report what three nodes say at this second of the wait. Does the wait go on? */
@@ -16,6 +17,7 @@ static bool goes_on(int status, unsigned seconds)
 		.node_count = 3,
 		.quorum = 2,
 		.nodes = nodes,
+		.error_codes = codes,
 		.waited_ms = seconds * 1000,
 		.list_count = 1,
 		.lists = &list,
@@ -23,11 +25,12 @@ static bool goes_on(int status, unsigned seconds)
 	return once_goes_on(&once, status, &report);
 }
 
-static void say(enum redlock_vote first, enum redlock_vote second, const char *error)
+static void say(enum redlock_vote first, enum redlock_vote second, enum redlock_node_error error)
 {
 	nodes[0] = (struct redlock_node_report){.vote = REDLOCK_VOTE_GRANTED, .error = ""};
-	nodes[1] = (struct redlock_node_report){.vote = first, .error = error};
-	nodes[2] = (struct redlock_node_report){.vote = second, .error = error};
+	nodes[1] = (struct redlock_node_report){.vote = first, .error = ""};
+	nodes[2] = (struct redlock_node_report){.vote = second, .error = ""};
+	codes[1] = codes[2] = error;
 }
 
 /* The nodes keep giving the same answers. When does the wait end? */
@@ -43,23 +46,28 @@ static unsigned ends_after(int status, unsigned seconds)
 static const struct {
 	int status;
 	enum redlock_vote first, second;
-	const char *error;
+	enum redlock_node_error error;
 	unsigned least_s, most_s;
 } rows[] = {
 	/* Held, but not by one owner on a quorum: keys of dead clients are gone after a TTL. */
-	{REDLOCK_EHELD, REDLOCK_VOTE_HELD, REDLOCK_VOTE_HELD, "", 61, 75},
+	{REDLOCK_EHELD, REDLOCK_VOTE_HELD, REDLOCK_VOTE_HELD, REDLOCK_NODE_ERROR_NONE, 61, 75},
 	/* Nodes that do not vote yet. */
-	{REDLOCK_ENOQUORUM, REDLOCK_VOTE_WITHHELD, REDLOCK_VOTE_WITHHELD, "new node", 62, 75},
-	{REDLOCK_ENOQUORUM, REDLOCK_VOTE_WITHHELD, REDLOCK_VOTE_UNREACHABLE, "refused", 62, 75},
+	{REDLOCK_ENOQUORUM, REDLOCK_VOTE_WITHHELD, REDLOCK_VOTE_WITHHELD,
+	 REDLOCK_NODE_ERROR_GUARD_NEW, 62, 75},
+	{REDLOCK_ENOQUORUM, REDLOCK_VOTE_WITHHELD, REDLOCK_VOTE_UNREACHABLE,
+	 REDLOCK_NODE_ERROR_REFUSED, 62, 75},
 	/* Nodes that are loading their data. */
 	{REDLOCK_ENOQUORUM, REDLOCK_VOTE_UNREACHABLE, REDLOCK_VOTE_UNREACHABLE,
-	 "LOADING Redis is loading the dataset in memory", 62, 75},
+	 REDLOCK_NODE_ERROR_LOADING, 62, 75},
 	/* The votes of a quorum are on their way. */
-	{REDLOCK_ENOQUORUM, REDLOCK_VOTE_NONE, REDLOCK_VOTE_UNREACHABLE, "refused", 62, 75},
+	{REDLOCK_ENOQUORUM, REDLOCK_VOTE_NONE, REDLOCK_VOTE_UNREACHABLE, REDLOCK_NODE_ERROR_REFUSED,
+	 62, 75},
 	/* Trouble. */
-	{REDLOCK_ENOQUORUM, REDLOCK_VOTE_UNREACHABLE, REDLOCK_VOTE_TIMED_OUT, "refused", 3, 6},
-	{REDLOCK_ENOQUORUM, REDLOCK_VOTE_ERROR, REDLOCK_VOTE_ERROR, "OOM command", 3, 6},
-	{REDLOCK_EEXPIRED, REDLOCK_VOTE_GRANTED, REDLOCK_VOTE_GRANTED, "", 3, 6},
+	{REDLOCK_ENOQUORUM, REDLOCK_VOTE_UNREACHABLE, REDLOCK_VOTE_TIMED_OUT,
+	 REDLOCK_NODE_ERROR_REFUSED, 3, 6},
+	{REDLOCK_ENOQUORUM, REDLOCK_VOTE_ERROR, REDLOCK_VOTE_ERROR, REDLOCK_NODE_ERROR_OOM, 3, 6},
+	{REDLOCK_EEXPIRED, REDLOCK_VOTE_GRANTED, REDLOCK_VOTE_GRANTED, REDLOCK_NODE_ERROR_NONE, 3,
+	 6},
 };
 
 TEST(the_wait_lasts_for_as_long_as_what_is_in_the_way_may_take_to_pass)
@@ -79,10 +87,10 @@ TEST(a_connection_that_is_lost_while_servers_are_waited_for_is_no_trouble_yet)
 	for (unsigned s = 1; s < 50; s++) {
 		bool lost = s % 10 > 6;
 		say(lost ? REDLOCK_VOTE_UNREACHABLE : REDLOCK_VOTE_WITHHELD,
-		    REDLOCK_VOTE_UNREACHABLE, "");
+		    REDLOCK_VOTE_UNREACHABLE, REDLOCK_NODE_ERROR_NONE);
 		ck_assert(goes_on(REDLOCK_ENOQUORUM, s));
 	}
-	say(REDLOCK_VOTE_UNREACHABLE, REDLOCK_VOTE_UNREACHABLE, "");
+	say(REDLOCK_VOTE_UNREACHABLE, REDLOCK_VOTE_UNREACHABLE, REDLOCK_NODE_ERROR_NONE);
 	ck_assert_uint_lt(ends_after(REDLOCK_ENOQUORUM, 50), 56);
 }
 
@@ -90,10 +98,10 @@ TEST(a_connection_that_is_lost_while_servers_are_waited_for_is_no_trouble_yet)
 TEST(servers_that_load_for_long_are_waited_for_when_they_have_loaded)
 {
 	once_begin(&once, MAX_TTL_MS);
-	say(REDLOCK_VOTE_UNREACHABLE, REDLOCK_VOTE_UNREACHABLE, "LOADING");
+	say(REDLOCK_VOTE_UNREACHABLE, REDLOCK_VOTE_UNREACHABLE, REDLOCK_NODE_ERROR_LOADING);
 	ck_assert(goes_on(REDLOCK_ENOQUORUM, 1));
 	ck_assert(goes_on(REDLOCK_ENOQUORUM, 50));
-	say(REDLOCK_VOTE_WITHHELD, REDLOCK_VOTE_WITHHELD, "");
+	say(REDLOCK_VOTE_WITHHELD, REDLOCK_VOTE_WITHHELD, REDLOCK_NODE_ERROR_NONE);
 	ck_assert_uint_gt(ends_after(REDLOCK_ENOQUORUM, 51), 50 + 62);
 }
 
@@ -104,7 +112,8 @@ TEST(servers_that_restart_again_and_again_are_not_waited_for_for_ever)
 	do {
 		s++;
 		say(s % 20 < 3 ? REDLOCK_VOTE_UNREACHABLE : REDLOCK_VOTE_WITHHELD,
-		    REDLOCK_VOTE_UNREACHABLE, s % 20 == 2 ? "LOADING" : "");
+		    REDLOCK_VOTE_UNREACHABLE,
+		    s % 20 == 2 ? REDLOCK_NODE_ERROR_LOADING : REDLOCK_NODE_ERROR_NONE);
 	} while (goes_on(REDLOCK_ENOQUORUM, s));
 	ck_assert_uint_lt(s, 160);
 }

@@ -50,11 +50,12 @@ TEST(bytes_are_shown_without_harm)
 TEST(of_a_long_error_the_first_sentence_is_kept)
 {
 	char text[200];
-	step_append(
+	out_node_error(
+		text, sizeof text,
 		"NOREPLICAS Not enough good replicas to write. script: 842d, on @user_script:11.",
-		text, sizeof text);
+		REDLOCK_NODE_ERROR_NOREPLICAS);
 	ck_assert_ptr_nonnull(strstr(text, "to write (it takes no writes"));
-	step_append("Another one. And more.", text, sizeof text);
+	out_node_error(text, sizeof text, "Another one. And more.", REDLOCK_NODE_ERROR_OTHER);
 	ck_assert_str_eq(text, "Another one. And more.");
 }
 
