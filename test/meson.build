@@ -8,10 +8,12 @@ nm = find_program('nm')
 root = meson.project_source_root()
 # check ends a test after four seconds, which a busy machine can take.
 patient = ['CK_DEFAULT_TIMEOUT=120']
+# For scripts that import from support/. Those that people or ./dev also run find it by themselves.
+python_env = {'PYTHONPATH': root / 'test/support'}
 cxx_args = have_cpp ? ['--'] + meson.get_compiler('cpp').cmd_array() : []
 
 test('includes', python, args: [files('tree/check_includes.py'), root], suite: 'guard')
-test('text', python, args: [files('tree/check_text.py'), root], suite: 'guard')
+test('text', python, env: python_env, args: [files('tree/check_text.py'), root], suite: 'guard')
 test('names', python, args: [files('docs/check_names.py'), root], suite: 'guard')
 test('next steps', python, args: [files('tree/check_next_steps.py'), root], suite: 'guard')
 test('patches', find_program('tree/check_patches.sh'), args: [root], suite: 'guard')
@@ -48,11 +50,11 @@ test('documents', python, suite: 'guard',
 if have_cli
   test('completion', python, suite: 'guard',
     args: [files('tree/check_completion.py'), root / 'cli/completion', redlock_tool])
-  test('shown', python, suite: 'guard',
+  test('shown', python, env: python_env, suite: 'guard',
     args: [files('docs/check_shown.py'), root, redlock_tool])
-  test('sql', python, suite: 'guard',
+  test('sql', python, env: python_env, suite: 'guard',
     args: [files('docs/check_sql.py'), root, redlock_tool])
-  test('setup', python, suite: 'guard',
+  test('setup', python, env: python_env, suite: 'guard',
     args: [files('docs/check_setup.py'), root, redlock_tool] + (have_tls ? ['tls'] : []))
   test('protocol', python, suite: 'guard',
     args: [files('docs/check_protocol.py'), root, redlock_tool])

@@ -26,7 +26,7 @@ if have_cli and pytest.found()
       env: {'REDLOCK_TOOL': redlock_tool.full_path(), 'WALL_CLOCK': wall_clock.full_path(),
         'REDLOCK_CLIENT': tool_client.full_path(),
         'REDLOCK_HAS_TLS': have_tls and openssl.found() ? 'yes' : '',
-        'PYTHONPATH': root / 'test', 'COLUMNS': '200'},
+        'PYTHONPATH': root / 'test/support', 'COLUMNS': '200'},
       depends: [redlock_tool, tool_client, wall_clock],
       suite: 'tool',
       priority: theme == 'cron' ? 1 : 0, # It mostly waits: see ../live.
@@ -35,7 +35,7 @@ if have_cli and pytest.found()
   # It builds the released command first, so it has a suite of its own.
   test('beside the released command', pytest,
     args: ['--tb=short', '-p', 'no:cacheprovider', files('test_released.py')],
-    env: {'REDLOCK_TOOL': redlock_tool.full_path(), 'PYTHONPATH': root / 'test'},
+    env: {'REDLOCK_TOOL': redlock_tool.full_path(), 'PYTHONPATH': root / 'test/support'},
     depends: redlock_tool,
     suite: 'released',
     timeout: 60)

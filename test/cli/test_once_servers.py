@@ -2,7 +2,7 @@
 
 import contextlib
 
-from chaos.servers import ServerError
+from servers import ServerError
 from machines import JOB, ONCE, end, winner_of
 from program import redlock, start, until
 from server import count

@@ -8,7 +8,7 @@ import time
 
 import pytest
 
-from chaos.servers import write_clock
+from servers import write_clock
 from free_ports import free_ports
 from program import Program, redlock, until
 from server import with_clock

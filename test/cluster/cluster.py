@@ -17,10 +17,9 @@ import sys
 import tempfile
 import time
 
-sys.path.insert(0, str(pathlib.Path(__file__).resolve().parents[1] / "chaos"))
-from cast import Cast  # noqa: E402  pylint: disable=wrong-import-position
-from ground import Containers  # noqa: E402
-from servers import NODES, run  # noqa: E402
+from cast import Cast
+from ground import Containers
+from servers import NODES, run
 
 CLIENTS = 3
 PATIENCE_S = 60

@@ -2,5 +2,6 @@
 if is_variable('chaos_client')
   test('cluster quorum', python, suite: 'cluster', timeout: 60, priority: 1,
     args: [files('cluster.py'), meson.project_build_root()],
+    env: {'PYTHONPATH': root / 'test/support' + ':' + root / 'test/soak'},
     depends: chaos_client)
 endif

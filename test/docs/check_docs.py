@@ -19,8 +19,10 @@ import sys
 import tempfile
 
 import go_blocks
-from check_text import tracked
-from free_ports import free_ports
+
+sys.path.insert(0, str(pathlib.Path(__file__).resolve().parents[1] / "support"))
+from free_ports import free_ports  # noqa: E402
+from source_files import tracked  # noqa: E402
 
 NODES = 5
 # What documents call the reader's own servers.

@@ -109,7 +109,7 @@ def source_faults(pages, root):
     page = pages.text["redlock.1"]
     options, main, codes = (
         (root / "cli" / name).read_text(encoding="utf-8")
-        for name in ("options.c", "main.c", "codes.h")
+        for name in ("args/options.c", "main.c", "tool.h")
     )
     table = re.findall(r"""^\t\{"([a-z-]+)", (?:0|'(\w)'),""", options, re.MULTILINE)
     real = {f"--{name}" for name, _ in table} | {f"-{letter}" for _, letter in table if letter}

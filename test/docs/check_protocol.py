@@ -116,7 +116,7 @@ def scripts_in(root):
     """Text and digest of each script, by name."""
     header = (root / "include/redlock/redlock.h").read_text(encoding="utf-8")
     source = re.search(r"^#define REDLOCK_OWNER_READERS .*\n", header, re.MULTILINE)[0]
-    for part in "enrol_text.h", "script.c":
+    for part in "restart_guard_lua.h", "script.c":
         source += (root / "lib/redis" / part).read_text(encoding="utf-8")
     return {name: (text, digest) for name, text, digest in scripts_of(source)}
 
@@ -381,7 +381,7 @@ def set_user(port, rights):
 
 def main():
     if sys.argv[1:] == ["--scripts"]:
-        for name, (text, digest) in scripts_in(pathlib.Path(__file__).resolve().parents[1]).items():
+        for name, (text, digest) in scripts_in(pathlib.Path(__file__).resolve().parents[2]).items():
             print(f"-- {name}: {digest}\n{text}\n")
         return
     root, tool = pathlib.Path(sys.argv[1]).resolve(), pathlib.Path(sys.argv[2]).resolve()

@@ -24,7 +24,7 @@ def stands_in(code, text):
 
 
 def is_tested(root, name):
-    tests = [*(root / "examples").rglob("test_*"), root / "examples/meson.build"]
+    tests = [*(root / "test/examples").glob("test_*"), root / "examples/meson.build"]
     tests += (root / "python/tests").rglob("test_*.py")
     stem = re.compile(rf"\b{re.escape(pathlib.Path(name).stem)}\b")
     return any(stem.search(test.read_text(encoding="utf-8")) for test in tests)

@@ -1,10 +1,11 @@
 #!/bin/sh
 # test_alone.sh BUILD_ROOT FIRST_PORT - the programs are built by what their first lines say, and by
-# nothing else, in a copy of this folder.
+# nothing else, in a copy of examples/.
 . "$(dirname "$0")/../support/lib.sh"
 
 command -v pkg-config >/dev/null || { echo "skipped: there is no pkg-config" && exit 77; }
-cp "$(dirname "$0")"/*.c "$(dirname "$0")"/*.cpp "$dir"
+sources=$(dirname "$0")/../../examples
+cp "$sources"/*.c "$sources"/*.cpp "$dir"
 cd "$dir" || exit 1
 unset REDLOCK_NODES CFLAGS CXXFLAGS
 

@@ -2,7 +2,7 @@
 # test_go.sh BUILD_ROOT FIRST_PORT - programs that use the Go package: one in another module, and its example.
 . "$(dirname "$0")/../support/lib.sh"
 
-root=$(cd "$(dirname "$0")/.." && pwd)
+root=$(cd "$(dirname "$0")/../.." && pwd)
 start_cluster 3
 GOTOOLCHAIN=local
 GOFLAGS='-mod=mod -buildvcs=false'

@@ -10,6 +10,6 @@ start_cluster 3
 start_plain_server
 TEST_PORT=$((first_port + 20))
 export TEST_PORT
-cd "$(dirname "$0")/../go" || exit 1
+cd "$(dirname "$0")/../../go" || exit 1
 # One that hangs says where.
 "$tests" -test.timeout=10m "$@"

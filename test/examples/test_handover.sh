@@ -6,7 +6,7 @@ REDLOCK=$redlock
 LOCK_DIR=$dir
 LOCK_WAIT=30s
 export REDLOCK LOCK_DIR LOCK_WAIT
-handover=$(dirname "$0")/handover.sh
+handover=$(dirname "$0")/../../examples/handover.sh
 
 # Is it held?
 held()

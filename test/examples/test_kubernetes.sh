@@ -4,7 +4,7 @@
 # shellcheck disable=SC1091 # It is sourced by all tests of the examples.
 . "$(dirname "$0")/../support/lib.sh"
 
-manifests=$(dirname "$0")/kubernetes
+manifests=$(dirname "$0")/../../examples/kubernetes
 password=0123456789abcdef
 server=$(command -v redis-server || command -v valkey-server)
 cli=$(command -v redis-cli || command -v valkey-cli) || { echo "skipped: no redis-cli" && exit 77; }

@@ -68,7 +68,7 @@ mv /run/active.new /run/active
 exec sleep 1000
 END
 chmod +x /usr/local/bin/billing
-cp "$(dirname "$0")/billing.service" /run/units
+cp "$(dirname "$0")/../../examples/billing.service" /run/units
 printf '[Service]\nEnvironmentFile=\nEnvironment=REDLOCK_NODES=%s\n' "$REDLOCK_NODES" \
 	>/run/units/billing.service.d/nodes.conf
 export SYSTEMD_UNIT_PATH=/run/units:/usr/lib/systemd/user

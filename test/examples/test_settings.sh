@@ -5,7 +5,7 @@
 
 cli=$(command -v redis-cli || command -v valkey-cli) || { echo "skipped: no redis-cli" && exit 77; }
 command -v pkg-config >/dev/null || { echo "skipped: there is no pkg-config" && exit 77; }
-root=$(cd "$(dirname "$0")/.." && pwd)
+root=$(cd "$(dirname "$0")/../.." && pwd)
 start_cluster 3
 nodes=$REDLOCK_NODES
 one_node=${nodes##*,}

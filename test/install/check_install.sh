@@ -106,7 +106,7 @@ fi
 echo "over TLS:"
 tls=$(pkg-config --print-requires-private redlock | sed -n 's/^\(openssl\).*/\1/p')
 if [ -n "$tls" ]; then
-	python3 -B "$here/check_tls.py" "$source" $cc
+	PYTHONPATH=$source/test/support python3 -B "$here/check_tls.py" "$source" $cc
 else
 	echo "not tried: the headers of OpenSSL are not installed"
 fi

@@ -13,11 +13,9 @@ import subprocess
 import sys
 import tempfile
 
-TESTS = pathlib.Path(__file__).resolve().parents[1]
-sys.path[:0] = [str(TESTS), str(TESTS / "tool")]
-import program  # noqa: E402
-from free_ports import free_ports  # noqa: E402
-from server import Server, make_certs, renewed  # noqa: E402
+import program
+from free_ports import free_ports
+from server import Server, make_certs, renewed
 
 WRONG_HOST = "certificate is for redis.example, *.redis.example, not 127.0.0.1"
 

@@ -18,5 +18,5 @@ endif
 # And the words of those that are not there.
 if have_cli
   test('neighbours, wire', python, suite: 'neighbours', is_parallel: false,
-    args: [files('wire.py'), redlock_tool])
+    args: [files('wire.py'), redlock_tool], env: python_env)
 endif

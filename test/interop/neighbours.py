@@ -20,8 +20,8 @@ import tempfile
 import time
 
 ROOT = pathlib.Path(__file__).resolve().parents[2]
-sys.path.insert(0, str(ROOT / "test/soak"))
-from cast import Cast  # noqa: E402  pylint: disable=wrong-import-position
+sys.path[:0] = [str(ROOT / "test/support"), str(ROOT / "test/soak")]
+from cast import Cast  # noqa: E402
 from servers import NODES, program, slept_us, volatile_servers  # noqa: E402
 
 TTL_MS = 3000

@@ -9,13 +9,11 @@ each master has to answer as they expect it to.
 """
 
 import os
-import pathlib
 import subprocess
 import sys
 import time
 
-sys.path.insert(0, str(pathlib.Path(__file__).resolve().parents[1] / "chaos"))
-from servers import INCARNATION, NODES, ServerError, program, volatile_servers  # noqa: E402
+from servers import INCARNATION, NODES, ServerError, program, volatile_servers
 
 SKIP = 77
 NAME = "wire:42"

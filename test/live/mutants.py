@@ -59,8 +59,8 @@ class Workshop:
 
     def passes(self, mutant):
         """Does the test pass on what is in the tree now? And its seconds."""
-        suite = mutant.program.split("_")[1]  # test_live_early, test_tls_wire
-        program = f"test/{suite}/{mutant.program}"
+        folder = "test/live/tls" if mutant.program.startswith("test_tls_") else "test/live"
+        program = f"{folder}/{mutant.program}"
         do("ninja", program, cwd=self.build)
         env = dict(os.environ, CK_RUN_CASE=mutant.test)
         if mutant.server:

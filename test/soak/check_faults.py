@@ -13,10 +13,11 @@ import threading
 import time
 import types
 
-import faults
-from cast import Journal
-from servers import Proxy, ServerError, Words, program
-from soak import EXIT_SKIPPED, enter_namespace, ground_of, programs
+sys.path.insert(0, str(pathlib.Path(__file__).resolve().parents[1] / "support"))
+import faults  # noqa: E402
+from cast import Journal  # noqa: E402
+from servers import Proxy, ServerError, Words, program  # noqa: E402
+from soak import EXIT_SKIPPED, enter_namespace, ground_of, programs  # noqa: E402
 
 NODE = 2
 DEAF_S = 0.4  # So long silence is waited for, where it is expected.

@@ -21,7 +21,7 @@ import threading
 from typing import Any, Optional
 
 HERE = pathlib.Path(__file__).resolve().parent
-sys.path.insert(0, str(HERE.parents[1] / "python"))
+sys.path[:0] = [str(HERE.parents[1] / "python"), str(HERE.parent / "support")]
 import redlock  # noqa: E402  pylint: disable=wrong-import-position
 from cast import Journal  # noqa: E402  pylint: disable=wrong-import-position
 from servers import now_us  # noqa: E402  pylint: disable=wrong-import-position

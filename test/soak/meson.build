@@ -54,6 +54,7 @@ if find_program('setpriv', required: false).found()
     foreach name, arguments : {'other servers': [], 'other servers at once': ['--plant']}
       test('chaos, ' + name, python, suite: 'chaos', is_parallel: false,
         args: [files('move.py'), meson.project_build_root()] + arguments,
+        env: python_env,
         depends: [chaos_client, redlock_tool, redlock_lib])
     endforeach
   endif

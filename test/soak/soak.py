@@ -21,12 +21,13 @@ import subprocess
 import sys
 import tempfile
 
-import faults
-import plan
-import report
-from ground import Compose, Namespaces
-from servers import Servers, program
-from stage import CLIENTS, Stage
+sys.path.insert(0, str(pathlib.Path(__file__).resolve().parents[1] / "support"))
+import faults  # noqa: E402
+import plan  # noqa: E402
+import report  # noqa: E402
+from ground import Compose, Namespaces  # noqa: E402
+from servers import Servers, program  # noqa: E402
+from stage import CLIENTS, Stage  # noqa: E402
 
 UNITS = {"s": 1, "m": 60, "h": 3600, "": 1}
 EXIT_SKIPPED = 77

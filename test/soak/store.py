@@ -9,9 +9,11 @@ A line for each question, "RESOURCE TOKEN WHO", and one for its answer: "ok", or
 
 import asyncio
 import contextlib
+import pathlib
 import sys
 
-from cast import Journal
+sys.path.insert(0, str(pathlib.Path(__file__).resolve().parents[1] / "support"))
+from cast import Journal  # noqa: E402
 
 highest = {}
 

@@ -8,14 +8,14 @@ import signal
 import subprocess
 import tempfile
 
-from chaos.servers import Words, write_clock
 from free_ports import free_ports
 from program import until
+from servers import Words, write_clock
 
 
 def make_certs(place):
     """Fill a directory with the certificates of the TLS tests, and return it."""
-    subprocess.run([pathlib.Path(__file__).parents[1] / "tls/make_certs.sh", place], check=True)
+    subprocess.run([pathlib.Path(__file__).parents[1] / "live/tls/make_certs.sh", place], check=True)
     return place
 
 

@@ -8,13 +8,11 @@ import shutil
 import signal
 import socket
 import subprocess
-import sys
 import tempfile
 import threading
 import time
 
-sys.path.insert(0, str(pathlib.Path(__file__).resolve().parents[1]))
-from free_ports import free_ports  # noqa: E402  pylint: disable=wrong-import-position
+from free_ports import free_ports
 
 NODES = 5
 START_S = 30

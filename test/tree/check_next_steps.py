@@ -19,7 +19,7 @@ def strings(source):
 
 def main():
     lib = pathlib.Path(sys.argv[1]) / "lib"
-    table = lib / "next_step.c"
+    table = lib / "client/explain.c"
     ours = table.read_text().partition("ours[] = {")[2].partition("\n};")[0]
     wanted = re.findall(r"\{" + STRING, ours)
     others = [path for path in lib.rglob("*.c") if path != table]

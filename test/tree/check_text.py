@@ -7,8 +7,9 @@ usage: check_text.py SOURCE_ROOT
 
 import pathlib
 import re
-import subprocess
 import sys
+
+from source_files import tracked
 
 FUNCTION_MAX = 60
 
@@ -24,17 +25,6 @@ ANYWHERE = [
 CORPUS = "test/fuzz/corpus"
 DOCUMENT = re.compile(r"\b[\w-]+\.md\b")
 SOURCE = [(re.compile(r"(^|[\s(])#\d+\b"), "the number of an issue")]
-
-
-def tracked(root):
-    """Files under version control, and those that would be; all sources where there is no git."""
-    command = ["git", "-C", root, "ls-files", "-z", "--cached", "--others", "--exclude-standard"]
-    try:
-        listed = subprocess.run(command, check=True, capture_output=True).stdout
-    except (OSError, subprocess.CalledProcessError):
-        tops = [top for top in root.iterdir() if not top.name.startswith(("build", ".git"))]
-        return sorted({path for top in tops for path in [top, *top.rglob("*")]})
-    return sorted({root / name for name in listed.decode().split("\0") if name})
 
 
 def long_functions(lines):

@@ -1,4 +1,4 @@
-module fields
+module kubernetes_types
 
 go 1.22.0
 

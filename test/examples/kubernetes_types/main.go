@@ -1,8 +1,8 @@
-// Command fields reads Kubernetes manifests as the published types have them: a field that is
+// Command kubernetes_types reads Kubernetes manifests as the published types have them: a field that is
 // misspelt, in the wrong place or of another type is an error, as is a selector that finds none of
 // the pods.
 //
-//	go run . ../nodes.yaml ../job.yaml
+//	go run . ../../../examples/kubernetes/*.yaml
 package main
 
 import (
@@ -104,7 +104,7 @@ func check(path string) error {
 func main() {
 	code := 0
 	if len(os.Args) == 1 {
-		fmt.Fprintln(os.Stderr, "usage: fields MANIFEST...")
+		fmt.Fprintln(os.Stderr, "usage: kubernetes_types MANIFEST...")
 		os.Exit(64)
 	}
 	for _, path := range os.Args[1:] {

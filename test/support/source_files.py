@@ -1,0 +1,14 @@
+"""The files of the source tree."""
+
+import subprocess
+
+
+def tracked(root):
+    """Files under version control, and those that would be; all sources where there is no git."""
+    command = ["git", "-C", root, "ls-files", "-z", "--cached", "--others", "--exclude-standard"]
+    try:
+        listed = subprocess.run(command, check=True, capture_output=True).stdout
+    except (OSError, subprocess.CalledProcessError):
+        tops = [top for top in root.iterdir() if not top.name.startswith(("build", ".git"))]
+        return sorted({path for top in tops for path in [top, *top.rglob("*")]})
+    return sorted({root / name for name in listed.decode().split("\0") if name})
