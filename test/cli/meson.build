@@ -1,14 +1,14 @@
-# The tool as its users run it: the built program, servers, shells and terminals. The programs in C
+# The command as its users run it: the built program, servers, shells and terminals. The programs in C
 # alone look inside.
 foreach theme : have_cli ? ['args', 'deadlines', 'guardian_control', 'majority', 'node_list',
     'once_wait', 'output'] : []
-  test('tool ' + theme,
-    executable('test_tool_' + theme, 'test_' + theme + '.c',
+  test('cli ' + theme,
+    executable('test_cli_' + theme, 'test_' + theme + '.c',
       link_with: cli_parts,
       include_directories: include_directories('../../cli', '../../lib', '../support'),
       c_args: ['-D_GNU_SOURCE'],
       dependencies: [redlock_dep, uv_dep, check_dep]),
-    suite: 'tool')
+    suite: 'cli')
 endforeach
 
 # Debian's name comes first: its Python has pytest, whichever other one PATH names.
@@ -21,14 +21,14 @@ if have_cli and pytest.found()
   # Those that take longest come first.
   foreach theme : ['cron', 'guardian', 'follow', 'waiting', 'run', 'once', 'once_servers', 'early', 'alarms',
       'warnings', 'credentials', 'admit', 'deployments', 'lock', 'mismatch', 'cluster', 'guard', 'usage', 'settings', 'terminal', 'tls', 'hold', 'status', 'states', 'two_lists']
-    test('tool ' + theme, pytest,
+    test('cli ' + theme, pytest,
       args: ['--tb=short', '-p', 'no:cacheprovider', files('test_' + theme + '.py')],
       env: {'REDLOCK_TOOL': redlock_tool.full_path(), 'WALL_CLOCK': wall_clock.full_path(),
         'REDLOCK_CLIENT': tool_client.full_path(),
         'REDLOCK_HAS_TLS': have_tls and openssl.found() ? 'yes' : '',
         'PYTHONPATH': root / 'test/support', 'COLUMNS': '200'},
       depends: [redlock_tool, tool_client, wall_clock],
-      suite: 'tool',
+      suite: 'cli',
       priority: theme == 'cron' ? 1 : 0, # It mostly waits: see ../live.
       timeout: 60)
   endforeach
@@ -40,6 +40,6 @@ if have_cli and pytest.found()
     suite: 'released',
     timeout: 60)
 elif have_cli
-  test('tool (install python3-pytest first)', find_program('sh'), suite: 'tool',
+  test('cli (install python3-pytest first)', find_program('sh'), suite: 'cli',
     args: ['-c', 'echo "pytest is missing: install python3-pytest"; exit 77'])
 endif

@@ -1,5 +1,5 @@
 # Hostile servers: the client among fakes that are bad on cue, and real ones.
-node_fakes = static_library('node_fakes', 'company.c', 'fake.c', 'meeting.c',
+hostile_fakes = static_library('hostile_fakes', 'company.c', 'fake.c', 'meeting.c',
   include_directories: include_directories('../live'),
   dependencies: live_support_dep,
   override_options: ['c_std=gnu11'])
@@ -8,11 +8,11 @@ node_fakes = static_library('node_fakes', 'company.c', 'fake.c', 'meeting.c',
 listening = ['calls', 'listen']
 
 foreach theme : listening + ['liars', 'logins', 'replies', 'waiting', 'ways']
-  test('node ' + theme,
-    executable('test_node_' + theme, 'test_' + theme + '.c',
+  test('hostile ' + theme,
+    executable('test_hostile_' + theme, 'test_' + theme + '.c',
       include_directories: include_directories('../live'),
-      link_with: [node_fakes, live_rig],
+      link_with: [hostile_fakes, live_rig],
       dependencies: listening.contains(theme) ? [ear_dep, live_support_dep] : live_support_dep,
       override_options: ['c_std=gnu11']),
-    suite: 'node')
+    suite: 'hostile')
 endforeach

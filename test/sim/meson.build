@@ -26,7 +26,8 @@ test('chaos', test_sim_chaos,
   suite: 'sim',
   timeout: 60)
 
-# What the shrinker makes of the failures of a broken core.
+# What the shrinker makes of the failures of a broken core. It compiles mutants, which is too slow for
+# the suite sim.
 test('shrinking', python, args: [files('check_shrink.py'), meson.project_build_root()],
   depends: [test_sim_chaos, test_sim_scenes],
-  suite: 'chaos')
+  suite: 'soak')

@@ -38,13 +38,13 @@ chaos_runs = {
   'overstayed lease': ['12s', '--plant', 'overstay'],
   'mutant of the library': ['60s', '--plant', 'QUORUM_LESS_ONE'],
 }
-test('chaos, judge', python, suite: 'chaos', args: files('check_judge.py'))
+test('soak judge', python, suite: 'soak', args: files('check_judge.py'))
 if find_program('setpriv', required: false).found()
-  test('chaos, faults', python, suite: 'chaos', is_parallel: false,
+  test('soak faults', python, suite: 'soak', is_parallel: false,
     args: [files('check_faults.py'), meson.project_build_root()],
     depends: chaos_programs)
   foreach name, arguments : chaos_runs
-    test('chaos, ' + name, python, suite: 'chaos', is_parallel: false,
+    test('soak ' + name, python, suite: 'soak', is_parallel: false,
       args: [files('soak.py')] + arguments + ['--seed', '1', '--build', meson.project_build_root(),
         '--out', meson.project_build_root() / 'soak/test-' + arguments[-1]],
       depends: chaos_programs + nodejs_package)
@@ -52,7 +52,7 @@ if find_program('setpriv', required: false).found()
   # From three servers to five others; and without the step between, which must not go well.
   if have_cli
     foreach name, arguments : {'other servers': [], 'other servers at once': ['--plant']}
-      test('chaos, ' + name, python, suite: 'chaos', is_parallel: false,
+      test('soak ' + name, python, suite: 'soak', is_parallel: false,
         args: [files('move.py'), meson.project_build_root()] + arguments,
         env: python_env,
         depends: [chaos_client, redlock_tool, redlock_lib])

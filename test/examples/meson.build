@@ -1,0 +1,29 @@
+# The programs of examples/ on real servers. go/meson.build runs those in Go.
+
+# Each script, and the first port of its servers.
+example_tests = {
+  'programs': '23150',
+  'async': '23550',
+  'handover': '23450',
+  'alone': '23650',
+  'service': '23750',
+  'settings': '23800',
+  'kubernetes': '23700',
+}
+
+if have_cli and have_server
+  foreach name, port : example_tests
+    test('example ' + name, find_program('test_' + name + '.sh'), suite: 'examples',
+      args: [meson.project_build_root(), port],
+      depends: example_programs + redlock_tool)
+  endforeach
+  if bash.found()
+    test('demo, short', find_program('test_demo.sh'), suite: 'examples', is_parallel: false,
+      args: [meson.project_build_root(), '23300'],
+      depends: example_programs + redlock_tool)
+  endif
+endif
+
+# Building the types for the first time takes minutes.
+test('example kubernetes, types', find_program('test_kubernetes_types.sh'), suite: 'examples',
+  timeout: 90)

@@ -1,0 +1,5 @@
+# The library as other projects get it. check_three_servers.py needs the Debian packages, so
+# `./dev package` runs that one.
+test('installed tree', find_program('check_install.sh'), suite: 'install',
+  args: [root] + cc.cmd_array() + cxx_args)
+test('subproject', find_program('check_subproject.sh'), suite: 'install', args: root)

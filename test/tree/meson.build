@@ -1,0 +1,37 @@
+# Rules about the sources, and about the libraries that are built from them.
+nm = find_program('nm')
+
+test('includes', python, suite: 'tree', args: [files('check_includes.py'), root])
+test('text', python, suite: 'tree', args: [files('check_text.py'), root], env: python_env)
+test('next steps', python, suite: 'tree', args: [files('check_next_steps.py'), root])
+test('tally', python, suite: 'tree', args: [files('check_tally.py'), root / 'tools/test/tally.py'])
+test('patches', find_program('check_patches.sh'), suite: 'tree', args: root)
+test('release', python, suite: 'tree', args: [files('check_release.py'), root])
+test('generated options', python, suite: 'tree', workdir: root,
+  args: [root / 'tools/dev/generate_options.py', '--check'])
+test('public header', find_program('check_header.sh'), suite: 'tree',
+  args: [root / 'include'] + cc.cmd_array() + cxx_args)
+test('without assertions', find_program('check_ndebug.sh'), suite: 'tree',
+  args: [root] + cc.cmd_array())
+test('other systems', find_program('check_systems.sh'), suite: 'tree',
+  args: [root] + cc.cmd_array())
+test('dev on other systems', find_program('check_dev.sh'), suite: 'tree', args: root)
+test('exported symbols', python, suite: 'tree',
+  args: [files('check_symbols.py'), nm.full_path(), redlock_lib.get_shared_lib(),
+    redlock_lib.get_static_lib(), redlock_map, root / 'include/redlock/redlock.h',
+    root / 'include/redlock/blocking.h', root / 'include/redlock/completions.h',
+    root / 'include/redlock/semaphore.h'])
+test('abi', python, suite: 'tree',
+  args: [files('check_abi.py'), root, redlock_lib.get_shared_lib()])
+test('manners', python, suite: 'tree',
+  args: [files('check_manners.py'), nm.full_path(), redlock_lib.get_static_lib()])
+
+archives = [redlock_lib.get_static_lib()]
+if have_cli
+  # A test cannot take objects as arguments, so those that are not in cli_parts get an archive too.
+  archives += [cli_parts,
+    static_library('cli_main', objects: redlock_tool.extract_all_objects(recursive: false))]
+  test('completion', python, suite: 'tree',
+    args: [files('check_completion.py'), root / 'cli/completion', redlock_tool])
+endif
+test('calls', python, suite: 'tree', args: [files('check_calls.py'), nm.full_path()] + archives)
