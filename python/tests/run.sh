@@ -7,17 +7,21 @@
 . "$(dirname "$0")/../../test/support/lib.sh"
 
 tests=$(cd "$(dirname "$0")" && pwd)
+support=$tests/../../test/support
 start_cluster 3
 start_plain_server
 if [ "$3" = test_tls.py ]; then
-	. "$tests/tls_servers.sh"
-	start_tls_servers "$tests/../.." "$dir/certs" $((first_port + 3)) || exit 1
+	mkfifo "$dir/urls"
+	python3 -B "$support/tls_servers.py" "$dir/certs" >"$dir/urls" &
+	children="$children $!"
+	read -r TLS_NODE TLS_WRONG_HOST <"$dir/urls" || exit 1
+	export TLS_NODE TLS_WRONG_HOST
 fi
 REDLOCK_LIBRARY=$build/lib/libredlock.so.0
 TEST_DIR=$dir
 PROGRAMS=$tests/../../examples/python
 PYTHONDONTWRITEBYTECODE=1
-PYTHONPATH=$tests/..
+PYTHONPATH=$tests/..:$support
 export REDLOCK_LIBRARY TEST_DIR PROGRAMS PYTHONDONTWRITEBYTECODE PYTHONPATH
 python3 -X dev -W error "$tests/$3"
 status=$?

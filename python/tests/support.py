@@ -3,9 +3,7 @@
 import gc
 import importlib.util
 import os
-import shutil
 import signal
-import socket
 import subprocess
 import sys
 import time
@@ -56,42 +54,13 @@ def count(what):
     return len(os.listdir(f"/proc/self/{what}"))
 
 
-class Server:
-    """A server without a disk, for one test. Clients need restart_guard=False for it."""
+def start_server(name, *configuration):
+    """A server without a disk, on a Unix socket of this name. Clients need restart_guard=False."""
+    # The tests of the wheel start no servers, and run where test/support is not available.
+    from servers import Server
 
-    def __init__(self, name, *options):
-        self.path = f"{os.environ['TEST_DIR']}/{name}"
-        self.url = f"unix://{self.path}"
-        if os.path.exists(self.path):
-            os.remove(self.path)
-        program = shutil.which("redis-server") or shutil.which("valkey-server")
-        self.process = subprocess.Popen(
-            [program, "--port", "0", "--unixsocket", self.path, "--save", "", *options],
-            stdout=subprocess.DEVNULL,
-        )  # fmt: skip
-        until(self.is_up)
-
-    def is_up(self):
-        try:
-            return self.ask("PING")
-        except OSError:
-            return False
-
-    def ask(self, *commands):
-        """The answers to these lines, each of one line."""
-        with socket.socket(socket.AF_UNIX) as connection:
-            connection.connect(self.path)
-            with connection.makefile("rw", encoding="utf-8", newline="\r\n") as lines:
-                answers = []
-                for command in commands:
-                    lines.write(command + "\r\n")
-                    lines.flush()
-                    answers.append(lines.readline().rstrip())
-                return answers
-
-    def stop(self):
-        self.process.kill()  # Also if it is stopped by a signal.
-        self.process.wait()
+    path = f"{os.environ['TEST_DIR']}/{name}"
+    return Server(f"{path}.d", *configuration, path=path)
 
 
 def need(*modules):

@@ -5,7 +5,7 @@ import time
 import unittest
 
 import redlock
-from support import Server, URLS, play, until
+from support import URLS, play, start_server, until
 
 WELL = """
 lock = client.lock("callback")
@@ -18,21 +18,19 @@ print("well")
 
 class Credentials(unittest.TestCase):
     def setUp(self):
-        self.server = Server("secret", "--requirepass", "first")
-        self.addCleanup(self.server.stop)
+        self.server = start_server("secret", "requirepass first")
+        self.addCleanup(self.server.end)
 
-    def change_password(self, before, after):
-        answers = self.server.ask(
-            f"AUTH {before}", f"CONFIG SET requirepass {after}", "CLIENT KILL TYPE normal"
-        )
-        self.assertEqual(answers[:2], ["+OK", "+OK"])
+    def change_password(self, password):
+        self.server.ask("CONFIG", "SET", "requirepass", password)
+        self.server.ask("CLIENT", "KILL", "TYPE", "normal")
 
     def check_change(self, change, **options):
         """The client logs in again, and needs the new password for it."""
         with redlock.Client([self.server.url], restart_guard=False, **options) as client:
             with client.lock("secret", wait=20):
                 pass
-            self.change_password("first", "second")
+            self.change_password("second")
             with self.assertRaises(redlock.NoQuorum) as caught:
                 for _ in range(100):  # At first it may not know that its connection is gone.
                     client.lock("secret", wait=0).acquire()
@@ -52,7 +50,7 @@ class Credentials(unittest.TestCase):
 
         write("first")
         self.check_change(lambda: write("second"), credentials_file=path)
-        self.change_password("second", "first")
+        self.change_password("first")
         write("first")
         self.check_change(lambda: write("second"), credentials_file=[path])
 
@@ -115,8 +113,8 @@ while len(told) == before:
     time.sleep(0.01)
 print("well")
 """
-        server = Server("on")
-        self.addCleanup(server.stop)
+        server = start_server("on")
+        self.addCleanup(server.end)
         self.assertEqual(play(text, server.url, server.path), (0, "well\n", ""))
 
     def test_a_callback_cannot_wait_for_its_client(self):

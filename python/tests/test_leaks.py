@@ -4,7 +4,7 @@ import os
 import unittest
 
 import redlock
-from support import URLS, Server, count, until
+from support import URLS, count, start_server, until
 
 
 class Leaks(unittest.TestCase):
@@ -37,8 +37,8 @@ class Leaks(unittest.TestCase):
             with open("/proc/self/statm", encoding="ascii") as file:
                 return int(file.read().split()[1]) * os.sysconf("SC_PAGE_SIZE")
 
-        server = Server("memory")  # It is faster than those with a disk.
-        self.addCleanup(server.stop)
+        server = start_server("memory")  # It is faster than those with a disk.
+        self.addCleanup(server.end)
         with redlock.Client([server.url], restart_guard=False) as client:
 
             def use(count):

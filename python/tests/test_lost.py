@@ -7,19 +7,19 @@ import unittest
 
 import redlock
 import redlock.asyncio
-from support import Server, until
+from support import start_server, until
 
 REASON = "no longer has this lease"
 
 
 class Lost(unittest.TestCase):
     def setUp(self):
-        self.server = Server("deletes")
-        self.addCleanup(self.server.stop)
+        self.server = start_server("deletes")
+        self.addCleanup(self.server.end)
         self.options = {"urls": [self.server.url], "restart_guard": False, "ttl": 50}
 
     def delete(self, key):
-        self.assertEqual(self.server.ask(f"DEL {key}"), [":1"])
+        self.assertEqual(self.server.ask("DEL", key), 1)
 
     def test_a_block_and_its_callbacks_learn_of_it(self):
         news = []

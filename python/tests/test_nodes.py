@@ -10,15 +10,15 @@ from unittest import mock
 
 import redlock
 import redlock.asyncio
-from support import Server, play, until
+from support import play, start_server, until
 
 OLD, NEW = 3, 5
 
 
 class Servers(unittest.TestCase):
     def setUp(self):
-        self.servers = [Server(f"nodes-{number}") for number in range(OLD + NEW)]
-        self.addCleanup(lambda: [server.stop() for server in self.servers])
+        self.servers = [start_server(f"nodes-{number}") for number in range(OLD + NEW)]
+        self.addCleanup(lambda: [server.end() for server in self.servers])
         urls = [server.url for server in self.servers]
         self.old, self.new = urls[:OLD], urls[OLD:]
         self.both = [*self.old, "|", *self.new]
@@ -47,7 +47,7 @@ class Threads(Servers):
                     client.set_nodes(nodes)
                     self.assertTrue(lock.held)
             for server in self.servers[:OLD]:
-                server.stop()
+                server.end()
             time.sleep(3.5)  # Longer than a lease.
             self.assertTrue(lock.held)
             lock.extend()
@@ -58,7 +58,7 @@ class Threads(Servers):
 
     def test_a_time_limit_says_why_and_the_change_goes_on(self):
         for server in self.servers[OLD:-2]:
-            server.stop()
+            server.end()
         client = self.open(self.old)
 
         def why_not():
@@ -70,7 +70,7 @@ class Threads(Servers):
             until(lambda: re.search("nodes-3: unreachable: .*nodes-5: unreachable", why_not()))
             lock.extend()
             self.assertNotIn("nodes-7", client.metrics())
-            self.servers[OLD] = Server(f"nodes-{OLD}")
+            self.servers[OLD] = start_server(f"nodes-{OLD}")
             until(lambda: "nodes-7" in client.metrics())
             self.assertTrue(lock.held)
 
@@ -127,15 +127,15 @@ sys.exit(os.wait()[1])
                 self.assertEqual(end, (0, "", ""))
                 asked = self.servers[: len(then or [one])]
                 for server in asked:
-                    self.assertEqual(server.ask(f"DEL {key}"), [":1"])
+                    self.assertEqual(server.ask("DEL", key), 1)
                 for server in self.servers:
-                    self.assertEqual(server.ask(f"EXISTS {key}"), [":0"])
+                    self.assertEqual(server.ask("EXISTS", key), 0)
 
 
 class Loop(Servers):
     def test_other_tasks_run_while_a_change_waits(self):
         for server in self.servers[OLD:]:
-            server.stop()
+            server.end()
 
         async def main():
             async with redlock.asyncio.Client(self.old, restart_guard=False) as client:

@@ -6,7 +6,7 @@ import signal
 import unittest
 
 import redlock
-from support import NOBODY, URLS, Server, begin, end, play
+from support import NOBODY, URLS, begin, end, play, start_server
 
 MANUAL = (pathlib.Path(__file__).parents[2] / "docs/python.md").read_text()
 RECIPE = re.search(r"## Run a job on only one.*?```python\n(.*?)```", MANUAL, re.DOTALL).group(1)
@@ -43,8 +43,8 @@ class Once(unittest.TestCase):
         ttl, limit = (int(re.search(rf"{x}=(\d+)", RECIPE)[1]) for x in ("ttl", "quorum_wait"))
         self.assertLess(limit, ttl)
         text = self.recipe().replace(f"quorum_wait={limit}", "quorum_wait=0.5")
-        hung = Server("hung")
-        self.addCleanup(hung.stop)
+        hung = start_server("hung")
+        self.addCleanup(hung.end)
         hung.process.send_signal(signal.SIGSTOP)
         for machine in [begin(text, REDLOCK_NODES=urls) for urls in (",".join(NOBODY), hung.url)]:
             status, said, complained = end(machine)

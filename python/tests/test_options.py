@@ -7,7 +7,7 @@ import time
 import unittest
 
 import redlock
-from support import NOBODY, URLS, Server, play, until
+from support import NOBODY, URLS, play, start_server, until
 
 
 class Locks(unittest.TestCase):
@@ -139,9 +139,9 @@ class Locks(unittest.TestCase):
 
 class Clients(unittest.TestCase):
     def test_one_server_that_hangs_holds_up_nothing(self):
-        servers = [Server(f"hangs {number}") for number in range(3)]
+        servers = [start_server(f"hangs {number}") for number in range(3)]
         for server in servers:
-            self.addCleanup(server.stop)
+            self.addCleanup(server.end)
         with redlock.Client([server.url for server in servers], restart_guard=False) as client:
             with client.lock("hangs", ttl=30, wait=20) as lock:
                 os.kill(servers[1].process.pid, signal.SIGSTOP)
@@ -157,8 +157,8 @@ class Clients(unittest.TestCase):
                 client.peek("hangs")
 
     def test_mismatch(self):
-        server = Server("mismatch")
-        self.addCleanup(server.stop)
+        server = start_server("mismatch")
+        self.addCleanup(server.end)
         lines = []
         with redlock.Client(server.url, restart_guard=False) as client, client.lock("one"):
             for mismatch in "refuse", "ignore", "tell":

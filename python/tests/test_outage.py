@@ -8,7 +8,7 @@ import unittest
 
 import redlock
 import redlock.asyncio
-from support import NOBODY, URLS, Server, until
+from support import NOBODY, URLS, start_server, until
 
 
 class Outage(unittest.TestCase):
@@ -97,8 +97,8 @@ class Health(unittest.TestCase):
     """A program is told when too few servers can vote, and when enough can."""
 
     def check(self, open_client, close):
-        servers = [Server(f"health {number}") for number in range(3)]
-        self.addCleanup(lambda: [server.stop() for server in servers])
+        servers = [start_server(f"health {number}") for number in range(3)]
+        self.addCleanup(lambda: [server.end() for server in servers])
         told = []
 
         def tell(why):
@@ -110,12 +110,12 @@ class Health(unittest.TestCase):
             client = open_client(urls, restart_guard=False, on_quorum=tell)
             until(lambda: told == [None])
             for server in servers[:2]:
-                server.stop()
+                server.end()
             until(lambda: len(told) == 2)
             self.assertIsInstance(told[1], redlock.NoQuorum)
             self.assertRegex(str(told[1]), "^too few nodes can vote; .*health [01]: unreachable")
             self.assertIsNone(told[1].name)
-            servers[0] = Server("health 0")
+            servers[0] = start_server("health 0")
             until(lambda: len(told) == 3)
             self.assertIsNone(told[2])
             close(client)

@@ -9,7 +9,7 @@ import unittest
 
 import redlock
 import redlock.asyncio
-from support import Server, begin, end, until
+from support import begin, end, start_server, until
 
 # The time left, that it happens once, and a remedy without the redlock command.
 EXPLANATION = r"votes in \d+ s.* once .*max-ttl"
@@ -48,20 +48,20 @@ asyncio.run(main())
 
 def uptime(server):
     script = "return 0 + redis.call('INFO', 'server'):match('uptime_in_seconds:(%d+)')"
-    return int(server.ask(f'EVAL "{script}" 0')[0].lstrip(":"))
+    return server.ask("EVAL", script, 0)
 
 
 class Startup(unittest.TestCase):
     @classmethod
     def setUpClass(cls):
-        cls.young = Server("young")
+        cls.young = start_server("young")
         # These grow old while the other tests run.
-        cls.unused = [Server(f"unused{number}") for number in range(4)]
+        cls.unused = [start_server(f"unused{number}") for number in range(4)]
 
     @classmethod
     def tearDownClass(cls):
         for server in [cls.young, *cls.unused]:
-            server.stop()
+            server.end()
 
     def test_a_program_that_waits_prints_one_explanation_by_default(self):
         programs = {
@@ -90,7 +90,7 @@ class Startup(unittest.TestCase):
                 with redlock.Client(url, reconnect_max=0.1) as client:
                     pool.submit(client.lock("late").acquire)
                     until(lambda: log.output)
-                    self.addCleanup(Server("late").stop)
+                    self.addCleanup(start_server("late").end)
                     until(lambda: len(log.output) > 1)
         self.assertIn("unreachable", log.output[0])
         self.assertRegex(log.output[1], EXPLANATION)

@@ -1,4 +1,5 @@
-"""Locks over TLS, on the servers of tls_servers.sh. tools/package/wheel.sh also runs this file."""
+"""Locks over TLS, on the servers of test/support/tls_servers.py. tools/package/wheel.sh also runs
+this file."""
 
 import asyncio
 import os

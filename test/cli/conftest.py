@@ -9,7 +9,7 @@ import pytest
 
 import program
 from free_ports import free_ports
-from server import Server, running
+from servers import Server, running
 
 # A signal that ends the tests ends what they have started, too. A shell may have the tests ignore
 # signals in the background, and the tool would inherit that.
@@ -84,7 +84,10 @@ def new_nodes(place, ports, monkeypatch):
 
     def start(count, *configuration, old=False, cert=None):
         first = ports + len(servers)
-        new = [Server(place, first + i, *configuration, cert=cert) for i in range(count)]
+        new = [
+            Server(place / str(port), *configuration, port=port, cert=cert)
+            for port in range(first, first + count)
+        ]
         servers.extend(new)
         for server in new if old else []:
             server.vote_at_once()

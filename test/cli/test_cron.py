@@ -12,7 +12,7 @@ import pytest
 
 import crontab
 from free_ports import free_ports
-from server import Server
+from servers import Server
 
 README = pathlib.Path(__file__).parents[2] / "README.md"
 MACHINES = 3
@@ -27,7 +27,8 @@ class Place:
         first = free_ports(MACHINES)
         self.home = pathlib.Path(home)
         self.servers = [
-            Server(home, port, "save 3600 1") for port in range(first, first + MACHINES)
+            Server(self.home / str(port), "save 3600 1", port=port)
+            for port in range(first, first + MACHINES)
         ]
         self.ran = self.home / "ran"
         self.job = self.home / "report"

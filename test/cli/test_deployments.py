@@ -1,9 +1,7 @@
 """People who list a Sentinel or the shards of a Redis Cluster get directions that work."""
 
-import os
 import re
 import socket
-import subprocess
 import tempfile
 from collections.abc import Iterator
 from pathlib import Path
@@ -12,7 +10,7 @@ import pytest
 
 from free_ports import free_ports
 from program import PATIENCE_S, redlock, start, until
-from server import Server
+from servers import Server
 
 RUN = "run -n --no-restart-guard"
 ADVICE = re.compile(r"the key format '(\S+)' belongs to the shard (\S+) \(list only that shard")
@@ -25,7 +23,7 @@ def shards() -> Iterator[list[Server]]:
     first = free_ports(3)
     with tempfile.TemporaryDirectory(prefix="redlock-tool-") as name:
         lines = ["cluster-enabled yes", "user few on >pw ~lock:* &* +@all"]
-        servers = [Server(name, port, *lines) for port in range(first, first + 3)]
+        servers = [Server(f"{name}/{port}", *lines, port=port) for port in range(first, first + 3)]
         for epoch, (server, slots) in enumerate(zip(servers, SLOTS), 1):
             server.ask("CLUSTER", "SET-CONFIG-EPOCH", epoch)
             server.ask("CLUSTER", "ADDSLOTS", *slots)
@@ -123,14 +121,7 @@ def test_nothing_connects_to_the_address_that_a_server_names() -> None:
 
 
 class Sentinel(Server):
-    def start(self) -> None:
-        program = os.environ.get("REDLOCK_TEST_SERVER", "redis-server")
-        self.process = subprocess.Popen(
-            ["setpriv", "--pdeathsig", "KILL", program, "redis.conf", "--sentinel"],
-            cwd=self.place,
-            stdout=subprocess.DEVNULL,
-        )
-        until(self.answers)
+    arguments = ("--sentinel",)
 
 
 @pytest.fixture(scope="module")
@@ -143,7 +134,7 @@ def sentinels() -> Iterator[dict[str, Server]]:
     first = free_ports(len(kinds))
     with tempfile.TemporaryDirectory(prefix="redlock-tool-") as name:
         servers = {
-            kind: Sentinel(name, port, *lines)
+            kind: Sentinel(f"{name}/{port}", *lines, port=port)
             for port, (kind, lines) in enumerate(kinds.items(), first)
         }
         yield servers
@@ -167,7 +158,7 @@ def test_a_sentinel_is_recognised(
 
 
 def test_a_server_without_select_does_not_vote_in_another_database(place: Path) -> None:
-    server = Server(place, free_ports(1), 'rename-command SELECT ""')
+    server = Server(place / "server", 'rename-command SELECT ""', port=free_ports(1))
     try:
         result = redlock(f"{RUN} --node {server.url}/2 job true")
         assert result.code == 69 and "unknown command 'SELECT'" in result.err

@@ -10,7 +10,7 @@ from collections.abc import Callable
 import pytest
 
 from program import Program, Terminal, hold, redlock, start, take, until
-from server import Server
+from servers import Server
 
 NewNodes = Callable[..., list[Server]]
 ONCE = "This happens once"

@@ -3,7 +3,7 @@
 import time
 
 from program import hold, listens, redlock, start, until
-from server import count
+from servers import count
 
 
 def urls(servers):

@@ -10,7 +10,8 @@ import time
 import pytest
 
 from program import Program, listens, lives, parent, read, redlock, start, until
-from server import count, freeze
+from server_faults import freeze
+from servers import count
 
 # A command with a child and a grandchild in its group; each prints the number of its process.
 FAMILY = 'echo $$; [ $0 = 1 ] || sh -c "$1" $(($0 - 1)) "$1" & exec sleep 600'

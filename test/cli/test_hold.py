@@ -9,7 +9,8 @@ import subprocess
 import pytest
 
 from program import redlock, start, until
-from server import count, freeze
+from server_faults import freeze
+from servers import count
 
 
 def held(line, **options):

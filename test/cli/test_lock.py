@@ -7,7 +7,8 @@ import time
 import pytest
 
 from program import read, redlock, shell, start, take, until
-from server import count, freeze
+from server_faults import freeze
+from servers import count
 
 
 def has(nodes, name, token):

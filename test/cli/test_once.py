@@ -9,7 +9,8 @@ import pytest
 
 from machines import JOB, ONCE, end, winner_of
 from program import lives, parent, redlock, shell, start, until
-from server import count, freeze
+from server_faults import freeze
+from servers import count
 
 
 @pytest.mark.parametrize("size, rounds", [(2, 4), (10, 2)])

@@ -2,10 +2,9 @@
 
 import contextlib
 
-from servers import ServerError
 from machines import JOB, ONCE, end, winner_of
 from program import redlock, start, until
-from server import count
+from servers import ServerError, count
 
 
 def test_new_servers_are_waited_for_without_output(new_nodes):

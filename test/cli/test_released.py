@@ -11,7 +11,7 @@ from collections.abc import Iterator
 import pytest
 
 from program import Program, read, until
-from server import Server, running
+from servers import Server, running
 
 RELEASE = "7a3223f"
 ROOT = pathlib.Path(__file__).resolve().parents[2]

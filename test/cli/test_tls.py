@@ -8,7 +8,8 @@ import tempfile
 import pytest
 
 from program import hold, redlock, until
-from server import count, make_certs, renewed, with_clock
+from server_faults import with_clock
+from servers import count, make_certs, renewed
 
 needs_tls = pytest.mark.skipif(not os.environ.get("REDLOCK_HAS_TLS"), reason="built without TLS")
 UNUSED = (

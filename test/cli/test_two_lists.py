@@ -6,7 +6,7 @@ import os
 import pytest
 
 from program import hold, redlock, take
-from server import count
+from servers import count
 
 
 @pytest.fixture

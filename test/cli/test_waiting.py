@@ -7,7 +7,7 @@ import pytest
 
 from free_ports import free_ports
 from program import Terminal, hold, redlock, start, take, until
-from server import count
+from servers import count
 
 # To the first column, and clear from there on.
 CLEAR = "\r\033[K"

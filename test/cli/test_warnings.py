@@ -8,10 +8,10 @@ import time
 
 import pytest
 
-from servers import write_clock
 from free_ports import free_ports
 from program import Program, redlock, until
-from server import with_clock
+from server_faults import with_clock
+from servers import write_clock
 
 OPERATIONS = pathlib.Path(__file__).parents[2] / "docs/operations.md"
 

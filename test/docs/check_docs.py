@@ -21,10 +21,9 @@ import tempfile
 import go_blocks
 
 sys.path.insert(0, str(pathlib.Path(__file__).resolve().parents[1] / "support"))
-from free_ports import free_ports  # noqa: E402
+from servers import Servers, program  # noqa: E402
 from source_files import tracked  # noqa: E402
 
-NODES = 5
 # What documents call the reader's own servers.
 SERVER = re.compile(r"redis://(?:(?:lock|127\.0\.0\.1:640)([1-5])|localhost)\b(?!:)")
 CLUSTER = "redis://127.0.0.1:640{1..5}"
@@ -101,32 +100,25 @@ def shell_of(crontab):
     return re.sub(r"^(\w+)=", r"export \1=", shell, flags=re.MULTILINE)
 
 
-class Servers:
-    """Started when the first block wants to run."""
+class Runner:
+    """Runs blocks in the directory @work. Its servers start when the first block needs them."""
 
     def __init__(self, root, tool, work):
         self.root, self.tool, self.work, self.env, self.urls = root, tool, work, None, []
-        self.can = bool(tool and (shutil.which("redis-server") or shutil.which("valkey-server")))
+        self.servers = Servers(work / "nodes")
+        self.can = bool(tool and program())
         self.package = root / "build/nodejs"
         self.can_node = bool(shutil.which("node") and (self.package / "redlock.wasm").exists())
 
-    def cluster(self, *words):
-        done = subprocess.run(
-            [self.tool, "cluster", *words, "--dir", self.work / "nodes"],
-            capture_output=True, text=True, check=True,
-        )
-        return done.stdout
-
     def start(self):
-        said = self.cluster("start", "--nodes", str(NODES), "--port", str(free_ports(NODES)))
-        nodes = re.search(r"REDLOCK_NODES='?([^'\n]*)", said).group(1)
+        self.servers.up()
+        self.urls = [server.url for server in self.servers.servers]
         build = self.tool.parent.parent
-        self.urls = nodes.split(",")
         (self.work / "examples").symlink_to(self.root / "examples")
         self.env = {
             **os.environ,
             "PATH": f"{self.tool.parent}:{os.environ['PATH']}",
-            "REDLOCK_NODES": nodes,
+            "REDLOCK_NODES": ",".join(self.urls),
             "PKG_CONFIG_PATH": str(build / "meson-uninstalled"),
             "LD_LIBRARY_PATH": str(build / "lib"),
             "PYTHONPATH": str(self.root / "python"),
@@ -172,8 +164,7 @@ class Servers:
         return self.run(code, "node", *([name] if name else ["--input-type=module", "-"]))
 
     def stop(self):
-        if self.env is not None:
-            self.cluster("stop")
+        self.servers.down()
 
 
 def console(block):
@@ -183,23 +174,23 @@ def console(block):
     return commands, "".join(line for line in lines if not line.startswith("$ "))
 
 
-def block_fault(language, rest, code, compilers, include, servers):
+def block_fault(language, rest, code, compilers, include, runner):
     if language == "crontab":
         language, rest, code = "sh", "run", shell_of(code)
     if (language, rest) == ("console", "run"):
         commands, shown = console(code)
-        return servers.run(commands, "sh", "-eu", shown=shown)
+        return runner.run(commands, "sh", "-eu", shown=shown)
     if rest.startswith("from "):
-        source = (servers.root / rest.removeprefix("from ")).read_text(encoding="utf-8")
+        source = (runner.root / rest.removeprefix("from ")).read_text(encoding="utf-8")
         return None if code in source else f"is not {rest}"
     if language == "sh":
-        return shell_fault(code) or (servers.run(code, "sh", "-eu") if rest == "run" else None)
+        return shell_fault(code) or (runner.run(code, "sh", "-eu") if rest == "run" else None)
     if language == "python" and not rest:
-        return servers.run(code, "python3", "-W", "error", "-")
-    if rest and servers.can:
-        servers.save(rest, code)
+        return runner.run(code, "python3", "-W", "error", "-")
+    if rest and runner.can:
+        runner.save(rest, code)
     if language == "js":
-        return servers.run_node(rest, code)
+        return runner.run_node(rest, code)
     if language in compilers:
         return compile_fault(language, code, compilers[language], include)
     return None
@@ -213,27 +204,27 @@ def main():
     documents = {path: path.read_text(encoding="utf-8") for path in paths} | pages_of_headers(root)
     count, faults = 0, []
     with tempfile.TemporaryDirectory(prefix="redlock-docs-") as work:
-        servers = Servers(root, tool[0] if tool else None, pathlib.Path(work))
-        if not servers.can:
+        runner = Runner(root, tool[0] if tool else None, pathlib.Path(work))
+        if not runner.can:
             print("nothing is run: no tool, or neither redis-server nor valkey-server")
-        elif not servers.can_node:
+        elif not runner.can_node:
             print("no JavaScript is run: no node, or no package in build/nodejs")
-        programs = go_blocks.Programs(root / "go", servers.work / "go")
+        programs = go_blocks.Programs(root / "go", runner.work / "go")
         try:
             for path, text in documents.items():
                 found = [*link_faults(path, text)] if path.suffix == ".md" else []
                 for language, rest, code in blocks(path, text):
                     count += 1
                     if language == "go":
-                        programs.add(path, servers.here(code))
+                        programs.add(path, runner.here(code))
                         continue
-                    fault = block_fault(language, rest, code, compilers, root / "include", servers)
+                    fault = block_fault(language, rest, code, compilers, root / "include", runner)
                     if fault:
                         found.append(f"{language} block '{code.splitlines()[0]}' {fault}")
                 faults += [(path, fault) for fault in found]
-            faults += programs.faults(servers.run)
+            faults += programs.faults(runner.run)
         finally:
-            servers.stop()
+            runner.stop()
     for path, fault in faults:
         print(f"{path.relative_to(root)}: {fault}")
     print(f"{len(documents)} documents, {count} blocks, {len(faults)} faults")

@@ -20,12 +20,12 @@ import os
 import pathlib
 import re
 import shlex
-import shutil
 import socket
 import subprocess
 import sys
-import tempfile
-import time
+
+sys.path.insert(0, str(pathlib.Path(__file__).resolve().parents[1] / "support"))
+import servers  # noqa: E402
 
 PATIENCE_S = 30
 LOGIN = [
@@ -331,52 +331,26 @@ def check_bytes(paper, heard):
 def check_rights(tool, paper):
     """The user that the paper makes can do all that a lock does, then read beside others, and then
     wait in the queue. Returns what was found out."""
-    program = shutil.which("redis-server") or shutil.which("valkey-server")
     rights, more_rights, reader_rights = re.findall(r"^(ACL SETUSER lock .*)$", paper, re.MULTILINE)
-    if program is None:
+    if servers.program() is None:
         return "no server here to try the rights on"
-    with socket.create_server(("127.0.0.1", 0)) as free:
-        port = str(free.getsockname()[1])
-    with tempfile.TemporaryDirectory(prefix="redlock-protocol-") as place:
-        options = ["--port", port, "--bind", "127.0.0.1", "--save", "", "--dir", place]
-        with subprocess.Popen([program, *options], stdout=subprocess.DEVNULL) as process:
-            try:
-                set_user(int(port), rights)
-                words = [tool, "run", "--ttl", "3s", "--key-format", "lock:%s"]
-                words += ["--no-restart-guard", "--node"]
-                words += [f"redis://lock:PASSWORD@127.0.0.1:{port}"]
-                for more in (["-n"], ["-n", "--fence"], ["-n", "--shared"]):
-                    if "--shared" in more:
-                        set_user(int(port), reader_rights)
-                    # Long enough for a renewal.
-                    run = [*words, *more, "jobs:42", "sleep", "1.5"]
-                    subprocess.run(run, check=True, timeout=PATIENCE_S)
-                set_user(int(port), more_rights)
-                run = [*words, "-w", str(PATIENCE_S), "jobs:42", "sleep", "0.2"]
-                for one in [subprocess.Popen(run) for _ in range(3)]:
-                    if one.wait(PATIENCE_S) != 0:
-                        raise Fault(f"not enough to wait: {more_rights}")
-            except subprocess.CalledProcessError as fault:
-                raise Fault(f"not enough: {rights}") from fault
-            finally:
-                process.kill()
+    with servers.running(1) as (server,):
+        server.ask(*shlex.split(rights))
+        words = [tool, "run", "--ttl", "3s", "--key-format", "lock:%s", "--no-restart-guard"]
+        words += ["--node", f"redis://lock:PASSWORD@{server.address}"]
+        for more in (["-n"], ["-n", "--fence"], ["-n", "--shared"]):
+            if "--shared" in more:
+                server.ask(*shlex.split(reader_rights))
+            # Long enough for a renewal.
+            run = [*words, *more, "jobs:42", "sleep", "1.5"]
+            if subprocess.run(run, check=False, timeout=PATIENCE_S).returncode != 0:
+                raise Fault(f"not enough: {rights}")
+        server.ask(*shlex.split(more_rights))
+        run = [*words, "-w", str(PATIENCE_S), "jobs:42", "sleep", "0.2"]
+        for one in [subprocess.Popen(run) for _ in range(3)]:
+            if one.wait(PATIENCE_S) != 0:
+                raise Fault(f"not enough to wait: {more_rights}")
     return "its rights are enough"
-
-
-def set_user(port, rights):
-    until = time.monotonic() + PATIENCE_S
-    while True:
-        try:
-            with socket.create_connection(("127.0.0.1", port), PATIENCE_S) as connection:
-                connection.sendall(rights.encode() + b"\r\n")
-                answer = connection.recv(1000)
-            break
-        except ConnectionRefusedError:
-            if time.monotonic() > until:
-                raise
-            time.sleep(0.05)
-    if answer != b"+OK\r\n":
-        raise Fault(f"{rights}: {answer}")
 
 
 def main():

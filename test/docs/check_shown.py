@@ -8,16 +8,13 @@ usage: check_shown.py SOURCE_ROOT REDLOCK
 import os
 import pathlib
 import re
-import shutil
 import subprocess
 import sys
 import tempfile
 
-from free_ports import free_ports
+from servers import Servers, program
 
 SKIP = 77
-NODES = 5
-START = 'eval "$(redlock cluster start)"; export REDLOCK_NODES\n'
 SHELL = re.compile(r"^```sh\n(.*?)^```", re.MULTILINE | re.DOTALL)
 
 # A document, what its example contains, and what that prints. Without a
@@ -47,17 +44,18 @@ def example(page, name, containing):
 
 def play(script, tool):
     """What an example prints, on servers and in a directory of its own."""
-    script = START + script
-    start = f'cluster start --dir "$PWD/nodes" --port {free_ports(NODES)}'
-    stop = f'{tool} cluster stop --dir "$PWD/nodes"'
-    script = re.sub(r"\bredlock (?=run|lock|extend|unlock|status|cluster)", f"{tool} ", script)
-    script = script.replace("cluster start", start)
-    trap = f"trap '{stop} >/dev/null 2>&1' EXIT\n"
     with tempfile.TemporaryDirectory(prefix="redlock-shown-") as place:
-        done = subprocess.run(
-            ["sh", "-euc", trap + script], text=True, capture_output=True, timeout=60, cwd=place,
-            env={**os.environ, "TMPDIR": place}, check=False,
-        )
+        with Servers(f"{place}/nodes") as nodes:
+            env = {
+                **os.environ,
+                "PATH": f"{tool.parent}:{os.environ['PATH']}",
+                "REDLOCK_NODES": ",".join(server.url for server in nodes.servers),
+                "TMPDIR": place,
+            }
+            done = subprocess.run(
+                ["sh", "-euc", script], text=True, capture_output=True, timeout=60, cwd=place,
+                env=env, check=False,
+            )
     print(script, done.stdout, done.stderr, sep="\n")
     if done.returncode != 0:
         fail(f"the example ends with {done.returncode}")
@@ -67,7 +65,7 @@ def play(script, tool):
 def main():
     root, tool = (pathlib.Path(name).resolve() for name in sys.argv[1:3])
     pages = {path.name: path.read_text(encoding="utf-8") for path in root.glob("docs/*.md")}
-    if not (shutil.which("redis-server") or shutil.which("valkey-server")):
+    if not program():
         print("skipped: neither redis-server nor valkey-server is installed")
         sys.exit(SKIP)
     for name, containing, wanted in EXAMPLES:

@@ -13,7 +13,8 @@ import subprocess
 import sys
 import tempfile
 
-from check_docs import Servers
+from check_docs import Runner
+from servers import program
 
 SKIP = 77
 PATIENCE_S = 120  # Only a hang takes so long.
@@ -55,14 +56,14 @@ def database(programs, home):
 
 
 @contextlib.contextmanager
-def running(servers):
+def running(runner):
     """With the tool in the path, and the servers in REDLOCK_NODES."""
     try:
-        servers.start()
-        os.environ.update(servers.env)
+        runner.start()
+        os.environ.update(runner.env)
         yield
     finally:
-        servers.stop()
+        runner.stop()
 
 
 def a_payment_is_recorded_once(blocks):
@@ -95,7 +96,7 @@ def a_late_write_is_refused(blocks):
 def main():
     root, tool = (pathlib.Path(name).resolve() for name in sys.argv[1:3])
     found = sorted(pathlib.Path("/usr/lib/postgresql").glob("*/bin/initdb"))
-    if not found or not (shutil.which("redis-server") or shutil.which("valkey-server")):
+    if not found or not program():
         print("skipped: PostgreSQL or Redis is not installed")
         sys.exit(SKIP)
     programs = found[-1].parent
@@ -107,7 +108,7 @@ def main():
     with tempfile.TemporaryDirectory(prefix="redlock-sql-", dir="/tmp") as name:
         home = pathlib.Path(name)
         os.chdir(home)
-        with running(Servers(root, tool, home)), database(programs, home):
+        with running(Runner(root, tool, home)), database(programs, home):
             a_payment_is_recorded_once(blocks)
             two_workers_get_different_jobs(blocks)
             a_late_write_is_refused(blocks)

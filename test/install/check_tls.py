@@ -15,7 +15,7 @@ import tempfile
 
 import program
 from free_ports import free_ports
-from server import Server, make_certs, renewed
+from servers import Server, make_certs, renewed
 
 WRONG_HOST = "certificate is for redis.example, *.redis.example, not 127.0.0.1"
 
@@ -65,8 +65,8 @@ def main() -> None:
         certs, port = make_certs(home / "certs"), free_ports(2)
         # The programs name no authority, so OpenSSL's default counts.
         os.environ["SSL_CERT_FILE"] = str(certs / "ca.crt")
-        good = Server(home, port, cert=certs / "server.crt")
-        wrong = Server(home, port + 1, cert=certs / "other.crt")
+        good = Server(home / "good", port=port, cert=certs / "server.crt")
+        wrong = Server(home / "wrong", port=port + 1, cert=certs / "other.crt")
         try:
             good.vote_at_once()
             wrong.vote_at_once()

@@ -16,7 +16,7 @@ import types
 sys.path.insert(0, str(pathlib.Path(__file__).resolve().parents[1] / "support"))
 import faults  # noqa: E402
 from cast import Journal  # noqa: E402
-from servers import Proxy, ServerError, Words, program  # noqa: E402
+from servers import Connection, Proxy, ServerError, program  # noqa: E402
 from soak import EXIT_SKIPPED, enter_namespace, ground_of, programs  # noqa: E402
 
 NODE = 2
@@ -37,7 +37,7 @@ def outcome(words, *command):
 
 def reach(address):
     try:
-        with Words(address, DEAF_S) as words:
+        with Connection(address, DEAF_S) as words:
             return outcome(words, "PING")
     except TimeoutError:
         return "silence"
@@ -61,7 +61,7 @@ class Trial:
 
     def run(self, meanwhile):
         self.ask("SET", "before", 1)
-        self.line = Words(self.stage.entrance, 15)
+        self.line = Connection(self.stage.entrance, 15)
         assert self.line.ask("PING") == "PONG"
         self.hurt(self.stage, NODE)
         try:
@@ -111,7 +111,7 @@ def is_broken(trial):
 
 
 def is_slow(trial):
-    with Words(("127.0.0.1", trial.stage.proxy.ports[NODE])) as line:
+    with Connection(("127.0.0.1", trial.stage.proxy.ports[NODE])) as line:
         begin = time.monotonic()
         equal(line.ask("PING"), "PONG")
         assert time.monotonic() - begin > 0.05
@@ -160,7 +160,7 @@ def try_loading(stage):
     stage.ground.ask(NODE, "SET", "before", 1)
     thread.start()
     while thread.is_alive():
-        with Words(stage.entrance, 15) as line:
+        with Connection(stage.entrance, 15) as line:
             said.add(outcome(line, "SET", "x", 1))
     thread.join()
     assert "LOADING" in said, f"it said {said}"

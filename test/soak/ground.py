@@ -5,7 +5,7 @@ import os
 import shutil
 import time
 
-from servers import NODES, Servers, Words, run, start
+from servers import NODES, Connection, Servers, run, start
 
 PORT = 6379
 CHAIN = "inet chaos input"
@@ -105,7 +105,7 @@ class Containers(Servers):
         return "127.0.0.1", 6401 + node
 
     def words(self, node):
-        return Words(self.address(node))
+        return Connection(self.address(node))
 
     def start(self, node):
         run("docker", "start", self.container(node))

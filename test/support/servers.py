@@ -1,9 +1,13 @@
-"""Five servers on this machine, for soak, neighbours and benchmarks, and what can be done to them.
-Nodes are numbered from 0."""
+"""Redis servers for the tests and benchmarks that are written in Python.
+
+Server is one process, with or without TLS. Servers is a group of them, numbered from 0, with the
+faults that the soak and the benchmarks need. Proxy puts a bad network in front of a group.
+"""
 
 import contextlib
 import os
 import pathlib
+import re
 import shutil
 import signal
 import socket
@@ -13,15 +17,16 @@ import threading
 import time
 
 from free_ports import free_ports
+from program import until
 
 NODES = 5
 START_S = 30
 INCARNATION = "redlock:incarnation"
 # A node that is made just now has forgotten nothing, and is told so.
 SEED = f"*3\r\n$3\r\nSET\r\n$19\r\n{INCARNATION}\r\n$8\r\nseed:1:1\r\n"
-DURABLE = "--appendonly yes --appendfsync always".split()
-# What faults need: see faults.py.
-HURTABLE = "--enable-debug-command yes --loading-process-events-interval-bytes 1024".split()
+DURABLE = ["appendonly yes", "appendfsync always"]
+# What faults need: see test/soak/faults.py.
+HURTABLE = ["enable-debug-command yes", "loading-process-events-interval-bytes 1024"]
 
 
 def program():
@@ -57,7 +62,7 @@ class ServerError(Exception):
     pass
 
 
-class Words:
+class Connection:
     """One connection to a server: to its unix socket, which no fault of a network reaches, or to
     host and port."""
 
@@ -99,6 +104,129 @@ class Words:
         return None if rest == b"-1" else [self.reply() for _ in range(int(rest))]
 
 
+def make_certs(place):
+    """Fill a directory with the certificates of the TLS tests, and return it."""
+    script = pathlib.Path(__file__).resolve().parents[1] / "live/tls/make_certs.sh"
+    subprocess.run([script, place], check=True)
+    return place
+
+
+def tls_settings(port, cert):
+    """The settings for TLS on a port, with a certificate from make_certs(). CONFIG SET accepts them
+    one by one in this order."""
+    return {
+        "tls-cert-file": cert,
+        "tls-key-file": cert.with_suffix(".key"),
+        "tls-ca-cert-file": cert.with_name("ca.crt"),
+        "tls-auth-clients": "no",
+        "tls-port": port,
+    }
+
+
+class Server:
+    """One server process, which keeps its configuration, log and data in the directory @place.
+
+    It listens on the Unix socket @path, and on @port if there is one: with TLS if there is a @cert.
+    Without further lines of @configuration it saves nothing. ask() logs in as a user of its own, so
+    it works whatever passwords a test sets. @wrapper comes before the server's command line.
+    """
+
+    arguments = ()
+
+    def __init__(self, place, *configuration, port=0, cert=None, path=None, wrapper=()):
+        self.place, self.wrapper = pathlib.Path(place).absolute(), wrapper
+        self.path = path or str(self.place / "socket")
+        self.port, self.address = port, f"127.0.0.1:{port}"
+        scheme = "rediss" if cert else "redis"
+        self.url = f"{scheme}://{self.address}" if port else f"unix://{self.path}"
+        settings = {"port": 0, **tls_settings(port, cert)} if cert else {"port": port}
+        lines = [
+            *(f'{name} "{value}"' for name, value in settings.items()),
+            "bind 127.0.0.1 -::1",
+            f'unixsocket "{self.path}"',
+            'save ""',
+            "user keeper on nopass ~* &* +@all",
+            *configuration,
+        ]
+        self.place.mkdir(exist_ok=True)
+        (self.place / "redis.conf").write_text("\n".join(lines), encoding="utf-8")
+        self.start()
+
+    def start(self, **environment):
+        """Returns when the server answers, and has loaded its data."""
+        variables = [f"{name}={value}" for name, value in environment.items()]
+        command = [*self.wrapper, "env", *variables, program(), "redis.conf", *self.arguments]
+        with open(self.place / "log", "ab") as log:
+            files = {"stdin": subprocess.DEVNULL, "stdout": log, "stderr": log}
+            self.process = start(command, cwd=self.place, **files)
+        self.pid, self.frozen = self.process.pid, False
+        until(self.answers)
+
+    def answers(self):
+        if self.process.poll() is not None:
+            log = (self.place / "log").read_text(encoding="utf-8", errors="replace")
+            raise RuntimeError(f"the server has exited:\n{log[-1000:]}")
+        try:
+            return self.ask("PING")
+        except (OSError, ServerError):
+            return False
+
+    @contextlib.contextmanager
+    def connect(self):
+        with Connection(self.path) as connection:
+            connection.ask("AUTH", "keeper", "any")
+            yield connection
+
+    def ask(self, *words):
+        with self.connect() as connection:
+            return connection.ask(*words)
+
+    def vote_at_once(self, key=INCARNATION):
+        """As if the server had been running for longer than any lease."""
+        run_id = re.search(r"run_id:(\w+)", self.ask("INFO", "server"))[1]
+        self.ask("SET", key, f"{run_id}:1:0")
+
+    def end(self):
+        self.process.kill()
+        self.process.wait()
+
+    def restart(self, **environment):
+        """Unless it is configured to save its data, the server comes back empty."""
+        self.end()
+        self.start(**environment)
+
+    def freeze(self):
+        self.process.send_signal(signal.SIGSTOP)
+        self.frozen = True
+
+    def thaw(self):
+        self.process.send_signal(signal.SIGCONT)
+        self.frozen = False
+
+
+@contextlib.contextmanager
+def running(count):
+    """A list of so many new servers, in a temporary directory."""
+    first = free_ports(count)
+    with tempfile.TemporaryDirectory(prefix="redlock-servers-") as room:
+        servers = [Server(f"{room}/{port}", port=port) for port in range(first, first + count)]
+        yield servers
+        for server in servers:
+            server.end()
+
+
+def count(servers, key):
+    """How many of the servers have the key? Frozen servers are not asked."""
+    return sum(server.ask("EXISTS", key) for server in servers if not server.frozen)
+
+
+def renewed(server, key):
+    """Wait until the expiry of a key has been extended. Does it still have the same owner?"""
+    owner, end = server.ask("GET", key), server.ask("PEXPIRETIME", key)
+    until(lambda: server.ask("PEXPIRETIME", key) > end)
+    return owner is not None and server.ask("GET", key) == owner
+
+
 class Servers:
     """Processes on loopback. Durable ones write each change to disk. With the library of
     wall_clock.c, each has a clock that can be set."""
@@ -138,16 +266,13 @@ class Servers:
                 seed = pathlib.Path(f"{self.room(node)}/data/appendonly.aof")
                 seed.write_text(SEED, encoding="ascii", newline="")
             self.launch(node)
-        for node in self.nodes:
-            self.wait_up(node)
 
     def prepare(self):
         self.port = free_ports(len(self.nodes))
 
     def down(self):
         for server in filter(None, self.servers):
-            server.kill()
-            server.wait()
+            server.end()
 
     def room(self, node):
         """The node's own directory: its control socket, and its clock."""
@@ -165,19 +290,18 @@ class Servers:
 
     def launch(self, node):
         room, (host, port) = self.room(node), self.address(node)
-        clock = {"LD_PRELOAD": self.clock_library, "CHAOS_CLOCK": f"{room}/clock"}
-        clock = [f"{name}={value}" for name, value in clock.items()] if self.clock_library else []
-        command = [*self.entrance(node), "env", *clock, program(), "--bind", host, "--port", port]
-        command += ["--unixsocket", f"{room}/socket", "--dir", f"{room}/data", "--save", ""]
-        command += ["--protected-mode", "no", *(DURABLE if self.durable else [])]
-        command += HURTABLE if self.clock_library else []
-        with open(f"{room}/log", "ab") as log:
-            self.servers[node] = start(command, stdin=subprocess.DEVNULL, stdout=log, stderr=log)
+        wrapper = self.entrance(node)
+        lines = [f"bind {host}", "dir data", "protected-mode no"]
+        lines += DURABLE if self.durable else []
+        if self.clock_library:
+            wrapper += ["env", f"LD_PRELOAD={self.clock_library}", f"CHAOS_CLOCK={room}/clock"]
+            lines += HURTABLE
+        self.servers[node] = Server(room, *lines, port=port, wrapper=wrapper)
 
     # ---- Questions -------------------------------------------------------------------------------
 
     def words(self, node):
-        return Words(f"{self.room(node)}/socket")
+        return Connection(f"{self.room(node)}/socket")
 
     def ask(self, node, *command):
         with self.words(node) as words:
@@ -206,8 +330,8 @@ class Servers:
 
     def make_old(self, key=INCARNATION):
         """As if they had been up for longer than any lease: their votes are not withheld."""
-        for node in self.nodes:
-            self.ask(node, "SET", key, self.facts(node, "server")["run_id"] + ":1:0")
+        for server in self.servers:
+            server.vote_at_once(key)
 
     def leftovers(self, prefix):
         """Keys of locks and queues: (node, key, type, ms it has to live)."""
@@ -227,21 +351,19 @@ class Servers:
         write_clock(f"{self.room(node)}/clock", ahead_s)
 
     def kill(self, node):
-        self.servers[node].kill()
-        self.servers[node].wait()
+        self.servers[node].end()
 
     def restart(self, node, keep):
         if not keep:
             shutil.rmtree(f"{self.room(node)}/data")
             os.makedirs(f"{self.room(node)}/data")
-        self.launch(node)
-        self.wait_up(node)
+        self.servers[node].start()
 
     def pause(self, node):
-        self.servers[node].send_signal(signal.SIGSTOP)
+        self.servers[node].freeze()
 
     def unpause(self, node):
-        self.servers[node].send_signal(signal.SIGCONT)
+        self.servers[node].thaw()
 
 
 def write_clock(path, ahead_s):
