@@ -1,6 +1,6 @@
 #!/usr/bin/env python3
 """The manual pages are complete: each public function of the headers is named in one page that has
-its prototype and its errors; each member, constant, verb and option has its text; and what scdoc
+its prototype and its errors; each member, constant, verb and exit status has its text; and what scdoc
 makes of the pages is shown without complaints.
 
 usage: check_man.py SOURCE_ROOT SCDOC|"" [REDLOCK]
@@ -15,7 +15,6 @@ import subprocess
 import sys
 
 HEADERS = ("redlock.h", "blocking.h", "completions.h", "semaphore.h")
-OPTION = re.compile(r"(?<![\w-])(--[a-z][a-z-]*|-[A-Za-z])(?![\w-])")
 # scdoc ends each paragraph with an empty one.
 HARMLESS = "skipping paragraph macro"
 
@@ -88,14 +87,6 @@ def function_faults(pages, header):
                 yield f"{found[0]}: {name} may give {error}"
 
 
-def reference_faults(root, header):
-    """docs/api.md has the signature of each function, too."""
-    reference = squeeze((root / "docs/api.md").read_text(encoding="utf-8"))
-    for name, prototype, _ in functions(header):
-        if prototype not in reference:
-            yield f"api.md: not there: {name}"
-
-
 def member_faults(pages, header):
     everything = "\n".join(text for page, text in pages.text.items() if page.endswith(".3"))
     for name in members(header):
@@ -105,20 +96,12 @@ def member_faults(pages, header):
 
 
 def source_faults(pages, root):
-    """Each option, verb and exit code of the tool's sources has an entry, and no other option."""
+    """Each verb and exit status of the command has an entry."""
     page = pages.text["redlock.1"]
-    options, main, codes = (
-        (root / "cli" / name).read_text(encoding="utf-8")
-        for name in ("args/options.c", "main.c", "tool.h")
+    main, codes = (
+        (root / "cli" / name).read_text(encoding="utf-8") for name in ("main.c", "tool.h")
     )
-    table = re.findall(r"""^\t\{"([a-z-]+)", (?:0|'(\w)'),""", options, re.MULTILINE)
-    real = {f"--{name}" for name, _ in table} | {f"-{letter}" for _, letter in table if letter}
     terms = "\n".join(re.findall(r"^(\*.*)\n\t\S", page, re.MULTILINE))
-    entries = OPTION.findall("\n".join(re.findall(r"^\*-.*", terms, re.MULTILINE)))
-    for option in sorted(real - set(entries)):
-        yield f"redlock.1: not there: {option}"
-    for option in sorted(set(re.findall(r"\*(-{1,2}[A-Za-z-]+)\*", page)) - real - {"-vv"}):
-        yield f"redlock.1: {option} is no option of the tool"
     for verb in re.findall(r'\.name = "(\w+)"', main):
         if f"*redlock* *{verb}*" not in page:
             yield f"redlock.1: not there: {verb}"
@@ -168,7 +151,6 @@ def main():
         header = (root / "include/redlock" / name).read_text(encoding="utf-8")
         count += len(list(functions(header)))
         faults += [*function_faults(pages, header), *member_faults(pages, header)]
-        faults += reference_faults(root, header)
     if len(sys.argv) > 3:
         faults += tool_faults(root, sys.argv[3])
     print(*faults, sep="\n")

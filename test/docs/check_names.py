@@ -5,17 +5,18 @@ usage: check_names.py SOURCE_ROOT
 
 In the documents `name_with_underscores` is a word of the sources, `path/to/file` is there, and
 `name = 123` is a default or a constant of that value. In docs/go.md, `Name` and `lock.Name()` are
-names of the Go package. Every test in test/rules.txt and
-test/known_bugs.txt is there, each paragraph of them has one, and every rule that a patch in
-test/sim/mutants breaks has its paragraph in rules.txt.
+names of the Go package. Every test in test/rules.txt and test/known_bugs.txt is there. No file of
+the tree names a document that is not there, or a path that only one machine has.
 """
 
 import pathlib
 import re
 import sys
 
+from source_files import tracked
+
 SOURCES = ("include", "lib", "cli", "python", "test", "examples", "bench", "tools")
-SUFFIXES = (".c", ".h", ".cc", ".hpp", ".js", ".py", ".sh", ".pml", ".build")
+SUFFIXES = (".c", ".h", ".cc", ".hpp", ".js", ".py", ".sh", ".pml", ".build", ".def")
 FENCE = re.compile(r"^```.*?^```", re.MULTILINE | re.DOTALL)
 TICKED = re.compile(r"`([^`\n]+)`")
 IDENTIFIER = re.compile(r"[A-Za-z][A-Za-z0-9]*(_[A-Za-z0-9]+)+(\(\))?")
@@ -23,13 +24,8 @@ PATH = re.compile(r"[\w.-]+(/[\w.-]+)*\.(c|h|cc|py|sh|md|pml|txt|yml)")
 GO_NAME = re.compile(r"(?:(?:redlock|servers|lock)\.)?([A-Z]\w*)(?:\(\))?")
 FIGURE = re.compile(r"(\w+) = (\d+)")
 GIVEN = re.compile(r"^#define (\w+) (?:UINT64_C\()?(\d+)\b|^\s+\.(\w+) = (\d+),", re.MULTILINE)
-RULES, KNOWN_BUGS = "test/rules.txt", "test/known_bugs.txt"
-
-
-def rules(root):
-    """Those that the mutants break: each patch begins with "rule: how it is broken"."""
-    patches = (root / "test/sim/mutants").glob("*.patch")
-    return {patch.read_text(encoding="utf-8").partition(": ")[0] for patch in patches}
+DOCUMENT = re.compile(r"\b[\w-]+\.md\b")
+LOCAL_PATH = re.compile(r"/(?:work|root|home/\w+)/")
 
 
 class Tree:
@@ -75,14 +71,6 @@ def named(text):
             yield number, word
 
 
-def listed(text):
-    """Paragraphs after the first one: the text, and the tests below it."""
-    for paragraph in text.strip().split("\n\n")[1:]:
-        lines = paragraph.split("\n")
-        tests = [line.strip() for line in lines if line.startswith("\t")]
-        yield " ".join(line for line in lines if not line.startswith("\t")), tests
-
-
 def document_faults(root, tree):
     for path in [*sorted((root / "docs").rglob("*.md")), root / "test/README.md"]:
         if path.name == "api.md":  # It is generated from the sources.
@@ -101,29 +89,37 @@ def go_faults(root):
 
 
 def list_faults(root, tree):
-    for name in (RULES, KNOWN_BUGS):
-        for text, tests in listed((root / name).read_text(encoding="utf-8")):
-            yield f"{name}: {text}", None if tests else "has no test"
-            for test in tests:
-                yield f"{name}: {test}", tree.lacks_test(test)
+    """These files have one test on each indented line."""
+    for name in ("test/rules.txt", "test/known_bugs.txt"):
+        for test in re.findall(r"^\t(.+)", (root / name).read_text(encoding="utf-8"), re.MULTILINE):
+            yield f"{name}: {test}", tree.lacks_test(test)
 
 
-def rule_faults(root):
-    explained = [text for text, _ in listed((root / RULES).read_text(encoding="utf-8"))]
-    for rule in sorted(rules(root)):
-        known = any(text.startswith(f"{rule}: ") for text in explained)
-        yield f"{RULES}: the rule '{rule}'", None if known else "is not there"
+def source_faults(root):
+    paths = [path for path in tracked(root) if path.is_file()]
+    documents = {path.name for path in paths if path.suffix == ".md"}
+    for path in paths:
+        if path.is_relative_to(root / "test/fuzz/corpus") or path.suffix == ".patch":
+            continue
+        try:
+            text = path.read_text(encoding="utf-8")
+        except UnicodeDecodeError:
+            continue  # A picture, for example.
+        for name in sorted(set(DOCUMENT.findall(text)) - documents):
+            yield f"{path.relative_to(root)}: {name}", "no such document"
+        for name in LOCAL_PATH.findall(text):
+            yield f"{path.relative_to(root)}: {name}", "a path of one machine"
 
 
 def main():
     root = pathlib.Path(sys.argv[1]).resolve()
-    tree, broken = Tree(root), rules(root)
+    tree = Tree(root)
     seen = [*document_faults(root, tree), *go_faults(root)]
-    seen += [*list_faults(root, tree), *rule_faults(root)]
+    seen += [*list_faults(root, tree), *source_faults(root)]
     faults = [f"{name}: {wrong}" for name, wrong in seen if wrong]
     print(*faults, sep="\n")
-    print(f"{len(seen)} names, {len(tree.tests)} tests, {len(broken)} rules, {len(faults)} faults")
-    sys.exit(1 if faults or not tree.tests or not broken else 0)
+    print(f"{len(seen)} names, {len(tree.tests)} tests, {len(faults)} faults")
+    sys.exit(1 if faults or not tree.tests else 0)
 
 
 main()

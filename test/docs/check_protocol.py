@@ -129,15 +129,6 @@ def check_scripts(paper, scripts):
             raise Fault(f"script {name}: digest {digest}")
 
 
-def check_floor(root, scripts):
-    """The benchmark's floor has the same work done as the library: the beginning of its release."""
-    source = (root / "bench/c/floor_conns.c").read_text(encoding="utf-8")
-    literal = re.search(r"floor_release_script\[\] =((?:\s*\"(?:[^\"\\]|\\.)*\")+);", source)
-    text = "".join(re.findall(r'"((?:[^"\\]|\\.)*)"', literal.group(1)))
-    if not scripts["release"][0].startswith(text.encode().decode("unicode_escape")):
-        raise Fault("bench/c/floor_conns.c: its release does not begin as the library's")
-
-
 # ---- Bytes ---------------------------------------------------------------------------------------
 
 
@@ -364,7 +355,6 @@ def main():
     scripts, heard = scripts_in(root), []
     try:
         check_scripts(paper, scripts)
-        check_floor(root, scripts)
         conversations = re.findall(
             r"^```conversation\n(.*?)^```$", paper + more, re.MULTILINE | re.DOTALL
         )

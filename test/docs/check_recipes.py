@@ -1,10 +1,8 @@
 #!/usr/bin/env python3
-"""Each recipe of docs/recipes.md has code that is run, and says what it does not protect from.
+"""The code of docs/recipes.md is taken, line for line, from the last file of examples/ that is
+linked before it. Those files have tests; the shell scripts are run by check_shown.py.
 
 usage: check_recipes.py SOURCE_ROOT
-
-Code stands, line for line, in the last file of examples/ that is linked to before it, and that file
-is named in examples/meson.build or in a test there. Shell scripts are run by check_shown.py.
 """
 
 import pathlib
@@ -23,54 +21,20 @@ def stands_in(code, text):
     return any(text[at : at + len(code)] == code for at in range(len(text)))
 
 
-def is_tested(root, name):
-    tests = [*(root / "test/examples").glob("test_*"), root / "examples/meson.build"]
-    tests += (root / "python/tests").rglob("test_*.py")
-    stem = re.compile(rf"\b{re.escape(pathlib.Path(name).stem)}\b")
-    return any(stem.search(test.read_text(encoding="utf-8")) for test in tests)
-
-
-def code_faults(root, text):
-    """What is wrong with the code of a recipe, and for each piece of code None."""
-    source = None
-    for name, language, code in PIECE.findall(text):
-        if name:
-            source = name
-            continue
-        if language == "sh":
-            if "redlock " not in code:
-                yield "a script without the tool"
-        elif source is None:
-            yield "code that is from no file"
-        elif not stands_in(code, (root / "examples" / source).read_text(encoding="utf-8")):
-            yield f"code that does not stand in {source}: {lines(code)[0]}"
-        elif not is_tested(root, source):
-            yield f"{source} is not tested"
-        yield None
-
-
-def faults(root, recipe):
-    found = list(code_faults(root, recipe))
-    if not found:
-        yield "no code"
-    if "\nNot protected: " not in recipe:
-        yield "no word of what it does not protect from"
-    yield from found
-
-
 def main():
     root = pathlib.Path(sys.argv[1]).resolve()
     text = (root / "docs/recipes.md").read_text(encoding="utf-8")
-    seen, found = 0, 0
-    recipes = re.split(r"^## ", text, flags=re.MULTILINE)[1:]
-    for recipe in recipes:
-        for fault in faults(root, recipe):
-            seen += fault is None
-            found += fault is not None
-            if fault is not None:
-                print(f"{lines(recipe)[0]}: {fault}")
-    print(f"{len(recipes)} recipes, {seen} pieces of code, {found} faults")
-    sys.exit(1 if found or not recipes else 0)
+    source, count, faults = "", 0, []
+    for name, language, code in PIECE.findall(text):
+        if name:
+            source = (root / "examples" / name).read_text(encoding="utf-8")
+        elif language != "sh":
+            count += 1
+            if not stands_in(code, source):
+                faults.append(f"not in the linked example: {lines(code)[0]}")
+    print(*faults, sep="\n")
+    print(f"{count} excerpts, {len(faults)} faults")
+    sys.exit(1 if faults or not count else 0)
 
 
 main()

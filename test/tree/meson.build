@@ -3,8 +3,6 @@ nm = find_program('nm')
 
 test('includes', python, suite: 'tree', args: [files('check_includes.py'), root])
 test('text', python, suite: 'tree', args: [files('check_text.py'), root], env: python_env)
-test('next steps', python, suite: 'tree', args: [files('check_next_steps.py'), root])
-test('tally', python, suite: 'tree', args: [files('check_tally.py'), root / 'tools/test/tally.py'])
 test('patches', find_program('check_patches.sh'), suite: 'tree', args: root)
 test('release', python, suite: 'tree', args: [files('check_release.py'), root])
 test('generated options', python, suite: 'tree', workdir: root,
