@@ -25,8 +25,8 @@ elif have_cli and have_server
       '@DEPFILE@'],
   )
   # Many at once by themselves.
-  test('go package', files('../test/examples/test_go_package.sh'), suite: 'go', timeout: 300, is_parallel: false,
+  test('go package', files('run_tests.sh'), suite: 'go', timeout: 300, is_parallel: false,
     args: [meson.project_build_root(), '27500', go_tests], depends: redlock_tool)
-  test('go programs', files('../test/examples/test_go.sh'), suite: 'go', timeout: 300,
+  test('go programs', files('../test/examples/test_go_programs.sh'), suite: 'go', timeout: 300,
     args: [meson.project_build_root(), '27900'], depends: redlock_tool)
 endif

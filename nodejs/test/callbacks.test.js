@@ -6,7 +6,7 @@ const { AsyncLocalStorage } = require('node:async_hooks');
 const path = require('node:path');
 const vm = require('node:vm');
 const { before, describe, it } = require('node:test');
-const { context } = require('./fakes.js');
+const { context } = require('./fake_timers.js');
 const { clientOf, count, javascript, Redlock, startServers, until, urlsOf } =
   require('./support.js');
 

@@ -89,7 +89,7 @@ describe('clocks and timers are replaced', { concurrency: true }, () => {
     // Only Jest does so before a program can load anything.
     for (const when of kind === 'as Jest does' ? whens : whens.slice(1)) {
       it(`${kind}, ${when}`, { timeout: 60000 }, async () => {
-        const words = [folder, require.resolve('./fakes.js'), urlsOf(servers).join(),
+        const words = [folder, require.resolve('./fake_timers.js'), urlsOf(servers).join(),
           String(++number), String(fence)];
         const { status, said, complained } = await javascript(program(kind, when), words).end();
         assert.deepEqual([status, said.split('\n')],

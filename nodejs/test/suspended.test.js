@@ -72,6 +72,6 @@ it('a lease is no longer for a program whose clocks are replaced', async () => {
     const lock = await client.acquire('c', { ttl: 5000 });
     console.log(lock.validity);
     await lock.release();
-    await client.close();`, require.resolve('./fakes.js'));
+    await client.close();`, require.resolve('./fake_timers.js'));
   assert.ok(validity > 0 && validity <= 5000, validity);
 });

@@ -4,7 +4,7 @@
 # The files in released/ are the tests of the first version, unchanged, and a file of it that people
 # copied into their programs: what was written then goes on working.
 # shellcheck disable=SC1091
-. "$(dirname "$0")/../../test/support/lib.sh"
+. "$(dirname "$0")/../../test/support/harness.sh"
 
 tests=$(cd "$(dirname "$0")" && pwd)
 support=$tests/../../test/support

@@ -2,7 +2,7 @@
 # test_pip.sh BUILD_ROOT FIRST_PORT - the Python package, installed by pip in each way that the
 # documents name, and used from a folder outside the checkout.
 # shellcheck disable=SC1091
-. "$(dirname "$0")/../../test/support/lib.sh"
+. "$(dirname "$0")/../../test/support/harness.sh"
 
 root=$(cd "$(dirname "$0")/../.." && pwd)
 REDLOCK_LIBRARY=$build/lib/libredlock.so.0

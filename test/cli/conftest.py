@@ -7,7 +7,7 @@ import tempfile
 
 import pytest
 
-import program
+import processes
 from free_ports import free_ports
 from servers import Server, running
 
@@ -17,7 +17,7 @@ for number in (signal.SIGINT, signal.SIGTERM, signal.SIGHUP, signal.SIGQUIT):
     signal.signal(number, signal.default_int_handler)
 
 os.environ["REDLOCK_BUILT"] = os.environ["REDLOCK_TOOL"]
-os.environ["REDLOCK_TOOL"] = str(pathlib.Path(__file__).with_name("patient_redlock.sh").resolve())
+os.environ["REDLOCK_TOOL"] = str(pathlib.Path(__file__).with_name("redlock_long_timeout.sh").resolve())
 
 
 @pytest.fixture(autouse=True)
@@ -31,8 +31,8 @@ def place(monkeypatch):
     with tempfile.TemporaryDirectory(prefix="redlock-tool-") as name:
         monkeypatch.chdir(name)
         yield pathlib.Path(name)
-        while program.started:
-            program.started.pop().clear_up()
+        while processes.started:
+            processes.started.pop().clear_up()
 
 
 @pytest.fixture

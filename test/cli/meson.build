@@ -19,8 +19,10 @@ if have_cli and pytest.found()
   # Takes a lock as any program does, and tells its numbers.
   tool_client = executable('tool_client', 'client.c', dependencies: redlock_dep)
   # Those that take longest come first.
-  foreach theme : ['cron', 'guardian', 'follow', 'waiting', 'run', 'once', 'once_servers', 'early', 'alarms',
-      'warnings', 'credentials', 'admit', 'deployments', 'lock', 'mismatch', 'cluster', 'guard', 'usage', 'settings', 'terminal', 'tls', 'hold', 'status', 'states', 'two_lists']
+  foreach theme : ['cron', 'guardian', 'reload', 'wait_messages', 'run', 'once', 'once_outages',
+      'early_votes', 'alarms', 'status_warnings', 'credentials', 'admit', 'sentinel_and_shards',
+      'lock', 'mismatch', 'cluster', 'restart_guard', 'usage', 'settings', 'terminal', 'tls',
+      'run_without_command', 'status', 'status_output', 'two_lists']
     test('cli ' + theme, pytest,
       args: ['--tb=short', '-p', 'no:cacheprovider', files('test_' + theme + '.py')],
       env: {'REDLOCK_TOOL': redlock_tool.full_path(), 'WALL_CLOCK': wall_clock.full_path(),

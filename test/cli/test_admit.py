@@ -5,8 +5,8 @@ import json
 
 import pytest
 
-from program import redlock, take
-from stand_in import StandIn
+from processes import redlock, take
+from rewriting_proxy import RewritingProxy
 
 OWNER = "ghijklmnopqrstuvghijklmnopqrstuv"
 TAKE = "run -n job true"
@@ -202,7 +202,7 @@ def disguise(monkeypatch):
     stand_ins = []
 
     def start(server, edits, settings=None):
-        stand_ins.append(StandIn(server, edits, settings or {}))
+        stand_ins.append(RewritingProxy(server, edits, settings or {}))
         monkeypatch.setenv("REDLOCK_NODES", stand_ins[-1].url)
 
     yield start

@@ -11,7 +11,7 @@ import time
 
 import pytest
 
-from program import PATIENCE_S, read, redlock, start, until
+from processes import PATIENCE_S, read, redlock, start, until
 
 OPERATIONS = pathlib.Path(__file__).parents[2] / "docs/operations.md"
 TABLE = OPERATIONS.read_text(encoding="utf-8").partition("### Alarms")[2].partition("\n### ")[0]

@@ -10,7 +10,7 @@ import json
 import pytest
 
 from free_ports import free_ports
-from program import Program, lives, read, redlock, shell, start, until
+from processes import Program, lives, read, redlock, shell, start, until
 
 PORT = free_ports(5)
 SLOW_SERVER = """#!/bin/sh

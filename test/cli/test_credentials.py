@@ -5,7 +5,7 @@ import pathlib
 
 import pytest
 
-from program import hold, redlock, until
+from processes import hold, redlock, until
 
 FIRST, SECOND = "hunter2", "correct-horse"
 

@@ -9,7 +9,7 @@ import time
 
 import pytest
 
-from program import Program, listens, lives, parent, read, redlock, start, until
+from processes import Program, listens, lives, parent, read, redlock, start, until
 from server_faults import freeze
 from servers import count
 

@@ -6,7 +6,7 @@ import time
 
 import pytest
 
-from program import read, redlock, shell, start, take, until
+from processes import read, redlock, shell, start, take, until
 from server_faults import freeze
 from servers import count
 

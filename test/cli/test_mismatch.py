@@ -4,7 +4,7 @@ import json
 
 import pytest
 
-from program import hold, redlock, start, until
+from processes import hold, redlock, start, until
 
 SHORT = "--max-ttl 3s --ttl 3s"  # So that clients look for each other every second.
 FIVE = "uses 5 nodes, and this client 3 of them: two clients may hold one lock"

@@ -7,8 +7,8 @@ import time
 
 import pytest
 
-from machines import JOB, ONCE, end, winner_of
-from program import lives, parent, redlock, shell, start, until
+from once_helpers import JOB, ONCE, end, winner_of
+from processes import lives, parent, redlock, shell, start, until
 from server_faults import freeze
 from servers import count
 

@@ -10,7 +10,7 @@ from collections.abc import Iterator
 
 import pytest
 
-from program import Program, read, until
+from processes import Program, read, until
 from servers import Server, running
 
 RELEASE = "7a3223f"

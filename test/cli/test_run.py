@@ -8,7 +8,7 @@ import time
 
 import pytest
 
-from program import SIGNALS, hold, listens, lives, read, redlock, shell, start, until
+from processes import SIGNALS, hold, listens, lives, read, redlock, shell, start, until
 from servers import count
 
 TRY_EACH = 'for name; do "$REDLOCK_TOOL" run -n $name echo $name || echo $?; done'

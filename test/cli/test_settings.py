@@ -5,7 +5,7 @@ import pathlib
 
 import pytest
 
-from program import redlock
+from processes import redlock
 
 NODE = "redis://127.0.0.1:1"  # Nothing is there.
 # With another key format, servers are new.

@@ -6,7 +6,7 @@ import json
 import pytest
 
 from free_ports import free_ports
-from program import hold, redlock, shell, start, take, until
+from processes import hold, redlock, shell, start, take, until
 
 
 def test_one_command_shows_the_holders_of_every_kind(nodes):

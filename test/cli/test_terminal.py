@@ -6,7 +6,7 @@ import time
 
 import pytest
 
-from program import Terminal, listens, lives, read, until
+from processes import Terminal, listens, lives, read, until
 
 CTRL_C, CTRL_D, CTRL_Z = "\003", "\004", "\032"
 

@@ -7,7 +7,7 @@ import tempfile
 
 import pytest
 
-from program import hold, redlock, until
+from processes import hold, redlock, until
 from server_faults import with_clock
 from servers import count, make_certs, renewed
 

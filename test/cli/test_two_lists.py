@@ -5,7 +5,7 @@ import os
 
 import pytest
 
-from program import hold, redlock, take
+from processes import hold, redlock, take
 from servers import count
 
 

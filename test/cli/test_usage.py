@@ -4,7 +4,7 @@ import pathlib
 
 import pytest
 
-from program import redlock, shell
+from processes import redlock, shell
 
 NODE = "redis://127.0.0.1:1"  # Nothing of this talks to a server.
 

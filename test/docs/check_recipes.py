@@ -1,6 +1,6 @@
 #!/usr/bin/env python3
 """The code of docs/recipes.md is taken, line for line, from the last file of examples/ that is
-linked before it. Those files have tests; the shell scripts are run by check_shown.py.
+linked before it. Those files have tests; the shell scripts are run by check_shell_examples.py.
 
 usage: check_recipes.py SOURCE_ROOT
 """

@@ -1,9 +1,8 @@
 # The documents: what they name exists, and the commands and programs that they show work.
 tool_if_built = have_cli ? [redlock_tool] : []
 
-test('names', python, suite: 'docs', args: [files('check_names.py'), root], env: python_env)
+test('references', python, suite: 'docs', args: [files('check_references.py'), root], env: python_env)
 test('recipes', python, suite: 'docs', args: [files('check_recipes.py'), root])
-test('compose file', python, suite: 'docs', args: [files('check_compose.py'), root])
 test('manual pages', python, suite: 'docs',
   args: [files('check_man.py'), root, have_man ? scdoc.full_path() : ''] + tool_if_built)
 test('api reference', python, suite: 'docs',
@@ -12,11 +11,11 @@ test('api reference', python, suite: 'docs',
 test('documents', python, suite: 'docs',
   args: [files('check_docs.py'), root] + tool_if_built + ['--'] + cc.cmd_array() + cxx_args)
 if have_cli
-  test('shown', python, suite: 'docs', env: python_env,
-    args: [files('check_shown.py'), root, redlock_tool])
+  test('shell examples', python, suite: 'docs', env: python_env,
+    args: [files('check_shell_examples.py'), root, redlock_tool])
   test('sql', python, suite: 'docs', env: python_env,
     args: [files('check_sql.py'), root, redlock_tool])
-  test('setup', python, suite: 'docs', env: python_env,
-    args: [files('check_setup.py'), root, redlock_tool] + (have_tls ? ['tls'] : []))
+  test('server setup', python, suite: 'docs', env: python_env,
+    args: [files('check_server_setup.py'), root, redlock_tool] + (have_tls ? ['tls'] : []))
   test('protocol', python, suite: 'docs', args: [files('check_protocol.py'), root, redlock_tool])
 endif

@@ -5,8 +5,8 @@ example_tests = {
   'programs': '23150',
   'async': '23550',
   'handover': '23450',
-  'alone': '23650',
-  'service': '23750',
+  'build_commands': '23650',
+  'systemd': '23750',
   'settings': '23800',
   'kubernetes': '23700',
 }

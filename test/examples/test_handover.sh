@@ -1,6 +1,6 @@
 #!/bin/sh
 # test_handover.sh BUILD_ROOT FIRST_PORT - handover.sh from step to step, and when it is too late.
-. "$(dirname "$0")/../support/lib.sh"
+. "$(dirname "$0")/../support/harness.sh"
 
 REDLOCK=$redlock
 LOCK_DIR=$dir

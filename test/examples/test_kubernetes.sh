@@ -2,7 +2,7 @@
 # test_kubernetes.sh BUILD_ROOT FIRST_PORT - the manifests' nodes and job, as processes of this machine:
 # arguments, password and list of nodes are read from the manifests.
 # shellcheck disable=SC1091 # It is sourced by all tests of the examples.
-. "$(dirname "$0")/../support/lib.sh"
+. "$(dirname "$0")/../support/harness.sh"
 
 manifests=$(dirname "$0")/../../examples/kubernetes
 password=0123456789abcdef

@@ -2,7 +2,7 @@
 # test_programs.sh BUILD_ROOT FIRST_PORT - the programs in C and C++ do their work under the lock, wait for
 # their turn, stop when the lock is lost, and say why they get none. (demo.sh has more of oversell.c.)
 # shellcheck disable=SC1091,SC2086 # The nodes in $urls are one argument each.
-. "$(dirname "$0")/../support/lib.sh"
+. "$(dirname "$0")/../support/harness.sh"
 
 start_cluster 3
 # One argument for each node.

@@ -1,7 +1,7 @@
 #!/bin/sh
 # test_settings.sh BUILD_ROOT FIRST_PORT - programs in all languages that name no nodes have those of one
 # settings file, and all else that is in it: so they exclude each other.
-. "$(dirname "$0")/../support/lib.sh"
+. "$(dirname "$0")/../support/harness.sh"
 
 cli=$(command -v redis-cli || command -v valkey-cli) || { echo "skipped: no redis-cli" && exit 77; }
 command -v pkg-config >/dev/null || { echo "skipped: there is no pkg-config" && exit 77; }

@@ -38,7 +38,7 @@ class Mutant:
         self.server = SERVERS / server[0] / "bin/redis-server" if server else None
 
 
-class Workshop:
+class MutantBuilder:
     def __init__(self, room):
         """Copy the sources, and what is not under version control yet, to ROOM."""
         self.tree = room / "tree"
@@ -79,17 +79,17 @@ def main():
     sound, survivors = {}, 0
     build = pathlib.Path(sys.argv[1]).resolve()
     with tempfile.TemporaryDirectory(prefix="live-mutants.", dir=build) as room:
-        workshop = Workshop(pathlib.Path(room))
+        builder = MutantBuilder(pathlib.Path(room))
         for mutant in map(Mutant, names):
             if mutant.server and not mutant.server.exists():
                 print(f"{'skipped':>9}        {mutant.name}: there is no {mutant.server}")
                 continue
             case = (mutant.program, mutant.test, mutant.server)
             if case not in sound:
-                sound[case], _ = workshop.passes(mutant)
-            workshop.apply(mutant)
-            passed, seconds = workshop.passes(mutant)
-            workshop.apply(mutant, "--reverse")
+                sound[case], _ = builder.passes(mutant)
+            builder.apply(mutant)
+            passed, seconds = builder.passes(mutant)
+            builder.apply(mutant, "--reverse")
             survivors += passed or not sound[case]
             verdict = "NOT" if passed else "noticed" if sound[case] else "ALWAYS"
             print(f"{verdict:>9} {seconds:>5.1f}  {mutant.name}: {mutant.breakage}", flush=True)

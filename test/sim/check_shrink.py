@@ -10,16 +10,16 @@ import subprocess
 import sys
 import tempfile
 
-from broken import CHAOS, Workshop
+from mutant_builder import CHAOS, MutantBuilder
 
 # How the core is broken, and to how many decisions its failure comes down at most.
 MUTANTS = {"GUARD_OFF": 25, "DEBT_FORGOTTEN": 15, "FENCE_NO_FLOOR": 20}
 
 
-def shrink(workshop, mutant):
+def shrink(builder, mutant):
     """(Why it is wrong, or None; what was said.)"""
-    with tempfile.TemporaryDirectory(prefix=f"{mutant}.", dir=workshop.build) as room:
-        workshop.break_rule(mutant, pathlib.Path(room))
+    with tempfile.TemporaryDirectory(prefix=f"{mutant}.", dir=builder.build) as room:
+        builder.break_rule(mutant, pathlib.Path(room))
         command = [f"{room}/{CHAOS}", "--seeds", "20000"]
         done = subprocess.run(command, capture_output=True, text=True)
     said = done.stdout
@@ -36,10 +36,10 @@ def shrink(workshop, mutant):
 
 
 def main():
-    workshop = Workshop(pathlib.Path(sys.argv[1]).resolve())
+    builder = MutantBuilder(pathlib.Path(sys.argv[1]).resolve())
     wrong = 0
     for mutant in MUTANTS:
-        why, said = shrink(workshop, mutant)
+        why, said = shrink(builder, mutant)
         wrong += why is not None
         print(f"{mutant}: {said}" if why is None else f"{mutant}: {why}\n{said}")
     sys.exit(1 if wrong else 0)

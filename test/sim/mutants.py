@@ -21,7 +21,7 @@ import sys
 import tempfile
 import time
 
-from broken import CHAOS, PATCHES, SCENES, Workshop
+from mutant_builder import CHAOS, PATCHES, SCENES, MutantBuilder
 
 
 def run(*command):
@@ -32,7 +32,7 @@ def run(*command):
 
 class Lab:
     def __init__(self, args):
-        self.workshop = Workshop(args.build)
+        self.builder = MutantBuilder(args.build)
         self.schedules = args.n
         self.seed = args.s
 
@@ -55,9 +55,9 @@ class Lab:
 
     def try_out(self, name):
         start = time.monotonic()
-        with tempfile.TemporaryDirectory(prefix=f"{name}.", dir=self.workshop.build) as room:
+        with tempfile.TemporaryDirectory(prefix=f"{name}.", dir=self.builder.build) as room:
             room = pathlib.Path(room)
-            self.workshop.break_rule(name, room)
+            self.builder.break_rule(name, room)
             scenes = self.by_scenes(room)
             schedules = self.schedules // 10 if scenes else self.schedules
             seen = (scenes, *self.by_chaos(room, schedules))

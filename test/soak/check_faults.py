@@ -1,7 +1,7 @@
 #!/usr/bin/env python3
 """Does each fault do what it says? Seen from a connection such as the clients have.
 
-usage: check_faults.py BUILD [--room ROOM]     with ROOM: in the containers, see ground.py
+usage: check_faults.py BUILD [--room ROOM]     with ROOM: in the containers, see isolated_servers.py
 """
 
 import argparse
@@ -15,7 +15,7 @@ import types
 
 sys.path.insert(0, str(pathlib.Path(__file__).resolve().parents[1] / "support"))
 import faults  # noqa: E402
-from cast import Journal  # noqa: E402
+from client_processes import Journal  # noqa: E402
 from servers import Connection, Proxy, ServerError, program  # noqa: E402
 from soak import EXIT_SKIPPED, enter_namespace, ground_of, programs  # noqa: E402
 
@@ -48,28 +48,28 @@ def reach(address):
 class Trial:
     """One fault: before, meanwhile and after."""
 
-    def __init__(self, stage, kind):
-        self.stage, self.late = stage, f"late:{kind}"
+    def __init__(self, runner, kind):
+        self.runner, self.late = runner, f"late:{kind}"
         self.hurt, self.heal = faults.KINDS[kind]
 
     def ask(self, *command):
         """What no fault of the network can keep away."""
-        return self.stage.ground.ask(NODE, *command)
+        return self.runner.ground.ask(NODE, *command)
 
     def says(self, *command):
         return outcome(self.line, *command)
 
     def run(self, meanwhile):
         self.ask("SET", "before", 1)
-        self.line = Connection(self.stage.entrance, 15)
+        self.line = Connection(self.runner.entrance, 15)
         assert self.line.ask("PING") == "PONG"
-        self.hurt(self.stage, NODE)
+        self.hurt(self.runner, NODE)
         try:
             meanwhile(self)
         finally:
-            self.heal(self.stage, NODE)
+            self.heal(self.runner, NODE)
         deadline = time.monotonic() + 20
-        while reach(self.stage.entrance) != "PONG":
+        while reach(self.runner.entrance) != "PONG":
             assert time.monotonic() < deadline, "it is not made good"
             time.sleep(0.05)
 
@@ -79,14 +79,14 @@ def equal(found, expected):
 
 
 def is_gone(trial):
-    assert reach(trial.stage.entrance) in ("refused", "broken")
+    assert reach(trial.runner.entrance) in ("refused", "broken")
     equal(trial.says("PING"), "broken")
 
 
 def is_away(trial):
     """A container takes its address with it."""
     trial.line.socket.settimeout(DEAF_S)
-    assert reach(trial.stage.entrance) in ("refused", "broken", "silence")
+    assert reach(trial.runner.entrance) in ("refused", "broken", "silence")
     assert trial.says("PING") in ("broken", "silence")
 
 
@@ -111,7 +111,7 @@ def is_broken(trial):
 
 
 def is_slow(trial):
-    with Connection(("127.0.0.1", trial.stage.proxy.ports[NODE])) as line:
+    with Connection(("127.0.0.1", trial.runner.proxy.ports[NODE])) as line:
         begin = time.monotonic()
         equal(line.ask("PING"), "PONG")
         assert time.monotonic() - begin > 0.05
@@ -153,31 +153,31 @@ EXPECTED = {
 }
 
 
-def try_loading(stage):
+def try_loading(runner):
     """It lasts as long as injecting it."""
-    thread = threading.Thread(target=faults.KINDS["LOADING"][0], args=(stage, NODE))
+    thread = threading.Thread(target=faults.KINDS["LOADING"][0], args=(runner, NODE))
     said = set()
-    stage.ground.ask(NODE, "SET", "before", 1)
+    runner.ground.ask(NODE, "SET", "before", 1)
     thread.start()
     while thread.is_alive():
-        with Connection(stage.entrance, 15) as line:
+        with Connection(runner.entrance, 15) as line:
             said.add(outcome(line, "SET", "x", 1))
     thread.join()
     assert "LOADING" in said, f"it said {said}"
-    equal(stage.ground.ask(NODE, "GET", "before"), "1")
+    equal(runner.ground.ask(NODE, "GET", "before"), "1")
 
 
 def try_all(ground, proxy):
     entrance = ("127.0.0.1", proxy.ports[NODE]) if ground.missing else ground.address(NODE)
     journal = Journal(os.devnull)
-    stage = types.SimpleNamespace(
+    runner = types.SimpleNamespace(
         ground=ground, proxy=proxy, journal=journal, guard=True, entrance=entrance
     )
     for kind in faults.kinds_on(ground):
         if kind == "LOADING":
-            try_loading(stage)
+            try_loading(runner)
         else:
-            trial = Trial(stage, kind)
+            trial = Trial(runner, kind)
             trial.run(EXPECTED[kind])
             kept = trial.ask("GET", "before") == "1"
             equal(kept, kind not in ("FLUSHALL", "kill and lose the data"))

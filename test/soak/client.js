@@ -167,7 +167,7 @@ async function main() {
     resource: 'one', ttl_ms: ttl, wait_ms: 'for ever', steady: true, fence: options.fence,
     hold_ms: hold, think_ms: think,
   };
-  const habits = options.one ? [one] : require('./habits.json');
+  const habits = options.one ? [one] : require('./workloads.json');
   process.on('SIGTERM', () => leaving.abort());
   const workers = habits.map((habit, number) => new Worker(number, habit, client, store));
   await Promise.all(workers.map((worker) => worker.live()));

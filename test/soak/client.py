@@ -23,7 +23,7 @@ from typing import Any, Optional
 HERE = pathlib.Path(__file__).resolve().parent
 sys.path[:0] = [str(HERE.parents[1] / "python"), str(HERE.parent / "support")]
 import redlock  # noqa: E402  pylint: disable=wrong-import-position
-from cast import Journal  # noqa: E402  pylint: disable=wrong-import-position
+from client_processes import Journal  # noqa: E402  pylint: disable=wrong-import-position
 from servers import now_us  # noqa: E402  pylint: disable=wrong-import-position
 
 BEAT_S = 0.02
@@ -172,7 +172,7 @@ def main() -> None:
                         wait_in_pauses=options.pauses) as client:
         signal.signal(signal.SIGHUP, lambda *_: threading.Thread(
             target=change, args=(client, journal)).start())
-        habits = json.loads((HERE / "habits.json").read_text(encoding="ascii"))
+        habits = json.loads((HERE / "workloads.json").read_text(encoding="ascii"))
         workers = [Worker(number, habit, options, client, journal, store)
                    for number, habit in enumerate(habits)]
         for worker in workers:

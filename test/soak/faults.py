@@ -13,46 +13,46 @@ BALLAST = 6000
 
 
 def forgetting(act):
-    def told(stage, node):
+    def told(runner, node):
         from_us = now_us()
         try:
-            act(stage, node)
+            act(runner, node)
         finally:
-            stage.journal.say(f"forget node={node} from={from_us} to={now_us()}")
+            runner.journal.say(f"forget node={node} from={from_us} to={now_us()}")
 
     return told
 
 
 def forgetting_unless_guarded(act):
     """With the restart guard it does not vote before it can do no harm."""
-    return lambda stage, node: (act if stage.guard else forgetting(act))(stage, node)
+    return lambda runner, node: (act if runner.guard else forgetting(act))(runner, node)
 
 
 def ground(name, *arguments):
-    return lambda stage, node: getattr(stage.ground, name)(node, *arguments)
+    return lambda runner, node: getattr(runner.ground, name)(node, *arguments)
 
 
 def proxy(*lines):
     """As in proxy.c, with % for the node."""
-    return lambda stage, node: [stage.proxy.say(line.replace("%", str(node))) for line in lines]
+    return lambda runner, node: [runner.proxy.say(line.replace("%", str(node))) for line in lines]
 
 
 def ask(*words):
-    return lambda stage, node: stage.ground.ask(node, *words)
+    return lambda runner, node: runner.ground.ask(node, *words)
 
 
 def clock(ahead_s):
-    def set_clock(stage, node):
-        stage.ground.clock(node, ahead_s)
-        stage.ground.ask(node, "PING")
+    def set_clock(runner, node):
+        runner.ground.clock(node, ahead_s)
+        runner.ground.ask(node, "PING")
 
     return set_clock
 
 
-def reset(stage, node):
-    if "reset" not in stage.ground.missing:
-        stage.ground.reset(node)
-    stage.proxy.say(f"cut {node}")
+def reset(runner, node):
+    if "reset" not in runner.ground.missing:
+        runner.ground.reset(node)
+    runner.proxy.say(f"cut {node}")
 
 
 def rewrite(words):
@@ -63,9 +63,9 @@ def rewrite(words):
         time.sleep(0.02)
 
 
-def load_slowly(stage, node):
+def load_slowly(runner, node):
     """It reads its append-only file again, and has forgotten nothing."""
-    with stage.ground.words(node) as words:
+    with runner.ground.words(node) as words:
         rewrite(words)
         words.ask("SELECT", 1)
         words.socket.sendall(b"".join(words.send("SET", f"b{i}", i) for i in range(BALLAST)))
@@ -78,12 +78,12 @@ def load_slowly(stage, node):
         words.ask("FLUSHDB")
 
 
-def kill_clients(stage, node):
+def kill_clients(runner, node):
     for kind in ("normal", "pubsub"):
-        stage.ground.ask(node, "CLIENT", "KILL", "TYPE", kind, "SKIPME", "yes")
+        runner.ground.ask(node, "CLIENT", "KILL", "TYPE", kind, "SKIPME", "yes")
 
 
-def nothing(_stage, _node):
+def nothing(_runner, _node):
     pass
 
 

@@ -51,9 +51,9 @@ if find_program('setpriv', required: false).found()
   endforeach
   # From three servers to five others; and without the step between, which must not go well.
   if have_cli
-    foreach name, arguments : {'other servers': [], 'other servers at once': ['--plant']}
+    foreach name, arguments : {'migration': [], 'migration in one step': ['--plant']}
       test('soak ' + name, python, suite: 'soak', is_parallel: false,
-        args: [files('move.py'), meson.project_build_root()] + arguments,
+        args: [files('check_migration.py'), meson.project_build_root()] + arguments,
         env: python_env,
         depends: [chaos_client, redlock_tool, redlock_lib])
     endforeach

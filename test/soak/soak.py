@@ -23,11 +23,11 @@ import tempfile
 
 sys.path.insert(0, str(pathlib.Path(__file__).resolve().parents[1] / "support"))
 import faults  # noqa: E402
-import plan  # noqa: E402
+import fault_plan  # noqa: E402
 import report  # noqa: E402
-from ground import Compose, Namespaces  # noqa: E402
+from isolated_servers import Compose, Namespaces  # noqa: E402
 from servers import Servers, program  # noqa: E402
-from stage import CLIENTS, Stage  # noqa: E402
+from runner import CLIENTS, Runner  # noqa: E402
 
 UNITS = {"s": 1, "m": 60, "h": 3600, "": 1}
 EXIT_SKIPPED = 77
@@ -48,7 +48,7 @@ def programs(build):
         "node": node,
         "node, in a thread": [*node, "--thread"],
         "python": [sys.executable, str(here / "client.py")],
-        "go": [str(built / "chaos_client_go"), "--habits", str(here / "habits.json")],
+        "go": [str(built / "chaos_client_go"), "--habits", str(here / "workloads.json")],
         "client": [str(built / "chaos_client")],
         "mutant": [str(built / "chaos_client_mutant")],
         "proxy": str(built / "chaos_proxy"),
@@ -127,18 +127,18 @@ def choose_kinds(options, ground):
 def play(options, room):
     """The verdict, and the conditions of the run."""
     ground = ground_of(options, room)
-    stage = Stage(options, ground, room)
-    make = plan.majority if options.scenario == "majority" else plan.minority
+    runner = Runner(options, ground, room)
+    make = fault_plan.majority if options.scenario == "majority" else fault_plan.minority
     events = make(options.seed, options.duration, choose_kinds(options, ground), CLIENTS)
     (options.out / "plan.json").write_text(json.dumps([vars(event) for event in events], indent=1))
     try:
-        stage.up()
+        runner.up()
         server = ground.product()
-        stage.run(events, options.duration)
-        stage.cast.end()
-        verdict = stage.cast.verdict(ground)
+        runner.run(events, options.duration)
+        runner.clients.end()
+        verdict = runner.clients.verdict(ground)
     finally:
-        stage.down()
+        runner.down()
     return verdict, (
         f"{ground.name}; seed {options.seed}; {options.duration} s asked for; {server};\n"
         f"{CLIENTS} client processes, {os.cpu_count()} processors, "

@@ -17,7 +17,7 @@ import threading
 import time
 
 from free_ports import free_ports
-from program import until
+from processes import until
 
 NODES = 5
 START_S = 30

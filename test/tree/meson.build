@@ -2,16 +2,18 @@
 nm = find_program('nm')
 
 test('includes', python, suite: 'tree', args: [files('check_includes.py'), root])
-test('text', python, suite: 'tree', args: [files('check_text.py'), root], env: python_env)
-test('patches', find_program('check_patches.sh'), suite: 'tree', args: root)
-test('release', python, suite: 'tree', args: [files('check_release.py'), root])
+test('function length', python, suite: 'tree', env: python_env,
+  args: [files('check_function_length.py'), root])
+test('patches', find_program('check_mutant_patches.sh'), suite: 'tree', args: root)
+test('versions', python, suite: 'tree', args: [files('check_versions.py'), root])
+test('compose file', python, suite: 'tree', args: [files('check_compose_file.py'), root])
 test('generated options', python, suite: 'tree', workdir: root,
   args: [root / 'tools/dev/generate_options.py', '--check'])
-test('public header', find_program('check_header.sh'), suite: 'tree',
+test('public headers', find_program('check_public_headers.sh'), suite: 'tree',
   args: [root / 'include'] + cc.cmd_array() + cxx_args)
 test('without assertions', find_program('check_ndebug.sh'), suite: 'tree',
   args: [root] + cc.cmd_array())
-test('other systems', find_program('check_systems.sh'), suite: 'tree',
+test('portability', find_program('check_portability.sh'), suite: 'tree',
   args: [root] + cc.cmd_array())
 test('dev on other systems', find_program('check_dev.sh'), suite: 'tree', args: root)
 test('exported symbols', python, suite: 'tree',
@@ -21,8 +23,8 @@ test('exported symbols', python, suite: 'tree',
     root / 'include/redlock/semaphore.h'])
 test('abi', python, suite: 'tree',
   args: [files('check_abi.py'), root, redlock_lib.get_shared_lib()])
-test('manners', python, suite: 'tree',
-  args: [files('check_manners.py'), nm.full_path(), redlock_lib.get_static_lib()])
+test('forbidden calls', python, suite: 'tree',
+  args: [files('check_forbidden_calls.py'), nm.full_path(), redlock_lib.get_static_lib()])
 
 archives = [redlock_lib.get_static_lib()]
 if have_cli

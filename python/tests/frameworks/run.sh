@@ -4,7 +4,7 @@
 # The frameworks are those of the system, so its Python runs them: another one cannot see them. The test
 # is skipped where one of the modules is missing.
 # shellcheck disable=SC1091
-. "$(dirname "$0")/../../../test/support/lib.sh"
+. "$(dirname "$0")/../../../test/support/harness.sh"
 
 test=$3
 shift 3

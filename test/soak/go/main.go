@@ -41,7 +41,7 @@ func must(err error) {
 	}
 }
 
-// worker has a habit of habits.json.
+// worker has a habit of workloads.json.
 type worker struct {
 	Resource string
 	TTL      int         `json:"ttl_ms"`

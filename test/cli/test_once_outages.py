@@ -1,0 +1,67 @@
+"""`run --once` while servers are new, restarted or down."""
+
+import contextlib
+
+from once_helpers import JOB, ONCE, end, winner_of
+from processes import redlock, start, until
+from servers import ServerError, count
+
+
+def test_new_servers_are_waited_for_without_output(new_nodes):
+    new_nodes(3)
+    machines = [start(f"{ONCE} --ttl 4s --max-ttl 4s new {JOB}") for _ in range(3)]
+    winner = winner_of(machines)
+    end(winner)
+    assert [machine for machine in machines if machine.out] == [winner]
+    assert winner.err == ""
+
+
+# For six seconds: other trouble ends the wait before that.
+def test_servers_that_load_their_data_are_waited_for(new_nodes):
+    servers = new_nodes(3, "key-load-delay 2000", "loading-process-events-interval-bytes 1024")
+    for server in servers:
+        fill = "for i = 1, 3000 do redis.call('SET', i, ARGV[1]) end"
+        server.ask("EVAL", fill, 0, 100 * "x")
+        server.ask("SAVE")
+    for server in servers:
+        with contextlib.suppress(ServerError):  # It answers that it is loading.
+            server.restart()
+    machine = start(f"{ONCE} --no-restart-guard load {JOB}")
+    end(machine)
+    assert machine.err == ""
+
+
+def test_without_a_majority_it_ends_with_the_reason(new_nodes):
+    servers = new_nodes(3, old=True)
+    for server in servers[:2]:
+        server.end()
+    result = redlock(f"{ONCE} down echo ran")
+    assert (result.code, result.out) == (69, "")
+    assert "too few nodes can vote" in result.err and "Connection refused (start" in result.err
+
+
+# The holder's other keys were on a server that is down, and on one that has restarted.
+def test_a_machine_that_waited_behind_what_may_have_been_a_lease_does_not_run_the_job(new_nodes):
+    servers = new_nodes(3, old=True)
+    servers[1].restart()
+    servers[2].end()
+    servers[0].ask("SET", "unsure", "another-machine", "PX", 2000)
+    result = redlock(f"{ONCE} --ttl 3s --max-ttl 3s unsure echo again")
+    assert (result.code, result.out) == (69, "")
+    assert "another machine may have held the lock and run the command" in result.err
+
+
+def test_a_lock_that_is_lost_after_the_command_is_acquired_again(new_nodes):
+    servers = new_nodes(3, old=True)
+    first = start("run -v --once 1h --ttl 2s --max-ttl 2s kept echo ran")
+    until(lambda: "(--once)" in first.err)
+    for server in servers:
+        server.end()
+    until(lambda: "the lease ran out: acquiring the lock again" in first.err)
+    for server in servers:
+        server.start()
+    until(lambda: count(servers, "kept") >= 2)
+    late = redlock(f"{ONCE} --ttl 2s --max-ttl 2s kept echo again")
+    assert (late.code, late.out, late.err) == (0, "", "")
+    assert (first.end().code, first.out) == (0, "ran\n")
+    assert count(servers, "kept") >= 2

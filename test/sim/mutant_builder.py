@@ -1,0 +1,61 @@
+"""Builds the simulator's programs with one rule broken by a patch from test/sim/mutants.
+
+The patch is applied to a copy of the sources. Only the files of the core and of the simulated
+servers that it changes are compiled; linked in front of the libraries, they take the place of the
+sound ones.
+"""
+
+import os
+import pathlib
+import re
+import shutil
+import subprocess
+import sys
+
+ROOT = pathlib.Path(__file__).resolve().parents[2]
+PATCHES = ROOT / "test/sim/mutants"
+SOURCES = ("cli", "include", "lib", "test/sim")
+SCENES, CHAOS = PROGRAMS = ("test/sim/test_sim_scenes", "test/sim/test_sim_chaos")
+
+
+class MutantBuilder:
+    def __init__(self, build):
+        """In BUILD the programs have been built as they are."""
+        self.build = build
+        self.up = os.path.relpath(ROOT, build) + "/"
+        commands = self.ninja("commands", *PROGRAMS).splitlines()
+        outputs = ((re.search(r" -o (\S+)", command), command) for command in commands)
+        self.commands = {output.group(1): command for output, command in outputs if output}
+        library = [
+            output
+            for output in self.commands
+            if output.endswith(".o") and not output.startswith(PROGRAMS)
+        ]
+        self.parts = [block.split() for block in self.ninja("deps", *library).split("\n\n")]
+
+    def ninja(self, tool, *targets):
+        command = ["ninja", "-C", self.build, "-t", tool, *targets]
+        return subprocess.run(command, check=True, capture_output=True, text=True).stdout
+
+    def break_rule(self, name, room):
+        """Put both programs into ROOM, an empty directory."""
+        for top in SOURCES:
+            shutil.copytree(ROOT / top, room / top)
+        patch = PATCHES / f"{name}.patch"
+        command = ["patch", "-p1", "-i", patch]
+        done = subprocess.run(command, cwd=room, capture_output=True, text=True)
+        if done.returncode != 0:
+            sys.exit(f"{name}: the patch no longer applies: {done.stdout}{done.stderr}")
+        changed = re.findall(r"^\+\+\+ b/(\S+)", patch.read_text(encoding="utf-8"), re.MULTILINE)
+        changed = {self.up + path for path in changed}
+        objects = [block[0].rstrip(":") for block in self.parts if changed.intersection(block)]
+        for output in objects:
+            (room / output).parent.mkdir(parents=True, exist_ok=True)
+            command = re.sub(rf"( |-I){re.escape(self.up)}", r"\1", self.commands[output])
+            subprocess.run(f"{command} -w", shell=True, check=True, cwd=room)
+        first = " ".join(str(room / output) for output in objects)
+        for program in PROGRAMS:
+            command = self.commands[program].replace(
+                f" -o {program} ", f" -o {room / program} {first} "
+            )
+            subprocess.run(command, shell=True, check=True, cwd=self.build)
