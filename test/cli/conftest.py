@@ -16,8 +16,9 @@ from servers import Server, running
 for number in (signal.SIGINT, signal.SIGTERM, signal.SIGHUP, signal.SIGQUIT):
     signal.signal(number, signal.default_int_handler)
 
+HERE = pathlib.Path(__file__).resolve().parent
 os.environ["REDLOCK_BUILT"] = os.environ["REDLOCK_TOOL"]
-os.environ["REDLOCK_TOOL"] = str(pathlib.Path(__file__).with_name("redlock_long_timeout.sh").resolve())
+os.environ["REDLOCK_TOOL"] = str(HERE / "redlock_long_timeout.sh")
 
 
 @pytest.fixture(autouse=True)

@@ -1,6 +1,6 @@
 #!/bin/sh
-# test_build_commands.sh BUILD_ROOT FIRST_PORT - the programs are built by what their first lines say, and by
-# nothing else, in a copy of examples/.
+# test_build_commands.sh BUILD_ROOT FIRST_PORT - the programs are built by what their first lines
+# say, and by nothing else, in a copy of examples/.
 . "$(dirname "$0")/../support/harness.sh"
 
 command -v pkg-config >/dev/null || { echo "skipped: there is no pkg-config" && exit 77; }

@@ -1,5 +1,6 @@
 #!/bin/sh
-# test_go_programs.sh BUILD_ROOT FIRST_PORT - programs that use the Go package: one in another module, and its example.
+# test_go_programs.sh BUILD_ROOT FIRST_PORT - programs that use the Go package: one in another
+# module, and its examples.
 . "$(dirname "$0")/../support/harness.sh"
 
 root=$(cd "$(dirname "$0")/../.." && pwd)

@@ -43,8 +43,8 @@ class Runner:
         self.ground.up()
         self.proxy = Proxy(self.options.programs["proxy"], self.ground)
         socket = f"{self.room}/store"
-        here = os.path.dirname(__file__)
-        self.store = start(["python3", f"{here}/fenced_store.py", socket, self.clients.log("store")])
+        program = os.path.join(os.path.dirname(__file__), "fenced_store.py")
+        self.store = start(["python3", program, socket, self.clients.log("store")])
         while not os.path.exists(socket):
             time.sleep(0.02)
         for client in range(CLIENTS):

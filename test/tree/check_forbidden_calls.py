@@ -13,15 +13,15 @@ import sys
 FORBIDDEN = {
     "ends the process": "exit _exit _Exit quick_exit abort atexit on_exit",
     "starts a process": "fork vfork clone system popen execve execv execvp execl posix_spawn",
-    "writes to a stream": "printf fprintf vprintf vfprintf dprintf vdprintf puts fputs putchar putc "
-    "fputc fwrite perror psignal syslog openlog stdout stderr",
+    "writes to a stream": "printf fprintf vprintf vfprintf dprintf vdprintf puts fputs putchar "
+    "putc fputc fwrite perror psignal syslog openlog stdout stderr",
     "touches a signal": "signal sigaction sigprocmask pthread_sigmask raise kill alarm setitimer",
     "can be guessed": "rand rand_r srand random srandom drand48 lrand48 mrand48",
     "is a clock in seconds, or of a place": "time ftime gettimeofday localtime localtime_r mktime",
     "sleeps": "sleep usleep nanosleep clock_nanosleep pause select poll gethostbyname",
     "changes what is the program's": "setenv putenv unsetenv setlocale chdir umask setrlimit",
 }
-# The library's own threads take none of the program's signals, so those are blocked while it starts one.
+# The library's own threads take no signals, so those are blocked while it starts one.
 ALLOWED = {("pthread_sigmask", "system_thread.c.o")}
 FORTIFIED = re.compile(r"^__(\w+)_chk$")
 
@@ -33,11 +33,16 @@ def main():
     for line in listed.splitlines():
         if line.endswith(":"):
             member = line[:-1]
-        elif re.match(r"\s+[Uw] ", line) and (line.split()[-1].partition("@")[0], member) not in ALLOWED:
-            used.add(line.split()[-1])
-    plain = {FORTIFIED.sub(r"\1", name.partition("@")[0]) for name in used}
+        elif re.match(r"\s+[Uw] ", line):
+            name = line.split()[-1].partition("@")[0]
+            if (name, member) not in ALLOWED:
+                used.add(name)
+    plain = {FORTIFIED.sub(r"\1", name) for name in used}
     faults = [
-        f"{name}: {what}" for what, names in FORBIDDEN.items() for name in names.split() if name in plain
+        f"{name}: {what}"
+        for what, names in FORBIDDEN.items()
+        for name in names.split()
+        if name in plain
     ]
     print(f"{len(used)} functions of others are called")
     print("\n".join(sorted(faults)))

@@ -1,6 +1,6 @@
 #!/bin/sh
-# check_mutant_patches.sh SOURCE_ROOT - each mutant still applies to the sources: see "Testing the tests" in
-# test/README.md.
+# check_mutant_patches.sh SOURCE_ROOT - each mutant still applies to the sources: see "Testing the
+# tests" in test/README.md.
 cd "$1" || exit 1
 status=0
 for file in test/sim/mutants/*.patch test/live/mutants/*.patch; do
