@@ -68,7 +68,8 @@ def play(clients, nodes):
         wait_for(clients, " won ", f"nodes 1 and 2 {name}: clients still acquire locks")
         hurt(nodes, 2)
         clients.journal.say("away")
-        wait_for(clients, "status=REDLOCK_ENOQUORUM", f"node 3 {name} too: clients report no quorum")
+        what = f"node 3 {name} too: clients report no quorum"
+        wait_for(clients, "status=REDLOCK_ENOQUORUM", what)
         clients.journal.say("back")
         heal(nodes, 2)
         wait_for(clients, " won ", "node 3 back: clients acquire locks again")
@@ -102,7 +103,8 @@ def main():
         make_good(nodes)
         try:
             for number in range(CLIENTS):
-                command = [build / "test/soak/chaos_client", "--log", clients.log(f"client{number}")]
+                command = [build / "test/soak/chaos_client"]
+                command += ["--log", clients.log(f"client{number}")]
                 command += ["--prefix", clients.prefix, "--seed", number + 1, "--max-ttl", 2000]
                 clients.launch(f"client{number}", [*command, *map(nodes.url, range(NODES))])
             clients.journal.say("begin")

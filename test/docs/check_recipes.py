@@ -18,7 +18,7 @@ def lines(text):
 
 def stands_in(code, text):
     code, text = lines(code), lines(text)
-    return any(text[at : at + len(code)] == code for at in range(len(text)))
+    return any(text[at:at + len(code)] == code for at in range(len(text)))
 
 
 def main():

@@ -19,7 +19,7 @@ cd "$dir/job" || exit 1
 go mod init example.com/job
 for path in go examples/go; do
 	out=$(go mod edit -replace "redlock=$root/$path" && go get redlock && go run . </dev/null)
-	claim "another module gets the package from $path" "$? $(echo $out)" = "0 held still held"
+	claim "another module gets the package from $path" "$? $(echo "$out" | xargs)" = "0 held still held"
 done
 
 # ---- The example ------------------------------------------------------------------------------------
@@ -27,7 +27,7 @@ done
 cd "$root/go" && go build -o "$dir/nightly" ./examples/nightly
 claim "the example is built" $? -eq 0
 out=$("$dir/nightly")
-claim "it does its job" "$? $(echo $out)" = "0 step 1 step 2 step 3 step 4 step 5"
+claim "it does its job" "$? $(echo "$out" | xargs)" = "0 step 1 step 2 step 3 step 4 step 5"
 hold nightly-report
 "$dir/nightly" 2>"$dir/error" &
 waiter=$!

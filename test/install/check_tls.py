@@ -13,8 +13,8 @@ import subprocess
 import sys
 import tempfile
 
-import processes
 from free_ports import free_ports
+from processes import Program, started, until
 from servers import Server, make_certs, renewed
 
 WRONG_HOST = "certificate is for redis.example, *.redis.example, not 127.0.0.1"
@@ -41,11 +41,11 @@ def readme_program(root: pathlib.Path) -> str:
 
 def check(lock: str, job: str, good: Server, wrong: Server) -> None:
     # These two try for five seconds, so the rest is done meanwhile.
-    refused = [processes.Program("env", f"NODE={wrong.url}", lock), processes.Program(job, wrong.url)]
-    once = processes.Program("env", f"NODE={good.url}", lock).wait()
+    refused = [Program("env", f"NODE={wrong.url}", lock), Program(job, wrong.url)]
+    once = Program("env", f"NODE={good.url}", lock).wait()
     assert once.code == 0 and once.out.startswith("acquired")
-    long = processes.Program(job, good.url)
-    processes.until(lambda: "acquired" in long.out)
+    long = Program(job, good.url)
+    until(lambda: "acquired" in long.out)
     assert renewed(good, "report")
     assert "released" in long.end().out
     for each in refused:
@@ -72,7 +72,7 @@ def main() -> None:
             wrong.vote_at_once()
             check(lock, job, good, wrong)
         finally:
-            for each in processes.started:
+            for each in started:
                 each.clear_up()
             good.end()
             wrong.end()

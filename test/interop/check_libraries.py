@@ -1,14 +1,14 @@
 #!/usr/bin/env python3
-"""Other libraries and ours take one lock on five masters, hundreds of times: no two hold it at once,
-each gets its part, and nothing is left behind. The judge of the soak reads what they write down.
+"""Other libraries and ours take one lock on five masters, hundreds of times: no two hold it at
+once, each gets its share, and nothing is left behind. The judge of the soak reads their journals.
 
 usage: check_libraries.py BUILD --with KIND[,KIND] [--we MODE[,MODE]] [--grants N] [--each N]
                           [--think MS] [--hold MS]
 
-A KIND is redsync, redis-py or node-redis, a MODE is line, pauses, fence, or node, which is the package
-for Node.js; each becomes as many processes as it is named times. The run goes on until there were so many grants, --each of them for each process; then the
-neighbours end, and we go on until their keys are dead, whatever they left. Ends with 77 if this machine
-has not got a neighbour.
+A KIND is redsync, redis-py or node-redis. A MODE is line, pauses, fence, or node, which is our
+package for Node.js. Each name in these lists starts one process. The run continues until there were
+--grants grants, and --each for each process. Then the other libraries exit, and ours continues
+until their keys have expired. Exits with status 77 if a library is not installed.
 """
 
 import argparse
@@ -63,7 +63,8 @@ def node(build, file):
 
 def node_redis(build):
     command = node(build, pathlib.Path(__file__).with_name("node_redis_client.js"))
-    code = subprocess.run([*command[:-1], "-e", "require('redis')"], check=False, capture_output=True)
+    probe = [*command[:-1], "-e", "require('redis')"]
+    code = subprocess.run(probe, check=False, capture_output=True)
     return command if code.returncode == 0 else skip("Node.js has no redis module")
 
 
@@ -123,7 +124,7 @@ def main():
     parser = argparse.ArgumentParser()
     parser.add_argument("build", type=pathlib.Path)
     parser.add_argument("--with", dest="theirs", type=lambda text: text.split(","), required=True)
-    parser.add_argument("--we", type=lambda text: text.split(","), default=["line", "pauses", "fence"])
+    parser.add_argument("--we", type=lambda text: text.split(","), default="line,pauses,fence")
     parser.add_argument("--grants", type=int, default=10000)
     parser.add_argument("--each", type=int, default=0)
     parser.add_argument("--think", type=int, default=20)

@@ -1,6 +1,7 @@
 #!/usr/bin/env python3
-"""A neighbour that takes the lock with redis-py: its Lock on each of several masters, with one token
-in all of them, held by the client that has most of them in time; its scripts extend and release.
+"""A neighbour that takes the lock with redis-py: its Lock on each of several masters, with one
+token in all of them, held by the client that has most of them in time; its scripts extend and
+release.
 
 usage: redis_py_client.py RESOURCE TTL_MS HOLD_MS THINK_MS LOG HOST:PORT...
 

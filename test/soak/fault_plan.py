@@ -4,8 +4,8 @@ Time is cut into slots. In each, two nodes that the slot before has left alone a
 way, and made good again; one client is stopped for longer than any lease, or killed. Every kind is
 drawn once before any comes again.
 
-A node that breaks its word is one of the two that were hurt last, and no other is hurt in that slot:
-so fewer nodes than a quorum are hurt in any way within the longest TTL.
+A node that breaks its word is one of the two that were hurt last, and no other is hurt in that
+slot: so fewer nodes than a quorum are hurt in any way within the longest TTL.
 """
 
 import random
@@ -66,7 +66,8 @@ def minority(seed, duration_s, kinds, clients):
             events.append(Event(when_s, lane, kind, (node,), hold_s))
         harm = harms.draw()
         hold_s = 2.5 if harm == "stop a client" else 0.2
-        events.append(Event(at_s + dice.uniform(0, 1.5), 2, harm, (dice.randrange(clients),), hold_s))
+        when_s = at_s + dice.uniform(0, 1.5)
+        events.append(Event(when_s, 2, harm, (dice.randrange(clients),), hold_s))
         at_s += SLOT_S
     return sorted(events, key=lambda event: (event.at_s, event.lane))
 

@@ -111,7 +111,7 @@ KINDS = {
     "FLUSHALL": (forgetting(ask("FLUSHALL")), nothing),
     "SCRIPT FLUSH": (ask("SCRIPT", "FLUSH"), nothing),
     "CLIENT KILL": (kill_clients, nothing),
-    # In place of those that need root, as far as that goes. Bytes stay in the proxy, and arrive later.
+    # Substitutes for those that need root. Bytes stay in the proxy, and arrive later.
     "hold requests": (proxy("hold % 0 1"), proxy("hold % 0 0")),
     "hold answers": (proxy("hold % 1 1"), proxy("hold % 1 0")),
     "hang up": (proxy("refuse % 1", "cut %"), proxy("refuse % 0")),

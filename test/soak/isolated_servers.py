@@ -133,8 +133,8 @@ class Containers(Servers):
 
 
 class Compose(Containers, Namespaces):
-    """./dev soak has started them with a room of each mounted at /chaos. Rules live in a container's
-    network namespace, which a restart makes anew."""
+    """./dev soak has started them with a room of each mounted at /chaos. Rules live in a
+    container's network namespace, which a restart makes anew."""
 
     name = "compose, five containers"
     missing = {}

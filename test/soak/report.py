@@ -3,7 +3,8 @@
 
 def table(head, rows):
     lines = ["| " + " | ".join(head) + " |", "|" + "---|" * len(head)]
-    return "\n".join(lines + ["| " + " | ".join(str(cell) for cell in row) + " |" for row in rows]) + "\n"
+    lines += ["| " + " | ".join(str(cell) for cell in row) + " |" for row in rows]
+    return "\n".join(lines) + "\n"
 
 
 def shown(found, limit=30):
@@ -24,10 +25,12 @@ def numbers(verdict):
     writes = verdict["writes"]
     ways = ", ".join(f"{count} {way}" for way, count in verdict["ways"].items())
     refusals = ", ".join(f"{count} {name}" for name, count in verdict["refusals"].items())
-    each = ", ".join(f"{name.split(':')[-1]} {ms:.0f} ms" for name, ms in verdict["stall_each_ms"].items())
+    stalls = verdict["stall_each_ms"].items()
+    each = ", ".join(f"{name.split(':')[-1]} {ms:.0f} ms" for name, ms in stalls)
+    rate = verdict["grants"] / verdict["seconds"]
     rows = [
         ("Seconds", f"{verdict['seconds']:.1f}"),
-        ("Grants", f"{verdict['grants']} ({verdict['grants'] / verdict['seconds']:.1f} a second); {ways}"),
+        ("Grants", f"{verdict['grants']} ({rate:.1f} a second); {ways}"),
         ("Looks at a held lease, each with an act", verdict["acts"]),
         ("Leases that ran out while their client was stopped", verdict["slept"]),
         ("Attempts and waits that came to nothing", refusals or "none"),
@@ -59,8 +62,8 @@ def markdown(scenario, verdict, conditions):
 {shown(verdict['violations'])}
 ## Overlaps that nodes which forgot explain
 
-Every node that voted for both leases had lost the first one's key, by a fault that no lease survives, before it voted for
-the second.
+Every node that voted for both leases had lost the first one's key, by a fault that no lease
+survives, before it voted for the second.
 
 {shown(verdict['excused'])}
 ## Faults

@@ -16,7 +16,7 @@ CLIENTS = 6
 SKEWS_S = (0, -20, 15, 0, 5, -30)
 # This one polls and does not queue; where the library is broken, all do, and often try at once.
 POLLING = 4
-# These are programs in other languages, if they are asked for. The one in Go does not see a wrong clock.
+# These are programs in other languages, if asked for. The one in Go sees no wrong clock.
 FOREIGN = {0: "node, in a thread", 1: "node", 2: "python", 3: "go"}
 APART_S = 2.5  # Longer than any TTL.
 

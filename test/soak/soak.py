@@ -5,10 +5,10 @@ usage: soak.py DURATION [--ground local|compose] [--scenario minority|majority|s
                [--out DIR] [--plant overstay|QUORUM_LESS_ONE] [--only KIND,KIND...]
                [--with LANGUAGE,LANGUAGE] --build DIR
 
-DURATION is 90s, 5m, 8h. Without a seed: one that was not there before. With --plant something is wrong
-on purpose, and the run is good if the judge has noticed. With --with, some of the clients are programs
-in go, node or python; a language that is not there is left out. ./dev soak builds, brings the containers
-up, and calls this.
+DURATION is 90s, 5m, 8h. Without --seed, the seed is random. With --plant something is wrong on
+purpose, and the run is good if the judge has noticed. With --with, some of the clients are programs
+in go, node or python; a language that is not there is left out. ./dev soak builds, brings the
+containers up, and calls this.
 """
 
 import argparse
@@ -139,12 +139,13 @@ def play(options, room):
         verdict = runner.clients.verdict(ground)
     finally:
         runner.down()
+    others = ", ".join(options.languages)
     return verdict, (
         f"{ground.name}; seed {options.seed}; {options.duration} s asked for; {server};\n"
         f"{CLIENTS} client processes, {os.cpu_count()} processors, "
         f"load {os.getloadavg()[0]:.1f} at the end."
         + (f" Planted: {options.plant}." if options.plant else "")
-        + (f" Some of the clients are in {', '.join(options.languages)}." if options.languages else "")
+        + (f" Some of the clients are in {others}." if others else "")
         + "".join(f"\n- left out: {kind} ({why})" for kind, why in ground.missing.items())
     )
 

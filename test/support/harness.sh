@@ -55,7 +55,7 @@ start_cluster()
 	done
 	REDLOCK_NODES=
 	port=$first_port
-	while [ $port -lt $((first_port + nodes)) ]; do
+	while [ "$port" -lt $((first_port + nodes)) ]; do
 		REDLOCK_NODES=$REDLOCK_NODES,redis://127.0.0.1:$port
 		port=$((port + 1))
 	done
