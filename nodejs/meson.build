@@ -28,7 +28,7 @@ if have_nodejs
       'nodejs package',
       output: 'package.json',
       depfile: 'package.json.d',
-      command: [bash, '-euc', '. "$1/tools/package/npm.sh"; nodejs_target "$@"', 'bash', '@SOURCE_ROOT@',
+      command: [bash, '-euc', '. "$1/tools/package/npm.sh"; npm_target "$@"', 'bash', '@SOURCE_ROOT@',
         meson.project_version(), '@OUTPUT@', '@DEPFILE@'],
       build_by_default: true,
     ),

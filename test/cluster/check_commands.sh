@@ -11,13 +11,13 @@ cd "$(dirname "$0")/../.."
 . tools/test/compose.sh
 . tools/package/debian.sh
 
-[ -z "$(cluster_containers)" ] || die "the cluster is up: run ./dev cluster down first"
-cluster_choose_image
+[ -z "$(compose_containers)" ] || die "the cluster is up: run ./dev cluster down first"
+compose_choose_image
 image=$REDLOCK_REDIS_IMAGE
 unset REDLOCK_REDIS_IMAGE COMPOSE_PROJECT_NAME
 
 work=$(mktemp -d)
-trap 'cluster_down; rm -rf "$work"' EXIT
+trap 'compose_down; rm -rf "$work"' EXIT
 source_tree "$work" "Another Name"
 cd "$work/Another Name"
 
@@ -47,9 +47,9 @@ plain_compose()
 snapshot()
 {
 	local node
-	cluster_containers | sort
-	for node in "${cluster_nodes[@]}"; do
-		cluster_state "$node"
+	compose_containers | sort
+	for node in "${compose_nodes[@]}"; do
+		compose_state "$node"
 	done
 }
 
@@ -71,10 +71,10 @@ quietly meson install -C build --destdir "$work/root"
 holds "meson install has nothing left to build" "$(grep -c 'no work to do' "$work/log")" = 1
 
 plain_compose up -d
-containers=$(cluster_containers | sort)
+containers=$(compose_containers | sort)
 holds "./dev lists the nodes that plain Compose started" "$(./dev cluster status | grep -c node)" = 5
 quietly ./dev cluster up
-holds "./dev cluster up keeps those containers" "$(cluster_containers | sort)" = "$containers"
+holds "./dev cluster up keeps those containers" "$(compose_containers | sort)" = "$containers"
 
 awk '/^```$/ { shown = 0 } shown; /^```c lock.c$/ { shown = 1 }' README.md >lock.c
 libdir=$(dirname "$(find "$work/root" -name libredlock.so)")
@@ -100,12 +100,12 @@ holds "and leaves the others alone" "$(snapshot)" = "$before"
 quietly ./dev cluster up
 plain_compose down
 quietly ./dev bench --cluster --quick --in-flight 1
-holds "without containers, it starts them and removes them again" -z "$(cluster_containers)"
+holds "without containers, it starts them and removes them again" -z "$(compose_containers)"
 plain_compose up -d
-cluster_wait
+compose_wait
 holds "and keeps the data that was there" "$(ask 1 get mine)" = kept
 
 quietly ./dev cluster down
-holds "./dev cluster down removes what plain Compose started" "$(cluster_containers)$(volumes)" = 0
+holds "./dev cluster down removes what plain Compose started" "$(compose_containers)$(volumes)" = 0
 quietly ./dev bench --cluster --quick --in-flight 1
-holds "a cluster that the benchmark created leaves nothing" "$(cluster_containers)$(volumes)" = 0
+holds "a cluster that the benchmark created leaves nothing" "$(compose_containers)$(volumes)" = 0

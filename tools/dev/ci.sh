@@ -235,7 +235,7 @@ check_compose()
 	local name="the README on the compose cluster" obstacle
 	obstacle=$(compose_obstacle)
 	[ -n "$obstacle" ] || obstacle=$(compose_port_obstacle)
-	if [ -n "$obstacle" ] || [ -n "$(cluster_containers)" ]; then
+	if [ -n "$obstacle" ] || [ -n "$(compose_containers)" ]; then
 		tally_add skipped "$name: ${obstacle:-a cluster is already up}"
 	else
 		step "$name" test/cluster/check_commands.sh || true

@@ -17,9 +17,9 @@ npm_readme()
 	printf '\n%s\n' "All options and errors are described in index.d.ts."
 }
 
-# nodejs_target SOURCE VERSION PACKAGE_JSON DEPFILE - for ninja: the same, and what it is made of. The folder is new
+# npm_target SOURCE VERSION PACKAGE_JSON DEPFILE - for ninja: the same, and what it is made of. The folder is new
 # when a file is.
-nodejs_target()
+npm_target()
 {
 	local dir
 	dir=$(dirname "$3")

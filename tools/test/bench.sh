@@ -53,7 +53,7 @@ bench_borrow_cluster()
 	compose_needs_docker
 	compose_take_turn
 	compose_needs_ports
-	if [ -z "$(cluster_containers --filter status=running)" ]; then
+	if [ -z "$(compose_containers --filter status=running)" ]; then
 		trap 'compose_give_back >&2' EXIT
 		trap 'exit 130' INT
 		trap 'exit 143' TERM

@@ -1,6 +1,6 @@
 # tools/test/compose.sh - the five masters of docker-compose.yml. Sourced after common.sh and apt.sh.
 
-cluster_nodes=(node{1..5})
+compose_nodes=(node{1..5})
 compose_network=libredlock-nodes
 compose_local_image=libredlock/redis:local
 compose_default_image=redis:8
@@ -23,7 +23,7 @@ compose_obstacle()
 compose_port_obstacle()
 {
 	local port
-	if [ -n "$(cluster_containers)" ]; then
+	if [ -n "$(compose_containers)" ]; then
 		return
 	fi
 	for port in {6401..6405}; do
@@ -51,7 +51,7 @@ compose_needs_ports()
 }
 
 # The IDs of the cluster's containers, whatever their state. More filters for docker ps may follow.
-cluster_containers()
+compose_containers()
 {
 	docker ps -aq --filter 'name=^/?libredlock-node[1-5]$' "$@"
 }
@@ -59,7 +59,7 @@ cluster_containers()
 # compose_fact FORMAT - what docker inspect says about an existing container; nothing if there is none.
 compose_fact()
 {
-	cluster_containers | sed -n 1p | xargs -r docker inspect --format "$1"
+	compose_containers | sed -n 1p | xargs -r docker inspect --format "$1"
 }
 
 # The Compose project that owns the containers, which -p may have given another name; or else the one
@@ -93,7 +93,7 @@ compose_make_image()
 }
 
 # Choose an image: the caller's, that of the existing containers, redis:8, or a local one.
-cluster_choose_image()
+compose_choose_image()
 {
 	REDLOCK_REDIS_IMAGE=${REDLOCK_REDIS_IMAGE:-$(compose_fact '{{.Config.Image}}')}
 	if [ -n "$REDLOCK_REDIS_IMAGE" ]; then
@@ -110,10 +110,10 @@ cluster_choose_image()
 }
 
 # Until all five nodes are healthy.
-cluster_wait()
+compose_wait()
 {
 	local end=$((SECONDS + compose_start_seconds))
-	until [ "$(cluster_containers --filter status=running --filter health=healthy | wc -l)" = 5 ]; do
+	until [ "$(compose_containers --filter status=running --filter health=healthy | wc -l)" = 5 ]; do
 		if [ $SECONDS -ge $end ]; then
 			compose ps >&2
 			warn "the five nodes are not healthy after $compose_start_seconds s: see ./dev cluster logs"
@@ -135,7 +135,7 @@ compose_state()
 compose_heal()
 {
 	local node state subnet
-	for node in "${cluster_nodes[@]}"; do
+	for node in "${compose_nodes[@]}"; do
 		state=$(compose_state "$node")
 		[[ $state != paused* ]] || docker unpause "libredlock-$node"
 		if [[ $state = *cut-off ]]; then
@@ -181,13 +181,13 @@ compose_quietly()
 # compose_up [OPTION...] - the options are for compose up.
 compose_up()
 {
-	cluster_choose_image
+	compose_choose_image
 	say "starting five masters in containers, from the image $REDLOCK_REDIS_IMAGE"
-	compose_heal && compose_quietly up -d "$@" && cluster_wait
+	compose_heal && compose_quietly up -d "$@" && compose_wait
 }
 
 # Containers, network and data.
-cluster_down()
+compose_down()
 {
 	say "removing the containers and their data"
 	compose_quietly down --volumes --timeout 5
@@ -204,14 +204,14 @@ compose_borrow()
 {
 	local node
 	compose_had_data=$(docker volume ls -q --filter "name=^$(compose_project)_made$")
-	for node in "${cluster_nodes[@]}"; do
+	for node in "${compose_nodes[@]}"; do
 		compose_found[$node]=$(compose_state "$node")
 	done
 	if [[ ${compose_found[*]} = *absent* ]]; then
 		compose_up --no-recreate
 	else
 		say "using the existing cluster"
-		compose_heal && cluster_wait
+		compose_heal && compose_wait
 	fi
 }
 
@@ -234,15 +234,15 @@ compose_give_back()
 		return 0
 	elif [ "${compose_found[*]}" != "absent absent absent absent absent" ]; then
 		say "leaving the cluster as it was"
-		compose_heal && cluster_wait || true
-		for node in "${cluster_nodes[@]}"; do
+		compose_heal && compose_wait || true
+		for node in "${compose_nodes[@]}"; do
 			compose_restore "$node" "${compose_found[$node]}" >/dev/null || true
 		done
 	elif [ -n "$compose_had_data" ]; then
 		say "removing the containers, and keeping the data that was there before"
 		compose_quietly down --timeout 5 || true
 	else
-		cluster_down || true
+		compose_down || true
 	fi
 	compose_found=()
 }
@@ -270,7 +270,7 @@ cluster_verb()
 		compose_up
 		say "five masters are up: export REDLOCK_NODES=\"$(compose_urls)\""
 		;;
-	down) cluster_down ;;
+	down) compose_down ;;
 	status) compose ps ;;
 	logs) compose logs "$@" ;;
 	*)

@@ -28,11 +28,11 @@ soak_compose()
 	install_packages "${tools[@]}"
 	compose_take_turn
 	compose_needs_ports
-	[ -z "$(cluster_containers)" ] || die "the cluster is up: ./dev cluster down first"
+	[ -z "$(compose_containers)" ] || die "the cluster is up: ./dev cluster down first"
 	CHAOS_ROOM=$(soak_make_room)
 	export CHAOS_ROOM REDLOCK_SERVER_OPTIONS=$soak_server_options
 	export COMPOSE_FILE=docker-compose.yml:test/soak/compose.yml
-	trap 'cluster_down; rm -rf "$CHAOS_ROOM"; compose_end_turn' EXIT
+	trap 'compose_down; rm -rf "$CHAOS_ROOM"; compose_end_turn' EXIT
 	trap 'exit 130' INT
 	trap 'exit 143' TERM
 	compose_up || die "the containers did not come up"
