@@ -129,6 +129,15 @@ def check_scripts(paper, scripts):
             raise Fault(f"script {name}: digest {digest}")
 
 
+def check_baseline(root, scripts):
+    """The benchmark's baseline client must make the servers do the same work as the library."""
+    source = (root / "bench/c/baseline_io.c").read_text(encoding="utf-8")
+    literal = re.search(r"baseline_release_script\[\] =((?:\s*\"(?:[^\"\\]|\\.)*\")+);", source)
+    text = "".join(re.findall(r'"((?:[^"\\]|\\.)*)"', literal.group(1)))
+    if not scripts["release"][0].startswith(text.encode().decode("unicode_escape")):
+        raise Fault("bench/c/baseline_io.c: its release does not begin as the library's")
+
+
 # ---- Bytes ---------------------------------------------------------------------------------------
 
 
@@ -355,6 +364,7 @@ def main():
     scripts, heard = scripts_in(root), []
     try:
         check_scripts(paper, scripts)
+        check_baseline(root, scripts)
         conversations = re.findall(
             r"^```conversation\n(.*?)^```$", paper + more, re.MULTILINE | re.DOTALL
         )
