@@ -1,13 +1,13 @@
 # Hostile servers: the client among fakes that are bad on cue, and real ones.
-hostile_fakes = static_library('hostile_fakes', 'company.c', 'fake.c', 'meeting.c',
+hostile_fakes = static_library('hostile_fakes', 'fixture.c', 'fake_server.c', 'scenario.c',
   include_directories: include_directories('../live'),
   dependencies: live_support_dep,
   override_options: ['c_std=gnu11'])
 
 # Those that listen look at what the driver tells the core, in a program that has the library in it.
-listening = ['calls', 'listen']
+listening = ['notifications', 'subscribe']
 
-foreach theme : listening + ['liars', 'logins', 'replies', 'waiting', 'ways']
+foreach theme : listening + ['liars', 'logins', 'replies', 'queue', 'unsolicited']
   test('hostile ' + theme,
     executable('test_hostile_' + theme, 'test_' + theme + '.c',
       include_directories: include_directories('../live'),

@@ -3,7 +3,7 @@
 #include <stdio.h>
 #include <string.h>
 
-#include "company.h"
+#include "fixture.h"
 
 #define SAYS(text) .say.head = (text)
 

@@ -1,5 +1,5 @@
 /* test_logins.c - one row for each way in which a server may fail, or lie, before it may vote. */
-#include "meeting.h"
+#include "scenario.h"
 
 #define ROW(when, where, what, ...)                                                                \
 	{                                                                                          \

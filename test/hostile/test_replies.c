@@ -1,7 +1,7 @@
 /* test_replies.c - one row for each thing that a server may say or do to a client that asks it for
  * its vote. Every row is met alone, by a majority of good nodes, and as a majority. What each reply
- * means to a command is a row in ../unit/test_reply.c. */
-#include "meeting.h"
+ * means to a command is a row in ../unit/test_decode.c. */
+#include "scenario.h"
 
 /* A row: at what, what it does, what becomes of it. */
 #define ROW(when, where, what, ...)                                                                \

@@ -1,12 +1,12 @@
 # The library through its public header, against servers that the tests start themselves.
-live_rig = static_library('live_rig', 'cases.c', 'line.c', 'main.c', 'process.c', 'rig.c',
+live_rig = static_library('live_rig', 'cases.c', 'queue.c', 'main.c', 'process.c', 'rig.c',
   dependencies: live_support_dep,
   override_options: ['c_std=gnu11'])
 
 # What the driver tells the core of calls is looked at on its way, in a program that has the library
 # in it.
 ear_dep = declare_dependency(
-  link_whole: [redlock_lib.get_static_lib(), static_library('live_ear', 'ear.c',
+  link_whole: [redlock_lib.get_static_lib(), static_library('live_ear', 'subscribe_spy.c',
     include_directories: redlock_lib_inc,
     dependencies: live_support_dep,
     override_options: ['c_std=gnu11'])],
@@ -23,28 +23,31 @@ twin_dep = declare_dependency(
   dependencies: [sim_dep, live_support_dep])
 
 # Those that depend on what kind of server it is, and on its version.
-by_server = ['complete', 'early', 'enrol', 'line_rights', 'login', 'native', 'native_handover',
-  'rights', 'script', 'shared', 'signs']
+by_server = ['acl', 'commands_vs_sim', 'data_loss_signs', 'durable_servers', 'early_votes', 'login',
+  'queue_acl', 'restart_guard_vs_sim', 'shared', 'without_scripts', 'without_scripts_handover']
 
 needs = {
-  'enrol': {'dependencies': [sim_dep, live_support_dep]},
-  'listen': {'dependencies': [ear_dep, live_support_dep]},
+  'restart_guard_vs_sim': {'dependencies': [sim_dep, live_support_dep]},
+  'subscribe': {'dependencies': [ear_dep, live_support_dep]},
   # Its getaddrinfo() stands in front of libc's.
   'resolve': {'dependencies': [live_support_dep, cc.find_library('dl', required: false)]},
-  'rights': {'dependencies': live_support_dep,
+  'acl': {'dependencies': live_support_dep,
     'c_args': '-DOPERATIONS_MD="@0@"'.format(root / 'docs/operations.md')},
-  'script': {'dependencies': twin_dep},
-  'signs': {'dependencies': live_support_dep, 'include_directories': redlock_lib_inc,
+  'commands_vs_sim': {'dependencies': twin_dep},
+  'data_loss_signs': {'dependencies': live_support_dep, 'include_directories': redlock_lib_inc,
     'c_args': '-DOPERATIONS_MD="@0@"'.format(root / 'docs/operations.md')},
 }
 
-foreach theme : ['acquire', 'any_moment', 'blocking', 'blocking_nodes', 'complete', 'completions', 'credentials',
-    'drain', 'early', 'end', 'enrol', 'find_clients', 'fork', 'guard', 'health', 'hiredis', 'hold', 'idle', 'inspect', 'late',
-    'line', 'line_process', 'line_rights', 'listen', 'login', 'many', 'memory', 'mismatch', 'misuse', 'mutex',
-    'mutex_any', 'mutex_at_once', 'mutex_detach', 'mutex_lease', 'mutex_shortage', 'names', 'native',
-    'native_handover', 'peek', 'process', 'quorum', 'refused', 'resolve', 'rights', 'script',
-    'scripts_gone', 'semaphore', 'semaphore_any', 'semaphore_handle', 'set_nodes', 'settings', 'shared',
-    'shared_crowd', 'shortage', 'signs', 'stats', 'two_lists', 'unless_held', 'url', 'waiting']
+foreach theme : ['acl', 'acquire', 'blocking', 'blocking_nodes', 'commands_vs_sim', 'completions',
+    'credentials', 'data_loss_signs', 'drain', 'durable_servers', 'early_votes', 'find_clients',
+    'fork', 'free_and_close', 'full_socket', 'health', 'hiredis', 'idle_connections', 'inspect',
+    'invalid_options', 'lease_end', 'lock_names', 'login', 'memory', 'mismatch', 'misuse', 'mutex',
+    'mutex_detach', 'mutex_lease', 'mutex_new_and_free', 'mutex_out_of_memory', 'mutex_random',
+    'on_waiting', 'out_of_memory', 'paused_holders', 'peek', 'queue', 'queue_acl',
+    'queue_processes', 'quorum', 'random_calls', 'resolve', 'restart_guard', 'restart_guard_vs_sim',
+    'scripts_gone', 'semaphore', 'semaphore_handle', 'semaphore_random', 'set_nodes', 'settings',
+    'shared', 'shared_contention', 'stalled_loop', 'stats', 'subscribe', 'two_lists', 'unless_held',
+    'url', 'without_scripts', 'without_scripts_handover']
   test('live ' + theme,
     executable('test_live_' + theme, 'test_' + theme + '.c',
       link_with: live_rig,
@@ -52,13 +55,13 @@ foreach theme : ['acquire', 'any_moment', 'blocking', 'blocking_nodes', 'complet
       kwargs: needs.get(theme, {'dependencies': live_support_dep})),
     suite: by_server.contains(theme) ? ['live', 'servers'] : 'live',
     # These mostly wait, so they start beside the tests that keep the processors busy.
-    priority: ['idle', 'mismatch'].contains(theme) ? 1 : 0,
+    priority: ['idle_connections', 'mismatch'].contains(theme) ? 1 : 0,
     # As in lib/meson.build: what a test finds in memory is not to be of hiredis's first calls.
     env: ['LD_BIND_NOW=1'])
 endforeach
 
 if have_cpp
-  foreach theme, std : {'guards': 'c++17', 'hpp': 'c++11', 'hpp_client': 'c++11',
+  foreach theme, std : {'hpp_guards': 'c++17', 'hpp': 'c++11', 'hpp_client': 'c++11',
       'hpp_functions': 'c++11', 'hpp_permits': 'c++11'}
     test('live ' + theme,
       executable('test_live_' + theme, 'test_' + theme + '.cpp',

@@ -1,5 +1,6 @@
 /* test_acquire.c - what a lock is on real servers: its keys, its tokens, and any bytes in them.
- * What becomes of it is shown in ../sim, whose nodes test_script.c compares with real ones. */
+ * What becomes of it is shown in ../sim, whose nodes test_commands_vs_sim.c compares with real
+ * ones. */
 #include "rig.h"
 
 #include <hiredis/hiredis.h>

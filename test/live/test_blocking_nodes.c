@@ -5,7 +5,7 @@
 #include <redlock/completions.h>
 
 #include "blocking.h"
-#include "eight.h"
+#include "eight_servers.h"
 
 struct urls {
 	const char *at[ALL + 1];

@@ -1,6 +1,6 @@
 /* test_credentials.c - the program is asked for user and password at each log-in. */
-#include "hidden.h"
-#include "line.h"
+#include "queue.h"
+#include "secret_scan.h"
 
 #include <hiredis/hiredis.h>
 #include <stdio.h>

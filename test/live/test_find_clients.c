@@ -1,6 +1,6 @@
 /* test_find_clients.c - which clients hold a resource, and which wait for it. */
-#include "line.h"
 #include "permits.h"
+#include "queue.h"
 
 #include <stdio.h>
 #include <stdlib.h>

@@ -1,6 +1,6 @@
-/* test_memory.c - memory and open files, where test_shortage.c does not look: credentials that are
- * asked for, many leases one after the other, and a program that can open no more files. */
-#include "faulty.h"
+/* test_memory.c - memory and open files, where test_out_of_memory.c does not look: credentials that
+ * are asked for, many leases one after the other, and a program that can open no more files. */
+#include "faulty_allocator.h"
 #include "rig.h"
 
 #include <fcntl.h>

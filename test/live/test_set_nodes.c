@@ -1,5 +1,5 @@
 /* test_set_nodes.c - other nodes for a client that runs. */
-#include "old_new.h"
+#include "two_lists.h"
 
 #include <string.h>
 

@@ -3,7 +3,7 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "line.h"
+#include "queue.h"
 
 static struct redlock_stats stats(void)
 {

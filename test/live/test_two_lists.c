@@ -1,5 +1,5 @@
 /* test_two_lists.c - a client with an old and a new list of nodes. */
-#include "old_new.h"
+#include "two_lists.h"
 
 #include <string.h>
 

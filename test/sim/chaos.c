@@ -13,7 +13,7 @@
 #include <time.h>
 #include <unistd.h>
 
-#include "chaos_work.h"
+#include "chaos_workers.h"
 
 #define SEEDS 20000
 

@@ -4,7 +4,7 @@
 
 #include "sim.h"
 
-/* What was decided in a schedule, and when: played again, all of it or less. tape.c */
+/* What was decided in a schedule, and when: played again, all of it or less. chaos_marks.c */
 
 /* The @ordinal-th thing that an actor decides. */
 struct tape_mark {
@@ -151,7 +151,7 @@ bool chaos_decide(unsigned actor, uint32_t ordinal, struct sim_dice *dice);
 /* Make the next decision of an actor @at_us, or when the tape says. */
 void chaos_next(unsigned actor, uint32_t ordinal, uint64_t at_us, sim_event_fn *run, void *data);
 
-/* chaos_cast.c: nodes, clients and locks, drawn by lot. */
+/* chaos_setup.c: nodes, clients and locks, drawn by lot. */
 void chaos_cast(void);
 /* @same_tokens: the tokens that locks have of their own are handed over to it. */
 void chaos_replace_client(unsigned client, bool same_tokens, struct sim_dice *dice);
@@ -169,7 +169,7 @@ uint64_t chaos_moment_us(struct sim_dice *dice);
 
 /* chaos.c: their names. */
 extern const char *const chaos_troubles[];
-/* chaos_trouble.c: from now on, until the end; and all well again. */
+/* chaos_faults.c: from now on, until the end; and all well again. */
 void chaos_trouble_start(void);
 /* Trouble for that client, while what it has just done is under way. */
 void chaos_trouble_soon(struct sim_client *client, struct sim_dice *dice);
@@ -209,7 +209,7 @@ void chaos_foreigner_end(void);
 /* chaos_deleted.c: the keys of a lock that is held are deleted, or forgotten, where all is well. */
 void chaos_deleted(void);
 
-/* chaos_calm.c: let go of everything, and look at what is left. */
+/* chaos_recovery.c: let go of everything, and look at what is left. */
 void chaos_calm(void);
 void chaos_calm_told(struct sim_lock *lock, enum rlk_event news, int status);
 /* How far the clocks of the nodes are apart. */

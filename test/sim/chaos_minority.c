@@ -179,7 +179,7 @@ static void break_minority(struct sim_dice *dice)
 	unsigned first = (unsigned)dice_between(dice, 0, sim->node_count - 1), i, node;
 	unsigned most = (sim->node_count - 1) / 2;
 	uint32_t nodes = 0;
-	/* As in the schedule itself: see forbid() in chaos_cast.c. */
+	/* As in the schedule itself: see forbid() in chaos_setup.c. */
 	unsigned kinds = chaos->trouble >> CHAOS_TWIN & 1 ? BREAKDOWN_KINDS : IS_ELSEWHERE;
 	size_t len = 0;
 

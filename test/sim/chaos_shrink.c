@@ -11,7 +11,7 @@
 #include <sys/wait.h>
 #include <unistd.h>
 
-#include "chaos_work.h"
+#include "chaos_workers.h"
 
 #define STORY_BEGIN 100
 #define STORY_END 200

@@ -1,14 +1,23 @@
 # The core alone, on a simulated network and clock: see sim.h.
-sim_sources = files('arrive.c', 'client.c', 'ear.c', 'job.c', 'judge.c', 'judge_change.c', 'judge_job.c', 'judge_nodes.c', 'judge_outage.c', 'judge_rules.c', 'message.c', 'move.c', 'pipe.c', 'question.c', 'server.c', 'server_enrol.c', 'server_history.c', 'server_life.c', 'server_line.c', 'server_native.c', 'server_set.c', 'server_several.c', 'server_shared.c', 'user.c', 'world.c')
+sim_sources = files(
+  'client.c', 'connection.c', 'deliver.c', 'job.c', 'judge.c', 'judge_change.c', 'judge_job.c',
+  'judge_nodes.c', 'judge_outage.c', 'judge_rules.c', 'message.c', 'peek.c', 'server.c',
+  'server_history.c', 'server_lifecycle.c', 'server_native.c', 'server_queue.c',
+  'server_restart_guard.c', 'server_set.c', 'server_several.c', 'server_shared.c', 'set_nodes.c',
+  'subscriber.c', 'user.c', 'world.c',
+)
 sim_lib = static_library('sim', sim_sources, '../../cli/run/min_hold.c',
   dependencies: [redlock_core_dep, check_dep])
 sim_dep = declare_dependency(link_with: sim_lib, dependencies: [redlock_core_dep, check_dep])
 
 # What is to happen, in the words of the test.
 scene_sources = files(
-  'scene.c', 'scene_clock.c', 'scene_debt.c', 'scene_early.c', 'scene_end.c', 'scene_fence.c', 'scene_fill.c', 'scene_guard.c', 'scene_hand.c',
-  'scene_hold.c', 'scene_job.c', 'scene_line.c', 'scene_line_trouble.c', 'scene_left.c', 'scene_lists.c', 'scene_loss.c', 'scene_node.c', 'scene_question.c', 'scene_queue.c', 'scene_several.c',
-  'scene_shared.c', 'scene_token.c', 'scene_vote.c', 'scene_wait.c',
+  'scene.c', 'scene_clock.c', 'scene_early.c', 'scene_fence.c', 'scene_free_and_close.c',
+  'scene_guard.c', 'scene_handoff.c', 'scene_hold.c', 'scene_job.c', 'scene_lists.c',
+  'scene_local_queue.c', 'scene_loss.c', 'scene_node.c', 'scene_node_queue.c',
+  'scene_node_queue_faults.c', 'scene_peek.c', 'scene_pending_release.c', 'scene_removed_nodes.c',
+  'scene_repair.c', 'scene_several.c', 'scene_shared.c', 'scene_token.c', 'scene_vote.c',
+  'scene_wait.c',
 )
 test_sim_scenes = executable('test_sim_scenes', scene_sources, dependencies: sim_dep)
 test('scenes', test_sim_scenes,
@@ -18,8 +27,9 @@ test('scenes', test_sim_scenes,
 
 # Whatever happens: see chaos.c.
 chaos_sources = files(
-  'chaos.c', 'chaos_calm.c', 'chaos_cast.c', 'chaos_deleted.c', 'chaos_foreign.c', 'chaos_jobs.c', 'chaos_lists.c', 'chaos_memory.c', 'chaos_minority.c', 'chaos_play.c', 'chaos_shrink.c',
-  'chaos_trouble.c', 'chaos_users.c', 'chaos_work.c', 'tape.c',
+  'chaos.c', 'chaos_deleted.c', 'chaos_faults.c', 'chaos_foreign.c', 'chaos_jobs.c',
+  'chaos_lists.c', 'chaos_marks.c', 'chaos_memory.c', 'chaos_minority.c', 'chaos_play.c',
+  'chaos_recovery.c', 'chaos_setup.c', 'chaos_shrink.c', 'chaos_users.c', 'chaos_workers.c',
 )
 test_sim_chaos = executable('test_sim_chaos', chaos_sources, dependencies: sim_dep)
 test('chaos', test_sim_chaos,

@@ -33,12 +33,12 @@ struct sim_message {
 	struct sim_seen seen;
 };
 
-/* pipe.c */
+/* connection.c */
 struct sim_message *sim_conn_push(struct sim_conn *conn, struct sim_queue *queue,
 				  enum sim_message_kind kind, uint64_t latency_us);
 /* Nothing comes from the server any more; the client will hear of it. */
 void sim_conn_end(struct sim_conn *conn);
-/* arrive.c */
+/* deliver.c */
 void sim_arrive_at_server(struct sim_conn *conn, struct sim_message *message);
 void sim_arrive_at_client(struct sim_conn *conn, struct sim_message *message);
 

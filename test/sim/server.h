@@ -198,7 +198,7 @@ const struct sim_command *sim_command_part(const struct sim_command *command, un
 /* How many resources is it about? */
 unsigned sim_command_parts(const struct sim_command *command);
 
-/* server_line.c: the queue for a key. */
+/* server_queue.c: the queue for a key. */
 void sim_line_leave(struct sim_key *key, const char *token);
 /* Reserve the key for the first waiting client that is subscribed. Returns whether there was
  * one. */
@@ -250,7 +250,7 @@ unsigned sim_keys_with(const char *resource, const char *token, size_t token_len
 /* Put another owner's key there. */
 void sim_plant(unsigned node, const char *resource, const char *token, uint32_t ttl_ms);
 
-/* server_enrol.c: since when has it been remembering? */
+/* server_restart_guard.c: since when has it been remembering? */
 /* Sets the times and the history in @enrolment. */
 void sim_server_enrol(struct sim_server *server, struct sim_seen *seen, uint64_t heard_ago_us,
 		      struct rlk_enrolment *enrolment);
@@ -290,7 +290,7 @@ enum sim_wipe {
 /* It loses all locks, while no client is connected. */
 void sim_wipe(unsigned node, enum sim_wipe how);
 
-/* server_life.c */
+/* server_lifecycle.c */
 /* The process goes on, without its data and its connections. */
 void sim_lose_data(unsigned node);
 void sim_save(unsigned node);

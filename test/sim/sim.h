@@ -12,7 +12,7 @@
 #include "core/lock.h"
 #include "core/parts.h"
 #include "core/taken.h"
-#include "dice.h"
+#include "random.h"
 
 #define SIM_NODES_MAX 8
 #define SIM_KEYS_MAX 8
@@ -73,7 +73,7 @@ struct sim_conn {
 	struct sim_queue to_server, to_client;
 };
 
-/* ear.c: connections to listen on. */
+/* subscriber.c: connections to listen on. */
 struct sim_conn *sim_ear_open(struct sim_client *client, unsigned node);
 void sim_ear_close(struct sim_link *link);
 /* A node notifies that client; returns whether the client seems to be subscribed. */
@@ -82,7 +82,7 @@ void sim_ear_arrive_at_server(struct sim_conn *conn);
 /* Something false. */
 void sim_ear_lie(struct sim_client *client, unsigned node, struct sim_dice *dice);
 
-/* pipe.c */
+/* connection.c */
 struct sim_conn *sim_conn_open(struct sim_client *client, unsigned node, bool ear);
 struct sim_message *sim_conn_tell(struct sim_conn *conn, int kind);
 void sim_conn_ask(struct sim_conn *conn, struct rlk_request *request,
@@ -137,11 +137,11 @@ struct sim_client {
 	struct sim_dice dice;
 	unsigned conns[SIM_NODES_MAX]; /* How many there were to each node. */
 
-	/* question.c */
+	/* peek.c */
 	enum sim_answer answer; /* To its last query. */
 	bool drained;
 
-	/* move.c */
+	/* set_nodes.c */
 	bool moves;	   /* A change of its lists of nodes is pending. */
 	uint64_t moved_us; /* When the last one took effect, by the world's time. */
 	struct sim_changes {
@@ -271,7 +271,7 @@ int sim_released(struct sim_lock *lock);
 /* The same for events that no operation has asked for. */
 int sim_heard(struct sim_lock *lock, enum rlk_event news);
 
-/* question.c */
+/* peek.c */
 /* Look at the nodes and, unless it is NULL, at @resource, as redlock_inspect() does. */
 void sim_survey(struct sim_client *client, const char *resource);
 /* As redlock_peek() does. */
@@ -390,6 +390,6 @@ void sim_judge_ends(void);
 void sim_judge_foreign(struct sim_lease *lease, const char *resource, uint64_t until_us);
 void sim_judge_told(struct sim_lock *lock, enum rlk_event news, int status);
 
-#include "move.h"
+#include "set_nodes.h"
 
 #endif

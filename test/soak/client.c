@@ -9,7 +9,7 @@
  * which HUP makes it read again.
  *
  * It judges nothing: what it did, and what it was told, is in its journal. */
-#include "guarded.h"
+#include "fenced_store.h"
 #include "journal.h"
 #include "worker.h"
 

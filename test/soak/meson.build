@@ -1,5 +1,5 @@
 # Client processes on real servers, while everything is hurt; a judge outside the library: soak.py.
-chaos_client_sources = files('client.c', 'guarded.c', 'journal.c', 'worker.c')
+chaos_client_sources = files('client.c', 'fenced_store.c', 'journal.c', 'worker.c')
 chaos_client = executable('chaos_client', chaos_client_sources,
   c_args: ['-D_GNU_SOURCE'],
   dependencies: [redlock_dep, uv_dep])

@@ -11,7 +11,7 @@
  *   mismatch   other clients use what does not fit, says the library */
 #include "worker.h"
 
-#include "guarded.h"
+#include "fenced_store.h"
 #include "journal.h"
 
 #include <stdio.h>

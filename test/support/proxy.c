@@ -2,7 +2,7 @@
 #define _GNU_SOURCE /* pipe2, accept4 */
 #include "proxy.h"
 
-#include "flow.h"
+#include "proxy_buffer.h"
 
 #include <arpa/inet.h>
 #include <errno.h>

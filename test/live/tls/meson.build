@@ -15,7 +15,7 @@ tls_rig_dep = declare_dependency(
   include_directories: include_directories('..'),
   dependencies: live_support_dep)
 
-foreach theme, more : {'listen': [], 'wire': ['mock.c']}
+foreach theme, more : {'subscribe': [], 'cleartext': ['mock.c']}
   test('tls ' + theme,
     executable('test_tls_' + theme, 'test_' + theme + '.c', more,
       dependencies: [ear_dep, tls_rig_dep, openssl_dep],
@@ -24,7 +24,8 @@ foreach theme, more : {'listen': [], 'wire': ['mock.c']}
     suite: ['live', 'tls'])
 endforeach
 
-foreach theme : ['credentials', 'ends', 'features', 'files', 'names', 'renewed', 'trust']
+foreach theme : ['credentials', 'failures', 'features', 'files', 'host_names',
+    'renewed_certificates', 'trust']
   test('tls ' + theme,
     executable('test_tls_' + theme, 'test_' + theme + '.c',
       dependencies: [tls_rig_dep, redlock_core_dep, openssl_dep],

@@ -1,5 +1,5 @@
 /* test_credentials.c - what a password leaves behind in memory when OpenSSL does the writing. */
-#include "hidden.h"
+#include "secret_scan.h"
 #include "tls_rig.h"
 
 #include <stdio.h>

@@ -1,6 +1,6 @@
 /* test_features.c - the settings file, the queue and a change of servers, over TLS. */
 #include "blocking.h"
-#include "line.h"
+#include "queue.h"
 #include "tls_rig.h"
 
 #include <stdio.h>

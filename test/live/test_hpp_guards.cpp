@@ -1,0 +1,178 @@
+/* test_hpp_guards.cpp - std's guards over a lock whose nodes do not answer when it is given back: the
+ * program goes on. */
+#include <redlock/redlock.hpp>
+
+#include <memory>
+#include <mutex>
+#include <vector>
+
+extern "C" {
+#include "rig.h"
+}
+
+namespace
+{
+
+const char *const resource = "orders:17";
+
+redlock::client opened()
+{
+	std::vector<std::string> urls;
+	redlock::options given;
+
+	for (size_t i = 0; i < rig.servers.count; i++)
+		urls.push_back(rig.urls[i]);
+	given.guard = REDLOCK_GUARD_OFF;
+	given.node_timeout_ms = 200;
+	return redlock::client(urls, given);
+}
+
+// From now on most nodes hang, until it goes.
+class outage
+{
+      public:
+	outage()
+	{
+		for (size_t i = 0; i < 3; i++)
+			server_stop(&rig.servers.at[i]);
+	}
+	~outage()
+	{
+		for (size_t i = 0; i < 3; i++)
+			server_continue(&rig.servers.at[i]);
+	}
+	outage(const outage &) = delete;
+	outage &operator=(const outage &) = delete;
+};
+
+} // namespace
+
+START_TEST(a_lock_guard_ends_though_most_nodes_hang)
+{
+	redlock::client nodes = opened();
+	redlock::unique_lock lock(nodes, resource, std::defer_lock);
+	std::unique_ptr<outage> now;
+
+	{
+		std::lock_guard<redlock::unique_lock> guard(lock);
+		ck_assert(lock.owns_lock());
+		now.reset(new outage);
+	}
+	ck_assert(!lock.owns_lock());
+}
+END_TEST
+
+START_TEST(a_unique_lock_over_it_ends_and_moves_and_leads_to_it)
+{
+	redlock::client nodes = opened();
+	redlock::unique_lock lock(nodes, resource, std::defer_lock);
+	std::unique_ptr<outage> now;
+
+	{
+		std::unique_lock<redlock::unique_lock> first(lock, std::defer_lock), guard;
+		ck_assert(!first.owns_lock());
+		ck_assert(first.try_lock_for(std::chrono::minutes(1)));
+		guard = std::move(first);
+		ck_assert(guard.owns_lock() && guard.mutex() == &lock && !first.mutex());
+		ck_assert(lock.owns_lock());
+		now.reset(new outage);
+	}
+	ck_assert(!lock.owns_lock());
+}
+END_TEST
+
+#ifdef __cpp_lib_scoped_lock
+START_TEST(a_scoped_lock_over_several_ends)
+{
+	redlock::client nodes = opened();
+	redlock::unique_lock lock(nodes, resource, std::defer_lock);
+	redlock::unique_lock other(nodes, "orders:18", std::defer_lock);
+	redlock::unique_lock permit(nodes, redlock::semaphore("convert", 2), std::defer_lock);
+	std::mutex plain;
+	std::unique_ptr<outage> now;
+
+	{
+		std::scoped_lock guard(lock, plain, other, permit);
+		ck_assert(lock.owns_lock() && other.owns_lock() && !plain.try_lock());
+		ck_assert(permit.slot() >= 0);
+		now.reset(new outage);
+	}
+	ck_assert(!lock.owns_lock() && !other.owns_lock() && plain.try_lock());
+	ck_assert(!permit.owns_lock());
+	plain.unlock();
+	now.reset();
+	{
+		std::scoped_lock guard(lock);
+		ck_assert(lock.owns_lock());
+		now.reset(new outage);
+	}
+	ck_assert(!lock.owns_lock());
+}
+END_TEST
+#endif
+
+START_TEST(a_guard_does_not_release_what_was_left)
+{
+	redlock::lock_options options;
+
+	options.token = "of-the-job";
+	options.token_len = 10;
+	redlock::client nodes = opened();
+	redlock::unique_lock lock;
+
+	lock = redlock::unique_lock(nodes, resource, std::defer_lock, options);
+	{
+		std::lock_guard<redlock::unique_lock> guard(lock);
+		lock.leave();
+	}
+	lock.extend(); // This throws if the keys are gone.
+	{
+		std::lock_guard<redlock::unique_lock> guard(lock, std::adopt_lock);
+	}
+	rig_until_gone(resource);
+}
+END_TEST
+
+START_TEST(names_may_be_string_views)
+{
+	redlock::client nodes = opened();
+	const std::string_view both = "orders:17,orders:18", name = both.substr(0, 9);
+	redlock::unique_lock lock(nodes, name);
+	redlock::unique_lock other(nodes, {both.substr(10), name}, std::try_to_lock);
+
+	ck_assert(lock.owns_lock() && !other);
+	redlock::unique_lock same(nodes, "orders:17", std::try_to_lock);
+	ck_assert(!same);
+}
+END_TEST
+
+START_TEST(unlock_itself_says_that_most_nodes_hang)
+{
+	redlock::client nodes = opened();
+	redlock::unique_lock lock(nodes, resource);
+	outage now;
+
+	try {
+		lock.unlock();
+		ck_abort_msg("nothing was thrown");
+	} catch (const redlock::error &why) {
+		ck_assert_int_eq(why.status(), REDLOCK_ENOQUORUM);
+	}
+}
+END_TEST
+
+int main()
+{
+	Suite *suite = suite_create("guards");
+	TCase *tcase = rig_case(suite, "five nodes", rig_5);
+
+	tcase_add_test(tcase, a_lock_guard_ends_though_most_nodes_hang);
+	tcase_add_test(tcase, a_unique_lock_over_it_ends_and_moves_and_leads_to_it);
+#ifdef __cpp_lib_scoped_lock
+	tcase_add_test(tcase, a_scoped_lock_over_several_ends);
+#endif
+	tcase_add_test(tcase, a_guard_does_not_release_what_was_left);
+	tcase_add_test(tcase, names_may_be_string_views);
+	tcase_add_test(tcase, unlock_itself_says_that_most_nodes_hang);
+	return rig_run(suite);
+}

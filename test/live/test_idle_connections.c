@@ -1,0 +1,164 @@
+/* test_idle_connections.c - connections that were idle for long, and vanished meanwhile without a
+ * word. */
+#include "rig.h"
+
+#include <hiredis/hiredis.h>
+#include <stdio.h>
+#include <string.h>
+
+/* What the library takes for a long time. */
+#define LONG_MS 5100
+
+/* Nothing but a new connection can bring an answer within the test's deadline. */
+static void rig_patient(void)
+{
+	rig_open(3, NULL);
+	rig.options.node_timeout_ms = 2 * LOOP_DEADLINE_MS;
+	for (size_t i = 0; i < 3; i++) {
+		(void)rig_proxy(i);
+	}
+	rig_connect();
+}
+
+static void forget_connections(void)
+{
+	loop_run_ms(&rig.loop, LONG_MS);
+	for (size_t i = 0; i < 3; i++) {
+		proxy_forget(rig.proxies[i]);
+	}
+}
+
+static unsigned long long connections_lost(void)
+{
+	struct redlock_node_stats stats;
+	unsigned long long lost = 0;
+
+	for (size_t i = 0; i < 3; i++) {
+		ck_assert_int_eq(redlock_client_node_stats(rig.client, i, &stats), REDLOCK_OK);
+		lost += stats.disconnects;
+	}
+	return lost;
+}
+
+RIG_TEST(a_free_lock_is_had_though_all_connections_have_vanished, rig_patient)
+{
+	struct redlock_lock *lock = rig_lock(NAME);
+
+	forget_connections();
+	ck_assert_int_eq(acquire_sync(&rig.loop, lock, 0, NULL), REDLOCK_OK);
+	rig_release(lock);
+	redlock_lock_free(lock);
+}
+
+/* The release went into nothing. It is sent again. */
+RIG_TEST(what_was_released_on_connections_that_have_vanished_is_free, rig_patient)
+{
+	struct redlock_lock *lock = rig_held();
+
+	forget_connections();
+	(void)release_sync(&rig.loop, lock, NULL);
+	rig_until_gone(NAME);
+	redlock_lock_free(lock);
+}
+
+/* ---- Those that were not idle ---------------------------------------------------------------- */
+
+static unsigned ended;
+
+static void hear(struct redlock_client *from, const char *line, void *data)
+{
+	(void)from, (void)data;
+	ended += strstr(line, "the server answers, but not on it") != NULL;
+}
+
+static void rig_traced(void)
+{
+	rig_open(3, NULL);
+	rig.options.trace = hear;
+	rig.options.node_timeout_ms = 1000;
+	for (size_t i = 0; i < 3; i++) {
+		(void)rig_proxy(i);
+	}
+	rig_connect();
+}
+
+static bool all_have_ended(void *unused)
+{
+	(void)unused;
+	return ended == 3;
+}
+
+RIG_TEST(connections_that_vanish_while_a_lease_is_renewed_are_replaced, rig_traced)
+{
+	struct redlock_lock_options options;
+	struct redlock_lock *lock;
+
+	redlock_lock_options_init(&options);
+	options.ttl_ms = 9000;
+	options.auto_renew = true;
+	lock = rig_lock_with(rig.client, NAME, &options);
+	rig_acquire(lock);
+	rig_until_heard(rig.client);
+	for (size_t i = 0; i < 3; i++) {
+		proxy_forget(rig.proxies[i]);
+	}
+	loop_until(&rig.loop, all_have_ended, NULL, "a new connection to each node");
+	rig_wait_up(rig.client, 3);
+	rig_give_back(lock);
+}
+
+/* ---- Servers that are slow, or full ---------------------------------------------------------- */
+
+static long long received(size_t node)
+{
+	struct redisReply *reply = server_command(&rig.servers.at[node], "INFO stats");
+	const char *at = strstr(reply->str, "total_connections_received:");
+	long long count;
+
+	ck_assert_int_eq(sscanf(at, "total_connections_received:%lld", &count), 1);
+	freeReplyObject(reply);
+	return count;
+}
+
+/* Many clients that connect again and again would make it worse. */
+RIG_TEST(a_server_that_hangs_is_asked_once_more_and_keeps_its_connections, rig_patient)
+{
+	struct redlock_lock *lock = rig_lock(NAME);
+	struct outcome outcome = {0};
+	long long before[3];
+
+	for (size_t i = 0; i < 3; i++) {
+		before[i] = received(i);
+	}
+	loop_run_ms(&rig.loop, LONG_MS);
+	rig_hang(3);
+	ck_assert_int_eq(redlock_acquire(lock, 0, outcome_take, &outcome), REDLOCK_OK);
+	loop_run_ms(&rig.loop, 1000);
+	rig_go_on(3);
+	loop_wait_for(&rig.loop, &outcome);
+	ck_assert_int_eq(outcome.status, REDLOCK_OK);
+	ck_assert_uint_eq(connections_lost(), 0);
+	for (size_t i = 0; i < 3; i++) {
+		ck_assert_int_le(received(i), before[i] + 1);
+	}
+	rig_release(lock);
+	redlock_lock_free(lock);
+}
+
+/* A server that has no room for one more would close the new one; the old one may be well. */
+RIG_TEST(a_connection_is_kept_where_there_is_no_room_for_another, rig_patient)
+{
+	struct redlock_lock *lock = rig_lock(NAME);
+	struct outcome outcome = {0};
+
+	rig_do("CONFIG SET maxclients 1");
+	loop_run_ms(&rig.loop, LONG_MS);
+	for (size_t i = 0; i < 3; i++) {
+		proxy_delay(rig.proxies[i], PROXY_TO_CLIENT, 300);
+	}
+	ck_assert_int_eq(acquire_sync(&rig.loop, lock, 0, &outcome), REDLOCK_OK);
+	ck_assert_uint_eq(connections_lost(), 0);
+	rig_do("CONFIG SET maxclients 100");
+	rig_release(lock);
+	redlock_lock_free(lock);
+}

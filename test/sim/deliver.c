@@ -1,0 +1,149 @@
+/* deliver.c - what a message does when it has arrived, at a node or at a client. */
+#include <string.h>
+
+#include "core/validity.h"
+#include "judge.h"
+#include "message.h"
+
+static void log_in(struct sim_conn *conn, struct sim_server *server)
+{
+	struct sim_seen seen = conn->client->links[conn->node].seen;
+	uint64_t heard_us = conn->client->nodes[conn->node].heard_us;
+	struct rlk_enrolment enrolment = {
+		.barred = server->replica ? "is a replica, not a master" : server->barred,
+		.durable = sim_server_durable(server),
+		.is_local = server->is_local,
+		.enrolled = !server->replica,
+	};
+	struct sim_message *message;
+
+	if (!server->replica) {
+		sim_server_enrol(server, &seen, rlk_until(sim_client_now(conn->client), heard_us),
+				 &enrolment);
+	}
+	conn->born_us = enrolment.born_us;
+	conn->intact_us = server->intact_us;
+	conn->promotion = server->promotion;
+	memcpy(conn->run_id, server->run_id, sizeof conn->run_id);
+	if (conn->detached || conn->ending) {
+		return;
+	}
+	message = sim_conn_push(conn, &conn->to_client, SIM_UP, conn->client->from_us[conn->node]);
+	memcpy(message->run_id, server->run_id, sizeof server->run_id);
+	message->seen = seen;
+	message->enrolment = enrolment;
+}
+
+static void ask(struct sim_conn *conn, struct sim_server *server, struct sim_message *asked)
+{
+	struct rlk_answer answer;
+	struct sim_message *message;
+
+	sim_server_execute(server, &asked->command, &answer);
+	if ((asked->command.op == RLK_OP_ACQUIRE || asked->command.op == RLK_OP_REPAIR ||
+	     asked->command.op == RLK_OP_JOIN) &&
+	    sim_server_has(server, &asked->command)) {
+		sim_server_note_stray(server, &asked->command);
+		sim_nodes_set(conn, &asked->command);
+	}
+	if (conn->detached || conn->ending) {
+		return;
+	}
+	message = sim_conn_push(conn, &conn->to_client, SIM_ANSWER,
+				conn->client->from_us[conn->node]);
+	message->request = asked->request;
+	message->sent_us = asked->sent_us;
+	message->answer = answer;
+	if (answer.held) {
+		memcpy(message->text, answer.text, answer.text_len);
+		message->answer.text = message->text;
+	}
+}
+
+void sim_arrive_at_server(struct sim_conn *conn, struct sim_message *message)
+{
+	struct sim_server *server = &sim->servers[conn->server];
+
+	if (conn->dead || !server->up) {
+		sim_conn_end(conn); /* Refused, or reset. */
+	} else if (message->kind == SIM_LOG_IN) {
+		log_in(conn, server);
+	} else if (message->kind == SIM_LISTEN) {
+		sim_ear_arrive_at_server(conn);
+	} else {
+		message->command.stray = conn->ended_us != 0;
+		message->command.born_us = conn->born_us;
+		message->command.run_id = conn->run_id;
+		message->command.promotion = conn->promotion;
+		ask(conn, server, message);
+	}
+}
+
+/* As lib/redis/link.c has it: then it is connected to anew. */
+static bool has_changed(const struct rlk_answer *answer)
+{
+	return answer->kind == RLK_ERROR && answer->text_len > 8 &&
+	       (memcmp(answer->text, "CHANGED", 7) == 0 ||
+		memcmp(answer->text, "READONLY", 8) == 0);
+}
+
+static void arrive_down(struct sim_conn *conn, struct rlk_node *node)
+{
+	struct sim_client *client = conn->client;
+	struct sim_link *link = &client->links[conn->node];
+
+	conn->detached = true;
+	if (conn->ear) {
+		link->ear = NULL;
+		rlk_node_unsubscribed(node, false, "connection lost");
+		return;
+	}
+	rlk_timer_stop(&client->cluster.timers, &link->patience);
+	link->conn = NULL;
+	sim_ear_close(link);
+	rlk_node_down(node, "connection lost");
+}
+
+void sim_arrive_at_client(struct sim_conn *conn, struct sim_message *message)
+{
+	struct sim_client *client = conn->client;
+	struct rlk_node *node = &client->nodes[conn->node];
+
+	switch (message->kind) {
+	case SIM_UP:
+		rlk_timer_stop(&client->cluster.timers, &client->links[conn->node].patience);
+		message->enrolment.run_id = message->run_id;
+		client->links[conn->node].seen = message->seen;
+		rlk_node_up(node, &message->enrolment);
+		break;
+	case SIM_DOWN:
+		arrive_down(conn, node);
+		break;
+	case SIM_LISTENS:
+		rlk_node_subscribed(node);
+		break;
+	case SIM_MAY_NOT:
+		client->links[conn->node].ear = NULL;
+		sim_conn_detach(conn);
+		rlk_node_unsubscribed(node, true, "may not subscribe");
+		break;
+	case SIM_CALL:
+		rlk_node_notified(&client->cluster, conn->node, &message->call);
+		break;
+	default:
+		sim_outage_answered(conn, message);
+		sim_job_answered(conn, message);
+		rlk_lock_look_ahead(message->request); /* As a connection does. */
+		rlk_node_answer(node, message->request, &message->answer,
+				rlk_now(&client->cluster));
+		if (has_changed(&message->answer) && client->links[conn->node].conn == conn) {
+			client->links[conn->node].conn = NULL;
+			sim_conn_detach(conn);
+			sim_ear_close(&client->links[conn->node]);
+			rlk_node_down(node, "it is not what it was");
+		}
+		break;
+	}
+	sim_client_wake(client);
+	sim_judge(client);
+}

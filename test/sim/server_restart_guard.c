@@ -1,0 +1,180 @@
+/* server_restart_guard.c - since when has a node been remembering? What
+ * lib/redis/restart_guard_lua.h has a server find out at each log-in. */
+#include <string.h>
+
+#include "core/uptime.h"
+#include "sim.h"
+
+static bool is_same(const struct sim_life *a, const struct sim_life *b)
+{
+	return a->server == b->server && a->process == b->process && a->promotion == b->promotion;
+}
+
+/* The data that this client saw the last time is not what is here: a later life is missing. */
+static bool has_gone_back(const struct sim_data *data, const struct sim_seen *seen)
+{
+	unsigned ago = data->life_count - seen->number;
+
+	if (seen->number == 0 || data->listed == 0 || !is_same(&seen->first, &data->first)) {
+		return false; /* It is other data, or new. */
+	}
+	return seen->number > data->life_count ||
+	       (ago < data->listed && !is_same(&seen->last, &data->lives[data->listed - 1 - ago]));
+}
+
+/* The life that is listed last is of the same process, which has become a replica and a master
+ * again since then, or was promoted by then and is not now. */
+static bool is_another_life(const struct sim_data *data, const struct sim_life *life)
+{
+	const struct sim_life *last = data->lives + data->listed;
+
+	return data->listed > 0 && last[-1].server == life->server &&
+	       last[-1].process == life->process && last[-1].promotion != life->promotion;
+}
+
+/* It has been a replica since clients last logged in; or no life is listed. */
+static bool was_replaced(const struct sim_data *data, const struct sim_life *life)
+{
+	return life->promotion != 0 && (data->listed == 0 || is_another_life(data, life));
+}
+
+static void list_life(struct sim_data *data, const struct sim_life *life, bool goes_on, bool known)
+{
+	if (known && !goes_on && data->life_count == 0) {
+		data->life_count = 1; /* Of a client that keeps no list. */
+	}
+	if (!goes_on || data->listed == 0) {
+		data->first = *life;
+		data->listed = 0;
+	}
+	if (data->listed > 0 && is_same(life, &data->lives[data->listed - 1])) {
+		return;
+	}
+	data->life_count++;
+	if (data->listed == SIM_LIVES) {
+		memmove(data->lives, data->lives + 1, sizeof data->lives - sizeof *data->lives);
+		data->listed--;
+	}
+	data->lives[data->listed++] = *life;
+}
+
+/* True: it has been remembering everything since data->born_us. */
+static bool judge(struct sim_data *data, const struct sim_facts *facts, const struct sim_seen *seen,
+		  uint64_t now_us)
+{
+	bool known = data->incarnation[0] != '\0';
+	bool whole = strcmp(data->incarnation, facts->run_id) == 0 ||
+		     (data->synced && facts->synced && facts->loaded_all);
+	bool goes_on =
+		known && whole && !has_gone_back(data, seen) && !was_replaced(data, &facts->life);
+
+	if (!known) {
+		data->listed = data->life_count = 0;
+	}
+	list_life(data, &facts->life, goes_on, known);
+	if (!goes_on || data->born_us > now_us) {
+		data->born_us = now_us;
+	}
+	return goes_on;
+}
+
+static void remember(struct sim_data *data, const struct sim_facts *facts, struct sim_seen *seen)
+{
+	memset(data->incarnation, 0, sizeof data->incarnation);
+	memcpy(data->incarnation, facts->run_id, strlen(facts->run_id));
+	data->synced = facts->synced;
+	*seen = (struct sim_seen){data->first, facts->life, data->life_count};
+}
+
+bool sim_data_enrol(struct sim_data *data, const struct sim_facts *facts, struct sim_seen *seen,
+		    uint64_t now_us)
+{
+	bool goes_on;
+
+	if (facts->run_id[0] == '\0' && data->incarnation[0] != '\0') {
+		return true; /* Which process it is cannot be told. */
+	}
+	goes_on = judge(data, facts, seen, now_us);
+	remember(data, facts, seen);
+	return goes_on;
+}
+
+enum sim_admission sim_data_admit(struct sim_data *data, const struct sim_facts *facts,
+				  struct sim_seen *seen, const struct sim_word_given *word,
+				  uint64_t now_us)
+{
+	struct sim_data judged = *data;
+	bool known = data->incarnation[0] != '\0';
+	bool changed = known && is_another_life(data, &facts->life);
+	bool goes_on = judge(&judged, facts, seen, now_us);
+
+	if (known && judged.born_us + word->life_us <= now_us) {
+		return SIM_VOTES;
+	}
+	if ((known && !goes_on) || changed || judged.life_count > judged.listed ||
+	    (!known && data->listed > 0)) {
+		return SIM_USED;
+	}
+	if (word->age_us == 0) {
+		return SIM_NEW;
+	}
+	*data = judged;
+	data->born_us = now_us - word->age_us;
+	remember(data, facts, seen);
+	return SIM_ADMITTED;
+}
+
+void sim_sync_writes(unsigned node)
+{
+	sim->servers[node].durable = sim->servers[node].data.synced = true;
+}
+
+struct sim_facts sim_server_facts(const struct sim_server *server)
+{
+	return (struct sim_facts){
+		.run_id = server->run_id,
+		.synced = sim_server_durable(server),
+		.loaded_all = server->loaded_all,
+		.life = {server->index + 1, server->process, server->promotion},
+	};
+}
+
+/* So many nodes of the list look new. As lib/redis/admit.c decides. */
+bool sim_may_vouch(unsigned new)
+{
+	return new == sim->node_count;
+}
+
+enum sim_admission sim_server_admit(struct sim_server *server, const struct sim_facts *facts,
+				    struct sim_seen *seen, const struct sim_word_given *word)
+{
+	server->statistics.log_ins++; /* That script calls TIME, too. */
+	return sim_data_admit(&server->data, facts, seen, word, sim_clock_read(&server->clock));
+}
+
+void sim_server_enrol(struct sim_server *server, struct sim_seen *seen, uint64_t heard_ago_us,
+		      struct rlk_enrolment *enrolment)
+{
+	struct sim_data *data = &server->data;
+	struct sim_facts facts = sim_server_facts(server);
+	uint64_t now_us = sim_clock_read(&server->clock);
+	bool known = data->incarnation[0] != '\0';
+	bool is_deleted = !known && (data->listed > 0 || data->record.born_us != 0);
+	bool knew_this = seen->number != 0 && is_same(&seen->last, &facts.life);
+	struct sim_log_in log_in = {
+		.is_rewound = is_deleted || has_gone_back(data, seen) || knew_this,
+		.was_us = known ? data->born_us : 0,
+		.knew_another = seen->number != 0 && !knew_this,
+		.heard_ago_us = heard_ago_us,
+	};
+
+	log_in.goes_on = sim_data_enrol(data, &facts, seen, now_us);
+	enrolment->history = sim_server_history(server, &log_in);
+	enrolment->node_now_us = now_us;
+	enrolment->born_us = data->born_us;
+	if (facts.run_id[0] == '\0') {
+		enrolment->born_us = rlk_born_by_uptime(
+			data->born_us, now_us, now_us / 1000000 - server->started_us / 1000000);
+	}
+	server->lost_unseen = false;
+}
