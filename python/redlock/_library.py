@@ -38,6 +38,7 @@ class Options(ctypes.Structure):
         *[("hand_max", _u32), ("credentials", Credentials), ("credentials_data", _at)],
         *[("refuse_unseen_failovers", _bool), ("purpose", _text), ("credentials_file", _text)],
         *[("on_quorum", OnQuorum), ("on_quorum_data", _at), ("mismatch", _int)],
+        ("reserved", _u32),
     ]
 
 

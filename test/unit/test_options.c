@@ -132,6 +132,30 @@ TEST(a_newer_caller_may_not_ask_for_what_we_do_not_know)
 	ck_assert_int_eq(rlk_options_import(&imported, &newer.known, &error), REDLOCK_EINVAL);
 }
 
+/* Programs built against version 0.1.0 have padding there, which a copy need not preserve. */
+TEST(garbage_in_the_former_padding_is_ignored)
+{
+	options.reserved = 0xdeadbeef;
+	options.mismatch = REDLOCK_MISMATCH_REFUSE;
+	ck_assert_int_eq(rlk_options_import(&imported, &options, &error), 0);
+	ck_assert_int_eq(imported.mismatch, REDLOCK_MISMATCH_REFUSE);
+}
+
+/* A later header has this layout as long as the struct does not end in padding, which
+ * tools/dev/generate_options.py checks. */
+TEST(even_the_smallest_new_option_is_refused)
+{
+	struct {
+		struct redlock_options known;
+		bool unknown;
+	} newer;
+
+	redlock_options_init_sized(&newer.known, sizeof newer);
+	ck_assert_int_eq(rlk_options_import(&imported, &newer.known, &error), 0);
+	newer.unknown = true;
+	ck_assert_int_eq(rlk_options_import(&imported, &newer.known, &error), REDLOCK_EINVAL);
+}
+
 TEST(nothing_is_written_where_there_is_no_room)
 {
 	size_t nothing = 42;
