@@ -1,6 +1,8 @@
 #!/usr/bin/env python3
 """Print the C source of help_pages (see tool.h), with the text of each file.
 
+Lines that begin with "#" are comments, and are left out.
+
 usage: embed_help.py FILE...
 """
 
@@ -19,7 +21,8 @@ def main() -> None:
     print('/* Made from cli/help/ by embed_help.py. */\n#include "tool.h"\n')
     print("const struct help_page help_pages[] = {")
     for path in map(pathlib.Path, sys.argv[1:]):
-        lines = path.read_text(encoding="ascii").splitlines()
+        text = path.read_text(encoding="ascii")
+        lines = [line for line in text.splitlines() if not line.startswith("#")]
         print(f'\t{{"{path.stem}",', *map(literal, lines), sep="\n\t ", end="},\n")
     print("\t{NULL, NULL},\n};")
 

@@ -68,7 +68,7 @@ static bool print_lease(const struct acquisition *acquisition, const char *token
 	json_string(&json, "event", "lock");
 	json_string(&json, "name", args->operands[0]);
 	json_string(&json, "token", token);
-	json_uint(&json, "ttl_ms", args->ttl_ms);
+	json_uint(&json, "ttl_ms", args->client.ttl_ms);
 	json_uint(&json, "validity_ms", redlock_lock_validity_ms(acquisition->lock));
 	outcome_json(&json, &acquisition->outcome, CODE_OK, "held");
 	return json_end(&json);
@@ -178,10 +178,10 @@ int verb_lock(struct args *args)
 		return code;
 	}
 	redlock_lock_options_init(&options);
-	options.ttl_ms = args->ttl_ms;
+	options.ttl_ms = args->client.ttl_ms;
 	options.ttl_in_token = true;
 	options.quorum_wait_ms = args->wait.quorum_ms;
-	options.on_waiting = waiting_heard;
+	options.on_waiting = progress_on_waiting;
 	options.data = &acquisition.progress;
 	code = session_lock(&acquisition.session, args, &options, &acquisition.lock);
 	if (code == 0) {
@@ -289,8 +289,8 @@ static int open_lease(struct session *session, struct args *args, struct redlock
 		return code;
 	}
 	redlock_lock_options_init(&options);
-	options.ttl_ms = args->ttl_ms;
-	options.ttl_in_token = !args->ttl_set;
+	options.ttl_ms = args->client.ttl_ms;
+	options.ttl_in_token = !args->given[RLK_OPTION_ttl_ms];
 	options.token = token.text;
 	options.token_len = token.length;
 	code = session_lock(session, args, &options, lock);

@@ -79,7 +79,7 @@ static const struct verb verbs[] = {
 	 .operands = "[VERB]"},
 };
 
-const struct verb *verb_find(const char *name)
+static const struct verb *verb_find(const char *name)
 {
 	for (size_t i = 0; i < sizeof verbs / sizeof *verbs; i++) {
 		if (strcmp(verbs[i].name, name) == 0) {
@@ -105,7 +105,7 @@ int main(int argc, char **argv)
 {
 	struct args args;
 	fill_standard_streams();
-	int code = args_read(&args, argc, argv);
+	int code = args_read(&args, argc, argv, verb_find);
 	if (code == 0 && args.version) {
 		code = print("redlock " REDLOCK_VERSION "\n");
 	} else if (code == 0 && args.help) {

@@ -9,8 +9,8 @@ redlock_blocking_sources = files(
 )
 # Also compiled into the redlock command.
 redlock_text_sources = files(
-  'text/duration.c', 'text/file.c', 'text/node_list.c', 'text/node_scan.c', 'text/percent.c',
-  'text/next_step.c',
+  'text/duration.c', 'text/file.c', 'text/next_step.c', 'text/node_list.c', 'text/node_scan.c',
+  'text/option_table.c', 'text/percent.c',
 )
 # What every platform has, WebAssembly included.
 redlock_sources = redlock_text_sources + files(

@@ -12,6 +12,7 @@
 /* A place in the command line. */
 struct reader {
 	struct args *args;
+	const struct verb *(*find_verb)(const char *name);
 	char **argv;
 	int argc;
 	int at;
@@ -44,7 +45,7 @@ static int take_option(struct reader *reader, const struct option *option, const
 {
 	struct args *args = reader->args;
 	unsigned groups = args->verb != NULL ? args->verb->options : OPTIONS_EVERYWHERE;
-	if ((groups & option->group) == 0) {
+	if ((groups & option->groups) == 0) {
 		return wrong_place(reader, shown);
 	}
 	if (option->takes_value && value == NULL) {
@@ -53,7 +54,7 @@ static int take_option(struct reader *reader, const struct option *option, const
 		}
 		value = reader->argv[reader->at++];
 	}
-	const char *wrong = option->store(args, value);
+	const char *wrong = option_set(option, args, value);
 	return wrong != NULL ? out_usage(verb_name(args), "%s: %s", shown, wrong) : 0;
 }
 
@@ -62,17 +63,17 @@ static int take_long(struct reader *reader, char *word)
 {
 	size_t length = strcspn(word + 2, "=");
 	char *value = word[2 + length] == '=' ? word + 3 + length : NULL;
-	const struct option *option = option_by_name(word + 2, length);
-	if (option == NULL) {
+	struct option option;
+	if (!option_by_name(&option, word + 2, length)) {
 		return out_usage(verb_name(reader->args), "%.*s: unknown option", (int)length + 2,
 				 word);
 	}
-	if (value != NULL && !option->takes_value) {
-		return out_usage(verb_name(reader->args), "--%s: takes no value", option->name);
+	if (value != NULL && !option.takes_value) {
+		return out_usage(verb_name(reader->args), "--%s: takes no value", option.name);
 	}
 	char shown[40];
-	snprintf(shown, sizeof shown, "--%s", option->name);
-	return take_option(reader, option, shown, value);
+	snprintf(shown, sizeof shown, "--%s", option.name);
+	return take_option(reader, &option, shown, value);
 }
 
 /* Letters may stand together: -vn, -w5. */
@@ -80,14 +81,14 @@ static int take_letters(struct reader *reader, char *word)
 {
 	int code = 0;
 	for (char *letter = word + 1; *letter != '\0' && code == 0; letter++) {
-		const struct option *option = option_by_letter(*letter);
-		if (option == NULL) {
+		struct option option;
+		if (!option_by_letter(&option, *letter)) {
 			return out_usage(verb_name(reader->args), "-%c: unknown option", *letter);
 		}
 		const char shown[] = {'-', *letter, '\0'};
-		bool with_value = option->takes_value && letter[1] != '\0';
-		code = take_option(reader, option, shown, with_value ? letter + 1 : NULL);
-		if (option->takes_value) {
+		bool with_value = option.takes_value && letter[1] != '\0';
+		code = take_option(reader, &option, shown, with_value ? letter + 1 : NULL);
+		if (option.takes_value) {
 			break;
 		}
 	}
@@ -122,7 +123,7 @@ static int take_verb(struct reader *reader)
 		return out_usage(NULL, "no verb: expected " VERB_NAMES);
 	}
 	const char *name = reader->argv[reader->at++];
-	args->verb = verb_find(name);
+	args->verb = reader->find_verb(name);
 	if (args->verb == NULL) {
 		char shown[64];
 		out_escape(shown, sizeof shown, name, strlen(name));
@@ -215,20 +216,20 @@ static int check_together(const struct args *args)
 				 "--node and --nodes-file: only one of them: two clients whose "
 				 "lists of nodes differ may hold a lock at the same time");
 	}
-	if (args->node_may_change && (args->run.shared || args->run.also_count > 0)) {
+	if (args->client.node_may_change && (args->run.shared || args->run.also_count > 0)) {
 		return out_usage(verb, "--node-may-change: not together with --shared or --also");
 	}
-	if ((args->tls_cert != NULL) != (args->tls_key != NULL)) {
+	if ((args->client.tls_cert_file != NULL) != (args->client.tls_key_file != NULL)) {
 		return out_usage(verb, "--tls-cert and --tls-key: one needs the other");
 	}
 	if (args->manner.quiet && args->manner.verbose > 0) {
 		return out_usage(verb, "-q and -v: only one of them");
 	}
-	if (args->ttl_ms > args->max_ttl_ms) {
+	if (args->client.ttl_ms > args->client.max_ttl_ms) {
 		return out_usage(verb,
 				 "--ttl: %u ms is longer than --max-ttl, %u ms (which has to be "
 				 "the same for all clients of these nodes)",
-				 args->ttl_ms, args->max_ttl_ms);
+				 args->client.ttl_ms, args->client.max_ttl_ms);
 	}
 	if ((args->verb->options & OPTIONS_NODES) != 0 && args->operand_count > 0 &&
 	    args->operands[0][0] == '\0') {
@@ -237,24 +238,21 @@ static int check_together(const struct args *args)
 	return 0;
 }
 
-/* The library's own defaults; a lower --max-ttl alone lowers the TTL with it. */
-static void fill_defaults(struct args *args)
+/* A lower --max-ttl alone lowers the TTL with it. */
+static void limit_ttl(struct args *args)
 {
-	struct redlock_options options;
-	redlock_options_init(&options);
-	if (args->max_ttl_ms == 0) {
-		args->max_ttl_ms = options.max_ttl_ms;
-	}
-	if (args->ttl_ms == 0) {
-		args->ttl_ms =
-			options.ttl_ms < args->max_ttl_ms ? options.ttl_ms : args->max_ttl_ms;
+	if (!args->given[RLK_OPTION_ttl_ms] && args->client.ttl_ms > args->client.max_ttl_ms) {
+		args->client.ttl_ms = args->client.max_ttl_ms;
 	}
 }
 
-int args_read(struct args *args, int argc, char **argv)
+int args_read(struct args *args, int argc, char **argv,
+	      const struct verb *(*find_verb)(const char *name))
 {
-	struct reader reader = {.args = args, .argv = argv, .argc = argc, .at = 1};
+	struct reader reader = {
+		.args = args, .find_verb = find_verb, .argv = argv, .argc = argc, .at = 1};
 	*args = (struct args){.run.held_code = CODE_HELD};
+	redlock_options_init(&args->client);
 	int code = take_options(&reader);
 	if (code == 0) {
 		code = take_verb(&reader);
@@ -264,7 +262,7 @@ int args_read(struct args *args, int argc, char **argv)
 	}
 	if (code == 0 && !args->help && !args->version) {
 		settings_fill(args);
-		fill_defaults(args);
+		limit_ttl(args);
 		code = check_together(args);
 	}
 	out_setup(&args->manner);
@@ -273,7 +271,6 @@ int args_read(struct args *args, int argc, char **argv)
 
 int args_find_nodes(struct args *args)
 {
-	static const char no_nodes[] = "no nodes: ";
 	const char *verb = args->verb->name;
 	const char *said = args->settings_error.text;
 	if (args->nodes.count == 0 && args->nodes_file != NULL) {
@@ -286,11 +283,12 @@ int args_find_nodes(struct args *args)
 		const char *wrong = rlk_node_list_end(&args->nodes);
 		return wrong == NULL ? 0 : out_usage(verb, "--node: %s", wrong);
 	}
-	if (strncmp(said, no_nodes, strlen(no_nodes)) != 0) {
+	const char *remedy = rlk_reason_about(said, RLK_SUBJECT_NO_NODES);
+	if (remedy == NULL) {
 		return out_usage(verb, "%s", said);
 	}
-	return out_usage(verb, "%sgive --node URL (once for each) or --nodes-file FILE, %s",
-			 no_nodes, said + strlen(no_nodes));
+	return out_usage(verb, "no nodes: give --node URL (once for each) or --nodes-file FILE, %s",
+			 remedy);
 }
 
 uint64_t args_wait_ms(const struct args *args)
@@ -299,6 +297,15 @@ uint64_t args_wait_ms(const struct args *args)
 		return 0;
 	}
 	return args->wait.limit_set ? args->wait.limit_ms : REDLOCK_WAIT_FOREVER;
+}
+
+bool args_warn_of_failovers(const struct args *args)
+{
+	bool accepted = args->given[RLK_OPTION_refuse_unseen_failovers] ||
+			(args->settings != NULL && args->settings->accepts_unseen_failovers &&
+			 (args->verb->options & OPTIONS_TRUST) != 0);
+	return !accepted && !args->client.refuse_unseen_failovers &&
+	       args->client.guard != REDLOCK_GUARD_OFF;
 }
 
 void args_clear(struct args *args)

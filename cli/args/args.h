@@ -1,43 +1,19 @@
-/* args.h */
+/* args.h - what the command line and the settings of this machine ask for, read and checked. */
 #ifndef CLI_ARGS_ARGS_H
 #define CLI_ARGS_ARGS_H
 
+#include <redlock/redlock.h>
+
 #include "../../lib/text/duration.h"
 #include "../../lib/text/node_list.h"
+#include "../../lib/text/option_table.h"
 #include "../output/output.h"
-#include <redlock/redlock.h>
-#include <stdbool.h>
-#include <stdint.h>
-
-/* nodes.h - lists of nodes as the command line has them. */
-
-/* Blot out what may be a password in a list of URLs. Done to the program's own
- * arguments once they are copied, so that `ps` does not go on showing it. */
-void nodes_blot(char *list);
-
-/* Do two URLs lead to one server, as far as the text tells? */
-bool nodes_same(const char *url, const char *other);
-/* The URL of the node that has this index in reports: there, a server of both lists is one node. */
-char *nodes_url(const struct rlk_node_list *nodes, size_t index);
-
-/* values.h - numbers and durations as people write them; pure. */
-
-/* No duration may be longer: a thousand years, so that sums never overflow. */
-#define VALUE_DURATION_MAX_MS UINT64_C(31622400000000)
-
-/* Both return NULL and set the value, or return what is wrong with @text. */
-static inline const char *value_duration(const char *text, uint64_t max_ms, uint64_t *ms)
-{
-	return rlk_duration(text, max_ms, ms);
-}
-const char *value_number(const char *text, uint64_t max, uint64_t *number);
-
-/* args.h - the command line, read and checked. */
 
 struct args;
 
 /* Groups of options; a verb takes those of its groups. */
 enum option_group {
+	OPTIONS_NONE = 0,     /* Options of the library that the command does not have. */
 	OPTIONS_OUTPUT = 1,   /* --json -v -q --help --version */
 	OPTIONS_NODES = 2,    /* Where the servers are, and how to treat them. */
 	OPTIONS_TTL = 4,      /* --ttl */
@@ -60,13 +36,6 @@ struct verb {
 	int operands_max;     /* -1: any number, none of them an option. */
 	bool options_later;   /* Options may follow the first operand. */
 	const char *operands; /* As named in messages. */
-};
-
-/* What to do with nodes whose restarts and failovers may go unnoticed. */
-enum unseen {
-	UNSEEN_TELL,   /* Let them vote, and say so. */
-	UNSEEN_ACCEPT, /* Let them vote. */
-	UNSEEN_REFUSE
 };
 
 /* With user and password: one for all nodes, or one for each, in their order. */
@@ -121,21 +90,12 @@ struct args {
 	struct redlock_settings *settings;   /* Of this machine; NULL: not read. */
 	struct redlock_error settings_error; /* Why the settings were not read. */
 	struct credentials_files credentials;
-	const char *key_format; /* NULL: the library's. */
-	const char *tls_ca;
-	const char *tls_cert;
-	const char *tls_key;
-	uint32_t node_timeout_ms; /* 0: the library's. */
-	uint32_t max_ttl_ms;
-	uint32_t ttl_ms;
-	bool ttl_set;
-	bool no_restart_guard;
-	bool node_may_change; /* Another server may take over a node's address. */
-	enum unseen unseen_failovers;
-	enum redlock_mismatch mismatch;
-	bool mismatch_set;
-	bool vouches;	  /* The nodes were never used for locks. */
-	unsigned permits; /* 0: not given, so a plain lock. */
+	/* The defaults, then the settings, then the command line. The credentials files are kept
+	 * apart, because some verbs use only some of them. */
+	struct redlock_options client;
+	bool given[RLK_OPTION_COUNT]; /* On the command line. */
+	bool vouches;		      /* The nodes were never used for locks. */
+	unsigned permits;	      /* 0: not given, so a plain lock. */
 	struct wait_args wait;
 	struct run_args run;
 	struct status_args status;
@@ -146,12 +106,12 @@ struct args {
 	int operand_count;
 };
 
-/* Find a verb; NULL if there is none of that name. */
-const struct verb *verb_find(const char *name);
+/* ---- Reading the command line: args.c -------------------------------------------------------- */
 
-/* Read the command line. Returns 0, or CODE_USAGE when something is wrong with
- * it (and has been said). With help or version set, the rest is not checked. */
-int args_read(struct args *args, int argc, char **argv);
+/* Read the command line. Returns 0, or reports what is wrong and returns CODE_USAGE. With help or
+ * version set, the rest is not checked. @find_verb returns NULL for an unknown name. */
+int args_read(struct args *args, int argc, char **argv,
+	      const struct verb *(*find_verb)(const char *name));
 
 /* Settle the nodes: --node, or --nodes-file, or the machine's settings. 0 or CODE_USAGE. */
 int args_find_nodes(struct args *args);
@@ -159,31 +119,43 @@ int args_find_nodes(struct args *args);
 /* How long to wait for a lock: -n, -w, or for ever. */
 uint64_t args_wait_ms(const struct args *args);
 
+/* Whether to warn of nodes whose failovers may go unnoticed: the user has made no choice about
+ * them, and has not turned the restart guard off. */
+bool args_warn_of_failovers(const struct args *args);
+
 void args_clear(struct args *args);
 
-/* options.h - every option: its names, where it belongs, how it is stored. */
+/* ---- Single options: options.c --------------------------------------------------------------- */
 
 struct option {
 	const char *name; /* Without the dashes. */
 	char letter;	  /* Or '\0'. */
 	bool takes_value;
-	unsigned group;
-	/* Returns NULL, or what is wrong with the value. */
-	const char *(*store)(struct args *args, char *value);
+	unsigned groups;
+	/* The rest is for option_set(). */
+	const char *(*read)(const struct option *option, struct args *args, char *value);
+	enum rlk_option_id id; /* Of an option of the client. */
+	size_t offset, size;   /* Of its member in struct args. */
+	size_t given_offset;   /* Of a bool that is set with it, or 0. */
+	uint64_t min, max;
+	const char *expected; /* The error for a value that is empty or out of bounds. */
 };
 
-const struct option *option_by_name(const char *name, size_t length);
-const struct option *option_by_letter(char letter);
+/* Both return false if there is no such option. */
+bool option_by_name(struct option *option, const char *name, size_t length);
+bool option_by_letter(struct option *option, char letter);
 
-/* credentials.h - the files with user and password for the nodes. */
+/* @value is NULL for an option that takes none. Returns NULL, or what is wrong with the value. */
+const char *option_set(const struct option *option, struct args *args, char *value);
 
-/* The file names in the form of redlock_options.credentials_file, to be freed; NULL: no files. */
-char *credentials_names(const struct credentials_files *files);
+/* The groups of an option of the client. */
+unsigned option_groups(enum rlk_option_id id);
 
-/* A file with a password that every user of this machine may read, or NULL. */
-const char *credentials_exposed(const struct args *args);
+/* Overwrite what may be a password in a list of URLs. This is done to the program's own arguments
+ * once they are copied, so that `ps` does not go on showing it. */
+void nodes_blot(char *list);
 
-/* settings.h - the settings of this machine, for what the command line leaves open. */
+/* ---- Settings, nodes and credentials files: settings.c --------------------------------------- */
 
 /* Read the settings, unless the command line names nodes. args_find_nodes() reports errors. */
 void settings_fill(struct args *args);
@@ -191,9 +163,19 @@ void settings_clear(struct args *args);
 /* Read only the nodes of the settings again. On failure returns false, and @error says why. */
 bool settings_read_nodes(struct rlk_node_list *nodes, struct redlock_error *error);
 
-/* Does this pointer come from the settings file, and not from the command line? */
-bool settings_have(const struct args *args, const char *text);
+/* Is the option a text that comes from the settings file, and not from the command line? */
+bool settings_have(const struct args *args, enum rlk_option_id id);
 /* Where the nodes were named, in words. */
 const char *settings_nodes_from(const struct args *args);
+
+/* Do two URLs lead to one server, as far as the text tells? */
+bool nodes_same(const char *url, const char *other);
+/* The URL of the node that has this index in reports: there, a server of both lists is one node. */
+char *nodes_url(const struct rlk_node_list *nodes, size_t index);
+
+/* The file names in the form of redlock_options.credentials_file, to be freed; NULL: no files. */
+char *credentials_names(const struct credentials_files *files);
+/* A file with a password that every user of this machine may read, or NULL. */
+const char *credentials_exposed(const struct args *args);
 
 #endif

@@ -1,63 +1,89 @@
-/* options.c */
-#include "../../lib/text/words.h"
+/* options.c - finds an option of the command by its name or letter, and reads its value.
+ *
+ * The options of the client come from lib/text/options.def, and all others from options.def. */
 #include "args.h"
+
 #include <redlock/semaphore.h>
-#include <stddef.h>
 #include <string.h>
 
-/* values.c - numbers as people write them; pure. */
-
-const char *value_number(const char *text, uint64_t max, uint64_t *number)
-{
-	const char *at = text;
-	bool fits = rlk_digits(&at, number);
-	if (at == text || *at != '\0') {
-		return "expected a whole number";
-	}
-	return fits && *number <= max ? NULL : "too large a number";
-}
-
-/* options.c - every option: its names, where it belongs, how it is stored. */
-
+/* No duration may be longer: a thousand years, so that sums never overflow. */
+#define DURATION_MAX_MS UINT64_C(31622400000000)
 #define ONCE_MAX_MS UINT64_C(86400000)
 
-static const char *store_json(struct args *args, char *value)
+/* ---- Readers for any member: each returns NULL, or what is wrong with the value -------------- */
+
+static void *member_of(const struct option *option, struct args *args)
+{
+	return (char *)args + option->offset;
+}
+
+/* The member has 32 or 64 bits. */
+static void put_number(const struct option *option, struct args *args, uint64_t number)
+{
+	uint32_t narrow = (uint32_t)number;
+	memcpy(member_of(option, args), option->size == sizeof narrow ? (void *)&narrow : &number,
+	       option->size);
+}
+
+static const char *set_flag(const struct option *option, struct args *args, char *value)
 {
 	(void)value;
-	args->manner.json = true;
+	*(bool *)member_of(option, args) = true;
 	return NULL;
 }
 
-static const char *store_verbose(struct args *args, char *value)
+static const char *read_text(const struct option *option, struct args *args, char *value)
 {
-	(void)value;
+	*(const char **)member_of(option, args) = value;
+	return *value == '\0' ? option->expected : NULL;
+}
+
+static const char *read_number(const struct option *option, struct args *args, char *value)
+{
+	uint64_t number = 0;
+	if (rlk_whole_number(value, option->max, &number) != NULL || number < option->min) {
+		return option->expected;
+	}
+	put_number(option, args, number);
+	return NULL;
+}
+
+static const char *read_duration(const struct option *option, struct args *args, char *value)
+{
+	uint64_t ms = 0, max_ms = option->size == sizeof ms ? DURATION_MAX_MS : UINT32_MAX;
+	const char *wrong = rlk_duration(value, max_ms, &ms);
+	put_number(option, args, ms);
+	return wrong;
+}
+
+/* ---- Readers for options with rules of their own --------------------------------------------- */
+
+static const char *raise_verbosity(const struct option *option, struct args *args, char *value)
+{
+	(void)option, (void)value;
 	args->manner.verbose++;
 	return NULL;
 }
 
-static const char *store_quiet(struct args *args, char *value)
+static const char *turn_guard_off(const struct option *option, struct args *args, char *value)
 {
-	(void)value;
-	args->manner.quiet = true;
+	(void)option, (void)value;
+	args->client.guard = REDLOCK_GUARD_OFF;
 	return NULL;
 }
 
-static const char *store_help(struct args *args, char *value)
+void nodes_blot(char *list)
 {
-	(void)value;
-	args->help = true;
-	return NULL;
+	char *at = strstr(list, "://");
+	at = at != NULL ? at + 3 : list;
+	for (char *end = strrchr(at, '@'); end != NULL && at < end; at++) {
+		*at = '*';
+	}
 }
 
-static const char *store_version(struct args *args, char *value)
+static const char *add_nodes(const struct option *option, struct args *args, char *value)
 {
-	(void)value;
-	args->version = true;
-	return NULL;
-}
-
-static const char *store_node(struct args *args, char *value)
-{
+	(void)option;
 	size_t before = args->nodes.count;
 	const char *wrong = rlk_node_list_add(&args->nodes, value);
 	nodes_blot(value);
@@ -66,162 +92,26 @@ static const char *store_node(struct args *args, char *value)
 
 /* A second file is an error. Choosing one file, or merging them, could give the clients of a lock
  * different nodes. */
-static const char *store_nodes_file(struct args *args, char *value)
+static const char *read_nodes_file(const struct option *option, struct args *args, char *value)
 {
 	if (args->nodes_file != NULL) {
 		return "given twice: name one file, which has all nodes, and is the same for all "
 		       "clients of a lock";
 	}
-	args->nodes_file = value;
-	return *value == '\0' ? "expected a file" : NULL;
+	return read_text(option, args, value);
 }
 
-static const char *store_credentials_file(struct args *args, char *value)
+static const char *read_quorum_wait(const struct option *option, struct args *args, char *value)
 {
-	struct credentials_files *files = &args->credentials;
-	if (files->count == REDLOCK_NODES_MAX) {
-		return "too many of them, 32 at most";
-	}
-	files->paths[files->count++] = value;
-	return *value == '\0' ? "expected a file" : NULL;
-}
-
-static const char *store_key_format(struct args *args, char *value)
-{
-	args->key_format = value;
-	return NULL;
-}
-
-static const char *store_tls_ca(struct args *args, char *value)
-{
-	args->tls_ca = value;
-	return NULL;
-}
-
-static const char *store_tls_cert(struct args *args, char *value)
-{
-	args->tls_cert = value;
-	return NULL;
-}
-
-static const char *store_tls_key(struct args *args, char *value)
-{
-	args->tls_key = value;
-	return NULL;
-}
-
-/* A duration that is not 0 and fits the library's 32 bits. */
-static const char *store_ms(uint32_t *ms, const char *value)
-{
-	uint64_t wide = 0;
-	const char *wrong = value_duration(value, UINT32_MAX, &wide);
-	if (wrong == NULL && wide == 0) {
-		return "must be more than 0";
-	}
-	*ms = (uint32_t)wide;
-	return wrong;
-}
-
-static const char *store_node_timeout(struct args *args, char *value)
-{
-	return store_ms(&args->node_timeout_ms, value);
-}
-
-static const char *store_max_ttl(struct args *args, char *value)
-{
-	return store_ms(&args->max_ttl_ms, value);
-}
-
-static const char *store_ttl(struct args *args, char *value)
-{
-	args->ttl_set = true;
-	return store_ms(&args->ttl_ms, value);
-}
-
-static const char *store_no_restart_guard(struct args *args, char *value)
-{
-	(void)value;
-	args->no_restart_guard = true;
-	return NULL;
-}
-
-static const char *store_node_may_change(struct args *args, char *value)
-{
-	(void)value;
-	args->node_may_change = true;
-	return NULL;
-}
-
-static const char *store_unseen_failovers(struct args *args, char *value)
-{
-	if (strcmp(value, "accept") == 0) {
-		args->unseen_failovers = UNSEEN_ACCEPT;
-	} else if (strcmp(value, "refuse") == 0) {
-		args->unseen_failovers = UNSEEN_REFUSE;
-	} else {
-		return "expected accept or refuse";
-	}
-	return NULL;
-}
-
-static const char *store_mismatch(struct args *args, char *value)
-{
-	int i = rlk_word_find(rlk_mismatch_words, value, strcmp);
-	if (i < 0) {
-		return "expected tell, refuse or ignore";
-	}
-	args->mismatch = (enum redlock_mismatch)i;
-	args->mismatch_set = true;
-	return NULL;
-}
-
-static const char *store_no_wait(struct args *args, char *value)
-{
-	(void)value;
-	args->wait.never = true;
-	return NULL;
-}
-
-static const char *store_wait(struct args *args, char *value)
-{
-	args->wait.limit_set = true;
-	return value_duration(value, VALUE_DURATION_MAX_MS, &args->wait.limit_ms);
-}
-
-static const char *store_quorum_wait(struct args *args, char *value)
-{
-	const char *wrong = value_duration(value, VALUE_DURATION_MAX_MS, &args->wait.quorum_ms);
+	const char *wrong = read_duration(option, args, value);
 	args->wait.quorum_ms += args->wait.quorum_ms == 0; /* 0 would mean no limit. */
 	return wrong;
 }
 
-static const char *store_held_code(struct args *args, char *value)
-{
-	uint64_t code = 0;
-	if (value_number(value, 255, &code) != NULL) {
-		return "expected an exit code from 0 to 255";
-	}
-	args->run.held_code = (int)code;
-	args->run.held_code_set = true;
-	return NULL;
-}
-
-static const char *store_quiet_if_held(struct args *args, char *value)
-{
-	(void)value;
-	args->wait.quiet_if_held = true;
-	return NULL;
-}
-
-static const char *store_min_hold(struct args *args, char *value)
-{
-	return value_duration(value, VALUE_DURATION_MAX_MS, &args->run.min_hold_ms);
-}
-
 /* Longer than a day is a mistake: clocks do not differ by that much. */
-static const char *store_once(struct args *args, char *value)
+static const char *read_once(const struct option *option, struct args *args, char *value)
 {
-	const char *wrong = value_duration(value, VALUE_DURATION_MAX_MS, &args->run.once_ms);
+	const char *wrong = read_duration(option, args, value);
 	if (wrong == NULL && args->run.once_ms == 0) {
 		return "must be more than 0";
 	}
@@ -230,34 +120,9 @@ static const char *store_once(struct args *args, char *value)
 		       : wrong;
 }
 
-static const char *store_kill_after(struct args *args, char *value)
+static const char *add_name(const struct option *option, struct args *args, char *value)
 {
-	uint64_t ms = 0;
-	const char *wrong = value_duration(value, UINT32_MAX, &ms);
-	args->run.kill_after_set = true;
-	args->run.kill_after_ms = (uint32_t)ms;
-	return wrong;
-}
-
-static const char *store_fence(struct args *args, char *value)
-{
-	(void)value;
-	args->run.fence = true;
-	return NULL;
-}
-
-static const char *store_permits(struct args *args, char *value)
-{
-	uint64_t count = 0;
-	if (value_number(value, REDLOCK_PERMITS_MAX, &count) != NULL || count == 0) {
-		return "expected a number from 1 to 64";
-	}
-	args->permits = (unsigned)count;
-	return NULL;
-}
-
-static const char *store_also(struct args *args, char *value)
-{
+	(void)option;
 	if (*value == '\0') {
 		return "must not be empty";
 	}
@@ -268,130 +133,109 @@ static const char *store_also(struct args *args, char *value)
 	return NULL;
 }
 
-static const char *store_shared(struct args *args, char *value)
+static const char *add_credentials_file(struct credentials_files *files, const char *path)
 {
-	(void)value;
-	args->run.shared = true;
-	return NULL;
-}
-
-static const char *store_shell_command(struct args *args, char *value)
-{
-	args->run.shell_command = value;
-	return NULL;
-}
-
-static const char *store_stats(struct args *args, char *value)
-{
-	args->run.stats = value;
-	return *value == '\0' ? "expected a file" : NULL;
-}
-
-static const char *store_watch(struct args *args, char *value)
-{
-	(void)value;
-	args->status.watch = true;
-	return NULL;
-}
-
-static const char *store_free(struct args *args, char *value)
-{
-	(void)value;
-	args->status.free = true;
-	return NULL;
-}
-
-static const char *store_cluster_nodes(struct args *args, char *value)
-{
-	uint64_t count = 0;
-	if (value_number(value, REDLOCK_NODES_MAX, &count) != NULL || count == 0) {
-		return "expected a number from 1 to 32";
+	if (files->count == REDLOCK_NODES_MAX) {
+		return "too many of them, 32 at most";
 	}
-	args->cluster.nodes = (unsigned)count;
-	return NULL;
+	files->paths[files->count++] = path;
+	return *path == '\0' ? "expected a file" : NULL;
 }
 
-static const char *store_cluster_port(struct args *args, char *value)
+/* The library checks the bounds when the client is created. */
+static const char *read_client_option(const struct option *option, struct args *args, char *value)
 {
-	uint64_t port = 0;
-	if (value_number(value, 65535, &port) != NULL || port == 0) {
-		return "expected a port from 1 to 65535";
+	args->given[option->id] = true;
+	if (option->id == RLK_OPTION_credentials_file) {
+		return add_credentials_file(&args->credentials, value);
 	}
-	args->cluster.port = (unsigned)port;
-	return NULL;
+	return rlk_option_parse(option->id, &args->client, value != NULL ? value : "yes",
+				UINT32_MAX, strcmp);
 }
 
-static const char *store_cluster_dir(struct args *args, char *value)
-{
-	args->cluster.dir = value;
-	return *value == '\0' ? "expected a directory" : NULL;
-}
+/* ---- The tables ------------------------------------------------------------------------------ */
 
-static const char *store_cluster_server(struct args *args, char *value)
-{
-	args->cluster.server = value;
-	return *value == '\0' ? "expected a program" : NULL;
-}
+#define QUOTE(number) #number
+#define VALUE(name, label) .takes_value = true,
+#define EXPECTS(what) .expected = "expected " what,
+#define NUMBER(what, low, high)                                                                    \
+	.min = (low), .max = (high), EXPECTS(what " from " QUOTE(low) " to " QUOTE(high))
+#define GIVEN(member) .given_offset = offsetof(struct args, member),
 
-static const struct option options[] = {
-	{"json", 0, false, OPTIONS_OUTPUT, store_json},
-	{"verbose", 'v', false, OPTIONS_OUTPUT, store_verbose},
-	{"quiet", 'q', false, OPTIONS_OUTPUT, store_quiet},
-	{"help", 'h', false, OPTIONS_OUTPUT, store_help},
-	{"version", 'V', false, OPTIONS_OUTPUT, store_version},
-	{"node", 0, true, OPTIONS_NODES, store_node},
-	{"nodes-file", 0, true, OPTIONS_NODES, store_nodes_file},
-	{"credentials-file", 0, true, OPTIONS_NODES, store_credentials_file},
-	{"key-format", 0, true, OPTIONS_NODES, store_key_format},
-	{"tls-ca", 0, true, OPTIONS_NODES, store_tls_ca},
-	{"tls-cert", 0, true, OPTIONS_NODES, store_tls_cert},
-	{"tls-key", 0, true, OPTIONS_NODES, store_tls_key},
-	{"node-timeout", 0, true, OPTIONS_NODES, store_node_timeout},
-	{"max-ttl", 0, true, OPTIONS_NODES, store_max_ttl},
-	{"no-restart-guard", 0, false, OPTIONS_NODES, store_no_restart_guard},
-	{"node-may-change", 0, false, OPTIONS_TRUST, store_node_may_change},
-	{"unseen-failovers", 0, true, OPTIONS_TRUST, store_unseen_failovers},
-	{"mismatch", 0, true, OPTIONS_TRUST, store_mismatch},
-	{"ttl", 0, true, OPTIONS_TTL, store_ttl},
-	{"no-wait", 'n', false, OPTIONS_WAIT, store_no_wait},
-	{"wait", 'w', true, OPTIONS_WAIT, store_wait},
-	{"quorum-wait", 0, true, OPTIONS_WAIT, store_quorum_wait},
-	{"quiet-if-held", 0, false, OPTIONS_WAIT, store_quiet_if_held},
-	{"conflict-exit-code", 'E', true, OPTIONS_RUN, store_held_code},
-	{"once", 0, true, OPTIONS_RUN, store_once},
-	{"min-hold", 0, true, OPTIONS_RUN, store_min_hold},
-	{"kill-after", 0, true, OPTIONS_RUN, store_kill_after},
-	{"fence", 0, false, OPTIONS_RUN, store_fence},
-	{"permits", 0, true, OPTIONS_RUN | OPTIONS_STATUS, store_permits},
-	{"also", 0, true, OPTIONS_RUN, store_also},
-	{"shared", 0, false, OPTIONS_RUN, store_shared},
-	{"command", 'c', true, OPTIONS_RUN, store_shell_command},
-	{"stats", 0, true, OPTIONS_RUN, store_stats},
-	{"watch", 0, false, OPTIONS_STATUS, store_watch},
-	{"free", 0, false, OPTIONS_STATUS, store_free},
-	{"nodes", 0, true, OPTIONS_CLUSTER, store_cluster_nodes},
-	{"port", 0, true, OPTIONS_CLUSTER, store_cluster_port},
-	{"dir", 0, true, OPTIONS_CLUSTER, store_cluster_dir},
-	{"server", 0, true, OPTIONS_CLUSTER, store_cluster_server},
+/* For the generator only. */
+#define HELP(text)
+#define HELP_OF(verb, text)
+#define SUMMARY(text)
+#define REPEATS()
+#define EXCLUDES(name)
+#define STANDS_ALONE()
+
+static const struct option command_options[] = {
+#define COMMAND_OPTION(long_name, short_name, in_groups, reader, member, attributes)               \
+	{.name = long_name,                                                                        \
+	 .letter = short_name,                                                                     \
+	 .groups = in_groups,                                                                      \
+	 .read = reader,                                                                           \
+	 .offset = offsetof(struct args, member),                                                  \
+	 .size = sizeof((struct args *)NULL)->member,                                              \
+	 attributes},
+#include "options.def"
+#undef COMMAND_OPTION
 };
+#define COMMAND_OPTIONS (sizeof command_options / sizeof *command_options)
 
-const struct option *option_by_name(const char *name, size_t length)
+unsigned option_groups(enum rlk_option_id id)
 {
-	for (size_t i = 0; i < sizeof options / sizeof *options; i++) {
-		const char *own = options[i].name;
-		if (strlen(own) == length && memcmp(own, name, length) == 0) {
-			return &options[i];
-		}
-	}
-	return NULL;
+	static const unsigned groups[RLK_OPTION_COUNT] = {
+#define OPTION(member, kind, default_value, js_name, setting, group, ...) OPTIONS_##group,
+#include "../../lib/text/options.def"
+#undef OPTION
+	};
+	return groups[id];
 }
 
-const struct option *option_by_letter(char letter)
+static struct option client_option(enum rlk_option_id id)
 {
-	for (size_t i = 0; i < sizeof options / sizeof *options; i++) {
-		if (letter != '\0' && options[i].letter == letter) {
-			return &options[i];
+	const struct rlk_option *row = &rlk_option_table[id];
+	return (struct option){.name = row->setting,
+			       .takes_value = row->kind != RLK_KIND_FLAG || row->words[0] != NULL,
+			       .groups = option_groups(id),
+			       .read = read_client_option,
+			       .id = id};
+}
+
+bool option_by_name(struct option *option, const char *name, size_t length)
+{
+	for (size_t i = 0; i < COMMAND_OPTIONS; i++) {
+		const char *own = command_options[i].name;
+		if (strlen(own) == length && memcmp(own, name, length) == 0) {
+			*option = command_options[i];
+			return true;
 		}
 	}
-	return NULL;
+	enum rlk_option_id id = rlk_option_by_setting(name, length);
+	if (id == RLK_OPTION_COUNT || option_groups(id) == OPTIONS_NONE) {
+		return false;
+	}
+	*option = client_option(id);
+	return true;
+}
+
+bool option_by_letter(struct option *option, char letter)
+{
+	for (size_t i = 0; letter != '\0' && i < COMMAND_OPTIONS; i++) {
+		if (command_options[i].letter == letter) {
+			*option = command_options[i];
+			return true;
+		}
+	}
+	return false;
+}
+
+const char *option_set(const struct option *option, struct args *args, char *value)
+{
+	if (option->given_offset != 0) {
+		*((bool *)args + option->given_offset) = true;
+	}
+	return option->read(option, args, value);
 }

@@ -1,20 +1,19 @@
-/* settings.c */
+/* settings.c - fills in from the settings of this machine what the command line leaves open, and
+ * matches nodes with their URLs and credentials files.
+ *
+ * The library reads the settings, as it does for every program without nodes of its own. An option
+ * on the command line overrides only its own setting. */
 #include "args.h"
+
 #include <stdlib.h>
 #include <string.h>
 #include <strings.h>
 #include <sys/stat.h>
 
-/* nodes.c - lists of nodes as the command line has them. */
+/* ---- Nodes ----------------------------------------------------------------------------------- */
 
-void nodes_blot(char *list)
-{
-	char *at = strstr(list, "://");
-	at = at != NULL ? at + 3 : list;
-	for (char *end = strrchr(at, '@'); end != NULL && at < end; at++) {
-		*at = '*';
-	}
-}
+/* The library has rlk_url_same() for this, but that needs URLs that are valid. These have not been
+ * checked yet, and the library's parser is not exported. */
 
 /* Where a URL leads: its host and port, or its path. */
 static size_t find_place(const char *url, const char **place)
@@ -64,7 +63,7 @@ char *nodes_url(const struct rlk_node_list *nodes, size_t index)
 	return NULL;
 }
 
-/* credentials.c - the files with user and password for the nodes. The library reads them. */
+/* ---- Credentials files, which the library reads ---------------------------------------------- */
 
 char *credentials_names(const struct credentials_files *files)
 {
@@ -93,10 +92,7 @@ const char *credentials_exposed(const struct args *args)
 	return args->settings != NULL && args->settings->exposed ? args->settings->file : NULL;
 }
 
-/* settings.c - the settings of this machine, for what the command line leaves open.
- *
- * The library reads them, as it does for every program without nodes of its own. Each option that
- * was given counts in place of its own setting alone. */
+/* ---- Settings -------------------------------------------------------------------------------- */
 
 /* Copy all nodes or none: a client that leaves out a node has another majority. */
 static bool copy_nodes(const struct redlock_settings *settings, struct rlk_node_list *nodes,
@@ -116,20 +112,6 @@ static bool copy_nodes(const struct redlock_settings *settings, struct rlk_node_
 	return true;
 }
 
-static void fill_text(const char **to, const char *text)
-{
-	if (*to == NULL) {
-		*to = text;
-	}
-}
-
-static void fill_ms(uint32_t *to, uint32_t ms)
-{
-	if (*to == 0) {
-		*to = ms;
-	}
-}
-
 /* One name on each line. */
 static void fill_credentials(struct credentials_files *files, const char *names)
 {
@@ -141,22 +123,12 @@ static void fill_credentials(struct credentials_files *files, const char *names)
 	}
 }
 
-/* extend and unlock continue a lease, and do not check which server answers. */
-static void fill_trust(struct args *args)
+/* extend and unlock continue a lease, and do not check which server answers. However, every verb
+ * has to know whether to ignore the settings of other clients. */
+static bool uses_setting(const struct verb *verb, enum rlk_option_id id)
 {
-	const struct redlock_options *options = args->settings->options;
-	if (!args->mismatch_set) {
-		args->mismatch = options->mismatch;
-	}
-	if (!(args->verb->options & OPTIONS_TRUST)) {
-		return;
-	}
-	args->node_may_change = args->node_may_change || options->node_may_change;
-	if (args->unseen_failovers == UNSEEN_TELL) {
-		args->unseen_failovers = options->refuse_unseen_failovers	    ? UNSEEN_REFUSE
-					 : args->settings->accepts_unseen_failovers ? UNSEEN_ACCEPT
-										    : UNSEEN_TELL;
-	}
+	return option_groups(id) != OPTIONS_TRUST || (verb->options & OPTIONS_TRUST) != 0 ||
+	       id == RLK_OPTION_mismatch;
 }
 
 void settings_fill(struct args *args)
@@ -168,19 +140,13 @@ void settings_fill(struct args *args)
 		return;
 	}
 	const struct redlock_options *options = args->settings->options;
-	if (strcmp(options->key_format, "%s") != 0) {
-		fill_text(&args->key_format, options->key_format);
+	for (enum rlk_option_id id = 0; id < RLK_OPTION_COUNT; id++) {
+		if (rlk_option_table[id].setting != NULL && !args->given[id] &&
+		    uses_setting(args->verb, id)) {
+			rlk_option_copy(id, &args->client, options);
+		}
 	}
-	fill_text(&args->tls_ca, options->tls_ca_file);
-	fill_text(&args->tls_cert, options->tls_cert_file);
-	fill_text(&args->tls_key, options->tls_key_file);
 	fill_credentials(&args->credentials, options->credentials_file);
-	fill_ms(&args->node_timeout_ms, options->node_timeout_ms);
-	fill_ms(&args->max_ttl_ms, options->max_ttl_ms);
-	/* A lower --max-ttl alone lowers the TTL with it. */
-	fill_ms(&args->ttl_ms,
-		options->ttl_ms < args->max_ttl_ms ? options->ttl_ms : args->max_ttl_ms);
-	fill_trust(args);
 }
 
 bool settings_read_nodes(struct rlk_node_list *nodes, struct redlock_error *error)
@@ -199,15 +165,14 @@ void settings_clear(struct args *args)
 	redlock_settings_free(args->settings);
 }
 
-bool settings_have(const struct args *args, const char *text)
+bool settings_have(const struct args *args, enum rlk_option_id id)
 {
-	if (args->settings == NULL || text == NULL) {
-		return false;
+	if (id == RLK_OPTION_credentials_file) {
+		return args->credentials.names != NULL &&
+		       args->credentials.paths[0] == args->credentials.names;
 	}
-	const struct redlock_options *options = args->settings->options;
-	return text == options->key_format || text == options->tls_ca_file ||
-	       text == options->tls_cert_file || text == options->tls_key_file ||
-	       text == args->credentials.names;
+	return args->settings != NULL && !args->given[id] &&
+	       rlk_option_text(id, &args->client) != NULL;
 }
 
 const char *settings_nodes_from(const struct args *args)

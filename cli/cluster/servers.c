@@ -344,7 +344,7 @@ static int add_found(struct servers *servers)
 	}
 	while (code == 0 && (entry = readdir(dir)) != NULL) {
 		uint64_t port = 0;
-		if (value_number(entry->d_name, 65535, &port) == NULL && port > 0) {
+		if (rlk_whole_number(entry->d_name, 65535, &port) == NULL && port > 0) {
 			code = add(servers, (unsigned)port);
 		}
 	}

@@ -320,7 +320,7 @@ void explain_failure(struct explain *explain, const struct outcome *outcome, con
 		out_note(name,
 			 "%s: the nodes answer too slowly for a lease of %u ms, try a longer "
 			 "--ttl",
-			 message, args->ttl_ms);
+			 message, args->client.ttl_ms);
 	} else {
 		explain_with_nodes(outcome, name, message);
 	}
@@ -349,7 +349,7 @@ void explain_unseen_failovers(const struct args *args, const struct outcome *out
 		unseen = unseen || outcome->nodes[i].unseen_failovers;
 	}
 	/* Without the restart guard no client looks for restarts. */
-	if (unseen && args->unseen_failovers == UNSEEN_TELL && !args->no_restart_guard) {
+	if (unseen && args_warn_of_failovers(args)) {
 		out_note(args->operands[0],
 			 "warning: failovers of some nodes may go unnoticed, and then a second "
 			 "client can get this lock: 'redlock status' names them. To go on without "

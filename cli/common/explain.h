@@ -95,8 +95,8 @@ struct progress {
 /* The wait for the lock of @explain begins. */
 void progress_begin(struct progress *progress, struct explain *explain);
 /* An on_waiting callback whose @data is the struct progress. @lock is not used. */
-void waiting_heard(struct redlock_lock *lock, int status, const struct redlock_report *report,
-		   void *data);
+void progress_on_waiting(struct redlock_lock *lock, int status, const struct redlock_report *report,
+			 void *data);
 /* Clear the line from the terminal. The next report draws the line again. */
 void progress_hide(struct progress *progress);
 void progress_end(struct progress *progress);

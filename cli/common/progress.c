@@ -217,8 +217,8 @@ void progress_begin(struct progress *progress, struct explain *explain)
 	*progress = (struct progress){.explain = explain, .obstacle = OBSTACLE_OTHER};
 }
 
-void waiting_heard(struct redlock_lock *lock, int status, const struct redlock_report *report,
-		   void *data)
+void progress_on_waiting(struct redlock_lock *lock, int status, const struct redlock_report *report,
+			 void *data)
 {
 	struct progress *progress = data;
 	(void)lock;

@@ -1,14 +1,13 @@
-/* session.h */
+/* session.h - the event loop, client and signal handlers of a verb that asks the nodes. */
 #ifndef CLI_COMMON_SESSION_H
 #define CLI_COMMON_SESSION_H
 
-#include "../args/args.h"
 #include <redlock/redlock.h>
-#include <stdbool.h>
-#include <stddef.h>
 #include <uv.h>
 
-/* session.h - one loop and one client: what every verb that asks the nodes has. */
+#include "../args/args.h"
+
+/* ---- The loop and the client: session.c ------------------------------------------------------ */
 
 struct session {
 	uv_loop_t loop;
@@ -19,7 +18,7 @@ struct session {
 
 /* Open; says what is wrong. Returns 0 or an exit code, and then nothing is open. From here on the
  * process ignores SIGPIPE and SIGTTOU: a closed pipe or a terminal lent to COMMAND must not end the
- * tool before the lock is released. */
+ * process before the lock is released. */
 int session_open(struct session *session, const struct args *args);
 
 /* Say why the library refuses what was asked for. Returns an exit code. */
@@ -32,7 +31,7 @@ void session_run(struct session *session, const bool *done);
  * handles have to be closing already. */
 void session_close(struct session *session);
 
-/* End the process without releasing anything: the lease outlives the tool. */
+/* End the process without releasing anything: the lease outlives it. */
 _Noreturn void session_keep(int code);
 
 /* Make a lock object of @args->operands[0], and of those to be locked with it; says what is wrong.
@@ -40,7 +39,7 @@ _Noreturn void session_keep(int code);
 int session_lock(struct session *session, const struct args *args,
 		 struct redlock_lock_options *options, struct redlock_lock **lock);
 
-/* signals.h - signals as events of the loop. */
+/* ---- Signals as events of the loop: signals.c ------------------------------------------------ */
 
 #define SIGNALS_MAX 8
 
@@ -54,7 +53,7 @@ struct signals {
 };
 
 /* Watch the signals of a list that ends with 0. One that is ignored when the
- * tool starts stays ignored (nohup; a job in the background of a script), for
+ * process starts stays ignored (nohup; a job in the background of a script), for
  * it and for COMMAND alike. Returns 0 or a libuv error. */
 int signals_watch(struct signals *signals, uv_loop_t *loop, const int *list, signals_cb cb,
 		  void *data);

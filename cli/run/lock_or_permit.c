@@ -67,7 +67,7 @@ static int open_lock(struct lock_or_permit *lease, struct session *session, cons
 {
 	struct redlock_lock_options options;
 	redlock_lock_options_init(&options);
-	options.ttl_ms = args->ttl_ms;
+	options.ttl_ms = args->client.ttl_ms;
 	options.at_risk_ms = at_risk_ms;
 	options.auto_renew = true;
 	options.fence = args->run.fence;
@@ -88,7 +88,7 @@ static int open_semaphore(struct lock_or_permit *lease, struct session *session,
 	struct redlock_semaphore_options options;
 	struct redlock_error error = {0};
 	redlock_semaphore_options_init(&options);
-	options.ttl_ms = args->ttl_ms;
+	options.ttl_ms = args->client.ttl_ms;
 	options.at_risk_ms = at_risk_ms;
 	options.auto_renew = true;
 	options.fence = args->run.fence;

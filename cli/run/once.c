@@ -50,7 +50,7 @@ const char *once_refusal(const struct args *args)
 		return "--once: not together with --permits or --shared, which let several "
 		       "machines run COMMAND";
 	}
-	if (args->run.once_ms < args->ttl_ms) {
+	if (args->run.once_ms < args->client.ttl_ms) {
 		return "--once: shorter than --ttl, so that a machine whose clock is late could "
 		       "run COMMAND again (a plain number is seconds)";
 	}

@@ -57,18 +57,18 @@ static int check(struct args *args)
 	if (args->permits > 0 && args->run.also_count > 0) {
 		return out_usage("run", "--permits and --also: only one of them");
 	}
-	if (args->ttl_ms < DEADLINES_TTL_MIN_MS) {
+	if (args->client.ttl_ms < DEADLINES_TTL_MIN_MS) {
 		return out_usage("run",
 				 "--ttl: expected at least %d ms, less leaves no time to "
 				 "stop the command",
 				 DEADLINES_TTL_MIN_MS);
 	}
 	if (args->run.kill_after_set &&
-	    args->run.kill_after_ms > deadlines_grace_max_ms(args->ttl_ms)) {
+	    args->run.kill_after_ms > deadlines_grace_max_ms(args->client.ttl_ms)) {
 		return out_usage("run",
 				 "--kill-after: expected at most %u ms with a TTL of %u ms (half "
 				 "of it is for renewals)",
-				 deadlines_grace_max_ms(args->ttl_ms), args->ttl_ms);
+				 deadlines_grace_max_ms(args->client.ttl_ms), args->client.ttl_ms);
 	}
 	return 0;
 }
@@ -88,7 +88,7 @@ static void choose_command(struct run *run)
 {
 	struct args *args = run->args;
 	struct command *command = &run->command;
-	deadlines_init(&run->deadlines, args->ttl_ms, args->run.kill_after_set,
+	deadlines_init(&run->deadlines, args->client.ttl_ms, args->run.kill_after_set,
 		       args->run.kill_after_ms);
 	command->argv = args->operands + 1;
 	if (args->run.shell_command != NULL) {
@@ -98,7 +98,7 @@ static void choose_command(struct run *run)
 		command->argv = (char *const *)run->shell_argv;
 	}
 	command->lock_name = run->name;
-	command->ttl_ms = args->ttl_ms;
+	command->ttl_ms = args->client.ttl_ms;
 	command->grace_ms = run->deadlines.grace_ms;
 	command->terminal = terminal_open();
 	command->tool = getpid();
@@ -464,7 +464,8 @@ static void obey_min_hold(struct run *run)
 			}
 			break;
 		case MIN_HOLD_LEAVE:
-			once_leave(run, min_hold_leave_ttl_ms(&hold, now_ms, args->max_ttl_ms));
+			once_leave(run,
+				   min_hold_leave_ttl_ms(&hold, now_ms, args->client.max_ttl_ms));
 			return;
 		case MIN_HOLD_RELEASE:
 			return;
@@ -492,7 +493,7 @@ static void hold_lock(struct run *run)
 static void on_waiting(int status, const struct redlock_report *report, void *data)
 {
 	struct run *run = data;
-	waiting_heard(NULL, status, report, &run->progress);
+	progress_on_waiting(NULL, status, report, &run->progress);
 	if (run->args->run.once_ms > 0 && !run->finished) {
 		once_on_waiting(run, status, report);
 	}
@@ -546,7 +547,7 @@ static void unwatch(struct run *run)
 static bool acquire(struct run *run)
 {
 	progress_begin(&run->progress, &run->explain);
-	once_begin(&run->once, run->args->max_ttl_ms);
+	once_begin(&run->once, run->args->client.max_ttl_ms);
 	int status = lock_or_permit_acquire(&run->lease, args_wait_ms(run->args), &run->outcome);
 	if (status != 0) {
 		outcome_set(&run->outcome, status, NULL);
@@ -661,7 +662,7 @@ static void print_result_json(const struct run *run, int code, const char *messa
 	json_begin(&json, stderr);
 	json_string(&json, "event", "run");
 	json_string(&json, "name", run->name);
-	json_uint(&json, "ttl_ms", run->args->ttl_ms);
+	json_uint(&json, "ttl_ms", run->args->client.ttl_ms);
 	json_uint(&json, "held_ms", run->held_ms);
 	fence_and_slot_json(&json, run);
 	if (!run_has_command(run)) {

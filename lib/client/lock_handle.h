@@ -10,8 +10,7 @@
 
 #include "../core/lock.h"
 #include "../core/taken.h"
-
-#define RLK_RESOURCE_MAX 65536 /* Bytes. */
+#include "../text/resource_name.h"
 
 struct redlock_lock {
 	struct redlock_client *client;

@@ -7,6 +7,7 @@
  * TLS on, so its users believe that their password is encrypted. */
 #include "tls_options.h"
 
+#include "../text/option_table.h"
 #include "../text/status.h"
 #include "client.h"
 #include "nodes.h"
@@ -42,17 +43,17 @@ static int refuse_clear_text(const struct redlock_client *client,
 	if (!client->has_tls_option || !sends_password(client, given, files)) {
 		return 0;
 	}
-	return rlk_error(
-		error, REDLOCK_EINVAL,
-		"option tls: no node has a rediss:// URL, so the password would be sent in "
-		"clear text: write rediss:// in the URLs, or remove the option");
+	return rlk_error(error, REDLOCK_EINVAL,
+			 RLK_SUBJECT_TLS
+			 ": no node has a rediss:// URL, so the password would be sent in "
+			 "clear text: write rediss:// in the URLs, or remove the option");
 }
 
 /* The name of a TLS option that is set, or NULL. A key comes with a certificate. */
 static const char *first_option(const struct redlock_client *client)
 {
 	if (client->has_tls_option) {
-		return "option tls";
+		return RLK_SUBJECT_TLS;
 	}
 	if (client->options.tls_ca_file != NULL) {
 		return "tls_ca_file";

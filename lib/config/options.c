@@ -1,38 +1,20 @@
-/* options.c - defaults, and what a caller's options must be.
+/* options.c - initializes, copies and validates the options that a program passes. Defaults and
+ * bounds come from text/options.def; the rules that do not fit into that table are here.
  *
- * The structs carry their size, so that they can grow at the tail: what an
- * older caller does not have is a default, what a newer one asks for and we do
- * not know is an error, unless it is zero. */
+ * The structs carry their size, so that they can grow at the end. A member that an older program
+ * does not have gets its default. A member that only a newer program knows is an error, unless it
+ * is zero. This works only if every new member makes the struct longer, so none may end in padding:
+ * tools/dev/generate_options.py checks that. */
 #include <inttypes.h>
-#include <stdio.h>
 #include <string.h>
 
 #include "../core/validity.h"
 #include "../text/status.h"
 #include "options.h"
 
-#define TTL_MS_MAX 86400000 /* A day: then it is no lease any more. */
-
 _Static_assert(offsetof(struct redlock_options, ttl_ms) == sizeof(size_t), "append only");
 _Static_assert(offsetof(struct redlock_lock_options, ttl_ms) == sizeof(size_t), "append only");
 _Static_assert(offsetof(struct redlock_semaphore_options, ttl_ms) == sizeof(size_t), "append only");
-
-static const struct redlock_options defaults = {
-	.ttl_ms = 10000,
-	.max_ttl_ms = 60000,
-	.drift_ppm = 10000,
-	.connect_timeout_ms = 2000,
-	.min_validity_percent = 20,
-	.retry_min_ms = 5,
-	.retry_max_ms = 250,
-	.reconnect_min_ms = 50,
-	.reconnect_max_ms = 5000,
-	.max_in_flight = 65536,
-	.guard = REDLOCK_GUARD_ON,
-	.key_format = "%s",
-	.client_name = "libredlock",
-	.hand_max = 16,
-};
 
 /* Every struct of options begins with its size. One without room for that is left as it is. */
 static bool clear(void *options, size_t size)
@@ -48,7 +30,8 @@ static bool clear(void *options, size_t size)
 void redlock_options_init_sized(struct redlock_options *options, size_t size)
 {
 	if (clear(options, size)) {
-		memcpy(options, &defaults, size < sizeof defaults ? size : sizeof defaults);
+		memcpy(options, &rlk_option_defaults,
+		       size < sizeof *options ? size : sizeof *options);
 		options->size = size;
 	}
 }
@@ -137,70 +120,64 @@ static bool good_name(const char *name)
 	return true;
 }
 
-static const char *find_bad_text(const struct redlock_options *options)
+static struct rlk_bad_option bad_option(enum rlk_option_id id, const char *reason)
+{
+	return (struct rlk_bad_option){reason, rlk_option_table[id].member, id};
+}
+
+static struct rlk_bad_option bad_members(const char *names, const char *reason)
+{
+	return (struct rlk_bad_option){reason, names, RLK_OPTION_COUNT};
+}
+
+static struct rlk_bad_option find_bad_pointer(const struct redlock_options *options)
 {
 	if (options->key_format == NULL || !good_format(options->key_format)) {
-		return "key_format: expected exactly one %s (and %% for a percent sign)";
+		return bad_option(RLK_OPTION_key_format,
+				  "expected exactly one %s (and %% for a percent sign)");
 	}
 	if (strlen(options->key_format) > 1024) {
-		return "key_format: too long";
+		return bad_option(RLK_OPTION_key_format, "too long");
 	}
 	if (options->client_name == NULL || !good_name(options->client_name)) {
-		return "client_name: expected printable characters without spaces";
+		return bad_option(RLK_OPTION_client_name,
+				  "expected printable characters without spaces");
 	}
 	if (options->allocator != NULL &&
 	    (options->allocator->calloc == NULL || options->allocator->free == NULL)) {
-		return "allocator: calloc and free are both needed";
+		return bad_members("allocator", "calloc and free are both needed");
 	}
 	if ((options->tls_cert_file == NULL) != (options->tls_key_file == NULL)) {
-		return "tls_cert_file, tls_key_file: one needs the other";
+		return bad_members("tls_cert_file, tls_key_file", "one needs the other");
 	}
-	return NULL;
+	return bad_members(NULL, NULL);
 }
 
-const char *rlk_options_find_bad(const struct redlock_options *options)
+struct rlk_bad_option rlk_options_find_bad(const struct redlock_options *options)
 {
-	if (options->max_ttl_ms == 0 || options->max_ttl_ms > TTL_MS_MAX) {
-		return "max_ttl_ms: expected 1 to 86400000";
+	enum rlk_option_id id;
+
+	for (id = 0; id < RLK_OPTION_COUNT; id++) {
+		const char *reason = rlk_option_check(id, options);
+
+		if (reason != NULL) {
+			return bad_option(id, reason);
+		}
+		/* This is the last of the three options that the validity depends on. */
+		if (id == RLK_OPTION_min_validity_percent &&
+		    !leaves_validity(options, options->ttl_ms)) {
+			return bad_option(RLK_OPTION_ttl_ms,
+					  "too short: drift and min_validity_percent "
+					  "leave nothing of it");
+		}
 	}
-	if (options->ttl_ms == 0 || options->ttl_ms > options->max_ttl_ms) {
-		return "ttl_ms: expected 1 to max_ttl_ms";
-	}
-	if (options->drift_ppm > 500000) {
-		return "drift_ppm: expected at most 500000";
-	}
-	if (options->min_validity_percent > 99) {
-		return "min_validity_percent: expected at most 99";
-	}
-	if (!leaves_validity(options, options->ttl_ms)) {
-		return "ttl_ms: too short: drift and min_validity_percent leave nothing of it";
-	}
-	if (options->retry_min_ms == 0 || options->retry_min_ms > options->retry_max_ms) {
-		return "retry_min_ms: expected 1 to retry_max_ms";
-	}
-	if (options->reconnect_min_ms == 0 ||
-	    options->reconnect_min_ms > options->reconnect_max_ms) {
-		return "reconnect_min_ms: expected 1 to reconnect_max_ms";
-	}
-	if (options->connect_timeout_ms == 0) {
-		return "connect_timeout_ms: expected at least 1";
-	}
-	if (options->max_in_flight == 0) {
-		return "max_in_flight: expected at least 1";
-	}
-	if ((unsigned)options->guard > REDLOCK_GUARD_NEW) {
-		return "guard: expected a REDLOCK_GUARD_ value";
-	}
-	if ((unsigned)options->mismatch > REDLOCK_MISMATCH_LOOK) {
-		return "mismatch: expected a REDLOCK_MISMATCH_ value";
-	}
-	return find_bad_text(options);
+	return find_bad_pointer(options);
 }
 
 int rlk_options_copy(struct redlock_options *options, const struct redlock_options *given,
 		     struct redlock_error *error)
 {
-	*options = defaults;
+	*options = rlk_option_defaults;
 	if (given != NULL && !import(options, sizeof *options, given, given->size)) {
 		return rlk_error(
 			error, REDLOCK_EINVAL,
@@ -213,9 +190,15 @@ int rlk_options_import(struct redlock_options *options, const struct redlock_opt
 		       struct redlock_error *error)
 {
 	int status = rlk_options_copy(options, given, error);
-	const char *bad = status == 0 ? rlk_options_find_bad(options) : NULL;
+	struct rlk_bad_option bad;
 
-	return bad == NULL ? status : rlk_error(error, REDLOCK_EINVAL, "%s", bad);
+	if (status != 0) {
+		return status;
+	}
+	bad = rlk_options_find_bad(options);
+	return bad.reason == NULL
+		       ? 0
+		       : rlk_error(error, REDLOCK_EINVAL, "%s: %s", bad.subject, bad.reason);
 }
 
 /* A holder with this owner token would be mistaken for readers. */

@@ -5,12 +5,20 @@
 #include <redlock/redlock.h>
 #include <redlock/semaphore.h>
 
+#include "../text/option_table.h"
+
+/* What is wrong with the options of a client. */
+struct rlk_bad_option {
+	const char *reason;    /* NULL: nothing. */
+	const char *subject;   /* The names of the members. */
+	enum rlk_option_id id; /* RLK_OPTION_COUNT: it is not about a single row of the table. */
+};
+
 /* Copy @given, with defaults for the members that an older program does not have. */
 int rlk_options_copy(struct redlock_options *options, const struct redlock_options *given,
 		     struct redlock_error *error);
-/* NULL, or what is wrong. */
-const char *rlk_options_find_bad(const struct redlock_options *options);
-/* Both in one. */
+struct rlk_bad_option rlk_options_find_bad(const struct redlock_options *options);
+/* Copy @given, and check the copy. */
 int rlk_options_import(struct redlock_options *options, const struct redlock_options *given,
 		       struct redlock_error *error);
 /* These two write what is wrong to options->error. */

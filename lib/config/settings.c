@@ -1,12 +1,10 @@
-/* settings.c */
+/* settings.c - reads the settings of this machine from a file and REDLOCK_NODES, and reads plain
+ * lists of nodes.
+ *
+ * All programs of a machine read their settings here, so that they ask the same nodes for the same
+ * keys, and know the same longest TTL. */
 #include "settings.h"
-#include "../client/client.h"
-#include "../redis/url.h"
-#include "../text/file.h"
-#include "../text/node_list.h"
-#include "../text/secret.h"
-#include "../text/status.h"
-#include "options.h"
+
 #include <errno.h>
 #include <fcntl.h>
 #include <inttypes.h>
@@ -16,82 +14,11 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
-/* override.c - the options of a program beside those of the settings file.
- *
- * A program that sets an option to its default cannot be told from one that does not set it. */
-
-#define MEMBER(which, member)                                                                      \
-	{                                                                                          \
-		RLK_SETTING_##which, #member, offsetof(struct redlock_options, member),            \
-			sizeof((struct redlock_options *)NULL)->member                             \
-	}
-
-static const struct member {
-	enum rlk_setting which;
-	const char *name;
-	size_t at, size;
-} members[] = {
-	MEMBER(KEY_FORMAT, key_format),
-	MEMBER(TLS_CA, tls_ca_file),
-	MEMBER(TLS_CERT, tls_cert_file),
-	MEMBER(TLS_KEY, tls_key_file),
-	MEMBER(CREDENTIALS_FILE, credentials_file),
-	MEMBER(MAX_TTL, max_ttl_ms),
-	MEMBER(TTL, ttl_ms),
-	MEMBER(NODE_TIMEOUT, node_timeout_ms),
-	MEMBER(NODE_MAY_CHANGE, node_may_change),
-	MEMBER(UNSEEN_FAILOVERS, refuse_unseen_failovers),
-	MEMBER(MISMATCH, mismatch),
-};
-#define MEMBERS (sizeof members / sizeof *members)
-
-/* Fill the program's @options from the file, wherever they have their default. Where they do not,
- * the program's value counts, and the file's is ignored. */
-static void rlk_settings_override(struct rlk_settings *settings, struct redlock_options *options)
-{
-	struct redlock_options defaults;
-	char *to = (char *)options;
-	size_t i;
-
-	redlock_options_init(&defaults);
-	if (options->key_format != NULL && strcmp(options->key_format, defaults.key_format) == 0) {
-		options->key_format = defaults.key_format;
-	}
-	for (i = 0; i < MEMBERS; i++) {
-		const struct member *member = &members[i];
-		if (memcmp(to + member->at, (char *)&defaults + member->at, member->size) == 0) {
-			memcpy(to + member->at, (char *)settings->options + member->at,
-			       member->size);
-		} else {
-			settings->lines[member->which] = 0;
-		}
-	}
-}
-
-/* Rewrite the library's @refusal of an option, such as "key_format: too long", with the line and
- * the name that the option has in the file. False, and nothing is written: the option is not from
- * the file. */
-static bool rlk_settings_explain(const struct rlk_settings *settings, const char *refusal,
-				 char *text, size_t size)
-{
-	size_t i, length;
-
-	for (i = 0; i < MEMBERS; i++) {
-		length = strlen(members[i].name);
-		if (settings->lines[members[i].which] > 0 &&
-		    strncmp(refusal, members[i].name, length) == 0 && refusal[length] == ':') {
-			snprintf(text, size, "line %u: %s%s", settings->lines[members[i].which],
-				 rlk_setting_name(members[i].which), refusal + length);
-			return true;
-		}
-	}
-	return false;
-}
-
-/* settings.c - the settings of this machine: a file, and REDLOCK_NODES.
- *
- * All programs of a machine read them here, so that they ask the same nodes for the same keys, and
- * know the same longest TTL. */
+#include "../redis/url.h"
+#include "../text/file.h"
+#include "../text/secret.h"
+#include "../text/status.h"
+#include "options.h"
 
 #define FILE_VARIABLE "REDLOCK_CONFIG"
 #define NODES_VARIABLE "REDLOCK_NODES"
@@ -120,11 +47,24 @@ static int fail(const struct found *found, const char *why, struct redlock_error
 	return rlk_error(error, REDLOCK_EINVAL, "%s: %s", found->file, why);
 }
 
+/* Say what is wrong with an option by its line and its name in the file. Returns false, and writes
+ * nothing, if its value is not from the file. */
+static bool place_option(const struct found *found, enum rlk_option_id id, const char *reason,
+			 char *text, size_t size)
+{
+	if (id == RLK_OPTION_COUNT || found->settings.lines[id] == 0) {
+		return false;
+	}
+	snprintf(text, size, "line %u: %s: %s", found->settings.lines[id],
+		 rlk_option_table[id].setting, reason);
+	return true;
+}
+
 static int parse(struct found *found, const char *bytes, ssize_t length,
 		 struct redlock_error *error)
 {
-	char wrong[512], placed[512];
-	const char *bad;
+	char wrong[512];
+	struct rlk_bad_option bad;
 
 	if (length < 0) {
 		return fail(found, strerror(errno), error);
@@ -136,11 +76,13 @@ static int parse(struct found *found, const char *bytes, ssize_t length,
 		return fail(found, wrong, error);
 	}
 	bad = rlk_options_find_bad(found->settings.options);
-	if (bad != NULL) {
-		bool explained = rlk_settings_explain(&found->settings, bad, placed, sizeof placed);
-		return fail(found, explained ? placed : bad, error);
+	if (bad.reason == NULL) {
+		return 0;
 	}
-	return 0;
+	if (!place_option(found, bad.id, bad.reason, wrong, sizeof wrong)) {
+		snprintf(wrong, sizeof wrong, "%s: %s", bad.subject, bad.reason);
+	}
+	return fail(found, wrong, error);
 }
 
 static bool has_password(const struct rlk_node_list *nodes)
@@ -239,17 +181,18 @@ static int choose_nodes(struct found *found, struct redlock_error *error)
 	}
 	if (found->nodes->count == 0 && found->settings.windows && found->seen.file == NULL) {
 		return rlk_error(error, REDLOCK_EINVAL,
-				 "no nodes: set " NODES_VARIABLE "=URL,URL,..., or " FILE_VARIABLE
-				 " to the path of a settings file");
+				 "%s: set " NODES_VARIABLE "=URL,URL,..., or " FILE_VARIABLE
+				 " to the path of a settings file",
+				 RLK_SUBJECT_NO_NODES);
 	}
-	return found->nodes->count > 0
-		       ? 0
-		       : rlk_error(error, REDLOCK_EINVAL,
-				   "no nodes: set " NODES_VARIABLE "=URL,URL,..., or write nodes = "
-				   "URL, URL, ... into %s. To try it: eval \"$(redlock cluster "
-				   "start)\"; export "
-				   "REDLOCK_NODES",
-				   found->file);
+	if (found->nodes->count == 0) {
+		return rlk_error(error, REDLOCK_EINVAL,
+				 "%s: set " NODES_VARIABLE "=URL,URL,..., or write nodes = URL, "
+				 "URL, ... into %s. To try it: eval \"$(redlock cluster start)\"; "
+				 "export REDLOCK_NODES",
+				 RLK_SUBJECT_NO_NODES, found->file);
+	}
+	return 0;
 }
 
 static int check_urls(const struct found *found, struct redlock_error *error)
@@ -277,11 +220,14 @@ void rlk_settings_place(const struct redlock_settings *settings, struct redlock_
 {
 	const struct found *found = (const struct found *)settings;
 	char text[sizeof error->text / 2];
+	enum rlk_option_id id;
+	const char *reason;
 
 	if (error == NULL) {
 		return;
 	}
-	if (rlk_settings_explain(&found->settings, error->text, text, sizeof text)) {
+	id = rlk_option_of_message(error->text, &reason);
+	if (place_option(found, id, reason, text, sizeof text)) {
 		rlk_error(error, error->status, "%s: %s", found->file, text);
 		return;
 	}
@@ -289,7 +235,7 @@ void rlk_settings_place(const struct redlock_settings *settings, struct redlock_
 	rlk_error(error, error->status, "%s", text);
 }
 
-/* ---- Both ------------------------------------------------------------------------------------ */
+/* ---- The file and the nodes together --------------------------------------------------------- */
 
 static int fill(struct found *found, struct redlock_error *error)
 {
@@ -358,11 +304,29 @@ void redlock_settings_free(struct redlock_settings *settings)
 	free(found);
 }
 
+/* ---- The options of a program, beside those of the file -------------------------------------- */
+
+/* Fill the program's @options from the file, wherever they have their default. Elsewhere the
+ * program's value counts, and the file's is ignored. A program that sets an option to its default
+ * cannot be told from one that does not set it. */
+static void merge_options(struct rlk_settings *settings, struct redlock_options *options)
+{
+	enum rlk_option_id id;
+
+	for (id = 0; id < RLK_OPTION_COUNT; id++) {
+		if (rlk_option_is_default(id, options)) {
+			rlk_option_copy(id, options, settings->options);
+		} else {
+			settings->lines[id] = 0;
+		}
+	}
+}
+
 /* All clients share the file's longest TTL, so the program's ttl_ms must not exceed it. */
 static int check_ttl(const struct found *found, const struct redlock_options *options,
 		     struct redlock_error *error)
 {
-	unsigned line = found->settings.lines[RLK_SETTING_MAX_TTL];
+	unsigned line = found->settings.lines[RLK_OPTION_max_ttl_ms];
 
 	if (line == 0 || options->ttl_ms <= options->max_ttl_ms) {
 		return 0;
@@ -389,7 +353,7 @@ int rlk_settings_for(struct redlock_settings **settings, const struct redlock_op
 		return status;
 	}
 	found = (struct found *)seen;
-	rlk_settings_override(&found->settings, &options);
+	merge_options(&found->settings, &options);
 	options.size = sizeof options;
 	*found->settings.options = options;
 	status = check_ttl(found, &options, error);
@@ -401,15 +365,13 @@ int rlk_settings_for(struct redlock_settings **settings, const struct redlock_op
 	return 0;
 }
 
-/* nodes_read.c - the URLs of the nodes, from REDLOCK_NODES, a file or a text.
- *
- * Nothing is left out but comments: a client that asks fewer nodes than the others has another
- * quorum, and then two clients may hold one lock. */
+/* ---- A list of nodes alone ------------------------------------------------------------------- */
 
-#define VARIABLE "REDLOCK_NODES"
+/* Nothing is left out of a list but comments: a client that asks fewer nodes than the others has
+ * another quorum, and then two clients may hold one lock. */
 
 /* What the program gets, in one piece. */
-static struct redlock_nodes *copy(const struct rlk_node_list *list)
+static struct redlock_nodes *copy_list(const struct rlk_node_list *list)
 {
 	size_t size = sizeof(struct redlock_nodes) + list->count * sizeof(char *), i;
 	struct redlock_nodes *nodes;
@@ -435,8 +397,8 @@ static struct redlock_nodes *copy(const struct rlk_node_list *list)
 }
 
 /* @wrong: what is wrong with the list, or NULL. @source: where the list is from. Frees the list. */
-static int finish(struct redlock_nodes **nodes, struct rlk_node_list *list, const char *source,
-		  const char *wrong, struct redlock_error *error)
+static int hand_out_list(struct redlock_nodes **nodes, struct rlk_node_list *list,
+			 const char *source, const char *wrong, struct redlock_error *error)
 {
 	int status;
 
@@ -446,7 +408,7 @@ static int finish(struct redlock_nodes **nodes, struct rlk_node_list *list, cons
 	if (wrong != NULL) {
 		status = rlk_error(error, REDLOCK_EINVAL, "%s: %s", source, wrong);
 	} else {
-		*nodes = copy(list);
+		*nodes = copy_list(list);
 		status = rlk_error_of_status(error, *nodes != NULL ? 0 : REDLOCK_ENOMEM);
 	}
 	rlk_node_list_clear(list);
@@ -455,7 +417,7 @@ static int finish(struct redlock_nodes **nodes, struct rlk_node_list *list, cons
 
 int redlock_nodes_read(struct redlock_nodes **nodes, const char *path, struct redlock_error *error)
 {
-	const char *text = path == NULL ? getenv(VARIABLE) : "", *wrong;
+	const char *text = path == NULL ? getenv(NODES_VARIABLE) : "", *wrong;
 	struct rlk_node_list list = {.alone = true};
 
 	if (nodes == NULL) {
@@ -463,10 +425,10 @@ int redlock_nodes_read(struct redlock_nodes **nodes, const char *path, struct re
 	}
 	if (text == NULL) {
 		return rlk_error(error, REDLOCK_EINVAL,
-				 VARIABLE ": not set, expected URL,URL,... of the nodes");
+				 NODES_VARIABLE ": not set, expected URL,URL,... of the nodes");
 	}
 	wrong = path == NULL ? rlk_node_list_add(&list, text) : rlk_node_list_read(&list, path);
-	return finish(nodes, &list, path != NULL ? path : VARIABLE, wrong, error);
+	return hand_out_list(nodes, &list, path != NULL ? path : NODES_VARIABLE, wrong, error);
 }
 
 int redlock_nodes_parse(struct redlock_nodes **nodes, const char *text, struct redlock_error *error)
@@ -477,5 +439,5 @@ int redlock_nodes_parse(struct redlock_nodes **nodes, const char *text, struct r
 		return rlk_error(error, REDLOCK_EINVAL, "%s: NULL",
 				 nodes == NULL ? "nodes" : "text");
 	}
-	return finish(nodes, &list, "nodes", rlk_node_list_add(&list, text), error);
+	return hand_out_list(nodes, &list, "nodes", rlk_node_list_add(&list, text), error);
 }

@@ -1,50 +1,19 @@
-/* settings.h */
-#ifndef LIB_CONFIG_SETTINGS_H
-#define LIB_CONFIG_SETTINGS_H
+/* settings.h - the settings of this machine: parsing the file, and combining it with the options of
+ * a program. */
+#ifndef RLK_CONFIG_SETTINGS_H
+#define RLK_CONFIG_SETTINGS_H
+
+#include <redlock/redlock.h>
 
 #include "../text/node_list.h"
-#include <redlock/redlock.h>
-#include <stdbool.h>
-#include <stddef.h>
+#include "../text/option_table.h"
 
-/* names.h - the names of settings. */
+/* ---- The file: settings_parse.c -------------------------------------------------------------- */
 
-enum rlk_setting {
-	RLK_SETTING_NODES,
-	RLK_SETTING_NODE,
-	RLK_SETTING_KEY_FORMAT,
-	RLK_SETTING_TLS_CA,
-	RLK_SETTING_TLS_CERT,
-	RLK_SETTING_TLS_KEY,
-	RLK_SETTING_CREDENTIALS_FILE,
-	RLK_SETTING_MAX_TTL,
-	RLK_SETTING_TTL,
-	RLK_SETTING_NODE_TIMEOUT,
-	RLK_SETTING_NODE_MAY_CHANGE,
-	RLK_SETTING_UNSEEN_FAILOVERS,
-	RLK_SETTING_MISMATCH,
-	RLK_SETTINGS
-};
+/* A setting is an enum rlk_option_id, or one of the two ways to list nodes. */
+enum { RLK_SETTING_NODES = RLK_OPTION_COUNT, RLK_SETTING_NODE, RLK_SETTINGS };
 
-const char *rlk_setting_name(enum rlk_setting which);
-
-/* line.h - a line of a settings file, taken apart; pure. */
-
-enum rlk_line_kind {
-	RLK_LINE_EMPTY,	  /* Or a comment. */
-	RLK_LINE_SETTING, /* "name = value". */
-	RLK_LINE_URLS,	  /* It goes on with a list that began above. */
-	RLK_LINE_OTHER
-};
-
-/* Both point into the line, which is changed in place. */
-struct rlk_line {
-	char *name;  /* In small letters, with hyphens. */
-	char *value; /* All behind the "=". */
-};
-
-/* settings.h - what a settings file says. */
-
+/* What a settings file says. */
 struct rlk_settings {
 	struct rlk_node_list nodes;
 	struct redlock_options *options;
@@ -65,7 +34,7 @@ bool rlk_settings_parse(struct rlk_settings *settings, const char *bytes, size_t
 /* Free what is in it, and overwrite it first. */
 void rlk_settings_clear(struct rlk_settings *settings);
 
-/* settings_read.h - the settings of this machine, for clients that are given no nodes. */
+/* ---- For clients that are given no nodes: settings.c ----------------------------------------- */
 
 /* The settings, and @given where it differs from the defaults. Nothing is set on failure. */
 int rlk_settings_for(struct redlock_settings **settings, const struct redlock_options *given,

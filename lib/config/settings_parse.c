@@ -1,53 +1,82 @@
-/* settings_parse.c */
-#include "../text/duration.h"
-#include "../text/file.h"
-#include "../text/node_list.h"
-#include "../text/secret.h"
-#include "../text/words.h"
-#include "settings.h"
+/* settings_parse.c - parses a settings file: one setting on each line, named like the options of
+ * the command. text/options.def says which settings there are.
+ *
+ * Nothing is skipped but comments: a client that has another list of nodes, another key format or
+ * another longest TTL than the others may hold a lock together with one of them. */
 #include <ctype.h>
-#include <stdbool.h>
-#include <stddef.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 #include <strings.h>
 
-/* names.c - the names of settings, and which one was meant; pure. */
+#include "../text/file.h"
+#include "../text/secret.h"
+#include "settings.h"
 
+#define DAY_MS 86400000
+#define PREFIX "redlock-"
 #define WORD_MAX 32
-#define SLIPS_MAX 2
+#define TYPOS_MAX 2
 
-static const char *const names[RLK_SETTINGS] = {
-	[RLK_SETTING_NODES] = "nodes",
-	[RLK_SETTING_NODE] = "node",
-	[RLK_SETTING_KEY_FORMAT] = "key-format",
-	[RLK_SETTING_TLS_CA] = "tls-ca",
-	[RLK_SETTING_TLS_CERT] = "tls-cert",
-	[RLK_SETTING_TLS_KEY] = "tls-key",
-	[RLK_SETTING_CREDENTIALS_FILE] = "credentials-file",
-	[RLK_SETTING_MAX_TTL] = "max-ttl",
-	[RLK_SETTING_TTL] = "ttl",
-	[RLK_SETTING_NODE_TIMEOUT] = "node-timeout",
-	[RLK_SETTING_NODE_MAY_CHANGE] = "node-may-change",
-	[RLK_SETTING_UNSEEN_FAILOVERS] = "unseen-failovers",
-	[RLK_SETTING_MISMATCH] = "mismatch",
+enum line_kind {
+	LINE_EMPTY,   /* Or a comment. */
+	LINE_SETTING, /* "name = value". */
+	LINE_URLS,    /* It continues a list that began above. */
+	LINE_OTHER
 };
 
-const char *rlk_setting_name(enum rlk_setting which)
+/* Both point into the line, which is changed in place. */
+struct line {
+	char *name;  /* In lower case, with hyphens. */
+	char *value; /* Everything after the "=". */
+};
+
+struct reader {
+	struct rlk_settings *settings;
+	unsigned line;
+	bool in_list; /* The last setting was a list of nodes, and may go on. */
+	char *wrong;
+	size_t size;
+};
+
+/* ---- The names of settings ------------------------------------------------------------------- */
+
+/* NULL for an option that is no setting. */
+static const char *setting_name(unsigned which)
 {
-	return names[which];
+	if (which < RLK_OPTION_COUNT) {
+		return rlk_option_table[which].setting;
+	}
+	return which == RLK_SETTING_NODES ? "nodes" : "node";
 }
 
 /* RLK_SETTINGS: there is none of that name. */
-static enum rlk_setting rlk_setting_find(const char *name)
+static unsigned find_setting(const char *name)
 {
-	enum rlk_setting which = 0;
+	unsigned which;
 
-	while (which < RLK_SETTINGS && strcmp(names[which], name) != 0) {
-		which++;
+	for (which = 0; which < RLK_SETTINGS; which++) {
+		if (setting_name(which) != NULL && strcmp(setting_name(which), name) == 0) {
+			break;
+		}
 	}
 	return which;
+}
+
+/* Append "nodes, a, b and c" to @text. */
+static void list_settings(char *text, size_t size)
+{
+	const char *held = setting_name(RLK_SETTING_NODES), *separator = "";
+	unsigned which;
+
+	for (which = 0; which < RLK_OPTION_COUNT; which++) {
+		if (setting_name(which) != NULL) {
+			snprintf(text + strlen(text), size - strlen(text), "%s%s", separator, held);
+			held = setting_name(which);
+			separator = ", ";
+		}
+	}
+	snprintf(text + strlen(text), size - strlen(text), " and %s", held);
 }
 
 static size_t least(size_t a, size_t b, size_t c)
@@ -57,8 +86,8 @@ static size_t least(size_t a, size_t b, size_t c)
 	return ab < c ? ab : c;
 }
 
-/* How many letters have to be put in, left out or changed. */
-static size_t count_slips(const char *word, const char *known)
+/* How many letters have to be inserted, deleted or changed. */
+static size_t edit_distance(const char *word, const char *known)
 {
 	size_t row[WORD_MAX + 1], above, corner, i, j;
 	size_t length = strlen(known);
@@ -78,7 +107,7 @@ static size_t count_slips(const char *word, const char *known)
 	return row[length];
 }
 
-/* Is @word a slip of the pen for @known, or a longer form of it? */
+/* Is @word a misspelling of @known, or a longer form of it? */
 static bool is_near(const char *word, const char *known)
 {
 	size_t length = strlen(known);
@@ -90,28 +119,29 @@ static bool is_near(const char *word, const char *known)
 	if (strncmp(word, known, length) == 0 && word[length] == '-') {
 		return true;
 	}
-	return count_slips(word, known) <= (length > SLIPS_MAX + 2 ? SLIPS_MAX : 1);
+	return edit_distance(word, known) <= (length > TYPOS_MAX + 2 ? TYPOS_MAX : 1);
 }
 
 /* The name that was probably meant by an unknown @name; or NULL. */
-static const char *rlk_setting_near(const char *name)
+static const char *suggest_setting(const char *name)
 {
-	size_t i;
+	unsigned i;
 
 	for (i = 0; i < RLK_SETTINGS; i++) {
-		if (is_near(name, names[i])) {
-			return names[i];
+		/* The lists of nodes come first. */
+		const char *known = setting_name((RLK_SETTING_NODES + i) % RLK_SETTINGS);
+
+		if (known != NULL && is_near(name, known)) {
+			return known;
 		}
 	}
 	return NULL;
 }
 
-/* line.c - a line of a settings file, taken apart; pure.
- *
- * People copy lines from shells, units and other programs' files: so ":" does for "=", "export",
- * "--" and "REDLOCK_" may stand in front of the name, and quotes around the value. */
+/* ---- Name and value -------------------------------------------------------------------------- */
 
-#define PREFIX "redlock-"
+/* People copy lines from shells, units and other programs' files. So ":" may replace "="; "export",
+ * "--" and "REDLOCK_" may precede the name; and the value may be quoted. */
 
 static char *skip_blanks(char *at)
 {
@@ -128,8 +158,6 @@ static bool is_comment(const char *at)
 	return *at == '#' || *at == ';';
 }
 
-/* ---- Name and value -------------------------------------------------------------------------- */
-
 static char *skip_export(char *at)
 {
 	char *behind = strncmp(at, "export", 6) == 0 ? skip_blanks(at + 6) : at;
@@ -144,7 +172,7 @@ static void make_plain(char *name)
 	}
 }
 
-static bool split_setting(struct rlk_line *line, char *at)
+static bool split_setting(struct line *line, char *at)
 {
 	char *end, *sign, *value;
 
@@ -167,23 +195,23 @@ static bool split_setting(struct rlk_line *line, char *at)
 	return true;
 }
 
-static enum rlk_line_kind rlk_line_split(struct rlk_line *line, char *text)
+static enum line_kind split_line(struct line *line, char *text)
 {
 	char *at = skip_blanks(text);
-	struct rlk_node_scan pick = {.at = at};
+	struct rlk_node_scan scan = {.at = at};
 
 	if (*at == '\0' || is_comment(at)) {
-		return RLK_LINE_EMPTY;
+		return LINE_EMPTY;
 	}
 	/* The brackets around a list may have lines of their own. */
-	if (rlk_node_scan_next(&pick) == 0) {
-		return RLK_LINE_EMPTY;
+	if (rlk_node_scan_next(&scan) == 0) {
+		return LINE_EMPTY;
 	}
-	if (rlk_starts_url(pick.at) || *pick.at == '|') {
-		*line = (struct rlk_line){.name = at, .value = at};
-		return RLK_LINE_URLS;
+	if (rlk_starts_url(scan.at) || *scan.at == '|') {
+		*line = (struct line){.name = at, .value = at};
+		return LINE_URLS;
 	}
-	return split_setting(line, at) ? RLK_LINE_SETTING : RLK_LINE_OTHER;
+	return split_setting(line, at) ? LINE_SETTING : LINE_OTHER;
 }
 
 /* ---- Around a value -------------------------------------------------------------------------- */
@@ -197,7 +225,7 @@ static size_t closes(const char *open, const char *at)
 	return length > 1 || *at == *open ? length : 0;
 }
 
-static const char *unquote(struct rlk_line *line, size_t length)
+static const char *unquote(struct line *line, size_t length)
 {
 	const char *open = line->value;
 	char *end = line->value + length, *behind;
@@ -235,7 +263,7 @@ static void cut_comment(char *at)
 
 /* The value without quotes, blanks around it and a comment behind it. Returns NULL, or what is
  * wrong. */
-static const char *rlk_line_unwrap(struct rlk_line *line)
+static const char *unwrap_value(struct line *line)
 {
 	size_t length = rlk_quote_at(line->value);
 	const char *wrong = NULL;
@@ -248,25 +276,6 @@ static const char *rlk_line_unwrap(struct rlk_line *line)
 	return wrong == NULL && line->value[0] == '\0' ? "has no value" : wrong;
 }
 
-/* settings_parse.c - what a settings file says: a setting on each line, named like the tool's
- * options.
- *
- * Nothing is skipped but comments: a client that has another list of nodes, another key format or
- * another longest TTL than the others may hold a lock together with one of them. */
-
-#define DAY_MS 86400000
-#define NAMES                                                                                      \
-	"nodes, key-format, tls-ca, tls-cert, tls-key, credentials-file, max-ttl, ttl, "           \
-	"node-timeout, node-may-change, unseen-failovers and mismatch"
-
-struct reader {
-	struct rlk_settings *settings;
-	unsigned line;
-	bool in_list; /* The last setting was a list of nodes, and may go on. */
-	char *wrong;
-	size_t size;
-};
-
 /* ---- Values ---------------------------------------------------------------------------------- */
 
 /* As C:\folder, C:/folder or \\server\share. C:folder is relative. */
@@ -278,64 +287,18 @@ static bool is_windows_path(const char *path)
 	       (path[0] == '\\' && path[1] == '\\');
 }
 
-static const char *store_path(const struct rlk_settings *settings, const char **to,
-			      const char *value)
+static const char *check_path(const struct rlk_settings *settings, const char *path)
 {
-	*to = value;
-	if (value[0] == '/' || (settings->windows && is_windows_path(value))) {
+	if (path[0] == '/' || (settings->windows && is_windows_path(path))) {
 		return NULL;
 	}
 	return settings->windows ? "expected an absolute path, such as C:\\redlock\\file"
 				 : "expected the whole path, from / on";
 }
 
-static const char *store_ms(uint32_t *to, const char *value)
-{
-	uint64_t ms = 0;
-	const char *wrong = rlk_duration(value, DAY_MS, &ms);
-
-	*to = (uint32_t)ms;
-	return wrong == NULL && ms == 0 ? "must be more than 0" : wrong;
-}
-
-static const char *store_bool(bool *to, const char *value)
-{
-	static const char *const words[] = {"no", "yes", "false", "true", "off", "on", "0", "1"};
-	size_t i;
-
-	for (i = 0; i < sizeof words / sizeof *words; i++) {
-		if (strcasecmp(value, words[i]) == 0) {
-			*to = i % 2 == 1;
-			return NULL;
-		}
-	}
-	return "expected yes or no";
-}
-
-static const char *store_unseen(struct rlk_settings *settings, const char *value)
-{
-	settings->accepts_unseen_failovers = strcasecmp(value, "accept") == 0;
-	settings->options->refuse_unseen_failovers = strcasecmp(value, "refuse") == 0;
-	return settings->accepts_unseen_failovers || settings->options->refuse_unseen_failovers
-		       ? NULL
-		       : "expected accept or refuse";
-}
-
-static const char *store_mismatch(enum redlock_mismatch *to, const char *value)
-{
-	int i = rlk_word_find(rlk_mismatch_words, value, strcasecmp);
-
-	if (i < 0) {
-		return "expected tell, refuse or ignore";
-	}
-	*to = (enum redlock_mismatch)i;
-	return NULL;
-}
-
 /* There is room for all values of the file. */
-static const char *store_credentials_file(struct rlk_settings *settings, const char *value)
+static const char *add_credentials_file(struct rlk_settings *settings, const char *value)
 {
-	const char *path;
 	char *name;
 
 	if (settings->credentials_count++ == REDLOCK_NODES_MAX) {
@@ -350,40 +313,22 @@ static const char *store_credentials_file(struct rlk_settings *settings, const c
 		name[0] = name[1] = '\\';
 	}
 	settings->options->credentials_file = settings->credentials_files;
-	return store_path(settings, &path, value);
+	return check_path(settings, value);
 }
 
-static const char *store(struct rlk_settings *settings, enum rlk_setting which, const char *value)
+static const char *set_option(struct rlk_settings *settings, enum rlk_option_id id,
+			      const char *value)
 {
-	struct redlock_options *options = settings->options;
+	const char *wrong;
 
-	switch (which) {
-	case RLK_SETTING_KEY_FORMAT:
-		options->key_format = value;
-		return NULL;
-	case RLK_SETTING_TLS_CA:
-		return store_path(settings, &options->tls_ca_file, value);
-	case RLK_SETTING_TLS_CERT:
-		return store_path(settings, &options->tls_cert_file, value);
-	case RLK_SETTING_TLS_KEY:
-		return store_path(settings, &options->tls_key_file, value);
-	case RLK_SETTING_CREDENTIALS_FILE:
-		return store_credentials_file(settings, value);
-	case RLK_SETTING_MAX_TTL:
-		return store_ms(&options->max_ttl_ms, value);
-	case RLK_SETTING_TTL:
-		return store_ms(&options->ttl_ms, value);
-	case RLK_SETTING_NODE_TIMEOUT:
-		return store_ms(&options->node_timeout_ms, value);
-	case RLK_SETTING_NODE_MAY_CHANGE:
-		return store_bool(&options->node_may_change, value);
-	case RLK_SETTING_UNSEEN_FAILOVERS:
-		return store_unseen(settings, value);
-	case RLK_SETTING_MISMATCH:
-		return store_mismatch(&options->mismatch, value);
-	default:
-		return "no setting with a value";
+	if (id == RLK_OPTION_credentials_file) {
+		return add_credentials_file(settings, value);
 	}
+	wrong = rlk_option_parse(id, settings->options, value, DAY_MS, strcasecmp);
+	if (wrong == NULL && id == RLK_OPTION_refuse_unseen_failovers) {
+		settings->accepts_unseen_failovers = !settings->options->refuse_unseen_failovers;
+	}
+	return rlk_option_table[id].kind == RLK_KIND_PATH ? check_path(settings, value) : wrong;
 }
 
 /* ---- Complaints ------------------------------------------------------------------------------ */
@@ -399,11 +344,12 @@ static bool complain(const struct reader *reader, const char *name, const char *
 /* The unknown name is shown only if it is near a known one: else it may be half of a password. */
 static bool complain_of_name(const struct reader *reader, const char *name)
 {
-	const char *meant = rlk_setting_near(name);
-	char what[64];
+	const char *meant = suggest_setting(name);
+	char what[384] = "no such setting: there are ";
 
 	if (meant == NULL) {
-		return complain(reader, "", "no such setting: there are " NAMES);
+		list_settings(what, sizeof what);
+		return complain(reader, "", what);
 	}
 	snprintf(what, sizeof what, "no such setting: did you mean %s?", meant);
 	return complain(reader, name, what);
@@ -411,20 +357,20 @@ static bool complain_of_name(const struct reader *reader, const char *name)
 
 /* ---- Lines ----------------------------------------------------------------------------------- */
 
-static bool is_list(enum rlk_setting which)
+static bool is_list(unsigned which)
 {
 	return which == RLK_SETTING_NODES || which == RLK_SETTING_NODE;
 }
 
-/* "node" and "credentials-file" may be given once for each node, like the tool's options. */
-static bool is_again(const struct rlk_settings *settings, enum rlk_setting which)
+/* "node" and "credentials-file" may be given once for each node, like the command's options. */
+static bool is_again(const struct rlk_settings *settings, unsigned which)
 {
 	const unsigned *lines = settings->lines;
 
 	if (which == RLK_SETTING_NODE) {
 		return lines[RLK_SETTING_NODES] > 0;
 	}
-	return which != RLK_SETTING_CREDENTIALS_FILE &&
+	return which != RLK_OPTION_credentials_file &&
 	       (lines[which] > 0 || (which == RLK_SETTING_NODES && lines[RLK_SETTING_NODE] > 0));
 }
 
@@ -440,42 +386,42 @@ static bool add_urls(const struct reader *reader, const char *name, const char *
 	return wrong == NULL || complain(reader, name, wrong);
 }
 
-static bool read_setting(struct reader *reader, struct rlk_line *line)
+static bool read_setting(struct reader *reader, struct line *line)
 {
 	struct rlk_settings *settings = reader->settings;
-	enum rlk_setting which = rlk_setting_find(line->name);
+	unsigned which = find_setting(line->name);
 	const char *wrong;
 
 	if (which == RLK_SETTINGS) {
 		return complain_of_name(reader, line->name);
 	}
 	if (is_again(settings, which)) {
-		return complain(reader, rlk_setting_name(which), "given twice: keep one");
+		return complain(reader, setting_name(which), "given twice: keep one");
 	}
 	if (settings->lines[which] == 0) {
 		settings->lines[which] = reader->line;
 	}
 	reader->in_list = is_list(which);
 	if (reader->in_list) {
-		return add_urls(reader, rlk_setting_name(which), line->value);
+		return add_urls(reader, setting_name(which), line->value);
 	}
-	wrong = rlk_line_unwrap(line);
+	wrong = unwrap_value(line);
 	if (wrong == NULL) {
-		wrong = store(settings, which, line->value);
+		wrong = set_option(settings, which, line->value);
 	}
-	return wrong == NULL || complain(reader, rlk_setting_name(which), wrong);
+	return wrong == NULL || complain(reader, setting_name(which), wrong);
 }
 
 static bool read_line(struct reader *reader, char *text)
 {
-	struct rlk_line line;
+	struct line line;
 
-	switch (rlk_line_split(&line, text)) {
-	case RLK_LINE_EMPTY:
+	switch (split_line(&line, text)) {
+	case LINE_EMPTY:
 		return true;
-	case RLK_LINE_SETTING:
+	case LINE_SETTING:
 		return read_setting(reader, &line);
-	case RLK_LINE_URLS:
+	case LINE_URLS:
 		return reader->in_list
 			       ? add_urls(reader, "nodes", line.value)
 			       : complain(reader, "", "a URL without a name: expected nodes = URL");
@@ -486,10 +432,10 @@ static bool read_line(struct reader *reader, char *text)
 
 /* ---- What belongs together ------------------------------------------------------------------- */
 
-static bool complain_of(struct reader *reader, enum rlk_setting which, const char *what)
+static bool complain_of(struct reader *reader, unsigned which, const char *what)
 {
 	reader->line = reader->settings->lines[which];
-	return complain(reader, rlk_setting_name(which), what);
+	return complain(reader, setting_name(which), what);
 }
 
 static bool check_nodes(struct reader *reader)
@@ -519,14 +465,14 @@ static bool check_together(struct reader *reader)
 		return false;
 	}
 	if (options->tls_cert_file != NULL && options->tls_key_file == NULL) {
-		return complain_of(reader, RLK_SETTING_TLS_CERT, "needs tls-key, too");
+		return complain_of(reader, RLK_OPTION_tls_cert_file, "needs tls-key, too");
 	}
 	if (options->tls_key_file != NULL && options->tls_cert_file == NULL) {
-		return complain_of(reader, RLK_SETTING_TLS_KEY, "needs tls-cert, too");
+		return complain_of(reader, RLK_OPTION_tls_key_file, "needs tls-cert, too");
 	}
-	if (options->ttl_ms > options->max_ttl_ms && lines[RLK_SETTING_TTL] > 0) {
-		return complain_of(reader, RLK_SETTING_TTL,
-				   lines[RLK_SETTING_MAX_TTL] > 0
+	if (options->ttl_ms > options->max_ttl_ms && lines[RLK_OPTION_ttl_ms] > 0) {
+		return complain_of(reader, RLK_OPTION_ttl_ms,
+				   lines[RLK_OPTION_max_ttl_ms] > 0
 					   ? "longer than max-ttl"
 					   : "longer than max-ttl, which is a minute by default");
 	}

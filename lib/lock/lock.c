@@ -338,30 +338,20 @@ static struct rlk_lock_config config_of(const struct redlock_client *client,
 	return config;
 }
 
-static bool ends_with(const struct rlk_part *key, const char *end)
-{
-	size_t len = strlen(end);
-
-	return key->len >= len && memcmp(key->bytes + key->len - len, end, len) == 0;
-}
-
 /* Refuse a name whose key could be a helper key of another lock: scripts overwrite or delete those
  * without a look at them. */
 static int check_keys(const struct rlk_name *name, struct redlock_error *error)
 {
-	static const char *const reserved[] = {RLK_FENCE_SUFFIX, RLK_LINE_ON_SUFFIX,
-					       RLK_READERS_SUFFIX};
 	struct rlk_part key = {0};
-	size_t i;
 
 	while (rlk_part_next(name, &key)) {
-		for (i = 0; i < sizeof reserved / sizeof *reserved; i++) {
-			if (ends_with(&key, reserved[i])) {
-				return rlk_error(error, REDLOCK_EINVAL,
-						 "resource: its key may not end in \"%s\", as "
-						 "helper keys of other locks do",
-						 reserved[i]);
-			}
+		const char *suffix = rlk_reserved_suffix(key.bytes, key.len);
+
+		if (suffix != NULL) {
+			return rlk_error(error, REDLOCK_EINVAL,
+					 "resource: its key may not end in \"%s\", as "
+					 "helper keys of other locks do",
+					 suffix);
 		}
 	}
 	return 0;

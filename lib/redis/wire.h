@@ -8,6 +8,7 @@
 
 #include "../core/node.h"
 #include "../core/parts.h"
+#include "../text/resource_name.h"
 #include "script.h"
 
 /* How long a node remembers a fencing token. */
@@ -16,10 +17,7 @@
 #define RLK_WIRE_NUMBER_END (UINT64_C(1) << 53)
 /* EVAL, the script and the number of keys; the keys; token, TTL and one more word. */
 #define RLK_WIRE_ARGS_MAX (3 + RLK_PARTS_MAX + 3)
-#define RLK_FENCE_SUFFIX ":fence"
 #define RLK_LINE_SUFFIX ":line"
-#define RLK_LINE_ON_SUFFIX ":line:on"
-#define RLK_READERS_SUFFIX ":readers"
 /* The queue outlives the key by this time, within which its waiting clients come back. */
 #define RLK_LINE_LIFE_MS 30000
 /* script.h has the parts of a ticket. */

@@ -6,9 +6,6 @@
 #include <stddef.h>
 #include <string.h>
 
-/* Of the option mismatch, in the order of enum redlock_mismatch. */
-static const char *const rlk_mismatch_words[] = {"tell", "refuse", "ignore", NULL};
-
 /* The index of @word among @words, of which the last one is NULL. -1: it is none of them. @compare:
  * strcmp() or strcasecmp(). */
 static inline int rlk_word_find(const char *const *words, const char *word,

@@ -1,4 +1,5 @@
-/* options.c - the options of clients and locks, by their names in JavaScript.
+/* options.c - the options of clients and locks, by their names in JavaScript. Those of a client
+ * come from text/options.def.
  *
  * The program asks for the names once. It then begins with begin(), which sets all to their
  * defaults, and sets what it has been given. Texts stay where they are until the client or lock is
@@ -8,12 +9,26 @@
 #include <math.h>
 #include <string.h>
 
-#include "../client/client.h"
-#include "../text/words.h"
+#include "../text/option_table.h"
 #include "host.h"
 
-/* SOME: a number above 0, since 0 means the default in C. */
-enum kind { NUMBER, SOME, FLAG, TEXT, GUARD, MISMATCH, FUNCTION };
+enum kind {
+	NUMBER,
+	POSITIVE, /* A number above 0, since 0 means the default in C. */
+	FLAG,
+	TEXT,
+	WORD,
+	FUNCTION,
+	/* For each enum rlk_option_kind. */
+	FOR_NUMBER = NUMBER,
+	FOR_MS = NUMBER,
+	FOR_POSITIVE_MS = POSITIVE,
+	FOR_FLAG = FLAG,
+	FOR_ENUM = WORD,
+	FOR_TEXT = TEXT,
+	FOR_PATH = TEXT,
+	FOR_PATHS = TEXT
+};
 
 #define MEMBER(text, kind, member)                                                                 \
 	{                                                                                          \
@@ -23,54 +38,36 @@ enum kind { NUMBER, SOME, FLAG, TEXT, GUARD, MISMATCH, FUNCTION };
 
 struct rlk_wasm_options rlk_wasm_options;
 
+/* The first rows have the numbers of enum rlk_option_id. */
 static const struct member {
 	const char *name;
 	enum kind kind;
 	size_t at, size;
 } members[] = {
-	MEMBER("ttl", SOME, client.options.ttl_ms),
-	MEMBER("maxTtl", NUMBER, client.options.max_ttl_ms),
-	MEMBER("guard", GUARD, client.options.guard),
-	MEMBER("keyFormat", TEXT, client.options.key_format),
-	MEMBER("credentials", FUNCTION, client.credentials),
-	MEMBER("credentialsFile", TEXT, client.options.credentials_file),
+#define OPTION(member, kind, default_value, name, ...)                                             \
+	MEMBER(name, FOR_##kind, client.options.member),
+#include "../text/options.def"
+#undef OPTION
 	MEMBER("tls", FLAG, client.tls),
-	MEMBER("tlsCaFile", TEXT, client.options.tls_ca_file),
-	MEMBER("tlsCertFile", TEXT, client.options.tls_cert_file),
-	MEMBER("tlsKeyFile", TEXT, client.options.tls_key_file),
-	MEMBER("clientName", TEXT, client.options.client_name),
-	MEMBER("purpose", TEXT, client.options.purpose),
-	MEMBER("nodeTimeout", SOME, client.options.node_timeout_ms),
-	MEMBER("connectTimeout", NUMBER, client.options.connect_timeout_ms),
-	MEMBER("retryMin", NUMBER, client.options.retry_min_ms),
-	MEMBER("retryMax", NUMBER, client.options.retry_max_ms),
-	MEMBER("reconnectMin", NUMBER, client.options.reconnect_min_ms),
-	MEMBER("reconnectMax", NUMBER, client.options.reconnect_max_ms),
-	MEMBER("driftPpm", NUMBER, client.options.drift_ppm),
-	MEMBER("minValidityPercent", NUMBER, client.options.min_validity_percent),
-	MEMBER("maxInFlight", NUMBER, client.options.max_in_flight),
-	MEMBER("handMax", NUMBER, client.options.hand_max),
-	MEMBER("nodeMayChange", FLAG, client.options.node_may_change),
-	MEMBER("waitInPauses", FLAG, client.options.wait_in_pauses),
-	MEMBER("refuseUnseenFailovers", FLAG, client.options.refuse_unseen_failovers),
-	MEMBER("mismatch", MISMATCH, client.options.mismatch),
+	MEMBER("credentials", FUNCTION, client.credentials),
 	MEMBER("trace", FUNCTION, client.trace),
 	MEMBER("onQuorum", FUNCTION, client.on_quorum),
 	/* Of a lock. */
 	MEMBER("wait", NUMBER, lock.wait_ms),
-	MEMBER("ttl", SOME, lock.options.ttl_ms),
-	MEMBER("atRisk", SOME, lock.options.at_risk_ms),
-	MEMBER("maxHold", SOME, lock.options.max_hold_ms),
+	MEMBER("ttl", POSITIVE, lock.options.ttl_ms),
+	MEMBER("atRisk", POSITIVE, lock.options.at_risk_ms),
+	MEMBER("maxHold", POSITIVE, lock.options.max_hold_ms),
 	MEMBER("renew", FLAG, lock.options.auto_renew),
 	MEMBER("fence", FLAG, lock.options.fence),
 	MEMBER("token", TEXT, lock.options.token),
 	MEMBER("shared", FLAG, lock.options.shared),
 	MEMBER("unlessHeld", FLAG, lock.options.unless_held),
-	MEMBER("quorumWait", SOME, lock.options.quorum_wait_ms),
-	MEMBER("permits", SOME, lock.permits),
+	MEMBER("quorumWait", POSITIVE, lock.options.quorum_wait_ms),
+	MEMBER("permits", POSITIVE, lock.permits),
 	MEMBER("onWaiting", FUNCTION, lock.on_waiting),
 };
 #define MEMBERS (sizeof members / sizeof *members)
+#define MEMBER_TLS RLK_OPTION_COUNT
 
 /* The name of an option; "" behind the last one. */
 EXPORT(optionName) const char *rlk_option_name(size_t which)
@@ -93,17 +90,15 @@ EXPORT(begin) void rlk_options_begin(void)
 
 /* ---- Values: each returns NULL, or what is expected ----------------------------------------- */
 
-static const char *expected(enum kind kind)
+static const char *expected(const struct member *member)
 {
-	switch (kind) {
+	switch (member->kind) {
 	case NUMBER:
 		return "a whole number, and not a negative one";
-	case SOME:
+	case POSITIVE:
 		return "a whole number above 0";
-	case GUARD:
-		return "'on', 'off' or 'durable'";
-	case MISMATCH:
-		return "'tell', 'refuse' or 'ignore'";
+	case WORD:
+		return rlk_option_table[member - members].quoted_words;
 	case FLAG:
 		return "true or false";
 	case FUNCTION:
@@ -116,47 +111,19 @@ static const char *expected(enum kind kind)
 /* Of an option that has a value of another type. */
 EXPORT(expected) const char *rlk_option_expected(size_t which)
 {
-	return expected(members[which].kind);
-}
-
-static const char *set_guard(const char *word)
-{
-	static const char *const words[] = {[REDLOCK_GUARD_ON] = "on",
-					    [REDLOCK_GUARD_OFF] = "off",
-					    [REDLOCK_GUARD_DURABLE] = "durable",
-					    NULL};
-	int i = rlk_word_find(words, word, strcmp);
-
-	if (i < 0) {
-		return expected(GUARD);
-	}
-	rlk_wasm_options.client.options.guard = (enum redlock_guard)i;
-	return NULL;
-}
-
-static const char *set_mismatch(const char *word)
-{
-	int i = rlk_word_find(rlk_mismatch_words, word, strcmp);
-
-	if (i < 0) {
-		return expected(MISMATCH);
-	}
-	rlk_wasm_options.client.options.mismatch = (enum redlock_mismatch)i;
-	return NULL;
+	return expected(&members[which]);
 }
 
 EXPORT(setText) const char *rlk_option_set_text(size_t which, const char *text, size_t len)
 {
 	const struct member *member = &members[which];
 
-	if (member->kind == GUARD) {
-		return set_guard(text);
-	}
-	if (member->kind == MISMATCH) {
-		return set_mismatch(text);
+	if (member->kind == WORD &&
+	    rlk_option_parse(which, &rlk_wasm_options.client.options, text, 0, strcmp) == NULL) {
+		return NULL;
 	}
 	if (member->kind != TEXT) {
-		return expected(member->kind);
+		return expected(member);
 	}
 	if (member->at == offsetof(struct rlk_wasm_options, lock.options.token)) {
 		rlk_wasm_options.lock.options.token_len = len;
@@ -181,14 +148,14 @@ EXPORT(setNumber) const char *rlk_option_set_number(size_t which, double value)
 	double most = member->size == sizeof(uint64_t) ? 9007199254740991 : UINT32_MAX;
 	uint64_t number = value >= 0 && value <= most ? (uint64_t)value : 0;
 
-	if (member->kind != NUMBER && member->kind != SOME) {
-		return expected(member->kind);
+	if (member->kind != NUMBER && member->kind != POSITIVE) {
+		return expected(member);
 	}
 	if (value == INFINITY && has_no_end(member)) {
 		return NULL;
 	}
-	if ((double)number != value || (number == 0 && member->kind == SOME)) {
-		return value > most ? "a smaller number" : expected(member->kind);
+	if ((double)number != value || (number == 0 && member->kind == POSITIVE)) {
+		return value > most ? "a smaller number" : expected(member);
 	}
 	memcpy((char *)&rlk_wasm_options + member->at, &number,
 	       member->size); /* Low bytes first. */
@@ -198,7 +165,7 @@ EXPORT(setNumber) const char *rlk_option_set_number(size_t which, double value)
 static const char *set_bool(const struct member *member, enum kind kind, bool value)
 {
 	if (member->kind != kind) {
-		return expected(member->kind);
+		return expected(member);
 	}
 	*((bool *)&rlk_wasm_options + member->at) = value;
 	return NULL;
@@ -213,4 +180,34 @@ EXPORT(setFlag) const char *rlk_option_set_flag(size_t which, int value)
 EXPORT(setFunction) const char *rlk_option_set_function(size_t which)
 {
 	return set_bool(&members[which], FUNCTION, true);
+}
+
+/* ---- Messages, for a package that spells the names in its own way ---------------------------- */
+
+static int find_subject(const char *message, const char **reason)
+{
+	enum rlk_option_id id = rlk_option_of_message(message, reason);
+
+	if (id != RLK_OPTION_COUNT) {
+		return (int)id;
+	}
+	*reason = rlk_reason_about(message, RLK_SUBJECT_TLS);
+	return *reason != NULL ? MEMBER_TLS : -1;
+}
+
+/* The number of the client's option that errorText() or warning() is about, or -1. */
+EXPORT(messageOption) int rlk_message_option(const char *message)
+{
+	const char *reason;
+
+	return find_subject(message, &reason);
+}
+
+/* A message about an option, without the name of the option. */
+EXPORT(messageReason) const char *rlk_message_reason(const char *message)
+{
+	const char *reason;
+
+	find_subject(message, &reason);
+	return reason;
 }

@@ -42,6 +42,7 @@ describe('all options', () => {
   it('of the C library can be given', () => {
     const other = {
       size: 'of the struct',
+      reserved: 'fills the struct',
       allocator: 'the memory is that of the machine',
       data: 'functions have their own',
       error: 'they throw',

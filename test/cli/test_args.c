@@ -10,13 +10,13 @@
 TEST(numbers_are_whole_and_bounded)
 {
 	uint64_t number;
-	ck_assert_ptr_null(value_number("255", 255, &number));
+	ck_assert_ptr_null(rlk_whole_number("255", 255, &number));
 	ck_assert_uint_eq(number, 255);
-	ck_assert_ptr_nonnull(value_number("256", 255, &number));
-	ck_assert_ptr_nonnull(value_number("", 255, &number));
-	ck_assert_ptr_nonnull(value_number("-1", 255, &number));
-	ck_assert_ptr_nonnull(value_number("1x", 255, &number));
-	ck_assert_ptr_nonnull(value_number("18446744073709551616", UINT64_MAX, &number));
+	ck_assert_ptr_nonnull(rlk_whole_number("256", 255, &number));
+	ck_assert_ptr_nonnull(rlk_whole_number("", 255, &number));
+	ck_assert_ptr_nonnull(rlk_whole_number("-1", 255, &number));
+	ck_assert_ptr_nonnull(rlk_whole_number("1x", 255, &number));
+	ck_assert_ptr_nonnull(rlk_whole_number("18446744073709551616", UINT64_MAX, &number));
 }
 
 /* ---- URLs ------------------------------------------------------------------------------------ */
@@ -93,7 +93,7 @@ TEST(a_duration_may_have_several_parts_and_common_units)
 {
 	for (size_t i = 0; i < COUNT(durations); i++) {
 		uint64_t ms = 12345;
-		const char *wrong = value_duration(durations[i].text, UINT32_MAX, &ms);
+		const char *wrong = rlk_duration(durations[i].text, UINT32_MAX, &ms);
 		ck_assert_msg(wrong == NULL, "%s: %s", durations[i].text, wrong);
 		ck_assert_uint_eq(ms, durations[i].ms);
 	}
@@ -108,7 +108,7 @@ TEST(a_slip_is_no_duration)
 {
 	for (size_t i = 0; i < COUNT(slips); i++) {
 		uint64_t ms;
-		const char *wrong = value_duration(slips[i], UINT32_MAX, &ms);
+		const char *wrong = rlk_duration(slips[i], UINT32_MAX, &ms);
 		ck_assert_msg(wrong != NULL, "taken: %s", slips[i]);
 		ck_assert_ptr_nonnull(strstr(wrong, "1m30s"));
 	}
@@ -121,7 +121,7 @@ TEST(a_long_time_is_told_from_a_slip)
 {
 	for (size_t i = 0; i < COUNT(too_long); i++) {
 		uint64_t ms;
-		ck_assert_str_eq(value_duration(too_long[i], UINT32_MAX, &ms), "too long a time");
+		ck_assert_str_eq(rlk_duration(too_long[i], UINT32_MAX, &ms), "too long a time");
 	}
 }
 

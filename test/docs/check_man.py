@@ -115,7 +115,7 @@ def tool_faults(root, tool):
     for path in sorted((root / "cli/help").glob("*.txt")):
         words = [] if path.stem == "redlock" else [path.stem]
         done = subprocess.run([tool, *words, "--help"], capture_output=True, text=True, check=False)
-        if done.stdout != path.read_text(encoding="utf-8"):
+        if done.stdout != importlib.import_module("from_help").help_text(path):
             yield f"{path.name}: the tool prints another text"
 
 

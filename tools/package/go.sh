@@ -22,11 +22,10 @@ go_wasm()
 {
 	if [ "$(own_suite)" = "$wasm_builder" ] && wasm_prepare >&2 &&
 		[[ $(clang -print-resource-dir) = /usr/lib/llvm-14/* ]]; then
-		wasm_build "$hiredis_home/1.2.0/src" "$1"
+		wasm_build "$hiredis_home/1.2.0/src" "$1" names
 	else
 		./dev package node >&2
-		tar -xzf "build/libredlock-$(package_version).tgz" -C "$1" --strip-components=1 \
-			package/redlock.wasm package/licenses
+		cp -r build/wasm-named/. "$1"
 	fi
 }
 

@@ -35,6 +35,7 @@ npm_pack()
 	version=$(package_version)
 	unpack_sources
 	wasm_build /source/hiredis_*/ /out/package
+	wasm_build /source/hiredis_*/ /out/wasm-named names # For go.sh.
 	npm_files . "$version" /out/package
 	npm_readme docs/nodejs.md >/out/package/README.md
 	cp LICENSE /out/package
@@ -113,6 +114,7 @@ node_verb()
 	mkdir -p build
 	rm -f build/libredlock-*.tgz
 	cp "$package_work"/builder/out/*.tgz build/
+	cp -r "$package_work"/builder/out/wasm-named build/
 	[ -z "${SUDO_UID:-}" ] || chown -R "$SUDO_UID" build build-package
 	ls -l build/libredlock-*.tgz
 }

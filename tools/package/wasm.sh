@@ -16,11 +16,12 @@ wasm_make_builder()
 		"$(extracted_sources "hiredis/$wasm_sources")"
 }
 
-# wasm_build HIREDIS DIR - in the builder, or in the same Debian: redlock.wasm, and the licences of what else is in it.
+# wasm_build HIREDIS DIR [names] - in the builder, or in the same Debian: redlock.wasm, and the
+# licences of what else is in it.
 wasm_build()
 {
 	mkdir -p "$2/licenses"
-	lib/wasm/build.sh "$1" "$2/redlock.wasm"
+	lib/wasm/build.sh "$1" "$2/redlock.wasm" "${3:-}"
 	cp "$1/debian/copyright" "$2/licenses/hiredis"
 	cp /usr/share/doc/wasi-libc/copyright "$2/licenses/wasi-libc"
 	cp /usr/share/doc/libclang-rt-*-wasm32/copyright "$2/licenses/compiler-rt"

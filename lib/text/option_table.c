@@ -1,0 +1,218 @@
+/* option_table.c - compiles options.def, and parses, checks and copies any option by its row. */
+#include "option_table.h"
+
+#include <string.h>
+
+#include "duration.h"
+#include "words.h"
+
+#define AT(member) offsetof(struct redlock_options, member)
+#define SIZE(member) sizeof((struct redlock_options *)NULL)->member
+
+#define BOUNDS(low, high, text) .min = (low), .max = (high), .bounds = "expected " text,
+#define RANGE(low, high) BOUNDS(low, high, #low " to " #high)
+#define AT_LEAST(low) BOUNDS(low, UINT32_MAX, "at least " #low)
+#define AT_MOST(high) BOUNDS(0, high, "at most " #high)
+#define UP_TO(low, member) BOUNDS(low, 0, #low " to " #member).max_offset = AT(member),
+#define CONSTANTS(prefix, last) BOUNDS(0, prefix##last, "a " #prefix " value")
+#define WORDS_2(a, b)                                                                              \
+	.words = {a, b}, .not_a_word = "expected " a " or " b, .quoted_words = "'" a "' or '" b "'",
+#define WORDS_3(a, b, c)                                                                           \
+	.words = {a, b, c}, .not_a_word = "expected " a ", " b " or " c,                           \
+	.quoted_words = "'" a "', '" b "' or '" c "'",
+
+/* For the generator only. */
+#define DOC(text)
+#define PYTHON(text)
+#define NODEJS(text)
+#define GO(text)
+#define HELP(text)
+#define HELP_OF(verb, text)
+#define SUMMARY(text)
+#define VALUE(name, label)
+#define MANUAL(text)
+#define EXAMPLE(...)
+#define WITH_PREVIOUS()
+
+const struct rlk_option rlk_option_table[RLK_OPTION_COUNT] = {
+#define OPTION(name, type, default_value, js_name, setting_name, group, attributes)                \
+	{.member = #name,                                                                          \
+	 .setting = setting_name,                                                                  \
+	 .kind = RLK_KIND_##type,                                                                  \
+	 .offset = AT(name),                                                                       \
+	 .size = SIZE(name),                                                                       \
+	 attributes},
+#include "options.def"
+#undef OPTION
+};
+
+const struct redlock_options rlk_option_defaults = {
+#define OPTION(name, type, default_value, ...) .name = default_value,
+#include "options.def"
+#undef OPTION
+};
+
+_Static_assert(SIZE(guard) == sizeof(uint32_t), "enums are read and written as uint32_t");
+
+enum rlk_option_id rlk_option_by_setting(const char *name, size_t length)
+{
+	enum rlk_option_id id;
+
+	for (id = 0; id < RLK_OPTION_COUNT; id++) {
+		const char *own = rlk_option_table[id].setting;
+
+		if (own != NULL && strlen(own) == length && memcmp(own, name, length) == 0) {
+			break;
+		}
+	}
+	return id;
+}
+
+/* ---- Values ---------------------------------------------------------------------------------- */
+
+static bool is_text(const struct rlk_option *option)
+{
+	return option->kind == RLK_KIND_TEXT || option->kind == RLK_KIND_PATH ||
+	       option->kind == RLK_KIND_PATHS;
+}
+
+static uint32_t number_at(const struct redlock_options *options, size_t offset)
+{
+	uint32_t number;
+
+	memcpy(&number, (const char *)options + offset, sizeof number);
+	return number;
+}
+
+const char *rlk_whole_number(const char *text, uint64_t max, uint64_t *number)
+{
+	const char *at = text;
+	bool fits = rlk_digits(&at, number);
+
+	if (at == text || *at != '\0') {
+		return "expected a whole number";
+	}
+	return fits && *number <= max ? NULL : "too large a number";
+}
+
+static const char *parse_flag(const char *text, int (*compare)(const char *, const char *),
+			      uint64_t *value)
+{
+	static const char *const words[] = {"no", "yes", "false", "true", "off",
+					    "on", "0",	 "1",	  NULL};
+	int i = rlk_word_find(words, text, compare);
+
+	*value = i % 2 == 1;
+	return i < 0 ? "expected yes or no" : NULL;
+}
+
+static const char *parse_value(const struct rlk_option *option, const char *text, uint32_t max_ms,
+			       int (*compare)(const char *, const char *), uint64_t *value)
+{
+	const char *wrong;
+	int i;
+
+	if (option->words[0] != NULL) {
+		i = rlk_word_find(option->words, text, compare);
+		*value = (uint64_t)i;
+		return i < 0 ? option->not_a_word : NULL;
+	}
+	if (option->kind == RLK_KIND_FLAG) {
+		return parse_flag(text, compare, value);
+	}
+	if (option->kind == RLK_KIND_NUMBER) {
+		return rlk_whole_number(text, UINT32_MAX, value);
+	}
+	wrong = rlk_duration(text, max_ms, value);
+	return wrong == NULL && *value == 0 ? "must be more than 0" : wrong;
+}
+
+const char *rlk_option_parse(enum rlk_option_id id, struct redlock_options *options,
+			     const char *text, uint32_t max_ms,
+			     int (*compare)(const char *, const char *))
+{
+	const struct rlk_option *option = &rlk_option_table[id];
+	char *to = (char *)options + option->offset;
+	const char *wrong;
+	uint64_t value = 0;
+
+	if (is_text(option)) {
+		memcpy(to, &text, sizeof text);
+		return NULL;
+	}
+	wrong = parse_value(option, text, max_ms, compare, &value);
+	if (wrong == NULL && option->kind == RLK_KIND_FLAG) {
+		*(bool *)to = value != 0;
+	} else if (wrong == NULL) {
+		memcpy(to, &(uint32_t){(uint32_t)value}, sizeof(uint32_t));
+	}
+	return wrong;
+}
+
+const char *rlk_option_check(enum rlk_option_id id, const struct redlock_options *options)
+{
+	const struct rlk_option *option = &rlk_option_table[id];
+	uint32_t value, max;
+
+	if (option->bounds == NULL) {
+		return NULL;
+	}
+	value = number_at(options, option->offset);
+	max = option->max_offset != 0 ? number_at(options, option->max_offset) : option->max;
+	return value < option->min || value > max ? option->bounds : NULL;
+}
+
+const char *rlk_option_text(enum rlk_option_id id, const struct redlock_options *options)
+{
+	const char *text = NULL;
+
+	if (is_text(&rlk_option_table[id])) {
+		memcpy(&text, (const char *)options + rlk_option_table[id].offset, sizeof text);
+	}
+	return text;
+}
+
+bool rlk_option_is_default(enum rlk_option_id id, const struct redlock_options *options)
+{
+	const struct rlk_option *option = &rlk_option_table[id];
+	const char *text = rlk_option_text(id, options);
+	const char *usual = rlk_option_text(id, &rlk_option_defaults);
+
+	if (text != NULL && usual != NULL) {
+		return strcmp(text, usual) == 0;
+	}
+	return memcmp((const char *)options + option->offset,
+		      (const char *)&rlk_option_defaults + option->offset, option->size) == 0;
+}
+
+void rlk_option_copy(enum rlk_option_id id, struct redlock_options *to,
+		     const struct redlock_options *from)
+{
+	const struct rlk_option *option = &rlk_option_table[id];
+
+	memcpy((char *)to + option->offset, (const char *)from + option->offset, option->size);
+}
+
+/* ---- What an error is about ------------------------------------------------------------------ */
+
+const char *rlk_reason_about(const char *message, const char *subject)
+{
+	size_t length = strlen(subject);
+
+	return strncmp(message, subject, length) == 0 && strncmp(message + length, ": ", 2) == 0
+		       ? message + length + 2
+		       : NULL;
+}
+
+enum rlk_option_id rlk_option_of_message(const char *message, const char **reason)
+{
+	enum rlk_option_id id;
+
+	for (id = 0; id < RLK_OPTION_COUNT; id++) {
+		*reason = rlk_reason_about(message, rlk_option_table[id].member);
+		if (*reason != NULL) {
+			break;
+		}
+	}
+	return id;
+}

@@ -1,0 +1,32 @@
+/* resource_name.h - which names a lock may have; pure. */
+#ifndef RLK_TEXT_RESOURCE_NAME_H
+#define RLK_TEXT_RESOURCE_NAME_H
+
+#include <stddef.h>
+#include <string.h>
+
+#define RLK_RESOURCE_MAX 65536 /* Bytes. */
+
+/* The helper keys of a lock are its key with these endings. */
+#define RLK_FENCE_SUFFIX ":fence"
+#define RLK_LINE_ON_SUFFIX ":line:on"
+#define RLK_READERS_SUFFIX ":readers"
+#define RLK_RESERVED_SUFFIXES RLK_FENCE_SUFFIX ", " RLK_LINE_ON_SUFFIX " or " RLK_READERS_SUFFIX
+
+/* The ending by which @key could be a helper key of another lock, or NULL. */
+static inline const char *rlk_reserved_suffix(const void *key, size_t len)
+{
+	static const char *const reserved[] = {RLK_FENCE_SUFFIX, RLK_LINE_ON_SUFFIX,
+					       RLK_READERS_SUFFIX};
+	size_t i, n;
+
+	for (i = 0; i < sizeof reserved / sizeof *reserved; i++) {
+		n = strlen(reserved[i]);
+		if (len >= n && memcmp((const char *)key + len - n, reserved[i], n) == 0) {
+			return reserved[i];
+		}
+	}
+	return NULL;
+}
+
+#endif
