@@ -6,7 +6,8 @@ usage: from_help.py FRAME HELP...
 FRAME is the page, with a comment such as "; help: verbs" in place of each part that is made here.
 HELP is cli/help/redlock.txt, and the file of each verb in the order of the page.
 
-In a help file, an empty line ends a block. The first block of a verb is its synopsis. Then:
+In a help file, a line that begins with "#" is a comment, and an empty line ends a block. The first
+block of a verb is its synopsis. Then:
 
     Title:                      a heading, if it is the first line of its block
       --option VALUE  Text,     an entry: two blanks before the term, and two or more behind it
@@ -40,6 +41,11 @@ PIECE = re.compile(
 
 def escape(text: str) -> str:
     return re.sub(r"[\\*_]", r"\\\g<0>", text)
+
+
+def help_text(path: pathlib.Path) -> str:
+    """As the command prints it."""
+    return re.sub(r"^#.*\n", "", path.read_text(encoding="utf-8"), flags=re.MULTILINE)
 
 
 def blocks(text: str) -> list[str]:
@@ -88,7 +94,7 @@ class Writer:
 
 
 def source(frame: pathlib.Path, files: list[pathlib.Path]) -> str:
-    texts = {path.stem: path.read_text(encoding="utf-8") for path in files}
+    texts = {path.stem: help_text(path) for path in files}
     writer = Writer(list(texts.values()))
     parts: dict[str, list[str]] = {"description": [], "verbs": []}
 

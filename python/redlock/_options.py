@@ -4,7 +4,8 @@ from __future__ import annotations
 
 import inspect
 import math
-from typing import Any, Callable, Optional, Sequence, Union
+import os
+from typing import Any, Callable, Iterable, Optional, Sequence, Union
 
 from . import _errors
 from ._errors import Error
@@ -47,6 +48,41 @@ def option_number(name: str, number: int) -> int:
     if not isinstance(number, int) or not 0 <= number < 2**32:
         raise Error(_errors.EINVAL, f"{name}: expected 0 to 4294967295, got {number!r}")
     return number
+
+
+def option_word(name: str, word: str, words: Sequence[str]) -> int:
+    if word not in words:
+        expected = ", ".join(map(repr, words[:-1]))
+        raise Error(_errors.EINVAL, f"{name}: expected {expected} or {words[-1]!r}")
+    return words.index(word)
+
+
+# These set a member of the library's options. None leaves its default.
+
+
+def set_time(options: object, name: str, seconds: Optional[float]) -> None:
+    if seconds is not None:
+        setattr(options, name + "_ms", option_ms(name, seconds))
+
+
+def set_number(options: object, name: str, number: Optional[int]) -> None:
+    if number is not None:
+        setattr(options, name, option_number(name, number))
+
+
+def set_text(options: object, name: str, text: Optional[Name]) -> None:
+    if text is not None:  # The same on all machines, whatever their locale.
+        setattr(options, name, to_bytes(name, text))
+
+
+def set_path(options: object, name: str, path: Any) -> None:
+    set_text(options, name, os.fsencode(path) if isinstance(path, (str, os.PathLike)) else path)
+
+
+def set_paths(options: object, name: str, paths: Any) -> None:
+    if isinstance(paths, Iterable) and not isinstance(paths, str):
+        paths = "\n".join(os.fspath(path) for path in paths)
+    set_path(options, name, paths)
 
 
 def refuse_async(*callbacks: Optional[Callable[..., object]], name: Optional[str] = None) -> None:

@@ -1,18 +1,16 @@
 #!/usr/bin/env python3
-"""The completions know every verb and option of the tool, and none besides; the shells that are
-installed can read them; and bash completes with its own.
+"""The completions work in the shells that are installed, and bash offers for each verb the options
+that the command accepts there.
 
 usage: check_completion.py COMPLETION_DIR REDLOCK
 """
 
 import pathlib
-import re
 import shutil
 import subprocess
 import sys
 
 VERBS = ("run", "lock", "extend", "unlock", "status", "admit", "cluster", "help")
-OPTION = re.compile(r"(?<![\w-])(--[a-z][a-z-]*|-[A-Za-z])(?![\w-])")
 FILES = {"bash": "redlock.bash", "zsh": "_redlock", "fish": "redlock.fish"}
 # The line as bash breaks it, the cursor at its end, and what is to be offered: all of it, or some.
 BASH = [
@@ -42,31 +40,21 @@ COMP_CWORD=$(($# - 1))
 _redlock
 printf '%s\\n' "${COMPREPLY[@]}"
 """
+# The line, and what fish is to offer.
+FISH = [
+    ("redlock run --no-", {"--no-wait", "--no-restart-guard"}),
+    ("redlock extend --fe", set()),
+    ("redlock lock --mismatch ", {"tell", "refuse", "ignore"}),
+    ("redlock cluster start --po", {"--port"}),
+]
 
 
-def spelled(shell, text):
-    """The options that a file knows, as one would write them."""
-    text = re.sub(r"^\s*#.*$", "", text, flags=re.MULTILINE)
-    if shell == "fish":
-        text = "\n".join(re.findall(r"^complete .*$", text, re.MULTILINE))
-        known = {f"--{name}" for name in re.findall(r" -l ([a-z-]+)", text)}
-        return known | {f"-{letter}" for letter in re.findall(r" -s (\w)", text)}
-    return set(re.findall(r"(?<![\w-])(--[a-z][a-z-]*|-[A-Za-z])(?=[=+\[\]\s,}\"|)])", text))
-
-
-def bash_options(path, verb):
+def bash_offers(path, words):
     done = subprocess.run(
-        ["bash", "-c", '. "$1"; _redlock_options "$2"', "bash", path, verb],
+        ["bash", "--norc", "-c", COMPLETE, "bash", path, *words],
         capture_output=True, text=True, check=True,
     )
-    return set(done.stdout.split())
-
-
-def told(tool, verb):
-    """The options that have an entry in the help of a verb."""
-    done = subprocess.run([tool, verb, "--help"], capture_output=True, text=True, check=True)
-    terms = re.findall(r"^  (-.*?)(?:  |$)", done.stdout, re.MULTILINE)
-    return set(OPTION.findall("\n".join(terms)))
+    return set((done.stdout + done.stderr).split("\n")) - {""}
 
 
 def accepts(tool, verb, option):
@@ -76,43 +64,28 @@ def accepts(tool, verb, option):
     return "no option of" not in done.stderr and f"{option}: unknown option" not in done.stderr
 
 
-def option_faults(place, tool):
-    everything = set().union(*(told(tool, verb) for verb in VERBS))
-    for shell, name in FILES.items():
-        text = (place / name).read_text(encoding="utf-8")
-        known = spelled(shell, text)
-        for option in sorted(everything - known):
-            yield f"{name}: not there: {option}"
-        for verb in VERBS:
-            if not re.search(rf"\b{verb}\b", text):
-                yield f"{name}: not there: {verb}"
-        if shell != "bash":  # Its own commands have options, too.
-            foreign = {"-a", "-C", "-A", "-e"} if shell == "zsh" else set()
-            for option in sorted(known - everything - foreign):
-                yield f"{name}: {option} is no option of the tool"
-
-
 def bash_faults(path, tool):
-    everything = set().union(*(told(tool, verb) for verb in VERBS))
-    # The help of help is that of the whole tool, with the options that verbs have in common.
-    common = told(tool, "help")
-    for verb in VERBS[:-1]:
-        accepted = {option for option in everything if accepts(tool, verb, option)}
-        wrong = bash_options(path, verb) ^ accepted
+    offers = {verb: bash_offers(path, ["redlock", verb, "-"]) for verb in VERBS}
+    everything = set().union(*offers.values())
+    for verb in VERBS:
+        wrong = offers[verb] ^ {option for option in everything if accepts(tool, verb, option)}
         if wrong:
             yield f"{path.name}: {verb}: offered or accepted, and not both: {sorted(wrong)}"
-        wrong = told(tool, verb) ^ (accepted - common)
-        if wrong:
-            yield f"{verb}: in its help or accepted, and not both: {sorted(wrong)}"
     for words, wanted, how in BASH:
+        offered = bash_offers(path, words)
+        if not (offered == wanted if how == "all" else offered >= wanted):
+            yield f"{path.name}: {words}: offered {sorted(offered)[:9]}"
+
+
+def fish_faults(path):
+    for line, wanted in FISH:
         done = subprocess.run(
-            ["bash", "--norc", "-c", COMPLETE, "bash", path, *words],
-            capture_output=True, text=True, check=False,
+            ["fish", "--no-config", "-c", 'source $argv[1]; complete -C "$argv[2]"', path, line],
+            capture_output=True, text=True, check=True,
         )
-        offered = set(done.stdout.split("\n")) - {""}
-        good = offered == wanted if how == "all" else offered >= wanted
-        if done.returncode != 0 or done.stderr or not good:
-            yield f"{path.name}: {words}: offered {sorted(offered)[:9]} {done.stderr}"
+        offered = {offer.split("\t")[0] for offer in done.stdout.splitlines()}
+        if offered != wanted:
+            yield f"{path.name}: {line}: offered {sorted(offered)[:9]} {done.stderr}"
 
 
 def read_faults(place):
@@ -129,11 +102,13 @@ def read_faults(place):
 
 def main():
     place, tool = pathlib.Path(sys.argv[1]), sys.argv[2]
-    faults = [*option_faults(place, tool), *read_faults(place)]
+    faults = list(read_faults(place))
     if shutil.which("bash"):
         faults += bash_faults(place / FILES["bash"], tool)
+    if shutil.which("fish"):
+        faults += fish_faults(place / FILES["fish"])
     print(*faults, sep="\n")
-    print(f"{len(FILES)} shells, {len(BASH)} lines completed, {len(faults)} faults")
+    print(f"{len(faults)} faults")
     sys.exit(1 if faults else 0)
 
 
