@@ -35,6 +35,12 @@ EXPORT(statusName) const char *rlk_status_name(int status)
 	return redlock_status_name(status);
 }
 
+/* The words with which host_notify() begins its text for this status. */
+EXPORT(statusText) const char *rlk_status_text(int status)
+{
+	return redlock_strerror(status);
+}
+
 EXPORT(errorStatus) int rlk_error_status(void)
 {
 	return rlk_error_now.status;

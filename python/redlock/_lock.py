@@ -203,7 +203,7 @@ class BaseLock(Unsent):
         finally:
             waiting.discard(mutex)
         self._forget(mutex)
-        raise lib.error(operation.status, operation.text, self.name)
+        raise lib.lock_error(operation.status, operation.text, self.name)
 
     def _abandon(self, mutex: Mutex) -> None:
         mutex.abandon()
@@ -234,7 +234,7 @@ class BaseLock(Unsent):
         if operation.status in (_errors.EEXPIRED, _errors.ELOST) and not mutex.acquired:
             raise self._not_held(operation.status)
         if operation.status != 0:
-            raise lib.error(operation.status, operation.text, self.name)
+            raise lib.lock_error(operation.status, operation.text, self.name)
 
     async def _adopt(self, mutex: Mutex) -> Operation:
         """Continue the lease of another process. For the library, the program knows of a success
@@ -268,13 +268,13 @@ class BaseLock(Unsent):
             self._abandon(mutex)
             raise
         if operation.status == _errors.EBUSY:  # Another thread uses the mutex.
-            raise lib.error(operation.status, operation.text, self.name)
+            raise lib.lock_error(operation.status, operation.text, self.name)
         acquired, mutex.acquired = mutex.acquired, False
         self._forget(mutex)
         if operation.status in (_errors.EEXPIRED, _errors.ELOST) and not acquired:
             raise self._not_held(operation.status)
         if operation.status != 0:
-            raise lib.error(operation.status, operation.text, self.name)
+            raise lib.lock_error(operation.status, operation.text, self.name)
 
     def _not_held(self, status: int) -> NotHeld:
         others = self._uses.all() or self._uses.is_rival(self._host.me())

@@ -143,6 +143,16 @@ class OpenClient:
             words = "called in a callback of the client, which would wait for itself"
             raise _errors.Error(_errors.EBUSY, words, name)
 
+    def is_in_restart_guard(self) -> bool:
+        """Whether a server that is connected does not vote yet, as it is new or was restarted."""
+        node, stats = 0, lib.NodeStats()
+        into = lib.by(stats), ctypes.sizeof(stats)
+        while self.call(lambda of: lib.blocking_node_stats(of, node, *into)) == 0:
+            if stats.state == lib.NODE_UP and stats.guard_now_ms > 0 and not stats.can_vote_now:
+                return True
+            node += 1
+        return False
+
     def log_now(self, of_restart_guard: bool) -> bool:
         """Whether to log now. False if such a warning was logged within the last minute."""
         with self.guard:

@@ -26,7 +26,6 @@ log = logging.getLogger("redlock")
 # Shorter waits are not logged. The restart guard is certain, so it is logged sooner: with a report
 # each second, within 2.5 s.
 GUARD_QUIET_S, OTHER_QUIET_S = 1.5, 2.5
-_WITHHELD = b": withheld"  # The name of that vote: redlock_mutex_why() has no report but its text.
 
 _numbers = itertools.count(1)
 
@@ -56,11 +55,11 @@ class Operation:
         why = lib.Why()
         if lib.mutex_why(mutex.handle, lib.by(why)) not in _REASONS:
             return
-        trouble = lib.error(why.status, why.text, lock.name)
+        trouble = lib.lock_error(why.status, why.text, lock.name)
         if on_waiting is not None:
             call(on_waiting, lock, trouble)
         elif why.status != _errors.EHELD:
-            is_guard = _WITHHELD in why.text
+            is_guard = mutex.client.is_in_restart_guard()
             if (is_guard or waited > OTHER_QUIET_S) and mutex.client.log_now(is_guard):
                 log.warning("%s; waiting for %.0f s", trouble, waited)
 
