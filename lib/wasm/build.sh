@@ -1,11 +1,15 @@
 #!/bin/sh
-# build.sh HIREDIS_DIR OUT.wasm - the library as a WebAssembly module, of its own sources, those of hiredis,
+# build.sh HIREDIS_DIR OUT.wasm [names] - the library as a WebAssembly module, of its own sources, those of hiredis,
 # and what this folder has in place of the system. Needs Debian's clang, lld, wasi-libc and
 # libclang-rt-VERSION-dev-wasm32. The same sources and tools give the same bytes, in any folder.
+#
+# With "names", the module keeps the names of its functions, so that its translation to Go has them, too.
 set -eu
 export LC_ALL=C # The order of the files is that of the functions.
 hiredis=$(cd "$1" && pwd)
 out=$(realpath "$2")
+strip=--strip-all
+[ "${3:-}" != names ] || strip=--strip-debug
 cd "$(dirname "$0")/../.."
 # The same place each time: so ccache knows again what has not changed.
 objects=$out.parts
@@ -39,4 +43,4 @@ xargs -P "$(nproc)" -I{} sh -euc '
 
 wasm-ld -o "$out" "$objects"/*.o -L/usr/lib/wasm32-wasi -lc \
 	"$(clang --target=wasm32-wasi -print-resource-dir)/lib/wasi/libclang_rt.builtins-wasm32.a" \
-	--no-entry --gc-sections --strip-all --export=__wasm_call_ctors -z stack-size=262144 --initial-memory=524288
+	--no-entry --gc-sections "$strip" --export=__wasm_call_ctors -z stack-size=262144 --initial-memory=524288
