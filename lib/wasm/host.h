@@ -1,7 +1,7 @@
 /* host.h - what the program around the library does for it, where there is no system.
  *
- *   lib/core, lib/redis, lib/settings, lib/text, and the files of lib/ itself: the same everywhere
- *        | call libuv, hiredis, and the functions of redis/{fit,forked,resolve,socket,tls}.h
+ *   lib/lock, inspect, client, config, redis, core and text: the same everywhere
+ *        | call libuv, hiredis, and the functions of redis/platform.h and redis/tls.h
  *        |
  *   lib/system                    lib/wasm
  *   POSIX, OpenSSL                loop.c, net.c, resolve.c, system.c, tls.c
