@@ -108,6 +108,7 @@ class OpenClient:
         # When it last warned of the restart guard (True), and of anything else. The guard often
         # follows an outage, whose warning must not hide it.
         self.logged = {True: -math.inf, False: -math.inf}
+        self.restart_guard = -math.inf, False  # When is_in_restart_guard() last asked; its answer.
         # The client must not close while another thread begins an operation. The guard is
         # reentrant, since a signal handler may drain the client in the middle of such a call.
         self.guard = threading.RLock()
@@ -144,14 +145,20 @@ class OpenClient:
             raise _errors.Error(_errors.EBUSY, words, name)
 
     def is_in_restart_guard(self) -> bool:
-        """Whether a server that is connected does not vote yet, as it is new or was restarted."""
-        node, stats = 0, lib.NodeStats()
+        """Whether a server that is connected does not vote yet, as it is new or was restarted.
+
+        The caller must have a mutex of this client, which keeps the handle valid. Holding
+        self.guard instead could deadlock with a callback that runs on the client's thread."""
+        asked, found = self.restart_guard
+        if time.monotonic() - asked < 0.5:  # Every waiting lock asks once a second.
+            return found
+        handle, node, stats, found = self.handle, 0, lib.NodeStats(), False
         into = lib.by(stats), ctypes.sizeof(stats)
-        while self.call(lambda of: lib.blocking_node_stats(of, node, *into)) == 0:
-            if stats.state == lib.NODE_UP and stats.guard_now_ms > 0 and not stats.can_vote_now:
-                return True
+        while not found and lib.blocking_node_stats(handle, node, *into) == 0:
+            found = stats.state == lib.NODE_UP and stats.guard_now_ms > 0 and not stats.can_vote_now
             node += 1
-        return False
+        self.restart_guard = time.monotonic(), found
+        return found
 
     def log_now(self, of_restart_guard: bool) -> bool:
         """Whether to log now. False if such a warning was logged within the last minute."""

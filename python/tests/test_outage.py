@@ -2,6 +2,7 @@
 wait can have an end of its own then."""
 
 import asyncio
+import contextlib
 import sys
 import threading
 import unittest
@@ -39,6 +40,29 @@ class Outage(unittest.TestCase):
             for thread in waits:
                 thread.join()
         self.check(log, "threads")
+
+    def test_a_callback_that_uses_the_client_does_not_block_the_warning(self):
+        """The waiting thread asks the client's thread why, while that one is in the callback."""
+        clients = []
+
+        def trace(_):
+            with contextlib.suppress(redlock.Error):
+                for client in clients:
+                    client.metrics()
+
+        def wait():
+            with self.assertRaises(redlock.NoQuorum):
+                clients[0].lock("traced").acquire(timeout=4.5)
+
+        often = {"reconnect_min": 0.001, "reconnect_max": 0.001}
+        clients.append(redlock.Client(NOBODY, trace=trace, **often))
+        with self.assertLogs("redlock") as log:
+            thread = threading.Thread(target=wait, daemon=True)
+            thread.start()
+            thread.join(60)
+        self.assertFalse(thread.is_alive())
+        clients.pop().close()
+        self.check(log, "traced")
 
     def test_asyncio(self):
         async def wait(client):
