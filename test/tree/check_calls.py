@@ -5,7 +5,7 @@ that it calls, directly or through others.
 What has to go up (answers, alarms, events) goes through function pointers that the upper file hands
 down: a lower file that names a function of an upper one counts as calling it.
 
-usage: check_calls.py NM ARCHIVE_OR_OBJECT...
+usage: check_calls.py NM ARCHIVE...
 """
 
 import collections
@@ -15,26 +15,25 @@ import subprocess
 import sys
 
 
-def source_of(binary, member):
-    """The source of an object. For lib/core/lock.c, meson writes core_lock.c.o below lib/ in the
-    build directory, and .._lib_core_lock.c.o if it is compiled for another folder."""
-    folders = pathlib.Path(binary).parts
-    top = [folder for folder in folders if folder in ("lib", "cli")][-1]
+def source_of(archive, member):
+    """The source of an object. For lib/core/lock.c, meson writes core_lock.c.o, or
+    .._lib_core_lock.c.o if it is compiled for the command."""
+    top = "cli" if "cli" in pathlib.Path(archive).name else "lib"
     name = pathlib.Path(member).name.removesuffix(".o")
     if name.startswith(".._lib_"):
         top, name = "lib", name.removeprefix(".._lib_")
     return f"{top}/{name.replace('_', '/', 1)}"
 
 
-def read_calls(nm, *binaries):
+def read_calls(nm, *archives):
     """{file: {file that it calls: what it calls there}}"""
     defined, used = {}, []
-    for binary in binaries:
-        listed = subprocess.run([nm, binary], check=True, capture_output=True, text=True).stdout
-        source = source_of(binary, binary)
+    for archive in archives:
+        listed = subprocess.run([nm, archive], check=True, capture_output=True, text=True).stdout
+        source = ""
         for line in listed.splitlines():
             if line.endswith(":"):
-                source = source_of(binary, line[:-1])
+                source = source_of(archive, line[:-1])
             elif re.search(" [TDRB] ", line):
                 defined[line.split()[-1]] = source
             elif " U " in line:
