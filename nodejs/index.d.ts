@@ -150,7 +150,7 @@ export interface ClientOptions {
   minValidityPercent?: number;
   /** Shortest pause between two attempts, where the client cannot queue. Default 5. */
   retryMin?: number;
-  /** Longest pause between two attempts. Default 250. */
+  /** Longest pause between two attempts, where the client cannot queue. Default 250. */
   retryMax?: number;
   /** Shortest pause before the client connects again. Default 50. */
   reconnectMin?: number;

@@ -61,7 +61,7 @@ complete -c redlock -n '__fish_seen_subcommand_from run' -l once -x -d 'run the 
 complete -c redlock -n '__fish_seen_subcommand_from run' -l kill-after -x -d 'from TERM to KILL when the lock is lost'
 complete -c redlock -n '__fish_seen_subcommand_from run' -l fence -d 'get a fencing token'
 complete -c redlock -n '__fish_seen_subcommand_from status' -l watch -d 'look again every second'
-complete -c redlock -n '__fish_seen_subcommand_from run status' -l permits -x -d 'at most this many commands at once'
+complete -c redlock -n '__fish_seen_subcommand_from run status' -l permits -x -d 'number of permits of the semaphore'
 complete -c redlock -n '__fish_seen_subcommand_from status' -l free -d 'tell by the exit code whether the lock is free'
 complete -c redlock -n '__fish_seen_subcommand_from run' -l also -x -d 'acquire this lock, too: all or none'
 complete -c redlock -n '__fish_seen_subcommand_from run' -l shared -d 'hold the lock together with other readers'

@@ -63,7 +63,7 @@ class BaseClient(Unsent, Generic[Kind]):
     min_validity_percent: part of the TTL that has to be left when a lock is acquired, in percent;
         default 20
     retry_min: shortest pause between two attempts, where the client cannot queue; default 0.005
-    retry_max: longest pause between two attempts; default 0.25
+    retry_max: longest pause between two attempts, where the client cannot queue; default 0.25
     reconnect_min: shortest pause before the client connects again; default 0.05
     reconnect_max: longest pause before the client connects again; default 5
     connect_timeout: time to connect and log in; default 2

@@ -46,6 +46,11 @@ DOCSTRING = re.compile(
     r"^(?=(?P<indent>    )(?P<words>ttl)=\S+: )(?P<body>(?:.*\n)*?)    credentials: ",
     re.MULTILINE,
 )
+# Users copy and edit the example file, so it has no markers: its block is all after the nodes.
+EXAMPLE = re.compile(r"(?m)^(?P<indent>)(?P<words>nodes) = (?:.+\n)+\n(?P<body>(?:.*\n)*)")
+EXAMPLE_ORDER = ["key-format", "credentials-file", "*"]
+# Not in the marker, which go doc would show.
+GO_ORDER = ["ttl_ms", "max_ttl_ms", "guard", "key_format", "credentials_file", "*"]
 TIMES = "MS", "POSITIVE_MS"
 LANGUAGES = "PYTHON", "NODEJS", "GO"
 
@@ -626,7 +631,6 @@ def problems(table: Table) -> Iterator[str]:
 BLOCKS: dict[str, Callable[[Block], Iterator[str]]] = {
     "help": help_block,
     "manual": manual_block,
-    "example": example_block,
     "bash-values": bash_values_block,
     "bash-options": bash_options_block,
     "zsh": zsh_block,
@@ -643,15 +647,19 @@ BLOCKS: dict[str, Callable[[Block], Iterator[str]]] = {
 def regenerate(path: pathlib.Path, text: str, table: Table) -> str:
     def fill(found: re.Match[str]) -> str:
         name, *words = found["words"].split()
-        write = python_docstring_block if found.re is DOCSTRING else BLOCKS[name]
-        lines = write(Block(table, path, words))
+        if found.re is DOCSTRING:
+            lines = python_docstring_block(Block(table, path, []))
+        elif found.re is EXAMPLE:
+            lines = example_block(Block(table, path, EXAMPLE_ORDER))
+        else:
+            lines = BLOCKS[name](Block(table, path, GO_ORDER if name == "go" else words))
         body = "".join(f"{found['indent']}{line}\n" if line else "\n" for line in lines)
         return text[found.start():found.start("body")] + body + text[found.end("body"):found.end()]
 
-    if path.name == "_client.py":
-        text, count = DOCSTRING.subn(fill, text)
+    if unmarked := {"_client.py": DOCSTRING, "redlock.conf": EXAMPLE}.get(path.name):
+        text, count = unmarked.subn(fill, text)
         if count != 1:
-            sys.exit(f"{path}: cannot find the options in the docstring")
+            sys.exit(f"{path}: cannot find the block of options")
     return MARKED.sub(fill, text)
 
 
