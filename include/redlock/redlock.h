@@ -249,7 +249,8 @@ enum redlock_vote {
 
 /* The kind of a node's error, for programs; its text is for people, and may be reworded. The values
  * never change. Later versions may append more: treat an unknown one as REDLOCK_NODE_ERROR_OTHER.
- */
+ * A node that is excluded only because its user may not run INFO has
+ * REDLOCK_NODE_ERROR_NOPERM_INFO, whichever option excludes it. */
 enum redlock_node_error {
 	REDLOCK_NODE_ERROR_NONE = 0,	    /* No error: the text is empty. */
 	REDLOCK_NODE_ERROR_OTHER,	    /* An error without a code of its own. */
@@ -259,7 +260,7 @@ enum redlock_node_error {
 	REDLOCK_NODE_ERROR_NO_ROUTE,	    /* The host or its network is unreachable. */
 	REDLOCK_NODE_ERROR_TOO_MANY_FILES,  /* No file descriptor is left. */
 	REDLOCK_NODE_ERROR_RESOLVE,	    /* The host name cannot be resolved. */
-	REDLOCK_NODE_ERROR_CONNECTING,	    /* The first connection is not up yet. */
+	REDLOCK_NODE_ERROR_CONNECTING,	    /* In a report: not connected yet. */
 	REDLOCK_NODE_ERROR_NO_ANSWER,	    /* The server did not answer in time. */
 	REDLOCK_NODE_ERROR_PROTOCOL,	    /* No Redis server would reply like that. */
 	REDLOCK_NODE_ERROR_NO_TLS,	    /* The port does not speak TLS. */

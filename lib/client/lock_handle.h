@@ -30,7 +30,7 @@ struct redlock_lock {
 
 static inline struct redlock_lock *rlk_lock_of(struct rlk_lock *core)
 {
-	return (struct redlock_lock *)((char *)core - offsetof(struct redlock_lock, core));
+	return RLK_CONTAINER_OF(core, struct redlock_lock, core);
 }
 
 /* The length of a name, which may be REDLOCK_TEXT. */

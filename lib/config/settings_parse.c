@@ -13,7 +13,6 @@
 #include "../text/secret.h"
 #include "settings.h"
 
-#define DAY_MS 86400000
 #define PREFIX "redlock-"
 #define WORD_MAX 32
 #define TYPOS_MAX 2
@@ -324,7 +323,8 @@ static const char *set_option(struct rlk_settings *settings, enum rlk_option_id 
 	if (id == RLK_OPTION_credentials_file) {
 		return add_credentials_file(settings, value);
 	}
-	wrong = rlk_option_parse(id, settings->options, value, DAY_MS, strcasecmp);
+	wrong = rlk_option_parse(id, settings->options, value,
+				 rlk_option_table[RLK_OPTION_max_ttl_ms].max, strcasecmp);
 	if (wrong == NULL && id == RLK_OPTION_refuse_unseen_failovers) {
 		settings->accepts_unseen_failovers = !settings->options->refuse_unseen_failovers;
 	}

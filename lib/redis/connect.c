@@ -242,8 +242,7 @@ static void note_timeout(struct rlk_link *link)
 /* Something has failed, or has taken too long: the look-up, the connection or the login. */
 static void on_patience(struct rlk_timer *timer, uint64_t now_us)
 {
-	struct rlk_link *link =
-		(struct rlk_link *)((char *)timer - offsetof(struct rlk_link, connecting.patience));
+	struct rlk_link *link = RLK_CONTAINER_OF(timer, struct rlk_link, connecting.patience);
 
 	(void)now_us;
 	if (link->connecting.resolving && !link->connecting.failed) {

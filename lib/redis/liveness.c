@@ -25,33 +25,33 @@
 /* An answer on the old connection may be here already, and not have been read. */
 #define LAST_CALL_US 1000
 
-static struct rlk_link *link_of(struct rlk_liveness *trial)
+static struct rlk_link *link_of(struct rlk_liveness *check)
 {
-	return (struct rlk_link *)((char *)trial - offsetof(struct rlk_link, liveness));
+	return RLK_CONTAINER_OF(check, struct rlk_link, liveness);
 }
 
-static void go_on_in(struct rlk_liveness *trial, uint64_t us)
+static void go_on_in(struct rlk_liveness *check, uint64_t us)
 {
-	struct rlk_cluster *cluster = link_of(trial)->all->cluster;
+	struct rlk_cluster *cluster = link_of(check)->all->cluster;
 
-	rlk_timer_set(&cluster->timers, &trial->next, rlk_later(rlk_now(cluster), us));
+	rlk_timer_set(&cluster->timers, &check->next, rlk_later(rlk_now(cluster), us));
 }
 
 void rlk_liveness_begin(struct rlk_link *link)
 {
-	struct rlk_liveness *trial = &link->liveness;
+	struct rlk_liveness *check = &link->liveness;
 
-	if (trial->state == RLK_LIVENESS_NONE) {
-		trial->state = RLK_LIVENESS_WAITS;
-		go_on_in(trial, PATIENCE_US + 2 * (uint64_t)link->node->rtt_us);
+	if (check->state == RLK_LIVENESS_NONE) {
+		check->state = RLK_LIVENESS_WAITS;
+		go_on_in(check, PATIENCE_US + 2 * (uint64_t)link->node->rtt_us);
 	}
 }
 
-static void hang_up(struct rlk_liveness *trial)
+static void hang_up(struct rlk_liveness *check)
 {
-	redisAsyncContext *ac = trial->ac;
+	redisAsyncContext *ac = check->ac;
 
-	trial->ac = NULL;
+	check->ac = NULL;
 	if (ac != NULL) {
 		ac->data = NULL;
 		redisAsyncFree(ac);
@@ -77,13 +77,13 @@ static bool would_serve(const redisReply *reply)
 
 static void on_pong(redisAsyncContext *ac, void *r, void *data)
 {
-	struct rlk_liveness *trial = ac->data;
+	struct rlk_liveness *check = ac->data;
 	const redisReply *reply = r;
 
 	(void)data;
-	if (trial != NULL && reply != NULL) {
-		trial->state = would_serve(reply) ? RLK_LIVENESS_ANSWERED : RLK_LIVENESS_ASKS;
-		go_on_in(trial, LAST_CALL_US);
+	if (check != NULL && reply != NULL) {
+		check->state = would_serve(reply) ? RLK_LIVENESS_ANSWERED : RLK_LIVENESS_ASKS;
+		go_on_in(check, LAST_CALL_US);
 	}
 }
 
@@ -98,44 +98,44 @@ static void on_ready(redisAsyncContext *ac)
 
 static void on_connect(const redisAsyncContext *ac, int status)
 {
-	struct rlk_liveness *trial = ac->data;
+	struct rlk_liveness *check = ac->data;
 	struct rlk_node_error why;
 
-	if (trial == NULL) {
+	if (check == NULL) {
 		return;
 	}
 	if (status != REDIS_OK) {
-		trial->ac = NULL; /* hiredis frees it. */
+		check->ac = NULL; /* hiredis frees it. */
 	}
-	if (!rlk_dial_done(link_of(trial), ac, status, &trial->tls, &why)) {
-		go_on_in(trial, 0);
+	if (!rlk_dial_done(link_of(check), ac, status, &check->tls, &why)) {
+		go_on_in(check, 0);
 	}
 }
 
 static void on_disconnect(const redisAsyncContext *ac, int status)
 {
-	struct rlk_liveness *trial = ac->data;
+	struct rlk_liveness *check = ac->data;
 
 	(void)status;
-	if (trial != NULL) {
-		trial->ac = NULL;   /* hiredis frees it. */
-		go_on_in(trial, 0); /* An answer that has come still counts. */
+	if (check != NULL) {
+		check->ac = NULL;   /* hiredis frees it. */
+		go_on_in(check, 0); /* An answer that has come still counts. */
 	}
 }
 
 static bool dial(struct rlk_link *link)
 {
 	static const struct rlk_io_use use = {.ready = on_ready};
-	struct rlk_liveness *trial = &link->liveness;
+	struct rlk_liveness *check = &link->liveness;
 	struct rlk_node_error why;
 
-	trial->ac = rlk_dial(link, &use, &trial->tls, &why);
-	if (trial->ac == NULL) {
+	check->ac = rlk_dial(link, &use, &check->tls, &why);
+	if (check->ac == NULL) {
 		return false;
 	}
-	trial->ac->data = trial;
-	redisAsyncSetDisconnectCallback(trial->ac, on_disconnect);
-	redisAsyncSetConnectCallback(trial->ac, on_connect);
+	check->ac->data = check;
+	redisAsyncSetDisconnectCallback(check->ac, on_disconnect);
+	redisAsyncSetConnectCallback(check->ac, on_connect);
 	return true;
 }
 
@@ -143,26 +143,25 @@ static bool dial(struct rlk_link *link)
 
 static void on_next(struct rlk_timer *timer, uint64_t now_us)
 {
-	struct rlk_liveness *trial =
-		(struct rlk_liveness *)((char *)timer - offsetof(struct rlk_liveness, next));
-	struct rlk_link *link = link_of(trial);
-	enum rlk_liveness_state state = trial->state;
+	struct rlk_liveness *check = RLK_CONTAINER_OF(timer, struct rlk_liveness, next);
+	struct rlk_link *link = link_of(check);
+	enum rlk_liveness_state state = check->state;
 
 	(void)now_us;
 	if (state == RLK_LIVENESS_WAITS && dial(link)) {
-		trial->state = RLK_LIVENESS_ASKS;
-		go_on_in(trial, rlk_us(link->all->cluster->config.connect_timeout_ms));
+		check->state = RLK_LIVENESS_ASKS;
+		go_on_in(check, rlk_us(link->all->cluster->config.connect_timeout_ms));
 		return;
 	}
-	hang_up(trial);
-	trial->state = RLK_LIVENESS_IN_VAIN;
+	hang_up(check);
+	check->state = RLK_LIVENESS_IN_VAIN;
 	if (state == RLK_LIVENESS_ANSWERED) {
-		trial->vanished(link);
+		check->vanished(link);
 	}
 }
 
-void rlk_liveness_init(struct rlk_liveness *trial, void (*vanished)(struct rlk_link *link))
+void rlk_liveness_init(struct rlk_liveness *check, void (*vanished)(struct rlk_link *link))
 {
-	trial->next.fire = on_next;
-	trial->vanished = vanished;
+	check->next.fire = on_next;
+	check->vanished = vanished;
 }

@@ -14,7 +14,7 @@ enum rlk_liveness_state {
 	RLK_LIVENESS_WAITS,    /* For an answer on the old connection, a little longer. */
 	RLK_LIVENESS_ASKS,     /* A new connection asks, too. */
 	RLK_LIVENESS_ANSWERED, /* Only the new connection has answered. */
-	RLK_LIVENESS_IN_VAIN   /* Neither has: no new trial until the old one answers or ends. */
+	RLK_LIVENESS_IN_VAIN   /* Neither has: no new check until the old one answers or ends. */
 };
 
 /* A part of its link. */
@@ -27,7 +27,7 @@ struct rlk_liveness {
 };
 
 /* @vanished is called if the server answers, but not on the link's connection. It must end that
- * connection and the trial. */
+ * connection and the check. */
 void rlk_liveness_init(struct rlk_liveness *trial, void (*vanished)(struct rlk_link *link));
 /* The connection may have vanished. If it does not answer soon, ask on a new one. */
 void rlk_liveness_begin(struct rlk_link *link);

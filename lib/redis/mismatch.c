@@ -481,8 +481,7 @@ static void ask_all(struct rlk_links *all)
 
 static void on_timer(struct rlk_timer *timer, uint64_t now_us)
 {
-	struct rlk_links *all =
-		(struct rlk_links *)((char *)timer - offsetof(struct rlk_links, others.timer));
+	struct rlk_links *all = RLK_CONTAINER_OF(timer, struct rlk_links, others.timer);
 
 	(void)now_us;
 	if (!all->cluster->closing) {

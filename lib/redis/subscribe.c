@@ -23,7 +23,7 @@
 
 static struct rlk_link *link_of(struct rlk_subscriber *subscriber)
 {
-	return (struct rlk_link *)((char *)subscriber - offsetof(struct rlk_link, subscriber));
+	return RLK_CONTAINER_OF(subscriber, struct rlk_link, subscriber);
 }
 
 static struct rlk_cluster *cluster_of(struct rlk_subscriber *subscriber)
@@ -65,8 +65,7 @@ static void fail(struct rlk_subscriber *subscriber, bool for_good, enum redlock_
 static void on_patience(struct rlk_timer *timer, uint64_t now_us)
 {
 	struct rlk_subscriber *subscriber =
-		(struct rlk_subscriber *)((char *)timer -
-					  offsetof(struct rlk_subscriber, patience));
+		RLK_CONTAINER_OF(timer, struct rlk_subscriber, patience);
 	/* A copy, since the core may open the subscriber again during the call below. */
 	struct rlk_node_error why = subscriber->error;
 	bool for_good = subscriber->failed && subscriber->for_good;

@@ -297,7 +297,8 @@ static void be_user(struct scene *scene)
 		       scene->server->address);
 }
 
-/* A refusal would make a durable server wait after its restart: see "loaded" in enrol_text.h. */
+/* A refusal would make a durable server wait after its restart: see "loaded" in
+ * restart_guard_lua.h. */
 static void be_user_and_never_refused(struct scene *scene)
 {
 	be_user(scene);

@@ -32,7 +32,8 @@ RIG_TEST(another_hiredis_in_the_program_is_named_and_not_used, rig_unconnected)
 {
 	struct inspected now;
 
-	rig_wait_complaints(rig.client, 1, "needs hiredis " /* Which one, see fit.c. */);
+	rig_wait_complaints(rig.client, 1,
+			    "needs hiredis " /* Which one, see hiredis_version.c. */);
 	inspect_sync(&rig.loop, rig.client, NULL, &now);
 	ck_assert_ptr_nonnull(strstr(now.nodes[0].error, "another one, in test_live_hiredis: "));
 	ck_assert_ptr_nonnull(strstr(now.nodes[0].error, "-Dprivate_hiredis=true"));
