@@ -3,13 +3,13 @@ redlock_lib_inc = include_directories('.')
 
 redlock_blocking_sources = files(
   'blocking/call.c', 'blocking/client.c', 'blocking/completions.c', 'blocking/drain.c',
-  'blocking/inspect.c', 'blocking/mutex.c', 'blocking/mutex_free.c', 'blocking/mutex_lease.c',
-  'blocking/mutex_new.c', 'blocking/mutex_order.c', 'blocking/mutex_per_thread.c',
+  'blocking/inspect.c', 'blocking/mutex.c', 'blocking/mutex_free.c', 'blocking/mutex_lease_end.c',
+  'blocking/mutex_new.c', 'blocking/mutex_per_thread.c', 'blocking/mutex_postpone.c',
   'blocking/mutex_thread_exit.c', 'blocking/peek.c', 'blocking/set_nodes.c', 'blocking/stats.c',
 )
 # Also compiled into the redlock command.
 redlock_text_sources = files(
-  'text/duration.c', 'text/file.c', 'text/next_step.c', 'text/node_list.c', 'text/node_scan.c',
+  'text/duration.c', 'text/file.c', 'text/next_step.c', 'text/node_list.c', 'text/node_list_scan.c',
   'text/option_table.c', 'text/percent.c',
 )
 # What every platform has, WebAssembly included.
@@ -17,15 +17,15 @@ redlock_sources = redlock_text_sources + files(
   'lock/lock.c', 'lock/semaphore.c',
   'inspect/find_clients.c', 'inspect/inspect.c', 'inspect/peek.c',
   'client/client.c', 'client/close.c', 'client/credentials_files.c', 'client/drain.c',
-  'client/explain.c', 'client/health.c', 'client/identity.c',
+  'client/error_from_text.c', 'client/explain.c', 'client/health.c', 'client/identity.c',
   'client/loop.c', 'client/memory.c', 'client/nodes.c', 'client/ports.c', 'client/report.c',
   'client/set_nodes.c', 'client/stats.c', 'client/tls_options.c',
   'config/options.c', 'config/settings.c', 'config/settings_parse.c',
   'redis/admit.c', 'redis/connect.c', 'redis/credentials.c', 'redis/decode.c', 'redis/dial.c',
   'redis/encode.c', 'redis/inbox.c', 'redis/io.c', 'redis/link.c', 'redis/liveness.c',
-  'redis/login.c', 'redis/mismatch.c', 'redis/mismatch_rules.c', 'redis/restart_guard.c',
-  'redis/script.c', 'redis/server_error.c', 'redis/server_info.c', 'redis/subscribe.c',
-  'redis/url.c', 'redis/node_error.c', 'client/error_text.c',
+  'redis/login.c', 'redis/mismatch.c', 'redis/mismatch_rules.c', 'redis/node_error.c',
+  'redis/restart_guard.c', 'redis/script.c', 'redis/server_error.c', 'redis/server_info.c',
+  'redis/subscribe.c', 'redis/url.c',
   'core/acquire.c', 'core/admission.c', 'core/attempt.c', 'core/backoff.c', 'core/change.c',
   'core/cluster.c', 'core/copies.c', 'core/early.c', 'core/events.c', 'core/fence.c',
   'core/guard.c', 'core/history.c', 'core/holder.c', 'core/lease.c', 'core/leave.c',

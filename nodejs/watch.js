@@ -7,7 +7,7 @@ const AFTER_OURS_S = 30, PAUSE_MS = 60000;
 
 /**
  * Warns if a lock cannot be had since too few servers can vote, or since the program waits for itself: a wait without a limit would
- * say nothing. The library chooses the lock to report: see lib/wasm/waiters.c.
+ * say nothing. The library chooses the lock to report: see lib/wasm/wait_log.c.
  */
 class Watch {
   // The restart guard has a pause of its own: it often follows an outage, whose warning must not hide it.

@@ -7,8 +7,8 @@
  *   mutex_new.c          creates mutexes
  *   mutex_free.c         frees and detaches them
  *   mutex_thread_exit.c  stops renewing when a thread exits
- *   mutex_lease.c        follows the lease until it ends
- *   mutex_order.c        orders operations that overlap */
+ *   mutex_lease_end.c    follows the lease until it ends
+ *   mutex_postpone.c     postpones operations that overlap */
 #ifndef RLK_BLOCKING_MUTEX_H
 #define RLK_BLOCKING_MUTEX_H
 
@@ -53,7 +53,7 @@ struct redlock_mutex {
 	bool risk_unreported;	   /* on_at_risk came while none of them waited for it. */
 	bool taken;		   /* It ended with REDLOCK_ELOST, and is not unlocked yet. */
 
-	/* See mutex_order.c. */
+	/* See mutex_postpone.c. */
 	bool releasing;		       /* A release is under way. */
 	struct rlk_call *postponed;    /* Operations that begin when it is over, oldest first. */
 	_Atomic unsigned adoption;     /* Odd: one has begun, and is not reported yet. */
@@ -146,7 +146,7 @@ void rlk_thread_note(struct redlock_mutex *own);
 /* Remove @own from the list of this thread. The caller must drop the list's reference. */
 void rlk_thread_forget(struct redlock_mutex *own);
 
-/* ---- mutex_lease.c --------------------------------------------------------------------------- */
+/* ---- mutex_lease_end.c ----------------------------------------------------------------------- */
 
 /* Drop a reference. The memory of the mutex is freed with the last one. */
 void rlk_mutex_drop(struct redlock_mutex *mutex);
@@ -170,7 +170,7 @@ bool rlk_mutex_end_lease(struct redlock_mutex *mutex, bool detach);
 /* Only free the lock or semaphore of the mutex @data. For rlk_blocking_alone(). */
 void rlk_mutex_free_lease(void *data);
 
-/* ---- mutex_order.c --------------------------------------------------------------------------- */
+/* ---- mutex_postpone.c ------------------------------------------------------------------------ */
 
 /* Has the lease ended, and on_lost is still to come? */
 bool rlk_mutex_loss_is_due(const struct redlock_mutex *mutex);

@@ -6,7 +6,7 @@
  * - If the mutex has callbacks, the caller waits, because none may run after the free.
  * - Otherwise the client's thread ends it later.
  *
- * A detached mutex stays until its lease is over: see mutex_lease.c. */
+ * A detached mutex stays until its lease is over: see mutex_lease_end.c. */
 #include <stdlib.h>
 
 #include "../core/list.h"

@@ -9,7 +9,7 @@
 
 #include "../core/lists.h"
 #include "../text/next_step.h"
-#include "error_text.h"
+#include "error_from_text.h"
 #include "report.h"
 
 #define SHOWN_MAX 100 /* Bytes of a name. */
@@ -80,7 +80,7 @@ static enum redlock_node_error code_of(const struct redlock_report *report,
 	uintptr_t buffer = (uintptr_t)report->nodes - offsetof(struct rlk_report_buffer, nodes);
 
 	if ((uintptr_t)report->lists != buffer + offsetof(struct rlk_report_buffer, lists)) {
-		return rlk_error_text_code(node->error);
+		return rlk_error_code_from_text(node->error);
 	}
 	return ((const struct rlk_report_buffer *)buffer)->codes[node - report->nodes];
 }

@@ -3,7 +3,7 @@
  * Nothing that may be a node is skipped silently: a client that asks fewer nodes than the others
  * has another quorum, and then two clients may hold one lock. Error messages never show a password.
  *
- * node_scan.c finds the URLs within a line. */
+ * node_list_scan.c finds the URLs within a line. */
 #include "node_list.h"
 
 #include <ctype.h>

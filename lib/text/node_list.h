@@ -50,7 +50,7 @@ void rlk_node_list_clear(struct rlk_node_list *list);
  * cannot be told from one. False if nothing else is left. */
 bool rlk_hide_password(char *shown, size_t size, const char *url);
 
-/* ---- Finding the URLs in a line: node_scan.c ------------------------------------------------- */
+/* ---- Finding the URLs in a line: node_list_scan.c -------------------------------------------- */
 
 struct rlk_node_scan {
 	const char *at; /* Where to look; then where the URL begins. */

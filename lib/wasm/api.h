@@ -13,7 +13,7 @@ enum rlk_notice {
 	RELEASED,
 	AT_RISK,
 	LOST,
-	WAITING, /* Also without the option onWaiting: see waiters.c. */
+	WAITING, /* Also without the option onWaiting: see wait_log.c. */
 	/* Of the client. */
 	CLOSED,
 	QUORUM,

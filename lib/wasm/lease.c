@@ -18,7 +18,7 @@
 #include "api.h"
 #include "host.h"
 #include "options.h"
-#include "waiters.h"
+#include "wait_log.h"
 
 struct rlk_lease {
 	/* One of these. */

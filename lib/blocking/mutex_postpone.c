@@ -1,4 +1,4 @@
-/* mutex_order.c - operations that overlap, because the program does not wait for each of them.
+/* mutex_postpone.c - operations that overlap, because the program does not wait for each of them.
  *
  * The program may begin an operation while a release is under way, or while on_lost is due. It
  * cannot know of either, and the lock would refuse with REDLOCK_EBUSY. So the operation is

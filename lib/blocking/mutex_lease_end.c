@@ -1,4 +1,4 @@
-/* mutex_lease.c - follows the lease of a mutex until it ends.
+/* mutex_lease_end.c - follows the lease of a mutex until it ends.
  *
  * The mutex puts its own callbacks between the lock or permit and those of the program. It needs
  * them for operations that wait for the end of the lease or begin after it, and to free a detached

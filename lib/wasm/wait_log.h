@@ -1,6 +1,6 @@
-/* waiters.h - the leases that wait without a callback of the program: see waiters.c. */
-#ifndef RLK_WASM_WAITERS_H
-#define RLK_WASM_WAITERS_H
+/* wait_log.h - the leases that wait without a callback of the program: see wait_log.c. */
+#ifndef RLK_WASM_WAIT_LOG_H
+#define RLK_WASM_WAIT_LOG_H
 
 #include <redlock/redlock.h>
 #include <redlock/semaphore.h>

@@ -1,5 +1,5 @@
-/* node_scan.c - finds the URLs in a line of text, between whatever people and programs put around
- * them. node_list.h declares its functions. */
+/* node_list_scan.c - finds the URLs in a line of text, between whatever people and programs put
+ * around them. node_list.h declares its functions. */
 #include "node_list.h"
 
 #include <string.h>

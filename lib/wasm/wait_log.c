@@ -1,9 +1,9 @@
-/* waiters.c - why locks wait, for the log of the program.
+/* wait_log.c - why locks wait, for the log of the program.
  *
  * A lock with onWaiting is notified once a second. Doing that for all other locks would cost a
  * crowd of them an event and an error each. So the host gets one WAITING a second for all of them
  * together: of a lock that waits for servers, or else of the one that has waited longest. */
-#include "waiters.h"
+#include "wait_log.h"
 
 #include "../client/ports.h"
 #include "../client/report.h"

@@ -1,8 +1,8 @@
-/* error_text.c - redlock_next_step(): finds the code of a node's error from its text.
+/* error_from_text.c - redlock_next_step(): finds the code of a node's error from its text.
  *
  * Programs may pass a copy of the text, or a report of their own making. This is the only place
  * that reads the library's own messages, and errors that the library reports never come here. */
-#include "error_text.h"
+#include "error_from_text.h"
 
 #include <string.h>
 
@@ -45,7 +45,7 @@ static const struct rlk_error_pattern ours[] = {
 	{RLK_PHRASE_CONNECTING, REDLOCK_NODE_ERROR_CONNECTING},
 };
 
-enum redlock_node_error rlk_error_text_code(const char *text)
+enum redlock_node_error rlk_error_code_from_text(const char *text)
 {
 	const struct rlk_error_pattern *match;
 
@@ -58,7 +58,7 @@ enum redlock_node_error rlk_error_text_code(const char *text)
 
 const char *redlock_next_step(const char *error)
 {
-	enum redlock_node_error code = rlk_error_text_code(error);
+	enum redlock_node_error code = rlk_error_code_from_text(error);
 
 	/* This phrase has no code, since in a node's error it follows RLK_PHRASE_RESOLVE. */
 	if (code == REDLOCK_NODE_ERROR_NO_ANSWER && strstr(error, RLK_PHRASE_NO_DNS) != NULL) {
