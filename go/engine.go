@@ -108,7 +108,7 @@ func (e *engine) make(urls []string) (warning string, why *Error) {
 	if e.withURLs(urls, e.module.Xopen) != 0 {
 		return "", e.refusal()
 	}
-	return renamed(e.text(e.module.Xwarning()), "option tls", "tls_ca_file", "tls_cert_file"), nil
+	return e.optionMessage(e.module.Xwarning(), "TLS", "TLSCAFile", "TLSCertFile"), nil
 }
 
 func checkURLs(urls []string) *Error {
@@ -301,5 +301,5 @@ func (e *engine) put(text string, at, size int32) int32 {
 
 // refusal is why the library has refused the last thing that it was asked for.
 func (e *engine) refusal() *Error {
-	return &Error{Words: renamed(e.text(e.module.XerrorText()), "option tls"), cause: Status(e.module.XerrorStatus())}
+	return &Error{Words: e.optionMessage(e.module.XerrorText(), "TLS"), cause: Status(e.module.XerrorStatus())}
 }

@@ -73,6 +73,7 @@ type Error struct {
 	Answers []Answer     // Of the servers, if any was asked.
 	Lists   []ServerList // The same in numbers, for each list of servers.
 	cause   error
+	details string // The end of Words, after the words for the status: what the servers answered.
 }
 
 // errorOf has no more to say than the status.

@@ -2,6 +2,7 @@ package redlock
 
 import (
 	"fmt"
+	"strings"
 	"time"
 )
 
@@ -51,6 +52,9 @@ func (e *engine) Xnotify(number, kind, status, why int32) {
 	is := event{number: uint32(number), kind: kind, isReply: kind == drained || kind == changed}
 	if why != 0 {
 		is.why = &Error{Words: e.text(why), Answers: e.answers, Lists: e.lists, cause: Status(status)}
+		if is.why.cause == errCanceled && kind <= released {
+			is.why.details = strings.TrimPrefix(is.why.Words, e.text(e.module.XstatusText(status)))
+		}
 		e.answers, e.lists = nil, nil
 	}
 	if lock := e.leases[is.number]; kind == lost && lock != nil {

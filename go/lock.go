@@ -60,7 +60,7 @@ func (lock *Lock) GoString() string { return lock.String() }
 
 // failure names the lock.
 func (lock *Lock) failure(why *Error) *Error {
-	return &Error{Words: lock.String() + ": " + why.Words, Answers: why.Answers, Lists: why.Lists, cause: why.cause}
+	return &Error{Words: lock.String() + ": " + why.Words, Answers: why.Answers, Lists: why.Lists, cause: why.cause, details: why.details}
 }
 
 func (lock *Lock) closedFailure() *Error {
@@ -101,7 +101,7 @@ func (lock *Lock) begin(ctx context.Context) (*Lock, error) {
 		why = lock.confirm() // The last step: from here on, Close releases the lock, so Adopt must not fail any more.
 	}
 	if why != nil {
-		return nil, ofContext(ctx, why)
+		return nil, lock.ofContext(ctx, why)
 	}
 	return lock, nil
 }
@@ -182,10 +182,10 @@ func (lock *Lock) await(told <-chan *Error) *Error {
 }
 
 // ofContext has the error of the context where that has ended the wait.
-func ofContext(ctx context.Context, why *Error) *Error {
+func (lock *Lock) ofContext(ctx context.Context, why *Error) *Error {
 	switch why.cause {
 	case errCanceled:
-		words := strings.Replace(why.Words, ": cancelled", ": "+ctx.Err().Error(), 1)
+		words := lock.String() + ": " + ctx.Err().Error() + why.details
 		return &Error{Words: words, Answers: why.Answers, Lists: why.Lists, cause: ctx.Err()}
 	case errTimedOut:
 		return &Error{Words: why.Words, Answers: why.Answers, Lists: why.Lists, cause: context.DeadlineExceeded}

@@ -91,19 +91,6 @@ func (files *tlsFiles) config(given *tls.Config, name string) *tls.Config {
 	return config
 }
 
-// The TLS options as the library names them, and as programs do.
-var tlsNames = map[string]string{"option tls": "Options.TLS", "tls_ca_file": "Options.TLSCAFile", "tls_cert_file": "Options.TLSCertFile"}
-
-// renamed gives a message of the library the Go name of its option, if it begins with one of these options.
-func renamed(message string, options ...string) string {
-	for _, option := range options {
-		if strings.HasPrefix(message, option+": ") {
-			return tlsNames[option] + message[len(option):]
-		}
-	}
-	return message
-}
-
 // Parts of what TLS says, and what it means.
 var tlsFaults = []struct{ part, words string }{
 	{"certificate required", "the server asks for a certificate of the client: see Options.TLS"},

@@ -37,7 +37,7 @@ func newWarnings(logger *log.Logger) *warnings {
 	return w
 }
 
-// hear gets the reason of a lock without OnWaiting. The library chooses the lock to report: see lib/wasm/waiters.c.
+// hear gets the reason of a lock without OnWaiting. The library chooses the lock to report: see lib/wasm/wait_log.c.
 func (w *warnings) hear(why *Error, waited time.Duration) {
 	next := &w.nextOther
 	for _, answer := range why.Answers {
