@@ -10,6 +10,7 @@
 
 #include "../redis/connect.h"
 #include "../text/node_list.h"
+#include "../text/option_table.h"
 #include "../text/secret.h"
 #include "../text/status.h"
 #include "client.h"
@@ -37,12 +38,13 @@ static int refuse_again(const struct rlk_parsed_nodes *given, unsigned list, uns
 
 	if ((given->lists[list] >> index & 1) != 0) {
 		return rlk_error(error, REDLOCK_EINVAL,
-				 "URL of node %u: same server as node %u (%s); it would vote twice",
+				 RLK_SUBJECT_URL
+				 "%u: same server as node %u (%s); it would vote twice",
 				 number, given->numbers[index], same->address);
 	}
 	if (same->db != url->db || same->kind != url->kind) {
 		return rlk_error(error, REDLOCK_EINVAL,
-				 "URL of node %u: %s is in both lists, but not by the same URL",
+				 RLK_SUBJECT_URL "%u: %s is in both lists, but not by the same URL",
 				 number, same->address);
 	}
 	return 0;
@@ -64,11 +66,11 @@ static int add(struct rlk_parsed_nodes *given, unsigned list, const char *text, 
 	url = &given->urls[given->count];
 	bad = text == NULL ? "missing" : rlk_url_parse(url, text);
 	if (bad != NULL) {
-		return rlk_error(error, REDLOCK_EINVAL, "URL of node %u: %s", number, bad);
+		return rlk_error(error, REDLOCK_EINVAL, RLK_SUBJECT_URL "%u: %s", number, bad);
 	}
 	if (url->kind == RLK_URL_TLS && !RLK_TLS_BUILT) {
-		return rlk_error(error, REDLOCK_EUNSUPPORTED, "URL of node %u: " RLK_TLS_MISSING,
-				 number);
+		return rlk_error(error, REDLOCK_EUNSUPPORTED,
+				 RLK_SUBJECT_URL "%u: " RLK_TLS_MISSING, number);
 	}
 	index = find(given, url);
 	if (index < given->count) {

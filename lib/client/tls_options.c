@@ -110,7 +110,8 @@ int rlk_tls_check_change(const struct redlock_client *client, const struct rlk_p
 		return 0;
 	}
 	return rlk_error(error, REDLOCK_EINVAL,
-			 "URL of node %u: this client was made for nodes without TLS: make a new "
+			 RLK_SUBJECT_URL
+			 "%u: this client was made for nodes without TLS: make a new "
 			 "one",
 			 given->numbers[node]);
 }

@@ -211,7 +211,7 @@ static int check_urls(const struct found *found, struct redlock_error *error)
 	if (bad == NULL) {
 		return 0;
 	}
-	rlk_error(error, REDLOCK_EINVAL, "URL of node %zu: %s", number, bad);
+	rlk_error(error, REDLOCK_EINVAL, RLK_SUBJECT_URL "%zu: %s", number, bad);
 	rlk_settings_place(&found->seen, error);
 	return REDLOCK_EINVAL;
 }

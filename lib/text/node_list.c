@@ -16,6 +16,7 @@
 #include <unistd.h>
 
 #include "file.h"
+#include "option_table.h"
 #include "secret.h"
 
 /* ---- Showing a URL without its password ------------------------------------------------------ */
@@ -338,7 +339,7 @@ void rlk_node_list_explain(const struct rlk_node_list *list, const char *refusal
 	char line[32] = "";
 	size_t number = 0;
 	int length = 0;
-	bool found = sscanf(refusal, "URL of node %zu:%n", &number, &length) == 1 && length > 0;
+	bool found = sscanf(refusal, RLK_SUBJECT_URL "%zu:%n", &number, &length) == 1 && length > 0;
 	size_t at = found ? find_node(list, number) : list->count;
 	if (at == list->count) {
 		snprintf(text, size, "%s", refusal);
@@ -349,8 +350,8 @@ void rlk_node_list_explain(const struct rlk_node_list *list, const char *refusal
 		snprintf(line, sizeof line, "line %u: ", list->lines[at]);
 	}
 	rlk_hide_password(url, sizeof url, list->urls[at]);
-	snprintf(text, size, "%s%s%sURL of node %zu (%s):%s", source, source[0] != '\0' ? ": " : "",
-		 line, number, url, refusal + length);
+	snprintf(text, size, "%s%s%s" RLK_SUBJECT_URL "%zu (%s):%s", source,
+		 source[0] != '\0' ? ": " : "", line, number, url, refusal + length);
 }
 
 void rlk_node_list_clear(struct rlk_node_list *list)

@@ -66,11 +66,12 @@ void rlk_option_copy(enum rlk_option_id id, struct redlock_options *to,
 
 /* A struct redlock_error has no room for a code, and cannot grow because programs allocate it. So
  * an error about an argument has the form "SUBJECT: reason", where SUBJECT is the member of an
- * option or one of these. Only the two functions below take it apart, and the reason may be
- * reworded freely. */
+ * option or one of these. Messages are built from these constants, and only the subject is ever
+ * compared, so any of it may be reworded. */
 #define RLK_SUBJECT_RESOURCE "resource"
 #define RLK_SUBJECT_NO_NODES "no nodes"
-#define RLK_SUBJECT_TLS "option tls" /* That of the Node.js and Go packages. */
+#define RLK_SUBJECT_URL "URL of node " /* With its number: see rlk_node_list_explain(). */
+#define RLK_SUBJECT_TLS "option tls"   /* That of the Node.js and Go packages. */
 
 /* The reason in @message if it is about @subject, else NULL. */
 const char *rlk_reason_about(const char *message, const char *subject);
