@@ -28,6 +28,7 @@ subdir('interop')
 subdir('cluster')
 subdir('fuzz')
 if have_examples
+  subdir('conformance')
   subdir('examples')
 endif
 
@@ -46,5 +47,6 @@ if valgrind.found()
       '--errors-for-leak-kinds=definite,indirect'],
     env: [no_settings, 'CK_TIMEOUT_MULTIPLIER=30', 'SIM_SCHEDULES=200'],
     timeout_multiplier: 30,
-    exclude_suites: ['tree', 'docs', 'install', 'cli', 'soak', 'cluster', 'bench', 'examples'])
+    exclude_suites: ['tree', 'docs', 'install', 'cli', 'soak', 'cluster', 'bench', 'examples',
+      'conformance'])
 endif

@@ -10,7 +10,7 @@ import pytest
 
 from free_ports import free_ports
 from processes import PATIENCE_S, redlock, start, until
-from servers import Server
+from servers import Sentinel, Server
 
 RUN = "run -n --no-restart-guard"
 ADVICE = re.compile(r"the key format '(\S+)' belongs to the shard (\S+) \(list only that shard")
@@ -118,10 +118,6 @@ def test_nothing_connects_to_the_address_that_a_server_names() -> None:
         other.setblocking(False)
         with pytest.raises(BlockingIOError):
             other.accept()
-
-
-class Sentinel(Server):
-    arguments = ("--sentinel",)
 
 
 @pytest.fixture(scope="module")

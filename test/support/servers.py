@@ -204,6 +204,10 @@ class Server:
         self.frozen = False
 
 
+class Sentinel(Server):
+    arguments = ("--sentinel",)
+
+
 @contextlib.contextmanager
 def running(count):
     """A list of so many new servers, in a temporary directory."""

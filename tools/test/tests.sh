@@ -89,7 +89,7 @@ wants()
 # What a change to the product can break, and the rest: other libraries, programs to copy, and tools for
 # measuring and testing.
 test_suites=(tree docs install unit sim live tls hostile cli cluster)
-rest_suites=(fuzz interop python nodejs go examples bench soak)
+rest_suites=(fuzz interop conformance python nodejs go examples bench soak)
 test_minutes=5
 
 # Former names of suites, which ./dev test still accepts.
@@ -118,7 +118,7 @@ nodejs_prepare()
 test_build()
 {
 	install_missing || return 1
-	if [ $# -gt 0 ] && wants nodejs "$@"; then
+	if [ $# -gt 0 ] && { wants nodejs "$@" || wants conformance "$@"; }; then
 		nodejs_prepare || return 1
 	fi
 	configure_build && ninja_for build "$@"

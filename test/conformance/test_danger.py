@@ -1,0 +1,95 @@
+"""Danger is logged by default, once, in the usual log of the language."""
+
+import pytest
+
+from processes import until
+from rewriting_proxy import RewritingProxy
+
+
+def cycle(client):
+    client.acquire("job", wait=20000).release()
+
+
+def logged(client, *words):
+    """Wait for a warning. Python collects warnings together with the results of operations."""
+    return until(lambda: cycle(client) or client.program.warnings(*words))
+
+
+def reconnect(client, servers):
+    """Let the client log in again, and use each of its new connections."""
+    for server in servers:
+        server.ask("CLIENT", "KILL", "TYPE", "normal")
+    for server in servers:
+        server.ask("CONFIG", "RESETSTAT")
+        until(lambda: cycle(client) or "cmdstat_set" in server.ask("INFO", "commandstats"))
+
+
+def closed_log(client):
+    client.close()
+    return client.program.log
+
+
+@pytest.fixture
+def hidden(new_servers):
+    """A server behind a proxy that does not tell which process answers."""
+    server, = new_servers(1)
+    proxy = RewritingProxy(server, {r"run_id:\w+\r\n": ""}, {})
+    yield proxy
+    proxy.close()
+
+
+def test_nothing_is_logged_while_all_is_well(client, servers, rival):
+    cycle(rival)
+    reconnect(client, servers)
+    assert closed_log(client) == ""
+
+
+@pytest.mark.parametrize("options, words", [
+    ({"key_format": "lock:%s"}, "key format"), ({"max_ttl": 30000}, "TTL"),
+], ids=["key format", "longest TTL"])
+def test_other_settings_of_another_client_are_logged_once(connect, servers, rival, options, words):
+    cycle(rival)
+    client = connect(guard="off", **options)
+    logged(client, words)
+    reconnect(client, servers)
+    client.close()
+    assert len(client.program.warnings(words)) == 1
+
+
+def test_another_list_of_servers_is_logged(program, urls, rival):
+    cycle(rival)
+    assert len(logged(program.open(urls[:1], node_timeout=5000), "majority")) == 1
+
+
+def test_a_mismatch_that_is_ignored_stays_silent(connect, servers, rival):
+    cycle(rival)
+    client = connect(guard="off", key_format="lock:%s", mismatch="ignore")
+    reconnect(client, servers)
+    assert closed_log(client) == ""
+
+
+@pytest.mark.parametrize("policy", ["allkeys-lru", "volatile-ttl"])
+def test_a_server_that_evicts_keys_is_logged_once(connect, servers, policy):
+    servers[1].ask("CONFIG", "SET", "maxmemory-policy", policy)
+    client = connect()
+    assert "noeviction" in logged(client, servers[1].address, policy)[0]
+    reconnect(client, servers)
+    client.close()
+    assert len(client.program.warnings("evict")) == 1
+
+
+def test_a_failover_that_would_go_unnoticed_is_logged_once(program, hidden):
+    client = program.open([hidden.url], guard="durable", node_timeout=5000, wait_in_pauses=True)
+    logged(client, hidden.address, "unnoticed")
+    reconnect(client, [hidden.server])
+    client.close()
+    assert len(program.warnings("unnoticed")) == 1
+
+
+def test_unseen_failovers_that_the_settings_accept_stay_silent(start, hidden, place):
+    (place / "settings").write_text(
+        f"node = {hidden.url}\nunseen-failovers = accept\n", encoding="ascii")
+    program = start(REDLOCK_CONFIG=place / "settings")
+    client = program.open(guard="durable", node_timeout=5000, wait_in_pauses=True)
+    reconnect(client, [hidden.server])
+    assert closed_log(client) == ""

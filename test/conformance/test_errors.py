@@ -1,0 +1,115 @@
+"""Errors name the real cause, with the option names of the language."""
+
+import contextlib
+import socket
+import threading
+import time
+
+import pytest
+
+from processes import until
+from program import fails
+from servers import Sentinel, count
+
+
+def spelled(name, family):
+    """An option as a program in this language writes it."""
+    first, *others = name.split("_")
+    camel = first + "".join(word.title() for word in others)
+    go = (camel[0].upper() + camel[1:]).replace("Ttl", "TTL").replace("Ppm", "PPM")
+    return {"c": name, "python": name, "nodejs": camel, "go": go}[family]
+
+
+def assert_names(failure, family, *options):
+    for name in options:
+        assert spelled(name, family) in failure.text
+    assert family == "c" or "_ms" not in failure.text
+
+
+@pytest.mark.parametrize("options", [
+    {"ttl": 20000, "max_ttl": 15000},
+    {"retry_min": 500, "retry_max": 100},
+    {"reconnect_min": 9000, "reconnect_max": 100},
+    {"drift_ppm": 2000000},
+    {"min_validity_percent": 101},
+    {"key_format": "lock"},
+    {"mismatch": "shout"},
+    {"max_ttl": 4000000000},
+], ids=" ".join)
+def test_a_wrong_option_of_a_client_is_named(program, urls, family, options):
+    with fails("EINVAL") as caught:
+        program.open(urls, **options)
+    assert_names(caught.value, family, *options)
+
+
+def test_a_ttl_above_the_longest_one_names_both_options(client, family):
+    with fails("EINVAL") as caught:
+        client.acquire("job", ttl=90000)
+    assert_names(caught.value, family, "ttl", "max_ttl")
+
+
+def test_a_lower_max_ttl_lowers_the_default_ttl(connect):
+    assert 0 < connect(max_ttl=5000).acquire("job").validity <= 5000
+
+
+def test_a_drained_client_says_so(client):
+    client.drain()
+    with fails("ECLOSED") as caught:
+        client.acquire("job")
+    assert "drain" in caught.value.text
+
+
+def test_a_key_that_has_vanished_is_not_said_to_be_held(client, servers):
+    lock = client.acquire("job", ttl=60000)
+    until(lambda: count(servers, "job") == 3)
+    for server in servers:
+        server.ask("DEL", "job")
+    with fails("ELOST") as caught:
+        lock.release()
+    assert "another owner has the key" not in caught.value.shown
+    assert "'held'" not in caught.value.shown and '"held"' not in caught.value.shown
+
+
+@pytest.fixture
+def distant(servers):
+    """The URL of a server whose answers take 20 ms."""
+    def pass_on(source, target, delay):
+        with contextlib.suppress(OSError), source, target:
+            while data := source.recv(65536):
+                time.sleep(delay)
+                target.sendall(data)
+
+    def accept():
+        with contextlib.suppress(OSError):
+            while True:
+                near, _ = listener.accept()
+                far = socket.create_connection(("127.0.0.1", servers[0].port))
+                for way in (near, far, 0), (far, near, 0.02):
+                    threading.Thread(target=pass_on, args=way, daemon=True).start()
+
+    with socket.create_server(("127.0.0.1", 0)) as listener:
+        threading.Thread(target=accept, daemon=True).start()
+        yield f"redis://127.0.0.1:{listener.getsockname()[1]}"
+        listener.shutdown(socket.SHUT_RDWR)
+
+
+def test_a_ttl_that_is_shorter_than_a_round_trip_is_named(program, distant):
+    client = program.open([distant])
+    client.acquire("connected", wait=20000)
+    with fails("ENOQUORUM", "EEXPIRED", "ETIMEDOUT") as caught:
+        client.acquire("job", ttl=10, wait=1000)
+    assert "ttl" in caught.value.text.lower() and "firewall" not in caught.value.text
+
+
+@pytest.fixture
+def sentinel(place):
+    server = Sentinel(place / "sentinel")
+    yield server
+    server.end()
+
+
+def test_the_address_of_a_sentinel_is_named_as_such(program, sentinel):
+    with fails("ENOQUORUM") as caught:
+        program.open([sentinel.url], node_timeout=5000).acquire("job", wait=0)
+    assert "is a Sentinel" in caught.value.text and "EVAL" not in caught.value.text
+    assert "keeps no locks. Next: list masters that share nothing" in caught.value.text
