@@ -48,6 +48,12 @@ struct redlock_completion {
 	void *data;		      /* What the program gave when the operation began. */
 	struct redlock_error error;   /* Its status, and the reason in words. */
 	struct redlock_holder holder; /* Of redlock_peek_start(), if the status is 0. */
+	/* For the program's log: NULL, or lines with "\n" between them. They warn of conflicting
+	 * settings of other clients, and of nodes that may evict locks or fail over unnoticed. A
+	 * client gives each warning once, no later than with its next result, so it need not be
+	 * about this operation. Valid until the next redlock_completions_take() or
+	 * redlock_completions_free() of the same completions. */
+	const char *warnings;
 };
 
 /**

@@ -378,6 +378,9 @@ struct redlock_report {
 	 * meanwhile. Otherwise 0. */
 	int reason;
 	const enum redlock_node_error *error_codes; /* For each node, the code of its error. */
+	/* Bit i is set if nodes[i] had a maxmemory-policy at log-in that may evict locks: then a
+	 * second client can get a lock that is held. */
+	uint32_t evicting_nodes;
 };
 
 /** Write the outcome that a callback got into @why, in one line: the lock, @status in words, the
@@ -441,7 +444,8 @@ enum redlock_guard {
  * of other clients, when it logs in and every 20 s or more often. Only clients that log in to a
  * common node are noticed. */
 enum redlock_mismatch {
-	/* Report the conflict: see mismatch in redlock_report(3) and redlock_inspect(3). */
+	/* Report the conflict: see mismatch in redlock_report(3) and redlock_inspect(3). The trace
+	 * gets a warning. */
 	REDLOCK_MISMATCH_TELL = 0,
 	/* Report the conflict, and acquire no lock while it lasts: redlock_acquire() ends with
 	 * REDLOCK_EMISMATCH. Leases that are held are renewed. */
@@ -454,7 +458,9 @@ enum redlock_mismatch {
 };
 
 /* Gets one line for each decision of the client, without a newline at its end. A line never has a
- * password or an owner token. */
+ * password or an owner token. A line that begins with "warning: " is meant for the program's log.
+ * There is one for each conflict with the settings of other clients, each node that may evict
+ * locks, and each node whose failovers may go unnoticed; none is repeated. */
 typedef void (*redlock_trace_cb)(struct redlock_client *client, const char *line, void *data);
 
 struct redlock_credentials;

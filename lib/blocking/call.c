@@ -271,6 +271,7 @@ static void drop(struct redlock_blocking *client, bool left)
 	if (last) {
 		rlk_process_forget(&client->process);
 		pthread_mutex_destroy(&client->guard);
+		free(client->warnings);
 		free(client);
 	}
 }

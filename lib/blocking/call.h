@@ -42,6 +42,7 @@ struct redlock_blocking {
 	_Atomic bool closed; /* The program must not use it any more. */
 	bool has_allocator;  /* The program has one, which only the client's thread may call. */
 	struct rlk_call last_call; /* Of one that closes itself. */
+	char *warnings; /* For the next completion, or NULL. Only the client's thread uses it. */
 };
 
 /* ---- Calls ----------------------------------------------------------------------------------- */

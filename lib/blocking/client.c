@@ -13,6 +13,7 @@
 #include "../system/thread.h"
 #include "../text/status.h"
 #include "call.h"
+#include "completions.h"
 #include "mutex.h"
 
 /* ---- The loop -------------------------------------------------------------------------------- */
@@ -135,6 +136,8 @@ static int start(struct redlock_blocking *client, const char *const *urls, size_
 	if (status == 0) {
 		client->has_allocator =
 			client->client->allocator.calloc != rlk_libc_allocator.calloc;
+		client->client->links.warnings.queue = rlk_completion_queue_warning;
+		client->client->links.warnings.data = client;
 		status = start_thread(client, error);
 	}
 	if (status != 0) {

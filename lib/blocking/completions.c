@@ -5,6 +5,7 @@
 #include "completions.h"
 
 #include <pthread.h>
+#include <stddef.h>
 #include <stdlib.h>
 #include <string.h>
 #include <unistd.h>
@@ -19,12 +20,17 @@
 #include "../text/status.h"
 #include "call.h"
 
+/* Further warnings are dropped until the program takes a result. */
+#define WARNINGS_SIZE_MAX 65536
+
 struct redlock_completions {
 	pthread_mutex_t guard;
 	struct rlk_completion *first, **last;
 	int files[2];	/* To read, and to write: one and the same with eventfd(). */
 	unsigned users; /* The program, and each operation under way. */
 	struct rlk_process process;
+	char *warnings;	      /* For the next result that is taken, or NULL. */
+	char *warnings_taken; /* The program may still be reading these. */
 };
 
 /* ---- The file -------------------------------------------------------------------------------- */
@@ -98,6 +104,8 @@ static void drop(struct redlock_completions *completions)
 		next = entry->next;
 		free_entry(entry);
 	}
+	free(completions->warnings);
+	free(completions->warnings_taken);
 	close_files(completions->files);
 	pthread_mutex_destroy(&completions->guard);
 	rlk_process_forget(&completions->process);
@@ -162,9 +170,59 @@ void rlk_completion_done_kept(struct rlk_completion *entry, struct rlk_call *cal
 	struct redlock_blocking *client = call->client;
 	int status = call->status; /* The call goes with the entry. */
 
+	if (client->warnings != NULL) {
+		rlk_completion_pass_warnings(entry, client);
+	}
 	rlk_blocking_leave(client); /* The program may close it as soon as it has the answer. */
 	rlk_completion_done(entry, status);
 	rlk_blocking_drop_left(client);
+}
+
+/* ---- Warnings -------------------------------------------------------------------------------- */
+
+/* Append @more to *@lines, which may be NULL. Without room, nothing changes. */
+static void add_lines(char **lines, const char *more)
+{
+	size_t used = *lines != NULL ? strlen(*lines) + 1 : 0, size = strlen(more) + 1;
+	char *longer = used + size <= WARNINGS_SIZE_MAX ? realloc(*lines, used + size) : NULL;
+
+	if (longer == NULL) {
+		return;
+	}
+	if (used > 0) {
+		longer[used - 1] = '\n';
+	}
+	memcpy(longer + used, more, size);
+	*lines = longer;
+}
+
+void rlk_completion_queue_warning(const char *line, void *client)
+{
+	add_lines(&((struct redlock_blocking *)client)->warnings, line);
+}
+
+void rlk_completion_pass_warnings(const struct rlk_completion *entry,
+				  struct redlock_blocking *client)
+{
+	int cancelling;
+
+	if (entry->completions == NULL) {
+		return; /* They wait for an operation whose end is reported. */
+	}
+	cancelling = enter(entry->completions);
+	add_lines(&entry->completions->warnings, client->warnings);
+	leave(entry->completions, cancelling);
+	free(client->warnings);
+	client->warnings = NULL;
+}
+
+/* With the guard. */
+static const char *take_warnings(struct redlock_completions *completions)
+{
+	free(completions->warnings_taken);
+	completions->warnings_taken = completions->warnings;
+	completions->warnings = NULL;
+	return completions->warnings_taken;
 }
 
 /* ---- The program's --------------------------------------------------------------------------- */
@@ -198,13 +256,14 @@ int redlock_completions_fd(const struct redlock_completions *completions)
 	return completions == NULL ? -1 : completions->files[0];
 }
 
-static struct rlk_completion *take(struct redlock_completions *completions)
+static struct rlk_completion *take(struct redlock_completions *completions, const char **warnings)
 {
 	int cancelling = enter(completions);
 	struct rlk_completion *entry = completions->first;
 
 	if (entry != NULL) {
 		completions->first = entry->next;
+		*warnings = completions->warnings != NULL ? take_warnings(completions) : NULL;
 	}
 	if (entry != NULL && completions->first == NULL) {
 		completions->last = &completions->first;
@@ -214,15 +273,20 @@ static struct rlk_completion *take(struct redlock_completions *completions)
 	return entry;
 }
 
+_Static_assert(sizeof((struct rlk_completion *)0)->over ==
+		       offsetof(struct redlock_completion, warnings),
+	       "an entry has all of a result but the warnings");
+
 bool redlock_completions_take_sized(struct redlock_completions *completions,
 				    struct redlock_completion *completion, size_t size)
 {
 	struct rlk_completion *entry;
+	const char *warnings = NULL;
 
 	if (completions == NULL || completion == NULL || rlk_is_forked(&completions->process)) {
 		return false;
 	}
-	entry = take(completions);
+	entry = take(completions, &warnings);
 	if (entry == NULL) {
 		return false;
 	}
@@ -232,6 +296,9 @@ bool redlock_completions_take_sized(struct redlock_completions *completions,
 	}
 	memset(completion, 0, size);
 	memcpy(completion, &entry->over, size < sizeof entry->over ? size : sizeof entry->over);
+	if (size >= sizeof entry->over + sizeof warnings) {
+		completion->warnings = warnings;
+	}
 	free_entry(entry);
 	return true;
 }

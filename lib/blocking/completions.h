@@ -11,7 +11,11 @@
 struct rlk_completion {
 	struct redlock_completions *completions; /* NULL: its end is not reported. */
 	struct rlk_completion *next;
-	struct redlock_completion over;
+	struct { /* As in struct redlock_completion. */
+		void *data;
+		struct redlock_error error;
+		struct redlock_holder holder;
+	} over;
 	/* Or NULL. Called once before the entry is freed: as the program takes it, or when it is
 	 * clear that the program never will. It may still change the result. */
 	void (*on_end)(struct rlk_completion *entry, bool taken);
@@ -29,5 +33,11 @@ void rlk_completion_done(struct rlk_completion *entry, int status);
 /* Like rlk_completion_done(), in the on_done of rlk_call_start_kept(): also drops the reference
  * to the client. */
 void rlk_completion_done_kept(struct rlk_completion *entry, struct rlk_call *call);
+
+/* On the thread of @client, a struct redlock_blocking: keep @line for its next completion. */
+void rlk_completion_queue_warning(const char *line, void *client);
+/* Before rlk_completion_done(), if @client has warnings: hand them to the program. */
+void rlk_completion_pass_warnings(const struct rlk_completion *entry,
+				  struct redlock_blocking *client);
 
 #endif

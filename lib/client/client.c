@@ -225,6 +225,8 @@ static int set_up(struct redlock_client *client, const struct rlk_parsed_nodes *
 		.client_name = client->client_name,
 		.incarnation_key = client->incarnation_key,
 		.others = {.manner = client->options.mismatch, .key_format = client->key_format},
+		/* Without the restart guard, no restart is looked for. */
+		.warnings = {.accepts_unseen = client->options.guard == REDLOCK_GUARD_OFF},
 		.admits = client->options.guard == REDLOCK_GUARD_NEW,
 		.refuses_unseen = client->options.refuse_unseen_failovers,
 	};

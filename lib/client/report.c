@@ -188,13 +188,24 @@ static uint32_t early_of(const struct rlk_lock *core)
 				 rlk_early_guarded(core->cluster, rlk_now(core->cluster));
 }
 
+static inline void report_dangers(const struct redlock_client *client,
+				  struct redlock_report *report)
+{
+	const struct rlk_links *links = &client->links;
+
+	if ((links->unseen_failovers | links->evicting_nodes) != 0) {
+		report->unseen_failovers = rlk_nodes_shown(client, links->unseen_failovers);
+		report->evicting_nodes = rlk_nodes_shown(client, links->evicting_nodes);
+	}
+}
+
 void rlk_report(struct redlock_lock *lock, struct redlock_report *report)
 {
 	struct redlock_client *client = lock->client;
 	const struct rlk_lock *core = &lock->core;
 	uint64_t valid_us = atomic_load(&core->valid_until_us);
 	uint64_t left_us = valid_us != 0 ? rlk_until(valid_us, rlk_clock_us()) : 0;
-	uint32_t unseen = client->links.unseen_failovers, agreed = 0;
+	uint32_t agreed = 0;
 	unsigned i, node;
 
 	for (i = 0; i < client->shown_count; i++) {
@@ -213,13 +224,13 @@ void rlk_report(struct redlock_lock *lock, struct redlock_report *report)
 		.fence = left_us > 0 ? core->attempt->fence : 0,
 		.way = (enum redlock_way)core->way,
 		.ahead = -1,
-		.unseen_failovers = unseen != 0 ? rlk_nodes_shown(client, unseen) : 0,
 		.mismatch = client->links.others.text,
 		.resource = lock->resource,
 		.resource_len = lock->resource_len,
 		.list_count = rlk_nodes_list_count(client),
 		.reason = 0, /* The caller sets it, where there is one. */
 	};
+	report_dangers(client, report);
 	report->lists = rlk_nodes_lists(client, agreed, early_of(core), &report->quorum);
 }
 
@@ -330,10 +341,10 @@ void rlk_report_nodes(struct redlock_client *client, struct redlock_report *repo
 		.nodes = client->report.nodes,
 		.error_codes = client->report.codes,
 		.ahead = -1,
-		.unseen_failovers = rlk_nodes_shown(client, client->links.unseen_failovers),
 		.list_count = rlk_nodes_list_count(client),
 		.mismatch = client->links.others.text,
 	};
+	report_dangers(client, report);
 	for (i = 0; i < report->node_count; i++) {
 		unsigned node = client->shown[i];
 

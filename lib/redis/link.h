@@ -24,6 +24,7 @@
 #include "subscribe.h"
 #include "tls.h"
 #include "url.h"
+#include "warnings.h"
 #include "wire.h"
 
 /* What all links of a client share. */
@@ -40,9 +41,11 @@ struct rlk_links {
 	const char *client_name;
 	const char *incarnation_key;
 	struct rlk_others others;
+	struct rlk_warnings warnings;
 	bool admits;		   /* REDLOCK_GUARD_NEW: the nodes were never used for locks. */
 	bool refuses_unseen;	   /* options.refuse_unseen_failovers. */
 	uint32_t unseen_failovers; /* As reports have it: a bit for each node. */
+	uint32_t evicting_nodes;   /* Likewise. */
 };
 
 struct rlk_link {

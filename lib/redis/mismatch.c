@@ -12,10 +12,12 @@
 #include <string.h>
 
 #include "../core/validity.h"
+#include "../text/digest.h"
 #include "../text/words.h"
 #include "link.h"
 #include "mismatch_rules.h"
 #include "server_info.h"
+#include "warnings.h"
 
 #define COMMON_KEY "redlock:incarnation:clients"
 /* A running client notices a new one within this time. */
@@ -230,21 +232,10 @@ static void tell(struct rlk_links *all, const char *text)
 		others->manner == REDLOCK_MISMATCH_REFUSE && others->text[0] != '\0';
 }
 
-static uint64_t digest(struct rlk_word word)
-{
-	uint64_t hash = UINT64_C(14695981039346656037); /* FNV-1a. */
-	size_t i;
-
-	for (i = 0; i < word.len; i++) {
-		hash = (hash ^ (unsigned char)word.at[i]) * UINT64_C(1099511628211);
-	}
-	return hash | 1;
-}
-
 /* Keep naming the client that was named first for this line. */
 static void keep_name(struct rlk_others *others, struct rlk_word used, struct rlk_other *other)
 {
-	uint64_t hash = digest(used);
+	uint64_t hash = rlk_digest(used.at, used.len);
 	struct rlk_named *at = NULL;
 	unsigned i;
 
@@ -283,6 +274,29 @@ static void add(char *text, const char *more)
 	}
 }
 
+/* Warn of each line of @words once, whichever client with these settings it names. The line about
+ * nodes comes first, and its words may change as more servers answer, so its cause is @used. */
+static void warn(struct rlk_links *all, const struct rlk_used *ours, struct rlk_word used,
+		 const struct rlk_other *other, const char *words)
+{
+	unsigned lines = 1, not_of_nodes = 0;
+	size_t who = strlen(other->who), n;
+	const char *at;
+
+	not_of_nodes += !rlk_word_is(ours->key_format, other->used.key_format);
+	not_of_nodes += ours->max_ttl_ms != other->used.max_ttl_ms;
+	for (at = words; *at != '\0'; at++) {
+		lines += *at == '\n';
+	}
+	for (at = words; *at != '\0'; at += n + (at[n] != '\0'), lines--) {
+		n = strcspn(at, "\n");
+		rlk_warn_once(all,
+			      lines > not_of_nodes ? rlk_digest(used.at, used.len)
+						   : rlk_digest(at + who, n - who),
+			      at, n);
+	}
+}
+
 static void judge(struct search *search, const struct rlk_used *ours, struct rlk_word used,
 		  char *text)
 {
@@ -297,6 +311,7 @@ static void judge(struct search *search, const struct rlk_used *ours, struct rlk
 	keep_name(&search->all->others, used, &other);
 	(void)rlk_objection(ours, &other, checks, words, sizeof words);
 	add(text, words);
+	warn(search->all, ours, used, &other, words);
 }
 
 /* Is this line also on a node with a lower index? */

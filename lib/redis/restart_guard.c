@@ -18,23 +18,9 @@
 #include "phrases.h"
 #include "server_error.h"
 #include "server_info.h"
+#include "warnings.h"
 
 /* ---- Telling the core ------------------------------------------------------------------------ */
-
-/* Does this client notice when another server process comes to answer? */
-static void note_unseen(struct rlk_link *link)
-{
-	const char *unseen =
-		!rlk_login_is_excluded(&link->login) ? rlk_server_info_unseen(link) : NULL;
-	uint32_t bit = UINT32_C(1) << link->node->index;
-
-	link->all->unseen_failovers &= ~bit;
-	if (unseen != NULL) {
-		link->all->unseen_failovers |= bit;
-		rlk_trace(link->all->cluster, "node %u: its %s may go unnoticed: %s",
-			  link->node->index + 1, rlk_server_info_unnoticed(link), unseen);
-	}
-}
 
 /* "run_id:born:replication id", which the scripts compare with node_may_change. */
 static void name_incarnation(const struct rlk_link *link, uint64_t born_us,
@@ -63,7 +49,7 @@ void rlk_restart_guard_finish(struct rlk_link *link, uint64_t born_us, uint64_t 
 	link->wire_node.born_us = enrolment.born_us;
 	link->wire_node.incarnation = link->guard.incarnation;
 	link->wire_node.incarnation_key = link->all->incarnation_key;
-	note_unseen(link);
+	rlk_warn_of_server(link);
 	rlk_timer_stop(&link->all->cluster->timers, &link->connecting.patience);
 	if (link->connecting.lookup != NULL && rlk_lookup_found(link->connecting.lookup) != NULL) {
 		rlk_link_forget_lookup(link); /* It would be stale by the next attempt. */

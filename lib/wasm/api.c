@@ -81,12 +81,23 @@ static int on_credentials(struct redlock_client *asking, const char *server,
 	return status;
 }
 
+static void on_warning(const char *line, void *data)
+{
+	(void)data;
+	host_notify(0, WARNING, 0, line);
+}
+
 static int open_nodes(const char *const *urls, size_t count, uint32_t question)
 {
+	int status = rlk_client_new(&rlk_client_here, rlk_loop(), urls, count,
+				    &rlk_wasm_options.client.options, rlk_wasm_options.client.tls,
+				    &rlk_error_now);
+
 	(void)question;
-	return rlk_client_new(&rlk_client_here, rlk_loop(), urls, count,
-			      &rlk_wasm_options.client.options, rlk_wasm_options.client.tls,
-			      &rlk_error_now);
+	if (status == 0) {
+		rlk_client_here->links.warnings.queue = on_warning;
+	}
+	return status;
 }
 
 /* The program gives nodes to a new client and to a running one in the same way: @urls are @count of

@@ -19,6 +19,7 @@ enum rlk_notice {
 	QUORUM,
 	DRAINED, /* The number is that of the question, here and below. */
 	CHANGED, /* Its nodes. */
+	WARNING, /* A line for the log; the number is 0. */
 };
 
 /* A *machine*, an instance of the WebAssembly module, has one client. */

@@ -1,0 +1,32 @@
+/* warnings.h - warns of servers and other clients that may give a lock two holders. */
+#ifndef RLK_REDIS_WARNINGS_H
+#define RLK_REDIS_WARNINGS_H
+
+#include <stdbool.h>
+#include <stddef.h>
+#include <stdint.h>
+
+/* A client gives no more warnings than this, so servers cannot flood the log. */
+#define RLK_WARNINGS_MAX 128
+
+struct rlk_link;
+struct rlk_links;
+
+/* Of all links of a client. */
+struct rlk_warnings {
+	/* Gets each warning, as the trace does; or NULL. It runs inside hiredis, so it may only
+	 * queue the line. */
+	void (*queue)(const char *line, void *data);
+	void *data;
+	bool accepts_unseen; /* No warning of failovers that may go unnoticed. */
+	unsigned count;
+	uint64_t causes[RLK_WARNINGS_MAX]; /* A digest for each warning so far. */
+};
+
+/* A log-in is over: note for reports whether the server may evict keys or fail over unnoticed, and
+ * warn of that once. */
+void rlk_warn_of_server(struct rlk_link *link);
+/* Warn with the @len bytes at @line, unless that was done for the same @cause, a digest. */
+void rlk_warn_once(struct rlk_links *all, uint64_t cause, const char *line, size_t len);
+
+#endif

@@ -1,0 +1,20 @@
+/* digest.h - a number by which to recognise a text again; pure. */
+#ifndef RLK_DIGEST_H
+#define RLK_DIGEST_H
+
+#include <stddef.h>
+#include <stdint.h>
+
+/* FNV-1a. Never 0. */
+static inline uint64_t rlk_digest(const char *text, size_t len)
+{
+	uint64_t hash = UINT64_C(14695981039346656037);
+	size_t i;
+
+	for (i = 0; i < len; i++) {
+		hash = (hash ^ (unsigned char)text[i]) * UINT64_C(1099511628211);
+	}
+	return hash | 1;
+}
+
+#endif
