@@ -138,7 +138,7 @@ static int hand_over(struct acquisition *acquisition)
 		return CODE_OUTPUT;
 	}
 	outcome_explain(&acquisition->outcome, name);
-	explain_unseen_failovers(acquisition->args, &acquisition->outcome);
+	explain_unsafe_nodes(acquisition->args, &acquisition->outcome);
 	explain_mismatches(&acquisition->explain);
 	settle(acquisition);
 	session_keep(CODE_OK);

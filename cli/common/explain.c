@@ -342,11 +342,19 @@ void explain_mismatches(struct explain *explain)
 	}
 }
 
-void explain_unseen_failovers(const struct args *args, const struct outcome *outcome)
+void explain_unsafe_nodes(const struct args *args, const struct outcome *outcome)
 {
 	bool unseen = false;
+	bool evicts = false;
 	for (size_t i = 0; i < outcome->node_count; i++) {
 		unseen = unseen || outcome->nodes[i].unseen_failovers;
+		evicts = evicts || outcome->nodes[i].evicts;
+	}
+	if (evicts) {
+		out_note(args->operands[0],
+			 "warning: some nodes may evict locks when their memory is full, and then "
+			 "a second client can get this lock: 'redlock status' names them. Set "
+			 "their maxmemory-policy to noeviction");
 	}
 	/* Without the restart guard no client looks for restarts. */
 	if (unseen && args_warn_of_failovers(args)) {

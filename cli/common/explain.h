@@ -76,9 +76,9 @@ void explain_failure(struct explain *explain, const struct outcome *outcome, con
 /* Warn once of each setting in which other clients of the nodes differ. */
 void explain_mismatches(struct explain *explain);
 
-/* After an acquire: warn that failovers of its nodes may go unnoticed, unless the user accepts
- * that. */
-void explain_unseen_failovers(const struct args *args, const struct outcome *outcome);
+/* After an acquire: warn of nodes that may evict locks, and of those whose failovers may go
+ * unnoticed unless the user accepts that. */
+void explain_unsafe_nodes(const struct args *args, const struct outcome *outcome);
 
 /* ---- Progress of a wait ---------------------------------------------------------------------- */
 

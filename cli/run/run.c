@@ -750,7 +750,7 @@ static int under_lock(struct run *run)
 	if (code == 0 && acquire(run)) {
 		run->fence = run->outcome.fence;
 		run->slot = lock_or_permit_slot(&run->lease);
-		explain_unseen_failovers(run->args, &run->outcome);
+		explain_unsafe_nodes(run->args, &run->outcome);
 		hold_lock(run);
 		if (run->left || is_broken_off(run)) {
 			leave(run);

@@ -5,6 +5,7 @@
 #include "status.h"
 
 #include "../../lib/text/acl.h"
+#include "../../lib/text/eviction.h"
 #include "../../lib/text/next_step.h"
 #include "../output/output.h"
 #include "../tool.h"
@@ -319,11 +320,6 @@ static void look_at_mode(struct warnings *warnings, const struct inspection_node
 	}
 }
 
-static bool starts_with(const char *text, const char *start)
-{
-	return strncmp(text, start, strlen(start)) == 0;
-}
-
 /* A hosted service may remove a command, or part of its reply, for all users. Then no right is
  * missing. */
 static bool lacks(const struct inspection_node *node, const char *right)
@@ -338,8 +334,7 @@ static bool has_no_config(const struct inspection_node *node)
 
 static void look_at_eviction(struct warnings *warnings, const struct inspection_node *node)
 {
-	/* Locks have an expiry, so the volatile-* policies may evict them, too. */
-	if (starts_with(node->eviction, "allkeys-") || starts_with(node->eviction, "volatile-")) {
+	if (rlk_policy_evicts(node->eviction)) {
 		add(warnings, node->address, "maxmemory-policy %s may delete locks: %s",
 		    node->eviction,
 		    has_no_config(node) ? "choose noeviction in the settings of that service"
