@@ -176,6 +176,16 @@ def test_a_lock_whose_failovers_go_unnoticed_is_told_in_one_line_unless_it_is_no
     assert unseen.count(True) >= 2
 
 
+def test_servers_that_may_evict_the_lock_are_told_in_one_line(new_nodes):
+    for server in new_nodes(3, old=True):
+        server.ask("CONFIG", "SET", "maxmemory-policy", "volatile-lru")
+    for times, line in [(1, "run -n a true"), (1, "lock -n b"), (0, "run -n -q a true")]:
+        result = redlock(line)
+        assert result.code == 0
+        assert (result.err.count("may evict locks"), result.err.count("\n")) == (times, times)
+    assert json.loads(redlock("run -n --json a true").err)["exit"] == 0
+
+
 def test_such_nodes_have_no_vote_where_they_are_refused(blind):
     for option, said in [
         ("--unseen-failovers refuse", "may go unnoticed: no right to INFO (allow its user +info"),

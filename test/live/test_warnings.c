@@ -1,0 +1,182 @@
+/* test_warnings.c - how warnings reach a C program: in the trace, in reports and in completions. */
+#include <poll.h>
+#include <redlock/completions.h>
+#include <stddef.h>
+#include <stdio.h>
+#include <stdlib.h>
+
+#include "blocking.h"
+
+#define EVICTS "may evict locks"
+#define UNSEEN "may go unnoticed"
+
+static char heard[8192];
+
+static void note(const char *lines)
+{
+	size_t len = strlen(heard);
+
+	(void)snprintf(heard + len, sizeof heard - len, "%s\n", lines);
+}
+
+static void hear(struct redlock_client *from, const char *line, void *data)
+{
+	(void)from, (void)data;
+	if (strncmp(line, "warning: ", strlen("warning: ")) == 0) {
+		note(line);
+	}
+}
+
+static unsigned times(const char *words)
+{
+	unsigned count = 0;
+
+	for (const char *at = heard; (at = strstr(at, words)) != NULL; at++) {
+		count++;
+	}
+	return count;
+}
+
+/* ---- The trace and reports ------------------------------------------------------------------- */
+
+static uint32_t evicting_nodes(void)
+{
+	struct redlock_lock *lock = rig_lock(NAME);
+	struct outcome outcome;
+
+	ck_assert_int_eq(acquire_sync(&rig.loop, lock, LOOP_DEADLINE_MS, &outcome), 0);
+	rig_give_back(lock);
+	return outcome.report.evicting_nodes;
+}
+
+static bool evicts(void *nodes)
+{
+	return evicting_nodes() == *(uint32_t *)nodes;
+}
+
+/* The client learns the policy when it logs in again. */
+static void change_policy(const char *policy, uint32_t nodes)
+{
+	server_do(&rig.servers.at[1], "CONFIG SET maxmemory-policy %s", policy);
+	server_do(&rig.servers.at[1], "CLIENT KILL TYPE normal");
+	loop_until(&rig.loop, evicts, &nodes, policy);
+}
+
+RIG_TEST(reports_follow_the_eviction_policy_and_the_trace_warns_once, rig_3_alone)
+{
+	rig.options.trace = hear;
+	rig_connect();
+	ck_assert_uint_eq(evicting_nodes(), 0);
+	ck_assert_str_eq(heard, "");
+	change_policy("volatile-lru", 1U << 1);
+	change_policy("noeviction", 0);
+	change_policy("allkeys-lru", 1U << 1);
+	ck_assert_uint_eq(times("\n"), 1);
+	ck_assert_uint_eq(times(EVICTS), 1);
+	ck_assert_uint_eq(times(rig.servers.at[1].address), 1);
+}
+
+RIG_TEST(each_difference_is_one_whole_warning_however_many_servers_show_it, rig_3)
+{
+	char format[150];
+	struct redlock_client *other;
+
+	(void)snprintf(format, sizeof format, "%0140d%%s", 0);
+	rig.options.key_format = format;
+	rig.options.max_ttl_ms += 1000;
+	rig.options.trace = hear;
+	other = rig_connected_client();
+	ck_assert_uint_eq(times("\n"), 2);
+	ck_assert_uint_eq(times("the same key format\n"), 1);
+	ck_assert_uint_eq(times("the same longest TTL\n"), 1);
+	close_sync(&rig.loop, other);
+	rig_do("FLUSHALL");
+}
+
+RIG_TESTS(failovers_are_warned_of_unless_the_settings_accept_them, NULL, 0, 2)
+{
+	FILE *file = fopen("redlock.conf", "w");
+
+	rig_open(1, &(struct server_options){.acl = "user blind on >pw ~* &* +@all -info"});
+	ck_assert_ptr_nonnull(file);
+	fprintf(file, "node = redis://blind:pw@%s\n%s", rig.servers.at[0].address,
+		_i == 1 ? "unseen-failovers = accept\n" : "");
+	ck_assert_int_eq(fclose(file), 0);
+	ck_assert_int_eq(setenv("REDLOCK_CONFIG", "redlock.conf", 1), 0);
+	unsetenv("REDLOCK_NODES");
+	rig.options.guard = REDLOCK_GUARD_ON;
+	rig.options.trace = hear;
+	ck_assert_int_eq(redlock_client_new(&rig.client, &rig.loop, NULL, 0, &rig.options, NULL),
+			 0);
+	rig_wait_connected(rig.client, 1);
+	ck_assert_uint_eq(times(UNSEEN), _i == 1 ? 0 : 1);
+}
+
+/* ---- Completions ----------------------------------------------------------------------------- */
+
+static struct redlock_completions *completions;
+static struct redlock_blocking *client;
+static struct redlock_mutex *mutex;
+
+static void rig_evicting(void)
+{
+	rig_open(2, NULL); /* Both have logged in before the first lock. */
+	rig_do("CONFIG SET maxmemory-policy allkeys-lru");
+	client = opened();
+	mutex = mutex_of(client);
+	ck_assert_int_eq(redlock_completions_new(&completions), 0);
+}
+
+static void run(enum redlock_operation operation, struct redlock_completion *over, size_t size)
+{
+	struct pollfd file = {.fd = redlock_completions_fd(completions), .events = POLLIN};
+
+	ck_assert_int_eq(redlock_mutex_start(mutex, operation, LOOP_DEADLINE_MS, completions, NULL),
+			 0);
+	ck_assert_int_eq(poll(&file, 1, LOOP_DEADLINE_MS), 1);
+	ck_assert(redlock_completions_take_sized(completions, over, size));
+	ck_assert_msg(over->error.status == 0, "%s", over->error.text);
+}
+
+static void finish(void)
+{
+	redlock_mutex_free(mutex);
+	redlock_completions_free(completions);
+	ck_assert_int_eq(redlock_blocking_close(client), 0);
+}
+
+RIG_TEST(the_first_completion_brings_the_warnings_and_the_next_none, rig_evicting)
+{
+	struct redlock_completion over;
+
+	run(REDLOCK_LOCK, &over, sizeof over);
+	ck_assert_ptr_nonnull(over.warnings);
+	note(over.warnings);
+	ck_assert_uint_eq(times("\n"), 2);
+	ck_assert_uint_eq(times(EVICTS), 2);
+	run(REDLOCK_UNLOCK, &over, sizeof over);
+	ck_assert_ptr_null(over.warnings);
+	finish();
+}
+
+RIG_TEST(warnings_wait_for_an_operation_whose_end_is_reported, rig_evicting)
+{
+	struct redlock_completion over;
+
+	ck_assert_int_eq(redlock_mutex_lock(mutex, LOOP_DEADLINE_MS, NULL), 0);
+	ck_assert_int_eq(redlock_mutex_start(mutex, REDLOCK_UNLOCK, 0, NULL, NULL), 0);
+	run(REDLOCK_LOCK, &over, sizeof over);
+	ck_assert_ptr_nonnull(over.warnings);
+	run(REDLOCK_UNLOCK, &over, sizeof over);
+	finish();
+}
+
+RIG_TEST(nothing_is_written_behind_a_struct_without_warnings, rig_evicting)
+{
+	struct redlock_completion over = {.warnings = heard};
+
+	run(REDLOCK_LOCK, &over, offsetof(struct redlock_completion, warnings));
+	run(REDLOCK_UNLOCK, &over, offsetof(struct redlock_completion, warnings));
+	ck_assert_ptr_eq(over.warnings, heard);
+	finish();
+}
