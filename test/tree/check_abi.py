@@ -27,6 +27,7 @@ MAY_GROW = {
     "redlock_semaphore_options",
     "redlock_stats",
     "redlock_node_stats",
+    "redlock_completion",
     "redlock_settings",
     "redlock_report",
     "redlock_inspection",
