@@ -95,19 +95,20 @@ RIG_TEST(each_difference_is_one_whole_warning_however_many_servers_show_it, rig_
 
 RIG_TESTS(failovers_are_warned_of_unless_the_settings_accept_them, NULL, 0, 2)
 {
-	FILE *file = fopen("redlock.conf", "w");
+	FILE *file = fopen("warnings.conf", "w");
 
 	rig_open(1, &(struct server_options){.acl = "user blind on >pw ~* &* +@all -info"});
 	ck_assert_ptr_nonnull(file);
 	fprintf(file, "node = redis://blind:pw@%s\n%s", rig.servers.at[0].address,
 		_i == 1 ? "unseen-failovers = accept\n" : "");
 	ck_assert_int_eq(fclose(file), 0);
-	ck_assert_int_eq(setenv("REDLOCK_CONFIG", "redlock.conf", 1), 0);
+	ck_assert_int_eq(setenv("REDLOCK_CONFIG", "warnings.conf", 1), 0);
 	unsetenv("REDLOCK_NODES");
 	rig.options.guard = REDLOCK_GUARD_ON;
 	rig.options.trace = hear;
 	ck_assert_int_eq(redlock_client_new(&rig.client, &rig.loop, NULL, 0, &rig.options, NULL),
 			 0);
+	ck_assert_int_eq(remove("warnings.conf"), 0);
 	rig_wait_connected(rig.client, 1);
 	ck_assert_uint_eq(times(UNSEEN), _i == 1 ? 0 : 1);
 }
