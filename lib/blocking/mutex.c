@@ -448,6 +448,9 @@ static void on_done(struct rlk_call *call)
 {
 	struct started *started = started_of(call);
 
+	if (call->client->warnings != NULL) {
+		rlk_completion_pass_warnings(&started->entry, call->client);
+	}
 	if (call->status == 0 && started->operation.adoption != 0) {
 		started->entry.on_end = on_adoption_end;
 	} else {

@@ -262,6 +262,9 @@ static int new_by_settings(struct redlock_client **out, struct uv_loop_s *loop,
 	status = rlk_client_new(out, loop, settings->urls, settings->url_count, settings->options,
 				tls_option, error);
 	rlk_settings_place(settings, error); /* An error, or a warning. */
+	if (status == 0 && settings->accepts_unseen_failovers) {
+		(*out)->links.warnings.accepts_unseen = true;
+	}
 	redlock_settings_free(settings);
 	return status;
 }
