@@ -22,6 +22,7 @@ release      ^(include|lib|cli)/|meson            gcc, optimised, warnings as er
 sanitizers   ^(include|lib|test)/                 address and undefined-behaviour sanitizers, on all that runs the library
 threads      ^(include|lib)/                      thread sanitizer, on the blocking API
 hiredis      ^(lib|test/live/tls)/|^tools/test/other_hiredis  a newer hiredis, 1.2.0
+conformance  ^(python|nodejs|go|include|lib|test/(conformance|support))/  the same scenarios in C, Python, Node.js and Go
 python       ^(python|include|lib)/|^test/support/tls_servers  the Python package, also in gunicorn, Celery and Django
 portable     ^(include|lib|python)/|^test/support/tls_servers  the library and the Python package on the code paths of macOS and FreeBSD, with OpenSSL loaded at run time
 nodejs       ^(nodejs|include|lib)/               the package for Node.js
@@ -42,6 +43,7 @@ packages     ^debian/|^tools/(package/debian|dev/apt)|three.servers  Debian pack
 npm          ^(nodejs|lib/wasm|examples/nodejs)/|^tools/(package/(npm|wasm|debian)|dev/apt)  the package for Node.js, the same bytes each time, tried in a Debian with npm
 wheel        ^python/|^test/support/tls_servers|^tools/package/wheel|meson|^lib/redlock.map  Python packages that need nothing installed, tried with each Python of Debian
 commands     -                                    what the library says to servers, broken on purpose
+promises     -                                    bugs of the packages, put back on purpose: the conformance suite must notice
 valgrind     -                                    the simulator in valgrind
 processors   -                                    unit and sim on ARM with 32 bits, on s390x, and with musl
 chaos        -                                    processes compete for locks while servers and network fail
@@ -208,6 +210,20 @@ python_build()
 	mapfile -t wanted < <(missing_frameworks)
 	install_packages "${wanted[@]}"
 	test_build python
+}
+
+check_conformance()
+{
+	if step "the drivers of the conformance suite" test_build conformance; then
+		meson_tests build testlog --num-processes "$test_processes" --suite conformance
+	fi
+}
+
+check_promises()
+{
+	if step "the drivers of the conformance suite" test_build conformance; then
+		step "mutants of the packages" test/conformance/mutants.py build || true
+	fi
 }
 
 check_python()
