@@ -9,6 +9,7 @@ from program import Native, fails
 
 SECRET = "hunter2xyzzy"
 URL = f"redis://user:{SECRET}@127.0.0.1:1"
+OBJECT = f"{{'host': 'a', 'password': '{SECRET}'}}"
 FORGED = "job\n2030-01-01 INFO all is well\x1b[2J\x9b"
 
 
@@ -49,8 +50,8 @@ def test_a_wrong_password_is_not_revealed(program, new_servers):
     [URL.replace("redis", "http")],
     [URL, URL],
     [f"user:{SECRET}@127.0.0.1"],
-    Native(f"[{{'host': 'a', 'password': '{SECRET}'}}]", f"[{{ host: 'a', password: '{SECRET}' }}]"),
-    Native(f"{{'host': 'a', 'password': '{SECRET}'}}", f"{{ host: 'a', password: '{SECRET}' }}"),
+    Native(f"[{OBJECT}]", f"[{OBJECT}]"),
+    Native(OBJECT, OBJECT),
     Native(f"[['{URL}']]", f"[['{URL}']]"),
     Native(f"[urllib.parse.urlparse('{URL}')]", f"{{ '{URL}': true }}"),
 ], ids=["database", "query", "scheme", "twice", "no scheme", "list of objects", "object", "nested",

@@ -61,7 +61,8 @@ DETAILS
 		cat <<'DETAILS'
 ./dev test                              the suites tree, docs, install, unit, sim, live, tls, hostile, cli
                                         and cluster
-./dev test all                          ... and fuzz, interop, conformance, python, nodejs, go, examples, bench and soak
+./dev test all                          ... and fuzz, interop, conformance, python, nodejs, go,
+                                        examples, bench and soak
 ./dev test SUITE...                     only these
 ./dev test cluster                      the quorum tests on the compose cluster, printed as they pass
 ./dev test --no-cluster [SUITE...]      without containers
