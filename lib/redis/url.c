@@ -15,6 +15,7 @@
 #include "../text/secret.h"
 
 #define PORT_DEFAULT 6379
+#define QUERY_REFUSED "query: not supported: remove the '?' and the parameters after it"
 
 struct span {
 	const char *from;
@@ -196,8 +197,8 @@ static const char *parse_unix(struct rlk_url *url, const char *text)
 	if (query == NULL) {
 		return NULL;
 	}
-	if (strncmp(query, "?db=", 4) != 0 || query[4] == '\0') {
-		return "query: expected ?db=n";
+	if (strncmp(query, "?db=", 4) != 0 || query[4] == '\0' || strchr(query, '&') != NULL) {
+		return "query: expected ?db=n, and no other parameter";
 	}
 	return parse_db(url, query + 4);
 }
@@ -221,18 +222,36 @@ static const char *take_userinfo(struct rlk_url *url, const char **text)
 	return bad != NULL || in.len > 0 ? bad : "user: missing before '@'";
 }
 
+/* @query begins with the '?' or '#'. Other Redis clients take options there. */
+static const char *refuse_query(const char *query)
+{
+	if (*query == '#') {
+		return "fragment: not supported: remove the '#' and what follows it";
+	}
+	if (strstr(query, "?family=") != NULL || strstr(query, "&family=") != NULL) {
+		return QUERY_REFUSED "; family is not needed, since both IPv4 and IPv6 are tried";
+	}
+	if (strstr(query, "?db=") != NULL || strstr(query, "&db=") != NULL) {
+		return QUERY_REFUSED ", and write the database as redis://HOST/NUMBER";
+	}
+	if (strstr(query, "?password=") != NULL || strstr(query, "&password=") != NULL) {
+		return QUERY_REFUSED ", and write the password as redis://:PASSWORD@HOST";
+	}
+	return QUERY_REFUSED "; timeouts and TLS files are options of the client";
+}
+
 static const char *parse_tcp(struct rlk_url *url, const char *text)
 {
 	struct span authority = {text, strcspn(text, "/?#")};
-	const char *bad = parse_authority(url, authority);
+	const char *bad = parse_authority(url, authority), *query = strpbrk(text, "?#");
 
 	if (bad != NULL) {
 		return bad;
 	}
-	text += authority.len;
-	if (*text == '?' || *text == '#') {
-		return "query: not supported";
+	if (query != NULL) {
+		return refuse_query(query);
 	}
+	text += authority.len;
 	return parse_db(url, *text == '/' ? text + 1 : text);
 }
 
@@ -256,6 +275,20 @@ static bool has_split_password(const struct rlk_url *url, const char *text)
 	return strchr(text + len, '@') != NULL;
 }
 
+/* As sentinel://, redis+sentinel:// or rediss-sentinel://. */
+static bool has_sentinel_scheme(const char *text)
+{
+	static const char word[] = "sentinel";
+	size_t len = strcspn(text, ":"), i;
+
+	for (i = 0; i + strlen(word) <= len; i++) {
+		if (strncasecmp(text + i, word, strlen(word)) == 0) {
+			return strncmp(text + len, "://", 3) == 0;
+		}
+	}
+	return false;
+}
+
 static const char *parse(struct rlk_url *url, const char *text)
 {
 	const size_t count = sizeof schemes / sizeof schemes[0];
@@ -267,6 +300,10 @@ static const char *parse(struct rlk_url *url, const char *text)
 	}
 	while (i < count && strncasecmp(text, schemes[i].text, strlen(schemes[i].text)) != 0) {
 		i++;
+	}
+	if (i == count && has_sentinel_scheme(text)) {
+		return "scheme: Sentinel is not supported, since a failover can lose a lock: list "
+		       "independent masters as redis://HOST:PORT";
 	}
 	if (i == count) {
 		return "scheme: expected redis://, rediss://, valkey://, valkeys:// or unix://";
