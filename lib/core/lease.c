@@ -331,7 +331,9 @@ static uint32_t refusals(const struct rlk_lock *lock)
 	unsigned i;
 
 	for (i = 0; i < lock->cluster->node_count; i++) {
-		nodes |= (uint32_t)(lock->votes[i].vote == REDLOCK_VOTE_HELD) << i;
+		nodes |= (uint32_t)(lock->votes[i].vote == REDLOCK_VOTE_HELD ||
+				    lock->votes[i].vanished)
+			 << i;
 	}
 	return nodes;
 }
@@ -386,6 +388,11 @@ static void note_release(struct rlk_lock *lock, unsigned node, const struct rlk_
 		rlk_votes_note(lock, node, RLK_VOTE_YES, REDLOCK_VOTE_GRANTED, request);
 	} else if (answer->kind == RLK_NO) {
 		rlk_votes_note(lock, node, RLK_VOTE_YES, whose(lock, node), request);
+		/* The report names no other owner, but one may have come and gone. */
+		if (answer->no_owner && lock->votes[node].vote == REDLOCK_VOTE_HELD) {
+			lock->votes[node].vote = REDLOCK_VOTE_MISSING;
+			lock->votes[node].vanished = true;
+		}
 	} else {
 		rlk_votes_note_failure(lock, node, answer->kind, request);
 	}

@@ -128,6 +128,7 @@ struct rlk_answer {
 	enum rlk_answer_kind kind;
 	bool held;	      /* INSPECT: the key is there; text is its owner. Else any text. */
 	bool passed;	      /* RELEASE: the key went to the next client in the queue. */
+	bool no_owner;	      /* RELEASE with RLK_NO: no other owner is known to have the key. */
 	bool foreign;	      /* JOIN: the owner may be a client that notifies no other. */
 	uint32_t rank;	      /* JOIN: the position in the queue. */
 	int32_t in_line;      /* INSPECT: the length of the queue; -1: not known. */

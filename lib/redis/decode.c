@@ -128,6 +128,9 @@ static void decode_integer(enum rlk_op op, const redisReply *reply, struct rlk_a
 		answer->passed = true;
 	} else if (reply->integer == 0) {
 		answer->kind = RLK_NO;
+	} else if (reply->integer == -1 && op == RLK_OP_RELEASE) {
+		answer->kind = RLK_NO;
+		answer->no_owner = true;
 	} else if (reply->integer == -1 && op == RLK_OP_EXTEND) {
 		answer->kind = RLK_MISSING;
 	} else {
@@ -314,7 +317,7 @@ bool rlk_decode_native(const struct rlk_command *command, const redisReply *repl
 	bool is_script = command->shared || command->several;
 
 	if (is_script && is_needless(command, reply)) {
-		*answer = (struct rlk_answer){.kind = RLK_NO, .remaining_ms = -1};
+		*answer = (struct rlk_answer){.kind = RLK_NO, .no_owner = true, .remaining_ms = -1};
 		return true;
 	}
 	if (reply->type == REDIS_REPLY_ERROR || is_script ||
@@ -326,6 +329,7 @@ bool rlk_decode_native(const struct rlk_command *command, const redisReply *repl
 		decode_native_extend(command, reply, answer);
 	} else {
 		decode_set(reply, answer);
+		answer->no_owner = answer->kind == RLK_NO; /* The reply does not show one. */
 	}
 	return answer->kind != RLK_ERROR;
 }

@@ -71,17 +71,19 @@
 const struct rlk_script rlk_scripts[RLK_SCRIPTS] = {
 	/* Delete the key or pass it on, if it has this token. With a ticket, leave the queue too.
 	 * KEYS lock. ARGV token [, ticket].
-	 * Answers 1: deleted; 2: passed on; 0: the key does not have this token. */
+	 * Answers 1: deleted; 2: passed on; 0: the key does not have this token; -1: no key, and no
+	 * ticket was given. */
 	[RLK_SCRIPT_RELEASE] = {
 		"local key = KEYS[1]\n"
-		"local n = redis.call('GET', key) == ARGV[1] and redis.pcall('DEL', key, key .. ':line:on')\n"
+		"local owner = redis.call('GET', key)\n"
+		"local n = owner == ARGV[1] and redis.pcall('DEL', key, key .. ':line:on')\n"
 		"if n == 1 then return 1 end\n"
-		"if not n and not ARGV[2] then return 0 end\n"
+		"if not n and not ARGV[2] then return owner and 0 or -1 end\n"
 		"local line, done = key .. ':line', 0\n"
 		"if ARGV[2] then redis.pcall('ZREM', line, ARGV[2]) end\n"
 		GIVE_UP("KEYS[1]")
 		"return done",
-		"f8aa71b5f95d8157c116dd27d65edcfb24af9b47",
+		"392cfaea54482b8b5bd28ed4636b455e17b76933",
 	},
 	/* Extend the key if it has this token; with a fence ttl, extend the fence key too.
 	 * KEYS lock [, fence] [, incarnation].
@@ -299,14 +301,15 @@ const struct rlk_script rlk_scripts[RLK_SCRIPTS] = {
 	/* Delete each key that has this token, or pass it on to its own queue. An error at one key
 	 * is returned after the others are released.
 	 * KEYS locks. ARGV token.
-	 * Answers 1: all deleted; 2: all released, some passed on; 0: some lack this token. */
+	 * Answers 1: all deleted; 2: all released, some passed on; 0: some have another owner;
+	 * else -1: some are missing. */
 	[RLK_SCRIPT_RELEASE_ALL] = {
 		"local answer, fault = 1, nil\n"
 		"for _, key in ipairs(KEYS) do\n"
 		"local owner = redis.pcall('GET', key)\n"
 		"if type(owner) == 'table' and not string.find(owner.err, 'WRONGTYPE', 1, true) then fault = owner end\n"
 		"local n = owner == ARGV[1] and redis.pcall('DEL', key, key .. ':line:on')\n"
-		"if not n then answer = 0 end\n"
+		"if not n and answer ~= 0 then answer = owner and 0 or -1 end\n"
 		"if n and n ~= 1 then\n"
 		"local line, done = key .. ':line', 0\n"
 		GIVE_UP("key")
@@ -314,7 +317,7 @@ const struct rlk_script rlk_scripts[RLK_SCRIPTS] = {
 		"end\n"
 		"end\n"
 		"return fault or answer",
-		"965f79ebe57de455cf134766b32288f54cd6c1fc",
+		"511708e3070649d3835942629178db0b0c445881",
 	},
 	/* Add a reader, unless a writer holds the lock or waits for it.
 	 * KEYS lock, readers. ARGV token, ttl ms, '0' to acquire or '1' to repair.
@@ -365,13 +368,15 @@ const struct rlk_script rlk_scripts[RLK_SCRIPTS] = {
 		"17760ad9ccc7a2b376134c23528f25fca0a03225",
 	},
 	/* Remove a reader; the last one deletes the key or passes it on. KEYS lock, readers.
-	 * ARGV token. Answers 1: removed; 2: removed, and key passed on; 0: no such reader. */
+	 * ARGV token. Answers 1: removed; 2: removed, and key passed on; 0: no such reader;
+	 * -1: no key. */
 	[RLK_SCRIPT_SHARED_RELEASE] = {
 		"local key, set = KEYS[1], KEYS[2]\n"
 		NOW
 		"redis.call('ZREMRANGEBYSCORE', set, 0, now)\n"
 		"local was = redis.call('ZREM', set, ARGV[1])\n"
-		"if redis.call('GET', key) ~= '" REDLOCK_OWNER_READERS "' then return 0 end\n"
+		"local owner = redis.call('GET', key)\n"
+		"if owner ~= '" REDLOCK_OWNER_READERS "' then return owner and 0 or -1 end\n"
 		UNTIL_LAST
 		"if last then return was end\n"
 		"local n = redis.pcall('DEL', key, key .. ':line:on')\n"
@@ -379,7 +384,7 @@ const struct rlk_script rlk_scripts[RLK_SCRIPTS] = {
 		"local line, done = key .. ':line', 0\n"
 		GIVE_UP("KEYS[1]")
 		"return was == 1 and done or 0",
-		"f95fc9a0e1688b03b4325a716a169f2de1348e4a",
+		"5571fc20bba34330b0241129692e6b2ef3da8e8d",
 	},
 };
 /* clang-format on */
