@@ -9,8 +9,8 @@ redlock_blocking_sources = files(
 )
 # Also compiled into the redlock command.
 redlock_text_sources = files(
-  'text/duration.c', 'text/file.c', 'text/next_step.c', 'text/node_list.c', 'text/node_list_scan.c',
-  'text/option_table.c', 'text/percent.c',
+  'text/duration.c', 'text/escape.c', 'text/file.c', 'text/next_step.c', 'text/node_list.c',
+  'text/node_list_scan.c', 'text/option_table.c', 'text/percent.c',
 )
 # What every platform has, WebAssembly included.
 redlock_sources = redlock_text_sources + files(
@@ -19,8 +19,8 @@ redlock_sources = redlock_text_sources + files(
   'client/client.c', 'client/close.c', 'client/credentials_files.c', 'client/drain.c',
   'client/error_from_text.c', 'client/explain.c', 'client/health.c', 'client/identity.c',
   'client/loop.c', 'client/memory.c', 'client/nodes.c', 'client/ports.c', 'client/report.c',
-  'client/set_nodes.c', 'client/stats.c', 'client/tls_options.c',
-  'config/options.c', 'config/settings.c', 'config/settings_parse.c',
+  'client/set_nodes.c', 'client/short_ttl.c', 'client/stats.c', 'client/tls_options.c',
+  'config/environment.c', 'config/options.c', 'config/settings.c', 'config/settings_parse.c',
   'redis/admit.c', 'redis/connect.c', 'redis/credentials.c', 'redis/decode.c', 'redis/dial.c',
   'redis/encode.c', 'redis/inbox.c', 'redis/io.c', 'redis/link.c', 'redis/liveness.c',
   'redis/login.c', 'redis/mismatch.c', 'redis/mismatch_rules.c', 'redis/node_error.c',

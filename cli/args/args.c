@@ -5,6 +5,7 @@
  * it expects. */
 #include "args.h"
 
+#include "../../lib/text/escape.h"
 #include "../tool.h"
 
 #include <string.h>
@@ -58,14 +59,20 @@ static int take_option(struct reader *reader, const struct option *option, const
 	return wrong != NULL ? out_usage(verb_name(args), "%s: %s", shown, wrong) : 0;
 }
 
-/* Words are quoted in complaints only up to the "=": a value may be a secret. */
+/* Complaints quote an option only up to its value, which may be a secret. A URL may also follow
+ * without the "=", as in "--node redis://..." within one pair of quotes. */
+static int name_length(const char *word)
+{
+	return (int)strcspn(word, "=:");
+}
+
 static int take_long(struct reader *reader, char *word)
 {
 	size_t length = strcspn(word + 2, "=");
 	char *value = word[2 + length] == '=' ? word + 3 + length : NULL;
 	struct option option;
 	if (!option_by_name(&option, word + 2, length)) {
-		return out_usage(verb_name(reader->args), "%.*s: unknown option", (int)length + 2,
+		return out_usage(verb_name(reader->args), "%.*s: unknown option", name_length(word),
 				 word);
 	}
 	if (value != NULL && !option.takes_value) {
@@ -125,8 +132,9 @@ static int take_verb(struct reader *reader)
 	const char *name = reader->argv[reader->at++];
 	args->verb = reader->find_verb(name);
 	if (args->verb == NULL) {
-		char shown[64];
-		out_escape(shown, sizeof shown, name, strlen(name));
+		char shown[64], hidden[RLK_PATH_SHOWN_MAX];
+		out_escape_string(shown, sizeof shown,
+				  rlk_path_is_url(name) ? rlk_path_shown(hidden, name) : name);
 		/* flock(1) and others have the name first, and no verb. */
 		return out_usage(
 			NULL,
@@ -147,8 +155,8 @@ static int check_stray(const struct reader *reader, const char *word)
 	}
 	const char *verb = verb_name(reader->args);
 	bool command = strcmp(verb, "run") == 0;
-	return out_usage(verb, "%.*s: options go in front of the NAME%s", (int)strcspn(word, "="),
-			 word, command ? "; a COMMAND that starts with '-' needs '--'" : "");
+	return out_usage(verb, "%.*s: options go in front of the NAME%s", name_length(word), word,
+			 command ? "; a COMMAND that starts with '-' needs '--'" : "");
 }
 
 /* "NAME -- COMMAND": the dashes are not part of the command. */
@@ -238,14 +246,6 @@ static int check_together(const struct args *args)
 	return 0;
 }
 
-/* A lower --max-ttl alone lowers the TTL with it. */
-static void limit_ttl(struct args *args)
-{
-	if (!args->given[RLK_OPTION_ttl_ms] && args->client.ttl_ms > args->client.max_ttl_ms) {
-		args->client.ttl_ms = args->client.max_ttl_ms;
-	}
-}
-
 int args_read(struct args *args, int argc, char **argv,
 	      const struct verb *(*find_verb)(const char *name))
 {
@@ -262,7 +262,9 @@ int args_read(struct args *args, int argc, char **argv,
 	}
 	if (code == 0 && !args->help && !args->version) {
 		settings_fill(args);
-		limit_ttl(args);
+		if (!args->given[RLK_OPTION_ttl_ms]) {
+			rlk_option_limit_ttl(&args->client);
+		}
 		code = check_together(args);
 	}
 	out_setup(&args->manner);
@@ -275,9 +277,10 @@ int args_find_nodes(struct args *args)
 	const char *said = args->settings_error.text;
 	if (args->nodes.count == 0 && args->nodes_file != NULL) {
 		const char *wrong = rlk_node_list_read(&args->nodes, args->nodes_file);
-		return wrong == NULL
-			       ? 0
-			       : out_usage(verb, "--nodes-file: %s: %s", args->nodes_file, wrong);
+		char shown[RLK_PATH_SHOWN_MAX];
+		return wrong == NULL ? 0
+				     : out_usage(verb, "--nodes-file: %s: %s",
+						 rlk_path_shown(shown, args->nodes_file), wrong);
 	}
 	if (args->nodes.count > 0) {
 		const char *wrong = rlk_node_list_end(&args->nodes);

@@ -4,6 +4,7 @@
  * log and pidfile. That is how a later call finds the servers again. */
 #include "servers.h"
 
+#include "../../lib/text/escape.h"
 #include "../tool.h"
 
 #include <arpa/inet.h>
@@ -381,8 +382,9 @@ int servers_claim(struct servers *servers)
 {
 	char path[PATH_MAX + 8];
 	if (mkdir(servers->dir, 0700) != 0 && errno != EEXIST) {
+		const char *why = strerror(errno);
 		out_error("cluster", "cannot make %s: %s; choose another directory with --dir",
-			  servers->dir, strerror(errno));
+			  rlk_path_shown(path, servers->dir), why);
 		return CODE_NO_QUORUM;
 	}
 	if (!ours_alone(servers->dir)) {

@@ -1,6 +1,7 @@
 /* output.c - text for people: messages on stderr, as far as -q, -v and --json allow, and tables. */
 #include "output.h"
 
+#include "../../lib/text/escape.h"
 #include "../../lib/text/next_step.h"
 #include "../tool.h"
 
@@ -24,13 +25,15 @@ bool out_verbose(int level)
 	return !manner.quiet && manner.verbose >= level;
 }
 
-/* One call to stdio for one message: lines of several processes stay whole. */
+/* One call to stdio for one message: lines of several processes stay whole. A message is
+ * one line, whatever the paths and options in it contain. */
 OUT_FORMAT(2, 0)
 static void say(const char *name, const char *format, va_list values)
 {
-	char message[2048];
+	char raw[2048], message[sizeof raw];
 	char shown[256] = "";
-	vsnprintf(message, sizeof message, format, values);
+	vsnprintf(raw, sizeof raw, format, values);
+	rlk_escape(message, sizeof message, raw);
 	if (name != NULL) {
 		out_escape_string(shown, sizeof shown, name);
 	}

@@ -1,6 +1,7 @@
 /* metrics.c - a client's numbers in a file, as node_exporter's textfile collector reads it. */
 #include "run.h"
 
+#include "../../lib/text/escape.h"
 #include "../output/output.h"
 
 #include <errno.h>
@@ -173,9 +174,11 @@ static bool export_whole(const struct metrics *metrics, bool last, enum run_end 
 static void export(struct metrics *metrics, bool last, enum run_end end)
 {
 	if (!export_whole(metrics, last, end) && !metrics->told) {
+		const char *why = strerror(errno);
+		char shown[RLK_PATH_SHOWN_MAX];
 		metrics->told = true; /* The command continues without statistics. */
 		out_error(metrics->name, "--stats: %s: %s; the command goes on without statistics",
-			  metrics->path, strerror(errno));
+			  rlk_path_shown(shown, metrics->path), why);
 	}
 }
 

@@ -101,6 +101,10 @@ default does not count.
 
 Programs that run with the rights of another user, as by set-user-ID, ignore both.
 
+No other setting is read from the environment. If a variable is named like a setting, such as
+*REDLOCK_KEY_FORMAT* or *REDLOCK_MAX_TTL*, and differs from the value in force, it is ignored and
+programs get a warning.
+
 # FILES
 
 _/etc/redlock.conf_

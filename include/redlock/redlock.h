@@ -239,7 +239,7 @@ enum redlock_vote {
 	REDLOCK_VOTE_NONE = 0,	  /* Nothing yet when the vote was decided. */
 	REDLOCK_VOTE_GRANTED,	  /* The key was set, extended or deleted, as asked. */
 	REDLOCK_VOTE_HELD,	  /* Another owner has the key there. */
-	REDLOCK_VOTE_MISSING,	  /* The key is not there (extend, release). */
+	REDLOCK_VOTE_MISSING,	  /* This lease's key is not there (extend, release). */
 	REDLOCK_VOTE_ERROR,	  /* An error: see error. */
 	REDLOCK_VOTE_TIMED_OUT,	  /* Nothing in time. The key may be set all the same. */
 	REDLOCK_VOTE_UNREACHABLE, /* Not asked: there is no connection. */
@@ -307,7 +307,8 @@ enum redlock_node_error {
 	REDLOCK_NODE_ERROR_GUARD_RESTARTED, /* Restart guard: it is new or was restarted. */
 	REDLOCK_NODE_ERROR_GUARD_NO_RUN_ID, /* Restart guard: its process is unknown. */
 	REDLOCK_NODE_ERROR_GUARD_REMOTE,    /* Restart guard: a single remote server. */
-	REDLOCK_NODE_ERROR_GUARD_PARTIAL    /* Restart guard: not all nodes are available. */
+	REDLOCK_NODE_ERROR_GUARD_PARTIAL,   /* Restart guard: not all nodes are available. */
+	REDLOCK_NODE_ERROR_SHORT_TTL /* The TTL leaves the server too little time to answer. */
 };
 
 /* One node in a report. */
@@ -678,6 +679,9 @@ struct redlock_settings {
 	/* The file has unseen-failovers = accept, so there is no need to warn of such nodes. */
 	bool accepts_unseen_failovers;
 	bool exposed; /* The file has a password, and every user of this machine may read it. */
+	/* One line for the log, or NULL. It names environment variables such as REDLOCK_KEY_FORMAT,
+	 * which look like settings and differ from them, but are ignored. */
+	const char *warning;
 };
 
 /**
@@ -732,8 +736,12 @@ REDLOCK_API void redlock_settings_free(struct redlock_settings *settings);
  * does not answer holds up its own node only.
  *
  * Only the URL turns TLS on. If TLS files are set and no node has a rediss:// URL, the client is
- * created all the same, and the trace gets a warning. So does @error, with the status 0; after any
+ * created all the same, with a warning. There is also a warning if an environment variable is named
+ * like a setting, such as REDLOCK_KEY_FORMAT, and differs from the client's option: such variables
+ * are ignored. Warnings go to the trace, and as one line to @error, with the status 0. After any
  * other success its text is "ok".
+ *
+ * If ttl_ms has its default and max_ttl_ms is lower, the TTL is lowered to max_ttl_ms.
  *
  * Returns 0 and sets *@client, or:
  *
@@ -1178,7 +1186,7 @@ struct redlock_lock_options {
 	/* Says once a second what redlock_acquire() waits for: see there. Default NULL. */
 	redlock_lock_cb on_waiting;
 	/* If redlock_lock_new() fails, its status and the reason in words, such as "ttl_ms: 90000
-	 * is above the client's max_ttl_ms, 60000", are written here before it returns. Default
+	 * is above the client's max_ttl_ms, 60000 ms", are written here before it returns. Default
 	 * NULL. */
 	struct redlock_error *error;
 	/* For redlock_mutex_new() only: any number of threads may use the mutex, each as if it had

@@ -38,14 +38,14 @@ static void note_tokens(struct redlock_mutex *mutex, uint64_t fence)
 	mutex->token_len = len;
 }
 
-/* Write an error message that names the lock. */
-static void explain(const struct redlock_mutex *mutex, struct redlock_error *error, int status,
-		    const struct redlock_report *report)
+/* Write an error message that names the lock. @client is NULL on other threads. */
+static void explain(const struct redlock_mutex *mutex, const struct redlock_client *client,
+		    struct redlock_error *error, int status, const struct redlock_report *report)
 {
 	size_t len = 0;
 	const char *resource = redlock_mutex_resource(mutex, &len);
 
-	rlk_explain(error, resource, len, status, report);
+	rlk_explain(error, client, resource, len, status, report);
 }
 
 /* Write the result of an operation to its error. */
@@ -53,7 +53,8 @@ static void set_error(const struct rlk_operation *operation, int status,
 		      const struct redlock_report *report)
 {
 	if (status != 0) {
-		explain(operation->mutex, operation->error, status, report);
+		explain(operation->mutex, rlk_blocking_client(operation->call.client),
+			operation->error, status, report);
 	} else {
 		rlk_error_of_status(operation->error, 0);
 	}
@@ -263,7 +264,7 @@ static int carry_out(struct redlock_mutex *mutex, struct rlk_operation *operatio
 	status = rlk_call(mutex->client, &operation->call, run);
 	/* An error without a text of its own gets that of its status. */
 	if (operation->error != NULL && operation->error->status != status) {
-		explain(mutex, operation->error, status, NULL);
+		explain(mutex, NULL, operation->error, status, NULL);
 	}
 	return status;
 }
@@ -387,7 +388,7 @@ static void on_watch_over(struct rlk_watch *watch, int status)
 	const struct redlock_mutex *mutex = started->operation.mutex;
 
 	if (status != 0 && !mutex->ended) {
-		explain(mutex, started->operation.error, status, NULL);
+		explain(mutex, NULL, started->operation.error, status, NULL);
 	}
 	rlk_call_done(&started->operation.call, status);
 }

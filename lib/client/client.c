@@ -7,6 +7,7 @@
 
 #include <string.h>
 
+#include "../config/environment.h"
 #include "../config/options.h"
 #include "../config/settings.h"
 #include "../text/status.h"
@@ -248,6 +249,24 @@ static int read_and_set_up(struct redlock_client *client, const char *const *url
 	return status;
 }
 
+/* @error has "ok", or a warning about the TLS options. That one stays in front, since packages
+ * look for the name of an option there. */
+static void warn_of_environment(struct redlock_client *client,
+				const struct redlock_options *options, struct redlock_error *error)
+{
+	char text[RLK_ENVIRONMENT_WARNING_MAX];
+
+	if (rlk_environment_warning(text, options) == NULL) {
+		return;
+	}
+	rlk_trace(&client->cluster, "warning: %s", text);
+	if (error != NULL && strcmp(error->text, redlock_strerror(0)) != 0) {
+		rlk_error(error, 0, "%s; %s", error->text, text);
+	} else {
+		rlk_error(error, 0, "%s", text);
+	}
+}
+
 /* The program names no nodes: the machine's settings do. */
 static int new_by_settings(struct redlock_client **out, struct uv_loop_s *loop,
 			   const struct redlock_options *given, bool tls_option,
@@ -309,6 +328,7 @@ int rlk_client_new(struct redlock_client **out, struct uv_loop_s *loop, const ch
 		rlk_client_destroy(client);
 		return status;
 	}
+	warn_of_environment(client, &options, error);
 	open_handles(client);
 	rlk_health_init(client);
 	rlk_cluster_start(&client->cluster);

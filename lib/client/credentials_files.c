@@ -10,6 +10,7 @@
 #include <string.h>
 
 #include "../redis/credentials.h"
+#include "../text/escape.h"
 #include "../text/status.h"
 #include "../text/words.h"
 #include "client.h"
@@ -46,11 +47,12 @@ static int check_file(const char *name, struct redlock_error *error)
 {
 	struct rlk_credentials_file file;
 	const char *wrong = rlk_credentials_file_read(&file, name);
+	char shown[RLK_PATH_SHOWN_MAX];
 
 	rlk_credentials_file_drop(&file);
-	return wrong == NULL
-		       ? 0
-		       : rlk_error(error, REDLOCK_EINVAL, "credentials_file: %s: %s", name, wrong);
+	return wrong == NULL ? 0
+			     : rlk_error(error, REDLOCK_EINVAL, "credentials_file: %s: %s",
+					 rlk_path_shown(shown, name), wrong);
 }
 
 /* Split @names in place into a name for each of the nodes in @given, and check the files. There is

@@ -44,6 +44,14 @@ bool rlk_drain_check(struct redlock_client *client)
 	return true;
 }
 
+const char *rlk_drain_strerror(const struct redlock_client *client, int status)
+{
+	return status == REDLOCK_ECLOSED && client != NULL && client->cluster.draining &&
+			       !client->closing.requested
+		       ? "the client is closed to new locks, because it is draining or drained"
+		       : redlock_strerror(status);
+}
+
 /* A call of redlock_client_drain(). */
 struct drain {
 	struct rlk_drain drain; /* First. */

@@ -17,5 +17,7 @@ void rlk_drain_end(struct redlock_client *client, struct rlk_drain *drain);
 /* Complete all drains if no lock is held, or if the client is closed or forked. Returns whether it
  * did. */
 bool rlk_drain_check(struct redlock_client *client);
+/* As redlock_strerror(), but tells a drained @client from a closed one. @client may be NULL. */
+const char *rlk_drain_strerror(const struct redlock_client *client, int status);
 
 #endif

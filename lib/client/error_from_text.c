@@ -4,8 +4,6 @@
  * that reads the library's own messages, and errors that the library reports never come here. */
 #include "error_from_text.h"
 
-#include <string.h>
-
 #include "../redis/node_error.h"
 #include "../redis/phrases.h"
 #include "../text/next_step.h"
@@ -41,6 +39,7 @@ static const struct rlk_error_pattern ours[] = {
 	{RLK_PHRASE_CERT_NAME, REDLOCK_NODE_ERROR_CERT_NAME},
 	{RLK_PHRASE_UNKNOWN_CA, REDLOCK_NODE_ERROR_CERT_AUTHORITY},
 	{RLK_PHRASE_SELF_SIGNED, REDLOCK_NODE_ERROR_CERT_AUTHORITY},
+	{RLK_PHRASE_SHORT_TTL, REDLOCK_NODE_ERROR_SHORT_TTL},
 	{RLK_PHRASE_NO_ANSWER, REDLOCK_NODE_ERROR_NO_ANSWER},
 	{RLK_PHRASE_CONNECTING, REDLOCK_NODE_ERROR_CONNECTING},
 };
@@ -58,11 +57,5 @@ enum redlock_node_error rlk_error_code_from_text(const char *text)
 
 const char *redlock_next_step(const char *error)
 {
-	enum redlock_node_error code = rlk_error_code_from_text(error);
-
-	/* This phrase has no code, since in a node's error it follows RLK_PHRASE_RESOLVE. */
-	if (code == REDLOCK_NODE_ERROR_NO_ANSWER && strstr(error, RLK_PHRASE_NO_DNS) != NULL) {
-		return "check that this machine reaches its DNS server";
-	}
-	return rlk_next_step(code);
+	return rlk_next_step(rlk_error_code_from_text(error));
 }

@@ -8,9 +8,13 @@
 #include <string.h>
 
 #include "../core/lists.h"
+#include "../text/escape.h"
 #include "../text/next_step.h"
+#include "client.h"
+#include "drain.h"
 #include "error_from_text.h"
 #include "report.h"
+#include "short_ttl.h"
 
 #define SHOWN_MAX 100 /* Bytes of a name. */
 
@@ -25,17 +29,6 @@ static size_t shown_len(const char *resource, size_t len)
 	return shown;
 }
 
-/* How many bytes of a control character begin here? UTF-8 has some of two. */
-static size_t control_len(const char *at, size_t left)
-{
-	unsigned char letter = (unsigned char)at[0];
-
-	if (letter == 0xc2 && left > 1 && ((unsigned char)at[1] & 0xe0) == 0x80) {
-		return 2;
-	}
-	return letter < ' ' || letter == 127;
-}
-
 /* A name may have any bytes: control characters are not for a terminal or a log. */
 static void name(struct redlock_error *error, const char *resource, size_t len)
 {
@@ -43,7 +36,7 @@ static void name(struct redlock_error *error, const char *resource, size_t len)
 	char *at = stpcpy(error->text, "lock '");
 
 	while (i < shown) {
-		control = control_len(resource + i, shown - i);
+		control = rlk_control_length(resource + i, shown - i);
 		*at++ = control > 0 ? '?' : resource[i];
 		i += control > 0 ? control : 1;
 	}
@@ -69,20 +62,28 @@ static const struct redlock_node_report *find_withheld(const struct redlock_repo
 	return found;
 }
 
-/* The code of the error of @node, which is one of the nodes of @report.
+/* The client that has made @report, which has nodes; or NULL.
  *
  * A program may pass a report that it has built or copied itself, and if it was compiled before
- * error_codes existed, its struct ends before that member. So the codes are taken from the
- * library's buffer if the report points into it, and any other report has only its texts. */
+ * error_codes existed, its struct ends before that member. So the library's reports are recognized
+ * by pointing into a client's buffer, and any other report has only its texts. */
+static const struct redlock_client *client_of(const struct redlock_report *report)
+{
+	uintptr_t client = (uintptr_t)report->nodes - offsetof(struct redlock_client, report.nodes);
+
+	return (uintptr_t)report->lists == client + offsetof(struct redlock_client, report.lists)
+		       ? (const struct redlock_client *)client
+		       : NULL;
+}
+
+/* The code of the error of @node, which is one of the nodes of @report. */
 static enum redlock_node_error code_of(const struct redlock_report *report,
 				       const struct redlock_node_report *node)
 {
-	uintptr_t buffer = (uintptr_t)report->nodes - offsetof(struct rlk_report_buffer, nodes);
+	const struct redlock_client *client = client_of(report);
 
-	if ((uintptr_t)report->lists != buffer + offsetof(struct rlk_report_buffer, lists)) {
-		return rlk_error_code_from_text(node->error);
-	}
-	return ((const struct rlk_report_buffer *)buffer)->codes[node - report->nodes];
+	return client != NULL ? client->report.codes[node - report->nodes]
+			      : rlk_error_code_from_text(node->error);
 }
 
 /* Add the next step for @code as a whole or not at all, unless it is there already. The steps begin
@@ -161,6 +162,10 @@ void rlk_explain_nodes(struct redlock_error *error, const struct redlock_report 
 		len = strlen(error->text);
 		snprintf(error->text + len, sizeof error->text - len, ": %s", report->mismatch);
 	}
+	if (error->status == REDLOCK_EEXPIRED && report->node_count > 0 &&
+	    client_of(report) != NULL) {
+		rlk_short_ttl_explain_expiry(client_of(report), report, error);
+	}
 	/* Else nothing needs to be mended: another client has the lock, or this one is closed. */
 	if (error->status == REDLOCK_ENOQUORUM && !add_next_steps(error, report)) {
 		error->text[start] = '\0';
@@ -205,7 +210,8 @@ static int reason_of(const struct redlock_report *report)
 	return report != NULL && report->node_count > 0 ? report->reason : 0;
 }
 
-int rlk_explain(struct redlock_error *error, const char *resource, size_t resource_len, int status,
+int rlk_explain(struct redlock_error *error, const struct redlock_client *client,
+		const char *resource, size_t resource_len, int status,
 		const struct redlock_report *report)
 {
 	size_t len;
@@ -231,7 +237,7 @@ int rlk_explain(struct redlock_error *error, const char *resource, size_t resour
 			 redlock_strerror(report->reason));
 	} else {
 		snprintf(error->text + len, sizeof error->text - len, "%s",
-			 redlock_strerror(status));
+			 rlk_drain_strerror(client, status));
 	}
 	if (status == REDLOCK_ENOQUORUM) {
 		add_lists(error, report);
@@ -250,9 +256,10 @@ const char *redlock_report_text(const struct redlock_report *report, int status,
 		return redlock_strerror(status);
 	}
 	if (report != NULL) {
-		rlk_explain(why, report->resource, report->resource_len, status, report);
+		rlk_explain(why, report->node_count > 0 ? client_of(report) : NULL,
+			    report->resource, report->resource_len, status, report);
 	} else {
-		rlk_explain(why, NULL, 0, status, NULL);
+		rlk_explain(why, NULL, NULL, 0, status, NULL);
 	}
 	return why->text;
 }

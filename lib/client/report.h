@@ -16,6 +16,7 @@ struct rlk_report_buffer {
 	char withheld[REDLOCK_NODES_MAX][RLK_WITHHELD_MAX]; /* Why a node does not vote yet. */
 	struct redlock_list lists[RLK_LISTS_MAX];
 	uint32_t list_nodes[RLK_LISTS_MAX]; /* The sets of nodes that lists was computed for. */
+	uint32_t ttl_ms;		    /* Of the lock, if the report is about one. */
 };
 
 enum redlock_node_state rlk_node_state_of(const struct rlk_node *node);

@@ -6,11 +6,14 @@
  * is zero. This works only if every new member makes the struct longer, so none may end in padding:
  * tools/dev/generate_options.py checks that. */
 #include <inttypes.h>
+#include <stdio.h>
 #include <string.h>
 
 #include "../core/validity.h"
 #include "../text/status.h"
 #include "options.h"
+
+#define TOO_SHORT "too short: drift and min_validity_percent leave nothing of %" PRIu32 " ms"
 
 _Static_assert(offsetof(struct redlock_options, ttl_ms) == sizeof(size_t), "append only");
 _Static_assert(offsetof(struct redlock_lock_options, ttl_ms) == sizeof(size_t), "append only");
@@ -73,10 +76,10 @@ uint32_t rlk_options_node_timeout_ms(const struct redlock_options *options)
 	if (options->node_timeout_ms != 0) {
 		return options->node_timeout_ms;
 	}
-	if (timeout_ms < 50) {
-		return 50;
+	if (timeout_ms < RLK_NODE_TIMEOUT_MIN_MS) {
+		return RLK_NODE_TIMEOUT_MIN_MS;
 	}
-	return timeout_ms > 500 ? 500 : timeout_ms;
+	return timeout_ms > RLK_NODE_TIMEOUT_MAX_MS ? RLK_NODE_TIMEOUT_MAX_MS : timeout_ms;
 }
 
 /* Can a lease of this length be won at all? */
@@ -120,14 +123,20 @@ static bool good_name(const char *name)
 	return true;
 }
 
-static struct rlk_bad_option bad_option(enum rlk_option_id id, const char *reason)
-{
-	return (struct rlk_bad_option){reason, rlk_option_table[id].member, id};
-}
-
 static struct rlk_bad_option bad_members(const char *names, const char *reason)
 {
-	return (struct rlk_bad_option){reason, names, RLK_OPTION_COUNT};
+	struct rlk_bad_option bad = {.subject = names, .id = RLK_OPTION_COUNT};
+
+	snprintf(bad.reason, sizeof bad.reason, "%s", reason);
+	return bad;
+}
+
+static struct rlk_bad_option bad_option(enum rlk_option_id id, const char *reason)
+{
+	struct rlk_bad_option bad = bad_members(rlk_option_table[id].member, reason);
+
+	bad.id = id;
+	return bad;
 }
 
 static struct rlk_bad_option find_bad_pointer(const struct redlock_options *options)
@@ -137,7 +146,7 @@ static struct rlk_bad_option find_bad_pointer(const struct redlock_options *opti
 				  "expected exactly one %s (and %% for a percent sign)");
 	}
 	if (strlen(options->key_format) > 1024) {
-		return bad_option(RLK_OPTION_key_format, "too long");
+		return bad_option(RLK_OPTION_key_format, "too long: the limit is 1024 bytes");
 	}
 	if (options->client_name == NULL || !good_name(options->client_name)) {
 		return bad_option(RLK_OPTION_client_name,
@@ -150,25 +159,23 @@ static struct rlk_bad_option find_bad_pointer(const struct redlock_options *opti
 	if ((options->tls_cert_file == NULL) != (options->tls_key_file == NULL)) {
 		return bad_members("tls_cert_file, tls_key_file", "one needs the other");
 	}
-	return bad_members(NULL, NULL);
+	return bad_members(NULL, "");
 }
 
 struct rlk_bad_option rlk_options_find_bad(const struct redlock_options *options)
 {
+	char reason[RLK_REASON_MAX];
 	enum rlk_option_id id;
 
 	for (id = 0; id < RLK_OPTION_COUNT; id++) {
-		const char *reason = rlk_option_check(id, options);
-
-		if (reason != NULL) {
+		if (!rlk_option_check(id, options, reason, sizeof reason)) {
 			return bad_option(id, reason);
 		}
 		/* This is the last of the three options that the validity depends on. */
 		if (id == RLK_OPTION_min_validity_percent &&
 		    !leaves_validity(options, options->ttl_ms)) {
-			return bad_option(RLK_OPTION_ttl_ms,
-					  "too short: drift and min_validity_percent "
-					  "leave nothing of it");
+			snprintf(reason, sizeof reason, TOO_SHORT, options->ttl_ms);
+			return bad_option(RLK_OPTION_ttl_ms, reason);
 		}
 	}
 	return find_bad_pointer(options);
@@ -195,8 +202,11 @@ int rlk_options_import(struct redlock_options *options, const struct redlock_opt
 	if (status != 0) {
 		return status;
 	}
+	if (rlk_option_is_default(RLK_OPTION_ttl_ms, options)) {
+		rlk_option_limit_ttl(options);
+	}
 	bad = rlk_options_find_bad(options);
-	return bad.reason == NULL
+	return bad.reason[0] == '\0'
 		       ? 0
 		       : rlk_error(error, REDLOCK_EINVAL, "%s: %s", bad.subject, bad.reason);
 }
@@ -258,17 +268,15 @@ int rlk_lock_ttl_check(const struct redlock_options *options, uint32_t ttl_ms,
 		       struct redlock_error *error)
 {
 	if (ttl_ms > options->max_ttl_ms) {
-		return rlk_error(error, REDLOCK_EINVAL,
-				 "ttl_ms: %" PRIu32 " is above the client's max_ttl_ms, %" PRIu32
-				 ": ask for less, or raise max_ttl_ms in all clients of the nodes",
-				 ttl_ms, options->max_ttl_ms);
-	}
-	if (ttl_ms == 0 || !leaves_validity(options, ttl_ms)) {
+		/* Released programs match this text up to the second number. */
 		return rlk_error(
 			error, REDLOCK_EINVAL,
-			"ttl_ms: %" PRIu32
-			" is too short: drift and min_validity_percent leave nothing of it",
-			ttl_ms);
+			"ttl_ms: %" PRIu32 " is above the client's max_ttl_ms, %" PRIu32
+			" ms: ask for less, or raise max_ttl_ms in all clients of the nodes",
+			ttl_ms, options->max_ttl_ms);
+	}
+	if (ttl_ms == 0 || !leaves_validity(options, ttl_ms)) {
+		return rlk_error(error, REDLOCK_EINVAL, "ttl_ms: " TOO_SHORT, ttl_ms);
 	}
 	return 0;
 }

@@ -7,10 +7,15 @@
 
 #include "../text/option_table.h"
 
+#define RLK_REASON_MAX 128
+/* The bounds of the default node timeout. */
+#define RLK_NODE_TIMEOUT_MIN_MS 50
+#define RLK_NODE_TIMEOUT_MAX_MS 500
+
 /* What is wrong with the options of a client. */
 struct rlk_bad_option {
-	const char *reason;    /* NULL: nothing. */
-	const char *subject;   /* The names of the members. */
+	char reason[RLK_REASON_MAX]; /* "": nothing. */
+	const char *subject;	     /* The names of the members. */
 	enum rlk_option_id id; /* RLK_OPTION_COUNT: it is not about a single row of the table. */
 };
 

@@ -15,13 +15,13 @@
 #include <unistd.h>
 
 #include "../redis/url.h"
+#include "../text/escape.h"
 #include "../text/file.h"
 #include "../text/secret.h"
 #include "../text/status.h"
+#include "environment.h"
 #include "options.h"
 
-#define FILE_VARIABLE "REDLOCK_CONFIG"
-#define NODES_VARIABLE "REDLOCK_NODES"
 #define USUAL_FILE "/etc/redlock.conf"
 #define FILE_MAX_BYTES 65536 /* A longer file was named by mistake. */
 
@@ -32,19 +32,16 @@ struct found {
 	struct rlk_node_list variable; /* REDLOCK_NODES. */
 	const struct rlk_node_list *nodes;
 	char *file;
+	char warning[RLK_ENVIRONMENT_WARNING_MAX];
 };
-
-/* A setuid or setgid program must not trust the environment of the user who started it. */
-static const char *variable(const char *name)
-{
-	return getuid() == geteuid() && getgid() == getegid() ? getenv(name) : NULL;
-}
 
 /* ---- The file -------------------------------------------------------------------------------- */
 
 static int fail(const struct found *found, const char *why, struct redlock_error *error)
 {
-	return rlk_error(error, REDLOCK_EINVAL, "%s: %s", found->file, why);
+	char shown[RLK_PATH_SHOWN_MAX];
+
+	return rlk_error(error, REDLOCK_EINVAL, "%s: %s", rlk_path_shown(shown, found->file), why);
 }
 
 /* Say what is wrong with an option by its line and its name in the file. Returns false, and writes
@@ -70,13 +67,13 @@ static int parse(struct found *found, const char *bytes, ssize_t length,
 		return fail(found, strerror(errno), error);
 	}
 	if (length > FILE_MAX_BYTES) {
-		return fail(found, "too long for a file of settings", error);
+		return fail(found, "too long for a file of settings: the limit is 64 KiB", error);
 	}
 	if (!rlk_settings_parse(&found->settings, bytes, (size_t)length, wrong, sizeof wrong)) {
 		return fail(found, wrong, error);
 	}
 	bad = rlk_options_find_bad(found->settings.options);
-	if (bad.reason == NULL) {
+	if (bad.reason[0] == '\0') {
 		return 0;
 	}
 	if (!place_option(found, bad.id, bad.reason, wrong, sizeof wrong)) {
@@ -121,19 +118,19 @@ static int refuse_usual_file(const struct found *found, struct redlock_error *er
 {
 	return fail(found,
 		    "not read on Windows, where any user can create it: delete it, or move it to a "
-		    "protected folder and set " FILE_VARIABLE " to its path",
+		    "protected folder and set " RLK_FILE_VARIABLE " to its path",
 		    error);
 }
 
 /* The usual file may be missing; one that was named may not. */
 static int read_file(struct found *found, struct redlock_error *error)
 {
-	const char *named = variable(FILE_VARIABLE);
+	const char *named = rlk_environment_get(RLK_FILE_VARIABLE);
 	int file, status;
 
 	if (named != NULL && named[0] == '\0') {
 		return rlk_error(error, REDLOCK_EINVAL,
-				 FILE_VARIABLE ": is set, but names no file");
+				 RLK_FILE_VARIABLE ": is set, but names no file");
 	}
 	found->file = strdup(named != NULL ? named : USUAL_FILE);
 	if (found->file == NULL) {
@@ -161,13 +158,13 @@ static int read_file(struct found *found, struct redlock_error *error)
 
 static int choose_nodes(struct found *found, struct redlock_error *error)
 {
-	const char *list = variable(NODES_VARIABLE), *wrong;
+	const char *list = rlk_environment_get(RLK_NODES_VARIABLE), *wrong;
 
 	found->nodes = &found->settings.nodes;
 	found->settings.nodes.source = found->file;
 	if (list != NULL) {
 		found->nodes = &found->variable;
-		found->variable.source = NODES_VARIABLE;
+		found->variable.source = RLK_NODES_VARIABLE;
 		wrong = rlk_node_list_add(&found->variable, list);
 		if (wrong == NULL && found->variable.count == 0) {
 			wrong = "is set, but names no node: expected URL,URL,...";
@@ -177,17 +174,18 @@ static int choose_nodes(struct found *found, struct redlock_error *error)
 		}
 		return wrong == NULL
 			       ? 0
-			       : rlk_error(error, REDLOCK_EINVAL, NODES_VARIABLE ": %s", wrong);
+			       : rlk_error(error, REDLOCK_EINVAL, RLK_NODES_VARIABLE ": %s", wrong);
 	}
 	if (found->nodes->count == 0 && found->settings.windows && found->seen.file == NULL) {
 		return rlk_error(error, REDLOCK_EINVAL,
-				 "%s: set " NODES_VARIABLE "=URL,URL,..., or " FILE_VARIABLE
+				 "%s: set " RLK_NODES_VARIABLE "=URL,URL,..., or " RLK_FILE_VARIABLE
 				 " to the path of a settings file",
 				 RLK_SUBJECT_NO_NODES);
 	}
 	if (found->nodes->count == 0) {
 		return rlk_error(error, REDLOCK_EINVAL,
-				 "%s: set " NODES_VARIABLE "=URL,URL,..., or write nodes = URL, "
+				 "%s: set " RLK_NODES_VARIABLE
+				 "=URL,URL,..., or write nodes = URL, "
 				 "URL, ... into %s. To try it: eval \"$(redlock cluster start)\"; "
 				 "export REDLOCK_NODES",
 				 RLK_SUBJECT_NO_NODES, found->file);
@@ -219,7 +217,7 @@ static int check_urls(const struct found *found, struct redlock_error *error)
 void rlk_settings_place(const struct redlock_settings *settings, struct redlock_error *error)
 {
 	const struct found *found = (const struct found *)settings;
-	char text[sizeof error->text / 2];
+	char text[sizeof error->text];
 	enum rlk_option_id id;
 	const char *reason;
 
@@ -254,6 +252,7 @@ static int fill(struct found *found, struct redlock_error *error)
 		found->seen.nodes_from = found->nodes->source;
 		found->seen.options = found->settings.options;
 		found->seen.accepts_unseen_failovers = found->settings.accepts_unseen_failovers;
+		found->seen.warning = rlk_environment_warning(found->warning, found->seen.options);
 	}
 	return status;
 }
@@ -311,6 +310,7 @@ void redlock_settings_free(struct redlock_settings *settings)
  * cannot be told from one that does not set it. */
 static void merge_options(struct rlk_settings *settings, struct redlock_options *options)
 {
+	bool has_ttl = !rlk_option_is_default(RLK_OPTION_ttl_ms, options);
 	enum rlk_option_id id;
 
 	for (id = 0; id < RLK_OPTION_COUNT; id++) {
@@ -319,6 +319,9 @@ static void merge_options(struct rlk_settings *settings, struct redlock_options 
 		} else {
 			settings->lines[id] = 0;
 		}
+	}
+	if (!has_ttl) {
+		rlk_option_limit_ttl(options);
 	}
 }
 
@@ -331,11 +334,11 @@ static int check_ttl(const struct found *found, const struct redlock_options *op
 	if (line == 0 || options->ttl_ms <= options->max_ttl_ms) {
 		return 0;
 	}
-	return rlk_error(error, REDLOCK_EINVAL,
-			 "ttl_ms: %" PRIu32 " is above max-ttl, %" PRIu32
-			 ", of %s: line %u: ask for "
-			 "less, or raise max-ttl for all clients of the nodes",
-			 options->ttl_ms, options->max_ttl_ms, found->file, line);
+	return rlk_error(
+		error, REDLOCK_EINVAL,
+		"ttl_ms: %" PRIu32 " ms is above max-ttl, %" PRIu32
+		" ms, of %s: line %u: ask for less, or raise max-ttl for all clients of the nodes",
+		options->ttl_ms, options->max_ttl_ms, found->file, line);
 }
 
 int rlk_settings_for(struct redlock_settings **settings, const struct redlock_options *given,
@@ -417,18 +420,21 @@ static int hand_out_list(struct redlock_nodes **nodes, struct rlk_node_list *lis
 
 int redlock_nodes_read(struct redlock_nodes **nodes, const char *path, struct redlock_error *error)
 {
-	const char *text = path == NULL ? getenv(NODES_VARIABLE) : "", *wrong;
+	const char *text = path == NULL ? getenv(RLK_NODES_VARIABLE) : "", *wrong;
 	struct rlk_node_list list = {.alone = true};
+	char shown[RLK_PATH_SHOWN_MAX];
 
 	if (nodes == NULL) {
 		return rlk_error(error, REDLOCK_EINVAL, "nodes: NULL");
 	}
 	if (text == NULL) {
 		return rlk_error(error, REDLOCK_EINVAL,
-				 NODES_VARIABLE ": not set, expected URL,URL,... of the nodes");
+				 RLK_NODES_VARIABLE ": not set, expected URL,URL,... of the nodes");
 	}
 	wrong = path == NULL ? rlk_node_list_add(&list, text) : rlk_node_list_read(&list, path);
-	return hand_out_list(nodes, &list, path != NULL ? path : NODES_VARIABLE, wrong, error);
+	return hand_out_list(nodes, &list,
+			     path != NULL ? rlk_path_shown(shown, path) : RLK_NODES_VARIABLE, wrong,
+			     error);
 }
 
 int redlock_nodes_parse(struct redlock_nodes **nodes, const char *text, struct redlock_error *error)

@@ -476,9 +476,7 @@ static bool check_together(struct reader *reader)
 					   ? "longer than max-ttl"
 					   : "longer than max-ttl, which is a minute by default");
 	}
-	if (options->ttl_ms > options->max_ttl_ms) {
-		options->ttl_ms = options->max_ttl_ms; /* A lower limit alone lowers both. */
-	}
+	rlk_option_limit_ttl(options);
 	return true;
 }
 

@@ -247,7 +247,7 @@ static void on_patience(struct rlk_timer *timer, uint64_t now_us)
 	(void)now_us;
 	if (link->connecting.resolving && !link->connecting.failed) {
 		link->connecting.resolving = false;
-		recall(link, RLK_PHRASE_NO_DNS " yet");
+		recall(link, "no answer from DNS yet");
 		return;
 	}
 	if (!link->connecting.failed) {

@@ -14,6 +14,7 @@
 #include <unistd.h>
 
 #include "../text/file.h"
+#include "../text/node_list.h"
 #include "../text/secret.h"
 #include "phrases.h"
 #include "server_error.h"
@@ -30,7 +31,8 @@
  * programs write it anew while we run, and may be half-way through: what cannot be used fails this
  * log-in, and the next one reads the file again. No message quotes what is in it. */
 
-static const char too_long[] = "too long for a user and a password";
+static const char too_long[] =
+	"too long for a user and a password: each must be shorter than 64 KiB";
 
 /* A pipe would block, and be empty at the second log-in. */
 static int open_file(const char *path, const char **wrong)
@@ -51,27 +53,40 @@ static int open_file(const char *path, const char **wrong)
 	return -1;
 }
 
-/* Split the text in place into user and password. Returns NULL, or what is wrong. */
+static bool is_blank(const char *line)
+{
+	size_t length;
+
+	while ((length = rlk_blank_at(line)) > 0) {
+		line += length;
+	}
+	return *line == '\0';
+}
+
+/* Split the text in place into user and password. Blank lines are skipped, but the others are not
+ * trimmed: a blank may be part of a password. Returns NULL, or what is wrong. */
 static const char *split(struct rlk_credentials_file *file)
 {
-	size_t length = strlen(file->text);
-	char *end;
+	char *line, *next;
 
-	while (length > 0 && file->text[length - 1] == '\n') {
-		file->text[--length] = '\0';
-	}
-	end = strchr(file->text, '\n');
-	file->user = end != NULL ? file->text : "";
-	file->password = end != NULL ? end + 1 : file->text;
-	if (end != NULL) {
-		*end = '\0';
+	file->user = file->password = "";
+	for (line = file->text; line != NULL; line = next) {
+		next = strchr(line, '\n');
+		if (next != NULL) {
+			*next++ = '\0';
+		}
+		if (is_blank(line)) {
+			continue;
+		}
+		if (file->user[0] != '\0') {
+			return "more than two lines: expected a password, or a user and, on the "
+			       "next line, a password";
+		}
+		file->user = file->password;
+		file->password = line;
 	}
 	if (file->password[0] == '\0') {
 		return "empty";
-	}
-	if (strchr(file->password, '\n') != NULL) {
-		return "more than two lines: expected a password, or a user and, on the next "
-		       "line, a password";
 	}
 	return strlen(file->user) >= TEXT_MAX || strlen(file->password) >= TEXT_MAX ? too_long
 										    : NULL;
@@ -233,6 +248,35 @@ bool rlk_credentials_get(struct redlock_credentials *credentials,
 	}
 	credentials->why = NULL;
 	return true;
+}
+
+static bool has_outer_blank(const char *text)
+{
+	const char *at;
+
+	for (at = text; at != NULL && *at != '\0'; at++) {
+		size_t length = rlk_blank_at(at);
+
+		if (length > 0 && (at == text || at[length] == '\0')) {
+			return true;
+		}
+	}
+	return false;
+}
+
+void rlk_credentials_explain(const struct redlock_credentials *credentials,
+			     struct rlk_node_error *why)
+{
+	const struct rlk_node_error refusal = *why;
+	const char *part = has_outer_blank(credentials->password) ? "password"
+			   : has_outer_blank(credentials->user)	  ? "user name"
+								  : NULL;
+
+	if (part != NULL && (why->code == REDLOCK_NODE_ERROR_WRONGPASS ||
+			     why->code == REDLOCK_NODE_ERROR_BAD_PASSWORD)) {
+		rlk_node_error_set(why, refusal.code, "the %s begins or ends with a blank: %s",
+				   part, refusal.text);
+	}
 }
 
 void rlk_credentials_drop(struct redlock_credentials *credentials)

@@ -31,6 +31,9 @@ struct rlk_credentials_source {
 bool rlk_credentials_get(struct redlock_credentials *credentials,
 			 const struct rlk_credentials_source *source, const struct rlk_url *url,
 			 const char *file, struct rlk_node_error *why);
+/* If the server has refused @credentials, add to @why a likely cause that no editor shows. */
+void rlk_credentials_explain(const struct redlock_credentials *credentials,
+			     struct rlk_node_error *why);
 /* Overwrite and free the block; @credentials is all zero afterwards. */
 void rlk_credentials_drop(struct redlock_credentials *credentials);
 

@@ -110,6 +110,7 @@ void rlk_link_refused(struct rlk_link *link, const redisReply *reply)
 	struct rlk_node_error why;
 
 	rlk_server_error_of_script(link, &why, reply, RLK_SCRIPTS);
+	rlk_credentials_explain(&link->credentials, &why);
 	rlk_link_fail(link, why.code, why.text);
 }
 

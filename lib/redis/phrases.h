@@ -32,7 +32,7 @@
 #define RLK_PHRASE_UNKNOWN_CA "unknown CA"
 #define RLK_PHRASE_SELF_SIGNED "self-signed"
 #define RLK_PHRASE_CONNECTING "not connected yet"
-#define RLK_PHRASE_NO_DNS RLK_PHRASE_NO_ANSWER " from DNS"
+#define RLK_PHRASE_SHORT_TTL "ms allows only"
 
 /* lib/core writes these two without this header. The live tests notice if they differ, since they
  * compare the next steps by code and by text for every report. */

@@ -22,7 +22,8 @@ static const char *const steps[] = {
 	[REDLOCK_NODE_ERROR_NO_ROUTE] =
 		"check that the host is up, and this machine in its network",
 	[REDLOCK_NODE_ERROR_TOO_MANY_FILES] = "allow this program more of them: ulimit -n",
-	[REDLOCK_NODE_ERROR_RESOLVE] = "correct the host name in its URL",
+	[REDLOCK_NODE_ERROR_RESOLVE] = "correct the host name in its URL, or check that this "
+				       "machine reaches its DNS server",
 	[REDLOCK_NODE_ERROR_CONNECTING] = "check that the host is up, and no firewall in between",
 	[REDLOCK_NODE_ERROR_NO_ANSWER] =
 		"check that the server is not stuck, and no firewall in between",
@@ -97,6 +98,8 @@ static const char *const steps[] = {
 	[REDLOCK_NODE_ERROR_GUARD_PARTIAL] =
 		"make all nodes available, or " ONCE
 		"a majority alone cannot show that no locks were lost" SHORTEN,
+	[REDLOCK_NODE_ERROR_SHORT_TTL] =
+		"use a longer TTL, which gives the servers more time to answer",
 };
 
 const char *rlk_next_step(enum redlock_node_error code)

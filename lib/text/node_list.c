@@ -377,7 +377,7 @@ static const char *add_bytes(struct rlk_node_list *list, const char *bytes, ssiz
 				       : strerror(errno);
 	}
 	if (length > FILE_MAX_BYTES) {
-		return "too long for a list of nodes";
+		return "too long for a list of nodes: the limit is 1 MB";
 	}
 	wrong = add_text(list, bytes, (size_t)length, 1);
 	if (wrong == NULL && list->count == before) {

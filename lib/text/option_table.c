@@ -1,6 +1,8 @@
 /* option_table.c - compiles options.def, and parses, checks and copies any option by its row. */
 #include "option_table.h"
 
+#include <inttypes.h>
+#include <stdio.h>
 #include <string.h>
 
 #include "duration.h"
@@ -13,7 +15,7 @@
 #define RANGE(low, high) BOUNDS(low, high, #low " to " #high)
 #define AT_LEAST(low) BOUNDS(low, UINT32_MAX, "at least " #low)
 #define AT_MOST(high) BOUNDS(0, high, "at most " #high)
-#define UP_TO(low, member) BOUNDS(low, 0, #low " to " #member).max_offset = AT(member),
+#define UP_TO(low, member) BOUNDS(low, 0, #low " ms to " #member).max_offset = AT(member),
 #define CONSTANTS(prefix, last) BOUNDS(0, prefix##last, "a " #prefix " value")
 #define WORDS_2(a, b)                                                                              \
 	.words = {a, b}, .not_a_word = "expected " a " or " b, .quoted_words = "'" a "' or '" b "'",
@@ -149,17 +151,36 @@ const char *rlk_option_parse(enum rlk_option_id id, struct redlock_options *opti
 	return wrong;
 }
 
-const char *rlk_option_check(enum rlk_option_id id, const struct redlock_options *options)
+bool rlk_option_check(enum rlk_option_id id, const struct redlock_options *options, char *reason,
+		      size_t size)
 {
 	const struct rlk_option *option = &rlk_option_table[id];
+	const char *unit =
+		option->kind == RLK_KIND_MS || option->kind == RLK_KIND_POSITIVE_MS ? " ms" : "";
 	uint32_t value, max;
 
 	if (option->bounds == NULL) {
-		return NULL;
+		return true;
 	}
 	value = number_at(options, option->offset);
 	max = option->max_offset != 0 ? number_at(options, option->max_offset) : option->max;
-	return value < option->min || value > max ? option->bounds : NULL;
+	if (value >= option->min && value <= max) {
+		return true;
+	}
+	if (option->max_offset != 0) {
+		snprintf(reason, size, "%s (%" PRIu32 "%s), not %" PRIu32 "%s", option->bounds, max,
+			 unit, value, unit);
+	} else {
+		snprintf(reason, size, "%s%s", option->bounds, unit);
+	}
+	return false;
+}
+
+void rlk_option_limit_ttl(struct redlock_options *options)
+{
+	if (options->ttl_ms > options->max_ttl_ms) {
+		options->ttl_ms = options->max_ttl_ms;
+	}
 }
 
 const char *rlk_option_text(enum rlk_option_id id, const struct redlock_options *options)
@@ -172,17 +193,22 @@ const char *rlk_option_text(enum rlk_option_id id, const struct redlock_options 
 	return text;
 }
 
-bool rlk_option_is_default(enum rlk_option_id id, const struct redlock_options *options)
+bool rlk_option_equals(enum rlk_option_id id, const struct redlock_options *a,
+		       const struct redlock_options *b)
 {
 	const struct rlk_option *option = &rlk_option_table[id];
-	const char *text = rlk_option_text(id, options);
-	const char *usual = rlk_option_text(id, &rlk_option_defaults);
+	const char *text = rlk_option_text(id, a), *other = rlk_option_text(id, b);
 
-	if (text != NULL && usual != NULL) {
-		return strcmp(text, usual) == 0;
+	if (text != NULL && other != NULL) {
+		return strcmp(text, other) == 0;
 	}
-	return memcmp((const char *)options + option->offset,
-		      (const char *)&rlk_option_defaults + option->offset, option->size) == 0;
+	return memcmp((const char *)a + option->offset, (const char *)b + option->offset,
+		      option->size) == 0;
+}
+
+bool rlk_option_is_default(enum rlk_option_id id, const struct redlock_options *options)
+{
+	return rlk_option_equals(id, options, &rlk_option_defaults);
 }
 
 void rlk_option_copy(enum rlk_option_id id, struct redlock_options *to,

@@ -52,12 +52,18 @@ const char *rlk_option_parse(enum rlk_option_id id, struct redlock_options *opti
 			     const char *text, uint32_t max_ms,
 			     int (*compare)(const char *, const char *));
 
-/* NULL, or which bounds the option is outside of. */
-const char *rlk_option_check(enum rlk_option_id id, const struct redlock_options *options);
+/* Is the option within its bounds? If not, they are written to @reason. */
+bool rlk_option_check(enum rlk_option_id id, const struct redlock_options *options, char *reason,
+		      size_t size);
+
+/* Lower the TTL to the longest one. This is for a TTL that was not given together with that. */
+void rlk_option_limit_ttl(struct redlock_options *options);
 
 /* The value of an option, or NULL if it is no text. */
 const char *rlk_option_text(enum rlk_option_id id, const struct redlock_options *options);
 
+bool rlk_option_equals(enum rlk_option_id id, const struct redlock_options *a,
+		       const struct redlock_options *b);
 bool rlk_option_is_default(enum rlk_option_id id, const struct redlock_options *options);
 void rlk_option_copy(enum rlk_option_id id, struct redlock_options *to,
 		     const struct redlock_options *from);

@@ -5,6 +5,8 @@
 #include <stdarg.h>
 #include <stdio.h>
 
+#include "escape.h"
+
 const char *redlock_version(void)
 {
 	return REDLOCK_VERSION;
@@ -56,13 +58,15 @@ const char *redlock_way_name(enum redlock_way way)
 
 int rlk_error(struct redlock_error *error, int status, const char *format, ...)
 {
+	char text[sizeof error->text];
 	va_list args;
 
 	if (error != NULL) {
 		error->status = status;
 		va_start(args, format);
-		vsnprintf(error->text, sizeof error->text, format, args);
+		vsnprintf(text, sizeof text, format, args);
 		va_end(args);
+		rlk_escape(error->text, sizeof error->text, text);
 	}
 	return status;
 }

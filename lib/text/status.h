@@ -4,7 +4,8 @@
 
 #include <redlock/redlock.h>
 
-/* Write @status and the text to @error, which may be NULL. Returns @status. */
+/* Write @status and the text to @error, which may be NULL. Control characters are escaped.
+ * The arguments may point into @error. Returns @status. */
 int rlk_error(struct redlock_error *error, int status, const char *format, ...)
 	__attribute__((format(printf, 3, 4)));
 /* As rlk_error(), with the text of redlock_strerror(). */

@@ -11,6 +11,7 @@
  *   end; the library would take it for an operation by token, on the keys of the next holder. */
 #include <stdlib.h>
 
+#include "../client/drain.h"
 #include "../client/explain.h"
 #include "../client/lock_handle.h"
 #include "../core/list.h"
@@ -91,7 +92,7 @@ void rlk_notify(uint32_t number, enum rlk_notice event, int status,
 	if (event == AT_RISK) {
 		rlk_error(&why, status, "the lease was not renewed, and ends soon");
 	} else {
-		rlk_error_of_status(&why, status);
+		rlk_error(&why, status, "%s", rlk_drain_strerror(rlk_client_here, status));
 	}
 	rlk_explain_nodes(&why, report);
 	host_notify(number, event, status, why.text);
@@ -255,7 +256,8 @@ EXPORT(start) int rlk_start(struct rlk_lease *lease, enum rlk_operation what)
 		status = lease->lock != NULL ? start_lock(lease, what) : start_permit(lease, what);
 	}
 	if (status != 0) {
-		return rlk_error_of_status(&rlk_error_now, status);
+		return rlk_error(&rlk_error_now, status, "%s",
+				 rlk_drain_strerror(rlk_client_here, status));
 	}
 	lease->pending++;
 	if (what == ACQUIRE && !lease->on_waiting) {

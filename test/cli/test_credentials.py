@@ -36,6 +36,8 @@ def run_with(*names):
         f"\ufeffapp\r\n{FIRST}\r\n\r\n",
         SECOND,
         f"\n{SECOND}\n",
+        f"{SECOND}\n  \n",
+        f" \napp\n\t\n{FIRST}\n",
         "app\n" + 3000 * "x",
     ],
 )
@@ -61,7 +63,7 @@ def test_each_node_may_have_a_file_of_its_own(three):
     [
         (None, "login: No such file or directory"),
         ("\n", "login: empty"),
-        (f"app\n\n{FIRST}", "login: more than two lines"),
+        (f"app\nother\n{FIRST}", "login: more than two lines"),
         ("ab\0c", "login: not a text file"),
     ],
 )
@@ -123,3 +125,12 @@ def test_a_password_in_a_url_is_used_and_never_shown(three):
     result = redlock("status -vv --json --node redis://:{}@{} a".format(FIRST, three[0].address))
     assert result.code == 69
     assert FIRST not in result.out + result.err
+
+
+@pytest.mark.parametrize(
+    "data, part", [(f"{SECOND} \n", "password"), (f"\tapp\n{FIRST}\n", "user name")]
+)
+def test_a_blank_is_not_trimmed_but_named_if_the_login_fails(three, data, part):
+    result = run_with(file_of("login", data))
+    assert result.code != 0 and f"the {part} begins or ends with a blank" in result.err
+    assert FIRST not in result.err and SECOND not in result.err

@@ -179,7 +179,8 @@ TEST(a_file_that_is_no_text_is_told)
 {
 	ck_assert_ptr_nonnull(strstr(read_file("PK\3\4\0\0\0\0", 8), "plain text"));
 	ck_assert_ptr_nonnull(rlk_node_list_read(&nodes, "/"));
-	ck_assert_str_eq(rlk_node_list_read(&nodes, "/dev/zero"), "too long for a list of nodes");
+	ck_assert_str_eq(rlk_node_list_read(&nodes, "/dev/zero"),
+			 "too long for a list of nodes: the limit is 1 MB");
 }
 
 /* As for a cron job whose user is another one. */

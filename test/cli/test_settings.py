@@ -133,3 +133,30 @@ def test_of_two_lists_the_new_one_is_whole(settings):
     assert result.code == 64 and "has these nodes and others" in result.err
     result = redlock("admit")
     assert result.code == 64 and "servers of the old one, which are in use" in result.err
+
+
+def test_a_variable_named_like_a_setting_is_ignored_with_one_warning(nodes, monkeypatch):
+    monkeypatch.setenv("REDLOCK_KEY_FORMAT", "other:%s")
+    result = redlock(f"{LOCK} --node {nodes[0].url} --tls-ca /dev/null here")
+    assert result.code == 0 and keys(nodes[0]) == ["here"]
+    assert result.err.count("REDLOCK_KEY_FORMAT: ignored") == 1 and "other:" not in result.err
+    assert "TLS settings are ignored" in result.err
+    assert "ignored" not in redlock(f"{LOCK} --node {nodes[0].url} --key-format other:%s a").err
+
+
+@pytest.mark.parametrize(
+    "options",
+    [
+        "--nodes-file {}",
+        f"--node {NODE} --credentials-file {{}}",
+        "--node rediss://127.0.0.1:1 --tls-ca {}",
+        "--node{}",
+        "",
+    ],
+)
+@pytest.mark.parametrize("path", ["redis://:hunter2@127.0.0.1:1", "a\x1bb"])
+def test_a_path_shows_no_password_and_no_control_character(options, path, monkeypatch):
+    monkeypatch.setenv("REDLOCK_CONFIG", path)
+    result = redlock("status " + options.format(path))
+    assert result.code == 64
+    assert "hunter2" not in result.err and "\x1b" not in result.err

@@ -45,7 +45,7 @@ static const struct {
 	bool nodes_may_change;
 } locks[] = {
 	{"ttl_ms: 60001 is above the client's max_ttl_ms, 60000", {A}, .options.ttl_ms = 60001},
-	{"ttl_ms: 1 is too short", {A}, .options.ttl_ms = 1},
+	{"ttl_ms: too short", {A}, .options.ttl_ms = 1},
 	{"shared, fence: not both", {A}, .options = {.fence = true, .shared = true}},
 	{"per_thread: only for redlock_mutex_new()", {A}, .options.per_thread = true},
 	{"token: expected 1 to 64 bytes", {A}, .options.token = ""},

@@ -131,7 +131,7 @@ static const struct {
 	{"lacks the right +set: NOPERM User a has no permissions to run the 'set' command",
 	 "ACL SETUSER"},
 	{"connection refused", "start the server"},
-	{"no answer from DNS yet", "DNS server"},
+	{"cannot resolve db: no answer from DNS yet", "DNS server"},
 	{"cannot resolve the name: no answer from DNS yet", "correct the host name"},
 	{"no such file or directory", "correct the path"},
 	{"Permission denied", "unixsocketperm"},
@@ -159,10 +159,10 @@ TEST(every_code_keeps_its_number_and_has_a_next_step)
 	ck_assert_int_eq(REDLOCK_NODE_ERROR_NONE, 0);
 	ck_assert_int_eq(REDLOCK_NODE_ERROR_LOADING, 39);
 	ck_assert_int_eq(REDLOCK_NODE_ERROR_GUARD_PARTIAL, 55);
-	for (int code = 0; code <= REDLOCK_NODE_ERROR_GUARD_PARTIAL + 1; code++) {
+	for (int code = 0; code <= REDLOCK_NODE_ERROR_SHORT_TTL + 1; code++) {
 		bool has_none = code <= REDLOCK_NODE_ERROR_OTHER ||
 				code == REDLOCK_NODE_ERROR_WRONGTYPE ||
-				code > REDLOCK_NODE_ERROR_GUARD_PARTIAL;
+				code > REDLOCK_NODE_ERROR_SHORT_TTL;
 		ck_assert_int_eq(rlk_next_step((enum redlock_node_error)code) == NULL, has_none);
 	}
 }

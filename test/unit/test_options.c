@@ -79,6 +79,15 @@ TEST(bad_values_are_refused_by_name)
 	REFUSES(allocator, &half);
 }
 
+TEST(a_lower_longest_ttl_lowers_only_the_default_ttl)
+{
+	options.max_ttl_ms = 5000;
+	ck_assert_int_eq(rlk_options_import(&imported, &options, &error), 0);
+	ck_assert_uint_eq(imported.ttl_ms, 5000);
+	options.ttl_ms = 7000;
+	expect_bad("ttl_ms: expected 1 ms to max_ttl_ms (5000 ms), not 7000 ms");
+}
+
 TEST(a_key_format_has_one_place)
 {
 	static const char *const bad[] = {NULL, "", "no place", "%s%s", "%d", "%", "%s%", "%S"};

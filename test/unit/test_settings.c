@@ -385,7 +385,8 @@ TEST(an_option_of_the_program_overrides_its_own_setting_alone)
 	given.key_format = format;
 	given.ttl_ms = 30001;
 	ck_assert_int_eq(rlk_settings_for(&settings, &given, &error), REDLOCK_EINVAL);
-	ck_assert_ptr_nonnull(strstr(error.text, "ttl_ms: 30001 is above max-ttl, 30000, of "));
+	ck_assert_ptr_nonnull(
+		strstr(error.text, "ttl_ms: 30001 ms is above max-ttl, 30000 ms, of "));
 	ck_assert_ptr_nonnull(strstr(error.text, ": line 7: "));
 	given.ttl_ms = 7000;
 	ck_assert_int_eq(rlk_settings_for(&settings, &given, &error), 0);
@@ -402,6 +403,41 @@ TEST(an_option_of_the_program_overrides_its_own_setting_alone)
 	strcpy(error.text, "tls_ca_file: wrong");
 	rlk_settings_place(settings, &error);
 	ck_assert_str_eq(error.text, "tls_ca_file: wrong");
+}
+
+TEST(a_lower_longest_ttl_of_the_program_lowers_the_ttl_of_the_file)
+{
+	struct redlock_options given;
+
+	write_file(clean, strlen(clean));
+	redlock_options_init(&given);
+	given.max_ttl_ms = 3000;
+	ck_assert_int_eq(rlk_settings_for(&settings, &given, &error), 0);
+	ck_assert_uint_eq(settings->options->ttl_ms, 3000);
+}
+
+TEST(variables_named_like_settings_are_ignored_with_a_warning)
+{
+	static const char *const variables[][2] = {
+		{"REDLOCK_KEY_FORMAT", "lock:%s"}, {"REDLOCK_MAX_TTL", "30000ms"},
+		{"REDLOCK_MAX_TTL_MS", "30000"},   {"REDLOCK_TTL_MS", "123"},
+		{"REDLOCK_TLS_CA_FILE", ""},	   {"REDLOCK_TOKEN", "x"},
+	};
+
+	for (size_t i = 0; i < COUNT(variables); i++) {
+		setenv(variables[i][0], variables[i][1], 1);
+	}
+	ck_assert_int_eq(read_text(clean), 0);
+	ck_assert_ptr_null(settings->warning);
+	ck_assert_int_eq(read_text(NODE), 0);
+	ck_assert_str_eq(settings->options->key_format, "%s");
+	ck_assert_ptr_eq(strstr(settings->warning, "REDLOCK_KEY_FORMAT, REDLOCK_MAX_TTL, "
+						   "REDLOCK_MAX_TTL_MS: ignored"),
+			 settings->warning);
+	ck_assert_ptr_null(strstr(settings->warning, "lock:"));
+	for (size_t i = 0; i < COUNT(variables); i++) {
+		unsetenv(variables[i][0]);
+	}
 }
 
 SUITE("settings", make_file, finish)

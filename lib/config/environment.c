@@ -1,0 +1,109 @@
+/* environment.c - reads environment variables, and warns of those that look like settings.
+ *
+ * The settings file accepts REDLOCK_KEY_FORMAT=lock:%s, so people expect the same line to work in
+ * the environment. It must never do so: older clients on the same machine would ignore it, and lock
+ * other keys. Values are not shown, since a variable may hold a secret. */
+#include "environment.h"
+
+#include <ctype.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+#include <strings.h>
+#include <unistd.h>
+
+#include "../text/option_table.h"
+
+#define NAME_SIZE 64
+/* `redlock run` sets this for its command. */
+#define TTL_OF_RUN "REDLOCK_TTL_MS"
+
+/* A setuid or setgid program must not trust the environment of the user who started it. */
+const char *rlk_environment_get(const char *name)
+{
+	return getuid() == geteuid() && getgid() == getegid() ? getenv(name) : NULL;
+}
+
+/* Write the name of the variable for @word, such as REDLOCK_MAX_TTL for max-ttl. Returns its value,
+ * or NULL if it is empty or not set. */
+static const char *look_up(char name[NAME_SIZE], const char *word)
+{
+	const char *value;
+	char *at;
+
+	snprintf(name, NAME_SIZE, "REDLOCK_%s", word);
+	for (at = name; *at != '\0'; at++) {
+		/* Not toupper(), which follows the locale. */
+		*at = *at == '-' ? '_' : *at >= 'a' && *at <= 'z' ? (char)(*at - 'a' + 'A') : *at;
+	}
+	value = rlk_environment_get(name);
+	return value != NULL && value[0] != '\0' ? value : NULL;
+}
+
+/* @in_ms: the name of the variable ends in _MS, so a plain number is not in seconds. */
+static bool is_in_force(enum rlk_option_id id, const char *value, bool in_ms,
+			const struct redlock_options *in_force)
+{
+	struct redlock_options said = *in_force;
+	char with_unit[32];
+
+	if (in_ms && isdigit((unsigned char)value[strlen(value) - 1])) {
+		snprintf(with_unit, sizeof with_unit, "%.20sms", value);
+		value = with_unit;
+	}
+	if (rlk_option_parse(id, &said, value, UINT32_MAX, strcasecmp) != NULL) {
+		return false;
+	}
+	/* A client that only looks stands in for both "tell" and "refuse". */
+	if (id == RLK_OPTION_mismatch && in_force->mismatch == REDLOCK_MISMATCH_LOOK) {
+		return said.mismatch != REDLOCK_MISMATCH_IGNORE;
+	}
+	return rlk_option_equals(id, &said, in_force);
+}
+
+static void append(char *text, const char *separator, const char *more)
+{
+	size_t length = strlen(text);
+
+	snprintf(text + length, RLK_ENVIRONMENT_WARNING_MAX - length, "%s%s",
+		 length > 0 ? separator : "", more);
+}
+
+/* Add the variables for one option to the list in @text. They may be named after its setting or
+ * after its member. */
+static void list_option(char *text, enum rlk_option_id id, const struct redlock_options *in_force)
+{
+	const struct rlk_option *option = &rlk_option_table[id];
+	bool is_duration = option->kind == RLK_KIND_MS || option->kind == RLK_KIND_POSITIVE_MS;
+	char setting[NAME_SIZE], member[NAME_SIZE];
+	const char *value = look_up(setting, option->setting);
+
+	if (value != NULL && !is_in_force(id, value, false, in_force)) {
+		append(text, ", ", setting);
+	}
+	value = look_up(member, option->member);
+	if (value != NULL && strcmp(member, setting) != 0 && strcmp(member, TTL_OF_RUN) != 0 &&
+	    !is_in_force(id, value, is_duration, in_force)) {
+		append(text, ", ", member);
+	}
+}
+
+const char *rlk_environment_warning(char text[RLK_ENVIRONMENT_WARNING_MAX],
+				    const struct redlock_options *in_force)
+{
+	enum rlk_option_id id;
+
+	text[0] = '\0';
+	for (id = 0; id < RLK_OPTION_COUNT; id++) {
+		if (rlk_option_table[id].setting != NULL) {
+			list_option(text, id, in_force);
+		}
+	}
+	if (text[0] == '\0') {
+		return NULL;
+	}
+	append(text, ": ",
+	       "ignored, since only " RLK_NODES_VARIABLE " and " RLK_FILE_VARIABLE
+	       " are read from the environment: use the settings file or an option instead");
+	return text;
+}

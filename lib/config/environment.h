@@ -1,0 +1,19 @@
+/* environment.h - reads environment variables, and warns of those that look like settings. */
+#ifndef RLK_CONFIG_ENVIRONMENT_H
+#define RLK_CONFIG_ENVIRONMENT_H
+
+#include <redlock/redlock.h>
+
+#define RLK_FILE_VARIABLE "REDLOCK_CONFIG"
+#define RLK_NODES_VARIABLE "REDLOCK_NODES"
+#define RLK_ENVIRONMENT_WARNING_MAX 640
+
+/* As getenv(), but a setuid or setgid program has no variables. */
+const char *rlk_environment_get(const char *name);
+
+/* Write a warning about the variables that are named like settings and differ from the options
+ * @in_force. Returns @text, or NULL if there are none. */
+const char *rlk_environment_warning(char text[RLK_ENVIRONMENT_WARNING_MAX],
+				    const struct redlock_options *in_force);
+
+#endif
