@@ -162,9 +162,11 @@ void rlk_explain_nodes(struct redlock_error *error, const struct redlock_report 
 		len = strlen(error->text);
 		snprintf(error->text + len, sizeof error->text - len, ": %s", report->mismatch);
 	}
-	if (error->status == REDLOCK_EEXPIRED && report->node_count > 0 &&
-	    client_of(report) != NULL) {
-		rlk_short_ttl_explain_expiry(client_of(report), report, error);
+	/* A wait may end before any node has answered its last attempt. */
+	if ((error->status == REDLOCK_EEXPIRED ||
+	     (error->status == REDLOCK_ENOQUORUM && error->text[start] == '\0')) &&
+	    report->node_count > 0 && client_of(report) != NULL) {
+		rlk_short_ttl_append(client_of(report), report, error);
 	}
 	/* Else nothing needs to be mended: another client has the lock, or this one is closed. */
 	if (error->status == REDLOCK_ENOQUORUM && !add_next_steps(error, report)) {

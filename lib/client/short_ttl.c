@@ -55,14 +55,17 @@ void rlk_short_ttl_explain(const struct redlock_lock *lock, unsigned at)
 	}
 }
 
-void rlk_short_ttl_explain_expiry(const struct redlock_client *client,
-				  const struct redlock_report *report, struct redlock_error *error)
+void rlk_short_ttl_append(const struct redlock_client *client, const struct redlock_report *report,
+			  struct redlock_error *error)
 {
 	uint32_t ttl_ms = client->report.ttl_ms;
 	size_t i;
 
-	for (i = 0; ttl_ms != 0 && i < report->node_count; i++) {
-		uint32_t rtt_us = report->nodes[i].rtt_us;
+	for (i = 0; report->resource != NULL && i < report->node_count; i++) {
+		/* A node that has not answered in this round counts with its last answer. */
+		uint32_t rtt_us = report->nodes[i].vote == REDLOCK_VOTE_NONE
+					  ? client->nodes[client->shown[i]].rtt_us
+					  : report->nodes[i].rtt_us;
 
 		if (rtt_us > vote_time_us(&client->cluster.config, ttl_ms)) {
 			rlk_error(error, error->status,
