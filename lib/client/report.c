@@ -15,6 +15,7 @@
 #include "nodes.h"
 #include "ports.h"
 #include "report.h"
+#include "short_ttl.h"
 
 /* How often a program hears what it waits for. */
 #define WAIT_REPORT_US 1000000
@@ -211,6 +212,9 @@ void rlk_report(struct redlock_lock *lock, struct redlock_report *report)
 	for (i = 0; i < client->shown_count; i++) {
 		node = client->shown[i];
 		report_node(client, node, &core->votes[node], i);
+		if (core->votes[node].vote == REDLOCK_VOTE_TIMED_OUT) {
+			rlk_short_ttl_explain(lock, i);
+		}
 		agreed |= (uint32_t)(core->votes[node].vote == REDLOCK_VOTE_GRANTED) << node;
 	}
 	*report = (struct redlock_report){
@@ -231,6 +235,7 @@ void rlk_report(struct redlock_lock *lock, struct redlock_report *report)
 		.reason = 0, /* The caller sets it, where there is one. */
 	};
 	report_dangers(client, report);
+	client->report.ttl_ms = core->config.ttl_ms;
 	report->lists = rlk_nodes_lists(client, agreed, early_of(core), &report->quorum);
 }
 
@@ -400,6 +405,9 @@ static void report_wait(struct redlock_lock *lock, int status, struct redlock_re
 		bring_up_to_date(lock->client, lock->client->shown[i],
 				 &lock->client->report.nodes[i],
 				 rlk_until(now_us, asker->round.start_us), now_us);
+		if (report->nodes[i].vote == REDLOCK_VOTE_TIMED_OUT) {
+			rlk_short_ttl_explain(lock, i);
+		}
 	}
 	report->elapsed_us = 0;
 	report->attempts = core->attempts;

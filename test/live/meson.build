@@ -38,9 +38,10 @@ needs = {
     'c_args': '-DOPERATIONS_MD="@0@"'.format(root / 'docs/operations.md')},
 }
 
-foreach theme : ['acl', 'acquire', 'blocking', 'blocking_nodes', 'commands_vs_sim', 'completions',
-    'credentials', 'data_loss_signs', 'drain', 'durable_servers', 'early_votes', 'find_clients',
-    'fork', 'free_and_close', 'full_socket', 'health', 'hiredis', 'idle_connections', 'inspect',
+foreach theme : ['acl', 'acquire', 'blocking', 'blocking_nodes', 'causes', 'commands_vs_sim',
+    'completions', 'credentials', 'data_loss_signs', 'drain', 'durable_servers', 'early_votes',
+    'find_clients', 'fork', 'free_and_close', 'full_socket', 'health', 'hiredis',
+    'idle_connections', 'inspect',
     'invalid_options', 'lease_end', 'lock_names', 'login', 'memory', 'mismatch', 'misuse', 'mutex',
     'mutex_detach', 'mutex_lease', 'mutex_new_and_free', 'mutex_out_of_memory', 'mutex_random',
     'on_waiting', 'out_of_memory', 'paused_holders', 'peek', 'queue', 'queue_acl',
