@@ -7,9 +7,10 @@ const net = require('node:net');
 
 // The library's, for a lock without a queue.
 const RELEASE = `local key = KEYS[1]
-local n = redis.call('GET', key) == ARGV[1] and redis.pcall('DEL', key, key .. ':line:on')
+local owner = redis.call('GET', key)
+local n = owner == ARGV[1] and redis.pcall('DEL', key, key .. ':line:on')
 if n == 1 then return 1 end
-if not n and not ARGV[2] then return 0 end
+if not n and not ARGV[2] then return owner and 0 or -1 end
 `;
 const DIGEST = createHash('sha1').update(RELEASE).digest('hex');
 const LINE_FEED = 10;
