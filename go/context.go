@@ -13,20 +13,27 @@ import (
 // context that has ended stays ended: call Context again for a new one.
 //
 // A context takes memory until it ends. So for many short jobs under one lock, let each have a parent that ends with the job.
-func (lock *Lock) Context(parent context.Context) context.Context {
+func (lock *Lock) Context(parent context.Context) context.Context { return lock.context(parent) }
+
+func (lock *Lock) context(parent context.Context) *leaseContext {
+	if parent == nil {
+		ctx, end := withCause(context.Background())
+		end(lock.failure(noContext()))
+		return &leaseContext{Context: ctx}
+	}
 	ctx, end := withCause(parent)
 	lease := &leaseContext{ctx, lock, lock.currentAlarm(), end}
-	if lease.alarm.reason() != nil {
+	switch {
+	case lease.alarm.reason() != nil:
 		lease.stop()
-		return lease
+	case lock.engine.foreign():
+		lock.guard.Lock()
+		lease.alarm.polled = append(lease.alarm.polled, lease)
+		lock.guard.Unlock()
+		go lease.poll()
+	default:
+		go lease.watch()
 	}
-	go func() {
-		select {
-		case <-lease.alarm.rung:
-			lease.stop()
-		case <-ctx.Done():
-		}
-	}()
 	return lease
 }
 
@@ -37,17 +44,53 @@ type leaseContext struct {
 	end   func(cause error)
 }
 
-func (ctx *leaseContext) stop() {
-	why := ctx.alarm.reason()
-	if why == nil {
-		why = ctx.lock.failure(errorOf(ErrExpired))
+func (ctx *leaseContext) watch() {
+	select {
+	case <-ctx.alarm.rung:
+		ctx.stop()
+	case <-ctx.Done():
 	}
-	ctx.end(why)
+}
+
+// poll is watch for a bubble, whose clock has to advance while the lock is held: see bubble.go.
+func (ctx *leaseContext) poll() {
+	for sleepUnless(ctx.Done(), time.Second) {
+		if ctx.alarm.reason() != nil {
+			ctx.stop()
+		}
+	}
+}
+
+// endPolled ends the contexts that poll, after a release. Otherwise their goroutines could outlive the bubble.
+func (lock *Lock) endPolled() {
+	var polled []*leaseContext
+	lock.guard.Lock()
+	if lock.alarm != nil && lock.over != nil {
+		polled = lock.alarm.polled
+	}
+	lock.guard.Unlock()
+	if len(polled) > 0 && inBubble() {
+		for _, ctx := range polled {
+			ctx.stop()
+		}
+	}
+}
+
+// stop ends the context with the reason of its alarm. If the engine has not noticed the end of the lease yet, it rings the alarm, so
+// that Do knows why the work has stopped.
+func (ctx *leaseContext) stop() {
+	if lock := ctx.lock; ctx.alarm.reason() == nil {
+		why := lock.loss()
+		lock.guard.Lock()
+		ctx.alarm.ring(why)
+		lock.guard.Unlock()
+	}
+	ctx.end(ctx.alarm.reason())
 }
 
 // Err looks at the clock: if all processors were busy until the lease was over, nothing has been able to say so yet.
 func (ctx *leaseContext) Err() error {
-	if ctx.Context.Err() == nil && !ctx.lock.Held() {
+	if ctx.Context.Err() == nil && (ctx.alarm.reason() != nil || !ctx.lock.Held()) {
 		ctx.stop()
 	}
 	return ctx.Context.Err()
@@ -57,17 +100,26 @@ func (ctx *leaseContext) Err() error {
 
 // alarm rings once, when the lease is at risk or over.
 type alarm struct {
-	rung chan struct{}
-	why  error // Set before it rings.
+	rung   chan *Error // Closed when it rings.
+	why    error       // Set before it rings.
+	polled []*leaseContext
 }
-
-func newAlarm() *alarm { return &alarm{rung: make(chan struct{})} }
 
 // ring is called with the lock's mutex.
 func (a *alarm) ring(why error) {
 	if a.why == nil {
 		a.why = why
 		close(a.rung)
+	}
+}
+
+// ring ends the contexts of the lease, including future ones. It is called with the lock's mutex.
+func (lock *Lock) ring(why error) {
+	if lock.rung == nil {
+		lock.rung = why
+	}
+	if lock.alarm != nil {
+		lock.alarm.ring(lock.rung)
 	}
 }
 
@@ -89,10 +141,17 @@ func (lock *Lock) currentAlarm() *alarm {
 	if errors.Is(lock.trouble(), ErrAtRisk) {
 		lock.engine.ask(func() { lock.engine.look(lock) })
 	}
+	rung := lock.engine.newChannel()
 	lock.guard.Lock()
 	defer lock.guard.Unlock()
-	if errors.Is(lock.alarm.why, ErrAtRisk) && lock.until > lock.risked+renewedMin {
-		lock.alarm = newAlarm()
+	if errors.Is(lock.rung, ErrAtRisk) && lock.until > lock.risked+renewedMin {
+		lock.alarm, lock.rung = nil, nil
+	}
+	if lock.alarm == nil {
+		lock.alarm = &alarm{rung: rung}
+	}
+	if lock.rung != nil {
+		lock.alarm.ring(lock.rung)
 	}
 	return lock.alarm
 }
@@ -101,12 +160,12 @@ func (lock *Lock) currentAlarm() *alarm {
 func (lock *Lock) trouble() error {
 	lock.guard.Lock()
 	defer lock.guard.Unlock()
-	return lock.alarm.why
+	return lock.rung
 }
 
 // hasEnded is true if the program has released or left the lock.
 func (lock *Lock) hasEnded() bool {
 	lock.guard.Lock()
 	defer lock.guard.Unlock()
-	return lock.ended
+	return lock.over == errReleased
 }

@@ -2,6 +2,8 @@ package redlock
 
 import (
 	"context"
+	"fmt"
+	"strings"
 	"sync"
 )
 
@@ -15,7 +17,7 @@ type secret struct {
 	guard  sync.Mutex
 	flight chan struct{} // Closed when the answer is there; nil: nothing was asked.
 	text   string
-	err    error
+	fault  string // Why there is no text.
 	used   bool
 }
 
@@ -51,13 +53,27 @@ func (s *secret) fetch(ctx context.Context) {
 	}
 }
 
+// answer shows only the type of an error or a panic, because its text may contain a secret.
 func (s *secret) answer() {
-	user, password, err := s.ask(s.life, s.server)
-	s.guard.Lock()
-	defer s.guard.Unlock()
-	s.text, s.err, s.used = user+"\x00"+password+"\x00", err, false
-	close(s.flight)
-	s.flight = nil
+	text, fault := "", "Options.Credentials has ended its goroutine"
+	defer func() {
+		if value := recover(); value != nil {
+			fault = fmt.Sprintf("Options.Credentials panicked with a value of type %T (its text is withheld)", value)
+		}
+		s.guard.Lock()
+		defer s.guard.Unlock()
+		s.text, s.fault, s.used = text, fault, false
+		close(s.flight)
+		s.flight = nil
+	}()
+	switch user, password, err := s.ask(s.life, s.server); {
+	case err != nil:
+		fault = fmt.Sprintf("Options.Credentials returned an error of type %T (its text is withheld)", err)
+	case strings.Contains(user+password, "\x00"):
+		fault = "Options.Credentials returned a user or password with a NUL character"
+	default:
+		text, fault = user+"\x00"+password+"\x00", ""
+	}
 }
 
 // Xcredentials returns the length of user and password, or -1 and why there are none.
@@ -67,8 +83,8 @@ func (e *engine) Xcredentials(server, at, size int32) int32 {
 	defer s.guard.Unlock()
 	s.used = true
 	switch {
-	case s.err != nil:
-		e.put(s.err.Error(), at, size)
+	case s.fault != "":
+		e.put(s.fault, at, size)
 	case s.text == "":
 		e.put("not there yet", at, size)
 	case len(s.text) > int(size):

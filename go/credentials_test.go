@@ -111,7 +111,7 @@ func TestAProblemOfTheFunctionIsToldUntilItIsOver(t *testing.T) {
 		answer
 		want string
 	}{
-		{answer{err: errors.New("the vault is closed")}, "the vault is closed"},
+		{answer{err: errors.New("the vault is closed")}, "an error of type *errors.errorString"},
 		{answer{password: "wrong"}, "WRONGPASS"},
 		{answer{user: "unknown", password: "first"}, "WRONGPASS"},
 		{answer{}, "password"},

@@ -103,19 +103,17 @@ func TestDoSaysThatTheLockWasLost(t *testing.T) {
 			<-ctx.Done()
 			return fmt.Errorf("stopped: %w", ctx.Err())
 		}, []error{ErrLost}},
-		"unless the work has an error of its own": {func(context.Context) error { return trouble }, []error{trouble}},
+		"beside an error of the work": {func(context.Context) error { return trouble }, []error{trouble, ErrLost}},
 	} {
 		err := client.Do(context.Background(), "do:lost", &Options{TTL: 6 * time.Second}, func(ctx context.Context, _ *Lock) error {
 			askAll(t, cluster(t), "SET", "do:lost", "of another")
 			defer askAll(t, cluster(t), "DEL", "do:lost")
 			return each.work(ctx)
 		})
-		found := false
 		for _, want := range each.want {
-			found = found || errors.Is(err, want)
-		}
-		if !found {
-			t.Error(name, err)
+			if !errors.Is(err, want) || errors.Is(err, context.Canceled) {
+				t.Error(name, err)
+			}
 		}
 	}
 }
@@ -123,9 +121,10 @@ func TestDoSaysThatTheLockWasLost(t *testing.T) {
 func TestDoEndsWithItsContext(t *testing.T) {
 	t.Parallel()
 	client := connected(t)
+	never := func(context.Context, *Lock) error { t.Error("it ran"); return nil }
 	ctx, cancel := context.WithCancel(context.Background())
 	err := client.Do(ctx, "do:ctx", nil, func(ctx context.Context, _ *Lock) error {
-		if err := client.Do(within(t, 100*time.Millisecond), "do:ctx", nil, nil); !errors.Is(err, context.DeadlineExceeded) {
+		if err := client.Do(within(t, 100*time.Millisecond), "do:ctx", nil, never); !errors.Is(err, context.DeadlineExceeded) {
 			t.Error("the same lock twice:", err)
 		}
 		cancel()
@@ -135,7 +134,6 @@ func TestDoEndsWithItsContext(t *testing.T) {
 	if err != context.Canceled {
 		t.Error(err)
 	}
-	never := func(context.Context, *Lock) error { t.Error("it ran"); return nil }
 	if err := client.Do(ctx, "do:ctx", nil, never); !errors.Is(err, context.Canceled) {
 		t.Error(err)
 	}

@@ -6,6 +6,7 @@ import (
 	"strconv"
 	"strings"
 	"sync"
+	"sync/atomic"
 	"time"
 
 	"redlock/internal/core"
@@ -27,15 +28,18 @@ type engine struct {
 	changes chan *Error // The last one, for OnQuorum; nil: there is none.
 
 	warnings *warnings
+	bubbles  bubbles
+	closing  atomic.Bool // Close was called.
+	draining atomic.Bool // Drain was called.
 
 	// What follows belongs to run().
 	module   *core.Module
 	options  *Options
 	settings struct{ client, lock []setting }
-	wait     int32 // Number of the option of that name.
+	numbers  struct{ wait, renew, fence int32 } // Of these options in the library.
 	leases   map[uint32]*Lock
 	last     uint32
-	asked    map[uint32]chan event
+	asked    map[uint32]*question
 	events   []event
 	answers  []Answer // Of the servers, for the next event.
 	lists    []ServerList
@@ -63,8 +67,9 @@ func open(urls []string, options *Options) (*engine, error) {
 		ended:   make(chan struct{}),
 		options: options.ofClient(),
 		leases:  map[uint32]*Lock{},
-		asked:   map[uint32]chan event{},
+		asked:   map[uint32]*question{},
 		hosted:  newHosted(),
+		bubbles: newBubbles(),
 	}
 	if options.Trace != nil {
 		e.lines = make(chan string, linesMax)
@@ -72,15 +77,16 @@ func open(urls []string, options *Options) (*engine, error) {
 	if options.OnQuorum != nil {
 		e.changes = make(chan *Error, 1)
 	}
-	warning, why := e.make(urls)
+	e.warnings = newWarnings(options.Logger)
+	unused, why := e.make(urls)
 	if why != nil {
+		close(e.warnings.lines)
 		e.cancel()
 		return nil, why
 	}
 	e.timer = time.AfterFunc(sleepMax, e.call)
-	e.warnings = newWarnings(options.Logger)
-	if warning != "" {
-		e.warnings.log(warning)
+	if unused != "" {
+		e.warnings.log(unused)
 	}
 	if e.lines != nil {
 		go e.trace()
@@ -111,13 +117,6 @@ func (e *engine) make(urls []string) (warning string, why *Error) {
 	return e.optionMessage(e.module.Xwarning(), "TLS", "TLSCAFile", "TLSCertFile"), nil
 }
 
-func checkURLs(urls []string) *Error {
-	if strings.Contains(strings.Join(urls, ""), "\x00") {
-		return &Error{Words: "URL: a NUL character in it", cause: ErrInvalid}
-	}
-	return nil
-}
-
 // withURLs passes the URLs to the library. None means the servers of the machine.
 func (e *engine) withURLs(urls []string, use func(list, count int32) int32) int32 {
 	list := int32(0)
@@ -140,7 +139,7 @@ func (e *engine) do(task func()) {
 
 // ask is do, and waits until the task is done. It returns false if the client has ended.
 func (e *engine) ask(question func()) bool {
-	done := make(chan struct{})
+	done := e.newChannel()
 	e.do(func() { question(); close(done) })
 	select {
 	case <-done:

@@ -1,6 +1,8 @@
 package redlock
 
 import (
+	"context"
+	"errors"
 	"strconv"
 	"time"
 )
@@ -13,11 +15,11 @@ const (
 	ErrInvalid     Status = -1  // An argument or an option is wrong.
 	ErrMemory      Status = -2  // Out of memory.
 	ErrBusy        Status = -3  // Another goroutine runs the same operation on this lock.
-	ErrHeld        Status = -4  // Another client has the lock. If Lock waited for it, the error is that of the context.
+	ErrHeld        Status = -4  // Another client has the lock. After a wait in vain, the error also matches context.DeadlineExceeded.
 	ErrNoQuorum    Status = -5  // Too few servers can vote for this client; another may still get the lock. Raise an alarm.
 	ErrExpired     Status = -7  // The lease has ended: another client may have the lock.
 	ErrLost        Status = -8  // The lock was deleted on the servers: another client may have it.
-	ErrClosed      Status = -10 // The client is closed.
+	ErrClosed      Status = -10 // The client is closed, or Drain was called.
 	ErrUnsupported Status = -11 // The options do not go together, or not with these servers.
 	ErrEntropy     Status = -12 // The system has no random bytes.
 	ErrMismatch    Status = -16 // Other clients use other servers, another key format or another longest TTL: see Options.Mismatch.
@@ -67,13 +69,15 @@ type Answer struct {
 type ServerList struct{ Servers, Needed, Agreed int }
 
 // Error is the type of all errors of this package. Its text names the lock, the reason, and what each server answered. It wraps a
-// Status, or the error of the context.
+// Status, or the error of the context. If the lease ended while the work of Do failed, errors.Is and errors.As also find the work's error.
 type Error struct {
 	Words   string
 	Answers []Answer     // Of the servers, if any was asked.
 	Lists   []ServerList // The same in numbers, for each list of servers.
 	cause   error
 	details string // The end of Words, after the words for the status: what the servers answered.
+	also    error  // A second error that this one matches...
+	ours    bool   // ...except for context.Canceled, since the lease has cancelled the work, and not the program.
 }
 
 // errorOf has no more to say than the status.
@@ -82,5 +86,32 @@ func errorOf(status Status) *Error { return &Error{Words: status.Error(), cause:
 func (err *Error) Error() string { return err.Words }
 func (err *Error) Unwrap() error { return err.cause }
 
-// Is makes a closed client an invalid argument, too.
-func (err *Error) Is(target error) bool { return err.cause == ErrClosed && target == ErrInvalid }
+// badArgument is the error for a wrong argument.
+func badArgument(words string) *Error { return &Error{Words: words, cause: ErrInvalid} }
+
+func noContext() *Error {
+	return badArgument("ctx: expected a context, such as context.Background(), not nil")
+}
+
+// Is also matches the second reason of an error that has two. A closed client is an invalid argument, too.
+func (err *Error) Is(target error) bool {
+	if err.cause == ErrClosed && target == ErrInvalid {
+		return true
+	}
+	return err.also != nil && !(err.ours && target == context.Canceled) && errors.Is(err.also, target)
+}
+
+// As also looks at the second reason of an error that has two.
+func (err *Error) As(target interface{}) bool {
+	return err.also != nil && (errors.As(err.cause, target) || errors.As(err.also, target))
+}
+
+// and returns a copy of the error that also matches the other one.
+func (err *Error) and(other error) *Error {
+	both := *err
+	if both.also != nil {
+		both.cause = err
+	}
+	both.also = other
+	return &both
+}

@@ -25,6 +25,7 @@ const (
 	quorum
 	drained
 	changed
+	warning
 )
 
 // event is what the library reports, while it works. It is passed on when the library is done.
@@ -41,7 +42,7 @@ func (e *engine) Xanswer(server, vote int32, remaining float64, problem int32) {
 	if remaining > 0 {
 		left = time.Duration(remaining) * time.Millisecond
 	}
-	e.answers = append(e.answers, Answer{e.text(server), e.text(vote), left, e.text(problem)})
+	e.answers = append(e.answers, Answer{e.text(server), e.text(vote), left, e.message(problem)})
 }
 
 func (e *engine) Xlist(servers, needed, agreed int32) {
@@ -49,9 +50,13 @@ func (e *engine) Xlist(servers, needed, agreed int32) {
 }
 
 func (e *engine) Xnotify(number, kind, status, why int32) {
+	if kind == warning {
+		e.warnings.log(e.text(why))
+		return
+	}
 	is := event{number: uint32(number), kind: kind, isReply: kind == drained || kind == changed}
 	if why != 0 {
-		is.why = &Error{Words: e.text(why), Answers: e.answers, Lists: e.lists, cause: Status(status)}
+		is.why = &Error{Words: e.message(why), Answers: e.answers, Lists: e.lists, cause: Status(status)}
 		if is.why.cause == errCanceled && kind <= released {
 			is.why.details = strings.TrimPrefix(is.why.Words, e.text(e.module.XstatusText(status)))
 		}
@@ -66,7 +71,7 @@ func (e *engine) Xnotify(number, kind, status, why int32) {
 func (e *engine) Xpeeked(question, status, why, held int32, remaining float64, readers int32) {
 	is := event{number: uint32(question), isReply: true}
 	if status != 0 {
-		is.why = &Error{Words: e.text(why), cause: Status(status)}
+		is.why = &Error{Words: e.message(why), cause: Status(status)}
 	} else if held != 0 {
 		is.holder = &Holder{Shared: readers != 0, Remaining: -1}
 		if remaining >= 0 {
@@ -86,7 +91,7 @@ func (e *engine) Xtrace(line int32) {
 // trace has a goroutine of its own: the program may take its time, and call the client.
 func (e *engine) trace() {
 	for line := range e.lines {
-		e.options.Trace(line)
+		e.options.Trace(printable(line))
 	}
 }
 
@@ -118,7 +123,7 @@ func (e *engine) report() {
 		lock := e.leases[is.number]
 		switch {
 		case is.isReply:
-			e.asked[is.number] <- is
+			e.asked[is.number].answer(is)
 			delete(e.asked, is.number)
 		case is.kind == allClosed:
 			e.over = true

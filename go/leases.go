@@ -1,8 +1,6 @@
 package redlock
 
 import (
-	"encoding/binary"
-	"strings"
 	"time"
 )
 
@@ -19,35 +17,36 @@ func (e *engine) begin(lock *Lock) {
 
 // lease makes the lock in the library. It asks no server.
 func (e *engine) lease(lock *Lock) *Error {
-	if lock.options.Logger != nil {
-		return &Error{Words: "Logger: an option for Open, not for a lock", cause: ErrInvalid}
-	}
-	texts, why := e.set(&lock.options, e.settings.lock, e.settings.client, "Open, not for a lock")
-	if why != nil {
-		return why
-	}
-	defer e.release(texts...)
-	if lock.limit != nil {
-		left := (time.Until(*lock.limit)-1)/time.Millisecond + 1
-		switch {
-		case lock.limit.IsZero():
-			left = 0 // TryLock does not wait.
-		case left < 1:
-			left = 1
+	if given := lock.given; given == nil {
+		e.module.Xbegin()
+	} else {
+		lock.given = nil
+		if given.Logger != nil && given.Logger != e.options.Logger {
+			return badArgument("Logger: an option for Open, not for a lock")
 		}
-		e.module.XsetNumber(e.wait, float64(left))
+		texts, why := e.set(given, e.settings.lock, e.settings.client, "Open, not for a lock")
+		if why != nil {
+			return why
+		}
+		defer e.release(texts...)
+		e.warnOfIgnored(given)
 	}
-	lens := make([]byte, 4*len(lock.names))
-	for i, name := range lock.names {
-		binary.LittleEndian.PutUint32(lens[4*i:], uint32(len(name)))
+	if lock.renew {
+		e.module.XsetFlag(e.numbers.renew, 1)
 	}
-	at := e.copy(string(lens) + strings.Join(lock.names, ""))
-	defer e.release(at)
+	if lock.fenced {
+		e.module.XsetFlag(e.numbers.fence, 1)
+	}
+	if lock.limit != noLimit {
+		e.module.XsetNumber(e.numbers.wait, float64(lock.waitLeft()))
+	}
+	lens, names := e.copyNames(lock.names)
+	defer e.release(lens)
 	e.last++
 	for e.leases[e.last] != nil || e.last == 0 {
 		e.last++
 	}
-	lock.lease = e.module.Xlease(int32(e.last), at+int32(len(lens)), at, int32(len(lock.names)))
+	lock.lease = e.module.Xlease(int32(e.last), names, lens, int32(len(lock.names)))
 	if lock.lease == 0 {
 		return e.refusal()
 	}
@@ -56,13 +55,43 @@ func (e *engine) lease(lock *Lock) *Error {
 	return nil
 }
 
+// waitLeft returns the milliseconds that the library may wait.
+func (lock *Lock) waitLeft() int64 {
+	left := lock.limit
+	if left == 0 {
+		return 0
+	}
+	if lock.since != 0 {
+		left -= now() - lock.since
+	}
+	if left <= 0 {
+		return 1
+	}
+	return int64((left-1)/time.Millisecond + 1)
+}
+
+// copyNames puts the lengths of the names, and then the names, into one block. The caller releases lens.
+func (e *engine) copyNames(all []string) (lens, names int32) {
+	size := 1
+	for _, name := range all {
+		size += 4 + len(name)
+	}
+	if lens = e.module.Xalloc(int32(size)); lens == 0 {
+		panic(ErrMemory)
+	}
+	names = lens + int32(4*len(all))
+	to := e.memory()[uint32(names):]
+	for i, name := range all {
+		e.put32(lens+int32(4*i), len(name))
+		to = to[copy(to, name):]
+	}
+	return lens, names
+}
+
 func (e *engine) start(lock *Lock, operation int32) {
 	if lock.lease == 0 { // It ended meanwhile, and was reported.
 		lock.answer(operation, lock.loss())
 		return
-	}
-	if operation == opRelease {
-		lock.finish(nil) // Before a server, and then another client, can learn of the release.
 	}
 	if e.module.Xstart(lock.lease, operation) != 0 {
 		lock.hear(operation, e.refusal())
@@ -72,7 +101,7 @@ func (e *engine) start(lock *Lock, operation int32) {
 // closeClient ends all leases, and then the engine.
 func (e *engine) closeClient() {
 	for _, lock := range e.leases {
-		lock.finish(lock.failure(errorOf(ErrClosed))) // As in start().
+		lock.finish(lock.failure(errorOf(ErrClosed))) // Before a server, and then another client, can learn of the release.
 	}
 	e.module.Xclose()
 }
@@ -116,7 +145,7 @@ func (e *engine) look(lock *Lock) {
 	if lock.until = 0; left > 0 && lock.over == nil {
 		lock.until = at + time.Duration(left)*time.Millisecond
 	}
-	if lock.options.Fence {
+	if lock.fenced {
 		lock.fence = uint64(e.module.Xfence(lock.lease))
 	}
 	lock.permit = int(e.module.Xpermit(lock.lease))

@@ -2,7 +2,6 @@ package redlock
 
 import (
 	"context"
-	"strconv"
 	"strings"
 	"sync"
 	"time"
@@ -11,49 +10,65 @@ import (
 // Lock is a lock that this process has acquired. It is held until Unlock or the end of its lease, even if nothing refers to it.
 // Goroutines may share it.
 type Lock struct {
-	engine  *engine
-	names   []string
-	options Options
-	first   int32       // The operation that begins it: to acquire; or to extend, the lease of another process.
-	limit   *time.Time  // Of the wait; nil: none.
-	reasons chan *Error // Why it still waits: the last one, for OnWaiting.
+	engine     *engine
+	names      []string
+	name       [1]string     // Room for the usual list of names.
+	token      *string       // The program's own, or nil. As a pointer, it is not printed.
+	limit      time.Duration // Of the wait, counted from since; 0: one attempt.
+	onWaiting  func(why error)
+	reasons    chan *Error // Why it still waits: the last one, for onWaiting.
+	first      int32       // The operation that begins it: to acquire; or to extend, the lease of another process.
+	renew      bool
+	fenced     bool
+	unlessHeld bool
 
 	// Of the engine.
+	begun  bool
+	given  *Options // Until the library has them; nil: the defaults.
 	number uint32
 	lease  int32
-	begun  bool
-	since  time.Duration // When its wait began.
+	since  time.Duration // When its wait began; 0: unknown.
 
 	guard  sync.Mutex
 	waits  [released + 1]chan *Error
+	spare  chan *Error   // An empty one for the next of them, or nil.
 	until  time.Duration // So long the lease is known to last, by the clock of now(); 0: it is not held.
-	over   *Error        // Nothing can be done with it any more...
-	ended  bool          // ...since the program has released or left it.
+	over   *Error        // Nothing can be done with it any more; errReleased if the program has released or left it.
 	fence  uint64
 	permit int
-	alarm  *alarm
+	alarm  *alarm        // Created for the first context.
+	rung   error         // Why the contexts of the lease have ended; nil: they go on.
 	risked time.Duration // How long the lease was known to last when it was at risk.
 }
 
+const noLimit = -1
+
+// errReleased gets the name of a lock only if the program is to see it: see named.
+var errReleased = &Error{Words: "it was released", cause: ErrExpired}
+
+// newLock copies its arguments, which the program may change later.
 func newLock(e *engine, names []string, options *Options) *Lock {
-	lock := &Lock{engine: e, first: opAcquire, permit: -1, alarm: newAlarm(), reasons: make(chan *Error, 1)}
-	lock.names = append(lock.names, names...) // The program may change its list.
-	if options != nil {
-		lock.options = *options
+	lock := &Lock{engine: e, first: opAcquire, limit: noLimit, permit: -1, renew: e.options.Renew, fenced: e.options.Fence}
+	lock.names = append(lock.name[:0], names...)
+	if options == nil {
+		return lock
 	}
-	lock.options.Renew = lock.options.Renew || e.options.Renew
-	lock.options.Fence = lock.options.Fence || e.options.Fence
+	lock.given = new(Options)
+	*lock.given = *options
+	lock.renew, lock.fenced = lock.renew || options.Renew, lock.fenced || options.Fence
+	lock.unlessHeld, lock.onWaiting = options.UnlessHeld, options.OnWaiting
+	if options.Token != "" {
+		token := options.Token
+		lock.token = &token
+	}
+	if lock.onWaiting != nil {
+		lock.reasons = e.newChannel()
+	}
 	return lock
 }
 
 // String names the lock. Its other fields have a secret among them, and change at any time.
-func (lock *Lock) String() string {
-	name := strings.Join(lock.names, ", ")
-	if len(name) > 100 {
-		name = name[:100] + "..."
-	}
-	return "lock " + strconv.Quote(name)
-}
+func (lock *Lock) String() string { return "lock " + quoted(strings.Join(lock.names, ", ")) }
 
 // GoString is the same for %#v.
 func (lock *Lock) GoString() string { return lock.String() }
@@ -67,8 +82,12 @@ func (lock *Lock) closedFailure() *Error {
 	return lock.failure(lock.engine.closed)
 }
 
-func (lock *Lock) releasedFailure() *Error {
-	return lock.failure(&Error{Words: "it was released", cause: ErrExpired})
+// named turns the value of lock.over into an error for the program.
+func (lock *Lock) named(over *Error) *Error {
+	if over == errReleased {
+		return lock.failure(over)
+	}
+	return over
 }
 
 // ---- In goroutines of the program ----
@@ -76,20 +95,24 @@ func (lock *Lock) releasedFailure() *Error {
 // The library counts its limit in whole milliseconds, from when it begins.
 const limitStep = 2 * time.Millisecond
 
-// begin waits until the lock is held, or the context ends.
+// begin waits until the lock is held, or the context or Options.Wait ends.
 func (lock *Lock) begin(ctx context.Context) (*Lock, error) {
-	limit, limited := ctx.Deadline()
-	err := ctx.Err()
-	if err == nil && limited && time.Until(limit) <= 0 {
-		err = context.DeadlineExceeded // Err says so when a timer has fired, which may be late.
+	if ctx == nil {
+		return nil, lock.failure(noContext())
 	}
-	if err != nil {
+	if given := lock.given; given != nil && given.Wait > 0 {
+		wait := given.Wait
+		if given.Wait = 0; wait < time.Millisecond {
+			wait = time.Millisecond
+		}
+		var cancel context.CancelFunc
+		ctx, cancel = context.WithTimeout(ctx, wait)
+		defer cancel()
+	}
+	if err := lock.takeDeadline(ctx); err != nil {
 		return nil, lock.failure(&Error{Words: err.Error(), cause: err})
 	}
-	if limited {
-		lock.limit = &limit
-	}
-	told := make(chan *Error, 1)
+	told := lock.engine.newChannel()
 	lock.waits[lock.first] = told
 	lock.engine.do(func() { lock.engine.begin(lock) })
 	why := lock.wait(ctx, told)
@@ -103,7 +126,25 @@ func (lock *Lock) begin(ctx context.Context) (*Lock, error) {
 	if why != nil {
 		return nil, lock.ofContext(ctx, why)
 	}
+	lock.guard.Lock()
+	lock.spare = told
+	lock.guard.Unlock()
 	return lock, nil
+}
+
+// takeDeadline makes the deadline of the context the limit of the wait. It returns an error if the context has ended.
+func (lock *Lock) takeDeadline(ctx context.Context) error {
+	deadline, limited := ctx.Deadline()
+	if err := ctx.Err(); err != nil || !limited {
+		return err
+	}
+	if lock.limit = time.Until(deadline); lock.limit <= 0 {
+		return context.DeadlineExceeded // Err says so when a timer has fired, which may be late.
+	}
+	if !inBubble() {
+		lock.since = now()
+	}
+	return nil
 }
 
 // confirm tells the library that the program gets the lock that it asked to adopt. Until then, the library leaves its keys alone.
@@ -124,15 +165,22 @@ func (lock *Lock) confirm() *Error {
 func (lock *Lock) loss() *Error {
 	lock.guard.Lock()
 	defer lock.guard.Unlock()
-	if lock.over == nil { // The library has not said so yet.
-		return lock.failure(errorOf(ErrExpired))
+	switch {
+	case lock.over != nil:
+		return lock.named(lock.over)
+	case lock.engine.closing.Load():
+		return lock.failure(errorOf(ErrClosed))
 	}
-	return lock.over
+	return lock.failure(errorOf(ErrExpired)) // The library has not said so yet.
 }
 
 // wait returns how the operation has ended.
 func (lock *Lock) wait(ctx context.Context, told <-chan *Error) *Error {
-	for {
+	var poll poller
+	for foreign := lock.engine.foreign(); ; {
+		if foreign {
+			poll.await(lock.engine, ctx.Done(), func() bool { return len(told)+len(lock.reasons) > 0 })
+		}
 		select {
 		case why := <-lock.reasons:
 			lock.sayWhy(why)
@@ -141,17 +189,25 @@ func (lock *Lock) wait(ctx context.Context, told <-chan *Error) *Error {
 			return why
 		case <-lock.engine.ended:
 		case <-ctx.Done():
-			if lock.limit != nil && ctx.Err() == context.DeadlineExceeded {
-				time.Sleep(limitStep)
-				// The library has the same limit, and says best why the wait was in vain. If it still waits after its next turn, some
-				// servers have not answered.
-				lock.engine.do(func() { lock.engine.do(func() { lock.engine.expire(lock) }) })
-			} else {
-				lock.engine.do(func() { lock.engine.giveUp(lock) })
-			}
+			lock.stopWaiting(ctx.Err())
 		}
 		return lock.await(told)
 	}
+}
+
+// stopWaiting asks the engine to end the wait, because the context has ended.
+func (lock *Lock) stopWaiting(why error) {
+	e := lock.engine
+	if lock.limit == noLimit || why != context.DeadlineExceeded {
+		e.do(func() { e.giveUp(lock) })
+		return
+	}
+	// The library has the same limit, and says best why the wait was in vain. If it still waits after its next turn, some servers have
+	// not answered.
+	if !inBubble() {
+		time.Sleep(limitStep)
+	}
+	e.do(func() { e.do(func() { e.expire(lock) }) })
 }
 
 // sayWhy is called where the program waits. If the function ends that goroutine, as by a panic, nothing waits any more.
@@ -162,7 +218,7 @@ func (lock *Lock) sayWhy(why error) {
 			lock.engine.do(func() { lock.engine.drop(lock) })
 		}
 	}()
-	lock.options.OnWaiting(why)
+	lock.onWaiting(why)
 	returned = true
 }
 
@@ -183,37 +239,69 @@ func (lock *Lock) await(told <-chan *Error) *Error {
 
 // ofContext has the error of the context where that has ended the wait.
 func (lock *Lock) ofContext(ctx context.Context, why *Error) *Error {
+	ended, held := &Error{Words: why.Words, Answers: why.Answers, Lists: why.Lists, cause: context.DeadlineExceeded}, true
 	switch why.cause {
+	case errTimedOut: // The library has found the lock held until the end.
 	case errCanceled:
-		words := lock.String() + ": " + ctx.Err().Error() + why.details
-		return &Error{Words: words, Answers: why.Answers, Lists: why.Lists, cause: ctx.Err()}
-	case errTimedOut:
-		return &Error{Words: why.Words, Answers: why.Answers, Lists: why.Lists, cause: context.DeadlineExceeded}
+		ended.Words, ended.cause = lock.String()+": "+ctx.Err().Error()+why.details, ctx.Err()
+		held = ended.cause == context.DeadlineExceeded && anyHeld(why.Answers)
+	default:
+		return why
 	}
-	return why
+	// With UnlessHeld, ErrHeld promises that another client has won the lock and does the job. The wait would have ended with it.
+	if held && !lock.unlessHeld {
+		ended.also = ErrHeld
+	}
+	return ended
+}
+
+func anyHeld(answers []Answer) bool {
+	for _, answer := range answers {
+		if answer.Vote == "held" {
+			return true
+		}
+	}
+	return false
+}
+
+// claim returns the channel for the result of an operation, or why that cannot begin. A release ends the lease here and now, before any
+// other client can learn of it.
+func (lock *Lock) claim(operation int32) (chan *Error, *Error) {
+	lock.guard.Lock()
+	defer lock.guard.Unlock()
+	told := lock.spare
+	if lock.spare = nil; told == nil && lock.over == nil {
+		lock.guard.Unlock() // The engine may be needed, and may need the mutex.
+		told = lock.engine.newChannel()
+		lock.guard.Lock()
+	}
+	switch {
+	case lock.over != nil:
+		return nil, lock.named(lock.over)
+	case lock.engine.closing.Load():
+		return nil, lock.failure(errorOf(ErrClosed))
+	case lock.waits[operation] != nil:
+		return nil, lock.failure(errorOf(ErrBusy))
+	}
+	lock.waits[operation] = told
+	if operation == opRelease {
+		lock.end(nil)
+	}
+	return told, nil
 }
 
 // act has the engine begin an operation, and waits for its end.
 func (lock *Lock) act(operation int32) error {
-	told := make(chan *Error, 1)
-	lock.guard.Lock()
-	over, busy := lock.over, lock.waits[operation] != nil
-	if over == nil && !busy {
-		lock.waits[operation] = told
-	}
-	lock.guard.Unlock()
-	if over != nil {
-		return over
-	}
-	if busy {
-		return lock.failure(errorOf(ErrBusy))
+	told, why := lock.claim(operation)
+	if why != nil {
+		return why
 	}
 	lock.engine.do(func() { lock.engine.start(lock, operation) })
 	switch why := lock.await(told); {
 	case why == nil:
 		return nil
 	case why.cause == errCanceled: // Another goroutine has released it meanwhile.
-		return lock.releasedFailure()
+		return lock.failure(errReleased)
 	default:
 		return why
 	}
@@ -222,7 +310,10 @@ func (lock *Lock) act(operation int32) error {
 // Unlock releases the lock, which is not held any more, even if there is an error. ErrExpired, ErrLost: the lock had ended before, and
 // another client may have had it while you worked. ErrNoQuorum: too few servers have answered; the client asks the others later. A
 // second Unlock does nothing, and returns ErrExpired.
-func (lock *Lock) Unlock() error { return lock.act(opRelease) }
+func (lock *Lock) Unlock() error {
+	defer lock.endPolled()
+	return lock.act(opRelease)
+}
 
 // Extend renews the lease for its full TTL from now on. If this fails, the lease ends when it would have ended.
 func (lock *Lock) Extend() error { return lock.act(opExtend) }
@@ -230,6 +321,7 @@ func (lock *Lock) Extend() error { return lock.act(opExtend) }
 // Leave gives up the lock without releasing it: no other client gets the lock until its lease ends, but another process can continue
 // the lease by Adopt. At the end of a job that every machine starts, Leave keeps the other machines from repeating the job.
 func (lock *Lock) Leave() error {
+	defer lock.endPolled()
 	var err error
 	if !lock.engine.ask(func() { err = lock.engine.leave(lock) }) {
 		return lock.closedFailure()
@@ -237,18 +329,25 @@ func (lock *Lock) Leave() error {
 	return err
 }
 
-// Held tells whether the lease is valid at this moment. This asks no server, so call it as often as you like.
+// Held tells whether the lease is valid at this moment. This asks no server, so call it as often as you like. It is false as soon as
+// any goroutine has called Unlock or Client.Close.
 func (lock *Lock) Held() bool { return lock.left(false) > 0 }
 
 // Validity is the time until the lease ends, unless it is renewed; 0: it is not held.
-func (lock *Lock) Validity() time.Duration { return lock.left(lock.options.Renew) }
+func (lock *Lock) Validity() time.Duration { return lock.left(lock.renew) }
 
 // left asks the engine if it has to: a lease that is renewed may last longer than is known here.
 func (lock *Lock) left(exactly bool) time.Duration {
 	lock.guard.Lock()
 	until := lock.until
 	lock.guard.Unlock()
-	if until != 0 && (exactly || lock.options.Renew && until <= now()) {
+	if until == 0 || lock.engine.closing.Load() {
+		return 0
+	}
+	if lock.engine.foreign() {
+		return lock.leftByEngine()
+	}
+	if exactly || lock.renew && until <= now() {
 		lock.engine.ask(func() { lock.engine.look(lock) })
 		lock.guard.Lock()
 		until = lock.until
@@ -258,6 +357,21 @@ func (lock *Lock) left(exactly bool) time.Duration {
 		return left
 	}
 	return 0
+}
+
+// leftByEngine is for a caller without a real clock.
+func (lock *Lock) leftByEngine() time.Duration {
+	var left time.Duration
+	look := func() {
+		lock.engine.look(lock)
+		lock.guard.Lock()
+		defer lock.guard.Unlock()
+		left = lock.until - now()
+	}
+	if !lock.engine.ask(look) || left < 0 {
+		return 0
+	}
+	return left
 }
 
 // Fence is the fencing token, with the option Fence: a number greater than that of each earlier holder, by which the protected resource
@@ -290,6 +404,12 @@ func (lock *Lock) Token() string {
 			token = lock.engine.text(lock.engine.module.Xtoken(lock.lease))
 		}
 	})
+	switch {
+	case !lock.Held():
+		return ""
+	case lock.token != nil: // It may contain a NUL, at which the library's text ends.
+		return *lock.token
+	}
 	return token
 }
 
@@ -298,10 +418,10 @@ func (lock *Lock) Token() string {
 // hear handles the events that the library reports.
 func (lock *Lock) hear(kind int32, why *Error) {
 	if why != nil {
-		why = lock.failure(why)
+		why = lock.failure(lock.engine.explained(why))
 	}
 	if kind == waiting {
-		if lock.options.OnWaiting != nil {
+		if lock.onWaiting != nil {
 			putLatest(lock.reasons, why)
 		} else {
 			lock.engine.warnings.hear(why, now()-lock.since)
@@ -326,7 +446,7 @@ func (lock *Lock) answer(kind int32, why *Error) {
 	defer lock.guard.Unlock()
 	if kind == atRisk {
 		lock.risked = lock.until
-		lock.alarm.ring(&Error{Words: why.Words, Answers: why.Answers, Lists: why.Lists, cause: ErrAtRisk})
+		lock.ring(&Error{Words: why.Words, Answers: why.Answers, Lists: why.Lists, cause: ErrAtRisk})
 	}
 	if kind <= released && lock.waits[kind] != nil {
 		lock.waits[kind] <- why
@@ -341,13 +461,17 @@ func (lock *Lock) answer(kind int32, why *Error) {
 func (lock *Lock) finish(why *Error) {
 	lock.guard.Lock()
 	defer lock.guard.Unlock()
+	lock.end(why)
+}
+
+// end is finish for a caller that has the mutex.
+func (lock *Lock) end(why *Error) {
 	lock.until = 0
 	if why != nil {
-		lock.alarm.ring(why)
+		lock.ring(why)
 	} else {
-		lock.alarm.ring(context.Canceled)
-		lock.ended = true
-		why = lock.releasedFailure()
+		lock.ring(context.Canceled)
+		why = errReleased
 	}
 	if lock.over == nil {
 		lock.over = why

@@ -3,7 +3,6 @@ package redlock
 import (
 	"context"
 	"errors"
-	"strconv"
 	"sync"
 )
 
@@ -12,34 +11,37 @@ import (
 type Locker struct {
 	client   *Client
 	resource string
-	options  Options
+	options  *Options
 	local    sync.Mutex // Excludes the other goroutines even if the lease has ended too early.
 	lock     *Lock
 }
 
 // Locker makes a sync.Locker, and asks no server yet. An error means that the name or an option is wrong.
 func (client *Client) Locker(resource string, options *Options) (*Locker, error) {
-	locker := &Locker{client: client, resource: resource}
+	locker := &Locker{client: client, resource: resource, options: &Options{}}
 	if options != nil {
-		locker.options = *options
+		*locker.options = *options
 	}
 	locker.options.Renew = true
-	trial := newLock(client.engine, []string{resource}, &locker.options)
-	if locker.options.UnlessHeld || locker.options.QuorumWait != 0 {
-		return nil, trial.failure(&Error{Words: "UnlessHeld, QuorumWait: not for a Locker, which cannot give up", cause: ErrInvalid})
+	trial := newLock(client.engine, []string{resource}, locker.options)
+	if locker.options.UnlessHeld || locker.options.QuorumWait != 0 || locker.options.Wait != 0 {
+		return nil, trial.failure(badArgument("UnlessHeld, QuorumWait, Wait: not for a Locker, which cannot give up"))
 	}
 	var why *Error
 	if !client.engine.ask(func() { why = client.engine.lease(trial); client.engine.drop(trial) }) {
 		return nil, trial.closedFailure()
 	}
 	if why != nil {
-		return nil, trial.failure(why)
+		return nil, trial.failure(client.engine.explained(why))
 	}
 	return locker, nil
 }
 
 // String names the lock.
-func (locker *Locker) String() string { return "locker " + strconv.Quote(locker.resource) }
+func (locker *Locker) String() string { return "locker " + quoted(locker.resource) }
+
+// GoString is the same for %#v.
+func (locker *Locker) GoString() string { return locker.String() }
 
 // Lock waits for as long as it takes. It panics if the client is closed, or drains: it could never return.
 func (locker *Locker) Lock() {
@@ -51,7 +53,7 @@ func (locker *Locker) Lock() {
 	}()
 	err := error(ErrExpired)
 	for errors.Is(err, ErrExpired) { // This process was paused for longer than the lease.
-		locker.lock, err = locker.client.Lock(context.Background(), locker.resource, &locker.options)
+		locker.lock, err = locker.client.Lock(context.Background(), locker.resource, locker.options)
 	}
 	if err != nil {
 		panic(err)

@@ -33,7 +33,7 @@ func TestEachOptionOfTheLibraryIsAField(t *testing.T) {
 			for field := range known {
 				found = found || strings.EqualFold(reflect.TypeOf(Options{}).Field(field).Name, name)
 			}
-			if found == (name == "wait") { // The context says how long.
+			if !found {
 				t.Error("an option of the library:", name, found)
 			}
 		}
@@ -79,8 +79,7 @@ func refused(t *testing.T, name string, value interface{}, err error) {
 		t.Errorf("%s: %v was accepted", name, value)
 	case !errors.Is(err, ErrInvalid):
 		t.Errorf("%s: %v is another error: %v", name, value, err)
-	// The library says max_ttl_ms for MaxTTL.
-	case !strings.Contains(strings.ToLower(strings.ReplaceAll(err.Error(), "_", "")), strings.ToLower(name)):
+	case !strings.Contains(err.Error(), name) || strings.Contains(err.Error(), "_ms"):
 		t.Errorf("%s: %v is refused without that name: %v", name, value, err)
 	}
 }
@@ -132,6 +131,7 @@ func TestWrongOptionsOfALockAreNamed(t *testing.T) {
 	client := connected(t)
 	for name, values := range map[string][]interface{}{
 		"TTL":     {-time.Second, time.Nanosecond, time.Hour},
+		"Wait":    {-time.Second},
 		"MaxHold": {-time.Second, time.Duration(1<<63 - 1)},
 		"AtRisk":  {-time.Second, time.Duration(1<<63 - 1)},
 		"Permits": {-1, -2, 65},
@@ -143,7 +143,7 @@ func TestWrongOptionsOfALockAreNamed(t *testing.T) {
 			refused(t, name, value, err)
 			_, err = client.Locker("wrong", options)
 			refused(t, name, value, err)
-			refused(t, name, value, client.Do(context.Background(), "wrong", options, nil))
+			refused(t, name, value, client.Do(context.Background(), "wrong", options, func(context.Context, *Lock) error { return nil }))
 		}
 	}
 	for _, each := range []struct {

@@ -1,28 +1,48 @@
 package redlock
 
-import "context"
+import (
+	"context"
+	"strings"
+)
 
 // Questions that no lock of this client is needed for.
+
+// question is one that the library has not answered yet.
+type question struct {
+	reply event
+	ready chan *Error // Gets nil when the reply is there.
+}
+
+func (q *question) answer(reply event) {
+	q.reply = reply
+	q.ready <- nil
+}
 
 // question begins one, unless begin returns a status, and waits for the reply. If the context ends before, leave asks for another reply;
 // it may be nil.
 func (e *engine) question(ctx context.Context, begin func(number int32) int32, leave func(number int32)) event {
-	replies := make(chan event, 1)
+	if ctx == nil {
+		return event{why: noContext()}
+	}
+	q := &question{ready: e.newChannel()}
 	number := uint32(0) // Of the goroutine of the engine.
 	e.do(func() {
 		e.last++
 		number = e.last
-		e.asked[number] = replies
+		e.asked[number] = q
 		if begin(int32(number)) != 0 {
 			delete(e.asked, number)
-			replies <- event{why: e.refusal()}
+			q.answer(event{why: e.explained(e.refusal())})
 		}
 	})
 	done := ctx.Done()
+	if e.foreign() {
+		new(poller).await(e, done, func() bool { return len(q.ready) > 0 })
+	}
 	for {
 		select {
-		case is := <-replies:
-			return is
+		case <-q.ready:
+			return q.reply
 		case <-e.ended:
 			return event{why: e.closed}
 		case <-done:
@@ -48,13 +68,20 @@ func (e *engine) peek(ctx context.Context, resource string) (*Holder, error) {
 }
 
 func (e *engine) drain(ctx context.Context) error {
-	if is := e.question(ctx, e.module.Xdrain, nil); is.why != nil {
+	begin := func(number int32) int32 {
+		e.draining.Store(true)
+		return e.module.Xdrain(number)
+	}
+	if is := e.question(ctx, begin, nil); is.why != nil {
 		return is.why
 	}
 	return nil
 }
 
 func (e *engine) setNodes(ctx context.Context, urls []string) error {
+	if ctx == nil {
+		return noContext()
+	}
 	if ctx.Err() != nil {
 		return &Error{Words: ctx.Err().Error(), cause: ctx.Err()}
 	}
@@ -79,7 +106,7 @@ func (e *engine) setNodes(ctx context.Context, urls []string) error {
 func (e *engine) metrics(label string) string {
 	at := int32(0)
 	if label != "" {
-		at = e.copy(label)
+		at = e.copy(strings.ReplaceAll(label, "\x00", `\x00`)) // The library would cut it there.
 	}
 	text := e.module.Xmetrics(at)
 	defer e.release(at, text)

@@ -34,7 +34,8 @@
 //
 // # Waiting and giving up
 //
-// Lock and Do wait until their context ends; without a limit, for as long as it takes. With Do, the same context also ends the work.
+// Lock and Do wait until their context ends; without a limit, for as long as it takes. With Do, the same context also ends the work;
+// the option Wait limits only the wait.
 // TryLock does not wait. With the option UnlessHeld, Lock and Do do not wait while another client has the lock. With QuorumWait, they
 // return ErrNoQuorum when too few servers could vote for that time, but still wait for another client as long as the context lasts.
 //
@@ -54,8 +55,9 @@
 //
 // The text of an error has the name of the lock, the reason, and the answer of each server. errors.Is tells the reasons apart:
 //
-//   - ErrHeld, context.DeadlineExceeded: another client has the lock, at the only try or still when the context ended. Leave the work to
-//     that client, or try later.
+//   - ErrHeld: another client has the lock, so the work has not begun. Leave the work to that client, or try later.
+//   - context.DeadlineExceeded: the deadline or Wait has passed. If another client had the lock until then, the error also matches
+//     ErrHeld (except with UnlessHeld). A deadline during the work of Do does not.
 //   - ErrNoQuorum: too few servers can vote for this client; another may still get the lock. Raise an alarm, and run "redlock status".
 //   - ErrMismatch: other clients use other servers, another key format or another longest TTL, and Mismatch is "refuse". Give all clients
 //     the same settings.
@@ -86,6 +88,10 @@
 //
 // Client.SetNodes moves a running program to other servers, with all its locks.
 //
+// # Tests
+//
+// A client that was opened outside a bubble of testing/synctest can be used inside one. Leases still run in real time.
+//
 // # Source
 //
 // The package is the C library libredlock, translated to Go. It needs no C compiler, no installed library and no other module.
@@ -93,7 +99,6 @@ package redlock
 
 import (
 	"context"
-	"errors"
 	"runtime"
 	"time"
 )
@@ -101,6 +106,12 @@ import (
 // Client is connected to all servers. One is enough for the whole program: all goroutines can use it. A client that nothing refers to
 // any more closes itself, but not while it holds a lock.
 type Client struct{ engine *engine }
+
+// String shows nothing of the client, whose URLs and options may contain secrets.
+func (client Client) String() string { return "redlock.Client" }
+
+// GoString is the same for %#v.
+func (client Client) GoString() string { return client.String() }
 
 // Open makes a client of the servers in urls, such as "redis://lock1" or "rediss://user:password@lock1:6380". It does not wait for
 // connections: the first Lock does.
@@ -119,7 +130,9 @@ func Open(urls []string, options *Options) (*Client, error) {
 		return nil, err
 	}
 	client := &Client{engine}
-	runtime.SetFinalizer(client, (*Client).closeUnused)
+	if !engine.bubbles.native { // Finalizers run outside the bubble, and must not touch its channels.
+		runtime.SetFinalizer(client, (*Client).closeUnused)
+	}
 	return client, nil
 }
 
@@ -135,7 +148,10 @@ func (client *Client) closeUnused() {
 }
 
 // Close releases all locks, ends all waits, and then the connections. It waits up to a second for a warning that Logger is still writing.
-func (client *Client) Close() { client.engine.close() }
+func (client *Client) Close() {
+	client.engine.closing.Store(true)
+	client.engine.close()
+}
 
 // SetNodes moves to other servers while the program runs. Locks that are held stay held. Call it when the list of servers has changed, for
 // example at SIGHUP. urls are as for Open: without them, the settings of the machine are read again.
@@ -163,11 +179,15 @@ func (client *Client) Drain(ctx context.Context) error {
 func (client *Client) TryLock(resource string, options *Options) (*Lock, error) {
 	defer runtime.KeepAlive(client) // Or it could close itself meanwhile.
 	lock := newLock(client.engine, []string{resource}, options)
-	lock.limit = &time.Time{}
+	if options != nil && options.Wait != 0 {
+		return nil, lock.failure(badArgument("Wait: not for TryLock, which does not wait"))
+	}
+	lock.limit = 0
 	return lock.begin(context.Background())
 }
 
-// Lock waits for the lock until the context ends. Then the error is that of the context, or ErrNoQuorum if too few servers could vote.
+// Lock waits for the lock until the context ends or Options.Wait has passed. The error then matches that of the context, and after a
+// deadline also ErrHeld if another client has the lock. It is ErrNoQuorum if too few servers could vote.
 // The context limits only the wait: it may end while the lock is held. For the work, see Lock.Context.
 func (client *Client) Lock(ctx context.Context, resource string, options *Options) (*Lock, error) {
 	return client.LockAll(ctx, []string{resource}, options)
@@ -180,41 +200,64 @@ func (client *Client) LockAll(ctx context.Context, resources []string, options *
 }
 
 // Do waits for the lock as Lock does, holds it while work runs, and releases it. The lease is renewed meanwhile; if that fails, the
-// context of the work ends before the lease does. The error is that of the work, or says that the lock was lost, even if the work has
-// come to its end. ctx ends the work, too. To limit only the wait, use Lock. With the option Keep, Do does not release the lock.
+// context of the work ends before the lease does. ctx ends the work, too: to limit only the wait, set Options.Wait. With the option
+// Keep, Do does not release the lock.
+//
+// Do normally returns the error of the work unchanged. However, if the lease was at risk or lost during the work, Do fails with that
+// reason, even if the work returns nil or a later renewal has succeeded. If the work fails as well, errors.Is and errors.As find both
+// errors, except that context.Canceled matches only if ctx has ended.
 func (client *Client) Do(ctx context.Context, resource string, options *Options,
-	work func(ctx context.Context, lock *Lock) error) (err error) {
-	renewed := Options{}
-	if options != nil {
-		renewed = *options
+	work func(ctx context.Context, lock *Lock) error) error {
+	defer runtime.KeepAlive(client)
+	lock, end := newLock(client.engine, []string{resource}, options), (*Lock).Unlock
+	lock.renew = true
+	if work == nil {
+		return lock.failure(badArgument("work: expected a function, not nil"))
 	}
-	renewed.Renew = true
-	end := (*Lock).Unlock
-	if renewed.Keep {
-		if renewed.Shared || renewed.Permits != 0 { // Else this would come out when the work is done, and the lock would stay held.
-			return newLock(client.engine, []string{resource}, nil).failure(
-				&Error{Words: "Keep: not with Shared or Permits", cause: ErrInvalid})
+	if given := lock.given; given != nil && given.Keep {
+		if given.Shared || given.Permits != 0 { // Else this would come out when the work is done, and the lock would stay held.
+			return lock.failure(badArgument("Keep: not with Shared or Permits"))
 		}
-		end, renewed.Keep = (*Lock).Leave, false
+		end, given.Keep = (*Lock).Leave, false
 	}
-	lock, err := client.Lock(ctx, resource, &renewed)
-	if err != nil {
+	if _, err := lock.begin(ctx); err != nil {
 		return err
 	}
+	return lock.run(ctx, work, end)
+}
+
+// run does the work, and ends the lock however the work ends.
+func (lock *Lock) run(ctx context.Context, work func(context.Context, *Lock) error, end func(*Lock) error) (err error) {
+	lease := lock.context(ctx)
 	defer func() {
-		if lock.hasEnded() { // The work has released or left the lock itself.
-			return
+		why, _ := lease.alarm.reason().(*Error) // A release is no Error.
+		if !lock.hasEnded() {
+			late, _ := end(lock).(*Error)
+			switch {
+			case late == nil || late.cause == ErrNoQuorum: // The library asks the other servers later, so the work has not failed.
+			case why != nil && why.cause != late.cause:
+				why = why.and(late)
+			case why == nil && (err == nil || late.cause == ErrLost || late.cause == ErrExpired):
+				why = late
+			}
 		}
-		// If too few servers have answered, the library asks the others later, so the work has not failed.
-		if late := end(lock); err == nil && !errors.Is(late, ErrNoQuorum) {
-			err = late
+		lease.stop()
+		if why != nil {
+			err = interrupted(why, err, ctx.Err() == nil)
 		}
 	}()
-	err = work(lock.Context(ctx), lock)
-	if errors.Is(err, context.Canceled) && ctx.Err() == nil && lock.trouble() != nil {
-		return lock.trouble() // The state of the lease has stopped the work.
+	return work(lease, lock)
+}
+
+// interrupted adds the error of the work to the reason why its lease has ended.
+func interrupted(why *Error, work error, byLease bool) error {
+	if work == nil || work == error(why) || byLease && work == context.Canceled {
+		return why
 	}
-	return err
+	both := why.and(work)
+	both.Words += "; the work failed: " + printable(work.Error())
+	both.ours = byLease
+	return both
 }
 
 // Adopt continues the lease of another process, which has called Leave or still holds the lock. options.Token is the Token of that lock.
@@ -222,8 +265,8 @@ func (client *Client) Do(ctx context.Context, resource string, options *Options,
 func (client *Client) Adopt(ctx context.Context, resource string, options *Options) (*Lock, error) {
 	defer runtime.KeepAlive(client)
 	lock := newLock(client.engine, []string{resource}, options)
-	if lock.options.Token == "" {
-		return nil, lock.failure(&Error{Words: "Token: expected the owner token of the other process", cause: ErrInvalid})
+	if lock.token == nil {
+		return nil, lock.failure(badArgument("Token: expected the owner token of the other process"))
 	}
 	lock.first = opExtend
 	return lock.begin(ctx)

@@ -307,7 +307,7 @@ func TestALockThatCannotBeMadeSaysWhy(t *testing.T) {
 		}
 	}
 	_, err := client.TryLock("a", &Options{TTL: 2 * time.Minute})
-	if !errors.Is(err, ErrInvalid) || !strings.Contains(err.Error(), "max_ttl_ms, 60000") {
+	if !errors.Is(err, ErrInvalid) || !strings.Contains(err.Error(), "MaxTTL, 1m0s") {
 		t.Error(err)
 	}
 	// The second time is 10 s if it is cut to 32 bits.

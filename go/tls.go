@@ -53,25 +53,25 @@ func (files *tlsFiles) read(given *tls.Config) error {
 	if files.ca != "" {
 		text, err := files.content(files.ca)
 		if err != nil {
-			return fmt.Errorf("tls_ca_file: %w", err)
+			return fmt.Errorf("TLSCAFile: %w", err)
 		}
 		config.RootCAs = x509.NewCertPool()
 		if !config.RootCAs.AppendCertsFromPEM(text) {
-			return fmt.Errorf("tls_ca_file: %s: no PEM certificate in it", files.ca)
+			return fmt.Errorf("TLSCAFile: %s: no PEM certificate in it", files.ca)
 		}
 	}
 	if files.cert != "" {
 		cert, err := files.content(files.cert)
 		if err != nil {
-			return fmt.Errorf("tls_cert_file: %w", err)
+			return fmt.Errorf("TLSCertFile: %w", err)
 		}
 		key, err := files.content(files.key)
 		if err != nil {
-			return fmt.Errorf("tls_key_file: %w", err)
+			return fmt.Errorf("TLSKeyFile: %w", err)
 		}
 		pair, err := tls.X509KeyPair(cert, key)
 		if err != nil {
-			return fmt.Errorf("tls_cert_file, tls_key_file: %s, %s: %s", files.cert, files.key, wordsOf(err))
+			return fmt.Errorf("TLSCertFile, TLSKeyFile: %s, %s: %s", files.cert, files.key, wordsOf(err))
 		}
 		config.Certificates = []tls.Certificate{pair}
 	}

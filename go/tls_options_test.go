@@ -133,9 +133,9 @@ func TestALockMayShareTheOptionTLSWithItsClient(t *testing.T) {
 func refusesTLSFile(t *testing.T, file, words string) {
 	t.Helper()
 	for name, options := range map[string]Options{
-		"tls_ca_file":   {TLSCAFile: file},
-		"tls_cert_file": {TLSCertFile: file, TLSKeyFile: fileOf(t, "client.key")},
-		"tls_key_file":  {TLSCertFile: fileOf(t, "client.crt"), TLSKeyFile: file},
+		"TLSCAFile":   {TLSCAFile: file},
+		"TLSCertFile": {TLSCertFile: file, TLSKeyFile: fileOf(t, "client.key")},
+		"TLSKeyFile":  {TLSCertFile: fileOf(t, "client.crt"), TLSKeyFile: file},
 	} {
 		invalid(t, openError([]string{"rediss://127.0.0.1:1"}, &options), name+": "+file+": "+words)
 	}

@@ -200,12 +200,12 @@ func TestUnusableFilesAreNamedAtOnce(t *testing.T) {
 	t.Parallel()
 	garbage, certificate, key := fileOf(t, "garbage.pem"), fileOf(t, "client.crt"), fileOf(t, "client.key")
 	for words, options := range map[string]Options{
-		"tls_ca_file: open /missing/ca.crt: no such file":              {TLSCAFile: "/missing/ca.crt"},
-		"tls_ca_file: " + garbage + ": no PEM certificate":             {TLSCAFile: garbage},
-		"tls_cert_file, tls_key_file: " + garbage:                      {TLSCertFile: garbage, TLSKeyFile: key},
-		"tls_cert_file, tls_key_file: " + certificate + ", " + garbage: {TLSCertFile: certificate, TLSKeyFile: garbage},
-		"private key does not match":                                   {TLSCertFile: certificate, TLSKeyFile: fileOf(t, "another.key")},
-		"encrypted":                                                    {TLSCertFile: certificate, TLSKeyFile: fileOf(t, "encrypted.key")},
+		"TLSCAFile: open /missing/ca.crt: no such file":            {TLSCAFile: "/missing/ca.crt"},
+		"TLSCAFile: " + garbage + ": no PEM certificate":           {TLSCAFile: garbage},
+		"TLSCertFile, TLSKeyFile: " + garbage:                      {TLSCertFile: garbage, TLSKeyFile: key},
+		"TLSCertFile, TLSKeyFile: " + certificate + ", " + garbage: {TLSCertFile: certificate, TLSKeyFile: garbage},
+		"private key does not match":                               {TLSCertFile: certificate, TLSKeyFile: fileOf(t, "another.key")},
+		"encrypted":                                                {TLSCertFile: certificate, TLSKeyFile: fileOf(t, "encrypted.key")},
 	} {
 		_, err := Open([]string{"rediss://localhost"}, &options)
 		if !errors.Is(err, ErrInvalid) || !strings.Contains(err.Error(), words) {

@@ -7,13 +7,13 @@ import (
 )
 
 const (
-	warningsMax  = 8 // That the logger has not got yet.
+	warningsMax  = 64 // That the logger has not got yet.
 	warningPause = time.Minute
 	loggerWait   = time.Second // How long Close waits for the logger.
 )
 
-// warnings tell the log why locks wait for servers, and that TLS settings are unused. The engine never waits for the logger, which has a
-// goroutine of its own.
+// warnings tell the log why locks wait for servers, and which settings are unused or dangerous. The engine never waits for the logger,
+// which has a goroutine of its own.
 type warnings struct {
 	lines   chan string
 	written chan struct{} // Closed when that goroutine ends.
@@ -21,13 +21,14 @@ type warnings struct {
 	// Of the engine: no warning before these moments. The restart guard has a pause of its own: it often follows an outage, whose
 	// warning must not hide it.
 	nextGuard, nextOther time.Duration
+	said                 map[string]bool // By once.
 }
 
 func newWarnings(logger *log.Logger) *warnings {
 	if logger == nil {
 		logger = log.Default()
 	}
-	w := &warnings{lines: make(chan string, warningsMax), written: make(chan struct{})}
+	w := &warnings{lines: make(chan string, warningsMax), written: make(chan struct{}), said: map[string]bool{}}
 	go func() {
 		defer close(w.written)
 		for line := range w.lines {
@@ -52,9 +53,17 @@ func (w *warnings) hear(why *Error, waited time.Duration) {
 	w.log(fmt.Sprintf("%s; waiting for %.0f s", why.Words, waited.Seconds()))
 }
 
+// once logs a text unless it has been logged before.
+func (w *warnings) once(text string) {
+	if !w.said[text] {
+		w.said[text] = true
+		w.log(text)
+	}
+}
+
 func (w *warnings) log(text string) {
 	select {
-	case w.lines <- "redlock: " + text:
+	case w.lines <- "redlock: " + printable(renamed(text)):
 	default: // The logger is blocked.
 	}
 }
