@@ -14,6 +14,7 @@
 #include "../client/drain.h"
 #include "../client/explain.h"
 #include "../client/lock_handle.h"
+#include "../client/report.h"
 #include "../core/list.h"
 #include "../text/status.h"
 #include "api.h"
@@ -278,15 +279,23 @@ EXPORT(cancel) void rlk_cancel(struct rlk_lease *lease)
 	}
 }
 
-/* The wait has ended while an attempt is under way. If the last attempt lacked a quorum, the
- * acquire ends with that status; else it is cancelled. */
+/* The wait has ended before the library's own limit, or while an attempt is under way. If the last
+ * attempt lacked a quorum, or the lock is queued within this client, the acquire ends as it would
+ * at that limit; else it is cancelled. */
 EXPORT(expire) void rlk_expire(struct rlk_lease *lease)
 {
 	struct rlk_lock *core = lease->lock != NULL ? &lease->lock->core : NULL;
+	struct redlock_report report;
+	int status = 0;
 
-	if (core != NULL && rlk_lock_wants(core) &&
-	    core->acquiring.last_status == REDLOCK_ENOQUORUM) {
-		rlk_lock_end(core, REDLOCK_ENOQUORUM);
+	if (core != NULL && core->state == RLK_QUEUED) {
+		status = rlk_wait_why(lease->lock, &report);
+	} else if (core != NULL && rlk_lock_wants(core) &&
+		   core->acquiring.last_status == REDLOCK_ENOQUORUM) {
+		status = REDLOCK_ENOQUORUM;
+	}
+	if (status == REDLOCK_ENOQUORUM || status == REDLOCK_EHELD) {
+		rlk_lock_end(core, status == REDLOCK_EHELD ? REDLOCK_ETIMEDOUT : status);
 	} else {
 		rlk_cancel(lease);
 	}
