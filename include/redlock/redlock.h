@@ -592,7 +592,7 @@ struct redlock_options {
 	/* What to do about other clients whose settings conflict. Default REDLOCK_MISMATCH_TELL.
 	 */
 	enum redlock_mismatch mismatch;
-	/* Ignored, now and in later versions. It fills what would be padding, so that any new
+	/* For the library: leave it as it is. It fills what would be padding, so that any new
 	 * option makes the struct longer. */
 	uint32_t reserved;
 };

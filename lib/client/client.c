@@ -227,7 +227,8 @@ static int set_up(struct redlock_client *client, const struct rlk_parsed_nodes *
 		.incarnation_key = client->incarnation_key,
 		.others = {.manner = client->options.mismatch, .key_format = client->key_format},
 		/* Without the restart guard, no restart is looked for. */
-		.warnings = {.accepts_unseen = client->options.guard == REDLOCK_GUARD_OFF},
+		.warnings = {.accepts_unseen = client->options.guard == REDLOCK_GUARD_OFF ||
+					       client->options.reserved == RLK_ACCEPTS_UNSEEN},
 		.admits = client->options.guard == REDLOCK_GUARD_NEW,
 		.refuses_unseen = client->options.refuse_unseen_failovers,
 	};
@@ -281,9 +282,6 @@ static int new_by_settings(struct redlock_client **out, struct uv_loop_s *loop,
 	status = rlk_client_new(out, loop, settings->urls, settings->url_count, settings->options,
 				tls_option, error);
 	rlk_settings_place(settings, error); /* An error, or a warning. */
-	if (status == 0 && settings->accepts_unseen_failovers) {
-		(*out)->links.warnings.accepts_unseen = true;
-	}
 	redlock_settings_free(settings);
 	return status;
 }

@@ -253,6 +253,9 @@ static int fill(struct found *found, struct redlock_error *error)
 		found->seen.options = found->settings.options;
 		found->seen.accepts_unseen_failovers = found->settings.accepts_unseen_failovers;
 		found->seen.warning = rlk_environment_warning(found->warning, found->seen.options);
+		if (found->seen.accepts_unseen_failovers) {
+			found->seen.options->reserved = RLK_ACCEPTS_UNSEEN;
+		}
 	}
 	return status;
 }

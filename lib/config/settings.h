@@ -13,6 +13,11 @@
 /* A setting is an enum rlk_option_id, or one of the two ways to list nodes. */
 enum { RLK_SETTING_NODES = RLK_OPTION_COUNT, RLK_SETTING_NODE, RLK_SETTINGS };
 
+/* In options.reserved: the options come from a file with unseen-failovers = accept. So this reaches
+ * the client even if a program reads the settings itself. Older programs have padding there, which
+ * is why the value is not 1. */
+#define RLK_ACCEPTS_UNSEEN 0x9d3c71a5u
+
 /* What a settings file says. */
 struct rlk_settings {
 	struct rlk_node_list nodes;
