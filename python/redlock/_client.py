@@ -15,7 +15,7 @@ from ._lock import BaseLock, Unsent
 from ._mutex import OpenClient
 from ._nodes import Nodes, may_need_tls, open_again, urls_of
 from ._operations import Operation, log
-from ._options import Name, Names, option_ms, option_word, refuse_async, to_bytes, wait_ms
+from ._options import Name, Names, check_callbacks, option_ms, option_word, to_bytes, wait_ms
 from ._options import set_number, set_path, set_paths, set_text, set_time
 
 Path = Union[str, "os.PathLike[str]"]
@@ -162,7 +162,7 @@ class BaseClient(Unsent, Generic[Kind]):
         options.mismatch = option_word("mismatch", mismatch, ["tell", "refuse", "ignore"])
         # END generated
         options.guard = 2 if durable else 0 if restart_guard else 1  # REDLOCK_GUARD_ON, _OFF.
-        refuse_async(credentials, on_quorum, trace)
+        check_callbacks(credentials=credentials, on_quorum=on_quorum, trace=trace)
         self._callbacks = Callbacks(trace, credentials, on_quorum)
         self._urls, self._options = urls_of("urls", urls), options
         self._has_settings = urls is None

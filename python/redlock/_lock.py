@@ -15,7 +15,7 @@ from . import _library as lib
 from ._errors import Cancelled, Error, Held, NoQuorum, NotHeld
 from ._mutex import Mutex, OpenClient
 from ._operations import Host, Operation, call
-from ._options import Name, Names, option_ms, option_number, refuse_async, to_bytes, wait_ms
+from ._options import Name, Names, check_callbacks, option_ms, option_number, to_bytes, wait_ms
 from ._uses import Uses
 
 if TYPE_CHECKING:
@@ -81,7 +81,7 @@ class BaseLock(Unsent):
         self._wait, self._keep, self._permits = wait, keep, option_number("permits", permits)
         wait_ms(wait)  # Raises if it is no number.
         self._on_at_risk, self._on_lost, self._on_waiting = on_at_risk, on_lost, on_waiting
-        refuse_async(on_at_risk, on_lost, on_waiting, name=self.name)
+        check_callbacks(self.name, on_at_risk=on_at_risk, on_lost=on_lost, on_waiting=on_waiting)
         options: Any
         if permits:
             options = lib.SemaphoreOptions()

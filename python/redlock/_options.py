@@ -2,10 +2,12 @@
 
 from __future__ import annotations
 
+import functools
 import inspect
 import math
+import numbers
 import os
-from typing import Any, Callable, Iterable, Optional, Sequence, Union
+from typing import Any, Iterable, Optional, Sequence, Union
 
 from . import _errors
 from ._errors import Error
@@ -14,40 +16,73 @@ Name = Union[str, bytes]
 Names = Union[str, bytes, Sequence[Name]]
 
 
-def to_bytes(what: str, text: Name) -> bytes:
-    if isinstance(text, str):
-        return text.encode()
-    if isinstance(text, (bytes, bytearray, memoryview)):
-        return bytes(text)  # Of a number, this would make so many zeros.
-    raise Error(_errors.EINVAL, f"{what}: expected a text or bytes, got {text!r}")
+class InvalidValue(Error, ValueError):
+    """For the mistakes that programs also catch as a ValueError."""
 
 
-def wait_ms(seconds: Optional[float]) -> int:
-    if seconds is None:  # REDLOCK_WAIT_FOREVER.
-        return 2**64 - 1
-    if not _is_between(-math.inf, seconds, math.inf):
-        raise ValueError(f"the time to wait is not a number: {seconds!r}")
-    return 2**64 - 1 if seconds > 1e15 else math.ceil(max(seconds, 0) * 1000)
+def kind_of(value: object) -> str:
+    """What an error shows instead of a value, which could be a secret."""
+    kind = type(value).__name__
+    return "None" if value is None else f"{'an' if kind[:1] in 'aeioAEIO' else 'a'} {kind}"
+
+
+def _shown(value: object) -> str:
+    return repr(value) if type(value) in (bool, int, float) else kind_of(value)
+
+
+def _is_bool(value: object) -> bool:
+    kind = type(value)
+    return kind is bool or (kind.__module__ == "numpy" and kind.__name__ in ("bool", "bool_"))
 
 
 def _is_between(least: float, number: Any, most: float) -> bool:
+    """False counts as 0, as in wait=False. True does not say how much."""
     try:
-        return bool(least <= number <= most)
-    except TypeError:
+        return bool(least <= number <= most) and not (_is_bool(number) and number)
+    except (TypeError, ValueError, ArithmeticError):  # Also an array, or Decimal("NaN").
         return False
+
+
+def to_bytes(what: str, text: Name) -> bytes:
+    if isinstance(text, (bytes, bytearray, memoryview)):
+        return bytes(text)  # Of a number, this would make so many zeros.
+    if not isinstance(text, str):
+        raise Error(_errors.EINVAL, f"{what}: expected a text or bytes, got {kind_of(text)}")
+    try:
+        return text.encode()
+    except UnicodeEncodeError:
+        pass  # It contains the text, so it must not become the context of our error.
+    raise InvalidValue(_errors.EINVAL, f"{what}: the text is not valid Unicode")
+
+
+def wait_ms(seconds: Optional[float], name: str = "wait") -> int:
+    if seconds is None:  # REDLOCK_WAIT_FOREVER.
+        return 2**64 - 1
+    if not _is_between(-math.inf, seconds, math.inf):
+        words = f"{name}: the time to wait is not a number of seconds, but {_shown(seconds)}"
+        raise InvalidValue(_errors.EINVAL, words)
+    return 2**64 - 1 if seconds > 1e15 else math.ceil(max(seconds, 0) * 1000)
 
 
 def option_ms(name: str, seconds: float) -> int:
     """Checks only that the time fits into the C type. The library checks the rest."""
     if not _is_between(0, seconds, (2**32 - 1) / 1000):
-        raise Error(_errors.EINVAL, f"{name}: expected a number of seconds, got {seconds!r}")
+        raise Error(_errors.EINVAL, f"{name}: expected a number of seconds, got {_shown(seconds)}")
     return math.ceil(seconds * 1000)
 
 
 def option_number(name: str, number: int) -> int:
-    if not isinstance(number, int) or not 0 <= number < 2**32:
-        raise Error(_errors.EINVAL, f"{name}: expected 0 to 4294967295, got {number!r}")
-    return number
+    if not isinstance(number, numbers.Integral) or not _is_between(0, number, 2**32 - 1):
+        raise Error(_errors.EINVAL, f"{name}: expected 0 to 4294967295, got {_shown(number)}")
+    return int(number)
+
+
+def option_flag(name: str, value: object, default: bool = False) -> bool:
+    if value is None:
+        return default
+    if _is_bool(value) or (isinstance(value, numbers.Integral) and value in (0, 1)):
+        return bool(value)
+    raise Error(_errors.EINVAL, f"{name}: expected True or False, got {_shown(value)}")
 
 
 def option_word(name: str, word: str, words: Sequence[str]) -> int:
@@ -85,8 +120,21 @@ def set_paths(options: object, name: str, paths: Any) -> None:
     set_path(options, name, paths)
 
 
-def refuse_async(*callbacks: Optional[Callable[..., object]], name: Optional[str] = None) -> None:
-    for callback in callbacks:
-        if callback is not None and inspect.iscoroutinefunction(callback):
-            words = f"{callback.__name__}: a callback cannot be async"
+def check_callbacks(name: Optional[str] = None, **callbacks: object) -> None:
+    """`name` is that of the lock. The keywords are the names of the options."""
+    for option, callback in callbacks.items():
+        if callback is None:
+            continue
+        if not callable(callback):
+            words = f"{option}: expected a function, got {kind_of(callback)}"
             raise Error(_errors.EINVAL, words, name)
+        if _is_async(callback):
+            called = getattr(callback, "__name__", type(callback).__name__)
+            raise Error(_errors.EINVAL, f"{option}: {called}: a callback cannot be async", name)
+
+
+def _is_async(callback: Any) -> bool:
+    while isinstance(callback, functools.partial):  # Python 3.7 does not look inside.
+        callback = callback.func
+    functions = callback, type(callback).__call__
+    return any(map(inspect.iscoroutinefunction, functions)) or inspect.isasyncgenfunction(callback)
