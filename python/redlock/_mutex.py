@@ -24,7 +24,7 @@ from typing import Any, Callable, List, Optional, Sequence, Set, Tuple
 from . import _anchor, _errors
 from . import _library as lib
 from ._callbacks import Callbacks, is_in, lend, take_back
-from ._operations import forget_after_fork
+from ._forks import forget_after_fork, notice_fork
 
 
 class _End:
@@ -104,7 +104,8 @@ class OpenClient:
 
     def __init__(self, urls: Sequence[bytes], options: lib.Options, callbacks: Callbacks) -> None:
         self.handle: Optional[ctypes.c_void_p] = None
-        self.forked = False  # This is a child of the process that opened it.
+        self.is_parents = False  # See forked.
+        notice_fork()
         # When it last warned of the restart guard (True), and of anything else. The guard often
         # follows an outage, whose warning must not hide it.
         self.logged = {True: -math.inf, False: -math.inf}
@@ -129,6 +130,12 @@ class OpenClient:
         if self.callbacks:
             _callers.add(self)
 
+    @property
+    def forked(self) -> bool:
+        """Whether this is a child of the process that opened the client."""
+        notice_fork()
+        return self.is_parents
+
     def call(self, function: Callable[[ctypes.c_void_p], Any]) -> int:
         """Call the function with the handle of the client."""
         with self.guard:
@@ -140,6 +147,7 @@ class OpenClient:
 
     def refuse_callbacks(self, name: Optional[str] = None) -> None:
         """Call this before waiting for the thread of the client."""
+        notice_fork()  # The wait must not use the completions of a parent process.
         if is_in(self.callbacks):
             words = "called in a callback of the client, which would wait for itself"
             raise _errors.Error(_errors.EBUSY, words, name)
@@ -260,6 +268,7 @@ _callers: weakref.WeakSet[OpenClient] = weakref.WeakSet()
 @atexit.register
 def _close_callers() -> None:
     """Threads of the library cannot call Python any more when it has ended."""
+    notice_fork()
     for client in list(_callers):
         client.close()
     for dropped in list(_end().dropped):
@@ -270,7 +279,7 @@ def _close_callers() -> None:
 
 def _after_fork() -> None:
     for client in list(_end().clients):
-        client.forked = True
+        client.is_parents = True
         client.guard, client.begins = threading.RLock(), 0  # A thread that is not here may have it.
     del _end().dropped[:]
     _end().spared.clear()

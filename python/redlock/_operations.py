@@ -10,12 +10,12 @@ from __future__ import annotations
 import ctypes
 import itertools
 import logging
-import os
 import time
 from typing import TYPE_CHECKING, Any, Callable, Dict, List, Optional
 
 from . import _errors
 from . import _library as lib
+from ._forks import forget_after_fork as forget_after_fork  # noqa: F401
 
 if TYPE_CHECKING:
     from ._lock import BaseLock
@@ -112,11 +112,6 @@ class Completions:
                 operation.end()
             if not self.operations:
                 return  # Nothing else can be over.
-
-
-def forget_after_fork(clear: Callable[[], object]) -> None:
-    """A child must not collect the results that its parent waits for."""
-    os.register_at_fork(after_in_child=clear)
 
 
 def report_all(operations: Dict[int, Operation]) -> bool:

@@ -173,6 +173,21 @@ async def main():
 asyncio.run(main())
 """, ["True", "True", "child"])  # fmt: skip
 
+    def test_a_fork_that_skips_the_hooks_of_python(self):
+        """As in uWSGI. The parent has used its completions and the thread for callbacks."""
+        self.check("""
+import ctypes
+lock.acquire()
+child = ctypes.PyDLL(None).fork()
+if child == 0:
+    told = threading.Event()
+    client.lock("child", wait=20, ttl=1, on_lost=lambda _: told.set()).acquire()
+    print("child", told.wait(30), lock.held)
+    client.lock("left at the end").acquire()
+    sys.exit(0)
+print(os.waitpid(child, 0)[1], is_alone(), client.lock("left at the end").acquire(timeout=20))
+""", ["0", "False", "True", "True", "True", "child"])  # fmt: skip
+
     def test_a_thread_that_waits_goes_on_waiting(self):
         ends = []
         lock = self.client.lock("waits")

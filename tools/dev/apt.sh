@@ -132,6 +132,7 @@ missing_frameworks()
 	for module in gunicorn gevent eventlet celery django redis trio; do
 		/usr/bin/python3 -c "import $module" 2>/dev/null || echo "python3-$module"
 	done
+	command -v uwsgi_python3 >/dev/null || echo uwsgi-plugin-python3
 }
 
 as_root()

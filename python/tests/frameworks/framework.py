@@ -52,11 +52,15 @@ class FrameworkTest(unittest.TestCase):
         return free_ports(1)
 
     def start(self, *arguments, **environment):
-        """Run a module of Python. What it says, and what its children say, is shown at the end."""
+        """Run a module of Python."""
+        return self.start_program(sys.executable, "-m", *arguments, **environment)
+
+    def start_program(self, *command, **environment):
+        """What it says, and what its children say, is shown at the end."""
         log = pathlib.Path(os.environ["TEST_DIR"], f"{self.id()}-{time.monotonic_ns()}.log")
         with open(log, "wb") as file:
             program = subprocess.Popen(
-                [sys.executable, "-m", *arguments],
+                command,
                 stdout=file,
                 stderr=subprocess.STDOUT,
                 start_new_session=True,

@@ -28,5 +28,7 @@ PYTHONPATH=$tests/../..:$tests/../../../test/support:$tests
 export CELERY_BROKER_URL CELERY_RESULT_BACKEND REDLOCK_LIBRARY REDLOCK_TOOL TEST_DIR LAST_INVOICE
 export PYTHONDONTWRITEBYTECODE PYTHONPATH
 /usr/bin/python3 -m unittest -v "$test"
-claim "$test passes" $? -eq 0
+status=$?
+[ $status -ne 77 ] || exit 77 # Skipped.
+claim "$test passes" $status -eq 0
 finish

@@ -1,4 +1,7 @@
-"""For gunicorn, with any kind of worker: gunicorn --preload web:application"""
+"""For gunicorn, with any kind of worker: gunicorn --preload web:application
+
+For uWSGI: uwsgi --master --processes 2 --module web
+"""
 
 import invoices
 import redlock

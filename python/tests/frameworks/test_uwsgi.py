@@ -1,0 +1,32 @@
+"""uWSGI opens web.py, and then forks its workers without running the hooks of Python."""
+
+import shutil
+import signal
+import sys
+
+from framework import FrameworkTest
+
+UWSGI = shutil.which("uwsgi_python3")
+
+
+class Uwsgi(FrameworkTest):
+    def check(self, *options):
+        command = [UWSGI, "--master", "--die-on-term", "--need-app", "--processes=2"]
+        address = f"--http-socket=127.0.0.1:{self.port}"
+        program = self.start_program(*command, address, *options, "--module=web")
+        self.await_answer("/")
+        self.check_invoices("/invoice", 100)
+        program.send_signal(signal.SIGTERM)
+        self.assertEqual(program.wait(), 0)
+        self.check_free("invoices")
+
+    def test_workers_exclude_each_other(self):
+        self.check()
+
+    def test_threads_of_a_worker_notice_the_fork_together(self):
+        self.check("--threads=6")
+
+
+if UWSGI is None:
+    print("skipped: there is no uwsgi_python3")
+    sys.exit(77)
