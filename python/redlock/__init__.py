@@ -49,6 +49,9 @@ Log
     the startup delay, or for three because too few servers can vote for another reason. A client
     logs each of the two at most once a minute. The logger also reports exceptions in callbacks,
     and warns once if a client is created with TLS settings but without a rediss:// server.
+
+    It also warns, once, of anything that could give a lock two holders: other clients with
+    conflicting settings, a server that may evict keys, or one whose failover would go unnoticed.
 """
 
 from __future__ import annotations

@@ -4,6 +4,13 @@ from __future__ import annotations
 
 from typing import Any, Dict, Optional, Tuple, Type, Union
 
+_NAME_MAX = 100  # Characters of a name that a message shows.
+
+
+def quoted(name: str) -> str:
+    """A name for a message. It may come from anywhere, so it must not forge or flood a log."""
+    return repr(name if len(name) <= _NAME_MAX else name[:_NAME_MAX] + "...")
+
 
 class Error(Exception):
     """The text says what is wrong, with the reason of each server.
@@ -17,7 +24,7 @@ class Error(Exception):
         if isinstance(status, str):  # Celery makes errors anew from their text alone.
             words = status
             status = next((of for of, kind in KINDS.items() if isinstance(self, kind)), EINVAL)
-        super().__init__(words if name is None else f"lock {name!r}: {words}")
+        super().__init__(words if name is None else f"lock {quoted(name)}: {words}")
         self.status, self.name = status, name
 
     def __reduce__(self) -> Tuple[Any, ...]:  # For programs that send it to another process.

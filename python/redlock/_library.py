@@ -10,6 +10,7 @@ import contextlib
 import ctypes
 import importlib
 import os
+import re
 import sys
 from ctypes import byref as by
 from typing import Any, Callable, List, Optional
@@ -102,6 +103,7 @@ class Settings(ctypes.Structure):
         *[("url_count", _size), ("urls", ctypes.POINTER(_text))],
         *[("options", ctypes.POINTER(Options)), ("file", _text), ("nodes_from", _text)],
         *[("lines", _at), ("accepts_unseen_failovers", _bool), ("exposed", _bool)],
+        ("warning", _at),  # Never read: an older library has other data in its place.
     ]
 
 
@@ -128,7 +130,7 @@ class Holder(ctypes.Structure):
 
 class Completion(ctypes.Structure):
     c_name = "redlock_completion"
-    _fields_ = [("data", _at), ("error", Why), ("holder", Holder)]
+    _fields_ = [("data", _at), ("error", Why), ("holder", Holder), ("warnings", _text)]
 
 
 _IN_WHEEL = os.path.join(os.path.dirname(os.path.abspath(__file__)), "libredlock.so")
@@ -148,7 +150,7 @@ def _installed_name() -> str:
 
 
 def _candidates() -> List[str]:
-    if "REDLOCK_LIBRARY" in os.environ:
+    if os.environ.get("REDLOCK_LIBRARY"):
         return [os.environ["REDLOCK_LIBRARY"]]
     if os.path.exists(_IN_WHEEL):
         return [_IN_WHEEL]
@@ -242,9 +244,24 @@ LOCK, EXTEND, UNLOCK, UNTIL_AT_RISK, UNTIL_LOST = range(5)
 NODE_UP = 2
 
 
+def _in_seconds(words: str, of_lock: bool) -> str:
+    """An error about an option begins with its member, such as ttl_ms. Reword it with the names and
+    the unit that Python has."""
+    if not re.match(r"[a-z_]+_ms: ", words):  # It may be about a line of the settings file.
+        return re.sub(r"(: line \d+: [a-z-]+: expected 1 to [a-z_]+)_ms\b", r"\1", words)
+    ours, of, path = words.partition(", of ")  # The path of that file stays as it is.
+    ours = re.sub(r"\b(\d+)\b( ms)?", lambda ms: f"{int(ms[1]) / 1000:.10g} s", ours)
+    ours = ours.replace("_ms", "")
+    # Programs that were written for the first version look for this part in its original form.
+    original = re.match(r"ttl_ms: .*?max_ttl_ms, \d+", words) if of_lock else None
+    return ours + of + path + (f" ({original[0]})" if original else "")
+
+
 def error(status: int, text: bytes = b"", name: Optional[str] = None) -> _errors.Error:
     """`text` does not name the lock."""
     words = (text or strerror(status)).decode(errors="backslashreplace")
+    if status == _errors.EINVAL:
+        words = _in_seconds(words, name is not None)
     return _errors.KINDS.get(status, _errors.Error)(status, words, name)
 
 

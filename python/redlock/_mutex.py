@@ -23,7 +23,7 @@ from typing import Any, Callable, List, Optional, Sequence, Set, Tuple
 
 from . import _anchor, _errors
 from . import _library as lib
-from ._callbacks import Callbacks, is_in, lend, take_back
+from ._callbacks import Callbacks, is_in, keep, lend, take_back
 from ._forks import forget_after_fork, notice_fork
 
 
@@ -115,14 +115,14 @@ class OpenClient:
         self.guard = threading.RLock()
         self.begins = 0
         self.spared = _end().spared  # Of all clients.
-        self.callbacks = lend(callbacks, options)
+        self.lent, self.callbacks = callbacks, lend(callbacks, options)
         why, handle = lib.Why(), ctypes.c_void_p()
         texts = (ctypes.c_char_p * len(urls))(*urls)
         status = lib.blocking_open(lib.by(handle), texts, len(urls), lib.by(options), lib.by(why))
         lib.check(status, why)
         self.handle = handle
         # After a success, any text but "ok" is a warning, for example about unused TLS settings.
-        self.warning = "" if why.text == lib.strerror(0) else why.text.decode(errors="replace")
+        self.warning = b"" if why.text == lib.strerror(0) else why.text
         end = _end()
         end.clients.add(self)
         end.close_unused()
@@ -137,7 +137,9 @@ class OpenClient:
         return self.is_parents
 
     def call(self, function: Callable[[ctypes.c_void_p], Any]) -> int:
-        """Call the function with the handle of the client."""
+        """Call the function with the handle of the client. The function may wait for the thread of
+        the client, so that thread must never wait for the guard."""
+        self.refuse_callbacks()
         with self.guard:
             self.begins += 1
             try:
@@ -185,8 +187,9 @@ class OpenClient:
                 mutex.spare(False)
 
     def close(self) -> int:
-        if not is_in(self.callbacks):  # There, the library refuses to close.
-            self.leave_spared()
+        if is_in(self.callbacks):  # The thread of the client cannot wait for its own end.
+            return 0 if self.handle is None else _errors.EBUSY
+        self.leave_spared()
         with self.guard:
             handle, self.handle = self.handle, None
         status = int(lib.blocking_close(handle))
@@ -208,7 +211,10 @@ class OpenClient:
         if others is None:  # The program ends.
             close(self.handle)
         elif self.handle:
-            others.dropped.append((self.handle, self.callbacks))
+            # A callback may refer to this object, and so bring it back: then it counts as closed.
+            handle, self.handle = self.handle, None
+            keep(self.callbacks, self.lent)
+            others.dropped.append((handle, self.callbacks))
             others.close_unused()
         else:  # It was closed, or never opened.
             take_back(self.callbacks)
@@ -253,9 +259,16 @@ class Mutex:
         if self.held:
             lib.mutex_start(self.handle, lib.UNLOCK, 0, None, None)
 
-    def __del__(self, detach: Callable[..., Any] = lib.mutex_detach) -> None:
+    def __del__(
+        self,
+        detach: Callable[..., Any] = lib.mutex_detach,
+        end: Callable[[], Optional[_End]] = weakref.ref(_anchor.end),
+    ) -> None:
         detach(self.handle)  # The library keeps what is held.
         self.handle = None  # A coroutine that is collected with it may still cancel it.
+        others = end() if self.client.handle is None else None
+        if others is not None:  # In a cycle, its client may have been collected first.
+            others.close_unused()
 
     @property
     def held(self) -> bool:

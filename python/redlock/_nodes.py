@@ -6,71 +6,137 @@ import contextlib
 import ctypes
 import os
 import stat
-from typing import Iterable, Iterator, List, Sequence, Union
+from typing import Iterable, List, Mapping, NamedTuple, Sequence, Tuple, Union
 
 from . import _errors
 from . import _library as lib
 from ._callbacks import Callbacks
 from ._errors import Error
 from ._mutex import OpenClient
-from ._options import to_bytes
+from ._options import kind_of, to_c_text
 
 Nodes = Union[str, Sequence[str], None]
+
+URL_FORM = 'write the servers as in ["redis://:PASSWORD@HOST:6379", "redis://..."]'
 
 _DEFAULTS = lib.Options()
 lib.options_init(lib.by(_DEFAULTS), ctypes.sizeof(_DEFAULTS))
 
 
+def is_url(value: object) -> bool:
+    return isinstance(value, str) and "://" in value
+
+
+def _is_list(nodes: object) -> bool:
+    if isinstance(nodes, Mapping):  # Its keys may be URLs, but "host" and "port" are not.
+        return all(map(is_url, nodes))
+    is_parsed = hasattr(type(nodes), "geturl")  # urlparse() returns a tuple of texts.
+    return isinstance(nodes, Iterable) and not isinstance(nodes, bytes) and not is_parsed
+
+
 def urls_of(what: str, nodes: Nodes) -> List[bytes]:
     """None: those of this machine."""
+
+    def wrong(got: str) -> Error:
+        words = f"{what}: expected a text or a list of texts, got {got}: {URL_FORM}"
+        return Error(_errors.EINVAL, words)
+
     if nodes is None:
         return []
-    if isinstance(nodes, bytes) or not isinstance(nodes, Iterable):  # Such as a client of redis-py.
-        kind = type(nodes).__name__
-        raise Error(_errors.EINVAL, f"{what}: expected a text or a list of texts, got a {kind}")
-    if not isinstance(nodes, str):
-        given = [to_bytes(what, url) for url in nodes]
-        if not given:  # The program did not mean the servers of this machine.
-            raise Error(_errors.EINVAL, f"{what}: the list is empty")
-        return given
+    if isinstance(nodes, str):
+        return _parse(to_c_text(what, nodes))
+    if not _is_list(nodes):  # Such as a client of redis-py.
+        raise wrong(kind_of(nodes))
+    urls = []
+    for url in nodes:
+        if not isinstance(url, (str, bytes, bytearray, memoryview)):
+            raise wrong(f"{kind_of(url)} in {kind_of(nodes)}")
+        urls.append(to_c_text(what, url))
+    if not urls:  # The program did not mean the servers of this machine.
+        raise Error(_errors.EINVAL, f"{what}: the list is empty")
+    return urls
+
+
+def _parse(text: bytes) -> List[bytes]:
     read, why = ctypes.POINTER(lib.Nodes)(), lib.Why()
-    lib.check(lib.nodes_parse(lib.by(read), nodes.encode(), lib.by(why)), why)
+    lib.check(lib.nodes_parse(lib.by(read), text, lib.by(why)), why)
     urls = list(read.contents.urls[: read.contents.count])
     lib.free(ctypes.cast(read, ctypes.c_void_p))
     return urls
 
 
-@contextlib.contextmanager
-def _settings() -> Iterator[lib.Settings]:
-    read, why = ctypes.POINTER(lib.Settings)(), lib.Why()
-    lib.check(lib.settings_read(lib.by(read), ctypes.sizeof(lib.Options), lib.by(why)), why)
-    try:
-        yield read.contents
-    finally:
-        lib.settings_free(read)
+def _merged(options: lib.Options, defaults: lib.Options = _DEFAULTS) -> lib.Options:
+    """A copy that owns its texts. Options that have their default come from `defaults`."""
+    merged = lib.Options()
+    for name, *_ in lib.Options._fields_:
+        is_default = getattr(options, name) == getattr(_DEFAULTS, name)
+        setattr(merged, name, getattr(defaults if is_default else options, name))
+    return merged
 
 
-def may_need_tls(urls: Sequence[bytes]) -> bool:
-    """Whether a client for these servers may have a rediss:// node. No URLs: those of this
-    machine."""
-    if not urls:
-        with contextlib.suppress(KeyError, OSError):
-            if stat.S_ISFIFO(os.stat(os.environ["REDLOCK_CONFIG"]).st_mode):
-                return True  # A pipe can be read only once, so leave that to the library.
-        with contextlib.suppress(Error), _settings() as settings:  # The client reports errors.
-            urls = settings.urls[: settings.url_count]
-    return any(url.lower().startswith((b"rediss://", b"valkeys://")) for url in urls)
+class _Settings:
+    """A copy of the settings of this machine."""
+
+    def __init__(self) -> None:
+        read, why = ctypes.POINTER(lib.Settings)(), lib.Why()
+        lib.check(lib.settings_read(lib.by(read), ctypes.sizeof(lib.Options), lib.by(why)), why)
+        try:
+            settings = read.contents
+            self.urls: List[bytes] = settings.urls[: settings.url_count]
+            self.options = _merged(settings.options.contents)
+            self.file = settings.file
+        finally:
+            lib.settings_free(read)
+
+    def is_pipe(self) -> bool:
+        """A pipe can be read only once."""
+        with contextlib.suppress(OSError):
+            return self.file is not None and stat.S_ISFIFO(os.stat(self.file).st_mode)
+        return False
 
 
-def open_again(urls: Sequence[bytes], options: lib.Options, callbacks: Callbacks) -> OpenClient:
-    """In a forked child: open a client whose servers have changed since it was made. Either its
-    servers or its options come from the settings of this machine, but not both."""
-    with _settings() as settings:
-        if not urls:
-            return OpenClient(settings.urls[: settings.url_count], options, callbacks)
-        there = settings.options.contents
-        for name, *_ in lib.Options._fields_:
-            given = getattr(options, name)
-            if given != getattr(_DEFAULTS, name):
-                setattr(there, name, given)
-        return OpenClient(urls, there, callbacks)
+class Setup(NamedTuple):
+    """All that is needed to open a client. A forked child opens its own from the Setup of its
+    parent, since the settings may have changed, or may be unreadable there."""
+
+    urls: List[bytes]
+    options: lib.Options
+
+    def open(self, callbacks: Callbacks) -> OpenClient:
+        if any(url.lower().startswith((b"rediss://", b"valkeys://")) for url in self.urls):
+            lib.load_pythons_openssl()
+        return OpenClient(self.urls, self.options, callbacks)
+
+    def with_nodes(self, urls: List[bytes]) -> Setup:
+        """What set_nodes() makes of it. No URLs: those of this machine."""
+        if urls:
+            return Setup(urls, self.options)
+        settings, options = _Settings(), _merged(self.options)
+        # Like the library, take over a credentials file for each server, unless the present files
+        # are the program's own.
+        old = set((options.credentials_file or b"").splitlines())
+        new = (settings.options.credentials_file or b"").splitlines()
+        one_each = len(new) > 1 or b"\n" in (options.credentials_file or b"")
+        if new and one_each and (not old or old.intersection(new)):
+            options.credentials_file = settings.options.credentials_file
+        return Setup(settings.urls, options)
+
+
+def open_first(given: Setup, callbacks: Callbacks) -> Tuple[Setup, OpenClient]:
+    """Open the client that the program asks for. No URLs: by the settings of this machine."""
+    if given.urls:
+        return given, given.open(callbacks)
+    settings = _Settings()
+    setup = Setup(settings.urls, _merged(given.options, settings.options))
+    if given.options.ttl_ms == _DEFAULTS.ttl_ms:  # As in the library, also for the file's TTL.
+        setup.options.ttl_ms = min(setup.options.ttl_ms, setup.options.max_ttl_ms) or 1
+    if settings.is_pipe():
+        return setup, setup.open(callbacks)
+    with contextlib.suppress(Error):
+        opened = setup.open(callbacks)
+        if not opened.warning:
+            return setup, opened
+        opened.close()
+    # There is something to report. The library names the file and the line only if it reads the
+    # settings itself.
+    return setup, given.open(callbacks)

@@ -69,7 +69,13 @@ def call(callback: Callable[..., object], lock: BaseLock, *arguments: Any) -> No
     try:
         callback(lock, *arguments)
     except Exception:
-        log.exception("lock %r: in a callback of its program", lock.name)
+        log.exception("lock %s: in a callback of its program", _errors.quoted(lock.name))
+
+
+def log_warnings(lines: bytes) -> None:
+    """The library has worded them, and gives each only once."""
+    for line in lines.splitlines():
+        log.warning("%s", line.decode(errors="backslashreplace"))
 
 
 _REASONS = {_errors.EHELD, _errors.ENOQUORUM, _errors.EEXPIRED}
@@ -102,6 +108,8 @@ class Completions:
         """End all operations that are over."""
         over = self._next
         while lib.completions_take(self.handle, self._next_at, self._next_size):
+            if over.warnings:  # They need not be about this operation.
+                log_warnings(over.warnings)
             operation = self.operations.pop(over.data, None)
             if operation is not None and not operation.over:  # Else nothing waits for it any more.
                 operation.status = status = over.error.status

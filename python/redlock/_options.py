@@ -2,12 +2,13 @@
 
 from __future__ import annotations
 
+import contextlib
 import functools
 import inspect
 import math
 import numbers
 import os
-from typing import Any, Iterable, Optional, Sequence, Union
+from typing import Any, Iterable, Mapping, Optional, Sequence, Union
 
 from . import _errors
 from ._errors import Error
@@ -85,11 +86,22 @@ def option_flag(name: str, value: object, default: bool = False) -> bool:
     raise Error(_errors.EINVAL, f"{name}: expected True or False, got {_shown(value)}")
 
 
-def option_word(name: str, word: str, words: Sequence[str]) -> int:
-    if word not in words:
-        expected = ", ".join(map(repr, words[:-1]))
-        raise Error(_errors.EINVAL, f"{name}: expected {expected} or {words[-1]!r}")
-    return words.index(word)
+def to_c_text(what: str, text: Name) -> bytes:
+    """For the library, which would cut the text at a NUL."""
+    encoded = to_bytes(what, text)
+    if b"\0" in encoded:
+        raise Error(_errors.EINVAL, f"{what}: contains a NUL character")
+    return encoded
+
+
+def _to_path(name: str, path: object) -> bytes:
+    """A file is read again at a later log-in, or in a forked child: perhaps after chdir()."""
+    if not isinstance(path, (str, bytes, os.PathLike)):
+        raise Error(_errors.EINVAL, f"{name}: expected a path, got {kind_of(path)}")
+    encoded = to_c_text(name, os.fsencode(path))
+    with contextlib.suppress(OSError):  # The working directory was deleted.
+        return encoded and os.path.join(os.getcwdb(), encoded)
+    return encoded
 
 
 # These set a member of the library's options. None leaves its default.
@@ -105,19 +117,41 @@ def set_number(options: object, name: str, number: Optional[int]) -> None:
         setattr(options, name, option_number(name, number))
 
 
+def set_flag(options: object, name: str, flag: Optional[bool]) -> None:
+    setattr(options, name, option_flag(name, flag, getattr(options, name)))
+
+
+def set_word(options: object, name: str, word: Optional[str], words: Sequence[str]) -> None:
+    if word is None:
+        return
+    if not isinstance(word, str) or word not in words:
+        expected = ", ".join(map(repr, words[:-1]))
+        raise Error(_errors.EINVAL, f"{name}: expected {expected} or {words[-1]!r}")
+    setattr(options, name, words.index(word))
+
+
 def set_text(options: object, name: str, text: Optional[Name]) -> None:
     if text is not None:  # The same on all machines, whatever their locale.
-        setattr(options, name, to_bytes(name, text))
+        setattr(options, name, to_c_text(name, text))
 
 
-def set_path(options: object, name: str, path: Any) -> None:
-    set_text(options, name, os.fsencode(path) if isinstance(path, (str, os.PathLike)) else path)
+def set_path(options: object, name: str, path: object) -> None:
+    if path is not None:
+        setattr(options, name, _to_path(name, path))
 
 
 def set_paths(options: object, name: str, paths: Any) -> None:
-    if isinstance(paths, Iterable) and not isinstance(paths, str):
-        paths = "\n".join(os.fspath(path) for path in paths)
-    set_path(options, name, paths)
+    """The library takes one path on each line."""
+    if paths is None:
+        return
+    if isinstance(paths, str):
+        paths = paths.split("\n")
+    elif isinstance(paths, (bytes, Mapping)) or not isinstance(paths, Iterable):
+        paths = [paths]
+    lines = [_to_path(name, path) for path in paths]
+    if any(b"\n" in line for line in lines):
+        raise Error(_errors.EINVAL, f"{name}: a path contains a line break")
+    setattr(options, name, b"\n".join(lines))
 
 
 def check_callbacks(name: Optional[str] = None, **callbacks: object) -> None:

@@ -1,5 +1,6 @@
 """Passwords that change, and functions of the program that the library calls."""
 
+import gc
 import os
 import time
 import unittest
@@ -137,6 +138,52 @@ print("well")
                 until(lambda: troubles)
             self.assertEqual(troubles, [-3] * 6)  # REDLOCK_EBUSY.
             self.assertTrue(lock.held)
+
+    def test_a_callback_that_uses_its_client_does_not_deadlock_with_metrics(self):
+        text = """
+import threading, time
+armed, inside, statuses = threading.Event(), threading.Event(), []
+def use(_):
+    if not armed.is_set() or inside.is_set():
+        return
+    inside.set()
+    while not client._opened.begins:  # Until metrics() waits for this thread.
+        time.sleep(0.01)
+    for call in (lambda: client.lock("a"), client.metrics, client.close):
+        try:
+            call()
+        except redlock.Error as trouble:
+            statuses.append(trouble.status)
+client = redlock.Client(trace=use)
+traced = client.lock("metrics", wait=20)
+armed.set()
+threading.Thread(target=traced.acquire).start()
+inside.wait()
+client.metrics()
+assert statuses == [-3] * 3, statuses
+"""
+        self.assertEqual(play(text + WELL), (0, "well\n", ""))
+
+    def test_a_dropped_client_closes_although_its_callback_refers_to_it(self):
+        class Service:
+            def __init__(self, url):
+                self.client = redlock.Client([url], restart_guard=False, trace=self.note)
+                self.lock = self.client.lock("dropped", wait=20)
+
+            def note(self, line):
+                pass
+
+        def connections():
+            gc.collect()
+            return server.ask("CLIENT", "LIST").count("name=libredlock")
+
+        server = start_server("dropped")
+        self.addCleanup(server.end)
+        service = Service(server.url)
+        with service.lock:
+            self.assertGreater(connections(), 0)
+        del service
+        until(lambda: connections() == 0)
 
     def test_trace_tells_decisions(self):
         lines = []

@@ -2,12 +2,13 @@
 
 import multiprocessing
 import os
+import pathlib
 import threading
 import time
 import unittest
 
 import redlock
-from support import URLS, play
+from support import URLS, play, start_server
 
 PARENT = """
 import os, threading, time
@@ -187,6 +188,41 @@ if child == 0:
     sys.exit(0)
 print(os.waitpid(child, 0)[1], is_alone(), client.lock("left at the end").acquire(timeout=20))
 """, ["0", "False", "True", "True", "True", "child"])  # fmt: skip
+
+    def test_a_child_in_another_directory_uses_what_its_parent_has_read(self):
+        server = start_server("moved", "requirepass sesame")
+        self.addCleanup(server.end)
+        folder = pathlib.Path(os.environ["TEST_DIR"])
+        (folder / "password").write_text("sesame\n")
+        (folder / "moved.conf").write_text(f"nodes = {server.url}\nkey-format = moved:%s\n")
+        status, _, complained = play("""
+import os
+os.chdir(os.environ["TEST_DIR"])
+client = redlock.Client(credentials_file="password", restart_guard=False, ttl=60)
+if os.fork() == 0:
+    os.chdir("/")
+    client.lock("child", wait=20).acquire()
+    os._exit(0)
+sys.exit(os.wait()[1] != 0)
+""", REDLOCK_CONFIG="moved.conf", REDLOCK_NODES=None)  # fmt: skip
+        self.assertEqual(status, 0, complained)
+        self.assertEqual(server.ask("EXISTS", "moved:child"), 1)
+
+    def test_parent_and_child_accept_unseen_failovers_if_the_settings_do(self):
+        server = start_server("blind", "user default on nopass ~* &* +@all -info")
+        self.addCleanup(server.end)
+        settings = pathlib.Path(os.environ["TEST_DIR"], "blind.conf")
+        for line, warnings in (("", 2), ("unseen-failovers = accept", 0)):
+            settings.write_text(f"nodes = {server.url}\nmax-ttl = 500ms\n{line}\n")
+            status, _, complained = play("""
+import os
+client = redlock.Client()
+child = os.fork()
+with client.lock("blind", wait=30):
+    pass
+sys.exit(child != 0 and os.wait()[1] != 0)
+""", REDLOCK_CONFIG=str(settings), REDLOCK_NODES=None)  # fmt: skip
+            self.assertEqual((status, complained.count("unnoticed")), (0, warnings), complained)
 
     def test_a_thread_that_waits_goes_on_waiting(self):
         ends = []

@@ -47,6 +47,10 @@ class Loading(unittest.TestCase):
         with self.assertRaisesRegex(OSError, "^/missing: not found"):
             self.load("darwin", {DYLIB: mock.Mock()}, REDLOCK_LIBRARY="/missing")
 
+    def test_an_empty_variable_names_no_library(self):
+        library = mock.Mock()
+        self.assertIs(self.load("darwin", {DYLIB: library}, REDLOCK_LIBRARY=""), library)
+
     def test_the_advice_fits_the_system(self):
         for platform, advice in {
             "linux": "Debian .* ldconfig.* REDLOCK_LIBRARY to the path of libredlock.so.0",

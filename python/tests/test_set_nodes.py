@@ -2,6 +2,7 @@
 
 import asyncio
 import os
+import pathlib
 import re
 import threading
 import time
@@ -79,7 +80,7 @@ class Threads(Servers):
         for nodes, why in (
             (self.new, "share no majority"),
             ([], "nodes: the list is empty"),
-            (5, "nodes: expected a text or a list of texts, got a int"),
+            (5, "nodes: expected a text or a list of texts, got an int"),
             ([self.old[0], self.old[0]], "same server as node 1"),
         ):
             with self.subTest(why=why), self.assertRaisesRegex(redlock.Error, why) as caught:
@@ -107,9 +108,10 @@ class Threads(Servers):
         text = """
 import os
 first, then, *options = map(eval, sys.argv[1:])
-client = redlock.Client(first, restart_guard=False, **options[0])
+client = redlock.Client(first, restart_guard=False, mismatch="ignore", **options[0])
 client.set_nodes(then)
 if os.fork() == 0:
+    os.environ["REDLOCK_CONFIG"] = "/not/read/again"
     client.lock("child", ttl=30).acquire()
     os._exit(0)
 sys.exit(os.wait()[1])
@@ -130,6 +132,32 @@ sys.exit(os.wait()[1])
                     self.assertEqual(server.ask("DEL", key), 1)
                 for server in self.servers:
                     self.assertEqual(server.ask("EXISTS", key), 0)
+
+    def test_a_forked_child_takes_over_the_credentials_file_of_each_server(self):
+        folder = pathlib.Path(os.environ["TEST_DIR"])
+        lines = []
+        for number, server in enumerate(self.servers[:OLD]):
+            server.ask("CONFIG", "SET", "requirepass", f"secret{number}")
+            (folder / f"password{number}").write_text(f"secret{number}\n")
+            lines.append(f"node = {server.url}\ncredentials-file = {folder}/password{number}\n")
+        settings = folder / "each.conf"
+        settings.write_text("".join(lines[:-1]))
+        text = """
+import os, pathlib
+client = redlock.Client(restart_guard=False)
+settings = pathlib.Path(os.environ["REDLOCK_CONFIG"])
+settings.write_text(sys.argv[1])
+client.set_nodes()
+settings.unlink()
+if os.fork() == 0:
+    client.lock("child", wait=20).acquire()
+    print(sys.argv[2] in client.metrics(), flush=True)
+    os._exit(0)
+sys.exit(os.wait()[1])
+"""
+        given = "".join(lines), f"nodes-{OLD - 1}"
+        end = play(text, *given, REDLOCK_CONFIG=str(settings), REDLOCK_NODES=None)
+        self.assertEqual(end[:2], (0, "True\n"), end[2])
 
 
 class Loop(Servers):

@@ -1,7 +1,9 @@
 """Options that cannot be meant."""
 
 import pickle
+import traceback
 import unittest
+from urllib.parse import urlparse
 
 import redlock
 from support import URLS
@@ -20,7 +22,7 @@ class Wrong(unittest.TestCase):
     def test_options_of_a_lock(self):
         with redlock.Client(URLS) as client:
             self.check(lambda **options: client.lock("wrong", **options), {
-                "ttl": [-1, "5", None, [], float("nan")],
+                "ttl": [-1, "5", [], float("nan")],
                 "at_risk": [-1, "5"],
                 "max_hold": [-1, "5"],
                 "quorum_wait": [-1, "5", float("nan")],
@@ -49,12 +51,12 @@ class Wrong(unittest.TestCase):
 
     def test_options_of_a_client(self):
         self.check(lambda **options: redlock.Client(URLS, **options).close(), {
-            "ttl": [-1, "5", None, 1000],
+            "ttl": [-1, "5", True, 1000],
             "node_timeout": [-1, "5"],
             "drift_ppm": [-1, 2**32, "5", 1.5],
             "min_validity_percent": [101],
             "key_format": ["no name", 5, "%s %s"],
-            "credentials_file": ["/does/not/exist", 5],
+            "credentials_file": ["/does/not/exist", 5, [5], b"a\0", ["a\nb"]],
             "tls_ca_file": [5],
             "client_name": [5],
             "tll": [5],
@@ -72,8 +74,32 @@ class Wrong(unittest.TestCase):
 
         for urls, kind in ((Connection(), "Connection"), (URLS[0].encode(), "bytes"), (5, "int")):
             with self.subTest(kind=kind):
-                with self.assertRaisesRegex(redlock.Error, f"urls: expected .* got a {kind}"):
+                with self.assertRaisesRegex(redlock.Error, f"urls: expected .* got an? {kind}"):
                     redlock.Client(urls)
+
+    def test_calls_for_other_libraries_get_a_hint_without_the_password(self):
+        url, parts = "redis://:sesame@127.0.0.1:1", {"host": "127.0.0.1", "password": "sesame"}
+        with redlock.Client(URLS) as client:
+            calls = [lambda: redlock.Client(**parts), lambda: redlock.Client(*[url] * 5)]
+            calls += [lambda: client.set_nodes(url, url)]
+            for nodes in (parts, [parts], urlparse(url), [urlparse(url)], [("127.0.0.1", 1)]):
+                calls += [lambda n=nodes: redlock.Client(n), lambda n=nodes: client.set_nodes(n)]
+            for call in calls:
+                with self.assertRaisesRegex(redlock.Error, "redis://:PASSWORD@HOST") as caught:
+                    call()
+                shown = traceback.format_exception(redlock.Error, caught.exception, None)
+                self.assertNotIn("sesame", "".join(shown))
+            with self.assertRaisesRegex(TypeError, "blocking_timeout: .* use wait"):
+                client.lock("hint", blocking_timeout=5)
+
+    def test_errors_of_the_library_have_the_names_and_the_unit_of_python(self):
+        for options, words in (
+            ({"ttl": 20, "max_ttl": 5}, "^ttl: expected 0.001 s to max_ttl"),
+            ({"max_ttl": 100000}, "^max_ttl: expected 0.001 s to 86400 s$"),
+            ({"credentials_file": "/ttl_ms/5"}, "^credentials_file: /ttl_ms/5: "),
+        ):
+            with self.assertRaisesRegex(redlock.Error, words):
+                redlock.Client(URLS, **options)
 
     def test_what_has_connections_is_not_sent_to_another_process(self):
         with redlock.Client(URLS) as client:

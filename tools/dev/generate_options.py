@@ -485,7 +485,7 @@ CTYPES = {
     "redlock_credentials_cb": "Credentials",
 }
 # Python has two arguments for the option guard. The first one follows POSITIONAL.
-GUARD_ARGUMENTS = "restart_guard: bool = True,", "*,", "durable: bool = False,"
+GUARD_ARGUMENTS = "restart_guard: Optional[bool] = True,", "*,", "durable: Optional[bool] = False,"
 GUARD_ENTRIES = (
     "restart_guard=True: a server that was just started or emptied does not vote for max_ttl, "
     'since it may have forgotten a lease: see "The startup delay" in help(redlock). With False, '
@@ -522,27 +522,21 @@ def python_arguments_block(block: Block) -> Iterator[str]:
             yield from GUARD_ARGUMENTS
         elif option.kind == "PATHS":
             yield f"{name}: Union[Path, Sequence[Path], None] = None,"
-        elif default:
-            yield f"{name}: {types[option.kind]} = {default},"
         else:
-            yield f"{name}: Optional[{types[option.kind]}] = None,"
+            yield f"{name}: Optional[{types[option.kind]}] = {default or None},"
 
 
 def python_calls_block(block: Block) -> Iterator[str]:
     setters = {
         "MS": "set_time", "POSITIVE_MS": "set_time", "NUMBER": "set_number", "TEXT": "set_text",
-        "PATH": "set_path", "PATHS": "set_paths",
+        "PATH": "set_path", "PATHS": "set_paths", "FLAG": "set_flag",
     }
     for option in python_options(block.table):
         name = option.member.removesuffix("_ms")
         if option.member == "guard":
             continue
-        if option.member in POSITIONAL:
-            yield f'options.{option.member} = option_ms("{name}", {name})'
-        elif option.kind == "FLAG":
-            yield f"options.{name} = {name}"
-        elif option.kind == "ENUM":
-            yield f'options.{name} = option_word("{name}", {name}, {json.dumps(option.words)})'
+        if option.kind == "ENUM":
+            yield f'set_word(options, "{name}", {name}, {json.dumps(option.words)})'
         else:
             yield f'{setters[option.kind]}(options, "{name}", {name})'
 
