@@ -180,13 +180,14 @@ class Clients(unittest.TestCase):
 
     def test_key_format(self):
         # With other keys, these servers look new.
-        with redlock.Client(URLS, key_format="é:%s", restart_guard=False) as client:
+        options = {"key_format": "é:%s", "restart_guard": False, "mismatch": "ignore"}
+        with redlock.Client(URLS, **options) as client:
             with client.lock("format", ttl=30), redlock.Client(URLS) as plain:
                 self.assertIsNotNone(plain.peek("é:format"))
                 self.assertIsNone(plain.peek("format"))
                 # Machines with another locale ask for the same key.
                 text = """
-client = redlock.Client(key_format="\\xe9:%s", restart_guard=False)
+client = redlock.Client(key_format="\\xe9:%s", restart_guard=False, mismatch="ignore")
 print(client.lock("format").acquire(timeout=0))
 """
                 locale = {"LC_ALL": "POSIX", "PYTHONCOERCECLOCALE": "0", "PYTHONUTF8": "0"}
