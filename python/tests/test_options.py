@@ -210,7 +210,7 @@ print(client.lock("format").acquire(timeout=0))
         self.play_one("redlock.Client()", REDLOCK_NODES=" ".join(URLS))
         path = os.environ["TEST_DIR"] + "/redlock.conf"
         with open(path, "w", encoding="ascii") as file:
-            file.write(f"nodes = {', '.join(URLS)}\nkey-format = set:%s\n")
+            file.write(f"nodes = {', '.join(URLS)}\nkey-format = set:%s\nmismatch = ignore\n")
         settings = {"REDLOCK_NODES": None, "REDLOCK_CONFIG": path}
         self.play_one("redlock.Client(restart_guard=False)", **settings)
         text = "print(redlock.Client(restart_guard=False).peek('nodes') is not None)"
