@@ -57,15 +57,18 @@ Log
 from __future__ import annotations
 
 import concurrent.futures
+import sys
 import time
 from typing import Any, Callable, Optional, Type, TypeVar
 
+from ._callers import Block, ends_its_block
 from ._client import BaseClient, Holder
 from ._errors import Cancelled, Error, Held, Lost, Mismatch, NoQuorum, NotHeld
 from ._lock import BaseLock
 from ._nodes import Nodes
 from ._options import Name
 from ._threads import now, threads
+from ._uses import Use
 
 __all__ = ["Cancelled", "Client", "Error", "Held", "Holder", "Lock", "Lost", "Mismatch"]
 __all__ += ["NoQuorum", "NotHeld"]
@@ -77,7 +80,7 @@ class Lock(BaseLock):
     __doc__ = BaseLock.__doc__
     _host = threads
 
-    def acquire(self, blocking: bool = True, timeout: Optional[float] = None) -> bool:
+    def acquire(self, blocking: Optional[bool] = True, timeout: Optional[float] = None) -> bool:
         """Acquire the lock, and return True.
 
         Without arguments this waits as the option `wait` says, and raises Held when that time is
@@ -97,7 +100,7 @@ class Lock(BaseLock):
     def release(self) -> None:
         """Release the lock. Raises NotHeld if there is nothing to release, and Lost if the lease
         had ended before."""
-        now(self._release(self._uses.find_to_release(self._host.me())))
+        now(self._release(self._to_release()))
 
     def abandon(self, waiting: concurrent.futures.Future[bool]) -> None:
         """End an acquire() that another thread has started, and release the lock if it was
@@ -109,28 +112,35 @@ class Lock(BaseLock):
             self.__exit__(Cancelled)
 
     def __enter__(self) -> Lock:
-        before = self._uses.own(threads.me())
+        use = Use(True, Block.entered_from(sys._getframe().f_back))
         try:
-            now(self._take(self._wait, in_block=True))
+            now(self._take(self._wait, use))
         except BaseException as trouble:
-            self._drop(trouble, before)
+            self._drop(trouble, use)
             raise
         return self
 
-    def __exit__(self, kind: Optional[Type[BaseException]], *exception: Any) -> None:
+    @ends_its_block
+    def __exit__(
+        self, kind: Optional[Type[BaseException]], *exception: Any, _block: Optional[Block] = None
+    ) -> None:
+        use = None
         try:
-            now(self._exit(kind))
+            use = self._to_end(_block)
+            now(self._exit(use, kind, exception[0] if exception else None))
         except BaseException as trouble:
-            self._drop(trouble, keep=self._keep)
+            self._drop(trouble, use or self._to_end(_block), self._keep)
             raise
 
-    def _drop(self, trouble: BaseException, before: object = None, keep: bool = False) -> None:
+    def _drop(self, trouble: BaseException, use: Optional[Use], keep: bool = False) -> None:
         """Ctrl-C can come at any moment, also when the lock has just been acquired."""
-        mutex = self._uses.own(threads.me())
-        if mutex is not None and mutex is not before and not isinstance(trouble, Error):
-            if keep:
-                mutex.leave()
-            self._abandon(mutex)
+        if use is not None and not isinstance(trouble, Error):
+            mutex, use.in_block = use.mutex, False
+            if mutex is not None:
+                if keep:
+                    mutex.leave()
+                mutex.abandon()
+            self._uses.end(use)
 
 
 class Client(BaseClient[Lock]):

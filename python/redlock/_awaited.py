@@ -3,17 +3,20 @@
 from __future__ import annotations
 
 import contextlib
+import sys
 import weakref
 from typing import Any, Callable, Iterator, List, Optional, Type, TypeVar
 
 from . import Client, Lock, _errors
 from . import _library as lib
+from ._callers import Block, ends_its_block, for_its_caller
 from ._client import BaseClient, Holder
 from ._lock import BaseLock
 from ._mutex import Mutex
 from ._nodes import Nodes
 from ._operations import Completions, Operation
 from ._options import Name
+from ._uses import Use
 
 Self = TypeVar("Self", bound="AwaitedLock")
 Kind = TypeVar("Kind", bound="AwaitedLock")
@@ -56,21 +59,27 @@ class Ending(Operation):
 class AwaitedLock(BaseLock):
     __doc__ = BaseLock.__doc__
 
+    @for_its_caller
     @described_as(Lock.acquire)
-    async def acquire(self, blocking: bool = True, timeout: Optional[float] = None) -> bool:
+    async def acquire(
+        self, blocking: Optional[bool] = True, timeout: Optional[float] = None
+    ) -> bool:
         """As redlock.Lock.acquire()."""
         return await self._acquire(blocking, timeout)
 
+    @for_its_caller
     @described_as(Lock.extend)
     async def extend(self) -> None:
         """As redlock.Lock.extend()."""
         await self._extend()
 
+    @for_its_caller
     @described_as(Lock.release)
     async def release(self) -> None:
         """As redlock.Lock.release()."""
-        await self._release(self._uses.find_to_release(self._host.me()))
+        await self._release(self._to_release())
 
+    @for_its_caller
     async def lost(self) -> None:
         """Returns when the lease is over."""
         mutex = self._mine()
@@ -84,6 +93,8 @@ class AwaitedLock(BaseLock):
         return lib.error(status if status == _errors.ELOST else _errors.EEXPIRED, b"", self.name)
 
     async def _why_not_held(self, mutex: Optional[Mutex]) -> _errors.Error:
+        if self._is_ambiguous():
+            return self._not_held(_errors.EEXPIRED)
         if mutex is not None and mutex.acquired:
             with contextlib.suppress(_errors.Error):  # The client is closed, or was forked.
                 return self._lost((await self._run(mutex, lib.UNTIL_LOST)).status)
@@ -99,11 +110,14 @@ class AwaitedLock(BaseLock):
         return ending
 
     async def __aenter__(self: Self) -> Self:
-        await self._take(self._wait, in_block=True)
+        await self._take(self._wait, Use(True, Block.entered_from(sys._getframe().f_back)))
         return self
 
-    async def __aexit__(self, kind: Optional[Type[BaseException]], *exception: Any) -> None:
-        await self._exit(kind)
+    @ends_its_block
+    async def __aexit__(
+        self, kind: Optional[Type[BaseException]], *exception: Any, _block: Optional[Block] = None
+    ) -> None:
+        await self._exit(self._to_end(_block), kind, exception[0] if exception else None)
 
 
 class AwaitedClient(BaseClient[Kind]):

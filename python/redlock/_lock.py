@@ -7,18 +7,22 @@ from __future__ import annotations
 
 import contextlib
 import ctypes
+import weakref
 from typing import TYPE_CHECKING, Any, Awaitable, Callable, Iterable, List, NoReturn, Optional, Set
-from typing import Type
+from typing import Sequence
 
 from . import _errors
 from . import _library as lib
-from ._errors import Cancelled, Error, Held, NoQuorum, NotHeld
+from ._callers import Block, callers_of
+from ._errors import Cancelled, Error, Held, Lost, NoQuorum, NotHeld
 from ._mutex import Mutex, OpenClient
-from ._operations import Host, Operation, call
-from ._options import Name, Names, check_callbacks, option_ms, option_number, to_bytes, wait_ms
-from ._uses import Uses
+from ._operations import Host, Operation, call, log
+from ._options import Name, Names, check_callbacks, option_flag, option_ms, option_number
+from ._options import to_bytes, wait_ms
+from ._uses import Use, Uses
 
 if TYPE_CHECKING:
+    from ._callers import Who
     from ._client import BaseClient
 
 _DEFAULTS = lib.LockOptions()
@@ -27,6 +31,20 @@ lib.lock_options_init(lib.by(_DEFAULTS), ctypes.sizeof(_DEFAULTS))
 # If a waiting task is destroyed, the garbage collector must not finalize its mutex first: the task
 # still has to release what was granted.
 _waiting: Set[Mutex] = set()
+
+# The latest use for each client, name and caller, to notice a caller that waits for itself.
+_holders: weakref.WeakValueDictionary[object, Use] = weakref.WeakValueDictionary()
+
+_AMBIGUOUS = (
+    "this lock object has several leases, and none belongs to this thread or task: "
+    "use one lock object for each lease"
+)
+
+
+def add_context(error: BaseException, lost: Error) -> None:
+    """Make the traceback of the program's exception show that the lease was lost, too."""
+    if not isinstance(error, Lost):
+        lost.__context__, error.__context__ = error.__context__, lost
 
 
 class Unsent:
@@ -42,10 +60,14 @@ class BaseLock(Unsent):
     and describes its options. Use `with` (in an event loop: `async with`), or acquire() and
     release(). `with` raises Held when the wait is over, and Lost at its end if the lease had ended.
 
-    Threads and tasks can share a lock object, unless it has a token. Those that use the object at
-    the same time have a lease each, and `held`, extend() and release() are about the caller's
-    lease. Any other thread or task may ask about the only lease, and extend it. It may also release
-    that lease, unless a `with` block holds it.
+    Threads and tasks can share a lock object, unless it has a token. Each acquire() and each `with`
+    block gets a lease of its own, and a block always ends that lease, in whichever thread or task
+    it ends. `held`, extend(), release() and the like are about the caller's own lease; a caller
+    that has competed with others never gets theirs. Any other caller, such as a child task, gets
+    the object's only lease, but cannot release that of a block. If there are several (readers,
+    permits, or an expired lease that is not released yet), it gets none: methods raise NotHeld or
+    Lost, and `held` is False and logs a warning. Each job of a thread pool is a caller of its own,
+    and a call under asyncio.wait_for() or shield() belongs to the task that wrote it.
 
     A lock stays held even if the program no longer refers to this object: until its lease ends or,
     with renew=True, until the client is closed or the program ends. So use `with`, or release().
@@ -58,27 +80,32 @@ class BaseLock(Unsent):
         client: BaseClient[Any],
         resource: Names,
         wait: Optional[float] = None,
-        ttl: float = 0,
-        renew: bool = False,
-        fence: bool = False,
+        ttl: Optional[float] = 0,
+        renew: Optional[bool] = False,
+        fence: Optional[bool] = False,
         token: Optional[Name] = None,
         *,
-        shared: bool = False,
-        permits: int = 0,
-        unless_held: bool = False,
+        shared: Optional[bool] = False,
+        permits: Optional[int] = 0,
+        unless_held: Optional[bool] = False,
         quorum_wait: Optional[float] = None,
-        keep: bool = False,
-        max_hold: float = 0,
-        at_risk: float = 0,
+        keep: Optional[bool] = False,
+        max_hold: Optional[float] = 0,
+        at_risk: Optional[float] = 0,
         on_at_risk: Optional[Callable[[Any], object]] = None,
         on_lost: Optional[Callable[[Any], object]] = None,
         on_waiting: Optional[Callable[[Any, Error], object]] = None,
     ) -> None:
         names: Any = resource
-        if isinstance(resource, (str, bytes)) or not isinstance(resource, Iterable):
+        if isinstance(resource, (str, bytes, bytearray, memoryview)):
+            names = [resource]
+        elif not isinstance(resource, Iterable):
             names = [resource]
         self._client, self._names = client, [to_bytes("resource", name) for name in names]
-        self._wait, self._keep, self._permits = wait, keep, option_number("permits", permits)
+        shared, keep = option_flag("shared", shared), option_flag("keep", keep)
+        unless_held = option_flag("unless_held", unless_held)
+        permits = 0 if permits is None else option_number("permits", permits)
+        self._wait, self._keep, self._permits, self._shared = wait, keep, permits, shared
         wait_ms(wait)  # Raises if it is no number.
         self._on_at_risk, self._on_lost, self._on_waiting = on_at_risk, on_lost, on_waiting
         check_callbacks(self.name, on_at_risk=on_at_risk, on_lost=on_lost, on_waiting=on_waiting)
@@ -94,20 +121,17 @@ class BaseLock(Unsent):
             options.shared, options.unless_held = shared, unless_held
             if shared and keep:
                 raise Error(_errors.EINVAL, "keep: not with shared", self.name)
-        if ttl != 0:
-            options.ttl_ms = option_ms("ttl", ttl)
-        if at_risk != 0:
-            options.at_risk_ms = option_ms("at_risk", at_risk)
-        if max_hold != 0:
-            options.max_hold_ms = option_ms("max_hold", max_hold)
+        for option, seconds in ("ttl", ttl), ("at_risk", at_risk), ("max_hold", max_hold):
+            if seconds is not None and option_ms(option, seconds) != 0:
+                setattr(options, option + "_ms", option_ms(option, seconds))
         if quorum_wait is not None:
             options.quorum_wait_ms = max(option_ms("quorum_wait", quorum_wait), 1)  # 0: no limit.
-        options.auto_renew, options.fence = renew, fence
+        options.auto_renew, options.fence = option_flag("renew", renew), option_flag("fence", fence)
         if token is not None:
             self._token = ctypes.create_string_buffer(to_bytes("token", token))
             options.token, options.token_len = ctypes.addressof(self._token), len(self._token) - 1
         self._options, self._own_token = options, token is not None
-        self._uses = Uses()
+        self._uses, self._has_warned = Uses(), False
         self._unused: List[Mutex] = [self._new_mutex(client._open_client())]
 
     # Mutexes.
@@ -148,25 +172,81 @@ class BaseLock(Unsent):
     def _get_for_other_process(self) -> Mutex:
         """A mutex for the lease that another process may hold with the same token. Raises NotHeld
         if another thread or task uses this object."""
-        if self._uses.all():
+        if self._uses.busy or any(use.mutex for use in list(self._uses.open)):
             raise self._not_held(_errors.EEXPIRED)
         return self._get_unused()
 
-    def _mine(self) -> Optional[Mutex]:
-        return self._uses.find(self._host.me())
-
-    def _got(self, me: object, mutex: Mutex) -> None:
-        mutex.acquired, mutex.ending = True, None
-        self._uses.got(me, mutex)
-        if self._on_at_risk is not None:  # First, since the lease may be over already.
-            Watch(self, mutex, lib.UNTIL_AT_RISK, self._on_at_risk).begin()
-        if self._on_lost is not None:
-            Watch(self, mutex, lib.UNTIL_LOST, self._on_lost).begin()
-
-    def _forget(self, mutex: Mutex, reuse: bool = True) -> None:
-        self._uses.forget(mutex)
-        if reuse and not self._unused:
+    def _recycle(self, mutex: Mutex) -> None:
+        if not self._unused:
             self._unused.append(mutex)
+
+    # Whose lease it is.
+
+    def _callers(self) -> Sequence[Who]:
+        return callers_of(self._host.me())
+
+    def _my_use(self) -> Optional[Use]:
+        return self._uses.own(self._callers()) or self._uses.only()
+
+    def _mine(self) -> Optional[Mutex]:
+        use = self._my_use()
+        if use is None and not self._has_warned and self._is_ambiguous():
+            self._has_warned = True
+            log.warning("%s", self._not_held(_errors.EEXPIRED))
+        return None if use is None else use.mutex
+
+    def _to_release(self) -> Optional[Use]:
+        use = self._uses.own(self._callers())
+        if use is None:
+            use = self._uses.only()
+            if use is not None and use.in_block and not use.is_orphan():
+                return None
+        return use
+
+    def _to_end(self, block: Optional[Block]) -> Optional[Use]:
+        """The use of the block that ends. Programs can also call the exit method themselves."""
+        use = block and block.ends()
+        if use is None or use not in self._uses.open:
+            use = None if use is not None and use.over else self._my_use()
+            if use is not None and use.is_bound() and use.callers[0]() is not self._host.me():
+                return None
+        return use
+
+    def _is_ambiguous(self) -> bool:
+        return len(self._uses.open) > 1 and self._uses.own(self._callers()) is None
+
+    def _is_token_in_use(self) -> bool:
+        """Two leases with one token would release each other."""
+        uses = self._uses
+        return self._own_token and (bool(uses.busy) or any(use.held for use in list(uses.open)))
+
+    def _got(self, use: Use, mutex: Mutex) -> None:
+        mutex.acquired, mutex.ending = True, None
+        self._uses.got(use, mutex)
+        for key in self._keys(use.callers):
+            _holders[key] = use
+        if self._on_at_risk is not None:  # First, since the lease may be over already.
+            Watch(self, use, mutex, lib.UNTIL_AT_RISK, self._on_at_risk).begin()
+        if self._on_lost is not None:
+            Watch(self, use, mutex, lib.UNTIL_LOST, self._on_lost).begin()
+
+    def _keys(self, callers: Sequence[Who], as_reader: Optional[bool] = None) -> List[object]:
+        client, reads = id(self._client), self._shared if as_reader is None else as_reader
+        return [(client, name, reads, id(who)) for name in self._names for who in callers]
+
+    def _is_in_own_way(self, callers: Sequence[Who]) -> bool:
+        """Whether the caller has a lease through another lock object that excludes this one."""
+        keys = self._keys(callers, False) + ([] if self._shared else self._keys(callers, True))
+        uses = [use for use in map(_holders.get, keys) if use and use not in self._uses.open]
+        return self._permits <= 1 and any(use.held for use in uses)
+
+    def _warn_of_own_lease(self, mutex: Mutex) -> None:
+        """Call this when the mutex has waited for a while."""
+        use = self._uses.busy.get(mutex)
+        if use is not None and use.may_warn and self._is_in_own_way(use.callers):
+            use.may_warn = False
+            words = "this thread or task waits for itself: it holds the lock through another object"
+            log.warning("%s", Error(_errors.EBUSY, words, self.name))
 
     # Operations.
 
@@ -176,55 +256,62 @@ class BaseLock(Unsent):
         waits = (self, mutex) if what == lib.LOCK else (None, None)
         return self._host.run(*waits, lib.mutex_start, mutex.handle, what, wait)
 
-    async def _take(self, wait: Optional[float], in_block: bool = False) -> None:
-        me, limit = self._host.me(), wait_ms(wait)
-        mine = self._uses.own(me)
-        if mine is not None and mine.held:
+    async def _take(self, wait: Optional[float], use: Use) -> None:
+        callers, limit = self._callers(), wait_ms(wait)
+        mine = self._uses.own(callers[:1])
+        if mine is not None and mine.held and mine.callers[0] is callers[0]:
             if wait is not None:  # The wait would be in vain.
                 raise Held(_errors.EHELD, "held by this thread or task", self.name)
             words = "held by this thread or task, which would wait for itself"
             raise Error(_errors.EBUSY, words, self.name)
-        if self._own_token and self._uses.is_busy(me):  # They would release each other's lease.
+        if self._is_token_in_use():
             words = "token: only one thread or task at a time can use this lock object"
             raise Error(_errors.EBUSY, words, self.name)
-        mutex, waiting = self._get_unused(), _waiting
+        mutex, waiting, before = self._get_unused(), _waiting, mine and mine.mutex
         try:
             waiting.add(mutex)
-            self._uses.begin(me, mutex)
+            use = self._uses.begin(use, callers)
+            self._uses.busy[mutex], use.may_warn = use, limit == 2**64 - 1
             operation = await self._run(mutex, lib.LOCK, limit)
             if operation.status == 0:
-                self._got(me, mutex)
-                if in_block:
-                    self._uses.enter(me)
+                self._got(use, mutex)
                 return
         except BaseException:  # Ctrl-C, a task that was cancelled, a time limit.
-            self._abandon(mutex)
+            mutex.abandon()
+            use.in_block &= use.callers is not callers  # A new block does not begin.
+            self._uses.end(use)
             raise
         finally:
+            self._uses.busy.pop(mutex, None)
             waiting.discard(mutex)
-        self._forget(mutex)
+        self._uses.end(use)
+        if before is not None and before.client.forked:  # release() must still refuse that lease.
+            use.in_block &= use.callers is not callers
+            self._uses.got(use, before)
+        self._recycle(mutex)
         raise lib.lock_error(operation.status, operation.text, self.name)
 
-    def _abandon(self, mutex: Mutex) -> None:
-        mutex.abandon()
-        self._forget(mutex, reuse=False)
-
-    async def _acquire(self, blocking: bool, timeout: Optional[float]) -> bool:
+    async def _acquire(self, blocking: Optional[bool], timeout: Optional[float]) -> bool:
+        blocking = option_flag("blocking", blocking, True)
+        wait_ms(timeout, "timeout")  # Raises if it is no number.
         if blocking and timeout is None:
-            await self._take(self._wait)
+            await self._take(self._wait, Use())
             return True
         if not blocking:
             timeout = 0
         try:
-            await self._take(None if timeout == -1 else timeout)
+            await self._take(None if timeout == -1 else timeout, Use())
             return True
         except Held:
             return False
 
     async def _extend(self) -> None:
-        mutex = self._mine() or self._get_for_other_process()
+        use = self._my_use()
+        mutex = (use and use.mutex) or self._get_for_other_process()
         if self._own_token and not mutex.held:
-            operation = await self._adopt(mutex)
+            if self._is_token_in_use():
+                raise self._not_held(_errors.EEXPIRED)
+            operation = await self._adopt(use, mutex)
         else:
             try:
                 operation = await self._run(mutex, lib.EXTEND)
@@ -236,69 +323,90 @@ class BaseLock(Unsent):
         if operation.status != 0:
             raise lib.lock_error(operation.status, operation.text, self.name)
 
-    async def _adopt(self, mutex: Mutex) -> Operation:
+    async def _adopt(self, use: Optional[Use], mutex: Mutex) -> Operation:
         """Continue the lease of another process. For the library, the program knows of a success
         once it is collected. But an exception or close() can still come before this returns."""
-        known = self._uses.has(mutex)  # It has had a lease before, which has ended.
+        known = use is not None and use.mutex is mutex  # It has had a lease, which has ended.
         try:
             mutex.spare()
             operation = await self._run(mutex, lib.EXTEND)
             if operation.status == 0 and mutex.closing:
                 operation.status = _errors.ECLOSED
             if operation.status == 0:
-                self._got(self._host.me(), mutex)
+                if use is None or not known:
+                    use = self._uses.begin(Use(), self._callers())
+                self._got(use, mutex)
             return operation
         except BaseException:
             mutex.leave()
-            if not known:
-                self._forget(mutex, reuse=False)
+            if not known and use is not None and use.mutex is mutex:
+                self._uses.end(use)
             raise
         finally:
             mutex.spare(False)
 
-    async def _release(self, mutex: Optional[Mutex]) -> None:
-        if mutex is None:
-            mutex = self._get_for_other_process()
+    async def _release(self, use: Optional[Use], ends_block: bool = False) -> None:
+        mutex = use and use.mutex
+        if use is None or mutex is None:
+            use, mutex = Use(), self._get_for_other_process()
         elif mutex.client.forked:
-            self._forget(mutex)
+            self._uses.end(use)
             raise NotHeld(_errors.EFORKED, "the lock belongs to the parent process", self.name)
+        elif not mutex.held and self._is_token_in_use():  # The token is that of the next lease.
+            return self._leave(use)
         try:
+            self._uses.busy[mutex] = use
+            self._uses.end(use)  # Now, since the next lease can begin before the release returns.
             operation = await self._run(mutex, lib.UNLOCK)
         except BaseException:
-            self._abandon(mutex)
+            mutex.abandon()
             raise
-        if operation.status == _errors.EBUSY:  # Another thread uses the mutex.
+        finally:
+            self._uses.busy.pop(mutex, None)
+        if operation.status == _errors.EBUSY:  # Another thread or task extends the lease.
+            if ends_block:
+                return mutex.abandon()
+            if use.callers:
+                self._uses.got(use, mutex)
             raise lib.lock_error(operation.status, operation.text, self.name)
         acquired, mutex.acquired = mutex.acquired, False
-        self._forget(mutex)
+        self._recycle(mutex)
         if operation.status in (_errors.EEXPIRED, _errors.ELOST) and not acquired:
             raise self._not_held(operation.status)
         if operation.status != 0:
             raise lib.lock_error(operation.status, operation.text, self.name)
 
     def _not_held(self, status: int) -> NotHeld:
-        others = self._uses.all() or self._uses.is_rival(self._host.me())
-        here = " by this thread or task" if others else ""
+        if self._is_ambiguous():
+            return NotHeld(status, _AMBIGUOUS, self.name)
+        mine = self._uses.own(self._callers())
+        others = len(self._uses.open) > (mine in self._uses.open) or (mine and mine.has_rivals)
+        here = " by this thread or task" if others or self._uses.busy else ""
         words = f"the lock is not held{here}: it was released before, or never acquired"
         return NotHeld(status, words, self.name)
 
-    async def _exit(self, kind: Optional[Type[BaseException]]) -> None:
-        mutex, was_left = self._uses.end_block(self._host.me())
-        if was_left:
-            return
+    async def _exit(self, use: Optional[Use], kind: object, error: object) -> None:
         try:
             # Without a lease, do not release by the token: another process may have continued it.
-            if mutex is None:
+            if use is None:
                 raise self._not_held(_errors.EEXPIRED)
-            if self._keep or (self._own_token and not mutex.held and not mutex.client.forked):
-                self._leave(mutex)
+            mutex, left = use.mutex, use.left and use.in_block
+            use.in_block = False
+            if mutex is None:
+                self._uses.end(use)
+                if not left:
+                    raise self._not_held(_errors.EEXPIRED)
+            elif self._keep or (self._own_token and not mutex.held and not mutex.client.forked):
+                self._leave(use)
             else:
-                await self._release(mutex)
+                await self._release(use, ends_block=True)
         except NoQuorum:
             pass  # The work is done. The client asks the other servers later, or the lease ends.
-        except Error:
+        except Error as trouble:
             if kind is None:  # Else the exception of the block is reported.
                 raise
+            if isinstance(error, BaseException) and type(trouble) is Lost:
+                add_context(error, trouble.with_traceback(None))
 
     # Methods that ask no server.
 
@@ -306,20 +414,23 @@ class BaseLock(Unsent):
         """Give up the lock without releasing it: no other client gets it until the lease ends. Use
         this so that the work is not done again, or to hand the lease over to a process that has its
         token. Inside `with`, the end of the block then does nothing."""
-        self._leave(self._mine())
+        if self._is_ambiguous():
+            raise self._not_held(_errors.EEXPIRED)
+        self._leave(self._my_use())
 
-    def _leave(self, mutex: Optional[Mutex]) -> None:
+    def _leave(self, use: Optional[Use]) -> None:
+        mutex = use and use.mutex
         status = _errors.EEXPIRED if mutex is None else lib.mutex_leave(mutex.handle)
-        if mutex is not None and status in (0, _errors.EEXPIRED, _errors.ELOST):
-            if status == 0:
-                self._uses.note_left(mutex)
-            mutex.acquired = False
-            self._forget(mutex)
+        if use and mutex and status in (0, _errors.EEXPIRED, _errors.ELOST):
+            use.left, mutex.acquired = status == 0, False
+            self._uses.end(use)
+            self._recycle(mutex)
         lib.check(status, None, self.name)
 
     def cancel(self) -> bool:
         """End another thread's acquire() or extend(). False: none has begun."""
-        return any([lib.mutex_cancel(mutex.handle) == 0 for mutex in self._uses.all()])
+        mutexes = [*list(self._uses.busy), *(use.mutex for use in list(self._uses.open))]
+        return any([lib.mutex_cancel(mutex.handle) == 0 for mutex in mutexes if mutex])
 
     def locked(self) -> bool:
         """The same as held: whether this object has the lock. For other clients, see
@@ -330,7 +441,7 @@ class BaseLock(Unsent):
     def held(self) -> bool:
         """Whether the lease is valid at this moment. This asks no server."""
         mutex = self._mine()
-        return mutex is not None and mutex.held
+        return mutex is not None and mutex.held and mutex.client.handle is not None  # Not closing.
 
     @property
     def validity(self) -> float:
@@ -362,9 +473,10 @@ class Watch(Operation):
     """Calls the program when a lease is at risk, or lost."""
 
     def __init__(
-        self, lock: BaseLock, mutex: Mutex, until: int, callback: Callable[[Any], object]
+        self, lock: BaseLock, use: Use, mutex: Mutex, until: int, callback: Callable[[Any], object]
     ) -> None:
         super().__init__()
+        self.use = use
         self.watched, self.lease, self.until, self.callback = lock, mutex, until, callback
 
     def begin(self) -> None:
@@ -378,11 +490,15 @@ class Watch(Operation):
             self.watched._host.start(self.tell)
 
     def tell(self) -> None:
-        lock, me = self.watched, self.watched._host.me()
-        before = lock._uses.put(me, self.lease)  # The callback asks about this lease.
+        lock, me, latest = self.watched, self.watched._host.me(), self.watched._uses.latest
+        before = latest.pop(me, None)
+        # The callback asks about this lease, or about none if it is gone.
+        use = latest[me] = self.use if self.use.mutex is self.lease else Use()
         call(self.callback, lock)
-        if lock._uses.own(me) in (self.lease, None):
-            lock._uses.put(me, before)
+        if latest.get(me) is use:
+            del latest[me]
+            if before is not None:
+                latest[me] = before
         if self.status == 0:  # The risk can come again, unless the client is closed.
             with contextlib.suppress(Cancelled):
-                Watch(lock, self.lease, self.until, self.callback).begin()
+                Watch(lock, self.use, self.lease, self.until, self.callback).begin()

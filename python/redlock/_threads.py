@@ -8,6 +8,7 @@ import threading
 import time
 from typing import TYPE_CHECKING, Any, Callable, Coroutine, Dict, List, Optional, TypeVar
 
+from ._callers import job_or_thread
 from ._operations import Completions, Host, Operation, forget_after_fork, report_all
 
 if TYPE_CHECKING:
@@ -105,7 +106,7 @@ class Threads(Host):
         forget_after_fork(self.readers.clear)
 
     def me(self) -> object:
-        return threading.current_thread()
+        return threading.current_thread() if _is_green() else job_or_thread()
 
     async def run(
         self,

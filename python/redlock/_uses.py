@@ -1,123 +1,117 @@
-"""Which thread or task has which mutex of a lock object that they share."""
+"""Which lease a caller means when threads or tasks share a lock object: see BaseLock for the rule.
+
+Other threads may change these containers at any moment, so list() copies them before a loop.
+"""
 
 from __future__ import annotations
 
-import threading
 import weakref
-from typing import TYPE_CHECKING, Any, Dict, List, Optional, Set, Tuple
+from typing import TYPE_CHECKING, Any, Dict, Optional, Sequence
 
-from ._mutex import Mutex
+from ._callers import has_ended
 
 if TYPE_CHECKING:
-    Who = weakref.ref[object]  # A thread or task; weak, so that it can be freed.
+    from ._callers import Block, Who
+    from ._mutex import Mutex
+
+FEW = 4  # So many uses can be examined at each acquire().
 
 
-def _has_ended(who: Who) -> bool:
-    one: Any = who()
-    if isinstance(one, threading.Thread):
-        return not one.is_alive()
-    return one is None or (hasattr(one, "done") and bool(one.done()))  # A task.
+class Use:
+    """One acquire() or `with` block, from the start of its wait until its release or its end."""
+
+    def __init__(self, in_block: bool = False, block: Optional[Block] = None) -> None:
+        self.callers: Sequence[Who] = ()  # The one that waits, then those for which it does so.
+        self.mutex: Optional[Mutex] = None  # Only while there is a lease to release.
+        self.in_block, self.block = in_block, block and weakref.ref(block)
+        self.left = self.over = self.has_rivals = False
+        self.may_warn = False  # It waits without a limit, and has not been told of a deadlock.
+        if block is not None:
+            block.use = self
+
+    @property
+    def held(self) -> bool:
+        mutex = self.mutex
+        return mutex is not None and mutex.held
+
+    def is_bound(self) -> bool:
+        """Whether a `with` statement or an ExitStack is going to end it."""
+        return self.in_block and self.block is not None and self.block() is not None
+
+    def is_orphan(self) -> bool:
+        """Whether its callers have ended, so that only others can release it."""
+        return not self.is_bound() and all(has_ended(who()) for who in self.callers)
 
 
 class Uses:
-    """Threads or tasks that use the object at the same time are rivals: each has a lease of its
-    own, and acts on that alone. All others act on the lease that was acquired last, but do not
-    release what another one has for a `with` block.
-
-    These are plain dicts and sets, and list() copies them first, so that other threads can change
-    them meanwhile.
-    """
-
     def __init__(self) -> None:
-        self._by: Dict[Who, Mutex] = {}
-        # Threads and tasks in a `with` block, and whether leave() has given up its lease.
-        self._inside: Dict[Who, bool] = {}
-        self._rivals: Set[Who] = set()
-        self._last: Optional[Mutex] = None  # The one that was acquired last.
+        self.open: Dict[Use, None] = {}  # Granted, and not over. The lease may have expired.
+        self.busy: Dict[Mutex, Use] = {}  # Waits and releases that are under way.
+        self.latest: weakref.WeakKeyDictionary[Any, Use] = weakref.WeakKeyDictionary()
+        self._newest: Optional[Use] = None
+        self._limit = FEW
 
-    def own(self, me: object) -> Optional[Mutex]:
-        return self._by.get(weakref.ref(me))
+    def own(self, callers: Sequence[Who]) -> Optional[Use]:
+        """A caller that has competed with others never means their lease, even after its own."""
+        for who in callers:
+            use = self._latest_of(who)
+            if use is not None and (use.has_rivals or not use.over):
+                return use
+        return None
 
-    def find(self, me: object) -> Optional[Mutex]:
-        """What this thread or task has acquired; or what another one has acquired for it."""
-        own = self.own(me)
-        if own is not None or self.is_rival(me):
-            return own
-        return None if any(mutex is not self._last for mutex in self.all()) else self._last
+    def only(self) -> Optional[Use]:
+        uses = list(self.open) if len(self.open) == 1 else ()
+        return uses[0] if len(uses) == 1 else None
 
-    def find_to_release(self, me: object) -> Optional[Mutex]:
-        mutex = self.find(me)
-        if mutex is None or mutex is self.own(me):
-            return mutex
-        blocks = [who for who in list(self._inside) if self._by.get(who) is mutex]
-        return mutex if all(map(_has_ended, blocks)) else None
+    def _latest_of(self, who: Who) -> Optional[Use]:
+        one = who()
+        return None if one is None else self.latest.get(one)
 
-    def is_rival(self, me: object) -> bool:
-        return weakref.ref(me) in self._rivals
+    def begin(self, use: Use, callers: Sequence[Who]) -> Use:
+        """Returns the use that gets the lease: a block that acquires again continues with it."""
+        for who in callers:
+            old = self._latest_of(who)
+            if old is None or old not in self.open or old.held or who not in old.callers:
+                continue
+            if who is callers[0] and old.in_block and old.callers[0] is who and not use.in_block:
+                old.mutex = None
+                return old
+            if not old.in_block and (who is callers[0] or old.callers[0] is not who):
+                self.end(old)
+        self._forget_orphans()
+        use.callers, use.has_rivals, self._newest = callers, bool(self.open or self.busy), use
+        self.latest[callers[0]()] = use
+        self._share(use)
+        return use
 
-    def all(self) -> List[Mutex]:
-        return list(self._by.values())
+    def got(self, use: Use, mutex: Mutex) -> None:
+        use.mutex, use.left, use.over = mutex, False, False
+        self.open[use] = None
+        self._share(use)
 
-    def has(self, mutex: Mutex) -> bool:
-        return mutex is self._last or mutex in self.all()
+    def _share(self, use: Use) -> None:
+        for who in use.callers[1:]:
+            one = who()
+            if one is not None and self.latest.get(one) not in self.open:
+                self.latest[one] = use
 
-    def put(self, me: object, mutex: Optional[Mutex]) -> Optional[Mutex]:
-        """Let this thread or task use the mutex, or none. Returns the mutex that it used before."""
-        before = self.own(me)
-        if mutex is not None:
-            self._by[weakref.ref(me)] = mutex
-        elif before is not None:
-            del self._by[weakref.ref(me)]
-        return before
+    def end(self, use: Use) -> None:
+        """The use has no lease any more. That of a block stays open until the block ends."""
+        use.mutex = None
+        if not (use.in_block and use in self.open):
+            use.has_rivals |= not use.over and self._newest is not use
+            use.over = True
+            self.open.pop(use, None)
 
-    def is_busy(self, me: object) -> bool:
-        """Whether another thread or task has a lease, or waits for one."""
-        mine = weakref.ref(me)
-        others = [mutex for who, mutex in list(self._by.items()) if who != mine]
-        return any(mutex is not self._last or mutex.held for mutex in others)
-
-    def begin(self, me: object, mutex: Mutex) -> None:
-        """This thread or task begins to wait. Others may still release their leases later."""
-        mine = weakref.ref(me)
-        for who, used in list(self._by.items()):
-            if who() is None and not used.held:
-                self._by.pop(who, None)
-            elif who != mine:
-                self._rivals.update((mine, who))
-        if len(self._rivals) > 100:  # Most of them may have ended.
-            self._rivals = {who for who in list(self._rivals) if who() is not None}
-        self._by[mine] = mutex
-
-    def got(self, me: object, mutex: Mutex) -> None:
-        self._by[weakref.ref(me)] = self._last = mutex
-
-    def forget(self, mutex: Mutex) -> None:
-        if self._last is mutex:
-            self._last = None
-        for who, used in list(self._by.items()):
-            if used is mutex:
-                self._by.pop(who, None)
-
-    def enter(self, me: object) -> None:
-        """This thread or task has acquired the lock for a `with` block."""
-        self._inside[weakref.ref(me)] = False
-
-    def note_left(self, mutex: Mutex) -> None:
-        for who in list(self._inside):
-            if self._by.get(who) is mutex:
-                self._inside[who] = True
-
-    def end_block(self, me: object) -> Tuple[Optional[Mutex], bool]:
-        """The same as find(), at the end of the block; and whether there is no mutex because of
-        leave(). If the lease was released in there, the next one is not that of the block.
-        Generators may end the block in another thread or task."""
-        mine, blocks = weakref.ref(me), self._inside.copy()
-        if mine in blocks:
-            mutex, was_left = self.own(me), blocks[mine]
-        else:
-            mutex, was_left = self.find(me), any(blocks.values())
-        for who in blocks:
-            ends_here = mine not in blocks and self._by.get(who) is mutex
-            if who == mine or who() is None or ends_here:
-                self._inside.pop(who, None)
-        return mutex, mutex is None and was_left
+    def _forget_orphans(self) -> None:
+        """Leases may expire without a release. While others compete, one of those is kept, so that
+        a late release() remains ambiguous."""
+        if 0 < len(self.open) <= FEW or len(self.open) > self._limit:
+            uses = list(self.open)
+            kept = 1 if self.busy or any(use.held for use in uses) else 0
+            # Without a Block, the program has called __enter__() itself, and __exit__() is to come.
+            uses = [use for use in uses if not use.held and (use.block or not use.in_block)]
+            for use in [use for use in uses if use.is_orphan()][kept:]:
+                use.in_block = False
+                self.end(use)
+            self._limit = max(FEW, 2 * len(self.open))

@@ -21,7 +21,8 @@ from typing import TYPE_CHECKING, Any, Callable, Coroutine, Optional, Type, Type
 import redlock
 
 from ._awaited import AwaitedClient, AwaitedLock
-from ._lock import BaseLock
+from ._callers import for_its_caller
+from ._lock import BaseLock, add_context
 from ._operations import Completions, Host, Operation, forget_after_fork, report_all
 
 if TYPE_CHECKING:
@@ -125,22 +126,24 @@ class _Limit:
     def __enter__(self) -> None:
         pass
 
-    def __exit__(self, kind: Optional[Type[BaseException]], *exception: Any) -> None:
+    def __exit__(self, kind: Optional[Type[BaseException]], error: Any, _: Any) -> None:
         if self.loss:
             others = self.counts and self.task.uncancel() > self.before
-            if kind is asyncio.CancelledError and not others:
+            if kind is None or (kind is asyncio.CancelledError and not others):
                 raise self.lock._lost(self.loss) from None
+            add_context(error, self.lock._lost(self.loss))
 
 
 class Lock(AwaitedLock):
     __doc__ = AwaitedLock.__doc__
     _host = Loops()
 
+    @for_its_caller
     async def while_held(self, work: Coroutine[Any, Any, Result]) -> Result:
         """Await the work, and return its result. As soon as the lease is over, the work is
-        cancelled, and this raises Lost. A process that was paused may do one more step first, so
-        ask `held` right before a step that must not happen twice. The work goes on if the program
-        itself calls release() or leave()."""
+        cancelled, and this raises Lost, even if the work catches the cancellation and returns. A
+        process that was paused may do one more step first, so ask `held` right before a step that
+        must not happen twice. The work goes on if the program itself calls release() or leave()."""
         mutex = self._mine()
         if mutex is None or not mutex.held:
             work.close()

@@ -19,7 +19,8 @@ from typing import TYPE_CHECKING, Any, Callable, Coroutine, Optional, TypeVar
 import trio
 
 from ._awaited import AwaitedClient, AwaitedLock
-from ._lock import BaseLock
+from ._callers import for_its_caller
+from ._lock import BaseLock, add_context
 from ._operations import Completions, Host, Operation, report_all
 
 if TYPE_CHECKING:
@@ -93,20 +94,28 @@ class Lock(AwaitedLock):
     __doc__ = AwaitedLock.__doc__
     _host = Runs()
 
+    @for_its_caller
     async def while_held(
         self, work: Callable[..., Coroutine[Any, Any, Result]], *arguments: Any
     ) -> Result:
         """Await work(*arguments), and return its result. As soon as the lease is over, the work is
-        cancelled, and this raises Lost. A process that was paused may do one more step first, so
-        ask `held` right before a step that must not happen twice. The work goes on if the program
-        itself calls release() or leave()."""
+        cancelled, and this raises Lost, even if the work catches the cancellation and returns. A
+        process that was paused may do one more step first, so ask `held` right before a step that
+        must not happen twice. The work goes on if the program itself calls release() or leave()."""
         mutex = self._mine()
         if mutex is None or not mutex.held:
             raise await self._why_not_held(mutex)
         ending, loss = self._ending(mutex), mutex.loss
-        with trio.CancelScope() as scope:
-            with ending.told_to(lambda status: scope.cancel() if loss(status) else None):
-                return await work(*arguments)
+        scope = trio.CancelScope()
+        try:
+            with scope, ending.told_to(lambda status: scope.cancel() if loss(status) else None):
+                result = await work(*arguments)
+                if not scope.cancel_called:
+                    return result
+        except Exception as error:
+            if scope.cancel_called:
+                add_context(error, self._lost(ending.status))
+            raise
         raise self._lost(ending.status)
 
 

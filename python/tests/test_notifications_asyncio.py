@@ -79,14 +79,13 @@ class Loop(unittest.IsolatedAsyncioTestCase):
             except asyncio.CancelledError:
                 return end()
 
-        for end, kind in ((lambda: "saved", None), (lambda: 1 // 0, ZeroDivisionError)):
+        for end, kind in ((lambda: "saved", redlock.Lost), (lambda: 1 // 0, ZeroDivisionError)):
             lock = self.client.lock("cleans up", ttl=0.5)
             await lock.acquire()
-            try:
-                self.assertEqual(await lock.while_held(stubborn(end)), "saved")
-                self.assertIsNone(kind)
-            except ZeroDivisionError:
-                self.assertIs(kind, ZeroDivisionError)
+            with self.assertRaises(kind) as caught:
+                await lock.while_held(stubborn(end))
+            if kind is ZeroDivisionError:
+                self.assertIsInstance(caught.exception.__context__, redlock.Lost)
             if hasattr(asyncio.current_task(), "cancelling"):
                 self.assertEqual(asyncio.current_task().cancelling(), 0)
 

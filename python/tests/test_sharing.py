@@ -1,6 +1,9 @@
 """Threads and tasks that share one lock object, as they share a threading.Lock."""
 
 import asyncio
+import concurrent.futures
+import contextlib
+import contextvars
 import gc
 import sys
 import threading
@@ -26,6 +29,22 @@ def run(call, *arguments):
     thread.start()
     thread.join()
     return ends[0]
+
+
+def plain_block(lock):
+    with lock:
+        yield
+
+
+def stacked_block(lock):
+    with contextlib.ExitStack() as stack:
+        stack.enter_context(lock)
+        yield
+
+
+def wrapped_block(lock):
+    with contextlib.contextmanager(plain_block)(lock):
+        yield
 
 
 class Threads(unittest.TestCase):
@@ -202,6 +221,111 @@ class Threads(unittest.TestCase):
             thread.join()
         self.assertEqual(ends, ["well"] * 20)
 
+    def pool(self, threads):
+        pool = concurrent.futures.ThreadPoolExecutor(threads)
+        self.addCleanup(pool.shutdown, wait=False)
+        return pool
+
+    def test_a_late_block_ends_its_own_lease_on_the_thread_of_the_next(self):
+        for block in (plain_block, stacked_block, wrapped_block):
+            with self.subTest(block.__name__):
+                lock = self.client.lock(block.__name__, ttl=30)
+                late, following = block(lock), block(lock)
+                run(next, late)
+                self.client.lock(lock.name, token=lock.token).release()
+                self.assertIsInstance(run(lock.extend), redlock.Lost)
+                next(following)
+                self.assertRaises(redlock.Lost, next, late)
+                self.assertTrue(lock.held)
+                self.assertFalse(self.is_free(lock.name))
+                self.assertIsNone(run(next, following, None))
+                self.assertTrue(self.is_free(lock.name))
+
+    def test_one_thread_of_a_pool_begins_two_blocks(self):
+        lock, pool = self.client.lock("two jobs", ttl=30, fence=True), self.pool(1)
+        first, second = plain_block(lock), plain_block(lock)
+        pool.submit(next, first).result()
+        waits = pool.submit(next, second)
+        until(lambda: lock._uses.busy or waits.done())
+        self.assertTrue(lock.held and lock.fence)
+        next(first, None)
+        waits.result()
+        self.assertTrue(pool.submit(lambda: lock.held).result())
+        pool.submit(next, second, None).result()
+        self.assertTrue(self.is_free("two jobs"))
+
+    def test_a_copied_context_is_another_caller(self):
+        def release():
+            until(lambda: lock._uses.busy)
+            lock.release()
+
+        def work():
+            contextvars.copy_context().run(lock.acquire)
+            threading.Thread(target=release).start()
+            return contextvars.copy_context().run(lock.acquire)
+
+        lock = self.client.lock("contexts", ttl=30)
+        self.assertIs(run(work), True)
+
+    def test_jobs_of_a_pool_acquire_and_release_for_others(self):
+        def work(_):
+            for _ in range(10):
+                pool.submit(lock.acquire).result()
+                pool.submit(lock.release).result()
+
+        lock, pool = self.client.lock("jobs", wait=30, renew=True), self.pool(5)
+        list(self.pool(4).map(work, range(4)))
+        self.assertTrue(self.is_free("jobs"))
+
+    def test_several_leases_are_ambiguous_for_others(self):
+        lock = self.client.lock("readers", shared=True, ttl=30)
+        other = plain_block(lock)
+        with lock:
+            self.assertTrue(run(lambda: lock.held))
+            run(next, other)
+            with self.assertLogs("redlock") as logs:
+                self.assertFalse(run(lambda: lock.held or lock.held))
+            self.assertEqual(len(logs.output), 1)
+            for method in (lock.release, lock.extend, lock.leave):
+                self.assertIn("several leases", str(run(method)))
+            next(other, None)
+            self.assertTrue(lock.held)
+        self.assertTrue(self.is_free("readers"))
+
+    def test_a_block_that_acquires_again_ends_the_new_lease(self):
+        with self.client.lock("again", ttl=30) as lock:
+            lock.release()
+            lock.acquire()
+        self.assertTrue(self.is_free("again"))
+
+    def test_a_late_release_by_token_does_not_release_the_next_holder(self):
+        lock = self.client.lock("late token", ttl=2, token="one for all")
+        lock.acquire()
+        until(lambda: not lock.held)
+        self.assertIs(run(lock.acquire), True)
+        self.assertRaises(redlock.Lost, lock.release)
+        self.assertFalse(self.is_free("late token"))
+
+    def test_the_exception_of_a_late_block_shows_the_loss(self):
+        with self.assertRaises(KeyError) as caught, self.client.lock("both", ttl=0.5) as lock:
+            until(lambda: not lock.held)
+            raise KeyError
+        self.assertIsInstance(caught.exception.__context__, redlock.Lost)
+
+    def test_a_thread_that_waits_for_itself_is_warned_once(self):
+        def on_waiting(inner, _):
+            if logs.output:
+                turns.append(1)
+            if len(turns) == 2:
+                inner.cancel()
+
+        turns = []
+        with self.client.lock(["a", "nested"], renew=True), self.assertLogs("redlock") as logs:
+            inner = self.client.lock("nested", on_waiting=on_waiting)
+            self.assertRaises(redlock.Cancelled, inner.acquire)
+        self.assertEqual(len(logs.output), 1)
+        self.assertIn("waits for itself", logs.output[0])
+
 
 class Tasks(unittest.IsolatedAsyncioTestCase):
     async def asyncSetUp(self):
@@ -238,6 +362,59 @@ class Tasks(unittest.IsolatedAsyncioTestCase):
         with self.assertRaises(redlock.Lost):
             await lock.release()
         self.assertIs(await self.client.lock("late task").acquire(blocking=False), False)
+
+    async def test_calls_under_wait_for_and_shield_belong_to_their_caller(self):
+        async def work(lock):
+            await asyncio.wait_for(lock.acquire(), 60)
+            self.assertTrue(lock.held)
+            await asyncio.wait_for(lock.while_held(asyncio.sleep(0.01)), 60)
+            await asyncio.shield(lock.release())
+            self.assertFalse(lock.held)
+
+        for options in ({}, {"shared": True}, {"permits": 2}):
+            lock = self.client.lock(f"wait_for {options}", ttl=30, **options)
+            await asyncio.gather(*(work(lock) for _ in range(5)))
+
+    async def test_a_late_release_under_shield_does_not_release_the_next_holder(self):
+        lock = self.client.lock("late shield", ttl=2)
+        await asyncio.wait_for(lock.acquire(), 60)
+        await lock.lost()
+
+        async def following():
+            await asyncio.wait_for(lock.acquire(), 60)
+
+        await asyncio.create_task(following())
+        with self.assertRaises(redlock.Lost):
+            await asyncio.shield(lock.release())
+        self.assertIsNotNone(await self.client.peek("late shield"))
+
+    async def test_a_task_acquires_again_after_an_expiry(self):
+        lock = self.client.lock("expires", ttl=2)
+        await asyncio.create_task(lock.acquire())
+        await lock.lost()
+        await asyncio.create_task(lock.acquire())
+        await lock.release()
+
+    async def test_a_child_task_sees_the_lease_of_a_block_while_others_wait(self):
+        async def child():
+            return lock.held and await lock.while_held(asyncio.sleep(0, lock.fence))
+
+        async def work():
+            async with contextlib.AsyncExitStack() as stack:
+                await stack.enter_async_context(lock)
+                self.assertEqual(await asyncio.create_task(child()), lock.fence)
+                self.assertTrue(await loop.run_in_executor(None, lock.locked))
+
+        lock, loop = self.client.lock("children", ttl=30, fence=True), asyncio.get_running_loop()
+        await asyncio.gather(*(work() for _ in range(5)))
+
+    async def test_an_exit_stack_ends_its_own_lease_in_another_task(self):
+        lock = self.client.lock("stacks", permits=2, ttl=30)
+        theirs = contextlib.AsyncExitStack()
+        await asyncio.create_task(theirs.enter_async_context(lock))
+        async with lock:
+            await theirs.aclose()
+            self.assertTrue(lock.held)
 
     async def test_twice_by_one_task(self):
         lock = self.client.lock("twice by a task", ttl=30)

@@ -64,7 +64,7 @@ class Threads(unittest.TestCase):
         self.assertTrue(self.nodes.lock("wait").acquire(timeout=-2))  # As 0.
         with self.assertRaisesRegex(ValueError, "not a number"):
             self.nodes.lock("nan").acquire(timeout=math.nan)
-        for ttl in (None, -1, math.nan, math.inf, 2**32 / 1000 + 10):
+        for ttl in (True, -1, math.nan, math.inf, 2**32 / 1000 + 10):
             with self.assertRaisesRegex(redlock.Error, "ttl: expected a number of seconds"):
                 self.nodes.lock("ttl", ttl=ttl)
         with self.assertRaisesRegex(redlock.Error, "max_ttl: expected a number of seconds"):

@@ -45,6 +45,22 @@ class Trio(unittest.TestCase):
             await theirs.extend()
 
     @in_trio
+    async def test_work_that_catches_its_cancellation_is_not_done(self, client):
+        async def stubborn(end):
+            try:
+                await trio.sleep_forever()
+            except trio.Cancelled:
+                return end()
+
+        for end, kind in ((lambda: "saved", redlock.Lost), (lambda: 1 // 0, ZeroDivisionError)):
+            lock = client.lock("trio stubborn", ttl=1)
+            await lock.acquire()
+            with self.assertRaises(kind) as caught:
+                await lock.while_held(stubborn, end)
+            if kind is ZeroDivisionError:
+                self.assertIsInstance(caught.exception.__context__, redlock.Lost)
+
+    @in_trio
     async def test_any_number_of_tasks_wait_without_threads(self, client):
         inside, most, threads = [], [], []
 
