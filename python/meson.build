@@ -48,6 +48,7 @@ framework_tests = {
 	'celery, gevent': ['24500', 'test_celery.Gevent', 'celery', 'redis', 'gevent'],
 	'celery, eventlet': ['24520', 'test_celery.Eventlet', 'celery', 'redis', 'eventlet'],
 	'greenlets': ['24560', 'test_greenlets', 'gevent'],
+	'fastapi': ['24570', 'test_fastapi', 'fastapi'],
 	'django': ['24540', 'test_django', 'django', 'gunicorn'],
 }
 

@@ -49,6 +49,8 @@ class Operation:
         if lock is None or mutex is None:
             return
         waited = time.monotonic() - self.since
+        if waited > GUARD_QUIET_S:
+            lock._warn_of_own_lease(mutex)
         on_waiting = lock._on_waiting
         if on_waiting is None and not (may_log and waited > GUARD_QUIET_S):
             return
