@@ -14,12 +14,13 @@ from __future__ import annotations
 
 import atexit
 import ctypes
+import gc
 import math
 import sys
 import threading
 import time
 import weakref
-from typing import Any, Callable, List, Optional, Sequence, Set, Tuple
+from typing import Any, Callable, Dict, List, Optional, Sequence, Set, Tuple
 
 from . import _anchor, _errors
 from . import _library as lib
@@ -53,6 +54,8 @@ class _End:
                 self.dropped.append((handle, number))
             else:
                 take_back(number)
+        if self.dropped and _after_collection not in gc.callbacks:
+            gc.callbacks.append(_after_collection)
 
     def come_in_time(self) -> None:
         """Children of multiprocessing end by os._exit(), after their finalizers."""
@@ -97,6 +100,15 @@ _anchor.end = _End()
 def _end() -> _End:
     end: _End = _anchor.end
     return end
+
+
+def _after_collection(
+    phase: str, info: Dict[str, int], end: Callable[[], Optional[_End]] = weakref.ref(_anchor.end)
+) -> None:
+    """The last lease of a dropped client may have expired since the previous full collection."""
+    others = end() if phase == "stop" and info["generation"] == 2 else None
+    if others is not None:
+        others.close_unused()
 
 
 class OpenClient:

@@ -68,7 +68,6 @@ def test_a_dropped_client_keeps_its_lock_renewed(program, client, servers):
         assert renewed(servers[0], "job")
 
 
-@pytest.mark.skip_in(python="dropped clients are looked at again when another one is opened")
 def test_a_dropped_client_closes_itself_when_its_last_lease_is_over(program, client, servers):
     lock = client.acquire("job", ttl=1500)
     client.drop()
