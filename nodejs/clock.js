@@ -2,10 +2,9 @@
 // The clock and the timers of Node.js, as they were when this file was loaded: tests may put others in their places. Jest may have
 // done so before.
 
-const os = require('node:os');
-const { performance } = require('node:perf_hooks');
-const { setTimeout, clearTimeout, setInterval, clearInterval, setImmediate } = require('node:timers');
+const { os, perf_hooks: { performance }, timers } = require('./builtins.js');
 
+const { setTimeout, clearTimeout, setInterval, clearInterval, setImmediate } = timers;
 const { now: wall } = Date;
 const { hrtime, uptime } = process;
 const isFake = (method) => method.clock !== undefined; // Jest and Sinon mark them so.

@@ -1,8 +1,8 @@
 'use strict';
 // Files and the environment, by as many functions of WASI as the library needs: it reads the settings of the machine, and passwords.
 
-const fs = require('node:fs');
-const path = require('node:path');
+const { fs, path } = require('./builtins.js');
+const { absolutePath, isDenied } = require('./paths.js');
 
 const ERRORS = { EACCES: 2, EBADF: 8, EIO: 29, EISDIR: 31, ELOOP: 32, ENOENT: 44, ENOSYS: 52, ENOTDIR: 54, EPERM: 63 };
 const DIRECTORY = 3, REGULAR = 4, OTHER = 0;
@@ -12,8 +12,11 @@ const RIGHTS = 0xffffffffffffffffn;
 
 const kindOf = (about) => about.isFile() ? REGULAR : about.isDirectory() ? DIRECTORY : OTHER;
 
-/** @param machine has the memory that the functions read and write. */
-function wasi(machine) {
+/**
+ * @param machine has the memory that the functions read and write.
+ * @param denied() is called when the permission model of Node.js refuses a file: WASI has no error for that.
+ */
+function wasi(machine, denied) {
   const view = () => new DataView(machine.exports.memory.buffer);
   const bytes = (at, size) => new Uint8Array(machine.exports.memory.buffer, at, size);
   // Returns the number of an error, or 0.
@@ -22,13 +25,15 @@ function wasi(machine) {
       act();
       return 0;
     } catch (error) {
-      return ERRORS[error.code] ?? ERRORS.EIO;
+      if (!isDenied(error)) return ERRORS[error.code] ?? ERRORS.EIO;
+      denied();
+      return ERRORS.EPERM;
     }
   };
   // With the rights of another user, a program must ignore the environment of its caller.
   const isOurs = process.getuid?.() === process.geteuid?.() && process.getgid?.() === process.getegid?.();
   const read = () => Object.entries(isOurs ? process.env : {}).filter(([name]) => name.startsWith('REDLOCK_'))
-    .map(([name, value]) => Buffer.from(`${name}=${name === 'REDLOCK_CONFIG' && value ? path.resolve(value) : value}\0`));
+    .map(([name, value]) => Buffer.from(`${name}=${name === 'REDLOCK_CONFIG' && value ? absolutePath(value) : value}\0`));
   let environment;
 
   return {

@@ -4,14 +4,14 @@
 // The library works when Node.js has something for it: answers of servers, a deadline, or a wish of the program. What it
 // reports meanwhile is kept, and passed on when it is done: so no function of the program ever runs inside it.
 
-const fs = require('node:fs');
-const os = require('node:os');
-const path = require('node:path');
-const { randomFillSync } = require('node:crypto');
+const { crypto: { randomFillSync }, os, path, util: { TextDecoder } } = require('./builtins.js');
 const { clock, wall, now, nextTick, setTimeout, clearTimeout, setImmediate } = require('./clock.js');
 const { wasi } = require('./files.js');
 const { outside } = require('./outside.js');
+const { DENIED } = require('./paths.js');
 const { Sockets } = require('./sockets.js');
+const { checkEntry, checkStack } = require('./stack.js');
+const wasm = require('./wasm.js'); // In Base64. The build generates this file, so that bundlers need not know of another one.
 
 // JavaScript was busy for so long that Node.js has not read the answers of the servers, or has not sent them the commands.
 const LATE_MS = 5, STALL_MS = 50;
@@ -22,10 +22,27 @@ const ANSWER = { ms: 100, times: 6 }, LOGIN = { ms: 250, times: 40 };
 const SLEEP_MAX_MS = 1000;
 const MACHINE = 0; // enum rlk_host_name
 
+const NO_MEMORY = 'Node.js cannot reserve memory for WebAssembly, which takes 10 GB of address space for each client: ' +
+  'close the clients that are not needed, raise the limit (ulimit -v), or start Node.js with --disable-wasm-trap-handler';
+
 let compiled;
 const decoder = new TextDecoder();
 
+function instantiate(imports) {
+  try {
+    compiled ??= new WebAssembly.Module(Buffer.from(wasm, 'base64'));
+    return new WebAssembly.Instance(compiled, imports).exports;
+  } catch (error) {
+    throw error.name === 'RangeError' ? { code: 'ENOMEM', text: NO_MEMORY, servers: [] } : error;
+  }
+}
+
 class Machine {
+  exports = {}; // Those of the module. They throw a RangeError if the stack is nearly full, and `fault` if the library fails.
+  fault; // Why the library has ended the client: { code, text, servers }.
+  #exports;
+  #isDenied = false;
+  #isStopped = false;
   #events = [];
   #answers = [];
   #lists = [];
@@ -34,23 +51,31 @@ class Machine {
   #soon = false;
   #wakeAt = Infinity;
   #timer;
-  #fault;
   #holds = 0; // Until when timeouts wait...
   #excuses = 0; // ...and how often they had to.
   #read = now(); // Node.js has read all that arrived until then...
-  #reading = this.#read; // ...and will have read up to here before the next planned turn.
+  #reading = now(); // ...and will have read up to here before the next planned turn.
 
   /**
    * @param report(name, ...values) gets all events: see #host() for the names.
    * @param worked() is called when the library has worked.
    */
   constructor(options, report, worked) {
+    checkStack();
     this.report = report;
     this.worked = worked;
-    this.sockets = new Sockets(options, (fd, events) => this.call('ready', fd, events) === 1, () => this.#plan());
-    compiled ??= new WebAssembly.Module(fs.readFileSync(path.join(__dirname, 'redlock.wasm')));
-    this.exports = new WebAssembly.Instance(compiled, { host: this.#host(), wasi_snapshot_preview1: wasi(this) }).exports;
+    this.sockets = new Sockets(options, (fd, events) => this.#enter('ready', fd, events) === 1, () => this.#plan());
+    this.#exports = instantiate({ host: this.#host(), wasi_snapshot_preview1: wasi(this, () => { this.#isDenied = true; }) });
+    this.exports = Object.fromEntries(Object.entries(this.#exports)
+      .map(([name, value]) => [name, typeof value === 'function' ? this.#guarded(value) : value]));
     this.exports.__wasm_call_ctors();
+  }
+
+  /** What to append to the error that the library has just returned; usually nothing. */
+  takeHint() {
+    const hint = this.#isDenied ? ` (${DENIED})` : '';
+    this.#isDenied = false;
+    return hint;
   }
 
   #host() {
@@ -84,7 +109,7 @@ class Machine {
         return fault === undefined ? 0 : 1;
       },
       resolve: (name, id) => sockets.resolve(text(name), (addresses, why, exists) => {
-        if (this.#fault) return;
+        if (this.fault) return;
         for (const address of addresses) this.with(address, (at) => this.call('found', id, at));
         this.with(why, (at) => this.call('resolved', id, at, exists ? 0 : 1));
         this.#plan();
@@ -166,41 +191,69 @@ class Machine {
 
   // ---- Work ----
 
-  /** A fault in the library ends this client, and nothing else. */
+  /** Returns -1 if the library has failed. Throws a RangeError, and does nothing, if the stack is nearly full. */
   call(name, ...values) {
-    if (this.#fault) return -1;
+    checkEntry();
+    return this.#enter(name, ...values);
+  }
+
+  // Without the check, for calls from the event loop.
+  #enter(name, ...values) {
+    if (this.fault) return -1;
     try {
-      return this.exports[name](...values);
+      return this.#exports[name](...values);
     } catch (error) {
-      this.#fault = error;
-      this.sockets.end();
-      this.#events = ['broken', error, undefined, undefined];
-      setImmediate(() => this.#pass());
+      this.#break(error);
       return -1;
     }
   }
 
-  /** What the program has asked for leaves when it is done with what it does now: all commands together. */
+  #guarded(exported) {
+    return (...values) => {
+      checkEntry();
+      try {
+        return exported(...values);
+      } catch (error) {
+        this.#break(error);
+        throw this.fault;
+      }
+    };
+  }
+
+  // A fault in the library ends this client, and nothing else. Little is done here, since the stack may be full.
+  #break(error) {
+    if (this.fault) return;
+    this.fault = { code: 'EFAULT', text: `a fault in the library has ended the client: ${error.message}`, servers: [] };
+    this.#events = [];
+    setImmediate(() => {
+      this.stop();
+      this.sockets.end();
+      this.report('broken', error);
+    });
+  }
+
+  /** What the program has asked for leaves when it is done with what it does now: all commands together. The first call connects. */
   wake() {
     if (this.#soon) return;
+    this.sockets.start();
     this.#soon = true;
     const since = now();
     nextTick(() => {
       this.#excuse(now() - since);
       this.#soon = false;
-      this.#sleep(this.call('flush'));
+      this.#sleep(this.#enter('flush'));
       // It is reported later, so that a program that tries again and again lets others have their turn.
       if (this.#events.length > 0) this.#plan();
     });
   }
 
-  /** Before the program ends: what is written now still leaves, and nothing waits for answers. */
+  /** Before the program ends: what is written now still leaves, and nothing waits for answers. It is tried however full the stack is. */
   closeNow() {
-    this.call('close');
-    this.call('flush');
+    this.#enter('close');
+    this.#enter('flush');
   }
 
-  get #patience() { return this.call('isReady') === 1 ? ANSWER : LOGIN; }
+  get #patience() { return this.#enter('isReady') === 1 ? ANSWER : LOGIN; }
 
   // What the library has asked for left late, and the answers have yet to come.
   #excuse(late) {
@@ -218,10 +271,10 @@ class Machine {
     const waits = isLate && this.#excuses <= this.#patience.times;
     if (!waits) this.#excuses = this.#holds = 0;
     else if (at >= this.#holds) this.#plan();
-    this.#settle(isLate ? this.#lateTurn(!waits) : this.call('turn'));
+    this.#settle(isLate ? this.#lateTurn(!waits) : this.#enter('turn'));
   }
 
-  #lateTurn(isOverdue) { return this.call('lateTurn', now() - this.#read, isOverdue ? 1 : 0); }
+  #lateTurn(isOverdue) { return this.#enter('lateTurn', now() - this.#read, isOverdue ? 1 : 0); }
 
   // After all that Node.js has to read.
   #plan() {
@@ -249,7 +302,7 @@ class Machine {
 
   // An early end does no harm.
   #sleep(due) {
-    if (due < 0 || due >= this.#wakeAt) return;
+    if (due < 0 || due >= this.#wakeAt || this.#isStopped) return;
     const begin = now(), left = Math.min(Math.max(due - clock(), this.#holds - begin), SLEEP_MAX_MS);
     if (left <= 0) {
       this.#plan();
@@ -269,7 +322,10 @@ class Machine {
     this.#timer.unref();
   }
 
-  stop() { clearTimeout(this.#timer); }
+  stop() {
+    this.#isStopped = true;
+    clearTimeout(this.#timer);
+  }
 }
 
 module.exports = { Machine };

@@ -15,29 +15,29 @@ have_nodejs = nodejs_missing == ''
 
 if have_nodejs
   # Which files they depend on, they say themselves: so new ones are seen, too.
+  nodejs_wasm = custom_target(
+    'redlock.wasm',
+    output: 'redlock.wasm',
+    depfile: 'redlock.wasm.d',
+    command: [bash, '-euc', '. "$1/tools/package/wasm.sh"; wasm_target "$@"', 'bash', '@SOURCE_ROOT@',
+      'nodejs' / nodejs_hiredis, '@OUTPUT@', '@DEPFILE@'],
+  )
   nodejs_package = [
     custom_target(
-      'redlock.wasm',
-      output: 'redlock.wasm',
-      depfile: 'redlock.wasm.d',
-      command: [bash, '-euc', '. "$1/tools/package/wasm.sh"; wasm_target "$@"', 'bash', '@SOURCE_ROOT@',
-        'nodejs' / nodejs_hiredis, '@OUTPUT@', '@DEPFILE@'],
-      build_by_default: true,
-    ),
-    custom_target(
       'nodejs package',
+      input: nodejs_wasm,
       output: 'package.json',
       depfile: 'package.json.d',
       command: [bash, '-euc', '. "$1/tools/package/npm.sh"; npm_target "$@"', 'bash', '@SOURCE_ROOT@',
-        meson.project_version(), '@OUTPUT@', '@DEPFILE@'],
+        meson.project_version(), '@INPUT@', '@OUTPUT@', '@DEPFILE@'],
       build_by_default: true,
     ),
   ]
 endif
 
 # Each file has 100 ports of its own, since its tests start servers again and again. Those of the other suites
-# are below these.
-nodejs_port = 25000
+# are below these, and the system's own begin at 32768.
+nodejs_port = 29000
 if not have_nodejs
   test('nodejs', find_program('sh'), suite: 'nodejs',
     args: ['-c', 'echo "skipped: this needs $1"; exit 77', 'sh', nodejs_missing])

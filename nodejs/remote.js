@@ -1,12 +1,17 @@
 'use strict';
 // The same as client.js, with the client in a worker thread: worker.js. It renews leases there while JavaScript is busy here.
 
-const path = require('node:path');
-const { MessageChannel, Worker, receiveMessageOnPort } = require('node:worker_threads');
+const { path, worker_threads: { MessageChannel, Worker, receiveMessageOnPort } } = require('./builtins.js');
 const { commonClock, setImmediate, slept } = require('./clock.js');
 const local = require('./client.js');
+const { askFor } = require('./credentials.js');
+const { isDenied } = require('./paths.js');
+const { checkEntry } = require('./stack.js');
 
 const END_MS = 500;
+const BUNDLED = 'option worker: a worker thread cannot start from a bundle: mark the package libredlock as external in your bundler, ' +
+  'and deploy it in node_modules';
+const NO_WORKERS = 'option worker: the permission model of Node.js denies worker threads: allow them with --allow-worker';
 
 /** Functions stay here: only their names go. So do those of symbols, which are wrong in all options. */
 function split(options) {
@@ -20,17 +25,20 @@ function split(options) {
 }
 
 /** Which option cannot go to a worker, in words. */
-function wordsOf(error, options) {
+function wordsOf(options) {
+  const { port1 } = new MessageChannel();
   const isWrong = ([, value]) => {
     try {
-      structuredClone(value);
+      port1.postMessage(value);
       return false;
     } catch {
       return true;
     }
   };
   const [name] = Object.entries(options).find(isWrong) ?? ['worker'];
-  return { code: 'EINVAL', text: `option ${name}: ${error.message}`, servers: [] };
+  port1.close();
+  // The message of Node.js would quote the value.
+  return { code: 'EINVAL', text: `option ${name}: its value cannot be sent to a worker thread`, servers: [] };
 }
 
 /** Functions and objects of Node.js, such as a SecureContext, cannot be cloned, or arrive empty. */
@@ -49,9 +57,12 @@ class Client {
   #leases = new Map(); // What is known of them here: fence, permit, token, until when they are valid, and why they have ended.
   #events = [];
   #isClosed = false; // Then nothing is held, whatever the worker thread has reported.
+  #isOver = false; // The event 'closed' or 'broken' has come, and it is the last one.
   #ended = new Int32Array(new SharedArrayBuffer(4));
 
   constructor(servers, options, report) {
+    // In a bundle, a worker.js beside this code would be somebody else's.
+    if (module.filename === undefined) throw { code: 'EUNSUPPORTED', text: BUNDLED, servers: [] };
     checkTls(options.tls);
     this.warning = local.Client.check(servers, options);
     this.report = report;
@@ -65,9 +76,12 @@ class Client {
         execArgv: [], env: { ...process.env, NODE_OPTIONS: '' },
       });
     } catch (error) {
-      throw error.name === 'DataCloneError' ? wordsOf(error, split(options).values) : error;
+      port1.close();
+      if (isDenied(error)) throw { code: 'EUNSUPPORTED', text: NO_WORKERS, servers: [] };
+      throw error.name === 'DataCloneError' ? wordsOf(split(options).values) : error;
     }
-    this.#worker.on('error', (error) => this.#break(error.message));
+    this.#worker.on('error', (error) => this.#break(error.text ?? error.message));
+    this.#worker.on('exit', (status) => this.#break(`it exited with status ${status}`));
     this.#port.on('message', (message) => {
       this.#take(message);
       this.#pass();
@@ -76,12 +90,20 @@ class Client {
     this.#port.unref();
   }
 
-  #break(why) { this.report(undefined, 'broken', { code: 'EFAULT', text: `the worker thread has ended: ${why}`, servers: [] }); }
+  /** The worker thread is gone. That is a fault unless it has reported the end of the client. */
+  #break(why) {
+    this.#receive();
+    this.#take(['event', undefined, 'broken', { code: 'EFAULT', text: `the worker thread has ended: ${why}`, servers: [] }]);
+    this.#pass();
+  }
+
   #post(...command) { this.#port.postMessage(command); }
 
   // ---- What the worker thread reports ----
 
   #take([kind, id, ...rest]) {
+    if (this.#isOver) return;
+    this.#isOver = kind === 'event' && (rest[0] === 'closed' || rest[0] === 'broken');
     if (kind === 'lease') this.#leases.set(id, { ...this.#leases.get(id), ...rest[0] });
     else this.#events.push([kind, id, ...rest]);
   }
@@ -93,22 +115,20 @@ class Client {
     }
   }
 
-  async #answer(question, server) {
-    try {
-      const { user, password } = await this.credentials(server) ?? {};
-      this.#post('answer', question, { user, password });
-    } catch (error) {
-      this.#post('answer', question, undefined, String(error?.message ?? error));
-    }
-  }
+  async #answer(question, server) { this.#post('answer', question, await askFor(this.credentials, server)); }
 
   // JavaScript may have been busy, and its messages have waited. What they say besides is passed on in its turn.
-  #lease(id) {
-    if (this.#isClosed) return undefined;
+  #receive() {
+    checkEntry(); // A stack overflow further down would lose a message.
     for (let message; (message = receiveMessageOnPort(this.#port)) !== undefined;) {
       if (this.#events.length === 0) setImmediate(() => this.#pass());
       this.#take(message.message);
     }
+  }
+
+  #lease(id) {
+    if (this.#isClosed) return undefined;
+    this.#receive();
     return this.#leases.get(id);
   }
 
@@ -118,8 +138,8 @@ class Client {
     const given = split(options);
     try {
       this.#post('begin', id, what, names, given);
-    } catch (error) {
-      this.report(id, what === 'acquire' ? 'acquired' : 'extended', wordsOf(error, given.values));
+    } catch {
+      this.report(id, what === 'acquire' ? 'acquired' : 'extended', wordsOf(given.values));
     }
   }
   act(id, what) { this.#post('act', id, what); }

@@ -1,19 +1,23 @@
 'use strict';
 // The sockets of one client: names, connections and TLS by Node.js, and user and password for the library to log in with.
 
-const dns = require('node:dns');
-const net = require('node:net');
+const builtins = require('./builtins.js');
 const { setImmediate } = require('./clock.js');
+const { askFor } = require('./credentials.js');
 const { wordsOf } = require('./errors.js');
 const { outside } = require('./outside.js');
 const { Tls, faultOf } = require('./tls.js');
 
+const { net } = builtins;
+
 const READABLE = 1, WRITABLE = 2; // As uv.h has them.
 const AGAIN = -6, FAILED = -29; // EAGAIN and EIO of WASI.
 const KEEP_ALIVE_MS = 15000;
+const LINGER_MS = 5000; // How long a closed socket waits for a server that does not read.
 
 class Sockets {
   #sockets = [];
+  #postponed = []; // Until start(); undefined from then on.
   #secrets = new Map(); // Of a server: what to log in with, or why there is nothing.
 
   /**
@@ -27,11 +31,23 @@ class Sockets {
     this.settled = settled;
   }
 
+  /** Nothing reaches the network before this, so a client that only checks its options leaves nothing behind. */
+  start() {
+    const postponed = this.#postponed;
+    if (postponed === undefined) return;
+    this.#postponed = undefined;
+    for (const act of postponed) act();
+  }
+
   // ---- Names ----
 
   /** @param found(addresses, why, exists) */
   resolve(name, found) {
-    dns.lookup(name, { all: true }, (error, list) => {
+    if (this.#postponed) {
+      this.#postponed.push(() => this.resolve(name, found));
+      return;
+    }
+    builtins.dns.lookup(name, { all: true }, (error, list) => {
       if (error) found([], wordsOf(error), error.code !== 'ENOTFOUND');
       else found(list.map(({ address }) => address), 'it has no address', true);
     });
@@ -41,13 +57,8 @@ class Sockets {
 
   async #fetch(server) {
     await null; // The library is at work now, and the function of the program may call it.
-    try {
-      const { user, password } = await this.ask(server) ?? {};
-      if (typeof password !== 'string') throw new Error('expected { user, password }');
-      this.#secrets.set(server, { text: `${user ?? ''}\0${password}\0`, isNew: true });
-    } catch (error) {
-      this.#secrets.set(server, { why: String(error?.message ?? error), isNew: true });
-    }
+    const { user, password, why } = await askFor(this.ask, server);
+    this.#secrets.set(server, why === undefined ? { text: `${user}\0${password}\0`, isNew: true } : { why, isNew: true });
   }
 
   /** For a log-in, which has to go on at once. */
@@ -70,7 +81,12 @@ class Sockets {
 
   begin(fd, server) {
     const it = this.#sockets[fd];
-    const connect = () => { if (this.#sockets[fd] === it) this.#connect(it); };
+    if (this.#postponed) this.#postponed.push(() => this.#begin(it, server));
+    else this.#begin(it, server);
+  }
+
+  #begin(it, server) {
+    const connect = () => { if (this.#sockets[it.fd] === it) this.#connect(it); };
     // An answer that came too late for one attempt serves the next one.
     if (this.ask && !this.#secrets.get(server)?.isNew) this.#fetch(server).then(connect);
     else connect();
@@ -156,8 +172,12 @@ class Sockets {
     const { socket, connected, handshake } = this.#sockets[fd];
     this.#sockets[fd] = undefined;
     // What was written last still leaves. A server that hangs would hold up the end of a connection that has just begun.
-    if (connected && !handshake) socket.destroySoon();
-    else socket?.destroy();
+    if (!connected || handshake) {
+      socket?.destroy();
+      return;
+    }
+    if (socket.writableLength > 0) outside(() => socket.setTimeout(LINGER_MS, () => socket.destroy()));
+    socket.destroySoon();
   }
 
   /** The library has a fault, and reads from them no more. */

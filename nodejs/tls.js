@@ -1,12 +1,10 @@
 'use strict';
 // TLS by Node.js: certificates and keys from the options, and in what words a connection fails.
 
-const fs = require('node:fs');
-const net = require('node:net');
-const tls = require('node:tls');
-const { X509Certificate, createPrivateKey } = require('node:crypto');
+const { crypto: { X509Certificate, createPrivateKey }, fs, net, tls } = require('./builtins.js');
 const { now } = require('./clock.js');
 const { wordsOf } = require('./errors.js');
+const { DENIED, isDenied, shownPath } = require('./paths.js');
 
 const OPTIONS = { ca: 'tlsCaFile', cert: 'tlsCertFile', key: 'tlsKeyFile' };
 // tls.connect() ignores these when it is given a socket, as it is here.
@@ -97,8 +95,8 @@ class Tls {
     const ignored = OF_SOCKETS.filter((name) => name in this.#given)
       .map((name) => `option tls.${name} is ignored, because the client opens its own sockets`);
     for (const [name, file] of Object.entries(this.#files)) {
-      if (this.#given.secureContext) ignored.push(`${OPTIONS[name]} ${file} is ignored in favour of option tls.secureContext`);
-      else if (name in this.#given) ignored.push(`option tls.${name} is ignored in favour of ${OPTIONS[name]} ${file}`);
+      if (this.#given.secureContext) ignored.push(`${OPTIONS[name]} ${shownPath(file)} is ignored in favour of option tls.secureContext`);
+      else if (name in this.#given) ignored.push(`option tls.${name} is ignored in favour of ${OPTIONS[name]} ${shownPath(file)}`);
     }
     return ignored.join('; ') || undefined;
   }
@@ -112,11 +110,11 @@ class Tls {
         const wrong = name === 'key' ? isKey(options.key, options.passphrase) : isCertificate(options[name]);
         if (wrong) throw new Error(wrong);
       } catch (error) {
-        throw new Error(`${OPTIONS[name]}: ${file}: ${wordsOf(error)}`);
+        throw new Error(`${OPTIONS[name]}: ${shownPath(file)}: ${isDenied(error) ? DENIED : wordsOf(error)}`);
       }
     }
     if (this.#files.key && options.cert && !new X509Certificate(options.cert).checkPrivateKey(createPrivateKey(options))) {
-      throw new Error(`tlsKeyFile: ${this.#files.key}: not the key of the certificate`);
+      throw new Error(`tlsKeyFile: ${shownPath(this.#files.key)}: not the key of the certificate`);
     }
     try {
       this.#last = { ...options, secureContext: options.secureContext ?? tls.createSecureContext(options) };

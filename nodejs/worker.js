@@ -1,18 +1,22 @@
 'use strict';
 // A client in a worker thread: see remote.js for the other side.
 
-const { workerData } = require('node:worker_threads');
+const { workerData } = require('./builtins.js').worker_threads;
 const { Client } = require('./client.js');
-const { commonClock, setImmediate, setTimeout, share } = require('./clock.js');
+const { clearTimeout, commonClock, setImmediate, setTimeout, share } = require('./clock.js');
+const { Described } = require('./credentials.js');
 
-const LOOK_MS = 5; // So long after a renewal, the other thread knows of it.
+// The library does not report renewals, so each lease that it renews has a timer to look for them. The other thread learns of a renewal
+// within this share of the validity that it knows, or within LOOK_MS if that is longer.
+const LOOK_SHARE = 1 / 8, LOOK_MS = 4;
 const NEWER_MS = 2;
 
 const { port, ended, slept } = workerData;
 share(slept);
 const held = new Map(); // Until when, as the other side knows it.
+const renewed = new Map(); // Of the leases with the option renew: the timer, once they are held.
 const questions = new Map();
-let last = 0, looks = false;
+let last = 0, [sleptBefore] = slept;
 
 const optionsOf = ({ values, functions }) => ({ ...values, ...Object.fromEntries(functions.map((name) => [name, () => {}])) });
 
@@ -32,44 +36,58 @@ function tellLease(id, more = {}) {
 function report(id, event, why, answer) {
   if ((event === 'acquired' || event === 'extended') && why === undefined) {
     tellLease(id, { fence: client.fence(id), permit: client.permit(id), token: client.token(id) });
+    if (renewed.has(id)) look(id);
   } else if (held.has(id) && client.ending(id)) { // Before any event that tells of it.
-    held.delete(id);
+    forget(id);
     port.postMessage(['lease', id, { until: 0, token: undefined, fence: 0, permit: -1, ending: client.ending(id) }]);
   }
   port.postMessage(['event', id, event, why, answer]);
   if (event === 'closed' || event === 'broken') port.close();
 }
 
-/** The library does not report renewals. */
-function look() {
-  looks = false;
-  for (const [id, until] of held) {
-    if (commonClock() + client.validity(id) > until + NEWER_MS) tellLease(id);
-  }
+function look(id) {
+  const time = commonClock(), validity = client.validity(id);
+  if (time + validity > held.get(id) + NEWER_MS) tellLease(id);
+  clearTimeout(renewed.get(id));
+  // Node.js keeps a list for each duration, so they are powers of two.
+  const pause = 2 ** Math.floor(Math.log2(Math.max(validity * LOOK_SHARE, LOOK_MS)));
+  renewed.set(id, setTimeout(look, pause, id).unref());
+}
+
+/** Timers stand still while the computer is suspended, so they are all late afterwards. */
+function lookAfterSuspension() {
+  if (slept[0] === sleptBefore) return;
+  [sleptBefore] = slept;
+  for (const [id, timer] of renewed) if (timer) look(id);
+}
+
+function forget(id) {
+  clearTimeout(renewed.get(id));
+  renewed.delete(id);
+  held.delete(id);
 }
 
 const options = optionsOf(workerData.options);
 if (options.credentials) options.credentials = ask;
-const client = new Client(workerData.servers, options, report, () => {
-  if (looks || held.size === 0) return;
-  looks = true;
-  setTimeout(look, LOOK_MS);
-});
+const client = new Client(workerData.servers, options, report, lookAfterSuspension);
 
 const commands = {
-  begin: (id, what, names, lock) => client.begin(id, what, names, optionsOf(lock)),
-  answer: (question, secret, why) => {
+  begin: (id, what, names, lock) => {
+    if (lock.values.renew) renewed.set(id, undefined);
+    client.begin(id, what, names, optionsOf(lock));
+  },
+  answer: (question, secret) => {
     const { resolve, reject } = questions.get(question);
     questions.delete(question);
-    if (secret) resolve(secret);
-    else reject(new Error(why));
+    if (secret.why === undefined) resolve(secret);
+    else reject(new Described(secret.why));
   },
   act: (id, what) => {
-    if (what === 'release') held.delete(id);
+    if (what === 'release') forget(id);
     client.act(id, what);
   },
   drop: (id) => {
-    held.delete(id);
+    forget(id);
     client.drop(id);
   },
   setNodes: (id, servers, environment) => {

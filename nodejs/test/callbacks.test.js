@@ -67,12 +67,12 @@ describe('a callback that throws', { concurrency: true }, () => {
   it('in credentials is the reason why there is no connection', async (t) => {
     for (const worker of [false, true]) {
       for (const credentials of [
-        () => { throw new Error('no vault'); },
-        async () => { throw new Error('no vault'); },
+        () => { throw new URIError('no vault'); },
+        async () => { throw new URIError('no vault'); },
       ]) {
         const client = clientOf(t, servers, { credentials, worker });
         await assert.rejects(client.acquire('vault', { wait: 300 }), (error) =>
-          error.code === 'ENOQUORUM' && error.servers.every((each) => /no vault/.test(each.error)));
+          error.code === 'ENOQUORUM' && error.servers.every((each) => /URIError$/.test(each.error)));
       }
     }
   });

@@ -58,7 +58,7 @@ function context() {
   const loaded = new Map();
   function load(file) {
     if (!loaded.has(file)) {
-      const module = { exports: {} };
+      const module = { exports: {}, filename: file };
       loaded.set(file, module);
       const names = 'exports, require, module, __filename, __dirname';
       const text = `(function (${names}) {${fs.readFileSync(file)}\n})`;

@@ -259,5 +259,5 @@ const redlock = (words, environment = {}) => new Program([tool, ...words], envir
 
 module.exports = {
   ...require(folder), Server, startServers, serversOf, urlsOf, clientOf, count, queued, until,
-  block, sleep, together, javascript, python, redlock, place,
+  block, sleep, together, javascript, python, redlock, place, folder,
 };

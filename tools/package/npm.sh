@@ -1,12 +1,17 @@
 # shellcheck shell=bash
 # tools/package/npm.sh - the package for Node.js: what npm installs. Sourced after wasm.sh.
 
-# npm_files SOURCE VERSION DIR - what programs need of it, but redlock.wasm.
+# npm_files SOURCE VERSION WASM DIR - what programs need of it. The WebAssembly module is embedded in wasm.js,
+# since bundlers take JavaScript files only.
 npm_files()
 {
-	mkdir -p "$3"
-	cp "$1"/nodejs/*.{js,mjs,d.ts} "$3"
-	sed "s/@version@/$2/" "$1/nodejs/package.json" >"$3/package.json"
+	local encoded
+	mkdir -p "$4"
+	cp "$1"/nodejs/*.{js,mjs,d.ts} "$4"
+	encoded=$(base64 <"$3" | tr -d '\n')
+	printf '%s\n' "'use strict';" "// Generated: libredlock as a WebAssembly module, in Base64." \
+		"module.exports = '$encoded';" >"$4/wasm.js"
+	sed "s/@version@/$2/" "$1/nodejs/package.json" >"$4/package.json"
 }
 
 # npm_readme PAGE - its beginning: how to install it, and the first lock. Links to other pages lead nowhere
@@ -17,15 +22,15 @@ npm_readme()
 	printf '\n%s\n' "All options and errors are described in index.d.ts."
 }
 
-# npm_target SOURCE VERSION PACKAGE_JSON DEPFILE - for ninja: the same, and what it is made of. The folder is new
-# when a file is.
+# npm_target SOURCE VERSION WASM PACKAGE_JSON DEPFILE - for ninja: the same, and what it is made of. The folder is
+# new when a file is.
 npm_target()
 {
 	local dir
-	dir=$(dirname "$3")
+	dir=$(dirname "$4")
 	rm -f "$dir"/*.{js,mjs,ts}
-	npm_files "$1" "$2" "$dir"
-	find "$1/nodejs" "$1/tools/package/npm.sh" -maxdepth 1 -exec echo "$3:" {} + >"$4"
+	npm_files "$1" "$2" "$3" "$dir"
+	find "$1/nodejs" "$1/tools/package/npm.sh" -maxdepth 1 -exec echo "$4:" {} + >"$5"
 }
 
 # npm_pack - in the builder. Names, times and owners are the same each time.
@@ -36,7 +41,8 @@ npm_pack()
 	unpack_sources
 	wasm_build /source/hiredis_*/ /out/package
 	wasm_build /source/hiredis_*/ /out/wasm-named names # For go.sh.
-	npm_files . "$version" /out/package
+	npm_files . "$version" /out/package/redlock.wasm /out/package
+	rm /out/package/redlock.wasm
 	npm_readme docs/nodejs.md >/out/package/README.md
 	cp LICENSE /out/package
 	cd /out || return
@@ -48,11 +54,13 @@ npm_pack()
 npm_make_system()
 {
 	extracted_root system "$wasm_builder" "deb $1 $wasm_builder main" \
-		--include=base-files,coreutils,dash,nodejs,node-typescript,npm,sed
+		--include=base-files,coreutils,dash,nodejs,node-typescript,npm,sed \
+		--include=jest,node-jsdom,node-rollup-plugin-commonjs,node-rollup-plugin-node-resolve,rollup,webpack,esbuild
 }
 
 # npm_try DIR - in a Debian with Node.js, npm and TypeScript: a program that imports the package, and the same
-# one with require(), keep their locks while two of five servers die.
+# one with require(), keep their locks while two of five servers die. The bundlers and Jest are tried
+# there, too: their Debian packages cannot be installed beside another Node.js.
 npm_try()
 {
 	local dir=$1 urls job trial
@@ -63,7 +71,8 @@ npm_try()
 	REDLOCK_NODES=$(IFS=, && echo "${urls[*]}")
 	clean_unpack "$package_dir/system.tar" "$dir/system"
 	mkdir "$dir/system/try"
-	cp "$dir"/builder/out/*.tgz examples/nodejs/report.mjs nodejs/test/types.ts "$dir/system/try"
+	cp "$dir"/builder/out/*.tgz examples/nodejs/report.mjs nodejs/test/{types.ts,support.js,toolchains.test.js} \
+		"$dir/system/try"
 	# shellcheck disable=SC2016 # For the shell in there.
 	clean_run "$dir/system" dash -euxc '
 		cd /try
@@ -73,6 +82,7 @@ npm_try()
 			tsc --strict --noEmit --target es2022 --module $module --moduleResolution node16 \
 				--typeRoots /usr/share/nodejs/@types --types node types.ts
 		done
+		REDLOCK_PACKAGE=node_modules/libredlock TEST_SERVERS="$1" node toolchains.test.js
 		{
 			echo "const { setTimeout: sleep } = require(\"node:timers/promises\");"
 			echo "const { Redlock } = require(\"libredlock\");"
@@ -107,7 +117,7 @@ node_verb()
 	package_start node "$@"
 	extracted_build wasm_make_builder "building the package" npm_pack
 	if [ "${1:-}" = try ]; then
-		[ -n "$(find "$package_dir" -name system.tar -mtime -1)" ] ||
+		[ -n "$(find "$package_dir" -name system.tar -mtime -1 -newer tools/package/npm.sh)" ] ||
 			logged system "a Debian with Node.js, npm and TypeScript" npm_make_system "$(package_site)"
 		extracted_try "installing it there, and holding a lock while servers die" npm_try "$package_work"
 	fi

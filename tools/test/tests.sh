@@ -108,7 +108,7 @@ ninja_for()
 nodejs_prepare()
 {
 	local wanted build=build/build.ninja
-	mapfile -t wanted < <(missing_programs node=nodejs)
+	mapfile -t wanted < <(missing_programs node=nodejs esbuild=esbuild)
 	wasm_prepare "${wanted[@]}" || return 1
 	if [ -e $build ] && { [ nodejs/test -nt $build ] || ! grep -q '^build nodejs/' $build; }; then
 		meson setup --reconfigure build
