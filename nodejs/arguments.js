@@ -1,69 +1,196 @@
 'use strict';
 // What the program may pass. Whether a value makes sense for a lock is for the library to say.
+//
+// Each function returns plain copies, which can be sent to a worker thread, and which have no undefined members.
 
-const { isUint8Array } = require('node:util').types; // Of any context.
-const { RedlockError } = require('./errors.js');
+const { isProxy, isUint8Array } = require('./builtins.js').util.types; // Of any context.
+const { optionNames } = require('./client.js');
+const { RedlockError, warn } = require('./errors.js');
+const { URL_FORM, classOf, isForeignOption, isRedisClient, typeOf, unknownOption } = require('./hints.js');
+
+const DURATIONS = new Set([
+  'atRisk', 'connectTimeout', 'maxHold', 'maxTtl', 'nodeTimeout', 'quorumWait', 'reconnectMax', 'reconnectMin', 'retryMax', 'retryMin',
+  'timeout', 'ttl', 'wait',
+]);
+const OURS = ['keep', 'signal', 'timeout', 'worker']; // They are no options of the library.
+const NESTED = ['credentialsFile', 'signal', 'tls']; // Their values may be objects.
 
 const refuse = (words, lock) => { throw new RedlockError('EINVAL', words, lock); };
+const expected = (subject, what, value, lock) => refuse(`${subject}: expected ${what}, got ${typeOf(value)}`, lock);
 const isText = (value) => typeof value === 'string' || isUint8Array(value);
+const textOf = (value) => typeof value === 'string' ? value : Buffer.from(value).toString();
+const listOf = (value) => Array.isArray(value) ? Array.from(value) : [value];
 
-/** The bytes of a name or a token; undefined if it is neither a text nor bytes. */
-const bytesOf = (value) => isText(value) ? Buffer.from(value) : undefined;
+// ---- Names and tokens ----
 
 /** The names of a lock, for people. */
 function nameOf(names) {
-  const list = Array.isArray(names) ? names : [names];
-  if (!list.every(isText)) refuse('name: expected a text, a Uint8Array, or a list of them');
-  return list.map((name) => typeof name === 'string' ? name : bytesOf(name).toString()).join(', ');
+  if (typeof names === 'string') return names;
+  return listOf(names).map((name) => isText(name) ? textOf(name) : expected('name', 'a text, a Uint8Array, or a list of them', name))
+    .join(', ');
 }
 
 function oneNameOf(name) {
-  return isText(name) ? nameOf(name) : refuse('name: expected a text or a Uint8Array');
+  return isText(name) ? textOf(name) : expected('name', 'a text or a Uint8Array', name);
+}
+
+/** The option token, as lock.token returns it: a string, unless that would change its bytes. */
+function tokenOf(token) {
+  if (!isUint8Array(token)) return token;
+  const text = textOf(token);
+  return Buffer.from(text).equals(token) ? text : new Uint8Array(token);
 }
 
 function checkLabel(label) {
-  if (label !== undefined && typeof label !== 'string') refuse('label: expected a text');
+  if (label !== undefined && typeof label !== 'string') expected('label', 'a text', label);
+  if (label?.includes('\0')) refuse('label: expected a text without a NUL character');
 }
 
-function checkOptions(options, lock) {
-  if (typeof options !== 'object' || options === null || Array.isArray(options)) refuse('options: expected an object', lock);
-  return options;
+// ---- Options ----
+
+/** A Map, a promise or a URL has no members that could be mistaken for options, so it would pass for an empty object. */
+function isOptions(value) {
+  return typeof value === 'object' && value !== null && classOf(value) === 'Object' && typeof value.then !== 'function' &&
+    !isRedisClient(value);
 }
 
-function checkLockOptions(options, lock) {
-  const { signal } = checkOptions(options, lock);
-  // It may be of another context, with an AbortSignal of its own.
-  if (signal !== undefined && typeof signal?.throwIfAborted !== 'function') refuse('option signal: expected an AbortSignal', lock);
-  return options;
-}
+const isPlain = (object) => Object.getPrototypeOf(object) === Object.prototype && !isProxy(object) &&
+  Object.getOwnPropertyNames(object).length === Object.keys(object).length;
 
-/** Servers may be left out. */
-function serversAndOptions(servers, options) {
-  if (options === undefined && typeof servers === 'object' && !Array.isArray(servers) && !ArrayBuffer.isView(servers)) {
-    [servers, options] = [undefined, servers];
+/** The members that `{ ...object }` leaves out, with their descriptors. */
+function* hiddenMembers(object) {
+  for (let owner = object; owner !== null; owner = Object.getPrototypeOf(owner)) {
+    for (const [name, member] of Object.entries(Object.getOwnPropertyDescriptors(owner))) {
+      if (!(name in Object.prototype) && !(owner === object && member.enumerable)) yield [name, member];
+    }
   }
-  const isList = Array.isArray(servers) && servers.every((server) => typeof server === 'string');
-  if (servers !== undefined && typeof servers !== 'string' && !isList) refuse('servers: expected a URL, or a list of them');
-  return [servers, checkOptions(options ?? {})];
+}
+
+function memberOf(object, name) {
+  const value = object[name];
+  return typeof value === 'function' ? value.bind(object) : value;
+}
+
+const ignored = new Set();
+
+/**
+ * The options in an instance of a class, or in a proxy. A class may well have other methods and getters.
+ * @param isAlone no servers were given, so a getter such as `host` may be meant to name them.
+ */
+function readInstance(object, isAlone) {
+  const copy = { ...object }, known = [...optionNames(), ...OURS];
+  for (const name of known) copy[name] = memberOf(object, name);
+  for (const [name, { get, value, enumerable }] of hiddenMembers(object)) {
+    if (name in copy || !(get || (enumerable && typeof value !== 'function'))) continue;
+    if (isAlone && isForeignOption(name) && object[name] !== undefined) refuse(unknownOption(name));
+    if (!ignored.has(name)) warn(`${unknownOption(name)}; it is inherited or a getter, and is ignored`);
+    ignored.add(name);
+  }
+  return copy;
+}
+
+function valueOf(name, value) {
+  if (typeof value === 'number') return value > 0 && DURATIONS.has(name) ? Math.ceil(value) : value;
+  if (typeof value === 'symbol') return {};
+  if (typeof value !== 'object' || value === null || isUint8Array(value) || NESTED.includes(name)) return value;
+  // It is wrong for every option. The library says what it expects, possibly in another thread, where this value could not go.
+  return Array.isArray(value) ? [] : {};
+}
+
+function readOptions(given, lock, isAlone = false) {
+  if (given === undefined) return {};
+  if (typeof given === 'number' && lock !== undefined) refuse('options: expected an object such as { ttl: 5000 }, got a number', lock);
+  if (!isOptions(given)) expected('options', 'an object', given, lock);
+  const options = isPlain(given) ? { ...given } : readInstance(given, isAlone);
+  for (const name of Object.keys(options)) {
+    if (options[name] === undefined) delete options[name];
+    else options[name] = valueOf(name, options[name]);
+  }
+  return options;
+}
+
+function checkSignal(signal, lock) {
+  // It may be of another context, with an AbortSignal of its own.
+  if (signal !== undefined && typeof signal?.throwIfAborted !== 'function') expected('option signal', 'an AbortSignal', signal, lock);
+}
+
+/** The options of acquire() and adopt(). */
+function lockOptions(given, lock) {
+  const options = readOptions(given, lock);
+  checkSignal(options.signal, lock);
+  if (options.worker !== undefined) refuse('option worker: it belongs to new Redlock()', lock);
+  return options;
+}
+
+/** The arguments of using(), after the names. */
+function usingArguments(given, work, lock) {
+  if (typeof given === 'function' && work === undefined) [given, work] = [undefined, given];
+  if (typeof work !== 'function') refuse(`expected a function to run under the lock, got ${typeOf(work)}`, lock);
+  const { keep = false, ...options } = lockOptions(given, lock);
+  if (typeof keep !== 'boolean') expected('option keep', 'true or false', keep, lock);
+  // Else this would come out when the work is done, and the lock would stay held.
+  if (keep && (options.shared || options.permits)) refuse('option keep: not with shared or permits', lock);
+  return { options: { renew: true, ...options }, keep, work };
+}
+
+// ---- Clients ----
+
+function urlOf(server) {
+  const url = classOf(server) === 'URL' ? server.href : server;
+  if (typeof url !== 'string') refuse(`servers: expected a URL or a list of them, got ${typeOf(server)}: ${URL_FORM}`);
+  if (url.includes('\0')) refuse('servers: expected URLs without a NUL character');
+  return url;
+}
+
+/** Servers may be left out. Only a string is split at its commas: a URL object may have one in its password. */
+function serversAndOptions(servers, options) {
+  if (options === undefined && (servers === null || isOptions(servers))) [servers, options] = [undefined, servers];
+  if (servers !== undefined) servers = typeof servers === 'string' ? urlOf(servers) : listOf(servers).map(urlOf);
+  return [servers, options ?? undefined];
+}
+
+/** Errors quote a path, so it must not be the secret that belongs in the file. */
+function pathOf(name, file) {
+  if (!isText(file)) expected(`option ${name}`, 'a path', file);
+  const path = textOf(file);
+  if (/\n|-----BEGIN |:\/\/.*@/.test(path)) refuse(`option ${name}: expected the path of a file, not its contents or a URL`);
+  return path;
+}
+
+function readTls(given) {
+  if (typeof given === 'boolean') refuse('option tls: expected an object, got a boolean: for TLS, write rediss:// in the URLs');
+  if (!isOptions(given)) expected('option tls', 'an object', given);
+  const tls = { ...given };
+  for (const [name] of hiddenMembers(given)) {
+    if (typeof given[name] !== 'function' || ['checkServerIdentity', 'pskCallback'].includes(name)) tls[name] = memberOf(given, name);
+  }
+  // Node.js would quote the value.
+  if (typeof (tls.passphrase ?? '') !== 'string') expected('option tls.passphrase', 'a text', tls.passphrase);
+  return tls;
 }
 
 /** The arguments of a new client. */
-function clientArguments(...given) {
-  const [servers, options] = serversAndOptions(...given);
-  const { tls, worker } = options;
-  if (tls !== undefined && (typeof tls !== 'object' || tls === null)) refuse('option tls: expected an object');
-  if (worker !== undefined && typeof worker !== 'boolean') refuse('option worker: expected true or false');
+function clientArguments(...all) {
+  const [servers, given] = serversAndOptions(...all);
+  const options = readOptions(given, undefined, servers === undefined), { credentialsFile, tls, worker } = options;
+  if (worker !== undefined && typeof worker !== 'boolean') expected('option worker', 'true or false', worker);
+  if (tls !== undefined) options.tls = readTls(tls);
+  if (credentialsFile !== undefined) options.credentialsFile = listOf(credentialsFile).map((file) => pathOf('credentialsFile', file));
+  for (const name of ['tlsCaFile', 'tlsCertFile', 'tlsKeyFile']) {
+    if (options[name] !== undefined) pathOf(name, options[name]);
+  }
   return [servers, options];
 }
 
 /** The arguments of setNodes(). */
-function changeArguments(...given) {
-  const [servers, options] = serversAndOptions(...given);
-  const { signal, timeout = Infinity, ...others } = checkLockOptions(options);
+function changeArguments(...all) {
+  const [servers, given] = serversAndOptions(...all);
+  const { signal, timeout = Infinity, ...others } = readOptions(given, undefined, servers === undefined);
+  checkSignal(signal);
   const [unknown] = Object.keys(others);
-  if (unknown !== undefined) refuse(`option ${unknown}: there is no such option`);
+  if (unknown !== undefined) refuse(unknownOption(unknown));
   if (typeof timeout !== 'number' || !(timeout >= 0)) refuse('option timeout: expected a number, and not a negative one');
   return { servers, signal, timeout };
 }
 
-module.exports = { bytesOf, changeArguments, checkLabel, checkLockOptions, clientArguments, nameOf, oneNameOf };
+module.exports = { changeArguments, checkLabel, clientArguments, lockOptions, nameOf, oneNameOf, tokenOf, usingArguments };

@@ -5,23 +5,50 @@
 //   'atRisk', 'lost', 'waiting'                  as the library reports them
 //   'peeked', 'metrics', 'drained', 'changed'    with the answer behind @why
 //   'trace', 'quorum', 'closed', 'broken'        of the client itself
+//   'warning'                                    a line for the log, in @why
 //
 // @why is { code, text, servers, lists }; the last one may be missing.
 
-const path = require('node:path');
-const { bytesOf } = require('./arguments.js');
+const { isUint8Array } = require('./builtins.js').util.types;
+const { typeOf, unknownOption } = require('./hints.js');
 const { Machine } = require('./machine.js');
+const { absolutePath } = require('./paths.js');
+const { respell, respellOptions } = require('./spelling.js');
 
 const OPERATIONS = { acquire: 0, extend: 1, release: 2 }; // enum rlk_operation
 const EVENTS = [ // enum rlk_notice
-  'acquired', 'extended', 'released', 'atRisk', 'lost', 'waiting', 'closed', 'quorum', 'drained', 'changed',
+  'acquired', 'extended', 'released', 'atRisk', 'lost', 'waiting', 'closed', 'quorum', 'drained', 'changed', 'warning',
 ];
 const OURS = { client: ['worker'], lock: ['signal'] }; // They are no options of the library.
+
+let known; // The numbers of the library's options, by their names.
+
+function readOptionTable(machine) {
+  const table = { client: new Map(), lock: new Map() }, { exports } = machine;
+  for (let i = 0, name; (name = machine.text(exports.optionName(i))) !== ''; i++) {
+    table[exports.optionOfLock(i) ? 'lock' : 'client'].set(name, i);
+  }
+  return table;
+}
+
+function optionNames() {
+  known ??= readOptionTable(new Machine({}));
+  return [...known.client.keys(), ...known.lock.keys()];
+}
+
+const isOption = (name) => known.client.has(name) || known.lock.has(name);
+
+function misplaced(kind, name) {
+  if (name === 'keep') return 'option keep: it belongs to using()';
+  if (kind === 'client' && (known.lock.has(name) || name === 'signal')) return `option ${name}: it belongs to acquire() and using()`;
+  if (kind === 'lock' && known.client.has(name)) return `option ${name}: it belongs to new Redlock()`;
+  return unknownOption(name);
+}
 
 class Client {
   warning; // About options that have no effect, for the caller to print.
   #machine;
-  #options = { client: new Map(), lock: new Map() };
+  #files; // Paths that messages may quote.
   #leases = new Map(); // Of the program's numbers: those of the library.
 
   /**
@@ -31,10 +58,8 @@ class Client {
   constructor(servers, options, report, worked) {
     this.report = report ?? (() => {});
     this.#machine = new Machine(options, (kind, ...values) => this.#reports[kind](...values), worked);
-    const { exports } = this.#machine;
-    for (let i = 0, name; (name = this.#machine.text(exports.optionName(i))) !== ''; i++) {
-      this.#options[exports.optionOfLock(i) ? 'lock' : 'client'].set(name, i);
-    }
+    this.#files = [options.tlsCaFile, options.tlsCertFile, options.tlsKeyFile].filter(Boolean).map(String);
+    known ??= readOptionTable(this.#machine);
     this.#open(servers, options);
     if (report) this.#machine.wake();
   }
@@ -46,14 +71,25 @@ class Client {
     const { exports } = this.#machine;
     const given = { ...options, tls: options.tls !== undefined };
     if (given.credentialsFile !== undefined) {
-      given.credentialsFile = [given.credentialsFile].flat().map((file) => path.resolve(String(file))).join('\n');
+      given.credentialsFile = given.credentialsFile.map((file) => absolutePath(file)).join('\n');
     }
-    const texts = this.#set('client', given);
-    const status = this.#withServers(servers, (urls, count) => exports.open(urls, count));
-    for (const text of texts) exports.release(text);
+    let status = this.#tryOpen(servers, given);
+    // The default TTL gives way to a lower maxTtl.
+    if (status !== 0 && given.ttl === undefined && given.maxTtl !== undefined &&
+        exports.messageOption(exports.errorText()) === known.client.get('ttl')) {
+      status = this.#tryOpen(servers, { ...given, ttl: given.maxTtl });
+    }
     if (status !== 0) throw this.#error();
     const warning = exports.warning();
-    this.warning = warning === 0 ? this.#machine.sockets.tls.warning : this.#translate(this.#machine.text(warning));
+    this.warning = warning === 0 ? this.#machine.sockets.tls.warning : respell(this.#machine.text(warning), isOption, this.#files);
+  }
+
+  #tryOpen(servers, options) {
+    const { exports } = this.#machine;
+    const texts = this.#set('client', options);
+    const status = this.#withServers(servers, (urls, count) => exports.open(urls, count));
+    for (const text of texts) exports.release(text);
+    return status;
   }
 
   #withServers(servers, use) {
@@ -66,41 +102,27 @@ class Client {
 
   #code(status) { return this.#machine.text(this.#machine.exports.statusName(status)).slice('REDLOCK_'.length); }
   #error() {
+    if (this.#machine.fault) return this.#machine.fault;
     const { exports } = this.#machine;
-    const code = this.#code(exports.errorStatus()), text = this.#machine.text(exports.errorText());
-    return { code, text: code === 'EINVAL' || code === 'EUNSUPPORTED' ? this.#translate(text) : text, servers: [] };
-  }
-
-  /** The library names its options as C does, and has resources and nodes. */
-  #translate(text) {
-    const isOption = (name) => this.#options.client.has(name) || this.#options.lock.has(name);
-    return text.replace(/\b[a-z]+(_[a-z]+)+\b/g, (word) => {
-      const name = word.replace(/_ms$/, '').replace(/_(.)/g, (_, letter) => letter.toUpperCase());
-      return isOption(name) ? name : word;
-    }).replace(/(?<![\w/\\.-])(resource|node)(?=s?(?![\w/\\.-]| =))/g, (word) => word === 'node' ? 'server' : 'name');
+    const code = this.#code(exports.errorStatus()), text = this.#machine.text(exports.errorText()) + this.#machine.takeHint();
+    return { code, text: code === 'EINVAL' || code === 'EUNSUPPORTED' ? respell(text, isOption, this.#files) : text, servers: [] };
   }
 
   /** Returns the texts, which the caller releases when the library has copied them. */
   #set(kind, options) {
     const { exports } = this.#machine;
-    const known = this.#options[kind];
     const texts = [];
     exports.begin();
     for (const [name, value] of Object.entries(options)) {
       if (value === undefined || OURS[kind].includes(name)) continue;
-      const wrong = known.has(name) ? this.#setOne(known.get(name), value, texts) : this.#explain(kind, name);
-      if (wrong) {
+      const which = known[kind].get(name);
+      const expected = which === undefined ? undefined : this.#setOne(which, value, texts);
+      if (which === undefined || expected) {
         for (const text of texts) exports.release(text);
-        throw { code: 'EINVAL', text: `option ${name}: ${wrong}`, servers: [] };
+        throw { code: 'EINVAL', text: expected ? `option ${name}: ${expected}` : misplaced(kind, name), servers: [] };
       }
     }
     return texts;
-  }
-
-  #explain(kind, name) {
-    if (kind === 'client' && this.#options.lock.has(name)) return 'it belongs to acquire() and using()';
-    if (kind === 'lock' && this.#options.client.has(name)) return 'it belongs to new Redlock()';
-    return 'there is no such option';
   }
 
   /** Returns what is wrong, or nothing. */
@@ -113,12 +135,16 @@ class Client {
       expected = exports.setFlag(which, value ? 1 : 0);
     } else if (typeof value === 'function') {
       expected = exports.setFunction(which);
+    } else if (typeof value === 'string' || isUint8Array(value)) {
+      const text = Buffer.from(value);
+      texts.push(this.#machine.copy(text));
+      expected = exports.setText(which, texts.at(-1), text.length);
     } else {
-      const text = bytesOf(value);
-      if (text !== undefined) texts.push(this.#machine.copy(text));
-      expected = text === undefined ? exports.expected(which) : exports.setText(which, texts.at(-1), text.length);
+      expected = exports.expected(which);
     }
-    return expected === 0 ? undefined : `expected ${this.#machine.text(expected)}`;
+    if (expected === 0) return undefined;
+    const words = this.#machine.text(expected);
+    return typeof value === 'number' ? `expected ${words}` : `expected ${words}, got ${typeOf(value)}`;
   }
 
   // ---- Locks ----
@@ -138,7 +164,7 @@ class Client {
 
   #lease(id, names, options) {
     const machine = this.#machine;
-    const encoded = (Array.isArray(names) ? names : [names]).map(bytesOf);
+    const encoded = (Array.isArray(names) ? names : [names]).map((name) => Buffer.from(name));
     const texts = this.#set('lock', options);
     const lens = Buffer.allocUnsafe(4 * encoded.length);
     encoded.forEach((each, i) => lens.writeUInt32LE(each.length, 4 * i));
@@ -162,6 +188,7 @@ class Client {
   }
 
   cancel(id) {
+    if (!this.#leases.has(id)) return; // It was refused, and the other thread did not know yet.
     this.#machine.call('cancel', this.#leases.get(id));
     this.#machine.wake();
   }
@@ -197,7 +224,7 @@ class Client {
   // ---- The client ----
 
   peek(id, name) {
-    const encoded = bytesOf(name);
+    const encoded = Buffer.from(name);
     const status = this.#machine.with(encoded, (at) => this.#machine.call('peek', at, encoded.length, id));
     if (status !== 0) this.report(id, 'peeked', this.#error());
     this.#machine.wake();
@@ -237,7 +264,14 @@ class Client {
 
   // ---- What the machine reports ----
 
-  #why(why) { return why && { code: this.#code(why.status), text: why.why, servers: why.servers, lists: why.lists }; }
+  #why(why) {
+    if (why === undefined) return undefined;
+    for (const server of why.servers) {
+      if (server.error) server.error = respellOptions(server.error, isOption);
+    }
+    return { code: this.#code(why.status), text: respellOptions(why.why, isOption), servers: why.servers, lists: why.lists };
+  }
+
   #reports = {
     event: (id, event, why) => {
       if (EVENTS[event] === 'closed') this.#machine.stop();
@@ -250,4 +284,4 @@ class Client {
   };
 }
 
-module.exports = { Client };
+module.exports = { Client, optionNames };

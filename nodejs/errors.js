@@ -1,18 +1,35 @@
 'use strict';
+// Errors and warnings. Whatever they quote, each is a single line.
 
-const { getSystemErrorMap } = require('node:util');
+const { getSystemErrorMap } = require('./builtins.js').util;
 
 const SYSTEM = getSystemErrorMap();
 
 const NAME_MAX = 100;
+const CONTROLS = /[\p{Cc}\u2028\u2029]/gu;
 
-const shorten = (name) => name.length > NAME_MAX ? `${name.slice(0, NAME_MAX)}...` : name;
+function escapeOne(character) {
+  const hex = character.charCodeAt(0).toString(16);
+  return hex.length > 2 ? `\\u${hex}` : `\\x${hex.padStart(2, '0')}`;
+}
+
+const oneLine = (text) => text.replace(CONTROLS, escapeOne);
+
+/** The name of a lock, as it is shown in a log. */
+const shown = (name) => oneLine(name.length > NAME_MAX ? `${name.slice(0, NAME_MAX)}...` : name);
 
 class RedlockError extends Error {
-  /** @param lock name of the lock, or undefined. */
+  /**
+   * Programs may also call this like the constructor of Error, with a message and options.
+   * @param lock name of the lock, or undefined.
+   */
   constructor(code, words, lock, servers = [], lists = []) {
-    super(lock === undefined ? words : `lock '${shorten(lock)}': ${words}`);
-    this.code = code;
+    if (typeof words === 'string') {
+      super(lock === undefined ? oneLine(words) : `lock '${shown(lock)}': ${oneLine(words)}`);
+      this.code = code;
+    } else {
+      super(code, words);
+    }
     this.lock = lock;
     this.servers = servers;
     this.lists = lists;
@@ -24,10 +41,12 @@ class RedlockError extends Error {
 /** @param why as client.js reports it. */
 const errorOf = (why, lock, code = why.code) => new RedlockError(code, why.text, lock, why.servers, why.lists);
 
+/** Returns a copy, because @cause may refer to @error, and a chain of causes must not be circular. */
+const withCause = (error, cause) => Object.assign(new RedlockError(error.message, { cause }), error);
+
 /** What Node.js calls ECONNREFUSED, or ENOENT, in words. */
 const wordsOf = (error) => SYSTEM.get(error.errno)?.[1] ?? error.message;
 
-/** The name of a lock or a file may have any characters. */
-const warn = (text) => process.emitWarning(text.replace(/\p{Cc}/gu, '?'), 'RedlockWarning');
+const warn = (text) => process.emitWarning(oneLine(text), 'RedlockWarning');
 
-module.exports = { RedlockError, errorOf, warn, wordsOf };
+module.exports = { RedlockError, errorOf, shown, warn, withCause, wordsOf };

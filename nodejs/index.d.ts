@@ -1,6 +1,7 @@
 /**
  * A lock over independent Redis or Valkey servers: one process at a time does a job. A server votes when its answer counts, and a lock
- * needs the votes of a majority. Times are in milliseconds.
+ * needs the votes of a majority. Times are in milliseconds, and fractions are rounded up. An option or optional argument that is
+ * undefined has its default.
  */
 
 declare global {
@@ -26,7 +27,7 @@ export type RedlockErrorCode =
    * settings.
    */
   | 'EMISMATCH'
-  /** Only as the reason of a signal: the lease was not renewed, and ends soon. Stop the work. */
+  /** The reason of a signal, and then the error of `using()`: the lease was not renewed, and ends soon. Stop the work. */
   | 'EATRISK'
   /** The lock is busy with another call, or is held already. Correct the program. */
   | 'EBUSY'
@@ -75,6 +76,8 @@ export class RedlockError extends Error {
   readonly servers: readonly ServerAnswer[];
   /** The same in numbers, for each list of servers. */
   readonly lists: readonly ServerList[];
+  /** From `using()`: what the work has thrown, if it failed while the lease was at risk or lost. */
+  readonly cause?: unknown;
 }
 
 export interface Credentials {
@@ -93,11 +96,12 @@ export interface TlsOptions {
   ca?: Pem;
   /** Certificate of the client, and its key. */
   cert?: Pem;
-  key?: Pem;
+  key?: Pem | readonly (string | Uint8Array | { pem: string | Uint8Array; passphrase?: string })[];
   passphrase?: string;
   /** Name that the certificate of every server must have, also sent for SNI. Default: the host in each URL. '' turns SNI off. */
   servername?: string;
-  [option: string]: unknown;
+  // With unknown in place of any, an interface such as tls.ConnectionOptions would not fit.
+  [option: string]: any;
 }
 
 export interface ClientOptions {
@@ -278,7 +282,11 @@ export class Lock {
   readonly fence: number;
   /** Number of the permit, from 0 on. -1: none. */
   readonly permit: number;
-  /** Owner token, a secret: a process that has it can `adopt()` the lock. Undefined: the lock is not held. */
+  /**
+   * Owner token, a secret: a process that has it can `adopt()` the lock. Undefined: the lock is not held.
+   *
+   * If the option `token` had bytes that are not UTF-8, this is a Uint8Array with those bytes, in spite of its declared type.
+   */
   readonly token: string | undefined;
   /**
    * Fires when the lease is about to end without having been renewed, or has ended; not when the lock is released. Its reason
@@ -302,30 +310,38 @@ export interface Holder {
   readonly shared: boolean;
 }
 
+/** One name, or a list of up to 16. */
 type Names = string | Uint8Array | readonly (string | Uint8Array)[];
+/** A URL object, described without the types of the DOM or of Node.js. */
+type UrlObject = { readonly href: string; readonly searchParams: unknown };
+type Servers = string | UrlObject | readonly (string | UrlObject)[];
 type Work<T> = (signal: AbortSignal, lock: Lock) => Promise<T> | T;
 
 /**
- * A client of all servers. One is enough for the whole program.
+ * A client of all servers. One is enough for the whole program. A client that the program no longer refers to is closed when it is
+ * garbage-collected, which does not happen while it holds a lock or has a call under way.
  *
  * With `cluster` and `worker_threads`, make a client in each process and in each worker thread: clients and locks cannot be sent to
  * another one. To hand a lock over, send `lock.token` and call `lock.leave()`. The receiver calls `adopt()`.
  */
 export class Redlock {
   /**
-   * @param servers URLs, as a list or as a text with commas. Default: those in the environment variable REDLOCK_NODES, or in
-   * the settings file of the machine. '|' stands between an old list and a new one: see `setNodes()`.
+   * @param servers URLs, as a list of strings or URL objects, or as a text with commas. Default: those in the environment variable
+   * REDLOCK_NODES, or in the settings file of the machine. '|' stands between an old list and a new one: see `setNodes()`.
    */
-  constructor(servers?: string | readonly string[], options?: ClientOptions);
+  constructor(servers?: Servers, options?: ClientOptions);
   constructor(options: ClientOptions);
   /** Wait for the lock, and hold it until it is released or its lease ends. Of several names, all or none are locked. */
   acquire(names: Names, options?: LockOptions): Promise<Lock>;
   /**
-   * Hold the lock while `work` runs, and release it. The lease is renewed meanwhile; if that fails, `signal` fires. Rejects if
-   * the lock was lost, even if `work` has come to its end. If `work` throws, this rejects with the error of `work`.
+   * Hold the lock while `work` runs, and release it. The lease is renewed meanwhile; if that fails, `signal` fires.
+   *
+   * If `signal` has fired before `work` ended, or before it released or left the lock itself, this rejects with the signal's reason, even
+   * if `work` returns normally. It also rejects if the release finds the lock lost. An error of `work` is then the `cause` of that
+   * `RedlockError`; otherwise this rejects with the error of `work` itself.
    */
   using<T>(names: Names, work: Work<T>): Promise<T>;
-  using<T>(names: Names, options: UsingOptions, work: Work<T>): Promise<T>;
+  using<T>(names: Names, options: UsingOptions | undefined, work: Work<T>): Promise<T>;
   /**
    * Continue a lease that another process has left, or still holds. `token` is the `lock.token` of that process. Unless this
    * resolves, the lock is never released: the other process may still rely on it.
@@ -342,7 +358,7 @@ export class Redlock {
    * 'redis://old1,redis://old2,redis://old3 | redis://new1,redis://new2,redis://new3', and only then the new list alone.
    * @param servers as for a new client. Without them, the settings of the machine are read again.
    */
-  setNodes(servers?: string | readonly string[], options?: ChangeOptions): Promise<void>;
+  setNodes(servers?: Servers, options?: ChangeOptions): Promise<void>;
   setNodes(options: ChangeOptions): Promise<void>;
   /** Numbers for Prometheus. */
   metrics(label?: string): Promise<string>;

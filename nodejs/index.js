@@ -1,65 +1,65 @@
 'use strict';
 // A lock over independent Redis or Valkey servers: index.d.ts describes it.
 
-const { AsyncResource } = require('node:async_hooks');
-const { setMaxListeners } = require('node:events');
-const { changeArguments, checkLabel, checkLockOptions, clientArguments, nameOf, oneNameOf } = require('./arguments.js');
-const { RedlockError, errorOf, warn } = require('./errors.js');
-const { clearInterval, clearTimeout, setImmediate, setInterval, setTimeout } = require('./clock.js');
-const { Holding, Lock, traced, holdingOf, notify } = require('./lock.js');
-const { outside } = require('./outside.js');
+const { setMaxListeners } = require('./builtins.js').events;
+const { changeArguments, checkLabel, clientArguments, lockOptions, nameOf, oneNameOf, tokenOf, usingArguments } = require('./arguments.js');
+const local = require('./client.js');
+const { RedlockError, errorOf, warn, withCause } = require('./errors.js');
+const { clearTimeout, setImmediate, setTimeout } = require('./clock.js');
+const { Lifetime } = require('./lifetime.js');
+const { Holding, Lock, bound, traced, holdingOf, notify } = require('./lock.js');
+const { checkStack } = require('./stack.js');
 const { Watch } = require('./watch.js');
 
 const FOR_EVER_MS = 2 ** 31 - 1;
 const NUMBER_MAX = 2 ** 31 - 1; // The library has no greater ones.
+const DRAINED = 'drain() was called, so the client takes no new locks';
+const LOSSES = ['ECLOSED', 'EEXPIRED', 'EFAULT', 'ELOST'];
 
-// A program that ends releases its locks.
-const open = new Set();
-function closeAll() {
-  for (const client of open) client.closeNow();
-}
-function opened(client) {
-  if (open.size === 0) process.on('exit', closeAll);
-  open.add(client);
-}
-function closed(client) {
-  if (open.delete(client) && open.size === 0) process.off('exit', closeAll);
+/** The error of using(), if the lease was at risk or lost (@alarm), and the work has thrown @error. */
+function interrupted(alarm, error) {
+  const isEcho = error === alarm || (error?.name === 'AbortError' && error.cause === alarm);
+  return isEcho ? alarm : withCause(alarm, error);
 }
 
+// Any call may throw a RangeError, if the program has nearly filled the stack. So each operation calls checkStack() before it
+// changes anything.
 class Redlock {
+  #lifetime;
   #client;
-  #options;
+  #options; // The client refers to their functions only weakly.
+  #listener = (id, event, why, answer) => this.#report(id, event, why, answer);
   #holdings = new Map();
   #questions = new Map();
   #last = 0;
-  #watch = new Watch();
+  #owner; // What each Holding needs of this object.
   #trace;
   #onQuorum;
-  #alive;
+  #isDraining = false;
   #closed; // The promise of close(), and its resolve function.
 
   constructor(servers, options) {
-    [servers, options] = clientArguments(servers, options);
-    this.#options = options;
-    const { Client } = require(this.#options.worker ? './remote.js' : './client.js');
+    checkStack();
     try {
-      this.#client = new Client(servers, this.#options, (...event) => this.#report(...event));
+      [servers, this.#options] = clientArguments(servers, options);
+      const { Client } = this.#options.worker ? require('./remote.js') : local;
+      this.#lifetime = new Lifetime(Client, servers, this.#options, this.#listener);
     } catch (why) {
       throw why.code && why.text ? new RedlockError(why.code, why.text) : why;
     }
+    this.#client = this.#lifetime.client;
+    this.#owner = {
+      over: (id) => this.#over(id),
+      watch: new Watch((name) => [...this.#holdings.values()].some((other) => other.name === name && other.lock.held)),
+    };
     if (this.#client.warning) warn(this.#client.warning);
-    if (options.trace) this.#trace = AsyncResource.bind(options.trace);
-    if (options.onQuorum) this.#onQuorum = AsyncResource.bind(options.onQuorum);
-    opened(this.#client);
-    this.#alive = outside(setInterval, () => {}, FOR_EVER_MS);
-    this.#alive.unref();
+    const { trace, onQuorum } = this.#options;
+    if (trace) this.#trace = bound(trace);
+    if (onQuorum) this.#onQuorum = bound(onQuorum);
   }
 
   // A lock that is held, or waited for, keeps the program alive; connections do not.
-  #keep() {
-    if (this.#holdings.size + this.#questions.size > 0 || this.#closed) this.#alive.ref();
-    else this.#alive.unref();
-  }
+  #keep() { this.#lifetime.isBusy = this.#holdings.size + this.#questions.size > 0 || this.#closed !== undefined; }
 
   /** For a lock or a question. A client may have more of them than there are numbers, one after the other. */
   #number() {
@@ -70,31 +70,30 @@ class Redlock {
 
   // ---- Locks ----
 
-  #begin(what, event, names, options) {
-    const name = nameOf(names);
-    checkLockOptions(options, name).signal?.throwIfAborted();
+  /** @param options as lockOptions() returns them. */
+  #begin(what, event, names, name, options) {
+    checkStack();
+    const { signal, onWaiting, token } = options;
+    signal?.throwIfAborted();
     if (this.#closed) throw new RedlockError('ECLOSED', 'the client is closed', name);
     const id = this.#number();
-    const isOurs = () => [...this.#holdings.values()].some((other) => other.name === name && other.lock.held);
-    // Any other value is refused by the library.
-    const onWaiting = typeof options.onWaiting === 'function' ? AsyncResource.bind(options.onWaiting) : this.#watch.begin(isOurs);
-    const holding = new Holding(this.#client, id, name, onWaiting, () => this.#over(id));
+    // Any other value of onWaiting is refused by the library.
+    const holding = new Holding(this.#client, this.#owner, id, name, typeof onWaiting === 'function' ? bound(onWaiting) : undefined,
+      tokenOf(token));
+    const promise = holding.expect(event);
+    if (signal !== undefined) this.#cancelOn(signal, holding, promise);
     this.#holdings.set(id, holding);
     if (this.#holdings.size === 1) this.#keep();
-    const promise = holding.expect(event);
     this.#client.begin(id, what, names, options);
-    return options.signal === undefined ? promise : this.#cancelable(holding, promise, options.signal);
+    return promise;
   }
 
-  async #cancelable(holding, promise, signal) {
+  #cancelOn(signal, holding, promise) {
     const cancel = () => holding.cancel(signal.reason);
+    const remove = () => signal.removeEventListener('abort', cancel);
+    promise.then(remove, remove);
     setMaxListeners(0, signal); // A program may have one signal for all of its waits.
     signal.addEventListener('abort', cancel, { once: true });
-    try {
-      return await promise;
-    } finally {
-      signal.removeEventListener('abort', cancel);
-    }
   }
 
   #over(id) {
@@ -103,35 +102,46 @@ class Redlock {
     if (this.#holdings.size === 0) this.#keep();
   }
 
-  async acquire(names, options = {}) {
-    return await traced(this.#begin('acquire', 'acquired', names, options));
+  async acquire(names, options) {
+    const name = nameOf(names);
+    try { // As traced(), which would take memory for as long as the lock waits.
+      return await this.#begin('acquire', 'acquired', names, name, lockOptions(options, name));
+    } catch (error) {
+      if (error instanceof RedlockError) Error.captureStackTrace(error);
+      throw error;
+    }
   }
 
-  async adopt(names, options) {
-    if (options?.token === undefined) throw new RedlockError('EINVAL', 'option token: expected the owner token of the lock', nameOf(names));
-    const lock = await traced(this.#begin('extend', 'extended', names, options));
+  async adopt(names, given) {
+    const name = nameOf(names), options = lockOptions(given, name);
+    if (options.token === undefined) throw new RedlockError('EINVAL', 'option token: expected the owner token of the lock', name);
+    const lock = await traced(() => this.#begin('extend', 'extended', names, name, options));
     // The library leaves the keys alone until it hears that the program has the lock.
     if (this.#closed) throw new RedlockError('ECLOSED', 'the client is closed', lock.name);
     this.#client.confirm(holdingOf(lock).id);
     return lock;
   }
 
-  async using(names, options, work) {
-    if (typeof options === 'function' && work === undefined) [options, work] = [{}, options];
-    if (typeof work !== 'function') throw new RedlockError('EINVAL', 'expected a function to run under the lock', nameOf(names));
-    const { keep = false, ...given } = checkLockOptions(options, nameOf(names));
-    if (typeof keep !== 'boolean') throw new RedlockError('EINVAL', 'option keep: expected true or false', nameOf(names));
-    // Else this would come out when the work is done, and the lock would stay held.
-    if (keep && (given.shared || given.permits)) throw new RedlockError('EINVAL', 'option keep: not with shared or permits', nameOf(names));
-    const lock = await this.acquire(names, { renew: true, ...given });
-    const end = () => traced(holdingOf(lock).end(keep ? 'leave' : 'release'));
+  async using(names, second, third) {
+    const { options, keep, work } = usingArguments(second, third, nameOf(names));
+    const lock = await this.acquire(names, options);
+    const holding = holdingOf(lock);
+    const end = () => traced(() => holding.end(keep ? 'leave' : 'release'));
     let result;
+    holding.beginWork();
     try {
       result = await work(lock.signal, lock);
     } catch (error) {
-      await end().catch(() => {}); // The error of the work is the one to report.
-      // Work that was stopped by the signal: why it fired says more.
-      throw error?.name === 'AbortError' && lock.signal.aborted ? lock.signal.reason : error;
+      const alarm = holding.interruption();
+      const loss = await end().catch((why) => LOSSES.includes(why.code) ? why : undefined);
+      const reason = alarm ?? loss;
+      throw reason ? interrupted(reason, error) : error;
+    }
+    const alarm = holding.interruption();
+    if (alarm) {
+      await end().catch(() => {});
+      Error.captureStackTrace(alarm);
+      throw alarm;
     }
     await end();
     return result;
@@ -140,6 +150,7 @@ class Redlock {
   // ---- Questions ----
 
   #ask(act) {
+    checkStack();
     if (this.#closed) return Promise.reject(new RedlockError('ECLOSED', 'the client is closed'));
     const id = this.#number();
     return new Promise((resolve, reject) => {
@@ -163,7 +174,7 @@ class Redlock {
     try {
       return await this.#ask((id) => this.#client.peek(id, name));
     } catch (error) {
-      throw new RedlockError(error.code, error.message, words, error.servers);
+      throw error instanceof RedlockError ? new RedlockError(error.code, error.message, words, error.servers) : error;
     }
   }
 
@@ -177,16 +188,16 @@ class Redlock {
   async setNodes(...given) {
     const { servers, signal, timeout } = changeArguments(...given);
     signal?.throwIfAborted();
-    let id;
-    const change = this.#ask((number) => {
-      id = number;
-      this.#client.setNodes(id, servers);
-    });
+    checkStack();
+    let id, timer;
     const abort = () => this.#answer(id, signal.reason);
-    const timer = timeout < FOR_EVER_MS ? setTimeout(() => this.#client.leaveNodes(id), timeout) : undefined;
-    signal?.addEventListener('abort', abort, { once: true });
     try {
-      await traced(change);
+      signal?.addEventListener('abort', abort, { once: true });
+      if (timeout < FOR_EVER_MS) timer = setTimeout(() => this.#client.leaveNodes(id), timeout);
+      await traced(() => this.#ask((number) => {
+        id = number;
+        this.#client.setNodes(id, servers);
+      }));
     } finally {
       clearTimeout(timer);
       signal?.removeEventListener('abort', abort);
@@ -199,7 +210,8 @@ class Redlock {
     switch (event) {
       case 'trace': notify(this.#trace, answer); return;
       case 'quorum': notify(this.#onQuorum, why && errorOf(why)); return;
-      case 'closed': this.#end(); return;
+      case 'warning': warn(why.text); return;
+      case 'closed': this.#closed?.resolve?.(); return;
       case 'broken': this.#break(why); return;
       case 'changed':
       case 'drained':
@@ -208,9 +220,12 @@ class Redlock {
         this.#answer(id, why && errorOf(why), answer);
         return;
       }
-      default: this.#holdings.get(id)?.on(event, why);
+      default: this.#holdings.get(id)?.on(event, this.#isDrained(event, why) ? { ...why, text: DRAINED } : why);
     }
   }
+
+  /** The library has one status for a client that is drained and for one that is closed. */
+  #isDrained(event, why) { return this.#isDraining && !this.#closed && why?.code === 'ECLOSED' && event !== 'lost'; }
 
   #break(why) {
     const holdings = [...this.#holdings.values()];
@@ -218,24 +233,22 @@ class Redlock {
     for (const { reject } of this.#questions.values()) reject(new RedlockError(why.code, why.text));
     this.#questions.clear();
     this.#closed ??= { promise: Promise.resolve() };
-    this.#end();
-  }
-
-  #end() {
-    clearInterval(this.#alive);
-    closed(this.#client);
     this.#closed.resolve?.();
   }
 
   // ---- The end ----
 
   async drain() {
-    await this.#ask((id) => this.#client.drain(id));
+    await this.#ask((id) => {
+      this.#isDraining = true;
+      this.#client.drain(id);
+    });
     await new Promise((resolve) => { setImmediate(resolve); }); // What waits for a release goes on before this.
   }
 
   close() {
     if (this.#closed === undefined) {
+      checkStack();
       this.#closed = {};
       this.#closed.promise = new Promise((resolve) => { this.#closed.resolve = resolve; });
       this.#keep();

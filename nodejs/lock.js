@@ -1,10 +1,11 @@
 'use strict';
 // A lock as the program has it, and what stands behind it.
 
-const { AsyncResource } = require('node:async_hooks');
-const { setMaxListeners } = require('node:events');
-const { nextTick } = require('./clock.js');
-const { RedlockError, errorOf } = require('./errors.js');
+const { AsyncResource } = require('./builtins.js').async_hooks;
+const { setMaxListeners } = require('./builtins.js').events;
+const { nextTick, now } = require('./clock.js');
+const { RedlockError, errorOf, shown } = require('./errors.js');
+const { checkStack } = require('./stack.js');
 
 const OVER = 'the lease has ended: another client may have the lock';
 const ENDINGS = { ELOST: 'the lock was deleted on the servers: another client may have it', ECLOSED: 'the client is closed' };
@@ -24,10 +25,16 @@ function notify(listener, value) {
   }
 }
 
+/** Calls @listener in the present async context. AsyncResource.bind() takes too much memory and time to do that for each lock. */
+function bound(listener) {
+  const context = new AsyncResource('libredlock');
+  return (value) => context.runInAsyncScope(listener, undefined, value);
+}
+
 /** Methods for programs await this: then an error says where the program has called them. */
-async function traced(promise) {
+async function traced(begin) {
   try {
-    return await promise;
+    return await begin();
   } catch (error) {
     if (error instanceof RedlockError) Error.captureStackTrace(error, traced);
     throw error;
@@ -44,14 +51,23 @@ class Holding {
   #canceled; // By the program, and why.
   #isDone = false; // The program has released it, or left it to another process.
   #abort;
+  #work; // For using(): { alarm }, as it was when the program asked to release or leave the lock.
+  #owner;
+  #onWaiting;
+  #since = Math.floor(now());
+  #token;
 
-  /** @param over() is called once, when nothing is held and nothing under way. */
-  constructor(client, id, name, onWaiting, over) {
+  /**
+   * @param owner has the Watch, and over(id), which is called once, when nothing is held and nothing under way.
+   * @param token the one that the program has chosen, if any.
+   */
+  constructor(client, owner, id, name, onWaiting, token) {
     this.client = client;
     this.id = id;
     this.name = name;
-    this.onWaiting = onWaiting;
-    this.over = over;
+    this.#owner = owner;
+    this.#onWaiting = onWaiting;
+    this.#token = token;
     this.lock = new Lock(this);
   }
 
@@ -70,14 +86,25 @@ class Holding {
   }
 
   act(what) {
+    checkStack();
     const event = EVENT_OF[what];
     if (this.#pending[event]) return this.#pending[event].promise;
     if (this.#ended) return Promise.reject(this.#loss ?? new RedlockError('EEXPIRED', NOT_HELD, this.name));
+    if (this.#work && what !== 'extend') this.#work.alarm = this.interruption();
     if (what === 'release') this.#isDone = true;
     const promise = this.expect(event);
     if (what === 'leave') this.client.leave(this.id);
     else this.client.act(this.id, what);
     return promise;
+  }
+
+  beginWork() { this.#work = { alarm: undefined }; }
+
+  /** Why the signal has fired while the work relied on the lock; undefined if it has not. */
+  interruption() {
+    if (this.#isDone || this.#pending.left) return this.#work.alarm;
+    this.#look();
+    return this.#alarm;
   }
 
   /**
@@ -96,8 +123,14 @@ class Holding {
 
   /** End the wait for the lock. */
   cancel(reason) {
-    if (this.#begun) return; // The program is about to be notified that it is over.
+    if (this.#begun || this.#ended) return; // The program is about to be notified that it is over.
     this.#canceled = { reason };
+    try {
+      checkStack();
+    } catch { // This is the listener of a signal: an exception would end the process.
+      Promise.resolve().then(() => this.cancel(reason));
+      return;
+    }
     this.client.cancel(this.id);
   }
 
@@ -106,7 +139,10 @@ class Holding {
   on(event, why) {
     const error = why && this.#error(why);
     switch (event) {
-      case 'waiting': notify(this.onWaiting, error); return;
+      case 'waiting':
+        if (this.#onWaiting) notify(this.#onWaiting, error);
+        else this.#owner.watch.on(error, this.#since);
+        return;
       case 'atRisk': this.#fire(this.#error(why, 'EATRISK')); return;
       case 'lost':
         this.#fire(error);
@@ -137,7 +173,8 @@ class Holding {
     // A worker thread may report the loss while an operation is on its way there. One that was renewed and released at once is over, too.
     for (const { reject } of Object.values(this.#pending)) reject(loss ?? new RedlockError('ECANCELED', RELEASED, this.name));
     this.#pending = {};
-    this.over(this);
+    this.#owner.over(this.id);
+    this.#owner = this.#onWaiting = undefined; // A lock that is over does not keep its client from being collected.
   }
 
   /** The library has a fault, and the client is gone. */
@@ -153,6 +190,12 @@ class Holding {
   get #isOver() { return this.#ended || this.#pending.released !== undefined || this.#pending.left !== undefined; }
   ask(what, otherwise) { return this.#isOver ? otherwise : this.client[what](this.id); }
 
+  /** The library returns a token as text, which would garble one of arbitrary bytes. */
+  get token() {
+    const token = this.ask('token', undefined);
+    return token === undefined ? undefined : this.#token?.slice() ?? token;
+  }
+
   // ---- The signal ----
 
   #fire(reason) {
@@ -163,7 +206,9 @@ class Holding {
   /** If JavaScript was busy until the lease was over, or lost, the event has not come yet. */
   #look() {
     const code = this.#alarm || this.#isOver ? undefined : this.client.ending(this.id);
-    if (code) this.#fire(new RedlockError(code, ENDINGS[code] ?? OVER, this.name));
+    if (!code) return;
+    checkStack(); // For the listeners.
+    this.#fire(new RedlockError(code, ENDINGS[code] ?? OVER, this.name));
   }
 
   /** Whatever the program asks of the signal, the answer is that of this moment. */
@@ -181,11 +226,12 @@ class Holding {
 
   get signal() {
     if (this.#controller === undefined) {
-      this.#controller = new AbortController();
-      this.#abort = AsyncResource.bind((reason) => this.#controller.abort(reason));
-      setMaxListeners(0, this.#controller.signal); // It is for all that the work does.
-      if (this.#alarm) this.#controller.abort(this.#alarm);
-      else this.#attend(this.#controller.signal);
+      const controller = new AbortController();
+      setMaxListeners(0, controller.signal); // It is for all that the work does.
+      if (this.#alarm) controller.abort(this.#alarm);
+      else this.#attend(controller.signal);
+      this.#abort = bound((reason) => controller.abort(reason));
+      this.#controller = controller;
     }
     return this.#controller.signal;
   }
@@ -202,22 +248,22 @@ class Lock {
   get validity() { return this.#holding.ask('validity', 0); }
   get fence() { return this.#holding.ask('fence', 0); }
   get permit() { return this.#holding.ask('permit', -1); }
-  get token() { return this.#holding.ask('token', undefined); }
+  get token() { return this.#holding.token; }
   get signal() { return this.#holding.signal; }
 
   async extend(ttl) {
     // Programs for node-redlock pass one, and would count on a lease of that length.
     if (ttl !== undefined) throw new RedlockError('EINVAL', 'extend() has no argument: it renews for the option ttl of the lock', this.name);
-    await traced(this.#holding.act('extend'));
+    await traced(() => this.#holding.act('extend'));
   }
 
-  async release() { await traced(this.#holding.act('release')); }
-  async leave() { await traced(this.#holding.act('leave')); }
-  async [dispose]() { await traced(this.#holding.end('release')); }
+  async release() { await traced(() => this.#holding.act('release')); }
+  async leave() { await traced(() => this.#holding.act('leave')); }
+  async [dispose]() { await traced(() => this.#holding.end('release')); }
 
   [Symbol.for('nodejs.util.inspect.custom')]() {
-    return `Lock '${this.name}' (${this.held ? `held for ${Math.round(this.validity)} ms` : 'not held'})`;
+    return `Lock '${shown(this.name)}' (${this.held ? `held for ${Math.round(this.validity)} ms` : 'not held'})`;
   }
 }
 
-module.exports = { Holding, Lock, traced, holdingOf, notify };
+module.exports = { Holding, Lock, bound, traced, holdingOf, notify };

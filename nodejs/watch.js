@@ -1,7 +1,7 @@
 'use strict';
 
 const { now } = require('./clock.js');
-const { warn } = require('./errors.js');
+const { shown, warn } = require('./errors.js');
 
 const AFTER_OURS_S = 30, PAUSE_MS = 60000;
 
@@ -13,21 +13,19 @@ class Watch {
   // The restart guard has a pause of its own: it often follows an outage, whose warning must not hide it.
   #warned = { guard: -Infinity, other: -Infinity };
 
-  /**
-   * What to call when the library reports why this lock waits.
-   * @param isOurs() says whether this client has the lock.
-   */
-  begin(isOurs) {
-    const since = now();
-    return (why) => {
-      const seconds = Math.round((now() - since) / 1000);
-      if (why.code !== 'EHELD') {
-        const isGuard = why.servers.some(({ vote }) => vote === 'withheld');
-        this.#warn(isGuard ? 'guard' : 'other', `${why.message}; waiting for ${seconds} s`);
-      } else if (seconds >= AFTER_OURS_S && isOurs()) {
-        this.#warn('other', `lock '${why.lock}': this program holds the lock and has waited for itself for ${seconds} s: release the lock first`);
-      }
-    };
+  /** @param isOurs(name) says whether this client has that lock. */
+  constructor(isOurs) { this.isOurs = isOurs; }
+
+  /** The library has reported why a lock waits that has no onWaiting. */
+  on(why, since) {
+    const seconds = Math.round((now() - since) / 1000);
+    if (why.code !== 'EHELD') {
+      const isGuard = why.servers.some(({ vote }) => vote === 'withheld');
+      this.#warn(isGuard ? 'guard' : 'other', `${why.message}; waiting for ${seconds} s`);
+    } else if (seconds >= AFTER_OURS_S && this.isOurs(why.lock)) {
+      this.#warn('other',
+        `lock '${shown(why.lock)}': this program holds the lock and has waited for itself for ${seconds} s: release the lock first`);
+    }
   }
 
   #warn(kind, text) {

@@ -16,7 +16,7 @@ before(async () => { servers = await startServers(3); });
 
 // Names of the C library, which a program in JavaScript does not know.
 const FOREIGN =
-  /\b(?!REDLOCK_(NODES|CONFIG)\b)\w+_\w+|\bresources?\b|\bundefined\b|\bis not a function\b/i;
+  /\b(?!REDLOCK_(NODES|CONFIG)\b)\w+_\w+|\bresources?\b|(?<!got )\bundefined\b|\bis not a function\b/i;
 
 const show = (value) => JSON.stringify(value)?.slice(0, 40) ?? String(value);
 const whole = (name) => new RegExp(`\\b${name}\\b`);
@@ -192,11 +192,11 @@ describe('wrong arguments', () => {
     const client = clientOf(t, servers);
     const acquire = (options) => client.acquire('wrong', options);
     assert.deepEqual(await refusesOptions({
-      ttl: [-1, '5', null, 1.5, NaN, 0, 1, 100000],
+      ttl: [-1, '5', null, -0.5, NaN, 0, 1, 100000],
       wait: [-1, '5', null, NaN],
       signal: [5, {}, null],
       renew: ['yes', 1, null],
-      maxHold: [-1, '5', 1.5, 0],
+      maxHold: [-1, '5', 0],
       fence: [5],
       shared: [5],
       permits: [-1, 0, 1.5, 2 ** 33, 10000000, '2', null],
@@ -204,7 +204,7 @@ describe('wrong arguments', () => {
       unlessHeld: [5],
       atRisk: [-1, '5'],
       onWaiting: [5, null],
-      quorumWait: [-1, '5', 0, 1.5],
+      quorumWait: [-1, '5', 0],
       tll: [5],
       keyFormat: ['x%s'],
       worker: [true],
@@ -255,7 +255,7 @@ describe('wrong arguments', () => {
 
   it('options of a client', async () => {
     assert.deepEqual(await refusesOptions({
-      ttl: [-1, '5', null, 1.5, 0, 1, 100000],
+      ttl: [-1, '5', null, -0.5, 0, 1, 100000],
       maxTtl: [0, -1, 90000000],
       guard: ['yes', true, 'new'],
       keyFormat: ['no name', 5, '%s %s', '', `%s${'x'.repeat(2000)}`],

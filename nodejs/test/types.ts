@@ -1,5 +1,6 @@
 // types.ts - the types, as a program sees them: compiled in strict mode, never run. Required<> wants each
 // option to be here.
+import { ConnectionOptions } from 'node:tls';
 import { ChangeOptions, ClientOptions, Holder, Lock, LockOptions, Redlock, RedlockError, RedlockErrorCode } from 'libredlock';
 
 const client: Required<ClientOptions> = {
@@ -55,4 +56,13 @@ export async function main(): Promise<void> {
   await redlock.drain();
   await new Redlock({ ttl: 1000 }).close();
   await new Redlock().close();
+}
+
+export async function forms(tls: ConnectionOptions): Promise<void> {
+  const redlock = new Redlock(new URL('rediss://lock1'), { tls, ttl: undefined });
+  await redlock.setNodes([new URL('rediss://lock1'), 'rediss://lock2'], undefined);
+  await redlock.using('a', undefined, () => {}).catch((error: RedlockError) => console.log(error.cause));
+  // @ts-expect-error Servers are a list.
+  await redlock.setNodes(new Set(['redis://lock1']), {});
+  throw new RedlockError('for a test');
 }

@@ -1,0 +1,48 @@
+'use strict';
+// What to tell a program that has passed the wrong thing. Any value may be a secret, so only its type is shown.
+
+const URL_FORM = "give the servers as URLs in the first argument, as in new Redlock(['redis://USER:PASSWORD@HOST:6379'])";
+
+// Options of ioredis, node-redis, node-redlock and redis-semaphore.
+const HINTS = new Map([
+  ['host hostname port path protocol url urls uri socket servers nodes rootNodes client clients redis connection', URL_FORM],
+  ['password username user pass auth', "put it in the URLs, as in 'redis://USER:PASSWORD@HOST:6379', or use the option credentials"],
+  ['db database', "put it in the URLs, as in 'redis://HOST:6379/2'"],
+  ['ssl', 'for TLS, write rediss:// in the URLs'],
+  ['sentinels', `Sentinel is not supported: ${URL_FORM}`],
+  ['keyPrefix prefix', "use the client's option keyFormat, as in 'PREFIX%s'"],
+  ['retryCount retries acquireAttemptsLimit acquireTimeout timeout', 'use the option wait of acquire() and using(), in milliseconds'],
+  ['retryDelay retryJitter retryInterval', 'servers notify a waiting client; to limit the wait, use the option wait of acquire() and using()'],
+  ['driftFactor', "use the client's option driftPpm, which is 10000 for a factor of 0.01"],
+  ['automaticExtensionThreshold refreshInterval', 'using() and the option renew extend a lease after each third of its ttl'],
+  ['duration lockTimeout', 'use the option ttl, in milliseconds'],
+  ['commandTimeout', "use the client's option nodeTimeout"],
+  ['connectionName', "use the client's option clientName"],
+].flatMap(([names, hint]) => names.split(' ').map((name) => [name, hint])));
+
+const isRedisClient = (value) => typeof value?.sendCommand === 'function';
+
+/** 'Map', 'URL' and so on, in any context; 'Object' for a class of the program. */
+function classOf(value) {
+  const tag = Object.prototype.toString.call(value).slice('[object '.length, -1);
+  return typeof globalThis[tag] === 'function' ? tag : 'Object';
+}
+
+function typeOf(value) {
+  if (value === undefined || value === null) return String(value);
+  if (typeof value !== 'object') return `a ${typeof value}`;
+  if (isRedisClient(value)) return 'a client of another library';
+  if (typeof value.then === 'function') return 'a promise (is an await missing?)';
+  const name = classOf(value);
+  return name === 'Object' ? 'an object' : `${/^[AEIO]/.test(name) ? 'an' : 'a'} ${name}`;
+}
+
+/** Says that there is no option of this name. The name may be a URL with a password, if keys and values were mixed up. */
+function unknownOption(name) {
+  if (!/^[\w$-]{1,40}$/.test(name)) return `options: a key is not the name of an option${name.includes('://') ? `: ${URL_FORM}` : ''}`;
+  return `option ${name}: there is no such option${HINTS.has(name) ? `: ${HINTS.get(name)}` : ''}`;
+}
+
+const isForeignOption = (name) => HINTS.has(name);
+
+module.exports = { URL_FORM, classOf, isForeignOption, isRedisClient, typeOf, unknownOption };

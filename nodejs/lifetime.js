@@ -1,0 +1,88 @@
+'use strict';
+// How long a client lives, and how long it keeps the process alive.
+//
+//   program --> Redlock --> the program's callbacks, which may refer to the Redlock
+//                 |   ^
+//                 v   : weak
+//   sockets ----> client (client.js or remote.js)
+//
+// Nothing that the event loop can reach refers to an idle Redlock, so it is collected when the program drops it, and its client is
+// then closed. While a Redlock is busy, the reference to it is a strong one.
+
+const { clearInterval, setInterval } = require('./clock.js');
+const { outside } = require('./outside.js');
+
+const FOR_EVER_MS = 2 ** 31 - 1;
+
+const open = new Set();
+const dropped = new FinalizationRegistry((client) => client.close());
+
+// A program that ends releases its locks.
+function closeAll() {
+  for (const client of open) client.closeNow();
+}
+
+const nothing = () => {};
+
+/** Stands in for a function of the program. Once that is gone, it returns an error, which fails a TLS handshake or a log-in. */
+function weakly(listener) {
+  const reference = new WeakRef(listener);
+  return (...values) => {
+    const target = reference.deref();
+    return target ? target(...values) : new Error('the client is closed');
+  };
+}
+
+/** The caller keeps @options, and with them the functions. */
+function detached(options) {
+  const copy = { ...options };
+  for (const name of ['credentials', 'onQuorum', 'trace']) {
+    if (typeof copy[name] === 'function') copy[name] = weakly(copy[name]);
+  }
+  if (typeof copy.tls?.checkServerIdentity === 'function') {
+    copy.tls = { ...copy.tls, checkServerIdentity: weakly(copy.tls.checkServerIdentity) };
+  }
+  return copy;
+}
+
+class Lifetime {
+  client;
+  #report;
+  #kept; // The report function, while the client is busy.
+  #timer;
+
+  /** @param report gets the events of the client. It must refer to the Redlock, and the Redlock to it. */
+  constructor(Client, servers, options, report) {
+    this.#report = new WeakRef(report);
+    // The context of the caller (AsyncLocalStorage) may refer to the Redlock, too.
+    this.client = outside(Lifetime.#create, this, Client, servers, detached(options));
+    this.#timer = outside(setInterval, nothing, FOR_EVER_MS).unref();
+    dropped.register(report, this.client, this);
+    if (open.size === 0) process.on('exit', closeAll);
+    open.add(this.client);
+  }
+
+  static #create(lifetime, Client, servers, options) {
+    return new Client(servers, options, (id, event, why, answer) => lifetime.#pass(id, event, why, answer));
+  }
+
+  #pass(id, event, why, answer) {
+    (this.#kept ?? this.#report.deref())?.(id, event, why, answer);
+    if (event === 'closed' || event === 'broken') this.#end();
+  }
+
+  /** A busy client is not collected, and keeps the process alive. */
+  set isBusy(isBusy) {
+    if (isBusy) this.#timer.ref();
+    else this.#timer.unref();
+    this.#kept = isBusy ? this.#report.deref() : undefined;
+  }
+
+  #end() {
+    clearInterval(this.#timer);
+    dropped.unregister(this);
+    if (open.delete(this.client) && open.size === 0) process.off('exit', closeAll);
+  }
+}
+
+module.exports = { Lifetime };
