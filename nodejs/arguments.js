@@ -7,6 +7,7 @@ const { isProxy, isUint8Array } = require('./builtins.js').util.types; // Of any
 const { optionNames } = require('./client.js');
 const { RedlockError, warn } = require('./errors.js');
 const { URL_FORM, classOf, isForeignOption, isRedisClient, typeOf, unknownOption } = require('./hints.js');
+const { isSignal } = require('./signals.js');
 
 const DURATIONS = new Set([
   'atRisk', 'connectTimeout', 'maxHold', 'maxTtl', 'nodeTimeout', 'quorumWait', 'reconnectMax', 'reconnectMin', 'retryMax', 'retryMin',
@@ -111,7 +112,7 @@ function readOptions(given, lock, isAlone = false) {
 
 function checkSignal(signal, lock) {
   // It may be of another context, with an AbortSignal of its own.
-  if (signal !== undefined && typeof signal?.throwIfAborted !== 'function') expected('option signal', 'an AbortSignal', signal, lock);
+  if (signal !== undefined && !isSignal(signal)) expected('option signal', 'an AbortSignal', signal, lock);
 }
 
 /** The options of acquire() and adopt(). */

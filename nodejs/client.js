@@ -57,7 +57,8 @@ class Client {
    */
   constructor(servers, options, report, worked) {
     this.report = report ?? (() => {});
-    this.#machine = new Machine(options, (kind, ...values) => this.#reports[kind](...values), worked);
+    const reports = this.#reporters();
+    this.#machine = new Machine(options, (kind, ...values) => reports[kind](...values), worked);
     this.#files = [options.tlsCaFile, options.tlsCertFile, options.tlsKeyFile].filter(Boolean).map(String);
     known ??= readOptionTable(this.#machine);
     this.#open(servers, options);
@@ -272,16 +273,19 @@ class Client {
     return { code: this.#code(why.status), text: respellOptions(why.why, isOption), servers: why.servers, lists: why.lists };
   }
 
-  #reports = {
-    event: (id, event, why) => {
-      if (EVENTS[event] === 'closed') this.#machine.stop();
-      this.report(id, EVENTS[event], this.#why(why));
-    },
-    peeked: (id, why, holder) => this.report(id, 'peeked', this.#why(why), holder),
-    trace: (line) => this.report(undefined, 'trace', undefined, line),
-    broken: (fault) => this.report(undefined, 'broken',
-      { code: 'EFAULT', text: `a fault in the library has ended the client: ${fault.message}`, servers: [] }),
-  };
+  // Not the initializer of a field, where Rollup's CommonJS plugin would replace `this`.
+  #reporters() {
+    return {
+      event: (id, event, why) => {
+        if (EVENTS[event] === 'closed') this.#machine.stop();
+        this.report(id, EVENTS[event], this.#why(why));
+      },
+      peeked: (id, why, holder) => this.report(id, 'peeked', this.#why(why), holder),
+      trace: (line) => this.report(undefined, 'trace', undefined, line),
+      broken: (fault) => this.report(undefined, 'broken',
+        { code: 'EFAULT', text: `a fault in the library has ended the client: ${fault.message}`, servers: [] }),
+    };
+  }
 }
 
 module.exports = { Client, optionNames };

@@ -1,13 +1,13 @@
 'use strict';
 // A lock over independent Redis or Valkey servers: index.d.ts describes it.
 
-const { setMaxListeners } = require('./builtins.js').events;
 const { changeArguments, checkLabel, clientArguments, lockOptions, nameOf, oneNameOf, tokenOf, usingArguments } = require('./arguments.js');
 const local = require('./client.js');
 const { RedlockError, errorOf, warn, withCause } = require('./errors.js');
 const { clearTimeout, setImmediate, setTimeout } = require('./clock.js');
 const { Lifetime } = require('./lifetime.js');
 const { Holding, Lock, bound, traced, holdingOf, notify } = require('./lock.js');
+const { allowListeners, throwIfAborted } = require('./signals.js');
 const { checkStack } = require('./stack.js');
 const { Watch } = require('./watch.js');
 
@@ -28,7 +28,7 @@ class Redlock {
   #lifetime;
   #client;
   #options; // The client refers to their functions only weakly.
-  #listener = (id, event, why, answer) => this.#report(id, event, why, answer);
+  #listener;
   #holdings = new Map();
   #questions = new Map();
   #last = 0;
@@ -40,6 +40,8 @@ class Redlock {
 
   constructor(servers, options) {
     checkStack();
+    // Not in the initializer of the field, where Rollup's CommonJS plugin would replace `this`.
+    this.#listener = (id, event, why, answer) => this.#report(id, event, why, answer);
     try {
       [servers, this.#options] = clientArguments(servers, options);
       const { Client } = this.#options.worker ? require('./remote.js') : local;
@@ -74,7 +76,7 @@ class Redlock {
   #begin(what, event, names, name, options) {
     checkStack();
     const { signal, onWaiting, token } = options;
-    signal?.throwIfAborted();
+    throwIfAborted(signal);
     if (this.#closed) throw new RedlockError('ECLOSED', 'the client is closed', name);
     const id = this.#number();
     // Any other value of onWaiting is refused by the library.
@@ -92,7 +94,7 @@ class Redlock {
     const cancel = () => holding.cancel(signal.reason);
     const remove = () => signal.removeEventListener('abort', cancel);
     promise.then(remove, remove);
-    setMaxListeners(0, signal); // A program may have one signal for all of its waits.
+    allowListeners(signal); // A program may have one signal for all of its waits.
     signal.addEventListener('abort', cancel, { once: true });
   }
 
@@ -187,7 +189,7 @@ class Redlock {
 
   async setNodes(...given) {
     const { servers, signal, timeout } = changeArguments(...given);
-    signal?.throwIfAborted();
+    throwIfAborted(signal);
     checkStack();
     let id, timer;
     const abort = () => this.#answer(id, signal.reason);

@@ -2,9 +2,9 @@
 // A lock as the program has it, and what stands behind it.
 
 const { AsyncResource } = require('./builtins.js').async_hooks;
-const { setMaxListeners } = require('./builtins.js').events;
 const { nextTick, now } = require('./clock.js');
 const { RedlockError, errorOf, shown } = require('./errors.js');
+const { allowListeners } = require('./signals.js');
 const { checkStack } = require('./stack.js');
 
 const OVER = 'the lease has ended: another client may have the lock';
@@ -227,7 +227,7 @@ class Holding {
   get signal() {
     if (this.#controller === undefined) {
       const controller = new AbortController();
-      setMaxListeners(0, controller.signal); // It is for all that the work does.
+      allowListeners(controller.signal); // It is for all that the work does.
       if (this.#alarm) controller.abort(this.#alarm);
       else this.#attend(controller.signal);
       this.#abort = bound((reason) => controller.abort(reason));
