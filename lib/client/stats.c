@@ -108,7 +108,33 @@ struct page {
 	char *text;
 	size_t size, len;
 	const char *label;
+	/* Where the escaped label was first written. The other lines copy it from there. */
+	size_t label_at, label_len;
 };
+
+/* A huge label must not make the length wrap around on a 32-bit machine. */
+static void advance(struct page *page, size_t len)
+{
+	const size_t most = SIZE_MAX - 1;
+
+	page->len = len < most - page->len ? page->len + len : most;
+}
+
+static void put_bytes(struct page *page, const char *bytes, size_t len)
+{
+	if (page->len < page->size) {
+		size_t room = page->size - page->len - 1, fitting = len < room ? len : room;
+
+		memcpy(page->text + page->len, bytes, fitting);
+		page->text[page->len + fitting] = '\0';
+	}
+	advance(page, len);
+}
+
+static void put_text(struct page *page, const char *text)
+{
+	put_bytes(page, text, strlen(text));
+}
 
 static void put(struct page *page, const char *format, ...) __attribute__((format(printf, 2, 3)));
 
@@ -122,7 +148,7 @@ static void put(struct page *page, const char *format, ...)
 	n = vsnprintf(fits ? page->text + page->len : NULL, fits ? page->size - page->len : 0,
 		      format, args);
 	va_end(args);
-	page->len += n > 0 ? (size_t)n : 0;
+	advance(page, n > 0 ? (size_t)n : 0);
 }
 
 /* Bytes of the UTF-8 character here; 0 if there is none. */
@@ -158,18 +184,41 @@ static size_t character(const char *text)
  * would make a scraper drop the whole page, so that it is written as \xNN. */
 static void put_value(struct page *page, const char *value)
 {
-	size_t len;
+	static const char digits[] = "0123456789abcdef";
 
-	for (; *value != '\0'; value += len > 0 ? len : 1) {
-		len = character(value);
-		if (len == 0) {
-			put(page, "\\\\x%02x", (unsigned char)*value);
-		} else if (*value == '\n') {
-			put(page, "\\n");
-		} else {
-			put(page, "%s%.*s", *value == '"' || *value == '\\' ? "\\" : "", (int)len,
-			    value);
+	while (*value != '\0') {
+		const char *plain = value;
+		unsigned char byte;
+		size_t len;
+
+		while (*value != '\0' && *value != '"' && *value != '\\' && *value != '\n' &&
+		       (len = character(value)) > 0) {
+			value += len;
 		}
+		put_bytes(page, plain, (size_t)(value - plain));
+		byte = (unsigned char)*value;
+		if (byte >= 0x80) {
+			char hex[] = {'\\', '\\', 'x', digits[byte >> 4], digits[byte & 15]};
+
+			put_bytes(page, hex, sizeof hex);
+		} else if (byte != '\0') {
+			put_text(page, byte == '\n' ? "\\n" : byte == '"' ? "\\\"" : "\\\\");
+		}
+		value += byte != '\0';
+	}
+}
+
+/* The client's label is on every line and may be long, so it is escaped only once. */
+static void put_client_label(struct page *page)
+{
+	if (page->label_at == 0) {
+		page->label_at = page->len;
+		put_value(page, page->label);
+		page->label_len = page->len - page->label_at;
+	} else if (page->len < page->size) {
+		put_bytes(page, page->text + page->label_at, page->label_len);
+	} else {
+		advance(page, page->label_len);
 	}
 }
 
@@ -182,13 +231,19 @@ static void put_labels(struct page *page, const char *node, const char *name, co
 
 	for (i = 0; i < sizeof pairs / sizeof pairs[0]; i++) {
 		if (pairs[i][1] != NULL) {
-			put(page, "%s%s=\"", before, pairs[i][0]);
-			put_value(page, pairs[i][1]);
-			put(page, "\"");
+			put_text(page, before);
+			put_text(page, pairs[i][0]);
+			put_text(page, "=\"");
+			if (i == 0) {
+				put_client_label(page);
+			} else {
+				put_value(page, pairs[i][1]);
+			}
+			put_text(page, "\"");
 			before = ",";
 		}
 	}
-	put(page, "%s", before[0] == ',' ? "} " : " ");
+	put_text(page, before[0] == ',' ? "} " : " ");
 }
 
 static void head(struct page *page, const char *name, const char *type, const char *help)
@@ -199,7 +254,8 @@ static void head(struct page *page, const char *name, const char *type, const ch
 static void line(struct page *page, const char *name, const char *node, const char *label,
 		 const char *value, uint64_t number)
 {
-	put(page, "redlock_%s", name);
+	put_text(page, "redlock_");
+	put_text(page, name);
 	put_labels(page, node, label, value);
 	put(page, "%" PRIu64 "\n", number);
 }
