@@ -2,15 +2,16 @@ package redlock
 
 import (
 	"sync"
+	"sync/atomic"
 	"time"
 )
 
 // The clock of Go stands still while the machine is suspended, and leases do not. Then the wall clock runs ahead of it, as
 // that one also does if it is set: only then is the system asked, since that takes longer.
 type clock struct {
-	guard sync.Mutex
-	ahead time.Duration // Of the wall clock, when last looked at.
-	slept time.Duration
+	guard sync.Mutex   // For changes only: the engine must not wait for a goroutine that was preempted while it read the clock.
+	ahead atomic.Int64 // Of the wall clock, when last looked at.
+	slept atomic.Int64
 }
 
 const (
@@ -20,7 +21,7 @@ const (
 
 var (
 	started = time.Now()
-	process = clock{slept: suspended()}
+	process clock
 	// Tests have machines that sleep.
 	suspension = suspended
 )
@@ -30,13 +31,18 @@ func now() time.Duration {
 	at := time.Now()
 	awake := at.Sub(started)
 	ahead := time.Duration(at.UnixNano()) - awake
-	process.guard.Lock()
-	defer process.guard.Unlock()
-	if moved := ahead - process.ahead; moved > aheadMax || moved < -aheadMax {
-		process.ahead = ahead
-		if slept := suspension(); slept > process.slept {
-			process.slept = slept
-		}
+	if moved := ahead - time.Duration(process.ahead.Load()); moved > aheadMax || moved < -aheadMax {
+		process.adjust(ahead)
 	}
-	return origin + awake + process.slept
+	return origin + awake + time.Duration(process.slept.Load())
+}
+
+// adjust stores slept before ahead, so that a goroutine that sees the new ahead also sees the new slept.
+func (c *clock) adjust(ahead time.Duration) {
+	c.guard.Lock()
+	defer c.guard.Unlock()
+	if slept := int64(suspension()); slept > c.slept.Load() {
+		c.slept.Store(slept)
+	}
+	c.ahead.Store(int64(ahead))
 }

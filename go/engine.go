@@ -2,7 +2,6 @@ package redlock
 
 import (
 	"bytes"
-	"runtime"
 	"strconv"
 	"strings"
 	"sync"
@@ -17,6 +16,9 @@ import (
 //
 //	Lock(), Unlock() --> do() --> run() --> the library --> sockets
 //	Lock(), Unlock() <-- report() <-------- the library <-- sockets
+//
+// A turn that only renews leases must not allocate, or make a system call that the scheduler knows of. Either can cost the engine its
+// processor, and beside many busy goroutines it may not get one again before the leases expire.
 type engine struct {
 	guard   sync.Mutex
 	tasks   []func()
@@ -40,22 +42,21 @@ type engine struct {
 	leases   map[uint32]*Lock
 	last     uint32
 	asked    map[uint32]*question
+	doing    []func() // Swapped with tasks, so that both keep their capacity.
 	events   []event
+	reported []event  // Swapped with events.
 	answers  []Answer // Of the servers, for the next event.
 	lists    []ServerList
 	hosted
-	timer   *time.Timer
-	alarm   time.Duration // When the timer wakes the goroutine.
-	crowded time.Duration // Until then, do not step back.
-	over    bool
+	scheduling
+	over bool
 }
 
 const (
-	linesMax = 16384       // That Trace has not got yet.
-	sleepMax = time.Second // Timers stand still while the machine is suspended, and leases do not.
-
-	steppedBackMax = 20 * time.Millisecond
-	crowdedTime    = 5 * time.Second
+	linesMax   = 16384       // That Trace has not got yet.
+	sleepMax   = time.Second // Timers stand still while the machine is suspended, and leases do not.
+	pageSize   = 65536       // The memory of the machine grows by multiples of this.
+	doubledMax = 1 << 29     // Twice as much still fits into a 32-bit process.
 )
 
 func open(urls []string, options *Options) (*engine, error) {
@@ -63,13 +64,14 @@ func open(urls []string, options *Options) (*engine, error) {
 		return nil, &Error{Words: "NoRestartGuard: not with Guard: " + strconv.Quote(options.Guard), cause: ErrInvalid}
 	}
 	e := &engine{
-		wake:    make(chan struct{}, 1),
-		ended:   make(chan struct{}),
-		options: options.ofClient(),
-		leases:  map[uint32]*Lock{},
-		asked:   map[uint32]*question{},
-		hosted:  newHosted(),
-		bubbles: newBubbles(),
+		wake:       make(chan struct{}, 1),
+		ended:      make(chan struct{}),
+		options:    options.ofClient(),
+		leases:     map[uint32]*Lock{},
+		asked:      map[uint32]*question{},
+		hosted:     newHosted(),
+		bubbles:    newBubbles(),
+		scheduling: newScheduling(),
 	}
 	if options.Trace != nil {
 		e.lines = make(chan string, linesMax)
@@ -84,7 +86,7 @@ func open(urls []string, options *Options) (*engine, error) {
 		e.cancel()
 		return nil, why
 	}
-	e.timer = time.AfterFunc(sleepMax, e.call)
+	e.startTimers()
 	if unused != "" {
 		e.warnings.log(unused)
 	}
@@ -149,9 +151,12 @@ func (e *engine) ask(question func()) bool {
 	}
 }
 
-func (e *engine) call() {
+func (e *engine) call() { nudge(e.wake) }
+
+// nudge wakes the goroutine that waits, or will wait, on a channel with room for one.
+func nudge(waiter chan<- struct{}) {
 	select {
-	case e.wake <- struct{}{}:
+	case waiter <- struct{}{}:
 	default:
 	}
 }
@@ -199,35 +204,25 @@ func (e *engine) sleep(due time.Duration) {
 		return
 	}
 	if due > 0 && (due < e.alarm || e.alarm <= at) {
-		e.timer.Reset(due - at)
-		e.alarm = due
+		e.setAlarm(at, due)
 	}
 	<-e.wake
-	e.letOthersAsk()
-}
-
-// letOthersAsk yields, so that the requests of other goroutines leave in the same write. But if all
-// processors are busy, stepping back may take most of a second, which a lease does not have.
-func (e *engine) letOthersAsk() {
-	before := now()
-	e.guard.Lock()
-	asked := len(e.tasks) > 0
-	e.guard.Unlock()
-	if !asked || before < e.crowded {
-		return
+	if woken := now(); len(e.leases) > 0 && woken >= e.alarm && woken-at >= longSleep {
+		e.renewTimeSlice()
 	}
-	runtime.Gosched()
-	if after := now(); after-before > steppedBackMax {
-		e.crowded = after + crowdedTime
-	}
+	e.gather()
 }
 
 func (e *engine) carryOut() {
 	e.guard.Lock()
-	tasks := e.tasks
-	e.tasks = nil
+	e.tasks, e.doing = e.doing[:0], e.tasks
 	e.guard.Unlock()
-	for _, task := range tasks {
+	if e.expected -= len(e.doing); e.expected < 0 {
+		e.expected = 0
+	}
+	for i, task := range e.doing {
+		e.doing[i] = nil
+		e.reserve()
 		task()
 	}
 }
@@ -238,7 +233,7 @@ func (e *engine) end() {
 	if fault := recover(); fault != nil {
 		why.Words = faultWords(fault)
 	}
-	e.timer.Stop()
+	e.stopTimers()
 	close(e.warnings.lines)
 	if e.lines != nil {
 		close(e.lines)
@@ -260,6 +255,14 @@ func (e *engine) end() {
 // ---- The memory of the machine ----
 
 func (e *engine) memory() []byte { return *e.module.Slice() }
+
+// reserve doubles the capacity of the memory when that is used up. The core would grow it by a quarter at a time, which leaves four times
+// its size behind as garbage. Call it only while the library is not running.
+func (e *engine) reserve() {
+	if memory := e.module.Slice(); cap(*memory)-len(*memory) < pageSize && len(*memory) < doubledMax {
+		*memory = append(make([]byte, 0, 2*len(*memory)), *memory...)
+	}
+}
 
 // text ends with a NUL. 0: it is empty.
 func (e *engine) text(at int32) string {

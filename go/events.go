@@ -118,8 +118,10 @@ func putLatest(to chan *Error, why *Error) {
 // report passes on what has happened. What that leads to is done in the next turn.
 func (e *engine) report() {
 	events := e.events
-	e.events = nil
-	for _, is := range events {
+	e.events, e.reported = e.reported[:0], events
+	e.expected += len(events)
+	for i, is := range events {
+		events[i] = event{}
 		lock := e.leases[is.number]
 		switch {
 		case is.isReply:

@@ -5,7 +5,6 @@ import (
 	"crypto/tls"
 	"net"
 	"sync"
-	"syscall"
 	"time"
 )
 
@@ -27,7 +26,7 @@ type socket struct {
 
 	// Set before it is connected.
 	conn   net.Conn
-	direct syscall.RawConn // nil: bytes go through conn alone.
+	direct direct
 
 	guard     sync.Mutex
 	news      *sync.Cond
@@ -70,7 +69,8 @@ func (s *socket) live(secret *secret) {
 	}
 	s.change(func() {
 		if s.connected, s.err = err == nil, err; err == nil {
-			s.conn, s.direct = conn, directly(conn)
+			s.conn = conn
+			s.attach(conn)
 		}
 	})
 	if err == nil && s.ctx.Err() != nil { // end() may have come before.
@@ -167,7 +167,7 @@ func (s *socket) take() {
 }
 
 func (s *socket) decrypt() {
-	var buffer [readSize]byte
+	buffer := &s.engine.decrypted
 	for s.fault == nil {
 		n, err := s.tls.Read(buffer[:])
 		s.unread = append(s.unread, buffer[:n]...)
@@ -205,8 +205,8 @@ func (s *socket) say(bytes []byte) {
 func (s *socket) send(bytes []byte) {
 	s.writeGuard.Lock()
 	defer s.writeGuard.Unlock()
-	if !s.writing {
-		bytes = bytes[writeNow(s.direct, bytes):]
+	if !s.writing && len(bytes) > 0 {
+		bytes = s.writeNow(bytes)
 	}
 	if len(bytes) == 0 {
 		return

@@ -5,13 +5,14 @@ package redlock
 import (
 	"net"
 	"os"
-	"syscall"
 )
 
-// directly: all bytes go through goroutines here.
-func directly(net.Conn) syscall.RawConn { return nil }
+// direct is empty: all bytes go through goroutines here.
+type direct struct{}
 
-func writeNow(syscall.RawConn, []byte) int { return 0 }
+func (s *socket) attach(net.Conn) {}
+
+func (s *socket) writeNow(bytes []byte) []byte { return bytes }
 
 // readSoon waits until there is something new.
 func (s *socket) readSoon() error {

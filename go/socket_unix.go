@@ -9,27 +9,41 @@ import (
 	"syscall"
 )
 
-// directly is for the engine to read and write without another goroutine.
-func directly(conn net.Conn) syscall.RawConn {
-	if able, ok := conn.(syscall.Conn); ok {
-		if raw, err := able.SyscallConn(); err == nil {
-			return raw
-		}
-	}
-	return nil
+// direct lets the engine read and write without another goroutine. The callbacks for RawConn are created once, and exchange their data
+// through fields, because a closure for each call would allocate.
+type direct struct {
+	raw syscall.RawConn
+
+	onReadable func(fd uintptr) bool // For readSoon.
+
+	onLook func(fd uintptr) // For readNow.
+	found  bool
+
+	onWritable func(fd uintptr) bool // For writeNow, under writeGuard.
+	unwritten  []byte
 }
 
-// writeNow writes as much as the system takes at once.
-func writeNow(conn syscall.RawConn, bytes []byte) int {
-	n := 0
-	_ = conn.Write(func(fd uintptr) bool {
-		n, _ = syscall.Write(int(fd), bytes)
+// attach prepares direct access to a TCP or Unix connection.
+func (s *socket) attach(conn net.Conn) {
+	d := &s.direct
+	d.raw, _ = conn.(syscall.Conn).SyscallConn() // It fails only for a connection that was never open.
+	d.onReadable = s.fetch
+	d.onLook = func(fd uintptr) { d.found = s.fetch(fd) }
+	d.onWritable = func(fd uintptr) bool {
+		if n, err := writeSocket(fd, d.unwritten); err == nil {
+			d.unwritten = d.unwritten[n:]
+		}
 		return true
-	})
-	if n < 0 {
-		return 0
 	}
-	return n
+}
+
+// writeNow writes as much as the system takes at once, and returns the rest.
+func (s *socket) writeNow(bytes []byte) []byte {
+	d := &s.direct
+	d.unwritten = bytes
+	_ = d.raw.Write(d.onWritable)
+	bytes, d.unwritten = d.unwritten, nil
+	return bytes
 }
 
 // fetch returns false if nothing has come. Two goroutines may read, so the bytes are put in their place before another can.
@@ -37,10 +51,14 @@ func (s *socket) fetch(fd uintptr) bool {
 	s.guard.Lock()
 	defer s.guard.Unlock()
 	have := len(s.bytes)
-	if cap(s.bytes)-have < readSize {
-		s.bytes = append(make([]byte, 0, 2*have+readSize), s.bytes...)
+	if have == cap(s.bytes) {
+		s.bytes = append(make([]byte, 0, have+readSize), s.bytes...)
 	}
-	n, err := syscall.Read(int(fd), s.bytes[have:have+readSize])
+	room := s.bytes[have:cap(s.bytes)]
+	if len(room) > readSize {
+		room = room[:readSize]
+	}
+	n, err := readSocket(fd, room)
 	switch {
 	case n > 0:
 		s.bytes = s.bytes[:have+n]
@@ -56,7 +74,7 @@ func (s *socket) fetch(fd uintptr) bool {
 
 // readSoon waits until there is something new.
 func (s *socket) readSoon() error {
-	err := s.direct.Read(s.fetch)
+	err := s.direct.raw.Read(s.direct.onReadable)
 	s.change(func() {
 		if err != nil && s.err == nil {
 			s.err = err
@@ -67,9 +85,7 @@ func (s *socket) readSoon() error {
 }
 
 func (s *socket) readNow() bool {
-	some := false
-	_ = s.direct.Control(func(fd uintptr) { some = s.fetch(fd) })
-	return some
+	return s.direct.raw.Control(s.direct.onLook) == nil && s.direct.found
 }
 
 // openAtOnce does not wait for the other end of a pipe.

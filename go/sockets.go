@@ -14,7 +14,9 @@ import (
 // hosted is what the library uses of the system, by numbers. It belongs to the engine.
 type hosted struct {
 	sockets     []*socket
-	again       []*socket // To be served once more.
+	again       []*socket      // To be served once more.
+	serving     []*socket      // Scratch space of serveAll.
+	decrypted   [readSize]byte // Scratch space of decrypt.
 	files       map[int32]*os.File
 	environment []string
 	tls         tlsFiles
@@ -106,18 +108,14 @@ func (e *engine) Xbegin(number, server int32) {
 // serveAll tells the library of all that goroutines have reported.
 func (e *engine) serveAll() {
 	e.guard.Lock()
-	arrived := e.arrived
-	e.arrived = nil
+	arrived := len(e.arrived)
+	e.serving = append(append(e.serving[:0], e.arrived...), e.again...)
+	e.arrived, e.again = e.arrived[:0], e.again[:0]
 	e.guard.Unlock()
-	again := e.again
-	e.again = nil
-	for _, s := range arrived {
-		if e.isOpen(s) {
+	for i, s := range e.serving {
+		if i < arrived && e.isOpen(s) {
 			s.take()
-			e.serve(s)
 		}
-	}
-	for _, s := range again {
 		e.serve(s)
 	}
 }
@@ -159,7 +157,7 @@ func (e *engine) Xread(number, at, size int32) int32 {
 	switch {
 	case len(s.unread) > 0:
 		n := copy(e.memory()[uint32(at):][:size], s.unread)
-		s.unread = s.unread[n:]
+		s.unread = s.unread[:copy(s.unread, s.unread[n:])] // Keeps the capacity.
 		return int32(n)
 	case s.fault == nil:
 		return -eagain

@@ -14,7 +14,7 @@ func suspend(length time.Duration) {
 	defer process.guard.Unlock()
 	before := suspension
 	suspension = func() time.Duration { return before() + length }
-	process.ahead = 0
+	process.ahead.Store(0)
 }
 
 func TestALeaseEndsWhileTheMachineIsSuspended(t *testing.T) { // Not beside others: their leases would end, too.

@@ -1,0 +1,69 @@
+package redlock
+
+import (
+	"log"
+	"regexp"
+	"runtime"
+	"strconv"
+	"testing"
+	"time"
+)
+
+var renewalsLine = regexp.MustCompile(`redlock_renewals_total\{outcome="ok"\} (\d+)`)
+
+func renewalsOf(client *Client) int {
+	n, _ := strconv.Atoi(renewalsLine.FindStringSubmatch(client.Metrics(""))[1])
+	return n
+}
+
+// Allocations are counted for the whole process, so this test does not run beside others. The runtime allocates now and then by itself,
+// but an allocation in the engine would spoil every period.
+func TestARenewalAllocatesNothing(t *testing.T) {
+	if runtime.GOOS == "windows" {
+		t.Skip("a goroutine is started for each write")
+	}
+	client := openedFor(t, urlsOf([]*server{newServer(t)}), &Options{NoRestartGuard: true})
+	var lock *Lock
+	until(t, "three renewals without an allocation", func() bool {
+		if lock == nil || !lock.Held() { // A busy machine may cost such a short lease.
+			lock = taken(t, client, "renewed", &Options{TTL: 600 * time.Millisecond, Renew: true})
+		}
+		var before, after runtime.MemStats
+		renewals := renewalsOf(client)
+		runtime.ReadMemStats(&before)
+		time.Sleep(time.Second)
+		runtime.ReadMemStats(&after)
+		renewals = renewalsOf(client) - renewals
+		t.Log(after.Mallocs-before.Mallocs, "allocations in", renewals, "renewals")
+		return after.Mallocs == before.Mallocs && renewals >= 3
+	})
+}
+
+func TestTheMemoryOfTheCoreGrowsByDoubling(t *testing.T) {
+	t.Parallel()
+	e := openedFor(t, urlsOf([]*server{newServer(t)}), &Options{NoRestartGuard: true}).engine
+	last := 0
+	for i := 0; i < 1000; i++ {
+		size := 0
+		e.ask(func() { e.module.Xalloc(8192); size = cap(e.memory()) })
+		if size != last && size < last*3/2 {
+			t.Fatalf("it grew from %d to %d bytes", last, size)
+		}
+		last = size
+	}
+}
+
+type logLines chan string
+
+func (lines logLines) Write(line []byte) (int, error) {
+	lines <- string(line)
+	return len(line), nil
+}
+
+func TestAWarningOfTheLibraryIsLogged(t *testing.T) {
+	t.Parallel()
+	lines := make(logLines, warningsMax)
+	e := openedFor(t, urlsOf([]*server{newServer(t)}), &Options{NoRestartGuard: true, Logger: log.New(lines, "", 0)}).engine
+	e.ask(func() { e.Xnotify(0, 10, 0, e.copy("take care")) })
+	until(t, "the warning", func() bool { return len(lines) > 0 && <-lines == "redlock: take care\n" })
+}
