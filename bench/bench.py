@@ -25,7 +25,7 @@ import command_line
 import instructions
 import outage_timeline
 import output
-from compare_libraries import peers
+from compare_libraries import busy, peers
 from compare_python import python, waiting
 from tables import (
     Form, Length, Rows, Series, add, cell, compared, in_turns, medians, micros, print_table,
@@ -356,8 +356,10 @@ def picture(asked: argparse.Namespace, _testbed: Testbed) -> None:
 
 TABLES = {
     each.__name__: each
-    for each in (latency, tls, peers, python, waiting, conditions, picture, steps, contend, growth)
-}
+    for each in (
+        latency, tls, peers, busy, python, waiting, conditions, picture, steps, contend, growth,
+    )
+}  # fmt: skip
 MODES = {
     each.__name__: each for each in (summary, load, tls, steps, contend, growth, peers, python)
 }

@@ -54,6 +54,9 @@ PROGRAMS: dict[str, tuple[str, str, Form]] = {
     "threads": ("crowd", "threads", whole),
     "share of a core": ("crowd", "cpu_percent", unit("%")),
 }
+# The number of busy goroutines and the TTL in seconds; and what the goroutines do.
+BUSY_LOADS = ("50", "1"), ("200", "3")
+BUSY_WORK: dict[str, list[str]] = {"compute": [], "allocate": ["-allocate"]}
 # A testbed, what is said about it, and those that are measured there.
 Fields = list[tuple[Testbed, str, dict[str, str]]]
 
@@ -143,8 +146,31 @@ def programs(asked: argparse.Namespace, fields: Fields) -> None:
     print_table(["Program", *PROGRAMS], rows)
 
 
+def busy(asked: argparse.Namespace, testbed: Testbed) -> None:
+    """How many leases the Go package loses while goroutines keep two processors busy."""
+    if not have_peers():
+        return
+    length = Length(asked, 4, 6)
+    cases = [(*load, work) for load in BUSY_LOADS for work in BUSY_WORK]
+    found: Rows = {}
+    for case in in_turns(length, [cases]):
+        goroutines, lease, work = case
+        words = ["-busy", goroutines, "-lease", f"{lease}s", "-measured", f"{length.seconds}s"]
+        told = play_peer("redlock", testbed.urls, {}, *words, *BUSY_WORK[work])
+        add(found, case, told["figures"])
+    length.record("busy", ("goroutines", "lease_s", "work"), found)
+    rows = [
+        [*case, *(whole(sum(filter(None, row[name]))) for name in ("leases", "at_risk", "lost"))]
+        for case, row in found.items()
+    ]
+    print_table(["Goroutines", "TTL in s", "Work", "leases", "at risk", "lost"], rows)
+    print(f"\nTotals of all rounds, each of {length.seconds} s.\n")
+
+
 def peers(asked: argparse.Namespace, testbed: Testbed) -> None:
-    """Five nodes for those that implement Redlock, one for the one that is made for it."""
+    """Five nodes for those that implement Redlock, one for the one that is made for it.
+
+    --in-flight without --waiters asks for the first table alone."""
     length, levels = Length(asked, 5, 0.4), asked.in_flight or ["1", "64"]
     in_c = {who: title for who, title in C.items() if testbed.can_run(who)}
     others = testbed.suits_other_libraries()
@@ -179,7 +205,8 @@ def peers(asked: argparse.Namespace, testbed: Testbed) -> None:
     heading = ["In flight", "Client", "acquire p50", "p99", "cycles/s"]
     print_table([*heading, "client CPU", "memory"], rows)
     print("\nIn parentheses: the ratio to libredlock in C on the same servers.\n", flush=True)
-    programs(asked, fields)
+    if asked.waiters or not asked.in_flight:
+        programs(asked, fields)
     # "go go1.26", it would be.
     built = [f"{name} {each}".removeprefix("go ") for name, each in versions.items()]
     if built:

@@ -3,7 +3,8 @@
 // 30 s for each of them; how they wait and retry is their own.
 //
 // With -waiters or -resource, many workers want one lock instead: see contended_lock.go. With
-// -neighbour, it competes with other programs for the tests in test/interop: see interop.go.
+// -neighbour, it competes with other programs for the tests in test/interop: see interop.go. With
+// -busy, it counts the leases that our package loses beside busy goroutines: see busy.go.
 package main
 
 import (
@@ -26,6 +27,9 @@ type plan struct {
 	interval    time.Duration // Of a timeline; 0: none.
 	waiters     int           // For a lock that is held; -1: there is none.
 	resource    string        // That all compete for; "": each has its own.
+	busy        int           // Goroutines that compute while leases are renewed; 0: none.
+	allocate    bool          // They also allocate.
+	lease       time.Duration // Beside them.
 }
 
 func parseOptions() plan {
@@ -38,6 +42,9 @@ func parseOptions() plan {
 	flag.DurationVar(&p.interval, "interval", 0, "tell the slowest cycle of each: 50ms")
 	flag.IntVar(&p.waiters, "waiters", -1, "hold a lock, and have so many wait for it, until KILL")
 	flag.StringVar(&p.resource, "resource", "", "all that are in flight compete for this one")
+	flag.IntVar(&p.busy, "busy", 0, "count lost leases beside so many computing goroutines")
+	flag.BoolVar(&p.allocate, "allocate", false, "with -busy: they also allocate")
+	flag.DurationVar(&p.lease, "lease", time.Second, "with -busy: the TTL")
 	flag.Parse()
 	p.nodes = strings.Split(*nodes, ",")
 	if _, known := kinds[p.peer]; !known || *nodes == "" || p.concurrency < 1 || flag.NArg() > 0 {
@@ -49,6 +56,8 @@ func parseOptions() plan {
 
 func run(p plan) (any, error) {
 	switch {
+	case p.busy > 0:
+		return renewBesideBusy(p)
 	case p.waiters >= 0:
 		return nil, hold(p)
 	case p.resource != "":

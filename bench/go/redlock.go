@@ -11,12 +11,16 @@ type redlockPeer struct {
 	client *redlock.Client
 }
 
-func connectRedlock(nodes []string) (peer, error) {
+func openRedlock(nodes []string) (*redlock.Client, error) {
 	var urls []string
 	for _, node := range nodes {
 		urls = append(urls, "redis://"+node)
 	}
-	client, err := redlock.Open(urls, &redlock.Options{TTL: ttl, Guard: "off", Mismatch: "ignore"})
+	return redlock.Open(urls, &redlock.Options{TTL: ttl, Guard: "off", Mismatch: "ignore"})
+}
+
+func connectRedlock(nodes []string) (peer, error) {
+	client, err := openRedlock(nodes)
 	return redlockPeer{client}, err
 }
 
