@@ -83,7 +83,7 @@ func (e *engine) gather() {
 	before, have := 0, e.queued()
 	for have > 0 && have < e.expected {
 		if have == before || !e.yield() {
-			e.expected = 0
+			e.expected /= 2 // The others may only be late.
 			return
 		}
 		before, have = have, e.queued()
