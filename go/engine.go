@@ -32,7 +32,6 @@ type engine struct {
 	warnings *warnings
 	bubbles  bubbles
 	closing  atomic.Bool // Close was called.
-	draining atomic.Bool // Drain was called.
 
 	// What follows belongs to run().
 	module   *core.Module

@@ -418,7 +418,7 @@ func (lock *Lock) Token() string {
 // hear handles the events that the library reports.
 func (lock *Lock) hear(kind int32, why *Error) {
 	if why != nil {
-		why = lock.failure(lock.engine.explained(why))
+		why = lock.failure(why)
 	}
 	if kind == waiting {
 		if lock.onWaiting != nil {

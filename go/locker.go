@@ -32,7 +32,7 @@ func (client *Client) Locker(resource string, options *Options) (*Locker, error)
 		return nil, trial.closedFailure()
 	}
 	if why != nil {
-		return nil, trial.failure(client.engine.explained(why))
+		return nil, trial.failure(why)
 	}
 	return locker, nil
 }

@@ -109,11 +109,3 @@ func (e *engine) subjectOf(message int32) string {
 	}
 	return ""
 }
-
-// explained names Drain as the cause if the library has refused something because of it. The status is the same as after Close.
-func (e *engine) explained(why *Error) *Error {
-	if why.cause == ErrClosed && e.draining.Load() && !e.closing.Load() {
-		return &Error{Words: "the client is draining: it acquires no locks after Drain", cause: ErrClosed}
-	}
-	return why
-}

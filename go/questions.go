@@ -32,7 +32,7 @@ func (e *engine) question(ctx context.Context, begin func(number int32) int32, l
 		e.asked[number] = q
 		if begin(int32(number)) != 0 {
 			delete(e.asked, number)
-			q.answer(event{why: e.explained(e.refusal())})
+			q.answer(event{why: e.refusal()})
 		}
 	})
 	done := ctx.Done()
@@ -68,10 +68,7 @@ func (e *engine) peek(ctx context.Context, resource string) (*Holder, error) {
 }
 
 func (e *engine) drain(ctx context.Context) error {
-	begin := func(number int32) int32 {
-		e.draining.Store(true)
-		return e.module.Xdrain(number)
-	}
+	begin := func(number int32) int32 { return e.module.Xdrain(number) }
 	if is := e.question(ctx, begin, nil); is.why != nil {
 		return is.why
 	}

@@ -74,23 +74,12 @@ class Client {
     if (given.credentialsFile !== undefined) {
       given.credentialsFile = given.credentialsFile.map((file) => absolutePath(file)).join('\n');
     }
-    let status = this.#tryOpen(servers, given);
-    // The default TTL gives way to a lower maxTtl.
-    if (status !== 0 && given.ttl === undefined && given.maxTtl !== undefined &&
-        exports.messageOption(exports.errorText()) === known.client.get('ttl')) {
-      status = this.#tryOpen(servers, { ...given, ttl: given.maxTtl });
-    }
+    const texts = this.#set('client', given);
+    const status = this.#withServers(servers, (urls, count) => exports.open(urls, count));
+    for (const text of texts) exports.release(text);
     if (status !== 0) throw this.#error();
     const warning = exports.warning();
     this.warning = warning === 0 ? this.#machine.sockets.tls.warning : respell(this.#machine.text(warning), isOption, this.#files);
-  }
-
-  #tryOpen(servers, options) {
-    const { exports } = this.#machine;
-    const texts = this.#set('client', options);
-    const status = this.#withServers(servers, (urls, count) => exports.open(urls, count));
-    for (const text of texts) exports.release(text);
-    return status;
   }
 
   #withServers(servers, use) {

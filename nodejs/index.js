@@ -13,7 +13,6 @@ const { Watch } = require('./watch.js');
 
 const FOR_EVER_MS = 2 ** 31 - 1;
 const NUMBER_MAX = 2 ** 31 - 1; // The library has no greater ones.
-const DRAINED = 'drain() was called, so the client takes no new locks';
 const LOSSES = ['ECLOSED', 'EEXPIRED', 'EFAULT', 'ELOST'];
 
 /** The error of using(), if the lease was at risk or lost (@alarm), and the work has thrown @error. */
@@ -35,7 +34,6 @@ class Redlock {
   #owner; // What each Holding needs of this object.
   #trace;
   #onQuorum;
-  #isDraining = false;
   #closed; // The promise of close(), and its resolve function.
 
   constructor(servers, options) {
@@ -222,12 +220,9 @@ class Redlock {
         this.#answer(id, why && errorOf(why), answer);
         return;
       }
-      default: this.#holdings.get(id)?.on(event, this.#isDrained(event, why) ? { ...why, text: DRAINED } : why);
+      default: this.#holdings.get(id)?.on(event, why);
     }
   }
-
-  /** The library has one status for a client that is drained and for one that is closed. */
-  #isDrained(event, why) { return this.#isDraining && !this.#closed && why?.code === 'ECLOSED' && event !== 'lost'; }
 
   #break(why) {
     const holdings = [...this.#holdings.values()];
@@ -241,10 +236,7 @@ class Redlock {
   // ---- The end ----
 
   async drain() {
-    await this.#ask((id) => {
-      this.#isDraining = true;
-      this.#client.drain(id);
-    });
+    await this.#ask((id) => this.#client.drain(id));
     await new Promise((resolve) => { setImmediate(resolve); }); // What waits for a release goes on before this.
   }
 
