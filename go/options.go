@@ -76,7 +76,7 @@ type Options struct {
 	// Servers whose failovers would go unnoticed cannot vote.
 	RefuseUnseenFailovers bool
 	// What to do if other clients use other servers, another KeyFormat or another MaxTTL, so that two clients could
-	// hold one lock. "tell": Trace gets a line about the conflict. "refuse": Lock returns ErrMismatch while the
+	// hold one lock. "tell": log a warning, once for each conflict. "refuse": Lock returns ErrMismatch while the
 	// conflict lasts. "ignore": neither read the settings of other clients, nor record those of this client.
 	// Default "tell".
 	Mismatch string

@@ -183,7 +183,7 @@ export interface ClientOptions {
   refuseUnseenFailovers?: boolean;
   /**
    * What to do if other clients use other servers, another `keyFormat` or another `maxTtl`, so that
-   * two clients could hold one lock. 'tell': `trace` gets a line about the conflict. 'refuse':
+   * two clients could hold one lock. 'tell': log a warning, once for each conflict. 'refuse':
    * `acquire()` rejects with EMISMATCH while the conflict lasts. 'ignore': neither read the
    * settings of other clients, nor record those of this client. Default 'tell'.
    */

@@ -70,7 +70,7 @@ server has its own, and nothing else: see *redlock*(1).
 
 *unseen-failovers* = *accept*|*refuse*
 	Whether servers that do not tell which process answers have a vote. Default: they have, and
-	*redlock*(1) warns of them
+	clients warn of them. *accept* turns that warning off
 
 *mismatch* = *tell*|*refuse*|*ignore*
 	What to do about other clients that use another list of servers, another key format or

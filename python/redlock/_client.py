@@ -77,7 +77,7 @@ class BaseClient(Unsent, Generic[Kind]):
         library competes for the same locks.
     refuse_unseen_failovers=False: servers whose failovers would go unnoticed cannot vote
     mismatch='tell': what to do if other clients use other servers, another key_format or another
-        max_ttl, so that two clients could hold one lock. "tell": trace gets a line about the
+        max_ttl, so that two clients could hold one lock. "tell": log a warning, once for each
         conflict. "refuse": acquire() raises Mismatch while the conflict lasts. "ignore": neither
         read the settings of other clients, nor record those of this client.
     credentials: function that gets the address of a server, and returns user (or None) and password
