@@ -326,6 +326,7 @@ static void merge_options(struct rlk_settings *settings, struct redlock_options 
 	if (!has_ttl) {
 		rlk_option_limit_ttl(options);
 	}
+	options->reserved = settings->options->reserved; /* See RLK_ACCEPTS_UNSEEN. */
 }
 
 /* All clients share the file's longest TTL, so the program's ttl_ms must not exceed it. */

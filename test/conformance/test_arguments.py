@@ -81,7 +81,7 @@ def test_a_negative_duration_is_refused(client, name):
 @pytest.mark.skip_in(c="durations are whole milliseconds")
 def test_a_fraction_of_a_millisecond_is_rounded_up(connect):
     client = connect(max_ttl=5000.25, ttl=4000.5, connect_timeout=2000.75)
-    client.acquire("job", ttl=5001, wait=20000.25, at_risk=0.25, max_hold=60000.5)
+    client.acquire("job", ttl=5001, wait=20000.25, at_risk=1000.25, max_hold=60000.5)
     with fails("EINVAL"):
         client.acquire("other", ttl=5001.25)
 

@@ -58,7 +58,7 @@ def test_other_settings_of_another_client_are_logged_once(connect, servers, riva
 
 def test_another_list_of_servers_is_logged(program, urls, rival):
     cycle(rival)
-    assert len(logged(program.open(urls[:1], node_timeout=5000), "majority")) == 1
+    assert len(logged(program.open(urls[:1], node_timeout=5000), "list of nodes")) == 1
 
 
 def test_a_mismatch_that_is_ignored_stays_silent(connect, servers, rival):
