@@ -17,7 +17,7 @@ from program import Program  # noqa: E402
 from servers import Server  # noqa: E402
 
 BUILD = pathlib.Path(os.environ.get("REDLOCK_BUILD", ROOT / "build")).resolve()
-PYTHON = ["python3", "-B", HERE / "drivers/driver.py"]
+PYTHON = [sys.executable, HERE / "drivers/driver.py"]
 NODEJS = ["node", "--expose-gc", HERE / "drivers/driver.js", BUILD / "nodejs"]
 DRIVERS = {
     "c": [BUILD / "test/conformance/driver_c"],
@@ -110,6 +110,9 @@ def start(place, language):
             "REDLOCK_CONFIG": "/dev/null",
             "REDLOCK_LIBRARY": str(BUILD / "lib/libredlock.so.0"),
             "PYTHONPATH": str(ROOT / "python"),
+            # Compiling the package for each scenario would take longer than most of them do.
+            "PYTHONPYCACHEPREFIX": str(BUILD / "test/conformance/pycache"),
+            "PYTHONDONTWRITEBYTECODE": "",
             **{name: str(value) for name, value in variables.items()},
         }
         programs.append(Program(language, DRIVERS[language], environment))
