@@ -116,6 +116,8 @@ class Program:
 
     def read(self):
         for line in self.process.stdout:
+            if not line.endswith("\n"):  # The driver was killed while it wrote.
+                break
             number, kind, *words = line.split()
             if number == "-":
                 self.events.append(Message(kind, words))

@@ -101,6 +101,7 @@ def test_both_errors_are_visible_if_the_release_finds_the_lock_of_failed_work_lo
     assert caught.value.has_work
 
 
+@pytest.mark.skip_in(python="as with threading.Lock, a block must not release its own lock")
 def test_work_that_releases_the_lock_itself_succeeds(client, servers):
     client.run("job").finish("release")
     until(lambda: count(servers, "job") == 0)
