@@ -87,10 +87,11 @@ class Holding {
 
   act(what) {
     checkStack();
+    // This comes first, because it may fire the signal, whose listeners may release the lock.
+    if (this.#work && what !== 'extend') this.#work.alarm = this.interruption();
     const event = EVENT_OF[what];
     if (this.#pending[event]) return this.#pending[event].promise;
     if (this.#ended) return Promise.reject(this.#loss ?? new RedlockError('EEXPIRED', NOT_HELD, this.name));
-    if (this.#work && what !== 'extend') this.#work.alarm = this.interruption();
     if (what === 'release') this.#isDone = true;
     const promise = this.expect(event);
     if (what === 'leave') this.client.leave(this.id);
