@@ -9,10 +9,9 @@
 //
 // @why is { code, text, servers, lists }; the last one may be missing.
 
-const { isUint8Array } = require('./builtins.js').util.types;
+const { path, util: { types: { isUint8Array } } } = require('./builtins.js');
 const { typeOf, unknownOption } = require('./hints.js');
 const { Machine } = require('./machine.js');
-const { absolutePath } = require('./paths.js');
 const { respell, respellOptions } = require('./spelling.js');
 
 const OPERATIONS = { acquire: 0, extend: 1, release: 2 }; // enum rlk_operation
@@ -72,7 +71,7 @@ class Client {
     const { exports } = this.#machine;
     const given = { ...options, tls: options.tls !== undefined };
     if (given.credentialsFile !== undefined) {
-      given.credentialsFile = given.credentialsFile.map((file) => absolutePath(file)).join('\n');
+      given.credentialsFile = given.credentialsFile.map((file) => path.resolve(file)).join('\n');
     }
     const texts = this.#set('client', given);
     const status = this.#withServers(servers, (urls, count) => exports.open(urls, count));

@@ -2,7 +2,7 @@
 // Files and the environment, by as many functions of WASI as the library needs: it reads the settings of the machine, and passwords.
 
 const { fs, path } = require('./builtins.js');
-const { absolutePath, isDenied } = require('./paths.js');
+const { isDenied } = require('./paths.js');
 
 const ERRORS = { EACCES: 2, EBADF: 8, EIO: 29, EISDIR: 31, ELOOP: 32, ENOENT: 44, ENOSYS: 52, ENOTDIR: 54, EPERM: 63 };
 const DIRECTORY = 3, REGULAR = 4, OTHER = 0;
@@ -33,7 +33,7 @@ function wasi(machine, denied) {
   // With the rights of another user, a program must ignore the environment of its caller.
   const isOurs = process.getuid?.() === process.geteuid?.() && process.getgid?.() === process.getegid?.();
   const read = () => Object.entries(isOurs ? process.env : {}).filter(([name]) => name.startsWith('REDLOCK_'))
-    .map(([name, value]) => Buffer.from(`${name}=${name === 'REDLOCK_CONFIG' && value ? absolutePath(value) : value}\0`));
+    .map(([name, value]) => Buffer.from(`${name}=${name === 'REDLOCK_CONFIG' && value ? path.resolve(value) : value}\0`));
   let environment;
 
   return {

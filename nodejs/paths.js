@@ -1,8 +1,6 @@
 'use strict';
 // Paths that the program has given, which may be something else by mistake: a URL with its password, or the contents of a key file.
 
-const { path } = require('./builtins.js');
-
 const SHOWN_MAX = 300;
 const URL_START = /[a-z][a-z\d+.-]+:\/\//i;
 const DENIED = 'the permission model of Node.js denies access: allow this path with --allow-fs-read';
@@ -16,9 +14,6 @@ function shownPath(file) {
     .replace(/[\p{Cc}\u2028\u2029]/gu, (character) => `\\u${character.charCodeAt(0).toString(16).padStart(4, '0')}`);
 }
 
-/** For the library, which has no working directory. path.resolve() would disguise a URL, and errors would then show its password. */
-const absolutePath = (file) => path.resolve(URL_START.exec(file)?.index === 0 ? shownPath(file) : file);
-
 const isDenied = (error) => error.code === 'ERR_ACCESS_DENIED';
 
-module.exports = { DENIED, absolutePath, isDenied, shownPath };
+module.exports = { DENIED, isDenied, shownPath };
