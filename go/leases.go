@@ -126,6 +126,7 @@ func (e *engine) leave(lock *Lock) error {
 	if e.module.Xleave(lock.lease) != 0 {
 		return lock.failure(e.refusal())
 	}
+	lock.finish(nil) // Before hear finds it not held, which other goroutines would take for an expiry.
 	lock.hear(released, nil)
 	return nil
 }
