@@ -8,6 +8,7 @@
 #include "tls_options.h"
 
 #include <stdio.h>
+#include <string.h>
 
 #include "../text/escape.h"
 #include "../text/option_table.h"
@@ -77,31 +78,34 @@ static int warn_if_unused(struct redlock_client *client, struct redlock_error *e
 	return rlk_error(error, 0, "%s: %s", option, unused);
 }
 
-/* The name of a TLS option that has a URL in place of a path, or NULL. */
-static const char *find_url(const struct redlock_options *options)
+/* @why may quote a path. Replace it if a TLS option has a URL or PEM text in place of a path, since
+ * those may contain a password or a private key. */
+static void withhold_secrets(const struct redlock_options *options, char *why, size_t size)
 {
 	enum rlk_option_id id;
 
 	for (id = 0; id < RLK_OPTION_COUNT; id++) {
 		const char *path = rlk_option_text(id, options);
 
-		if (rlk_option_table[id].kind == RLK_KIND_PATH && path != NULL &&
-		    rlk_path_is_url(path)) {
-			return rlk_option_table[id].member;
+		if (rlk_option_table[id].kind != RLK_KIND_PATH || path == NULL) {
+			continue;
+		}
+		if (rlk_path_is_url(path) || strstr(path, "-----BEGIN ") != NULL) {
+			snprintf(why, size, "%s: expected the path of a file, not %s",
+				 rlk_option_table[id].member,
+				 rlk_path_is_url(path) ? "a URL" : "its contents");
+			return;
 		}
 	}
-	return NULL;
 }
 
 static int open_files(struct redlock_client *client, struct redlock_error *error)
 {
 	char why[sizeof error->text];
 	int status = rlk_tls_open(&client->links.tls, &client->options, why, sizeof why);
-	const char *with_url = status == REDLOCK_EINVAL ? find_url(&client->options) : NULL;
 
-	/* The message of a WebAssembly host has the path, and so the URL's password. */
-	if (with_url != NULL) {
-		snprintf(why, sizeof why, "%s: expected the path of a file, not a URL", with_url);
+	if (status == REDLOCK_EINVAL) {
+		withhold_secrets(&client->options, why, sizeof why);
 	}
 	/* The paths belong to the program, and are not needed any more. */
 	client->options.tls_ca_file = NULL;
