@@ -1,10 +1,9 @@
 'use strict';
-// The limits of the process that the package runs in: its stack, its memory and its permissions.
+// The limits of the process that the package runs in: its stack and its memory.
 
 const assert = require('node:assert/strict');
-const { spawnSync } = require('node:child_process');
 const { before, it } = require('node:test');
-const { Redlock, folder, javascript, startServers, urlsOf } = require('./support.js');
+const { javascript, startServers, urlsOf } = require('./support.js');
 
 let urls;
 before(async () => { urls = urlsOf(await startServers(1)); });
@@ -14,15 +13,6 @@ async function outputOf(text) {
   assert.deepEqual([status, complained], [0, '']);
   return said;
 }
-
-/** What a new client throws in a Node.js that this command starts. */
-function refusalIn([command, ...words], options = '{}') {
-  const text = `const { Redlock } = require(${JSON.stringify(`${folder}/index.js`)});
-    try { new Redlock(${options}); } catch (e) { console.log(e.name, e.message); }`;
-  const env = { ...process.env, REDLOCK_NODES: urls.join() };
-  return spawnSync(command, [...words, '-e', text], { encoding: 'utf8', env }).stdout;
-}
-const starts = ([command, ...words]) => spawnSync(command, [...words, '-e', '']).status === 0;
 
 for (const worker of [false, true]) {
   it(`a stack overflow of the program leaves the client whole (worker: ${worker})`, async () => {
@@ -108,26 +98,4 @@ it('reports a fault that happens in a call of the program, and closes', async ()
     const failed = client.acquire('next').catch(({ code }) => code);
     await client.close();
     console.log(await failed, lock.held, lock.signal.reason.code);`), 'EFAULT false EFAULT');
-});
-
-const restricted = ['--permission', '--experimental-permission']
-  .map((flag) => [process.execPath, flag, `--allow-fs-read=${folder}/*`]).find(starts);
-it('names the permission that is missing', { skip: !restricted && 'no permission model' }, () => {
-  assert.match(refusalIn(restricted), /^RedlockError \/dev\/null: .*--allow-fs-read/);
-  assert.match(refusalIn([...restricted, '--allow-fs-read=/dev/null'], '{ worker: true }'),
-    /^RedlockError .*--allow-worker/);
-});
-
-const limited = ['sh', '-c', 'ulimit -v 4000000 && exec "$@"', 'sh', process.execPath];
-it('names the way out of a small address space', { skip: !starts(limited) && 'too small' }, () => {
-  assert.match(refusalIn(limited), /^$|^RedlockError .*--disable-wasm-trap-handler/);
-});
-
-it('shows neither secrets nor control characters of a path', () => {
-  for (const file of ['rediss://:sesame@host', '-----BEGIN KEY-----\nsesame', '/no\nfile']) {
-    assert.throws(() => new Redlock('rediss://127.0.0.1:1', { tlsCaFile: file }),
-      ({ message }) => /^tlsCaFile/.test(message) && !/sesame|\n/.test(message));
-  }
-  assert.throws(() => new Redlock(urls, { credentialsFile: 'redis://:sesame@host' }),
-    ({ message }) => !/sesame/.test(message));
 });

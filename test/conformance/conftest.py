@@ -101,10 +101,11 @@ def urls(servers):
 
 @pytest.fixture
 def start(place, language):
-    """Starts a program, by default in the language of the scenario, with further variables."""
+    """Starts a program, by default in the language of the scenario, with further variables.
+    @wrapper comes before its command line."""
     programs = []
 
-    def start_program(language=language, **variables):
+    def start_program(language=language, wrapper=(), **variables):
         environment = {
             **{name: text for name, text in os.environ.items() if not name.startswith("REDLOCK_")},
             "REDLOCK_CONFIG": "/dev/null",
@@ -115,7 +116,7 @@ def start(place, language):
             "PYTHONDONTWRITEBYTECODE": "",
             **{name: str(value) for name, value in variables.items()},
         }
-        programs.append(Program(language, DRIVERS[language], environment))
+        programs.append(Program(language, [*wrapper, *DRIVERS[language]], environment))
         return programs[-1]
 
     yield start_program

@@ -3,7 +3,7 @@
 import pytest
 
 from processes import until
-from program import Native, fails
+from program import Failure, Native, fails
 from servers import count, renewed
 
 CLIENT_OPTIONS = """client_name connect_timeout credentials credentials_file drift_ppm guard
@@ -99,7 +99,7 @@ def test_servers_in_another_form_are_used_or_refused_but_never_ignored(start, se
     source = [each.replace("URL1", repr(meant.url)) for each in (form.python, form.nodejs)]
     try:
         start(REDLOCK_NODES=other.url).open(Native(*source)).acquire("job")
-    except Exception as error:
+    except Failure as error:
         assert error.codes == {"EINVAL"}
     else:
         assert meant.ask("EXISTS", "job")

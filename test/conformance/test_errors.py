@@ -2,13 +2,15 @@
 
 import contextlib
 import socket
+import subprocess
 import threading
 import time
 
 import pytest
 
+from conftest import BUILD, HERE
 from processes import until
-from program import fails
+from program import Failure, fails
 from servers import Sentinel, count
 
 
@@ -115,3 +117,26 @@ def test_the_address_of_a_sentinel_is_named_as_such(program, sentinel):
         program.open([sentinel.url], node_timeout=5000).acquire("job", wait=0)
     assert "is a Sentinel" in caught.value.text and "EVAL" not in caught.value.text
     assert "keeps no locks. Next: list masters that share nothing" in caught.value.text
+
+
+def test_a_client_works_in_a_small_address_space_or_names_the_way_out(start, urls, family):
+    program = start(wrapper=["prlimit", "--as=4000000000"])
+    try:
+        assert program.open(urls, node_timeout=5000).acquire("job").held
+    except Failure as failure:
+        assert family == "nodejs" and failure.codes == {"ENOMEM"}
+        assert "--disable-wasm-trap-handler" in failure.text
+
+
+@pytest.mark.skip_in(**dict.fromkeys(["c", "python", "go"], "there is no permission model"))
+def test_a_missing_permission_is_named(start, urls, language):
+    known = subprocess.run(["node", "--help"], capture_output=True, text=True, check=True).stdout
+    flags = [flag for flag in ("--permission", "--experimental-permission") if f" {flag}" in known]
+    if not flags:
+        pytest.skip("this Node.js has no permission model")
+    allowed = f"{flags[0]} --allow-fs-read={HERE}/* --allow-fs-read={BUILD}/*"
+    with pytest.raises(Failure, match="/dev/null: .*--allow-fs-read"):
+        start(NODE_OPTIONS=allowed, REDLOCK_NODES=urls[0]).open()
+    if language == "nodejs-worker":
+        with pytest.raises(Failure, match="--allow-worker"):
+            start(NODE_OPTIONS=allowed).open(urls)

@@ -77,6 +77,13 @@ def test_a_url_in_place_of_a_file_is_not_quoted(program, name):
     assert SECRET not in caught.value.shown
 
 
+def test_a_key_in_place_of_its_file_is_not_quoted(program):
+    key = f"-----BEGIN PRIVATE KEY-----\n{SECRET}\n-----END PRIVATE KEY-----\n"
+    with fails("EINVAL", "EUNSUPPORTED") as caught:
+        program.open(["rediss://127.0.0.1:1"], tls_cert_file=key, tls_key_file=key)
+    assert SECRET not in caught.value.shown
+
+
 def test_a_url_in_place_of_the_settings_file_is_not_quoted(start):
     with fails("EINVAL") as caught:
         start(REDLOCK_CONFIG=URL).open()
@@ -115,6 +122,9 @@ def test_a_name_forges_no_line_in_the_log(program, new_servers):
 def test_a_path_forges_no_line_in_an_error(start):
     with fails("EINVAL") as caught:
         start(REDLOCK_CONFIG="/" + FORGED).open()
+    assert not has_controls(caught.value.text)
+    with fails("EINVAL", "EUNSUPPORTED") as caught:
+        start().open(["rediss://127.0.0.1:1"], tls_ca_file="/" + FORGED)
     assert not has_controls(caught.value.text)
 
 

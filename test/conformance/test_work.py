@@ -6,7 +6,7 @@ Interrupted work is a failure, and no error hides another one.
 import pytest
 
 from processes import until
-from program import fails
+from program import Failure, fails
 from servers import count, renewed
 
 INTERRUPTED = "EATRISK", "EEXPIRED", "ELOST"
@@ -43,7 +43,7 @@ def test_the_lease_is_renewed_while_the_work_runs(client, servers):
 
 def test_work_that_fails_releases_the_lock_and_keeps_its_own_error(client, servers):
     work = client.run("job")
-    with pytest.raises(Exception, match="the work has failed") as caught:
+    with pytest.raises(Failure, match="the work has failed") as caught:
         work.finish("throw")
     assert caught.value.has_work and not caught.value.codes
     until(lambda: count(servers, "job") == 0)
