@@ -47,11 +47,16 @@ The end of a process
 Log
     The logger "redlock" warns if a lock without on_waiting has waited for two seconds because of
     the startup delay, or for three because too few servers can vote for another reason. A client
-    logs each of the two at most once a minute. The logger also reports exceptions in callbacks,
-    and warns once if a client is created with TLS settings but without a rediss:// server.
+    logs each of the two at most once a minute. The logger also reports exceptions in callbacks.
 
-    It also warns, once, of anything that could give a lock two holders: other clients with
-    conflicting settings, a server that may evict keys, or one whose failover would go unnoticed.
+    It warns once of each of these:
+    - Anything that could give a lock two holders: other clients with conflicting settings, a server
+      that may evict keys, or one whose failover would go unnoticed.
+    - Settings that have no effect: TLS settings without a rediss:// server, and environment
+      variables that are named like settings.
+    - A thread or task that waits without a limit for a lock that it holds through another object.
+    - A lock object with several leases, if a caller that has none of them asks for `held`, `fence`
+      or the like.
 """
 
 from __future__ import annotations
@@ -109,7 +114,8 @@ class Lock(BaseLock):
             self.cancel()
             time.sleep(0.005)  # acquire() may not have begun yet, so cancel again.
         if waiting.exception() is None and waiting.result():
-            self.__exit__(Cancelled)
+            use = self._uses.latest.get(waiting)  # A job of a pool is known by its future.
+            now(self._exit(use or self._to_end(None), Cancelled, None))
 
     def __enter__(self) -> Lock:
         use = Use(True, Block.entered_from(sys._getframe().f_back))

@@ -11,8 +11,8 @@ import functools
 import sys
 import threading
 import weakref
-from types import FrameType, MethodType
-from typing import TYPE_CHECKING, Any, Callable, Dict, Optional, Tuple, TypeVar, cast
+from types import FrameType, FunctionType, MethodType
+from typing import TYPE_CHECKING, Any, Callable, Optional, TypeVar, cast
 
 if TYPE_CHECKING:
     from ._uses import Use
@@ -20,15 +20,30 @@ if TYPE_CHECKING:
     Who = weakref.ref[Any]  # What Host.me() returns; weak, so that it can be freed.
 
 Method = TypeVar("Method", bound=Callable[..., Any])
+Result = TypeVar("Result")
 
 
 def has_ended(caller: Any) -> bool:
     if isinstance(caller, threading.Thread):
-        return not caller.is_alive()
+        try:
+            return not caller.is_alive()
+        except (AssertionError, RuntimeError):  # C code had started it, in the parent process.
+            return True
     return caller is None or (hasattr(caller, "done") and bool(caller.done()))
 
 
+class _Function(functools.partial):  # type: ignore[type-arg]
+    """Passes for the function that it calls, so that inspect, help() and mock see a method."""
+
+    __class__ = FunctionType  # type: ignore[assignment]
+
+    def __getattr__(self, name: str) -> Any:
+        return getattr(self.func, name)
+
+
 # Blocks.
+
+_looked_up = threading.local()
 
 
 class Block:
@@ -38,75 +53,58 @@ class Block:
     then call the enter method from the same frame. So each lookup gets a Block of its own."""
 
     use: Optional[Use] = None
-    _not_entered: weakref.WeakValueDictionary[object, Block] = weakref.WeakValueDictionary()
 
     def __init__(self, frame: Optional[FrameType]) -> None:
-        self._key = id(frame), frame and frame.f_code
-        self._not_entered[self._key] = self
+        self._place = id(frame), frame and frame.f_code
+        _looked_up.block = weakref.ref(self)
 
-    @classmethod
-    def entered_from(cls, frame: Optional[FrameType]) -> Optional[Block]:
-        return cls._not_entered.pop((id(frame), frame and frame.f_code), None)
-
-    def ends(self) -> Optional[Use]:
+    @staticmethod
+    def entered_from(frame: Optional[FrameType]) -> Optional[Block]:
         """None if the program calls the two methods itself."""
-        if self.use is None and self._not_entered.get(self._key) is self:
-            self._not_entered.pop(self._key, None)
-        return self.use
+        latest = _looked_up.__dict__.pop("block", None)
+        block: Optional[Block] = latest and latest()
+        return block if block and block._place == (id(frame), frame and frame.f_code) else None
 
 
-class _Exit:
-    def __init__(self, method: Callable[..., Any]) -> None:
-        self.method = method
-
-    def __get__(self, lock: object, kind: object = None) -> Callable[..., Any]:
-        method = functools.partial(self.method, _block=Block(sys._getframe().f_back))
+class _Exit(_Function):
+    def __get__(self, lock: object, kind: object = None) -> Any:
+        method = _Function(self.func, _block=Block(sys._getframe().f_back))
+        method.__doc__ = self.func.__doc__
         return method if lock is None else MethodType(method, lock)
 
 
-def ends_its_block(method: Method) -> Method:
+def ends_its_block(method: Callable[..., Result]) -> Callable[..., Result]:
     """The exit method gets its Block as the argument _block."""
-    return cast(Method, _Exit(method))
+    return _Exit(method)
 
 
 # Tasks.
 
-_acts_for: Dict[int, Tuple[Who, ...]] = {}
 
+class _Delegable(_Function):
+    def __get__(self, lock: object, kind: object = None) -> Any:
+        return self if lock is None else MethodType(self, lock)
 
-def callers_of(me: object) -> Tuple[Who, ...]:
-    """The caller, and then the tasks that have handed the call to it."""
-    return (weakref.ref(me), *_acts_for.get(id(me), ()))
+    def __call__(self, lock: Any, *arguments: Any, **keywords: Any) -> Any:
+        run = self._run(lock, lock._callers(), arguments, keywords)
+        run.__qualname__ = self.func.__qualname__  # For "coroutine ... was never awaited".
+        return run
 
-
-class _Delegable:
-    def __init__(self, method: Callable[..., Any]) -> None:
-        self.method = method
-
-    def __get__(self, lock: Any, kind: object = None) -> Callable[..., Any]:
-        if lock is None:
-            return self.method
-        askers = callers_of(lock._host.me())
-
-        @functools.wraps(self.method)
-        async def run(lock: Any, *arguments: Any, **keywords: Any) -> Any:
-            me = lock._host.me()
-            if me is askers[0]() or id(me) in _acts_for:
-                return await self.method(lock, *arguments, **keywords)
-            key, table = id(me), _acts_for
-            table[key] = askers
-            del me  # A task that refers to itself is freed late.
-            try:
-                return await self.method(lock, *arguments, **keywords)
-            finally:
-                table.pop(key, None)
-
-        return MethodType(run, lock)
+    async def _run(self, lock: Any, askers: Any, arguments: Any, keywords: Any) -> Any:
+        me, acts_for = weakref.ref(lock._host.me()), lock._acts_for
+        if me is askers[0] or me in acts_for:
+            return await self.func(lock, *arguments, **keywords)
+        try:
+            acts_for[me] = askers
+            return await self.func(lock, *arguments, **keywords)
+        finally:
+            acts_for.pop(me, None)
 
 
 def for_its_caller(method: Method) -> Method:
-    """The coroutine acts for the task that wrote the call, whichever task runs it."""
-    return cast(Method, _Delegable(method))
+    """The coroutine acts for the task that made the call, whichever task runs it. An `async def`
+    cannot do that, since none of its code runs at the call."""
+    return cast(Method, functools.update_wrapper(_Delegable(method), method))
 
 
 # Threads.
@@ -133,7 +131,7 @@ class _Visit:
     def done(self) -> bool:
         if self.thread is threading.current_thread():
             return not self.is_here()
-        return not self.thread.is_alive()
+        return has_ended(self.thread)
 
 
 _visit: contextvars.ContextVar[_Visit] = contextvars.ContextVar("redlock")
@@ -141,8 +139,9 @@ _visit: contextvars.ContextVar[_Visit] = contextvars.ContextVar("redlock")
 
 def job_or_thread() -> object:
     """The future of the ThreadPoolExecutor's job that runs here, or this thread in its context."""
-    if threading.current_thread() is threading.main_thread():  # No pool has it.
-        return threading.main_thread()
+    thread = threading.current_thread()
+    if thread is threading.main_thread():  # No pool has it.
+        return thread
     frame = sys._getframe().f_back
     pool = getattr(sys.modules.get("concurrent.futures.thread"), "__dict__", None)
     while pool is not None and frame is not None:

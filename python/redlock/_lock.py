@@ -8,12 +8,12 @@ from __future__ import annotations
 import contextlib
 import ctypes
 import weakref
-from typing import TYPE_CHECKING, Any, Awaitable, Callable, Iterable, List, NoReturn, Optional, Set
-from typing import Sequence
+from typing import TYPE_CHECKING, Any, Awaitable, Callable, Dict, Iterable, List, NoReturn, Optional
+from typing import Sequence, Set
 
 from . import _errors
 from . import _library as lib
-from ._callers import Block, callers_of
+from ._callers import Block
 from ._errors import Cancelled, Error, Held, Lost, NoQuorum, NotHeld
 from ._mutex import Mutex, OpenClient
 from ._operations import Host, Operation, call, log
@@ -108,7 +108,10 @@ class BaseLock(Unsent):
         self._wait, self._keep, self._permits, self._shared = wait, keep, permits, shared
         wait_ms(wait)  # Raises if it is no number.
         self._on_at_risk, self._on_lost, self._on_waiting = on_at_risk, on_lost, on_waiting
-        check_callbacks(self.name, on_at_risk=on_at_risk, on_lost=on_lost, on_waiting=on_waiting)
+        if (on_at_risk, on_lost, on_waiting) != (None, None, None):
+            check_callbacks(
+                self.name, on_at_risk=on_at_risk, on_lost=on_lost, on_waiting=on_waiting
+            )
         options: Any
         if permits:
             options = lib.SemaphoreOptions()
@@ -122,8 +125,9 @@ class BaseLock(Unsent):
             if shared and keep:
                 raise Error(_errors.EINVAL, "keep: not with shared", self.name)
         for option, seconds in ("ttl", ttl), ("at_risk", at_risk), ("max_hold", max_hold):
-            if seconds is not None and option_ms(option, seconds) != 0:
-                setattr(options, option + "_ms", option_ms(option, seconds))
+            ms = 0 if seconds is None else option_ms(option, seconds)
+            if ms != 0:
+                setattr(options, option + "_ms", ms)
         if quorum_wait is not None:
             options.quorum_wait_ms = max(option_ms("quorum_wait", quorum_wait), 1)  # 0: no limit.
         options.auto_renew, options.fence = option_flag("renew", renew), option_flag("fence", fence)
@@ -132,6 +136,7 @@ class BaseLock(Unsent):
             options.token, options.token_len = ctypes.addressof(self._token), len(self._token) - 1
         self._options, self._own_token = options, token is not None
         self._uses, self._has_warned = Uses(), False
+        self._acts_for: Dict[Who, Sequence[Who]] = {}  # See for_its_caller().
         self._unused: List[Mutex] = [self._new_mutex(client._open_client())]
 
     # Mutexes.
@@ -183,10 +188,16 @@ class BaseLock(Unsent):
     # Whose lease it is.
 
     def _callers(self) -> Sequence[Who]:
-        return callers_of(self._host.me())
+        """The caller, and then the tasks that have handed the call to it."""
+        me = weakref.ref(self._host.me())
+        return (me, *self._acts_for.get(me, ()))
 
     def _my_use(self) -> Optional[Use]:
-        return self._uses.own(self._callers()) or self._uses.only()
+        uses = self._uses
+        only = uses.only()
+        if not uses.contended:  # Saves finding out who calls.
+            return only
+        return uses.own(self._callers()) or only
 
     def _mine(self) -> Optional[Mutex]:
         use = self._my_use()
@@ -205,11 +216,15 @@ class BaseLock(Unsent):
 
     def _to_end(self, block: Optional[Block]) -> Optional[Use]:
         """The use of the block that ends. Programs can also call the exit method themselves."""
-        use = block and block.ends()
-        if use is None or use not in self._uses.open:
-            use = None if use is not None and use.over else self._my_use()
-            if use is not None and use.is_bound() and use.callers[0]() is not self._host.me():
-                return None
+        use = None if block is None else block.use
+        if use in self._uses.open:
+            return use
+        if use is not None:  # The program has stored the exit method, and calls it again.
+            use = self._uses.own(self._callers())
+            return None if use is None or use.is_bound() else use
+        use = self._my_use()
+        if use is not None and use.is_bound() and use.callers[0]() is not self._host.me():
+            return None
         return use
 
     def _is_ambiguous(self) -> bool:
@@ -258,7 +273,7 @@ class BaseLock(Unsent):
 
     async def _take(self, wait: Optional[float], use: Use) -> None:
         callers, limit = self._callers(), wait_ms(wait)
-        mine = self._uses.own(callers[:1])
+        mine = self._uses.own(callers[:1]) if self._uses.open else None
         if mine is not None and mine.held and mine.callers[0] is callers[0]:
             if wait is not None:  # The wait would be in vain.
                 raise Held(_errors.EHELD, "held by this thread or task", self.name)
@@ -267,18 +282,19 @@ class BaseLock(Unsent):
         if self._is_token_in_use():
             words = "token: only one thread or task at a time can use this lock object"
             raise Error(_errors.EBUSY, words, self.name)
-        mutex, waiting, before = self._get_unused(), _waiting, mine and mine.mutex
+        mutex, waiting, new = self._get_unused(), _waiting, use
+        before = None if mine is None else mine.mutex
         try:
             waiting.add(mutex)
-            use = self._uses.begin(use, callers)
-            self._uses.busy[mutex], use.may_warn = use, limit == 2**64 - 1
+            use = self._uses.begin(new, callers, mutex)
+            use.may_warn = limit == 2**64 - 1
             operation = await self._run(mutex, lib.LOCK, limit)
             if operation.status == 0:
                 self._got(use, mutex)
                 return
         except BaseException:  # Ctrl-C, a task that was cancelled, a time limit.
             mutex.abandon()
-            use.in_block &= use.callers is not callers  # A new block does not begin.
+            new.in_block = False  # A new block does not begin.
             self._uses.end(use)
             raise
         finally:
@@ -286,7 +302,7 @@ class BaseLock(Unsent):
             waiting.discard(mutex)
         self._uses.end(use)
         if before is not None and before.client.forked:  # release() must still refuse that lease.
-            use.in_block &= use.callers is not callers
+            new.in_block = False
             self._uses.got(use, before)
         self._recycle(mutex)
         raise lib.lock_error(operation.status, operation.text, self.name)
@@ -334,7 +350,7 @@ class BaseLock(Unsent):
                 operation.status = _errors.ECLOSED
             if operation.status == 0:
                 if use is None or not known:
-                    use = self._uses.begin(Use(), self._callers())
+                    use = self._uses.begin(Use(), self._callers(), mutex)
                 self._got(use, mutex)
             return operation
         except BaseException:
@@ -344,9 +360,11 @@ class BaseLock(Unsent):
             raise
         finally:
             mutex.spare(False)
+            if not known:
+                self._uses.busy.pop(mutex, None)
 
     async def _release(self, use: Optional[Use], ends_block: bool = False) -> None:
-        mutex = use and use.mutex
+        mutex = None if use is None else use.mutex
         if use is None or mutex is None:
             use, mutex = Use(), self._get_for_other_process()
         elif mutex.client.forked:
@@ -365,7 +383,8 @@ class BaseLock(Unsent):
             self._uses.busy.pop(mutex, None)
         if operation.status == _errors.EBUSY:  # Another thread or task extends the lease.
             if ends_block:
-                return mutex.abandon()
+                mutex.abandon()
+                return
             if use.callers:
                 self._uses.got(use, mutex)
             raise lib.lock_error(operation.status, operation.text, self.name)
@@ -419,7 +438,7 @@ class BaseLock(Unsent):
         self._leave(self._my_use())
 
     def _leave(self, use: Optional[Use]) -> None:
-        mutex = use and use.mutex
+        mutex = None if use is None else use.mutex
         status = _errors.EEXPIRED if mutex is None else lib.mutex_leave(mutex.handle)
         if use and mutex and status in (0, _errors.EEXPIRED, _errors.ELOST):
             use.left, mutex.acquired = status == 0, False
@@ -491,7 +510,7 @@ class Watch(Operation):
 
     def tell(self) -> None:
         lock, me, latest = self.watched, self.watched._host.me(), self.watched._uses.latest
-        before = latest.pop(me, None)
+        before, lock._uses.contended = latest.pop(me, None), True
         # The callback asks about this lease, or about none if it is gone.
         use = latest[me] = self.use if self.use.mutex is self.lease else Use()
         call(self.callback, lock)

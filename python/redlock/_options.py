@@ -38,6 +38,8 @@ def _is_bool(value: object) -> bool:
 
 def _is_between(least: float, number: Any, most: float) -> bool:
     """False counts as 0, as in wait=False. True does not say how much."""
+    if type(number) in (int, float):
+        return bool(least <= number <= most)
     try:
         return bool(least <= number <= most) and not (_is_bool(number) and number)
     except (TypeError, ValueError, ArithmeticError):  # Also an array, or Decimal("NaN").
@@ -73,12 +75,14 @@ def option_ms(name: str, seconds: float) -> int:
 
 
 def option_number(name: str, number: int) -> int:
-    if not isinstance(number, numbers.Integral) or not _is_between(0, number, 2**32 - 1):
+    if not isinstance(number, (int, numbers.Integral)) or not _is_between(0, number, 2**32 - 1):
         raise Error(_errors.EINVAL, f"{name}: expected 0 to 4294967295, got {_shown(number)}")
     return int(number)
 
 
 def option_flag(name: str, value: object, default: bool = False) -> bool:
+    if value is True or value is False:
+        return value
     if value is None:
         return default
     if _is_bool(value) or (isinstance(value, numbers.Integral) and value in (0, 1)):

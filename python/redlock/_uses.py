@@ -20,12 +20,14 @@ FEW = 4  # So many uses can be examined at each acquire().
 class Use:
     """One acquire() or `with` block, from the start of its wait until its release or its end."""
 
+    callers: Sequence[Who] = ()  # The one that waits, then those for which it does so.
+    mutex: Optional[Mutex] = None  # Only while there is a lease to release.
+    left = over = has_rivals = waits = False
+    may_warn = False  # It waits without a limit, and has not been told of a deadlock.
+
     def __init__(self, in_block: bool = False, block: Optional[Block] = None) -> None:
-        self.callers: Sequence[Who] = ()  # The one that waits, then those for which it does so.
-        self.mutex: Optional[Mutex] = None  # Only while there is a lease to release.
-        self.in_block, self.block = in_block, block and weakref.ref(block)
-        self.left = self.over = self.has_rivals = False
-        self.may_warn = False  # It waits without a limit, and has not been told of a deadlock.
+        self.in_block = in_block
+        self.block = None if block is None else weakref.ref(block)
         if block is not None:
             block.use = self
 
@@ -48,6 +50,7 @@ class Uses:
         self.open: Dict[Use, None] = {}  # Granted, and not over. The lease may have expired.
         self.busy: Dict[Mutex, Use] = {}  # Waits and releases that are under way.
         self.latest: weakref.WeakKeyDictionary[Any, Use] = weakref.WeakKeyDictionary()
+        self.contended = False  # Until then, all callers mean the only lease.
         self._newest: Optional[Use] = None
         self._limit = FEW
 
@@ -67,25 +70,30 @@ class Uses:
         one = who()
         return None if one is None else self.latest.get(one)
 
-    def begin(self, use: Use, callers: Sequence[Who]) -> Use:
+    def begin(self, use: Use, callers: Sequence[Who], mutex: Mutex) -> Use:
         """Returns the use that gets the lease: a block that acquires again continues with it."""
         for who in callers:
             old = self._latest_of(who)
             if old is None or old not in self.open or old.held or who not in old.callers:
                 continue
-            if who is callers[0] and old.in_block and old.callers[0] is who and not use.in_block:
-                old.mutex = None
+            if old.in_block and old.callers[0] is who and not (use.in_block or old.waits):
+                self.busy[mutex], old.mutex, old.waits = old, None, True
                 return old
             if not old.in_block and (who is callers[0] or old.callers[0] is not who):
                 self.end(old)
-        self._forget_orphans()
-        use.callers, use.has_rivals, self._newest = callers, bool(self.open or self.busy), use
+        if self.open:
+            self._forget_orphans()
+        # In this order, so that of two threads that come at once, each learns of the other.
+        self.busy[mutex] = self._newest = use
+        if len(self.busy) > 1 or self.open:
+            use.has_rivals = self.contended = True
+        use.callers, use.waits = callers, True
         self.latest[callers[0]()] = use
         self._share(use)
         return use
 
     def got(self, use: Use, mutex: Mutex) -> None:
-        use.mutex, use.left, use.over = mutex, False, False
+        use.mutex, use.left, use.over, use.waits = mutex, False, False, False
         self.open[use] = None
         self._share(use)
 
@@ -97,7 +105,7 @@ class Uses:
 
     def end(self, use: Use) -> None:
         """The use has no lease any more. That of a block stays open until the block ends."""
-        use.mutex = None
+        use.mutex, use.waits = None, False
         if not (use.in_block and use in self.open):
             use.has_rivals |= not use.over and self._newest is not use
             use.over = True
@@ -106,7 +114,7 @@ class Uses:
     def _forget_orphans(self) -> None:
         """Leases may expire without a release. While others compete, one of those is kept, so that
         a late release() remains ambiguous."""
-        if 0 < len(self.open) <= FEW or len(self.open) > self._limit:
+        if len(self.open) <= FEW or len(self.open) > self._limit:
             uses = list(self.open)
             kept = 1 if self.busy or any(use.held for use in uses) else 0
             # Without a Block, the program has called __enter__() itself, and __exit__() is to come.

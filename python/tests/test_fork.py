@@ -224,6 +224,21 @@ sys.exit(child != 0 and os.wait()[1] != 0)
 """, REDLOCK_CONFIG=str(settings), REDLOCK_NODES=None)  # fmt: skip
             self.assertEqual((status, complained.count("unnoticed")), (0, warnings), complained)
 
+    def test_a_thread_that_c_code_has_started_holds_the_lock(self):
+        """As those of uWSGI. The module threading does not know it."""
+        status, _, complained = play("""
+import _thread, gc, os, threading
+lock, has_it = redlock.Client().lock("foreign thread", shared=True), threading.Event()
+gc.disable()
+_thread.start_new_thread(lambda: (lock.acquire(), has_it.set(), threading.Event().wait()), ())
+has_it.wait()
+if os.fork() != 0:
+    sys.exit(os.wait()[1] != 0)
+with lock:
+    pass
+""")
+        self.assertEqual(status, 0, complained)
+
     def test_a_thread_that_waits_goes_on_waiting(self):
         ends = []
         lock = self.client.lock("waits")

@@ -5,10 +5,13 @@ import concurrent.futures
 import contextlib
 import contextvars
 import gc
+import inspect
+import pydoc
 import sys
 import threading
 import time
 import unittest
+from unittest import mock
 
 import redlock
 import redlock.asyncio
@@ -298,6 +301,22 @@ class Threads(unittest.TestCase):
             lock.acquire()
         self.assertTrue(self.is_free("again"))
 
+    def test_the_exit_method_may_be_stored(self):
+        lock = self.client.lock("stored exit", ttl=30)
+        begin, end = lock.__enter__, lock.__exit__
+        for _ in range(2):
+            begin()
+            end(None, None, None)
+        self.assertTrue(self.is_free("stored exit"))
+
+    def test_abandon_releases_the_lease_of_that_acquire(self):
+        with self.client.lock("abandoned", shared=True, ttl=30) as lock:
+            waiting = redlock.start(lock.acquire)
+            waiting.result()
+            lock.abandon(waiting)
+            self.assertTrue(lock.held)
+        self.assertTrue(self.is_free("abandoned"))
+
     def test_a_late_release_by_token_does_not_release_the_next_holder(self):
         lock = self.client.lock("late token", ttl=2, token="one for all")
         lock.acquire()
@@ -415,6 +434,60 @@ class Tasks(unittest.IsolatedAsyncioTestCase):
         async with lock:
             await theirs.aclose()
             self.assertTrue(lock.held)
+
+    async def lose(self, lock):
+        """Sooner than by its TTL."""
+        await self.client.lock(lock.name, token=lock.token).release()
+        with self.assertRaises(redlock.Lost):
+            await lock.extend()
+
+    async def test_a_stored_method_belongs_to_the_task_that_calls_it(self):
+        async def following():
+            await acquire()
+
+        async def late():
+            await acquire()
+            await self.lose(lock)
+            await asyncio.get_running_loop().create_task(following())
+            with self.assertRaises(redlock.Lost):
+                await release()
+
+        lock = self.client.lock("stored", ttl=30)
+        acquire, release = lock.acquire, lock.release
+        await asyncio.create_task(late())
+        self.assertIsNotNone(await self.client.peek("stored"))
+
+    async def test_work_under_while_held_is_its_own_caller_for_other_locks(self):
+        async def careless():
+            with self.assertRaises(redlock.NotHeld):
+                await inner.release()
+
+        inner = self.client.lock("inner", ttl=30)
+        async with self.client.lock("outer", ttl=30) as outer, inner:
+            await asyncio.create_task(outer.while_held(careless()))
+            self.assertTrue(inner.held)
+
+    async def test_a_block_that_acquires_again_under_wait_for_ends_the_new_lease(self):
+        async with self.client.lock("again task", ttl=30) as lock:
+            await lock.release()
+            await asyncio.wait_for(lock.acquire(), 60)
+            self.assertTrue(lock.held)
+        self.assertIsNone(await self.client.peek("again task"))
+
+    async def test_the_methods_look_like_methods(self):
+        kind, lock = redlock.asyncio.Lock, self.client.lock("looks")
+        for method in (kind.acquire, lock.acquire, lock.__aexit__):
+            self.assertTrue(inspect.iscoroutinefunction(method))
+        self.assertEqual(lock.release, lock.release)
+        self.assertEqual(list(inspect.signature(lock.acquire).parameters), ["blocking", "timeout"])
+        for each in (kind, redlock.Lock):
+            self.assertNotIn("partial", pydoc.render_doc(each))
+        for double in (mock.create_autospec(kind, instance=True), mock.create_autospec(lock)):
+            await double.acquire(timeout=1)
+            double.acquire.assert_awaited_once_with(timeout=1)
+        with mock.patch.object(kind, "release", autospec=True) as release:
+            await lock.release()
+        release.assert_awaited_once_with(lock)
 
     async def test_twice_by_one_task(self):
         lock = self.client.lock("twice by a task", ttl=30)
