@@ -15,6 +15,7 @@ from . import _errors
 from . import _library as lib
 from ._callers import Block
 from ._errors import Cancelled, Error, Held, Lost, NoQuorum, NotHeld
+from ._forks import notice_fork
 from ._mutex import Mutex, OpenClient
 from ._operations import Host, Operation, call, log
 from ._options import Name, Names, check_callbacks, option_flag, option_ms, option_number
@@ -102,6 +103,7 @@ class BaseLock(Unsent):
         elif not isinstance(resource, Iterable):
             names = [resource]
         self._client, self._names = client, [to_bytes("resource", name) for name in names]
+        self._name = b", ".join(self._names).decode(errors="backslashreplace")
         shared, keep = option_flag("shared", shared), option_flag("keep", keep)
         unless_held = option_flag("unless_held", unless_held)
         permits = 0 if permits is None else option_number("permits", permits)
@@ -144,7 +146,7 @@ class BaseLock(Unsent):
     @property
     def name(self) -> str:
         """The name of the lock. Several are separated by commas."""
-        return ", ".join(name.decode(errors="backslashreplace") for name in self._names)
+        return self._name
 
     def _new_mutex(self, client: OpenClient) -> Mutex:
         why, handle, names, count = lib.Why(), ctypes.c_void_p(), self._names, len(self._names)
@@ -267,7 +269,9 @@ class BaseLock(Unsent):
 
     def _run(self, mutex: Mutex, what: int, wait: int = 0) -> Awaitable[Operation]:
         """Run the operation to its end."""
-        mutex.client.refuse_callbacks(self.name)
+        if what not in (lib.LOCK, lib.UNLOCK):  # Those two have just looked.
+            notice_fork()  # The wait must not use the completions of a parent process.
+        mutex.client.refuse_callbacks(self._name)
         waits = (self, mutex) if what == lib.LOCK else (None, None)
         return self._host.run(*waits, lib.mutex_start, mutex.handle, what, wait)
 

@@ -161,7 +161,6 @@ class OpenClient:
 
     def refuse_callbacks(self, name: Optional[str] = None) -> None:
         """Call this before waiting for the thread of the client."""
-        notice_fork()  # The wait must not use the completions of a parent process.
         if is_in(self.callbacks):
             words = "called in a callback of the client, which would wait for itself"
             raise _errors.Error(_errors.EBUSY, words, name)
