@@ -17,7 +17,7 @@ redlock.Client([5])  # List item 0
 redlock.Client(credentials="password")  # Argument "credentials"
 redlock.Client("redis://a", 10, 60, True, True)  # Too many positional arguments
 client.lock("a", renwe=True)  # Unexpected keyword argument "renwe"
-client.lock("a", ttl=None)  # Argument "ttl"
+client.lock("a", ttl="5")  # Argument "ttl"
 client.lock("a", wait="5")  # Argument "wait"
 client.lock(5)  # Argument 1
 client.lock([5])  # List item 0
