@@ -1,0 +1,63 @@
+"""A job that only one of several machines runs: unless_held and keep."""
+
+import pytest
+
+from processes import until
+from program import Failure, fails
+from servers import count
+
+ONCE = {"ttl": 60000, "unless_held": True, "keep": True}
+only_with_work = pytest.mark.skip_in(c="C has no function that runs work under a lock")
+
+
+def test_unless_held_ends_the_wait_once_another_client_has_the_lock(connect, rival):
+    lock = rival.acquire("job", ttl=60000)
+    with fails("EHELD"):
+        connect(node_timeout=2000).acquire("job", unless_held=True)
+    assert lock.held
+
+
+@only_with_work
+def test_one_of_several_clients_runs_the_job_and_a_late_one_does_not(connect):
+    clients = [connect(node_timeout=2000) for _ in range(4)]
+    works = [client.start_run("job", **ONCE) for client in clients]
+    until(lambda: all(work.request.done or work.events("entered") for work in works))
+    winner, = [work for work in works if work.events("entered")]
+    winner.finish()
+    for work in works:
+        if work is not winner:
+            with fails("EHELD"):
+                work.request.result()
+    with fails("EHELD"):
+        clients[works.index(winner)].run("job", **ONCE)
+
+
+@only_with_work
+def test_keep_leaves_the_lock_whether_the_work_succeeds_or_fails(client, servers):
+    done, failed = client.run("done", **ONCE), client.run("failed", **ONCE)
+    until(lambda: count(servers, "done") == count(servers, "failed") == 3)
+    done.finish()
+    with pytest.raises(Failure) as caught:
+        failed.finish("throw")
+    assert caught.value.has_work and not caught.value.codes
+    assert not done.held and not failed.held
+    client.close()
+    assert count(servers, "done") == count(servers, "failed") == 3
+
+
+@only_with_work
+def test_keep_is_refused_for_locks_that_cannot_be_left(client):
+    for kind in {"shared": True}, {"permits": 2}:
+        with fails("EINVAL") as caught:
+            client.run("job", keep=True, **kind)
+        assert "keep" in caught.value.text.lower()
+
+
+@pytest.mark.parametrize("fault", ["freeze", "end"])
+def test_an_outage_is_not_mistaken_for_a_job_that_runs_elsewhere(connect, servers, fault):
+    for server in servers[:2]:
+        getattr(server, fault)()
+    client = connect(node_timeout=300, connect_timeout=300)
+    with fails("ENOQUORUM") as caught:
+        client.acquire("job", unless_held=True, quorum_wait=500)
+    assert "EHELD" not in caught.value.codes
