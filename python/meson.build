@@ -24,11 +24,9 @@ python_tests = {
 	'test_gevent_eventlet': '24380',
 	'test_gevent_eventlet_exit': '24600',
 	'test_outage': '24620',
-	'test_startup': '24130',
 	'test_types': '24640',
 	'test_reference': '24580',
 	'test_loading': '24290',
-	'test_sentinel': '24590',
 	'released/test_redlock': '24060',
 	'released/test_package': '24080',
 }

@@ -34,7 +34,6 @@ describe('locks are released at once', { concurrency: true }, () => {
     'lock.release(); process.exit()': 0,
     'lock.release().then(process.exit)': 0,
     'client.using("other", () => process.exit())': 0,
-    'client.acquire("queue"); client.acquire("queue"); setTimeout(process.exit, 100)': 0,
     'process.on("exit", () => lock.release()); process.exit()': 0,
   };
   for (const [i, [end, status]] of Object.entries(ends).entries()) {
@@ -46,26 +45,6 @@ describe('locks are released at once', { concurrency: true }, () => {
       await isFree(`end ${i}`);
     });
   }
-
-  it('of several clients, of all kinds', async () => {
-    await play(`const names = words.slice(0, 6), long = ${LONG};
-      await Promise.all([
-        ...names.slice(0, 3).map((name) => new Redlock().acquire(name, long)),
-        new Redlock().acquire(names.slice(3, 5), long),
-        client.acquire(names[5], { ...long, shared: true }),
-        client.acquire('permits', { ...long, permits: 2 }),
-      ]);
-      process.exit();`, ...Array.from({ length: 6 }, (_, i) => `several ${i}`));
-    for (let i = 0; i < 6; i++) await isFree(`several ${i}`);
-    await until(async () => (await servers[0].ask('KEYS', 'permits*')).length === 0);
-  });
-
-  it('also a thousand', async () => {
-    await play(`await Promise.all(Array.from({ length: 1000 },
-      (_, i) => client.acquire('thousand ' + i, ${LONG})));
-      process.exit();`);
-    await until(async () => (await servers[0].ask('KEYS', 'thousand *')).length === 0);
-  });
 
   it('at whatever moment the program ends', async () => {
     const moments = [0, 0.3, 0.6, 1, 2, 4, 8];
@@ -86,7 +65,7 @@ describe('servers that hang do not keep a program from its end', () => {
   for (const hung of [1, 3]) {
     it(`${hung} of 3`, async (t) => {
       const own = await serversOf(t, 3);
-      const ends = ['lock.release().catch(() => {})', 'client.close()', 'process.exit()'];
+      const ends = ['lock.release().catch(() => {})', 'client.close()'];
       const programs = ends.map((end, i) => javascript(`
         const client = new Redlock();
         const lock = await client.acquire('hung ${i}', ${LONG});

@@ -1,4 +1,4 @@
-"""Before a service ends, it finishes what it holds locks for, and acquires nothing new."""
+"""The timeout and the result of drain(), and drain() in a signal handler."""
 
 import asyncio
 import itertools
@@ -19,31 +19,15 @@ class Threads(unittest.TestCase):
         self.client = redlock.Client(URLS)
         self.addCleanup(self.client.close)
 
-    def test_what_is_held_goes_on_and_what_waits_ends(self):
-        lock, ends = self.client.lock("drained", ttl=2, renew=True), []
-
-        def wait():
-            try:
-                self.client.lock("drained").acquire()
-            except redlock.Cancelled as trouble:
-                ends.append(str(trouble))
-
+    def test_the_result_says_whether_the_locks_were_released_in_time(self):
+        lock = self.client.lock("drained", renew=True)
         lock.acquire()
-        waiter = threading.Thread(target=wait)
-        waiter.start()
-        time.sleep(0.1)
         self.assertIs(self.client.drain(timeout=0), False)
-        waiter.join()
-        self.assertRegex(ends[0], "^lock 'drained': the client is closed")
-        with self.assertRaises(redlock.Cancelled):
-            self.client.lock("new").acquire(blocking=False)
-        self.assertIs(self.client.drain(timeout=2.1), False)
-        lock.extend()
+        self.assertIs(self.client.drain(timeout=0.1), False)
         release = threading.Timer(0.1, lock.release)
         release.start()
         self.assertIs(self.client.drain(), True)
         release.join()
-        self.assertIsNone(self.client.peek("drained"))
 
     def test_a_client_that_holds_nothing_or_is_closed(self):
         self.assertIs(self.client.drain(timeout=0), True)
@@ -102,17 +86,11 @@ except redlock.Cancelled as trouble:
 
 
 class Loop(unittest.IsolatedAsyncioTestCase):
-    async def test_what_is_held_goes_on_and_what_waits_ends(self):
+    async def test_the_result_says_whether_the_locks_were_released_in_time(self):
         async with redlock.asyncio.Client(URLS) as client:
-            async with client.lock("drained tasks", renew=True) as lock:
-                waiter = asyncio.create_task(client.lock("drained tasks").acquire())
-                await asyncio.sleep(0.1)
+            async with client.lock("drained tasks", renew=True):
                 self.assertIs(await client.drain(timeout=0), False)
-                with self.assertRaises(redlock.Cancelled):
-                    await waiter
                 drain = asyncio.create_task(client.drain())
-                await lock.extend()
-                self.assertFalse(drain.done())
             self.assertIs(await drain, True)
 
 

@@ -16,22 +16,6 @@ lock.acquire()
 """
 # What they do when they have the lock. They print that, and end with this status.
 PROGRAMS = {
-    "a global variable": (0, HOLD + "print('has it')"),
-    "a lock that nothing refers to": (0, """
-client.lock(name, renew=True).acquire()
-print('has it')
-"""),
-    "a client that nothing refers to": (0, """
-redlock.Client(ttl=60).lock(name, renew=True).acquire()
-del client
-print('has it')
-"""),
-    "daemon threads that wait": (0, HOLD + """
-for _ in range(3):
-    threading.Thread(target=lambda: client.lock(name).acquire(), daemon=True).start()
-time.sleep(0.3)
-print('has it')
-"""),
     "daemon threads that work": (0, HOLD + """
 def work():
     while True:

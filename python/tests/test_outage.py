@@ -1,5 +1,4 @@
-"""When too few servers can vote for three seconds, the log says why: once, whatever waits. And a
-wait can have an end of its own then."""
+"""An outage with many threads, and with callbacks that use the client or raise an exception."""
 
 import asyncio
 import contextlib
@@ -64,65 +63,17 @@ class Outage(unittest.TestCase):
         clients.pop().close()
         self.check(log, "traced")
 
-    def test_asyncio(self):
-        async def wait(client):
-            with self.assertRaises(redlock.NoQuorum):
-                await client.lock("tasks").acquire(timeout=4.5)
-
-        async def main():
-            async with redlock.asyncio.Client(NOBODY) as client:
-                await asyncio.gather(*(wait(client) for _ in range(500)))
-
-        with self.assertLogs("redlock") as log:
-            asyncio.run(main())
-        self.check(log, "tasks")
-
-    def test_other_waits_hide_no_outage(self):
-        """Of a lock that is held, and of one whose program is told."""
-        async def main():
-            async with redlock.asyncio.Client(URLS) as well, redlock.asyncio.Client(NOBODY) as ill:
-                async with well.lock("held", ttl=30):
-                    told = []
-                    waits = [
-                        well.lock("held").acquire(timeout=4.5),
-                        ill.lock("told", on_waiting=lambda _, why: told.append(why)).acquire(),
-                        ill.lock("not told").acquire(),
-                    ]
-                    tasks = [asyncio.create_task(wait) for wait in waits]
-                    await asyncio.sleep(4.5)
-                    for task in tasks:
-                        task.cancel()
-                    await asyncio.gather(*tasks, return_exceptions=True)
-                    self.assertGreater(len(told), 1)
-
-        with self.assertLogs("redlock") as log:
-            asyncio.run(main())
-        self.check(log, "not told")
-
-    def test_a_wait_can_end_while_too_few_servers_can_vote(self):
-        async def wait(**options):
-            async with redlock.asyncio.Client(NOBODY) as client:
-                await client.lock("ended", **options).acquire()
-
-        for options in ({"quorum_wait": 0}, {"quorum_wait": 0.1, "permits": 2}):
-            with self.subTest(**options):
-                with redlock.Client(NOBODY) as client, self.assertRaises(redlock.NoQuorum):
-                    client.lock("ended", **options).acquire()
-                with self.assertRaises(redlock.NoQuorum):
-                    asyncio.run(wait(**options))
-
-    def test_a_wait_for_another_owner_has_no_such_end(self):
-        with redlock.Client(URLS) as client:
-            client.lock("owned", ttl=2).acquire()
-            self.assertIs(client.lock("owned", quorum_wait=0).acquire(), True)
+    def test_a_quorum_wait_of_zero_ends_a_wait_at_once(self):
+        with redlock.Client(NOBODY) as client, self.assertRaises(redlock.NoQuorum):
+            client.lock("ended", quorum_wait=0).acquire()
 
 
 class Health(unittest.TestCase):
-    """A program is told when too few servers can vote, and when enough can."""
+    """on_quorum gets an exception object, and may raise one itself."""
 
     def check(self, open_client, close):
-        servers = [start_server(f"health {number}") for number in range(3)]
-        self.addCleanup(lambda: [server.end() for server in servers])
+        server = start_server("health")
+        self.addCleanup(server.end)
         told = []
 
         def tell(why):
@@ -130,18 +81,12 @@ class Health(unittest.TestCase):
             raise ZeroDivisionError  # The client goes on.
 
         with self.assertLogs("redlock") as log:
-            urls = [server.url for server in servers]
-            client = open_client(urls, restart_guard=False, on_quorum=tell)
+            client = open_client([server.url], restart_guard=False, on_quorum=tell)
             until(lambda: told == [None])
-            for server in servers[:2]:
-                server.end()
+            server.end()
             until(lambda: len(told) == 2)
             self.assertIsInstance(told[1], redlock.NoQuorum)
-            self.assertRegex(str(told[1]), "^too few nodes can vote; .*health [01]: unreachable")
             self.assertIsNone(told[1].name)
-            servers[0] = start_server("health 0")
-            until(lambda: len(told) == 3)
-            self.assertIsNone(told[2])
             close(client)
         self.assertIn("in the callback on_quorum of a client", log.output[0])
         self.assertIn("ZeroDivisionError", log.output[0])

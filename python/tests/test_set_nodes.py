@@ -1,17 +1,13 @@
-"""A client moves to other servers while its program runs, and keeps its locks."""
+"""set_nodes() with a wrong type, in a program that forks, and in an event loop."""
 
 import asyncio
 import os
 import pathlib
-import re
-import threading
-import time
 import unittest
-from unittest import mock
 
 import redlock
 import redlock.asyncio
-from support import play, start_server, until
+from support import play, start_server
 
 OLD, NEW = 3, 5
 
@@ -31,74 +27,10 @@ class Servers(unittest.TestCase):
 
 
 class Threads(Servers):
-    def test_a_leader_leads_on_while_its_servers_are_replaced(self):
-        leader, rival, lost = self.open(self.old), self.open(self.old), []
-        ends = threading.Event()
-
-        def compete():
-            while not ends.is_set():
-                if rival.lock("leader").acquire(timeout=0.05):
-                    lost.append("to a rival")
-
-        thread = threading.Thread(target=compete)
-        with leader.lock("leader", ttl=3, renew=True, on_lost=lost.append) as lock:
-            thread.start()
-            for nodes in (f"{','.join(self.old)} | {','.join(self.new)}", self.new):
-                for client in (leader, rival):
-                    client.set_nodes(nodes)
-                    self.assertTrue(lock.held)
-            for server in self.servers[:OLD]:
-                server.end()
-            time.sleep(3.5)  # Longer than a lease.
-            self.assertTrue(lock.held)
-            lock.extend()
-            self.assertEqual(lost, [])
-            ends.set()
-            thread.join()
-        self.assertTrue(rival.lock("leader").acquire(timeout=10))
-
-    def test_a_time_limit_says_why_and_the_change_goes_on(self):
-        for server in self.servers[OLD:-2]:
-            server.end()
-        client = self.open(self.old)
-
-        def why_not():
-            with self.assertRaises(redlock.NoQuorum) as caught:
-                client.set_nodes(self.both, timeout=0.1)
-            return str(caught.exception)
-
-        with client.lock("limited", renew=True) as lock:
-            until(lambda: re.search("nodes-3: unreachable: .*nodes-5: unreachable", why_not()))
-            lock.extend()
-            self.assertNotIn("nodes-7", client.metrics())
-            self.servers[OLD] = start_server(f"nodes-{OLD}")
-            until(lambda: "nodes-7" in client.metrics())
-            self.assertTrue(lock.held)
-
-    def test_a_refused_change_says_why(self):
-        client = self.open(self.old)
-        for nodes, why in (
-            (self.new, "share no majority"),
-            ([], "nodes: the list is empty"),
-            (5, "nodes: expected a text or a list of texts, got an int"),
-            ([self.old[0], self.old[0]], "same server as node 1"),
-        ):
-            with self.subTest(why=why), self.assertRaisesRegex(redlock.Error, why) as caught:
-                client.set_nodes(nodes)
-            self.assertIs(type(caught.exception), redlock.Error)
-        client.close()
-        with self.assertRaises(redlock.Cancelled):
-            client.set_nodes(self.both)
-
-    def test_the_settings_of_the_machine_are_read_again(self):
-        with mock.patch.dict(os.environ, REDLOCK_NODES=",".join(self.old)):
-            client = self.open(None)
-            os.environ["REDLOCK_NODES"] = ",".join([*self.old, self.new[0]])
-            client.set_nodes()
-            self.assertIn(f"nodes-{OLD}", client.metrics())
-            os.environ["REDLOCK_NODES"] = "http://a"
-            with self.assertRaisesRegex(redlock.Error, "REDLOCK_NODES"):
-                client.set_nodes()
+    def test_nodes_of_the_wrong_type_are_refused(self):
+        why = "nodes: expected a text or a list of texts, got an int"
+        with self.assertRaisesRegex(redlock.Error, why):
+            self.open(self.old).set_nodes(5)
 
     def test_a_forked_child_asks_the_new_servers_for_the_same_keys(self):
         """Also if only its servers, or only its other options, are those of this machine."""

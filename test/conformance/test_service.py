@@ -120,18 +120,19 @@ def test_a_closed_client_says_so(client, urls, family):
     lock = client.acquire("job")
     client.close()
     client.close()
-    requests = [
+    of_a_lock = [
         client.start_acquire("job"), client.start_acquire("job", wait=0),
         client.start_adopt("job", "token"), client.start_run("job").request,
-        client.start("peek", name="job"), client.start("set_nodes", servers=urls),
-        lock.start("extend"),
+        client.start("peek", name="job"), lock.start("extend"),
     ]
+    others = [client.start("set_nodes", servers=urls)]
     if family != "python":  # Its drain() answers whether nothing is held any more.
-        requests.append(client.start("drain"))
-    for request in requests:
+        others.append(client.start("drain"))
+    for request in of_a_lock + others:
         with fails("ECLOSED") as caught:
             request.result()
         assert "the client is closed" in caught.value.text
+        assert request in others or "job" in caught.value.text
 
 
 @pytest.mark.parametrize("hung", [1, 3])
