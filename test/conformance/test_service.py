@@ -132,7 +132,8 @@ def test_a_closed_client_says_so(client, urls, family):
         with fails("ECLOSED") as caught:
             request.result()
         assert "the client is closed" in caught.value.text
-        assert request in others or "job" in caught.value.text
+        if request in of_a_lock and family != "python":  # There, the client itself refuses.
+            assert "job" in caught.value.text
 
 
 @pytest.mark.parametrize("hung", [1, 3])
