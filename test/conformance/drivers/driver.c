@@ -38,6 +38,7 @@ static struct subject {
 	struct redlock_blocking *client;
 	struct redlock_mutex *_Atomic mutex;
 	atomic_bool taken; /* Its acquire or adoption is over. */
+	atomic_bool warned; /* The trace has had a warning. */
 	bool trace;
 	const char *credentials;
 } subjects[SUBJECTS_MAX];
@@ -167,10 +168,11 @@ static void tell(const char *kind, void *of, int status, const struct redlock_re
 /* The library prints nothing, so the program puts warnings into its log. */
 static void on_trace(struct redlock_client *client, const char *line, void *data)
 {
-	const struct subject *of = data;
+	struct subject *of = data;
 
 	(void)client;
 	if (strstr(line, "warning: ") != NULL) {
+		of->warned = true;
 		fprintf(stderr, "%s\n", line);
 	}
 	if (of->trace) {
@@ -275,9 +277,14 @@ static int do_open(struct request *request)
 	options.on_quorum = number_of(request, "on_quorum") ? on_quorum : NULL;
 	options.credentials = of->credentials != NULL ? on_credentials : NULL;
 	options.trace_data = options.on_quorum_data = options.credentials_data = of;
-	return status != 0 ? status
-			   : redlock_blocking_open(&of->client, nodes.urls, nodes.count, &options,
-						   &request->error);
+	if (status == 0) {
+		status = redlock_blocking_open(&of->client, nodes.urls, nodes.count, &options,
+					       &request->error);
+	}
+	if (status == 0 && !of->warned && strcmp(request->error.text, redlock_strerror(0)) != 0) {
+		fprintf(stderr, "warning: %s\n", request->error.text);
+	}
+	return status;
 }
 
 static int do_set_nodes(struct request *request)
