@@ -1,0 +1,231 @@
+"""TLS: which servers a client trusts, its own certificate, and the files for both."""
+
+import os
+import re
+import shutil
+import threading
+
+import pytest
+
+from connections import (
+    PERSISTENT, assert_works, expect_failure_with_a_worker, invalid, log_in_again, refusal, write)
+from processes import until
+from program import fails
+from servers import count, make_certs, renewed
+from test_errors import spelled
+
+FILE_MAX = 16 << 20
+UNUSED = "no (node|server) has a rediss:// URL, so the TLS settings are ignored"
+NO_LIBRARY = os.environ.get("REDLOCK_HAS_TLS") == "" and "the library was built without TLS"
+pytestmark = [
+    pytest.mark.skip_in(c=NO_LIBRARY, python=NO_LIBRARY),
+    pytest.mark.skipif(not shutil.which("openssl"), reason="openssl creates the certificates"),
+]
+
+
+@pytest.fixture(scope="session")
+def certs(tmp_path_factory):
+    return make_certs(tmp_path_factory.mktemp("certs"))
+
+
+@pytest.fixture
+def ca(certs):
+    return str(certs / "ca.crt")
+
+
+@pytest.fixture
+def server(new_servers, certs):
+    return new_servers(1, cert=certs / "server.crt")[0]
+
+
+@pytest.fixture
+def secure(program, ca):
+    """Opens a client that calls the server localhost, and trusts the test authority."""
+    return lambda server, **options: program.open(
+        [f"rediss://localhost:{server.port}"], **{"tls_ca_file": ca, **PERSISTENT, **options})
+
+
+def padded(name, source, size):
+    """A copy of a file, filled up with bytes that take no room on the disk."""
+    shutil.copyfile(source, name)
+    os.truncate(name, size)
+    return os.path.abspath(name)
+
+
+def test_a_server_is_trusted_by_its_authority(program, server, ca):
+    for start in "rediss://localhost", "rediss://127.0.0.1", "valkeys://localhost":
+        assert_works(program.open([f"{start}:{server.port}"], tls_ca_file=ca, **PERSISTENT))
+
+
+def test_a_lease_is_renewed_over_tls(secure, server):
+    client = secure(server)
+    lock = client.acquire("job", ttl=3000, renew=True)
+    assert renewed(server, "job") and lock.held and client.peek("job") is not None
+
+
+def test_a_server_of_an_unknown_authority_is_not_trusted(secure, server, certs):
+    for authority in None, str(certs / "stranger.crt"):
+        text = refusal(secure(server, tls_ca_file=authority), "TLS.*(unknown|certificate)").text
+        assert "SSL routines" not in text
+    assert server.ask("DBSIZE") == 1  # What lets it vote.
+
+
+def test_a_wrong_certificate_is_not_trusted(secure, new_servers, certs):
+    for name, pattern in {
+        "expired": "expired",
+        "future": "not yet valid|not valid yet",
+        "self": "self.signed|unknown authority",
+        "strange": "unknown CA|unknown authority|verify the first certificate|chain",
+        "other": r"redis\.example",
+        "forged": "certificate",
+    }.items():
+        server, = new_servers(1, cert=certs / f"{name}.crt")
+        client = secure(server)
+        assert "SSL routines" not in refusal(client, f"TLS.*({pattern})").text
+        client.close()
+
+
+def test_a_server_may_ask_for_the_certificate_of_the_client(secure, new_servers, certs):
+    server, = new_servers(1, "tls-auth-clients yes", cert=certs / "server.crt")
+
+    def own(name):
+        return {"tls_cert_file": f"{certs}/{name}.crt", "tls_key_file": f"{certs}/{name}.key"}
+
+    assert_works(secure(server, **own("client")))
+    refusal(secure(server), "certificate")
+    refusal(secure(server, **own("client-strange")), "does not accept the.* certificate|alert")
+
+
+def test_a_url_without_tls_for_a_port_with_it_gets_a_hint(program, server):
+    refusal(program.open([f"redis://{server.address}"], **PERSISTENT), "TLS, write rediss://")
+
+
+def test_a_url_with_tls_for_a_port_without_it_gets_a_hint(secure, new_servers):
+    refusal(secure(new_servers(1)[0], connect_timeout=300), "no TLS")
+
+
+def test_a_server_that_hangs_in_the_handshake_holds_up_nothing(program, new_servers, certs, ca):
+    servers = new_servers(3, cert=certs / "server.crt")
+    servers[0].freeze()
+    client = program.open([each.url for each in servers], tls_ca_file=ca,
+                          **{**PERSISTENT, "connect_timeout": 1000})
+    lock = client.acquire("job", ttl=3000, renew=True)
+    servers[0].thaw()
+    until(lambda: count(servers, "job") == 3)
+    assert lock.held
+
+
+def test_servers_that_are_added_later_are_trusted(program, new_servers, certs, ca):
+    old, *new = new_servers(3, cert=certs / "server.crt")
+    client = program.open([old.url], tls_ca_file=ca, **PERSISTENT)
+    lock = client.acquire("job", ttl=60000)
+    client.set_nodes([old.url, "|", *(each.url for each in new)])
+    lock.extend()
+    client.set_nodes([each.url for each in new])
+    old.end()
+    lock.extend()
+
+
+def test_a_client_without_tls_cannot_add_a_server_with_it(program, new_servers, server):
+    plain, = new_servers(1)
+    with fails("EINVAL", "EUNSUPPORTED") as caught:
+        program.open([plain.url]).set_nodes([plain.url, "|", server.url])
+    assert "without TLS" in caught.value.text
+
+
+def test_a_renewed_file_of_authorities_is_read_again(secure, new_servers, certs):
+    server, = new_servers(1, cert=certs / "strange.crt")
+    client = secure(server, tls_ca_file=write("ca", (certs / "ca.crt").read_bytes()))
+    refusal(client, "TLS")
+    write("ca", (certs / "stranger.crt").read_bytes())
+    assert_works(client)
+
+
+def test_the_last_authorities_count_while_their_file_is_unusable(secure, server, certs):
+    client = secure(server, tls_ca_file=write("ca", (certs / "ca.crt").read_bytes()))
+    lock = client.acquire("job", ttl=60000)
+    for spoil in [
+        lambda: write("next", "half a file"),
+        lambda: write("next", ""),
+        # If it were read, the server would no longer be trusted.
+        lambda: padded("next", certs / "stranger.crt", FILE_MAX + 1),
+        lambda: os.symlink("/dev/zero", "next"),
+        lambda: os.mkfifo("next"),
+    ]:
+        spoil()
+        os.replace("next", "ca")
+        log_in_again(client, server)
+    with open("ca", "r+b", buffering=0):  # Now the pipe has a writer, which stays silent.
+        log_in_again(client, server)
+    assert lock.held
+
+
+def test_the_authorities_may_come_from_a_pipe(request, language, secure, server, certs):
+    expect_failure_with_a_worker(request, language)
+    secure(server)  # Now the program is running.
+    reader, writer = os.pipe()
+
+    def write_late():
+        with open(writer, "wb") as pipe:
+            pipe.write((certs / "ca.crt").read_bytes())
+
+    with open(reader, "rb"):
+        threading.Timer(0.3, write_late).start()
+        client = secure(server, tls_ca_file=f"/proc/{os.getpid()}/fd/{reader}")
+        assert_works(client)
+        log_in_again(client, server)
+
+
+def test_an_unusable_file_is_named_at_once(secure, server, certs, family):
+    own = {"tls_cert_file": f"{certs}/client.crt", "tls_key_file": f"{certs}/client.key"}
+    os.mkfifo("pipe")
+    files = {
+        "missing": "(?i)no such file",
+        str(certs): "directory|no PEM",
+        f"{certs}/garbage.pem": "PEM",
+        "pipe": "no PEM|without a writer",
+        "/dev/zero": "larger than 16 MiB",
+        padded("over", certs / "ca.crt", FILE_MAX + 1): "larger than 16 MiB",
+        padded("huge", certs / "ca.crt", 300_000_000): "larger than 16 MiB",
+    }
+    for option, path, pattern in [
+        *((option, *each) for option in ("tls_ca_file", *own) for each in files.items()),
+        ("tls_key_file", f"{certs}/another.key", "match|belong|not the key"),
+        ("tls_key_file", f"{certs}/encrypted.key", "passphrase|private key"),
+    ]:
+        text = invalid(secure, server, **{**own, option: path})
+        assert spelled(option, family).lower() in text.lower() and re.search(pattern, text)
+        # The C library names only the option.
+        assert family in ("c", "python") or path in text
+
+
+def test_a_file_may_have_16_mib(secure, server, ca):
+    secure(server, tls_ca_file=padded("full", ca, FILE_MAX)).close()
+
+
+def test_unused_files_cause_one_warning_for_each_client(start, new_servers, place, family):
+    server, = new_servers(1, "requirepass sesame")
+    urls, missing = [f"redis://:sesame@{server.address}"], str(place / "missing")
+    path = write("settings", f"nodes = {urls[0]}\ntls-ca = {missing}\n")
+    program = start(REDLOCK_CONFIG=path)
+    for number, (servers, options, name) in enumerate([
+        (urls, {"tls_ca_file": missing}, spelled("tls_ca_file", family)),
+        (urls, {"tls_ca_file": missing}, spelled("tls_ca_file", family)),
+        (urls, {"tls_cert_file": missing, "tls_key_file": missing},
+         spelled("tls_cert_file", family)),
+        (None, {}, f"{path}: line 2: tls-ca"),
+        (None, {"tls_ca_file": missing + "2"}, spelled("tls_ca_file", family)),
+    ]):
+        client = program.open(servers, **options, **PERSISTENT)
+        assert_works(client)
+        client.set_nodes(servers)
+        client.close()
+        line, = until(lambda: program.warnings("TLS settings")[number:])
+        assert re.search(f"(?i){re.escape(name)}: {UNUSED}", line)
+
+
+def test_files_that_one_server_uses_cause_no_warning(program, server, new_servers, ca):
+    client = program.open([new_servers(1)[0].url, server.url], tls_ca_file=ca, **PERSISTENT)
+    assert_works(client)
+    client.close()
+    assert program.log == ""
