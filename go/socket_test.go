@@ -1,6 +1,6 @@
 package redlock
 
-// A server that says too much, or announces too much, costs its own connection and nothing else.
+// The buffers of a socket are bounded, with and without TLS, however much a server sends.
 
 import (
 	"bytes"
@@ -38,25 +38,6 @@ func rogue(t *testing.T, config *tls.Config, serve func(net.Conn)) int {
 		}
 	}()
 	return listener.Addr().(*net.TCPAddr).Port
-}
-
-// The library has 32 bits for a length here.
-func TestALengthThatWrapsAroundEndsOnlyItsConnection(t *testing.T) {
-	t.Parallel()
-	good := urlsOf([]*server{newServer(t), newServer(t)})
-	for _, reply := range []string{"$4294967295\r\nx", "=4294967295\r\ntxt:", "%2147483648\r\n:1\r\n"} {
-		reply, ended := reply, new(int64)
-		url := fmt.Sprint("redis://127.0.0.1:", rogue(t, nil, func(conn net.Conn) {
-			_, _ = conn.Read(make([]byte, readSize))
-			_, _ = conn.Write([]byte(reply))
-			_, _ = io.Copy(io.Discard, conn)
-			atomic.AddInt64(ended, 1)
-		}))
-		client := openedFor(t, []string{good[0], good[1], url}, &Options{NoRestartGuard: true})
-		until(t, "the end of that connection", func() bool { return atomic.LoadInt64(ended) > 0 })
-		works(t, client)
-		says(t, openedFor(t, []string{url}, nil), "too long|out of range")
-	}
 }
 
 // flood stands before a server. After a subscription, it sends valid messages until the connection ends.

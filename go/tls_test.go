@@ -1,11 +1,10 @@
 package redlock
 
-// TLS: which servers a client trusts, and its own certificate.
+// TLS with a tls.Config: which servers a client trusts, and its own certificate.
 
 import (
 	"crypto/tls"
 	"crypto/x509"
-	"errors"
 	"os"
 	"os/exec"
 	"path/filepath"
@@ -88,32 +87,12 @@ func says(t *testing.T, client *Client, words string) {
 func TestAServerIsTrustedByItsAuthority(t *testing.T) {
 	t.Parallel()
 	only := newTLSServer(t, "server", "no")
-	for _, host := range []string{"rediss://localhost", "rediss://127.0.0.1", "valkeys://localhost"} {
+	for _, host := range []string{"rediss://localhost", "rediss://127.0.0.1"} {
 		works(t, secure(t, only, host, Options{TLS: trusting(t, "ca.crt")}))
-		works(t, secure(t, only, host, Options{TLSCAFile: fileOf(t, "ca.crt")}))
 	}
 	works(t, secure(t, only, "rediss://localhost", Options{TLS: trusting(t, "stranger.crt"), TLSCAFile: fileOf(t, "ca.crt")}))
-	for _, options := range []Options{{}, {TLS: trusting(t, "stranger.crt")}, {TLSCAFile: fileOf(t, "stranger.crt")}} {
-		says(t, secure(t, only, "rediss://localhost", options), "certificate signed by unknown authority: see Options.TLS")
-	}
-}
-
-func TestAWrongCertificateIsNotTrusted(t *testing.T) {
-	t.Parallel()
-	var all sync.WaitGroup
-	for name, words := range map[string]string{
-		"expired": "expired", "future": "not yet valid", "self": "certificate",
-		"strange": "unknown authority",
-		"other":   "localhost", "forged": "certificate",
-	} {
-		client := secure(t, newTLSServer(t, name, "no"), "rediss://localhost", Options{TLS: trusting(t, "ca.crt")})
-		all.Add(1)
-		go func(words string) {
-			defer all.Done()
-			says(t, client, words)
-		}(words)
-	}
-	all.Wait()
+	stranger := secure(t, only, "rediss://localhost", Options{TLS: trusting(t, "stranger.crt")})
+	says(t, stranger, "certificate signed by unknown authority: see Options.TLS")
 }
 
 func TestTheConfigurationMaySayWhatCounts(t *testing.T) {
@@ -143,10 +122,6 @@ func TestTheConfigurationMaySayWhatCounts(t *testing.T) {
 func TestAServerMayAskForTheCertificateOfTheClient(t *testing.T) {
 	t.Parallel()
 	only := newTLSServer(t, "server", "yes")
-	own := func(name string) Options {
-		return Options{TLSCAFile: fileOf(t, "ca.crt"), TLSCertFile: fileOf(t, name+".crt"), TLSKeyFile: fileOf(t, name+".key")}
-	}
-	works(t, secure(t, only, "rediss://localhost", own("client")))
 	pair, err := tls.LoadX509KeyPair(fileOf(t, "client.crt"), fileOf(t, "client.key"))
 	if err != nil {
 		t.Fatal(err)
@@ -158,13 +133,6 @@ func TestAServerMayAskForTheCertificateOfTheClient(t *testing.T) {
 		Options{TLS: &tls.Config{Certificates: both.Certificates}, TLSCAFile: fileOf(t, "ca.crt")}))
 	none := secure(t, only, "rediss://localhost", Options{TLS: trusting(t, "ca.crt")})
 	says(t, none, "the server asks for a certificate of the client")
-	says(t, secure(t, only, "rediss://localhost", own("client-strange")), "does not accept the certificate of the client")
-}
-
-func TestTLSAndNoneSayThatTheyAreMixedUp(t *testing.T) {
-	t.Parallel()
-	says(t, secure(t, newServer(t), "rediss://localhost", Options{ConnectTimeout: time.Second}), "no TLS on that port")
-	says(t, secure(t, newTLSServer(t, "server", "no"), "redis://localhost", Options{}), "if that port speaks TLS, write rediss://")
 }
 
 // replace writes a file as careful programs do.
@@ -176,61 +144,6 @@ func replace(t *testing.T, file string, text []byte) {
 	if err := os.Rename(file+".new", file); err != nil {
 		t.Fatal(err)
 	}
-}
-
-func TestRenewedFilesAreReadAgain(t *testing.T) {
-	t.Parallel()
-	only := newTLSServer(t, "strange", "no")
-	file := filepath.Join(t.TempDir(), "ca.crt")
-	replace(t, file, textOf(t, fileOf(t, "ca.crt")))
-	client := secure(t, only, "rediss://localhost", Options{TLSCAFile: file})
-	says(t, client, "unknown authority")
-	replace(t, file, textOf(t, fileOf(t, "stranger.crt")))
-	works(t, client)
-	replace(t, file, []byte("half a file")) // It is being written: the last one counts.
-	lock := taken(t, client, "renewed", nil)
-	_, _ = only.say("CLIENT", "KILL", "TYPE", "normal")
-	works(t, client)
-	if !lock.Held() {
-		t.Error("not held")
-	}
-}
-
-func TestUnusableFilesAreNamedAtOnce(t *testing.T) {
-	t.Parallel()
-	garbage, certificate, key := fileOf(t, "garbage.pem"), fileOf(t, "client.crt"), fileOf(t, "client.key")
-	for words, options := range map[string]Options{
-		"TLSCAFile: open /missing/ca.crt: no such file":            {TLSCAFile: "/missing/ca.crt"},
-		"TLSCAFile: " + garbage + ": no PEM certificate":           {TLSCAFile: garbage},
-		"TLSCertFile, TLSKeyFile: " + garbage:                      {TLSCertFile: garbage, TLSKeyFile: key},
-		"TLSCertFile, TLSKeyFile: " + certificate + ", " + garbage: {TLSCertFile: certificate, TLSKeyFile: garbage},
-		"private key does not match":                               {TLSCertFile: certificate, TLSKeyFile: fileOf(t, "another.key")},
-		"encrypted":                                                {TLSCertFile: certificate, TLSKeyFile: fileOf(t, "encrypted.key")},
-	} {
-		_, err := Open([]string{"rediss://localhost"}, &options)
-		if !errors.Is(err, ErrInvalid) || !strings.Contains(err.Error(), words) {
-			t.Errorf("%v in place of %s", err, words)
-		}
-	}
-}
-
-func TestAServerThatHangsInTheHandshakeCostsNothing(t *testing.T) {
-	t.Parallel()
-	servers := []*server{newTLSServer(t, "server", "no"), newTLSServer(t, "server", "no"), newTLSServer(t, "server", "no")}
-	urls := []string{}
-	for _, each := range servers {
-		urls = append(urls, strings.Replace(each.url(), "redis", "rediss", 1))
-	}
-	servers[0].freeze(t)
-	client := openedFor(t, urls, &Options{TLS: trusting(t, "ca.crt"), NoRestartGuard: true, ConnectTimeout: 100 * time.Millisecond,
-		ReconnectMin: 5 * time.Millisecond, ReconnectMax: 10 * time.Millisecond})
-	works(t, client)
-	servers[0].thaw(t)
-	until(t, "a lock on all servers", func() bool {
-		lock := taken(t, client, "hangs", nil)
-		defer func() { _ = lock.Unlock() }()
-		return count(t, servers, "hangs") == len(servers)
-	})
 }
 
 func TestDeadlinesLeaveAHandshakeItsBytes(t *testing.T) {

@@ -5,7 +5,7 @@ python_tests = {
 	'test_asyncio': '24020',
 	'test_multiprocessing': '24300',
 	'test_layout': '24120',
-	'test_credentials': '24140',
+	'test_callbacks': '24140',
 	'test_sharing': '24160',
 	'test_notifications': '24180',
 	'test_notifications_asyncio': '24200',

@@ -1,5 +1,5 @@
 'use strict';
-// TLS: whom the client trusts, and certificates of its own.
+// TLS as only Node.js has it: the option tls, and the paths of Windows.
 
 const assert = require('node:assert/strict');
 const fs = require('node:fs');
@@ -8,7 +8,7 @@ const tls = require('node:tls');
 const { execFileSync } = require('node:child_process');
 const { once } = require('node:events');
 const { before, describe, it } = require('node:test');
-const { clientOf, count, javascript, place, serversOf, together, until, urlsOf } =
+const { clientOf, javascript, place, serversOf, together, until, urlsOf } =
   require('./support.js');
 
 const certificates = path.join(place, 'certificates');
@@ -50,13 +50,6 @@ async function refused(t, urls, options, words) {
   return error;
 }
 
-/** A file that takes no room on the disk. It begins with the test authority. */
-function padded(name, size) {
-  fs.copyFileSync(tlsCaFile, fileOf(name));
-  fs.truncateSync(fileOf(name), size);
-  return fileOf(name);
-}
-
 /**
  * Warnings belong to a process, so another program takes a lock with these options, or prints why
  * it has no client. Returns what it has printed, with a line for each warning.
@@ -77,160 +70,32 @@ async function outputOf(servers, options, environment) {
   return said;
 }
 
-describe('a server with a certificate', together, () => {
-  it('is trusted by the authorities in a file, or in memory', async (t) => {
-    const { servers, urls } = await start(t, 'server');
+describe('certificates in memory', together, () => {
+  it('say whom the client trusts', async (t) => {
+    const { urls } = await start(t, 'server');
     for (const host of ['localhost', '127.0.0.1']) {
-      await works(t, urls(host), { tlsCaFile });
       await works(t, urls(host), { tls: { ca: textOf('ca.crt') } });
     }
-    await works(t, urls('localhost').map((url) => url.replace('rediss', 'valkeys')), { tlsCaFile });
-    const words = /TLS: .*certificate/i;
-    await refused(t, urls('localhost'), {}, words);
-    await refused(t, urls('localhost'), { tlsCaFile: fileOf('stranger.crt') }, words);
-    assert.equal(await count(servers, 'tls'), 0);
   });
 
-  it('is trusted also when it comes later, by setNodes()', async (t) => {
-    const { servers, urls } = await start(t, 'server');
-    const [old, ...next] = urls('localhost');
-    const client = clientOf(t, [old], { tlsCaFile });
-    const lock = await client.acquire('later', { ttl: 30000 });
-    await client.setNodes([old, '|', ...next]);
-    await lock.extend();
-    await client.setNodes(next);
-    await servers[0].kill();
-    await lock.extend();
-    const socket = `unix://${servers[1].path}`;
-    const plain = clientOf(t, [socket]);
-    await assert.rejects(plain.setNodes([socket, '|', ...next]), /without TLS/);
-  });
-
-  it('is not trusted if the certificate is wrong', async (t) => {
-    const wrong = {
-      expired: /expired/,
-      future: /not yet valid/,
-      self: /self.signed/,
-      strange: /certificate/,
-      other: /localhost/,
-      forged: /certificate/,
-    };
-    await Promise.all(Object.entries(wrong).map(async ([name, words]) => {
-      const { urls } = await start(t, name);
-      const { message } = await refused(t, urls('localhost'), { tlsCaFile }, words);
-      assert.match(message, /TLS/);
-    }));
-  });
-
-  it('may ask for one of the client', async (t) => {
-    const { urls } = await start(t, 'server', 'yes');
-    const all = urls('localhost');
-    const own = (name) =>
-      ({ tlsCaFile, tlsCertFile: fileOf(`${name}.crt`), tlsKeyFile: fileOf(`${name}.key`) });
+  it('say who the client is', async (t) => {
+    const all = (await start(t, 'server', 'yes')).urls('localhost');
     const [ca, cert, key] = ['ca.crt', 'client.crt', 'client.key'].map(textOf);
-    await works(t, all, own('client'));
     await works(t, all, { tls: { ca, cert, key } });
     await works(t, all, { tls: { ca, cert, key: textOf('encrypted.key'), passphrase: 'secret' } });
     await works(t, all, { tlsCaFile, tls: { cert, key } });
-    const words = /certificate|alert|closed|reset/i;
-    await refused(t, all, { tlsCaFile }, words);
-    await refused(t, all, own('client-strange'), words);
   });
 
-  it('is trusted when the file of the authorities is renewed', async (t) => {
-    const { urls } = await start(t, 'strange');
-    const file = fileOf('renewed.crt');
-    fs.copyFileSync(tlsCaFile, file);
-    const client = clientOf(t, urls('localhost'), { tlsCaFile: file, reconnectMax: 200 });
-    await assert.rejects(client.acquire('renewed', { wait: 300 }), { code: 'ENOQUORUM' });
-    fs.copyFileSync(fileOf('stranger.crt'), `${file}.new`);
-    fs.renameSync(`${file}.new`, file);
-    assert.ok((await client.acquire('renewed')).held);
-  });
-
-  it('is still trusted when the file of the authorities becomes unusable', async (t) => {
-    const { servers, urls } = await start(t, 'server');
-    const file = padded('spoiled.crt', fs.statSync(tlsCaFile).size);
-    let ups = 0;
-    const trace = (line) => { ups += /: up$/.test(line); };
-    clientOf(t, [urls('localhost')[0]], { tlsCaFile: file, trace });
-    await until(() => ups > 0);
-    for (const spoil of [
-      () => { // If it were read, the server would no longer be trusted.
-        fs.copyFileSync(fileOf('stranger.crt'), file);
-        fs.truncateSync(file, 300e6);
-      },
-      () => fs.writeFileSync(file, ''),
-      () => fs.symlinkSync('/dev/zero', file),
-      () => execFileSync('mkfifo', [file]),
+  it('and other parts of the option tls are checked when the client is made', async (t) => {
+    const { urls } = await start(t, 'server');
+    for (const [options, message] of [
+      [{ servername: 5 }, /tls.servername: expected a string/],
+      [{ checkServerIdentity: true }, /tls.checkServerIdentity: expected a function/],
+      [{ cert: textOf('client.crt'), key: 'no key' }, /\btls\b/],
     ]) {
-      const before = ups;
-      fs.rmSync(file);
-      spoil();
-      await servers[0].ask('CLIENT', 'KILL', 'TYPE', 'normal');
-      await until(() => ups > before);
+      assert.throws(
+        () => clientOf(t, urls('localhost'), { tls: options }), { code: 'EINVAL', message });
     }
-  });
-
-  it('is trusted by the authorities that a program writes into a pipe', async (t) => {
-    const { urls } = await start(t, 'server');
-    const pipe = fileOf('written.pipe');
-    execFileSync('mkfifo', [pipe]);
-    const writer = javascript(`const fs = require('node:fs');
-      const fd = fs.openSync(words[0], 'r+');
-      console.log('open');
-      setTimeout(() => fs.writeSync(fd, fs.readFileSync(words[1])), 300);`, [pipe, tlsCaFile]);
-    const kept = fs.openSync(pipe, fs.constants.O_RDONLY | fs.constants.O_NONBLOCK);
-    t.after(() => fs.closeSync(kept)); // Without a reader, early data would be lost.
-    await writer.says('open');
-    await works(t, urls('localhost'), { tlsCaFile: pipe, worker: false });
-  });
-
-  it('and one without say that they are mixed up', async (t) => {
-    const [{ urls }, plain] = await Promise.all([start(t, 'server'), serversOf(t, 3)]);
-    const without = urls('localhost').map((url) => url.replace('rediss', 'redis'));
-    await refused(t, without, {}, /TLS|closed|reset/i);
-    const needless = urlsOf(plain).map((url) => url.replace('redis', 'rediss'));
-    await refused(t, needless, { tlsCaFile }, /TLS/);
-  });
-});
-
-describe('what cannot be used', () => {
-  it('is told when the client is made, with the name of the option', async (t) => {
-    const { urls } = await start(t, 'server');
-    const [cert, key] = [fileOf('client.crt'), fileOf('client.key')];
-    const own = (tlsCertFile, tlsKeyFile) => ({ tlsCertFile, tlsKeyFile });
-    execFileSync('mkfifo', [fileOf('idle.pipe')]);
-    clientOf(t, urls('localhost'), { tlsCaFile: padded('full.crt', 2 ** 24) }).close();
-    const wrong = [
-      [{ tlsCaFile: fileOf('missing') }, /tlsCaFile.*missing/],
-      [{ tlsCaFile: fileOf('garbage.pem') }, /tlsCaFile.*garbage/],
-      [{ tlsCaFile: padded('huge.crt', 300e6) }, /^tlsCaFile: .*huge.crt: larger than 16 MiB$/],
-      [{ tlsCaFile: padded('over.crt', 2 ** 24 + 1) }, /^tlsCaFile: .*: larger than 16 MiB$/],
-      [own('/dev/zero', key), /^tlsCertFile: .dev.zero: larger than 16 MiB$/],
-      [own(cert, '/dev/zero'), /^tlsKeyFile: .dev.zero: larger than 16 MiB$/],
-      [{ tlsCaFile: fileOf('idle.pipe') }, /tlsCaFile.*idle.pipe: no PEM/],
-      [{ tlsCaFile: certificates }, /tlsCaFile.*directory/],
-      [{ tls: { servername: 5 } }, /tls.servername: expected a string/],
-      [{ tls: { checkServerIdentity: true } }, /tls.checkServerIdentity: expected a function/],
-      [own(fileOf('garbage.pem'), key), /tlsCertFile.*garbage/],
-      [own(cert, fileOf('garbage.pem')), /tlsKeyFile.*garbage/],
-      [own(cert, fileOf('another.key')), /tlsKeyFile/],
-      [own(cert, fileOf('encrypted.key')), /tlsKeyFile.*encrypted/],
-      [{ tls: { cert: textOf('client.crt'), key: 'no key' } }, /\btls\b/],
-    ];
-    const faults = [];
-    for (const [options, words] of wrong) {
-      try {
-        clientOf(t, urls('localhost'), options);
-        faults.push(`${words}: accepted`);
-      } catch (error) {
-        if (error.code !== 'EINVAL' || !words.test(error.message)) {
-          faults.push(`${words}: ${error.code}, ${error.message}`);
-        }
-      }
-    }
-    assert.deepEqual(faults, []);
   });
 });
 
@@ -322,20 +187,12 @@ for (const worker of [false, true]) {
       await assert.rejects(client.setNodes([secret]), CLEAR);
     });
 
-    it('and the files cause one warning if no server has TLS', async (t) => {
+    it('causes one warning if no server has TLS, even together with files', async (t) => {
       const urls = urlsOf(await serversOf(t, 1));
-      const REDLOCK_CONFIG = write('unused.conf', `nodes = ${urls}`, 'tls-ca = /missing');
-      for (const [servers, options, name] of [
-        [urls, 'tls: { port: 1 }, tlsCaFile: "/missing"', 'option tls'],
-        [urls, 'tlsCaFile: "/missing"', 'tlsCaFile'],
-        [urls, 'tlsCertFile: "/missing", tlsKeyFile: "/missing"', 'tlsCertFile'],
-        [undefined, '', `${REDLOCK_CONFIG}: line 2: tls-ca`],
-      ]) {
-        assert.equal(
-          await outputOf(servers, `{ worker: ${worker}, ${options} }`, { REDLOCK_CONFIG }),
-          `RedlockWarning: ${name}: no server has a rediss:// URL, so the TLS settings are ` +
-          'ignored and connections are not encrypted\nheld');
-      }
+      assert.equal(
+        await outputOf(urls, `{ worker: ${worker}, tls: { port: 1 }, tlsCaFile: "/missing" }`),
+        'RedlockWarning: option tls: no server has a rediss:// URL, so the TLS settings are ' +
+        'ignored and connections are not encrypted\nheld');
     });
 
     it('causes one warning about the parts that have no effect', async (t) => {

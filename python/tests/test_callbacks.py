@@ -1,8 +1,6 @@
-"""Passwords that change, and functions of the program that the library calls."""
+"""Functions of the program that the library calls."""
 
 import gc
-import os
-import time
 import unittest
 
 import redlock
@@ -17,66 +15,15 @@ print("well")
 """
 
 
-class Credentials(unittest.TestCase):
-    def setUp(self):
-        self.server = start_server("secret", "requirepass first")
-        self.addCleanup(self.server.end)
-
-    def change_password(self, password):
-        self.server.ask("CONFIG", "SET", "requirepass", password)
-        self.server.ask("CLIENT", "KILL", "TYPE", "normal")
-
-    def check_change(self, change, **options):
-        """The client logs in again, and needs the new password for it."""
-        with redlock.Client([self.server.url], restart_guard=False, **options) as client:
-            with client.lock("secret", wait=20):
-                pass
-            self.change_password("second")
-            with self.assertRaises(redlock.NoQuorum) as caught:
-                for _ in range(100):  # At first it may not know that its connection is gone.
-                    client.lock("secret", wait=0).acquire()
-                    time.sleep(0.01)
-            self.assertNotIn("first", str(caught.exception))
-            change()
-            with client.lock("secret", wait=20) as lock:
-                self.assertTrue(lock.held)
-
-    def test_a_file_is_read_again_at_each_login(self):
-        path = os.environ["TEST_DIR"] + "/password"
-
-        def write(password):
-            with open(path + ".new", "w", encoding="ascii") as file:
-                file.write(password + "\n")
-            os.rename(path + ".new", path)
-
-        write("first")
-        self.check_change(lambda: write("second"), credentials_file=path)
-        self.change_password("first")
-        write("first")
-        self.check_change(lambda: write("second"), credentials_file=[path])
-
-    def test_a_function_is_asked_at_each_login(self):
-        known, asked = ["first"], []
-
-        def ask(address):
-            asked.append(address)
-            return None, known[0]
-
-        self.check_change(lambda: known.insert(0, "second"), credentials=ask)
-        self.assertEqual(set(asked), {self.server.path})
-
-    def test_trouble_of_the_function_is_told_without_its_text(self):
-        def ask(_):
-            raise LookupError("the secret is first")
-
-        options = {"restart_guard": False, "credentials": ask}
-        with redlock.Client([self.server.url], **options) as client:
-            with self.assertRaisesRegex(redlock.NoQuorum, "LookupError") as caught:
-                client.lock("secret", wait=0).acquire()
-        self.assertNotIn("first", str(caught.exception))
-
-
 class Callbacks(unittest.TestCase):
+    def test_an_exception_of_the_function_for_credentials_is_named_by_its_type(self):
+        def ask(_):
+            raise LookupError
+
+        with redlock.Client(URLS, credentials=ask) as client:
+            with self.assertRaisesRegex(redlock.NoQuorum, "LookupError"):
+                client.lock("secret", wait=0).acquire()
+
     def test_a_lock_can_be_made_while_a_callback_runs(self):
         calls = """
 import threading, time
@@ -184,12 +131,6 @@ assert statuses == [-3] * 3, statuses
             self.assertGreater(connections(), 0)
         del service
         until(lambda: connections() == 0)
-
-    def test_trace_tells_decisions(self):
-        lines = []
-        with redlock.Client(URLS, trace=lines.append) as client:
-            with client.lock("traced", wait=20):
-                until(lambda: any("held for" in line for line in lines))
 
 
 if __name__ == "__main__":
