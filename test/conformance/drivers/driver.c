@@ -37,7 +37,7 @@ struct request {
 static struct subject {
 	struct redlock_blocking *client;
 	struct redlock_mutex *_Atomic mutex;
-	atomic_bool taken; /* Its acquire or adoption is over. */
+	atomic_bool taken;  /* Its acquire or adoption is over. */
 	atomic_bool warned; /* The trace has had a warning. */
 	bool trace;
 	const char *credentials;
