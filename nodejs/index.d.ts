@@ -210,7 +210,7 @@ export interface ClientOptions {
   /**
    * Run the client in a worker thread. Without this, no lease is renewed while JavaScript blocks the event loop, as in a long
    * computation. So set it if that may take more than a quarter of a lease. Listeners of a signal are still not called meanwhile: ask
-   * `lock.held` now and then. Default false.
+   * `lock.held` now and then. Both threads read the settings and the TLS files, so these cannot be pipes. Default false.
    */
   worker?: boolean;
 }

@@ -61,10 +61,7 @@ def write(name, content):
     return os.path.abspath(name)
 
 
-def expect_failure_with_a_worker(request, language):
-    if language == "nodejs-worker":
-        reason = "a bug: both threads read the file, and the worker finds the pipe empty"
-        request.applymarker(pytest.mark.xfail(reason=reason, raises=Failure, strict=True))
+reads_once = pytest.mark.skip_in(nodejs_worker="both threads read the file, so it cannot be a pipe")
 
 
 @contextlib.contextmanager

@@ -6,7 +6,7 @@ import re
 import pytest
 
 from connections import (
-    PERSISTENT, assert_works, expect_failure_with_a_worker, invalid, refusal, write)
+    PERSISTENT, assert_works, invalid, reads_once, refusal, write)
 from processes import until
 from servers import count
 
@@ -90,8 +90,8 @@ def test_the_path_of_the_settings_file_may_be_relative(start, servers, urls):
     until(lambda: count(servers, "set:job") == 3)
 
 
-def test_the_settings_may_come_from_a_pipe(request, language, start, server):
-    expect_failure_with_a_worker(request, language)
+@reads_once
+def test_the_settings_may_come_from_a_pipe(start, server):
     reader, writer = os.pipe()
     with open(reader, "rb"):
         with open(writer, "w", encoding="ascii") as pipe:

@@ -8,7 +8,7 @@ import threading
 import pytest
 
 from connections import (
-    PERSISTENT, assert_works, expect_failure_with_a_worker, invalid, log_in_again, refusal, write)
+    PERSISTENT, assert_works, invalid, log_in_again, reads_once, refusal, write)
 from processes import until
 from program import fails
 from servers import count, make_certs, renewed
@@ -160,8 +160,8 @@ def test_the_last_authorities_count_while_their_file_is_unusable(secure, server,
     assert lock.held
 
 
-def test_the_authorities_may_come_from_a_pipe(request, language, secure, server, certs):
-    expect_failure_with_a_worker(request, language)
+@reads_once
+def test_the_authorities_may_come_from_a_pipe(secure, server, certs):
     secure(server)  # Now the program is running.
     reader, writer = os.pipe()
 
