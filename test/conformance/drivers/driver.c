@@ -306,7 +306,8 @@ static int do_peek(struct request *request)
 	int status = redlock_blocking_peek(subject(request, "client")->client, name->bytes,
 					   name->len, &holder);
 
-	fprintf(request->reply, " held=%d remaining=%" PRId64, holder.held, holder.remaining_ms);
+	fprintf(request->reply, " held=%d shared=%d remaining=%" PRId64, holder.held,
+		strcmp(holder.owner, REDLOCK_OWNER_READERS) == 0, holder.remaining_ms);
 	return status;
 }
 

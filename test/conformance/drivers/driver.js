@@ -101,7 +101,7 @@ const verbs = {
   },
   async peek({ client, name }) {
     const holder = await clients.get(client).peek(name);
-    return { held: +(holder !== undefined), remaining: holder?.remaining ?? -1 };
+    return { held: +(holder !== undefined), shared: +holder?.shared, remaining: holder?.remaining ?? -1 };
   },
   metrics: async ({ client, label }) => ({ text: await clients.get(client).metrics(label) }),
   set_nodes: ({ client, servers, ...options }) => clients.get(client).setNodes(servers, options),

@@ -190,7 +190,8 @@ async def do_peek(client, name):
     holder = await done(clients[client].peek(name))
     if holder is None:
         return {"held": 0}
-    return {"held": 1, "remaining": -1 if holder.remaining is None else holder.remaining * 1000}
+    remaining = -1 if holder.remaining is None else holder.remaining * 1000
+    return {"held": 1, "shared": +(holder.token == b"redlock:shared"), "remaining": remaining}
 
 
 async def do_metrics(client, label):

@@ -222,9 +222,9 @@ func (r request) peek() (fields, error) {
 		return fields{"held": false}, err
 	}
 	if holder.Remaining < 0 {
-		return fields{"held": true, "remaining": -1}, err
+		return fields{"held": true, "shared": holder.Shared, "remaining": -1}, err
 	}
-	return fields{"held": true, "remaining": holder.Remaining.Milliseconds()}, err
+	return fields{"held": true, "shared": holder.Shared, "remaining": holder.Remaining.Milliseconds()}, err
 }
 
 func (r request) serve(verb string) (fields, error) {
