@@ -1,0 +1,118 @@
+"""How a wait for a lock ends, and that it leaves nothing behind."""
+
+import time
+
+import pytest
+
+from processes import until
+from program import Failure, fails
+from servers import count
+
+
+@pytest.fixture
+def holder(rival, servers):
+    """The lock of another program. Its lease is longer than any scenario waits."""
+    lock = rival.acquire("job", ttl=60000)
+    until(lambda: count(servers, "job") == 3)
+    return lock
+
+
+def await_queue(servers, length):
+    until(lambda: sum(server.ask("ZCARD", "job:line") >= length for server in servers) >= 2)
+
+
+def await_waits(client, number):
+    until(lambda: f"redlock_locks_waiting {number}\n" in client.metrics())
+
+
+def await_no_keys(servers):
+    until(lambda: not any(server.ask("KEYS", "job*") for server in servers))
+
+
+@pytest.mark.parametrize("wait", [None, 9 * 10**12], ids=["no limit", "centuries"])
+def test_a_wait_ends_with_the_lock_when_that_is_released(client, servers, holder, wait):
+    request = client.start_acquire("job", wait=wait)
+    await_queue(servers, 1)
+    assert not request.done
+    holder.release()
+    assert request.result().held
+    request.result().release()
+    await_no_keys(servers)
+
+
+def test_a_wait_ends_with_the_lock_when_the_other_lease_expires(client, connect):
+    first = connect().acquire("job", ttl=1000)
+    assert client.acquire("job").held
+    assert not first.held
+
+
+def test_each_client_in_the_queue_gets_its_turn(connect, servers, holder):
+    requests = []
+    for length in range(1, 5):
+        requests.append(connect().start_acquire("job", ttl=60000))
+        await_queue(servers, length)
+    holder.release()
+    while requests:
+        [request] = until(lambda: [each for each in requests if each.done])
+        requests.remove(request)
+        request.result().release()
+    await_no_keys(servers)
+
+
+def test_a_wait_fails_when_its_time_is_over_and_not_before(client, servers, holder):
+    client.acquire("connected")
+    begin = time.monotonic()
+    with fails("ETIMEDOUT") as caught:
+        client.acquire("job", wait=1000)
+    assert time.monotonic() - begin >= 0.99
+    assert "held" in caught.value.text
+    holder.release()
+    await_no_keys(servers)
+
+
+def test_a_wait_reports_again_and_again_why_it_lasts(client, holder, family):
+    lock = client.start_acquire("job", on_waiting=True).subject
+    until(lambda: sum(why.codes == {"EHELD"} for why in lock.events("waiting")) >= 2)
+    why = lock.events("waiting")[-1]
+    assert "held" in why.text
+    assert "job" in why.text or family == "c"
+
+
+@pytest.mark.parametrize("name", ["job", ["job", "job too"]], ids=["one name", "two names"])
+def test_a_wait_can_be_cancelled(client, servers, holder, name):
+    request = client.start_acquire(name, renew=True)
+    await_waits(client, 1)
+    request.subject.cancel()
+    with fails("ECANCELED"):
+        request.result()
+    await_waits(client, 0)
+    holder.extend()
+    holder.release()
+    await_no_keys(servers)
+
+
+def test_cancelling_a_wait_that_is_over_leaves_the_lock_alone(client):
+    lock = client.acquire("job", ttl=60000, alarms=True)
+    lock.cancel()
+    lock.extend()
+    assert lock.held and not lock.events("alarm")
+
+
+def test_waits_that_end_at_any_moment_leave_nothing(client, connect, servers):
+    clients = client, connect(), client
+    for turn in range(60):
+        wait = 1 + turn % 5 if turn % 3 == 0 else None
+        requests = [each.start_acquire("job", ttl=60000, renew=True, wait=wait) for each in clients]
+        time.sleep(turn % 20 / 5000)
+        for request in requests if wait is None else []:
+            request.subject.start("cancel")
+        while requests:
+            request = until(lambda: [each for each in requests if each.done])[0]
+            requests.remove(request)
+            try:
+                lock = request.result()
+            except Failure as failure:
+                assert failure.codes & ({"ETIMEDOUT", "ENOQUORUM"} if wait else {"ECANCELED"})
+            else:
+                lock.release()
+    await_no_keys(servers)
