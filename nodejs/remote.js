@@ -132,6 +132,9 @@ class Client {
     return this.#leases.get(id);
   }
 
+  // A lease expires before the worker thread says so.
+  #valid(id) { return this.held(id) ? this.#leases.get(id) : undefined; }
+
   // ---- As client.js has it ----
 
   begin(id, what, names, options) {
@@ -156,9 +159,9 @@ class Client {
     return this.#isClosed ? 'ECLOSED' : this.#leases.get(id)?.ending ?? 'EEXPIRED';
   }
   validity(id) { return Math.max(0, Math.floor((this.#lease(id)?.until ?? 0) - commonClock())); }
-  fence(id) { return this.#lease(id)?.fence ?? 0; }
-  permit(id) { return this.#lease(id)?.permit ?? -1; }
-  token(id) { return this.#lease(id)?.token; }
+  fence(id) { return this.#valid(id)?.fence ?? 0; }
+  permit(id) { return this.#valid(id)?.permit ?? -1; }
+  token(id) { return this.#valid(id)?.token; }
   peek(id, name) { this.#post('peek', id, name); }
   metrics(id, label) { this.#post('metrics', id, label); }
   drain(id) { this.#post('drain', id); }
