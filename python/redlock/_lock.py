@@ -350,7 +350,7 @@ class BaseLock(Unsent):
         try:
             mutex.spare()
             operation = await self._run(mutex, lib.EXTEND)
-            if operation.status == 0 and mutex.closing:
+            if operation.status in (0, _errors.ECANCELED) and mutex.closing:
                 operation.status = _errors.ECLOSED
             if operation.status == 0:
                 if use is None or not known:
