@@ -19,8 +19,8 @@ def change_keys(servers, command, key, *arguments):
         server.ask(command, key, *arguments)
 
 
-def assert_over(lock, code):
-    state = lock.state()
+def assert_over(lock, code, state=None):
+    state = state or lock.state()
     assert (state.held, float(state.validity), state.fence, state.token) == ("0", 0, "0", "")
     for operation in lock.extend, lock.release:
         with fails(code):
@@ -77,14 +77,13 @@ def test_max_hold_ends_a_lease_that_is_renewed(client, servers, rival):
 
 
 def test_a_lease_that_expires_while_the_process_is_stopped_is_not_held(program, client, rival):
-    lock = client.acquire("job", ttl=1000, renew=True, alarms=True)
+    lock = client.acquire("job", ttl=1000, renew=True, fence=True, alarms=True)
     program.process.send_signal(signal.SIGSTOP)
     rival.acquire("job")
     first_look = lock.start("state")
     program.process.send_signal(signal.SIGCONT)
-    assert first_look.result().held == "0"
+    assert_over(lock, "EEXPIRED", first_look.result())
     lock.event("alarm")
-    assert_over(lock, "EEXPIRED")
 
 
 def test_a_lease_that_was_released_or_left_raises_no_alarm(client):
