@@ -22,7 +22,11 @@ func TestTheCauseSaysWhyAContextHasEnded(t *testing.T) {
 		"at risk":  {Options{AtRisk: 8 * time.Second}, func(*Client, *Lock) {}, ErrAtRisk},
 		"released": {Options{}, func(_ *Client, lock *Lock) { _ = lock.Unlock() }, context.Canceled},
 		"left":     {Options{}, func(_ *Client, lock *Lock) { _ = lock.Leave() }, context.Canceled},
-		"closed":   {Options{}, func(client *Client, _ *Lock) { client.Close() }, ErrClosed},
+		"lost": {Options{}, func(_ *Client, lock *Lock) {
+			askAll(t, cluster(t), "SET", "cause:lost", "of another", "PX", "10000")
+			_ = lock.Extend()
+		}, ErrLost},
+		"closed": {Options{}, func(client *Client, _ *Lock) { client.Close() }, ErrClosed},
 	} {
 		client := connected(t)
 		lock := taken(t, client, "cause:"+name, &each.options)
@@ -60,49 +64,6 @@ func TestTheCauseOfAParentStays(t *testing.T) {
 	}
 	if err := lock.Unlock(); err != nil || context.Cause(ctx) != trouble {
 		t.Error(err, context.Cause(ctx))
-	}
-}
-
-func TestAContextEndsWhenKeysAreDeleted(t *testing.T) {
-	t.Parallel()
-	lock := taken(t, connected(t), "deleted", &Options{TTL: 6 * time.Second, Renew: true})
-	ctx := lock.Context(context.Background())
-	askAll(t, cluster(t), "SET", "deleted", "of another")
-	defer askAll(t, cluster(t), "DEL", "deleted")
-	<-ctx.Done()
-	if cause := context.Cause(ctx); !errors.Is(cause, ErrLost) || lock.Held() {
-		t.Error(cause, lock.Held())
-	}
-	if err := lock.Extend(); !errors.Is(err, ErrLost) {
-		t.Error(err)
-	}
-	if lock.Context(context.Background()).Err() == nil {
-		t.Error("a new context goes on, though nothing can save the lease")
-	}
-	for _, end := range []func() error{lock.Leave, lock.Unlock} {
-		if err := end(); !errors.Is(err, ErrLost) {
-			t.Error(err)
-		}
-	}
-}
-
-func TestALockIsLostAsSoonAsExtendSaysSo(t *testing.T) {
-	t.Parallel()
-	client := connected(t)
-	for key, options := range map[string]*Options{"gone": nil, "gone#0": {Permits: 1}} {
-		lock := taken(t, client, "gone", options)
-		ctx := lock.Context(context.Background())
-		until(t, "all keys", func() bool { return count(t, cluster(t), key) == len(cluster(t)) })
-		askAll(t, cluster(t), "DEL", key)
-		if err := lock.Extend(); !errors.Is(err, ErrLost) || lock.Held() {
-			t.Error(key, err, lock.Held())
-		}
-		if ctx.Err() == nil || !errors.Is(context.Cause(ctx), ErrLost) {
-			t.Error(key, context.Cause(ctx))
-		}
-		if err := lock.Unlock(); !errors.Is(err, ErrLost) {
-			t.Error(key, err)
-		}
 	}
 }
 

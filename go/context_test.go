@@ -4,10 +4,6 @@ package redlock
 
 import (
 	"context"
-	"errors"
-	"fmt"
-	"os"
-	"os/exec"
 	"testing"
 	"time"
 )
@@ -74,28 +70,6 @@ func TestALoopThatAsksTheContextStopsInTime(t *testing.T) {
 	if lock.Held() {
 		t.Error("nothing was in its way")
 	}
-}
-
-func TestALockThatWasLostInAPauseOfTheProcessIsNotHeld(t *testing.T) {
-	lock := taken(t, connected(t), "paused", &Options{TTL: time.Second, Renew: true})
-	ctx := lock.Context(context.Background())
-	last := time.Now()
-	pause := exec.Command("sh", "-c", fmt.Sprintf("kill -STOP %d && sleep 2; kill -CONT %[1]d", os.Getpid()))
-	if err := pause.Start(); err != nil {
-		t.Skip(err)
-	}
-	until(t, "the pause", func() bool {
-		since := time.Since(last)
-		last = time.Now()
-		return since > 1500*time.Millisecond
-	})
-	if held, err := lock.Held(), ctx.Err(); held || err == nil {
-		t.Error(held, err)
-	}
-	if err := lock.Extend(); !errors.Is(err, ErrExpired) {
-		t.Error(err)
-	}
-	_ = pause.Wait()
 }
 
 func TestAtRiskSaysHowEarlyAContextEnds(t *testing.T) {

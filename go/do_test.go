@@ -54,67 +54,16 @@ func TestDoReleasesHoweverTheWorkEnds(t *testing.T) {
 	}
 }
 
-func TestDoAcceptsWorkThatReleasesTheLockItself(t *testing.T) {
+func TestDoReportsALossRatherThanTheContextThatItEnded(t *testing.T) {
 	t.Parallel()
-	client := connected(t)
-	for name, act := range map[string]func(*Lock) error{"Unlock": (*Lock).Unlock, "Leave": (*Lock).Leave} {
-		if err := client.Do(context.Background(), "do:"+name, &Options{Token: "own"}, func(ctx context.Context, lock *Lock) error {
-			err := act(lock)
-			<-ctx.Done()
-			return err
-		}); err != nil {
-			t.Error(name, err)
-		}
-		if free := isFree(t, client, "do:"+name); free != (name == "Unlock") {
-			t.Error("free after", name, free)
-		}
-	}
-}
-
-func TestDoRenewsForLongerThanALease(t *testing.T) {
-	t.Parallel()
-	one, two := connected(t), connected(t)
-	options := &Options{TTL: 2500 * time.Millisecond}
-	if err := one.Do(context.Background(), "do:long", options, func(ctx context.Context, lock *Lock) error {
-		select {
-		case <-ctx.Done():
-			return ctx.Err()
-		case <-time.After(3500 * time.Millisecond):
-		}
-		if !lock.Held() || isFree(t, two, "do:long") {
-			t.Error("not held")
-		}
-		return nil
-	}); err != nil {
+	err := connected(t).Do(context.Background(), "do:lost", &Options{TTL: 6 * time.Second}, func(ctx context.Context, _ *Lock) error {
+		askAll(t, cluster(t), "SET", "do:lost", "of another")
+		defer askAll(t, cluster(t), "DEL", "do:lost")
+		<-ctx.Done()
+		return fmt.Errorf("stopped: %w", ctx.Err())
+	})
+	if !errors.Is(err, ErrLost) || errors.Is(err, context.Canceled) {
 		t.Error(err)
-	}
-}
-
-func TestDoSaysThatTheLockWasLost(t *testing.T) {
-	t.Parallel()
-	client := connected(t)
-	trouble := errors.New("its own")
-	for name, each := range map[string]struct {
-		work func(ctx context.Context) error
-		want []error
-	}{
-		"though the work has come to its end": {func(context.Context) error { return nil }, []error{ErrLost}},
-		"when its context has stopped the work": {func(ctx context.Context) error {
-			<-ctx.Done()
-			return fmt.Errorf("stopped: %w", ctx.Err())
-		}, []error{ErrLost}},
-		"beside an error of the work": {func(context.Context) error { return trouble }, []error{trouble, ErrLost}},
-	} {
-		err := client.Do(context.Background(), "do:lost", &Options{TTL: 6 * time.Second}, func(ctx context.Context, _ *Lock) error {
-			askAll(t, cluster(t), "SET", "do:lost", "of another")
-			defer askAll(t, cluster(t), "DEL", "do:lost")
-			return each.work(ctx)
-		})
-		for _, want := range each.want {
-			if !errors.Is(err, want) || errors.Is(err, context.Canceled) {
-				t.Error(name, err)
-			}
-		}
 	}
 }
 

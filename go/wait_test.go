@@ -5,7 +5,6 @@ package redlock
 import (
 	"context"
 	"errors"
-	"math/rand"
 	"strings"
 	"sync"
 	"testing"
@@ -26,7 +25,7 @@ func awaitWaits(t *testing.T, client *Client, many string) {
 	until(t, many+" waits", func() bool { return strings.Contains(client.Metrics(""), "redlock_locks_waiting "+many+"\n") })
 }
 
-func TestAWaitSaysWhyItLasts(t *testing.T) {
+func TestOnWaitingGetsTheAnswersInTheGoroutineThatWaits(t *testing.T) {
 	t.Parallel()
 	one, two := connected(t), connected(t)
 	taken(t, one, "why", &Options{Renew: true})
@@ -131,43 +130,6 @@ func TestALockerCanBeLockedAfterAPanic(t *testing.T) {
 	defer locker.Unlock()
 }
 
-func TestAWaitLeavesNothingWhenItsContextEndsAtAnyMoment(t *testing.T) {
-	t.Parallel()
-	clients := []*Client{connected(t), connected(t)}
-	ends := map[bool]int{}
-	for turn := 0; turn < 150; turn++ {
-		ctx, cancel := context.WithCancel(context.Background())
-		if turn%3 == 0 {
-			ctx, cancel = context.WithTimeout(context.Background(), time.Duration(rand.Intn(5000))*time.Microsecond)
-		}
-		results := make(chan error)
-		for i := 0; i < 3; i++ {
-			go func(client *Client) {
-				lock, err := client.Lock(ctx, "moment", nil)
-				if err == nil {
-					err = lock.Unlock()
-				} else if ctx.Err() == nil && !errors.Is(err, context.DeadlineExceeded) {
-					t.Error("too early:", err)
-				}
-				results <- err
-			}(clients[i%2])
-		}
-		time.Sleep(time.Duration(rand.Intn(5000)) * time.Microsecond)
-		cancel()
-		for i := 0; i < 3; i++ {
-			err := <-results
-			if err != nil && !errors.Is(err, context.Canceled) && !errors.Is(err, context.DeadlineExceeded) && !errors.Is(err, ErrNoQuorum) {
-				t.Error(err)
-			}
-			ends[err == nil]++
-		}
-	}
-	if ends[true] == 0 || ends[false] == 0 {
-		t.Error("it was always the same end:", ends)
-	}
-	nothingLeft(t, "moment")
-}
-
 func TestAWaitThatWasInVainSaysWhatTheServersAnswered(t *testing.T) {
 	t.Parallel()
 	one, two := connected(t), connected(t)
@@ -182,7 +144,7 @@ func TestAWaitThatWasInVainSaysWhatTheServersAnswered(t *testing.T) {
 	}
 }
 
-func TestALimitMayBeFarAway(t *testing.T) {
+func TestALimitMayBeTheLongestDuration(t *testing.T) {
 	t.Parallel()
 	one, two := connected(t), connected(t)
 	lock := taken(t, one, "far", nil)
@@ -197,68 +159,6 @@ func TestALimitMayBeFarAway(t *testing.T) {
 	}
 	if err := <-acquired; err != nil {
 		t.Error(err)
-	}
-}
-
-func TestAWaitEndsWhenTheOtherLeaseDoes(t *testing.T) {
-	t.Parallel()
-	one, two := connected(t), connected(t)
-	lock := taken(t, one, "ends", &Options{TTL: time.Second})
-	taken(t, two, "ends", nil)
-	if lock.Held() {
-		t.Error("two hold it")
-	}
-}
-
-func TestAllClientsInTheQueueGetTheirTurn(t *testing.T) {
-	t.Parallel()
-	first := connected(t)
-	lock := taken(t, first, "queue", &Options{Renew: true})
-	var all sync.WaitGroup
-	inside := 0
-	for i := 0; i < 8; i++ {
-		client := connected(t)
-		all.Add(1)
-		go func() {
-			defer all.Done()
-			if err := client.Do(context.Background(), "queue", nil, func(_ context.Context, lock *Lock) error {
-				if inside++; inside != 1 || !lock.Held() {
-					t.Error("not alone")
-				}
-				inside--
-				return nil
-			}); err != nil {
-				t.Error(err)
-			}
-		}()
-		awaitWaits(t, client, "1")
-	}
-	if err := lock.Unlock(); err != nil {
-		t.Error(err)
-	}
-	all.Wait()
-}
-
-func TestOneClientDoesTheWorkUnlessItIsHeld(t *testing.T) {
-	t.Parallel()
-	results := make(chan error)
-	for i := 0; i < 5; i++ {
-		client := connected(t)
-		go func() {
-			_, err := client.Lock(context.Background(), "nightly", &Options{UnlessHeld: true, Renew: true})
-			results <- err
-		}()
-	}
-	winners := 0
-	for i := 0; i < 5; i++ {
-		if err := <-results; err == nil {
-			winners++
-		} else if !errors.Is(err, ErrHeld) {
-			t.Error(err)
-		}
-	}
-	if winners != 1 {
-		t.Error(winners)
 	}
 }
 

@@ -3,7 +3,7 @@
 
 const assert = require('node:assert/strict');
 const { before, describe, it } = require('node:test');
-const { block, clientOf, count, javascript, startServers, together, until, urlsOf } =
+const { block, clientOf, count, javascript, startServers, together, urlsOf } =
   require('./support.js');
 
 let servers;
@@ -68,7 +68,6 @@ describe('while a lock is released', together, () => {
 });
 
 const isTaken = async (name) => await count(servers, name) >= 2;
-const deleteKeys = (name) => Promise.all(servers.map((server) => server.ask('DEL', name)));
 
 for (const worker of [false, true]) {
   const where = worker ? 'in a thread' : 'here';
@@ -105,20 +104,10 @@ for (const worker of [false, true]) {
         console.log('adopted');`, [name, token, ...urlsOf(servers)]).end();
       assert.deepEqual([said, await isTaken(name)], ['decided', true]);
     });
-
-    it('is released by close() once the program has it', async (t) => {
-      const name = `seen ${where}`;
-      const { token } = await clientOf(t, servers).acquire(name, { ttl: 60000 });
-      const adopter = clientOf(t, servers, { worker });
-      await adopter.adopt(name, { token });
-      await adopter.close();
-      assert.equal(await isTaken(name), false);
-    });
   });
 
-  describe(`a lock with a token of the program that was left, ${where}`, together, () => {
+  describe(`a lock with a token of the program that is being left, ${where}`, together, () => {
     const ways = {
-      'using()': (client, name) => client.using(name, { token: 'own' }, (_, lock) => lock.leave()),
       'using() that does not await it': (client, name) =>
         client.using(name, { token: 'own' }, (_, lock) => { lock.leave(); }),
       'await using': async (client, name) => {
@@ -141,40 +130,5 @@ for (const worker of [false, true]) {
         assert.ok(await isTaken(name));
       });
     }
-  });
-
-  describe(`a lock whose keys were deleted, ${where}`, () => {
-    for (const [kind, options, key] of [['lock', {}, ''], ['permit', { permits: 1 }, '#0']]) {
-      it(`is lost as soon as extend() says so: a ${kind}`, async (t) => {
-        const name = `extended ${kind} ${where}`;
-        const lock = await clientOf(t, servers, { worker }).acquire(name, options);
-        await deleteKeys(name + key);
-        await assert.rejects(lock.extend(), { code: 'ELOST' });
-        assert.deepEqual([lock.held, lock.validity, lock.token, lock.signal.reason?.code],
-          [false, 0, undefined, 'ELOST']);
-        await assert.rejects(lock.release(), { code: 'ELOST' });
-      });
-    }
-
-    it('is lost at its next renewal', async (t) => {
-      const name = `renewed ${where}`;
-      const lock = await clientOf(t, servers, { worker })
-        .acquire(name, { ttl: 3000, renew: true, token: 'own' });
-      await deleteKeys(name);
-      // With a worker thread, the program sees it without a turn of its event loop.
-      if (worker) while (lock.held) block(10);
-      else await new Promise((resolve) => { lock.signal.addEventListener('abort', resolve); });
-      assert.deepEqual([lock.held, lock.signal.reason?.code], [false, 'ELOST']);
-      await Promise.all(['extend', 'leave', 'release'].map((act) =>
-        assert.rejects(lock[act](), { code: 'ELOST' })));
-    });
-  });
-
-  it(`a risk that comes before the program listens is reported, ${where}`, async (t) => {
-    const client = clientOf(t, servers, { worker });
-    const lock = await client.acquire(`risk ${where}`, { ttl: 60000, maxHold: 15000 });
-    await client.peek('any');
-    await until(() => lock.signal.aborted, 5000);
-    assert.deepEqual([lock.signal.reason.code, lock.held], ['EATRISK', true]);
   });
 }

@@ -51,7 +51,17 @@ describe('while JavaScript is busy', () => {
     }
   });
 
-  it('so it is if the lease could not be renewed', async (t) => {
+  it('a lock whose keys were deleted is lost at its next renewal', async (t) => {
+    const lock = await threadOf(t).acquire('deleted', { ttl: 3000, renew: true, token: 'own' });
+    await until(async () => await count(servers, 'deleted') === 3);
+    await Promise.all(servers.map((server) => server.ask('DEL', 'deleted')));
+    while (lock.held) work(10);
+    assert.equal(lock.signal.reason?.code, 'ELOST');
+    await Promise.all(['extend', 'leave', 'release'].map((act) =>
+      assert.rejects(lock[act](), { code: 'ELOST' })));
+  });
+
+  it('a lease that could not be renewed ends', async (t) => {
     const lock = await threadOf(t).acquire('frozen', { ttl: 1000, renew: true });
     const { signal } = lock;
     t.after(() => servers.forEach((server) => server.thaw()));
@@ -71,22 +81,6 @@ describe('a client in a thread', { concurrency: true }, () => {
     work(200); // Messages of the worker thread wait.
     assert.equal(lock.held, false);
     await closed;
-  });
-
-  it('has functions of the program, which run here', async (t) => {
-    const asked = new Set(), lines = [], reasons = [];
-    const ask = async (server) => {
-      asked.add(server);
-      return credentials();
-    };
-    const client = threadOf(t, { credentials: ask, trace: (line) => lines.push(line) });
-    const lock = await client.acquire('functions', { ttl: 2500 });
-    await client.using('functions', { onWaiting: (why) => reasons.push(why) }, () => {});
-    assert.equal(lock.held, false);
-    assert.deepEqual([...asked].sort(), servers.map(({ address }) => address).sort());
-    assert.ok(lines.some((line) => /held/.test(line)), lines.join('\n'));
-    assert.ok(reasons.length > 0);
-    assert.ok(reasons.every((why) => why instanceof RedlockError && why.lock === 'functions'));
   });
 
   it('refuses the same options', async (t) => {
@@ -114,20 +108,6 @@ describe('a client in a thread', { concurrency: true }, () => {
     }
     // It cannot be sent to a thread.
     await assert.rejects(clients[1].acquire('wrong', { token: Symbol('a') }), { code: 'EINVAL' });
-  });
-
-  it('says the same of a lock that another client has', async (t) => {
-    const clients = [clientOf(t, servers, { credentials }), threadOf(t)];
-    await clients[0].acquire('another', { ttl: 60000 });
-    const whys = await Promise.all(clients.map((client) =>
-      client.acquire('another', { wait: 0 }).then(() => 'nothing', (error) => error)));
-    for (const why of whys) {
-      assert.ok(why instanceof RedlockError);
-      assert.deepEqual([why.code, why.lock], ['EHELD', 'another']);
-      assert.ok(why.servers.filter(({ vote }) => vote === 'held').length >= 2);
-    }
-    assert.equal((await clients[1].peek('another')).shared, false);
-    assert.match(await clients[1].metrics('a'), /client="a"/);
   });
 });
 

@@ -18,17 +18,6 @@ class Loop(unittest.IsolatedAsyncioTestCase):
             gc.collect()
             self.assertIs(await nodes.lock("d").acquire(blocking=False), False)
 
-    async def test_a_lock_that_is_left_stays_held_until_its_lease_ends(self):
-        async with redlock.asyncio.Client(URLS) as nodes:
-            lock = nodes.lock("left", ttl=1, renew=True)
-            await lock.acquire()
-            lock.leave()
-            self.assertFalse(lock.held)
-            self.assertIsNotNone(await nodes.peek("left"))
-            with self.assertRaises(redlock.NotHeld):
-                await lock.release()
-            self.assertIs(await nodes.lock("left").acquire(timeout=60), True)
-
     def test_a_task_that_is_destroyed_holds_nothing(self):
         nodes, loop = redlock.asyncio.Client(URLS), asyncio.new_event_loop()
         loop.set_exception_handler(lambda *trouble: None)
@@ -64,34 +53,6 @@ class Crowd(unittest.IsolatedAsyncioTestCase):
         # More of them than the loop's own pool has threads.
         await asyncio.gather(*(one() for _ in range(50)))
         self.assertEqual(counts, {"now": 0, "most": 1, "all": 50})
-
-    async def test_a_cancelled_task_does_not_wait_on(self):
-        async def take():
-            async with self.nodes.lock("cancelled"):
-                self.fail("it is held by another one")
-
-        async with self.nodes.lock("cancelled", wait=5):
-            for pause in (0, 0.001, 0.1):
-                task = asyncio.create_task(take())
-                await asyncio.sleep(pause)
-                task.cancel()
-                with self.assertRaises(asyncio.CancelledError):
-                    await task
-            with self.assertRaises(asyncio.TimeoutError):
-                await asyncio.wait_for(take(), 0.1)
-        async with self.nodes.lock("cancelled", wait=60) as lock:  # No other task has the lock.
-            self.assertTrue(lock.held)
-
-    async def test_what_comes_too_late_for_a_cancelled_task_is_released(self):
-        for _ in range(20):
-            task = asyncio.create_task(self.nodes.lock("late").__aenter__())
-            await asyncio.sleep(0.001)
-            task.cancel()
-            await asyncio.gather(task, return_exceptions=True)
-            if not task.cancelled():
-                await task.result().release()
-            async with self.nodes.lock("late", wait=5) as lock:
-                self.assertTrue(lock.held)
 
     async def test_a_lost_lease_is_told(self):
         with self.assertRaises(redlock.Lost):

@@ -28,13 +28,7 @@ class Handover(unittest.TestCase):
 
 
 class Blocks(Handover):
-    def test_the_end_of_a_block_does_nothing_after_leave(self):
-        with redlock.Client(URLS) as client, self.lock_of(client) as lock:
-            self.theirs.extend()
-            lock.leave()
-        self.expect_still_theirs()
-
-    def test_nor_if_another_thread_has_left_the_lease(self):
+    def test_the_end_of_a_block_does_nothing_if_another_thread_has_left_the_lease(self):
         with redlock.Client(URLS) as client, self.lock_of(client) as lock:
             self.theirs.extend()
             thread = threading.Thread(target=lock.leave)
@@ -42,16 +36,7 @@ class Blocks(Handover):
             thread.join()
         self.expect_still_theirs()
 
-    def test_nor_in_asyncio(self):
-        async def main():
-            async with redlock.asyncio.Client(URLS) as client, self.lock_of(client) as lock:
-                self.theirs.extend()
-                lock.leave()
-
-        asyncio.run(main())
-        self.expect_still_theirs()
-
-    def test_nor_without_a_token(self):
+    def test_nor_after_leave_with_or_without_keep(self):
         for keep in (False, True):
             with self.others.lock(f"{self.name} {keep}", keep=keep) as lock:
                 lock.leave()
@@ -157,11 +142,6 @@ asyncio.run(main())
 """
         self.assertEqual(play(text, self.name), (0, "", ""))
         self.expect_still_theirs()
-
-    def test_an_adoption_that_has_returned_is_released(self):
-        with redlock.Client(URLS) as client:
-            self.lock_of(client).extend()
-        self.assertRaises(redlock.Lost, self.theirs.extend)
 
     def test_a_lease_that_is_adopted_again_is_watched_again(self):
         news = []

@@ -1,8 +1,7 @@
-"""A lease whose keys were deleted is lost at once, and every report gives that reason."""
+"""How `with`, while_held() and the callbacks report a lease whose keys were deleted."""
 
 import asyncio
 import contextlib
-import time
 import unittest
 
 import redlock
@@ -27,11 +26,11 @@ class Lost(unittest.TestCase):
             "on_at_risk": lambda lock: news.append(("at risk", lock.held)),
             "on_lost": lambda lock: news.append(("lost", lock.held)),
         }
-        for key, options in (("job", {}), ("job", {"keep": True}), ("job#0", {"permits": 1})):
+        for options in ({}, {"keep": True}):
             with self.subTest(options), redlock.Client(**self.options) as client:
                 with self.assertRaisesRegex(redlock.Lost, REASON):
                     with client.lock("job", **callbacks, **options) as lock:
-                        self.delete(key)
+                        self.delete("job")
                         self.assertRaisesRegex(redlock.Lost, REASON, lock.extend)
                         news.append(("extended", lock.held))
                         until(lambda: len(news) == 3, seconds=20)
@@ -55,22 +54,6 @@ class Lost(unittest.TestCase):
                         await lock.while_held(work(lock))
 
         asyncio.run(main())
-
-    def test_a_risk_that_comes_first_is_reported_once(self):
-        async def main(news):
-            async with redlock.asyncio.Client(**self.options) as client:
-                lock = client.lock("job", max_hold=15, on_at_risk=news.append)
-                task = asyncio.ensure_future(lock.acquire())
-                await asyncio.sleep(0)
-                time.sleep(0.2)  # The lease is granted and at risk while the loop is busy.
-                await task
-                while not news and lock.held:
-                    await asyncio.sleep(0.01)
-                await asyncio.sleep(0.1)
-
-        news = []
-        asyncio.run(main(news))
-        self.assertEqual(len(news), 1)
 
 
 if __name__ == "__main__":

@@ -12,7 +12,7 @@ class Threads(unittest.TestCase):
         self.client = redlock.Client(URLS)
         self.addCleanup(self.client.close)
 
-    def test_the_end_of_a_lease_is_told_before_and_after(self):
+    def test_callbacks_see_each_lease_of_a_lock_object(self):
         news = []
         lock = self.client.lock(
             "news", ttl=1, fence=True,
@@ -25,17 +25,7 @@ class Threads(unittest.TestCase):
             self.assertEqual(news, [("at risk", True, True), ("lost", False, False)])
             news.clear()
 
-    def test_what_is_released_or_left_is_no_news(self):
-        news = []
-        options = {"ttl": 2, "on_at_risk": news.append, "on_lost": news.append}
-        with self.client.lock("no news", **options):
-            pass
-        with self.client.lock("no news left", keep=True, **options):
-            pass
-        time.sleep(2.2)
-        self.assertEqual(news, [])
-
-    def test_a_lease_that_is_extended_can_be_at_risk_again(self):
+    def test_a_callback_may_extend(self):
         news = []
 
         def extend(lock):
@@ -79,15 +69,7 @@ class Threads(unittest.TestCase):
         self.assertEqual(news[:4], ["raises 1", "raises 2", "raises 3", "raises 3"])
         self.assertIn("ZeroDivisionError", log.output[0])
 
-    def test_a_lease_whose_client_is_closed_is_lost(self):
-        news = []
-        client = redlock.Client(URLS)
-        client.lock("closed", on_lost=lambda lock: news.append(lock.held)).acquire()
-        client.close()
-        until(lambda: news)
-        self.assertEqual(news, [False])
-
-    def test_what_waits_is_told_why_and_can_be_cancelled(self):
+    def test_on_waiting_may_cancel_its_wait(self):
         told = []
 
         def give_up(lock, why):

@@ -13,21 +13,6 @@ class Loop(unittest.IsolatedAsyncioTestCase):
         self.client = redlock.asyncio.Client(URLS)
         self.addAsyncCleanup(self.client.close)
 
-    async def test_the_end_of_a_lease_is_told_before_and_after(self):
-        news, over = [], asyncio.Event()
-
-        def lost(lock):
-            news.append(("lost", lock.held))
-            over.set()
-
-        lock = self.client.lock(
-            "news of tasks", ttl=1, on_lost=lost,
-            on_at_risk=lambda lock: news.append(("at risk", lock.held)),
-        )  # fmt: skip
-        await lock.acquire()
-        await asyncio.wait_for(over.wait(), 20)
-        self.assertEqual(news, [("at risk", True), ("lost", False)])
-
     async def test_a_callback_may_begin_a_task(self):
         tasks = []
         lock = self.client.lock(

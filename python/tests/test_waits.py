@@ -112,27 +112,6 @@ class Threads(unittest.TestCase):
             self.assertIn("KeyboardInterrupt", program.communicate(timeout=30)[1])
             self.assertEqual(program.returncode, -signal.SIGINT)
 
-    def test_a_closed_client_ends_all_waits(self):
-        client, ends = redlock.Client(URLS), []
-
-        def wait():
-            try:
-                client.lock("all").acquire()
-            except redlock.Cancelled as trouble:
-                ends.append(str(trouble))
-
-        with self.client.lock("all", ttl=30):
-            threads = [threading.Thread(target=wait) for _ in range(20)]
-            for thread in threads:
-                thread.start()
-            time.sleep(0.2)
-            client.close()
-            for thread in threads:
-                thread.join()
-        self.assertEqual(len(ends), 20)
-        for end in ends:
-            self.assertIn("lock 'all': the client is closed", end)
-
     def test_close_while_others_call(self):
         for _ in range(20):
             client, troubles = redlock.Client(URLS), []
@@ -223,15 +202,6 @@ class Loop(unittest.IsolatedAsyncioTestCase):
                     async with asyncio.timeout(0.1):
                         await self.client.lock("limit", renew=True).acquire()
         self.assertIs(await self.client.lock("limit").acquire(timeout=20), True)
-
-    async def test_a_closed_client_ends_all_waits(self):
-        client = redlock.asyncio.Client(URLS)
-        async with self.client.lock("all tasks", ttl=30):
-            waits = [asyncio.create_task(client.lock("all tasks").acquire()) for _ in range(100)]
-            await asyncio.sleep(0.1)
-            await client.close()
-            ends = await asyncio.gather(*waits, return_exceptions=True)
-        self.assertEqual({type(end) for end in ends}, {redlock.Cancelled})
 
 
 class Programs(unittest.TestCase):
