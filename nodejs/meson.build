@@ -41,7 +41,7 @@ nodejs_port = 29000
 if not have_nodejs
   test('nodejs', find_program('sh'), suite: 'nodejs',
     args: ['-c', 'echo "skipped: this needs $1"; exit 77', 'sh', nodejs_missing])
-elif have_cli and have_server
+elif have_server
   foreach file : run_command('sh', '-c', 'ls test/*.test.js', check: false).stdout().split()
     test(
       'nodejs ' + file.split('/')[1].split('.')[0],
@@ -49,11 +49,9 @@ elif have_cli and have_server
       args: ['--kill-after=5', '80', node.full_path(), '--test', files(file)], # meson would wait for what its children leave.
       env: {
         'REDLOCK_PACKAGE': meson.current_build_dir(),
-        'REDLOCK_TOOL': meson.project_build_root() / 'cli/redlock',
-        'REDLOCK_LIBRARY': meson.project_build_root() / 'lib/libredlock.so.0',
         'TEST_PORT': nodejs_port.to_string(),
       },
-      depends: [nodejs_package, redlock_tool],
+      depends: nodejs_package,
       suite: 'nodejs',
       timeout: 90,
     )

@@ -2,8 +2,6 @@
 // What the tests share: the package, servers that a test can hurt, and other programs.
 //
 //   REDLOCK_PACKAGE  folder of the package; default: build/nodejs
-//   REDLOCK_TOOL     the tool; default: build/cli/redlock
-//   REDLOCK_LIBRARY  the library, for the Python package; default: build/lib/libredlock.so.0
 //   TEST_PORT        the servers of a file listen here, and on the next free ports
 //   TEST_WORKER      if it is set, clients run in worker threads
 
@@ -22,9 +20,6 @@ delete process.env.REDLOCK_NODES;
 
 const root = path.resolve(__dirname, '../..');
 const folder = path.resolve(process.env.REDLOCK_PACKAGE ?? path.join(root, 'build/nodejs'));
-const tool = path.resolve(process.env.REDLOCK_TOOL ?? path.join(root, 'build/cli/redlock'));
-const library =
-  path.resolve(process.env.REDLOCK_LIBRARY ?? path.join(root, 'build/lib/libredlock.so.0'));
 const { Redlock } = require(folder);
 const place = fs.mkdtempSync(path.join(os.tmpdir(), 'rl-node-'));
 
@@ -247,17 +242,7 @@ function javascript(text, words = [], environment = {}) {
   return new Program([process.execPath, '-e', whole, '--', ...words], environment);
 }
 
-const python = (text, words = [], environment = {}) =>
-  new Program(['python3', '-c', text, ...words], {
-    PYTHONPATH: path.join(root, 'python'),
-    PYTHONDONTWRITEBYTECODE: '1',
-    REDLOCK_LIBRARY: library,
-    ...environment,
-  });
-
-const redlock = (words, environment = {}) => new Program([tool, ...words], environment);
-
 module.exports = {
   ...require(folder), Server, startServers, serversOf, urlsOf, clientOf, count, queued, until,
-  block, sleep, together, javascript, python, redlock, place, folder,
+  block, sleep, together, javascript, place, folder,
 };
