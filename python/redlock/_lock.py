@@ -348,8 +348,10 @@ class BaseLock(Unsent):
         once it is collected. But an exception or close() can still come before this returns."""
         known = use is not None and use.mutex is mutex  # It has had a lease, which has ended.
         try:
+            self._uses.busy[mutex] = use or Use()
             mutex.spare()
             operation = await self._run(mutex, lib.EXTEND)
+            self._uses.busy.pop(mutex, None)  # Else the new use would count this as a rival.
             if operation.status in (0, _errors.ECANCELED) and mutex.closing:
                 operation.status = _errors.ECLOSED
             if operation.status == 0:
@@ -363,6 +365,7 @@ class BaseLock(Unsent):
                 self._uses.end(use)
             raise
         finally:
+            self._uses.busy.pop(mutex, None)
             mutex.spare(False)
             if not known:
                 self._uses.busy.pop(mutex, None)

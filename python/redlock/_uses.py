@@ -48,7 +48,7 @@ class Use:
 class Uses:
     def __init__(self) -> None:
         self.open: Dict[Use, None] = {}  # Granted, and not over. The lease may have expired.
-        self.busy: Dict[Mutex, Use] = {}  # Waits and releases that are under way.
+        self.busy: Dict[Mutex, Use] = {}  # Waits, adoptions and releases that are under way.
         self.latest: weakref.WeakKeyDictionary[Any, Use] = weakref.WeakKeyDictionary()
         self.contended = False  # Until then, all callers mean the only lease.
         self._newest: Optional[Use] = None
