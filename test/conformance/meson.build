@@ -1,6 +1,10 @@
 # Each scenario runs in each language: see README.md.
 
-conformance_topics = ['arguments', 'danger', 'errors', 'lifetime', 'secrets', 'work']
+conformance_topics = [
+  'acquire', 'addresses', 'arguments', 'credentials', 'danger', 'errors', 'exit', 'handover',
+  'hostile_servers', 'leases', 'lifetime', 'once', 'options', 'outage', 'secrets', 'service',
+  'set_nodes', 'startup', 'tls', 'waiting', 'work', 'wrong_values',
+]
 
 # The driver for C also plays the other program in scenarios of all languages.
 conformance_c = executable('driver_c', 'drivers/driver.c',
@@ -40,7 +44,7 @@ foreach language, targets : conformance_languages
         '--language', language],
       env: {'REDLOCK_BUILD': meson.project_build_root(), 'PYTHONDONTWRITEBYTECODE': '1',
         'REDLOCK_HAS_TLS': have_tls ? 'yes' : '', 'COLUMNS': '200'},
-      depends: [conformance_c, redlock_lib, targets],
+      depends: [conformance_c, redlock_lib, targets, have_cli ? redlock_tool : []],
       suite: 'conformance',
       timeout: 60)
   endforeach
