@@ -25,7 +25,8 @@ const isRedisClient = (value) => typeof value?.sendCommand === 'function';
 /** 'Map', 'URL' and so on, in any context; 'Object' for a class of the program. */
 function classOf(value) {
   const tag = Object.prototype.toString.call(value).slice('[object '.length, -1);
-  return typeof globalThis[tag] === 'function' ? tag : 'Object';
+  if (typeof globalThis[tag] === 'function') return tag;
+  return [Symbol.iterator, Symbol.asyncIterator].some((symbol) => symbol in Object(value)) ? 'Iterator' : 'Object';
 }
 
 function typeOf(value) {
