@@ -37,6 +37,8 @@ type event struct {
 	isReply bool // To a question.
 }
 
+func (is *event) isGrant() bool { return is.kind == acquired && is.why == nil && !is.isReply }
+
 func (e *engine) Xanswer(server, vote int32, remaining float64, problem int32) {
 	left := time.Duration(0)
 	if remaining > 0 {
@@ -120,8 +122,17 @@ func (e *engine) report() {
 	events := e.events
 	e.events, e.reported = e.reported[:0], events
 	e.expected += len(events)
+	// New holders are woken first, because their leases are running. No other event of a lock comes before that one.
+	for _, is := range events {
+		if is.isGrant() && e.leases[is.number] != nil {
+			e.leases[is.number].hear(acquired, nil)
+		}
+	}
 	for i, is := range events {
 		events[i] = event{}
+		if is.isGrant() {
+			continue
+		}
 		lock := e.leases[is.number]
 		switch {
 		case is.isReply:

@@ -428,7 +428,9 @@ func (lock *Lock) hear(kind int32, why *Error) {
 		}
 		return
 	}
-	lock.engine.look(lock)
+	if kind != released {
+		lock.engine.look(lock)
+	}
 	switch {
 	case why != nil && !lock.begun:
 		lock.finish(why)
