@@ -25,7 +25,11 @@
 #include "tls.h"
 
 /* This many bytes are sent at once, so that the server works while the client does. */
+#ifdef __wasm__
+#define AT_ONCE_BYTES 16384 /* A write costs the host more. Redis reads this much at a time. */
+#else
 #define AT_ONCE_BYTES 8192
+#endif
 /* SUBSCRIBE follows a log-in in one write. */
 #define SECRET_ROOM 256
 
