@@ -38,7 +38,7 @@ function instantiate(imports) {
 }
 
 class Machine {
-  exports = {}; // Those of the module. They throw a RangeError if the stack is nearly full, and `fault` if the library fails.
+  exports = {}; // Those of the module. They throw `fault` if the library fails. The caller has checked the stack.
   fault; // Why the library has ended the client: { code, text, servers }.
   #exports;
   #isDenied = false;
@@ -210,7 +210,6 @@ class Machine {
 
   #guarded(exported) {
     return (...values) => {
-      checkEntry();
       try {
         return exported(...values);
       } catch (error) {
