@@ -17,6 +17,7 @@ for (const worker of [false, true]) describe(`with worker: ${worker}`, () => {
       worker = worker;
       get keyFormat() { return 'class:%s'; }
       get guard() { return 'off'; }
+      get mismatch() { return 'ignore'; } // The other tests use these servers, too.
       trace(line) { this.#lines.push(line); }
       countLines() { return this.#lines.length; }
     }
