@@ -28,6 +28,11 @@ const NO_MEMORY = 'Node.js cannot reserve memory for WebAssembly, which takes 10
 let compiled;
 const decoder = new TextDecoder();
 
+const isSameList = (ours, theirs) => ours.length === theirs.length && ours.every((one, i) =>
+  Object.keys(one).length === Object.keys(theirs[i]).length && Object.keys(one).every((key) => one[key] === theirs[i][key]));
+const isSameReason = (ours, theirs) => ours.why === theirs?.why && ours.status === theirs.status &&
+  isSameList(ours.servers, theirs.servers) && isSameList(ours.lists, theirs.lists);
+
 function instantiate(imports) {
   try {
     compiled ??= new WebAssembly.Module(Buffer.from(wasm, 'base64'));
@@ -143,7 +148,9 @@ class Machine {
           this.#events.push('event', number, event, undefined);
           return;
         }
-        this.#events.push('event', number, event, { status, why: text(why), servers: this.#answers, lists: this.#lists });
+        // A crowd of waiting locks has one reason. Kept once, it does not fill the heap before it is passed on.
+        const reason = { status, why: text(why), servers: this.#answers, lists: this.#lists }, previous = this.#events.at(-1);
+        this.#events.push('event', number, event, isSameReason(reason, previous) ? previous : reason);
         this.#answers = [];
         this.#lists = [];
       },
