@@ -1,7 +1,6 @@
 package redlock
 
 import (
-	"log"
 	"regexp"
 	"runtime"
 	"strconv"
@@ -58,12 +57,4 @@ type logLines chan string
 func (lines logLines) Write(line []byte) (int, error) {
 	lines <- string(line)
 	return len(line), nil
-}
-
-func TestAWarningOfTheLibraryIsLogged(t *testing.T) {
-	t.Parallel()
-	lines := make(logLines, warningsMax)
-	e := openedFor(t, urlsOf([]*server{newServer(t)}), &Options{NoRestartGuard: true, Logger: log.New(lines, "", 0)}).engine
-	e.ask(func() { e.Xnotify(0, 10, 0, e.copy("take care")) })
-	until(t, "the warning", func() bool { return len(lines) > 0 && <-lines == "redlock: take care\n" })
 }

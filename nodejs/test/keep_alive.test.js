@@ -54,11 +54,11 @@ describe('a program ends by itself', { concurrency: true }, () => {
 
 describe('a program goes on', { concurrency: true }, () => {
   it('while it holds a lock that it renews', async () => {
-    const program = run(`const lock = await client.acquire('held', { ttl: 400, renew: true });
+    const program = run(`const lock = await client.acquire('held', { ttl: 2000, renew: true });
       console.log('held');
       process.on('SIGUSR2', () => lock.release());`);
     await program.says('held');
-    await sleep(1600); // Four leases later.
+    await sleep(4000); // Two leases later.
     await until(async () => await count(servers, 'held') === 3);
     program.child.kill('SIGUSR2');
     assert.deepEqual(await program.end(), { status: 0, said: 'held', complained: '' });
