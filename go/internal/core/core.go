@@ -22,13 +22,13 @@ func New(v0 Xhost, v1 Xwasi_snapshot_preview1) *Module {
 	m := new(Module)
 	m._host = v0
 	m._wasi_snapshot_preview1 = v1
-	m.t0 = make([]any, 154)
+	m.t0 = make([]any, 155)
 	m.memory = make([]byte, 0x80000)
-	m.elements = [][]any{{m._malloc, m._calloc, m._realloc, m._strdup, m._free, m._callbackHash, m._callbackValDup, m._callbackKeyCompare, m._callbackKeyDestructor, m._callbackValDestructor, m._redisPushAutoFree, m._createStringObject, m._createArrayObject, m._createIntegerObject, m._createDoubleObject, m._createNilObject, m._createBoolObject, m._freeReplyObject, m._redisNetClose, m._redisAsyncRead, m._redisAsyncWrite, m._redisNetRead, m._redisNetWrite, m._rlk_client_io_closed, m._on_prepare, m._on_check, m._on_handle_closed, m._on_grace, m._on_drained, _on_timer, m.fn126, m._libc_calloc, m._libc_free, m._now_us, m._wall_us, m._token, m._alloc, m._release, m._connect_node, m._disconnect_node, m._doubt_node, m._listen_to_node, m._send_command, m._trace, m._on_wait_timer, m._on_over, m._strcasecmp, m._heard_remaining, m._describe, m._heard, fn238, m._on_node_alarm, m._gone, m._done, m.fn291, m._on_alarm, m._on_answer, m._on_admission_alarm, m.fn407, m.fn410, m.fn413, m.fn414, m.fn416, m.fn417, m.fn418, m.fn419, m.fn452, m._tell, m.fn467, m._on_lost, m._on_at_risk, m._on_waiting, m._on_acquired, m._on_extended, m._on_released, m._on_unwanted_released, m._on_judged, m._on_looked, m._on_lookups_answered, m._on_disconnect, m._on_connect, m._on_patience, m._on_vanished, m._on_ready, m._rlk_link_heard_list, m._create_bounded_array, m._create_bounded_string, m._rlk_slots_free, m._create_array, m._create_string, m._create_nil, m._create_integer, m._on_poll, m._io_cleanup, _del_write, m._add_write, m._del_read, m._add_read, m._on_closed, m._on_reply, m._on_next, m.fn587, m.fn588, m._on_pong, m.fn589, m._on_hello, m._on_auth, m._on_select, m._on_info, m._on_config, m._on_tag_shard, m.fn606, m._on_told, m._on_written, m._on_time, m._on_found, m._on_checked, m._on_enrolled, m.fn670, m.fn671, m._on_greeted, m._on_subscribed, m.fn677, m.fn672, m._on_unasked, m._on_trace, m._on_quorum, m._on_credentials, m.fn733, m.fn735, m._on_changed, m._on_peeked, m._on_lost_permit, m._on_at_risk_permit, m._on_waiting_permit, m.fn752, m.fn753, m.fn754, m.fn756, m.fn757, m.fn758, m._on_acquired_permit, m._on_extended_permit, m._on_released_permit, m._strcmp, m.fn813, m.fn845, m.___stdio_seek, m.___stdio_write, m.___stdio_read, m.___stdio_close, m._sn_write, m._string_read}}
+	m.elements = [][]any{{m._malloc, m._calloc, m._realloc, m._strdup, m._free, m._callbackHash, m._callbackValDup, m._callbackKeyCompare, m._callbackKeyDestructor, m._callbackValDestructor, m._redisPushAutoFree, m._createStringObject, m._createArrayObject, m._createIntegerObject, m._createDoubleObject, m._createNilObject, m._createBoolObject, m._freeReplyObject, m._redisNetClose, m._redisAsyncRead, m._redisAsyncWrite, m._redisNetRead, m._redisNetWrite, m._rlk_client_io_closed, m._on_prepare, m._on_check, m._on_handle_closed, m._on_grace, m._on_drained, _on_timer, m.fn128, m._libc_calloc, m._libc_free, m._now_us, m._wall_us, m._token, m._alloc, m._release, m._connect_node, m._disconnect_node, m._doubt_node, m._listen_to_node, m._send_command, m._trace, m._on_wait_timer, m._on_over, m._strcasecmp, m._heard_remaining, m._describe, m._heard, fn247, m._on_node_alarm, m._gone, m._done, m.fn300, m._on_alarm, m._on_answer, m._on_admission_alarm, m.fn416, m.fn419, m.fn422, m.fn423, m.fn425, m.fn426, m.fn427, m.fn428, m.fn461, m._tell, m.fn476, m._on_lost, m._on_at_risk, m._on_waiting, m._on_acquired, m._on_extended, m._on_released, m._on_unwanted_released, m._on_judged, m._on_looked, m._on_lookups_answered, m._on_disconnect, m._on_connect, m._on_patience, m._on_vanished, m._on_ready, m._rlk_link_heard_list, m._create_bounded_array, m._create_bounded_string, m._rlk_slots_free, m._create_array, m._create_string, m._create_nil, m._create_integer, m._on_poll, m._io_cleanup, _del_write, m._add_write, m._del_read, m._add_read, m._on_closed, m._on_reply, m._on_next, m.fn597, m.fn598, m._on_pong, m.fn599, m._on_hello, m._on_auth, m._on_select, m._on_info, m._on_config, m._on_tag_shard, m.fn616, m._on_told, m._on_written, m._on_time, m._on_found, m._on_checked, m._on_enrolled, m.fn680, m.fn681, m._on_greeted, m._on_subscribed, m.fn687, m.fn682, m._on_unasked, m._on_trace, m._on_quorum, m._on_credentials, m._on_warning, m.fn755, m.fn757, m._on_changed, m._on_peeked, m._on_lost_permit, m._on_at_risk_permit, m._on_waiting_permit, m.fn774, m.fn775, m.fn776, m.fn778, m.fn779, m.fn780, m._on_acquired_permit, m._on_extended_permit, m._on_released_permit, m._strcmp, m.fn835, m.fn867, m.___stdio_seek, m.___stdio_write, m.___stdio_read, m.___stdio_close, m._sn_write, m._string_read}}
 	table_init(m.t0, m.elements[0], i32(1), 0, len(m.elements[0]))
 	m.elements[0] = nil
 	memory_init(m.memory, data0, uint32(i32(1024)), 0, len(data0))
-	m.___stack_pointer = i32(322432)
+	m.___stack_pointer = i32(324448)
 	m.___tls_base = i32(0)
 	if i, ok := any(v0).(interface {
 		Init(any)
@@ -252,7 +252,7 @@ func (m *Module) _redisAsyncConnectWithOptions(v0 int32) int32 {
 		}
 		v2 = i32(0)
 		{
-			t9 := int32(load32(mem, uint64(uint32(i32(0)))+57136))
+			t9 := int32(load32(mem, uint64(uint32(i32(0)))+59152))
 			t10 := m.t0[uint(t9)].(func(int32) int32)(i32(24))
 			mem = m.memory
 			v4 = t10
@@ -262,9 +262,9 @@ func (m *Module) _redisAsyncConnectWithOptions(v0 int32) int32 {
 			store64(mem, uint64(uint32(v4))+8, uint64(i64(0)))
 			store32(mem, uint32(v4), uint32(i32(0)))
 			store64(mem, uint64(uint32(v4))+16, uint64(i64(0)))
-			store32(mem, uint64(uint32(v4))+4, uint32(i32(57156)))
+			store32(mem, uint64(uint32(v4))+4, uint32(i32(59172)))
 			{
-				t11 := int32(load32(mem, uint64(uint32(i32(0)))+57136))
+				t11 := int32(load32(mem, uint64(uint32(i32(0)))+59152))
 				t12 := m.t0[uint(t11)].(func(int32) int32)(i32(24))
 				mem = m.memory
 				v5 = t12
@@ -274,8 +274,8 @@ func (m *Module) _redisAsyncConnectWithOptions(v0 int32) int32 {
 				store64(mem, uint64(uint32(v5))+8, uint64(i64(0)))
 				store32(mem, uint32(v5), uint32(i32(0)))
 				store64(mem, uint64(uint32(v5))+16, uint64(i64(0)))
-				store32(mem, uint64(uint32(v5))+4, uint32(i32(57156)))
-				t13 := int32(load32(mem, uint64(uint32(i32(57136)))+8))
+				store32(mem, uint64(uint32(v5))+4, uint32(i32(59172)))
+				t13 := int32(load32(mem, uint64(uint32(i32(59152)))+8))
 				t14 := m.t0[uint(t13)].(func(int32, int32) int32)(v3, i32(300))
 				mem = m.memory
 				v0 = t14
@@ -374,7 +374,7 @@ func (m *Module) _dictRelease(v0 int32) {
 					mem = m.memory
 				}
 			l3:
-				t13 := int32(load32(mem, uint64(uint32(i32(57136)))+16))
+				t13 := int32(load32(mem, uint64(uint32(i32(59152)))+16))
 				m.t0[uint(t13)].(func(int32))(v4)
 				mem = m.memory
 				t14 := int32(load32(mem, uint64(uint32(v0))+16))
@@ -397,13 +397,13 @@ func (m *Module) _dictRelease(v0 int32) {
 	}
 l0:
 	t17 := int32(load32(mem, uint32(v0)))
-	t18 := int32(load32(mem, uint64(uint32(i32(57136)))+16))
+	t18 := int32(load32(mem, uint64(uint32(i32(59152)))+16))
 	m.t0[uint(t18)].(func(int32))(t17)
 	mem = m.memory
 	store32(mem, uint64(uint32(v0))+16, uint32(i32(0)))
 	store64(mem, uint64(uint32(v0))+8, uint64(i64(0)))
 	store32(mem, uint32(v0), uint32(i32(0)))
-	t19 := int32(load32(mem, uint64(uint32(i32(57136)))+16))
+	t19 := int32(load32(mem, uint64(uint32(i32(59152)))+16))
 	m.t0[uint(t19)].(func(int32))(v0)
 }
 func (m *Module) _redisAsyncConnect(v0, v1 int32) int32 {
@@ -591,7 +591,7 @@ func (m *Module) ___redisAsyncFree(v0 int32) {
 			v2 = t3
 			t4 := int32(load32(mem, uint64(uint32(v1))+4))
 			v3 = t4
-			t5 := int32(load32(mem, uint64(uint32(i32(57136)))+16))
+			t5 := int32(load32(mem, uint64(uint32(i32(59152)))+16))
 			m.t0[uint(t5)].(func(int32))(v1)
 			mem = m.memory
 			{
@@ -636,7 +636,7 @@ l0:
 			v2 = t12
 			t13 := int32(load32(mem, uint64(uint32(v1))+4))
 			v3 = t13
-			t14 := int32(load32(mem, uint64(uint32(i32(57136)))+16))
+			t14 := int32(load32(mem, uint64(uint32(i32(59152)))+16))
 			m.t0[uint(t14)].(func(int32))(v1)
 			mem = m.memory
 			{
@@ -909,17 +909,17 @@ func (m *Module) _redisProcessCallbacks(v0 int32) {
 									v7 = t27 + v10
 									t29 := v7
 									v9 = v9 - v10
-									t30 := m._strncasecmp(t29, i32(34266), v9)
+									t30 := m._strncasecmp(t29, i32(35314), v9)
 									mem = m.memory
 									if t30 == 0 {
 										goto l13
 									}
-									t31 := m._strncasecmp(v7, i32(33874), v9)
+									t31 := m._strncasecmp(v7, i32(34922), v9)
 									mem = m.memory
 									if t31 == 0 {
 										goto l13
 									}
-									t32 := m._strncasecmp(v7, i32(34264), v9)
+									t32 := m._strncasecmp(v7, i32(35312), v9)
 									mem = m.memory
 									if t32 == 0 {
 										goto l13
@@ -974,7 +974,7 @@ func (m *Module) _redisProcessCallbacks(v0 int32) {
 										v11 = t44
 										t45 := int32(load32(mem, uint64(uint32(v7))+4))
 										v8 = t45
-										t46 := int32(load32(mem, uint64(uint32(i32(57136)))+16))
+										t46 := int32(load32(mem, uint64(uint32(i32(59152)))+16))
 										m.t0[uint(t46)].(func(int32))(v7)
 										mem = m.memory
 										goto l19
@@ -987,7 +987,7 @@ func (m *Module) _redisProcessCallbacks(v0 int32) {
 										store32(mem, uint64(uint32(v0))+4, uint32(i32(2)))
 										t47 := int32(load32(mem, uint64(uint32(v6))+28))
 										store32(mem, uint32(v1), uint32(t47))
-										_ = m._snprintf(v2, i32(128), i32(16745), v1)
+										_ = m._snprintf(v2, i32(128), i32(17236), v1)
 										mem = m.memory
 										t49 := int32(load32(mem, uint64(uint32(v1))+4))
 										t50 := int32(load32(mem, uint64(uint32(v0))+148))
@@ -1020,10 +1020,10 @@ func (m *Module) _redisProcessCallbacks(v0 int32) {
 													store32(mem, uint64(uint32(v0))+264, uint32(i32(0)))
 												}
 											l23:
-												t58 := int32(load32(mem, uint64(uint32(i32(57136)))+16))
+												t58 := int32(load32(mem, uint64(uint32(i32(59152)))+16))
 												m.t0[uint(t58)].(func(int32))(v6)
 												mem = m.memory
-												m.___assert_fail(i32(37096), i32(36240), i32(436), i32(12953))
+												m.___assert_fail(i32(38691), i32(37616), i32(436), i32(13066))
 												mem = m.memory
 												panic("unreachable")
 											}
@@ -1057,7 +1057,7 @@ func (m *Module) _redisProcessCallbacks(v0 int32) {
 												t63 := int32(load32(mem, uint64(uint32(v0))+140))
 												v7 = t63
 												if v7&i32(32) == 0 {
-													m.___assert_fail(i32(39017), i32(36240), i32(629), i32(14591))
+													m.___assert_fail(i32(40697), i32(37616), i32(629), i32(14860))
 													mem = m.memory
 													panic("unreachable")
 												}
@@ -1080,7 +1080,7 @@ func (m *Module) _redisProcessCallbacks(v0 int32) {
 													v8 = t66
 													t67 := int32(load32(mem, uint32(v8)))
 													if t67 != i32(1) {
-														m.___assert_fail(i32(38738), i32(36240), i32(484), i32(29574))
+														m.___assert_fail(i32(40418), i32(37616), i32(484), i32(30418))
 														mem = m.memory
 														panic("unreachable")
 													}
@@ -1195,7 +1195,7 @@ func (m *Module) _redisProcessCallbacks(v0 int32) {
 												v11 = t99
 												t100 := int32(load32(mem, uint64(uint32(v6))+4))
 												v8 = t100
-												t101 := int32(load32(mem, uint64(uint32(i32(57136)))+16))
+												t101 := int32(load32(mem, uint64(uint32(i32(59152)))+16))
 												m.t0[uint(t101)].(func(int32))(v6)
 												mem = m.memory
 												goto l19
@@ -1230,10 +1230,10 @@ func (m *Module) _redisProcessCallbacks(v0 int32) {
 									{
 										{
 											v12 = v12 + v13
-											t107 := m._strcasecmp(v12, i32(34266))
+											t107 := m._strcasecmp(v12, i32(35314))
 											mem = m.memory
 											if t107 != 0 {
-												t109 := m._strcasecmp(v12, i32(34264))
+												t109 := m._strcasecmp(v12, i32(35312))
 												mem = m.memory
 												if t109 != 0 {
 													goto l43
@@ -1333,7 +1333,7 @@ func (m *Module) _redisProcessCallbacks(v0 int32) {
 															mem = m.memory
 														}
 													l52:
-														t134 := int32(load32(mem, uint64(uint32(i32(57136)))+16))
+														t134 := int32(load32(mem, uint64(uint32(i32(59152)))+16))
 														m.t0[uint(t134)].(func(int32))(v7)
 														mem = m.memory
 														v12 = v10 + i32(16)
@@ -1350,7 +1350,7 @@ func (m *Module) _redisProcessCallbacks(v0 int32) {
 												}
 											}
 											if v7 == 0 {
-												m.___assert_fail(i32(38312), i32(36240), i32(506), i32(29574))
+												m.___assert_fail(i32(39992), i32(37616), i32(506), i32(30418))
 												mem = m.memory
 												panic("unreachable")
 											}
@@ -1369,7 +1369,7 @@ func (m *Module) _redisProcessCallbacks(v0 int32) {
 										v6 = t138
 										t139 := int32(load32(mem, uint32(v6)))
 										if t139 != i32(3) {
-											m.___assert_fail(i32(37157), i32(36240), i32(517), i32(29574))
+											m.___assert_fail(i32(38752), i32(37616), i32(517), i32(30418))
 											mem = m.memory
 											panic("unreachable")
 										}
@@ -1418,10 +1418,10 @@ func (m *Module) _redisProcessCallbacks(v0 int32) {
 											store64(mem, uint32(v10), uint64(t151))
 											t152 := int64(load64(mem, uint32(v6)))
 											store64(mem, uint64(uint32(v1))+8, uint64(t152))
-											t153 := int32(load32(mem, uint64(uint32(i32(57136)))+16))
+											t153 := int32(load32(mem, uint64(uint32(i32(59152)))+16))
 											m.t0[uint(t153)].(func(int32))(v6)
 											mem = m.memory
-											t154 := int32(load32(mem, uint64(uint32(i32(0)))+57136))
+											t154 := int32(load32(mem, uint64(uint32(i32(0)))+59152))
 											t155 := m.t0[uint(t154)].(func(int32) int32)(i32(20))
 											mem = m.memory
 											v6 = t155
@@ -1507,7 +1507,7 @@ func (m *Module) _redisProcessCallbacks(v0 int32) {
 							if v6&i32(64) == 0 {
 								goto l16
 							}
-							t175 := int32(load32(mem, uint64(uint32(i32(0)))+57136))
+							t175 := int32(load32(mem, uint64(uint32(i32(0)))+59152))
 							t176 := m.t0[uint(t175)].(func(int32) int32)(i32(20))
 							mem = m.memory
 							v6 = t176
@@ -1649,10 +1649,10 @@ func (m *Module) _redisProcessCallbacks(v0 int32) {
 					store32(mem, uint64(uint32(v0))+264, uint32(i32(0)))
 				}
 			l68:
-				t186 := int32(load32(mem, uint64(uint32(i32(57136)))+16))
+				t186 := int32(load32(mem, uint64(uint32(i32(59152)))+16))
 				m.t0[uint(t186)].(func(int32))(v6)
 				mem = m.memory
-				m.___assert_fail(i32(37096), i32(36240), i32(436), i32(12953))
+				m.___assert_fail(i32(38691), i32(37616), i32(436), i32(13066))
 				mem = m.memory
 				panic("unreachable")
 			}
@@ -1733,10 +1733,10 @@ func (m *Module) _redisAsyncRead(v0 int32) {
 						store32(mem, uint64(uint32(v0))+264, uint32(i32(0)))
 					}
 				l5:
-					t8 := int32(load32(mem, uint64(uint32(i32(57136)))+16))
+					t8 := int32(load32(mem, uint64(uint32(i32(59152)))+16))
 					m.t0[uint(t8)].(func(int32))(v2)
 					mem = m.memory
-					m.___assert_fail(i32(37096), i32(36240), i32(436), i32(12953))
+					m.___assert_fail(i32(38691), i32(37616), i32(436), i32(13066))
 					mem = m.memory
 					panic("unreachable")
 				}
@@ -1844,7 +1844,7 @@ func (m *Module) _redisAsyncHandleRead(v0 int32) {
 		t0 := int32(load32(mem, uint64(uint32(v0))+140))
 		v1 = t0
 		if v1&i32(16) != 0 {
-			m.___assert_fail(i32(45041), i32(36240), i32(727), i32(35718))
+			m.___assert_fail(i32(46918), i32(37616), i32(727), i32(37094))
 			panic("unreachable")
 		}
 		{
@@ -2079,10 +2079,10 @@ l1:
 				store32(mem, uint64(uint32(v0))+264, uint32(i32(0)))
 			}
 		l6:
-			t10 := int32(load32(mem, uint64(uint32(i32(57136)))+16))
+			t10 := int32(load32(mem, uint64(uint32(i32(59152)))+16))
 			m.t0[uint(t10)].(func(int32))(v1)
 			mem = m.memory
-			m.___assert_fail(i32(37096), i32(36240), i32(436), i32(12953))
+			m.___assert_fail(i32(38691), i32(37616), i32(436), i32(13066))
 			mem = m.memory
 			panic("unreachable")
 		}
@@ -2162,10 +2162,10 @@ func (m *Module) _redisAsyncWrite(v0 int32) {
 						store32(mem, uint64(uint32(v0))+264, uint32(i32(0)))
 					}
 				l5:
-					t8 := int32(load32(mem, uint64(uint32(i32(57136)))+16))
+					t8 := int32(load32(mem, uint64(uint32(i32(59152)))+16))
 					m.t0[uint(t8)].(func(int32))(v2)
 					mem = m.memory
-					m.___assert_fail(i32(37096), i32(36240), i32(436), i32(12953))
+					m.___assert_fail(i32(38691), i32(37616), i32(436), i32(13066))
 					mem = m.memory
 					panic("unreachable")
 				}
@@ -2352,7 +2352,7 @@ func (m *Module) _redisAsyncHandleWrite(v0 int32) {
 		t0 := int32(load32(mem, uint64(uint32(v0))+140))
 		v1 = t0
 		if v1&i32(16) != 0 {
-			m.___assert_fail(i32(45041), i32(36240), i32(762), i32(30627))
+			m.___assert_fail(i32(46918), i32(37616), i32(762), i32(31471))
 			panic("unreachable")
 		}
 		{
@@ -2455,7 +2455,7 @@ func (m *Module) _callbackValDup(v0, v1 int32) int32 {
 	var v2 int32
 	mem := m.memory
 	{
-		t0 := int32(load32(mem, uint64(uint32(i32(0)))+57136))
+		t0 := int32(load32(mem, uint64(uint32(i32(0)))+59152))
 		t1 := m.t0[uint(t0)].(func(int32) int32)(i32(20))
 		mem = m.memory
 		v2 = t1
@@ -2550,7 +2550,7 @@ func (m *Module) _callbackKeyDestructor(v0, v1 int32) {
 	m._sdsfree(v1)
 }
 func (m *Module) _callbackValDestructor(v0, v1 int32) {
-	t0 := int32(load32(m.memory, uint64(uint32(i32(57136)))+16))
+	t0 := int32(load32(m.memory, uint64(uint32(i32(59152)))+16))
 	m.t0[uint(t0)].(func(int32))(v1)
 }
 func (m *Module) _freeReplyObject(v0 int32) {
@@ -2618,12 +2618,12 @@ func (m *Module) _freeReplyObject(v0 int32) {
 				v1 = t9
 			}
 		l3:
-			t10 := int32(load32(mem, uint64(uint32(i32(57136)))+16))
+			t10 := int32(load32(mem, uint64(uint32(i32(59152)))+16))
 			m.t0[uint(t10)].(func(int32))(v1)
 			mem = m.memory
 		}
 	l1:
-		t11 := int32(load32(mem, uint64(uint32(i32(57136)))+16))
+		t11 := int32(load32(mem, uint64(uint32(i32(59152)))+16))
 		m.t0[uint(t11)].(func(int32))(v0)
 	}
 }
@@ -2633,10 +2633,10 @@ func (m *Module) ___redisSetError(v0, v1, v2 int32) {
 	{
 		if v2 == 0 {
 			if v1 != i32(1) {
-				m.___assert_fail(i32(37243), i32(36042), i32(695), i32(16791))
+				m.___assert_fail(i32(38950), i32(37418), i32(695), i32(17282))
 				panic("unreachable")
 			}
-			t4 := int32(load32(mem, uint32(m.___tls_base+i32(60200))))
+			t4 := int32(load32(mem, uint32(m.___tls_base+i32(62216))))
 			_ = m._strerror_r(t4, v0+i32(8), i32(128))
 			return
 		}
@@ -2685,27 +2685,27 @@ func (m *Module) _redisFree(v0 int32) {
 		m._redisReaderFree(t3)
 		mem = m.memory
 		t4 := int32(load32(mem, uint64(uint32(v0))+164))
-		t5 := int32(load32(mem, uint64(uint32(i32(57136)))+16))
+		t5 := int32(load32(mem, uint64(uint32(i32(59152)))+16))
 		m.t0[uint(t5)].(func(int32))(t4)
 		mem = m.memory
 		t6 := int32(load32(mem, uint32(v0+i32(168))))
-		t7 := int32(load32(mem, uint64(uint32(i32(57136)))+16))
+		t7 := int32(load32(mem, uint64(uint32(i32(59152)))+16))
 		m.t0[uint(t7)].(func(int32))(t6)
 		mem = m.memory
 		t8 := int32(load32(mem, uint64(uint32(v0))+176))
-		t9 := int32(load32(mem, uint64(uint32(i32(57136)))+16))
+		t9 := int32(load32(mem, uint64(uint32(i32(59152)))+16))
 		m.t0[uint(t9)].(func(int32))(t8)
 		mem = m.memory
 		t10 := int32(load32(mem, uint64(uint32(v0))+156))
-		t11 := int32(load32(mem, uint64(uint32(i32(57136)))+16))
+		t11 := int32(load32(mem, uint64(uint32(i32(59152)))+16))
 		m.t0[uint(t11)].(func(int32))(t10)
 		mem = m.memory
 		t12 := int32(load32(mem, uint64(uint32(v0))+160))
-		t13 := int32(load32(mem, uint64(uint32(i32(57136)))+16))
+		t13 := int32(load32(mem, uint64(uint32(i32(59152)))+16))
 		m.t0[uint(t13)].(func(int32))(t12)
 		mem = m.memory
 		t14 := int32(load32(mem, uint64(uint32(v0))+180))
-		t15 := int32(load32(mem, uint64(uint32(i32(57136)))+16))
+		t15 := int32(load32(mem, uint64(uint32(i32(59152)))+16))
 		m.t0[uint(t15)].(func(int32))(t14)
 		mem = m.memory
 		{
@@ -2740,7 +2740,7 @@ func (m *Module) _redisFree(v0 int32) {
 		}
 	l3:
 		memory_fill(mem, uint32(v0), i32(255), uint32(i32(204)))
-		t21 := int32(load32(mem, uint64(uint32(i32(57136)))+16))
+		t21 := int32(load32(mem, uint64(uint32(i32(59152)))+16))
 		m.t0[uint(t21)].(func(int32))(v0)
 	}
 }
@@ -2752,7 +2752,7 @@ func (m *Module) _redisConnectWithOptions(v0 int32) int32 {
 	mem := m.memory
 	{
 		{
-			t1 := int32(load32(mem, uint64(uint32(i32(57136)))+4))
+			t1 := int32(load32(mem, uint64(uint32(i32(59152)))+4))
 			t2 := m.t0[uint(t1)].(func(int32, int32) int32)(i32(1), i32(204))
 			mem = m.memory
 			v2 = t2
@@ -2763,11 +2763,11 @@ func (m *Module) _redisConnectWithOptions(v0 int32) int32 {
 			goto l1
 		}
 	l0:
-		store32(mem, uint32(v2), uint32(i32(57208)))
+		store32(mem, uint32(v2), uint32(i32(59224)))
 		t3 := m._sdsempty()
 		mem = m.memory
 		store32(mem, uint64(uint32(v2))+144, uint32(t3))
-		t4 := m._redisReaderCreateWithFunctions(i32(57180))
+		t4 := m._redisReaderCreateWithFunctions(i32(59196))
 		mem = m.memory
 		v3 = t4
 		store32(mem, uint64(uint32(v2))+136, uint32(i32(-1)))
@@ -3381,7 +3381,7 @@ func (m *Module) _createStringObject(v0, v1, v2 int32) int32 {
 	t0 := int32(load32(mem, uint32(v0)))
 	v3 = t0
 	{
-		t1 := int32(load32(mem, uint64(uint32(i32(57136)))+4))
+		t1 := int32(load32(mem, uint64(uint32(i32(59152)))+4))
 		t2 := m.t0[uint(t1)].(func(int32, int32) int32)(i32(1), i32(48))
 		mem = m.memory
 		v4 = t2
@@ -3402,7 +3402,7 @@ func (m *Module) _createStringObject(v0, v1, v2 int32) int32 {
 				if v3 != i32(14) {
 					goto l1
 				}
-				t4 := int32(load32(mem, uint64(uint32(i32(0)))+57136))
+				t4 := int32(load32(mem, uint64(uint32(i32(0)))+59152))
 				t5 := m.t0[uint(t4)].(func(int32) int32)(v2 + i32(-3))
 				mem = m.memory
 				v3 = t5
@@ -3421,7 +3421,7 @@ func (m *Module) _createStringObject(v0, v1, v2 int32) int32 {
 				goto l4
 			}
 		l2:
-			t10 := int32(load32(mem, uint64(uint32(i32(0)))+57136))
+			t10 := int32(load32(mem, uint64(uint32(i32(0)))+59152))
 			t11 := m.t0[uint(t10)].(func(int32) int32)(v2 + i32(1))
 			mem = m.memory
 			v3 = t11
@@ -3461,10 +3461,10 @@ func (m *Module) _createStringObject(v0, v1, v2 int32) int32 {
 l0:
 	return i32(0)
 l1:
-	m.___assert_fail(i32(37372), i32(36042), i32(137), i32(13047))
+	m.___assert_fail(i32(39079), i32(37418), i32(137), i32(13160))
 	panic("unreachable")
 l6:
-	m.___assert_fail(i32(38580), i32(36042), i32(164), i32(13047))
+	m.___assert_fail(i32(40260), i32(37418), i32(164), i32(13160))
 	panic("unreachable")
 }
 func (m *Module) _createArrayObject(v0, v1 int32) int32 {
@@ -3474,7 +3474,7 @@ func (m *Module) _createArrayObject(v0, v1 int32) int32 {
 	v2 = t0
 	v3 = i32(0)
 	{
-		t1 := int32(load32(mem, uint64(uint32(i32(57136)))+4))
+		t1 := int32(load32(mem, uint64(uint32(i32(59152)))+4))
 		t2 := m.t0[uint(t1)].(func(int32, int32) int32)(i32(1), i32(48))
 		mem = m.memory
 		v4 = t2
@@ -3486,7 +3486,7 @@ func (m *Module) _createArrayObject(v0, v1 int32) int32 {
 			goto l1
 		}
 		if uint32(v1) < uint32(i32(0x40000000)) {
-			t3 := int32(load32(mem, uint64(uint32(i32(57136)))+4))
+			t3 := int32(load32(mem, uint64(uint32(i32(59152)))+4))
 			t4 := m.t0[uint(t3)].(func(int32, int32) int32)(v1, i32(4))
 			mem = m.memory
 			t5 := v4
@@ -3531,14 +3531,14 @@ func (m *Module) _createArrayObject(v0, v1 int32) int32 {
 l0:
 	return v3
 l4:
-	m.___assert_fail(i32(38580), i32(36042), i32(196), i32(12976))
+	m.___assert_fail(i32(40260), i32(37418), i32(196), i32(13089))
 	panic("unreachable")
 }
 func (m *Module) _createIntegerObject(v0 int32, v1 int64) int32 {
 	var v2, v3, v4 int32
 	mem := m.memory
 	{
-		t0 := int32(load32(mem, uint64(uint32(i32(57136)))+4))
+		t0 := int32(load32(mem, uint64(uint32(i32(59152)))+4))
 		t1 := m.t0[uint(t0)].(func(int32, int32) int32)(i32(1), i32(48))
 		mem = m.memory
 		v2 = t1
@@ -3569,7 +3569,7 @@ func (m *Module) _createIntegerObject(v0 int32, v1 int64) int32 {
 l0:
 	return v2
 l1:
-	m.___assert_fail(i32(38580), i32(36042), i32(216), i32(12994))
+	m.___assert_fail(i32(40260), i32(37418), i32(216), i32(0x3333))
 	panic("unreachable")
 }
 func (m *Module) _createDoubleObject(v0 int32, v1 float64, v2, v3 int32) int32 {
@@ -3580,7 +3580,7 @@ func (m *Module) _createDoubleObject(v0 int32, v1 float64, v2, v3 int32) int32 {
 		if v3 == i32(-1) {
 			goto l0
 		}
-		t0 := int32(load32(mem, uint64(uint32(i32(57136)))+4))
+		t0 := int32(load32(mem, uint64(uint32(i32(59152)))+4))
 		t1 := m.t0[uint(t0)].(func(int32, int32) int32)(i32(1), i32(48))
 		mem = m.memory
 		v5 = t1
@@ -3589,7 +3589,7 @@ func (m *Module) _createDoubleObject(v0 int32, v1 float64, v2, v3 int32) int32 {
 		}
 		store64(mem, uint64(uint32(v5))+16, math.Float64bits(v1))
 		store32(mem, uint32(v5), uint32(i32(7)))
-		t2 := int32(load32(mem, uint64(uint32(i32(0)))+57136))
+		t2 := int32(load32(mem, uint64(uint32(i32(0)))+59152))
 		t3 := m.t0[uint(t2)].(func(int32) int32)(v3 + i32(1))
 		mem = m.memory
 		t4 := v5
@@ -3632,14 +3632,14 @@ func (m *Module) _createDoubleObject(v0 int32, v1 float64, v2, v3 int32) int32 {
 l0:
 	return v4
 l3:
-	m.___assert_fail(i32(38580), i32(36042), i32(253), i32(13066))
+	m.___assert_fail(i32(40260), i32(37418), i32(253), i32(13179))
 	panic("unreachable")
 }
 func (m *Module) _createNilObject(v0 int32) int32 {
 	var v1, v2, v3 int32
 	mem := m.memory
 	{
-		t0 := int32(load32(mem, uint64(uint32(i32(57136)))+4))
+		t0 := int32(load32(mem, uint64(uint32(i32(59152)))+4))
 		t1 := m.t0[uint(t0)].(func(int32, int32) int32)(i32(1), i32(48))
 		mem = m.memory
 		v1 = t1
@@ -3669,14 +3669,14 @@ func (m *Module) _createNilObject(v0 int32) int32 {
 l0:
 	return v1
 l1:
-	m.___assert_fail(i32(38580), i32(36042), i32(271), i32(13031))
+	m.___assert_fail(i32(40260), i32(37418), i32(271), i32(13144))
 	panic("unreachable")
 }
 func (m *Module) _createBoolObject(v0, v1 int32) int32 {
 	var v2, v3 int32
 	mem := m.memory
 	{
-		t0 := int32(load32(mem, uint64(uint32(i32(57136)))+4))
+		t0 := int32(load32(mem, uint64(uint32(i32(59152)))+4))
 		t1 := m.t0[uint(t0)].(func(int32, int32) int32)(i32(1), i32(48))
 		mem = m.memory
 		v2 = t1
@@ -3712,14 +3712,14 @@ func (m *Module) _createBoolObject(v0, v1 int32) int32 {
 l0:
 	return v2
 l1:
-	m.___assert_fail(i32(38580), i32(36042), i32(291), i32(13014))
+	m.___assert_fail(i32(40260), i32(37418), i32(291), i32(13127))
 	panic("unreachable")
 }
 func (m *Module) _redisReaderCreateWithFunctions(v0 int32) int32 {
 	var v1, v2, v3, v4 int32
 	mem := m.memory
 	{
-		t0 := int32(load32(mem, uint64(uint32(i32(57136)))+4))
+		t0 := int32(load32(mem, uint64(uint32(i32(59152)))+4))
 		t1 := m.t0[uint(t0)].(func(int32, int32) int32)(i32(1), i32(184))
 		mem = m.memory
 		v1 = t1
@@ -3735,7 +3735,7 @@ func (m *Module) _redisReaderCreateWithFunctions(v0 int32) int32 {
 			if v2 == 0 {
 				goto l1
 			}
-			t4 := int32(load32(mem, uint64(uint32(i32(57136)))+4))
+			t4 := int32(load32(mem, uint64(uint32(i32(59152)))+4))
 			t5 := m.t0[uint(t4)].(func(int32, int32) int32)(i32(9), i32(4))
 			mem = m.memory
 			t6 := v1
@@ -3751,7 +3751,7 @@ func (m *Module) _redisReaderCreateWithFunctions(v0 int32) int32 {
 				}
 			l3:
 				{
-					t8 := int32(load32(mem, uint64(uint32(i32(57136)))+4))
+					t8 := int32(load32(mem, uint64(uint32(i32(59152)))+4))
 					t9 := m.t0[uint(t8)].(func(int32, int32) int32)(i32(1), i32(32))
 					mem = m.memory
 					v3 = t9
@@ -3811,7 +3811,7 @@ func (m *Module) _redisReaderCreateWithFunctions(v0 int32) int32 {
 					goto l6
 				}
 				t19 := int32(load32(mem, uint32(v2)))
-				t20 := int32(load32(mem, uint64(uint32(i32(57136)))+16))
+				t20 := int32(load32(mem, uint64(uint32(i32(59152)))+16))
 				m.t0[uint(t20)].(func(int32))(t19)
 				mem = m.memory
 				{
@@ -3825,7 +3825,7 @@ func (m *Module) _redisReaderCreateWithFunctions(v0 int32) int32 {
 					{
 						t22 := int32(load32(mem, uint64(uint32(v1))+160))
 						t23 := int32(load32(mem, uint32(t22+v2)))
-						t24 := int32(load32(mem, uint64(uint32(i32(57136)))+16))
+						t24 := int32(load32(mem, uint64(uint32(i32(59152)))+16))
 						m.t0[uint(t24)].(func(int32))(t23)
 						mem = m.memory
 						v2 = v2 + i32(4)
@@ -3841,7 +3841,7 @@ func (m *Module) _redisReaderCreateWithFunctions(v0 int32) int32 {
 				v2 = t26
 			}
 		l6:
-			t27 := int32(load32(mem, uint64(uint32(i32(57136)))+16))
+			t27 := int32(load32(mem, uint64(uint32(i32(59152)))+16))
 			m.t0[uint(t27)].(func(int32))(v2)
 			mem = m.memory
 		}
@@ -3849,7 +3849,7 @@ func (m *Module) _redisReaderCreateWithFunctions(v0 int32) int32 {
 		t28 := int32(load32(mem, uint64(uint32(v1))+132))
 		m._sdsfree(t28)
 		mem = m.memory
-		t29 := int32(load32(mem, uint64(uint32(i32(57136)))+16))
+		t29 := int32(load32(mem, uint64(uint32(i32(59152)))+16))
 		m.t0[uint(t29)].(func(int32))(v1)
 	}
 l0:
@@ -3894,7 +3894,7 @@ func (m *Module) _redisReaderFree(v0 int32) {
 					goto l3
 				}
 				t5 := int32(load32(mem, uint32(v1)))
-				t6 := int32(load32(mem, uint64(uint32(i32(57136)))+16))
+				t6 := int32(load32(mem, uint64(uint32(i32(59152)))+16))
 				m.t0[uint(t6)].(func(int32))(t5)
 				mem = m.memory
 				{
@@ -3908,7 +3908,7 @@ func (m *Module) _redisReaderFree(v0 int32) {
 					{
 						t8 := int32(load32(mem, uint64(uint32(v0))+160))
 						t9 := int32(load32(mem, uint32(t8+v1)))
-						t10 := int32(load32(mem, uint64(uint32(i32(57136)))+16))
+						t10 := int32(load32(mem, uint64(uint32(i32(59152)))+16))
 						m.t0[uint(t10)].(func(int32))(t9)
 						mem = m.memory
 						v1 = v1 + i32(4)
@@ -3924,7 +3924,7 @@ func (m *Module) _redisReaderFree(v0 int32) {
 				v1 = t12
 			}
 		l3:
-			t13 := int32(load32(mem, uint64(uint32(i32(57136)))+16))
+			t13 := int32(load32(mem, uint64(uint32(i32(59152)))+16))
 			m.t0[uint(t13)].(func(int32))(v1)
 			mem = m.memory
 		}
@@ -3932,7 +3932,7 @@ func (m *Module) _redisReaderFree(v0 int32) {
 		t14 := int32(load32(mem, uint64(uint32(v0))+132))
 		m._sdsfree(t14)
 		mem = m.memory
-		t15 := int32(load32(mem, uint64(uint32(i32(57136)))+16))
+		t15 := int32(load32(mem, uint64(uint32(i32(59152)))+16))
 		m.t0[uint(t15)].(func(int32))(v0)
 	}
 }
@@ -4213,7 +4213,7 @@ l0:
 												goto l34
 											}
 										l31:
-											m.___assert_fail(i32(38384), i32(36225), i32(649), i32(28955))
+											m.___assert_fail(i32(40064), i32(37601), i32(649), i32(29799))
 											mem = m.memory
 											panic("unreachable")
 										}
@@ -4280,37 +4280,37 @@ l0:
 													fallthrough
 												case 27:
 													store32(mem, uint64(uint32(v2))+48, uint32(v5))
-													_ = m._snprintf(v2+i32(392), i32(8), i32(47633), v2+i32(48))
+													_ = m._snprintf(v2+i32(392), i32(8), i32(49510), v2+i32(48))
 													mem = m.memory
 													goto l28
 												case 3:
-													t17 := int32(mem[uint64(uint32(i32(0)))+47470])
+													t17 := int32(mem[uint64(uint32(i32(0)))+49347])
 													mem[uint32(v2+i32(396))] = byte(t17)
-													t18 := int32(load32(mem, uint64(uint32(i32(0)))+47466))
+													t18 := int32(load32(mem, uint64(uint32(i32(0)))+49343))
 													store32(mem, uint64(uint32(v2))+392, uint32(t18))
 													goto l28
 												case 6:
-													t19 := int32(mem[uint64(uint32(i32(0)))+47294])
+													t19 := int32(mem[uint64(uint32(i32(0)))+49171])
 													mem[uint32(v2+i32(396))] = byte(t19)
-													t20 := int32(load32(mem, uint64(uint32(i32(0)))+47290))
+													t20 := int32(load32(mem, uint64(uint32(i32(0)))+49167))
 													store32(mem, uint64(uint32(v2))+392, uint32(t20))
 													goto l28
 												case 2:
-													t21 := int32(mem[uint64(uint32(i32(0)))+47289])
+													t21 := int32(mem[uint64(uint32(i32(0)))+49166])
 													mem[uint32(v2+i32(396))] = byte(t21)
-													t22 := int32(load32(mem, uint64(uint32(i32(0)))+47285))
+													t22 := int32(load32(mem, uint64(uint32(i32(0)))+49162))
 													store32(mem, uint64(uint32(v2))+392, uint32(t22))
 													goto l28
 												case 0:
-													t23 := int32(mem[uint64(uint32(i32(0)))+47653])
+													t23 := int32(mem[uint64(uint32(i32(0)))+49530])
 													mem[uint32(v2+i32(396))] = byte(t23)
-													t24 := int32(load32(mem, uint64(uint32(i32(0)))+47649))
+													t24 := int32(load32(mem, uint64(uint32(i32(0)))+49526))
 													store32(mem, uint64(uint32(v2))+392, uint32(t24))
 													goto l28
 												case 1:
-													t25 := int32(mem[uint64(uint32(i32(0)))+47648])
+													t25 := int32(mem[uint64(uint32(i32(0)))+49525])
 													mem[uint32(v2+i32(396))] = byte(t25)
-													t26 := int32(load32(mem, uint64(uint32(i32(0)))+47644))
+													t26 := int32(load32(mem, uint64(uint32(i32(0)))+49521))
 													store32(mem, uint64(uint32(v2))+392, uint32(t26))
 													goto l28
 												}
@@ -4319,16 +4319,16 @@ l0:
 													goto l29
 												}
 												store32(mem, uint64(uint32(v2))+16, uint32(v5))
-												_ = m._snprintf(v2+i32(392), i32(8), i32(47639), v2+i32(16))
+												_ = m._snprintf(v2+i32(392), i32(8), i32(49516), v2+i32(16))
 												mem = m.memory
 												goto l28
 											l29:
 												store32(mem, uint64(uint32(v2))+32, uint32(v5&i32(255)))
-												_ = m._snprintf(v2+i32(392), i32(8), i32(47276), v2+i32(32))
+												_ = m._snprintf(v2+i32(392), i32(8), i32(49153), v2+i32(32))
 												mem = m.memory
 											l28:
 												store32(mem, uint32(v2), uint32(v2+i32(392)))
-												_ = m._snprintf(v2+i32(64), i32(128), i32(30476), v2)
+												_ = m._snprintf(v2+i32(64), i32(128), i32(31320), v2)
 												mem = m.memory
 												{
 													t30 := int32(load32(mem, uint32(v6)))
@@ -4461,11 +4461,11 @@ l0:
 												v3 = i32(-1)
 												store32(mem, uint64(uint32(v0))+168, uint32(i32(-1)))
 												mem[uint32(v0+i32(21))] = byte(i32(0))
-												t225 := int64(load64(mem, uint64(uint32(i32(0)))+30242))
+												t225 := int64(load64(mem, uint64(uint32(i32(0)))+31086))
 												store64(mem, uint32(v8), uint64(t225))
-												t226 := int64(load64(mem, uint64(uint32(i32(0)))+30250))
+												t226 := int64(load64(mem, uint64(uint32(i32(0)))+31094))
 												store64(mem, uint32(v8+i32(8)), uint64(t226))
-												t227 := int32(mem[uint64(uint32(i32(0)))+30258])
+												t227 := int32(mem[uint64(uint32(i32(0)))+31102])
 												mem[uint32(v8+i32(16))] = byte(t227)
 												goto l1
 											case 1:
@@ -4517,9 +4517,9 @@ l0:
 												v3 = i32(-1)
 												store32(mem, uint64(uint32(v0))+168, uint32(i32(-1)))
 												mem[uint64(uint32(v0))+17] = byte(i32(0))
-												t197 := int64(load64(mem, uint64(uint32(i32(0)))+30305))
+												t197 := int64(load64(mem, uint64(uint32(i32(0)))+31149))
 												store64(mem, uint32(v8), uint64(t197))
-												t198 := int64(load64(mem, uint64(uint32(i32(0)))+0x7666))
+												t198 := int64(load64(mem, uint64(uint32(i32(0)))+31154))
 												store64(mem, uint32(v8+i32(5)), uint64(t198))
 												goto l1
 											case 4:
@@ -4532,10 +4532,10 @@ l0:
 														default:
 															goto l98
 														case 0:
-															t210 := m._strcasecmp(v2+i32(64), i32(30137))
+															t210 := m._strcasecmp(v2+i32(64), i32(30981))
 															mem = m.memory
 															if t210 != 0 {
-																t212 := m._strcasecmp(v2+i32(64), i32(28797))
+																t212 := m._strcasecmp(v2+i32(64), i32(29663))
 																mem = m.memory
 																if t212 != 0 {
 																	goto l98
@@ -4546,10 +4546,10 @@ l0:
 															v22 = math.Float64frombits(0x7ff0000000000000)
 															goto l100
 														case 1:
-															t211 := m._strcasecmp(v2+i32(64), i32(30136))
+															t211 := m._strcasecmp(v2+i32(64), i32(30980))
 															mem = m.memory
 															if t211 != 0 {
-																t213 := m._strcasecmp(v2+i32(64), i32(28796))
+																t213 := m._strcasecmp(v2+i32(64), i32(29662))
 																mem = m.memory
 																if t213 != 0 {
 																	goto l98
@@ -4578,7 +4578,7 @@ l0:
 															}
 														}
 													l102:
-														m.___redisReaderSetError(v0, i32(4), i32(30343))
+														m.___redisReaderSetError(v0, i32(4), i32(31187))
 														mem = m.memory
 														goto l4
 													}
@@ -4629,13 +4629,13 @@ l0:
 												store64(mem, uint64(uint32(v0))+132, uint64(i64(0)))
 												store32(mem, uint64(uint32(v0))+168, uint32(i32(-1)))
 												mem[uint32(v0+i32(29))] = byte(i32(0))
-												t206 := int64(load64(mem, uint64(uint32(i32(0)))+33560))
+												t206 := int64(load64(mem, uint64(uint32(i32(0)))+34608))
 												store64(mem, uint32(v8), uint64(t206))
-												t207 := int64(load64(mem, uint64(uint32(i32(0)))+33568))
+												t207 := int64(load64(mem, uint64(uint32(i32(0)))+34616))
 												store64(mem, uint32(v8+i32(8)), uint64(t207))
-												t208 := int64(load64(mem, uint64(uint32(i32(0)))+33576))
+												t208 := int64(load64(mem, uint64(uint32(i32(0)))+34624))
 												store64(mem, uint32(v8+i32(16)), uint64(t208))
-												t209 := int32(mem[uint64(uint32(i32(0)))+33584])
+												t209 := int32(mem[uint64(uint32(i32(0)))+34632])
 												mem[uint32(v8+i32(24))] = byte(t209)
 												goto l4
 											case 5:
@@ -4645,7 +4645,7 @@ l0:
 													}
 													t180 := int32(int8(mem[uint32(v17)]))
 													v5 = t180
-													t181 := m._memchr(i32(38812), v5, i32(5))
+													t181 := m._memchr(i32(40492), v5, i32(5))
 													mem = m.memory
 													if t181 != 0 {
 														v15 = i32(8)
@@ -4702,9 +4702,9 @@ l0:
 												v3 = i32(-1)
 												store32(mem, uint64(uint32(v0))+168, uint32(i32(-1)))
 												mem[uint32(v0+i32(18))] = byte(i32(0))
-												t186 := int64(load64(mem, uint64(uint32(i32(0)))+30290))
+												t186 := int64(load64(mem, uint64(uint32(i32(0)))+31134))
 												store64(mem, uint32(v8), uint64(t186))
-												t187 := int64(load64(mem, uint64(uint32(i32(0)))+30296))
+												t187 := int64(load64(mem, uint64(uint32(i32(0)))+31140))
 												store64(mem, uint32(v8+i32(6)), uint64(t187))
 												goto l1
 											default:
@@ -4762,9 +4762,9 @@ l0:
 														v3 = i32(-1)
 														store32(mem, uint64(uint32(v0))+168, uint32(i32(-1)))
 														mem[uint32(v0+i32(20))] = byte(i32(0))
-														t54 := int64(load64(mem, uint64(uint32(i32(0)))+30273))
+														t54 := int64(load64(mem, uint64(uint32(i32(0)))+31117))
 														store64(mem, uint32(v8), uint64(t54))
-														t55 := int64(load64(mem, uint64(uint32(i32(0)))+30281))
+														t55 := int64(load64(mem, uint64(uint32(i32(0)))+31125))
 														store64(mem, uint32(v8+i32(8)), uint64(t55))
 														goto l1
 													}
@@ -4931,7 +4931,7 @@ l0:
 															v4 = i32(-1)
 															store32(mem, uint64(uint32(v0))+168, uint32(i32(-1)))
 															store32(mem, uint32(v0), uint32(i32(4)))
-															memory_copy(mem, uint32(v8), uint32(i32(44526)), uint32(i32(75)))
+															memory_copy(mem, uint32(v8), uint32(i32(46384)), uint32(i32(75)))
 															mem[uint64(uint32(v0))+79] = byte(i32(0))
 															goto l50
 														}
@@ -5034,7 +5034,7 @@ l0:
 														v21 = int64(v17)
 														if t116 != v21 {
 															if v20 <= v21 {
-																m.___assert_fail(i32(13399), i32(36225), i32(259), i32(29466))
+																m.___assert_fail(i32(13525), i32(37601), i32(259), i32(0x7666))
 																mem = m.memory
 																panic("unreachable")
 															}
@@ -5087,13 +5087,13 @@ l0:
 											v4 = i32(-1)
 											store32(mem, uint64(uint32(v0))+168, uint32(i32(-1)))
 											mem[uint64(uint32(v0))+35] = byte(i32(0))
-											t82 := int64(load64(mem, uint64(uint32(i32(0)))+33642))
+											t82 := int64(load64(mem, uint64(uint32(i32(0)))+34690))
 											store64(mem, uint32(v8), uint64(t82))
-											t83 := int64(load64(mem, uint64(uint32(i32(0)))+33650))
+											t83 := int64(load64(mem, uint64(uint32(i32(0)))+34698))
 											store64(mem, uint32(v9), uint64(t83))
-											t84 := int64(load64(mem, uint64(uint32(i32(0)))+33658))
+											t84 := int64(load64(mem, uint64(uint32(i32(0)))+34706))
 											store64(mem, uint32(v11), uint64(t84))
-											t85 := int64(load64(mem, uint64(uint32(i32(0)))+33665))
+											t85 := int64(load64(mem, uint64(uint32(i32(0)))+34713))
 											store64(mem, uint32(v12), uint64(t85))
 											goto l50
 										}
@@ -5127,11 +5127,11 @@ l0:
 										v4 = i32(-1)
 										store32(mem, uint64(uint32(v0))+168, uint32(i32(-1)))
 										mem[uint64(uint32(v0))+26] = byte(i32(0))
-										t74 := int64(load64(mem, uint64(uint32(i32(0)))+29651))
+										t74 := int64(load64(mem, uint64(uint32(i32(0)))+30495))
 										store64(mem, uint32(v8), uint64(t74))
-										t75 := int64(load64(mem, uint64(uint32(i32(0)))+29659))
+										t75 := int64(load64(mem, uint64(uint32(i32(0)))+30503))
 										store64(mem, uint32(v9), uint64(t75))
-										t76 := int64(load64(mem, uint64(uint32(i32(0)))+29665))
+										t76 := int64(load64(mem, uint64(uint32(i32(0)))+30509))
 										store64(mem, uint32(v10), uint64(t76))
 										goto l50
 									}
@@ -5164,7 +5164,7 @@ l0:
 										}
 										t119 := v3
 										v4 = v5 + i32(9)
-										t120 := int32(load32(mem, uint64(uint32(i32(57136)))+8))
+										t120 := int32(load32(mem, uint64(uint32(i32(59152)))+8))
 										t121 := m.t0[uint(t120)].(func(int32, int32) int32)(t119, v4<<2)
 										mem = m.memory
 										v3 = t121
@@ -5178,7 +5178,7 @@ l0:
 										}
 									l73:
 										{
-											t123 := int32(load32(mem, uint64(uint32(i32(57136)))+4))
+											t123 := int32(load32(mem, uint64(uint32(i32(59152)))+4))
 											t124 := m.t0[uint(t123)].(func(int32, int32) int32)(i32(1), i32(32))
 											mem = m.memory
 											v3 = t124
@@ -5322,11 +5322,11 @@ l0:
 								v4 = i32(-1)
 								store32(mem, uint64(uint32(v0))+168, uint32(i32(-1)))
 								mem[uint64(uint32(v0))+25] = byte(i32(0))
-								t151 := int64(load64(mem, uint64(uint32(i32(0)))+29629))
+								t151 := int64(load64(mem, uint64(uint32(i32(0)))+30473))
 								store64(mem, uint32(v8), uint64(t151))
-								t152 := int64(load64(mem, uint64(uint32(i32(0)))+29637))
+								t152 := int64(load64(mem, uint64(uint32(i32(0)))+0x7711))
 								store64(mem, uint32(v9), uint64(t152))
-								t153 := int64(load64(mem, uint64(uint32(i32(0)))+29642))
+								t153 := int64(load64(mem, uint64(uint32(i32(0)))+30486))
 								store64(mem, uint32(v8+i32(13)), uint64(t153))
 								goto l50
 							}
@@ -5380,13 +5380,13 @@ l0:
 								v4 = i32(-1)
 								store32(mem, uint64(uint32(v0))+168, uint32(i32(-1)))
 								mem[uint64(uint32(v0))+34] = byte(i32(0))
-								t161 := int64(load64(mem, uint64(uint32(i32(0)))+33611))
+								t161 := int64(load64(mem, uint64(uint32(i32(0)))+34659))
 								store64(mem, uint32(v8), uint64(t161))
-								t162 := int64(load64(mem, uint64(uint32(i32(0)))+33619))
+								t162 := int64(load64(mem, uint64(uint32(i32(0)))+34667))
 								store64(mem, uint32(v9), uint64(t162))
-								t163 := int64(load64(mem, uint64(uint32(i32(0)))+33627))
+								t163 := int64(load64(mem, uint64(uint32(i32(0)))+34675))
 								store64(mem, uint32(v11), uint64(t163))
-								t164 := int64(load64(mem, uint64(uint32(i32(0)))+33633))
+								t164 := int64(load64(mem, uint64(uint32(i32(0)))+34681))
 								store64(mem, uint32(v13), uint64(t164))
 								goto l50
 							}
@@ -5487,7 +5487,7 @@ l0:
 						}
 						goto l88
 					l67:
-						m.___assert_fail(i32(38452), i32(36225), i32(254), i32(29466))
+						m.___assert_fail(i32(40132), i32(37601), i32(254), i32(0x7666))
 						mem = m.memory
 						panic("unreachable")
 					l39:
@@ -5531,11 +5531,11 @@ l0:
 								v3 = i32(-1)
 								store32(mem, uint64(uint32(v0))+168, uint32(i32(-1)))
 								mem[uint32(v0+i32(27))] = byte(i32(0))
-								t237 := int64(load64(mem, uint64(uint32(i32(0)))+30319))
+								t237 := int64(load64(mem, uint64(uint32(i32(0)))+31163))
 								store64(mem, uint32(v8), uint64(t237))
-								t238 := int64(load64(mem, uint64(uint32(i32(0)))+30327))
+								t238 := int64(load64(mem, uint64(uint32(i32(0)))+31171))
 								store64(mem, uint32(v8+i32(8)), uint64(t238))
-								t239 := int64(load64(mem, uint64(uint32(i32(0)))+30334))
+								t239 := int64(load64(mem, uint64(uint32(i32(0)))+31178))
 								store64(mem, uint32(v8+i32(15)), uint64(t239))
 								goto l1
 							default:
@@ -5652,7 +5652,7 @@ l0:
 				goto l88
 			l114:
 				if v20 <= v21 {
-					m.___assert_fail(i32(13399), i32(36225), i32(259), i32(29466))
+					m.___assert_fail(i32(13525), i32(37601), i32(259), i32(0x7666))
 					panic("unreachable")
 				}
 				store64(mem, uint64(uint32(v4))+8, uint64(i64(-1)))
@@ -5757,7 +5757,7 @@ l1:
 	m.___stack_pointer = v2 + i32(400)
 	return v3
 l113:
-	m.___assert_fail(i32(38452), i32(36225), i32(254), i32(29466))
+	m.___assert_fail(i32(40132), i32(37601), i32(254), i32(0x7666))
 	panic("unreachable")
 }
 func (m *Module) _string2ll(v0, v1, v2 int32) int32 {
@@ -5933,7 +5933,7 @@ func (m *Module) _moveToNextTask(v0 int32) {
 		return
 	l3:
 		if v5 <= v6 {
-			m.___assert_fail(i32(13399), i32(36225), i32(259), i32(29466))
+			m.___assert_fail(i32(13525), i32(37601), i32(259), i32(0x7666))
 			panic("unreachable")
 		}
 		store64(mem, uint64(uint32(v4))+8, uint64(i64(-1)))
@@ -5942,7 +5942,7 @@ func (m *Module) _moveToNextTask(v0 int32) {
 	}
 	return
 l2:
-	m.___assert_fail(i32(38452), i32(36225), i32(254), i32(29466))
+	m.___assert_fail(i32(40132), i32(37601), i32(254), i32(0x7666))
 	panic("unreachable")
 }
 func (m *Module) ___redisReaderSetError(v0, v1, v2 int32) {
@@ -6027,14 +6027,14 @@ l0:
 			p4 = t3
 		}
 		v3 = p4
-		t5 := int32(load32(mem, uint32(v3<<2+i32(48016))))
+		t5 := int32(load32(mem, uint32(v3<<2+i32(49904))))
 		v4 = t5
 		v5 = t2 + v4 + i32(1)
 		if uint32(v5) <= uint32(v1) {
 			goto l1
 		}
 		v2 = i32(0)
-		t6 := int32(load32(mem, uint64(uint32(i32(0)))+57136))
+		t6 := int32(load32(mem, uint64(uint32(i32(0)))+59152))
 		t7 := m.t0[uint(t6)].(func(int32) int32)(v5)
 		mem = m.memory
 		v6 = t7
@@ -6095,7 +6095,7 @@ func (m *Module) _sdsempty() int32 {
 	var v0, v1 int32
 	v0 = i32(0)
 	{
-		t0 := int32(load32(m.memory, uint64(uint32(i32(0)))+57136))
+		t0 := int32(load32(m.memory, uint64(uint32(i32(0)))+59152))
 		t1 := m.t0[uint(t0)].(func(int32) int32)(i32(4))
 		v1 = t1
 		if v1 == 0 {
@@ -6121,11 +6121,11 @@ func (m *Module) _sdsfree(v0 int32) {
 			if uint32(v2) > uint32(i32(4)) {
 				goto l1
 			}
-			t1 := int32(load32(mem, uint32(v2<<2+i32(48036))))
+			t1 := int32(load32(mem, uint32(v2<<2+i32(49924))))
 			v1 = t1
 		}
 	l1:
-		t2 := int32(load32(mem, uint64(uint32(i32(57136)))+16))
+		t2 := int32(load32(mem, uint64(uint32(i32(59152)))+16))
 		m.t0[uint(t2)].(func(int32))(v0 + v1)
 	}
 }
@@ -6220,7 +6220,7 @@ l4:
 			if uint32(v4) > uint32(i32(4)) {
 				goto l12
 			}
-			t13 := int32(load32(mem, uint32(v4<<2+i32(48036))))
+			t13 := int32(load32(mem, uint32(v4<<2+i32(49924))))
 			v5 = t13
 		}
 	l12:
@@ -6291,7 +6291,7 @@ l4:
 				if v4 != v9 {
 					goto l19
 				}
-				t17 := int32(load32(mem, uint64(uint32(i32(57136)))+8))
+				t17 := int32(load32(mem, uint64(uint32(i32(59152)))+8))
 				t18 := m.t0[uint(t17)].(func(int32, int32) int32)(v1, v10)
 				mem = m.memory
 				v0 = t18
@@ -6305,7 +6305,7 @@ l4:
 			}
 		l19:
 			v3 = i32(0)
-			t20 := int32(load32(mem, uint64(uint32(i32(0)))+57136))
+			t20 := int32(load32(mem, uint64(uint32(i32(0)))+59152))
 			t21 := m.t0[uint(t20)].(func(int32) int32)(v10)
 			mem = m.memory
 			v4 = t21
@@ -6314,7 +6314,7 @@ l4:
 			}
 			v3 = v4 + v7
 			memory_copy(mem, uint32(v3), uint32(v0), uint32(v2+i32(1)))
-			t22 := int32(load32(mem, uint64(uint32(i32(57136)))+16))
+			t22 := int32(load32(mem, uint64(uint32(i32(59152)))+16))
 			m.t0[uint(t22)].(func(int32))(v1)
 			mem = m.memory
 			mem[uint32(v3+i32(-1))] = byte(v9)
@@ -6545,8 +6545,7 @@ l5:
 	return v3
 }
 func (m *Module) _rlk_client_new(v0, v1, v2, v3, v4, v5, v6 int32) int32 {
-	var v7, v8, v9, v10, v11 int32
-	var v12, v13 int64
+	var v7, v8, v9, v10, v11, v12, v13, v14, v15, v16, v17 int32
 	t0 := m.___stack_pointer
 	v7 = t0 - i32(224)
 	m.___stack_pointer = v7
@@ -6560,7 +6559,7 @@ func (m *Module) _rlk_client_new(v0, v1, v2, v3, v4, v5, v6 int32) int32 {
 				goto l1
 			}
 		l0:
-			t1 := m._rlk_error(v6, i32(-1), i32(27642), i32(0))
+			t1 := m._rlk_error(v6, i32(-1), i32(28357), i32(0))
 			mem = m.memory
 			v4 = t1
 			goto l2
@@ -6600,7 +6599,7 @@ func (m *Module) _rlk_client_new(v0, v1, v2, v3, v4, v5, v6 int32) int32 {
 				goto l4
 			}
 			store32(mem, uint32(v7), uint32(i32(32)))
-			t12 := m._rlk_error(v6, i32(-1), i32(15905), v7)
+			t12 := m._rlk_error(v6, i32(-1), i32(16185), v7)
 			mem = m.memory
 			v4 = t12
 			goto l2
@@ -6615,14 +6614,14 @@ func (m *Module) _rlk_client_new(v0, v1, v2, v3, v4, v5, v6 int32) int32 {
 		{
 			t14 := int32(load32(mem, uint64(uint32(v7))+76))
 			v4 = t14
-			p15 := i32(48304)
+			p15 := i32(50200)
 			if v4 != 0 {
 				p15 = v4
 			}
 			v4 = p15
 			t16 := int32(load32(mem, uint64(uint32(v4))+8))
 			t17 := int32(load32(mem, uint32(v4)))
-			t18 := m.t0[uint(t17)].(func(int32, int32, int32) int32)(i32(1), i32(60032), t16)
+			t18 := m.t0[uint(t17)].(func(int32, int32, int32) int32)(i32(1), i32(61088), t16)
 			mem = m.memory
 			v8 = t18
 			if v8 != 0 {
@@ -6640,7 +6639,7 @@ func (m *Module) _rlk_client_new(v0, v1, v2, v3, v4, v5, v6 int32) int32 {
 		store32(mem, uint32(v8+i32(112)), uint32(t21))
 		v9 = v8 + i32(116)
 		memory_copy(mem, uint32(v9), uint32(v7+i32(16)), uint32(i32(128)))
-		mem[uint64(uint32(v8))+55101] = byte(v5)
+		mem[uint64(uint32(v8))+56149] = byte(v5)
 		store32(mem, uint32(v8), uint32(v1))
 		v10 = v8 + i32(4)
 		m._rlk_process_note(v10)
@@ -6725,14 +6724,14 @@ func (m *Module) _rlk_client_new(v0, v1, v2, v3, v4, v5, v6 int32) int32 {
 					}
 				}
 			l7:
-				t46 := m._rlk_error(v6, i32(-12), i32(14672), i32(0))
+				t46 := m._rlk_error(v6, i32(-12), i32(14909), i32(0))
 				mem = m.memory
 				v4 = t46
 				goto l9
 			}
 		l8:
 			t47 := int64(load64(mem, uint64(uint32(v7))+152))
-			m._rlk_mark_write(v8+i32(55112), t47)
+			m._rlk_mark_write(v8+i32(56160), t47)
 			mem = m.memory
 			t48 := int32(load32(mem, uint32(v3)))
 			t49 := v8
@@ -6742,12 +6741,12 @@ func (m *Module) _rlk_client_new(v0, v1, v2, v3, v4, v5, v6 int32) int32 {
 				p50 = v4
 			}
 			v4 = p50
-			store32(mem, uint64(uint32(t49))+55052, uint32(v4))
+			store32(mem, uint64(uint32(t49))+56100, uint32(v4))
 			t51 := m._rlk_calloc(v8, v4*i32(6576))
 			mem = m.memory
 			t52 := v8
 			v2 = t51
-			store32(mem, uint64(uint32(t52))+55048, uint32(v2))
+			store32(mem, uint64(uint32(t52))+56096, uint32(v2))
 			{
 				{
 					if v2 == 0 {
@@ -6766,7 +6765,7 @@ func (m *Module) _rlk_client_new(v0, v1, v2, v3, v4, v5, v6 int32) int32 {
 						memory_copy(mem, uint32(v2+v1), uint32(v4), uint32(i32(1668)))
 						v1 = v1 + i32(6576)
 						v4 = v4 + i32(1668)
-						t54 := int32(load32(mem, uint64(uint32(v8))+55048))
+						t54 := int32(load32(mem, uint64(uint32(v8))+56096))
 						v2 = t54
 						if v2 != 0 {
 							goto l11
@@ -6787,7 +6786,7 @@ func (m *Module) _rlk_client_new(v0, v1, v2, v3, v4, v5, v6 int32) int32 {
 					t59 := m._rlk_identity_write(v8)
 					mem = m.memory
 					store32(mem, uint64(uint32(v8))+248, uint32(t59))
-					t60 := m._rlk_format_key(v4, i32(28226), i32(19), i32(0))
+					t60 := m._rlk_format_key(v4, i32(29092), i32(19), i32(0))
 					mem = m.memory
 					t61 := m._rlk_calloc(v8, t60+i32(1))
 					mem = m.memory
@@ -6813,7 +6812,7 @@ func (m *Module) _rlk_client_new(v0, v1, v2, v3, v4, v5, v6 int32) int32 {
 				goto l9
 			}
 		l13:
-			_ = m._rlk_format_key(v4, i32(28226), i32(19), v1)
+			_ = m._rlk_format_key(v4, i32(29092), i32(19), v1)
 			mem = m.memory
 			store32(mem, uint64(uint32(v8))+220, uint32(i32(0)))
 			t67 := v8
@@ -6823,9 +6822,9 @@ func (m *Module) _rlk_client_new(v0, v1, v2, v3, v4, v5, v6 int32) int32 {
 			store64(mem, uint64(uint32(v8))+168, uint64(t68))
 			v2 = v8 + i32(256)
 			t70 := v2
-			p69 := i32(48316)
+			p69 := i32(50212)
 			if v11 != 0 {
-				p69 = i32(48360)
+				p69 = i32(50256)
 			}
 			t71 := int32(load32(mem, uint32(v3)))
 			t72 := int64(load64(mem, uint64(uint32(v7))+160))
@@ -6846,74 +6845,98 @@ func (m *Module) _rlk_client_new(v0, v1, v2, v3, v4, v5, v6 int32) int32 {
 				goto l2
 			}
 		l14:
+			t75 := int32(load32(mem, uint64(uint32(v8))+244))
+			v9 = t75
+			t76 := int32(load32(mem, uint64(uint32(v8))+236))
+			v4 = t76
+			t77 := int32(load32(mem, uint64(uint32(v8))+252))
+			v11 = t77
+			t78 := int32(load32(mem, uint64(uint32(v8))+248))
+			v12 = t78
+			t79 := int32(load32(mem, uint64(uint32(v8))+212))
+			v13 = t79
+			t80 := int32(load32(mem, uint64(uint32(v8))+208))
+			v14 = t80
+			t81 := int32(load32(mem, uint64(uint32(v8))+56096))
+			v15 = t81
+			t82 := int32(load32(mem, uint32(v8)))
+			v16 = t82
+			v5 = i32(1)
+			{
+				t83 := int32(load32(mem, uint64(uint32(v8))+164))
+				v17 = t83
+				if v17 == i32(1) {
+					goto l15
+				}
+				t84 := int32(load32(mem, uint64(uint32(v8))+240))
+				var p85 int32
+				if t84 == i32(-1656983131) {
+					p85 = 1
+				}
+				v5 = p85
+			}
+		l15:
 			store64(mem, uint64(uint32(v8))+45628, uint64(i64(0)))
 			store32(mem, uint64(uint32(v8))+45624, uint32(v1))
 			store32(mem, uint64(uint32(v8))+45620, uint32(v10))
+			store32(mem, uint64(uint32(v8))+45616, uint32(v16))
 			store32(mem, uint64(uint32(v8))+45664, uint32(v1))
 			store32(mem, uint64(uint32(v8))+45660, uint32(v1))
 			store32(mem, uint64(uint32(v8))+45656, uint32(v2))
 			store32(mem, uint64(uint32(v8))+45652, uint32(i32(0)))
 			store32(mem, uint64(uint32(v8))+45648, uint32(i32(24)))
-			t75 := int32(load32(mem, uint32(v8)))
-			store32(mem, uint64(uint32(v8))+45616, uint32(t75))
 			store64(mem, uint32(v8+i32(45636)), uint64(i64(0)))
 			store32(mem, uint32(v8+i32(45644)), uint32(i32(0)))
-			t76 := int32(load32(mem, uint64(uint32(v8))+164))
-			v2 = t76
-			t77 := int32(mem[uint64(uint32(v8))+216])
-			v5 = t77
-			t78 := int32(load32(mem, uint64(uint32(v8))+55048))
-			v9 = t78
-			t79 := int64(load64(mem, uint64(uint32(v8))+208))
-			v12 = t79
-			t80 := int64(load64(mem, uint64(uint32(v8))+248))
-			v13 = t80
-			t81 := int32(load32(mem, uint64(uint32(v8))+236))
-			v4 = t81
-			t82 := int32(load32(mem, uint64(uint32(v8))+244))
-			v10 = t82
+			t86 := int32(mem[uint64(uint32(v8))+216])
+			v2 = t86
 			memory_zero(mem, uint32(v8+i32(45668)), uint32(i32(220)))
-			store32(mem, uint64(uint32(v8))+45924, uint32(v10))
+			store32(mem, uint64(uint32(v8))+45924, uint32(v9))
 			store32(mem, uint64(uint32(v8))+45920, uint32(v4))
-			store64(mem, uint64(uint32(v8))+45912, uint64(v13))
+			store32(mem, uint64(uint32(v8))+45916, uint32(v11))
+			store32(mem, uint64(uint32(v8))+45912, uint32(v12))
 			store32(mem, uint64(uint32(v8))+45908, uint32(v1))
-			store64(mem, uint64(uint32(v8))+45896, uint64(v12))
+			store32(mem, uint64(uint32(v8))+45900, uint32(v13))
+			store32(mem, uint64(uint32(v8))+45896, uint32(v14))
 			store32(mem, uint64(uint32(v8))+45892, uint32(i32(0)))
-			store32(mem, uint64(uint32(v8))+45888, uint32(v9))
+			store32(mem, uint64(uint32(v8))+45888, uint32(v15))
 			store32(mem, uint64(uint32(v8))+45904, uint32(v8))
-			memory_zero(mem, uint32(v8+i32(45928)), uint32(i32(9112)))
-			store32(mem, uint64(uint32(v8))+55042, uint32(i32(0)))
-			mem[uint64(uint32(v8))+55041] = byte(v5)
-			t83 := v8
-			var p84 int32
-			if v2 == i32(3) {
-				p84 = 1
+			memory_zero(mem, uint32(v8+i32(45928)), uint32(i32(9120)))
+			mem[uint64(uint32(v8))+55048] = byte(v5)
+			memory_zero(mem, uint32(v8+i32(55049)), uint32(i32(1031)))
+			store64(mem, uint64(uint32(v8))+56082, uint64(i64(0)))
+			mem[uint64(uint32(v8))+56081] = byte(v2)
+			t87 := v8
+			var p88 int32
+			if v17 == i32(3) {
+				p88 = 1
 			}
-			mem[uint64(uint32(t83))+55040] = byte(p84)
-			store16(mem, uint32(v8+i32(55046)), uint16(i32(0)))
-			t85 := v8
-			var p86 int32
+			mem[uint64(uint32(t87))+56080] = byte(p88)
+			store64(mem, uint32(v8+i32(56088)), uint64(i64(0)))
+			t89 := v8
+			var p90 int32
 			if v4 == i32(1) {
-				p86 = 1
+				p90 = 1
 			}
-			mem[uint64(uint32(t85))+691] = byte(p86)
+			mem[uint64(uint32(t89))+691] = byte(p90)
 			m._rlk_nodes_open(v8, v3)
 			mem = m.memory
-			t87 := m._rlk_client_open_tls(v8, v3, v6)
+			t91 := m._rlk_client_open_tls(v8, v3, v6)
 			mem = m.memory
-			v4 = t87
+			v4 = t91
 		}
 	l9:
-		t88 := int32(load32(mem, uint64(uint32(v7))+148))
-		m._rlk_parsed_nodes_free(v8, t88)
+		t92 := int32(load32(mem, uint64(uint32(v7))+148))
+		m._rlk_parsed_nodes_free(v8, t92)
 		mem = m.memory
 		if v4 == 0 {
-			goto l15
+			goto l16
 		}
 		m._rlk_client_destroy(v8)
 		mem = m.memory
 		goto l2
-	l15:
+	l16:
+		m._warn_of_environment(v8, v7+i32(16), v6)
+		mem = m.memory
 		m._open_handles(v8)
 		mem = m.memory
 		m._rlk_health_init(v8)
@@ -6928,6 +6951,40 @@ func (m *Module) _rlk_client_new(v0, v1, v2, v3, v4, v5, v6 int32) int32 {
 l2:
 	m.___stack_pointer = v7 + i32(224)
 	return v4
+}
+func (m *Module) _warn_of_environment(v0, v1, v2 int32) {
+	var v3 int32
+	t0 := m.___stack_pointer
+	v3 = t0 - i32(688)
+	m.___stack_pointer = v3
+	{
+		t1 := m._rlk_environment_warning(v3+i32(48), v1)
+		if t1 == 0 {
+			goto l0
+		}
+		store32(m.memory, uint64(uint32(v3))+32, uint32(v3+i32(48)))
+		m._rlk_trace(v0+i32(256), i32(17093), v3+i32(32))
+		{
+			if v2 == 0 {
+				goto l1
+			}
+			v1 = v2 + i32(4)
+			t2 := m._redlock_strerror(i32(0))
+			t3 := m._strcmp(v1, t2)
+			if t3 == 0 {
+				goto l1
+			}
+			store32(m.memory, uint64(uint32(v3))+16, uint32(v1))
+			store32(m.memory, uint64(uint32(v3))+20, uint32(v3+i32(48)))
+			_ = m._rlk_error(v2, i32(0), i32(16814), v3+i32(16))
+			goto l0
+		}
+	l1:
+		store32(m.memory, uint32(v3), uint32(v3+i32(48)))
+		_ = m._rlk_error(v2, i32(0), i32(17236), v3)
+	}
+l0:
+	m.___stack_pointer = v3 + i32(688)
 }
 func (m *Module) _open_handles(v0 int32) {
 	var v1, v2, v3 int32
@@ -6946,7 +7003,7 @@ func (m *Module) _open_handles(v0 int32) {
 	mem = m.memory
 	store32(mem, uint32(v2), uint32(v0))
 	store32(mem, uint32(v3), uint32(v0))
-	store32(mem, uint32(v0+i32(59988)), uint32(i32(3)))
+	store32(mem, uint32(v0+i32(61044)), uint32(i32(3)))
 	store64(mem, uint32(v0+i32(88)), uint64(i64(-1)))
 	store32(mem, uint64(uint32(v0))+16, uint32(v0))
 	_ = m._uv_prepare_start(v1, i32(25))
@@ -6964,7 +7021,7 @@ func (m *Module) _on_prepare(v0 int32) {
 	v2 = t1
 	mem[uint32(v1)] = byte(i32(0))
 	{
-		t2 := int32(mem[uint32(v0+i32(59985))])
+		t2 := int32(mem[uint32(v0+i32(61041))])
 		if t2 != 0 {
 			return
 		}
@@ -7031,7 +7088,7 @@ func (m *Module) _on_check(v0 int32) {
 		m._rlk_timers_run(v0+i32(352), v3)
 		_ = m._turn(v0)
 		m.memory[uint64(uint32(v0))+96] = byte(i32(0))
-		t9 := int32(m.memory[uint32(v0+i32(59985))])
+		t9 := int32(m.memory[uint32(v0+i32(61041))])
 		if t9 != 0 {
 			return
 		}
@@ -7041,7 +7098,7 @@ func (m *Module) _on_check(v0 int32) {
 }
 func (m *Module) _redlock_client_node_count(v0 int32) int32 {
 	if v0 != 0 {
-		t0 := int32(load32(m.memory, uint64(uint32(v0))+55088))
+		t0 := int32(load32(m.memory, uint64(uint32(v0))+56136))
 		return t0
 	}
 	return i32(0)
@@ -7051,7 +7108,7 @@ func (m *Module) _turn(v0 int32) int32 {
 	v1 = i32(0)
 	v2 = i32(0)
 	{
-		t0 := int32(m.memory[uint64(uint32(v0))+59920])
+		t0 := int32(m.memory[uint64(uint32(v0))+60976])
 		if t0 == 0 {
 			goto l0
 		}
@@ -7073,7 +7130,7 @@ l0:
 l1:
 	{
 		{
-			t5 := int32(load32(m.memory, uint64(uint32(v0))+59976))
+			t5 := int32(load32(m.memory, uint64(uint32(v0))+61032))
 			if t5 != 0 {
 				goto l2
 			}
@@ -7120,11 +7177,11 @@ l3:
 		}
 	l8:
 		m._rlk_ios_flush(v0 + i32(45616))
-		t13 := int32(m.memory[uint64(uint32(v0))+59984])
+		t13 := int32(m.memory[uint64(uint32(v0))+61040])
 		if t13 == 0 {
 			goto l7
 		}
-		t14 := int32(m.memory[uint32(v0+i32(59985))])
+		t14 := int32(m.memory[uint32(v0+i32(61041))])
 		if t14 != 0 {
 			goto l7
 		}
@@ -7138,7 +7195,7 @@ func (m *Module) _rlk_client_destroy(v0 int32) {
 	m._rlk_cluster_fini(v0 + i32(256))
 	mem := m.memory
 	{
-		t0 := int32(load32(mem, uint64(uint32(v0))+55048))
+		t0 := int32(load32(mem, uint64(uint32(v0))+56096))
 		v1 = t0
 		if v1 == 0 {
 			goto l0
@@ -7148,14 +7205,14 @@ func (m *Module) _rlk_client_destroy(v0 int32) {
 	l1:
 		{
 			v2 = v2 + i32(1)
-			t1 := int32(load32(mem, uint64(uint32(v0))+55052))
+			t1 := int32(load32(mem, uint64(uint32(v0))+56100))
 			if uint32(v2) >= uint32(t1) {
 				goto l0
 			}
 			m._rlk_url_wipe(v1 + v3)
 			mem = m.memory
 			v3 = v3 + i32(6576)
-			t2 := int32(load32(mem, uint64(uint32(v0))+55048))
+			t2 := int32(load32(mem, uint64(uint32(v0))+56096))
 			v1 = t2
 			if v1 != 0 {
 				goto l1
@@ -7169,7 +7226,7 @@ l0:
 	mem = m.memory
 	m._rlk_mismatch_free(v0 + i32(45616))
 	mem = m.memory
-	t3 := int32(load32(mem, uint64(uint32(v0))+55048))
+	t3 := int32(load32(mem, uint64(uint32(v0))+56096))
 	m._rlk_free(v0, t3)
 	mem = m.memory
 	t4 := int32(load32(mem, uint64(uint32(v0))+244))
@@ -7181,7 +7238,7 @@ l0:
 	t6 := int32(load32(mem, uint64(uint32(v0))+252))
 	m._rlk_free(v0, t6)
 	mem = m.memory
-	t7 := int32(load32(mem, uint64(uint32(v0))+55092))
+	t7 := int32(load32(mem, uint64(uint32(v0))+56140))
 	m._rlk_free(v0, t7)
 	_rlk_process_forget(v0 + i32(4))
 	m._rlk_free(v0, v0)
@@ -7189,11 +7246,11 @@ l0:
 func (m *Module) _rlk_client_gone(v0 int32) {
 	mem := m.memory
 	{
-		t0 := int32(mem[uint32(v0+i32(59986))])
+		t0 := int32(mem[uint32(v0+i32(61042))])
 		if t0 == 0 {
 			return
 		}
-		t1 := int32(load32(mem, uint64(uint32(v0))+55104))
+		t1 := int32(load32(mem, uint64(uint32(v0))+56152))
 		if t1 != 0 {
 			return
 		}
@@ -7204,12 +7261,12 @@ func (m *Module) _rlk_client_io_closed(v0 int32) {
 	var v1 int32
 	mem := m.memory
 	{
-		t0 := int32(mem[uint32(v0+i32(14369))])
+		t0 := int32(mem[uint32(v0+i32(15425))])
 		if t0 == 0 {
 			return
 		}
 		v0 = v0 + i32(-45616)
-		t1 := int32(load32(mem, uint32(v0+i32(59988))))
+		t1 := int32(load32(mem, uint32(v0+i32(61044))))
 		if t1 != 0 {
 			return
 		}
@@ -7217,27 +7274,27 @@ func (m *Module) _rlk_client_io_closed(v0 int32) {
 		if t2 != 0 {
 			return
 		}
-		t3 := int32(mem[uint32(v0+i32(59986))])
+		t3 := int32(mem[uint32(v0+i32(61042))])
 		if t3 != 0 {
 			return
 		}
-		t4 := int32(mem[uint64(uint32(v0))+59984])
+		t4 := int32(mem[uint64(uint32(v0))+61040])
 		if t4 == 0 {
 			return
 		}
 		{
-			t5 := int32(load32(mem, uint64(uint32(v0))+60024))
+			t5 := int32(load32(mem, uint64(uint32(v0))+61080))
 			v1 = t5
 			if v1 == 0 {
 				goto l1
 			}
-			t6 := int32(load32(mem, uint32(v0+i32(60028))))
+			t6 := int32(load32(mem, uint32(v0+i32(61084))))
 			m.t0[uint(v1)].(func(int32, int32, int32, int32))(v0, i32(0), i32(0), t6)
 			mem = m.memory
 		}
 	l1:
-		mem[uint64(uint32(v0))+59986] = byte(i32(1))
-		t7 := int32(load32(mem, uint64(uint32(v0))+55104))
+		mem[uint64(uint32(v0))+61042] = byte(i32(1))
+		t7 := int32(load32(mem, uint64(uint32(v0))+56152))
 		if t7 != 0 {
 			return
 		}
@@ -7249,7 +7306,7 @@ func (m *Module) _rlk_client_close_when_ready(v0 int32) {
 	v1 = i32(0)
 	mem := m.memory
 	{
-		t0 := int32(mem[uint32(v0+i32(60016))])
+		t0 := int32(mem[uint32(v0+i32(61072))])
 		if t0 == 0 {
 			goto l0
 		}
@@ -7293,8 +7350,8 @@ l1:
 	if v1|v2 != 0 {
 		return
 	}
-	mem[uint32(v0+i32(59985))] = byte(i32(1))
-	m._rlk_timer_stop(v0+i32(352), v0+i32(59992))
+	mem[uint32(v0+i32(61041))] = byte(i32(1))
+	m._rlk_timer_stop(v0+i32(352), v0+i32(61048))
 	m._rlk_cluster_stop(v0 + i32(256))
 	m._rlk_links_close(v0 + i32(45616))
 	m._uv_close(v0+i32(16), i32(27))
@@ -7306,7 +7363,7 @@ func (m *Module) _on_handle_closed(v0 int32) {
 	mem := m.memory
 	t0 := int32(load32(mem, uint32(v0)))
 	v1 = t0
-	v0 = v1 + i32(59988)
+	v0 = v1 + i32(61044)
 	t1 := int32(load32(mem, uint32(v0)))
 	t2 := v0
 	v0 = t1 + i32(-1)
@@ -7319,27 +7376,27 @@ func (m *Module) _on_handle_closed(v0 int32) {
 		if t3 != 0 {
 			return
 		}
-		t4 := int32(mem[uint32(v1+i32(59986))])
+		t4 := int32(mem[uint32(v1+i32(61042))])
 		if t4 != 0 {
 			return
 		}
-		t5 := int32(mem[uint64(uint32(v1))+59984])
+		t5 := int32(mem[uint64(uint32(v1))+61040])
 		if t5 == 0 {
 			return
 		}
 		{
-			t6 := int32(load32(mem, uint32(v1+i32(60024))))
+			t6 := int32(load32(mem, uint32(v1+i32(61080))))
 			v0 = t6
 			if v0 == 0 {
 				goto l1
 			}
-			t7 := int32(load32(mem, uint32(v1+i32(60028))))
+			t7 := int32(load32(mem, uint32(v1+i32(61084))))
 			m.t0[uint(v0)].(func(int32, int32, int32, int32))(v1, i32(0), i32(0), t7)
 			mem = m.memory
 		}
 	l1:
-		mem[uint64(uint32(v1))+59986] = byte(i32(1))
-		t8 := int32(load32(mem, uint64(uint32(v1))+55104))
+		mem[uint64(uint32(v1))+61042] = byte(i32(1))
+		t8 := int32(load32(mem, uint64(uint32(v1))+56152))
 		if t8 != 0 {
 			return
 		}
@@ -7349,16 +7406,16 @@ func (m *Module) _on_handle_closed(v0 int32) {
 func (m *Module) _rlk_client_disown(v0 int32) {
 	var v1, v2, v3, v4 int32
 	{
-		t0 := int32(m.memory[uint32(v0+i32(59987))])
+		t0 := int32(m.memory[uint32(v0+i32(61043))])
 		if t0 != 0 {
 			return
 		}
-		t1 := int32(m.memory[uint32(v0+i32(59985))])
+		t1 := int32(m.memory[uint32(v0+i32(61041))])
 		if t1 != 0 {
 			return
 		}
 		v1 = v0 + i32(256)
-		m.memory[uint64(uint32(v0))+59987] = byte(i32(1))
+		m.memory[uint64(uint32(v0))+61043] = byte(i32(1))
 		v2 = v0 + i32(45616)
 		_rlk_links_forked(v2)
 		m.memory[uint32(v0+i32(689))] = byte(i32(1))
@@ -7411,8 +7468,8 @@ func (m *Module) _rlk_client_disown(v0 int32) {
 	l5:
 		_ = m._rlk_drain_check(v0)
 		_ = m._rlk_set_nodes_check(v0)
-		m.memory[uint64(uint32(v0))+59985] = byte(i32(1))
-		m._rlk_timer_stop(v3, v0+i32(59992))
+		m.memory[uint64(uint32(v0))+61041] = byte(i32(1))
+		m._rlk_timer_stop(v3, v0+i32(61048))
 		m._rlk_cluster_stop(v1)
 		m._rlk_links_close(v2)
 		m._uv_close(v0+i32(16), i32(27))
@@ -7427,9 +7484,9 @@ func (m *Module) _redlock_client_close(v0, v1, v2 int32) int32 {
 		mem := m.memory
 		{
 			{
-				t0 := int32(mem[uint32(v0+i32(59986))])
+				t0 := int32(mem[uint32(v0+i32(61042))])
 				if t0 != 0 {
-					m.___assert_fail(i32(47471), i32(36128), i32(186), i32(30751))
+					m.___assert_fail(i32(49348), i32(37504), i32(186), i32(31595))
 					mem = m.memory
 					panic("unreachable")
 				}
@@ -7455,13 +7512,13 @@ func (m *Module) _redlock_client_close(v0, v1, v2 int32) int32 {
 					}
 				}
 			l3:
-				mem[uint64(uint32(v0))+59984] = byte(i32(1))
+				mem[uint64(uint32(v0))+61040] = byte(i32(1))
 				v1 = i32(-13)
-				t5 := int32(mem[uint32(v0+i32(59985))])
+				t5 := int32(mem[uint32(v0+i32(61041))])
 				if t5 == 0 {
 					goto l5
 				}
-				t6 := int32(load32(mem, uint32(v0+i32(59988))))
+				t6 := int32(load32(mem, uint32(v0+i32(61044))))
 				if t6 != 0 {
 					goto l5
 				}
@@ -7469,23 +7526,23 @@ func (m *Module) _redlock_client_close(v0, v1, v2 int32) int32 {
 				if t7 != 0 {
 					goto l5
 				}
-				t8 := int32(mem[uint64(uint32(v0))+59986])
+				t8 := int32(mem[uint64(uint32(v0))+61042])
 				if t8 != 0 {
 					goto l5
 				}
 				{
-					t9 := int32(load32(mem, uint32(v0+i32(60024))))
+					t9 := int32(load32(mem, uint32(v0+i32(61080))))
 					v2 = t9
 					if v2 == 0 {
 						goto l6
 					}
-					t10 := int32(load32(mem, uint32(v0+i32(60028))))
+					t10 := int32(load32(mem, uint32(v0+i32(61084))))
 					m.t0[uint(v2)].(func(int32, int32, int32, int32))(v0, i32(0), i32(0), t10)
 					mem = m.memory
 				}
 			l6:
-				mem[uint64(uint32(v0))+59986] = byte(i32(1))
-				t11 := int32(load32(mem, uint64(uint32(v0))+55104))
+				mem[uint64(uint32(v0))+61042] = byte(i32(1))
+				t11 := int32(load32(mem, uint64(uint32(v0))+56152))
 				if t11 != 0 {
 					goto l5
 				}
@@ -7507,19 +7564,19 @@ func (m *Module) _redlock_client_close(v0, v1, v2 int32) int32 {
 		l7:
 			m._rlk_client_wake(v0)
 			mem = m.memory
-			store32(mem, uint32(v0+i32(60028)), uint32(v2))
-			store32(mem, uint32(v0+i32(60024)), uint32(v1))
-			mem[uint64(uint32(v0))+59984] = byte(i32(1))
+			store32(mem, uint32(v0+i32(61084)), uint32(v2))
+			store32(mem, uint32(v0+i32(61080)), uint32(v1))
+			mem[uint64(uint32(v0))+61040] = byte(i32(1))
 			v1 = v0 + i32(256)
 			m._rlk_cluster_close(v1)
 			mem = m.memory
 			m._rlk_surveys_close(v1)
 			mem = m.memory
-			store32(mem, uint32(v0+i32(60020)), uint32(i32(28)))
+			store32(mem, uint32(v0+i32(61076)), uint32(i32(28)))
 			t14 := m._rlk_clock_us()
 			mem = m.memory
 			t15 := v0 + i32(352)
-			t16 := v0 + i32(59992)
+			t16 := v0 + i32(61048)
 			v4 = t14
 			t17 := int64(load32(mem, uint32(v0+i32(272))))
 			v5 = v4 + t17*i64(1000)
@@ -7540,15 +7597,15 @@ func (m *Module) _on_grace(v0 int32, v1 int64) {
 	mem := m.memory
 	{
 		t0 := int64(load64(mem, uint64(uint32(v0))+16))
-		t1 := int64(load32(mem, uint32(v0+i32(-59720))))
-		t2 := v0 + i32(-59736)
+		t1 := int64(load32(mem, uint32(v0+i32(-60776))))
+		t2 := v0 + i32(-60792)
 		v2 = t1 * i64(1000)
 		t3 := m._rlk_nodes_flushed_us(t2, t0-v2)
 		v2 = t3 + v2
 		if uint64(v2) <= uint64(v1) {
 			return
 		}
-		m._rlk_timer_set(v0+i32(-59992)+i32(352), v0, v2)
+		m._rlk_timer_set(v0+i32(-61048)+i32(352), v0, v2)
 	}
 }
 func (m *Module) _rlk_credentials_files_open(v0, v1, v2 int32) int32 {
@@ -7576,7 +7633,7 @@ l0:
 func (m *Module) _assign(v0, v1, v2, v3, v4 int32) int32 {
 	var v5, v6, v7, v8, v9, v10, v11, v12, v13 int32
 	t0 := m.___stack_pointer
-	v5 = t0 - i32(192)
+	v5 = t0 - i32(704)
 	m.___stack_pointer = v5
 	t1 := m._strlen(v3)
 	v6 = t1 + i32(1)
@@ -7588,7 +7645,7 @@ func (m *Module) _assign(v0, v1, v2, v3, v4 int32) int32 {
 		if v8 == 0 {
 			goto l0
 		}
-		t3 := int32(load32(mem, uint64(uint32(v0))+55048))
+		t3 := int32(load32(mem, uint64(uint32(v0))+56096))
 		v9 = t3 + i32(1676)
 		v7 = i32(0)
 	l2:
@@ -7691,7 +7748,7 @@ l0:
 			l10:
 				t15 := int32(mem[uint32(v10)])
 				store32(mem, uint64(uint32(v5))+16, uint32(t15))
-				t16 := m._rlk_error(v4, i32(-1), i32(28967), v5+i32(16))
+				t16 := m._rlk_error(v4, i32(-1), i32(29811), v5+i32(16))
 				mem = m.memory
 				v7 = t16
 				if v7 != 0 {
@@ -7716,31 +7773,34 @@ l0:
 						goto l14
 					}
 					v7 = i32(0)
-					t18 := m._strcspn(v8, i32(48011))
+					t18 := m._strcspn(v8, i32(49899))
 					mem = m.memory
 					mem[uint32(v8+t18)] = byte(i32(0))
-					t19 := m._rlk_credentials_file_read(v5+i32(176), v8)
+					t19 := m._rlk_credentials_file_read(v5+i32(688), v8)
 					mem = m.memory
 					v13 = t19
-					m._rlk_credentials_file_drop(v5 + i32(176))
+					m._rlk_credentials_file_drop(v5 + i32(688))
 					mem = m.memory
 					if v13 == 0 {
 						goto l14
 					}
-					store32(mem, uint64(uint32(v5))+4, uint32(v13))
-					store32(mem, uint32(v5), uint32(v8))
-					t20 := m._rlk_error(v4, i32(-1), i32(16571), v5)
+					t20 := m._rlk_path_shown(v5+i32(176), v8)
 					mem = m.memory
 					v7 = t20
+					store32(mem, uint64(uint32(v5))+4, uint32(v13))
+					store32(mem, uint32(v5), uint32(v7))
+					t21 := m._rlk_error(v4, i32(-1), i32(17011), v5)
+					mem = m.memory
+					v7 = t21
 				}
 			l14:
 				{
 					if uint32(v10) >= uint32(v9) {
 						goto l15
 					}
-					t21 := m._strlen(v8)
+					t22 := m._strlen(v8)
 					mem = m.memory
-					v8 = t21 + v8 + i32(1)
+					v8 = t22 + v8 + i32(1)
 				}
 			l15:
 				v10 = v10 + i32(1)
@@ -7753,9 +7813,9 @@ l0:
 		l8:
 			store32(mem, uint64(uint32(v5))+36, uint32(v8))
 			store32(mem, uint64(uint32(v5))+32, uint32(v9))
-			t22 := m._rlk_error(v4, i32(-1), i32(15580), v5+i32(32))
+			t23 := m._rlk_error(v4, i32(-1), i32(15860), v5+i32(32))
 			mem = m.memory
-			v7 = t22
+			v7 = t23
 			if v7 == 0 {
 				goto l13
 			}
@@ -7766,8 +7826,8 @@ l0:
 		goto l4
 	l13:
 		{
-			t23 := int32(load32(mem, uint64(uint32(v0))+320))
-			v7 = t23
+			t24 := int32(load32(mem, uint64(uint32(v0))+320))
+			v7 = t24
 			if v7 == 0 {
 				goto l17
 			}
@@ -7776,19 +7836,19 @@ l0:
 			v9 = i32(1676)
 		l19:
 			{
-				t24 := int32(load32(mem, uint64(uint32(v0))+55048))
-				v6 = t24 + v9
-				t25 := int32(load32(mem, uint32(v6)))
-				v13 = t25
+				t25 := int32(load32(mem, uint64(uint32(v0))+56096))
+				v6 = t25 + v9
+				t26 := int32(load32(mem, uint32(v6)))
+				v13 = t26
 				if v13 == 0 {
 					goto l18
 				}
 				store32(mem, uint32(v6), uint32(v10))
-				t26 := m.___stpcpy(v10, v13)
+				t27 := m.___stpcpy(v10, v13)
 				mem = m.memory
-				v10 = t26 + i32(1)
-				t27 := int32(load32(mem, uint64(uint32(v0))+320))
-				v7 = t27
+				v10 = t27 + i32(1)
+				t28 := int32(load32(mem, uint64(uint32(v0))+320))
+				v7 = t28
 			}
 		l18:
 			v9 = v9 + i32(6576)
@@ -7799,14 +7859,14 @@ l0:
 		}
 	l17:
 		{
-			t28 := int32(load32(mem, uint32(v1)))
-			v9 = t28
+			t29 := int32(load32(mem, uint32(v1)))
+			v9 = t29
 			if v9 == 0 {
 				goto l20
 			}
 			v4 = v9 & i32(1)
-			t29 := int32(load32(mem, uint64(uint32(v0))+55048))
-			v6 = t29
+			t30 := int32(load32(mem, uint64(uint32(v0))+56096))
+			v6 = t30
 			v8 = i32(0)
 			if v9 == i32(1) {
 				goto l21
@@ -7817,20 +7877,20 @@ l0:
 			v10 = v2
 		l25:
 			{
-				t30 := int32(load32(mem, uint32(v9)))
-				v13 = t30
+				t31 := int32(load32(mem, uint32(v9)))
+				v13 = t31
 				v7 = v8
 				{
 					if v2 == 0 {
 						goto l22
 					}
-					t31 := int32(load32(mem, uint32(v10)))
-					v7 = t31
+					t32 := int32(load32(mem, uint32(v10)))
+					v7 = t32
 				}
 			l22:
 				store32(mem, uint64(uint32(v6+v7*i32(6576)))+1676, uint32(v13))
-				t32 := int32(load32(mem, uint32(v9+i32(4))))
-				v7 = t32
+				t33 := int32(load32(mem, uint32(v9+i32(4))))
+				v7 = t33
 				{
 					if v2 != 0 {
 						goto l23
@@ -7838,16 +7898,16 @@ l0:
 					v13 = v8 + i32(1)
 					goto l24
 				l23:
-					t33 := int32(load32(mem, uint32(v10+i32(4))))
-					v13 = t33
+					t34 := int32(load32(mem, uint32(v10+i32(4))))
+					v13 = t34
 				}
 			l24:
 				store32(mem, uint64(uint32(v6+v13*i32(6576)))+1676, uint32(v7))
 				v10 = v10 + i32(8)
 				v9 = v9 + i32(8)
-				t34 := v1
+				t35 := v1
 				v8 = v8 + i32(2)
-				if t34 != v8 {
+				if t35 != v8 {
 					goto l25
 				}
 			}
@@ -7855,31 +7915,31 @@ l0:
 			if v4 == 0 {
 				goto l20
 			}
-			t35 := v5 + i32(48)
+			t36 := v5 + i32(48)
 			v10 = v8 << 2
-			t36 := int32(load32(mem, uint32(t35+v10)))
-			v9 = t36
+			t37 := int32(load32(mem, uint32(t36+v10)))
+			v9 = t37
 			{
 				if v2 == 0 {
 					goto l26
 				}
-				t37 := int32(load32(mem, uint32(v2+v10)))
-				v8 = t37
+				t38 := int32(load32(mem, uint32(v2+v10)))
+				v8 = t38
 			}
 		l26:
 			store32(mem, uint64(uint32(v6+v8*i32(6576)))+1676, uint32(v9))
 		}
 	l20:
-		t38 := int32(load32(mem, uint64(uint32(v0))+55092))
-		m._rlk_free(v0, t38)
+		t39 := int32(load32(mem, uint64(uint32(v0))+56140))
+		m._rlk_free(v0, t39)
 		mem = m.memory
-		store32(mem, uint64(uint32(v0))+55092, uint32(v11))
+		store32(mem, uint64(uint32(v0))+56140, uint32(v11))
 		v7 = i32(0)
 		v9 = i32(0)
 		{
-			t39 := m._strchr(v3, i32(10))
+			t40 := m._strchr(v3, i32(10))
 			mem = m.memory
-			v8 = t39
+			v8 = t40
 			if v8 == 0 {
 				goto l27
 			}
@@ -7887,24 +7947,24 @@ l0:
 		l28:
 			{
 				v9 = v9 + i32(1)
-				t40 := m._strchr(v8+i32(1), i32(10))
+				t41 := m._strchr(v8+i32(1), i32(10))
 				mem = m.memory
-				v8 = t40
+				v8 = t41
 				if v8 != 0 {
 					goto l28
 				}
 			}
-			var p41 int32
+			var p42 int32
 			if uint32(v9) > uint32(i32(1)) {
-				p41 = 1
+				p42 = 1
 			}
-			v9 = p41
+			v9 = p42
 		}
 	l27:
-		mem[uint32(v0+i32(55096))] = byte(v9)
+		mem[uint32(v0+i32(56144))] = byte(v9)
 	}
 l4:
-	m.___stack_pointer = v5 + i32(192)
+	m.___stack_pointer = v5 + i32(704)
 	return v7
 }
 func (m *Module) _rlk_credentials_files_change(v0, v1, v2, v3, v4 int32) int32 {
@@ -7913,7 +7973,7 @@ func (m *Module) _rlk_credentials_files_change(v0, v1, v2, v3, v4 int32) int32 {
 	v5 = t0 - i32(16)
 	m.___stack_pointer = v5
 	mem := m.memory
-	t1 := int32(mem[uint32(v0+i32(55096))])
+	t1 := int32(mem[uint32(v0+i32(56144))])
 	v6 = t1
 	{
 		{
@@ -7954,7 +8014,7 @@ func (m *Module) _rlk_credentials_files_change(v0, v1, v2, v3, v4 int32) int32 {
 						if v9 == 0 {
 							goto l4
 						}
-						t5 := int32(load32(mem, uint64(uint32(v0))+55048))
+						t5 := int32(load32(mem, uint64(uint32(v0))+56096))
 						v10 = t5
 						v11 = i32(0)
 					l9:
@@ -7975,7 +8035,7 @@ func (m *Module) _rlk_credentials_files_change(v0, v1, v2, v3, v4 int32) int32 {
 						l8:
 							{
 								{
-									t9 := m._strcspn(v8, i32(48011))
+									t9 := m._strcspn(v8, i32(49899))
 									mem = m.memory
 									v7 = t9
 									if v7 != v13 {
@@ -8009,7 +8069,7 @@ func (m *Module) _rlk_credentials_files_change(v0, v1, v2, v3, v4 int32) int32 {
 						}
 					}
 				l4:
-					t16 := int32(load32(mem, uint64(uint32(v0))+55092))
+					t16 := int32(load32(mem, uint64(uint32(v0))+56140))
 					if t16 != 0 {
 						goto l0
 					}
@@ -8028,14 +8088,14 @@ func (m *Module) _rlk_credentials_files_change(v0, v1, v2, v3, v4 int32) int32 {
 			if v6&i32(255) == 0 {
 				goto l2
 			}
-			t19 := m._rlk_error(v4, i32(-1), i32(11066), i32(0))
+			t19 := m._rlk_error(v4, i32(-1), i32(11080), i32(0))
 			mem = m.memory
 			v6 = t19
 			goto l10
 		}
 	l2:
 		{
-			t20 := int32(load32(mem, uint64(uint32(v0))+55092))
+			t20 := int32(load32(mem, uint64(uint32(v0))+56140))
 			if t20 == 0 {
 				goto l11
 			}
@@ -8067,7 +8127,7 @@ func (m *Module) _rlk_credentials_files_change(v0, v1, v2, v3, v4 int32) int32 {
 		l12:
 			t24 := int32(mem[uint32(v13)])
 			store32(mem, uint32(v5), uint32(t24))
-			t25 := m._rlk_error(v4, i32(-1), i32(28967), v5)
+			t25 := m._rlk_error(v4, i32(-1), i32(29811), v5)
 			mem = m.memory
 			v6 = t25
 			if v6 != 0 {
@@ -8093,9 +8153,9 @@ func (m *Module) _rlk_credentials_files_change(v0, v1, v2, v3, v4 int32) int32 {
 				goto l15
 			}
 			v3 = v8 & i32(-4)
-			t27 := int32(load32(mem, uint64(uint32(v0))+55048))
+			t27 := int32(load32(mem, uint64(uint32(v0))+56096))
 			v7 = t27
-			t28 := int32(load32(mem, uint64(uint32(v0))+55092))
+			t28 := int32(load32(mem, uint64(uint32(v0))+56140))
 			v13 = t28
 			v11 = i32(0)
 			v8 = v2
@@ -8122,9 +8182,9 @@ func (m *Module) _rlk_credentials_files_change(v0, v1, v2, v3, v4 int32) int32 {
 			goto l10
 		}
 		v8 = v2 + v11<<2
-		t34 := int32(load32(mem, uint64(uint32(v0))+55048))
+		t34 := int32(load32(mem, uint64(uint32(v0))+56096))
 		v7 = t34
-		t35 := int32(load32(mem, uint64(uint32(v0))+55092))
+		t35 := int32(load32(mem, uint64(uint32(v0))+56140))
 		v13 = t35
 	l17:
 		{
@@ -8144,7 +8204,7 @@ l10:
 func (m *Module) _rlk_drain_check(v0 int32) int32 {
 	var v1, v2, v3, v4, v5, v6 int32
 	mem := m.memory
-	t0 := int32(load32(mem, uint64(uint32(v0))+59976))
+	t0 := int32(load32(mem, uint64(uint32(v0))+61032))
 	v1 = t0
 	{
 		t1 := m._rlk_client_refusal(v0)
@@ -8161,7 +8221,7 @@ func (m *Module) _rlk_drain_check(v0 int32) int32 {
 		}
 	}
 l0:
-	store32(mem, uint64(uint32(v0))+59976, uint32(i32(0)))
+	store32(mem, uint64(uint32(v0))+61032, uint32(i32(0)))
 	v3 = i32(1)
 	if v1 == 0 {
 		goto l1
@@ -8214,6 +8274,29 @@ l4:
 l1:
 	return v3
 }
+func (m *Module) _rlk_drain_strerror(v0, v1 int32) int32 {
+	mem := m.memory
+	{
+		if v0 == 0 {
+			goto l0
+		}
+		if v1 != i32(-10) {
+			goto l0
+		}
+		t0 := int32(mem[uint32(v0+i32(688))])
+		if t0 == 0 {
+			goto l0
+		}
+		t1 := int32(mem[uint64(uint32(v0))+61040])
+		if t1 != 0 {
+			goto l0
+		}
+		return i32(36445)
+	}
+l0:
+	t2 := m._redlock_strerror(v1)
+	return t2
+}
 func (m *Module) _redlock_client_drain(v0, v1, v2 int32) int32 {
 	var v3, v4 int32
 	v3 = i32(-1)
@@ -8246,9 +8329,9 @@ func (m *Module) _redlock_client_drain(v0, v1, v2 int32) int32 {
 		store32(mem, uint64(uint32(v4))+4, uint32(i32(29)))
 		v3 = i32(0)
 		store32(mem, uint32(v4), uint32(i32(0)))
-		t2 := int32(load32(mem, uint64(uint32(v0))+59976))
+		t2 := int32(load32(mem, uint64(uint32(v0))+61032))
 		store32(mem, uint32(v4), uint32(t2))
-		store32(mem, uint64(uint32(v0))+59976, uint32(v4))
+		store32(mem, uint64(uint32(v0))+61032, uint32(v4))
 		m._rlk_cluster_drain(v0 + i32(256))
 		m._rlk_client_wake(v0)
 	}
@@ -8277,7 +8360,7 @@ func (m *Module) _rlk_error_code_from_text(v0 int32) int32 {
 			goto l0
 		}
 		{
-			t1 := m._rlk_error_pattern_find(i32(48064), i32(30), v0)
+			t1 := m._rlk_error_pattern_find(i32(49952), i32(31), v0)
 			v1 = t1
 			if v1 == 0 {
 				goto l1
@@ -8326,112 +8409,145 @@ func (m *Module) _rlk_explain_nodes(v0, v1 int32) {
 			mem = m.memory
 			v5 = t4
 			store32(mem, uint32(v2), uint32(v6))
-			_ = m._snprintf(v0+v5+i32(4), i32(1024)-v5, i32(16743), v2)
+			_ = m._snprintf(v0+v5+i32(4), i32(1024)-v5, i32(17234), v2)
 			mem = m.memory
 			t6 := int32(load32(mem, uint32(v0)))
 			v5 = t6
 		}
 	l1:
-		if v5 != i32(-5) {
+		switch v5 + i32(7) {
+		default:
 			goto l0
+		case 2:
+			t7 := int32(mem[uint32(v0+v4+i32(4))])
+			if t7 != 0 {
+				goto l4
+			}
+			fallthrough
+		case 0:
+			{
+				t8 := int32(load32(mem, uint32(v1)))
+				if t8 == 0 {
+					goto l5
+				}
+				t9 := int32(load32(mem, uint64(uint32(v1))+8))
+				v3 = t9
+				t10 := int32(load32(mem, uint64(uint32(v1))+80))
+				if v3+i32(4224) != t10 {
+					goto l5
+				}
+				v3 = v3 + i32(-56704)
+				if v3 == 0 {
+					goto l5
+				}
+				m._rlk_short_ttl_append(v3, v1, v0)
+				mem = m.memory
+				t11 := int32(load32(mem, uint32(v0)))
+				v5 = t11
+			}
+		l5:
+			if v5 != i32(-5) {
+				goto l0
+			}
 		}
-		t7 := m._add_next_steps(v0, v1)
+	l4:
+		t12 := m._add_next_steps(v0, v1)
 		mem = m.memory
-		if t7 != 0 {
+		if t12 != 0 {
 			goto l0
 		}
 		v3 = i32(0)
 		mem[uint32(v0+v4+i32(4))] = byte(i32(0))
 		{
-			t8 := int32(load32(mem, uint32(v1)))
-			v4 = t8
+			t13 := int32(load32(mem, uint32(v1)))
+			v4 = t13
 			if v4 == 0 {
-				goto l2
+				goto l6
 			}
 			v7 = v4 & i32(1)
-			t9 := int32(load32(mem, uint64(uint32(v1))+8))
-			v8 = t9
+			t14 := int32(load32(mem, uint64(uint32(v1))+8))
+			v8 = t14
 			if v4 != i32(1) {
-				goto l3
+				goto l7
 			}
 			v3 = i32(0)
 			v4 = i32(0)
-			goto l4
-		l3:
+			goto l8
+		l7:
 			v5 = v8 + i32(32)
 			v6 = v4 & i32(-2)
 			v3 = i32(0)
 			v4 = i32(0)
-		l9:
+		l13:
 			{
 				{
-					t10 := int32(load32(mem, uint32(v5+i32(-28))))
-					if t10 != i32(7) {
-						goto l5
+					t15 := int32(load32(mem, uint32(v5+i32(-28))))
+					if t15 != i32(7) {
+						goto l9
 					}
 					{
 						if v3 == 0 {
-							goto l6
+							goto l10
 						}
-						t11 := int64(load64(mem, uint32(v5+i32(-16))))
-						t12 := int64(load64(mem, uint64(uint32(v3))+16))
-						if t11 <= t12 {
-							goto l5
+						t16 := int64(load64(mem, uint32(v5+i32(-16))))
+						t17 := int64(load64(mem, uint64(uint32(v3))+16))
+						if t16 <= t17 {
+							goto l9
 						}
 					}
-				l6:
+				l10:
 					v3 = v5 + i32(-32)
 				}
-			l5:
+			l9:
 				{
-					t13 := int32(load32(mem, uint32(v5+i32(4))))
-					if t13 != i32(7) {
-						goto l7
+					t18 := int32(load32(mem, uint32(v5+i32(4))))
+					if t18 != i32(7) {
+						goto l11
 					}
 					{
 						if v3 == 0 {
-							goto l8
+							goto l12
 						}
-						t14 := int64(load64(mem, uint32(v5+i32(16))))
-						t15 := int64(load64(mem, uint64(uint32(v3))+16))
-						if t14 <= t15 {
-							goto l7
+						t19 := int64(load64(mem, uint32(v5+i32(16))))
+						t20 := int64(load64(mem, uint64(uint32(v3))+16))
+						if t19 <= t20 {
+							goto l11
 						}
 					}
-				l8:
+				l12:
 					v3 = v5
 				}
-			l7:
+			l11:
 				v5 = v5 + i32(64)
-				t16 := v6
+				t21 := v6
 				v4 = v4 + i32(2)
-				if t16 != v4 {
-					goto l9
+				if t21 != v4 {
+					goto l13
 				}
 			}
-		l4:
+		l8:
 			if v7 == 0 {
-				goto l2
+				goto l6
 			}
 			v5 = v8 + v4<<5
-			t17 := int32(load32(mem, uint64(uint32(v5))+4))
-			if t17 != i32(7) {
-				goto l2
+			t22 := int32(load32(mem, uint64(uint32(v5))+4))
+			if t22 != i32(7) {
+				goto l6
 			}
 			{
 				if v3 == 0 {
-					goto l10
+					goto l14
 				}
-				t18 := int64(load64(mem, uint64(uint32(v8+v4<<5))+16))
-				t19 := int64(load64(mem, uint64(uint32(v3))+16))
-				if t18 <= t19 {
-					goto l2
+				t23 := int64(load64(mem, uint64(uint32(v8+v4<<5))+16))
+				t24 := int64(load64(mem, uint64(uint32(v3))+16))
+				if t23 <= t24 {
+					goto l6
 				}
 			}
-		l10:
+		l14:
 			v3 = v5
 		}
-	l2:
+	l6:
 		m._add_nodes(v0, v1, v3)
 		_ = m._add_next_steps(v0, v1)
 	}
@@ -8491,12 +8607,12 @@ func (m *Module) _add_nodes(v0, v1, v2 int32) {
 			store32(mem, uint64(uint32(v3))+20, uint32(v10))
 			store32(mem, uint64(uint32(v3))+16, uint32(v11))
 			t10 := v3
-			p9 := i32(48015)
+			p9 := i32(49903)
 			if v12 != 0 {
-				p9 = i32(47808)
+				p9 = i32(49696)
 			}
 			store32(mem, uint64(uint32(t10))+24, uint32(p9))
-			_ = m._snprintf(v0+v4+i32(4), i32(1024)-v4, i32(16065), v3+i32(16))
+			_ = m._snprintf(v0+v4+i32(4), i32(1024)-v4, i32(16385), v3+i32(16))
 			mem = m.memory
 			t12 := int32(load32(mem, uint32(v1)))
 			v4 = t12
@@ -8515,7 +8631,7 @@ func (m *Module) _add_nodes(v0, v1, v2 int32) {
 		mem = m.memory
 		v6 = t13
 		store32(mem, uint32(v3), uint32(v8))
-		_ = m._snprintf(v7+v6, i32(1024)-v6, i32(34987), v3)
+		_ = m._snprintf(v7+v6, i32(1024)-v6, i32(36035), v3)
 	}
 l0:
 	m.___stack_pointer = v3 + i32(32)
@@ -8620,7 +8736,7 @@ func (m *Module) _add_next_steps(v0, v1 int32) int32 {
 			}
 			v8 = i32(0)
 			v7 = i32(24)
-			v6 = i32(1024)
+			v6 = i32(57728)
 		l14:
 			{
 				t13 := int32(load32(mem, uint64(uint32(v1))+8))
@@ -8632,22 +8748,26 @@ func (m *Module) _add_next_steps(v0, v1 int32) int32 {
 				}
 				{
 					{
-						t15 := int32(load32(mem, uint64(uint32(v1))+80))
-						if v4+i32(4224) == t15 {
+						v2 = v4 + i32(-56704)
+						if v2 == 0 {
 							goto l12
 						}
-						t16 := int32(load32(mem, uint32(v3)))
-						t17 := m._rlk_error_code_from_text(t16)
-						mem = m.memory
-						v2 = t17
+						t15 := int32(load32(mem, uint64(uint32(v1))+80))
+						if v4+i32(4224) != t15 {
+							goto l12
+						}
+						t16 := int32(load32(mem, uint32(v2+v6)))
+						v4 = t16
 						goto l13
 					}
 				l12:
-					t18 := int32(load32(mem, uint32(v4+v6)))
-					v2 = t18
+					t17 := int32(load32(mem, uint32(v3)))
+					t18 := m._rlk_error_code_from_text(t17)
+					mem = m.memory
+					v4 = t18
 				}
 			l13:
-				_ = m._add_next_step(v0, v9, v2)
+				_ = m._add_next_step(v0, v9, v4)
 				mem = m.memory
 				t20 := int32(load32(mem, uint32(v1)))
 				v2 = t20
@@ -8661,20 +8781,27 @@ func (m *Module) _add_next_steps(v0, v1 int32) int32 {
 			}
 		l10:
 			if v5 != 0 {
-				t21 := int32(load32(mem, uint64(uint32(v1))+8))
-				v7 = t21
-				t22 := int32(load32(mem, uint64(uint32(v1))+80))
-				if v7+i32(4224) == t22 {
-					t26 := int32(load32(mem, uint32(v7+(v5-v7)>>3+i32(1024))))
-					t27 := m._add_next_step(v0, v9, t26)
-					return t27
+				{
+					t21 := int32(load32(mem, uint64(uint32(v1))+8))
+					v7 = t21
+					t22 := int32(load32(mem, uint64(uint32(v1))+80))
+					if v7+i32(4224) != t22 {
+						goto l16
+					}
+					v6 = v7 + i32(-56704)
+					if v6 == 0 {
+						goto l16
+					}
+					t23 := int32(load32(mem, uint32(v6+(v5-v7)>>3+i32(57728))))
+					t24 := m._add_next_step(v0, v9, t23)
+					mem = m.memory
+					return t24
 				}
-				t23 := int32(load32(mem, uint64(uint32(v5))+24))
-				t24 := m._rlk_error_code_from_text(t23)
-				mem = m.memory
-				t25 := m._add_next_step(v0, v9, t24)
-				mem = m.memory
-				return t25
+			l16:
+				t25 := int32(load32(mem, uint64(uint32(v5))+24))
+				t26 := m._rlk_error_code_from_text(t25)
+				t27 := m._add_next_step(v0, v9, t26)
+				return t27
 			}
 			return i32(1)
 		}
@@ -8694,13 +8821,13 @@ func (m *Module) _add_next_step(v0, v1, v2 int32) int32 {
 		if v1 != 0 {
 			goto l0
 		}
-		v5 = i32(47748)
+		v5 = i32(49636)
 		goto l1
 	l0:
 		t3 := int32(m.memory[uint32(v1+v0+i32(3))])
-		p4 := i32(47748)
+		p4 := i32(49636)
 		if t3 == i32(46) {
-			p4 = i32(47749)
+			p4 = i32(49637)
 		}
 		v5 = p4
 	}
@@ -8717,7 +8844,7 @@ l1:
 		v6 = i32(0)
 		p6 := v5
 		if uint32(v4) > uint32(v1) {
-			p6 = i32(47735)
+			p6 = i32(49623)
 		}
 		v1 = p6
 		t7 := m._strlen(v1)
@@ -8727,7 +8854,7 @@ l1:
 		}
 		store32(m.memory, uint64(uint32(v3))+4, uint32(v2))
 		store32(m.memory, uint32(v3), uint32(v1))
-		_ = m._snprintf(v0+v4+i32(4), i32(1024)-v4, i32(16111), v3)
+		_ = m._snprintf(v0+v4+i32(4), i32(1024)-v4, i32(16431), v3)
 		v6 = i32(1)
 	}
 l2:
@@ -8742,17 +8869,17 @@ func (m *Module) _rlk_health_check(v0 int32) int32 {
 	var v5, v6, v7, v8, v9, v10 int32
 	var v11, v12, v13, v14, v15 int64
 	t0 := m.___stack_pointer
-	v1 = t0 - i32(112)
+	v1 = t0 - i32(128)
 	m.___stack_pointer = v1
 	t1 := m._rlk_clock_us()
-	t2 := v1
+	t2 := v1 + i32(8)
 	t3 := v0 + i32(256)
 	v2 = t1
 	m._rlk_early_needed(t2, t3, v2)
 	v3 = i32(0)
 	mem := m.memory
 	{
-		t4 := int32(mem[uint64(uint32(v0))+59984])
+		t4 := int32(mem[uint64(uint32(v0))+61040])
 		if t4 != 0 {
 			goto l0
 		}
@@ -8815,19 +8942,19 @@ func (m *Module) _rlk_health_check(v0 int32) int32 {
 		}
 	l2:
 		{
-			t14 := int32(load32(mem, uint32(v1)))
+			t14 := int32(load32(mem, uint64(uint32(v1))+8))
 			v8 = t14
 			v7 = v8 & v5
 			v7 = v7 - int32(uint32(v7)>>1)&i32(0x55555555)
 			v7 = int32(uint32(v7)>>2)&i32(0x33333333) + v7&i32(0x33333333)
-			t15 := int32(mem[uint64(uint32(v1))+8])
+			t15 := int32(mem[uint64(uint32(v1))+16])
 			t16 := int32(uint32((int32(uint32(v7)>>4)+v7)&i32(252645135)*i32(16843009)) >> 24)
 			v7 = t15
 			if uint32(t16) < uint32(v7) {
 				goto l5
 			}
 			{
-				t17 := int32(load32(mem, uint64(uint32(v1))+4))
+				t17 := int32(load32(mem, uint64(uint32(v1))+12))
 				v3 = t17
 				if v3 == 0 {
 					goto l6
@@ -8835,31 +8962,31 @@ func (m *Module) _rlk_health_check(v0 int32) int32 {
 				v3 = v3 & v5
 				v3 = v3 - int32(uint32(v3)>>1)&i32(0x55555555)
 				v3 = int32(uint32(v3)>>2)&i32(0x33333333) + v3&i32(0x33333333)
-				t18 := int32(mem[uint32(v1+i32(9))])
+				t18 := int32(mem[uint32(v1+i32(17))])
 				if uint32(int32(uint32((int32(uint32(v3)>>4)+v3)&i32(252645135)*i32(16843009))>>24)) < uint32(t18) {
 					goto l5
 				}
 			}
 		l6:
 			v3 = i32(0)
-			t19 := int32(load32(mem, uint32(v0+i32(59924))))
+			t19 := int32(load32(mem, uint32(v0+i32(60980))))
 			if t19 == i32(1) {
 				goto l0
 			}
-			store32(mem, uint64(uint32(v0))+59924, uint32(i32(1)))
-			store64(mem, uint32(v0+i32(59936)), uint64(i64(0)))
-			store64(mem, uint32(v0+i32(59928)), uint64(v2))
+			store32(mem, uint64(uint32(v0))+60980, uint32(i32(1)))
+			store64(mem, uint32(v0+i32(60992)), uint64(i64(0)))
+			store64(mem, uint32(v0+i32(60984)), uint64(v2))
 			{
 				t20 := int32(load32(mem, uint32(v0+i32(228))))
 				v7 = t20
 				if v7 == 0 {
 					goto l7
 				}
-				m._rlk_report_nodes(v0, v1+i32(16))
+				m._rlk_report_nodes(v0, v1+i32(24))
 				mem = m.memory
 				t21 := int32(load32(mem, uint32(v0+i32(232))))
 				t22 := int32(load32(mem, uint64(uint32(v0))+228))
-				m.t0[uint(t22)].(func(int32, int32, int32, int32))(v0, i32(0), v1+i32(16), t21)
+				m.t0[uint(t22)].(func(int32, int32, int32, int32))(v0, i32(0), v1+i32(24), t21)
 				mem = m.memory
 			}
 		l7:
@@ -8875,7 +9002,7 @@ func (m *Module) _rlk_health_check(v0 int32) int32 {
 		v3 = i32(0)
 		{
 			{
-				t24 := int32(load32(mem, uint32(v0+i32(59924))))
+				t24 := int32(load32(mem, uint32(v0+i32(60980))))
 				if t24 == i32(2) {
 					goto l8
 				}
@@ -8890,7 +9017,7 @@ func (m *Module) _rlk_health_check(v0 int32) int32 {
 							goto l9
 						}
 						v3 = i32(0)
-						t26 := int32(load32(mem, uint64(uint32(v1))+4))
+						t26 := int32(load32(mem, uint64(uint32(v1))+12))
 						v7 = t26
 						if v7 == 0 {
 							goto l10
@@ -8898,15 +9025,15 @@ func (m *Module) _rlk_health_check(v0 int32) int32 {
 						v7 = v7 & v5
 						v7 = v7 - int32(uint32(v7)>>1)&i32(0x55555555)
 						v7 = int32(uint32(v7)>>2)&i32(0x33333333) + v7&i32(0x33333333)
-						t27 := int32(mem[uint32(v1+i32(9))])
+						t27 := int32(mem[uint32(v1+i32(17))])
 						if uint32(int32(uint32((int32(uint32(v7)>>4)+v7)&i32(252645135)*i32(16843009))>>24)) >= uint32(t27) {
 							goto l10
 						}
 					}
 				l9:
-					store32(mem, uint64(uint32(v0))+59924, uint32(i32(2)))
-					store64(mem, uint32(v0+i32(59936)), uint64(i64(0)))
-					store64(mem, uint32(v0+i32(59928)), uint64(v2))
+					store32(mem, uint64(uint32(v0))+60980, uint32(i32(2)))
+					store64(mem, uint32(v0+i32(60992)), uint64(i64(0)))
+					store64(mem, uint32(v0+i32(60984)), uint64(v2))
 					{
 						t28 := int32(load32(mem, uint32(v0+i32(228))))
 						v7 = t28
@@ -8921,29 +9048,29 @@ func (m *Module) _rlk_health_check(v0 int32) int32 {
 						goto l8
 					}
 				l11:
-					m._rlk_report_nodes(v0, v1+i32(16))
+					m._rlk_report_nodes(v0, v1+i32(24))
 					mem = m.memory
 					t30 := int32(load32(mem, uint32(v0+i32(232))))
 					t31 := int32(load32(mem, uint64(uint32(v0))+228))
-					m.t0[uint(t31)].(func(int32, int32, int32, int32))(v0, i32(-5), v1+i32(16), t30)
+					m.t0[uint(t31)].(func(int32, int32, int32, int32))(v0, i32(-5), v1+i32(24), t30)
 					mem = m.memory
 					var p32 int32
 					if v7 != i32(0) {
 						p32 = 1
 					}
 					v3 = p32
-					t33 := int32(load32(mem, uint64(uint32(v0))+59924))
+					t33 := int32(load32(mem, uint64(uint32(v0))+60980))
 					if t33 == i32(2) {
 						goto l8
 					}
 				}
 			l10:
-				t34 := int64(load64(mem, uint32(v0+i32(59936))))
+				t34 := int64(load64(mem, uint32(v0+i32(60992))))
 				v12 = t34
 				goto l12
 			}
 		l8:
-			t35 := int64(load64(mem, uint32(v0+i32(59936))))
+			t35 := int64(load64(mem, uint32(v0+i32(60992))))
 			v12 = t35
 			if uint64(v12) > uint64(v2) {
 				goto l12
@@ -8986,7 +9113,7 @@ func (m *Module) _rlk_health_check(v0 int32) int32 {
 						{
 							t41 := int64(load64(mem, uint64(uint32(v7))+176))
 							v14 = t41
-							t42 := int64(load64(mem, uint64(uint32(v0))+59928))
+							t42 := int64(load64(mem, uint64(uint32(v0))+60984))
 							t43 := v14
 							v15 = t42
 							p44 := v15
@@ -9042,7 +9169,7 @@ func (m *Module) _rlk_health_check(v0 int32) int32 {
 				}
 			}
 		l14:
-			store64(mem, uint64(uint32(v0))+59936, uint64(v12))
+			store64(mem, uint64(uint32(v0))+60992, uint64(v12))
 		}
 	l12:
 		p52 := v4
@@ -9053,26 +9180,26 @@ func (m *Module) _rlk_health_check(v0 int32) int32 {
 		if v2 == i64(-1) {
 			goto l0
 		}
-		t53 := int32(mem[uint64(uint32(v0))+59984])
+		t53 := int32(mem[uint64(uint32(v0))+61040])
 		if t53 != 0 {
 			goto l0
 		}
-		m._rlk_timer_set(v0+i32(352), v0+i32(59944), v2)
+		m._rlk_timer_set(v0+i32(352), v0+i32(61000), v2)
 	}
 l0:
-	m.___stack_pointer = v1 + i32(112)
+	m.___stack_pointer = v1 + i32(128)
 	return v3
 }
 func (m *Module) _rlk_health_init(v0 int32) {
 	mem := m.memory
-	store32(mem, uint32(v0+i32(59972)), uint32(i32(30)))
+	store32(mem, uint32(v0+i32(61028)), uint32(i32(30)))
 	t0 := int32(load32(mem, uint32(v0+i32(228))))
 	t1 := v0
 	var p2 int32
 	if t0 != i32(0) {
 		p2 = 1
 	}
-	mem[uint64(uint32(t1))+59920] = byte(p2)
+	mem[uint64(uint32(t1))+60976] = byte(p2)
 }
 func _on_timer(v0 int32, v1 int64) {
 }
@@ -9085,8 +9212,8 @@ func (m *Module) _rlk_health_wait_begin(v0 int32) {
 		}
 		t1 := int32(load32(mem, uint32(v0)))
 		v0 = t1
-		mem[uint64(uint32(v0))+59920] = byte(i32(1))
-		store64(mem, uint32(v0+i32(59936)), uint64(i64(0)))
+		mem[uint64(uint32(v0))+60976] = byte(i32(1))
+		store64(mem, uint32(v0+i32(60992)), uint64(i64(0)))
 	}
 }
 func (m *Module) _rlk_mark_write(v0 int32, v1 int64) {
@@ -9094,25 +9221,25 @@ func (m *Module) _rlk_mark_write(v0 int32, v1 int64) {
 	t0 := v0
 	v2 = int32(v1)
 	mem := m.memory
-	t1 := int32(mem[uint32(v2&i32(15)+i32(10232))])
+	t1 := int32(mem[uint32(v2&i32(15)+i32(10246))])
 	mem[uint64(uint32(t0))+9] = byte(t1)
-	t2 := int32(mem[uint32(int32(uint32(v2)>>28)+i32(10232))])
+	t2 := int32(mem[uint32(int32(uint32(v2)>>28)+i32(10246))])
 	mem[uint64(uint32(v0))+2] = byte(t2)
-	t3 := int32(mem[uint32(int32(uint32(v2)>>4)&i32(15)+i32(10232))])
+	t3 := int32(mem[uint32(int32(uint32(v2)>>4)&i32(15)+i32(10246))])
 	mem[uint64(uint32(v0))+8] = byte(t3)
-	t4 := int32(mem[uint32(int32(uint32(v2)>>8)&i32(15)+i32(10232))])
+	t4 := int32(mem[uint32(int32(uint32(v2)>>8)&i32(15)+i32(10246))])
 	mem[uint64(uint32(v0))+7] = byte(t4)
-	t5 := int32(mem[uint32(int32(uint32(v2)>>12)&i32(15)+i32(10232))])
+	t5 := int32(mem[uint32(int32(uint32(v2)>>12)&i32(15)+i32(10246))])
 	mem[uint64(uint32(v0))+6] = byte(t5)
-	t6 := int32(mem[uint32(int32(uint32(v2)>>16)&i32(15)+i32(10232))])
+	t6 := int32(mem[uint32(int32(uint32(v2)>>16)&i32(15)+i32(10246))])
 	mem[uint64(uint32(v0))+5] = byte(t6)
-	t7 := int32(mem[uint32(int32(uint32(v2)>>20)&i32(15)+i32(10232))])
+	t7 := int32(mem[uint32(int32(uint32(v2)>>20)&i32(15)+i32(10246))])
 	mem[uint64(uint32(v0))+4] = byte(t7)
-	t8 := int32(mem[uint32(int32(uint32(v2)>>24)&i32(15)+i32(10232))])
+	t8 := int32(mem[uint32(int32(uint32(v2)>>24)&i32(15)+i32(10246))])
 	mem[uint64(uint32(v0))+3] = byte(t8)
-	t9 := int32(mem[uint32(int32(int64(uint64(v1)>>32))&i32(15)+i32(10232))])
+	t9 := int32(mem[uint32(int32(int64(uint64(v1)>>32))&i32(15)+i32(10246))])
 	mem[uint64(uint32(v0))+1] = byte(t9)
-	t10 := int32(mem[uint32(int32(int64(uint64(v1)>>36))&i32(15)+i32(10232))])
+	t10 := int32(mem[uint32(int32(int64(uint64(v1)>>36))&i32(15)+i32(10246))])
 	mem[uint32(v0)] = byte(t10)
 }
 func (m *Module) _rlk_identity_write(v0 int32) int32 {
@@ -9148,16 +9275,16 @@ func (m *Module) _rlk_identity_write(v0 int32) int32 {
 					goto l1
 				}
 				store32(mem, uint64(uint32(v1))+112, uint32(v4))
-				_ = m._snprintf(v1+i32(256), i32(33), i32(10299), v1+i32(112))
+				_ = m._snprintf(v1+i32(256), i32(33), i32(10313), v1+i32(112))
 				mem = m.memory
 				goto l2
 			}
 		l1:
-			t9 := m._fopen(i32(34317), i32(31150))
+			t9 := m._fopen(i32(35365), i32(31994))
 			mem = m.memory
 			v5 = t9
 			store32(mem, uint64(uint32(v1))+160, uint32(v4))
-			_ = m._snprintf(v1+i32(256), i32(33), i32(10299), v1+i32(160))
+			_ = m._snprintf(v1+i32(256), i32(33), i32(10313), v1+i32(160))
 			mem = m.memory
 			if v5 == 0 {
 				goto l2
@@ -9171,7 +9298,7 @@ func (m *Module) _rlk_identity_write(v0 int32) int32 {
 				}
 				store32(mem, uint64(uint32(v1))+148, uint32(v1+i32(572)))
 				store32(mem, uint64(uint32(v1))+144, uint32(v1+i32(176)))
-				t12 := m._sscanf(v1+i32(576), i32(39265), v1+i32(144))
+				t12 := m._sscanf(v1+i32(576), i32(41043), v1+i32(144))
 				mem = m.memory
 				if t12 != i32(2) {
 					goto l4
@@ -9182,7 +9309,7 @@ func (m *Module) _rlk_identity_write(v0 int32) int32 {
 				}
 			}
 			store32(mem, uint64(uint32(v1))+128, uint32(v1+i32(176)))
-			_ = m._snprintf(v1+i32(256), i32(33), i32(16745), v1+i32(128))
+			_ = m._snprintf(v1+i32(256), i32(33), i32(17236), v1+i32(128))
 			mem = m.memory
 		l3:
 			_ = m._fclose(v5)
@@ -9211,51 +9338,51 @@ func (m *Module) _rlk_identity_write(v0 int32) int32 {
 				p18 = v5 + i32(1)
 			}
 			store32(mem, uint64(uint32(t19))+100, uint32(p18))
-			_ = m._snprintf(v1+i32(176), i32(65), i32(15974), v1+i32(96))
+			_ = m._snprintf(v1+i32(176), i32(65), i32(16261), v1+i32(96))
 			mem = m.memory
 		}
 	l6:
 		t21 := m._getpid()
 		mem = m.memory
 		store32(mem, uint64(uint32(v1))+80, uint32(t21))
-		_ = m._snprintf(v1+i32(576), i32(24), i32(35078), v1+i32(80))
+		_ = m._snprintf(v1+i32(576), i32(24), i32(36126), v1+i32(80))
 		mem = m.memory
 		t23 := int32(load32(mem, uint64(uint32(v0))+172))
 		t24 := m.___stpcpy(v3, t23)
 		mem = m.memory
 		v5 = t24
-		store32(mem, uint64(uint32(v1))+64, uint32(i32(10648)))
-		t25 := m._sprintf(v5, i32(39239), v1+i32(64))
+		store32(mem, uint64(uint32(v1))+64, uint32(i32(10662)))
+		t25 := m._sprintf(v5, i32(40990), v1+i32(64))
 		mem = m.memory
-		t26 := m._rlk_percent_write(v5+t25, v1+i32(304), i32(64), i32(44696))
+		t26 := m._rlk_percent_write(v5+t25, v1+i32(304), i32(64), i32(46573))
 		mem = m.memory
 		v5 = t26
-		store32(mem, uint64(uint32(v1))+48, uint32(i32(35082)))
-		t27 := m._sprintf(v5, i32(39239), v1+i32(48))
+		store32(mem, uint64(uint32(v1))+48, uint32(i32(36130)))
+		t27 := m._sprintf(v5, i32(40990), v1+i32(48))
 		mem = m.memory
-		t28 := m._rlk_percent_write(v5+t27, v1+i32(576), i32(24), i32(44696))
+		t28 := m._rlk_percent_write(v5+t27, v1+i32(576), i32(24), i32(46573))
 		mem = m.memory
 		v5 = t28
-		store32(mem, uint64(uint32(v1))+32, uint32(i32(27291)))
-		t29 := m._sprintf(v5, i32(39239), v1+i32(32))
+		store32(mem, uint64(uint32(v1))+32, uint32(i32(28006)))
+		t29 := m._sprintf(v5, i32(40990), v1+i32(32))
 		mem = m.memory
-		t30 := m._rlk_percent_write(v5+t29, v1+i32(256), i32(32), i32(44696))
+		t30 := m._rlk_percent_write(v5+t29, v1+i32(256), i32(32), i32(46573))
 		mem = m.memory
 		v5 = t30
-		store32(mem, uint64(uint32(v1))+16, uint32(i32(16822)))
-		t31 := m._sprintf(v5, i32(39239), v1+i32(16))
+		store32(mem, uint64(uint32(v1))+16, uint32(i32(17313)))
+		t31 := m._sprintf(v5, i32(40990), v1+i32(16))
 		mem = m.memory
 		t33 := v5 + t31
 		p32 := v1 + i32(176)
 		if v2 != 0 {
 			p32 = v2
 		}
-		t34 := m._rlk_percent_write(t33, p32, i32(64), i32(44696))
+		t34 := m._rlk_percent_write(t33, p32, i32(64), i32(46573))
 		mem = m.memory
 		v5 = t34
-		store32(mem, uint64(uint32(v1))+4, uint32(v0+i32(55112)))
+		store32(mem, uint64(uint32(v1))+4, uint32(v0+i32(56160)))
 		store32(mem, uint32(v1), uint32(i32(10)))
-		_ = m._sprintf(v5, i32(15945), v1)
+		_ = m._sprintf(v5, i32(16218), v1)
 	}
 l0:
 	m.___stack_pointer = v1 + i32(1600)
@@ -9266,17 +9393,17 @@ func (m *Module) _rlk_asked_write(v0 int32, v1 int64) {
 	t0 := v0
 	v2 = int32(v1)
 	mem := m.memory
-	t1 := int32(mem[uint32(v2&i32(15)+i32(10232))])
+	t1 := int32(mem[uint32(v2&i32(15)+i32(10246))])
 	mem[uint64(uint32(t0))+5] = byte(t1)
-	t2 := int32(mem[uint32(int32(uint32(v2)>>4)&i32(15)+i32(10232))])
+	t2 := int32(mem[uint32(int32(uint32(v2)>>4)&i32(15)+i32(10246))])
 	mem[uint64(uint32(v0))+4] = byte(t2)
-	t3 := int32(mem[uint32(int32(uint32(v2)>>8)&i32(15)+i32(10232))])
+	t3 := int32(mem[uint32(int32(uint32(v2)>>8)&i32(15)+i32(10246))])
 	mem[uint64(uint32(v0))+3] = byte(t3)
-	t4 := int32(mem[uint32(int32(uint32(v2)>>12)&i32(15)+i32(10232))])
+	t4 := int32(mem[uint32(int32(uint32(v2)>>12)&i32(15)+i32(10246))])
 	mem[uint64(uint32(v0))+2] = byte(t4)
-	t5 := int32(mem[uint32(int32(uint32(v2)>>16)&i32(15)+i32(10232))])
+	t5 := int32(mem[uint32(int32(uint32(v2)>>16)&i32(15)+i32(10246))])
 	mem[uint64(uint32(v0))+1] = byte(t5)
-	t6 := int32(mem[uint32(int32(uint32(v2)>>20)&i32(15)+i32(10232))])
+	t6 := int32(mem[uint32(int32(uint32(v2)>>20)&i32(15)+i32(10246))])
 	mem[uint32(v0)] = byte(t6)
 }
 func (m *Module) _rlk_client_refusal(v0 int32) int32 {
@@ -9308,7 +9435,7 @@ func (m *Module) _rlk_client_refusal(v0 int32) int32 {
 		}
 	l1:
 		v1 = i32(-10)
-		t4 := int32(mem[uint64(uint32(v0))+59984])
+		t4 := int32(mem[uint64(uint32(v0))+61040])
 		if t4 != 0 {
 			goto l2
 		}
@@ -9401,7 +9528,7 @@ l0:
 		}
 	l3:
 		v2 = i32(-10)
-		t5 := int32(mem[uint64(uint32(v0))+59984])
+		t5 := int32(mem[uint64(uint32(v0))+61040])
 		if t5 != 0 {
 			goto l4
 		}
@@ -9448,7 +9575,7 @@ func (m *Module) _rlk_client_keep_loop(v0, v1 int32) {
 		if v1 != 0 {
 			return
 		}
-		t0 := int32(load32(mem, uint64(uint32(v0))+59976))
+		t0 := int32(load32(mem, uint64(uint32(v0))+61032))
 		if t0 != 0 {
 			return
 		}
@@ -9528,7 +9655,7 @@ func (m *Module) _rlk_client_set_timer(v0, v1 int32) {
 					goto l0
 				}
 				{
-					t2 := int32(load32(mem, uint64(uint32(v0))+59976))
+					t2 := int32(load32(mem, uint64(uint32(v0))+61032))
 					if t2 == 0 {
 						goto l1
 					}
@@ -9582,7 +9709,7 @@ func (m *Module) _rlk_client_set_timer(v0, v1 int32) {
 		_ = m._uv_timer_start(t9, i32(31), t12+int64(uint32(p13)), i64(0))
 	}
 }
-func (m *Module) fn126(v0 int32) {
+func (m *Module) fn128(v0 int32) {
 	mem := m.memory
 	t0 := int32(load32(mem, uint32(v0)))
 	store64(mem, uint32(t0+i32(88)), uint64(i64(0)))
@@ -9595,7 +9722,7 @@ func (m *Module) _rlk_client_wake(v0 int32) {
 		if t0 != 0 {
 			return
 		}
-		t1 := int32(mem[uint32(v0+i32(59985))])
+		t1 := int32(mem[uint32(v0+i32(61041))])
 		if t1 != 0 {
 			return
 		}
@@ -10198,7 +10325,7 @@ func (m *Module) _rlk_parsed_nodes_read(v0, v1, v2, v3, v4 int32) int32 {
 									if v10 == 0 {
 										goto l9
 									}
-									v0 = i32(10185)
+									v0 = i32(10199)
 									goto l18
 								}
 								v9 = v9 + i32(1)
@@ -10212,12 +10339,12 @@ func (m *Module) _rlk_parsed_nodes_read(v0, v1, v2, v3, v4 int32) int32 {
 								if v10 != 0 {
 									goto l7
 								}
-								v1 = i32(29973)
+								v1 = i32(30817)
 								goto l8
 							}
 						l4:
 							v9 = v9 + i32(1)
-							v1 = i32(29973)
+							v1 = i32(30817)
 							t8 := int32(load32(mem, uint32(v6)))
 							if t8 != i32(32) {
 								goto l8
@@ -10225,7 +10352,7 @@ func (m *Module) _rlk_parsed_nodes_read(v0, v1, v2, v3, v4 int32) int32 {
 						}
 					l6:
 						store32(mem, uint32(v5), uint32(i32(32)))
-						t9 := m._rlk_error(v4, i32(-1), i32(15905), v5)
+						t9 := m._rlk_error(v4, i32(-1), i32(16185), v5)
 						mem = m.memory
 						v1 = t9
 						goto l9
@@ -10297,7 +10424,7 @@ func (m *Module) _rlk_parsed_nodes_read(v0, v1, v2, v3, v4 int32) int32 {
 								l17:
 									store32(mem, uint64(uint32(v5))+32, uint32(v9))
 									store32(mem, uint64(uint32(v5))+36, uint32(v6+v10+i32(1408)))
-									t26 := m._rlk_error(v4, i32(-1), i32(38162), v5+i32(32))
+									t26 := m._rlk_error(v4, i32(-1), i32(39836), v5+i32(32))
 									mem = m.memory
 									v1 = t26
 									goto l16
@@ -10307,7 +10434,7 @@ func (m *Module) _rlk_parsed_nodes_read(v0, v1, v2, v3, v4 int32) int32 {
 								store32(mem, uint64(uint32(v5))+56, uint32(v6+v13*i32(1668)+i32(1408)))
 								store32(mem, uint64(uint32(v5))+52, uint32(v1))
 								store32(mem, uint64(uint32(v5))+48, uint32(v9))
-								t20 := m._rlk_error(v4, i32(-1), i32(34155), v5+i32(48))
+								t20 := m._rlk_error(v4, i32(-1), i32(35203), v5+i32(48))
 								mem = m.memory
 								v1 = t20
 								goto l16
@@ -10327,7 +10454,7 @@ func (m *Module) _rlk_parsed_nodes_read(v0, v1, v2, v3, v4 int32) int32 {
 			l8:
 				store32(mem, uint64(uint32(v5))+20, uint32(v1))
 				store32(mem, uint64(uint32(v5))+16, uint32(v9))
-				t12 := m._rlk_error(v4, i32(-1), i32(16474), v5+i32(16))
+				t12 := m._rlk_error(v4, i32(-1), i32(16841), v5+i32(16))
 				mem = m.memory
 				v1 = t12
 				goto l9
@@ -10345,7 +10472,7 @@ func (m *Module) _rlk_parsed_nodes_read(v0, v1, v2, v3, v4 int32) int32 {
 				goto l1
 			}
 		l3:
-			v0 = i32(46857)
+			v0 = i32(48734)
 			t29 := int32(load32(mem, uint64(uint32(v6))+4))
 			if t29 == 0 {
 				goto l18
@@ -10410,7 +10537,7 @@ l0:
 	}
 l1:
 	mem[uint32(v2+i32(9))] = byte(v3)
-	t5 := int32(load32(mem, uint64(uint32(v0))+55052))
+	t5 := int32(load32(mem, uint64(uint32(v0))+56100))
 	m._rlk_cluster_set_lists(v0+i32(256), t5, v2)
 	mem = m.memory
 	{
@@ -10418,8 +10545,8 @@ l1:
 		if t6 != 0 {
 			goto l2
 		}
-		store32(mem, uint64(uint32(v0))+55088, uint32(i32(0)))
-		store32(mem, uint32(v0+i32(59912)), uint32(i32(0)))
+		store32(mem, uint64(uint32(v0))+56136, uint32(i32(0)))
+		store32(mem, uint32(v0+i32(60960)), uint32(i32(0)))
 		goto l3
 	}
 l2:
@@ -10429,7 +10556,7 @@ l2:
 	v4 = i32(0)
 l4:
 	{
-		t7 := int32(load32(mem, uint64(uint32(v0))+55048))
+		t7 := int32(load32(mem, uint64(uint32(v0))+56096))
 		m._rlk_link_init(t7+v3, v6, v1)
 		mem = m.memory
 		v1 = v1 + i32(1400)
@@ -10443,8 +10570,8 @@ l4:
 		}
 	}
 	v1 = i32(0)
-	store32(mem, uint64(uint32(v0))+55088, uint32(i32(0)))
-	store32(mem, uint32(v0+i32(59912)), uint32(i32(0)))
+	store32(mem, uint64(uint32(v0))+56136, uint32(i32(0)))
+	store32(mem, uint32(v0+i32(60960)), uint32(i32(0)))
 	if v5 == 0 {
 		goto l3
 	}
@@ -10454,11 +10581,11 @@ l6:
 		if i32_shr_u(t10, v1)&i32(1) == 0 {
 			goto l5
 		}
-		t11 := int32(load32(mem, uint64(uint32(v0))+55088))
+		t11 := int32(load32(mem, uint64(uint32(v0))+56136))
 		t12 := v0
 		v3 = t11
-		store32(mem, uint64(uint32(t12))+55088, uint32(v3+i32(1)))
-		mem[uint32(v0+v3+i32(55056))] = byte(v1)
+		store32(mem, uint64(uint32(t12))+56136, uint32(v3+i32(1)))
+		mem[uint32(v0+v3+i32(56104))] = byte(v1)
 		t13 := int32(load32(mem, uint64(uint32(v0))+320))
 		v5 = t13
 	}
@@ -10482,11 +10609,11 @@ l8:
 		if t15&v3 != 0 {
 			goto l7
 		}
-		t16 := int32(load32(mem, uint64(uint32(v0))+55088))
+		t16 := int32(load32(mem, uint64(uint32(v0))+56136))
 		t17 := v0
 		v3 = t16
-		store32(mem, uint64(uint32(t17))+55088, uint32(v3+i32(1)))
-		mem[uint32(v0+v3+i32(55056))] = byte(v1)
+		store32(mem, uint64(uint32(t17))+56136, uint32(v3+i32(1)))
+		mem[uint32(v0+v3+i32(56104))] = byte(v1)
 		t18 := int32(load32(mem, uint64(uint32(v0))+320))
 		v5 = t18
 	}
@@ -10502,8 +10629,8 @@ func (m *Module) _rlk_nodes_show(v0 int32) {
 	var v1, v2, v3 int32
 	v1 = i32(0)
 	mem := m.memory
-	store32(mem, uint64(uint32(v0))+55088, uint32(i32(0)))
-	store32(mem, uint32(v0+i32(59912)), uint32(i32(0)))
+	store32(mem, uint64(uint32(v0))+56136, uint32(i32(0)))
+	store32(mem, uint32(v0+i32(60960)), uint32(i32(0)))
 	{
 		t0 := int32(load32(mem, uint32(v0+i32(320))))
 		v2 = t0
@@ -10516,11 +10643,11 @@ func (m *Module) _rlk_nodes_show(v0 int32) {
 			if i32_shr_u(t1, v1)&i32(1) == 0 {
 				goto l1
 			}
-			t2 := int32(load32(mem, uint64(uint32(v0))+55088))
+			t2 := int32(load32(mem, uint64(uint32(v0))+56136))
 			t3 := v0
 			v2 = t2
-			store32(mem, uint64(uint32(t3))+55088, uint32(v2+i32(1)))
-			mem[uint32(v0+v2+i32(55056))] = byte(v1)
+			store32(mem, uint64(uint32(t3))+56136, uint32(v2+i32(1)))
+			mem[uint32(v0+v2+i32(56104))] = byte(v1)
 			t4 := int32(load32(mem, uint64(uint32(v0))+320))
 			v2 = t4
 		}
@@ -10544,11 +10671,11 @@ func (m *Module) _rlk_nodes_show(v0 int32) {
 			if t6&v3 != 0 {
 				goto l3
 			}
-			t7 := int32(load32(mem, uint64(uint32(v0))+55088))
+			t7 := int32(load32(mem, uint64(uint32(v0))+56136))
 			t8 := v0
 			v2 = t7
-			store32(mem, uint64(uint32(t8))+55088, uint32(v2+i32(1)))
-			mem[uint32(v0+v2+i32(55056))] = byte(v1)
+			store32(mem, uint64(uint32(t8))+56136, uint32(v2+i32(1)))
+			mem[uint32(v0+v2+i32(56104))] = byte(v1)
 			t9 := int32(load32(mem, uint64(uint32(v0))+320))
 			v2 = t9
 		}
@@ -10563,7 +10690,7 @@ func (m *Module) _rlk_nodes_shown(v0, v1 int32) int32 {
 	var v2, v3, v4, v5, v6 int32
 	mem := m.memory
 	{
-		t0 := int32(load32(mem, uint64(uint32(v0))+55088))
+		t0 := int32(load32(mem, uint64(uint32(v0))+56136))
 		v2 = t0
 		if v2 != 0 {
 			v3 = v2 & i32(3)
@@ -10581,10 +10708,10 @@ func (m *Module) _rlk_nodes_shown(v0, v1 int32) int32 {
 			{
 				t1 := v1
 				v6 = v0 + v2
-				t2 := int32(mem[uint32(v6+i32(55059))])
-				t3 := int32(mem[uint32(v6+i32(55058))])
-				t4 := int32(mem[uint32(v6+i32(55057))])
-				t5 := int32(mem[uint32(v6+i32(55056))])
+				t2 := int32(mem[uint32(v6+i32(56107))])
+				t3 := int32(mem[uint32(v6+i32(56106))])
+				t4 := int32(mem[uint32(v6+i32(56105))])
+				t5 := int32(mem[uint32(v6+i32(56104))])
 				v4 = i32_shl(i32_shr_u(t1, t2)&i32(1), v2+i32(3)) | (i32_shl(i32_shr_u(v1, t3)&i32(1), v2+i32(2)) | (i32_shl(i32_shr_u(v1, t4)&i32(1), v2+i32(1)) | (i32_shl(i32_shr_u(v1, t5)&i32(1), v2) | v4)))
 				v2 = v2 + i32(4)
 				if v2 != v5 {
@@ -10595,7 +10722,7 @@ func (m *Module) _rlk_nodes_shown(v0, v1 int32) int32 {
 			if v3 == 0 {
 				goto l4
 			}
-			v6 = v0 + i32(55056)
+			v6 = v0 + i32(56104)
 		l5:
 			{
 				t6 := int32(mem[uint32(v6+v2)])
@@ -10623,14 +10750,14 @@ func (m *Module) _rlk_nodes_lists(v0, v1, v2, v3 int32) int32 {
 			v5 = v0 + i32(340)
 			t1 := int32(load32(mem, uint32(v5)))
 			v6 = t1
-			t2 := int32(load32(mem, uint32(v0+i32(59912))))
+			t2 := int32(load32(mem, uint32(v0+i32(60960))))
 			if v6 != t2 {
 				goto l0
 			}
 			v7 = v6
 			t3 := int32(load32(mem, uint32(v0+i32(344))))
 			v8 = t3
-			t4 := int32(load32(mem, uint32(v0+i32(59916))))
+			t4 := int32(load32(mem, uint32(v0+i32(60964))))
 			if v8 == t4 {
 				goto l1
 			}
@@ -10642,7 +10769,7 @@ func (m *Module) _rlk_nodes_lists(v0, v1, v2, v3 int32) int32 {
 		v11 = i32(0)
 		v7 = i32(0)
 		{
-			t5 := int32(load32(mem, uint64(uint32(v0))+55088))
+			t5 := int32(load32(mem, uint64(uint32(v0))+56136))
 			v12 = t5
 			if v12 == 0 {
 				goto l2
@@ -10662,10 +10789,10 @@ func (m *Module) _rlk_nodes_lists(v0, v1, v2, v3 int32) int32 {
 			{
 				t6 := v6
 				v8 = v0 + v9
-				t7 := int32(mem[uint32(v8+i32(55059))])
-				t8 := int32(mem[uint32(v8+i32(55058))])
-				t9 := int32(mem[uint32(v8+i32(55057))])
-				t10 := int32(mem[uint32(v8+i32(55056))])
+				t7 := int32(mem[uint32(v8+i32(56107))])
+				t8 := int32(mem[uint32(v8+i32(56106))])
+				t9 := int32(mem[uint32(v8+i32(56105))])
+				t10 := int32(mem[uint32(v8+i32(56104))])
 				v7 = i32_shl(i32_shr_u(t6, t7)&i32(1), v9+i32(3)) | (i32_shl(i32_shr_u(v6, t8)&i32(1), v9+i32(2)) | (i32_shl(i32_shr_u(v6, t9)&i32(1), v9+i32(1)) | (i32_shl(i32_shr_u(v6, t10)&i32(1), v9) | v7)))
 				v9 = v9 + i32(4)
 				if v9 != v14 {
@@ -10676,7 +10803,7 @@ func (m *Module) _rlk_nodes_lists(v0, v1, v2, v3 int32) int32 {
 			if v13 == 0 {
 				goto l2
 			}
-			v8 = v0 + i32(55056)
+			v8 = v0 + i32(56104)
 		l6:
 			{
 				t11 := int32(mem[uint32(v8+v9)])
@@ -10689,9 +10816,9 @@ func (m *Module) _rlk_nodes_lists(v0, v1, v2, v3 int32) int32 {
 			}
 		}
 	l2:
-		store32(mem, uint32(v0+i32(59892)), uint32(v7))
-		store64(mem, uint32(v0+i32(59884)), uint64(i64(0)))
-		store32(mem, uint32(v0+i32(59880)), uint32(v10))
+		store32(mem, uint32(v0+i32(60940)), uint32(v7))
+		store64(mem, uint32(v0+i32(60932)), uint64(i64(0)))
+		store32(mem, uint32(v0+i32(0xee00)), uint32(v10))
 		t12 := int32(load32(mem, uint32(v0+i32(344))))
 		v7 = t12
 		v9 = v7 - int32(uint32(v7)>>1)&i32(0x55555555)
@@ -10714,10 +10841,10 @@ func (m *Module) _rlk_nodes_lists(v0, v1, v2, v3 int32) int32 {
 		{
 			t13 := v7
 			v8 = v0 + v9
-			t14 := int32(mem[uint32(v8+i32(55059))])
-			t15 := int32(mem[uint32(v8+i32(55058))])
-			t16 := int32(mem[uint32(v8+i32(55057))])
-			t17 := int32(mem[uint32(v8+i32(55056))])
+			t14 := int32(mem[uint32(v8+i32(56107))])
+			t15 := int32(mem[uint32(v8+i32(56106))])
+			t16 := int32(mem[uint32(v8+i32(56105))])
+			t17 := int32(mem[uint32(v8+i32(56104))])
 			v11 = i32_shl(i32_shr_u(t13, t14)&i32(1), v9+i32(3)) | (i32_shl(i32_shr_u(v7, t15)&i32(1), v9+i32(2)) | (i32_shl(i32_shr_u(v7, t16)&i32(1), v9+i32(1)) | (i32_shl(i32_shr_u(v7, t17)&i32(1), v9) | v11)))
 			v9 = v9 + i32(4)
 			if v9 != v14 {
@@ -10728,7 +10855,7 @@ func (m *Module) _rlk_nodes_lists(v0, v1, v2, v3 int32) int32 {
 		if v13 == 0 {
 			goto l7
 		}
-		v8 = v0 + i32(55056)
+		v8 = v0 + i32(56104)
 	l11:
 		{
 			t18 := int32(mem[uint32(v8+v9)])
@@ -10740,13 +10867,13 @@ func (m *Module) _rlk_nodes_lists(v0, v1, v2, v3 int32) int32 {
 			}
 		}
 	l7:
-		store32(mem, uint32(v0+i32(59908)), uint32(v11))
-		store64(mem, uint32(v0+i32(59900)), uint64(i64(0)))
+		store32(mem, uint32(v0+i32(60956)), uint32(v11))
+		store64(mem, uint32(v0+i32(60948)), uint64(i64(0)))
 		t19 := int64(load64(mem, uint64(uint32(v0))+340))
 		t20 := v0
 		v15 = t19
-		store64(mem, uint64(uint32(t20))+59912, uint64(v15))
-		store32(mem, uint32(v0+i32(59896)), uint32(int32(uint32((int32(uint32(v10)>>4)+v10)&i32(252645135)*i32(16843009))>>24)))
+		store64(mem, uint64(uint32(t20))+60960, uint64(v15))
+		store32(mem, uint32(v0+i32(60944)), uint32(int32(uint32((int32(uint32(v10)>>4)+v10)&i32(252645135)*i32(16843009))>>24)))
 		v8 = int32(int64(uint64(v15) >> 32))
 		v7 = int32(v15)
 	}
@@ -10801,8 +10928,8 @@ l1:
 		v5 = v4
 	}
 l13:
-	store32(mem, uint32(v0+i32(59884)), uint32(v11))
-	t25 := v0 + i32(59888)
+	store32(mem, uint32(v0+i32(60932)), uint32(v11))
+	t25 := v0 + i32(60936)
 	v6 = v7 & v1
 	v6 = v6 - int32(uint32(v6)>>1)&i32(0x55555555)
 	v6 = int32(uint32(v6)>>2)&i32(0x33333333) + v6&i32(0x33333333)
@@ -10812,8 +10939,8 @@ l13:
 			goto l17
 		}
 		t26 := int32(mem[uint32(v5+i32(9))])
-		store32(mem, uint32(v0+i32(59900)), uint32(t26))
-		t27 := v0 + i32(59904)
+		store32(mem, uint32(v0+i32(60948)), uint32(t26))
+		t27 := v0 + i32(60952)
 		v6 = v9 & v1
 		v6 = v6 - int32(uint32(v6)>>1)&i32(0x55555555)
 		v6 = int32(uint32(v6)>>2)&i32(0x33333333) + v6&i32(0x33333333)
@@ -10847,7 +10974,7 @@ l17:
 	}
 l18:
 	store32(mem, uint32(v3), uint32(v6))
-	return v0 + i32(59880)
+	return v0 + i32(0xee00)
 }
 func (m *Module) _rlk_clock_us() int64 {
 	var v0 int32
@@ -10857,7 +10984,7 @@ func (m *Module) _rlk_clock_us() int64 {
 	m.___stack_pointer = v0
 	v1 = i64(0)
 	{
-		t1 := m._clock_gettime(i32(54392), v0)
+		t1 := m._clock_gettime(i32(56408), v0)
 		if t1 != 0 {
 			goto l0
 		}
@@ -10886,7 +11013,7 @@ func (m *Module) _now_us(v0 int32) int64 {
 	m.___stack_pointer = v1
 	v2 = i64(0)
 	{
-		t1 := m._clock_gettime(i32(54392), v1)
+		t1 := m._clock_gettime(i32(56408), v1)
 		if t1 != 0 {
 			goto l0
 		}
@@ -10907,7 +11034,7 @@ func (m *Module) _wall_us(v0 int32) int64 {
 	m.___stack_pointer = v1
 	v2 = i64(0)
 	{
-		t1 := m._clock_gettime(i32(54388), v1)
+		t1 := m._clock_gettime(i32(56404), v1)
 		if t1 != 0 {
 			goto l0
 		}
@@ -10931,36 +11058,36 @@ func (m *Module) _token(v0, v1 int32) int32 {
 	store64(mem, uint32(v2), uint64(i64(0)))
 	{
 		{
-			t1 := int32(load32(mem, uint64(uint32(v0))+55648))
+			t1 := int32(load32(mem, uint64(uint32(v0))+56696))
 			v3 = t1
 			if uint32(v3) > uint32(i32(7)) {
 				goto l0
 			}
 			v4 = i32(0)
 			v3 = i32(512)
-			t2 := m._uv_random(i32(0), i32(0), v0+i32(55136), i32(512), i32(0), i32(0))
+			t2 := m._uv_random(i32(0), i32(0), v0+i32(56184), i32(512), i32(0), i32(0))
 			mem = m.memory
 			if t2 != 0 {
 				goto l1
 			}
 		}
 	l0:
-		v4 = v0 + i32(55112)
+		v4 = v0 + i32(56160)
 		t3 := v0
 		v3 = v3 + i32(-8)
-		store32(mem, uint64(uint32(t3))+55648, uint32(v3))
-		_ = m._clock_gettime(i32(54388), v2)
+		store32(mem, uint64(uint32(t3))+56696, uint32(v3))
+		_ = m._clock_gettime(i32(56404), v2)
 		mem = m.memory
-		v3 = v0 + v3 + i32(55136)
+		v3 = v0 + v3 + i32(56184)
 		{
 			t5 := int64(load64(mem, uint32(v2)))
 			v5 = t5
-			t6 := int64(load64(mem, uint64(uint32(v0))+55128))
+			t6 := int64(load64(mem, uint64(uint32(v0))+56176))
 			if v5 == t6 {
 				goto l2
 			}
-			store64(mem, uint64(uint32(v0))+55128, uint64(v5))
-			m._rlk_asked_write(v0+i32(55122), v5)
+			store64(mem, uint64(uint32(v0))+56176, uint64(v5))
+			m._rlk_asked_write(v0+i32(56170), v5)
 			mem = m.memory
 		}
 	l2:
@@ -10970,52 +11097,52 @@ func (m *Module) _token(v0, v1 int32) int32 {
 		store64(mem, uint32(v1+i32(8)), uint64(t8))
 		mem[uint64(uint32(v1))+32] = byte(i32(0))
 		t9 := int32(mem[uint32(v3)])
-		t10 := int32(mem[uint32(int32(uint32(t9)>>4)+i32(48416))])
+		t10 := int32(mem[uint32(int32(uint32(t9)>>4)+i32(50304))])
 		mem[uint64(uint32(v1))+16] = byte(t10)
 		t11 := int32(mem[uint32(v3)])
-		t12 := int32(mem[uint32(t11&i32(15)+i32(48416))])
+		t12 := int32(mem[uint32(t11&i32(15)+i32(50304))])
 		mem[uint64(uint32(v1))+17] = byte(t12)
 		t13 := int32(mem[uint64(uint32(v3))+1])
-		t14 := int32(mem[uint32(int32(uint32(t13)>>4)+i32(48416))])
+		t14 := int32(mem[uint32(int32(uint32(t13)>>4)+i32(50304))])
 		mem[uint64(uint32(v1))+18] = byte(t14)
 		t15 := int32(mem[uint64(uint32(v3))+1])
-		t16 := int32(mem[uint32(t15&i32(15)+i32(48416))])
+		t16 := int32(mem[uint32(t15&i32(15)+i32(50304))])
 		mem[uint64(uint32(v1))+19] = byte(t16)
 		t17 := int32(mem[uint64(uint32(v3))+2])
-		t18 := int32(mem[uint32(int32(uint32(t17)>>4)+i32(48416))])
+		t18 := int32(mem[uint32(int32(uint32(t17)>>4)+i32(50304))])
 		mem[uint64(uint32(v1))+20] = byte(t18)
 		t19 := int32(mem[uint64(uint32(v3))+2])
-		t20 := int32(mem[uint32(t19&i32(15)+i32(48416))])
+		t20 := int32(mem[uint32(t19&i32(15)+i32(50304))])
 		mem[uint64(uint32(v1))+21] = byte(t20)
 		t21 := int32(mem[uint64(uint32(v3))+3])
-		t22 := int32(mem[uint32(int32(uint32(t21)>>4)+i32(48416))])
+		t22 := int32(mem[uint32(int32(uint32(t21)>>4)+i32(50304))])
 		mem[uint64(uint32(v1))+22] = byte(t22)
 		t23 := int32(mem[uint64(uint32(v3))+3])
-		t24 := int32(mem[uint32(t23&i32(15)+i32(48416))])
+		t24 := int32(mem[uint32(t23&i32(15)+i32(50304))])
 		mem[uint64(uint32(v1))+23] = byte(t24)
 		t25 := int32(mem[uint64(uint32(v3))+4])
-		t26 := int32(mem[uint32(int32(uint32(t25)>>4)+i32(48416))])
+		t26 := int32(mem[uint32(int32(uint32(t25)>>4)+i32(50304))])
 		mem[uint64(uint32(v1))+24] = byte(t26)
 		t27 := int32(mem[uint64(uint32(v3))+4])
-		t28 := int32(mem[uint32(t27&i32(15)+i32(48416))])
+		t28 := int32(mem[uint32(t27&i32(15)+i32(50304))])
 		mem[uint64(uint32(v1))+25] = byte(t28)
 		t29 := int32(mem[uint64(uint32(v3))+5])
-		t30 := int32(mem[uint32(int32(uint32(t29)>>4)+i32(48416))])
+		t30 := int32(mem[uint32(int32(uint32(t29)>>4)+i32(50304))])
 		mem[uint64(uint32(v1))+26] = byte(t30)
 		t31 := int32(mem[uint64(uint32(v3))+5])
-		t32 := int32(mem[uint32(t31&i32(15)+i32(48416))])
+		t32 := int32(mem[uint32(t31&i32(15)+i32(50304))])
 		mem[uint64(uint32(v1))+27] = byte(t32)
 		t33 := int32(mem[uint64(uint32(v3))+6])
-		t34 := int32(mem[uint32(int32(uint32(t33)>>4)+i32(48416))])
+		t34 := int32(mem[uint32(int32(uint32(t33)>>4)+i32(50304))])
 		mem[uint64(uint32(v1))+28] = byte(t34)
 		t35 := int32(mem[uint64(uint32(v3))+6])
-		t36 := int32(mem[uint32(t35&i32(15)+i32(48416))])
+		t36 := int32(mem[uint32(t35&i32(15)+i32(50304))])
 		mem[uint64(uint32(v1))+29] = byte(t36)
 		t37 := int32(mem[uint64(uint32(v3))+7])
-		t38 := int32(mem[uint32(int32(uint32(t37)>>4)+i32(48416))])
+		t38 := int32(mem[uint32(int32(uint32(t37)>>4)+i32(50304))])
 		mem[uint64(uint32(v1))+30] = byte(t38)
 		t39 := int32(mem[uint64(uint32(v3))+7])
-		t40 := int32(mem[uint32(t39&i32(15)+i32(48416))])
+		t40 := int32(mem[uint32(t39&i32(15)+i32(50304))])
 		mem[uint64(uint32(v1))+31] = byte(t40)
 		store64(mem, uint32(v3), uint64(i64(0)))
 		v4 = i32(1)
@@ -11032,23 +11159,23 @@ func (m *Module) _release(v0, v1 int32) {
 	m._rlk_free(v0, v1)
 }
 func (m *Module) _connect_node(v0, v1 int32) {
-	t0 := int32(load32(m.memory, uint64(uint32(v0))+55048))
+	t0 := int32(load32(m.memory, uint64(uint32(v0))+56096))
 	m._rlk_link_connect(t0 + v1*i32(6576))
 }
 func (m *Module) _disconnect_node(v0, v1 int32) {
-	t0 := int32(load32(m.memory, uint64(uint32(v0))+55048))
+	t0 := int32(load32(m.memory, uint64(uint32(v0))+56096))
 	m._rlk_link_disconnect(t0 + v1*i32(6576))
 }
 func (m *Module) _doubt_node(v0, v1 int32) {
-	t0 := int32(load32(m.memory, uint64(uint32(v0))+55048))
+	t0 := int32(load32(m.memory, uint64(uint32(v0))+56096))
 	m._rlk_liveness_begin(t0 + v1*i32(6576))
 }
 func (m *Module) _listen_to_node(v0, v1 int32) {
-	t0 := int32(load32(m.memory, uint64(uint32(v0))+55048))
+	t0 := int32(load32(m.memory, uint64(uint32(v0))+56096))
 	m._rlk_subscriber_open(t0 + v1*i32(6576))
 }
 func (m *Module) _send_command(v0, v1, v2 int32) {
-	t0 := int32(load32(m.memory, uint64(uint32(v0))+55048))
+	t0 := int32(load32(m.memory, uint64(uint32(v0))+56096))
 	m._rlk_link_send(t0+v1*i32(6576), v2)
 }
 func (m *Module) _trace(v0, v1 int32) {
@@ -11137,8 +11264,8 @@ l0:
 func (m *Module) _rlk_report(v0, v1 int32) {
 	var v2, v3 int32
 	var v4, v5 int64
-	var v6, v7, v8, v9, v10, v11, v12, v13, v14, v15, v16, v17, v18, v19, v20 int32
-	var v21, v22, v23 int64
+	var v6, v7, v8, v9, v10, v11, v12, v13, v14, v15, v16, v17, v18, v19 int32
+	var v20, v21, v22 int64
 	t0 := m.___stack_pointer
 	v2 = t0 - i32(16)
 	m.___stack_pointer = v2
@@ -11166,206 +11293,213 @@ func (m *Module) _rlk_report(v0, v1 int32) {
 		v5 = p4
 	}
 l1:
-	t5 := int32(load32(mem, uint32(v3+i32(55044))))
-	v6 = t5
 	{
-		t6 := int32(load32(mem, uint64(uint32(v3))+55088))
-		if t6 != 0 {
+		t5 := int32(load32(mem, uint64(uint32(v3))+56136))
+		if t5 != 0 {
 			goto l2
 		}
+		v6 = i32(0)
 		v7 = i32(0)
-		v8 = i32(0)
 		goto l3
 	}
 l2:
-	v9 = i32(55056)
-	v10 = i32(56680)
-	v11 = i32(0)
-	v7 = i32(0)
-l7:
+	v8 = i32(56104)
+	v9 = i32(57728)
+	v10 = i32(0)
+	v6 = i32(0)
+l8:
 	{
-		t7 := int32(mem[uint32(v3+v9)])
-		t8 := v0
-		v12 = t7
-		v8 = t8 + v12<<4
-		v13 = v8 + i32(352)
-		t9 := int32(mem[uint32(v13)])
-		v14 = t9
-		v15 = v8 + i32(356)
-		t10 := int32(load32(mem, uint32(v15)))
-		v16 = t10
-		t11 := int64(load64(mem, uint32(v8+i32(360))))
-		v4 = t11
-		t12 := int32(load32(mem, uint64(uint32(v3))+55048))
-		v17 = t12
-		v18 = v3 + v11
-		v19 = v18 + i32(55680)
-		store32(mem, uint32(v19), uint32(i32(48015)))
-		v20 = v18 + i32(55672)
-		store64(mem, uint32(v20), uint64(v4))
-		store32(mem, uint32(v18+i32(55664)), uint32(v16))
-		v16 = v18 + i32(55660)
-		store32(mem, uint32(v16), uint32(v14))
-		store32(mem, uint32(v18+i32(55656)), uint32(v17+v12*i32(6576)+i32(1404)))
-		v18 = v3 + v10
-		store32(mem, uint32(v18), uint32(i32(0)))
+		t6 := int32(mem[uint32(v3+v8)])
+		t7 := v0
+		v11 = t6
+		v7 = t7 + v11<<4
+		v12 = v7 + i32(352)
+		t8 := int32(mem[uint32(v12)])
+		v13 = t8
+		v14 = v7 + i32(356)
+		t9 := int32(load32(mem, uint32(v14)))
+		v15 = t9
+		t10 := int64(load64(mem, uint32(v7+i32(360))))
+		v4 = t10
+		t11 := int32(load32(mem, uint64(uint32(v3))+56096))
+		v16 = t11
+		v17 = v3 + v10
+		v18 = v17 + i32(56728)
+		store32(mem, uint32(v18), uint32(i32(49903)))
+		v19 = v17 + i32(56720)
+		store64(mem, uint32(v19), uint64(v4))
+		store32(mem, uint32(v17+i32(0xdd88)), uint32(v15))
+		v15 = v17 + i32(56708)
+		store32(mem, uint32(v15), uint32(v13))
+		store32(mem, uint32(v17+i32(56704)), uint32(v16+v11*i32(6576)+i32(1404)))
+		v17 = v3 + v9
+		store32(mem, uint32(v17), uint32(i32(0)))
 		{
 			{
-				t13 := int32(mem[uint32(v8+i32(353))])
-				if t13&i32(3) == 0 {
+				t12 := int32(mem[uint32(v7+i32(353))])
+				if t12&i32(3) == 0 {
 					goto l4
 				}
-				store64(mem, uint32(v20), uint64(i64(-1)))
-				v8 = i32(1)
-				v14 = i32(28653)
+				store64(mem, uint32(v19), uint64(i64(-1)))
+				v7 = i32(1)
+				v13 = i32(29519)
 				goto l5
 			}
 		l4:
-			t14 := int32(load32(mem, uint32(v16)))
-			v8 = t14
-			if uint32(v8) < uint32(i32(4)) {
+			t13 := int32(load32(mem, uint32(v15)))
+			v7 = t13
+			if uint32(v7) < uint32(i32(4)) {
 				goto l6
 			}
-			t15 := int32(load32(mem, uint32(v15)))
-			t16 := v2 + i32(8)
-			t17 := v3
-			t18 := v12
-			t19 := v8
-			var p20 int32
-			if t15 != i32(0) {
-				p20 = 1
+			t14 := int32(load32(mem, uint32(v14)))
+			t15 := v2 + i32(8)
+			t16 := v3
+			t17 := v11
+			t18 := v7
+			var p19 int32
+			if t14 != i32(0) {
+				p19 = 1
 			}
-			m._why_no_vote(t16, t17, t18, t19, p20)
+			m._why_no_vote(t15, t16, t17, t18, p19)
 			mem = m.memory
-			t21 := int32(load32(mem, uint64(uint32(v2))+12))
-			v14 = t21
-			t22 := int32(load32(mem, uint64(uint32(v2))+8))
-			v8 = t22
+			t20 := int32(load32(mem, uint64(uint32(v2))+12))
+			v13 = t20
+			t21 := int32(load32(mem, uint64(uint32(v2))+8))
+			v7 = t21
 		}
 	l5:
-		store32(mem, uint32(v19), uint32(v14))
-		store32(mem, uint32(v18), uint32(v8))
+		store32(mem, uint32(v18), uint32(v13))
+		store32(mem, uint32(v17), uint32(v7))
 	l6:
-		v10 = v10 + i32(4)
-		v11 = v11 + i32(32)
-		t23 := int32(mem[uint32(v13)])
+		{
+			t22 := int32(mem[uint32(v12)])
+			v17 = t22
+			if v17 != i32(5) {
+				goto l7
+			}
+			m._rlk_short_ttl_explain(v0, v8+i32(-56104))
+			mem = m.memory
+			t23 := int32(mem[uint32(v12)])
+			v17 = t23
+		}
+	l7:
+		v9 = v9 + i32(4)
+		v10 = v10 + i32(32)
 		var p24 int32
-		if t23 == i32(1) {
+		if v17&i32(255) == i32(1) {
 			p24 = 1
 		}
-		v7 = i32_shl(p24, v12) | v7
-		v18 = v9 + i32(-55055)
-		v9 = v9 + i32(1)
-		t25 := int32(load32(mem, uint64(uint32(v3))+55088))
-		t26 := v18
-		v8 = t25
-		if uint32(t26) < uint32(v8) {
-			goto l7
+		v6 = i32_shl(p24, v11) | v6
+		v17 = v8 + i32(-56103)
+		v8 = v8 + i32(1)
+		t25 := int32(load32(mem, uint64(uint32(v3))+56136))
+		t26 := v17
+		v7 = t25
+		if uint32(t26) < uint32(v7) {
+			goto l8
 		}
 	}
 l3:
+	v20 = i64(0)
 	t27 := int64(load64(mem, uint32(v0+i32(264))))
 	v4 = t27
 	t28 := int64(load64(mem, uint32(v0+i32(256))))
 	v21 = v4 - t28
-	var p29 int32
+	p29 := v21
 	if uint64(v21) > uint64(v4) {
-		p29 = 1
+		p29 = i64(0)
 	}
-	v18 = p29
+	v21 = p29
 	t30 := int64(load64(mem, uint32(v0+i32(296))))
 	v22 = v4 - t30
-	var p31 int32
+	p31 := v22
 	if uint64(v22) > uint64(v4) {
-		p31 = 1
+		p31 = i64(0)
 	}
-	v9 = p31
-	v12 = v0 + i32(248)
-	v4 = i64(0)
+	v4 = p31
+	t32 := int32(load32(mem, uint32(v0+i32(248))))
+	v8 = t32
 	{
 		if v5 == 0 {
-			goto l8
-		}
-		t32 := int32(load32(mem, uint32(v0+i32(288))))
-		t33 := int64(load64(mem, uint64(uint32(t32))+80))
-		v4 = t33
-	}
-l8:
-	p34 := v21
-	if v18 != 0 {
-		p34 = i64(0)
-	}
-	v21 = p34
-	p35 := v22
-	if v9 != 0 {
-		p35 = i64(0)
-	}
-	v22 = p35
-	t36 := int32(load32(mem, uint32(v12)))
-	v12 = t36
-	t37 := int32(mem[uint32(v0+i32(244))])
-	v10 = t37
-	v18 = i32(0)
-	v9 = i32(0)
-	{
-		if v6 == 0 {
 			goto l9
 		}
-		t38 := m._rlk_nodes_shown(v3, v6)
-		mem = m.memory
-		v9 = t38
+		t33 := int32(load32(mem, uint32(v0+i32(288))))
+		t34 := int64(load64(mem, uint64(uint32(t33))+80))
+		v20 = t34
 	}
 l9:
-	t39 := int32(load32(mem, uint32(v3+i32(344))))
-	v11 = t39
-	t40 := int64(load64(mem, uint64(uint32(v0))+28))
-	v23 = t40
+	t35 := int32(load32(mem, uint32(v3+i32(344))))
+	v11 = t35
+	t36 := int32(mem[uint32(v0+i32(244))])
+	v9 = t36
+	t37 := int64(load64(mem, uint64(uint32(v0))+28))
+	v22 = t37
+	v17 = i32(0)
 	store32(mem, uint64(uint32(v1))+4, uint32(i32(0)))
-	store32(mem, uint64(uint32(v1))+8, uint32(v3+i32(55656)))
-	store32(mem, uint64(uint32(v1))+12, uint32(v22))
-	store32(mem, uint64(uint32(v1))+16, uint32(v12))
-	t41 := int64(uint64(v21) / uint64(i64(1000)))
-	store64(mem, uint64(uint32(v1))+24, uint64(t41))
-	t42 := int64(uint64(v5) / uint64(i64(1000)))
-	store64(mem, uint64(uint32(v1))+32, uint64(t42))
-	store64(mem, uint64(uint32(v1))+40, uint64(v4))
-	store32(mem, uint64(uint32(v1))+48, uint32(v10))
+	store32(mem, uint64(uint32(v1))+8, uint32(v3+i32(56704)))
+	store32(mem, uint64(uint32(v1))+12, uint32(v4))
+	store32(mem, uint64(uint32(v1))+16, uint32(v8))
+	t38 := int64(uint64(v21) / uint64(i64(1000)))
+	store64(mem, uint64(uint32(v1))+24, uint64(t38))
+	t39 := int64(uint64(v5) / uint64(i64(1000)))
+	store64(mem, uint64(uint32(v1))+32, uint64(t39))
+	store64(mem, uint64(uint32(v1))+40, uint64(v20))
+	store32(mem, uint64(uint32(v1))+48, uint32(v9))
 	store64(mem, uint64(uint32(v1))+56, uint64(i64(-1)))
-	store32(mem, uint64(uint32(v1))+64, uint32(v9))
-	store64(mem, uint64(uint32(v1))+68, uint64(v23))
-	store32(mem, uint64(uint32(v1))+92, uint32(v3+i32(56680)))
+	store32(mem, uint64(uint32(v1))+64, uint32(i32(0)))
+	store64(mem, uint64(uint32(v1))+68, uint64(v22))
+	store32(mem, uint64(uint32(v1))+96, uint32(i32(0)))
+	store32(mem, uint64(uint32(v1))+92, uint32(v3+i32(57728)))
 	store32(mem, uint64(uint32(v1))+88, uint32(i32(0)))
 	store32(mem, uint64(uint32(v1))+84, uint32(v3+i32(50812)))
 	store32(mem, uint64(uint32(v1))+80, uint32(i32(0)))
-	store32(mem, uint32(v1), uint32(v8))
-	t44 := v1
-	p43 := i32(1)
+	store32(mem, uint32(v1), uint32(v7))
+	t41 := v1
+	p40 := i32(1)
 	if v11 != 0 {
-		p43 = i32(2)
+		p40 = i32(2)
 	}
-	store32(mem, uint64(uint32(t44))+76, uint32(p43))
-	v9 = v1 + i32(4)
+	store32(mem, uint64(uint32(t41))+76, uint32(p40))
 	{
-		t45 := int32(load32(mem, uint32(v0+i32(328))))
-		v8 = t45
-		if v8 == 0 {
+		t42 := int32(load32(mem, uint32(v3+i32(56088))))
+		t43 := int32(load32(mem, uint32(v3+i32(56084))))
+		v8 = t43
+		if t42|v8 == 0 {
 			goto l10
 		}
-		t46 := int32(load32(mem, uint32(v0+i32(280))))
-		v18 = t46
-		t47 := int32(load32(mem, uint64(uint32(v18))+4))
-		t48 := int32(load32(mem, uint32(v18)))
-		t49 := int32(load32(mem, uint32(t48)))
-		t50 := m.t0[uint(t49)].(func(int32) int64)(t47)
+		t44 := m._rlk_nodes_shown(v3, v8)
 		mem = m.memory
-		t51 := m._rlk_early_guarded(v18, t50)
+		store32(mem, uint64(uint32(v1))+64, uint32(t44))
+		t45 := int32(load32(mem, uint64(uint32(v3))+56088))
+		t46 := m._rlk_nodes_shown(v3, t45)
 		mem = m.memory
-		v18 = t51 | v8
+		store32(mem, uint64(uint32(v1))+96, uint32(t46))
 	}
 l10:
-	t52 := m._rlk_nodes_lists(v3, v7, v18, v9)
+	v8 = v1 + i32(4)
+	t47 := int32(load32(mem, uint32(v0+i32(164))))
+	store32(mem, uint32(v3+i32(60968)), uint32(t47))
+	{
+		t48 := int32(load32(mem, uint32(v0+i32(328))))
+		v7 = t48
+		if v7 == 0 {
+			goto l11
+		}
+		t49 := int32(load32(mem, uint32(v0+i32(280))))
+		v17 = t49
+		t50 := int32(load32(mem, uint64(uint32(v17))+4))
+		t51 := int32(load32(mem, uint32(v17)))
+		t52 := int32(load32(mem, uint32(t51)))
+		t53 := m.t0[uint(t52)].(func(int32) int64)(t50)
+		mem = m.memory
+		t54 := m._rlk_early_guarded(v17, t53)
+		mem = m.memory
+		v17 = t54 | v7
+	}
+l11:
+	t55 := m._rlk_nodes_lists(v3, v6, v17, v8)
 	mem = m.memory
-	store32(mem, uint64(uint32(v1))+80, uint32(t52))
+	store32(mem, uint64(uint32(v1))+80, uint32(t55))
 	m.___stack_pointer = v2 + i32(16)
 }
 func (m *Module) _why_no_vote(v0, v1, v2, v3, v4 int32) {
@@ -11377,7 +11511,7 @@ func (m *Module) _why_no_vote(v0, v1, v2, v3, v4 int32) {
 	v5 = t0 - i32(32)
 	m.___stack_pointer = v5
 	mem := m.memory
-	t1 := int32(load32(mem, uint64(uint32(v1))+55048))
+	t1 := int32(load32(mem, uint64(uint32(v1))+56096))
 	v6 = v2 * i32(6576)
 	v7 = t1 + v6
 	switch v3 + i32(-4) {
@@ -11434,7 +11568,7 @@ func (m *Module) _why_no_vote(v0, v1, v2, v3, v4 int32) {
 		}
 		t14 := int32(mem[uint32(t12+p13)])
 		if t14 == 0 {
-			store32(mem, uint64(uint32(v0))+4, uint32(i32(12759)))
+			store32(mem, uint64(uint32(v0))+4, uint32(i32(12872)))
 			store32(mem, uint32(v0), uint32(i32(8)))
 			goto l6
 		}
@@ -11451,7 +11585,7 @@ func (m *Module) _why_no_vote(v0, v1, v2, v3, v4 int32) {
 		store32(mem, uint32(v0), uint32(v2))
 		goto l6
 	case 1:
-		store32(mem, uint64(uint32(v0))+4, uint32(i32(32813)))
+		store32(mem, uint64(uint32(v0))+4, uint32(i32(33693)))
 		store32(mem, uint32(v0), uint32(i32(9)))
 		goto l6
 	case 3:
@@ -11467,7 +11601,7 @@ func (m *Module) _why_no_vote(v0, v1, v2, v3, v4 int32) {
 		t21 := m._rlk_early_obstacle(v7, v8)
 		mem = m.memory
 		v10 = t21
-		t22 := int32(load32(mem, uint64(uint32(v1))+55048))
+		t22 := int32(load32(mem, uint64(uint32(v1))+56096))
 		v7 = t22 + v6
 		t23 := int64(load64(mem, uint32(v7+i32(5144))))
 		t24 := int64(load32(mem, uint32(v1+i32(264))))
@@ -11501,18 +11635,18 @@ func (m *Module) _why_no_vote(v0, v1, v2, v3, v4 int32) {
 				goto l9
 			}
 			v3 = i32(53)
-			v6 = i32(28541)
+			v6 = i32(29407)
 			goto l10
 		}
 	l9:
-		v7 = i32(44896)
+		v7 = i32(46773)
 		v3 = i32(54)
-		v6 = i32(28568)
+		v6 = i32(29434)
 		switch v10 + i32(-1) {
 		case 0:
 			goto l11
 		case 1:
-			v7 = i32(33508)
+			v7 = i32(34556)
 			v3 = i32(55)
 			goto l11
 		default:
@@ -11523,14 +11657,14 @@ func (m *Module) _why_no_vote(v0, v1, v2, v3, v4 int32) {
 			v3 = p35
 		}
 	l10:
-		v7 = i32(48015)
+		v7 = i32(49903)
 	l11:
 		store32(mem, uint32(v5+i32(16)), uint32(v7))
 		store32(mem, uint64(uint32(v5))+4, uint32(v6))
 		t37 := v5
-		p36 := i32(47709)
+		p36 := i32(49585)
 		if v4 != 0 {
-			p36 = i32(48015)
+			p36 = i32(49903)
 		}
 		store32(mem, uint32(t37), uint32(p36))
 		t38 := v5
@@ -11541,14 +11675,14 @@ func (m *Module) _why_no_vote(v0, v1, v2, v3, v4 int32) {
 		}
 		t40 := int64(uint64(p39) / uint64(i64(1000000)))
 		store64(mem, uint64(uint32(t38))+8, uint64(t40+i64(1)))
-		v1 = v1 + v2*i32(96) + i32(56808)
-		_ = m._snprintf(v1, i32(96), i32(16116), v5)
+		v1 = v1 + v2*i32(96) + i32(57856)
+		_ = m._snprintf(v1, i32(96), i32(16436), v5)
 		mem = m.memory
 		store32(mem, uint64(uint32(v0))+4, uint32(v1))
 		store32(mem, uint32(v0), uint32(v3))
 		goto l6
 	default:
-		store32(mem, uint64(uint32(v0))+4, uint32(i32(48015)))
+		store32(mem, uint64(uint32(v0))+4, uint32(i32(49903)))
 		store32(mem, uint32(v0), uint32(i32(0)))
 	}
 l6:
@@ -11557,82 +11691,97 @@ l6:
 func (m *Module) _rlk_report_nodes(v0, v1 int32) {
 	var v2, v3, v4, v5, v6, v7, v8, v9 int32
 	mem := m.memory
-	t0 := int32(load32(mem, uint64(uint32(v0))+55088))
+	t0 := int32(load32(mem, uint32(v0+i32(344))))
 	v2 = t0
-	t1 := int32(load32(mem, uint32(v0+i32(55044))))
-	t2 := m._rlk_nodes_shown(v0, t1)
-	mem = m.memory
-	v3 = t2
-	t3 := int32(load32(mem, uint32(v0+i32(344))))
-	v4 = t3
-	store64(mem, uint64(uint32(v1))+24, uint64(i64(0)))
-	store64(mem, uint64(uint32(v1))+12, uint64(i64(0)))
-	store32(mem, uint64(uint32(v1))+8, uint32(v0+i32(55656)))
-	v5 = i32(0)
-	store32(mem, uint64(uint32(v1))+4, uint32(i32(0)))
-	store32(mem, uint32(v1), uint32(v2))
-	store64(mem, uint32(v1+i32(32)), uint64(i64(0)))
-	store64(mem, uint32(v1+i32(40)), uint64(i64(0)))
-	store32(mem, uint32(v1+i32(48)), uint32(i32(0)))
-	store32(mem, uint64(uint32(v1))+92, uint32(v0+i32(56680)))
+	t1 := int32(load32(mem, uint64(uint32(v0))+56136))
+	v3 = t1
+	v4 = i32(0)
+	store32(mem, uint64(uint32(v1))+96, uint32(i32(0)))
+	store32(mem, uint64(uint32(v1))+92, uint32(v0+i32(57728)))
 	store32(mem, uint64(uint32(v1))+88, uint32(i32(0)))
 	store32(mem, uint64(uint32(v1))+84, uint32(v0+i32(50812)))
 	store32(mem, uint64(uint32(v1))+80, uint32(i32(0)))
-	store64(mem, uint64(uint32(v1))+68, uint64(i64(0)))
-	store32(mem, uint64(uint32(v1))+64, uint32(v3))
+	store32(mem, uint64(uint32(v1))+72, uint32(i32(0)))
+	store64(mem, uint64(uint32(v1))+64, uint64(i64(0)))
 	store64(mem, uint64(uint32(v1))+56, uint64(i64(-1)))
-	t5 := v1
-	p4 := i32(1)
-	if v4 != 0 {
-		p4 = i32(2)
+	store32(mem, uint32(v1+i32(48)), uint32(i32(0)))
+	store64(mem, uint32(v1+i32(40)), uint64(i64(0)))
+	store64(mem, uint32(v1+i32(32)), uint64(i64(0)))
+	store64(mem, uint64(uint32(v1))+24, uint64(i64(0)))
+	store64(mem, uint64(uint32(v1))+12, uint64(i64(0)))
+	store32(mem, uint64(uint32(v1))+8, uint32(v0+i32(56704)))
+	store32(mem, uint64(uint32(v1))+4, uint32(i32(0)))
+	store32(mem, uint32(v1), uint32(v3))
+	t3 := v1
+	p2 := i32(1)
+	if v2 != 0 {
+		p2 = i32(2)
 	}
-	store32(mem, uint64(uint32(t5))+76, uint32(p4))
-	v6 = v1 + i32(4)
-	if v2 == 0 {
-		goto l0
-	}
-	v2 = i32(55056)
-	v7 = i32(0)
-	v5 = i32(0)
-l1:
+	store32(mem, uint64(uint32(t3))+76, uint32(p2))
 	{
-		t6 := int32(mem[uint32(v0+v2)])
-		v3 = t6
-		t7 := int32(load32(mem, uint64(uint32(v0))+55048))
-		v8 = t7
-		v4 = v0 + v7
-		store32(mem, uint32(v4+i32(55680)), uint32(i32(0)))
-		store64(mem, uint32(v4+i32(55672)), uint64(i64(-1)))
-		v9 = v4 + i32(55660)
-		store64(mem, uint32(v9), uint64(i64(0)))
-		v4 = v4 + i32(55656)
-		store32(mem, uint32(v4), uint32(v8+v3*i32(6576)+i32(1404)))
-		t8 := m._rlk_clock_us()
-		mem = m.memory
-		m._bring_up_to_date(v0, v3, v4, i64(0), t8)
-		mem = m.memory
-		t9 := int32(load32(mem, uint32(v9)))
-		var p10 int32
-		if t9 == 0 {
-			p10 = 1
+		t4 := int32(load32(mem, uint32(v0+i32(56088))))
+		t5 := int32(load32(mem, uint32(v0+i32(56084))))
+		v2 = t5
+		if t4|v2 == 0 {
+			goto l0
 		}
-		v5 = i32_shl(p10, v3) | v5
-		v7 = v7 + i32(32)
-		v3 = v2 + i32(-55055)
-		v2 = v2 + i32(1)
-		t11 := int32(load32(mem, uint32(v1)))
-		if uint32(v3) < uint32(t11) {
-			goto l1
-		}
+		t6 := m._rlk_nodes_shown(v0, v2)
+		mem = m.memory
+		store32(mem, uint64(uint32(v1))+64, uint32(t6))
+		t7 := int32(load32(mem, uint64(uint32(v0))+56088))
+		t8 := m._rlk_nodes_shown(v0, t7)
+		mem = m.memory
+		store32(mem, uint64(uint32(v1))+96, uint32(t8))
+		t9 := int32(load32(mem, uint32(v1)))
+		v3 = t9
 	}
 l0:
-	t12 := m._rlk_clock_us()
+	v5 = v1 + i32(4)
+	if v3 == 0 {
+		goto l1
+	}
+	v3 = i32(56104)
+	v6 = i32(0)
+	v4 = i32(0)
+l2:
+	{
+		t10 := int32(mem[uint32(v0+v3)])
+		v2 = t10
+		t11 := int32(load32(mem, uint64(uint32(v0))+56096))
+		v7 = t11
+		v8 = v0 + v6
+		store32(mem, uint32(v8+i32(56728)), uint32(i32(0)))
+		store64(mem, uint32(v8+i32(56720)), uint64(i64(-1)))
+		v9 = v8 + i32(56708)
+		store64(mem, uint32(v9), uint64(i64(0)))
+		v8 = v8 + i32(56704)
+		store32(mem, uint32(v8), uint32(v7+v2*i32(6576)+i32(1404)))
+		t12 := m._rlk_clock_us()
+		mem = m.memory
+		m._bring_up_to_date(v0, v2, v8, i64(0), t12)
+		mem = m.memory
+		t13 := int32(load32(mem, uint32(v9)))
+		var p14 int32
+		if t13 == 0 {
+			p14 = 1
+		}
+		v4 = i32_shl(p14, v2) | v4
+		v6 = v6 + i32(32)
+		v2 = v3 + i32(-56103)
+		v3 = v3 + i32(1)
+		t15 := int32(load32(mem, uint32(v1)))
+		if uint32(v2) < uint32(t15) {
+			goto l2
+		}
+	}
+l1:
+	t16 := m._rlk_clock_us()
 	mem = m.memory
-	t13 := m._rlk_early_nodes(v0+i32(256), t12)
+	t17 := m._rlk_early_nodes(v0+i32(256), t16)
 	mem = m.memory
-	t14 := m._rlk_nodes_lists(v0, v5, t13, v6)
+	t18 := m._rlk_nodes_lists(v0, v4, t17, v5)
 	mem = m.memory
-	store32(mem, uint64(uint32(v1))+80, uint32(t14))
+	store32(mem, uint64(uint32(v1))+80, uint32(t18))
 }
 func (m *Module) _bring_up_to_date(v0, v1, v2 int32, v3, v4 int64) {
 	var v5, v6, v7, v8 int32
@@ -11689,7 +11838,7 @@ func (m *Module) _bring_up_to_date(v0, v1, v2 int32, v3, v4 int64) {
 		mem = m.memory
 		t10 := int32(load32(mem, uint64(uint32(v5))+12))
 		store32(mem, uint64(uint32(v2))+24, uint32(t10))
-		v6 = v0 + i32(55656)
+		v6 = v0 + i32(56704)
 		t11 := int32(load32(mem, uint64(uint32(v5))+8))
 		store32(mem, uint32(v6+(v2-v6)>>3+i32(1024)), uint32(t11))
 		t12 := int32(load32(mem, uint64(uint32(v2))+4))
@@ -11738,15 +11887,16 @@ func (m *Module) _rlk_report_set(v0, v1, v2 int32) {
 	v3 = t0 - i32(32)
 	m.___stack_pointer = v3
 	mem := m.memory
+	store64(mem, uint64(uint32(v2))+96, uint64(i64(0)))
 	store64(mem, uint64(uint32(v2))+84, uint64(i64(0)))
 	store64(mem, uint64(uint32(v2))+64, uint64(i64(0)))
 	store64(mem, uint64(uint32(v2))+12, uint64(i64(0)))
 	store64(mem, uint32(v2), uint64(i64(0)))
 	store64(mem, uint64(uint32(v2))+56, uint64(i64(-1)))
-	store32(mem, uint64(uint32(v2))+92, uint32(v0+i32(56680)))
-	store32(mem, uint64(uint32(v2))+80, uint32(v0+i32(59880)))
+	store32(mem, uint64(uint32(v2))+92, uint32(v0+i32(57728)))
+	store32(mem, uint64(uint32(v2))+80, uint32(v0+i32(0xee00)))
 	store64(mem, uint32(v2+i32(72)), uint64(i64(0)))
-	store32(mem, uint64(uint32(v2))+8, uint32(v0+i32(55656)))
+	store32(mem, uint64(uint32(v2))+8, uint32(v0+i32(56704)))
 	store64(mem, uint32(v2+i32(20)), uint64(i64(0)))
 	store64(mem, uint32(v2+i32(28)), uint64(i64(0)))
 	store64(mem, uint32(v2+i32(36)), uint64(i64(0)))
@@ -11757,7 +11907,7 @@ func (m *Module) _rlk_report_set(v0, v1, v2 int32) {
 		if t1 == 0 {
 			goto l0
 		}
-		v4 = v0 + i32(56808)
+		v4 = v0 + i32(57856)
 		v5 = v0 + i32(872)
 		v6 = i32(5144)
 		v7 = v3 + i32(16)
@@ -11778,14 +11928,14 @@ func (m *Module) _rlk_report_set(v0, v1, v2 int32) {
 				mem = m.memory
 				v11 = t5
 				v12 = v0 + v9<<5
-				v13 = v12 + i32(55680)
+				v13 = v12 + i32(56728)
 				store32(mem, uint32(v13), uint32(i32(0)))
-				v14 = v12 + i32(55672)
+				v14 = v12 + i32(56720)
 				store64(mem, uint32(v14), uint64(i64(-1)))
-				v15 = v12 + i32(55660)
+				v15 = v12 + i32(56708)
 				store64(mem, uint32(v15), uint64(i64(0)))
-				v12 = v12 + i32(55656)
-				t6 := int32(load32(mem, uint64(uint32(v0))+55048))
+				v12 = v12 + i32(56704)
+				t6 := int32(load32(mem, uint64(uint32(v0))+56096))
 				store32(mem, uint32(v12), uint32(t6+v6+i32(-3740)))
 				t7 := m._rlk_clock_us()
 				mem = m.memory
@@ -11820,7 +11970,7 @@ func (m *Module) _rlk_report_set(v0, v1, v2 int32) {
 				v16 = p10
 				t11 := int64(uint64(v16) / uint64(i64(1000)))
 				store64(mem, uint32(t9), uint64(t11+i64(1)))
-				t12 := int32(load32(mem, uint64(uint32(v0))+55048))
+				t12 := int32(load32(mem, uint64(uint32(v0))+56096))
 				v12 = t12 + v6
 				t13 := int64(load64(mem, uint32(v12)))
 				v17 = t13
@@ -11834,13 +11984,13 @@ func (m *Module) _rlk_report_set(v0, v1, v2 int32) {
 				v10 = t17
 				t18 := int64(load64(mem, uint32(v5)))
 				v11 = t18
-				store32(mem, uint32(v7), uint32(i32(48015)))
+				store32(mem, uint32(v7), uint32(i32(49903)))
 				t19 := int64(uint64(v16) / uint64(i64(1000000)))
 				store64(mem, uint64(uint32(v3))+8, uint64(t19+i64(1)))
 				t21 := v3
-				p20 := i32(28541)
+				p20 := i32(29407)
 				if v12 != 0 {
-					p20 = i32(28568)
+					p20 = i32(29434)
 				}
 				store32(mem, uint64(uint32(t21))+4, uint32(p20))
 				t22 := int64(uint64(v19*v10+i64(999)) / uint64(i64(1000)))
@@ -11863,15 +12013,15 @@ func (m *Module) _rlk_report_set(v0, v1, v2 int32) {
 					p28 = 1
 				}
 				v15 = p28
-				p29 := i32(47709)
+				p29 := i32(49585)
 				if v15 != 0 {
-					p29 = i32(48015)
+					p29 = i32(49903)
 				}
 				store32(mem, uint32(t23), uint32(p29))
-				_ = m._snprintf(v4, i32(96), i32(16116), v3)
+				_ = m._snprintf(v4, i32(96), i32(16436), v3)
 				mem = m.memory
 				store32(mem, uint32(v13), uint32(v4))
-				t32 := v0 + v9<<2 + i32(56680)
+				t32 := v0 + v9<<2 + i32(57728)
 				p31 := i32(52)
 				if v15 != 0 {
 					p31 = i32(51)
@@ -12156,16 +12306,16 @@ func (m *Module) _report_wait(v0, v1, v2 int32) {
 		if t9 == 0 {
 			goto l0
 		}
-		v4 = i32(0)
-		v7 = i32(55656)
-	l1:
+		v7 = i32(0)
+		v4 = i32(56704)
+	l2:
 		{
 			t10 := int32(load32(mem, uint32(v0)))
 			v1 = t10
-			t11 := int32(mem[uint32(v1+v4+i32(55056))])
+			t11 := int32(mem[uint32(v1+v7+i32(56104))])
 			t12 := int64(load64(mem, uint64(uint32(v5))+216))
 			t13 := v1
-			t14 := v1 + v7
+			t14 := v1 + v4
 			v8 = v6 - t12
 			p15 := v8
 			if uint64(v8) > uint64(v6) {
@@ -12173,114 +12323,124 @@ func (m *Module) _report_wait(v0, v1, v2 int32) {
 			}
 			m._bring_up_to_date(t13, t11, t14, p15, v6)
 			mem = m.memory
-			v7 = v7 + i32(32)
-			v4 = v4 + i32(1)
-			t16 := int32(load32(mem, uint32(v2)))
-			if uint32(v4) < uint32(t16) {
-				goto l1
+			{
+				t16 := int32(load32(mem, uint64(uint32(v2))+8))
+				t17 := int32(load32(mem, uint32(t16+v4+i32(-56700))))
+				if t17 != i32(5) {
+					goto l1
+				}
+				m._rlk_short_ttl_explain(v0, v7)
+				mem = m.memory
+			}
+		l1:
+			v4 = v4 + i32(32)
+			v7 = v7 + i32(1)
+			t18 := int32(load32(mem, uint32(v2)))
+			if uint32(v7) < uint32(t18) {
+				goto l2
 			}
 		}
 	}
 l0:
 	store32(mem, uint64(uint32(v2))+12, uint32(i32(0)))
-	t17 := int32(load32(mem, uint32(v0+i32(248))))
-	store32(mem, uint64(uint32(v2))+16, uint32(t17))
-	t18 := int64(load64(mem, uint32(v0+i32(256))))
-	v8 = t18
+	t19 := int32(load32(mem, uint32(v0+i32(248))))
+	store32(mem, uint64(uint32(v2))+16, uint32(t19))
+	t20 := int64(load64(mem, uint32(v0+i32(256))))
+	v8 = t20
 	store64(mem, uint32(v2+i32(40)), uint64(i64(0)))
 	store64(mem, uint64(uint32(v2))+32, uint64(i64(0)))
-	t19 := v2
+	t21 := v2
 	v8 = v6 - v8
-	p20 := v8
+	p22 := v8
 	if uint64(v8) > uint64(v6) {
-		p20 = i64(0)
+		p22 = i64(0)
 	}
-	t21 := int64(uint64(p20) / uint64(i64(1000)))
-	store64(mem, uint64(uint32(t19))+24, uint64(t21))
-	t22 := int32(mem[uint32(v0+i32(244))])
-	store32(mem, uint64(uint32(v2))+48, uint32(t22))
+	t23 := int64(uint64(p22) / uint64(i64(1000)))
+	store64(mem, uint64(uint32(t21))+24, uint64(t23))
+	t24 := int32(mem[uint32(v0+i32(244))])
+	store32(mem, uint64(uint32(v2))+48, uint32(t24))
 	v6 = i64(-1)
 	{
-		t23 := int32(mem[uint64(uint32(v0))+292])
-		if t23 != i32(4) {
-			goto l2
+		t25 := int32(mem[uint64(uint32(v0))+292])
+		if t25 != i32(4) {
+			goto l3
 		}
-		t24 := int32(load32(mem, uint32(v0+i32(280))))
-		t25 := int32(load32(mem, uint64(uint32(t24))+64))
-		v7 = t25
+		t26 := int32(load32(mem, uint32(v0+i32(280))))
+		t27 := int32(load32(mem, uint64(uint32(t26))+64))
+		v7 = t27
 		if v7 == 0 {
-			goto l2
+			goto l3
 		}
 		v9 = v7 & i32(1)
 		if v7 != i32(1) {
-			goto l3
+			goto l4
 		}
 		v1 = i32(0)
 		v7 = i32(0)
-		goto l4
-	l3:
+		goto l5
+	l4:
 		v4 = v0 + i32(370)
 		v5 = v7 & i32(-2)
 		v1 = i32(0)
 		v7 = i32(0)
-	l7:
+	l8:
 		{
 			{
-				t26 := int32(mem[uint32(v4+i32(-18))])
-				if t26 != i32(2) {
-					goto l5
-				}
-				t27 := int64(load16(mem, uint32(v4+i32(-16))))
-				store64(mem, uint32(v3+v7<<3), uint64(t27))
-				v7 = v7 + i32(1)
-			}
-		l5:
-			{
-				t28 := int32(mem[uint32(v4+i32(-2))])
+				t28 := int32(mem[uint32(v4+i32(-18))])
 				if t28 != i32(2) {
 					goto l6
 				}
-				t29 := int64(load16(mem, uint32(v4)))
+				t29 := int64(load16(mem, uint32(v4+i32(-16))))
 				store64(mem, uint32(v3+v7<<3), uint64(t29))
 				v7 = v7 + i32(1)
 			}
 		l6:
+			{
+				t30 := int32(mem[uint32(v4+i32(-2))])
+				if t30 != i32(2) {
+					goto l7
+				}
+				t31 := int64(load16(mem, uint32(v4)))
+				store64(mem, uint32(v3+v7<<3), uint64(t31))
+				v7 = v7 + i32(1)
+			}
+		l7:
 			v4 = v4 + i32(32)
-			t30 := v5
+			t32 := v5
 			v1 = v1 + i32(2)
-			if t30 != v1 {
-				goto l7
+			if t32 != v1 {
+				goto l8
 			}
 		}
-	l4:
+	l5:
 		{
 			if v9 == 0 {
-				goto l8
+				goto l9
 			}
 			v4 = v0 + v1<<4
-			t31 := int32(mem[uint32(v4+i32(352))])
-			if t31 != i32(2) {
-				goto l8
+			t33 := int32(mem[uint32(v4+i32(352))])
+			if t33 != i32(2) {
+				goto l9
 			}
-			t32 := int64(load16(mem, uint32(v4+i32(354))))
-			store64(mem, uint32(v3+v7<<3), uint64(t32))
+			t34 := int64(load16(mem, uint32(v4+i32(354))))
+			store64(mem, uint32(v3+v7<<3), uint64(t34))
 			v7 = v7 + i32(1)
 		}
-	l8:
+	l9:
 		if v7 == 0 {
-			goto l2
+			goto l3
 		}
 		v5 = i32(1)
 		v10 = int32(uint32(v7+i32(1)) >> 1)
 		{
 			if v7 == i32(1) {
-				goto l9
+				goto l10
 			}
 			v9 = i32(-1)
 			v4 = v7 + i32(-1)
 			v11 = v4 & i32(1)
 			if v7 == i32(2) {
-				goto l10
+				goto l11
 			}
 			v12 = v4 & i32(-2)
 			v13 = v3 + i32(16)
@@ -12288,65 +12448,65 @@ l0:
 			v15 = v3
 			v16 = i32(-2)
 			v5 = i32(1)
-		l15:
+		l16:
 			{
-				t33 := v3
+				t35 := v3
 				v17 = v5 << 3
-				t34 := int64(load64(mem, uint32(t33+v17)))
-				v6 = t34
+				t36 := int64(load64(mem, uint32(t35+v17)))
+				v6 = t36
 				v7 = v9
 				v4 = v15
-			l12:
+			l13:
 				{
-					t35 := int64(load64(mem, uint32(v4)))
-					t36 := v6
-					v8 = t35
-					if uint64(t36) >= uint64(v8) {
-						goto l11
+					t37 := int64(load64(mem, uint32(v4)))
+					t38 := v6
+					v8 = t37
+					if uint64(t38) >= uint64(v8) {
+						goto l12
 					}
 					store64(mem, uint32(v4), uint64(v6))
 					store64(mem, uint32(v4+i32(8)), uint64(v8))
 					v4 = v4 + i32(-8)
 					v1 = v7 + i32(1)
-					var p37 int32
+					var p39 int32
 					if uint32(v1) >= uint32(v7) {
-						p37 = 1
+						p39 = 1
 					}
-					v0 = p37
+					v0 = p39
 					v7 = v1
 					if v0 != 0 {
-						goto l12
+						goto l13
 					}
 				}
-			l11:
-				t38 := int64(load64(mem, uint32(v17+v3+i32(8))))
-				v6 = t38
+			l12:
+				t40 := int64(load64(mem, uint32(v17+v3+i32(8))))
+				v6 = t40
 				v7 = v16
 				v4 = v13
-			l14:
+			l15:
 				{
-					t39 := v6
+					t41 := v6
 					v1 = v4 + i32(-8)
-					t40 := int64(load64(mem, uint32(v1)))
-					v8 = t40
-					if uint64(t39) >= uint64(v8) {
-						goto l13
+					t42 := int64(load64(mem, uint32(v1)))
+					v8 = t42
+					if uint64(t41) >= uint64(v8) {
+						goto l14
 					}
 					store64(mem, uint32(v1), uint64(v6))
 					store64(mem, uint32(v4), uint64(v8))
 					v4 = v7 + i32(1)
-					var p41 int32
+					var p43 int32
 					if uint32(v4) >= uint32(v7) {
-						p41 = 1
+						p43 = 1
 					}
-					v0 = p41
+					v0 = p43
 					v7 = v4
 					v4 = v1
 					if v0 != 0 {
-						goto l14
+						goto l15
 					}
 				}
-			l13:
+			l14:
 				v16 = v16 + i32(-2)
 				v13 = v13 + i32(16)
 				v9 = v9 + i32(-2)
@@ -12354,39 +12514,39 @@ l0:
 				v5 = v5 + i32(2)
 				v14 = v14 + i32(2)
 				if v14 != v12 {
-					goto l15
+					goto l16
 				}
 			}
-		l10:
+		l11:
 			if v11 == 0 {
-				goto l9
+				goto l10
 			}
 			v7 = v3 + v5<<3
 			v4 = v7 + i32(-8)
-			t42 := int64(load64(mem, uint32(v7)))
-			v6 = t42
-		l16:
+			t44 := int64(load64(mem, uint32(v7)))
+			v6 = t44
+		l17:
 			{
-				t43 := int64(load64(mem, uint32(v4)))
-				t44 := v6
-				v8 = t43
-				if uint64(t44) >= uint64(v8) {
-					goto l9
+				t45 := int64(load64(mem, uint32(v4)))
+				t46 := v6
+				v8 = t45
+				if uint64(t46) >= uint64(v8) {
+					goto l10
 				}
 				store64(mem, uint32(v4), uint64(v6))
 				store64(mem, uint32(v4+i32(8)), uint64(v8))
 				v4 = v4 + i32(-8)
 				v5 = v5 + i32(-1)
 				if v5 != 0 {
-					goto l16
+					goto l17
 				}
 			}
 		}
-	l9:
-		t45 := int64(load64(mem, uint32(v10<<3+v3+i32(-8))))
-		v6 = t45
+	l10:
+		t47 := int64(load64(mem, uint32(v10<<3+v3+i32(-8))))
+		v6 = t47
 	}
-l2:
+l3:
 	store64(mem, uint64(uint32(v2))+56, uint64(v6))
 	m.___stack_pointer = v3 + i32(256)
 }
@@ -12423,7 +12583,7 @@ func (m *Module) _on_wait_timer(v0 int32, v1 int64) {
 	var v2, v3, v4 int32
 	var v5 int64
 	t0 := m.___stack_pointer
-	v2 = t0 - i32(96)
+	v2 = t0 - i32(112)
 	m.___stack_pointer = v2
 	mem := m.memory
 	{
@@ -12492,14 +12652,14 @@ func (m *Module) _on_wait_timer(v0 int32, v1 int64) {
 			v4 = t16
 		}
 	l5:
-		m._report_wait(v3, v4, v2)
+		m._report_wait(v3, v4, v2+i32(8))
 		mem = m.memory
 		t17 := int32(load32(mem, uint32(v3+i32(64))))
 		t18 := int32(load32(mem, uint32(v0+i32(36))))
-		m.t0[uint(t18)].(func(int32, int32, int32, int32))(v3, v4, v2, t17)
+		m.t0[uint(t18)].(func(int32, int32, int32, int32))(v3, v4, v2+i32(8), t17)
 	}
 l0:
-	m.___stack_pointer = v2 + i32(96)
+	m.___stack_pointer = v2 + i32(112)
 }
 func (m *Module) _rlk_wait_begin(v0 int32) {
 	var v1 int32
@@ -12545,7 +12705,7 @@ func (m *Module) _rlk_set_nodes_check(v0 int32) int32 {
 func (m *Module) _rlk_set_nodes_leave(v0, v1, v2 int32) int32 {
 	var v3, v4, v5 int32
 	t0 := m.___stack_pointer
-	v3 = t0 - i32(96)
+	v3 = t0 - i32(112)
 	m.___stack_pointer = v3
 	v4 = i32(0)
 	{
@@ -12568,18 +12728,18 @@ func (m *Module) _rlk_set_nodes_leave(v0, v1, v2 int32) int32 {
 			default:
 				goto l0
 			case 0:
-				_ = m._rlk_error(v2, i32(-5), i32(30947), i32(0))
+				_ = m._rlk_error(v2, i32(-5), i32(31791), i32(0))
 				t6 := int32(load32(m.memory, uint32(v5+i32(40))))
 				t7 := int32(load32(m.memory, uint64(uint32(v5))+36))
-				m._rlk_report_set(v0, t6|t7, v3)
-				m._rlk_explain_nodes(v2, v3)
+				m._rlk_report_set(v0, t6|t7, v3+i32(8))
+				m._rlk_explain_nodes(v2, v3+i32(8))
 				if v2 == 0 {
 					goto l3
 				}
 				store32(m.memory, uint32(v2), uint32(i32(-6)))
 				goto l3
 			case 1:
-				_ = m._rlk_error(v2, i32(-6), i32(35246), i32(0))
+				_ = m._rlk_error(v2, i32(-6), i32(36303), i32(0))
 			}
 		}
 	l3:
@@ -12587,7 +12747,7 @@ func (m *Module) _rlk_set_nodes_leave(v0, v1, v2 int32) int32 {
 		v4 = i32(1)
 	}
 l0:
-	m.___stack_pointer = v3 + i32(96)
+	m.___stack_pointer = v3 + i32(112)
 	return v4
 }
 func (m *Module) _set_nodes(v0, v1, v2, v3, v4, v5, v6 int32) int32 {
@@ -12655,7 +12815,7 @@ func (m *Module) _set_nodes(v0, v1, v2, v3, v4, v5, v6 int32) int32 {
 					v2 = i32(8)
 				l5:
 					{
-						t9 := int32(load32(mem, uint64(uint32(v0))+55048))
+						t9 := int32(load32(mem, uint64(uint32(v0))+56096))
 						t10 := m._rlk_url_same(t9+v2, v11)
 						mem = m.memory
 						t11 := int32(load32(mem, uint32(v4)))
@@ -12696,12 +12856,12 @@ func (m *Module) _set_nodes(v0, v1, v2, v3, v4, v5, v6 int32) int32 {
 					v1 = v1 - int32(uint32(v1)>>1)&i32(0x55555555)
 					v1 = int32(uint32(v1)>>2)&i32(0x33333333) + v1&i32(0x33333333)
 					store32(mem, uint32(t18), uint32(int32(uint32((int32(uint32(v1)>>4)+v1)&i32(252645135)*i32(16843009))>>24)))
-					t19 := m._rlk_error(v6, i32(-1), i32(11194), v7)
+					t19 := m._rlk_error(v6, i32(-1), i32(11208), v7)
 					mem = m.memory
 					v1 = t19
 					goto l10
 				case 1:
-					t20 := m._rlk_error(v6, i32(-1), i32(46893), i32(0))
+					t20 := m._rlk_error(v6, i32(-1), i32(48770), i32(0))
 					mem = m.memory
 					v1 = t20
 				}
@@ -12734,7 +12894,7 @@ func (m *Module) _set_nodes(v0, v1, v2, v3, v4, v5, v6 int32) int32 {
 				v2 = i32(0)
 			l14:
 				{
-					t24 := int32(load32(mem, uint64(uint32(v0))+55048))
+					t24 := int32(load32(mem, uint64(uint32(v0))+56096))
 					v11 = t24
 					t25 := int32(load32(mem, uint32(v1)))
 					v5 = t25
@@ -12781,7 +12941,7 @@ l1:
 func (m *Module) _on_over(v0, v1, v2 int32) {
 	var v3 int32
 	t0 := m.___stack_pointer
-	v3 = t0 - i32(96)
+	v3 = t0 - i32(112)
 	m.___stack_pointer = v3
 	v0 = v0 + i32(-256)
 	if v2 != 0 {
@@ -12796,15 +12956,15 @@ l0:
 		if t1 == 0 {
 			goto l1
 		}
-		m._rlk_report_nodes(v0, v3)
+		m._rlk_report_nodes(v0, v3+i32(8))
 		mem = m.memory
 		t2 := int32(load32(mem, uint32(v1+i32(60))))
 		t3 := int32(load32(mem, uint64(uint32(v1))+56))
-		m.t0[uint(t3)].(func(int32, int32, int32, int32))(v0, v2, v3, t2)
+		m.t0[uint(t3)].(func(int32, int32, int32, int32))(v0, v2, v3+i32(8), t2)
 	}
 l1:
 	m._rlk_free(v0, v1)
-	m.___stack_pointer = v3 + i32(96)
+	m.___stack_pointer = v3 + i32(112)
 }
 func (m *Module) _redlock_client_set_nodes(v0, v1, v2, v3, v4, v5 int32) int32 {
 	var v6, v7 int32
@@ -12886,6 +13046,173 @@ func (m *Module) _redlock_client_set_nodes(v0, v1, v2, v3, v4, v5 int32) int32 {
 l1:
 	m.___stack_pointer = v6 + i32(16)
 	return v2
+}
+func (m *Module) _rlk_short_ttl_explain(v0, v1 int32) {
+	var v2, v3, v4, v5 int32
+	var v6, v7, v8, v9 int64
+	t0 := m.___stack_pointer
+	v2 = t0 - i32(32)
+	m.___stack_pointer = v2
+	mem := m.memory
+	t1 := int32(load32(mem, uint32(v0)))
+	v3 = t1
+	t2 := int32(mem[uint32(v3+v1+i32(56104))])
+	t3 := v3
+	v4 = t2
+	t4 := int32(load32(mem, uint32(t3+v4*i32(1400)+i32(1096))))
+	v5 = t4
+	v6 = int64(uint32(v5))
+	{
+		{
+			t5 := int32(load32(mem, uint32(v0+i32(164))))
+			v0 = t5
+			v7 = int64(uint32(v0))
+			v8 = v7 * i64(1000)
+			t6 := int64(load32(mem, uint32(v3+i32(268))))
+			t7 := int64(uint64(t6*v7+i64(999)) / uint64(i64(1000)))
+			v9 = v8 - t7 + i64(-2000)
+			p8 := v9
+			if uint64(v9) > uint64(v8) {
+				p8 = i64(0)
+			}
+			v8 = p8
+			t9 := int64(load32(mem, uint32(v3+i32(280))))
+			v7 = v8 - v7*t9*i64(10)
+			p10 := v7
+			if uint64(v7) > uint64(v8) {
+				p10 = i64(0)
+			}
+			v7 = p10
+			t11 := int64(load32(mem, uint32(v3+i32(272))))
+			t12 := v7
+			v8 = t11 * i64(1000)
+			if uint64(t12) >= uint64(v8) {
+				goto l0
+			}
+			if uint64(v7) < uint64(v6) {
+				goto l1
+			}
+			if uint64(v7) > uint64(i64(49999)) {
+				goto l2
+			}
+		l1:
+			store32(mem, uint64(uint32(v2))+4, uint32(v0))
+			store32(mem, uint32(v2), uint32(i32(37693)))
+			t13 := int64(uint64(v7+i64(999)) / uint64(i64(1000)))
+			store32(mem, uint64(uint32(v2))+8, uint32(t13))
+			v0 = v3 + v4*i32(96) + i32(57856)
+			_ = m._snprintf(v0, i32(96), i32(14613), v2)
+			mem = m.memory
+			goto l3
+		}
+	l0:
+		t15 := int32(load32(mem, uint32(v3+i32(132))))
+		if t15 != 0 {
+			goto l2
+		}
+		if uint64(v8) >= uint64(v6) {
+			goto l2
+		}
+		if uint32(v5) > uint32(i32(499999)) {
+			goto l2
+		}
+		t16 := int32(load32(mem, uint32(v3+i32(120))))
+		v0 = t16
+		t17 := int64(uint64(v8+i64(999)) / uint64(i64(1000)))
+		store32(mem, uint64(uint32(v2))+24, uint32(t17))
+		store32(mem, uint64(uint32(v2))+20, uint32(v0))
+		store32(mem, uint64(uint32(v2))+16, uint32(i32(16266)))
+		v0 = v3 + v4*i32(96) + i32(57856)
+		_ = m._snprintf(v0, i32(96), i32(14613), v2+i32(16))
+		mem = m.memory
+	}
+l3:
+	v3 = v3 + i32(56704)
+	store32(mem, uint64(uint32(v3+v1<<5))+24, uint32(v0))
+	store32(mem, uint32(v3+v1<<2+i32(1024)), uint32(i32(56)))
+l2:
+	m.___stack_pointer = v2 + i32(32)
+}
+func (m *Module) _rlk_short_ttl_append(v0, v1, v2 int32) {
+	var v3, v4, v5 int32
+	var v6, v7, v8 int64
+	var v9, v10 int32
+	t0 := m.___stack_pointer
+	v3 = t0 - i32(16)
+	m.___stack_pointer = v3
+	mem := m.memory
+	{
+		t1 := int32(load32(mem, uint64(uint32(v1))+68))
+		if t1 == 0 {
+			goto l0
+		}
+		t2 := int32(load32(mem, uint32(v1)))
+		v4 = t2
+		if v4 == 0 {
+			goto l0
+		}
+		t3 := int32(load32(mem, uint32(v0+i32(60968))))
+		v5 = t3
+		v6 = int64(uint32(v5))
+		v7 = v6 * i64(1000)
+		t4 := int64(load32(mem, uint64(uint32(v0))+268))
+		t5 := int64(uint64(t4*v6+i64(999)) / uint64(i64(1000)))
+		v8 = v7 - t5 + i64(-2000)
+		p6 := v8
+		if uint64(v8) > uint64(v7) {
+			p6 = i64(0)
+		}
+		v7 = p6
+		t7 := int64(load32(mem, uint64(uint32(v0))+280))
+		v6 = v7 - v6*i64(10)*t7
+		p8 := v6
+		if uint64(v6) > uint64(v7) {
+			p8 = i64(0)
+		}
+		v6 = p8
+		v9 = v0 + i32(56104)
+		t9 := int32(load32(mem, uint64(uint32(v1))+8))
+		v1 = t9 + i32(8)
+	l3:
+		v10 = v1
+		{
+			t10 := int32(load32(mem, uint32(v1+i32(-4))))
+			if t10 != 0 {
+				goto l1
+			}
+			t11 := int32(mem[uint32(v9)])
+			v10 = v0 + t11*i32(1400) + i32(1096)
+		}
+	l1:
+		{
+			t12 := int32(load32(mem, uint32(v10)))
+			t13 := v6
+			v10 = t12
+			if uint64(t13) < uint64(uint32(v10)) {
+				goto l2
+			}
+			v1 = v1 + i32(32)
+			v9 = v9 + i32(1)
+			v4 = v4 + i32(-1)
+			if v4 == 0 {
+				goto l0
+			}
+			goto l3
+		}
+	l2:
+		t14 := int32(load32(mem, uint32(v2)))
+		v1 = t14
+		t15 := m._rlk_next_step(i32(56))
+		mem = m.memory
+		store32(mem, uint64(uint32(v3))+12, uint32(t15))
+		store32(mem, uint64(uint32(v3))+8, uint32(v5))
+		t16 := int32(uint32(v10) / uint32(i32(1000)))
+		store32(mem, uint64(uint32(v3))+4, uint32(t16))
+		store32(mem, uint32(v3), uint32(v2+i32(4)))
+		_ = m._rlk_error(v2, v1, i32(16860), v3)
+	}
+l0:
+	m.___stack_pointer = v3 + i32(16)
 }
 func (m *Module) _redlock_client_stats_sized(v0, v1, v2 int32) int32 {
 	var v3, v4 int32
@@ -13066,13 +13393,13 @@ func (m *Module) _redlock_client_node_stats_sized(v0, v1, v2, v3 int32) int32 {
 		if v2 == 0 {
 			goto l0
 		}
-		t1 := int32(load32(mem, uint64(uint32(v0))+55088))
+		t1 := int32(load32(mem, uint64(uint32(v0))+56136))
 		if uint32(t1) <= uint32(v1) {
 			goto l0
 		}
-		t2 := int32(load32(mem, uint64(uint32(v0))+55048))
+		t2 := int32(load32(mem, uint64(uint32(v0))+56096))
 		v6 = t2
-		t3 := int32(mem[uint32(v0+v1+i32(55056))])
+		t3 := int32(mem[uint32(v0+v1+i32(56104))])
 		t4 := v0
 		v1 = t3
 		v0 = t4 + v1*i32(1400)
@@ -13178,299 +13505,184 @@ func (m *Module) _redlock_client_stats_text(v0, v1, v2, v3 int32) int32 {
 	var v6, v7, v8, v9 int32
 	var v10, v11 int64
 	t0 := m.___stack_pointer
-	v4 = t0 - i32(1536)
+	v4 = t0 - i32(800)
 	m.___stack_pointer = v4
 	mem := m.memory
-	store32(mem, uint64(uint32(v4))+1236, uint32(v1))
-	store32(mem, uint64(uint32(v4))+1224, uint32(v2))
-	store32(mem, uint64(uint32(v4))+1232, uint32(i32(0)))
+	store64(mem, uint64(uint32(v4))+496, uint64(i64(0)))
+	store32(mem, uint64(uint32(v4))+492, uint32(v1))
+	store32(mem, uint64(uint32(v4))+480, uint32(v2))
+	store32(mem, uint64(uint32(v4))+488, uint32(i32(0)))
 	t2 := v4
 	p1 := i32(0)
 	if v2 != 0 {
 		p1 = v3
 	}
 	v3 = p1
-	store32(mem, uint64(uint32(t2))+1228, uint32(v3))
+	store32(mem, uint64(uint32(t2))+484, uint32(v3))
 	if v3 == 0 {
 		goto l0
 	}
 	mem[uint32(v2)] = byte(i32(0))
 l0:
 	{
-		t3 := m._redlock_client_stats_sized(v0, v4+i32(1080), i32(144))
+		t3 := m._redlock_client_stats_sized(v0, v4+i32(336), i32(144))
 		mem = m.memory
 		if t3 != 0 {
 			goto l1
 		}
-		store32(mem, uint64(uint32(v4))+1056, uint32(i32(29168)))
-		store32(mem, uint64(uint32(v4))+1060, uint32(i32(44183)))
-		store32(mem, uint64(uint32(v4))+1064, uint32(i32(29168)))
-		store32(mem, uint64(uint32(v4))+1068, uint32(i32(27189)))
-		t4 := int64(load64(mem, uint64(uint32(v4))+1080))
+		store32(mem, uint64(uint32(v4))+320, uint32(i32(30012)))
+		store32(mem, uint64(uint32(v4))+324, uint32(i32(46041)))
+		store32(mem, uint64(uint32(v4))+328, uint32(i32(30012)))
+		store32(mem, uint64(uint32(v4))+332, uint32(i32(27858)))
+		t4 := int64(load64(mem, uint64(uint32(v4))+336))
 		v5 = t4
-		m._put(v4+i32(1224), i32(47833), v4+i32(1056))
+		m._put(v4+i32(480), i32(49721), v4+i32(320))
 		mem = m.memory
-		store32(mem, uint64(uint32(v4))+1040, uint32(i32(29168)))
-		m._put(v4+i32(1224), i32(16134), v4+i32(1040))
+		m._line(v4+i32(480), i32(30012), i32(0), i32(0), i32(0), v5)
 		mem = m.memory
-		m._put_labels(v4+i32(1224), i32(0), i32(0), i32(0))
-		mem = m.memory
-		store64(mem, uint64(uint32(v4))+1024, uint64(v5))
-		m._put(v4+i32(1224), i32(47827), v4+i32(1024))
-		mem = m.memory
-		store32(mem, uint64(uint32(v4))+1008, uint32(i32(29183)))
-		store32(mem, uint64(uint32(v4))+1012, uint32(i32(44401)))
-		store32(mem, uint64(uint32(v4))+1016, uint32(i32(29183)))
-		store32(mem, uint64(uint32(v4))+1020, uint32(i32(27189)))
-		t5 := int64(load64(mem, uint64(uint32(v4))+1088))
+		store32(mem, uint64(uint32(v4))+304, uint32(i32(30027)))
+		store32(mem, uint64(uint32(v4))+308, uint32(i32(46259)))
+		store32(mem, uint64(uint32(v4))+312, uint32(i32(30027)))
+		store32(mem, uint64(uint32(v4))+316, uint32(i32(27858)))
+		t5 := int64(load64(mem, uint64(uint32(v4))+344))
 		v5 = t5
-		m._put(v4+i32(1224), i32(47833), v4+i32(1008))
+		m._put(v4+i32(480), i32(49721), v4+i32(304))
 		mem = m.memory
-		store32(mem, uint64(uint32(v4))+992, uint32(i32(29183)))
-		m._put(v4+i32(1224), i32(16134), v4+i32(992))
+		m._line(v4+i32(480), i32(30027), i32(0), i32(0), i32(0), v5)
 		mem = m.memory
-		m._put_labels(v4+i32(1224), i32(0), i32(0), i32(0))
+		store32(mem, uint64(uint32(v4))+300, uint32(i32(27858)))
+		store32(mem, uint64(uint32(v4))+296, uint32(i32(30128)))
+		store32(mem, uint64(uint32(v4))+292, uint32(i32(45913)))
+		store32(mem, uint64(uint32(v4))+288, uint32(i32(30128)))
+		m._put(v4+i32(480), i32(49721), v4+i32(288))
 		mem = m.memory
-		store64(mem, uint64(uint32(v4))+976, uint64(v5))
-		m._put(v4+i32(1224), i32(47827), v4+i32(976))
+		t6 := int64(load64(mem, uint64(uint32(v4))+352))
+		m._line(v4+i32(480), i32(30128), i32(0), i32(28687), i32(36061), t6)
 		mem = m.memory
-		store32(mem, uint64(uint32(v4))+972, uint32(i32(27189)))
-		store32(mem, uint64(uint32(v4))+968, uint32(i32(29284)))
-		store32(mem, uint64(uint32(v4))+964, uint32(i32(44055)))
-		store32(mem, uint64(uint32(v4))+960, uint32(i32(29284)))
-		m._put(v4+i32(1224), i32(47833), v4+i32(960))
+		t7 := int64(load64(mem, uint64(uint32(v4))+360))
+		m._line(v4+i32(480), i32(30128), i32(0), i32(28687), i32(29761), t7)
 		mem = m.memory
-		store32(mem, uint64(uint32(v4))+944, uint32(i32(29284)))
-		t6 := int64(load64(mem, uint64(uint32(v4))+1096))
-		v5 = t6
-		m._put(v4+i32(1224), i32(16134), v4+i32(944))
+		t8 := int64(load64(mem, uint64(uint32(v4))+368))
+		m._line(v4+i32(480), i32(30128), i32(0), i32(28687), i32(31493), t8)
 		mem = m.memory
-		m._put_labels(v4+i32(1224), i32(0), i32(27972), i32(35013))
+		store32(mem, uint64(uint32(v4))+284, uint32(i32(27858)))
+		store32(mem, uint64(uint32(v4))+280, uint32(i32(30040)))
+		store32(mem, uint64(uint32(v4))+276, uint32(i32(46195)))
+		store32(mem, uint64(uint32(v4))+272, uint32(i32(30040)))
+		m._put(v4+i32(480), i32(49721), v4+i32(272))
 		mem = m.memory
-		store64(mem, uint64(uint32(v4))+928, uint64(v5))
-		m._put(v4+i32(1224), i32(47827), v4+i32(928))
+		t9 := int64(load64(mem, uint64(uint32(v4))+376))
+		m._line(v4+i32(480), i32(30040), i32(0), i32(10070), i32(11445), t9)
 		mem = m.memory
-		store32(mem, uint64(uint32(v4))+912, uint32(i32(29284)))
-		t7 := int64(load64(mem, uint64(uint32(v4))+1104))
-		v5 = t7
-		m._put(v4+i32(1224), i32(16134), v4+i32(912))
+		t10 := int64(load64(mem, uint64(uint32(v4))+384))
+		m._line(v4+i32(480), i32(30040), i32(0), i32(10070), i32(33644), t10)
 		mem = m.memory
-		m._put_labels(v4+i32(1224), i32(0), i32(27972), i32(28917))
+		t11 := int64(load64(mem, uint64(uint32(v4))+392))
+		m._line(v4+i32(480), i32(30040), i32(0), i32(10070), i32(15073), t11)
 		mem = m.memory
-		store64(mem, uint64(uint32(v4))+896, uint64(v5))
-		m._put(v4+i32(1224), i32(47827), v4+i32(896))
-		mem = m.memory
-		store32(mem, uint64(uint32(v4))+880, uint32(i32(29284)))
-		t8 := int64(load64(mem, uint64(uint32(v4))+1112))
-		v5 = t8
-		m._put(v4+i32(1224), i32(16134), v4+i32(880))
-		mem = m.memory
-		m._put_labels(v4+i32(1224), i32(0), i32(27972), i32(30649))
-		mem = m.memory
-		store64(mem, uint64(uint32(v4))+864, uint64(v5))
-		m._put(v4+i32(1224), i32(47827), v4+i32(864))
-		mem = m.memory
-		store32(mem, uint64(uint32(v4))+860, uint32(i32(27189)))
-		store32(mem, uint64(uint32(v4))+856, uint32(i32(29196)))
-		store32(mem, uint64(uint32(v4))+852, uint32(i32(44337)))
-		store32(mem, uint64(uint32(v4))+848, uint32(i32(29196)))
-		m._put(v4+i32(1224), i32(47833), v4+i32(848))
-		mem = m.memory
-		store32(mem, uint64(uint32(v4))+832, uint32(i32(29196)))
-		t9 := int64(load64(mem, uint64(uint32(v4))+1120))
-		v5 = t9
-		m._put(v4+i32(1224), i32(16134), v4+i32(832))
-		mem = m.memory
-		m._put_labels(v4+i32(1224), i32(0), i32(10055), i32(11316))
-		mem = m.memory
-		store64(mem, uint64(uint32(v4))+816, uint64(v5))
-		m._put(v4+i32(1224), i32(47827), v4+i32(816))
-		mem = m.memory
-		store32(mem, uint64(uint32(v4))+800, uint32(i32(29196)))
-		t10 := int64(load64(mem, uint64(uint32(v4))+1128))
-		v5 = t10
-		m._put(v4+i32(1224), i32(16134), v4+i32(800))
-		mem = m.memory
-		m._put_labels(v4+i32(1224), i32(0), i32(10055), i32(32764))
-		mem = m.memory
-		store64(mem, uint64(uint32(v4))+784, uint64(v5))
-		m._put(v4+i32(1224), i32(47827), v4+i32(784))
-		mem = m.memory
-		store32(mem, uint64(uint32(v4))+768, uint32(i32(29196)))
-		t11 := int64(load64(mem, uint64(uint32(v4))+1136))
-		v5 = t11
-		m._put(v4+i32(1224), i32(16134), v4+i32(768))
-		mem = m.memory
-		m._put_labels(v4+i32(1224), i32(0), i32(10055), i32(14802))
-		mem = m.memory
-		store64(mem, uint64(uint32(v4))+752, uint64(v5))
-		m._put(v4+i32(1224), i32(47827), v4+i32(752))
-		mem = m.memory
-		store32(mem, uint64(uint32(v4))+736, uint32(i32(29386)))
-		store32(mem, uint64(uint32(v4))+740, uint32(i32(44264)))
-		store32(mem, uint64(uint32(v4))+744, uint32(i32(29386)))
-		store32(mem, uint64(uint32(v4))+748, uint32(i32(27189)))
-		t12 := int64(load64(mem, uint64(uint32(v4))+1144))
+		store32(mem, uint64(uint32(v4))+256, uint32(i32(30230)))
+		store32(mem, uint64(uint32(v4))+260, uint32(i32(46122)))
+		store32(mem, uint64(uint32(v4))+264, uint32(i32(30230)))
+		store32(mem, uint64(uint32(v4))+268, uint32(i32(27858)))
+		t12 := int64(load64(mem, uint64(uint32(v4))+400))
 		v5 = t12
-		m._put(v4+i32(1224), i32(47833), v4+i32(736))
+		m._put(v4+i32(480), i32(49721), v4+i32(256))
 		mem = m.memory
-		store32(mem, uint64(uint32(v4))+720, uint32(i32(29386)))
-		m._put(v4+i32(1224), i32(16134), v4+i32(720))
+		m._line(v4+i32(480), i32(30230), i32(0), i32(0), i32(0), v5)
 		mem = m.memory
-		m._put_labels(v4+i32(1224), i32(0), i32(0), i32(0))
-		mem = m.memory
-		store64(mem, uint64(uint32(v4))+704, uint64(v5))
-		m._put(v4+i32(1224), i32(47827), v4+i32(704))
-		mem = m.memory
-		store32(mem, uint64(uint32(v4))+688, uint32(i32(29370)))
-		store32(mem, uint64(uint32(v4))+692, uint32(i32(43874)))
-		store32(mem, uint64(uint32(v4))+696, uint32(i32(29370)))
-		store32(mem, uint64(uint32(v4))+700, uint32(i32(27189)))
-		t13 := int64(load64(mem, uint64(uint32(v4))+1152))
+		store32(mem, uint64(uint32(v4))+240, uint32(i32(30214)))
+		store32(mem, uint64(uint32(v4))+244, uint32(i32(45732)))
+		store32(mem, uint64(uint32(v4))+248, uint32(i32(30214)))
+		store32(mem, uint64(uint32(v4))+252, uint32(i32(27858)))
+		t13 := int64(load64(mem, uint64(uint32(v4))+408))
 		v5 = t13
-		m._put(v4+i32(1224), i32(47833), v4+i32(688))
+		m._put(v4+i32(480), i32(49721), v4+i32(240))
 		mem = m.memory
-		store32(mem, uint64(uint32(v4))+672, uint32(i32(29370)))
-		m._put(v4+i32(1224), i32(16134), v4+i32(672))
+		m._line(v4+i32(480), i32(30214), i32(0), i32(0), i32(0), v5)
 		mem = m.memory
-		m._put_labels(v4+i32(1224), i32(0), i32(0), i32(0))
+		store32(mem, uint64(uint32(v4))+236, uint32(i32(27858)))
+		store32(mem, uint64(uint32(v4))+232, uint32(i32(30113)))
+		store32(mem, uint64(uint32(v4))+228, uint32(i32(46070)))
+		store32(mem, uint64(uint32(v4))+224, uint32(i32(30113)))
+		m._put(v4+i32(480), i32(49721), v4+i32(224))
 		mem = m.memory
-		store64(mem, uint64(uint32(v4))+656, uint64(v5))
-		m._put(v4+i32(1224), i32(47827), v4+i32(656))
+		t14 := int64(load64(mem, uint64(uint32(v4))+416))
+		m._line(v4+i32(480), i32(30113), i32(0), i32(33685), i32(30384), t14)
 		mem = m.memory
-		store32(mem, uint64(uint32(v4))+652, uint32(i32(27189)))
-		store32(mem, uint64(uint32(v4))+648, uint32(i32(29269)))
-		store32(mem, uint64(uint32(v4))+644, uint32(i32(44212)))
-		store32(mem, uint64(uint32(v4))+640, uint32(i32(29269)))
-		m._put(v4+i32(1224), i32(47833), v4+i32(640))
+		t15 := int64(load64(mem, uint64(uint32(v4))+424))
+		m._line(v4+i32(480), i32(30113), i32(0), i32(33685), i32(36571), t15)
 		mem = m.memory
-		store32(mem, uint64(uint32(v4))+624, uint32(i32(29269)))
-		t14 := int64(load64(mem, uint64(uint32(v4))+1160))
-		v5 = t14
-		m._put(v4+i32(1224), i32(16134), v4+i32(624))
-		mem = m.memory
-		m._put_labels(v4+i32(1224), i32(0), i32(32805), i32(29540))
-		mem = m.memory
-		store64(mem, uint64(uint32(v4))+608, uint64(v5))
-		m._put(v4+i32(1224), i32(47827), v4+i32(608))
-		mem = m.memory
-		store32(mem, uint64(uint32(v4))+592, uint32(i32(29269)))
-		t15 := int64(load64(mem, uint64(uint32(v4))+1168))
-		v5 = t15
-		m._put(v4+i32(1224), i32(16134), v4+i32(592))
-		mem = m.memory
-		m._put_labels(v4+i32(1224), i32(0), i32(32805), i32(35445))
-		mem = m.memory
-		store64(mem, uint64(uint32(v4))+576, uint64(v5))
-		m._put(v4+i32(1224), i32(47827), v4+i32(576))
-		mem = m.memory
-		store32(mem, uint64(uint32(v4))+560, uint32(i32(29312)))
-		store32(mem, uint64(uint32(v4))+564, uint32(i32(44384)))
-		store32(mem, uint64(uint32(v4))+568, uint32(i32(29312)))
-		store32(mem, uint64(uint32(v4))+572, uint32(i32(27189)))
-		t16 := int64(load64(mem, uint64(uint32(v4))+1176))
+		store32(mem, uint64(uint32(v4))+208, uint32(i32(30156)))
+		store32(mem, uint64(uint32(v4))+212, uint32(i32(46242)))
+		store32(mem, uint64(uint32(v4))+216, uint32(i32(30156)))
+		store32(mem, uint64(uint32(v4))+220, uint32(i32(27858)))
+		t16 := int64(load64(mem, uint64(uint32(v4))+432))
 		v5 = t16
-		m._put(v4+i32(1224), i32(47833), v4+i32(560))
+		m._put(v4+i32(480), i32(49721), v4+i32(208))
 		mem = m.memory
-		store32(mem, uint64(uint32(v4))+544, uint32(i32(29312)))
-		m._put(v4+i32(1224), i32(16134), v4+i32(544))
+		m._line(v4+i32(480), i32(30156), i32(0), i32(0), i32(0), v5)
 		mem = m.memory
-		m._put_labels(v4+i32(1224), i32(0), i32(0), i32(0))
-		mem = m.memory
-		store64(mem, uint64(uint32(v4))+528, uint64(v5))
-		m._put(v4+i32(1224), i32(47827), v4+i32(528))
-		mem = m.memory
-		store32(mem, uint64(uint32(v4))+512, uint32(i32(29299)))
-		store32(mem, uint64(uint32(v4))+516, uint32(i32(44146)))
-		store32(mem, uint64(uint32(v4))+520, uint32(i32(29299)))
-		store32(mem, uint64(uint32(v4))+524, uint32(i32(27189)))
-		t17 := int64(load64(mem, uint64(uint32(v4))+1184))
+		store32(mem, uint64(uint32(v4))+192, uint32(i32(30143)))
+		store32(mem, uint64(uint32(v4))+196, uint32(i32(46004)))
+		store32(mem, uint64(uint32(v4))+200, uint32(i32(30143)))
+		store32(mem, uint64(uint32(v4))+204, uint32(i32(27858)))
+		t17 := int64(load64(mem, uint64(uint32(v4))+440))
 		v5 = t17
-		m._put(v4+i32(1224), i32(47833), v4+i32(512))
+		m._put(v4+i32(480), i32(49721), v4+i32(192))
 		mem = m.memory
-		store32(mem, uint64(uint32(v4))+496, uint32(i32(29299)))
-		m._put(v4+i32(1224), i32(16134), v4+i32(496))
+		m._line(v4+i32(480), i32(30143), i32(0), i32(0), i32(0), v5)
 		mem = m.memory
-		m._put_labels(v4+i32(1224), i32(0), i32(0), i32(0))
-		mem = m.memory
-		store64(mem, uint64(uint32(v4))+480, uint64(v5))
-		m._put(v4+i32(1224), i32(47827), v4+i32(480))
-		mem = m.memory
-		store32(mem, uint64(uint32(v4))+464, uint32(i32(14585)))
-		store32(mem, uint64(uint32(v4))+468, uint32(i32(43939)))
-		store32(mem, uint64(uint32(v4))+472, uint32(i32(14585)))
-		store32(mem, uint64(uint32(v4))+476, uint32(i32(33554)))
-		t18 := int64(load64(mem, uint64(uint32(v4))+1192))
+		store32(mem, uint64(uint32(v4))+176, uint32(i32(14854)))
+		store32(mem, uint64(uint32(v4))+180, uint32(i32(45797)))
+		store32(mem, uint64(uint32(v4))+184, uint32(i32(14854)))
+		store32(mem, uint64(uint32(v4))+188, uint32(i32(34602)))
+		t18 := int64(load64(mem, uint64(uint32(v4))+448))
 		v5 = t18
-		m._put(v4+i32(1224), i32(47833), v4+i32(464))
+		m._put(v4+i32(480), i32(49721), v4+i32(176))
 		mem = m.memory
-		store32(mem, uint64(uint32(v4))+448, uint32(i32(14585)))
-		m._put(v4+i32(1224), i32(16134), v4+i32(448))
+		m._line(v4+i32(480), i32(14854), i32(0), i32(0), i32(0), v5)
 		mem = m.memory
-		m._put_labels(v4+i32(1224), i32(0), i32(0), i32(0))
-		mem = m.memory
-		store64(mem, uint64(uint32(v4))+432, uint64(v5))
-		m._put(v4+i32(1224), i32(47827), v4+i32(432))
-		mem = m.memory
-		store32(mem, uint64(uint32(v4))+416, uint32(i32(35007)))
-		store32(mem, uint64(uint32(v4))+420, uint32(i32(44314)))
-		store32(mem, uint64(uint32(v4))+424, uint32(i32(35007)))
-		store32(mem, uint64(uint32(v4))+428, uint32(i32(33554)))
-		t19 := int64(load64(mem, uint64(uint32(v4))+1200))
+		store32(mem, uint64(uint32(v4))+160, uint32(i32(36055)))
+		store32(mem, uint64(uint32(v4))+164, uint32(i32(46172)))
+		store32(mem, uint64(uint32(v4))+168, uint32(i32(36055)))
+		store32(mem, uint64(uint32(v4))+172, uint32(i32(34602)))
+		t19 := int64(load64(mem, uint64(uint32(v4))+456))
 		v5 = t19
-		m._put(v4+i32(1224), i32(47833), v4+i32(416))
+		m._put(v4+i32(480), i32(49721), v4+i32(160))
 		mem = m.memory
-		store32(mem, uint64(uint32(v4))+400, uint32(i32(35007)))
-		m._put(v4+i32(1224), i32(16134), v4+i32(400))
+		m._line(v4+i32(480), i32(36055), i32(0), i32(0), i32(0), v5)
 		mem = m.memory
-		m._put_labels(v4+i32(1224), i32(0), i32(0), i32(0))
-		mem = m.memory
-		store64(mem, uint64(uint32(v4))+384, uint64(v5))
-		m._put(v4+i32(1224), i32(47827), v4+i32(384))
-		mem = m.memory
-		store32(mem, uint64(uint32(v4))+368, uint32(i32(29916)))
-		store32(mem, uint64(uint32(v4))+372, uint32(i32(43793)))
-		store32(mem, uint64(uint32(v4))+376, uint32(i32(29916)))
-		store32(mem, uint64(uint32(v4))+380, uint32(i32(33554)))
-		t20 := int64(load64(mem, uint64(uint32(v4))+1208))
+		store32(mem, uint64(uint32(v4))+144, uint32(i32(30760)))
+		store32(mem, uint64(uint32(v4))+148, uint32(i32(45651)))
+		store32(mem, uint64(uint32(v4))+152, uint32(i32(30760)))
+		store32(mem, uint64(uint32(v4))+156, uint32(i32(34602)))
+		t20 := int64(load64(mem, uint64(uint32(v4))+464))
 		v5 = t20
-		m._put(v4+i32(1224), i32(47833), v4+i32(368))
+		m._put(v4+i32(480), i32(49721), v4+i32(144))
 		mem = m.memory
-		store32(mem, uint64(uint32(v4))+352, uint32(i32(29916)))
-		m._put(v4+i32(1224), i32(16134), v4+i32(352))
+		m._line(v4+i32(480), i32(30760), i32(0), i32(0), i32(0), v5)
 		mem = m.memory
-		m._put_labels(v4+i32(1224), i32(0), i32(0), i32(0))
-		mem = m.memory
-		store64(mem, uint64(uint32(v4))+336, uint64(v5))
-		m._put(v4+i32(1224), i32(47827), v4+i32(336))
-		mem = m.memory
-		store32(mem, uint64(uint32(v4))+320, uint32(i32(13939)))
-		store32(mem, uint64(uint32(v4))+324, uint32(i32(44460)))
-		store32(mem, uint64(uint32(v4))+328, uint32(i32(13939)))
-		store32(mem, uint64(uint32(v4))+332, uint32(i32(33554)))
-		t21 := int64(load64(mem, uint64(uint32(v4))+1216))
+		store32(mem, uint64(uint32(v4))+128, uint32(i32(14065)))
+		store32(mem, uint64(uint32(v4))+132, uint32(i32(46318)))
+		store32(mem, uint64(uint32(v4))+136, uint32(i32(14065)))
+		store32(mem, uint64(uint32(v4))+140, uint32(i32(34602)))
+		t21 := int64(load64(mem, uint64(uint32(v4))+472))
 		v5 = t21
-		m._put(v4+i32(1224), i32(47833), v4+i32(320))
+		m._put(v4+i32(480), i32(49721), v4+i32(128))
 		mem = m.memory
-		store32(mem, uint64(uint32(v4))+304, uint32(i32(13939)))
-		m._put(v4+i32(1224), i32(16134), v4+i32(304))
-		mem = m.memory
-		m._put_labels(v4+i32(1224), i32(0), i32(0), i32(0))
-		mem = m.memory
-		store64(mem, uint64(uint32(v4))+288, uint64(v5))
-		m._put(v4+i32(1224), i32(47827), v4+i32(288))
+		m._line(v4+i32(480), i32(14065), i32(0), i32(0), i32(0), v5)
 		mem = m.memory
 		t22 := m._redlock_client_node_count(v0)
 		mem = m.memory
-		v6 = t22
+		v1 = t22
 		t23 := m._redlock_client_node_count(v0)
 		mem = m.memory
 		v3 = t23
-		store32(mem, uint64(uint32(v4))+272, uint32(i32(27581)))
-		store32(mem, uint64(uint32(v4))+276, uint32(i32(43813)))
-		store32(mem, uint64(uint32(v4))+280, uint32(i32(27581)))
-		store32(mem, uint64(uint32(v4))+284, uint32(i32(33554)))
-		m._put(v4+i32(1224), i32(47833), v4+i32(272))
+		store32(mem, uint64(uint32(v4))+112, uint32(i32(28296)))
+		store32(mem, uint64(uint32(v4))+116, uint32(i32(45671)))
+		store32(mem, uint64(uint32(v4))+120, uint32(i32(28296)))
+		store32(mem, uint64(uint32(v4))+124, uint32(i32(34602)))
+		m._put(v4+i32(480), i32(49721), v4+i32(112))
 		mem = m.memory
 		if v3 == 0 {
 			goto l2
@@ -13478,25 +13690,25 @@ l0:
 		v2 = i32(0)
 	l6:
 		{
-			_ = m._redlock_client_node_stats_sized(v0, v2, v4+i32(1240), i32(264))
+			_ = m._redlock_client_node_stats_sized(v0, v2, v4+i32(504), i32(264))
 			mem = m.memory
 			{
 				{
-					t25 := int32(load32(mem, uint64(uint32(v4))+1244))
+					t25 := int32(load32(mem, uint64(uint32(v4))+508))
 					if t25 != i32(1) {
 						goto l3
 					}
-					t26 := int64(load64(mem, uint64(uint32(v4))+1288))
+					t26 := int64(load64(mem, uint64(uint32(v4))+552))
 					if t26 == 0 {
 						goto l4
 					}
 				}
 			l3:
-				t27 := int32(load32(mem, uint64(uint32(v4))+1240))
-				v7 = t27
-				v1 = i32(0)
+				t27 := int32(load32(mem, uint64(uint32(v4))+504))
+				v6 = t27
+				v7 = i32(0)
 				{
-					t28 := int32(mem[uint32(v0+v2+i32(55056))])
+					t28 := int32(mem[uint32(v0+v2+i32(56104))])
 					v8 = v0 + t28*i32(1400)
 					v9 = v8 + i32(816)
 					t29 := m._rlk_node_state_of(v9)
@@ -13505,14 +13717,14 @@ l0:
 						goto l5
 					}
 					t30 := int32(load32(mem, uint32(v9)))
-					v1 = t30
-					t31 := int32(load32(mem, uint64(uint32(v1))+4))
-					t32 := int32(load32(mem, uint32(v1)))
+					v7 = t30
+					t31 := int32(load32(mem, uint64(uint32(v7))+4))
+					t32 := int32(load32(mem, uint32(v7)))
 					t33 := int32(load32(mem, uint32(t32)))
 					t34 := m.t0[uint(t33)].(func(int32) int64)(t31)
 					mem = m.memory
 					v5 = t34
-					v1 = i32(1)
+					v7 = i32(1)
 					t35 := int64(load64(mem, uint32(v8+i32(872))))
 					if uint64(t35) <= uint64(v5) {
 						goto l5
@@ -13523,16 +13735,10 @@ l0:
 					if uint64(t36) <= uint64(v5) {
 						p37 = 1
 					}
-					v1 = p37
+					v7 = p37
 				}
 			l5:
-				store32(mem, uint64(uint32(v4))+256, uint32(i32(27581)))
-				m._put(v4+i32(1224), i32(16134), v4+i32(256))
-				mem = m.memory
-				m._put_labels(v4+i32(1224), v7, i32(0), i32(0))
-				mem = m.memory
-				store64(mem, uint64(uint32(v4))+240, uint64(uint32(v1)))
-				m._put(v4+i32(1224), i32(47827), v4+i32(240))
+				m._line(v4+i32(480), i32(28296), v6, i32(0), i32(0), int64(uint32(v7)))
 				mem = m.memory
 			}
 		l4:
@@ -13542,40 +13748,32 @@ l0:
 				goto l6
 			}
 		}
-		store32(mem, uint64(uint32(v4))+236, uint32(i32(33554)))
-		store32(mem, uint64(uint32(v4))+232, uint32(i32(30525)))
-		store32(mem, uint64(uint32(v4))+228, uint32(i32(44009)))
-		store32(mem, uint64(uint32(v4))+224, uint32(i32(30525)))
-		m._put(v4+i32(1224), i32(47833), v4+i32(224))
+		store32(mem, uint64(uint32(v4))+108, uint32(i32(34602)))
+		store32(mem, uint64(uint32(v4))+104, uint32(i32(31369)))
+		store32(mem, uint64(uint32(v4))+100, uint32(i32(45867)))
+		store32(mem, uint64(uint32(v4))+96, uint32(i32(31369)))
+		m._put(v4+i32(480), i32(49721), v4+i32(96))
 		mem = m.memory
 		v2 = i32(0)
 	l9:
 		{
-			_ = m._redlock_client_node_stats_sized(v0, v2, v4+i32(1240), i32(264))
+			_ = m._redlock_client_node_stats_sized(v0, v2, v4+i32(504), i32(264))
 			mem = m.memory
 			{
 				{
-					t40 := int32(load32(mem, uint64(uint32(v4))+1244))
+					t40 := int32(load32(mem, uint64(uint32(v4))+508))
 					if t40 != i32(1) {
 						goto l7
 					}
-					t41 := int64(load64(mem, uint64(uint32(v4))+1288))
+					t41 := int64(load64(mem, uint64(uint32(v4))+552))
 					if t41 == 0 {
 						goto l8
 					}
 				}
 			l7:
-				store32(mem, uint64(uint32(v4))+208, uint32(i32(30525)))
-				t42 := int64(load64(mem, uint64(uint32(v4))+1496))
-				v5 = t42
-				t43 := int32(load32(mem, uint64(uint32(v4))+1240))
-				v1 = t43
-				m._put(v4+i32(1224), i32(16134), v4+i32(208))
-				mem = m.memory
-				m._put_labels(v4+i32(1224), v1, i32(0), i32(0))
-				mem = m.memory
-				store64(mem, uint64(uint32(v4))+192, uint64(v5))
-				m._put(v4+i32(1224), i32(47827), v4+i32(192))
+				t42 := int32(load32(mem, uint64(uint32(v4))+504))
+				t43 := int64(load64(mem, uint64(uint32(v4))+760))
+				m._line(v4+i32(480), i32(31369), t42, i32(0), i32(0), t43)
 				mem = m.memory
 			}
 		l8:
@@ -13587,72 +13785,64 @@ l0:
 			goto l10
 		}
 	l2:
-		store32(mem, uint64(uint32(v4))+188, uint32(i32(33554)))
-		store32(mem, uint64(uint32(v4))+184, uint32(i32(30525)))
-		store32(mem, uint64(uint32(v4))+180, uint32(i32(44009)))
-		store32(mem, uint64(uint32(v4))+176, uint32(i32(30525)))
-		m._put(v4+i32(1224), i32(47833), v4+i32(176))
+		store32(mem, uint64(uint32(v4))+92, uint32(i32(34602)))
+		store32(mem, uint64(uint32(v4))+88, uint32(i32(31369)))
+		store32(mem, uint64(uint32(v4))+84, uint32(i32(45867)))
+		store32(mem, uint64(uint32(v4))+80, uint32(i32(31369)))
+		m._put(v4+i32(480), i32(49721), v4+i32(80))
 		mem = m.memory
 	l10:
-		v9 = i32(0)
+		v6 = i32(0)
 	l13:
 		{
 			t45 := v4
-			v2 = v9 << 4
-			t46 := int32(load32(mem, uint32(v2+i32(48484))))
-			store32(mem, uint64(uint32(t45))+172, uint32(t46))
-			t47 := int32(load32(mem, uint32(v2+i32(48480))))
+			v2 = v6 << 4
+			t46 := int32(load32(mem, uint32(v2+i32(50404))))
+			store32(mem, uint64(uint32(t45))+76, uint32(t46))
+			t47 := int32(load32(mem, uint32(v2+i32(50400))))
 			t48 := v4
-			v1 = t47
-			store32(mem, uint64(uint32(t48))+168, uint32(v1))
-			t49 := int32(load32(mem, uint32(v2+i32(48488))))
-			store32(mem, uint64(uint32(v4))+164, uint32(t49))
-			store32(mem, uint64(uint32(v4))+160, uint32(v1))
-			m._put(v4+i32(1224), i32(47833), v4+i32(160))
+			v3 = t47
+			store32(mem, uint64(uint32(t48))+72, uint32(v3))
+			t49 := int32(load32(mem, uint32(v2+i32(50408))))
+			store32(mem, uint64(uint32(v4))+68, uint32(t49))
+			store32(mem, uint64(uint32(v4))+64, uint32(v3))
+			m._put(v4+i32(480), i32(49721), v4+i32(64))
 			mem = m.memory
-			if v6 == 0 {
+			if v1 == 0 {
 				goto l11
 			}
-			v7 = v2 + i32(48492)
+			v7 = v2 + i32(50412)
 			v2 = i32(0)
 		l12:
 			{
-				_ = m._redlock_client_node_stats_sized(v0, v2, v4+i32(1240), i32(264))
+				_ = m._redlock_client_node_stats_sized(v0, v2, v4+i32(504), i32(264))
 				mem = m.memory
-				store32(mem, uint64(uint32(v4))+144, uint32(v1))
-				t51 := int32(load32(mem, uint32(v7)))
-				t52 := int64(load64(mem, uint32(v4+i32(1240)+t51)))
-				v5 = t52
-				t53 := int32(load32(mem, uint64(uint32(v4))+1240))
-				v3 = t53
-				m._put(v4+i32(1224), i32(16134), v4+i32(144))
+				t51 := int32(load32(mem, uint64(uint32(v4))+504))
+				t52 := int32(load32(mem, uint32(v7)))
+				t53 := int64(load64(mem, uint32(v4+i32(504)+t52)))
+				m._line(v4+i32(480), v3, t51, i32(0), i32(0), t53)
 				mem = m.memory
-				m._put_labels(v4+i32(1224), v3, i32(0), i32(0))
-				mem = m.memory
-				store64(mem, uint64(uint32(v4))+128, uint64(v5))
-				m._put(v4+i32(1224), i32(47827), v4+i32(128))
-				mem = m.memory
-				t54 := v6
+				t54 := v1
 				v2 = v2 + i32(1)
 				if t54 != v2 {
 					goto l12
 				}
 			}
-			v9 = v9 + i32(1)
-			if v9 != i32(9) {
+			v6 = v6 + i32(1)
+			if v6 != i32(9) {
 				goto l13
 			}
-			store32(mem, uint64(uint32(v4))+124, uint32(i32(29054)))
-			store32(mem, uint64(uint32(v4))+120, uint32(i32(15746)))
-			store32(mem, uint64(uint32(v4))+116, uint32(i32(43979)))
-			store32(mem, uint64(uint32(v4))+112, uint32(i32(15746)))
-			m._put(v4+i32(1224), i32(47833), v4+i32(112))
+			store32(mem, uint64(uint32(v4))+60, uint32(i32(29898)))
+			store32(mem, uint64(uint32(v4))+56, uint32(i32(16026)))
+			store32(mem, uint64(uint32(v4))+52, uint32(i32(45837)))
+			store32(mem, uint64(uint32(v4))+48, uint32(i32(16026)))
+			m._put(v4+i32(480), i32(49721), v4+i32(48))
 			mem = m.memory
-			v8 = v4 + i32(1336)
+			v8 = v4 + i32(600)
 			v9 = i32(0)
 		l17:
 			{
-				_ = m._redlock_client_node_stats_sized(v0, v9, v4+i32(1240), i32(264))
+				_ = m._redlock_client_node_stats_sized(v0, v9, v4+i32(504), i32(264))
 				mem = m.memory
 				v5 = i64(0)
 				v3 = v8
@@ -13666,32 +13856,25 @@ l0:
 							if v2 != i32(19) {
 								goto l14
 							}
-							t57 := int32(mem[uint64(uint32(i32(0)))+30145])
-							mem[uint64(uint32(v4))+1508] = byte(t57)
-							t58 := int32(load32(mem, uint64(uint32(i32(0)))+30141))
-							store32(mem, uint64(uint32(v4))+1504, uint32(t58))
+							t57 := int32(mem[uint64(uint32(i32(0)))+30989])
+							mem[uint64(uint32(v4))+772] = byte(t57)
+							t58 := int32(load32(mem, uint64(uint32(i32(0)))+30985))
+							store32(mem, uint64(uint32(v4))+768, uint32(t58))
 							goto l15
 						}
 					l14:
 						t59 := v4
-						v1 = i32_shl(i32(64), v2)
-						t60 := int32(uint32(v1) / uint32(i32(1000000)))
-						v7 = t60
-						store32(mem, uint64(uint32(t59))+96, uint32(v7))
-						store32(mem, uint64(uint32(v4))+100, uint32(v1-v7*i32(1000000)))
-						_ = m._snprintf(v4+i32(1504), i32(24), i32(10303), v4+i32(96))
+						v7 = i32_shl(i32(64), v2)
+						t60 := int32(uint32(v7) / uint32(i32(1000000)))
+						v6 = t60
+						store32(mem, uint64(uint32(t59))+32, uint32(v6))
+						store32(mem, uint64(uint32(v4))+36, uint32(v7-v6*i32(1000000)))
+						_ = m._snprintf(v4+i32(768), i32(24), i32(10317), v4+i32(32))
 						mem = m.memory
 					}
 				l15:
-					store32(mem, uint64(uint32(v4))+80, uint32(i32(12868)))
-					t62 := int32(load32(mem, uint64(uint32(v4))+1240))
-					v1 = t62
-					m._put(v4+i32(1224), i32(16134), v4+i32(80))
-					mem = m.memory
-					m._put_labels(v4+i32(1224), v1, i32(33551), v4+i32(1504))
-					mem = m.memory
-					store64(mem, uint64(uint32(v4))+64, uint64(v5))
-					m._put(v4+i32(1224), i32(47827), v4+i32(64))
+					t62 := int32(load32(mem, uint64(uint32(v4))+504))
+					m._line(v4+i32(480), i32(12981), t62, i32(34599), v4+i32(768), v5)
 					mem = m.memory
 					v3 = v3 + i32(8)
 					v2 = v2 + i32(1)
@@ -13699,53 +13882,46 @@ l0:
 						goto l16
 					}
 				}
-				m._put(v4+i32(1224), i32(28888), i32(0))
+				m._put(v4+i32(480), i32(29732), i32(0))
 				mem = m.memory
-				t63 := int32(load32(mem, uint64(uint32(v4))+1240))
-				m._put_labels(v4+i32(1224), t63, i32(0), i32(0))
+				t63 := int32(load32(mem, uint64(uint32(v4))+504))
+				m._put_labels(v4+i32(480), t63, i32(0), i32(0))
 				mem = m.memory
-				t64 := int64(load64(mem, uint64(uint32(v4))+1328))
+				t64 := int64(load64(mem, uint64(uint32(v4))+592))
 				t65 := v4
 				v10 = t64
 				t66 := int64(uint64(v10) / uint64(i64(1000000)))
 				v11 = t66
-				store64(mem, uint64(uint32(t65))+48, uint64(v11))
-				store64(mem, uint64(uint32(v4))+56, uint64(v10-v11*i64(1000000)))
-				m._put(v4+i32(1224), i32(47814), v4+i32(48))
+				store64(mem, uint64(uint32(t65))+16, uint64(v11))
+				store64(mem, uint64(uint32(v4))+24, uint64(v10-v11*i64(1000000)))
+				m._put(v4+i32(480), i32(49702), v4+i32(16))
 				mem = m.memory
-				store32(mem, uint64(uint32(v4))+32, uint32(i32(11012)))
-				t67 := int32(load32(mem, uint64(uint32(v4))+1240))
-				v2 = t67
-				m._put(v4+i32(1224), i32(16134), v4+i32(32))
-				mem = m.memory
-				m._put_labels(v4+i32(1224), v2, i32(0), i32(0))
-				mem = m.memory
-				store64(mem, uint64(uint32(v4))+16, uint64(v5))
-				m._put(v4+i32(1224), i32(47827), v4+i32(16))
+				t67 := int32(load32(mem, uint64(uint32(v4))+504))
+				m._line(v4+i32(480), i32(11026), t67, i32(0), i32(0), v5)
 				mem = m.memory
 				v9 = v9 + i32(1)
-				if v9 != v6 {
+				if v9 != v1 {
 					goto l17
 				}
 				goto l1
 			}
 		l11:
-			v9 = v9 + i32(1)
-			if v9 != i32(9) {
+			v6 = v6 + i32(1)
+			if v6 != i32(9) {
 				goto l13
 			}
 		}
-		store32(mem, uint64(uint32(v4))+12, uint32(i32(29054)))
-		store32(mem, uint64(uint32(v4))+8, uint32(i32(15746)))
-		store32(mem, uint64(uint32(v4))+4, uint32(i32(43979)))
-		store32(mem, uint32(v4), uint32(i32(15746)))
-		m._put(v4+i32(1224), i32(47833), v4)
+		store32(mem, uint64(uint32(v4))+12, uint32(i32(29898)))
+		store32(mem, uint64(uint32(v4))+8, uint32(i32(16026)))
+		store32(mem, uint64(uint32(v4))+4, uint32(i32(45837)))
+		store32(mem, uint32(v4), uint32(i32(16026)))
+		m._put(v4+i32(480), i32(49721), v4)
 		mem = m.memory
 	}
 l1:
-	t68 := int32(load32(mem, uint64(uint32(v4))+1232))
+	t68 := int32(load32(mem, uint64(uint32(v4))+488))
 	v2 = t68
-	m.___stack_pointer = v4 + i32(1536)
+	m.___stack_pointer = v4 + i32(800)
 	return v2
 }
 func (m *Module) _put(v0, v1, v2 int32) {
@@ -13778,178 +13954,620 @@ l0:
 	mem = m.memory
 	v2 = t7
 	t8 := int32(load32(mem, uint64(uint32(v0))+8))
-	t10 := v0
-	p9 := i32(0)
+	t9 := v0
+	v6 = t8
+	t11 := v6
+	p10 := i32(0)
 	if v2 > i32(0) {
-		p9 = v2
+		p10 = v2
 	}
-	store32(mem, uint64(uint32(t10))+8, uint32(t8+p9))
+	v2 = p10
+	p12 := i32(-2)
+	if uint32(i32(-2)-v6) > uint32(v2) {
+		p12 = t11 + v2
+	}
+	store32(mem, uint64(uint32(t9))+8, uint32(p12))
 	m.___stack_pointer = v3 + i32(16)
 }
-func (m *Module) _put_labels(v0, v1, v2, v3 int32) {
-	var v4, v5, v6, v7, v8 int32
+func (m *Module) _line(v0, v1, v2, v3, v4 int32, v5 int64) {
+	var v6, v7, v8, v9 int32
 	t0 := m.___stack_pointer
-	v4 = t0 - i32(96)
-	m.___stack_pointer = v4
+	v6 = t0 - i32(16)
+	m.___stack_pointer = v6
 	mem := m.memory
-	store32(mem, uint32(v4+i32(84)), uint32(v3))
-	store32(mem, uint64(uint32(v4))+64, uint32(i32(11316)))
-	store32(mem, uint64(uint32(v4))+80, uint32(v2))
-	store32(mem, uint64(uint32(v4))+76, uint32(v1))
-	store32(mem, uint64(uint32(v4))+72, uint32(i32(34001)))
-	t1 := int32(load32(mem, uint64(uint32(v0))+12))
-	t2 := v4
-	v2 = t1
-	store32(mem, uint64(uint32(t2))+68, uint32(v2))
-	v1 = i32(9343)
-	v5 = i32(0)
-l12:
 	{
-		if v2 == 0 {
+		t1 := int32(load32(mem, uint64(uint32(v0))+4))
+		v7 = t1
+		t2 := int32(load32(mem, uint64(uint32(v0))+8))
+		t3 := v7
+		v8 = t2
+		if uint32(t3) <= uint32(v8) {
 			goto l0
 		}
-		store32(mem, uint64(uint32(v4))+48, uint32(v1))
-		t3 := int32(load32(mem, uint32(v4+i32(64)+v5<<3)))
-		store32(mem, uint64(uint32(v4))+52, uint32(t3))
-		m._put(v0, i32(47654), v4+i32(48))
-		mem = m.memory
-	l10:
+		t4 := int32(load32(mem, uint32(v0)))
+		t5 := t4 + v8
+		v8 = v7 + (v8 ^ i32(-1))
+		p6 := i32(8)
+		if uint32(v8) < uint32(i32(8)) {
+			p6 = v8
+		}
+		v8 = p6
+		memory_copy(mem, uint32(t5), uint32(i32(37699)), uint32(v8))
+		t7 := int32(load32(mem, uint32(v0)))
+		t8 := int32(load32(mem, uint64(uint32(v0))+8))
+		mem[uint32(t7+(t8+v8))] = byte(i32(0))
+		t9 := int32(load32(mem, uint64(uint32(v0))+4))
+		v7 = t9
+		t10 := int32(load32(mem, uint64(uint32(v0))+8))
+		v8 = t10
+	}
+l0:
+	t12 := v0
+	p11 := i32(-2)
+	if uint32(v8+i32(1)) < uint32(i32(-9)) {
+		p11 = v8 + i32(8)
+	}
+	v8 = p11
+	store32(mem, uint64(uint32(t12))+8, uint32(v8))
+	t13 := m._strlen(v1)
+	mem = m.memory
+	v9 = t13
+	{
+		if uint32(v7) <= uint32(v8) {
+			goto l1
+		}
+		t14 := int32(load32(mem, uint32(v0)))
+		t15 := t14 + v8
+		t16 := v1
+		t17 := v9
+		v8 = v7 + (v8 ^ i32(-1))
+		p18 := v8
+		if uint32(v8) > uint32(v9) {
+			p18 = t17
+		}
+		v8 = p18
+		memory_copy(mem, uint32(t15), uint32(t16), uint32(v8))
+		t19 := int32(load32(mem, uint32(v0)))
+		t20 := int32(load32(mem, uint64(uint32(v0))+8))
+		mem[uint32(t19+(t20+v8))] = byte(i32(0))
+		t21 := int32(load32(mem, uint64(uint32(v0))+8))
+		v8 = t21
+	}
+l1:
+	t23 := v0
+	p22 := i32(-2)
+	if uint32(i32(-2)-v8) > uint32(v9) {
+		p22 = v8 + v9
+	}
+	store32(mem, uint64(uint32(t23))+8, uint32(p22))
+	m._put_labels(v0, v2, v3, v4)
+	mem = m.memory
+	store64(mem, uint32(v6), uint64(v5))
+	m._put(v0, i32(49715), v6)
+	m.___stack_pointer = v6 + i32(16)
+}
+func (m *Module) _put_labels(v0, v1, v2, v3 int32) {
+	var v4, v5, v6, v7 int32
+	t0 := m.___stack_pointer
+	v4 = t0 - i32(32)
+	m.___stack_pointer = v4
+	mem := m.memory
+	store32(mem, uint32(v4+i32(20)), uint32(v3))
+	store32(mem, uint32(v4), uint32(i32(11445)))
+	store32(mem, uint64(uint32(v4))+16, uint32(v2))
+	store32(mem, uint64(uint32(v4))+12, uint32(v1))
+	store32(mem, uint64(uint32(v4))+8, uint32(i32(35049)))
+	t1 := int32(load32(mem, uint64(uint32(v0))+12))
+	t2 := v4
+	v5 = t1
+	store32(mem, uint64(uint32(t2))+4, uint32(v5))
+	v6 = i32(9343)
+	v1 = i32(0)
+l10:
+	{
+		if v5 == 0 {
+			goto l0
+		}
 		{
+			t3 := int32(load32(mem, uint64(uint32(v0))+4))
+			v3 = t3
+			t4 := int32(load32(mem, uint64(uint32(v0))+8))
+			t5 := v3
+			v2 = t4
+			if uint32(t5) <= uint32(v2) {
+				goto l1
+			}
+			t6 := int32(load32(mem, uint32(v0)))
+			t7 := t6 + v2
+			t8 := v6
+			var p9 int32
+			if v3 != v2+i32(1) {
+				p9 = 1
+			}
+			v2 = p9
+			memory_copy(mem, uint32(t7), uint32(t8), uint32(v2))
+			t10 := int32(load32(mem, uint32(v0)))
+			t11 := int32(load32(mem, uint64(uint32(v0))+8))
+			mem[uint32(t10+(t11+v2))] = byte(i32(0))
+			t12 := int32(load32(mem, uint64(uint32(v0))+4))
+			v3 = t12
+			t13 := int32(load32(mem, uint64(uint32(v0))+8))
+			v2 = t13
+		}
+	l1:
+		t14 := v0
+		v2 = v2 + i32(1)
+		p15 := i32(-2)
+		if uint32(v2) < uint32(i32(-2)) {
+			p15 = v2
+		}
+		v2 = p15
+		store32(mem, uint64(uint32(t14))+8, uint32(v2))
+		t16 := int32(load32(mem, uint32(v4+v1)))
+		v7 = t16
+		t17 := m._strlen(v7)
+		mem = m.memory
+		v6 = t17
+		{
+			if uint32(v3) <= uint32(v2) {
+				goto l2
+			}
+			t18 := int32(load32(mem, uint32(v0)))
+			t19 := t18 + v2
+			t20 := v7
+			t21 := v6
+			v2 = v3 + (v2 ^ i32(-1))
+			p22 := v2
+			if uint32(v2) > uint32(v6) {
+				p22 = t21
+			}
+			v2 = p22
+			memory_copy(mem, uint32(t19), uint32(t20), uint32(v2))
+			t23 := int32(load32(mem, uint32(v0)))
+			t24 := int32(load32(mem, uint64(uint32(v0))+8))
+			mem[uint32(t23+(t24+v2))] = byte(i32(0))
+			t25 := int32(load32(mem, uint64(uint32(v0))+4))
+			v3 = t25
+			t26 := int32(load32(mem, uint64(uint32(v0))+8))
+			v2 = t26
+		}
+	l2:
+		t28 := v0
+		p27 := i32(-2)
+		if uint32(i32(-2)-v2) > uint32(v6) {
+			p27 = v2 + v6
+		}
+		v2 = p27
+		store32(mem, uint64(uint32(t28))+8, uint32(v2))
+		{
+			if uint32(v3) <= uint32(v2) {
+				goto l3
+			}
+			t29 := int32(load32(mem, uint32(v0)))
+			t30 := t29 + v2
+			v2 = v3 + (v2 ^ i32(-1))
+			p31 := i32(2)
+			if uint32(v2) < uint32(i32(2)) {
+				p31 = v2
+			}
+			v2 = p31
+			memory_copy(mem, uint32(t30), uint32(i32(49534)), uint32(v2))
+			t32 := int32(load32(mem, uint32(v0)))
+			t33 := int32(load32(mem, uint64(uint32(v0))+8))
+			mem[uint32(t32+(t33+v2))] = byte(i32(0))
+			t34 := int32(load32(mem, uint64(uint32(v0))+8))
+			v2 = t34
+		}
+	l3:
+		t36 := v0
+		p35 := i32(-2)
+		if uint32(v2+i32(1)) < uint32(i32(-3)) {
+			p35 = v2 + i32(2)
+		}
+		v2 = p35
+		store32(mem, uint64(uint32(t36))+8, uint32(v2))
+		{
+			if v1 != 0 {
+				goto l4
+			}
 			{
-				t4 := int32(mem[uint32(v2)])
-				v1 = t4
-				if v1 == 0 {
-					m._put(v0, i32(47659), i32(0))
-					mem = m.memory
-					v1 = i32(44702)
-					goto l0
-				}
-				if v1<<24>>24 > i32(-1) {
-					goto l2
-				}
-				if v1&i32(224) != i32(192) {
-					goto l3
-				}
-				v6 = i32(1)
-				v7 = i32(0)
-				v8 = i32(1)
-				goto l4
-			l3:
-				if v1&i32(240) != i32(224) {
-					goto l5
-				}
-				v8 = i32(2)
-				v7 = i32(1)
-				v6 = i32(0)
-				goto l4
-			l5:
-				if v1&i32(248) != i32(240) {
+				t37 := int32(load32(mem, uint64(uint32(v0))+16))
+				v3 = t37
+				if v3 != 0 {
+					t42 := int32(load32(mem, uint64(uint32(v0))+4))
+					t43 := v2
+					v6 = t42
+					if uint32(t43) >= uint32(v6) {
+						t56 := int32(load32(mem, uint64(uint32(v0))+20))
+						t57 := v0
+						v3 = t56
+						p58 := i32(-2)
+						if uint32(i32(-2)-v2) > uint32(v3) {
+							p58 = v3 + v2
+						}
+						v2 = p58
+						store32(mem, uint64(uint32(t57))+8, uint32(v2))
+						goto l6
+					}
+					t44 := int32(load32(mem, uint32(v0)))
+					v5 = t44
+					t45 := int32(load32(mem, uint64(uint32(v0))+20))
+					t46 := v5 + v2
+					t47 := v5 + v3
+					v3 = t45
+					t48 := v3
+					v2 = v6 + (v2 ^ i32(-1))
+					p49 := v2
+					if uint32(v2) > uint32(v3) {
+						p49 = t48
+					}
+					v2 = p49
+					memory_copy(mem, uint32(t46), uint32(t47), uint32(v2))
+					t50 := int32(load32(mem, uint32(v0)))
+					t51 := int32(load32(mem, uint64(uint32(v0))+8))
+					mem[uint32(t50+(t51+v2))] = byte(i32(0))
+					t52 := int32(load32(mem, uint64(uint32(v0))+8))
+					t53 := v0
+					t54 := v3
+					v2 = t52
+					p55 := i32(-2)
+					if uint32(i32(-2)-v2) > uint32(v3) {
+						p55 = t54 + v2
+					}
+					v2 = p55
+					store32(mem, uint64(uint32(t53))+8, uint32(v2))
 					goto l6
 				}
-				v8 = i32(3)
-				v6 = i32(0)
-				v7 = i32(0)
-			l4:
-				t5 := int32(mem[uint64(uint32(v2))+1])
-				v3 = t5
-				if v3&i32(192) != i32(128) {
-					goto l6
-				}
-				t6 := int32(mem[uint32(v8<<3+i32(48449))])
-				v3 = v3&i32(63) | v1&(t6^i32(255))<<6
-				if v6 != 0 {
-					goto l7
-				}
-				t7 := int32(mem[uint64(uint32(v2))+2])
-				v6 = t7
-				if v6&i32(192) != i32(128) {
-					goto l6
-				}
-				v3 = v6&i32(63) | v3<<6
-				if v7 != 0 {
-					goto l7
-				}
-				t8 := int32(mem[uint64(uint32(v2))+3])
-				v6 = t8
-				if v6&i32(192) != i32(128) {
-					goto l6
-				}
-				v3 = v6&i32(63) | v3<<6
-				goto l7
-			}
-		l2:
-			v3 = v1 & i32(255)
-			v8 = i32(0)
-		l7:
-			if v3&i32(0x3fff800) == i32(55296) {
+				store32(mem, uint64(uint32(v0))+16, uint32(v2))
+				t38 := int32(load32(mem, uint64(uint32(v0))+12))
+				m._put_value(v0, t38)
+				mem = m.memory
+				t39 := int32(load32(mem, uint64(uint32(v0))+8))
+				t40 := v0
+				v2 = t39
+				t41 := int32(load32(mem, uint64(uint32(v0))+16))
+				store32(mem, uint64(uint32(t40))+20, uint32(v2-t41))
 				goto l6
 			}
-			if uint32(v3) > uint32(i32(1114111)) {
-				goto l6
-			}
-			t9 := int32(load32(mem, uint32(v8<<3+i32(48452))))
-			if uint32(v3) < uint32(t9) {
-				goto l6
-			}
-			v3 = v8 + i32(1)
-			v1 = v1 & i32(255)
-			if v1 == i32(92) {
-				goto l8
-			}
-			if v1 == i32(34) {
-				goto l8
-			}
-			v8 = i32(48015)
-			if v1 != i32(10) {
-				goto l9
-			}
-			m._put(v0, i32(28801), i32(0))
+		l4:
+			m._put_value(v0, v5)
 			mem = m.memory
-			v2 = v2 + v3
-			goto l10
-		l8:
-			v8 = i32(36499)
-		l9:
-			store32(mem, uint64(uint32(v4))+40, uint32(v2))
-			store32(mem, uint64(uint32(v4))+36, uint32(v3))
-			store32(mem, uint64(uint32(v4))+32, uint32(v8))
-			m._put(v0, i32(15938), v4+i32(32))
-			mem = m.memory
-			v2 = v2 + v3
-			goto l10
+			t59 := int32(load32(mem, uint64(uint32(v0))+8))
+			v2 = t59
 		}
 	l6:
-		store32(mem, uint64(uint32(v4))+16, uint32(v1&i32(255)))
-		m._put(v0, i32(10142), v4+i32(16))
-		mem = m.memory
+		{
+			t60 := int32(load32(mem, uint64(uint32(v0))+4))
+			v3 = t60
+			if uint32(v3) <= uint32(v2) {
+				goto l8
+			}
+			t61 := int32(load32(mem, uint32(v0)))
+			t62 := t61 + v2
+			var p63 int32
+			if v3 != v2+i32(1) {
+				p63 = 1
+			}
+			v2 = p63
+			memory_copy(mem, uint32(t62), uint32(i32(49535)), uint32(v2))
+			t64 := int32(load32(mem, uint32(v0)))
+			t65 := int32(load32(mem, uint64(uint32(v0))+8))
+			mem[uint32(t64+(t65+v2))] = byte(i32(0))
+			t66 := int32(load32(mem, uint64(uint32(v0))+8))
+			v2 = t66
+		}
+	l8:
+		t67 := v0
 		v2 = v2 + i32(1)
-		goto l10
+		p68 := i32(-2)
+		if uint32(v2) < uint32(i32(-2)) {
+			p68 = v2
+		}
+		store32(mem, uint64(uint32(t67))+8, uint32(p68))
+		v6 = i32(46579)
 	}
 l0:
 	{
-		v5 = v5 + i32(1)
-		if v5 == i32(3) {
+		if v1 == i32(16) {
+			goto l9
+		}
+		t69 := int32(load32(mem, uint32(v4+v1+i32(12))))
+		v5 = t69
+		v1 = v1 + i32(8)
+		goto l10
+	}
+l9:
+	t70 := int32(mem[uint32(v6)])
+	var p71 int32
+	if t70 == i32(44) {
+		p71 = 1
+	}
+	v3 = p71
+	p72 := i32(1)
+	if v3 != 0 {
+		p72 = i32(2)
+	}
+	v2 = p72
+	{
+		t73 := int32(load32(mem, uint64(uint32(v0))+4))
+		v6 = t73
+		t74 := int32(load32(mem, uint64(uint32(v0))+8))
+		t75 := v6
+		v1 = t74
+		if uint32(t75) <= uint32(v1) {
 			goto l11
 		}
-		t10 := int32(load32(mem, uint64(uint32(v4+i32(64)+v5<<3))+4))
-		v2 = t10
-		goto l12
+		t76 := int32(load32(mem, uint32(v0)))
+		t78 := t76 + v1
+		p77 := i32(49700)
+		if v3 != 0 {
+			p77 = i32(49537)
+		}
+		t79 := v2
+		v1 = v6 + (v1 ^ i32(-1))
+		p80 := v1
+		if uint32(v1) > uint32(v2) {
+			p80 = t79
+		}
+		v1 = p80
+		memory_copy(mem, uint32(t78), uint32(p77), uint32(v1))
+		t81 := int32(load32(mem, uint32(v0)))
+		t82 := int32(load32(mem, uint64(uint32(v0))+8))
+		mem[uint32(t81+(t82+v1))] = byte(i32(0))
+		t83 := int32(load32(mem, uint64(uint32(v0))+8))
+		v1 = t83
 	}
 l11:
-	t11 := int32(mem[uint32(v1)])
-	t13 := v4
-	p12 := i32(47812)
-	if t11 == i32(44) {
-		p12 = i32(47661)
+	t85 := v0
+	p84 := i32(-2)
+	if uint32(i32(-2)-v1) > uint32(v2) {
+		p84 = v1 + v2
 	}
-	store32(mem, uint32(t13), uint32(p12))
-	m._put(v0, i32(16745), v4)
-	m.___stack_pointer = v4 + i32(96)
+	store32(mem, uint64(uint32(t85))+8, uint32(p84))
+	m.___stack_pointer = v4 + i32(32)
+}
+func (m *Module) _put_value(v0, v1 int32) {
+	var v2, v3, v4, v5, v6, v7, v8 int32
+	t0 := m.___stack_pointer
+	v2 = t0 - i32(16)
+	mem := m.memory
+	{
+		t1 := int32(mem[uint32(v1)])
+		v3 = t1
+		if v3 == 0 {
+			return
+		}
+	l17:
+		{
+			v4 = v1
+		l9:
+			v5 = v3 & i32(255)
+			switch v5 {
+			case 0, 10:
+				goto l1
+			default:
+				if v5 == i32(34) {
+					goto l1
+				}
+				if v5 == i32(92) {
+					goto l1
+				}
+				fallthrough
+			case 1, 2, 3, 4, 5, 6, 7, 8, 9:
+				{
+					if v3<<24>>24 > i32(-1) {
+						goto l4
+					}
+					if v3&i32(224) != i32(192) {
+						goto l5
+					}
+					v6 = i32(1)
+					v7 = i32(0)
+					v8 = i32(1)
+					goto l6
+				l5:
+					if v3&i32(240) != i32(224) {
+						goto l7
+					}
+					v8 = i32(2)
+					v7 = i32(1)
+					v6 = i32(0)
+					goto l6
+				l7:
+					if v3&i32(248) != i32(240) {
+						goto l1
+					}
+					v8 = i32(3)
+					v6 = i32(0)
+					v7 = i32(0)
+				l6:
+					t2 := int32(mem[uint64(uint32(v4))+1])
+					v5 = t2
+					if v5&i32(192) != i32(128) {
+						goto l1
+					}
+					t3 := int32(mem[uint32(v8<<3+i32(50369))])
+					v5 = v5&i32(63) | v3&(t3^i32(255))<<6
+					if v6 != 0 {
+						goto l8
+					}
+					t4 := int32(mem[uint64(uint32(v4))+2])
+					v3 = t4
+					if v3&i32(192) != i32(128) {
+						goto l1
+					}
+					v5 = v3&i32(63) | v5<<6
+					if v7 != 0 {
+						goto l8
+					}
+					t5 := int32(mem[uint64(uint32(v4))+3])
+					v3 = t5
+					if v3&i32(192) != i32(128) {
+						goto l1
+					}
+					v5 = v3&i32(63) | v5<<6
+					goto l8
+				}
+			l4:
+				v8 = i32(0)
+			l8:
+				if v5&i32(0x3fff800) == i32(55296) {
+					goto l1
+				}
+				if uint32(v5) > uint32(i32(1114111)) {
+					goto l1
+				}
+				t6 := int32(load32(mem, uint32(v8<<3+i32(50372))))
+				if uint32(v5) < uint32(t6) {
+					goto l1
+				}
+				v4 = v8 + v4 + i32(1)
+				t7 := int32(mem[uint32(v4)])
+				v3 = t7
+				goto l9
+			}
+		l1:
+			v3 = v4 - v1
+			{
+				t8 := int32(load32(mem, uint64(uint32(v0))+4))
+				v8 = t8
+				t9 := int32(load32(mem, uint64(uint32(v0))+8))
+				t10 := v8
+				v5 = t9
+				if uint32(t10) <= uint32(v5) {
+					goto l10
+				}
+				t11 := int32(load32(mem, uint32(v0)))
+				t12 := t11 + v5
+				t13 := v1
+				t14 := v3
+				v5 = v8 + (v5 ^ i32(-1))
+				p15 := v5
+				if uint32(v5) > uint32(v3) {
+					p15 = t14
+				}
+				v5 = p15
+				memory_copy(mem, uint32(t12), uint32(t13), uint32(v5))
+				t16 := int32(load32(mem, uint32(v0)))
+				t17 := int32(load32(mem, uint64(uint32(v0))+8))
+				mem[uint32(t16+(t17+v5))] = byte(i32(0))
+				t18 := int32(load32(mem, uint64(uint32(v0))+8))
+				v5 = t18
+			}
+		l10:
+			t20 := v0
+			p19 := i32(-2)
+			if uint32(i32(-2)-v5) > uint32(v3) {
+				p19 = v5 + v3
+			}
+			v5 = p19
+			store32(mem, uint64(uint32(t20))+8, uint32(v5))
+			{
+				t21 := int32(mem[uint32(v4)])
+				v3 = t21
+				v8 = v3 << 24 >> 24
+				if v8 > i32(-1) {
+					goto l11
+				}
+				mem[uint64(uint32(v2))+13] = byte(i32(120))
+				store16(mem, uint64(uint32(v2))+11, uint16(i32(23644)))
+				t22 := int32(mem[uint32(v3&i32(15)+i32(50336))])
+				mem[uint64(uint32(v2))+15] = byte(t22)
+				t23 := int32(mem[uint32(int32(uint32(v3)>>4)+i32(50336))])
+				mem[uint64(uint32(v2))+14] = byte(t23)
+				{
+					t24 := int32(load32(mem, uint64(uint32(v0))+4))
+					v3 = t24
+					if uint32(v3) <= uint32(v5) {
+						goto l12
+					}
+					t25 := int32(load32(mem, uint32(v0)))
+					t26 := t25 + v5
+					t27 := v2 + i32(11)
+					v5 = v3 + (v5 ^ i32(-1))
+					p28 := i32(5)
+					if uint32(v5) < uint32(i32(5)) {
+						p28 = v5
+					}
+					v5 = p28
+					memory_copy(mem, uint32(t26), uint32(t27), uint32(v5))
+					t29 := int32(load32(mem, uint32(v0)))
+					t30 := int32(load32(mem, uint64(uint32(v0))+8))
+					mem[uint32(t29+(t30+v5))] = byte(i32(0))
+					t31 := int32(load32(mem, uint64(uint32(v0))+8))
+					v5 = t31
+				}
+			l12:
+				t33 := v0
+				p32 := i32(-2)
+				if uint32(v5+i32(1)) < uint32(i32(-6)) {
+					p32 = v5 + i32(5)
+				}
+				store32(mem, uint64(uint32(t33))+8, uint32(p32))
+				goto l13
+			}
+		l11:
+			v6 = i32(29667)
+			switch v3 {
+			case 0:
+				goto l13
+			default:
+				p34 := i32(37845)
+				if v8 == i32(34) {
+					p34 = i32(49531)
+				}
+				v6 = p34
+				fallthrough
+			case 10:
+				{
+					t35 := int32(load32(mem, uint64(uint32(v0))+4))
+					v3 = t35
+					if uint32(v3) <= uint32(v5) {
+						goto l16
+					}
+					t36 := int32(load32(mem, uint32(v0)))
+					t37 := t36 + v5
+					t38 := v6
+					v5 = v3 + (v5 ^ i32(-1))
+					p39 := i32(2)
+					if uint32(v5) < uint32(i32(2)) {
+						p39 = v5
+					}
+					v5 = p39
+					memory_copy(mem, uint32(t37), uint32(t38), uint32(v5))
+					t40 := int32(load32(mem, uint32(v0)))
+					t41 := int32(load32(mem, uint64(uint32(v0))+8))
+					mem[uint32(t40+(t41+v5))] = byte(i32(0))
+					t42 := int32(load32(mem, uint64(uint32(v0))+8))
+					v5 = t42
+				}
+			l16:
+				t44 := v0
+				p43 := i32(-2)
+				if uint32(v5+i32(1)) < uint32(i32(-3)) {
+					p43 = v5 + i32(2)
+				}
+				store32(mem, uint64(uint32(t44))+8, uint32(p43))
+			}
+		l13:
+			t45 := v4
+			var p46 int32
+			if v8 != i32(0) {
+				p46 = 1
+			}
+			v1 = t45 + p46
+			t47 := int32(mem[uint32(v1)])
+			v3 = t47
+			if v3 != 0 {
+				goto l17
+			}
+		}
+	}
 }
 func (m *Module) _rlk_client_open_tls(v0, v1, v2 int32) int32 {
 	var v3, v4, v5, v6, v7, v8 int32
 	t0 := m.___stack_pointer
-	v3 = t0 - i32(1072)
+	v3 = t0 - i32(1088)
 	m.___stack_pointer = v3
 	mem := m.memory
 	{
@@ -13973,7 +14591,7 @@ func (m *Module) _rlk_client_open_tls(v0, v1, v2 int32) int32 {
 							goto l2
 						}
 					}
-					mem[uint64(uint32(v0))+55100] = byte(i32(0))
+					mem[uint64(uint32(v0))+56148] = byte(i32(0))
 					goto l3
 				}
 				v5 = i32(0)
@@ -13985,139 +14603,198 @@ func (m *Module) _rlk_client_open_tls(v0, v1, v2 int32) int32 {
 			if uint32(v5) < uint32(v4) {
 				p5 = 1
 			}
-			mem[uint64(uint32(t4))+55100] = byte(p5)
+			mem[uint64(uint32(t4))+56148] = byte(p5)
 			if uint32(v5) >= uint32(v4) {
 				goto l3
 			}
+			{
+				t6 := v0 + i32(45728)
+				v7 = v0 + i32(116)
+				t7 := m._rlk_tls_open(t6, v7, v3+i32(64), i32(1024))
+				mem = m.memory
+				v8 = t7
+				if v8 != i32(-1) {
+					goto l4
+				}
+				v5 = i32(0)
+				v6 = i32(53936)
+			l7:
+				{
+					t8 := m._rlk_option_text(v5, v7)
+					mem = m.memory
+					v4 = t8
+					{
+						t9 := int32(load32(mem, uint32(v6+i32(8))))
+						if t9 != i32(6) {
+							goto l5
+						}
+						if v4 == 0 {
+							goto l5
+						}
+						{
+							t10 := m._rlk_path_is_url(v4)
+							mem = m.memory
+							if t10 != 0 {
+								goto l6
+							}
+							t11 := m._strstr(v4, i32(49599))
+							mem = m.memory
+							if t11 == 0 {
+								goto l5
+							}
+						}
+					l6:
+						t12 := int32(load32(mem, uint32(v6)))
+						v6 = t12
+						t13 := m._rlk_path_is_url(v4)
+						mem = m.memory
+						v5 = t13
+						store32(mem, uint64(uint32(v3))+16, uint32(v6))
+						t15 := v3
+						p14 := i32(13512)
+						if v5 != 0 {
+							p14 = i32(39897)
+						}
+						store32(mem, uint64(uint32(t15))+20, uint32(p14))
+						_ = m._snprintf(v3+i32(64), i32(1024), i32(16595), v3+i32(16))
+						mem = m.memory
+						goto l4
+					}
+				l5:
+					v6 = v6 + i32(60)
+					v5 = v5 + i32(1)
+					if v5 != i32(24) {
+						goto l7
+					}
+				}
+			}
+		l4:
 			v6 = i32(0)
-			t6 := m._rlk_tls_open(v0+i32(45728), v0+i32(116), v3+i32(48), i32(1024))
-			mem = m.memory
-			v5 = t6
 			store32(mem, uint32(v0+i32(196)), uint32(i32(0)))
 			store64(mem, uint32(v0+i32(188)), uint64(i64(0)))
-			if v5 == 0 {
-				goto l4
+			if v8 == 0 {
+				goto l8
 			}
-			store32(mem, uint32(v3), uint32(v3+i32(48)))
-			t7 := m._rlk_error(v2, v5, i32(16745), v3)
+			store32(mem, uint32(v3), uint32(v3+i32(64)))
+			t17 := m._rlk_error(v2, v8, i32(17236), v3)
 			mem = m.memory
-			v6 = t7
-			goto l4
+			v6 = t17
+			goto l8
 		}
 	l3:
 		{
 			{
-				t8 := int32(mem[uint64(uint32(v0))+55101])
-				if t8 == 0 {
-					goto l5
+				t18 := int32(mem[uint64(uint32(v0))+56149])
+				if t18 == 0 {
+					goto l9
 				}
 				v5 = i32(1)
 				{
-					t9 := int32(load32(mem, uint32(v0+i32(208))))
-					if t9 != 0 {
-						goto l6
+					t19 := int32(load32(mem, uint32(v0+i32(208))))
+					if t19 != 0 {
+						goto l10
 					}
-					t10 := int32(load32(mem, uint64(uint32(v0))+55092))
-					var p11 int32
-					if t10 != i32(0) {
-						p11 = 1
+					t20 := int32(load32(mem, uint64(uint32(v0))+56140))
+					var p21 int32
+					if t20 != i32(0) {
+						p21 = 1
 					}
-					v5 = p11
+					v5 = p21
 				}
-			l6:
+			l10:
 				if v4 == 0 {
-					goto l7
+					goto l11
 				}
 				v7 = v4 & i32(3)
 				if uint32(v4+i32(-1)) >= uint32(i32(3)) {
-					goto l8
+					goto l12
 				}
 				v4 = i32(0)
-				goto l9
-			l8:
+				goto l13
+			l12:
 				v6 = v1 + i32(4232)
 				v8 = v4 & i32(-4)
 				v4 = i32(0)
-			l10:
+			l14:
 				{
-					t12 := int32(mem[uint32(v6+i32(-3336))])
-					t13 := int32(mem[uint32(v6+i32(-1668))])
-					t14 := int32(mem[uint32(v6)])
-					t15 := int32(mem[uint32(v6+i32(1668))])
-					var p16 int32
-					if t12|t13|t14|t15 != i32(0) {
-						p16 = 1
+					t22 := int32(mem[uint32(v6+i32(-3336))])
+					t23 := int32(mem[uint32(v6+i32(-1668))])
+					t24 := int32(mem[uint32(v6)])
+					t25 := int32(mem[uint32(v6+i32(1668))])
+					var p26 int32
+					if t22|t23|t24|t25 != i32(0) {
+						p26 = 1
 					}
-					v5 = p16 | v5
+					v5 = p26 | v5
 					v6 = v6 + i32(6672)
-					t17 := v8
+					t27 := v8
 					v4 = v4 + i32(4)
-					if t17 != v4 {
-						goto l10
+					if t27 != v4 {
+						goto l14
 					}
 				}
-			l9:
+			l13:
 				if v7 == 0 {
-					goto l7
+					goto l11
 				}
 				v6 = v4*i32(1668) + v1 + i32(896)
-			l11:
+			l15:
 				{
-					t18 := int32(mem[uint32(v6)])
-					t19 := v5
-					var p20 int32
-					if t18 != i32(0) {
-						p20 = 1
+					t28 := int32(mem[uint32(v6)])
+					t29 := v5
+					var p30 int32
+					if t28 != i32(0) {
+						p30 = 1
 					}
-					v5 = t19 | p20
+					v5 = t29 | p30
 					v6 = v6 + i32(1668)
 					v7 = v7 + i32(-1)
 					if v7 != 0 {
-						goto l11
+						goto l15
 					}
 				}
-			l7:
-				v4 = i32(14499)
+			l11:
+				v4 = i32(14768)
 				if v5&i32(1) == 0 {
-					goto l12
+					goto l16
 				}
-				t21 := m._rlk_error(v2, i32(-1), i32(28050), i32(0))
+				t31 := m._rlk_error(v2, i32(-1), i32(28765), i32(0))
 				mem = m.memory
-				v6 = t21
+				v6 = t31
 				if v6 != 0 {
-					goto l4
+					goto l8
 				}
-				t22 := int32(mem[uint64(uint32(v0))+55101])
-				if t22 != 0 {
-					goto l12
+				t32 := int32(mem[uint64(uint32(v0))+56149])
+				if t32 != 0 {
+					goto l16
 				}
 			}
-		l5:
-			v4 = i32(33088)
-			t23 := int32(load32(mem, uint32(v0+i32(188))))
-			if t23 != 0 {
-				goto l12
+		l9:
+			v4 = i32(33978)
+			t33 := int32(load32(mem, uint32(v0+i32(188))))
+			if t33 != 0 {
+				goto l16
 			}
-			v4 = i32(33057)
-			t24 := int32(load32(mem, uint32(v0+i32(192))))
-			if t24 != 0 {
-				goto l12
+			v4 = i32(33947)
+			t34 := int32(load32(mem, uint32(v0+i32(192))))
+			if t34 != 0 {
+				goto l16
 			}
 			v6 = i32(0)
-			goto l4
+			goto l8
 		}
-	l12:
-		store32(mem, uint64(uint32(v3))+36, uint32(i32(48624)))
-		store32(mem, uint64(uint32(v3))+32, uint32(v4))
-		m._rlk_trace(v0+i32(256), i32(16589), v3+i32(32))
+	l16:
+		store32(mem, uint64(uint32(v3))+52, uint32(i32(50544)))
+		store32(mem, uint64(uint32(v3))+48, uint32(v4))
+		m._rlk_trace(v0+i32(256), i32(17029), v3+i32(48))
 		mem = m.memory
-		store32(mem, uint64(uint32(v3))+20, uint32(i32(48624)))
-		store32(mem, uint64(uint32(v3))+16, uint32(v4))
-		t25 := m._rlk_error(v2, i32(0), i32(16589), v3+i32(16))
-		v6 = t25
+		store32(mem, uint64(uint32(v3))+36, uint32(i32(50544)))
+		store32(mem, uint64(uint32(v3))+32, uint32(v4))
+		t35 := m._rlk_error(v2, i32(0), i32(17029), v3+i32(32))
+		v6 = t35
 	}
-l4:
-	m.___stack_pointer = v3 + i32(1072)
+l8:
+	m.___stack_pointer = v3 + i32(1088)
 	return v6
 }
 func (m *Module) _rlk_tls_check_change(v0, v1, v2, v3 int32) int32 {
@@ -14157,20 +14834,20 @@ func (m *Module) _rlk_tls_check_change(v0, v1, v2, v3 int32) int32 {
 				goto l3
 			}
 			v8 = i32(0)
-			t4 := int32(mem[uint64(uint32(v0))+55100])
+			t4 := int32(mem[uint64(uint32(v0))+56148])
 			if t4 != 0 {
 				goto l4
 			}
 			t5 := int32(mem[uint32(v1+v6+i32(53388))])
 			store32(mem, uint32(v4), uint32(t5))
-			t6 := m._rlk_error(v3, i32(-1), i32(32582), v4)
+			t6 := m._rlk_error(v3, i32(-1), i32(33462), v4)
 			mem = m.memory
 			v8 = t6
 			goto l4
 		}
 	l3:
 		v8 = i32(0)
-		t7 := int32(mem[uint64(uint32(v0))+55101])
+		t7 := int32(mem[uint64(uint32(v0))+56149])
 		if t7 == 0 {
 			goto l4
 		}
@@ -14180,7 +14857,7 @@ func (m *Module) _rlk_tls_check_change(v0, v1, v2, v3 int32) int32 {
 			if t8 != 0 {
 				goto l5
 			}
-			t9 := int32(load32(mem, uint64(uint32(v0))+55092))
+			t9 := int32(load32(mem, uint64(uint32(v0))+56140))
 			var p10 int32
 			if v2|t9 != i32(0) {
 				p10 = 1
@@ -14243,12 +14920,270 @@ func (m *Module) _rlk_tls_check_change(v0, v1, v2, v3 int32) int32 {
 		if v6&i32(1) == 0 {
 			goto l4
 		}
-		t20 := m._rlk_error(v3, i32(-1), i32(28050), i32(0))
+		t20 := m._rlk_error(v3, i32(-1), i32(28765), i32(0))
 		v8 = t20
 	}
 l4:
 	m.___stack_pointer = v4 + i32(16)
 	return v8
+}
+func (m *Module) _rlk_environment_get(v0 int32) int32 {
+	var v1 int32
+	v1 = i32(0)
+	{
+		t0 := m._getuid()
+		t1 := m._geteuid()
+		if t0 != t1 {
+			goto l0
+		}
+		t2 := _getgid()
+		t3 := _getegid()
+		if t2 != t3 {
+			goto l0
+		}
+		t4 := m._getenv(v0)
+		v1 = t4
+	}
+l0:
+	return v1
+}
+func (m *Module) _rlk_environment_warning(v0, v1 int32) int32 {
+	var v2, v3, v4, v5, v6 int32
+	t0 := m.___stack_pointer
+	v2 = t0 - i32(352)
+	m.___stack_pointer = v2
+	v3 = i32(0)
+	mem := m.memory
+	mem[uint32(v0)] = byte(i32(0))
+	v4 = i32(53936)
+l7:
+	{
+		t1 := int32(load32(mem, uint32(v4+i32(4))))
+		v5 = t1
+		if v5 == 0 {
+			goto l0
+		}
+		t2 := int32(load32(mem, uint32(v4+i32(8))))
+		v6 = t2
+		{
+			t3 := m._look_up(v2+i32(128), v5)
+			mem = m.memory
+			v5 = t3
+			if v5 == 0 {
+				goto l1
+			}
+			memory_copy(mem, uint32(v2+i32(224)), uint32(v1), uint32(i32(128)))
+			{
+				t4 := m._rlk_option_parse(v3, v2+i32(224), v5, i32(-1), i32(47))
+				mem = m.memory
+				if t4 != 0 {
+					goto l2
+				}
+				{
+					if v3 != i32(23) {
+						goto l3
+					}
+					t5 := int32(load32(mem, uint64(uint32(v1))+120))
+					if t5 != i32(3) {
+						goto l3
+					}
+					t6 := int32(load32(mem, uint64(uint32(v2))+344))
+					if t6 == i32(2) {
+						goto l2
+					}
+					goto l1
+				}
+			l3:
+				t7 := m._rlk_option_equals(v3, v2+i32(224), v1)
+				mem = m.memory
+				if t7 != 0 {
+					goto l1
+				}
+			}
+		l2:
+			t8 := m._strlen(v0)
+			mem = m.memory
+			t9 := v2
+			v5 = t8
+			p10 := i32(49903)
+			if v5 != 0 {
+				p10 = i32(49699)
+			}
+			store32(mem, uint64(uint32(t9))+48, uint32(p10))
+			store32(mem, uint64(uint32(v2))+52, uint32(v2+i32(128)))
+			_ = m._snprintf(v0+v5, i32(640)-v5, i32(16431), v2+i32(48))
+			mem = m.memory
+		}
+	l1:
+		t12 := int32(load32(mem, uint32(v4)))
+		t13 := m._look_up(v2+i32(64), t12)
+		mem = m.memory
+		v5 = t13
+		if v5 == 0 {
+			goto l0
+		}
+		t14 := m._strcmp(v2+i32(64), v2+i32(128))
+		mem = m.memory
+		if t14 == 0 {
+			goto l0
+		}
+		t15 := m._memcmp(v2+i32(64), i32(38475), i32(15))
+		mem = m.memory
+		if t15 == 0 {
+			goto l0
+		}
+		memory_copy(mem, uint32(v2+i32(224)), uint32(v1), uint32(i32(128)))
+		{
+			if uint32(v6+i32(-1)) > uint32(i32(1)) {
+				goto l4
+			}
+			t16 := m._strlen(v5)
+			mem = m.memory
+			t17 := int32(mem[uint32(t16+v5+i32(-1))])
+			if uint32(t17+i32(-48)) > uint32(i32(9)) {
+				goto l4
+			}
+			store32(mem, uint64(uint32(v2))+32, uint32(v5))
+			_ = m._snprintf(v2+i32(192), i32(32), i32(14431), v2+i32(32))
+			mem = m.memory
+			v5 = v2 + i32(192)
+		}
+	l4:
+		{
+			t19 := m._rlk_option_parse(v3, v2+i32(224), v5, i32(-1), i32(47))
+			mem = m.memory
+			if t19 != 0 {
+				goto l5
+			}
+			{
+				if v3 != i32(23) {
+					goto l6
+				}
+				t20 := int32(load32(mem, uint64(uint32(v1))+120))
+				if t20 != i32(3) {
+					goto l6
+				}
+				t21 := int32(load32(mem, uint64(uint32(v2))+344))
+				if t21 == i32(2) {
+					goto l5
+				}
+				goto l0
+			}
+		l6:
+			t22 := m._rlk_option_equals(v3, v2+i32(224), v1)
+			mem = m.memory
+			if t22 != 0 {
+				goto l0
+			}
+		}
+	l5:
+		t23 := m._strlen(v0)
+		mem = m.memory
+		t24 := v2
+		v5 = t23
+		p25 := i32(49903)
+		if v5 != 0 {
+			p25 = i32(49699)
+		}
+		store32(mem, uint64(uint32(t24))+16, uint32(p25))
+		store32(mem, uint64(uint32(v2))+20, uint32(v2+i32(64)))
+		_ = m._snprintf(v0+v5, i32(640)-v5, i32(16431), v2+i32(16))
+		mem = m.memory
+	}
+l0:
+	v4 = v4 + i32(60)
+	v3 = v3 + i32(1)
+	if v3 != i32(24) {
+		goto l7
+	}
+	{
+		{
+			t27 := int32(mem[uint32(v0)])
+			if t27 != 0 {
+				goto l8
+			}
+			v0 = i32(0)
+			goto l9
+		}
+	l8:
+		t28 := m._strlen(v0)
+		mem = m.memory
+		v4 = t28
+		store32(mem, uint64(uint32(v2))+4, uint32(i32(36878)))
+		t30 := v2
+		p29 := i32(49903)
+		if v4 != 0 {
+			p29 = i32(49696)
+		}
+		store32(mem, uint32(t30), uint32(p29))
+		_ = m._snprintf(v0+v4, i32(640)-v4, i32(16431), v2)
+	}
+l9:
+	m.___stack_pointer = v2 + i32(352)
+	return v0
+}
+func (m *Module) _look_up(v0, v1 int32) int32 {
+	var v2, v3, v4 int32
+	t0 := m.___stack_pointer
+	v2 = t0 - i32(16)
+	m.___stack_pointer = v2
+	mem := m.memory
+	store32(mem, uint32(v2), uint32(v1))
+	_ = m._snprintf(v0, i32(64), i32(16454), v2)
+	mem = m.memory
+	v1 = v0
+l2:
+	v3 = i32(95)
+	{
+		t2 := int32(mem[uint32(v1)])
+		v4 = t2
+		if v4 == i32(45) {
+			goto l0
+		}
+		if v4 == 0 {
+			v1 = i32(0)
+			{
+				t4 := m._getuid()
+				mem = m.memory
+				t5 := m._geteuid()
+				mem = m.memory
+				if t4 != t5 {
+					goto l3
+				}
+				t6 := _getgid()
+				mem = m.memory
+				t7 := _getegid()
+				mem = m.memory
+				if t6 != t7 {
+					goto l3
+				}
+				t8 := m._getenv(v0)
+				mem = m.memory
+				v4 = t8
+				if v4 == 0 {
+					goto l3
+				}
+				t9 := int32(mem[uint32(v4)])
+				p10 := i32(0)
+				if t9 != 0 {
+					p10 = v4
+				}
+				v1 = p10
+			}
+		l3:
+			m.___stack_pointer = v2 + i32(16)
+			return v1
+		}
+		p3 := v4
+		if uint32((v4+i32(-97))&i32(255)) < uint32(i32(26)) {
+			p3 = v4 + i32(-32)
+		}
+		v3 = p3
+	}
+l0:
+	mem[uint32(v1)] = byte(v3)
+	v1 = v1 + i32(1)
+	goto l2
 }
 func (m *Module) _redlock_options_init_sized(v0, v1 int32) {
 	mem := m.memory
@@ -14266,7 +15201,7 @@ func (m *Module) _redlock_options_init_sized(v0, v1 int32) {
 		if uint32(v1) < uint32(i32(128)) {
 			p0 = v1
 		}
-		memory_copy(mem, uint32(t1), uint32(i32(53360)), uint32(p0))
+		memory_copy(mem, uint32(t1), uint32(i32(55376)), uint32(p0))
 		store32(mem, uint32(v0), uint32(v1))
 	}
 }
@@ -14319,204 +15254,270 @@ l0:
 	return v0
 }
 func (m *Module) _rlk_options_find_bad(v0, v1 int32) {
-	var v2, v3, v4 int32
-	var v5, v6, v7 int64
-	var v8 int32
-	v2 = i32(0)
-	v3 = i32(51920)
+	var v2, v3, v4, v5 int32
+	var v6, v7, v8 int64
+	var v9 int32
+	t0 := m.___stack_pointer
+	v2 = t0 - i32(176)
+	m.___stack_pointer = v2
+	v3 = i32(0)
+	v4 = i32(53936)
 	mem := m.memory
-l2:
 	{
-		t0 := m._rlk_option_check(v2, v1)
-		mem = m.memory
-		v4 = t0
-		if v4 == 0 {
-			goto l0
-		}
-		store32(mem, uint32(v0), uint32(v4))
-		t1 := int32(load32(mem, uint32(v3)))
-		store32(mem, uint64(uint32(v0))+4, uint32(t1))
-		store32(mem, uint64(uint32(v0))+8, uint32(v2))
-		return
-	}
-l0:
-	{
-		if v2 != i32(11) {
-			goto l1
-		}
-		t2 := int64(load32(mem, uint64(uint32(v1))+4))
-		v5 = t2
-		v6 = v5 * i64(1000)
-		t3 := int64(load32(mem, uint64(uint32(v1))+12))
-		t4 := int64(uint64(t3*v5+i64(999)) / uint64(i64(1000)))
-		v7 = v6 - t4 + i64(-2000)
-		p5 := v7
-		if uint64(v7) > uint64(v6) {
-			p5 = i64(0)
-		}
-		t6 := int64(load32(mem, uint64(uint32(v1))+24))
-		v5 = v5 * t6 * i64(10)
-		p7 := i64(2000)
-		if uint64(v5) > uint64(i64(2000)) {
-			p7 = v5
-		}
-		if uint64(p5) > uint64(p7) {
-			goto l1
-		}
-		store32(mem, uint32(v0), uint32(i32(12515)))
-		t8 := int32(load32(mem, uint64(uint32(i32(51920)))+360))
-		store32(mem, uint64(uint32(v0))+4, uint32(t8))
-		store32(mem, uint64(uint32(v0))+8, uint32(i32(6)))
-		return
-	}
-l1:
-	v3 = v3 + i32(60)
-	v2 = v2 + i32(1)
-	if v2 != i32(24) {
-		goto l2
-	}
-	{
-		{
-			t9 := int32(load32(mem, uint64(uint32(v1))+52))
-			v8 = t9
-			if v8 == 0 {
-				goto l3
-			}
-			v4 = i32(0)
-			v2 = v8
-		l6:
-			{
-				t10 := int32(mem[uint32(v2)])
-				v3 = t10
-				if v3 == i32(37) {
-					v3 = v2 + i32(1)
-					{
-						t11 := int32(mem[uint64(uint32(v2))+1])
-						v2 = t11
-						if v2 == i32(37) {
-							goto l7
-						}
-						if v2 != i32(115) {
-							goto l3
-						}
-						v4 = v4 + i32(1)
-					}
-				l7:
-					v2 = v3 + i32(1)
-					goto l6
-				}
-				if v3 == 0 {
-					goto l5
-				}
-				v2 = v2 + i32(1)
-				goto l6
-			}
-		l5:
-			if v4 == i32(1) {
-				goto l8
-			}
-		}
 	l3:
-		store32(mem, uint32(v0), uint32(i32(44922)))
-		t12 := int32(load32(mem, uint64(uint32(i32(0)))+51920))
-		store32(mem, uint64(uint32(v0))+4, uint32(t12))
-		store32(mem, uint64(uint32(v0))+8, uint32(i32(0)))
-		return
-	}
-l8:
-	{
-		t13 := m._strlen(v8)
-		mem = m.memory
-		if uint32(t13) < uint32(i32(1025)) {
-			goto l9
-		}
-		store32(mem, uint32(v0), uint32(i32(29907)))
-		t14 := int32(load32(mem, uint64(uint32(i32(0)))+51920))
-		store32(mem, uint64(uint32(v0))+4, uint32(t14))
-		store32(mem, uint64(uint32(v0))+8, uint32(i32(0)))
-		return
-	}
-l9:
-	{
-		t15 := int32(load32(mem, uint64(uint32(v1))+56))
-		v3 = t15
-		if v3 == 0 {
-			goto l10
-		}
-		t16 := int32(mem[uint32(v3)])
-		v2 = t16
-		if v2 == 0 {
-			goto l10
-		}
-		v3 = v3 + i32(1)
-	l11:
 		{
-			if uint32((v2+i32(-127))&i32(255)) < uint32(i32(162)) {
+			t1 := m._rlk_option_check(v3, v1, v2+i32(48), i32(128))
+			mem = m.memory
+			if t1 != 0 {
+				goto l0
+			}
+			t2 := int32(load32(mem, uint32(v4)))
+			v1 = t2
+			memory_zero(mem, uint32(v0), uint32(i32(128)))
+			store32(mem, uint64(uint32(v0))+128, uint32(v1))
+			store32(mem, uint64(uint32(v2))+32, uint32(v2+i32(48)))
+			_ = m._snprintf(v0, i32(128), i32(17236), v2+i32(32))
+			mem = m.memory
+			store32(mem, uint64(uint32(v0))+132, uint32(v3))
+			goto l1
+		}
+	l0:
+		{
+			if v3 != i32(11) {
+				goto l2
+			}
+			t4 := int32(load32(mem, uint64(uint32(v1))+4))
+			v5 = t4
+			v6 = int64(uint32(v5))
+			v7 = v6 * i64(1000)
+			t5 := int64(load32(mem, uint64(uint32(v1))+12))
+			t6 := int64(uint64(t5*v6+i64(999)) / uint64(i64(1000)))
+			v8 = v7 - t6 + i64(-2000)
+			p7 := v8
+			if uint64(v8) > uint64(v7) {
+				p7 = i64(0)
+			}
+			t8 := int64(load32(mem, uint64(uint32(v1))+24))
+			v6 = v6 * t8 * i64(10)
+			p9 := i64(2000)
+			if uint64(v6) > uint64(i64(2000)) {
+				p9 = v6
+			}
+			if uint64(p7) > uint64(p9) {
+				goto l2
+			}
+			store32(mem, uint64(uint32(v2))+16, uint32(v5))
+			_ = m._snprintf(v2+i32(48), i32(128), i32(14703), v2+i32(16))
+			mem = m.memory
+			memory_zero(mem, uint32(v0), uint32(i32(128)))
+			t11 := int32(load32(mem, uint64(uint32(i32(53936)))+360))
+			store32(mem, uint64(uint32(v0))+128, uint32(t11))
+			store32(mem, uint32(v2), uint32(v2+i32(48)))
+			_ = m._snprintf(v0, i32(128), i32(17236), v2)
+			mem = m.memory
+			store32(mem, uint64(uint32(v0))+132, uint32(i32(6)))
+			goto l1
+		}
+	l2:
+		v4 = v4 + i32(60)
+		v3 = v3 + i32(1)
+		if v3 != i32(24) {
+			goto l3
+		}
+		{
+			{
+				t13 := int32(load32(mem, uint64(uint32(v1))+52))
+				v9 = t13
+				if v9 == 0 {
+					goto l4
+				}
+				v5 = i32(0)
+				v3 = v9
+			l7:
+				{
+					t14 := int32(mem[uint32(v3)])
+					v4 = t14
+					if v4 == i32(37) {
+						v4 = v3 + i32(1)
+						{
+							t15 := int32(mem[uint64(uint32(v3))+1])
+							v3 = t15
+							if v3 == i32(37) {
+								goto l8
+							}
+							if v3 != i32(115) {
+								goto l4
+							}
+							v5 = v5 + i32(1)
+						}
+					l8:
+						v3 = v4 + i32(1)
+						goto l7
+					}
+					if v4 == 0 {
+						goto l6
+					}
+					v3 = v3 + i32(1)
+					goto l7
+				}
+			l6:
+				if v5 == i32(1) {
+					goto l9
+				}
+			}
+		l4:
+			t16 := int32(load32(mem, uint64(uint32(i32(0)))+53936))
+			store32(mem, uint64(uint32(v0))+128, uint32(t16))
+			memory_zero(mem, uint32(v0+i32(52)), uint32(i32(76)))
+			store32(mem, uint64(uint32(v0))+132, uint32(i32(0)))
+			t17 := int32(load32(mem, uint64(uint32(i32(0)))+46847))
+			store32(mem, uint32(v0+i32(48)), uint32(t17))
+			t18 := int64(load64(mem, uint64(uint32(i32(0)))+46839))
+			store64(mem, uint32(v0+i32(40)), uint64(t18))
+			t19 := int64(load64(mem, uint64(uint32(i32(0)))+46831))
+			store64(mem, uint32(v0+i32(32)), uint64(t19))
+			t20 := int64(load64(mem, uint64(uint32(i32(0)))+46823))
+			store64(mem, uint32(v0+i32(24)), uint64(t20))
+			t21 := int64(load64(mem, uint64(uint32(i32(0)))+46815))
+			store64(mem, uint32(v0+i32(16)), uint64(t21))
+			t22 := int64(load64(mem, uint64(uint32(i32(0)))+46807))
+			store64(mem, uint32(v0+i32(8)), uint64(t22))
+			t23 := int64(load64(mem, uint64(uint32(i32(0)))+46799))
+			store64(mem, uint32(v0), uint64(t23))
+			goto l1
+		}
+	l9:
+		{
+			t24 := m._strlen(v9)
+			mem = m.memory
+			if uint32(t24) < uint32(i32(1025)) {
 				goto l10
 			}
-			t17 := int32(mem[uint32(v3)])
-			v2 = t17
-			v3 = v3 + i32(1)
-			if v2 != 0 {
+			t25 := int32(load32(mem, uint64(uint32(i32(0)))+53936))
+			store32(mem, uint64(uint32(v0))+128, uint32(t25))
+			memory_zero(mem, uint32(v0+i32(34)), uint32(i32(94)))
+			store32(mem, uint64(uint32(v0))+132, uint32(i32(0)))
+			t26 := int32(load16(mem, uint64(uint32(i32(0)))+14987))
+			store16(mem, uint32(v0+i32(32)), uint16(t26))
+			t27 := int64(load64(mem, uint64(uint32(i32(0)))+14979))
+			store64(mem, uint32(v0+i32(24)), uint64(t27))
+			t28 := int64(load64(mem, uint64(uint32(i32(0)))+14971))
+			store64(mem, uint32(v0+i32(16)), uint64(t28))
+			t29 := int64(load64(mem, uint64(uint32(i32(0)))+14963))
+			store64(mem, uint32(v0+i32(8)), uint64(t29))
+			t30 := int64(load64(mem, uint64(uint32(i32(0)))+14955))
+			store64(mem, uint32(v0), uint64(t30))
+			goto l1
+		}
+	l10:
+		{
+			t31 := int32(load32(mem, uint64(uint32(v1))+56))
+			v4 = t31
+			if v4 == 0 {
 				goto l11
 			}
-		}
-		{
-			t18 := int32(load32(mem, uint64(uint32(v1))+60))
-			v2 = t18
-			if v2 == 0 {
-				goto l12
+			t32 := int32(mem[uint32(v4)])
+			v3 = t32
+			if v3 == 0 {
+				goto l11
 			}
+			v4 = v4 + i32(1)
+		l12:
 			{
-				t19 := int32(load32(mem, uint32(v2)))
-				if t19 == 0 {
-					goto l13
+				if uint32((v3+i32(-127))&i32(255)) < uint32(i32(162)) {
+					goto l11
 				}
-				t20 := int32(load32(mem, uint64(uint32(v2))+4))
-				if t20 != 0 {
+				t33 := int32(mem[uint32(v4)])
+				v3 = t33
+				v4 = v4 + i32(1)
+				if v3 != 0 {
 					goto l12
 				}
 			}
+			{
+				t34 := int32(load32(mem, uint64(uint32(v1))+60))
+				v3 = t34
+				if v3 == 0 {
+					goto l13
+				}
+				{
+					t35 := int32(load32(mem, uint32(v3)))
+					if t35 == 0 {
+						goto l14
+					}
+					t36 := int32(load32(mem, uint64(uint32(v3))+4))
+					if t36 != 0 {
+						goto l13
+					}
+				}
+			l14:
+				store32(mem, uint64(uint32(v0))+132, uint32(i32(24)))
+				store32(mem, uint64(uint32(v0))+128, uint32(i32(17244)))
+				memory_zero(mem, uint32(v0+i32(32)), uint32(i32(96)))
+				t37 := int64(load64(mem, uint64(uint32(i32(0)))+36755))
+				store64(mem, uint32(v0+i32(24)), uint64(t37))
+				t38 := int64(load64(mem, uint64(uint32(i32(0)))+36747))
+				store64(mem, uint32(v0+i32(16)), uint64(t38))
+				t39 := int64(load64(mem, uint64(uint32(i32(0)))+36739))
+				store64(mem, uint32(v0+i32(8)), uint64(t39))
+				t40 := int64(load64(mem, uint64(uint32(i32(0)))+36731))
+				store64(mem, uint32(v0), uint64(t40))
+				goto l1
+			}
 		l13:
-			store32(mem, uint64(uint32(v0))+4, uint32(i32(16753)))
-			store32(mem, uint32(v0), uint32(i32(35482)))
-			goto l14
+			{
+				t41 := int32(load32(mem, uint64(uint32(v1))+76))
+				t42 := int32(load32(mem, uint64(uint32(v1))+80))
+				var p43 int32
+				if t41 != i32(0) {
+					p43 = 1
+				}
+				var p44 int32
+				if t42 == 0 {
+					p44 = 1
+				}
+				if p43^p44 != 0 {
+					memory_zero(mem, uint32(v0), uint32(i32(132)))
+					store32(mem, uint64(uint32(v0))+132, uint32(i32(24)))
+					goto l1
+				}
+				store32(mem, uint64(uint32(v0))+132, uint32(i32(24)))
+				store32(mem, uint64(uint32(v0))+128, uint32(i32(33919)))
+				memory_zero(mem, uint32(v0+i32(20)), uint32(i32(108)))
+				t45 := int32(load32(mem, uint64(uint32(i32(0)))+28210))
+				store32(mem, uint32(v0+i32(16)), uint32(t45))
+				t46 := int64(load64(mem, uint64(uint32(i32(0)))+28202))
+				store64(mem, uint32(v0+i32(8)), uint64(t46))
+				t47 := int64(load64(mem, uint64(uint32(i32(0)))+28194))
+				store64(mem, uint32(v0), uint64(t47))
+				goto l1
+			}
 		}
-	l12:
-		{
-			t21 := int32(load32(mem, uint64(uint32(v1))+76))
-			t22 := int32(load32(mem, uint64(uint32(v1))+80))
-			var p23 int32
-			if t21 != i32(0) {
-				p23 = 1
-			}
-			var p24 int32
-			if t22 == 0 {
-				p24 = 1
-			}
-			if p23^p24 != 0 {
-				goto l15
-			}
-			store32(mem, uint64(uint32(v0))+4, uint32(i32(33029)))
-			store32(mem, uint32(v0), uint32(i32(27479)))
-			goto l14
-		}
-	l15:
-		store64(mem, uint32(v0), uint64(i64(0)))
-	l14:
-		store32(mem, uint64(uint32(v0))+8, uint32(i32(24)))
-		return
+	l11:
+		t48 := int32(load32(mem, uint64(uint32(i32(53936)))+480))
+		store32(mem, uint64(uint32(v0))+128, uint32(t48))
+		memory_zero(mem, uint32(v0+i32(45)), uint32(i32(83)))
+		store32(mem, uint64(uint32(v0))+132, uint32(i32(8)))
+		t49 := int64(load64(mem, uint64(uint32(i32(0)))+16018))
+		store64(mem, uint32(v0+i32(37)), uint64(t49))
+		t50 := int64(load64(mem, uint64(uint32(i32(0)))+16013))
+		store64(mem, uint32(v0+i32(32)), uint64(t50))
+		t51 := int64(load64(mem, uint64(uint32(i32(0)))+16005))
+		store64(mem, uint32(v0+i32(24)), uint64(t51))
+		t52 := int64(load64(mem, uint64(uint32(i32(0)))+15997))
+		store64(mem, uint32(v0+i32(16)), uint64(t52))
+		t53 := int64(load64(mem, uint64(uint32(i32(0)))+15989))
+		store64(mem, uint32(v0+i32(8)), uint64(t53))
+		t54 := int64(load64(mem, uint64(uint32(i32(0)))+15981))
+		store64(mem, uint32(v0), uint64(t54))
 	}
-l10:
-	store32(mem, uint32(v0), uint32(i32(15701)))
-	t25 := int32(load32(mem, uint64(uint32(i32(51920)))+480))
-	store32(mem, uint64(uint32(v0))+4, uint32(t25))
-	store32(mem, uint64(uint32(v0))+8, uint32(i32(8)))
+l1:
+	m.___stack_pointer = v2 + i32(176)
 }
 func (m *Module) _rlk_options_copy(v0, v1, v2 int32) int32 {
 	var v3, v4 int32
 	mem := m.memory
-	memory_copy(mem, uint32(v0), uint32(i32(53360)), uint32(i32(128)))
+	memory_copy(mem, uint32(v0), uint32(i32(55376)), uint32(i32(128)))
 	v3 = i32(0)
 	{
 		if v1 == 0 {
@@ -14567,10 +15568,10 @@ l0:
 func (m *Module) _rlk_options_import(v0, v1, v2 int32) int32 {
 	var v3, v4 int32
 	t0 := m.___stack_pointer
-	v3 = t0 - i32(32)
+	v3 = t0 - i32(144)
 	m.___stack_pointer = v3
 	mem := m.memory
-	memory_copy(mem, uint32(v0), uint32(i32(53360)), uint32(i32(128)))
+	memory_copy(mem, uint32(v0), uint32(i32(55376)), uint32(i32(128)))
 	{
 		{
 			if v1 == 0 {
@@ -14620,27 +15621,35 @@ func (m *Module) _rlk_options_import(v0, v1, v2 int32) int32 {
 			}
 		}
 	l0:
-		m._rlk_options_find_bad(v3+i32(16), v0)
+		{
+			t7 := m._rlk_option_is_default(i32(6), v0)
+			mem = m.memory
+			if t7 == 0 {
+				goto l4
+			}
+			m._rlk_option_limit_ttl(v0)
+			mem = m.memory
+		}
+	l4:
+		m._rlk_options_find_bad(v3+i32(8), v0)
 		mem = m.memory
 		{
-			t7 := int32(load32(mem, uint64(uint32(v3))+16))
-			v1 = t7
-			if v1 != 0 {
-				goto l4
+			t8 := int32(mem[uint64(uint32(v3))+8])
+			if t8 != 0 {
+				goto l5
 			}
 			v1 = i32(0)
 			goto l3
 		}
-	l4:
-		t8 := int32(load32(mem, uint64(uint32(v3))+20))
-		v4 = t8
-		store32(mem, uint64(uint32(v3))+4, uint32(v1))
-		store32(mem, uint32(v3), uint32(v4))
-		t9 := m._rlk_error(v2, i32(-1), i32(16589), v3)
-		v1 = t9
+	l5:
+		t9 := int32(load32(mem, uint64(uint32(v3))+136))
+		store32(mem, uint32(v3), uint32(t9))
+		store32(mem, uint64(uint32(v3))+4, uint32(v3+i32(8)))
+		t10 := m._rlk_error(v2, i32(-1), i32(17029), v3)
+		v1 = t10
 	}
 l3:
-	m.___stack_pointer = v3 + i32(32)
+	m.___stack_pointer = v3 + i32(144)
 	return v1
 }
 func (m *Module) _rlk_lock_options_import(v0, v1 int32) int32 {
@@ -14697,7 +15706,7 @@ func (m *Module) _rlk_lock_options_import(v0, v1 int32) int32 {
 				if v1 == 0 {
 					goto l3
 				}
-				v3 = i32(14688)
+				v3 = i32(14925)
 				t7 := int32(load32(mem, uint64(uint32(v0))+32))
 				v4 = t7
 				if uint32(v4+i32(-65)) < uint32(i32(-64)) {
@@ -14707,16 +15716,16 @@ func (m *Module) _rlk_lock_options_import(v0, v1 int32) int32 {
 					if v4 != i32(14) {
 						goto l4
 					}
-					t8 := m._memcmp(v1, i32(35373), i32(14))
+					t8 := m._memcmp(v1, i32(36430), i32(14))
 					mem = m.memory
 					if t8 != 0 {
 						goto l4
 					}
-					v3 = i32(27318)
+					v3 = i32(28033)
 					goto l1
 				}
 			l4:
-				v3 = i32(27377)
+				v3 = i32(28092)
 				t9 := int32(mem[uint64(uint32(v0))+60])
 				if t9 != 0 {
 					goto l1
@@ -14728,7 +15737,7 @@ func (m *Module) _rlk_lock_options_import(v0, v1 int32) int32 {
 			if t10 == 0 {
 				goto l5
 			}
-			v3 = i32(10409)
+			v3 = i32(10423)
 			t11 := int32(mem[uint64(uint32(v0))+25])
 			if t11 == 0 {
 				goto l5
@@ -14738,7 +15747,7 @@ func (m *Module) _rlk_lock_options_import(v0, v1 int32) int32 {
 		t12 := int32(load32(mem, uint64(uint32(v0))+56))
 		v1 = t12
 		store32(mem, uint32(v2), uint32(v3))
-		t13 := m._rlk_error(v1, i32(-1), i32(16745), v2)
+		t13 := m._rlk_error(v1, i32(-1), i32(17236), v2)
 		v1 = t13
 	}
 l5:
@@ -14823,7 +15832,7 @@ func (m *Module) _rlk_lock_ttl_check(v0, v1, v2 int32) int32 {
 			}
 			store32(mem, uint64(uint32(v3))+4, uint32(v4))
 			store32(mem, uint32(v3), uint32(v1))
-			t2 := m._rlk_error(v2, i32(-1), i32(15469), v3)
+			t2 := m._rlk_error(v2, i32(-1), i32(15746), v3)
 			mem = m.memory
 			v4 = t2
 			goto l1
@@ -14855,7 +15864,7 @@ func (m *Module) _rlk_lock_ttl_check(v0, v1, v2 int32) int32 {
 		}
 	l2:
 		store32(mem, uint64(uint32(v3))+16, uint32(v1))
-		t8 := m._rlk_error(v2, i32(-1), i32(12501), v3+i32(16))
+		t8 := m._rlk_error(v2, i32(-1), i32(14695), v3+i32(16))
 		v4 = t8
 	}
 l1:
@@ -14865,7 +15874,7 @@ l1:
 func (m *Module) _rlk_settings_place(v0, v1 int32) {
 	var v2, v3, v4, v5 int32
 	t0 := m.___stack_pointer
-	v2 = t0 - i32(560)
+	v2 = t0 - i32(1072)
 	m.___stack_pointer = v2
 	mem := m.memory
 	{
@@ -14880,7 +15889,7 @@ func (m *Module) _rlk_settings_place(v0, v1 int32) {
 			if v4 == i32(24) {
 				goto l1
 			}
-			t2 := int32(load32(mem, uint32(v0+v4<<2+i32(568))))
+			t2 := int32(load32(mem, uint32(v0+v4<<2+i32(572))))
 			v5 = t2
 			if v5 == 0 {
 				goto l1
@@ -14888,35 +15897,35 @@ func (m *Module) _rlk_settings_place(v0, v1 int32) {
 			t3 := int32(load32(mem, uint64(uint32(v2))+44))
 			store32(mem, uint64(uint32(v2))+40, uint32(t3))
 			store32(mem, uint64(uint32(v2))+32, uint32(v5))
-			t4 := int32(load32(mem, uint64(uint32(i32(51920)+v4*i32(60)))+4))
+			t4 := int32(load32(mem, uint64(uint32(i32(53936)+v4*i32(60)))+4))
 			store32(mem, uint64(uint32(v2))+36, uint32(t4))
-			_ = m._snprintf(v2+i32(48), i32(512), i32(16555), v2+i32(32))
+			_ = m._snprintf(v2+i32(48), i32(1024), i32(16995), v2+i32(32))
 			mem = m.memory
 			t6 := int32(load32(mem, uint32(v1)))
 			v4 = t6
-			t7 := int32(load32(mem, uint32(v0+i32(1224))))
+			t7 := int32(load32(mem, uint32(v0+i32(1228))))
 			store32(mem, uint64(uint32(v2))+16, uint32(t7))
 			store32(mem, uint64(uint32(v2))+20, uint32(v2+i32(48)))
-			_ = m._rlk_error(v1, v4, i32(16589), v2+i32(16))
+			_ = m._rlk_error(v1, v4, i32(17029), v2+i32(16))
 			mem = m.memory
 			goto l0
 		}
 	l1:
-		t9 := int32(load32(mem, uint32(v0+i32(1220))))
-		m._rlk_node_list_explain(t9, v3, v2+i32(48), i32(512))
+		t9 := int32(load32(mem, uint32(v0+i32(1224))))
+		m._rlk_node_list_explain(t9, v3, v2+i32(48), i32(1024))
 		mem = m.memory
 		t10 := int32(load32(mem, uint32(v1)))
 		v0 = t10
 		store32(mem, uint32(v2), uint32(v2+i32(48)))
-		_ = m._rlk_error(v1, v0, i32(16745), v2)
+		_ = m._rlk_error(v1, v0, i32(17236), v2)
 	}
 l0:
-	m.___stack_pointer = v2 + i32(560)
+	m.___stack_pointer = v2 + i32(1072)
 }
 func (m *Module) _redlock_settings_read_sized(v0, v1, v2 int32) int32 {
 	var v3, v4, v5, v6, v7, v8, v9, v10, v11 int32
 	t0 := m.___stack_pointer
-	v3 = t0 - i32(1888)
+	v3 = t0 - i32(2512)
 	m.___stack_pointer = v3
 	mem := m.memory
 	{
@@ -14924,7 +15933,7 @@ func (m *Module) _redlock_settings_read_sized(v0, v1, v2 int32) int32 {
 			if v0 != 0 {
 				goto l0
 			}
-			t1 := m._rlk_error(v2, i32(-1), i32(38323), i32(0))
+			t1 := m._rlk_error(v2, i32(-1), i32(40003), i32(0))
 			mem = m.memory
 			v1 = t1
 			goto l1
@@ -14932,13 +15941,13 @@ func (m *Module) _redlock_settings_read_sized(v0, v1, v2 int32) int32 {
 	l0:
 		{
 			{
-				t2 := m._calloc(i32(1), i32(1228))
+				t2 := m._calloc(i32(1), i32(1872))
 				mem = m.memory
 				v4 = t2
 				if v4 == 0 {
 					goto l2
 				}
-				t4 := v4 + i32(560)
+				t4 := v4 + i32(564)
 				p3 := i32(128)
 				if uint32(v1) > uint32(i32(128)) {
 					p3 = v1
@@ -14965,486 +15974,481 @@ func (m *Module) _redlock_settings_read_sized(v0, v1, v2 int32) int32 {
 		mem = m.memory
 		t7 := m._rlk_is_windows()
 		mem = m.memory
-		mem[uint32(v4+i32(565))] = byte(t7)
-		v1 = i32(30118)
-		v5 = i32(1)
+		mem[uint32(v4+i32(569))] = byte(t7)
 		{
 			{
 				{
-					t8 := m._getuid()
-					mem = m.memory
-					t9 := m._geteuid()
-					mem = m.memory
-					if t8 != t9 {
-						goto l4
+					{
+						t8 := m._rlk_environment_get(i32(40477))
+						mem = m.memory
+						v1 = t8
+						if v1 != 0 {
+							v5 = v1
+							t9 := int32(mem[uint32(v1)])
+							if t9 != 0 {
+								goto l5
+							}
+							t10 := m._rlk_error(v2, i32(-1), i32(34425), i32(0))
+							mem = m.memory
+							v1 = t10
+							goto l6
+						}
+						v5 = i32(30962)
+						goto l5
 					}
-					t10 := _getgid()
+				l5:
+					t11 := m._strdup(v5)
 					mem = m.memory
-					t11 := _getegid()
-					mem = m.memory
-					if t10 != t11 {
-						goto l4
-					}
-					t12 := m._getenv(i32(38797))
-					mem = m.memory
-					v6 = t12
-					if v6 == 0 {
-						goto l4
-					}
-					v5 = i32(0)
-					v1 = v6
-					t13 := int32(mem[uint32(v6)])
-					if t13 != 0 {
-						goto l4
-					}
-					t14 := m._rlk_error(v2, i32(-1), i32(33377), i32(0))
-					mem = m.memory
-					v1 = t14
-					goto l5
-				}
-			l4:
-				t15 := m._strdup(v1)
-				mem = m.memory
-				t16 := v4
-				v1 = t15
-				store32(mem, uint64(uint32(t16))+1224, uint32(v1))
-				{
-					if v1 != 0 {
+					t12 := v4
+					v5 = t11
+					store32(mem, uint64(uint32(t12))+1228, uint32(v5))
+					{
+						if v5 != 0 {
+							goto l7
+						}
+						t13 := m._rlk_error_of_status(v2, i32(-2))
+						mem = m.memory
+						v1 = t13
 						goto l6
 					}
-					t17 := m._rlk_error_of_status(v2, i32(-2))
+				l7:
+					t14 := m._open(v5, i32(0x4000000), i32(0))
 					mem = m.memory
-					v1 = t17
-					goto l5
-				}
-			l6:
-				t18 := m._open(v1, i32(0x4000000), i32(0))
-				mem = m.memory
-				t19 := v5
-				v6 = t18
-				t20 := int32(load32(mem, uint32(m.___tls_base+i32(60200))))
-				var p21 int32
-				if v6 < i32(0) {
-					p21 = 1
-				}
-				v1 = t20
-				var p22 int32
-				if v1 == i32(44) {
-					p22 = 1
-				}
-				if t19&(p21&p22) != 0 {
-					goto l7
-				}
-				{
-					if v6 > i32(-1) {
-						goto l8
-					}
-					v5 = i32(12608)
+					v5 = t14
+					t15 := int32(load32(mem, uint32(m.___tls_base+i32(62216))))
+					v6 = t15
 					{
-						if v1 == i32(2) {
+						var p16 int32
+						if v5 > i32(-1) {
+							p16 = 1
+						}
+						v7 = p16
+						if v7 != 0 {
+							goto l8
+						}
+						if v6 != i32(44) {
+							goto l8
+						}
+						if v1 == 0 {
 							goto l9
 						}
-						t23 := m._strerror(v1)
-						mem = m.memory
-						v5 = t23
 					}
-				l9:
-					t24 := int32(load32(mem, uint64(uint32(v4))+1224))
-					v1 = t24
-					store32(mem, uint64(uint32(v3))+68, uint32(v5))
-					store32(mem, uint64(uint32(v3))+64, uint32(v1))
-					t25 := m._rlk_error(v2, i32(-1), i32(16589), v3+i32(64))
-					mem = m.memory
-					v1 = t25
-					goto l5
-				}
-			l8:
-				t26 := int32(load32(mem, uint64(uint32(v4))+1224))
-				t27 := v4
-				v1 = t26
-				store32(mem, uint64(uint32(t27))+12, uint32(v1))
-				{
-					if v5 == 0 {
-						goto l10
-					}
-					t28 := int32(mem[uint64(uint32(v4))+565])
-					if t28 == 0 {
-						goto l10
-					}
-					store32(mem, uint64(uint32(v3))+180, uint32(i32(29674)))
-					store32(mem, uint64(uint32(v3))+176, uint32(v1))
-					t29 := m._rlk_error(v2, i32(-1), i32(16589), v3+i32(176))
-					mem = m.memory
-					v1 = t29
-					goto l11
-				}
-			l10:
-				{
-					t30 := m._malloc(i32(65537))
-					mem = m.memory
-					v5 = t30
-					if v5 != 0 {
-						goto l12
-					}
-					t31 := m._rlk_error_of_status(v2, i32(-2))
-					mem = m.memory
-					v1 = t31
-					goto l11
-				}
-			l12:
-				{
+				l8:
 					{
-						t32 := m._rlk_file_read(v6, v5, i32(65537))
-						mem = m.memory
-						v1 = t32
-						if v1 > i32(-1) {
-							goto l13
+						if v7 != 0 {
+							goto l10
 						}
-						t33 := int32(load32(mem, uint32(m.___tls_base+i32(60200))))
-						t34 := m._strerror(t33)
-						mem = m.memory
-						v1 = t34
-						t35 := int32(load32(mem, uint64(uint32(v4))+1224))
-						v7 = t35
-						store32(mem, uint64(uint32(v3))+84, uint32(v1))
-						store32(mem, uint64(uint32(v3))+80, uint32(v7))
-						t36 := m._rlk_error(v2, i32(-1), i32(16589), v3+i32(80))
-						mem = m.memory
-						v1 = t36
-						goto l14
-					}
-				l13:
-					{
-						if uint32(v1) < uint32(i32(65537)) {
-							goto l15
+						v1 = i32(12721)
+						{
+							if v6 == i32(2) {
+								goto l11
+							}
+							t17 := m._strerror(v6)
+							mem = m.memory
+							v1 = t17
 						}
-						t37 := int32(load32(mem, uint64(uint32(v4))+1224))
-						v1 = t37
-						store32(mem, uint64(uint32(v3))+100, uint32(i32(14619)))
-						store32(mem, uint64(uint32(v3))+96, uint32(v1))
-						t38 := m._rlk_error(v2, i32(-1), i32(16589), v3+i32(96))
+					l11:
+						t18 := int32(load32(mem, uint64(uint32(v4))+1228))
+						t19 := m._rlk_path_shown(v3+i32(832), t18)
 						mem = m.memory
-						v1 = t38
-						goto l14
+						v5 = t19
+						store32(mem, uint64(uint32(v3))+68, uint32(v1))
+						store32(mem, uint64(uint32(v3))+64, uint32(v5))
+						t20 := m._rlk_error(v2, i32(-1), i32(17029), v3+i32(64))
+						mem = m.memory
+						v1 = t20
+						goto l6
 					}
-				l15:
+				l10:
+					t21 := int32(load32(mem, uint64(uint32(v4))+1228))
+					t22 := v4
+					v6 = t21
+					store32(mem, uint64(uint32(t22))+12, uint32(v6))
 					{
-						t39 := m._rlk_settings_parse(v4+i32(28), v5, v1, v3+i32(208), i32(512))
+						if v1 != 0 {
+							goto l12
+						}
+						t23 := int32(mem[uint64(uint32(v4))+569])
+						if t23 == 0 {
+							goto l12
+						}
+						t24 := m._rlk_path_shown(v3+i32(832), v6)
 						mem = m.memory
-						if t39 != 0 {
+						v1 = t24
+						store32(mem, uint64(uint32(v3))+180, uint32(i32(30518)))
+						store32(mem, uint64(uint32(v3))+176, uint32(v1))
+						t25 := m._rlk_error(v2, i32(-1), i32(17029), v3+i32(176))
+						mem = m.memory
+						v1 = t25
+						goto l13
+					}
+				l12:
+					{
+						t26 := m._malloc(i32(65537))
+						mem = m.memory
+						v6 = t26
+						if v6 != 0 {
+							goto l14
+						}
+						t27 := m._rlk_error_of_status(v2, i32(-2))
+						mem = m.memory
+						v1 = t27
+						goto l13
+					}
+				l14:
+					{
+						{
+							t28 := m._rlk_file_read(v5, v6, i32(65537))
+							mem = m.memory
+							v1 = t28
+							if v1 > i32(-1) {
+								goto l15
+							}
+							t29 := int32(load32(mem, uint32(m.___tls_base+i32(62216))))
+							t30 := m._strerror(t29)
+							mem = m.memory
+							v1 = t30
+							t31 := int32(load32(mem, uint64(uint32(v4))+1228))
+							t32 := m._rlk_path_shown(v3+i32(832), t31)
+							mem = m.memory
+							v7 = t32
+							store32(mem, uint64(uint32(v3))+84, uint32(v1))
+							store32(mem, uint64(uint32(v3))+80, uint32(v7))
+							t33 := m._rlk_error(v2, i32(-1), i32(17029), v3+i32(80))
+							mem = m.memory
+							v1 = t33
 							goto l16
 						}
-						t40 := int32(load32(mem, uint64(uint32(v4))+1224))
-						store32(mem, uint64(uint32(v3))+160, uint32(t40))
-						store32(mem, uint64(uint32(v3))+164, uint32(v3+i32(208)))
-						t41 := m._rlk_error(v2, i32(-1), i32(16589), v3+i32(160))
+					l15:
+						{
+							if uint32(v1) < uint32(i32(65537)) {
+								goto l17
+							}
+							t34 := int32(load32(mem, uint64(uint32(v4))+1228))
+							t35 := m._rlk_path_shown(v3+i32(832), t34)
+							mem = m.memory
+							v1 = t35
+							store32(mem, uint64(uint32(v3))+100, uint32(i32(40741)))
+							store32(mem, uint64(uint32(v3))+96, uint32(v1))
+							t36 := m._rlk_error(v2, i32(-1), i32(17029), v3+i32(96))
+							mem = m.memory
+							v1 = t36
+							goto l16
+						}
+					l17:
+						{
+							t37 := m._rlk_settings_parse(v4+i32(32), v6, v1, v3+i32(320), i32(512))
+							mem = m.memory
+							if t37 != 0 {
+								goto l18
+							}
+							t38 := int32(load32(mem, uint64(uint32(v4))+1228))
+							t39 := m._rlk_path_shown(v3+i32(832), t38)
+							mem = m.memory
+							store32(mem, uint64(uint32(v3))+160, uint32(t39))
+							store32(mem, uint64(uint32(v3))+164, uint32(v3+i32(320)))
+							t40 := m._rlk_error(v2, i32(-1), i32(17029), v3+i32(160))
+							mem = m.memory
+							v1 = t40
+							goto l16
+						}
+					l18:
+						t41 := int32(load32(mem, uint64(uint32(v4))+564))
+						m._rlk_options_find_bad(v3+i32(184), t41)
 						mem = m.memory
-						v1 = t41
-						goto l14
+						{
+							t42 := int32(mem[uint64(uint32(v3))+184])
+							if t42 != 0 {
+								goto l19
+							}
+							v1 = i32(0)
+							goto l16
+						}
+					l19:
+						{
+							{
+								t43 := int32(load32(mem, uint64(uint32(v3))+316))
+								v1 = t43
+								if v1 == i32(24) {
+									goto l20
+								}
+								t44 := int32(load32(mem, uint32(v4+v1<<2+i32(572))))
+								v7 = t44
+								if v7 == 0 {
+									goto l20
+								}
+								store32(mem, uint64(uint32(v3))+144, uint32(v7))
+								t45 := int32(load32(mem, uint64(uint32(i32(53936)+v1*i32(60)))+4))
+								store32(mem, uint64(uint32(v3))+148, uint32(t45))
+								store32(mem, uint64(uint32(v3))+152, uint32(v3+i32(184)))
+								_ = m._snprintf(v3+i32(320), i32(512), i32(16995), v3+i32(144))
+								mem = m.memory
+								goto l21
+							}
+						l20:
+							t47 := int32(load32(mem, uint64(uint32(v3))+312))
+							store32(mem, uint64(uint32(v3))+128, uint32(t47))
+							store32(mem, uint64(uint32(v3))+132, uint32(v3+i32(184)))
+							_ = m._snprintf(v3+i32(320), i32(512), i32(17029), v3+i32(128))
+							mem = m.memory
+						}
+					l21:
+						t49 := int32(load32(mem, uint64(uint32(v4))+1228))
+						t50 := m._rlk_path_shown(v3+i32(832), t49)
+						mem = m.memory
+						store32(mem, uint64(uint32(v3))+112, uint32(t50))
+						store32(mem, uint64(uint32(v3))+116, uint32(v3+i32(320)))
+						t51 := m._rlk_error(v2, i32(-1), i32(17029), v3+i32(112))
+						mem = m.memory
+						v1 = t51
 					}
 				l16:
-					t42 := int32(load32(mem, uint64(uint32(v4))+560))
-					m._rlk_options_find_bad(v3+i32(192), t42)
+					v8 = i32(0)
+					memory_zero(mem, uint32(v6), uint32(i32(65537)))
+					m._free(v6)
 					mem = m.memory
 					{
-						t43 := int32(load32(mem, uint64(uint32(v3))+192))
-						v1 = t43
-						if v1 != 0 {
-							goto l17
-						}
-						v1 = i32(0)
-						goto l14
-					}
-				l17:
-					t44 := int32(load32(mem, uint64(uint32(v3))+196))
-					v8 = t44
-					{
-						t45 := int32(load32(mem, uint64(uint32(v3))+200))
-						v7 = t45
-						if v7 == i32(24) {
-							goto l18
-						}
-						t46 := int32(load32(mem, uint32(v4+v7<<2+i32(568))))
-						v9 = t46
+						t52 := int32(load32(mem, uint32(v4+i32(296))))
+						v9 = t52
 						if v9 == 0 {
-							goto l18
+							goto l22
 						}
-						store32(mem, uint64(uint32(v3))+152, uint32(v1))
-						store32(mem, uint64(uint32(v3))+144, uint32(v9))
-						t47 := int32(load32(mem, uint64(uint32(i32(51920)+v7*i32(60)))+4))
-						store32(mem, uint64(uint32(v3))+148, uint32(t47))
-						_ = m._snprintf(v3+i32(208), i32(512), i32(16555), v3+i32(144))
-						mem = m.memory
-						goto l19
-					}
-				l18:
-					store32(mem, uint64(uint32(v3))+132, uint32(v1))
-					store32(mem, uint64(uint32(v3))+128, uint32(v8))
-					_ = m._snprintf(v3+i32(208), i32(512), i32(16589), v3+i32(128))
-					mem = m.memory
-				l19:
-					t50 := int32(load32(mem, uint64(uint32(v4))+1224))
-					store32(mem, uint64(uint32(v3))+112, uint32(t50))
-					store32(mem, uint64(uint32(v3))+116, uint32(v3+i32(208)))
-					t51 := m._rlk_error(v2, i32(-1), i32(16589), v3+i32(112))
-					mem = m.memory
-					v1 = t51
-				}
-			l14:
-				v10 = i32(0)
-				memory_zero(mem, uint32(v5), uint32(i32(65537)))
-				m._free(v5)
-				mem = m.memory
-				{
-					t52 := int32(load32(mem, uint32(v4+i32(292))))
-					v11 = t52
-					if v11 == 0 {
-						goto l20
-					}
-					{
-						t53 := int32(load32(mem, uint64(uint32(v4))+28))
-						t54 := m._strchr(t53, i32(64))
-						mem = m.memory
-						if t54 != 0 {
-							goto l21
-						}
-						v9 = v11 + i32(-1)
-						v7 = v4 + i32(32)
-						v10 = i32(0)
-						v5 = i32(0)
-					l22:
 						{
-							if v9 == v5 {
-								goto l20
-							}
-							v5 = v5 + i32(1)
-							t55 := int32(load32(mem, uint32(v7)))
-							v8 = t55
-							v7 = v7 + i32(4)
-							t56 := m._strchr(v8, i32(64))
+							t53 := int32(load32(mem, uint64(uint32(v4))+32))
+							t54 := m._strchr(t53, i32(64))
 							mem = m.memory
-							if t56 == 0 {
+							if t54 != 0 {
+								goto l23
+							}
+							v10 = v9 + i32(-1)
+							v7 = v4 + i32(36)
+							v8 = i32(0)
+							v6 = i32(0)
+						l24:
+							{
+								if v10 == v6 {
+									goto l22
+								}
+								v6 = v6 + i32(1)
+								t55 := int32(load32(mem, uint32(v7)))
+								v11 = t55
+								v7 = v7 + i32(4)
+								t56 := m._strchr(v11, i32(64))
+								mem = m.memory
+								if t56 == 0 {
+									goto l24
+								}
+							}
+							if uint32(v6) >= uint32(v9) {
 								goto l22
 							}
 						}
-						if uint32(v5) >= uint32(v11) {
-							goto l20
+					l23:
+						v8 = i32(0)
+						t57 := m._fstat(v5, v3+i32(832))
+						mem = m.memory
+						if t57 != 0 {
+							goto l22
 						}
+						t58 := int32(mem[uint64(uint32(v3))+856])
+						v8 = int32(uint32(t58&i32(4)) >> 2)
 					}
-				l21:
-					v10 = i32(0)
-					t57 := m._fstat(v6, v3+i32(208))
+				l22:
+					mem[uint64(uint32(v4))+25] = byte(v8)
+				l13:
+					_ = m._close(v5)
 					mem = m.memory
-					if t57 != 0 {
-						goto l20
-					}
-					t58 := int32(mem[uint64(uint32(v3))+232])
-					v10 = int32(uint32(t58&i32(4)) >> 2)
 				}
-			l20:
-				mem[uint64(uint32(v4))+25] = byte(v10)
-			l11:
-				_ = m._close(v6)
+			l6:
+				if v1 != 0 {
+					goto l25
+				}
+			l9:
+				t60 := m._rlk_environment_get(i32(38616))
 				mem = m.memory
-			}
-		l5:
-			if v1 != 0 {
-				goto l23
-			}
-		l7:
-			{
+				v1 = t60
+				store32(mem, uint64(uint32(v4))+1224, uint32(v4+i32(32)))
+				t61 := int32(load32(mem, uint64(uint32(v4))+1228))
+				t62 := v4 + i32(300)
+				v5 = t61
+				store32(mem, uint32(t62), uint32(v5))
 				{
 					{
-						t60 := m._getuid()
-						mem = m.memory
-						t61 := m._geteuid()
-						mem = m.memory
-						if t60 != t61 {
-							goto l24
+						if v1 == 0 {
+							goto l26
 						}
-						t62 := _getgid()
-						mem = m.memory
-						t63 := _getegid()
-						mem = m.memory
-						if t62 == t63 {
-							t66 := m._getenv(i32(37021))
+						store32(mem, uint32(v4+i32(960)), uint32(i32(38616)))
+						t63 := v4
+						v5 = v4 + i32(692)
+						store32(mem, uint64(uint32(t63))+1224, uint32(v5))
+						{
+							t64 := m._rlk_node_list_add(v5, v1)
 							mem = m.memory
-							v5 = t66
-							store32(mem, uint64(uint32(v4))+1220, uint32(v4+i32(28)))
-							t67 := int32(load32(mem, uint64(uint32(v4))+1224))
-							t68 := v4 + i32(296)
-							v1 = t67
-							store32(mem, uint32(t68), uint32(v1))
-							if v5 == 0 {
-								goto l26
+							v1 = t64
+							if v1 != 0 {
+								goto l27
 							}
-							store32(mem, uint32(v4+i32(956)), uint32(i32(37021)))
-							t69 := v4
-							v6 = v4 + i32(688)
-							store32(mem, uint64(uint32(t69))+1220, uint32(v6))
 							{
-								t70 := m._rlk_node_list_add(v6, v5)
-								mem = m.memory
-								v1 = t70
-								if v1 != 0 {
-									goto l27
+								t65 := int32(load32(mem, uint32(v4+i32(956))))
+								if t65 != 0 {
+									goto l28
 								}
-								{
-									t71 := int32(load32(mem, uint32(v4+i32(952))))
-									if t71 != 0 {
-										goto l28
-									}
-									v1 = i32(44631)
-									goto l27
-								}
-							l28:
-								t72 := m._rlk_node_list_end(v6)
-								mem = m.memory
-								v1 = t72
-								if v1 == 0 {
-									goto l29
-								}
+								v1 = i32(46489)
+								goto l27
 							}
-						l27:
-							store32(mem, uint64(uint32(v3))+48, uint32(v1))
-							t73 := m._rlk_error(v2, i32(-1), i32(16730), v3+i32(48))
+						l28:
+							t66 := m._rlk_node_list_end(v5)
 							mem = m.memory
-							v1 = t73
-							goto l30
+							v1 = t66
+							if v1 == 0 {
+								goto l29
+							}
 						}
+					l27:
+						store32(mem, uint64(uint32(v3))+48, uint32(v1))
+						t67 := m._rlk_error(v2, i32(-1), i32(17221), v3+i32(48))
+						mem = m.memory
+						v1 = t67
+						goto l30
 					}
-				l24:
-					store32(mem, uint64(uint32(v4))+1220, uint32(v4+i32(28)))
-					t64 := int32(load32(mem, uint64(uint32(v4))+1224))
-					t65 := v4 + i32(296)
-					v1 = t64
-					store32(mem, uint32(t65), uint32(v1))
-					goto l26
-				}
-			l26:
-				t74 := int32(load32(mem, uint32(v4+i32(292))))
-				if t74 != 0 {
-					goto l29
-				}
-				{
-					t75 := int32(mem[uint64(uint32(v4))+565])
-					if t75 == 0 {
-						goto l31
+				l26:
+					t68 := int32(load32(mem, uint32(v4+i32(296))))
+					if t68 != 0 {
+						goto l29
 					}
-					t76 := int32(load32(mem, uint64(uint32(v4))+12))
-					if t76 != 0 {
-						goto l31
+					{
+						t69 := int32(mem[uint64(uint32(v4))+569])
+						if t69 == 0 {
+							goto l31
+						}
+						t70 := int32(load32(mem, uint64(uint32(v4))+12))
+						if t70 != 0 {
+							goto l31
+						}
+						store32(mem, uint64(uint32(v3))+32, uint32(i32(15112)))
+						t71 := m._rlk_error(v2, i32(-1), i32(34341), v3+i32(32))
+						mem = m.memory
+						v1 = t71
+						goto l30
 					}
-					store32(mem, uint64(uint32(v3))+32, uint32(i32(14841)))
-					t77 := m._rlk_error(v2, i32(-1), i32(33293), v3+i32(32))
+				l31:
+					store32(mem, uint64(uint32(v3))+20, uint32(v5))
+					store32(mem, uint64(uint32(v3))+16, uint32(i32(15112)))
+					t72 := m._rlk_error(v2, i32(-1), i32(38490), v3+i32(16))
 					mem = m.memory
-					v1 = t77
-					goto l30
+					v1 = t72
 				}
-			l31:
-				store32(mem, uint64(uint32(v3))+20, uint32(v1))
-				store32(mem, uint64(uint32(v3))+16, uint32(i32(14841)))
-				t78 := m._rlk_error(v2, i32(-1), i32(36895), v3+i32(16))
+			l30:
+				if v1 != 0 {
+					goto l25
+				}
+			l29:
+				v1 = i32(0)
+				v6 = i32(-1)
+				v11 = i32(0)
+			l34:
+				{
+					v6 = v6 + i32(1)
+					t73 := int32(load32(mem, uint64(uint32(v4))+1224))
+					t74 := v6
+					v7 = t73
+					t75 := int32(load32(mem, uint64(uint32(v7))+264))
+					if uint32(t74) >= uint32(t75) {
+						goto l32
+					}
+					v5 = i32(0)
+					{
+						t76 := int32(load32(mem, uint32(v7+v1)))
+						t77 := m._rlk_node_list_is_bar(t76)
+						mem = m.memory
+						if t77 != 0 {
+							goto l33
+						}
+						v11 = v11 + i32(1)
+						t78 := int32(load32(mem, uint64(uint32(v4))+1224))
+						t79 := int32(load32(mem, uint32(t78+v1)))
+						t80 := m._rlk_url_parse(v3+i32(832), t79)
+						mem = m.memory
+						v5 = t80
+					}
+				l33:
+					v1 = v1 + i32(4)
+					if v5 == 0 {
+						goto l34
+					}
+				}
+				m._rlk_url_wipe(v3 + i32(832))
 				mem = m.memory
-				v1 = t78
+				store32(mem, uint64(uint32(v3))+4, uint32(v5))
+				store32(mem, uint32(v3), uint32(v11))
+				v1 = i32(-1)
+				_ = m._rlk_error(v2, i32(-1), i32(16821), v3)
+				mem = m.memory
+				m._rlk_settings_place(v4, v2)
+				mem = m.memory
 			}
-		l30:
-			if v1 != 0 {
-				goto l23
-			}
-		l29:
-			v1 = i32(0)
-			v6 = i32(-1)
-			v8 = i32(0)
-		l34:
-			{
-				v6 = v6 + i32(1)
-				t79 := int32(load32(mem, uint64(uint32(v4))+1220))
-				t80 := v6
-				v7 = t79
-				t81 := int32(load32(mem, uint64(uint32(v7))+264))
-				if uint32(t80) >= uint32(t81) {
-					goto l32
-				}
-				v5 = i32(0)
-				{
-					t82 := int32(load32(mem, uint32(v7+v1)))
-					t83 := m._rlk_node_list_is_bar(t82)
-					mem = m.memory
-					if t83 != 0 {
-						goto l33
-					}
-					v8 = v8 + i32(1)
-					t84 := int32(load32(mem, uint64(uint32(v4))+1220))
-					t85 := int32(load32(mem, uint32(t84+v1)))
-					t86 := m._rlk_url_parse(v3+i32(208), t85)
-					mem = m.memory
-					v5 = t86
-				}
-			l33:
-				v1 = v1 + i32(4)
-				if v5 == 0 {
-					goto l34
-				}
-			}
-			m._rlk_url_wipe(v3 + i32(208))
+		l25:
+			m._rlk_settings_clear(v4 + i32(32))
 			mem = m.memory
-			store32(mem, uint64(uint32(v3))+4, uint32(v5))
-			store32(mem, uint32(v3), uint32(v8))
-			v1 = i32(-1)
-			_ = m._rlk_error(v2, i32(-1), i32(16454), v3)
+			m._rlk_node_list_clear(v4 + i32(692))
 			mem = m.memory
-			m._rlk_settings_place(v4, v2)
+			t82 := int32(load32(mem, uint32(v4+i32(564))))
+			m._free(t82)
 			mem = m.memory
-		l23:
-			m._rlk_settings_clear(v4 + i32(28))
-			mem = m.memory
-			m._rlk_node_list_clear(v4 + i32(688))
-			mem = m.memory
-			t88 := int32(load32(mem, uint64(uint32(v4))+560))
-			m._free(t88)
-			mem = m.memory
-			t89 := int32(load32(mem, uint32(v4+i32(1224))))
-			m._free(t89)
+			t83 := int32(load32(mem, uint32(v4+i32(1228))))
+			m._free(t83)
 			mem = m.memory
 			m._free(v4)
 			mem = m.memory
 			goto l1
 		}
 	l32:
-		m._rlk_url_wipe(v3 + i32(208))
+		m._rlk_url_wipe(v3 + i32(832))
 		mem = m.memory
-		t90 := int32(load32(mem, uint64(uint32(v4))+1220))
-		t91 := v4
-		v1 = t90
-		store32(mem, uint64(uint32(t91))+4, uint32(v1))
-		t92 := int32(load32(mem, uint64(uint32(v4))+560))
-		store32(mem, uint64(uint32(v4))+8, uint32(t92))
-		t93 := int32(mem[uint32(v4+i32(564))])
-		mem[uint64(uint32(v4))+24] = byte(t93)
+		t84 := int32(load32(mem, uint64(uint32(v4))+1224))
+		t85 := v4
+		v1 = t84
+		store32(mem, uint64(uint32(t85))+4, uint32(v1))
+		t86 := int32(load32(mem, uint64(uint32(v4))+564))
+		t87 := v4
+		v5 = t86
+		store32(mem, uint64(uint32(t87))+8, uint32(v5))
+		t88 := int32(mem[uint32(v4+i32(568))])
+		mem[uint64(uint32(v4))+24] = byte(t88)
 		store32(mem, uint64(uint32(v4))+20, uint32(v1+i32(132)))
-		t94 := int32(load32(mem, uint64(uint32(v1))+264))
-		store32(mem, uint32(v4), uint32(t94))
-		t95 := int32(load32(mem, uint64(uint32(v1))+268))
-		v1 = t95
+		t89 := int32(load32(mem, uint64(uint32(v1))+264))
+		store32(mem, uint32(v4), uint32(t89))
+		t90 := int32(load32(mem, uint64(uint32(v1))+268))
+		store32(mem, uint64(uint32(v4))+16, uint32(t90))
+		t91 := m._rlk_environment_warning(v4+i32(1232), v5)
+		mem = m.memory
+		store32(mem, uint64(uint32(v4))+28, uint32(t91))
+		{
+			t92 := int32(mem[uint64(uint32(v4))+24])
+			if t92 == 0 {
+				goto l35
+			}
+			t93 := int32(load32(mem, uint64(uint32(v4))+8))
+			store32(mem, uint64(uint32(t93))+124, uint32(i32(-1656983131)))
+		}
+	l35:
 		store32(mem, uint32(v0), uint32(v4))
-		store32(mem, uint64(uint32(v4))+16, uint32(v1))
-		t96 := m._rlk_error_of_status(v2, i32(0))
-		v1 = t96
+		t94 := m._rlk_error_of_status(v2, i32(0))
+		v1 = t94
 	}
 l1:
-	m.___stack_pointer = v3 + i32(1888)
+	m.___stack_pointer = v3 + i32(2512)
 	return v1
 }
 func (m *Module) _redlock_settings_free(v0 int32) {
 	if v0 == 0 {
 		return
 	}
-	m._rlk_settings_clear(v0 + i32(28))
-	m._rlk_node_list_clear(v0 + i32(688))
-	t0 := int32(load32(m.memory, uint64(uint32(v0))+560))
+	m._rlk_settings_clear(v0 + i32(32))
+	m._rlk_node_list_clear(v0 + i32(692))
+	t0 := int32(load32(m.memory, uint32(v0+i32(564))))
 	m._free(t0)
-	t1 := int32(load32(m.memory, uint32(v0+i32(1224))))
+	t1 := int32(load32(m.memory, uint32(v0+i32(1228))))
 	m._free(t1)
 	m._free(v0)
 }
@@ -15469,17 +16473,20 @@ func (m *Module) _rlk_settings_for(v0, v1, v2 int32) int32 {
 		}
 		t3 := int32(load32(mem, uint64(uint32(v3))+156))
 		v4 = t3
-		v5 = v4 + i32(568)
+		v5 = v4 + i32(572)
+		t4 := m._rlk_option_is_default(i32(6), v3+i32(24))
+		mem = m.memory
+		v6 = t4
 		v1 = i32(0)
 	l3:
 		{
-			t4 := m._rlk_option_is_default(v1, v3+i32(24))
+			t5 := m._rlk_option_is_default(v1, v3+i32(24))
 			mem = m.memory
-			if t4 == 0 {
+			if t5 == 0 {
 				goto l1
 			}
-			t5 := int32(load32(mem, uint64(uint32(v4))+560))
-			m._rlk_option_copy(v1, v3+i32(24), t5)
+			t6 := int32(load32(mem, uint64(uint32(v4))+564))
+			m._rlk_option_copy(v1, v3+i32(24), t6)
 			mem = m.memory
 			goto l2
 		}
@@ -15491,57 +16498,67 @@ func (m *Module) _rlk_settings_for(v0, v1, v2 int32) int32 {
 		if v1 != i32(24) {
 			goto l3
 		}
+		if v6 == 0 {
+			goto l4
+		}
+		m._rlk_option_limit_ttl(v3 + i32(24))
+		mem = m.memory
+	l4:
 		store32(mem, uint64(uint32(v3))+24, uint32(i32(128)))
-		t6 := int32(load32(mem, uint64(uint32(v4))+560))
-		memory_copy(mem, uint32(t6), uint32(v3+i32(24)), uint32(i32(128)))
+		t7 := int32(load32(mem, uint64(uint32(v4))+564))
+		t8 := v3
+		v1 = t7
+		t9 := int32(load32(mem, uint64(uint32(v1))+124))
+		store32(mem, uint64(uint32(t8))+148, uint32(t9))
+		memory_copy(mem, uint32(v1), uint32(v3+i32(24)), uint32(i32(128)))
 		{
-			t7 := int32(load32(mem, uint32(v4+i32(588))))
-			v1 = t7
+			t10 := int32(load32(mem, uint32(v4+i32(592))))
+			v1 = t10
 			if v1 == 0 {
-				goto l4
+				goto l5
 			}
-			t8 := int32(load32(mem, uint64(uint32(v3))+28))
-			v5 = t8
-			t9 := int32(load32(mem, uint64(uint32(v3))+32))
-			t10 := v5
-			v6 = t9
-			if uint32(t10) <= uint32(v6) {
-				goto l4
+			t11 := int32(load32(mem, uint64(uint32(v3))+28))
+			v5 = t11
+			t12 := int32(load32(mem, uint64(uint32(v3))+32))
+			t13 := v5
+			v6 = t12
+			if uint32(t13) <= uint32(v6) {
+				goto l5
 			}
-			t11 := int32(load32(mem, uint64(uint32(v4))+1224))
-			v4 = t11
+			t14 := int32(load32(mem, uint64(uint32(v4))+1228))
+			v4 = t14
 			store32(mem, uint64(uint32(v3))+12, uint32(v1))
 			store32(mem, uint64(uint32(v3))+8, uint32(v4))
 			store32(mem, uint64(uint32(v3))+4, uint32(v6))
 			store32(mem, uint32(v3), uint32(v5))
-			t12 := m._rlk_error(v2, i32(-1), i32(15360), v3)
+			t15 := m._rlk_error(v2, i32(-1), i32(15631), v3)
 			mem = m.memory
-			v1 = t12
+			v1 = t15
 			if v1 == 0 {
-				goto l4
+				goto l5
 			}
-			t13 := int32(load32(mem, uint64(uint32(v3))+156))
-			v5 = t13
+			t16 := int32(load32(mem, uint64(uint32(v3))+156))
+			v5 = t16
 			if v5 == 0 {
 				goto l0
 			}
-			m._rlk_settings_clear(v5 + i32(28))
+			m._rlk_settings_clear(v5 + i32(32))
 			mem = m.memory
-			m._rlk_node_list_clear(v5 + i32(688))
+			m._rlk_node_list_clear(v5 + i32(692))
 			mem = m.memory
-			t14 := int32(load32(mem, uint64(uint32(v5))+560))
-			m._free(t14)
+			t17 := int32(load32(mem, uint32(v5+i32(564))))
+			m._free(t17)
 			mem = m.memory
-			t15 := int32(load32(mem, uint32(v5+i32(1224))))
-			m._free(t15)
+			t18 := int32(load32(mem, uint32(v5+i32(1228))))
+			m._free(t18)
 			mem = m.memory
 			m._free(v5)
 			mem = m.memory
 			goto l0
 		}
-	l4:
-		t16 := int32(load32(mem, uint64(uint32(v3))+156))
-		store32(mem, uint32(v0), uint32(t16))
+	l5:
+		t19 := int32(load32(mem, uint64(uint32(v3))+156))
+		store32(mem, uint32(v0), uint32(t19))
 		v1 = i32(0)
 	}
 l0:
@@ -15565,7 +16582,7 @@ func (m *Module) _hand_out_list(v0, v1, v2, v3, v4 int32) int32 {
 					if t1 != 0 {
 						goto l1
 					}
-					v3 = i32(33952)
+					v3 = i32(35000)
 					goto l0
 				}
 			l1:
@@ -15579,7 +16596,7 @@ func (m *Module) _hand_out_list(v0, v1, v2, v3, v4 int32) int32 {
 		l0:
 			store32(mem, uint64(uint32(v5))+4, uint32(v3))
 			store32(mem, uint32(v5), uint32(v2))
-			t3 := m._rlk_error(v4, i32(-1), i32(16589), v5)
+			t3 := m._rlk_error(v4, i32(-1), i32(17029), v5)
 			mem = m.memory
 			v3 = t3
 			goto l3
@@ -15683,18 +16700,18 @@ func (m *Module) _redlock_nodes_parse(v0, v1, v2 int32) int32 {
 			}
 		l0:
 			t2 := v3
-			p1 := i32(15677)
+			p1 := i32(15957)
 			if v0 != 0 {
-				p1 = i32(10404)
+				p1 = i32(10418)
 			}
 			store32(mem, uint32(t2), uint32(p1))
-			t3 := m._rlk_error(v2, i32(-1), i32(38338), v3)
+			t3 := m._rlk_error(v2, i32(-1), i32(40018), v3)
 			v0 = t3
 			goto l2
 		}
 	l1:
 		t4 := m._rlk_node_list_add(v3+i32(8), v1)
-		t5 := m._hand_out_list(v0, v3+i32(8), i32(15677), t4, v2)
+		t5 := m._hand_out_list(v0, v3+i32(8), i32(15957), t4, v2)
 		v0 = t5
 	}
 l2:
@@ -15716,7 +16733,7 @@ func (m *Module) _rlk_settings_parse(v0, v1, v2, v3, v4 int32) int32 {
 			goto l0
 		}
 		v1 = i32(0)
-		_ = m._snprintf(v3, v4, i32(10363), i32(0))
+		_ = m._snprintf(v3, v4, i32(10377), i32(0))
 		mem = m.memory
 		goto l1
 	l0:
@@ -15744,7 +16761,7 @@ func (m *Module) _rlk_settings_parse(v0, v1, v2, v3, v4 int32) int32 {
 					v9 = v0 + i32(540)
 					v10 = v0 + i32(640)
 					v11 = v0 + i32(636)
-					t8 := int32(load32(mem, uint32(i32(51920)+i32(328))))
+					t8 := int32(load32(mem, uint32(i32(53936)+i32(328))))
 					v12 = t8
 					v13 = i32(0)
 					v14 = i32(0)
@@ -15802,7 +16819,7 @@ func (m *Module) _rlk_settings_parse(v0, v1, v2, v3, v4 int32) int32 {
 									v2 = i32(0)
 									v15 = i32(0)
 									{
-										t17 := m._strncmp(v1, i32(10727), i32(6))
+										t17 := m._strncmp(v1, i32(10741), i32(6))
 										mem = m.memory
 										if t17 != 0 {
 											goto l8
@@ -15834,7 +16851,7 @@ func (m *Module) _rlk_settings_parse(v0, v1, v2, v3, v4 int32) int32 {
 									}
 								l8:
 									v1 = v1 + v15
-									t22 := m._strncmp(v1, i32(44688), i32(2))
+									t22 := m._strncmp(v1, i32(46565), i32(2))
 									mem = m.memory
 									t23 := v1
 									var p24 int32
@@ -15915,7 +16932,7 @@ func (m *Module) _rlk_settings_parse(v0, v1, v2, v3, v4 int32) int32 {
 																	goto l20
 																}
 																if v16 == 0 {
-																	t35 := m._strncmp(v15, i32(44679), i32(8))
+																	t35 := m._strncmp(v15, i32(46546), i32(8))
 																	mem = m.memory
 																	t36 := v15
 																	var p37 int32
@@ -15923,7 +16940,7 @@ func (m *Module) _rlk_settings_parse(v0, v1, v2, v3, v4 int32) int32 {
 																		p37 = 1
 																	}
 																	v18 = t36 + p37<<3
-																	v2 = i32(51920) + i32(4)
+																	v2 = i32(53936) + i32(4)
 																	v19 = v17 + v13
 																	v1 = i32(0)
 																	v15 = v9
@@ -15942,9 +16959,9 @@ func (m *Module) _rlk_settings_parse(v0, v1, v2, v3, v4 int32) int32 {
 																				goto l25
 																			}
 																		l23:
-																			p39 := i32(34001)
+																			p39 := i32(35049)
 																			if v1 == i32(24) {
-																				p39 = i32(15677)
+																				p39 = i32(15957)
 																			}
 																			v16 = p39
 																		}
@@ -16027,7 +17044,7 @@ func (m *Module) _rlk_settings_parse(v0, v1, v2, v3, v4 int32) int32 {
 																								case 0, 2:
 																									goto l44
 																								default:
-																									v20 = i32(35201)
+																									v20 = i32(36258)
 																									v15 = v19 + v2
 																									t57 := int32(mem[uint32(v15)])
 																									if t57 == 0 {
@@ -16100,7 +17117,7 @@ func (m *Module) _rlk_settings_parse(v0, v1, v2, v3, v4 int32) int32 {
 																											if v2 == i32(59) {
 																												goto l54
 																											}
-																											v20 = i32(30562)
+																											v20 = i32(31406)
 																											goto l46
 																										}
 																										v2 = v2 + v17
@@ -16159,7 +17176,7 @@ func (m *Module) _rlk_settings_parse(v0, v1, v2, v3, v4 int32) int32 {
 																									if t74 != 0 {
 																										goto l58
 																									}
-																									v20 = i32(30260)
+																									v20 = i32(31104)
 																									goto l46
 																								}
 																							l58:
@@ -16236,7 +17253,7 @@ func (m *Module) _rlk_settings_parse(v0, v1, v2, v3, v4 int32) int32 {
 																													}
 																												}
 																											l65:
-																												v20 = i32(33100)
+																												v20 = i32(33990)
 																												if v1 != i32(92) {
 																													goto l61
 																												}
@@ -16246,11 +17263,11 @@ func (m *Module) _rlk_settings_parse(v0, v1, v2, v3, v4 int32) int32 {
 																												}
 																												goto l61
 																											}
-																											v20 = i32(28296)
+																											v20 = i32(29162)
 																											goto l61
 																										}
 																									}
-																									v20 = i32(10582)
+																									v20 = i32(10596)
 																									goto l61
 																								}
 																							l59:
@@ -16271,7 +17288,7 @@ func (m *Module) _rlk_settings_parse(v0, v1, v2, v3, v4 int32) int32 {
 																								}
 																							l66:
 																								{
-																									t97 := int32(load32(mem, uint64(uint32(i32(51920)+v18*i32(60)))+8))
+																									t97 := int32(load32(mem, uint64(uint32(i32(53936)+v18*i32(60)))+8))
 																									if t97 != i32(6) {
 																										goto l67
 																									}
@@ -16301,7 +17318,7 @@ func (m *Module) _rlk_settings_parse(v0, v1, v2, v3, v4 int32) int32 {
 																												}
 																											}
 																										l69:
-																											v20 = i32(33100)
+																											v20 = i32(33990)
 																											if v2 != i32(92) {
 																												goto l46
 																											}
@@ -16311,7 +17328,7 @@ func (m *Module) _rlk_settings_parse(v0, v1, v2, v3, v4 int32) int32 {
 																											}
 																											goto l6
 																										}
-																										v20 = i32(28296)
+																										v20 = i32(29162)
 																										goto l46
 																									}
 																								}
@@ -16325,14 +17342,14 @@ func (m *Module) _rlk_settings_parse(v0, v1, v2, v3, v4 int32) int32 {
 																								goto l70
 																							}
 																						l61:
-																							t103 := int32(load32(mem, uint64(uint32(i32(51920)+v18*i32(60)))+4))
+																							t103 := int32(load32(mem, uint64(uint32(i32(53936)+v18*i32(60)))+4))
 																							v1 = t103
 																							goto l71
 																						}
 																					l70:
-																						p104 := i32(34001)
+																						p104 := i32(35049)
 																						if v18 == i32(24) {
-																							p104 = i32(15677)
+																							p104 = i32(15957)
 																						}
 																						v1 = p104
 																					}
@@ -16343,12 +17360,12 @@ func (m *Module) _rlk_settings_parse(v0, v1, v2, v3, v4 int32) int32 {
 																					store32(mem, uint64(uint32(v5))+228, uint32(v1))
 																					store32(mem, uint64(uint32(v5))+224, uint32(v14))
 																					t107 := v5
-																					p106 := i32(48015)
+																					p106 := i32(49903)
 																					if v2 != 0 {
-																						p106 = i32(47808)
+																						p106 = i32(49696)
 																					}
 																					store32(mem, uint64(uint32(t107))+232, uint32(p106))
-																					_ = m._snprintf(v3, v4, i32(16049), v5+i32(224))
+																					_ = m._snprintf(v3, v4, i32(16369), v5+i32(224))
 																					mem = m.memory
 																					v1 = i32(0)
 																					goto l1
@@ -16406,20 +17423,20 @@ func (m *Module) _rlk_settings_parse(v0, v1, v2, v3, v4 int32) int32 {
 																				store32(mem, uint64(uint32(v5))+220, uint32(v17))
 																				store32(mem, uint64(uint32(v5))+208, uint32(v14))
 																				t50 := v5
-																				p49 := i32(34001)
+																				p49 := i32(35049)
 																				if v18 == i32(24) {
-																					p49 = i32(15677)
+																					p49 = i32(15957)
 																				}
 																				v1 = p49
 																				store32(mem, uint64(uint32(t50))+212, uint32(v1))
 																				t51 := int32(mem[uint32(v1)])
 																				t53 := v5
-																				p52 := i32(48015)
+																				p52 := i32(49903)
 																				if t51 != 0 {
-																					p52 = i32(47808)
+																					p52 = i32(49696)
 																				}
 																				store32(mem, uint64(uint32(t53))+216, uint32(p52))
-																				_ = m._snprintf(v3, v4, i32(16049), v5+i32(208))
+																				_ = m._snprintf(v3, v4, i32(16369), v5+i32(208))
 																				mem = m.memory
 																				v1 = i32(0)
 																				goto l1
@@ -16458,11 +17475,11 @@ func (m *Module) _rlk_settings_parse(v0, v1, v2, v3, v4 int32) int32 {
 							l7:
 								{
 									if v13&i32(255) == 0 {
-										store32(mem, uint64(uint32(v5))+92, uint32(i32(38223)))
-										store32(mem, uint64(uint32(v5))+88, uint32(i32(48015)))
-										store32(mem, uint64(uint32(v5))+84, uint32(i32(48015)))
+										store32(mem, uint64(uint32(v5))+92, uint32(i32(39903)))
+										store32(mem, uint64(uint32(v5))+88, uint32(i32(49903)))
+										store32(mem, uint64(uint32(v5))+84, uint32(i32(49903)))
 										store32(mem, uint64(uint32(v5))+80, uint32(v14))
-										_ = m._snprintf(v3, v4, i32(16049), v5+i32(80))
+										_ = m._snprintf(v3, v4, i32(16369), v5+i32(80))
 										mem = m.memory
 										v1 = i32(0)
 										goto l1
@@ -16518,20 +17535,20 @@ func (m *Module) _rlk_settings_parse(v0, v1, v2, v3, v4 int32) int32 {
 										goto l6
 									}
 									store32(mem, uint64(uint32(v5))+108, uint32(v17))
-									store32(mem, uint64(uint32(v5))+104, uint32(i32(47808)))
-									store32(mem, uint64(uint32(v5))+100, uint32(i32(15677)))
+									store32(mem, uint64(uint32(v5))+104, uint32(i32(49696)))
+									store32(mem, uint64(uint32(v5))+100, uint32(i32(15957)))
 									store32(mem, uint64(uint32(v5))+96, uint32(v14))
-									_ = m._snprintf(v3, v4, i32(16049), v5+i32(96))
+									_ = m._snprintf(v3, v4, i32(16369), v5+i32(96))
 									mem = m.memory
 									v1 = i32(0)
 									goto l1
 								}
 							l15:
 								store32(mem, uint64(uint32(v5))+112, uint32(v14))
-								store32(mem, uint64(uint32(v5))+116, uint32(i32(48015)))
-								store32(mem, uint64(uint32(v5))+120, uint32(i32(48015)))
-								store32(mem, uint64(uint32(v5))+124, uint32(i32(16171)))
-								_ = m._snprintf(v3, v4, i32(16049), v5+i32(112))
+								store32(mem, uint64(uint32(v5))+116, uint32(i32(49903)))
+								store32(mem, uint64(uint32(v5))+120, uint32(i32(49903)))
+								store32(mem, uint64(uint32(v5))+124, uint32(i32(16491)))
+								_ = m._snprintf(v3, v4, i32(16369), v5+i32(112))
 								mem = m.memory
 								v1 = i32(0)
 								goto l1
@@ -16541,12 +17558,12 @@ func (m *Module) _rlk_settings_parse(v0, v1, v2, v3, v4 int32) int32 {
 								goto l77
 							}
 							t115 := int32(load32(mem, uint64(uint32(v0))+532))
-							v2 = t115
+							v1 = t115
 							{
 								{
 									t116 := int32(load32(mem, uint32(v0+i32(636))))
-									v1 = t116
-									if v1 != 0 {
+									v2 = t116
+									if v2 != 0 {
 										goto l78
 									}
 									t117 := int32(load32(mem, uint32(v0+i32(640))))
@@ -16561,28 +17578,28 @@ func (m *Module) _rlk_settings_parse(v0, v1, v2, v3, v4 int32) int32 {
 								}
 								t120 := v0
 								p119 := i32(100)
-								if v1 != 0 {
+								if v2 != 0 {
 									p119 = i32(96)
 								}
 								t121 := int32(load32(mem, uint32(t120+p119+i32(540))))
-								v2 = t121
-								store32(mem, uint64(uint32(v5))+76, uint32(i32(36700)))
-								store32(mem, uint64(uint32(v5))+64, uint32(v2))
+								v1 = t121
+								store32(mem, uint64(uint32(v5))+76, uint32(i32(38280)))
+								store32(mem, uint64(uint32(v5))+64, uint32(v1))
 								t123 := v5
-								p122 := i32(34001)
-								if v1 != 0 {
-									p122 = i32(15677)
+								p122 := i32(35049)
+								if v2 != 0 {
+									p122 = i32(15957)
 								}
 								v1 = p122
 								store32(mem, uint64(uint32(t123))+68, uint32(v1))
 								t124 := int32(mem[uint32(v1)])
 								t126 := v5
-								p125 := i32(48015)
+								p125 := i32(49903)
 								if t124 != 0 {
-									p125 = i32(47808)
+									p125 = i32(49696)
 								}
 								store32(mem, uint64(uint32(t126))+72, uint32(p125))
-								_ = m._snprintf(v3, v4, i32(16049), v5+i32(64))
+								_ = m._snprintf(v3, v4, i32(16369), v5+i32(64))
 								mem = m.memory
 								v1 = i32(0)
 								goto l1
@@ -16591,101 +17608,103 @@ func (m *Module) _rlk_settings_parse(v0, v1, v2, v3, v4 int32) int32 {
 							{
 								t128 := m._rlk_node_list_end(v0)
 								mem = m.memory
-								v1 = t128
-								if v1 == 0 {
-									t130 := int32(load32(mem, uint64(uint32(v2))+80))
-									v1 = t130
+								v2 = t128
+								if v2 == 0 {
+									t130 := int32(load32(mem, uint64(uint32(v1))+80))
+									v2 = t130
 									{
-										t131 := int32(load32(mem, uint64(uint32(v2))+76))
+										t131 := int32(load32(mem, uint64(uint32(v1))+76))
 										if t131 == 0 {
-											if v1 == 0 {
+											if v2 == 0 {
 												goto l82
 											}
-											t138 := int32(load32(mem, uint32(i32(51920)+i32(184))))
+											t138 := int32(load32(mem, uint32(i32(53936)+i32(184))))
 											v1 = t138
 											t139 := int32(mem[uint32(v1)])
 											v2 = t139
 											t140 := int32(load32(mem, uint32(v0+i32(552))))
 											v15 = t140
-											store32(mem, uint64(uint32(v5))+28, uint32(i32(27705)))
+											store32(mem, uint64(uint32(v5))+28, uint32(i32(28420)))
 											store32(mem, uint64(uint32(v5))+20, uint32(v1))
 											store32(mem, uint64(uint32(v5))+16, uint32(v15))
 											t142 := v5
-											p141 := i32(48015)
+											p141 := i32(49903)
 											if v2 != 0 {
-												p141 = i32(47808)
+												p141 = i32(49696)
 											}
 											store32(mem, uint64(uint32(t142))+24, uint32(p141))
-											_ = m._snprintf(v3, v4, i32(16049), v5+i32(16))
+											_ = m._snprintf(v3, v4, i32(16369), v5+i32(16))
 											mem = m.memory
 											v1 = i32(0)
 											goto l1
 										}
-										if v1 != 0 {
+										if v2 != 0 {
 											goto l82
 										}
-										t132 := int32(load32(mem, uint32(i32(51920)+i32(124))))
+										t132 := int32(load32(mem, uint32(i32(53936)+i32(124))))
 										v1 = t132
 										t133 := int32(mem[uint32(v1)])
 										v2 = t133
 										t134 := int32(load32(mem, uint32(v0+i32(548))))
 										v15 = t134
-										store32(mem, uint64(uint32(v5))+44, uint32(i32(27686)))
+										store32(mem, uint64(uint32(v5))+44, uint32(i32(28401)))
 										store32(mem, uint64(uint32(v5))+36, uint32(v1))
 										store32(mem, uint64(uint32(v5))+32, uint32(v15))
 										t136 := v5
-										p135 := i32(48015)
+										p135 := i32(49903)
 										if v2 != 0 {
-											p135 = i32(47808)
+											p135 = i32(49696)
 										}
 										store32(mem, uint64(uint32(t136))+40, uint32(p135))
-										_ = m._snprintf(v3, v4, i32(16049), v5+i32(32))
+										_ = m._snprintf(v3, v4, i32(16369), v5+i32(32))
 										mem = m.memory
 										v1 = i32(0)
 										goto l1
 									}
 								l82:
-									v1 = i32(1)
-									t144 := int32(load32(mem, uint64(uint32(v2))+4))
-									t145 := int32(load32(mem, uint64(uint32(v2))+8))
-									v15 = t145
-									if uint32(t144) <= uint32(v15) {
-										goto l1
-									}
 									{
-										t146 := int32(load32(mem, uint32(v0+i32(564))))
-										v16 = t146
-										if v16 == 0 {
-											store32(mem, uint64(uint32(v2))+4, uint32(v15))
-											goto l1
+										t144 := int32(load32(mem, uint64(uint32(v1))+4))
+										t145 := int32(load32(mem, uint64(uint32(v1))+8))
+										if uint32(t144) <= uint32(t145) {
+											goto l83
 										}
-										t147 := int32(load32(mem, uint32(i32(51920)+i32(364))))
+										t146 := int32(load32(mem, uint32(v0+i32(564))))
+										v2 = t146
+										if v2 == 0 {
+											goto l83
+										}
+										t147 := int32(load32(mem, uint32(i32(53936)+i32(364))))
 										v1 = t147
 										t148 := int32(mem[uint32(v1)])
-										v2 = t148
+										v15 = t148
 										t149 := int32(load32(mem, uint32(v0+i32(560))))
 										t151 := v5
-										p150 := i32(11363)
+										p150 := i32(11492)
 										if t149 != 0 {
-											p150 = i32(29064)
+											p150 = i32(29908)
 										}
 										store32(mem, uint64(uint32(t151))+12, uint32(p150))
 										store32(mem, uint64(uint32(v5))+4, uint32(v1))
-										store32(mem, uint32(v5), uint32(v16))
+										store32(mem, uint32(v5), uint32(v2))
 										t153 := v5
-										p152 := i32(48015)
-										if v2 != 0 {
-											p152 = i32(47808)
+										p152 := i32(49903)
+										if v15 != 0 {
+											p152 = i32(49696)
 										}
 										store32(mem, uint64(uint32(t153))+8, uint32(p152))
-										_ = m._snprintf(v3, v4, i32(16049), v5)
+										_ = m._snprintf(v3, v4, i32(16369), v5)
 										mem = m.memory
 										v1 = i32(0)
 										goto l1
 									}
+								l83:
+									m._rlk_option_limit_ttl(v1)
+									mem = m.memory
+									v1 = i32(1)
+									goto l1
 								}
-								store32(mem, uint64(uint32(v5))+48, uint32(v1))
-								_ = m._snprintf(v3, v4, i32(16745), v5+i32(48))
+								store32(mem, uint64(uint32(v5))+48, uint32(v2))
+								_ = m._snprintf(v3, v4, i32(17236), v5+i32(48))
 								mem = m.memory
 								v1 = i32(0)
 								goto l1
@@ -16696,25 +17715,25 @@ func (m *Module) _rlk_settings_parse(v0, v1, v2, v3, v4 int32) int32 {
 					}
 				}
 			l35:
-				p156 := i32(34001)
+				p156 := i32(35049)
 				if v15 == i32(24) {
-					p156 = i32(15677)
+					p156 = i32(15957)
 				}
 				v1 = p156
 			}
 		l36:
 			t157 := int32(mem[uint32(v1)])
 			v2 = t157
-			store32(mem, uint64(uint32(v5))+252, uint32(i32(32702)))
+			store32(mem, uint64(uint32(v5))+252, uint32(i32(33582)))
 			store32(mem, uint64(uint32(v5))+244, uint32(v1))
 			store32(mem, uint64(uint32(v5))+240, uint32(v14))
 			t159 := v5
-			p158 := i32(48015)
+			p158 := i32(49903)
 			if v2 != 0 {
-				p158 = i32(47808)
+				p158 = i32(49696)
 			}
 			store32(mem, uint64(uint32(t159))+248, uint32(p158))
-			_ = m._snprintf(v3, v4, i32(16049), v5+i32(240))
+			_ = m._snprintf(v3, v4, i32(16369), v5+i32(240))
 			mem = m.memory
 			v1 = i32(0)
 			goto l1
@@ -16733,15 +17752,15 @@ func (m *Module) _rlk_settings_parse(v0, v1, v2, v3, v4 int32) int32 {
 						if uint32(v1) < uint32(i32(24)) {
 							goto l84
 						}
-						p162 := i32(34001)
+						p162 := i32(35049)
 						if v1 == i32(24) {
-							p162 = i32(15677)
+							p162 = i32(15957)
 						}
 						v7 = p162
 						goto l85
 					}
 				l84:
-					t163 := int32(load32(mem, uint64(uint32(i32(51920)+v1*i32(60)))+4))
+					t163 := int32(load32(mem, uint64(uint32(i32(53936)+v1*i32(60)))+4))
 					v7 = t163
 					if v7 == 0 {
 						goto l86
@@ -16887,20 +17906,20 @@ func (m *Module) _rlk_settings_parse(v0, v1, v2, v3, v4 int32) int32 {
 			if v19 != i32(26) {
 				goto l97
 			}
-			memory_copy(mem, uint32(v5+i32(256)), uint32(i32(48720)), uint32(i32(384)))
+			memory_copy(mem, uint32(v5+i32(256)), uint32(i32(50640)), uint32(i32(384)))
 			goto l98
 		l88:
-			memory_copy(mem, uint32(v5+i32(256)), uint32(i32(48720)), uint32(i32(384)))
+			memory_copy(mem, uint32(v5+i32(256)), uint32(i32(50640)), uint32(i32(384)))
 			if v7 != 0 {
 				goto l99
 			}
 		l98:
-			v16 = i32(15677)
-			v6 = i32(48015)
+			v16 = i32(15957)
+			v6 = i32(49903)
 			v1 = i32(4)
 		l101:
 			{
-				t183 := int32(load32(mem, uint32(i32(51920)+v1)))
+				t183 := int32(load32(mem, uint32(i32(53936)+v1)))
 				v15 = t183
 				if v15 == 0 {
 					goto l100
@@ -16910,9 +17929,9 @@ func (m *Module) _rlk_settings_parse(v0, v1, v2, v3, v4 int32) int32 {
 				v2 = t184
 				store32(mem, uint64(uint32(v5))+164, uint32(v16))
 				store32(mem, uint64(uint32(v5))+160, uint32(v6))
-				_ = m._snprintf(v2+(v5+i32(256)), i32(384)-v2, i32(16111), v5+i32(160))
+				_ = m._snprintf(v2+(v5+i32(256)), i32(384)-v2, i32(16431), v5+i32(160))
 				mem = m.memory
-				v6 = i32(47811)
+				v6 = i32(49699)
 				v16 = v15
 			}
 		l100:
@@ -16924,33 +17943,33 @@ func (m *Module) _rlk_settings_parse(v0, v1, v2, v3, v4 int32) int32 {
 			mem = m.memory
 			v1 = t186
 			store32(mem, uint64(uint32(v5))+144, uint32(v16))
-			_ = m._snprintf(v1+(v5+i32(256)), i32(384)-v1, i32(16446), v5+i32(144))
+			_ = m._snprintf(v1+(v5+i32(256)), i32(384)-v1, i32(16806), v5+i32(144))
 			mem = m.memory
-			store32(mem, uint64(uint32(v5))+136, uint32(i32(48015)))
-			store32(mem, uint64(uint32(v5))+132, uint32(i32(48015)))
+			store32(mem, uint64(uint32(v5))+136, uint32(i32(49903)))
+			store32(mem, uint64(uint32(v5))+132, uint32(i32(49903)))
 			store32(mem, uint64(uint32(v5))+128, uint32(v14))
 			store32(mem, uint64(uint32(v5))+140, uint32(v5+i32(256)))
-			_ = m._snprintf(v3, v4, i32(16049), v5+i32(128))
+			_ = m._snprintf(v3, v4, i32(16369), v5+i32(128))
 			mem = m.memory
 			v1 = i32(0)
 			goto l1
 		}
 	l99:
 		store32(mem, uint64(uint32(v5))+192, uint32(v7))
-		_ = m._snprintf(v5+i32(256), i32(384), i32(39085), v5+i32(192))
+		_ = m._snprintf(v5+i32(256), i32(384), i32(40818), v5+i32(192))
 		mem = m.memory
 		t190 := int32(mem[uint32(v18)])
 		v1 = t190
 		store32(mem, uint64(uint32(v5))+180, uint32(v18))
 		store32(mem, uint64(uint32(v5))+176, uint32(v14))
 		t192 := v5
-		p191 := i32(48015)
+		p191 := i32(49903)
 		if v1 != 0 {
-			p191 = i32(47808)
+			p191 = i32(49696)
 		}
 		store32(mem, uint64(uint32(t192))+184, uint32(p191))
 		store32(mem, uint64(uint32(v5))+188, uint32(v5+i32(256)))
-		_ = m._snprintf(v3, v4, i32(16049), v5+i32(176))
+		_ = m._snprintf(v3, v4, i32(16369), v5+i32(176))
 		v1 = i32(0)
 	}
 l1:
@@ -18512,7 +19531,7 @@ l1:
 		}
 		memory_zero(mem, uint32(v7), uint32(v6))
 		store32(mem, uint64(uint32(v7))+40, uint32(v0))
-		store32(mem, uint32(v7), uint32(i32(49104)))
+		store32(mem, uint32(v7), uint32(i32(51024)))
 		store32(mem, uint64(uint32(v7))+88, uint32(v7+v5))
 		t8 := int64(load64(mem, uint64(uint32(v0))+84))
 		store64(mem, uint64(uint32(v7))+68, uint64(t8))
@@ -18619,7 +19638,7 @@ func (m *Module) _give_back(v0, v1, v2 int32, v3 int64) int32 {
 		v5 = v4 + i32(113)
 		t0 := int32(mem[uint32(v5)])
 		if t0 != 0 {
-			m.___assert_fail(i32(35121), i32(36023), i32(385), i32(29602))
+			m.___assert_fail(i32(36199), i32(37399), i32(385), i32(30446))
 			panic("unreachable")
 		}
 		t1 := int32(load32(mem, uint64(uint32(v0))+40))
@@ -18897,7 +19916,7 @@ l0:
 		t13 := int32(load32(mem, uint64(uint32(v0))+32))
 		v4 = t13
 		if v4 == 0 {
-			m.___assert_fail(i32(14283), i32(36023), i32(46), i32(28331))
+			m.___assert_fail(i32(14409), i32(37399), i32(46), i32(29197))
 			panic("unreachable")
 		}
 		t14 := v0
@@ -19022,7 +20041,7 @@ l0:
 		t22 := int32(load32(mem, uint64(uint32(v0))+32))
 		v2 = t22
 		if v2 == 0 {
-			m.___assert_fail(i32(14283), i32(36023), i32(46), i32(28331))
+			m.___assert_fail(i32(14409), i32(37399), i32(46), i32(29197))
 			panic("unreachable")
 		}
 		t23 := v0
@@ -19283,7 +20302,7 @@ l1:
 		t11 := int32(load32(mem, uint32(v1+i32(-64))))
 		v0 = t11
 		if v0 == 0 {
-			m.___assert_fail(i32(14283), i32(36023), i32(46), i32(28331))
+			m.___assert_fail(i32(14409), i32(37399), i32(46), i32(29197))
 			panic("unreachable")
 		}
 		v1 = v1 + i32(-96)
@@ -19825,7 +20844,7 @@ l23:
 		}
 		v6 = p49
 		if uint32(t50) < uint32(v6) {
-			m.___assert_fail(i32(14283), i32(36023), i32(46), i32(28331))
+			m.___assert_fail(i32(14409), i32(37399), i32(46), i32(29197))
 			panic("unreachable")
 		}
 		t51 := v0
@@ -20448,7 +21467,7 @@ l7:
 	store32(mem, uint64(uint32(v1))+32, uint32(t24))
 	store32(mem, uint64(uint32(v0))+192, uint32(v1))
 }
-func fn238(v0 int32, v1 int64) {
+func fn247(v0 int32, v1 int64) {
 }
 func (m *Module) _rlk_change_obstacle(v0, v1 int32) int32 {
 	var v2 int32
@@ -20847,7 +21866,7 @@ func (m *Module) _rlk_cluster_init(v0, v1, v2, v3, v4, v5 int32, v6 int64) {
 	mem := m.memory
 	{
 		if v6 == i64(0) {
-			m.___assert_fail(i32(43600), i32(36077), i32(94), i32(11413))
+			m.___assert_fail(i32(45455), i32(37453), i32(94), i32(11542))
 			panic("unreachable")
 		}
 		v8 = i32(0)
@@ -20899,7 +21918,7 @@ func (m *Module) _rlk_cluster_init(v0, v1, v2, v3, v4, v5 int32, v6 int64) {
 		t13 := m._rlk_random(v3)
 		mem = m.memory
 		store64(mem, uint32(v7), uint64(int64(uint64(t13)>>16)))
-		_ = m._snprintf(v0+i32(312), i32(13), i32(10063), v7)
+		_ = m._snprintf(v0+i32(312), i32(13), i32(10078), v7)
 		mem = m.memory
 		m._rlk_locks_init(v0)
 		mem = m.memory
@@ -21189,7 +22208,7 @@ func (m *Module) _rlk_cluster_fini(v0 int32) {
 		if t0 == 0 {
 			goto l0
 		}
-		m.___assert_fail(i32(38266), i32(36077), i32(163), i32(29612))
+		m.___assert_fail(i32(39946), i32(37453), i32(163), i32(30456))
 		panic("unreachable")
 	}
 l0:
@@ -21613,7 +22632,7 @@ func (m *Module) _rlk_copies_heard(v0, v1, v2 int32) int32 {
 							}
 						l4:
 							v4 = i32(1)
-							t19 := m.fn256(v0+i32(216), v6)
+							t19 := m.fn265(v0+i32(216), v6)
 							mem = m.memory
 							if t19 != 0 {
 								goto l6
@@ -21658,7 +22677,7 @@ func (m *Module) _rlk_copies_heard(v0, v1, v2 int32) int32 {
 						goto l10
 					l8:
 						v4 = i32(0)
-						t27 := m.fn256(v0+i32(216), v5)
+						t27 := m.fn265(v0+i32(216), v5)
 						mem = m.memory
 						if t27 != 0 {
 							goto l6
@@ -21698,7 +22717,7 @@ func (m *Module) _rlk_copies_heard(v0, v1, v2 int32) int32 {
 				}
 			l11:
 				v4 = i32(3)
-				t34 := m.fn256(v0+i32(216), v3)
+				t34 := m.fn265(v0+i32(216), v3)
 				mem = m.memory
 				if t34 == 0 {
 					goto l6
@@ -21817,7 +22836,7 @@ func (m *Module) _rlk_copies_heard(v0, v1, v2 int32) int32 {
 l0:
 	return v3
 }
-func (m *Module) fn256(v0, v1 int32) int32 {
+func (m *Module) fn265(v0, v1 int32) int32 {
 	var v2, v3, v4, v5, v6, v7 int32
 	mem := m.memory
 	t0 := int32(mem[uint32(v0+i32(45))])
@@ -24244,7 +25263,7 @@ l1:
 		t32 := int32(load32(mem, uint64(uint32(v0))+4))
 		v0 = t32
 		t34 := v3 + i32(16)
-		p33 := i32(48015)
+		p33 := i32(49903)
 		if uint64(v8) < uint64(v9) {
 			p33 = i32(9770)
 		}
@@ -24252,7 +25271,7 @@ l1:
 		t35 := int64(uint64(v9-v2) / uint64(i64(1000)))
 		store64(mem, uint64(uint32(v3))+8, uint64(t35))
 		store32(mem, uint32(v3), uint32(v0+i32(1)))
-		m._rlk_trace(v1, i32(15979), v3)
+		m._rlk_trace(v1, i32(16299), v3)
 	}
 l2:
 	m.___stack_pointer = v3 + i32(32)
@@ -24683,7 +25702,7 @@ func (m *Module) _rlk_guard_admit(v0, v1 int32, v2 int64) {
 l0:
 	t15 := int32(load32(mem, uint32(v1)))
 	store32(mem, uint64(uint32(v3))+32, uint32(t15))
-	_ = m._snprintf(v6, i32(64), i32(16745), v3+i32(32))
+	_ = m._snprintf(v6, i32(64), i32(17236), v3+i32(32))
 	mem = m.memory
 	t17 := int32(load32(mem, uint32(v0)))
 	m._find_moved(t17, v2)
@@ -24750,7 +25769,7 @@ l2:
 			}
 			mem[uint64(uint32(v0))+14] = byte(i32(1))
 			store32(mem, uint64(uint32(v3))+16, uint32(v7))
-			_ = m._snprintf(v5, i32(192), i32(16745), v3+i32(16))
+			_ = m._snprintf(v5, i32(192), i32(17236), v3+i32(16))
 			mem = m.memory
 			goto l8
 		}
@@ -24764,7 +25783,7 @@ l2:
 		v7 = t28
 		store32(mem, uint64(uint32(t29))+16, uint32(v7))
 		store32(mem, uint32(v3), uint32(v7+i32(1)))
-		_ = m._snprintf(v5, i32(192), i32(10679), v3)
+		_ = m._snprintf(v5, i32(192), i32(10693), v3)
 		mem = m.memory
 	}
 l8:
@@ -25293,7 +26312,7 @@ func (m *Module) _done(v0, v1 int32) {
 l3:
 	m.___stack_pointer = v2 + i32(112)
 }
-func (m *Module) fn291(v0, v1, v2 int32) {
+func (m *Module) fn300(v0, v1, v2 int32) {
 	var v3 int32
 	t0 := m.___stack_pointer
 	v3 = t0 - i32(112)
@@ -26100,7 +27119,7 @@ l1:
 	}
 	t10 := int64(uint64(p9) / uint64(i64(1000)))
 	store64(mem, uint32(t8), uint64(t10))
-	m._rlk_trace(v5, i32(14453), v2)
+	m._rlk_trace(v5, i32(14596), v2)
 	m.___stack_pointer = v2 + i32(16)
 }
 func (m *Module) _rlk_lease_is_long_enough(v0 int32, v1 int64) int32 {
@@ -27072,16 +28091,16 @@ func (m *Module) _rlk_lease_heard(v0, v1, v2, v3 int32) {
 			return
 		case 1:
 			t58 := int32(load32(mem, uint64(uint32(v0))+200))
-			v3 = t58
-			t59 := int32(load32(mem, uint64(uint32(v3))+60))
-			v4 = t59
-			t60 := int32(load32(mem, uint64(uint32(v3))+4))
-			t61 := int32(load32(mem, uint32(v3)))
+			v4 = t58
+			t59 := int32(load32(mem, uint64(uint32(v4))+60))
+			v11 = t59
+			t60 := int32(load32(mem, uint64(uint32(v4))+4))
+			t61 := int32(load32(mem, uint32(v4)))
 			t62 := int32(load32(mem, uint32(t61)))
 			t63 := m.t0[uint(t62)].(func(int32) int64)(t60)
 			mem = m.memory
 			v5 = t63
-			t64 := int64(load64(mem, uint64(uint32(v4+v1*i32(1400)))+64))
+			t64 := int64(load64(mem, uint64(uint32(v11+v1*i32(1400)))+64))
 			t66 := v0
 			t67 := v1
 			p65 := i32(2)
@@ -27089,6 +28108,21 @@ func (m *Module) _rlk_lease_heard(v0, v1, v2, v3 int32) {
 				p65 = i32(3)
 			}
 			m._rlk_votes_note(t66, t67, i32(0), p65, v2)
+			mem = m.memory
+			t68 := int32(mem[uint64(uint32(v3))+6])
+			if t68 == 0 {
+				return
+			}
+			v3 = v0 + v1<<4
+			v0 = v3 + i32(272)
+			t69 := int32(mem[uint32(v0)])
+			if t69 != i32(2) {
+				return
+			}
+			mem[uint32(v0)] = byte(i32(3))
+			v3 = v3 + i32(273)
+			t70 := int32(mem[uint32(v3)])
+			mem[uint32(v3)] = byte(t70 | i32(32))
 			return
 		default:
 			m._rlk_votes_note_failure(v0, v1, v11, v2)
@@ -27117,176 +28151,168 @@ func (m *Module) _rlk_lease_decide(v0, v1 int32) {
 						case 0:
 							goto l2
 						case 1:
-							v5 = i32(0)
+							v7 = i32(0)
 							{
 								t29 := int32(load32(mem, uint64(uint32(v1))+208))
 								v3 = t29
 								t30 := int32(mem[uint64(uint32(v3))+37])
-								v6 = t30
-								if v6&i32(8) == 0 {
+								v8 = t30
+								if v8&i32(8) == 0 {
 									goto l14
 								}
 								t31 := int32(load32(mem, uint64(uint32(v3))+60))
-								v5 = t31
+								v7 = t31
 							}
 						l14:
 							{
 								t32 := int32(load32(mem, uint64(uint32(v1))+200))
 								t33 := int32(load32(mem, uint64(uint32(t32))+64))
-								v3 = t33
-								if v3 == 0 {
+								v2 = t33
+								if v2 == 0 {
 									goto l15
 								}
-								v4 = v3 & i32(3)
-								if uint32(v3+i32(-1)) >= uint32(i32(3)) {
+								v9 = v2 & i32(1)
+								if v2 != i32(1) {
 									goto l16
 								}
-								v3 = i32(0)
+								v2 = i32(0)
 								goto l17
 							l16:
-								v2 = v1 + i32(320)
-								v7 = v3 & i32(-4)
-								v3 = i32(0)
-							l18:
+								v3 = v1 + i32(289)
+								v6 = v2 & i32(-2)
+								v2 = i32(0)
+							l20:
+								v5 = i32(1)
+								v4 = i32(1)
 								{
-									t34 := int32(mem[uint32(v2)])
-									var p35 int32
+									t34 := int32(mem[uint32(v3+i32(-17))])
 									if t34 == i32(2) {
-										p35 = 1
-									}
-									t36 := int32(mem[uint32(v2+i32(-16))])
-									t37 := i32_shl(p35, v3+i32(3))
-									var p38 int32
-									if t36 == i32(2) {
-										p38 = 1
-									}
-									t39 := int32(mem[uint32(v2+i32(-32))])
-									t40 := i32_shl(p38, v3+i32(2))
-									var p41 int32
-									if t39 == i32(2) {
-										p41 = 1
-									}
-									t42 := int32(mem[uint32(v2+i32(-48))])
-									t43 := i32_shl(p41, v3+i32(1))
-									var p44 int32
-									if t42 == i32(2) {
-										p44 = 1
-									}
-									v5 = t37 | (t40 | (t43 | (i32_shl(p44, v3) | v5)))
-									v2 = v2 + i32(64)
-									v3 = v3 + i32(4)
-									if v3 != v7 {
 										goto l18
 									}
+									t35 := int32(mem[uint32(v3+i32(-16))])
+									v4 = int32(uint32(t35&i32(32)) >> 5)
 								}
-							l17:
-								if v4 == 0 {
-									goto l15
-								}
-								v2 = v1 + v3<<4 + i32(272)
-							l19:
+							l18:
+								v4 = i32_shl(v4, v2) | v7
 								{
-									t45 := int32(mem[uint32(v2)])
-									var p46 int32
-									if t45 == i32(2) {
-										p46 = 1
-									}
-									v5 = i32_shl(p46, v3) | v5
-									v2 = v2 + i32(16)
-									v3 = v3 + i32(1)
-									v4 = v4 + i32(-1)
-									if v4 != 0 {
+									t36 := int32(mem[uint32(v3+i32(-1))])
+									if t36 == i32(2) {
 										goto l19
 									}
+									t37 := int32(mem[uint32(v3)])
+									v5 = int32(uint32(t37&i32(32)) >> 5)
 								}
+							l19:
+								v3 = v3 + i32(32)
+								v7 = i32_shl(v5, v2+i32(1)) | v4
+								v2 = v2 + i32(2)
+								if v2 != v6 {
+									goto l20
+								}
+							l17:
+								if v9 == 0 {
+									goto l15
+								}
+								v3 = i32(1)
+								{
+									v5 = v1 + v2<<4
+									t38 := int32(mem[uint32(v5+i32(272))])
+									if t38 == i32(2) {
+										goto l21
+									}
+									t39 := int32(mem[uint32(v5+i32(273))])
+									v3 = int32(uint32(t39)>>5) & i32(1)
+								}
+							l21:
+								v7 = i32_shl(v3, v2) | v7
 							}
 						l15:
 							v3 = i32(-8)
 							v2 = i32(14)
-							if v6&i32(16) != 0 {
+							if v8&i32(16) != 0 {
 								goto l2
 							}
-							t47 := int32(load32(mem, uint32(v1+i32(252))))
-							v4 = t47
-							t48 := int32(load32(mem, uint32(v1+i32(256))))
-							v7 = t48
-							t49 := int32(load32(mem, uint32(v1+i32(236))))
-							v8 = t49
-							t50 := int32(load32(mem, uint32(v1+i32(240))))
-							v9 = t50
-							t51 := int32(load32(mem, uint32(v1+i32(244))))
-							v10 = t51
+							t40 := int32(load32(mem, uint32(v1+i32(252))))
+							v5 = t40
+							t41 := int32(load32(mem, uint32(v1+i32(256))))
+							v4 = t41
+							t42 := int32(load32(mem, uint32(v1+i32(236))))
+							v6 = t42
+							t43 := int32(load32(mem, uint32(v1+i32(240))))
+							v9 = t43
+							t44 := int32(load32(mem, uint32(v1+i32(244))))
+							v10 = t44
 							{
-								if v5 == 0 {
-									goto l20
+								if v7 == 0 {
+									goto l22
 								}
-								v11 = v4 & v5
+								v11 = v5 & v7
 								v11 = v11 - int32(uint32(v11)>>1)&i32(0x55555555)
 								v11 = int32(uint32(v11)>>2)&i32(0x33333333) + v11&i32(0x33333333)
 								v11 = int32(uint32((int32(uint32(v11)>>4)+v11)&i32(252645135)*i32(16843009)) >> 24)
-								t52 := int32(mem[uint32(v1+i32(260))])
-								v12 = t52
-								if v6&i32(4) == 0 {
-									goto l21
+								t45 := int32(mem[uint32(v1+i32(260))])
+								v12 = t45
+								if v8&i32(4) == 0 {
+									goto l23
 								}
 								if uint32(v11) < uint32(v12) {
-									goto l20
-								}
-								if v7 != 0 {
 									goto l22
 								}
+								if v4 != 0 {
+									goto l24
+								}
 								goto l2
-							l21:
+							l23:
 								if uint32(v11) >= uint32(v12) {
 									goto l2
 								}
-								if v7 == 0 {
-									goto l20
+								if v4 == 0 {
+									goto l22
 								}
-							l22:
-								v11 = v7 & v5
+							l24:
+								v11 = v4 & v7
 								v11 = v11 - int32(uint32(v11)>>1)&i32(0x55555555)
 								v11 = int32(uint32(v11)>>2)&i32(0x33333333) + v11&i32(0x33333333)
-								t53 := int32(mem[uint32(v1+i32(261))])
-								if uint32(int32(uint32((int32(uint32(v11)>>4)+v11)&i32(252645135)*i32(16843009))>>24)) >= uint32(t53) {
+								t46 := int32(mem[uint32(v1+i32(261))])
+								if uint32(int32(uint32((int32(uint32(v11)>>4)+v11)&i32(252645135)*i32(16843009))>>24)) >= uint32(t46) {
 									goto l2
 								}
 							}
-						l20:
+						l22:
 							v3 = i32(0)
-							v5 = (v7|v4)&(v9|v8|v10^i32(-1)) | v5
-							if v5 == 0 {
-								goto l2
-							}
-							v4 = v5 & v4
-							v4 = v4 - int32(uint32(v4)>>1)&i32(0x55555555)
-							v4 = int32(uint32(v4)>>2)&i32(0x33333333) + v4&i32(0x33333333)
-							v4 = int32(uint32((int32(uint32(v4)>>4)+v4)&i32(252645135)*i32(16843009)) >> 24)
-							t54 := int32(mem[uint32(v1+i32(260))])
-							v8 = t54
-							if v6&i32(4) == 0 {
-								goto l23
-							}
-							if uint32(v4) < uint32(v8) {
-								goto l2
-							}
-							if v7 == 0 {
-								goto l5
-							}
-							goto l24
-						l23:
-							if uint32(v4) >= uint32(v8) {
-								goto l5
-							}
+							v7 = (v4|v5)&(v9|v6|v10^i32(-1)) | v7
 							if v7 == 0 {
 								goto l2
 							}
-						l24:
-							v5 = v5 & v7
+							v5 = v7 & v5
 							v5 = v5 - int32(uint32(v5)>>1)&i32(0x55555555)
 							v5 = int32(uint32(v5)>>2)&i32(0x33333333) + v5&i32(0x33333333)
-							t55 := int32(mem[uint32(v1+i32(261))])
-							if uint32(int32(uint32((int32(uint32(v5)>>4)+v5)&i32(252645135)*i32(16843009))>>24)) >= uint32(t55) {
+							v5 = int32(uint32((int32(uint32(v5)>>4)+v5)&i32(252645135)*i32(16843009)) >> 24)
+							t47 := int32(mem[uint32(v1+i32(260))])
+							v6 = t47
+							if v8&i32(4) == 0 {
+								goto l25
+							}
+							if uint32(v5) < uint32(v6) {
+								goto l2
+							}
+							if v4 == 0 {
+								goto l5
+							}
+							goto l26
+						l25:
+							if uint32(v5) >= uint32(v6) {
+								goto l5
+							}
+							if v4 == 0 {
+								goto l2
+							}
+						l26:
+							v5 = v7 & v4
+							v5 = v5 - int32(uint32(v5)>>1)&i32(0x55555555)
+							v5 = int32(uint32(v5)>>2)&i32(0x33333333) + v5&i32(0x33333333)
+							t48 := int32(mem[uint32(v1+i32(261))])
+							if uint32(int32(uint32((int32(uint32(v5)>>4)+v5)&i32(252645135)*i32(16843009))>>24)) >= uint32(t48) {
 								goto l5
 							}
 							goto l2
@@ -27375,7 +28401,7 @@ func (m *Module) _rlk_lease_decide(v0, v1 int32) {
 										goto l10
 									}
 								l8:
-									t16 := m.fn305(v1+i32(216), v5)
+									t16 := m.fn314(v1+i32(216), v5)
 									mem = m.memory
 									if t16 != 0 {
 										goto l7
@@ -27419,9 +28445,9 @@ func (m *Module) _rlk_lease_decide(v0, v1 int32) {
 				}
 			}
 		l11:
-			t56 := m.fn305(v1+i32(216), v5)
+			t49 := m.fn314(v1+i32(216), v5)
 			mem = m.memory
-			if t56 == 0 {
+			if t49 == 0 {
 				goto l7
 			}
 		}
@@ -27430,86 +28456,86 @@ func (m *Module) _rlk_lease_decide(v0, v1 int32) {
 		v3 = i32(0)
 		goto l2
 	l7:
-		t57 := int32(mem[uint64(uint32(v1))+212])
-		if t57 != i32(6) {
+		t50 := int32(mem[uint64(uint32(v1))+212])
+		if t50 != i32(6) {
 			goto l2
 		}
-		t58 := int64(load64(mem, uint64(uint32(v1))+192))
-		if t58 != i64(0) {
+		t51 := int64(load64(mem, uint64(uint32(v1))+192))
+		if t51 != i64(0) {
 			goto l2
 		}
-		t59 := int32(load32(mem, uint64(uint32(v1))+244))
-		v7 = t59
+		t52 := int32(load32(mem, uint64(uint32(v1))+244))
+		v7 = t52
 		v5 = v7 ^ i32(-1)
 		{
 			{
-				t60 := int32(load32(mem, uint32(v1+i32(248))))
-				if t60 != 0 {
-					goto l25
+				t53 := int32(load32(mem, uint32(v1+i32(248))))
+				if t53 != 0 {
+					goto l27
 				}
-				t61 := int32(load32(mem, uint32(v1+i32(252))))
-				v6 = t61
+				t54 := int32(load32(mem, uint32(v1+i32(252))))
+				v6 = t54
 				v4 = v6 & v5
 				v4 = v4 - int32(uint32(v4)>>1)&i32(0x55555555)
 				v4 = int32(uint32(v4)>>2)&i32(0x33333333) + v4&i32(0x33333333)
-				t62 := int32(mem[uint32(v1+i32(260))])
-				t63 := int32(uint32((int32(uint32(v4)>>4)+v4)&i32(252645135)*i32(16843009)) >> 24)
-				v4 = t62
-				if uint32(t63) < uint32(v4) {
+				t55 := int32(mem[uint32(v1+i32(260))])
+				t56 := int32(uint32((int32(uint32(v4)>>4)+v4)&i32(252645135)*i32(16843009)) >> 24)
+				v4 = t55
+				if uint32(t56) < uint32(v4) {
 					goto l2
 				}
-				t64 := int32(load32(mem, uint32(v1+i32(256))))
-				v8 = t64
+				t57 := int32(load32(mem, uint32(v1+i32(256))))
+				v8 = t57
 				if v8 == 0 {
-					goto l26
+					goto l28
 				}
 				v5 = v8 & v5
 				v5 = v5 - int32(uint32(v5)>>1)&i32(0x55555555)
 				v5 = int32(uint32(v5)>>2)&i32(0x33333333) + v5&i32(0x33333333)
-				t65 := int32(mem[uint32(v1+i32(261))])
-				if uint32(int32(uint32((int32(uint32(v5)>>4)+v5)&i32(252645135)*i32(16843009))>>24)) >= uint32(t65) {
-					goto l26
+				t58 := int32(mem[uint32(v1+i32(261))])
+				if uint32(int32(uint32((int32(uint32(v5)>>4)+v5)&i32(252645135)*i32(16843009))>>24)) >= uint32(t58) {
+					goto l28
 				}
 				goto l2
 			}
-		l25:
-			t66 := m.fn305(v1+i32(216), v5)
+		l27:
+			t59 := m.fn314(v1+i32(216), v5)
 			mem = m.memory
-			if t66 == 0 {
+			if t59 == 0 {
 				goto l2
 			}
-			t67 := int32(mem[uint32(v1+i32(260))])
-			v4 = t67
-			t68 := int32(load32(mem, uint32(v1+i32(252))))
-			v6 = t68
-			t69 := int32(load32(mem, uint64(uint32(v1))+244))
-			v7 = t69
+			t60 := int32(mem[uint32(v1+i32(260))])
+			v4 = t60
+			t61 := int32(load32(mem, uint32(v1+i32(252))))
+			v6 = t61
+			t62 := int32(load32(mem, uint64(uint32(v1))+244))
+			v7 = t62
 		}
-	l26:
+	l28:
 		{
-			t70 := int32(load32(mem, uint32(v1+i32(240))))
-			t71 := v6
-			v7 = t70 | v7 ^ i32(-1)
-			v5 = t71 & v7
+			t63 := int32(load32(mem, uint32(v1+i32(240))))
+			t64 := v6
+			v7 = t63 | v7 ^ i32(-1)
+			v5 = t64 & v7
 			v5 = v5 - int32(uint32(v5)>>1)&i32(0x55555555)
 			v5 = int32(uint32(v5)>>2)&i32(0x33333333) + v5&i32(0x33333333)
 			if uint32(int32(uint32((int32(uint32(v5)>>4)+v5)&i32(252645135)*i32(16843009))>>24)) >= uint32(v4) {
-				goto l27
+				goto l29
 			}
 			v3 = i32(-8)
 			goto l2
 		}
-	l27:
-		t72 := int32(load32(mem, uint32(v1+i32(256))))
-		v5 = t72
+	l29:
+		t65 := int32(load32(mem, uint32(v1+i32(256))))
+		v5 = t65
 		if v5 == 0 {
 			goto l2
 		}
 		v5 = v5 & v7
 		v5 = v5 - int32(uint32(v5)>>1)&i32(0x55555555)
 		v5 = int32(uint32(v5)>>2)&i32(0x33333333) + v5&i32(0x33333333)
-		t73 := int32(mem[uint32(v1+i32(261))])
-		if uint32(int32(uint32((int32(uint32(v5)>>4)+v5)&i32(252645135)*i32(16843009))>>24)) >= uint32(t73) {
+		t66 := int32(mem[uint32(v1+i32(261))])
+		if uint32(int32(uint32((int32(uint32(v5)>>4)+v5)&i32(252645135)*i32(16843009))>>24)) >= uint32(t66) {
 			goto l2
 		}
 		v3 = i32(-8)
@@ -27518,7 +28544,7 @@ l2:
 	store32(mem, uint64(uint32(v0))+4, uint32(v3))
 	store32(mem, uint32(v0), uint32(v2))
 }
-func (m *Module) fn305(v0, v1 int32) int32 {
+func (m *Module) fn314(v0, v1 int32) int32 {
 	var v2, v3, v4, v5, v6, v7 int32
 	mem := m.memory
 	t0 := int32(mem[uint32(v0+i32(45))])
@@ -27731,7 +28757,7 @@ func (m *Module) _rlk_leave_if_over(v0 int32, v1 int64) int32 {
 	l4:
 		t26 := int32(load32(mem, uint64(uint32(v0))+4))
 		store32(mem, uint32(v2), uint32(t26+i32(1)))
-		m._rlk_trace(v7, i32(30879), v2)
+		m._rlk_trace(v7, i32(31723), v2)
 	}
 l0:
 	m.___stack_pointer = v2 + i32(16)
@@ -28714,7 +29740,7 @@ func (m *Module) _rlk_lock_free(v0 int32) {
 		if t1 == 0 {
 			goto l0
 		}
-		m.___assert_fail(i32(35469), i32(36112), i32(200), i32(33897))
+		m.___assert_fail(i32(36718), i32(37488), i32(200), i32(0x8881))
 		mem = m.memory
 		panic("unreachable")
 	}
@@ -29518,7 +30544,7 @@ func (m *Module) _rlk_names_free(v0 int32) {
 	{
 		t0 := int32(load32(mem, uint32(v0+i32(208))))
 		if t0 != 0 {
-			m.___assert_fail(i32(43574), i32(36060), i32(138), i32(33882))
+			m.___assert_fail(i32(45429), i32(37436), i32(138), i32(34930))
 			panic("unreachable")
 		}
 		{
@@ -30107,7 +31133,7 @@ func (m *Module) _rlk_node_answer(v0, v1, v2 int32, v3 int64) {
 	{
 		t1 := int32(mem[uint64(uint32(v1))+23])
 		if t1&i32(1) == 0 {
-			m.___assert_fail(i32(11035), i32(36168), i32(286), i32(16826))
+			m.___assert_fail(i32(11049), i32(37544), i32(286), i32(17317))
 			panic("unreachable")
 		}
 		store64(mem, uint64(uint32(v0))+48, uint64(v3))
@@ -30169,7 +31195,7 @@ func (m *Module) _rlk_node_answer(v0, v1, v2 int32, v3 int64) {
 			v6 = t15
 			t16 := int32(load32(mem, uint64(uint32(v0))+4))
 			store32(mem, uint64(uint32(v4))+32, uint32(t16+i32(1)))
-			m._rlk_trace(v6, i32(28341), v4+i32(32))
+			m._rlk_trace(v6, i32(29207), v4+i32(32))
 			mem = m.memory
 			if v3 == i64(-1) {
 				goto l2
@@ -30211,7 +31237,7 @@ func (m *Module) _rlk_node_answer(v0, v1, v2 int32, v3 int64) {
 				}
 				t23 := int64(load64(mem, uint64(uint32(v2))+32))
 				store64(mem, uint64(uint32(v4))+16, uint64(i64_rotl(t23, i64(32))))
-				_ = m._snprintf(v6, i32(192), i32(15974), v4+i32(16))
+				_ = m._snprintf(v6, i32(192), i32(16261), v4+i32(16))
 				mem = m.memory
 				goto l5
 			}
@@ -30233,7 +31259,7 @@ func (m *Module) _rlk_node_answer(v0, v1, v2 int32, v3 int64) {
 			}
 			t28 := int64(load64(mem, uint64(uint32(v2))+32))
 			store64(mem, uint32(v4), uint64(i64_rotl(t28, i64(32))))
-			_ = m._snprintf(v0+i32(632), i32(192), i32(15974), v4)
+			_ = m._snprintf(v0+i32(632), i32(192), i32(16261), v4)
 			mem = m.memory
 			goto l8
 		}
@@ -30478,11 +31504,11 @@ l5:
 			if t26 != 0 {
 				goto l8
 			}
-			v5 = i32(48015)
+			v5 = i32(49903)
 			goto l9
 		}
 	l8:
-		v5 = i32(47795)
+		v5 = i32(49683)
 		t27 := int32(mem[uint64(uint32(v0))+15])
 		if t27 != 0 {
 			goto l9
@@ -30506,7 +31532,7 @@ l9:
 	store32(mem, uint64(uint32(v3))+8, uint32(v0+i32(632)))
 	store32(mem, uint64(uint32(v3))+4, uint32(v5))
 	store32(mem, uint32(v3), uint32(v4+i32(1)))
-	m._rlk_trace(v10, i32(16078), v3)
+	m._rlk_trace(v10, i32(16398), v3)
 	mem = m.memory
 	{
 		t32 := int32(mem[uint64(uint32(v1))+10])
@@ -31088,7 +32114,7 @@ func (m *Module) _rlk_node_lost(v0, v1 int32) {
 	v5 = t6
 	store32(mem, uint64(uint32(v2))+20, uint32(v1))
 	store32(mem, uint64(uint32(v2))+16, uint32(v5+i32(1)))
-	m._rlk_trace(v3, i32(16596), v2+i32(16))
+	m._rlk_trace(v3, i32(17036), v2+i32(16))
 	mem = m.memory
 	v6 = i64(0)
 	v7 = i32(0)
@@ -31179,7 +32205,7 @@ l0:
 		goto l6
 	}
 	store32(mem, uint32(v2), uint32(v1))
-	_ = m._snprintf(v5, i32(192), i32(16745), v2)
+	_ = m._snprintf(v5, i32(192), i32(17236), v2)
 	mem = m.memory
 l6:
 	m._rlk_guard_lost(v3, v4)
@@ -31227,7 +32253,7 @@ l6:
 			v5 = t27
 			t28 := int32(load32(mem, uint32(v5)))
 			t29 := int32(load32(mem, uint64(uint32(t28))+4))
-			m.t0[uint(t29)].(func(int32, int32, int32, int32))(v5, v0, v1, i32(49112))
+			m.t0[uint(t29)].(func(int32, int32, int32, int32))(v5, v0, v1, i32(51032))
 			mem = m.memory
 			t30 := int32(mem[uint64(uint32(v1))+22])
 			v5 = v1 + (i32(0)-t30)*i32(24)
@@ -31364,7 +32390,7 @@ l0:
 			v2 = t12
 			t13 := int32(load32(mem, uint32(v2)))
 			t14 := int32(load32(mem, uint64(uint32(t13))+4))
-			m.t0[uint(t14)].(func(int32, int32, int32, int32))(v2, v0, v1, i32(49112))
+			m.t0[uint(t14)].(func(int32, int32, int32, int32))(v2, v0, v1, i32(51032))
 			mem = m.memory
 			t15 := int32(mem[uint64(uint32(v1))+22])
 			v2 = v1 + (i32(0)-t15)*i32(24)
@@ -31537,7 +32563,7 @@ func (m *Module) _rlk_node_expire(v0 int32, v1 int64) {
 					v5 = t26
 					t27 := int32(load32(mem, uint32(v5)))
 					t28 := int32(load32(mem, uint64(uint32(t27))+4))
-					m.t0[uint(t28)].(func(int32, int32, int32, int32))(v5, v0, v3, i32(0xc000))
+					m.t0[uint(t28)].(func(int32, int32, int32, int32))(v5, v0, v3, i32(51072))
 					mem = m.memory
 					t29 := int32(mem[uint64(uint32(v3))+22])
 					v11 = v3 + (i32(0)-t29)*i32(24)
@@ -31585,7 +32611,7 @@ func (m *Module) _rlk_node_expire(v0 int32, v1 int64) {
 					t41 := int32(load32(mem, uint32(v11+i32(16))))
 					store32(mem, uint64(uint32(t40))+4, uint32(t41))
 					store32(mem, uint32(v2), uint32(v5+i32(1)))
-					m._rlk_trace(v11, i32(14470), v2)
+					m._rlk_trace(v11, i32(14666), v2)
 					mem = m.memory
 					t42 := int32(load32(mem, uint32(v0)))
 					v5 = t42
@@ -31605,7 +32631,7 @@ func (m *Module) _rlk_node_expire(v0 int32, v1 int64) {
 				v5 = t47
 				t48 := int32(load32(mem, uint32(v5)))
 				t49 := int32(load32(mem, uint64(uint32(t48))+4))
-				m.t0[uint(t49)].(func(int32, int32, int32, int32))(v5, v0, v3, i32(0xc000))
+				m.t0[uint(t49)].(func(int32, int32, int32, int32))(v5, v0, v3, i32(51072))
 				mem = m.memory
 			}
 		l7:
@@ -31634,7 +32660,7 @@ func (m *Module) _rlk_node_why_log_in_anew(v0 int32, v1 int64) int32 {
 			if t1 == 0 {
 				goto l1
 			}
-			v2 = i32(28364)
+			v2 = i32(29230)
 			t2 := int32(load32(mem, uint32(v0)))
 			t3 := int64(load32(mem, uint32(t2+i32(16))))
 			t4 := int64(load64(mem, uint64(uint32(v0))+24))
@@ -32320,21 +33346,21 @@ func (m *Module) _rlk_node_unsubscribed(v0, v1, v2 int32) {
 	t2 := int32(load32(mem, uint64(uint32(v0))+4))
 	v5 = t2
 	t4 := v3
-	p3 := i32(10611)
+	p3 := i32(10625)
 	if v2 != 0 {
 		p3 = v2
 	}
 	store32(mem, uint64(uint32(t4))+20, uint32(p3))
 	store32(mem, uint64(uint32(v3))+16, uint32(v5+i32(1)))
-	m._rlk_trace(v4, i32(16513), v3+i32(16))
+	m._rlk_trace(v4, i32(16953), v3+i32(16))
 	mem = m.memory
 	t6 := v3
-	p5 := i32(48015)
+	p5 := i32(49903)
 	if v2 != 0 {
 		p5 = v2
 	}
 	store32(mem, uint32(t6), uint32(p5))
-	_ = m._snprintf(v0+i32(1016), i32(192), i32(16745), v3)
+	_ = m._snprintf(v0+i32(1016), i32(192), i32(17236), v3)
 	mem = m.memory
 	t9 := v0
 	p8 := i32(0)
@@ -32996,7 +34022,7 @@ func (m *Module) _rlk_node_queue_rejoin(v0, v1 int32) {
 				goto l0
 			}
 			t3 := int32(load32(mem, uint64(uint32(v1))+200))
-			m._rlk_trace(t3, i32(30036), i32(0))
+			m._rlk_trace(t3, i32(30880), i32(0))
 			mem = m.memory
 			v3 = i32(7)
 			goto l1
@@ -33340,7 +34366,7 @@ func (m *Module) _rlk_node_queue_heard(v0, v1, v2, v3, v4 int32) {
 				store16(mem, uint32(t5), uint16(p6))
 				v0 = v0 + i32(273)
 				t7 := int32(mem[uint32(v0)])
-				t8 := int32(mem[uint64(uint32(v4))+6])
+				t8 := int32(mem[uint64(uint32(v4))+7])
 				mem[uint32(v0)] = byte(t7&i32(251) | t8<<2)
 				m._rlk_votes_note(v1, v2, i32(1), i32(2), v3)
 				mem = m.memory
@@ -33367,7 +34393,7 @@ func (m *Module) _rlk_node_queue_heard(v0, v1, v2, v3, v4 int32) {
 				store64(mem, uint64(uint32(t16))+192, uint64(p17))
 				t18 := int64(load64(mem, uint64(uint32(v4))+32))
 				store64(mem, uint32(v5), uint64(i64_rotl(t18, i64(32))))
-				_ = m._snprintf(v7+i32(1016), i32(192), i32(15974), v5)
+				_ = m._snprintf(v7+i32(1016), i32(192), i32(16261), v5)
 				mem = m.memory
 				m._rlk_votes_note_failure(v1, v2, i32(6), v3)
 				mem = m.memory
@@ -33379,7 +34405,7 @@ func (m *Module) _rlk_node_queue_heard(v0, v1, v2, v3, v4 int32) {
 					goto l6
 				}
 				t22 := int32(load32(mem, uint64(uint32(v1))+200))
-				m._rlk_trace(t22, i32(30036), i32(0))
+				m._rlk_trace(t22, i32(30880), i32(0))
 				mem = m.memory
 				v8 = i64(7)
 				goto l6
@@ -35512,7 +36538,7 @@ func (m *Module) _carry_out(v0, v1, v2 int32) {
 						mem = m.memory
 						store32(mem, uint64(uint32(v3))+4, uint32(t35))
 						store32(mem, uint32(v3), uint32(v8))
-						m._rlk_trace(v7, i32(16493), v3)
+						m._rlk_trace(v7, i32(16933), v3)
 						mem = m.memory
 						t36 := int32(load32(mem, uint64(uint32(v1))+200))
 						v7 = t36
@@ -35794,7 +36820,7 @@ func (m *Module) _carry_out(v0, v1, v2 int32) {
 						t100 := m._redlock_strerror(v2)
 						mem = m.memory
 						store32(mem, uint64(uint32(t99))+16, uint32(t100))
-						m._rlk_trace(v4, i32(16642), v3+i32(16))
+						m._rlk_trace(v4, i32(17133), v3+i32(16))
 						mem = m.memory
 						{
 							t101 := int32(mem[uint64(uint32(v1))+212])
@@ -35906,7 +36932,7 @@ func (m *Module) _carry_out(v0, v1, v2 int32) {
 							m._rlk_timer_stop(t128+i32(96), v1+i32(40))
 							mem = m.memory
 							t129 := int32(load32(mem, uint64(uint32(v1))+200))
-							m._rlk_trace(t129, i32(11264), i32(0))
+							m._rlk_trace(t129, i32(11278), i32(0))
 							mem = m.memory
 							t130 := int32(load32(mem, uint64(uint32(v1))+208))
 							store32(mem, uint64(uint32(v2))+208, uint32(t130))
@@ -36629,12 +37655,12 @@ func (m *Module) _lose_lease(v0, v1 int32) {
 	t8 := int32(load32(mem, uint64(uint32(v0))+200))
 	v3 = t8
 	t10 := v2
-	p9 := i32(10527)
+	p9 := i32(10541)
 	if v1 == i32(-8) {
-		p9 = i32(12577)
+		p9 = i32(12690)
 	}
 	store32(mem, uint32(t10), uint32(p9))
-	m._rlk_trace(v3, i32(16504), v2)
+	m._rlk_trace(v3, i32(16944), v2)
 	mem = m.memory
 	{
 		{
@@ -37271,7 +38297,7 @@ l0:
 func (m *Module) _rlk_lock_set_alarm(v0 int32) {
 	store32(m.memory, uint32(v0+i32(68)), uint32(i32(59)))
 }
-func (m *Module) fn407(v0 int32, v1 int64) {
+func (m *Module) fn416(v0 int32, v1 int64) {
 	var v2, v3, v4 int32
 	var v5 int64
 	t0 := m.___stack_pointer
@@ -37513,7 +38539,7 @@ func (m *Module) _rlk_survey_start(v0, v1, v2 int32) {
 	mem := m.memory
 	store32(mem, uint64(uint32(v0))+16, uint32(v2))
 	store32(mem, uint64(uint32(v0))+12, uint32(v1))
-	store32(mem, uint32(v0), uint32(i32(49192)))
+	store32(mem, uint32(v0), uint32(i32(51112)))
 	store32(mem, uint32(v0+i32(52)), uint32(i32(60)))
 	t0 := int32(load32(mem, uint64(uint32(v1))+64))
 	t1 := v0
@@ -37561,7 +38587,7 @@ l0:
 	}
 	m._rlk_timer_set(t15, t16, p17)
 }
-func (m *Module) fn410(v0 int32, v1 int64) {
+func (m *Module) fn419(v0 int32, v1 int64) {
 	var v2, v3 int32
 	var v4 int64
 	var v5, v6, v7, v8, v9 int32
@@ -37799,7 +38825,7 @@ func (m *Module) _rlk_surveys_close(v0 int32) {
 		}
 	}
 }
-func (m *Module) fn413(v0, v1, v2 int32) {
+func (m *Module) fn422(v0, v1, v2 int32) {
 	mem := m.memory
 	{
 		t0 := int32(mem[uint64(uint32(v1))+20])
@@ -37819,7 +38845,7 @@ l0:
 	t5 := int32(load16(mem, uint64(uint32(v0))+82))
 	store16(mem, uint64(uint32(v2))+58, uint16(t5))
 }
-func (m *Module) fn414(v0, v1, v2, v3 int32) {
+func (m *Module) fn423(v0, v1, v2, v3 int32) {
 	var v4, v5, v6, v7, v8 int32
 	mem := m.memory
 	t0 := int32(load32(mem, uint64(uint32(v1))+4))
@@ -38004,7 +39030,7 @@ func (m *Module) _rlk_taken_init(v0, v1, v2 int32) {
 	store32(mem, uint64(uint32(v0))+32, uint32(v1))
 	store32(mem, uint64(uint32(v0))+28, uint32(i32(63)))
 }
-func (m *Module) fn416(v0 int32, v1 int64) {
+func (m *Module) fn425(v0 int32, v1 int64) {
 	var v2, v3, v4, v5, v6, v7 int32
 	var v8 int64
 	mem := m.memory
@@ -38132,7 +39158,7 @@ func (m *Module) fn416(v0 int32, v1 int64) {
 		m._rlk_timer_set(t35, t36, p37)
 	}
 }
-func (m *Module) fn417(v0 int32) {
+func (m *Module) fn426(v0 int32) {
 	var v1 int32
 	mem := m.memory
 	t0 := int32(load32(mem, uint64(uint32(v0))+12))
@@ -38142,7 +39168,7 @@ func (m *Module) fn417(v0 int32) {
 	t3 := int32(load32(mem, uint64(uint32(t2))+16))
 	m.t0[uint(t3)].(func(int32, int32))(t1, v0+i32(-24))
 }
-func (m *Module) fn418(v0, v1 int32) {
+func (m *Module) fn427(v0, v1 int32) {
 	var v2, v3, v4 int32
 	var v5 int64
 	var v6, v7, v8 int32
@@ -38468,7 +39494,7 @@ func (m *Module) fn418(v0, v1 int32) {
 		store32(mem, uint32(v2), uint32(i32(0)))
 	}
 }
-func (m *Module) fn419(v0, v1, v2 int32) {
+func (m *Module) fn428(v0, v1, v2 int32) {
 	var v3, v4, v5 int32
 	mem := m.memory
 	{
@@ -38492,7 +39518,7 @@ func (m *Module) fn419(v0, v1, v2 int32) {
 			if t3 != i32(14) {
 				goto l1
 			}
-			t4 := m._memcmp(v4+i32(152), i32(35373), i32(14))
+			t4 := m._memcmp(v4+i32(152), i32(36430), i32(14))
 			mem = m.memory
 			if t4 == 0 {
 				return
@@ -38730,7 +39756,7 @@ func (m *Module) _find_rival(v0, v1 int32) int32 {
 						if t3 != i32(14) {
 							goto l2
 						}
-						t4 := m._memcmp(v3+i32(30), i32(35373), i32(14))
+						t4 := m._memcmp(v3+i32(30), i32(36430), i32(14))
 						mem = m.memory
 						if t4 == 0 {
 							goto l1
@@ -39197,13 +40223,13 @@ l2:
 l1:
 	mem := m.memory
 	store32(mem, uint64(uint32(v0))+24, uint32(i32(1936487540)))
-	t2 := int32(mem[uint32(v2+i32(10232))])
+	t2 := int32(mem[uint32(v2+i32(10246))])
 	mem[uint64(uint32(v0))+28] = byte(t2)
-	t3 := int32(mem[uint32(v3&i32(15)+i32(10232))])
+	t3 := int32(mem[uint32(v3&i32(15)+i32(10246))])
 	mem[uint64(uint32(v0))+31] = byte(t3)
-	t4 := int32(mem[uint32(int32(uint32(v3)>>4)&i32(15)+i32(10232))])
+	t4 := int32(mem[uint32(int32(uint32(v3)>>4)&i32(15)+i32(10246))])
 	mem[uint64(uint32(v0))+30] = byte(t4)
-	t5 := int32(mem[uint32(int32(uint32(v3)>>8)&i32(15)+i32(10232))])
+	t5 := int32(mem[uint32(int32(uint32(v3)>>8)&i32(15)+i32(10246))])
 	mem[uint64(uint32(v0))+29] = byte(t5)
 }
 func (m *Module) _rlk_told_ttl_read(v0, v1 int32) int32 {
@@ -39220,39 +40246,39 @@ func (m *Module) _rlk_told_ttl_read(v0, v1 int32) int32 {
 			goto l0
 		}
 		t1 := int32(int8(mem[uint64(uint32(v0))+28]))
-		t2 := m._memchr(i32(10232), t1, i32(16))
+		t2 := m._memchr(i32(10246), t1, i32(16))
 		mem = m.memory
 		v1 = t2
 		if v1 == 0 {
 			goto l0
 		}
 		t3 := int32(int8(mem[uint64(uint32(v0))+29]))
-		t4 := m._memchr(i32(10232), t3, i32(16))
+		t4 := m._memchr(i32(10246), t3, i32(16))
 		mem = m.memory
 		v3 = t4
 		if v3 == 0 {
 			goto l0
 		}
 		t5 := int32(int8(mem[uint64(uint32(v0))+30]))
-		t6 := m._memchr(i32(10232), t5, i32(16))
+		t6 := m._memchr(i32(10246), t5, i32(16))
 		mem = m.memory
 		v4 = t6
 		if v4 == 0 {
 			goto l0
 		}
 		t7 := int32(int8(mem[uint64(uint32(v0))+31]))
-		t8 := m._memchr(i32(10232), t7, i32(16))
+		t8 := m._memchr(i32(10246), t7, i32(16))
 		v0 = t8
 		if v0 == 0 {
 			goto l0
 		}
-		v5 = int64(uint32((v4-i32(10232))<<4 | (v3-i32(10232))<<8 | (v0 - i32(10232))))
-		v0 = v1 - i32(10232)
+		v5 = int64(uint32((v4-i32(10246))<<4 | (v3-i32(10246))<<8 | (v0 - i32(10246))))
+		v0 = v1 - i32(10246)
 		if v0 == 0 {
 			goto l1
 		}
 		v2 = v0 & i32(7)
-		if uint32(v1+(i32(10232)^i32(-1))) < uint32(i32(7)) {
+		if uint32(v1+(i32(10246)^i32(-1))) < uint32(i32(7)) {
 			goto l2
 		}
 		v1 = v0 & i32(-8)
@@ -39371,7 +40397,7 @@ func (m *Module) _rlk_votes_open(v0 int32, v1 int64) {
 	{
 		t4 := int32(load32(mem, uint64(uint32(v3))+84))
 		if t4 == 0 {
-			m.___assert_fail(i32(43610), i32(29813), i32(50), i32(28603))
+			m.___assert_fail(i32(45465), i32(30657), i32(50), i32(29469))
 			panic("unreachable")
 		}
 		v5 = v3 + i32(84)
@@ -39782,7 +40808,7 @@ l9:
 						}
 					l17:
 						v5 = i32(1)
-						t56 := m.fn438(v0+i32(216), v3)
+						t56 := m.fn447(v0+i32(216), v3)
 						mem = m.memory
 						if t56 != 0 {
 							goto l19
@@ -39827,7 +40853,7 @@ l9:
 					goto l23
 				l21:
 					v5 = i32(0)
-					t64 := m.fn438(v0+i32(216), v3)
+					t64 := m.fn447(v0+i32(216), v3)
 					mem = m.memory
 					if t64 != 0 {
 						goto l19
@@ -39867,7 +40893,7 @@ l9:
 			}
 		l24:
 			v5 = i32(3)
-			t71 := m.fn438(v0+i32(216), v3)
+			t71 := m.fn447(v0+i32(216), v3)
 			mem = m.memory
 			if t71 == 0 {
 				goto l19
@@ -39879,7 +40905,7 @@ l9:
 		mem[uint64(uint32(v0))+264] = byte(v5)
 	}
 }
-func (m *Module) fn438(v0, v1 int32) int32 {
+func (m *Module) fn447(v0, v1 int32) int32 {
 	var v2, v3, v4, v5, v6, v7 int32
 	mem := m.memory
 	t0 := int32(mem[uint32(v0+i32(45))])
@@ -40265,7 +41291,7 @@ func (m *Module) _rlk_votes_why_refused(v0 int32) int32 {
 			}
 		l6:
 			v1 = i32(-4)
-			t24 := m.fn438(v0+i32(216), v5)
+			t24 := m.fn447(v0+i32(216), v5)
 			if t24 != 0 {
 				goto l0
 			}
@@ -41413,7 +42439,7 @@ l1:
 	m.___stack_pointer = v5 + i32(16)
 	return v3
 }
-func (m *Module) fn452(v0, v1, v2 int32) {
+func (m *Module) fn461(v0, v1, v2 int32) {
 	var v3, v4 int32
 	mem := m.memory
 	t0 := int32(load32(mem, uint64(uint32(v0))+8))
@@ -41949,7 +42975,7 @@ func (m *Module) _rlk_lock_create(v0, v1, v2, v3, v4 int32) int32 {
 				goto l1
 			}
 			t3 := int32(load32(mem, uint64(uint32(v5))+144))
-			t4 := m._rlk_error(t3, i32(-1), i32(35629), i32(0))
+			t4 := m._rlk_error(t3, i32(-1), i32(37005), i32(0))
 			mem = m.memory
 			v4 = t4
 			goto l0
@@ -41965,7 +42991,7 @@ func (m *Module) _rlk_lock_create(v0, v1, v2, v3, v4 int32) int32 {
 		l2:
 			store32(mem, uint32(v5), uint32(i32(16)))
 			t5 := int32(load32(mem, uint64(uint32(v5))+144))
-			t6 := m._rlk_error(t5, i32(-1), i32(35791), v5)
+			t6 := m._rlk_error(t5, i32(-1), i32(37208), v5)
 			mem = m.memory
 			v4 = t6
 			goto l0
@@ -41975,12 +43001,12 @@ func (m *Module) _rlk_lock_create(v0, v1, v2, v3, v4 int32) int32 {
 			if uint32(v3) < uint32(i32(2)) {
 				goto l4
 			}
-			v4 = i32(27899)
+			v4 = i32(28614)
 			t7 := int32(mem[uint64(uint32(v5))+113])
 			if t7 != 0 {
 				goto l5
 			}
-			v4 = i32(34083)
+			v4 = i32(35131)
 			t8 := int32(mem[uint64(uint32(v5))+136])
 			if t8 != 0 {
 				goto l5
@@ -41997,7 +43023,7 @@ func (m *Module) _rlk_lock_create(v0, v1, v2, v3, v4 int32) int32 {
 			if v8 != 0 {
 				goto l6
 			}
-			v4 = i32(38374)
+			v4 = i32(40054)
 			goto l5
 		}
 	l6:
@@ -42051,7 +43077,7 @@ func (m *Module) _rlk_lock_create(v0, v1, v2, v3, v4 int32) int32 {
 				if v11 != 0 {
 					goto l11
 				}
-				v4 = i32(34220)
+				v4 = i32(35268)
 				goto l5
 			}
 			t23 := int64(load64(mem, uint32(v4)))
@@ -42123,10 +43149,10 @@ func (m *Module) _rlk_lock_create(v0, v1, v2, v3, v4 int32) int32 {
 						if uint32(v3) < uint32(i32(2)) {
 							goto l18
 						}
-						v10 = i32(15683)
+						v10 = i32(15963)
 						goto l19
 					l18:
-						v10 = i32(28673)
+						v10 = i32(29539)
 						t36 := int32(load32(mem, uint64(uint32(v5))+116))
 						if t36 != 0 {
 							goto l17
@@ -42134,7 +43160,7 @@ func (m *Module) _rlk_lock_create(v0, v1, v2, v3, v4 int32) int32 {
 						t37 := int32(mem[uint64(uint32(v5))+136])
 						p38 := i32(0)
 						if t37 != 0 {
-							p38 = i32(35381)
+							p38 = i32(36438)
 						}
 						v10 = p38
 					}
@@ -42168,7 +43194,7 @@ func (m *Module) _rlk_lock_create(v0, v1, v2, v3, v4 int32) int32 {
 					l22:
 						store32(mem, uint64(uint32(v5))+84, uint32(v11))
 						store32(mem, uint64(uint32(v5))+80, uint32(i32(65536)))
-						t42 := m._rlk_error(v13, i32(-1), i32(10249), v5+i32(80))
+						t42 := m._rlk_error(v13, i32(-1), i32(10263), v5+i32(80))
 						mem = m.memory
 						v4 = t42
 						goto l20
@@ -42192,7 +43218,7 @@ func (m *Module) _rlk_lock_create(v0, v1, v2, v3, v4 int32) int32 {
 						}
 						store32(mem, uint64(uint32(v5))+64, uint32(v10))
 						t43 := int32(load32(mem, uint64(uint32(v5))+144))
-						t44 := m._rlk_error(t43, i32(-11), i32(33674), v5+i32(64))
+						t44 := m._rlk_error(t43, i32(-11), i32(34722), v5+i32(64))
 						mem = m.memory
 						v4 = t44
 						goto l26
@@ -42237,7 +43263,7 @@ func (m *Module) _rlk_lock_create(v0, v1, v2, v3, v4 int32) int32 {
 											}
 										}
 									l28:
-										t52 := int32(mem[uint64(uint32(v1))+59984])
+										t52 := int32(mem[uint64(uint32(v1))+61040])
 										if t52 == 0 {
 											goto l31
 										}
@@ -42269,7 +43295,7 @@ func (m *Module) _rlk_lock_create(v0, v1, v2, v3, v4 int32) int32 {
 							}
 						}
 					l33:
-						t58 := int32(mem[uint64(uint32(v1))+59984])
+						t58 := int32(mem[uint64(uint32(v1))+61040])
 						p59 := i32(0)
 						if t58 != 0 {
 							p59 = i32(-10)
@@ -42521,10 +43547,10 @@ func (m *Module) _rlk_lock_create(v0, v1, v2, v3, v4 int32) int32 {
 										if uint32(v4) < uint32(i32(6)) {
 											goto l50
 										}
-										v12 = i32(34148)
+										v12 = i32(35196)
 										t114 := int32(load32(mem, uint64(uint32(v5))+328))
 										v10 = t114 + v4
-										t115 := m._memcmp(v10+i32(-6), i32(34148), i32(6))
+										t115 := m._memcmp(v10+i32(-6), i32(35196), i32(6))
 										mem = m.memory
 										if t115 == 0 {
 											goto l51
@@ -42540,10 +43566,10 @@ func (m *Module) _rlk_lock_create(v0, v1, v2, v3, v4 int32) int32 {
 												if t117 != i64(8318822943511900730) {
 													goto l50
 												}
-												v12 = i32(14223)
+												v12 = i32(14349)
 												goto l51
 											}
-											v12 = i32(28287)
+											v12 = i32(29153)
 											goto l51
 										}
 									}
@@ -42557,7 +43583,7 @@ func (m *Module) _rlk_lock_create(v0, v1, v2, v3, v4 int32) int32 {
 								}
 							l51:
 								store32(mem, uint64(uint32(v5))+48, uint32(v12))
-								t119 := m._rlk_error(v13, i32(-1), i32(27819), v5+i32(48))
+								t119 := m._rlk_error(v13, i32(-1), i32(28534), v5+i32(48))
 								mem = m.memory
 								v4 = t119
 								if v4 != 0 {
@@ -42649,7 +43675,7 @@ func (m *Module) _rlk_lock_create(v0, v1, v2, v3, v4 int32) int32 {
 				store64(mem, uint64(uint32(v11))+16, uint64(t141))
 				t142 := int32(load32(mem, uint64(uint32(v5))+132))
 				store32(mem, uint64(uint32(v11))+64, uint32(t142))
-				m._rlk_lock_init(v11+i32(80), v1+i32(256), v9, v5+i32(296), i32(49200))
+				m._rlk_lock_init(v11+i32(80), v1+i32(256), v9, v5+i32(296), i32(51120))
 				mem = m.memory
 				store32(mem, uint32(v0), uint32(v11))
 				v4 = i32(0)
@@ -42657,13 +43683,13 @@ func (m *Module) _rlk_lock_create(v0, v1, v2, v3, v4 int32) int32 {
 			}
 		l13:
 			t25 := v5
-			p24 := i32(38347)
+			p24 := i32(40027)
 			if v0 != 0 {
-				p24 = i32(39198)
+				p24 = i32(40931)
 			}
 			store32(mem, uint64(uint32(t25))+32, uint32(p24))
 			t26 := int32(load32(mem, uint64(uint32(v5))+144))
-			t27 := m._rlk_error(t26, i32(-1), i32(16745), v5+i32(32))
+			t27 := m._rlk_error(t26, i32(-1), i32(17236), v5+i32(32))
 			mem = m.memory
 			v4 = t27
 			goto l0
@@ -42671,7 +43697,7 @@ func (m *Module) _rlk_lock_create(v0, v1, v2, v3, v4 int32) int32 {
 	l5:
 		store32(mem, uint64(uint32(v5))+16, uint32(v4))
 		t143 := int32(load32(mem, uint64(uint32(v5))+144))
-		t144 := m._rlk_error(t143, i32(-1), i32(16745), v5+i32(16))
+		t144 := m._rlk_error(t143, i32(-1), i32(17236), v5+i32(16))
 		v4 = t144
 	}
 l0:
@@ -42744,8 +43770,8 @@ func (m *Module) _redlock_lock_new_all(v0, v1, v2, v3, v4 int32) int32 {
 		mem = m.memory
 		t12 := int32(load32(mem, uint32(v1)))
 		v1 = t12
-		t13 := int32(load32(mem, uint64(uint32(v1))+55104))
-		store32(mem, uint64(uint32(v1))+55104, uint32(t13+i32(1)))
+		t13 := int32(load32(mem, uint64(uint32(v1))+56152))
+		store32(mem, uint64(uint32(v1))+56152, uint32(t13+i32(1)))
 		v1 = i32(0)
 	}
 l3:
@@ -42774,7 +43800,7 @@ func (m *Module) _redlock_lock_free(v0 int32) {
 		}
 		t0 := int32(mem[uint32(v0+i32(96))])
 		if t0 != 0 {
-			m.___assert_fail(i32(47528), i32(36096), i32(632), i32(33911))
+			m.___assert_fail(i32(49405), i32(37472), i32(632), i32(0x888f))
 			panic("unreachable")
 		}
 		{
@@ -42837,11 +43863,11 @@ func (m *Module) _redlock_lock_free(v0 int32) {
 			}
 		}
 	l6:
-		t14 := int32(mem[uint32(v1+i32(59987))])
+		t14 := int32(mem[uint32(v1+i32(61043))])
 		if t14 != 0 {
 			goto l7
 		}
-		t15 := int32(mem[uint32(v1+i32(59985))])
+		t15 := int32(mem[uint32(v1+i32(61041))])
 		if t15 != 0 {
 			goto l7
 		}
@@ -42853,13 +43879,13 @@ l7:
 	m._rlk_lock_free(v0 + i32(80))
 	return
 l4:
-	m.___assert_fail(i32(47295), i32(36096), i32(633), i32(33911))
+	m.___assert_fail(i32(49172), i32(37472), i32(633), i32(0x888f))
 	panic("unreachable")
 }
 func (m *Module) _tell(v0, v1, v2 int32) {
 	var v3, v4, v5, v6, v7, v8 int32
 	t0 := m.___stack_pointer
-	v3 = t0 - i32(96)
+	v3 = t0 - i32(112)
 	m.___stack_pointer = v3
 	v4 = v0 + i32(-80)
 	v5 = v4 + v1<<2 + i32(36)
@@ -42912,7 +43938,7 @@ l0:
 			}
 		}
 	l2:
-		m._rlk_report(v4, v3)
+		m._rlk_report(v4, v3+i32(8))
 		mem = m.memory
 		{
 			{
@@ -42941,7 +43967,7 @@ l0:
 				}
 			}
 		l5:
-			t13 := int32(mem[uint64(uint32(v7))+59984])
+			t13 := int32(mem[uint64(uint32(v7))+61040])
 			p14 := i32(0)
 			if t13 != 0 {
 				p14 = i32(-10)
@@ -42990,7 +44016,7 @@ l0:
 					goto l7
 				}
 				v7 = i32(0)
-				t20 := int64(load64(mem, uint64(uint32(v3))+32))
+				t20 := int64(load64(mem, uint64(uint32(v3))+40))
 				if t20 != i64(0) {
 					goto l7
 				}
@@ -43014,7 +44040,7 @@ l0:
 				goto l11
 			}
 			t22 := int32(int8(mem[uint64(uint32(v0))+163]))
-			store32(mem, uint64(uint32(v3))+88, uint32(t22))
+			store32(mem, uint64(uint32(v3))+96, uint32(t22))
 		}
 	l11:
 		{
@@ -43028,7 +44054,7 @@ l0:
 	l12:
 		t25 := v4
 		t26 := v7
-		t27 := v3
+		t27 := v3 + i32(8)
 		t28 := v4
 		p24 := v1
 		if v1 == i32(3) {
@@ -43042,9 +44068,9 @@ l0:
 		m.t0[uint(v6)].(func(int32, int32, int32, int32))(t25, t26, t27, t30)
 	}
 l1:
-	m.___stack_pointer = v3 + i32(96)
+	m.___stack_pointer = v3 + i32(112)
 }
-func (m *Module) fn467(v0 int32) {
+func (m *Module) fn476(v0 int32) {
 	var v1, v2, v3 int32
 	v1 = v0 + i32(-80)
 	mem := m.memory
@@ -43087,8 +44113,8 @@ l1:
 	mem = m.memory
 	m._rlk_free(v2, v1)
 	mem = m.memory
-	t7 := int32(load32(mem, uint64(uint32(v2))+55104))
-	store32(mem, uint64(uint32(v2))+55104, uint32(t7+i32(-1)))
+	t7 := int32(load32(mem, uint64(uint32(v2))+56152))
+	store32(mem, uint64(uint32(v2))+56152, uint32(t7+i32(-1)))
 	m._rlk_client_gone(v2)
 }
 func (m *Module) _redlock_semaphore_new(v0, v1, v2, v3, v4, v5 int32) int32 {
@@ -43118,7 +44144,7 @@ l0:
 			goto l1
 		}
 		t3 := int32(load32(mem, uint64(uint32(v6))+92))
-		t4 := m._rlk_error(t3, i32(-1), i32(38358), i32(0))
+		t4 := m._rlk_error(t3, i32(-1), i32(40038), i32(0))
 		mem = m.memory
 		v5 = t4
 	}
@@ -43134,7 +44160,7 @@ l1:
 				if v1 != 0 {
 					goto l3
 				}
-				t6 := m._rlk_error(v5, i32(-1), i32(39198), i32(0))
+				t6 := m._rlk_error(v5, i32(-1), i32(40931), i32(0))
 				mem = m.memory
 				v5 = t6
 				goto l4
@@ -43155,7 +44181,7 @@ l1:
 					p7 = v3
 				}
 				store32(mem, uint64(uint32(t8))+20, uint32(p7))
-				t9 := m._rlk_error(v5, i32(-1), i32(10249), v6+i32(16))
+				t9 := m._rlk_error(v5, i32(-1), i32(10263), v6+i32(16))
 				mem = m.memory
 				v5 = t9
 				goto l4
@@ -43167,7 +44193,7 @@ l1:
 				}
 				store32(mem, uint64(uint32(v6))+36, uint32(v4))
 				store32(mem, uint64(uint32(v6))+32, uint32(i32(64)))
-				t10 := m._rlk_error(v5, i32(-1), i32(10329), v6+i32(32))
+				t10 := m._rlk_error(v5, i32(-1), i32(10343), v6+i32(32))
 				mem = m.memory
 				v5 = t10
 				goto l4
@@ -43276,7 +44302,7 @@ l1:
 			l14:
 				{
 					store32(mem, uint32(v6), uint32(v4+i32(-1)))
-					t37 := m._snprintf(v9, i32(4), i32(10325), v6)
+					t37 := m._snprintf(v9, i32(4), i32(10339), v6)
 					mem = m.memory
 					v5 = t37
 					store32(mem, uint32(v2), uint32(v8))
@@ -43339,7 +44365,7 @@ l2:
 func (m *Module) _on_lost(v0, v1, v2, v3 int32) {
 	var v4, v5, v6, v7 int32
 	t0 := m.___stack_pointer
-	v4 = t0 - i32(96)
+	v4 = t0 - i32(112)
 	m.___stack_pointer = v4
 	mem := m.memory
 	{
@@ -43357,9 +44383,9 @@ func (m *Module) _on_lost(v0, v1, v2, v3 int32) {
 		v6 = t4
 		t5 := int32(load32(mem, uint64(uint32(v5))+48))
 		v7 = t5
-		memory_copy(mem, uint32(v4), uint32(v2), uint32(i32(96)))
+		memory_copy(mem, uint32(v4+i32(8)), uint32(v2), uint32(i32(104)))
 		t6 := int64(load64(mem, uint64(uint32(v5))+124))
-		store64(mem, uint64(uint32(v4))+68, uint64(t6))
+		store64(mem, uint64(uint32(v4))+76, uint64(t6))
 		if v7 == 0 {
 			goto l1
 		}
@@ -43369,7 +44395,7 @@ func (m *Module) _on_lost(v0, v1, v2, v3 int32) {
 		if t7 != 0 {
 			p8 = i32(-9)
 		}
-		m.t0[uint(v7)].(func(int32, int32, int32, int32))(t9, p8, v4, v6)
+		m.t0[uint(v7)].(func(int32, int32, int32, int32))(t9, p8, v4+i32(8), v6)
 		mem = m.memory
 		goto l1
 	}
@@ -43405,12 +44431,12 @@ l2:
 		m.t0[uint(t16)].(func(int32, int32))(v5, t15)
 	}
 l3:
-	m.___stack_pointer = v4 + i32(96)
+	m.___stack_pointer = v4 + i32(112)
 }
 func (m *Module) _on_at_risk(v0, v1, v2, v3 int32) {
 	var v4, v5, v6, v7 int32
 	t0 := m.___stack_pointer
-	v4 = t0 - i32(96)
+	v4 = t0 - i32(112)
 	m.___stack_pointer = v4
 	mem := m.memory
 	{
@@ -43426,9 +44452,9 @@ func (m *Module) _on_at_risk(v0, v1, v2, v3 int32) {
 		v6 = t4
 		t5 := int32(load32(mem, uint64(uint32(v5))+40))
 		v7 = t5
-		memory_copy(mem, uint32(v4), uint32(v2), uint32(i32(96)))
+		memory_copy(mem, uint32(v4+i32(8)), uint32(v2), uint32(i32(104)))
 		t6 := int64(load64(mem, uint64(uint32(v5))+124))
-		store64(mem, uint64(uint32(v4))+68, uint64(t6))
+		store64(mem, uint64(uint32(v4))+76, uint64(t6))
 		{
 			if v7 == 0 {
 				goto l1
@@ -43439,7 +44465,7 @@ func (m *Module) _on_at_risk(v0, v1, v2, v3 int32) {
 			if t7 != 0 {
 				p8 = i32(-9)
 			}
-			m.t0[uint(v7)].(func(int32, int32, int32, int32))(t9, p8, v4, v6)
+			m.t0[uint(v7)].(func(int32, int32, int32, int32))(t9, p8, v4+i32(8), v6)
 			mem = m.memory
 			t10 := int32(load32(mem, uint32(v3)))
 			v5 = t10
@@ -43470,7 +44496,7 @@ func (m *Module) _on_at_risk(v0, v1, v2, v3 int32) {
 		m.t0[uint(t16)].(func(int32, int32))(v5, t15)
 	}
 l0:
-	m.___stack_pointer = v4 + i32(96)
+	m.___stack_pointer = v4 + i32(112)
 }
 func (m *Module) _on_waiting(v0, v1, v2, v3 int32) {
 	var v4, v5 int32
@@ -43479,127 +44505,131 @@ func (m *Module) _on_waiting(v0, v1, v2, v3 int32) {
 	var v8 int64
 	var v9 int32
 	t0 := m.___stack_pointer
-	v4 = t0 - i32(176)
+	v4 = t0 - i32(192)
 	m.___stack_pointer = v4
 	mem := m.memory
 	t1 := int32(load32(mem, uint32(v3)))
 	v5 = t1
 	t2 := int64(load64(mem, uint32(v2+i32(8))))
-	store64(mem, uint32(v4+i32(56)+i32(8)), uint64(t2))
+	store64(mem, uint32(v4+i32(64)+i32(8)), uint64(t2))
 	t3 := int64(load64(mem, uint32(v2+i32(16))))
-	store64(mem, uint32(v4+i32(56)+i32(16)), uint64(t3))
+	store64(mem, uint32(v4+i32(64)+i32(16)), uint64(t3))
 	t4 := int64(load64(mem, uint32(v2+i32(40))))
-	store64(mem, uint32(v4+i32(32)+i32(8)), uint64(t4))
+	store64(mem, uint32(v4+i32(40)+i32(8)), uint64(t4))
 	t5 := int64(load64(mem, uint32(v2+i32(48))))
-	store64(mem, uint32(v4+i32(32)+i32(16)), uint64(t5))
+	store64(mem, uint32(v4+i32(40)+i32(16)), uint64(t5))
 	t6 := int64(load64(mem, uint32(v2+i32(72))))
 	store64(mem, uint32(v4+i32(8)), uint64(t6))
 	t7 := int64(load64(mem, uint32(v2+i32(80))))
 	store64(mem, uint32(v4+i32(16)), uint64(t7))
 	t8 := int64(load64(mem, uint32(v2+i32(88))))
 	store64(mem, uint32(v4+i32(24)), uint64(t8))
-	t9 := int64(load64(mem, uint32(v2)))
-	store64(mem, uint64(uint32(v4))+56, uint64(t9))
-	t10 := int64(load64(mem, uint64(uint32(v2))+32))
-	store64(mem, uint64(uint32(v4))+32, uint64(t10))
-	t11 := int64(load64(mem, uint64(uint32(v2))+64))
-	store64(mem, uint32(v4), uint64(t11))
+	t9 := int64(load64(mem, uint32(v2+i32(96))))
+	store64(mem, uint32(v4+i32(32)), uint64(t9))
+	t10 := int64(load64(mem, uint32(v2)))
+	store64(mem, uint64(uint32(v4))+64, uint64(t10))
+	t11 := int64(load64(mem, uint64(uint32(v2))+32))
+	store64(mem, uint64(uint32(v4))+40, uint64(t11))
+	t12 := int64(load64(mem, uint64(uint32(v2))+64))
+	store64(mem, uint32(v4), uint64(t12))
 	{
-		t12 := int32(load32(mem, uint64(uint32(v3))+8))
-		if t12 != i32(1) {
+		t13 := int32(load32(mem, uint64(uint32(v3))+8))
+		if t13 != i32(1) {
 			goto l0
 		}
-		t13 := int32(load32(mem, uint64(uint32(v5))+80))
-		if v5+t13*i32(12)+i32(136) != v3 {
+		t14 := int32(load32(mem, uint64(uint32(v5))+80))
+		if v5+t14*i32(12)+i32(136) != v3 {
 			goto l0
 		}
-		t14 := m._rlk_clock_us()
+		t15 := m._rlk_clock_us()
 		mem = m.memory
-		v6 = t14
-		t15 := int32(load32(mem, uint64(uint32(v5))+68))
-		store32(mem, uint64(uint32(v5))+68, uint32(t15+i32(1)))
-		t16 := int32(load32(mem, uint32(v5+i32(60))))
-		v7 = t16
-		t17 := int32(load32(mem, uint64(uint32(v5))+56))
-		v2 = t17
-		t18 := int64(load64(mem, uint64(uint32(v5))+104))
-		v8 = t18
-		t19 := int64(load64(mem, uint32(v4+i32(56)+i32(16))))
-		store64(mem, uint32(v4+i32(80)+i32(16)), uint64(t19))
-		t20 := int64(load64(mem, uint32(v4+i32(56)+i32(8))))
-		store64(mem, uint32(v4+i32(80)+i32(8)), uint64(t20))
-		t21 := int64(load64(mem, uint32(v4+i32(32)+i32(8))))
-		store64(mem, uint32(v4+i32(120)), uint64(t21))
-		t22 := int64(load64(mem, uint32(v4+i32(32)+i32(16))))
+		v6 = t15
+		t16 := int32(load32(mem, uint64(uint32(v5))+68))
+		store32(mem, uint64(uint32(v5))+68, uint32(t16+i32(1)))
+		t17 := int32(load32(mem, uint32(v5+i32(60))))
+		v7 = t17
+		t18 := int32(load32(mem, uint64(uint32(v5))+56))
+		v2 = t18
+		t19 := int64(load64(mem, uint64(uint32(v5))+104))
+		v8 = t19
+		t20 := int64(load64(mem, uint32(v4+i32(64)+i32(16))))
+		store64(mem, uint32(v4+i32(88)+i32(16)), uint64(t20))
+		t21 := int64(load64(mem, uint32(v4+i32(64)+i32(8))))
+		store64(mem, uint32(v4+i32(88)+i32(8)), uint64(t21))
+		t22 := int64(load64(mem, uint32(v4+i32(40)+i32(8))))
 		store64(mem, uint32(v4+i32(128)), uint64(t22))
-		t23 := int64(load64(mem, uint64(uint32(v4))+56))
-		store64(mem, uint64(uint32(v4))+80, uint64(t23))
-		t24 := int64(load64(mem, uint64(uint32(v4))+32))
-		store64(mem, uint64(uint32(v4))+112, uint64(t24))
-		store64(mem, uint64(uint32(v4))+136, uint64(i64(-1)))
-		t25 := v4
+		t23 := int64(load64(mem, uint32(v4+i32(40)+i32(16))))
+		store64(mem, uint32(v4+i32(136)), uint64(t23))
+		t24 := int64(load64(mem, uint64(uint32(v4))+64))
+		store64(mem, uint64(uint32(v4))+88, uint64(t24))
+		t25 := int64(load64(mem, uint64(uint32(v4))+40))
+		store64(mem, uint64(uint32(v4))+120, uint64(t25))
+		store64(mem, uint64(uint32(v4))+144, uint64(i64(-1)))
+		t26 := v4
 		v8 = v6 - v8
-		p26 := v8
+		p27 := v8
 		if uint64(v8) > uint64(v6) {
-			p26 = i64(0)
+			p27 = i64(0)
 		}
-		t27 := int64(uint64(p26) / uint64(i64(1000)))
-		store64(mem, uint64(uint32(t25))+104, uint64(t27))
-		v9 = v4 + i32(152)
-		t28 := int64(load64(mem, uint32(v4+i32(8))))
-		store64(mem, uint32(v9), uint64(t28))
-		t29 := int64(load64(mem, uint32(v4+i32(16))))
-		store64(mem, uint32(v4+i32(160)), uint64(t29))
-		t30 := int64(load64(mem, uint32(v4+i32(24))))
+		t28 := int64(uint64(p27) / uint64(i64(1000)))
+		store64(mem, uint64(uint32(t26))+112, uint64(t28))
+		v9 = v4 + i32(160)
+		t29 := int64(load64(mem, uint32(v4+i32(8))))
+		store64(mem, uint32(v9), uint64(t29))
+		t30 := int64(load64(mem, uint32(v4+i32(16))))
 		store64(mem, uint32(v4+i32(168)), uint64(t30))
-		t31 := int64(load64(mem, uint32(v4)))
-		store64(mem, uint64(uint32(v4))+144, uint64(t31))
-		t32 := int32(load32(mem, uint64(uint32(v5))+124))
-		store32(mem, uint64(uint32(v4))+148, uint32(t32))
-		t33 := int32(load32(mem, uint64(uint32(v5))+128))
-		store32(mem, uint32(v9), uint32(t33))
+		t31 := int64(load64(mem, uint32(v4+i32(24))))
+		store64(mem, uint32(v4+i32(176)), uint64(t31))
+		t32 := int64(load64(mem, uint32(v4+i32(32))))
+		store64(mem, uint32(v4+i32(184)), uint64(t32))
+		t33 := int64(load64(mem, uint32(v4)))
+		store64(mem, uint64(uint32(v4))+152, uint64(t33))
+		t34 := int32(load32(mem, uint64(uint32(v5))+124))
+		store32(mem, uint64(uint32(v4))+156, uint32(t34))
+		t35 := int32(load32(mem, uint64(uint32(v5))+128))
+		store32(mem, uint32(v9), uint32(t35))
 		{
 			if v2 == 0 {
 				goto l1
 			}
-			t34 := int32(mem[uint64(uint32(v5))+65])
-			t36 := v5
-			p35 := v1
-			if t34 != 0 {
-				p35 = i32(-9)
+			t36 := int32(mem[uint64(uint32(v5))+65])
+			t38 := v5
+			p37 := v1
+			if t36 != 0 {
+				p37 = i32(-9)
 			}
-			m.t0[uint(v2)].(func(int32, int32, int32, int32))(t36, p35, v4+i32(80), v7)
+			m.t0[uint(v2)].(func(int32, int32, int32, int32))(t38, p37, v4+i32(88), v7)
 			mem = m.memory
 		}
 	l1:
 		{
-			t37 := int32(load32(mem, uint32(v3)))
-			v2 = t37
-			t38 := int32(mem[uint64(uint32(v2))+76])
-			if t38 == 0 {
+			t39 := int32(load32(mem, uint32(v3)))
+			v2 = t39
+			t40 := int32(mem[uint64(uint32(v2))+76])
+			if t40 == 0 {
 				goto l2
 			}
 			m._end_acquire(v2, i32(-9), v3)
 			mem = m.memory
 		}
 	l2:
-		t39 := int32(load32(mem, uint64(uint32(v2))+68))
-		t40 := v2
-		v3 = t39 + i32(-1)
-		store32(mem, uint64(uint32(t40))+68, uint32(v3))
-		t41 := int32(mem[uint64(uint32(v2))+65])
-		if t41 == 0 {
+		t41 := int32(load32(mem, uint64(uint32(v2))+68))
+		t42 := v2
+		v3 = t41 + i32(-1)
+		store32(mem, uint64(uint32(t42))+68, uint32(v3))
+		t43 := int32(mem[uint64(uint32(v2))+65])
+		if t43 == 0 {
 			goto l0
 		}
 		if v3 != 0 {
 			goto l0
 		}
-		t42 := int32(load32(mem, uint32(v2+i32(12))))
-		t43 := int32(load32(mem, uint32(v2+i32(8))))
-		m.t0[uint(t43)].(func(int32, int32))(v2, t42)
+		t44 := int32(load32(mem, uint32(v2+i32(12))))
+		t45 := int32(load32(mem, uint32(v2+i32(8))))
+		m.t0[uint(t45)].(func(int32, int32))(v2, t44)
 	}
 l0:
-	m.___stack_pointer = v4 + i32(176)
+	m.___stack_pointer = v4 + i32(192)
 }
 func (m *Module) _redlock_semaphore_free(v0 int32) {
 	var v1, v2, v3, v4 int32
@@ -43611,7 +44641,7 @@ func (m *Module) _redlock_semaphore_free(v0 int32) {
 		{
 			t0 := int32(mem[uint64(uint32(v0))+65])
 			if t0 != 0 {
-				m.___assert_fail(i32(47578), i32(36147), i32(533), i32(33929))
+				m.___assert_fail(i32(49455), i32(37523), i32(533), i32(34977))
 				mem = m.memory
 				panic("unreachable")
 			}
@@ -43732,7 +44762,7 @@ func (m *Module) _redlock_semaphore_free(v0 int32) {
 	}
 	return
 l4:
-	m.___assert_fail(i32(47378), i32(36147), i32(535), i32(33929))
+	m.___assert_fail(i32(49255), i32(37523), i32(535), i32(34977))
 	panic("unreachable")
 }
 func (m *Module) _redlock_semaphore_acquire(v0 int32, v1 int64, v2, v3 int32) int32 {
@@ -44007,7 +45037,7 @@ l0:
 func (m *Module) _on_extended(v0, v1, v2, v3 int32) {
 	var v4, v5, v6, v7 int32
 	t0 := m.___stack_pointer
-	v4 = t0 - i32(96)
+	v4 = t0 - i32(112)
 	m.___stack_pointer = v4
 	mem := m.memory
 	t1 := int32(load32(mem, uint32(v3)))
@@ -44016,10 +45046,10 @@ func (m *Module) _on_extended(v0, v1, v2, v3 int32) {
 	v6 = t2
 	t3 := int32(load32(mem, uint64(uint32(v5))+24))
 	v7 = t3
-	memory_copy(mem, uint32(v4), uint32(v2), uint32(i32(96)))
+	memory_copy(mem, uint32(v4+i32(8)), uint32(v2), uint32(i32(104)))
 	store32(mem, uint64(uint32(v5))+24, uint32(i32(0)))
 	t4 := int64(load64(mem, uint64(uint32(v5))+124))
-	store64(mem, uint64(uint32(v4))+68, uint64(t4))
+	store64(mem, uint64(uint32(v4))+76, uint64(t4))
 	{
 		if v7 == 0 {
 			goto l0
@@ -44030,7 +45060,7 @@ func (m *Module) _on_extended(v0, v1, v2, v3 int32) {
 		if t5&i32(255) != 0 {
 			p6 = i32(-9)
 		}
-		m.t0[uint(v7)].(func(int32, int32, int32, int32))(t7, p6, v4, v6)
+		m.t0[uint(v7)].(func(int32, int32, int32, int32))(t7, p6, v4+i32(8), v6)
 		mem = m.memory
 		t8 := int32(load32(mem, uint32(v3)))
 		v5 = t8
@@ -44062,13 +45092,13 @@ l1:
 		m.t0[uint(t14)].(func(int32, int32))(v5, t13)
 	}
 l2:
-	m.___stack_pointer = v4 + i32(96)
+	m.___stack_pointer = v4 + i32(112)
 }
 func (m *Module) _end_acquire(v0, v1, v2 int32) {
 	var v3, v4, v5, v6, v7 int32
 	var v8, v9 int64
 	t0 := m.___stack_pointer
-	v3 = t0 - i32(192)
+	v3 = t0 - i32(208)
 	m.___stack_pointer = v3
 	v4 = i32(0)
 	mem := m.memory
@@ -44139,10 +45169,10 @@ l0:
 	v6 = t15
 	t16 := int32(load32(mem, uint64(uint32(v0))+16))
 	v5 = t16
-	memory_copy(mem, uint32(v3+i32(96)), uint32(v3), uint32(i32(96)))
+	memory_copy(mem, uint32(v3+i32(104)), uint32(v3), uint32(i32(104)))
 	store32(mem, uint64(uint32(v0))+16, uint32(i32(0)))
 	t17 := int64(load64(mem, uint64(uint32(v0))+124))
-	store64(mem, uint64(uint32(v3))+164, uint64(t17))
+	store64(mem, uint64(uint32(v3))+172, uint64(t17))
 	{
 		if v5 == 0 {
 			goto l5
@@ -44153,10 +45183,10 @@ l0:
 		if t18&i32(255) != 0 {
 			p19 = i32(-9)
 		}
-		m.t0[uint(v5)].(func(int32, int32, int32, int32))(t20, p19, v3+i32(96), v6)
+		m.t0[uint(v5)].(func(int32, int32, int32, int32))(t20, p19, v3+i32(104), v6)
 	}
 l5:
-	m.___stack_pointer = v3 + i32(192)
+	m.___stack_pointer = v3 + i32(208)
 }
 func (m *Module) _redlock_semaphore_release(v0, v1, v2 int32) int32 {
 	var v3, v4 int32
@@ -44218,7 +45248,7 @@ func (m *Module) _redlock_semaphore_release(v0, v1, v2 int32) int32 {
 func (m *Module) _on_released(v0, v1, v2, v3 int32) {
 	var v4, v5, v6, v7 int32
 	t0 := m.___stack_pointer
-	v4 = t0 - i32(96)
+	v4 = t0 - i32(112)
 	m.___stack_pointer = v4
 	m._reuse_slot(v3)
 	mem := m.memory
@@ -44229,10 +45259,10 @@ func (m *Module) _on_released(v0, v1, v2, v3 int32) {
 	v6 = t2
 	t3 := int32(load32(mem, uint64(uint32(v5))+32))
 	v7 = t3
-	memory_copy(mem, uint32(v4), uint32(v2), uint32(i32(96)))
+	memory_copy(mem, uint32(v4+i32(8)), uint32(v2), uint32(i32(104)))
 	store32(mem, uint64(uint32(v5))+32, uint32(i32(0)))
 	t4 := int64(load64(mem, uint64(uint32(v5))+124))
-	store64(mem, uint64(uint32(v4))+68, uint64(t4))
+	store64(mem, uint64(uint32(v4))+76, uint64(t4))
 	{
 		if v7 == 0 {
 			goto l0
@@ -44243,7 +45273,7 @@ func (m *Module) _on_released(v0, v1, v2, v3 int32) {
 		if t5&i32(255) != 0 {
 			p6 = i32(-9)
 		}
-		m.t0[uint(v7)].(func(int32, int32, int32, int32))(t7, p6, v4, v6)
+		m.t0[uint(v7)].(func(int32, int32, int32, int32))(t7, p6, v4+i32(8), v6)
 		mem = m.memory
 		t8 := int32(load32(mem, uint32(v3)))
 		v5 = t8
@@ -44275,7 +45305,7 @@ l1:
 		m.t0[uint(t14)].(func(int32, int32))(v5, t13)
 	}
 l2:
-	m.___stack_pointer = v4 + i32(96)
+	m.___stack_pointer = v4 + i32(112)
 }
 func (m *Module) _reuse_slot(v0 int32) {
 	var v1, v2 int32
@@ -44597,7 +45627,7 @@ func (m *Module) _on_acquired(v0, v1, v2, v3 int32) {
 					store32(mem, uint64(uint32(v3))+8, uint32(i32(0)))
 					v5 = v1 + i32(7)
 					if uint32(v5) < uint32(i32(4)) {
-						t6 := int32(load32(mem, uint32(v5<<2+i32(49208))))
+						t6 := int32(load32(mem, uint32(v5<<2+i32(51128))))
 						v5 = t6
 						{
 							t7 := int32(load32(mem, uint64(uint32(v0))+92))
@@ -44606,7 +45636,7 @@ func (m *Module) _on_acquired(v0, v1, v2, v3 int32) {
 							if uint32(v7) > uint32(i32(3)) {
 								goto l4
 							}
-							t8 := int32(load32(mem, uint32(v7<<2+i32(49208))))
+							t8 := int32(load32(mem, uint32(v7<<2+i32(51128))))
 							v2 = t8
 						}
 					l4:
@@ -44820,7 +45850,7 @@ func (m *Module) _rlk_admit(v0 int32) {
 			mem = m.memory
 			v3 = t4
 			store32(mem, uint64(uint32(v1))+16, uint32(v2))
-			m._rlk_node_error_set(v0+i32(3804), v3, i32(26825), v1+i32(16))
+			m._rlk_node_error_set(v0+i32(3804), v3, i32(27494), v1+i32(16))
 			mem = m.memory
 			mem[uint32(v0+i32(3800))] = byte(i32(1))
 			m._rlk_restart_guard_finish(v0, i64(0), i64(0))
@@ -44840,11 +45870,11 @@ func (m *Module) _rlk_admit(v0 int32) {
 		t10 := int64(load32(mem, uint32(v2+i32(12))))
 		t11 := int64(uint64(t10*v4+i64(999)) / uint64(i64(1000)))
 		store64(mem, uint32(t8), uint64(v4*i64(1000)+t11+i64(2000)))
-		_ = m._snprintf(v1+i32(32), i32(24), i32(10294), v1)
+		_ = m._snprintf(v1+i32(32), i32(24), i32(10308), v1)
 		mem = m.memory
-		store32(mem, uint64(uint32(v1))+28, uint32(i32(48015)))
+		store32(mem, uint64(uint32(v1))+28, uint32(i32(49903)))
 		store32(mem, uint64(uint32(v1))+24, uint32(v1+i32(32)))
-		m._rlk_restart_guard_run_script(v0, i32(77), i32(24088), v1+i32(24), i32(2))
+		m._rlk_restart_guard_run_script(v0, i32(77), i32(24673), v1+i32(24), i32(2))
 	}
 l1:
 	m.___stack_pointer = v1 + i32(64)
@@ -44950,11 +45980,11 @@ func (m *Module) _decide(v0 int32) {
 				t21 := int64(load32(mem, uint32(v6+i32(12))))
 				t22 := int64(uint64(t21*v8+i64(999)) / uint64(i64(1000)))
 				store64(mem, uint32(t19), uint64(v8*i64(1000)+t22+i64(2000)))
-				_ = m._snprintf(v1+i32(32), i32(24), i32(10294), v1)
+				_ = m._snprintf(v1+i32(32), i32(24), i32(10308), v1)
 				mem = m.memory
-				store32(mem, uint64(uint32(v1))+28, uint32(i32(41787)))
+				store32(mem, uint64(uint32(v1))+28, uint32(i32(43606)))
 				store32(mem, uint64(uint32(v1))+24, uint32(v1+i32(32)))
-				m._rlk_restart_guard_run_script(v7, i32(77), i32(24088), v1+i32(24), i32(2))
+				m._rlk_restart_guard_run_script(v7, i32(77), i32(24673), v1+i32(24), i32(2))
 				mem = m.memory
 				goto l3
 			}
@@ -44962,7 +45992,7 @@ func (m *Module) _decide(v0 int32) {
 			t24 := int32(load32(mem, uint64(uint32(v5))+4))
 			t25 := int32(load32(mem, uint64(uint32(t24))+4))
 			store32(mem, uint64(uint32(v1))+16, uint32(t25+i32(1)))
-			m._rlk_node_error_set(v7+i32(3804), i32(1), i32(32831), v1+i32(16))
+			m._rlk_node_error_set(v7+i32(3804), i32(1), i32(33711), v1+i32(16))
 			mem = m.memory
 			m._rlk_restart_guard_finish(v7, i64(0), i64(0))
 			mem = m.memory
@@ -44997,7 +46027,7 @@ func (m *Module) _on_judged(v0, v1, v2 int32) {
 			default:
 				goto l2
 			case 4:
-				m._refused(v0, v1, i32(12819))
+				m._refused(v0, v1, i32(12932))
 				mem = m.memory
 				goto l0
 			case 0:
@@ -45014,7 +46044,7 @@ func (m *Module) _on_judged(v0, v1, v2 int32) {
 						goto l4
 					}
 					t7 := int32(load32(mem, uint64(uint32(v4))+28))
-					t8 := m._strcmp(t7, i32(10228))
+					t8 := m._strcmp(t7, i32(10242))
 					mem = m.memory
 					if t8 != 0 {
 						goto l4
@@ -45026,16 +46056,16 @@ func (m *Module) _on_judged(v0, v1, v2 int32) {
 					t11 := int32(load32(mem, uint64(uint32(v4))+300))
 					t12 := v3
 					v4 = t11
-					t13 := m._strstr(v4, i32(28226))
+					t13 := m._strstr(v4, i32(29092))
 					mem = m.memory
 					v5 = t13
 					v6 = v5 + i32(19)
 					store32(mem, uint64(uint32(t12))+52, uint32(v6))
 					store32(mem, uint64(uint32(v3))+48, uint32(v4))
-					store32(mem, uint64(uint32(v3))+44, uint32(i32(43629)))
-					store32(mem, uint64(uint32(v3))+40, uint32(i32(43629)))
-					store32(mem, uint64(uint32(v3))+36, uint32(i32(49232)))
-					store32(mem, uint64(uint32(v3))+32, uint32(i32(38404)))
+					store32(mem, uint64(uint32(v3))+44, uint32(i32(45484)))
+					store32(mem, uint64(uint32(v3))+40, uint32(i32(45484)))
+					store32(mem, uint64(uint32(v3))+36, uint32(i32(51152)))
+					store32(mem, uint64(uint32(v3))+32, uint32(i32(40084)))
 					store32(mem, uint64(uint32(v3))+16, uint32(v5-v4))
 					store64(mem, uint64(uint32(v3))+8, uint64(i64(0x100000001)))
 					store64(mem, uint32(v3), uint64(i64(0x2a400000004)))
@@ -45072,12 +46102,12 @@ func (m *Module) _on_judged(v0, v1, v2 int32) {
 						goto l5
 					}
 					t26 := int32(load32(mem, uint64(uint32(v4))+28))
-					t27 := m._strcmp(t26, i32(35196))
+					t27 := m._strcmp(t26, i32(36253))
 					mem = m.memory
 					if t27 != 0 {
 						goto l5
 					}
-					m._rlk_node_error_set(v0+i32(3804), i32(1), i32(27026), i32(0))
+					m._rlk_node_error_set(v0+i32(3804), i32(1), i32(27695), i32(0))
 					mem = m.memory
 					mem[uint32(v0+i32(3800))] = byte(i32(1))
 					m._rlk_restart_guard_finish(v0, i64(0), i64(0))
@@ -45096,7 +46126,7 @@ func (m *Module) _on_judged(v0, v1, v2 int32) {
 					goto l2
 				}
 				t32 := int32(load32(mem, uint64(uint32(v4))+28))
-				t33 := m._strcmp(t32, i32(14718))
+				t33 := m._strcmp(t32, i32(14989))
 				mem = m.memory
 				if t33 != 0 {
 					goto l2
@@ -45131,7 +46161,7 @@ func (m *Module) _refused(v0, v1, v2 int32) {
 			goto l0
 		}
 		t3 := int32(load32(mem, uint64(uint32(v1))+28))
-		t4 := m._strstr(t3, i32(34474))
+		t4 := m._strstr(t3, i32(35522))
 		mem = m.memory
 		if t4 == 0 {
 			goto l0
@@ -45139,7 +46169,7 @@ func (m *Module) _refused(v0, v1, v2 int32) {
 		store32(mem, uint64(uint32(v3))+4, uint32(i32(128)))
 		store32(mem, uint32(v3), uint32(v2))
 		store32(mem, uint64(uint32(v3))+8, uint32(v3+i32(152)|i32(4)))
-		m._rlk_node_error_set(v0+i32(3804), i32(25), i32(15954), v3)
+		m._rlk_node_error_set(v0+i32(3804), i32(25), i32(16227), v3)
 		mem = m.memory
 		goto l1
 	}
@@ -45173,7 +46203,7 @@ func (m *Module) _on_looked(v0, v1, v2 int32) {
 			default:
 				goto l2
 			case 4:
-				m._refused(v0, v1, i32(12930))
+				m._refused(v0, v1, i32(13043))
 				mem = m.memory
 				goto l0
 			case 0:
@@ -45193,7 +46223,7 @@ func (m *Module) _on_looked(v0, v1, v2 int32) {
 			}
 		}
 	l2:
-		m._rlk_link_unexpected(v0, i32(38404))
+		m._rlk_link_unexpected(v0, i32(40084))
 		mem = m.memory
 		goto l0
 	l4:
@@ -45215,7 +46245,7 @@ func (m *Module) _on_looked(v0, v1, v2 int32) {
 		{
 			t9 := int32(load32(mem, uint64(uint32(v1))+28))
 			v4 = t9
-			t10 := m._strcmp(v4, i32(43629))
+			t10 := m._strcmp(v4, i32(45484))
 			mem = m.memory
 			if t10 != 0 {
 				goto l6
@@ -45234,16 +46264,16 @@ func (m *Module) _on_looked(v0, v1, v2 int32) {
 		t14 := int32(load32(mem, uint64(uint32(v5))+300))
 		t15 := v3
 		v5 = t14
-		t16 := m._strstr(v5, i32(28226))
+		t16 := m._strstr(v5, i32(29092))
 		mem = m.memory
 		v6 = t16
 		v7 = v6 + i32(19)
 		store32(mem, uint64(uint32(t15))+52, uint32(v7))
 		store32(mem, uint64(uint32(v3))+48, uint32(v5))
 		store32(mem, uint64(uint32(v3))+44, uint32(v4))
-		store32(mem, uint64(uint32(v3))+40, uint32(i32(43629)))
-		store32(mem, uint64(uint32(v3))+36, uint32(i32(49232)))
-		store32(mem, uint64(uint32(v3))+32, uint32(i32(38404)))
+		store32(mem, uint64(uint32(v3))+40, uint32(i32(45484)))
+		store32(mem, uint64(uint32(v3))+36, uint32(i32(51152)))
+		store32(mem, uint64(uint32(v3))+32, uint32(i32(40084)))
 		store32(mem, uint64(uint32(v3))+8, uint32(i32(1)))
 		store64(mem, uint32(v3), uint64(i64(0x2a400000004)))
 		t17 := m._strlen(v4)
@@ -45285,7 +46315,7 @@ func (m *Module) _found_lock(v0, v1 int32) {
 	m._rlk_server_text(v0, v2+i32(16), i32(64), t1, t2)
 	mem = m.memory
 	store32(mem, uint32(v2), uint32(v2+i32(16)))
-	m._rlk_node_error_set(v0+i32(3804), i32(1), i32(32942), v2)
+	m._rlk_node_error_set(v0+i32(3804), i32(1), i32(33822), v2)
 	mem = m.memory
 	mem[uint32(v0+i32(3800))] = byte(i32(1))
 	m._rlk_restart_guard_finish(v0, i64(0), i64(0))
@@ -45330,7 +46360,7 @@ func (m *Module) _rlk_link_connect(v0 int32) {
 					}
 					store32(mem, uint64(uint32(v1))+4, uint32(v3))
 					store32(mem, uint32(v1), uint32(i32(63)))
-					_ = m._snprintf(v0+i32(2710), i32(64), i32(15974), v1)
+					_ = m._snprintf(v0+i32(2710), i32(64), i32(16261), v1)
 					mem = m.memory
 					goto l1
 				}
@@ -45433,7 +46463,7 @@ func (m *Module) _rlk_link_connect(v0 int32) {
 			v4 = t33
 			store32(mem, uint64(uint32(v1))+36, uint32(v3))
 			store32(mem, uint64(uint32(v1))+32, uint32(v4+i32(1)))
-			m._rlk_trace(v2, i32(15781), v1+i32(32))
+			m._rlk_trace(v2, i32(16061), v1+i32(32))
 			mem = m.memory
 			mem[uint64(uint32(v0))+2709] = byte(i32(1))
 			store32(mem, uint64(uint32(v0))+3740, uint32(i32(0)))
@@ -45445,7 +46475,7 @@ func (m *Module) _rlk_link_connect(v0 int32) {
 	l8:
 		store32(mem, uint64(uint32(v0))+3740, uint32(v4))
 		store32(mem, uint64(uint32(v1))+16, uint32(v3))
-		m._rlk_node_error_set(v2, i32(7), i32(16614), v1+i32(16))
+		m._rlk_node_error_set(v2, i32(7), i32(17105), v1+i32(16))
 		mem = m.memory
 		t34 := int32(load32(mem, uint64(uint32(v0))+5592))
 		m._rlk_link_fail(v0, t34, v0+i32(5596))
@@ -45533,7 +46563,7 @@ func (m *Module) _use_found(v0, v1 int32) {
 	}
 l1:
 	store32(mem, uint64(uint32(v2))+32, uint32(v1+i32(1028)))
-	_ = m._snprintf(v2+i32(48), i32(128), i32(16745), v2+i32(32))
+	_ = m._snprintf(v2+i32(48), i32(128), i32(17236), v2+i32(32))
 	mem = m.memory
 	m._rlk_link_forget_lookup(v0)
 	mem = m.memory
@@ -45560,7 +46590,7 @@ l1:
 			t11 := int32(load32(mem, uint64(uint32(v3))+4))
 			store32(mem, uint64(uint32(v2))+16, uint32(t11+i32(1)))
 			store32(mem, uint64(uint32(v2))+20, uint32(v2+i32(48)))
-			m._rlk_trace(v1, i32(15781), v2+i32(16))
+			m._rlk_trace(v1, i32(16061), v2+i32(16))
 			mem = m.memory
 			mem[uint32(v0+i32(2709))] = byte(i32(1))
 			store32(mem, uint32(v0+i32(3740)), uint32(i32(0)))
@@ -45569,7 +46599,7 @@ l1:
 	l3:
 		store32(mem, uint32(v0+i32(3740)), uint32(v1))
 		store32(mem, uint32(v2), uint32(v2+i32(48)))
-		m._rlk_node_error_set(v0+i32(5592), i32(7), i32(16614), v2)
+		m._rlk_node_error_set(v0+i32(5592), i32(7), i32(17105), v2)
 		mem = m.memory
 		t12 := int32(load32(mem, uint64(uint32(v0))+5592))
 		m._rlk_link_fail(v0, t12, v0+i32(5596))
@@ -45609,7 +46639,7 @@ func (m *Module) _connect_to_next(v0 int32) {
 l0:
 	mem[uint32(v0+i32(3744))] = byte(v1)
 	{
-		t5 := m._rlk_dial(v0, i32(49912), v0+i32(1960), v0+i32(5592))
+		t5 := m._rlk_dial(v0, i32(51832), v0+i32(1960), v0+i32(5592))
 		mem = m.memory
 		v1 = t5
 		if v1 != 0 {
@@ -45810,9 +46840,9 @@ func (m *Module) _on_patience(v0 int32, v1 int64) {
 				v0 = t7
 				t8 := int32(load32(mem, uint64(uint32(v4))+4))
 				v4 = t8
-				store32(mem, uint64(uint32(v2))+20, uint32(i32(12777)))
+				store32(mem, uint64(uint32(v2))+20, uint32(i32(12890)))
 				store32(mem, uint64(uint32(v2))+16, uint32(v4+i32(1)))
-				m._rlk_trace(v0, i32(15781), v2+i32(16))
+				m._rlk_trace(v0, i32(16061), v2+i32(16))
 				mem = m.memory
 				mem[uint64(uint32(v3))+2709] = byte(i32(1))
 				store32(mem, uint64(uint32(v3))+3740, uint32(i32(0)))
@@ -45822,8 +46852,8 @@ func (m *Module) _on_patience(v0 int32, v1 int64) {
 			}
 		l2:
 			store32(mem, uint64(uint32(v3))+3740, uint32(v0))
-			store32(mem, uint32(v2), uint32(i32(12777)))
-			m._rlk_node_error_set(v3+i32(5592), i32(7), i32(16614), v2)
+			store32(mem, uint32(v2), uint32(i32(12890)))
+			m._rlk_node_error_set(v3+i32(5592), i32(7), i32(17105), v2)
 			mem = m.memory
 			t9 := int32(load32(mem, uint64(uint32(v3))+5592))
 			m._rlk_link_fail(v3, t9, v3+i32(5596))
@@ -45841,7 +46871,7 @@ func (m *Module) _on_patience(v0 int32, v1 int64) {
 				if t10 == 0 {
 					goto l4
 				}
-				m._rlk_node_error_set(v3+i32(5592), i32(1), i32(30680), i32(0))
+				m._rlk_node_error_set(v3+i32(5592), i32(1), i32(31524), i32(0))
 				mem = m.memory
 				goto l5
 			}
@@ -45897,7 +46927,7 @@ l3:
 }
 func (m *Module) _on_vanished(v0 int32) {
 	m._rlk_link_close(v0)
-	m._rlk_link_lost(v0, i32(49924))
+	m._rlk_link_lost(v0, i32(51844))
 }
 func (m *Module) _rlk_link_move(v0, v1, v2, v3 int32) {
 	mem := m.memory
@@ -45974,7 +47004,7 @@ func (m *Module) _on_ready(v0 int32) {
 	}
 }
 func (m *Module) _rlk_credentials_file_read(v0, v1 int32) int32 {
-	var v2, v3, v4, v5, v6 int32
+	var v2, v3, v4, v5, v6, v7, v8 int32
 	t0 := m.___stack_pointer
 	v2 = t0 - i32(144)
 	m.___stack_pointer = v2
@@ -45984,34 +47014,34 @@ func (m *Module) _rlk_credentials_file_read(v0, v1 int32) int32 {
 			{
 				t1 := m._open(v1, i32(0x4000004), i32(0))
 				mem = m.memory
-				v1 = t1
-				if v1 < i32(0) {
-					t5 := int32(load32(mem, uint32(m.___tls_base+i32(60200))))
+				v3 = t1
+				if v3 < i32(0) {
+					t5 := int32(load32(mem, uint32(m.___tls_base+i32(62216))))
 					t6 := m._strerror(t5)
 					mem = m.memory
-					v3 = t6
+					v4 = t6
 					goto l3
 				}
-				t2 := m._fstat(v1, v2)
+				t2 := m._fstat(v3, v2)
 				mem = m.memory
 				if t2 == 0 {
 					goto l1
 				}
-				t3 := int32(load32(mem, uint32(m.___tls_base+i32(60200))))
+				t3 := int32(load32(mem, uint32(m.___tls_base+i32(62216))))
 				t4 := m._strerror(t3)
 				mem = m.memory
-				v3 = t4
+				v4 = t4
 				goto l2
 			}
 		l1:
-			v3 = i32(28482)
+			v4 = i32(29348)
 			t7 := int32(load32(mem, uint64(uint32(v2))+24))
 			if t7&i32(57344) == i32(0x8000) {
 				goto l4
 			}
 		}
 	l2:
-		_ = m._close(v1)
+		_ = m._close(v3)
 		mem = m.memory
 	l3:
 		store64(mem, uint32(v0), uint64(i64(0)))
@@ -46020,170 +47050,179 @@ func (m *Module) _rlk_credentials_file_read(v0, v1 int32) int32 {
 	l4:
 		t9 := m._malloc(i32(0x20001))
 		mem = m.memory
-		v4 = t9
+		v5 = t9
 		store64(mem, uint32(v0+i32(8)), uint64(i64(0)))
 		store64(mem, uint32(v0), uint64(i64(0)))
 		{
-			if v4 != 0 {
+			if v5 != 0 {
 				goto l6
 			}
 			t10 := m._strerror(i32(48))
 			mem = m.memory
-			v3 = t10
+			v4 = t10
 			goto l7
 		}
 	l6:
 		{
 			{
-				t11 := m._rlk_file_read(v1, v4, i32(0x20001))
+				t11 := m._rlk_file_read(v3, v5, i32(0x20001))
 				mem = m.memory
-				v5 = t11
-				if v5 > i32(-1) {
+				v1 = t11
+				if v1 > i32(-1) {
 					goto l8
 				}
-				t12 := int32(load32(mem, uint32(m.___tls_base+i32(60200))))
+				t12 := int32(load32(mem, uint32(m.___tls_base+i32(62216))))
 				t13 := m._strerror(t12)
 				mem = m.memory
-				v3 = t13
+				v4 = t13
 				goto l9
 			}
 		l8:
-			v3 = i32(50128)
-			if uint32(v5) > uint32(i32(0x20000)) {
+			v4 = i32(52048)
+			if uint32(v1) > uint32(i32(0x20000)) {
 				goto l9
 			}
-			t14 := m._rlk_file_normalize(v4, v5)
+			t14 := m._rlk_file_normalize(v5, v1)
 			mem = m.memory
 			t15 := v0
-			v5 = t14
-			store32(mem, uint64(uint32(t15))+8, uint32(v5))
-			if v5 != 0 {
+			v6 = t14
+			store32(mem, uint64(uint32(t15))+8, uint32(v6))
+			if v6 != 0 {
 				goto l10
 			}
-			v3 = i32(10363)
+			v4 = i32(10377)
 			goto l9
 		l10:
-			t16 := m._strlen(v5)
+			t16 := m._strlen(v6)
 			mem = m.memory
-			store32(mem, uint64(uint32(v0))+12, uint32(t16))
+			v1 = t16
+			store32(mem, uint64(uint32(v0))+4, uint32(i32(49903)))
+			store32(mem, uint64(uint32(v0))+12, uint32(v1))
+			store32(mem, uint32(v0), uint32(i32(49903)))
+		l16:
+			v7 = i32(0)
 			{
-				t17 := m._strlen(v5)
+				t17 := m._strchr(v6, i32(10))
 				mem = m.memory
-				v3 = t17
-				if v3 == 0 {
+				v1 = t17
+				if v1 == 0 {
 					goto l11
 				}
-				v3 = v3 + i32(-1)
-			l12:
-				{
-					v6 = v5 + v3
-					t18 := int32(mem[uint32(v6)])
-					if t18 != i32(10) {
-						goto l11
-					}
-					mem[uint32(v6)] = byte(i32(0))
-					t19 := int32(load32(mem, uint64(uint32(v0))+8))
-					v5 = t19
-					v3 = v3 + i32(-1)
-					if v3 != i32(-1) {
-						goto l12
-					}
-				}
+				mem[uint32(v1)] = byte(i32(0))
+				v7 = v1 + i32(1)
 			}
 		l11:
-			t20 := m._strchr(v5, i32(10))
-			mem = m.memory
-			t21 := v0
-			t22 := v5
-			v3 = t20
-			p23 := i32(48015)
-			if v3 != 0 {
-				p23 = t22
-			}
-			store32(mem, uint32(t21), uint32(p23))
+			v1 = v6
 			{
-				if v3 != 0 {
-					goto l13
+				t18 := m._rlk_blank_at(v6)
+				mem = m.memory
+				v8 = t18
+				if v8 == 0 {
+					goto l12
 				}
-				store32(mem, uint64(uint32(v0))+4, uint32(v5))
-				goto l14
+				v1 = v6
 			l13:
-				store32(mem, uint64(uint32(v0))+4, uint32(v3+i32(1)))
-				mem[uint32(v3)] = byte(i32(0))
-				t24 := int32(load32(mem, uint64(uint32(v0))+4))
-				v5 = t24
+				{
+					v1 = v1 + v8
+					t19 := m._rlk_blank_at(v1)
+					mem = m.memory
+					v8 = t19
+					if v8 != 0 {
+						goto l13
+					}
+				}
+			}
+		l12:
+			{
+				t20 := int32(mem[uint32(v1)])
+				if t20 == 0 {
+					goto l14
+				}
+				{
+					t21 := int32(load32(mem, uint32(v0)))
+					t22 := int32(mem[uint32(t21)])
+					if t22 == 0 {
+						goto l15
+					}
+					v4 = i32(35415)
+					goto l9
+				}
+			l15:
+				t23 := int32(load32(mem, uint64(uint32(v0))+4))
+				v1 = t23
+				store32(mem, uint64(uint32(v0))+4, uint32(v6))
+				store32(mem, uint32(v0), uint32(v1))
 			}
 		l14:
+			v6 = v7
+			if v7 != 0 {
+				goto l16
+			}
 			{
-				t25 := int32(mem[uint32(v5)])
+				t24 := int32(load32(mem, uint64(uint32(v0))+4))
+				v1 = t24
+				t25 := int32(mem[uint32(v1)])
 				if t25 != 0 {
-					goto l15
+					goto l17
 				}
-				v3 = i32(9372)
+				v4 = i32(9372)
 				goto l9
 			}
-		l15:
-			v3 = i32(34367)
-			t26 := m._strchr(v5, i32(10))
+		l17:
+			t26 := int32(load32(mem, uint32(v0)))
+			t27 := m._strlen(t26)
 			mem = m.memory
-			if t26 != 0 {
+			if uint32(t27) > uint32(i32(0xffff)) {
 				goto l9
 			}
-			v3 = i32(50128)
-			t27 := int32(load32(mem, uint32(v0)))
-			t28 := m._strlen(t27)
+			t28 := m._strlen(v1)
 			mem = m.memory
+			p29 := i32(0)
 			if uint32(t28) > uint32(i32(0xffff)) {
-				goto l9
+				p29 = i32(52048)
 			}
-			t29 := m._strlen(v5)
-			mem = m.memory
-			p30 := i32(0)
-			if uint32(t29) > uint32(i32(0xffff)) {
-				p30 = i32(50128)
-			}
-			v3 = p30
+			v4 = p29
 		}
 	l9:
-		memory_zero(mem, uint32(v4), uint32(i32(0x20001)))
+		memory_zero(mem, uint32(v5), uint32(i32(0x20001)))
 	l7:
-		m._free(v4)
+		m._free(v5)
 		mem = m.memory
-		_ = m._close(v1)
+		_ = m._close(v3)
 		mem = m.memory
-		if v3 != 0 {
-			goto l16
+		if v4 != 0 {
+			goto l18
 		}
-		v3 = i32(0)
+		v4 = i32(0)
 		goto l5
-	l16:
+	l18:
 		{
-			t32 := int32(load32(mem, uint64(uint32(v0))+8))
-			v1 = t32
+			t31 := int32(load32(mem, uint64(uint32(v0))+8))
+			v1 = t31
 			if v1 == 0 {
-				goto l17
+				goto l19
 			}
 			{
-				t33 := int32(load32(mem, uint64(uint32(v0))+12))
-				v4 = t33
-				if v4 == 0 {
-					goto l18
+				t32 := int32(load32(mem, uint64(uint32(v0))+12))
+				v8 = t32
+				if v8 == 0 {
+					goto l20
 				}
-				memory_zero(mem, uint32(v1), uint32(v4))
-				t34 := int32(load32(mem, uint64(uint32(v0))+8))
-				v1 = t34
+				memory_zero(mem, uint32(v1), uint32(v8))
+				t33 := int32(load32(mem, uint64(uint32(v0))+8))
+				v1 = t33
 			}
-		l18:
+		l20:
 			m._free(v1)
 			mem = m.memory
 		}
-	l17:
+	l19:
 		store64(mem, uint32(v0), uint64(i64(0)))
 		store64(mem, uint32(v0+i32(8)), uint64(i64(0)))
 	}
 l5:
 	m.___stack_pointer = v2 + i32(144)
-	return v3
+	return v4
 }
 func (m *Module) _rlk_credentials_file_drop(v0 int32) {
 	var v1, v2 int32
@@ -46227,7 +47266,7 @@ func (m *Module) _redlock_credentials_set(v0, v1, v2 int32) int32 {
 		if t0 == 0 {
 			goto l0
 		}
-		p1 := i32(48015)
+		p1 := i32(49903)
 		if v1 != 0 {
 			p1 = v1
 		}
@@ -46400,8 +47439,8 @@ func (m *Module) _rlk_credentials_get(v0, v1, v2, v3, v4 int32) int32 {
 	v7 = v4 + i32(4)
 	store32(mem, uint64(uint32(t2))+20, uint32(v7))
 	store64(mem, uint64(uint32(v0))+12, uint64(i64(0)))
-	store32(mem, uint64(uint32(v0))+8, uint32(i32(48015)))
-	store32(mem, uint64(uint32(v0))+4, uint32(i32(48015)))
+	store32(mem, uint64(uint32(v0))+8, uint32(i32(49903)))
+	store32(mem, uint64(uint32(v0))+4, uint32(i32(49903)))
 	store32(mem, uint32(v0), uint32(v6))
 	{
 		{
@@ -46409,17 +47448,17 @@ func (m *Module) _rlk_credentials_get(v0, v1, v2, v3, v4 int32) int32 {
 			if t3 == 0 {
 				goto l0
 			}
-			t4 := int64(load64(mem, uint64(uint32(i32(0)))+30223))
+			t4 := int64(load64(mem, uint64(uint32(i32(0)))+31067))
 			store64(mem, uint32(v7+i32(37)), uint64(t4))
-			t5 := int64(load64(mem, uint64(uint32(i32(0)))+30218))
+			t5 := int64(load64(mem, uint64(uint32(i32(0)))+31062))
 			store64(mem, uint32(v7+i32(32)), uint64(t5))
-			t6 := int64(load64(mem, uint64(uint32(i32(0)))+30210))
+			t6 := int64(load64(mem, uint64(uint32(i32(0)))+31054))
 			store64(mem, uint32(v7+i32(24)), uint64(t6))
-			t7 := int64(load64(mem, uint64(uint32(i32(0)))+30202))
+			t7 := int64(load64(mem, uint64(uint32(i32(0)))+31046))
 			store64(mem, uint32(v7+i32(16)), uint64(t7))
-			t8 := int64(load64(mem, uint64(uint32(i32(0)))+30194))
+			t8 := int64(load64(mem, uint64(uint32(i32(0)))+31038))
 			store64(mem, uint32(v7+i32(8)), uint64(t8))
-			t9 := int64(load64(mem, uint64(uint32(i32(0)))+30186))
+			t9 := int64(load64(mem, uint64(uint32(i32(0)))+31030))
 			store64(mem, uint32(v7), uint64(t9))
 			t10 := int32(load32(mem, uint64(uint32(v1))+8))
 			t11 := int32(load32(mem, uint64(uint32(v1))+4))
@@ -46433,11 +47472,11 @@ func (m *Module) _rlk_credentials_get(v0, v1, v2, v3, v4 int32) int32 {
 		if v3 == 0 {
 			goto l2
 		}
-		t14 := int32(mem[uint64(uint32(i32(0)))+47773])
+		t14 := int32(mem[uint64(uint32(i32(0)))+49661])
 		mem[uint32(v7+i32(16))] = byte(t14)
-		t15 := int64(load64(mem, uint64(uint32(i32(0)))+47765))
+		t15 := int64(load64(mem, uint64(uint32(i32(0)))+49653))
 		store64(mem, uint32(v7+i32(8)), uint64(t15))
-		t16 := int64(load64(mem, uint64(uint32(i32(0)))+47757))
+		t16 := int64(load64(mem, uint64(uint32(i32(0)))+49645))
 		store64(mem, uint32(v7), uint64(t16))
 		v7 = i32(-1)
 		{
@@ -46483,7 +47522,7 @@ func (m *Module) _rlk_credentials_get(v0, v1, v2, v3, v4 int32) int32 {
 	l3:
 		store32(mem, uint64(uint32(v5))+4, uint32(v1))
 		store32(mem, uint32(v5), uint32(v3))
-		_ = m._snprintf(v5+i32(16), i32(512), i32(16589), v5)
+		_ = m._snprintf(v5+i32(16), i32(512), i32(17029), v5)
 		mem = m.memory
 		t25 := int32(load32(mem, uint64(uint32(v0))+20))
 		v1 = t25
@@ -46554,6 +47593,105 @@ l6:
 l9:
 	m.___stack_pointer = v5 + i32(576)
 	return v7
+}
+func (m *Module) _rlk_credentials_explain(v0, v1 int32) {
+	var v2, v3, v4, v5, v6, v7 int32
+	t0 := m.___stack_pointer
+	v2 = t0 - i32(208)
+	m.___stack_pointer = v2
+	mem := m.memory
+	memory_copy(mem, uint32(v2+i32(8)), uint32(v1), uint32(i32(196)))
+	{
+		{
+			{
+				t1 := int32(load32(mem, uint64(uint32(v0))+8))
+				v3 = t1
+				if v3 == 0 {
+					goto l0
+				}
+				t2 := int32(mem[uint32(v3)])
+				if t2 == 0 {
+					goto l0
+				}
+				v4 = i32(0)
+			l3:
+				{
+					{
+						v5 = v3 + v4
+						t3 := m._rlk_blank_at(v5)
+						mem = m.memory
+						v6 = t3
+						if v6 == 0 {
+							goto l1
+						}
+						v7 = i32(35492)
+						if v4 == 0 {
+							goto l2
+						}
+						t4 := int32(mem[uint32(v3+(v6+v4))])
+						if t4 == 0 {
+							goto l2
+						}
+					}
+				l1:
+					v4 = v4 + i32(1)
+					t5 := int32(mem[uint32(v5+i32(1))])
+					if t5 != 0 {
+						goto l3
+					}
+				}
+			}
+		l0:
+			t6 := int32(load32(mem, uint64(uint32(v0))+4))
+			v3 = t6
+			if v3 == 0 {
+				goto l4
+			}
+			t7 := int32(mem[uint32(v3)])
+			if t7 == 0 {
+				goto l4
+			}
+			v4 = i32(0)
+		l6:
+			{
+				{
+					v5 = v3 + v4
+					t8 := m._rlk_blank_at(v5)
+					mem = m.memory
+					v6 = t8
+					if v6 == 0 {
+						goto l5
+					}
+					v7 = i32(33893)
+					if v4 == 0 {
+						goto l2
+					}
+					t9 := int32(mem[uint32(v3+(v6+v4))])
+					if t9 == 0 {
+						goto l2
+					}
+				}
+			l5:
+				v4 = v4 + i32(1)
+				t10 := int32(mem[uint32(v5+i32(1))])
+				if t10 != 0 {
+					goto l6
+				}
+				goto l4
+			}
+		}
+	l2:
+		t11 := int32(load32(mem, uint32(v1)))
+		if uint32(t11+i32(-21)) > uint32(i32(1)) {
+			goto l4
+		}
+		store32(mem, uint32(v2), uint32(v7))
+		store32(mem, uint64(uint32(v2))+4, uint32(v2+i32(8)|i32(4)))
+		t12 := int32(load32(mem, uint64(uint32(v2))+8))
+		m._rlk_node_error_set(v1, t12, i32(17054), v2)
+	}
+l4:
+	m.___stack_pointer = v2 + i32(208)
 }
 func (m *Module) _rlk_wire_number(v0, v1 int32) int32 {
 	var v2, v3 int32
@@ -46670,7 +47808,7 @@ func (m *Module) _rlk_decode(v0, v1, v2 int32) int32 {
 			t3 := v2
 			v1 = t2
 			store32(mem, uint64(uint32(t3))+32, uint32(v1))
-			t4 := m._rlk_wire_is_error(v1, i32(38829))
+			t4 := m._rlk_wire_is_error(v1, i32(40509))
 			mem = m.memory
 			v3 = t4
 			v1 = i32(1)
@@ -46703,7 +47841,7 @@ func (m *Module) _rlk_decode(v0, v1, v2 int32) int32 {
 					goto l9
 				}
 				t6 := int32(load32(mem, uint64(uint32(v1))+28))
-				t7 := m._strcmp(t6, i32(38417))
+				t7 := m._strcmp(t6, i32(40097))
 				mem = m.memory
 				if t7 == 0 {
 					goto l7
@@ -46711,7 +47849,7 @@ func (m *Module) _rlk_decode(v0, v1, v2 int32) int32 {
 			}
 		l9:
 			store32(mem, uint64(uint32(v2))+36, uint32(i32(16)))
-			store32(mem, uint64(uint32(v2))+32, uint32(i32(50176)))
+			store32(mem, uint64(uint32(v2))+32, uint32(i32(52128)))
 			store32(mem, uint32(v2), uint32(i32(6)))
 			goto l7
 		case 3:
@@ -46768,14 +47906,14 @@ func (m *Module) _rlk_decode(v0, v1, v2 int32) int32 {
 					}
 				l15:
 					store32(mem, uint64(uint32(v2))+36, uint32(i32(16)))
-					store32(mem, uint64(uint32(v2))+32, uint32(i32(50176)))
+					store32(mem, uint64(uint32(v2))+32, uint32(i32(52128)))
 					store32(mem, uint32(v2), uint32(i32(6)))
 					goto l7
 				}
 			}
 		l12:
 			store32(mem, uint64(uint32(v2))+36, uint32(i32(16)))
-			store32(mem, uint64(uint32(v2))+32, uint32(i32(50176)))
+			store32(mem, uint64(uint32(v2))+32, uint32(i32(52128)))
 			store32(mem, uint32(v2), uint32(i32(6)))
 			goto l7
 		case 1, 4, 6:
@@ -46796,17 +47934,27 @@ func (m *Module) _rlk_decode(v0, v1, v2 int32) int32 {
 					goto l7
 				l18:
 					if v4 != i64(0) {
-						if v0 != i32(1) {
+						if v0 != i32(4) {
 							goto l20
 						}
 						if v4 != i64(-1) {
 							goto l20
 						}
-						store32(mem, uint32(v2), uint32(i32(2)))
+						mem[uint64(uint32(v2))+6] = byte(i32(1))
+						store32(mem, uint32(v2), uint32(i32(1)))
 						goto l7
 					l20:
+						if v0 != i32(1) {
+							goto l21
+						}
+						if v4 != i64(-1) {
+							goto l21
+						}
+						store32(mem, uint32(v2), uint32(i32(2)))
+						goto l7
+					l21:
 						store32(mem, uint64(uint32(v2))+36, uint32(i32(16)))
-						store32(mem, uint64(uint32(v2))+32, uint32(i32(50176)))
+						store32(mem, uint64(uint32(v2))+32, uint32(i32(52128)))
 						store32(mem, uint32(v2), uint32(i32(6)))
 						goto l7
 					}
@@ -46829,7 +47977,7 @@ func (m *Module) _rlk_decode(v0, v1, v2 int32) int32 {
 				goto l7
 			}
 			store32(mem, uint64(uint32(v2))+36, uint32(i32(16)))
-			store32(mem, uint64(uint32(v2))+32, uint32(i32(50176)))
+			store32(mem, uint64(uint32(v2))+32, uint32(i32(52128)))
 			store32(mem, uint32(v2), uint32(i32(6)))
 			goto l7
 		case 7:
@@ -46839,7 +47987,7 @@ func (m *Module) _rlk_decode(v0, v1, v2 int32) int32 {
 			case 4:
 				goto l7
 			default:
-				goto l23
+				goto l24
 			case 0:
 				t23 := int64(load64(mem, uint64(uint32(v1))+24))
 				store64(mem, uint64(uint32(v2))+32, uint64(i64_rotl(t23, i64(32))))
@@ -46847,14 +47995,14 @@ func (m *Module) _rlk_decode(v0, v1, v2 int32) int32 {
 			case 1:
 				t24 := int32(load32(mem, uint64(uint32(v1))+36))
 				if t24 != i32(3) {
-					goto l23
+					goto l24
 				}
 				t25 := int32(load32(mem, uint64(uint32(v1))+40))
 				v1 = t25
 				t26 := int32(load32(mem, uint64(uint32(v1))+4))
 				t27 := int32(load32(mem, uint32(t26)))
 				if t27 != i32(3) {
-					goto l23
+					goto l24
 				}
 				t28 := int32(load32(mem, uint64(uint32(v1))+8))
 				v0 = t28
@@ -46891,16 +48039,16 @@ func (m *Module) _rlk_decode(v0, v1, v2 int32) int32 {
 							goto l7
 						default:
 							store32(mem, uint64(uint32(v2))+36, uint32(i32(16)))
-							store32(mem, uint64(uint32(v2))+32, uint32(i32(50176)))
+							store32(mem, uint64(uint32(v2))+32, uint32(i32(52128)))
 							store32(mem, uint32(v2), uint32(i32(6)))
 							goto l7
 						}
 					}
 				}
 			}
-		l23:
+		l24:
 			store32(mem, uint64(uint32(v2))+36, uint32(i32(16)))
-			store32(mem, uint64(uint32(v2))+32, uint32(i32(50176)))
+			store32(mem, uint64(uint32(v2))+32, uint32(i32(52128)))
 			store32(mem, uint32(v2), uint32(i32(6)))
 			goto l7
 		}
@@ -46914,7 +48062,7 @@ func (m *Module) _rlk_decode(v0, v1, v2 int32) int32 {
 		}
 		t41 := int32(load32(mem, uint64(uint32(v2))+32))
 		var p42 int32
-		if t41 != i32(50176) {
+		if t41 != i32(52128) {
 			p42 = 1
 		}
 		v1 = p42
@@ -46955,7 +48103,7 @@ func (m *Module) _decode_fenced(v0, v1, v2 int32) {
 	}
 l0:
 	store32(mem, uint64(uint32(v2))+36, uint32(i32(16)))
-	store32(mem, uint64(uint32(v2))+32, uint32(i32(50176)))
+	store32(mem, uint64(uint32(v2))+32, uint32(i32(52128)))
 	store32(mem, uint32(v2), uint32(i32(6)))
 	return
 l1:
@@ -47008,7 +48156,7 @@ l2:
 		v7 = t14 + i64(4)
 		if uint64(v7) > uint64(i64(5)) {
 			store32(mem, uint64(uint32(v2))+36, uint32(i32(16)))
-			store32(mem, uint64(uint32(v2))+32, uint32(i32(50176)))
+			store32(mem, uint64(uint32(v2))+32, uint32(i32(52128)))
 			store32(mem, uint32(v2), uint32(i32(6)))
 			return
 		}
@@ -47027,13 +48175,13 @@ l2:
 			return
 		case 1:
 			store32(mem, uint64(uint32(v2))+36, uint32(i32(54)))
-			store32(mem, uint64(uint32(v2))+32, uint32(i32(50208)))
+			store32(mem, uint64(uint32(v2))+32, uint32(i32(52160)))
 			store32(mem, uint32(v2), uint32(i32(6)))
 			return
 		default:
 			if v0 != i32(3) {
 				store32(mem, uint64(uint32(v2))+36, uint32(i32(16)))
-				store32(mem, uint64(uint32(v2))+32, uint32(i32(50176)))
+				store32(mem, uint64(uint32(v2))+32, uint32(i32(52128)))
 				store32(mem, uint32(v2), uint32(i32(6)))
 				return
 			}
@@ -47050,7 +48198,7 @@ l8:
 		return
 	}
 	store32(mem, uint64(uint32(v2))+36, uint32(i32(16)))
-	store32(mem, uint64(uint32(v2))+32, uint32(i32(50176)))
+	store32(mem, uint64(uint32(v2))+32, uint32(i32(52128)))
 	store32(mem, uint32(v2), uint32(i32(6)))
 }
 func (m *Module) _read_place(v0, v1, v2 int32) int32 {
@@ -47173,7 +48321,7 @@ l0:
 		if t12 == i32(49) {
 			p14 = 1
 		}
-		mem[uint64(uint32(t13))+6] = byte(p14)
+		mem[uint64(uint32(t13))+7] = byte(p14)
 		v3 = i32(1)
 	}
 l1:
@@ -47210,59 +48358,82 @@ func (m *Module) _rlk_decode_native(v0, v1, v2 int32) int32 {
 					{
 						t10 := int32(load32(mem, uint32(v0)))
 						if t10 != i32(1) {
-							switch v3 + i32(-4) {
-							case 0:
-								goto l9
-							default:
-								goto l11
-							case 1:
-								t16 := int32(load32(mem, uint64(uint32(v1))+24))
-								if t16 != i32(2) {
-									goto l11
-								}
-								t17 := int32(load32(mem, uint64(uint32(v1))+28))
-								t18 := m._strcmp(t17, i32(38417))
-								mem = m.memory
-								if t18 != 0 {
-									goto l11
-								}
-								return i32(1)
-							}
+							goto l5
 						}
 						switch v3 + i32(-1) {
 						case 3:
+							v0 = i32(2)
 							store32(mem, uint32(v2), uint32(i32(2)))
-							return i32(1)
+							goto l9
 						default:
 							store32(mem, uint64(uint32(v2))+36, uint32(i32(16)))
-							store32(mem, uint64(uint32(v2))+32, uint32(i32(50176)))
+							store32(mem, uint64(uint32(v2))+32, uint32(i32(52128)))
+							v0 = i32(6)
 							store32(mem, uint32(v2), uint32(i32(6)))
-							return i32(0)
+							goto l9
 						case 0:
-							t11 := int32(load32(mem, uint64(uint32(v1))+24))
-							v3 = t11
-							t12 := int32(load32(mem, uint64(uint32(v0))+12))
-							if v3 != t12 {
+							{
+								t11 := int32(load32(mem, uint64(uint32(v1))+24))
+								v3 = t11
+								t12 := int32(load32(mem, uint64(uint32(v0))+12))
+								if v3 != t12 {
+									goto l10
+								}
+								t13 := int32(load32(mem, uint64(uint32(v1))+28))
+								t14 := int32(load32(mem, uint64(uint32(v0))+8))
+								t15 := m._memcmp(t13, t14, v3)
+								mem = m.memory
+								if t15 != 0 {
+									goto l10
+								}
+								v0 = i32(0)
 								goto l9
 							}
-							t13 := int32(load32(mem, uint64(uint32(v1))+28))
-							t14 := int32(load32(mem, uint64(uint32(v0))+8))
-							t15 := m._memcmp(t13, t14, v3)
-							mem = m.memory
-							if t15 != 0 {
-								goto l9
-							}
-							return i32(1)
+						l10:
+							v0 = i32(1)
+							store32(mem, uint32(v2), uint32(i32(1)))
+							goto l9
 						}
 					}
-				l9:
-					store32(mem, uint32(v2), uint32(i32(1)))
-					return i32(1)
-				l11:
+				l5:
+					switch v3 + i32(-4) {
+					default:
+						goto l13
+					case 1:
+						t16 := int32(load32(mem, uint64(uint32(v1))+24))
+						if t16 != i32(2) {
+							goto l13
+						}
+						t17 := int32(load32(mem, uint64(uint32(v1))+28))
+						t18 := m._strcmp(t17, i32(40097))
+						mem = m.memory
+						if t18 != 0 {
+							goto l13
+						}
+						v1 = i32(0)
+						v0 = i32(0)
+						goto l14
+					case 0:
+						v1 = i32(1)
+						store32(mem, uint32(v2), uint32(i32(1)))
+						v0 = i32(1)
+						goto l14
+					}
+				l13:
 					store32(mem, uint64(uint32(v2))+36, uint32(i32(16)))
-					store32(mem, uint64(uint32(v2))+32, uint32(i32(50176)))
+					store32(mem, uint64(uint32(v2))+32, uint32(i32(52128)))
+					v0 = i32(6)
 					store32(mem, uint32(v2), uint32(i32(6)))
-					return i32(0)
+					v1 = i32(0)
+				l14:
+					mem[uint64(uint32(v2))+6] = byte(v1)
+				l9:
+					;
+					var p19 int32
+					if v0 != i32(6) {
+						p19 = 1
+					}
+					return p19
 				}
 			}
 		}
@@ -47278,31 +48449,32 @@ func (m *Module) _rlk_decode_native(v0, v1, v2 int32) int32 {
 		}
 		t4 := int32(load32(mem, uint64(uint32(v1))+28))
 		v0 = t4
-		t5 := m._rlk_wire_is_error(v0, i32(37556))
+		t5 := m._rlk_wire_is_error(v0, i32(39263))
 		mem = m.memory
 		if t5 == 0 {
 			goto l3
 		}
 		v3 = i32(4)
-		t6 := m._strstr(v0, i32(47097))
+		t6 := m._strstr(v0, i32(48974))
 		mem = m.memory
 		if t6 == 0 {
 			goto l2
 		}
-		store64(mem, uint64(uint32(v2))+24, uint64(i64(0)))
-		store64(mem, uint64(uint32(v2))+16, uint64(i64(-1)))
-		store64(mem, uint64(uint32(v2))+8, uint64(i64(0)))
-		mem[uint64(uint32(v2))+6] = byte(i32(0))
+		store64(mem, uint64(uint32(v2))+7, uint64(i64(0)))
+		mem[uint64(uint32(v2))+6] = byte(i32(1))
 		store16(mem, uint64(uint32(v2))+4, uint16(i32(0)))
 		store32(mem, uint32(v2), uint32(i32(1)))
+		store64(mem, uint64(uint32(v2))+24, uint64(i64(0)))
+		store64(mem, uint64(uint32(v2))+16, uint64(i64(-1)))
+		mem[uint32(v2+i32(15))] = byte(i32(0))
 		store64(mem, uint32(v2+i32(32)), uint64(i64(0)))
 		return i32(1)
 	}
 l3:
 	v3 = i32(4)
 l2:
-	t19 := m._rlk_decode(v3, v1, v2)
-	return t19
+	t20 := m._rlk_decode(v3, v1, v2)
+	return t20
 }
 func (m *Module) _rlk_dial(v0, v1, v2, v3 int32) int32 {
 	var v4, v5, v6 int32
@@ -47364,7 +48536,7 @@ l1:
 			mem = m.memory
 			v2 = t9
 			store32(mem, uint32(v4), uint32(v0))
-			m._rlk_node_error_set(v3, v2, i32(16745), v4)
+			m._rlk_node_error_set(v3, v2, i32(17236), v4)
 			mem = m.memory
 			goto l3
 		}
@@ -47419,7 +48591,7 @@ func (m *Module) _rlk_dial_done(v0, v1, v2, v3, v4 int32) int32 {
 					goto l2
 				}
 			l1:
-				t2 := int32(load32(mem, uint32(m.___tls_base+i32(60200))))
+				t2 := int32(load32(mem, uint32(m.___tls_base+i32(62216))))
 				t3 := m._strerror(t2)
 				mem = m.memory
 				v2 = t3
@@ -47429,7 +48601,7 @@ func (m *Module) _rlk_dial_done(v0, v1, v2, v3, v4 int32) int32 {
 			mem = m.memory
 			v1 = t4
 			store32(mem, uint64(uint32(v5))+16, uint32(v2))
-			m._rlk_node_error_set(v4, v1, i32(16745), v5+i32(16))
+			m._rlk_node_error_set(v4, v1, i32(17236), v5+i32(16))
 			mem = m.memory
 			goto l3
 		}
@@ -47450,7 +48622,7 @@ func (m *Module) _rlk_dial_done(v0, v1, v2, v3, v4 int32) int32 {
 			t9 := int32(load32(mem, uint64(uint32(t8))+40))
 			v2 = t9
 			store32(mem, uint32(v5), uint32(v5+i32(32)))
-			m._rlk_trace(v2, i32(16658), v5)
+			m._rlk_trace(v2, i32(17149), v5)
 			mem = m.memory
 		}
 	l5:
@@ -47476,8 +48648,8 @@ l4:
 func (m *Module) _rlk_dial_hello_args(v0, v1, v2 int32) int32 {
 	var v3 int32
 	mem := m.memory
-	store32(mem, uint64(uint32(v2))+4, uint32(i32(39972)))
-	store32(mem, uint32(v2), uint32(i32(37237)))
+	store32(mem, uint64(uint32(v2))+4, uint32(i32(41750)))
+	store32(mem, uint32(v2), uint32(i32(38944)))
 	v3 = i32(2)
 	{
 		t0 := int32(load32(mem, uint64(uint32(v0))+8))
@@ -47485,12 +48657,12 @@ func (m *Module) _rlk_dial_hello_args(v0, v1, v2 int32) int32 {
 		if t1 == 0 {
 			goto l0
 		}
-		store32(mem, uint64(uint32(v2))+8, uint32(i32(38447)))
+		store32(mem, uint64(uint32(v2))+8, uint32(i32(40127)))
 		t2 := int32(load32(mem, uint64(uint32(v0))+4))
 		t3 := v2
 		v3 = t2
 		t4 := int32(mem[uint32(v3)])
-		p5 := i32(11405)
+		p5 := i32(11534)
 		if t4 != 0 {
 			p5 = v3
 		}
@@ -47501,7 +48673,7 @@ func (m *Module) _rlk_dial_hello_args(v0, v1, v2 int32) int32 {
 	}
 l0:
 	v2 = v2 + v3<<2
-	store32(mem, uint32(v2), uint32(i32(38844)))
+	store32(mem, uint32(v2), uint32(i32(40524)))
 	store32(mem, uint32(v2+i32(4)), uint32(v1))
 	return v3 + i32(2)
 }
@@ -47512,7 +48684,7 @@ func (m *Module) _rlk_dial_auth_args(v0, v1 int32) int32 {
 		t0 := int32(load32(mem, uint64(uint32(v0))+8))
 		t1 := int32(mem[uint32(t0)])
 		if t1 != 0 {
-			store32(mem, uint32(v1), uint32(i32(38447)))
+			store32(mem, uint32(v1), uint32(i32(40127)))
 			v2 = i32(1)
 			{
 				t2 := int32(load32(mem, uint64(uint32(v0))+4))
@@ -47543,7 +48715,7 @@ func (m *Module) _rlk_dial_lacks_hello(v0 int32) int32 {
 		t1 := int32(load32(m.memory, uint64(uint32(v0))+28))
 		v2 = t1
 		v3 = i32(0)
-		v0 = i32(50272)
+		v0 = i32(52224)
 	l1:
 		{
 			t2 := int32(load32(m.memory, uint32(v0)))
@@ -47587,14 +48759,14 @@ func (m *Module) _rlk_dial_lost(v0, v1, v2, v3, v4 int32) {
 			goto l0
 		}
 		v7 = v1 + i32(8)
-		p3 := i32(35239)
+		p3 := i32(36296)
 		if v6 != 0 {
 			p3 = v7
 		}
 		v2 = p3
 		t4 := m._strlen(v2)
 		m._rlk_server_text(v0, v5+i32(16), i32(192), v2, t4)
-		v2 = i32(48015)
+		v2 = i32(49903)
 		t5 := m._rlk_node_error_classify(v5 + i32(16))
 		v6 = t5
 		{
@@ -47614,18 +48786,18 @@ func (m *Module) _rlk_dial_lost(v0, v1, v2, v3, v4 int32) {
 				if t8 != i32(4) {
 					goto l2
 				}
-				t9 := m._strstr(v7, i32(39664))
+				t9 := m._strstr(v7, i32(41401))
 				if t9 == 0 {
 					goto l1
 				}
 			}
 		l2:
-			v2 = i32(43733)
+			v2 = i32(45591)
 		}
 	l1:
 		store32(m.memory, uint64(uint32(v5))+4, uint32(v2))
 		store32(m.memory, uint32(v5), uint32(v5+i32(16)))
-		m._rlk_node_error_set(v4, v6, i32(16094), v5)
+		m._rlk_node_error_set(v4, v6, i32(16414), v5)
 	}
 l0:
 	m.___stack_pointer = v5 + i32(208)
@@ -47639,11 +48811,11 @@ func (m *Module) _rlk_dial_silence(v0, v1, v2 int32) {
 		if t0 == 0 {
 			goto l0
 		}
-		m._rlk_node_error_set(v2, i32(11), i32(10734), i32(0))
+		m._rlk_node_error_set(v2, i32(11), i32(10748), i32(0))
 		return
 	}
 l0:
-	m._rlk_node_error_set(v2, i32(9), i32(29940), i32(0))
+	m._rlk_node_error_set(v2, i32(9), i32(30784), i32(0))
 }
 func (m *Module) _rlk_wire_wipe(v0 int32) {
 	var v1, v2 int32
@@ -47709,7 +48881,7 @@ func (m *Module) _rlk_wire_script(v0 int32) int32 {
 			if uint32(v0) >= uint32(i32(5)) {
 				goto l1
 			}
-			t2 := int32(load32(mem, uint32(v0<<2+i32(50372))))
+			t2 := int32(load32(mem, uint32(v0<<2+i32(52324))))
 			return t2
 		}
 	l0:
@@ -47724,7 +48896,7 @@ func (m *Module) _rlk_wire_script(v0 int32) int32 {
 			if uint32(v2) >= uint32(i32(5)) {
 				goto l1
 			}
-			t5 := int32(load32(mem, uint32(v2<<2+i32(50392))))
+			t5 := int32(load32(mem, uint32(v2<<2+i32(52344))))
 			return t5
 		}
 	l2:
@@ -48313,13 +49485,13 @@ func (m *Module) _rlk_encode(v0, v1, v2 int32) int32 {
 				}
 				store32(mem, uint64(uint32(t5))+108, uint32(p4))
 				t7 := v3
-				p6 := i32(38404)
+				p6 := i32(40084)
 				if v5 != 0 {
-					p6 = i32(39061)
+					p6 = i32(40794)
 				}
 				store32(mem, uint64(uint32(t7))+20, uint32(p6))
 				t8 := v3 + i32(112)
-				v6 = i32(50976) + v4<<3
+				v6 = i32(52928) + v4<<3
 				p9 := v6
 				if v5 != 0 {
 					p9 = v6 + i32(4)
@@ -48553,9 +49725,9 @@ func (m *Module) _rlk_encode(v0, v1, v2 int32) int32 {
 					v2 = v3 + i32(8) + v2<<2
 					t53 := int32(load32(mem, uint32(v1)))
 					t55 := v2 + i32(12)
-					p54 := i32(43629)
+					p54 := i32(45484)
 					if t53 == i32(2) {
-						p54 = i32(41738)
+						p54 = i32(43557)
 					}
 					store32(mem, uint32(t55), uint32(p54))
 					store32(mem, uint32(v2+i32(100)), uint32(i32(1)))
@@ -48582,25 +49754,25 @@ func (m *Module) _rlk_encode(v0, v1, v2 int32) int32 {
 					t58 := int32(mem[uint64(uint32(v1))+56])
 					if t58 != i32(2) {
 						store32(mem, uint64(uint32(v3))+8, uint32(i32(1)))
-						store32(mem, uint64(uint32(v3))+20, uint32(i32(38784)))
+						store32(mem, uint64(uint32(v3))+20, uint32(i32(40464)))
 						v2 = i32(4)
 						v6 = i32(0)
 						goto l24
 					}
-					store32(mem, uint32(v3+i32(24)), uint32(i32(36695)))
+					store32(mem, uint32(v3+i32(24)), uint32(i32(38160)))
 					store64(mem, uint32(v3+i32(112)), uint64(i64(0x400000004)))
-					store32(mem, uint32(v3+i32(28)), uint32(i32(38834)))
-					store32(mem, uint32(v3+i32(32)), uint32(i32(29438)))
+					store32(mem, uint32(v3+i32(28)), uint32(i32(40514)))
+					store32(mem, uint32(v3+i32(32)), uint32(i32(30282)))
 					v2 = i32(6)
 					store32(mem, uint64(uint32(v3))+108, uint32(i32(6)))
-					store32(mem, uint64(uint32(v3))+20, uint32(i32(36851)))
+					store32(mem, uint64(uint32(v3))+20, uint32(i32(38431)))
 					store32(mem, uint64(uint32(v3))+8, uint32(i32(4)))
 					v6 = i32(3)
 					goto l24
 				case 0:
 					store32(mem, uint32(v3+i32(24)), uint32(v11+i32(64)))
 					store32(mem, uint64(uint32(v3))+108, uint32(i32(4)))
-					store32(mem, uint64(uint32(v3))+20, uint32(i32(37582)))
+					store32(mem, uint64(uint32(v3))+20, uint32(i32(39289)))
 					store32(mem, uint64(uint32(v3))+8, uint32(i32(2)))
 					t59 := int32(load32(mem, uint64(uint32(v11))+60))
 					v2 = t59
@@ -48610,15 +49782,15 @@ func (m *Module) _rlk_encode(v0, v1, v2 int32) int32 {
 					store32(mem, uint32(v3+i32(24)), uint32(v11+i32(64)))
 					t60 := int32(load32(mem, uint64(uint32(v1))+8))
 					store32(mem, uint32(v3+i32(28)), uint32(t60))
-					store32(mem, uint32(v3+i32(32)), uint32(i32(36599)))
-					store32(mem, uint32(v3+i32(36)), uint32(i32(36596)))
+					store32(mem, uint32(v3+i32(32)), uint32(i32(37949)))
+					store32(mem, uint32(v3+i32(36)), uint32(i32(37946)))
 					store32(mem, uint64(uint32(v3))+108, uint32(i32(3)))
 					t61 := int32(load32(mem, uint64(uint32(v11))+60))
 					store32(mem, uint32(v3+i32(112)), uint32(t61))
 					store64(mem, uint32(v3+i32(120)), uint64(i64(0x200000002)))
 					t62 := int32(load32(mem, uint64(uint32(v1))+12))
 					store32(mem, uint32(v3+i32(116)), uint32(t62))
-					store32(mem, uint64(uint32(v3))+20, uint32(i32(36858)))
+					store32(mem, uint64(uint32(v3))+20, uint32(i32(38438)))
 					store32(mem, uint64(uint32(v3))+8, uint32(i32(5)))
 					store32(mem, uint64(uint32(v3))+340, uint32(i32(1)))
 					t63 := int64(load32(mem, uint64(uint32(v1))+16))
@@ -48710,7 +49882,7 @@ func (m *Module) _rlk_encode(v0, v1, v2 int32) int32 {
 				store32(mem, uint32(v3+i32(8)+v6<<2+i32(100)), uint32(v2))
 				goto l32
 			}
-			m.___assert_fail(i32(29399), i32(36184), i32(480), i32(34072))
+			m.___assert_fail(i32(30243), i32(37560), i32(480), i32(35120))
 			mem = m.memory
 			panic("unreachable")
 		l2:
@@ -48728,13 +49900,13 @@ func (m *Module) _rlk_encode(v0, v1, v2 int32) int32 {
 				}
 				store32(mem, uint64(uint32(t190))+108, uint32(p189))
 				t192 := v3
-				p191 := i32(38404)
+				p191 := i32(40084)
 				if v5 != 0 {
-					p191 = i32(39061)
+					p191 = i32(40794)
 				}
 				store32(mem, uint64(uint32(t192))+20, uint32(p191))
 				t193 := v3 + i32(112)
-				v10 = i32(50976) + v4<<3
+				v10 = i32(52928) + v4<<3
 				p194 := v10
 				if v5 != 0 {
 					p194 = v10 + i32(4)
@@ -48746,7 +49918,7 @@ func (m *Module) _rlk_encode(v0, v1, v2 int32) int32 {
 				store32(mem, uint32(t193), uint32(t196))
 				store32(mem, uint32(v3+i32(24)), uint32(v10))
 				store32(mem, uint32(v3+i32(116)), uint32(i32(1)))
-				store32(mem, uint32(v3+i32(28)), uint32(i32(39972)))
+				store32(mem, uint32(v3+i32(28)), uint32(i32(41750)))
 				t197 := m._strlen(v6)
 				mem = m.memory
 				t198 := v3 + i32(120)
@@ -48754,7 +49926,7 @@ func (m *Module) _rlk_encode(v0, v1, v2 int32) int32 {
 				store32(mem, uint32(t198), uint32(v13))
 				store32(mem, uint32(v3+i32(32)), uint32(v6))
 				store32(mem, uint32(v3+i32(132)), uint32(i32(1)))
-				store32(mem, uint32(v3+i32(44)), uint32(i32(41738)))
+				store32(mem, uint32(v3+i32(44)), uint32(i32(43557)))
 				t199 := int32(load32(mem, uint64(uint32(v2))+16))
 				t200 := v3 + i32(136)
 				v2 = t199
@@ -48763,7 +49935,7 @@ func (m *Module) _rlk_encode(v0, v1, v2 int32) int32 {
 				store32(mem, uint32(t200), uint32(t201))
 				store32(mem, uint32(v3+i32(48)), uint32(v2))
 				v2 = i32(13)
-				v10 = i32(29445)
+				v10 = i32(30289)
 				goto l72
 			}
 			store32(mem, uint64(uint32(v3))+12, uint32(i32(0)))
@@ -48775,13 +49947,13 @@ func (m *Module) _rlk_encode(v0, v1, v2 int32) int32 {
 			}
 			store32(mem, uint64(uint32(t78))+108, uint32(p77))
 			t80 := v3
-			p79 := i32(38404)
+			p79 := i32(40084)
 			if v5 != 0 {
-				p79 = i32(39061)
+				p79 = i32(40794)
 			}
 			store32(mem, uint64(uint32(t80))+20, uint32(p79))
 			t81 := v3 + i32(112)
-			v6 = i32(50976) + v4<<3
+			v6 = i32(52928) + v4<<3
 			p82 := v6
 			if v5 != 0 {
 				p82 = v6 + i32(4)
@@ -48792,7 +49964,7 @@ func (m *Module) _rlk_encode(v0, v1, v2 int32) int32 {
 			mem = m.memory
 			store32(mem, uint32(t81), uint32(t84))
 			store32(mem, uint32(v3+i32(24)), uint32(v6))
-			v6 = i32(14223)
+			v6 = i32(14349)
 			{
 				t85 := int32(mem[uint64(uint32(v1))+54])
 				v16 = t85
@@ -48802,7 +49974,7 @@ func (m *Module) _rlk_encode(v0, v1, v2 int32) int32 {
 				if uint32(v4) > uint32(i32(9)) {
 					goto l35
 				}
-				v6 = i32(32763)
+				v6 = i32(33643)
 				if i32_shl(i32(1), v4)&i32(832) != 0 {
 					goto l34
 				}
@@ -48810,7 +49982,7 @@ func (m *Module) _rlk_encode(v0, v1, v2 int32) int32 {
 				t86 := int64(load64(mem, uint64(uint32(v1))+24))
 				p87 := i32(0)
 				if t86 != i64(0) {
-					p87 = i32(34148)
+					p87 = i32(35196)
 				}
 				p88 := i32(0)
 				if v4 != 0 {
@@ -49220,13 +50392,13 @@ func (m *Module) _rlk_encode(v0, v1, v2 int32) int32 {
 									t164 := int32(load32(mem, uint32(v1)))
 									t165 := v11 + i32(12)
 									v10 = t164
-									p166 := i32(43629)
+									p166 := i32(45484)
 									if v10 == i32(3) {
-										p166 = i32(39972)
+										p166 = i32(41750)
 									}
 									p167 := p166
 									if v10 == i32(2) {
-										p167 = i32(41738)
+										p167 = i32(43557)
 									}
 									store32(mem, uint32(t165), uint32(p167))
 									store32(mem, uint32(v11+i32(100)), uint32(i32(1)))
@@ -49261,9 +50433,9 @@ func (m *Module) _rlk_encode(v0, v1, v2 int32) int32 {
 							}
 							v2 = v3 + i32(8) + v14<<2
 							t157 := v2 + i32(12)
-							p156 := i32(43629)
+							p156 := i32(45484)
 							if v13 == i32(2) {
-								p156 = i32(41738)
+								p156 = i32(43557)
 							}
 							store32(mem, uint32(t157), uint32(p156))
 							store32(mem, uint32(v2+i32(100)), uint32(i32(1)))
@@ -49397,19 +50569,19 @@ func (m *Module) _rlk_encode(v0, v1, v2 int32) int32 {
 		v2 = t202
 		memory_zero(mem, uint32(v3+i32(8)|i32(4)), uint32(i32(400)))
 		store32(mem, uint64(uint32(v3))+108, uint32(i32(3)))
-		store32(mem, uint64(uint32(v3))+20, uint32(i32(36858)))
+		store32(mem, uint64(uint32(v3))+20, uint32(i32(38438)))
 		t203 := m._strlen(v2)
 		mem = m.memory
 		store32(mem, uint32(v3+i32(112)), uint32(t203))
 		store32(mem, uint32(v3+i32(24)), uint32(v2))
-		store32(mem, uint32(v3+i32(28)), uint32(i32(29445)))
+		store32(mem, uint32(v3+i32(28)), uint32(i32(30289)))
 		store64(mem, uint32(v3+i32(116)), uint64(i64(0x20000000d)))
-		store32(mem, uint32(v3+i32(32)), uint32(i32(36599)))
+		store32(mem, uint32(v3+i32(32)), uint32(i32(37949)))
 		v2 = i32(1)
 		v11 = i32(6)
-		v10 = i32(41738)
+		v10 = i32(43557)
 		v13 = i32(2)
-		v6 = i32(36596)
+		v6 = i32(37946)
 	}
 l72:
 	store32(mem, uint32(v3+i32(124)), uint32(v13))
@@ -49504,40 +50676,40 @@ func (m *Module) _add_ticket(v0, v1 int32) {
 	t19 := int32(load32(mem, uint64(uint32(t18))+8))
 	t20 := v0 + i32(391)
 	v2 = t19
-	t21 := int32(mem[uint32(v2&i32(15)+i32(50352))])
+	t21 := int32(mem[uint32(v2&i32(15)+i32(52304))])
 	mem[uint32(t20)] = byte(t21)
-	t22 := int32(mem[uint32(int32(uint32(v2)>>28)+i32(50352))])
+	t22 := int32(mem[uint32(int32(uint32(v2)>>28)+i32(52304))])
 	mem[uint32(v0+i32(384))] = byte(t22)
-	t23 := int32(mem[uint32(int32(uint32(v2)>>4)&i32(15)+i32(50352))])
+	t23 := int32(mem[uint32(int32(uint32(v2)>>4)&i32(15)+i32(52304))])
 	mem[uint32(v0+i32(390))] = byte(t23)
-	t24 := int32(mem[uint32(int32(uint32(v2)>>8)&i32(15)+i32(50352))])
+	t24 := int32(mem[uint32(int32(uint32(v2)>>8)&i32(15)+i32(52304))])
 	mem[uint32(v0+i32(389))] = byte(t24)
-	t25 := int32(mem[uint32(int32(uint32(v2)>>12)&i32(15)+i32(50352))])
+	t25 := int32(mem[uint32(int32(uint32(v2)>>12)&i32(15)+i32(52304))])
 	mem[uint32(v0+i32(388))] = byte(t25)
-	t26 := int32(mem[uint32(int32(uint32(v2)>>16)&i32(15)+i32(50352))])
+	t26 := int32(mem[uint32(int32(uint32(v2)>>16)&i32(15)+i32(52304))])
 	mem[uint32(v0+i32(387))] = byte(t26)
-	t27 := int32(mem[uint32(int32(uint32(v2)>>20)&i32(15)+i32(50352))])
+	t27 := int32(mem[uint32(int32(uint32(v2)>>20)&i32(15)+i32(52304))])
 	mem[uint32(v0+i32(386))] = byte(t27)
-	t28 := int32(mem[uint32(int32(uint32(v2)>>24)&i32(15)+i32(50352))])
+	t28 := int32(mem[uint32(int32(uint32(v2)>>24)&i32(15)+i32(52304))])
 	mem[uint32(v0+i32(385))] = byte(t28)
 	t29 := int32(load32(mem, uint32(v1+i32(40))))
 	t30 := v0 + i32(399)
 	v2 = t29
-	t31 := int32(mem[uint32(v2&i32(15)+i32(50352))])
+	t31 := int32(mem[uint32(v2&i32(15)+i32(52304))])
 	mem[uint32(t30)] = byte(t31)
-	t32 := int32(mem[uint32(int32(uint32(v2)>>28)+i32(50352))])
+	t32 := int32(mem[uint32(int32(uint32(v2)>>28)+i32(52304))])
 	mem[uint32(v0+i32(392))] = byte(t32)
-	t33 := int32(mem[uint32(int32(uint32(v2)>>4)&i32(15)+i32(50352))])
+	t33 := int32(mem[uint32(int32(uint32(v2)>>4)&i32(15)+i32(52304))])
 	mem[uint32(v0+i32(398))] = byte(t33)
-	t34 := int32(mem[uint32(int32(uint32(v2)>>8)&i32(15)+i32(50352))])
+	t34 := int32(mem[uint32(int32(uint32(v2)>>8)&i32(15)+i32(52304))])
 	mem[uint32(v0+i32(397))] = byte(t34)
-	t35 := int32(mem[uint32(int32(uint32(v2)>>12)&i32(15)+i32(50352))])
+	t35 := int32(mem[uint32(int32(uint32(v2)>>12)&i32(15)+i32(52304))])
 	mem[uint32(v0+i32(396))] = byte(t35)
-	t36 := int32(mem[uint32(int32(uint32(v2)>>16)&i32(15)+i32(50352))])
+	t36 := int32(mem[uint32(int32(uint32(v2)>>16)&i32(15)+i32(52304))])
 	mem[uint32(v0+i32(395))] = byte(t36)
-	t37 := int32(mem[uint32(int32(uint32(v2)>>20)&i32(15)+i32(50352))])
+	t37 := int32(mem[uint32(int32(uint32(v2)>>20)&i32(15)+i32(52304))])
 	mem[uint32(v0+i32(394))] = byte(t37)
-	t38 := int32(mem[uint32(int32(uint32(v2)>>24)&i32(15)+i32(50352))])
+	t38 := int32(mem[uint32(int32(uint32(v2)>>24)&i32(15)+i32(52304))])
 	mem[uint32(v0+i32(393))] = byte(t38)
 	t39 := int32(load32(mem, uint32(v0)))
 	t40 := v0
@@ -49644,21 +50816,21 @@ func (m *Module) _rlk_encode_native(v0, v1 int32) int32 {
 	m.___stack_pointer = v2
 	v3 = i32(0)
 	mem := m.memory
-	t1 := int64(load64(mem, uint64(uint32(i32(0)))+50312))
+	t1 := int64(load64(mem, uint64(uint32(i32(0)))+52264))
 	store64(mem, uint32(v2+i32(48)+i32(24)), uint64(t1))
-	t2 := int64(load64(mem, uint64(uint32(i32(0)))+50304))
+	t2 := int64(load64(mem, uint64(uint32(i32(0)))+52256))
 	store64(mem, uint32(v2+i32(48)+i32(16)), uint64(t2))
-	t3 := int64(load64(mem, uint64(uint32(i32(0)))+50296))
+	t3 := int64(load64(mem, uint64(uint32(i32(0)))+52248))
 	store64(mem, uint64(uint32(v2))+56, uint64(t3))
-	t4 := int64(load64(mem, uint64(uint32(i32(0)))+50288))
+	t4 := int64(load64(mem, uint64(uint32(i32(0)))+52240))
 	store64(mem, uint64(uint32(v2))+48, uint64(t4))
-	t5 := int64(load64(mem, uint64(uint32(i32(0)))+50344))
+	t5 := int64(load64(mem, uint64(uint32(i32(0)))+52296))
 	store64(mem, uint32(v2+i32(16)+i32(24)), uint64(t5))
-	t6 := int64(load64(mem, uint64(uint32(i32(0)))+50336))
+	t6 := int64(load64(mem, uint64(uint32(i32(0)))+52288))
 	store64(mem, uint32(v2+i32(16)+i32(16)), uint64(t6))
-	t7 := int64(load64(mem, uint64(uint32(i32(0)))+50328))
+	t7 := int64(load64(mem, uint64(uint32(i32(0)))+52280))
 	store64(mem, uint64(uint32(v2))+24, uint64(t7))
-	t8 := int64(load64(mem, uint64(uint32(i32(0)))+50320))
+	t8 := int64(load64(mem, uint64(uint32(i32(0)))+52272))
 	store64(mem, uint64(uint32(v2))+16, uint64(t8))
 	{
 		t9 := int32(mem[uint64(uint32(v1))+54])
@@ -49691,15 +50863,15 @@ func (m *Module) _rlk_encode_native(v0, v1 int32) int32 {
 		default:
 			goto l0
 		case 0, 2:
-			store32(mem, uint64(uint32(v2))+64, uint32(i32(36596)))
-			v6 = i32(36599)
-			store32(mem, uint64(uint32(v2))+60, uint32(i32(36599)))
+			store32(mem, uint64(uint32(v2))+64, uint32(i32(37946)))
+			v6 = i32(37949)
+			store32(mem, uint64(uint32(v2))+60, uint32(i32(37949)))
 			v3 = i32(5)
 			goto l5
 		case 1:
-			v6 = i32(37204)
-			store32(mem, uint64(uint32(v2))+60, uint32(i32(37204)))
-			store32(mem, uint64(uint32(v2))+68, uint32(i32(36596)))
+			v6 = i32(38911)
+			store32(mem, uint64(uint32(v2))+60, uint32(i32(38911)))
+			store32(mem, uint64(uint32(v2))+68, uint32(i32(37946)))
 			t15 := int32(load32(mem, uint64(uint32(v1))+8))
 			store32(mem, uint64(uint32(v2))+64, uint32(t15))
 			t16 := int32(load32(mem, uint64(uint32(v1))+20))
@@ -49713,9 +50885,9 @@ func (m *Module) _rlk_encode_native(v0, v1 int32) int32 {
 			v3 = i32(6)
 			goto l5
 		case 4:
-			v6 = i32(37204)
-			store32(mem, uint64(uint32(v2))+60, uint32(i32(37204)))
-			store32(mem, uint64(uint32(v2))+68, uint32(i32(36880)))
+			v6 = i32(38911)
+			store32(mem, uint64(uint32(v2))+60, uint32(i32(38911)))
+			store32(mem, uint64(uint32(v2))+68, uint32(i32(38460)))
 			t19 := int32(load32(mem, uint64(uint32(v1))+8))
 			store32(mem, uint64(uint32(v2))+64, uint32(t19))
 			v3 = i32(6)
@@ -49723,7 +50895,7 @@ func (m *Module) _rlk_encode_native(v0, v1 int32) int32 {
 		}
 	l5:
 		store32(mem, uint32(v2), uint32(v4))
-		_ = m._snprintf(v2+i32(4), i32(12), i32(10360), v2)
+		_ = m._snprintf(v2+i32(4), i32(12), i32(10374), v2)
 		mem = m.memory
 		store32(mem, uint32(v2+i32(48)+v3<<2), uint32(v2+i32(4)))
 		v7 = v3 + i32(1)
@@ -49732,7 +50904,7 @@ func (m *Module) _rlk_encode_native(v0, v1 int32) int32 {
 			if t21 != i32(1) {
 				goto l6
 			}
-			store32(mem, uint32(v2+i32(48)+v7<<2), uint32(i32(36869)))
+			store32(mem, uint32(v2+i32(48)+v7<<2), uint32(i32(38449)))
 			v7 = v3 + i32(2)
 		}
 	l6:
@@ -49856,7 +51028,7 @@ func (m *Module) _create_bounded_array(v0, v1 int32) int32 {
 		}
 	}
 l0:
-	store32(mem, uint64(uint32(v2))+60, uint32(i32(13424)))
+	store32(mem, uint64(uint32(v2))+60, uint32(i32(13550)))
 	return i32(0)
 }
 func (m *Module) _create_bounded_string(v0, v1, v2 int32) int32 {
@@ -49869,7 +51041,7 @@ func (m *Module) _create_bounded_string(v0, v1, v2 int32) int32 {
 		t2 := m.t0[uint(t1)].(func(int32, int32, int32) int32)(v0, v1, v2)
 		return t2
 	}
-	store32(mem, uint64(uint32(v3))+60, uint32(i32(29891)))
+	store32(mem, uint64(uint32(v3))+60, uint32(i32(30735)))
 	return i32(0)
 }
 func (m *Module) _rlk_slots_free(v0 int32) {
@@ -50521,7 +51693,7 @@ l0:
 											if uint32(v5) < uint32(i32(5)) {
 												goto l3
 											}
-											t13 := m._memcmp(v8, i32(48007), i32(5))
+											t13 := m._memcmp(v8, i32(49895), i32(5))
 											mem = m.memory
 											if t13 != 0 {
 												goto l3
@@ -50529,10 +51701,10 @@ l0:
 											v5 = i32(5)
 											store32(mem, uint64(uint32(v0))+128, uint32(i32(5)))
 											store64(mem, uint64(uint32(v7))+4, uint64(i64(0)))
-											t14 := int32(mem[uint64(uint32(i32(0)))+38419])
+											t14 := int32(mem[uint64(uint32(i32(0)))+40099])
 											mem[uint32(v0+i32(178))] = byte(t14)
 											v8 = v0 + i32(176)
-											t15 := int32(load16(mem, uint64(uint32(i32(0)))+38417))
+											t15 := int32(load16(mem, uint64(uint32(i32(0)))+40097))
 											store16(mem, uint32(v8), uint16(t15))
 											store64(mem, uint32(v7+i32(12)), uint64(i64(0)))
 											store32(mem, uint32(v7+i32(20)), uint32(i32(0)))
@@ -50701,7 +51873,7 @@ l0:
 					l11:
 						t49 := int32(load32(mem, uint64(uint32(v6))+176))
 						t50 := int32(load32(mem, uint32(t49)))
-						t51 := m.t0[uint(t50)].(func(int32, int32, int32) int32)(v3+i32(16), i32(50416), i32(28))
+						t51 := m.t0[uint(t50)].(func(int32, int32, int32) int32)(v3+i32(16), i32(52368), i32(28))
 						mem = m.memory
 						t52 := v3
 						v7 = t51
@@ -50746,7 +51918,7 @@ l0:
 							if t60 == 0 {
 								goto l19
 							}
-							v5 = i32(30072)
+							v5 = i32(30916)
 							if v6 == i32(12) {
 								goto l20
 							}
@@ -50790,11 +51962,11 @@ l0:
 							if v6 == i32(6) {
 								goto l21
 							}
-							p74 := i32(28020)
+							p74 := i32(28735)
 							if v6 == i32(12) {
-								p74 = i32(30072)
+								p74 = i32(30916)
 							}
-							p75 := i32(30072)
+							p75 := i32(30916)
 							if v5 != 0 {
 								p75 = p74
 							}
@@ -50808,7 +51980,7 @@ l0:
 				l20:
 					store32(mem, uint32(v3), uint32(v5))
 					v6 = v0 + i32(568)
-					_ = m._snprintf(v6, i32(128), i32(16745), v3)
+					_ = m._snprintf(v6, i32(128), i32(17236), v3)
 					mem = m.memory
 					t78 := int32(load32(mem, uint64(uint32(v3))+12))
 					m._rlk_slots_free(t78)
@@ -50866,7 +52038,7 @@ l0:
 	l22:
 		p90 := i32(0)
 		if uint32(v7) > uint32(v6) {
-			p90 = i32(29891)
+			p90 = i32(30735)
 		}
 		v6 = p90
 	}
@@ -51035,7 +52207,7 @@ func (m *Module) _rlk_io_command(v0, v1, v2, v3, v4 int32) int32 {
 		t29 := int32(load32(mem, uint64(uint32(v0))+144))
 		t30 := m._sdslen(t29)
 		mem = m.memory
-		if uint32(t30) < uint32(i32(8192)) {
+		if uint32(t30) < uint32(i32(0x4000)) {
 			goto l0
 		}
 		{
@@ -51185,7 +52357,7 @@ l14:
 		mem = m.memory
 		goto l14
 	l15:
-		t13 := int32(load32(mem, uint32(m.___tls_base+i32(60200))))
+		t13 := int32(load32(mem, uint32(m.___tls_base+i32(62216))))
 		v4 = t13
 		if v4 == i32(27) {
 			goto l14
@@ -51451,7 +52623,7 @@ func (m *Module) _send_all(v0 int32) {
 				t13 := m._strerror(v3)
 				mem = m.memory
 				store32(mem, uint32(v1), uint32(t13))
-				_ = m._snprintf(v2+i32(8), i32(128), i32(16745), v1)
+				_ = m._snprintf(v2+i32(8), i32(128), i32(17236), v1)
 				mem = m.memory
 			}
 		l7:
@@ -52018,7 +53190,7 @@ l1:
 			v5 = t26
 			store32(mem, uint64(uint32(v5))+4, uint32(i32(4)))
 			store32(mem, uint32(v1), uint32(v2))
-			_ = m._snprintf(v5+i32(8), i32(128), i32(16745), v1)
+			_ = m._snprintf(v5+i32(8), i32(128), i32(17236), v1)
 			mem = m.memory
 			t28 := int32(load32(mem, uint64(uint32(v0))+8))
 			m._redisAsyncHandleRead(t28)
@@ -52064,7 +53236,7 @@ func (m *Module) _rlk_link_fail(v0, v1, v2 int32) {
 		goto l0
 	}
 	store32(mem, uint32(v3), uint32(v2))
-	m._rlk_node_error_set(v0+i32(5592), v1, i32(16745), v3)
+	m._rlk_node_error_set(v0+i32(5592), v1, i32(17236), v3)
 	mem = m.memory
 l0:
 	mem[uint32(v0+i32(3784))] = byte(i32(1))
@@ -52134,11 +53306,11 @@ func (m *Module) _rlk_link_write_secret(v0, v1, v2 int32) {
 			}
 		}
 	l2:
-		if v0+i32(5596) == i32(29981) {
+		if v0+i32(5596) == i32(30825) {
 			goto l4
 		}
-		store32(mem, uint32(v3), uint32(i32(29981)))
-		m._rlk_node_error_set(v0+i32(5592), i32(1), i32(16745), v3)
+		store32(mem, uint32(v3), uint32(i32(30825)))
+		m._rlk_node_error_set(v0+i32(5592), i32(1), i32(17236), v3)
 		mem = m.memory
 	l4:
 		mem[uint32(v0+i32(3784))] = byte(i32(1))
@@ -52183,11 +53355,11 @@ func (m *Module) _rlk_link_ask(v0, v1, v2, v3, v4 int32) {
 			}
 		}
 	l0:
-		if v0+i32(5596) == i32(29981) {
+		if v0+i32(5596) == i32(30825) {
 			goto l2
 		}
-		store32(mem, uint32(v5), uint32(i32(29981)))
-		m._rlk_node_error_set(v0+i32(5592), i32(1), i32(16745), v5)
+		store32(mem, uint32(v5), uint32(i32(30825)))
+		m._rlk_node_error_set(v0+i32(5592), i32(1), i32(17236), v5)
 		mem = m.memory
 	l2:
 		mem[uint32(v0+i32(3784))] = byte(i32(1))
@@ -52229,6 +53401,7 @@ func (m *Module) _rlk_link_refused(v0, v1 int32) {
 	v2 = t0 - i32(208)
 	m.___stack_pointer = v2
 	m._rlk_server_error_of_script(v0, v2+i32(8), v1, i32(16))
+	m._rlk_credentials_explain(v0+i32(5152), v2+i32(8))
 	mem := m.memory
 	{
 		v1 = v0 + i32(5592)
@@ -52237,7 +53410,7 @@ func (m *Module) _rlk_link_refused(v0, v1 int32) {
 		}
 		store32(mem, uint32(v2), uint32(v2+i32(8)|i32(4)))
 		t1 := int32(load32(mem, uint64(uint32(v2))+8))
-		m._rlk_node_error_set(v1, t1, i32(16745), v2)
+		m._rlk_node_error_set(v1, t1, i32(17236), v2)
 		mem = m.memory
 	}
 l0:
@@ -52254,7 +53427,7 @@ func (m *Module) _rlk_link_unexpected(v0, v1 int32) {
 	m.___stack_pointer = v2
 	mem := m.memory
 	store32(mem, uint32(v2), uint32(v1))
-	m._rlk_node_error_set(v0+i32(5592), i32(10), i32(16275), v2)
+	m._rlk_node_error_set(v0+i32(5592), i32(10), i32(16635), v2)
 	mem = m.memory
 	mem[uint32(v0+i32(3784))] = byte(i32(1))
 	t1 := int32(load32(mem, uint32(v0)))
@@ -52309,12 +53482,12 @@ func (m *Module) _on_reply(v0, v1, v2 int32) {
 				{
 					t6 := int32(load32(mem, uint64(uint32(v1))+28))
 					v5 = t6
-					t7 := m._rlk_wire_is_error(v5, i32(37556))
+					t7 := m._rlk_wire_is_error(v5, i32(39263))
 					mem = m.memory
 					if t7 == 0 {
 						goto l3
 					}
-					t8 := m._strstr(v5, i32(47179))
+					t8 := m._strstr(v5, i32(49056))
 					mem = m.memory
 					if t8 == 0 {
 						goto l3
@@ -52324,7 +53497,7 @@ func (m *Module) _on_reply(v0, v1, v2 int32) {
 				}
 			l3:
 				t9 := int32(load32(mem, uint64(uint32(v1))+28))
-				t10 := m._rlk_wire_is_error(t9, i32(36832))
+				t10 := m._rlk_wire_is_error(t9, i32(38412))
 				mem = m.memory
 				if t10 == 0 {
 					goto l2
@@ -52404,11 +53577,11 @@ func (m *Module) _on_reply(v0, v1, v2 int32) {
 						}
 					}
 				l9:
-					if v4+i32(5596) == i32(29981) {
+					if v4+i32(5596) == i32(30825) {
 						goto l10
 					}
-					store32(mem, uint32(v3), uint32(i32(29981)))
-					m._rlk_node_error_set(v4+i32(5592), i32(1), i32(16745), v3)
+					store32(mem, uint32(v3), uint32(i32(30825)))
+					m._rlk_node_error_set(v4+i32(5592), i32(1), i32(17236), v3)
 					mem = m.memory
 				l10:
 					mem[uint64(uint32(v4))+3784] = byte(i32(1))
@@ -52543,7 +53716,7 @@ func (m *Module) _on_reply(v0, v1, v2 int32) {
 					if v7 != 0 {
 						p64 = i32(1)
 					}
-					m._rlk_node_error_set(t65, p64, i32(16745), v3+i32(32))
+					m._rlk_node_error_set(t65, p64, i32(17236), v3+i32(32))
 					mem = m.memory
 				}
 			l16:
@@ -52649,10 +53822,10 @@ func (m *Module) _on_reply(v0, v1, v2 int32) {
 			m._rlk_timer_stop(t93+i32(96), v4+i32(3752))
 			mem = m.memory
 			t94 := int32(load32(mem, uint64(uint32(v4))+4))
-			m._rlk_error_codes_add(v4+i32(5788), t94, i32(50448))
+			m._rlk_error_codes_add(v4+i32(5788), t94, i32(52400))
 			mem = m.memory
 			t95 := int32(load32(mem, uint64(uint32(v4))+4))
-			m._rlk_node_down(t95, i32(50452))
+			m._rlk_node_down(t95, i32(52404))
 			mem = m.memory
 			goto l0
 		}
@@ -52664,22 +53837,22 @@ func (m *Module) _on_reply(v0, v1, v2 int32) {
 		{
 			t97 := int32(load32(mem, uint64(uint32(v1))+28))
 			v2 = t97
-			t98 := m._rlk_wire_is_error(v2, i32(36587))
+			t98 := m._rlk_wire_is_error(v2, i32(37937))
 			mem = m.memory
 			if t98 != 0 {
 				goto l23
 			}
-			t99 := m._rlk_wire_is_error(v2, i32(38789))
+			t99 := m._rlk_wire_is_error(v2, i32(40469))
 			mem = m.memory
 			if t99 != 0 {
 				goto l23
 			}
-			t100 := m._rlk_wire_is_error(v2, i32(37330))
+			t100 := m._rlk_wire_is_error(v2, i32(39037))
 			mem = m.memory
 			if t100 != 0 {
 				goto l23
 			}
-			t101 := m._rlk_wire_is_error(v2, i32(39009))
+			t101 := m._rlk_wire_is_error(v2, i32(40689))
 			mem = m.memory
 			if t101 != 0 {
 				goto l23
@@ -52688,12 +53861,12 @@ func (m *Module) _on_reply(v0, v1, v2 int32) {
 			v0 = t102
 			{
 				{
-					t103 := m._rlk_wire_is_error(v2, i32(38896))
+					t103 := m._rlk_wire_is_error(v2, i32(40576))
 					mem = m.memory
 					if t103 != 0 {
 						goto l24
 					}
-					t104 := m._rlk_wire_is_error(v2, i32(37318))
+					t104 := m._rlk_wire_is_error(v2, i32(39025))
 					mem = m.memory
 					if t104 == 0 {
 						goto l25
@@ -52749,7 +53922,7 @@ func (m *Module) _on_reply(v0, v1, v2 int32) {
 			if t120 != 0 {
 				goto l0
 			}
-			t121 := m._forbids(v2, i32(47097))
+			t121 := m._forbids(v2, i32(48974))
 			mem = m.memory
 			if t121 == 0 {
 				goto l0
@@ -52770,7 +53943,7 @@ func (m *Module) _on_reply(v0, v1, v2 int32) {
 				goto l28
 			}
 			store32(mem, uint64(uint32(v3))+16, uint32(v1))
-			m._rlk_node_error_set(v4+i32(5592), v2, i32(16745), v3+i32(16))
+			m._rlk_node_error_set(v4+i32(5592), v2, i32(17236), v3+i32(16))
 			mem = m.memory
 		}
 	l28:
@@ -52786,7 +53959,7 @@ func (m *Module) _forbids(v0, v1 int32) int32 {
 	var v2 int32
 	v2 = i32(0)
 	{
-		t0 := m._rlk_wire_is_error(v0, i32(37556))
+		t0 := m._rlk_wire_is_error(v0, i32(39263))
 		if t0 == 0 {
 			goto l0
 		}
@@ -52949,11 +54122,11 @@ l3:
 			}
 		}
 	l4:
-		if v0+i32(5596) == i32(29981) {
+		if v0+i32(5596) == i32(30825) {
 			goto l6
 		}
-		store32(mem, uint32(v2), uint32(i32(29981)))
-		m._rlk_node_error_set(v0+i32(5592), i32(1), i32(16745), v2)
+		store32(mem, uint32(v2), uint32(i32(30825)))
+		m._rlk_node_error_set(v0+i32(5592), i32(1), i32(17236), v2)
 		mem = m.memory
 	l6:
 		mem[uint32(v0+i32(3784))] = byte(i32(1))
@@ -53058,7 +54231,7 @@ func (m *Module) _on_next(v0 int32, v1 int64) {
 			if v4 != i32(1) {
 				goto l0
 			}
-			t2 := m._rlk_dial(v3, i32(50644), v0+i32(8), v2+i32(8))
+			t2 := m._rlk_dial(v3, i32(52596), v0+i32(8), v2+i32(8))
 			mem = m.memory
 			t3 := v0
 			v5 = t2
@@ -53117,7 +54290,7 @@ func (m *Module) _on_next(v0 int32, v1 int64) {
 l2:
 	m.___stack_pointer = v2 + i32(208)
 }
-func (m *Module) fn587(v0, v1 int32) {
+func (m *Module) fn597(v0, v1 int32) {
 	var v2 int32
 	mem := m.memory
 	{
@@ -53137,7 +54310,7 @@ func (m *Module) fn587(v0, v1 int32) {
 		m._rlk_timer_set(v2+i32(96), v0+i32(232), t6)
 	}
 }
-func (m *Module) fn588(v0, v1 int32) {
+func (m *Module) fn598(v0, v1 int32) {
 	var v2, v3, v4 int32
 	t0 := m.___stack_pointer
 	v2 = t0 - i32(208)
@@ -53172,7 +54345,7 @@ func (m *Module) fn588(v0, v1 int32) {
 l0:
 	m.___stack_pointer = v2 + i32(208)
 }
-func (m *Module) fn589(v0 int32) {
+func (m *Module) fn599(v0 int32) {
 	var v1 int32
 	mem := m.memory
 	{
@@ -53180,7 +54353,7 @@ func (m *Module) fn589(v0 int32) {
 		if t0 == 0 {
 			return
 		}
-		t1 := m._rlk_io_command(v0, i32(104), i32(0), i32(50656), i32(14))
+		t1 := m._rlk_io_command(v0, i32(104), i32(0), i32(52608), i32(14))
 		mem = m.memory
 		if t1 != 0 {
 			return
@@ -53220,13 +54393,13 @@ func (m *Module) _on_pong(v0, v1, v2 int32) {
 				goto l3
 			case 1:
 				t2 := int32(load32(mem, uint64(uint32(v1))+28))
-				t3 := m._rlk_wire_is_error(t2, i32(38420))
+				t3 := m._rlk_wire_is_error(t2, i32(40100))
 				mem = m.memory
 				if t3 != 0 {
 					goto l1
 				}
 				t4 := int32(load32(mem, uint64(uint32(v1))+28))
-				t5 := m._rlk_wire_is_error(t4, i32(37556))
+				t5 := m._rlk_wire_is_error(t4, i32(39263))
 				mem = m.memory
 				if t5 == 0 {
 					goto l3
@@ -53291,7 +54464,7 @@ func (m *Module) _rlk_login_start(v0 int32) {
 			if t6 == 0 {
 				goto l2
 			}
-			t7 := m._strcmp(v4, i32(11405))
+			t7 := m._strcmp(v4, i32(11534))
 			mem = m.memory
 			var p8 int32
 			if t7 != i32(0) {
@@ -53331,7 +54504,7 @@ func (m *Module) _on_hello(v0, v1, v2 int32) {
 			t2 := int32(load32(m.memory, uint32(v1)))
 			switch t2 + i32(-2) {
 			default:
-				m._rlk_link_unexpected(v0, i32(37237))
+				m._rlk_link_unexpected(v0, i32(38944))
 				goto l0
 			case 0, 4:
 				{
@@ -53390,38 +54563,38 @@ func (m *Module) _send_facts(v0 int32) {
 			goto l0
 		}
 		store32(mem, uint32(v1), uint32(v3))
-		_ = m._snprintf(v1+i32(80), i32(16), i32(10360), v1)
+		_ = m._snprintf(v1+i32(80), i32(16), i32(10374), v1)
 		mem = m.memory
-		store32(mem, uint64(uint32(v1))+72, uint32(i32(36873)))
+		store32(mem, uint64(uint32(v1))+72, uint32(i32(38453)))
 		store32(mem, uint64(uint32(v1))+76, uint32(v1+i32(80)))
 		m._rlk_link_ask(v0, i32(108), i32(2), v1+i32(72), i32(0))
 		mem = m.memory
 	}
 l0:
-	store32(mem, uint64(uint32(v1))+68, uint32(i32(26700)))
-	store32(mem, uint64(uint32(v1))+64, uint32(i32(37313)))
+	store32(mem, uint64(uint32(v1))+68, uint32(i32(27369)))
+	store32(mem, uint64(uint32(v1))+64, uint32(i32(39020)))
 	m._rlk_link_ask(v0, i32(109), i32(2), v1+i32(64), i32(0))
 	mem = m.memory
 	store32(mem, uint64(uint32(v1))+60, uint32(i32(9468)))
-	store32(mem, uint64(uint32(v1))+56, uint32(i32(37313)))
+	store32(mem, uint64(uint32(v1))+56, uint32(i32(39020)))
 	m._rlk_link_ask(v0, i32(109), i32(2), v1+i32(56), i32(0))
 	mem = m.memory
-	store32(mem, uint64(uint32(v1))+52, uint32(i32(28246)))
-	store32(mem, uint64(uint32(v1))+48, uint32(i32(37313)))
+	store32(mem, uint64(uint32(v1))+52, uint32(i32(29112)))
+	store32(mem, uint64(uint32(v1))+48, uint32(i32(39020)))
 	m._rlk_link_ask(v0, i32(109), i32(2), v1+i32(48), i32(0))
 	mem = m.memory
-	store32(mem, uint64(uint32(v1))+44, uint32(i32(34136)))
-	store32(mem, uint64(uint32(v1))+40, uint32(i32(37313)))
+	store32(mem, uint64(uint32(v1))+44, uint32(i32(35184)))
+	store32(mem, uint64(uint32(v1))+40, uint32(i32(39020)))
 	m._rlk_link_ask(v0, i32(109), i32(2), v1+i32(40), i32(0))
 	mem = m.memory
-	store32(mem, uint64(uint32(v1))+36, uint32(i32(13945)))
-	store32(mem, uint64(uint32(v1))+32, uint32(i32(37313)))
+	store32(mem, uint64(uint32(v1))+36, uint32(i32(14071)))
+	store32(mem, uint64(uint32(v1))+32, uint32(i32(39020)))
 	m._rlk_link_ask(v0, i32(109), i32(2), v1+i32(32), i32(0))
 	mem = m.memory
-	store32(mem, uint64(uint32(v1))+28, uint32(i32(33168)))
-	store32(mem, uint64(uint32(v1))+24, uint32(i32(44708)))
-	store32(mem, uint64(uint32(v1))+20, uint32(i32(36869)))
-	store32(mem, uint64(uint32(v1))+16, uint32(i32(38805)))
+	store32(mem, uint64(uint32(v1))+28, uint32(i32(34058)))
+	store32(mem, uint64(uint32(v1))+24, uint32(i32(46585)))
+	store32(mem, uint64(uint32(v1))+20, uint32(i32(38449)))
+	store32(mem, uint64(uint32(v1))+16, uint32(i32(40485)))
 	t5 := v0
 	p4 := i32(3)
 	if uint32(v2) > uint32(i32(7)) {
@@ -53444,7 +54617,7 @@ func (m *Module) _on_auth(v0, v1, v2 int32) {
 			if uint32(v3+i32(-5)) < uint32(i32(2)) {
 				goto l1
 			}
-			m._rlk_link_unexpected(v0, i32(38447))
+			m._rlk_link_unexpected(v0, i32(40127))
 			return
 		}
 	l1:
@@ -53475,7 +54648,7 @@ func (m *Module) _on_select(v0, v1, v2 int32) {
 			if uint32(v3+i32(-5)) < uint32(i32(2)) {
 				goto l1
 			}
-			m._rlk_link_unexpected(v0, i32(36873))
+			m._rlk_link_unexpected(v0, i32(38453))
 			return
 		}
 	l1:
@@ -53484,7 +54657,7 @@ func (m *Module) _on_select(v0, v1, v2 int32) {
 				goto l2
 			}
 			t2 := int32(load32(m.memory, uint64(uint32(v1))+28))
-			t3 := m._strstr(t2, i32(34501))
+			t3 := m._strstr(t2, i32(35549))
 			if t3 == 0 {
 				goto l3
 			}
@@ -53510,7 +54683,7 @@ func (m *Module) _on_info(v0, v1, v2 int32) {
 			case 0:
 				goto l1
 			default:
-				m._rlk_link_unexpected(v0, i32(37313))
+				m._rlk_link_unexpected(v0, i32(39020))
 				return
 			case 5:
 				t2 := int32(load32(m.memory, uint64(uint32(v1))+28))
@@ -53546,7 +54719,7 @@ func (m *Module) _on_config(v0, v1, v2 int32) {
 			case 0:
 				goto l1
 			default:
-				m._rlk_link_unexpected(v0, i32(36862))
+				m._rlk_link_unexpected(v0, i32(38442))
 				return
 			case 4:
 				t2 := int32(load32(m.memory, uint64(uint32(v1))+28))
@@ -53597,7 +54770,7 @@ func (m *Module) _go_on(v0 int32) {
 				mem = m.memory
 				goto l0
 			}
-			m._rlk_node_error_set(v0+i32(3804), i32(33), i32(14555), i32(0))
+			m._rlk_node_error_set(v0+i32(3804), i32(33), i32(14824), i32(0))
 			mem = m.memory
 			goto l2
 		}
@@ -53638,7 +54811,7 @@ func (m *Module) _go_on(v0 int32) {
 				}
 			}
 		l5:
-			m._rlk_link_fail(v0, i32(7), i32(15839))
+			m._rlk_link_fail(v0, i32(7), i32(16119))
 			mem = m.memory
 			goto l0
 		}
@@ -53667,12 +54840,12 @@ func (m *Module) _go_on(v0 int32) {
 				mem = m.memory
 				v4 = t18
 				store32(mem, uint64(uint32(v1))+32, uint32(v3))
-				m._rlk_node_error_set(v2, v4, i32(26610), v1+i32(32))
+				m._rlk_node_error_set(v2, v4, i32(27195), v1+i32(32))
 				mem = m.memory
 				goto l6
 			}
 		l7:
-			t19 := int32(mem[uint64(uint32(v4))+9425])
+			t19 := int32(mem[uint64(uint32(v4))+10465])
 			if t19 == 0 {
 				goto l6
 			}
@@ -53684,7 +54857,7 @@ func (m *Module) _go_on(v0 int32) {
 			v5 = t21
 			store32(mem, uint64(uint32(v1))+20, uint32(v3))
 			store32(mem, uint64(uint32(v1))+16, uint32(v5))
-			m._rlk_node_error_set(v2, v4, i32(16694), v1+i32(16))
+			m._rlk_node_error_set(v2, v4, i32(17185), v1+i32(16))
 			mem = m.memory
 		}
 	l6:
@@ -53717,9 +54890,9 @@ func (m *Module) _go_on(v0 int32) {
 				p28 = i32(0)
 			}
 			store32(mem, uint32(t29), uint32(p28))
-			_ = m._snprintf(v1+i32(48), i32(202), i32(16022), v1)
+			_ = m._snprintf(v1+i32(48), i32(202), i32(16342), v1)
 			mem = m.memory
-			store32(mem, uint64(uint32(v1))+40, uint32(i32(37582)))
+			store32(mem, uint64(uint32(v1))+40, uint32(i32(39289)))
 			store32(mem, uint64(uint32(v1))+44, uint32(v1+i32(48)))
 			m._rlk_link_ask(v0, i32(111), i32(2), v1+i32(40), i32(0))
 			mem = m.memory
@@ -53727,7 +54900,7 @@ func (m *Module) _go_on(v0 int32) {
 	l8:
 		{
 			t31 := int32(load32(mem, uint32(v0)))
-			t32 := int32(mem[uint64(uint32(t31))+9424])
+			t32 := int32(mem[uint64(uint32(t31))+10464])
 			if t32 == 0 {
 				goto l9
 			}
@@ -53771,7 +54944,7 @@ func (m *Module) _on_tag_shard(v0, v1, v2 int32) {
 			case 0:
 				store32(mem, uint32(v3), uint32(i32(191)))
 				store32(mem, uint64(uint32(v3))+4, uint32(v0+i32(1404)))
-				_ = m._snprintf(v0+i32(4484), i32(192), i32(15974), v3)
+				_ = m._snprintf(v0+i32(4484), i32(192), i32(16261), v3)
 				goto l0
 			case 3:
 				m._rlk_server_error_shard(v0, v0+i32(4484), v1)
@@ -53791,7 +54964,7 @@ func (m *Module) _rlk_mismatch_args(v0, v1 int32) int32 {
 		if t1 == i32(2) {
 			goto l0
 		}
-		t2 := int32(m.memory[uint64(uint32(v3))+9424])
+		t2 := int32(m.memory[uint64(uint32(v3))+10464])
 		if t2 != 0 {
 			goto l0
 		}
@@ -53800,7 +54973,7 @@ func (m *Module) _rlk_mismatch_args(v0, v1 int32) int32 {
 		t6 := v1
 		p5 := v3 + i32(344)
 		if t4 == i32(3) {
-			p5 = i32(48015)
+			p5 = i32(49903)
 		}
 		store32(m.memory, uint32(t6), uint32(p5))
 		t7 := int32(load32(m.memory, uint64(uint32(v3))+296))
@@ -53808,7 +54981,7 @@ func (m *Module) _rlk_mismatch_args(v0, v1 int32) int32 {
 	l1:
 		{
 			v4 = v3
-			t8 := m._strstr(v4, i32(39232))
+			t8 := m._strstr(v4, i32(40983))
 			v2 = t8
 			v3 = v2 + i32(1)
 			if v2 != 0 {
@@ -53816,16 +54989,16 @@ func (m *Module) _rlk_mismatch_args(v0, v1 int32) int32 {
 			}
 		}
 		store32(m.memory, uint64(uint32(v1))+4, uint32(v4))
-		v3 = i32(48015)
+		v3 = i32(49903)
 		{
 			t9 := int32(m.memory[uint32(v0+i32(3798))])
 			if t9 != 0 {
 				goto l2
 			}
 			t10 := m._rlk_server_info_is_cluster(v0)
-			p11 := i32(13453)
+			p11 := i32(13579)
 			if t10 != 0 {
-				p11 = i32(48015)
+				p11 = i32(49903)
 			}
 			v3 = p11
 		}
@@ -53847,7 +55020,7 @@ func (m *Module) _write_own_line(v0, v1 int32) int32 {
 l0:
 	{
 		v4 = v3
-		t2 := m._strstr(v4, i32(39232))
+		t2 := m._strstr(v4, i32(40983))
 		mem = m.memory
 		v5 = t2
 		v3 = v5 + i32(1)
@@ -53856,12 +55029,12 @@ l0:
 		}
 	}
 	v3 = v4 + i32(5)
-	t3 := m._strcspn(v3, i32(43783))
+	t3 := m._strcspn(v3, i32(45641))
 	mem = m.memory
 	v5 = t3
 	store32(mem, uint64(uint32(v2))+20, uint32(v3))
 	store32(mem, uint64(uint32(v2))+16, uint32(v5))
-	_ = m._snprintf(v2+i32(32), i32(72), i32(15974), v2+i32(16))
+	_ = m._snprintf(v2+i32(32), i32(72), i32(16261), v2+i32(16))
 	mem = m.memory
 	v5 = v0 + i32(344)
 	t5 := int32(load32(mem, uint64(uint32(v1))+4))
@@ -53899,7 +55072,7 @@ l3:
 	v3 = int32(uint32((int32(uint32(v3)>>4)+v3)&i32(252645135)*i32(16843009))>>24) + i32(1)
 l2:
 	store32(mem, uint32(v2), uint32(v3))
-	t10 := m._sprintf(v5, i32(47664), v2)
+	t10 := m._sprintf(v5, i32(49540), v2)
 	mem = m.memory
 	v7 = v0 + t10 + i32(344)
 	t11 := int32(load32(mem, uint64(uint32(v0))+40))
@@ -53982,17 +55155,18 @@ func (m *Module) _rlk_mismatch_on_reply(v0 int32, v1 int64, v2 int32) {
 	var v7 int64
 	var v8 int32
 	var v9 int64
-	var v10, v11, v12, v13, v14, v15, v16, v17, v18, v19, v20, v21, v22, v23, v24 int32
-	var v25, v26, v27 int64
-	var v28, v29, v30 int32
-	var v31, v32, v33, v34 int64
+	var v10, v11, v12, v13, v14, v15, v16, v17, v18, v19, v20, v21, v22, v23, v24, v25, v26, v27 int32
+	var v28, v29, v30 int64
+	var v31, v32, v33, v34 int32
+	var v35, v36, v37, v38 int64
+	var v39, v40, v41, v42, v43, v44 int32
 	t0 := m.___stack_pointer
-	v3 = t0 - i32(5328)
+	v3 = t0 - i32(5392)
 	m.___stack_pointer = v3
 	mem := m.memory
 	{
 		t1 := int32(load32(mem, uint32(v2)))
-		t2 := m._rlk_wire_number(t1, v3+i32(64))
+		t2 := m._rlk_wire_number(t1, v3+i32(80))
 		mem = m.memory
 		if t2 == 0 {
 			goto l0
@@ -54096,7 +55270,7 @@ func (m *Module) _rlk_mismatch_on_reply(v0 int32, v1 int64, v2 int32) {
 				goto l8
 			}
 			v2 = i32(0)
-			t28 := int64(load64(mem, uint64(uint32(v3))+64))
+			t28 := int64(load64(mem, uint64(uint32(v3))+80))
 			if t28 != v1 {
 				goto l8
 			}
@@ -54135,12 +55309,12 @@ func (m *Module) _rlk_mismatch_on_reply(v0 int32, v1 int64, v2 int32) {
 		t44 := m._write_own_line(v8, t43)
 		mem = m.memory
 		v2 = t44
-		memory_zero(mem, uint32(v3+i32(512)), uint32(i32(2048)))
+		memory_zero(mem, uint32(v3+i32(528)), uint32(i32(2048)))
 		{
 			{
 				t45 := m._strlen(v2)
 				mem = m.memory
-				t46 := m._rlk_used_read(v3+i32(112), v2, t45)
+				t46 := m._rlk_used_read(v3+i32(128), v2, t45)
 				mem = m.memory
 				if t46 != 0 {
 					goto l9
@@ -54167,28 +55341,32 @@ func (m *Module) _rlk_mismatch_on_reply(v0 int32, v1 int64, v2 int32) {
 			v16 = v8 + i32(7792)
 			v17 = v8 + i32(7520)
 			v18 = v8 + i32(7248)
-			v19 = v3 + i32(3292)
-			v20 = v3 + i32(2968)
-			v2 = v3 + i32(3284)
-			v21 = i32(0)
+			v19 = v3 + i32(3280) | i32(1)
+			v20 = v3 + i32(2584) | i32(4)
+			v21 = v3 + i32(128) | i32(4)
+			v22 = v3 + i32(5364)
+			v23 = v3 + i32(2984)
+			v2 = v3 + i32(5336) + i32(20)
+			v5 = v3 + i32(3280) + i32(20)
+			v24 = i32(0)
 			v10 = i32(0)
-		l41:
+		l57:
 			{
 				t49 := int32(load32(mem, uint64(uint32(v8))+272))
-				t50 := int32(load32(mem, uint32(t49+v21*i32(6576)+i32(5436))))
-				store32(mem, uint64(uint32(v3))+2564, uint32(t50))
+				t50 := int32(load32(mem, uint32(t49+v24*i32(6576)+i32(5436))))
+				store32(mem, uint64(uint32(v3))+2580, uint32(t50))
 				{
-					t51 := m._next_line(v3+i32(2564), v3+i32(72))
+					t51 := m._next_line(v3+i32(2580), v3+i32(88))
 					mem = m.memory
 					if t51 == 0 {
 						goto l13
 					}
-				l40:
+				l56:
 					{
-						t52 := int64(load64(mem, uint64(uint32(v3))+92))
+						t52 := int64(load64(mem, uint64(uint32(v3))+108))
 						v1 = t52
 						{
-							if v21 == 0 {
+							if v24 == 0 {
 								goto l14
 							}
 							v6 = i32(0)
@@ -54197,21 +55375,21 @@ func (m *Module) _rlk_mismatch_on_reply(v0 int32, v1 int64, v2 int32) {
 							{
 								t53 := int32(load32(mem, uint64(uint32(v8))+272))
 								v0 = t53
-								store64(mem, uint64(uint32(v3))+2568, uint64(v1))
+								store64(mem, uint64(uint32(v3))+2584, uint64(v1))
 								t54 := int32(load32(mem, uint32(v0+v6*i32(6576)+i32(5436))))
-								store32(mem, uint64(uint32(v3))+5312, uint32(t54))
+								store32(mem, uint64(uint32(v3))+5336, uint32(t54))
 							l16:
 								{
-									t55 := m._next_line(v3+i32(5312), v3+i32(3264))
+									t55 := m._next_line(v3+i32(5336), v3+i32(3280))
 									mem = m.memory
 									if t55 == 0 {
 										goto l15
 									}
-									t56 := int64(load64(mem, uint32(v2)))
-									store64(mem, uint64(uint32(v3))+56, uint64(t56))
-									t57 := int64(load64(mem, uint64(uint32(v3))+2568))
-									store64(mem, uint64(uint32(v3))+48, uint64(t57))
-									t58 := m._rlk_word_is(v3+i32(56), v3+i32(48))
+									t56 := int64(load64(mem, uint32(v5)))
+									store64(mem, uint64(uint32(v3))+72, uint64(t56))
+									t57 := int64(load64(mem, uint64(uint32(v3))+2584))
+									store64(mem, uint64(uint32(v3))+64, uint64(t57))
+									t58 := m._rlk_word_is(v3+i32(72), v3+i32(64))
 									mem = m.memory
 									if t58 == 0 {
 										goto l16
@@ -54224,25 +55402,25 @@ func (m *Module) _rlk_mismatch_on_reply(v0 int32, v1 int64, v2 int32) {
 							l15:
 								v6 = v6 + i32(1)
 								var p59 int32
-								if uint32(v6) < uint32(v21) {
+								if uint32(v6) < uint32(v24) {
 									p59 = 1
 								}
 								v4 = p59
-								if v6 != v21 {
+								if v6 != v24 {
 									goto l18
 								}
 							}
 						l14:
 							t60 := int32(load32(mem, uint64(uint32(v8))+304))
-							v22 = t60
+							v25 = t60
 							t61 := int32(load32(mem, uint64(uint32(v8))+40))
 							v4 = t61
-							memory_zero(mem, uint32(v3+i32(2568)), uint32(i32(692)))
-							t62 := v3 + i32(2568)
-							v23 = int32(v1)
-							t63 := v23
-							v24 = int32(int64(uint64(v1) >> 32))
-							t64 := m._rlk_used_read(t62, t63, v24)
+							memory_zero(mem, uint32(v3+i32(2584)), uint32(i32(692)))
+							t62 := v3 + i32(2584)
+							v26 = int32(v1)
+							t63 := v26
+							v27 = int32(int64(uint64(v1) >> 32))
+							t64 := m._rlk_used_read(t62, t63, v27)
 							mem = m.memory
 							if t64 == 0 {
 								goto l17
@@ -54253,38 +55431,38 @@ func (m *Module) _rlk_mismatch_on_reply(v0 int32, v1 int64, v2 int32) {
 									if t65 != 0 {
 										goto l19
 									}
-									v25 = i64(-1)
+									v28 = i64(-1)
 									goto l20
 								}
 							l19:
 								v6 = i32(0)
-								v26 = i64(0)
-								v25 = i64(-1)
-								v27 = i64(-1)
+								v29 = i64(0)
+								v28 = i64(-1)
+								v30 = i64(-1)
 							l30:
 								{
 									v0 = i32_shl(i32(1), v6)
-									v5 = v0 + i32(-1)
+									v31 = v0 + i32(-1)
 									t66 := int32(load32(mem, uint64(uint32(v8))+272))
-									v28 = t66
+									v32 = t66
 									{
 										{
 											{
 												t67 := int32(load32(mem, uint64(uint32(v4))+72))
-												v29 = t67
-												if v29&v0 == 0 {
+												v33 = t67
+												if v33&v0 == 0 {
 													goto l21
 												}
-												v0 = v29 & v5
+												v0 = v33 & v31
 												goto l22
 											}
 										l21:
 											t68 := int32(load32(mem, uint64(uint32(v4))+76))
-											v30 = t68
-											if v30&v0 == 0 {
+											v34 = t68
+											if v34&v0 == 0 {
 												goto l23
 											}
-											v0 = v30&v5 | v29
+											v0 = v34&v31 | v33
 										}
 									l22:
 										v0 = v0 - int32(uint32(v0)>>1)&i32(0x55555555)
@@ -54293,29 +55471,29 @@ func (m *Module) _rlk_mismatch_on_reply(v0 int32, v1 int64, v2 int32) {
 										if uint32(v0) > uint32(i32(0x1fffffff)) {
 											goto l23
 										}
-										v5 = int32(uint32(v0) >> 24)
-										store32(mem, uint64(uint32(v3))+5316, uint32(v24))
-										store32(mem, uint64(uint32(v3))+5312, uint32(v23))
+										v31 = int32(uint32(v0) >> 24)
+										store32(mem, uint64(uint32(v3))+5380, uint32(v27))
+										store32(mem, uint64(uint32(v3))+5376, uint32(v26))
 										t69 := v3
-										t70 := v28
-										v30 = v6 * i32(6576)
-										v0 = t70 + v30
-										v29 = v0 + i32(5436)
-										t71 := int32(load32(mem, uint32(v29)))
-										store32(mem, uint64(uint32(t69))+5324, uint32(t71))
+										t70 := v32
+										v34 = v6 * i32(6576)
+										v0 = t70 + v34
+										v33 = v0 + i32(5436)
+										t71 := int32(load32(mem, uint32(v33)))
+										store32(mem, uint64(uint32(t69))+5388, uint32(t71))
 										{
 										l25:
 											{
-												t72 := m._next_line(v3+i32(5324), v3+i32(3264))
+												t72 := m._next_line(v3+i32(5388), v3+i32(5336))
 												mem = m.memory
 												if t72 == 0 {
 													goto l24
 												}
 												t73 := int64(load64(mem, uint32(v2)))
-												store64(mem, uint64(uint32(v3))+40, uint64(t73))
-												t74 := int64(load64(mem, uint64(uint32(v3))+5312))
-												store64(mem, uint64(uint32(v3))+32, uint64(t74))
-												t75 := m._rlk_word_is(v3+i32(40), v3+i32(32))
+												store64(mem, uint64(uint32(v3))+56, uint64(t73))
+												t74 := int64(load64(mem, uint64(uint32(v3))+5376))
+												store64(mem, uint64(uint32(v3))+48, uint64(t74))
+												t75 := m._rlk_word_is(v3+i32(56), v3+i32(48))
 												mem = m.memory
 												if t75 == 0 {
 													goto l25
@@ -54325,37 +55503,37 @@ func (m *Module) _rlk_mismatch_on_reply(v0 int32, v1 int64, v2 int32) {
 											v7 = t76
 											t77 := int64(load64(mem, uint32(v0+i32(5456))))
 											v1 = t77
-											t78 := int32(load32(mem, uint64(uint32(v3))+3280))
-											mem[uint32(v3+i32(2568)+v5+i32(656))] = byte(t78)
+											t78 := int32(load32(mem, uint64(uint32(v3))+5352))
+											mem[uint32(v3+i32(2584)+v31+i32(656))] = byte(t78)
 											v7 = v9 - v7
 											p79 := v7
 											if uint64(v7) > uint64(v9) {
 												p79 = i64(0)
 											}
 											v7 = p79
-											t80 := int64(load64(mem, uint64(uint32(v3))+3264))
+											t80 := int64(load64(mem, uint64(uint32(v3))+5336))
 											t81 := v7
-											v31 = v1 - t80
-											p82 := v31
-											if uint64(v31) > uint64(v1) {
+											v35 = v1 - t80
+											p82 := v35
+											if uint64(v35) > uint64(v1) {
 												p82 = i64(0)
 											}
-											v31 = t81 + p82
-											p83 := v31
-											if uint64(v31) < uint64(v7) {
+											v35 = t81 + p82
+											p83 := v35
+											if uint64(v35) < uint64(v7) {
 												p83 = i64(-1)
 											}
-											v31 = p83
-											p84 := v26
-											if uint64(v31) > uint64(v26) {
-												p84 = v31
+											v35 = p83
+											p84 := v29
+											if uint64(v35) > uint64(v29) {
+												p84 = v35
 											}
-											v26 = p84
-											t85 := int64(load64(mem, uint64(uint32(v3))+3272))
+											v29 = p84
+											t85 := int64(load64(mem, uint64(uint32(v3))+5344))
 											t86 := v7
-											v31 = v1 - t85
-											p87 := v31
-											if uint64(v31) > uint64(v1) {
+											v35 = v1 - t85
+											p87 := v35
+											if uint64(v35) > uint64(v1) {
 												p87 = i64(0)
 											}
 											v1 = t86 + p87
@@ -54364,34 +55542,34 @@ func (m *Module) _rlk_mismatch_on_reply(v0 int32, v1 int64, v2 int32) {
 												p88 = i64(-1)
 											}
 											v1 = p88
-											if uint64(v1) >= uint64(v25) {
+											if uint64(v1) >= uint64(v28) {
 												goto l23
 											}
-											t89 := int64(load64(mem, uint32(v19)))
-											store64(mem, uint64(uint32(v3))+24, uint64(t89))
-											m._rlk_other_name(v20, v3+i32(24))
+											t89 := int64(load64(mem, uint32(v22)))
+											store64(mem, uint64(uint32(v3))+40, uint64(t89))
+											m._rlk_other_name(v23, v3+i32(40))
 											mem = m.memory
-											v25 = v1
+											v28 = v1
 											goto l23
 										}
 									l24:
 										{
 											{
-												t90 := int32(load32(mem, uint32(v29)))
+												t90 := int32(load32(mem, uint32(v33)))
 												if t90 == 0 {
 													goto l26
 												}
 												{
 													{
 														t91 := int32(mem[uint32(v0+i32(5440))])
-														v29 = t91
-														if v29 != 0 {
+														v33 = t91
+														if v33 != 0 {
 															goto l27
 														}
 														t92 := int32(load32(mem, uint64(uint32(v8))+272))
-														v28 = t92 + v30
-														t93 := int64(load64(mem, uint32(v28+i32(5456))))
-														t94 := int64(load64(mem, uint32(v28+i32(4000))))
+														v32 = t92 + v34
+														t93 := int64(load64(mem, uint32(v32+i32(5456))))
+														t94 := int64(load64(mem, uint32(v32+i32(4000))))
 														v1 = t94
 														v7 = v1 + i64(8000000)
 														p95 := v7
@@ -54407,28 +55585,28 @@ func (m *Module) _rlk_mismatch_on_reply(v0 int32, v1 int64, v2 int32) {
 															}
 															v1 = p98
 															t100 := v1
-															p99 := v27
-															if uint64(v1) > uint64(v27) {
+															p99 := v30
+															if uint64(v1) > uint64(v30) {
 																p99 = v1
 															}
 															p101 := p99
-															if v27 == i64(-1) {
+															if v30 == i64(-1) {
 																p101 = t100
 															}
-															v27 = p101
+															v30 = p101
 															goto l23
 														}
 													}
 												l27:
-													t96 := int32(load32(mem, uint64(uint32(v3))+3256))
-													store32(mem, uint64(uint32(v3))+3256, uint32(t96|i32_shl(i32(1), v5)))
-													v0 = v29 ^ i32(1)
+													t96 := int32(load32(mem, uint64(uint32(v3))+3272))
+													store32(mem, uint64(uint32(v3))+3272, uint32(t96|i32_shl(i32(1), v31)))
+													v0 = v33 ^ i32(1)
 													goto l29
 												}
 											}
 										l26:
-											t102 := int32(load32(mem, uint64(uint32(v3))+3256))
-											store32(mem, uint64(uint32(v3))+3256, uint32(t102|i32_shl(i32(1), v5)))
+											t102 := int32(load32(mem, uint64(uint32(v3))+3272))
+											store32(mem, uint64(uint32(v3))+3272, uint32(t102|i32_shl(i32(1), v31)))
 											v0 = i32(0)
 										}
 									l29:
@@ -54441,69 +55619,69 @@ func (m *Module) _rlk_mismatch_on_reply(v0 int32, v1 int64, v2 int32) {
 										goto l30
 									}
 								}
-								if v27 == i64(-1) {
+								if v30 == i64(-1) {
 									goto l20
 								}
-								t104 := v26
-								v1 = v27 + i64(8000000)
+								t104 := v29
+								v1 = v30 + i64(8000000)
 								p105 := v1
-								if uint64(v1) < uint64(v27) {
+								if uint64(v1) < uint64(v30) {
 									p105 = i64(-1)
 								}
 								if uint64(t104) >= uint64(p105) {
 									goto l20
 								}
-								store32(mem, uint64(uint32(v3))+3256, uint32(i32(-1)))
+								store32(mem, uint64(uint32(v3))+3272, uint32(i32(-1)))
 								v10 = i32(1)
 							}
 						l20:
-							t106 := int64(load32(mem, uint64(uint32(v3))+2568))
-							t107 := v25
+							t106 := int64(load32(mem, uint64(uint32(v3))+2584))
+							t107 := v28
 							v1 = t106
 							t108 := int64(load32(mem, uint32(v4+i32(12))))
 							t109 := int64(uint64(t108*v1+i64(999)) / uint64(i64(1000)))
 							if uint64(t107) >= uint64(v1*i64(1000)+t109+i64(2000)) {
 								goto l17
 							}
-							t110 := v3 + i32(112)
-							t111 := v3 + i32(2568)
+							t110 := v3 + i32(128)
+							t111 := v3 + i32(2584)
 							var p112 int32
-							if v22 == i32(3) {
+							if v25 == i32(3) {
 								p112 = 1
 							}
-							v29 = p112
-							t113 := m._rlk_objection(t110, t111, v29, v3+i32(3264), i32(2048))
+							v33 = p112
+							t113 := m._rlk_objection(t110, t111, v33, v3+i32(3280), i32(2048))
 							mem = m.memory
 							if t113 == 0 {
 								goto l17
 							}
-							if v24 != 0 {
+							if v27 != 0 {
 								goto l31
 							}
 							v1 = i64(-0x340d631b7bdddcdb)
 							goto l32
 						l31:
-							v4 = v24 & i32(3)
-							if uint32(v24+i32(-1)) >= uint32(i32(3)) {
+							v4 = v27 & i32(3)
+							if uint32(v27+i32(-1)) >= uint32(i32(3)) {
 								goto l33
 							}
 							v1 = i64(-0x340d631b7bdddcdb)
 							v0 = i32(0)
 							goto l34
 						l33:
-							v5 = v24 & i32(-4)
+							v31 = v27 & i32(-4)
 							v1 = i64(-0x340d631b7bdddcdb)
 							v0 = i32(0)
 						l35:
 							{
 								t114 := v1
-								v6 = v23 + v0
+								v6 = v26 + v0
 								t115 := int64(mem[uint32(v6)])
 								t116 := int64(mem[uint32(v6+i32(1))])
 								t117 := int64(mem[uint32(v6+i32(2))])
 								t118 := int64(mem[uint32(v6+i32(3))])
 								v1 = ((((t114^t115)*i64(0x100000001b3)^t116)*i64(0x100000001b3)^t117)*i64(0x100000001b3) ^ t118) * i64(0x100000001b3)
-								t119 := v5
+								t119 := v31
 								v0 = v0 + i32(4)
 								if t119 != v0 {
 									goto l35
@@ -54513,7 +55691,7 @@ func (m *Module) _rlk_mismatch_on_reply(v0 int32, v1 int64, v2 int32) {
 							if v4 == 0 {
 								goto l36
 							}
-							v6 = v23 + v0
+							v6 = v26 + v0
 						l37:
 							{
 								t120 := int64(mem[uint32(v6)])
@@ -54537,44 +55715,44 @@ func (m *Module) _rlk_mismatch_on_reply(v0 int32, v1 int64, v2 int32) {
 									}
 									v6 = i32(1)
 									t122 := int64(load64(mem, uint32(v17)))
-									v26 = t122
-									if v26 == v1 {
+									v29 = t122
+									if v29 == v1 {
 										goto l38
 									}
 									v6 = i32(2)
 									t123 := int64(load64(mem, uint32(v16)))
-									v31 = t123
-									if v31 == v1 {
+									v35 = t123
+									if v35 == v1 {
 										goto l38
 									}
 									v6 = i32(3)
 									t124 := int64(load64(mem, uint32(v15)))
-									v25 = t124
-									if v25 == v1 {
+									v28 = t124
+									if v28 == v1 {
 										goto l38
 									}
 									v6 = i32(4)
 									t125 := int64(load64(mem, uint32(v14)))
-									v27 = t125
-									if v27 == v1 {
+									v30 = t125
+									if v30 == v1 {
 										goto l38
 									}
 									v6 = i32(5)
 									t126 := int64(load64(mem, uint32(v13)))
-									v32 = t126
-									if v32 == v1 {
+									v36 = t126
+									if v36 == v1 {
 										goto l38
 									}
 									v6 = i32(6)
 									t127 := int64(load64(mem, uint32(v12)))
-									v33 = t127
-									if v33 == v1 {
+									v37 = t127
+									if v37 == v1 {
 										goto l38
 									}
 									v6 = i32(7)
 									t128 := int64(load64(mem, uint32(v11)))
-									v34 = t128
-									if v34 == v1 {
+									v38 = t128
+									if v38 == v1 {
 										goto l38
 									}
 									t130 := v11
@@ -54589,31 +55767,31 @@ func (m *Module) _rlk_mismatch_on_reply(v0 int32, v1 int64, v2 int32) {
 										p129 = v18
 									}
 									p137 := p129
-									if v26 == 0 {
+									if v29 == 0 {
 										p137 = t136
 									}
 									p138 := p137
-									if v31 == 0 {
+									if v35 == 0 {
 										p138 = t135
 									}
 									p139 := p138
-									if v25 == 0 {
+									if v28 == 0 {
 										p139 = t134
 									}
 									p140 := p139
-									if v27 == 0 {
+									if v30 == 0 {
 										p140 = t133
 									}
 									p141 := p140
-									if v32 == 0 {
+									if v36 == 0 {
 										p141 = t132
 									}
 									p142 := p141
-									if v33 == 0 {
+									if v37 == 0 {
 										p142 = t131
 									}
 									p143 := p142
-									if v34 == 0 {
+									if v38 == 0 {
 										p143 = t130
 									}
 									v6 = p143
@@ -54622,229 +55800,396 @@ func (m *Module) _rlk_mismatch_on_reply(v0 int32, v1 int64, v2 int32) {
 									}
 									mem[uint64(uint32(v6))+8] = byte(i32(1))
 									store64(mem, uint32(v6), uint64(v1))
-									memory_copy(mem, uint32(v6+i32(9)), uint32(v20), uint32(i32(256)))
+									memory_copy(mem, uint32(v6+i32(9)), uint32(v23), uint32(i32(256)))
 									goto l39
 								}
 							l38:
-								t144 := v20
+								t144 := v23
 								v6 = v8 + v6*i32(272)
 								memory_copy(mem, uint32(t144), uint32(v6+i32(7257)), uint32(i32(256)))
 								mem[uint32(v6+i32(7256))] = byte(i32(1))
 							}
 						l39:
-							_ = m._rlk_objection(v3+i32(112), v3+i32(2568), v29, v3+i32(3264), i32(2048))
+							_ = m._rlk_objection(v3+i32(128), v3+i32(2584), v33, v3+i32(3280), i32(2048))
 							mem = m.memory
-							t146 := m._strlen(v3 + i32(512))
+							t146 := m._strlen(v3 + i32(528))
 							mem = m.memory
 							v6 = t146
-							t147 := int32(mem[uint64(uint32(v3))+3264])
-							if t147 == 0 {
+							{
+								t147 := int32(mem[uint64(uint32(v3))+3280])
+								if t147 == 0 {
+									goto l40
+								}
+								t148 := m._strlen(v3 + i32(3280))
+								mem = m.memory
+								if uint32(v6+t148+i32(1)) > uint32(i32(2047)) {
+									goto l40
+								}
+								t150 := v3
+								p149 := i32(49903)
+								if v6 != 0 {
+									p149 = i32(49899)
+								}
+								store32(mem, uint64(uint32(t150))+32, uint32(p149))
+								store32(mem, uint64(uint32(v3))+36, uint32(v3+i32(3280)))
+								_ = m._snprintf(v3+i32(528)+v6, i32(2048)-v6, i32(16431), v3+i32(32))
+								mem = m.memory
+							}
+						l40:
+							t152 := m._strlen(v23)
+							mem = m.memory
+							v39 = t152
+							t153 := int64(load64(mem, uint32(v21)))
+							store64(mem, uint64(uint32(v3))+24, uint64(t153))
+							t154 := int64(load64(mem, uint32(v20)))
+							store64(mem, uint64(uint32(v3))+16, uint64(t154))
+							t155 := m._rlk_word_is(v3+i32(24), v3+i32(16))
+							mem = m.memory
+							v0 = t155
+							t156 := int32(mem[uint64(uint32(v3))+3280])
+							v6 = t156
+							if v6 == 0 {
 								goto l17
 							}
-							t148 := m._strlen(v3 + i32(3264))
-							mem = m.memory
-							if uint32(v6+t148+i32(1)) > uint32(i32(2047)) {
-								goto l17
+							t157 := int32(load32(mem, uint64(uint32(v3))+128))
+							t158 := int32(load32(mem, uint64(uint32(v3))+2584))
+							var p159 int32
+							if t157 != t158 {
+								p159 = 1
 							}
-							t150 := v3
-							p149 := i32(48015)
-							if v6 != 0 {
-								p149 = i32(48011)
+							v40 = p159 + (v0 ^ i32(1))
+							v25 = i32(1)
+							v0 = v19
+						l41:
+							{
+								t160 := v25
+								var p161 int32
+								if v6&i32(255) == i32(10) {
+									p161 = 1
+								}
+								v25 = t160 + p161
+								t162 := int32(mem[uint32(v0)])
+								v6 = t162
+								v0 = v0 + i32(1)
+								if v6 != 0 {
+									goto l41
+								}
 							}
-							store32(mem, uint64(uint32(t150))+16, uint32(p149))
-							store32(mem, uint64(uint32(v3))+20, uint32(v3+i32(3264)))
-							_ = m._snprintf(v3+i32(512)+v6, i32(2048)-v6, i32(16111), v3+i32(16))
-							mem = m.memory
+							v34 = v27 & i32(-4)
+							v41 = v27 & i32(3)
+							v42 = v27 + i32(-1)
+							v43 = v39 ^ i32(-1)
+							v33 = v3 + i32(3280)
+						l55:
+							{
+								t163 := m._strcspn(v33, i32(49899))
+								mem = m.memory
+								v44 = t163
+								if uint32(v25) <= uint32(v40) {
+									goto l42
+								}
+								if v27 != 0 {
+									v1 = i64(-0x340d631b7bdddcdb)
+									v0 = i32(0)
+									if uint32(v42) < uint32(i32(3)) {
+										goto l45
+									}
+								l46:
+									{
+										t164 := v1
+										v6 = v26 + v0
+										t165 := int64(mem[uint32(v6)])
+										t166 := int64(mem[uint32(v6+i32(1))])
+										t167 := int64(mem[uint32(v6+i32(2))])
+										t168 := int64(mem[uint32(v6+i32(3))])
+										v1 = ((((t164^t165)*i64(0x100000001b3)^t166)*i64(0x100000001b3)^t167)*i64(0x100000001b3) ^ t168) * i64(0x100000001b3)
+										t169 := v34
+										v0 = v0 + i32(4)
+										if t169 != v0 {
+											goto l46
+										}
+									}
+								l45:
+									if v41 == 0 {
+										goto l47
+									}
+									v6 = v26 + v0
+									v0 = v41
+								l48:
+									{
+										t170 := int64(mem[uint32(v6)])
+										v1 = (v1 ^ t170) * i64(0x100000001b3)
+										v6 = v6 + i32(1)
+										v0 = v0 + i32(-1)
+										if v0 != 0 {
+											goto l48
+										}
+									}
+								l47:
+									v1 = v1 | i64(1)
+									goto l44
+								}
+								v1 = i64(-0x340d631b7bdddcdb)
+								goto l44
+							l42:
+								v6 = v44 - v39
+								if v6 != 0 {
+									goto l49
+								}
+								v1 = i64(-0x340d631b7bdddcdb)
+								goto l44
+							l49:
+								v31 = v33 + v39
+								v4 = v6 & i32(3)
+								if uint32(v44+v43) >= uint32(i32(3)) {
+									goto l50
+								}
+								v1 = i64(-0x340d631b7bdddcdb)
+								v0 = i32(0)
+								goto l51
+							l50:
+								v32 = v6 & i32(-4)
+								v1 = i64(-0x340d631b7bdddcdb)
+								v0 = i32(0)
+							l52:
+								{
+									t171 := v1
+									v6 = v31 + v0
+									t172 := int64(mem[uint32(v6)])
+									t173 := int64(mem[uint32(v6+i32(1))])
+									t174 := int64(mem[uint32(v6+i32(2))])
+									t175 := int64(mem[uint32(v6+i32(3))])
+									v1 = ((((t171^t172)*i64(0x100000001b3)^t173)*i64(0x100000001b3)^t174)*i64(0x100000001b3) ^ t175) * i64(0x100000001b3)
+									t176 := v32
+									v0 = v0 + i32(4)
+									if t176 != v0 {
+										goto l52
+									}
+								}
+							l51:
+								if v4 == 0 {
+									goto l53
+								}
+								v6 = v31 + v0
+							l54:
+								{
+									t177 := int64(mem[uint32(v6)])
+									v1 = (v1 ^ t177) * i64(0x100000001b3)
+									v6 = v6 + i32(1)
+									v4 = v4 + i32(-1)
+									if v4 != 0 {
+										goto l54
+									}
+								}
+							l53:
+								v1 = v1 | i64(1)
+							l44:
+								m._rlk_warn_once(v8, v1, v33, v44)
+								mem = m.memory
+								v25 = v25 + i32(-1)
+								t178 := int32(mem[uint32(v33+v44)])
+								t179 := v33
+								t180 := v44
+								var p181 int32
+								if t178 != i32(0) {
+									p181 = 1
+								}
+								v33 = t179 + (t180 + p181)
+								t182 := int32(mem[uint32(v33)])
+								if t182 != 0 {
+									goto l55
+								}
+							}
 						}
 					l17:
-						t152 := m._next_line(v3+i32(2564), v3+i32(72))
+						t183 := m._next_line(v3+i32(2580), v3+i32(88))
 						mem = m.memory
-						if t152 != 0 {
-							goto l40
+						if t183 != 0 {
+							goto l56
 						}
 					}
 				}
 			l13:
-				v21 = v21 + i32(1)
-				t153 := int32(load32(mem, uint64(uint32(v8))+40))
-				t154 := int32(load32(mem, uint64(uint32(t153))+64))
-				if uint32(v21) < uint32(t154) {
-					goto l41
+				v24 = v24 + i32(1)
+				t184 := int32(load32(mem, uint64(uint32(v8))+40))
+				t185 := int32(load32(mem, uint64(uint32(t184))+64))
+				if uint32(v24) < uint32(t185) {
+					goto l57
 				}
 			}
 		l12:
 			v1 = i64(0)
 			v7 = i64(0)
 			{
-				t155 := int32(mem[uint32(v8+i32(7256))])
-				if t155 == 0 {
-					goto l42
+				t186 := int32(mem[uint32(v8+i32(7256))])
+				if t186 == 0 {
+					goto l58
 				}
-				t156 := int64(load64(mem, uint64(uint32(v8))+7248))
-				v7 = t156
+				t187 := int64(load64(mem, uint64(uint32(v8))+7248))
+				v7 = t187
 			}
-		l42:
+		l58:
 			mem[uint64(uint32(v8))+7256] = byte(i32(0))
 			store64(mem, uint64(uint32(v8))+7248, uint64(v7))
 			{
-				t157 := int32(mem[uint32(v8+i32(7528))])
-				if t157 == 0 {
-					goto l43
+				t188 := int32(mem[uint32(v8+i32(7528))])
+				if t188 == 0 {
+					goto l59
 				}
-				t158 := int64(load64(mem, uint64(uint32(v8))+7520))
-				v1 = t158
+				t189 := int64(load64(mem, uint64(uint32(v8))+7520))
+				v1 = t189
 			}
-		l43:
+		l59:
 			mem[uint64(uint32(v8))+7528] = byte(i32(0))
 			store64(mem, uint64(uint32(v8))+7520, uint64(v1))
 			v1 = i64(0)
 			v7 = i64(0)
 			{
-				t159 := int32(mem[uint32(v8+i32(7800))])
-				if t159 == 0 {
-					goto l44
+				t190 := int32(mem[uint32(v8+i32(7800))])
+				if t190 == 0 {
+					goto l60
 				}
-				t160 := int64(load64(mem, uint64(uint32(v8))+7792))
-				v7 = t160
+				t191 := int64(load64(mem, uint64(uint32(v8))+7792))
+				v7 = t191
 			}
-		l44:
+		l60:
 			mem[uint64(uint32(v8))+7800] = byte(i32(0))
 			store64(mem, uint64(uint32(v8))+7792, uint64(v7))
 			{
-				t161 := int32(mem[uint32(v8+i32(8072))])
-				if t161 == 0 {
-					goto l45
+				t192 := int32(mem[uint32(v8+i32(8072))])
+				if t192 == 0 {
+					goto l61
 				}
-				t162 := int64(load64(mem, uint64(uint32(v8))+8064))
-				v1 = t162
+				t193 := int64(load64(mem, uint64(uint32(v8))+8064))
+				v1 = t193
 			}
-		l45:
+		l61:
 			mem[uint64(uint32(v8))+8072] = byte(i32(0))
 			store64(mem, uint64(uint32(v8))+8064, uint64(v1))
 			v1 = i64(0)
 			v7 = i64(0)
 			{
-				t163 := int32(mem[uint32(v8+i32(8344))])
-				if t163 == 0 {
-					goto l46
+				t194 := int32(mem[uint32(v8+i32(8344))])
+				if t194 == 0 {
+					goto l62
 				}
-				t164 := int64(load64(mem, uint64(uint32(v8))+8336))
-				v7 = t164
+				t195 := int64(load64(mem, uint64(uint32(v8))+8336))
+				v7 = t195
 			}
-		l46:
+		l62:
 			mem[uint64(uint32(v8))+8344] = byte(i32(0))
 			store64(mem, uint64(uint32(v8))+8336, uint64(v7))
 			{
-				t165 := int32(mem[uint32(v8+i32(8616))])
-				if t165 == 0 {
-					goto l47
+				t196 := int32(mem[uint32(v8+i32(8616))])
+				if t196 == 0 {
+					goto l63
 				}
-				t166 := int64(load64(mem, uint64(uint32(v8))+8608))
-				v1 = t166
+				t197 := int64(load64(mem, uint64(uint32(v8))+8608))
+				v1 = t197
 			}
-		l47:
+		l63:
 			mem[uint64(uint32(v8))+8616] = byte(i32(0))
 			store64(mem, uint64(uint32(v8))+8608, uint64(v1))
 			v1 = i64(0)
 			v7 = i64(0)
 			{
-				t167 := int32(mem[uint32(v8+i32(8888))])
-				if t167 == 0 {
-					goto l48
+				t198 := int32(mem[uint32(v8+i32(8888))])
+				if t198 == 0 {
+					goto l64
 				}
-				t168 := int64(load64(mem, uint64(uint32(v8))+8880))
-				v7 = t168
+				t199 := int64(load64(mem, uint64(uint32(v8))+8880))
+				v7 = t199
 			}
-		l48:
+		l64:
 			v6 = i32(0)
 			mem[uint64(uint32(v8))+8888] = byte(i32(0))
 			store64(mem, uint64(uint32(v8))+8880, uint64(v7))
 			{
-				t169 := int32(mem[uint32(v8+i32(9160))])
-				if t169 == 0 {
-					goto l49
+				t200 := int32(mem[uint32(v8+i32(9160))])
+				if t200 == 0 {
+					goto l65
 				}
-				t170 := int64(load64(mem, uint64(uint32(v8))+9152))
-				v1 = t170
+				t201 := int64(load64(mem, uint64(uint32(v8))+9152))
+				v1 = t201
 			}
-		l49:
+		l65:
 			mem[uint64(uint32(v8))+9160] = byte(i32(0))
 			store64(mem, uint64(uint32(v8))+9152, uint64(v1))
-			t171 := v8
-			t172 := v3 + i32(512)
+			t202 := v8
+			t203 := v3 + i32(528)
 			v2 = v8 + i32(5196)
-			m._trace_lines(t171, i32(29804), t172, v2)
+			m._trace_lines(t202, i32(30648), t203, v2)
 			mem = m.memory
-			m._trace_lines(v8, i32(30926), v2, v3+i32(512))
+			m._trace_lines(v8, i32(31770), v2, v3+i32(528))
 			mem = m.memory
-			store32(mem, uint32(v3), uint32(v3+i32(512)))
-			_ = m._snprintf(v2, i32(2048), i32(16745), v3)
+			store32(mem, uint32(v3), uint32(v3+i32(528)))
+			_ = m._snprintf(v2, i32(2048), i32(17236), v3)
 			mem = m.memory
 			{
-				t174 := int32(load32(mem, uint64(uint32(v8))+304))
-				if t174 != i32(1) {
-					goto l50
+				t205 := int32(load32(mem, uint64(uint32(v8))+304))
+				if t205 != i32(1) {
+					goto l66
 				}
-				t175 := int32(mem[uint32(v2)])
-				var p176 int32
-				if t175 != i32(0) {
-					p176 = 1
+				t206 := int32(mem[uint32(v2)])
+				var p207 int32
+				if t206 != i32(0) {
+					p207 = 1
 				}
-				v6 = p176
+				v6 = p207
 			}
-		l50:
-			t177 := int32(load32(mem, uint64(uint32(v8))+40))
-			mem[uint64(uint32(t177))+434] = byte(v6)
-			p178 := i64(20000000)
+		l66:
+			t208 := int32(load32(mem, uint64(uint32(v8))+40))
+			mem[uint64(uint32(t208))+434] = byte(v6)
+			p209 := i64(20000000)
 			if v10&i32(255) != 0 {
-				p178 = i64(3000000)
+				p209 = i64(3000000)
 			}
-			v1 = p178
+			v1 = p209
 		}
 	l10:
-		t179 := int32(load32(mem, uint64(uint32(v8))+40))
-		v2 = t179
-		t180 := int64(load32(mem, uint64(uint32(v2))+8))
-		v7 = t180
-		t181 := int32(load32(mem, uint64(uint32(v2))+4))
-		t182 := int32(load32(mem, uint32(v2)))
-		t183 := int32(load32(mem, uint32(t182)))
-		t184 := m.t0[uint(t183)].(func(int32) int64)(t181)
+		t210 := int32(load32(mem, uint64(uint32(v8))+40))
+		v2 = t210
+		t211 := int64(load32(mem, uint64(uint32(v2))+8))
+		v7 = t211
+		t212 := int32(load32(mem, uint64(uint32(v2))+4))
+		t213 := int32(load32(mem, uint32(v2)))
+		t214 := int32(load32(mem, uint32(t213)))
+		t215 := m.t0[uint(t214)].(func(int32) int64)(t212)
 		mem = m.memory
-		v26 = t184
-		t185 := int64(uint64(v7*i64(1000)) / uint64(i64(3)))
-		t186 := v26
-		v7 = t185
-		p187 := i64(50000)
+		v29 = t215
+		t216 := int64(uint64(v7*i64(1000)) / uint64(i64(3)))
+		t217 := v29
+		v7 = t216
+		p218 := i64(50000)
 		if uint64(v7) > uint64(i64(50000)) {
-			p187 = v7
+			p218 = v7
 		}
-		v7 = p187
-		p188 := v1
+		v7 = p218
+		p219 := v1
 		if uint64(v7) < uint64(v1) {
-			p188 = v7
+			p219 = v7
 		}
-		v1 = t186 + p188
-		p189 := v1
-		if uint64(v1) < uint64(v26) {
-			p189 = i64(-1)
+		v1 = t217 + p219
+		p220 := v1
+		if uint64(v1) < uint64(v29) {
+			p220 = i64(-1)
 		}
-		v1 = p189
+		v1 = p220
 		{
-			t190 := int32(mem[uint32(v8+i32(336))])
-			if t190 == 0 {
-				goto l51
+			t221 := int32(mem[uint32(v8+i32(336))])
+			if t221 == 0 {
+				goto l67
 			}
-			t191 := int64(load64(mem, uint32(v8+i32(328))))
-			if uint64(v1) >= uint64(t191) {
+			t222 := int64(load64(mem, uint32(v8+i32(328))))
+			if uint64(v1) >= uint64(t222) {
 				goto l0
 			}
 		}
-	l51:
+	l67:
 		m._rlk_timer_set(v2+i32(96), v8+i32(312), v1)
 	}
 l0:
-	m.___stack_pointer = v3 + i32(5328)
+	m.___stack_pointer = v3 + i32(5392)
 }
 func (m *Module) _next_line(v0, v1 int32) int32 {
 	var v2, v3, v4, v5, v6 int32
@@ -54870,7 +56215,7 @@ l5:
 		if t2 == 0 {
 			goto l1
 		}
-		t3 := m._strcspn(v3, i32(48011))
+		t3 := m._strcspn(v3, i32(49899))
 		mem = m.memory
 		t4 := v0
 		v5 = v3 + t3
@@ -54983,7 +56328,7 @@ func (m *Module) _trace_lines(v0, v1, v2, v3 int32) {
 		}
 	l5:
 		{
-			t2 := m._strcspn(v2, i32(48011))
+			t2 := m._strcspn(v2, i32(49899))
 			mem = m.memory
 			v5 = t2
 			{
@@ -54996,7 +56341,7 @@ func (m *Module) _trace_lines(v0, v1, v2, v3 int32) {
 				l4:
 					{
 						{
-							t4 := m._strcspn(v6, i32(48011))
+							t4 := m._strcspn(v6, i32(49899))
 							mem = m.memory
 							v7 = t4
 							if v7 != v5 {
@@ -55029,7 +56374,7 @@ func (m *Module) _trace_lines(v0, v1, v2, v3 int32) {
 				store32(mem, uint64(uint32(v4))+8, uint32(v2))
 				store32(mem, uint64(uint32(v4))+4, uint32(v5))
 				store32(mem, uint32(v4), uint32(v1))
-				m._rlk_trace(v6, i32(15970), v4)
+				m._rlk_trace(v6, i32(16243), v4)
 				mem = m.memory
 			}
 		l3:
@@ -55099,7 +56444,7 @@ func (m *Module) _rlk_mismatch_refresh(v0 int32) {
 l0:
 	m._rlk_timer_set(v1+i32(96), v0+i32(312), v2)
 }
-func (m *Module) fn606(v0 int32, v1 int64) {
+func (m *Module) fn616(v0 int32, v1 int64) {
 	var v2 int32
 	var v3, v4 int64
 	mem := m.memory
@@ -55167,7 +56512,7 @@ func (m *Module) _ask_all(v0 int32) {
 		if t2 == 0 {
 			goto l0
 		}
-		t3 := int32(load32(mem, uint64(uint32(i32(50976)))+40))
+		t3 := int32(load32(mem, uint64(uint32(i32(52928)))+40))
 		v3 = t3
 		v4 = i32(0)
 	l5:
@@ -55180,9 +56525,9 @@ func (m *Module) _ask_all(v0 int32) {
 			v5 = t5 + v4*i32(6576)
 			t6 := int32(load32(mem, uint32(v5)))
 			v6 = t6
-			store32(mem, uint64(uint32(v1))+8, uint32(i32(41738)))
+			store32(mem, uint64(uint32(v1))+8, uint32(i32(43557)))
 			store32(mem, uint64(uint32(v1))+4, uint32(v3))
-			store32(mem, uint32(v1), uint32(i32(38404)))
+			store32(mem, uint32(v1), uint32(i32(40084)))
 			t7 := int32(load32(mem, uint64(uint32(v6))+300))
 			store32(mem, uint64(uint32(v1))+12, uint32(t7))
 			{
@@ -55190,7 +56535,7 @@ func (m *Module) _ask_all(v0 int32) {
 				if t8 == i32(2) {
 					goto l1
 				}
-				t9 := int32(mem[uint64(uint32(v6))+9424])
+				t9 := int32(mem[uint64(uint32(v6))+10464])
 				if t9 != 0 {
 					goto l1
 				}
@@ -55201,7 +56546,7 @@ func (m *Module) _ask_all(v0 int32) {
 				t13 := v1
 				p12 := v6 + i32(344)
 				if t11 == i32(3) {
-					p12 = i32(48015)
+					p12 = i32(49903)
 				}
 				store32(mem, uint64(uint32(t13))+16, uint32(p12))
 				t14 := int32(load32(mem, uint64(uint32(v6))+296))
@@ -55209,7 +56554,7 @@ func (m *Module) _ask_all(v0 int32) {
 			l2:
 				{
 					v8 = v2
-					t15 := m._strstr(v8, i32(39232))
+					t15 := m._strstr(v8, i32(40983))
 					mem = m.memory
 					v9 = t15
 					v2 = v9 + i32(1)
@@ -55218,7 +56563,7 @@ func (m *Module) _ask_all(v0 int32) {
 					}
 				}
 				store32(mem, uint64(uint32(v1))+20, uint32(v8))
-				v2 = i32(48015)
+				v2 = i32(49903)
 				{
 					t16 := int32(mem[uint32(v5+i32(3798))])
 					if t16 != 0 {
@@ -55226,9 +56571,9 @@ func (m *Module) _ask_all(v0 int32) {
 					}
 					t17 := m._rlk_server_info_is_cluster(v5)
 					mem = m.memory
-					p18 := i32(13453)
+					p18 := i32(13579)
 					if t17 != 0 {
-						p18 = i32(48015)
+						p18 = i32(49903)
 					}
 					v2 = p18
 				}
@@ -55481,7 +56826,7 @@ func (m *Module) _rlk_used_begin(v0, v1, v2 int32) int32 {
 	m.___stack_pointer = v3
 	mem := m.memory
 	store32(mem, uint64(uint32(v3))+16, uint32(v1))
-	t1 := m._sprintf(v0, i32(47664), v3+i32(16))
+	t1 := m._sprintf(v0, i32(49540), v3+i32(16))
 	mem = m.memory
 	v4 = v0 + t1
 	{
@@ -55522,7 +56867,7 @@ func (m *Module) _rlk_used_begin(v0, v1, v2 int32) int32 {
 		store32(mem, uint64(uint32(v3))+8, uint32(v1))
 		store32(mem, uint32(v3), uint32(i32(151)))
 		store32(mem, uint64(uint32(v3))+4, uint32(v3+i32(32)))
-		t5 := m._sprintf(v4, i32(10132), v3)
+		t5 := m._sprintf(v4, i32(10147), v3)
 		v0 = t5
 	}
 l1:
@@ -55539,17 +56884,17 @@ func (m *Module) _rlk_used_add(v0, v1, v2, v3 int32) int32 {
 	{
 		{
 			{
-				t1 := m._strncmp(v2, i32(44626), i32(4))
+				t1 := m._strncmp(v2, i32(46484), i32(4))
 				mem = m.memory
 				if t1 == 0 {
 					goto l0
 				}
-				t2 := m._strncmp(v2, i32(39285), i32(10))
+				t2 := m._strncmp(v2, i32(41063), i32(10))
 				mem = m.memory
 				if t2 == 0 {
 					goto l0
 				}
-				t3 := m._strncmp(v2, i32(39296), i32(6))
+				t3 := m._strncmp(v2, i32(41074), i32(6))
 				mem = m.memory
 				if t3 != 0 {
 					goto l1
@@ -55561,7 +56906,7 @@ func (m *Module) _rlk_used_add(v0, v1, v2, v3 int32) int32 {
 			v2 = t4
 			store32(mem, uint64(uint32(v4))+20, uint32(v3))
 			store32(mem, uint64(uint32(v4))+16, uint32(v2))
-			_ = m._snprintf(v4+i32(48), i32(1024), i32(16145), v4+i32(16))
+			_ = m._snprintf(v4+i32(48), i32(1024), i32(16465), v4+i32(16))
 			mem = m.memory
 			v2 = v4 + i32(48)
 			goto l2
@@ -55573,7 +56918,7 @@ func (m *Module) _rlk_used_add(v0, v1, v2, v3 int32) int32 {
 		}
 		store32(mem, uint64(uint32(v4))+36, uint32(v3))
 		store32(mem, uint64(uint32(v4))+32, uint32(v2))
-		_ = m._snprintf(v4+i32(48), i32(1024), i32(16154), v4+i32(32))
+		_ = m._snprintf(v4+i32(48), i32(1024), i32(16474), v4+i32(32))
 		mem = m.memory
 		v2 = v4 + i32(48)
 	}
@@ -55581,7 +56926,7 @@ l2:
 	v3 = v0 + i32(1)
 	{
 		{
-			t8 := m._rlk_percent_write(v4+i32(1072), v2, i32(1024), i32(47262))
+			t8 := m._rlk_percent_write(v4+i32(1072), v2, i32(1024), i32(49139))
 			mem = m.memory
 			v0 = t8 - (v4 + i32(1072))
 			if uint32(v0) > uint32(i32(72)) {
@@ -55617,7 +56962,7 @@ l2:
 		store32(mem, uint64(uint32(v4))+8, uint32(v1))
 		store32(mem, uint32(v4), uint32(i32(63)))
 		store32(mem, uint64(uint32(v4))+4, uint32(v4+i32(1072)))
-		t11 := m._sprintf(v3, i32(10132), v4)
+		t11 := m._sprintf(v3, i32(10147), v4)
 		v0 = t11
 	}
 l4:
@@ -55937,19 +57282,19 @@ func (m *Module) _rlk_other_name(v0, v1 int32) {
 	mem := m.memory
 	t1 := int64(load64(mem, uint32(v1)))
 	store64(mem, uint64(uint32(v2))+40, uint64(t1))
-	m._read_part(v2+i32(40), i32(39233), v2+i32(192), i32(65))
+	m._read_part(v2+i32(40), i32(40984), v2+i32(192), i32(65))
 	mem = m.memory
 	t2 := int64(load64(mem, uint32(v1)))
 	store64(mem, uint64(uint32(v2))+32, uint64(t2))
-	m._read_part(v2+i32(32), i32(39255), v2+i32(176), i32(16))
+	m._read_part(v2+i32(32), i32(41028), v2+i32(176), i32(16))
 	mem = m.memory
 	t3 := int64(load64(mem, uint32(v1)))
 	store64(mem, uint64(uint32(v2))+24, uint64(t3))
-	m._read_part(v2+i32(24), i32(39249), v2+i32(128), i32(33))
+	m._read_part(v2+i32(24), i32(41000), v2+i32(128), i32(33))
 	mem = m.memory
 	t4 := int64(load64(mem, uint32(v1)))
 	store64(mem, uint64(uint32(v2))+16, uint64(t4))
-	m._read_part(v2+i32(16), i32(39244), v2+i32(48), i32(65))
+	m._read_part(v2+i32(16), i32(40995), v2+i32(48), i32(65))
 	mem = m.memory
 	{
 		{
@@ -55963,9 +57308,9 @@ func (m *Module) _rlk_other_name(v0, v1 int32) {
 			}
 		}
 	l0:
-		t7 := int64(load64(mem, uint64(uint32(i32(0)))+11315))
+		t7 := int64(load64(mem, uint64(uint32(i32(0)))+11329))
 		store64(mem, uint32(v0+i32(7)), uint64(t7))
-		t8 := int64(load64(mem, uint64(uint32(i32(0)))+11308))
+		t8 := int64(load64(mem, uint64(uint32(i32(0)))+11322))
 		store64(mem, uint32(v0), uint64(t8))
 		goto l2
 	}
@@ -55974,7 +57319,7 @@ l1:
 	store32(mem, uint64(uint32(v2))+8, uint32(v2+i32(176)))
 	store32(mem, uint64(uint32(v2))+4, uint32(v2+i32(48)))
 	store32(mem, uint32(v2), uint32(v2+i32(192)))
-	_ = m._snprintf(v0, i32(256), i32(44870), v2)
+	_ = m._snprintf(v0, i32(256), i32(46747), v2)
 l2:
 	m.___stack_pointer = v2 + i32(272)
 }
@@ -56351,7 +57696,7 @@ l13:
 		store32(mem, uint64(uint32(v4))+64, uint32(v1+i32(400)))
 		store32(mem, uint64(uint32(v4))+72, uint32(v4+i32(896)))
 		store32(mem, uint64(uint32(v4))+68, uint32(v4+i32(384)))
-		m._add_line(v2, v3, i32(14970), v4+i32(64))
+		m._add_line(v2, v3, i32(15241), v4+i32(64))
 		mem = m.memory
 		goto l19
 	}
@@ -56362,7 +57707,7 @@ l18:
 	store32(mem, uint64(uint32(v4))+88, uint32(v14))
 	store32(mem, uint64(uint32(v4))+84, uint32(v16))
 	store32(mem, uint64(uint32(v4))+80, uint32(v1+i32(400)))
-	m._add_line(v2, v3, i32(15085), v4+i32(80))
+	m._add_line(v2, v3, i32(15356), v4+i32(80))
 	mem = m.memory
 	goto l19
 l20:
@@ -56373,14 +57718,14 @@ l20:
 	store32(mem, uint64(uint32(v4))+104, uint32(v17))
 	store32(mem, uint64(uint32(v4))+100, uint32(v14))
 	store32(mem, uint64(uint32(v4))+96, uint32(v21))
-	m._add_line(v2, v3, i32(14850), v4+i32(96))
+	m._add_line(v2, v3, i32(15121), v4+i32(96))
 	mem = m.memory
 	goto l19
 l21:
 	store32(mem, uint64(uint32(v4))+120, uint32(v17))
 	store32(mem, uint64(uint32(v4))+116, uint32(v16))
 	store32(mem, uint64(uint32(v4))+112, uint32(v21))
-	m._add_line(v2, v3, i32(15208), v4+i32(112))
+	m._add_line(v2, v3, i32(15479), v4+i32(112))
 	mem = m.memory
 l19:
 	v14 = i32(2)
@@ -56461,7 +57806,7 @@ l8:
 		store32(mem, uint64(uint32(v4))+48, uint32(v1+i32(400)))
 		store32(mem, uint64(uint32(v4))+56, uint32(v4+i32(896)))
 		store32(mem, uint64(uint32(v4))+52, uint32(v4+i32(384)))
-		m._add_line(v2, v3, i32(0x3333), v4+i32(48))
+		m._add_line(v2, v3, i32(13220), v4+i32(48))
 		mem = m.memory
 		v14 = i32(2)
 	}
@@ -56485,12 +57830,12 @@ l23:
 		}
 		store32(mem, uint64(uint32(t58))+32, uint32(p61))
 		t63 := v4
-		p62 := i32(16746)
+		p62 := i32(17237)
 		if v20 != 0 {
-			p62 = i32(14496)
+			p62 = i32(14765)
 		}
 		store32(mem, uint64(uint32(t63))+36, uint32(p62))
-		_ = m._snprintf(v4+i32(384), i32(24), i32(16269), v4+i32(32))
+		_ = m._snprintf(v4+i32(384), i32(24), i32(16589), v4+i32(32))
 		mem = m.memory
 		t65 := int32(load32(mem, uint32(v0)))
 		t66 := v4
@@ -56499,9 +57844,9 @@ l23:
 		t68 := v21
 		v20 = t67
 		v19 = t68 - v20*i32(1000)
-		p69 := i32(16746)
+		p69 := i32(17237)
 		if v19 != 0 {
-			p69 = i32(14496)
+			p69 = i32(14765)
 		}
 		store32(mem, uint64(uint32(t66))+20, uint32(p69))
 		t71 := v4
@@ -56510,12 +57855,12 @@ l23:
 			p70 = v21
 		}
 		store32(mem, uint64(uint32(t71))+16, uint32(p70))
-		_ = m._snprintf(v4+i32(896), i32(24), i32(16269), v4+i32(16))
+		_ = m._snprintf(v4+i32(896), i32(24), i32(16589), v4+i32(16))
 		mem = m.memory
 		store32(mem, uint32(v4), uint32(v1+i32(400)))
 		store32(mem, uint64(uint32(v4))+8, uint32(v4+i32(896)))
 		store32(mem, uint64(uint32(v4))+4, uint32(v4+i32(384)))
-		m._add_line(v2, v3, i32(37660), v4)
+		m._add_line(v2, v3, i32(39367), v4)
 		v14 = i32(2)
 	}
 l30:
@@ -56705,28 +58050,28 @@ func (m *Module) _name_unpaired(v0, v1, v2, v3 int32) {
 				if v5 != 0 {
 					goto l5
 				}
-				v1 = i32(48015)
+				v1 = i32(49903)
 				goto l6
 			}
 		l5:
 			mem[uint32(v5)] = byte(i32(0))
-			v1 = i32(47698)
+			v1 = i32(49574)
 		l6:
 			store32(mem, uint64(uint32(v4))+8, uint32(v1))
 			t11 := v4
-			p10 := i32(48015)
+			p10 := i32(49903)
 			if v8 != 0 {
-				p10 = i32(47703)
+				p10 = i32(49579)
 			}
 			store32(mem, uint32(t11), uint32(p10))
 			t13 := v4
-			p12 := i32(48015)
+			p12 := i32(49903)
 			if v5 != 0 {
 				p12 = v5 + i32(1)
 			}
 			store32(mem, uint64(uint32(t13))+12, uint32(p12))
 			store32(mem, uint64(uint32(v4))+4, uint32(v4+i32(16)))
-			t14 := m._snprintf(v3+v8, i32(512)-v8, i32(16040), v4)
+			t14 := m._snprintf(v3+v8, i32(512)-v8, i32(16360), v4)
 			mem = m.memory
 			v8 = t14 + v8
 			t15 := int32(load32(mem, uint64(uint32(v0))+12))
@@ -56992,21 +58337,21 @@ func (m *Module) _rlk_objection(v0, v1, v2, v3, v4 int32) int32 {
 			goto l13
 		}
 		v2 = v1 + i32(400)
-		v6 = i32(10653)
+		v6 = i32(10667)
 		{
 			if v17|v18 != 0 {
 				goto l17
 			}
-			p25 := i32(13341)
+			p25 := i32(13454)
 			if (v20|v15&i32(1))&i32(255) != 0 {
-				p25 = i32(10714)
+				p25 = i32(10728)
 			}
 			v6 = p25
 		}
 	l17:
 		store32(mem, uint64(uint32(v5))+20, uint32(v6))
 		store32(mem, uint64(uint32(v5))+16, uint32(v2))
-		m._add_line(v3, v4, i32(31226), v5+i32(16))
+		m._add_line(v3, v4, i32(32070), v5+i32(16))
 		mem = m.memory
 		goto l18
 	l13:
@@ -57015,7 +58360,7 @@ func (m *Module) _rlk_objection(v0, v1, v2, v3, v4 int32) int32 {
 			if v10 != 0 {
 				goto l19
 			}
-			v6 = i32(10666)
+			v6 = i32(10680)
 			goto l20
 		l19:
 			v2 = v1 + i32(24)
@@ -57045,16 +58390,16 @@ func (m *Module) _rlk_objection(v0, v1, v2, v3, v4 int32) int32 {
 				}
 			}
 		l22:
-			p28 := i32(10666)
+			p28 := i32(10680)
 			if v19&i32(1) != 0 {
-				p28 = i32(13331)
+				p28 = i32(13444)
 			}
 			v6 = p28
 		}
 	l20:
 		store32(mem, uint64(uint32(v5))+4, uint32(v6))
 		store32(mem, uint32(v5), uint32(v11))
-		m._add_line(v3, v4, i32(33741), v5)
+		m._add_line(v3, v4, i32(34789), v5)
 	l18:
 		v6 = i32(1)
 	}
@@ -57103,10 +58448,10 @@ func (m *Module) _rlk_node_error_classify(v0 int32) int32 {
 	v1 = i32(-304)
 l1:
 	{
-		t0 := int32(load32(m.memory, uint32(v1+i32(50976))))
+		t0 := int32(load32(m.memory, uint32(v1+i32(52928))))
 		t1 := m._strstr(v0, t0)
 		if t1 != 0 {
-			t2 := int32(load32(m.memory, uint32(v1+i32(50980))))
+			t2 := int32(load32(m.memory, uint32(v1+i32(52932))))
 			return t2
 		}
 		v1 = v1 + i32(8)
@@ -57290,128 +58635,89 @@ func (m *Module) _rlk_error_codes_get(v0, v1, v2 int32) int32 {
 	return i32(0)
 }
 func (m *Module) _rlk_restart_guard_finish(v0 int32, v1, v2 int64) {
-	var v3, v4, v5, v6, v7, v8, v9 int32
+	var v3, v4, v5, v6, v7 int32
 	t0 := m.___stack_pointer
-	v3 = t0 - i32(176)
+	v3 = t0 - i32(160)
 	m.___stack_pointer = v3
 	t1 := v3
 	v4 = v0 + i32(5075)
 	mem := m.memory
-	store32(mem, uint64(uint32(t1))+40, uint32(v4))
-	v5 = i32(0)
+	store32(mem, uint64(uint32(t1))+24, uint32(v4))
 	t2 := v3
 	t3 := v0 + i32(3808)
-	v6 = v0 + i32(3804)
-	t4 := int32(load32(mem, uint32(v6)))
-	v7 = t4
+	v5 = v0 + i32(3804)
+	t4 := int32(load32(mem, uint32(v5)))
+	v6 = t4
 	p5 := i32(0)
-	if v7 != 0 {
+	if v6 != 0 {
 		p5 = t3
 	}
-	store32(mem, uint64(uint32(t2))+44, uint32(p5))
+	store32(mem, uint64(uint32(t2))+28, uint32(p5))
 	t6 := m._rlk_server_info_durable(v0)
 	mem = m.memory
-	mem[uint64(uint32(v3))+48] = byte(t6)
+	mem[uint64(uint32(v3))+32] = byte(t6)
 	t7 := m._rlk_url_is_local(v0 + i32(8))
 	mem = m.memory
-	v8 = t7
-	store64(mem, uint64(uint32(v3))+56, uint64(v2))
+	v7 = t7
+	store64(mem, uint64(uint32(v3))+40, uint64(v2))
 	t8 := v3
 	var p9 int32
 	if v1 != i64(0) {
 		p9 = 1
 	}
-	mem[uint64(uint32(t8))+50] = byte(p9)
-	mem[uint64(uint32(v3))+49] = byte(v8)
+	mem[uint64(uint32(t8))+34] = byte(p9)
+	mem[uint64(uint32(v3))+33] = byte(v7)
 	t10 := m._rlk_server_info_born(v0, v1, v2)
 	mem = m.memory
 	t11 := v3
 	v2 = t10
-	store64(mem, uint64(uint32(t11))+64, uint64(v2))
-	memory_copy(mem, uint32(v3+i32(72)), uint32(v0+i32(4016)), uint32(i32(104)))
-	store32(mem, uint32(v3+i32(32)), uint32(v0+i32(5008)))
-	store64(mem, uint64(uint32(v3))+24, uint64(v1))
-	store32(mem, uint64(uint32(v3))+16, uint32(v4))
+	store64(mem, uint64(uint32(t11))+48, uint64(v2))
+	memory_copy(mem, uint32(v3+i32(56)), uint32(v0+i32(4016)), uint32(i32(104)))
+	store32(mem, uint32(v3+i32(16)), uint32(v0+i32(5008)))
+	store64(mem, uint64(uint32(v3))+8, uint64(v1))
+	store32(mem, uint32(v3), uint32(v4))
 	v4 = v0 + i32(5208)
-	_ = m._snprintf(v4, i32(160), i32(16160), v3+i32(16))
+	_ = m._snprintf(v4, i32(160), i32(16480), v3)
 	mem = m.memory
 	store32(mem, uint32(v0+i32(5200)), uint32(v4))
 	store64(mem, uint64(uint32(v0))+5184, uint64(v2))
 	store64(mem, uint32(v0+i32(4000)), uint64(v1))
 	t13 := int32(load32(mem, uint32(v0)))
-	t14 := v0 + i32(5204)
-	v4 = t13
-	t15 := int32(load32(mem, uint64(uint32(v4))+300))
-	store32(mem, uint32(t14), uint32(t15))
-	{
-		t16 := int32(load32(mem, uint32(v6)))
-		if t16 != 0 {
-			goto l0
-		}
-		t17 := m._rlk_server_info_unseen(v0)
-		mem = m.memory
-		v5 = t17
-		t18 := int32(load32(mem, uint32(v0)))
-		v4 = t18
-	}
-l0:
-	t19 := int32(load32(mem, uint64(uint32(v4))+9428))
-	t20 := v4
-	v9 = t19
-	t21 := int32(load32(mem, uint64(uint32(v0))+4))
-	t22 := int32(load32(mem, uint64(uint32(t21))+4))
-	t23 := v9
-	v8 = t22
-	store32(mem, uint64(uint32(t20))+9428, uint32(t23&i32_rotl(i32(-2), v8)))
-	{
-		if v5 == 0 {
-			goto l1
-		}
-		store32(mem, uint64(uint32(v4))+9428, uint32(v9|i32_shl(i32(1), v8)))
-		t24 := int32(load32(mem, uint64(uint32(v4))+40))
-		v4 = t24
-		t25 := m._rlk_server_info_unnoticed(v0)
-		mem = m.memory
-		v9 = t25
-		store32(mem, uint64(uint32(v3))+8, uint32(v5))
-		store32(mem, uint64(uint32(v3))+4, uint32(v9))
-		store32(mem, uint32(v3), uint32(v8+i32(1)))
-		m._rlk_trace(v4, i32(16685), v3)
-		mem = m.memory
-		t26 := int32(load32(mem, uint32(v0)))
-		v4 = t26
-	}
-l1:
-	t27 := int32(load32(mem, uint64(uint32(v4))+40))
-	m._rlk_timer_stop(t27+i32(96), v0+i32(3752))
+	t14 := int32(load32(mem, uint64(uint32(t13))+300))
+	store32(mem, uint32(v0+i32(5204)), uint32(t14))
+	m._rlk_warn_of_server(v0)
+	mem = m.memory
+	t15 := int32(load32(mem, uint32(v0)))
+	t16 := int32(load32(mem, uint64(uint32(t15))+40))
+	m._rlk_timer_stop(t16+i32(96), v0+i32(3752))
 	mem = m.memory
 	{
-		t28 := int32(load32(mem, uint64(uint32(v0))+2704))
-		v4 = t28
+		t17 := int32(load32(mem, uint64(uint32(v0))+2704))
+		v4 = t17
 		if v4 == 0 {
-			goto l2
+			goto l0
 		}
-		t29 := m._rlk_lookup_found(v4)
+		t18 := m._rlk_lookup_found(v4)
 		mem = m.memory
-		if t29 == 0 {
-			goto l2
+		if t18 == 0 {
+			goto l0
 		}
 		m._rlk_link_forget_lookup(v0)
 		mem = m.memory
 	}
-l2:
+l0:
 	{
-		if v7 == 0 {
-			goto l3
+		if v6 == 0 {
+			goto l1
 		}
-		t30 := int32(load32(mem, uint64(uint32(v0))+4))
-		m._rlk_error_codes_add(v0+i32(5788), t30, v6)
+		t19 := int32(load32(mem, uint64(uint32(v0))+4))
+		m._rlk_error_codes_add(v0+i32(5788), t19, v5)
 		mem = m.memory
 	}
-l3:
-	t31 := int32(load32(mem, uint64(uint32(v0))+4))
-	m._rlk_node_up(t31, v3+i32(40))
-	m.___stack_pointer = v3 + i32(176)
+l1:
+	t20 := int32(load32(mem, uint64(uint32(v0))+4))
+	m._rlk_node_up(t20, v3+i32(24))
+	m.___stack_pointer = v3 + i32(160)
 }
 func (m *Module) _on_time(v0, v1, v2 int32) {
 	var v3, v4 int32
@@ -57476,7 +58782,7 @@ func (m *Module) _on_time(v0, v1, v2 int32) {
 		if v0 == i32(6) {
 			goto l3
 		}
-		m._rlk_link_unexpected(v4, i32(38839))
+		m._rlk_link_unexpected(v4, i32(40519))
 		mem = m.memory
 		goto l0
 	l3:
@@ -57525,7 +58831,7 @@ func (m *Module) _on_found(v0, v1, v2 int32) {
 					t7 := int32(load32(mem, uint64(uint32(v1))+28))
 					store32(mem, uint64(uint32(v3))+32, uint32(t7))
 					v4 = v0 + i32(4128)
-					_ = m._snprintf(v4, i32(160), i32(16745), v3+i32(32))
+					_ = m._snprintf(v4, i32(160), i32(17236), v3+i32(32))
 					mem = m.memory
 					t9 := m._strlen(v4)
 					mem = m.memory
@@ -57533,7 +58839,7 @@ func (m *Module) _on_found(v0, v1, v2 int32) {
 					if t9 == t10 {
 						goto l4
 					}
-					m._rlk_link_fail(v0, i32(1), i32(30360))
+					m._rlk_link_fail(v0, i32(1), i32(31204))
 					mem = m.memory
 					goto l0
 				}
@@ -57541,7 +58847,7 @@ func (m *Module) _on_found(v0, v1, v2 int32) {
 				{
 					t11 := int64(load64(mem, uint32(v0+i32(4008))))
 					if t11 != i64(0) {
-						t14 := m.fn630(v0, v3+i32(48))
+						t14 := m.fn640(v0, v3+i32(48))
 						mem = m.memory
 						v1 = t14
 						t15 := int64(load64(mem, uint64(uint32(v3))+48))
@@ -57556,22 +58862,22 @@ func (m *Module) _on_found(v0, v1, v2 int32) {
 								store32(mem, uint32(v3+i32(16)), uint32(t19))
 								store64(mem, uint64(uint32(v3))+8, uint64(v6))
 								store32(mem, uint32(v3), uint32(v0+i32(5075)))
-								_ = m._snprintf(v3+i32(96), i32(160), i32(35780), v3)
+								_ = m._snprintf(v3+i32(96), i32(160), i32(37197), v3)
 								mem = m.memory
 								{
 									t21 := int32(mem[uint64(uint32(v0))+4120])
 									if t21 == 0 {
-										store32(mem, uint64(uint32(v3))+72, uint32(i32(36599)))
+										store32(mem, uint64(uint32(v3))+72, uint32(i32(37949)))
 										store32(mem, uint64(uint32(v3))+64, uint32(v1))
-										store32(mem, uint64(uint32(v3))+60, uint32(i32(36858)))
+										store32(mem, uint64(uint32(v3))+60, uint32(i32(38438)))
 										store32(mem, uint64(uint32(v3))+68, uint32(v3+i32(96)))
 										m._rlk_link_ask(v0, i32(114), i32(4), v3+i32(60), i32(0))
 										mem = m.memory
 										goto l0
 									}
-									store32(mem, uint64(uint32(v3))+88, uint32(i32(37204)))
+									store32(mem, uint64(uint32(v3))+88, uint32(i32(38911)))
 									store32(mem, uint64(uint32(v3))+80, uint32(v1))
-									store32(mem, uint64(uint32(v3))+76, uint32(i32(36858)))
+									store32(mem, uint64(uint32(v3))+76, uint32(i32(38438)))
 									store32(mem, uint64(uint32(v3))+92, uint32(v0+i32(4128)))
 									store32(mem, uint64(uint32(v3))+84, uint32(v3+i32(96)))
 									m._rlk_link_ask(v0, i32(114), i32(5), v3+i32(76), i32(0))
@@ -57608,14 +58914,14 @@ func (m *Module) _on_found(v0, v1, v2 int32) {
 					goto l0
 				}
 			default:
-				m._rlk_link_unexpected(v0, i32(36858))
+				m._rlk_link_unexpected(v0, i32(38438))
 				mem = m.memory
 				goto l0
 			case 5:
 				{
 					t22 := int32(load32(mem, uint64(uint32(v1))+28))
 					v4 = t22
-					t23 := m._strstr(v4, i32(16763))
+					t23 := m._strstr(v4, i32(17254))
 					if t23 != 0 {
 						goto l9
 					}
@@ -57635,7 +58941,7 @@ func (m *Module) _on_found(v0, v1, v2 int32) {
 l0:
 	m.___stack_pointer = v3 + i32(256)
 }
-func (m *Module) fn630(v0, v1 int32) int32 {
+func (m *Module) fn640(v0, v1 int32) int32 {
 	var v2, v3, v4, v5, v6, v7, v8, v9 int32
 	var v10, v11 int64
 	mem := m.memory
@@ -57813,7 +59119,7 @@ func (m *Module) _on_written(v0, v1, v2 int32) {
 				mem = m.memory
 				goto l0
 			case 1:
-				_ = m.fn630(v0, v3)
+				_ = m.fn640(v0, v3)
 				mem = m.memory
 				t4 := int64(load64(mem, uint32(v3)))
 				v4 = t4
@@ -57833,23 +59139,23 @@ func (m *Module) _on_written(v0, v1, v2 int32) {
 				store64(mem, uint32(v0+i32(4008)), uint64(i64(0)))
 				t7 := int32(load32(mem, uint32(v0)))
 				v1 = t7
-				store32(mem, uint64(uint32(v3))+28, uint32(i32(38839)))
+				store32(mem, uint64(uint32(v3))+28, uint32(i32(40519)))
 				t8 := int32(load32(mem, uint64(uint32(v1))+300))
 				v1 = t8
 				m._rlk_link_ask(v0, i32(115), i32(1), v3+i32(28), i32(0))
 				mem = m.memory
-				store32(mem, uint64(uint32(v3))+20, uint32(i32(36869)))
-				store32(mem, uint64(uint32(v3))+16, uint32(i32(39224)))
-				store32(mem, uint64(uint32(v3))+12, uint32(i32(37204)))
-				store32(mem, uint64(uint32(v3))+8, uint32(i32(39224)))
+				store32(mem, uint64(uint32(v3))+20, uint32(i32(38449)))
+				store32(mem, uint64(uint32(v3))+16, uint32(i32(40957)))
+				store32(mem, uint64(uint32(v3))+12, uint32(i32(38911)))
+				store32(mem, uint64(uint32(v3))+8, uint32(i32(40957)))
 				store32(mem, uint64(uint32(v3))+4, uint32(v1))
-				store32(mem, uint32(v3), uint32(i32(36858)))
+				store32(mem, uint32(v3), uint32(i32(38438)))
 				m._rlk_link_ask(v0, i32(116), i32(6), v3, i32(0))
 				goto l0
 			}
 		}
 	l4:
-		m._rlk_link_unexpected(v0, i32(28414))
+		m._rlk_link_unexpected(v0, i32(29280))
 	}
 l0:
 	m.___stack_pointer = v3 + i32(32)
@@ -57877,7 +59183,7 @@ func (m *Module) _rlk_restart_guard_read_history(v0, v1 int32) {
 	t1 := int32(load32(mem, uint32(v1)))
 	v3 = t1
 	store32(mem, uint32(v2), uint32(v2+i32(56)))
-	v4 = i32(48015)
+	v4 = i32(49903)
 	{
 		if v3 != i32(1) {
 			goto l0
@@ -57887,7 +59193,7 @@ func (m *Module) _rlk_restart_guard_read_history(v0, v1 int32) {
 		t3 := m._strlen(v4)
 		mem = m.memory
 		t4 := int32(load32(mem, uint64(uint32(v1))+24))
-		p5 := i32(48015)
+		p5 := i32(49903)
 		if t3 == t4 {
 			p5 = v4
 		}
@@ -57899,7 +59205,7 @@ l0:
 l4:
 	{
 		{
-			t6 := m._strspn(v4, i32(39444))
+			t6 := m._strspn(v4, i32(41222))
 			mem = m.memory
 			v5 = t6
 			if uint32(v5+i32(-17)) < uint32(i32(-16)) {
@@ -57979,7 +59285,7 @@ func (m *Module) _rlk_restart_guard_on_reply(v0, v1 int32) {
 		}
 	}
 l0:
-	m._rlk_link_unexpected(v0, i32(10925))
+	m._rlk_link_unexpected(v0, i32(10939))
 	mem = m.memory
 	goto l2
 l1:
@@ -57998,7 +59304,7 @@ l1:
 		}
 		t15 := int32(load32(mem, uint64(uint32(v5))+28))
 		store32(mem, uint64(uint32(v2))+32, uint32(t15))
-		_ = m._snprintf(v0+i32(5368), i32(64), i32(16745), v2+i32(32))
+		_ = m._snprintf(v0+i32(5368), i32(64), i32(17236), v2+i32(32))
 		mem = m.memory
 		t17 := int32(load32(mem, uint64(uint32(v1))+36))
 		v4 = t17
@@ -58051,17 +59357,17 @@ l3:
 			store32(mem, uint32(v2+i32(16)), uint32(v0+i32(5008)))
 			store32(mem, uint32(v2), uint32(v0+i32(5075)))
 			store64(mem, uint64(uint32(v2))+8, uint64(v3))
-			_ = m._snprintf(v2+i32(96), i32(160), i32(16160), v2)
+			_ = m._snprintf(v2+i32(96), i32(160), i32(16480), v2)
 			mem = m.memory
-			store32(mem, uint64(uint32(v2))+88, uint32(i32(43629)))
-			store32(mem, uint64(uint32(v2))+84, uint32(i32(41738)))
-			store32(mem, uint64(uint32(v2))+80, uint32(i32(39224)))
+			store32(mem, uint64(uint32(v2))+88, uint32(i32(45484)))
+			store32(mem, uint64(uint32(v2))+84, uint32(i32(43557)))
+			store32(mem, uint64(uint32(v2))+80, uint32(i32(40957)))
 			store32(mem, uint64(uint32(v2))+76, uint32(v1))
 			store32(mem, uint64(uint32(v2))+72, uint32(v1))
-			store32(mem, uint64(uint32(v2))+68, uint32(i32(39972)))
-			t33 := int32(load32(mem, uint64(uint32(i32(50976)))+8))
+			store32(mem, uint64(uint32(v2))+68, uint32(i32(41750)))
+			t33 := int32(load32(mem, uint64(uint32(i32(52928)))+8))
 			store32(mem, uint64(uint32(v2))+64, uint32(t33))
-			store32(mem, uint64(uint32(v2))+60, uint32(i32(38404)))
+			store32(mem, uint64(uint32(v2))+60, uint32(i32(40084)))
 			store32(mem, uint64(uint32(v2))+92, uint32(v2+i32(96)))
 			m._rlk_link_ask(v0, i32(117), i32(9), v2+i32(60), i32(0))
 			goto l2
@@ -58084,7 +59390,7 @@ func (m *Module) _on_checked(v0, v1, v2 int32) {
 		case 0:
 			goto l1
 		default:
-			m._rlk_link_unexpected(v0, i32(10965))
+			m._rlk_link_unexpected(v0, i32(10979))
 			return
 		case 3:
 			{
@@ -58103,11 +59409,11 @@ func (m *Module) _on_checked(v0, v1, v2 int32) {
 			}
 			{
 				t5 := int32(load32(m.memory, uint64(uint32(v1))+28))
-				t6 := m._rlk_wire_is_error(t5, i32(39009))
+				t6 := m._rlk_wire_is_error(t5, i32(40689))
 				if t6 == 0 {
 					goto l5
 				}
-				m._rlk_node_error_set(v0+i32(3804), i32(38), i32(26553), i32(0))
+				m._rlk_node_error_set(v0+i32(3804), i32(38), i32(27138), i32(0))
 				goto l1
 			}
 		l5:
@@ -58115,7 +59421,7 @@ func (m *Module) _on_checked(v0, v1, v2 int32) {
 			if t7 != i32(6) {
 				goto l1
 			}
-			m._rlk_server_error_about(v0, v0+i32(3804), i32(13363), i32(38), v1, i32(1))
+			m._rlk_server_error_about(v0, v0+i32(3804), i32(13476), i32(38), v1, i32(1))
 		}
 	}
 l1:
@@ -58134,26 +59440,26 @@ func (m *Module) _rlk_restart_guard_run_script(v0, v1, v2, v3, v4 int32) {
 	store64(mem, uint64(uint32(v5))+176, uint64(i64(0)))
 	memory_zero(mem, uint32(v5+i32(80)), uint32(i32(88)))
 	store32(mem, uint64(uint32(v5))+36, uint32(v2))
-	store32(mem, uint64(uint32(v5))+32, uint32(i32(38404)))
+	store32(mem, uint64(uint32(v5))+32, uint32(i32(40084)))
 	store32(mem, uint64(uint32(v5))+48, uint32(v0+i32(5075)))
 	t1 := int32(load32(mem, uint32(v0)))
 	t2 := int32(load32(mem, uint64(uint32(t1))+300))
 	store32(mem, uint64(uint32(v5))+44, uint32(t2))
-	store32(mem, uint64(uint32(v5))+40, uint32(i32(41738)))
+	store32(mem, uint64(uint32(v5))+40, uint32(i32(43557)))
 	t3 := m._rlk_server_info_durable(v0)
 	mem = m.memory
 	t5 := v5
-	p4 := i32(43629)
+	p4 := i32(45484)
 	if t3 != 0 {
-		p4 = i32(41738)
+		p4 = i32(43557)
 	}
 	store32(mem, uint64(uint32(t5))+52, uint32(p4))
 	t6 := m._rlk_server_info_loaded_all(v0)
 	mem = m.memory
 	t8 := v5
-	p7 := i32(43629)
+	p7 := i32(45484)
 	if t6 != 0 {
-		p7 = i32(41738)
+		p7 = i32(43557)
 	}
 	store32(mem, uint64(uint32(t8))+56, uint32(p7))
 	store32(mem, uint64(uint32(v5))+64, uint32(v5+i32(80)))
@@ -58214,7 +59520,7 @@ l3:
 			p22 = i64(0)
 		}
 		store64(mem, uint64(uint32(t21))+24, uint64(p22))
-		_ = m._snprintf(v5+i32(80), i32(88), i32(10291), v5+i32(16))
+		_ = m._snprintf(v5+i32(80), i32(88), i32(10305), v5+i32(16))
 		mem = m.memory
 	}
 l4:
@@ -58224,7 +59530,7 @@ l4:
 			goto l5
 		}
 		store32(mem, uint32(v5), uint32(v0+i32(5008)))
-		_ = m._snprintf(v5+i32(176), i32(16), i32(15932), v5)
+		_ = m._snprintf(v5+i32(176), i32(16), i32(16212), v5)
 	}
 l5:
 	m._rlk_link_ask(v0, v1, v4+i32(9), v5+i32(32), i32(0))
@@ -58235,7 +59541,7 @@ func (m *Module) _rlk_restart_guard_by_script(v0 int32) {
 	t0 := m.___stack_pointer
 	v1 = t0 - i32(16)
 	m.___stack_pointer = v1
-	t1 := int32(load32(m.memory, uint64(uint32(i32(50976)))+32))
+	t1 := int32(load32(m.memory, uint64(uint32(i32(52928)))+32))
 	t2 := m._rlk_mismatch_args(v0, v1+i32(4))
 	m._rlk_restart_guard_run_script(v0, i32(118), t1, v1+i32(4), t2)
 	m.___stack_pointer = v1 + i32(16)
@@ -58288,7 +59594,7 @@ func (m *Module) _on_enrolled(v0, v1, v2 int32) {
 				if t10 == 0 {
 					goto l3
 				}
-				m._rlk_server_error_about(v0, v0+i32(3804), i32(13352), i32(0), v1, i32(4))
+				m._rlk_server_error_about(v0, v0+i32(3804), i32(13465), i32(0), v1, i32(4))
 				mem = m.memory
 				t11 := int32(mem[uint32(v4+i32(59))])
 				if t11 != 0 {
@@ -58300,23 +59606,23 @@ func (m *Module) _on_enrolled(v0, v1, v2 int32) {
 				store32(mem, uint32(v1), uint32(t12+i32(1)))
 				t13 := int32(load32(mem, uint32(v0)))
 				v1 = t13
-				store32(mem, uint64(uint32(v3))+28, uint32(i32(38839)))
+				store32(mem, uint64(uint32(v3))+28, uint32(i32(40519)))
 				t14 := int32(load32(mem, uint64(uint32(v1))+300))
 				v1 = t14
 				m._rlk_link_ask(v0, i32(115), i32(1), v3+i32(28), i32(0))
 				mem = m.memory
-				store32(mem, uint64(uint32(v3))+24, uint32(i32(36869)))
-				store32(mem, uint64(uint32(v3))+20, uint32(i32(39224)))
-				store32(mem, uint64(uint32(v3))+16, uint32(i32(37204)))
-				store32(mem, uint64(uint32(v3))+12, uint32(i32(39224)))
+				store32(mem, uint64(uint32(v3))+24, uint32(i32(38449)))
+				store32(mem, uint64(uint32(v3))+20, uint32(i32(40957)))
+				store32(mem, uint64(uint32(v3))+16, uint32(i32(38911)))
+				store32(mem, uint64(uint32(v3))+12, uint32(i32(40957)))
 				store32(mem, uint64(uint32(v3))+8, uint32(v1))
-				store32(mem, uint64(uint32(v3))+4, uint32(i32(36858)))
+				store32(mem, uint64(uint32(v3))+4, uint32(i32(38438)))
 				m._rlk_link_ask(v0, i32(116), i32(6), v3+i32(4), i32(0))
 				mem = m.memory
 				goto l0
 			}
 		l3:
-			v5 = i32(33709)
+			v5 = i32(34757)
 			{
 				t15 := int32(mem[uint32(v4+i32(59))])
 				if t15 != 0 {
@@ -58330,7 +59636,7 @@ func (m *Module) _on_enrolled(v0, v1, v2 int32) {
 				if t17 != 0 {
 					goto l4
 				}
-				v5 = i32(34453)
+				v5 = i32(35501)
 			}
 		l5:
 			m._rlk_server_error_about(v0, v0+i32(3804), v5, i32(0), v1, i32(4))
@@ -58349,7 +59655,7 @@ func (m *Module) _rlk_quote(v0, v1, v2, v3, v4 int32) {
 	v5 = i32(0)
 	mem := m.memory
 	{
-		p0 := i32(51104)
+		p0 := i32(53056)
 		if v3 != 0 {
 			p0 = v2
 		}
@@ -58360,7 +59666,7 @@ func (m *Module) _rlk_quote(v0, v1, v2, v3, v4 int32) {
 			p1 = v3
 		}
 		v2 = p1
-		t3 := m._memmem(t2, v2, i32(51168), i32(26))
+		t3 := m._memmem(t2, v2, i32(53120), i32(26))
 		mem = m.memory
 		v7 = t3
 		p4 := v2
@@ -58371,7 +59677,7 @@ func (m *Module) _rlk_quote(v0, v1, v2, v3, v4 int32) {
 		if v8 == 0 {
 			goto l0
 		}
-		p5 := i32(51136)
+		p5 := i32(53088)
 		if v3 != 0 {
 			p5 = v4
 		}
@@ -58552,7 +59858,7 @@ func (m *Module) _rlk_rights_missing(v0, v1, v2 int32) {
 	{
 		{
 			{
-				t1 := m._strstr(v1, i32(13282))
+				t1 := m._strstr(v1, i32(13395))
 				mem = m.memory
 				if t1 == 0 {
 					goto l0
@@ -58561,10 +59867,10 @@ func (m *Module) _rlk_rights_missing(v0, v1, v2 int32) {
 				goto l1
 			}
 		l0:
-			t2 := m._strncmp(v1, i32(37556), i32(6))
+			t2 := m._strncmp(v1, i32(39263), i32(6))
 			mem = m.memory
 			v4 = t2
-			t3 := m._strstr(v1, i32(10943))
+			t3 := m._strstr(v1, i32(10957))
 			mem = m.memory
 			v5 = t3
 			mem[uint32(v0)] = byte(i32(0))
@@ -58577,7 +59883,7 @@ func (m *Module) _rlk_rights_missing(v0, v1, v2 int32) {
 		}
 	l1:
 		{
-			t4 := m._strstr(v1, i32(51195))
+			t4 := m._strstr(v1, i32(53147))
 			mem = m.memory
 			v4 = t4
 			if v4 == 0 {
@@ -58601,8 +59907,8 @@ func (m *Module) _rlk_rights_missing(v0, v1, v2 int32) {
 			if v6 > i32(32) {
 				goto l3
 			}
-			store32(mem, uint32(v3), uint32(i32(48015)))
-			t7 := m._snprintf(v0, i32(128), i32(44704), v3)
+			store32(mem, uint32(v3), uint32(i32(49903)))
+			t7 := m._snprintf(v0, i32(128), i32(46581), v3)
 			mem = m.memory
 			v7 = t7
 			if v6 == 0 {
@@ -58644,20 +59950,20 @@ func (m *Module) _rlk_rights_missing(v0, v1, v2 int32) {
 		}
 	l3:
 		{
-			t10 := m._strstr(v1, i32(29096))
+			t10 := m._strstr(v1, i32(29940))
 			mem = m.memory
 			if t10 == 0 {
 				goto l8
 			}
-			t11 := int64(load64(mem, uint64(uint32(i32(0)))+44725))
+			t11 := int64(load64(mem, uint64(uint32(i32(0)))+46602))
 			store64(mem, uint32(v0+i32(8)), uint64(t11))
-			t12 := int64(load64(mem, uint64(uint32(i32(0)))+44717))
+			t12 := int64(load64(mem, uint64(uint32(i32(0)))+46594))
 			store64(mem, uint32(v0), uint64(t12))
 			goto l2
 		}
 	l8:
 		{
-			t13 := m._strstr(v1, i32(9998))
+			t13 := m._strstr(v1, i32(10013))
 			mem = m.memory
 			if t13 == 0 {
 				goto l9
@@ -58669,7 +59975,7 @@ func (m *Module) _rlk_rights_missing(v0, v1, v2 int32) {
 		if v2 == i32(16) {
 			goto l2
 		}
-		t14 := int32(load32(mem, uint32(i32(50976)+v2<<3)))
+		t14 := int32(load32(mem, uint32(i32(52928)+v2<<3)))
 		m._name_line(v0, v1, t14)
 	}
 l2:
@@ -58682,7 +59988,7 @@ func (m *Module) _name_line(v0, v1, v2 int32) {
 	m.___stack_pointer = v3
 	mem := m.memory
 	{
-		t1 := m._strstr(v1, i32(51205))
+		t1 := m._strstr(v1, i32(53157))
 		mem = m.memory
 		v1 = t1
 		if v1 == 0 {
@@ -58733,13 +60039,13 @@ func (m *Module) _name_line(v0, v1, v2 int32) {
 		if v1 == 0 {
 			goto l0
 		}
-		t7 := m._strcspn(v2, i32(48011))
+		t7 := m._strcspn(v2, i32(49899))
 		mem = m.memory
 		v1 = t7
 		if v1 == 0 {
 			goto l0
 		}
-		t8 := m._strstr(v2+i32(1), i32(51218))
+		t8 := m._strstr(v2+i32(1), i32(53170))
 		mem = m.memory
 		v5 = t8
 		if v5 == 0 {
@@ -58770,8 +60076,8 @@ func (m *Module) _name_line(v0, v1, v2 int32) {
 			if uint32(v7+i32(-81)) < uint32(i32(-129)) {
 				goto l0
 			}
-			store32(mem, uint64(uint32(v3))+16, uint32(i32(48015)))
-			t11 := m._snprintf(v3+i32(32), i32(128), i32(44704), v3+i32(16))
+			store32(mem, uint64(uint32(v3))+16, uint32(i32(49903)))
+			t11 := m._snprintf(v3+i32(32), i32(128), i32(46581), v3+i32(16))
 			mem = m.memory
 			v10 = t11
 			if v9 == 0 {
@@ -58853,12 +60159,12 @@ func (m *Module) _name_line(v0, v1, v2 int32) {
 				}
 			l8:
 				t21 := v3
-				p20 := i32(48015)
+				p20 := i32(49903)
 				if v7 != 0 {
-					p20 = i32(47693)
+					p20 = i32(49569)
 				}
 				store32(mem, uint32(t21), uint32(p20))
-				t22 := m._snprintf(v0+v7, i32(128)-v7, i32(44704), v3)
+				t22 := m._snprintf(v0+v7, i32(128)-v7, i32(46581), v3)
 				mem = m.memory
 				v7 = t22 + v7
 				if v9 == 0 {
@@ -58898,7 +60204,7 @@ func (m *Module) _name_line(v0, v1, v2 int32) {
 				mem[uint32(v0+v7)] = byte(i32(0))
 			}
 		l7:
-			t25 := m._strstr(v8, i32(51218))
+			t25 := m._strstr(v8, i32(53170))
 			mem = m.memory
 			v5 = t25
 			if v5 == 0 {
@@ -58974,12 +60280,12 @@ func (m *Module) _rlk_rights_note(v0, v1 int32) {
 		}
 		store32(mem, uint64(uint32(v2))+4, uint32(v1))
 		t10 := v2
-		p9 := i32(48015)
+		p9 := i32(49903)
 		if v3 != 0 {
-			p9 = i32(47812)
+			p9 = i32(49700)
 		}
 		store32(mem, uint32(t10), uint32(p9))
-		_ = m._snprintf(v0+v3, i32(128)-v3, i32(16111), v2)
+		_ = m._snprintf(v0+v3, i32(128)-v3, i32(16431), v2)
 	}
 l0:
 	m.___stack_pointer = v2 + i32(16)
@@ -58988,23 +60294,23 @@ func (m *Module) _rlk_rights_forbid(v0 int32) int32 {
 	var v1 int32
 	v1 = i32(1)
 	{
-		t0 := m._strncmp(v0, i32(37556), i32(6))
+		t0 := m._strncmp(v0, i32(39263), i32(6))
 		if t0 == 0 {
 			goto l0
 		}
-		t1 := m._strstr(v0, i32(30835))
+		t1 := m._strstr(v0, i32(31679))
 		if t1 != 0 {
 			goto l0
 		}
-		t2 := m._strstr(v0, i32(34474))
+		t2 := m._strstr(v0, i32(35522))
 		if t2 != 0 {
 			goto l0
 		}
-		t3 := m._strstr(v0, i32(13980))
+		t3 := m._strstr(v0, i32(14106))
 		if t3 != 0 {
 			goto l0
 		}
-		t4 := m._strstr(v0, i32(34501))
+		t4 := m._strstr(v0, i32(35549))
 		var p5 int32
 		if t4 != i32(0) {
 			p5 = 1
@@ -59018,20 +60324,20 @@ func (m *Module) _rlk_rights_forbid_scripts(v0 int32) int32 {
 	var v1 int32
 	v1 = i32(1)
 	{
-		t0 := m._strncmp(v0, i32(34497), i32(19))
+		t0 := m._strncmp(v0, i32(35545), i32(19))
 		if t0 == 0 {
 			goto l0
 		}
-		t1 := m._strncmp(v0, i32(32769), i32(35))
+		t1 := m._strncmp(v0, i32(33649), i32(35))
 		if t1 == 0 {
 			goto l0
 		}
 		v1 = i32(0)
-		t2 := m._strncmp(v0, i32(37556), i32(6))
+		t2 := m._strncmp(v0, i32(39263), i32(6))
 		if t2 != 0 {
 			goto l0
 		}
-		t3 := m._strstr(v0, i32(47097))
+		t3 := m._strstr(v0, i32(48974))
 		var p4 int32
 		if t3 != i32(0) {
 			p4 = 1
@@ -59054,7 +60360,7 @@ func (m *Module) _rlk_key_format_has_hash_tag(v0 int32) int32 {
 			v0 = i32(0)
 		l3:
 			{
-				t3 := m._strncmp(v1, i32(16745), i32(2))
+				t3 := m._strncmp(v1, i32(17236), i32(2))
 				mem = m.memory
 				if t3 == 0 {
 					goto l1
@@ -59159,7 +60465,7 @@ func (m *Module) _read_moved(v0, v1, v2 int32) {
 	m.___stack_pointer = v3
 	m.memory[uint32(v1)] = byte(i32(0))
 	{
-		t1 := m._strncmp(v2, i32(47728), i32(6))
+		t1 := m._strncmp(v2, i32(49616), i32(6))
 		if t1 != 0 {
 			goto l0
 		}
@@ -59168,7 +60474,7 @@ func (m *Module) _read_moved(v0, v1, v2 int32) {
 			goto l0
 		}
 		v2 = v2 + i32(6)
-		t3 := m._strspn(v2, i32(39444))
+		t3 := m._strspn(v2, i32(41222))
 		v2 = v2 + t3
 		t4 := m._strrchr(v2, i32(58))
 		v4 = t4
@@ -59180,7 +60486,7 @@ func (m *Module) _read_moved(v0, v1, v2 int32) {
 			goto l0
 		}
 		v2 = v2 + i32(1)
-		t6 := m._strspn(v2, i32(39303))
+		t6 := m._strspn(v2, i32(41081))
 		t7 := int32(m.memory[uint32(v2+t6)])
 		if t7 != 0 {
 			goto l0
@@ -59189,7 +60495,7 @@ func (m *Module) _read_moved(v0, v1, v2 int32) {
 		if t8 == 0 {
 			goto l0
 		}
-		t9 := m._strspn(v4+i32(1), i32(39444))
+		t9 := m._strspn(v4+i32(1), i32(41222))
 		t10 := int32(m.memory[uint32(t9+v4+i32(1))])
 		if t10 != 0 {
 			goto l0
@@ -59221,18 +60527,18 @@ func (m *Module) _read_moved(v0, v1, v2 int32) {
 			store32(m.memory, uint64(uint32(v3))+8, uint32(v2))
 			store32(m.memory, uint64(uint32(v3))+4, uint32(v5))
 			t16 := v3
-			p15 := i32(48015)
+			p15 := i32(49903)
 			if v0 != 0 {
-				p15 = i32(36494)
+				p15 = i32(37838)
 			}
 			store32(m.memory, uint64(uint32(t16))+12, uint32(p15))
 			t18 := v3
-			p17 := i32(48015)
+			p17 := i32(49903)
 			if v0 != 0 {
-				p17 = i32(36501)
+				p17 = i32(37851)
 			}
 			store32(m.memory, uint32(t18), uint32(p17))
-			t19 := m._snprintf(v1, i32(192), i32(16029), v3)
+			t19 := m._snprintf(v1, i32(192), i32(16349), v3)
 			if t19 < i32(192) {
 				goto l0
 			}
@@ -59286,10 +60592,10 @@ l0:
 	}
 l1:
 	store32(mem, uint32(v4+i32(28)), uint32(v5))
-	m.fn649(v0, v1, v2, v3, v4+i32(8))
+	m.fn659(v0, v1, v2, v3, v4+i32(8))
 	m.___stack_pointer = v4 + i32(32)
 }
-func (m *Module) fn649(v0, v1, v2, v3, v4 int32) {
+func (m *Module) fn659(v0, v1, v2, v3, v4 int32) {
 	var v5, v6, v7, v8 int32
 	t0 := m.___stack_pointer
 	v5 = t0 - i32(832)
@@ -59301,7 +60607,7 @@ func (m *Module) fn649(v0, v1, v2, v3, v4 int32) {
 	t2 := int32(load32(mem, uint64(uint32(v2))+28))
 	t3 := v5 + i32(48)
 	v8 = t2
-	p4 := i32(48015)
+	p4 := i32(49903)
 	if v8 != 0 {
 		p4 = v8
 	}
@@ -59315,7 +60621,7 @@ func (m *Module) fn649(v0, v1, v2, v3, v4 int32) {
 			goto l0
 		}
 		store32(mem, uint64(uint32(v5))+32, uint32(v5+i32(48)))
-		_ = m._snprintf(v1+v7+i32(4), i32(192)-v7, i32(47774), v5+i32(32))
+		_ = m._snprintf(v1+v7+i32(4), i32(192)-v7, i32(49662), v5+i32(32))
 		mem = m.memory
 		t7 := m._strlen(v6)
 		mem = m.memory
@@ -59349,23 +60655,23 @@ l1:
 	{
 		{
 			{
-				t16 := m._strncmp(v3, i32(47728), i32(6))
+				t16 := m._strncmp(v3, i32(49616), i32(6))
 				mem = m.memory
 				if t16 != 0 {
 					goto l2
 				}
-				v4 = i32(38896)
+				v4 = i32(40576)
 				goto l3
 			}
 		l2:
-			v4 = i32(9908)
-			t17 := m._strstr(v3, i32(9922))
+			v4 = i32(9923)
+			t17 := m._strstr(v3, i32(9937))
 			mem = m.memory
 			if t17 != 0 {
 				goto l3
 			}
-			v4 = i32(36841)
-			t18 := m._strstr(v3, i32(10990))
+			v4 = i32(38421)
+			t18 := m._strstr(v3, i32(11004))
 			mem = m.memory
 			if t18 == 0 {
 				goto l4
@@ -59388,7 +60694,7 @@ l1:
 				store32(mem, uint64(uint32(v5))+20, uint32(i32(4011)))
 				store32(mem, uint64(uint32(v5))+16, uint32(v4))
 				v7 = i32(50)
-				t22 := m._snprintf(v5+i32(176), i32(384), i32(16363), v5+i32(16))
+				t22 := m._snprintf(v5+i32(176), i32(384), i32(16723), v5+i32(16))
 				mem = m.memory
 				v0 = t22
 				goto l6
@@ -59409,7 +60715,7 @@ l1:
 			v0 = i32(0)
 		l9:
 			{
-				t27 := m._strncmp(v7, i32(16745), i32(2))
+				t27 := m._strncmp(v7, i32(17236), i32(2))
 				mem = m.memory
 				if t27 == 0 {
 					goto l4
@@ -59457,13 +60763,13 @@ l1:
 			if uint32(v0) > uint32(i32(64)) {
 				goto l4
 			}
-			m._rlk_quote(v5+i32(560), i32(65), v6, v0, i32(51136))
+			m._rlk_quote(v5+i32(560), i32(65), v6, v0, i32(53088))
 			mem = m.memory
 			store32(mem, uint32(v5), uint32(v4))
 			store32(mem, uint64(uint32(v5))+8, uint32(v5+i32(640)))
 			store32(mem, uint64(uint32(v5))+4, uint32(v5+i32(560)))
 			v7 = i32(49)
-			t35 := m._snprintf(v5+i32(176), i32(384), i32(16298), v5)
+			t35 := m._snprintf(v5+i32(176), i32(384), i32(16658), v5)
 			mem = m.memory
 			v0 = t35
 		}
@@ -59487,7 +60793,7 @@ func (m *Module) _rlk_server_error_about(v0, v1, v2, v3, v4, v5 int32) {
 	m.___stack_pointer = v6
 	mem := m.memory
 	store32(mem, uint32(v6), uint32(v2))
-	m._rlk_node_error_set(v1, v3, i32(47790), v6)
+	m._rlk_node_error_set(v1, v3, i32(49678), v6)
 	mem = m.memory
 	t1 := v6
 	v3 = v0 + i32(892)
@@ -59525,7 +60831,7 @@ l0:
 	}
 l1:
 	store32(mem, uint32(v6+i32(28)), uint32(v2))
-	m.fn649(v0, v1, v4, v5, v6+i32(8))
+	m.fn659(v0, v1, v4, v5, v6+i32(8))
 	m.___stack_pointer = v6 + i32(32)
 }
 func (m *Module) _rlk_server_error(v0, v1, v2, v3 int32) {
@@ -59561,7 +60867,7 @@ func (m *Module) _rlk_server_error(v0, v1, v2, v3 int32) {
 	}
 l0:
 	store32(mem, uint32(v4+i32(28)), uint32(v5))
-	m.fn649(v0, v1, v2, v6, v4+i32(8))
+	m.fn659(v0, v1, v2, v6, v4+i32(8))
 	m.___stack_pointer = v4 + i32(32)
 }
 func (m *Module) _rlk_server_error_note_right(v0, v1, v2 int32) {
@@ -59572,7 +60878,7 @@ func (m *Module) _rlk_server_error_note_right(v0, v1, v2 int32) {
 	t1 := int32(load32(m.memory, uint64(uint32(v1))+28))
 	t2 := v3
 	v1 = t1
-	p3 := i32(48015)
+	p3 := i32(49903)
 	if v1 != 0 {
 		p3 = v1
 	}
@@ -59584,19 +60890,19 @@ func (m *Module) _rlk_server_error_is_temporary(v0 int32) int32 {
 	var v1 int32
 	v1 = i32(1)
 	{
-		t0 := m._rlk_wire_is_error(v0, i32(36565))
+		t0 := m._rlk_wire_is_error(v0, i32(37915))
 		if t0 != 0 {
 			goto l0
 		}
-		t1 := m._rlk_wire_is_error(v0, i32(38789))
+		t1 := m._rlk_wire_is_error(v0, i32(40469))
 		if t1 != 0 {
 			goto l0
 		}
-		t2 := m._rlk_wire_is_error(v0, i32(37330))
+		t2 := m._rlk_wire_is_error(v0, i32(39037))
 		if t2 != 0 {
 			goto l0
 		}
-		t3 := m._rlk_wire_is_error(v0, i32(36587))
+		t3 := m._rlk_wire_is_error(v0, i32(37937))
 		v1 = t3
 	}
 l0:
@@ -59606,7 +60912,7 @@ func (m *Module) _rlk_server_info_is_no_master(v0 int32) int32 {
 	v0 = v0 + i32(4808)
 	t0 := int32(m.memory[uint32(v0)])
 	if t0 != 0 {
-		t1 := m._strcmp(v0, i32(27182))
+		t1 := m._strcmp(v0, i32(27851))
 		var p2 int32
 		if t1 != i32(0) {
 			p2 = 1
@@ -59616,7 +60922,7 @@ func (m *Module) _rlk_server_info_is_no_master(v0 int32) int32 {
 	return i32(0)
 }
 func (m *Module) _rlk_server_info_is_sentinel(v0 int32) int32 {
-	t0 := m._strcmp(v0+i32(4872), i32(29105))
+	t0 := m._strcmp(v0+i32(4872), i32(29949))
 	var p1 int32
 	if t0 == 0 {
 		p1 = 1
@@ -59624,7 +60930,7 @@ func (m *Module) _rlk_server_info_is_sentinel(v0 int32) int32 {
 	return p1
 }
 func (m *Module) _rlk_server_info_is_cluster(v0 int32) int32 {
-	t0 := m._strcmp(v0+i32(4872), i32(27138))
+	t0 := m._strcmp(v0+i32(4872), i32(27807))
 	var p1 int32
 	if t0 == 0 {
 		p1 = 1
@@ -59646,11 +60952,11 @@ func (m *Module) _rlk_server_info_info(v0, v1 int32) {
 		}
 		mem[uint32(v0+i32(5073))] = byte(i32(1))
 		t2 := int32(load32(mem, uint64(uint32(v1))+28))
-		_ = m._info_field(t2, i32(35114), v0+i32(5075))
+		_ = m._info_field(t2, i32(36192), v0+i32(5075))
 		mem = m.memory
 		{
 			t4 := int32(load32(mem, uint64(uint32(v1))+28))
-			t5 := m._info_field(t4, i32(15763), v2)
+			t5 := m._info_field(t4, i32(16043), v2)
 			mem = m.memory
 			if t5 == 0 {
 				goto l1
@@ -59664,18 +60970,18 @@ func (m *Module) _rlk_server_info_info(v0, v1 int32) {
 	l1:
 		{
 			t7 := int32(load32(mem, uint64(uint32(v1))+28))
-			t8 := m._info_field(t7, i32(28258), v2)
+			t8 := m._info_field(t7, i32(29124), v2)
 			mem = m.memory
 			if t8 == 0 {
 				goto l2
 			}
-			m._rlk_node_error_set(v0+i32(3804), i32(34), i32(35831), i32(0))
+			m._rlk_node_error_set(v0+i32(3804), i32(34), i32(37248), i32(0))
 			mem = m.memory
 		}
 	l2:
 		{
 			t9 := int32(load32(mem, uint64(uint32(v1))+28))
-			t10 := m._info_field(t9, i32(33024), v2)
+			t10 := m._info_field(t9, i32(33914), v2)
 			mem = m.memory
 			if t10 == 0 {
 				goto l3
@@ -59688,12 +60994,12 @@ func (m *Module) _rlk_server_info_info(v0, v1 int32) {
 	l3:
 		{
 			t12 := int32(load32(mem, uint64(uint32(v1))+28))
-			t13 := m._info_field(t12, i32(12800), v2)
+			t13 := m._info_field(t12, i32(12913), v2)
 			mem = m.memory
 			if t13 == 0 {
 				goto l4
 			}
-			t14 := m._memcmp(v2, i32(39978), i32(3))
+			t14 := m._memcmp(v2, i32(41797), i32(3))
 			mem = m.memory
 			t15 := v0 + i32(5003)
 			var p16 int32
@@ -59705,7 +61011,7 @@ func (m *Module) _rlk_server_info_info(v0, v1 int32) {
 	l4:
 		{
 			t17 := int32(load32(mem, uint64(uint32(v1))+28))
-			t18 := m._info_field(t17, i32(14655), v2)
+			t18 := m._info_field(t17, i32(14892), v2)
 			mem = m.memory
 			if t18 == 0 {
 				goto l5
@@ -59720,13 +61026,13 @@ func (m *Module) _rlk_server_info_info(v0, v1 int32) {
 		}
 	l5:
 		t22 := int32(load32(mem, uint64(uint32(v1))+28))
-		_ = m._info_field(t22, i32(35086), v0+i32(5008))
+		_ = m._info_field(t22, i32(36134), v0+i32(5008))
 		mem = m.memory
 		{
 			{
 				t24 := int32(load32(mem, uint64(uint32(v1))+28))
 				v4 = t24
-				t25 := m._info_field(v4, i32(35915), v2+i32(64))
+				t25 := m._info_field(v4, i32(37291), v2+i32(64))
 				mem = m.memory
 				if t25 != 0 {
 					goto l6
@@ -59736,12 +61042,12 @@ func (m *Module) _rlk_server_info_info(v0, v1 int32) {
 			}
 		l6:
 			v5 = i32(0)
-			t26 := m._memcmp(v2+i32(64), i32(39978), i32(3))
+			t26 := m._memcmp(v2+i32(64), i32(41797), i32(3))
 			mem = m.memory
 			if t26 != 0 {
 				goto l7
 			}
-			t27 := m._info_field(v4, i32(13956), v2+i32(64))
+			t27 := m._info_field(v4, i32(14082), v2+i32(64))
 			mem = m.memory
 			if t27 == 0 {
 				goto l7
@@ -59751,7 +61057,7 @@ func (m *Module) _rlk_server_info_info(v0, v1 int32) {
 				goto l7
 			}
 			v5 = i32(0)
-			t29 := m._info_field(v4, i32(35400), v2+i32(64))
+			t29 := m._info_field(v4, i32(36526), v2+i32(64))
 			mem = m.memory
 			if t29 == 0 {
 				goto l7
@@ -59768,19 +61074,19 @@ func (m *Module) _rlk_server_info_info(v0, v1 int32) {
 		t32 := int32(mem[uint32(v6)])
 		mem[uint32(v6)] = byte(t32 | v5)
 		v5 = v0 + i32(5006)
-		t33 := m._info_field(v4, i32(37546), v2+i32(64))
+		t33 := m._info_field(v4, i32(0x9955), v2+i32(64))
 		mem = m.memory
 		t34 := int32(mem[uint32(v5)])
 		mem[uint32(v5)] = byte(t33 | t34)
 		t35 := int32(load32(mem, uint64(uint32(v1))+28))
 		v4 = v0 + i32(4872)
-		_ = m._info_field(t35, i32(34006), v4)
+		_ = m._info_field(t35, i32(0x88ee), v4)
 		mem = m.memory
 		t37 := int32(load32(mem, uint64(uint32(v1))+28))
-		_ = m._info_field(t37, i32(34017), v4)
+		_ = m._info_field(t37, i32(35065), v4)
 		mem = m.memory
 		t39 := int32(load32(mem, uint64(uint32(v1))+28))
-		_ = m._info_field(t39, i32(10003), v0+i32(4936))
+		_ = m._info_field(t39, i32(10018), v0+i32(4936))
 		mem = m.memory
 		v4 = v0 + i32(4744)
 		t41 := int32(mem[uint32(v4)])
@@ -59788,14 +61094,14 @@ func (m *Module) _rlk_server_info_info(v0, v1 int32) {
 			goto l0
 		}
 		t42 := int32(load32(mem, uint64(uint32(v1))+28))
-		t43 := m._info_field(t42, i32(28273), v4)
+		t43 := m._info_field(t42, i32(29139), v4)
 		mem = m.memory
 		if t43 == 0 {
 			goto l0
 		}
-		t44 := int32(load16(mem, uint64(uint32(i32(0)))+14617))
+		t44 := int32(load16(mem, uint64(uint32(i32(0)))+14886))
 		store16(mem, uint32(v0+i32(4684)), uint16(t44))
-		t45 := int32(load32(mem, uint64(uint32(i32(0)))+14613))
+		t45 := int32(load32(mem, uint64(uint32(i32(0)))+14882))
 		store32(mem, uint64(uint32(v0))+4680, uint32(t45))
 	}
 l0:
@@ -59826,11 +61132,11 @@ l2:
 			}
 			v4 = i32(1)
 			v0 = v6 + i32(1)
-			t4 := m._strcspn(v0, i32(48010))
+			t4 := m._strcspn(v0, i32(49898))
 			v6 = t4
 			store32(m.memory, uint64(uint32(v3))+4, uint32(v0))
 			store32(m.memory, uint32(v3), uint32(v6))
-			_ = m._snprintf(v2, i32(64), i32(15974), v3)
+			_ = m._snprintf(v2, i32(64), i32(16261), v3)
 			goto l0
 		}
 	l1:
@@ -59859,7 +61165,7 @@ func (m *Module) _note_role(v0, v1, v2 int32) {
 		if t1 == 0 {
 			goto l1
 		}
-		t2 := m._strcmp(v4, i32(27182))
+		t2 := m._strcmp(v4, i32(27851))
 		if t2 != 0 {
 			goto l0
 		}
@@ -59869,23 +61175,23 @@ l1:
 	default:
 		goto l5
 	case 1:
-		t3 := m._memcmp(i32(27182), v1, i32(6))
+		t3 := m._memcmp(i32(27851), v1, i32(6))
 		if t3 != 0 {
 			goto l5
 		}
-		t4 := int32(load32(m.memory, uint64(uint32(i32(0)))+27185))
+		t4 := int32(load32(m.memory, uint64(uint32(i32(0)))+27854))
 		store32(m.memory, uint32(v4+i32(3)), uint32(t4))
-		t5 := int32(load32(m.memory, uint64(uint32(i32(0)))+27182))
+		t5 := int32(load32(m.memory, uint64(uint32(i32(0)))+27851))
 		store32(m.memory, uint32(v4), uint32(t5))
 		goto l0
 	case 2:
-		t6 := m._memcmp(i32(36265), v1, v2)
+		t6 := m._memcmp(i32(37641), v1, v2)
 		if t6 != 0 {
 			goto l5
 		}
 		goto l6
 	case 0:
-		t7 := m._memcmp(i32(30231), v1, v2)
+		t7 := m._memcmp(i32(31075), v1, v2)
 		if t7 == 0 {
 			goto l6
 		}
@@ -59893,11 +61199,11 @@ l1:
 l5:
 	m._rlk_server_text(v0, v4, i32(64), v1, v2)
 	store32(m.memory, uint32(v3), uint32(v4))
-	m._rlk_node_error_set(v0+i32(3804), i32(32), i32(47063), v3)
+	m._rlk_node_error_set(v0+i32(3804), i32(32), i32(48940), v3)
 	goto l0
 l6:
 	store64(m.memory, uint64(uint32(v0))+4808, uint64(i64(27412377182954866)))
-	m._rlk_node_error_set(v0+i32(3804), i32(30), i32(27162), i32(0))
+	m._rlk_node_error_set(v0+i32(3804), i32(30), i32(27831), i32(0))
 l0:
 	m.___stack_pointer = v3 + i32(16)
 }
@@ -59947,7 +61253,7 @@ func (m *Module) _rlk_server_info_config(v0, v1 int32) {
 					goto l2
 				}
 				t11 := int32(load32(mem, uint64(uint32(v5))+28))
-				t12 := m._strcmp(t11, i32(14651))
+				t12 := m._strcmp(t11, i32(14888))
 				mem = m.memory
 				t13 := v0
 				var p14 int32
@@ -59959,13 +61265,13 @@ func (m *Module) _rlk_server_info_config(v0, v1 int32) {
 			}
 		l2:
 			{
-				t15 := m._strcmp(v4, i32(35819))
+				t15 := m._strcmp(v4, i32(37236))
 				mem = m.memory
 				if t15 != 0 {
 					goto l3
 				}
 				t16 := int32(load32(mem, uint64(uint32(v5))+28))
-				t17 := m._strcmp(t16, i32(13309))
+				t17 := m._strcmp(t16, i32(13422))
 				mem = m.memory
 				t18 := v0
 				var p19 int32
@@ -59977,13 +61283,13 @@ func (m *Module) _rlk_server_info_config(v0, v1 int32) {
 			}
 		l3:
 			{
-				t20 := m._strcmp(v4, i32(30601))
+				t20 := m._strcmp(v4, i32(31445))
 				mem = m.memory
 				if t20 != 0 {
 					goto l4
 				}
 				t21 := int32(load32(mem, uint64(uint32(v5))+28))
-				t22 := m._strcmp(t21, i32(27795))
+				t22 := m._strcmp(t21, i32(28510))
 				mem = m.memory
 				t23 := v0
 				var p24 int32
@@ -59994,7 +61300,7 @@ func (m *Module) _rlk_server_info_config(v0, v1 int32) {
 				goto l1
 			}
 		l4:
-			t25 := m._strcmp(v4, i32(33168))
+			t25 := m._strcmp(v4, i32(34058))
 			mem = m.memory
 			if t25 != 0 {
 				goto l1
@@ -60057,46 +61363,46 @@ func (m *Module) _rlk_server_info_hello(v0, v1 int32) {
 				{
 					t8 := int32(load32(mem, uint64(uint32(v10))+28))
 					v10 = t8
-					t9 := m._strcmp(v10, i32(26700))
+					t9 := m._strcmp(v10, i32(27369))
 					mem = m.memory
 					if t9 != 0 {
 						goto l2
 					}
 					t10 := int64(load64(mem, uint64(uint32(v9))+24))
 					store64(mem, uint32(v2), uint64(t10))
-					_ = m._snprintf(v3, i32(64), i32(15974), v2)
+					_ = m._snprintf(v3, i32(64), i32(16261), v2)
 					mem = m.memory
 					goto l1
 				}
 			l2:
 				{
-					t12 := m._strcmp(v10, i32(28279))
+					t12 := m._strcmp(v10, i32(29145))
 					mem = m.memory
 					if t12 != 0 {
 						goto l3
 					}
 					t13 := int64(load64(mem, uint64(uint32(v9))+24))
 					store64(mem, uint64(uint32(v2))+16, uint64(t13))
-					_ = m._snprintf(v4, i32(64), i32(15974), v2+i32(16))
+					_ = m._snprintf(v4, i32(64), i32(16261), v2+i32(16))
 					mem = m.memory
 					goto l1
 				}
 			l3:
 				{
-					t15 := m._strcmp(v10, i32(34067))
+					t15 := m._strcmp(v10, i32(35115))
 					mem = m.memory
 					if t15 != 0 {
 						goto l4
 					}
 					t16 := int64(load64(mem, uint64(uint32(v9))+24))
 					store64(mem, uint64(uint32(v2))+32, uint64(t16))
-					_ = m._snprintf(v5, i32(64), i32(15974), v2+i32(32))
+					_ = m._snprintf(v5, i32(64), i32(16261), v2+i32(32))
 					mem = m.memory
 					goto l1
 				}
 			l4:
 				{
-					t18 := m._strcmp(v10, i32(33024))
+					t18 := m._strcmp(v10, i32(33914))
 					mem = m.memory
 					if t18 != 0 {
 						goto l5
@@ -60108,12 +61414,12 @@ func (m *Module) _rlk_server_info_hello(v0, v1 int32) {
 					goto l1
 				}
 			l5:
-				t21 := m._strcmp(v10, i32(28258))
+				t21 := m._strcmp(v10, i32(29124))
 				mem = m.memory
 				if t21 != 0 {
 					goto l1
 				}
-				m._rlk_node_error_set(v6, i32(34), i32(35831), i32(0))
+				m._rlk_node_error_set(v6, i32(34), i32(37248), i32(0))
 				mem = m.memory
 			}
 		l1:
@@ -60241,9 +61547,9 @@ l2:
 }
 func (m *Module) _rlk_server_info_unnoticed(v0 int32) int32 {
 	t0 := int32(m.memory[uint32(v0+i32(5074))])
-	p1 := i32(14178)
+	p1 := i32(14304)
 	if t0 != 0 {
-		p1 = i32(14191)
+		p1 = i32(14317)
 	}
 	return p1
 }
@@ -60255,12 +61561,12 @@ func (m *Module) _rlk_server_info_unseen(v0 int32) int32 {
 		if t0 != 0 {
 			goto l0
 		}
-		v1 = i32(37264)
+		v1 = i32(38971)
 		t1 := int32(m.memory[uint32(v0+i32(5073))])
 		if t1 != 0 {
 			goto l0
 		}
-		v1 = i32(37303)
+		v1 = i32(39010)
 		t2 := int32(m.memory[uint64(uint32(v0))+5464])
 		if t2 == 0 {
 			goto l0
@@ -60273,14 +61579,14 @@ func (m *Module) _rlk_server_info_unseen(v0 int32) int32 {
 				if t3 != i32(5) {
 					goto l1
 				}
-				t4 := m._memcmp(v0, i32(27813), i32(5))
+				t4 := m._memcmp(v0, i32(28528), i32(5))
 				if t4 != 0 {
 					goto l1
 				}
-				return i32(37286)
+				return i32(38993)
 			}
 		l1:
-			t5 := m._strcspn(v0, i32(47812))
+			t5 := m._strcspn(v0, i32(49700))
 			v0 = v0 + t5
 			t6 := int32(m.memory[uint32(v0)])
 			t7 := v0
@@ -60316,14 +61622,14 @@ func (m *Module) _rlk_server_info_unseen_code(v0, v1 int32) int32 {
 				if t2 != i32(5) {
 					goto l1
 				}
-				t3 := m._memcmp(v0, i32(27813), i32(5))
+				t3 := m._memcmp(v0, i32(28528), i32(5))
 				if t3 != 0 {
 					goto l1
 				}
 				return i32(27)
 			}
 		l1:
-			t4 := m._strcspn(v0, i32(47812))
+			t4 := m._strcspn(v0, i32(49700))
 			v0 = v0 + t4
 			t5 := int32(m.memory[uint32(v0)])
 			t6 := v0
@@ -60370,18 +61676,18 @@ func (m *Module) _rlk_subscriber_open(v0 int32) {
 	{
 		t1 := int32(load32(mem, uint32(v0+i32(3740))))
 		if t1 == 0 {
-			m.___assert_fail(i32(43545), i32(36203), i32(310), i32(28583))
+			m.___assert_fail(i32(45400), i32(37579), i32(310), i32(29449))
 			panic("unreachable")
 		}
 		v2 = v0 + i32(0x888)
 		t2 := int32(load32(mem, uint32(v2)))
 		if t2 != 0 {
-			m.___assert_fail(i32(38289), i32(36203), i32(311), i32(28583))
+			m.___assert_fail(i32(39969), i32(37579), i32(311), i32(29449))
 			panic("unreachable")
 		}
 		t3 := int32(mem[uint32(v0+i32(2499))])
 		if t3 != 0 {
-			m.___assert_fail(i32(35432), i32(36203), i32(312), i32(28583))
+			m.___assert_fail(i32(36558), i32(37579), i32(312), i32(29449))
 			panic("unreachable")
 		}
 		t4 := int32(load32(mem, uint32(v0)))
@@ -60389,7 +61695,7 @@ func (m *Module) _rlk_subscriber_open(v0 int32) {
 		v3 = t5
 		mem[uint32(v0+i32(2498))] = byte(i32(0))
 		store32(mem, uint32(v1), uint32(v3+i32(312)))
-		_ = m._snprintf(v0+i32(2472), i32(26), i32(16223), v1)
+		_ = m._snprintf(v0+i32(2472), i32(26), i32(16543), v1)
 		mem = m.memory
 		t7 := v3 + i32(96)
 		v4 = v0 + i32(2440)
@@ -60409,7 +61715,7 @@ func (m *Module) _rlk_subscriber_open(v0 int32) {
 		m._rlk_timer_set(t7, t12, p14)
 		mem = m.memory
 		{
-			t15 := m._rlk_dial(v0, i32(51228), v0+i32(2188), v0+i32(2504))
+			t15 := m._rlk_dial(v0, i32(53180), v0+i32(2188), v0+i32(2504))
 			mem = m.memory
 			v3 = t15
 			if v3 != 0 {
@@ -60436,7 +61742,7 @@ func (m *Module) _rlk_subscriber_open(v0 int32) {
 		return
 	}
 }
-func (m *Module) fn670(v0, v1 int32) {
+func (m *Module) fn680(v0, v1 int32) {
 	var v2, v3, v4, v5 int32
 	t0 := m.___stack_pointer
 	v2 = t0 - i32(208)
@@ -60468,7 +61774,7 @@ func (m *Module) fn670(v0, v1 int32) {
 			t5 := int32(load32(mem, uint64(uint32(v2))+8))
 			v5 = t5
 			store32(mem, uint32(v2), uint32(v0))
-			m._rlk_node_error_set(v3+i32(320), v5, i32(16745), v2)
+			m._rlk_node_error_set(v3+i32(320), v5, i32(17236), v2)
 			mem = m.memory
 		}
 	l1:
@@ -60480,7 +61786,7 @@ func (m *Module) fn670(v0, v1 int32) {
 l0:
 	m.___stack_pointer = v2 + i32(208)
 }
-func (m *Module) fn671(v0, v1 int32) {
+func (m *Module) fn681(v0, v1 int32) {
 	var v2, v3, v4 int32
 	t0 := m.___stack_pointer
 	v2 = t0 - i32(208)
@@ -60516,7 +61822,7 @@ func (m *Module) fn671(v0, v1 int32) {
 			t5 := int32(load32(mem, uint64(uint32(v2))+8))
 			v1 = t5
 			store32(mem, uint32(v2), uint32(v0))
-			m._rlk_node_error_set(v3+i32(320), v1, i32(16745), v2)
+			m._rlk_node_error_set(v3+i32(320), v1, i32(17236), v2)
 			mem = m.memory
 		}
 	l2:
@@ -60528,7 +61834,7 @@ func (m *Module) fn671(v0, v1 int32) {
 l0:
 	m.___stack_pointer = v2 + i32(208)
 }
-func (m *Module) fn672(v0 int32) {
+func (m *Module) fn682(v0 int32) {
 	var v1, v2, v3, v4, v5 int32
 	t0 := m.___stack_pointer
 	v1 = t0 - i32(288)
@@ -60568,7 +61874,7 @@ func (m *Module) fn672(v0 int32) {
 				t9 := int32(load32(mem, uint64(uint32(v1))+56))
 				v4 = t9
 				store32(mem, uint64(uint32(v1))+32, uint32(v2))
-				m._rlk_node_error_set(v0+i32(320), v4, i32(16745), v1+i32(32))
+				m._rlk_node_error_set(v0+i32(320), v4, i32(17236), v1+i32(32))
 				mem = m.memory
 			}
 		l2:
@@ -60632,11 +61938,11 @@ func (m *Module) fn672(v0 int32) {
 				if t24 != 0 {
 					goto l7
 				}
-				if v0+i32(324) == i32(29981) {
+				if v0+i32(324) == i32(30825) {
 					goto l8
 				}
-				store32(mem, uint64(uint32(v1))+16, uint32(i32(29981)))
-				m._rlk_node_error_set(v0+i32(320), i32(1), i32(16745), v1+i32(16))
+				store32(mem, uint64(uint32(v1))+16, uint32(i32(30825)))
+				m._rlk_node_error_set(v0+i32(320), i32(1), i32(17236), v1+i32(16))
 				mem = m.memory
 			l8:
 				store16(mem, uint64(uint32(v0))+315, uint16(i32(1)))
@@ -60650,7 +61956,7 @@ func (m *Module) fn672(v0 int32) {
 			mem = m.memory
 		}
 	l5:
-		store32(mem, uint64(uint32(v1))+48, uint32(i32(38872)))
+		store32(mem, uint64(uint32(v1))+48, uint32(i32(40552)))
 		store32(mem, uint64(uint32(v1))+52, uint32(v0+i32(288)))
 		t27 := int32(mem[uint64(uint32(v0))+315])
 		if t27 != 0 {
@@ -60681,11 +61987,11 @@ func (m *Module) fn672(v0 int32) {
 			if t34 != 0 {
 				goto l10
 			}
-			if v0+i32(324) == i32(29981) {
+			if v0+i32(324) == i32(30825) {
 				goto l11
 			}
-			store32(mem, uint32(v1), uint32(i32(29981)))
-			m._rlk_node_error_set(v0+i32(320), i32(1), i32(16745), v1)
+			store32(mem, uint32(v1), uint32(i32(30825)))
+			m._rlk_node_error_set(v0+i32(320), i32(1), i32(17236), v1)
 			mem = m.memory
 		l11:
 			store16(mem, uint64(uint32(v0))+315, uint16(i32(1)))
@@ -60760,16 +62066,16 @@ func (m *Module) _on_greeted(v0, v1, v2 int32) {
 					goto l3
 				}
 				t13 := v0 + i32(324)
-				p12 := i32(37217)
+				p12 := i32(38924)
 				if v1 != 0 {
-					p12 = i32(38427)
+					p12 = i32(40107)
 				}
 				v1 = p12
 				if t13 == v1 {
 					goto l2
 				}
 				store32(mem, uint32(v3), uint32(v1))
-				m._rlk_node_error_set(v0+i32(320), i32(10), i32(16745), v3)
+				m._rlk_node_error_set(v0+i32(320), i32(10), i32(17236), v3)
 				mem = m.memory
 			}
 		l2:
@@ -60821,7 +62127,7 @@ func (m *Module) _on_subscribed(v0, v1, v2 int32) {
 						{
 							t6 := int32(load32(mem, uint64(uint32(v1))+28))
 							v0 = t6
-							t7 := m._strncmp(v0, i32(37556), i32(6))
+							t7 := m._strncmp(v0, i32(39263), i32(6))
 							mem = m.memory
 							if t7 != 0 {
 								goto l4
@@ -60830,7 +62136,7 @@ func (m *Module) _on_subscribed(v0, v1, v2 int32) {
 							goto l5
 						}
 					l4:
-						t8 := m._strstr(v0, i32(34501))
+						t8 := m._strstr(v0, i32(35549))
 						mem = m.memory
 						var p9 int32
 						if t8 != i32(0) {
@@ -60871,7 +62177,7 @@ func (m *Module) _on_subscribed(v0, v1, v2 int32) {
 						goto l2
 					}
 					t18 := int32(load32(mem, uint64(uint32(v1))+28))
-					t19 := m._memcmp(t18, i32(34266), i32(9))
+					t19 := m._memcmp(t18, i32(35314), i32(9))
 					mem = m.memory
 					if t19 != 0 {
 						goto l2
@@ -60913,11 +62219,11 @@ func (m *Module) _on_subscribed(v0, v1, v2 int32) {
 			if v4 != 0 {
 				goto l0
 			}
-			if v0+i32(324) == i32(38852) {
+			if v0+i32(324) == i32(40532) {
 				goto l7
 			}
-			store32(mem, uint32(v3), uint32(i32(38852)))
-			m._rlk_node_error_set(v0+i32(320), i32(10), i32(16745), v3)
+			store32(mem, uint32(v3), uint32(i32(40532)))
+			m._rlk_node_error_set(v0+i32(320), i32(10), i32(17236), v3)
 			mem = m.memory
 		l7:
 			store16(mem, uint64(uint32(v0))+315, uint16(i32(1)))
@@ -61002,7 +62308,7 @@ func (m *Module) _on_unasked(v0, v1, v2 int32) {
 					goto l2
 				}
 				t13 := int32(load32(mem, uint64(uint32(v1))+28))
-				t14 := m._memcmp(t13, i32(33874), i32(7))
+				t14 := m._memcmp(t13, i32(34922), i32(7))
 				mem = m.memory
 				if t14 != 0 {
 					goto l2
@@ -61021,11 +62327,11 @@ func (m *Module) _on_unasked(v0, v1, v2 int32) {
 				}
 			}
 		l2:
-			if v0+i32(324) == i32(30072) {
+			if v0+i32(324) == i32(30916) {
 				goto l4
 			}
-			store32(mem, uint32(v3), uint32(i32(30072)))
-			m._rlk_node_error_set(v0+i32(320), i32(1), i32(16745), v3)
+			store32(mem, uint32(v3), uint32(i32(30916)))
+			m._rlk_node_error_set(v0+i32(320), i32(1), i32(17236), v3)
 			mem = m.memory
 		l4:
 			store16(mem, uint64(uint32(v0))+315, uint16(i32(1)))
@@ -61088,119 +62394,119 @@ func (m *Module) _on_unasked(v0, v1, v2 int32) {
 		}
 	l6:
 		t32 := int32(int8(mem[uint64(uint32(v4))+1]))
-		t33 := m._memchr(i32(51248), t32, i32(16))
+		t33 := m._memchr(i32(53200), t32, i32(16))
 		mem = m.memory
 		v6 = t33
 		if v6 == 0 {
 			goto l0
 		}
 		t34 := int32(int8(mem[uint64(uint32(v4))+2]))
-		t35 := m._memchr(i32(51248), t34, i32(16))
+		t35 := m._memchr(i32(53200), t34, i32(16))
 		mem = m.memory
 		v7 = t35
 		if v7 == 0 {
 			goto l0
 		}
 		t36 := int32(int8(mem[uint64(uint32(v4))+3]))
-		t37 := m._memchr(i32(51248), t36, i32(16))
+		t37 := m._memchr(i32(53200), t36, i32(16))
 		mem = m.memory
 		v8 = t37
 		if v8 == 0 {
 			goto l0
 		}
 		t38 := int32(int8(mem[uint64(uint32(v4))+4]))
-		t39 := m._memchr(i32(51248), t38, i32(16))
+		t39 := m._memchr(i32(53200), t38, i32(16))
 		mem = m.memory
 		v9 = t39
 		if v9 == 0 {
 			goto l0
 		}
 		t40 := int32(int8(mem[uint64(uint32(v4))+5]))
-		t41 := m._memchr(i32(51248), t40, i32(16))
+		t41 := m._memchr(i32(53200), t40, i32(16))
 		mem = m.memory
 		v10 = t41
 		if v10 == 0 {
 			goto l0
 		}
 		t42 := int32(int8(mem[uint64(uint32(v4))+6]))
-		t43 := m._memchr(i32(51248), t42, i32(16))
+		t43 := m._memchr(i32(53200), t42, i32(16))
 		mem = m.memory
 		v11 = t43
 		if v11 == 0 {
 			goto l0
 		}
 		t44 := int32(int8(mem[uint64(uint32(v4))+7]))
-		t45 := m._memchr(i32(51248), t44, i32(16))
+		t45 := m._memchr(i32(53200), t44, i32(16))
 		mem = m.memory
 		v12 = t45
 		if v12 == 0 {
 			goto l0
 		}
 		t46 := int32(int8(mem[uint64(uint32(v4))+8]))
-		t47 := m._memchr(i32(51248), t46, i32(16))
+		t47 := m._memchr(i32(53200), t46, i32(16))
 		mem = m.memory
 		v13 = t47
 		if v13 == 0 {
 			goto l0
 		}
-		store32(mem, uint64(uint32(v3))+20, uint32((v12-i32(51248)+(v11-i32(51248)+(v10-i32(51248)+(v9-i32(51248)+(v8-i32(51248)+(v7-i32(51248)+(v6-i32(51248))<<4)<<4)<<4)<<4)<<4)<<4)<<4-i32(51248)+v13))
+		store32(mem, uint64(uint32(v3))+20, uint32((v12-i32(53200)+(v11-i32(53200)+(v10-i32(53200)+(v9-i32(53200)+(v8-i32(53200)+(v7-i32(53200)+(v6-i32(53200))<<4)<<4)<<4)<<4)<<4)<<4)<<4-i32(53200)+v13))
 		t48 := int32(int8(mem[uint64(uint32(v4))+9]))
-		t49 := m._memchr(i32(51248), t48, i32(16))
+		t49 := m._memchr(i32(53200), t48, i32(16))
 		mem = m.memory
 		v6 = t49
 		if v6 == 0 {
 			goto l0
 		}
 		t50 := int32(int8(mem[uint64(uint32(v4))+10]))
-		t51 := m._memchr(i32(51248), t50, i32(16))
+		t51 := m._memchr(i32(53200), t50, i32(16))
 		mem = m.memory
 		v7 = t51
 		if v7 == 0 {
 			goto l0
 		}
 		t52 := int32(int8(mem[uint64(uint32(v4))+11]))
-		t53 := m._memchr(i32(51248), t52, i32(16))
+		t53 := m._memchr(i32(53200), t52, i32(16))
 		mem = m.memory
 		v8 = t53
 		if v8 == 0 {
 			goto l0
 		}
 		t54 := int32(int8(mem[uint64(uint32(v4))+12]))
-		t55 := m._memchr(i32(51248), t54, i32(16))
+		t55 := m._memchr(i32(53200), t54, i32(16))
 		mem = m.memory
 		v9 = t55
 		if v9 == 0 {
 			goto l0
 		}
 		t56 := int32(int8(mem[uint64(uint32(v4))+13]))
-		t57 := m._memchr(i32(51248), t56, i32(16))
+		t57 := m._memchr(i32(53200), t56, i32(16))
 		mem = m.memory
 		v10 = t57
 		if v10 == 0 {
 			goto l0
 		}
 		t58 := int32(int8(mem[uint64(uint32(v4))+14]))
-		t59 := m._memchr(i32(51248), t58, i32(16))
+		t59 := m._memchr(i32(53200), t58, i32(16))
 		mem = m.memory
 		v11 = t59
 		if v11 == 0 {
 			goto l0
 		}
 		t60 := int32(int8(mem[uint64(uint32(v4))+15]))
-		t61 := m._memchr(i32(51248), t60, i32(16))
+		t61 := m._memchr(i32(53200), t60, i32(16))
 		mem = m.memory
 		v12 = t61
 		if v12 == 0 {
 			goto l0
 		}
 		t62 := int32(int8(mem[uint64(uint32(v4))+16]))
-		t63 := m._memchr(i32(51248), t62, i32(16))
+		t63 := m._memchr(i32(53200), t62, i32(16))
 		mem = m.memory
 		v13 = t63
 		if v13 == 0 {
 			goto l0
 		}
-		store32(mem, uint64(uint32(v3))+24, uint32((v12-i32(51248)+(v11-i32(51248)+(v10-i32(51248)+(v9-i32(51248)+(v8-i32(51248)+(v7-i32(51248)+(v6-i32(51248))<<4)<<4)<<4)<<4)<<4)<<4)<<4-i32(51248)+v13))
+		store32(mem, uint64(uint32(v3))+24, uint32((v12-i32(53200)+(v11-i32(53200)+(v10-i32(53200)+(v9-i32(53200)+(v8-i32(53200)+(v7-i32(53200)+(v6-i32(53200))<<4)<<4)<<4)<<4)<<4)<<4)<<4-i32(53200)+v13))
 		{
 			if v5 != i32(121) {
 				goto l7
@@ -61215,7 +62521,7 @@ func (m *Module) _on_unasked(v0, v1, v2 int32) {
 				goto l0
 			}
 			t64 := int32(int8(mem[uint64(uint32(v4))+17]))
-			t65 := m._memchr(i32(51248), t64, i32(10))
+			t65 := m._memchr(i32(53200), t64, i32(10))
 			mem = m.memory
 			v5 = t65
 			if v5 == 0 {
@@ -61228,7 +62534,7 @@ func (m *Module) _on_unasked(v0, v1, v2 int32) {
 		l9:
 			{
 				t66 := v3
-				v4 = v4*i32(10) + (v5 - i32(51248))
+				v4 = v4*i32(10) + (v5 - i32(53200))
 				store32(mem, uint64(uint32(t66))+28, uint32(v4))
 				if v6 == v1 {
 					goto l8
@@ -61237,7 +62543,7 @@ func (m *Module) _on_unasked(v0, v1, v2 int32) {
 				v8 = v1 + i32(1)
 				v1 = v8
 				t67 := int32(int8(mem[uint32(v5)]))
-				t68 := m._memchr(i32(51248), t67, i32(10))
+				t68 := m._memchr(i32(53200), t67, i32(10))
 				mem = m.memory
 				v5 = t68
 				if v5 != 0 {
@@ -61261,7 +62567,7 @@ l0:
 func (m *Module) _rlk_subscriber_init(v0 int32) {
 	store32(m.memory, uint32(v0+i32(284)), uint32(i32(123)))
 }
-func (m *Module) fn677(v0 int32, v1 int64) {
+func (m *Module) fn687(v0 int32, v1 int64) {
 	var v2, v3, v4, v5, v6 int32
 	t0 := m.___stack_pointer
 	v2 = t0 - i32(208)
@@ -61320,7 +62626,7 @@ func (m *Module) _rlk_url_parse(v0, v1 int32) int32 {
 	v3 = i32(0)
 	mem := m.memory
 	memory_zero(mem, uint32(v0), uint32(i32(1668)))
-	v4 = i32(14724)
+	v4 = i32(14995)
 	{
 		t1 := int32(mem[uint32(v1)])
 		switch t1 + i32(-34) {
@@ -61328,459 +62634,517 @@ func (m *Module) _rlk_url_parse(v0, v1 int32) int32 {
 			goto l0
 		default:
 			{
-				{
-					t2 := m._strncasecmp(v1, i32(43776), i32(8))
-					mem = m.memory
-					if t2 != 0 {
-						goto l2
-					}
-					v4 = i32(0)
-					goto l3
-				}
-			l2:
-				v3 = i32(0)
-				{
-					t3 := m._strncasecmp(v1, i32(43766), i32(9))
-					mem = m.memory
-					if t3 != 0 {
-						goto l4
-					}
-					v4 = i32(1)
-					goto l3
-				}
-			l4:
-				{
-					t4 := m._strncasecmp(v1, i32(43641), i32(9))
-					mem = m.memory
-					if t4 != 0 {
-						goto l5
-					}
-					v4 = i32(2)
-					goto l3
-				}
-			l5:
-				{
-					t5 := m._strncasecmp(v1, i32(43722), i32(10))
-					mem = m.memory
-					if t5 != 0 {
-						goto l6
-					}
-					v4 = i32(3)
-					goto l3
-				}
-			l6:
-				v4 = i32(43651)
-				t6 := m._strncasecmp(v1, i32(43714), i32(7))
+				t2 := m._strncasecmp(v1, i32(45634), i32(8))
 				mem = m.memory
-				if t6 != 0 {
-					goto l0
+				if t2 != 0 {
+					v3 = i32(0)
+					{
+						t3 := m._strncasecmp(v1, i32(45624), i32(9))
+						mem = m.memory
+						if t3 != 0 {
+							t4 := m._strncasecmp(v1, i32(45499), i32(9))
+							mem = m.memory
+							if t4 != 0 {
+								t5 := m._strncasecmp(v1, i32(45580), i32(10))
+								mem = m.memory
+								if t5 != 0 {
+									t6 := m._strncasecmp(v1, i32(45572), i32(7))
+									mem = m.memory
+									if t6 != 0 {
+										v4 = i32(45509)
+										t7 := m._strcspn(v1, i32(41149))
+										mem = m.memory
+										v3 = t7
+										if uint32(v3) < uint32(i32(8)) {
+											goto l0
+										}
+										v5 = i32(8)
+									l9:
+										{
+											t8 := m._strncasecmp(v1+v5+i32(-8), i32(53272), i32(8))
+											mem = m.memory
+											if t8 == 0 {
+												t9 := m._strncmp(v1+v3, i32(45639), i32(3))
+												mem = m.memory
+												p10 := i32(38165)
+												if t9 != 0 {
+													p10 = i32(45509)
+												}
+												v4 = p10
+												goto l0
+											}
+											v5 = v5 + i32(1)
+											if uint32(v5) > uint32(v3) {
+												goto l0
+											}
+											goto l9
+										}
+									}
+									v4 = i32(4)
+									v3 = i32(1)
+									goto l3
+								}
+								v4 = i32(3)
+								goto l3
+							}
+							v4 = i32(2)
+							goto l3
+						}
+						v4 = i32(1)
+						goto l3
+					}
 				}
-				v4 = i32(4)
-				v3 = i32(1)
+				v4 = i32(0)
+				goto l3
 			}
 		l3:
-			t7 := v0
+			t11 := v0
 			v4 = v4 << 3
-			t8 := int32(load32(mem, uint32(v4+i32(51284))))
-			v5 = t8
-			store32(mem, uint32(t7), uint32(v5))
-			t9 := int32(load32(mem, uint32(v4+i32(51280))))
-			t10 := m._strlen(t9)
+			t12 := int32(load32(mem, uint32(v4+i32(53236))))
+			v6 = t12
+			store32(mem, uint32(t11), uint32(v6))
+			t13 := int32(load32(mem, uint32(v4+i32(53232))))
+			t14 := m._strlen(t13)
 			mem = m.memory
-			v6 = v1 + t10
-			t11 := m._strcspn(v6, i32(47272))
+			v5 = v1 + t14
+			t15 := m._strcspn(v5, i32(49149))
 			mem = m.memory
-			v1 = t11
+			v1 = t15
 			{
 				{
 					if v3 == 0 {
-						goto l7
+						goto l10
 					}
-					t12 := int32(mem[uint32(v6)])
-					if t12 == i32(47) {
-						goto l8
+					t16 := int32(mem[uint32(v5)])
+					if t16 == i32(47) {
+						goto l11
 					}
-					t13 := m._memchr(v6, i32(64), v1)
+					t17 := m._memchr(v5, i32(64), v1)
 					mem = m.memory
-					if t13 != 0 {
-						goto l8
+					if t17 != 0 {
+						goto l11
 					}
 				}
-			l7:
-				v4 = i32(39792)
-				t14 := m._strchr(v6+v1, i32(64))
+			l10:
+				v4 = i32(41570)
+				t18 := m._strchr(v5+v1, i32(64))
 				mem = m.memory
-				if t14 != 0 {
+				if t18 != 0 {
 					goto l0
 				}
 			}
-		l8:
+		l11:
 			{
-			l10:
+			l13:
 				{
 					if v1 == 0 {
-						goto l9
+						goto l12
 					}
-					v4 = v6 + v1
+					v4 = v5 + v1
 					v3 = v1 + i32(-1)
 					v1 = v3
-					t15 := int32(mem[uint32(v4+i32(-1))])
-					if t15 != i32(64) {
-						goto l10
+					t19 := int32(mem[uint32(v4+i32(-1))])
+					if t19 != i32(64) {
+						goto l13
 					}
 				}
-				t16 := m._memchr(v6, i32(58), v3)
+				t20 := m._memchr(v5, i32(58), v3)
 				mem = m.memory
-				v1 = t16
+				v1 = t20
 				store32(mem, uint64(uint32(v2))+68, uint32(v3))
-				store32(mem, uint64(uint32(v2))+64, uint32(v6))
-				t17 := int64(load64(mem, uint64(uint32(i32(0)))+51320))
-				store64(mem, uint64(uint32(v2))+328, uint64(t17))
+				store32(mem, uint64(uint32(v2))+64, uint32(v5))
+				t21 := int64(load64(mem, uint64(uint32(i32(0)))+53288))
+				store64(mem, uint64(uint32(v2))+328, uint64(t21))
 				if v1 == 0 {
-					goto l11
+					goto l14
 				}
 				store32(mem, uint64(uint32(v2))+328, uint32(v1+i32(1)))
-				store32(mem, uint64(uint32(v2))+68, uint32(v1-v6))
-				store32(mem, uint64(uint32(v2))+332, uint32(v6-v1+v3+i32(-1)))
-			l11:
-				t18 := int64(load64(mem, uint64(uint32(v2))+64))
-				store64(mem, uint64(uint32(v2))+56, uint64(t18))
-				v4 = i32(45073)
-				t19 := v2 + i32(56)
+				store32(mem, uint64(uint32(v2))+68, uint32(v1-v5))
+				store32(mem, uint64(uint32(v2))+332, uint32(v5-v1+v3+i32(-1)))
+			l14:
+				t22 := int64(load64(mem, uint64(uint32(v2))+64))
+				store64(mem, uint64(uint32(v2))+56, uint64(t22))
+				v4 = i32(46950)
+				t23 := v2 + i32(56)
 				v1 = v0 + i32(372)
-				t20 := m._decode(t19, v1, i32(512))
+				t24 := m._decode(t23, v1, i32(512))
 				mem = m.memory
-				if t20 == 0 {
+				if t24 == 0 {
 					goto l0
 				}
-				t21 := int64(load64(mem, uint64(uint32(v2))+328))
-				store64(mem, uint64(uint32(v2))+48, uint64(t21))
-				v4 = i32(45124)
-				t22 := v2 + i32(48)
-				v5 = v0 + i32(884)
-				t23 := m._decode(t22, v5, i32(512))
+				t25 := int64(load64(mem, uint64(uint32(v2))+328))
+				store64(mem, uint64(uint32(v2))+48, uint64(t25))
+				v4 = i32(47001)
+				t26 := v2 + i32(48)
+				v6 = v0 + i32(884)
+				t27 := m._decode(t26, v6, i32(512))
 				mem = m.memory
-				if t23 == 0 {
+				if t27 == 0 {
 					goto l0
 				}
 				{
-					t24 := int32(mem[uint32(v5)])
-					if t24 != 0 {
-						goto l12
+					t28 := int32(mem[uint32(v6)])
+					if t28 != 0 {
+						goto l15
 					}
-					v4 = i32(44737)
+					v4 = i32(46614)
 					if v3 != 0 {
 						goto l0
 					}
-					t25 := int32(mem[uint32(v1)])
-					if t25&i32(255) != 0 {
+					t29 := int32(mem[uint32(v1)])
+					if t29&i32(255) != 0 {
 						goto l0
 					}
-					v4 = i32(47232)
+					v4 = i32(49109)
 					goto l0
 				}
-			l12:
+			l15:
 				if v3 != 0 {
-					goto l13
+					goto l16
 				}
-				v4 = i32(47232)
+				v4 = i32(49109)
 				goto l0
-			l13:
-				v6 = v6 + v3 + i32(1)
-				t26 := int32(load32(mem, uint32(v0)))
-				v5 = t26
+			l16:
+				v5 = v5 + v3 + i32(1)
+				t30 := int32(load32(mem, uint32(v0)))
+				v6 = t30
 			}
-		l9:
+		l12:
 			{
-				if v5 != i32(2) {
-					t41 := m._strcspn(v6, i32(47272))
+				if v6 != i32(2) {
+					t46 := m._strcspn(v5, i32(49149))
 					mem = m.memory
-					t42 := v2
-					v3 = t41
-					store64(mem, uint64(uint32(t42))+328, uint64(int64(uint32(v3))<<32|int64(uint32(v6))))
+					t47 := v2
+					v3 = t46
+					store64(mem, uint64(uint32(t47))+328, uint64(int64(uint32(v3))<<32|int64(uint32(v5))))
 					{
 						{
 							if v3 == 0 {
-								goto l22
+								goto l25
 							}
-							t43 := int32(mem[uint32(v6)])
-							if t43 != i32(91) {
-								goto l22
+							t48 := int32(mem[uint32(v5)])
+							if t48 != i32(91) {
+								goto l25
 							}
 							{
-								t44 := m._memchr(v6, i32(93), v3)
+								t49 := m._memchr(v5, i32(93), v3)
 								mem = m.memory
-								v4 = t44
+								v4 = t49
 								if v4 != 0 {
-									t45 := v2
-									v1 = v6 + i32(1)
-									store32(mem, uint64(uint32(t45))+328, uint32(v1))
-									t46 := v2
+									t50 := v2
+									v1 = v5 + i32(1)
+									store32(mem, uint64(uint32(t50))+328, uint32(v1))
+									t51 := v2
 									v1 = v4 - v1
-									store32(mem, uint64(uint32(t46))+332, uint32(v1))
+									store32(mem, uint64(uint32(t51))+332, uint32(v1))
 									v7 = v4 + i32(1)
-									goto l24
+									goto l27
 								}
-								v4 = i32(47189)
+								v4 = i32(49066)
 								goto l0
 							}
 						}
-					l22:
-						t47 := m._memchr(v6, i32(58), v3)
+					l25:
+						t52 := m._memchr(v5, i32(58), v3)
 						mem = m.memory
-						t48 := v2
-						v1 = t47
-						p49 := v6 + v3
+						t53 := v2
+						v1 = t52
+						p54 := v5 + v3
 						if v1 != 0 {
-							p49 = v1
+							p54 = v1
 						}
-						v7 = p49
-						v1 = v7 - v6
-						store32(mem, uint64(uint32(t48))+332, uint32(v1))
+						v7 = p54
+						v1 = v7 - v5
+						store32(mem, uint64(uint32(t53))+332, uint32(v1))
 					}
-				l24:
+				l27:
 					if v1 != 0 {
-						t50 := int64(load64(mem, uint64(uint32(v2))+328))
-						store64(mem, uint64(uint32(v2))+40, uint64(t50))
-						v4 = i32(31153)
-						t51 := v2 + i32(40)
-						v5 = v0 + i32(4)
-						t52 := m._decode(t51, v5, i32(256))
+						t55 := int64(load64(mem, uint64(uint32(v2))+328))
+						store64(mem, uint64(uint32(v2))+40, uint64(t55))
+						v4 = i32(31997)
+						t56 := v2 + i32(40)
+						v6 = v0 + i32(4)
+						t57 := m._decode(t56, v6, i32(256))
 						mem = m.memory
-						if t52 == 0 {
+						if t57 == 0 {
 							goto l0
 						}
-						v4 = i32(39508)
-						t53 := m._rlk_idna(v5, v2+i32(64), i32(256))
+						v4 = i32(41286)
+						t58 := m._rlk_idna(v6, v2+i32(64), i32(256))
 						mem = m.memory
-						if t53 == 0 {
+						if t58 == 0 {
 							goto l0
 						}
 						{
-							t54 := int32(mem[uint32(v5)])
-							v1 = t54
+							t59 := int32(mem[uint32(v6)])
+							v1 = t59
 							if v1 == 0 {
-								goto l26
+								goto l29
 							}
 							v4 = v0 + i32(5)
-						l28:
+						l31:
 							{
-								t55 := _iscntrl(v1 & i32(255))
+								t60 := _iscntrl(v1 & i32(255))
 								mem = m.memory
-								if t55 != 0 {
-									v4 = i32(27197)
+								if t60 != 0 {
+									v4 = i32(27912)
 									goto l0
 								}
-								t56 := int32(mem[uint32(v4)])
-								v1 = t56
+								t61 := int32(mem[uint32(v4)])
+								v1 = t61
 								v4 = v4 + i32(1)
 								if v1 == 0 {
-									goto l26
+									goto l29
 								}
-								goto l28
+								goto l31
 							}
 						}
-					l26:
-						v4 = i32(27197)
-						t57 := m._strchr(v5, i32(32))
+					l29:
+						v4 = i32(27912)
+						t62 := m._strchr(v6, i32(32))
 						mem = m.memory
-						if t57 != 0 {
+						if t62 != 0 {
 							goto l0
 						}
 						store32(mem, uint64(uint32(v0))+260, uint32(i32(6379)))
 						{
-							v8 = v3 + v6
-							v6 = v8 - v7
-							if v6 == 0 {
-								goto l29
+							v8 = v3 + v5
+							v3 = v8 - v7
+							if v3 == 0 {
+								goto l32
 							}
-							v4 = i32(47211)
-							t58 := int32(mem[uint32(v7)])
-							if t58 != i32(58) {
+							v4 = i32(49088)
+							t63 := int32(mem[uint32(v7)])
+							if t63 != i32(58) {
 								goto l0
 							}
 							v1 = i32(0)
 							store32(mem, uint64(uint32(v0))+260, uint32(i32(0)))
-							v4 = i32(44795)
-							v3 = v6 + i32(-1)
-							if v3 == 0 {
+							v4 = i32(46672)
+							v6 = v3 + i32(-1)
+							if v6 == 0 {
 								goto l0
 							}
-							v6 = v7 + i32(1)
-						l30:
+							v3 = v7 + i32(1)
+						l33:
 							{
-								t59 := int32(mem[uint32(v6)])
-								v5 = t59
-								if uint32((v5+i32(-58))&i32(255)) < uint32(i32(246)) {
+								t64 := int32(mem[uint32(v3)])
+								v7 = t64
+								if uint32((v7+i32(-58))&i32(255)) < uint32(i32(246)) {
 									goto l0
 								}
-								t60 := v0
-								v1 = v1*i32(10) + v5 + i32(-48)
-								store32(mem, uint64(uint32(t60))+260, uint32(v1))
+								t65 := v0
+								v1 = v1*i32(10) + v7 + i32(-48)
+								store32(mem, uint64(uint32(t65))+260, uint32(v1))
 								if uint32(v1) > uint32(i32(0xffff)) {
 									goto l0
 								}
-								v6 = v6 + i32(1)
-								v3 = v3 + i32(-1)
-								if v3 != 0 {
-									goto l30
+								v3 = v3 + i32(1)
+								v6 = v6 + i32(-1)
+								if v6 != 0 {
+									goto l33
 								}
 							}
 							if v1 == 0 {
 								goto l0
 							}
 						}
-					l29:
-						v4 = i32(35134)
-						t61 := int32(mem[uint32(v8)])
-						v1 = t61
-						if v1 == i32(35) {
-							goto l0
-						}
-						if v1 == i32(63) {
-							goto l0
-						}
-						t62 := v8
-						var p63 int32
-						if v1 == i32(47) {
-							p63 = 1
-						}
-						v1 = t62 + p63
-						t64 := m._strlen(v1)
-						mem = m.memory
-						v3 = t64
-						if v3 == 0 {
-							goto l20
-						}
-						v6 = i32(0)
-						store32(mem, uint64(uint32(v0))+368, uint32(i32(0)))
-					l31:
+					l32:
 						{
-							v4 = i32(27559)
-							t65 := int32(mem[uint32(v1)])
-							v5 = t65
-							if uint32((v5+i32(-58))&i32(255)) < uint32(i32(246)) {
+							t66 := m._strpbrk(v5, i32(49150))
+							mem = m.memory
+							v1 = t66
+							if v1 == 0 {
+								t75 := int32(mem[uint32(v8)])
+								t76 := v8
+								var p77 int32
+								if t75 == i32(47) {
+									p77 = 1
+								}
+								v1 = t76 + p77
+								t78 := m._strlen(v1)
+								mem = m.memory
+								v3 = t78
+								if v3 == 0 {
+									goto l23
+								}
+								v5 = i32(0)
+								store32(mem, uint64(uint32(v0))+368, uint32(i32(0)))
+							l35:
+								{
+									v4 = i32(28274)
+									t79 := int32(mem[uint32(v1)])
+									v6 = t79
+									if uint32((v6+i32(-58))&i32(255)) < uint32(i32(246)) {
+										goto l0
+									}
+									t80 := v0
+									v5 = v5*i32(10) + v6 + i32(-48)
+									store32(mem, uint64(uint32(t80))+368, uint32(v5))
+									if uint32(v5) > uint32(i32(0xffff)) {
+										goto l0
+									}
+									v1 = v1 + i32(1)
+									v3 = v3 + i32(-1)
+									if v3 == 0 {
+										goto l23
+									}
+									goto l35
+								}
+							}
+							v4 = i32(12630)
+							t67 := int32(mem[uint32(v1)])
+							if t67 == i32(35) {
 								goto l0
 							}
-							t66 := v0
-							v6 = v6*i32(10) + v5 + i32(-48)
-							store32(mem, uint64(uint32(t66))+368, uint32(v6))
-							if uint32(v6) > uint32(i32(0xffff)) {
+							v4 = i32(36578)
+							t68 := m._strstr(v1, i32(40965))
+							mem = m.memory
+							if t68 != 0 {
 								goto l0
 							}
-							v1 = v1 + i32(1)
-							v3 = v3 + i32(-1)
-							if v3 == 0 {
-								goto l20
+							t69 := m._strstr(v1, i32(40974))
+							mem = m.memory
+							if t69 != 0 {
+								goto l0
 							}
-							goto l31
+							v4 = i32(38799)
+							t70 := m._strstr(v1, i32(41033))
+							mem = m.memory
+							if t70 != 0 {
+								goto l0
+							}
+							t71 := m._strstr(v1, i32(41038))
+							mem = m.memory
+							if t71 != 0 {
+								goto l0
+							}
+							v4 = i32(37991)
+							t72 := m._strstr(v1, i32(41006))
+							mem = m.memory
+							if t72 != 0 {
+								goto l0
+							}
+							t73 := m._strstr(v1, i32(41017))
+							mem = m.memory
+							p74 := i32(11337)
+							if t73 != 0 {
+								p74 = i32(37991)
+							}
+							v4 = p74
+							goto l0
 						}
 					}
-					v4 = i32(29967)
+					v4 = i32(30811)
 					goto l0
 				}
-				t27 := m._strchr(v6, i32(63))
+				t31 := m._strchr(v5, i32(63))
 				mem = m.memory
-				v3 = t27
-				store32(mem, uint64(uint32(v2))+64, uint32(v6))
+				v3 = t31
+				store32(mem, uint64(uint32(v2))+64, uint32(v5))
 				{
 					if v3 != 0 {
-						goto l15
+						goto l18
 					}
-					t28 := m._strlen(v6)
+					t32 := m._strlen(v5)
 					mem = m.memory
-					v1 = t28
-					goto l16
+					v1 = t32
+					goto l19
 				}
-			l15:
-				v1 = v3 - v6
-			l16:
+			l18:
+				v1 = v3 - v5
+			l19:
 				store32(mem, uint64(uint32(v2))+68, uint32(v1))
-				v4 = i32(12892)
+				v4 = i32(13005)
 				if uint32(v1) < uint32(i32(2)) {
 					goto l0
 				}
-				t29 := int32(mem[uint32(v6)])
-				if t29 != i32(47) {
+				t33 := int32(mem[uint32(v5)])
+				if t33 != i32(47) {
 					goto l0
 				}
-				t30 := int64(load64(mem, uint64(uint32(v2))+64))
-				store64(mem, uint64(uint32(v2))+32, uint64(t30))
-				v4 = i32(31187)
-				t31 := v2 + i32(32)
+				t34 := int64(load64(mem, uint64(uint32(v2))+64))
+				store64(mem, uint64(uint32(v2))+32, uint64(t34))
+				v4 = i32(32031)
+				t35 := v2 + i32(32)
 				v1 = v0 + i32(264)
-				t32 := m._decode(t31, v1, i32(104))
+				t36 := m._decode(t35, v1, i32(104))
 				mem = m.memory
-				if t32 == 0 {
+				if t36 == 0 {
 					goto l0
 				}
 				{
-					t33 := int32(mem[uint32(v1)])
-					v1 = t33
+					t37 := int32(mem[uint32(v1)])
+					v1 = t37
 					if v1 == 0 {
-						goto l17
+						goto l20
 					}
 					v4 = v0 + i32(265)
-				l19:
+				l22:
 					{
-						t34 := _iscntrl(v1 & i32(255))
+						t38 := _iscntrl(v1 & i32(255))
 						mem = m.memory
-						if t34 != 0 {
-							v4 = i32(27234)
+						if t38 != 0 {
+							v4 = i32(27949)
 							goto l0
 						}
-						t35 := int32(mem[uint32(v4)])
-						v1 = t35
+						t39 := int32(mem[uint32(v4)])
+						v1 = t39
 						v4 = v4 + i32(1)
 						if v1 == 0 {
-							goto l17
+							goto l20
 						}
-						goto l19
+						goto l22
 					}
 				}
-			l17:
+			l20:
 				if v3 == 0 {
-					goto l20
+					goto l23
 				}
-				v4 = i32(28804)
-				t36 := m._strncmp(v3, i32(39260), i32(4))
+				v4 = i32(27866)
+				t40 := m._strncmp(v3, i32(41033), i32(4))
 				mem = m.memory
-				if t36 != 0 {
+				if t40 != 0 {
 					goto l0
 				}
-				t37 := int32(mem[uint64(uint32(v3))+4])
-				if t37 == 0 {
+				t41 := int32(mem[uint64(uint32(v3))+4])
+				if t41 == 0 {
+					goto l0
+				}
+				t42 := m._strchr(v3, i32(38))
+				mem = m.memory
+				if t42 != 0 {
 					goto l0
 				}
 				v1 = v3 + i32(4)
-				t38 := m._strlen(v1)
+				t43 := m._strlen(v1)
 				mem = m.memory
-				v3 = t38
+				v3 = t43
 				if v3 == 0 {
-					goto l20
+					goto l23
 				}
-				v6 = i32(0)
+				v5 = i32(0)
 				store32(mem, uint64(uint32(v0))+368, uint32(i32(0)))
-			l21:
+			l24:
 				{
-					v4 = i32(27559)
-					t39 := int32(mem[uint32(v1)])
-					v5 = t39
-					if uint32((v5+i32(-58))&i32(255)) < uint32(i32(246)) {
+					v4 = i32(28274)
+					t44 := int32(mem[uint32(v1)])
+					v6 = t44
+					if uint32((v6+i32(-58))&i32(255)) < uint32(i32(246)) {
 						goto l0
 					}
-					t40 := v0
-					v6 = v6*i32(10) + v5 + i32(-48)
-					store32(mem, uint64(uint32(t40))+368, uint32(v6))
-					if uint32(v6) > uint32(i32(0xffff)) {
+					t45 := v0
+					v5 = v5*i32(10) + v6 + i32(-48)
+					store32(mem, uint64(uint32(t45))+368, uint32(v5))
+					if uint32(v5) > uint32(i32(0xffff)) {
 						goto l0
 					}
 					v1 = v1 + i32(1)
 					v3 = v3 + i32(-1)
 					if v3 == 0 {
-						goto l20
+						goto l23
 					}
-					goto l21
+					goto l24
 				}
 			}
 		}
@@ -61790,38 +63154,38 @@ l0:
 	memory_zero(mem, uint32(v1), uint32(i32(512)))
 	v1 = v0 + i32(884)
 	memory_zero(mem, uint32(v1), uint32(i32(512)))
-	goto l32
-l20:
+	goto l36
+l23:
 	v1 = v0 + i32(1396)
 	{
 		{
-			t67 := int32(load32(mem, uint32(v0)))
-			if t67 != i32(2) {
-				goto l33
+			t81 := int32(load32(mem, uint32(v0)))
+			if t81 != i32(2) {
+				goto l37
 			}
 			store32(mem, uint32(v2), uint32(v0+i32(264)))
-			_ = m._snprintf(v1, i32(272), i32(16745), v2)
+			_ = m._snprintf(v1, i32(272), i32(17236), v2)
 			mem = m.memory
-			goto l34
+			goto l38
 		}
-	l33:
+	l37:
 		v4 = v0 + i32(4)
-		t69 := m._strchr(v4, i32(58))
+		t83 := m._strchr(v4, i32(58))
 		mem = m.memory
-		v6 = t69
-		t70 := int32(load32(mem, uint64(uint32(v0))+260))
-		store32(mem, uint64(uint32(v2))+20, uint32(t70))
+		v5 = t83
+		t84 := int32(load32(mem, uint64(uint32(v0))+260))
+		store32(mem, uint64(uint32(v2))+20, uint32(t84))
 		store32(mem, uint64(uint32(v2))+16, uint32(v4))
-		t72 := v1
-		p71 := i32(10311)
-		if v6 != 0 {
-			p71 = i32(10317)
+		t86 := v1
+		p85 := i32(10325)
+		if v5 != 0 {
+			p85 = i32(10331)
 		}
-		_ = m._snprintf(t72, i32(272), p71, v2+i32(16))
+		_ = m._snprintf(t86, i32(272), p85, v2+i32(16))
 	}
-l34:
+l38:
 	v4 = i32(0)
-l32:
+l36:
 	m.___stack_pointer = v2 + i32(336)
 	return v4
 }
@@ -61987,16 +63351,16 @@ func (m *Module) _rlk_url_is_local(v0 int32) int32 {
 			goto l0
 		}
 		v2 = v0 + i32(4)
-		t1 := m._strcasecmp(v2, i32(10627))
+		t1 := m._strcasecmp(v2, i32(10641))
 		if t1 == 0 {
 			goto l0
 		}
-		t2 := m._strcmp(v2, i32(39974))
+		t2 := m._strcmp(v2, i32(41752))
 		if t2 == 0 {
 			goto l0
 		}
 		{
-			t3 := m._strncmp(v2, i32(44626), i32(4))
+			t3 := m._strncmp(v2, i32(46484), i32(4))
 			if t3 == 0 {
 				goto l1
 			}
@@ -62004,7 +63368,7 @@ func (m *Module) _rlk_url_is_local(v0 int32) int32 {
 		}
 	l1:
 		{
-			t4 := m._strspn(v2, i32(39444))
+			t4 := m._strspn(v2, i32(41222))
 			v3 = t4
 			if uint32(v3+i32(-4)) >= uint32(i32(-3)) {
 				goto l2
@@ -62028,7 +63392,7 @@ func (m *Module) _rlk_url_is_local(v0 int32) int32 {
 				goto l3
 			}
 			v1 = i32(0)
-			t6 := m._strncmp(v2, i32(39619), i32(3))
+			t6 := m._strncmp(v2, i32(41356), i32(3))
 			if t6 > i32(0) {
 				goto l0
 			}
@@ -62045,7 +63409,7 @@ func (m *Module) _rlk_url_is_local(v0 int32) int32 {
 	l5:
 		{
 			v2 = v0 + i32(5)
-			t8 := m._strspn(v2, i32(39444))
+			t8 := m._strspn(v2, i32(41222))
 			v0 = t8
 			if uint32(v0+i32(-4)) >= uint32(i32(-3)) {
 				goto l6
@@ -62069,7 +63433,7 @@ func (m *Module) _rlk_url_is_local(v0 int32) int32 {
 				goto l7
 			}
 			v1 = i32(0)
-			t10 := m._strncmp(v2, i32(39619), i32(3))
+			t10 := m._strncmp(v2, i32(41356), i32(3))
 			if t10 > i32(0) {
 				goto l0
 			}
@@ -62086,7 +63450,7 @@ func (m *Module) _rlk_url_is_local(v0 int32) int32 {
 	l9:
 		{
 			v2 = v0 + i32(1)
-			t12 := m._strspn(v2, i32(39444))
+			t12 := m._strspn(v2, i32(41222))
 			v0 = t12
 			if uint32(v0+i32(-4)) >= uint32(i32(-3)) {
 				goto l10
@@ -62110,7 +63474,7 @@ func (m *Module) _rlk_url_is_local(v0 int32) int32 {
 				goto l11
 			}
 			v1 = i32(0)
-			t14 := m._strncmp(v2, i32(39619), i32(3))
+			t14 := m._strncmp(v2, i32(41356), i32(3))
 			if t14 > i32(0) {
 				goto l0
 			}
@@ -62127,7 +63491,7 @@ func (m *Module) _rlk_url_is_local(v0 int32) int32 {
 	l13:
 		{
 			v2 = v0 + i32(1)
-			t16 := m._strspn(v2, i32(39444))
+			t16 := m._strspn(v2, i32(41222))
 			v0 = t16
 			if uint32(v0+i32(-4)) >= uint32(i32(-3)) {
 				goto l14
@@ -62148,7 +63512,7 @@ func (m *Module) _rlk_url_is_local(v0 int32) int32 {
 				goto l15
 			}
 			v1 = i32(0)
-			t18 := m._strncmp(v2, i32(39619), i32(3))
+			t18 := m._strncmp(v2, i32(41356), i32(3))
 			if t18 > i32(0) {
 				goto l0
 			}
@@ -62163,6 +63527,371 @@ func (m *Module) _rlk_url_is_local(v0 int32) int32 {
 	}
 l0:
 	return v1
+}
+func (m *Module) _rlk_warn_once(v0 int32, v1 int64, v2, v3 int32) {
+	var v4, v5, v6, v7, v8 int32
+	t0 := m.___stack_pointer
+	v4 = t0 - i32(1056)
+	m.___stack_pointer = v4
+	mem := m.memory
+	t1 := int32(load32(mem, uint64(uint32(v0))+40))
+	v5 = t1
+	{
+		{
+			t2 := int32(load32(mem, uint32(v0+i32(9436))))
+			v6 = t2
+			if v6 == 0 {
+				goto l0
+			}
+			v7 = v0 + i32(9440)
+			v8 = v6
+		l2:
+			{
+				t3 := int64(load64(mem, uint32(v7)))
+				if t3 == v1 {
+					goto l1
+				}
+				v7 = v7 + i32(8)
+				v8 = v8 + i32(-1)
+				if v8 != 0 {
+					goto l2
+				}
+			}
+			if v6 == i32(128) {
+				goto l1
+			}
+		}
+	l0:
+		store32(mem, uint64(uint32(v0))+9436, uint32(v6+i32(1)))
+		store64(mem, uint32(v0+v6<<3+i32(9440)), uint64(v1))
+		store32(mem, uint64(uint32(v4))+4, uint32(v2))
+		store32(mem, uint32(v4), uint32(v3))
+		_ = m._snprintf(v4+i32(16), i32(1034), i32(16252), v4)
+		mem = m.memory
+		{
+			t5 := int32(mem[uint64(uint32(v4))+16])
+			v8 = t5
+			if v8 == 0 {
+				goto l3
+			}
+			v7 = v4 + i32(16)
+		l5:
+			{
+				if uint32((v8+i32(-127))&i32(255)) > uint32(i32(160)) {
+					goto l4
+				}
+				mem[uint32(v7)] = byte(i32(63))
+			l4:
+				v7 = v7 + i32(1)
+				t6 := int32(mem[uint32(v7)])
+				v8 = t6
+				if v8 != 0 {
+					goto l5
+				}
+			}
+		}
+	l3:
+		{
+			t7 := int32(load32(mem, uint64(uint32(v0))+9424))
+			v7 = t7
+			if v7 == 0 {
+				goto l6
+			}
+			t8 := int32(load32(mem, uint32(v0+i32(9428))))
+			m.t0[uint(v7)].(func(int32, int32))(v4+i32(16)|i32(9), t8)
+			mem = m.memory
+		}
+	l6:
+		t9 := int32(load32(mem, uint32(v5)))
+		t10 := int32(load32(mem, uint64(uint32(t9))+40))
+		v7 = t10
+		if v7 == 0 {
+			goto l1
+		}
+		t11 := int32(load32(mem, uint64(uint32(v5))+4))
+		m.t0[uint(v7)].(func(int32, int32))(t11, v4+i32(16))
+	}
+l1:
+	m.___stack_pointer = v4 + i32(1056)
+}
+func (m *Module) _rlk_warn_of_server(v0 int32) {
+	var v1, v2, v3, v4, v5, v6, v7 int32
+	t0 := m.___stack_pointer
+	v1 = t0 - i32(1136)
+	m.___stack_pointer = v1
+	v2 = i32(0)
+	v3 = i32(0)
+	mem := m.memory
+	{
+		t1 := int32(load32(mem, uint32(v0+i32(3804))))
+		if t1 != 0 {
+			goto l0
+		}
+		{
+			{
+				v3 = v0 + i32(4936)
+				t2 := m._strncmp(v3, i32(46537), i32(8))
+				mem = m.memory
+				if t2 != 0 {
+					goto l1
+				}
+				v2 = i32(1)
+				goto l2
+			}
+		l1:
+			t3 := m._strncmp(v3, i32(46555), i32(9))
+			mem = m.memory
+			var p4 int32
+			if t3 == 0 {
+				p4 = 1
+			}
+			v2 = p4
+		}
+	l2:
+		t5 := m._rlk_server_info_unseen(v0)
+		mem = m.memory
+		v3 = t5
+	}
+l0:
+	t6 := int32(load32(mem, uint32(v0)))
+	v4 = t6
+	t7 := int32(load32(mem, uint64(uint32(v4))+10472))
+	t8 := v4
+	v5 = t7
+	t9 := int32(load32(mem, uint64(uint32(v0))+4))
+	t10 := v5
+	v6 = t9
+	t11 := int32(load32(mem, uint64(uint32(v6))+4))
+	v7 = t11
+	p12 := v5 & i32_rotl(i32(-2), v7)
+	if v2 != 0 {
+		p12 = t10 | i32_shl(i32(1), v7)
+	}
+	store32(mem, uint64(uint32(t8))+10472, uint32(p12))
+	t13 := int32(load32(mem, uint64(uint32(v4))+10468))
+	t14 := v4
+	v5 = t13
+	t15 := int32(load32(mem, uint64(uint32(v6))+4))
+	t16 := v5
+	v6 = t15
+	p17 := v5 & i32_rotl(i32(-2), v6)
+	if v3 != 0 {
+		p17 = t16 | i32_shl(i32(1), v6)
+	}
+	store32(mem, uint64(uint32(t14))+10468, uint32(p17))
+	{
+		if v2 == 0 {
+			goto l3
+		}
+		v4 = v0 + i32(4936)
+		t18 := m._strlen(v4)
+		mem = m.memory
+		m._rlk_server_text(v0, v1+i32(48), i32(64), v4, t18)
+		mem = m.memory
+		store32(mem, uint64(uint32(v1))+32, uint32(v0+i32(1404)))
+		store32(mem, uint64(uint32(v1))+36, uint32(v1+i32(48)))
+		_ = m._snprintf(v1+i32(112), i32(1024), i32(28912), v1+i32(32))
+		mem = m.memory
+		m._warn(v0, i32(0), v1+i32(112))
+		mem = m.memory
+	}
+l3:
+	{
+		if v3 == 0 {
+			goto l4
+		}
+		{
+			t20 := int32(load32(mem, uint32(v0)))
+			v4 = t20
+			t21 := int32(mem[uint32(v4+i32(9432))])
+			if t21 == 0 {
+				goto l5
+			}
+			t22 := int32(load32(mem, uint64(uint32(v4))+40))
+			v4 = t22
+			t23 := int32(load32(mem, uint64(uint32(v0))+4))
+			t24 := int32(load32(mem, uint64(uint32(t23))+4))
+			v2 = t24
+			t25 := m._rlk_server_info_unnoticed(v0)
+			mem = m.memory
+			v0 = t25
+			store32(mem, uint64(uint32(v1))+24, uint32(v3))
+			store32(mem, uint64(uint32(v1))+20, uint32(v0))
+			store32(mem, uint64(uint32(v1))+16, uint32(v2+i32(1)))
+			m._rlk_trace(v4, i32(17176), v1+i32(16))
+			mem = m.memory
+			goto l4
+		}
+	l5:
+		t26 := m._rlk_server_info_unseen_code(v0, i32(0))
+		mem = m.memory
+		v4 = t26
+		t27 := m._rlk_server_info_unnoticed(v0)
+		mem = m.memory
+		v2 = t27
+		t29 := v1
+		p28 := i32(36162)
+		if v4 == i32(27) {
+			p28 = i32(28513)
+		}
+		store32(mem, uint64(uint32(t29))+12, uint32(p28))
+		store32(mem, uint64(uint32(v1))+8, uint32(v3))
+		store32(mem, uint64(uint32(v1))+4, uint32(v2))
+		store32(mem, uint32(v1), uint32(v0+i32(1404)))
+		_ = m._snprintf(v1+i32(112), i32(1024), i32(34183), v1)
+		m._warn(v0, i32(1), v1+i32(112))
+	}
+l4:
+	m.___stack_pointer = v1 + i32(1136)
+}
+func (m *Module) _warn(v0, v1, v2 int32) {
+	var v3, v4, v5 int32
+	var v6 int64
+	var v7, v8, v9 int32
+	t0 := m.___stack_pointer
+	v3 = t0 - i32(1056)
+	m.___stack_pointer = v3
+	mem := m.memory
+	t1 := int32(load32(mem, uint32(v0)))
+	v4 = t1
+	{
+		t2 := m._strlen(v0 + i32(1404))
+		mem = m.memory
+		v5 = t2
+		if v5 != 0 {
+			goto l0
+		}
+		v6 = i64(-0x340d631b7bdddcdb)
+		goto l1
+	}
+l0:
+	v7 = v5 & i32(3)
+	if uint32(v5+i32(-1)) >= uint32(i32(3)) {
+		goto l2
+	}
+	v6 = i64(-0x340d631b7bdddcdb)
+	v8 = i32(0)
+	goto l3
+l2:
+	v9 = v5 & i32(-4)
+	v6 = i64(-0x340d631b7bdddcdb)
+	v8 = i32(0)
+l4:
+	{
+		t3 := v6
+		v5 = v0 + v8
+		t4 := int64(mem[uint32(v5+i32(1404))])
+		t5 := int64(mem[uint32(v5+i32(1405))])
+		t6 := int64(mem[uint32(v5+i32(1406))])
+		t7 := int64(mem[uint32(v5+i32(1407))])
+		v6 = ((((t3^t4)*i64(0x100000001b3)^t5)*i64(0x100000001b3)^t6)*i64(0x100000001b3) ^ t7) * i64(0x100000001b3)
+		t8 := v9
+		v8 = v8 + i32(4)
+		if t8 != v8 {
+			goto l4
+		}
+	}
+l3:
+	if v7 == 0 {
+		goto l5
+	}
+	v5 = v8 + v0 + i32(1404)
+l6:
+	{
+		t9 := int64(mem[uint32(v5)])
+		v6 = (v6 ^ t9) * i64(0x100000001b3)
+		v5 = v5 + i32(1)
+		v7 = v7 + i32(-1)
+		if v7 != 0 {
+			goto l6
+		}
+	}
+l5:
+	v6 = v6 | i64(1)
+l1:
+	v6 = v6 + int64(uint32(v1))
+	t10 := m._strlen(v2)
+	mem = m.memory
+	v9 = t10
+	t11 := int32(load32(mem, uint64(uint32(v4))+40))
+	v0 = t11
+	{
+		{
+			t12 := int32(load32(mem, uint32(v4+i32(9436))))
+			v7 = t12
+			if v7 == 0 {
+				goto l7
+			}
+			v5 = v4 + i32(9440)
+			v8 = v7
+		l9:
+			{
+				t13 := int64(load64(mem, uint32(v5)))
+				if t13 == v6 {
+					goto l8
+				}
+				v5 = v5 + i32(8)
+				v8 = v8 + i32(-1)
+				if v8 != 0 {
+					goto l9
+				}
+			}
+			if v7 == i32(128) {
+				goto l8
+			}
+		}
+	l7:
+		store32(mem, uint64(uint32(v4))+9436, uint32(v7+i32(1)))
+		store64(mem, uint32(v4+v7<<3+i32(9440)), uint64(v6))
+		store32(mem, uint64(uint32(v3))+4, uint32(v2))
+		store32(mem, uint32(v3), uint32(v9))
+		_ = m._snprintf(v3+i32(16), i32(1034), i32(16252), v3)
+		mem = m.memory
+		{
+			t15 := int32(mem[uint64(uint32(v3))+16])
+			v8 = t15
+			if v8 == 0 {
+				goto l10
+			}
+			v5 = v3 + i32(16)
+		l12:
+			{
+				if uint32((v8+i32(-127))&i32(255)) > uint32(i32(160)) {
+					goto l11
+				}
+				mem[uint32(v5)] = byte(i32(63))
+			l11:
+				v5 = v5 + i32(1)
+				t16 := int32(mem[uint32(v5)])
+				v8 = t16
+				if v8 != 0 {
+					goto l12
+				}
+			}
+		}
+	l10:
+		{
+			t17 := int32(load32(mem, uint64(uint32(v4))+9424))
+			v5 = t17
+			if v5 == 0 {
+				goto l13
+			}
+			t18 := int32(load32(mem, uint32(v4+i32(9428))))
+			m.t0[uint(v5)].(func(int32, int32))(v3+i32(16)|i32(9), t18)
+			mem = m.memory
+		}
+	l13:
+		t19 := int32(load32(mem, uint32(v0)))
+		t20 := int32(load32(mem, uint64(uint32(t19))+40))
+		v5 = t20
+		if v5 == 0 {
+			goto l8
+		}
+		t21 := int32(load32(mem, uint64(uint32(v0))+4))
+		m.t0[uint(v5)].(func(int32, int32))(t21, v3+i32(16))
+	}
+l8:
+	m.___stack_pointer = v3 + i32(1056)
 }
 func (m *Module) _rlk_digits(v0, v1 int32) int32 {
 	var v2 int64
@@ -62228,7 +63957,7 @@ func (m *Module) _rlk_duration(v0 int32, v1 int64, v2 int32) int32 {
 	var v16 int32
 	var v17 int64
 	var v18 int32
-	v3 = i32(30165)
+	v3 = i32(31009)
 	mem := m.memory
 	{
 		t0 := int32(mem[uint32(v0)])
@@ -62396,13 +64125,13 @@ func (m *Module) _rlk_duration(v0 int32, v1 int64, v2 int32) int32 {
 						if t25&p26 != 0 {
 							goto l20
 						}
-						return i32(51328)
+						return i32(53296)
 					}
 					v3 = i32(-176)
 				l18:
 					v12 = i32(0)
 					{
-						t17 := int32(load32(mem, uint32(v3+i32(51584))))
+						t17 := int32(load32(mem, uint32(v3+i32(53552))))
 						v9 = t17
 						t18 := m._strlen(v9)
 						mem = m.memory
@@ -62432,7 +64161,7 @@ func (m *Module) _rlk_duration(v0 int32, v1 int64, v2 int32) int32 {
 						t21 := m._memcmp(v9, v18, v4)
 						mem = m.memory
 						if t21 == 0 {
-							t22 := int64(load64(mem, uint32(v3+i32(51592))))
+							t22 := int64(load64(mem, uint32(v3+i32(53560))))
 							t23 := v16
 							v13 = t22
 							var p24 int32
@@ -62442,7 +64171,7 @@ func (m *Module) _rlk_duration(v0 int32, v1 int64, v2 int32) int32 {
 							if t23&p24 != 0 {
 								goto l19
 							}
-							return i32(51328)
+							return i32(53296)
 						}
 					}
 				l16:
@@ -62450,7 +64179,7 @@ func (m *Module) _rlk_duration(v0 int32, v1 int64, v2 int32) int32 {
 					if v3 != 0 {
 						goto l18
 					}
-					return i32(51328)
+					return i32(53296)
 				}
 			l19:
 				v12 = v18 + v14
@@ -62459,7 +64188,7 @@ func (m *Module) _rlk_duration(v0 int32, v1 int64, v2 int32) int32 {
 					goto l21
 				}
 			l20:
-				v3 = i32(51328)
+				v3 = i32(53296)
 				if v7 != v0 {
 					goto l0
 				}
@@ -62496,7 +64225,7 @@ func (m *Module) _rlk_duration(v0 int32, v1 int64, v2 int32) int32 {
 				goto l23
 			}
 		}
-		v3 = i32(51392)
+		v3 = i32(53360)
 		if v8 == 0 {
 			goto l0
 		}
@@ -62505,6 +64234,216 @@ func (m *Module) _rlk_duration(v0 int32, v1 int64, v2 int32) int32 {
 	}
 l0:
 	return v3
+}
+func (m *Module) _rlk_escape(v0, v1, v2 int32) {
+	t0 := m._strlen(v2)
+	_ = m._escape(v0, v1, v2, t0)
+}
+func (m *Module) _escape(v0, v1, v2, v3 int32) int32 {
+	var v4, v5, v6, v7, v8, v9, v10 int32
+	t0 := m.___stack_pointer
+	v4 = t0 - i32(16)
+	m.___stack_pointer = v4
+	v5 = i32(0)
+	v6 = i32(0)
+	mem := m.memory
+	if v3 == 0 {
+		goto l0
+	}
+	v7 = i32(0)
+	v6 = i32(0)
+	v8 = i32(0)
+	v5 = i32(0)
+l6:
+	{
+		{
+			if v8 != 0 {
+				goto l1
+			}
+			v9 = v2 + v6
+			t1 := int32(mem[uint32(v9)])
+			v10 = t1
+			{
+				{
+					v8 = v3 + v7
+					if uint32(v8) < uint32(i32(2)) {
+						goto l2
+					}
+					if v10&i32(255) != i32(194) {
+						goto l2
+					}
+					v8 = i32(2)
+					t2 := int32(mem[uint32(v9+i32(1))])
+					if t2&i32(224) != i32(128) {
+						goto l3
+					}
+					goto l1
+				}
+			l2:
+				if uint32(v8) < uint32(i32(3)) {
+					goto l3
+				}
+				if v10&i32(255) != i32(226) {
+					goto l3
+				}
+				t3 := int32(mem[uint32(v9+i32(1))])
+				if t3 != i32(128) {
+					goto l3
+				}
+				v8 = i32(3)
+				t4 := int32(mem[uint32(v9+i32(2))])
+				if t4&i32(254) == i32(168) {
+					goto l1
+				}
+			}
+		l3:
+			v8 = v10 & i32(255)
+			var p5 int32
+			if uint32(v8) < uint32(i32(32)) {
+				p5 = 1
+			}
+			var p6 int32
+			if v8 == i32(127) {
+				p6 = 1
+			}
+			v8 = p5 | p6
+		}
+	l1:
+		p7 := i32(1)
+		if v8 != 0 {
+			p7 = i32(4)
+		}
+		if uint32(p7+v5) >= uint32(v1) {
+			goto l0
+		}
+		{
+			{
+				if v8 == 0 {
+					goto l4
+				}
+				t8 := int32(mem[uint32(v2+v6)])
+				store32(mem, uint32(v4), uint32(t8))
+				v8 = v8 + i32(-1)
+				t9 := m._snprintf(v0+v5, v1-v5, i32(10157), v4)
+				mem = m.memory
+				v10 = t9
+				goto l5
+			}
+		l4:
+			t10 := int32(mem[uint32(v2+v6)])
+			mem[uint32(v0+v5)] = byte(t10)
+			v8 = i32(0)
+			v10 = i32(1)
+		}
+	l5:
+		v7 = v7 + i32(-1)
+		v5 = v10 + v5
+		t11 := v3
+		v6 = v6 + i32(1)
+		if t11 != v6 {
+			goto l6
+		}
+	}
+	v6 = v3
+l0:
+	mem[uint32(v0+v5)] = byte(i32(0))
+	m.___stack_pointer = v4 + i32(16)
+	return v6
+}
+func (m *Module) _rlk_path_is_url(v0 int32) int32 {
+	t0 := m._find_url_colon(v0)
+	var p1 int32
+	if t0 != i32(0) {
+		p1 = 1
+	}
+	return p1
+}
+func (m *Module) _find_url_colon(v0 int32) int32 {
+	var v1, v2 int32
+	v1 = i32(0)
+	{
+		t0 := m._strchr(v0, i32(58))
+		v2 = t0
+		if v2 == 0 {
+			goto l0
+		}
+		{
+			t1 := int32(m.memory[uint32(v0)])
+			t3 := v2 - v0
+			p2 := i32(1)
+			if t1 == i32(47) {
+				p2 = i32(2)
+			}
+			if t3 != p2 {
+				goto l1
+			}
+			{
+				t4 := int32(m.memory[uint64(uint32(v2))+1])
+				v0 = t4
+				if v0 == i32(92) {
+					goto l2
+				}
+				if v0 != i32(47) {
+					goto l1
+				}
+			}
+		l2:
+			t5 := m._strchr(v2+i32(1), i32(58))
+			v2 = t5
+			if v2 == 0 {
+				goto l0
+			}
+		}
+	l1:
+		{
+			t6 := m._strstr(v2, i32(45496))
+			if t6 != 0 {
+				goto l3
+			}
+			t7 := m._strstr(v2, i32(37848))
+			if t7 != 0 {
+				goto l3
+			}
+			t8 := m._strchr(v2, i32(64))
+			if t8 == 0 {
+				goto l0
+			}
+		}
+	l3:
+		v1 = v2
+	}
+l0:
+	return v1
+}
+func (m *Module) _rlk_path_shown(v0, v1 int32) int32 {
+	var v2, v3 int32
+	{
+		{
+			t0 := m._find_url_colon(v1)
+			v2 = t0
+			if v2 == 0 {
+				goto l0
+			}
+			v3 = v2 - v1
+			goto l1
+		}
+	l0:
+		t1 := m._strlen(v1)
+		v3 = t1
+	}
+l1:
+	t2 := m._escape(v0, i32(488), v1, v3)
+	t4 := v0
+	p3 := i32(49903)
+	if uint32(t2) < uint32(v3) {
+		p3 = i32(46533)
+	}
+	p5 := p3
+	if v2 != 0 {
+		p5 = i32(53552)
+	}
+	t6 := m._strcat(t4, p5)
+	return t6
 }
 func (m *Module) _rlk_file_read(v0, v1, v2 int32) int32 {
 	var v3, v4, v5 int32
@@ -62532,7 +64471,7 @@ l0:
 			if v4 == 0 {
 				goto l1
 			}
-			t4 := int32(load32(m.memory, uint32(v5+i32(60200))))
+			t4 := int32(load32(m.memory, uint32(v5+i32(62216))))
 			if t4 == i32(27) {
 				goto l0
 			}
@@ -62607,11 +64546,11 @@ func (m *Module) _rlk_file_normalize(v0, v1 int32) int32 {
 			}
 		l2:
 			v3 = v3 << 4
-			t6 := int32(load32(mem, uint32(v3+i32(51596))))
+			t6 := int32(load32(mem, uint32(v3+i32(53596))))
 			v4 = t6
-			t7 := int32(mem[uint32(v3+i32(51592))])
+			t7 := int32(mem[uint32(v3+i32(53592))])
 			v5 = t7
-			t8 := int32(load32(mem, uint32(v3+i32(51588))))
+			t8 := int32(load32(mem, uint32(v3+i32(53588))))
 			v6 = t8
 			goto l9
 		}
@@ -62813,7 +64752,7 @@ l36:
 					p44 = i32(1)
 				}
 				v7 = p44
-				t45 := int32(mem[uint32(v7+i32(51674))])
+				t45 := int32(mem[uint32(v7+i32(53674))])
 				t46 := v16
 				v3 = v7 * i32(6)
 				mem[uint32(t43)] = byte(t45 | i32_shr_u(t46, v3)&i32(63))
@@ -62885,7 +64824,7 @@ l36:
 			t50 := v9
 			t51 := v7
 			v3 = v5 * i32(6)
-			t52 := int32(mem[uint32(v5+i32(51674))])
+			t52 := int32(mem[uint32(v5+i32(53674))])
 			mem[uint32(t50)] = byte(i32_shr_u(t51, v3)&i32(63) | t52)
 			v15 = v5 + i32(-1)
 			v9 = v9 + i32(1)
@@ -63085,7 +65024,7 @@ func (m *Module) _rlk_idna(v0, v1, v2 int32) int32 {
 				if uint32(v1) > uint32(i32(1114111)) {
 					goto l1
 				}
-				t11 := int32(load32(mem, uint32(v2<<2+i32(51680))))
+				t11 := int32(load32(mem, uint32(v2<<2+i32(53680))))
 				if uint32(v1) < uint32(t11) {
 					goto l1
 				}
@@ -63507,7 +65446,7 @@ l18:
 						l27:
 							store32(mem, uint32(v0), uint32(v8+i32(1)))
 							t58 := int32(uint32(v6) % uint32(v5))
-							t59 := int32(mem[uint32(t58+v4+i32(39393))])
+							t59 := int32(mem[uint32(t58+v4+i32(41171))])
 							mem[uint32(v8)] = byte(t59)
 						}
 					l28:
@@ -63555,7 +65494,7 @@ l18:
 					}
 				l30:
 					store32(mem, uint32(v0), uint32(v7+i32(1)))
-					t68 := int32(mem[uint32(v6+i32(39393))])
+					t68 := int32(mem[uint32(v6+i32(41171))])
 					mem[uint32(v7)] = byte(t68)
 				}
 			l31:
@@ -63621,10 +65560,10 @@ func (m *Module) _rlk_next_step(v0 int32) int32 {
 	var v1 int32
 	v1 = i32(0)
 	{
-		if uint32(v0) > uint32(i32(55)) {
+		if uint32(v0) > uint32(i32(56)) {
 			goto l0
 		}
-		t0 := int32(load32(m.memory, uint32(v0<<2+i32(51696))))
+		t0 := int32(load32(m.memory, uint32(v0<<2+i32(53696))))
 		v1 = t0
 	}
 l0:
@@ -63635,10 +65574,10 @@ func (m *Module) _rlk_hide_password(v0, v1, v2 int32) int32 {
 	t0 := m.___stack_pointer
 	v3 = t0 - i32(32)
 	m.___stack_pointer = v3
-	t1 := m._strspn(v2, i32(36503))
+	t1 := m._strspn(v2, i32(37853))
 	t2 := v2
 	v4 = t1
-	t3 := m._strncmp(v2+v4, i32(43781), i32(3))
+	t3 := m._strncmp(v2+v4, i32(45639), i32(3))
 	p4 := v4 + i32(3)
 	if t3 != 0 {
 		p4 = i32(0)
@@ -63652,7 +65591,7 @@ func (m *Module) _rlk_hide_password(v0, v1, v2 int32) int32 {
 		p6 = v6 + i32(1)
 	}
 	v4 = p6
-	t7 := m._strspn(v4, i32(36428))
+	t7 := m._strspn(v4, i32(37772))
 	v7 = t7
 	mem := m.memory
 	{
@@ -63660,7 +65599,7 @@ func (m *Module) _rlk_hide_password(v0, v1, v2 int32) int32 {
 		if t8 != i32(91) {
 			goto l0
 		}
-		t9 := m._strspn(v4+i32(1), i32(39430))
+		t9 := m._strspn(v4+i32(1), i32(41208))
 		mem = m.memory
 		v7 = t9 + i32(1)
 		t10 := int32(mem[uint32(v4+v7)])
@@ -63679,7 +65618,7 @@ l0:
 			goto l1
 		}
 		v8 = v8 + i32(1)
-		t14 := m._strspn(v8, i32(39444))
+		t14 := m._strspn(v8, i32(41222))
 		mem = m.memory
 		v9 = t14
 		if uint32(v9+i32(-1)) > uint32(i32(4)) {
@@ -63728,7 +65667,7 @@ l1:
 				}
 			l6:
 				v8 = v4 + v7
-				t17 := m._strcmp(v8, i32(39371))
+				t17 := m._strcmp(v8, i32(41149))
 				mem = m.memory
 				if t17 == 0 {
 					goto l7
@@ -63740,37 +65679,37 @@ l1:
 				}
 				v9 = i32(1)
 				if v10 == i32(47) {
-					p20 := i32(48015)
+					p20 := i32(49903)
 					if v6 != 0 {
-						p20 = i32(39080)
+						p20 = i32(40813)
 					}
 					v6 = p20
 					v9 = i32(1)
-					t21 := m._strspn(v8+i32(1), i32(39444))
+					t21 := m._strspn(v8+i32(1), i32(41222))
 					mem = m.memory
 					t22 := int32(mem[uint32(t21+v8+i32(1))])
 					if t22 == 0 {
 						goto l10
 					}
 					v10 = v7
-					v8 = i32(44733)
+					v8 = i32(46610)
 					goto l9
 				}
 				v10 = v7
 			}
 		l5:
-			p19 := i32(48015)
+			p19 := i32(49903)
 			if v6 != 0 {
-				p19 = i32(39080)
+				p19 = i32(40813)
 			}
 			v6 = p19
-			v8 = i32(44733)
+			v8 = i32(46610)
 			goto l9
 		}
 	l7:
-		p23 := i32(48015)
+		p23 := i32(49903)
 		if v6 != 0 {
-			p23 = i32(39080)
+			p23 = i32(40813)
 		}
 		v6 = p23
 	}
@@ -63784,7 +65723,7 @@ l9:
 	store32(mem, uint64(uint32(v3))+8, uint32(v6))
 	store32(mem, uint64(uint32(v3))+4, uint32(v2))
 	store32(mem, uint32(v3), uint32(v5))
-	_ = m._snprintf(v0, v1, i32(16016), v3)
+	_ = m._snprintf(v0, v1, i32(16336), v3)
 	m.___stack_pointer = v3 + i32(32)
 	t25 := v9
 	var p26 int32
@@ -63825,7 +65764,7 @@ func (m *Module) _add_text(v0, v1, v2, v3 int32) int32 {
 			if v6 != 0 {
 				goto l0
 			}
-			v7 = i32(10363)
+			v7 = i32(10377)
 			goto l1
 		}
 	l0:
@@ -63854,19 +65793,19 @@ func (m *Module) _add_text(v0, v1, v2, v3 int32) int32 {
 		}
 	l2:
 		{
-			t8 := m._strspn(v3, i32(48013))
+			t8 := m._strspn(v3, i32(49901))
 			t9 := int32(m.memory[uint32(v3+t8)])
 			if t9 == i32(35) {
 				goto l3
 			}
 			{
-				t10 := m._strspn(v3, i32(48013))
+				t10 := m._strspn(v3, i32(49901))
 				v11 = v3 + t10
-				t11 := m._strncmp(v11, i32(36360), i32(3))
+				t11 := m._strncmp(v11, i32(37695), i32(3))
 				if t11 != 0 {
 					goto l4
 				}
-				t12 := m._strspn(v11+i32(3), i32(36364))
+				t12 := m._strspn(v11+i32(3), i32(37708))
 				t13 := int32(m.memory[uint32(t12+v11+i32(3))])
 				if t13 == 0 {
 					goto l3
@@ -63877,19 +65816,19 @@ func (m *Module) _add_text(v0, v1, v2, v3 int32) int32 {
 				{
 					{
 						{
-							t14 := m._behind_name(v3, i32(37021))
+							t14 := m._behind_name(v3, i32(38616))
 							v11 = t14
 							if v11 != 0 {
 								goto l5
 							}
-							t15 := m._behind_name(v3, i32(15677))
+							t15 := m._behind_name(v3, i32(15957))
 							v11 = t15
 							if v11 == 0 {
 								goto l6
 							}
 						}
 					l5:
-						v3 = i32(32657)
+						v3 = i32(33537)
 						if v10&i32(255) != 0 {
 							goto l7
 						}
@@ -63902,10 +65841,10 @@ func (m *Module) _add_text(v0, v1, v2, v3 int32) int32 {
 						goto l8
 					}
 				l6:
-					t17 := m._strspn(v3, i32(44691))
+					t17 := m._strspn(v3, i32(46568))
 					v11 = v3 + t17
 					{
-						t18 := m._strncmp(v11, i32(47668), i32(7))
+						t18 := m._strncmp(v11, i32(49544), i32(7))
 						t20 := v11
 						p19 := i32(7)
 						if t18 != 0 {
@@ -63914,7 +65853,7 @@ func (m *Module) _add_text(v0, v1, v2, v3 int32) int32 {
 						v11 = t20 + p19
 						t21 := int32(m.memory[uint32(v11)])
 						if t21 != i32(34) {
-							t23 := m._strspn(v11, i32(36364))
+							t23 := m._strspn(v11, i32(37708))
 							v12 = t23
 							if v12 != 0 {
 								t24 := int32(m.memory[uint32(v11+v12)])
@@ -63928,10 +65867,10 @@ func (m *Module) _add_text(v0, v1, v2, v3 int32) int32 {
 							goto l8
 						}
 						v11 = v11 + i32(1)
-						t22 := m._strspn(v11, i32(36364))
+						t22 := m._strspn(v11, i32(37708))
 						v12 = t22
 						if v12 != 0 {
-							t25 := m._strncmp(v11+v12, i32(39370), i32(2))
+							t25 := m._strncmp(v11+v12, i32(41148), i32(2))
 							if t25 == 0 {
 								goto l12
 							}
@@ -63946,7 +65885,7 @@ func (m *Module) _add_text(v0, v1, v2, v3 int32) int32 {
 					if t26 == 0 {
 						goto l3
 					}
-					v3 = i32(31344)
+					v3 = i32(32188)
 				}
 			l7:
 				t27 := m._complain(v4, v3, i32(0))
@@ -63981,7 +65920,7 @@ l1:
 }
 func (m *Module) _behind_name(v0, v1 int32) int32 {
 	var v2, v3, v4, v5 int32
-	t0 := m._strstr(v0, i32(43781))
+	t0 := m._strstr(v0, i32(45639))
 	v2 = t0
 	{
 		t1 := m._strstr(v0, v1)
@@ -64021,7 +65960,7 @@ func (m *Module) _behind_name(v0, v1 int32) int32 {
 		l3:
 			t6 := m._strlen(v1)
 			v3 = v3 + t6
-			t7 := m._strspn(v3, i32(47257))
+			t7 := m._strspn(v3, i32(49134))
 			v5 = t7
 			if v4 == 0 {
 				goto l4
@@ -64079,7 +66018,7 @@ func (m *Module) _complain(v0, v1, v2 int32) int32 {
 		}
 	l0:
 		store32(mem, uint32(v3), uint32(v0))
-		t3 := m._snprintf(v5, i32(256), i32(47738), v3)
+		t3 := m._snprintf(v5, i32(256), i32(49626), v3)
 		mem = m.memory
 		v0 = t3
 	}
@@ -64114,13 +66053,13 @@ l29:
 		{
 			t2 := int32(load32(mem, uint64(uint32(v2))+8))
 			v6 = t2
-			t3 := m._strspn(v6, i32(36364))
+			t3 := m._strspn(v6, i32(37708))
 			mem = m.memory
 			v5 = t3
 			if v5 == 0 {
 				goto l2
 			}
-			t4 := m._strncmp(v6+v5, i32(39370), i32(2))
+			t4 := m._strncmp(v6+v5, i32(41148), i32(2))
 			mem = m.memory
 			if t4 != 0 {
 				goto l2
@@ -64289,10 +66228,10 @@ l29:
 												goto l20
 											}
 											mem[uint32(v9)] = byte(i32(0))
-											t47 := m._strstr(v7, i32(43781))
+											t47 := m._strstr(v7, i32(45639))
 											mem = m.memory
 											if t47 != 0 {
-												t52 := m._strstr(v7, i32(43781))
+												t52 := m._strstr(v7, i32(45639))
 												mem = m.memory
 												v5 = t52 + i32(3)
 												t53 := m._strrchr(v5, i32(64))
@@ -64305,7 +66244,7 @@ l29:
 												v5 = p54
 												{
 													{
-														t55 := m._strcspn(v5, i32(43631))
+														t55 := m._strcspn(v5, i32(45486))
 														mem = m.memory
 														t56 := int32(mem[uint32(v5+t55)])
 														v5 = t56
@@ -64329,7 +66268,7 @@ l29:
 												l25:
 													m._free(v7)
 													mem = m.memory
-													t57 := m._complain(v0, i32(33966), i32(0))
+													t57 := m._complain(v0, i32(35014), i32(0))
 													mem = m.memory
 													v5 = t57
 													goto l17
@@ -64341,13 +66280,13 @@ l29:
 											m._free(v7)
 											mem = m.memory
 											if v5 == 0 {
-												t51 := m._complain(v0, i32(36798), i32(0))
+												t51 := m._complain(v0, i32(38378), i32(0))
 												mem = m.memory
 												v5 = t51
 												goto l17
 											}
 											store32(mem, uint32(v2), uint32(v2+i32(16)))
-											t49 := m._complain(v0, i32(36755), v2)
+											t49 := m._complain(v0, i32(38335), v2)
 											mem = m.memory
 											v5 = t49
 											goto l17
@@ -64371,7 +66310,7 @@ l29:
 								goto l17
 							}
 						}
-						t43 := m._complain(v0, i32(10555), i32(0))
+						t43 := m._complain(v0, i32(10569), i32(0))
 						mem = m.memory
 						v5 = t43
 						goto l17
@@ -64380,7 +66319,7 @@ l29:
 				t32 := int32(load32(mem, uint64(uint32(v9))+264))
 				v7 = t32
 				if v7 == 0 {
-					t62 := m._complain(v0, i32(46857), i32(0))
+					t62 := m._complain(v0, i32(48734), i32(0))
 					mem = m.memory
 					v5 = t62
 					goto l1
@@ -64396,7 +66335,7 @@ l29:
 						if uint32(v8) >= uint32(v7) {
 							goto l12
 						}
-						t36 := m._complain(v0, i32(37035), i32(0))
+						t36 := m._complain(v0, i32(38630), i32(0))
 						mem = m.memory
 						v5 = t36
 						goto l1
@@ -64483,7 +66422,7 @@ func (m *Module) _rlk_node_list_end(v0 int32) int32 {
 		}
 		t4 := int32(load32(mem, uint32(v0+i32(132))))
 		store32(mem, uint64(uint32(v1))+4, uint32(t4))
-		t5 := m._complain(v1, i32(46857), i32(0))
+		t5 := m._complain(v1, i32(48734), i32(0))
 		v2 = t5
 	}
 l0:
@@ -64506,7 +66445,7 @@ func (m *Module) _rlk_node_list_explain(v0, v1, v2, v3 int32) {
 	store32(mem, uint64(uint32(v4))+68, uint32(v4+i32(72)))
 	{
 		{
-			t1 := m._sscanf(v1, i32(28869), v4+i32(64))
+			t1 := m._sscanf(v1, i32(29713), v4+i32(64))
 			mem = m.memory
 			if t1 != i32(1) {
 				goto l0
@@ -64564,13 +66503,13 @@ func (m *Module) _rlk_node_list_explain(v0, v1, v2, v3 int32) {
 		}
 	l0:
 		store32(mem, uint32(v4), uint32(v1))
-		_ = m._snprintf(v2, v3, i32(16745), v4)
+		_ = m._snprintf(v2, v3, i32(17236), v4)
 		mem = m.memory
 		goto l4
 	l3:
 		t13 := int32(load32(mem, uint64(uint32(v0))+268))
 		v6 = t13
-		p14 := i32(48015)
+		p14 := i32(49903)
 		if v6 != 0 {
 			p14 = v6
 		}
@@ -64583,7 +66522,7 @@ func (m *Module) _rlk_node_list_explain(v0, v1, v2, v3 int32) {
 				goto l5
 			}
 			store32(mem, uint64(uint32(v4))+48, uint32(v7))
-			_ = m._snprintf(v4+i32(80), i32(32), i32(47738), v4+i32(48))
+			_ = m._snprintf(v4+i32(80), i32(32), i32(49626), v4+i32(48))
 			mem = m.memory
 		}
 	l5:
@@ -64599,13 +66538,13 @@ func (m *Module) _rlk_node_list_explain(v0, v1, v2, v3 int32) {
 		store32(mem, uint64(uint32(v4))+28, uint32(t21))
 		store32(mem, uint32(v4+i32(32)), uint32(v4+i32(112)))
 		t23 := v4
-		p22 := i32(48015)
+		p22 := i32(49903)
 		if v8 != 0 {
-			p22 = i32(47808)
+			p22 = i32(49696)
 		}
 		store32(mem, uint64(uint32(t23))+20, uint32(p22))
 		store32(mem, uint64(uint32(v4))+24, uint32(v4+i32(80)))
-		_ = m._snprintf(v2, v3, i32(16239), v4+i32(16))
+		_ = m._snprintf(v2, v3, i32(16559), v4+i32(16))
 	}
 l4:
 	m.___stack_pointer = v4 + i32(272)
@@ -64736,7 +66675,7 @@ func (m *Module) _rlk_quote_at(v0 int32) int32 {
 				goto l0
 			}
 			v2 = i32(1)
-			t1 := m._memchr(i32(39226), v1, i32(6))
+			t1 := m._memchr(i32(0x9fff), v1, i32(6))
 			if t1 != 0 {
 				goto l1
 			}
@@ -64770,13 +66709,13 @@ l1:
 func (m *Module) _rlk_starts_url(v0 int32) int32 {
 	var v1 int32
 	{
-		t0 := m._strspn(v0, i32(36503))
+		t0 := m._strspn(v0, i32(37853))
 		v1 = t0
 		if v1 != 0 {
 			v0 = v0 + v1
-			t1 := m._strncmp(v0, i32(43781), i32(3))
+			t1 := m._strncmp(v0, i32(45639), i32(3))
 			if t1 != 0 {
-				t2 := m._strncmp(v0, i32(43635), i32(5))
+				t2 := m._strncmp(v0, i32(45490), i32(5))
 				var p3 int32
 				if t2 == 0 {
 					p3 = 1
@@ -64825,7 +66764,7 @@ l33:
 				goto l2
 			}
 			{
-				t6 := m._memchr(i32(36496), v2<<24>>24, i32(5))
+				t6 := m._memchr(i32(37840), v2<<24>>24, i32(5))
 				mem = m.memory
 				if t6 == 0 {
 					goto l3
@@ -64863,19 +66802,19 @@ l33:
 					}
 				}
 			l4:
-				t14 := m._strspn(v2, i32(36503))
+				t14 := m._strspn(v2, i32(37853))
 				mem = m.memory
 				v7 = t14
 				if v7 == 0 {
 					goto l3
 				}
 				v2 = v2 + v7
-				t15 := m._strncmp(v2, i32(43781), i32(3))
+				t15 := m._strncmp(v2, i32(45639), i32(3))
 				mem = m.memory
 				if t15 == 0 {
 					goto l2
 				}
-				t16 := m._strncmp(v2, i32(43635), i32(5))
+				t16 := m._strncmp(v2, i32(45490), i32(5))
 				mem = m.memory
 				if t16 == 0 {
 					goto l2
@@ -64917,7 +66856,7 @@ l33:
 				goto l8
 			}
 			v9 = i32(-1)
-			t22 := m._memchr(i32(39226), v8<<24>>24, i32(6))
+			t22 := m._memchr(i32(0x9fff), v8<<24>>24, i32(6))
 			mem = m.memory
 			if t22 != 0 {
 				goto l9
@@ -64936,7 +66875,7 @@ l33:
 					if v7 == 0 {
 						goto l11
 					}
-					t24 := m._memchr(i32(39226), v7, i32(6))
+					t24 := m._memchr(i32(0x9fff), v7, i32(6))
 					mem = m.memory
 					if t24 != 0 {
 						goto l12
@@ -64966,7 +66905,7 @@ l33:
 				if v6 == 0 {
 					goto l13
 				}
-				t28 := m._memchr(i32(39226), v6, i32(6))
+				t28 := m._memchr(i32(0x9fff), v6, i32(6))
 				mem = m.memory
 				if t28 != 0 {
 					goto l10
@@ -65225,11 +67164,11 @@ l33:
 		if v5 != 0 {
 			t80 := int32(load32(mem, uint32(v0)))
 			v2 = t80
-			t81 := m._strspn(v2, i32(39444))
+			t81 := m._strspn(v2, i32(41222))
 			mem = m.memory
 			v6 = t81
 			{
-				t82 := m._strspn(v2, i32(43785))
+				t82 := m._strspn(v2, i32(45643))
 				mem = m.memory
 				if uint32(t82) >= uint32(v5) {
 					goto l30
@@ -65301,7 +67240,7 @@ l4:
 				if t3 != 0 {
 					goto l0
 				}
-				t4 := m._memchr(i32(39226), v4, i32(6))
+				t4 := m._memchr(i32(0x9fff), v4, i32(6))
 				if t4 != 0 {
 					goto l2
 				}
@@ -65372,7 +67311,7 @@ l0:
 			goto l2
 		}
 		v1 = v1 + i32(1)
-		t3 := m._strspn(v1, i32(39455))
+		t3 := m._strspn(v1, i32(41233))
 		v4 = v1 + t3
 		v1 = v4
 		{
@@ -65419,11 +67358,11 @@ func (m *Module) _rlk_option_parse(v0, v1, v2, v3, v4 int32) int32 {
 	store64(mem, uint32(v5), uint64(i64(0)))
 	t1 := v1
 	v6 = v0 * i32(60)
-	t2 := int32(load32(mem, uint32(v6+i32(51932))))
+	t2 := int32(load32(mem, uint32(v6+i32(53948))))
 	v7 = t1 + t2
 	{
 		{
-			t3 := int32(load32(mem, uint32(v6+i32(51928))))
+			t3 := int32(load32(mem, uint32(v6+i32(53944))))
 			v1 = t3
 			if uint32(v1+i32(-5)) > uint32(i32(2)) {
 				goto l0
@@ -65437,96 +67376,96 @@ func (m *Module) _rlk_option_parse(v0, v1, v2, v3, v4 int32) int32 {
 			case 3:
 				{
 					{
-						t9 := m.t0[uint(v4)].(func(int32, int32) int32)(i32(27795), v2)
+						t9 := m.t0[uint(v4)].(func(int32, int32) int32)(i32(28510), v2)
 						mem = m.memory
 						if t9 != 0 {
 							goto l11
 						}
-						v1 = i32(53488)
+						v1 = i32(55504)
 						v8 = i64(0)
 						goto l12
 					}
 				l11:
 					v8 = i64(1)
 					{
-						t10 := m.t0[uint(v4)].(func(int32, int32) int32)(i32(14651), v2)
+						t10 := m.t0[uint(v4)].(func(int32, int32) int32)(i32(14888), v2)
 						mem = m.memory
 						if t10 != 0 {
 							goto l13
 						}
-						v1 = i32(53492)
+						v1 = i32(55508)
 						goto l12
 					}
 				l13:
 					{
-						t11 := m.t0[uint(v4)].(func(int32, int32) int32)(i32(30780), v2)
+						t11 := m.t0[uint(v4)].(func(int32, int32) int32)(i32(31624), v2)
 						mem = m.memory
 						if t11 != 0 {
 							goto l14
 						}
-						v1 = i32(53496)
+						v1 = i32(55512)
 						v8 = i64(0)
 						goto l12
 					}
 				l14:
 					{
-						t12 := m.t0[uint(v4)].(func(int32, int32) int32)(i32(30237), v2)
+						t12 := m.t0[uint(v4)].(func(int32, int32) int32)(i32(31081), v2)
 						mem = m.memory
 						if t12 != 0 {
 							goto l15
 						}
-						v1 = i32(53500)
+						v1 = i32(55516)
 						goto l12
 					}
 				l15:
 					{
-						t13 := m.t0[uint(v4)].(func(int32, int32) int32)(i32(30146), v2)
+						t13 := m.t0[uint(v4)].(func(int32, int32) int32)(i32(30990), v2)
 						mem = m.memory
 						if t13 != 0 {
 							goto l16
 						}
-						v1 = i32(53504)
+						v1 = i32(55520)
 						v8 = i64(0)
 						goto l12
 					}
 				l16:
 					{
-						t14 := m.t0[uint(v4)].(func(int32, int32) int32)(i32(28328), v2)
+						t14 := m.t0[uint(v4)].(func(int32, int32) int32)(i32(29194), v2)
 						mem = m.memory
 						if t14 != 0 {
 							goto l17
 						}
-						v1 = i32(53508)
+						v1 = i32(55524)
 						goto l12
 					}
 				l17:
 					{
-						t15 := m.t0[uint(v4)].(func(int32, int32) int32)(i32(43629), v2)
+						t15 := m.t0[uint(v4)].(func(int32, int32) int32)(i32(45484), v2)
 						mem = m.memory
 						if t15 != 0 {
 							goto l18
 						}
-						v1 = i32(53512)
+						v1 = i32(55528)
 						v8 = i64(0)
 						goto l12
 					}
 				l18:
 					{
-						t16 := m.t0[uint(v4)].(func(int32, int32) int32)(i32(41738), v2)
+						t16 := m.t0[uint(v4)].(func(int32, int32) int32)(i32(43557), v2)
 						mem = m.memory
 						if t16 == 0 {
 							goto l19
 						}
-						v1 = i32(27725)
+						v1 = i32(28440)
 						v8 = i64(0)
 						goto l20
 					}
 				l19:
-					v1 = i32(53516)
+					v1 = i32(55532)
 				l12:
 					t17 := int32(load32(mem, uint32(v1)))
 					v6 = t17
-					p18 := i32(27725)
+					p18 := i32(28440)
 					if v6 != 0 {
 						p18 = i32(0)
 					}
@@ -65551,9 +67490,9 @@ func (m *Module) _rlk_option_parse(v0, v1, v2, v3, v4 int32) int32 {
 					if v1 != v2 {
 						t22 := int32(mem[uint32(v1)])
 						v2 = t22
-						p23 := i32(27540)
+						p23 := i32(28255)
 						if v2 != 0 {
-							p23 = i32(27516)
+							p23 = i32(28231)
 						}
 						v1 = p23
 						if v2 != 0 {
@@ -65565,12 +67504,12 @@ func (m *Module) _rlk_option_parse(v0, v1, v2, v3, v4 int32) int32 {
 						t24 := int64(load64(mem, uint32(v5)))
 						p25 := i32(0)
 						if uint64(t24) > uint64(i64(0xffffffff)) {
-							p25 = i32(27540)
+							p25 = i32(28255)
 						}
 						v1 = p25
 						goto l7
 					}
-					v1 = i32(27516)
+					v1 = i32(28231)
 					goto l7
 				}
 			default:
@@ -65585,17 +67524,17 @@ func (m *Module) _rlk_option_parse(v0, v1, v2, v3, v4 int32) int32 {
 				if !(t27 == 0) {
 					goto l7
 				}
-				v1 = i32(43372)
+				v1 = i32(45227)
 				goto l22
 			}
 		}
 		{
 			v1 = v0 * i32(60)
-			t4 := int32(load32(mem, uint32(v1+i32(51956))))
+			t4 := int32(load32(mem, uint32(v1+i32(53972))))
 			t5 := m.t0[uint(v4)].(func(int32, int32) int32)(t4, v2)
 			mem = m.memory
 			if t5 != 0 {
-				v1 = v1 + i32(51960)
+				v1 = v1 + i32(53976)
 				v8 = i64(0)
 			l6:
 				{
@@ -65603,7 +67542,7 @@ func (m *Module) _rlk_option_parse(v0, v1, v2, v3, v4 int32) int32 {
 					v6 = t6
 					if v6 == 0 {
 						store64(mem, uint32(v5), uint64(i64(-1)))
-						t8 := int32(load32(mem, uint32(v0*i32(60)+i32(51972))))
+						t8 := int32(load32(mem, uint32(v0*i32(60)+i32(53988))))
 						v1 = t8
 						goto l7
 					}
@@ -65653,55 +67592,167 @@ l22:
 	m.___stack_pointer = v5 + i32(16)
 	return v1
 }
-func (m *Module) _rlk_option_check(v0, v1 int32) int32 {
-	var v2, v3, v4 int32
-	v2 = i32(0)
+func (m *Module) _rlk_option_check(v0, v1, v2, v3 int32) int32 {
+	var v4, v5, v6, v7, v8, v9 int32
+	t0 := m.___stack_pointer
+	v4 = t0 - i32(48)
+	m.___stack_pointer = v4
+	v5 = i32(1)
 	mem := m.memory
 	{
 		if i32_shr_u(i32(7644063), v0)&i32(1) != 0 {
 			goto l0
 		}
-		t0 := v1
-		v3 = v0 * i32(60)
-		t1 := int32(load32(mem, uint32(v3+i32(51932))))
-		t2 := int32(load32(mem, uint32(t0+t1)))
-		v4 = t2
-		{
-			if i32_shr_u(i32(16756671), v0)&i32(1) != 0 {
-				goto l1
-			}
-			t3 := int32(load32(mem, uint32(v0*i32(60)+i32(51952))))
-			v1 = v1 + t3
-			goto l2
+		p1 := i32(49903)
+		if v0&i32(-2) == i32(6) {
+			p1 = i32(14764)
 		}
-	l1:
-		v1 = v0*i32(60) + i32(51948)
-	l2:
+		p2 := p1
+		if i32_shr_u(i32(127008), v0)&i32(1) != 0 {
+			p2 = i32(14764)
+		}
+		v6 = p2
+		v7 = v0 * i32(60)
+		v8 = v7 + i32(53956)
+		v5 = i32(1)
+		t3 := int32(load32(mem, uint32(v7+i32(53948))))
+		t4 := int32(load32(mem, uint32(v1+t3)))
+		v7 = t4
 		{
-			t4 := int32(load32(mem, uint32(v0*i32(60)+i32(51944))))
-			if uint32(v4) < uint32(t4) {
+			{
+				if i32_shr_u(i32(16756671), v0)&i32(1) != 0 {
+					goto l1
+				}
+				t5 := v1
+				v9 = v0 * i32(60)
+				t6 := int32(load32(mem, uint32(v9+i32(53968))))
+				t7 := int32(load32(mem, uint32(t5+t6)))
+				v0 = t7
+				{
+					t8 := int32(load32(mem, uint32(v9+i32(53960))))
+					if uint32(v7) < uint32(t8) {
+						goto l2
+					}
+					if uint32(v7) <= uint32(v0) {
+						goto l0
+					}
+				}
+			l2:
+				store32(mem, uint32(v4+i32(16)), uint32(v6))
+				store32(mem, uint64(uint32(v4))+12, uint32(v7))
+				store32(mem, uint64(uint32(v4))+8, uint32(v6))
+				store32(mem, uint64(uint32(v4))+4, uint32(v0))
+				t9 := int32(load32(mem, uint32(v8)))
+				store32(mem, uint32(v4), uint32(t9))
+				_ = m._snprintf(v2, v3, i32(16279), v4)
+				mem = m.memory
 				goto l3
 			}
-			t5 := int32(load32(mem, uint32(v1)))
-			if uint32(v4) <= uint32(t5) {
-				goto l0
+		l1:
+			{
+				t11 := v7
+				v0 = v0 * i32(60)
+				t12 := int32(load32(mem, uint32(v0+i32(53960))))
+				if uint32(t11) < uint32(t12) {
+					goto l4
+				}
+				t13 := int32(load32(mem, uint32(v0+i32(53964))))
+				if uint32(v7) <= uint32(t13) {
+					goto l0
+				}
 			}
+		l4:
+			store32(mem, uint64(uint32(v4))+36, uint32(v6))
+			t14 := int32(load32(mem, uint32(v8)))
+			store32(mem, uint64(uint32(v4))+32, uint32(t14))
+			_ = m._snprintf(v2, v3, i32(16431), v4+i32(32))
 		}
 	l3:
-		t6 := int32(load32(mem, uint32(v3+i32(51940))))
-		v2 = t6
+		v5 = i32(0)
+	}
+l0:
+	m.___stack_pointer = v4 + i32(48)
+	return v5
+}
+func (m *Module) _rlk_option_limit_ttl(v0 int32) {
+	var v1 int32
+	mem := m.memory
+	{
+		t0 := int32(load32(mem, uint64(uint32(v0))+4))
+		t1 := int32(load32(mem, uint64(uint32(v0))+8))
+		v1 = t1
+		if uint32(t0) <= uint32(v1) {
+			return
+		}
+		store32(mem, uint64(uint32(v0))+4, uint32(v1))
+	}
+}
+func (m *Module) _rlk_option_text(v0, v1 int32) int32 {
+	var v2 int32
+	v2 = i32(0)
+	mem := m.memory
+	{
+		v0 = v0 * i32(60)
+		t0 := int32(load32(mem, uint32(v0+i32(53944))))
+		if uint32(t0+i32(-5)) > uint32(i32(2)) {
+			goto l0
+		}
+		t1 := int32(load32(mem, uint32(v0+i32(53948))))
+		t2 := int32(load32(mem, uint32(v1+t1)))
+		v2 = t2
 	}
 l0:
 	return v2
+}
+func (m *Module) _rlk_option_equals(v0, v1, v2 int32) int32 {
+	var v3, v4, v5 int32
+	mem := m.memory
+	{
+		v3 = v0 * i32(60)
+		t0 := int32(load32(mem, uint32(v3+i32(53944))))
+		if uint32(t0+i32(-5)) < uint32(i32(3)) {
+			t2 := int32(load32(mem, uint32(v3+i32(53948))))
+			t3 := v1
+			v3 = t2
+			t4 := int32(load32(mem, uint32(t3+v3)))
+			v4 = t4
+			if v4 == 0 {
+				goto l1
+			}
+			t5 := int32(load32(mem, uint32(v2+v3)))
+			v5 = t5
+			if v5 == 0 {
+				goto l1
+			}
+			t6 := m._strcmp(v4, v5)
+			mem = m.memory
+			var p7 int32
+			if t6 == 0 {
+				p7 = 1
+			}
+			return p7
+		}
+		t1 := int32(load32(mem, uint32(v3+i32(53948))))
+		v3 = t1
+		goto l1
+	}
+l1:
+	t8 := int32(load32(mem, uint32(v0*i32(60)+i32(53952))))
+	t9 := m._memcmp(v1+v3, v2+v3, t8)
+	var p10 int32
+	if t9 == 0 {
+		p10 = 1
+	}
+	return p10
 }
 func (m *Module) _rlk_option_is_default(v0, v1 int32) int32 {
 	var v2, v3, v4 int32
 	mem := m.memory
 	{
 		v2 = v0 * i32(60)
-		t0 := int32(load32(mem, uint32(v2+i32(51928))))
+		t0 := int32(load32(mem, uint32(v2+i32(53944))))
 		if uint32(t0+i32(-5)) < uint32(i32(3)) {
-			t2 := int32(load32(mem, uint32(v2+i32(51932))))
+			t2 := int32(load32(mem, uint32(v2+i32(53948))))
 			t3 := v1
 			v2 = t2
 			t4 := int32(load32(mem, uint32(t3+v2)))
@@ -65709,7 +67760,7 @@ func (m *Module) _rlk_option_is_default(v0, v1 int32) int32 {
 			if v3 == 0 {
 				goto l1
 			}
-			t5 := int32(load32(mem, uint32(v2+i32(53360))))
+			t5 := int32(load32(mem, uint32(v2+i32(55376))))
 			v4 = t5
 			if v4 == 0 {
 				goto l1
@@ -65722,13 +67773,13 @@ func (m *Module) _rlk_option_is_default(v0, v1 int32) int32 {
 			}
 			return p7
 		}
-		t1 := int32(load32(mem, uint32(v2+i32(51932))))
+		t1 := int32(load32(mem, uint32(v2+i32(53948))))
 		v2 = t1
 		goto l1
 	}
 l1:
-	t8 := int32(load32(mem, uint32(v0*i32(60)+i32(51936))))
-	t9 := m._memcmp(v1+v2, v2+i32(53360), t8)
+	t8 := int32(load32(mem, uint32(v0*i32(60)+i32(53952))))
+	t9 := m._memcmp(v1+v2, v2+i32(55376), t8)
 	var p10 int32
 	if t9 == 0 {
 		p10 = 1
@@ -65740,9 +67791,9 @@ func (m *Module) _rlk_option_copy(v0, v1, v2 int32) {
 	t0 := v1
 	v0 = v0 * i32(60)
 	mem := m.memory
-	t1 := int32(load32(mem, uint32(v0+i32(51932))))
+	t1 := int32(load32(mem, uint32(v0+i32(53948))))
 	v3 = t1
-	t2 := int32(load32(mem, uint32(v0+i32(51936))))
+	t2 := int32(load32(mem, uint32(v0+i32(53952))))
 	memory_copy(mem, uint32(t0+v3), uint32(v2+v3), uint32(t2))
 }
 func (m *Module) _rlk_reason_about(v0, v1 int32) int32 {
@@ -65758,7 +67809,7 @@ func (m *Module) _rlk_reason_about(v0, v1 int32) int32 {
 			goto l0
 		}
 		v1 = v0 + v3
-		t4 := m._strncmp(v1, i32(47808), i32(2))
+		t4 := m._strncmp(v1, i32(49696), i32(2))
 		p5 := v1 + i32(2)
 		if t4 != 0 {
 			p5 = i32(0)
@@ -65770,7 +67821,7 @@ l0:
 }
 func (m *Module) _rlk_option_of_message(v0, v1 int32) int32 {
 	var v2, v3, v4, v5 int32
-	v2 = i32(51920)
+	v2 = i32(53936)
 	v3 = i32(0)
 l1:
 	{
@@ -65786,7 +67837,7 @@ l1:
 				goto l0
 			}
 			v4 = v0 + v5
-			t5 := m._strncmp(v4, i32(47808), i32(2))
+			t5 := m._strncmp(v4, i32(49696), i32(2))
 			if t5 != 0 {
 				goto l0
 			}
@@ -65841,7 +67892,7 @@ func (m *Module) _rlk_percent_write(v0, v1, v2, v3 int32) int32 {
 				goto l3
 			l2:
 				store32(mem, uint32(v4), uint32(v5&i32(255)))
-				t3 := m._sprintf(v0, i32(36602), v4)
+				t3 := m._sprintf(v0, i32(37952), v4)
 				mem = m.memory
 				v0 = v0 + t3
 			}
@@ -65894,13 +67945,13 @@ l3:
 		if v6 == 0 {
 			goto l1
 		}
-		t2 := m._memchr(i32(53536), v6, i32(17))
+		t2 := m._memchr(i32(55552), v6, i32(17))
 		mem = m.memory
 		v7 = t2
 		if v7 == 0 {
 			goto l1
 		}
-		if v7-i32(53536) < i32(0) {
+		if v7-i32(55552) < i32(0) {
 			goto l1
 		}
 		t3 := int32(int8(mem[uint64(uint32(v0))+2]))
@@ -65908,23 +67959,23 @@ l3:
 		if v7 == 0 {
 			goto l1
 		}
-		t4 := m._memchr(i32(53536), v7, i32(17))
+		t4 := m._memchr(i32(55552), v7, i32(17))
 		mem = m.memory
 		v7 = t4
 		if v7 == 0 {
 			goto l1
 		}
-		v7 = v7 - i32(53536)
+		v7 = v7 - i32(55552)
 		if v7 < i32(0) {
 			goto l1
 		}
-		t5 := m._memchr(i32(53536), v6, i32(17))
+		t5 := m._memchr(i32(55552), v6, i32(17))
 		mem = m.memory
 		t6 := v2 + v5
 		v4 = t5
 		p7 := i32(240)
 		if v4 != 0 {
-			p7 = (v4 - i32(53536)) << 4
+			p7 = (v4 - i32(55552)) << 4
 		}
 		mem[uint32(t6)] = byte(p7 + v7)
 		v0 = v0 + i32(3)
@@ -65948,13 +67999,13 @@ l0:
 }
 func (m *Module) _redlock_strerror(v0 int32) int32 {
 	var v1 int32
-	v1 = i32(13316)
+	v1 = i32(13429)
 	{
 		v0 = v0 + i32(16)
 		if uint32(v0) > uint32(i32(16)) {
 			goto l0
 		}
-		t0 := int32(load32(m.memory, uint32(v0<<2+i32(53668))))
+		t0 := int32(load32(m.memory, uint32(v0<<2+i32(55684))))
 		v1 = t0
 	}
 l0:
@@ -65962,13 +68013,13 @@ l0:
 }
 func (m *Module) _redlock_status_name(v0 int32) int32 {
 	var v1 int32
-	v1 = i32(27891)
+	v1 = i32(28606)
 	{
 		v0 = v0 + i32(16)
 		if uint32(v0) > uint32(i32(16)) {
 			goto l0
 		}
-		t0 := int32(load32(m.memory, uint32(v0<<2+i32(53600))))
+		t0 := int32(load32(m.memory, uint32(v0<<2+i32(55616))))
 		v1 = t0
 	}
 l0:
@@ -65976,12 +68027,12 @@ l0:
 }
 func (m *Module) _redlock_vote_name(v0 int32) int32 {
 	var v1 int32
-	v1 = i32(27891)
+	v1 = i32(28606)
 	{
 		if uint32(v0) > uint32(i32(7)) {
 			goto l0
 		}
-		t0 := int32(load32(m.memory, uint32(v0<<2+i32(53568))))
+		t0 := int32(load32(m.memory, uint32(v0<<2+i32(55584))))
 		v1 = t0
 	}
 l0:
@@ -65990,7 +68041,7 @@ l0:
 func (m *Module) _rlk_error(v0, v1, v2, v3 int32) int32 {
 	var v4 int32
 	t0 := m.___stack_pointer
-	v4 = t0 - i32(16)
+	v4 = t0 - i32(1040)
 	m.___stack_pointer = v4
 	mem := m.memory
 	if v0 == 0 {
@@ -65998,9 +68049,10 @@ func (m *Module) _rlk_error(v0, v1, v2, v3 int32) int32 {
 	}
 	store32(mem, uint32(v0), uint32(v1))
 	store32(mem, uint64(uint32(v4))+12, uint32(v3))
-	_ = m._vsnprintf(v0+i32(4), i32(1024), v2, v3)
+	_ = m._vsnprintf(v4+i32(16), i32(1024), v2, v3)
+	m._rlk_escape(v0+i32(4), i32(1024), v4+i32(16))
 l0:
-	m.___stack_pointer = v4 + i32(16)
+	m.___stack_pointer = v4 + i32(1040)
 	return v1
 }
 func (m *Module) _rlk_error_of_status(v0, v1 int32) int32 {
@@ -66008,19 +68060,19 @@ func (m *Module) _rlk_error_of_status(v0, v1 int32) int32 {
 	t0 := m.___stack_pointer
 	v2 = t0 - i32(16)
 	m.___stack_pointer = v2
-	v3 = i32(13316)
+	v3 = i32(13429)
 	mem := m.memory
 	{
 		v4 = v1 + i32(16)
 		if uint32(v4) > uint32(i32(16)) {
 			goto l0
 		}
-		t1 := int32(load32(mem, uint32(v4<<2+i32(53668))))
+		t1 := int32(load32(mem, uint32(v4<<2+i32(55684))))
 		v3 = t1
 	}
 l0:
 	store32(mem, uint32(v2), uint32(v3))
-	t2 := m._rlk_error(v0, v1, i32(16745), v2)
+	t2 := m._rlk_error(v0, v1, i32(17236), v2)
 	v1 = t2
 	m.___stack_pointer = v2 + i32(16)
 	return v1
@@ -66033,7 +68085,7 @@ func (m *Module) Xrelease(v0 int32) {
 	m._free(v0)
 }
 func (m *Module) XerrorText() int32 {
-	return i32(57396)
+	return i32(59412)
 }
 func (m *Module) XstatusName(v0 int32) int32 {
 	t0 := m._redlock_status_name(v0)
@@ -66044,7 +68096,7 @@ func (m *Module) XstatusText(v0 int32) int32 {
 	return t0
 }
 func (m *Module) XerrorStatus() int32 {
-	t0 := int32(load32(m.memory, uint64(uint32(i32(0)))+57392))
+	t0 := int32(load32(m.memory, uint64(uint32(i32(0)))+59408))
 	return t0
 }
 func (m *Module) Xopen(v0, v1 int32) int32 {
@@ -66053,24 +68105,24 @@ func (m *Module) Xopen(v0, v1 int32) int32 {
 	v2 = t0 - i32(272)
 	m.___stack_pointer = v2
 	mem := m.memory
-	t1 := int32(mem[uint64(uint32(i32(59472)))+129])
+	t1 := int32(mem[uint64(uint32(i32(61488)))+129])
 	p2 := i32(0)
 	if t1 != 0 {
 		p2 = i32(126)
 	}
-	store32(mem, uint64(uint32(i32(59472)))+64, uint32(p2))
-	t3 := int32(mem[uint64(uint32(i32(59472)))+130])
+	store32(mem, uint64(uint32(i32(61488)))+64, uint32(p2))
+	t3 := int32(mem[uint64(uint32(i32(61488)))+130])
 	p4 := i32(0)
 	if t3 != 0 {
 		p4 = i32(127)
 	}
-	store32(mem, uint64(uint32(i32(59472)))+112, uint32(p4))
-	t5 := int32(mem[uint64(uint32(i32(59472)))+128])
+	store32(mem, uint64(uint32(i32(61488)))+112, uint32(p4))
+	t5 := int32(mem[uint64(uint32(i32(61488)))+128])
 	p6 := i32(0)
 	if t5 != 0 {
 		p6 = i32(128)
 	}
-	store32(mem, uint64(uint32(i32(59472)))+92, uint32(p6))
+	store32(mem, uint64(uint32(i32(61488)))+92, uint32(p6))
 	memory_zero(mem, uint32(v2), uint32(i32(264)))
 	{
 		{
@@ -66079,10 +68131,16 @@ func (m *Module) Xopen(v0, v1 int32) int32 {
 			}
 			t7 := _rlk_loop()
 			mem = m.memory
-			t8 := int32(mem[uint64(uint32(i32(59472)))+131])
-			t9 := m._rlk_client_new(i32(58420), t7, i32(0), i32(0), i32(59472), t8, i32(57392))
+			t8 := int32(mem[uint64(uint32(i32(61488)))+131])
+			t9 := m._rlk_client_new(i32(60436), t7, i32(0), i32(0), i32(61488), t8, i32(59408))
 			mem = m.memory
 			v0 = t9
+			if v0 != 0 {
+				goto l1
+			}
+			v0 = i32(0)
+			t10 := int32(load32(mem, uint64(uint32(i32(0)))+60436))
+			store32(mem, uint32(t10+i32(55040)), uint32(i32(129)))
 			goto l1
 		}
 	l0:
@@ -66091,54 +68149,68 @@ func (m *Module) Xopen(v0, v1 int32) int32 {
 				goto l2
 			}
 			v1 = v1 + i32(-1)
-			p10 := i32(65)
+			p11 := i32(65)
 			if uint32(v1) < uint32(i32(65)) {
-				p10 = v1
+				p11 = v1
 			}
-			v3 = p10
+			v3 = p11
 			v4 = v3 + i32(1)
 			v1 = v2
 		l3:
 			{
 				store32(mem, uint32(v1), uint32(v0))
 				v1 = v1 + i32(4)
-				t11 := m._strlen(v0)
+				t12 := m._strlen(v0)
 				mem = m.memory
-				v0 = t11 + v0 + i32(1)
+				v0 = t12 + v0 + i32(1)
 				v4 = v4 + i32(-1)
 				if v4 != 0 {
 					goto l3
 				}
 			}
-			t12 := _rlk_loop()
+			t13 := _rlk_loop()
 			mem = m.memory
-			t13 := int32(mem[uint64(uint32(i32(59472)))+131])
-			t14 := m._rlk_client_new(i32(58420), t12, v2, v3+i32(1), i32(59472), t13, i32(57392))
+			t14 := int32(mem[uint64(uint32(i32(61488)))+131])
+			t15 := m._rlk_client_new(i32(60436), t13, v2, v3+i32(1), i32(61488), t14, i32(59408))
 			mem = m.memory
-			v0 = t14
+			v0 = t15
+			if v0 != 0 {
+				goto l1
+			}
+			v0 = i32(0)
+			t16 := int32(load32(mem, uint64(uint32(i32(0)))+60436))
+			store32(mem, uint32(t16+i32(55040)), uint32(i32(129)))
 			goto l1
 		}
 	l2:
-		t15 := m._redlock_nodes_parse(v2+i32(268), v0, i32(57392))
+		t17 := m._redlock_nodes_parse(v2+i32(268), v0, i32(59408))
 		mem = m.memory
-		v0 = t15
+		v0 = t17
 		if v0 != 0 {
 			goto l1
 		}
-		t16 := int32(load32(mem, uint64(uint32(v2))+268))
-		v0 = t16
-		t17 := int32(load32(mem, uint32(v0)))
-		v1 = t17
-		t18 := int32(load32(mem, uint64(uint32(v0))+4))
+		t18 := int32(load32(mem, uint64(uint32(v2))+268))
 		v0 = t18
-		t19 := _rlk_loop()
-		mem = m.memory
-		t20 := int32(mem[uint64(uint32(i32(59472)))+131])
-		t21 := m._rlk_client_new(i32(58420), t19, v0, v1, i32(59472), t20, i32(57392))
-		mem = m.memory
-		v0 = t21
-		t22 := int32(load32(mem, uint64(uint32(v2))+268))
-		m._free(t22)
+		t19 := int32(load32(mem, uint32(v0)))
+		v1 = t19
+		t20 := int32(load32(mem, uint64(uint32(v0))+4))
+		v0 = t20
+		{
+			t21 := _rlk_loop()
+			mem = m.memory
+			t22 := int32(mem[uint64(uint32(i32(61488)))+131])
+			t23 := m._rlk_client_new(i32(60436), t21, v0, v1, i32(61488), t22, i32(59408))
+			mem = m.memory
+			v0 = t23
+			if v0 != 0 {
+				goto l4
+			}
+			t24 := int32(load32(mem, uint64(uint32(i32(0)))+60436))
+			store32(mem, uint32(t24+i32(55040)), uint32(i32(129)))
+		}
+	l4:
+		t25 := int32(load32(mem, uint64(uint32(v2))+268))
+		m._free(t25)
 	}
 l1:
 	m.___stack_pointer = v2 + i32(272)
@@ -66179,12 +68251,15 @@ func (m *Module) _on_credentials(v0, v1, v2, v3 int32) int32 {
 		return i32(-2)
 	}
 }
+func (m *Module) _on_warning(v0, v1 int32) {
+	m._host_notify(i32(0), i32(10), i32(0), v0)
+}
 func (m *Module) Xwarning() int32 {
 	t0 := m._redlock_strerror(i32(0))
-	t1 := m._strcmp(i32(57396), t0)
+	t1 := m._strcmp(i32(59412), t0)
 	p2 := i32(0)
 	if t1 != 0 {
-		p2 = i32(57396)
+		p2 = i32(59412)
 	}
 	return p2
 }
@@ -66193,7 +68268,7 @@ func (m *Module) XisReady() int32 {
 	v0 = i32(0)
 	mem := m.memory
 	{
-		t0 := int32(load32(mem, uint64(uint32(i32(0)))+58420))
+		t0 := int32(load32(mem, uint64(uint32(i32(0)))+60436))
 		v1 = t0
 		if v1 == 0 {
 			goto l0
@@ -66210,19 +68285,19 @@ l0:
 }
 func (m *Module) Xclose() {
 	m._rlk_leases_leave_kept()
-	t0 := int32(load32(m.memory, uint64(uint32(i32(0)))+58420))
-	_ = m._redlock_client_close(t0, i32(129), i32(0))
+	t0 := int32(load32(m.memory, uint64(uint32(i32(0)))+60436))
+	_ = m._redlock_client_close(t0, i32(130), i32(0))
 }
-func (m *Module) fn733(v0, v1, v2, v3 int32) {
+func (m *Module) fn755(v0, v1, v2, v3 int32) {
 	m._host_notify(i32(0), i32(6), v1, i32(0))
 }
 func (m *Module) Xdrain(v0 int32) int32 {
-	t0 := int32(load32(m.memory, uint64(uint32(i32(0)))+58420))
-	t1 := m._redlock_client_drain(t0, i32(130), v0)
-	t2 := m._rlk_error_of_status(i32(57392), t1)
+	t0 := int32(load32(m.memory, uint64(uint32(i32(0)))+60436))
+	t1 := m._redlock_client_drain(t0, i32(131), v0)
+	t2 := m._rlk_error_of_status(i32(59408), t1)
 	return t2
 }
-func (m *Module) fn735(v0, v1, v2, v3 int32) {
+func (m *Module) fn757(v0, v1, v2, v3 int32) {
 	m._rlk_notify(v3, i32(8), v1, i32(0))
 }
 func (m *Module) XsetNodes(v0, v1, v2 int32) int32 {
@@ -66238,8 +68313,8 @@ func (m *Module) XsetNodes(v0, v1, v2 int32) int32 {
 			}
 			m._rlk_environment_forget()
 			mem = m.memory
-			t1 := int32(load32(mem, uint64(uint32(i32(0)))+58420))
-			t2 := m._redlock_client_set_nodes(t1, i32(0), i32(0), i32(131), v2, i32(57392))
+			t1 := int32(load32(mem, uint64(uint32(i32(0)))+60436))
+			t2 := m._redlock_client_set_nodes(t1, i32(0), i32(0), i32(132), v2, i32(59408))
 			mem = m.memory
 			v0 = t2
 			goto l1
@@ -66270,25 +68345,25 @@ func (m *Module) XsetNodes(v0, v1, v2 int32) int32 {
 					goto l3
 				}
 			}
-			t5 := int32(load32(mem, uint64(uint32(i32(0)))+58420))
-			t6 := m._redlock_client_set_nodes(t5, v3, v4+i32(1), i32(131), v2, i32(57392))
+			t5 := int32(load32(mem, uint64(uint32(i32(0)))+60436))
+			t6 := m._redlock_client_set_nodes(t5, v3, v4+i32(1), i32(132), v2, i32(59408))
 			mem = m.memory
 			v0 = t6
 			goto l1
 		}
 	l2:
-		t7 := m._redlock_nodes_parse(v3+i32(268), v0, i32(57392))
+		t7 := m._redlock_nodes_parse(v3+i32(268), v0, i32(59408))
 		mem = m.memory
 		v0 = t7
 		if v0 != 0 {
 			goto l1
 		}
-		t8 := int32(load32(mem, uint64(uint32(i32(0)))+58420))
+		t8 := int32(load32(mem, uint64(uint32(i32(0)))+60436))
 		t9 := int32(load32(mem, uint64(uint32(v3))+268))
 		v0 = t9
 		t10 := int32(load32(mem, uint64(uint32(v0))+4))
 		t11 := int32(load32(mem, uint32(v0)))
-		t12 := m._redlock_client_set_nodes(t8, t10, t11, i32(131), v2, i32(57392))
+		t12 := m._redlock_client_set_nodes(t8, t10, t11, i32(132), v2, i32(59408))
 		mem = m.memory
 		v0 = t12
 		t13 := int32(load32(mem, uint64(uint32(v3))+268))
@@ -66302,7 +68377,7 @@ func (m *Module) _on_changed(v0, v1, v2, v3 int32) {
 	if v1 != i32(-9) {
 		goto l0
 	}
-	m._host_notify(v3, i32(9), i32(-9), i32(26978))
+	m._host_notify(v3, i32(9), i32(-9), i32(27647))
 	return
 l0:
 	m._rlk_notify(v3, i32(9), v1, i32(0))
@@ -66313,7 +68388,7 @@ func (m *Module) XleaveNodes(v0 int32) {
 	v1 = t0 - i32(1040)
 	m.___stack_pointer = v1
 	{
-		t1 := int32(load32(m.memory, uint64(uint32(i32(0)))+58420))
+		t1 := int32(load32(m.memory, uint64(uint32(i32(0)))+60436))
 		t2 := m._rlk_set_nodes_leave(t1, v0, v1+i32(8))
 		if t2 == 0 {
 			goto l0
@@ -66327,7 +68402,7 @@ l0:
 func (m *Module) Xmetrics(v0 int32) int32 {
 	var v1, v2 int32
 	{
-		t0 := int32(load32(m.memory, uint64(uint32(i32(0)))+58420))
+		t0 := int32(load32(m.memory, uint64(uint32(i32(0)))+60436))
 		t1 := m._redlock_client_stats_text(t0, v0, i32(0), i32(0))
 		v1 = t1 + i32(1)
 		t2 := m._malloc(v1)
@@ -66335,7 +68410,7 @@ func (m *Module) Xmetrics(v0 int32) int32 {
 		if v2 == 0 {
 			goto l0
 		}
-		t3 := int32(load32(m.memory, uint64(uint32(i32(0)))+58420))
+		t3 := int32(load32(m.memory, uint64(uint32(i32(0)))+60436))
 		_ = m._redlock_client_stats_text(t3, v0, v2, v1)
 	}
 l0:
@@ -66349,8 +68424,8 @@ func (m *Module) Xpeek(v0, v1, v2 int32) int32 {
 	mem := m.memory
 	{
 		{
-			t1 := int32(load32(mem, uint64(uint32(i32(0)))+58420))
-			t2 := m._redlock_peek(t1, v0, v1, i32(132), v2)
+			t1 := int32(load32(mem, uint64(uint32(i32(0)))+60436))
+			t2 := m._redlock_peek(t1, v0, v1, i32(133), v2)
 			mem = m.memory
 			v0 = t2
 			if v0 != i32(-1) {
@@ -66358,12 +68433,12 @@ func (m *Module) Xpeek(v0, v1, v2 int32) int32 {
 			}
 			store32(mem, uint64(uint32(v3))+4, uint32(v1))
 			store32(mem, uint32(v3), uint32(i32(65536)))
-			t3 := m._rlk_error(i32(57392), i32(-1), i32(10249), v3)
+			t3 := m._rlk_error(i32(59408), i32(-1), i32(10263), v3)
 			v1 = t3
 			goto l1
 		}
 	l0:
-		t4 := m._rlk_error_of_status(i32(57392), v0)
+		t4 := m._rlk_error_of_status(i32(59408), v0)
 		v1 = t4
 	}
 l1:
@@ -66387,7 +68462,7 @@ func (m *Module) _on_peeked(v0, v1, v2, v3 int32) {
 		v7 = i32(0)
 		goto l1
 	l0:
-		t2 := m._strcmp(v2+i32(16), i32(35373))
+		t2 := m._strcmp(v2+i32(16), i32(36430))
 		v6 = t2
 		_ = m._rlk_error_of_status(v4+i32(8), v1)
 		var p4 int32
@@ -66418,7 +68493,7 @@ func (m *Module) XlateTurn(v0 float64, v1 int32) float64 {
 	t1 := m._rlk_clock_us()
 	v3 = t1
 	mem := m.memory
-	t2 := int32(load32(mem, uint64(uint32(i32(0)))+58420))
+	t2 := int32(load32(mem, uint64(uint32(i32(0)))+60436))
 	v4 = t2
 	{
 		t3 := _rlk_loop()
@@ -66663,7 +68738,7 @@ func (m *Module) Xending(v0 int32) int32 {
 			}
 		}
 	l2:
-		t5 := int32(load32(mem, uint64(uint32(i32(0)))+58420))
+		t5 := int32(load32(mem, uint64(uint32(i32(0)))+60436))
 		_ = m._rlk_cluster_deliver(t5 + i32(256))
 		mem = m.memory
 		t7 := int32(load32(mem, uint64(uint32(v0))+56))
@@ -66765,13 +68840,20 @@ l0:
 		}
 	}
 l2:
-	if v1 != i32(3) {
-		goto l6
+	{
+		if v1 != i32(3) {
+			goto l6
+		}
+		_ = m._rlk_error(v4+i32(8), v2, i32(28694), i32(0))
+		mem = m.memory
+		goto l7
+	l6:
+		t16 := int32(load32(mem, uint64(uint32(i32(0)))+60436))
+		t17 := m._rlk_drain_strerror(t16, v2)
+		mem = m.memory
+		store32(mem, uint32(v4), uint32(t17))
+		_ = m._rlk_error(v4+i32(8), v2, i32(17236), v4)
 	}
-	_ = m._rlk_error(v4+i32(8), v2, i32(27979), i32(0))
-	goto l7
-l6:
-	_ = m._rlk_error_of_status(v4+i32(8), v2)
 l7:
 	m._rlk_explain_nodes(v4+i32(8), v3)
 	m._host_notify(v0, v1, v2, v4+i32(8)|i32(4))
@@ -66788,7 +68870,7 @@ func (m *Module) _rlk_leases_leave_kept() {
 	m.___stack_pointer = v0
 	mem := m.memory
 	{
-		t1 := int32(load32(mem, uint64(uint32(i32(0)))+58424))
+		t1 := int32(load32(mem, uint64(uint32(i32(0)))+60440))
 		v1 = t1
 		if v1 == 0 {
 			goto l0
@@ -66820,7 +68902,11 @@ func (m *Module) _rlk_leases_leave_kept() {
 				store32(mem, uint64(uint32(v1))+56, uint32(i32(-10)))
 				t6 := int32(load32(mem, uint64(uint32(v1))+8))
 				v3 = t6
-				_ = m._rlk_error_of_status(v0+i32(8), i32(-10))
+				t7 := int32(load32(mem, uint64(uint32(i32(0)))+60436))
+				t8 := m._rlk_drain_strerror(t7, i32(-10))
+				mem = m.memory
+				store32(mem, uint32(v0), uint32(t8))
+				_ = m._rlk_error(v0+i32(8), i32(-10), i32(17236), v0)
 				mem = m.memory
 				m._rlk_explain_nodes(v0+i32(8), i32(0))
 				mem = m.memory
@@ -66828,8 +68914,8 @@ func (m *Module) _rlk_leases_leave_kept() {
 				mem = m.memory
 			}
 		l1:
-			t8 := int32(load32(mem, uint64(uint32(v1))+60))
-			v1 = t8
+			t10 := int32(load32(mem, uint64(uint32(v1))+60))
+			v1 = t10
 			if v1 != 0 {
 				goto l3
 			}
@@ -66851,7 +68937,7 @@ func (m *Module) Xlease(v0, v1, v2, v3 int32) int32 {
 				mem = m.memory
 				v5 = t1
 				if v5 == 0 {
-					_ = m._rlk_error_of_status(i32(57392), i32(-2))
+					_ = m._rlk_error_of_status(i32(59408), i32(-2))
 					mem = m.memory
 					v5 = i32(0)
 					goto l4
@@ -66913,11 +68999,11 @@ func (m *Module) Xlease(v0, v1, v2, v3 int32) int32 {
 	l1:
 		store32(mem, uint64(uint32(v5))+56, uint32(i32(-7)))
 		store32(mem, uint64(uint32(v5))+8, uint32(v0))
-		t11 := int64(load64(mem, uint32(i32(59472)+i32(208))))
+		t11 := int64(load64(mem, uint32(i32(61488)+i32(208))))
 		store64(mem, uint64(uint32(v5))+16, uint64(t11))
 		{
 			{
-				t12 := int32(load32(mem, uint32(i32(59472)+i32(216))))
+				t12 := int32(load32(mem, uint32(i32(61488)+i32(216))))
 				if t12 == 0 {
 					goto l6
 				}
@@ -66926,41 +69012,41 @@ func (m *Module) Xlease(v0, v1, v2, v3 int32) int32 {
 						if v3 != i32(1) {
 							goto l7
 						}
-						t13 := int32(load32(mem, uint32(i32(59472)+i32(164))))
+						t13 := int32(load32(mem, uint32(i32(61488)+i32(164))))
 						if t13 != 0 {
 							goto l7
 						}
-						t14 := int32(mem[uint32(i32(59472)+i32(184))])
+						t14 := int32(mem[uint32(i32(61488)+i32(184))])
 						if t14&i32(255) != 0 {
 							goto l7
 						}
-						t15 := int32(mem[uint32(i32(59472)+i32(197))])
+						t15 := int32(mem[uint32(i32(61488)+i32(197))])
 						if t15&i32(255) == 0 {
 							m._redlock_semaphore_options_init_sized(v4+i32(136), i32(56))
 							mem = m.memory
-							store32(mem, uint64(uint32(v4))+168, uint32(i32(133)))
-							store32(mem, uint64(uint32(v4))+164, uint32(i32(134)))
-							store32(mem, uint64(uint32(v4))+180, uint32(i32(57392)))
-							t17 := int64(load64(mem, uint32(i32(59472)+i32(140))))
+							store32(mem, uint64(uint32(v4))+168, uint32(i32(134)))
+							store32(mem, uint64(uint32(v4))+164, uint32(i32(135)))
+							store32(mem, uint64(uint32(v4))+180, uint32(i32(59408)))
+							t17 := int64(load64(mem, uint32(i32(61488)+i32(140))))
 							store64(mem, uint64(uint32(v4))+140, uint64(t17))
-							t18 := int64(load64(mem, uint32(i32(59472)+i32(152))))
+							t18 := int64(load64(mem, uint32(i32(61488)+i32(152))))
 							store64(mem, uint64(uint32(v4))+152, uint64(t18))
-							t19 := int32(load16(mem, uint32(i32(59472)+i32(160))))
+							t19 := int32(load16(mem, uint32(i32(61488)+i32(160))))
 							store16(mem, uint64(uint32(v4))+160, uint16(t19))
-							t20 := int64(load64(mem, uint32(i32(59472)+i32(200))))
+							t20 := int64(load64(mem, uint32(i32(61488)+i32(200))))
 							store64(mem, uint64(uint32(v4))+184, uint64(t20))
-							t21 := int32(mem[uint32(i32(59472)+i32(220))])
+							t21 := int32(mem[uint32(i32(61488)+i32(220))])
 							t23 := v4
 							p22 := i32(0)
 							if t21 != 0 {
-								p22 = i32(135)
+								p22 = i32(136)
 							}
 							store32(mem, uint64(uint32(t23))+176, uint32(p22))
 							store32(mem, uint64(uint32(v4))+172, uint32(v5))
-							t24 := int32(load32(mem, uint64(uint32(i32(0)))+58420))
+							t24 := int32(load32(mem, uint64(uint32(i32(0)))+60436))
 							t25 := int32(load32(mem, uint32(v4)))
 							t26 := int32(load32(mem, uint64(uint32(v4))+4))
-							t27 := int32(load32(mem, uint32(i32(59472)+i32(216))))
+							t27 := int32(load32(mem, uint32(i32(61488)+i32(216))))
 							t28 := m._redlock_semaphore_new(v5+i32(4), t24, t25, t26, t27, v4+i32(136))
 							mem = m.memory
 							v6 = t28
@@ -66968,7 +69054,7 @@ func (m *Module) Xlease(v0, v1, v2, v3 int32) int32 {
 						}
 					}
 				l7:
-					t16 := m._rlk_error(i32(57392), i32(-1), i32(35018), i32(0))
+					t16 := m._rlk_error(i32(59408), i32(-1), i32(36066), i32(0))
 					mem = m.memory
 					v6 = t16
 					goto l9
@@ -66976,33 +69062,33 @@ func (m *Module) Xlease(v0, v1, v2, v3 int32) int32 {
 			}
 		l6:
 			{
-				t29 := int32(mem[uint32(i32(59472)+i32(184))])
+				t29 := int32(mem[uint32(i32(61488)+i32(184))])
 				if t29 == 0 {
 					goto l10
 				}
-				t30 := int32(load32(mem, uint32(i32(59472)+i32(164))))
+				t30 := int32(load32(mem, uint32(i32(61488)+i32(164))))
 				if t30 == 0 {
 					goto l10
 				}
-				t31 := m._rlk_error(i32(57392), i32(-1), i32(45009), i32(0))
+				t31 := m._rlk_error(i32(59408), i32(-1), i32(46886), i32(0))
 				mem = m.memory
 				v6 = t31
 				goto l9
 			}
 		l10:
-			store32(mem, uint32(i32(59472)+i32(176)), uint32(i32(136)))
-			store32(mem, uint32(i32(59472)+i32(172)), uint32(i32(137)))
-			store32(mem, uint32(i32(59472)+i32(192)), uint32(i32(57392)))
-			store32(mem, uint32(i32(59472)+i32(180)), uint32(v5))
-			t32 := int32(mem[uint32(i32(59472)+i32(220))])
-			t34 := i32(59472) + i32(188)
+			store32(mem, uint32(i32(61488)+i32(176)), uint32(i32(137)))
+			store32(mem, uint32(i32(61488)+i32(172)), uint32(i32(138)))
+			store32(mem, uint32(i32(61488)+i32(192)), uint32(i32(59408)))
+			store32(mem, uint32(i32(61488)+i32(180)), uint32(v5))
+			t32 := int32(mem[uint32(i32(61488)+i32(220))])
+			t34 := i32(61488) + i32(188)
 			p33 := i32(0)
 			if t32 != 0 {
-				p33 = i32(138)
+				p33 = i32(139)
 			}
 			store32(mem, uint32(t34), uint32(p33))
-			t35 := int32(load32(mem, uint64(uint32(i32(0)))+58420))
-			t36 := m._redlock_lock_new_all(v5, t35, v4, v3, i32(59472)+i32(136))
+			t35 := int32(load32(mem, uint64(uint32(i32(0)))+60436))
+			t36 := m._redlock_lock_new_all(v5, t35, v4, v3, i32(61488)+i32(136))
 			mem = m.memory
 			v6 = t36
 		}
@@ -67020,7 +69106,7 @@ func (m *Module) Xlease(v0, v1, v2, v3 int32) int32 {
 		store32(mem, uint32(v5+i32(48)), uint32(v0))
 		t37 := int64(load64(mem, uint32(v5)))
 		store64(mem, uint32(v5+i32(40)), uint64(t37))
-		t38 := int32(mem[uint32(i32(59472)+i32(220))])
+		t38 := int32(mem[uint32(i32(61488)+i32(220))])
 		mem[uint64(uint32(v5))+30] = byte(t38)
 	}
 l4:
@@ -67115,7 +69201,7 @@ func (m *Module) _on_waiting_permit(v0, v1, v2, v3 int32) {
 		m._rlk_notify(t2, i32(5), v1, v2)
 	}
 }
-func (m *Module) fn752(v0, v1, v2, v3 int32) {
+func (m *Module) fn774(v0, v1, v2, v3 int32) {
 	mem := m.memory
 	{
 		{
@@ -67137,7 +69223,7 @@ func (m *Module) fn752(v0, v1, v2, v3 int32) {
 		m._rlk_notify(t2, i32(4), v1, v2)
 	}
 }
-func (m *Module) fn753(v0, v1, v2, v3 int32) {
+func (m *Module) fn775(v0, v1, v2, v3 int32) {
 	var v4 int32
 	mem := m.memory
 	{
@@ -67182,7 +69268,7 @@ func (m *Module) fn753(v0, v1, v2, v3 int32) {
 		m._rlk_notify(t6, i32(3), v1, v2)
 	}
 }
-func (m *Module) fn754(v0, v1, v2, v3 int32) {
+func (m *Module) fn776(v0, v1, v2, v3 int32) {
 	mem := m.memory
 	{
 		{
@@ -67204,121 +69290,135 @@ func (m *Module) fn754(v0, v1, v2, v3 int32) {
 	}
 }
 func (m *Module) Xstart(v0, v1 int32) int32 {
-	var v2 int32
+	var v2, v3 int32
+	t0 := m.___stack_pointer
+	v2 = t0 - i32(16)
+	m.___stack_pointer = v2
 	mem := m.memory
 	{
 		{
-			t0 := int32(mem[uint64(uint32(v0))+28])
-			if t0 == 0 {
-				goto l0
-			}
 			{
+				t1 := int32(mem[uint64(uint32(v0))+28])
+				if t1 == 0 {
+					goto l0
+				}
 				{
-					t1 := int32(load32(mem, uint32(v0)))
-					v2 = t1
-					if v2 == 0 {
-						goto l1
+					{
+						t2 := int32(load32(mem, uint32(v0)))
+						v3 = t2
+						if v3 == 0 {
+							goto l1
+						}
+						t3 := m._redlock_lock_held(v3)
+						mem = m.memory
+						if t3 == 0 {
+							goto l2
+						}
+						goto l0
 					}
-					t2 := m._redlock_lock_held(v2)
+				l1:
+					t4 := int32(load32(mem, uint64(uint32(v0))+4))
+					t5 := m._redlock_semaphore_held(t4)
 					mem = m.memory
-					if t2 == 0 {
-						goto l2
+					if t5 != 0 {
+						goto l0
 					}
-					goto l0
 				}
-			l1:
-				t3 := int32(load32(mem, uint64(uint32(v0))+4))
-				t4 := m._redlock_semaphore_held(t3)
+			l2:
+				t6 := int32(load32(mem, uint64(uint32(i32(0)))+60436))
+				_ = m._rlk_cluster_deliver(t6 + i32(256))
 				mem = m.memory
-				if t4 != 0 {
-					goto l0
+				t8 := int32(load32(mem, uint64(uint32(v0))+56))
+				v3 = t8
+				if v3 != 0 {
+					goto l3
 				}
 			}
-		l2:
-			t5 := int32(load32(mem, uint64(uint32(i32(0)))+58420))
-			_ = m._rlk_cluster_deliver(t5 + i32(256))
-			mem = m.memory
-			t7 := int32(load32(mem, uint64(uint32(v0))+56))
-			v2 = t7
-			if v2 != 0 {
-				goto l3
+		l0:
+			{
+				t9 := int32(load32(mem, uint32(v0)))
+				v3 = t9
+				if v3 == 0 {
+					goto l4
+				}
+				switch v1 {
+				case 0:
+					t10 := int64(load64(mem, uint64(uint32(v0))+16))
+					t11 := m._redlock_acquire(v3, t10, i32(140), v0)
+					mem = m.memory
+					v3 = t11
+					goto l8
+				case 1:
+					t12 := m._redlock_extend(v3, i32(141), v0)
+					mem = m.memory
+					v3 = t12
+					goto l8
+				default:
+					t13 := m._redlock_release(v3, i32(142), v0)
+					mem = m.memory
+					v3 = t13
+					goto l8
+				}
 			}
-		}
-	l0:
-		{
-			t8 := int32(load32(mem, uint32(v0)))
-			v2 = t8
-			if v2 == 0 {
-				goto l4
-			}
+		l4:
 			switch v1 {
 			case 0:
-				t9 := int64(load64(mem, uint64(uint32(v0))+16))
-				t10 := m._redlock_acquire(v2, t9, i32(139), v0)
+				t14 := int32(load32(mem, uint64(uint32(v0))+4))
+				t15 := int64(load64(mem, uint64(uint32(v0))+16))
+				t16 := m._redlock_semaphore_acquire(t14, t15, i32(143), v0)
 				mem = m.memory
-				v2 = t10
+				v3 = t16
 				goto l8
 			case 1:
-				t11 := m._redlock_extend(v2, i32(140), v0)
+				t17 := int32(load32(mem, uint64(uint32(v0))+4))
+				t18 := m._redlock_semaphore_extend(t17, i32(144), v0)
 				mem = m.memory
-				v2 = t11
+				v3 = t18
 				goto l8
 			default:
-				t12 := m._redlock_release(v2, i32(141), v0)
+				t19 := int32(load32(mem, uint64(uint32(v0))+4))
+				t20 := m._redlock_semaphore_release(t19, i32(145), v0)
 				mem = m.memory
-				v2 = t12
-				goto l8
+				v3 = t20
 			}
+		l8:
+			if v3 == 0 {
+				goto l12
+			}
+		l3:
+			t21 := int32(load32(mem, uint64(uint32(i32(0)))+60436))
+			t22 := m._rlk_drain_strerror(t21, v3)
+			mem = m.memory
+			store32(mem, uint32(v2), uint32(t22))
+			t23 := m._rlk_error(i32(59408), v3, i32(17236), v2)
+			mem = m.memory
+			v3 = t23
+			goto l13
 		}
-	l4:
+	l12:
+		t24 := int32(load32(mem, uint64(uint32(v0))+24))
+		store32(mem, uint64(uint32(v0))+24, uint32(t24+i32(1)))
+		v3 = i32(0)
 		switch v1 {
-		case 0:
-			t13 := int32(load32(mem, uint64(uint32(v0))+4))
-			t14 := int64(load64(mem, uint64(uint32(v0))+16))
-			t15 := m._redlock_semaphore_acquire(t13, t14, i32(142), v0)
-			mem = m.memory
-			v2 = t15
-			goto l8
-		case 1:
-			t16 := int32(load32(mem, uint64(uint32(v0))+4))
-			t17 := m._redlock_semaphore_extend(t16, i32(143), v0)
-			mem = m.memory
-			v2 = t17
-			goto l8
 		default:
-			t18 := int32(load32(mem, uint64(uint32(v0))+4))
-			t19 := m._redlock_semaphore_release(t18, i32(144), v0)
-			mem = m.memory
-			v2 = t19
-		}
-	l8:
-		if v2 == 0 {
-			t21 := int32(load32(mem, uint64(uint32(v0))+24))
-			store32(mem, uint64(uint32(v0))+24, uint32(t21+i32(1)))
-			switch v1 {
-			default:
-				goto l14
-			case 0:
-				t22 := int32(mem[uint64(uint32(v0))+30])
-				if t22 != 0 {
-					goto l14
-				}
-				m._rlk_waiter_add(v0 + i32(32))
-				mem = m.memory
-				return i32(0)
-			case 2:
-				store32(mem, uint64(uint32(v0))+56, uint32(i32(-3)))
+			goto l13
+		case 0:
+			t25 := int32(mem[uint64(uint32(v0))+30])
+			if t25 != 0 {
+				goto l13
 			}
-		l14:
-			return i32(0)
+			m._rlk_waiter_add(v0 + i32(32))
+			mem = m.memory
+			goto l13
+		case 2:
+			store32(mem, uint64(uint32(v0))+56, uint32(i32(-3)))
 		}
-	l3:
-		t20 := m._rlk_error_of_status(i32(57392), v2)
-		mem = m.memory
-		return t20
 	}
+l13:
+	m.___stack_pointer = v2 + i32(16)
+	return v3
 }
-func (m *Module) fn756(v0, v1, v2, v3 int32) {
+func (m *Module) fn778(v0, v1, v2, v3 int32) {
 	mem := m.memory
 	t0 := int32(load32(mem, uint64(uint32(v3))+24))
 	store32(mem, uint64(uint32(v3))+24, uint32(t0+i32(-1)))
@@ -67354,7 +69454,7 @@ func (m *Module) fn756(v0, v1, v2, v3 int32) {
 		m._rlk_notify(t4, i32(0), v1, v2)
 	}
 }
-func (m *Module) fn757(v0, v1, v2, v3 int32) {
+func (m *Module) fn779(v0, v1, v2, v3 int32) {
 	var v4 int32
 	mem := m.memory
 	t0 := int32(load32(mem, uint64(uint32(v3))+24))
@@ -67384,8 +69484,8 @@ func (m *Module) fn757(v0, v1, v2, v3 int32) {
 				goto l2
 			}
 			mem[uint64(uint32(v3))+28] = byte(i32(1))
-			store32(mem, uint64(uint32(v3))+64, uint32(i32(58424)))
-			t4 := int32(load32(mem, uint64(uint32(i32(0)))+58424))
+			store32(mem, uint64(uint32(v3))+64, uint32(i32(60440)))
+			t4 := int32(load32(mem, uint64(uint32(i32(0)))+60440))
 			t5 := v3
 			v4 = t4
 			store32(mem, uint64(uint32(t5))+60, uint32(v4))
@@ -67394,14 +69494,14 @@ func (m *Module) fn757(v0, v1, v2, v3 int32) {
 			}
 			store32(mem, uint64(uint32(v4))+64, uint32(v3+i32(60)))
 		l3:
-			store32(mem, uint64(uint32(i32(0)))+58424, uint32(v3))
+			store32(mem, uint64(uint32(i32(0)))+60440, uint32(v3))
 		}
 	l2:
 		t6 := int32(load32(mem, uint64(uint32(v3))+8))
 		m._rlk_notify(t6, i32(1), v1, v2)
 	}
 }
-func (m *Module) fn758(v0, v1, v2, v3 int32) {
+func (m *Module) fn780(v0, v1, v2, v3 int32) {
 	var v4 int32
 	mem := m.memory
 	t0 := int32(load32(mem, uint64(uint32(v3))+24))
@@ -67493,8 +69593,8 @@ func (m *Module) _on_extended_permit(v0, v1, v2, v3 int32) {
 				goto l2
 			}
 			mem[uint64(uint32(v3))+28] = byte(i32(1))
-			store32(mem, uint64(uint32(v3))+64, uint32(i32(58424)))
-			t4 := int32(load32(mem, uint64(uint32(i32(0)))+58424))
+			store32(mem, uint64(uint32(v3))+64, uint32(i32(60440)))
+			t4 := int32(load32(mem, uint64(uint32(i32(0)))+60440))
 			t5 := v3
 			v4 = t4
 			store32(mem, uint64(uint32(t5))+60, uint32(v4))
@@ -67503,7 +69603,7 @@ func (m *Module) _on_extended_permit(v0, v1, v2, v3 int32) {
 			}
 			store32(mem, uint64(uint32(v4))+64, uint32(v3+i32(60)))
 		l3:
-			store32(mem, uint64(uint32(i32(0)))+58424, uint32(v3))
+			store32(mem, uint64(uint32(i32(0)))+60440, uint32(v3))
 		}
 	l2:
 		t6 := int32(load32(mem, uint64(uint32(v3))+8))
@@ -67552,40 +69652,79 @@ l0:
 	_ = m._redlock_semaphore_cancel(t2)
 }
 func (m *Module) Xexpire(v0 int32) {
-	var v1 int32
+	var v1, v2, v3, v4 int32
+	t0 := m.___stack_pointer
+	v1 = t0 - i32(112)
+	m.___stack_pointer = v1
 	mem := m.memory
 	{
-		t0 := int32(load32(mem, uint32(v0)))
-		v1 = t0
-		if v1 == 0 {
-			goto l0
-		}
 		{
-			p1 := i32(0)
-			if v1 != 0 {
-				p1 = v1 + i32(80)
+			t1 := int32(load32(mem, uint32(v0)))
+			v2 = t1
+			if v2 == 0 {
+				goto l0
 			}
-			v0 = p1
-			t2 := int32(mem[uint64(uint32(v0))+212])
-			if uint32((t2+i32(-1))&i32(255)) > uint32(i32(3)) {
-				goto l1
+			{
+				{
+					{
+						p2 := i32(0)
+						if v2 != 0 {
+							p2 = v2 + i32(80)
+						}
+						v3 = p2
+						t3 := int32(mem[uint64(uint32(v3))+212])
+						v4 = t3
+						if v4 != i32(1) {
+							goto l1
+						}
+						t4 := m._rlk_wait_why(v2, v1+i32(8))
+						mem = m.memory
+						v2 = t4
+						goto l2
+					}
+				l1:
+					if uint32((v4+i32(-1))&i32(255)) > uint32(i32(3)) {
+						goto l3
+					}
+					t5 := int32(mem[uint32(v3+i32(158))])
+					p6 := i32(0)
+					if t5 == i32(251) {
+						p6 = i32(-5)
+					}
+					v2 = p6
+				}
+			l2:
+				{
+					if uint32(v2+i32(5)) > uint32(i32(1)) {
+						goto l4
+					}
+					t8 := v3
+					p7 := v2
+					if v2 == i32(-4) {
+						p7 = i32(-6)
+					}
+					m._rlk_lock_end(t8, p7)
+					mem = m.memory
+					goto l5
+				}
+			l4:
+				t9 := int32(load32(mem, uint32(v0)))
+				v2 = t9
+				if v2 == 0 {
+					goto l0
+				}
 			}
-			t3 := int32(mem[uint32(v0+i32(158))])
-			if t3 != i32(251) {
-				goto l1
-			}
-			m._rlk_lock_end(v0, i32(-5))
+		l3:
+			_ = m._redlock_cancel(v2)
 			mem = m.memory
-			return
+			goto l5
 		}
-	l1:
-		_ = m._redlock_cancel(v1)
-		mem = m.memory
-		return
+	l0:
+		t11 := int32(load32(mem, uint64(uint32(v0))+4))
+		_ = m._redlock_semaphore_cancel(t11)
 	}
-l0:
-	t5 := int32(load32(mem, uint64(uint32(v0))+4))
-	_ = m._redlock_semaphore_cancel(t5)
+l5:
+	m.___stack_pointer = v1 + i32(112)
 }
 func (m *Module) Xleave(v0 int32) int32 {
 	var v1 int32
@@ -67611,7 +69750,7 @@ func (m *Module) Xleave(v0 int32) int32 {
 			if t2 != 0 {
 				goto l2
 			}
-			t3 := int32(load32(mem, uint64(uint32(i32(0)))+58420))
+			t3 := int32(load32(mem, uint64(uint32(i32(0)))+60436))
 			_ = m._rlk_cluster_deliver(t3 + i32(256))
 			mem = m.memory
 			t5 := int32(load32(mem, uint64(uint32(v0))+56))
@@ -67626,7 +69765,7 @@ func (m *Module) Xleave(v0 int32) int32 {
 		v1 = t7
 	}
 l1:
-	t8 := m._rlk_error_of_status(i32(57392), v1)
+	t8 := m._rlk_error_of_status(i32(59408), v1)
 	return t8
 }
 func (m *Module) Xdrop(v0 int32) {
@@ -67762,7 +69901,7 @@ func (m *Module) Xtoken(v0 int32) int32 {
 	}
 }
 func _rlk_loop() int32 {
-	return i32(58428)
+	return i32(60444)
 }
 func (m *Module) _uv_prepare_init(v0, v1 int32) int32 {
 	store32(m.memory, uint64(uint32(v1))+4, uint32(v0))
@@ -67816,7 +69955,7 @@ func (m *Module) _uv_poll_init_socket(v0, v1, v2 int32) int32 {
 	v3 = i32(0)
 	store32(mem, uint64(uint32(v1))+24, uint32(i32(0)))
 	store32(mem, uint64(uint32(v1))+20, uint32(v2))
-	store32(mem, uint32(v2<<2+i32(58448)), uint32(v1))
+	store32(mem, uint32(v2<<2+i32(60464)), uint32(v1))
 l0:
 	return v3
 }
@@ -67866,7 +70005,7 @@ l1:
 	v3 = i32(-1024)
 l7:
 	{
-		v4 = v3 + i32(59472)
+		v4 = v3 + i32(61488)
 		t4 := int32(load32(mem, uint32(v4)))
 		if t4 != v0 {
 			goto l3
@@ -67875,7 +70014,7 @@ l7:
 	}
 l3:
 	{
-		v4 = v3 + i32(59476)
+		v4 = v3 + i32(61492)
 		t5 := int32(load32(mem, uint32(v4)))
 		if t5 != v0 {
 			goto l4
@@ -67884,7 +70023,7 @@ l3:
 	}
 l4:
 	{
-		v4 = v3 + i32(59480)
+		v4 = v3 + i32(61496)
 		t6 := int32(load32(mem, uint32(v4)))
 		if t6 != v0 {
 			goto l5
@@ -67893,7 +70032,7 @@ l4:
 	}
 l5:
 	{
-		v4 = v3 + i32(59484)
+		v4 = v3 + i32(61500)
 		t7 := int32(load32(mem, uint32(v4)))
 		if t7 != v0 {
 			goto l6
@@ -67922,7 +70061,7 @@ func (m *Module) Xready(v0, v1 int32) int32 {
 			goto l0
 		}
 		{
-			t0 := int32(load32(mem, uint32(v0<<2+i32(58448))))
+			t0 := int32(load32(mem, uint32(v0<<2+i32(60464))))
 			v3 = t0
 			if v3 != 0 {
 				goto l1
@@ -67952,7 +70091,7 @@ func (m *Module) Xflush() float64 {
 	var v0, v1, v2 int32
 	mem := m.memory
 	{
-		t0 := int32(load32(mem, uint64(uint32(i32(0)))+58428))
+		t0 := int32(load32(mem, uint64(uint32(i32(0)))+60444))
 		v0 = t0
 		if v0 == 0 {
 			goto l0
@@ -67963,14 +70102,14 @@ func (m *Module) Xflush() float64 {
 	}
 l0:
 	{
-		t2 := int32(load32(mem, uint64(uint32(i32(0)))+58440))
+		t2 := int32(load32(mem, uint64(uint32(i32(0)))+60456))
 		v0 = t2
 		if v0 == 0 {
 			goto l1
 		}
 	l4:
 		{
-			store32(mem, uint64(uint32(i32(0)))+58440, uint32(i32(0)))
+			store32(mem, uint64(uint32(i32(0)))+60456, uint32(i32(0)))
 		l3:
 			{
 				t3 := int32(load32(mem, uint64(uint32(v0))+12))
@@ -67990,7 +70129,7 @@ l0:
 					goto l3
 				}
 			}
-			t5 := int32(load32(mem, uint64(uint32(i32(0)))+58440))
+			t5 := int32(load32(mem, uint64(uint32(i32(0)))+60456))
 			v0 = t5
 			if v0 != 0 {
 				goto l4
@@ -67999,7 +70138,7 @@ l0:
 	}
 l1:
 	{
-		t6 := int32(load32(mem, uint64(uint32(i32(0)))+0xe444))
+		t6 := int32(load32(mem, uint64(uint32(i32(0)))+60452))
 		v0 = t6
 		if v0 != 0 {
 			t7 := math.Float64frombits(load64(mem, uint64(uint32(v0))+24))
@@ -68014,7 +70153,7 @@ func (m *Module) Xturn() float64 {
 	var v2, v3 int32
 	mem := m.memory
 	{
-		t0 := int32(load32(mem, uint64(uint32(i32(0)))+0xe444))
+		t0 := int32(load32(mem, uint64(uint32(i32(0)))+60452))
 		v0 = t0
 		if v0 == 0 {
 			goto l0
@@ -68036,7 +70175,7 @@ func (m *Module) Xturn() float64 {
 	}
 l0:
 	{
-		t4 := int32(load32(mem, uint64(uint32(i32(0)))+58432))
+		t4 := int32(load32(mem, uint64(uint32(i32(0)))+60448))
 		v0 = t4
 		if v0 == 0 {
 			goto l1
@@ -68047,7 +70186,7 @@ l0:
 	}
 l1:
 	{
-		t6 := int32(load32(mem, uint64(uint32(i32(0)))+58428))
+		t6 := int32(load32(mem, uint64(uint32(i32(0)))+60444))
 		v0 = t6
 		if v0 == 0 {
 			goto l2
@@ -68058,14 +70197,14 @@ l1:
 	}
 l2:
 	{
-		t8 := int32(load32(mem, uint64(uint32(i32(0)))+58440))
+		t8 := int32(load32(mem, uint64(uint32(i32(0)))+60456))
 		v0 = t8
 		if v0 == 0 {
 			goto l3
 		}
 	l6:
 		{
-			store32(mem, uint64(uint32(i32(0)))+58440, uint32(i32(0)))
+			store32(mem, uint64(uint32(i32(0)))+60456, uint32(i32(0)))
 		l5:
 			{
 				t9 := int32(load32(mem, uint64(uint32(v0))+12))
@@ -68085,7 +70224,7 @@ l2:
 					goto l5
 				}
 			}
-			t11 := int32(load32(mem, uint64(uint32(i32(0)))+58440))
+			t11 := int32(load32(mem, uint64(uint32(i32(0)))+60456))
 			v0 = t11
 			if v0 != 0 {
 				goto l6
@@ -68094,7 +70233,7 @@ l2:
 	}
 l3:
 	{
-		t12 := int32(load32(mem, uint64(uint32(i32(0)))+0xe444))
+		t12 := int32(load32(mem, uint64(uint32(i32(0)))+60452))
 		v0 = t12
 		if v0 != 0 {
 			t13 := math.Float64frombits(load64(mem, uint64(uint32(v0))+24))
@@ -68115,7 +70254,7 @@ func (m *Module) _rlk_socket_send(v0, v1, v2 int32) int32 {
 		if t0 == 0 {
 			goto l0
 		}
-		store32(m.memory, uint32(m.___tls_base+i32(60200)), uint32(i32(29)))
+		store32(m.memory, uint32(m.___tls_base+i32(62216)), uint32(i32(29)))
 		v2 = i32(-1)
 	}
 l0:
@@ -68183,13 +70322,13 @@ func (m *Module) _redisNetRead(v0, v1, v2 int32) int32 {
 			goto l0
 		case 6:
 			store32(mem, uint64(uint32(v0))+4, uint32(i32(3)))
-			t2 := int64(load64(mem, uint64(uint32(i32(0)))+28197))
+			t2 := int64(load64(mem, uint64(uint32(i32(0)))+29063))
 			store64(mem, uint64(uint32(v0))+8, uint64(t2))
-			t3 := int64(load64(mem, uint64(uint32(i32(0)))+28205))
+			t3 := int64(load64(mem, uint64(uint32(i32(0)))+29071))
 			store64(mem, uint32(v0+i32(16)), uint64(t3))
-			t4 := int64(load64(mem, uint64(uint32(i32(0)))+28213))
+			t4 := int64(load64(mem, uint64(uint32(i32(0)))+29079))
 			store64(mem, uint32(v0+i32(24)), uint64(t4))
-			t5 := int64(load64(mem, uint64(uint32(i32(0)))+28218))
+			t5 := int64(load64(mem, uint64(uint32(i32(0)))+29084))
 			store64(mem, uint32(v0+i32(29)), uint64(t5))
 			goto l3
 		default:
@@ -68291,12 +70430,12 @@ func _redisSetTcpNoDelay(v0 int32) int32 {
 }
 func (m *Module) XoptionName(v0 int32) int32 {
 	var v1 int32
-	v1 = i32(48015)
+	v1 = i32(49903)
 	{
 		if uint32(v0) > uint32(i32(39)) {
 			goto l0
 		}
-		t0 := int32(load32(m.memory, uint32(v0<<4+i32(53744))))
+		t0 := int32(load32(m.memory, uint32(v0<<4+i32(55760))))
 		v1 = t0
 	}
 l0:
@@ -68310,29 +70449,29 @@ func (m *Module) XoptionOfLock(v0 int32) int32 {
 	return p0
 }
 func (m *Module) Xbegin() {
-	memory_zero(m.memory, uint32(i32(59472)), uint32(i32(224)))
-	m._redlock_options_init_sized(i32(59472), i32(128))
-	m._redlock_lock_options_init_sized(i32(59608), i32(72))
-	store64(m.memory, uint64(uint32(i32(0)))+59680, uint64(i64(-1)))
+	memory_zero(m.memory, uint32(i32(61488)), uint32(i32(224)))
+	m._redlock_options_init_sized(i32(61488), i32(128))
+	m._redlock_lock_options_init_sized(i32(61624), i32(72))
+	store64(m.memory, uint64(uint32(i32(0)))+61696, uint64(i64(-1)))
 }
 func (m *Module) Xexpected(v0 int32) int32 {
 	var v1 int32
-	v1 = i32(32724)
+	v1 = i32(33604)
 	mem := m.memory
 	{
-		t0 := int32(load32(mem, uint32(v0<<4+i32(53748))))
+		t0 := int32(load32(mem, uint32(v0<<4+i32(55764))))
 		switch t0 {
 		case 1:
-			return i32(43392)
+			return i32(45247)
 		case 4:
-			t1 := int32(load32(mem, uint64(uint32(i32(51920)+v0*i32(60)))+56))
+			t1 := int32(load32(mem, uint64(uint32(i32(53936)+v0*i32(60)))+56))
 			return t1
 		case 2:
-			return i32(30772)
+			return i32(31616)
 		case 5:
-			return i32(28186)
+			return i32(28901)
 		default:
-			v1 = i32(10402)
+			v1 = i32(10416)
 			fallthrough
 		case 0:
 			return v1
@@ -68348,7 +70487,7 @@ func (m *Module) XsetText(v0, v1, v2 int32) int32 {
 				goto l0
 			}
 			v3 = i32(0)
-			t0 := m._rlk_option_parse(v0, i32(59472), v1, i32(0), i32(145))
+			t0 := m._rlk_option_parse(v0, i32(61488), v1, i32(0), i32(146))
 			mem = m.memory
 			if t0 == 0 {
 				goto l1
@@ -68358,23 +70497,23 @@ func (m *Module) XsetText(v0, v1, v2 int32) int32 {
 		if int32(i64_shr_u(i64(0x40000031f), int64(uint32(v0))))&i32(1) != 0 {
 			goto l2
 		}
-		v3 = i32(32724)
+		v3 = i32(33604)
 		{
-			t1 := int32(load32(mem, uint32(v0<<4+i32(53748))))
+			t1 := int32(load32(mem, uint32(v0<<4+i32(55764))))
 			switch t1 {
 			case 0:
 				goto l1
 			case 1:
-				return i32(43392)
+				return i32(45247)
 			case 4:
-				t2 := int32(load32(mem, uint64(uint32(i32(51920)+v0*i32(60)))+56))
+				t2 := int32(load32(mem, uint64(uint32(i32(53936)+v0*i32(60)))+56))
 				return t2
 			case 2:
-				return i32(30772)
+				return i32(31616)
 			case 5:
-				return i32(28186)
+				return i32(28901)
 			default:
-				return i32(10402)
+				return i32(10416)
 			}
 		}
 	l2:
@@ -68382,10 +70521,10 @@ func (m *Module) XsetText(v0, v1, v2 int32) int32 {
 			if v0 != i32(34) {
 				goto l8
 			}
-			store32(mem, uint64(uint32(i32(0)))+59640, uint32(v2))
+			store32(mem, uint64(uint32(i32(0)))+61656, uint32(v2))
 			goto l9
 		l8:
-			v3 = i32(27260)
+			v3 = i32(27975)
 			t3 := m._strlen(v1)
 			mem = m.memory
 			if t3 != v2 {
@@ -68393,8 +70532,8 @@ func (m *Module) XsetText(v0, v1, v2 int32) int32 {
 			}
 		}
 	l9:
-		t4 := int32(load32(mem, uint32(v0<<4+i32(53752))))
-		store32(mem, uint32(t4+i32(59472)), uint32(v1))
+		t4 := int32(load32(mem, uint32(v0<<4+i32(55768))))
+		store32(mem, uint32(t4+i32(61488)), uint32(v1))
 		v3 = i32(0)
 	}
 l1:
@@ -68434,23 +70573,23 @@ func (m *Module) XsetNumber(v0 int32, v1 float64) int32 {
 		if int32(i64_shr_u(i64(0x60e00000c0), v3))&i32(1) != 0 {
 			goto l0
 		}
-		v6 = i32(32724)
+		v6 = i32(33604)
 		{
-			t6 := int32(load32(mem, uint32(v0<<4+i32(53748))))
+			t6 := int32(load32(mem, uint32(v0<<4+i32(55764))))
 			switch t6 {
 			case 0:
 				goto l1
 			case 1:
-				return i32(43392)
+				return i32(45247)
 			case 4:
-				t7 := int32(load32(mem, uint64(uint32(i32(51920)+v0*i32(60)))+56))
+				t7 := int32(load32(mem, uint64(uint32(i32(53936)+v0*i32(60)))+56))
 				return t7
 			case 2:
-				return i32(30772)
+				return i32(31616)
 			case 5:
-				return i32(28186)
+				return i32(28901)
 			default:
-				return i32(10402)
+				return i32(10416)
 			}
 		}
 	l0:
@@ -68459,7 +70598,7 @@ func (m *Module) XsetNumber(v0 int32, v1 float64) int32 {
 		}
 		v6 = i32(0)
 		{
-			t8 := int32(load32(mem, uint32(v0<<4+i32(53752))))
+			t8 := int32(load32(mem, uint32(v0<<4+i32(55768))))
 			v7 = t8
 			switch v7 + i32(-200) {
 			case 0, 8:
@@ -68483,33 +70622,33 @@ func (m *Module) XsetNumber(v0 int32, v1 float64) int32 {
 			goto l10
 		}
 	l9:
-		v6 = i32(27499)
+		v6 = i32(28214)
 		if v4 < v1 {
 			goto l1
 		}
-		v6 = i32(32724)
+		v6 = i32(33604)
 		{
-			t9 := int32(load32(mem, uint32(v0<<4+i32(53748))))
+			t9 := int32(load32(mem, uint32(v0<<4+i32(55764))))
 			switch t9 {
 			case 0:
 				goto l1
 			case 1:
-				return i32(43392)
+				return i32(45247)
 			case 4:
-				t10 := int32(load32(mem, uint64(uint32(i32(51920)+v0*i32(60)))+56))
+				t10 := int32(load32(mem, uint64(uint32(i32(53936)+v0*i32(60)))+56))
 				return t10
 			case 2:
-				return i32(30772)
+				return i32(31616)
 			case 5:
-				return i32(28186)
+				return i32(28901)
 			default:
-				return i32(10402)
+				return i32(10416)
 			}
 		}
 	l10:
-		t11 := int32(load32(mem, uint32(v0<<4+i32(53752))))
-		t12 := int32(load32(mem, uint32(v0<<4+i32(53756))))
-		memory_copy(mem, uint32(t11+i32(59472)), uint32(v2+i32(8)), uint32(t12))
+		t11 := int32(load32(mem, uint32(v0<<4+i32(55768))))
+		t12 := int32(load32(mem, uint32(v0<<4+i32(55772))))
+		memory_copy(mem, uint32(t11+i32(61488)), uint32(v2+i32(8)), uint32(t12))
 		v6 = i32(0)
 	}
 l1:
@@ -68517,25 +70656,25 @@ l1:
 }
 func (m *Module) XsetFlag(v0, v1 int32) int32 {
 	var v2, v3 int32
-	v2 = i32(32724)
+	v2 = i32(33604)
 	mem := m.memory
 	{
 		v3 = v0 << 4
-		t0 := int32(load32(mem, uint32(v3+i32(53748))))
+		t0 := int32(load32(mem, uint32(v3+i32(55764))))
 		switch t0 {
 		case 1:
-			return i32(43392)
+			return i32(45247)
 		case 4:
-			t1 := int32(load32(mem, uint64(uint32(i32(51920)+v0*i32(60)))+56))
+			t1 := int32(load32(mem, uint64(uint32(i32(53936)+v0*i32(60)))+56))
 			return t1
 		case 5:
-			return i32(28186)
+			return i32(28901)
 		default:
-			return i32(10402)
+			return i32(10416)
 		case 2:
 			v2 = i32(0)
-			t2 := int32(load32(mem, uint32(v3+i32(53752))))
-			t3 := t2 + i32(59472)
+			t2 := int32(load32(mem, uint32(v3+i32(55768))))
+			t3 := t2 + i32(61488)
 			var p4 int32
 			if v1 != i32(0) {
 				p4 = 1
@@ -68549,24 +70688,24 @@ func (m *Module) XsetFlag(v0, v1 int32) int32 {
 }
 func (m *Module) XsetFunction(v0 int32) int32 {
 	var v1, v2 int32
-	v1 = i32(32724)
+	v1 = i32(33604)
 	mem := m.memory
 	{
 		v2 = v0 << 4
-		t0 := int32(load32(mem, uint32(v2+i32(53748))))
+		t0 := int32(load32(mem, uint32(v2+i32(55764))))
 		switch t0 {
 		case 1:
-			return i32(43392)
+			return i32(45247)
 		case 4:
-			t1 := int32(load32(mem, uint64(uint32(i32(51920)+v0*i32(60)))+56))
+			t1 := int32(load32(mem, uint64(uint32(i32(53936)+v0*i32(60)))+56))
 			return t1
 		case 2:
-			return i32(30772)
+			return i32(31616)
 		default:
-			return i32(10402)
+			return i32(10416)
 		case 5:
-			t2 := int32(load32(mem, uint32(v2+i32(53752))))
-			mem[uint32(t2+i32(59472))] = byte(i32(1))
+			t2 := int32(load32(mem, uint32(v2+i32(55768))))
+			mem[uint32(t2+i32(61488))] = byte(i32(1))
 			v1 = i32(0)
 			fallthrough
 		case 0:
@@ -68585,7 +70724,7 @@ func (m *Module) XmessageOption(v0 int32) int32 {
 		if v2 != i32(24) {
 			goto l0
 		}
-		t2 := m._rlk_reason_about(v0, i32(14499))
+		t2 := m._rlk_reason_about(v0, i32(14768))
 		p3 := i32(-1)
 		if t2 != 0 {
 			p3 = i32(24)
@@ -68612,7 +70751,7 @@ func (m *Module) XmessageReason(v0 int32) int32 {
 			goto l1
 		}
 	l0:
-		t3 := m._rlk_reason_about(v0, i32(14499))
+		t3 := m._rlk_reason_about(v0, i32(14768))
 		v0 = t3
 	}
 l1:
@@ -68663,9 +70802,9 @@ l0:
 	return v3
 }
 func (m *Module) _rlk_resolver_close(v0 int32) {
-	m._uv_close(v0, i32(146))
+	m._uv_close(v0, i32(147))
 }
-func (m *Module) fn813(v0 int32) {
+func (m *Module) fn835(v0 int32) {
 	var v1 int32
 	mem := m.memory
 	t0 := int32(load32(mem, uint64(uint32(v0))+16))
@@ -68751,7 +70890,7 @@ func (m *Module) Xresolved(v0, v1, v2 int32) {
 				goto l2
 			}
 			store32(mem, uint32(v3), uint32(v1))
-			_ = m._snprintf(v0+i32(1036), i32(128), i32(16745), v3)
+			_ = m._snprintf(v0+i32(1036), i32(128), i32(17236), v3)
 			mem = m.memory
 			t5 := v0 + i32(1164)
 			var p6 int32
@@ -68797,7 +70936,7 @@ func (m *Module) _clock_gettime(v0, v1 int32) int32 {
 	var v3 int64
 	{
 		{
-			if v0 != i32(54388) {
+			if v0 != i32(56404) {
 				goto l0
 			}
 			t0 := m._host_wall()
@@ -68860,7 +70999,7 @@ func (m *Module) _rlk_environment_forget() {
 	m._free(v0)
 }
 func (m *Module) _rlk_process_note(v0 int32) {
-	store32(m.memory, uint32(v0), uint32(i32(54384)))
+	store32(m.memory, uint32(v0), uint32(i32(56400)))
 	t0 := m._host_process()
 	store32(m.memory, uint64(uint32(v0))+4, uint32(t0))
 }
@@ -68892,7 +71031,7 @@ func (m *Module) ___assert_fail(v0, v1, v2, v3 int32) {
 	store32(mem, uint64(uint32(v4))+4, uint32(v1))
 	store32(mem, uint64(uint32(v4))+8, uint32(v2))
 	store32(mem, uint64(uint32(v4))+12, uint32(v3))
-	_ = m._snprintf(v4+i32(16), i32(256), i32(45179), v4)
+	_ = m._snprintf(v4+i32(16), i32(256), i32(47056), v4)
 	m._host_fail(v4 + i32(16))
 	panic("unreachable")
 }
@@ -68963,7 +71102,7 @@ func (m *Module) _rlk_tls_explain(v0, v1, v2, v3 int32) int32 {
 		mem = m.memory
 		v0 = t3
 		store32(mem, uint32(v4), uint32(v5))
-		m._rlk_node_error_set(v3, v0, i32(16722), v4)
+		m._rlk_node_error_set(v3, v0, i32(17213), v4)
 		v5 = i32(1)
 	}
 l0:
@@ -68989,27 +71128,27 @@ func (m *Module) _rlk_tls_waits(v0 int32) int32 {
 func (m *Module) _rlk_waiter_add(v0 int32) {
 	var v1 int32
 	mem := m.memory
-	t0 := int32(load32(mem, uint64(uint32(i32(0)))+59696))
+	t0 := int32(load32(mem, uint64(uint32(i32(0)))+61712))
 	store32(mem, uint64(uint32(v0))+20, uint32(t0))
 	{
-		t1 := int32(load32(mem, uint64(uint32(i32(0)))+59700))
+		t1 := int32(load32(mem, uint64(uint32(i32(0)))+61716))
 		v1 = t1
 		if v1 != 0 {
 			goto l0
 		}
-		t2 := int32(load32(mem, uint64(uint32(i32(0)))+58420))
+		t2 := int32(load32(mem, uint64(uint32(i32(0)))+60436))
 		t3 := m._rlk_clock_us()
 		mem = m.memory
-		m._rlk_timer_set(t2+i32(352), i32(57232), t3+i64(1000000))
+		m._rlk_timer_set(t2+i32(352), i32(59248), t3+i64(1000000))
 		mem = m.memory
-		t4 := int32(load32(mem, uint64(uint32(i32(0)))+59700))
+		t4 := int32(load32(mem, uint64(uint32(i32(0)))+61716))
 		v1 = t4
 	}
 l0:
 	store32(mem, uint32(v0), uint32(v1))
-	store32(mem, uint64(uint32(v0))+4, uint32(i32(59700)))
+	store32(mem, uint64(uint32(v0))+4, uint32(i32(61716)))
 	{
-		t5 := int32(load32(mem, uint64(uint32(i32(0)))+59700))
+		t5 := int32(load32(mem, uint64(uint32(i32(0)))+61716))
 		v1 = t5
 		if v1 == 0 {
 			goto l1
@@ -69017,7 +71156,7 @@ l0:
 		store32(mem, uint64(uint32(v1))+4, uint32(v0))
 	}
 l1:
-	store32(mem, uint64(uint32(i32(0)))+59700, uint32(v0))
+	store32(mem, uint64(uint32(i32(0)))+61716, uint32(v0))
 }
 func (m *Module) _rlk_waiter_remove(v0 int32) {
 	var v1 int32
@@ -69041,32 +71180,32 @@ func (m *Module) _rlk_waiter_remove(v0 int32) {
 		}
 	l1:
 		store32(mem, uint64(uint32(v0))+4, uint32(i32(0)))
-		t4 := int32(load32(mem, uint64(uint32(i32(0)))+59700))
+		t4 := int32(load32(mem, uint64(uint32(i32(0)))+61716))
 		if t4 != 0 {
 			return
 		}
-		t5 := int32(load32(mem, uint64(uint32(i32(0)))+58420))
-		m._rlk_timer_stop(t5+i32(352), i32(57232))
+		t5 := int32(load32(mem, uint64(uint32(i32(0)))+60436))
+		m._rlk_timer_stop(t5+i32(352), i32(59248))
 	}
 }
-func (m *Module) fn845(v0 int32, v1 int64) {
+func (m *Module) fn867(v0 int32, v1 int64) {
 	var v2, v3, v4, v5, v6, v7, v8, v9, v10 int32
 	t0 := m.___stack_pointer
-	v2 = t0 - i32(96)
+	v2 = t0 - i32(112)
 	m.___stack_pointer = v2
 	mem := m.memory
-	t1 := int32(load32(mem, uint64(uint32(i32(0)))+59696))
-	store32(mem, uint64(uint32(i32(0)))+59696, uint32(t1+i32(1)))
-	t2 := int32(load32(mem, uint64(uint32(i32(0)))+58420))
+	t1 := int32(load32(mem, uint64(uint32(i32(0)))+61712))
+	store32(mem, uint64(uint32(i32(0)))+61712, uint32(t1+i32(1)))
+	t2 := int32(load32(mem, uint64(uint32(i32(0)))+60436))
 	m._rlk_timer_set(t2+i32(352), v0, v1+i64(1000000))
 	mem = m.memory
 	{
-		t3 := int32(load32(mem, uint64(uint32(i32(0)))+59700))
+		t3 := int32(load32(mem, uint64(uint32(i32(0)))+61716))
 		v0 = t3
 		if v0 == 0 {
 			goto l0
 		}
-		t4 := int32(load32(mem, uint64(uint32(i32(0)))+59696))
+		t4 := int32(load32(mem, uint64(uint32(i32(0)))+61712))
 		v3 = t4
 		v4 = i32(0)
 		{
@@ -69092,10 +71231,10 @@ func (m *Module) fn845(v0 int32, v1 int64) {
 					v6 = v0 + i32(8)
 				l3:
 					t8 := int32(load32(mem, uint32(v6)))
-					t9 := m._rlk_wait_why(t8, v2)
+					t9 := m._rlk_wait_why(t8, v2+i32(8))
 					mem = m.memory
 					v7 = t9
-					t10 := int32(load32(mem, uint64(uint32(i32(0)))+59696))
+					t10 := int32(load32(mem, uint64(uint32(i32(0)))+61712))
 					v3 = t10
 					if v7 == i32(-1) {
 						goto l1
@@ -69104,12 +71243,12 @@ func (m *Module) fn845(v0 int32, v1 int64) {
 						if uint32(v5) > uint32(i32(2)) {
 							goto l4
 						}
-						t11 := int32(load32(mem, uint32(v2)))
+						t11 := int32(load32(mem, uint64(uint32(v2))+8))
 						v8 = t11
 						if v8 == 0 {
 							goto l1
 						}
-						t12 := int32(load32(mem, uint64(uint32(v2))+8))
+						t12 := int32(load32(mem, uint64(uint32(v2))+16))
 						v5 = t12
 						t13 := int32(load32(mem, uint64(uint32(v5))+4))
 						if t13 == i32(7) {
@@ -69159,7 +71298,7 @@ func (m *Module) fn845(v0 int32, v1 int64) {
 			if v5 == 0 {
 				goto l0
 			}
-			t16 := int32(load32(mem, uint64(uint32(i32(0)))+59696))
+			t16 := int32(load32(mem, uint64(uint32(i32(0)))+61712))
 			t17 := int32(load32(mem, uint64(uint32(v5))+20))
 			v0 = t16 - t17
 			if uint32(v0) < uint32(i32(2)) {
@@ -69179,7 +71318,7 @@ func (m *Module) fn845(v0 int32, v1 int64) {
 			v6 = v5 + i32(8)
 		l10:
 			t20 := int32(load32(mem, uint32(v6)))
-			t21 := m._rlk_wait_why(t20, v2)
+			t21 := m._rlk_wait_why(t20, v2+i32(8))
 			mem = m.memory
 			v3 = t21
 			if v3 == i32(-1) {
@@ -69189,12 +71328,12 @@ func (m *Module) fn845(v0 int32, v1 int64) {
 				if uint32(v0) > uint32(i32(2)) {
 					goto l11
 				}
-				t22 := int32(load32(mem, uint32(v2)))
+				t22 := int32(load32(mem, uint64(uint32(v2))+8))
 				v7 = t22
 				if v7 == 0 {
 					goto l0
 				}
-				t23 := int32(load32(mem, uint64(uint32(v2))+8))
+				t23 := int32(load32(mem, uint64(uint32(v2))+16))
 				v0 = t23
 				t24 := int32(load32(mem, uint64(uint32(v0))+4))
 				if t24 == i32(7) {
@@ -69236,10 +71375,10 @@ func (m *Module) fn845(v0 int32, v1 int64) {
 		v5 = v0
 	l13:
 		t26 := int32(load32(mem, uint64(uint32(v5))+16))
-		m._rlk_notify(t26, i32(5), v7, v2)
+		m._rlk_notify(t26, i32(5), v7, v2+i32(8))
 	}
 l0:
-	m.___stack_pointer = v2 + i32(96)
+	m.___stack_pointer = v2 + i32(112)
 }
 func (m *Module) _malloc(v0 int32) int32 {
 	t0 := m._dlmalloc(v0)
@@ -69252,74 +71391,74 @@ func (m *Module) _dlmalloc(v0 int32) int32 {
 	m.___stack_pointer = v1
 	mem := m.memory
 	{
-		t1 := int32(load32(mem, uint64(uint32(i32(0)))+59728))
+		t1 := int32(load32(mem, uint64(uint32(i32(0)))+61744))
 		if t1 != 0 {
 			goto l0
 		}
 		t2 := m._sbrk(i32(0))
 		mem = m.memory
-		v2 = t2 - i32(322432)
+		v2 = t2 - i32(324448)
 		if uint32(v2) < uint32(i32(89)) {
 			goto l0
 		}
 		v3 = i32(0)
 		{
-			t3 := int32(load32(mem, uint64(uint32(i32(0)))+60176))
+			t3 := int32(load32(mem, uint64(uint32(i32(0)))+62192))
 			v4 = t3
 			if v4 != 0 {
 				goto l1
 			}
-			store64(mem, uint64(uint32(i32(0)))+60188, uint64(i64(-1)))
-			store64(mem, uint64(uint32(i32(0)))+60180, uint64(i64(0x1000000010000)))
+			store64(mem, uint64(uint32(i32(0)))+62204, uint64(i64(-1)))
+			store64(mem, uint64(uint32(i32(0)))+62196, uint64(i64(0x1000000010000)))
 			v4 = (v1+i32(8))&i32(-16) ^ i32(0x55555558)
-			store32(mem, uint64(uint32(i32(0)))+60176, uint32(v4))
-			store32(mem, uint64(uint32(i32(0)))+60196, uint32(i32(0)))
-			store32(mem, uint64(uint32(i32(0)))+60148, uint32(i32(0)))
+			store32(mem, uint64(uint32(i32(0)))+62192, uint32(v4))
+			store32(mem, uint64(uint32(i32(0)))+62212, uint32(i32(0)))
+			store32(mem, uint64(uint32(i32(0)))+62164, uint32(i32(0)))
 		}
 	l1:
-		store32(mem, uint64(uint32(i32(0)))+60156, uint32(v2))
-		store32(mem, uint64(uint32(i32(0)))+60152, uint32(i32(322432)))
-		store32(mem, uint64(uint32(i32(0)))+59720, uint32(i32(322432)))
-		store32(mem, uint64(uint32(i32(0)))+59740, uint32(v4))
-		store32(mem, uint64(uint32(i32(0)))+59736, uint32(i32(-1)))
+		store32(mem, uint64(uint32(i32(0)))+62172, uint32(v2))
+		store32(mem, uint64(uint32(i32(0)))+62168, uint32(i32(324448)))
+		store32(mem, uint64(uint32(i32(0)))+61736, uint32(i32(324448)))
+		store32(mem, uint64(uint32(i32(0)))+61756, uint32(v4))
+		store32(mem, uint64(uint32(i32(0)))+61752, uint32(i32(-1)))
 	l2:
 		{
-			t4 := v3 + i32(59764)
-			v4 = v3 + i32(59752)
+			t4 := v3 + i32(61780)
+			v4 = v3 + i32(61768)
 			store32(mem, uint32(t4), uint32(v4))
 			t5 := v4
-			v5 = v3 + i32(59744)
+			v5 = v3 + i32(61760)
 			store32(mem, uint32(t5), uint32(v5))
-			store32(mem, uint32(v3+i32(59756)), uint32(v5))
-			t6 := v3 + i32(59772)
-			v5 = v3 + i32(59760)
+			store32(mem, uint32(v3+i32(61772)), uint32(v5))
+			t6 := v3 + i32(61788)
+			v5 = v3 + i32(61776)
 			store32(mem, uint32(t6), uint32(v5))
 			store32(mem, uint32(v5), uint32(v4))
-			t7 := v3 + i32(59780)
-			v4 = v3 + i32(59768)
+			t7 := v3 + i32(61796)
+			v4 = v3 + i32(61784)
 			store32(mem, uint32(t7), uint32(v4))
 			store32(mem, uint32(v4), uint32(v5))
-			store32(mem, uint32(v3+i32(59776)), uint32(v4))
+			store32(mem, uint32(v3+i32(61792)), uint32(v4))
 			v3 = v3 + i32(32)
 			if v3 != i32(256) {
 				goto l2
 			}
 		}
 		p8 := i32(0)
-		if (i32(322432)+i32(8))&i32(15) != 0 {
-			p8 = (i32(-8) - i32(322432)) & i32(15)
+		if (i32(324448)+i32(8))&i32(15) != 0 {
+			p8 = (i32(-8) - i32(324448)) & i32(15)
 		}
 		v3 = p8
-		v4 = i32(322432) + v3
+		v4 = i32(324448) + v3
 		t9 := v4 + i32(4)
 		v5 = v2 + i32(-56)
 		v3 = v5 - v3
 		store32(mem, uint32(t9), uint32(v3|i32(1)))
-		t10 := int32(load32(mem, uint64(uint32(i32(0)))+60192))
-		store32(mem, uint64(uint32(i32(0)))+59732, uint32(t10))
-		store32(mem, uint64(uint32(i32(0)))+59716, uint32(v3))
-		store32(mem, uint64(uint32(i32(0)))+59728, uint32(v4))
-		store32(mem, uint64(uint32(i32(322432)+v5))+4, uint32(i32(56)))
+		t10 := int32(load32(mem, uint64(uint32(i32(0)))+62208))
+		store32(mem, uint64(uint32(i32(0)))+61748, uint32(t10))
+		store32(mem, uint64(uint32(i32(0)))+61732, uint32(v3))
+		store32(mem, uint64(uint32(i32(0)))+61744, uint32(v4))
+		store32(mem, uint64(uint32(i32(324448)+v5))+4, uint32(i32(56)))
 	}
 l0:
 	{
@@ -69332,7 +71471,7 @@ l0:
 					}
 					v3 = v0 + i32(19)
 					v2 = v3 & i32(-16)
-					t58 := int32(load32(mem, uint64(uint32(i32(0)))+59708))
+					t58 := int32(load32(mem, uint64(uint32(i32(0)))+61724))
 					v7 = t58
 					if v7 == 0 {
 						goto l8
@@ -69362,7 +71501,7 @@ l0:
 					v4 = i32(0) - v2
 					{
 						{
-							t62 := int32(load32(mem, uint32(v11<<2+i32(60008))))
+							t62 := int32(load32(mem, uint32(v11<<2+i32(62024))))
 							v5 = t62
 							if v5 != 0 {
 								goto l24
@@ -69446,7 +71585,7 @@ l0:
 						t76 := t75 | v5
 						v3 = i32_shr_u(v3, v5)
 						v5 = int32(uint32(v3)>>1) & i32(1)
-						t77 := int32(load32(mem, uint32((t76|v5+i32_shr_u(v3, v5))<<2+i32(60008))))
+						t77 := int32(load32(mem, uint32((t76|v5+i32_shr_u(v3, v5))<<2+i32(62024))))
 						v3 = t77
 					}
 				l29:
@@ -69491,7 +71630,7 @@ l0:
 					if v8 == 0 {
 						goto l8
 					}
-					t84 := int32(load32(mem, uint64(uint32(i32(0)))+59712))
+					t84 := int32(load32(mem, uint64(uint32(i32(0)))+61728))
 					if uint32(v4) >= uint32(t84-v2) {
 						goto l8
 					}
@@ -69536,7 +71675,7 @@ l0:
 							store32(mem, uint32(v6), uint32(i32(0)))
 							goto l34
 						}
-						t87 := int32(load32(mem, uint64(uint32(i32(0)))+59720))
+						t87 := int32(load32(mem, uint64(uint32(i32(0)))+61736))
 						t88 := int32(load32(mem, uint64(uint32(v8))+8))
 						v3 = t88
 						var p89 int32
@@ -69550,7 +71689,7 @@ l0:
 					}
 				}
 				{
-					t11 := int32(load32(mem, uint64(uint32(i32(0)))+59704))
+					t11 := int32(load32(mem, uint64(uint32(i32(0)))+61720))
 					v6 = t11
 					t13 := v6
 					p12 := (v0 + i32(19)) & i32(-16)
@@ -69561,7 +71700,7 @@ l0:
 					v4 = int32(uint32(v2) >> 3)
 					v3 = i32_shr_u(t13, v4)
 					if v3&i32(3) == 0 {
-						t19 := int32(load32(mem, uint64(uint32(i32(0)))+59712))
+						t19 := int32(load32(mem, uint64(uint32(i32(0)))+61728))
 						t20 := v2
 						v7 = t19
 						if uint32(t20) <= uint32(v7) {
@@ -69569,7 +71708,7 @@ l0:
 						}
 						{
 							if v3 == 0 {
-								t34 := int32(load32(mem, uint64(uint32(i32(0)))+59708))
+								t34 := int32(load32(mem, uint64(uint32(i32(0)))+61724))
 								v9 = t34
 								if v9 == 0 {
 									goto l8
@@ -69588,7 +71727,7 @@ l0:
 								t38 := t37 | v4
 								v3 = i32_shr_u(v3, v4)
 								v4 = int32(uint32(v3)>>1) & i32(1)
-								t39 := int32(load32(mem, uint32((t38|v4+i32_shr_u(v3, v4))<<2+i32(60008))))
+								t39 := int32(load32(mem, uint32((t38|v4+i32_shr_u(v3, v4))<<2+i32(62024))))
 								v0 = t39
 								t40 := int32(load32(mem, uint64(uint32(v0))+4))
 								v4 = t40&i32(-8) - v2
@@ -69645,7 +71784,7 @@ l0:
 													store32(mem, uint32(v11), uint32(i32(0)))
 													goto l19
 												}
-												t51 := int32(load32(mem, uint64(uint32(i32(0)))+59720))
+												t51 := int32(load32(mem, uint64(uint32(i32(0)))+61736))
 												t52 := int32(load32(mem, uint64(uint32(v0))+8))
 												v3 = t52
 												var p53 int32
@@ -69703,17 +71842,17 @@ l0:
 								v4 = int32(uint32(v3)>>1) & i32(1)
 								v5 = t25 | v4 + i32_shr_u(v3, v4)
 								v0 = v5 << 3
-								t26 := int32(load32(mem, uint32(v0+i32(59752))))
+								t26 := int32(load32(mem, uint32(v0+i32(61768))))
 								v4 = t26
 								t27 := int32(load32(mem, uint64(uint32(v4))+8))
 								v3 = t27
 								t28 := v3
-								v0 = v0 + i32(59744)
+								v0 = v0 + i32(61760)
 								if t28 != v0 {
 									goto l10
 								}
 								v6 = v6 & i32_rotl(i32(-2), v5)
-								store32(mem, uint64(uint32(i32(0)))+59704, uint32(v6))
+								store32(mem, uint64(uint32(i32(0)))+61720, uint32(v6))
 								goto l11
 							}
 						l10:
@@ -69734,8 +71873,8 @@ l0:
 									goto l12
 								}
 								v8 = int32(uint32(v7) >> 3)
-								v2 = v8<<3 + i32(59744)
-								t31 := int32(load32(mem, uint64(uint32(i32(0)))+59724))
+								v2 = v8<<3 + i32(61760)
+								t31 := int32(load32(mem, uint64(uint32(i32(0)))+61740))
 								v4 = t31
 								{
 									{
@@ -69744,7 +71883,7 @@ l0:
 										if t32&v8 != 0 {
 											goto l13
 										}
-										store32(mem, uint64(uint32(i32(0)))+59704, uint32(v6|v8))
+										store32(mem, uint64(uint32(i32(0)))+61720, uint32(v6|v8))
 										v8 = v2
 										goto l14
 									}
@@ -69759,25 +71898,25 @@ l0:
 								store32(mem, uint64(uint32(v4))+8, uint32(v8))
 							}
 						l12:
-							store32(mem, uint64(uint32(i32(0)))+59724, uint32(v0))
-							store32(mem, uint64(uint32(i32(0)))+59712, uint32(v5))
+							store32(mem, uint64(uint32(i32(0)))+61740, uint32(v0))
+							store32(mem, uint64(uint32(i32(0)))+61728, uint32(v5))
 							goto l7
 						}
 					}
 					v5 = v3&i32(1) | v4 ^ i32(1)
 					v0 = v5 << 3
-					t14 := int32(load32(mem, uint32(v0+i32(59752))))
+					t14 := int32(load32(mem, uint32(v0+i32(61768))))
 					v4 = t14
 					v3 = v4 + i32(8)
 					{
 						t15 := int32(load32(mem, uint64(uint32(v4))+8))
 						v2 = t15
 						t16 := v2
-						v0 = v0 + i32(59744)
+						v0 = v0 + i32(61760)
 						if t16 != v0 {
 							goto l5
 						}
-						store32(mem, uint64(uint32(i32(0)))+59704, uint32(v6&i32_rotl(i32(-2), v5)))
+						store32(mem, uint64(uint32(i32(0)))+61720, uint32(v6&i32_rotl(i32(-2), v5)))
 						goto l6
 					}
 				l5:
@@ -69794,27 +71933,27 @@ l0:
 				}
 			l8:
 				{
-					t94 := int32(load32(mem, uint64(uint32(i32(0)))+59712))
+					t94 := int32(load32(mem, uint64(uint32(i32(0)))+61728))
 					v3 = t94
 					if uint32(v3) < uint32(v2) {
-						t97 := int32(load32(mem, uint64(uint32(i32(0)))+59716))
+						t97 := int32(load32(mem, uint64(uint32(i32(0)))+61732))
 						v0 = t97
 						if uint32(v0) <= uint32(v2) {
 							{
-								t100 := int32(load32(mem, uint64(uint32(i32(0)))+60176))
+								t100 := int32(load32(mem, uint64(uint32(i32(0)))+62192))
 								if t100 == 0 {
 									goto l42
 								}
-								t101 := int32(load32(mem, uint64(uint32(i32(0)))+60184))
+								t101 := int32(load32(mem, uint64(uint32(i32(0)))+62200))
 								v4 = t101
 								goto l43
 							}
 						l42:
-							store64(mem, uint64(uint32(i32(0)))+60188, uint64(i64(-1)))
-							store64(mem, uint64(uint32(i32(0)))+60180, uint64(i64(0x1000000010000)))
-							store32(mem, uint64(uint32(i32(0)))+60176, uint32((v1+i32(12))&i32(-16)^i32(0x55555558)))
-							store32(mem, uint64(uint32(i32(0)))+60196, uint32(i32(0)))
-							store32(mem, uint64(uint32(i32(0)))+60148, uint32(i32(0)))
+							store64(mem, uint64(uint32(i32(0)))+62204, uint64(i64(-1)))
+							store64(mem, uint64(uint32(i32(0)))+62196, uint64(i64(0x1000000010000)))
+							store32(mem, uint64(uint32(i32(0)))+62192, uint32((v1+i32(12))&i32(-16)^i32(0x55555558)))
+							store32(mem, uint64(uint32(i32(0)))+62212, uint32(i32(0)))
+							store32(mem, uint64(uint32(i32(0)))+62164, uint32(i32(0)))
 							v4 = i32(65536)
 						l43:
 							v3 = i32(0)
@@ -69827,13 +71966,13 @@ l0:
 								v8 = t103 & v11
 								if uint32(v8) > uint32(v2) {
 									{
-										t104 := int32(load32(mem, uint64(uint32(i32(0)))+60144))
+										t104 := int32(load32(mem, uint64(uint32(i32(0)))+62160))
 										v3 = t104
 										if v3 == 0 {
 											goto l45
 										}
 										{
-											t105 := int32(load32(mem, uint64(uint32(i32(0)))+60136))
+											t105 := int32(load32(mem, uint64(uint32(i32(0)))+62152))
 											v4 = t105
 											v5 = v4 + v8
 											if uint32(v5) <= uint32(v4) {
@@ -69845,23 +71984,23 @@ l0:
 										}
 									l46:
 										v3 = i32(0)
-										store32(mem, uint64(uint32(i32(0)))+60200, uint32(i32(48)))
+										store32(mem, uint64(uint32(i32(0)))+62216, uint32(i32(48)))
 										goto l7
 									}
 								l45:
-									t106 := int32(mem[uint64(uint32(i32(0)))+60148])
+									t106 := int32(mem[uint64(uint32(i32(0)))+62164])
 									if t106&i32(4) != 0 {
 										goto l47
 									}
 									{
 										{
 											{
-												t107 := int32(load32(mem, uint64(uint32(i32(0)))+59728))
+												t107 := int32(load32(mem, uint64(uint32(i32(0)))+61744))
 												v4 = t107
 												if v4 == 0 {
 													goto l48
 												}
-												v3 = i32(60152)
+												v3 = i32(62168)
 											l51:
 												{
 													{
@@ -69892,7 +72031,7 @@ l0:
 											}
 											v6 = v8
 											{
-												t112 := int32(load32(mem, uint64(uint32(i32(0)))+60180))
+												t112 := int32(load32(mem, uint64(uint32(i32(0)))+62196))
 												v3 = t112
 												v4 = v3 + i32(-1)
 												if v4&v0 == 0 {
@@ -69908,12 +72047,12 @@ l0:
 												goto l52
 											}
 											{
-												t113 := int32(load32(mem, uint64(uint32(i32(0)))+60144))
+												t113 := int32(load32(mem, uint64(uint32(i32(0)))+62160))
 												v3 = t113
 												if v3 == 0 {
 													goto l54
 												}
-												t114 := int32(load32(mem, uint64(uint32(i32(0)))+60136))
+												t114 := int32(load32(mem, uint64(uint32(i32(0)))+62152))
 												v4 = t114
 												v5 = v4 + v6
 												if uint32(v5) <= uint32(v4) {
@@ -69955,7 +72094,7 @@ l0:
 										goto l58
 									}
 									{
-										t119 := int32(load32(mem, uint64(uint32(i32(0)))+60184))
+										t119 := int32(load32(mem, uint64(uint32(i32(0)))+62200))
 										t120 := v7 - v6
 										v4 = t119
 										v4 = (t120 + v4) & (i32(0) - v4)
@@ -69981,23 +72120,23 @@ l0:
 									}
 									goto l52
 								}
-								store32(mem, uint64(uint32(i32(0)))+60200, uint32(i32(48)))
+								store32(mem, uint64(uint32(i32(0)))+62216, uint32(i32(48)))
 								goto l7
 							}
 						}
-						t98 := int32(load32(mem, uint64(uint32(i32(0)))+59728))
+						t98 := int32(load32(mem, uint64(uint32(i32(0)))+61744))
 						v3 = t98
 						v4 = v3 + v2
 						t99 := v4
 						v5 = v0 - v2
 						store32(mem, uint64(uint32(t99))+4, uint32(v5|i32(1)))
-						store32(mem, uint64(uint32(i32(0)))+59716, uint32(v5))
-						store32(mem, uint64(uint32(i32(0)))+59728, uint32(v4))
+						store32(mem, uint64(uint32(i32(0)))+61732, uint32(v5))
+						store32(mem, uint64(uint32(i32(0)))+61744, uint32(v4))
 						store32(mem, uint64(uint32(v3))+4, uint32(v2|i32(3)))
 						v3 = v3 + i32(8)
 						goto l7
 					}
-					t95 := int32(load32(mem, uint64(uint32(i32(0)))+59724))
+					t95 := int32(load32(mem, uint64(uint32(i32(0)))+61740))
 					v4 = t95
 					{
 						v5 = v3 - v2
@@ -70006,8 +72145,8 @@ l0:
 						}
 						v0 = v4 + v2
 						store32(mem, uint64(uint32(v0))+4, uint32(v5|i32(1)))
-						store32(mem, uint64(uint32(i32(0)))+59712, uint32(v5))
-						store32(mem, uint64(uint32(i32(0)))+59724, uint32(v0))
+						store32(mem, uint64(uint32(i32(0)))+61728, uint32(v5))
+						store32(mem, uint64(uint32(i32(0)))+61740, uint32(v0))
 						store32(mem, uint32(v4+v3), uint32(v5))
 						store32(mem, uint64(uint32(v4))+4, uint32(v2|i32(3)))
 						goto l40
@@ -70016,8 +72155,8 @@ l0:
 						v3 = v4 + v3
 						t96 := int32(load32(mem, uint64(uint32(v3))+4))
 						store32(mem, uint64(uint32(v3))+4, uint32(t96|i32(1)))
-						store32(mem, uint64(uint32(i32(0)))+59724, uint32(i32(0)))
-						store32(mem, uint64(uint32(i32(0)))+59712, uint32(i32(0)))
+						store32(mem, uint64(uint32(i32(0)))+61740, uint32(i32(0)))
+						store32(mem, uint64(uint32(i32(0)))+61728, uint32(i32(0)))
 					}
 				l40:
 					v3 = v4 + i32(8)
@@ -70028,8 +72167,8 @@ l0:
 					goto l56
 				}
 			l52:
-				t123 := int32(load32(mem, uint64(uint32(i32(0)))+60148))
-				store32(mem, uint64(uint32(i32(0)))+60148, uint32(t123|i32(4)))
+				t123 := int32(load32(mem, uint64(uint32(i32(0)))+62164))
+				store32(mem, uint64(uint32(i32(0)))+62164, uint32(t123|i32(4)))
 			}
 		l47:
 			if uint32(v8) > uint32(i32(0x7ffffffe)) {
@@ -70056,24 +72195,24 @@ l0:
 			}
 		}
 	l56:
-		t126 := int32(load32(mem, uint64(uint32(i32(0)))+60136))
+		t126 := int32(load32(mem, uint64(uint32(i32(0)))+62152))
 		v3 = t126 + v6
-		store32(mem, uint64(uint32(i32(0)))+60136, uint32(v3))
+		store32(mem, uint64(uint32(i32(0)))+62152, uint32(v3))
 		{
-			t127 := int32(load32(mem, uint64(uint32(i32(0)))+60140))
+			t127 := int32(load32(mem, uint64(uint32(i32(0)))+62156))
 			if uint32(v3) <= uint32(t127) {
 				goto l62
 			}
-			store32(mem, uint64(uint32(i32(0)))+60140, uint32(v3))
+			store32(mem, uint64(uint32(i32(0)))+62156, uint32(v3))
 		}
 	l62:
 		{
 			{
-				t128 := int32(load32(mem, uint64(uint32(i32(0)))+59728))
+				t128 := int32(load32(mem, uint64(uint32(i32(0)))+61744))
 				v4 = t128
 				if v4 == 0 {
 					{
-						t134 := int32(load32(mem, uint64(uint32(i32(0)))+59720))
+						t134 := int32(load32(mem, uint64(uint32(i32(0)))+61736))
 						v3 = t134
 						if v3 == 0 {
 							goto l67
@@ -70083,33 +72222,33 @@ l0:
 						}
 					}
 				l67:
-					store32(mem, uint64(uint32(i32(0)))+59720, uint32(v0))
+					store32(mem, uint64(uint32(i32(0)))+61736, uint32(v0))
 				l68:
 					v3 = i32(0)
-					store32(mem, uint64(uint32(i32(0)))+60156, uint32(v6))
-					store32(mem, uint64(uint32(i32(0)))+60152, uint32(v0))
-					store32(mem, uint64(uint32(i32(0)))+59736, uint32(i32(-1)))
-					t135 := int32(load32(mem, uint64(uint32(i32(0)))+60176))
-					store32(mem, uint64(uint32(i32(0)))+59740, uint32(t135))
-					store32(mem, uint64(uint32(i32(0)))+60164, uint32(i32(0)))
+					store32(mem, uint64(uint32(i32(0)))+62172, uint32(v6))
+					store32(mem, uint64(uint32(i32(0)))+62168, uint32(v0))
+					store32(mem, uint64(uint32(i32(0)))+61752, uint32(i32(-1)))
+					t135 := int32(load32(mem, uint64(uint32(i32(0)))+62192))
+					store32(mem, uint64(uint32(i32(0)))+61756, uint32(t135))
+					store32(mem, uint64(uint32(i32(0)))+62180, uint32(i32(0)))
 				l69:
 					{
-						t136 := v3 + i32(59764)
-						v4 = v3 + i32(59752)
+						t136 := v3 + i32(61780)
+						v4 = v3 + i32(61768)
 						store32(mem, uint32(t136), uint32(v4))
 						t137 := v4
-						v5 = v3 + i32(59744)
+						v5 = v3 + i32(61760)
 						store32(mem, uint32(t137), uint32(v5))
-						store32(mem, uint32(v3+i32(59756)), uint32(v5))
-						t138 := v3 + i32(59772)
-						v5 = v3 + i32(59760)
+						store32(mem, uint32(v3+i32(61772)), uint32(v5))
+						t138 := v3 + i32(61788)
+						v5 = v3 + i32(61776)
 						store32(mem, uint32(t138), uint32(v5))
 						store32(mem, uint32(v5), uint32(v4))
-						t139 := v3 + i32(59780)
-						v4 = v3 + i32(59768)
+						t139 := v3 + i32(61796)
+						v4 = v3 + i32(61784)
 						store32(mem, uint32(t139), uint32(v4))
 						store32(mem, uint32(v4), uint32(v5))
-						store32(mem, uint32(v3+i32(59776)), uint32(v4))
+						store32(mem, uint32(v3+i32(61792)), uint32(v4))
 						v3 = v3 + i32(32)
 						if v3 != i32(256) {
 							goto l69
@@ -70126,14 +72265,14 @@ l0:
 					v5 = v6 + i32(-56)
 					v3 = v5 - v3
 					store32(mem, uint64(uint32(t142))+4, uint32(v3|i32(1)))
-					t143 := int32(load32(mem, uint64(uint32(i32(0)))+60192))
-					store32(mem, uint64(uint32(i32(0)))+59732, uint32(t143))
-					store32(mem, uint64(uint32(i32(0)))+59716, uint32(v3))
-					store32(mem, uint64(uint32(i32(0)))+59728, uint32(v4))
+					t143 := int32(load32(mem, uint64(uint32(i32(0)))+62208))
+					store32(mem, uint64(uint32(i32(0)))+61748, uint32(t143))
+					store32(mem, uint64(uint32(i32(0)))+61732, uint32(v3))
+					store32(mem, uint64(uint32(i32(0)))+61744, uint32(v4))
 					store32(mem, uint64(uint32(v0+v5))+4, uint32(i32(56)))
 					goto l70
 				}
-				v3 = i32(60152)
+				v3 = i32(62168)
 			l65:
 				{
 					t129 := int32(load32(mem, uint32(v3)))
@@ -70160,16 +72299,16 @@ l0:
 						}
 						v5 = p145
 						v0 = t146 + v5
-						t147 := int32(load32(mem, uint64(uint32(i32(0)))+59716))
+						t147 := int32(load32(mem, uint64(uint32(i32(0)))+61732))
 						t148 := v0
 						v11 = t147 + v6
 						v5 = v11 - v5
 						store32(mem, uint64(uint32(t148))+4, uint32(v5|i32(1)))
 						store32(mem, uint64(uint32(v3))+4, uint32(v8+v6))
-						t149 := int32(load32(mem, uint64(uint32(i32(0)))+60192))
-						store32(mem, uint64(uint32(i32(0)))+59732, uint32(t149))
-						store32(mem, uint64(uint32(i32(0)))+59716, uint32(v5))
-						store32(mem, uint64(uint32(i32(0)))+59728, uint32(v0))
+						t149 := int32(load32(mem, uint64(uint32(i32(0)))+62208))
+						store32(mem, uint64(uint32(i32(0)))+61748, uint32(t149))
+						store32(mem, uint64(uint32(i32(0)))+61732, uint32(v5))
+						store32(mem, uint64(uint32(i32(0)))+61744, uint32(v0))
 						store32(mem, uint64(uint32(v4+v11))+4, uint32(i32(56)))
 						goto l70
 					}
@@ -70183,18 +72322,18 @@ l0:
 			}
 		l66:
 			{
-				t150 := int32(load32(mem, uint64(uint32(i32(0)))+59720))
+				t150 := int32(load32(mem, uint64(uint32(i32(0)))+61736))
 				t151 := v0
 				v8 = t150
 				if uint32(t151) >= uint32(v8) {
 					goto l71
 				}
-				store32(mem, uint64(uint32(i32(0)))+59720, uint32(v0))
+				store32(mem, uint64(uint32(i32(0)))+61736, uint32(v0))
 				v8 = v0
 			}
 		l71:
 			v5 = v0 + v6
-			v3 = i32(60152)
+			v3 = i32(62168)
 			{
 				{
 				l73:
@@ -70234,7 +72373,7 @@ l0:
 						v5 = t163 - v2
 						{
 							if v4 != v6 {
-								t165 := int32(load32(mem, uint64(uint32(i32(0)))+59724))
+								t165 := int32(load32(mem, uint64(uint32(i32(0)))+61740))
 								if t165 != v6 {
 									{
 										t167 := int32(load32(mem, uint64(uint32(v6))+4))
@@ -70252,7 +72391,7 @@ l0:
 												v4 = t168
 												t169 := v4
 												v8 = int32(uint32(v3) >> 3)
-												v0 = v8<<3 + i32(59744)
+												v0 = v8<<3 + i32(61760)
 												var p170 int32
 												if t169 == v0 {
 													p170 = 1
@@ -70271,8 +72410,8 @@ l0:
 														store32(mem, uint64(uint32(v4))+12, uint32(v3))
 														goto l85
 													}
-													t172 := int32(load32(mem, uint64(uint32(i32(0)))+59704))
-													store32(mem, uint64(uint32(i32(0)))+59704, uint32(t172&i32_rotl(i32(-2), v8)))
+													t172 := int32(load32(mem, uint64(uint32(i32(0)))+61720))
+													store32(mem, uint64(uint32(i32(0)))+61720, uint32(t172&i32_rotl(i32(-2), v8)))
 													goto l85
 												}
 											}
@@ -70340,7 +72479,7 @@ l0:
 												{
 													t183 := int32(load32(mem, uint64(uint32(v6))+28))
 													v4 = t183
-													v3 = v4<<2 + i32(60008)
+													v3 = v4<<2 + i32(62024)
 													t184 := int32(load32(mem, uint32(v3)))
 													if t184 != v6 {
 														goto l90
@@ -70349,8 +72488,8 @@ l0:
 													if v0 != 0 {
 														goto l91
 													}
-													t185 := int32(load32(mem, uint64(uint32(i32(0)))+59708))
-													store32(mem, uint64(uint32(i32(0)))+59708, uint32(t185&i32_rotl(i32(-2), v4)))
+													t185 := int32(load32(mem, uint64(uint32(i32(0)))+61724))
+													store32(mem, uint64(uint32(i32(0)))+61724, uint32(t185&i32_rotl(i32(-2), v4)))
 													goto l85
 												}
 											l90:
@@ -70415,9 +72554,9 @@ l0:
 									l96:
 										store32(mem, uint64(uint32(v2))+28, uint32(v3))
 										store64(mem, uint64(uint32(v2))+16, uint64(i64(0)))
-										v4 = v3<<2 + i32(60008)
+										v4 = v3<<2 + i32(62024)
 										{
-											t198 := int32(load32(mem, uint64(uint32(i32(0)))+59708))
+											t198 := int32(load32(mem, uint64(uint32(i32(0)))+61724))
 											v0 = t198
 											t199 := v0
 											v8 = i32_shl(i32(1), v3)
@@ -70453,7 +72592,7 @@ l0:
 												goto l80
 											}
 											store32(mem, uint32(v4), uint32(v2))
-											store32(mem, uint64(uint32(i32(0)))+59708, uint32(v0|v8))
+											store32(mem, uint64(uint32(i32(0)))+61724, uint32(v0|v8))
 											store32(mem, uint64(uint32(v2))+24, uint32(v4))
 											store32(mem, uint64(uint32(v2))+8, uint32(v2))
 											store32(mem, uint64(uint32(v2))+12, uint32(v2))
@@ -70461,17 +72600,17 @@ l0:
 										}
 									}
 									v4 = int32(uint32(v5) >> 3)
-									v3 = v4<<3 + i32(59744)
+									v3 = v4<<3 + i32(61760)
 									{
 										{
-											t192 := int32(load32(mem, uint64(uint32(i32(0)))+59704))
+											t192 := int32(load32(mem, uint64(uint32(i32(0)))+61720))
 											v5 = t192
 											t193 := v5
 											v4 = i32_shl(i32(1), v4)
 											if t193&v4 != 0 {
 												goto l94
 											}
-											store32(mem, uint64(uint32(i32(0)))+59704, uint32(v5|v4))
+											store32(mem, uint64(uint32(i32(0)))+61720, uint32(v5|v4))
 											v4 = v3
 											goto l95
 										}
@@ -70486,25 +72625,25 @@ l0:
 									store32(mem, uint64(uint32(v2))+8, uint32(v4))
 									goto l80
 								}
-								store32(mem, uint64(uint32(i32(0)))+59724, uint32(v2))
-								t166 := int32(load32(mem, uint64(uint32(i32(0)))+59712))
+								store32(mem, uint64(uint32(i32(0)))+61740, uint32(v2))
+								t166 := int32(load32(mem, uint64(uint32(i32(0)))+61728))
 								v3 = t166 + v5
-								store32(mem, uint64(uint32(i32(0)))+59712, uint32(v3))
+								store32(mem, uint64(uint32(i32(0)))+61728, uint32(v3))
 								store32(mem, uint64(uint32(v2))+4, uint32(v3|i32(1)))
 								store32(mem, uint32(v2+v3), uint32(v3))
 								goto l80
 							}
-							store32(mem, uint64(uint32(i32(0)))+59728, uint32(v2))
-							t164 := int32(load32(mem, uint64(uint32(i32(0)))+59716))
+							store32(mem, uint64(uint32(i32(0)))+61744, uint32(v2))
+							t164 := int32(load32(mem, uint64(uint32(i32(0)))+61732))
 							v3 = t164 + v5
-							store32(mem, uint64(uint32(i32(0)))+59716, uint32(v3))
+							store32(mem, uint64(uint32(i32(0)))+61732, uint32(v3))
 							store32(mem, uint64(uint32(v2))+4, uint32(v3|i32(1)))
 							goto l80
 						}
 					}
 				}
 			l74:
-				v3 = i32(60152)
+				v3 = i32(62168)
 			l78:
 				{
 					{
@@ -70541,18 +72680,18 @@ l0:
 							}
 							v8 = p211
 							store32(mem, uint64(uint32(v8))+4, uint32(i32(35)))
-							t212 := int32(load32(mem, uint64(uint32(i32(0)))+60192))
-							store32(mem, uint64(uint32(i32(0)))+59732, uint32(t212))
-							store32(mem, uint64(uint32(i32(0)))+59716, uint32(v3))
-							store32(mem, uint64(uint32(i32(0)))+59728, uint32(v11))
-							t213 := int64(load64(mem, uint64(uint32(i32(0)))+60160))
+							t212 := int32(load32(mem, uint64(uint32(i32(0)))+62208))
+							store32(mem, uint64(uint32(i32(0)))+61748, uint32(t212))
+							store32(mem, uint64(uint32(i32(0)))+61732, uint32(v3))
+							store32(mem, uint64(uint32(i32(0)))+61744, uint32(v11))
+							t213 := int64(load64(mem, uint64(uint32(i32(0)))+62176))
 							store64(mem, uint32(v8+i32(16)), uint64(t213))
-							t214 := int64(load64(mem, uint64(uint32(i32(0)))+60152))
+							t214 := int64(load64(mem, uint64(uint32(i32(0)))+62168))
 							store64(mem, uint64(uint32(v8))+8, uint64(t214))
-							store32(mem, uint64(uint32(i32(0)))+60160, uint32(v8+i32(8)))
-							store32(mem, uint64(uint32(i32(0)))+60156, uint32(v6))
-							store32(mem, uint64(uint32(i32(0)))+60152, uint32(v0))
-							store32(mem, uint64(uint32(i32(0)))+60164, uint32(i32(0)))
+							store32(mem, uint64(uint32(i32(0)))+62176, uint32(v8+i32(8)))
+							store32(mem, uint64(uint32(i32(0)))+62172, uint32(v6))
+							store32(mem, uint64(uint32(i32(0)))+62168, uint32(v0))
+							store32(mem, uint64(uint32(i32(0)))+62180, uint32(i32(0)))
 							v3 = v8 + i32(36)
 						l100:
 							{
@@ -70593,9 +72732,9 @@ l0:
 							l104:
 								store64(mem, uint64(uint32(v4))+16, uint64(i64(0)))
 								store32(mem, uint32(v4+i32(28)), uint32(v3))
-								v5 = v3<<2 + i32(60008)
+								v5 = v3<<2 + i32(62024)
 								{
-									t224 := int32(load32(mem, uint64(uint32(i32(0)))+59708))
+									t224 := int32(load32(mem, uint64(uint32(i32(0)))+61724))
 									v0 = t224
 									t225 := v0
 									v8 = i32_shl(i32(1), v3)
@@ -70631,7 +72770,7 @@ l0:
 										goto l70
 									}
 									store32(mem, uint32(v5), uint32(v4))
-									store32(mem, uint64(uint32(i32(0)))+59708, uint32(v0|v8))
+									store32(mem, uint64(uint32(i32(0)))+61724, uint32(v0|v8))
 									store32(mem, uint32(v4+i32(24)), uint32(v5))
 									store32(mem, uint64(uint32(v4))+8, uint32(v4))
 									store32(mem, uint64(uint32(v4))+12, uint32(v4))
@@ -70639,17 +72778,17 @@ l0:
 								}
 							}
 							v5 = int32(uint32(v6) >> 3)
-							v3 = v5<<3 + i32(59744)
+							v3 = v5<<3 + i32(61760)
 							{
 								{
-									t218 := int32(load32(mem, uint64(uint32(i32(0)))+59704))
+									t218 := int32(load32(mem, uint64(uint32(i32(0)))+61720))
 									v0 = t218
 									t219 := v0
 									v5 = i32_shl(i32(1), v5)
 									if t219&v5 != 0 {
 										goto l102
 									}
-									store32(mem, uint64(uint32(i32(0)))+59704, uint32(v0|v5))
+									store32(mem, uint64(uint32(i32(0)))+61720, uint32(v0|v5))
 									v5 = v3
 									goto l103
 								}
@@ -70692,26 +72831,26 @@ l0:
 			store32(mem, uint64(uint32(v4))+8, uint32(v3))
 		}
 	l70:
-		t233 := int32(load32(mem, uint64(uint32(i32(0)))+59716))
+		t233 := int32(load32(mem, uint64(uint32(i32(0)))+61732))
 		v3 = t233
 		if uint32(v3) <= uint32(v2) {
 			goto l61
 		}
-		t234 := int32(load32(mem, uint64(uint32(i32(0)))+59728))
+		t234 := int32(load32(mem, uint64(uint32(i32(0)))+61744))
 		v4 = t234
 		v5 = v4 + v2
 		t235 := v5
 		v3 = v3 - v2
 		store32(mem, uint64(uint32(t235))+4, uint32(v3|i32(1)))
-		store32(mem, uint64(uint32(i32(0)))+59716, uint32(v3))
-		store32(mem, uint64(uint32(i32(0)))+59728, uint32(v5))
+		store32(mem, uint64(uint32(i32(0)))+61732, uint32(v3))
+		store32(mem, uint64(uint32(i32(0)))+61744, uint32(v5))
 		store32(mem, uint64(uint32(v4))+4, uint32(v2|i32(3)))
 		v3 = v4 + i32(8)
 		goto l7
 	}
 l61:
 	v3 = i32(0)
-	store32(mem, uint64(uint32(i32(0)))+60200, uint32(i32(48)))
+	store32(mem, uint64(uint32(i32(0)))+62216, uint32(i32(48)))
 	goto l7
 l34:
 	{
@@ -70723,7 +72862,7 @@ l34:
 				t236 := int32(load32(mem, uint64(uint32(v8))+28))
 				t237 := v8
 				v5 = t236
-				v3 = v5<<2 + i32(60008)
+				v3 = v5<<2 + i32(62024)
 				t238 := int32(load32(mem, uint32(v3)))
 				if t237 != t238 {
 					goto l109
@@ -70733,7 +72872,7 @@ l34:
 					goto l110
 				}
 				v7 = v7 & i32_rotl(i32(-2), v5)
-				store32(mem, uint64(uint32(i32(0)))+59708, uint32(v7))
+				store32(mem, uint64(uint32(i32(0)))+61724, uint32(v7))
 				goto l108
 			}
 		l109:
@@ -70791,17 +72930,17 @@ l108:
 			goto l114
 		}
 		v4 = int32(uint32(v4) >> 3)
-		v3 = v4<<3 + i32(59744)
+		v3 = v4<<3 + i32(61760)
 		{
 			{
-				t246 := int32(load32(mem, uint64(uint32(i32(0)))+59704))
+				t246 := int32(load32(mem, uint64(uint32(i32(0)))+61720))
 				v5 = t246
 				t247 := v5
 				v4 = i32_shl(i32(1), v4)
 				if t247&v4 != 0 {
 					goto l115
 				}
-				store32(mem, uint64(uint32(i32(0)))+59704, uint32(v5|v4))
+				store32(mem, uint64(uint32(i32(0)))+61720, uint32(v5|v4))
 				v4 = v3
 				goto l116
 			}
@@ -70836,7 +72975,7 @@ l108:
 	l117:
 		store32(mem, uint64(uint32(v0))+28, uint32(v3))
 		store64(mem, uint64(uint32(v0))+16, uint64(i64(0)))
-		v5 = v3<<2 + i32(60008)
+		v5 = v3<<2 + i32(62024)
 		{
 			t252 := v7
 			v2 = i32_shl(i32(1), v3)
@@ -70844,7 +72983,7 @@ l108:
 				goto l118
 			}
 			store32(mem, uint32(v5), uint32(v0))
-			store32(mem, uint64(uint32(i32(0)))+59708, uint32(v7|v2))
+			store32(mem, uint64(uint32(i32(0)))+61724, uint32(v7|v2))
 			store32(mem, uint64(uint32(v0))+24, uint32(v5))
 			store32(mem, uint64(uint32(v0))+8, uint32(v0))
 			store32(mem, uint64(uint32(v0))+12, uint32(v0))
@@ -70902,7 +73041,7 @@ l19:
 				t259 := int32(load32(mem, uint64(uint32(v0))+28))
 				t260 := v0
 				v5 = t259
-				v3 = v5<<2 + i32(60008)
+				v3 = v5<<2 + i32(62024)
 				t261 := int32(load32(mem, uint32(v3)))
 				if t260 != t261 {
 					goto l122
@@ -70911,7 +73050,7 @@ l19:
 				if v8 != 0 {
 					goto l123
 				}
-				store32(mem, uint64(uint32(i32(0)))+59708, uint32(v9&i32_rotl(i32(-2), v5)))
+				store32(mem, uint64(uint32(i32(0)))+61724, uint32(v9&i32_rotl(i32(-2), v5)))
 				goto l121
 			}
 		l122:
@@ -70969,15 +73108,15 @@ l125:
 			goto l127
 		}
 		v8 = int32(uint32(v7) >> 3)
-		v2 = v8<<3 + i32(59744)
-		t269 := int32(load32(mem, uint64(uint32(i32(0)))+59724))
+		v2 = v8<<3 + i32(61760)
+		t269 := int32(load32(mem, uint64(uint32(i32(0)))+61740))
 		v3 = t269
 		{
 			v8 = i32_shl(i32(1), v8)
 			if v8&v6 != 0 {
 				goto l128
 			}
-			store32(mem, uint64(uint32(i32(0)))+59704, uint32(v8|v6))
+			store32(mem, uint64(uint32(i32(0)))+61720, uint32(v8|v6))
 			v8 = v2
 			goto l129
 		l128:
@@ -70991,8 +73130,8 @@ l125:
 		store32(mem, uint64(uint32(v3))+8, uint32(v8))
 	}
 l127:
-	store32(mem, uint64(uint32(i32(0)))+59724, uint32(v5))
-	store32(mem, uint64(uint32(i32(0)))+59712, uint32(v4))
+	store32(mem, uint64(uint32(i32(0)))+61740, uint32(v5))
+	store32(mem, uint64(uint32(i32(0)))+61728, uint32(v4))
 l126:
 	v3 = v0 + i32(8)
 l7:
@@ -71026,7 +73165,7 @@ func (m *Module) _dlfree(v0 int32) {
 			t3 := v1
 			v2 = t2
 			v1 = t3 - v2
-			t4 := int32(load32(mem, uint64(uint32(i32(0)))+59720))
+			t4 := int32(load32(mem, uint64(uint32(i32(0)))+61736))
 			t5 := v1
 			v4 = t4
 			if uint32(t5) < uint32(v4) {
@@ -71034,7 +73173,7 @@ func (m *Module) _dlfree(v0 int32) {
 			}
 			v0 = v2 + v0
 			{
-				t6 := int32(load32(mem, uint64(uint32(i32(0)))+59724))
+				t6 := int32(load32(mem, uint64(uint32(i32(0)))+61740))
 				if t6 == v1 {
 					t30 := int32(load32(mem, uint64(uint32(v3))+4))
 					v2 = t30
@@ -71042,7 +73181,7 @@ func (m *Module) _dlfree(v0 int32) {
 						goto l1
 					}
 					store32(mem, uint64(uint32(v3))+4, uint32(v2&i32(-2)))
-					store32(mem, uint64(uint32(i32(0)))+59712, uint32(v0))
+					store32(mem, uint64(uint32(i32(0)))+61728, uint32(v0))
 					store32(mem, uint32(v1+v0), uint32(v0))
 					store32(mem, uint64(uint32(v1))+4, uint32(v0|i32(1)))
 					return
@@ -71112,7 +73251,7 @@ func (m *Module) _dlfree(v0 int32) {
 							{
 								t22 := int32(load32(mem, uint64(uint32(v1))+28))
 								v4 = t22
-								v2 = v4<<2 + i32(60008)
+								v2 = v4<<2 + i32(62024)
 								t23 := int32(load32(mem, uint32(v2)))
 								if t23 != v1 {
 									goto l9
@@ -71121,8 +73260,8 @@ func (m *Module) _dlfree(v0 int32) {
 								if v6 != 0 {
 									goto l10
 								}
-								t24 := int32(load32(mem, uint64(uint32(i32(0)))+59708))
-								store32(mem, uint64(uint32(i32(0)))+59708, uint32(t24&i32_rotl(i32(-2), v4)))
+								t24 := int32(load32(mem, uint64(uint32(i32(0)))+61724))
+								store32(mem, uint64(uint32(i32(0)))+61724, uint32(t24&i32_rotl(i32(-2), v4)))
 								goto l1
 							}
 						l9:
@@ -71162,7 +73301,7 @@ func (m *Module) _dlfree(v0 int32) {
 					v4 = t7
 					t8 := v4
 					v5 = int32(uint32(v2) >> 3)
-					v6 = v5<<3 + i32(59744)
+					v6 = v5<<3 + i32(61760)
 					var p9 int32
 					if t8 == v6 {
 						p9 = 1
@@ -71181,8 +73320,8 @@ func (m *Module) _dlfree(v0 int32) {
 							store32(mem, uint64(uint32(v4))+12, uint32(v2))
 							goto l1
 						}
-						t11 := int32(load32(mem, uint64(uint32(i32(0)))+59704))
-						store32(mem, uint64(uint32(i32(0)))+59704, uint32(t11&i32_rotl(i32(-2), v5)))
+						t11 := int32(load32(mem, uint64(uint32(i32(0)))+61720))
+						store32(mem, uint64(uint32(i32(0)))+61720, uint32(t11&i32_rotl(i32(-2), v5)))
 						goto l1
 					}
 				}
@@ -71201,9 +73340,9 @@ func (m *Module) _dlfree(v0 int32) {
 			goto l12
 		}
 		{
-			t32 := int32(load32(mem, uint64(uint32(i32(0)))+59728))
+			t32 := int32(load32(mem, uint64(uint32(i32(0)))+61744))
 			if t32 != v3 {
-				t35 := int32(load32(mem, uint64(uint32(i32(0)))+59724))
+				t35 := int32(load32(mem, uint64(uint32(i32(0)))+61740))
 				if t35 != v3 {
 					v0 = v2&i32(-8) + v0
 					{
@@ -71215,7 +73354,7 @@ func (m *Module) _dlfree(v0 int32) {
 							v4 = t37
 							t38 := v4
 							v5 = int32(uint32(v2) >> 3)
-							v6 = v5<<3 + i32(59744)
+							v6 = v5<<3 + i32(61760)
 							var p39 int32
 							if t38 == v6 {
 								p39 = 1
@@ -71234,8 +73373,8 @@ func (m *Module) _dlfree(v0 int32) {
 									store32(mem, uint64(uint32(v4))+12, uint32(v2))
 									goto l17
 								}
-								t41 := int32(load32(mem, uint64(uint32(i32(0)))+59704))
-								store32(mem, uint64(uint32(i32(0)))+59704, uint32(t41&i32_rotl(i32(-2), v5)))
+								t41 := int32(load32(mem, uint64(uint32(i32(0)))+61720))
+								store32(mem, uint64(uint32(i32(0)))+61720, uint32(t41&i32_rotl(i32(-2), v5)))
 								goto l17
 							}
 						}
@@ -71248,7 +73387,7 @@ func (m *Module) _dlfree(v0 int32) {
 							if v6 == v3 {
 								goto l18
 							}
-							t45 := int32(load32(mem, uint64(uint32(i32(0)))+59720))
+							t45 := int32(load32(mem, uint64(uint32(i32(0)))+61736))
 							t46 := int32(load32(mem, uint64(uint32(v3))+8))
 							v2 = t46
 							var p47 int32
@@ -71303,7 +73442,7 @@ func (m *Module) _dlfree(v0 int32) {
 							{
 								t52 := int32(load32(mem, uint64(uint32(v3))+28))
 								v4 = t52
-								v2 = v4<<2 + i32(60008)
+								v2 = v4<<2 + i32(62024)
 								t53 := int32(load32(mem, uint32(v2)))
 								if t53 != v3 {
 									goto l22
@@ -71312,8 +73451,8 @@ func (m *Module) _dlfree(v0 int32) {
 								if v6 != 0 {
 									goto l23
 								}
-								t54 := int32(load32(mem, uint64(uint32(i32(0)))+59708))
-								store32(mem, uint64(uint32(i32(0)))+59708, uint32(t54&i32_rotl(i32(-2), v4)))
+								t54 := int32(load32(mem, uint64(uint32(i32(0)))+61724))
+								store32(mem, uint64(uint32(i32(0)))+61724, uint32(t54&i32_rotl(i32(-2), v4)))
 								goto l17
 							}
 						l22:
@@ -71351,32 +73490,32 @@ func (m *Module) _dlfree(v0 int32) {
 				l17:
 					store32(mem, uint32(v1+v0), uint32(v0))
 					store32(mem, uint64(uint32(v1))+4, uint32(v0|i32(1)))
-					t60 := int32(load32(mem, uint64(uint32(i32(0)))+59724))
+					t60 := int32(load32(mem, uint64(uint32(i32(0)))+61740))
 					if v1 != t60 {
 						goto l25
 					}
-					store32(mem, uint64(uint32(i32(0)))+59712, uint32(v0))
+					store32(mem, uint64(uint32(i32(0)))+61728, uint32(v0))
 					return
 				}
-				store32(mem, uint64(uint32(i32(0)))+59724, uint32(v1))
-				t36 := int32(load32(mem, uint64(uint32(i32(0)))+59712))
+				store32(mem, uint64(uint32(i32(0)))+61740, uint32(v1))
+				t36 := int32(load32(mem, uint64(uint32(i32(0)))+61728))
 				v0 = t36 + v0
-				store32(mem, uint64(uint32(i32(0)))+59712, uint32(v0))
+				store32(mem, uint64(uint32(i32(0)))+61728, uint32(v0))
 				store32(mem, uint64(uint32(v1))+4, uint32(v0|i32(1)))
 				store32(mem, uint32(v1+v0), uint32(v0))
 				return
 			}
-			store32(mem, uint64(uint32(i32(0)))+59728, uint32(v1))
-			t33 := int32(load32(mem, uint64(uint32(i32(0)))+59716))
+			store32(mem, uint64(uint32(i32(0)))+61744, uint32(v1))
+			t33 := int32(load32(mem, uint64(uint32(i32(0)))+61732))
 			v0 = t33 + v0
-			store32(mem, uint64(uint32(i32(0)))+59716, uint32(v0))
+			store32(mem, uint64(uint32(i32(0)))+61732, uint32(v0))
 			store32(mem, uint64(uint32(v1))+4, uint32(v0|i32(1)))
-			t34 := int32(load32(mem, uint64(uint32(i32(0)))+59724))
+			t34 := int32(load32(mem, uint64(uint32(i32(0)))+61740))
 			if v1 != t34 {
 				return
 			}
-			store32(mem, uint64(uint32(i32(0)))+59712, uint32(i32(0)))
-			store32(mem, uint64(uint32(i32(0)))+59724, uint32(i32(0)))
+			store32(mem, uint64(uint32(i32(0)))+61728, uint32(i32(0)))
+			store32(mem, uint64(uint32(i32(0)))+61740, uint32(i32(0)))
 			return
 		}
 	l12:
@@ -71388,17 +73527,17 @@ func (m *Module) _dlfree(v0 int32) {
 			goto l26
 		}
 		v2 = int32(uint32(v0) >> 3)
-		v0 = v2<<3 + i32(59744)
+		v0 = v2<<3 + i32(61760)
 		{
 			{
-				t61 := int32(load32(mem, uint64(uint32(i32(0)))+59704))
+				t61 := int32(load32(mem, uint64(uint32(i32(0)))+61720))
 				v4 = t61
 				t62 := v4
 				v2 = i32_shl(i32(1), v2)
 				if t62&v2 != 0 {
 					goto l27
 				}
-				store32(mem, uint64(uint32(i32(0)))+59704, uint32(v4|v2))
+				store32(mem, uint64(uint32(i32(0)))+61720, uint32(v4|v2))
 				v2 = v0
 				goto l28
 			}
@@ -71433,10 +73572,10 @@ func (m *Module) _dlfree(v0 int32) {
 	l29:
 		store64(mem, uint64(uint32(v1))+16, uint64(i64(0)))
 		store32(mem, uint32(v1+i32(28)), uint32(v2))
-		v4 = v2<<2 + i32(60008)
+		v4 = v2<<2 + i32(62024)
 		{
 			{
-				t67 := int32(load32(mem, uint64(uint32(i32(0)))+59708))
+				t67 := int32(load32(mem, uint64(uint32(i32(0)))+61724))
 				v6 = t67
 				t68 := v6
 				v3 = i32_shl(i32(1), v2)
@@ -71444,7 +73583,7 @@ func (m *Module) _dlfree(v0 int32) {
 					goto l30
 				}
 				store32(mem, uint32(v4), uint32(v1))
-				store32(mem, uint64(uint32(i32(0)))+59708, uint32(v6|v3))
+				store32(mem, uint64(uint32(i32(0)))+61724, uint32(v6|v3))
 				store32(mem, uint32(v1+i32(24)), uint32(v4))
 				store32(mem, uint64(uint32(v1))+8, uint32(v1))
 				store32(mem, uint64(uint32(v1))+12, uint32(v1))
@@ -71490,13 +73629,13 @@ func (m *Module) _dlfree(v0 int32) {
 			store32(mem, uint64(uint32(v1))+8, uint32(v0))
 		}
 	l31:
-		t75 := int32(load32(mem, uint64(uint32(i32(0)))+59736))
+		t75 := int32(load32(mem, uint64(uint32(i32(0)))+61752))
 		v1 = t75 + i32(-1)
 		p76 := i32(-1)
 		if v1 != 0 {
 			p76 = v1
 		}
-		store32(mem, uint64(uint32(i32(0)))+59736, uint32(p76))
+		store32(mem, uint64(uint32(i32(0)))+61752, uint32(p76))
 	}
 }
 func (m *Module) _calloc(v0, v1 int32) int32 {
@@ -71558,9 +73697,9 @@ func (m *Module) _realloc(v0, v1 int32) int32 {
 							v7 = v6 + v5
 							{
 								if uint32(v5) < uint32(v2) {
-									t5 := int32(load32(mem, uint64(uint32(i32(0)))+59728))
+									t5 := int32(load32(mem, uint64(uint32(i32(0)))+61744))
 									if t5 != v7 {
-										t7 := int32(load32(mem, uint64(uint32(i32(0)))+59724))
+										t7 := int32(load32(mem, uint64(uint32(i32(0)))+61740))
 										if t7 != v7 {
 											t11 := int32(load32(mem, uint64(uint32(v7))+4))
 											v8 = t11
@@ -71581,7 +73720,7 @@ func (m *Module) _realloc(v0, v1 int32) int32 {
 													v1 = t12
 													t13 := v1
 													v11 = int32(uint32(v8) >> 3)
-													v8 = v11<<3 + i32(59744)
+													v8 = v11<<3 + i32(61760)
 													var p14 int32
 													if t13 == v8 {
 														p14 = 1
@@ -71600,8 +73739,8 @@ func (m *Module) _realloc(v0, v1 int32) int32 {
 															store32(mem, uint64(uint32(v1))+12, uint32(v5))
 															goto l12
 														}
-														t16 := int32(load32(mem, uint64(uint32(i32(0)))+59704))
-														store32(mem, uint64(uint32(i32(0)))+59704, uint32(t16&i32_rotl(i32(-2), v11)))
+														t16 := int32(load32(mem, uint64(uint32(i32(0)))+61720))
+														store32(mem, uint64(uint32(i32(0)))+61720, uint32(t16&i32_rotl(i32(-2), v11)))
 														goto l12
 													}
 												}
@@ -71614,7 +73753,7 @@ func (m *Module) _realloc(v0, v1 int32) int32 {
 													if v8 == v7 {
 														goto l13
 													}
-													t20 := int32(load32(mem, uint64(uint32(i32(0)))+59720))
+													t20 := int32(load32(mem, uint64(uint32(i32(0)))+61736))
 													t21 := int32(load32(mem, uint64(uint32(v7))+8))
 													v1 = t21
 													var p22 int32
@@ -71669,7 +73808,7 @@ func (m *Module) _realloc(v0, v1 int32) int32 {
 													{
 														t27 := int32(load32(mem, uint64(uint32(v7))+28))
 														v5 = t27
-														v1 = v5<<2 + i32(60008)
+														v1 = v5<<2 + i32(62024)
 														t28 := int32(load32(mem, uint32(v1)))
 														if t28 != v7 {
 															goto l17
@@ -71678,8 +73817,8 @@ func (m *Module) _realloc(v0, v1 int32) int32 {
 														if v8 != 0 {
 															goto l18
 														}
-														t29 := int32(load32(mem, uint64(uint32(i32(0)))+59708))
-														store32(mem, uint64(uint32(i32(0)))+59708, uint32(t29&i32_rotl(i32(-2), v5)))
+														t29 := int32(load32(mem, uint64(uint32(i32(0)))+61724))
+														store32(mem, uint64(uint32(i32(0)))+61724, uint32(t29&i32_rotl(i32(-2), v5)))
 														goto l12
 													}
 												l17:
@@ -71734,7 +73873,7 @@ func (m *Module) _realloc(v0, v1 int32) int32 {
 												return v0
 											}
 										}
-										t8 := int32(load32(mem, uint64(uint32(i32(0)))+59712))
+										t8 := int32(load32(mem, uint64(uint32(i32(0)))+61728))
 										v5 = t8 + v5
 										if uint32(v5) < uint32(v2) {
 											goto l3
@@ -71763,20 +73902,20 @@ func (m *Module) _realloc(v0, v1 int32) int32 {
 											v2 = i32(0)
 										}
 									l9:
-										store32(mem, uint64(uint32(i32(0)))+59724, uint32(v2))
-										store32(mem, uint64(uint32(i32(0)))+59712, uint32(v1))
+										store32(mem, uint64(uint32(i32(0)))+61740, uint32(v2))
+										store32(mem, uint64(uint32(i32(0)))+61728, uint32(v1))
 										return v0
 									}
-									t6 := int32(load32(mem, uint64(uint32(i32(0)))+59716))
+									t6 := int32(load32(mem, uint64(uint32(i32(0)))+61732))
 									v5 = t6 + v5
 									if uint32(v5) <= uint32(v2) {
 										goto l3
 									}
 									store32(mem, uint32(v3), uint32(v2|v4&i32(1)|i32(2)))
 									v1 = v6 + v2
-									store32(mem, uint64(uint32(i32(0)))+59728, uint32(v1))
+									store32(mem, uint64(uint32(i32(0)))+61744, uint32(v1))
 									v2 = v5 - v2
-									store32(mem, uint64(uint32(i32(0)))+59716, uint32(v2))
+									store32(mem, uint64(uint32(i32(0)))+61732, uint32(v2))
 									store32(mem, uint64(uint32(v1))+4, uint32(v2|i32(1)))
 									return v0
 								}
@@ -71800,7 +73939,7 @@ func (m *Module) _realloc(v0, v1 int32) int32 {
 						if uint32(v5) < uint32(v2|i32(4)) {
 							goto l3
 						}
-						t3 := int32(load32(mem, uint64(uint32(i32(0)))+60184))
+						t3 := int32(load32(mem, uint64(uint32(i32(0)))+62200))
 						if uint32(v5-v2) <= uint32(t3<<1) {
 							goto l4
 						}
@@ -71838,7 +73977,7 @@ func (m *Module) _realloc(v0, v1 int32) int32 {
 			l4:
 				return v0
 			}
-			store32(mem, uint64(uint32(i32(0)))+60200, uint32(i32(48)))
+			store32(mem, uint64(uint32(i32(0)))+62216, uint32(i32(48)))
 			return i32(0)
 		}
 		t0 := m._dlmalloc(v1)
@@ -71863,7 +74002,7 @@ func (m *Module) _dispose_chunk(v0, v1 int32) {
 			v3 = t1
 			v1 = v3 + v1
 			{
-				t2 := int32(load32(mem, uint64(uint32(i32(0)))+59724))
+				t2 := int32(load32(mem, uint64(uint32(i32(0)))+61740))
 				v0 = v0 - v3
 				if t2 == v0 {
 					t25 := int32(load32(mem, uint64(uint32(v2))+4))
@@ -71872,7 +74011,7 @@ func (m *Module) _dispose_chunk(v0, v1 int32) {
 						goto l0
 					}
 					store32(mem, uint64(uint32(v2))+4, uint32(v3&i32(-2)))
-					store32(mem, uint64(uint32(i32(0)))+59712, uint32(v1))
+					store32(mem, uint64(uint32(i32(0)))+61728, uint32(v1))
 					store32(mem, uint32(v2), uint32(v1))
 					store32(mem, uint64(uint32(v0))+4, uint32(v1|i32(1)))
 					return
@@ -71887,7 +74026,7 @@ func (m *Module) _dispose_chunk(v0, v1 int32) {
 							if v6 == v0 {
 								goto l5
 							}
-							t10 := int32(load32(mem, uint64(uint32(i32(0)))+59720))
+							t10 := int32(load32(mem, uint64(uint32(i32(0)))+61736))
 							t11 := int32(load32(mem, uint64(uint32(v0))+8))
 							v3 = t11
 							var p12 int32
@@ -71942,7 +74081,7 @@ func (m *Module) _dispose_chunk(v0, v1 int32) {
 							{
 								t17 := int32(load32(mem, uint64(uint32(v0))+28))
 								v4 = t17
-								v3 = v4<<2 + i32(60008)
+								v3 = v4<<2 + i32(62024)
 								t18 := int32(load32(mem, uint32(v3)))
 								if t18 != v0 {
 									goto l9
@@ -71951,8 +74090,8 @@ func (m *Module) _dispose_chunk(v0, v1 int32) {
 								if v6 != 0 {
 									goto l10
 								}
-								t19 := int32(load32(mem, uint64(uint32(i32(0)))+59708))
-								store32(mem, uint64(uint32(i32(0)))+59708, uint32(t19&i32_rotl(i32(-2), v4)))
+								t19 := int32(load32(mem, uint64(uint32(i32(0)))+61724))
+								store32(mem, uint64(uint32(i32(0)))+61724, uint32(t19&i32_rotl(i32(-2), v4)))
 								goto l0
 							}
 						l9:
@@ -71992,7 +74131,7 @@ func (m *Module) _dispose_chunk(v0, v1 int32) {
 					v4 = t3
 					t4 := v4
 					v5 = int32(uint32(v3) >> 3)
-					v6 = v5<<3 + i32(59744)
+					v6 = v5<<3 + i32(61760)
 					var p5 int32
 					if t4 == v6 {
 						p5 = 1
@@ -72003,8 +74142,8 @@ func (m *Module) _dispose_chunk(v0, v1 int32) {
 					if v3 != v4 {
 						goto l4
 					}
-					t7 := int32(load32(mem, uint64(uint32(i32(0)))+59704))
-					store32(mem, uint64(uint32(i32(0)))+59704, uint32(t7&i32_rotl(i32(-2), v5)))
+					t7 := int32(load32(mem, uint64(uint32(i32(0)))+61720))
+					store32(mem, uint64(uint32(i32(0)))+61720, uint32(t7&i32_rotl(i32(-2), v5)))
 					goto l0
 				}
 			}
@@ -72026,9 +74165,9 @@ func (m *Module) _dispose_chunk(v0, v1 int32) {
 				goto l12
 			}
 			{
-				t28 := int32(load32(mem, uint64(uint32(i32(0)))+59728))
+				t28 := int32(load32(mem, uint64(uint32(i32(0)))+61744))
 				if t28 != v2 {
-					t31 := int32(load32(mem, uint64(uint32(i32(0)))+59724))
+					t31 := int32(load32(mem, uint64(uint32(i32(0)))+61740))
 					if t31 != v2 {
 						v1 = v3&i32(-8) + v1
 						{
@@ -72040,7 +74179,7 @@ func (m *Module) _dispose_chunk(v0, v1 int32) {
 								v4 = t33
 								t34 := v4
 								v5 = int32(uint32(v3) >> 3)
-								v6 = v5<<3 + i32(59744)
+								v6 = v5<<3 + i32(61760)
 								var p35 int32
 								if t34 == v6 {
 									p35 = 1
@@ -72059,8 +74198,8 @@ func (m *Module) _dispose_chunk(v0, v1 int32) {
 										store32(mem, uint64(uint32(v4))+12, uint32(v3))
 										goto l17
 									}
-									t37 := int32(load32(mem, uint64(uint32(i32(0)))+59704))
-									store32(mem, uint64(uint32(i32(0)))+59704, uint32(t37&i32_rotl(i32(-2), v5)))
+									t37 := int32(load32(mem, uint64(uint32(i32(0)))+61720))
+									store32(mem, uint64(uint32(i32(0)))+61720, uint32(t37&i32_rotl(i32(-2), v5)))
 									goto l17
 								}
 							}
@@ -72073,7 +74212,7 @@ func (m *Module) _dispose_chunk(v0, v1 int32) {
 								if v6 == v2 {
 									goto l18
 								}
-								t41 := int32(load32(mem, uint64(uint32(i32(0)))+59720))
+								t41 := int32(load32(mem, uint64(uint32(i32(0)))+61736))
 								t42 := int32(load32(mem, uint64(uint32(v2))+8))
 								v3 = t42
 								var p43 int32
@@ -72128,7 +74267,7 @@ func (m *Module) _dispose_chunk(v0, v1 int32) {
 								{
 									t48 := int32(load32(mem, uint64(uint32(v2))+28))
 									v4 = t48
-									v3 = v4<<2 + i32(60008)
+									v3 = v4<<2 + i32(62024)
 									t49 := int32(load32(mem, uint32(v3)))
 									if t49 != v2 {
 										goto l22
@@ -72137,8 +74276,8 @@ func (m *Module) _dispose_chunk(v0, v1 int32) {
 									if v6 != 0 {
 										goto l23
 									}
-									t50 := int32(load32(mem, uint64(uint32(i32(0)))+59708))
-									store32(mem, uint64(uint32(i32(0)))+59708, uint32(t50&i32_rotl(i32(-2), v4)))
+									t50 := int32(load32(mem, uint64(uint32(i32(0)))+61724))
+									store32(mem, uint64(uint32(i32(0)))+61724, uint32(t50&i32_rotl(i32(-2), v4)))
 									goto l17
 								}
 							l22:
@@ -72176,32 +74315,32 @@ func (m *Module) _dispose_chunk(v0, v1 int32) {
 					l17:
 						store32(mem, uint32(v0+v1), uint32(v1))
 						store32(mem, uint64(uint32(v0))+4, uint32(v1|i32(1)))
-						t56 := int32(load32(mem, uint64(uint32(i32(0)))+59724))
+						t56 := int32(load32(mem, uint64(uint32(i32(0)))+61740))
 						if v0 != t56 {
 							goto l25
 						}
-						store32(mem, uint64(uint32(i32(0)))+59712, uint32(v1))
+						store32(mem, uint64(uint32(i32(0)))+61728, uint32(v1))
 						return
 					}
-					store32(mem, uint64(uint32(i32(0)))+59724, uint32(v0))
-					t32 := int32(load32(mem, uint64(uint32(i32(0)))+59712))
+					store32(mem, uint64(uint32(i32(0)))+61740, uint32(v0))
+					t32 := int32(load32(mem, uint64(uint32(i32(0)))+61728))
 					v1 = t32 + v1
-					store32(mem, uint64(uint32(i32(0)))+59712, uint32(v1))
+					store32(mem, uint64(uint32(i32(0)))+61728, uint32(v1))
 					store32(mem, uint64(uint32(v0))+4, uint32(v1|i32(1)))
 					store32(mem, uint32(v0+v1), uint32(v1))
 					return
 				}
-				store32(mem, uint64(uint32(i32(0)))+59728, uint32(v0))
-				t29 := int32(load32(mem, uint64(uint32(i32(0)))+59716))
+				store32(mem, uint64(uint32(i32(0)))+61744, uint32(v0))
+				t29 := int32(load32(mem, uint64(uint32(i32(0)))+61732))
 				v1 = t29 + v1
-				store32(mem, uint64(uint32(i32(0)))+59716, uint32(v1))
+				store32(mem, uint64(uint32(i32(0)))+61732, uint32(v1))
 				store32(mem, uint64(uint32(v0))+4, uint32(v1|i32(1)))
-				t30 := int32(load32(mem, uint64(uint32(i32(0)))+59724))
+				t30 := int32(load32(mem, uint64(uint32(i32(0)))+61740))
 				if v0 != t30 {
 					return
 				}
-				store32(mem, uint64(uint32(i32(0)))+59712, uint32(i32(0)))
-				store32(mem, uint64(uint32(i32(0)))+59724, uint32(i32(0)))
+				store32(mem, uint64(uint32(i32(0)))+61728, uint32(i32(0)))
+				store32(mem, uint64(uint32(i32(0)))+61740, uint32(i32(0)))
 				return
 			}
 		}
@@ -72214,17 +74353,17 @@ func (m *Module) _dispose_chunk(v0, v1 int32) {
 			goto l26
 		}
 		v3 = int32(uint32(v1) >> 3)
-		v1 = v3<<3 + i32(59744)
+		v1 = v3<<3 + i32(61760)
 		{
 			{
-				t57 := int32(load32(mem, uint64(uint32(i32(0)))+59704))
+				t57 := int32(load32(mem, uint64(uint32(i32(0)))+61720))
 				v4 = t57
 				t58 := v4
 				v3 = i32_shl(i32(1), v3)
 				if t58&v3 != 0 {
 					goto l27
 				}
-				store32(mem, uint64(uint32(i32(0)))+59704, uint32(v4|v3))
+				store32(mem, uint64(uint32(i32(0)))+61720, uint32(v4|v3))
 				v3 = v1
 				goto l28
 			}
@@ -72259,9 +74398,9 @@ func (m *Module) _dispose_chunk(v0, v1 int32) {
 	l29:
 		store64(mem, uint64(uint32(v0))+16, uint64(i64(0)))
 		store32(mem, uint32(v0+i32(28)), uint32(v3))
-		v4 = v3<<2 + i32(60008)
+		v4 = v3<<2 + i32(62024)
 		{
-			t63 := int32(load32(mem, uint64(uint32(i32(0)))+59708))
+			t63 := int32(load32(mem, uint64(uint32(i32(0)))+61724))
 			v6 = t63
 			t64 := v6
 			v2 = i32_shl(i32(1), v3)
@@ -72269,7 +74408,7 @@ func (m *Module) _dispose_chunk(v0, v1 int32) {
 				goto l30
 			}
 			store32(mem, uint32(v4), uint32(v0))
-			store32(mem, uint64(uint32(i32(0)))+59708, uint32(v6|v2))
+			store32(mem, uint64(uint32(i32(0)))+61724, uint32(v6|v2))
 			store32(mem, uint32(v0+i32(24)), uint32(v4))
 			store32(mem, uint64(uint32(v0))+8, uint32(v0))
 			store32(mem, uint64(uint32(v0))+12, uint32(v0))
@@ -72335,7 +74474,7 @@ func (m *Module) _read(v0, v1, v2 int32) int32 {
 			if v0 == i32(76) {
 				p2 = i32(8)
 			}
-			store32(mem, uint64(uint32(i32(0)))+60200, uint32(p2))
+			store32(mem, uint64(uint32(i32(0)))+62216, uint32(p2))
 			v0 = i32(-1)
 			goto l1
 		}
@@ -72351,7 +74490,7 @@ func (m *Module) _close(v0 int32) int32 {
 	t0 := m.___wasi_fd_close(v0)
 	v0 = t0
 	if v0 != 0 {
-		store32(m.memory, uint64(uint32(i32(0)))+60200, uint32(v0))
+		store32(m.memory, uint64(uint32(i32(0)))+62216, uint32(v0))
 		return i32(-1)
 	}
 	return i32(0)
@@ -72372,7 +74511,7 @@ func (m *Module) _fstat(v0, v1 int32) int32 {
 			if v0 == 0 {
 				goto l0
 			}
-			store32(mem, uint64(uint32(i32(0)))+60200, uint32(v0))
+			store32(mem, uint64(uint32(i32(0)))+62216, uint32(v0))
 			v0 = i32(-1)
 			goto l1
 		}
@@ -72428,7 +74567,7 @@ func (m *Module) _fstat(v0, v1 int32) int32 {
 		if uint32(v9&i32(255)) > uint32(i32(6)) {
 			goto l1
 		}
-		t20 := int32(load32(mem, uint32(v9<<24>>24<<2+i32(54396))))
+		t20 := int32(load32(mem, uint32(v9<<24>>24<<2+i32(56412))))
 		store32(mem, uint32(v1+i32(24)), uint32(t20))
 	}
 l1:
@@ -72449,7 +74588,7 @@ func (m *Module) _sbrk(v0 int32) int32 {
 			if v0 != i32(-1) {
 				return v0 << 16
 			}
-			store32(m.memory, uint64(uint32(i32(0)))+60200, uint32(i32(48)))
+			store32(m.memory, uint64(uint32(i32(0)))+62216, uint32(i32(48)))
 			return i32(-1)
 		}
 	l1:
@@ -72475,13 +74614,13 @@ func (m *Module) _internal_register_preopened_fd(v0, v1 int32) int32 {
 			goto l0
 		}
 		{
-			t0 := int32(load32(mem, uint64(uint32(i32(0)))+60204))
+			t0 := int32(load32(mem, uint64(uint32(i32(0)))+62220))
 			v2 = t0
-			t1 := int32(load32(mem, uint64(uint32(i32(0)))+60212))
+			t1 := int32(load32(mem, uint64(uint32(i32(0)))+62228))
 			if v2 != t1 {
 				goto l7
 			}
-			t2 := int32(load32(mem, uint64(uint32(i32(0)))+60208))
+			t2 := int32(load32(mem, uint64(uint32(i32(0)))+62224))
 			v3 = t2
 			{
 				p3 := i32(4)
@@ -72501,8 +74640,8 @@ func (m *Module) _internal_register_preopened_fd(v0, v1 int32) int32 {
 			t5 := m._memcpy(v5, v3, v2<<3)
 			mem = m.memory
 			v2 = t5
-			store32(mem, uint64(uint32(i32(0)))+60212, uint32(v4))
-			store32(mem, uint64(uint32(i32(0)))+60208, uint32(v2))
+			store32(mem, uint64(uint32(i32(0)))+62228, uint32(v4))
+			store32(mem, uint64(uint32(i32(0)))+62224, uint32(v2))
 			m._free(v3)
 			mem = m.memory
 			m._assert_invariants()
@@ -72538,10 +74677,10 @@ func (m *Module) _internal_register_preopened_fd(v0, v1 int32) int32 {
 			mem = m.memory
 			v2 = t8
 			if v2 != 0 {
-				t9 := int32(load32(mem, uint64(uint32(i32(0)))+60204))
+				t9 := int32(load32(mem, uint64(uint32(i32(0)))+62220))
 				v1 = t9
-				store32(mem, uint64(uint32(i32(0)))+60204, uint32(v1+i32(1)))
-				t10 := int32(load32(mem, uint64(uint32(i32(0)))+60208))
+				store32(mem, uint64(uint32(i32(0)))+62220, uint32(v1+i32(1)))
+				t10 := int32(load32(mem, uint64(uint32(i32(0)))+62224))
 				v1 = t10 + v1<<3
 				store32(mem, uint64(uint32(v1))+4, uint32(v0))
 				store32(mem, uint32(v1), uint32(v2))
@@ -72559,15 +74698,15 @@ func (m *Module) _assert_invariants() {
 	var v0, v1, v2 int32
 	mem := m.memory
 	{
-		t0 := int32(load32(mem, uint64(uint32(i32(0)))+60204))
+		t0 := int32(load32(mem, uint64(uint32(i32(0)))+62220))
 		v0 = t0
-		t1 := int32(load32(mem, uint64(uint32(i32(0)))+60212))
+		t1 := int32(load32(mem, uint64(uint32(i32(0)))+62228))
 		t2 := v0
 		v1 = t1
 		if uint32(t2) > uint32(v1) {
 			goto l0
 		}
-		t3 := int32(load32(mem, uint64(uint32(i32(0)))+60208))
+		t3 := int32(load32(mem, uint64(uint32(i32(0)))+62224))
 		v2 = t3
 		if v1 == 0 {
 			goto l1
@@ -72650,12 +74789,12 @@ l0:
 	}
 	v4 = i32(0)
 	{
-		t1 := int32(load32(mem, uint64(uint32(i32(0)))+60204))
+		t1 := int32(load32(mem, uint64(uint32(i32(0)))+62220))
 		v5 = t1
 		if v5 == 0 {
 			goto l1
 		}
-		t2 := int32(load32(mem, uint64(uint32(i32(0)))+60208))
+		t2 := int32(load32(mem, uint64(uint32(i32(0)))+62224))
 		v6 = t2
 		v7 = i32(-1)
 	l8:
@@ -72739,7 +74878,7 @@ l0:
 				}
 			}
 			t13 := v2
-			p12 := i32(44677)
+			p12 := i32(46535)
 			if v3 != 0 {
 				p12 = v0
 			}
@@ -72748,7 +74887,7 @@ l0:
 		}
 	}
 l1:
-	store32(mem, uint64(uint32(i32(0)))+60200, uint32(i32(44)))
+	store32(mem, uint64(uint32(i32(0)))+62216, uint32(i32(44)))
 	return i32(-1)
 }
 func (m *Module) ___wasilibc_populate_preopens() {
@@ -72825,7 +74964,7 @@ func (m *Module) ___wasilibc_nocwd_openat_nomode(v0, v1, v2 int32) int32 {
 				goto l2
 			}
 		l0:
-			store32(mem, uint64(uint32(i32(0)))+60200, uint32(i32(28)))
+			store32(mem, uint64(uint32(i32(0)))+62216, uint32(i32(28)))
 			v4 = i32(-1)
 			goto l3
 		l1:
@@ -72848,7 +74987,7 @@ func (m *Module) ___wasilibc_nocwd_openat_nomode(v0, v1, v2 int32) int32 {
 			if v4 == 0 {
 				goto l4
 			}
-			store32(mem, uint64(uint32(i32(0)))+60200, uint32(v4))
+			store32(mem, uint64(uint32(i32(0)))+62216, uint32(v4))
 			v4 = i32(-1)
 			goto l3
 		}
@@ -72867,7 +75006,7 @@ func (m *Module) ___wasilibc_nocwd_openat_nomode(v0, v1, v2 int32) int32 {
 			if v2 == 0 {
 				goto l5
 			}
-			store32(mem, uint64(uint32(i32(0)))+60200, uint32(v2))
+			store32(mem, uint64(uint32(i32(0)))+62216, uint32(v2))
 			goto l3
 		}
 	l5:
@@ -72888,13 +75027,13 @@ func (m *Module) _open(v0, v1, v2 int32) int32 {
 			if i32(0) == 0 {
 				goto l0
 			}
-			t1 := _undefined_weak___wasilibc_find_relpath_alloc_o6k3e9(v0, v3+i32(12), i32(60216), i32(60220), i32(1))
+			t1 := _undefined_weak___wasilibc_find_relpath_alloc_o6k3e9(v0, v3+i32(12), i32(62232), i32(62236), i32(1))
 			v4 = t1
 			goto l1
 		}
 	l0:
-		t2 := int32(load32(m.memory, uint64(uint32(i32(0)))+60220))
-		t3 := m.___wasilibc_find_relpath(v0, v3+i32(12), i32(60216), t2)
+		t2 := int32(load32(m.memory, uint64(uint32(i32(0)))+62236))
+		t3 := m.___wasilibc_find_relpath(v0, v3+i32(12), i32(62232), t2)
 		v4 = t3
 	}
 l1:
@@ -72903,10 +75042,10 @@ l1:
 		if v4 != i32(-1) {
 			goto l2
 		}
-		store32(m.memory, uint64(uint32(i32(0)))+60200, uint32(i32(76)))
+		store32(m.memory, uint64(uint32(i32(0)))+62216, uint32(i32(76)))
 		goto l3
 	l2:
-		t4 := int32(load32(m.memory, uint64(uint32(i32(0)))+60216))
+		t4 := int32(load32(m.memory, uint64(uint32(i32(0)))+62232))
 		t5 := m.___wasilibc_nocwd_openat_nomode(v4, t4, v1)
 		v0 = t5
 	}
@@ -72924,13 +75063,13 @@ func (m *Module) ___wasilibc_open_nomode(v0, v1 int32) int32 {
 			if i32(0) == 0 {
 				goto l0
 			}
-			t1 := _undefined_weak___wasilibc_find_relpath_alloc_o6k3e9(v0, v2+i32(12), i32(60216), i32(60220), i32(1))
+			t1 := _undefined_weak___wasilibc_find_relpath_alloc_o6k3e9(v0, v2+i32(12), i32(62232), i32(62236), i32(1))
 			v3 = t1
 			goto l1
 		}
 	l0:
-		t2 := int32(load32(m.memory, uint64(uint32(i32(0)))+60220))
-		t3 := m.___wasilibc_find_relpath(v0, v2+i32(12), i32(60216), t2)
+		t2 := int32(load32(m.memory, uint64(uint32(i32(0)))+62236))
+		t3 := m.___wasilibc_find_relpath(v0, v2+i32(12), i32(62232), t2)
 		v3 = t3
 	}
 l1:
@@ -72939,10 +75078,10 @@ l1:
 		if v3 != i32(-1) {
 			goto l2
 		}
-		store32(m.memory, uint64(uint32(i32(0)))+60200, uint32(i32(76)))
+		store32(m.memory, uint64(uint32(i32(0)))+62216, uint32(i32(76)))
 		goto l3
 	l2:
-		t4 := int32(load32(m.memory, uint64(uint32(i32(0)))+60216))
+		t4 := int32(load32(m.memory, uint64(uint32(i32(0)))+62232))
 		t5 := m.___wasilibc_nocwd_openat_nomode(v3, t4, v1)
 		v0 = t5
 	}
@@ -73007,7 +75146,7 @@ func (m *Module) ___wasi_proc_exit(v0 int32) {
 	panic("unreachable")
 }
 func (m *Module) ___wasilibc_ensure_environ() {
-	t0 := int32(load32(m.memory, uint64(uint32(i32(0)))+57264))
+	t0 := int32(load32(m.memory, uint64(uint32(i32(0)))+59280))
 	if t0 != i32(-1) {
 		return
 	}
@@ -73029,7 +75168,7 @@ func (m *Module) ___wasilibc_initialize_environ() {
 			if v1 != 0 {
 				goto l1
 			}
-			store32(m.memory, uint64(uint32(i32(0)))+57264, uint32(i32(60224)))
+			store32(m.memory, uint64(uint32(i32(0)))+59280, uint32(i32(62240)))
 			goto l2
 		}
 	l1:
@@ -73066,43 +75205,43 @@ l0:
 	m.__Exit(i32(71))
 	panic("unreachable")
 l5:
-	store32(m.memory, uint64(uint32(i32(0)))+57264, uint32(v1))
+	store32(m.memory, uint64(uint32(i32(0)))+59280, uint32(v1))
 l2:
 	m.___stack_pointer = v0 + i32(16)
 }
 func (m *Module) ___wasilibc_deinitialize_environ() {
-	t0 := int32(load32(m.memory, uint64(uint32(i32(0)))+57264))
+	t0 := int32(load32(m.memory, uint64(uint32(i32(0)))+59280))
 	if t0 == i32(-1) {
 		return
 	}
 	_ = m._clearenv()
-	store32(m.memory, uint64(uint32(i32(0)))+57264, uint32(i32(-1)))
+	store32(m.memory, uint64(uint32(i32(0)))+59280, uint32(i32(-1)))
 }
 func (m *Module) ___wasilibc_get_environ() int32 {
 	m.___wasilibc_ensure_environ()
-	t0 := int32(load32(m.memory, uint64(uint32(i32(0)))+57264))
+	t0 := int32(load32(m.memory, uint64(uint32(i32(0)))+59280))
 	return t0
 }
 func (m *Module) _strerror(v0 int32) int32 {
 	var v1 int32
 	mem := m.memory
 	{
-		t0 := int32(load32(mem, uint64(uint32(i32(0)))+60252))
+		t0 := int32(load32(mem, uint64(uint32(i32(0)))+62268))
 		v1 = t0
 		if v1 != 0 {
 			goto l0
 		}
-		v1 = i32(60228)
-		store32(mem, uint64(uint32(i32(0)))+60252, uint32(i32(60228)))
+		v1 = i32(62244)
+		store32(mem, uint64(uint32(i32(0)))+62268, uint32(i32(62244)))
 	}
 l0:
 	p1 := v0
 	if uint32(v0) > uint32(i32(76)) {
 		p1 = i32(0)
 	}
-	t2 := int32(load16(mem, uint32(p1<<1+i32(55984))))
+	t2 := int32(load16(mem, uint32(p1<<1+i32(58000))))
 	t3 := int32(load32(mem, uint64(uint32(v1))+20))
-	t4 := ___lctrans(t2+i32(54424), t3)
+	t4 := ___lctrans(t2+i32(56440), t3)
 	return t4
 }
 func (m *Module) _inet_pton(v0, v1, v2 int32) int32 {
@@ -73313,7 +75452,7 @@ func (m *Module) _inet_pton(v0, v1, v2 int32) int32 {
 		v4 = p41
 		goto l3
 	default:
-		store32(mem, uint64(uint32(i32(0)))+60200, uint32(i32(5)))
+		store32(mem, uint64(uint32(i32(0)))+62216, uint32(i32(5)))
 		goto l3
 	case 1:
 		{
@@ -73739,9 +75878,9 @@ func (m *Module) _clearenv() int32 {
 	var v0, v1 int32
 	m.___wasilibc_ensure_environ()
 	mem := m.memory
-	t0 := int32(load32(mem, uint64(uint32(i32(0)))+57264))
+	t0 := int32(load32(mem, uint64(uint32(i32(0)))+59280))
 	v0 = t0
-	store32(mem, uint64(uint32(i32(0)))+57264, uint32(i32(0)))
+	store32(mem, uint64(uint32(i32(0)))+59280, uint32(i32(0)))
 	{
 		if v0 == 0 {
 			goto l0
@@ -73781,7 +75920,7 @@ func (m *Module) _getenv(v0 int32) int32 {
 				if t1 != 0 {
 					goto l1
 				}
-				t2 := int32(load32(mem, uint64(uint32(i32(0)))+57264))
+				t2 := int32(load32(mem, uint64(uint32(i32(0)))+59280))
 				v3 = t2
 				if v3 == 0 {
 					goto l1
@@ -73824,7 +75963,7 @@ func (m *Module) _getenv(v0 int32) int32 {
 		return i32(0)
 	}
 }
-func fn889(v0 int32) {
+func fn911(v0 int32) {
 }
 func (m *Module) _fclose(v0 int32) int32 {
 	var v1, v2, v3, v4, v5 int32
@@ -73840,7 +75979,7 @@ func (m *Module) _fclose(v0 int32) int32 {
 		if t3&i32(1) != 0 {
 			goto l0
 		}
-		fn889(v0)
+		fn911(v0)
 		mem = m.memory
 		t4 := ___ofl_lock()
 		mem = m.memory
@@ -73922,22 +76061,22 @@ func (m *Module) _fflush(v0 int32) int32 {
 	}
 	v1 = i32(0)
 	{
-		t0 := int32(load32(mem, uint64(uint32(i32(0)))+60256))
+		t0 := int32(load32(mem, uint64(uint32(i32(0)))+62272))
 		if t0 == 0 {
 			goto l1
 		}
-		t1 := int32(load32(mem, uint64(uint32(i32(0)))+60256))
+		t1 := int32(load32(mem, uint64(uint32(i32(0)))+62272))
 		t2 := m._fflush(t1)
 		mem = m.memory
 		v1 = t2
 	}
 l1:
 	{
-		t3 := int32(load32(mem, uint64(uint32(i32(0)))+57384))
+		t3 := int32(load32(mem, uint64(uint32(i32(0)))+59400))
 		if t3 == 0 {
 			goto l2
 		}
-		t4 := int32(load32(mem, uint64(uint32(i32(0)))+57384))
+		t4 := int32(load32(mem, uint64(uint32(i32(0)))+59400))
 		t5 := m._fflush(t4)
 		mem = m.memory
 		v1 = t5 | v1
@@ -74252,7 +76391,7 @@ func (m *Module) _fcntl(v0, v1, v2 int32) int32 {
 			v1 = v1 | i32(0x14000000)
 			goto l0
 		}
-		store32(mem, uint64(uint32(i32(0)))+60200, uint32(v1))
+		store32(mem, uint64(uint32(i32(0)))+62216, uint32(v1))
 		goto l6
 	case 3:
 		store32(mem, uint64(uint32(v3))+8, uint32(v2+i32(4)))
@@ -74262,14 +76401,14 @@ func (m *Module) _fcntl(v0, v1, v2 int32) int32 {
 			mem = m.memory
 			v1 = t5
 			if v1 != 0 {
-				store32(mem, uint64(uint32(i32(0)))+60200, uint32(v1))
+				store32(mem, uint64(uint32(i32(0)))+62216, uint32(v1))
 				goto l6
 			}
 			v1 = i32(0)
 			goto l0
 		}
 	default:
-		store32(mem, uint64(uint32(i32(0)))+60200, uint32(i32(28)))
+		store32(mem, uint64(uint32(i32(0)))+62216, uint32(i32(28)))
 	}
 l6:
 	v1 = i32(-1)
@@ -74304,7 +76443,7 @@ func (m *Module) ___isatty(v0 int32) int32 {
 	}
 l0:
 	v2 = i32(0)
-	store32(mem, uint64(uint32(i32(0)))+60200, uint32(v0))
+	store32(mem, uint64(uint32(i32(0)))+62216, uint32(v0))
 l1:
 	m.___stack_pointer = v1 + i32(32)
 	return v2
@@ -74325,7 +76464,7 @@ func (m *Module) ___lseek(v0 int32, v1 int64, v2 int32) int64 {
 			if v0 == i32(76) {
 				p2 = i32(70)
 			}
-			store32(m.memory, uint64(uint32(i32(0)))+60200, uint32(p2))
+			store32(m.memory, uint64(uint32(i32(0)))+62216, uint32(p2))
 			v1 = i64(-1)
 			goto l1
 		}
@@ -74353,7 +76492,7 @@ func (m *Module) _writev(v0, v1, v2 int32) int32 {
 		if v2 > i32(-1) {
 			goto l0
 		}
-		store32(mem, uint64(uint32(i32(0)))+60200, uint32(i32(28)))
+		store32(mem, uint64(uint32(i32(0)))+62216, uint32(i32(28)))
 		goto l1
 	l0:
 		{
@@ -74363,7 +76502,7 @@ func (m *Module) _writev(v0, v1, v2 int32) int32 {
 			if v2 == 0 {
 				goto l2
 			}
-			store32(mem, uint64(uint32(i32(0)))+60200, uint32(v2))
+			store32(mem, uint64(uint32(i32(0)))+62216, uint32(v2))
 			v4 = i32(-1)
 			goto l1
 		}
@@ -74493,7 +76632,7 @@ func (m *Module) _readv(v0, v1, v2 int32) int32 {
 		if v2 > i32(-1) {
 			goto l0
 		}
-		store32(mem, uint64(uint32(i32(0)))+60200, uint32(i32(28)))
+		store32(mem, uint64(uint32(i32(0)))+62216, uint32(i32(28)))
 		goto l1
 	l0:
 		{
@@ -74503,7 +76642,7 @@ func (m *Module) _readv(v0, v1, v2 int32) int32 {
 			if v2 == 0 {
 				goto l2
 			}
-			store32(mem, uint64(uint32(i32(0)))+60200, uint32(v2))
+			store32(mem, uint64(uint32(i32(0)))+62216, uint32(v2))
 			v4 = i32(-1)
 			goto l1
 		}
@@ -74619,13 +76758,13 @@ func (m *Module) ___fdopen(v0, v1 int32) int32 {
 		{
 			t1 := int32(int8(mem[uint32(v1)]))
 			v3 = t1
-			t2 := m._memchr(i32(36256), v3, i32(4))
+			t2 := m._memchr(i32(37632), v3, i32(4))
 			mem = m.memory
 			if t2 != 0 {
 				goto l0
 			}
 			v4 = i32(0)
-			store32(mem, uint64(uint32(i32(0)))+60200, uint32(i32(28)))
+			store32(mem, uint64(uint32(i32(0)))+62216, uint32(i32(28)))
 			goto l1
 		}
 	l0:
@@ -74709,10 +76848,10 @@ func (m *Module) ___fdopen(v0, v1 int32) int32 {
 			store32(mem, uint64(uint32(v4))+64, uint32(i32(10)))
 		}
 	l7:
-		store32(mem, uint64(uint32(v4))+36, uint32(i32(148)))
-		store32(mem, uint64(uint32(v4))+32, uint32(i32(149)))
-		store32(mem, uint64(uint32(v4))+28, uint32(i32(150)))
-		store32(mem, uint64(uint32(v4))+12, uint32(i32(151)))
+		store32(mem, uint64(uint32(v4))+36, uint32(i32(149)))
+		store32(mem, uint64(uint32(v4))+32, uint32(i32(150)))
+		store32(mem, uint64(uint32(v4))+28, uint32(i32(151)))
+		store32(mem, uint64(uint32(v4))+12, uint32(i32(152)))
 		t15 := m.___ofl_add(v4)
 		v4 = t15
 	}
@@ -74724,7 +76863,7 @@ func (m *Module) _fopen(v0, v1 int32) int32 {
 	var v2 int32
 	{
 		t0 := int32(int8(m.memory[uint32(v1)]))
-		t1 := m._memchr(i32(36256), t0, i32(4))
+		t1 := m._memchr(i32(37632), t0, i32(4))
 		if t1 != 0 {
 			v2 = i32(0)
 			{
@@ -74745,12 +76884,12 @@ func (m *Module) _fopen(v0, v1 int32) int32 {
 		l1:
 			return v2
 		}
-		store32(m.memory, uint64(uint32(i32(0)))+60200, uint32(i32(28)))
+		store32(m.memory, uint64(uint32(i32(0)))+62216, uint32(i32(28)))
 		return i32(0)
 	}
 }
 func ___ofl_lock() int32 {
-	return i32(60260)
+	return i32(62276)
 }
 func ___ofl_unlock() {
 }
@@ -75583,7 +77722,7 @@ l7:
 					goto l14
 				}
 				v1 = v1 + i32(1)
-				t44 := int32(mem[uint32(v20+v25*i32(58)+i32(56079))])
+				t44 := int32(mem[uint32(v20+v25*i32(58)+i32(58095))])
 				v20 = t44
 				if uint32(v20+i32(-1)) < uint32(i32(8)) {
 					goto l43
@@ -75662,7 +77801,7 @@ l7:
 											v35 = -v35
 											v36 = i32(1)
 											v37 = i32(0)
-											v38 = i32(10160)
+											v38 = i32(10174)
 											goto l104
 										l103:
 											if v30&i32(2048) == 0 {
@@ -75670,13 +77809,13 @@ l7:
 											}
 											v36 = i32(1)
 											v37 = i32(0)
-											v38 = i32(10163)
+											v38 = i32(10177)
 											goto l104
 										l105:
 											v36 = v30 & i32(1)
-											p123 := i32(10161)
+											p123 := i32(10175)
 											if v36 != 0 {
-												p123 = i32(10166)
+												p123 = i32(10180)
 											}
 											v38 = p123
 											var p124 int32
@@ -76514,7 +78653,7 @@ l7:
 															if t272&i32(32) != 0 {
 																goto l181
 															}
-															_ = m.___fwritex(i32(44677), i32(1), v0)
+															_ = m.___fwritex(i32(46535), i32(1), v0)
 															mem = m.memory
 														}
 													l181:
@@ -76685,7 +78824,7 @@ l7:
 															if t294&i32(32) != 0 {
 																goto l197
 															}
-															_ = m.___fwritex(i32(44677), i32(1), v0)
+															_ = m.___fwritex(i32(46535), i32(1), v0)
 															mem = m.memory
 														}
 													l197:
@@ -76843,13 +78982,13 @@ l7:
 													goto l112
 												}
 												v20 = v31 & i32(32)
-												p137 := i32(37350)
+												p137 := i32(39057)
 												if v20 != 0 {
-													p137 = i32(28797)
+													p137 = i32(29663)
 												}
-												p138 := i32(38825)
+												p138 := i32(40505)
 												if v20 != 0 {
-													p138 = i32(30137)
+													p138 = i32(30981)
 												}
 												p139 := p138
 												if v35 != v35 {
@@ -76927,13 +79066,13 @@ l7:
 										t83 := int64(load64(mem, uint64(uint32(v5))+56))
 										mem[uint64(uint32(v5))+55] = byte(t83)
 										v23 = i32(0)
-										v32 = i32(10150)
+										v32 = i32(10164)
 										v26 = i32(1)
 										v21 = v7
 										v20 = v17
 										goto l83
 									case 44:
-										t84 := int32(load32(mem, uint64(uint32(i32(0)))+60200))
+										t84 := int32(load32(mem, uint64(uint32(i32(0)))+62216))
 										t85 := m._strerror(t84)
 										mem = m.memory
 										v21 = t85
@@ -76944,7 +79083,7 @@ l7:
 										goto l50
 									case 52:
 										v23 = i32(0)
-										v32 = i32(10150)
+										v32 = i32(10164)
 										t50 := int64(load64(mem, uint64(uint32(v5))+56))
 										v33 = t50
 										goto l62
@@ -76993,7 +79132,7 @@ l7:
 										fallthrough
 									case 23, 55:
 										v23 = i32(0)
-										v32 = i32(10150)
+										v32 = i32(10164)
 										{
 											t59 := int64(load64(mem, uint64(uint32(v5))+56))
 											v33 = t59
@@ -77003,7 +79142,7 @@ l7:
 											l72:
 												{
 													v21 = v21 + i32(-1)
-													t60 := int32(mem[uint32(int32(v33)&i32(15)+i32(56608))])
+													t60 := int32(mem[uint32(int32(v33)&i32(15)+i32(58624))])
 													mem[uint32(v21)] = byte(t60 | v25)
 													var p61 int32
 													if uint64(v33) > uint64(i64(15)) {
@@ -77018,7 +79157,7 @@ l7:
 												if v30&i32(8) == 0 {
 													goto l71
 												}
-												v32 = v31>>4 + i32(10150)
+												v32 = v31>>4 + i32(10164)
 												v23 = i32(2)
 												goto l71
 											}
@@ -77051,7 +79190,7 @@ l7:
 										}
 									l73:
 										v23 = i32(0)
-										v32 = i32(10150)
+										v32 = i32(10164)
 										if v30&i32(8) == 0 {
 											goto l71
 										}
@@ -77074,7 +79213,7 @@ l7:
 											v33 = i64(0) - v33
 											store64(mem, uint64(uint32(t67))+56, uint64(v33))
 											v23 = i32(1)
-											v32 = i32(10150)
+											v32 = i32(10164)
 											goto l62
 										}
 									l75:
@@ -77082,13 +79221,13 @@ l7:
 											goto l76
 										}
 										v23 = i32(1)
-										v32 = i32(10151)
+										v32 = i32(10165)
 										goto l62
 									l76:
 										v23 = v30 & i32(1)
-										p68 := i32(10150)
+										p68 := i32(10164)
 										if v23 != 0 {
-											p68 = i32(10152)
+											p68 = i32(10166)
 										}
 										v32 = p68
 									}
@@ -77189,7 +79328,7 @@ l7:
 						l60:
 							t86 := int32(load32(mem, uint64(uint32(v5))+56))
 							v20 = t86
-							p87 := i32(44974)
+							p87 := i32(46851)
 							if v20 != 0 {
 								p87 = v20
 							}
@@ -77207,7 +79346,7 @@ l7:
 						mem = m.memory
 						v26 = t91
 						v20 = t89 + v26
-						v32 = i32(10150)
+						v32 = i32(10164)
 						if v24 > i32(-1) {
 							goto l83
 						}
@@ -77405,7 +79544,7 @@ l7:
 			}
 		l50:
 			v23 = i32(0)
-			v32 = i32(10150)
+			v32 = i32(10164)
 			v20 = v17
 			v29 = v30
 			v26 = v24
@@ -77632,7 +79771,7 @@ l7:
 			goto l7
 		}
 	l14:
-		store32(mem, uint64(uint32(i32(0)))+60200, uint32(i32(28)))
+		store32(mem, uint64(uint32(i32(0)))+62216, uint32(i32(28)))
 		goto l90
 	l119:
 		v23 = v38 + v31<<26>>31&i32(9)
@@ -77743,7 +79882,7 @@ l7:
 		l234:
 			v21 = i32(-0x80000000)
 		l235:
-			t364 := int32(mem[uint32(v21+i32(56608))])
+			t364 := int32(mem[uint32(v21+i32(58624))])
 			mem[uint32(v20)] = byte(t364 | v22)
 			v35 = float64(float64(v35-float64(v21)) * float64(16))
 			v21 = v20 + i32(1)
@@ -78008,7 +80147,7 @@ l206:
 		goto l7
 	}
 l0:
-	store32(mem, uint64(uint32(i32(0)))+60200, uint32(i32(61)))
+	store32(mem, uint64(uint32(i32(0)))+62216, uint32(i32(61)))
 l90:
 	v19 = i32(-1)
 l21:
@@ -78215,7 +80354,7 @@ l0:
 	m.___stack_pointer = v5 + i32(256)
 }
 func (m *Module) _long_double_not_supported() {
-	_ = m._fputs(i32(47876), i32(57272))
+	_ = m._fputs(i32(49764), i32(59288))
 	_abort()
 	panic("unreachable")
 }
@@ -78243,14 +80382,14 @@ func (m *Module) _vsnprintf(v0, v1, v2, v3 int32) int32 {
 	mem = m.memory
 	v4 = t5
 	store32(mem, uint64(uint32(v4))+64, uint32(i32(-1)))
-	store32(mem, uint64(uint32(v4))+32, uint32(i32(152)))
+	store32(mem, uint64(uint32(v4))+32, uint32(i32(153)))
 	store32(mem, uint64(uint32(v4))+68, uint32(v4+i32(112)))
 	store32(mem, uint64(uint32(v4))+40, uint32(v4+i32(127)))
 	{
 		if v1 > i32(-1) {
 			goto l0
 		}
-		store32(mem, uint64(uint32(i32(0)))+60200, uint32(i32(61)))
+		store32(mem, uint64(uint32(i32(0)))+62216, uint32(i32(61)))
 		goto l1
 	l0:
 		mem[uint32(v0)] = byte(i32(0))
@@ -78545,7 +80684,7 @@ func (m *Module) ___intscan(v0, v1, v2 int32, v3 int64) int64 {
 						}
 					l13:
 						v1 = i32(16)
-						t18 := int32(mem[uint32(v5+i32(56625))])
+						t18 := int32(mem[uint32(v5+i32(58641))])
 						if uint32(t18) < uint32(i32(16)) {
 							goto l14
 						}
@@ -78581,7 +80720,7 @@ func (m *Module) ___intscan(v0, v1, v2 int32, v3 int64) int64 {
 						p22 = v1
 					}
 					v1 = p22
-					t23 := int32(mem[uint32(v5+i32(56625))])
+					t23 := int32(mem[uint32(v5+i32(58641))])
 					if uint32(v1) > uint32(t23) {
 						goto l18
 					}
@@ -78597,7 +80736,7 @@ func (m *Module) ___intscan(v0, v1, v2 int32, v3 int64) int64 {
 				l19:
 					m.___shlim(v0, i64(0))
 					mem = m.memory
-					store32(mem, uint64(uint32(i32(0)))+60200, uint32(i32(28)))
+					store32(mem, uint64(uint32(i32(0)))+62216, uint32(i32(28)))
 					goto l17
 				}
 			l18:
@@ -78686,7 +80825,7 @@ func (m *Module) ___intscan(v0, v1, v2 int32, v3 int64) int64 {
 				v1 = i32(10)
 				goto l29
 			l0:
-				store32(mem, uint64(uint32(i32(0)))+60200, uint32(i32(28)))
+				store32(mem, uint64(uint32(i32(0)))+62216, uint32(i32(28)))
 				v3 = i64(0)
 				goto l17
 			l25:
@@ -78701,7 +80840,7 @@ func (m *Module) ___intscan(v0, v1, v2 int32, v3 int64) int64 {
 				}
 				v7 = i64(0)
 				{
-					t35 := int32(mem[uint32(v5+i32(56625))])
+					t35 := int32(mem[uint32(v5+i32(58641))])
 					t36 := v1
 					v10 = t35
 					if uint32(t36) <= uint32(v10) {
@@ -78731,7 +80870,7 @@ func (m *Module) ___intscan(v0, v1, v2 int32, v3 int64) int64 {
 				l34:
 					v2 = v10 + v2
 					{
-						t41 := int32(mem[uint32(v5+i32(56625))])
+						t41 := int32(mem[uint32(v5+i32(58641))])
 						t42 := v1
 						v10 = t41
 						if uint32(t42) <= uint32(v10) {
@@ -78777,7 +80916,7 @@ func (m *Module) ___intscan(v0, v1, v2 int32, v3 int64) int64 {
 					}
 				l38:
 					v7 = v9 + v11
-					t48 := int32(mem[uint32(v5+i32(56625))])
+					t48 := int32(mem[uint32(v5+i32(58641))])
 					t49 := v1
 					v10 = t48
 					if uint32(t49) <= uint32(v10) {
@@ -78792,11 +80931,11 @@ func (m *Module) ___intscan(v0, v1, v2 int32, v3 int64) int64 {
 					goto l39
 				}
 			l31:
-				t51 := int32(int8(mem[uint32(int32(uint32(v1*i32(23))>>5)&i32(7)+i32(56881))]))
+				t51 := int32(int8(mem[uint32(int32(uint32(v1*i32(23))>>5)&i32(7)+i32(58897))]))
 				v12 = t51
 				v7 = i64(0)
 				{
-					t52 := int32(mem[uint32(v5+i32(56625))])
+					t52 := int32(mem[uint32(v5+i32(58641))])
 					t53 := v1
 					v2 = t52
 					if uint32(t53) <= uint32(v2) {
@@ -78826,7 +80965,7 @@ func (m *Module) ___intscan(v0, v1, v2 int32, v3 int64) int64 {
 				l42:
 					v10 = v2 | v10
 					{
-						t58 := int32(mem[uint32(v5+i32(56625))])
+						t58 := int32(mem[uint32(v5+i32(58641))])
 						t59 := v1
 						v2 = t58
 						if uint32(t59) <= uint32(v2) {
@@ -78872,7 +81011,7 @@ func (m *Module) ___intscan(v0, v1, v2 int32, v3 int64) int64 {
 					}
 				l46:
 					v7 = v7 | v8
-					t64 := int32(mem[uint32(v5+i32(56625))])
+					t64 := int32(mem[uint32(v5+i32(58641))])
 					t65 := v1
 					v2 = t64
 					if uint32(t65) <= uint32(v2) {
@@ -78884,7 +81023,7 @@ func (m *Module) ___intscan(v0, v1, v2 int32, v3 int64) int64 {
 				}
 			}
 		l29:
-			t66 := int32(mem[uint32(v5+i32(56625))])
+			t66 := int32(mem[uint32(v5+i32(58641))])
 			if uint32(v1) <= uint32(t66) {
 				goto l30
 			}
@@ -78909,12 +81048,12 @@ func (m *Module) ___intscan(v0, v1, v2 int32, v3 int64) int64 {
 					v5 = t70
 				}
 			l49:
-				t71 := int32(mem[uint32(v5+i32(56625))])
+				t71 := int32(mem[uint32(v5+i32(58641))])
 				if uint32(v1) > uint32(t71) {
 					goto l50
 				}
 			}
-			store32(mem, uint64(uint32(i32(0)))+60200, uint32(i32(68)))
+			store32(mem, uint64(uint32(i32(0)))+62216, uint32(i32(68)))
 			p72 := i32(0)
 			if v3&i64(1) == 0 {
 				p72 = v6
@@ -78941,14 +81080,14 @@ func (m *Module) ___intscan(v0, v1, v2 int32, v3 int64) int64 {
 		if v6 != 0 {
 			goto l53
 		}
-		store32(mem, uint64(uint32(i32(0)))+60200, uint32(i32(68)))
+		store32(mem, uint64(uint32(i32(0)))+62216, uint32(i32(68)))
 		v3 = v3 + i64(-1)
 		goto l17
 	l53:
 		if uint64(v7) <= uint64(v3) {
 			goto l52
 		}
-		store32(mem, uint64(uint32(i32(0)))+60200, uint32(i32(68)))
+		store32(mem, uint64(uint32(i32(0)))+62216, uint32(i32(68)))
 		goto l17
 	l52:
 		t75 := v7
@@ -79166,7 +81305,7 @@ func (m *Module) ___floatscan(v0, v1, v2 int32) float64 {
 					}
 				l48:
 					if v2 == 0 {
-						store32(mem, uint64(uint32(i32(0)))+60200, uint32(i32(28)))
+						store32(mem, uint64(uint32(i32(0)))+62216, uint32(i32(28)))
 						m.___shlim(v0, i64(0))
 						mem = m.memory
 						goto l2
@@ -79474,7 +81613,7 @@ func (m *Module) ___floatscan(v0, v1, v2 int32) float64 {
 			store32(mem, uint32(v8), uint32(t70+i32(-1)))
 		}
 	l58:
-		store32(mem, uint64(uint32(i32(0)))+60200, uint32(i32(28)))
+		store32(mem, uint64(uint32(i32(0)))+62216, uint32(i32(28)))
 		m.___shlim(v0, i64(0))
 		mem = m.memory
 		goto l2
@@ -79793,7 +81932,7 @@ func (m *Module) ___floatscan(v0, v1, v2 int32) float64 {
 			goto l89
 		}
 	l88:
-		store32(mem, uint64(uint32(i32(0)))+60200, uint32(i32(28)))
+		store32(mem, uint64(uint32(i32(0)))+62216, uint32(i32(28)))
 		m.___shlim(v0, i64(0))
 		mem = m.memory
 		v7 = float64(0)
@@ -79831,14 +81970,14 @@ func (m *Module) ___floatscan(v0, v1, v2 int32) float64 {
 		if v12 <= int64(uint32(v4/i32(-2))) {
 			goto l93
 		}
-		store32(mem, uint64(uint32(i32(0)))+60200, uint32(i32(68)))
+		store32(mem, uint64(uint32(i32(0)))+62216, uint32(i32(68)))
 		v7 = float64(float64(float64(v9)*float64(0x1.fffffffffffffp+1023)) * float64(0x1.fffffffffffffp+1023))
 		goto l2
 	l93:
 		if v12 >= int64(v4+i32(-106)) {
 			goto l94
 		}
-		store32(mem, uint64(uint32(i32(0)))+60200, uint32(i32(68)))
+		store32(mem, uint64(uint32(i32(0)))+62216, uint32(i32(68)))
 		v7 = float64(float64(float64(v9)*float64(0x1p-1022)) * float64(0x1p-1022))
 		goto l2
 	l94:
@@ -79907,12 +82046,12 @@ func (m *Module) ___floatscan(v0, v1, v2 int32) float64 {
 						goto l102
 					}
 				l105:
-					t119 := int32(load32(mem, uint32(v16<<2+i32(56856))))
+					t119 := int32(load32(mem, uint32(v16<<2+i32(58872))))
 					v7 = float64(float64(float64(v9)*float64(uint32(v0))) * float64(t119))
 					goto l2
 				}
 				t116 := int32(load32(mem, uint32(v3)))
-				t117 := int32(load32(mem, uint32((i32(8)-v16)<<2+i32(56896))))
+				t117 := int32(load32(mem, uint32((i32(8)-v16)<<2+i32(58912))))
 				v7 = float64(float64(float64(v9)*float64(uint32(t116))) / float64(t117))
 				goto l2
 			}
@@ -79960,7 +82099,7 @@ func (m *Module) ___floatscan(v0, v1, v2 int32) float64 {
 				v1 = i32(0)
 				goto l110
 			l109:
-				t124 := int32(load32(mem, uint32((i32(8)-v21)<<2+i32(56896))))
+				t124 := int32(load32(mem, uint32((i32(8)-v21)<<2+i32(58912))))
 				v6 = t124
 				t125 := i32_div_s(i32(1000000000), v6)
 				v17 = t125
@@ -80360,7 +82499,7 @@ func (m *Module) ___floatscan(v0, v1, v2 int32) float64 {
 				}
 			}
 		l141:
-			store32(mem, uint64(uint32(i32(0)))+60200, uint32(i32(68)))
+			store32(mem, uint64(uint32(i32(0)))+62216, uint32(i32(68)))
 		}
 	l140:
 		t187 := _scalbn(v24, v0)
@@ -80651,7 +82790,7 @@ l15:
 			v9 = p35<<2 + v17 + i64(-32)
 			if v9 <= int64(uint32(i32(0)-v2)) {
 				if v9 < int64(v2+i32(-106)) {
-					store32(mem, uint64(uint32(i32(0)))+60200, uint32(i32(68)))
+					store32(mem, uint64(uint32(i32(0)))+62216, uint32(i32(68)))
 					return float64(float64(float64(v3)*float64(0x1p-1022)) * float64(0x1p-1022))
 				}
 				if v12 < i32(0) {
@@ -80731,14 +82870,14 @@ l15:
 					if v11 != float64(0) {
 						goto l44
 					}
-					store32(mem, uint64(uint32(i32(0)))+60200, uint32(i32(68)))
+					store32(mem, uint64(uint32(i32(0)))+62216, uint32(i32(68)))
 				}
 			l44:
 				t51 := _scalbn(v11, int32(v9))
 				mem = m.memory
 				return t51
 			}
-			store32(mem, uint64(uint32(i32(0)))+60200, uint32(i32(68)))
+			store32(mem, uint64(uint32(i32(0)))+62216, uint32(i32(68)))
 			return float64(float64(float64(v3)*float64(0x1.fffffffffffffp+1023)) * float64(0x1.fffffffffffffp+1023))
 		}
 		return float64(float64(v3) * float64(0))
@@ -81478,7 +83617,7 @@ l118:
 									store64(mem, uint32(v12), math.Float64bits(v20))
 									goto l54
 								case 2:
-									m.fn932()
+									m.fn954()
 									mem = m.memory
 									panic("unreachable")
 								}
@@ -82014,8 +84153,8 @@ l3:
 	m.___stack_pointer = v3 + i32(304)
 	return v6
 }
-func (m *Module) fn932() {
-	_ = m._fputs(i32(47876), i32(57272))
+func (m *Module) fn954() {
+	_ = m._fputs(i32(49764), i32(59288))
 	_abort()
 	panic("unreachable")
 }
@@ -82029,7 +84168,7 @@ func (m *Module) _vsscanf(v0, v1, v2 int32) int32 {
 	mem := m.memory
 	store32(mem, uint64(uint32(v3))+68, uint32(v0))
 	store32(mem, uint64(uint32(v3))+40, uint32(v0))
-	store32(mem, uint64(uint32(v3))+28, uint32(i32(153)))
+	store32(mem, uint64(uint32(v3))+28, uint32(i32(154)))
 	t2 := m._vfscanf(v3, v1, v2)
 	v0 = t2
 	m.___stack_pointer = v3 + i32(112)
@@ -83554,6 +85693,11 @@ l0:
 	t7 := _tolower(t6)
 	return t5 - t7
 }
+func (m *Module) _strcat(v0, v1 int32) int32 {
+	t0 := m._strlen(v0)
+	_ = m._strcpy(v0+t0, v1)
+	return v0
+}
 func (m *Module) _strchr(v0, v1 int32) int32 {
 	t0 := m.___strchrnul(v0, v1)
 	v0 = t0
@@ -84033,6 +86177,16 @@ func (m *Module) _strnlen(v0, v1 int32) int32 {
 		p1 = v2 - v0
 	}
 	return p1
+}
+func (m *Module) _strpbrk(v0, v1 int32) int32 {
+	t0 := m._strcspn(v0, v1)
+	v0 = v0 + t0
+	t1 := int32(m.memory[uint32(v0)])
+	p2 := i32(0)
+	if t1 != 0 {
+		p2 = v0
+	}
+	return p2
 }
 func (m *Module) ___memrchr(v0, v1, v2 int32) int32 {
 	var v3 int32
@@ -84604,11 +86758,11 @@ l2:
 	m.___stack_pointer = v2 + i32(1056)
 	return v8
 }
-func fn963(v0, v1 int32) int32 {
+func fn987(v0, v1 int32) int32 {
 	return v0
 }
 func ___lctrans(v0, v1 int32) int32 {
-	t0 := fn963(v0, v1)
+	t0 := fn987(v0, v1)
 	return t0
 }
 func (m *Module) _strtod(v0, v1 int32) float64 {
@@ -84699,7 +86853,7 @@ func (m *Module) _mbrtowc(v0, v1, v2, v3 int32) int32 {
 	var v4, v5, v6, v7 int32
 	t0 := m.___stack_pointer
 	v4 = t0 - i32(16)
-	p1 := i32(60272)
+	p1 := i32(62288)
 	if v3 != 0 {
 		p1 = v3
 	}
@@ -84748,7 +86902,7 @@ func (m *Module) _mbrtowc(v0, v1, v2, v3 int32) int32 {
 			}
 		l5:
 			{
-				t6 := int32(load32(mem, uint64(uint32(i32(0)))+60228))
+				t6 := int32(load32(mem, uint64(uint32(i32(0)))+62244))
 				if t6 != 0 {
 					goto l6
 				}
@@ -84760,7 +86914,7 @@ func (m *Module) _mbrtowc(v0, v1, v2, v3 int32) int32 {
 			if uint32(v3) > uint32(i32(50)) {
 				goto l1
 			}
-			t7 := int32(load32(mem, uint32(v3<<2+i32(56928))))
+			t7 := int32(load32(mem, uint32(v3<<2+i32(58944))))
 			v3 = t7
 			v7 = v2 + i32(-1)
 			if v7 == 0 {
@@ -84800,7 +86954,7 @@ func (m *Module) _mbrtowc(v0, v1, v2, v3 int32) int32 {
 		}
 	}
 l1:
-	store32(mem, uint64(uint32(i32(0)))+60200, uint32(i32(25)))
+	store32(mem, uint64(uint32(i32(0)))+62216, uint32(i32(25)))
 	store32(mem, uint32(v5), uint32(i32(0)))
 	v6 = i32(-1)
 l2:
@@ -84834,7 +86988,7 @@ func (m *Module) _wcrtomb(v0, v1, v2 int32) int32 {
 	return i32(1)
 l1:
 	{
-		t0 := int32(load32(mem, uint64(uint32(i32(0)))+60228))
+		t0 := int32(load32(mem, uint64(uint32(i32(0)))+62244))
 		if t0 != 0 {
 			goto l2
 		}
@@ -84842,7 +86996,7 @@ l1:
 			mem[uint32(v0)] = byte(v1)
 			return i32(1)
 		}
-		store32(mem, uint64(uint32(i32(0)))+60200, uint32(i32(25)))
+		store32(mem, uint64(uint32(i32(0)))+62216, uint32(i32(25)))
 		goto l4
 	}
 l2:
@@ -84874,7 +87028,7 @@ l7:
 	mem[uint64(uint32(v0))+1] = byte(int32(uint32(v1)>>12)&i32(63) | i32(128))
 	return i32(4)
 l8:
-	store32(mem, uint64(uint32(i32(0)))+60200, uint32(i32(25)))
+	store32(mem, uint64(uint32(i32(0)))+62216, uint32(i32(25)))
 l4:
 	v3 = i32(-1)
 l0:
@@ -85339,4 +87493,4 @@ func table_init[T1, T2, T3 int | int32 | int64](tab, elems []any, dest T1, src T
 	copy(tab[x:y:len(tab)], elems[z:w:len(elems)])
 }
 
-const data0 = "\xfe\xff\x00\xff\xfe\x00\ufeff\x00»\x00\u202f\x00\u00ad\x00«\x00\u2029\x00\u2028\x00•\x00\u00a0\x00\u2060\x00\xe2\x80\x00\u3000\x00lacks the right ~\x00,;\\()[]{}\x00-_.:/{}\x00local t = redis.call('TIME')\nlocal now = t[1] * 1000000 + t[2]\nlocal shown, came, others, history = string.format('%.0f', now)\nif ARGV[1] then\n  local key, may = ARGV[3], redis.acl_check_cmd\n  if key == '' or may and not may('SET', key, '') then key = KEYS[1] .. ':clients' end\n  local text, kept, mine = redis.pcall('GET', key), {}, nil\n  local function past(time) return time + 0 > now and shown or time end\n  for line in string.gmatch(type(text) == 'string' and text or '', '[^\\n]+') do\n    local first, seen, used, who = string.match(line, '^(%d+) (%d+) (%d+ %d+ %S+ %S+) (%S+)$')\n    if used == ARGV[1] then\n      mine = {came = past(first), ago = now - past(seen), last = not kept[1]}\n    elseif used and #kept < 8 and #line < 7000 and now - past(seen) < 86400000000 then\n      kept[#kept + 1] = table.concat({past(first), past(seen), used, who}, ' ')\n    end\n  end\n  came, others = shown, table.concat(kept, '\\n')\n  local all = #kept < 7\n  if ARGV[1] ~= '' then\n    local ttl = string.match(ARGV[1], ' (%d+)') * 1000\n    if mine and (mine.last or mine.ago < ttl) then came = mine.came end\n    if not mine or mine.ago > ttl / 8 then\n      kept[8] = nil\n      table.insert(kept, 1, table.concat({came, shown, ARGV[1], ARGV[2]}, ' '))\n      all = not redis.pcall('SET', key, table.concat(kept, '\\n'), 'PX', 86400000).err and all\n    end\n  end\n  if not all then others = others .. '\\n?' end\nend\nreturn {shown, came, others}\x00local line = KEYS[2]\nlocal owner = redis.pcall('GET', KEYS[1])\nif type(owner) == 'table' then return string.find(owner.err, 'WRONGTYPE', 1, true) and {0, '-1 0 1'} or owner end\nlocal left = redis.call('PTTL', KEYS[1])\nlocal life = math.max(redis.call('PTTL', line), math.max(left, 0) + ARGV[3])\nredis.call('PSETEX', KEYS[1] .. ':line:on', life, '')\nredis.call('ZADD', line, ARGV[2], ARGV[1])\nredis.call('PEXPIRE', line, life)\nif not owner then\nfor _ = 1, 128 do\n  local t = redis.pcall('ZPOPMIN', line)[1]\n  if not t then break end\n  local n = t == ARGV[1] or redis.pcall('PUBLISH', 'redlock:wake:' .. string.sub(t, 33, 44), 'y' .. string.sub(t, 49))\n  if (n == true or type(n) == 'number' and n > 0 and n ~= redis.pcall('PUBLISH', 'redlock:wake:000000000000', ''))\n      and not redis.pcall('PSETEX', KEYS[1], tonumber(string.sub(t, 45, 48)), string.sub(t, 1, 32)).err then\n    for i, s in ipairs(redis.pcall('ZRANGE', line, 0, 1)) do\n      redis.pcall('PUBLISH', 'redlock:wake:' .. string.sub(s, 33, 44), 'n' .. string.sub(s, 49) .. i * string.sub(t, 45, 48))\n    end\n    owner, left = string.sub(t, 1, 32), string.sub(t, 45, 48) + 0 break\n  end\nend\nend\nif owner == string.sub(ARGV[1], 1, 32) then\n  redis.call('ZREM', line, ARGV[1])\n  return {1, ''}\nend\nlocal foreign = owner and owner ~= 'redlock:shared' and (#owner ~= 32 or string.find(owner, '[^g-v]')) and 1 or 0\nreturn {0, string.format('%.0f ', left) .. (redis.call('ZRANK', line, ARGV[1]) or 0) .. ' ' .. foreign}\x00{redlock}\x00local owner = redis.call('GET', KEYS[1])\nlocal line = redis.pcall('ZRANGE', KEYS[2], 0, 999)\nlocal call = redis.pcall('PUBLISH', 'redlock:wake:', '')\nreturn {owner and string.sub(owner, 1, 256), redis.call('PTTL', KEYS[1]),\n  (line.err or type(call) ~= 'number') and -1 or #line}\x00local run, since, id = string.match(ARGV[3], '^([^:]*):(%d+):?(.*)$')\nif string.match(redis.call('GET', KEYS[2]) or '', '^(.*):') ~= run .. ':' .. since\n    or not string.find(redis.call('INFO', 'server'), run, 1, true)\n    or not string.find(redis.call('INFO', 'replication'), id, 1, true) then\n  return redis.error_reply('CHANGED another server answers here')\nend\nif redis.call('SET', KEYS[1], ARGV[1], 'NX', 'PX', ARGV[2]) then return {1, ''} end\nif redis.call('GET', KEYS[1]) ~= ARGV[1] then return {0, tostring(redis.call('PTTL', KEYS[1]))} end\nif redis.call('PTTL', KEYS[1]) < tonumber(ARGV[2]) then redis.call('PEXPIRE', KEYS[1], ARGV[2]) end\nreturn {1, ''}\x00local left\nfor _, key in ipairs(KEYS) do\n  local ms = redis.call('PTTL', key)\n  if ms ~= -2 and (ARGV[3] == '0' or redis.call('GET', key) ~= ARGV[1]) then\n    left = (ms < 0 or left == -1) and -1 or math.max(left or 0, ms)\n  end\nend\nif left then return {0, string.format('%.0f', left)} end\nfor _, key in ipairs(KEYS) do\n  if redis.call('PTTL', key) < tonumber(ARGV[2]) then redis.call('SET', key, ARGV[1], 'PX', ARGV[2]) end\nend\nreturn {1, ''}\x00local key, set, line = KEYS[1], KEYS[2], KEYS[1] .. ':line'\nlocal owner = redis.call('GET', key)\nlocal left = redis.call('PTTL', key)\nif owner and owner ~= 'redlock:shared' then return {0, tostring(left)} end\nlocal t = redis.call('TIME')\nlocal now = t[1] * 1000 + math.floor(t[2] / 1000)\nlocal ends = tonumber(redis.call('ZSCORE', set, ARGV[1]) or 0)\nif ARGV[3] == '0' then\n  if ends > now then return {0, tostring(ends - now)} end\n  if not owner and redis.pcall('ZRANGE', line, 0, 0)[1] then\nfor _ = 1, 128 do\n  local t = redis.pcall('ZPOPMIN', line)[1]\n  if not t then break end\n  local n = t == ARGV[1] or redis.pcall('PUBLISH', 'redlock:wake:' .. string.sub(t, 33, 44), 'y' .. string.sub(t, 49))\n  if (n == true or type(n) == 'number' and n > 0 and n ~= redis.pcall('PUBLISH', 'redlock:wake:000000000000', ''))\n      and not redis.pcall('PSETEX', KEYS[1], tonumber(string.sub(t, 45, 48)), string.sub(t, 1, 32)).err then\n    for i, s in ipairs(redis.pcall('ZRANGE', line, 0, 1)) do\n      redis.pcall('PUBLISH', 'redlock:wake:' .. string.sub(s, 33, 44), 'n' .. string.sub(s, 49) .. i * string.sub(t, 45, 48))\n    end\n    return {0, tostring(string.sub(t, 45, 48) + 0)}\n  end\nend\n  end\n  for _ = 1, 128 do\n    local s = redis.pcall('ZRANGE', line, 0, 0)[1]\n    if not s then break end\n    local n = redis.pcall('PUBLISH', 'redlock:wake:' .. string.sub(s, 33, 44), 'n' .. string.sub(s, 49) .. math.max(1, math.min(left, 9999999)))\n    if n ~= 0 and n ~= redis.pcall('PUBLISH', 'redlock:wake:000000000000', '') then return {0, tostring(left)} end\n    redis.call('ZREM', line, s)\n  end\nend\nredis.call('ZADD', set, math.max(ends, now + ARGV[2]), ARGV[1])\nredis.call('ZREMRANGEBYSCORE', set, 0, now)\nif not owner then redis.call('SET', key, 'redlock:shared', 'PX', ARGV[2]) end\nlocal last = redis.call('ZRANGE', set, -1, -1, 'WITHSCORES')[2]\nif last then\n  last = string.format('%.0f', last + 0)\n  redis.call('PEXPIREAT', key, last)\n  redis.call('PEXPIREAT', set, last)\nend\nreturn {1, ''}\x00local owner = redis.call('GET', KEYS[1])\nif owner and owner ~= ARGV[1] then return {0, tostring(redis.call('PTTL', KEYS[1]))} end\nif not owner then\n  redis.call('PSETEX', KEYS[1], ARGV[2], ARGV[1])\n  redis.pcall('ZREM', KEYS[2], ARGV[3])\nelseif redis.call('PTTL', KEYS[1]) < tonumber(ARGV[2]) then\n  redis.call('PEXPIRE', KEYS[1], ARGV[2])\nend\nreturn {1, ''}\x00if KEYS[3] then\nlocal run, since, id = string.match(ARGV[8], '^([^:]*):(%d+):?(.*)$')\nif string.match(redis.call('GET', KEYS[3]) or '', '^(.*):') ~= run .. ':' .. since\n    or not string.find(redis.call('INFO', 'server'), run, 1, true)\n    or not string.find(redis.call('INFO', 'replication'), id, 1, true) then\n  return redis.error_reply('CHANGED another server answers here')\nend\nend\nif ARGV[4] == '0' then return {-3, ''} end\nlocal t = redis.call('TIME')\nlocal now = t[1] * 1000000 + t[2]\nlocal owner = redis.call('GET', KEYS[1])\nif owner and owner ~= ARGV[1] then return {0, tostring(redis.call('PTTL', KEYS[1]))} end\nlocal T, delta = tonumber(ARGV[3]), tonumber(ARGV[5])\nlocal repair, advance = ARGV[7] == '1', ARGV[7] == '2'\nif advance and not owner then return {-4, ''} end\nlocal known = tonumber(redis.call('GET', KEYS[2]) or '0')\nlocal floor = math.max(known, tonumber(ARGV[4]) + delta)\nif known == 0 then floor = math.max(floor, now + delta - tonumber(ARGV[6]) * 1000) end\nif repair then\n  if T < known then return {-1, string.format('%.0f', known)} end\nelse\n  floor = math.max(floor, now - delta)\n  if T <= floor then return {-1, string.format('%.0f', math.max(floor, now))} end\n  if T > now + delta and T ~= known + 1 then return {-2, string.format('%.0f', now)} end\nend\nif not owner then\n  redis.call('SET', KEYS[1], ARGV[1], 'PX', ARGV[2])\nelseif redis.call('PTTL', KEYS[1]) < tonumber(ARGV[2]) then\n  redis.call('PEXPIRE', KEYS[1], ARGV[2])\nend\nredis.call('SET', KEYS[2], T < floor and string.format('%.0f', floor) or ARGV[3], 'PX', ARGV[6])\nreturn {1, ''}\x00,;\\()[]{}|\x00,|\x00 |\x00{\x00abcdefghijklmnopqrstuvwxyz\x00empty\x00its memory is full: raise maxmemory\x00too many unanswered requests, or out of memory\x00Out of memory\x00options: not set up by redlock_options_init(), or for a newer library\x00options: not set up by redlock_lock_options_init(), or for a newer library\x00options: not set up by redlock_semaphore_options_init(), or for a newer library\x00use a master whose INFO has a run_id, and that clients reach directly\x00, except early\x00unexpected reply\x00appendonly\x00use Redis or Valkey\x00give a certificate that the server accepts, and its key: tls-cert, tls-key\x00non-local key\x00non local key\x00use the key format of the other clients, or allow its user the key\x00maxmemory_policy\x00an operation on this lock is under way\x00day\x00%012llx\x00ERR syntax\x00ERR Syntax\x00hand_max\x00retryMax\x00reconnectMax\x00handMax\x00%.*s~%08x\x00\\\\x%02x\x00-+   0X0x\x00-0X+0X 0X-0x+0x 0x\x00renew\x00expected two lists of nodes at most: old | new\x00ghijklmnopqrstuv\x00resource: expected 1 to %d bytes, got %zu\x00%s %llu\x00%lu\x00%u.%06u\x00%s:%u\x00[%s]:%u\x00#%u\x00permits: expected 1 to %d, got %u\x00not a text file: save it as plain text\x00a text\x00shared, fence: not both, since a fencing token tells one holder from the next\x00node-timeout\x00connectTimeout\x00nodeTimeout\x00the lease ran out\x00timed out\x00too many nodes: 32 at most\x00too many of them, 32 at most\x00connection lost\x00localhost\x00o route to host\x00the new list\x00another list\x00same server as node %u of the list\x00the old list\x00export\x00TLS: no answer to the handshake: perhaps no TLS on that port\x00write redis:// instead of rediss://, or give its TLS port\x00tls-cert\x00a script does not end there: SCRIPT KILL ends it, or a restart\x00the log-in script\x00ACL failure in script\x00the extend script\x00accept\x00hash to the same slot\x00node_rtt_seconds_count\x00request->sent\x00invalid argument\x00credentials_file: each node has one of its own, so add the new nodes and their files to the settings file, or make a new client\x00%u new nodes, and this client has room for %u more: make a new client\x00handed over to the next lock of this client\x00another client\x00min_validity_percent\x00minValidityPercent\x00longer than max-ttl, which is a minute by default\x00rlk_cluster_init\x00wait. This happens once after a server starts or is first used, because clients cannot rule out that it has lost locks. For throw-away servers, set a short max-ttl, such as 10 s, in all clients. If no lock was ever acquired with this list of nodes, 'redlock admit' with the same options (in C, REDLOCK_GUARD_NEW) ends the wait\x00wait. This happens once after a server starts or is first used, because a server that has just started looks like one that crashed and lost its locks. For throw-away servers, set a short max-ttl, such as 10 s, in all clients. If no lock was ever acquired with this list of nodes, 'redlock admit' with the same options (in C, REDLOCK_GUARD_NEW) ends the wait\x00wait. This happens once after a server starts or is first used, because a single remote server may have just replaced one that held locks. For throw-away servers, set a short max-ttl, such as 10 s, in all clients. If no lock was ever acquired with this list of nodes, 'redlock admit' with the same options (in C, REDLOCK_GUARD_NEW) ends the wait\x00it is reading its data: wait\x00quorumWait\x00ttl_ms: %u is too short: drift and min_validity_percent leave nothing of it\x00another client may have had it\x00Permission denied: let the user that runs this read it\x00set the clocks of the server and of this machine right\x00max_in_flight\x00node_in_flight\x00maxInFlight\x00not connected yet\x00no answer from DNS yet\x00second_repl_offset\x00+time, +get or +set\x00no password is set\x00is Garnet\x00node_rtt_seconds_bucket\x00path: expected unix:///path/to/socket\x00+scan, +strlen or +get\x00__redisAsyncDisconnect\x00createArrayObject\x00createIntegerObject\x00createBoolObject\x00createNilObject\x00createStringObject\x00createDoubleObject\x00key_format\x00key-format\x00%s uses the key format '%s', and this client '%s': their locks do not exclude each other. Next: give all clients the same key format\x00in this cluster, the key format\x00keyFormat\x00executing the script can't\x00always\x00unknown status\x00two lists\x00both lists\x00no scripts\x00node_may_change: no INFO in scripts\x00cur->idx < prv->elements\x00a reply of too many elements\x00redlock:incarnation:clients\x00make all nodes available, or wait. This happens once after a server starts or is first used, because a majority alone cannot show that no locks were lost. For throw-away servers, set a short max-ttl, such as 10 s, in all clients\x00wait. This happens once after a server starts or is first used, because clients cannot rule out that it has lost locks. For throw-away servers, set a short max-ttl, such as 10 s, in all clients\x00max number of clients\x00permits\x00node_debts\x00errorstats\x00aof_rewrite_in_progress\x00can't access\x00not supported by this build or by the servers\x00refuse_unseen_failovers\x00unseen-failovers\x00use a master whose INFO has a run_id, and that clients reach directly, or accept unseen failovers\x00restarts and failovers\x00refuseUnseenFailovers\x00:readers\x00raise maxclients there, or close other connections\x00attempt->pins >= pins\x00expected 1 to retry_max_ms\x00expected 1 to reconnect_max_ms\x00connect_timeout_ms\x00node_timeout_ms\x00retry_min_ms\x00reconnect_min_ms\x00expected 1 to max_ttl_ms\x00held for %llu ms\x00node %u: no answer for %u ms\x00option tls\x00allow it there: tls-protocols\x00no credentials\x00is a Sentinel, which keeps no locks\x00redisProcessCallbacks\x00redis\x00too long for a file of settings\x00yes\x00connected_slaves\x00no random bytes\x00token: expected 1 to 64 bytes\x00votes\x00scheme: there is a quote in front of it; write the URL without quotes\x00wait_in_pauses\x00waitInPauses\x00oo many open files\x00no nodes\x00%s uses %u of the %u nodes of this client: two clients may hold one lock. Next: give all clients the same list of nodes\x00%s has %s in its list in place of %s: two clients may hold one lock. Next: give all clients the same list of nodes\x00%s uses %u nodes, and this client %u of them: two clients may hold one lock. Next: give all clients the same list of nodes\x00%s uses %u nodes, and this client %u, and not enough of them are the same: two clients may hold one lock. Next: give all clients the same list of nodes\x00ttl_ms: %u is above max-ttl, %u, of %s: line %u: ask for less, or raise max-ttl for all clients of the nodes\x00ttl_ms: %u is above the client's max_ttl_ms, %u: ask for less, or raise max_ttl_ms in all clients of the nodes\x00credentials_file: %zu files for %u nodes: give one for all, or one for each, in the order of the nodes\x00several resources\x00expected printable characters without spaces\x00node_rtt_seconds\x00uptime_in_seconds\x00node %u: cannot resolve the name: %s; trying where it was\x00cannot resolve the name, and another server is where the node was\x00expected 1 to %d node URLs\x00+%.8s\x00%s%.*s\x00/id=%.*s\x00lacks the right %s: %.*s\x00node %u: does not vote for %llu ms%s\x00%.*s%s%.*s%s\x00%s%.*s%s%s\x00%s%s%s%s\x00line %u: %s%s%s\x00; %s: %s%s%s\x00node %u: up%s%s\x00connection lost: %s%s\x00new %s%s %llu s%s\x00redlock_%s\x00localhost%s@%s\x00%s:%llu:%s\x00expected NAME = VALUE, such as key-format = lock:%s\x00redlock:wake:%s\x00%s%s%sURL of node %zu (%s):%s\x00%u %s\x00unexpected reply to %s\x00%s: in this cluster, the key format '%s' belongs to the shard %s\x00%s: a cluster needs a hash tag, and the key format '%s%%s' belongs to the shard %s\x00 and %s\x00URL of node %zu: %s\x00URL of node %u: %s\x00attempt %u lost: %s\x00node %u: has no queue for this client: %s\x00line %u: %s: %s\x00credentials_file: %s: %s\x00node %u: down: %s\x00cannot resolve the name: %s\x00not renewed: %s\x00TLS files have changed: %s\x00node %u: its %s may go unnoticed: %s\x00TLS: %s\x00REDLOCK_NODES: %s\x00hour\x00allocator\x00syntax error\x00Protocol error\x00__redisSetError\x00certificate is for\x00rlk_node_answer\x00local answer, fault = 1, nil\nfor _, key in ipairs(KEYS) do\nlocal owner = redis.pcall('GET', key)\nif type(owner) == 'table' and not string.find(owner.err, 'WRONGTYPE', 1, true) then fault = owner end\nlocal n = owner == ARGV[1] and redis.pcall('DEL', key, key .. ':line:on')\nif not n then answer = 0 end\nif n and n ~= 1 then\nlocal line, done = key .. ':line', 0\nif n == 2 then\ndone = 1\nfor _ = 1, 128 do\n  local t = redis.pcall('ZPOPMIN', line)[1]\n  if not t then break end\n  local n = t == ARGV[1] or redis.pcall('PUBLISH', 'redlock:wake:' .. string.sub(t, 33, 44), 'y' .. string.sub(t, 49))\n  if (n == true or type(n) == 'number' and n > 0 and n ~= redis.pcall('PUBLISH', 'redlock:wake:000000000000', ''))\n      and not redis.pcall('PSETEX', key, tonumber(string.sub(t, 45, 48)), string.sub(t, 1, 32)).err then\n    for i, s in ipairs(redis.pcall('ZRANGE', line, 0, 1)) do\n      redis.pcall('PUBLISH', 'redlock:wake:' .. string.sub(s, 33, 44), 'n' .. string.sub(s, 49) .. i * string.sub(t, 45, 48))\n    end\n    done = 2 break\n  end\nend\nelseif n then\n  done = redis.call('DEL', key)\nend\nlocal life = redis.pcall('PTTL', line)\nif life == -2 then\n  redis.pcall('DEL', key .. ':line:on')\nelseif type(life) == 'number' and life > 0 then\n  redis.pcall('PSETEX', key .. ':line:on', life, '')\nend\nif done == 2 and answer == 1 then answer = 2 end\nend\nend\nreturn fault or answer\x00no answer\x00local t = redis.call('TIME')\nlocal now = t[1] * 1000000 + t[2]\nlocal shown, came, others, history = string.format('%.0f', now)\nif ARGV[6] then\n  local key, may = ARGV[8], redis.acl_check_cmd\n  if key == '' or may and not may('SET', key, '') then key = KEYS[1] .. ':clients' end\n  local text, kept, mine = redis.pcall('GET', key), {}, nil\n  local function past(time) return time + 0 > now and shown or time end\n  for line in string.gmatch(type(text) == 'string' and text or '', '[^\\n]+') do\n    local first, seen, used, who = string.match(line, '^(%d+) (%d+) (%d+ %d+ %S+ %S+) (%S+)$')\n    if used == ARGV[6] then\n      mine = {came = past(first), ago = now - past(seen), last = not kept[1]}\n    elseif used and #kept < 8 and #line < 7000 and now - past(seen) < 86400000000 then\n      kept[#kept + 1] = table.concat({past(first), past(seen), used, who}, ' ')\n    end\n  end\n  came, others = shown, table.concat(kept, '\\n')\n  local all = #kept < 7\n  if ARGV[6] ~= '' then\n    local ttl = string.match(ARGV[6], ' (%d+)') * 1000\n    if mine and (mine.last or mine.ago < ttl) then came = mine.came end\n    if not mine or mine.ago > ttl / 8 then\n      kept[8] = nil\n      table.insert(kept, 1, table.concat({came, shown, ARGV[6], ARGV[7]}, ' '))\n      all = not redis.pcall('SET', key, table.concat(kept, '\\n'), 'PX', 86400000).err and all\n    end\n  end\n  if not all then others = others .. '\\n?' end\nend\nlocal old = redis.call('GET', KEYS[1]) or ''\nlocal run, was, synced = string.match(old, '^(.-):(%d+):(%d)$')\nif was and was + 0 > now then was = shown end\nif was and ARGV[1] == '' then return {was, shown, '', came, others} end\nlocal list, lives = redis.pcall('GET', KEYS[1] .. ':lives'), {}\nlocal allowed = type(list) ~= 'table'\nfor word in string.gmatch(was and allowed and list or '', '%S+') do lives[#lives + 1] = word end\nlocal first, count = table.remove(lives, 1), tonumber(table.remove(lives, 1) or 0)\nlocal process, last = string.sub(ARGV[1], 1, 8), lives[#lives]\nlocal life = process .. ARGV[4]\nlocal origin, number, seen, ago = string.match(ARGV[5], '^(%S+) (%d+) (%S+) ?(%d*)$')\nlocal back = origin and origin == first and\n  (number + 0 > count or (lives[#lives - count + number] or seen) ~= seen)\nlocal promoted = ARGV[4] ~= '' and allowed and\n  (not last or last ~= life and string.sub(last, 1, 8) == process)\nlocal whole = run == ARGV[1] or synced == '1' and ARGV[2] == '1' and ARGV[3] == '1'\nlocal goes_on = was and whole and not back and not promoted\nlocal born = goes_on and was or shown\nif was and not goes_on then count = math.max(count, 1) end\nif not goes_on or not first then first, lives = life, {} end\nif lives[#lives] ~= life then\n  count = count + 1\n  lives[#lives + 1] = life\n  if #lives > 8 then table.remove(lives, 1) end\nend\nlocal function may(...)\n  return not redis.acl_check_cmd or select(2, pcall(redis.acl_check_cmd, ...)) == true\nend\nlocal function gather(rewound)\n  local info = ''\n  for part in string.gmatch('server stats cpu commandstats', '%S+') do\n    local text = redis.pcall('INFO', part)\n    if type(text) ~= 'string' then return end\n    info = info .. text\n  end\n  for _, field in ipairs({'run_id:' .. ARGV[1], 'hz:', 'evicted_keys:'}) do\n    if not string.find(info, '\\n' .. field, 1, true) then return end\n  end\n  local function sum(names, before, after)\n    local total = 0\n    for name in string.gmatch(names, '%S+') do\n      local field = '\\n' .. (before or '') .. name .. (after or ':') .. '(%d+%.?%d*)'\n      total = total + (string.match(info, field) or 0)\n    end\n    return total\n  end\n  local function calls(names) return sum(names, 'cmdstat_', ':calls=') end\n  local cycles = sum('eventloop_cycles')\n  local idle = math.max(cycles - sum('total_reads_processed total_connections_received'), 0)\n  local numbers = {sum('uptime_in_seconds'), cycles > 0 and idle + 1 or 0,\n    sum('configured_hz'), math.max(sum('hz'), sum('clients_hz')),\n    sum('used_cpu_sys used_cpu_user') * 1e6,\n    sum('used_cpu_sys_main_thread used_cpu_user_main_thread') * 1e6,\n    calls('time'), calls('config|resetstat'),\n    calls('replicaof slaveof') + sum('total_net_repl_input_bytes') + #ARGV[4],\n    calls('flushall flushdb swapdb debug trimslots cluster|flushslot'),\n    sum('evicted_keys'), rewound and 1 or 0, was or 0}\n  for i, number in ipairs(numbers) do\n    numbers[i] = string.format('%.0f', math.min(number, 9e15))\n  end\n  return table.concat(numbers, ' ')\nend\nlocal ran, head = KEYS[1] .. ':ran', ARGV[1] .. ':' .. born .. ' '\nif allowed and ARGV[1] ~= '' and may('SET', ran, '') and may('GET', ran) then\n  local stored = redis.pcall('GET', ran)\n  if not goes_on then\n    local deleted = not was and (old ~= '' or list or stored)\n    history = may('INFO') and gather(deleted or back or seen == life) or nil\n  elseif type(stored) == 'string' and #stored < 400 and\n    string.sub(stored, 1, #head) == head then\n    history = string.sub(stored, #head + 1)\n  end\n  if history and seen and seen ~= life then\n    history = string.gsub(history, '%d+$', function(other)\n      return string.format('%.0f', math.max(other, now - (tonumber(ago) or 0)))\n    end)\n  end\n  if history and head .. history ~= stored then\n    if redis.pcall('SET', ran, head .. history, 'PX', 86400000).err then history = nil end\n  end\nend\nlocal text = ARGV[1] .. ':' .. born .. ':' .. ARGV[2]\nlocal listed = first .. ' ' .. count .. ' ' .. table.concat(lives, ' ')\nif text ~= old or allowed and listed ~= list then\n  local done = redis.pcall('SET', KEYS[1], text)\n  if done.err and not string.find(done.err, 'OOM', 1, true) then return done end\n  allowed = not redis.pcall('SET', KEYS[1] .. ':lives', listed).err\n  if not allowed then redis.pcall('SET', KEYS[1], text) end\nend\nlocal answer = {born, shown, allowed and first .. ' ' .. count .. ' ' .. life or ''}\nif came then answer[4], answer[5] = came, others end\nanswer[#answer + 1] = history\nreturn answer\x00local t = redis.call('TIME')\nlocal now = t[1] * 1000000 + t[2]\nlocal shown, came, others, history = string.format('%.0f', now)\nlocal old = redis.call('GET', KEYS[1]) or ''\nlocal run, was, synced = string.match(old, '^(.-):(%d+):(%d)$')\nif was and was + 0 > now then was = shown end\nif was and ARGV[1] == '' then return {was, shown, '', came, others} end\nlocal list, lives = redis.pcall('GET', KEYS[1] .. ':lives'), {}\nlocal allowed = type(list) ~= 'table'\nfor word in string.gmatch(was and allowed and list or '', '%S+') do lives[#lives + 1] = word end\nlocal first, count = table.remove(lives, 1), tonumber(table.remove(lives, 1) or 0)\nlocal process, last = string.sub(ARGV[1], 1, 8), lives[#lives]\nlocal life = process .. ARGV[4]\nlocal origin, number, seen, ago = string.match(ARGV[5], '^(%S+) (%d+) (%S+) ?(%d*)$')\nlocal back = origin and origin == first and\n  (number + 0 > count or (lives[#lives - count + number] or seen) ~= seen)\nlocal promoted = ARGV[4] ~= '' and allowed and\n  (not last or last ~= life and string.sub(last, 1, 8) == process)\nlocal whole = run == ARGV[1] or synced == '1' and ARGV[2] == '1' and ARGV[3] == '1'\nlocal goes_on = was and whole and not back and not promoted\nlocal born = goes_on and was or shown\nif was and not goes_on then count = math.max(count, 1) end\nif not goes_on or not first then first, lives = life, {} end\nif lives[#lives] ~= life then\n  count = count + 1\n  lives[#lives + 1] = life\n  if #lives > 8 then table.remove(lives, 1) end\nend\nif was and born + ARGV[6] <= now then return {'votes', shown, ''} end\nlocal changed = last and last ~= life and string.sub(last, 1, 8) == process\nif was and not goes_on or changed or count > #lives or not was and allowed and list then\n  return {'used', shown, ''}\nend\nif ARGV[7] == '' then return {'new', shown, ''} end\nborn = string.format('%.0f', now - ARGV[7])\nlocal text = ARGV[1] .. ':' .. born .. ':' .. ARGV[2]\nlocal listed = first .. ' ' .. count .. ' ' .. table.concat(lives, ' ')\nif text ~= old or allowed and listed ~= list then\n  local done = redis.pcall('SET', KEYS[1], text)\n  if done.err and not string.find(done.err, 'OOM', 1, true) then return done end\n  allowed = not redis.pcall('SET', KEYS[1] .. ':lives', listed).err\n  if not allowed then redis.pcall('SET', KEYS[1], text) end\nend\nlocal answer = {born, shown, allowed and first .. ' ' .. count .. ' ' .. life or ''}\nif came then answer[4], answer[5] = came, others end\nanswer[#answer + 1] = history\nreturn answer\x00node_may_change: INFO in scripts is about another server\x00node_may_change: %s, so it cannot be told from another server\x00a single remote server\x00same server\x00use a server that allows it; or set node-may-change for no client, and two of them may hold one lock after a failover\x00%s, so it could not be told from a restarted node: it votes by itself, once the restart guard is over\x00still held by another owner when the wait was over\x00other servers were given before these took over\x00was restarted since it was first used, and may have forgotten locks: it votes by itself when they would be over\x00cluster\x00is not a master\x00is a replica, not a master\x00counter\x00host: a blank or a control character\x00path: a control character\x00a text without a NUL character\x00user\x00held by another owner\x00token: \"redlock:shared\" stands for readers, choose another\x00token, per_thread: not both, since two threads with the same owner token would not exclude each other\x00one needs the other\x00a smaller number\x00expected a whole number\x00too large a number\x00db: expected a number\x00node_up\x00called on another thread than that of the event loop\x00expected a place for the client, and a loop\x00needs tls-key, too\x00needs tls-cert, too\x00expected yes or no\x00use a server that runs alone, with cluster-enabled no\x00allow its user +info\x00resource: its key may not end in \"%s\", as helper keys of other locks do\x00unknown\x00fence: only with one resource, since each has a fencing token of its own\x00reason\x00the lease was not renewed, and ends soon\x00a reply ahead of its question\x00option tls: no node has a rediss:// URL, so the password would be sent in clear text: write rediss:// in the URLs, or remove the option\x00a function\x00Server closed the connection\x00redlock:incarnation\x00replication\x00garnet_version\x00redis_version\x00:line:on\x00expected the whole path, from / on\x00unpin\x00min\x00node %u: answers again\x00no answer; connecting again\x00retryMin\x00reconnectMin\x00SET at log-in\x00correct that: they are asked for again at each log-in\x00not a regular file, which can be read again at each log-in\x00server, votes in\x00restarted node, votes in\x00rlk_subscriber_open\x00rlk_round_open\x00no random bytes for an owner token\x00refused the fencing token\x00check that the host is up, and no firewall in between\x00check that the server is not stuck, and no firewall in between\x00-nan\x00\\n\x00query: expected ?db=n\x00allow this program more of them: ulimit -n\x00URL of node %zu:%n\x00redlock_node_rtt_seconds_sum\x00no_quorum\x00onQuorum\x00drift_ppm\x00driftPpm\x00processItem\x00credentials_file: the URL of node %u names a user or a password, too: keep one of them\x00histogram\x00longer than max-ttl\x00maxTtl\x00tell\x00 channel\x00sentinel\x00is a Sentinel\x00node_timeouts_total\x00node_requests_total\x00attempts_total\x00grants_total\x00waits_total\x00node_disconnects_total\x00node_connects_total\x00node_errors_total\x00renewals_total\x00refusals_total\x00losses_total\x00releases_total\x00node_late_replies_total\x00node_replies_total\x00handed_on_total\x00called_total\x00id != RLK_SCRIPTS || !command->several\x00normal\x00redlock:trial\x00atRisk\x00moveToNextTask\x00check that the host is up, and this machine in its network\x00ok\x00libredlock\x00in use, as the lock\x00__redisGetSubscribeCallback\x00give_back\x00rlk_cluster_fini\x00Bad multi-bulk length\x00Bad bulk string length\x00not read on Windows, where any user can create it: delete it, or move it to a protected folder and set REDLOCK_CONFIG to its path\x00mismatch\x00lib/core/round.h\x00it cannot write to its disk: make room there, or see its log\x00a reply that is too long\x00locks_waiting\x00onWaiting\x00no answer while connecting\x00host: missing\x00cannot send: out of memory, or closing\x00is busy running\x00too few nodes have a queue: polling\x00a reply to nothing\x00a cluster needs a hash tag\x00/etc/redlock.conf\x00-inf\x00+Inf\x00off\x00cannot resolve\x00must not be negative\x00no credentials: the program has none to give\x00slave\x00true\x00Bad integer value\x00has no value\x00Bad bignum value\x00Bad bool value\x00Bad nil value\x00Bad simple string value\x00Bad double value\x00the key redlock:incarnation has an invalid value\x00expected a REDLOCK_MISMATCH_ value\x00expected a REDLOCK_GUARD_ value\x00Protocol error, got %s as reply type byte\x00minute\x00node_can_vote\x00too few nodes can vote\x00there is more behind its closing quote\x00no-appendfsync-on-rewrite\x00redisAsyncHandleWrite\x00late\x00expected accept or refuse\x00not all nodes of the list have answered, and one may be in use\x00purpose\x00redlock_client_close\x00true or false\x00a majority of the nodes no longer has this lease\x00ACL failure\x00expected tell, refuse or ignore\x00node %u: left, since it is in no list any more\x00no mismatch any more\x00too few of these nodes can vote yet, so the client goes on with those before\x00check that a Redis or Valkey server is there\x00let your user write to the socket: unixsocketperm there\x00renew the certificate there\x00host: too long, or a bad %-escape\x00path: too long, or a bad %-escape\x00none\x00%s lacks %s of nodes, and other clients may too. Next: give all clients both lists before any gets the new list alone\x00expected URLs alone\x00local key = KEYS[1]\nlocal n = redis.call('GET', key) == ARGV[1] and redis.pcall('DEL', key, key .. ':line:on')\nif n == 1 then return 1 end\nif not n and not ARGV[2] then return 0 end\nlocal line, done = key .. ':line', 0\nif ARGV[2] then redis.pcall('ZREM', line, ARGV[2]) end\nif n == 2 then\ndone = 1\nfor _ = 1, 128 do\n  local t = redis.pcall('ZPOPMIN', line)[1]\n  if not t then break end\n  local n = t == ARGV[1] or redis.pcall('PUBLISH', 'redlock:wake:' .. string.sub(t, 33, 44), 'y' .. string.sub(t, 49))\n  if (n == true or type(n) == 'number' and n > 0 and n ~= redis.pcall('PUBLISH', 'redlock:wake:000000000000', ''))\n      and not redis.pcall('PSETEX', KEYS[1], tonumber(string.sub(t, 45, 48)), string.sub(t, 1, 32)).err then\n    for i, s in ipairs(redis.pcall('ZRANGE', line, 0, 1)) do\n      redis.pcall('PUBLISH', 'redlock:wake:' .. string.sub(s, 33, 44), 'n' .. string.sub(s, 49) .. i * string.sub(t, 45, 48))\n    end\n    done = 2 break\n  end\nend\nelseif n then\n  done = redis.call('DEL', key)\nend\nlocal life = redis.pcall('PTTL', line)\nif life == -2 then\n  redis.pcall('DEL', key .. ':line:on')\nelseif type(life) == 'number' and life > 0 then\n  redis.pcall('PSETEX', key .. ':line:on', life, '')\nend\nreturn done\x00URL of node %u: this client was made for nodes without TLS: make a new one\x00a second list of nodes begins here: keep one\x00given twice: keep one\x00a whole number, and not a negative one\x00:line\x00ERR Could not find scripting engine\x00outcome\x00no answer in time\x00may have forgotten locks, unless all nodes of the list are new, and node %u is not: it votes by itself in time\x00in use, as the lock '%s' shows: it votes by itself in time\x00client_name\x00clientName\x00role\x00tls_cert_file, tls_key_file\x00tls_cert_file\x00credentials_file\x00tls_ca_file\x00expected an absolute path, such as C:\\redlock\\file\x00credentials-file\x00preload-file\x00correct the user or password in its URL or credentials file\x00correct the password in its URL or credentials file\x00%s: set REDLOCK_NODES=URL,URL,..., or REDLOCK_CONFIG to the path of a settings file\x00REDLOCK_CONFIG: is set, but names no file\x00o such file\x00tlsKeyFile\x00tlsCertFile\x00credentialsFile\x00tlsCaFile\x00expected on, off or durable\x00, or once all nodes are available\x00unreachable\x00gauge\x00Double value is too large\x00DB index is out of range\x00Multi-bulk length out of range\x00Bulk string length out of range\x00%s: not supported by a client with node_may_change\x00node-may-change\x00%s has %s of nodes, and other clients may too. Next: give all clients the same list before the next step of the change\x00nodeMayChange\x00message\x00rlk_names_free\x00rlk_lock_free\x00redlock_lock_free\x00redlock_semaphore_free\x00names no node\x00expected redis:// in front of each node\x00redis_mode\x00server_mode\x00not allowed in cluster mode\x00protected mode\x00rlk_encode\x00shared: only with one resource\x00list each server once\x00persistence\x00:fence\x00URL of node %u: same server as node %u (%s); it would vote twice\x00resources: one of them is there twice\x00trace\x00unsubscribe\x00252c90c30a9d74543e91a27d5ea561887425920e\x00/etc/passwd\x00without any password\x00invalid password\x00more than two lines: expected a password, or a user and, on the next line, a password\x00restart guard\x00second\x00can't run this command\x00ERR unknown command\x00list only that shard of the cluster, and keep the key format; see docs/deployments.md\x00give all clients a key format with a hash tag, such as '{redlock}%s', and then list only the shard that MOVED names; see docs/deployments.md\x00list masters that share nothing instead, such as a separate Redis server on each Sentinel machine; see docs/deployments.md\x00list only that shard of the cluster, and give all clients the key format '{redlock}%s'; see docs/deployments.md\x00maxHold\x00; %zu more withheld\x00locks_held\x00permits: for one name, without token, shared and unlessHeld\x00%ld\x00pid\x00master_replid\x00not yet valid\x00run_id\x00!claim->owed\x00query: not supported\x00granted\x00connection refused\x00Connection refused\x00its quote is not closed\x00the client is closed\x00a lock is held that was not renewed since the last change of nodes: these take over when it is renewed or released\x00has expired\x00redlock:shared\x00self-signed\x00aof_rewrite_scheduled\x00cancelled\x00!subscriber->failed\x00ermission denied\x00!lock->freed\x00calloc and free are both needed\x00go unnoticed\x00list a master that shares no data with other servers instead\x00it is a replica: list its master instead\x00per_thread: only for redlock_mutex_new(), since the locks of a loop belong to its thread\x00redisAsyncHandleRead\x00b1abe10a364192f22a3eb5c12013dd865638422d\x00%s:%llu:%d\x00resources: expected 1 to %d\x00appendfsync\x00is Garnet, whose scripts may not be atomic\x00965f79ebe57de455cf134766b32288f54cd6c1fc\x00aof_last_rewrite_time_sec\x002a96d8550c04bdab9bcbf086da6b34def39de8dc\x00eed2a9aedb52c5879b77cdbd1393048c89ccf93c\x00lib/core/attempt.c\x00hiredis/hiredis.c\x00lib/core/names.c\x00lib/core/cluster.c\x00lib/lock/lock.c\x00lib/core/lock.c\x00lib/client/close.c\x00lib/lock/semaphore.c\x00lib/core/node.c\x00lib/redis/encode.c\x00lib/redis/subscribe.c\x00hiredis/read.c\x00hiredis/async.c\x00rwa\x00is a replica\x00give the certificate of its authority: tls-ca\x00f95fc9a0e1688b03b4325a716a169f2de1348e4a\x00```\x00ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz0123456789_\x00abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ0123456789-._\x00]\x00,;|\\\x00[\x00abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ\x00REDLOCK_EBUSY\x00REDLOCK_EENTROPY\x00READONLY\x00PX\x00NX\x00%%%02X\x00REDLOCK_ETIMEDOUT\x00REDLOCK_ELOST\x00put its password into its URL: redis://:PASSWORD@HOST\x00LIST\x00names no node: expected URLs such as redis://HOST:PORT\x00'%s' is no URL: expected redis://HOST:PORT\x00expected a URL: redis://HOST:PORT\x00NOSCRIPT\x00CROSSSLOT\x00CLIENT\x00SET\x00CONFIG GET\x00SELECT\x00PXAT\x00WRONGPASS\x00%s: set REDLOCK_NODES=URL,URL,..., or write nodes = URL, URL, ... into %s. To try it: eval \"$(redlock cluster start)\"; export REDLOCK_NODES\x00more than one '|': expected OLD NODES | NEW NODES\x00NOREPLICAS\x00ret == REDIS_ERR\x00give the user this right there: ACL SETUSER\x00reply->element[2]->type == REDIS_REPLY_INTEGER\x00IFEQ\x00NOPROTO\x00unexpected reply to HELLO\x00type == REDIS_ERR_IO\x00no run_id in its INFO\x00no right to INFO\x00it has no INFO\x00CLUSTERDOWN\x00MASTERDOWN\x00TRYAGAIN\x00NAN\x00REDLOCK_ENOQUORUM\x00task->type == REDIS_REPLY_ERROR || task->type == REDIS_REPLY_STATUS || task->type == REDIS_REPLY_STRING || task->type == REDIS_REPLY_VERB || task->type == REDIS_REPLY_BIGNUM\x00errorstat_NOPERM\x00OOM\x00REDLOCK_ENOMEM\x00PTTL\x00other clients use other nodes, another key format or another longest TTL\x00%s uses a longest TTL of %s, and this client %s: a restarted server may vote too early. Next: give all clients the same longest TTL\x00set a password there, and put it into its URL\x00write a name that the certificate has into its URL\x00start the server there, or correct host and port in its URL\x00start the server there, or correct the path in its URL\x00correct the host name in its URL\x00leave the database number out of its URL\x00leave the password out of its URL\x00correct the database number at the end of its URL\x00URL of node %u: %s is in both lists, but not by the same URL\x00a URL without a name: expected nodes = URL\x00cluster->locks == NULL\x00subscriber->ac == NULL\x00cb != NULL\x00settings: NULL\x00%s: NULL\x00lock: NULL\x00semaphore: NULL\x00resource: NULL\x00REDLOCK_EINVAL\x00EVAL\x00REDLOCK_OK\x00NOAUTH\x00unexpected reply to AUTH\x00prv->type == REDIS_REPLY_ARRAY || prv->type == REDIS_REPLY_MAP || prv->type == REDIS_REPLY_SET || prv->type == REDIS_REPLY_PUSH\x00parent->type == REDIS_REPLY_ARRAY || parent->type == REDIS_REPLY_MAP || parent->type == REDIS_REPLY_SET || parent->type == REDIS_REPLY_PUSH\x00REDLOCK_EMISMATCH\x00reply->element[0]->type == REDIS_REPLY_STRING\x00PING\x00LOADING\x00REDLOCK_CONFIG\x00tTfF\x00MISCONF\x00INF\x00WRONGTYPE\x00TIME\x00SETNAME\x00unexpected reply to SUBSCRIBE\x00REDLOCK_EHELD\x00MOVED\x00REDLOCK_EUNSUPPORTED\x00REDLOCK_ECLOSED\x00REDLOCK_EEXPIRED\x00REDLOCK_EABANDONED\x00REDLOCK_ECANCELED\x00REDLOCK_EFORKED\x00CHANGED\x00c->flags & REDIS_SUBSCRIBED\x00REDLOCK_ETHREAD\x00EVALSHA\x00unknown CA\x00***@\x00no such setting: did you mean %s?\x00allow this command there: is it disabled by rename-command, or by the service?\x00client: NULL, is it closed?\x00\"'`<>\x00/host=\x00/%s=\x00for=\x00user=\x00pid=\x00?db=\x00%32[^:]:%*[^:]:%lu:\x00localhost:\x00[::1]:\x000123456789abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ-_.:\x00\":\x00expected at most 99\x00abcdefghijklmnopqrstuvwxyz0123456789\x00abcdefABCDEF:.0123456789\x00+-123456789\x00e8c12887319596723d95dddc56fb08103be9f709\x00host: too long, or not UTF-8\x00f8aa71b5f95d8157c116dd27d65edcfb24af9b47\x00b97f33138464c78e6a1ce8c16f24e789f40a1b26\x00255\x0017760ad9ccc7a2b376134c23528f25fca0a03225\x00\\x15\x002da5d93741910c9440ed86d7d261e2065be611c4\x002bd9ee7c72f8f95dde65bdedf66606b1c34ded84\x001064b8ac1facbfc433907231153aaddb2ffc8a33\x00password: write / as %2F, ? as %3F and # as %23\x00b5456dd4ff5e9b48c52af078a78df512ec991803\x003e2cef5b15cf9386fc5e781101b3c10ef4fc6492\x00fb139420da957a0046098b4ed9af47313854d542\x00no TLS 1.2\x00::1\x00-1\x00expected at least 1\x00if ARGV[4] then\nlocal run, since, id = string.match(ARGV[4], '^([^:]*):(%d+):?(.*)$')\nif string.match(redis.call('GET', KEYS[#KEYS]) or '', '^(.*):') ~= run .. ':' .. since\n    or not string.find(redis.call('INFO', 'server'), run, 1, true)\n    or not string.find(redis.call('INFO', 'replication'), id, 1, true) then\n  return redis.error_reply('CHANGED another server answers here')\nend\nend\nlocal owner = redis.call('GET', KEYS[1])\nif not owner then return -1 end\nif owner ~= ARGV[1] then return 0 end\nif redis.call('PTTL', KEYS[1]) < tonumber(ARGV[2]) then redis.call('PEXPIRE', KEYS[1], ARGV[2]) end\nif ARGV[3] and ARGV[3] ~= '0' then redis.call('PEXPIRE', KEYS[2], ARGV[3]) end\nreturn 1\x00local all = true\nfor _, key in ipairs(KEYS) do\n  local owner = redis.call('GET', key)\n  if owner and owner ~= ARGV[1] then return 0 end\n  all = all and owner\nend\nif not all then return -1 end\nfor _, key in ipairs(KEYS) do\n  if redis.call('PTTL', key) < tonumber(ARGV[2]) then redis.call('PEXPIRE', key, ARGV[2]) end\nend\nreturn 1\x00local key, set = KEYS[1], KEYS[2]\nlocal owner = redis.call('GET', key)\nif owner and owner ~= 'redlock:shared' then redis.pcall('ZREM', set, ARGV[1]) return 0 end\nlocal t = redis.call('TIME')\nlocal now = t[1] * 1000 + math.floor(t[2] / 1000)\nlocal ends = owner and tonumber(redis.call('ZSCORE', set, ARGV[1]) or 0) or 0\nif ends <= now then redis.pcall('ZREM', set, ARGV[1]) return -1 end\nif ends < now + ARGV[2] then\n  redis.call('ZREMRANGEBYSCORE', set, 0, now)\n  redis.call('ZADD', set, now + ARGV[2], ARGV[1])\nend\nlocal last = redis.call('ZRANGE', set, -1, -1, 'WITHSCORES')[2]\nif last then\n  last = string.format('%.0f', last + 0)\n  redis.call('PEXPIREAT', key, last)\n  redis.call('PEXPIREAT', set, last)\nend\nreturn 1\x00expected at most 500000\x00expected 1 to 86400000\x00172800000000\x00local key, set = KEYS[1], KEYS[2]\nlocal t = redis.call('TIME')\nlocal now = t[1] * 1000 + math.floor(t[2] / 1000)\nredis.call('ZREMRANGEBYSCORE', set, 0, now)\nlocal was = redis.call('ZREM', set, ARGV[1])\nif redis.call('GET', key) ~= 'redlock:shared' then return 0 end\nlocal last = redis.call('ZRANGE', set, -1, -1, 'WITHSCORES')[2]\nif last then\n  last = string.format('%.0f', last + 0)\n  redis.call('PEXPIREAT', key, last)\n  redis.call('PEXPIREAT', set, last)\nend\nif last then return was end\nlocal n = redis.pcall('DEL', key, key .. ':line:on')\nif n == 1 then return was end\nlocal line, done = key .. ':line', 0\nif n == 2 then\ndone = 1\nfor _ = 1, 128 do\n  local t = redis.pcall('ZPOPMIN', line)[1]\n  if not t then break end\n  local n = t == ARGV[1] or redis.pcall('PUBLISH', 'redlock:wake:' .. string.sub(t, 33, 44), 'y' .. string.sub(t, 49))\n  if (n == true or type(n) == 'number' and n > 0 and n ~= redis.pcall('PUBLISH', 'redlock:wake:000000000000', ''))\n      and not redis.pcall('PSETEX', KEYS[1], tonumber(string.sub(t, 45, 48)), string.sub(t, 1, 32)).err then\n    for i, s in ipairs(redis.pcall('ZRANGE', line, 0, 1)) do\n      redis.pcall('PUBLISH', 'redlock:wake:' .. string.sub(s, 33, 44), 'n' .. string.sub(s, 49) .. i * string.sub(t, 45, 48))\n    end\n    done = 2 break\n  end\nend\nelseif n then\n  done = redis.call('DEL', key)\nend\nlocal life = redis.pcall('PTTL', line)\nif life == -2 then\n  redis.pcall('DEL', key .. ':line:on')\nelseif type(life) == 'number' and life > 0 then\n  redis.pcall('PSETEX', key .. ':line:on', life, '')\nend\nreturn was == 1 and done or 0\x00must be more than 0\x00a whole number above 0\x00it takes no writes without its replicas: bring them back; or, if none ever takes over from it, CONFIG SET min-replicas-to-write 0\x00link->connecting.address > 0\x00cluster->names.count == 0\x00seed != 0\x00lists->nodes[0] != 0\x00,|/\x00:\\/\\/\x00valkey://\x00scheme: expected redis://, rediss://, valkey://, valkeys:// or unix://\x00valkeys://\x00; if that port speaks TLS, write rediss://\x00redis://\x00-*=+_~.\x00Acquires under way.\x001: connected, answering, and its votes count.\x00Commands sent.\x00Leases handed over within the client.\x00Commands not answered yet.\x00Lock objects.\x00Answers that were errors.\x00From a command to its answer.\x001: the node grants locks, as far as is known.\x00Attempts that failed, by reason.\x00Answers that came too late.\x00Connections that were of use.\x00Leases that ended without a release.\x00Attempts to acquire a lease.\x00Extends, by outcome.\x00Commands not answered in time.\x00Leases acquired after a notification from a node.\x00Leases that are valid.\x00Acquires that have waited, by how they waited.\x00Leases released.\x00Leases acquired.\x00Releases that the node has not confirmed.\x00Releases that a node has not confirmed.\x00Answers, errors included.\x00Verbatim string 4 bytes of content type are missing or incorrectly encoded.\x00Connections that ended.\x00127.\x00is set, but names no node: expected URL,URL,...\x00redlock-\x00--\x00 \t{,\x00-_.:@+,\x00%s+\x00*append*\x00&redlock:wake:*\x00***\x00password: missing (user:password@host, or :password@host)\x00port: expected a number from 1 to 65535 (an IPv6 address goes in brackets)\x00%s (%s, process %s of %s)\x00 (a single remote server)\x00expected exactly one %s (and %% for a percent sign)\x00(null)\x00certificate (tls_cert_file)\x00token: not for readers (shared)\x00!(c->flags & REDIS_IN_CALLBACK)\x00user: too long, or a bad %-escape (write % as %25)\x00password: too long, or a bad %-escape (write % as %25)\x00%s, %s:%d, %s()\x00made by the parent process: make a client after fork() or daemon()\x00its thread has ended without redlock_mutex_unlock()\x00local out, queue, readers = {}, {}, 0\nlocal function tell(kind, number, ms, token)\n  local ours = #token == 32 and not string.find(token, '[^g-v]')\n  local head = string.sub(token, 1, ours and 16 or math.min(8, math.floor(#token / 2)))\n  out[#out + 1] = string.format('%s %d %.0f %s %s', kind, number, ms,\n    string.sub(redis.sha1hex(token), 1, 8), (string.gsub(head, '[^!-~]', '?')))\nend\nlocal function look(kind, number, key)\n  local owner = redis.pcall('GET', key)\n  if type(owner) ~= 'string' then return owner end\n  local line = redis.pcall('ZRANGE', key .. ':line', 0, 999, 'WITHSCORES')\n  if not line.err and #line > #queue then queue = line end\n  if owner ~= 'redlock:shared' then tell(kind, number, redis.call('PTTL', key), owner) end\n  return owner\nend\nlocal key = KEYS[1]\nlocal owner = look('h', 0, key)\nif type(owner) == 'table' then return owner end\nif owner == 'redlock:shared' then\nlocal t = redis.call('TIME')\nlocal now = t[1] * 1000 + math.floor(t[2] / 1000)\n  local set = redis.call('ZRANGE', key .. ':readers', 0, 999, 'WITHSCORES')\n  for i = 1, #set, 2 do\n    if set[i + 1] - now > 0 then\n      readers = readers + 1\n      if readers <= 100 then tell('r', 0, set[i + 1] - now, set[i]) end\n    end\n  end\nend\nlocal at = #key - ARGV[1]\nfor i = 0, 63 do look('p', i, string.sub(key, 1, at) .. '#' .. i .. string.sub(key, at + 1)) end\nfor i = 1, math.min(#queue, 200), 2 do tell('w', 0, queue[i + 1], string.sub(queue[i], 1, 32)) end\nout[#out + 1] = string.format('n %d %d', readers, #queue / 2)\nreturn table.concat(out, '\\n')\x00expected nodes on both sides of '|'\x00these nodes share no majority with the present ones, so two clients could hold one lock: give both lists first, 'old | new'\x00give all clients the key format '{redlock}%s'\x00is not a master: its role is '%s'\x00'eval'\x00'accept' or 'refuse'\x00'tell', 'refuse' or 'ignore'\x00'on', 'off' or 'durable'\x00'evalsha'\x00host: '[' without ']'\x00host: text after ']'\x00user: missing before '@'\x00 \t\"'\x00-_.:/[]@%\x00/?#\x00\"\\x%02x\"\x00\"\\t\"\x00\"\\r\"\x00!rlk_is_elsewhere(lock->client) && \"on another thread than that of the event loop\"\x00!rlk_is_elsewhere(semaphore->client) && \"on another thread than that of the event loop\"\x00\"\\n\"\x00!client->closing.gone && \"this client was closed before\"\x00!lock->core.freed && \"this lock was freed before\"\x00!semaphore->freed && \"this semaphore was freed before\"\x00\"\\%c\"\x00\"%c\"\x00\"\\b\"\x00\"\\a\"\x00%s%s=\"\x00} \x00%u \x00export \x00lacks the right \x00 or \x00 of \x00 and \x00or restarted \x00ASK \x00MOVED \x00; \x00line %u: \x00. Next: \x00no credentials: \x00lacks the right %s: \x00, cannot vote: \x00, \x00%llu.%06llu\n\x00%llu\n\x00# HELP redlock_%s %s\n# TYPE redlock_%s %s\n\x00Support for formatting long double values is currently disabled.\nTo enable it, add -lc-printscan-long-double to the link command.\n\x00+OK\r\n\x00 \t\x00\x01\x00\x00\x00\x03\x00\x00\x00\x05\x00\x00\x00\t\x00\x00\x00\x11\x00\x00\x00\xff\xff\xff\xff\xfd\xff\xff\xff\xfb\xff\xff\xff\xf7\xff\xff\xff\xef\xff\xff\xff\x00\x00\x00\x00\x00\x00\x00\x00rs\x00\x00\x01\x00\x00\x00\xb83\x00\x001\x00\x00\x00\x8bu\x00\x002\x00\x00\x00\xbaq\x00\x00!\x00\x00\x00\xcc8\x00\x00\x12\x00\x00\x001\x04\x00\x00\x1a\x00\x00\x00<\xba\x00\x00\x19\x00\x00\x00\xa6\x91\x00\x00\x1b\x00\x00\x00\xba\x8a\x00\x00$\x00\x00\x00\x17h\x00\x00%\x00\x00\x00G4\x00\x00&\x00\x00\x000h\x00\x006\x00\x00\x00\xe9\x82\x00\x007\x00\x00\x00\x8eo\x00\x004\x00\x00\x00\x98o\x00\x003\x00\x00\x00}o\x00\x005\x00\x00\x00\xa4\x8d\x00\x00\x1e\x00\x00\x00\nj\x00\x00 \x00\x00\x00:2\x00\x00\"\x00\x00\x00Gh\x00\x00#\x00\x00\x009&\x00\x00\n\x00\x00\x00\xc6u\x00\x00\a\x00\x00\x00\x17*\x00\x00\v\x00\x00\x00\x1b\x9c\x00\x00\f\x00\x00\x00\xb5\xaf\x00\x00\r\x00\x00\x00\xa7A\x00\x00\x0e\x00\x00\x00\x9d\x98\x00\x00\x0f\x00\x00\x00<\x8a\x00\x00\x0f\x00\x00\x00\"G\x00\x00\t\x00\x00\x00\xd71\x00\x00\b\x00\x00\x00 \x00\x00\x00!\x00\x00\x00\x00\x00\x00\x00\"\x00\x00\x00#\x00\x00\x00$\x00\x00\x00%\x00\x00\x00&\x00\x00\x00'\x00\x00\x00(\x00\x00\x00)\x00\x00\x00*\x00\x00\x00+\x00\x00\x00\x00\x00\x00\x00\"\x00\x00\x00#\x00\x00\x00$\x00\x00\x00%\x00\x00\x00&\x00\x00\x00'\x00\x00\x00(\x00\x00\x00)\x00\x00\x00*\x00\x00\x00+\x00\x00\x00,\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00ghijklmnopqrstuv\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x80\x00\x00\x00\x00\x00\x00\xc0\xe0\x00\x00\x80\x00\x00\x00\xe0\xf0\x00\x00\x00\b\x00\x00\xf0\xf8\x00\x00\x00\x00\x01\x00\xdcq\x00\x005j\x00\x00S\xab\x00\x00\b\x00\x00\x00\xa7r\x00\x005j\x00\x00ԭ\x00\x00\x10\x00\x00\x00Cr\x00\x005j\x00\x00\xb1\xab\x00\x00\x18\x00\x00\x00\xc8q\x00\x005j\x00\x00ɬ\x00\x00 \x00\x00\x00\x8fr\x00\x005j\x00\x008\xac\x00\x00(\x00\x00\x00/r\x00\x005j\x00\x00T\xac\x00\x000\x00\x00\x00\x18r\x00\x005j\x00\x00:\xae\x00\x008\x00\x00\x00\xbc1\x00\x00\x12\x83\x00\x00\x88\xab\x00\x00@\x00\x00\x00n6\x00\x00\x12\x83\x00\x00\x82\xad\x00\x00H\x00\x00\x00no node has a rediss:// URL, so the TLS settings are ignored and connections are not encrypted\x00\x00no such setting: there are \x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x001\x00\x00\x002\x00\x00\x00\b\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\xff\xff\xff\xff\xff\xff\xff\xff\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\a\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\xff\xff\xff\xff\xff\xff\xff\xff\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00=\x00\x00\x00>\x00\x00\x00D\x00\x00\x00E\x00\x00\x00\x02\x00\x00\x00\x01\x00\x00\x00\x03\x00\x00\x00\x01\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00redis.call('STRLEN', ARGV[2] .. 'redlock:incarnation' .. ARGV[3])\nlocal found = redis.call('SCAN', ARGV[1], 'COUNT', 1000)\nfor _, key in ipairs(found[2]) do\n  local fenced = string.match(key, '^(.*):fence$')\n  local lock = fenced or key\n  local len = redis.pcall('STRLEN', key)\n  if string.sub(lock, 1, #ARGV[2]) == ARGV[2] and\n     string.sub(lock, #lock - #ARGV[3] + 1) == ARGV[3] and\n     (len == 14 or len == 16 or len == 32) then\n    local v = redis.call('GET', key)\n    if fenced and len == 16 and string.match(v, '^%d+$') or\n       len == 32 and string.match(v, '^[g-v]+$') or v == 'redlock:shared' then\n      return {found[1], lock}\n    end\n  end\nend\nreturn {found[1]}\x00\x00\x00\x00T\x00\x00\x00\x00\x00\x00\x00U\x00\x00\x00\x01\x00\x00\x00connection lost: the server answers, but not on it\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00too long for a user and a password\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00unexpected reply\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00start time unknown: it cannot vote for a fencing token\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\xc1\x86\x00\x00Y\x91\x00\x00W'\x00\x00b'\x00\x00\xfa\x8f\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x03\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x000123456789abcdef\x00\x00\x00\x00\n\x00\x00\x00\v\x00\x00\x00\n\x00\x00\x00\x10\x00\x00\x00\f\x00\x00\x00\r\x00\x00\x00\x0e\x00\x00\x00\r\x00\x00\x00\x10\x00\x00\x00\x0f\x00\x00\x00\x00\x00\x00\x00too many connections to list\x00\x00\x00\x00\n\x00\x00\x00unexpected reply\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00i\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00*1\r\n$4\r\nPING\r\n\x00\x00\x17*\x00\x00\v\x00\x00\x00<\x8a\x00\x00\x0f\x00\x00\x00\t\x85\x00\x00\x13\x00\x00\x00P6\x00\x00\x14\x00\x00\x00\x15\x90\x00\x00\x15\x00\x00\x00.\x86\x00\x00\x16\x00\x00\x00\x14\x96\x00\x00\x17\x00\x00\x00'2\x00\x00\x18\x00\x00\x00\x19\x86\x00\x00\x18\x00\x00\x00\xb4\x92\x00\x00\x19\x00\x00\x00\xeb\x8e\x00\x00\x1f\x00\x00\x00ґ\x00\x00\x1f\x00\x00\x00\x85\x97\x00\x00'\x00\x00\x00Du\x00\x00(\x00\x00\x00\xa1\x97\x00\x00)\x00\x00\x00\xbb\x92\x00\x00*\x00\x00\x00ݐ\x00\x00+\x00\x00\x00\xed\x84\x00\x00.\x00\x00\x002\x83\x00\x00\x1d\x00\x00\x00\xe9\x8f\x00\x00/\x00\x00\x00\xc2&\x00\x000\x00\x00\x00p\xba\x00\x000\x00\x00\x00k\xba\x00\x00-\x00\x00\x00ݑ\x00\x00-\x00\x00\x00Ƒ\x00\x00-\x00\x00\x00\x02j\x00\x00-\x00\x00\x00ņ\x00\x00\x1c\x00\x00\x00\x88A\x00\x00\n\x00\x00\x00n\x89\x00\x00\x02\x00\x00\x00[\x89\x00\x00\x02\x00\x00\x00\x8b\x82\x00\x00\x03\x00\x00\x00|\x8a\x00\x00\x04\x00\x00\x00\x06\x83\x00\x00\x05\x00\x00\x00\x8d)\x00\x00\x05\x00\x00\x00!\x8a\x00\x00\x10\x00\x00\x00\x1c\x89\x00\x00\x11\x00\x00\x00\xe69\x00\x00\x06\x00\x00\x00\xad\x97\x00\x00,\x00\x00\x00\x84z\x00\x00q\x9a\x00\x00A\x9c\x00\x00\xe4\x85\x00\x00J\x1e\x00\x00\xa0\x9b\x00\x00\xcd\x10\x00\x00\x9b\x8b\x00\x00,G\x00\x00ɛ\x00\x00U\x04\x00\x00G\x9b\x00\x00\xb5\x0f\x00\x00\x8e\x8c\x00\x00\x02\xb1\x00\x00\xf5\x9a\x00\x00\xe8\t\x00\x00+\x9a\x00\x00\xe3\x1c\x00\x00e\x8c\x00\x00f\x13\x00\x00\x1e\x9b\x00\x00\xf2\x9e\x00\x00\x9a\x9a\x00\x00\xcaA\x00\x00\"\x8c\x00\x00\"\x15\x00\x00\xf2\x9b\x00\x00;\xa0\x00\x00ǚ\x00\x00H\xa3\x00\x00ߍ\x00\x00an error without a text\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00, with args beginning with\x00run the '\x00user_script:\x00call('\x00\x00\x00\x00|\x00\x00\x00}\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x000123456789abcdef\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\xab\x00\x00\x00\x00\x00\x00\xf6\xaa\x00\x00\x01\x00\x00\x00y\xaa\x00\x00\x00\x00\x00\x00ʪ\x00\x00\x01\x00\x00\x00ª\x00\x00\x02\x00\x00\x00\x8f\xbb\x00\x00\x00\x00\x00\x00expected a duration: 500ms, 10s, 1m30s, 2h, 1d or plain seconds\x00too long a time\x00\xa08\x00\x00\x00\x00\x00\x00\x01\x00\x00\x00\x00\x00\x00\x00jA\x00\x00\x00\x00\x00\x00\xe8\x03\x00\x00\x00\x00\x00\x00a\x8c\x00\x00\x00\x00\x00\x00\xe8\x03\x00\x00\x00\x00\x00\x00\xa3\x86\x00\x00\x00\x00\x00\x00\xe8\x03\x00\x00\x00\x00\x00\x00\x86q\x00\x00\x00\x00\x00\x00`\xea\x00\x00\x00\x00\x00\x00\xb1n\x00\x00\x00\x00\x00\x00`\xea\x00\x00\x00\x00\x00\x006w\x00\x00\x00\x00\x00\x00`\xea\x00\x00\x00\x00\x00\x00\x84t\x00\x00\x00\x00\x00\x00\x80\xee6\x00\x00\x00\x00\x00lA\x00\x00\x00\x00\x00\x00\x80\xee6\x00\x00\x00\x00\x00\xe9\x8b\x00\x00\x00\x00\x00\x00\x00\\&\x05\x00\x00\x00\x00K'\x00\x00\x00\x00\x00\x00\x00\\&\x05\x00\x00\x00\x00\xd0\xc9\x00\x00\x04\x00\x00\x00\x01\x00\x00\x00\x04\x00\x00\x00\xd5\xc9\x00\x00\x04\x00\x00\x00\x00\x00\x00\x00\x04\x00\x00\x00\x06\x04\x00\x00\x01\x00\x00\x00\x01\x00\x00\x00\x03\x00\x00\x00\x03\x04\x00\x00\x02\x00\x00\x00\x01\x00\x00\x00\x02\x00\x00\x00\x00\x04\x00\x00\x02\x00\x00\x00\x00\x00\x00\x00\x02\x00\x00\x00\xff\xfe\x00\x00\x00\x00\x00\xfe\xff\x00\x00\xc0\xe0\xf0\x00\x00\x00\x00\x00\x00\x80\x00\x00\x00\x00\b\x00\x00\x00\x00\x01\x00\x00\x00\x00\x00\x00\x00\x00\x00\x01\x94\x00\x00=\x94\x00\x00]y\x00\x00)s\x00\x00\x9ap\x00\x00t\x94\x00\x00\ap\x00\x00=p\x00\x000y\x00\x00+*\x00\x00\xae8\x00\x00i&\x00\x00Γ\x00\x00\xb1\x8d\x00\x00\x95y\x00\x00w1\x00\x00\fo\x00\x00\xa0\x93\x00\x00\x987\x00\x00\x9d\x81\x00\x00ف\x00\x00!\x8f\x00\x00\xbe\x94\x00\x00\xf9\x90\x00\x00\xd0&\x00\x00\x96l\x00\x00Ϙ\x00\x00\xe0\x94\x00\x00\x15\x8b\x00\x00\x04\x8b\x00\x00Ǌ\x00\x00\xb8\x87\x00\x00U&\x00\x00B\x85\x00\x00\x007\x00\x00\xe4%\x00\x00Sh\x00\x00\xad0\x00\x00n*\x00\x00\x86t\x00\x00\xa2$\x00\x00\x97\xa9\x00\x00\x00\x00\x00\x00`l\x00\x00\x95\x94\x00\x00\xa9\xb7\x00\x00+\x87\x00\x00Ն\x00\x003\x88\x00\x00\xa6,\x00\x00\xed-\x00\x00\x8e5\x00\x00S/\x00\x00\xa94\x00\x00\x1d3\x00\x00(3\x00\x00\x05\x00\x00\x004\x00\x00\x00\x04\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00@\x81\x00\x00؍\x00\x00\x06\x00\x00\x00H\x00\x00\x00\x04\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00!\x81\x00\x00e*\x00\x00\x06\x00\x00\x00L\x00\x00\x00\x04\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x14\x81\x00\x00\xac&\x00\x00\x06\x00\x00\x00P\x00\x00\x00\x04\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00/\x81\x00\x00\x7f\x81\x00\x00\a\x00\x00\x00l\x00\x00\x00\x04\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00j8\x00\x00\x94q\x00\x00\x01\x00\x00\x00\b\x00\x00\x00\x04\x00\x00\x00$\xa3\x00\x00\x01\x00\x00\x00\x00\\&\x05\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00n8\x00\x00\x98q\x00\x00\x02\x00\x00\x00\x04\x00\x00\x00\x04\x00\x00\x00\\8\x00\x00\x01\x00\x00\x00\x00\x00\x00\x00\b\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00.8\x00\x00\xf7(\x00\x00\x02\x00\x00\x00\x10\x00\x00\x00\x04\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\xe9\x80\x00\x00\x00\x00\x00\x00\x05\x00\x00\x008\x00\x00\x00\x04\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x17x\x00\x00\x00\x00\x00\x00\x05\x00\x00\x00h\x00\x00\x00\x04\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\bq\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\f\x00\x00\x00\x04\x00\x00\x00\f\xa3\x00\x00\x00\x00\x00\x00 \xa1\a\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00;,\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x18\x00\x00\x00\x04\x00\x00\x00͙\x00\x00\x00\x00\x00\x00c\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00>8\x00\x00\x00\x00\x00\x00\x01\x00\x00\x00\x1c\x00\x00\x00\x04\x00\x00\x00\xe17\x00\x00\x01\x00\x00\x00\x00\x00\x00\x00 \x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\xef7\x00\x00\x00\x00\x00\x00\x01\x00\x00\x00 \x00\x00\x00\x04\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00K8\x00\x00\x00\x00\x00\x00\x01\x00\x00\x00$\x00\x00\x00\x04\x00\x00\x00\xfc7\x00\x00\x01\x00\x00\x00\x00\x00\x00\x00(\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\n8\x00\x00\x00\x00\x00\x00\x01\x00\x00\x00(\x00\x00\x00\x04\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x1b8\x00\x00\x00\x00\x00\x00\x01\x00\x00\x00\x14\x00\x00\x00\x04\x00\x00\x00-\x9c\x00\x00\x01\x00\x00\x00\xff\xff\xff\xff\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\xae1\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00,\x00\x00\x00\x04\x00\x00\x00-\x9c\x00\x00\x01\x00\x00\x00\xff\xff\xff\xff\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00m'\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00X\x00\x00\x00\x04\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x9d\x86\x00\x00\x00\x00\x00\x00\x04\x00\x00\x000\x00\x00\x00\x04\x00\x00\x00\xecv\x00\x00\x00\x00\x00\x00\x03\x00\x00\x00\x00\x00\x00\x00\xa8n\x00\x00\xc2u\x00\x00܂\x00\x00\x00\x00\x00\x00Ȃ\x00\x002\xb8\x00\x00\xad\x83\x00\x00\xbd\x83\x00\x00\x03\x00\x00\x00T\x00\x00\x00\x01\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\xca9\x00\x00\x00\x00\x00\x00\x03\x00\x00\x00U\x00\x00\x00\x01\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\xd76\x00\x00\xef6\x00\x00\x03\x00\x00\x00d\x00\x00\x00\x01\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\xe7*\x00\x00\xd1w\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\xbew\x00\x00\x00\xb8\x00\x00lt\x00\x00lt\x00\x00\x04\x00\x00\x00x\x00\x00\x00\x04\x00\x00\x00\xc9v\x00\x00\x00\x00\x00\x00\x03\x00\x00\x00\x00\x00\x00\x00\xa3q\x00\x00\xd1w\x00\x00\x98x\x00\x00\x00\x00\x00\x00\x7fx\x00\x00\x15\xb8\x00\x00\x00\x00\x00\x00\x10'\x00\x00`\xea\x00\x00\x10'\x00\x00\x00\x00\x00\x00\xd0\a\x00\x00\x14\x00\x00\x00\x05\x00\x00\x00\xfa\x00\x00\x002\x00\x00\x00\x88\x13\x00\x00\x00\x00\x01\x00\x00\x00\x00\x00iA\x00\x00gs\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x10\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x93l\x00\x00;9\x00\x00<x\x00\x00\x1dv\x00\x00\xc2u\x00\x00\xa8n\x00\x00m\xaa\x00\x00\n\xa3\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x000123456789ABCDEF\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\xf5y\x00\x00S\x89\x00\x00ň\x00\x00\x15u\x00\x00\x91A\x00\x001)\x00\x00\x06\x83\x00\x00\xb6\x88\x00\x00@\x97\x00\x00,\x98\x00\x00\x85\x98\x00\x00Q\x98\x00\x00ڎ\x00\x00\xf6\x97\x00\x00\v\x98\x00\x00?\x98\x00\x00\x13\x8f\x00\x00\x1b\x98\x00\x00\x01\x8f\x00\x00\xea\x91\x00\x00\xe2\x97\x00\x00̎\x00\x00\xbf\x92\x00\x00\xf5\x95\x00\x00\t\x96\x00\x00Ӓ\x00\x00ΰ\x00\x00\xc5k\x00\x00\x8b\xb0\x00\x00\xcao\x00\x00\xa96\x00\x00\x99\x89\x00\x00^\x8a\x00\x00Bx\x00\x00\x1f)\x00\x00/i\x00\x00Kw\x00\x00\xa0j\x00\x00$'\x00\x00\xe7$\x00\x00)+\x00\x00ds\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\xd83\x00\x00\x03\x00\x00\x004\x00\x00\x00\x04\x00\x00\x00\xbe\x82\x00\x00\x03\x00\x00\x00H\x00\x00\x00\x04\x00\x00\x00\xa2\x82\x00\x00\x03\x00\x00\x00L\x00\x00\x00\x04\x00\x00\x00\x97\x82\x00\x00\x03\x00\x00\x00P\x00\x00\x00\x04\x00\x00\x00\xae\x82\x00\x00\x03\x00\x00\x00l\x00\x00\x00\x04\x00\x00\x00\x9cq\x00\x00\x00\x00\x00\x00\b\x00\x00\x00\x04\x00\x00\x00\x98q\x00\x00\x01\x00\x00\x00\x04\x00\x00\x00\x04\x00\x00\x00\x13)\x00\x00\x01\x00\x00\x00\x10\x00\x00\x00\x04\x00\x00\x00\xf5\x80\x00\x00\x03\x00\x00\x008\x00\x00\x00\x04\x00\x00\x00\x17x\x00\x00\x03\x00\x00\x00h\x00\x00\x00\x04\x00\x00\x00\x12q\x00\x00\x00\x00\x00\x00\f\x00\x00\x00\x04\x00\x00\x00P,\x00\x00\x00\x00\x00\x00\x18\x00\x00\x00\x04\x00\x00\x00\xe8n\x00\x00\x00\x00\x00\x00\x1c\x00\x00\x00\x04\x00\x00\x00v'\x00\x00\x00\x00\x00\x00 \x00\x00\x00\x04\x00\x00\x00\xf1n\x00\x00\x00\x00\x00\x00$\x00\x00\x00\x04\x00\x00\x00\x7f'\x00\x00\x00\x00\x00\x00(\x00\x00\x00\x04\x00\x00\x00\x04)\x00\x00\x00\x00\x00\x00\x14\x00\x00\x00\x04\x00\x00\x00\xcb1\x00\x00\x00\x00\x00\x00,\x00\x00\x00\x04\x00\x00\x00\x8c'\x00\x00\x00\x00\x00\x00X\x00\x00\x00\x04\x00\x00\x00\x9d\x86\x00\x00\x04\x00\x00\x000\x00\x00\x00\x04\x00\x00\x00D\x84\x00\x00\x02\x00\x00\x00T\x00\x00\x00\x01\x00\x00\x00\xd99\x00\x00\x02\x00\x00\x00U\x00\x00\x00\x01\x00\x00\x00y7\x00\x00\x02\x00\x00\x00d\x00\x00\x00\x01\x00\x00\x00lt\x00\x00\x04\x00\x00\x00x\x00\x00\x00\x04\x00\x00\x00\xaa8\x00\x00\x02\x00\x00\x00\x83\x00\x00\x00\x01\x00\x00\x00\xcf8\x00\x00\x05\x00\x00\x00\x80\x00\x00\x00\x01\x00\x00\x00҅\x00\x00\x05\x00\x00\x00\x81\x00\x00\x00\x01\x00\x00\x00\xffp\x00\x00\x05\x00\x00\x00\x82\x00\x00\x00\x01\x00\x00\x00\xc50\x00\x00\x00\x00\x00\x00\xd0\x00\x00\x00\b\x00\x00\x00\x98q\x00\x00\x01\x00\x00\x00\x8c\x00\x00\x00\x04\x00\x00\x00\x13s\x00\x00\x01\x00\x00\x00\x90\x00\x00\x00\x04\x00\x00\x00\xa3\x88\x00\x00\x01\x00\x00\x00\x98\x00\x00\x00\b\x00\x00\x00\xc3'\x00\x00\x02\x00\x00\x00\xa0\x00\x00\x00\x01\x00\x00\x00e\x85\x00\x00\x02\x00\x00\x00\xa1\x00\x00\x00\x01\x00\x00\x00\x01p\x00\x00\x03\x00\x00\x00\xa4\x00\x00\x00\x04\x00\x00\x005\x8a\x00\x00\x02\x00\x00\x00\xb8\x00\x00\x00\x01\x00\x00\x00\xfb\x88\x00\x00\x02\x00\x00\x00\xc5\x00\x00\x00\x01\x00\x00\x00\xca0\x00\x00\x01\x00\x00\x00\xc8\x00\x00\x00\b\x00\x00\x00f6\x00\x00\x01\x00\x00\x00\xd8\x00\x00\x00\x04\x00\x00\x00\xeat\x00\x00\x05\x00\x00\x00\xdc\x00\x00\x00\x01\x00\x00\x00\x01\x00\x00\x00\x00\x00\x00\x00\x01\x00\x00\x00\x00`\x00\x00\x00 \x00\x00\x00@\x00\x00\x00\x80\x00\x00\x00\xc0\x00\x00\x00\xc0\x00\x00\x00\xa0\x00\x00Success\x00Illegal byte sequence\x00Domain error\x00Result not representable\x00Not a tty\x00Permission denied\x00Operation not permitted\x00No such file or directory\x00No such process\x00File exists\x00Value too large for data type\x00No space left on device\x00Out of memory\x00Resource busy\x00Interrupted system call\x00Resource temporarily unavailable\x00Invalid seek\x00Cross-device link\x00Read-only file system\x00Directory not empty\x00Connection reset by peer\x00Operation timed out\x00Connection refused\x00Host is unreachable\x00Address in use\x00Broken pipe\x00I/O error\x00No such device or address\x00No such device\x00Not a directory\x00Is a directory\x00Text file busy\x00Exec format error\x00Invalid argument\x00Argument list too long\x00Symbolic link loop\x00Filename too long\x00Too many open files in system\x00No file descriptors available\x00Bad file descriptor\x00No child process\x00Bad address\x00File too large\x00Too many links\x00No locks available\x00Resource deadlock would occur\x00State not recoverable\x00Previous owner died\x00Operation canceled\x00Function not implemented\x00No message of desired type\x00Identifier removed\x00Link has been severed\x00Protocol error\x00Bad message\x00Not a socket\x00Destination address required\x00Message too large\x00Protocol wrong type for socket\x00Protocol not available\x00Protocol not supported\x00Not supported\x00Address family not supported by protocol\x00Address not available\x00Network is down\x00Network unreachable\x00Connection reset by network\x00Connection aborted\x00No buffer space available\x00Socket is connected\x00Socket not connected\x00Operation already in progress\x00Operation in progress\x00Stale file handle\x00Quota exceeded\x00Multihop attempted\x00Capabilities insufficient\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00u\x02N\x00\xd6\x01\xe2\x04\xb9\x04\x18\x01\x8e\x05\xed\x02\x16\x04\xf2\x00\x97\x03\x01\x038\x05\xaf\x01\x82\x01O\x03/\x04\x1e\x00\xd4\x05\xa2\x00\x12\x03\x1e\x03\xc2\x01\xde\x03\b\x00\xac\x05\x00\x01d\x02\xf1\x01e\x054\x02\x8c\x02\xcf\x02-\x03L\x04\xe3\x05\x9f\x02\xf8\x04\x1c\x05\b\x05\xb1\x02K\x05\x15\x02x\x00R\x02<\x03\xf1\x03\xe4\x00\xc3\x03}\x04\xcc\x00\xaa\x03y\x05$\x02n\x01m\x03\"\x04\xab\x04D\x00\xfb\x01\xae\x00\x83\x03`\x00\xe5\x01\a\x04\x94\x04^\x04+\x00X\x019\x01\x92\x00\xc2\x05\x9b\x01C\x02F\x01\xf6\x05\x00\x00\x00\x00\x00\x00\x19\x00\n\x00\x19\x19\x19\x00\x00\x00\x00\x05\x00\x00\x00\x00\x00\x00\t\x00\x00\x00\x00\v\x00\x00\x00\x00\x00\x00\x00\x00\x19\x00\x11\n\x19\x19\x19\x03\n\a\x00\x01\x1b\t\v\x18\x00\x00\t\x06\v\x00\x00\v\x00\x06\x19\x00\x00\x00\x19\x19\x19\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x0e\x00\x00\x00\x00\x00\x00\x00\x00\x19\x00\n\r\x19\x19\x19\x00\r\x00\x00\x02\x00\t\x0e\x00\x00\x00\t\x00\x0e\x00\x00\x0e\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\f\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x13\x00\x00\x00\x00\x13\x00\x00\x00\x00\t\f\x00\x00\x00\x00\x00\f\x00\x00\f\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x10\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x0f\x00\x00\x00\x04\x0f\x00\x00\x00\x00\t\x10\x00\x00\x00\x00\x00\x10\x00\x00\x10\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x12\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x11\x00\x00\x00\x00\x11\x00\x00\x00\x00\t\x12\x00\x00\x00\x00\x00\x12\x00\x00\x12\x00\x00\x1a\x00\x00\x00\x1a\x1a\x1a\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x1a\x00\x00\x00\x1a\x1a\x1a\x00\x00\x00\x00\x00\x00\t\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x14\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x17\x00\x00\x00\x00\x17\x00\x00\x00\x00\t\x14\x00\x00\x00\x00\x00\x14\x00\x00\x14\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x16\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x15\x00\x00\x00\x00\x15\x00\x00\x00\x00\t\x16\x00\x00\x00\x00\x00\x16\x00\x00\x16\x00\x000123456789ABCDEF\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\x00\x01\x02\x03\x04\x05\x06\a\b\t\xff\xff\xff\xff\xff\xff\xff\n\v\f\r\x0e\x0f\x10\x11\x12\x13\x14\x15\x16\x17\x18\x19\x1a\x1b\x1c\x1d\x1e\x1f !\"#\xff\xff\xff\xff\xff\xff\n\v\f\r\x0e\x0f\x10\x11\x12\x13\x14\x15\x16\x17\x18\x19\x1a\x1b\x1c\x1d\x1e\x1f !\"#\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\x00\x01\x02\x04\a\x03\x06\x05\x00\x00\x00\x00\x00\x00\x00\n\x00\x00\x00d\x00\x00\x00\xe8\x03\x00\x00\x10'\x00\x00\xa0\x86\x01\x00@B\x0f\x00\x80\x96\x98\x00\x00\xe1\xf5\x05\x02\x00\x00\xc0\x03\x00\x00\xc0\x04\x00\x00\xc0\x05\x00\x00\xc0\x06\x00\x00\xc0\a\x00\x00\xc0\b\x00\x00\xc0\t\x00\x00\xc0\n\x00\x00\xc0\v\x00\x00\xc0\f\x00\x00\xc0\r\x00\x00\xc0\x0e\x00\x00\xc0\x0f\x00\x00\xc0\x10\x00\x00\xc0\x11\x00\x00\xc0\x12\x00\x00\xc0\x13\x00\x00\xc0\x14\x00\x00\xc0\x15\x00\x00\xc0\x16\x00\x00\xc0\x17\x00\x00\xc0\x18\x00\x00\xc0\x19\x00\x00\xc0\x1a\x00\x00\xc0\x1b\x00\x00\xc0\x1c\x00\x00\xc0\x1d\x00\x00\xc0\x1e\x00\x00\xc0\x1f\x00\x00\xc0\x00\x00\x00\xb3\x01\x00\x00\xc3\x02\x00\x00\xc3\x03\x00\x00\xc3\x04\x00\x00\xc3\x05\x00\x00\xc3\x06\x00\x00\xc3\a\x00\x00\xc3\b\x00\x00\xc3\t\x00\x00\xc3\n\x00\x00\xc3\v\x00\x00\xc3\f\x00\x00\xc3\r\x00\x00\xd3\x0e\x00\x00\xc3\x0f\x00\x00\xc3\x00\x00\f\xbb\x01\x00\f\xc3\x02\x00\f\xc3\x03\x00\f\xc3\x04\x00\f\xdb\x00\x00\x00\x00\x01\x00\x00\x00\x02\x00\x00\x00\x03\x00\x00\x00\x04\x00\x00\x00\x05\x00\x00\x00\x06\x00\x00\x00\x00\x00\x00\x00\a\x00\x00\x00\b\x00\x00\x00\t\x00\x00\x00\n\x00\x00\x00\f\x00\x00\x00\r\x00\x00\x00\x0e\x00\x00\x00\x0f\x00\x00\x00\x10\x00\x00\x00\x11\x00\x00\x00\x12\x00\x00\x00\x13\x00\x00\x00\x00\x00\x00\x00\x14\x00\x00\x00\x15\x00\x00\x00\x16\x00\x00\x00\x17\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x93\x00\x00\x00\xff\xff\xff\xff\x00\x00\x00\x00\x05\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x97\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x95\x00\x00\x00\x94\x00\x00\x00p\xeb\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x02\x00\x00\x00\x00\x00\x00\x00\xff\xff\xff\xff\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\xb8\xdf\x00\x00"
+const data0 = "\xfe\xff\x00\xff\xfe\x00\ufeff\x00»\x00\u202f\x00\u00ad\x00«\x00\u2029\x00\u2028\x00•\x00\u00a0\x00\u2060\x00\xe2\x80\x00\u3000\x00lacks the right ~\x00,;\\()[]{}\x00-_.:/{}\x00local t = redis.call('TIME')\nlocal now = t[1] * 1000000 + t[2]\nlocal shown, came, others, history = string.format('%.0f', now)\nif ARGV[1] then\n  local key, may = ARGV[3], redis.acl_check_cmd\n  if key == '' or may and not may('SET', key, '') then key = KEYS[1] .. ':clients' end\n  local text, kept, mine = redis.pcall('GET', key), {}, nil\n  local function past(time) return time + 0 > now and shown or time end\n  for line in string.gmatch(type(text) == 'string' and text or '', '[^\\n]+') do\n    local first, seen, used, who = string.match(line, '^(%d+) (%d+) (%d+ %d+ %S+ %S+) (%S+)$')\n    if used == ARGV[1] then\n      mine = {came = past(first), ago = now - past(seen), last = not kept[1]}\n    elseif used and #kept < 8 and #line < 7000 and now - past(seen) < 86400000000 then\n      kept[#kept + 1] = table.concat({past(first), past(seen), used, who}, ' ')\n    end\n  end\n  came, others = shown, table.concat(kept, '\\n')\n  local all = #kept < 7\n  if ARGV[1] ~= '' then\n    local ttl = string.match(ARGV[1], ' (%d+)') * 1000\n    if mine and (mine.last or mine.ago < ttl) then came = mine.came end\n    if not mine or mine.ago > ttl / 8 then\n      kept[8] = nil\n      table.insert(kept, 1, table.concat({came, shown, ARGV[1], ARGV[2]}, ' '))\n      all = not redis.pcall('SET', key, table.concat(kept, '\\n'), 'PX', 86400000).err and all\n    end\n  end\n  if not all then others = others .. '\\n?' end\nend\nreturn {shown, came, others}\x00local line = KEYS[2]\nlocal owner = redis.pcall('GET', KEYS[1])\nif type(owner) == 'table' then return string.find(owner.err, 'WRONGTYPE', 1, true) and {0, '-1 0 1'} or owner end\nlocal left = redis.call('PTTL', KEYS[1])\nlocal life = math.max(redis.call('PTTL', line), math.max(left, 0) + ARGV[3])\nredis.call('PSETEX', KEYS[1] .. ':line:on', life, '')\nredis.call('ZADD', line, ARGV[2], ARGV[1])\nredis.call('PEXPIRE', line, life)\nif not owner then\nfor _ = 1, 128 do\n  local t = redis.pcall('ZPOPMIN', line)[1]\n  if not t then break end\n  local n = t == ARGV[1] or redis.pcall('PUBLISH', 'redlock:wake:' .. string.sub(t, 33, 44), 'y' .. string.sub(t, 49))\n  if (n == true or type(n) == 'number' and n > 0 and n ~= redis.pcall('PUBLISH', 'redlock:wake:000000000000', ''))\n      and not redis.pcall('PSETEX', KEYS[1], tonumber(string.sub(t, 45, 48)), string.sub(t, 1, 32)).err then\n    for i, s in ipairs(redis.pcall('ZRANGE', line, 0, 1)) do\n      redis.pcall('PUBLISH', 'redlock:wake:' .. string.sub(s, 33, 44), 'n' .. string.sub(s, 49) .. i * string.sub(t, 45, 48))\n    end\n    owner, left = string.sub(t, 1, 32), string.sub(t, 45, 48) + 0 break\n  end\nend\nend\nif owner == string.sub(ARGV[1], 1, 32) then\n  redis.call('ZREM', line, ARGV[1])\n  return {1, ''}\nend\nlocal foreign = owner and owner ~= 'redlock:shared' and (#owner ~= 32 or string.find(owner, '[^g-v]')) and 1 or 0\nreturn {0, string.format('%.0f ', left) .. (redis.call('ZRANK', line, ARGV[1]) or 0) .. ' ' .. foreign}\x00{redlock}\x00local owner = redis.call('GET', KEYS[1])\nlocal line = redis.pcall('ZRANGE', KEYS[2], 0, 999)\nlocal call = redis.pcall('PUBLISH', 'redlock:wake:', '')\nreturn {owner and string.sub(owner, 1, 256), redis.call('PTTL', KEYS[1]),\n  (line.err or type(call) ~= 'number') and -1 or #line}\x00local run, since, id = string.match(ARGV[3], '^([^:]*):(%d+):?(.*)$')\nif string.match(redis.call('GET', KEYS[2]) or '', '^(.*):') ~= run .. ':' .. since\n    or not string.find(redis.call('INFO', 'server'), run, 1, true)\n    or not string.find(redis.call('INFO', 'replication'), id, 1, true) then\n  return redis.error_reply('CHANGED another server answers here')\nend\nif redis.call('SET', KEYS[1], ARGV[1], 'NX', 'PX', ARGV[2]) then return {1, ''} end\nif redis.call('GET', KEYS[1]) ~= ARGV[1] then return {0, tostring(redis.call('PTTL', KEYS[1]))} end\nif redis.call('PTTL', KEYS[1]) < tonumber(ARGV[2]) then redis.call('PEXPIRE', KEYS[1], ARGV[2]) end\nreturn {1, ''}\x00local left\nfor _, key in ipairs(KEYS) do\n  local ms = redis.call('PTTL', key)\n  if ms ~= -2 and (ARGV[3] == '0' or redis.call('GET', key) ~= ARGV[1]) then\n    left = (ms < 0 or left == -1) and -1 or math.max(left or 0, ms)\n  end\nend\nif left then return {0, string.format('%.0f', left)} end\nfor _, key in ipairs(KEYS) do\n  if redis.call('PTTL', key) < tonumber(ARGV[2]) then redis.call('SET', key, ARGV[1], 'PX', ARGV[2]) end\nend\nreturn {1, ''}\x00local key, set, line = KEYS[1], KEYS[2], KEYS[1] .. ':line'\nlocal owner = redis.call('GET', key)\nlocal left = redis.call('PTTL', key)\nif owner and owner ~= 'redlock:shared' then return {0, tostring(left)} end\nlocal t = redis.call('TIME')\nlocal now = t[1] * 1000 + math.floor(t[2] / 1000)\nlocal ends = tonumber(redis.call('ZSCORE', set, ARGV[1]) or 0)\nif ARGV[3] == '0' then\n  if ends > now then return {0, tostring(ends - now)} end\n  if not owner and redis.pcall('ZRANGE', line, 0, 0)[1] then\nfor _ = 1, 128 do\n  local t = redis.pcall('ZPOPMIN', line)[1]\n  if not t then break end\n  local n = t == ARGV[1] or redis.pcall('PUBLISH', 'redlock:wake:' .. string.sub(t, 33, 44), 'y' .. string.sub(t, 49))\n  if (n == true or type(n) == 'number' and n > 0 and n ~= redis.pcall('PUBLISH', 'redlock:wake:000000000000', ''))\n      and not redis.pcall('PSETEX', KEYS[1], tonumber(string.sub(t, 45, 48)), string.sub(t, 1, 32)).err then\n    for i, s in ipairs(redis.pcall('ZRANGE', line, 0, 1)) do\n      redis.pcall('PUBLISH', 'redlock:wake:' .. string.sub(s, 33, 44), 'n' .. string.sub(s, 49) .. i * string.sub(t, 45, 48))\n    end\n    return {0, tostring(string.sub(t, 45, 48) + 0)}\n  end\nend\n  end\n  for _ = 1, 128 do\n    local s = redis.pcall('ZRANGE', line, 0, 0)[1]\n    if not s then break end\n    local n = redis.pcall('PUBLISH', 'redlock:wake:' .. string.sub(s, 33, 44), 'n' .. string.sub(s, 49) .. math.max(1, math.min(left, 9999999)))\n    if n ~= 0 and n ~= redis.pcall('PUBLISH', 'redlock:wake:000000000000', '') then return {0, tostring(left)} end\n    redis.call('ZREM', line, s)\n  end\nend\nredis.call('ZADD', set, math.max(ends, now + ARGV[2]), ARGV[1])\nredis.call('ZREMRANGEBYSCORE', set, 0, now)\nif not owner then redis.call('SET', key, 'redlock:shared', 'PX', ARGV[2]) end\nlocal last = redis.call('ZRANGE', set, -1, -1, 'WITHSCORES')[2]\nif last then\n  last = string.format('%.0f', last + 0)\n  redis.call('PEXPIREAT', key, last)\n  redis.call('PEXPIREAT', set, last)\nend\nreturn {1, ''}\x00local owner = redis.call('GET', KEYS[1])\nif owner and owner ~= ARGV[1] then return {0, tostring(redis.call('PTTL', KEYS[1]))} end\nif not owner then\n  redis.call('PSETEX', KEYS[1], ARGV[2], ARGV[1])\n  redis.pcall('ZREM', KEYS[2], ARGV[3])\nelseif redis.call('PTTL', KEYS[1]) < tonumber(ARGV[2]) then\n  redis.call('PEXPIRE', KEYS[1], ARGV[2])\nend\nreturn {1, ''}\x00if KEYS[3] then\nlocal run, since, id = string.match(ARGV[8], '^([^:]*):(%d+):?(.*)$')\nif string.match(redis.call('GET', KEYS[3]) or '', '^(.*):') ~= run .. ':' .. since\n    or not string.find(redis.call('INFO', 'server'), run, 1, true)\n    or not string.find(redis.call('INFO', 'replication'), id, 1, true) then\n  return redis.error_reply('CHANGED another server answers here')\nend\nend\nif ARGV[4] == '0' then return {-3, ''} end\nlocal t = redis.call('TIME')\nlocal now = t[1] * 1000000 + t[2]\nlocal owner = redis.call('GET', KEYS[1])\nif owner and owner ~= ARGV[1] then return {0, tostring(redis.call('PTTL', KEYS[1]))} end\nlocal T, delta = tonumber(ARGV[3]), tonumber(ARGV[5])\nlocal repair, advance = ARGV[7] == '1', ARGV[7] == '2'\nif advance and not owner then return {-4, ''} end\nlocal known = tonumber(redis.call('GET', KEYS[2]) or '0')\nlocal floor = math.max(known, tonumber(ARGV[4]) + delta)\nif known == 0 then floor = math.max(floor, now + delta - tonumber(ARGV[6]) * 1000) end\nif repair then\n  if T < known then return {-1, string.format('%.0f', known)} end\nelse\n  floor = math.max(floor, now - delta)\n  if T <= floor then return {-1, string.format('%.0f', math.max(floor, now))} end\n  if T > now + delta and T ~= known + 1 then return {-2, string.format('%.0f', now)} end\nend\nif not owner then\n  redis.call('SET', KEYS[1], ARGV[1], 'PX', ARGV[2])\nelseif redis.call('PTTL', KEYS[1]) < tonumber(ARGV[2]) then\n  redis.call('PEXPIRE', KEYS[1], ARGV[2])\nend\nredis.call('SET', KEYS[2], T < floor and string.format('%.0f', floor) or ARGV[3], 'PX', ARGV[6])\nreturn {1, ''}\x00,;\\()[]{}|\x00,|\x00 |\x00{\x00abcdefghijklmnopqrstuvwxyz\x00empty\x00its memory is full: raise maxmemory\x00too many unanswered requests, or out of memory\x00Out of memory\x00options: not set up by redlock_options_init(), or for a newer library\x00options: not set up by redlock_lock_options_init(), or for a newer library\x00options: not set up by redlock_semaphore_options_init(), or for a newer library\x00use a master whose INFO has a run_id, and that clients reach directly\x00, except early\x00unexpected reply\x00appendonly\x00ms allows only\x00use Redis or Valkey\x00give a certificate that the server accepts, and its key: tls-cert, tls-key\x00non-local key\x00non local key\x00use the key format of the other clients, or allow its user the key\x00maxmemory_policy\x00an operation on this lock is under way\x00day\x00%012llx\x00ERR syntax\x00ERR Syntax\x00hand_max\x00retryMax\x00reconnectMax\x00handMax\x00%.*s~%08x\x00\\x%02x\x00-+   0X0x\x00-0X+0X 0X-0x+0x 0x\x00renew\x00expected two lists of nodes at most: old | new\x00ghijklmnopqrstuv\x00resource: expected 1 to %d bytes, got %zu\x00%s %llu\x00%lu\x00%u.%06u\x00%s:%u\x00[%s]:%u\x00#%u\x00permits: expected 1 to %d, got %u\x00not a text file: save it as plain text\x00a text\x00shared, fence: not both, since a fencing token tells one holder from the next\x00node-timeout\x00connectTimeout\x00nodeTimeout\x00the lease ran out\x00timed out\x00too many nodes: 32 at most\x00too many of them, 32 at most\x00connection lost\x00localhost\x00o route to host\x00the new list\x00another list\x00same server as node %u of the list\x00the old list\x00export\x00TLS: no answer to the handshake: perhaps no TLS on that port\x00write redis:// instead of rediss://, or give its TLS port\x00tls-cert\x00a script does not end there: SCRIPT KILL ends it, or a restart\x00the log-in script\x00ACL failure in script\x00the extend script\x00accept\x00hash to the same slot\x00node_rtt_seconds_count\x00request->sent\x00invalid argument\x00credentials_file: each node has one of its own, so add the new nodes and their files to the settings file, or make a new client\x00%u new nodes, and this client has room for %u more: make a new client\x00handed over to the next lock of this client\x00another client\x00query: not supported: remove the '?' and the parameters after it; timeouts and TLS files are options of the client\x00min_validity_percent\x00minValidityPercent\x00longer than max-ttl, which is a minute by default\x00rlk_cluster_init\x00wait. This happens once after a server starts or is first used, because clients cannot rule out that it has lost locks. For throw-away servers, set a short max-ttl, such as 10 s, in all clients. If no lock was ever acquired with this list of nodes, 'redlock admit' with the same options (in C, REDLOCK_GUARD_NEW) ends the wait\x00wait. This happens once after a server starts or is first used, because a server that has just started looks like one that crashed and lost its locks. For throw-away servers, set a short max-ttl, such as 10 s, in all clients. If no lock was ever acquired with this list of nodes, 'redlock admit' with the same options (in C, REDLOCK_GUARD_NEW) ends the wait\x00wait. This happens once after a server starts or is first used, because a single remote server may have just replaced one that held locks. For throw-away servers, set a short max-ttl, such as 10 s, in all clients. If no lock was ever acquired with this list of nodes, 'redlock admit' with the same options (in C, REDLOCK_GUARD_NEW) ends the wait\x00it is reading its data: wait\x00quorumWait\x00fragment: not supported: remove the '#' and what follows it\x00another client may have had it\x00Permission denied: let the user that runs this read it\x00set the clocks of the server and of this machine right\x00max_in_flight\x00node_in_flight\x00maxInFlight\x00not connected yet\x00no answer from DNS yet\x00second_repl_offset\x00+time, +get or +set\x00no password is set\x00is Garnet\x00node_rtt_seconds_bucket\x00path: expected unix:///path/to/socket\x00+scan, +strlen or +get\x00__redisAsyncDisconnect\x00createArrayObject\x00createIntegerObject\x00createBoolObject\x00createNilObject\x00createStringObject\x00createDoubleObject\x00key_format\x00key-format\x00%s uses the key format '%s', and this client '%s': their locks do not exclude each other. Next: give all clients the same key format\x00in this cluster, the key format\x00keyFormat\x00executing the script can't\x00always\x00unknown status\x00two lists\x00both lists\x00no scripts\x00node_may_change: no INFO in scripts\x00its contents\x00cur->idx < prv->elements\x00a reply of too many elements\x00redlock:incarnation:clients\x00make all nodes available, or wait. This happens once after a server starts or is first used, because a majority alone cannot show that no locks were lost. For throw-away servers, set a short max-ttl, such as 10 s, in all clients\x00wait. This happens once after a server starts or is first used, because clients cannot rule out that it has lost locks. For throw-away servers, set a short max-ttl, such as 10 s, in all clients\x00max number of clients\x00permits\x00node_debts\x00errorstats\x00aof_rewrite_in_progress\x00can't access\x00not supported by this build or by the servers\x00refuse_unseen_failovers\x00unseen-failovers\x00use a master whose INFO has a run_id, and that clients reach directly, or accept unseen failovers\x00restarts and failovers\x00refuseUnseenFailovers\x00:readers\x00raise maxclients there, or close other connections\x00attempt->pins >= pins\x00%.20sms\x00expected 1 ms to retry_max_ms\x00expected 1 ms to reconnect_max_ms\x00connect_timeout_ms\x00node_timeout_ms\x00retry_min_ms\x00reconnect_min_ms\x00expected 1 ms to max_ttl_ms\x00held for %llu ms\x00no answer in time: %s TTL of %u ms allows only %u ms\x00node %u: no answer for %u ms\x00ttl_ms: too short: drift and min_validity_percent leave nothing of %u ms\x00option tls\x00allow it there: tls-protocols\x00no credentials\x00is a Sentinel, which keeps no locks\x00redisProcessCallbacks\x00redis\x00yes\x00connected_slaves\x00no random bytes\x00token: expected 1 to 64 bytes\x00too long: the limit is 1024 bytes\x00votes\x00scheme: there is a quote in front of it; write the URL without quotes\x00wait_in_pauses\x00waitInPauses\x00oo many open files\x00no nodes\x00%s uses %u of the %u nodes of this client: two clients may hold one lock. Next: give all clients the same list of nodes\x00%s has %s in its list in place of %s: two clients may hold one lock. Next: give all clients the same list of nodes\x00%s uses %u nodes, and this client %u of them: two clients may hold one lock. Next: give all clients the same list of nodes\x00%s uses %u nodes, and this client %u, and not enough of them are the same: two clients may hold one lock. Next: give all clients the same list of nodes\x00ttl_ms: %u ms is above max-ttl, %u ms, of %s: line %u: ask for less, or raise max-ttl for all clients of the nodes\x00ttl_ms: %u is above the client's max_ttl_ms, %u ms: ask for less, or raise max_ttl_ms in all clients of the nodes\x00credentials_file: %zu files for %u nodes: give one for all, or one for each, in the order of the nodes\x00several resources\x00expected printable characters without spaces\x00node_rtt_seconds\x00uptime_in_seconds\x00node %u: cannot resolve the name: %s; trying where it was\x00cannot resolve the name, and another server is where the node was\x00expected 1 to %d node URLs\x00+%.8s\x00/id=%.*s\x00lacks the right %s: %.*s\x00warning: %.*s\x00the client's\x00%s (%u%s), not %u%s\x00node %u: does not vote for %llu ms%s\x00%.*s%s%.*s%s\x00%s%.*s%s%s\x00%s%s%s%s\x00line %u: %s%s%s\x00; %s: %s%s%s\x00node %u: up%s%s\x00connection lost: %s%s\x00new %s%s %llu s%s\x00REDLOCK_%s\x00localhost%s@%s\x00%s:%llu:%s\x00expected NAME = VALUE, such as key-format = lock:%s\x00redlock:wake:%s\x00%s%s%sURL of node %zu (%s):%s\x00%u %s\x00%s: expected the path of a file, not %s\x00unexpected reply to %s\x00%s: in this cluster, the key format '%s' belongs to the shard %s\x00%s: a cluster needs a hash tag, and the key format '%s%%s' belongs to the shard %s\x00 and %s\x00%s; %s\x00URL of node %zu: %s\x00URL of node %u: %s\x00%s; an answer took %u ms, which is too long for a TTL of %u ms. Next: %s\x00attempt %u lost: %s\x00node %u: has no queue for this client: %s\x00line %u: %s: %s\x00credentials_file: %s: %s\x00node %u: down: %s\x00the %s begins or ends with a blank: %s\x00warning: %s\x00cannot resolve the name: %s\x00not renewed: %s\x00TLS files have changed: %s\x00node %u: its %s may go unnoticed: %s\x00TLS: %s\x00REDLOCK_NODES: %s\x00hour\x00allocator\x00syntax error\x00Protocol error\x00__redisSetError\x00certificate is for\x00rlk_node_answer\x00local answer, fault = 1, nil\nfor _, key in ipairs(KEYS) do\nlocal owner = redis.pcall('GET', key)\nif type(owner) == 'table' and not string.find(owner.err, 'WRONGTYPE', 1, true) then fault = owner end\nlocal n = owner == ARGV[1] and redis.pcall('DEL', key, key .. ':line:on')\nif not n and answer ~= 0 then answer = owner and 0 or -1 end\nif n and n ~= 1 then\nlocal line, done = key .. ':line', 0\nif n == 2 then\ndone = 1\nfor _ = 1, 128 do\n  local t = redis.pcall('ZPOPMIN', line)[1]\n  if not t then break end\n  local n = t == ARGV[1] or redis.pcall('PUBLISH', 'redlock:wake:' .. string.sub(t, 33, 44), 'y' .. string.sub(t, 49))\n  if (n == true or type(n) == 'number' and n > 0 and n ~= redis.pcall('PUBLISH', 'redlock:wake:000000000000', ''))\n      and not redis.pcall('PSETEX', key, tonumber(string.sub(t, 45, 48)), string.sub(t, 1, 32)).err then\n    for i, s in ipairs(redis.pcall('ZRANGE', line, 0, 1)) do\n      redis.pcall('PUBLISH', 'redlock:wake:' .. string.sub(s, 33, 44), 'n' .. string.sub(s, 49) .. i * string.sub(t, 45, 48))\n    end\n    done = 2 break\n  end\nend\nelseif n then\n  done = redis.call('DEL', key)\nend\nlocal life = redis.pcall('PTTL', line)\nif life == -2 then\n  redis.pcall('DEL', key .. ':line:on')\nelseif type(life) == 'number' and life > 0 then\n  redis.pcall('PSETEX', key .. ':line:on', life, '')\nend\nif done == 2 and answer == 1 then answer = 2 end\nend\nend\nreturn fault or answer\x00use a longer TTL, which gives the servers more time to answer\x00no answer\x00local t = redis.call('TIME')\nlocal now = t[1] * 1000000 + t[2]\nlocal shown, came, others, history = string.format('%.0f', now)\nif ARGV[6] then\n  local key, may = ARGV[8], redis.acl_check_cmd\n  if key == '' or may and not may('SET', key, '') then key = KEYS[1] .. ':clients' end\n  local text, kept, mine = redis.pcall('GET', key), {}, nil\n  local function past(time) return time + 0 > now and shown or time end\n  for line in string.gmatch(type(text) == 'string' and text or '', '[^\\n]+') do\n    local first, seen, used, who = string.match(line, '^(%d+) (%d+) (%d+ %d+ %S+ %S+) (%S+)$')\n    if used == ARGV[6] then\n      mine = {came = past(first), ago = now - past(seen), last = not kept[1]}\n    elseif used and #kept < 8 and #line < 7000 and now - past(seen) < 86400000000 then\n      kept[#kept + 1] = table.concat({past(first), past(seen), used, who}, ' ')\n    end\n  end\n  came, others = shown, table.concat(kept, '\\n')\n  local all = #kept < 7\n  if ARGV[6] ~= '' then\n    local ttl = string.match(ARGV[6], ' (%d+)') * 1000\n    if mine and (mine.last or mine.ago < ttl) then came = mine.came end\n    if not mine or mine.ago > ttl / 8 then\n      kept[8] = nil\n      table.insert(kept, 1, table.concat({came, shown, ARGV[6], ARGV[7]}, ' '))\n      all = not redis.pcall('SET', key, table.concat(kept, '\\n'), 'PX', 86400000).err and all\n    end\n  end\n  if not all then others = others .. '\\n?' end\nend\nlocal old = redis.call('GET', KEYS[1]) or ''\nlocal run, was, synced = string.match(old, '^(.-):(%d+):(%d)$')\nif was and was + 0 > now then was = shown end\nif was and ARGV[1] == '' then return {was, shown, '', came, others} end\nlocal list, lives = redis.pcall('GET', KEYS[1] .. ':lives'), {}\nlocal allowed = type(list) ~= 'table'\nfor word in string.gmatch(was and allowed and list or '', '%S+') do lives[#lives + 1] = word end\nlocal first, count = table.remove(lives, 1), tonumber(table.remove(lives, 1) or 0)\nlocal process, last = string.sub(ARGV[1], 1, 8), lives[#lives]\nlocal life = process .. ARGV[4]\nlocal origin, number, seen, ago = string.match(ARGV[5], '^(%S+) (%d+) (%S+) ?(%d*)$')\nlocal back = origin and origin == first and\n  (number + 0 > count or (lives[#lives - count + number] or seen) ~= seen)\nlocal promoted = ARGV[4] ~= '' and allowed and\n  (not last or last ~= life and string.sub(last, 1, 8) == process)\nlocal whole = run == ARGV[1] or synced == '1' and ARGV[2] == '1' and ARGV[3] == '1'\nlocal goes_on = was and whole and not back and not promoted\nlocal born = goes_on and was or shown\nif was and not goes_on then count = math.max(count, 1) end\nif not goes_on or not first then first, lives = life, {} end\nif lives[#lives] ~= life then\n  count = count + 1\n  lives[#lives + 1] = life\n  if #lives > 8 then table.remove(lives, 1) end\nend\nlocal function may(...)\n  return not redis.acl_check_cmd or select(2, pcall(redis.acl_check_cmd, ...)) == true\nend\nlocal function gather(rewound)\n  local info = ''\n  for part in string.gmatch('server stats cpu commandstats', '%S+') do\n    local text = redis.pcall('INFO', part)\n    if type(text) ~= 'string' then return end\n    info = info .. text\n  end\n  for _, field in ipairs({'run_id:' .. ARGV[1], 'hz:', 'evicted_keys:'}) do\n    if not string.find(info, '\\n' .. field, 1, true) then return end\n  end\n  local function sum(names, before, after)\n    local total = 0\n    for name in string.gmatch(names, '%S+') do\n      local field = '\\n' .. (before or '') .. name .. (after or ':') .. '(%d+%.?%d*)'\n      total = total + (string.match(info, field) or 0)\n    end\n    return total\n  end\n  local function calls(names) return sum(names, 'cmdstat_', ':calls=') end\n  local cycles = sum('eventloop_cycles')\n  local idle = math.max(cycles - sum('total_reads_processed total_connections_received'), 0)\n  local numbers = {sum('uptime_in_seconds'), cycles > 0 and idle + 1 or 0,\n    sum('configured_hz'), math.max(sum('hz'), sum('clients_hz')),\n    sum('used_cpu_sys used_cpu_user') * 1e6,\n    sum('used_cpu_sys_main_thread used_cpu_user_main_thread') * 1e6,\n    calls('time'), calls('config|resetstat'),\n    calls('replicaof slaveof') + sum('total_net_repl_input_bytes') + #ARGV[4],\n    calls('flushall flushdb swapdb debug trimslots cluster|flushslot'),\n    sum('evicted_keys'), rewound and 1 or 0, was or 0}\n  for i, number in ipairs(numbers) do\n    numbers[i] = string.format('%.0f', math.min(number, 9e15))\n  end\n  return table.concat(numbers, ' ')\nend\nlocal ran, head = KEYS[1] .. ':ran', ARGV[1] .. ':' .. born .. ' '\nif allowed and ARGV[1] ~= '' and may('SET', ran, '') and may('GET', ran) then\n  local stored = redis.pcall('GET', ran)\n  if not goes_on then\n    local deleted = not was and (old ~= '' or list or stored)\n    history = may('INFO') and gather(deleted or back or seen == life) or nil\n  elseif type(stored) == 'string' and #stored < 400 and\n    string.sub(stored, 1, #head) == head then\n    history = string.sub(stored, #head + 1)\n  end\n  if history and seen and seen ~= life then\n    history = string.gsub(history, '%d+$', function(other)\n      return string.format('%.0f', math.max(other, now - (tonumber(ago) or 0)))\n    end)\n  end\n  if history and head .. history ~= stored then\n    if redis.pcall('SET', ran, head .. history, 'PX', 86400000).err then history = nil end\n  end\nend\nlocal text = ARGV[1] .. ':' .. born .. ':' .. ARGV[2]\nlocal listed = first .. ' ' .. count .. ' ' .. table.concat(lives, ' ')\nif text ~= old or allowed and listed ~= list then\n  local done = redis.pcall('SET', KEYS[1], text)\n  if done.err and not string.find(done.err, 'OOM', 1, true) then return done end\n  allowed = not redis.pcall('SET', KEYS[1] .. ':lives', listed).err\n  if not allowed then redis.pcall('SET', KEYS[1], text) end\nend\nlocal answer = {born, shown, allowed and first .. ' ' .. count .. ' ' .. life or ''}\nif came then answer[4], answer[5] = came, others end\nanswer[#answer + 1] = history\nreturn answer\x00local t = redis.call('TIME')\nlocal now = t[1] * 1000000 + t[2]\nlocal shown, came, others, history = string.format('%.0f', now)\nlocal old = redis.call('GET', KEYS[1]) or ''\nlocal run, was, synced = string.match(old, '^(.-):(%d+):(%d)$')\nif was and was + 0 > now then was = shown end\nif was and ARGV[1] == '' then return {was, shown, '', came, others} end\nlocal list, lives = redis.pcall('GET', KEYS[1] .. ':lives'), {}\nlocal allowed = type(list) ~= 'table'\nfor word in string.gmatch(was and allowed and list or '', '%S+') do lives[#lives + 1] = word end\nlocal first, count = table.remove(lives, 1), tonumber(table.remove(lives, 1) or 0)\nlocal process, last = string.sub(ARGV[1], 1, 8), lives[#lives]\nlocal life = process .. ARGV[4]\nlocal origin, number, seen, ago = string.match(ARGV[5], '^(%S+) (%d+) (%S+) ?(%d*)$')\nlocal back = origin and origin == first and\n  (number + 0 > count or (lives[#lives - count + number] or seen) ~= seen)\nlocal promoted = ARGV[4] ~= '' and allowed and\n  (not last or last ~= life and string.sub(last, 1, 8) == process)\nlocal whole = run == ARGV[1] or synced == '1' and ARGV[2] == '1' and ARGV[3] == '1'\nlocal goes_on = was and whole and not back and not promoted\nlocal born = goes_on and was or shown\nif was and not goes_on then count = math.max(count, 1) end\nif not goes_on or not first then first, lives = life, {} end\nif lives[#lives] ~= life then\n  count = count + 1\n  lives[#lives + 1] = life\n  if #lives > 8 then table.remove(lives, 1) end\nend\nif was and born + ARGV[6] <= now then return {'votes', shown, ''} end\nlocal changed = last and last ~= life and string.sub(last, 1, 8) == process\nif was and not goes_on or changed or count > #lives or not was and allowed and list then\n  return {'used', shown, ''}\nend\nif ARGV[7] == '' then return {'new', shown, ''} end\nborn = string.format('%.0f', now - ARGV[7])\nlocal text = ARGV[1] .. ':' .. born .. ':' .. ARGV[2]\nlocal listed = first .. ' ' .. count .. ' ' .. table.concat(lives, ' ')\nif text ~= old or allowed and listed ~= list then\n  local done = redis.pcall('SET', KEYS[1], text)\n  if done.err and not string.find(done.err, 'OOM', 1, true) then return done end\n  allowed = not redis.pcall('SET', KEYS[1] .. ':lives', listed).err\n  if not allowed then redis.pcall('SET', KEYS[1], text) end\nend\nlocal answer = {born, shown, allowed and first .. ' ' .. count .. ' ' .. life or ''}\nif came then answer[4], answer[5] = came, others end\nanswer[#answer + 1] = history\nreturn answer\x00node_may_change: INFO in scripts is about another server\x00node_may_change: %s, so it cannot be told from another server\x00a single remote server\x00same server\x00correct the host name in its URL, or check that this machine reaches its DNS server\x00use a server that allows it; or set node-may-change for no client, and two of them may hold one lock after a failover\x00%s, so it could not be told from a restarted node: it votes by itself, once the restart guard is over\x00still held by another owner when the wait was over\x00other servers were given before these took over\x00was restarted since it was first used, and may have forgotten locks: it votes by itself when they would be over\x00cluster\x00is not a master\x00is a replica, not a master\x00counter\x00query: expected ?db=n, and no other parameter\x00host: a blank or a control character\x00path: a control character\x00a text without a NUL character\x00user\x00held by another owner\x00token: \"redlock:shared\" stands for readers, choose another\x00token, per_thread: not both, since two threads with the same owner token would not exclude each other\x00one needs the other\x00a smaller number\x00expected a whole number\x00too large a number\x00db: expected a number\x00node_up\x00called on another thread than that of the event loop\x00expected a place for the client, and a loop\x00needs tls-key, too\x00needs tls-cert, too\x00expected yes or no\x00use a server that runs alone, with cluster-enabled no\x00allow its user +info\x00resource: its key may not end in \"%s\", as helper keys of other locks do\x00unknown\x00fence: only with one resource, since each has a fencing token of its own\x00reason\x00the lease was not renewed, and ends soon\x00a reply ahead of its question\x00option tls: no node has a rediss:// URL, so the password would be sent in clear text: write rediss:// in the URLs, or remove the option\x00a function\x00%s may evict locks when its memory is full (maxmemory-policy %s), and then two clients may hold one lock. Next: set its maxmemory-policy to noeviction\x00Server closed the connection\x00redlock:incarnation\x00replication\x00garnet_version\x00redis_version\x00:line:on\x00expected the whole path, from / on\x00unpin\x00min\x00node %u: answers again\x00no answer; connecting again\x00retryMin\x00reconnectMin\x00SET at log-in\x00correct that: they are asked for again at each log-in\x00not a regular file, which can be read again at each log-in\x00server, votes in\x00restarted node, votes in\x00rlk_subscriber_open\x00rlk_round_open\x00no random bytes for an owner token\x00refused the fencing token\x00check that the host is up, and no firewall in between\x00check that the server is not stuck, and no firewall in between\x00-nan\x00\\n\x00allow this program more of them: ulimit -n\x00URL of node %zu:%n\x00redlock_node_rtt_seconds_sum\x00no_quorum\x00onQuorum\x00drift_ppm\x00driftPpm\x00processItem\x00credentials_file: the URL of node %u names a user or a password, too: keep one of them\x00histogram\x00longer than max-ttl\x00maxTtl\x00tell\x00 channel\x00sentinel\x00is a Sentinel\x00node_timeouts_total\x00node_requests_total\x00attempts_total\x00grants_total\x00waits_total\x00node_disconnects_total\x00node_connects_total\x00node_errors_total\x00renewals_total\x00refusals_total\x00losses_total\x00releases_total\x00node_late_replies_total\x00node_replies_total\x00handed_on_total\x00called_total\x00id != RLK_SCRIPTS || !command->several\x00normal\x00redlock:trial\x00atRisk\x00moveToNextTask\x00check that the host is up, and this machine in its network\x00ok\x00libredlock\x00in use, as the lock\x00__redisGetSubscribeCallback\x00give_back\x00rlk_cluster_fini\x00Bad multi-bulk length\x00Bad bulk string length\x00not read on Windows, where any user can create it: delete it, or move it to a protected folder and set REDLOCK_CONFIG to its path\x00mismatch\x00lib/core/round.h\x00it cannot write to its disk: make room there, or see its log\x00a reply that is too long\x00locks_waiting\x00onWaiting\x00no answer while connecting\x00host: missing\x00cannot send: out of memory, or closing\x00is busy running\x00too few nodes have a queue: polling\x00a reply to nothing\x00a cluster needs a hash tag\x00/etc/redlock.conf\x00-inf\x00+Inf\x00off\x00cannot resolve\x00must not be negative\x00no credentials: the program has none to give\x00slave\x00true\x00Bad integer value\x00has no value\x00Bad bignum value\x00Bad bool value\x00Bad nil value\x00Bad simple string value\x00Bad double value\x00the key redlock:incarnation has an invalid value\x00expected a REDLOCK_MISMATCH_ value\x00expected a REDLOCK_GUARD_ value\x00Protocol error, got %s as reply type byte\x00minute\x00node_can_vote\x00too few nodes can vote\x00there is more behind its closing quote\x00no-appendfsync-on-rewrite\x00redisAsyncHandleWrite\x00late\x00expected accept or refuse\x00not all nodes of the list have answered, and one may be in use\x00purpose\x00redlock_client_close\x00true or false\x00a majority of the nodes no longer has this lease\x00ACL failure\x00expected tell, refuse or ignore\x00node %u: left, since it is in no list any more\x00no mismatch any more\x00too few of these nodes can vote yet, so the client goes on with those before\x00check that a Redis or Valkey server is there\x00let your user write to the socket: unixsocketperm there\x00renew the certificate there\x00host: too long, or a bad %-escape\x00path: too long, or a bad %-escape\x00none\x00%s lacks %s of nodes, and other clients may too. Next: give all clients both lists before any gets the new list alone\x00expected URLs alone\x00local key = KEYS[1]\nlocal owner = redis.call('GET', key)\nlocal n = owner == ARGV[1] and redis.pcall('DEL', key, key .. ':line:on')\nif n == 1 then return 1 end\nif not n and not ARGV[2] then return owner and 0 or -1 end\nlocal line, done = key .. ':line', 0\nif ARGV[2] then redis.pcall('ZREM', line, ARGV[2]) end\nif n == 2 then\ndone = 1\nfor _ = 1, 128 do\n  local t = redis.pcall('ZPOPMIN', line)[1]\n  if not t then break end\n  local n = t == ARGV[1] or redis.pcall('PUBLISH', 'redlock:wake:' .. string.sub(t, 33, 44), 'y' .. string.sub(t, 49))\n  if (n == true or type(n) == 'number' and n > 0 and n ~= redis.pcall('PUBLISH', 'redlock:wake:000000000000', ''))\n      and not redis.pcall('PSETEX', KEYS[1], tonumber(string.sub(t, 45, 48)), string.sub(t, 1, 32)).err then\n    for i, s in ipairs(redis.pcall('ZRANGE', line, 0, 1)) do\n      redis.pcall('PUBLISH', 'redlock:wake:' .. string.sub(s, 33, 44), 'n' .. string.sub(s, 49) .. i * string.sub(t, 45, 48))\n    end\n    done = 2 break\n  end\nend\nelseif n then\n  done = redis.call('DEL', key)\nend\nlocal life = redis.pcall('PTTL', line)\nif life == -2 then\n  redis.pcall('DEL', key .. ':line:on')\nelseif type(life) == 'number' and life > 0 then\n  redis.pcall('PSETEX', key .. ':line:on', life, '')\nend\nreturn done\x00URL of node %u: this client was made for nodes without TLS: make a new one\x00a second list of nodes begins here: keep one\x00given twice: keep one\x00a whole number, and not a negative one\x00:line\x00ERR Could not find scripting engine\x00outcome\x00no answer in time\x00may have forgotten locks, unless all nodes of the list are new, and node %u is not: it votes by itself in time\x00in use, as the lock '%s' shows: it votes by itself in time\x00client_name\x00user name\x00clientName\x00role\x00tls_cert_file, tls_key_file\x00tls_cert_file\x00credentials_file\x00tls_ca_file\x00expected an absolute path, such as C:\\redlock\\file\x00credentials-file\x00preload-file\x00correct the user or password in its URL or credentials file\x00correct the password in its URL or credentials file\x00%s: its %s may go unnoticed: %s. After one, two clients may hold one lock. Next: %s, or accept the risk with 'unseen-failovers = accept' in the settings file\x00%s: set REDLOCK_NODES=URL,URL,..., or REDLOCK_CONFIG to the path of a settings file\x00REDLOCK_CONFIG: is set, but names no file\x00o such file\x00tlsKeyFile\x00tlsCertFile\x00credentialsFile\x00tlsCaFile\x00expected on, off or durable\x00, or once all nodes are available\x00unreachable\x00gauge\x00Double value is too large\x00DB index is out of range\x00Multi-bulk length out of range\x00Bulk string length out of range\x00%s: not supported by a client with node_may_change\x00node-may-change\x00%s has %s of nodes, and other clients may too. Next: give all clients the same list before the next step of the change\x00nodeMayChange\x00message\x00rlk_names_free\x00rlk_lock_free\x00redlock_lock_free\x00redlock_semaphore_free\x00names no node\x00expected redis:// in front of each node\x00redis_mode\x00server_mode\x00not allowed in cluster mode\x00protected mode\x00rlk_encode\x00shared: only with one resource\x00list each server once\x00persistence\x00:fence\x00URL of node %u: same server as node %u (%s); it would vote twice\x00resources: one of them is there twice\x00trace\x00unsubscribe\x00252c90c30a9d74543e91a27d5ea561887425920e\x00/etc/passwd\x00without any password\x00invalid password\x00more than two lines: expected a password, or a user and, on the next line, a password\x00restart guard\x00second\x00can't run this command\x00ERR unknown command\x00list only that shard of the cluster, and keep the key format; see docs/deployments.md\x00give all clients a key format with a hash tag, such as '{redlock}%s', and then list only the shard that MOVED names; see docs/deployments.md\x00list masters that share nothing instead, such as a separate Redis server on each Sentinel machine; see docs/deployments.md\x00list only that shard of the cluster, and give all clients the key format '{redlock}%s'; see docs/deployments.md\x00maxHold\x00; %zu more withheld\x00locks_held\x00permits: for one name, without token, shared and unlessHeld\x00%ld\x00pid\x00master_replid\x00not yet valid\x00use a server whose INFO has a run_id\x00!claim->owed\x00granted\x00connection refused\x00Connection refused\x00its quote is not closed\x00the client is closed\x00a lock is held that was not renewed since the last change of nodes: these take over when it is renewed or released\x00has expired\x00redlock:shared\x00the client is closed to new locks, because it is draining or drained\x00self-signed\x00aof_rewrite_scheduled\x00cancelled\x00!subscriber->failed\x00query: not supported: remove the '?' and the parameters after it; family is not needed, since both IPv4 and IPv6 are tried\x00ermission denied\x00!lock->freed\x00calloc and free are both needed\x00go unnoticed\x00list a master that shares no data with other servers instead\x00it is a replica: list its master instead\x00ignored, since only REDLOCK_NODES and REDLOCK_CONFIG are read from the environment: use the settings file or an option instead\x00per_thread: only for redlock_mutex_new(), since the locks of a loop belong to its thread\x00redisAsyncHandleRead\x005571fc20bba34330b0241129692e6b2ef3da8e8d\x00b1abe10a364192f22a3eb5c12013dd865638422d\x00%s:%llu:%d\x00resources: expected 1 to %d\x00appendfsync\x00is Garnet, whose scripts may not be atomic\x00aof_last_rewrite_time_sec\x002a96d8550c04bdab9bcbf086da6b34def39de8dc\x00eed2a9aedb52c5879b77cdbd1393048c89ccf93c\x00lib/core/attempt.c\x00hiredis/hiredis.c\x00lib/core/names.c\x00lib/core/cluster.c\x00lib/lock/lock.c\x00lib/core/lock.c\x00lib/client/close.c\x00lib/lock/semaphore.c\x00lib/core/node.c\x00lib/redis/encode.c\x00lib/redis/subscribe.c\x00hiredis/read.c\x00hiredis/async.c\x00rwa\x00is a replica\x00give the certificate of its authority: tls-ca\x00```\x00redlock_\x00ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz0123456789_\x00abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ0123456789-._\x00]\x00,;|\\\x00\\\\\x00:\\\x00[\x00abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ\x00REDLOCK_EBUSY\x00REDLOCK_EENTROPY\x00READONLY\x00PX\x00NX\x00%%%02X\x00REDLOCK_ETIMEDOUT\x00REDLOCK_ELOST\x00query: not supported: remove the '?' and the parameters after it, and write the password as redis://:PASSWORD@HOST\x00put its password into its URL: redis://:PASSWORD@HOST\x00LIST\x00scheme: Sentinel is not supported, since a failover can lose a lock: list independent masters as redis://HOST:PORT\x00names no node: expected URLs such as redis://HOST:PORT\x00'%s' is no URL: expected redis://HOST:PORT\x00expected a URL: redis://HOST:PORT\x00NOSCRIPT\x00CROSSSLOT\x00CLIENT\x00SET\x00CONFIG GET\x00SELECT\x00PXAT\x00WRONGPASS\x00REDLOCK_TTL_MS\x00%s: set REDLOCK_NODES=URL,URL,..., or write nodes = URL, URL, ... into %s. To try it: eval \"$(redlock cluster start)\"; export REDLOCK_NODES\x00more than one '|': expected OLD NODES | NEW NODES\x00NOREPLICAS\x00ret == REDIS_ERR\x00give the user this right there: ACL SETUSER\x00reply->element[2]->type == REDIS_REPLY_INTEGER\x00query: not supported: remove the '?' and the parameters after it, and write the database as redis://HOST/NUMBER\x00IFEQ\x00NOPROTO\x00unexpected reply to HELLO\x00type == REDIS_ERR_IO\x00no run_id in its INFO\x00no right to INFO\x00it has no INFO\x00CLUSTERDOWN\x00MASTERDOWN\x00TRYAGAIN\x00NAN\x00REDLOCK_ENOQUORUM\x00task->type == REDIS_REPLY_ERROR || task->type == REDIS_REPLY_STATUS || task->type == REDIS_REPLY_STRING || task->type == REDIS_REPLY_VERB || task->type == REDIS_REPLY_BIGNUM\x00errorstat_NOPERM\x00OOM\x00REDLOCK_ENOMEM\x00PTTL\x00other clients use other nodes, another key format or another longest TTL\x00%s uses a longest TTL of %s, and this client %s: a restarted server may vote too early. Next: give all clients the same longest TTL\x00set a password there, and put it into its URL\x00write a name that the certificate has into its URL\x00start the server there, or correct host and port in its URL\x00start the server there, or correct the path in its URL\x00leave the database number out of its URL\x00leave the password out of its URL\x00correct the database number at the end of its URL\x00URL of node %u: %s is in both lists, but not by the same URL\x00a URL\x00a URL without a name: expected nodes = URL\x00cluster->locks == NULL\x00subscriber->ac == NULL\x00cb != NULL\x00settings: NULL\x00%s: NULL\x00lock: NULL\x00semaphore: NULL\x00resource: NULL\x00REDLOCK_EINVAL\x00EVAL\x00REDLOCK_OK\x00NOAUTH\x00unexpected reply to AUTH\x00prv->type == REDIS_REPLY_ARRAY || prv->type == REDIS_REPLY_MAP || prv->type == REDIS_REPLY_SET || prv->type == REDIS_REPLY_PUSH\x00parent->type == REDIS_REPLY_ARRAY || parent->type == REDIS_REPLY_MAP || parent->type == REDIS_REPLY_SET || parent->type == REDIS_REPLY_PUSH\x00REDLOCK_EMISMATCH\x00reply->element[0]->type == REDIS_REPLY_STRING\x00PING\x00LOADING\x00REDLOCK_CONFIG\x00tTfF\x00MISCONF\x00INF\x00WRONGTYPE\x00TIME\x00SETNAME\x00unexpected reply to SUBSCRIBE\x00REDLOCK_EHELD\x00MOVED\x00REDLOCK_EUNSUPPORTED\x00REDLOCK_ECLOSED\x00REDLOCK_EEXPIRED\x00REDLOCK_EABANDONED\x00REDLOCK_ECANCELED\x00REDLOCK_EFORKED\x00CHANGED\x00c->flags & REDIS_SUBSCRIBED\x00REDLOCK_ETHREAD\x00too long for a file of settings: the limit is 64 KiB\x00EVALSHA\x00unknown CA\x00***@\x00no such setting: did you mean %s?\x00allow this command there: is it disabled by rename-command, or by the service?\x00client: NULL, is it closed?\x00\"'`<>\x00?family=\x00&family=\x00/host=\x00/%s=\x00for=\x00user=\x00?password=\x00&password=\x00pid=\x00?db=\x00&db=\x00%32[^:]:%*[^:]:%lu:\x00localhost:\x00[::1]:\x000123456789abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ-_.:\x00\":\x00expected at most 99\x00abcdefghijklmnopqrstuvwxyz0123456789\x00abcdefABCDEF:.0123456789\x00+-123456789\x00e8c12887319596723d95dddc56fb08103be9f709\x00host: too long, or not UTF-8\x00b97f33138464c78e6a1ce8c16f24e789f40a1b26\x00255\x0017760ad9ccc7a2b376134c23528f25fca0a03225\x00\\x15\x002da5d93741910c9440ed86d7d261e2065be611c4\x002bd9ee7c72f8f95dde65bdedf66606b1c34ded84\x001064b8ac1facbfc433907231153aaddb2ffc8a33\x00392cfaea54482b8b5bd28ed4636b455e17b76933\x00password: write / as %2F, ? as %3F and # as %23\x00b5456dd4ff5e9b48c52af078a78df512ec991803\x003e2cef5b15cf9386fc5e781101b3c10ef4fc6492\x00fb139420da957a0046098b4ed9af47313854d542\x00no TLS 1.2\x00::1\x00511708e3070649d3835942629178db0b0c445881\x00-1\x00expected at least 1\x00if ARGV[4] then\nlocal run, since, id = string.match(ARGV[4], '^([^:]*):(%d+):?(.*)$')\nif string.match(redis.call('GET', KEYS[#KEYS]) or '', '^(.*):') ~= run .. ':' .. since\n    or not string.find(redis.call('INFO', 'server'), run, 1, true)\n    or not string.find(redis.call('INFO', 'replication'), id, 1, true) then\n  return redis.error_reply('CHANGED another server answers here')\nend\nend\nlocal owner = redis.call('GET', KEYS[1])\nif not owner then return -1 end\nif owner ~= ARGV[1] then return 0 end\nif redis.call('PTTL', KEYS[1]) < tonumber(ARGV[2]) then redis.call('PEXPIRE', KEYS[1], ARGV[2]) end\nif ARGV[3] and ARGV[3] ~= '0' then redis.call('PEXPIRE', KEYS[2], ARGV[3]) end\nreturn 1\x00local all = true\nfor _, key in ipairs(KEYS) do\n  local owner = redis.call('GET', key)\n  if owner and owner ~= ARGV[1] then return 0 end\n  all = all and owner\nend\nif not all then return -1 end\nfor _, key in ipairs(KEYS) do\n  if redis.call('PTTL', key) < tonumber(ARGV[2]) then redis.call('PEXPIRE', key, ARGV[2]) end\nend\nreturn 1\x00local key, set = KEYS[1], KEYS[2]\nlocal owner = redis.call('GET', key)\nif owner and owner ~= 'redlock:shared' then redis.pcall('ZREM', set, ARGV[1]) return 0 end\nlocal t = redis.call('TIME')\nlocal now = t[1] * 1000 + math.floor(t[2] / 1000)\nlocal ends = owner and tonumber(redis.call('ZSCORE', set, ARGV[1]) or 0) or 0\nif ends <= now then redis.pcall('ZREM', set, ARGV[1]) return -1 end\nif ends < now + ARGV[2] then\n  redis.call('ZREMRANGEBYSCORE', set, 0, now)\n  redis.call('ZADD', set, now + ARGV[2], ARGV[1])\nend\nlocal last = redis.call('ZRANGE', set, -1, -1, 'WITHSCORES')[2]\nif last then\n  last = string.format('%.0f', last + 0)\n  redis.call('PEXPIREAT', key, last)\n  redis.call('PEXPIREAT', set, last)\nend\nreturn 1\x00expected at most 500000\x00expected 1 to 86400000\x00172800000000\x00local key, set = KEYS[1], KEYS[2]\nlocal t = redis.call('TIME')\nlocal now = t[1] * 1000 + math.floor(t[2] / 1000)\nredis.call('ZREMRANGEBYSCORE', set, 0, now)\nlocal was = redis.call('ZREM', set, ARGV[1])\nlocal owner = redis.call('GET', key)\nif owner ~= 'redlock:shared' then return owner and 0 or -1 end\nlocal last = redis.call('ZRANGE', set, -1, -1, 'WITHSCORES')[2]\nif last then\n  last = string.format('%.0f', last + 0)\n  redis.call('PEXPIREAT', key, last)\n  redis.call('PEXPIREAT', set, last)\nend\nif last then return was end\nlocal n = redis.pcall('DEL', key, key .. ':line:on')\nif n == 1 then return was end\nlocal line, done = key .. ':line', 0\nif n == 2 then\ndone = 1\nfor _ = 1, 128 do\n  local t = redis.pcall('ZPOPMIN', line)[1]\n  if not t then break end\n  local n = t == ARGV[1] or redis.pcall('PUBLISH', 'redlock:wake:' .. string.sub(t, 33, 44), 'y' .. string.sub(t, 49))\n  if (n == true or type(n) == 'number' and n > 0 and n ~= redis.pcall('PUBLISH', 'redlock:wake:000000000000', ''))\n      and not redis.pcall('PSETEX', KEYS[1], tonumber(string.sub(t, 45, 48)), string.sub(t, 1, 32)).err then\n    for i, s in ipairs(redis.pcall('ZRANGE', line, 0, 1)) do\n      redis.pcall('PUBLISH', 'redlock:wake:' .. string.sub(s, 33, 44), 'n' .. string.sub(s, 49) .. i * string.sub(t, 45, 48))\n    end\n    done = 2 break\n  end\nend\nelseif n then\n  done = redis.call('DEL', key)\nend\nlocal life = redis.pcall('PTTL', line)\nif life == -2 then\n  redis.pcall('DEL', key .. ':line:on')\nelseif type(life) == 'number' and life > 0 then\n  redis.pcall('PSETEX', key .. ':line:on', life, '')\nend\nreturn was == 1 and done or 0\x00must be more than 0\x00a whole number above 0\x00it takes no writes without its replicas: bring them back; or, if none ever takes over from it, CONFIG SET min-replicas-to-write 0\x00link->connecting.address > 0\x00cluster->names.count == 0\x00seed != 0\x00lists->nodes[0] != 0\x00,|/\x00:\\/\\/\x00:/\x00valkey://\x00scheme: expected redis://, rediss://, valkey://, valkeys:// or unix://\x00valkeys://\x00; if that port speaks TLS, write rediss://\x00redis://\x00-*=+_~.\x00Acquires under way.\x001: connected, answering, and its votes count.\x00Commands sent.\x00Leases handed over within the client.\x00Commands not answered yet.\x00Lock objects.\x00Answers that were errors.\x00From a command to its answer.\x001: the node grants locks, as far as is known.\x00Attempts that failed, by reason.\x00Answers that came too late.\x00Connections that were of use.\x00Leases that ended without a release.\x00Attempts to acquire a lease.\x00Extends, by outcome.\x00Commands not answered in time.\x00Leases acquired after a notification from a node.\x00Leases that are valid.\x00Acquires that have waited, by how they waited.\x00Leases released.\x00Leases acquired.\x00Releases that the node has not confirmed.\x00Releases that a node has not confirmed.\x00Answers, errors included.\x00Verbatim string 4 bytes of content type are missing or incorrectly encoded.\x00Connections that ended.\x00127.\x00is set, but names no node: expected URL,URL,...\x00allkeys-\x00redlock-\x00volatile-\x00--\x00 \t{,\x00-_.:@+,\x00%s+\x00*append*\x00&redlock:wake:*\x00***\x00password: missing (user:password@host, or :password@host)\x00port: expected a number from 1 to 65535 (an IPv6 address goes in brackets)\x00%s (%s, process %s of %s)\x00 (a single remote server)\x00expected exactly one %s (and %% for a percent sign)\x00(null)\x00certificate (tls_cert_file)\x00token: not for readers (shared)\x00!(c->flags & REDIS_IN_CALLBACK)\x00user: too long, or a bad %-escape (write % as %25)\x00password: too long, or a bad %-escape (write % as %25)\x00%s, %s:%d, %s()\x00made by the parent process: make a client after fork() or daemon()\x00its thread has ended without redlock_mutex_unlock()\x00local out, queue, readers = {}, {}, 0\nlocal function tell(kind, number, ms, token)\n  local ours = #token == 32 and not string.find(token, '[^g-v]')\n  local head = string.sub(token, 1, ours and 16 or math.min(8, math.floor(#token / 2)))\n  out[#out + 1] = string.format('%s %d %.0f %s %s', kind, number, ms,\n    string.sub(redis.sha1hex(token), 1, 8), (string.gsub(head, '[^!-~]', '?')))\nend\nlocal function look(kind, number, key)\n  local owner = redis.pcall('GET', key)\n  if type(owner) ~= 'string' then return owner end\n  local line = redis.pcall('ZRANGE', key .. ':line', 0, 999, 'WITHSCORES')\n  if not line.err and #line > #queue then queue = line end\n  if owner ~= 'redlock:shared' then tell(kind, number, redis.call('PTTL', key), owner) end\n  return owner\nend\nlocal key = KEYS[1]\nlocal owner = look('h', 0, key)\nif type(owner) == 'table' then return owner end\nif owner == 'redlock:shared' then\nlocal t = redis.call('TIME')\nlocal now = t[1] * 1000 + math.floor(t[2] / 1000)\n  local set = redis.call('ZRANGE', key .. ':readers', 0, 999, 'WITHSCORES')\n  for i = 1, #set, 2 do\n    if set[i + 1] - now > 0 then\n      readers = readers + 1\n      if readers <= 100 then tell('r', 0, set[i + 1] - now, set[i]) end\n    end\n  end\nend\nlocal at = #key - ARGV[1]\nfor i = 0, 63 do look('p', i, string.sub(key, 1, at) .. '#' .. i .. string.sub(key, at + 1)) end\nfor i = 1, math.min(#queue, 200), 2 do tell('w', 0, queue[i + 1], string.sub(queue[i], 1, 32)) end\nout[#out + 1] = string.format('n %d %d', readers, #queue / 2)\nreturn table.concat(out, '\\n')\x00expected nodes on both sides of '|'\x00these nodes share no majority with the present ones, so two clients could hold one lock: give both lists first, 'old | new'\x00give all clients the key format '{redlock}%s'\x00is not a master: its role is '%s'\x00'eval'\x00'accept' or 'refuse'\x00'tell', 'refuse' or 'ignore'\x00'on', 'off' or 'durable'\x00'evalsha'\x00host: '[' without ']'\x00host: text after ']'\x00user: missing before '@'\x00 \t\"'\x00-_.:/[]@%\x00/?#\x00\"\\x%02x\"\x00\"\\t\"\x00\"\\r\"\x00!rlk_is_elsewhere(lock->client) && \"on another thread than that of the event loop\"\x00!rlk_is_elsewhere(semaphore->client) && \"on another thread than that of the event loop\"\x00\"\\n\"\x00!client->closing.gone && \"this client was closed before\"\x00!lock->core.freed && \"this lock was freed before\"\x00!semaphore->freed && \"this semaphore was freed before\"\x00\"\\%c\"\x00\"%c\"\x00\"\\b\"\x00\"\\a\"\x00\\\"\x00=\"\x00} \x00%u \x00export \x00lacks the right \x00 or \x00 of \x00 and \x00or restarted \x00-----BEGIN \x00ASK \x00MOVED \x00; \x00line %u: \x00. Next: \x00no credentials: \x00lacks the right %s: \x00, cannot vote: \x00, \x00%llu.%06llu\n\x00%llu\n\x00# HELP redlock_%s %s\n# TYPE redlock_%s %s\n\x00Support for formatting long double values is currently disabled.\nTo enable it, add -lc-printscan-long-double to the link command.\n\x00+OK\r\n\x00 \t\x00\x01\x00\x00\x00\x03\x00\x00\x00\x05\x00\x00\x00\t\x00\x00\x00\x11\x00\x00\x00\xff\xff\xff\xff\xfd\xff\xff\xff\xfb\xff\xff\xff\xf7\xff\xff\xff\xef\xff\xff\xff\x00\x00\x00\x00\x00\x00\x00\x00\xbev\x00\x00\x01\x00\x00\x00)4\x00\x001\x00\x00\x00\xd7x\x00\x002\x00\x00\x00\x06u\x00\x00!\x00\x00\x00\xd99\x00\x00\x12\x00\x00\x001\x04\x00\x00\x1a\x00\x00\x00\x90\xc1\x00\x00\x19\x00\x00\x00Q\x98\x00\x00\x1b\x00\x00\x00\x9b\x8f\x00\x00$\x00\x00\x00`j\x00\x00%\x00\x00\x00\xb84\x00\x00&\x00\x00\x00yj\x00\x006\x00\x00\x00\x01\x87\x00\x007\x00\x00\x00\xf0r\x00\x004\x00\x00\x00\xfar\x00\x003\x00\x00\x00\xdfr\x00\x005\x00\x00\x00\x04\x93\x00\x00\x1e\x00\x00\x00\xa7l\x00\x00 \x00\x00\x00\xab2\x00\x00\"\x00\x00\x00\x90j\x00\x00#\x00\x00\x009&\x00\x00\n\x00\x00\x00\x12y\x00\x00\a\x00\x00\x00%*\x00\x00\v\x00\x00\x00\r\xa3\x00\x00\f\x00\x00\x00\n\xb7\x00\x00\r\x00\x00\x00\x92C\x00\x00\x0e\x00\x00\x00b\x9f\x00\x00\x0f\x00\x00\x00\xa2\x8e\x00\x00\x0f\x00\x00\x00U&\x00\x008\x00\x00\x00kI\x00\x00\t\x00\x00\x00H2\x00\x00\b\x00\x00\x00 \x00\x00\x00!\x00\x00\x00\x00\x00\x00\x00\"\x00\x00\x00#\x00\x00\x00$\x00\x00\x00%\x00\x00\x00&\x00\x00\x00'\x00\x00\x00(\x00\x00\x00)\x00\x00\x00*\x00\x00\x00+\x00\x00\x00\x00\x00\x00\x00\"\x00\x00\x00#\x00\x00\x00$\x00\x00\x00%\x00\x00\x00&\x00\x00\x00'\x00\x00\x00(\x00\x00\x00)\x00\x00\x00*\x00\x00\x00+\x00\x00\x00,\x00\x00\x00\x00\x00\x00\x00ghijklmnopqrstuv\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x000123456789abcdef\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x80\x00\x00\x00\x00\x00\x00\xc0\xe0\x00\x00\x80\x00\x00\x00\xe0\xf0\x00\x00\x00\b\x00\x00\xf0\xf8\x00\x00\x00\x00\x01\x00(u\x00\x00\xd2l\x00\x00\x95\xb2\x00\x00\b\x00\x00\x00\xf3u\x00\x00\xd2l\x00\x00\x16\xb5\x00\x00\x10\x00\x00\x00\x8fu\x00\x00\xd2l\x00\x00\xf3\xb2\x00\x00\x18\x00\x00\x00\x14u\x00\x00\xd2l\x00\x00\v\xb4\x00\x00 \x00\x00\x00\xdbu\x00\x00\xd2l\x00\x00z\xb3\x00\x00(\x00\x00\x00{u\x00\x00\xd2l\x00\x00\x96\xb3\x00\x000\x00\x00\x00du\x00\x00\xd2l\x00\x00|\xb5\x00\x008\x00\x00\x00-2\x00\x00*\x87\x00\x00ʲ\x00\x00@\x00\x00\x00\xec6\x00\x00*\x87\x00\x00Ĵ\x00\x00H\x00\x00\x00no node has a rediss:// URL, so the TLS settings are ignored and connections are not encrypted\x00\x00no such setting: there are \x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x001\x00\x00\x002\x00\x00\x00\b\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\xff\xff\xff\xff\xff\xff\xff\xff\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\a\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\xff\xff\xff\xff\xff\xff\xff\xff\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00=\x00\x00\x00>\x00\x00\x00D\x00\x00\x00E\x00\x00\x00\x02\x00\x00\x00\x01\x00\x00\x00\x03\x00\x00\x00\x01\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00redis.call('STRLEN', ARGV[2] .. 'redlock:incarnation' .. ARGV[3])\nlocal found = redis.call('SCAN', ARGV[1], 'COUNT', 1000)\nfor _, key in ipairs(found[2]) do\n  local fenced = string.match(key, '^(.*):fence$')\n  local lock = fenced or key\n  local len = redis.pcall('STRLEN', key)\n  if string.sub(lock, 1, #ARGV[2]) == ARGV[2] and\n     string.sub(lock, #lock - #ARGV[3] + 1) == ARGV[3] and\n     (len == 14 or len == 16 or len == 32) then\n    local v = redis.call('GET', key)\n    if fenced and len == 16 and string.match(v, '^%d+$') or\n       len == 32 and string.match(v, '^[g-v]+$') or v == 'redlock:shared' then\n      return {found[1], lock}\n    end\n  end\nend\nreturn {found[1]}\x00\x00\x00\x00T\x00\x00\x00\x00\x00\x00\x00U\x00\x00\x00\x01\x00\x00\x00connection lost: the server answers, but not on it\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00too long for a user and a password: each must be shorter than 64 KiB\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00unexpected reply\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00start time unknown: it cannot vote for a fencing token\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00ي\x00\x00\x04\x98\x00\x00f'\x00\x00q'\x00\x00&\x96\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x03\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x000123456789abcdef\x00\x00\x00\x00\n\x00\x00\x00\v\x00\x00\x00\n\x00\x00\x00\x10\x00\x00\x00\f\x00\x00\x00\r\x00\x00\x00\x0e\x00\x00\x00\r\x00\x00\x00\x10\x00\x00\x00\x0f\x00\x00\x00\x00\x00\x00\x00too many connections to list\x00\x00\x00\x00\n\x00\x00\x00unexpected reply\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00i\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00*1\r\n$4\r\nPING\r\n\x00\x00%*\x00\x00\v\x00\x00\x00\xa2\x8e\x00\x00\x0f\x00\x00\x00!\x89\x00\x00\x13\x00\x00\x00\xce6\x00\x00\x14\x00\x00\x00A\x96\x00\x00\x15\x00\x00\x00F\x8a\x00\x00\x16\x00\x00\x00\xa4\x9c\x00\x00\x17\x00\x00\x00\x982\x00\x00\x18\x00\x00\x001\x8a\x00\x00\x18\x00\x00\x00_\x99\x00\x00\x19\x00\x00\x001\x94\x00\x00\x1f\x00\x00\x00}\x98\x00\x00\x1f\x00\x00\x00\x15\x9e\x00\x00'\x00\x00\x00\x90x\x00\x00(\x00\x00\x001\x9e\x00\x00)\x00\x00\x00f\x99\x00\x00*\x00\x00\x00\x18\x97\x00\x00+\x00\x00\x00\x05\x89\x00\x00.\x00\x00\x00J\x87\x00\x00\x1d\x00\x00\x00\x15\x96\x00\x00/\x00\x00\x00\xd1&\x00\x000\x00\x00\x00\xd0\xc1\x00\x000\x00\x00\x00\xcb\xc1\x00\x00-\x00\x00\x00\x88\x98\x00\x00-\x00\x00\x00q\x98\x00\x00-\x00\x00\x00\x9fl\x00\x00-\x00\x00\x00݊\x00\x00\x1c\x00\x00\x00sC\x00\x00\n\x00\x00\x00\x8f\x8d\x00\x00\x02\x00\x00\x00|\x8d\x00\x00\x02\x00\x00\x00\xa3\x86\x00\x00\x03\x00\x00\x00]\x8f\x00\x00\x04\x00\x00\x00\x1e\x87\x00\x00\x05\x00\x00\x00\x9b)\x00\x00\x05\x00\x00\x00B\x8e\x00\x00\x10\x00\x00\x004\x8d\x00\x00\x11\x00\x00\x00\xf5:\x00\x00\x06\x00\x00\x00=\x9e\x00\x00,\x00\x00\x00\xd0}\x00\x009\xa2\x00\x00\\\xa3\x00\x00\xfc\x89\x00\x00J\x1e\x00\x00\x92\xa2\x00\x00\xcd\x10\x00\x00$\x91\x00\x00uI\x00\x00\xbb\xa2\x00\x00U\x04\x00\x00\x10\xa2\x00\x00\xb5\x0f\x00\x00\xee\x91\x00\x00W\xb8\x00\x00\xbe\xa1\x00\x00\xe8\t\x00\x00\x1d\xa1\x00\x00\xe3\x1c\x00\x00ő\x00\x00f\x13\x00\x00\xe7\xa1\x00\x00\r\xa6\x00\x00c\xa1\x00\x00\xb5C\x00\x00\x1c\xa3\x00\x00\"\x15\x00\x00\xe4\xa2\x00\x00V\xa7\x00\x00\x90\xa1\x00\x00c\xaa\x00\x00\xfb\x90\x00\x00an error without a text\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00, with args beginning with\x00run the '\x00user_script:\x00call('\x00\x00\x00\x00|\x00\x00\x00}\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x000123456789abcdef\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00B\xb2\x00\x00\x00\x00\x00\x008\xb2\x00\x00\x01\x00\x00\x00\xbb\xb1\x00\x00\x00\x00\x00\x00\f\xb2\x00\x00\x01\x00\x00\x00\x04\xb2\x00\x00\x02\x00\x00\x00sentinel\x00\x00\x00\x00\x00\x00\x00\x00\xef\xc2\x00\x00\x00\x00\x00\x00expected a duration: 500ms, 10s, 1m30s, 2h, 1d or plain seconds\x00too long a time\x00\xad9\x00\x00\x00\x00\x00\x00\x01\x00\x00\x00\x00\x00\x00\x00UC\x00\x00\x00\x00\x00\x00\xe8\x03\x00\x00\x00\x00\x00\x00\xc1\x91\x00\x00\x00\x00\x00\x00\xe8\x03\x00\x00\x00\x00\x00\x00\xbb\x8a\x00\x00\x00\x00\x00\x00\xe8\x03\x00\x00\x00\x00\x00\x00\xd2t\x00\x00\x00\x00\x00\x00`\xea\x00\x00\x00\x00\x00\x00\x13r\x00\x00\x00\x00\x00\x00`\xea\x00\x00\x00\x00\x00\x00\x82z\x00\x00\x00\x00\x00\x00`\xea\x00\x00\x00\x00\x00\x00\xd0w\x00\x00\x00\x00\x00\x00\x80\xee6\x00\x00\x00\x00\x00WC\x00\x00\x00\x00\x00\x00\x80\xee6\x00\x00\x00\x00\x00r\x91\x00\x00\x00\x00\x00\x00\x00\\&\x05\x00\x00\x00\x00Z'\x00\x00\x00\x00\x00\x00\x00\\&\x05\x00\x00\x00\x00:... (a URL, not a path)\x00\x00\x00\x00\x00\x00\x00\x00\xa0\xd1\x00\x00\x04\x00\x00\x00\x01\x00\x00\x00\x04\x00\x00\x00\xa5\xd1\x00\x00\x04\x00\x00\x00\x00\x00\x00\x00\x04\x00\x00\x00\x06\x04\x00\x00\x01\x00\x00\x00\x01\x00\x00\x00\x03\x00\x00\x00\x03\x04\x00\x00\x02\x00\x00\x00\x01\x00\x00\x00\x02\x00\x00\x00\x00\x04\x00\x00\x02\x00\x00\x00\x00\x00\x00\x00\x02\x00\x00\x00\xff\xfe\x00\x00\x00\x00\x00\xfe\xff\x00\x00\xc0\xe0\xf0\x00\x00\x00\x00\x00\x00\x80\x00\x00\x00\x00\b\x00\x00\x00\x00\x01\x00\x00\x00\x00\x00\x00\x00\x00\x00\xac\x9a\x00\x00\xe8\x9a\x00\x00\xa9|\x00\x00uv\x00\x00\xe6s\x00\x00\x9cj\x00\x00is\x00\x00\x9fs\x00\x00||\x00\x009*\x00\x00\xbb9\x00\x00x&\x00\x00y\x9a\x00\x00\x11\x93\x00\x00\xe1|\x00\x00\xe81\x00\x00nr\x00\x00K\x9a\x00\x00\x168\x00\x00\x17\x85\x00\x00S\x85\x00\x00ڔ\x00\x00H\x9b\x00\x004\x97\x00\x00\xdf&\x00\x00ao\x00\x00\x94\x9f\x00\x00j\x9b\x00\x00\xf6\x8f\x00\x00\xe5\x8f\x00\x00\xa8\x8f\x00\x00Ћ\x00\x00d&\x00\x00Z\x89\x00\x00~7\x00\x00\xe4%\x00\x00\xf0j\x00\x00.1\x00\x00|*\x00\x00\xd2w\x00\x00\xa2$\x00\x00ְ\x00\x00\x00\x00\x00\x00+o\x00\x00\x1f\x9b\x00\x00\xfe\xbe\x00\x00C\x8b\x00\x00\xed\x8a\x00\x00K\x8c\x00\x00'-\x00\x00n.\x00\x00\f6\x00\x00\xd4/\x00\x00'5\x00\x00-I\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x8e3\x00\x00\x993\x00\x00\x05\x00\x00\x004\x00\x00\x00\x04\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\xba\x84\x00\x008\x93\x00\x00\x06\x00\x00\x00H\x00\x00\x00\x04\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x9b\x84\x00\x00s*\x00\x00\x06\x00\x00\x00L\x00\x00\x00\x04\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x8e\x84\x00\x00\xbb&\x00\x00\x06\x00\x00\x00P\x00\x00\x00\x04\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\xa9\x84\x00\x00\xf9\x84\x00\x00\a\x00\x00\x00l\x00\x00\x00\x04\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\xf98\x00\x00\xe0t\x00\x00\x01\x00\x00\x00\b\x00\x00\x00\x04\x00\x00\x00?\xaa\x00\x00\x01\x00\x00\x00\x00\\&\x05\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\xfd8\x00\x00\xe4t\x00\x00\x02\x00\x00\x00\x04\x00\x00\x00\x04\x00\x00\x00\xe88\x00\x00\x01\x00\x00\x00\x00\x00\x00\x00\b\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\xba8\x00\x00\x05)\x00\x00\x02\x00\x00\x00\x10\x00\x00\x00\x04\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00Y\x84\x00\x00\x00\x00\x00\x00\x05\x00\x00\x008\x00\x00\x00\x04\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00c{\x00\x00\x00\x00\x00\x00\x05\x00\x00\x00h\x00\x00\x00\x04\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00Tt\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\f\x00\x00\x00\x04\x00\x00\x00'\xaa\x00\x00\x00\x00\x00\x00 \xa1\a\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\xbc,\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x18\x00\x00\x00\x04\x00\x00\x00\xbf\xa0\x00\x00\x00\x00\x00\x00c\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\xca8\x00\x00\x00\x00\x00\x00\x01\x00\x00\x00\x1c\x00\x00\x00\x04\x00\x00\x00g8\x00\x00\x01\x00\x00\x00\x00\x00\x00\x00 \x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00x8\x00\x00\x00\x00\x00\x00\x01\x00\x00\x00 \x00\x00\x00\x04\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\xd78\x00\x00\x00\x00\x00\x00\x01\x00\x00\x00$\x00\x00\x00\x04\x00\x00\x00\x858\x00\x00\x01\x00\x00\x00\x00\x00\x00\x00(\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x968\x00\x00\x00\x00\x00\x00\x01\x00\x00\x00(\x00\x00\x00\x04\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\xa78\x00\x00\x00\x00\x00\x00\x01\x00\x00\x00\x14\x00\x00\x00\x04\x00\x00\x00H\xa3\x00\x00\x01\x00\x00\x00\xff\xff\xff\xff\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x1f2\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00,\x00\x00\x00\x04\x00\x00\x00H\xa3\x00\x00\x01\x00\x00\x00\xff\xff\xff\xff\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00|'\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00X\x00\x00\x00\x04\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\xb5\x8a\x00\x00\x00\x00\x00\x00\x04\x00\x00\x000\x00\x00\x00\x04\x00\x00\x008z\x00\x00\x00\x00\x00\x00\x03\x00\x00\x00\x00\x00\x00\x00\nr\x00\x00\x0ey\x00\x00\xf4\x86\x00\x00\x00\x00\x00\x00\xe0\x86\x00\x00\x87\xbf\x00\x00Ň\x00\x00Շ\x00\x00\x03\x00\x00\x00T\x00\x00\x00\x01\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\xd9:\x00\x00\x00\x00\x00\x00\x03\x00\x00\x00U\x00\x00\x00\x01\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00U7\x00\x00m7\x00\x00\x03\x00\x00\x00d\x00\x00\x00\x01\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\xf5*\x00\x00\x1d{\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\n{\x00\x00U\xbf\x00\x00\xb8w\x00\x00\xb8w\x00\x00\x04\x00\x00\x00x\x00\x00\x00\x04\x00\x00\x00\x15z\x00\x00\x00\x00\x00\x00\x03\x00\x00\x00\x00\x00\x00\x00\xeft\x00\x00\x1d{\x00\x00\xe4{\x00\x00\x00\x00\x00\x00\xcb{\x00\x00j\xbf\x00\x00\x00\x00\x00\x00\x10'\x00\x00`\xea\x00\x00\x10'\x00\x00\x00\x00\x00\x00\xd0\a\x00\x00\x14\x00\x00\x00\x05\x00\x00\x00\xfa\x00\x00\x002\x00\x00\x00\x88\x13\x00\x00\x00\x00\x01\x00\x00\x00\x00\x00TC\x00\x00\xb3v\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x10\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00^o\x00\x00(:\x00\x00\x88{\x00\x00iy\x00\x00\x0ey\x00\x00\nr\x00\x00\xac\xb1\x00\x00%\xaa\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x000123456789ABCDEF\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00A}\x00\x00t\x8d\x00\x00\u074c\x00\x00ax\x00\x00|C\x00\x00?)\x00\x00\x1e\x87\x00\x00Ό\x00\x00Н\x00\x00\xbc\x9e\x00\x00\x15\x9f\x00\x00\xe1\x9e\x00\x00 \x94\x00\x00\x86\x9e\x00\x00\x9b\x9e\x00\x00Ϟ\x00\x00Y\x94\x00\x00\xab\x9e\x00\x00G\x94\x00\x00\x95\x98\x00\x00r\x9e\x00\x00\x12\x94\x00\x00j\x99\x00\x00\x85\x9c\x00\x00\x99\x9c\x00\x00~\x99\x00\x00#\xb8\x00\x00\x90n\x00\x00\xe0\xb7\x00\x00,s\x00\x00'7\x00\x00\xba\x8d\x00\x00Ď\x00\x00\x8e{\x00\x00-)\x00\x00\xcck\x00\x00\x97z\x00\x00km\x00\x003'\x00\x00\xe7$\x00\x007+\x00\x00\xb0v\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00I4\x00\x00\x03\x00\x00\x004\x00\x00\x00\x04\x00\x00\x00ֆ\x00\x00\x03\x00\x00\x00H\x00\x00\x00\x04\x00\x00\x00\xba\x86\x00\x00\x03\x00\x00\x00L\x00\x00\x00\x04\x00\x00\x00\xaf\x86\x00\x00\x03\x00\x00\x00P\x00\x00\x00\x04\x00\x00\x00Ɔ\x00\x00\x03\x00\x00\x00l\x00\x00\x00\x04\x00\x00\x00\xe8t\x00\x00\x00\x00\x00\x00\b\x00\x00\x00\x04\x00\x00\x00\xe4t\x00\x00\x01\x00\x00\x00\x04\x00\x00\x00\x04\x00\x00\x00!)\x00\x00\x01\x00\x00\x00\x10\x00\x00\x00\x04\x00\x00\x00o\x84\x00\x00\x03\x00\x00\x008\x00\x00\x00\x04\x00\x00\x00c{\x00\x00\x03\x00\x00\x00h\x00\x00\x00\x04\x00\x00\x00^t\x00\x00\x00\x00\x00\x00\f\x00\x00\x00\x04\x00\x00\x00\xd1,\x00\x00\x00\x00\x00\x00\x18\x00\x00\x00\x04\x00\x00\x00Jr\x00\x00\x00\x00\x00\x00\x1c\x00\x00\x00\x04\x00\x00\x00\x85'\x00\x00\x00\x00\x00\x00 \x00\x00\x00\x04\x00\x00\x00Sr\x00\x00\x00\x00\x00\x00$\x00\x00\x00\x04\x00\x00\x00\x8e'\x00\x00\x00\x00\x00\x00(\x00\x00\x00\x04\x00\x00\x00\x12)\x00\x00\x00\x00\x00\x00\x14\x00\x00\x00\x04\x00\x00\x00<2\x00\x00\x00\x00\x00\x00,\x00\x00\x00\x04\x00\x00\x00\x9b'\x00\x00\x00\x00\x00\x00X\x00\x00\x00\x04\x00\x00\x00\xb5\x8a\x00\x00\x04\x00\x00\x000\x00\x00\x00\x04\x00\x00\x00\\\x88\x00\x00\x02\x00\x00\x00T\x00\x00\x00\x01\x00\x00\x00\xe8:\x00\x00\x02\x00\x00\x00U\x00\x00\x00\x01\x00\x00\x00\xf77\x00\x00\x02\x00\x00\x00d\x00\x00\x00\x01\x00\x00\x00\xb8w\x00\x00\x04\x00\x00\x00x\x00\x00\x00\x04\x00\x00\x00\xb79\x00\x00\x02\x00\x00\x00\x83\x00\x00\x00\x01\x00\x00\x00\xdc9\x00\x00\x05\x00\x00\x00\x80\x00\x00\x00\x01\x00\x00\x00\xea\x89\x00\x00\x05\x00\x00\x00\x81\x00\x00\x00\x01\x00\x00\x00Kt\x00\x00\x05\x00\x00\x00\x82\x00\x00\x00\x01\x00\x00\x00F1\x00\x00\x00\x00\x00\x00\xd0\x00\x00\x00\b\x00\x00\x00\xe4t\x00\x00\x01\x00\x00\x00\x8c\x00\x00\x00\x04\x00\x00\x00_v\x00\x00\x01\x00\x00\x00\x90\x00\x00\x00\x04\x00\x00\x00\xbb\x8c\x00\x00\x01\x00\x00\x00\x98\x00\x00\x00\b\x00\x00\x00\xd1'\x00\x00\x02\x00\x00\x00\xa0\x00\x00\x00\x01\x00\x00\x00}\x89\x00\x00\x02\x00\x00\x00\xa1\x00\x00\x00\x01\x00\x00\x00cs\x00\x00\x03\x00\x00\x00\xa4\x00\x00\x00\x04\x00\x00\x00V\x8e\x00\x00\x02\x00\x00\x00\xb8\x00\x00\x00\x01\x00\x00\x00\x13\x8d\x00\x00\x02\x00\x00\x00\xc5\x00\x00\x00\x01\x00\x00\x00K1\x00\x00\x01\x00\x00\x00\xc8\x00\x00\x00\b\x00\x00\x00\xe46\x00\x00\x01\x00\x00\x00\xd8\x00\x00\x00\x04\x00\x00\x006x\x00\x00\x05\x00\x00\x00\xdc\x00\x00\x00\x01\x00\x00\x00\x01\x00\x00\x00\x00\x00\x00\x00\x01\x00\x00\x00\x00`\x00\x00\x00 \x00\x00\x00@\x00\x00\x00\x80\x00\x00\x00\xc0\x00\x00\x00\xc0\x00\x00\x00\xa0\x00\x00Success\x00Illegal byte sequence\x00Domain error\x00Result not representable\x00Not a tty\x00Permission denied\x00Operation not permitted\x00No such file or directory\x00No such process\x00File exists\x00Value too large for data type\x00No space left on device\x00Out of memory\x00Resource busy\x00Interrupted system call\x00Resource temporarily unavailable\x00Invalid seek\x00Cross-device link\x00Read-only file system\x00Directory not empty\x00Connection reset by peer\x00Operation timed out\x00Connection refused\x00Host is unreachable\x00Address in use\x00Broken pipe\x00I/O error\x00No such device or address\x00No such device\x00Not a directory\x00Is a directory\x00Text file busy\x00Exec format error\x00Invalid argument\x00Argument list too long\x00Symbolic link loop\x00Filename too long\x00Too many open files in system\x00No file descriptors available\x00Bad file descriptor\x00No child process\x00Bad address\x00File too large\x00Too many links\x00No locks available\x00Resource deadlock would occur\x00State not recoverable\x00Previous owner died\x00Operation canceled\x00Function not implemented\x00No message of desired type\x00Identifier removed\x00Link has been severed\x00Protocol error\x00Bad message\x00Not a socket\x00Destination address required\x00Message too large\x00Protocol wrong type for socket\x00Protocol not available\x00Protocol not supported\x00Not supported\x00Address family not supported by protocol\x00Address not available\x00Network is down\x00Network unreachable\x00Connection reset by network\x00Connection aborted\x00No buffer space available\x00Socket is connected\x00Socket not connected\x00Operation already in progress\x00Operation in progress\x00Stale file handle\x00Quota exceeded\x00Multihop attempted\x00Capabilities insufficient\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00u\x02N\x00\xd6\x01\xe2\x04\xb9\x04\x18\x01\x8e\x05\xed\x02\x16\x04\xf2\x00\x97\x03\x01\x038\x05\xaf\x01\x82\x01O\x03/\x04\x1e\x00\xd4\x05\xa2\x00\x12\x03\x1e\x03\xc2\x01\xde\x03\b\x00\xac\x05\x00\x01d\x02\xf1\x01e\x054\x02\x8c\x02\xcf\x02-\x03L\x04\xe3\x05\x9f\x02\xf8\x04\x1c\x05\b\x05\xb1\x02K\x05\x15\x02x\x00R\x02<\x03\xf1\x03\xe4\x00\xc3\x03}\x04\xcc\x00\xaa\x03y\x05$\x02n\x01m\x03\"\x04\xab\x04D\x00\xfb\x01\xae\x00\x83\x03`\x00\xe5\x01\a\x04\x94\x04^\x04+\x00X\x019\x01\x92\x00\xc2\x05\x9b\x01C\x02F\x01\xf6\x05\x00\x00\x00\x00\x00\x00\x19\x00\n\x00\x19\x19\x19\x00\x00\x00\x00\x05\x00\x00\x00\x00\x00\x00\t\x00\x00\x00\x00\v\x00\x00\x00\x00\x00\x00\x00\x00\x19\x00\x11\n\x19\x19\x19\x03\n\a\x00\x01\x1b\t\v\x18\x00\x00\t\x06\v\x00\x00\v\x00\x06\x19\x00\x00\x00\x19\x19\x19\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x0e\x00\x00\x00\x00\x00\x00\x00\x00\x19\x00\n\r\x19\x19\x19\x00\r\x00\x00\x02\x00\t\x0e\x00\x00\x00\t\x00\x0e\x00\x00\x0e\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\f\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x13\x00\x00\x00\x00\x13\x00\x00\x00\x00\t\f\x00\x00\x00\x00\x00\f\x00\x00\f\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x10\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x0f\x00\x00\x00\x04\x0f\x00\x00\x00\x00\t\x10\x00\x00\x00\x00\x00\x10\x00\x00\x10\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x12\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x11\x00\x00\x00\x00\x11\x00\x00\x00\x00\t\x12\x00\x00\x00\x00\x00\x12\x00\x00\x12\x00\x00\x1a\x00\x00\x00\x1a\x1a\x1a\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x1a\x00\x00\x00\x1a\x1a\x1a\x00\x00\x00\x00\x00\x00\t\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x14\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x17\x00\x00\x00\x00\x17\x00\x00\x00\x00\t\x14\x00\x00\x00\x00\x00\x14\x00\x00\x14\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x16\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x15\x00\x00\x00\x00\x15\x00\x00\x00\x00\t\x16\x00\x00\x00\x00\x00\x16\x00\x00\x16\x00\x000123456789ABCDEF\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\x00\x01\x02\x03\x04\x05\x06\a\b\t\xff\xff\xff\xff\xff\xff\xff\n\v\f\r\x0e\x0f\x10\x11\x12\x13\x14\x15\x16\x17\x18\x19\x1a\x1b\x1c\x1d\x1e\x1f !\"#\xff\xff\xff\xff\xff\xff\n\v\f\r\x0e\x0f\x10\x11\x12\x13\x14\x15\x16\x17\x18\x19\x1a\x1b\x1c\x1d\x1e\x1f !\"#\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\x00\x01\x02\x04\a\x03\x06\x05\x00\x00\x00\x00\x00\x00\x00\n\x00\x00\x00d\x00\x00\x00\xe8\x03\x00\x00\x10'\x00\x00\xa0\x86\x01\x00@B\x0f\x00\x80\x96\x98\x00\x00\xe1\xf5\x05\x02\x00\x00\xc0\x03\x00\x00\xc0\x04\x00\x00\xc0\x05\x00\x00\xc0\x06\x00\x00\xc0\a\x00\x00\xc0\b\x00\x00\xc0\t\x00\x00\xc0\n\x00\x00\xc0\v\x00\x00\xc0\f\x00\x00\xc0\r\x00\x00\xc0\x0e\x00\x00\xc0\x0f\x00\x00\xc0\x10\x00\x00\xc0\x11\x00\x00\xc0\x12\x00\x00\xc0\x13\x00\x00\xc0\x14\x00\x00\xc0\x15\x00\x00\xc0\x16\x00\x00\xc0\x17\x00\x00\xc0\x18\x00\x00\xc0\x19\x00\x00\xc0\x1a\x00\x00\xc0\x1b\x00\x00\xc0\x1c\x00\x00\xc0\x1d\x00\x00\xc0\x1e\x00\x00\xc0\x1f\x00\x00\xc0\x00\x00\x00\xb3\x01\x00\x00\xc3\x02\x00\x00\xc3\x03\x00\x00\xc3\x04\x00\x00\xc3\x05\x00\x00\xc3\x06\x00\x00\xc3\a\x00\x00\xc3\b\x00\x00\xc3\t\x00\x00\xc3\n\x00\x00\xc3\v\x00\x00\xc3\f\x00\x00\xc3\r\x00\x00\xd3\x0e\x00\x00\xc3\x0f\x00\x00\xc3\x00\x00\f\xbb\x01\x00\f\xc3\x02\x00\f\xc3\x03\x00\f\xc3\x04\x00\f\xdb\x00\x00\x00\x00\x01\x00\x00\x00\x02\x00\x00\x00\x03\x00\x00\x00\x04\x00\x00\x00\x05\x00\x00\x00\x06\x00\x00\x00\x00\x00\x00\x00\a\x00\x00\x00\b\x00\x00\x00\t\x00\x00\x00\n\x00\x00\x00\f\x00\x00\x00\r\x00\x00\x00\x0e\x00\x00\x00\x0f\x00\x00\x00\x10\x00\x00\x00\x11\x00\x00\x00\x12\x00\x00\x00\x13\x00\x00\x00\x00\x00\x00\x00\x14\x00\x00\x00\x15\x00\x00\x00\x16\x00\x00\x00\x17\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x94\x00\x00\x00\xff\xff\xff\xff\x00\x00\x00\x00\x05\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x98\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x96\x00\x00\x00\x95\x00\x00\x00P\xf3\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x02\x00\x00\x00\x00\x00\x00\x00\xff\xff\xff\xff\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x98\xe7\x00\x00"
