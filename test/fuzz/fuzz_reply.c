@@ -91,6 +91,9 @@ static bool may_be_no(enum rlk_op op, const redisReply *reply)
 	if (op == RLK_OP_ADVANCE) {
 		return is_pair(reply, 0);
 	}
+	if (op == RLK_OP_RELEASE && is_integer(reply, -1)) { /* There is no key. */
+		return true;
+	}
 	return sets(op) ? reply->type == REDIS_REPLY_NIL || is_pair(reply, 0)
 			: is_integer(reply, 0);
 }
