@@ -1,4 +1,4 @@
-"""`redlock status` prints what docs/trouble.md shows, in each of its four states. The line
+"""`redlock status` prints what docs/troubleshooting.md shows, in each of its four states. The line
 of docs/operations.md for cron mails all but the first."""
 
 import pathlib
@@ -9,7 +9,7 @@ from processes import redlock, shell
 
 DOCS = pathlib.Path(__file__).parents[2] / "docs"
 (MONITOR,) = crontab.shown((DOCS / "operations.md").read_text(encoding="utf-8"))
-PAGE = (DOCS / "trouble.md").read_text(encoding="utf-8")
+PAGE = (DOCS / "troubleshooting.md").read_text(encoding="utf-8")
 WELL, ONE_DOWN, RESTARTED, TOO_FEW = re.findall(r"^```status\n(.*?)^```$", PAGE, re.M | re.S)
 
 

@@ -26,7 +26,7 @@ EXAMPLES = [
     ("recipes.md", "--permits", [f"film {film} in slot " for film in range(1, 7)]),
     ("recipes.md", "--also", ["archive/letter"]),
     ("recipes.md", "--shared", ["two read at a time", "now one writes"]),
-    ("trouble.md", "", ["report: held by ", "redlock, process ", "jobs:42: free"]),
+    ("troubleshooting.md", "", ["report: held by ", "redlock, process ", "jobs:42: free"]),
 ]
 
 
