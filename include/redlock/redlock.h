@@ -117,13 +117,13 @@ extern "C" {
 /* ---- libredlock(3): a distributed lock over independent Redis or Valkey servers -------------- */
 
 /* Version of this header. */
-#define REDLOCK_VERSION "0.1.0"
+#define REDLOCK_VERSION "0.2.0"
 
 /* First number of the version. */
 #define REDLOCK_VERSION_MAJOR 0
 
 /* Second number of the version. */
-#define REDLOCK_VERSION_MINOR 1
+#define REDLOCK_VERSION_MINOR 2
 
 /* Third number of the version. */
 #define REDLOCK_VERSION_PATCH 0
