@@ -26,8 +26,11 @@ func newBubbles() bubbles { return bubbles{inBubble(), make(chan chan *Error)} }
 func (e *engine) foreign() bool { return !e.bubbles.native && inBubble() }
 
 // newChannel returns a channel with room for one reply, which both the engine and the caller may use.
-func (e *engine) newChannel() chan *Error {
-	if e.foreign() {
+func (e *engine) newChannel() chan *Error { return e.channelFor(e.foreign()) }
+
+// channelFor is newChannel for a caller that knows whether it is foreign. Finding that out reads the clock.
+func (e *engine) channelFor(foreign bool) chan *Error {
+	if foreign {
 		return e.fetchChannel()
 	}
 	return make(chan *Error, 1)

@@ -21,7 +21,7 @@ import (
 // processor, and beside many busy goroutines it may not get one again before the leases expire.
 type engine struct {
 	guard   sync.Mutex
-	tasks   []func()
+	tasks   []task
 	arrived []*socket // Something has happened there.
 	closed  *Error    // Why there are no new tasks any more.
 	wake    chan struct{}
@@ -31,7 +31,8 @@ type engine struct {
 
 	warnings *warnings
 	bubbles  bubbles
-	closing  atomic.Bool // Close was called.
+	closing  atomic.Bool  // Close was called.
+	waking   atomic.Int32 // Goroutines that have been sent a result, and have not run since.
 
 	// What follows belongs to run().
 	module   *core.Module
@@ -41,7 +42,8 @@ type engine struct {
 	leases   map[uint32]*Lock
 	last     uint32
 	asked    map[uint32]*question
-	doing    []func() // Swapped with tasks, so that both keep their capacity.
+	doing    []task  // Swapped with tasks, so that both keep their capacity.
+	releases []*Lock // Taken from the tasks, and not started yet.
 	events   []event
 	reported []event  // Swapped with events.
 	answers  []Answer // Of the servers, for the next event.
@@ -128,28 +130,6 @@ func (e *engine) withURLs(urls []string, use func(list, count int32) int32) int3
 	return use(list, int32(len(urls)))
 }
 
-// do has the engine's goroutine run the task, unless the client has ended.
-func (e *engine) do(task func()) {
-	e.guard.Lock()
-	if e.closed == nil {
-		e.tasks = append(e.tasks, task)
-	}
-	e.guard.Unlock()
-	e.call()
-}
-
-// ask is do, and waits until the task is done. It returns false if the client has ended.
-func (e *engine) ask(question func()) bool {
-	done := e.newChannel()
-	e.do(func() { question(); close(done) })
-	select {
-	case <-done:
-		return true
-	case <-e.ended:
-		return false
-	}
-}
-
 func (e *engine) call() { nudge(e.wake) }
 
 // nudge wakes the goroutine that waits, or will wait, on a channel with room for one.
@@ -172,7 +152,7 @@ func (e *engine) run() {
 	defer e.end()
 	due := time.Duration(0)
 	for !e.over {
-		if due != 0 && len(e.again) == 0 {
+		if due != 0 && len(e.again) == 0 && len(e.releases) == 0 {
 			e.sleep(due)
 		}
 		if due > 0 && now() >= due {
@@ -212,20 +192,6 @@ func (e *engine) sleep(due time.Duration) {
 	e.gather()
 }
 
-func (e *engine) carryOut() {
-	e.guard.Lock()
-	e.tasks, e.doing = e.doing[:0], e.tasks
-	e.guard.Unlock()
-	if e.expected -= len(e.doing); e.expected < 0 {
-		e.expected = 0
-	}
-	for i, task := range e.doing {
-		e.doing[i] = nil
-		e.reserve()
-		task()
-	}
-}
-
 // end comes after close(), or after a fault in the library. Either way nothing is held any more, and no goroutine waits.
 func (e *engine) end() {
 	why := errorOf(ErrClosed)
@@ -248,6 +214,7 @@ func (e *engine) end() {
 	for _, lock := range e.leases {
 		lock.breakOff(why)
 	}
+	e.failTasks(why)
 	close(e.ended)
 }
 

@@ -121,7 +121,6 @@ func putLatest(to chan *Error, why *Error) {
 func (e *engine) report() {
 	events := e.events
 	e.events, e.reported = e.reported[:0], events
-	e.expected += len(events)
 	// New holders are woken first, because their leases are running. No other event of a lock comes before that one.
 	for _, is := range events {
 		if is.isGrant() && e.leases[is.number] != nil {

@@ -6,12 +6,12 @@ import (
 
 // What the engine does with the leases of the library.
 
-func (e *engine) begin(lock *Lock) {
+func (e *engine) begin(lock *Lock, at time.Duration) {
 	if why := e.lease(lock); why != nil {
 		lock.hear(lock.first, why)
 		return
 	}
-	lock.since = now()
+	lock.since = at
 	e.start(lock, lock.first)
 }
 

@@ -21,6 +21,7 @@ type Lock struct {
 	renew      bool
 	fenced     bool
 	unlessHeld bool
+	sleeper    sleeper
 
 	// Of the engine.
 	begun  bool
@@ -112,11 +113,12 @@ func (lock *Lock) begin(ctx context.Context) (*Lock, error) {
 	if err := lock.takeDeadline(ctx); err != nil {
 		return nil, lock.failure(&Error{Words: err.Error(), cause: err})
 	}
-	told := lock.engine.newChannel()
+	foreign := lock.engine.foreign()
+	told := lock.engine.channelFor(foreign)
 	lock.waits[lock.first] = told
-	lock.engine.do(func() { lock.engine.begin(lock) })
-	why := lock.wait(ctx, told)
-	if why == nil && !lock.Held() { // OnWaiting took longer than the lease, or this process was paused.
+	lock.engine.submit(task{lock: lock, operation: opBegin})
+	why := lock.wait(ctx, told, foreign)
+	if why == nil && lock.left(false, foreign) == 0 { // OnWaiting took longer than the lease, or this process was paused.
 		why = lock.loss()
 		lock.engine.do(func() { lock.engine.drop(lock) })
 	}
@@ -175,23 +177,26 @@ func (lock *Lock) loss() *Error {
 }
 
 // wait returns how the operation has ended.
-func (lock *Lock) wait(ctx context.Context, told <-chan *Error) *Error {
+func (lock *Lock) wait(ctx context.Context, told <-chan *Error, foreign bool) *Error {
 	var poll poller
-	for foreign := lock.engine.foreign(); ; {
+	for {
 		if foreign {
 			poll.await(lock.engine, ctx.Done(), func() bool { return len(told)+len(lock.reasons) > 0 })
 		}
+		done := ctx.Done()
+		lock.sleeper.fallAsleep()
 		select {
 		case why := <-lock.reasons:
+			lock.sleeper.rise(lock.engine)
 			lock.sayWhy(why)
-			continue
 		case why := <-told:
+			lock.sleeper.rise(lock.engine)
 			return why
-		case <-lock.engine.ended:
-		case <-ctx.Done():
+		case <-done:
+			lock.sleeper.rise(lock.engine)
 			lock.stopWaiting(ctx.Err())
+			return lock.await(told)
 		}
-		return lock.await(told)
 	}
 }
 
@@ -222,19 +227,12 @@ func (lock *Lock) sayWhy(why error) {
 	returned = true
 }
 
-// await returns what the engine reports, or that it has ended.
+// await returns the result of an operation. There always is one, even if the engine ends: see submit.
 func (lock *Lock) await(told <-chan *Error) *Error {
-	select {
-	case why := <-told:
-		return why
-	case <-lock.engine.ended:
-	}
-	select {
-	case why := <-told: // The last thing that it did.
-		return why
-	default:
-		return lock.closedFailure()
-	}
+	lock.sleeper.fallAsleep()
+	why := <-told
+	lock.sleeper.rise(lock.engine)
+	return why
 }
 
 // ofContext has the error of the context where that has ended the wait.
@@ -296,7 +294,7 @@ func (lock *Lock) act(operation int32) error {
 	if why != nil {
 		return why
 	}
-	lock.engine.do(func() { lock.engine.start(lock, operation) })
+	lock.engine.submit(task{lock: lock, operation: operation})
 	switch why := lock.await(told); {
 	case why == nil:
 		return nil
@@ -331,20 +329,20 @@ func (lock *Lock) Leave() error {
 
 // Held tells whether the lease is valid at this moment. This asks no server, so call it as often as you like. It is false as soon as
 // any goroutine has called Unlock or Client.Close.
-func (lock *Lock) Held() bool { return lock.left(false) > 0 }
+func (lock *Lock) Held() bool { return lock.left(false, lock.engine.foreign()) > 0 }
 
 // Validity is the time until the lease ends, unless it is renewed; 0: it is not held.
-func (lock *Lock) Validity() time.Duration { return lock.left(lock.renew) }
+func (lock *Lock) Validity() time.Duration { return lock.left(lock.renew, lock.engine.foreign()) }
 
 // left asks the engine if it has to: a lease that is renewed may last longer than is known here.
-func (lock *Lock) left(exactly bool) time.Duration {
+func (lock *Lock) left(exactly, foreign bool) time.Duration {
 	lock.guard.Lock()
 	until := lock.until
 	lock.guard.Unlock()
 	if until == 0 || lock.engine.closing.Load() {
 		return 0
 	}
-	if lock.engine.foreign() {
+	if foreign {
 		return lock.leftByEngine()
 	}
 	if exactly || lock.renew && until <= now() {
@@ -451,6 +449,7 @@ func (lock *Lock) answer(kind int32, why *Error) {
 		lock.ring(&Error{Words: why.Words, Answers: why.Answers, Lists: why.Lists, cause: ErrAtRisk})
 	}
 	if kind <= released && lock.waits[kind] != nil {
+		lock.sleeper.wake(lock.engine)
 		lock.waits[kind] <- why
 		lock.waits[kind] = nil
 	}

@@ -105,7 +105,7 @@ func TestAnAdoptionThatTheProgramHasNotReceivedIsLeftAtClose(t *testing.T) {
 	// As Adopt begins, in a goroutine that does not get to run again.
 	lock, told := newLock(heir.engine, []string{"unreceived"}, &Options{Token: token}), make(chan *Error, 1)
 	lock.first, lock.waits[opExtend] = opExtend, told
-	heir.engine.do(func() { heir.engine.begin(lock) })
+	heir.engine.do(func() { heir.engine.begin(lock, now()) })
 	if why := <-told; why != nil {
 		t.Fatal(why)
 	}

@@ -2,6 +2,7 @@ package redlock
 
 import (
 	"runtime"
+	"sync/atomic"
 	"time"
 )
 
@@ -10,11 +11,9 @@ type scheduling struct {
 	alarm         time.Duration // When the timer wakes the engine.
 	timer, backup *time.Timer
 
-	expected int           // Results that no new request has followed yet.
-	crowded  time.Duration // Do not yield before this moment.
-	resume   chan struct{} // The engine waits here while it lets another goroutine run.
-
-	resumeNow, resumeLater func() // Created once, because a closure allocates.
+	crowded   time.Duration // Do not yield before this moment.
+	resume    chan struct{} // The engine waits here while it lets other goroutines run.
+	resumeNow func()        // Created once, because a closure allocates.
 }
 
 // A yield that takes longer than yieldMax suggests that all processors are busy. The engine then does without yields for a multiple of
@@ -30,11 +29,7 @@ const longSleep = 2 * time.Millisecond
 
 func newScheduling() scheduling {
 	resume := make(chan struct{}, 1)
-	return scheduling{
-		resume:      resume,
-		resumeNow:   func() { nudge(resume) },
-		resumeLater: func() { runtime.Gosched(); nudge(resume) },
-	}
+	return scheduling{resume: resume, resumeNow: func() { nudge(resume) }}
 }
 
 // Of the timers that fire together, only the last one gets to run at once; the others queue behind the busy goroutines. So a backup
@@ -69,7 +64,7 @@ func (e *engine) renewTimeSlice() {
 	<-e.resume
 }
 
-// forgetResume drops a signal that is left over from the timer, or from a yield that the timer has ended.
+// forgetResume drops a signal that is left over from the timer, or from a goroutine for which the engine has not waited.
 func (e *engine) forgetResume() {
 	select {
 	case <-e.resume:
@@ -78,33 +73,17 @@ func (e *engine) forgetResume() {
 }
 
 // gather makes the requests of many goroutines leave in one write to each server. A goroutine that has just got a result often sends its
-// next request at once, so the engine yields while some of these requests are missing, and each yield brings more of them.
+// next request at once, so the engine yields until all of them have run. Beside busy goroutines, that can take longer than a lease lasts,
+// so the timer ends the wait, too.
 func (e *engine) gather() {
-	before, have := 0, e.queued()
-	for have > 0 && have < e.expected {
-		if have == before || !e.yield() {
-			e.expected /= 2 // The others may only be late.
-			return
-		}
-		before, have = have, e.queued()
-	}
-}
-
-func (e *engine) queued() int {
-	e.guard.Lock()
-	defer e.guard.Unlock()
-	return len(e.tasks)
-}
-
-// yield lets the runnable goroutines run, or returns false. Beside busy goroutines, runtime.Gosched can take longer than a lease lasts.
-// So another goroutine calls it, and the engine waits for that goroutine or for its own timer, whichever comes first.
-func (e *engine) yield() bool {
 	e.forgetResume()
+	if e.waking.Load() <= 0 || !e.hasTasks() {
+		return
+	}
 	start := now()
 	if start < e.crowded || len(e.leases) > 0 && start >= e.alarm { // The timer has fired already.
-		return false
+		return
 	}
-	go e.resumeLater()
 	<-e.resume
 	switch took := now() - start; {
 	case took > crowdedMax/crowdedFactor:
@@ -112,5 +91,37 @@ func (e *engine) yield() bool {
 	case took > yieldMax:
 		e.crowded = start + took + crowdedFactor*took
 	}
-	return true
+}
+
+func (e *engine) hasTasks() bool {
+	e.guard.Lock()
+	defer e.guard.Unlock()
+	return len(e.tasks) > 0
+}
+
+// sleeper keeps engine.waking for one lock. A goroutine is counted only while it is blocked on the channel for its result, so the engine
+// never waits for one that runs a callback or polls in a bubble.
+type sleeper struct{ state atomic.Int32 }
+
+const (
+	awake int32 = iota
+	asleep
+	waking
+)
+
+// fallAsleep is called just before the goroutine blocks.
+func (s *sleeper) fallAsleep() { s.state.CompareAndSwap(awake, asleep) }
+
+// wake is called just before the engine sends a result.
+func (s *sleeper) wake(e *engine) {
+	if s.state.CompareAndSwap(asleep, waking) {
+		e.waking.Add(1)
+	}
+}
+
+// rise is called as soon as the goroutine runs again, for whatever reason.
+func (s *sleeper) rise(e *engine) {
+	if s.state.Swap(awake) == waking && e.waking.Add(-1) == 0 {
+		nudge(e.resume)
+	}
 }
