@@ -1,63 +1,74 @@
 /* redlock.h - a distributed lock over N independent Redis or Valkey masters.
  *
- * The API calls a server a node. A server votes when its answer counts. A lock is held when more
- * than half of the nodes, a quorum, have granted it.
+ * libredlock implements the Redlock algorithm. It asks several independent servers, which the API
+ * calls nodes, for a lock at the same time. Each answer that counts toward the decision is a vote,
+ * and the lock is acquired when a quorum (more than half of the nodes) has granted it.
  *
- * A client has the connections to all nodes, and belongs to one libuv loop. A lock belongs to one
- * client. Programs without a loop use redlock_blocking(3). redlock(7) explains the ideas, and what
- * a distributed lock cannot do.
+ * A client holds the connections to all nodes and belongs to one libuv loop. Each lock belongs to
+ * one client. Programs without an event loop should use redlock_blocking(3) instead. For an
+ * introduction to the concepts and to the limits of a distributed lock, see redlock(7).
  *
- * Rules for all functions:
+ * The following rules apply to all functions:
  *
- *   Lease     A lock is a lease: it ends by itself when its TTL is over, unless it is renewed. A
- *             process that was paused for longer has lost the lock without knowing it. So call
- *             redlock_lock_held() right before each step that needs the lock; or give the fencing
- *             token to the resource, and let the resource refuse smaller ones.
- *   Thread    Call all functions on the thread of the loop. Any thread may call redlock_lock_held()
- *             and redlock_lock_validity_ms() while the lock exists, and the functions that take
- *             neither a client nor a lock, such as redlock_strerror(). While the loop waits for
- *             events, a function that is called on another thread returns REDLOCK_ETHREAD.
- *   Misuse    A mistake for which no error can be returned ends the program by assert(), with a
- *             message that names the function and the mistake: a lock or client that is freed or
- *             closed twice, or freed on another thread. Memory that was freed may have been used
- *             again by then, so this cannot be relied on.
- *   Callback  A function that takes a callback either fails, returns non-zero and never calls it;
- *             or it returns 0 and calls it exactly once, on the thread of the loop, after the
- *             function has returned. A callback may call every function of the library, also
- *             redlock_lock_free() and redlock_client_close().
- *   Handles   Only the library may close its handles on the loop. A program that ends by uv_walk()
- *             must not pass them to uv_close(): the client could release no lease, and the callback
- *             of redlock_client_close() would never come. Call redlock_client_close() first, and
- *             uv_walk() in its callback.
- *   Fork      A client belongs to the process that made it. A daemon makes its client after it has
- *             forked. In a forked child no lock of the parent is held, and functions that begin
- *             something return REDLOCK_EFORKED. The child may free the locks and close the client:
- *             nothing is released or sent. The memory is freed when the child next runs the loop,
- *             after uv_loop_fork(), and is lost if it never does. Pending callbacks come in that
- *             loop, too, with REDLOCK_EFORKED; so does on_lost for a lock that was held.
- *   Signals   The library installs no signal handler, and cannot raise SIGPIPE.
- *   Clock     Time is measured on CLOCK_BOOTTIME where there is one: it goes on while the machine
- *             is suspended, and cannot be set. A lease counts from before the first byte was sent,
- *             and is shorter than its TTL by an allowance for clocks that run at different rates.
+ *   Leases     A lock is held as a lease, which expires after its time to live (TTL) unless it is
+ *              renewed. A process that is paused for longer than that loses the lock without
+ *              noticing. Therefore, call redlock_lock_held() immediately before each step that
+ *              needs the lock, or pass the fencing token to the protected resource and have the
+ *              resource reject smaller tokens.
+ *   Threads    Call all functions on the thread that runs the loop. The exceptions are
+ *              redlock_lock_held() and redlock_lock_validity_ms(), which any thread may call as
+ *              long as the lock exists, and the functions that take neither a client nor a lock,
+ *              such as redlock_strerror(). Other functions return REDLOCK_ETHREAD if they are
+ *              called from another thread while the loop is waiting for events.
+ *   Callbacks  If a function that takes a callback returns 0, the callback is called exactly once,
+ *              on the loop's thread, after the function has returned. If the function returns an
+ *              error, the callback is never called. Unless its description states otherwise, a
+ *              callback may call any function of the library, including redlock_lock_free() and
+ *              redlock_client_close().
+ *   Misuse     A programming error that cannot be reported through a return value aborts the
+ *              program with a failed assertion, whose message names the function and the mistake.
+ *              This applies to freeing a lock or closing a client twice, and to freeing on the
+ *              wrong thread. Do not rely on these checks, because freed memory may already have
+ *              been reused.
+ *   Handles    Only the library may close the libuv handles that it creates. If a program passes
+ *              them to uv_close(), for example from uv_walk() at shutdown, the client cannot
+ *              release its leases and the callback of redlock_client_close() is never called. Call
+ *              redlock_client_close() first, and call uv_walk() from its callback.
+ *   Forking    A client belongs to the process that created it, so a daemon must create its client
+ *              after it forks. In a forked child, none of the parent's locks is held, and functions
+ *              that start an operation return REDLOCK_EFORKED. The child may free the locks and
+ *              close the client, which neither releases nor sends anything. The memory is reclaimed
+ *              the next time the child runs the loop, after uv_loop_fork(), and leaks if the child
+ *              never does. That run of the loop also calls pending callbacks, and on_lost for each
+ *              lock that was held, with REDLOCK_EFORKED.
+ *   Signals    The library installs no signal handlers and never raises SIGPIPE.
+ *   Clocks     Time is measured with CLOCK_BOOTTIME where it is available. That clock keeps running
+ *              while the machine is suspended, and cannot be set. A lease is counted from just
+ *              before the first byte of the request is sent, and its validity is the TTL minus an
+ *              allowance for clock drift.
  *
- * How a program learns that a lease has ended, or is about to:
+ * A program learns in the following ways that it has lost a lease, or is about to:
  *
- *   on_at_risk  The end of the lease is near, or the lease is lost and on_lost comes next. The
- *               reason of the report says why it was not renewed.
- *   on_lost     The lease has expired, or is known to be lost, and the program had not released it.
- *               This callback comes exactly once for such a lease, and never for one that was
- *               released.
- *   REDLOCK_EEXPIRED from redlock_extend() or redlock_release()
- *               No lease is held: it was released, or on_lost has reported its end or is about to.
+ *   on_at_risk  This callback is called when the lease is about to expire, or when it is already
+ *               lost and on_lost is about to be called. The reason member of the report explains
+ *               why the lease was not renewed.
+ *   on_lost     This callback is called exactly once when a lease expires or is known to be lost.
+ *               It is never called for a lease that the program has released.
+ *   REDLOCK_EEXPIRED returned by redlock_extend() or redlock_release()
+ *               No lease is held. Either the program has released it, or on_lost has been called or
+ *               is about to be.
  *   REDLOCK_EEXPIRED in the callback of redlock_extend()
- *               The lease ended before a quorum had renewed it. on_lost comes next.
+ *               The lease expired before a quorum renewed it. on_lost is called next.
  *   REDLOCK_ELOST in the callback of redlock_extend()
- *               Keys of the lease were deleted on so many nodes that another client may have the
- *               lock. The lock is no longer held. on_at_risk comes next, if it has not come yet,
- *and then on_lost. REDLOCK_ELOST in the callback of redlock_release() The same, found out by the
- *release. on_lost does not come.
+ *               The lease's key was deleted on so many nodes that another client may hold the lock,
+ *               so this client no longer holds it. on_at_risk is called next, unless it has been
+ *               called already, followed by on_lost.
+ *   REDLOCK_ELOST in the callback of redlock_release()
+ *               The lease was lost in the same way, but the loss was discovered only during the
+ *               release. on_lost is not called.
  *
- * This program waits up to five seconds for the lock "jobs:42". The nodes are its arguments:
+ * The following program takes the URLs of the nodes as its arguments, and waits up to five seconds
+ * for the lock "jobs:42":
  *
  *	#include <redlock/redlock.h>
  *	#include <stdio.h>
@@ -94,9 +105,11 @@
  *		return exit_code;
  *	}
  *
- * Build it with: cc program.c $(pkg-config --cflags --libs redlock libuv)
+ * Compile it with:
  *
- * The algorithm is that of "Distributed Locks with Redis", redis.io/docs. */
+ *	cc program.c $(pkg-config --cflags --libs redlock libuv)
+ *
+ * The algorithm is described in "Distributed Locks with Redis" at redis.io/docs. */
 #ifndef REDLOCK_REDLOCK_H
 #define REDLOCK_REDLOCK_H
 
@@ -114,82 +127,94 @@ extern "C" {
 #define REDLOCK_API
 #endif
 
-/* ---- libredlock(3): a distributed lock over independent Redis or Valkey servers -------------- */
+/* ---- libredlock(3): distributed locks on independent Redis or Valkey servers ----------------- */
 
-/* Version of this header. */
+/* The version of this header, as a string. */
 #define REDLOCK_VERSION "0.2.0"
 
-/* First number of the version. */
+/* The major version number. */
 #define REDLOCK_VERSION_MAJOR 0
 
-/* Second number of the version. */
+/* The minor version number. */
 #define REDLOCK_VERSION_MINOR 2
 
-/* Third number of the version. */
+/* The patch version number. */
 #define REDLOCK_VERSION_PATCH 0
 
-/* The version as one number, for comparisons in #if: 0x010203 stands for 1.2.3. */
+/* The version as a single number, for use in #if directives. For example, 0x010203 is 1.2.3. */
 #define REDLOCK_VERSION_HEX                                                                        \
 	((REDLOCK_VERSION_MAJOR << 16) | (REDLOCK_VERSION_MINOR << 8) | REDLOCK_VERSION_PATCH)
 
-/* Most nodes of one client. */
+/* The maximum number of nodes per client. */
 #define REDLOCK_NODES_MAX 32
 
-/* Most resources of one lock. */
+/* The maximum number of resources per lock. */
 #define REDLOCK_RESOURCES_MAX 16
 
-/* Longest owner token, in bytes, that a program may supply. */
+/* The maximum length of a caller-supplied owner token, in bytes. */
 #define REDLOCK_TOKEN_MAX 64
 
-/* Reported in place of an owner token when readers hold the lock. See redlock_lock_new(). */
+/* The value that is reported instead of an owner token when readers hold the lock. See
+ * redlock_lock_new(). */
 #define REDLOCK_OWNER_READERS "redlock:shared"
 
-/* Length of a name that ends with its NUL, wherever the length of a resource is asked for. */
+/* Pass this as the length of a resource name to indicate that the name is a NUL-terminated
+ * string. */
 #define REDLOCK_TEXT SIZE_MAX
 
-/* For redlock_acquire(): wait until the lock is acquired, or the wait is cancelled. */
+/* Pass this to redlock_acquire() to wait until the lock is acquired or the wait is canceled. */
 #define REDLOCK_WAIT_FOREVER UINT64_MAX
 
-/* What each error means, and what to do about it:
+/* Functions and callbacks report success as REDLOCK_OK, which is 0, and failure as one of the
+ * following negative codes. Where a function fills in a struct redlock_error, its text gives the
+ * details.
  *
- *   REDLOCK_EHELD         Another owner has the lock, and the program did not want to wait. Leave
- *                         the work to that owner, or try later.
- *   REDLOCK_ETIMEDOUT     Another owner still had the lock at the end of the wait. If the lock is
- *                         never free, "redlock status NAME" shows its holder.
- *   REDLOCK_ENOQUORUM     Too few nodes can vote for this client. Another client may still get the
- *                         lock. Raise an alarm, and run "redlock status".
- *   REDLOCK_EEXPIRED      The nodes granted the lock too slowly, or the lease ended before it was
- *                         renewed. Stop the work at once. Look for clients that pause, and for slow
- *                         nodes.
- *   REDLOCK_ELOST         A majority says that the lease is no longer this client's. Stop the work.
- *                         Keys were deleted or evicted, a majority lost its data, or the owner
- *                         token is wrong.
- *   REDLOCK_EMISMATCH     Other clients use other nodes, another key format or another longest TTL,
- *                         and this client has REDLOCK_MISMATCH_REFUSE. The text names a client and
- *                         the difference. Give all clients the same settings. The old settings
- *                         count until their longest TTL is over.
- *   REDLOCK_ECANCELED     The program cancelled the operation, or freed the lock. Nothing to do.
- *   REDLOCK_ECLOSED       The client is closing. Nothing to do.
- *   REDLOCK_EBUSY         Another operation on this lock is under way. Correct the program.
- *   REDLOCK_EINVAL        An argument, URL or option is wrong. The text says which one to correct.
- *   REDLOCK_EUNSUPPORTED  A URL begins with rediss://, and OpenSSL is not available; or
- *                         node_may_change is set for an own token, readers or several resources.
- *                         The text says what to install or change.
- *   REDLOCK_ENOMEM        Out of memory. Handle it as elsewhere in the program.
- *   REDLOCK_EENTROPY      The system has no random bytes for an owner token. Repair the machine.
- *   REDLOCK_EFORKED       The client was made in the parent process. Make the client after the
+ *   REDLOCK_EHELD         Another owner holds the lock, and the program chose not to wait. Leave
+ *                         the work to that owner, or try again later.
+ *   REDLOCK_ETIMEDOUT     Another owner still held the lock when the wait timed out. If the lock
+ *                         never becomes free, run "redlock status NAME" to see who holds it.
+ *   REDLOCK_ENOQUORUM     Too few nodes can vote for this client. Other clients may still be able
+ *                         to acquire the lock. Raise an alert, and run "redlock status" to find the
+ *                         cause.
+ *   REDLOCK_EEXPIRED      The nodes granted the lock too slowly, or the lease expired before it was
+ *                         renewed. Stop the protected work immediately, then look for pauses in the
+ *                         client and for slow nodes.
+ *   REDLOCK_ELOST         A majority of the nodes reports that the lease no longer belongs to this
+ *                         client. Stop the protected work. Either the keys were deleted or evicted,
+ *                         a majority of the nodes lost its data, or the owner token is wrong.
+ *   REDLOCK_EMISMATCH     Other clients use different nodes, a different key format or a different
+ *                         maximum TTL, and this client is configured with REDLOCK_MISMATCH_REFUSE.
+ *                         The error text names one such client and the difference. Give all clients
+ *                         the same settings. Old settings continue to conflict until their maximum
+ *                         TTL has elapsed.
+ *   REDLOCK_ECANCELED     The program canceled the operation or freed the lock. No action is
+ *                         needed.
+ *   REDLOCK_ECLOSED       The client is closing. No action is needed.
+ *   REDLOCK_EBUSY         Another operation on this lock is in progress. This indicates a bug in
+ *                         the program.
+ *   REDLOCK_EINVAL        An argument, URL or option is invalid. The error text identifies it.
+ *   REDLOCK_EUNSUPPORTED  A URL begins with rediss:// but OpenSSL is not available, or
+ *                         node_may_change is combined with a caller-supplied token, a reader or
+ *                         several resources. The error text explains what to install or change.
+ *   REDLOCK_ENOMEM        Memory could not be allocated. Handle this like any other allocation
+ *                         failure.
+ *   REDLOCK_EENTROPY      The system could not supply random bytes for an owner token. Fix the
+ *                         machine's source of randomness.
+ *   REDLOCK_EFORKED       The client was created in the parent process. Create the client after the
  *                         program has forked or become a daemon.
- *   REDLOCK_ETHREAD       A function was called on another thread than that of the event loop. Call
- *                         it on the thread of the loop, or use redlock_blocking(3).
- *   REDLOCK_EABANDONED    The thread that had locked a per_thread mutex has ended without unlocking
- *                         it. Unlock the mutex before the thread ends.
+ *   REDLOCK_ETHREAD       A function was called from a thread other than the loop's. Call it on the
+ *                         loop's thread, or use redlock_blocking(3).
+ *   REDLOCK_EABANDONED    A thread exited while it held a per_thread mutex. Unlock the mutex before
+ *                         the thread exits.
  *
- * A redlock_report(3) has the answer of each node, and the reason why a node did not grant the
- * lock. If a node did not answer, look for a slow command there, swapping, or a fault of the
- * network. A key that is missing on a single node does no harm: the next renewal sets it again. */
+ * The report that a callback receives contains each node's answer, including the reason why a node
+ * did not grant the lock; see redlock_report(3). If a node did not answer, look for slow commands
+ * or swapping on that server, or for a network failure. A key that is missing from a single node is
+ * harmless, because the next renewal restores it. */
 
-/* Success is REDLOCK_OK, 0. The values of errors never change. The description of each function
- * says which errors it returns, and why. */
+/* These are the error codes, with their numeric values and the messages that redlock_strerror()
+ * returns for them. The values never change. The description of each function lists the errors that
+ * it can return. */
 #define REDLOCK_ERRORS(X)                                                                          \
 	X(EINVAL, -1, "invalid argument")                                                          \
 	X(ENOMEM, -2, "out of memory")                                                             \
@@ -213,544 +238,744 @@ extern "C" {
 enum redlock_status { REDLOCK_OK = 0, REDLOCK_ERRORS(REDLOCK_ERROR_ENUM) };
 #undef REDLOCK_ERROR_ENUM
 
-/* An error in words. */
+/* An error code together with a human-readable explanation. */
 struct redlock_error {
-	int status;	 /* One of the errors above, or 0. */
-	char text[1024]; /* The reason, for each node. Never has a password or an owner token. */
+	/* One of the error codes, or 0. */
+	int status;
+	/* The explanation, including the reason for each node. It never contains a password or an
+	 * owner token. */
+	char text[1024];
 };
 
 struct uv_loop_s;
 struct redlock_client;
 struct redlock_lock;
 
-/** Text of a status, such as "held by another owner"; "ok" for 0. Static, never NULL. */
+/**
+ * Returns a short description of @status. For example, the description of REDLOCK_EHELD is
+ * "held by another owner", and that of 0 is "ok". The string is static and never NULL.
+ */
 REDLOCK_API const char *redlock_strerror(int status);
 
-/** Name of a status, such as "REDLOCK_EHELD". Static, never NULL. */
+/**
+ * Returns the symbolic name of @status, such as "REDLOCK_EHELD". The string is static and never
+ * NULL.
+ */
 REDLOCK_API const char *redlock_status_name(int status);
 
-/** Version of the library that is running, as in REDLOCK_VERSION. Static, never NULL. */
+/**
+ * Returns the version of the library that is in use at run time. The string has the same format as
+ * REDLOCK_VERSION, and is static and never NULL.
+ */
 REDLOCK_API const char *redlock_version(void);
 
-/* ---- redlock_report(3): what the nodes answered ---------------------------------------------- */
+/* ---- redlock_report(3): the outcome of an operation and the answer of each node -------------- */
 
-/* What one node answered in a vote. */
+/* The answer of one node to a request. */
 enum redlock_vote {
-	REDLOCK_VOTE_NONE = 0,	  /* Nothing yet when the vote was decided. */
-	REDLOCK_VOTE_GRANTED,	  /* The key was set, extended or deleted, as asked. */
-	REDLOCK_VOTE_HELD,	  /* Another owner has the key there. */
-	REDLOCK_VOTE_MISSING,	  /* This lease's key is not there (extend, release). */
-	REDLOCK_VOTE_ERROR,	  /* An error: see error. */
-	REDLOCK_VOTE_TIMED_OUT,	  /* Nothing in time. The key may be set all the same. */
-	REDLOCK_VOTE_UNREACHABLE, /* Not asked: there is no connection. */
-	REDLOCK_VOTE_WITHHELD	  /* The node does not vote yet: it is new or was restarted lately,
-				   * and may have forgotten a lease. */
+	/* The node had not yet answered when the outcome was decided. */
+	REDLOCK_VOTE_NONE = 0,
+	/* The node set, extended or deleted the key as requested. */
+	REDLOCK_VOTE_GRANTED,
+	/* Another owner holds the key on this node. */
+	REDLOCK_VOTE_HELD,
+	/* The node does not have this lease's key. This applies to extending and releasing. */
+	REDLOCK_VOTE_MISSING,
+	/* The request failed. The error member of the node's report gives the reason. */
+	REDLOCK_VOTE_ERROR,
+	/* The node did not answer in time. It may nevertheless have set the key. */
+	REDLOCK_VOTE_TIMED_OUT,
+	/* The request was not sent, because there is no connection to the node. */
+	REDLOCK_VOTE_UNREACHABLE,
+	/* The node does not vote yet, because it is new or was recently restarted and may have lost
+	 * a lease. See enum redlock_guard. */
+	REDLOCK_VOTE_WITHHELD
 };
 
-/* The kind of a node's error, for programs; its text is for people, and may be reworded. The values
- * never change. Later versions may append more: treat an unknown one as REDLOCK_NODE_ERROR_OTHER.
- * A node that is excluded only because its user may not run INFO has
- * REDLOCK_NODE_ERROR_NOPERM_INFO, whichever option excludes it. */
+/* Classifies the error of a node. Programs should test this code rather than the error text, which
+ * is meant for people and may be reworded. The values never change, but later versions may add
+ * more, so treat an unknown value as REDLOCK_NODE_ERROR_OTHER.
+ *
+ * A node that is excluded only because its user is not permitted to run INFO has the code
+ * REDLOCK_NODE_ERROR_NOPERM_INFO, regardless of which option excludes it. */
 enum redlock_node_error {
-	REDLOCK_NODE_ERROR_NONE = 0,	    /* No error: the text is empty. */
-	REDLOCK_NODE_ERROR_OTHER,	    /* An error without a code of its own. */
-	REDLOCK_NODE_ERROR_REFUSED,	    /* The connection was refused. */
-	REDLOCK_NODE_ERROR_NO_SOCKET,	    /* The Unix socket does not exist. */
-	REDLOCK_NODE_ERROR_SOCKET_DENIED,   /* No permission to use the socket. */
-	REDLOCK_NODE_ERROR_NO_ROUTE,	    /* The host or its network is unreachable. */
-	REDLOCK_NODE_ERROR_TOO_MANY_FILES,  /* No file descriptor is left. */
-	REDLOCK_NODE_ERROR_RESOLVE,	    /* The host name cannot be resolved. */
-	REDLOCK_NODE_ERROR_CONNECTING,	    /* In a report: not connected yet. */
-	REDLOCK_NODE_ERROR_NO_ANSWER,	    /* The server did not answer in time. */
-	REDLOCK_NODE_ERROR_PROTOCOL,	    /* No Redis server would reply like that. */
-	REDLOCK_NODE_ERROR_NO_TLS,	    /* The port does not speak TLS. */
-	REDLOCK_NODE_ERROR_TLS_VERSION,	    /* The server has no TLS 1.2 or newer. */
-	REDLOCK_NODE_ERROR_CLIENT_CERT,	    /* The client certificate is missing or refused. */
-	REDLOCK_NODE_ERROR_CERT_NAME,	    /* The certificate is for another host. */
-	REDLOCK_NODE_ERROR_CERT_AUTHORITY,  /* The certificate's issuer is not trusted. */
-	REDLOCK_NODE_ERROR_CERT_EXPIRED,    /* The certificate has expired. */
-	REDLOCK_NODE_ERROR_CERT_NOT_YET,    /* The certificate is not valid yet. */
-	REDLOCK_NODE_ERROR_NO_CREDENTIALS,  /* The credentials file or callback failed. */
-	REDLOCK_NODE_ERROR_PROTECTED_MODE,  /* The server is in protected mode. */
-	REDLOCK_NODE_ERROR_MAX_CLIENTS,	    /* The server has too many connections. */
-	REDLOCK_NODE_ERROR_WRONGPASS,	    /* Wrong user or password. */
-	REDLOCK_NODE_ERROR_BAD_PASSWORD,    /* Wrong password, on a server without users. */
-	REDLOCK_NODE_ERROR_NOAUTH,	    /* The server needs a password. */
-	REDLOCK_NODE_ERROR_EXTRA_PASSWORD,  /* The server has no password, but got one. */
-	REDLOCK_NODE_ERROR_NOPERM,	    /* The user may not use a command or channel. */
-	REDLOCK_NODE_ERROR_NOPERM_KEY,	    /* The user may not access the key. */
-	REDLOCK_NODE_ERROR_NOPERM_INFO,	    /* The user may not run INFO. */
-	REDLOCK_NODE_ERROR_NO_COMMAND,	    /* The server does not have a command. */
-	REDLOCK_NODE_ERROR_NO_DATABASE,	    /* The database number is out of range. */
-	REDLOCK_NODE_ERROR_REPLICA,	    /* The server was a replica at login. */
-	REDLOCK_NODE_ERROR_READONLY,	    /* The server now answers as a replica. */
-	REDLOCK_NODE_ERROR_NOT_MASTER,	    /* The server is neither master nor replica. */
-	REDLOCK_NODE_ERROR_SENTINEL,	    /* The server is a Sentinel. */
-	REDLOCK_NODE_ERROR_GARNET,	    /* The server is Garnet. */
-	REDLOCK_NODE_ERROR_DUPLICATE,	    /* The server is listed twice. */
-	REDLOCK_NODE_ERROR_UNSEEN_FAILOVER, /* Excluded by refuse_unseen_failovers. */
-	REDLOCK_NODE_ERROR_NO_RUN_ID,	    /* node_may_change needs a run_id. */
-	REDLOCK_NODE_ERROR_SCRIPT_INFO,	    /* node_may_change needs INFO in scripts. */
-	REDLOCK_NODE_ERROR_LOADING,	    /* The server is loading its data. */
-	REDLOCK_NODE_ERROR_BUSY,	    /* The server is running a long script. */
-	REDLOCK_NODE_ERROR_MISCONF,	    /* The server cannot write to its disk. */
-	REDLOCK_NODE_ERROR_OOM,		    /* The server's memory is full. */
-	REDLOCK_NODE_ERROR_NOREPLICAS,	    /* The server has too few replicas to write. */
-	REDLOCK_NODE_ERROR_WRONGTYPE,	    /* The key holds data of another type. */
-	REDLOCK_NODE_ERROR_CLUSTER,	    /* Another error of a Redis Cluster. */
-	REDLOCK_NODE_ERROR_CLUSTER_DB,	    /* A Redis Cluster has only database 0. */
-	REDLOCK_NODE_ERROR_CROSSSLOT,	    /* The keys are in different slots. */
-	REDLOCK_NODE_ERROR_MOVED,	    /* Another shard has the key. */
-	REDLOCK_NODE_ERROR_WRONG_SHARD,	    /* The hash tag belongs to a known other shard. */
-	REDLOCK_NODE_ERROR_NO_HASH_TAG,	    /* The key format needs a hash tag. */
-	REDLOCK_NODE_ERROR_GUARD_NEW,	    /* Restart guard: the node is new. */
-	REDLOCK_NODE_ERROR_GUARD_RESTARTED, /* Restart guard: it is new or was restarted. */
-	REDLOCK_NODE_ERROR_GUARD_NO_RUN_ID, /* Restart guard: its process is unknown. */
-	REDLOCK_NODE_ERROR_GUARD_REMOTE,    /* Restart guard: a single remote server. */
-	REDLOCK_NODE_ERROR_GUARD_PARTIAL,   /* Restart guard: not all nodes are available. */
-	REDLOCK_NODE_ERROR_SHORT_TTL /* The TTL leaves the server too little time to answer. */
+	/* There is no error, and the error text is empty. */
+	REDLOCK_NODE_ERROR_NONE = 0,
+	/* The error has no more specific code. */
+	REDLOCK_NODE_ERROR_OTHER,
+	/* The connection was refused. */
+	REDLOCK_NODE_ERROR_REFUSED,
+	/* The Unix socket does not exist. */
+	REDLOCK_NODE_ERROR_NO_SOCKET,
+	/* The process is not permitted to use the socket. */
+	REDLOCK_NODE_ERROR_SOCKET_DENIED,
+	/* The host or its network is unreachable. */
+	REDLOCK_NODE_ERROR_NO_ROUTE,
+	/* No more file descriptors are available. */
+	REDLOCK_NODE_ERROR_TOO_MANY_FILES,
+	/* The host name could not be resolved. */
+	REDLOCK_NODE_ERROR_RESOLVE,
+	/* The client is still connecting to the node. This code appears in reports. */
+	REDLOCK_NODE_ERROR_CONNECTING,
+	/* The server did not answer in time. */
+	REDLOCK_NODE_ERROR_NO_ANSWER,
+	/* The reply is not one that a Redis server would send. */
+	REDLOCK_NODE_ERROR_PROTOCOL,
+	/* The port does not accept TLS connections. */
+	REDLOCK_NODE_ERROR_NO_TLS,
+	/* The server does not support TLS 1.2 or later. */
+	REDLOCK_NODE_ERROR_TLS_VERSION,
+	/* The client certificate is missing or was rejected. */
+	REDLOCK_NODE_ERROR_CLIENT_CERT,
+	/* The server's certificate was issued for a different host. */
+	REDLOCK_NODE_ERROR_CERT_NAME,
+	/* The issuer of the server's certificate is not trusted. */
+	REDLOCK_NODE_ERROR_CERT_AUTHORITY,
+	/* The server's certificate has expired. */
+	REDLOCK_NODE_ERROR_CERT_EXPIRED,
+	/* The server's certificate is not yet valid. */
+	REDLOCK_NODE_ERROR_CERT_NOT_YET,
+	/* The credentials file or callback did not supply credentials. */
+	REDLOCK_NODE_ERROR_NO_CREDENTIALS,
+	/* The server is in protected mode. */
+	REDLOCK_NODE_ERROR_PROTECTED_MODE,
+	/* The server has reached its connection limit. */
+	REDLOCK_NODE_ERROR_MAX_CLIENTS,
+	/* The user name or password is wrong. */
+	REDLOCK_NODE_ERROR_WRONGPASS,
+	/* The password is wrong, on a server that has no ACL users. */
+	REDLOCK_NODE_ERROR_BAD_PASSWORD,
+	/* The server requires a password. */
+	REDLOCK_NODE_ERROR_NOAUTH,
+	/* The client sent a password, but the server has none configured. */
+	REDLOCK_NODE_ERROR_EXTRA_PASSWORD,
+	/* The user lacks permission for a command or channel. */
+	REDLOCK_NODE_ERROR_NOPERM,
+	/* The user lacks permission to access the key. */
+	REDLOCK_NODE_ERROR_NOPERM_KEY,
+	/* The user lacks permission to run INFO. */
+	REDLOCK_NODE_ERROR_NOPERM_INFO,
+	/* A required command is not available on the server. */
+	REDLOCK_NODE_ERROR_NO_COMMAND,
+	/* The database number is out of range. */
+	REDLOCK_NODE_ERROR_NO_DATABASE,
+	/* The server was a replica when the client connected. */
+	REDLOCK_NODE_ERROR_REPLICA,
+	/* The server has become a replica since the client connected. */
+	REDLOCK_NODE_ERROR_READONLY,
+	/* The server is neither a master nor a replica. */
+	REDLOCK_NODE_ERROR_NOT_MASTER,
+	/* The server is a Sentinel. */
+	REDLOCK_NODE_ERROR_SENTINEL,
+	/* The server is Garnet, which is not supported. */
+	REDLOCK_NODE_ERROR_GARNET,
+	/* The same server is listed twice. */
+	REDLOCK_NODE_ERROR_DUPLICATE,
+	/* The option refuse_unseen_failovers excludes the node. */
+	REDLOCK_NODE_ERROR_UNSEEN_FAILOVER,
+	/* The server reports no run_id, which node_may_change requires. */
+	REDLOCK_NODE_ERROR_NO_RUN_ID,
+	/* The server does not allow INFO in scripts, which node_may_change requires. */
+	REDLOCK_NODE_ERROR_SCRIPT_INFO,
+	/* The server is loading its data. */
+	REDLOCK_NODE_ERROR_LOADING,
+	/* The server is busy running a long script. */
+	REDLOCK_NODE_ERROR_BUSY,
+	/* The server cannot write to its disk. */
+	REDLOCK_NODE_ERROR_MISCONF,
+	/* The server has reached its memory limit. */
+	REDLOCK_NODE_ERROR_OOM,
+	/* The server has too few replicas to accept writes. */
+	REDLOCK_NODE_ERROR_NOREPLICAS,
+	/* The key holds a value of a different type. */
+	REDLOCK_NODE_ERROR_WRONGTYPE,
+	/* A Redis Cluster returned an error that has no more specific code. */
+	REDLOCK_NODE_ERROR_CLUSTER,
+	/* The URL selects a database other than 0, which a Redis Cluster does not support. */
+	REDLOCK_NODE_ERROR_CLUSTER_DB,
+	/* The keys belong to different hash slots. */
+	REDLOCK_NODE_ERROR_CROSSSLOT,
+	/* The key belongs to another shard. */
+	REDLOCK_NODE_ERROR_MOVED,
+	/* The hash tag of the key format belongs to another shard, which the error text names. */
+	REDLOCK_NODE_ERROR_WRONG_SHARD,
+	/* The key format needs a hash tag. */
+	REDLOCK_NODE_ERROR_NO_HASH_TAG,
+	/* The restart guard applies because the node is new. */
+	REDLOCK_NODE_ERROR_GUARD_NEW,
+	/* The restart guard applies because the node is new or was restarted. */
+	REDLOCK_NODE_ERROR_GUARD_RESTARTED,
+	/* The restart guard applies, and the server process cannot be identified because it reports
+	 * no run_id. */
+	REDLOCK_NODE_ERROR_GUARD_NO_RUN_ID,
+	/* The restart guard applies, and a single remote server cannot vote early. */
+	REDLOCK_NODE_ERROR_GUARD_REMOTE,
+	/* The restart guard applies, and the node cannot vote early because not all nodes are
+	 * available. */
+	REDLOCK_NODE_ERROR_GUARD_PARTIAL,
+	/* The TTL is so short that the server has too little time to answer. */
+	REDLOCK_NODE_ERROR_SHORT_TTL
 };
 
-/* One node in a report. */
+/* The part of a report that describes one node. */
 struct redlock_node_report {
-	const char *address;	/* host:port, or a path. Without credentials. */
-	enum redlock_vote vote; /* What the node answered. */
-	uint32_t rtt_us;	/* Time until its answer. 0: there was none. */
-	int64_t remaining_ms;	/* REDLOCK_VOTE_HELD: what is left of the other lease.
-				 * REDLOCK_VOTE_WITHHELD: time until the node votes. -1: not
-				 * known. */
-	const char *error;	/* Reason for REDLOCK_VOTE_ERROR, REDLOCK_VOTE_UNREACHABLE and
-				 * REDLOCK_VOTE_WITHHELD. Else "". */
+	/* The node's host:port or socket path, without credentials. */
+	const char *address;
+	/* The node's answer. */
+	enum redlock_vote vote;
+	/* The round-trip time of the request in microseconds, or 0 if the node did not answer. */
+	uint32_t rtt_us;
+	/* For REDLOCK_VOTE_HELD, the time left on the other owner's lease. For
+	 * REDLOCK_VOTE_WITHHELD, the time until the node can vote. The value is -1 if it is
+	 * unknown. */
+	int64_t remaining_ms;
+	/* The reason for REDLOCK_VOTE_ERROR, REDLOCK_VOTE_UNREACHABLE or REDLOCK_VOTE_WITHHELD. For
+	 * other votes, this is an empty string. */
+	const char *error;
 };
 
-/* One list of nodes: more than half of them have to agree. A client usually has one list. While the
- * servers are being changed, it has an old and a new one, and needs a majority of each: see
- * redlock_client_set_nodes(). While the votes of a list are early (see enum redlock_guard), all of
- * its nodes have to agree, and quorum says so here, in reports and in inspections. */
+/* A list of nodes, more than half of which must agree. A client normally has one list. While its
+ * servers are being replaced, it has an old and a new list and needs a majority of each; see
+ * redlock_client_set_nodes().
+ *
+ * While a list relies on early votes (see enum redlock_guard), all of its nodes must agree. The
+ * quorum member reflects this here, in reports and in inspections. */
 struct redlock_list {
-	size_t node_count; /* Number of its nodes. */
-	size_t quorum;	   /* How many of them have to agree. */
-	size_t agree;	   /* How many agreed. If no node was asked: how many can vote. */
-	uint32_t nodes; /* Bit i is set if nodes[i] of the report or inspection is in this list. */
+	/* The number of nodes in the list. */
+	size_t node_count;
+	/* The number of nodes that must agree. */
+	size_t quorum;
+	/* The number of nodes that agreed or, if no request was sent, the number that can vote. */
+	size_t agree;
+	/* A bit mask in which bit i is set if nodes[i] of the report or inspection belongs to this
+	 * list. */
+	uint32_t nodes;
 };
 
-/* How a lock waited. The values never change. */
+/* The way in which a lock waited. The values never change. */
 enum redlock_way {
-	REDLOCK_WAY_NONE = 0,	/* It did not wait. */
-	REDLOCK_WAY_CLIENT = 1, /* Behind another lock of this client. */
-	REDLOCK_WAY_LINE = 2,	/* In the queue at the nodes, which notify the next client. */
-	REDLOCK_WAY_PAUSES = 3	/* By polling. That is so if too few nodes let the lock queue, for
-				 * readers, for several resources, and with an own token. */
+	/* The lock did not wait. */
+	REDLOCK_WAY_NONE = 0,
+	/* The lock waited behind another lock of the same client. */
+	REDLOCK_WAY_CLIENT = 1,
+	/* The lock waited in the queue on the nodes, which notify the next client in turn. */
+	REDLOCK_WAY_LINE = 2,
+	/* The lock waited by polling. This happens when too few nodes allow it to queue, and for
+	 * readers, locks on several resources and locks with a caller-supplied token. */
+	REDLOCK_WAY_PAUSES = 3
 };
 
-/* Outcome of one operation. The report is valid only while the callback runs. */
+/* The outcome of one operation. A report is valid only until the callback that receives it
+ * returns. */
 struct redlock_report {
-	size_t node_count;			 /* Number of nodes. */
-	size_t quorum;				 /* How many of them have to agree. */
-	const struct redlock_node_report *nodes; /* One for each node. */
-	uint32_t elapsed_us;			 /* Duration of the deciding vote. */
-	uint32_t attempts;    /* Votes of this operation. 0: another lock of this client handed
-			       * its lease over, and no node was asked. */
-	uint64_t waited_ms;   /* Time from the call to the decision. */
-	uint64_t validity_ms; /* What is left of the lease. 0: the lock is not held. */
-	uint64_t fence;	      /* Fencing token. 0: none. */
-	enum redlock_way way; /* How the last redlock_acquire() was waiting at its end. */
-	int64_t ahead;	      /* For on_waiting: number of clients before this one in the queue at
-			       * the nodes. -1: not known. */
-	/* Bit i is set if a restart or a failover of nodes[i] may go unnoticed: then a second
-	 * client can get a lock that is held. See refuse_unseen_failovers in
-	 * redlock_client_new(). */
+	/* The number of nodes. */
+	size_t node_count;
+	/* The number of nodes that must agree. With two lists of nodes, each list must reach its
+	 * own quorum, and this is the smallest number of nodes that can satisfy both. */
+	size_t quorum;
+	/* An array with one element for each node. */
+	const struct redlock_node_report *nodes;
+	/* The duration of the deciding round of votes, in microseconds. */
+	uint32_t elapsed_us;
+	/* The number of rounds of votes that the operation took. It is 0 if another lock of this
+	 * client handed its lease over without contacting the nodes. */
+	uint32_t attempts;
+	/* The time from the call to the decision. */
+	uint64_t waited_ms;
+	/* The remaining validity of the lease, or 0 if the lock is not held. */
+	uint64_t validity_ms;
+	/* The fencing token, or 0 if there is none. */
+	uint64_t fence;
+	/* The way in which the most recent redlock_acquire() was waiting when it completed. */
+	enum redlock_way way;
+	/* For on_waiting, the number of clients ahead of this one in the queue on the nodes, or -1
+	 * if it is unknown. */
+	int64_t ahead;
+	/* A bit mask in which bit i is set if a restart or failover of nodes[i] may go unnoticed,
+	 * which could let a second client acquire a lock that is already held. See the option
+	 * refuse_unseen_failovers of redlock_client_new(). */
 	uint32_t unseen_failovers;
-	/* Name of the lock, as redlock_lock_resource() returns it; of a permit, that of the
-	 * semaphore. NULL: the report is about the nodes alone. */
+	/* The name of the lock, as returned by redlock_lock_resource(). For a permit, this is the
+	 * name of the semaphore. It is NULL if the report concerns only the nodes. */
 	const char *resource;
-	size_t resource_len; /* Its length, in bytes. */
-	/* With two lists of nodes, each of them has to agree, and quorum is the smallest number of
-	 * nodes that can be enough. */
-	size_t list_count;		  /* 1 or 2. */
-	const struct redlock_list *lists; /* The old one, then the new one. */
-	/* Settings of other clients that conflict with those of this client, and what to do: a line
-	 * for each difference. "": no conflict is known. See mismatch in redlock_client_new().
-	 */
+	/* The length of the name, in bytes. */
+	size_t resource_len;
+	/* The number of lists of nodes, which is 1 or 2. */
+	size_t list_count;
+	/* The lists of nodes. If there are two, the old list comes first. */
+	const struct redlock_list *lists;
+	/* A description of the other clients' settings that conflict with this client's, with one
+	 * line for each difference and advice on resolving it. The string is empty if no conflict
+	 * is known. See the option mismatch of redlock_client_new(). */
 	const char *mismatch;
-	/* What the status does not say. For on_at_risk, why the last renewal failed:
-	 * REDLOCK_ENOQUORUM, REDLOCK_ELOST or REDLOCK_EEXPIRED. For an acquire with unless_held
-	 * that ends with REDLOCK_ENOQUORUM, REDLOCK_EHELD if another owner may have held the lock
-	 * meanwhile. Otherwise 0. */
+	/* An error code that supplements the status. For on_at_risk, it is the reason why the last
+	 * renewal failed: REDLOCK_ENOQUORUM, REDLOCK_ELOST or REDLOCK_EEXPIRED. For an acquire with
+	 * unless_held that fails with REDLOCK_ENOQUORUM, it is REDLOCK_EHELD if another owner may
+	 * have held the lock in the meantime. In all other cases it is 0. */
 	int reason;
-	const enum redlock_node_error *error_codes; /* For each node, the code of its error. */
-	/* Bit i is set if nodes[i] had a maxmemory-policy at log-in that may evict locks: then a
-	 * second client can get a lock that is held. */
+	/* An array with the error code of each node. */
+	const enum redlock_node_error *error_codes;
+	/* A bit mask in which bit i is set if, when the client connected, nodes[i] had a
+	 * maxmemory-policy that can evict locks. An eviction could let a second client acquire a
+	 * lock that is already held. */
 	uint32_t evicting_nodes;
 };
 
-/** Write the outcome that a callback got into @why, in one line: the lock, @status in words, the
- * reason of each node, and what to do. @report may be NULL. Returns the text in @why, for
- * printf(). */
+/**
+ * Formats the outcome of an operation as one line of text.
+ *
+ * Pass the @report and @status that a callback received; @report may be NULL. The text contains the
+ * name of the lock, a description of the status, the reason given by each node, and advice on what
+ * to do. It is stored in @why, and the function returns a pointer to it so that the result can be
+ * passed directly to printf().
+ */
 REDLOCK_API const char *redlock_report_text(const struct redlock_report *report, int status,
 					    struct redlock_error *why);
 
-/** Name of a vote, such as "granted". Static, never NULL. */
+/** Returns the name of @vote, such as "granted". The string is static and never NULL. */
 REDLOCK_API const char *redlock_vote_name(enum redlock_vote vote);
 
-/** What to do about @error of a node, in words such as "start the server there, or correct host and
- * port in its URL". Returns NULL if that is not known, or @error is NULL. Static. */
+/**
+ * Returns advice on how to resolve the error of a node.
+ *
+ * @error is the node's error text, for example from a report. The advice is a static string, such
+ * as "start the server there, or correct host and port in its URL". The function returns NULL if it
+ * has no advice for the error, or if @error is NULL.
+ */
 REDLOCK_API const char *redlock_next_step(const char *error);
 
-/** Name of a way to wait, such as "line" for the queue. Static, never NULL. */
+/**
+ * Returns the name of a way of waiting, such as "line" for the queue. The string is static and
+ * never NULL.
+ */
 REDLOCK_API const char *redlock_way_name(enum redlock_way way);
 
-/* Called when an operation on @lock has ended, or to report on its lease. @data is what the program
- * gave with the callback. */
+/* The callback that is called when an operation on @lock completes, and for notifications about its
+ * lease. @data is the pointer that the program supplied together with the callback. */
 typedef void (*redlock_lock_cb)(struct redlock_lock *lock, int status,
 				const struct redlock_report *report, void *data);
 
-/* ---- redlock_client_new(3): connect to the nodes of a distributed lock ----------------------- */
+/* ---- redlock_client_new(3): create, configure and close a client ----------------------------- */
 
-/* Memory for a client and its locks. The functions behave like their namesakes in C. */
+/* A custom memory allocator for a client and its locks. The functions must behave like the C
+ * library functions of the same names. */
 struct redlock_allocator {
-	/* Returns memory that is all zero, or NULL. */
+	/* Returns zero-filled memory, or NULL on failure. */
 	void *(*calloc)(size_t count, size_t size, void *data);
-	void (*free)(void *block, void *data); /* Frees what calloc returned. */
-	void *data;			       /* Passed to both functions. */
+	/* Frees a block that calloc returned. */
+	void (*free)(void *block, void *data);
+	/* A pointer that is passed to both functions. */
+	void *data;
 };
 
-/* The restart guard. A node that was restarted or emptied, or has never been used, may have
- * forgotten a lease. This option says when such a node votes. For tests on throw-away servers, keep
- * the guard on, and shorten the wait with a max_ttl_ms such as 10000 in all clients. */
+/* The modes of the restart guard. A node that has been restarted or flushed may have lost leases
+ * that are still valid, and a node that has never been used looks the same. The restart guard
+ * determines when such a node may vote.
+ *
+ * For tests on disposable servers, leave the guard on and shorten the delay by setting max_ttl_ms
+ * to a small value, such as 10000, in all clients. */
 enum redlock_guard {
-	/* The guard lasts for max_ttl_ms after the first client has logged in, until every
-	 * forgotten lease has expired. A server that has run for max_ttl_ms and shows no sign of
-	 * lost data votes early, during its guard, but then all nodes of the list have to agree,
-	 * also to renew a lease. A list with only one node has early votes only if that is a
-	 * loopback address or a Unix socket. A node that restarts with all its data, because it
-	 * writes every change to disk (appendfsync always), votes at once. */
+	/* The node is guarded for max_ttl_ms after the first client connects to it, by which time
+	 * any lease that it lost has expired. There are two exceptions. First, a node that restarts
+	 * with all of its data, because it writes every change to disk (appendfsync always), votes
+	 * immediately. Second, a server that has already been running for max_ttl_ms and shows no
+	 * sign of data loss votes early, while it is still guarded. All nodes of the list must then
+	 * agree, even to renew a lease. A list with a single node has early votes only if the node
+	 * is on a loopback address or a Unix socket. */
 	REDLOCK_GUARD_ON = 0,
-	/* The node votes at once. Unsafe, unless the nodes lose no data. */
+	/* All nodes vote immediately. This is unsafe unless the nodes never lose data. */
 	REDLOCK_GUARD_OFF = 1,
-	/* The program vouches that the nodes lose no data, so all of them vote at once. */
+	/* The program guarantees that the nodes never lose data, so all of them vote
+	 * immediately. */
 	REDLOCK_GUARD_DURABLE = 2,
-	/* The program vouches that no lock was ever acquired with this list of nodes. The client
-	 * writes this to the nodes, and they vote at once, for all clients. This is for an
-	 * administrator's program that opens such a client once, as "redlock admit" does. Nothing
-	 * is written unless all nodes of the list have answered and look new. A node does not look
-	 * new if its guard is over, it has locks, or it has lost data since a client first
-	 * logged in: then its error says so. */
+	/* The program guarantees that no lock has ever been acquired on this list of nodes. The
+	 * client records this on the nodes, which then vote immediately for all clients. This mode
+	 * is intended for an administrative program that opens such a client once, as
+	 * "redlock admit" does. Nothing is recorded unless all nodes of the list have answered and
+	 * appear to be new. A node does not appear to be new if its guard has expired, if it holds
+	 * locks, or if it has lost data since a client first connected. In that case, its error
+	 * gives the reason. */
 	REDLOCK_GUARD_NEW = 3
 };
 
-/* What a client does about other clients whose settings conflict with its own: a list of nodes that
- * shares no majority with this one, another key format, or another max_ttl_ms. Such clients can
- * hold a lock at the same time. So each client records its settings on the nodes, and reads those
- * of other clients, when it logs in and every 20 s or more often. Only clients that log in to a
- * common node are noticed. */
+/* Determines how a client treats other clients whose settings conflict with its own. Settings
+ * conflict if the lists of nodes share no majority, or if the key format or max_ttl_ms differs.
+ *
+ * Clients with conflicting settings can hold the same lock at the same time. To detect this, each
+ * client records its settings on the nodes and reads those of the other clients, both when it
+ * connects and at least every 20 seconds. A conflict can be detected only between clients that
+ * connect to at least one common node. */
 enum redlock_mismatch {
-	/* Report the conflict: see mismatch in redlock_report(3) and redlock_inspect(3). The trace
-	 * gets a warning. */
+	/* Reports the conflict in the mismatch member of reports and inspections (see
+	 * redlock_report(3) and redlock_inspect(3)), and sends a warning to the trace callback. */
 	REDLOCK_MISMATCH_TELL = 0,
-	/* Report the conflict, and acquire no lock while it lasts: redlock_acquire() ends with
-	 * REDLOCK_EMISMATCH. Leases that are held are renewed. */
+	/* Reports the conflict, and acquires no locks while it lasts, so redlock_acquire() fails
+	 * with REDLOCK_EMISMATCH. Leases that are already held are still renewed. */
 	REDLOCK_MISMATCH_REFUSE = 1,
-	/* Neither record nor read settings. For clients that are meant to differ. */
+	/* Neither records nor reads settings. Use this for clients that differ intentionally. */
 	REDLOCK_MISMATCH_IGNORE = 2,
-	/* Report the conflict, but record nothing. For programs that acquire no lock. Also report
-	 * clients whose lists of nodes fit but differ: they are at another step of a change. */
+	/* Reports the conflict, but does not record this client's settings. Use this in programs
+	 * that acquire no locks. This mode also reports clients whose lists of nodes are compatible
+	 * but not identical, which means that they are at a different step of a change of
+	 * servers. */
 	REDLOCK_MISMATCH_LOOK = 3
 };
 
-/* Gets one line for each decision of the client, without a newline at its end. A line never has a
- * password or an owner token. A line that begins with "warning: " is meant for the program's log.
- * There is one for each conflict with the settings of other clients, each node that may evict
- * locks, and each node whose failovers may go unnoticed; none is repeated. */
+/* The callback that receives one line of text for each decision that the client makes. The line has
+ * no trailing newline, and never contains a password or an owner token.
+ *
+ * Lines that begin with "warning: " are intended for the program's log. The client warns once about
+ * each conflict with the settings of other clients, each node that may evict locks, and each node
+ * whose failovers may go unnoticed. */
 typedef void (*redlock_trace_cb)(struct redlock_client *client, const char *line, void *data);
 
 struct redlock_credentials;
 
-/* Supplies user and password for one log-in to the node at @address, which is as in reports and
- * valid only during the call. The library calls this at the start of every log-in, also when it
- * reconnects: so a changed password needs no new client. While a lock waits in the queue, there is
- * a second connection to each node, with a log-in of its own.
+/* The callback that supplies the user name and password for one connection to a node. @address
+ * identifies the node in the same form as in reports, and is valid only during the call.
  *
- * Call redlock_credentials_set() and return 0. Without that call the client logs in without a
- * password. If there are no credentials at the moment, return anything else, such as what
- * redlock_credentials_fail() returns: this log-in fails, the error of the node says why, and the
- * client tries again after the usual pause.
+ * The library calls this function at the start of every handshake, including after a reconnect, so
+ * a password can be changed without creating a new client. While a lock is waiting in the queue,
+ * the client has a second connection to each node, which performs its own handshake.
  *
- * The callback runs on the thread of the loop, and holds up all work of the client: have the
- * secrets at hand, and do not block. Of the functions for @client and its locks, it may call
- * redlock_lock_held() and redlock_lock_validity_ms() only. It is not called after the callback of
+ * The callback should call redlock_credentials_set() and return 0. If it returns 0 without that
+ * call, the client connects without a password. If the credentials are temporarily unavailable, the
+ * callback should return a nonzero value, such as the result of redlock_credentials_fail(). The
+ * handshake then fails, the node's error gives the reason, and the client retries after the usual
+ * delay.
+ *
+ * The callback runs on the loop's thread and delays all other work of the client, so it must not
+ * block; fetch the secrets in advance. The only functions that it may call on @client or its locks
+ * are redlock_lock_held() and redlock_lock_validity_ms(). It is never called after the callback of
  * redlock_client_close(). */
 typedef int (*redlock_credentials_cb)(struct redlock_client *client, const char *address,
 				      struct redlock_credentials *credentials, void *data);
 
-/* For health checks: tells whether locks can be acquired. @status is 0 if enough nodes can vote,
- * and REDLOCK_ENOQUORUM if too few can: then redlock_report_text() says why. A node that hangs or
- * refuses locks is noticed only when a lock, or redlock_inspect(), asks it. The callback may call
- * every function. */
+/* The callback that reports whether locks can be acquired, for use in health checks. @status is 0
+ * if enough nodes can vote, and REDLOCK_ENOQUORUM otherwise, in which case redlock_report_text()
+ * explains why. The callback may call any function of the library.
+ *
+ * The client notices that a node hangs or refuses locks only when a lock or redlock_inspect() sends
+ * it a request. */
 typedef void (*redlock_quorum_cb)(struct redlock_client *client, int status,
 				  const struct redlock_report *report, void *data);
 
-/* Options of a client. Call redlock_options_init(), then change what you need. Times are in
- * milliseconds. redlock_client_new() copies texts and the allocator. */
+/* The options of a client. Initialize the structure with redlock_options_init(), then change the
+ * members that you need. All times are in milliseconds. redlock_client_new() copies the strings and
+ * the allocator. */
 struct redlock_options {
-	/* Leave this to redlock_options_init(). */
+	/* The size of the structure, which redlock_options_init() sets. Do not change it. */
 	size_t size;
-	/* Length of a lease. Default 10000. */
+	/* The duration of a lease. Default: 10000. */
 	uint32_t ttl_ms;
-	/* Longest lease that any client of these nodes uses, and so the time for which a node
-	 * does not vote after it has started: see enum redlock_guard. All clients need the same
-	 * value, and ttl_ms must not be above it. Default 60000. */
+	/* The longest TTL that any client of these nodes uses. This is also how long the restart
+	 * guard keeps a node from voting after it starts; see enum redlock_guard. All clients must
+	 * use the same value, and ttl_ms must not exceed it. Default: 60000. */
 	uint32_t max_ttl_ms;
-	/* Greatest difference between the rates of two clocks, in ppm. Default 10000, 1 %. */
+	/* The maximum clock drift, which is the difference between the rates of any two clocks, in
+	 * parts per million. Default: 10000 (1%). */
 	uint32_t drift_ppm;
-	/* A node that has not answered after this time cannot vote. The time starts when the loop
-	 * writes the command; validity counts from the call. While a client connects for the
-	 * first time, its nodes have connect_timeout_ms instead, until a majority is connected.
-	 * Default 0: a twentieth of ttl_ms, but at least 50 and at most 500. */
+	/* The time within which a node must answer for its vote to count. It starts when the loop
+	 * writes the command, whereas the validity of a lease is counted from the call. While a new
+	 * client is making its first connections, connect_timeout_ms applies instead until a
+	 * majority of the nodes is connected. Default: 0, which selects one twentieth of ttl_ms,
+	 * but at least 50 and at most 500. */
 	uint32_t node_timeout_ms;
-	/* Limit for connecting to one address of a node, log-in included. If an address does not
-	 * answer and the host name has more, the client tries the next one after a quarter of this
-	 * time. Default 2000. */
+	/* The time limit for connecting to one address of a node, including the handshake. If an
+	 * address does not answer and the host name has further addresses, the client tries the
+	 * next one after a quarter of this time. Default: 2000. */
 	uint32_t connect_timeout_ms;
-	/* A lock is acquired only if this part of its TTL is left. Default 20. */
+	/* The percentage of the TTL that must remain for an acquire to succeed. Default: 20. */
 	uint32_t min_validity_percent;
-	/* Shortest pause between two attempts to acquire a lock. Pauses are random, and grow up to
-	 * retry_max_ms. Default 5. */
+	/* The minimum delay between two attempts to acquire a lock. The delays are random, and grow
+	 * up to retry_max_ms. Default: 5. */
 	uint32_t retry_min_ms;
-	/* Longest pause between two attempts. Default 250. */
+	/* The maximum delay between two attempts to acquire a lock. Default: 250. */
 	uint32_t retry_max_ms;
-	/* Shortest pause before the client connects to a node again. Pauses are random, and grow up
-	 * to reconnect_max_ms. Default 50. */
+	/* The minimum delay before the client reconnects to a node. The delays are random, and grow
+	 * up to reconnect_max_ms. Default: 50. */
 	uint32_t reconnect_min_ms;
-	/* Longest pause before the client connects again. Default 5000. */
+	/* The maximum delay before the client reconnects to a node. Default: 5000. */
 	uint32_t reconnect_max_ms;
-	/* Most unanswered requests to one node. Default 65536. */
+	/* The maximum number of unanswered requests per node. Default: 65536. */
 	uint32_t max_in_flight;
-	/* When new and restarted nodes vote. Default REDLOCK_GUARD_ON. */
+	/* The mode of the restart guard, which determines when new and restarted nodes may vote.
+	 * Default: REDLOCK_GUARD_ON. */
 	enum redlock_guard guard;
-	/* The key of a resource, with one %s for its name and %% for a percent sign. Default
-	 * "%s". */
+	/* The format that turns a resource name into a key. It must contain one %s, which stands
+	 * for the name. Write %% for a literal percent sign. Default: "%s". */
 	const char *key_format;
-	/* Begins the name of the connections in CLIENT LIST. Host, process, user and purpose of the
-	 * client follow, for redlock_find_clients(). Default "libredlock". */
+	/* The prefix of the connection names that CLIENT LIST shows. The library appends the
+	 * client's host, process, user and purpose, which redlock_find_clients() reads.
+	 * Default: "libredlock". */
 	const char *client_name;
-	/* Memory for the client and its locks. Default NULL: that of the C library. */
+	/* The allocator for the client and its locks. Default: NULL, which selects the C library's
+	 * allocator. */
 	const struct redlock_allocator *allocator;
-	/* Called for each decision. Default NULL. */
+	/* A callback that receives a line of text for each decision. Default: NULL. */
 	redlock_trace_cb trace;
-	/* Passed to trace. */
+	/* A pointer that is passed to the trace callback. */
 	void *trace_data;
-	/* For rediss:// nodes: PEM file of the certificate authorities to trust. Default NULL:
-	 * those of the system. The client reads all TLS files when it is made, and again before a
-	 * new connection if they have changed. A changed file that cannot be used has no effect.
-	 * Each file may have up to 16 MiB. */
+	/* The path of a PEM file with the certificate authorities to trust for rediss:// nodes. The
+	 * client reads all TLS files when it is created, and reads them again before a new
+	 * connection if they have changed. It ignores a changed file that cannot be used. Each file
+	 * may be up to 16 MiB in size. Default: NULL, which selects the system's authorities. */
 	const char *tls_ca_file;
-	/* PEM file of the client's certificate, and then its chain. Needs tls_key_file. Default
-	 * NULL. */
+	/* The path of a PEM file with the client's certificate, followed by its chain. It requires
+	 * tls_key_file. Default: NULL. */
 	const char *tls_cert_file;
-	/* PEM file of the key for that certificate, without a passphrase. Default NULL. */
+	/* The path of a PEM file with the private key for that certificate. The key must not be
+	 * protected by a passphrase. Default: NULL. */
 	const char *tls_key_file;
-	/* Set this if another server can take over the address of a node without breaking the
-	 * connection, as behind a proxy. Each vote then checks that the server is still the same,
-	 * by a script with INFO in it, and is slower. Not for locks with an own token, nor for
-	 * readers and several resources. A node that refuses INFO in scripts cannot vote, and its
-	 * error says so. This also turns early votes off, so set it if a majority of the nodes can
-	 * be replaced within max_ttl_ms by servers that are already running. Default false. */
+	/* Set this if another server can take over a node's address without breaking the
+	 * connection, for example behind a proxy. Each vote then runs a script that uses INFO to
+	 * verify that the server is still the same, which is slower. A node that does not allow
+	 * INFO in scripts cannot vote, and its error reports this. The option cannot be used with
+	 * caller-supplied tokens, readers or locks on several resources. It also disables early
+	 * votes, so set it as well if a majority of the nodes could be replaced, within max_ttl_ms,
+	 * by servers that are already running. Default: false. */
 	bool node_may_change;
-	/* Wait by polling instead of in the queue at the nodes: for nodes whose users lack the
-	 * right to queue. Default false. */
+	/* Makes locks wait by polling instead of in the queue on the nodes. Use this if the nodes'
+	 * users lack the permissions that queueing requires. Default: false. */
 	bool wait_in_pauses;
-	/* How many times a lease is handed over from lock to lock of this client before other
-	 * clients get their turn. 0: never. Default 16. */
+	/* The maximum number of times in a row that a lease is handed over between locks of this
+	 * client before other clients get their turn. A value of 0 disables handovers.
+	 * Default: 16. */
 	uint32_t hand_max;
-	/* Asked for user and password at each log-in. Default NULL: those of credentials_file, or
-	 * in the URLs. */
+	/* A callback that supplies the user name and password for each handshake. Default: NULL,
+	 * which selects the credentials in credentials_file or in the URLs. */
 	redlock_credentials_cb credentials;
-	/* Passed to credentials. */
+	/* A pointer that is passed to the credentials callback. */
 	void *credentials_data;
-	/* A node cannot vote if its INFO does not tell which server process answers, as behind some
-	 * proxies: its failovers could go unnoticed, and its restarts too unless INFO has the
-	 * uptime. The error of the node says what is missing. Default false: the node votes, and
-	 * reports name it in unseen_failovers. A proxy that passes INFO on looks like the server
-	 * itself, and needs node_may_change. */
+	/* Prevents a node from voting if its INFO reply does not identify the server process, as is
+	 * the case behind some proxies. A failover of such a node could go unnoticed, and so could
+	 * a restart unless INFO includes the uptime. The node's error states what is missing.
+	 * Without this option, the node votes, and reports flag it in unseen_failovers. Note that a
+	 * proxy that forwards INFO is indistinguishable from the server itself, and requires
+	 * node_may_change instead. Default: false. */
 	bool refuse_unseen_failovers;
-	/* What the client does, in a few words, for people who ask which client holds a lock: see
-	 * redlock_find_clients(). 64 bytes of it are shown, to all users of the nodes, so it must
-	 * not have a secret. Default NULL: the name of the program. */
+	/* A few words that describe what the client does, for people who want to know who holds a
+	 * lock; see redlock_find_clients(). The first 64 bytes are visible to all users of the
+	 * nodes, so the text must not contain secrets. Default: NULL, which selects the name of the
+	 * program. */
 	const char *purpose;
-	/* File with user and password, read again at each log-in, so that a changed password needs
-	 * no new client: two lines, or the password alone. The URLs must have none then. Several
-	 * files, with "\n" between their names, are for one node each, in the order of the nodes.
-	 * Default NULL: those in the URLs. The callback credentials has precedence over the
-	 * file. */
+	/* The path of a file that contains the user name and password on two lines, or only the
+	 * password. The file is read at each handshake, so a password can be changed without
+	 * creating a new client. If this option is set, the URLs must not contain credentials. To
+	 * use a separate file for each node, list the paths in the order of the nodes, separated by
+	 * "\n". The credentials callback takes precedence over this option. Default: NULL, which
+	 * selects the credentials in the URLs. */
 	const char *credentials_file;
-	/* Called when too few nodes can vote, and when enough can again or for the first time.
-	 * Default NULL. */
+	/* A callback that is called when enough nodes can vote for the first time, when too few
+	 * can, and when enough can again. Default: NULL. */
 	redlock_quorum_cb on_quorum;
-	/* Passed to on_quorum. */
+	/* A pointer that is passed to on_quorum. */
 	void *on_quorum_data;
-	/* What to do about other clients whose settings conflict. Default REDLOCK_MISMATCH_TELL.
-	 */
+	/* Determines how the client treats other clients with conflicting settings.
+	 * Default: REDLOCK_MISMATCH_TELL. */
 	enum redlock_mismatch mismatch;
-	/* For the library: leave it as it is. It fills what would be padding, so that any new
-	 * option makes the struct longer. */
+	/* Reserved for the library; do not change it. It occupies what would otherwise be padding,
+	 * so that any new option increases the size of the structure. */
 	uint32_t reserved;
 };
 
 /**
- * Answer a redlock_credentials_cb, while it runs. @user may be NULL or "" for the default user. The
- * last call counts. The library copies both texts, so that the program may wipe its own at once. It
- * never logs its copies, and overwrites them when the log-in is over.
+ * Supplies the user name and password from within a redlock_credentials_cb.
  *
- * Returns 0, or:
+ * Call this function only while the callback is running. If it is called more than once, the last
+ * call takes effect. @user may be NULL or an empty string to select the default user.
  *
- *   REDLOCK_EINVAL  @credentials is NULL, the password is NULL or empty, or a text has 64 KiB or
- *                   more.
- *   REDLOCK_ENOMEM  Out of memory. The callback should return this, too.
+ * The library copies both strings, so the program may wipe its own copies immediately. The library
+ * never logs its copies, and overwrites them when the handshake is complete.
+ *
+ * Returns 0 on success, or one of the following errors:
+ *
+ *   REDLOCK_EINVAL  @credentials is NULL, @password is NULL or empty, or one of the strings is
+ *                   64 KiB or longer.
+ *   REDLOCK_ENOMEM  Memory could not be allocated. The callback should return this error too.
  */
 REDLOCK_API int redlock_credentials_set(struct redlock_credentials *credentials, const char *user,
 					const char *password);
 
-/** Say in a redlock_credentials_cb why there are no credentials. @why becomes part of the node's
- * error, so it must not have a secret. It is copied. Returns REDLOCK_ECANCELED, for the callback to
- * return. */
+/**
+ * Records, from within a redlock_credentials_cb, why no credentials are available.
+ *
+ * The string @why is copied and becomes part of the node's error, so it must not contain secrets.
+ * The function returns REDLOCK_ECANCELED, which the callback can return in turn.
+ */
 REDLOCK_API int redlock_credentials_fail(struct redlock_credentials *credentials, const char *why);
 
-/** Set all options to their defaults. A newer library uses the defaults for members that the
- * program's header does not have. An older library returns REDLOCK_EINVAL for a member that it does
- * not know, unless the member is 0. */
+/**
+ * Initializes the options of a client to their defaults.
+ *
+ * The macro passes the size of the structure, so that a program can run with other versions of the
+ * library. A newer library uses the defaults for members that are missing from the program's
+ * header. An older library rejects the options with REDLOCK_EINVAL if a member that it does not
+ * know is nonzero.
+ */
 #define redlock_options_init(options) redlock_options_init_sized((options), sizeof *(options))
 REDLOCK_API void redlock_options_init_sized(struct redlock_options *options, size_t size);
 
-/* URLs of the nodes, for redlock_client_new() or redlock_blocking_open(). Between an old and a new
- * list there is the element "|". */
+/* A list of node URLs that can be passed to redlock_client_new() or redlock_blocking_open(). If
+ * there is an old and a new list, the element "|" separates them. */
 struct redlock_nodes {
-	size_t count;		 /* Number of URLs, and of the "|". */
-	const char *const *urls; /* One for each node. They may have passwords. */
+	/* The number of elements in urls, including any "|". */
+	size_t count;
+	/* The URL of each node. The URLs may contain passwords. */
+	const char *const *urls;
 };
 
 /**
- * Read the URLs of the nodes from the file @path or, if @path is NULL, from the environment
- * variable REDLOCK_NODES. For a program that asks the same nodes as all others on the machine,
- * redlock_settings_read() is better: it knows the key format and the longest TTL, too.
+ * Reads a list of node URLs from a file or from the environment.
  *
- * URLs are separated by commas, blanks, quotes or line ends, or stand in a JSON list. What follows
- * "#" on a line is a comment. The list may begin with REDLOCK_NODES=, as "redlock cluster start"
- * prints it. Anything else in the text is an error, since a client must not leave out a node that
- * other clients ask. This is stricter than the tool, which skips other variables of an environment
- * file and other members of a JSON object.
+ * The function reads the file @path or, if @path is NULL, the environment variable REDLOCK_NODES. A
+ * program that should use the same nodes as all other programs on the machine is better served by
+ * redlock_settings_read(), which also provides the key format and the maximum TTL.
  *
- * Two lists, an old and a new one, have a "|" between them. It becomes an element of the array, and
- * counts in @nodes->count, but not for REDLOCK_NODES_MAX. So the array has up to one element more.
+ * The URLs are separated by commas, spaces, quotes or newlines, or are given as a JSON array. A "#"
+ * starts a comment that extends to the end of the line. The list may begin with REDLOCK_NODES=, as
+ * in the output of "redlock cluster start". Any other text is an error, because a client must never
+ * omit a node that other clients use. In this respect the function is stricter than the redlock
+ * command, which skips other variables in an environment file and other members of a JSON object.
  *
- * Returns 0 and sets *@nodes, which the program frees by free(); or one of these, and @error,
- * unless it is NULL, says why:
+ * An old and a new list are separated by "|". The separator becomes an element of the array and is
+ * included in @nodes->count, but it does not count toward REDLOCK_NODES_MAX, so the array can be
+ * one element longer than that limit.
  *
- *   REDLOCK_EINVAL  The variable is not set, the file cannot be read, the text is no list of URLs,
- *                   or it has more than REDLOCK_NODES_MAX.
- *   REDLOCK_ENOMEM  Out of memory.
+ * On success, the function returns 0 and stores the list in *@nodes. The caller must free the list
+ * with free(). On failure, it stores an explanation in @error, unless that is NULL, and returns one
+ * of the following errors:
+ *
+ *   REDLOCK_EINVAL  The variable is not set, the file cannot be read, the text is not a list of
+ *                   URLs, or the list has more than REDLOCK_NODES_MAX nodes.
+ *   REDLOCK_ENOMEM  Memory could not be allocated.
  */
 REDLOCK_API int redlock_nodes_read(struct redlock_nodes **nodes, const char *path,
 				   struct redlock_error *error);
 
 /**
- * Read the URLs of the nodes from @text, such as "redis://a,redis://b". The format is that of
- * REDLOCK_NODES. See redlock_nodes_read().
+ * Parses a list of node URLs from a string.
  *
- * Returns 0 and sets *@nodes, which the program frees by free(); or one of these, and @error,
- * unless it is NULL, says why:
+ * @text has the same format as REDLOCK_NODES, for example "redis://a,redis://b". See
+ * redlock_nodes_read() for the details.
  *
- *   REDLOCK_EINVAL  @text is NULL or no list of URLs, or it has more than REDLOCK_NODES_MAX.
- *   REDLOCK_ENOMEM  Out of memory.
+ * On success, the function returns 0 and stores the list in *@nodes. The caller must free the list
+ * with free(). On failure, it stores an explanation in @error, unless that is NULL, and returns one
+ * of the following errors:
+ *
+ *   REDLOCK_EINVAL  @text is NULL or is not a list of URLs, or the list has more than
+ *                   REDLOCK_NODES_MAX nodes.
+ *   REDLOCK_ENOMEM  Memory could not be allocated.
  */
 REDLOCK_API int redlock_nodes_parse(struct redlock_nodes **nodes, const char *text,
 				    struct redlock_error *error);
 
-/* The settings of this machine. The library may add members at the end. */
+/* The settings of this machine, as returned by redlock_settings_read(). Later versions of the
+ * library may add members at the end. */
 struct redlock_settings {
-	size_t url_count;	 /* Number of URLs, and of the "|" between two lists of nodes. */
-	const char *const *urls; /* One for each node. They may have passwords. */
-	/* The defaults, and what the file says. Change members as you need, and pass this very
-	 * struct to redlock_client_new(): a copy may be too short. */
+	/* The number of elements in urls, including any "|" between two lists of nodes. */
+	size_t url_count;
+	/* The URL of each node. The URLs may contain passwords. */
+	const char *const *urls;
+	/* The default options, overridden by those in the settings file. You may change the
+	 * members. Pass this pointer itself to redlock_client_new(), because a copy of the
+	 * structure may be too short. */
 	struct redlock_options *options;
-	const char *file;	/* The settings file. NULL: there is none. */
-	const char *nodes_from; /* That file, or "REDLOCK_NODES". */
-	const unsigned *lines;	/* Line of each URL, and of the "|". 0: it is not from a file. */
-	/* The file has unseen-failovers = accept, so there is no need to warn of such nodes. */
+	/* The path of the settings file, or NULL if there is none. */
+	const char *file;
+	/* The source of the URLs, which is either that path or "REDLOCK_NODES". */
+	const char *nodes_from;
+	/* The line number of each element of urls, including any "|", or 0 if the element did not
+	 * come from a file. */
+	const unsigned *lines;
+	/* True if the file contains unseen-failovers = accept, in which case there is no need to
+	 * warn about nodes whose failovers may go unnoticed. */
 	bool accepts_unseen_failovers;
-	bool exposed; /* The file has a password, and every user of this machine may read it. */
-	/* One line for the log, or NULL. It names environment variables such as REDLOCK_KEY_FORMAT,
-	 * which look like settings and differ from them, but are ignored. */
+	/* True if the file contains a password and is readable by all users of the machine. */
+	bool exposed;
+	/* A one-line warning for the program's log, or NULL. It lists the environment variables,
+	 * such as REDLOCK_KEY_FORMAT, that are named like a setting and have a different value. The
+	 * library ignores such variables. */
 	const char *warning;
 };
 
 /**
- * Read the settings of this machine, as redlock_client_new() does for a program that gives it no
- * nodes. This is for programs that want to look at the settings, or to change them.
+ * Reads the settings of this machine.
  *
- * The settings stand in /etc/redlock.conf, or in the file that the environment variable
- * REDLOCK_CONFIG names: see redlock.conf(5). The environment variable REDLOCK_NODES has a list of
- * URLs, which replaces the nodes in the file; all other settings of the file stay in force.
- * Programs that run with the rights of another user, as by set-user-ID, ignore both variables.
+ * redlock_client_new() reads the same settings when it is given no nodes, so you need this function
+ * only to examine or modify them first.
  *
- * Returns 0 and sets *@settings, which the program frees by redlock_settings_free(); or one of
- * these, and @error, unless it is NULL, says why, with the file and the line:
+ * The settings are read from /etc/redlock.conf, or from the file named by the environment variable
+ * REDLOCK_CONFIG; see redlock.conf(5). If the environment variable REDLOCK_NODES contains a list of
+ * URLs, that list replaces the nodes in the file, while the file's other settings still apply.
+ * Programs that run with another user's privileges, such as set-user-ID programs, ignore both
+ * variables.
  *
- *   REDLOCK_EINVAL  The file cannot be read, or a line of it cannot be understood; nothing is
- *                   skipped. Or neither the file nor the variable names a node.
- *   REDLOCK_ENOMEM  Out of memory.
+ * On success, the function returns 0 and stores the settings in *@settings. The caller must free
+ * them with redlock_settings_free(). On failure, it stores an explanation with the file name and
+ * line number in @error, unless that is NULL, and returns one of the following errors:
+ *
+ *   REDLOCK_EINVAL  The file cannot be read or contains an invalid line, or neither the file nor
+ *                   the variable specifies a node. Invalid lines are never skipped.
+ *   REDLOCK_ENOMEM  Memory could not be allocated.
  */
 #define redlock_settings_read(settings, error)                                                     \
 	redlock_settings_read_sized((settings), sizeof(struct redlock_options), (error))
 REDLOCK_API int redlock_settings_read_sized(struct redlock_settings **settings, size_t options_size,
 					    struct redlock_error *error);
 
-/** Free settings, and overwrite the passwords in them. NULL is fine. */
+/**
+ * Frees the settings, after overwriting any passwords in them. If @settings is NULL, the function
+ * does nothing.
+ */
 REDLOCK_API void redlock_settings_free(struct redlock_settings *settings);
 
 /**
- * Make a client for the @url_count nodes in @urls, and start to connect to them. The client keeps
- * @loop alive until redlock_client_close(). @options may be NULL for the defaults. @error may be
- * NULL; otherwise it gets the reason of a failure in words. All arguments are copied.
+ * Creates a client and starts connecting to its nodes.
  *
- * If @url_count is 0, the client has the nodes and the options that redlock_settings_read() finds
- * on this machine, so that all programs of the machine agree. An option that differs from its
- * default in @options overrides that of the settings. With nodes in @urls, neither the settings
- * file nor REDLOCK_NODES is read.
+ * @urls is an array of @url_count node URLs. @options may be NULL to use the defaults. Unless
+ * @error is NULL, it receives an explanation of any failure. All arguments are copied. The client
+ * keeps @loop alive until it is closed with redlock_client_close().
  *
- * URLs of nodes:
+ * If @url_count is 0, the client uses the nodes and options that redlock_settings_read() finds, so
+ * that all programs on the machine share one configuration. Any member of @options that differs
+ * from its default overrides the corresponding setting. If @url_count is not 0, neither the
+ * settings file nor REDLOCK_NODES is read.
+ *
+ * A URL has one of the following forms:
  *
  *   redis://[user[:password]@]host[:port][/db]
- *                          IPv6 addresses need brackets; reserved characters are percent-encoded.
- *                          valkey:// is the same.
- *   rediss://...           With TLS 1.2 or newer, or what the machine's policy asks for. The
- *                          server's certificate must be valid, and for that host. valkeys:// is
- *                          the same.
- *   unix:///path[?db=n]    A local socket.
+ *                        A TCP connection. Enclose IPv6 addresses in brackets, and percent-encode
+ *                        reserved characters. The scheme valkey:// is a synonym.
+ *   rediss://...         The same, but with TLS 1.2 or later, or the version that the machine's
+ *                        policy requires. The server's certificate must be valid and must match the
+ *                        host. The scheme valkeys:// is a synonym.
+ *   unix:///path[?db=n]  A Unix domain socket.
  *
- * Two lists of nodes, an old and a new one, have the element "|" between them. A lock then needs a
- * majority of each. See redlock_client_set_nodes(), and "Change the list of nodes" in the manual
- * for operators.
+ * To specify an old and a new list of nodes, separate them with the element "|". A lock then needs
+ * a majority of each list. See redlock_client_set_nodes(), and the procedure for changing servers
+ * in docs/operations.md.
  *
- * The library looks up host names on threads of its own, at most one for each node. A name that DNS
- * does not answer holds up its own node only.
+ * The library resolves host names on its own threads, using at most one thread per node. A DNS
+ * lookup that hangs therefore delays only the node concerned.
  *
- * Only the URL turns TLS on. If TLS files are set and no node has a rediss:// URL, the client is
- * created all the same, with a warning. There is also a warning if an environment variable is named
- * like a setting, such as REDLOCK_KEY_FORMAT, and differs from the client's option: such variables
- * are ignored. Warnings go to the trace, and as one line to @error, with the status 0. After any
- * other success its text is "ok".
+ * If ttl_ms has its default value and max_ttl_ms is lower, the TTL is reduced to max_ttl_ms.
  *
- * If ttl_ms has its default and max_ttl_ms is lower, the TTL is lowered to max_ttl_ms.
+ * The function succeeds with a warning in two cases. The first is that TLS files are set although
+ * no node has a rediss:// URL; only the URL enables TLS. The second is that an environment variable
+ * named like a setting, such as REDLOCK_KEY_FORMAT, differs from the client's option; such
+ * variables are ignored. Warnings are sent to the trace callback, and are also stored in @error as
+ * one line with the status 0. After a success without warnings, the text in @error is "ok".
  *
- * Returns 0 and sets *@client, or:
+ * On success, the function returns 0 and stores the client in *@client. Otherwise it returns one of
+ * the following errors:
  *
- *   REDLOCK_EINVAL        A URL or an option is wrong, a TLS file cannot be used, a node is listed
- *                         twice, or there are more than REDLOCK_NODES_MAX. Or @url_count is 0, and
- *                         redlock_settings_read() fails.
- *   REDLOCK_EUNSUPPORTED  A URL begins with rediss://, and OpenSSL is not available.
- *   REDLOCK_ENOMEM        Out of memory.
- *   REDLOCK_EENTROPY      The system has no random bytes.
+ *   REDLOCK_EINVAL        A URL or option is invalid, a TLS file cannot be used, a node is listed
+ *                         twice, or there are more than REDLOCK_NODES_MAX nodes. This error is also
+ *                         returned if @url_count is 0 and redlock_settings_read() fails.
+ *   REDLOCK_EUNSUPPORTED  A URL begins with rediss://, but OpenSSL is not available.
+ *   REDLOCK_ENOMEM        Memory could not be allocated.
+ *   REDLOCK_EENTROPY      The system could not supply random bytes.
  */
 REDLOCK_API int redlock_client_new(struct redlock_client **client, struct uv_loop_s *loop,
 				   const char *const *urls, size_t url_count,
@@ -758,365 +983,515 @@ REDLOCK_API int redlock_client_new(struct redlock_client **client, struct uv_loo
 				   struct redlock_error *error);
 
 /**
- * Change the nodes of @client while it runs. Locks that are held stay held, and locks that wait go
- * on waiting. @urls is as for redlock_client_new(); if @url_count is 0, the client reads the nodes
- * of this machine's settings again. Options stay as they are, except that nodes from the settings
- * get their credentials files from there too, if each has its own and the program gave none.
+ * Changes the nodes of a running client.
  *
- * The client connects to the new nodes, and keeps using its present lists until two things are
- * true. First, a majority of each new list can vote; a new server does not vote in its first 61 s.
- * Second, every lease of this client that could not be seen with the new lists alone has been
- * renewed or has ended. Then @cb, which may be NULL, gets the status 0.
+ * Locks that are held remain held, and locks that are waiting continue to wait. @urls has the same
+ * format as for redlock_client_new(). If @url_count is 0, the client rereads the nodes from the
+ * settings of this machine. The client's options do not change, with one exception: if the nodes
+ * come from settings that specify a credentials file for each node, the client adopts those files
+ * too, unless the program supplied its own.
  *
- * To change all servers, give every client first "old | new", and later "new" alone; never "new" to
- * a client while another one still has "old". A list that shares no majority with the present one
- * is refused.
+ * The client connects to the new nodes, but keeps using its current lists until two conditions are
+ * met. First, a majority of each new list must be able to vote, which the restart guard delays by
+ * 61 seconds, by default, on a new server. Second, every lease of this client that could be
+ * overlooked by a client with only the new lists must have been renewed or be no longer held. The
+ * client then switches lists and calls @cb, which may be NULL, with the status 0.
  *
- * Returns 0 if started. Otherwise nothing has changed, @cb is never called, and @error, unless it
- * is NULL, says why:
+ * To replace all servers, first give every client both lists ("old | new"), and later only the new
+ * one. Never give a client only the new list while another client still has only the old one. The
+ * function rejects a list that shares no majority with the current one.
  *
- *   REDLOCK_EINVAL        As for redlock_client_new(). Or the new lists share no majority with the
- *                         present ones, there are more than 8 new nodes at once, a new node needs
- *                         TLS and the client was made for nodes without it, or each node has a
- *                         credentials file of its own that is not from the settings, or @urls is
- *                         given to a client with such files.
- *   REDLOCK_EUNSUPPORTED  A URL begins with rediss://, and the library was built without OpenSSL.
+ * Returns 0 if the change was started. Otherwise nothing changes, @cb is never called, an
+ * explanation is stored in @error unless that is NULL, and the function returns one of the
+ * following errors:
+ *
+ *   REDLOCK_EINVAL        The URLs are invalid for one of the reasons given for
+ *                         redlock_client_new(), the new lists share no majority with the current
+ *                         ones, more than 8 nodes are added at a time, or a new node needs TLS but
+ *                         the client was created without TLS nodes. This error is also returned if
+ *                         the client has a credentials file for each node, unless both those files
+ *                         and the new nodes come from the settings.
+ *   REDLOCK_EUNSUPPORTED  A URL begins with rediss://, but the library was built without OpenSSL.
  *   REDLOCK_ECLOSED       The client is closing.
- *   REDLOCK_ENOMEM        Out of memory.
+ *   REDLOCK_ENOMEM        Memory could not be allocated.
  *
- * @cb gets the status 0, or:
+ * @cb receives the status 0 on success, or one of the following errors:
  *
- *   REDLOCK_ECANCELED  Another call of this function has replaced this one.
+ *   REDLOCK_ECANCELED  A later call to this function superseded this one.
  *   REDLOCK_ECLOSED    redlock_client_close() was called.
  */
 REDLOCK_API int redlock_client_set_nodes(struct redlock_client *client, const char *const *urls,
 					 size_t url_count, redlock_quorum_cb cb, void *data,
 					 struct redlock_error *error);
 
-/* Called when a client is closed. @status is 0, and @unused NULL. @client is still there, but the
- * program must not use it after this callback. */
+/* The callback that is called when a client has been closed. @status is 0 and @unused is NULL.
+ * @client still exists during the call, but the program must not use it afterward.
+ * redlock_client_drain() takes a callback of the same type, but leaves the client open. */
 typedef void (*redlock_close_cb)(struct redlock_client *client, int status, const void *unused,
 				 void *data);
 
 /**
- * Close a client, and end all its leases. So stop what the locks protect before you call this:
- * redlock_lock_held() is false from now on, and on_lost comes with REDLOCK_ECLOSED for each lease
- * that was not released. Pending operations end with REDLOCK_ECLOSED, too.
+ * Closes a client and releases all of its leases.
  *
- * The client releases its locks on the nodes in the background, for one node timeout at most. Keep
- * the loop running until @cb has been called: nothing is released otherwise, and each lock stays
- * held until its TTL is over. @cb may be NULL; then uv_run() returns when the client is closed and
- * nothing else keeps the loop alive.
+ * Stop the work that the locks protect before you call this function. redlock_lock_held() returns
+ * false from the moment of the call, and on_lost is called with REDLOCK_ECLOSED for each lease that
+ * the program had not released. Pending operations also complete with REDLOCK_ECLOSED.
  *
- * Free the locks with redlock_lock_free(), before or after.
+ * The client releases its locks on the nodes in the background, which takes at most one node
+ * timeout. Keep the loop running until @cb has been called. Otherwise nothing is released, and each
+ * lock remains taken until its TTL expires. @cb may be NULL, in which case you can wait for
+ * uv_run() to return, as it does once the client is closed and nothing else keeps the loop alive.
  *
- * Returns 0, or:
+ * You must still free each lock with redlock_lock_free(), either before or after closing the
+ * client.
+ *
+ * Returns 0 on success, or one of the following errors:
  *
  *   REDLOCK_EINVAL   @client is NULL.
- *   REDLOCK_ECLOSED  The client is closing already.
- *   REDLOCK_ETHREAD  Called on another thread than that of the loop.
- *   REDLOCK_EFORKED  Called in a forked child. The child must not use the client after this, and
- *                    @cb is not called.
+ *   REDLOCK_ECLOSED  The client is already closing.
+ *   REDLOCK_ETHREAD  The function was called from a thread other than the loop's.
+ *   REDLOCK_EFORKED  The function was called in a forked child. @cb is not called, and the child
+ *                    must not use the client again.
  */
 REDLOCK_API int redlock_client_close(struct redlock_client *client, redlock_close_cb cb,
 				     void *data);
 
 /**
- * Let the program finish the work for which it holds locks, before it closes the client. From now
- * on the client acquires nothing: redlock_acquire() returns REDLOCK_ECLOSED, and waits end with the
- * same error. Nor does the client continue the lease of another process. Locks that are held are
- * renewed, extended and released as before.
+ * Stops a client from acquiring locks, and notifies the program when none is held.
  *
- * @cb is called when no lock is held any more, and may call redlock_client_close(). A program that
- * cannot wait any longer may close the client before that.
+ * Use this function for a graceful shutdown, in which the program finishes the work that its locks
+ * protect before it closes the client. After the call, redlock_acquire() returns REDLOCK_ECLOSED,
+ * pending waits fail with the same error, and the client does not take over leases from other
+ * processes. Locks that are already held can be renewed, extended and released as usual.
  *
- * Returns 0 if started. Otherwise @cb is never called:
+ * @cb is called once no lock is held, and may call redlock_client_close(). A program that cannot
+ * wait that long may close the client earlier.
+ *
+ * Returns 0 if the operation was started. Otherwise @cb is never called, and the function returns
+ * one of the following errors:
  *
  *   REDLOCK_EINVAL   @client or @cb is NULL.
- *   REDLOCK_ENOMEM   Out of memory.
- *   REDLOCK_ECLOSED  The client is closing. Also a status of @cb.
+ *   REDLOCK_ENOMEM   Memory could not be allocated.
+ *   REDLOCK_ECLOSED  The client is closing. @cb can also receive this status.
  */
 REDLOCK_API int redlock_client_drain(struct redlock_client *client, redlock_close_cb cb,
 				     void *data);
 
-/** Let uv_run() return while the client is idle, as uv_unref() does for a handle: an idle client
- * holds no lock, and has no operation under way. A node that hangs delays this by one node timeout
- * at most. The program still has to close the client, and run the loop for that, before it closes
- * the loop. NULL is fine. */
+/**
+ * Allows uv_run() to return while the client is idle.
+ *
+ * This is the equivalent of uv_unref() for a client. A client is idle when it holds no lock and has
+ * no operation in progress. A node that hangs delays the return of uv_run() by at most one node
+ * timeout.
+ *
+ * Before it closes the loop, the program must still close the client and run the loop until the
+ * client is closed. If @client is NULL, the function does nothing.
+ */
 REDLOCK_API void redlock_client_unref(struct redlock_client *client);
 
-/* ---- redlock_inspect(3): ask the nodes how they are, and which owner holds a lock ------------ */
+/* ---- redlock_inspect(3): query the state of the nodes and the owner of a lock ---------------- */
 
-/* State of the connection to a node. */
+/* The state of the connection to a node. */
 enum redlock_node_state {
-	REDLOCK_NODE_DOWN = 0,	 /* Not connected. The client tries again after a pause. */
-	REDLOCK_NODE_CONNECTING, /* Looking up the name, connecting, or logging in. */
-	REDLOCK_NODE_UP,	 /* Connected. The node votes, unless guard_ms is not 0. */
-	REDLOCK_NODE_SUSPECT,	 /* It has not answered within the node timeout. */
-	REDLOCK_NODE_BARRED	 /* Connected, but it cannot vote: see error. */
+	/* The node is not connected. The client will retry after a delay. */
+	REDLOCK_NODE_DOWN = 0,
+	/* The client is resolving the host name, connecting, or performing the handshake. */
+	REDLOCK_NODE_CONNECTING,
+	/* The node is connected, and votes if guard_ms is 0. */
+	REDLOCK_NODE_UP,
+	/* The node has failed to answer within the node timeout. */
+	REDLOCK_NODE_SUSPECT,
+	/* The node is connected but cannot vote. Its error gives the reason. */
+	REDLOCK_NODE_BARRED
 };
 
-/* What a node does not let its user see, so that the library cannot check it. */
+/* Flags for the information that a node hides from its user, and that the library therefore cannot
+ * check. */
 enum redlock_unseen {
-	/* INFO server: whether the node was restarted from an old copy of its data, and whether two
-	 * URLs lead to the same server. */
+	/* INFO server is unavailable, so the library cannot detect that the node was restarted from
+	 * an old copy of its data, or that two URLs lead to the same server. */
 	REDLOCK_UNSEEN_PROCESS = 1,
-	/* CONFIG GET: whether the node writes every change to disk. */
+	/* CONFIG GET is unavailable, so the library cannot check whether the node writes every
+	 * change to disk. */
 	REDLOCK_UNSEEN_DISK = 2,
-	/* INFO memory: whether the node may delete locks when its memory is full. */
+	/* INFO memory is unavailable, so the library cannot check whether the node may evict locks
+	 * when its memory is full. */
 	REDLOCK_UNSEEN_EVICTION = 4,
-	/* The clock of the node. */
+	/* The library cannot read the node's clock. */
 	REDLOCK_UNSEEN_CLOCK = 8
 };
 
-/* One node in an inspection. Unknown texts are "". */
+/* The part of an inspection that describes one node. Strings whose value is unknown are empty. */
 struct redlock_node_status {
-	const char *address;	       /* host:port, or a path. Without credentials. */
-	enum redlock_node_state state; /* State of the connection. */
-	const char *product;	       /* "redis" or "valkey". */
-	const char *version;	       /* Such as "7.0.15". */
-	const char *role;	       /* "master", "replica", or what else it states. */
-	const char *error;    /* Why the node cannot vote, or did not name the owner. Else "". */
-	uint32_t rtt_us;      /* Time until its answer to this inspection. 0: there was none. */
-	uint64_t guard_ms;    /* Time until the node votes, early or not. 0: it need not wait. */
-	bool durable;	      /* The node was seen to write every change to disk. */
-	bool answered;	      /* Whether the next five members are known. */
-	bool held;	      /* The key of the resource is there. */
-	const void *owner;    /* Owner token in the key, a secret: a client that knows the token can
-			       * release the lock. Or REDLOCK_OWNER_READERS. */
-	size_t owner_len;     /* Length of the owner token, in bytes. */
-	int64_t remaining_ms; /* Time until the key expires. -1: it never does. */
-	int32_t in_line;      /* Clients in the queue for the resource, at most 1000. -1: not known,
-			       * or no client has the right to queue. */
-	/* "standalone", "cluster" or "sentinel". This member and the next ones are as they were
-	 * when this client logged in last. */
+	/* The node's host:port or socket path, without credentials. */
+	const char *address;
+	/* The state of the connection. */
+	enum redlock_node_state state;
+	/* The server software, which is "redis" or "valkey". */
+	const char *product;
+	/* The server's version, such as "7.0.15". */
+	const char *version;
+	/* The role that the server reports, such as "master" or "replica". */
+	const char *role;
+	/* The reason why the node cannot vote or did not report the owner, or an empty string. */
+	const char *error;
+	/* The round-trip time of this inspection in microseconds, or 0 if the node did not
+	 * answer. */
+	uint32_t rtt_us;
+	/* The time until the node can vote, whether early or after its restart guard, or 0 if it
+	 * does not have to wait. */
+	uint64_t guard_ms;
+	/* True if the node is known to write every change to disk. */
+	bool durable;
+	/* True if the next five members, from held to in_line, are known. */
+	bool answered;
+	/* True if the resource's key exists on this node. */
+	bool held;
+	/* The owner token that is stored in the key, or REDLOCK_OWNER_READERS. Keep the token
+	 * secret, because any client that knows it can release the lock. */
+	const void *owner;
+	/* The length of the owner token, in bytes. */
+	size_t owner_len;
+	/* The time until the key expires, or -1 if it never does. */
+	int64_t remaining_ms;
+	/* The number of clients in the queue for the resource, up to 1000. It is -1 if the number
+	 * is unknown, or if no client has permission to queue. */
+	int32_t in_line;
+	/* The server's mode, which is "standalone", "cluster" or "sentinel". This member and the
+	 * following ones date from the client's most recent handshake with the node. */
 	const char *mode;
-	const char *eviction;	/* Its maxmemory-policy, such as "noeviction". */
-	int64_t clock_ahead_ms; /* How far its wall clock is ahead of the clock here. See unseen. */
-	unsigned same_as;	/* Number of the node in the list, counted from 1, that is the same
-				 * server. 0: none. */
-	unsigned unseen;	/* Sum of enum redlock_unseen. 0 while the node is not connected. */
-	const char *lacks; /* Rights that the node said its user lacks, since the log-in, in the
-			    * words of ACL SETUSER, such as "+info +config|get". */
+	/* The server's maxmemory-policy, such as "noeviction". */
+	const char *eviction;
+	/* The amount by which the node's wall clock is ahead of the local clock. It is unknown if
+	 * unseen includes REDLOCK_UNSEEN_CLOCK. */
+	int64_t clock_ahead_ms;
+	/* The position in the list, counting from 1, of another node that is the same server, or 0
+	 * if there is none. */
+	unsigned same_as;
+	/* A bitwise OR of enum redlock_unseen flags. It is 0 while the node is not connected. */
+	unsigned unseen;
+	/* The permissions that the node has denied to its user since the handshake, in the syntax
+	 * of ACL SETUSER, such as "+info +config|get". */
+	const char *lacks;
 };
 
-/* What the nodes answered. Valid only while the callback runs. */
+/* The result of redlock_inspect(). It is valid only until the callback returns. */
 struct redlock_inspection {
-	size_t node_count;			 /* Number of nodes. */
-	size_t quorum;				 /* How many of them have to agree. */
-	const struct redlock_node_status *nodes; /* One for each node. */
-	/* For each node, whether it grants locks now. A node that is connected may still refuse: it
-	 * is new, its memory is full, or a right is missing. Its error says why. */
+	/* The number of nodes. */
+	size_t node_count;
+	/* The number of nodes that must agree. */
+	size_t quorum;
+	/* An array with one element for each node. */
+	const struct redlock_node_status *nodes;
+	/* An array that indicates, for each node, whether it currently grants locks. Even a
+	 * connected node may refuse them, for example because it is new, its memory is full, or its
+	 * user lacks a permission. The node's error gives the reason. */
 	const bool *can_vote;
-	size_t voters; /* How many can vote. Less than a quorum: this client gets no lock. */
-	/* With two lists of nodes, it gets no lock if either list lacks its quorum. */
-	size_t list_count;		  /* 1 or 2. */
-	const struct redlock_list *lists; /* The old one, then the new one. */
-	const char *mismatch;		  /* As in redlock_report(3). */
-	/* Who has the lock on the resource, as redlock_peek() would report it from these answers.
-	 * NULL if no resource was given, or the answers do not settle it. */
+	/* The number of nodes that can vote. This client cannot acquire a lock if the number is
+	 * less than the quorum or, with two lists of nodes, if either list lacks its own quorum. */
+	size_t voters;
+	/* The number of lists of nodes, which is 1 or 2. */
+	size_t list_count;
+	/* The lists of nodes. If there are two, the old list comes first. */
+	const struct redlock_list *lists;
+	/* The conflicting settings of other clients, as described in redlock_report(3). */
+	const char *mismatch;
+	/* The holder of the lock on the resource, as redlock_peek() would report it from the same
+	 * answers. It is NULL if no resource was given, or if the answers are inconclusive. */
 	const struct redlock_holder *holder;
-	/* Bit i is set if nodes[i] has the holder's key or, without a holder, that of the owner
-	 * with the most keys. */
+	/* A bit mask in which bit i is set if nodes[i] has the holder's key. If there is no holder,
+	 * the mask refers to the owner that has keys on the most nodes. */
 	uint32_t holder_nodes;
-	const enum redlock_node_error *error_codes; /* For each node, the code of its error. */
+	/* An array with the error code of each node. */
+	const enum redlock_node_error *error_codes;
 };
 
-/* Called when the nodes have answered. @status is 0, or REDLOCK_ECLOSED. */
+/* The callback that receives the result of redlock_inspect(). @status is 0 or REDLOCK_ECLOSED. */
 typedef void (*redlock_inspect_cb)(struct redlock_client *client, int status,
 				   const struct redlock_inspection *inspection, void *data);
 
 /**
- * Ask every node how it is, whether it would grant a lock and, unless @resource is NULL, which
- * owner holds @resource. This changes nothing on the nodes. It waits one node timeout at most,
- * and one connect timeout for nodes that are connecting; twice that if @resource seems free.
+ * Queries the state of every node, and optionally the owner of a resource.
  *
- * The answer says what is wrong with a node, and in unseen what could not be checked.
+ * The result shows whether each node would grant a lock and, if not, why. The unseen member of each
+ * node lists what could not be checked. Unless @resource is NULL, the result also shows which owner
+ * holds @resource. The inspection does not modify the nodes.
  *
- * Returns 0 if started. Otherwise @cb is never called:
+ * The operation takes at most one node timeout, plus one connect timeout for nodes that are still
+ * connecting. It can take twice as long if @resource appears to be free.
+ *
+ * Returns 0 if the operation was started. Otherwise @cb is never called, and the function returns
+ * one of the following errors:
  *
  *   REDLOCK_EINVAL   @client or @cb is NULL, or @resource is longer than 64 KiB.
- *   REDLOCK_ECLOSED  The client is closing. Also a status of @cb.
- *   REDLOCK_ENOMEM   Out of memory.
+ *   REDLOCK_ECLOSED  The client is closing. @cb can also receive this status.
+ *   REDLOCK_ENOMEM   Memory could not be allocated.
  */
 REDLOCK_API int redlock_inspect(struct redlock_client *client, const void *resource,
 				size_t resource_len, redlock_inspect_cb cb, void *data);
 
-/* The client that has a lock, or the readers. */
+/* The holder of a lock, which is either one owner or a group of readers. */
 struct redlock_holder {
-	bool held; /* A quorum has the same owner token. Else no client has the lock. */
-	/* Time until the lease ends, unless it is renewed. -1: the key never expires, or the lock
-	 * is not held. */
+	/* True if a quorum of the nodes has the same owner token. Otherwise no client holds the
+	 * lock. */
+	bool held;
+	/* The time until the lease expires unless it is renewed. It is -1 if the key never expires
+	 * or the lock is not held. */
 	int64_t remaining_ms;
-	/* The owner token, a secret: a client that knows the token can release the lock. Or
-	 * REDLOCK_OWNER_READERS. It ends with a NUL; of a longer one, set by another library, this
-	 * is the beginning. */
+	/* The NUL-terminated owner token, or REDLOCK_OWNER_READERS. A longer token, which another
+	 * library may have set, is truncated. Keep the token secret, because any client that knows
+	 * it can release the lock. */
 	char owner[REDLOCK_TOKEN_MAX + 1];
-	size_t owner_len; /* Length of the whole owner token, in bytes. */
+	/* The length of the owner token before any truncation, in bytes. */
+	size_t owner_len;
 };
 
-/* Called when it is known whether a lock is held. @holder is valid only while the callback runs. */
+/* The callback that receives the result of redlock_peek(). @holder is valid only until the callback
+ * returns. */
 typedef void (*redlock_peek_cb)(struct redlock_client *client, int status,
 				const struct redlock_holder *holder, void *data);
 
 /**
- * Ask whether any client has the lock on @resource, and for how long. This changes nothing on the
- * nodes. @cb is called as soon as the answers settle the question, so a node that hangs delays it
- * only if that node's answer decides. A lock is reported as free only after a second round of
- * answers, because a lease can move between nodes when it is renewed. The holder can change at any
- * moment: to be sure of the lock, acquire it.
+ * Checks whether any client holds the lock on @resource, and for how much longer.
  *
- * Returns 0 if started. Otherwise @cb is never called:
+ * The query does not modify the nodes. @cb is called as soon as the answers are conclusive, so a
+ * node that hangs delays the result only if its answer is decisive. A lock is reported as free only
+ * after a second round of answers, because a lease can move between nodes when it is renewed.
  *
- *   REDLOCK_EINVAL   @client, @resource or @cb is NULL, or @resource is empty or longer than 64
- *                    KiB.
+ * The holder can change at any moment, so the only way to be sure that a lock is available is to
+ * acquire it.
+ *
+ * Returns 0 if the operation was started. Otherwise @cb is never called, and the function returns
+ * one of the following errors:
+ *
+ *   REDLOCK_EINVAL   @client, @resource or @cb is NULL, or @resource is empty or longer than
+ *                    64 KiB.
  *   REDLOCK_ECLOSED  The client is closing.
- *   REDLOCK_ENOMEM   Out of memory.
+ *   REDLOCK_ENOMEM   Memory could not be allocated.
  *
- * @cb gets the status 0, or:
+ * @cb receives the status 0 on success, or one of the following errors:
  *
- *   REDLOCK_ENOQUORUM  Too few nodes answered to tell, or they do not vote yet.
+ *   REDLOCK_ENOQUORUM  The result is inconclusive, because too few nodes answered or the nodes
+ *                      cannot vote yet.
  *   REDLOCK_ECLOSED    redlock_client_close() was called.
  */
 REDLOCK_API int redlock_peek(struct redlock_client *client, const void *resource,
 			     size_t resource_len, redlock_peek_cb cb, void *data);
 
-/** Number of nodes, and how many of them make a quorum: node_count / 2 + 1. With two lists of
- * nodes, these are the number of different nodes, and of the fewest that can be a majority of each.
- * This is always a majority. Reports and inspections have the number that is needed at the moment,
- * which is larger while votes are early.
+/**
+ * Return the number of nodes and the size of the quorum, respectively.
+ *
+ * The quorum is node_count / 2 + 1. With two lists of nodes, the functions return the number of
+ * distinct nodes and the smallest number of nodes that can form a majority of both lists.
+ *
+ * redlock_client_quorum() always returns the size of a majority. The number of nodes that must
+ * currently agree is larger while the client relies on early votes, and is available in reports and
+ * inspections.
  */
 REDLOCK_API size_t redlock_client_node_count(const struct redlock_client *client);
 REDLOCK_API size_t redlock_client_quorum(const struct redlock_client *client);
 
-/** Settings of other clients that conflict with those of this client, as mismatch in
- * redlock_report(3): "" if no conflict is known. A program that runs for long can ask from time to
- * time: this asks no node. Valid until the loop runs again. "" for NULL. */
+/**
+ * Returns a description of the other clients' settings that conflict with this client's.
+ *
+ * The string is the same as the mismatch member described in redlock_report(3), and is valid until
+ * the loop runs again. It is empty if no conflict is known or @client is NULL. The function does
+ * not contact the nodes, so a long-running program can call it periodically.
+ */
 REDLOCK_API const char *redlock_client_mismatch(const struct redlock_client *client);
 
-/* ---- redlock_find_clients(3): which clients hold a distributed lock, or wait for it ---------- */
+/* ---- redlock_find_clients(3): list the clients that hold or wait for a distributed lock ------ */
 
-/* What a client has to do with a resource. The values never change. */
+/* The relationship of a client to a resource. The values never change. */
 enum redlock_role {
-	REDLOCK_ROLE_HOLDER = 0, /* It holds the lock alone. */
-	REDLOCK_ROLE_READER = 1, /* It holds the lock together with other readers. */
-	REDLOCK_ROLE_PERMIT = 2, /* It holds a permit of the semaphore of that name. */
-	REDLOCK_ROLE_WAITING = 3 /* It waits in the queue at the nodes. */
+	/* The client holds the lock exclusively. */
+	REDLOCK_ROLE_HOLDER = 0,
+	/* The client holds the lock as a reader, possibly together with other readers. */
+	REDLOCK_ROLE_READER = 1,
+	/* The client holds a permit of the semaphore with that name. */
+	REDLOCK_ROLE_PERMIT = 2,
+	/* The client is waiting in the queue on the nodes. */
+	REDLOCK_ROLE_WAITING = 3
 };
 
-/* A client that holds a lock, or waits for it. */
+/* A client that holds a lock or is waiting for it. */
 struct redlock_client_info {
-	enum redlock_role role; /* What it has to do with the resource. */
-	unsigned slot;		/* REDLOCK_ROLE_PERMIT: number of the permit, from 0 on. */
-	size_t nodes;		/* Number of nodes that report this, at least a quorum. */
-	int64_t remaining_ms; /* What is left of its lease. -1: it waits, or the key has no end. */
-	/* When it asked for the lock, in milliseconds of Unix time; -1: not known. If another
-	 * client had the lock then, it waited first, and has held the lock for a shorter time. */
+	/* The client's relationship to the resource. */
+	enum redlock_role role;
+	/* For REDLOCK_ROLE_PERMIT, the number of the permit, counting from 0. */
+	unsigned slot;
+	/* The number of nodes that report this client, which is at least a quorum. */
+	size_t nodes;
+	/* The time left on the client's lease. It is -1 if the client is waiting or the key never
+	 * expires. */
+	int64_t remaining_ms;
+	/* The time at which the client requested the lock, in milliseconds since the Unix epoch, or
+	 * -1 if it is unknown. If the client had to wait, it acquired the lock later than this. */
 	int64_t asked_ms;
-	const char *token; /* First characters of its owner token, which are no secret. */
-	uint32_t lease;	   /* The same for all resources that were locked together, as one lock. */
-	/* Where it runs. If that is not known, unknown says why, and these are "" and 0. */
+	/* The first characters of the client's owner token, which are not secret. */
+	const char *token;
+	/* An identifier of the lease. It is the same for all resources that were acquired together
+	 * as one lock. */
+	uint32_t lease;
+	/* The host on which the client runs. If the client could not be identified, host, user and
+	 * purpose are empty strings, and pid is 0. */
 	const char *host;
-	const char *user;    /* User of that host. */
-	const char *purpose; /* See the option purpose in redlock_client_new(). */
-	uint32_t pid;	     /* Process. */
-	const char *unknown; /* Else "". */
+	/* The user account under which the client runs on that host. */
+	const char *user;
+	/* The client's purpose. See the option of that name in redlock_client_new(). */
+	const char *purpose;
+	/* The client's process ID. */
+	uint32_t pid;
+	/* The reason why the client could not be identified, or an empty string if it was. */
+	const char *unknown;
 };
 
-/* The clients of one resource. Valid only while the callback runs. */
+/* The result of redlock_find_clients(). It is valid only until the callback returns. */
 struct redlock_clients {
-	size_t node_count; /* Number of nodes. */
-	size_t quorum;	   /* A majority of them, as redlock_client_quorum(). */
-	size_t answers;	   /* How many answered. Less than a quorum: nothing is known. */
-	size_t count;	   /* Length of clients. */
-	/* Holders come first, then the clients in the queue, in its order. At most 100 readers and
-	 * 100 waiting clients are listed. */
+	/* The number of nodes. */
+	size_t node_count;
+	/* The size of a majority, as returned by redlock_client_quorum(). */
+	size_t quorum;
+	/* The number of nodes that answered. If it is less than the quorum, nothing is known about
+	 * the clients. */
+	size_t answers;
+	/* The number of elements in clients. */
+	size_t count;
+	/* The holders, followed by the waiting clients in queue order. At most 100 readers and 100
+	 * waiting clients are listed. */
 	const struct redlock_client_info *const *clients;
-	size_t readers; /* Number of readers, at most 1000. */
-	size_t permits; /* Number of permits that are held. */
-	size_t waiting; /* Number of clients in the queue, at most 1000. Others may poll. */
+	/* The number of readers, up to 1000. */
+	size_t readers;
+	/* The number of permits that are held. */
+	size_t permits;
+	/* The number of clients in the queue, up to 1000. Clients that wait by polling are not
+	 * counted. */
+	size_t waiting;
 };
 
-/* Called when the nodes have answered. @status is 0, REDLOCK_ECLOSED or REDLOCK_ENOMEM. */
+/* The callback that receives the result of redlock_find_clients(). @status is 0, REDLOCK_ECLOSED or
+ * REDLOCK_ENOMEM. */
 typedef void (*redlock_clients_cb)(struct redlock_client *client, int status,
 				   const struct redlock_clients *clients, void *data);
 
 /**
- * Ask the nodes which clients hold @resource, as a lock or as a semaphore, and which wait for it.
- * This changes nothing on the nodes. It waits two node timeouts at most, and one connect timeout
- * for nodes that are connecting.
+ * Lists the clients that hold @resource, as a lock or a semaphore, and those that are waiting for
+ * it.
  *
- * An owner token identifies the client that made it, and the names of the client's connections have
- * its host, user, process and purpose. So a client is known as long as it is connected, and if the
- * user of a node has the right +client|list. A node goes through all its connections for this, so
- * use it for diagnosis, and do not poll with it.
+ * The query does not modify the nodes. It takes at most two node timeouts, plus one connect timeout
+ * for nodes that are still connecting.
  *
- * Returns 0 if started. Otherwise @cb is never called:
+ * An owner token identifies the client that generated it, and the names of that client's
+ * connections contain its host, user, process and purpose. A client can therefore be identified as
+ * long as it is connected, provided that the node's user has the permission +client|list. Each node
+ * has to scan all of its connections to answer, so use this function for diagnosis rather than for
+ * polling.
  *
- *   REDLOCK_EINVAL   @client, @resource or @cb is NULL, or @resource is empty or longer than 64
- *                    KiB.
- *   REDLOCK_ECLOSED  The client is closing. Also a status of @cb.
- *   REDLOCK_ENOMEM   Out of memory. Also a status of @cb.
+ * Returns 0 if the operation was started. Otherwise @cb is never called, and the function returns
+ * one of the following errors:
+ *
+ *   REDLOCK_EINVAL   @client, @resource or @cb is NULL, or @resource is empty or longer than
+ *                    64 KiB.
+ *   REDLOCK_ECLOSED  The client is closing. @cb can also receive this status.
+ *   REDLOCK_ENOMEM   Memory could not be allocated. @cb can also receive this status.
  */
 REDLOCK_API int redlock_find_clients(struct redlock_client *client, const void *resource,
 				     size_t resource_len, redlock_clients_cb cb, void *data);
 
-/* ---- redlock_client_stats(3): what a client and its nodes have done, in numbers -------------- */
+/* ---- redlock_client_stats(3): get statistics about a client and its nodes -------------------- */
 
-/* What a client has done since it was made. Members that end in _now are as of this moment. */
+/* The statistics of a client. Members whose names end in "_now" are current values, and the others
+ * are totals since the client was created. */
 struct redlock_stats {
-	uint64_t attempts;	    /* Votes on acquiring a lock. */
-	uint64_t grants;	    /* Leases acquired, also those that another lock handed over. */
-	uint64_t refused_held;	    /* Votes lost: another owner had the lock on too many nodes. */
-	uint64_t refused_no_quorum; /* Votes lost: too few nodes could vote. */
-	uint64_t refused_late;	  /* Votes lost: granted by a quorum, but too late to be of use. */
-	uint64_t waits_client;	  /* Acquires that waited behind another lock of this client. */
-	uint64_t waits_line;	  /* Acquires that waited in the queue at the nodes. */
-	uint64_t waits_pauses;	  /* Acquires that waited by polling. */
-	uint64_t called;	  /* Leases acquired after a notification from a node. */
-	uint64_t handed_on;	  /* Leases handed over from lock to lock of this client. */
-	uint64_t renewals;	  /* Extends that a quorum granted. */
-	uint64_t renewals_failed; /* Other extends. */
-	uint64_t releases;	  /* Leases released on the nodes. */
-	uint64_t losses;	  /* Leases that ended without a release. */
-	uint64_t locks_now;	  /* Locks that exist. */
-	uint64_t held_now;	  /* Locks that are held. */
-	uint64_t waiting_now;	  /* Locks that wait. */
-	uint64_t debts_now;	  /* Pending releases, summed over all nodes. */
+	/* The number of attempts to acquire a lock, each of which is one round of votes. */
+	uint64_t attempts;
+	/* The number of leases acquired, including those handed over by another lock. */
+	uint64_t grants;
+	/* The number of attempts that failed because another owner held the lock on too many
+	 * nodes. */
+	uint64_t refused_held;
+	/* The number of attempts that failed because too few nodes could vote. */
+	uint64_t refused_no_quorum;
+	/* The number of attempts that a quorum granted too late for the lease to be usable. */
+	uint64_t refused_late;
+	/* The number of acquires that waited behind another lock of this client. */
+	uint64_t waits_client;
+	/* The number of acquires that waited in the queue on the nodes. */
+	uint64_t waits_line;
+	/* The number of acquires that waited by polling. */
+	uint64_t waits_pauses;
+	/* The number of leases acquired after a notification from a node. */
+	uint64_t called;
+	/* The number of leases handed over between locks of this client. */
+	uint64_t handed_on;
+	/* The number of renewals that a quorum granted. */
+	uint64_t renewals;
+	/* The number of renewals that failed. */
+	uint64_t renewals_failed;
+	/* The number of leases released on the nodes. */
+	uint64_t releases;
+	/* The number of leases that expired or were lost before they were released. */
+	uint64_t losses;
+	/* The number of locks that exist. */
+	uint64_t locks_now;
+	/* The number of locks that are held. */
+	uint64_t held_now;
+	/* The number of locks that are waiting. */
+	uint64_t waiting_now;
+	/* The number of pending releases, summed over all nodes. */
+	uint64_t debts_now;
 };
 
-/* Length of rtt in redlock_node_stats. */
+/* The number of buckets in the rtt histogram of struct redlock_node_stats. */
 #define REDLOCK_RTT_BUCKETS 20
 
-/* What one node has done. A new connection does not start the numbers again. */
+/* The statistics of one node. The counters are not reset when the client reconnects. */
 struct redlock_node_stats {
-	const char *address; /* host:port, or a path. Valid as long as the client has the node. */
-	enum redlock_node_state state; /* State of the connection: see redlock_inspect(). */
-	uint64_t requests;	       /* Commands sent to it. */
-	uint64_t replies;	       /* Answers, errors included. */
-	uint64_t errors;	       /* Answers that were errors. */
-	uint64_t timeouts;	       /* Commands without an answer within the node timeout. */
-	uint64_t late_replies;	       /* Answers that came after the node timeout. */
-	uint64_t connects;	       /* Connections that logged in. */
-	uint64_t disconnects;	       /* Connections of these that ended. */
-	uint64_t in_flight_now;	       /* Commands without an answer yet. */
-	uint64_t debts_now;	       /* Pending releases: it has not confirmed them. */
-	/* Time until its restart guard is over. If can_vote_now is 1 before that, the node votes
-	 * early, and no node of its list may fail. */
+	/* The node's host:port or socket path. The string is valid as long as the node belongs to
+	 * the client. */
+	const char *address;
+	/* The state of the connection. See redlock_inspect(). */
+	enum redlock_node_state state;
+	/* The number of commands sent to the node. */
+	uint64_t requests;
+	/* The number of replies, including errors. */
+	uint64_t replies;
+	/* The number of error replies. */
+	uint64_t errors;
+	/* The number of commands that were not answered within the node timeout. */
+	uint64_t timeouts;
+	/* The number of replies that arrived after the node timeout. */
+	uint64_t late_replies;
+	/* The number of connections that completed the handshake. */
+	uint64_t connects;
+	/* The number of those connections that have since been closed or lost. */
+	uint64_t disconnects;
+	/* The number of commands that are awaiting a reply. */
+	uint64_t in_flight_now;
+	/* The number of pending releases, which are those that the node has not yet confirmed. */
+	uint64_t debts_now;
+	/* The time until the node's restart guard expires. If can_vote_now is 1 before then, the
+	 * node is voting early, and its list cannot tolerate the failure of any node. */
 	uint64_t guard_now_ms;
-	uint64_t rtt_sum_us; /* Sum of the times until its answers. */
-	/* Histogram of these times. Number i counts the answers that took less than 64 << i
-	 * microseconds, but not less than the limit before. The last number counts all others. */
+	/* The sum of all round-trip times, in microseconds. */
+	uint64_t rtt_sum_us;
+	/* A histogram of the round-trip times. Bucket i counts the replies that took less than 64
+	 * << i microseconds and do not fall into an earlier bucket. The last bucket counts all
+	 * remaining replies. */
 	uint64_t rtt[REDLOCK_RTT_BUCKETS];
-	/* 1: the node could vote when it was last asked, for a lock or by redlock_inspect(). */
+	/* 1 if the node could vote the last time that a lock or redlock_inspect() sent it a
+	 * request, and 0 otherwise. */
 	uint64_t can_vote_now;
 };
 
 /**
- * Get the numbers of a client, or of its node number @node, counted from 0. The time that this
- * takes grows with the number of locks. Members that the library is too old to know are 0.
+ * Get the statistics of a client or of one of its nodes, respectively.
  *
- * Returns 0, or:
+ * The result is stored in @stats. @node is the index of the node, counting from 0. If the library
+ * is older than the program's header, members that it does not know are set to 0. The cost of a
+ * call grows with the number of locks.
+ *
+ * Both return 0 on success, or the following error:
  *
  *   REDLOCK_EINVAL  An argument is NULL, or there is no such node.
  */
@@ -1130,231 +1505,277 @@ REDLOCK_API int redlock_client_node_stats_sized(const struct redlock_client *cli
 						struct redlock_node_stats *stats, size_t size);
 
 /**
- * Write all numbers as text for Prometheus (exposition format 0.0.4). Each line gets the label
- * client="@label", unless @label is NULL.
+ * Formats all statistics in the Prometheus text exposition format, version 0.0.4.
  *
- * Like snprintf(), it returns the length of the whole text, and writes as much as fits into @text,
- * with a NUL at the end. Call it with @size 0 to ask for the length.
+ * Unless @label is NULL, each sample has a label named client with that value.
  *
- * Two metrics say how a node is:
+ * Like snprintf(), the function writes as much as fits into the @size bytes at @text, adds a
+ * terminating NUL, and returns the length of the complete text. To find out how long the text is,
+ * call it with a @size of 0.
  *
- *   redlock_node_can_vote  The same as can_vote_now: whether the node could vote when it was last
- *                          asked, for a lock or by redlock_inspect(). Use this one for alarms. A
- *                          program that rarely acquires locks should call redlock_inspect() before
- *                          it exports its numbers.
- *   redlock_node_up        Only that the node is connected, answers, and is not waiting after a
- *                          restart. It may still refuse locks.
+ * Two metrics describe the health of a node:
+ *
+ *   redlock_node_can_vote  Whether the node could vote the last time that a lock or
+ *                          redlock_inspect() sent it a request, as in can_vote_now. Use this metric
+ *                          for alerts. A program that rarely acquires locks should call
+ *                          redlock_inspect() before it exports its statistics.
+ *   redlock_node_up        Whether the node is connected, is answering, and is not waiting after a
+ *                          restart. A node that is up may still refuse locks.
  */
 REDLOCK_API size_t redlock_client_stats_text(const struct redlock_client *client, const char *label,
 					     char *text, size_t size);
 
-/* ---- redlock_lock_new(3): a distributed lock ------------------------------------------------- */
+/* ---- redlock_lock_new(3): create and free a distributed lock --------------------------------- */
 
-/* Options of a lock. Call redlock_lock_options_init(), then change what you need. */
+/* The options of a lock. Initialize the structure with redlock_lock_options_init(), then change the
+ * members that you need. All times are in milliseconds. */
 struct redlock_lock_options {
-	/* Leave this to redlock_lock_options_init(). */
+	/* The size of the structure, which redlock_lock_options_init() sets. Do not change it. */
 	size_t size;
-	/* Length of a lease, in milliseconds. Default 0: that of the client. */
+	/* The duration of a lease. Default: 0, which selects the client's TTL. */
 	uint32_t ttl_ms;
-	/* on_at_risk comes when less than this is left of the lease. Default 0: a third of it. */
+	/* The remaining validity below which on_at_risk is called. Default: 0, which selects one
+	 * third of the TTL. */
 	uint32_t at_risk_ms;
-	/* The lease ends after this time, however often it is renewed. Default 0: no limit. */
+	/* The maximum time for which the lock is held. The lease expires after this time, no matter
+	 * how often it is renewed. Default: 0, which means no limit. */
 	uint64_t max_hold_ms;
-	/* Renew the lease after each third of its TTL, until it is released. Default false. */
+	/* Renews the lease automatically, every third of its TTL, until it is released.
+	 * Default: false. */
 	bool auto_renew;
-	/* Get a fencing token with each lease: see redlock_lock_fence(). Default false. */
+	/* Obtains a fencing token with each lease; see redlock_lock_fence(). Default: false. */
 	bool fence;
-	/* An owner token of your own, in place of random ones: see redlock_lock_new(). It is
-	 * copied. Default NULL. */
+	/* A caller-supplied owner token to use instead of random ones; see redlock_lock_new(). The
+	 * token is copied. Default: NULL. */
 	const void *token;
-	/* Length of token: 1 to REDLOCK_TOKEN_MAX bytes. */
+	/* The length of the token, from 1 to REDLOCK_TOKEN_MAX bytes. */
 	size_t token_len;
-	/* The end of the lease is near and it was not renewed, or the lease is lost and on_lost
-	 * comes next. The status is 0. The report has the validity_ms that is left, and the reason.
-	 */
+	/* A callback that is called when the lease is about to expire without having been renewed,
+	 * or when it is already lost and on_lost is about to be called. The status is always 0. In
+	 * the report, validity_ms is the time that remains, and reason explains why the lease was
+	 * not renewed. Default: NULL. */
 	redlock_lock_cb on_at_risk;
-	/* The lease has ended, and the program had not released it. The status is REDLOCK_EEXPIRED
-	 * if its time was over, REDLOCK_ELOST if a renewal found that another client may have had
-	 * the lock, and REDLOCK_ECLOSED after redlock_client_close(). */
+	/* A callback that is called when the program loses a lease that it has not released. The
+	 * status is REDLOCK_EEXPIRED if the lease expired, REDLOCK_ELOST if a renewal found that
+	 * another client may have held the lock, and REDLOCK_ECLOSED after redlock_client_close().
+	 * Default: NULL. */
 	redlock_lock_cb on_lost;
-	/* Passed to on_at_risk, on_lost and on_waiting. */
+	/* A pointer that is passed to on_at_risk, on_lost and on_waiting. */
 	void *data;
-	/* A reader holds the lock together with other readers, but never together with a writer,
-	 * that is a lock without this option. Not with fence, nor with node_may_change of the
-	 * client. Default false. */
+	/* Makes the lock a reader. Several readers can hold the lock at the same time, but never
+	 * together with a writer, which is any lock without this option. It cannot be combined with
+	 * fence, or with the client's node_may_change. Default: false. */
 	bool shared;
-	/* Says once a second what redlock_acquire() waits for: see there. Default NULL. */
+	/* A callback that reports, once a second, why redlock_acquire() is still waiting. See that
+	 * function for the details. Default: NULL. */
 	redlock_lock_cb on_waiting;
-	/* If redlock_lock_new() fails, its status and the reason in words, such as "ttl_ms: 90000
-	 * is above the client's max_ttl_ms, 60000 ms", are written here before it returns. Default
-	 * NULL. */
+	/* If redlock_lock_new() fails, it stores the error code and an explanation here before it
+	 * returns, such as "ttl_ms: 90000 is above the client's max_ttl_ms, 60000 ms".
+	 * Default: NULL. */
 	struct redlock_error *error;
-	/* For redlock_mutex_new() only: any number of threads may use the mutex, each as if it had
-	 * one of its own. Not with a token. Default false. */
+	/* Allows any number of threads to share a mutex, which then behaves as if each thread had
+	 * its own. This option is valid only for redlock_mutex_new(), and cannot be combined with
+	 * token. Default: false. */
 	bool per_thread;
-	/* For work that only one of several machines is to do: the wait of redlock_acquire() ends
-	 * with REDLOCK_EHELD once another owner has had the lock on a quorum of nodes for a node
-	 * timeout. Allow a wait of several seconds, and treat every other failure as an error. The
-	 * wait goes on while clients split the votes, and while too few nodes can vote. It ends
-	 * with REDLOCK_ENOQUORUM if another owner may have held the lock meanwhile, since the work
-	 * may be done already. Readers are no such owner. Of several resources, the first one
-	 * decides. The nodes tell the owner only to a user that may run scripts. Default false. */
+	/* Makes redlock_acquire() stop waiting and fail with REDLOCK_EHELD once another owner has
+	 * held the lock on a quorum of the nodes for one node timeout. Use this for work that only
+	 * one of several machines should do. Allow a wait of several seconds, and treat every other
+	 * failure as an error. The wait continues while competing clients split the votes, and
+	 * while too few nodes can vote. It fails with REDLOCK_ENOQUORUM if another owner may have
+	 * held the lock in the meantime, because the work may already have been done. Readers do
+	 * not count as another owner, and for a lock on several resources only the first resource
+	 * is considered. Identifying the owner requires permission to run scripts on the nodes.
+	 * Default: false. */
 	bool unless_held;
-	/* Encode the TTL in the owner token, in place of half of its random letters: for a lease
-	 * that another process continues. That process sets this option and token, and so gets the
-	 * same TTL. It uses ttl_ms if the token has no TTL, or one above max_ttl_ms. Default
-	 * false. */
+	/* Encodes the TTL in the owner token, where it replaces half of the random characters. Use
+	 * this for a lease that another process will take over. That process sets both this option
+	 * and token, and so renews the lease with the same TTL. It falls back to ttl_ms if the
+	 * token contains no TTL, or one that exceeds max_ttl_ms. Default: false. */
 	bool ttl_in_token;
-	/* How long redlock_acquire() goes on while too few nodes can vote, in milliseconds: then it
-	 * ends with REDLOCK_ENOQUORUM, though there is time left to wait for another owner. 1: it
-	 * ends at once. Default 0: no limit but that of the wait. */
+	/* The maximum time for which redlock_acquire() keeps waiting while too few nodes can vote.
+	 * After that, it fails with REDLOCK_ENOQUORUM, even if it would have waited longer for
+	 * another owner. Use 1 to fail immediately. Default: 0, which means that only the overall
+	 * wait time applies. */
 	uint64_t quorum_wait_ms;
 };
 
-/** Set all options to their defaults. */
+/** Initializes the options of a lock to their defaults. */
 #define redlock_lock_options_init(options)                                                         \
 	redlock_lock_options_init_sized((options), sizeof *(options))
 REDLOCK_API void redlock_lock_options_init_sized(struct redlock_lock_options *options, size_t size);
 
 /**
- * Make a lock for @resource, which may have any bytes, 1 byte to 64 KiB, and is copied. Its length
- * may be REDLOCK_TEXT. This asks no node: call redlock_acquire() next. @options may be NULL for the
- * defaults.
+ * Creates a lock for @resource.
  *
- * For work that may take longer than one lease, renew the lease, and stop the work at once when it
- * ends. If the work needs time to stop, begin to stop it in on_at_risk.
+ * The resource name may contain arbitrary bytes, must be between 1 byte and 64 KiB long, and is
+ * copied. For a NUL-terminated name, pass REDLOCK_TEXT as @resource_len. @options may be NULL to
+ * use the defaults. The function does not contact the nodes; call redlock_acquire() to acquire the
+ * lock.
+ *
+ * If the protected work may outlast one lease, enable automatic renewal and stop the work as soon
+ * as the lease is lost, as in the following example. If the work takes time to stop, start stopping
+ * it in on_at_risk.
  *
  *	redlock_lock_options_init(&options);
  *	options.auto_renew = true;
  *	options.on_lost = stop_the_work;
  *	status = redlock_lock_new(&lock, client, "jobs:42", REDLOCK_TEXT, &options);
  *
- * An own token lets one process continue a lease that another one acquired: redlock_extend() and
- * redlock_release() then work on a lock that was not acquired through this object. The first
- * process passes on redlock_lock_token(), and calls redlock_leave(). Two parties that are to
- * exclude each other must not have the same token. Readers cannot have one.
+ * The token option lets a process take over a lease that another process acquired. With a
+ * caller-supplied token, redlock_extend() and redlock_release() work even though the lease was not
+ * acquired through this lock object. The first process passes on the result of redlock_lock_token()
+ * and then calls redlock_leave(). Parties that must exclude each other must never use the same
+ * token. Readers cannot have a caller-supplied token.
  *
- * Readers need the right to run scripts on every node. While a writer waits in the queue, no new
- * reader gets the lock, so that readers cannot keep a writer out for ever; writers can keep a
- * reader out. A reader cannot become a writer. Do not ask for the write lock while you hold the
- * read lock: the program then waits for itself.
+ * The shared option makes the lock a reader, which requires permission to run scripts on every
+ * node. While a writer is waiting in the queue, no new reader can acquire the lock. Readers
+ * therefore cannot starve a writer, although writers can starve a reader. A reader cannot be
+ * upgraded to a writer, and a program that requests the write lock while it holds the read lock
+ * ends up waiting for itself.
  *
- * Returns 0 and sets *@lock, or one of these, and options->error says why:
+ * On success, the function returns 0 and stores the lock in *@lock. On failure, it stores an
+ * explanation in @options->error, if that is set, and returns one of the following errors:
  *
  *   REDLOCK_EINVAL        @resource is NULL, empty or too long, or its key ends in ":fence",
- *                         ":line:on" or ":readers", which are helper keys of other locks. The token
- *                         is too long, or is REDLOCK_OWNER_READERS. The TTL is above max_ttl_ms of
- *                         the client, or too short to leave any validity. Both shared and fence are
- *                         set, or per_thread is.
- *   REDLOCK_EUNSUPPORTED  The lock has an own token or is a reader, and node_may_change is set.
+ *                         ":line:on" or ":readers", which are reserved for the helper keys of other
+ *                         locks. This error is also returned if the token is too long or equals
+ *                         REDLOCK_OWNER_READERS, if the TTL exceeds the client's max_ttl_ms or is
+ *                         too short to leave any validity, if both shared and fence are set, or if
+ *                         per_thread is set.
+ *   REDLOCK_EUNSUPPORTED  The client has node_may_change set, and the lock is a reader or has a
+ *                         caller-supplied token.
  *   REDLOCK_ECLOSED       The client is closing.
- *   REDLOCK_ENOMEM        Out of memory.
+ *   REDLOCK_ENOMEM        Memory could not be allocated.
  */
 REDLOCK_API int redlock_lock_new(struct redlock_lock **lock, struct redlock_client *client,
 				 const void *resource, size_t resource_len,
 				 const struct redlock_lock_options *options);
 
-/* One of several resources. */
+/* One of the resources that are passed to redlock_lock_new_all(). */
 struct redlock_resource {
-	const void *bytes; /* Its name: any bytes. */
-	size_t len;	   /* 1 byte to 64 KiB, or REDLOCK_TEXT. */
+	/* The name of the resource, which may contain arbitrary bytes. */
+	const void *bytes;
+	/* The length of the name, from 1 byte to 64 KiB, or REDLOCK_TEXT. */
+	size_t len;
 };
 
 /**
- * Make one lock for several @resources, 1 to REDLOCK_RESOURCES_MAX of them: it is acquired for all
- * of them or for none. It excludes every other lock for one of them. The order does not matter. All
- * arguments are copied.
+ * Creates a single lock for several resources, which are acquired either all together or not at
+ * all.
  *
- * There is one lease with one owner token, and all functions work as for one resource. If the keys
- * of one resource are lost, the whole lease is lost. Each node checks, sets, extends and deletes
- * all keys in one step.
+ * @resources is an array of @count resources in any order, where @count is between 1 and
+ * REDLOCK_RESOURCES_MAX. All arguments are copied. The lock excludes every other lock on any of
+ * these resources.
  *
- * A lock for more than one resource has no fencing token and cannot be a reader. It needs the right
- * to run scripts on every node. It waits by polling, and queues only behind locks of this client
- * for the same resources: if other clients always queue for one of them, it may wait for long.
+ * The lock has one lease and one owner token, and all functions treat it like a lock on a single
+ * resource. Each node checks, sets, extends and deletes all of its keys atomically. If the keys of
+ * one resource are lost, the entire lease is lost.
  *
- * Returns 0 and sets *@lock, or:
+ * A lock on more than one resource has no fencing token, cannot be a reader, and requires
+ * permission to run scripts on every node. It waits by polling, and queues only behind locks of the
+ * same client for the same resources. It may therefore wait for a long time if other clients are
+ * constantly queueing for one of the resources.
  *
- *   REDLOCK_EINVAL        As for redlock_lock_new(), for any of the resources. Or there are none or
- *                         too many, one is listed twice, or fence or shared is set for more than
- *                         one.
- *   REDLOCK_EUNSUPPORTED  node_may_change is set, and there is more than one resource, an own
- *                         token, or a reader.
+ * On success, the function returns 0 and stores the lock in *@lock. Otherwise it returns one of the
+ * following errors:
+ *
+ *   REDLOCK_EINVAL        A resource or option is invalid for one of the reasons given for
+ *                         redlock_lock_new(), @count is out of range, a resource is listed twice,
+ *                         or fence or shared is set for more than one resource.
+ *   REDLOCK_EUNSUPPORTED  The client has node_may_change set, and the lock has more than one
+ *                         resource, has a caller-supplied token, or is a reader.
  *   REDLOCK_ECLOSED       The client is closing.
- *   REDLOCK_ENOMEM        Out of memory.
+ *   REDLOCK_ENOMEM        Memory could not be allocated.
  */
 REDLOCK_API int redlock_lock_new_all(struct redlock_lock **lock, struct redlock_client *client,
 				     const struct redlock_resource *resources, size_t count,
 				     const struct redlock_lock_options *options);
 
-/** Free a lock. NULL is fine. If it is held, it is released in the background, and on_lost does not
- * come. If an operation is pending, its callback still comes, with REDLOCK_ECANCELED, and must not
- * use the lock. */
+/**
+ * Frees a lock, and releases it if it is held.
+ *
+ * The release takes place in the background, and on_lost is not called. If an operation is pending,
+ * its callback is still called, with REDLOCK_ECANCELED, and must not use the lock. If @lock is
+ * NULL, the function does nothing.
+ */
 REDLOCK_API void redlock_lock_free(struct redlock_lock *lock);
 
-/** Name of the lock: the resource, with a NUL behind it. Several stand in the order of their bytes,
- * with ", " between them. Unless @len is NULL, *@len gets the length. Valid as long as the lock. */
+/**
+ * Returns the name of the lock's resource.
+ *
+ * For a lock on several resources, the names are sorted bytewise and separated by a comma and a
+ * space. The string is NUL-terminated, and is valid as long as the lock exists. Unless @len is
+ * NULL, the length of the string is stored in *@len.
+ */
 REDLOCK_API const char *redlock_lock_resource(const struct redlock_lock *lock, size_t *len);
 
-/** The data of the options, which on_at_risk, on_lost and on_waiting get. */
+/**
+ * Returns the data pointer that is passed to on_at_risk, on_lost and on_waiting. It is initially
+ * the data member of the lock's options.
+ */
 REDLOCK_API void *redlock_lock_data(const struct redlock_lock *lock);
 
-/** Give these callbacks other data from now on. */
+/** Sets the data pointer that is passed to on_at_risk, on_lost and on_waiting. */
 REDLOCK_API void redlock_lock_set_data(struct redlock_lock *lock, void *data);
 
 /* ---- redlock_acquire(3): acquire a distributed lock ------------------------------------------ */
 
 /**
- * Acquire the lock, and wait for it for at most @wait_ms. 0 tries once, and once more if some nodes
- * granted the lock, but too few. REDLOCK_WAIT_FOREVER waits until the lock is acquired or
- * redlock_cancel() is called.
+ * Acquires the lock, waiting up to @wait_ms milliseconds for it to become available.
  *
- * The client asks all nodes at once, and decides as soon as their answers settle the vote. If
- * another owner has the lock, the client waits in a queue at the nodes, and they notify the next
- * client when the lock is released. If too few nodes let the client queue, it polls, with random
- * pauses that grow. In any case it tries again when the other lease must be over. The first attempt
- * is always finished, even if it takes longer than @wait_ms.
+ * If @wait_ms is 0, the client makes one attempt, and a second one if the first was granted by some
+ * nodes but not by a quorum. With REDLOCK_WAIT_FOREVER, it waits until the lock is acquired or
+ * redlock_cancel() is called. The first attempt always runs to completion, even if it takes longer
+ * than @wait_ms.
  *
- * Locks of this client that wait for the same resource form a queue of their own: the first one
- * waits at the nodes, and the others follow in the order in which they began. So the wait of a lock
- * may be over before it has asked any node. The same can happen when very many locks begin to wait
- * at once, since they ask in turns. Readers do not queue: each of them polls.
+ * In each attempt, the client sends a request with a new owner token to all nodes in parallel, and
+ * decides as soon as their answers are conclusive. If another owner holds the lock, the client
+ * waits in a queue on the nodes, which notify the next client when the lock is released. If too few
+ * nodes allow the client to queue, it polls with increasing random delays instead. In either case,
+ * it also retries when the other owner's lease is due to expire.
  *
- * While the lock waits, on_waiting of its options reports why, with the answer of each node: after
- * a second, and then about once a second until @cb is called. It may call every function,
- * redlock_cancel() included. Its status is:
+ * Locks of the same client that wait for the same resource form a local queue. Only the first of
+ * them waits on the nodes, and the others follow in the order of their calls. A wait can therefore
+ * time out before the lock has contacted any node. The same can happen when a very large number of
+ * locks start waiting at the same time, because they take turns sending their requests. Readers do
+ * not queue; each of them polls.
  *
- *   REDLOCK_EHELD      Another owner has the lock: for remaining_ms at most, unless that lease is
- *                      renewed. The member ahead of the report is the number of clients before this
+ * While the lock is waiting, its on_waiting callback receives the reason, together with the answer
+ * of each node. The callback is first called after one second, and then about once a second until
+ * @cb is called. It may call any function of the library, including redlock_cancel(). Its status is
+ * one of the following:
+ *
+ *   REDLOCK_EHELD      Another owner holds the lock, for at most remaining_ms unless it renews its
+ *                      lease. The ahead member of the report is the number of clients ahead of this
  *                      one in the queue.
- *   REDLOCK_ENOQUORUM  Too few nodes can vote. The report says why, for each of them.
- *   REDLOCK_EEXPIRED   A quorum granted the lock, but too late to be of use.
- *   REDLOCK_EMISMATCH  Other clients have conflicting settings: see the options of the client.
+ *   REDLOCK_ENOQUORUM  Too few nodes can vote. The report gives the reason for each node.
+ *   REDLOCK_EEXPIRED   A quorum granted the lock, but too late for the lease to be usable.
+ *   REDLOCK_EMISMATCH  Other clients have conflicting settings. See the client's mismatch option.
  *
- * Returns 0 if started. Otherwise @cb is never called:
+ * Returns 0 if the operation was started. Otherwise @cb is never called, and the function returns
+ * one of the following errors:
  *
  *   REDLOCK_EINVAL   @lock or @cb is NULL.
- *   REDLOCK_EBUSY    The lock is held, an operation is under way, or the callback of an earlier one
- *                    has not been called yet.
+ *   REDLOCK_EBUSY    The lock is already held, an operation is in progress, or the callback of an
+ *                    earlier operation has not been called yet.
  *   REDLOCK_ECLOSED  The client is closing.
  *
- * @cb gets a redlock_report(3). Its status is 0 if the lock is held, for validity_ms of the report,
- * or:
+ * @cb receives a status and a report; see redlock_report(3). If the status is 0, the lock is held,
+ * and the report's validity_ms is the time for which the lease is valid. Otherwise the lock is not
+ * held, and the client releases it on every node that may have granted it. The possible errors are:
  *
- *   REDLOCK_EHELD      Another owner has the lock, and @wait_ms was 0 or unless_held is set.
- *   REDLOCK_ETIMEDOUT  The wait is over, and the last attempt found the lock held.
- *   REDLOCK_ENOQUORUM  Too few nodes can vote. The report says why. Other clients may still get the
- *                      lock, or hold it.
- *   REDLOCK_EEXPIRED   A quorum granted the lock, but too late to be of use.
- *   REDLOCK_EMISMATCH  Other clients have conflicting settings, and this client has
+ *   REDLOCK_EHELD      Another owner holds the lock, and either @wait_ms was 0 or unless_held is
+ *                      set.
+ *   REDLOCK_ETIMEDOUT  The wait timed out, and the last attempt found the lock held.
+ *   REDLOCK_ENOQUORUM  Too few nodes can vote, for the reasons given in the report. Other clients
+ *                      may nevertheless hold the lock or be able to acquire it.
+ *   REDLOCK_EEXPIRED   A quorum granted the lock, but too late for the lease to be usable.
+ *   REDLOCK_EMISMATCH  Other clients have conflicting settings, and this client is configured with
  *                      REDLOCK_MISMATCH_REFUSE.
  *   REDLOCK_ECANCELED  redlock_cancel() or redlock_lock_free() was called.
  *   REDLOCK_ECLOSED    redlock_client_close() was called.
- *   REDLOCK_ENOMEM     Out of memory.
- *   REDLOCK_EENTROPY   The system has no random bytes for an owner token.
- *
- * Each attempt has a new owner token. After a failure nothing is held: the client releases the lock
- * on every node that may have granted it.
+ *   REDLOCK_ENOMEM     Memory could not be allocated.
+ *   REDLOCK_EENTROPY   The system could not supply random bytes for an owner token.
  */
 REDLOCK_API int redlock_acquire(struct redlock_lock *lock, uint64_t wait_ms, redlock_lock_cb cb,
 				void *data);
@@ -1362,127 +1783,165 @@ REDLOCK_API int redlock_acquire(struct redlock_lock *lock, uint64_t wait_ms, red
 /* ---- redlock_extend(3): renew the lease of a distributed lock -------------------------------- */
 
 /**
- * Renew the lease for its full TTL. With auto_renew of redlock_lock_new() there is no need to.
+ * Renews the lease for its full TTL.
  *
- * The lease is renewed if a quorum grants it before the old lease ends. Otherwise nothing changes:
- * the old lease stays valid until its end. A lease that has ended is never renewed. A node that has
- * lost the key gets it again.
+ * You do not need to call this function if the lock was created with the auto_renew option of
+ * redlock_lock_new().
  *
- * Returns 0 if started. Otherwise @cb is never called:
+ * The renewal succeeds if a quorum grants it before the current lease expires, and it restores the
+ * key on any node that has lost it. If the renewal fails, the current lease remains valid until it
+ * expires, unless the status is REDLOCK_ELOST. A lease that has expired is never renewed.
+ *
+ * A lock with a caller-supplied token does not have to be held. If a quorum of the nodes has the
+ * key with that token, @lock takes over the lease. If such a takeover fails, the lock is not held,
+ * no key is deleted, and on_lost is not called.
+ *
+ * Returns 0 if the operation was started. Otherwise @cb is never called, and the function returns
+ * one of the following errors:
  *
  *   REDLOCK_EINVAL    @lock or @cb is NULL.
- *   REDLOCK_EEXPIRED  No lease is held, and the lock has no own token: a lease was released, or
- *                     on_lost has reported its end. Or its time is over, and on_lost comes next.
- *   REDLOCK_EBUSY     An operation is under way, or the callback of an earlier one or on_lost has
- *                     not been called yet.
+ *   REDLOCK_EEXPIRED  The lock has no caller-supplied token and holds no lease, because the lease
+ *                     was released or on_lost has reported its loss. This error is also returned if
+ *                     the lease has just expired, in which case on_lost is called next.
+ *   REDLOCK_EBUSY     An operation is in progress, or on_lost or the callback of an earlier
+ *                     operation is still due to be called.
  *   REDLOCK_ECLOSED   The client is closing.
- *   REDLOCK_ENOMEM    Out of memory.
+ *   REDLOCK_ENOMEM    Memory could not be allocated.
  *
- * @cb gets the status 0, or:
+ * @cb receives the status 0 on success, or one of the following errors:
  *
- *   REDLOCK_ENOQUORUM  Too few nodes granted it. Try again while the lease is valid.
- *   REDLOCK_ELOST      Keys of the lease were deleted on so many nodes that another client may have
- *                      the lock. It is no longer held, and on_lost comes next. The remaining keys
- *                      are deleted when the lock is released, freed or acquired again.
- *   REDLOCK_EEXPIRED   The lease ended before a quorum had granted the renewal. on_lost comes next.
- *   REDLOCK_ECANCELED  redlock_cancel(), redlock_release() or redlock_lock_free() was called.
+ *   REDLOCK_ENOQUORUM  Too few nodes granted the renewal. Try again while the lease is still valid.
+ *   REDLOCK_ELOST      The lease's key was deleted on so many nodes that another client may hold
+ *                      the lock. The lock is no longer held, and on_lost is called next. The
+ *                      remaining keys are deleted when the lock is released, freed or acquired
+ *                      again.
+ *   REDLOCK_EEXPIRED   The lease expired before a quorum granted the renewal. on_lost is called
+ *                      next.
+ *   REDLOCK_ECANCELED  redlock_cancel(), redlock_release(), redlock_leave() or redlock_lock_free()
+ *                      was called.
  *   REDLOCK_ECLOSED    redlock_client_close() was called.
- *
- * With an own token, @lock need not be held: if a quorum has the key with this token, @lock holds
- * the lease from then on. If @cb gets any status but 0, nothing is held, no key is deleted, and
- * on_lost does not come.
  */
 REDLOCK_API int redlock_extend(struct redlock_lock *lock, redlock_lock_cb cb, void *data);
 
-/* ---- redlock_release(3): release a distributed lock, leave it, or cancel an operation -------- */
+/* ---- redlock_release(3): release or pass on a distributed lock, or cancel an operation ------- */
 
 /**
- * Release the lock. redlock_lock_held() is false from now on, and on_lost does not come any more.
+ * Releases the lock.
+ *
+ * From the moment of the call, redlock_lock_held() returns false and on_lost is no longer called.
  * @cb may be NULL.
  *
- * Each node deletes the key if it still has this lock's owner token. The release is done when a
- * quorum has answered and it is clear whether the lease was still valid, after one node timeout at
- * most. The client repeats it on nodes that do not answer, until they do or the key has expired.
+ * Each node deletes the key if it still contains this lock's owner token. The operation completes
+ * when a quorum has answered and it is clear whether the lease was still valid, which takes at most
+ * one node timeout. The client keeps retrying on nodes that do not answer, until they answer or the
+ * key expires.
  *
- * If another lock of this client waits for the resource, the lease is handed over to it, and the
- * status is 0. The next lock gets a fencing token of its own if it asks for one. After hand_max
- * times (see redlock_client_new()), or one TTL, the lease is released on the nodes all the same, so
- * that other clients get their turn. Readers do not hand over.
+ * If another lock of the same client is waiting for the resource, the lease is handed over to that
+ * lock instead, and the status is 0. The next lock receives its own fencing token if it requests
+ * one. So that other clients get their turn, the lease is nevertheless released on the nodes after
+ * one TTL, or after hand_max handovers (see redlock_client_new()). Readers do not hand over their
+ * leases.
  *
- * Returns 0 if started. Otherwise @cb is never called:
+ * If the lock has a caller-supplied token, the release is sent to the nodes even if @lock holds no
+ * lease, and the function does not return REDLOCK_EEXPIRED.
+ *
+ * Returns 0 if the operation was started. Otherwise @cb is never called, and the function returns
+ * one of the following errors:
  *
  *   REDLOCK_EINVAL    @lock is NULL.
- *   REDLOCK_EEXPIRED  No lease is held: it was released before, or has ended, which on_lost has
- *                     reported or reports next. The lock needs no release.
- *   REDLOCK_EBUSY     The lock is being released, or acquired: until the callback of
- *                     redlock_acquire() has come. To stop acquiring it, call redlock_cancel().
- *   REDLOCK_ECLOSED   The client is closing, and releases the lock itself.
- *   REDLOCK_ENOMEM    Out of memory.
+ *   REDLOCK_EEXPIRED  No lease is held, so there is nothing to release. Either the lease was
+ *                     already released, or on_lost has reported its loss or is about to.
+ *   REDLOCK_EBUSY     The lock is already being released, or the callback of redlock_acquire() has
+ *                     not been called yet. To abandon an acquire, call redlock_cancel().
+ *   REDLOCK_ECLOSED   The client is closing, and will release the lock itself.
+ *   REDLOCK_ENOMEM    Memory could not be allocated.
  *
- * @cb gets the status 0, or:
+ * @cb receives the status 0 on success, or one of the following errors:
  *
- *   REDLOCK_ELOST      A quorum did not have the lease any more, so that another client may have
- *                      had the lock before this release.
- *   REDLOCK_ENOQUORUM  Too few nodes answered. The client goes on releasing the lock in the
+ *   REDLOCK_ELOST      A quorum of the nodes no longer had the lease, so another client may have
+ *                      held the lock before this release.
+ *   REDLOCK_ENOQUORUM  Too few nodes answered. The client continues to release the lock in the
  *                      background.
  *   REDLOCK_ECANCELED  redlock_lock_free() was called.
  *   REDLOCK_ECLOSED    redlock_client_close() was called.
- *
- * With an own token, the release is sent to the nodes even if @lock holds no lease, and
- * REDLOCK_EEXPIRED is not returned.
  */
 REDLOCK_API int redlock_release(struct redlock_lock *lock, redlock_lock_cb cb, void *data);
 
 /**
- * Leave the lease to another process, on purpose. The nodes keep it until its end, and this process
- * does not hold it any more: redlock_lock_held() is false from now on, on_lost does not come, and
- * neither redlock_lock_free() nor redlock_client_close() releases the lease.
+ * Gives up the lease without releasing it, so that another process can take it over.
  *
- * Pass on redlock_lock_token() first. With it as its own token, the other process calls
- * redlock_extend() to continue the lease, before it ends, or redlock_release() to release it: see
- * redlock_lock_new().
+ * The lease remains on the nodes until it expires, but this process no longer holds it. After the
+ * call, redlock_lock_held() returns false, on_lost is not called, and neither redlock_lock_free()
+ * nor redlock_client_close() releases the lease.
  *
- * Returns 0, or:
+ * Before you call this function, get the owner token with redlock_lock_token() and pass it to the
+ * other process. That process creates a lock with this token (see redlock_lock_new()). It then
+ * calls either redlock_extend() to take over the lease before it expires, or redlock_release() to
+ * release it.
+ *
+ * Returns 0 on success, or one of the following errors:
  *
  *   REDLOCK_EINVAL        @lock is NULL.
- *   REDLOCK_EEXPIRED      No lease is held: it was released, or on_lost has reported its end or
- *                         comes next.
+ *   REDLOCK_EEXPIRED      No lease is held. Either it was released, or on_lost has reported its
+ *                         loss or is about to.
  *   REDLOCK_EBUSY         The lock is being acquired or released.
- *   REDLOCK_EUNSUPPORTED  The lock is a reader, which cannot have an own token.
- *   REDLOCK_ECLOSED       The client is closing, and releases the lock.
+ *   REDLOCK_EUNSUPPORTED  The lock is a reader. Its lease cannot be taken over, because readers
+ *                         cannot have a caller-supplied token.
+ *   REDLOCK_ECLOSED       The client is closing, and will release the lock.
  */
 REDLOCK_API int redlock_leave(struct redlock_lock *lock);
 
 /**
- * Cancel a redlock_acquire() or redlock_extend() whose callback has not come yet. The callback gets
- * REDLOCK_ECANCELED. A cancelled acquire is released on every node that may have granted it. After
- * a cancelled extend the lease is still held, unless it was another process's: that one is left on
- * the nodes.
+ * Cancels a pending redlock_acquire() or redlock_extend().
  *
- * Returns 0, or:
+ * An operation is pending until its callback has been called. The callback of a canceled operation
+ * receives REDLOCK_ECANCELED.
  *
- *   REDLOCK_EINVAL  Neither of them is pending.
+ * After a canceled acquire, the client releases the lock on every node that may have granted it.
+ * After a canceled extend, the lease is still held. However, if the extend was taking over the
+ * lease of another process, that lease is not held and is left on the nodes.
+ *
+ * Returns 0 on success, or the following error:
+ *
+ *   REDLOCK_EINVAL  @lock is NULL, or neither operation is pending.
  */
 REDLOCK_API int redlock_cancel(struct redlock_lock *lock);
 
-/* ---- redlock_lock_held(3): whether a distributed lock is held, and its tokens ---------------- */
+/* ---- redlock_lock_held(3): check a lease and get its tokens ---------------------------------- */
 
-/** Whether the lease is valid at this moment. Any thread may ask. This reads the clock and asks no
- * node. False for NULL. */
+/**
+ * Returns true if the lock is held, which means that its lease is currently valid.
+ *
+ * The function only reads the clock and does not contact the nodes. It may be called from any
+ * thread, and returns false if @lock is NULL.
+ */
 REDLOCK_API bool redlock_lock_held(const struct redlock_lock *lock);
 
-/** How long the lease is still valid, in milliseconds. 0 if the lock is not held. Any thread may
- * ask. */
+/**
+ * Returns the remaining validity of the lease in milliseconds, or 0 if the lock is not held. The
+ * function may be called from any thread.
+ */
 REDLOCK_API uint64_t redlock_lock_validity_ms(const struct redlock_lock *lock);
 
-/** Owner token of the lease, or NULL if the lock is not held. It ends with a NUL, and is valid
- * until the next operation on the lock. Unless @len is NULL, *@len gets its length. Keep it secret:
- * a client that knows the token can release the lock. */
+/**
+ * Returns the owner token of the lease, or NULL if the lock is not held.
+ *
+ * The owner token is the value that is stored in the lock's key to identify the holder. Keep it
+ * secret, because any client that knows it can release the lock.
+ *
+ * The string is NUL-terminated, and is valid until the next operation on the lock. Unless @len is
+ * NULL, its length is stored in *@len.
+ */
 REDLOCK_API const char *redlock_lock_token(const struct redlock_lock *lock, size_t *len);
 
-/** Fencing token of the lease. It is greater than that of every earlier lease on this resource that
- * had one, so that the resource can refuse a client whose lease is over. 0 if the lock is not held,
- * or without the option fence. The number looks like a time in microseconds, but is none. */
+/**
+ * Returns the fencing token of the lease, or 0 if the lock is not held or was created without the
+ * fence option.
+ *
+ * The token is greater than every fencing token previously issued for this resource, so the
+ * resource can use it to reject a client whose lease has expired. Although the number resembles a
+ * time in microseconds, it must not be interpreted as one.
+ */
 REDLOCK_API uint64_t redlock_lock_fence(const struct redlock_lock *lock);
 
 #ifdef __cplusplus
