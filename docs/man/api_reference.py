@@ -12,31 +12,19 @@ import re
 import sys
 import textwrap
 
-from from_headers import Entry, Member, Page, blocks, prototype, read
+from from_headers import TASKS, Entry, Member, Page, blocks, prototype, read
 
 WIDTH = 100
-# In the order in which a reader needs them: each task, and the manual pages that it consists of.
-TASKS = {
-    "Create and close a client": ["redlock_client_new"],
-    "Create a lock": ["redlock_lock_new"],
-    "Acquire, renew and release": ["redlock_acquire", "redlock_extend", "redlock_release"],
-    "Check a lease": ["redlock_lock_held"],
-    "Handle errors and reports": ["libredlock", "redlock_report"],
-    "Inspect nodes and holders": ["redlock_inspect", "redlock_find_clients"],
-    "Collect statistics": ["redlock_client_stats"],
-    "Use a semaphore": ["redlock_semaphore"],
-    "Lock without an event loop": ["redlock_blocking"],
-    "Lock from another event loop": ["redlock_completions"],
-}
 INTRODUCTION = """# C API reference
 
 <!-- Generated from include/redlock by ./dev docs api. Edit the headers, not this file. -->
 
-Every public function of libredlock, grouped by task. Each group starts with a summary of its
-functions, followed by their signatures, their descriptions and their types. If you are new to the
-library, start with [the guide to the asynchronous API](async.md). The same text is installed as
-manual pages (`man libredlock`), and the C++ wrapper is described in
-[redlock.hpp](../include/redlock/redlock.hpp).
+This page describes every public function of libredlock, grouped by task. Each group begins with a
+table of its functions, followed by their full descriptions and the types that they use. If you are
+new to the library, read [the guide to the asynchronous API](async.md) first.
+
+The same text is installed as manual pages, starting with `man libredlock`. The C++ wrapper is
+documented in [redlock.hpp](../include/redlock/redlock.hpp) and in `man redlock.hpp`.
 """
 WORD = re.compile(
     r"""(?P<star>\*?)@(?P<parameter>\w+(?:->\w+)?)
@@ -121,13 +109,11 @@ class Writer:
     def summary(self, entry: Entry) -> str:
         """A row with the first sentence of the description."""
         names = ", ".join(f"[`{name}`](#{anchor(title(entry))})" for name in entry.public_names())
-        sentence = re.split(r"(?<=\.)\s|:\ssee\s|\n\n", entry.text)[0].removesuffix(".")
-        return f"| {names} | {self.marked(sentence)}. |"
+        return f"| {names} | {self.marked(entry.summary())} |"
 
     def task(self, task: str, pages: list[Page]) -> str:
         entries = [entry for page in pages for entry in page.entries]
-        functions = [entry for entry in entries if entry.functions]
-        functions.sort(key=lambda entry: pages[0].name not in entry.functions)
+        functions = [entry for page in pages for entry in page.function_entries()]
         constants = [entry for entry in entries if not title(entry)]
         header = pages[0].header
         parts = [f"## {task}", f"Declared in [`<redlock/{header}>`](../include/redlock/{header})."]
@@ -144,7 +130,7 @@ def reference(headers: pathlib.Path) -> str:
     pages = {page.name: page for header in headers.glob("*.h") for page in read(header)}
     unplaced = set(pages).difference(*TASKS.values())
     if unplaced:
-        sys.exit(f"add these pages to TASKS in api_reference.py: {', '.join(sorted(unplaced))}")
+        sys.exit(f"add these pages to TASKS in from_headers.py: {', '.join(sorted(unplaced))}")
     writer = Writer(pages)
     # The comment that opens redlock.h is about the whole API, not about its first page.
     conventions, pages["libredlock"].opening = pages["libredlock"].opening, ""

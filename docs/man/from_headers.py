@@ -1,25 +1,28 @@
 #!/usr/bin/env python3
-"""Make the manual pages of the library from the comments in its headers.
+"""Generate the library's manual pages from the comments in its headers.
 
-usage: from_headers.py names HEADER...        a line for each page: its name, and its functions
-       from_headers.py page NAME HEADER...    the source of that page, for scdoc
+usage: from_headers.py names HEADER...        list each page and its functions, one page per line
+       from_headers.py page NAME HEADER...    print the scdoc source of a page
+       from_headers.py roff SCDOC SOURCE      convert scdoc source to roff, without hyphenation
 
-What a header has to look like:
+A comment of the following form starts a new page:
 
-    /* ---- redlock_acquire(3): acquire a distributed lock ---- */    begins a page
+    /* ---- redlock_acquire(3): acquire a distributed lock ---- */
 
-A comment belongs to the declaration on the next line, and to those that follow without an empty
-line. One that is followed by an empty line describes the page; so does the first comment of the
-file. Members and constants have theirs in front of them, or behind them on the same line. In C++,
-public members with a comment are shown, also those of the headers that the page's header includes.
+A comment describes the declaration on the next line, and any others that follow before an empty
+line. Its first sentence is the summary that appears in the function indexes. A comment that is
+followed by an empty line describes the page as a whole, as does the first comment of the file. The
+comment of a member or constant either precedes it or follows it on the same line. For C++, a page
+shows the public members that have a comment, including those of the headers that it includes.
 
-In a comment, an empty line ends a paragraph, a tab begins a line of code, and two blanks begin an
-entry: "  TERM  Text." @name is a parameter. Lines have at most 100 columns: clang-format would join
-the entries of longer ones.
+Within a comment, an empty line ends a paragraph, a tab starts a line of code, and two spaces start
+a list entry of the form "  TERM  Text." Parameters are written as @name. Keep lines within 100
+columns, because clang-format reflows longer ones and merges their list entries.
 """
 
 import pathlib
 import re
+import subprocess
 import sys
 import textwrap
 from collections.abc import Iterator
@@ -27,6 +30,19 @@ from dataclasses import dataclass, field
 from typing import NamedTuple
 
 WIDTH = 76
+# The groups of the function index and of docs/api.md, in reading order, with their manual pages.
+TASKS = {
+    "Create and close a client": ["redlock_client_new"],
+    "Create a lock": ["redlock_lock_new"],
+    "Acquire, renew and release": ["redlock_acquire", "redlock_extend", "redlock_release"],
+    "Check a lease": ["redlock_lock_held"],
+    "Handle errors and reports": ["libredlock", "redlock_report"],
+    "Inspect nodes and holders": ["redlock_inspect", "redlock_find_clients"],
+    "Collect statistics": ["redlock_client_stats"],
+    "Use a semaphore": ["redlock_semaphore"],
+    "Lock without an event loop": ["redlock_blocking"],
+    "Lock from another event loop": ["redlock_completions"],
+}
 PAGE = re.compile(r"^(?:/\*|//) -{4} ([\w.]+)\(3\): (.+?) -+(?: \*/)?$", re.MULTILINE)
 PIECE = re.compile(
     r"""/\*(?P<comment>.*?)\*/
@@ -79,6 +95,10 @@ class Entry:
         """Programs call a function that ends in _sized through its macro."""
         return [name for name in self.functions if not name.endswith("_sized")] or self.functions
 
+    def summary(self) -> str:
+        """The first sentence of the description."""
+        return re.split(r"(?<=\.)\s|:\ssee\s|\n\n", self.text)[0].removesuffix(".") + "."
+
 
 @dataclass
 class Page:
@@ -91,6 +111,11 @@ class Page:
 
     def functions(self) -> list[str]:
         return [name for entry in self.entries for name in entry.functions]
+
+    def function_entries(self) -> list[Entry]:
+        """The function after which the page is named comes first."""
+        entries = [entry for entry in self.entries if entry.functions]
+        return sorted(entries, key=lambda entry: self.name not in entry.functions)
 
 
 # ---- Reading -------------------------------------------------------------------------------------
@@ -277,6 +302,7 @@ class Writer:
 
     def __init__(self, page: Page, pages: list[Page]) -> None:
         self.page = page
+        self.pages = {other.name: other for other in pages}
         self.home = {name: other.name for other in pages for name in other.functions()}
         self.home |= {page.name: page.name for page in pages}
         self.seen = {"libredlock(3)", "redlock(7)"}
@@ -320,11 +346,19 @@ class Writer:
             parts.append(self.entry(f"{escaped(before)}*{name}*{escaped(after)}", text))
         return "\n\n".join(part for part in parts if part)
 
+    def index(self) -> Iterator[str]:
+        """Every public function with its summary, grouped by task."""
+        yield "# FUNCTION INDEX"
+        for task, names in TASKS.items():
+            yield f"## {task}"
+            for entry in (entry for name in names for entry in self.pages[name].function_entries()):
+                term = ", ".join(f"{name}()" for name in entry.public_names())
+                yield self.entry(self.marked(term), entry.summary())
+
     def __str__(self) -> str:
         page = self.page
         names = ", ".join(dict.fromkeys([page.name, *page.functions()]))
-        entries = [entry for entry in page.entries if entry.functions]
-        entries.sort(key=lambda entry: page.name not in entry.functions)
+        entries = page.function_entries()
         prototypes = ["\n".join(map(prototype, entry.prototypes)) for entry in entries]
         synopsis = "\n\n".join([f"#include <redlock/{page.header}>", *prototypes])
         functions = [self.description(entry) for entry in entries]
@@ -332,6 +366,7 @@ class Writer:
         text = self.text(f"{page.opening}\n\n{page.text}")
         parts = [f"{page.name}(3)", "# NAME", f"{names} - {page.title}", "# SYNOPSIS"]
         parts += [f"```\n{synopsis}\n```", "# DESCRIPTION", text, *functions]
+        parts += self.index() if page.name == "libredlock" else []
         parts += ["# TYPES AND CONSTANTS", *others] if others else []
         seen = sorted(self.seen - {f"{page.name}(3)"})
         parts += ["# SEE ALSO", ", ".join(f"*{name[:-3]}*{name[-3:]}" for name in seen)]
@@ -344,11 +379,19 @@ def sources(headers: list[pathlib.Path]) -> dict[str, str]:
     return {page.name: str(Writer(page, pages)) for page in pages}
 
 
+def roff(scdoc: str, source: pathlib.Path) -> bytes:
+    """scdoc turns hyphenation off before .TH, where groff turns it on again and splits names."""
+    page = subprocess.check_output([scdoc], input=source.read_bytes())
+    return re.sub(rb"(?m)^\.TH .*\n", rb"\g<0>.nh\n.ad l\n", page, count=1)
+
+
 def main() -> None:
     if sys.argv[1] == "names":
         for header in sys.argv[2:]:
             for page in read(pathlib.Path(header)):
                 print(*dict.fromkeys([page.name, *page.functions()]))
+    elif sys.argv[1] == "roff":
+        sys.stdout.buffer.write(roff(sys.argv[2], pathlib.Path(sys.argv[3])))
     else:
         print(sources([pathlib.Path(header) for header in sys.argv[3:]])[sys.argv[2]], end="")
 

@@ -2,26 +2,54 @@ redlock(7)
 
 # NAME
 
-redlock - what a distributed lock is, and what it cannot do
+redlock - concepts and limits of distributed locks on Redis or Valkey
 
 # DESCRIPTION
 
-The tool *redlock*(1) and the library *libredlock*(3) lock a name for all machines that ask the same Redis or
-Valkey servers, which options and messages call _nodes_. A server _votes_ when its answer counts, and a lock
-needs a majority. Use three or five masters that share nothing.
+The *redlock*(1) command and the *libredlock*(3) library provide named locks
+that are shared by all machines that use the same Redis or Valkey servers.
+Options and messages refer to these servers as _nodes_.
 
-A lock is a _lease_: it ends after its TTL, 10 seconds by default, unless it is renewed. A process that is paused
-may act after that. So a lease can have a _fencing token_, a number greater than all before, by which a
-database refuses the late write.
+## Quorum
 
-A server that restarts may have forgotten locks. Unless it writes every change to disk, the _restart guard_
-withholds its vote for the longest TTL (61 seconds by default, with clock drift) after the first client has connected.
-A server that has already run for that long, and shows no sign of lost data, votes _early_ instead. A lock then
-needs all servers rather than a majority, also for renewals, until the guard is over. A single server votes early only
-if it is on this machine. For throw-away servers, shorten the wait with a *max-ttl* of 10s in all clients.
+A client requests a lock from all servers at the same time. Each answer that
+counts toward the decision is a _vote_, and the client acquires the lock when a
+majority of the servers, the _quorum_, has granted it. Use three or five
+independent masters, so that one failure cannot affect several of them.
 
-The servers' clocks must not jump, and servers must not evict keys. All assumptions and limits are in
-docs/design.md of the manual: in _/usr/share/doc/redlock-tools_, or _/usr/local/share/doc/redlock_.
+## Leases and fencing tokens
+
+A lock is held as a _lease_, which expires after its time to live (TTL) unless
+it is renewed. The default TTL is 10 seconds.
+
+A lock cannot stop a process that was paused from acting after its lease has
+expired. To protect against this, request a _fencing token_, which is a number
+greater than that of every earlier lease on the lock. A database that remembers
+the highest token it has seen can then reject the late write.
+
+## The restart guard
+
+A server that restarts may lose locks that are still held, and could then grant
+them a second time. The _restart guard_ prevents this by withholding the vote of
+a new or restarted server until those locks have expired. This _startup delay_
+begins when the first client connects, and lasts for the maximum TTL plus an
+allowance for clock drift, which is 61 seconds by default. It does not apply
+after the restart of a server that writes every change to disk.
+
+A server that has already been running for that long, and shows no sign of data
+loss, votes _early_ instead of waiting. Until its guard expires, acquiring or
+renewing a lock then requires all servers rather than a majority. If there is
+only one server, it votes early only if it is on the same machine as the client.
+
+On disposable test servers, you can shorten the delay by setting *max-ttl* to
+10s in all clients.
+
+## Assumptions
+
+The servers' clocks must not jump, and the servers must not evict keys. For the
+complete list of assumptions and limits, see _docs/design.md_, which is
+installed under _/usr/share/doc/redlock-tools_ or
+_/usr/local/share/doc/redlock_.
 
 # SEE ALSO
 
