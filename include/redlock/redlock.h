@@ -50,7 +50,7 @@
  * A program learns in the following ways that it has lost a lease, or is about to:
  *
  *   on_at_risk  This callback is called when the lease is about to expire, or when it is already
- *               lost and on_lost is about to be called. The reason member of the report explains
+ *               lost and on_lost is about to be called. The @reason member of the report explains
  *               why the lease was not renewed.
  *   on_lost     This callback is called exactly once when a lease expires or is known to be lost.
  *               It is never called for a lease that the program has released.
@@ -105,9 +105,7 @@
  *		return exit_code;
  *	}
  *
- * Compile it with:
- *
- *	cc program.c $(pkg-config --cflags --libs redlock libuv)
+ * To build it, run: cc program.c $(pkg-config --cflags --libs redlock libuv)
  *
  * The algorithm is described in "Distributed Locks with Redis" at redis.io/docs. */
 #ifndef REDLOCK_REDLOCK_H
@@ -281,7 +279,7 @@ enum redlock_vote {
 	REDLOCK_VOTE_HELD,
 	/* The node does not have this lease's key. This applies to extending and releasing. */
 	REDLOCK_VOTE_MISSING,
-	/* The request failed. The error member of the node's report gives the reason. */
+	/* The request failed. The @error member of the node's report gives the reason. */
 	REDLOCK_VOTE_ERROR,
 	/* The node did not answer in time. It may nevertheless have set the key. */
 	REDLOCK_VOTE_TIMED_OUT,
@@ -439,7 +437,7 @@ struct redlock_node_report {
  * redlock_client_set_nodes().
  *
  * While a list relies on early votes (see enum redlock_guard), all of its nodes must agree. The
- * quorum member reflects this here, in reports and in inspections. */
+ * @quorum member reflects this here, in reports and in inspections. */
 struct redlock_list {
 	/* The number of nodes in the list. */
 	size_t node_count;
@@ -506,7 +504,7 @@ struct redlock_report {
 	const struct redlock_list *lists;
 	/* A description of the other clients' settings that conflict with this client's, with one
 	 * line for each difference and advice on resolving it. The string is empty if no conflict
-	 * is known. See the option mismatch of redlock_client_new(). */
+	 * is known. See the option @mismatch of redlock_client_new(). */
 	const char *mismatch;
 	/* An error code that supplements the status. For on_at_risk, it is the reason why the last
 	 * renewal failed: REDLOCK_ENOQUORUM, REDLOCK_ELOST or REDLOCK_EEXPIRED. For an acquire with
@@ -606,7 +604,7 @@ enum redlock_guard {
  * connects and at least every 20 seconds. A conflict can be detected only between clients that
  * connect to at least one common node. */
 enum redlock_mismatch {
-	/* Reports the conflict in the mismatch member of reports and inspections (see
+	/* Reports the conflict in the @mismatch member of reports and inspections (see
 	 * redlock_report(3) and redlock_inspect(3)), and sends a warning to the trace callback. */
 	REDLOCK_MISMATCH_TELL = 0,
 	/* Reports the conflict, and acquires no locks while it lasts, so redlock_acquire() fails
@@ -819,7 +817,7 @@ REDLOCK_API void redlock_options_init_sized(struct redlock_options *options, siz
 /* A list of node URLs that can be passed to redlock_client_new() or redlock_blocking_open(). If
  * there is an old and a new list, the element "|" separates them. */
 struct redlock_nodes {
-	/* The number of elements in urls, including any "|". */
+	/* The number of elements in @urls, including any "|". */
 	size_t count;
 	/* The URL of each node. The URLs may contain passwords. */
 	const char *const *urls;
@@ -873,7 +871,7 @@ REDLOCK_API int redlock_nodes_parse(struct redlock_nodes **nodes, const char *te
 /* The settings of this machine, as returned by redlock_settings_read(). Later versions of the
  * library may add members at the end. */
 struct redlock_settings {
-	/* The number of elements in urls, including any "|" between two lists of nodes. */
+	/* The number of elements in @urls, including any "|" between two lists of nodes. */
 	size_t url_count;
 	/* The URL of each node. The URLs may contain passwords. */
 	const char *const *urls;
@@ -885,7 +883,7 @@ struct redlock_settings {
 	const char *file;
 	/* The source of the URLs, which is either that path or "REDLOCK_NODES". */
 	const char *nodes_from;
-	/* The line number of each element of urls, including any "|", or 0 if the element did not
+	/* The line number of each element of @urls, including any "|", or 0 if the element did not
 	 * come from a file. */
 	const unsigned *lines;
 	/* True if the file contains unseen-failovers = accept, in which case there is no need to
@@ -1143,7 +1141,7 @@ struct redlock_node_status {
 	uint64_t guard_ms;
 	/* True if the node is known to write every change to disk. */
 	bool durable;
-	/* True if the next five members, from held to in_line, are known. */
+	/* True if the next five members, from @held to in_line, are known. */
 	bool answered;
 	/* True if the resource's key exists on this node. */
 	bool held;
@@ -1163,7 +1161,7 @@ struct redlock_node_status {
 	/* The server's maxmemory-policy, such as "noeviction". */
 	const char *eviction;
 	/* The amount by which the node's wall clock is ahead of the local clock. It is unknown if
-	 * unseen includes REDLOCK_UNSEEN_CLOCK. */
+	 * @unseen includes REDLOCK_UNSEEN_CLOCK. */
 	int64_t clock_ahead_ms;
 	/* The position in the list, counting from 1, of another node that is the same server, or 0
 	 * if there is none. */
@@ -1213,9 +1211,9 @@ typedef void (*redlock_inspect_cb)(struct redlock_client *client, int status,
 /**
  * Queries the state of every node, and optionally the owner of a resource.
  *
- * The result shows whether each node would grant a lock and, if not, why. The unseen member of each
- * node lists what could not be checked. Unless @resource is NULL, the result also shows which owner
- * holds @resource. The inspection does not modify the nodes.
+ * The result shows whether each node would grant a lock and, if not, why. The @unseen member of
+ * each node lists what could not be checked. Unless @resource is NULL, the result also shows which
+ * owner holds @resource. The inspection does not modify the nodes.
  *
  * The operation takes at most one node timeout, plus one connect timeout for nodes that are still
  * connecting. It can take twice as long if @resource appears to be free.
@@ -1294,7 +1292,7 @@ REDLOCK_API size_t redlock_client_quorum(const struct redlock_client *client);
 /**
  * Returns a description of the other clients' settings that conflict with this client's.
  *
- * The string is the same as the mismatch member described in redlock_report(3), and is valid until
+ * The string is the same as the @mismatch member described in redlock_report(3), and is valid until
  * the loop runs again. It is empty if no conflict is known or @client is NULL. The function does
  * not contact the nodes, so a long-running program can call it periodically.
  */
@@ -1333,8 +1331,8 @@ struct redlock_client_info {
 	/* An identifier of the lease. It is the same for all resources that were acquired together
 	 * as one lock. */
 	uint32_t lease;
-	/* The host on which the client runs. If the client could not be identified, host, user and
-	 * purpose are empty strings, and pid is 0. */
+	/* The host on which the client runs. If the client could not be identified, then @host,
+	 * @user and @purpose are empty strings, and @pid is 0. */
 	const char *host;
 	/* The user account under which the client runs on that host. */
 	const char *user;
@@ -1355,7 +1353,7 @@ struct redlock_clients {
 	/* The number of nodes that answered. If it is less than the quorum, nothing is known about
 	 * the clients. */
 	size_t answers;
-	/* The number of elements in clients. */
+	/* The number of elements in @clients. */
 	size_t count;
 	/* The holders, followed by the waiting clients in queue order. At most 100 readers and 100
 	 * waiting clients are listed. */
@@ -1442,7 +1440,7 @@ struct redlock_stats {
 	uint64_t debts_now;
 };
 
-/* The number of buckets in the rtt histogram of struct redlock_node_stats. */
+/* The number of buckets in the @rtt histogram of struct redlock_node_stats. */
 #define REDLOCK_RTT_BUCKETS 20
 
 /* The statistics of one node. The counters are not reset when the client reconnects. */
@@ -1507,7 +1505,7 @@ REDLOCK_API int redlock_client_node_stats_sized(const struct redlock_client *cli
 /**
  * Formats all statistics in the Prometheus text exposition format, version 0.0.4.
  *
- * Unless @label is NULL, each sample has a label named client with that value.
+ * Unless @label is NULL, each sample has a label named "client" with that value.
  *
  * Like snprintf(), the function writes as much as fits into the @size bytes at @text, adds a
  * terminating NUL, and returns the length of the complete text. To find out how long the text is,
@@ -1552,7 +1550,7 @@ struct redlock_lock_options {
 	size_t token_len;
 	/* A callback that is called when the lease is about to expire without having been renewed,
 	 * or when it is already lost and on_lost is about to be called. The status is always 0. In
-	 * the report, validity_ms is the time that remains, and reason explains why the lease was
+	 * the report, validity_ms is the time that remains, and @reason explains why the lease was
 	 * not renewed. Default: NULL. */
 	redlock_lock_cb on_at_risk;
 	/* A callback that is called when the program loses a lease that it has not released. The
@@ -1564,7 +1562,7 @@ struct redlock_lock_options {
 	void *data;
 	/* Makes the lock a reader. Several readers can hold the lock at the same time, but never
 	 * together with a writer, which is any lock without this option. It cannot be combined with
-	 * fence, or with the client's node_may_change. Default: false. */
+	 * @fence, or with the client's node_may_change. Default: false. */
 	bool shared;
 	/* A callback that reports, once a second, why redlock_acquire() is still waiting. See that
 	 * function for the details. Default: NULL. */
@@ -1575,7 +1573,7 @@ struct redlock_lock_options {
 	struct redlock_error *error;
 	/* Allows any number of threads to share a mutex, which then behaves as if each thread had
 	 * its own. This option is valid only for redlock_mutex_new(), and cannot be combined with
-	 * token. Default: false. */
+	 * @token. Default: false. */
 	bool per_thread;
 	/* Makes redlock_acquire() stop waiting and fail with REDLOCK_EHELD once another owner has
 	 * held the lock on a quorum of the nodes for one node timeout. Use this for work that only
@@ -1589,7 +1587,7 @@ struct redlock_lock_options {
 	bool unless_held;
 	/* Encodes the TTL in the owner token, where it replaces half of the random characters. Use
 	 * this for a lease that another process will take over. That process sets both this option
-	 * and token, and so renews the lease with the same TTL. It falls back to ttl_ms if the
+	 * and @token, and so renews the lease with the same TTL. It falls back to ttl_ms if the
 	 * token contains no TTL, or one that exceeds max_ttl_ms. Default: false. */
 	bool ttl_in_token;
 	/* The maximum time for which redlock_acquire() keeps waiting while too few nodes can vote.
@@ -1621,13 +1619,13 @@ REDLOCK_API void redlock_lock_options_init_sized(struct redlock_lock_options *op
  *	options.on_lost = stop_the_work;
  *	status = redlock_lock_new(&lock, client, "jobs:42", REDLOCK_TEXT, &options);
  *
- * The token option lets a process take over a lease that another process acquired. With a
+ * The @token option lets a process take over a lease that another process acquired. With a
  * caller-supplied token, redlock_extend() and redlock_release() work even though the lease was not
  * acquired through this lock object. The first process passes on the result of redlock_lock_token()
  * and then calls redlock_leave(). Parties that must exclude each other must never use the same
  * token. Readers cannot have a caller-supplied token.
  *
- * The shared option makes the lock a reader, which requires permission to run scripts on every
+ * The @shared option makes the lock a reader, which requires permission to run scripts on every
  * node. While a writer is waiting in the queue, no new reader can acquire the lock. Readers
  * therefore cannot starve a writer, although writers can starve a reader. A reader cannot be
  * upgraded to a writer, and a program that requests the write lock while it holds the read lock
@@ -1640,8 +1638,8 @@ REDLOCK_API void redlock_lock_options_init_sized(struct redlock_lock_options *op
  *                         ":line:on" or ":readers", which are reserved for the helper keys of other
  *                         locks. This error is also returned if the token is too long or equals
  *                         REDLOCK_OWNER_READERS, if the TTL exceeds the client's max_ttl_ms or is
- *                         too short to leave any validity, if both shared and fence are set, or if
- *                         per_thread is set.
+ *                         too short to leave any validity, if both @shared and @fence are set, or
+ *                         if per_thread is set.
  *   REDLOCK_EUNSUPPORTED  The client has node_may_change set, and the lock is a reader or has a
  *                         caller-supplied token.
  *   REDLOCK_ECLOSED       The client is closing.
@@ -1681,7 +1679,7 @@ struct redlock_resource {
  *
  *   REDLOCK_EINVAL        A resource or option is invalid for one of the reasons given for
  *                         redlock_lock_new(), @count is out of range, a resource is listed twice,
- *                         or fence or shared is set for more than one resource.
+ *                         or @fence or @shared is set for more than one resource.
  *   REDLOCK_EUNSUPPORTED  The client has node_may_change set, and the lock has more than one
  *                         resource, has a caller-supplied token, or is a reader.
  *   REDLOCK_ECLOSED       The client is closing.
@@ -1711,7 +1709,7 @@ REDLOCK_API const char *redlock_lock_resource(const struct redlock_lock *lock, s
 
 /**
  * Returns the data pointer that is passed to on_at_risk, on_lost and on_waiting. It is initially
- * the data member of the lock's options.
+ * the @data member of the lock's options.
  */
 REDLOCK_API void *redlock_lock_data(const struct redlock_lock *lock);
 
@@ -1746,11 +1744,11 @@ REDLOCK_API void redlock_lock_set_data(struct redlock_lock *lock, void *data);
  * one of the following:
  *
  *   REDLOCK_EHELD      Another owner holds the lock, for at most remaining_ms unless it renews its
- *                      lease. The ahead member of the report is the number of clients ahead of this
- *                      one in the queue.
+ *                      lease. The @ahead member of the report is the number of clients ahead of
+ *                      this one in the queue.
  *   REDLOCK_ENOQUORUM  Too few nodes can vote. The report gives the reason for each node.
  *   REDLOCK_EEXPIRED   A quorum granted the lock, but too late for the lease to be usable.
- *   REDLOCK_EMISMATCH  Other clients have conflicting settings. See the client's mismatch option.
+ *   REDLOCK_EMISMATCH  Other clients have conflicting settings. See the client's @mismatch option.
  *
  * Returns 0 if the operation was started. Otherwise @cb is never called, and the function returns
  * one of the following errors:
@@ -1936,7 +1934,7 @@ REDLOCK_API const char *redlock_lock_token(const struct redlock_lock *lock, size
 
 /**
  * Returns the fencing token of the lease, or 0 if the lock is not held or was created without the
- * fence option.
+ * @fence option.
  *
  * The token is greater than every fencing token previously issued for this resource, so the
  * resource can use it to reject a client whose lease has expired. Although the number resembles a
