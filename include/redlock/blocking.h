@@ -1,36 +1,43 @@
-/* blocking.h - the same lock for programs without an event loop: call, and wait.
+/* blocking.h - the blocking API, for programs without an event loop.
  *
- * A client here has a thread of its own, which talks to the nodes and renews leases. A mutex is a
- * lock of this client. libredlock(3) says what a lease is, and how a program learns of its end.
- * Options are those of redlock_client_new() and redlock_lock_new(). An argument @error may be NULL;
- * otherwise it gets the reason of a failure in words, for each node.
+ * Each call waits until it has a result. A blocking client runs a background thread, which
+ * communicates with the nodes and renews leases. Its locks are called mutexes. libredlock(3)
+ * explains what a lease is and how a program learns that it has lost one.
  *
- *   Thread    Any thread may call every function at any time, with two exceptions. Nothing may use
- *             a client after redlock_blocking_close() has returned 0, except through its mutexes:
- *             these are not held any more, and return REDLOCK_ECLOSED until they are freed. And
- *             nothing may use a mutex after redlock_mutex_free().
- *   Mutex     Only one thread at a time can hold a mutex or wait with it. Threads that want the
- *             same resource make a mutex each, and get their turn in the order in which they ask.
- *             With the option per_thread they can share one: it acts in each thread as if the
- *             thread had made it for itself. So the thread that locked it has to unlock it, before
- *             it ends. Otherwise the lease is not renewed any more, and on_lost comes with
- *             REDLOCK_EABANDONED when it is over.
- *   Callback  on_quorum, on_at_risk, on_lost and on_waiting run on the thread of the client. They
- *             must not block. They may call redlock_mutex_held(), redlock_mutex_validity_ms(),
- *             redlock_mutex_fence(), redlock_mutex_cancel(), redlock_mutex_free() and
- *             redlock_mutex_detach(). A function that would have to wait returns REDLOCK_EBUSY
- *             there. With per_thread, a callback asks redlock_lock_held() of the lock that it is
- *             given, since the client's thread holds nothing. redlock_lock_mutex() tells the mutex
- *             of that lock.
- *   Fork      In a forked child no mutex is held, and functions return REDLOCK_EFORKED. Open a new
- *             client there. The parent's client goes on.
- *   Signals   The thread of the client receives no signals. Neither a signal nor pthread_cancel()
- *             ends a wait: redlock_mutex_cancel() does.
- *   TLS       OpenSSL frees its tables in exit(), which would crash the thread of an open client.
- *             The library turns that off, but cannot if the program has used OpenSSL first. Such a
- *             program should close its clients before it exits.
+ * The options are the same as for redlock_client_new() and redlock_lock_new(). Every @error
+ * argument may be NULL. Otherwise, when a call fails, it receives a message that gives the reason
+ * for each node.
  *
- * This program waits up to five seconds for the lock "jobs:43". The nodes are its arguments:
+ *   Threads    Any thread may call any function at any time, with two exceptions. A mutex must not
+ *              be used after redlock_mutex_free(), and a client must not be used after
+ *              redlock_blocking_close() has returned 0. The mutexes of a closed client remain
+ *              usable until they are freed, but they are not held, and operations on them return
+ *              REDLOCK_ECLOSED.
+ *   Mutexes    Only one thread at a time can hold a mutex or wait on it. Threads that compete for a
+ *              resource should each create their own mutex, and they acquire the lock in the order
+ *              in which they ask for it. Alternatively, they can share a mutex that has the
+ *              per_thread option, which behaves as if each thread had created its own. The thread
+ *              that locked such a mutex must unlock it before exiting. If it does not, renewal
+ *              stops, and on_lost is called with REDLOCK_EABANDONED when the lease expires.
+ *   Callbacks  on_quorum, on_at_risk, on_lost and on_waiting run on the client's thread and must
+ *              not block. They may call redlock_mutex_held(), redlock_mutex_validity_ms(),
+ *              redlock_mutex_fence(), redlock_mutex_cancel(), redlock_mutex_free() and
+ *              redlock_mutex_detach(). A function that would have to wait returns REDLOCK_EBUSY
+ *              when it is called from a callback. Because the client's thread never holds a
+ *              per_thread mutex, a callback of such a mutex should call redlock_lock_held() on the
+ *              lock that it receives. redlock_lock_mutex() returns the mutex to which that lock
+ *              belongs.
+ *   Fork       In a forked child, no mutex is held and functions return REDLOCK_EFORKED, so the
+ *              child must open its own client. The parent's client is not affected.
+ *   Signals    The client's thread receives no signals. Neither a signal nor pthread_cancel()
+ *              interrupts a wait; use redlock_mutex_cancel() for that.
+ *   TLS        By default, OpenSSL frees its global state in exit(), which would crash the thread
+ *              of a client that is still open. The library disables this cleanup, but it cannot do
+ *              so if the program has used OpenSSL first. Such a program should close its clients
+ *              before it exits.
+ *
+ * The following program waits up to five seconds for the lock "jobs:43". It takes the URLs of the
+ * nodes as arguments.
  *
  *	#include <redlock/blocking.h>
  *	#include <stdio.h>
@@ -74,64 +81,71 @@ struct redlock_blocking;
 struct redlock_mutex;
 
 /**
- * Open a client and start its thread. This does not wait for connections; the first
- * redlock_mutex_lock() does. The arguments are those of redlock_client_new(), and are copied.
+ * Creates a blocking client and starts its thread. The arguments are the same as for
+ * redlock_client_new(), and are copied. The function does not wait for the connections to be
+ * established; the first redlock_mutex_lock() does.
  *
- * Returns 0 and sets *@client, or:
+ * Returns 0 and sets *@client on success, or one of these errors:
  *
  *   REDLOCK_EINVAL, REDLOCK_EUNSUPPORTED, REDLOCK_EENTROPY
- *                   As for redlock_client_new().
- *   REDLOCK_ENOMEM  Out of memory, threads or files. @error says which.
+ *                   See redlock_client_new().
+ *   REDLOCK_ENOMEM  The process is out of memory, threads or file descriptors. @error says which.
  */
 REDLOCK_API int redlock_blocking_open(struct redlock_blocking **client, const char *const *urls,
 				      size_t url_count, const struct redlock_options *options,
 				      struct redlock_error *error);
 
 /**
- * Close a client, end its thread and all its leases. Calls of other threads return REDLOCK_ECLOSED.
- * Locks that are held are released on the nodes, for one node timeout at most; on_lost comes with
- * REDLOCK_ECLOSED. Free the mutexes before or after. NULL is fine.
+ * Closes a client, stops its thread and gives up all its leases. Calls that other threads have in
+ * progress return REDLOCK_ECLOSED. Locks that are still held are released on the nodes, which takes
+ * at most one node timeout, and their on_lost callbacks are called with REDLOCK_ECLOSED.
  *
- * Returns 0, or:
+ * The client's mutexes must still be freed, either before or after this call. If @client is NULL,
+ * the function does nothing.
+ *
+ * Returns 0 on success, or one of these errors:
  *
  *   REDLOCK_ECLOSED  Another thread is closing the client.
- *   REDLOCK_EBUSY    Called in a callback.
- *   REDLOCK_EFORKED  Called in a forked child. The memory of the client is lost there.
+ *   REDLOCK_EBUSY    The function was called from a callback.
+ *   REDLOCK_EFORKED  The function was called in a forked child, where the client's memory is
+ *                    leaked.
  */
 REDLOCK_API int redlock_blocking_close(struct redlock_blocking *client);
 
 /**
- * Let the program finish the work for which it holds mutexes, before it closes the client: see
- * redlock_client_drain(). This waits until no mutex is held any more, for @wait_ms at most.
+ * Stops the client from acquiring locks, and waits up to @wait_ms until none of its mutexes is
+ * held. Call it before redlock_blocking_close() to let the work in progress finish. See
+ * redlock_client_drain() for details.
  *
- * Returns 0, or:
+ * Returns 0 on success, or one of these errors:
  *
- *   REDLOCK_ETIMEDOUT  The wait is over, and a mutex is still held. Nothing new is acquired. Call
- *                      this again to go on waiting.
+ *   REDLOCK_ETIMEDOUT  A mutex was still held after @wait_ms. The client continues to refuse new
+ *                      locks, and you can call the function again to keep waiting.
  *   REDLOCK_EINVAL     @client is NULL.
  *   REDLOCK_ECLOSED    The client is closed.
- *   REDLOCK_EBUSY      Called in a callback.
- *   REDLOCK_EFORKED    Called in a forked child.
+ *   REDLOCK_EBUSY      The function was called from a callback.
+ *   REDLOCK_EFORKED    The function was called in a forked child.
  */
 REDLOCK_API int redlock_blocking_drain(struct redlock_blocking *client, uint64_t wait_ms);
 
 /**
- * Change the nodes of @client while it runs. Mutexes that are held stay held: see
- * redlock_client_set_nodes(), which also says what @urls can be and in which steps to change all
- * servers. This waits until the client uses the new lists, for @wait_ms at most.
+ * Changes the nodes of a running client, and waits up to @wait_ms for the change to take effect.
+ * Mutexes that are held remain held. redlock_client_set_nodes() describes @urls and the procedure
+ * for replacing all servers.
  *
- * Returns 0, or:
+ * Returns 0 on success, or one of these errors:
  *
- *   REDLOCK_ETIMEDOUT  The wait is over. @error has the reason of each new node that cannot vote
- *                      yet. The client goes on with its present nodes, and changes in the
- *                      background as soon as it can. To cancel the change, call this with the
- *                      present nodes.
- *   REDLOCK_ECANCELED  Another call of this function has replaced this one.
+ *   REDLOCK_ETIMEDOUT  The change had not taken effect after @wait_ms. @error gives the reason for
+ *                      each new node that cannot vote yet. The client keeps using its current
+ *                      nodes, and switches in the background as soon as it can. To cancel the
+ *                      change, call the function again with the current nodes.
+ *   REDLOCK_ECANCELED  A later call of this function superseded this one.
  *   REDLOCK_EINVAL, REDLOCK_EUNSUPPORTED
- *                      Refused, as by redlock_client_set_nodes(). Nothing has changed.
+ *                      The new nodes were rejected for one of the reasons listed under
+ *                      redlock_client_set_nodes(). Nothing has changed.
  *   REDLOCK_ECLOSED    The client is closed.
- *   REDLOCK_EBUSY      Called in a callback.
- *   REDLOCK_EFORKED    Called in a forked child.
+ *   REDLOCK_EBUSY      The function was called from a callback.
+ *   REDLOCK_EFORKED    The function was called in a forked child.
  *   REDLOCK_ENOMEM     Out of memory.
  */
 REDLOCK_API int redlock_blocking_set_nodes(struct redlock_blocking *client, const char *const *urls,
@@ -139,28 +153,33 @@ REDLOCK_API int redlock_blocking_set_nodes(struct redlock_blocking *client, cons
 					   struct redlock_error *error);
 
 /**
- * Close a client that has no mutex, and do not wait for its end: for garbage collectors. A lock has
- * to stay held even if the program no longer refers to the lock or its client, so a detached mutex
- * that is held keeps the client open, too.
+ * Closes a client that has no mutexes, without waiting for it to shut down. This function is
+ * intended for the finalizers of garbage-collected languages. A lock must remain held even if the
+ * program has dropped all references to it and to its client, so a detached mutex that is still
+ * held also keeps the client open.
  *
- * Returns 0, and the program must not use the client afterwards. Or:
+ * Returns 0 on success, after which the client must not be used, or one of these errors:
  *
- *   REDLOCK_EBUSY    The client has a mutex, or another thread calls it. Nothing has changed.
+ *   REDLOCK_EBUSY    The client still has a mutex, or another thread is using the client. Nothing
+ *                    has changed.
  *   REDLOCK_ECLOSED  Another thread is closing the client.
- *   REDLOCK_EFORKED  Called in a forked child. The memory of the client is lost there.
+ *   REDLOCK_EFORKED  The function was called in a forked child, where the client's memory is
+ *                    leaked.
  */
 REDLOCK_API int redlock_blocking_close_unused(struct redlock_blocking *client);
 
 /**
- * Get the numbers of redlock_client_stats(), redlock_client_node_stats() and
- * redlock_client_stats_text(). The last function sets *@len to the length of the whole text.
+ * Retrieves the statistics of a client or of one of its nodes. These are the blocking equivalents
+ * of redlock_client_stats(), redlock_client_node_stats() and redlock_client_stats_text().
+ * redlock_blocking_stats_text() sets *@len to the length of the complete text, even if it does not
+ * fit into @text.
  *
- * Returns 0, or:
+ * Returns 0 on success, or one of these errors:
  *
  *   REDLOCK_EINVAL   An argument is NULL, or there is no such node.
  *   REDLOCK_ECLOSED  The client is closed.
- *   REDLOCK_EBUSY    Called in a callback.
- *   REDLOCK_EFORKED  Called in a forked child.
+ *   REDLOCK_EBUSY    The function was called from a callback.
+ *   REDLOCK_EFORKED  The function was called in a forked child.
  */
 #define redlock_blocking_stats(client, stats)                                                      \
 	redlock_blocking_stats_sized((client), (stats), sizeof *(stats))
@@ -174,15 +193,15 @@ REDLOCK_API int redlock_blocking_stats_text(struct redlock_blocking *client, con
 					    char *text, size_t size, size_t *len);
 
 /**
- * Ask every node how it is and, unless @resource is NULL, which owner holds @resource: see
- * redlock_inspect().
+ * Queries the state of every node and, unless @resource is NULL, the owner of @resource. See
+ * redlock_inspect() for details. The caller must free the result with free().
  *
- * Returns 0 and sets *@inspection, which the program frees by free(), or:
+ * Returns 0 and sets *@inspection on success, or one of these errors:
  *
  *   REDLOCK_EINVAL   @client or @inspection is NULL, or @resource is longer than 64 KiB.
  *   REDLOCK_ECLOSED  The client is closed.
- *   REDLOCK_EBUSY    Called in a callback.
- *   REDLOCK_EFORKED  Called in a forked child.
+ *   REDLOCK_EBUSY    The function was called from a callback.
+ *   REDLOCK_EFORKED  The function was called in a forked child.
  *   REDLOCK_ENOMEM   Out of memory.
  */
 REDLOCK_API int redlock_blocking_inspect(struct redlock_blocking *client, const void *resource,
@@ -190,207 +209,250 @@ REDLOCK_API int redlock_blocking_inspect(struct redlock_blocking *client, const 
 					 struct redlock_inspection **inspection);
 
 /**
- * Ask whether any client has the lock on @resource, and for how long: see redlock_peek().
+ * Checks whether any client holds the lock on @resource, and for how much longer. See
+ * redlock_peek() for details.
  *
- * Returns 0 and sets *@holder, or:
+ * Returns 0 and sets *@holder on success, or one of these errors:
  *
  *   REDLOCK_EINVAL     @client, @resource or @holder is NULL, or @resource is empty or longer than
  *                      64 KiB.
- *   REDLOCK_ENOQUORUM  Too few nodes answered to tell, or they do not vote yet.
+ *   REDLOCK_ENOQUORUM  Too few nodes replied, or too few can vote yet, to determine the holder.
  *   REDLOCK_ECLOSED    The client is closed.
- *   REDLOCK_EBUSY      Called in a callback.
- *   REDLOCK_EFORKED    Called in a forked child.
+ *   REDLOCK_EBUSY      The function was called from a callback.
+ *   REDLOCK_EFORKED    The function was called in a forked child.
  *   REDLOCK_ENOMEM     Out of memory.
  */
 REDLOCK_API int redlock_blocking_peek(struct redlock_blocking *client, const void *resource,
 				      size_t resource_len, struct redlock_holder *holder);
 
 /**
- * Make a mutex for @resource. This does not wait, unless the client has the option allocator.
- * Arguments and errors are those of redlock_lock_new(), and:
+ * Creates a mutex for @resource, without locking it. The function does not wait for the client's
+ * thread, unless the client has a custom allocator.
  *
- *   REDLOCK_EBUSY    Called in a callback.
- *   REDLOCK_EFORKED  Called in a forked child.
+ * The arguments and return values are the same as for redlock_lock_new(), with these additional
+ * errors:
+ *
+ *   REDLOCK_EBUSY    The function was called from a callback.
+ *   REDLOCK_EFORKED  The function was called in a forked child.
  */
 REDLOCK_API int redlock_mutex_new(struct redlock_mutex **mutex, struct redlock_blocking *client,
 				  const void *resource, size_t resource_len,
 				  const struct redlock_lock_options *options);
 
 /**
- * Make one mutex for several @resources: it is locked for all of them or for none. Arguments and
- * errors are those of redlock_lock_new_all(), and:
+ * Creates a mutex that locks either all of the @resources or none of them.
  *
- *   REDLOCK_EBUSY    Called in a callback.
- *   REDLOCK_EFORKED  Called in a forked child.
+ * The arguments and return values are the same as for redlock_lock_new_all(), with these additional
+ * errors:
+ *
+ *   REDLOCK_EBUSY    The function was called from a callback.
+ *   REDLOCK_EFORKED  The function was called in a forked child.
  */
 REDLOCK_API int redlock_mutex_new_all(struct redlock_mutex **mutex, struct redlock_blocking *client,
 				      const struct redlock_resource *resources, size_t count,
 				      const struct redlock_lock_options *options);
 
 /**
- * Make a mutex that is one of @permits permits of the semaphore @resource: at most that many are
- * locked at once, by all clients together. All other functions work as for a lock, except that the
- * permit cannot be left to another process. Callbacks get the semaphore of the mutex. Arguments and
- * errors are those of redlock_semaphore_new(), and:
+ * Creates a mutex that represents one permit of the semaphore @resource. At most @permits such
+ * mutexes can be locked at the same time, across all clients. The other mutex functions work as
+ * they do for a lock, except that redlock_mutex_leave() cannot pass a permit to another process.
+ * The callbacks receive the mutex's underlying semaphore.
  *
- *   REDLOCK_EBUSY    Called in a callback.
- *   REDLOCK_EFORKED  Called in a forked child.
+ * The arguments and return values are the same as for redlock_semaphore_new(), with these
+ * additional errors:
+ *
+ *   REDLOCK_EBUSY    The function was called from a callback.
+ *   REDLOCK_EFORKED  The function was called in a forked child.
  */
 REDLOCK_API int redlock_mutex_new_permit(struct redlock_mutex **mutex,
 					 struct redlock_blocking *client, const void *resource,
 					 size_t resource_len, uint32_t permits,
 					 const struct redlock_semaphore_options *options);
 
-/** Free a mutex that no other thread uses. If it is held, it is released in the background. NULL is
- * fine. This does not wait, unless the mutex has callbacks: then none comes afterwards. */
+/**
+ * Frees a mutex and, if it is held, releases the lock in the background. No other thread may be
+ * using the mutex. If @mutex is NULL, the function does nothing.
+ *
+ * If the mutex has callbacks, the function waits for the client's thread, which guarantees that
+ * none of them is called after it returns. Otherwise it does not wait.
+ */
 REDLOCK_API void redlock_mutex_free(struct redlock_mutex *mutex);
 
 /**
- * Give up a mutex that no other thread uses, without releasing its lock. This is for garbage
- * collectors: a lock has to stay held even if the program no longer refers to it. The program must
- * not use the mutex afterwards. NULL is fine.
+ * Transfers ownership of a mutex to its client, without releasing the lock. This function is
+ * intended for the finalizers of garbage-collected languages, because a lock must remain held even
+ * if the program has dropped all references to it. No other thread may be using the mutex, and it
+ * must not be used afterwards. If @mutex is NULL, the function does nothing.
  *
- * If the mutex is held, the client keeps it: it renews the lease if auto_renew is set, and calls
- * on_at_risk and on_lost as before. When the lease has ended, or the client is closed, the client
- * frees the mutex. If it is not held, this is redlock_mutex_free().
+ * If the mutex is held, the client keeps it. The client continues to renew the lease if auto_renew
+ * is set, and to call on_at_risk and on_lost. It frees the mutex when the lease expires or is lost,
+ * or when the client is closed. If the mutex is not held, the call is equivalent to
+ * redlock_mutex_free().
  *
- * Returns whether the client keeps the mutex. Then on_lost is its last callback, and comes once; it
- * may have come already. Otherwise no callback follows. Without callbacks, this does not wait, and
- * returns whether the mutex is held at this moment.
+ * Returns true if the client keeps the mutex. In that case, on_lost is the last callback and is
+ * called exactly once, possibly before this function returns. After a return value of false, no
+ * further callback is called. For a mutex without callbacks, the function does not wait for the
+ * client's thread, and returns whether the mutex is held at the time of the call.
  */
 REDLOCK_API bool redlock_mutex_detach(struct redlock_mutex *mutex);
 
 /**
- * Acquire the lock, and wait for it for at most @wait_ms. 0 tries once. REDLOCK_WAIT_FOREVER waits
- * without a limit. See redlock_acquire().
+ * Acquires the lock, waiting up to @wait_ms for it. Pass 0 to try only once, or
+ * REDLOCK_WAIT_FOREVER to wait indefinitely. See redlock_acquire() for details.
  *
- * The lease ends by itself after its TTL, unless auto_renew is set. So call redlock_mutex_held()
- * right before each step that needs the lock.
+ * The lease expires after its TTL unless it is renewed, for example by auto_renew, and renewal can
+ * fail. Therefore, call redlock_mutex_held() immediately before each step that needs the lock.
+ * redlock_mutex_validity_ms() returns the time that remains.
  *
- * Returns 0 if the lock is held, for redlock_mutex_validity_ms(), or:
+ * Returns 0 if the lock was acquired, or one of these errors:
  *
- *   REDLOCK_EHELD      @wait_ms was 0, and another owner has the lock.
- *   REDLOCK_ETIMEDOUT  The wait is over, and the last attempt found the lock held.
- *   REDLOCK_ENOQUORUM  Too few nodes can vote. @error says why.
- *   REDLOCK_EEXPIRED   A quorum granted the lock, but too late to be of use.
- *   REDLOCK_EBUSY      The mutex is held or being locked, or this is a callback.
+ *   REDLOCK_EHELD      Another owner holds the lock, and @wait_ms was 0 or unless_held is set.
+ *   REDLOCK_ETIMEDOUT  The wait timed out, and the last attempt found the lock held.
+ *   REDLOCK_ENOQUORUM  Too few nodes can vote. @error gives the reason.
+ *   REDLOCK_EEXPIRED   A quorum granted the lock, but too little validity was left.
+ *   REDLOCK_EMISMATCH  Other clients have conflicting settings, and this client uses
+ *                      REDLOCK_MISMATCH_REFUSE.
+ *   REDLOCK_EBUSY      The mutex is already held or being locked, or the function was called from a
+ *                      callback.
  *   REDLOCK_ECANCELED  redlock_mutex_cancel() was called.
- *   REDLOCK_ECLOSED    redlock_blocking_close() was called.
- *   REDLOCK_EFORKED    Called in a forked child.
+ *   REDLOCK_ECLOSED    redlock_blocking_close() or redlock_blocking_drain() was called.
+ *   REDLOCK_EFORKED    The function was called in a forked child.
  *   REDLOCK_EINVAL     @mutex is NULL.
  *   REDLOCK_ENOMEM     Out of memory.
- *   REDLOCK_EENTROPY   The system has no random bytes for an owner token.
+ *   REDLOCK_EENTROPY   The system could not provide random bytes for an owner token.
  */
 REDLOCK_API int redlock_mutex_lock(struct redlock_mutex *mutex, uint64_t wait_ms,
 				   struct redlock_error *error);
 
 /**
- * Renew the lease for its full TTL. If too few nodes answer, the old lease stays valid until its
- * end.
+ * Renews the lease for its full TTL. If too few nodes reply, the existing lease remains valid until
+ * it expires.
  *
- * Returns 0, or:
+ * Returns 0 on success, or one of these errors:
  *
- *   REDLOCK_ENOQUORUM  Too few nodes granted it. Try again while the lease is valid.
- *   REDLOCK_EEXPIRED   The lease is over.
- *   REDLOCK_ELOST      Another client may have the lock, as this renewal or an earlier one has
- *                      found: see redlock_extend(). The mutex is not held any more.
+ *   REDLOCK_ENOQUORUM  Too few nodes granted the renewal. You can retry while the lease is valid.
+ *   REDLOCK_EEXPIRED   The lease has expired, or the mutex is not held.
+ *   REDLOCK_ELOST      This renewal or an earlier one found that another client may hold the lock,
+ *                      so the mutex is no longer held. See redlock_extend().
  *
- * And as redlock_mutex_lock(): REDLOCK_EINVAL, REDLOCK_EBUSY, REDLOCK_ECANCELED, REDLOCK_ECLOSED,
- * REDLOCK_EFORKED, REDLOCK_ENOMEM.
+ * It can also return REDLOCK_EINVAL, REDLOCK_EBUSY, REDLOCK_ECANCELED, REDLOCK_ECLOSED,
+ * REDLOCK_EFORKED or REDLOCK_ENOMEM, as redlock_mutex_lock() does.
  */
 REDLOCK_API int redlock_mutex_extend(struct redlock_mutex *mutex, struct redlock_error *error);
 
 /**
- * Release the lock, and wait until a quorum of nodes has answered. The lock is not held any more,
- * whatever this returns, except for REDLOCK_EINVAL and REDLOCK_EBUSY.
+ * Releases the lock, and waits until a quorum of nodes has replied. Afterwards the mutex is not
+ * held, even if the call fails, unless the error is REDLOCK_EINVAL or REDLOCK_EBUSY.
  *
- * Returns 0, or:
+ * Returns 0 on success, or one of these errors:
  *
- *   REDLOCK_EEXPIRED   The lease ended before this call.
- *   REDLOCK_ELOST      Another client may have had the lock before this call, as the release or an
- *                      earlier renewal has found: see redlock_release().
- *   REDLOCK_ENOQUORUM  Too few nodes answered. The client goes on releasing the lock in the
+ *   REDLOCK_EEXPIRED   The lease had already expired, or the mutex was not held.
+ *   REDLOCK_ELOST      The release or an earlier renewal found that another client may have held
+ *                      the lock before this call. See redlock_release().
+ *   REDLOCK_ENOQUORUM  Too few nodes replied. The client keeps retrying the release in the
  *                      background.
  *
- * And as redlock_mutex_lock(): REDLOCK_EINVAL, REDLOCK_EBUSY, REDLOCK_ECLOSED, REDLOCK_EFORKED,
- * REDLOCK_ENOMEM.
+ * It can also return REDLOCK_EINVAL, REDLOCK_EBUSY, REDLOCK_ECLOSED, REDLOCK_EFORKED or
+ * REDLOCK_ENOMEM, as redlock_mutex_lock() does.
  */
 REDLOCK_API int redlock_mutex_unlock(struct redlock_mutex *mutex, struct redlock_error *error);
 
 /**
- * Leave the lease to another process, on purpose: the mutex is not held any more, and nothing
- * releases the lease on the nodes. Pass on redlock_mutex_token() first. The other process makes a
- * mutex with it as the option token, and calls redlock_mutex_extend() to continue the lease before
- * it ends. See redlock_leave().
+ * Gives up the mutex without releasing the lease on the nodes, so that another process can take it
+ * over. Afterwards the mutex is not held.
  *
- * Returns 0, or:
+ * Call redlock_mutex_token() first, and send the token to the other process. That process creates a
+ * mutex with the token option set to it, and calls redlock_mutex_extend() before the lease expires.
+ * See redlock_leave() for details.
  *
- *   REDLOCK_EEXPIRED      No lease is held.
- *   REDLOCK_ELOST         A renewal has found that another client may have the lock.
- *   REDLOCK_EUNSUPPORTED  The mutex is a reader or a permit.
+ * Returns 0 on success, or one of these errors:
  *
- * And as redlock_mutex_lock(): REDLOCK_EINVAL, REDLOCK_EBUSY, REDLOCK_ECLOSED, REDLOCK_EFORKED.
+ *   REDLOCK_EEXPIRED      The mutex is not held.
+ *   REDLOCK_ELOST         A renewal found that another client may hold the lock.
+ *   REDLOCK_EUNSUPPORTED  The mutex is a reader or a semaphore permit.
+ *
+ * It can also return REDLOCK_EINVAL, REDLOCK_EBUSY, REDLOCK_ECLOSED or REDLOCK_EFORKED, as
+ * redlock_mutex_lock() does.
  */
 REDLOCK_API int redlock_mutex_leave(struct redlock_mutex *mutex);
 
 /**
- * End another thread's redlock_mutex_lock() or redlock_mutex_extend(), which then returns
- * REDLOCK_ECANCELED. This has no effect on a call that has not begun yet. If you cannot know
- * whether it has, call this again, with pauses, until the other thread is back. For operations that
- * no thread waits for, see redlock_mutex_start().
+ * Cancels a redlock_mutex_lock() or redlock_mutex_extend() that is in progress on another thread.
+ * The canceled call returns REDLOCK_ECANCELED.
  *
- * Returns 0, or:
+ * A call that has not started yet is not affected. If you cannot tell whether it has started, call
+ * this function repeatedly, with short pauses, until the other thread returns. To cancel a
+ * non-blocking operation, see redlock_mutex_start().
+ *
+ * Returns 0 on success, or one of these errors:
  *
  *   REDLOCK_EINVAL   There is nothing to cancel.
  *   REDLOCK_ECLOSED  The client is closed.
- *   REDLOCK_EFORKED  Called in a forked child.
+ *   REDLOCK_EFORKED  The function was called in a forked child.
  */
 REDLOCK_API int redlock_mutex_cancel(struct redlock_mutex *mutex);
 
 /**
- * Ask why a mutex is still waiting, while another thread or redlock_mutex_start() locks it. @error
- * gets the reason in words, with the answer of each node. This asks no node.
+ * Reports why a mutex is still waiting for its lock. Call it while another thread, or an operation
+ * started by redlock_mutex_start(), is locking the mutex. @error receives a message with the latest
+ * reply of each node. The function does not contact the nodes.
  *
- * Returns what on_waiting of redlock_lock_new() would get, REDLOCK_EHELD, REDLOCK_ENOQUORUM or
- * REDLOCK_EEXPIRED; or:
+ * Returns the status that the on_waiting callback would receive (REDLOCK_EHELD, REDLOCK_ENOQUORUM,
+ * REDLOCK_EEXPIRED or REDLOCK_EMISMATCH; see redlock_acquire()), or this error:
  *
- *   REDLOCK_EINVAL  @mutex is NULL, has the option per_thread or does not wait, or the nodes have
- *                   had no time to answer yet.
+ *   REDLOCK_EINVAL  @mutex is NULL, has the per_thread option or is not waiting, or the nodes have
+ *                   not had time to reply yet.
  *
- * And as redlock_mutex_lock(): REDLOCK_EBUSY, REDLOCK_ECLOSED, REDLOCK_EFORKED.
+ * It can also return REDLOCK_EBUSY, REDLOCK_ECLOSED or REDLOCK_EFORKED, as redlock_mutex_lock()
+ * does.
  */
 REDLOCK_API int redlock_mutex_why(struct redlock_mutex *mutex, struct redlock_error *error);
 
-/** Whether the lease is valid at this moment. This reads the clock and asks no node. False for
- * NULL. */
+/**
+ * Returns true if the mutex is held and its lease is still valid. The function only reads the
+ * clock, and does not contact the nodes. It returns false if @mutex is NULL.
+ */
 REDLOCK_API bool redlock_mutex_held(const struct redlock_mutex *mutex);
 
-/** How long the lease is still valid, in milliseconds. 0 if the mutex is not held. */
+/** Returns the remaining validity of the lease in milliseconds, or 0 if the mutex is not held. */
 REDLOCK_API uint64_t redlock_mutex_validity_ms(const struct redlock_mutex *mutex);
 
-/** Fencing token of the lease. 0 if the mutex is not held, or without the option fence. See
- * redlock_lock_fence(). */
+/**
+ * Returns the fencing token of the lease, or 0 if the mutex is not held or the fence option is not
+ * set. See redlock_lock_fence() for details.
+ */
 REDLOCK_API uint64_t redlock_mutex_fence(const struct redlock_mutex *mutex);
 
-/** Name of the mutex, and the data of its options: as for a lock, see redlock_lock_new(). Set other
- * data while the mutex is neither held nor waited for, since a callback may read it. */
+/**
+ * Returns the name of a mutex, or gets or sets the data pointer that its callbacks receive. These
+ * functions work like redlock_lock_resource(), redlock_lock_data() and redlock_lock_set_data().
+ * Because a callback may be reading the data pointer, change it only while the mutex is neither
+ * held nor being locked.
+ */
 REDLOCK_API const char *redlock_mutex_resource(const struct redlock_mutex *mutex, size_t *len);
 REDLOCK_API void *redlock_mutex_data(const struct redlock_mutex *mutex);
 REDLOCK_API void redlock_mutex_set_data(struct redlock_mutex *mutex, void *data);
 
-/** In a callback of a mutex: the mutex that @lock, or the semaphore of a permit, belongs to. With
- * per_thread this is the mutex that the program made. NULL: there is no mutex, or it was freed or
- * detached. */
+/**
+ * Returns the mutex to which the @lock or @semaphore argument of a callback belongs. With the
+ * per_thread option, this is the shared mutex that the program created. The result is NULL if there
+ * is no such mutex, or if it has been freed or detached.
+ */
 REDLOCK_API struct redlock_mutex *redlock_lock_mutex(const struct redlock_lock *lock);
 REDLOCK_API struct redlock_mutex *
 redlock_semaphore_mutex(const struct redlock_semaphore *semaphore);
 
-/** Owner token of the lease, or NULL if the mutex is not held. It is valid until the next operation
- * on the mutex, and only the thread that locked the mutex may ask. See redlock_lock_token(). */
+/**
+ * Returns the owner token of the lease, or NULL if the mutex is not held. The token is valid until
+ * the next operation on the mutex. Only the thread that locked the mutex may call this function.
+ * See redlock_lock_token() for details.
+ */
 REDLOCK_API const char *redlock_mutex_token(const struct redlock_mutex *mutex, size_t *len);
 
-/** Number of the permit that is held: see redlock_semaphore_slot(). -1 if the mutex is not held, or
- * is no permit. */
+/**
+ * Returns the slot number of the permit that the mutex holds, or -1 if the mutex is not held or is
+ * not a semaphore permit. See redlock_semaphore_slot() for details.
+ */
 REDLOCK_API int redlock_mutex_slot(const struct redlock_mutex *mutex);
 
 #ifdef __cplusplus

@@ -1,4 +1,4 @@
-// client.hpp - a part of redlock.hpp: a client, and what it can tell of its nodes.
+// client.hpp - the client class and its query results. Include redlock.hpp instead of this file.
 #ifndef REDLOCK_CLIENT_HPP
 #define REDLOCK_CLIENT_HPP
 
@@ -15,7 +15,7 @@
 namespace redlock
 {
 
-// URLs of the nodes, for a client: from REDLOCK_NODES, or from the file @path. See
+// Reads the URLs of the nodes from the file @path, or from REDLOCK_NODES if @path is null. See
 // redlock_nodes_read().
 inline std::vector<std::string> read_nodes(const char *path = nullptr)
 {
@@ -28,7 +28,7 @@ inline std::vector<std::string> read_nodes(const char *path = nullptr)
 	return std::vector<std::string>(found->urls, found->urls + found->count);
 }
 
-// Milliseconds of a wait, for the functions of C.
+// Converts a duration to the milliseconds that the C functions expect.
 template <class Rep, class Period> uint64_t wait_ms(const std::chrono::duration<Rep, Period> &wait)
 {
 	typedef std::chrono::duration<double, std::milli> many;
@@ -37,11 +37,11 @@ template <class Rep, class Period> uint64_t wait_ms(const std::chrono::duration<
 		return REDLOCK_WAIT_FOREVER;
 	auto ms = std::chrono::duration_cast<std::chrono::milliseconds>(wait);
 	if (ms < wait)
-		++ms; // Not a moment less than was asked for.
+		++ms; // Round up, so that the wait is never shorter than requested.
 	return ms.count() > 0 ? static_cast<uint64_t>(ms.count()) : 0;
 }
 
-// The client that has a lock, as client::peek() has seen it. It is false if the lock is free:
+// The holder of a lock, as returned by client::peek(). It converts to false if the lock is free:
 //
 //	if (const redlock::holder other = nodes.peek("report"))
 //		std::cout << "held for " << other.remaining().count() << " ms\n";
@@ -53,8 +53,8 @@ struct holder : redlock_holder {
 	{
 		return held;
 	}
-	// Time until the lease ends, unless it is renewed. 0: the lock is free.
-	// milliseconds::max(): the lease has no end.
+	// Returns the time until the lease expires unless it is renewed. The result is 0 if the
+	// lock is free, and milliseconds::max() if the lease never expires.
 	std::chrono::milliseconds remaining() const noexcept
 	{
 		return !held		  ? std::chrono::milliseconds(0)
@@ -63,8 +63,8 @@ struct holder : redlock_holder {
 	}
 };
 
-// How the nodes are, with the members of redlock_inspection. It can be copied, and a loop can go
-// through its nodes:
+// The state of the nodes, as returned by client::inspect(). It has the members of
+// redlock_inspection, can be copied, and can be used in a range-based for loop:
 //
 //	for (const redlock_node_status &node : nodes.inspect())
 //		std::cout << node.address << " " << node.error << "\n";
@@ -88,13 +88,14 @@ class inspection : public redlock_inspection
 	std::shared_ptr<void> memory_;
 };
 
-// The connections to all nodes, and a thread of their own. Its destructor ends all leases, so it
-// has to live for as long as its locks are used. Do not destroy it in a callback. Can be moved, but
-// not copied.
+// A client, which owns the connections to all nodes and a background thread. Its destructor gives
+// up all leases, so the client must exist for as long as its locks are in use. Do not destroy it in
+// a handler or callback. A client can be moved but not copied.
 class client
 {
     public:
-	// Does not wait for connections. URLs are those of redlock_client_new().
+	// Creates a client for the nodes in @urls, without waiting for the connections to be
+	// established. See redlock_client_new() for the URL format.
 	explicit client(const std::vector<std::string> &urls, const options &given = options())
 	{
 		const std::vector<const char *> list = texts_of(urls);
@@ -109,7 +110,8 @@ class client
 	    : client(std::vector<std::string>(urls), given)
 	{
 	}
-	// Has the nodes and the options of this machine's settings: see redlock_settings_read().
+	// Creates a client with the nodes and options from REDLOCK_NODES and the settings file. See
+	// redlock_settings_read().
 	explicit client(const options &given = options())
 	    : client(std::vector<std::string>(), given)
 	{
@@ -131,11 +133,12 @@ class client
 	~client()
 	{
 		if (redlock_blocking_close(handle_) != 0)
-			functions_.release(); // In a callback: the client lives on, and calls them.
+			functions_.release(); // Inside a callback: the client still needs them.
 	}
 
-	// Whether any client has the lock @name, and for how long. The holder can change at any
-	// moment: to be sure of the lock, acquire it. See redlock_peek().
+	// Checks whether any client holds the lock @name, and for how much longer. The holder can
+	// change at any moment, so acquire the lock if you need to rely on the answer. See
+	// redlock_peek().
 	holder peek(const std::string &name) const
 	{
 		holder found;
@@ -143,17 +146,18 @@ class client
 		check(redlock_blocking_peek(handle_, name.data(), name.size(), &found), name);
 		return found;
 	}
-	// Asks each node how it is, and whether it would grant a lock. See redlock_inspect().
+	// Queries the state of every node, including whether it would grant a lock. See
+	// redlock_inspect().
 	inspection inspect() const
 	{
 		return inspect(nullptr, std::string());
 	}
-	// The same, and which owner has the lock @name there.
+	// Queries the state of every node, and the owner of the lock @name on each of them.
 	inspection inspect(const std::string &name) const
 	{
 		return inspect(name.data(), name);
 	}
-	// What the client has done, in numbers. See redlock_client_stats().
+	// Returns the statistics of the client. See redlock_client_stats().
 	redlock_stats stats() const
 	{
 		redlock_stats numbers;
@@ -161,7 +165,8 @@ class client
 		check(redlock_blocking_stats(handle_, &numbers));
 		return numbers;
 	}
-	// What each node has done. Their addresses are valid as long as the client has them.
+	// Returns the statistics of each node. An address in the result is valid for as long as the
+	// client uses that node.
 	std::vector<redlock_node_stats> node_stats() const
 	{
 		std::vector<redlock_node_stats> all;
@@ -170,19 +175,19 @@ class client
 
 		while ((status = redlock_blocking_node_stats(handle_, all.size(), &numbers)) == 0)
 			all.push_back(numbers);
-		if (all.empty() || status != REDLOCK_EINVAL) // That is: there is no such node.
+		if (all.empty() || status != REDLOCK_EINVAL) // EINVAL: past the last node.
 			throw error(status);
 		return all;
 	}
-	// All these numbers as text for Prometheus, with the label client="@label" unless it is
-	// empty.
+	// Returns all statistics in the Prometheus text format. Unless @label is empty, each line
+	// has the label client="@label".
 	std::string stats_text(const std::string &label = std::string()) const
 	{
 		const char *given = label.empty() ? nullptr : label.c_str();
 		std::string text;
 		size_t len = 0;
 
-		do { // It may grow meanwhile.
+		do { // The text may grow between two calls.
 			text.resize(len + 1);
 			check(redlock_blocking_stats_text(handle_, given, &text[0], text.size(),
 							  &len));
@@ -191,8 +196,9 @@ class client
 		return text;
 	}
 
-	// Before the end of the program: acquires nothing new, and waits until no lock is held any
-	// more, for @wait at most. False: a lock is still held. See redlock_client_drain().
+	// Stops acquiring locks, and waits up to @wait until none is held. Returns false if a lock
+	// is still held after that time. Call it before the program exits, to let the work in
+	// progress finish. See redlock_client_drain().
 	template <class Rep, class Period>
 	bool drain(const std::chrono::duration<Rep, Period> &wait)
 	{
@@ -203,24 +209,26 @@ class client
 		return status == 0;
 	}
 
-	// Changes the nodes while the client runs. Locks that are held stay held. URLs are as for a
-	// new client, with "|" between two lists; without any, the settings of the machine are read
-	// again. This waits until the client uses the new lists, for @wait at most. If that time is
-	// over, it throws an error with the status REDLOCK_ETIMEDOUT and the reason of each node,
-	// and the client changes in the background. See redlock_blocking_set_nodes().
+	// Changes the nodes of a running client, and waits up to @wait for the change to take
+	// effect. Locks that are held remain held. @urls has the same format as for the
+	// constructor, with the element "|" between an old and a new list. If it is empty, the
+	// client reads the nodes from the machine's settings again. If the wait times out, the
+	// function throws an error with the status REDLOCK_ETIMEDOUT and the reason for each node,
+	// and the change continues in the background. See redlock_blocking_set_nodes().
 	template <class Rep, class Period>
 	void set_nodes(const std::vector<std::string> &urls,
 		       const std::chrono::duration<Rep, Period> &wait)
 	{
 		change_nodes(urls, wait_ms(wait));
 	}
-	// The same, for as long as it takes.
+	// Changes the nodes of a running client, and waits indefinitely for the change to take
+	// effect.
 	void set_nodes(const std::vector<std::string> &urls = std::vector<std::string>())
 	{
 		change_nodes(urls, REDLOCK_WAIT_FOREVER);
 	}
 
-	// For the functions of redlock_blocking(3).
+	// Returns the underlying C client, for use with the functions of redlock_blocking(3).
 	redlock_blocking *native_handle() const noexcept
 	{
 		return handle_;
@@ -250,7 +258,7 @@ class client
 		    0)
 			throw error(why);
 	}
-	// @bytes is null to ask for no lock.
+	// @bytes is null if no lock is to be inspected.
 	inspection inspect(const char *bytes, const std::string &name) const
 	{
 		redlock_inspection *found = nullptr;
@@ -259,7 +267,7 @@ class client
 		return inspection(found);
 	}
 
-	// Lets the callbacks in @asked call the functions there.
+	// Sets the C callbacks in @asked so that they call its handlers.
 	void call_functions(options &asked)
 	{
 		functions_.reset(new client_functions(asked));
@@ -298,7 +306,7 @@ class client
 		try {
 			return static_cast<client_functions *>(functions)->when_logging_in(address,
 											   answer);
-		} catch (...) { // Its text may have the secret.
+		} catch (...) { // The exception's message might contain the password.
 			return redlock_credentials_fail(answer, "an exception of the program");
 		}
 	}

@@ -1,22 +1,24 @@
-/* completions.h - begin operations on a mutex now, and collect their results later.
+/* completions.h - start operations on mutexes without blocking, and collect the results later.
  *
- * This is for programs whose scheduler watches files, and for languages that have one: epoll,
- * asyncio, gevent, an event loop without libuv. Any number of operations can be under way without a
- * thread for each. The program begins them, watches one file, and collects the operations that have
- * finished:
+ * This API is for event loops other than libuv's, and for languages whose scheduler watches file
+ * descriptors, for example epoll, asyncio and gevent. Any number of operations can be in progress
+ * without a thread for each. The program starts the operations, watches the file descriptor of a
+ * completion queue, and collects the results when it becomes readable:
  *
  *	redlock_completions_new(&completions);
  *	redlock_mutex_start(mutex, REDLOCK_LOCK, 5000, completions, request);
- *	...                           (until redlock_completions_fd(completions) is readable)
- *	while (redlock_completions_take(completions, &over))
- *		go_on(over.data, &over.error);
+ *	...                           (wait until redlock_completions_fd(completions) is readable)
+ *	while (redlock_completions_take(completions, &result))
+ *		resume(result.data, &result.error);
  *
- *   Client   Clients and mutexes are those of blocking.h. Any number of clients may report to the
- *            same completions, and each operation of a mutex may report to different ones.
- *   Thread   Any thread may call every function at any time, callbacks included. None of these
- *            functions waits, and the library calls nothing of the program here.
- *   Fork     In a forked child there are no results to collect, and functions return
- *            REDLOCK_EFORKED. Make new completions there. */
+ *   Clients  Clients and mutexes are created with the functions of redlock_blocking(3). Any number
+ *            of clients can share a completion queue, and each operation on a mutex can use a
+ *            different queue.
+ *   Threads  Any thread may call any function at any time, even from a callback. None of these
+ *            functions blocks or calls back into the program.
+ *   Fork     In a forked child, there are no results to collect and functions return
+ *            REDLOCK_EFORKED, so the child must create its own completion queue.
+ */
 #ifndef REDLOCK_COMPLETIONS_H
 #define REDLOCK_COMPLETIONS_H
 
@@ -30,94 +32,114 @@ extern "C" {
 
 struct redlock_completions;
 
-/* What redlock_mutex_start() begins. The values never change. */
+/* The operations that redlock_mutex_start() can start. The values will never change. */
 enum redlock_operation {
-	REDLOCK_LOCK = 0,   /* As redlock_mutex_lock(). */
-	REDLOCK_EXTEND = 1, /* As redlock_mutex_extend(). */
-	REDLOCK_UNLOCK = 2, /* As redlock_mutex_unlock(). */
-	/* Is over when on_at_risk would come, with the status 0; or as REDLOCK_UNTIL_LOST. If the
-	 * risk came earlier and no operation has reported it, this is over at once. */
+	REDLOCK_LOCK = 0,   /* Acquires the lock, like redlock_mutex_lock(). */
+	REDLOCK_EXTEND = 1, /* Renews the lease, like redlock_mutex_extend(). */
+	REDLOCK_UNLOCK = 2, /* Releases the lock, like redlock_mutex_unlock(). */
+	/* Completes with status 0 when on_at_risk would be called, or immediately if the lease is
+	 * already at risk and no operation has reported that yet. Otherwise it completes like
+	 * REDLOCK_UNTIL_LOST. */
 	REDLOCK_UNTIL_AT_RISK = 3,
-	/* Is over when the lease is: with REDLOCK_EEXPIRED, REDLOCK_ELOST or REDLOCK_ECLOSED, as
-	 * on_lost would say; or with REDLOCK_ECANCELED, if the lock was released or left. */
+	/* Completes when the lease is no longer held. The status is the one that on_lost would
+	 * receive (REDLOCK_EEXPIRED, REDLOCK_ELOST or REDLOCK_ECLOSED), or REDLOCK_ECANCELED if the
+	 * program released the lock or called redlock_mutex_leave(). */
 	REDLOCK_UNTIL_LOST = 4
 };
 
-/* An operation that is over. */
+/* The result of a completed operation. */
 struct redlock_completion {
-	void *data;		      /* What the program gave when the operation began. */
-	struct redlock_error error;   /* Its status, and the reason in words. */
-	struct redlock_holder holder; /* Of redlock_peek_start(), if the status is 0. */
-	/* For the program's log: NULL, or lines with "\n" between them. They warn of conflicting
-	 * settings of other clients, and of nodes that may evict locks or fail over unnoticed. A
-	 * client gives each warning once, no later than with its next result, so it need not be
-	 * about this operation. Valid until the next redlock_completions_take() or
-	 * redlock_completions_free() of the same completions. */
+	void *data;		      /* The pointer that the operation was started with. */
+	struct redlock_error error;   /* The status and its message. */
+	struct redlock_holder holder; /* The result of a successful redlock_peek_start(). */
+	/* Warnings for the program's log, separated by "\n", or NULL if there are none. They report
+	 * other clients with conflicting settings, and nodes that may evict locks or fail over
+	 * unnoticed. A client delivers each warning once, with its next result at the latest, so a
+	 * warning may be unrelated to this operation. The string is valid until the next
+	 * redlock_completions_take() or redlock_completions_free() on the same queue. */
 	const char *warnings;
 };
 
 /**
- * Make a place where operations report that they are over. It needs one open file; two on systems
- * without eventfd().
+ * Creates a completion queue, in which operations store their results. A queue uses one file
+ * descriptor, or two on systems without eventfd().
  *
- * Returns 0 and sets *@completions, or:
+ * Returns 0 and sets *@completions on success, or one of these errors:
  *
  *   REDLOCK_EINVAL  @completions is NULL.
- *   REDLOCK_ENOMEM  Out of memory or files.
+ *   REDLOCK_ENOMEM  The process is out of memory or file descriptors.
  */
 REDLOCK_API int redlock_completions_new(struct redlock_completions **completions);
 
-/** The file to watch: it is readable as long as there is a result to collect. The program must not
- * read or close it. -1 for NULL. */
+/**
+ * Returns a file descriptor that is readable as long as the queue contains a result. The program
+ * must not read from it or close it. The function returns -1 if @completions is NULL.
+ */
 REDLOCK_API int redlock_completions_fd(const struct redlock_completions *completions);
 
-/** Collect the result of the operation that finished first. Returns false if there is none, and
- * leaves @completion as it was. */
+/**
+ * Removes the oldest result from the queue and stores it in @completion. Returns true on success.
+ * If the queue is empty, it returns false and leaves @completion unchanged.
+ */
 #define redlock_completions_take(completions, completion)                                          \
 	redlock_completions_take_sized((completions), (completion), sizeof *(completion))
 REDLOCK_API bool redlock_completions_take_sized(struct redlock_completions *completions,
 						struct redlock_completion *completion, size_t size);
 
-/** Free @completions. NULL is fine. Operations that are under way go on, and their end is not
- * reported. */
+/**
+ * Frees a completion queue. Operations that are in progress continue, but their results are
+ * discarded. If @completions is NULL, the function does nothing.
+ */
 REDLOCK_API void redlock_completions_free(struct redlock_completions *completions);
 
 /**
- * Begin an operation on @mutex. @wait_ms is for REDLOCK_LOCK. With NULL for @completions
- * the end is not reported, as may suit REDLOCK_UNLOCK: the next operation on the mutex, and its
- * @wait_ms, begin when the release is over, after one node timeout at most.
+ * Starts an operation on @mutex, and returns without waiting for it. The result is delivered to
+ * @completions together with @data. @wait_ms applies only to REDLOCK_LOCK.
  *
- * redlock_mutex_cancel() ends REDLOCK_LOCK and REDLOCK_EXTEND, and redlock_mutex_free() ends
- * everything: each operation is then over with REDLOCK_ECANCELED.
+ * If @completions is NULL, the result is discarded, which can be convenient for REDLOCK_UNLOCK. The
+ * next operation on the mutex then starts when the release has finished, after at most one node
+ * timeout, and its @wait_ms counts from that moment.
  *
- * With the option token, REDLOCK_EXTEND can continue the lease of another process. That lease is
- * this program's only when it has collected the success. Until then, cancelling, freeing or
- * detaching the mutex, or closing its client, leaves the keys on the nodes, and changes the result
- * to REDLOCK_ECANCELED or REDLOCK_ECLOSED.
+ * redlock_mutex_cancel() cancels REDLOCK_LOCK and REDLOCK_EXTEND, and redlock_mutex_free() cancels
+ * every operation. A canceled operation completes with REDLOCK_ECANCELED.
  *
- * Returns 0 if the operation will report that it is over, with a status of the corresponding
- * function of redlock_blocking(3). Otherwise it never reports:
+ * With the token option, REDLOCK_EXTEND can take over the lease of another process. This program
+ * owns the lease only after it has collected the successful result. If it cancels the operation,
+ * frees or detaches the mutex, or closes the client before then, the keys remain on the nodes, and
+ * the result changes to REDLOCK_ECANCELED or REDLOCK_ECLOSED.
  *
- *   REDLOCK_EINVAL   @mutex is NULL or has the option per_thread, or there is no such operation.
+ * Returns 0 if the operation was started. Its result will have one of the statuses of the
+ * corresponding function in redlock_blocking(3). Otherwise no result is delivered, and the function
+ * returns one of these errors:
+ *
+ *   REDLOCK_EINVAL   @mutex is NULL or has the per_thread option, or @operation is invalid.
  *   REDLOCK_ECLOSED  The client is closed.
- *   REDLOCK_EFORKED  Called in a forked child.
+ *   REDLOCK_EFORKED  The function was called in a forked child.
  *   REDLOCK_ENOMEM   Out of memory.
  */
 REDLOCK_API int redlock_mutex_start(struct redlock_mutex *mutex, enum redlock_operation operation,
 				    uint64_t wait_ms, struct redlock_completions *completions,
 				    void *data);
 
-/** Begin redlock_blocking_drain(). Returns 0, or an error as redlock_mutex_start(). */
+/**
+ * Starts redlock_blocking_drain() without waiting for it. The return values are the same as for
+ * redlock_mutex_start().
+ */
 REDLOCK_API int redlock_drain_start(struct redlock_blocking *client, uint64_t wait_ms,
 				    struct redlock_completions *completions, void *data);
 
-/** Begin redlock_blocking_set_nodes(). @urls are copied. Returns 0, or an error as
- * redlock_mutex_start(). */
+/**
+ * Starts redlock_blocking_set_nodes() without waiting for it. @urls is copied. The return values
+ * are the same as for redlock_mutex_start().
+ */
 REDLOCK_API int redlock_set_nodes_start(struct redlock_blocking *client, const char *const *urls,
 					size_t url_count, uint64_t wait_ms,
 					struct redlock_completions *completions, void *data);
 
-/** Begin redlock_peek(). @resource is copied. Returns 0, or an error as redlock_mutex_start(). */
+/**
+ * Starts redlock_blocking_peek() without waiting for it. @resource is copied. The return values are
+ * the same as for redlock_mutex_start().
+ */
 REDLOCK_API int redlock_peek_start(struct redlock_blocking *client, const void *resource,
 				   size_t resource_len, struct redlock_completions *completions,
 				   void *data);

@@ -1,4 +1,5 @@
-// guards.hpp - a part of redlock.hpp: std's guards, such as std::lock_guard, over its locks.
+// guards.hpp - support for std::lock_guard and the other standard guards. Include redlock.hpp
+// instead of this file.
 #ifndef REDLOCK_GUARDS_HPP
 #define REDLOCK_GUARDS_HPP
 
@@ -9,7 +10,8 @@
 namespace redlock
 {
 
-// For std::scoped_lock, which sees a unique_lock as its lockable, and any other mutex as it is.
+// An implementation detail of the support for std::scoped_lock. It maps redlock::unique_lock to
+// redlock::lockable, and any other mutex type to itself.
 template <class Mutex> struct seen_by_guards {
 	typedef Mutex type;
 };
@@ -19,8 +21,9 @@ template <> struct seen_by_guards<unique_lock> {
 
 } // namespace redlock
 
-// The guards of std release their lock in the destructor, where an exception would end the program.
-// So a guard of a redlock::unique_lock holds its lockable.
+// The standard guards unlock in their destructors, where an exception would terminate the program.
+// A guard of a redlock::unique_lock therefore uses its lockable base class, whose unlock() never
+// throws.
 namespace std
 {
 

@@ -1,4 +1,4 @@
-// listener.hpp - a part of lock.hpp: how the functions in the options of a lock are called.
+// listener.hpp - calls the handlers of a lock. This file is an implementation detail of lock.hpp.
 #ifndef REDLOCK_LISTENER_HPP
 #define REDLOCK_LISTENER_HPP
 
@@ -12,15 +12,16 @@
 namespace redlock
 {
 
-// The functions of one lock. They live for as long as one of them runs, even if it has destroyed
-// its lock.
+// Owns the handlers of one lock. It stays alive while a handler is running, even if that handler
+// destroys the lock.
 class listener : public std::enable_shared_from_this<listener>
 {
     public:
 	explicit listener(const lock_functions &given) : given_(given)
 	{
 	}
-	// Lets the callbacks in @asked call its functions. Returns null if there are none.
+	// Sets the C callbacks in @asked so that they call its handlers. Returns null if there are
+	// no handlers.
 	template <class Handle, class Options> static std::shared_ptr<listener> of(Options &asked)
 	{
 		if (!asked.when_lost && !asked.when_at_risk && !asked.when_waiting)
@@ -39,7 +40,7 @@ class listener : public std::enable_shared_from_this<listener>
 		asked.data = made.get();
 		return made;
 	}
-	// Throws what one of them has thrown.
+	// Rethrows the last exception that a handler threw, if there is one.
 	void rethrow()
 	{
 		std::unique_lock<std::mutex> guard(guard_);

@@ -1,4 +1,4 @@
-// lock.hpp - a part of redlock.hpp: locks, and permits of semaphores.
+// lock.hpp - locks and semaphore permits. Include redlock.hpp instead of this file.
 #ifndef REDLOCK_LOCK_HPP
 #define REDLOCK_LOCK_HPP
 
@@ -20,8 +20,8 @@
 namespace redlock
 {
 
-// What a lock is for: one name, or several as in {"from", "to"}, of which it gets all or none. See
-// redlock_lock_new_all().
+// The name of a lock, or a list of names such as {"from", "to"}. A lock with several names acquires
+// either all of them or none. See redlock_lock_new_all().
 class resources
 {
 #if __cplusplus >= 201703L
@@ -43,8 +43,8 @@ class resources
 	{
 	}
 #if __cplusplus >= 201703L
-	// From C++17 on a name may be a std::string_view. These are templates so that nothing else
-	// is converted to one, which would be ambiguous.
+	// In C++17 and later, a name may also be a std::string_view. These constructors are
+	// templates to prevent implicit conversions to that type, which would be ambiguous.
 	template <class View, class = if_view<View>>
 	resources(const View &name) : names_(1, std::string(name))
 	{
@@ -67,12 +67,13 @@ class resources
 	std::vector<std::string> names_;
 };
 
-// In place of the name of a lock: one of the permits of a semaphore. All clients together hold at
-// most that many, and have to give the same number.
+// The name of a semaphore and its number of permits. Pass it to unique_lock instead of a lock name
+// to acquire one permit. The limit applies across all clients, which must all specify the same
+// number.
 //
 //	const redlock::semaphore conversions("convert", 4);
 //	redlock::unique_lock permit(nodes, conversions);
-//	std::cout << "number " << permit.slot() << " of 0 to 3\n";
+//	std::cout << "using slot " << permit.slot() << "\n";
 struct semaphore {
 	semaphore(const std::string &its_name, uint32_t its_permits)
 	    : name(its_name), permits(its_permits)
@@ -82,38 +83,41 @@ struct semaphore {
 	uint32_t permits;
 };
 
-// The part of a unique_lock that std::lock_guard and std::scoped_lock use. They call unlock() in
-// their destructors, so this one does not throw.
+// The base class of unique_lock, which std::lock_guard and std::scoped_lock use. These guards call
+// unlock() in their destructors, so the unlock() of this class never throws.
 class lockable
 {
     public:
 	lockable(const lockable &) = delete;
 	lockable &operator=(const lockable &) = delete;
 
-	// Waits without a limit.
+	// Acquires the lock, waiting indefinitely.
 	void lock()
 	{
 		take(REDLOCK_WAIT_FOREVER);
 	}
-	// Tries once. False: another owner has the lock.
+	// Tries once to acquire the lock. Returns false if another owner holds it.
 	bool try_lock()
 	{
 		return take(0);
 	}
-	// Waits for @wait at most. False: another owner had the lock all the time.
+	// Acquires the lock, waiting up to @wait. Returns false if another owner still holds it
+	// after that time.
 	template <class Rep, class Period>
 	bool try_lock_for(const std::chrono::duration<Rep, Period> &wait)
 	{
 		return take(wait_ms(wait));
 	}
-	// The same, until a moment.
+	// Acquires the lock, waiting until @moment at the latest. Returns false if another owner
+	// still holds it then.
 	template <class Clock, class Duration>
 	bool try_lock_until(const std::chrono::time_point<Clock, Duration> &moment)
 	{
 		return try_lock_for(moment - Clock::now());
 	}
-	// Releases the lock. If too few nodes answer, only the trace says so, and the lock is free
-	// when its TTL is over, at the latest. Does nothing after leave().
+	// Releases the lock without throwing. If too few nodes reply, the failure appears only in
+	// the trace, and the lock becomes free when its TTL expires at the latest. After leave(),
+	// this function does nothing.
 	void unlock() noexcept
 	{
 		// With a token but no lease, this would delete the keys of another process.
@@ -137,7 +141,7 @@ class lockable
 			throw error(why);
 		return true;
 	}
-	// What a function of the options has thrown.
+	// Rethrows the exception of a handler, if there is one.
 	void rethrow()
 	{
 		if (functions_)
@@ -146,20 +150,22 @@ class lockable
 
 	redlock_mutex *handle_ = nullptr;
 	std::shared_ptr<listener> functions_{};
-	bool has_token_ = false; // The option token is set.
+	bool has_token_ = false; // Whether the token option is set.
 };
 
-// A lock that its destructor releases, used like std::unique_lock. Only one thread at a time may
-// use it, but any thread may call cancel(), owns_lock(), validity() and fence(). With
-// lock_options::per_thread, threads share one, each with a std::lock_guard of its own. Can be
-// moved, but not copied.
+// A lock that is released by its destructor, with an interface like that of std::unique_lock. It
+// can be moved but not copied.
+//
+// Only one thread at a time may use a lock, except that any thread may call cancel(), owns_lock(),
+// validity() and fence(). With lock_options::per_thread, several threads can share a lock, each
+// through its own std::lock_guard.
 class unique_lock : public lockable
 {
     public:
-	// Has no resource, and can only be assigned to, as a member of a class may be at first. A
-	// lock that was moved from is the same.
+	// Creates an empty lock, for example as a class member that is assigned later. An empty
+	// lock has no resource and can only be assigned to. A moved-from lock is also empty.
 	unique_lock() noexcept = default;
-	// Acquires nothing yet.
+	// Creates a lock without acquiring it.
 	unique_lock(const client &nodes, const resources &what, std::defer_lock_t,
 		    const lock_options &given = lock_options())
 	{
@@ -174,21 +180,21 @@ class unique_lock : public lockable
 					  &asked) != 0)
 			throw error(why);
 	}
-	// Waits without a limit.
+	// Creates a lock and acquires it, waiting indefinitely.
 	unique_lock(const client &nodes, const resources &what,
 		    const lock_options &given = lock_options())
 	    : unique_lock(nodes, what, std::defer_lock, given)
 	{
 		lock();
 	}
-	// Tries once.
+	// Creates a lock and tries once to acquire it. Check the result with owns_lock().
 	unique_lock(const client &nodes, const resources &what, std::try_to_lock_t,
 		    const lock_options &given = lock_options())
 	    : unique_lock(nodes, what, std::defer_lock, given)
 	{
 		try_lock();
 	}
-	// Waits for @wait at most.
+	// Creates a lock and waits up to @wait to acquire it. Check the result with owns_lock().
 	template <class Rep, class Period>
 	unique_lock(const client &nodes, const resources &what,
 		    const std::chrono::duration<Rep, Period> &wait,
@@ -197,7 +203,8 @@ class unique_lock : public lockable
 	{
 		try_lock_for(wait);
 	}
-	// Waits until @moment at the latest.
+	// Creates a lock and waits until @moment at the latest to acquire it. Check the result with
+	// owns_lock().
 	template <class Clock, class Duration>
 	unique_lock(const client &nodes, const resources &what,
 		    const std::chrono::time_point<Clock, Duration> &moment,
@@ -206,7 +213,7 @@ class unique_lock : public lockable
 	{
 		try_lock_until(moment);
 	}
-	// The lock is a permit of a semaphore. Acquires nothing yet.
+	// Creates a lock that represents one permit of a semaphore, without acquiring it.
 	unique_lock(const client &nodes, const semaphore &of, std::defer_lock_t,
 		    const semaphore_options &given = semaphore_options())
 	{
@@ -219,14 +226,15 @@ class unique_lock : public lockable
 					     of.name.size(), of.permits, &asked) != 0)
 			throw error(why);
 	}
-	// Waits without a limit.
+	// Acquires a permit of a semaphore, waiting indefinitely.
 	unique_lock(const client &nodes, const semaphore &of,
 		    const semaphore_options &given = semaphore_options())
 	    : unique_lock(nodes, of, std::defer_lock, given)
 	{
 		lock();
 	}
-	// @how is std::try_to_lock, a duration or a moment, as for any other lock.
+	// Tries to acquire a permit of a semaphore. As for an ordinary lock, @how is
+	// std::try_to_lock, a duration or a time point.
 	template <class How>
 	unique_lock(const client &nodes, const semaphore &of, const How &how,
 		    const semaphore_options &given = semaphore_options())
@@ -238,7 +246,7 @@ class unique_lock : public lockable
 	{
 		swap(other);
 	}
-	// Releases what this lock held before.
+	// Releases the lock that this object holds, if any, and takes over @other.
 	unique_lock &operator=(unique_lock &&other) noexcept
 	{
 		unique_lock gone(std::move(other));
@@ -268,8 +276,8 @@ class unique_lock : public lockable
 		if (status != 0)
 			throw error(why);
 	}
-	// Releases the lock. False: the lease had ended before, so that another client may have had
-	// the lock. Throws if too few nodes answer.
+	// Releases the lock. Returns false if the lease had already expired or been lost, in which
+	// case another client may have held the lock. Throws if too few nodes reply.
 	bool unlock()
 	{
 		redlock_error why;
@@ -282,13 +290,14 @@ class unique_lock : public lockable
 			throw error(why);
 		return true;
 	}
-	// Ends the wait of another thread, which throws REDLOCK_ECANCELED. False: no thread waits.
+	// Cancels the wait of another thread, which then throws an error with the status
+	// REDLOCK_ECANCELED. Returns false if no thread is waiting.
 	bool cancel()
 	{
 		return redlock_mutex_cancel(handle_) == 0;
 	}
 
-	// Name of the lock. Several stand in the order of their bytes, with ", " between them.
+	// Returns the name of the lock. Several names are sorted bytewise and joined with ", ".
 	std::string name() const
 	{
 		size_t len = 0;
@@ -296,7 +305,8 @@ class unique_lock : public lockable
 
 		return bytes == nullptr ? std::string() : std::string(bytes, len);
 	}
-	// Whether the lease is valid at this moment. if (job) asks the same.
+	// Returns true if the lock is held and its lease is still valid. Converting the lock to
+	// bool has the same result.
 	bool owns_lock() const noexcept
 	{
 		return redlock_mutex_held(handle_);
@@ -305,18 +315,19 @@ class unique_lock : public lockable
 	{
 		return owns_lock();
 	}
-	// How long the lease is still valid.
+	// Returns the remaining validity of the lease.
 	std::chrono::milliseconds validity() const noexcept
 	{
 		return std::chrono::milliseconds(redlock_mutex_validity_ms(handle_));
 	}
-	// Fencing token of the lease: see redlock_lock_fence(). 0 if the lock is not held, or
-	// without lock_options::fence.
+	// Returns the fencing token of the lease, or 0 if the lock is not held or
+	// lock_options::fence is not set. See redlock_lock_fence().
 	uint64_t fence() const noexcept
 	{
 		return redlock_mutex_fence(handle_);
 	}
-	// Owner token of the lease: see redlock_lock_token(). Empty if the lock is not held.
+	// Returns the owner token of the lease, or an empty string if the lock is not held. See
+	// redlock_lock_token().
 	std::string token() const
 	{
 		size_t len = 0;
@@ -324,15 +335,16 @@ class unique_lock : public lockable
 
 		return bytes == nullptr ? std::string() : std::string(bytes, len);
 	}
-	// Number of the permit, from 0 on: no other holder has the same one. -1 if the lock is not
-	// held, or is no permit.
+	// Returns the slot number of the permit, or -1 if the lock is not held or is not a permit.
+	// Slots are numbered from 0, and no two concurrent holders have the same number.
 	int slot() const noexcept
 	{
 		return redlock_mutex_slot(handle_);
 	}
-	// Gives up the lock without releasing it: no other client gets it until the lease ends. Use
-	// it after a job that no other machine is to repeat at once. Returns the owner token, with
-	// which another process can continue the lease. Not for a permit. See redlock_leave().
+	// Gives up the lock without releasing it, so that no other client can acquire it until the
+	// lease expires. Use it after a job that other machines must not repeat right away. Returns
+	// the owner token, with which another process can take over the lease. Permits do not
+	// support this function. See redlock_leave().
 	std::string leave()
 	{
 		std::string left = token();
@@ -342,15 +354,15 @@ class unique_lock : public lockable
 			throw failure(status, name());
 		return left;
 	}
-	// The same, by the name that std::unique_lock has for it. To release the lock, call
-	// unlock().
+	// An alias for leave(), named after std::unique_lock::release(). It does not release the
+	// lock on the nodes; call unlock() for that.
 	std::string release()
 	{
 		return leave();
 	}
 
     private:
-	void begin(const lock_options &) = delete; // A permit has redlock::semaphore_options.
+	void begin(const lock_options &) = delete; // A permit takes redlock::semaphore_options.
 	void begin(std::try_to_lock_t)
 	{
 		try_lock();

@@ -1,4 +1,4 @@
-// options.hpp - a part of redlock.hpp: errors, and the options of clients and locks.
+// options.hpp - errors, events and options. Include redlock.hpp instead of this file.
 #ifndef REDLOCK_OPTIONS_HPP
 #define REDLOCK_OPTIONS_HPP
 
@@ -11,8 +11,8 @@
 namespace redlock
 {
 
-// Thrown by all functions here. what() names the lock and says why, for each node, or which option
-// is wrong.
+// The exception that the wrapper throws. Its message names the lock and gives the reason for each
+// node, or names the invalid option.
 class error : public std::runtime_error
 {
     public:
@@ -25,7 +25,7 @@ class error : public std::runtime_error
 	explicit error(int status) : error(status, redlock_strerror(status))
 	{
 	}
-	// One of the errors of libredlock(3), such as REDLOCK_ENOQUORUM.
+	// Returns the error code, such as REDLOCK_ENOQUORUM. libredlock(3) lists all of them.
 	int status() const noexcept
 	{
 		return status_;
@@ -35,27 +35,28 @@ class error : public std::runtime_error
 	int status_;
 };
 
-// The argument of a callback: what has happened to a lock, or to the nodes.
+// The argument of a handler, which describes what happened to a lock or to the nodes.
 class event
 {
     public:
 	event(int status, const redlock_report &report) noexcept : status_(status), report_(report)
 	{
 	}
-	// As the callbacks of C get it, such as REDLOCK_EEXPIRED.
+	// Returns the status that the C callback would receive, such as REDLOCK_EEXPIRED.
 	int status() const noexcept
 	{
 		return status_;
 	}
-	// The event in one line: the lock, the status in words, and the reason of each node.
+	// Returns a one-line description with the lock's name, the status and the reason for each
+	// node.
 	std::string text() const
 	{
 		redlock_error words;
 
 		return redlock_report_text(&report_, status_, &words);
 	}
-	// Answers of the nodes, and the lease: see redlock_report(3). Valid while the function
-	// runs.
+	// Returns the replies of the nodes and the state of the lease; see redlock_report(3). The
+	// reference is valid only while the handler runs.
 	const redlock_report &report() const noexcept
 	{
 		return report_;
@@ -66,7 +67,8 @@ class event
 	const redlock_report &report_;
 };
 
-// For functions of C that return a status alone: the error names the lock as all others do.
+// Creates the exception for a C function that returns only a status. Like all other messages, its
+// message names the lock.
 inline error failure(int status, const std::string &name)
 {
 	redlock_report about = redlock_report();
@@ -76,49 +78,53 @@ inline error failure(int status, const std::string &name)
 	return error(status, event(status, about).text());
 }
 
-// Functions of the program, which may be lambdas with captures.
+// The types of the handlers, which may be lambdas with captures.
 typedef std::function<void(const event &)> handler;
 typedef std::function<void(const char *line)> line_handler;
 typedef std::function<int(const char *address, redlock_credentials *answer)> login_handler;
 
-// Functions in the options of a client, which may be lambdas with captures. Each comes in place of
-// a callback of redlock_client_new().
+// The handlers in the options of a client. Each one replaces a callback of redlock_client_new(),
+// and may be a lambda with captures.
 //
-// The thread of the client calls them, and they must not block. An exception that leaves one is
-// dropped.
+// Handlers run on the client's thread and must not block. If one throws, the exception is
+// discarded.
 struct client_functions {
-	// As on_quorum: the status is 0 if locks can be acquired, and REDLOCK_ENOQUORUM if not.
+	// Replaces on_quorum. The status is 0 if locks can be acquired, and REDLOCK_ENOQUORUM
+	// otherwise.
 	handler when_quorum = nullptr;
-	// As trace: gets a line for each decision. The first ones may come on the thread that opens
-	// the client.
+	// Replaces the trace callback, and receives one line for each decision of the client. The
+	// first calls may run on the thread that constructs the client.
 	line_handler when_traced = nullptr;
-	// As credentials: gets the address of a node and the answer to fill in, and returns what
-	// redlock_credentials_set() does. If it throws, the log-in fails.
+	// Replaces the credentials callback. It receives the address of a node and the credentials
+	// to fill in, and should return the result of redlock_credentials_set(). If it throws, the
+	// connection attempt fails.
 	login_handler when_logging_in = nullptr;
 };
 
-// Functions in the options of a lock or of a permit, which may be lambdas with captures. They come
-// in place of the callbacks of redlock_lock_new(): a lock cannot have both kinds.
+// The handlers in the options of a lock or a permit, which may be lambdas with captures. They
+// replace the callbacks of redlock_lock_new(), and a lock cannot have both handlers and C
+// callbacks.
 //
 //	options.when_lost = [&](const redlock::event &loss) { stop(loss.text()); };
 //
-// The thread of the client calls them, and they must not block. They may call owns_lock(),
-// validity(), fence() and cancel() of the lock, and destroy it. None is called after the lock is
-// gone: a thread that destroys it waits until a running function has returned.
+// Handlers run on the client's thread and must not block. They may call the lock's owns_lock(),
+// validity(), fence() and cancel(), and they may destroy the lock. No handler is called after the
+// lock has been destroyed: if another thread destroys it, the destructor waits for a running
+// handler to return.
 //
-// An exception that leaves one is thrown again where the program can catch it: by extend() or
-// unlock() of the lock, or by lock() and the like if they do not acquire the lock.
+// If a handler throws, the exception is stored and rethrown where the program can catch it: by the
+// lock's extend() or unlock(), or by lock() and its variants when they fail to acquire the lock.
 struct lock_functions {
-	// As on_lost: the lease has ended, and the program had not released it.
+	// Replaces on_lost. Called when the lease ends before the program has released the lock.
 	handler when_lost = nullptr;
-	// As on_at_risk: the end of the lease is near, and it was not renewed; or it is lost, and
-	// when_lost comes next.
+	// Replaces on_at_risk. Called when the lease is about to expire and has not been renewed,
+	// or just before when_lost if the lease is known to be lost.
 	handler when_at_risk = nullptr;
-	// As on_waiting: says once a second what the lock waits for.
+	// Replaces on_waiting. Called once a second while the lock waits, to report why.
 	handler when_waiting = nullptr;
 };
 
-// Options of a client, set to their defaults: see redlock_client_new().
+// The options of a client, initialized to their defaults. See redlock_client_new().
 struct options : redlock_options, client_functions {
 	options()
 	{
@@ -126,7 +132,7 @@ struct options : redlock_options, client_functions {
 	}
 };
 
-// Options of a lock, set to their defaults: see redlock_lock_new().
+// The options of a lock, initialized to their defaults. See redlock_lock_new().
 struct lock_options : redlock_lock_options, lock_functions {
 	lock_options()
 	{
@@ -134,7 +140,7 @@ struct lock_options : redlock_lock_options, lock_functions {
 	}
 };
 
-// Options of a permit of a semaphore, set to their defaults: see redlock_semaphore_new().
+// The options of a semaphore permit, initialized to their defaults. See redlock_semaphore_new().
 struct semaphore_options : redlock_semaphore_options, lock_functions {
 	semaphore_options()
 	{

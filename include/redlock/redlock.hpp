@@ -1,13 +1,15 @@
-// redlock.hpp - the blocking lock for C++11 and later: RAII, exceptions, chrono.
+// redlock.hpp - the blocking API for C++11 and later, with RAII, exceptions and std::chrono.
 //
-// This header is the interface of redlock_blocking(3) in C++, and needs nothing else. What that
-// page says of threads, callbacks and fork holds here, too. A lock is a lease: it can end before it
-// is released. So call owns_lock() right before each step that needs the lock.
+// This is a header-only wrapper around redlock_blocking(3), whose rules for threads, callbacks and
+// fork() also apply here. A lock is a lease, which can expire before it is released, so call
+// owns_lock() immediately before each step that needs the lock.
 //
-// Functions that return bool return false if another owner has the lock. They throw redlock::error
-// for all other failures.
+// try_lock(), try_lock_for() and try_lock_until() return false if another owner holds the lock. The
+// corresponding constructors then create a lock that converts to false. Other failures throw
+// redlock::error.
 //
-// This program waits up to five seconds for the lock "jobs:44". The nodes are its arguments:
+// The following program waits up to five seconds for the lock "jobs:44". It takes the URLs of the
+// nodes as arguments.
 //
 //	#include <iostream>
 //	#include <redlock/redlock.hpp>
@@ -19,36 +21,39 @@
 //		if (!job)
 //			return 1;
 //		std::cout << "held for " << job.validity().count() << " ms\n";
-//		return 0; // Here the lock is released.
+//		return 0; // The destructor releases the lock.
 //	}
 //
 // Build it with: c++ program.cc $(pkg-config --cflags --libs redlock)
 //
-// Common tasks, for a redlock::client nodes, a redlock::unique_lock job and its
-// redlock::lock_options options:
+// In the following list of common tasks, "nodes" is a redlock::client, "job" is a
+// redlock::unique_lock, and "options" is the lock's redlock::lock_options.
 //
 //   Stop the work when the lock is lost
-//       Set options.auto_renew, and options.when_lost to a lambda. It runs on the thread of the
-//       client, so it must not block. If it throws, job.extend() or job.unlock() throws the same.
-//   Let at most four work at once
-//       redlock::unique_lock permit(nodes, redlock::semaphore("convert", 4)); permit.slot() is its
-//       number, 0 to 3. Its options, with the same lambdas, are redlock::semaphore_options.
+//       Set options.auto_renew, and set options.when_lost to a lambda. The lambda runs on the
+//       client's thread, so it must not block. If it throws, job.extend() or job.unlock() rethrows
+//       the exception.
+//   Allow up to four holders at a time
+//       Create a permit with redlock::unique_lock permit(nodes, redlock::semaphore("convert", 4)).
+//       permit.slot() returns its number, from 0 to 3. A permit takes redlock::semaphore_options,
+//       which accept the same lambdas.
 //   Wait for another owner, but not for servers that are down
-//       options.quorum_wait_ms = 1000;
-//   Learn what a lock waits for
+//       Set options.quorum_wait_ms, for example to 1000.
+//   Find out why a lock is waiting
 //       Set options.when_waiting to a lambda.
-//   Keep other machines from repeating a job at once
-//       Call job.leave() in place of job.unlock(). No client gets the lock until its lease ends,
-//       which options.ttl_ms sets.
-//   Finish the work under way at the end of the program
-//       nodes.drain(std::chrono::seconds(30)); a wait that this ends throws an error with the
-//       status REDLOCK_ECLOSED.
-//   Move to other servers, and keep all locks
-//       nodes.set_nodes(urls, std::chrono::seconds(90)); redlock_client_set_nodes() has the steps.
-//   Look at the servers
-//       nodes.inspect(), nodes.stats(), and for Prometheus nodes.stats_text().
-//   Learn when too few servers can vote
-//       Set when_quorum in the redlock::options of the client.
+//   Prevent other machines from repeating a job right away
+//       Call job.leave() instead of job.unlock(). No client can acquire the lock until the lease
+//       expires, so set options.ttl_ms accordingly.
+//   Finish the work in progress before the program exits
+//       Call nodes.drain(std::chrono::seconds(30)). Threads that are waiting for a lock get an
+//       exception with the status REDLOCK_ECLOSED.
+//   Move to other servers without losing any lock
+//       Call nodes.set_nodes(urls, std::chrono::seconds(90)). redlock_client_set_nodes() describes
+//       the procedure.
+//   Monitor the servers and the client
+//       Call nodes.inspect() or nodes.stats(), or nodes.stats_text() for Prometheus.
+//   Be notified when too few servers can vote
+//       Set when_quorum in the client's redlock::options.
 #ifndef REDLOCK_REDLOCK_HPP
 #define REDLOCK_REDLOCK_HPP
 

@@ -1,21 +1,23 @@
-/* semaphore.h - a counting semaphore: at most N holders at once.
+/* semaphore.h - a counting semaphore, which allows up to N holders at a time.
  *
- * A semaphore of N permits has N slots. Each slot is an ordinary lock: slot i of NAME is the lock
- * on the resource "NAME#i", and the first one is "NAME#0". A client that holds one of these locks
- * has a permit, so there are never more holders than slots. libredlock(3) says what a lease is,
- * when callbacks come, and how a program learns of the end of a lease. All of that applies to
- * permits, too.
+ * A semaphore with N permits consists of N slots, each of which is an ordinary lock. Slot i of the
+ * semaphore NAME is the lock on the resource "NAME#i", starting with "NAME#0". Holding a permit
+ * means holding one of these locks, so there can never be more holders than slots. libredlock(3)
+ * explains what a lease is, when callbacks are called, and how a program learns that it has lost a
+ * lease. All of that also applies to permits.
  *
- *   Permits  All clients of one NAME have to give the same number of permits. Otherwise the
- *            greatest number is the limit, and clients with a smaller number use the first slots
- *            only.
- *   Handle   A handle holds one permit at most. A program that needs several makes several handles.
- *   Thread   Call all functions on the thread of the loop. Any thread may call
+ *   Permits  All clients of a semaphore must specify the same number of permits. If they do not,
+ *            the largest number becomes the limit, and clients with a smaller number use only the
+ *            first slots.
+ *   Handles  A handle holds at most one permit. To hold several permits, create several handles.
+ *   Threads  Call all functions on the thread that runs the loop. The exceptions are
  *            redlock_semaphore_held(), redlock_semaphore_validity_ms() and
- *            redlock_semaphore_slot().
- *   Cost     A free permit costs as much as a lock. If all permits are held, each slot has to be
- *            asked: a refusal costs as much as that of N locks, and so does waiting in the queue.
- *            Handles of one client that wait behind another one cost nothing. */
+ *            redlock_semaphore_slot(), which any thread may call.
+ *   Cost     Acquiring a free permit costs as much as acquiring a lock. When all permits are held,
+ *            the client has to try every slot, so a failed attempt or a wait in the queue costs as
+ *            much as it would for N locks. A handle that waits behind another handle of the same
+ *            client costs nothing.
+ */
 #ifndef REDLOCK_SEMAPHORE_H
 #define REDLOCK_SEMAPHORE_H
 
@@ -27,67 +29,80 @@ extern "C" {
 
 /* ---- redlock_semaphore(3): a distributed semaphore, at most N holders at once ---------------- */
 
-/* Most permits of one semaphore. */
+/* Maximum number of permits per semaphore. */
 #define REDLOCK_PERMITS_MAX 64
 
 struct redlock_semaphore;
 
-/* Called when an operation on @semaphore has ended, or to report on the lease of its permit. The
- * report is that of the slot that decided, but attempts counts those of all slots. */
+/* Called when an operation on @semaphore completes, or to report an event that concerns its permit.
+ * The report describes the slot that decided the outcome, except that its attempts member counts
+ * the attempts on all slots. */
 typedef void (*redlock_semaphore_cb)(struct redlock_semaphore *semaphore, int status,
 				     const struct redlock_report *report, void *data);
 
-/* Options of a semaphore. Call redlock_semaphore_options_init(), then change what you need. They
- * mean the same as the options of redlock_lock_new(). */
+/* Options for a semaphore. Initialize the struct with redlock_semaphore_options_init(), then set
+ * the members that you need. They have the same meaning as the options of redlock_lock_new(). */
 struct redlock_semaphore_options {
-	/* Leave this to redlock_semaphore_options_init(). */
+	/* Set by redlock_semaphore_options_init(). Do not change it. */
 	size_t size;
-	/* Length of a lease, in milliseconds. Default 0: that of the client. */
+	/* TTL of a lease, in milliseconds. The default, 0, uses the client's TTL. */
 	uint32_t ttl_ms;
-	/* on_at_risk comes when less than this is left of the lease. Default 0: a third of it. */
+	/* on_at_risk is called when less than this many milliseconds of the lease remain. The
+	 * default, 0, means a third of the lease. */
 	uint32_t at_risk_ms;
-	/* The lease ends after this time, however often it is renewed. Default 0: no limit. */
+	/* Maximum time for which a permit can be held, in milliseconds, however often it is
+	 * renewed. The default, 0, means no limit. */
 	uint64_t max_hold_ms;
-	/* Renew the lease after each third of its TTL, until it is released. Default false. */
+	/* If true, the lease is renewed after each third of its TTL until the permit is released.
+	 * The default is false. */
 	bool auto_renew;
-	/* Get a fencing token with each permit: see redlock_semaphore_fence(). Default false. */
+	/* If true, each permit comes with a fencing token; see redlock_semaphore_fence(). The
+	 * default is false. */
 	bool fence;
-	/* The end of the lease is near and it was not renewed, or it cannot be renewed any more. */
+	/* Called when the lease is about to expire and has not been renewed, or when it can no
+	 * longer be renewed. */
 	redlock_semaphore_cb on_at_risk;
-	/* The lease has ended, and the program had not released the permit. The status is
-	 * REDLOCK_EEXPIRED, REDLOCK_ELOST or REDLOCK_ECLOSED, as for a lock. */
+	/* Called when the lease ends before the program has released the permit. As for a lock, the
+	 * status is REDLOCK_EEXPIRED, REDLOCK_ELOST or REDLOCK_ECLOSED. */
 	redlock_semaphore_cb on_lost;
 	/* Passed to on_at_risk, on_lost and on_waiting. */
 	void *data;
-	/* Says once a second what redlock_semaphore_acquire() waits for, as redlock_acquire() does.
-	 * REDLOCK_EHELD: all permits are held, and the report is that of one slot. Default NULL. */
+	/* Called once a second while redlock_semaphore_acquire() waits, to report why; see
+	 * redlock_acquire(). The status REDLOCK_EHELD means that all permits are held, and the
+	 * report then describes one of the slots. The default is NULL. */
 	redlock_semaphore_cb on_waiting;
-	/* If redlock_semaphore_new() fails, its status and the reason in words are written here
-	 * before it returns. Default NULL. */
+	/* If this is not NULL and redlock_semaphore_new() fails, it stores the status and a message
+	 * here before it returns. The default is NULL. */
 	struct redlock_error *error;
-	/* How long redlock_semaphore_acquire() goes on while too few nodes can vote: as for a lock.
-	 * Default 0: no limit but that of the wait. */
+	/* How long redlock_semaphore_acquire() keeps trying while too few nodes can vote, in
+	 * milliseconds, as for a lock. The default, 0, means until the wait times out. */
 	uint64_t quorum_wait_ms;
 };
 
-/** Set all options to their defaults. */
+/** Initializes @options with the default values. */
 #define redlock_semaphore_options_init(options)                                                    \
 	redlock_semaphore_options_init_sized((options), sizeof *(options))
 REDLOCK_API void redlock_semaphore_options_init_sized(struct redlock_semaphore_options *options,
 						      size_t size);
 
 /**
- * Make a handle of the semaphore @resource with 1 to REDLOCK_PERMITS_MAX @permits. @resource may
- * have any bytes, 1 byte to 64 KiB less 3 bytes for the number of a slot, and is copied.
- * @resource_len is its length, or REDLOCK_TEXT. This asks no node. @options may be NULL for the
- * defaults. A handle needs the memory of @permits locks, and redlock_client_stats() counts them as
- * such.
+ * Creates a handle for the semaphore @resource, without contacting the nodes.
  *
- * Returns 0 and sets *@semaphore, or one of these, and options->error says why:
+ * @resource may contain arbitrary bytes, and is copied. @resource_len is its length, or
+ * REDLOCK_TEXT for a NUL-terminated string. The length must be at least 1 byte, and at most 64 KiB
+ * minus 3 bytes for the slot number. @permits must be between 1 and REDLOCK_PERMITS_MAX. If
+ * @options is NULL, the defaults are used.
  *
- *   REDLOCK_EINVAL   @resource is NULL, empty or too long, or its keys end as helper keys of other
- *                    locks do. @permits is out of range. The options were not set by
- *                    redlock_semaphore_options_init(), or redlock_lock_new() refuses the TTL.
+ * A handle uses as much memory as @permits locks, and redlock_client_stats() counts it as that many
+ * locks.
+ *
+ * Returns 0 and sets *@semaphore on success. Otherwise it returns one of these errors, and stores a
+ * message in @options->error if that is set:
+ *
+ *   REDLOCK_EINVAL   @resource is NULL, empty or too long, or its keys end in a suffix that is
+ *                    reserved for the helper keys of other locks; @permits is out of range;
+ *                    @options was not initialized with redlock_semaphore_options_init(); or the TTL
+ *                    is one that redlock_lock_new() would reject.
  *   REDLOCK_ECLOSED  The client is closing.
  *   REDLOCK_ENOMEM   Out of memory.
  */
@@ -96,118 +111,144 @@ REDLOCK_API int redlock_semaphore_new(struct redlock_semaphore **semaphore,
 				      size_t resource_len, uint32_t permits,
 				      const struct redlock_semaphore_options *options);
 
-/** Free a handle. NULL is fine. If it has a permit, the permit is released in the background, and
- * on_lost does not come. If an operation is pending, its callback still comes, with
- * REDLOCK_ECANCELED, and must not use the handle. */
+/**
+ * Frees a handle and, if it holds a permit, releases the permit in the background. on_lost is not
+ * called. If an operation is pending, its callback is still called, with REDLOCK_ECANCELED, and
+ * must not use the handle. If @semaphore is NULL, the function does nothing.
+ */
 REDLOCK_API void redlock_semaphore_free(struct redlock_semaphore *semaphore);
 
 /**
- * Acquire a permit, and wait for it for at most @wait_ms. 0 does not wait. REDLOCK_WAIT_FOREVER
- * waits without a limit.
+ * Acquires a permit, waiting up to @wait_ms for one. Pass 0 not to wait, or REDLOCK_WAIT_FOREVER to
+ * wait indefinitely.
  *
- * The client first tries each slot without waiting. It begins with a random one, then tries two at
- * a time, then four, and so on until a slot is granted: so seven round trips are enough for the
- * largest semaphore. This is always finished, even if it takes longer than @wait_ms.
+ * The client first tries the slots without waiting. It starts with a random slot, then tries two at
+ * a time, then four, and so on until one is granted, so even the largest semaphore takes at most
+ * seven round trips. This first pass always runs to completion, even if it takes longer than
+ * @wait_ms.
  *
- * If all permits are held, it waits in the queues of all slots at once, as redlock_acquire() does.
- * The first slot that is granted is the permit. If another one is granted at the same moment, the
- * client releases it: so for one round trip, other clients may be told that all permits are held
- * though one is free.
+ * If all permits are held, the client waits in the queues of all slots simultaneously, in the same
+ * way as redlock_acquire(). The first slot to be granted becomes the permit. If a second slot is
+ * granted at the same moment, the client releases it again. For one round trip, other clients may
+ * therefore find all permits held although one is free.
  *
- * Returns 0 if started. Otherwise @cb is never called:
+ * Returns 0 if the operation was started. Otherwise @cb is never called, and the function returns
+ * one of these errors:
  *
  *   REDLOCK_EINVAL   @semaphore or @cb is NULL.
- *   REDLOCK_EBUSY    The handle has a permit, an operation is under way, or the callback of an
- *                    earlier one has not been called yet.
+ *   REDLOCK_EBUSY    The handle already holds a permit, an operation is in progress, or the
+ *                    callback of an earlier operation has not been called yet.
  *   REDLOCK_ECLOSED  The client is closing.
  *
- * @cb gets the status 0 if the permit is held, for validity_ms of the report, or:
+ * @cb receives status 0 if a permit was acquired, in which case validity_ms in the report says how
+ * long it is valid. Otherwise it receives one of these errors:
  *
- *   REDLOCK_EHELD      @wait_ms was 0, and all permits are held.
- *   REDLOCK_ETIMEDOUT  The wait is over, and all permits were held.
- *   REDLOCK_ENOQUORUM  Too few nodes could vote on at least one slot. The report says why.
- *   REDLOCK_EEXPIRED   A quorum granted a permit, but too late to be of use.
+ *   REDLOCK_EHELD      All permits are held, and @wait_ms was 0.
+ *   REDLOCK_ETIMEDOUT  The wait timed out while all permits were held.
+ *   REDLOCK_ENOQUORUM  Too few nodes could vote on at least one slot. The report gives the reason.
+ *   REDLOCK_EEXPIRED   A quorum granted a permit, but too little validity was left.
  *   REDLOCK_ECANCELED  redlock_semaphore_cancel() or redlock_semaphore_free() was called.
  *   REDLOCK_ECLOSED    redlock_client_close() was called.
  *   REDLOCK_ENOMEM     Out of memory.
- *   REDLOCK_EENTROPY   The system has no random bytes for an owner token.
+ *   REDLOCK_EENTROPY   The system could not provide random bytes for an owner token.
  */
 REDLOCK_API int redlock_semaphore_acquire(struct redlock_semaphore *semaphore, uint64_t wait_ms,
 					  redlock_semaphore_cb cb, void *data);
 
 /**
- * Renew the lease of the permit for its full TTL, as redlock_extend() does for a lock. A failure
- * changes nothing: the old lease stays valid until its end.
+ * Renews the lease of the permit for its full TTL, as redlock_extend() does for a lock. If too few
+ * nodes reply, the existing lease remains valid until it expires.
  *
- * Returns 0 if started. Otherwise @cb is never called:
+ * Returns 0 if the operation was started. Otherwise @cb is never called, and the function returns
+ * one of these errors:
  *
  *   REDLOCK_EINVAL    @semaphore or @cb is NULL.
- *   REDLOCK_EEXPIRED  The handle has no permit.
- *   REDLOCK_EBUSY     An operation is under way.
+ *   REDLOCK_EEXPIRED  The handle holds no permit.
+ *   REDLOCK_EBUSY     An operation is in progress.
  *   REDLOCK_ECLOSED   The client is closing.
  *   REDLOCK_ENOMEM    Out of memory.
  *
- * @cb gets the status 0, or REDLOCK_ENOQUORUM, REDLOCK_ELOST, REDLOCK_EEXPIRED, REDLOCK_ECANCELED
- * or REDLOCK_ECLOSED, as redlock_extend() explains.
+ * @cb receives status 0 on success, or REDLOCK_ENOQUORUM, REDLOCK_ELOST, REDLOCK_EEXPIRED,
+ * REDLOCK_ECANCELED or REDLOCK_ECLOSED. These errors are described under redlock_extend().
  */
 REDLOCK_API int redlock_semaphore_extend(struct redlock_semaphore *semaphore,
 					 redlock_semaphore_cb cb, void *data);
 
 /**
- * Release the permit, as redlock_release() does for a lock. redlock_semaphore_held() is false from
- * now on, and the nodes notify the next client in the queue of this slot. @cb may be NULL.
+ * Releases the permit, as redlock_release() does for a lock. redlock_semaphore_held() returns false
+ * from the moment of the call, and the nodes notify the next client in the queue for this slot. @cb
+ * may be NULL.
  *
- * Returns 0 if started. Otherwise @cb is never called:
+ * Returns 0 if the operation was started. Otherwise @cb is never called, and the function returns
+ * one of these errors:
  *
  *   REDLOCK_EINVAL    @semaphore is NULL.
- *   REDLOCK_EEXPIRED  The handle has no permit. If there was one, its lease ended before this call,
- *                     and it needs no release.
- *   REDLOCK_EBUSY     A permit is being acquired or released. To stop acquiring it, call
+ *   REDLOCK_EEXPIRED  The handle holds no permit. If it held one, the lease has already ended and
+ *                     does not need to be released.
+ *   REDLOCK_EBUSY     A permit is being acquired or released. To abandon an acquire, call
  *                     redlock_semaphore_cancel().
- *   REDLOCK_ECLOSED   The client is closing, and releases the permit itself.
+ *   REDLOCK_ECLOSED   The client is closing, and will release the permit itself.
  *   REDLOCK_ENOMEM    Out of memory.
  *
- * @cb gets the status 0, or REDLOCK_ELOST, REDLOCK_ENOQUORUM, REDLOCK_ECANCELED or REDLOCK_ECLOSED,
- * as redlock_release() explains.
+ * @cb receives status 0 on success, or REDLOCK_ELOST, REDLOCK_ENOQUORUM, REDLOCK_ECANCELED or
+ * REDLOCK_ECLOSED. These errors are described under redlock_release().
  */
 REDLOCK_API int redlock_semaphore_release(struct redlock_semaphore *semaphore,
 					  redlock_semaphore_cb cb, void *data);
 
 /**
- * Cancel a pending redlock_semaphore_acquire() or redlock_semaphore_extend(). Its callback gets
- * REDLOCK_ECANCELED. A cancelled acquire is released on every node that may have granted it, even
- * if a permit was granted and the callback has not been called yet.
+ * Cancels a pending redlock_semaphore_acquire() or redlock_semaphore_extend(). The callback of the
+ * canceled operation receives REDLOCK_ECANCELED. When an acquire is canceled, the client releases
+ * the permit on every node that may have granted it. This applies even if the acquire has already
+ * succeeded, as long as its callback has not been called.
  *
- * Returns 0, or:
+ * Returns 0 on success, or this error:
  *
- *   REDLOCK_EINVAL  Neither of them is pending.
+ *   REDLOCK_EINVAL  Neither operation is pending.
  */
 REDLOCK_API int redlock_semaphore_cancel(struct redlock_semaphore *semaphore);
 
-/** Whether the lease of a permit is valid at this moment. Any thread may ask. This reads the clock
- * and asks no node. False for NULL. */
+/**
+ * Returns true if the handle holds a permit whose lease is still valid. The function only reads the
+ * clock, and does not contact the nodes. It returns false if @semaphore is NULL. Any thread may
+ * call it.
+ */
 REDLOCK_API bool redlock_semaphore_held(const struct redlock_semaphore *semaphore);
 
-/** How long the lease is still valid, in milliseconds. 0 if the handle has no permit. Any thread
- * may ask. */
+/**
+ * Returns the remaining validity of the lease in milliseconds, or 0 if the handle holds no permit.
+ * Any thread may call this function.
+ */
 REDLOCK_API uint64_t redlock_semaphore_validity_ms(const struct redlock_semaphore *semaphore);
 
-/** Number of the slot whose permit the handle has: 0 to permits - 1. No other holder has the same
- * one. -1 if the handle has no permit. Any thread may ask. */
+/**
+ * Returns the number of the slot that the handle holds, or -1 if it holds no permit. Slots are
+ * numbered from 0 to permits - 1, and no two concurrent holders have the same number. Any thread
+ * may call this function.
+ */
 REDLOCK_API int redlock_semaphore_slot(const struct redlock_semaphore *semaphore);
 
-/** Owner token of the permit's lease, or NULL if the handle has no permit. It is that of the lock
- * on the slot: see redlock_lock_token(). */
+/**
+ * Returns the owner token of the permit, or NULL if the handle holds no permit. This is the token
+ * of the slot's lock; see redlock_lock_token().
+ */
 REDLOCK_API const char *redlock_semaphore_token(const struct redlock_semaphore *semaphore,
 						size_t *len);
 
-/** Fencing token of the permit's lease. It is greater than that of every earlier holder of the same
- * slot, and says nothing about other slots. So a resource that is to refuse a client whose lease is
- * over needs slot and token, and remembers the greatest token of each slot. 0 if the handle has no
- * permit, or without the option fence. */
+/**
+ * Returns the fencing token of the permit, or 0 if the handle holds no permit or the fence option
+ * is not set. The token is greater than that of every earlier holder of the same slot, but tokens
+ * of different slots cannot be compared. To reject clients whose lease has expired, the protected
+ * resource therefore needs both the slot number and the token, and must remember the greatest token
+ * for each slot.
+ */
 REDLOCK_API uint64_t redlock_semaphore_fence(const struct redlock_semaphore *semaphore);
 
-/** Name of the semaphore, and the data of its options: as for a lock, see redlock_lock_new(). */
+/**
+ * Returns the name of a semaphore, or gets or sets the data pointer that its callbacks receive.
+ * These functions work like redlock_lock_resource(), redlock_lock_data() and
+ * redlock_lock_set_data().
+ */
 REDLOCK_API const char *redlock_semaphore_resource(const struct redlock_semaphore *semaphore,
 						   size_t *len);
 REDLOCK_API void *redlock_semaphore_data(const struct redlock_semaphore *semaphore);
