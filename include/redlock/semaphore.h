@@ -147,6 +147,8 @@ REDLOCK_API void redlock_semaphore_free(struct redlock_semaphore *semaphore);
  *   REDLOCK_ETIMEDOUT  The wait timed out while all permits were held.
  *   REDLOCK_ENOQUORUM  Too few nodes could vote on at least one slot. The report gives the reason.
  *   REDLOCK_EEXPIRED   A quorum granted a permit, but too little validity was left.
+ *   REDLOCK_EMISMATCH  Other clients have conflicting settings, and this client uses
+ *                      REDLOCK_MISMATCH_REFUSE.
  *   REDLOCK_ECANCELED  redlock_semaphore_cancel() or redlock_semaphore_free() was called.
  *   REDLOCK_ECLOSED    redlock_client_close() was called.
  *   REDLOCK_ENOMEM     Out of memory.
