@@ -1,4 +1,4 @@
-/* async.c - do a job under a lock, on a libuv loop. docs/async.md builds this program step by step.
+/* async.c - runs a job under a lock on a libuv loop. docs/async.md explains it step by step.
  *
  *   cc async.c -o async $(pkg-config --cflags --libs redlock libuv)
  *   ./async redis://a redis://b redis://c
@@ -58,7 +58,7 @@ static void stop_work(struct job *job)
 
 	uv_timer_stop(&job->timer);
 	status = redlock_release(job->lock, on_released, job);
-	/* With EEXPIRED, on_lost() comes next. With EBUSY, a release is already under way. */
+	/* After EEXPIRED, on_lost() is called next. EBUSY means a release is in progress. */
 	if (status != REDLOCK_OK && status != REDLOCK_EEXPIRED && status != REDLOCK_EBUSY) {
 		shut_down(job);
 	}
@@ -85,7 +85,7 @@ static void on_step(uv_timer_t *timer)
 	struct job *job = timer->data;
 
 	if (!redlock_lock_held(job->lock)) {
-		return; /* The lease is over, and on_lost() comes next. */
+		return; /* The lease has expired, and on_lost() is called next. */
 	}
 	printf("step %d, %" PRIu64 " ms left\n", ++job->steps_done,
 	       redlock_lock_validity_ms(job->lock));
@@ -135,7 +135,7 @@ static void on_signal(uv_signal_t *handle, int signum)
 	struct job *job = handle->data;
 
 	(void)signum;
-	/* A cancelled acquire still calls on_acquired(), which shuts down. */
+	/* A canceled acquire still calls on_acquired(), which shuts down. */
 	if (redlock_cancel(job->lock) != REDLOCK_OK) {
 		stop_work(job);
 	}

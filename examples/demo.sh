@@ -1,13 +1,14 @@
 #!/usr/bin/env bash
-# demo.sh - what a lock is for, on real servers and real processes.
+# demo.sh - demonstrates what a lock prevents, with real servers and real processes.
 #
-#   1. Workers in several processes sell a limited stock without a lock: oversold.
-#   2. The same with the lock, while one server is killed and another hangs:
-#      never oversold.
-#   3. Two machines start the same nightly job at the same moment: it runs once.
+#   1. Several worker processes sell a limited stock without a lock, and oversell it.
+#   2. They sell it again with the lock, while one server is killed and another is frozen. Nothing
+#      is oversold.
+#   3. Two machines start the same nightly job at the same moment, and it runs only once.
 #
-# Exits with 0 only if all three came out as claimed. Needs a built tree, and
-# redis-server or valkey-server. Leaves nothing behind, however it ends.
+# The script exits with status 0 only if all three turn out as described. It needs a build of the
+# project, and redis-server or valkey-server. It removes its processes and files when it exits, even
+# if it is interrupted.
 set -u -o pipefail
 
 workers=8
@@ -54,7 +55,7 @@ children=()
 pids=()
 nodes=()
 
-# End our own processes, in every state they may be in, and no others.
+# Terminates the processes that this script started, even frozen ones, and no others.
 clean_up()
 {
 	trap '' INT TERM HUP
@@ -72,7 +73,7 @@ trap 'exit 130' INT
 trap 'exit 143' TERM
 trap 'exit 129' HUP
 
-# Five servers for the lock, and a sixth that has the shop's stock.
+# Starts five servers for the lock, and a sixth that stores the shop's stock.
 start_servers()
 {
 	local out tries=0
@@ -86,20 +87,21 @@ start_servers()
 		nodes+=("redis://127.0.0.1:$((port + i))")
 	done
 	REDLOCK_NODES=$(IFS=, && echo "${nodes[*]}")
-	export REDLOCK_NODES REDLOCK_CONFIG=/dev/null # Not the settings of this machine.
-	news "five servers for the lock on ports $port to $((port + 4)), the shop's stock on $((port + 5))"
+	export REDLOCK_NODES REDLOCK_CONFIG=/dev/null # Ignore this machine's settings file.
+	news "five lock servers on ports $port to $((port + 4)), the shop on port $((port + 5))"
 }
 
 # ---- Selling ------------------------------------------------------------------------------------
 
-# What happens to the servers: by progress, so that it strikes in the middle on any machine.
+# Injects the server failures. They are triggered by the number of sales rather than by time, so
+# that they occur in the middle of the run on any machine.
 struck=0
 strike()
 {
 	case $struck:$(($1 * 10 / stock)) in
 	0:[3-9]) kill -KILL "${pids[1]}" && news "* server 2 killed (SIGKILL) after $1 sales" ;;
-	1:[5-9]) kill -STOP "${pids[3]}" && news "* server 4 hangs (SIGSTOP) after $1 sales" ;;
-	2:[7-9]) kill -CONT "${pids[3]}" && news "* server 4 goes on (SIGCONT) after $1 sales" ;;
+	1:[5-9]) kill -STOP "${pids[3]}" && news "* server 4 frozen (SIGSTOP) after $1 sales" ;;
+	2:[7-9]) kill -CONT "${pids[3]}" && news "* server 4 resumed (SIGCONT) after $1 sales" ;;
 	*) return ;;
 	esac
 	struck=$((struck + 1))
@@ -110,7 +112,8 @@ count()
 	read -r sold _ items _ _ left _ < <("$oversell" "$shop" count) || give_up "cannot count the sales"
 }
 
-# sell [LOCK-SERVER...]: all workers sell until the stock is gone. Sets sold, items, left and failed.
+# sell [LOCK-SERVER...]: runs the workers until the stock is gone. Sets sold, items, left and
+# failed.
 sell()
 {
 	local told=-1 until_s=$((SECONDS + 100)) pid
@@ -121,12 +124,12 @@ sell()
 		children+=($!)
 	done
 	while [ -n "$(jobs -rp)" ]; do
-		[ $SECONDS -lt $until_s ] || give_up "selling takes too long"
+		[ $SECONDS -lt $until_s ] || give_up "the sale took too long"
 		count
 		[ $# = 0 ] || strike "$sold"
 		if [ $((left * 5 / stock)) != "$told" ]; then
 			told=$((left * 5 / stock))
-			news "$sold sold, $left of $stock said to be left"
+			news "$sold sold, the shop shows $left of $stock in stock"
 		fi
 		sleep 0.1
 	done
@@ -141,7 +144,7 @@ sell()
 
 # ---- The nightly job ----------------------------------------------------------------------------
 
-# The line that both machines would have in their crontabs.
+# Runs the command that both machines would have in their crontabs.
 start_machine()
 {
 	MACHINE=$1 OUT=$dir/nightly.log "$redlock" run --ttl 6s --once 6s nightly-report \
@@ -153,13 +156,13 @@ nightly_job()
 {
 	start_machine alpha
 	start_machine beta
-	news "alpha and beta have started it; one keeps the lock for 6 s"
+	news "alpha and beta both start the job; the winner keeps the lock for 6 s"
 	wait "${children[0]}"
 	alpha=$?
 	wait "${children[1]}"
 	beta=$?
 	children=()
-	news "it ran on: $(paste -s -d ' ' "$dir/nightly.log"); exit codes: alpha $alpha, beta $beta"
+	news "the job ran on: $(paste -s -d ' ' "$dir/nightly.log"); exit statuses: alpha $alpha, beta $beta"
 }
 
 # ---- The demo -----------------------------------------------------------------------------------
@@ -173,8 +176,8 @@ claim()
 	printf '%-4s %s\n' "$said" "$text"
 }
 
-[ -x "$redlock" ] && [ -x "$oversell" ] || give_up "nothing built in $build: run ./dev demo"
-dir=$(mktemp -d "${TMPDIR:-/tmp}/rl-demo-XXXXXX") || give_up "no directory for temporary files"
+[ -x "$redlock" ] && [ -x "$oversell" ] || give_up "no build found in $build: run ./dev demo"
+dir=$(mktemp -d "${TMPDIR:-/tmp}/rl-demo-XXXXXX") || give_up "cannot create a temporary directory"
 
 title "Servers"
 start_servers
@@ -183,14 +186,14 @@ title "Without the lock: $workers workers sell $stock items"
 sell
 without=$sold gave_up=$failed
 
-title "With the lock: the same, while servers die and hang"
+title "With the lock: the same sale, while servers fail"
 sell "${nodes[@]}"
 gave_up=$((gave_up + failed))
 
 title "The same nightly job on two machines at the same moment (redlock run)"
 nightly_job
 
-[ "$gave_up" -eq 0 ] || give_up "$gave_up worker(s) gave up"
+[ "$gave_up" -eq 0 ] || give_up "$gave_up worker(s) failed"
 
 title "Summary after $SECONDS s"
 claim "without the lock, $stock items were sold $without times" "$without" -gt "$stock"
@@ -198,4 +201,4 @@ claim "with the lock, $stock items were sold $sold times" "$sold $items" = "$sto
 claim "meanwhile, one server was killed and another was frozen" $struck -eq 3
 claim "a nightly job that was started twice ran once" "$(wc -l <"$dir/nightly.log") $alpha $beta" = "1 0 0"
 
-[ "$broken" -eq 0 ] || give_up "$broken claim(s) did not hold"
+[ "$broken" -eq 0 ] || give_up "$broken check(s) failed"

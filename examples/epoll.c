@@ -1,10 +1,10 @@
-/* epoll.c - the lock in a program that has an epoll loop of its own.
+/* epoll.c - uses the asynchronous API from a program's own epoll loop.
  *
  *   cc epoll.c -o epoll $(pkg-config --cflags --libs redlock libuv)
  *   ./epoll redis://a redis://b redis://c
  *
- * libuv's loop is one more file descriptor in the loop of the program. The program's own event,
- * here a timer, goes on while the lock is waited for, held and released. */
+ * The libuv loop is just one more file descriptor in the program's loop. The program keeps handling
+ * its own events, here a timer, while it waits for the lock, holds it and releases it. */
 #include <redlock/redlock.h>
 #include <stdint.h>
 #include <stdio.h>
@@ -20,18 +20,18 @@
 
 struct program {
 	int epoll, timer;
-	uv_loop_t locks; /* Has the client of the lock, and nothing else. */
+	uv_loop_t locks; /* Used only by the lock client. */
 	struct redlock_client *client;
 	struct redlock_lock *lock;
 	int steps;
 	int exit_code;
 };
 
-/* Closes the client; when that is done, uv_run() returns 0 and the program ends. */
+/* Closes the client. Once it is closed, uv_run() returns 0 and the program exits. */
 static void finish(struct program *program, int exit_code)
 {
 	program->exit_code = exit_code;
-	redlock_lock_free(program->lock); /* Releases the lock, too. */
+	redlock_lock_free(program->lock); /* Also releases the lock. */
 	program->lock = NULL;
 	redlock_client_close(program->client, NULL, NULL);
 }
@@ -48,7 +48,7 @@ static void on_acquired(struct redlock_lock *lock, int status, const struct redl
 	}
 }
 
-/* The lease ended before the work: another machine may begin. */
+/* The lease ended before the work was done, so another machine may now acquire the lock. */
 static void on_lost(struct redlock_lock *lock, int status, const struct redlock_report *report,
 		    void *data)
 {
@@ -57,7 +57,7 @@ static void on_lost(struct redlock_lock *lock, int status, const struct redlock_
 	finish(data, 79);
 }
 
-/* The program's own event. */
+/* Handles the program's own event. */
 static void on_timer(struct program *program)
 {
 	uint64_t ticks;
@@ -81,17 +81,18 @@ static void watch(struct program *program, int fd)
 	}
 }
 
-/* A libuv loop is one file descriptor, which fits into epoll, poll, GLib or libevent, so the lock
- * needs no thread. Make a loop for the client alone, watch uv_backend_fd() for reading, and repeat
- * three steps in this order:
+/* A libuv loop has a single file descriptor that epoll, poll, GLib or libevent can watch, so the
+ * client does not need a thread. Create a loop just for the client, watch uv_backend_fd() for
+ * readability, and repeat these three steps in order:
  *
- *   1. uv_run() sends what your handlers have asked for, and runs the callbacks that are due. It
- *      returns 0 when the client is closed. If your program goes on after that, leave out step 2,
- *      or the program never sleeps.
- *   2. uv_backend_timeout() says for how many milliseconds you may sleep; -1 is for ever. If your
- *      own timers are due sooner, sleep less.
- *   3. Sleep, then handle your own events. The descriptor of libuv only wakes the program: do not
- *      read from it. */
+ *   1. Call uv_run(). It sends the requests that your handlers have made, and runs the callbacks
+ *      that are due. It returns 0 once the client is closed. If your program keeps running after
+ *      that, skip step 2 from then on, or it will never sleep.
+ *   2. Call uv_backend_timeout() to learn how many milliseconds you may sleep; -1 means
+ *      indefinitely. Sleep less if one of your own timers is due sooner.
+ *   3. Sleep, then handle your own events. libuv's descriptor only serves to wake the program, so
+ *      do not read from it.
+ */
 static void run(struct program *program)
 {
 	struct epoll_event events[16];
@@ -120,7 +121,7 @@ static void open_lock(struct program *program, char **urls, int count)
 		exit(64);
 	}
 	redlock_lock_options_init(&options);
-	options.auto_renew = true; /* The work may take longer than one lease. */
+	options.auto_renew = true; /* The work may take longer than one TTL. */
 	options.on_lost = on_lost;
 	options.data = program;
 	if (redlock_lock_new(&program->lock, program->client, RESOURCE, REDLOCK_TEXT, &options) !=

@@ -1,17 +1,22 @@
 #!/bin/sh
-# handover.sh - a lock that one step of a pipeline acquires, and a later step releases.
+# handover.sh - acquires a lock in one step of a pipeline, and releases it in a later step.
 #
-#   handover.sh begin NAME        before the first step; waits for its turn
-#   handover.sh check NAME        before each step that would do harm if two did it; renews the lease
-#   handover.sh end NAME          after the last step
+#   handover.sh begin NAME        before the first step: waits for the lock
+#   handover.sh check NAME        before each step that needs the lock: renews the lease
+#   handover.sh end NAME          after the last step: releases the lock
 #
-# The owner token goes from step to step in a file that only its user can read (LOCK_DIR, default:
-# the current directory). The lock can be released with this token only, and the token cannot
-# release the lock of a later owner.
+# The owner token is passed between the steps in a file that only the current user can read. The
+# lock can be released only with this token, and the token cannot release the lock of a later owner.
 #
-# What to set: REDLOCK_NODES; LOCK_TTL, the lease, longer than any step; LOCK_WAIT. Ends with 0, or
-# as redlock does: 75 another owner has the lock, 69 too few servers: try again, 79 the lock is
-# lost.
+# Environment variables:
+#
+#   REDLOCK_NODES  The URLs of the servers.
+#   LOCK_TTL       The TTL of the lease, which must be longer than any step (default: 50s).
+#   LOCK_WAIT      How long "begin" waits for the lock (default: 10m).
+#   LOCK_DIR       The directory for the token file (default: the current directory).
+#
+# The exit status is that of redlock: 0 on success, 75 if another owner holds the lock, 69 if too
+# few servers are available (try again), and 79 if the lock was lost.
 set -u
 
 redlock=${REDLOCK:-redlock}
@@ -23,11 +28,11 @@ fi
 name=$2
 token=${LOCK_DIR:-.}/$name.token
 
-# Without the file, this pipeline has no lock.
+# If there is no token file, this pipeline does not hold the lock.
 need_token()
 {
 	if ! [ -r "$token" ]; then
-		echo "handover.sh: $name: not begun, or ended" >&2
+		echo "handover.sh: $name: no token file; run \"begin\" first" >&2
 		exit 79
 	fi
 }
@@ -51,7 +56,7 @@ end)
 	exit $code
 	;;
 *)
-	echo "handover.sh: begin, check or end, not $1" >&2
+	echo "handover.sh: unknown action $1; expected begin, check or end" >&2
 	exit 64
 	;;
 esac

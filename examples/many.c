@@ -1,10 +1,10 @@
-/* many.c - wait for many locks at once, without a thread for each.
+/* many.c - waits for many locks at the same time, without a thread for each.
  *
  *   cc many.c -o many $(pkg-config --cflags --libs redlock)
  *   ./many redis://a redis://b redis://c
  *
- * Each of these accounts is worked on as soon as its lock is free. The file that poll() watches
- * here can be watched by any event loop as well. */
+ * The program processes each account as soon as it acquires the account's lock. It watches the
+ * completion queue with poll(), but any event loop can watch the same file descriptor. */
 #include <poll.h>
 #include <redlock/completions.h>
 #include <stdio.h>
@@ -17,7 +17,7 @@ struct account {
 	struct redlock_mutex *mutex;
 };
 
-/* Returns whether the acquire has begun, so that a completion will come. */
+/* Returns true if the acquire was started, in which case a completion will follow. */
 static int begin(struct redlock_blocking *client, struct account *account, int number,
 		 struct redlock_completions *completions)
 {
@@ -29,16 +29,16 @@ static int begin(struct redlock_blocking *client, struct account *account, int n
 
 static int work(struct redlock_completions *completions, int accounts)
 {
-	struct pollfd file = {redlock_completions_fd(completions), POLLIN, 0};
-	struct redlock_completion over;
+	struct pollfd queue = {redlock_completions_fd(completions), POLLIN, 0};
+	struct redlock_completion result;
 	int done = 0;
 
 	while (accounts > 0) {
-		poll(&file, 1, -1); /* Or whatever your event loop does. */
-		while (redlock_completions_take(completions, &over)) {
-			struct account *account = over.data;
-			printf("%s: %s\n", account->name, over.error.text);
-			done += over.error.status == 0;
+		poll(&queue, 1, -1); /* Replace this with your event loop. */
+		while (redlock_completions_take(completions, &result)) {
+			struct account *account = result.data;
+			printf("%s: %s\n", account->name, result.error.text);
+			done += result.error.status == 0;
 			redlock_mutex_free(account->mutex); /* Releases the lock. */
 			accounts--;
 		}

@@ -1,4 +1,4 @@
-# Examples to copy from. They see the public headers only, as any other program does.
+# The example programs. Like any other program, they see only the public headers.
 
 oversell = executable(
 	'oversell',

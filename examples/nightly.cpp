@@ -1,12 +1,12 @@
-// nightly.cpp - a job for one machine at a time: wait for it, but not for ever, and stop when the
-// lock is lost.
+// nightly.cpp - runs a job on one machine at a time. It waits a limited time for the lock, and
+// stops if the lock is lost.
 //
 //   c++ -std=c++11 nightly.cpp -o nightly $(pkg-config --cflags --libs redlock)
 //   REDLOCK_NODES=redis://a,redis://b,redis://c ./nightly [STEPS]
 //
-// The same code works with one server, three or five. Ends with 0 when the job is done, 75 if
-// another machine had the lock all the time, 69 if too few servers can vote, 79 if the lock was
-// lost on the way.
+// The same code works with one, three or five servers. The exit status is 0 if the job completed,
+// 75 if another machine held the lock throughout the wait, 69 if too few servers can vote, and 79
+// if the lock was lost during the job.
 #include <cstdlib>
 #include <iostream>
 #include <redlock/redlock.hpp>
@@ -35,14 +35,14 @@ int nightly(int steps)
 	redlock::lock_options options;
 
 	options.auto_renew = true;
-	options.quorum_wait_ms = 2000; // For servers that are down, a shorter wait will do.
+	options.quorum_wait_ms = 2000; // Give up sooner if the servers are down.
 	redlock::unique_lock job(nodes, "nightly-report", std::defer_lock, options);
 	if (!job.try_lock_for(patience)) {
-		std::cerr << "nightly: another machine has it\n";
+		std::cerr << "nightly: another machine holds the lock\n";
 		return 75;
 	}
 	for (int step = 1; step <= steps; step++) {
-		std::this_thread::sleep_for(step_length); // Stands for work.
+		std::this_thread::sleep_for(step_length); // Simulates the work.
 		if (!job.owns_lock())
 			break;
 		std::cout << "step " << step << std::endl;

@@ -1,13 +1,12 @@
-/* oversell.c - several workers sell a limited stock: with the lock, and without.
+/* oversell.c - several workers sell a limited stock, with or without the lock.
  *
  *   cc oversell.c -o oversell $(pkg-config --cflags --libs redlock hiredis)
  *   ./oversell shop:6379 fill 1000
  *   ./oversell shop:6379 sell redis://a redis://b redis://c
  *
- * Start as many sellers as you like, on as many machines as you like. Without lock servers, a
- * seller does not ask for the lock: two that read the same number sell the same item. demo.sh shows
- * both.
- */
+ * You can start any number of sellers, on any number of machines. If you name no lock servers, a
+ * seller works without the lock, and two sellers that read the same stock level sell the same item.
+ * demo.sh shows both cases. */
 #include <hiredis.h>
 #include <redlock/blocking.h>
 #include <stdio.h>
@@ -18,7 +17,7 @@
 #define WAIT_MS 30000
 #define TTL_MS 5000
 
-/* The answer of the shop, or -1. */
+/* Sends a command to the shop's server, and returns the reply as a number, or -1 on error. */
 static long ask(redisContext *shop, const char *command, long number)
 {
 	redisReply *reply = redisCommand(shop, command, number);
@@ -42,7 +41,7 @@ static void think(void)
 	usleep((useconds_t)((least_ms ? atoi(least_ms) : 1) * 1000 + rand() % 3000));
 }
 
-/* Returns what was left before, 0 if there was nothing to sell, or -1. */
+/* Returns the stock level before the sale, 0 if there was nothing to sell, or -1 on error. */
 static long sell_one(redisContext *shop, struct redlock_mutex *mutex)
 {
 	long left = ask(shop, "GET stock", 0);
@@ -51,10 +50,10 @@ static long sell_one(redisContext *shop, struct redlock_mutex *mutex)
 		return left;
 	}
 	think();
-	/* This process may have been paused for longer than its lease. So ask right before the
-	 * write. */
+	/* The process may have been paused until after its lease expired, so check the lease
+	 * immediately before the write. */
 	if (mutex && !redlock_mutex_held(mutex)) {
-		puts("the lease was over: not sold");
+		puts("the lease has expired, so the item was not sold");
 		return left;
 	}
 	if (ask(shop, "SET stock %ld", left - 1) != 0) {
@@ -77,10 +76,10 @@ static int sell(redisContext *shop, struct redlock_mutex *mutex)
 		}
 		left = sell_one(shop, mutex);
 		if (mutex) {
-			/* Even after an error, the client repeats the release on all servers. */
+			/* If this fails, the client keeps retrying the release by itself. */
 			redlock_mutex_unlock(mutex, NULL);
 		}
-		think(); /* The next customer takes a moment to come. */
+		think(); /* Wait a moment for the next customer. */
 	}
 	return left == 0 ? EXIT_SUCCESS : 69;
 }
@@ -119,7 +118,7 @@ int main(int argc, char **argv)
 	}
 	shop = redisConnect(host, port);
 	if (!shop || shop->err) {
-		fprintf(stderr, "oversell: the shop cannot be reached\n");
+		fprintf(stderr, "oversell: cannot connect to the shop\n");
 		return 69;
 	}
 	srand((unsigned)getpid());

@@ -1,11 +1,11 @@
-/* service.c - a service that acquires a lock for each job, and finishes its job before it ends.
+/* service.c - a service that acquires a lock for each job, and shuts down gracefully.
  *
  *   cc service.c -o service $(pkg-config --cflags --libs redlock) -pthread
  *   REDLOCK_NODES=redis://a,redis://b,redis://c ./service
  *
- * It prints a line of health when enough servers can vote and when too few can, and does not wait
- * long for servers that are down. After SIGTERM it finishes the job that it has begun, and ends
- * with 0; or with 1 if it never did a job under a lock. */
+ * The service prints its health whenever it gains or loses a quorum of servers, and waits only
+ * briefly for servers that are down. On SIGTERM, it finishes the current job and exits with status
+ * 0, or with 1 if it never completed a job under a lock. */
 #include <pthread.h>
 #include <redlock/blocking.h>
 #include <signal.h>
@@ -23,7 +23,7 @@ struct service {
 	unsigned long jobs_done;
 };
 
-/* For a health check. This runs on the client's thread, so it must be quick. */
+/* Reports the service's health. This runs on the client's thread, so it must not block. */
 static void on_quorum(struct redlock_client *client, int status,
 		      const struct redlock_report *report, void *data)
 {
@@ -33,19 +33,19 @@ static void on_quorum(struct redlock_client *client, int status,
 	printf("health: %s\n", redlock_report_text(report, status, &why));
 }
 
-/* Returns whether the job was done under its lock. */
+/* Returns true if the lock was still held when the job finished. */
 static bool do_job(const char *name, struct redlock_mutex *mutex)
 {
 	bool held;
 
-	printf("%s: begun\n", name);
-	usleep(JOB_MS * 1000); /* Stands for the work. */
+	printf("%s: started\n", name);
+	usleep(JOB_MS * 1000); /* Simulates the work. */
 	held = redlock_mutex_held(mutex);
 	printf("%s: %s\n", name, held ? "done" : "the lock was lost");
 	return held;
 }
 
-/* Does one job after the other, until the client is drained. */
+/* Runs one job after another until the client is drained. */
 static void *work(void *data)
 {
 	struct service *service = data;
@@ -55,7 +55,7 @@ static void *work(void *data)
 
 	redlock_lock_options_init(&options);
 	options.auto_renew = true;
-	options.quorum_wait_ms = QUORUM_WAIT_MS; /* The wait for another owner is longer. */
+	options.quorum_wait_ms = QUORUM_WAIT_MS; /* WAIT_MS applies to other owners. */
 	options.error = &error;
 	for (unsigned long number = 1; status != REDLOCK_ECLOSED; number++) {
 		struct redlock_mutex *mutex = NULL;
@@ -71,7 +71,7 @@ static void *work(void *data)
 		} else if (status != REDLOCK_ECLOSED) {
 			fprintf(stderr, "service: %s\n", error.text);
 		}
-		redlock_mutex_free(mutex); /* Releases the lock, too. */
+		redlock_mutex_free(mutex); /* Also releases the lock. */
 	}
 	return NULL;
 }
@@ -88,7 +88,7 @@ int main(void)
 	setvbuf(stdout, NULL, _IOLBF, 0);
 	sigemptyset(&end);
 	sigaddset(&end, SIGTERM);
-	pthread_sigmask(SIG_BLOCK, &end, NULL); /* Before there are threads: sigwait() gets it. */
+	pthread_sigmask(SIG_BLOCK, &end, NULL); /* Before any thread starts, for sigwait(). */
 	redlock_options_init(&options);
 	options.on_quorum = on_quorum;
 	if (redlock_blocking_open(&service.client, NULL, 0, &options, &error) != 0) {
@@ -99,7 +99,7 @@ int main(void)
 		abort();
 	}
 	sigwait(&end, &received);
-	redlock_blocking_drain(service.client, DRAIN_MS); /* No job begins; waits for this one. */
+	redlock_blocking_drain(service.client, DRAIN_MS); /* Lets the current job finish. */
 	pthread_join(worker, NULL);
 	redlock_blocking_close(service.client);
 	return service.jobs_done > 0 ? EXIT_SUCCESS : EXIT_FAILURE;

@@ -1,11 +1,11 @@
-/* threads.c - the lock in a program with threads and without a loop: the threads take turns, with
- * each other and with other machines, at jobs that are stopped when the lock is lost.
+/* threads.c - uses the blocking API from several threads. The threads take turns with each other
+ * and with other machines, and each stops its job if the lock is lost.
  *
  *   cc threads.c -o threads $(pkg-config --cflags --libs redlock) -pthread
  *   ./threads redis://a redis://b redis://c
  *
- * A job has as many steps of 20 ms as STEPS says, or 20. Ends with 0 when each of the threads has
- * done its job, or with 1. */
+ * A job consists of 20 steps of 20 ms each; set the environment variable STEPS to change their
+ * number. The exit status is 0 if every thread completed its job, and 1 otherwise. */
 #include <poll.h>
 #include <pthread.h>
 #include <redlock/blocking.h>
@@ -21,15 +21,15 @@
 
 struct worker {
 	struct redlock_blocking *client;
-	struct redlock_mutex *mutex; /* One for each thread. */
+	struct redlock_mutex *mutex; /* Each thread has its own. */
 	pthread_t thread;
 	unsigned number;
 	int steps;
-	int lost[2]; /* A pipe that becomes readable when the lease is over. */
+	int lost[2]; /* A pipe that becomes readable when the lock is lost. */
 	bool done;
 };
 
-/* On the client's thread, so nothing here may block. */
+/* This runs on the client's thread, so it must not block. */
 static void on_lost(struct redlock_lock *lock, int status, const struct redlock_report *report,
 		    void *data)
 {
@@ -41,7 +41,7 @@ static void on_lost(struct redlock_lock *lock, int status, const struct redlock_
 	}
 }
 
-/* Work for a moment; returns false at once when the lock is lost. */
+/* Performs one step of the work. Returns false as soon as the lock is lost. */
 static bool step(struct worker *worker)
 {
 	struct pollfd lost = {.fd = worker->lost[0], .events = POLLIN};
@@ -49,7 +49,7 @@ static bool step(struct worker *worker)
 	if (poll(&lost, 1, STEP_MS) > 0) {
 		return false;
 	}
-	/* Ask right before each step that must not run twice: on_lost() may be late. */
+	/* on_lost() may be delayed, so also check the lease immediately before each step. */
 	return redlock_mutex_held(worker->mutex);
 }
 
@@ -74,7 +74,7 @@ static void *work(void *data)
 
 	redlock_lock_options_init(&options);
 	options.ttl_ms = TTL_MS;
-	options.auto_renew = true; /* For as long as the job takes. */
+	options.auto_renew = true; /* Keep the lock for as long as the job takes. */
 	options.on_lost = on_lost;
 	options.data = worker;
 	if (redlock_mutex_new(&worker->mutex, worker->client, RESOURCE, REDLOCK_TEXT, &options) !=

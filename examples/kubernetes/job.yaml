@@ -1,5 +1,5 @@
-# A job that runs under a lock of the servers in nodes.yaml: of all jobs that are started under this
-# name, here or elsewhere, one runs at a time.
+# A job that runs under a lock on the servers from nodes.yaml. Of all the jobs that use this lock
+# name, in this cluster or elsewhere, only one runs at a time.
 apiVersion: batch/v1
 kind: Job
 metadata:
@@ -8,22 +8,22 @@ spec:
   backoffLimit: 2
   template:
     metadata:
-      # The NetworkPolicy of the servers requires this label.
+      # The servers' NetworkPolicy requires this label.
       labels: {redlock-client: "yes"}
     spec:
       restartPolicy: Never
-      # When the pod is to go, the command gets TERM and has this long to end. Then the lock is
-      # released.
+      # When the pod is terminated, the command receives SIGTERM and has this long to exit. The lock
+      # is released afterwards.
       terminationGracePeriodSeconds: 30
       containers:
         - name: nightly
-          # An image of yours with the tool and the command in it.
+          # Your own image, which must contain redlock and the command to run.
           image: registry.example/nightly:1
           command: [redlock]
           args:
             - run
-            # If another owner has the lock for longer than this: exit code 75, and the job is tried
-            # again.
+            # If another owner holds the lock for longer than this many seconds, redlock exits with
+            # status 75 and Kubernetes retries the job.
             - --wait
             - "600"
             - nightly
@@ -33,8 +33,8 @@ spec:
             - name: REDLOCK_PASSWORD
               valueFrom:
                 secretKeyRef: {name: redlock, key: password}
-            # All clients of these locks need the same list. In another namespace than the servers'
-            # the names are longer: redlock-0.redlock.NAMESPACE, and so on.
+            # All clients must use the same list. If the servers are in another namespace, write
+            # redlock-0.redlock.NAMESPACE, and so on.
             - name: REDLOCK_NODES
               value: >-
                 redis://:$(REDLOCK_PASSWORD)@redlock-0.redlock,

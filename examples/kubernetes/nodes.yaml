@@ -1,27 +1,29 @@
-# Five independent masters for libredlock, each with a volume of its own, in the current namespace.
+# Five independent masters for libredlock in the current namespace, each with its own volume.
 #
 #   kubectl create secret generic redlock --from-literal=password="$(openssl rand -hex 24)"
 #   kubectl apply -f nodes.yaml
 #
-# The password goes into URLs: letters and digits need no percent-encoding there. job.yaml is a job
-# that runs under a lock of these servers.
+# The password becomes part of URLs, so it uses only letters and digits, which need no
+# percent-encoding. job.yaml shows a job that runs under a lock on these servers.
 #
-# New servers do not vote for about 61 s after they have started: they could be old ones that have
-# lost their leases. Where that is too long, run "redlock admit" once, before the first
-# job, in a pod like that of job.yaml. Never make it part of what starts a server.
+# New servers do not vote for about 61 seconds after they start, because they look the same as old
+# servers that have lost their leases. To skip this delay, run "redlock admit" once before the first
+# job, in a pod like the one in job.yaml. Never make that command part of a server's startup.
 #
-# What would give one lock two holders:
-#   - "kubectl delete pod --force" for a machine that does not answer. The old server may still run
-#     there, with some of the clients, and a new one beside it with the others. Switch the machine
-#     off first.
-#   - A server whose volume is a snapshot or a copy. It has forgotten leases, and votes as if it had
-#     not. An empty volume does no harm.
+# Avoid the following, because each of them can give a lock two holders:
+#
+#   - Running "kubectl delete pod --force" for a machine that does not respond. The old server may
+#     still be running there and serving some clients, while its replacement serves the others.
+#     Power off the machine first.
+#   - Starting a server from a snapshot or a copy of a volume. Such a server has lost recent leases,
+#     but votes as if it had not. An empty volume is safe.
 #   - Pointing these names at another set of servers that is already running, as in a blue-green
 #     deployment. Replace the pods one at a time instead, as a rolling update does.
-#   - Another number of replicas while clients are at work. All clients need the same list.
+#   - Changing the number of replicas while clients are running. All clients must use the same list
+#     of servers.
 
-# This service gives each pod a name: redlock-0.redlock to redlock-4.redlock. The name of the
-# service itself leads to any pod, so do not list it as a server.
+# This service gives each pod a DNS name, from redlock-0.redlock to redlock-4.redlock. Do not list
+# the name of the service itself as a server, because it can resolve to any of the pods.
 apiVersion: v1
 kind: Service
 metadata:
@@ -29,7 +31,7 @@ metadata:
   labels: {app: redlock}
 spec:
   clusterIP: None
-  # Clients find out by themselves which servers can vote.
+  # Clients determine for themselves which servers can vote.
   publishNotReadyAddresses: true
   selector: {app: redlock}
   ports:
@@ -43,7 +45,7 @@ metadata:
 spec:
   serviceName: redlock
   replicas: 5
-  # The servers do not know each other, so none has to wait for the one before it.
+  # The servers are independent, so they do not need to start in order.
   podManagementPolicy: Parallel
   selector:
     matchLabels: {app: redlock}
@@ -61,13 +63,13 @@ spec:
         seccompProfile: {type: RuntimeDefault}
       affinity:
         podAntiAffinity:
-          # Two servers on one machine fail together, and count twice. This needs five machines.
+          # Two servers on one machine would fail together, so this rule requires five machines.
           requiredDuringSchedulingIgnoredDuringExecution:
             - topologyKey: kubernetes.io/hostname
               labelSelector:
                 matchLabels: {app: redlock}
       topologySpreadConstraints:
-        # And as few as can be in one zone.
+        # Also spread the servers across zones as evenly as possible.
         - topologyKey: topology.kubernetes.io/zone
           maxSkew: 1
           whenUnsatisfiable: ScheduleAnyway
@@ -75,26 +77,27 @@ spec:
             matchLabels: {app: redlock}
       containers:
         - name: redis
-          # Or valkey/valkey:8, which has its server and client under these names, too.
+          # You can also use valkey/valkey:8, which provides redis-server and redis-cli as well.
           image: redis:8
           command: [redis-server]
           args:
             - --dir
             - /data
-            # Each change is on disk before its answer leaves, so a server that restarts votes at
-            # once.
+            # Write every change to disk before replying, so that a server can vote immediately
+            # after a restart.
             - --appendonly
             - "yes"
             - --appendfsync
             - always
             - --save
             - ""
-            # A full server refuses new locks; any other policy would delete locks that are held.
+            # When memory is full, refuse new locks. Any other policy could evict locks that are
+            # held.
             - --maxmemory
             - 128mb
             - --maxmemory-policy
             - noeviction
-            # The server overwrites its command line once it has read it.
+            # The server overwrites its command line after reading it, which hides the password.
             - --requirepass
             - $(REDISCLI_AUTH)
           env:
@@ -103,17 +106,18 @@ spec:
                 secretKeyRef: {name: redlock, key: password}
           ports:
             - {name: redis, containerPort: 6379}
-          # No livenessProbe: clients do without a slow server, and a restart would not help.
+          # There is no livenessProbe, because clients tolerate a slow server and a restart would
+          # not help.
           readinessProbe:
             exec:
               command: [sh, -c, 'test "$(redis-cli ping)" = PONG']
-            # Ready has to mean that the server votes, since updates and "kubectl drain" then stop
-            # the next one. A server that comes back without its data does not vote until all leases
-            # that it may have forgotten are over: 61 s, for the longest TTL of 60 s (--max-ttl).
-            # With a shorter time here and no volumes, three of five would soon be unable to vote,
-            # and no client would get a lock. minReadySeconds would have to be longer than that,
-            # too, but "kubectl drain" does not look at it. With the volumes below a server votes at
-            # once, unless it has lost its volume.
+            # A pod must not become ready until its server can vote, because rolling updates and
+            # "kubectl drain" then proceed to stop the next one. A server that restarts without its
+            # data does not vote until every lease that it may have lost has expired, which takes 61
+            # seconds with the default --max-ttl of 60 seconds. With a shorter delay and no volumes,
+            # three of the five servers would soon be unable to vote, and no client could acquire a
+            # lock. A minReadySeconds above 61 is no substitute, because "kubectl drain" ignores it.
+            # With the volumes below, a server votes immediately unless it has lost its volume.
             initialDelaySeconds: 75
             periodSeconds: 10
             timeoutSeconds: 5
@@ -134,7 +138,7 @@ spec:
         resources:
           requests: {storage: 1Gi}
 ---
-# Machines are drained one after another: at most one server is away at a time.
+# Drain machines one after another, so that at most one server is unavailable at a time.
 apiVersion: policy/v1
 kind: PodDisruptionBudget
 metadata:
@@ -145,8 +149,8 @@ spec:
   selector:
     matchLabels: {app: redlock}
 ---
-# Only pods with this label reach the servers, and the servers reach nothing. This needs a network
-# plugin that carries out policies.
+# Only pods with this label can connect to the servers, and the servers cannot open connections
+# themselves. This requires a network plugin that enforces policies.
 apiVersion: networking.k8s.io/v1
 kind: NetworkPolicy
 metadata:

@@ -1,13 +1,13 @@
 #!/usr/bin/env python3
-"""accounts.py - work through accounts with many workers, which skip accounts that are locked.
+"""accounts.py - processes accounts, and skips those that other workers have locked.
 
     REDLOCK_NODES=redis://a,redis://b,redis://c ./accounts.py NAME...
 
-Run as many workers as you like, on any number of machines: only one at a time works on an account.
-Ends with 0 when no account is left, or with 1 if other workers still have some.
+You can run any number of workers on any number of machines, and only one at a time works on a given
+account. The exit status is 0 if this worker processed every account, and 1 if it skipped some.
 
-This is no work queue: another worker may do a finished account again. For jobs that are to be done
-once each, see docs/which-lock.md.
+This is not a work queue, because another worker may process a finished account again. For jobs that
+must each be done once, see docs/which-lock.md.
 """
 
 import sys
@@ -19,13 +19,13 @@ import redlock
 def work_on(account, lock):
     for _ in range(5):
         if not lock.held:
-            return  # `with` says what is wrong.
-        time.sleep(0.02)  # Stands for a step of the work.
+            return  # The `with` block reports the loss.
+        time.sleep(0.02)  # Simulates a step of the work.
     print(account, flush=True)
 
 
 def one_round(nodes, accounts):
-    """Returns the accounts that other workers have."""
+    """Returns the accounts that were skipped because other workers had locked them."""
     left = []
     for account in accounts:
         try:

@@ -91,9 +91,9 @@ stop_service_after()
 	code=$?
 }
 
-stop_service_after ': begun'
+stop_service_after ': started'
 claim "service: after SIGTERM it finishes its job, and ends with 0" \
-	"$code $(said service ': done')" = "0 $(said service ': begun')"
+	"$code $(said service ': done')" = "0 $(said service ': started')"
 claim "and has printed its health" "$(said service '^health: .*ok')" -ge 1
 
 # All nodes go away while work is done.
@@ -121,5 +121,5 @@ fi
 play many $urls
 claim "many without nodes: each lock says why" "$code $(said out 'too few nodes can vote')" = "1 20"
 stop_service_after '^health: too few'
-claim "service without servers: no job, and it fails" "$code $(said service ': begun')" = "1 0"
+claim "service without servers: no job, and it fails" "$code $(said service ': started')" = "1 0"
 finish
