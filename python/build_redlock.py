@@ -20,7 +20,7 @@ SOURCES = ["LICENSE", "pyproject.toml", "include/redlock/redlock.h", "python/bui
 METADATA = """Metadata-Version: 2.4
 Name: libredlock
 Version: {}
-Summary: A distributed lock over independent Redis or Valkey servers
+Summary: Distributed locks on Redis or Valkey servers, using the Redlock algorithm
 License-Expression: {}
 Requires-Python: >=3.7
 """

@@ -1,62 +1,67 @@
-"""redlock - a distributed lock over independent Redis or Valkey servers.
+"""redlock - distributed locks on independent Redis or Valkey servers (the Redlock algorithm).
 
     with redlock.Client(["redis://a", "redis://b", "redis://c"]) as client:
         with client.lock("jobs:42", wait=5) as lock:
-            ...                          # as long as lock.held
+            ...                          # Work here while lock.held is true.
 
-This is for threads, gevent and eventlet; redlock.asyncio and redlock.trio are for event loops. With
-gevent and eventlet, patch the standard library before the first lock.
+This module is for threads, gevent and eventlet. For event loops, use redlock.asyncio or
+redlock.trio. With gevent or eventlet, monkey-patch the standard library before you use a lock.
 
-A lock is a lease: it can end before it is released, so ask lock.held right before each step that
-needs the lock. A server votes when its answer counts, and a lock needs the votes of a majority.
-Times are in seconds.
+You hold a lock once a quorum (a majority) of the servers has granted it. A lock is a lease: it
+expires after its TTL unless it is renewed. Because you can lose it before you release it, check
+lock.held right before each step that needs the lock. All times are in seconds.
 
-help(redlock.Client) has the options of a client, and help(redlock.Client.lock) those of a lock.
+See help(redlock.Client) for the client options, and help(redlock.Client.lock) for the lock options.
 
 Errors
-    Each is a redlock.Error, and its text says why.
+    These exceptions derive from redlock.Error. Their messages explain the cause.
 
-    Held       Another client has the lock. Leave the work to that client, or try later.
-    NoQuorum   Too few servers can vote for this client; others may still get the lock. Raise an
-               alarm, and run `redlock status`.
-    Mismatch   Other clients use other servers, another key format or another longest TTL, and
-               `mismatch` is "refuse". Give all clients the same settings.
-    Lost       The lease ended before the lock was released or extended. Stop: another client may
-               have done the same work.
-    NotHeld    A Lost: release() or extend() without a lock. Correct the program.
-    Cancelled  Another thread has called cancel(), or has drained or closed the client.
-    Any other  An option is wrong, or a thread waits for a lock that it holds. Correct the program.
+    Held       Another client holds the lock. Leave the work to that client, or try again later.
+    NoQuorum   Too few servers can vote, for example because they are unreachable. Other clients
+               may still be able to get the lock. Alert an operator, and run `redlock status`.
+    Mismatch   Other clients use different servers, a different key_format or a different max_ttl,
+               and `mismatch` is "refuse". Give all clients the same settings.
+    Lost       The lease expired or was lost before you released or extended it. Stop working,
+               because another client may have done the same work.
+    NotHeld    You called release() or extend() without holding the lock. A subclass of Lost.
+    Cancelled  Another thread called cancel(), or the client was drained or closed.
+
+    A plain Error usually means a bug in the program, such as an invalid option or a thread that
+    waits for a lock that it already holds.
 
 The startup delay
     A server that has just started looks like one that has crashed and lost its locks, so it does
-    not vote until it has run for max_ttl, 60 s by default. Servers that have run for longer usually
-    grant the first lock at once. A single server on another machine is an exception: its delay
-    begins when the first client connects. The log, or NoQuorum, has the time that is left. For
-    tests on throw-away servers, give all clients a short max_ttl.
+    not vote until it has been running for max_ttl (60 s by default). Servers that have been running
+    for longer usually grant the first lock immediately. The exception is a single server on another
+    machine, whose delay begins when the first client connects. The remaining time appears in the
+    log and in the message of NoQuorum. For tests on throwaway servers, give all clients a short
+    max_ttl.
 
 TLS
-    Servers with a rediss:// URL are reached over TLS, which needs OpenSSL 1.1.1 or 3. A wheel
-    contains no OpenSSL: it loads the libssl of Python's ssl module, or else the system's.
+    The client uses TLS for servers with a rediss:// URL, which requires OpenSSL 1.1.1 or 3. The
+    wheels do not include OpenSSL. They load the libssl that Python's ssl module uses, or else the
+    system's.
 
-The end of a process
-    A program that ends, also by an exception, releases all its locks, except those of `with`
-    blocks with keep=True. So does a child of multiprocessing. After SIGTERM without a handler,
-    SIGKILL or os._exit(), the locks end with their TTL. To finish the work first, see
-    Client.drain().
+Process exit
+    When a program or a multiprocessing child exits, even with an uncaught exception, it releases
+    the locks that it still holds. A lock that it gave up with leave() or keep=True stays on the
+    servers. After SIGKILL, os._exit() or an unhandled SIGTERM, locks remain until their TTL
+    expires. To finish the work in progress before exiting, see Client.drain().
 
-Log
-    The logger "redlock" warns if a lock without on_waiting has waited for two seconds because of
-    the startup delay, or for three because too few servers can vote for another reason. A client
-    logs each of the two at most once a minute. The logger also reports exceptions in callbacks.
+Logging
+    The "redlock" logger warns when a lock has waited for two seconds because of the startup delay,
+    or for three seconds because too few servers can vote for another reason. A client logs each of
+    these two warnings at most once a minute, and never for a lock that has on_waiting. The logger
+    also reports exceptions that your callbacks raise.
 
-    It warns once of each of these:
+    In addition, it warns once about each of the following:
     - Anything that could give a lock two holders: other clients with conflicting settings, a server
-      that may evict keys, or one whose failover would go unnoticed.
+      that may evict keys, or a server whose failover would go unnoticed.
     - Settings that have no effect: TLS settings without a rediss:// server, and environment
       variables that are named like settings.
-    - A thread or task that waits without a limit for a lock that it holds through another object.
-    - A lock object with several leases, if a caller that has none of them asks for `held`, `fence`
-      or the like.
+    - A thread or task that waits indefinitely for a lock that it holds through another Lock object.
+    - Reading `held`, `fence` or a similar property of a Lock object that has several leases, none
+      of which belongs to the caller.
 """
 
 from __future__ import annotations
@@ -86,30 +91,39 @@ class Lock(BaseLock):
     _host = threads
 
     def acquire(self, blocking: Optional[bool] = True, timeout: Optional[float] = None) -> bool:
-        """Acquire the lock, and return True.
+        """Acquire the lock and return True.
 
-        Without arguments this waits as the option `wait` says, and raises Held when that time is
-        over. With blocking=False or a timeout, as for a threading.Lock, it returns False instead.
-        It raises NoQuorum if too few servers can vote.
+        Without arguments, this waits as long as the lock's `wait` option allows, and raises Held if
+        another client still holds the lock. With blocking=False or a timeout, it behaves like
+        threading.Lock and returns False instead; timeout=-1 waits indefinitely. In either case, it
+        raises NoQuorum if it fails because too few servers can vote.
         """
         return now(self._acquire(blocking, timeout))
 
     def extend(self) -> None:
-        """Renew the lease for its full TTL from now on. If this fails, the old lease stays valid
-        until its end, unless the error is Lost. Raises the same errors as release().
+        """Renew the lease for its full TTL, counted from now.
 
-        With the option `token`, this can continue the lease of another process. If that is
-        interrupted or fails, the other process keeps its lock."""
+        Raises the same errors as release(). After any error other than Lost, the existing lease
+        remains valid until it expires.
+
+        If the lock has the `token` option, this can take over the lease of another process. If the
+        takeover fails or is interrupted, the other process keeps its lock.
+        """
         now(self._extend())
 
     def release(self) -> None:
-        """Release the lock. Raises NotHeld if there is nothing to release, and Lost if the lease
-        had ended before."""
+        """Release the lock.
+
+        Raises NotHeld if there is nothing to release, Lost if the lease had already expired or been
+        lost, and NoQuorum if too few servers answered.
+        """
         now(self._release(self._to_release()))
 
     def abandon(self, waiting: concurrent.futures.Future[bool]) -> None:
-        """End an acquire() that another thread has started, and release the lock if it was
-        acquired."""
+        """Cancel an acquire() that runs in another thread, and release the lock if it succeeded.
+
+        `waiting` is the future of that acquire() call.
+        """
         while not waiting.done():
             self.cancel()
             time.sleep(0.005)  # acquire() may not have begun yet, so cancel again.
@@ -154,38 +168,48 @@ class Client(BaseClient[Lock]):
     _lock_type = Lock
 
     def peek(self, resource: Name) -> Optional[Holder]:
-        """Return the Holder of the lock, with its owner token and the time left of its lease; or
-        None if the lock is free. This asks the servers, and changes nothing there."""
+        """Return the lock's current Holder, or None if the lock is free.
+
+        This queries the servers without changing anything. It does not see the holders of a
+        semaphore under the semaphore's own name: permit i of NAME is the lock "NAME#i".
+        """
         return now(self._peek(resource))
 
     def set_nodes(self, nodes: Nodes = None, timeout: Optional[float] = None) -> None:
-        """Move to other servers while the program runs. Locks that are held stay held.
+        """Switch to a different list of servers without giving up the locks that are held.
 
-        `nodes` is as `urls` of a client; None reads the settings of this machine again. To replace
-        all servers, first give every client both lists, as in [*old, "|", *new], and only then the
-        new list alone.
+        `nodes` has the same form as the client's `urls`; None rereads this machine's settings. To
+        replace all servers, first give every client both lists, as in [*old, "|", *new], and only
+        then the new list alone.
 
-        This waits until enough of the new servers can vote; an unused server votes after 61 s,
-        however long it has run. When the timeout is over, it raises NoQuorum with the reason of
-        each server. The client then keeps its present servers, and changes as soon as it can. To
-        cancel that change, call set_nodes() with the present servers."""
+        The call waits until enough of the new servers can vote. A server that no client has used
+        before votes after 61 s, however long it has been running. If the timeout expires first, the
+        call raises NoQuorum with the reason for each server. The client then keeps its current
+        servers and switches as soon as it can. To cancel the pending switch, call set_nodes() with
+        the current servers.
+        """
         now(self._set_nodes(nodes, timeout))
 
     def drain(self, timeout: Optional[float] = None) -> bool:
-        """Stop acquiring locks, and wait until none is held. Call this before close() when a
-        service ends. Calls that wait for a lock raise Cancelled. Locks that are held are renewed
-        and released as before. Returns False if the timeout is over and a lock is still held;
-        close() releases that lock.
+        """Stop acquiring locks, and wait until all held locks have been released.
 
-        A signal handler interrupts the work, so it must not wait for the work: use timeout=0 there.
-        If threads or tasks do the work, let the main one wait for the signal, and then call
-        drain(timeout=20) and close(). In asyncio, loop.add_signal_handler(signal.SIGTERM,
-        event.set) ends such a wait."""
+        Call this before close() to shut a service down gracefully. Calls that wait for a lock raise
+        Cancelled, while locks that are already held are renewed and released as usual. Returns True
+        once no lock is held, or False if the timeout expires first; close() then releases the rest.
+
+        In a signal handler, use timeout=0, because the handler has interrupted the very work that
+        it would wait for. If the work runs in other threads or tasks, let the main one wait for the
+        signal, and then call drain(timeout=20) and close(). In asyncio, it can wait for an event
+        that loop.add_signal_handler(signal.SIGTERM, event.set) sets.
+        """
         return now(self._drain(timeout))
 
     def close(self) -> None:
-        """Release all locks, end all waits with Cancelled, and disconnect. `with` calls this. The
-        lock of a `with` block with keep=True is left, not released."""
+        """Release all held locks, cancel all waiting calls, and disconnect.
+
+        The waiting calls raise Cancelled. Leaving the client's `with` block calls this method.
+        A lock with keep=True stays on the servers only if its own block has already finished.
+        """
         self._close()
 
     def __enter__(self) -> Client:
@@ -196,7 +220,10 @@ class Client(BaseClient[Lock]):
 
 
 def start(call: Callable[..., Result], *arguments: Any) -> concurrent.futures.Future[Result]:
-    """Run the call in a new thread: a shared pool may be full of calls that wait for a lock."""
+    """Run the call in a new thread, and return its future.
+
+    It does not use a shared pool, because all of a pool's threads may be waiting for a lock.
+    """
     pool = concurrent.futures.ThreadPoolExecutor(1)
     future = pool.submit(call, *arguments)
     pool.shutdown(wait=False)

@@ -81,7 +81,7 @@ class AwaitedLock(BaseLock):
 
     @for_its_caller
     async def lost(self) -> None:
-        """Returns when the lease is over."""
+        """Wait until the lease has expired, been lost or been released."""
         mutex = self._mine()
         if mutex is not None:
             over = self._host.event()

@@ -88,7 +88,7 @@ def _call(name: str, number: int, argument: Any) -> None:
             with _run(number):
                 callback(argument)
     except Exception:  # There is no caller to raise it to.
-        log.exception("in the callback %s of a client", name)
+        log.exception("exception in the client's %s callback", name)
 
 
 def _tell_quorum(_: int, status: int, report: int, number: int) -> None:

@@ -13,9 +13,10 @@ def quoted(name: str) -> str:
 
 
 class Error(Exception):
-    """The text says what is wrong, with the reason of each server.
+    """The base class of this package's errors.
 
-    name is the name of the lock, or None. status is the error of the C library: see libredlock(3).
+    The message explains what went wrong, including the reason for each server. `name` is the name
+    of the lock, or None. `status` is the error code of the C library; see libredlock(3).
     """
 
     def __init__(
@@ -38,27 +39,27 @@ def _remake(kind: Type[Error], args: Tuple[Any, ...], status: int, name: Optiona
 
 
 class Held(Error):
-    """Another owner has the lock, or had it until the wait was over."""
+    """Another owner holds the lock, or held it until the wait timed out."""
 
 
 class Lost(Error):
-    """The lease had ended before, so that another owner may have had the lock meanwhile."""
+    """The lease has expired or been lost, so another owner may have acquired the lock."""
 
 
 class NotHeld(Lost):
-    """release() or extend() of a lock that was released before, or never acquired."""
+    """release() or extend() was called on a lock that was already released or never acquired."""
 
 
 class NoQuorum(Error):
-    """Too few servers can vote."""
+    """Too few servers can vote, for example because they are unreachable or have just started."""
 
 
 class Mismatch(Error):
-    """Other clients use other servers, another key format or another longest TTL."""
+    """Other clients use different servers, a different key_format or a different max_ttl."""
 
 
 class Cancelled(Error):
-    """Another thread has called cancel(), or the client is drained or closed."""
+    """Another thread called cancel(), or the client was drained or closed."""
 
 
 EINVAL, EBUSY, EHELD, ENOQUORUM, ETIMEDOUT = -1, -3, -4, -5, -6

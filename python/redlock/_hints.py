@@ -16,8 +16,8 @@ _PARTS_OF_URLS = (
     "connection_details connection_pool redis"
 )
 OF_CLIENT = {
-    **dict.fromkeys(_PARTS_OF_URLS.split(), f"use urls, and {URL_FORM}"),
-    "retry_count": "use wait, an option of lock(), in seconds",
+    **dict.fromkeys(_PARTS_OF_URLS.split(), URL_FORM),
+    "retry_count": "use the wait option of lock(), in seconds",
     "retry_delay": "use retry_min and retry_max, in seconds",
     "socket_timeout": "use node_timeout",
     "socket_connect_timeout": "use connect_timeout",

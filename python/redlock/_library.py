@@ -159,11 +159,11 @@ def _candidates() -> List[str]:
 
 
 def _advice() -> str:
-    how, where = "as its README says", "in a folder that the loader does not search"
+    how, where = "follow its README", "in a directory that the loader does not search"
     if sys.platform == "linux":
-        how = f"on Debian its package libredlock0, elsewhere {how}, with ldconfig at the end"
+        how = f"on Debian, use the package libredlock0; elsewhere, {how} and run ldconfig"
     elif sys.platform == "darwin":
-        how, where = f"build it with meson, {how}", f"outside {', '.join(_MACOS_FOLDERS)}"
+        how, where = f"{how} to build it with meson", f"outside {', '.join(_MACOS_FOLDERS)}"
     return (
         f"Install libredlock: {how}. If it is installed {where}, set REDLOCK_LIBRARY to the path "
         f"of {_installed_name()}."
@@ -185,7 +185,7 @@ def _load() -> ctypes.CDLL:
     else:
         raise OSError(f"{errors[0]}. {_advice()}")
     if not hasattr(library, "redlock_set_nodes_start"):
-        raise OSError("the installed libredlock is older than this package: install its version")
+        raise OSError("the installed libredlock is older than this package: upgrade the library")
     return library
 
 

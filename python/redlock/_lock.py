@@ -38,7 +38,7 @@ _holders: weakref.WeakValueDictionary[object, Use] = weakref.WeakValueDictionary
 
 _AMBIGUOUS = (
     "this lock object has several leases, and none belongs to this thread or task: "
-    "use one lock object for each lease"
+    "use a separate lock object for each lease"
 )
 
 
@@ -53,25 +53,33 @@ class Unsent:
 
     def __reduce__(self) -> NoReturn:
         kind = type(self).__name__
-        raise TypeError(f"a redlock {kind} cannot be sent to another process: make one there")
+        raise TypeError(f"a redlock {kind} cannot be sent to another process: create one there")
 
 
 class BaseLock(Unsent):
-    """A lock for one name, or for several at once: all of them or none. Client.lock() makes one,
-    and describes its options. Use `with` (in an event loop: `async with`), or acquire() and
-    release(). `with` raises Held when the wait is over, and Lost at its end if the lease had ended.
+    """A lock on one name, or on several names that are acquired all together or not at all.
 
-    Threads and tasks can share a lock object, unless it has a token. Each acquire() and each `with`
-    block gets a lease of its own, and a block always ends that lease, in whichever thread or task
-    it ends. `held`, extend(), release() and the like are about the caller's own lease; a caller
-    that has competed with others never gets theirs. Any other caller, such as a child task, gets
-    the object's only lease, but cannot release that of a block. If there are several (readers,
-    permits, or an expired lease that is not released yet), it gets none: methods raise NotHeld or
-    Lost, and `held` is False and logs a warning. Each job of a thread pool is a caller of its own,
-    and a call under asyncio.wait_for() or shield() belongs to the task that wrote it.
+    Create one with Client.lock(), which also describes the options. Use it in a `with` statement
+    (`async with` in an event loop), or call acquire() and release(). Entering the block raises Held
+    if the wait times out, and leaving it raises Lost if the lease has expired or been lost.
 
-    A lock stays held even if the program no longer refers to this object: until its lease ends or,
-    with renew=True, until the client is closed or the program ends. So use `with`, or release().
+    Threads and tasks can share a Lock object, unless it has the `token` option. Each acquire() call
+    and each `with` block gets its own lease, and a block always releases that lease, even if it
+    finishes in a different thread or task. The lease that `held`, extend(), release() and the other
+    members refer to depends on the caller:
+
+    - A caller that acquired the lock sees its own lease.
+    - A caller that has competed with others for the lock never sees their lease.
+    - Any other caller, such as a child task, sees the object's only lease, but cannot release it if
+      it belongs to a `with` block. If the object has several leases (readers, permits, or an
+      expired lease that has not been released yet), this caller sees none: methods raise NotHeld or
+      Lost, and `held` is False and logs a warning.
+
+    Each job in a thread pool counts as a separate caller. A call that is wrapped in
+    asyncio.wait_for() or shield() belongs to the task that made the call.
+
+    Dropping the last reference to this object does not release the lock. It remains held until its
+    lease expires or, with renew=True, until the client is closed or the program exits.
     """
 
     _host: Host  # What the lock is used by: threads, or event loops of one kind.
@@ -119,13 +127,16 @@ class BaseLock(Unsent):
             options = lib.SemaphoreOptions()
             lib.semaphore_options_init(lib.by(options), ctypes.sizeof(options))
             if token is not None or shared or unless_held or keep or len(self._names) != 1:
-                words = "permits: not with several names, token, shared, unless_held or keep"
+                words = (
+                    "permits: cannot be combined with several names, token, shared, unless_held "
+                    "or keep"
+                )
                 raise Error(_errors.EINVAL, words, self.name)
         else:
             options = lib.LockOptions.from_buffer_copy(_DEFAULTS)
             options.shared, options.unless_held = shared, unless_held
             if shared and keep:
-                raise Error(_errors.EINVAL, "keep: not with shared", self.name)
+                raise Error(_errors.EINVAL, "keep: cannot be combined with shared", self.name)
         for option, seconds in ("ttl", ttl), ("at_risk", at_risk), ("max_hold", max_hold):
             ms = 0 if seconds is None else option_ms(option, seconds)
             if ms != 0:
@@ -145,7 +156,7 @@ class BaseLock(Unsent):
 
     @property
     def name(self) -> str:
-        """The name of the lock. Several are separated by commas."""
+        """The name of the lock, or its names separated by commas."""
         return self._name
 
     def _new_mutex(self, client: OpenClient) -> Mutex:
@@ -280,8 +291,8 @@ class BaseLock(Unsent):
         mine = self._uses.own(callers[:1]) if self._uses.open else None
         if mine is not None and mine.held and mine.callers[0] is callers[0]:
             if wait is not None:  # The wait would be in vain.
-                raise Held(_errors.EHELD, "held by this thread or task", self.name)
-            words = "held by this thread or task, which would wait for itself"
+                raise Held(_errors.EHELD, "already held by this thread or task", self.name)
+            words = "already held by this thread or task, which would wait for itself"
             raise Error(_errors.EBUSY, words, self.name)
         if self._is_token_in_use():
             words = "token: only one thread or task at a time can use this lock object"
@@ -437,9 +448,12 @@ class BaseLock(Unsent):
     # Methods that ask no server.
 
     def leave(self) -> None:
-        """Give up the lock without releasing it: no other client gets it until the lease ends. Use
-        this so that the work is not done again, or to hand the lease over to a process that has its
-        token. Inside `with`, the end of the block then does nothing."""
+        """Give up the lock without releasing it, so that it stays taken until its lease expires.
+
+        Use this to prevent other clients from repeating the work, or to hand the lease over to a
+        process that knows its token. If you call it inside a `with` block, leaving the block does
+        not release the lock.
+        """
         if self._is_ambiguous():
             raise self._not_held(_errors.EEXPIRED)
         self._leave(self._my_use())
@@ -454,43 +468,45 @@ class BaseLock(Unsent):
         lib.check(status, None, self.name)
 
     def cancel(self) -> bool:
-        """End another thread's acquire() or extend(). False: none has begun."""
+        """Cancel another thread's acquire() or extend(). Returns False if none is in progress."""
         mutexes = [*list(self._uses.busy), *(use.mutex for use in list(self._uses.open))]
         return any([lib.mutex_cancel(mutex.handle) == 0 for mutex in mutexes if mutex])
 
     def locked(self) -> bool:
-        """The same as held: whether this object has the lock. For other clients, see
-        Client.peek()."""
+        """Return the same value as `held`.
+
+        To find out whether another client holds the lock, use Client.peek().
+        """
         return self.held
 
     @property
     def held(self) -> bool:
-        """Whether the lease is valid at this moment. This asks no server."""
+        """Whether the lease is valid right now. Reading this does not contact the servers."""
         mutex = self._mine()
         return mutex is not None and mutex.held and mutex.client.handle is not None  # Not closing.
 
     @property
     def validity(self) -> float:
-        """How long the lease is still valid; 0 if the lock is not held."""
+        """The number of seconds for which the lease remains valid, or 0 if it is not held."""
         mutex = self._mine()
         return 0.0 if mutex is None else float(lib.mutex_validity_ms(mutex.handle) / 1000)
 
     @property
     def fence(self) -> int:
-        """The fencing token; 0 if the lock is not held, or has none."""
+        """The fencing token, or 0 if the lock is not held or was created without fence=True."""
         mutex = self._mine()
         return 0 if mutex is None else int(lib.mutex_fence(mutex.handle))
 
     @property
     def token(self) -> Optional[bytes]:
-        """The owner token, a secret; None if the lock is not held."""
+        """The owner token, or None if the lock is not held. Keep it secret."""
         mutex, length = self._mine(), ctypes.c_size_t()
         at = None if mutex is None else lib.mutex_token(mutex.handle, lib.by(length))
         return ctypes.string_at(at, length.value) if at else None
 
     @property
     def permit(self) -> int:
-        """With permits: the number of the one that is held, from 0 on; else -1."""
+        """The index of the held permit, starting at 0, or -1 if no permit is held."""
         mutex = self._mine()
         return -1 if mutex is None else int(lib.mutex_slot(mutex.handle))
 

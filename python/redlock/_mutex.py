@@ -162,7 +162,7 @@ class OpenClient:
     def refuse_callbacks(self, name: Optional[str] = None) -> None:
         """Call this before waiting for the thread of the client."""
         if is_in(self.callbacks):
-            words = "called in a callback of the client, which would wait for itself"
+            words = "cannot be called from a client callback: the client would wait for itself"
             raise _errors.Error(_errors.EBUSY, words, name)
 
     def is_in_restart_guard(self) -> bool:

@@ -17,7 +17,7 @@ from ._options import kind_of, to_c_text
 
 Nodes = Union[str, Sequence[str], None]
 
-URL_FORM = 'write the servers as in ["redis://:PASSWORD@HOST:6379", "redis://..."]'
+URL_FORM = 'pass the servers as URLs, as in ["redis://:PASSWORD@HOST:6379", "redis://..."]'
 
 _DEFAULTS = lib.Options()
 lib.options_init(lib.by(_DEFAULTS), ctypes.sizeof(_DEFAULTS))
@@ -38,7 +38,7 @@ def urls_of(what: str, nodes: Nodes) -> List[bytes]:
     """None: those of this machine."""
 
     def wrong(got: str) -> Error:
-        words = f"{what}: expected a text or a list of texts, got {got}: {URL_FORM}"
+        words = f"{what}: expected a string or a list of strings, got {got}: {URL_FORM}"
         return Error(_errors.EINVAL, words)
 
     if nodes is None:

@@ -71,7 +71,7 @@ def call(callback: Callable[..., object], lock: BaseLock, *arguments: Any) -> No
     try:
         callback(lock, *arguments)
     except Exception:
-        log.exception("lock %s: in a callback of its program", _errors.quoted(lock.name))
+        log.exception("lock %s: exception in a callback", _errors.quoted(lock.name))
 
 
 def log_warnings(lines: bytes) -> None:

@@ -50,19 +50,19 @@ def to_bytes(what: str, text: Name) -> bytes:
     if isinstance(text, (bytes, bytearray, memoryview)):
         return bytes(text)  # Of a number, this would make so many zeros.
     if not isinstance(text, str):
-        raise Error(_errors.EINVAL, f"{what}: expected a text or bytes, got {kind_of(text)}")
+        raise Error(_errors.EINVAL, f"{what}: expected a string or bytes, got {kind_of(text)}")
     try:
         return text.encode()
     except UnicodeEncodeError:
         pass  # It contains the text, so it must not become the context of our error.
-    raise InvalidValue(_errors.EINVAL, f"{what}: the text is not valid Unicode")
+    raise InvalidValue(_errors.EINVAL, f"{what}: the string is not valid Unicode")
 
 
 def wait_ms(seconds: Optional[float], name: str = "wait") -> int:
     if seconds is None:  # REDLOCK_WAIT_FOREVER.
         return 2**64 - 1
     if not _is_between(-math.inf, seconds, math.inf):
-        words = f"{name}: the time to wait is not a number of seconds, but {_shown(seconds)}"
+        words = f"{name}: the time to wait is not a number of seconds (got {_shown(seconds)})"
         raise InvalidValue(_errors.EINVAL, words)
     return 2**64 - 1 if seconds > 1e15 else math.ceil(max(seconds, 0) * 1000)
 

@@ -1,15 +1,16 @@
-"""redlock.asyncio - the locks of redlock for asyncio.
+"""redlock.asyncio - distributed locks for asyncio.
 
     async with redlock.asyncio.Client(["redis://a", "redis://b", "redis://c"]) as client:
         async with client.lock("jobs:42", wait=5) as lock:
-            ...                          # as long as lock.held
+            ...                          # Work here while lock.held is true.
 
-Options and methods are those of redlock. Await the methods that ask servers or wait: acquire(),
-extend(), release(), peek(), set_nodes(), drain() and close(). Lock.while_held() cancels a job when
-its lock is lost. help(redlock) describes the errors, the end of a process, and the log.
+The options and methods are the same as in the redlock module, but you must await the methods that
+wait or contact the servers: acquire(), extend(), release(), peek(), set_nodes(), drain() and
+close(). In addition, Lock.while_held() cancels your work when its lock is lost. See help(redlock)
+for errors, logging, and what happens when the process exits.
 
-A task that is cancelled, as by asyncio.timeout(), stops waiting and holds nothing. Waiting needs no
-thread.
+If a waiting task is canceled, for example by asyncio.timeout(), it stops waiting and does not hold
+the lock. Waiting does not occupy a thread.
 """
 
 from __future__ import annotations
@@ -140,10 +141,15 @@ class Lock(AwaitedLock):
 
     @for_its_caller
     async def while_held(self, work: Coroutine[Any, Any, Result]) -> Result:
-        """Await the work, and return its result. As soon as the lease is over, the work is
-        cancelled, and this raises Lost, even if the work catches the cancellation and returns. A
-        process that was paused may do one more step first, so ask `held` right before a step that
-        must not happen twice. The work goes on if the program itself calls release() or leave()."""
+        """Await `work` and return its result, or cancel it if the lock is lost.
+
+        As soon as the lease expires or is lost, the work is canceled and this method raises Lost,
+        even if the work catches the cancellation and returns. The work is not canceled if your
+        program calls release() or leave().
+
+        A process that was paused may run one more step before the cancellation arrives, so check
+        `held` right before any step that must not happen twice.
+        """
         mutex = self._mine()
         if mutex is None or not mutex.held:
             work.close()
@@ -158,7 +164,12 @@ class Client(AwaitedClient[Lock]):
     _lock_type = Lock
 
     async def close(self) -> None:
-        """Release all locks, end all waits with Cancelled, and disconnect."""
+        """Release all held locks, cancel all waiting calls, and disconnect.
+
+        The waiting calls raise Cancelled. Leaving the client's `async with` block calls this
+        method. A lock with keep=True stays on the servers only if its own block has already
+        finished.
+        """
         # Closing waits a moment for servers that do not answer, so it runs in a thread.
         try:
             closing = redlock.start(self._close)

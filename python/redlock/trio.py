@@ -1,15 +1,16 @@
-"""redlock.trio - the locks of redlock for Trio.
+"""redlock.trio - distributed locks for Trio.
 
     async with redlock.trio.Client(["redis://a", "redis://b", "redis://c"]) as client:
         async with client.lock("jobs:42", wait=5) as lock:
-            ...                          # as long as lock.held
+            ...                          # Work here while lock.held is true.
 
-Options and methods are those of redlock. Await the methods that ask servers or wait: acquire(),
-extend(), release(), peek(), set_nodes(), drain() and close(). Lock.while_held() cancels a job when
-its lock is lost. help(redlock) describes the errors, the end of a process, and the log.
+The options and methods are the same as in the redlock module, but you must await the methods that
+wait or contact the servers: acquire(), extend(), release(), peek(), set_nodes(), drain() and
+close(). In addition, Lock.while_held() cancels your work when its lock is lost. See help(redlock)
+for errors, logging, and what happens when the process exits.
 
-A wait that is cancelled, as by trio.move_on_after(), ends at once, and holds nothing. Waiting needs
-no thread.
+If a waiting task is canceled, for example by trio.move_on_after(), it stops waiting immediately
+and does not hold the lock. Waiting does not occupy a thread.
 """
 
 from __future__ import annotations
@@ -98,10 +99,15 @@ class Lock(AwaitedLock):
     async def while_held(
         self, work: Callable[..., Coroutine[Any, Any, Result]], *arguments: Any
     ) -> Result:
-        """Await work(*arguments), and return its result. As soon as the lease is over, the work is
-        cancelled, and this raises Lost, even if the work catches the cancellation and returns. A
-        process that was paused may do one more step first, so ask `held` right before a step that
-        must not happen twice. The work goes on if the program itself calls release() or leave()."""
+        """Await work(*arguments) and return its result, or cancel it if the lock is lost.
+
+        As soon as the lease expires or is lost, the work is canceled and this method raises Lost,
+        even if the work catches the cancellation and returns. The work is not canceled if your
+        program calls release() or leave().
+
+        A process that was paused may run one more step before the cancellation arrives, so check
+        `held` right before any step that must not happen twice.
+        """
         mutex = self._mine()
         if mutex is None or not mutex.held:
             raise await self._why_not_held(mutex)
@@ -124,7 +130,12 @@ class Client(AwaitedClient[Lock]):
     _lock_type = Lock
 
     async def close(self) -> None:
-        """Release all locks, end all waits with Cancelled, and disconnect."""
+        """Release all held locks, cancel all waiting calls, and disconnect.
+
+        The waiting calls raise Cancelled. Leaving the client's `async with` block calls this
+        method. A lock with keep=True stays on the servers only if its own block has already
+        finished.
+        """
         # Closing waits a moment for servers that do not answer, so it runs in a thread.
         with trio.CancelScope(shield=True):
             await trio.to_thread.run_sync(self._close)

@@ -88,7 +88,7 @@ class Health(unittest.TestCase):
             self.assertIsInstance(told[1], redlock.NoQuorum)
             self.assertIsNone(told[1].name)
             close(client)
-        self.assertIn("in the callback on_quorum of a client", log.output[0])
+        self.assertIn("exception in the client's on_quorum callback", log.output[0])
         self.assertIn("ZeroDivisionError", log.output[0])
 
     def test_threads(self):

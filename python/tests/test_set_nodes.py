@@ -28,7 +28,7 @@ class Servers(unittest.TestCase):
 
 class Threads(Servers):
     def test_nodes_of_the_wrong_type_are_refused(self):
-        why = "nodes: expected a text or a list of texts, got an int"
+        why = "nodes: expected a string or a list of strings, got an int"
         with self.assertRaisesRegex(redlock.Error, why):
             self.open(self.old).set_nodes(5)
 

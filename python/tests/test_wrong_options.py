@@ -96,7 +96,7 @@ class Wrong(unittest.TestCase):
     def test_what_has_connections_is_not_sent_to_another_process(self):
         with redlock.Client(URLS) as client:
             for sent, kind in ((client, "Client"), (client.lock("sent"), "Lock")):
-                with self.assertRaisesRegex(TypeError, f"redlock {kind} .* make one there"):
+                with self.assertRaisesRegex(TypeError, f"redlock {kind} .* create one there"):
                     pickle.dumps(sent)
 
 
