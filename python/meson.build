@@ -27,6 +27,7 @@ python_tests = {
 	'test_types': '24640',
 	'test_reference': '24580',
 	'test_loading': '24290',
+	'test_testing_page': '24130',
 	'released/test_redlock': '24060',
 	'released/test_package': '24080',
 }
