@@ -53,7 +53,7 @@ class Loading(unittest.TestCase):
 
     def test_the_advice_fits_the_system(self):
         for platform, advice in {
-            "linux": "Debian .* ldconfig.* REDLOCK_LIBRARY to the path of libredlock.so.0",
+            "linux": "Debian.* ldconfig.* REDLOCK_LIBRARY to the path of libredlock.so.0",
             "darwin": f"meson.* /opt/homebrew/lib.* REDLOCK_LIBRARY to the path of {DYLIB}",
             "freebsd14": "README.* REDLOCK_LIBRARY to the path of libredlock.so.0",
         }.items():
