@@ -10,6 +10,7 @@ import tempfile
 import unittest
 
 PAGE = (pathlib.Path(__file__).parents[2] / "docs/testing.md").read_text()
+CLI = pathlib.Path(os.environ["REDLOCK_LIBRARY"]).resolve().parents[1] / "cli"
 PYTEST = shutil.which("pytest-3") or shutil.which("pytest")
 
 
@@ -23,9 +24,10 @@ class TestingPage(unittest.TestCase):
         """Save the text under this name, run the command on it, and return its output."""
         with tempfile.TemporaryDirectory() as place:
             pathlib.Path(place, name).write_text(text)
+            env = {**os.environ, "PATH": f"{CLI}:{os.environ['PATH']}", "TMPDIR": place}
             done = subprocess.run(
-                [*command, name], cwd=place, capture_output=True, text=True, timeout=60,
-                env={**os.environ, "TMPDIR": place}, check=False,
+                [*command, name], cwd=place, capture_output=True, text=True, timeout=60, env=env,
+                check=False,
             )  # fmt: skip
         self.assertEqual(done.returncode, 0, done.stdout + done.stderr)
         return done.stdout
