@@ -40,8 +40,7 @@ foreach page, source : sources
   custom_target(page,
     input: source,
     output: page,
-    command: scdoc,
-    feed: true,
+    command: [from_headers, 'roff', scdoc, '@INPUT@'],
     capture: true,
     install: true,
     install_dir: get_option('mandir') / 'man' + page.substring(-1))

@@ -262,7 +262,7 @@ def spell_default(option: Option, reader: str) -> str:
 
 def from_header(option: Option, table: Table) -> str:
     """The comment of its member, with placeholders for names, and without a plain default."""
-    text = re.sub(r" Default \S+\.$", "", option.comment)
+    text = re.sub(r" Default:? \S+\.$", "", option.comment)
     members = {each.member for each in table.of_client()}
     return re.sub(r"\w+_\w+", lambda w: f"{{{w[0]}}}" if w[0] in members else w[0], text)
 
