@@ -14,7 +14,7 @@ import pytest
 from processes import PATIENCE_S, read, redlock, start, until
 
 OPERATIONS = pathlib.Path(__file__).parents[2] / "docs/operations.md"
-TABLE = OPERATIONS.read_text(encoding="utf-8").partition("### Alarms")[2].partition("\n### ")[0]
+TABLE = OPERATIONS.read_text(encoding="utf-8").partition("### Alerts")[2].partition("\n### ")[0]
 ALARMS = re.findall(r"^\| `(.*?)`.* \|", TABLE, re.MULTILINE)
 # The table is for three servers. The tests have five, and do what the page says for that case.
 ALARMS = [alarm.replace("<= 2", "<= 3") for alarm in ALARMS]

@@ -22,7 +22,7 @@ import crontab  # noqa: E402
 MACHINES = 3
 PATIENCE_S = 300  # Only a hang takes so long.
 NETWORK = "10.73.0"  # In the namespace that this was started in.
-STEP = re.compile(r"^## (On (?:each|one) machine).*?\n(.*?)(?=^## |\Z)", re.MULTILINE | re.DOTALL)
+STEP = re.compile(r"^## [^\n]* on (each|one) machine\n(.*?)(?=^## |\Z)", re.MULTILINE | re.DOTALL)
 SHELL = re.compile(r"^```sh\n(.*?)^```$", re.MULTILINE | re.DOTALL)
 
 # The first process waits for all others, as an init does.
@@ -153,7 +153,7 @@ def night(machines, job):
 def play(page, machines):
     for where, text in STEP.findall(page):
         for script in SHELL.findall(text):
-            for machine in machines if where == "On each machine" else machines[:1]:
+            for machine in machines if where == "each" else machines[:1]:
                 said = machine.run(script)
             if "redlock status" in script and "3 of 3 nodes can vote" not in said:
                 sys.exit("the servers do not vote")
