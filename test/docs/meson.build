@@ -3,6 +3,7 @@ tool_if_built = have_cli ? [redlock_tool] : []
 
 test('references', python, suite: 'docs', args: [files('check_references.py'), root], env: python_env)
 test('recipes', python, suite: 'docs', args: [files('check_recipes.py'), root])
+test('messages', python, suite: 'docs', args: [files('check_messages.py'), root])
 test('manual pages', python, suite: 'docs',
   args: [files('check_man.py'), root, have_man ? scdoc.full_path() : ''] + tool_if_built)
 test('api reference', python, suite: 'docs',
