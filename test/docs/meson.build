@@ -18,5 +18,7 @@ if have_cli
     args: [files('check_sql.py'), root, redlock_tool])
   test('server setup', python, suite: 'docs', env: python_env,
     args: [files('check_server_setup.py'), root, redlock_tool] + (have_tls ? ['tls'] : []))
+  test('deployments', python, suite: 'docs', env: python_env,
+    args: [files('check_deployments.py'), root, redlock_tool, meson.project_build_root() / 'nodejs'])
   test('protocol', python, suite: 'docs', args: [files('check_protocol.py'), root, redlock_tool])
 endif
