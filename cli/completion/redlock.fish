@@ -31,7 +31,7 @@ set -l on_cluster '__fish_seen_subcommand_from cluster'
 
 complete -c redlock -f
 complete -c redlock -n "not __fish_seen_subcommand_from $verbs" -a run -d 'run a command under the lock'
-complete -c redlock -n "not __fish_seen_subcommand_from $verbs" -a lock -d 'acquire a lock, print the owner token'
+complete -c redlock -n "not __fish_seen_subcommand_from $verbs" -a lock -d 'acquire a lock and print its owner token'
 complete -c redlock -n "not __fish_seen_subcommand_from $verbs" -a extend -d 'renew a lock'
 complete -c redlock -n "not __fish_seen_subcommand_from $verbs" -a unlock -d 'release a lock'
 complete -c redlock -n "not __fish_seen_subcommand_from $verbs" -a status -d 'show servers and holders'

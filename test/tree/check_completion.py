@@ -5,10 +5,13 @@ that the command accepts there.
 usage: check_completion.py COMPLETION_DIR REDLOCK
 """
 
+import os
 import pathlib
+import pty
 import shutil
 import subprocess
 import sys
+import tempfile
 
 VERBS = ("run", "lock", "extend", "unlock", "status", "admit", "cluster", "help")
 FILES = {"bash": "redlock.bash", "zsh": "_redlock", "fish": "redlock.fish"}
@@ -47,6 +50,19 @@ FISH = [
     ("redlock lock --mismatch ", {"tell", "refuse", "ignore"}),
     ("redlock cluster start --po", {"--port"}),
 ]
+# The line, and what Tab is to make of its last word in zsh.
+ZSH = [
+    ("redlock run --fe", "--fence"),
+    ("redlock run -n --ttl 5s --fe", "--fence"),
+    ("redlock run jobs whoam", "whoami"),
+    ("redlock run -n jobs -- whoam", "whoami"),
+    ("redlock status --fr", "--free"),
+]
+ZSHRC = """fpath=($PLACE $fpath)
+autoload -U compinit && compinit -u -D
+bindkey -e
+redlock() { print -r -- $@[-1] >>$ZDOTDIR/words }
+"""
 
 
 def bash_offers(path, words):
@@ -61,7 +77,7 @@ def accepts(tool, verb, option):
     """The last word is wrong usage in any case, so the verb is never run."""
     words = [tool, verb, option, "--no-such-option", "--no-such-option"]
     done = subprocess.run(words, capture_output=True, text=True, check=False)
-    return "no option of" not in done.stderr and f"{option}: unknown option" not in done.stderr
+    return "not an option" not in done.stderr and f"{option}: unknown option" not in done.stderr
 
 
 def bash_faults(path, tool):
@@ -88,6 +104,26 @@ def fish_faults(path):
             yield f"{path.name}: {line}: offered {sorted(offered)[:9]} {done.stderr}"
 
 
+def zsh_faults(place):
+    """zsh completes only at a terminal."""
+    with tempfile.TemporaryDirectory(prefix="redlock-zsh-") as name:
+        home = pathlib.Path(name)
+        (home / ".zshrc").write_text(ZSHRC, encoding="utf-8")
+        env = {**os.environ, "ZDOTDIR": name, "PLACE": str(place.resolve()), "TERM": "dumb"}
+        keyboard, terminal = pty.openpty()
+        keys = "".join(f"{line}\t\n" for line, _ in ZSH)
+        os.write(keyboard, f"{keys}exit\n".encode())
+        subprocess.run(
+            ["zsh", "--no-globalrcs", "-i"], stdin=terminal, stdout=terminal, stderr=terminal,
+            env=env, cwd=home, start_new_session=True, timeout=60, check=False,
+        )
+        os.close(terminal)
+        os.close(keyboard)
+        words = (home / "words").read_text(encoding="utf-8").split()
+    if words != [word for _, word in ZSH]:
+        yield f"{FILES['zsh']}: completed to {words}"
+
+
 def read_faults(place):
     for shell, name in FILES.items():
         if shutil.which(shell) is None:
@@ -105,6 +141,8 @@ def main():
     faults = list(read_faults(place))
     if shutil.which("bash"):
         faults += bash_faults(place / FILES["bash"], tool)
+    if shutil.which("zsh"):
+        faults += zsh_faults(place)
     if shutil.which("fish"):
         faults += fish_faults(place / FILES["fish"])
     print(*faults, sep="\n")
