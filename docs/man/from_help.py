@@ -57,7 +57,7 @@ class Writer:
 
     def __init__(self, texts: list[str]) -> None:
         lines = USAGE.findall("\n".join(texts))
-        self.values = {"VERB", *re.findall(rf"(?<![\w-]){VALUE}", "\n".join(lines))}
+        self.values = {"SUBCOMMAND", *re.findall(rf"(?<![\w-]){VALUE}", "\n".join(lines))}
 
     def piece(self, match: re.Match[str]) -> str:
         if match["page"]:
@@ -112,7 +112,7 @@ def source(frame: pathlib.Path, files: list[pathlib.Path]) -> str:
         synopsis, *rest = blocks(text)
         usages += synopsis.splitlines()
         parts["verbs"] += [f"## {TOOL} {verb}", *map(writer.block, rest)]
-    parts["synopsis"] = ["++\n".join(map(writer.usage, [*usages, f"{TOOL} help [VERB]"]))]
+    parts["synopsis"] = ["++\n".join(map(writer.usage, [*usages, f"{TOOL} help [SUBCOMMAND]"]))]
 
     page = re.sub(
         r"^; help: (.*)$",

@@ -12,12 +12,13 @@ redlock - run commands under a distributed lock
 
 # DESCRIPTION
 
-*redlock* locks a _NAME_ for all machines that use the same Redis or Valkey servers. A lock is a
-lease: it ends after its TTL unless it is renewed. *redlock*(7) explains what a lock cannot do.
+*redlock* acquires a named lock that is shared by all machines that use the same Redis or Valkey
+servers. A lock is a lease: it expires after its time to live (TTL) unless it is renewed. See
+*redlock*(7) for the concepts, and for what a lock cannot do.
 
 ; help: description
 
-# VERBS
+# SUBCOMMANDS
 
 ; help: verbs
 
@@ -27,27 +28,30 @@ lease: it ends after its TTL unless it is renewed. *redlock*(7) explains what a 
 
 # EXIT STATUS
 
-; help: exit codes
+; help: exit statuses
 
 # ENVIRONMENT
 
 *REDLOCK_NODES*
-	URLs of the servers, separated by commas or blanks. They replace those in the settings file.
+	The URLs of the servers, separated by commas or spaces. They override the servers in the
+	settings file.
 
 *REDLOCK_CONFIG*
-	Another settings file, or _/dev/null_ for none.
+	The settings file to read instead of _/etc/redlock.conf_, or _/dev/null_ for none.
 
 *XDG_RUNTIME_DIR*
-	Where *cluster* keeps its directory.
+	Where *redlock cluster* creates its directory.
 
 *NOTIFY_SOCKET*
-	Where *run* without _COMMAND_ notifies the service manager.
+	The socket on which *redlock run* without _COMMAND_ notifies the service manager.
 
 # FILES
 
 _/etc/redlock.conf_
-	The settings file: servers, and defaults for *--ttl* and most server and safety options. Each
-	option overrides only its own setting. Not read with *--node* or *--nodes-file*.
+	The settings file, which lists the servers and sets defaults for *--ttl* and for most server
+	and safety options. An option on the command line overrides only the setting of the same
+	name. However, with *--node* or *--nodes-file*, the file is not read at all. See
+	*redlock.conf*(5).
 
 # EXAMPLES
 
@@ -61,7 +65,7 @@ TOKEN=$(redlock lock -n --ttl 60s jobs) || exit
 redlock unlock jobs "$TOKEN"
 ```
 
-Hold a lock until a *bash*(1) script ends, however it ends:
+Hold a lock until a *bash*(1) script exits, for whatever reason:
 
 ```
 coproc LOCK { redlock run -n jobs; }
@@ -76,7 +80,7 @@ systemd-run --unit maintenance -p Type=notify \\
     -p TimeoutStartSec=infinity -E REDLOCK_NODES redlock run jobs
 ```
 
-Run at most three at once, across all machines:
+Run at most three jobs at a time across all machines:
 
 ```
 redlock run --permits 3 encode -- ./encode.sh film.mov
@@ -84,5 +88,6 @@ redlock run --permits 3 encode -- ./encode.sh film.mov
 
 # SEE ALSO
 
-*redlock.conf*(5), *redlock*(7), *libredlock*(3), *flock*(1). The manual is in
-_/usr/share/doc/redlock-tools_, or _/usr/local/share/doc/redlock_.
+*redlock.conf*(5), *redlock*(7), *libredlock*(3), *flock*(1). The manual, which includes a
+guide to this command and recipes, is installed in _/usr/share/doc/redlock-tools_ or
+_/usr/local/share/doc/redlock_.
