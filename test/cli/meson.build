@@ -22,7 +22,7 @@ if have_cli and pytest.found()
   foreach theme : ['cron', 'guardian', 'reload', 'wait_messages', 'run', 'once', 'once_outages',
       'early_votes', 'alarms', 'status_warnings', 'credentials', 'admit', 'sentinel_and_shards',
       'lock', 'mismatch', 'cluster', 'restart_guard', 'usage', 'settings', 'terminal', 'tls',
-      'run_without_command', 'status', 'status_output', 'two_lists']
+      'run_without_command', 'status', 'status_output', 'two_lists', 'recipes']
     test('cli ' + theme, pytest,
       args: ['--tb=short', '-p', 'no:cacheprovider', files('test_' + theme + '.py')],
       env: {'REDLOCK_TOOL': redlock_tool.full_path(), 'WALL_CLOCK': wall_clock.full_path(),

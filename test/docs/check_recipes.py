@@ -1,6 +1,7 @@
 #!/usr/bin/env python3
 """The code of docs/recipes.md is taken, line for line, from the last file of examples/ that is
-linked before it. Those files have tests; the shell scripts are run by check_shell_examples.py.
+linked before it. Those files have tests; the shell scripts are run by check_shell_examples.py
+and test/cli/test_recipes.py, and the crontab and the console session by check_docs.py.
 
 usage: check_recipes.py SOURCE_ROOT
 """
@@ -9,7 +10,9 @@ import pathlib
 import re
 import sys
 
-PIECE = re.compile(r"\]\(\.\./examples/([\w./]+)\)|^```(\w+)\n(.*?)^```", re.MULTILINE | re.DOTALL)
+PIECE = re.compile(
+    r"\]\(\.\./examples/([\w./]+)\)|^```(\w+)[^\n]*\n(.*?)^```", re.MULTILINE | re.DOTALL
+)
 
 
 def lines(text):
@@ -28,7 +31,7 @@ def main():
     for name, language, code in PIECE.findall(text):
         if name:
             source = (root / "examples" / name).read_text(encoding="utf-8")
-        elif language != "sh":
+        elif language not in ("sh", "crontab", "console"):
             count += 1
             if not stands_in(code, source):
                 faults.append(f"not in the linked example: {lines(code)[0]}")
