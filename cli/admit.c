@@ -66,7 +66,7 @@ static int report(const struct args *args, const struct inspection *inspection)
 				       shows_error(node) ? node->error_code
 							 : REDLOCK_NODE_ERROR_NONE);
 			printf("%s: %s%s\n", node->address,
-			       node->can_vote ? "" : "left as it is: ", text);
+			       node->can_vote ? "" : "unchanged: ", text);
 		}
 	}
 	return out_flush() || code != CODE_OK ? code : CODE_OUTPUT;
@@ -120,8 +120,8 @@ static int refuse_part_of_list(const struct args *args)
 	}
 	if (common > 0 && missing > 0) {
 		code = out_usage(args->verb->name,
-				 "%s has these nodes and others: give the whole list, "
-				 "since a node that looks new may be one that has lost its locks",
+				 "%s lists other nodes as well: give the complete list, because a "
+				 "node that looks new may have lost its locks",
 				 settings->nodes_from);
 	}
 	redlock_settings_free(settings);
@@ -170,10 +170,10 @@ static int leave_old_list(struct args *args)
 	}
 	for (size_t i = 0; i < new.count; i++) {
 		if (has_place(&old, new.urls[i])) {
-			return out_usage(args->verb->name,
-					 "the new list has servers of the old one, which are in "
-					 "use: so its other servers vote after the time of "
-					 "--max-ttl, and not before");
+			return out_usage(
+				args->verb->name,
+				"the new list shares servers with the old one, which is in use, so "
+				"its other servers cannot vote until --max-ttl has passed");
 		}
 	}
 	if (first > 0) {

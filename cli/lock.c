@@ -256,7 +256,8 @@ static int report(const struct args *args, const struct outcome *outcome, const 
 	describe(outcome, done, message, sizeof message);
 	outcome_explain(outcome, name);
 	if (code == CODE_LOST) {
-		out_note(name, "%s: the lease has ended, or the TOKEN is of another one", message);
+		out_note(name, "%s: the lease has expired, or TOKEN belongs to a different lease",
+			 message);
 	} else if (code != 0) {
 		explain_failure(&(struct explain){.args = args}, outcome, message);
 	} else {

@@ -28,7 +28,8 @@ static int verb_help(struct args *args)
 {
 	const char *name = args->operand_count > 0 ? args->operands[0] : NULL;
 	const char *text = help_text(name);
-	return text != NULL ? print(text) : out_usage("help", "no verb of that name: " VERB_NAMES);
+	return text != NULL ? print(text)
+			    : out_usage("help", "unknown subcommand: expected " VERB_NAMES);
 }
 
 static const struct verb verbs[] = {
@@ -64,7 +65,7 @@ static const struct verb verbs[] = {
 	{.name = "admit",
 	 .run = verb_admit,
 	 .options = OPTIONS_EVERYWHERE,
-	 .operands = "options alone"},
+	 .operands = "only options"},
 	{.name = "cluster",
 	 .run = verb_cluster,
 	 .options = OPTIONS_OUTPUT | OPTIONS_CLUSTER,

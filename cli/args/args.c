@@ -34,10 +34,10 @@ static int wrong_place(const struct reader *reader, const char *shown)
 {
 	const char *verb = verb_name(reader->args);
 	if (verb == NULL) {
-		return out_usage(NULL, "%s: belongs behind a verb, as in 'redlock run %s'", shown,
-				 shown);
+		return out_usage(NULL, "%s: must follow a subcommand, as in 'redlock run %s'",
+				 shown, shown);
 	}
-	return out_usage(verb, "%s: no option of '%s'", shown, verb);
+	return out_usage(verb, "%s: not an option of '%s'", shown, verb);
 }
 
 /* @shown: as it was written. @value: what followed "=" or the letter, or NULL. */
@@ -127,7 +127,7 @@ static int take_verb(struct reader *reader)
 		return 0;
 	}
 	if (reader->at == reader->argc) {
-		return out_usage(NULL, "no verb: expected " VERB_NAMES);
+		return out_usage(NULL, "missing subcommand: expected " VERB_NAMES);
 	}
 	const char *name = reader->argv[reader->at++];
 	args->verb = reader->find_verb(name);
@@ -139,9 +139,9 @@ static int take_verb(struct reader *reader)
 		return out_usage(
 			NULL,
 			reader->at < reader->argc
-				? "'%s': unknown verb, expected " VERB_NAMES
+				? "'%s': unknown subcommand, expected " VERB_NAMES
 				  "; to run a command under a lock: redlock run NAME COMMAND"
-				: "'%s': unknown verb, expected " VERB_NAMES,
+				: "'%s': unknown subcommand, expected " VERB_NAMES,
 			shown);
 	}
 	return take_options(reader);
@@ -155,7 +155,7 @@ static int check_stray(const struct reader *reader, const char *word)
 	}
 	const char *verb = verb_name(reader->args);
 	bool command = strcmp(verb, "run") == 0;
-	return out_usage(verb, "%.*s: options go in front of the NAME%s", name_length(word), word,
+	return out_usage(verb, "%.*s: options must come before NAME%s", name_length(word), word,
 			 command ? "; a COMMAND that starts with '-' needs '--'" : "");
 }
 
@@ -175,7 +175,7 @@ static int take_action(struct reader *reader)
 	reader->at += args->operand_count;
 	int code = take_options(reader);
 	if (code == 0 && reader->at < reader->argc) {
-		code = out_usage(args->verb->name, "too many words: expected %s",
+		code = out_usage(args->verb->name, "too many arguments: expected %s",
 				 args->verb->operands);
 	}
 	return code;
@@ -205,10 +205,10 @@ static int take_operands(struct reader *reader)
 		return code;
 	}
 	if (args->operand_count < verb->operands_min) {
-		return out_usage(verb->name, "missing: expected %s", verb->operands);
+		return out_usage(verb->name, "missing argument: expected %s", verb->operands);
 	}
 	if (verb->operands_max >= 0 && args->operand_count > verb->operands_max) {
-		return out_usage(verb->name, "too many words: expected %s", verb->operands);
+		return out_usage(verb->name, "too many arguments: expected %s", verb->operands);
 	}
 	return 0;
 }
@@ -217,21 +217,22 @@ static int check_together(const struct args *args)
 {
 	const char *verb = args->verb->name;
 	if (args->wait.never && args->wait.limit_set) {
-		return out_usage(verb, "-n and -w: only one of them, since -n does not wait");
+		return out_usage(verb, "-n and -w cannot be combined, because -n does not wait");
 	}
 	if (args->nodes.count > 0 && args->nodes_file != NULL) {
 		return out_usage(verb,
-				 "--node and --nodes-file: only one of them: two clients whose "
-				 "lists of nodes differ may hold a lock at the same time");
+				 "--node and --nodes-file cannot be combined, because clients with "
+				 "different lists of nodes can hold the same lock");
 	}
 	if (args->client.node_may_change && (args->run.shared || args->run.also_count > 0)) {
-		return out_usage(verb, "--node-may-change: not together with --shared or --also");
+		return out_usage(verb,
+				 "--node-may-change cannot be combined with --shared or --also");
 	}
 	if ((args->client.tls_cert_file != NULL) != (args->client.tls_key_file != NULL)) {
-		return out_usage(verb, "--tls-cert and --tls-key: one needs the other");
+		return out_usage(verb, "--tls-cert and --tls-key must be given together");
 	}
 	if (args->manner.quiet && args->manner.verbose > 0) {
-		return out_usage(verb, "-q and -v: only one of them");
+		return out_usage(verb, "-q and -v cannot be combined");
 	}
 	if (args->client.ttl_ms > args->client.max_ttl_ms) {
 		return out_usage(verb,

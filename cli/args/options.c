@@ -95,8 +95,8 @@ static const char *add_nodes(const struct option *option, struct args *args, cha
 static const char *read_nodes_file(const struct option *option, struct args *args, char *value)
 {
 	if (args->nodes_file != NULL) {
-		return "given twice: name one file, which has all nodes, and is the same for all "
-		       "clients of a lock";
+		return "given twice: list all nodes in one file, and use the same list for all "
+		       "clients";
 	}
 	return read_text(option, args, value);
 }
@@ -127,7 +127,7 @@ static const char *add_name(const struct option *option, struct args *args, char
 		return "must not be empty";
 	}
 	if (args->run.also_count == REDLOCK_RESOURCES_MAX - 1) {
-		return "too many of them, 15 at most";
+		return "can be given at most 15 times";
 	}
 	args->run.also[args->run.also_count++] = value;
 	return NULL;
@@ -136,7 +136,7 @@ static const char *add_name(const struct option *option, struct args *args, char
 static const char *add_credentials_file(struct credentials_files *files, const char *path)
 {
 	if (files->count == REDLOCK_NODES_MAX) {
-		return "too many of them, 32 at most";
+		return "can be given at most 32 times";
 	}
 	files->paths[files->count++] = path;
 	return *path == '\0' ? "expected a file" : NULL;

@@ -120,8 +120,8 @@ static void say_guarded(const struct inspection *inspection)
 	}
 	if (longest_ms > 0) {
 		out_note("cluster",
-			 "%zu of %zu servers may vote now, all of them in %.0f s: they have lost "
-			 "their data, and perhaps locks",
+			 "%zu of %zu servers can vote now, and all in %.0f s: the others have lost "
+			 "their data, which may have included locks",
 			 count_nodes(inspection->voters), inspection->node_count,
 			 (double)longest_ms / 1000);
 	}
@@ -135,7 +135,7 @@ static int await_ready(struct servers *servers, struct session *session, const c
 		inspection_take(&inspection, session, NULL);
 		const struct server *failed = find_failed(servers);
 		if (failed != NULL) {
-			out_error("cluster", "the server of port %u ended: see %s/redis.log",
+			out_error("cluster", "the server on port %u exited: see %s/redis.log",
 				  failed->port, failed->dir);
 			return CODE_NO_QUORUM;
 		}
@@ -225,7 +225,7 @@ static int start(struct args *args)
 	if (code != 0) {
 		return code;
 	}
-	out_detail("cluster", "%zu servers run in %s", servers.count, servers.dir);
+	out_detail("cluster", "%zu servers are running in %s", servers.count, servers.dir);
 	return print_urls(args) ? CODE_OK : CODE_OUTPUT;
 }
 

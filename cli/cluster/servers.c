@@ -297,7 +297,7 @@ static int choose_dir(struct servers *servers, const struct args *args)
 				  given ? runtime : "/tmp", (unsigned)getuid());
 	}
 	if (length < 0 || (size_t)length >= sizeof servers->dir) {
-		return out_usage("cluster", "--dir: too long a path");
+		return out_usage("cluster", "--dir: the path is too long");
 	}
 	return 0;
 }
@@ -308,7 +308,7 @@ static int add(struct servers *servers, unsigned port)
 		return 0;
 	}
 	if (!server_init(&servers->at[servers->count], servers->dir, port)) {
-		return out_usage("cluster", "--dir: too long a path");
+		return out_usage("cluster", "--dir: the path is too long");
 	}
 	servers->count++;
 	return 0;
@@ -383,13 +383,13 @@ int servers_claim(struct servers *servers)
 	char path[PATH_MAX + 8];
 	if (mkdir(servers->dir, 0700) != 0 && errno != EEXIST) {
 		const char *why = strerror(errno);
-		out_error("cluster", "cannot make %s: %s; choose another directory with --dir",
+		out_error("cluster", "cannot create %s: %s; choose another directory with --dir",
 			  rlk_path_shown(path, servers->dir), why);
 		return CODE_NO_QUORUM;
 	}
 	if (!ours_alone(servers->dir)) {
 		out_error("cluster",
-			  "%s is not a directory that you alone can write to; choose another with "
+			  "%s must be a directory that only you can write to; choose another with "
 			  "--dir",
 			  servers->dir);
 		return CODE_NO_QUORUM;

@@ -138,7 +138,7 @@ void clients_print(const struct clients *clients)
 	}
 	table_write(&table, stdout);
 	if (all > CLIENTS_MAX) {
-		printf("  and others: %zu readers, %zu permits held, %zu waiting in all\n",
+		printf("  and others; in total: %zu readers, %zu permits held, %zu waiting\n",
 		       clients->readers, clients->permits, clients->waiting);
 	}
 }

@@ -188,9 +188,9 @@ static const char *text_of(enum obstacle obstacle)
 		       "would wait for itself: leave out the inner 'redlock', or give it another "
 		       "NAME";
 	case OBSTACLE_DATA:
-		return "no lock can be there: the servers have a key of that name with other data "
-		       "in it; choose another NAME, or a --key-format such as 'lock:%s' for all "
-		       "clients";
+		return "cannot be locked: the servers have a key of that name with other data in "
+		       "it; choose another NAME, or give all clients a --key-format such as "
+		       "'lock:%s'";
 	case OBSTACLE_OTHER:
 		break;
 	}
@@ -206,7 +206,7 @@ void explain_obstacle(struct explain *explain, enum obstacle obstacle, bool wait
 	if (explain->obstacle_reported) {
 		out_note(name, "gave up waiting");
 	} else {
-		out_note(name, "%s%s", waits ? "waiting in vain: " : "", text_of(obstacle));
+		out_note(name, "%s%s", waits ? "waiting will not help: " : "", text_of(obstacle));
 	}
 	explain->obstacle_reported = true;
 }
@@ -318,8 +318,7 @@ void explain_failure(struct explain *explain, const struct outcome *outcome, con
 			 outcome->mismatch);
 	} else if (outcome->status == REDLOCK_EEXPIRED) {
 		out_note(name,
-			 "%s: the nodes answer too slowly for a lease of %u ms, try a longer "
-			 "--ttl",
+			 "%s: the nodes answer too slowly for a lease of %u ms; try a longer --ttl",
 			 message, args->client.ttl_ms);
 	} else {
 		explain_with_nodes(outcome, name, message);
@@ -360,8 +359,8 @@ void explain_unsafe_nodes(const struct args *args, const struct outcome *outcome
 	if (unseen && args_warn_of_failovers(args)) {
 		out_note(args->operands[0],
 			 "warning: failovers of some nodes may go unnoticed, and then a second "
-			 "client can get this lock: 'redlock status' names them. To go on without "
-			 "this line: --unseen-failovers accept; without such nodes: "
-			 "--unseen-failovers refuse");
+			 "client can get this lock: 'redlock status' names them. Use "
+			 "--unseen-failovers accept to silence this warning, or --unseen-failovers "
+			 "refuse to ignore their votes");
 	}
 }

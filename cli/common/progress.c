@@ -118,7 +118,7 @@ static void describe_no_quorum(const struct redlock_report *report, char *text, 
 {
 	int64_t ms = guard_left_ms(report);
 	if (ms >= 0) {
-		snprintf(text, size, "enough nodes vote in %" PRId64 " s", seconds(ms));
+		snprintf(text, size, "enough nodes can vote in %" PRId64 " s", seconds(ms));
 	} else {
 		snprintf(text, size, "too few nodes can vote");
 	}
@@ -145,7 +145,7 @@ static void show(struct progress *progress, int status, const struct redlock_rep
 	if (status == REDLOCK_EHELD) {
 		describe_held(args, report, why, sizeof why);
 	} else if (status == REDLOCK_EMISMATCH) {
-		snprintf(why, sizeof why, "other clients have settings that do not fit");
+		snprintf(why, sizeof why, "other clients use different settings");
 	} else {
 		describe_no_quorum(report, why, sizeof why);
 	}

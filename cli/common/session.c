@@ -148,8 +148,8 @@ int session_open(struct session *session, const struct args *args)
 	signal(SIGTTOU, SIG_IGN);
 	int error = uv_loop_init(&session->loop);
 	if (error != 0) {
-		out_note(NULL, "no event loop: %s%s", uv_strerror(error),
-			 error == UV_EMFILE ? ": let this program open more, 'ulimit -n'" : "");
+		out_note(NULL, "cannot create an event loop: %s%s", uv_strerror(error),
+			 error == UV_EMFILE ? ": raise the limit with 'ulimit -n'" : "");
 		return CODE_SYSTEM;
 	}
 	int code = open_client(session, args);
@@ -217,11 +217,11 @@ static const char *check_name(const struct redlock_resource *list, size_t at)
 		return "longer than 64 KiB";
 	}
 	if (rlk_reserved_suffix(name, list[at].len) != NULL) {
-		return "may not end in " RLK_RESERVED_SUFFIXES;
+		return "must not end in " RLK_RESERVED_SUFFIXES;
 	}
 	for (size_t i = 0; i < at; i++) {
 		if (strcmp(list[i].bytes, name) == 0) {
-			return "the same name twice";
+			return "the same name is given twice";
 		}
 	}
 	return NULL;

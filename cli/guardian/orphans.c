@@ -75,8 +75,9 @@ void orphans_report(const char *lock_name, pid_t group)
 	}
 	if (count > 0) {
 		out_note(lock_name,
-			 "the command has ended, so what it left running is ended, too: %s. To let "
-			 "it go on without the lock, start it with 'setsid', or as a service",
+			 "the command has exited; terminating the processes that it left running: "
+			 "%s. To keep a process running without the lock, start it with 'setsid' "
+			 "or as a service",
 			 list);
 	}
 }
@@ -159,9 +160,9 @@ bool orphans_report_unkillable(const char *lock_name, pid_t group)
 		return false;
 	}
 	out_error(lock_name,
-		  "process %d (%s, run by %s) goes on without the lock: this user may not end it. "
-		  "End it as %s, and the next time start redlock itself with sudo: 'sudo redlock "
-		  "run'",
+		  "process %d (%s, run by %s) is still running without the lock, because this user "
+		  "is not permitted to stop it. Stop it as %s, and next time start redlock itself "
+		  "with sudo: 'sudo redlock run'",
 		  (int)orphan.pid, orphan.program, orphan.user, orphan.user);
 	return true;
 }

@@ -177,7 +177,7 @@ static void export(struct metrics *metrics, bool last, enum run_end end)
 		const char *why = strerror(errno);
 		char shown[RLK_PATH_SHOWN_MAX];
 		metrics->told = true; /* The command continues without statistics. */
-		out_error(metrics->name, "--stats: %s: %s; the command goes on without statistics",
+		out_error(metrics->name, "--stats: %s: %s; the command continues without metrics",
 			  rlk_path_shown(shown, metrics->path), why);
 	}
 }

@@ -35,24 +35,24 @@ const char *once_refusal(const struct args *args)
 		return "--once: needs a COMMAND to run";
 	}
 	if (args->wait.never || args->wait.limit_set) {
-		return "--once and -n or -w: only one of them, since --once goes on trying until "
-		       "one machine has the lock";
+		return "--once cannot be combined with -n or -w, because it keeps trying until one "
+		       "machine has the lock";
 	}
 	if (args->run.min_hold_ms > 0) {
-		return "--once and --min-hold: only one of them, since --once holds the lock for "
-		       "its own time";
+		return "--once cannot be combined with --min-hold, because it already holds the "
+		       "lock for its own duration";
 	}
 	if (args->wait.quiet_if_held || args->run.held_code_set) {
-		return "--once: needs no --quiet-if-held and no -E, since it says nothing and ends "
-		       "with 0 if another machine has the lock";
+		return "--once cannot be combined with --quiet-if-held or -E, because it always "
+		       "exits silently with status 0 if another machine has the lock";
 	}
 	if (args->permits > 0 || args->run.shared) {
-		return "--once: not together with --permits or --shared, which let several "
+		return "--once cannot be combined with --permits or --shared, which let several "
 		       "machines run COMMAND";
 	}
 	if (args->run.once_ms < args->client.ttl_ms) {
-		return "--once: shorter than --ttl, so that a machine whose clock is late could "
-		       "run COMMAND again (a plain number is seconds)";
+		return "--once: shorter than --ttl, so a machine whose clock is behind could run "
+		       "COMMAND again (a plain number is seconds)";
 	}
 	return NULL;
 }
@@ -156,8 +156,8 @@ bool once_acquire_again(struct run *run, uint64_t wait_ms)
 		run->outcome.status = 0;
 	} else if (outcome.status == REDLOCK_EHELD) {
 		out_note(run->name,
-			 "the lease %s after the command had ended, and another "
-			 "machine has the lock now: it may run the command again",
+			 "the lease %s after the command had exited, and another machine has the "
+			 "lock now: it may run the command again",
 			 run_how_lost(run));
 	}
 	/* After another machine's failed attempt, the lock may still be free. */

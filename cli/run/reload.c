@@ -68,7 +68,8 @@ static bool read_file(const struct reload *reload, struct rlk_node_list *nodes,
 		      struct redlock_error *error)
 {
 	if (reload->seen.st_ino == 0) {
-		snprintf(error->text, sizeof error->text, "%s is no file any more", reload->path);
+		snprintf(error->text, sizeof error->text, "%s is missing or is not a regular file",
+			 reload->path);
 		return false;
 	}
 	if (reload->args->nodes_file == NULL) {
@@ -115,8 +116,8 @@ static void report_if_late(struct reload *reload)
 	progress_hide(reload->progress);
 	out_alarm(name_of(reload),
 		  "the nodes in %s are not in use yet: too few of them can vote, or the lease has "
-		  "to be renewed first. Next: run 'redlock status' here, and take no further step "
-		  "until this command uses them",
+		  "to be renewed first. Run 'redlock status' on this machine, and do not continue "
+		  "with the change until this command uses them",
 		  reload->path);
 }
 

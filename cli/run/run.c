@@ -33,41 +33,41 @@ static int check(struct args *args)
 {
 	const char *beside_once = once_refusal(args);
 	if (args->run.shell_command != NULL && args->operand_count > 1) {
-		return out_usage("run", "-c: takes the place of COMMAND, give only one of them");
+		return out_usage("run", "-c and COMMAND cannot be combined");
 	}
 	if (args->run.shell_command == NULL && args->run.empty_command) {
-		return out_usage("run", "--: expected a COMMAND behind it (was a variable not "
+		return out_usage("run", "--: expected a COMMAND after it (was a variable not "
 					"set?); to hold the lock without one, leave out the '--'");
 	}
 	if (beside_once != NULL) {
 		return out_usage("run", "%s", beside_once);
 	}
 	if (args->run.fence && args->run.also_count > 0) {
-		return out_usage("run", "--fence and --also: a fencing token is of one name");
+		return out_usage("run", "--fence and --also cannot be combined, because a fencing "
+					"token belongs to a single lock");
 	}
 	if (args->run.shared && args->run.fence) {
-		return out_usage("run", "--shared, --fence: not both");
+		return out_usage("run", "--shared and --fence cannot be combined");
 	}
 	if (args->run.shared && args->permits > 0) {
-		return out_usage("run", "--shared, --permits: not both");
+		return out_usage("run", "--shared and --permits cannot be combined");
 	}
 	if (args->run.shared && args->run.also_count > 0) {
-		return out_usage("run", "--shared and --also: only one of them");
+		return out_usage("run", "--shared and --also cannot be combined");
 	}
 	if (args->permits > 0 && args->run.also_count > 0) {
-		return out_usage("run", "--permits and --also: only one of them");
+		return out_usage("run", "--permits and --also cannot be combined");
 	}
 	if (args->client.ttl_ms < DEADLINES_TTL_MIN_MS) {
-		return out_usage("run",
-				 "--ttl: expected at least %d ms, less leaves no time to "
-				 "stop the command",
-				 DEADLINES_TTL_MIN_MS);
+		return out_usage(
+			"run", "--ttl: expected at least %d ms, to leave time to stop the command",
+			DEADLINES_TTL_MIN_MS);
 	}
 	if (args->run.kill_after_set &&
 	    args->run.kill_after_ms > deadlines_grace_max_ms(args->client.ttl_ms)) {
 		return out_usage("run",
 				 "--kill-after: expected at most %u ms with a TTL of %u ms (half "
-				 "of it is for renewals)",
+				 "of the TTL is reserved for renewals)",
 				 deadlines_grace_max_ms(args->client.ttl_ms), args->client.ttl_ms);
 	}
 	return 0;
@@ -78,9 +78,9 @@ static void warn_of_wait(const struct args *args)
 	if (args->wait.limit_set && args->run.min_hold_ms > 0 &&
 	    args->wait.limit_ms >= args->run.min_hold_ms) {
 		out_note(args->operands[0],
-			 "warning: --wait is not shorter than --min-hold, so every machine that "
-			 "waits runs the command, one after the other; for one machine alone, use "
-			 "--once in place of both");
+			 "warning: --wait is not shorter than --min-hold, so every waiting machine "
+			 "will run the command in turn; to run it on only one machine, use --once "
+			 "instead of both");
 	}
 }
 
@@ -570,14 +570,12 @@ static void release(struct run *run)
 	}
 	session_run(&run->session, &released.done);
 	if (released.status == REDLOCK_ELOST) {
-		out_note(run->name,
-			 "the lock was lost before it was released: its lease had ended, or its "
-			 "keys were deleted on the servers");
+		out_note(run->name, "the lock was lost before it was released: its lease had "
+				    "expired, or its keys were deleted on the servers");
 	} else if (released.status == REDLOCK_ENOQUORUM) {
-		explain_with_nodes(
-			&released, run->name,
-			"not released on enough nodes, so it may stay held until its lease is "
-			"over");
+		explain_with_nodes(&released, run->name,
+				   "not released on enough nodes, so it may stay held until its "
+				   "lease expires");
 	}
 }
 
@@ -685,17 +683,17 @@ static const char *refusal_step(const struct run *run)
 	const char *program = run->command.argv[0];
 	struct stat file;
 	if (run->refusal == EACCES && stat(program, &file) == 0 && S_ISDIR(file.st_mode)) {
-		return ": it is a directory, so name a program in it";
+		return ": it is a directory, not a program";
 	}
 	if (run->refusal == EACCES) {
-		return ": make it executable, 'chmod +x'";
+		return ": make it executable with 'chmod +x'";
 	}
 	if (run->refusal == ENOENT && strchr(program, '/') == NULL) {
-		return ": it is in no directory of PATH, so give its whole path";
+		return ": it is not in PATH, so give its absolute path";
 	}
 	/* ENOENT is also the error for a missing interpreter. */
 	return run->refusal == ENOENT && access(program, F_OK) == 0
-		       ? ": the program that its first line names is missing"
+		       ? ": the interpreter on its '#!' line is missing"
 		       : "";
 }
 
@@ -714,7 +712,7 @@ static int report(struct run *run)
 	describe(run, message, sizeof message);
 	outcome_explain(&run->outcome, run->name);
 	if (run->finished && !run->stopped_for_lease) {
-		out_detail(run->name, "%s with exit code %d", message, code);
+		out_detail(run->name, "%s with exit status %d", message, code);
 	} else if (is_refused(run)) {
 		explain_failure(&run->explain, &run->outcome, message);
 	} else if (run->stopped_for_lease) {

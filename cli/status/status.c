@@ -43,7 +43,7 @@ static const char *or_dash(const char *text)
 static void show_ms(char *text, size_t size, int64_t ms)
 {
 	if (ms < 0) {
-		snprintf(text, size, "no end");
+		snprintf(text, size, "no expiry");
 	} else {
 		snprintf(text, size, "%.1f s", (double)ms / 1000);
 	}
@@ -98,10 +98,9 @@ static void add_node(struct table *table, const struct inspection_node *node, bo
 static void print_waiting(const struct inspection *inspection, int64_t in_line)
 {
 	if (inspection_early_ms(inspection) > 0) {
-		printf("waiting: clients try again and again until the restart guard is over\n");
+		printf("waiting: clients poll until the restart guard is over\n");
 	} else if (in_line < 0) {
-		printf("waiting: clients try again and again, since too few nodes let them "
-		       "queue\n");
+		printf("waiting: clients poll, because too few nodes let them queue\n");
 	} else {
 		printf("waiting: %" PRId64 " in the queue\n", in_line);
 	}
@@ -317,7 +316,7 @@ static void watch_turn_page(void)
 	if (localtime_r(&seconds, &local) != NULL) {
 		strftime(now, sizeof now, "%H:%M:%S", &local);
 	}
-	printf("\033[H\033[J%s, every second; Ctrl-C ends it\n\n", now);
+	printf("\033[H\033[J%s, every second; press Ctrl-C to quit\n\n", now);
 }
 
 static void watch_close(struct watch *watch)

@@ -38,7 +38,7 @@ def test_an_emptied_node_is_not_vouched_for_while_others_are_in_use(three):
     result = redlock("admit")
     assert result.code == 69
     for server in three[:2]:
-        assert f"{server.address}: left as it is: may have forgotten locks" in result.out
+        assert f"{server.address}: unchanged: may have forgotten locks" in result.out
     # Two of three would be a quorum.
     assert redlock(TAKE).code == 69
 
@@ -74,7 +74,7 @@ def test_an_empty_node_is_not_admitted_while_others_do_not_answer(three):
         server.freeze()
     result = redlock("admit")
     assert result.code == 69
-    said = f"{three[0].address}: left as it is: not all nodes of the list have answered"
+    said = f"{three[0].address}: unchanged: not all nodes of the list have answered"
     assert said in result.out
     for server in three[1:]:
         server.thaw()
@@ -106,9 +106,9 @@ def test_a_server_that_has_a_lock_is_not_admitted(three):
     three[2].ask("HSET", "visitor", "name", "Ada")
     result = redlock("admit")
     assert result.code == 69
-    assert "left as it is: in use, as the lock 'jobs'" in result.out
+    assert "unchanged: in use, as the lock 'jobs'" in result.out
     # The last one has nothing but other data on it, and may have lost its locks.
-    assert f"{three[2].address}: left as it is: may have forgotten locks" in result.out
+    assert f"{three[2].address}: unchanged: may have forgotten locks" in result.out
     assert redlock(TAKE).code == 69
     result = redlock("admit --json")
     assert result.code == 69 and json.loads(result.out)
@@ -128,7 +128,7 @@ def test_a_lock_is_found_among_many_harmless_keys(three):
     three[1].ask("EVAL", script, 0)
     three[1].ask("SET", "rare", OWNER, "PX", 600000)
     result = redlock("admit")
-    assert f"{three[0].address}: left as it is: may have forgotten" in result.out
+    assert f"{three[0].address}: unchanged: may have forgotten" in result.out
     assert "as the lock 'rare' shows" in result.out
 
 
@@ -140,7 +140,7 @@ def test_a_user_that_may_not_look_for_locks_admits_no_node(three, right, monkeyp
     monkeypatch.setenv("REDLOCK_NODES", f"redis://few:pw@{three[0].address}")
     result = redlock("admit")
     assert result.code == 69
-    assert "left as it is: lacks the right +" in result.out and right in result.out
+    assert "unchanged: lacks the right +" in result.out and right in result.out
 
 
 # ---- Failovers that go unnoticed, as behind a proxy ----------------------------------------------
@@ -243,7 +243,7 @@ def test_a_server_without_a_run_id_does_not_vote_after_a_restart(new_nodes, disg
     assert "does not vote until" in result.out and "its INFO has no run_id" in result.out
     assert "redlock admit" not in result.out
     result = redlock("admit")
-    assert result.code == 69 and "left as it is: no run_id in its INFO" in result.out
+    assert result.code == 69 and "unchanged: no run_id in its INFO" in result.out
     # A client that sees the run_id still finds the sign of the restart.
     assert server.ask("GET", "redlock:incarnation") == incarnation
 

@@ -104,7 +104,7 @@ def test_servers_that_lost_their_data_are_reported_and_do_not_vote_yet():
     for kept in pathlib.Path(f"other/{PORT}").glob("appendonly*"):
         shutil.rmtree(kept)
     result = begin(1)
-    assert "0 of 1 servers may vote now" in result.err
+    assert "0 of 1 servers can vote now" in result.err
     assert result.out.count("\n") == 1
 
 

@@ -136,7 +136,7 @@ def test_admit_ends_the_need_for_all(early: list[Server]) -> None:
 def test_admit_does_not_take_early_votes_for_success(early: list[Server]) -> None:
     take("job")
     result = redlock("admit")
-    assert result.code == 69 and result.out.count("left as it is") == 3
+    assert result.code == 69 and result.out.count("unchanged") == 3
     assert "3 needed until" in redlock("status").out
 
 

@@ -251,7 +251,8 @@ def expect_told(tool, code):
     kill(job)
     assert tool.code == code
     assert f"process {job} (" in tool.err
-    assert ", run by root) goes on without the lock" in tool.err and "sudo redlock run" in tool.err
+    assert ", run by root) is still running without the lock" in tool.err
+    assert "sudo redlock run" in tool.err
     assert "command stopped" not in tool.err
 
 

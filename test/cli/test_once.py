@@ -143,7 +143,7 @@ def test_a_job_inside_itself_or_a_name_with_data_is_no_other_machine(nodes):
     for server in nodes:
         server.ask("SET", "cart", "3 items")
     result = redlock(f"{ONCE} cart true")
-    assert result.code == 69 and "cart: no lock can be there" in result.err
+    assert result.code == 69 and "cart: cannot be locked" in result.err
 
 
 def test_a_wait_that_makes_every_machine_run_the_job_gets_a_warning(nodes):

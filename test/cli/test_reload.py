@@ -71,7 +71,7 @@ def test_a_file_that_is_wrong_or_away_is_told_even_with_quiet_and_the_command_go
     until(lambda: tool.err)
     assert f"job: goes on with the nodes that it has: {path}: line 1: " in tool.err
     path.unlink()
-    until(lambda: f"{path} is no file any more\n" in tool.err)
+    until(lambda: f"{path} is missing or is not a regular file\n" in tool.err)
     assert tool.err.count("\n") == 2 and "hunter2" not in tool.err
     assert tool.runs_on() and tool.end().code == 128 + 15
 

@@ -107,7 +107,7 @@ def test_a_node_of_the_settings_is_not_admitted_alone(settings):
     settings("nodes = redis://127.0.0.1:1, redis://127.0.0.1:2, redis://127.0.0.1:3")
     result = redlock(f"admit --node {NODE}")
     assert result.code == 64
-    assert f"{os.environ['REDLOCK_CONFIG']} has these nodes and others" in result.err
+    assert f"{os.environ['REDLOCK_CONFIG']} lists other nodes as well" in result.err
 
 
 def test_an_old_and_a_new_list_both_have_to_agree(nodes, settings, place):
@@ -130,9 +130,9 @@ def test_of_two_lists_the_new_one_is_whole(settings):
     for whole in (ports, ports[1:]):
         assert redlock("admit", "--node", ",".join(whole)).code == 69  # They do not answer.
     result = redlock("admit", "--node", ",".join(ports[:2]))
-    assert result.code == 64 and "has these nodes and others" in result.err
+    assert result.code == 64 and "lists other nodes as well" in result.err
     result = redlock("admit")
-    assert result.code == 64 and "servers of the old one, which are in use" in result.err
+    assert result.code == 64 and "shares servers with the old one, which is in use" in result.err
 
 
 def test_a_variable_named_like_a_setting_is_ignored_with_one_warning(nodes, monkeypatch):

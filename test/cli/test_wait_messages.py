@@ -11,7 +11,7 @@ from servers import count
 
 # To the first column, and clear from there on.
 CLEAR = "\r\033[K"
-IN_VAIN = "redlock: self: waiting in vain: "
+IN_VAIN = "redlock: self: waiting will not help: "
 
 
 def refusing(nodes):
@@ -82,14 +82,14 @@ def test_a_name_that_other_data_has_is_no_other_owner_and_no_lack_of_nodes(nodes
         server.ask("HSET", "cart", "item", 1)
     result = redlock("run -n --quiet-if-held cart true")
     assert result.code == 75
-    assert "cart: no lock can be there" in result.err
+    assert "cart: cannot be locked" in result.err
     result = redlock("status cart")
     assert result.code == 0
     assert "cart: cannot be locked: 5 of 5 nodes have other data under this key; " in result.out
     assert "choose another NAME" in result.out
     assert "no majority" not in result.out and "waiting: " not in result.out
     tool = start("run cart true")
-    until(lambda: "cart: waiting in vain: no lock can be there" in tool.err)
+    until(lambda: "cart: waiting will not help: cannot be locked" in tool.err)
 
 
 # ---- Words that name the cause -------------------------------------------------------------------
@@ -124,9 +124,9 @@ def test_a_command_that_cannot_be_run_comes_with_the_next_step(nodes, place):
         (place / name).chmod(mode)
     for command, code, said in [
         ("./plain.sh", 126, "make it executable"),
-        ("./job.sh", 127, "its first line names is missing"),
+        ("./job.sh", 127, "the interpreter on its '#!' line is missing"),
         ("/tmp", 126, "it is a directory"),
-        ("no-such-program", 127, "in no directory of PATH"),
+        ("no-such-program", 127, "not in PATH"),
     ]:
         result = redlock(f"run step {command}")
         assert result.code == code and said in result.err
@@ -136,7 +136,7 @@ def test_an_application_that_is_ended_with_its_command_is_named(nodes):
     script = "sleep 600 >/dev/null 2>&1 & until grep -qs sleep /proc/$!/comm; do :; done"
     result = redlock("run -c", script, "deploy")
     assert result.code == 0
-    assert "what it left running is ended, too: sleep (" in result.err and "setsid" in result.err
+    assert "the processes that it left running: sleep (" in result.err and "setsid" in result.err
 
 
 def test_a_command_that_is_ended_by_a_signal_leaves_nothing_to_be_named(nodes):
