@@ -21,9 +21,11 @@ italics. The line that points to 'redlock --help' is left out.
 import pathlib
 import re
 import sys
+from collections.abc import Iterator
 
 TOOL = "redlock"
 POINTER = "See 'redlock --help'"
+EXIT_STATUS = "Exit status:"
 ENTRY = re.compile(r"^  (\S.*?)(?:  +(.*))?$((?:\n {5,}.*)*)", re.MULTILINE)
 # Where words in capitals stand for values: a line of a synopsis, or the term of an option.
 USAGE = re.compile(r"^(?:redlock .*\[OPTIONS\].*|  -.*?(?=  |$))", re.MULTILINE)
@@ -92,6 +94,18 @@ class Writer:
             return "\n\n".join(map(self.entry, ENTRY.finditer(text)))
         return self.prose(text)
 
+    def sections(self, texts: list[str]) -> Iterator[str]:
+        """Prose is indented under the last heading, except for the closing exit status."""
+        indent = ""
+        for text in texts:
+            if text.partition("\n")[0].endswith(":"):
+                indent = "\t"
+                yield self.block(text)
+            elif text.startswith((" ", EXIT_STATUS)):
+                yield self.block(text)
+            else:
+                yield indent + self.block(text)
+
 
 def source(frame: pathlib.Path, files: list[pathlib.Path]) -> str:
     texts = {path.stem: help_text(path) for path in files}
@@ -111,7 +125,7 @@ def source(frame: pathlib.Path, files: list[pathlib.Path]) -> str:
     for verb, text in texts.items():
         synopsis, *rest = blocks(text)
         usages += synopsis.splitlines()
-        parts["verbs"] += [f"## {TOOL} {verb}", *map(writer.block, rest)]
+        parts["verbs"] += [f"## {TOOL} {verb}", *writer.sections(rest)]
     parts["synopsis"] = ["++\n".join(map(writer.usage, [*usages, f"{TOOL} help [SUBCOMMAND]"]))]
 
     page = re.sub(
