@@ -83,7 +83,7 @@ def test_an_empty_node_is_not_admitted_while_others_do_not_answer(three):
 
 def test_a_part_of_the_list_is_not_admitted(three):
     result = redlock(f"admit --node {three[2].url}")
-    assert result.code == 64 and "give the whole list" in result.err
+    assert result.code == 64 and "give the complete list" in result.err
     assert redlock("admit " + " ".join(f"--node {server.url}" for server in three)).code == 0
 
 

@@ -134,7 +134,7 @@ def test_start_waits_for_a_port_that_is_just_being_freed():
 
 
 @pytest.mark.parametrize(
-    "program, said", [("/no/such/server", "cannot start /no/such/server"), ("false", "ended: see")]
+    "program, said", [("/no/such/server", "cannot start /no/such/server"), ("false", "exited: see")]
 )
 def test_a_program_that_is_no_server_is_told(program, said):
     result = redlock(start_line(5, f"--server {program}"))
