@@ -6,13 +6,14 @@ import (
 	"time"
 )
 
-// Context returns a context for the work that needs the lock. It ends with parent, and before the lease does: when a third of the lease
-// is left (see Options.AtRisk), since it was not renewed. It also ends when the lock is released or lost.
+// Context returns a context for work that needs the lock. The context is canceled when parent is done, when the lock is
+// released or lost, or when the lease has not been renewed and only a third of it is left (see Options.AtRisk).
 //
-// context.Cause says why: ErrAtRisk, ErrExpired, ErrClosed, or context.Canceled for Unlock. If the lease is renewed after all, a
-// context that has ended stays ended: call Context again for a new one.
+// context.Cause returns the reason: [ErrAtRisk], [ErrExpired], [ErrLost], [ErrClosed], or context.Canceled after
+// Unlock. A canceled context stays canceled even if a later renewal succeeds; call Context again to get a new one.
 //
-// A context takes memory until it ends. So for many short jobs under one lock, let each have a parent that ends with the job.
+// Each context uses memory until it is canceled. If you run many short jobs under one lock, give each of them a parent
+// that is canceled when the job finishes.
 func (lock *Lock) Context(parent context.Context) context.Context { return lock.context(parent) }
 
 func (lock *Lock) context(parent context.Context) *leaseContext {

@@ -55,7 +55,7 @@ func (s *secret) fetch(ctx context.Context) {
 
 // answer shows only the type of an error or a panic, because its text may contain a secret.
 func (s *secret) answer() {
-	text, fault := "", "Options.Credentials has ended its goroutine"
+	text, fault := "", "Options.Credentials exited its goroutine without returning"
 	defer func() {
 		if value := recover(); value != nil {
 			fault = fmt.Sprintf("Options.Credentials panicked with a value of type %T (its text is withheld)", value)
@@ -86,7 +86,7 @@ func (e *engine) Xcredentials(server, at, size int32) int32 {
 	case s.fault != "":
 		e.put(s.fault, at, size)
 	case s.text == "":
-		e.put("not there yet", at, size)
+		e.put("not available yet", at, size)
 	case len(s.text) > int(size):
 		e.put("user or password: too long", at, size)
 	default:

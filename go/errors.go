@@ -7,24 +7,25 @@ import (
 	"time"
 )
 
-// Status is the reason of an error. Ask for it by errors.Is(err, redlock.ErrHeld).
+// Status is the reason for an error. Test for it with errors.Is, as in errors.Is(err, redlock.ErrHeld).
 type Status int
 
-// Their values never change.
+// These are the reasons that an [Error] can wrap. Their numeric values never change.
 const (
-	ErrInvalid     Status = -1  // An argument or an option is wrong.
+	ErrInvalid     Status = -1  // An argument or option is invalid.
 	ErrMemory      Status = -2  // Out of memory.
-	ErrBusy        Status = -3  // Another goroutine runs the same operation on this lock.
-	ErrHeld        Status = -4  // Another client has the lock. After a wait in vain, the error also matches context.DeadlineExceeded.
-	ErrNoQuorum    Status = -5  // Too few servers can vote for this client; another may still get the lock. Raise an alarm.
-	ErrExpired     Status = -7  // The lease has ended: another client may have the lock.
-	ErrLost        Status = -8  // The lock was deleted on the servers: another client may have it.
+	ErrBusy        Status = -3  // Another goroutine is running the same operation on this lock.
+	ErrHeld        Status = -4  // Another client holds the lock. After a timeout, context.DeadlineExceeded matches too.
+	ErrNoQuorum    Status = -5  // Too few servers can vote for this client. Another client may still get the lock.
+	ErrExpired     Status = -7  // The lease has expired, so another client may hold the lock.
+	ErrLost        Status = -8  // The lock was deleted on the servers, so another client may hold it.
 	ErrClosed      Status = -10 // The client is closed, or Drain was called.
-	ErrUnsupported Status = -11 // The options do not go together, or not with these servers.
-	ErrEntropy     Status = -12 // The system has no random bytes.
-	ErrMismatch    Status = -16 // Other clients use other servers, another key format or another longest TTL: see Options.Mismatch.
+	ErrUnsupported Status = -11 // The options are incompatible with each other or with these servers.
+	ErrEntropy     Status = -12 // The system could not provide random bytes.
+	ErrMismatch    Status = -16 // Other clients use different servers, KeyFormat or MaxTTL. See Options.Mismatch.
 
-	// ErrAtRisk: the lease was not renewed, and ends soon. This error ends Lock.Context, and Do may return it.
+	// ErrAtRisk means that the lease was not renewed and is about to expire. It is the cause with which Lock.Context is
+	// canceled, and Do may return it.
 	ErrAtRisk Status = 1
 
 	// Programs get the error of the context in place of these two.
@@ -35,18 +36,19 @@ const (
 var texts = map[Status]string{
 	ErrInvalid:     "invalid argument",
 	ErrMemory:      "out of memory",
-	ErrBusy:        "another goroutine runs the same operation on the lock",
+	ErrBusy:        "another goroutine is running the same operation on the lock",
 	ErrHeld:        "held by another client",
 	ErrNoQuorum:    "too few servers can vote",
-	ErrExpired:     "the lease has ended: another client may have the lock",
-	ErrLost:        "the lock was deleted on the servers: another client may have it",
+	ErrExpired:     "the lease has expired: another client may hold the lock",
+	ErrLost:        "the lock was deleted on the servers: another client may hold it",
 	ErrClosed:      "the client is closed",
 	ErrUnsupported: "not supported",
-	ErrEntropy:     "the system has no random bytes",
-	ErrMismatch:    "other clients use other servers, another key format or another longest TTL",
-	ErrAtRisk:      "the lease was not renewed, and ends soon",
+	ErrEntropy:     "the system could not provide random bytes",
+	ErrMismatch:    "other clients use different servers, a different KeyFormat or a different MaxTTL",
+	ErrAtRisk:      "the lease was not renewed and is about to expire",
 }
 
+// Error returns a short description of the status.
 func (status Status) Error() string {
 	if text, known := texts[status]; known {
 		return text
@@ -54,26 +56,33 @@ func (status Status) Error() string {
 	return "status " + strconv.Itoa(int(status))
 }
 
-// Answer is what one server said about a lock.
+// Answer is one server's response to a request for a lock.
 type Answer struct {
-	Server string // host:port, or a path.
-	// "granted"; "held" by another client; "missing", where a lock to renew or release was not there; "error"; "timed out";
-	// "unreachable"; "withheld": the server does not vote yet, since it is new or was restarted; "none": it was not asked.
+	Server string // The server's address: host:port, or the path of a Unix socket.
+	// Vote is one of:
+	//   - "granted": the server granted the request.
+	//   - "held": another client holds the lock.
+	//   - "missing": the lock to renew or release was not there.
+	//   - "error", "timed out", "unreachable": the request failed.
+	//   - "withheld": the server cannot vote yet, because it is new or was restarted.
+	//   - "none": the server was not asked.
 	Vote      string
-	Remaining time.Duration // Until the other lease ends, or until the server votes; 0: unknown.
-	Problem   string        // Why the server did not vote, in words.
+	Remaining time.Duration // Time until the other lease expires or the server can vote, or 0 if unknown.
+	Problem   string        // Why the server did not vote.
 }
 
-// ServerList is a list of servers, and how many of them have to agree. A client usually has one list. While the servers are being changed,
-// it has an old and a new list, and needs a majority of each: see Client.SetNodes.
+// ServerList is the vote count for one list of servers: how many it has, how many must agree, and how many did. A
+// client usually has one list. While its servers are being changed, it has an old and a new list, and needs a majority
+// of each; see [Client.SetNodes].
 type ServerList struct{ Servers, Needed, Agreed int }
 
-// Error is the type of all errors of this package. Its text names the lock, the reason, and what each server answered. It wraps a
-// Status, or the error of the context. If the lease ended while the work of Do failed, errors.Is and errors.As also find the work's error.
+// Error is the type of the errors that this package returns. Its message contains the name of the lock, the reason, and
+// each server's answer. It wraps either a [Status] or the context's error. If the lease was at risk or lost and the
+// work passed to Do failed too, errors.Is and errors.As also find the error from the work.
 type Error struct {
-	Words   string
-	Answers []Answer     // Of the servers, if any was asked.
-	Lists   []ServerList // The same in numbers, for each list of servers.
+	Words   string       // The error message.
+	Answers []Answer     // Each server's answer, if any server was asked.
+	Lists   []ServerList // The vote count for each list of servers.
 	cause   error
 	details string // The end of Words, after the words for the status: what the servers answered.
 	also    error  // A second error that this one matches...
@@ -83,7 +92,10 @@ type Error struct {
 // errorOf has no more to say than the status.
 func errorOf(status Status) *Error { return &Error{Words: status.Error(), cause: status} }
 
+// Error returns the error message.
 func (err *Error) Error() string { return err.Words }
+
+// Unwrap returns the reason for the error.
 func (err *Error) Unwrap() error { return err.cause }
 
 // badArgument is the error for a wrong argument.
@@ -93,7 +105,8 @@ func noContext() *Error {
 	return badArgument("ctx: expected a context, such as context.Background(), not nil")
 }
 
-// Is also matches the second reason of an error that has two. A closed client is an invalid argument, too.
+// Is lets errors.Is match the second reason of an error that has two. An error that matches [ErrClosed] also matches
+// [ErrInvalid].
 func (err *Error) Is(target error) bool {
 	if err.cause == ErrClosed && target == ErrInvalid {
 		return true
@@ -101,7 +114,7 @@ func (err *Error) Is(target error) bool {
 	return err.also != nil && !(err.ours && target == context.Canceled) && errors.Is(err.also, target)
 }
 
-// As also looks at the second reason of an error that has two.
+// As lets errors.As find the second reason of an error that has two.
 func (err *Error) As(target interface{}) bool {
 	return err.also != nil && (errors.As(err.cause, target) || errors.As(err.also, target))
 }

@@ -207,4 +207,4 @@ func (e *engine) Xfd_close(fd int32) int32 {
 func (e *engine) Xfd_fdstat_set_flags(int32, int32) int32    { return 0 }
 func (e *engine) Xfd_seek(int32, int64, int32, int32) int32  { return noFunction }
 func (e *engine) Xfd_write(int32, int32, int32, int32) int32 { return badFile } // The library prints nothing.
-func (e *engine) Xproc_exit(int32)                           { panic("it ended") }
+func (e *engine) Xproc_exit(int32)                           { panic("the library exited") }

@@ -22,7 +22,7 @@ func (e *engine) lease(lock *Lock) *Error {
 	} else {
 		lock.given = nil
 		if given.Logger != nil && given.Logger != e.options.Logger {
-			return badArgument("Logger: an option for Open, not for a lock")
+			return badArgument("Logger: this option is for Open, not for a lock")
 		}
 		texts, why := e.set(given, e.settings.lock, e.settings.client, "Open, not for a lock")
 		if why != nil {

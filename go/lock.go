@@ -7,8 +7,8 @@ import (
 	"time"
 )
 
-// Lock is a lock that this process has acquired. It is held until Unlock or the end of its lease, even if nothing refers to it.
-// Goroutines may share it.
+// Lock is a lock that this process has acquired. It stays held until Unlock is called or its lease expires, even if it
+// is no longer referenced. It is safe for concurrent use.
 type Lock struct {
 	engine     *engine
 	names      []string
@@ -45,7 +45,7 @@ type Lock struct {
 const noLimit = -1
 
 // errReleased gets the name of a lock only if the program is to see it: see named.
-var errReleased = &Error{Words: "it was released", cause: ErrExpired}
+var errReleased = &Error{Words: "already released", cause: ErrExpired}
 
 // newLock copies its arguments, which the program may change later.
 func newLock(e *engine, names []string, options *Options) *Lock {
@@ -68,10 +68,10 @@ func newLock(e *engine, names []string, options *Options) *Lock {
 	return lock
 }
 
-// String names the lock. Its other fields have a secret among them, and change at any time.
+// String returns a description that contains the name of the lock, but never its owner token.
 func (lock *Lock) String() string { return "lock " + quoted(strings.Join(lock.names, ", ")) }
 
-// GoString is the same for %#v.
+// GoString returns the same as String, for the %#v verb.
 func (lock *Lock) GoString() string { return lock.String() }
 
 // failure names the lock.
@@ -305,19 +305,22 @@ func (lock *Lock) act(operation int32) error {
 	}
 }
 
-// Unlock releases the lock, which is not held any more, even if there is an error. ErrExpired, ErrLost: the lock had ended before, and
-// another client may have had it while you worked. ErrNoQuorum: too few servers have answered; the client asks the others later. A
-// second Unlock does nothing, and returns ErrExpired.
+// Unlock releases the lock. Afterward, the lock is no longer held, even if Unlock returns an error.
+//
+// [ErrExpired] or [ErrLost] means that the lock was already gone, so another client may have held it during your work.
+// [ErrNoQuorum] means that too few servers responded; the client retries the others later. A second call to Unlock does
+// nothing and returns ErrExpired.
 func (lock *Lock) Unlock() error {
 	defer lock.endPolled()
 	return lock.act(opRelease)
 }
 
-// Extend renews the lease for its full TTL from now on. If this fails, the lease ends when it would have ended.
+// Extend renews the lease for its full TTL, counted from now. If it fails, the lease keeps its previous expiry time.
 func (lock *Lock) Extend() error { return lock.act(opExtend) }
 
-// Leave gives up the lock without releasing it: no other client gets the lock until its lease ends, but another process can continue
-// the lease by Adopt. At the end of a job that every machine starts, Leave keeps the other machines from repeating the job.
+// Leave gives up the lock without releasing it on the servers. No other client can acquire the lock until its lease
+// expires, but another process can take it over with [Client.Adopt]. Call Leave at the end of a job that every machine
+// starts, to keep the other machines from repeating it.
 func (lock *Lock) Leave() error {
 	defer lock.endPolled()
 	var err error
@@ -327,11 +330,11 @@ func (lock *Lock) Leave() error {
 	return err
 }
 
-// Held tells whether the lease is valid at this moment. This asks no server, so call it as often as you like. It is false as soon as
-// any goroutine has called Unlock or Client.Close.
+// Held reports whether the lease is currently valid. It contacts no server, so you can call it as often as you like. It
+// returns false as soon as any goroutine has called Unlock or [Client.Close].
 func (lock *Lock) Held() bool { return lock.left(false, lock.engine.foreign()) > 0 }
 
-// Validity is the time until the lease ends, unless it is renewed; 0: it is not held.
+// Validity returns the time until the lease expires unless it is renewed, or 0 if the lock is not held.
 func (lock *Lock) Validity() time.Duration { return lock.left(lock.renew, lock.engine.foreign()) }
 
 // left asks the engine if it has to: a lease that is renewed may last longer than is known here.
@@ -372,8 +375,8 @@ func (lock *Lock) leftByEngine() time.Duration {
 	return left
 }
 
-// Fence is the fencing token, with the option Fence: a number greater than that of each earlier holder, by which the protected resource
-// can refuse a holder whose lease is over. 0: the lock is not held, or has none.
+// Fence returns the fencing token, a number greater than that of every earlier holder. The protected resource can use
+// it to reject a holder whose lease has expired. Fence returns 0 if the lock is not held or Options.Fence was not set.
 func (lock *Lock) Fence() uint64 {
 	if !lock.Held() {
 		return 0
@@ -383,8 +386,8 @@ func (lock *Lock) Fence() uint64 {
 	return lock.fence
 }
 
-// Permit is the number of the permit, with the option Permits: from 0 on, and no two holders have the same. -1: the lock is not held,
-// or has none.
+// Permit returns the number of this holder's permit, starting at 0. No two holders have the same number. Permit returns
+// -1 if the lock is not held or Options.Permits was not set.
 func (lock *Lock) Permit() int {
 	if !lock.Held() {
 		return -1
@@ -394,7 +397,8 @@ func (lock *Lock) Permit() int {
 	return lock.permit
 }
 
-// Token is the owner token, a secret: a process that has it can adopt the lock. "": the lock is not held.
+// Token returns the owner token, or "" if the lock is not held. Keep the token secret, because any process that knows
+// it can adopt the lock.
 func (lock *Lock) Token() string {
 	token := ""
 	lock.engine.ask(func() {

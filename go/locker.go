@@ -6,8 +6,9 @@ import (
 	"sync"
 )
 
-// Locker is a sync.Locker, for code that wants one. Goroutines may share it. Its lease is renewed until Unlock. Lock cannot give up,
-// and Unlock cannot say that the lease was lost: for that, use Client.Lock.
+// Locker adapts a lock to the sync.Locker interface. It is safe for concurrent use, and renews its lease until Unlock
+// is called. Its Lock method cannot time out, and its Unlock method cannot report a lost lease; if you need either, use
+// [Client.Lock].
 type Locker struct {
 	client   *Client
 	resource string
@@ -16,7 +17,8 @@ type Locker struct {
 	lock     *Lock
 }
 
-// Locker makes a sync.Locker, and asks no server yet. An error means that the name or an option is wrong.
+// Locker returns a [Locker] for resource, without contacting any server. It returns an error if the name or an option
+// is invalid.
 func (client *Client) Locker(resource string, options *Options) (*Locker, error) {
 	locker := &Locker{client: client, resource: resource, options: &Options{}}
 	if options != nil {
@@ -25,7 +27,7 @@ func (client *Client) Locker(resource string, options *Options) (*Locker, error)
 	locker.options.Renew = true
 	trial := newLock(client.engine, []string{resource}, locker.options)
 	if locker.options.UnlessHeld || locker.options.QuorumWait != 0 || locker.options.Wait != 0 {
-		return nil, trial.failure(badArgument("UnlessHeld, QuorumWait, Wait: not for a Locker, which cannot give up"))
+		return nil, trial.failure(badArgument("UnlessHeld, QuorumWait, Wait: cannot be used with a Locker, which always waits"))
 	}
 	var why *Error
 	if !client.engine.ask(func() { why = client.engine.lease(trial); client.engine.drop(trial) }) {
@@ -37,13 +39,14 @@ func (client *Client) Locker(resource string, options *Options) (*Locker, error)
 	return locker, nil
 }
 
-// String names the lock.
+// String returns a description that contains the name of the lock.
 func (locker *Locker) String() string { return "locker " + quoted(locker.resource) }
 
-// GoString is the same for %#v.
+// GoString returns the same as String, for the %#v verb.
 func (locker *Locker) GoString() string { return locker.String() }
 
-// Lock waits for as long as it takes. It panics if the client is closed, or drains: it could never return.
+// Lock blocks until it has acquired the lock. It panics if the client is closed or draining, because it could then
+// never return.
 func (locker *Locker) Lock() {
 	locker.local.Lock()
 	defer func() {
@@ -60,7 +63,7 @@ func (locker *Locker) Lock() {
 	}
 }
 
-// Unlock releases the lock. As with a sync.Mutex, it is fatal if the lock was not locked.
+// Unlock releases the lock. As with a sync.Mutex, it is a fatal error to unlock a Locker that is not locked.
 func (locker *Locker) Unlock() {
 	if locker.lock != nil {
 		_ = locker.lock.Unlock()
@@ -69,7 +72,8 @@ func (locker *Locker) Unlock() {
 	locker.local.Unlock()
 }
 
-// Held is for the goroutine that has the lock: ask it right before each step that needs the lock.
+// Held reports whether the lease is still valid. Only the goroutine that holds the lock may call it, and should do so
+// right before each step that needs the lock.
 func (locker *Locker) Held() bool {
 	return locker.lock != nil && locker.lock.Held()
 }

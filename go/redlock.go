@@ -1,100 +1,117 @@
-// Package redlock is a lock for processes on several machines: only one of them at a time does a job. It keeps the lock on several
-// independent Redis or Valkey servers, and keeps working while a minority of them is down. A server votes when its answer counts, and a
-// lock needs the votes of a majority.
+// Package redlock provides distributed locks on Redis or Valkey, using the Redlock algorithm. A client holds a lock
+// once a majority of its servers (a quorum) has granted it, so locks keep working while a minority of the servers is
+// down. A single server works too.
 //
-//	servers, err := redlock.Open(nil, nil) // Those in REDLOCK_NODES, or in the settings file of the machine.
+//	servers, err := redlock.Open(nil, nil) // Uses REDLOCK_NODES or the settings file.
 //	if err != nil {
 //		return err
 //	}
 //	defer servers.Close()
 //	return servers.Do(ctx, "report", nil, func(ctx context.Context, lock *redlock.Lock) error {
-//		return report(ctx) // No other process does this meanwhile.
+//		return report(ctx) // Only one process at a time gets here.
 //	})
 //
-// Do waits for the lock, renews it while the function runs, and releases it. For a lock that does not fit around one function:
+// [Client.Do] waits for the lock, renews it while the function runs, and then releases it. If the work does not fit
+// into one function, use [Client.Lock]:
 //
 //	lock, err := servers.Lock(ctx, "report", &redlock.Options{Renew: true})
 //	if err != nil {
 //		return err
 //	}
-//	defer lock.Unlock() // Whatever happens.
+//	defer lock.Unlock() // Covers early returns and panics.
 //	if err := report(lock.Context(ctx)); err != nil {
 //		return err
 //	}
-//	return lock.Unlock() // An error if the lock was lost.
+//	return lock.Unlock() // Returns an error if the lock was lost.
 //
 // # Leases
 //
-// A lock is a lease: it ends after its TTL, 10 s, unless it is renewed. If the process is paused for too long, or too few servers
-// answer, the lease cannot be renewed, and another client may get the lock. So work under the context of Do, or under Lock.Context: that
-// context ends before the lease does. Ask Lock.Held right before a step that must not happen twice.
+// A lock is a lease: unless it is renewed, it expires after its TTL, 10 seconds by default. If the process is paused
+// for too long, or too few servers respond, renewal fails and another client may acquire the lock. Therefore, run your
+// work with the context that Do passes in, or with [Lock.Context]. Both are canceled before the lease expires. Also
+// check [Lock.Held] right before any step that must not happen twice.
 //
-// A lock stays held even if the program no longer refers to it, or to its Client: until its lease is over, or, with Renew, until the
-// process ends.
+// Garbage collection never releases a lock. If the program drops all references to a lock or to its Client, the lock
+// stays held until its lease expires or, with Options.Renew, until the process exits.
 //
-// # Waiting and giving up
+// # Waiting
 //
-// Lock and Do wait until their context ends; without a limit, for as long as it takes. With Do, the same context also ends the work;
-// the option Wait limits only the wait.
-// TryLock does not wait. With the option UnlessHeld, Lock and Do do not wait while another client has the lock. With QuorumWait, they
-// return ErrNoQuorum when too few servers could vote for that time, but still wait for another client as long as the context lasts.
+// Lock and Do wait until their context is done, which may be forever. Waiting goroutines form a queue, and there can be
+// thousands of them. Locks are not reentrant, so a goroutine that requests a lock it already holds waits forever. There
+// are several ways to give up sooner:
 //
-// Thousands of goroutines can wait, in a queue. A goroutine that asks for a lock that it already holds waits for ever.
+//   - [Client.TryLock] does not wait at all.
+//   - Options.Wait limits only the wait, whereas a deadline on the context of Do also limits the work.
+//   - Options.UnlessHeld stops the wait as soon as another client is known to hold the lock.
+//   - Options.QuorumWait limits only the time spent waiting while too few servers can vote. (A server votes when its
+//     answer counts toward the quorum.)
 //
-// If a lock has waited for a few seconds because too few servers can vote, the package logs why through package log. The option
-// Logger redirects or silences that. To handle the reason of each wait yourself, set OnWaiting; to log each decision, set Trace.
+// If a lock has waited for a few seconds because too few servers can vote, the client logs the reason through package
+// log. Options.Logger redirects or silences these warnings. To receive the reason for every wait yourself, set
+// Options.OnWaiting. To log each decision of the client, set Options.Trace.
 //
 // # The startup delay
 //
-// A server that has just started looks like one that has crashed and lost its locks, so it does not vote until it has run for MaxTTL, one
-// minute by default. Servers that have run for longer usually grant the first lock at once. A single server on another machine is an
-// exception: its delay begins when the first client connects. The log, or the error, has the time that is left. For tests on throw-away
+// A server that has just started looks exactly like one that has crashed and lost its locks. It therefore does not vote
+// until it has run for Options.MaxTTL plus an allowance for clock drift, 61 seconds by default. Servers that have run
+// for longer usually grant the first lock immediately. The exception is a single server on another machine, whose delay
+// begins when the first client connects. The warning or error shows how much time is left. For tests on disposable
 // servers, give all clients a short MaxTTL.
 //
 // # Errors
 //
-// The text of an error has the name of the lock, the reason, and the answer of each server. errors.Is tells the reasons apart:
+// An error message contains the name of the lock, the reason, and each server's answer. Use errors.Is to distinguish
+// the reasons:
 //
-//   - ErrHeld: another client has the lock, so the work has not begun. Leave the work to that client, or try later.
-//   - context.DeadlineExceeded: the deadline or Wait has passed. If another client had the lock until then, the error also matches
-//     ErrHeld (except with UnlessHeld). A deadline during the work of Do does not.
-//   - ErrNoQuorum: too few servers can vote for this client; another may still get the lock. Raise an alarm, and run "redlock status".
-//   - ErrMismatch: other clients use other servers, another key format or another longest TTL, and Mismatch is "refuse". Give all clients
-//     the same settings.
-//   - ErrAtRisk, ErrExpired, ErrLost: the lease was about to end, or had ended, before the lock was released. Stop: another client may do
-//     the same work.
-//   - context.Canceled, ErrClosed: the program has ended the wait, or has drained or closed the client. Nothing to do.
-//   - Any other: an argument is wrong, or the lock is busy with another call. Correct the program.
+//   - [ErrHeld]: another client holds the lock, so the work has not started. Leave the work to that client, or try
+//     again later.
+//   - context.DeadlineExceeded: the deadline or Options.Wait has passed. If another client held the lock until then,
+//     the error also matches ErrHeld (except with UnlessHeld). It does not match ErrHeld if the deadline passed while
+//     Do was running the work.
+//   - [ErrNoQuorum]: too few servers can vote for this client, although another client may still get the lock. Raise an
+//     alert, and check the servers that the message names, for example with "redlock status".
+//   - [ErrMismatch]: other clients use different servers, a different KeyFormat or a different MaxTTL, and
+//     Options.Mismatch is "refuse". Give all clients the same settings.
+//   - [ErrAtRisk], [ErrExpired], [ErrLost]: the lease was about to expire, had expired or was lost before the lock was
+//     released. Stop the work, because another client may be doing it too.
+//   - context.Canceled, [ErrClosed]: the program canceled the wait, or drained or closed the client.
+//   - Other errors usually mean that an argument is invalid or that the lock is busy with another call. Fix the
+//     program.
 //
 // # Passwords and TLS
 //
-// The settings file of the machine can have both, and then the program needs no option. Otherwise:
+// If the settings file configures passwords and TLS, the program needs no options for them. Otherwise:
 //
-//   - A password: write redis://USER:PASSWORD@lock1, or set the option CredentialsFile.
-//   - A password that changes, such as the token of a cloud service: set Credentials, a function that is called at each log-in.
-//   - TLS: write rediss://lock1. For certificates of your own, set TLSCAFile, TLSCertFile and TLSKeyFile; or TLS, a *tls.Config. An image
-//     made FROM scratch trusts no authority: copy /etc/ssl/certs/ca-certificates.crt into it.
+//   - For a fixed password, write redis://USER:PASSWORD@lock1, or set Options.CredentialsFile.
+//   - For a password that changes, such as the token of a cloud service, set Options.Credentials. The client calls that
+//     function for each new connection.
+//   - For TLS, write rediss://lock1. To use your own certificates, set the options TLSCAFile, TLSCertFile and
+//     TLSKeyFile, or pass a *tls.Config as Options.TLS. An image built FROM scratch trusts no certificate authority, so
+//     copy /etc/ssl/certs/ca-certificates.crt into it.
 //
-// Only the URL turns TLS on. If no server has a rediss:// URL, the client logs one warning about its unused TLS settings. However, if the
-// option TLS is set and a password would be sent in clear text, Open and SetNodes return ErrInvalid.
+// Only the URL turns TLS on. If no server has a rediss:// URL, the client logs one warning about its unused TLS
+// settings. However, if Options.TLS is set and a password would be sent in clear text, Open and SetNodes return
+// [ErrInvalid].
 //
-// # Programs that end
+// # Shutting down
 //
-// os.Exit, log.Fatal and signals without a handler end a program without Unlock or Close. Its locks are then free when their leases are
-// over. To release them at once, let signal.NotifyContext(ctx, syscall.SIGTERM) end the context of Do. A service that is to finish its
-// work calls Client.Drain first, and then Close. For its health check, see the option OnQuorum.
+// os.Exit, log.Fatal and unhandled signals terminate a program without calling Unlock or Close, so its locks stay held
+// until their leases expire. To release them immediately on a signal, pass Do the context from
+// signal.NotifyContext(ctx, syscall.SIGTERM). A service that should finish its work first calls [Client.Drain] and then
+// [Client.Close]. For its health check, see Options.OnQuorum.
 //
-// # Other servers
+// # Changing servers
 //
-// Client.SetNodes moves a running program to other servers, with all its locks.
+// [Client.SetNodes] moves a running program to other servers without giving up its locks.
 //
 // # Tests
 //
-// A client that was opened outside a bubble of testing/synctest can be used inside one. Leases still run in real time.
+// A client that was opened outside a testing/synctest bubble can be used inside one. Leases still run in real time.
 //
-// # Source
+// # Implementation
 //
-// The package is the C library libredlock, translated to Go. It needs no C compiler, no installed library and no other module.
+// This package is the C library libredlock, translated to Go. It needs no C compiler, no installed library and no other
+// module.
 package redlock
 
 import (
@@ -103,24 +120,26 @@ import (
 	"time"
 )
 
-// Client is connected to all servers. One is enough for the whole program: all goroutines can use it. A client that nothing refers to
-// any more closes itself, but not while it holds a lock.
+// Client holds the connections to all servers. It is safe for concurrent use, and one is enough for a program. A Client
+// that is no longer referenced closes itself once it holds no locks.
 type Client struct{ engine *engine }
 
-// String shows nothing of the client, whose URLs and options may contain secrets.
+// String returns a fixed string, because the client's URLs and options may contain secrets.
 func (client Client) String() string { return "redlock.Client" }
 
-// GoString is the same for %#v.
+// GoString returns the same as String, for the %#v verb.
 func (client Client) GoString() string { return client.String() }
 
-// Open makes a client of the servers in urls, such as "redis://lock1" or "rediss://user:password@lock1:6380". It does not wait for
-// connections: the first Lock does.
+// Open creates a client for the servers in urls. Each element is one URL, such as "redis://lock1" or
+// "rediss://user:password@lock1:6380". Open returns without waiting for the connections, so an unreachable server is
+// reported only when you request a lock. options may be nil.
 //
-// Without urls, the client has the servers in the environment variable REDLOCK_NODES, or those in the settings file of the machine, and
-// also the other settings in that file: see redlock.conf(5). An option that is set here overrides the file. With urls, the file is not
-// read. The element "|" separates an old and a new list: see SetNodes.
+// If urls is empty, the client uses the servers in the REDLOCK_NODES environment variable, or else those in the
+// settings file. It then also applies the other settings in that file (see redlock.conf(5)), except where options
+// overrides them. If urls is not empty, the file is not read. The element "|" separates an old and a new list of
+// servers; see [Client.SetNodes].
 //
-// Windows has no default settings file: set the environment variable REDLOCK_CONFIG to the path of one.
+// Windows has no default settings file. To use one there, set the REDLOCK_CONFIG environment variable to its path.
 func Open(urls []string, options *Options) (*Client, error) {
 	if options == nil {
 		options = &Options{}
@@ -147,65 +166,74 @@ func (client *Client) closeUnused() {
 	})
 }
 
-// Close releases all locks, ends all waits, and then the connections. It waits up to a second for a warning that Logger is still writing.
+// Close releases all locks that the client still holds, cancels all waits, and closes the connections. To keep a lock
+// held until its lease expires, call [Lock.Leave] first. If Options.Logger is still writing a warning, Close waits up
+// to a second for it.
 func (client *Client) Close() {
 	client.engine.closing.Store(true)
 	client.engine.close()
 }
 
-// SetNodes moves to other servers while the program runs. Locks that are held stay held. Call it when the list of servers has changed, for
-// example at SIGHUP. urls are as for Open: without them, the settings of the machine are read again.
+// SetNodes switches the client to other servers without giving up the locks that it holds. Call it when the list of
+// servers has changed, for example on SIGHUP. urls has the same meaning as in [Open]; if it is empty, the settings are
+// read again.
 //
-// SetNodes returns when a majority of the new servers can vote and the client uses them. The context ends only the wait: the client keeps
-// its present servers, and changes as soon as it can. The Error then has the reason of each server, and Lists. If another call of SetNodes
-// replaces this one, the error is context.Canceled.
+// SetNodes returns once a majority of the new servers can vote and the client is using them. If ctx is done before
+// that, only the wait is canceled: the client keeps its current servers, and switches as soon as it can. The returned
+// [Error] then contains each server's reason, and its Lists field is set. If a later call to SetNodes supersedes this
+// one, the error matches context.Canceled.
 //
-// A list that shares no majority with the present one is refused. So first give all clients both lists: the old URLs, "|", and the new
-// URLs. Only then give any client the new list alone.
+// A new list is rejected unless its majorities overlap with those of the current list. To make a larger change, first
+// give all clients both lists (the old URLs, "|", and the new URLs), and only then give any client the new list alone.
 func (client *Client) SetNodes(ctx context.Context, urls []string) error {
 	defer runtime.KeepAlive(client)
 	return client.engine.setNodes(ctx, urls)
 }
 
-// Drain lets the program finish the work for which it holds locks, before Close. From now on Lock and Do return ErrClosed, also in
-// goroutines that wait already. Drain returns when no lock is held any more, or with the error of the context if that ends first. Close
-// releases the locks that are still held.
+// Drain lets the program finish the work for which it holds locks, before it calls Close. Once Drain has been called,
+// Lock and Do return [ErrClosed], including calls that are already waiting. Drain returns when the client holds no more
+// locks, or with the context's error if ctx is done first. Close then releases any locks that are still held.
 func (client *Client) Drain(ctx context.Context) error {
 	defer runtime.KeepAlive(client)
 	return client.engine.drain(ctx)
 }
 
-// TryLock does not wait for the lock: if another client has it, the error is ErrHeld.
+// TryLock tries to acquire the lock once, without waiting. If another client holds it, the error matches [ErrHeld].
 func (client *Client) TryLock(resource string, options *Options) (*Lock, error) {
 	defer runtime.KeepAlive(client) // Or it could close itself meanwhile.
 	lock := newLock(client.engine, []string{resource}, options)
 	if options != nil && options.Wait != 0 {
-		return nil, lock.failure(badArgument("Wait: not for TryLock, which does not wait"))
+		return nil, lock.failure(badArgument("Wait: cannot be used with TryLock, which does not wait"))
 	}
 	lock.limit = 0
 	return lock.begin(context.Background())
 }
 
-// Lock waits for the lock until the context ends or Options.Wait has passed. The error then matches that of the context, and after a
-// deadline also ErrHeld if another client has the lock. It is ErrNoQuorum if too few servers could vote.
-// The context limits only the wait: it may end while the lock is held. For the work, see Lock.Context.
+// Lock acquires the lock named resource. The lease is not renewed unless Options.Renew is set. options may be nil.
+//
+// Lock waits until ctx is done or Options.Wait has passed, and then returns an error that matches the context's error.
+// After a deadline, the error also matches [ErrHeld] if another client holds the lock. If too few servers could vote,
+// the error is [ErrNoQuorum] instead.
+//
+// ctx limits only the wait, so canceling it later does not release the lock. To get a context for the work, call
+// [Lock.Context].
 func (client *Client) Lock(ctx context.Context, resource string, options *Options) (*Lock, error) {
 	return client.LockAll(ctx, []string{resource}, options)
 }
 
-// LockAll is Lock for several resources, up to 16 in any order: the lock holds all of them, or none.
+// LockAll is like Lock, but takes up to 16 resources in any order. It acquires either all of them or none.
 func (client *Client) LockAll(ctx context.Context, resources []string, options *Options) (*Lock, error) {
 	defer runtime.KeepAlive(client)
 	return newLock(client.engine, resources, options).begin(ctx)
 }
 
-// Do waits for the lock as Lock does, holds it while work runs, and releases it. The lease is renewed meanwhile; if that fails, the
-// context of the work ends before the lease does. ctx ends the work, too: to limit only the wait, set Options.Wait. With the option
-// Keep, Do does not release the lock.
+// Do acquires the lock as Lock does, calls work, and releases the lock (unless Options.Keep is set). It renews the
+// lease while work runs. If renewal fails, the context passed to work is canceled before the lease expires. That
+// context is derived from ctx, so a deadline applies to the work too; to limit only the wait, set Options.Wait.
 //
-// Do normally returns the error of the work unchanged. However, if the lease was at risk or lost during the work, Do fails with that
-// reason, even if the work returns nil or a later renewal has succeeded. If the work fails as well, errors.Is and errors.As find both
-// errors, except that context.Canceled matches only if ctx has ended.
+// Do normally returns the error from work unchanged. However, if the lease was at risk or lost during the work, Do
+// fails with that reason, even if work returns nil or a later renewal succeeded. If work fails as well, errors.Is and
+// errors.As find both errors, except that context.Canceled matches only if ctx itself is done.
 func (client *Client) Do(ctx context.Context, resource string, options *Options,
 	work func(ctx context.Context, lock *Lock) error) error {
 	defer runtime.KeepAlive(client)
@@ -216,7 +244,7 @@ func (client *Client) Do(ctx context.Context, resource string, options *Options,
 	}
 	if given := lock.given; given != nil && given.Keep {
 		if given.Shared || given.Permits != 0 { // Else this would come out when the work is done, and the lock would stay held.
-			return lock.failure(badArgument("Keep: not with Shared or Permits"))
+			return lock.failure(badArgument("Keep: cannot be combined with Shared or Permits"))
 		}
 		end, given.Keep = (*Lock).Leave, false
 	}
@@ -260,8 +288,9 @@ func interrupted(why *Error, work error, byLease bool) error {
 	return both
 }
 
-// Adopt continues the lease of another process, which has called Leave or still holds the lock. options.Token is the Token of that lock.
-// If Adopt returns an error, it has released nothing: the other process may still rely on the lock.
+// Adopt takes over the lease of another process, which has either called [Lock.Leave] or still holds the lock. Set
+// options.Token to the [Lock.Token] of that lock. If Adopt returns an error, it has released nothing, because the other
+// process may still rely on the lock.
 func (client *Client) Adopt(ctx context.Context, resource string, options *Options) (*Lock, error) {
 	defer runtime.KeepAlive(client)
 	lock := newLock(client.engine, []string{resource}, options)
@@ -272,19 +301,21 @@ func (client *Client) Adopt(ctx context.Context, resource string, options *Optio
 	return lock.begin(ctx)
 }
 
-// Holder is the client that has a lock, or its readers.
+// Holder describes the current holder of a lock, as returned by [Client.Peek].
 type Holder struct {
-	Remaining time.Duration // Until the lease ends, unless it is renewed; -1: it never ends.
-	Shared    bool          // Readers have the lock.
+	Remaining time.Duration // Time until the lease expires unless it is renewed, or -1 if it never expires.
+	Shared    bool          // Whether the lock is held by readers.
 }
 
-// Peek tells whether any client has the lock now, and for how long; nil: it is free.
+// Peek reports whether any client currently holds the lock, and for how long. It returns a nil Holder if the lock is
+// free.
 func (client *Client) Peek(ctx context.Context, resource string) (*Holder, error) {
 	defer runtime.KeepAlive(client)
 	return client.engine.peek(ctx, resource)
 }
 
-// Metrics returns numbers for Prometheus, as text. Each has the label client="LABEL", unless label is "".
+// Metrics returns the client's metrics in the Prometheus text format. If label is not empty, each metric has the label
+// client="LABEL".
 func (client *Client) Metrics(label string) string {
 	defer runtime.KeepAlive(client)
 	text := ""

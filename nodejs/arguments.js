@@ -27,12 +27,12 @@ const listOf = (value) => Array.isArray(value) ? Array.from(value) : [value];
 /** The names of a lock, for people. */
 function nameOf(names) {
   if (typeof names === 'string') return names;
-  return listOf(names).map((name) => isText(name) ? textOf(name) : expected('name', 'a text, a Uint8Array, or a list of them', name))
+  return listOf(names).map((name) => isText(name) ? textOf(name) : expected('name', 'a string, a Uint8Array, or an array of them', name))
     .join(', ');
 }
 
 function oneNameOf(name) {
-  return isText(name) ? textOf(name) : expected('name', 'a text or a Uint8Array', name);
+  return isText(name) ? textOf(name) : expected('name', 'a string or a Uint8Array', name);
 }
 
 /** The option token, as lock.token returns it: a string, unless that would change its bytes. */
@@ -43,8 +43,8 @@ function tokenOf(token) {
 }
 
 function checkLabel(label) {
-  if (label !== undefined && typeof label !== 'string') expected('label', 'a text', label);
-  if (label?.includes('\0')) refuse('label: expected a text without a NUL character');
+  if (label !== undefined && typeof label !== 'string') expected('label', 'a string', label);
+  if (label?.includes('\0')) refuse('label: expected a string without a NUL character');
 }
 
 // ---- Options ----
@@ -84,7 +84,7 @@ function readInstance(object, isAlone) {
   for (const [name, { get, value, enumerable }] of hiddenMembers(object)) {
     if (name in copy || !(get || (enumerable && typeof value !== 'function'))) continue;
     if (isAlone && isForeignOption(name) && object[name] !== undefined) refuse(unknownOption(name));
-    if (!ignored.has(name)) warn(`${unknownOption(name)}; it is inherited or a getter, and is ignored`);
+    if (!ignored.has(name)) warn(`${unknownOption(name)}; it is ignored, because it is inherited or a getter`);
     ignored.add(name);
   }
   return copy;
@@ -119,7 +119,7 @@ function checkSignal(signal, lock) {
 function lockOptions(given, lock) {
   const options = readOptions(given, lock);
   checkSignal(options.signal, lock);
-  if (options.worker !== undefined) refuse('option worker: it belongs to new Redlock()', lock);
+  if (options.worker !== undefined) refuse('option worker: only valid in new Redlock()', lock);
   return options;
 }
 
@@ -130,7 +130,7 @@ function usingArguments(given, work, lock) {
   const { keep = false, ...options } = lockOptions(given, lock);
   if (typeof keep !== 'boolean') expected('option keep', 'true or false', keep, lock);
   // Else this would come out when the work is done, and the lock would stay held.
-  if (keep && (options.shared || options.permits)) refuse('option keep: not with shared or permits', lock);
+  if (keep && (options.shared || options.permits)) refuse('option keep: cannot be combined with shared or permits', lock);
   return { options: { renew: true, ...options }, keep, work };
 }
 
@@ -166,7 +166,7 @@ function readTls(given) {
     if (typeof given[name] !== 'function' || ['checkServerIdentity', 'pskCallback'].includes(name)) tls[name] = memberOf(given, name);
   }
   // Node.js would quote the value.
-  if (typeof (tls.passphrase ?? '') !== 'string') expected('option tls.passphrase', 'a text', tls.passphrase);
+  if (typeof (tls.passphrase ?? '') !== 'string') expected('option tls.passphrase', 'a string', tls.passphrase);
   return tls;
 }
 
@@ -190,7 +190,7 @@ function changeArguments(...all) {
   checkSignal(signal);
   const [unknown] = Object.keys(others);
   if (unknown !== undefined) refuse(unknownOption(unknown));
-  if (typeof timeout !== 'number' || !(timeout >= 0)) refuse('option timeout: expected a number, and not a negative one');
+  if (typeof timeout !== 'number' || !(timeout >= 0)) refuse('option timeout: expected a non-negative number');
   return { servers, signal, timeout };
 }
 

@@ -38,9 +38,9 @@ function optionNames() {
 const isOption = (name) => known.client.has(name) || known.lock.has(name);
 
 function misplaced(kind, name) {
-  if (name === 'keep') return 'option keep: it belongs to using()';
-  if (kind === 'client' && (known.lock.has(name) || name === 'signal')) return `option ${name}: it belongs to acquire() and using()`;
-  if (kind === 'lock' && known.client.has(name)) return `option ${name}: it belongs to new Redlock()`;
+  if (name === 'keep') return 'option keep: only valid in using()';
+  if (kind === 'client' && (known.lock.has(name) || name === 'signal')) return `option ${name}: only valid in acquire() and using()`;
+  if (kind === 'lock' && known.client.has(name)) return `option ${name}: only valid in new Redlock()`;
   return unknownOption(name);
 }
 

@@ -102,7 +102,7 @@ function wasi(machine, denied) {
     fd_close: (fd) => fd < FILES ? 0 : attempt(() => fs.closeSync(fd - FILES)),
     fd_seek: () => ERRORS.ENOSYS,
     fd_write: () => ERRORS.EBADF, // The library prints nothing.
-    proc_exit() { throw new Error('the library ended'); },
+    proc_exit() { throw new Error('the library exited'); },
   };
 }
 

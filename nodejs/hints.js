@@ -1,23 +1,23 @@
 'use strict';
 // What to tell a program that has passed the wrong thing. Any value may be a secret, so only its type is shown.
 
-const URL_FORM = "give the servers as URLs in the first argument, as in new Redlock(['redis://USER:PASSWORD@HOST:6379'])";
+const URL_FORM = "pass the servers as URLs in the first argument, as in new Redlock(['redis://USER:PASSWORD@HOST:6379'])";
 
 // Options of ioredis, node-redis, node-redlock and redis-semaphore.
 const HINTS = new Map([
   ['host hostname port path protocol url urls uri socket servers nodes rootNodes client clients redis connection', URL_FORM],
-  ['password username user pass auth', "put it in the URLs, as in 'redis://USER:PASSWORD@HOST:6379', or use the option credentials"],
+  ['password username user pass auth', "put it in the URLs, as in 'redis://USER:PASSWORD@HOST:6379', or use the credentials option"],
   ['db database', "put it in the URLs, as in 'redis://HOST:6379/2'"],
   ['ssl', 'for TLS, write rediss:// in the URLs'],
   ['sentinels', `Sentinel is not supported: ${URL_FORM}`],
-  ['keyPrefix prefix', "use the client's option keyFormat, as in 'PREFIX%s'"],
-  ['retryCount retries acquireAttemptsLimit acquireTimeout timeout', 'use the option wait of acquire() and using(), in milliseconds'],
-  ['retryDelay retryJitter retryInterval', 'servers notify a waiting client; to limit the wait, use the option wait of acquire() and using()'],
-  ['driftFactor', "use the client's option driftPpm, which is 10000 for a factor of 0.01"],
-  ['automaticExtensionThreshold refreshInterval', 'using() and the option renew extend a lease after each third of its ttl'],
-  ['duration lockTimeout', 'use the option ttl, in milliseconds'],
-  ['commandTimeout', "use the client's option nodeTimeout"],
-  ['connectionName', "use the client's option clientName"],
+  ['keyPrefix prefix', "use the client's keyFormat option, as in 'PREFIX%s'"],
+  ['retryCount retries acquireAttemptsLimit acquireTimeout timeout', 'use the wait option of acquire() and using(), in milliseconds'],
+  ['retryDelay retryJitter retryInterval', 'the servers notify waiting clients; to limit the wait, use the wait option of acquire() and using()'],
+  ['driftFactor', "use the client's driftPpm option, which is 10000 for a factor of 0.01"],
+  ['automaticExtensionThreshold refreshInterval', 'using() and the renew option extend a lease after each third of its ttl'],
+  ['duration lockTimeout', 'use the ttl option, in milliseconds'],
+  ['commandTimeout', "use the client's nodeTimeout option"],
+  ['connectionName', "use the client's clientName option"],
 ].flatMap(([names, hint]) => names.split(' ').map((name) => [name, hint])));
 
 const isRedisClient = (value) => typeof value?.sendCommand === 'function';
@@ -32,7 +32,7 @@ function classOf(value) {
 function typeOf(value) {
   if (value === undefined || value === null) return String(value);
   if (typeof value !== 'object') return `a ${typeof value}`;
-  if (isRedisClient(value)) return 'a client of another library';
+  if (isRedisClient(value)) return 'a client from another Redis library';
   if (typeof value.then === 'function') return 'a promise (is an await missing?)';
   const name = classOf(value);
   return name === 'Object' ? 'an object' : `${/^[AEIO]/.test(name) ? 'an' : 'a'} ${name}`;
@@ -40,8 +40,8 @@ function typeOf(value) {
 
 /** Says that there is no option of this name. The name may be a URL with a password, if keys and values were mixed up. */
 function unknownOption(name) {
-  if (!/^[\w$-]{1,40}$/.test(name)) return `options: a key is not the name of an option${name.includes('://') ? `: ${URL_FORM}` : ''}`;
-  return `option ${name}: there is no such option${HINTS.has(name) ? `: ${HINTS.get(name)}` : ''}`;
+  if (!/^[\w$-]{1,40}$/.test(name)) return `options: one of the keys is not an option name${name.includes('://') ? `: ${URL_FORM}` : ''}`;
+  return `option ${name}: no such option${HINTS.has(name) ? `: ${HINTS.get(name)}` : ''}`;
 }
 
 const isForeignOption = (name) => HINTS.has(name);

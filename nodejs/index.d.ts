@@ -1,7 +1,10 @@
 /**
- * A lock over independent Redis or Valkey servers: one process at a time does a job. A server votes when its answer counts, and a lock
- * needs the votes of a majority. Times are in milliseconds, and fractions are rounded up. An option or optional argument that is
- * undefined has its default.
+ * Distributed locks on Redis or Valkey, using the Redlock algorithm. A client holds a lock once a
+ * majority of its servers (a quorum) has granted it. A server "votes" when its answer counts toward
+ * that quorum. A lock is a lease, which expires after its TTL unless it is renewed.
+ *
+ * All durations are in milliseconds, and fractions are rounded up. Passing `undefined` for an
+ * option or an optional argument selects its default.
  */
 
 declare global {
@@ -10,56 +13,83 @@ declare global {
   }
 }
 
-/** What went wrong, or why a signal fired. The names are those of the C library, without REDLOCK_. */
+/**
+ * The reason for an error or an aborted signal. The codes are those of the C library, without the
+ * `REDLOCK_` prefix.
+ */
 export type RedlockErrorCode =
-  /** Another client has the lock, and `wait` was 0 or `unlessHeld` is set. Leave the work to that client, or try later. */
+  /**
+   * Another client holds the lock, and `wait` was 0 or `unlessHeld` was set. Leave the work to that
+   * client, or try again later.
+   */
   | 'EHELD'
-  /** Another client still had the lock when `wait` was over: as for EHELD. Or the `timeout` of `setNodes()` is over. */
+  /**
+   * Another client still held the lock when `wait` ran out. Handle it like `EHELD`. `setNodes()`
+   * also uses this code when its `timeout` runs out.
+   */
   | 'ETIMEDOUT'
-  /** Too few servers can vote for this client, though another may get the lock. Raise an alarm, and run `redlock status`. */
+  /**
+   * Too few servers can vote for this client, although another client may still get the lock. Raise
+   * an alert, and check the servers that the message names, for example with `redlock status`.
+   */
   | 'ENOQUORUM'
-  /** The lease ended before the lock was released or extended. Stop: another client may have done the same work. */
+  /**
+   * The lease expired before the lock was released or extended. Stop the work, because another
+   * client may have done it too.
+   */
   | 'EEXPIRED'
-  /** The lock was deleted on the servers. Stop: another client may have done the same work. */
+  /**
+   * The lock was deleted on the servers. Stop the work, because another client may have done it
+   * too.
+   */
   | 'ELOST'
   /**
-   * Other clients use other servers, another `keyFormat` or another `maxTtl`, and `mismatch` is 'refuse'. Give all clients the same
-   * settings.
+   * Other clients use different servers, a different `keyFormat` or a different `maxTtl`, and
+   * `mismatch` is 'refuse'. Give all clients the same settings.
    */
   | 'EMISMATCH'
-  /** The reason of a signal, and then the error of `using()`: the lease was not renewed, and ends soon. Stop the work. */
+  /**
+   * The lease was not renewed and is about to expire. Stop the work. This code appears as the
+   * reason of `lock.signal`, and then as the error of `using()`.
+   */
   | 'EATRISK'
-  /** The lock is busy with another call, or is held already. Correct the program. */
+  /** The lock is busy with another call, or is already held. Fix the program. */
   | 'EBUSY'
-  /** Another call has ended this one. Nothing to do. */
+  /** Another call canceled this one. No action is needed. */
   | 'ECANCELED'
-  /** The client was drained or closed. Nothing to do. */
+  /** The client was drained or closed. No action is needed. */
   | 'ECLOSED'
-  /** An argument is wrong. Correct the program. */
+  /** An argument or option is invalid. Fix the program. */
   | 'EINVAL'
-  /** The options do not go together, or not with these servers. Correct the program. */
+  /** The options are incompatible with each other or with these servers. Fix the program. */
   | 'EUNSUPPORTED'
   /** Out of memory. */
   | 'ENOMEM'
-  /** The system has no random bytes for an owner token. */
+  /** The system could not provide random bytes for an owner token. */
   | 'EENTROPY'
-  /** A fault in the library has ended the client: its locks are lost. */
+  /** An internal error in the library has shut down the client, and its locks are lost. */
   | 'EFAULT';
 
-/** What one server answered. */
+/** One server's response to a request. */
 export interface ServerAnswer {
-  /** host:port, or a path. */
+  /** The server's address: host:port, or the path of a Unix socket. */
   readonly address: string;
-  /** 'withheld': the server does not vote yet, since it is new or was restarted. */
+  /**
+   * The outcome of the request. 'held' means that another client holds the lock, and 'missing' that
+   * the lock to renew or release was not there. 'withheld' means that the server cannot vote yet,
+   * because it is new or was restarted.
+   */
   readonly vote: 'none' | 'granted' | 'held' | 'missing' | 'error' | 'timed out' | 'unreachable' | 'withheld';
-  /** Time until the other lease ends, or until the server votes. */
+  /** The time until the other client's lease expires, or until the server can vote. */
   readonly remaining?: number;
+  /** Why the server did not vote. */
   readonly error?: string;
 }
 
 /**
- * A list of servers, and how many of them have to agree. A client usually has one list. While the servers are being changed, it has an
- * old and a new list, and needs a majority of each: see `Redlock.setNodes()`.
+ * The vote count for one list of servers: how many it has, how many must agree, and how many did. A
+ * client usually has one list. While its servers are being changed, it has an old and a new list,
+ * and needs a majority of each. See `Redlock.setNodes()`.
  */
 export interface ServerList {
   readonly servers: number;
@@ -67,16 +97,19 @@ export interface ServerList {
   readonly agreed: number;
 }
 
-/** The type of all errors of this package. Its message says why, and `RedlockErrorCode` says what to do. */
+/**
+ * The type of the errors that this package throws. The message explains the cause, and the
+ * description of each `RedlockErrorCode` explains what to do.
+ */
 export class RedlockError extends Error {
   readonly code: RedlockErrorCode;
-  /** Name of the lock. Several are separated by commas. */
+  /** The name of the lock. Multiple names are separated by commas. */
   readonly lock?: string;
-  /** What each server answered, if any was asked. */
+  /** Each server's answer. Empty if no server was asked. */
   readonly servers: readonly ServerAnswer[];
-  /** The same in numbers, for each list of servers. */
+  /** The vote count for each list of servers. */
   readonly lists: readonly ServerList[];
-  /** From `using()`: what the work has thrown, if it failed while the lease was at risk or lost. */
+  /** Set by `using()` to the error that the work threw while the lease was at risk or lost. */
   readonly cause?: unknown;
 }
 
@@ -88,22 +121,28 @@ export interface Credentials {
 type Pem = string | Uint8Array | readonly (string | Uint8Array)[];
 
 /**
- * Options of `tls.connect()`. Those that describe the socket, such as `host`, `port`, `timeout` and `lookup`, are ignored with a
- * `RedlockWarning`. With `worker: true`, functions such as `checkServerIdentity`, a `secureContext` and a `signal` are refused.
+ * Options for `tls.connect()`. Socket options, such as `host`, `port`, `timeout` and `lookup`, are
+ * ignored with a `RedlockWarning`. With `worker: true`, the client rejects a `secureContext`, a
+ * `signal`, and functions such as `checkServerIdentity`.
  */
 export interface TlsOptions {
-  /** Authorities to trust. Default: those of Node.js. */
+  /** The certificate authorities to trust. Default: those that Node.js trusts. */
   ca?: Pem;
-  /** Certificate of the client, and its key. */
+  /** The client certificate. */
   cert?: Pem;
+  /** The private key of the client certificate. */
   key?: Pem | readonly (string | Uint8Array | { pem: string | Uint8Array; passphrase?: string })[];
   passphrase?: string;
-  /** Name that the certificate of every server must have, also sent for SNI. Default: the host in each URL. '' turns SNI off. */
+  /**
+   * The name that every server's certificate must have. It is also sent for SNI, unless it is ''.
+   * Default: the host in each URL.
+   */
   servername?: string;
-  // With unknown in place of any, an interface such as tls.ConnectionOptions would not fit.
+  // With unknown instead of any, interfaces such as tls.ConnectionOptions would not be assignable.
   [option: string]: any;
 }
 
+/** Options for `new Redlock()`. They apply to all locks of the client. */
 export interface ClientOptions {
   // BEGIN generated by ./dev generate: typescript ttl_ms max_ttl_ms guard key_format credentials_file tls_ca_file tls_cert_file tls_key_file *
   /** Length of a lease. Default 10000. */
@@ -189,193 +228,261 @@ export interface ClientOptions {
    */
   mismatch?: 'tell' | 'refuse' | 'ignore';
   // END generated
-  /** User and password, asked for before each connection. `server` is as in `ServerAnswer.address`. */
+  /**
+   * Called before each new connection to get the user and password. `server` has the same form as
+   * `ServerAnswer.address`.
+   */
   credentials?: (server: string) => Credentials | Promise<Credentials>;
   /**
-   * For rediss://: certificates and keys in memory, and other options of `tls.connect()`. This option does not turn TLS on. If no
-   * server has a rediss:// URL, the client throws `EINVAL` if it would send a password, and otherwise prints a `RedlockWarning`.
+   * Options for connections to rediss:// servers, such as certificates and keys held in memory.
+   * This option does not turn TLS on. If no server has a rediss:// URL, the client throws `EINVAL`
+   * if it would send a password, and otherwise prints a `RedlockWarning`.
    */
   tls?: TlsOptions;
-  /** Gets a line for each decision of the client. */
+  /** Receives one line for each decision of the client. */
   trace?: (line: string) => void;
   /**
-   * For health checks: called with an error that says why when too few servers can vote, and without one when enough can, also for
-   * the first time. A server that hangs is noticed only when a lock asks it.
+   * For health checks. Called without an argument when enough servers can vote, including the first
+   * time, and with an error that explains why when too few can. A server that hangs is noticed only
+   * when a lock sends it a request.
    * @example
-   * let trouble = 'not connected yet';
-   * const redlock = new Redlock({ onQuorum: (why) => { trouble = why?.message; } });
-   * const health = () => trouble ? { status: 503, text: trouble } : { status: 200, text: 'ok' };
+   * let problem = 'not connected yet';
+   * const redlock = new Redlock({ onQuorum: (why) => { problem = why?.message; } });
+   * const health = () => problem ? { status: 503, text: problem } : { status: 200, text: 'ok' };
    */
   onQuorum?: (why?: RedlockError) => void;
   /**
-   * Run the client in a worker thread. Without this, no lease is renewed while JavaScript blocks the event loop, as in a long
-   * computation. So set it if that may take more than a quarter of a lease. Listeners of a signal are still not called meanwhile: ask
-   * `lock.held` now and then. Both threads read the settings and the TLS files, so these cannot be pipes. Default false.
+   * Runs the client in a worker thread, so that leases are renewed even while JavaScript blocks the
+   * event loop. Set it if your code may block for more than a quarter of a lease. Signal listeners
+   * still cannot run during that time, so check `lock.held` regularly. Default false.
+   *
+   * Both threads read the settings file and the TLS files, so these must not be pipes.
    */
   worker?: boolean;
 }
 
+/**
+ * Options for a single call of `acquire()`, `using()` or `adopt()`. Only `ttl` has a client-wide
+ * default, so pass the others in each call.
+ */
 export interface LockOptions {
-  /** Length of the lease. Default: that of the client. */
+  /** The length of the lease, at most the client's `maxTtl`. Default: the client's `ttl`. */
   ttl?: number;
-  /** Time to wait for the lock at most. 0: try once. Default Infinity. */
+  /** The maximum time to wait for the lock. Pass 0 to try only once. Default Infinity. */
   wait?: number;
   /**
-   * Time to wait at most while too few servers can vote: then `acquire()` rejects with `ENOQUORUM`. It still waits for another client
-   * for as long as `wait` says. Set it, for example to 1000, for a request that has to be answered. 1: reject at once. Default Infinity.
+   * The maximum time to wait while too few servers can vote, after which the call rejects with
+   * `ENOQUORUM`. The time spent waiting for another holder is limited only by `wait`. Use it in
+   * request handlers, for example with 1000. Pass 1 to reject immediately. Default Infinity.
    */
   quorumWait?: number;
-  /** Ends the wait: `acquire()` then rejects with the reason of this signal. */
+  /** Cancels the wait. The call then rejects with the signal's reason. */
   signal?: AbortSignal;
-  /** Renew the lease until the lock is released. Default false; true for `using()`. */
+  /** Renews the lease until the lock is released. Default false, but true for `using()`. */
   renew?: boolean;
-  /** End the lease after this time, however often it is renewed. Default: no limit. */
+  /** Makes the lease expire after this time, even if it is being renewed. Default: no limit. */
   maxHold?: number;
-  /** Get a fencing token, `lock.fence`. Default false. */
+  /** Requests a fencing token. See `lock.fence`. Default false. */
   fence?: boolean;
-  /** Hold the lock together with other readers. Default false. */
+  /** Acquires the lock as a reader, together with any other readers. Default false. */
   shared?: boolean;
-  /** How many may hold the lock at once; `lock.permit` is the number of this holder. */
+  /** The number of holders that the lock allows at the same time. See `lock.permit`. */
   permits?: number;
-  /** An owner token of your own: a process that has it can `adopt()` the lock. */
+  /**
+   * An owner token to use instead of a random one. Any process that knows it can `adopt()` the
+   * lock.
+   */
   token?: string | Uint8Array;
-  /** Stop waiting as soon as another client is certain to have the lock. Default false. */
+  /**
+   * Stops waiting, with `EHELD`, as soon as another client is known to hold the lock. Default
+   * false.
+   */
   unlessHeld?: boolean;
-  /** `lock.signal` fires when this much is left of the lease. Default: a third. */
+  /** How much of the lease is left when `lock.signal` fires. Default: a third of `ttl`. */
   atRisk?: number;
   /**
-   * Called about once a second while the lock waits, with an error that says why. Without this option, Node.js prints a
-   * `RedlockWarning` if a lock has waited for two seconds because of the startup delay (see `guard`), or for three because too few
-   * servers can vote for another reason. A client prints each of the two at most once a minute.
+   * Called about once a second while the lock waits, with an error that explains why.
+   *
+   * Without this option, the client prints a `RedlockWarning` if a lock has waited for two seconds
+   * because of the startup delay (see `guard`), or for three seconds because too few servers can
+   * vote for another reason. It prints each of the two at most once a minute.
    */
   onWaiting?: (why: RedlockError) => void;
 }
 
 export interface UsingOptions extends LockOptions {
   /**
-   * Leave the lock held until its lease ends, so that the work is not done again: for jobs that each of several processes would begin.
-   * The lock also stays if the work throws. Set `unlessHeld` and `wait`, too, and choose a `ttl` longer than `wait` plus the clock skew
-   * of the machines. Default false.
+   * Keeps the lock held until its lease expires instead of releasing it, even if the work throws.
+   * Use it for a job that several processes start but only one should run. Also set `unlessHeld`
+   * and `wait`, and choose a `ttl` longer than `wait` plus the clock skew between the machines.
+   * Default false.
    */
   keep?: boolean;
 }
 
+/** Options for `Redlock.setNodes()`. */
 export interface ChangeOptions {
-  /** Ends only the wait: the client keeps its present servers, and changes as soon as it can. */
+  /**
+   * Cancels only the wait. The client keeps its current servers, and switches as soon as it can.
+   */
   signal?: AbortSignal;
   /**
-   * Time to wait at most. Then `setNodes()` rejects with `ETIMEDOUT` and the reason of each server. As with `signal`, the change goes
-   * on in the background. Default Infinity.
+   * The maximum time to wait, after which `setNodes()` rejects with `ETIMEDOUT` and each server's
+   * reason. As with `signal`, the change continues in the background. Default Infinity.
    */
   timeout?: number;
 }
 
+/** A lock that this client has acquired. */
 export class Lock {
   private constructor();
-  /** Name of the lock. Several are separated by commas. */
+  /** The name of the lock. Multiple names are separated by commas. */
   readonly name: string;
-  /** Whether the lease is valid at this moment. This asks no server. */
+  /** Whether the lease is currently valid. Reading it contacts no server. */
   readonly held: boolean;
-  /** Time until the lease ends. 0: the lock is not held. */
+  /** The time until the lease expires unless it is renewed, or 0 if the lock is not held. */
   readonly validity: number;
-  /** Fencing token. 0: none. */
+  /**
+   * The fencing token, a number greater than that of every earlier holder. It is 0 if the lock is
+   * not held or the `fence` option was not set.
+   */
   readonly fence: number;
-  /** Number of the permit, from 0 on. -1: none. */
+  /**
+   * The number of this holder's permit, starting at 0. It is -1 if the lock is not held or the
+   * `permits` option was not set.
+   */
   readonly permit: number;
   /**
-   * Owner token, a secret: a process that has it can `adopt()` the lock. Undefined: the lock is not held.
+   * The owner token, or undefined if the lock is not held. Keep it secret, because any process that
+   * knows it can `adopt()` the lock.
    *
-   * If the option `token` had bytes that are not UTF-8, this is a Uint8Array with those bytes, in spite of its declared type.
+   * If the `token` option contained bytes that are not valid UTF-8, this is a Uint8Array with those
+   * bytes, despite its declared type.
    */
   readonly token: string | undefined;
   /**
-   * Fires when the lease is about to end without having been renewed, or has ended; not when the lock is released. Its reason
-   * is a `RedlockError`.
+   * Fires when the lease has not been renewed and is about to expire, or when it has expired or
+   * been lost. It does not fire when you release the lock. Its reason is a `RedlockError`.
    */
   readonly signal: AbortSignal;
-  /** Renew the lease for its full TTL. If this fails, the old lease stays valid until its end. */
+  /** Renews the lease for its full TTL. If this fails, the lease keeps its previous expiry time. */
   extend(): Promise<void>;
-  /** Release the lock. It is not held any more, even if this fails. */
+  /** Releases the lock. Afterward, the lock is no longer held, even if the call rejects. */
   release(): Promise<void>;
-  /** Give up the lock without releasing it, so that another process or thread can `adopt()` it. Send `token` there first. */
+  /**
+   * Gives up the lock without releasing it on the servers. It stays locked until its lease expires,
+   * and another process or thread can `adopt()` it. Read `token` before you call this.
+   */
   leave(): Promise<void>;
   [Symbol.asyncDispose](): Promise<void>;
 }
 
-/** The client that has a lock, or its readers. */
+/** The current holder of a lock, as returned by `Redlock.peek()`. */
 export interface Holder {
-  /** Time until the lease ends, unless it is renewed. Undefined: never. */
+  /** The time until the lease expires unless it is renewed, or undefined if it never expires. */
   readonly remaining?: number;
-  /** Whether readers have the lock. */
+  /** Whether the lock is held by readers. */
   readonly shared: boolean;
 }
 
-/** One name, or a list of up to 16. */
+/** The name of a lock, or an array of up to 16 names. */
 type Names = string | Uint8Array | readonly (string | Uint8Array)[];
-/** A URL object, described without the types of the DOM or of Node.js. */
+/** A URL object, declared so that neither the DOM types nor the Node.js types are needed. */
 type UrlObject = { readonly href: string; readonly searchParams: unknown };
 type Servers = string | UrlObject | readonly (string | UrlObject)[];
 type Work<T> = (signal: AbortSignal, lock: Lock) => Promise<T> | T;
 
 /**
- * A client of all servers. One is enough for the whole program. A client that the program no longer refers to is closed when it is
- * garbage-collected, which does not happen while it holds a lock or has a call under way.
+ * A client that is connected to all servers. Create one and share it within the process. A client
+ * that is no longer referenced is closed when it is garbage-collected, which does not happen while
+ * it holds a lock or has a call in progress.
  *
- * With `cluster` and `worker_threads`, make a client in each process and in each worker thread: clients and locks cannot be sent to
- * another one. To hand a lock over, send `lock.token` and call `lock.leave()`. The receiver calls `adopt()`.
+ * With `cluster` or `worker_threads`, create a client in each process and each worker thread,
+ * because clients and locks cannot be sent between them. To hand over a lock, send `lock.token` and
+ * call `lock.leave()`. The receiver then calls `adopt()`.
  */
 export class Redlock {
   /**
-   * @param servers URLs, as a list of strings or URL objects, or as a text with commas. Default: those in the environment variable
-   * REDLOCK_NODES, or in the settings file of the machine. '|' stands between an old list and a new one: see `setNodes()`.
+   * Creates a client, which connects in the background.
+   * @param servers One or more URLs, such as 'rediss://:PASSWORD@HOST:6379'. Pass a comma-separated
+   * string, a URL object, or an array of strings or URL objects. Default: the servers in the
+   * REDLOCK_NODES environment variable, or else those in the settings file. '|' separates an old
+   * and a new list (see `setNodes()`).
    */
   constructor(servers?: Servers, options?: ClientOptions);
+  /** Creates a client for the servers in REDLOCK_NODES, or else those in the settings file. */
   constructor(options: ClientOptions);
-  /** Wait for the lock, and hold it until it is released or its lease ends. Of several names, all or none are locked. */
+  /**
+   * Waits for the lock, and holds it until it is released or its lease expires. The lease is not
+   * renewed unless `renew` is set.
+   * @param names A name, or an array of up to 16 names, which are locked either all together or not
+   * at all.
+   */
   acquire(names: Names, options?: LockOptions): Promise<Lock>;
   /**
-   * Hold the lock while `work` runs, and release it. The lease is renewed meanwhile; if that fails, `signal` fires.
+   * Acquires the lock, calls `work`, and releases the lock. The lease is renewed while `work` runs,
+   * and `signal` fires if renewal fails.
    *
-   * If `signal` has fired before `work` ended, or before it released or left the lock itself, this rejects with the signal's reason, even
-   * if `work` returns normally. It also rejects if the release finds the lock lost. An error of `work` is then the `cause` of that
-   * `RedlockError`; otherwise this rejects with the error of `work` itself.
+   * If `signal` fires before `work` has finished (or has released or left the lock itself), the
+   * call rejects with the signal's reason, even if `work` returns normally. It also rejects if the
+   * release finds that the lock was lost. In both cases, an error thrown by `work` becomes the
+   * `cause` of the `RedlockError`. Otherwise, the call settles with the result or error of `work`.
+   * @param names A name, or an array of up to 16 names, which are locked either all together or not
+   * at all.
    */
   using<T>(names: Names, work: Work<T>): Promise<T>;
+  /** Like `using(names, work)`, but with options, such as a limit for the wait. */
   using<T>(names: Names, options: UsingOptions | undefined, work: Work<T>): Promise<T>;
   /**
-   * Continue a lease that another process has left, or still holds. `token` is the `lock.token` of that process. Unless this
-   * resolves, the lock is never released: the other process may still rely on it.
+   * Takes over the lease of another process, which has either called `leave()` or still holds the
+   * lock. Set `token` to that process's `lock.token`. If the call rejects, it has released nothing,
+   * because the other process may still rely on the lock.
    */
   adopt(names: Names, options: LockOptions & { token: string | Uint8Array }): Promise<Lock>;
-  /** Whether any client has the lock now, and for how long. Undefined: the lock is free. */
+  /**
+   * Reports whether any client currently holds the lock, and for how long. Resolves to undefined if
+   * the lock is free.
+   */
   peek(name: string | Uint8Array): Promise<Holder | undefined>;
   /**
-   * Move to other servers while the program runs. Locks that are held stay held. Call this when the list of servers has changed, for
-   * example at SIGHUP. Resolves when a majority of the new servers can vote and the client uses them. Until then, the client keeps its
-   * present servers. An error has `lists`: how many servers of each list are needed, and how many have agreed.
+   * Switches the client to other servers without giving up the locks that it holds. Call it when
+   * the list of servers has changed, for example on SIGHUP. It resolves once a majority of the new
+   * servers can vote and the client is using them. Until then, the client keeps its current
+   * servers. If it rejects, the error's `lists` show how many servers of each list are needed and
+   * how many agreed.
    *
-   * A list that shares no majority with the present one is refused. So first give **all** clients both lists, as in
-   * 'redis://old1,redis://old2,redis://old3 | redis://new1,redis://new2,redis://new3', and only then the new list alone.
-   * @param servers as for a new client. Without them, the settings of the machine are read again.
+   * A new list is rejected unless its majorities overlap with those of the current list. To make a
+   * larger change, first give **all** clients both lists, as in
+   * 'redis://old1,redis://old2,redis://old3 | redis://new1,redis://new2,redis://new3', and only
+   * then give any client the new list alone.
+   * @param servers The same as for the constructor. If omitted, the settings are read again.
    */
   setNodes(servers?: Servers, options?: ChangeOptions): Promise<void>;
   setNodes(options: ChangeOptions): Promise<void>;
-  /** Numbers for Prometheus. */
+  /**
+   * Returns the client's metrics in the Prometheus text format.
+   * @param label If given, each metric has the label client="LABEL".
+   */
   metrics(label?: string): Promise<string>;
   /**
-   * Let the program finish the work for which it holds locks, before `close()`. From now on, `acquire()` rejects with `ECLOSED`, also
-   * calls that wait already. Resolves when no lock is held any more. If time is short, call `close()` sooner: it releases the locks that
-   * are still held, and `drain()` rejects.
+   * Lets the program finish the work for which it holds locks, before it calls `close()`. Once
+   * `drain()` has been called, `acquire()` and `using()` reject with `ECLOSED`, including calls
+   * that are already waiting. It resolves when the client holds no more locks. If you run out of
+   * time, call `close()` early, which releases the remaining locks and makes `drain()` reject.
    * @example
-   * process.once('SIGTERM', async () => { // Close your HTTP server here, too.
+   * process.once('SIGTERM', async () => { // Also close your HTTP server here.
    *   await redlock.drain();
    *   await redlock.close();
    * });
    */
   drain(): Promise<void>;
   /**
-   * Release all locks, and end the connections. A program that ends does this by itself, unless a signal without a handler ends it, or
-   * the client is in a worker thread that is terminated. Over TLS, await this before `process.exit()`.
+   * Releases all locks that the client still holds, and closes the connections. To keep a lock held
+   * until its lease expires, call `lock.leave()` first.
+   *
+   * The same happens automatically when the process exits, unless it is killed by an unhandled
+   * signal or the client is in a worker thread that is terminated. With TLS, await `close()` before
+   * you call `process.exit()`.
    */
   close(): Promise<void>;
   [Symbol.asyncDispose](): Promise<void>;

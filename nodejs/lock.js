@@ -7,10 +7,10 @@ const { RedlockError, errorOf, shown } = require('./errors.js');
 const { allowListeners } = require('./signals.js');
 const { checkStack } = require('./stack.js');
 
-const OVER = 'the lease has ended: another client may have the lock';
-const ENDINGS = { ELOST: 'the lock was deleted on the servers: another client may have it', ECLOSED: 'the client is closed' };
-const NOT_HELD = 'it is not held: it was released, or its lease has ended';
-const RELEASED = 'the lock was released meanwhile';
+const OVER = 'the lease has expired: another client may hold the lock';
+const ENDINGS = { ELOST: 'the lock was deleted on the servers: another client may hold it', ECLOSED: 'the client is closed' };
+const NOT_HELD = 'not held: the lock was released, or its lease has expired';
+const RELEASED = 'the lock was released during this call';
 const EVENT_OF = { extend: 'extended', release: 'released', leave: 'left' };
 
 const dispose = Symbol.asyncDispose ?? Symbol('dispose');
@@ -254,7 +254,7 @@ class Lock {
 
   async extend(ttl) {
     // Programs for node-redlock pass one, and would count on a lease of that length.
-    if (ttl !== undefined) throw new RedlockError('EINVAL', 'extend() has no argument: it renews for the option ttl of the lock', this.name);
+    if (ttl !== undefined) throw new RedlockError('EINVAL', 'extend() takes no argument: it always renews for the lock\'s ttl', this.name);
     await traced(() => this.#holding.act('extend'));
   }
 

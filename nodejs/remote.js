@@ -45,7 +45,7 @@ function wordsOf(options) {
 function checkTls(options = {}) {
   for (const [name, value] of Object.entries(options)) {
     if (typeof value === 'function' || (value && ['secureContext', 'signal'].includes(name))) {
-      throw { code: 'EINVAL', text: `option tls.${name}: it cannot be sent to a worker thread: remove it, or the option worker`, servers: [] };
+      throw { code: 'EINVAL', text: `option tls.${name}: cannot be sent to a worker thread: remove either this option or worker`, servers: [] };
     }
   }
 }
@@ -93,7 +93,7 @@ class Client {
   /** The worker thread is gone. That is a fault unless it has reported the end of the client. */
   #break(why) {
     this.#receive();
-    this.#take(['event', undefined, 'broken', { code: 'EFAULT', text: `the worker thread has ended: ${why}`, servers: [] }]);
+    this.#take(['event', undefined, 'broken', { code: 'EFAULT', text: `the worker thread has stopped: ${why}`, servers: [] }]);
     this.#pass();
   }
 

@@ -63,7 +63,7 @@ class Sockets {
 
   /** For a log-in, which has to go on at once. */
   secretOf(server) {
-    const secret = this.#secrets.get(server) ?? { why: 'not there yet' };
+    const secret = this.#secrets.get(server) ?? { why: 'not available yet' };
     if (!secret.isNew) this.#fetch(server); // It is there when the library tries again.
     secret.isNew = false; // Two connections may begin at the same time, and log in with it.
     return secret;

@@ -18,9 +18,9 @@ const CHUNK = 65536;
 const PIPE_MS = 5000, PIPE_PAUSE_MS = 5; // How long the writer of a pipe may take.
 // By what OpenSSL calls them.
 const FAULTS = [
-  [/certificate.required|handshake.failure/i, 'the server asks for a certificate of the client: see tlsCertFile'],
+  [/certificate.required|handshake.failure/i, 'the server requires a client certificate: see tlsCertFile'],
   [/wrong.version.number|packet.length|record/i, 'no TLS on that port'],
-  [/unknown.ca|bad.certificate|alert.certificate/i, 'the server does not accept the certificate of the client: see tlsCertFile'],
+  [/unknown.ca|bad.certificate|alert.certificate/i, 'the server does not accept the client certificate: see tlsCertFile'],
 ];
 
 const isKey = (text, passphrase) => {
@@ -28,7 +28,7 @@ const isKey = (text, passphrase) => {
     createPrivateKey({ key: text, passphrase });
     return undefined;
   } catch (error) {
-    return error.code === 'ERR_MISSING_PASSPHRASE' ? 'it is encrypted, and the passphrase is missing' : 'no PEM private key in it';
+    return error.code === 'ERR_MISSING_PASSPHRASE' ? 'the key is encrypted, but no passphrase was given' : 'no PEM private key found';
   }
 };
 
@@ -36,7 +36,7 @@ const isCertificate = (text) => {
   try {
     return new X509Certificate(text) && undefined;
   } catch {
-    return 'no PEM certificate in it';
+    return 'no PEM certificate found';
   }
 };
 
@@ -47,7 +47,7 @@ function readSome(fd, buffer, end) {
       return fs.readSync(fd, buffer);
     } catch (error) {
       if (error.code !== 'EAGAIN') throw error;
-      if (now() > end) throw new Error(`its writer has not finished within ${PIPE_MS / 1000} s`);
+      if (now() > end) throw new Error(`the writer of the pipe did not finish within ${PIPE_MS / 1000} s`);
       Atomics.wait(new Int32Array(new SharedArrayBuffer(4)), 0, 0, PIPE_PAUSE_MS);
     }
   }
@@ -95,8 +95,8 @@ class Tls {
     const ignored = OF_SOCKETS.filter((name) => name in this.#given)
       .map((name) => `option tls.${name} is ignored, because the client opens its own sockets`);
     for (const [name, file] of Object.entries(this.#files)) {
-      if (this.#given.secureContext) ignored.push(`${OPTIONS[name]} ${shownPath(file)} is ignored in favour of option tls.secureContext`);
-      else if (name in this.#given) ignored.push(`option tls.${name} is ignored in favour of ${OPTIONS[name]} ${shownPath(file)}`);
+      if (this.#given.secureContext) ignored.push(`${OPTIONS[name]} ${shownPath(file)} is ignored in favor of option tls.secureContext`);
+      else if (name in this.#given) ignored.push(`option tls.${name} is ignored in favor of ${OPTIONS[name]} ${shownPath(file)}`);
     }
     return ignored.join('; ') || undefined;
   }
@@ -114,7 +114,7 @@ class Tls {
       }
     }
     if (this.#files.key && options.cert && !new X509Certificate(options.cert).checkPrivateKey(createPrivateKey(options))) {
-      throw new Error(`tlsKeyFile: ${shownPath(this.#files.key)}: not the key of the certificate`);
+      throw new Error(`tlsKeyFile: ${shownPath(this.#files.key)}: the key does not match the certificate`);
     }
     try {
       this.#last = { ...options, secureContext: options.secureContext ?? tls.createSecureContext(options) };

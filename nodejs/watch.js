@@ -24,7 +24,7 @@ class Watch {
       this.#warn(isGuard ? 'guard' : 'other', `${why.message}; waiting for ${seconds} s`);
     } else if (seconds >= AFTER_OURS_S && this.isOurs(why.lock)) {
       this.#warn('other',
-        `lock '${shown(why.lock)}': this program holds the lock and has waited for itself for ${seconds} s: release the lock first`);
+        `lock '${shown(why.lock)}': this client has been waiting for ${seconds} s for a lock that it already holds: release the lock first`);
     }
   }
 

@@ -81,7 +81,7 @@ describe('a lock', together, () => {
 
   it('is not extended for another time than its TTL', async (t) => {
     const lock = await clientOf(t, servers).acquire('other time');
-    await assert.rejects(lock.extend(30000), { code: 'EINVAL', lock: 'other time', message: /option ttl/ });
+    await assert.rejects(lock.extend(30000), { code: 'EINVAL', lock: 'other time', message: /lock's ttl/ });
     assert.ok(lock.held);
   });
 

@@ -1,8 +1,8 @@
-// Nightly does a job that only one machine may do at a time, and stops when it loses the lock.
+// Nightly runs a job that only one machine may run at a time, and stops it if the lock is lost.
 //
 //	REDLOCK_NODES=redis://a,redis://b,redis://c go run ./examples/nightly
 //
-// It waits for 5 s at most. Ctrl-C and SIGTERM end the wait, or the job, and release the lock.
+// It waits up to 5 seconds for the lock. Ctrl-C or SIGTERM cancels the wait or the job, and releases the lock.
 package main
 
 import (
@@ -22,7 +22,7 @@ func job(ctx context.Context) error {
 		select {
 		case <-ctx.Done():
 			return ctx.Err()
-		case <-time.After(50 * time.Millisecond): // Stands for work.
+		case <-time.After(50 * time.Millisecond): // Simulates work.
 		}
 		fmt.Println("step", step)
 	}
@@ -37,14 +37,14 @@ func run() error {
 		return err
 	}
 	defer servers.Close()
-	patience, cancel := context.WithTimeout(ctx, 5*time.Second)
+	waitCtx, cancel := context.WithTimeout(ctx, 5*time.Second)
 	defer cancel()
-	lock, err := servers.Lock(patience, "nightly-report", &redlock.Options{Renew: true})
+	lock, err := servers.Lock(waitCtx, "nightly-report", &redlock.Options{Renew: true})
 	if err != nil {
 		return err
 	}
 	if err := job(lock.Context(ctx)); err != nil {
-		return err // Closing releases the lock.
+		return err // The deferred Close releases the lock.
 	}
 	return lock.Unlock()
 }

@@ -1,8 +1,9 @@
-// Once runs a job that every machine starts at about the same time, but that only one of them is to run.
+// Once runs a job that every machine starts at about the same time, but that only one of them should run.
 //
 //	REDLOCK_NODES=redis://a,redis://b,redis://c go run ./examples/once
 //
-// It exits with status 0 if this machine or another one has the job, and with status 1 if the job has failed or may not have run.
+// It exits with status 0 if it ran the job or another machine holds the lock, and with status 1 if the job failed or
+// may not have run anywhere.
 package main
 
 import (
@@ -24,23 +25,23 @@ func job(ctx context.Context) error {
 	select {
 	case <-ctx.Done():
 		return ctx.Err()
-	case <-time.After(200 * time.Millisecond): // Stands for work.
+	case <-time.After(200 * time.Millisecond): // Simulates work.
 		return nil
 	}
 }
 
 func once(ctx context.Context, servers *redlock.Client, ttl time.Duration) error {
-	patience, cancel := context.WithTimeout(ctx, ttl/2) // Less than the protection lasts.
+	waitCtx, cancel := context.WithTimeout(ctx, ttl/2) // Must be shorter than the TTL.
 	defer cancel()
 	options := &redlock.Options{TTL: ttl, Renew: true, UnlessHeld: true}
-	lock, err := servers.Lock(patience, "nightly", options)
+	lock, err := servers.Lock(waitCtx, "nightly", options)
 	if errors.Is(err, redlock.ErrHeld) {
-		return nil // Another machine has the job.
+		return nil // Another machine runs the job.
 	}
 	if err != nil {
 		return err
 	}
-	defer lock.Leave() // Not Unlock: the lock stays, however the job ends.
+	defer lock.Leave() // Unlike Unlock, this keeps the lock until its lease expires.
 	return job(lock.Context(ctx))
 }
 
@@ -56,7 +57,7 @@ func run(ttl time.Duration) error {
 }
 
 func main() {
-	ttl := flag.Duration("ttl", time.Minute, "how long other machines are kept from repeating the job")
+	ttl := flag.Duration("ttl", time.Minute, "how long to keep other machines from repeating the job")
 	flag.Parse()
 	if err := run(*ttl); err != nil {
 		log.Fatal(err)
