@@ -57,7 +57,7 @@ func (files *tlsFiles) read(given *tls.Config) error {
 		}
 		config.RootCAs = x509.NewCertPool()
 		if !config.RootCAs.AppendCertsFromPEM(text) {
-			return fmt.Errorf("TLSCAFile: %s: no PEM certificate found", files.ca)
+			return fmt.Errorf("TLSCAFile: %s: no PEM certificate in it", files.ca)
 		}
 	}
 	if files.cert != "" {
@@ -93,8 +93,8 @@ func (files *tlsFiles) config(given *tls.Config, name string) *tls.Config {
 
 // Parts of what TLS says, and what it means.
 var tlsFaults = []struct{ part, words string }{
-	{"certificate required", "the server requires a client certificate: see Options.TLS"},
-	{"handshake failure", "the server requires a client certificate: see Options.TLS"},
+	{"certificate required", "the server asks for a client certificate: see Options.TLS"},
+	{"handshake failure", "the server asks for a client certificate: see Options.TLS"},
 	{"bad certificate", "the server does not accept the client certificate: see Options.TLS"},
 	{"unknown certificate authority", "the server does not accept the client certificate: see Options.TLS"},
 	{"does not look like a TLS handshake", "no TLS on that port"},

@@ -132,7 +132,7 @@ func TestAServerMayAskForTheCertificateOfTheClient(t *testing.T) {
 	works(t, secure(t, only, "rediss://localhost",
 		Options{TLS: &tls.Config{Certificates: both.Certificates}, TLSCAFile: fileOf(t, "ca.crt")}))
 	none := secure(t, only, "rediss://localhost", Options{TLS: trusting(t, "ca.crt")})
-	says(t, none, "the server requires a client certificate")
+	says(t, none, "the server asks for a client certificate")
 }
 
 // replace writes a file as careful programs do.

@@ -18,7 +18,7 @@ const CHUNK = 65536;
 const PIPE_MS = 5000, PIPE_PAUSE_MS = 5; // How long the writer of a pipe may take.
 // By what OpenSSL calls them.
 const FAULTS = [
-  [/certificate.required|handshake.failure/i, 'the server requires a client certificate: see tlsCertFile'],
+  [/certificate.required|handshake.failure/i, 'the server asks for a client certificate: see tlsCertFile'],
   [/wrong.version.number|packet.length|record/i, 'no TLS on that port'],
   [/unknown.ca|bad.certificate|alert.certificate/i, 'the server does not accept the client certificate: see tlsCertFile'],
 ];
@@ -28,7 +28,7 @@ const isKey = (text, passphrase) => {
     createPrivateKey({ key: text, passphrase });
     return undefined;
   } catch (error) {
-    return error.code === 'ERR_MISSING_PASSPHRASE' ? 'the key is encrypted, but no passphrase was given' : 'no PEM private key found';
+    return error.code === 'ERR_MISSING_PASSPHRASE' ? 'the key is encrypted, but no passphrase was given' : 'no PEM private key in it';
   }
 };
 
@@ -36,7 +36,7 @@ const isCertificate = (text) => {
   try {
     return new X509Certificate(text) && undefined;
   } catch {
-    return 'no PEM certificate found';
+    return 'no PEM certificate in it';
   }
 };
 
@@ -114,7 +114,7 @@ class Tls {
       }
     }
     if (this.#files.key && options.cert && !new X509Certificate(options.cert).checkPrivateKey(createPrivateKey(options))) {
-      throw new Error(`tlsKeyFile: ${shownPath(this.#files.key)}: the key does not match the certificate`);
+      throw new Error(`tlsKeyFile: ${shownPath(this.#files.key)}: not the key of the certificate`);
     }
     try {
       this.#last = { ...options, secureContext: options.secureContext ?? tls.createSecureContext(options) };
