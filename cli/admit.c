@@ -29,9 +29,9 @@ static const char *say(const struct inspection_node *node)
 		return "votes";
 	}
 	if (node->state == REDLOCK_NODE_CONNECTING) {
-		return "not all nodes of the list have answered, and one may be in use";
+		return "some nodes have not answered, and may already be in use";
 	}
-	return "may have forgotten locks: it votes by itself in time";
+	return "may have forgotten locks: it will vote when its restart guard expires";
 }
 
 static void print_json(const struct inspection *inspection, int code)

@@ -62,7 +62,7 @@ const (
 
 func open(urls []string, options *Options) (*engine, error) {
 	if options.NoRestartGuard && options.Guard != "" && options.Guard != "off" {
-		return nil, &Error{Words: "NoRestartGuard: not with Guard: " + strconv.Quote(options.Guard), cause: ErrInvalid}
+		return nil, &Error{Words: "NoRestartGuard: cannot be combined with Guard: " + strconv.Quote(options.Guard), cause: ErrInvalid}
 	}
 	e := &engine{
 		wake:       make(chan struct{}, 1),

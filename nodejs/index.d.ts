@@ -148,83 +148,94 @@ export interface ClientOptions {
   /** Length of a lease. Default 10000. */
   ttl?: number;
   /**
-   * Longest lease that any client of these servers uses; the same in all clients. Default 60000.
+   * Longest TTL that any client of these servers uses. It must be the same in all clients. Default
+   * 60000.
    */
   maxTtl?: number;
   /**
-   * The restart guard: a server that is new or was restarted may have forgotten a lease. This says
-   * when such a server votes.
+   * The restart guard, which determines when a new or restarted server can vote. Such a server may
+   * have lost locks that are still held.
    *
-   * - 'on', the default: after `maxTtl`. Servers that have already run for that long usually grant
-   *   the first lock at once; a single server on another machine counts from the first client. For
-   *   tests on throw-away servers, give all clients a short `maxTtl`.
-   * - 'off': at once, so that two clients could hold one lock.
-   * - 'durable': at once, unsafe if a server ever returns without its data.
+   * - 'on' (the default): after `maxTtl`. Servers that have already been running for that long
+   *   usually grant the first lock immediately, but for a single remote server the delay starts
+   *   when the first client connects. For tests on disposable servers, give all clients a short
+   *   `maxTtl`.
+   * - 'off': immediately, so two clients could hold the same lock.
+   * - 'durable': immediately, which is unsafe if a server ever restarts without its data.
    */
   guard?: 'on' | 'off' | 'durable';
-  /** Key of a lock on the servers, such as 'lock:%s'; the same in all clients. Default '%s'. */
+  /**
+   * Format of a lock's key on the servers, such as 'lock:%s'. All clients must use the same format.
+   * Default '%s'.
+   */
   keyFormat?: string;
-  /** File with user and password, read at each log-in; or a list with one file for each server. */
+  /**
+   * File with the user name and password, which is read again for each new connection. If the
+   * servers have different credentials, give a list with one file per server.
+   */
   credentialsFile?: string | readonly string[];
   /**
-   * For rediss://: PEM file of the authorities to trust. Default: those of Node.js. This file and
-   * the next two may each have up to 16 MiB, and take precedence over `tls.ca`, `tls.cert` and
-   * `tls.key`. If no server uses them, the client prints a `RedlockWarning`.
+   * PEM file of the certificate authorities to trust for rediss:// URLs. By default, those of
+   * Node.js are trusted. The three TLS files take precedence over `tls.ca`, `tls.cert` and
+   * `tls.key`, and each can be up to 16 MiB. If no server uses them, the client emits a
+   * `RedlockWarning`.
    */
   tlsCaFile?: string;
-  /** For rediss://, PEM file with the certificate of the client. */
+  /** PEM file with the client's certificate, for rediss:// URLs. */
   tlsCertFile?: string;
-  /** PEM file with the key of that certificate. */
+  /** PEM file with the private key of the client's certificate. */
   tlsKeyFile?: string;
   /**
-   * A server that takes longer to answer cannot vote. Default: a twentieth of `ttl`, but 50 to 500.
+   * How long to wait for a server's reply. A later reply does not count as a vote. The default is
+   * `ttl` / 20, but at least 50 and at most 500.
    */
   nodeTimeout?: number;
-  /** Name of the connections in CLIENT LIST. Default 'libredlock'. */
+  /** Prefix of the connection names in CLIENT LIST. Default 'libredlock'. */
   clientName?: string;
   /**
-   * What the program does, as `redlock status` shows it for the holder of a lock. Default: the name
-   * of the program.
+   * Short description of the program, which `redlock status` shows for the holder of a lock. The
+   * default is the program's name.
    */
   purpose?: string;
-  /** Greatest difference between the rates of two clocks, in millionths. Default 10000. */
+  /** Maximum clock drift between any two machines, in parts per million. Default 10000. */
   driftPpm?: number;
-  /** Part of the TTL that has to be left when a lock is acquired, in percent. Default 20. */
+  /** Percentage of the TTL that must remain for an acquire to succeed. Default 20. */
   minValidityPercent?: number;
-  /** Shortest pause between two attempts, where the client cannot queue. Default 5. */
+  /** Minimum delay between attempts when the client polls instead of queueing. Default 5. */
   retryMin?: number;
-  /** Longest pause between two attempts, where the client cannot queue. Default 250. */
+  /** Maximum delay between attempts when the client polls instead of queueing. Default 250. */
   retryMax?: number;
-  /** Shortest pause before the client connects again. Default 50. */
+  /** Minimum delay before reconnecting to a server. Default 50. */
   reconnectMin?: number;
-  /** Longest pause before the client connects again. Default 5000. */
+  /** Maximum delay before reconnecting to a server. Default 5000. */
   reconnectMax?: number;
-  /** Time to connect and log in. Default 2000. */
+  /** Timeout for connecting to a server, including the handshake. Default 2000. */
   connectTimeout?: number;
-  /** Most unanswered requests to one server. Default 65536. */
+  /** Maximum number of unanswered requests per server. Default 65536. */
   maxInFlight?: number;
   /**
-   * How often locks of this client hand a lease over among themselves before other clients get
-   * their turn. Default 16.
+   * Maximum number of times that a lease is handed over between this client's own locks before
+   * other clients get a turn. Default 16.
    */
   handMax?: number;
   /**
-   * The servers are behind a proxy or a failover address. The startup delay then applies even to
-   * servers that have run for long. Default false.
+   * Set this if the servers are behind a proxy or a failover address. The startup delay then
+   * applies even to servers that have been running for a long time. Default false.
    */
   nodeMayChange?: boolean;
   /**
-   * Poll for a lock that is held, and do not queue. Set it if another lock library competes for the
-   * same locks. Default false.
+   * Poll for a held lock instead of joining the queue. Set this if another lock library competes
+   * for the same locks. Default false.
    */
   waitInPauses?: boolean;
-  /** Servers whose failovers would go unnoticed cannot vote. Default false. */
+  /** Ignore the votes of servers whose failovers cannot be detected. Default false. */
   refuseUnseenFailovers?: boolean;
   /**
-   * What to do if other clients use other servers, another `keyFormat` or another `maxTtl`, so that
-   * two clients could hold one lock. 'tell': log a warning, once for each conflict. 'refuse':
-   * `acquire()` rejects with EMISMATCH while the conflict lasts. 'ignore': neither read the
-   * settings of other clients, nor record those of this client. Default 'tell'.
+   * What to do if other clients use different servers, a different `keyFormat` or a different
+   * `maxTtl`, which can give a lock two holders. With 'tell', the client logs one warning for each
+   * mismatch. With 'refuse', `acquire()` rejects with EMISMATCH while the mismatch lasts. With
+   * 'ignore', the client neither checks the settings of other clients nor publishes its own.
+   * Default 'tell'.
    */
   mismatch?: 'tell' | 'refuse' | 'ignore';
   // END generated

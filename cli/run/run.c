@@ -634,12 +634,14 @@ static void describe(const struct run *run, char *text, size_t size)
 		describe_end_of_hold(run, text, size);
 	} else if (run->guardian_died) {
 		snprintf(text, size, GUARDIAN_KILLED ", %s",
-			 run->control.goes_on ? "but a process of the command goes on"
-					      : "command stopped");
+			 run->control.goes_on
+				 ? "but one of the command's processes is still running"
+				 : "command stopped");
 	} else if (run->stopped_for_lease) {
 		snprintf(text, size,
-			 run->control.goes_on ? "lock lost, but a process of the command goes on"
-					      : "lock lost, command stopped");
+			 run->control.goes_on
+				 ? "lock lost, but one of the command's processes is still running"
+				 : "lock lost, command stopped");
 	} else if (run->finished) {
 		snprintf(text, size, run_has_command(run) ? "command ended" : "hold ended");
 	} else if (run->signum != 0) {

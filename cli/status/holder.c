@@ -7,7 +7,7 @@
 
 static void describe_held(struct holder *holder, const char *nodes)
 {
-	char left[48] = "without end";
+	char left[48] = "no expiry";
 	if (holder->remaining_ms >= 0) {
 		snprintf(left, sizeof left, "%.1f s left", (double)holder->remaining_ms / 1000);
 	}

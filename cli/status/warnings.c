@@ -125,7 +125,7 @@ void warnings_measure_clocks(struct clock_rates *clocks, const struct args *args
 	*clocks = (struct clock_rates){0};
 	for (size_t i = 0; i < inspection->node_count; i++) {
 		if (is_suspect(&inspection->nodes[i])) {
-			out_detail(NULL, "%s: its clock is off, and is read twice more",
+			out_detail(NULL, "%s: its clock is off; reading it twice more",
 				   inspection->nodes[i].address);
 			first[i] = read_clock(args, i);
 			any = any || first[i].taken;
@@ -157,9 +157,8 @@ static void look_at_number(struct warnings *warnings, const struct redlock_list 
 		    count == 1 ? "it" : "either");
 	} else if (count % 2 == 0) {
 		add(warnings, "",
-		    "%zu %snodes can do without %zu of them, no more than %zu could: use an odd "
-		    "number",
-		    count, which, spare, count - 1);
+		    "%zu %snodes tolerate only %zu failure%s, just as %zu do: use an odd number",
+		    count, which, spare, spare == 1 ? "" : "s", count - 1);
 	}
 }
 
@@ -232,8 +231,8 @@ static void look_at_clock(struct warnings *warnings, const struct inspection *in
 	    whose,
 	    guarded ? "stop the server, set the clock, then start it; if the clock is set while it "
 		      "runs, the node may vote too early, and two clients may hold one lock"
-		    : "let chrony slew it, with 'maxslewrate 5000'; a step ends leases early, or "
-		      "late");
+		    : "let chrony slew it, with 'maxslewrate 5000'; setting it makes leases expire "
+		      "early or late");
 }
 
 static void look_at_rate(struct warnings *warnings, const struct inspection_node *node,
@@ -263,7 +262,7 @@ static void look_at_guard(struct warnings *warnings, const struct inspection_nod
 	}
 	/* admit has to know the server process. */
 	add(warnings, node->address,
-	    "does not vote until %s (%.1f s): it may have been restarted and have forgotten locks. "
+	    "does not vote until %s (%.1f s): it may have restarted and lost locks. "
 	    "Wait%s",
 	    when, (double)node->guard_ms / 1000,
 	    node->unseen & REDLOCK_UNSEEN_PROCESS

@@ -49,43 +49,48 @@ class BaseClient(Unsent, Generic[Kind]):
         this machine's settings file; see redlock.conf(5). In that case, the file also supplies each
         option that you omit or set to its default. If you pass urls, the file is not read.
     ttl=10: length of a lease
-    max_ttl=60: longest lease that any client of these servers uses; the same in all clients
+    max_ttl=60: longest TTL that any client of these servers uses. It must be the same in all
+        clients.
     restart_guard=True: a server that was just started or emptied does not vote for max_ttl, since
         it may have forgotten a lease: see "The startup delay" in help(redlock). With False, two
         clients could hold one lock. For tests on throw-away servers, prefer a short max_ttl.
     durable=False: the servers lose no data, so they vote at once
-    key_format: key of a lock on the servers, such as "lock:%s"; the same in all clients; default
-        "%s"
-    tls_ca_file: for rediss://, PEM file of the authorities to trust; default: those of OpenSSL
-    tls_cert_file: for rediss://, PEM file with the certificate of the client
-    tls_key_file: PEM file with the key of that certificate
-    credentials_file: file with user and password, read at each log-in; or a list with one file for
-        each server
-    node_timeout: a server that takes longer to answer cannot vote; default: a twentieth of ttl, but
-        0.05 to 0.5
-    client_name: name of the connections in CLIENT LIST; default "libredlock"
-    purpose: what the program does, as `redlock status` shows it for the holder of a lock; default:
-        the name of the program
-    drift_ppm: greatest difference between the rates of two clocks, in millionths; default 10000
-    min_validity_percent: part of the TTL that has to be left when a lock is acquired, in percent;
-        default 20
-    retry_min: shortest pause between two attempts, where the client cannot queue; default 0.005
-    retry_max: longest pause between two attempts, where the client cannot queue; default 0.25
-    reconnect_min: shortest pause before the client connects again; default 0.05
-    reconnect_max: longest pause before the client connects again; default 5
-    connect_timeout: time to connect and log in; default 2
-    max_in_flight: most unanswered requests to one server; default 65536
-    hand_max: how often locks of this client hand a lease over among themselves before other clients
-        get their turn; default 16
-    node_may_change=False: the servers are behind a proxy or a failover address. The startup delay
-        then applies even to servers that have run for long.
-    wait_in_pauses=False: poll for a lock that is held, and do not queue. Set it if another lock
-        library competes for the same locks.
-    refuse_unseen_failovers=False: servers whose failovers would go unnoticed cannot vote
-    mismatch='tell': what to do if other clients use other servers, another key_format or another
-        max_ttl, so that two clients could hold one lock. "tell": log a warning, once for each
-        conflict. "refuse": acquire() raises Mismatch while the conflict lasts. "ignore": neither
-        read the settings of other clients, nor record those of this client.
+    key_format: format of a lock's key on the servers, such as "lock:%s". All clients must use the
+        same format; default "%s"
+    tls_ca_file: PEM file of the certificate authorities to trust for rediss:// URLs. By default,
+        OpenSSL's are trusted.
+    tls_cert_file: PEM file with the client's certificate, for rediss:// URLs
+    tls_key_file: PEM file with the private key of the client's certificate
+    credentials_file: file with the user name and password, which is read again for each new
+        connection. If the servers have different credentials, give a list with one file per server.
+    node_timeout: how long to wait for a server's reply. A later reply does not count as a vote. The
+        default is ttl / 20, but at least 0.05 and at most 0.5.
+    client_name: prefix of the connection names in CLIENT LIST; default "libredlock"
+    purpose: short description of the program, which `redlock status` shows for the holder of a
+        lock. The default is the program's name.
+    drift_ppm: maximum clock drift between any two machines, in parts per million; default 10000
+    min_validity_percent: percentage of the TTL that must remain for an acquire to succeed; default
+        20
+    retry_min: minimum delay between attempts when the client polls instead of queueing; default
+        0.005
+    retry_max: maximum delay between attempts when the client polls instead of queueing; default
+        0.25
+    reconnect_min: minimum delay before reconnecting to a server; default 0.05
+    reconnect_max: maximum delay before reconnecting to a server; default 5
+    connect_timeout: timeout for connecting to a server, including the handshake; default 2
+    max_in_flight: maximum number of unanswered requests per server; default 65536
+    hand_max: maximum number of times that a lease is handed over between this client's own locks
+        before other clients get a turn; default 16
+    node_may_change=False: set this if the servers are behind a proxy or a failover address. The
+        startup delay then applies even to servers that have been running for a long time.
+    wait_in_pauses=False: poll for a held lock instead of joining the queue. Set this if another
+        lock library competes for the same locks.
+    refuse_unseen_failovers=False: ignore the votes of servers whose failovers cannot be detected
+    mismatch='tell': what to do if other clients use different servers, a different key_format or a
+        different max_ttl, which can give a lock two holders. With "tell", the client logs one
+        warning for each mismatch. With "refuse", acquire() raises Mismatch while the mismatch
+        lasts. With "ignore", the client neither checks the settings of other clients nor publishes
+        its own.
     credentials: function that is called with a server's address and returns a (user, password)
         pair; user may be None
     on_quorum: callback for health checks. It receives None when enough servers can vote, including

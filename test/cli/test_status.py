@@ -76,7 +76,7 @@ def test_a_split_is_told_from_a_lock(nodes):
     one, other, third = "owner-1-abcdefgh", "owner-2-abcdefgh", "owner-3-abcdefgh"
     expect("split: neither held nor free", one, one, other, other, third)
     expect("split: free (owner-", None, None, None, other, third)
-    without_end = "on 3 of 5 nodes, without end: other data, not a lock; choose another NAME"
+    without_end = "on 3 of 5 nodes, no expiry: other data, not a lock; choose another NAME"
     expect(without_end, one, one, one, None, None)
 
 

@@ -88,4 +88,4 @@ def test_status_does_not_warn_again_when_it_reads_the_clock_of_one_server(
 
 
 def read_again(result):
-    return result if "is read twice more" in result.err else None
+    return result if "reading it twice more" in result.err else None
