@@ -1,12 +1,14 @@
 #!/usr/bin/env python3
 """Programs that were built on an older library of this soname go on working with this one: nothing of
-test/tree/abi/redlock.abi is gone or changed. What is added is fine: functions, constants, and members at
-the end of structs whose size the library knows or that it makes itself, one by one.
+any release's baseline in test/tree/abi is gone or changed. What is added is fine: functions, constants,
+and members at the end of structs whose size the library knows or that it makes itself, one by one.
 
 usage: check_abi.py SOURCE_ROOT LIBREDLOCK.SO
        check_abi.py --update SOURCE_ROOT CC...
 
-The baseline is made from the public headers alone, so that it holds what users can see and nothing
+--update writes the baseline of the header's version, and leaves the others alone.
+
+A baseline is made from the public headers alone, so that it holds what users can see and nothing
 else: each function is given an empty body, and abidw (libabigail) tells the types.
 """
 
@@ -17,7 +19,7 @@ import subprocess
 import sys
 import tempfile
 
-BASELINE = "test/tree/abi/redlock.abi"
+BASELINES = "test/tree/abi"
 SKIP = 77
 # Structs that carry their size, and those that are only ever lent by a pointer to one of them. Not
 # those in arrays: a longer struct moves the second one.
@@ -39,7 +41,7 @@ GROWTH = re.compile(
     r"  type size changed from (?P<old>\d+) to \d+ \(in bits\)\n"
     r"  \d+ data member insertions?:\n(?P<added>(?:    '.*', at offset \d+ \(in bits\)\n)+)"
 )
-# This member fills what was padding in the baseline. It is harmless because no version of the
+# This member fills what was padding in 0.1.0. It is harmless because no version of the
 # library reads it. An option in its place would not be: older programs may have garbage there.
 RESERVED = "    'uint32_t reserved', at offset 1504 (in bits)\n"
 ONLY_RESERVED = "  type size hasn't changed\n  1 data member insertion:\n" + RESERVED
@@ -77,6 +79,9 @@ def bodies(root):
 
 
 def update(root, compiler):
+    header = (root / "include/redlock/redlock.h").read_text(encoding="utf-8")
+    version = re.search(r'^#define REDLOCK_VERSION "(.*)"$', header, re.MULTILINE)[1]
+    baseline = f"{BASELINES}/{version}.abi"
     with tempfile.TemporaryDirectory(prefix="redlock-abi-") as name:
         work = pathlib.Path(name)
         (work / "public.c").write_text("".join(bodies(root)), encoding="utf-8")
@@ -88,14 +93,15 @@ def update(root, compiler):
         )
         subprocess.run(
             ["abidw", "--no-corpus-path", "--no-comp-dir-path", "--no-show-locs"]
-            + ["--no-elf-needed", "--type-id-style", "hash", "--out-file", root / BASELINE, "public.so"],
+            + ["--no-elf-needed", "--type-id-style", "hash", "--out-file", root / baseline, "public.so"],
             cwd=work, check=True,
         )
-    print(f"{BASELINE} is renewed: look at its changes, and say in CHANGELOG.md what they break")
+    print(f"wrote {baseline}")
 
 
-def check(root, library):
-    command = ["abidiff", "--leaf-changes-only", "--no-show-locs", root / BASELINE, library]
+def check(baseline, library):
+    print(f"compared with {baseline.stem}:")
+    command = ["abidiff", "--leaf-changes-only", "--no-show-locs", baseline, library]
     done = subprocess.run(command, capture_output=True, text=True, check=False)
     print(done.stdout, done.stderr, sep="")
     # The lowest bits are abidiff's own trouble; the others say that there are differences.
@@ -115,7 +121,11 @@ def main():
     if sys.argv[1] == "--update":
         update(pathlib.Path(sys.argv[2]).resolve(), sys.argv[3:] or ["cc"])
     else:
-        check(pathlib.Path(sys.argv[1]).resolve(), sys.argv[2])
+        baselines = sorted(pathlib.Path(sys.argv[1], BASELINES).glob("*.abi"))
+        if not baselines:
+            sys.exit(f"there is no baseline in {BASELINES}")
+        for baseline in baselines:
+            check(baseline, sys.argv[2])
 
 
 main()
