@@ -36,11 +36,15 @@ foreach line : made
   endforeach
 endforeach
 
+man_pages = []
+# The second word of scdoc's first line becomes the left part of the footer.
 foreach page, source : sources
-  custom_target(page,
+  man_pages += custom_target(page,
     input: source,
     output: page,
-    command: [from_headers, 'roff', scdoc, '@INPUT@'],
+    command: ['sh', '-c', 'sed "1s/$/ $1/" "$2" | "$3"', 'sh',
+      '"libredlock @0@"'.format(meson.project_version()), '@INPUT@',
+      from_headers, 'roff', scdoc, '/dev/stdin'],
     capture: true,
     install: true,
     install_dir: get_option('mandir') / 'man' + page.substring(-1))

@@ -5,7 +5,12 @@ test('includes', python, suite: 'tree', args: [files('check_includes.py'), root]
 test('function length', python, suite: 'tree', env: python_env,
   args: [files('check_function_length.py'), root])
 test('patches', find_program('check_mutant_patches.sh'), suite: 'tree', args: root)
-test('versions', python, suite: 'tree', args: [files('check_versions.py'), root])
+test('generated version', python, suite: 'tree',
+  args: [root / 'tools/dev/generate_version.py', '--check'])
+test('versions', python, suite: 'tree',
+  args: [files('check_versions.py'), root, meson.project_build_root()],
+  depends: [redlock_lib.get_shared_lib()] + (have_cli ? [redlock_tool] : []) +
+    (have_man ? man_pages : []))
 test('compose file', python, suite: 'tree', args: [files('check_compose_file.py'), root])
 test('generated options', python, suite: 'tree', workdir: root,
   args: [root / 'tools/dev/generate_options.py', '--check'])
