@@ -34,11 +34,12 @@ if have_cli and pytest.found()
       priority: theme == 'cron' ? 1 : 0, # It mostly waits: see ../live.
       timeout: 60)
   endforeach
-  # It builds the released command first, so it has a suite of its own.
-  test('beside the released command', pytest,
-    args: ['--tb=short', '-p', 'no:cacheprovider', files('test_released.py')],
+  # It builds the previous release first, so it has a suite of its own.
+  test('beside the previous release', find_program('../../tools/test/with_previous_release.sh'),
+    args: [meson.project_build_root(), pytest.full_path(), '--tb=short', '-rfEs',
+      '-p', 'no:cacheprovider', files('test_released.py')],
     env: {'REDLOCK_TOOL': redlock_tool.full_path(), 'PYTHONPATH': root / 'test/support'},
-    depends: redlock_tool,
+    depends: [redlock_tool] + nodejs_package,
     suite: 'released',
     timeout: 60)
 elif have_cli

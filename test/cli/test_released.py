@@ -1,20 +1,26 @@
-"""Today's `redlock` command beside the released one, which has no early votes, on servers that have
-run for longer than the longest TTL. The released one is built from the repository's history."""
+"""The previous release beside the current code, on the same servers.
+
+Its sample programs run unchanged on the current library and packages, and exclude and are excluded
+by the other version. Its `redlock` command, which has no early votes, runs beside the current one
+on servers that have run for longer than the longest TTL. tools/test/with_previous_release.sh builds
+that release, and starts these tests.
+"""
 
 import itertools
+import json
 import os
 import pathlib
+import shutil
 import subprocess
 import time
 from collections.abc import Iterator
+from typing import NamedTuple
 
 import pytest
 
 from processes import Program, read, until
 from servers import Server, running
 
-RELEASE = "7a3223f"
-ROOT = pathlib.Path(__file__).resolve().parents[2]
 MAX_TTL_S = 4
 # Logs when it begins and ends, with its fencing token.
 JOB = 'note() { echo "$1 $REDLOCK_FENCE $(date +%s%6N)" >>log; }; note in; sleep "$0"; note out'
@@ -22,22 +28,240 @@ Command = list[str]
 prefixes = (f"{number}:" for number in itertools.count())
 
 
-@pytest.fixture(scope="module")
+class Version(NamedTuple):
+    tree: pathlib.Path
+    build: pathlib.Path
+
+    @property
+    def with_library(self) -> Command:
+        """Runs a program on this library. Meson has put the current one on the path."""
+        lib = self.build / "lib"
+        return ["env", f"LD_LIBRARY_PATH={lib}", f"REDLOCK_LIBRARY={lib}/libredlock.so.0"]
+
+    @property
+    def command(self) -> Command:
+        return [*self.with_library, str(self.build / "cli/redlock")]
+
+
+ROOM = pathlib.Path(os.environ["REDLOCK_RELEASED"])
+PREVIOUS = Version(ROOM / "tree", ROOM / "build")
+CURRENT = Version(
+    pathlib.Path(__file__).resolve().parents[2],
+    pathlib.Path(os.environ["REDLOCK_BUILT"]).parents[1],
+)
+
+
+# ---- The sample programs -------------------------------------------------------------------------
+
+
+class Setup(NamedTuple):
+    """How a sample of the previous release is built and run."""
+
+    interface: Version  # Whose headers or package it uses.
+    library: Version
+
+    @property
+    def rival(self) -> Command:
+        """The command of the other version."""
+        return (PREVIOUS if self.library == CURRENT else CURRENT).command
+
+
+REBUILT = Setup(CURRENT, CURRENT)
+SETUPS = {
+    "rebuilt": REBUILT,
+    "library-upgraded": Setup(PREVIOUS, CURRENT),
+    "not-upgraded": Setup(PREVIOUS, PREVIOUS),
+}
+in_each_setup = pytest.mark.parametrize("setup", SETUPS.values(), ids=SETUPS.keys())
+
+
+def needs(program: str) -> None:
+    if not shutil.which(program):
+        pytest.skip(f"{program} is not installed")
+
+
+def compile_sample(source: pathlib.Path, interface: Version) -> Command:
+    compiler = ["c++", "-std=c++11"] if source.suffix == ".cpp" else ["cc"]
+    needs(compiler[0])
+    flags = subprocess.check_output(
+        ["pkg-config", "--cflags", "--libs", "redlock", "libuv", "hiredis"],
+        env={**os.environ, "PKG_CONFIG_PATH": str(interface.build / "meson-uninstalled")},
+        text=True,
+    )
+    subprocess.run([*compiler, source, "-o", "sample", *flags.split(), "-pthread"], check=True)
+    return ["stdbuf", "-oL", "./sample"]
+
+
+def install_node_sample(source: pathlib.Path, interface: Version) -> Command:
+    package = interface.build / "nodejs"
+    if not (package / "package.json").exists():
+        pytest.skip("the package for Node.js is not built")
+    shutil.copy(source, ".")
+    os.mkdir("node_modules")
+    os.symlink(package, "node_modules/libredlock")
+    return ["node", source.name]
+
+
+def compile_go_sample(source: pathlib.Path, interface: Version) -> Command:
+    needs("go")
+    shutil.copy(source, ".")
+    module = "module sample\ngo 1.19\nrequire redlock v0.0.0\n"
+    module += f'replace redlock => "{interface.tree}/go"\n'
+    pathlib.Path("go.mod").write_text(module, encoding="utf-8")
+    offline = ["env", "CGO_ENABLED=0", "GOTOOLCHAIN=local", "GOPROXY=off"]
+    subprocess.run([*offline, "go", "build", "-buildvcs=false", "-o", "sample"], check=True)
+    return ["./sample"]
+
+
+def prepare(name: str, setup: Setup) -> Command:
+    """Build a sample of the previous release in the current directory, and return its command."""
+    source = PREVIOUS.tree / name
+    if source.suffix == ".py":
+        words = [f"PYTHONPATH={setup.interface.tree}/python", "python3", "-B", str(source)]
+    else:
+        builders = {".mjs": install_node_sample, ".go": compile_go_sample}
+        words = builders.get(source.suffix, compile_sample)(source, setup.interface)
+    return [*setup.library.with_library, *words]
+
+
+@pytest.fixture
+def urls(nodes: list[Server]) -> list[str]:
+    """They are in REDLOCK_NODES too."""
+    return [server.url for server in nodes]
+
+
+def hold(command: Command, name: str) -> Program:
+    holder = Program(*command, "run", "-w", "30s", name, "sh", "-c", "echo held; exec sleep 600")
+    until(lambda: holder.out)
+    return holder
+
+
+def wait_for_queue(sample: Program, name: str) -> None:
+    def is_queued() -> bool:
+        assert sample.code is None, "the sample did not wait for the lock"
+        status = Program(*CURRENT.command, "status", "--json", name).wait().out
+        return bool(json.loads(status)["in_line"] > 0)
+
+    until(is_queued)
+
+
+class Sample(NamedTuple):
+    name: str
+    lock: str
+    takes_urls: bool
+    # What it prints when it has first got the lock, and what it prints last under the lock.
+    first: str
+    last: str
+
+
+ON_THE_LIBRARY = [
+    Sample("examples/embedding.c", "nightly-report", True, "acquired", "work done"),
+    Sample("examples/epoll.c", "nightly-report", True, "acquired", "step 5"),
+    Sample("examples/many.c", "account:0", True, "account:0: ok", "account:0: ok"),
+    Sample("examples/threads.c", "reports", True, ": done", ": done"),
+    Sample("examples/nightly.cpp", "nightly-report", False, "step 1", "step 5"),
+    Sample("examples/python/nightly.py", "nightly-report", False, "step 1", "step 5"),
+]
+# These packages contain the library, so they have only one setup.
+SELF_CONTAINED = [
+    Sample("examples/nodejs/report.mjs", "report", False, "page 1", "page 15"),
+    Sample("go/examples/nightly/main.go", "nightly-report", False, "step 1", "step 5"),
+]
+
+
+def take_turns(sample: Sample, setup: Setup, urls: list[str]) -> None:
+    """The sample waits for the other version's command, and then that command waits for it."""
+    command = prepare(sample.name, setup)
+    holder = hold(setup.rival, sample.lock)
+    program = Program(*command, *(urls if sample.takes_urls else []))
+    wait_for_queue(program, sample.lock)
+    assert sample.first not in program.out
+    if sample in ON_THE_LIBRARY:
+        mapped = read(f"/proc/{program.pid}/maps")
+        assert f"{setup.library.build}/lib/libredlock.so" in mapped
+    holder.end()
+
+    until(lambda: sample.first in program.out or program.code is not None)
+    output = f"/proc/{os.getpid()}/fd/{program.files[1].fileno()}"
+    follower = Program(*setup.rival, "run", "-w", "30s", sample.lock, "cat", output).wait()
+    assert sample.last in follower.out
+    assert program.wait().code == 0
+
+
+@in_each_setup
+@pytest.mark.parametrize("sample", ON_THE_LIBRARY, ids=lambda sample: sample.name)
+def test_a_sample_takes_turns_with_the_other_version(
+    sample: Sample, setup: Setup, urls: list[str]
+) -> None:
+    take_turns(sample, setup, urls)
+
+
+@pytest.mark.parametrize("sample", SELF_CONTAINED, ids=lambda sample: sample.name)
+def test_a_sample_on_the_current_package_takes_turns_with_the_released_command(
+    sample: Sample, urls: list[str]
+) -> None:
+    take_turns(sample, REBUILT, urls)
+
+
+@in_each_setup
+def test_the_service_waits_for_the_other_version_and_finishes_its_job(
+    setup: Setup, urls: list[str]
+) -> None:
+    command = prepare("examples/service.c", setup)
+    holder = hold(setup.rival, "job:1")
+    service = Program(*command)
+    wait_for_queue(service, "job:1")
+    assert "begun" not in service.out
+    holder.end()
+    until(lambda: "job:1: begun" in service.out)
+    assert service.end().code == 0
+    assert "job:1: done" in service.out
+
+
+@in_each_setup
+def test_the_python_worker_skips_the_account_of_the_other_version(
+    setup: Setup, urls: list[str]
+) -> None:
+    hold(setup.rival, "account:b")
+    worker = Program(*prepare("examples/python/accounts.py", setup), "a", "b", "c").wait()
+    assert (worker.code, worker.out.split()) == (1, ["a", "c"])
+    assert "with others: b" in worker.err
+
+
+def test_sellers_on_both_libraries_sell_each_item_once(
+    nodes: list[Server], urls: list[str]
+) -> None:
+    shop = [prepare("examples/oversell.c", SETUPS["not-upgraded"])[-1], nodes[0].address]
+    assert Program(*CURRENT.with_library, *shop, "fill", "200").wait().code == 0
+    versions = [PREVIOUS, CURRENT] * 2
+    sellers = [Program(*version.with_library, *shop, "sell", *urls) for version in versions]
+    assert [seller.wait().code for seller in sellers] == [0] * 4
+    count = Program(*CURRENT.with_library, *shop, "count").wait()
+    assert count.out == "200 sales, 200 items sold, 0 left\n"
+
+
+@pytest.mark.parametrize("one, other", [(PREVIOUS, CURRENT), (CURRENT, PREVIOUS)])
+def test_the_handover_script_passes_a_lease_between_the_versions(
+    one: Version, other: Version, urls: list[str]
+) -> None:
+    def step(version: Version, verb: str) -> int | None:
+        script = PREVIOUS.tree / "examples/handover.sh"
+        words = [f"REDLOCK={version.command[-1]}", str(script), verb, "deploy"]
+        return Program(*version.with_library, *words).wait().code
+
+    def try_lock(version: Version) -> int | None:
+        return Program(*version.command, "run", "-n", "deploy", "true").wait().code
+
+    assert [step(one, "begin"), try_lock(other), step(other, "check")] == [0, 75, 0]
+    assert [try_lock(one), step(other, "end"), try_lock(one)] == [75, 0, 0]
+
+
+# ---- The command, and early votes ----------------------------------------------------------------
+
+
+@pytest.fixture
 def released() -> Command:
-    """It stays in the build directory for the next run."""
-    room = pathlib.Path(os.environ["REDLOCK_BUILT"]).parents[1] / f"released-{RELEASE}"
-    tree, build = room / "tree", room / "build"
-    if not (build / "build.ninja").exists():
-        archive = subprocess.run(["git", "-C", ROOT, "archive", RELEASE], capture_output=True)
-        if archive.returncode != 0:
-            pytest.skip(f"this checkout does not have commit {RELEASE}")
-        tree.mkdir(parents=True, exist_ok=True)
-        subprocess.run(["tar", "-x", "-C", tree], input=archive.stdout, check=True)
-        options = [f"-D{part}=disabled" for part in ("tests", "examples", "bench")]
-        subprocess.run(["meson", "setup", "-Dbuildtype=plain", *options, build, tree], check=True)
-    subprocess.run(["ninja", "-C", build, "cli/redlock"], check=True)
-    # Meson puts today's library on this path, where the released command would find it first.
-    return ["env", f"LD_LIBRARY_PATH={build / 'lib'}", str(build / "cli/redlock")]
+    return PREVIOUS.command
 
 
 @pytest.fixture(scope="module")
@@ -71,7 +295,7 @@ class Keys:
 
 @pytest.fixture
 def today() -> Command:
-    return [os.environ["REDLOCK_BUILT"]]
+    return CURRENT.command
 
 
 @pytest.fixture

@@ -31,7 +31,7 @@ examples     ^(examples|test/examples|cli)/|^README|^test/support/harness\.sh  t
 compose      compose|^(\.env|dev|README|test/cluster/|tools/dev/(common|load)|tools/test/(bench|tests))  the README in a checkout of another name: Compose, ./dev and the installed library on one cluster
 bench        ^bench/|^docs/benchmarks|^tools/test/bench  the benchmarks run, also on servers with passwords
 servers      ^lib/(redis/|text/idna)|^tools/test/other_servers  servers of other versions
-released     ^lib/(redis/|text/idna)|^test/cli/test_released  the released redlock command beside this one, on the same servers
+released     ^(include|lib|cli|python|nodejs|go)/|^test/cli/test_released|^tools/test/with_previous  the command and the sample programs of the previous release, beside this one
 schedules    ^lib/core/|^test/sim/[^/]+$          200,000 random schedules in the simulator
 mutants      ^(lib/core|test/sim)/                rules that are broken on purpose, each of which a test must notice
 cleartext    ^lib/(redis/|text/idna)|^test/live/tls/  mutants that send clear text to a rediss:// node
@@ -283,7 +283,7 @@ check_servers()
 
 check_released()
 {
-	if step "the redlock command is built" test_build released; then
+	if step "the redlock command and the package for Node.js are built" test_build released; then
 		meson_tests build testlog --suite released
 	fi
 }

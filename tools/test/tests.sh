@@ -118,7 +118,7 @@ nodejs_prepare()
 test_build()
 {
 	install_missing || return 1
-	if [ $# -gt 0 ] && { wants nodejs "$@" || wants conformance "$@"; }; then
+	if [ $# -gt 0 ] && { wants nodejs "$@" || wants conformance "$@" || wants released "$@"; }; then
 		nodejs_prepare || return 1
 	fi
 	configure_build && ninja_for build "$@"
