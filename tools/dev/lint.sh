@@ -2,13 +2,18 @@
 # tools/dev/lint.sh - the usual linters, over the files that are newer than the linting. Sourced after
 # common.sh and apt.sh.
 
-# The released version. Its files change when their behaviour does, not to please a linter.
+# The last commit before the linting began. Its files change when their behaviour does, not to
+# please a linter.
 lint_since=92ccdcd
 
 # Variables of files that are sourced together look unassigned, or unused, in each of them.
 lint_sourced=SC2034,SC2154
 
-# The files of that version, under their present names. Renames are followed commit by commit, because a
+# A workflow's key "on" is not meant as a truth value.
+lint_yaml='{extends: default, rules: {document-start: disable, line-length: {max: 100},
+  truthy: {check-keys: false}}}'
+
+# The files of that commit, under their present names. Renames are followed commit by commit, because a
 # single diff does not recognise a file that has both moved and changed a lot since then.
 lint_exempt_files()
 {
@@ -78,7 +83,8 @@ lint_obstacle()
 lint()
 {
 	local wanted bad=0
-	mapfile -t wanted < <(missing_programs shellcheck=shellcheck flake8=flake8 mypy=mypy node=nodejs)
+	mapfile -t wanted < <(missing_programs shellcheck=shellcheck flake8=flake8 mypy=mypy node=nodejs \
+		yamllint=yamllint)
 	install_packages "${wanted[@]}"
 	{
 		lint_files '*.sh'
@@ -88,6 +94,10 @@ lint()
 	lint_files '*.py' | lint_with flake8 flake8 --max-line-length 100 || bad=1
 	lint_files '*.py' ':!test/*' ':!*/test_*' ':!*/tests/*' | lint_with mypy mypy --strict --ignore-missing-imports || bad=1
 	lint_files '*.js' '*.mjs' | lint_with "node --check" lint_js || bad=1
+	lint_files '.github/*.yml' | lint_with yamllint yamllint --strict --config-data "$lint_yaml" || bad=1
+	if have actionlint; then # Debian does not have it.
+		lint_files '.github/workflows/*.yml' | lint_with actionlint actionlint || bad=1
+	fi
 	if have go; then
 		lint_go || bad=1
 	fi
