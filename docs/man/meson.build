@@ -42,7 +42,7 @@ foreach page, source : sources
   man_pages += custom_target(page,
     input: source,
     output: page,
-    command: ['sh', '-c', 'sed "1s/$/ $1/" "$2" | "$3"', 'sh',
+    command: ['sh', '-c', 'sed "1s/$/ $1/" "$2" | (shift 2 && "$@")', 'sh',
       '"libredlock @0@"'.format(meson.project_version()), '@INPUT@',
       from_headers, 'roff', scdoc, '/dev/stdin'],
     capture: true,
