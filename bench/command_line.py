@@ -8,15 +8,16 @@ import shutil
 import sys
 from collections.abc import Collection
 
-DESCRIPTION = """Measure how long libredlock takes to acquire a lock, beside a baseline client that
-sends the same commands on bare sockets. By default, the benchmark starts five servers without
-persistence on this machine."""
+DESCRIPTION = """Measure how long libredlock takes to acquire a lock, compared with a baseline
+client that sends the same commands on bare sockets. By default, the benchmark starts five servers
+without persistence on this machine. An option whose description begins with a mode applies to that
+mode."""
 MAY_HOLD_PASSWORD = re.compile(r"://|@")
 
 
 def positive(text: str) -> int:
     if not text.isdecimal() or int(text) == 0:
-        raise argparse.ArgumentTypeError("expected a positive whole number")
+        raise argparse.ArgumentTypeError("expected a positive integer")
     return int(text)
 
 
@@ -60,11 +61,11 @@ def make_parser(modes: Collection[str], tables: Collection[str],
     add = parser.add_argument
     add("mode", nargs="?", choices=[*modes, "report"], default="summary", metavar="MODE",
         help=f"one of {', '.join(modes)}, report; ./dev help bench describes them")  # fmt: skip
-    add("tables", nargs="*", metavar="TABLE", help=f"for report: any of {', '.join(tables)}")
+    add("tables", nargs="*", metavar="TABLE", help=f"report: any of {', '.join(tables)}")
 
     add = parser.add_argument_group("servers").add_argument
-    add("--cluster", action="store_true", help="measure the cluster of docker-compose.yml")
-    add("--nodes", metavar="LIST", help="measure your own servers: URLs as in REDLOCK_NODES")
+    add("--cluster", action="store_true", help="measure the cluster in docker-compose.yml")
+    add("--nodes", metavar="LIST", help="measure your own servers (URLs as in REDLOCK_NODES)")
 
     add = parser.add_argument_group("output").add_argument
     add("--json", action="store_true", help="print the results as JSON instead of tables")
@@ -72,17 +73,18 @@ def make_parser(modes: Collection[str], tables: Collection[str],
         help="summary, load: write a chart of the latency distribution")  # fmt: skip
 
     add = parser.add_argument_group("measurement").add_argument
-    add("--quick", action="store_true", help="one short round, to check that everything runs")
-    add("--rounds", type=positive, metavar="N", help="number of turns for each client")
-    add("--seconds", type=seconds, metavar="S", help="length of one turn")
+    add("--quick", action="store_true", help="run one short round, to check that it works")
+    add("--rounds", type=positive, metavar="N", help="number of rounds to measure")
+    add("--seconds", type=seconds, metavar="S", help="length of each client's turn in a round")
     add("--in-flight", type=numbers, metavar="LIST",
-        help="concurrent acquires, such as 1,64; growth: other locks of the client")  # fmt: skip
+        help="numbers of concurrent acquires, such as 1,64; in growth, numbers of other locks "
+        "in the client")  # fmt: skip
     add("--condition", type=lambda text: text.split(","), metavar="LIST",
-        help=f"load, steps: any of {','.join(conditions)}")  # fmt: skip
-    add("--cycles", type=positive, metavar="N", help="growth: cycles in one turn")
+        help=f"load, steps: server conditions, any of {','.join(conditions)}")  # fmt: skip
+    add("--cycles", type=positive, metavar="N", help="growth: number of cycles per turn")
     add("--processes", type=numbers, metavar="LIST", help="contend: numbers of processes")
     add("--waiters", type=numbers, metavar="LIST", help="contend, python: numbers of waiters")
-    add("--waiting", action="store_true", help="python: many tasks that wait for one lock")
+    add("--waiting", action="store_true", help="python: measure many tasks waiting for one lock")
     return parser
 
 
@@ -113,7 +115,7 @@ def parse(modes: Collection[str], tables: Collection[str],
     asked = parser.parse_intermixed_args(words)
     asked.nodes = nodes
     if asked.tables and (asked.mode != "report" or not set(asked.tables) <= set(tables)):
-        parser.error(f"only report takes the names of tables: {', '.join(tables)}")
+        parser.error(f"only the report mode accepts table names: {', '.join(tables)}")
     if not set(asked.condition or []) <= set(conditions):
         parser.error(f"the conditions are {', '.join(conditions)}")
     if asked.cluster and nodes is not None:

@@ -4,39 +4,39 @@
 list_verbs()
 {
 	cat <<'LIST'
-usage: ./dev VERB [ARG...]          ./dev help VERB tells more
+usage: ./dev VERB [ARG...]          Run ./dev help VERB for details.
 
 Try
   build      build the library, the redlock command and the manual pages into build/
-  demo       sell a limited stock without the lock and with it, while servers die
-  cluster    five Redis masters in containers: up, down, status, logs
-  show       see what the restart guard prevents
+  demo       sell a limited stock with and without the lock, while servers fail
+  cluster    manage five Redis masters in containers: up, down, status, logs
+  show       demonstrate what the restart guard prevents
 
 Test
-  test       the tests that a change to the product can break
-  nightly    everything: other servers and libraries, sanitizers, fuzzing, chaos, packages
-  sim        random schedules of faults in the simulator
-  mutants    break one rule of the core after the other: the simulator has to notice
-  fuzz       arbitrary bytes as input
-  soak       processes compete for locks while servers and network fail
-  coverage   how much of the core the tests run
-  model      search the models of the safety rules from end to end
+  test       run the main test suites, or the ones that you name
+  nightly    run every check: other servers and libraries, sanitizers, fuzzing, soak, packages
+  sim        run the simulator on random schedules of operations and failures
+  mutants    break each safety rule in turn, and check that the simulator detects it
+  fuzz       run the fuzzers
+  soak       run competing clients on real servers while injecting failures
+  coverage   measure the test coverage of the core
+  model      run the model checker on the safety rules
 
 Measure
-  bench      how long an acquire takes, on local servers, the cluster or your own servers
+  bench      measure acquire latency on local servers, the cluster or your own servers
 
 Package
-  package    packages for Debian, Python, Node.js and Go, built in a clean system
-  abi        compare what programs rely on with the last release
+  package    build the Debian, Python, Node.js and Go packages in a clean system
+  abi        check that the library's ABI is compatible with its releases
 
 Maintain
-  format     clang-format over all C files
-  lint       shellcheck, flake8, mypy, node and go vet over the new files
-  docs       check the links and examples of the manual, or regenerate the API reference
-  generate   regenerate the files that are derived from the table of options and the headers
+  format     format all C files with clang-format
+  lint       run shellcheck, flake8, mypy, node and go vet on new files
+  docs       check the manual's links and examples, or regenerate the API reference
+  generate   regenerate the files that are derived from the option table and the headers
   clean      remove build/
 
-The verbs install the Debian packages that they need with apt-get, and say so.
+Each verb installs any missing Debian packages with apt-get, and reports when it does so.
 LIST
 }
 
@@ -44,108 +44,128 @@ LIST
 verb_details()
 {
 	case "$1" in
-	build) echo "./dev build   builds what meson install -C build installs; other verbs build what they need" ;;
+	build) echo "./dev build   build everything that meson install -C build installs, but not the tests" ;;
 	demo) echo "./dev demo [--quick]" ;;
 	cluster)
 		cat <<'DETAILS'
-./dev cluster up|down|status|logs [NODE]   five masters on 127.0.0.1:6401 to 6405
-./dev cluster image [TAG]                  make their image from this machine's own redis-server
+./dev cluster up|down|status|logs [NODE]   manage five masters on 127.0.0.1, ports 6401 to 6405
+./dev cluster image [TAG]                  build their image from this machine's redis-server
 DETAILS
 		;;
 	show)
 		cat <<'DETAILS'
-./dev show guard   what the restart guard prevents, and what happens without it
+./dev show guard   demonstrate a server restart with and without the restart guard
 DETAILS
 		;;
 	test)
 		cat <<'DETAILS'
-./dev test                              the suites tree, docs, install, unit, sim, live, tls, hostile, cli
-                                        and cluster
-./dev test all                          ... and fuzz, interop, conformance, python, nodejs, go,
+./dev test                              run the main suites: tree, docs, install, unit, sim, live,
+                                        tls, hostile, cli and cluster
+./dev test all                          also run fuzz, interop, conformance, python, nodejs, go,
                                         examples, bench and soak
-./dev test SUITE...                     only these
-./dev test cluster                      the quorum tests on the compose cluster, printed as they pass
-./dev test --no-cluster [SUITE...]      without containers
-./dev test --hiredis VERSION [SUITE...] unit, hostile, live and tls on another hiredis
-./dev test --root SUITE [SUITE...]      ... in another Debian, with its compiler, libraries and servers:
-                                        trixie, forky, sid
-./dev test --server NAME|all [SUITE...] live, or the suites named, on servers of other versions
+./dev test SUITE...                     run only these suites
+./dev test cluster                      run the quorum tests on the compose cluster, and print each
+                                        check as it passes
+./dev test released                     run the previous release beside the current code
+./dev test --no-cluster [SUITE...]      skip the tests that need containers
+./dev test --hiredis VERSION [SUITE...] run unit, hostile, live and tls with another hiredis version
+./dev test --root RELEASE [SUITE...]    run the same suites in another Debian release (trixie, forky
+                                        or sid), with its compiler, libraries and servers
+./dev test --server NAME|all [SUITE...] run live, or the given suites, on other server versions
 
-The former names still work: guard (tree, docs and install), node (hostile), tool (cli),
-neighbours (interop) and chaos (soak).
+These aliases are also accepted: guard (tree, docs and install), node (hostile), tool (cli),
+neighbours (interop) and chaos (soak). test/README.md describes the suites.
 DETAILS
 		;;
 	nightly)
 		cat <<'DETAILS'
-./dev nightly            ./dev test all, then every check below
-./dev nightly CHECK...   only these checks:
+./dev nightly            run ./dev test all, then every check below
+./dev nightly CHECK...   run only the given checks:
 DETAILS
 		list_checks
 		;;
 	sim)
 		cat <<'DETAILS'
 ./dev sim [--seeds N] [--seed FIRST] [--jobs J] [--trace]
-Without --seed, each run has other schedules. One that fails is made shorter, and printed.
+Without --seed, each run uses different schedules. A failing schedule is shortened and printed.
 DETAILS
 		;;
-	mutants) echo "./dev mutants [NAME...]   all, or only these: their patches are in test/sim/mutants" ;;
-	fuzz) echo "./dev fuzz [SECONDS] [TARGET...]   60 s for each of: $(fuzz_targets | xargs)" ;;
+	mutants) echo "./dev mutants [NAME...]   run all the mutants in test/sim/mutants, or only these" ;;
+	fuzz)
+		echo "./dev fuzz [SECONDS] [TARGET...]   fuzz each target for SECONDS (default: 60)"
+		echo "Targets: $(fuzz_targets | xargs)"
+		;;
 	soak)
 		cat <<'DETAILS'
 ./dev soak DURATION [--ground local|compose] [--scenario sound|minority|majority]
                     [--with go,node,python] [--seed N] [--out DIR]
-                    DURATION is 90s, 5m or 8h; compose: the servers run in containers; with: some of
-                    the clients are programs in these languages
-./dev soak ci       five minutes: faults that are planted, and a majority that forgets, too
+  DURATION          how long to run, such as 90s, 5m or 8h
+  --ground compose  run the servers in containers
+  --scenario        which failures to inject (default: minority); see test/README.md
+  --with            include clients that are written in these languages
+./dev soak ci       run five minutes of short soak tests, including ones with deliberate bugs and
+                    one in which a majority of the servers loses its data
 DETAILS
 		;;
-	coverage) echo "./dev coverage   fails below $coverage_lines % of lines and $coverage_branches % of branches" ;;
+	coverage) echo "./dev coverage   fail below $coverage_lines% of lines or $coverage_branches% of branches" ;;
 	model)
 		cat <<'DETAILS'
-./dev model [--all]            those that take seconds, or all of docs/model/table.txt
-./dev model MODEL SWITCH...    one of them, and how it goes wrong
+./dev model [--all]            check the quick models, or all that docs/model/table.txt lists
+./dev model MODEL SWITCH...    check one model, and show the counterexample if it fails
 DETAILS
 		;;
 	bench)
 		cat <<'DETAILS'
-./dev bench                            how long an acquire takes here, in one table
-./dev bench --cluster                  ... on the compose cluster
-./dev bench --nodes LIST               ... on your own servers: URLs as in REDLOCK_NODES
+./dev bench                            measure acquire latency on five local servers
+./dev bench --cluster                  measure it on the compose cluster
+./dev bench --nodes LIST               measure it on your own servers (URLs as in REDLOCK_NODES)
 ./dev bench --json                     print JSON instead of tables
 ./dev bench --svg FILE                 also write a chart of the latency distribution
-./dev bench load [--condition LIST]    the same in detail; or with nodes that fail, or are far away
-./dev bench tls                        the cost of TLS: the same servers with and without it
-./dev bench steps                      renewing, and handing over
-./dev bench contend                    many locks in several processes that want one resource
+./dev bench --help                     list all options
+
+Other modes, and what they measure:
+./dev bench load [--condition LIST]    latency, throughput, CPU time and memory; with --condition,
+                                       latency when servers fail or are far away
+./dev bench tls                        the same servers with and without TLS
+./dev bench steps                      renewal and handover
+./dev bench contend                    many waiters in several processes competing for one lock
 ./dev bench growth                     many locks in one client
-./dev bench peers [--in-flight LIST]   beside other lock libraries, and in Node.js and Go
-./dev bench python [--waiting]         the Python package beside redis-py; or thousands that wait in it
-./dev bench instructions [--update]    instructions of a cycle, against the committed ones and a build
-                                       without TLS (callgrind)
+./dev bench peers [--in-flight LIST]   the Node.js and Go packages, and other lock libraries
+./dev bench python [--waiting]         the Python package and redis-py; with --waiting, thousands of
+                                       tasks waiting for one lock
+./dev bench instructions [--update]    instructions per cycle (callgrind), compared with
+                                       bench/instructions.json and with a build without TLS
 ./dev bench report [--quick] [TABLE...]
-                                       the tables of docs/benchmarks.md and bench/README.md: 25 minutes
-./dev bench --help                     all options
+                                       the tables in docs/benchmarks.md and bench/README.md, which
+                                       takes about 25 minutes
 DETAILS
 		;;
 	package)
 		cat <<DETAILS
-./dev package [SUITE]   for ${package_suites[*]}; else for this machine's release
-./dev package wheel     Python packages that need nothing installed, into build/
-./dev package node [try]
-                        the package for Node.js, into build/; try: install it in a Debian of its own
-./dev package go [check|try]
-                        the core of the Go package, into go/, after a change in lib/; check: only compare it;
-                        try: a program of the package alone in an empty system
+./dev package [RELEASE]    build the Debian packages for this machine's release, or for one of:
+                           ${package_suites[*]}
+./dev package wheel        build self-contained Python wheels into build/
+./dev package node         build the Node.js package into build/
+./dev package node try     also install and test it in a clean Debian system
+./dev package go           regenerate the core of the Go package in go/, after a change in lib/
+./dev package go check     only check that the core is up to date
+./dev package go try       run a program that uses the Go package in an empty system
 DETAILS
 		;;
-	abi) echo "./dev abi [update]   update: make the baseline anew" ;;
+	abi) echo "./dev abi [update]   check the ABI; with update, regenerate this version's baseline" ;;
 	format) echo "./dev format" ;;
-	lint) echo "./dev lint   checks new files; old ones are left as they are" ;;
-	docs) echo "./dev docs check|api   api: regenerate docs/api.md from the headers" ;;
+	lint) echo "./dev lint   run the linters on new files; older files are exempt" ;;
+	docs)
+		cat <<'DETAILS'
+./dev docs check   check the manual's links and run its examples
+./dev docs api     regenerate docs/api.md from the headers
+DETAILS
+		;;
 	generate)
 		cat <<'DETAILS'
-./dev generate   regenerate the option blocks of the help, redlock.conf(5), the shell completions and
-                 the packages, and docs/api.md; commit what changes
+./dev generate   regenerate docs/api.md, the copies of the version number, and the option lists in
+                 the help, redlock.conf(5), the shell completions and the packages. Commit the
+                 files that change.
 DETAILS
 		;;
 	clean) echo "./dev clean" ;;
