@@ -27,13 +27,13 @@ Measure
 
 Package
   package    build the Debian, Python, Node.js and Go packages in a clean system
-  abi        check that the library's ABI is compatible with its releases
+  abi        check that the library's ABI is compatible with every release
 
 Maintain
   format     format all C files with clang-format
-  lint       run shellcheck, flake8, mypy, node and go vet on new files
+  lint       run shellcheck, flake8, mypy, yamllint, node and go vet on new files
   docs       check the manual's links and examples, or regenerate the API reference
-  generate   regenerate the files that are derived from the option table and the headers
+  generate   regenerate the files that are derived from the version, the options and the headers
   clean      remove build/
 
 Each verb installs any missing Debian packages with apt-get, and reports when it does so.
@@ -66,7 +66,8 @@ DETAILS
 ./dev test SUITE...                     run only these suites
 ./dev test cluster                      run the quorum tests on the compose cluster, and print each
                                         check as it passes
-./dev test released                     run the previous release beside the current code
+./dev test released                     run the previous release's command and samples beside the
+                                        current code
 ./dev test --no-cluster [SUITE...]      skip the tests that need containers
 ./dev test --hiredis VERSION [SUITE...] run unit, hostile, live and tls with another hiredis version
 ./dev test --root RELEASE [SUITE...]    run the same suites in another Debian release (trixie, forky
@@ -152,7 +153,7 @@ DETAILS
 ./dev package go try       run a program that uses the Go package in an empty system
 DETAILS
 		;;
-	abi) echo "./dev abi [update]   check the ABI; with update, regenerate this version's baseline" ;;
+	abi) echo "./dev abi [update]   check the ABI; with update, write the current version's baseline" ;;
 	format) echo "./dev format" ;;
 	lint) echo "./dev lint   run the linters on new files; older files are exempt" ;;
 	docs)
@@ -163,9 +164,9 @@ DETAILS
 		;;
 	generate)
 		cat <<'DETAILS'
-./dev generate   regenerate docs/api.md, the copies of the version number, and the option lists in
-                 the help, redlock.conf(5), the shell completions and the packages. Commit the
-                 files that change.
+./dev generate   regenerate docs/api.md, the numeric version macros, debian/changelog, and the
+                 option lists in the help, redlock.conf(5), the shell completions and the packages.
+                 Commit the files that change.
 DETAILS
 		;;
 	clean) echo "./dev clean" ;;
