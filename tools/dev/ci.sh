@@ -18,35 +18,35 @@ failures=$checks_home/failures.log
 # for it in CI, as an extended regular expression over paths, or - for nightly alone; what it does.
 checks_table='
 clang        ^(include|lib|cli|test)/|meson       clang, without assertions and without TLS, warnings as errors; unit and sim
-release      ^(include|lib|cli)/|meson            gcc, optimised, warnings as errors
-sanitizers   ^(include|lib|test)/                 address and undefined-behaviour sanitizers, on all that runs the library
+release      ^(include|lib|cli)/|meson            gcc, optimized, with warnings as errors
+sanitizers   ^(include|lib|test)/                 address and undefined-behavior sanitizers, on every suite that runs the library
 threads      ^(include|lib)/                      thread sanitizer, on the blocking API
 hiredis      ^(lib|test/live/tls)/|^tools/test/other_hiredis  a newer hiredis, 1.2.0
 conformance  ^(python|nodejs|go|include|lib|test/(conformance|support))/  the same scenarios in C, Python, Node.js and Go
 python       ^(python|include|lib)/|^test/support/tls_servers  the Python package, also in gunicorn, Celery and Django
 portable     ^(include|lib|python)/|^test/support/tls_servers  the library and the Python package on the code paths of macOS and FreeBSD, with OpenSSL loaded at run time
-nodejs       ^(nodejs|include|lib)/               the package for Node.js
-golang       ^(go|include|lib)/|^tools/package/(go|wasm)|^test/examples/test_go  the Go package: its core is what lib/ gives; other versions, systems and processors; in an empty system
-examples     ^(examples|test/examples|cli)/|^README|^test/support/harness\.sh  the demo, and the programs to copy
-compose      compose|^(\.env|dev|README|test/cluster/|tools/dev/(common|load)|tools/test/(bench|tests))  the README in a checkout of another name: Compose, ./dev and the installed library on one cluster
-bench        ^bench/|^docs/benchmarks|^tools/test/bench  the benchmarks run, also on servers with passwords
-servers      ^lib/(redis/|text/idna)|^tools/test/other_servers  servers of other versions
+nodejs       ^(nodejs|include|lib)/               the Node.js package
+golang       ^(go|include|lib)/|^tools/package/(go|wasm)|^test/examples/test_go  the Go package: an up-to-date core; other versions and platforms; an empty system
+examples     ^(examples|test/examples|cli)/|^README|^test/support/harness\.sh  the demo and the example programs
+compose      compose|^(\.env|dev|README|test/cluster/|tools/dev/(common|load)|tools/test/(bench|tests))  the README in a renamed checkout, with Compose, ./dev and the installed library
+bench        ^bench/|^docs/benchmarks|^tools/test/bench  that the benchmarks run, including on servers with passwords
+servers      ^lib/(redis/|text/idna)|^tools/test/other_servers  other server versions
 released     ^(include|lib|cli|python|nodejs|go)/|^test/cli/test_released|^tools/test/with_previous  the command and the sample programs of the previous release, beside this one
 schedules    ^lib/core/|^test/sim/[^/]+$          200,000 random schedules in the simulator
-mutants      ^(lib/core|test/sim)/                rules that are broken on purpose, each of which a test must notice
+mutants      ^(lib/core|test/sim)/                mutants of the safety rules, each of which a test must detect
 cleartext    ^lib/(redis/|text/idna)|^test/live/tls/  mutants that send clear text to a rediss:// node
-coverage     ^(lib/core|test/unit)/|^test/sim/[^/]+$  how much of the core the tests run
-fuzz         ^(lib/(redis|config|text)|test/fuzz)/|^tools/test/fuzz  arbitrary bytes as input; replies also with 32 bits
-instructions ^(lib|bench)/                        instructions of a cycle, against the committed ones
+coverage     ^(lib/core|test/unit)/|^test/sim/[^/]+$  test coverage of the core
+fuzz         ^(lib/(redis|config|text)|test/fuzz)/|^tools/test/fuzz  the fuzzers, including 32-bit builds for replies
+instructions ^(lib|bench)/                        instructions per cycle, compared with the committed counts
 models       ^docs/model/                         the models of the safety rules
-packages     ^debian/|^tools/(package/debian|dev/apt)|three.servers  Debian packages, built in a clean system and tried in another one; docs/three-servers.md
-npm          ^(nodejs|lib/wasm|examples/nodejs)/|^tools/(package/(npm|wasm|debian)|dev/apt)  the package for Node.js, the same bytes each time, tried in a Debian with npm
-wheel        ^python/|^test/support/tls_servers|^tools/package/wheel|meson|^lib/redlock.map  Python packages that need nothing installed, tried with each Python of Debian
-commands     -                                    what the library says to servers, broken on purpose
-promises     -                                    bugs of the packages, put back on purpose: the conformance suite must notice
+packages     ^debian/|^tools/(package/debian|dev/apt)|three.servers  Debian packages, built in a clean system and tested in another; docs/three-servers.md
+npm          ^(nodejs|lib/wasm|examples/nodejs)/|^tools/(package/(npm|wasm|debian)|dev/apt)  a reproducible build of the Node.js package, tested with npm on Debian
+wheel        ^python/|^test/support/tls_servers|^tools/package/wheel|meson|^lib/redlock.map  self-contained Python wheels, tested with each Python version in Debian
+commands     -                                    mutants of the commands that the library sends to servers
+promises     -                                    mutants of the language packages, which the conformance suite must detect
 valgrind     -                                    the simulator in valgrind
-processors   -                                    unit and sim on ARM with 32 bits, on s390x, and with musl
-chaos        -                                    processes compete for locks while servers and network fail
+processors   -                                    unit and sim on 32-bit ARM, on s390x, and with musl
+chaos        -                                    soak tests: clients compete for locks while servers and the network fail
 '
 
 list_checks()
