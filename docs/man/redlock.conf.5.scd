@@ -118,8 +118,9 @@ the value in effect.
 
 _/etc/redlock.conf_
 	The file is optional if *REDLOCK_NODES* is set. It must be readable by every user whose
-	programs acquire locks, so keep passwords in a *credentials-file* instead. *redlock status*
-	warns about a password in a world-readable file.
+	programs acquire locks. If it contains a password, let only those users read it, or move
+	the password to a *credentials-file*. *redlock status* warns about a password in a
+	world-readable file.
 
 	The Node.js and Go packages also run on Windows, where any user could create this file. It is
 	therefore an error if the file exists there; set *REDLOCK_CONFIG* instead. On Windows, paths
