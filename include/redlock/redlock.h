@@ -49,9 +49,10 @@
  *
  * A program learns in the following ways that it has lost a lease, or is about to:
  *
- *   on_at_risk  This callback is called when the lease is about to expire, or when it is already
- *               lost and on_lost is about to be called. The @reason member of the report explains
- *               why the lease was not renewed.
+ *   on_at_risk  This callback is called when the lease is about to expire, or just before
+ *               on_lost if a renewal finds that the keys were deleted. It is skipped if the lease
+ *               has already expired, for example while the process was paused. The @reason member
+ *               of the report is the error code of the last renewal.
  *   on_lost     This callback is called exactly once when a lease expires or is known to be lost.
  *               It is never called for a lease that the program has released.
  *   REDLOCK_EEXPIRED returned by redlock_extend() or redlock_release()
@@ -764,8 +765,8 @@ struct redlock_options {
 	 * "\n". The credentials callback takes precedence over this option. Default: NULL, which
 	 * selects the credentials in the URLs. */
 	const char *credentials_file;
-	/* A callback that is called when enough nodes can vote for the first time, when too few
-	 * can, and when enough can again. Default: NULL. */
+	/* A callback that is called once it is known whether enough nodes can vote, and again
+	 * whenever that changes. Default: NULL. */
 	redlock_quorum_cb on_quorum;
 	/* A pointer that is passed to on_quorum. */
 	void *on_quorum_data;
@@ -1549,9 +1550,10 @@ struct redlock_lock_options {
 	/* The length of the token, from 1 to REDLOCK_TOKEN_MAX bytes. */
 	size_t token_len;
 	/* A callback that is called when the lease is about to expire without having been renewed,
-	 * or when it is already lost and on_lost is about to be called. The status is always 0. In
-	 * the report, validity_ms is the time that remains, and @reason explains why the lease was
-	 * not renewed. Default: NULL. */
+	 * or just before on_lost if a renewal finds that the keys were deleted. It is skipped if
+	 * the lease has already expired, for example while the process was paused, so stop the work
+	 * in on_lost too. The status is always 0. In the report, validity_ms is the time that
+	 * remains, and @reason is the error code of the last renewal. Default: NULL. */
 	redlock_lock_cb on_at_risk;
 	/* A callback that is called when the program loses a lease that it has not released. The
 	 * status is REDLOCK_EEXPIRED if the lease expired, REDLOCK_ELOST if a renewal found that
@@ -1610,13 +1612,14 @@ REDLOCK_API void redlock_lock_options_init_sized(struct redlock_lock_options *op
  * use the defaults. The function does not contact the nodes; call redlock_acquire() to acquire the
  * lock.
  *
- * If the protected work may outlast one lease, enable automatic renewal and stop the work as soon
- * as the lease is lost, as in the following example. If the work takes time to stop, start stopping
- * it in on_at_risk.
+ * If the protected work may outlast one lease, enable automatic renewal, as in the following
+ * example. Stop the work and release the lock in on_at_risk. If on_lost is called while the work is
+ * still running, abandon it.
  *
  *	redlock_lock_options_init(&options);
  *	options.auto_renew = true;
- *	options.on_lost = stop_the_work;
+ *	options.on_at_risk = stop_the_work;
+ *	options.on_lost = abandon_the_work;
  *	status = redlock_lock_new(&lock, client, "jobs:42", REDLOCK_TEXT, &options);
  *
  * The @token option lets a process take over a lease that another process acquired. With a

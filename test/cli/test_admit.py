@@ -74,7 +74,7 @@ def test_an_empty_node_is_not_admitted_while_others_do_not_answer(three):
         server.freeze()
     result = redlock("admit")
     assert result.code == 69
-    said = f"{three[0].address}: unchanged: not all nodes of the list have answered"
+    said = f"{three[0].address}: unchanged: some nodes have not answered"
     assert said in result.out
     for server in three[1:]:
         server.thaw()

@@ -67,7 +67,7 @@ ends "a job whose keys were deleted stops at the next renewal" 1 '^lost: .*no lo
 start
 await_first_step
 "$redlock" cluster stop --dir "$dir/nodes" >/dev/null
-ends "without a quorum, the job stops when its lease is at risk" 1 '^at risk: '
+ends "without a quorum, the job stops when its lease is at risk" 1 '^at risk: .*too few nodes can vote'
 
 start
 ends "without nodes, the error names each of them" 1 'unreachable.*unreachable.*unreachable'
