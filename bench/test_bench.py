@@ -228,7 +228,7 @@ def test_mistakes_are_explained_without_the_password(_testbed):
         for cause, *words in (
             ("WRONGPASS", "--nodes", f"redis://:{SECRET}@{host}"),
             ("write / as %2F", "--nodes", f"redis://:{SECRET}/@@{host}"),
-            ("is no URL", "--nodes", f":{SECRET}@{host}"),
+            ("is not a URL", "--nodes", f":{SECRET}@{host}"),
             ("in quotes", "--nodes", "redis://:a", SECRET),
             ("must follow --nodes", f"redis://:{SECRET}@{host}"),
             ("must follow --nodes", f"--node=redis://:{SECRET}@{host}"),

@@ -220,18 +220,17 @@ extern "C" {
 	X(EBUSY, -3, "an operation on this lock is under way")                                     \
 	X(EHELD, -4, "held by another owner")                                                      \
 	X(ENOQUORUM, -5, "too few nodes can vote")                                                 \
-	X(ETIMEDOUT, -6, "still held by another owner when the wait was over")                     \
+	X(ETIMEDOUT, -6, "still held by another owner when the wait timed out")                    \
 	X(EEXPIRED, -7, "the lease ran out")                                                       \
 	X(ELOST, -8, "a majority of the nodes no longer has this lease")                           \
 	X(ECANCELED, -9, "cancelled")                                                              \
 	X(ECLOSED, -10, "the client is closed")                                                    \
 	X(EUNSUPPORTED, -11, "not supported by this build or by the servers")                      \
 	X(EENTROPY, -12, "no random bytes for an owner token")                                     \
-	X(EFORKED, -13, "made by the parent process: make a client after fork() or daemon()")      \
-	X(ETHREAD, -14, "called on another thread than that of the event loop")                    \
-	X(EABANDONED, -15, "its thread has ended without redlock_mutex_unlock()")                  \
-	X(EMISMATCH, -16,                                                                          \
-	  "other clients use other nodes, another key format or another longest TTL")
+	X(EFORKED, -13, "created by the parent process: create a client after fork() or daemon()") \
+	X(ETHREAD, -14, "called from a thread other than the event loop's")                        \
+	X(EABANDONED, -15, "its thread exited without calling redlock_mutex_unlock()")             \
+	X(EMISMATCH, -16, "other clients use a different node list, key format or maximum TTL")
 
 #define REDLOCK_ERROR_ENUM(name, value, text) REDLOCK_##name = (value),
 enum redlock_status { REDLOCK_OK = 0, REDLOCK_ERRORS(REDLOCK_ERROR_ENUM) };

@@ -197,7 +197,7 @@ int redlock_blocking_close(struct redlock_blocking *client)
 	if (client == NULL) {
 		return 0;
 	}
-	assert(!client->closed && "this client was closed before");
+	assert(!client->closed && "this client was already closed");
 	if (rlk_blocking_is_forked(client)) {
 		return REDLOCK_EFORKED;
 	}

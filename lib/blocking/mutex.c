@@ -271,7 +271,7 @@ static int carry_out(struct redlock_mutex *mutex, struct rlk_operation *operatio
 
 static int refuse_null(struct redlock_error *error)
 {
-	return rlk_error(error, REDLOCK_EINVAL, "mutex: NULL, was it ever made?");
+	return rlk_error(error, REDLOCK_EINVAL, "mutex: NULL, was it ever created?");
 }
 
 int redlock_mutex_lock(struct redlock_mutex *mutex, uint64_t wait_ms, struct redlock_error *error)

@@ -72,7 +72,7 @@ struct redlock_mutex {
 
 /* Catches a second free, as long as the freed memory is not reused. */
 #define RLK_EXPECT_MUTEX(mutex)                                                                    \
-	assert(((mutex) == NULL || !(mutex)->gone) && "this mutex was freed before")
+	assert(((mutex) == NULL || !(mutex)->gone) && "this mutex was already freed")
 
 /* Of one that is not for each thread: is its lease valid at this moment? */
 static inline bool rlk_mutex_is_valid(const struct redlock_mutex *mutex)

@@ -100,8 +100,8 @@ static bool has_callbacks(const struct making *making)
 static int say_not_called(struct redlock_error *error, int status)
 {
 	return status == REDLOCK_EBUSY ? rlk_error(error, status,
-						   "no mutex can be made in a callback, which may "
-						   "not wait: make it before")
+						   "cannot create a mutex in a callback, which "
+						   "must not block: create it beforehand")
 				       : rlk_error_of_status(error, status);
 }
 

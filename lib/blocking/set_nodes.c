@@ -40,7 +40,8 @@ static void on_changed(struct redlock_client *client, int status,
 	(void)report;
 	rlk_timer_stop(&client->cluster.timers, &change->timer);
 	if (status == REDLOCK_ECANCELED) {
-		rlk_error(change->error, status, "other nodes were given before these took over");
+		rlk_error(change->error, status,
+			  "another list of nodes was set before this one took effect");
 	}
 	rlk_call_done(&change->call, status);
 }

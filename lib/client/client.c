@@ -297,7 +297,7 @@ int rlk_client_new(struct redlock_client **out, struct uv_loop_s *loop, const ch
 
 	if (out == NULL || loop == NULL) {
 		return rlk_error(error, REDLOCK_EINVAL,
-				 "expected a place for the client, and a loop");
+				 "expected a pointer that receives the client, and a loop");
 	}
 	if (url_count == 0) {
 		return new_by_settings(out, loop, given, tls_option, error);

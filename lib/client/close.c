@@ -183,7 +183,7 @@ int redlock_client_close(struct redlock_client *client, redlock_close_cb cb, voi
 	if (client == NULL) {
 		return REDLOCK_EINVAL;
 	}
-	assert(!client->closing.gone && "this client was closed before");
+	assert(!client->closing.gone && "this client was already closed");
 	if (rlk_is_forked(&client->process)) {
 		close_disowned(client);
 		return REDLOCK_EFORKED;

@@ -176,8 +176,8 @@ int rlk_credentials_files_change(struct redlock_client *client,
 	if (client->credentials_files.one_per_node) {
 		return rlk_error(
 			error, REDLOCK_EINVAL,
-			"credentials_file: each node has one of its own, so add the new nodes "
-			"and their files to the settings file, or make a new client");
+			"credentials_file: each node has its own file, so add the new nodes and "
+			"their files to the settings file, or create a new client");
 	}
 	status = client->credentials_files.names != NULL ? check_urls(given, error) : 0;
 	for (i = 0; status == 0 && i < given->count; i++) {

@@ -44,7 +44,7 @@ static int refuse_again(const struct rlk_parsed_nodes *given, unsigned list, uns
 	}
 	if (same->db != url->db || same->kind != url->kind) {
 		return rlk_error(error, REDLOCK_EINVAL,
-				 RLK_SUBJECT_URL "%u: %s is in both lists, but not by the same URL",
+				 RLK_SUBJECT_URL "%u: %s is in both lists, but with different URLs",
 				 number, same->address);
 	}
 	return 0;

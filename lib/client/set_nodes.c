@@ -45,13 +45,13 @@ static int make_plan(const struct redlock_client *client, const struct rlk_parse
 	}
 	switch (rlk_change_plan(&client->cluster, plan)) {
 	case RLK_PLAN_NO_ROOM:
-		return rlk_error(error, REDLOCK_EINVAL,
-				 "%u new nodes, and this client has room for %u more: make a new "
-				 "client",
-				 rlk_count(plan->added), plan->room);
+		return rlk_error(
+			error, REDLOCK_EINVAL,
+			"%u new nodes, and this client has room for %u more: create a new client",
+			rlk_count(plan->added), plan->room);
 	case RLK_PLAN_UNSAFE:
 		return rlk_error(error, REDLOCK_EINVAL,
-				 "these nodes share no majority with the present ones, so two "
+				 "these nodes share no majority with the current ones, so two "
 				 "clients could hold one lock: give both lists first, 'old | new'");
 	default:
 		return 0;
@@ -106,8 +106,9 @@ static void say_too_few(struct redlock_client *client, const struct rlk_change *
 	struct redlock_report report;
 
 	/* With this status, the text has the next steps. */
-	rlk_error(error, REDLOCK_ENOQUORUM,
-		  "too few of these nodes can vote yet, so the client goes on with those before");
+	rlk_error(
+		error, REDLOCK_ENOQUORUM,
+		"too few of these nodes can vote yet, so the client keeps using the previous ones");
 	rlk_report_set(client, rlk_lists_nodes(&change->lists), &report);
 	rlk_explain_nodes(error, &report);
 	if (error != NULL) {
@@ -130,8 +131,8 @@ bool rlk_set_nodes_leave(struct redlock_client *client, const void *data,
 		break;
 	case RLK_OLD_LEASE:
 		rlk_error(error, REDLOCK_ETIMEDOUT,
-			  "a lock is held that was not renewed since the last change of nodes: "
-			  "these take over when it is renewed or released");
+			  "a held lock has not been renewed since the last change of nodes: the "
+			  "new list takes effect when it is renewed or released");
 		break;
 	default:
 		return false;

@@ -275,7 +275,7 @@ static void put_client(struct page *page, const struct redlock_stats *stats)
 	line(page, "refusals_total", NULL, "reason", "held", stats->refused_held);
 	line(page, "refusals_total", NULL, "reason", "no_quorum", stats->refused_no_quorum);
 	line(page, "refusals_total", NULL, "reason", "late", stats->refused_late);
-	head(page, "waits_total", "counter", "Acquires that have waited, by how they waited.");
+	head(page, "waits_total", "counter", "Acquires that had to wait, by waiting method.");
 	line(page, "waits_total", NULL, "way", "client", stats->waits_client);
 	line(page, "waits_total", NULL, "way", "line", stats->waits_line);
 	line(page, "waits_total", NULL, "way", "pauses", stats->waits_pauses);
@@ -283,7 +283,7 @@ static void put_client(struct page *page, const struct redlock_stats *stats)
 	    stats->called);
 	one(page, "handed_on_total", "counter", "Leases handed over within the client.",
 	    stats->handed_on);
-	head(page, "renewals_total", "counter", "Extends, by outcome.");
+	head(page, "renewals_total", "counter", "Lease extensions, by outcome.");
 	line(page, "renewals_total", NULL, "outcome", "ok", stats->renewals);
 	line(page, "renewals_total", NULL, "outcome", "failed", stats->renewals_failed);
 	one(page, "releases_total", "counter", "Leases released.", stats->releases);
@@ -308,8 +308,9 @@ static const struct {
 	COLUMN("node_errors_total", "counter", errors, "Answers that were errors."),
 	COLUMN("node_timeouts_total", "counter", timeouts, "Commands not answered in time."),
 	COLUMN("node_late_replies_total", "counter", late_replies, "Answers that came too late."),
-	COLUMN("node_connects_total", "counter", connects, "Connections that were of use."),
-	COLUMN("node_disconnects_total", "counter", disconnects, "Connections that ended."),
+	COLUMN("node_connects_total", "counter", connects, "Connections that became usable."),
+	COLUMN("node_disconnects_total", "counter", disconnects,
+	       "Connections that were closed or lost."),
 	COLUMN("node_in_flight", "gauge", in_flight_now, "Commands not answered yet."),
 	COLUMN("node_debts", "gauge", debts_now, "Releases that the node has not confirmed."),
 #undef COLUMN
@@ -356,8 +357,8 @@ static void put_gauges(struct page *page, const struct redlock_client *client)
 	for (votes = 0; votes < 2; votes++) {
 		const char *name = votes ? "node_can_vote" : "node_up";
 		head(page, name, "gauge",
-		     votes ? "1: the node grants locks, as far as is known."
-			   : "1: connected, answering, and its votes count.");
+		     votes ? "1 if the node is believed to be able to grant locks."
+			   : "1 if the node is connected and answering, and its votes count.");
 		for (i = 0; i < count; i++) {
 			redlock_client_node_stats(client, i, &node);
 			if (node.state != REDLOCK_NODE_CONNECTING || node.connects > 0) {
@@ -383,7 +384,8 @@ static void put_nodes(struct page *page, const struct redlock_client *client)
 			line(page, columns[column].name, node.address, NULL, NULL, number);
 		}
 	}
-	head(page, "node_rtt_seconds", "histogram", "From a command to its answer.");
+	head(page, "node_rtt_seconds", "histogram",
+	     "Time from sending a command to receiving its answer.");
 	for (i = 0; i < count; i++) {
 		redlock_client_node_stats(client, i, &node);
 		put_histogram(page, &node);

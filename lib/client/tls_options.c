@@ -139,7 +139,6 @@ int rlk_tls_check_change(const struct redlock_client *client, const struct rlk_p
 	}
 	return rlk_error(error, REDLOCK_EINVAL,
 			 RLK_SUBJECT_URL
-			 "%u: this client was made for nodes without TLS: make a new "
-			 "one",
+			 "%u: this client was created for nodes without TLS: create a new one",
 			 given->numbers[node]);
 }

@@ -225,15 +225,15 @@ static const char *find_bad_of_lock(const struct redlock_lock_options *options)
 		return "token: expected 1 to 64 bytes";
 	}
 	if (options->token != NULL && is_marker(options->token, options->token_len)) {
-		return "token: \"" REDLOCK_OWNER_READERS "\" stands for readers, choose another";
+		return "token: \"" REDLOCK_OWNER_READERS
+		       "\" is reserved for readers, choose another";
 	}
 	if (options->token != NULL && options->per_thread) {
 		return "token, per_thread: not both, since two threads with the same owner token "
 		       "would not exclude each other";
 	}
 	if (options->shared && options->fence) {
-		return "shared, fence: not both, since a fencing token tells one holder from the "
-		       "next";
+		return "shared, fence: not both, since a fencing token identifies a single holder";
 	}
 	return NULL;
 }

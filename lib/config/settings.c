@@ -67,7 +67,7 @@ static int parse(struct found *found, const char *bytes, ssize_t length,
 		return fail(found, strerror(errno), error);
 	}
 	if (length > FILE_MAX_BYTES) {
-		return fail(found, "too long for a file of settings: the limit is 64 KiB", error);
+		return fail(found, "too long for a settings file: the limit is 64 KiB", error);
 	}
 	if (!rlk_settings_parse(&found->settings, bytes, (size_t)length, wrong, sizeof wrong)) {
 		return fail(found, wrong, error);
@@ -142,9 +142,9 @@ static int read_file(struct found *found, struct redlock_error *error)
 	}
 	if (file < 0) {
 		return fail(found,
-			    errno == EACCES
-				    ? "Permission denied: let the user that runs this read it"
-				    : strerror(errno),
+			    errno == EACCES ? "Permission denied: make it readable by the user "
+					      "that runs this program"
+					    : strerror(errno),
 			    error);
 	}
 	found->seen.file = found->file;

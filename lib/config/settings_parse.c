@@ -233,11 +233,11 @@ static const char *unquote(struct line *line, size_t length)
 		end++;
 	}
 	if (*end == '\0') {
-		return "its quote is not closed";
+		return "missing closing quote";
 	}
 	behind = skip_blanks(end + closes(open, end));
 	if (*behind != '\0' && !is_comment(behind)) {
-		return "there is more behind its closing quote";
+		return "unexpected text after the closing quote";
 	}
 	*end = '\0';
 	line->value += length;
@@ -292,7 +292,7 @@ static const char *check_path(const struct rlk_settings *settings, const char *p
 		return NULL;
 	}
 	return settings->windows ? "expected an absolute path, such as C:\\redlock\\file"
-				 : "expected the whole path, from / on";
+				 : "expected an absolute path";
 }
 
 /* There is room for all values of the file. */
@@ -345,7 +345,7 @@ static bool complain(const struct reader *reader, const char *name, const char *
 static bool complain_of_name(const struct reader *reader, const char *name)
 {
 	const char *meant = suggest_setting(name);
-	char what[384] = "no such setting: there are ";
+	char what[384] = "no such setting: the settings are ";
 
 	if (meant == NULL) {
 		list_settings(what, sizeof what);

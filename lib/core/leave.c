@@ -67,6 +67,7 @@ bool rlk_leave_if_over(struct rlk_node *node, uint64_t now_us)
 	for (lock = node->cluster->locks; lock != NULL; lock = lock->next) {
 		forget(lock, node->index, heir);
 	}
-	rlk_trace(node->cluster, "node %u: left, since it is in no list any more", node->index + 1);
+	rlk_trace(node->cluster, "node %u: removed, since it is no longer in any list",
+		  node->index + 1);
 	return true;
 }

@@ -226,7 +226,7 @@ static const char *why_unknown(const struct parties *parties, const struct party
 		return "";
 	}
 	if (!is_ours(party)) {
-		return "its owner token is of another library, or the program's own";
+		return "its owner token comes from another library, or was supplied by the program";
 	}
 	return parties->refusal[0] != '\0'
 		       ? parties->refusal
@@ -360,7 +360,7 @@ static void note_refusal(struct parties *parties, unsigned node, const struct rl
 {
 	if (rlk_acl_has_command(parties->client->link[node].lacks, "+client")) {
 		snprintf(parties->refusal, sizeof parties->refusal,
-			 "the user of the nodes lacks the right +client|list");
+			 "the user of the nodes lacks the permission +client|list");
 	} else {
 		snprintf(parties->refusal, sizeof parties->refusal, "CLIENT LIST: %.*s",
 			 (int)answer->text_len, answer->text);

@@ -552,7 +552,7 @@ static const char *sort(struct redlock_resource *sorted, const struct redlock_re
 			sorted[at] = sorted[at - 1];
 		}
 		if (at > 0 && compare(&one, &sorted[at - 1]) == 0) {
-			return "resources: one of them is there twice";
+			return "resources: one of them is listed twice";
 		}
 		sorted[at] = one;
 	}
@@ -629,8 +629,8 @@ void redlock_lock_free(struct redlock_lock *lock)
 	if (lock == NULL) {
 		return;
 	}
-	assert(!lock->core.freed && "this lock was freed before");
-	assert(!rlk_is_elsewhere(lock->client) && "on another thread than that of the event loop");
+	assert(!lock->core.freed && "this lock was already freed");
+	assert(!rlk_is_elsewhere(lock->client) && "from a thread other than the event loop's");
 	if (rlk_is_forked(&lock->client->process) && !lock->client->closing.disowned &&
 	    !lock->client->closing.stopped) {
 		lock->dropped = true; /* rlk_client_disown() frees it. */

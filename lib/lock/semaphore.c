@@ -530,9 +530,8 @@ void redlock_semaphore_free(struct redlock_semaphore *semaphore)
 	if (semaphore == NULL) {
 		return;
 	}
-	assert(!semaphore->freed && "this semaphore was freed before");
-	assert(!rlk_is_elsewhere(semaphore->client) &&
-	       "on another thread than that of the event loop");
+	assert(!semaphore->freed && "this semaphore was already freed");
+	assert(!rlk_is_elsewhere(semaphore->client) && "from a thread other than the event loop's");
 	semaphore->freed = true;
 	semaphore->canceled = semaphore->acquire.cb != NULL;
 	cancel_slots(semaphore);

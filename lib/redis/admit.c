@@ -126,10 +126,9 @@ static void on_judged(redisAsyncContext *ac, void *r, void *data)
 	} else if (says(reply, "new")) {
 		look(link, "0");
 	} else if (says(reply, "used")) {
-		rlk_node_error_set(
-			&link->login.excluded, REDLOCK_NODE_ERROR_OTHER,
-			"was restarted since it was first used, and may have forgotten locks: it "
-			"votes by itself when they would be over");
+		rlk_node_error_set(&link->login.excluded, REDLOCK_NODE_ERROR_OTHER,
+				   "was restarted since it was first used, and may have forgotten "
+				   "locks: it will vote once they have expired");
 		refuse(link);
 	} else if (says(reply, "votes")) {
 		link->login.not_new = true;
@@ -167,11 +166,10 @@ static void decide(struct rlk_links *all)
 			judge(link, AGE_US);
 			continue;
 		}
-		rlk_node_error_set(
-			&link->login.excluded, REDLOCK_NODE_ERROR_OTHER,
-			"may have forgotten locks, unless all nodes of the list are new, and node "
-			"%u is not: it votes by itself in time",
-			used->node->index + 1);
+		rlk_node_error_set(&link->login.excluded, REDLOCK_NODE_ERROR_OTHER,
+				   "may have forgotten locks, because node %u of the list is not "
+				   "new: it will vote after the startup delay",
+				   used->node->index + 1);
 		rlk_restart_guard_finish(link, 0, 0);
 	}
 }
@@ -184,7 +182,8 @@ static void found_lock(struct rlk_link *link, const redisReply *key)
 
 	rlk_server_text(link, shown, sizeof shown, key->str, (size_t)key->len);
 	rlk_node_error_set(&link->login.excluded, REDLOCK_NODE_ERROR_OTHER,
-			   RLK_PHRASE_IN_USE " '%s' shows: it votes by itself in time", shown);
+			   RLK_PHRASE_IN_USE " '%s' shows: it will vote after the startup delay",
+			   shown);
 	refuse(link);
 }
 
@@ -233,12 +232,11 @@ void rlk_admit(struct rlk_link *link)
 	if (rlk_login_is_excluded(&link->login)) {
 		refuse(link);
 	} else if (unseen != NULL) {
-		rlk_node_error_set(
-			&link->login.excluded,
-			rlk_server_info_unseen_code(link, REDLOCK_NODE_ERROR_OTHER),
-			"%s, so it could not be told from a restarted node: it votes by itself, "
-			"once the restart guard is over",
-			unseen);
+		rlk_node_error_set(&link->login.excluded,
+				   rlk_server_info_unseen_code(link, REDLOCK_NODE_ERROR_OTHER),
+				   "%s, so it cannot be distinguished from a restarted node: it "
+				   "will vote after the startup delay",
+				   unseen);
 		refuse(link);
 	} else {
 		judge(link, "");

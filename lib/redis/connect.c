@@ -131,7 +131,7 @@ static void recall(struct rlk_link *link, const char *why)
 {
 	if (link->connecting.address_count > 0 && link->node->run_id[0] != '\0') {
 		rlk_trace(link->all->cluster,
-			  "node %u: cannot resolve the name: %s; trying where it was",
+			  "node %u: cannot resolve the name: %s; trying its previous address",
 			  link->node->index + 1, why);
 		connect_to_first(link, true);
 		return;
@@ -284,7 +284,8 @@ void rlk_link_connect(struct rlk_link *link)
 static void on_vanished(struct rlk_link *link)
 {
 	static const struct rlk_node_error why = {
-		REDLOCK_NODE_ERROR_OTHER, "connection lost: the server answers, but not on it"};
+		REDLOCK_NODE_ERROR_OTHER,
+		"connection lost: the server answers only on other connections"};
 
 	rlk_link_close(link);
 	rlk_link_lost(link, &why);

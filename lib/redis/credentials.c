@@ -43,7 +43,7 @@ static int open_file(const char *path, const char **wrong)
 	if (fd < 0 || fstat(fd, &about) != 0) {
 		*wrong = strerror(errno);
 	} else if (!S_ISREG(about.st_mode)) {
-		*wrong = "not a regular file, which can be read again at each log-in";
+		*wrong = "not a regular file, so it cannot be read again for each connection";
 	} else {
 		return fd;
 	}
@@ -217,7 +217,7 @@ static int ask_file(struct redlock_credentials *credentials, const char *path)
 static int ask_caller(struct redlock_credentials *credentials,
 		      const struct rlk_credentials_source *source, const char *address)
 {
-	snprintf(credentials->why, credentials->why_size, PREFIX "the program has none to give");
+	snprintf(credentials->why, credentials->why_size, PREFIX "the program supplied none");
 	return source->ask(source->client, address, credentials, source->data);
 }
 
@@ -274,7 +274,7 @@ void rlk_credentials_explain(const struct redlock_credentials *credentials,
 
 	if (part != NULL && (why->code == REDLOCK_NODE_ERROR_WRONGPASS ||
 			     why->code == REDLOCK_NODE_ERROR_BAD_PASSWORD)) {
-		rlk_node_error_set(why, refusal.code, "the %s begins or ends with a blank: %s",
+		rlk_node_error_set(why, refusal.code, "the %s begins or ends with whitespace: %s",
 				   part, refusal.text);
 	}
 }

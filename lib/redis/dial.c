@@ -151,7 +151,7 @@ void rlk_dial_lost(const struct rlk_link *link, const redisAsyncContext *ac,
 	rlk_server_text(link, quoted, sizeof quoted, text, strlen(text));
 	rlk_node_error_set(why, rlk_node_error_classify(quoted), "connection lost: %s%s", quoted,
 			   !logged_in && wants_tls(link, ac)
-				   ? "; if that port speaks TLS, write rediss://"
+				   ? "; if that port uses TLS, write rediss://"
 				   : "");
 }
 

@@ -52,7 +52,7 @@ static void *create_bounded_array(const redisReadTask *task, rlk_array_len len)
 	struct rlk_bounds *bounds = task->privdata;
 
 	if (len > RLK_ARRAY_MAX || (size_t)len > RLK_ELEMENTS_MAX - bounds->elements) {
-		bounds->overrun = "a reply of too many elements";
+		bounds->overrun = "a reply with too many elements";
 		return NULL;
 	}
 	bounds->elements += (size_t)len;
@@ -363,8 +363,9 @@ static bool is_push(const redisReply *reply)
 /* The reason for a reply that was not asked for. A server that is full sends its error unasked. */
 static const char *unasked(struct rlk_inbox *inbox, const redisReply *reply)
 {
-	const char *why = inbox->count > 0 && !is_push(reply) ? "a reply ahead of its question"
-							      : "a reply to nothing";
+	const char *why = inbox->count > 0 && !is_push(reply)
+				  ? "a reply before its request was sent"
+				  : "a reply without a request";
 
 	snprintf(inbox->why, sizeof inbox->why, "%s",
 		 reply->type == REDIS_REPLY_ERROR ? reply->str : why);

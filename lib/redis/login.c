@@ -106,9 +106,10 @@ static void enrol(struct rlk_link *link)
 		return;
 	}
 	if (!is_trusted(link)) {
-		rlk_link_fail(link, REDLOCK_NODE_ERROR_RESOLVE,
-			      RLK_PHRASE_RESOLVE
-			      " the name, and another server is where the node was");
+		rlk_link_fail(
+			link, REDLOCK_NODE_ERROR_RESOLVE,
+			RLK_PHRASE_RESOLVE
+			" the name, and a different server is at the node's previous address");
 		return;
 	}
 	exclude_unseen(link);

@@ -408,8 +408,8 @@ static void tell_ttl(const struct rlk_used *ours, const struct rlk_other *other,
 	char mine[24], theirs[24];
 
 	add_line(words, size,
-		 "%s uses a longest TTL of %s, and this client %s: a restarted server may vote too "
-		 "early. Next: give all clients the same longest TTL",
+		 "%s uses a maximum TTL of %s, and this client %s: a restarted server may vote too "
+		 "early. Next: give all clients the same maximum TTL",
 		 other->who, duration(other->used.max_ttl_ms, theirs),
 		 duration(ours->max_ttl_ms, mine));
 }

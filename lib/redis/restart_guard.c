@@ -233,7 +233,7 @@ static void on_written(redisAsyncContext *ac, void *r, void *data)
 	} else if (reply->type == REDIS_REPLY_NIL && link->login.looks < LOOKS_MAX) {
 		rlk_restart_guard_native(link);
 	} else {
-		rlk_link_unexpected(link, "SET at log-in");
+		rlk_link_unexpected(link, "SET in the handshake");
 	}
 }
 
@@ -395,7 +395,7 @@ void rlk_restart_guard_on_reply(struct rlk_link *link, const redisReply *reply)
 	if (reply->type != REDIS_REPLY_ARRAY || reply->elements < 2 ||
 	    !rlk_wire_number(reply->element[0], &born_us) ||
 	    !rlk_wire_number(reply->element[1], &now_us) || born_us == 0 || now_us == 0) {
-		rlk_link_unexpected(link, "the log-in script");
+		rlk_link_unexpected(link, "the handshake script");
 		return;
 	}
 	if (reply->elements > 2 && reply->element[2]->type == REDIS_REPLY_STRING) {

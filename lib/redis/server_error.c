@@ -57,7 +57,7 @@ static void put(char *out, size_t size, size_t *n, char c)
 void rlk_quote(char *out, size_t size, const char *text, size_t len,
 	       const struct rlk_secret secrets[RLK_SECRETS_MAX])
 {
-	static const char nothing[] = "an error without a text";
+	static const char nothing[] = "an error without a message";
 	static const struct rlk_secret none[RLK_SECRETS_MAX];
 	size_t i = 0, n = 0, secret;
 

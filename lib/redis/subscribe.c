@@ -156,7 +156,7 @@ static void on_unasked(redisAsyncContext *ac, void *r, void *data)
 		return;
 	}
 	if (!subscriber->subscribed || !is_message(reply)) {
-		fail(subscriber, false, REDLOCK_NODE_ERROR_OTHER, "a reply to nothing");
+		fail(subscriber, false, REDLOCK_NODE_ERROR_OTHER, "a reply without a request");
 		return;
 	}
 	if (is_text(reply->element[1], subscriber->channel) &&

@@ -145,7 +145,7 @@ static const char *parse_host(struct rlk_url *url, struct span *in)
 	}
 	return is_shown_safely(url->host) && strchr(url->host, ' ') == NULL
 		       ? NULL
-		       : "host: a blank or a control character";
+		       : "host: contains a space or a control character";
 }
 
 static const char *parse_authority(struct rlk_url *url, struct span in)
@@ -192,7 +192,7 @@ static const char *parse_unix(struct rlk_url *url, const char *text)
 		return "path: too long, or a bad %-escape";
 	}
 	if (!is_shown_safely(url->path)) {
-		return "path: a control character";
+		return "path: contains a control character";
 	}
 	if (query == NULL) {
 		return NULL;

@@ -86,7 +86,7 @@ static void warn_of_failovers(struct rlk_link *link, const char *why)
 		 "%s: its %s may go unnoticed: %s. After one, two clients may hold one lock. Next: "
 		 "%s, or accept the risk with 'unseen-failovers = accept' in the settings file",
 		 link->url.address, rlk_server_info_unnoticed(link), why,
-		 denied ? "allow its user +info" : "use a server whose INFO has a run_id");
+		 denied ? "grant +info to its ACL user" : "use a server whose INFO has a run_id");
 	warn(link, UNSEEN_FAILOVER, line);
 }
 

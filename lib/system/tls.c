@@ -216,7 +216,7 @@ bool rlk_tls_start(struct rlk_tls *tls, struct rlk_tls_peer *peer, const redisAs
 	if (peer->ssl == NULL || bio == NULL || SSL_set_app_data(peer->ssl, peer) != 1) {
 		fault = "out of memory";
 	} else if (!expect(peer->ssl, host)) {
-		fault = "TLS: no certificate can be for this host";
+		fault = "TLS: this host name cannot be checked against a certificate";
 	}
 	if (fault != NULL) {
 		snprintf(why, size, "%s", fault);

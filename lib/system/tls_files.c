@@ -141,12 +141,12 @@ bool rlk_tls_renew(struct rlk_tls *tls, char *news, size_t size)
 	}
 	context = make_context(tls, &status, why, sizeof why);
 	if (context == NULL) {
-		snprintf(news, size, "%s; those from before are still used", why);
+		snprintf(news, size, "%s; the previous ones are still used", why);
 		return true;
 	}
 	SSL_CTX_free(tls->context); /* Connections keep what they need of it. */
 	tls->context = context;
-	snprintf(news, size, "they are read again");
+	snprintf(news, size, "they were reloaded");
 	return true;
 }
 

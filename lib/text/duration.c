@@ -9,7 +9,7 @@
 
 static const char not_duration[] =
 	"expected a duration: 500ms, 10s, 1m30s, 2h, 1d or plain seconds";
-static const char too_long[] = "too long a time";
+static const char too_long[] = "the duration is too long";
 
 #define LETTERS "abcdefghijklmnopqrstuvwxyz"
 

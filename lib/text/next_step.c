@@ -18,66 +18,66 @@ static const char *const steps[] = {
 		"start the server there, or correct host and port in its URL",
 	[REDLOCK_NODE_ERROR_NO_SOCKET] = "start the server there, or correct the path in its URL",
 	[REDLOCK_NODE_ERROR_SOCKET_DENIED] =
-		"let your user write to the socket: unixsocketperm there",
-	[REDLOCK_NODE_ERROR_NO_ROUTE] =
-		"check that the host is up, and this machine in its network",
-	[REDLOCK_NODE_ERROR_TOO_MANY_FILES] = "allow this program more of them: ulimit -n",
+		"give your user write access to the socket: see the server's unixsocketperm",
+	[REDLOCK_NODE_ERROR_NO_ROUTE] = "check that the host is up and reachable from this machine",
+	[REDLOCK_NODE_ERROR_TOO_MANY_FILES] = "raise this program's limit on open files: ulimit -n",
 	[REDLOCK_NODE_ERROR_RESOLVE] = "correct the host name in its URL, or check that this "
 				       "machine reaches its DNS server",
-	[REDLOCK_NODE_ERROR_CONNECTING] = "check that the host is up, and no firewall in between",
+	[REDLOCK_NODE_ERROR_CONNECTING] =
+		"check that the host is up and that no firewall blocks it",
 	[REDLOCK_NODE_ERROR_NO_ANSWER] =
-		"check that the server is not stuck, and no firewall in between",
+		"check that the server is not stuck and that no firewall blocks it",
 	[REDLOCK_NODE_ERROR_PROTOCOL] = "check that a Redis or Valkey server is there",
 	[REDLOCK_NODE_ERROR_NO_TLS] = "write redis:// instead of rediss://, or give its TLS port",
-	[REDLOCK_NODE_ERROR_TLS_VERSION] = "allow it there: tls-protocols",
+	[REDLOCK_NODE_ERROR_TLS_VERSION] = "enable TLS 1.2 or newer in the server's tls-protocols",
 	[REDLOCK_NODE_ERROR_CLIENT_CERT] =
-		"give a certificate that the server accepts, and its key: tls-cert, tls-key",
-	[REDLOCK_NODE_ERROR_CERT_NAME] = "write a name that the certificate has into its URL",
-	[REDLOCK_NODE_ERROR_CERT_AUTHORITY] = "give the certificate of its authority: tls-ca",
-	[REDLOCK_NODE_ERROR_CERT_EXPIRED] = "renew the certificate there",
-	[REDLOCK_NODE_ERROR_CERT_NOT_YET] =
-		"set the clocks of the server and of this machine right",
+		"set tls-cert and tls-key to a certificate that the server accepts and its key",
+	[REDLOCK_NODE_ERROR_CERT_NAME] = "use one of the certificate's host names in its URL",
+	[REDLOCK_NODE_ERROR_CERT_AUTHORITY] = "set tls-ca to the certificate of its CA",
+	[REDLOCK_NODE_ERROR_CERT_EXPIRED] = "renew the server's certificate",
+	[REDLOCK_NODE_ERROR_CERT_NOT_YET] = "check the clocks of the server and of this machine",
 	[REDLOCK_NODE_ERROR_NO_CREDENTIALS] =
-		"correct that: they are asked for again at each log-in",
-	[REDLOCK_NODE_ERROR_PROTECTED_MODE] = "set a password there, and put it into its URL",
-	[REDLOCK_NODE_ERROR_MAX_CLIENTS] = "raise maxclients there, or close other connections",
+		"fix the source of the credentials, which is read again for each connection",
+	[REDLOCK_NODE_ERROR_PROTECTED_MODE] =
+		"set a password on the server, and put it into its URL",
+	[REDLOCK_NODE_ERROR_MAX_CLIENTS] =
+		"raise maxclients on the server, or close other connections",
 	[REDLOCK_NODE_ERROR_WRONGPASS] =
 		"correct the user or password in its URL or credentials file",
 	[REDLOCK_NODE_ERROR_BAD_PASSWORD] = "correct the password in its URL or credentials file",
 	[REDLOCK_NODE_ERROR_NOAUTH] = "put its password into its URL: redis://:PASSWORD@HOST",
 	[REDLOCK_NODE_ERROR_EXTRA_PASSWORD] = "leave the password out of its URL",
-	[REDLOCK_NODE_ERROR_NOPERM] = "give the user this right there: ACL SETUSER",
+	[REDLOCK_NODE_ERROR_NOPERM] = "grant this permission to the user with ACL SETUSER",
 	[REDLOCK_NODE_ERROR_NOPERM_KEY] =
-		"use the key format of the other clients, or allow its user the key",
-	[REDLOCK_NODE_ERROR_NOPERM_INFO] = "allow its user +info",
-	[REDLOCK_NODE_ERROR_NO_COMMAND] =
-		"allow this command there: is it disabled by rename-command, or by "
-		"the service?",
+		"use the key format of the other clients, or grant its ACL user access to the key",
+	[REDLOCK_NODE_ERROR_NOPERM_INFO] = "grant +info to its ACL user",
+	[REDLOCK_NODE_ERROR_NO_COMMAND] = "enable this command on the server: rename-command or "
+					  "your provider may have disabled it",
 	[REDLOCK_NODE_ERROR_NO_DATABASE] = "correct the database number at the end of its URL",
 	[REDLOCK_NODE_ERROR_REPLICA] = "list its master instead",
 	[REDLOCK_NODE_ERROR_READONLY] = "it is a replica: list its master instead",
 	[REDLOCK_NODE_ERROR_NOT_MASTER] =
 		"list a master that shares no data with other servers instead",
 	[REDLOCK_NODE_ERROR_SENTINEL] =
-		"list masters that share nothing instead, such as a separate Redis server "
+		"list independent masters instead, such as a separate Redis server "
 		"on each Sentinel machine; see docs/deployments.md",
 	[REDLOCK_NODE_ERROR_GARNET] = "use Redis or Valkey",
 	[REDLOCK_NODE_ERROR_DUPLICATE] = "list each server once",
 	[REDLOCK_NODE_ERROR_UNSEEN_FAILOVER] = REACH_DIRECTLY ", or accept unseen failovers",
 	[REDLOCK_NODE_ERROR_NO_RUN_ID] = REACH_DIRECTLY,
-	[REDLOCK_NODE_ERROR_SCRIPT_INFO] = "use a server that allows it; or set node-may-change "
-					   "for no client, and two of them may "
-					   "hold one lock after a failover",
-	[REDLOCK_NODE_ERROR_LOADING] = "it is reading its data: wait",
+	[REDLOCK_NODE_ERROR_SCRIPT_INFO] =
+		"use a server that allows it, or turn off node-may-change in all clients and "
+		"accept that two may hold one lock after a failover",
+	[REDLOCK_NODE_ERROR_LOADING] = "wait until the server has loaded its data",
 	[REDLOCK_NODE_ERROR_BUSY] =
-		"a script does not end there: SCRIPT KILL ends it, or a restart",
+		"stop the running script with SCRIPT KILL, or restart the server",
 	[REDLOCK_NODE_ERROR_MISCONF] =
-		"it cannot write to its disk: make room there, or see its log",
+		"it cannot write to its disk: free some space, or see its log",
 	[REDLOCK_NODE_ERROR_OOM] = "its memory is full: raise maxmemory",
 	[REDLOCK_NODE_ERROR_NOREPLICAS] =
-		"it takes no writes without its replicas: bring them back; or, if none ever "
-		"takes over from it, CONFIG SET min-replicas-to-write 0",
-	[REDLOCK_NODE_ERROR_CLUSTER] = "use a server that runs alone, with cluster-enabled no",
+		"it refuses writes without its replicas: bring them back or, if it never fails "
+		"over to one, run CONFIG SET min-replicas-to-write 0",
+	[REDLOCK_NODE_ERROR_CLUSTER] = "use a standalone server, with cluster-enabled no",
 	[REDLOCK_NODE_ERROR_CLUSTER_DB] = "leave the database number out of its URL",
 	[REDLOCK_NODE_ERROR_CROSSSLOT] = "give all clients the key format '{redlock}%s'",
 	[REDLOCK_NODE_ERROR_MOVED] = "give all clients a key format with a hash tag, such as "

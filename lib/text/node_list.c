@@ -169,7 +169,8 @@ static const char *add_url(struct reader *reader, const char *text, size_t lengt
 	if (strstr(url, "://") == NULL) {
 		bool told = rlk_hide_password(shown, sizeof shown, url);
 		free(url);
-		return told ? complain(reader, "'%s' is no URL: expected redis://HOST:PORT", shown)
+		return told ? complain(reader, "'%s' is not a URL: expected redis://HOST:PORT",
+				       shown)
 			    : complain(reader, "expected a URL: redis://HOST:PORT");
 	}
 	if (has_two_hosts(url)) {
@@ -266,7 +267,7 @@ static const char *add_line(struct reader *reader, const char *line)
 		}
 		reader->named = true;
 	} else if (is_other(line)) {
-		return reader->list->alone ? complain(reader, "expected URLs alone") : NULL;
+		return reader->list->alone ? complain(reader, "expected only URLs") : NULL;
 	}
 	return add_urls(reader, at != NULL ? at : line);
 }
@@ -373,7 +374,8 @@ static const char *add_bytes(struct rlk_node_list *list, const char *bytes, ssiz
 	const char *wrong;
 
 	if (length < 0) {
-		return errno == EACCES ? "Permission denied: let the user that runs this read it"
+		return errno == EACCES ? "Permission denied: make it readable by the user that "
+					 "runs this program"
 				       : strerror(errno);
 	}
 	if (length > FILE_MAX_BYTES) {

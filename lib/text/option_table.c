@@ -94,7 +94,7 @@ const char *rlk_whole_number(const char *text, uint64_t max, uint64_t *number)
 	if (at == text || *at != '\0') {
 		return "expected a whole number";
 	}
-	return fits && *number <= max ? NULL : "too large a number";
+	return fits && *number <= max ? NULL : "the number is too large";
 }
 
 static const char *parse_flag(const char *text, int (*compare)(const char *, const char *),

@@ -193,7 +193,7 @@ static void on_changed(struct redlock_client *changed, int status,
 	(void)changed, (void)report; /* Of the lists before, if it has failed. */
 	if (status == REDLOCK_ECANCELED) {
 		host_notify((uint32_t)(uintptr_t)question, CHANGED, status,
-			    "other servers were given before these took over");
+			    "another list of servers was set before this one took effect");
 	} else {
 		rlk_notify((uint32_t)(uintptr_t)question, CHANGED, status, NULL);
 	}

@@ -91,7 +91,7 @@ void rlk_notify(uint32_t number, enum rlk_notice event, int status,
 		host_list(list->node_count, list->quorum, list->agree);
 	}
 	if (event == AT_RISK) {
-		rlk_error(&why, status, "the lease was not renewed, and ends soon");
+		rlk_error(&why, status, "the lease was not renewed, and expires soon");
 	} else {
 		rlk_error(&why, status, "%s", rlk_drain_strerror(rlk_client_here, status));
 	}

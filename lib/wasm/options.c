@@ -104,7 +104,7 @@ static const char *expected(const struct member *member)
 	case FUNCTION:
 		return "a function";
 	default:
-		return "a text";
+		return "a string";
 	}
 }
 
@@ -128,7 +128,7 @@ EXPORT(setText) const char *rlk_option_set_text(size_t which, const char *text, 
 	if (member->at == offsetof(struct rlk_wasm_options, lock.options.token)) {
 		rlk_wasm_options.lock.options.token_len = len;
 	} else if (strlen(text) != len) {
-		return "a text without a NUL character";
+		return "a string without a NUL character";
 	}
 	memcpy((char *)&rlk_wasm_options + member->at, &text, sizeof text);
 	return NULL;

@@ -203,7 +203,7 @@ def test_a_mismatch_is_reported_refused_or_ignored(program, connected, server, m
     if mismatch == "refuse":
         with fails("EMISMATCH") as caught:
             client.acquire("job", wait=0)
-        assert "uses a longest TTL of 60 s, and this client 90 s" in caught.value.text
+        assert "uses a maximum TTL of 60 s, and this client 90 s" in caught.value.text
     else:
         client.acquire("job", wait=0)
         until(lambda: any("held for" in event.text for event in client.events("trace")))

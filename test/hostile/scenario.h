@@ -53,7 +53,7 @@ void meet_all(const struct hostility *hostilities, size_t count);
 /* What only hiredis 1.0 and later understand: and it is still no answer. */
 #if HIREDIS_MAJOR >= 1
 #define RESP3 ODD
-#define PUSH GONE("a reply to nothing")
+#define PUSH GONE("a reply without a request")
 #else
 #define RESP3 GONE("Protocol error")
 #define PUSH RESP3

@@ -24,7 +24,8 @@ static const struct hostility breaks[] = {
 	      TELLS("no answer while connecting")),
 	LOGIN(AT_HELLO, "half an answer and the end", MANNER = SAYS("*6\r\n$6\r\nser"),
 	      THEN = HANG_UP, TELLS("connection lost")),
-	LOGIN(AT_HELLO, "everything twice", MANNER = TWICE, TELLS("a reply ahead of its question")),
+	LOGIN(AT_HELLO, "everything twice", MANNER = TWICE,
+	      TELLS("a reply before its request was sent")),
 	LOGIN(AT_INFO, "hung up on at INFO", THEN = HANG_UP, TELLS("connection lost")),
 	LOGIN(AT_CONFIG, "silent at CONFIG", THEN = HANG, TELLS("no answer while connecting")),
 	LOGIN(AT_ENROL, "reset at the last step", THEN = BREAK_OFF, TELLS("connection lost")),
@@ -39,7 +40,8 @@ static const struct hostility refusals[] = {
 	      MANNER = SAYS("-WRONGPASS " PASSWORD " is not it\r\n"), TELLS("WRONGPASS *** is")),
 	LOGIN(AT_HELLO, "the words of HELLO and AUTH repeated", MANNER = PARROT,
 	      .cue.also_at = AT_AUTH, TELLS("unknown command 'AUTH'")),
-	LOGIN(AT_HELLO, "an error without text", MANNER = SAYS("-\r\n"), TELLS("without a text")),
+	LOGIN(AT_HELLO, "an error without text", MANNER = SAYS("-\r\n"),
+	      TELLS("without a message")),
 	LOGIN(AT_HELLO, "an error of 100 kB", MANNER = SAYS_MANY("-ERR ", "x", 100000, "\r\n"),
 	      TELLS("too long")),
 	LOGIN(AT_HELLO, "a status", MANNER = SAYS("+OK\r\n"), TELLS("unexpected reply to HELLO")),
@@ -57,7 +59,7 @@ static const struct hostility refusals[] = {
 	LOGIN(AT_ENROL, "NOSCRIPT", MANNER = SAYS("-NOSCRIPT\r\n"), TELLS("NOSCRIPT")),
 };
 
-#define ODD_AGE TELLS("unexpected reply to the log-in script")
+#define ODD_AGE TELLS("unexpected reply to the handshake script")
 
 /* Up to the lines of other clients. */
 #define ENROLLED "*5\r\n$1\r\n1\r\n$16\r\n1790000000000000\r\n$0\r\n\r\n$1\r\n0\r\n"

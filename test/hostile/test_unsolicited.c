@@ -47,7 +47,7 @@ static void speak_first(const char *greeting, bool hang_up, const char *wanted)
 static const struct {
 	const char *says, *wanted;
 } greetings[] = {
-	{"+OK POP3 ready\r\n", "a reply to nothing"},
+	{"+OK POP3 ready\r\n", "a reply without a request"},
 	{"-ERR max number of clients reached\r\n", "ERR max number of clients reached"},
 	{"SSH-2.0-OpenSSH_9.2p1\r\n", "Protocol error"},
 };

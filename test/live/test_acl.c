@@ -171,14 +171,15 @@ static void expect_named(const struct outcome *outcome, const char *right)
 	char words[64];
 	size_t named = 0;
 
-	(void)snprintf(words, sizeof words, "lacks the right %s", right);
+	(void)snprintf(words, sizeof words, "lacks the permission %s", right);
 	for (size_t i = 0; i < 3; i++) {
 		const char *error = outcome->errors[i];
 
 		if (!error[0]) {
 			continue; /* The others had settled it. */
 		}
-		ck_assert_msg(strncmp(error, "lacks the right ", 16) == 0 && strstr(error, right),
+		ck_assert_msg(strncmp(error, "lacks the permission ", 21) == 0 &&
+				      strstr(error, right),
 			      "%s", error);
 		named++;
 	}
@@ -237,7 +238,7 @@ RIG_TESTS(what_the_restart_guard_lacks_is_named, rig_paper, 0, COUNT(enrolling))
 	do {
 		node = look();
 	} while (node->state != REDLOCK_NODE_BARRED);
-	(void)snprintf(words, sizeof words, ": lacks the right %s: ", enrolling[_i].named);
+	(void)snprintf(words, sizeof words, ": lacks the permission %s: ", enrolling[_i].named);
 	ck_assert_msg(strstr(node->error, words), "%s", node->error);
 }
 

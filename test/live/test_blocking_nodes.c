@@ -306,7 +306,8 @@ RIG_TEST(a_thread_that_waits_hears_of_the_next_change_and_of_the_end, rig_8)
 	ck_assert_int_eq(pthread_create(&threads[1], NULL, wait_long, &second), 0);
 	pthread_join(threads[0], NULL);
 	ck_assert_int_eq(first.error.status, REDLOCK_ECANCELED);
-	ck_assert_msg(strstr(first.error.text, "other nodes") != NULL, "%s", first.error.text);
+	ck_assert_msg(strstr(first.error.text, "another list of nodes") != NULL, "%s",
+		      first.error.text);
 	nap_ms(200);
 	ck_assert_int_eq(redlock_blocking_close(first.client), 0);
 	pthread_join(threads[1], NULL);

@@ -128,7 +128,7 @@ RIG_TEST(a_program_that_has_none_to_give_is_told_why, rig_user)
 	rig.client = rig_client();
 	rig_wait_complaints(rig.client, 3, "no credentials: the vault is?sealed");
 	us.why = NULL;
-	rig_wait_complaints(rig.client, 3, "no credentials: the program has none to give");
+	rig_wait_complaints(rig.client, 3, "no credentials: the program supplied none");
 	lock = rig_lock(NAME);
 	rig_expect_no_quorum(lock, "no credentials");
 	redlock_lock_free(lock);

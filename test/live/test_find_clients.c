@@ -251,7 +251,7 @@ RIG_TEST(without_the_right_to_see_connections_that_right_is_named, rig_blind_use
 	rig_until_heard(rig.client);
 	find(NAME, &view);
 	ck_assert_uint_eq(view.clients.count, 1);
-	ck_assert_msg(strstr(view.unknown[0], "lacks the right +client") != NULL, "%s",
+	ck_assert_msg(strstr(view.unknown[0], "lacks the permission +client") != NULL, "%s",
 		      view.unknown[0]);
 	rig_release(lock);
 	redlock_lock_free(lock);

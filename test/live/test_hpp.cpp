@@ -154,7 +154,7 @@ START_TEST(a_lock_may_be_a_member_and_be_made_later)
 		ck_abort_msg("it has no resource");
 	} catch (const redlock::error &why) {
 		ck_assert_int_eq(why.status(), REDLOCK_EINVAL);
-		ck_assert_str_eq(why.what(), "mutex: NULL, was it ever made?");
+		ck_assert_str_eq(why.what(), "mutex: NULL, was it ever created?");
 	}
 	ck_assert(one.start());
 	swap(one.job, other.job);

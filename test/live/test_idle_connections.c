@@ -68,7 +68,7 @@ static unsigned ended;
 static void hear(struct redlock_client *from, const char *line, void *data)
 {
 	(void)from, (void)data;
-	ended += strstr(line, "the server answers, but not on it") != NULL;
+	ended += strstr(line, "the server answers only on other connections") != NULL;
 }
 
 static void rig_traced(void)

@@ -138,8 +138,8 @@ RIG_TEST(clients_with_other_longest_ttls_notice_each_other, rig_short)
 	rig.client = client_of(3);
 	rig.options.max_ttl_ms = 4500;
 	other = client_of(3);
-	expect_mismatch(other, "uses a longest TTL of 3 s, and this client 4500 ms");
-	expect_mismatch(rig.client, "uses a longest TTL of 4500 ms, and this client 3 s");
+	expect_mismatch(other, "uses a maximum TTL of 3 s, and this client 4500 ms");
+	expect_mismatch(rig.client, "uses a maximum TTL of 4500 ms, and this client 3 s");
 	end();
 }
 
@@ -263,7 +263,7 @@ RIG_TEST(a_client_that_refuses_gets_no_first_lock_beside_one_that_was_there, rig
 	lock = rig_lock_of(other, NAME);
 	ck_assert_int_eq(acquire_sync(&rig.loop, lock, 0, &outcome), REDLOCK_EMISMATCH);
 	redlock_report_text(&outcome.report, outcome.status, &why);
-	ck_assert_ptr_nonnull(strstr(why.text, "another longest TTL: "));
+	ck_assert_ptr_nonnull(strstr(why.text, "or maximum TTL: "));
 	ck_assert_ptr_nonnull(strstr(why.text, "uses 3 of the 5 nodes of this client"));
 	redlock_lock_free(lock);
 	end();

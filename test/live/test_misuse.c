@@ -128,9 +128,9 @@ static const struct {
 	void (*make)(struct redlock_blocking *client);
 	const char *function, *mistake;
 } mistakes[] = {
-	{free_mutex_twice, "redlock_mutex_free", "this mutex was freed before"},
-	{use_freed_mutex, "redlock_mutex_lock", "this mutex was freed before"},
-	{close_twice, "redlock_blocking_close", "this client was closed before"},
+	{free_mutex_twice, "redlock_mutex_free", "this mutex was already freed"},
+	{use_freed_mutex, "redlock_mutex_lock", "this mutex was already freed"},
+	{close_twice, "redlock_blocking_close", "this client was already closed"},
 };
 
 /* In a process of its own, where the client is its own, too. */

@@ -218,7 +218,7 @@ RIG_TEST(another_server_where_the_node_was_is_not_believed_while_dns_is_out_of_o
 	rig_connect();
 	set_dns(FAILS);
 	server_restart_empty(&rig.servers.at[0]);
-	wait_for_words("another server is where the node was");
+	wait_for_words("a different server is at the node's previous address");
 	ck_assert(server_has(&rig.servers.at[0], "redlock:incarnation", NULL));
 	set_dns(ANSWERS);
 	rig_wait_up(rig.client, 5);

@@ -88,7 +88,7 @@ RIG_TEST(each_difference_is_one_whole_warning_however_many_servers_show_it, rig_
 	other = rig_connected_client();
 	ck_assert_uint_eq(times("\n"), 2);
 	ck_assert_uint_eq(times("the same key format\n"), 1);
-	ck_assert_uint_eq(times("the same longest TTL\n"), 1);
+	ck_assert_uint_eq(times("the same maximum TTL\n"), 1);
 	close_sync(&rig.loop, other);
 	rig_do("FLUSHALL");
 }

@@ -104,7 +104,7 @@ TEST(room_for_many_is_freed_when_none_is_due)
 TEST(a_reply_to_nothing_is_a_fault)
 {
 	read_in("+OK\r\n");
-	expect("fault", "a reply to nothing");
+	expect("fault", "a reply without a request");
 }
 
 TEST(a_reply_ahead_of_its_question_is_a_fault)
@@ -114,7 +114,7 @@ TEST(a_reply_ahead_of_its_question_is_a_fault)
 	queue("b");
 	read_in("+1\r\n+2\r\n");
 	expect("a", "1");
-	expect("fault", "a reply ahead of its question");
+	expect("fault", "a reply before its request was sent");
 }
 
 TEST(what_was_read_is_no_answer_to_what_was_asked_over_it)
@@ -125,7 +125,7 @@ TEST(what_was_read_is_no_answer_to_what_was_asked_over_it)
 	expect("a", "1");
 	queue("b");
 	rlk_inbox_sent(&inbox); /* At once, for it is much. */
-	expect("fault", "a reply ahead of its question");
+	expect("fault", "a reply before its request was sent");
 }
 
 TEST(a_reply_that_begins_ahead_of_its_question_is_a_fault)
@@ -140,7 +140,7 @@ TEST(a_reply_that_begins_ahead_of_its_question_is_a_fault)
 	read_in("2\r");
 	expect("", "");
 	read_in("\n");
-	expect("fault", "a reply ahead of its question");
+	expect("fault", "a reply before its request was sent");
 }
 
 TEST(a_reply_that_comes_in_pieces_waits_for_its_end)

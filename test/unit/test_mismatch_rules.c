@@ -89,8 +89,8 @@ static const struct {
 	 "other. Next: give all clients the same key format"},
 	{"60000 %25s a", "1500 %25s a",
 	 WHO
-	 " uses a longest TTL of 1500 ms, and this client 60 s: a restarted server may vote too "
-	 "early. Next: give all clients the same longest TTL"},
+	 " uses a maximum TTL of 1500 ms, and this client 60 s: a restarted server may vote too "
+	 "early. Next: give all clients the same maximum TTL"},
 };
 
 TEST(a_mismatch_is_told_with_the_client_the_difference_and_the_next_step)

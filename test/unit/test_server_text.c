@@ -30,7 +30,7 @@ static const struct {
 	{"ERR unknown command 'SET', with args beginning with: 'k' 't0k", "x", "y",
 	 "ERR unknown command 'SET'"},
 	{"a\nb\033[1m\177\303\244", "", "", "a?b?[1m???"},
-	{"", "an", "error", "an error without a text"},
+	{"", "an", "error", "an error without a message"},
 };
 
 TEST(a_secret_is_starred_and_what_is_not_printable_is_not_shown)

@@ -213,7 +213,7 @@ static const struct {
 	{NODE "keyformat = lock:%s",
 	 "line 2: keyformat: no such setting: did you mean key-format?"},
 	{NODE "tls_ca_file = /ca", "line 2: tls-ca-file: no such setting: did you mean tls-ca?"},
-	{NODE "hunter2 = x", "line 2: no such setting: there are nodes, key-format"},
+	{NODE "hunter2 = x", "line 2: no such setting: the settings are nodes, key-format"},
 	{NODE "\n\nhunter2", "line 4: expected NAME = VALUE"},
 	{"[redlock]\n" NODE, "line 1: expected NAME = VALUE"},
 	{"redis://a\n", "line 1: a URL without a name: expected nodes = URL"},
@@ -221,7 +221,7 @@ static const struct {
 	{NODE "ttl = 5s\nTTL = 6s", "line 3: ttl: given twice"},
 	{NODE "nodes = redis://b", "line 2: nodes: given twice"},
 	{"nodes = redis://a\n" NODE, "line 2: node: given twice"},
-	{"nodes = redis://a, lock2:6379", "line 1: nodes: 'lock2:6379' is no URL"},
+	{"nodes = redis://a, lock2:6379", "line 1: nodes: 'lock2:6379' is not a URL"},
 	{"nodes = redis://a ; the first", "line 1: nodes: expected a URL"},
 	{"nodes = redis://a\n  redis://:hunter2@b:x",
 	 "line 2: URL of node 2 (redis://***@b***): port"},
@@ -229,19 +229,19 @@ static const struct {
 	{NODE "key-format = lock", "line 2: key-format: expected exactly one %s"},
 	{NODE "key-format =", "line 2: key-format: has no value"},
 	{NODE "key-format = # none", "line 2: key-format: has no value"},
-	{NODE "key-format = 'lock:%s", "line 2: key-format: its quote is not closed"},
+	{NODE "key-format = 'lock:%s", "line 2: key-format: missing closing quote"},
 	{NODE "key-format = 'lock:' %s",
-	 "line 2: key-format: there is more behind its closing quote"},
-	{NODE "tls-ca = ca.pem", "line 2: tls-ca: expected the whole path"},
+	 "line 2: key-format: unexpected text after the closing quote"},
+	{NODE "tls-ca = ca.pem", "line 2: tls-ca: expected an absolute path"},
 	{NODE "tls-cert = /cert", "line 2: tls-cert: needs tls-key, too"},
 	{NODE "tls-key = /key", "line 2: tls-key: needs tls-cert, too"},
-	{NODE "credentials-file = hunter2", "line 2: credentials-file: expected the whole path"},
+	{NODE "credentials-file = hunter2", "line 2: credentials-file: expected an absolute path"},
 	{NODE "ttl = soon", "line 2: ttl: expected a duration"},
 	{NODE "ttl = 0", "line 2: ttl: must be more than 0"},
 	{NODE "ttl = 1ms", "line 2: ttl: too short"},
 	{NODE "ttl = 2m", "line 2: ttl: longer than max-ttl, which is a minute by default"},
 	{NODE "ttl = 20s\nmax-ttl = 10s", "line 2: ttl: longer than max-ttl"},
-	{NODE "max-ttl = 2d", "line 2: max-ttl: too long a time"},
+	{NODE "max-ttl = 2d", "line 2: max-ttl: the duration is too long"},
 	{NODE "node-may-change = perhaps", "line 2: node-may-change: expected yes or no"},
 	{NODE "unseen-failovers = tell", "line 2: unseen-failovers: expected accept or refuse"},
 	{NODE "mismatch = look", "line 2: mismatch: expected tell, refuse or ignore"},
@@ -267,7 +267,7 @@ TEST(a_file_that_cannot_be_read_is_an_error)
 
 	memset(long_file, '\n', sizeof long_file);
 	ck_assert_int_eq(read_bytes(long_file, sizeof long_file), REDLOCK_EINVAL);
-	ck_assert_ptr_nonnull(strstr(error.text, "too long for a file of settings"));
+	ck_assert_ptr_nonnull(strstr(error.text, "too long for a settings file"));
 	ck_assert_int_eq(read_bytes("node = \0redis://a", 17), REDLOCK_EINVAL);
 	ck_assert_ptr_nonnull(strstr(error.text, "not a text file"));
 	ck_assert_int_eq(setenv("REDLOCK_NODES", "redis://a", 1), 0);

@@ -72,7 +72,7 @@ RIG_TEST(a_ca_that_is_renewed_is_read_again, tls_certs)
 	ck_assert_ptr_null(strstr(trace, "TLS files")); /* They are as they were. */
 	write_over("now.ca", "stranger.crt");
 	show("strange.crt");
-	connect_anew("TLS files have changed: they are read again");
+	connect_anew("TLS files have changed: they were reloaded");
 	ck_assert_ptr_null(strstr(trace, "unknown CA"));
 }
 
@@ -81,14 +81,14 @@ RIG_TEST(a_file_that_is_not_written_to_its_end_changes_nothing, tls_certs)
 	open_with(NULL);
 	rig_connect();
 	write_over("now.ca", NULL);
-	connect_anew("tls_ca_file: no PEM certificate in it; those from before are still used");
+	connect_anew("tls_ca_file: no PEM certificate in it; the previous ones are still used");
 	write_over("now.ca", "garbage.pem");
-	connect_anew("tls_ca_file: no PEM certificate in it; those from before are still used");
+	connect_anew("tls_ca_file: no PEM certificate in it; the previous ones are still used");
 	ck_assert_int_eq(remove(tls_file("now.ca")), 0);
-	connect_anew("tls_ca_file: No such file or directory; those from before are still used");
+	connect_anew("tls_ca_file: No such file or directory; the previous ones are still used");
 	write_over("now.ca", "stranger.crt");
 	show("strange.crt");
-	connect_anew("they are read again");
+	connect_anew("they were reloaded");
 }
 
 RIG_TEST(a_certificate_and_its_key_are_renewed_one_after_the_other, tls_certs)
@@ -99,7 +99,7 @@ RIG_TEST(a_certificate_and_its_key_are_renewed_one_after_the_other, tls_certs)
 	rig_connect();
 	write_over("now.key", "another.key");
 	connect_anew(
-		"tls_key_file: not the key of tls_cert_file; those from before are still used");
+		"tls_key_file: not the key of tls_cert_file; the previous ones are still used");
 	write_over("now.key", "client.key");
-	connect_anew("they are read again");
+	connect_anew("they were reloaded");
 }
