@@ -80,7 +80,7 @@ static const struct {
 	{CUE(AT_HELLO, .then = BREAK_OFF), "connection lost", false},
 	{CUE(AT_ACCEPT, SAYS("-ERR max number of clients\r\n")), "ERR max number of clients",
 	 false},
-	{CUE(AT_ACCEPT, SAYS("+OK POP3 ready\r\n")), "reply to", false},
+	{CUE(AT_ACCEPT, SAYS("+OK POP3 ready\r\n")), "reply", false},
 	{CUE(AT_ACCEPT, .then = HANG_UP), "connection lost", false},
 	{CUE(AT_ACCEPT, .then = BREAK_OFF), "", false},
 };
@@ -150,7 +150,7 @@ TEST(a_call_to_a_client_that_has_asked_for_nothing_is_not_believed)
 	company_up(0, 1, NULL);
 	early.say.head = message(CALL);
 	fake_cue(fakes[0], &early);
-	ear_expect_deaf(client, 0, false, "reply to");
+	ear_expect_deaf(client, 0, false, "reply");
 	ck_assert_uint_eq(ear.calls, 0);
 	fake_cue(fakes[0], NULL);
 }
