@@ -346,7 +346,8 @@ static void look_at_info(struct warnings *warnings, const struct inspection_node
 	bool process = node->unseen & REDLOCK_UNSEEN_PROCESS;
 	bool eviction = node->unseen & REDLOCK_UNSEEN_EVICTION;
 	if ((process || eviction) && lacks(node, "+info")) {
-		add(warnings, node->address, "cannot see whether it %s%s%s: allow its user +info",
+		add(warnings, node->address,
+		    "cannot see whether it %s%s%s: grant +info to its ACL user",
 		    process ? "came back from an old copy, or is listed twice" : "",
 		    process && eviction ? ", or " : "", eviction ? "may delete locks" : "");
 		return;
@@ -376,11 +377,11 @@ static void look_at_rights(struct warnings *warnings, const struct inspection_no
 	} else if (node->unseen & REDLOCK_UNSEEN_DISK) {
 		add(warnings, node->address,
 		    "cannot see whether it writes every change to disk, so it does not vote for a "
-		    "while after a restart: allow its user +config|get");
+		    "while after a restart: grant +config|get to its ACL user");
 	}
 	if ((node->unseen & REDLOCK_UNSEEN_CLOCK) && node->state != REDLOCK_NODE_BARRED) {
 		add(warnings, node->address,
-		    "cannot see its clock: allow its user +time and +eval");
+		    "cannot see its clock: grant +time and +eval to its ACL user");
 	}
 }
 

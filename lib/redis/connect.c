@@ -231,9 +231,8 @@ static bool is_another_left(struct rlk_link *link)
 static void note_timeout(struct rlk_link *link)
 {
 	if (rlk_admit_waits(link)) {
-		rlk_node_error_set(
-			&link->error, REDLOCK_NODE_ERROR_OTHER,
-			"not all nodes of the list have answered, and one may be in use");
+		rlk_node_error_set(&link->error, REDLOCK_NODE_ERROR_OTHER,
+				   "some nodes have not answered, and may already be in use");
 	} else {
 		rlk_dial_silence(link->ac, &link->tls, &link->error);
 	}

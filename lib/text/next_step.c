@@ -6,7 +6,9 @@
 #define REACH_DIRECTLY "use a master whose INFO has a run_id, and that clients reach directly"
 
 /* The restart guard. A max-ttl of 10 s is the shortest that allows the default TTL. */
-#define ONCE "wait. This happens once after a server starts or is first used, because "
+#define ONCE                                                                                       \
+	"wait for the startup delay. This happens once after a server starts or is first used, "   \
+	"because "
 #define SHORTEN ". For throw-away servers, set a short max-ttl, such as 10 s, in all clients"
 #define ADMIT                                                                                      \
 	". If no lock was ever acquired with this list of nodes, 'redlock admit' with the same "   \

@@ -140,7 +140,7 @@ def test_a_user_that_may_not_look_for_locks_admits_no_node(three, right, monkeyp
     monkeypatch.setenv("REDLOCK_NODES", f"redis://few:pw@{three[0].address}")
     result = redlock("admit")
     assert result.code == 69
-    assert "unchanged: lacks the right +" in result.out and right in result.out
+    assert "unchanged: lacks the permission +" in result.out and right in result.out
 
 
 # ---- Failovers that go unnoticed, as behind a proxy ----------------------------------------------
@@ -188,13 +188,14 @@ def test_servers_that_may_evict_the_lock_are_told_in_one_line(new_nodes):
 
 def test_such_nodes_have_no_vote_where_they_are_refused(blind):
     for option, said in [
-        ("--unseen-failovers refuse", "may go unnoticed: no right to INFO (allow its user +info"),
-        ("--node-may-change", "no right to INFO"),
+        ("--unseen-failovers refuse",
+         "may go unnoticed: no permission for INFO (grant +info to its ACL user"),
+        ("--node-may-change", "no permission for INFO"),
     ]:
         result = redlock(f"run -n {option} a true")
         assert result.code == 69 and said in result.err
         result = redlock(f"status {option}")
-        assert result.code == 69 and result.out.count("no right to INFO") == 3
+        assert result.code == 69 and result.out.count("no permission for INFO") == 3
 
 
 def test_a_failover_behind_a_proxy_is_noticed(nodes):

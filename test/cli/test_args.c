@@ -121,7 +121,8 @@ TEST(a_long_time_is_told_from_a_slip)
 {
 	for (size_t i = 0; i < COUNT(too_long); i++) {
 		uint64_t ms;
-		ck_assert_str_eq(rlk_duration(too_long[i], UINT32_MAX, &ms), "too long a time");
+		ck_assert_str_eq(rlk_duration(too_long[i], UINT32_MAX, &ms),
+				 "the duration is too long");
 	}
 }
 

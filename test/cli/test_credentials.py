@@ -132,5 +132,5 @@ def test_a_password_in_a_url_is_used_and_never_shown(three):
 )
 def test_a_blank_is_not_trimmed_but_named_if_the_login_fails(three, data, part):
     result = run_with(file_of("login", data))
-    assert result.code != 0 and f"the {part} begins or ends with a blank" in result.err
+    assert result.code != 0 and f"the {part} begins or ends with whitespace" in result.err
     assert FIRST not in result.err and SECOND not in result.err

@@ -36,7 +36,7 @@ def test_the_verb_lock_warns_of_a_mismatch_too(other):
 def test_a_client_that_refuses_runs_nothing(other, wait):
     result = redlock(f"run {wait} {SHORT} --mismatch refuse b echo ran")
     assert (result.code, result.out) == (78, "")
-    assert "other clients use other nodes" in result.err and THREE in result.err
+    assert "other clients use a different node list" in result.err and THREE in result.err
 
 
 def test_a_client_that_does_not_look_says_nothing(other):

@@ -155,9 +155,9 @@ static const struct {
 	{"", "no node in this file"},
 	{"# " A "\n", "no node in this file"},
 	{"OTHER=" A "\n", "no node in this file"},
-	{A "\n\n\nlock3.example:6379\n", "line 4: 'lock3.example:6379' is no URL"},
+	{A "\n\n\nlock3.example:6379\n", "line 4: 'lock3.example:6379' is not a URL"},
 	{A "\r\n\r\nlock3 # rack\r\n", "line 3: expected a URL"},
-	{A "\nuser:hunter2@b:1\n", "line 2: '***@b:1' is no URL"},
+	{A "\nuser:hunter2@b:1\n", "line 2: '***@b:1' is not a URL"},
 	{A "\nhunter2\n", "line 2: expected a URL"},
 	{A ",lock2", "line 1: expected redis:// in front of each node"},
 	{"REDLOCK_NODES=" A "\nREDLOCK_NODES=" B "\n", "line 2: a second list of nodes"},
@@ -191,7 +191,7 @@ TEST(a_file_that_may_not_be_read_comes_with_the_next_step)
 		ck_assert_int_eq(seteuid(65534), 0);
 	}
 	const char *wrong = rlk_node_list_read(&nodes, path);
-	ck_assert_ptr_nonnull(strstr(wrong, "let the user that runs this read it"));
+	ck_assert_ptr_nonnull(strstr(wrong, "make it readable by the user that runs this program"));
 	if (getuid() == 0) {
 		ck_assert_int_eq(seteuid(0), 0);
 	}

@@ -54,7 +54,7 @@ TEST(of_a_long_error_the_first_sentence_is_kept)
 		text, sizeof text,
 		"NOREPLICAS Not enough good replicas to write. script: 842d, on @user_script:11.",
 		REDLOCK_NODE_ERROR_NOREPLICAS);
-	ck_assert_ptr_nonnull(strstr(text, "to write (it takes no writes"));
+	ck_assert_ptr_nonnull(strstr(text, "to write (it refuses writes"));
 	out_node_error(text, sizeof text, "Another one. And more.", REDLOCK_NODE_ERROR_OTHER);
 	ck_assert_str_eq(text, "Another one. And more.");
 }

@@ -149,7 +149,7 @@ def test_a_sentinel_is_recognised(
         result = redlock(line)
         said = result.out + result.err
         assert result.code == 69
-        assert "is a Sentinel, which keeps no locks (list masters that share nothing" in said
+        assert "is a Sentinel, which keeps no locks (list independent masters" in said
         assert "unknown command" not in said
 
 

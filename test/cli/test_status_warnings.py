@@ -40,7 +40,7 @@ FAULTS = [
         "ACL SETUSER few on >pw ~* &* +@all -info",
         "few:pw@",
         "cannot see whether it came back from an old copy, or is listed twice, or may delete "
-        "locks: allow its user +info",
+        "locks: grant +info to its ACL user",
     ),
     (
         "ACL SETUSER few on >pw ~* &* +@all -config",
@@ -66,7 +66,8 @@ def test_what_is_wrong_with_one_node_is_the_only_warning(three, command, login, 
 REFUSALS = [
     ("CONFIG SET maxmemory 1", "", "OOM", "raise maxmemory"),
     ("CONFIG SET min-replicas-to-write 1", "", "NOREPLICAS", "bring them back"),
-    ("ACL SETUSER few on >pw ~* &* +@all -set", "few:pw@", "lacks the right +set", "ACL SETUSER"),
+    ("ACL SETUSER few on >pw ~* &* +@all -set", "few:pw@", "lacks the permission +set",
+     "ACL SETUSER"),
 ]
 
 
@@ -209,7 +210,7 @@ ADVICE = [
         "status a",
         [
             "NOREPLICAS Not enough good replicas to write",
-            "(it takes no writes without its replicas",
+            "(it refuses writes without its replicas",
         ],
         [],
     ),
@@ -269,7 +270,7 @@ def test_a_sentinel_is_named_as_such(place):
     status = f"status --node redis://127.0.0.1:{port}"
     until(lambda: "refused" not in redlock(status).out)
     result = redlock(status)
-    assert "is a Sentinel, which keeps no locks: list masters" in result.out
+    assert "is a Sentinel, which keeps no locks: list independent masters" in result.out
     assert "CONFIG" not in result.out
 
 
