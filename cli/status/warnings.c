@@ -396,7 +396,8 @@ void warnings_find(struct warnings *warnings, const struct inspection *inspectio
 	look_at_others(warnings, inspection);
 	if (inspection->exposed != NULL) {
 		add(warnings, "",
-		    "%s: every user of this machine may read this password: chmod 600",
+		    "%s: every user of this machine can read the password in this file: restrict "
+		    "it with chmod 600",
 		    inspection->exposed);
 	}
 	for (size_t i = 0; i < inspection->node_count; i++) {

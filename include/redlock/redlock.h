@@ -4,6 +4,9 @@
  * calls nodes, for a lock at the same time. Each answer that counts toward the decision is a vote,
  * and the lock is acquired when a quorum (more than half of the nodes) has granted it.
  *
+ * To grant a lock, a node stores an owner token, which is a random value that identifies the
+ * holder. It must answer within the node timeout, which is 500 ms with the default options.
+ *
  * A client holds the connections to all nodes and belongs to one libuv loop. Each lock belongs to
  * one client. Programs without an event loop should use redlock_blocking(3) instead. For an
  * introduction to the concepts and to the limits of a distributed lock, see redlock(7).
@@ -189,8 +192,8 @@ extern "C" {
  *   REDLOCK_ECANCELED     The program canceled the operation or freed the lock. No action is
  *                         needed.
  *   REDLOCK_ECLOSED       The client is closing. No action is needed.
- *   REDLOCK_EBUSY         Another operation on this lock is in progress. This indicates a bug in
- *                         the program.
+ *   REDLOCK_EBUSY         The lock is already held, or another operation on it is in progress.
+ *                         Wait for that operation's callback.
  *   REDLOCK_EINVAL        An argument, URL or option is invalid. The error text identifies it.
  *   REDLOCK_EUNSUPPORTED  A URL begins with rediss:// but OpenSSL is not available, or
  *                         node_may_change is combined with a caller-supplied token, a reader or
@@ -587,12 +590,12 @@ enum redlock_guard {
 	 * immediately. */
 	REDLOCK_GUARD_DURABLE = 2,
 	/* The program guarantees that no lock has ever been acquired on this list of nodes. The
-	 * client records this on the nodes, which then vote immediately for all clients. This mode
-	 * is intended for an administrative program that opens such a client once, as
-	 * "redlock admit" does. Nothing is recorded unless all nodes of the list have answered and
-	 * appear to be new. A node does not appear to be new if its guard has expired, if it holds
-	 * locks, or if it has lost data since a client first connected. In that case, its error
-	 * gives the reason. */
+	 * client records this on the nodes, which then vote immediately for all clients that
+	 * connect afterward. This mode is intended for an administrative program that opens such a
+	 * client once, as "redlock admit" does. Nothing is recorded unless all nodes of the list
+	 * have answered and appear to be new. A node does not appear to be new if its guard has
+	 * expired, if it holds locks, or if it has lost data since a client first connected. In
+	 * that case, its error gives the reason. */
 	REDLOCK_GUARD_NEW = 3
 };
 
@@ -1758,7 +1761,7 @@ REDLOCK_API void redlock_lock_set_data(struct redlock_lock *lock, void *data);
  *   REDLOCK_EINVAL   @lock or @cb is NULL.
  *   REDLOCK_EBUSY    The lock is already held, an operation is in progress, or the callback of an
  *                    earlier operation has not been called yet.
- *   REDLOCK_ECLOSED  The client is closing.
+ *   REDLOCK_ECLOSED  The client is closing or draining.
  *
  * @cb receives a status and a report; see redlock_report(3). If the status is 0, the lock is held,
  * and the report's validity_ms is the time for which the lease is valid. Otherwise the lock is not
@@ -1773,7 +1776,7 @@ REDLOCK_API void redlock_lock_set_data(struct redlock_lock *lock, void *data);
  *   REDLOCK_EMISMATCH  Other clients have conflicting settings, and this client is configured with
  *                      REDLOCK_MISMATCH_REFUSE.
  *   REDLOCK_ECANCELED  redlock_cancel() or redlock_lock_free() was called.
- *   REDLOCK_ECLOSED    redlock_client_close() was called.
+ *   REDLOCK_ECLOSED    redlock_client_close() or redlock_client_drain() was called.
  *   REDLOCK_ENOMEM     Memory could not be allocated.
  *   REDLOCK_EENTROPY   The system could not supply random bytes for an owner token.
  */
@@ -1849,8 +1852,9 @@ REDLOCK_API int redlock_extend(struct redlock_lock *lock, redlock_lock_cb cb, vo
  * one of the following errors:
  *
  *   REDLOCK_EINVAL    @lock is NULL.
- *   REDLOCK_EEXPIRED  No lease is held, so there is nothing to release. Either the lease was
- *                     already released, or on_lost has reported its loss or is about to.
+ *   REDLOCK_EEXPIRED  No lease is held. Either it was already released, or on_lost has reported
+ *                     its loss or is about to. After REDLOCK_ELOST, the call still deletes the
+ *                     keys that remain.
  *   REDLOCK_EBUSY     The lock is already being released, or the callback of redlock_acquire() has
  *                     not been called yet. To abandon an acquire, call redlock_cancel().
  *   REDLOCK_ECLOSED   The client is closing, and will release the lock itself.

@@ -114,7 +114,7 @@ def test_a_file_that_every_user_may_read_is_warned_of(three):
     assert result.code == 0 and "warning" not in result.out
     login.chmod(0o644)
     result = redlock(status)
-    assert result.code == 0 and "login: every user of this machine may read" in result.out
+    assert result.code == 0 and "login: every user of this machine can read" in result.out
 
 
 def test_a_password_in_a_url_is_used_and_never_shown(three):

@@ -98,7 +98,7 @@ def test_without_nodes_each_way_to_name_them_is_told(settings):
 def test_a_password_that_every_user_may_read_is_warned_of(settings):
     path = settings("nodes = redis://:hunter2@127.0.0.1:1")
     path.chmod(0o644)
-    assert f"{path}: every user of this machine may read" in redlock("status").out
+    assert f"{path}: every user of this machine can read" in redlock("status").out
     path.chmod(0o600)
     assert "every user" not in redlock("status").out
 
