@@ -1,6 +1,7 @@
 """Values that cannot be meant are refused, and the error names the option or argument.
 test_arguments.py has values of the wrong type."""
 
+import os
 import re
 
 import pytest
@@ -32,7 +33,8 @@ def assert_named(family):
     def check(text, *options):
         for option in options:
             assert spelled(option, family).lower() in text.lower()
-        assert family not in FOREIGN or not re.search(FOREIGN[family], text)
+        words = text.replace(os.getcwd(), "")  # Its random name may contain an underscore.
+        assert family not in FOREIGN or not re.search(FOREIGN[family], words)
 
     return check
 

@@ -21,7 +21,7 @@ static struct {
 	unsigned random;
 	unsigned actions, callbacks;
 	bool drained[CLIENTS]; /* They acquire nothing any more. */
-	unsigned closing;      /* Clients, and those that drain. */
+	unsigned closing;      /* Clients, those that drain, and the handles above. */
 	bool ending;
 } play;
 
@@ -232,6 +232,12 @@ static void on_idle(uv_idle_t *idle)
 	(void)idle;
 }
 
+static void on_handle_closed(uv_handle_t *handle)
+{
+	(void)handle;
+	play.closing--;
+}
+
 static bool is_over(void *unused)
 {
 	(void)unused;
@@ -256,8 +262,9 @@ RIG_TESTS(calls_at_any_moment_keep_the_promises, rig_3_alone, 0, 6)
 		(void)uv_run(&rig.loop, UV_RUN_ONCE);
 	}
 	play.ending = true;
-	uv_close((uv_handle_t *)&play.idle, NULL);
-	uv_close((uv_handle_t *)&play.check, NULL);
+	play.closing += 2; /* So that the loop runs even if both clients have closed already. */
+	uv_close((uv_handle_t *)&play.idle, on_handle_closed);
+	uv_close((uv_handle_t *)&play.check, on_handle_closed);
 	for (size_t i = 0; i < USERS; i++) {
 		if (play.users[i].handle != NULL) {
 			end(&play.users[i]);
