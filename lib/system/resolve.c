@@ -56,6 +56,44 @@ bool rlk_is_address(const char *host)
 	return true;
 }
 
+/* ---- Waking the loop ------------------------------------------------------------------------- */
+
+/* libuv marks an async handle as busy during uv_async_send(), and a loop that finds the mark spins
+ * until it is gone. In a forked child, no thread would ever remove it. So fork() has to wait for
+ * the call to return, which takes a mutex for the whole process. */
+static pthread_mutex_t waking = PTHREAD_MUTEX_INITIALIZER;
+static bool handlers_installed;
+
+static void before_fork(void)
+{
+	pthread_mutex_lock(&waking);
+}
+
+static void in_parent(void)
+{
+	pthread_mutex_unlock(&waking);
+}
+
+static void in_child(void)
+{
+	handlers_installed = true; /* A child repeats a pthread_once() that the fork interrupted. */
+	pthread_mutex_unlock(&waking);
+}
+
+static void install_fork_handlers(void)
+{
+	if (!handlers_installed) {
+		(void)pthread_atfork(before_fork, in_parent, in_child);
+	}
+}
+
+static void wake_loop(struct rlk_resolver *resolver)
+{
+	pthread_mutex_lock(&waking);
+	uv_async_send(&resolver->wake);
+	pthread_mutex_unlock(&waking);
+}
+
 /* ---- The resolver ---------------------------------------------------------------------------- */
 
 static void leave(struct rlk_resolver *resolver)
@@ -83,8 +121,10 @@ static void on_wake(uv_async_t *wake)
 struct rlk_resolver *rlk_resolver_open(struct rlk_ios *ios, void (*answered)(void *data),
 				       void *data)
 {
+	static pthread_once_t once = PTHREAD_ONCE_INIT;
 	struct rlk_resolver *resolver = calloc(1, sizeof *resolver);
 
+	pthread_once(&once, install_fork_handlers);
 	if (resolver == NULL || pthread_mutex_init(&resolver->guard, NULL) != 0) {
 		free(resolver);
 		return NULL;
@@ -184,7 +224,7 @@ static void *run(void *data)
 	lookup->over = true;
 	dropped = lookup->dropped;
 	if (resolver->open && !dropped) {
-		uv_async_send(&resolver->wake);
+		wake_loop(resolver);
 	}
 	pthread_mutex_unlock(&resolver->guard);
 	if (dropped) {

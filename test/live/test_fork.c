@@ -3,10 +3,12 @@
 #include "rig.h"
 
 #include <redlock/semaphore.h>
+#include <stdatomic.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 #include <sys/prctl.h>
+#include <sys/syscall.h>
 #include <sys/wait.h>
 #include <unistd.h>
 
@@ -191,6 +193,55 @@ RIG_TEST(a_daemon_is_told_to_make_its_client_later, rig_3_alone)
 		redlock_lock_free(lock);
 		close_sync(&rig.loop, client);
 	}
+}
+
+/* ---- A fork while a lookup wakes the loop ---------------------------------------------------- */
+
+static atomic_bool stall_threads, thread_is_stalled;
+
+/* Replaces libc's write(), to keep another thread in the middle of uv_async_send(). */
+ssize_t write(int fd, const void *bytes, size_t size)
+{
+	ssize_t written = syscall(SYS_write, fd, bytes, size);
+
+	if (syscall(SYS_gettid) != getpid() && atomic_exchange(&stall_threads, false)) {
+		thread_is_stalled = true;
+		uv_sleep(200);
+	}
+	return written;
+}
+
+static void close_wakeup(uv_async_t *wakeup)
+{
+	uv_close((uv_handle_t *)wakeup, NULL);
+}
+
+/* Any wakeup makes libuv look at all async handles of the loop, including those of the client. */
+RIG_TEST(a_child_can_wake_its_loop_after_a_fork_at_the_end_of_a_lookup, rig_3_alone)
+{
+	struct redlock_client *client;
+	uv_async_t wakeup;
+	pid_t child;
+
+	(void)snprintf(rig.urls[0], sizeof rig.urls[0], "redis://localhost:%u",
+		       rig.servers.at[0].port);
+	stall_threads = true;
+	client = rig_client();
+	for (int ms = 0; !thread_is_stalled; ms++) {
+		ck_assert_int_lt(ms, LOOP_DEADLINE_MS);
+		uv_sleep(1);
+	}
+	child = fork();
+	if (child == 0) {
+		be_a_child();
+		ck_assert_int_eq(uv_loop_fork(&rig.loop), 0);
+		ck_assert_int_eq(uv_async_init(&rig.loop, &wakeup, close_wakeup), 0);
+		ck_assert_int_eq(uv_async_send(&wakeup), 0);
+		run_to_the_end(false);
+		_exit(0);
+	}
+	wait_for_child(child);
+	close_sync(&rig.loop, client);
 }
 
 /* ---- Callbacks that are due when it forks ---------------------------------------------------- */
