@@ -28,7 +28,7 @@ func New(v0 Xhost, v1 Xwasi_snapshot_preview1) *Module {
 	table_init(m.t0, m.elements[0], i32(1), 0, len(m.elements[0]))
 	m.elements[0] = nil
 	memory_init(m.memory, data0, uint32(i32(1024)), 0, len(data0))
-	m.___stack_pointer = i32(324928)
+	m.___stack_pointer = i32(324992)
 	m.___tls_base = i32(0)
 	if i, ok := any(v0).(interface {
 		Init(any)
@@ -252,7 +252,7 @@ func (m *Module) _redisAsyncConnectWithOptions(v0 int32) int32 {
 		}
 		v2 = i32(0)
 		{
-			t9 := int32(load32(mem, uint64(uint32(i32(0)))+59632))
+			t9 := int32(load32(mem, uint64(uint32(i32(0)))+59696))
 			t10 := m.t0[uint(t9)].(func(int32) int32)(i32(24))
 			mem = m.memory
 			v4 = t10
@@ -262,9 +262,9 @@ func (m *Module) _redisAsyncConnectWithOptions(v0 int32) int32 {
 			store64(mem, uint64(uint32(v4))+8, uint64(i64(0)))
 			store32(mem, uint32(v4), uint32(i32(0)))
 			store64(mem, uint64(uint32(v4))+16, uint64(i64(0)))
-			store32(mem, uint64(uint32(v4))+4, uint32(i32(59652)))
+			store32(mem, uint64(uint32(v4))+4, uint32(i32(59716)))
 			{
-				t11 := int32(load32(mem, uint64(uint32(i32(0)))+59632))
+				t11 := int32(load32(mem, uint64(uint32(i32(0)))+59696))
 				t12 := m.t0[uint(t11)].(func(int32) int32)(i32(24))
 				mem = m.memory
 				v5 = t12
@@ -274,8 +274,8 @@ func (m *Module) _redisAsyncConnectWithOptions(v0 int32) int32 {
 				store64(mem, uint64(uint32(v5))+8, uint64(i64(0)))
 				store32(mem, uint32(v5), uint32(i32(0)))
 				store64(mem, uint64(uint32(v5))+16, uint64(i64(0)))
-				store32(mem, uint64(uint32(v5))+4, uint32(i32(59652)))
-				t13 := int32(load32(mem, uint64(uint32(i32(59632)))+8))
+				store32(mem, uint64(uint32(v5))+4, uint32(i32(59716)))
+				t13 := int32(load32(mem, uint64(uint32(i32(59696)))+8))
 				t14 := m.t0[uint(t13)].(func(int32, int32) int32)(v3, i32(300))
 				mem = m.memory
 				v0 = t14
@@ -374,7 +374,7 @@ func (m *Module) _dictRelease(v0 int32) {
 					mem = m.memory
 				}
 			l3:
-				t13 := int32(load32(mem, uint64(uint32(i32(59632)))+16))
+				t13 := int32(load32(mem, uint64(uint32(i32(59696)))+16))
 				m.t0[uint(t13)].(func(int32))(v4)
 				mem = m.memory
 				t14 := int32(load32(mem, uint64(uint32(v0))+16))
@@ -397,13 +397,13 @@ func (m *Module) _dictRelease(v0 int32) {
 	}
 l0:
 	t17 := int32(load32(mem, uint32(v0)))
-	t18 := int32(load32(mem, uint64(uint32(i32(59632)))+16))
+	t18 := int32(load32(mem, uint64(uint32(i32(59696)))+16))
 	m.t0[uint(t18)].(func(int32))(t17)
 	mem = m.memory
 	store32(mem, uint64(uint32(v0))+16, uint32(i32(0)))
 	store64(mem, uint64(uint32(v0))+8, uint64(i64(0)))
 	store32(mem, uint32(v0), uint32(i32(0)))
-	t19 := int32(load32(mem, uint64(uint32(i32(59632)))+16))
+	t19 := int32(load32(mem, uint64(uint32(i32(59696)))+16))
 	m.t0[uint(t19)].(func(int32))(v0)
 }
 func (m *Module) _redisAsyncConnect(v0, v1 int32) int32 {
@@ -591,7 +591,7 @@ func (m *Module) ___redisAsyncFree(v0 int32) {
 			v2 = t3
 			t4 := int32(load32(mem, uint64(uint32(v1))+4))
 			v3 = t4
-			t5 := int32(load32(mem, uint64(uint32(i32(59632)))+16))
+			t5 := int32(load32(mem, uint64(uint32(i32(59696)))+16))
 			m.t0[uint(t5)].(func(int32))(v1)
 			mem = m.memory
 			{
@@ -636,7 +636,7 @@ l0:
 			v2 = t12
 			t13 := int32(load32(mem, uint64(uint32(v1))+4))
 			v3 = t13
-			t14 := int32(load32(mem, uint64(uint32(i32(59632)))+16))
+			t14 := int32(load32(mem, uint64(uint32(i32(59696)))+16))
 			m.t0[uint(t14)].(func(int32))(v1)
 			mem = m.memory
 			{
@@ -909,17 +909,17 @@ func (m *Module) _redisProcessCallbacks(v0 int32) {
 									v7 = t27 + v10
 									t29 := v7
 									v9 = v9 - v10
-									t30 := m._strncasecmp(t29, i32(35701), v9)
+									t30 := m._strncasecmp(t29, i32(35752), v9)
 									mem = m.memory
 									if t30 == 0 {
 										goto l13
 									}
-									t31 := m._strncasecmp(v7, i32(35308), v9)
+									t31 := m._strncasecmp(v7, i32(35359), v9)
 									mem = m.memory
 									if t31 == 0 {
 										goto l13
 									}
-									t32 := m._strncasecmp(v7, i32(35699), v9)
+									t32 := m._strncasecmp(v7, i32(35750), v9)
 									mem = m.memory
 									if t32 == 0 {
 										goto l13
@@ -974,7 +974,7 @@ func (m *Module) _redisProcessCallbacks(v0 int32) {
 										v11 = t44
 										t45 := int32(load32(mem, uint64(uint32(v7))+4))
 										v8 = t45
-										t46 := int32(load32(mem, uint64(uint32(i32(59632)))+16))
+										t46 := int32(load32(mem, uint64(uint32(i32(59696)))+16))
 										m.t0[uint(t46)].(func(int32))(v7)
 										mem = m.memory
 										goto l19
@@ -987,7 +987,7 @@ func (m *Module) _redisProcessCallbacks(v0 int32) {
 										store32(mem, uint64(uint32(v0))+4, uint32(i32(2)))
 										t47 := int32(load32(mem, uint64(uint32(v6))+28))
 										store32(mem, uint32(v1), uint32(t47))
-										_ = m._snprintf(v2, i32(128), i32(18063), v1)
+										_ = m._snprintf(v2, i32(128), i32(18114), v1)
 										mem = m.memory
 										t49 := int32(load32(mem, uint64(uint32(v1))+4))
 										t50 := int32(load32(mem, uint64(uint32(v0))+148))
@@ -1020,10 +1020,10 @@ func (m *Module) _redisProcessCallbacks(v0 int32) {
 													store32(mem, uint64(uint32(v0))+264, uint32(i32(0)))
 												}
 											l23:
-												t58 := int32(load32(mem, uint64(uint32(i32(59632)))+16))
+												t58 := int32(load32(mem, uint64(uint32(i32(59696)))+16))
 												m.t0[uint(t58)].(func(int32))(v6)
 												mem = m.memory
-												m.___assert_fail(i32(39165), i32(38084), i32(436), i32(13513))
+												m.___assert_fail(i32(39216), i32(38135), i32(436), i32(13564))
 												mem = m.memory
 												panic("unreachable")
 											}
@@ -1057,7 +1057,7 @@ func (m *Module) _redisProcessCallbacks(v0 int32) {
 												t63 := int32(load32(mem, uint64(uint32(v0))+140))
 												v7 = t63
 												if v7&i32(32) == 0 {
-													m.___assert_fail(i32(41125), i32(38084), i32(629), i32(15593))
+													m.___assert_fail(i32(41176), i32(38135), i32(629), i32(15644))
 													mem = m.memory
 													panic("unreachable")
 												}
@@ -1080,7 +1080,7 @@ func (m *Module) _redisProcessCallbacks(v0 int32) {
 													v8 = t66
 													t67 := int32(load32(mem, uint32(v8)))
 													if t67 != i32(1) {
-														m.___assert_fail(i32(40846), i32(38084), i32(484), i32(30988))
+														m.___assert_fail(i32(40897), i32(38135), i32(484), i32(31039))
 														mem = m.memory
 														panic("unreachable")
 													}
@@ -1195,7 +1195,7 @@ func (m *Module) _redisProcessCallbacks(v0 int32) {
 												v11 = t99
 												t100 := int32(load32(mem, uint64(uint32(v6))+4))
 												v8 = t100
-												t101 := int32(load32(mem, uint64(uint32(i32(59632)))+16))
+												t101 := int32(load32(mem, uint64(uint32(i32(59696)))+16))
 												m.t0[uint(t101)].(func(int32))(v6)
 												mem = m.memory
 												goto l19
@@ -1230,10 +1230,10 @@ func (m *Module) _redisProcessCallbacks(v0 int32) {
 									{
 										{
 											v12 = v12 + v13
-											t107 := m._strcasecmp(v12, i32(35701))
+											t107 := m._strcasecmp(v12, i32(35752))
 											mem = m.memory
 											if t107 != 0 {
-												t109 := m._strcasecmp(v12, i32(35699))
+												t109 := m._strcasecmp(v12, i32(35750))
 												mem = m.memory
 												if t109 != 0 {
 													goto l43
@@ -1333,7 +1333,7 @@ func (m *Module) _redisProcessCallbacks(v0 int32) {
 															mem = m.memory
 														}
 													l52:
-														t134 := int32(load32(mem, uint64(uint32(i32(59632)))+16))
+														t134 := int32(load32(mem, uint64(uint32(i32(59696)))+16))
 														m.t0[uint(t134)].(func(int32))(v7)
 														mem = m.memory
 														v12 = v10 + i32(16)
@@ -1350,7 +1350,7 @@ func (m *Module) _redisProcessCallbacks(v0 int32) {
 												}
 											}
 											if v7 == 0 {
-												m.___assert_fail(i32(40420), i32(38084), i32(506), i32(30988))
+												m.___assert_fail(i32(40471), i32(38135), i32(506), i32(31039))
 												mem = m.memory
 												panic("unreachable")
 											}
@@ -1369,7 +1369,7 @@ func (m *Module) _redisProcessCallbacks(v0 int32) {
 										v6 = t138
 										t139 := int32(load32(mem, uint32(v6)))
 										if t139 != i32(3) {
-											m.___assert_fail(i32(39233), i32(38084), i32(517), i32(30988))
+											m.___assert_fail(i32(39284), i32(38135), i32(517), i32(31039))
 											mem = m.memory
 											panic("unreachable")
 										}
@@ -1418,10 +1418,10 @@ func (m *Module) _redisProcessCallbacks(v0 int32) {
 											store64(mem, uint32(v10), uint64(t151))
 											t152 := int64(load64(mem, uint32(v6)))
 											store64(mem, uint64(uint32(v1))+8, uint64(t152))
-											t153 := int32(load32(mem, uint64(uint32(i32(59632)))+16))
+											t153 := int32(load32(mem, uint64(uint32(i32(59696)))+16))
 											m.t0[uint(t153)].(func(int32))(v6)
 											mem = m.memory
-											t154 := int32(load32(mem, uint64(uint32(i32(0)))+59632))
+											t154 := int32(load32(mem, uint64(uint32(i32(0)))+59696))
 											t155 := m.t0[uint(t154)].(func(int32) int32)(i32(20))
 											mem = m.memory
 											v6 = t155
@@ -1507,7 +1507,7 @@ func (m *Module) _redisProcessCallbacks(v0 int32) {
 							if v6&i32(64) == 0 {
 								goto l16
 							}
-							t175 := int32(load32(mem, uint64(uint32(i32(0)))+59632))
+							t175 := int32(load32(mem, uint64(uint32(i32(0)))+59696))
 							t176 := m.t0[uint(t175)].(func(int32) int32)(i32(20))
 							mem = m.memory
 							v6 = t176
@@ -1649,10 +1649,10 @@ func (m *Module) _redisProcessCallbacks(v0 int32) {
 					store32(mem, uint64(uint32(v0))+264, uint32(i32(0)))
 				}
 			l68:
-				t186 := int32(load32(mem, uint64(uint32(i32(59632)))+16))
+				t186 := int32(load32(mem, uint64(uint32(i32(59696)))+16))
 				m.t0[uint(t186)].(func(int32))(v6)
 				mem = m.memory
-				m.___assert_fail(i32(39165), i32(38084), i32(436), i32(13513))
+				m.___assert_fail(i32(39216), i32(38135), i32(436), i32(13564))
 				mem = m.memory
 				panic("unreachable")
 			}
@@ -1733,10 +1733,10 @@ func (m *Module) _redisAsyncRead(v0 int32) {
 						store32(mem, uint64(uint32(v0))+264, uint32(i32(0)))
 					}
 				l5:
-					t8 := int32(load32(mem, uint64(uint32(i32(59632)))+16))
+					t8 := int32(load32(mem, uint64(uint32(i32(59696)))+16))
 					m.t0[uint(t8)].(func(int32))(v2)
 					mem = m.memory
-					m.___assert_fail(i32(39165), i32(38084), i32(436), i32(13513))
+					m.___assert_fail(i32(39216), i32(38135), i32(436), i32(13564))
 					mem = m.memory
 					panic("unreachable")
 				}
@@ -1844,7 +1844,7 @@ func (m *Module) _redisAsyncHandleRead(v0 int32) {
 		t0 := int32(load32(mem, uint64(uint32(v0))+140))
 		v1 = t0
 		if v1&i32(16) != 0 {
-			m.___assert_fail(i32(47373), i32(38084), i32(727), i32(37562))
+			m.___assert_fail(i32(47424), i32(38135), i32(727), i32(37613))
 			panic("unreachable")
 		}
 		{
@@ -2079,10 +2079,10 @@ l1:
 				store32(mem, uint64(uint32(v0))+264, uint32(i32(0)))
 			}
 		l6:
-			t10 := int32(load32(mem, uint64(uint32(i32(59632)))+16))
+			t10 := int32(load32(mem, uint64(uint32(i32(59696)))+16))
 			m.t0[uint(t10)].(func(int32))(v1)
 			mem = m.memory
-			m.___assert_fail(i32(39165), i32(38084), i32(436), i32(13513))
+			m.___assert_fail(i32(39216), i32(38135), i32(436), i32(13564))
 			mem = m.memory
 			panic("unreachable")
 		}
@@ -2162,10 +2162,10 @@ func (m *Module) _redisAsyncWrite(v0 int32) {
 						store32(mem, uint64(uint32(v0))+264, uint32(i32(0)))
 					}
 				l5:
-					t8 := int32(load32(mem, uint64(uint32(i32(59632)))+16))
+					t8 := int32(load32(mem, uint64(uint32(i32(59696)))+16))
 					m.t0[uint(t8)].(func(int32))(v2)
 					mem = m.memory
-					m.___assert_fail(i32(39165), i32(38084), i32(436), i32(13513))
+					m.___assert_fail(i32(39216), i32(38135), i32(436), i32(13564))
 					mem = m.memory
 					panic("unreachable")
 				}
@@ -2352,7 +2352,7 @@ func (m *Module) _redisAsyncHandleWrite(v0 int32) {
 		t0 := int32(load32(mem, uint64(uint32(v0))+140))
 		v1 = t0
 		if v1&i32(16) != 0 {
-			m.___assert_fail(i32(47373), i32(38084), i32(762), i32(32035))
+			m.___assert_fail(i32(47424), i32(38135), i32(762), i32(32086))
 			panic("unreachable")
 		}
 		{
@@ -2455,7 +2455,7 @@ func (m *Module) _callbackValDup(v0, v1 int32) int32 {
 	var v2 int32
 	mem := m.memory
 	{
-		t0 := int32(load32(mem, uint64(uint32(i32(0)))+59632))
+		t0 := int32(load32(mem, uint64(uint32(i32(0)))+59696))
 		t1 := m.t0[uint(t0)].(func(int32) int32)(i32(20))
 		mem = m.memory
 		v2 = t1
@@ -2550,7 +2550,7 @@ func (m *Module) _callbackKeyDestructor(v0, v1 int32) {
 	m._sdsfree(v1)
 }
 func (m *Module) _callbackValDestructor(v0, v1 int32) {
-	t0 := int32(load32(m.memory, uint64(uint32(i32(59632)))+16))
+	t0 := int32(load32(m.memory, uint64(uint32(i32(59696)))+16))
 	m.t0[uint(t0)].(func(int32))(v1)
 }
 func (m *Module) _freeReplyObject(v0 int32) {
@@ -2618,12 +2618,12 @@ func (m *Module) _freeReplyObject(v0 int32) {
 				v1 = t9
 			}
 		l3:
-			t10 := int32(load32(mem, uint64(uint32(i32(59632)))+16))
+			t10 := int32(load32(mem, uint64(uint32(i32(59696)))+16))
 			m.t0[uint(t10)].(func(int32))(v1)
 			mem = m.memory
 		}
 	l1:
-		t11 := int32(load32(mem, uint64(uint32(i32(59632)))+16))
+		t11 := int32(load32(mem, uint64(uint32(i32(59696)))+16))
 		m.t0[uint(t11)].(func(int32))(v0)
 	}
 }
@@ -2633,10 +2633,10 @@ func (m *Module) ___redisSetError(v0, v1, v2 int32) {
 	{
 		if v2 == 0 {
 			if v1 != i32(1) {
-				m.___assert_fail(i32(39431), i32(37886), i32(695), i32(18109))
+				m.___assert_fail(i32(39482), i32(37937), i32(695), i32(18160))
 				panic("unreachable")
 			}
-			t4 := int32(load32(mem, uint32(m.___tls_base+i32(62696))))
+			t4 := int32(load32(mem, uint32(m.___tls_base+i32(62760))))
 			_ = m._strerror_r(t4, v0+i32(8), i32(128))
 			return
 		}
@@ -2685,27 +2685,27 @@ func (m *Module) _redisFree(v0 int32) {
 		m._redisReaderFree(t3)
 		mem = m.memory
 		t4 := int32(load32(mem, uint64(uint32(v0))+164))
-		t5 := int32(load32(mem, uint64(uint32(i32(59632)))+16))
+		t5 := int32(load32(mem, uint64(uint32(i32(59696)))+16))
 		m.t0[uint(t5)].(func(int32))(t4)
 		mem = m.memory
 		t6 := int32(load32(mem, uint32(v0+i32(168))))
-		t7 := int32(load32(mem, uint64(uint32(i32(59632)))+16))
+		t7 := int32(load32(mem, uint64(uint32(i32(59696)))+16))
 		m.t0[uint(t7)].(func(int32))(t6)
 		mem = m.memory
 		t8 := int32(load32(mem, uint64(uint32(v0))+176))
-		t9 := int32(load32(mem, uint64(uint32(i32(59632)))+16))
+		t9 := int32(load32(mem, uint64(uint32(i32(59696)))+16))
 		m.t0[uint(t9)].(func(int32))(t8)
 		mem = m.memory
 		t10 := int32(load32(mem, uint64(uint32(v0))+156))
-		t11 := int32(load32(mem, uint64(uint32(i32(59632)))+16))
+		t11 := int32(load32(mem, uint64(uint32(i32(59696)))+16))
 		m.t0[uint(t11)].(func(int32))(t10)
 		mem = m.memory
 		t12 := int32(load32(mem, uint64(uint32(v0))+160))
-		t13 := int32(load32(mem, uint64(uint32(i32(59632)))+16))
+		t13 := int32(load32(mem, uint64(uint32(i32(59696)))+16))
 		m.t0[uint(t13)].(func(int32))(t12)
 		mem = m.memory
 		t14 := int32(load32(mem, uint64(uint32(v0))+180))
-		t15 := int32(load32(mem, uint64(uint32(i32(59632)))+16))
+		t15 := int32(load32(mem, uint64(uint32(i32(59696)))+16))
 		m.t0[uint(t15)].(func(int32))(t14)
 		mem = m.memory
 		{
@@ -2740,7 +2740,7 @@ func (m *Module) _redisFree(v0 int32) {
 		}
 	l3:
 		memory_fill(mem, uint32(v0), i32(255), uint32(i32(204)))
-		t21 := int32(load32(mem, uint64(uint32(i32(59632)))+16))
+		t21 := int32(load32(mem, uint64(uint32(i32(59696)))+16))
 		m.t0[uint(t21)].(func(int32))(v0)
 	}
 }
@@ -2752,7 +2752,7 @@ func (m *Module) _redisConnectWithOptions(v0 int32) int32 {
 	mem := m.memory
 	{
 		{
-			t1 := int32(load32(mem, uint64(uint32(i32(59632)))+4))
+			t1 := int32(load32(mem, uint64(uint32(i32(59696)))+4))
 			t2 := m.t0[uint(t1)].(func(int32, int32) int32)(i32(1), i32(204))
 			mem = m.memory
 			v2 = t2
@@ -2763,11 +2763,11 @@ func (m *Module) _redisConnectWithOptions(v0 int32) int32 {
 			goto l1
 		}
 	l0:
-		store32(mem, uint32(v2), uint32(i32(59704)))
+		store32(mem, uint32(v2), uint32(i32(59768)))
 		t3 := m._sdsempty()
 		mem = m.memory
 		store32(mem, uint64(uint32(v2))+144, uint32(t3))
-		t4 := m._redisReaderCreateWithFunctions(i32(59676))
+		t4 := m._redisReaderCreateWithFunctions(i32(59740))
 		mem = m.memory
 		v3 = t4
 		store32(mem, uint64(uint32(v2))+136, uint32(i32(-1)))
@@ -3381,7 +3381,7 @@ func (m *Module) _createStringObject(v0, v1, v2 int32) int32 {
 	t0 := int32(load32(mem, uint32(v0)))
 	v3 = t0
 	{
-		t1 := int32(load32(mem, uint64(uint32(i32(59632)))+4))
+		t1 := int32(load32(mem, uint64(uint32(i32(59696)))+4))
 		t2 := m.t0[uint(t1)].(func(int32, int32) int32)(i32(1), i32(48))
 		mem = m.memory
 		v4 = t2
@@ -3402,7 +3402,7 @@ func (m *Module) _createStringObject(v0, v1, v2 int32) int32 {
 				if v3 != i32(14) {
 					goto l1
 				}
-				t4 := int32(load32(mem, uint64(uint32(i32(0)))+59632))
+				t4 := int32(load32(mem, uint64(uint32(i32(0)))+59696))
 				t5 := m.t0[uint(t4)].(func(int32) int32)(v2 + i32(-3))
 				mem = m.memory
 				v3 = t5
@@ -3421,7 +3421,7 @@ func (m *Module) _createStringObject(v0, v1, v2 int32) int32 {
 				goto l4
 			}
 		l2:
-			t10 := int32(load32(mem, uint64(uint32(i32(0)))+59632))
+			t10 := int32(load32(mem, uint64(uint32(i32(0)))+59696))
 			t11 := m.t0[uint(t10)].(func(int32) int32)(v2 + i32(1))
 			mem = m.memory
 			v3 = t11
@@ -3461,10 +3461,10 @@ func (m *Module) _createStringObject(v0, v1, v2 int32) int32 {
 l0:
 	return i32(0)
 l1:
-	m.___assert_fail(i32(39566), i32(37886), i32(137), i32(13607))
+	m.___assert_fail(i32(39617), i32(37937), i32(137), i32(13658))
 	panic("unreachable")
 l6:
-	m.___assert_fail(i32(40688), i32(37886), i32(164), i32(13607))
+	m.___assert_fail(i32(40739), i32(37937), i32(164), i32(13658))
 	panic("unreachable")
 }
 func (m *Module) _createArrayObject(v0, v1 int32) int32 {
@@ -3474,7 +3474,7 @@ func (m *Module) _createArrayObject(v0, v1 int32) int32 {
 	v2 = t0
 	v3 = i32(0)
 	{
-		t1 := int32(load32(mem, uint64(uint32(i32(59632)))+4))
+		t1 := int32(load32(mem, uint64(uint32(i32(59696)))+4))
 		t2 := m.t0[uint(t1)].(func(int32, int32) int32)(i32(1), i32(48))
 		mem = m.memory
 		v4 = t2
@@ -3486,7 +3486,7 @@ func (m *Module) _createArrayObject(v0, v1 int32) int32 {
 			goto l1
 		}
 		if uint32(v1) < uint32(i32(0x40000000)) {
-			t3 := int32(load32(mem, uint64(uint32(i32(59632)))+4))
+			t3 := int32(load32(mem, uint64(uint32(i32(59696)))+4))
 			t4 := m.t0[uint(t3)].(func(int32, int32) int32)(v1, i32(4))
 			mem = m.memory
 			t5 := v4
@@ -3531,14 +3531,14 @@ func (m *Module) _createArrayObject(v0, v1 int32) int32 {
 l0:
 	return v3
 l4:
-	m.___assert_fail(i32(40688), i32(37886), i32(196), i32(13536))
+	m.___assert_fail(i32(40739), i32(37937), i32(196), i32(13587))
 	panic("unreachable")
 }
 func (m *Module) _createIntegerObject(v0 int32, v1 int64) int32 {
 	var v2, v3, v4 int32
 	mem := m.memory
 	{
-		t0 := int32(load32(mem, uint64(uint32(i32(59632)))+4))
+		t0 := int32(load32(mem, uint64(uint32(i32(59696)))+4))
 		t1 := m.t0[uint(t0)].(func(int32, int32) int32)(i32(1), i32(48))
 		mem = m.memory
 		v2 = t1
@@ -3569,7 +3569,7 @@ func (m *Module) _createIntegerObject(v0 int32, v1 int64) int32 {
 l0:
 	return v2
 l1:
-	m.___assert_fail(i32(40688), i32(37886), i32(216), i32(13554))
+	m.___assert_fail(i32(40739), i32(37937), i32(216), i32(13605))
 	panic("unreachable")
 }
 func (m *Module) _createDoubleObject(v0 int32, v1 float64, v2, v3 int32) int32 {
@@ -3580,7 +3580,7 @@ func (m *Module) _createDoubleObject(v0 int32, v1 float64, v2, v3 int32) int32 {
 		if v3 == i32(-1) {
 			goto l0
 		}
-		t0 := int32(load32(mem, uint64(uint32(i32(59632)))+4))
+		t0 := int32(load32(mem, uint64(uint32(i32(59696)))+4))
 		t1 := m.t0[uint(t0)].(func(int32, int32) int32)(i32(1), i32(48))
 		mem = m.memory
 		v5 = t1
@@ -3589,7 +3589,7 @@ func (m *Module) _createDoubleObject(v0 int32, v1 float64, v2, v3 int32) int32 {
 		}
 		store64(mem, uint64(uint32(v5))+16, math.Float64bits(v1))
 		store32(mem, uint32(v5), uint32(i32(7)))
-		t2 := int32(load32(mem, uint64(uint32(i32(0)))+59632))
+		t2 := int32(load32(mem, uint64(uint32(i32(0)))+59696))
 		t3 := m.t0[uint(t2)].(func(int32) int32)(v3 + i32(1))
 		mem = m.memory
 		t4 := v5
@@ -3632,14 +3632,14 @@ func (m *Module) _createDoubleObject(v0 int32, v1 float64, v2, v3 int32) int32 {
 l0:
 	return v4
 l3:
-	m.___assert_fail(i32(40688), i32(37886), i32(253), i32(13626))
+	m.___assert_fail(i32(40739), i32(37937), i32(253), i32(13677))
 	panic("unreachable")
 }
 func (m *Module) _createNilObject(v0 int32) int32 {
 	var v1, v2, v3 int32
 	mem := m.memory
 	{
-		t0 := int32(load32(mem, uint64(uint32(i32(59632)))+4))
+		t0 := int32(load32(mem, uint64(uint32(i32(59696)))+4))
 		t1 := m.t0[uint(t0)].(func(int32, int32) int32)(i32(1), i32(48))
 		mem = m.memory
 		v1 = t1
@@ -3669,14 +3669,14 @@ func (m *Module) _createNilObject(v0 int32) int32 {
 l0:
 	return v1
 l1:
-	m.___assert_fail(i32(40688), i32(37886), i32(271), i32(13591))
+	m.___assert_fail(i32(40739), i32(37937), i32(271), i32(13642))
 	panic("unreachable")
 }
 func (m *Module) _createBoolObject(v0, v1 int32) int32 {
 	var v2, v3 int32
 	mem := m.memory
 	{
-		t0 := int32(load32(mem, uint64(uint32(i32(59632)))+4))
+		t0 := int32(load32(mem, uint64(uint32(i32(59696)))+4))
 		t1 := m.t0[uint(t0)].(func(int32, int32) int32)(i32(1), i32(48))
 		mem = m.memory
 		v2 = t1
@@ -3712,14 +3712,14 @@ func (m *Module) _createBoolObject(v0, v1 int32) int32 {
 l0:
 	return v2
 l1:
-	m.___assert_fail(i32(40688), i32(37886), i32(291), i32(13574))
+	m.___assert_fail(i32(40739), i32(37937), i32(291), i32(13625))
 	panic("unreachable")
 }
 func (m *Module) _redisReaderCreateWithFunctions(v0 int32) int32 {
 	var v1, v2, v3, v4 int32
 	mem := m.memory
 	{
-		t0 := int32(load32(mem, uint64(uint32(i32(59632)))+4))
+		t0 := int32(load32(mem, uint64(uint32(i32(59696)))+4))
 		t1 := m.t0[uint(t0)].(func(int32, int32) int32)(i32(1), i32(184))
 		mem = m.memory
 		v1 = t1
@@ -3735,7 +3735,7 @@ func (m *Module) _redisReaderCreateWithFunctions(v0 int32) int32 {
 			if v2 == 0 {
 				goto l1
 			}
-			t4 := int32(load32(mem, uint64(uint32(i32(59632)))+4))
+			t4 := int32(load32(mem, uint64(uint32(i32(59696)))+4))
 			t5 := m.t0[uint(t4)].(func(int32, int32) int32)(i32(9), i32(4))
 			mem = m.memory
 			t6 := v1
@@ -3751,7 +3751,7 @@ func (m *Module) _redisReaderCreateWithFunctions(v0 int32) int32 {
 				}
 			l3:
 				{
-					t8 := int32(load32(mem, uint64(uint32(i32(59632)))+4))
+					t8 := int32(load32(mem, uint64(uint32(i32(59696)))+4))
 					t9 := m.t0[uint(t8)].(func(int32, int32) int32)(i32(1), i32(32))
 					mem = m.memory
 					v3 = t9
@@ -3811,7 +3811,7 @@ func (m *Module) _redisReaderCreateWithFunctions(v0 int32) int32 {
 					goto l6
 				}
 				t19 := int32(load32(mem, uint32(v2)))
-				t20 := int32(load32(mem, uint64(uint32(i32(59632)))+16))
+				t20 := int32(load32(mem, uint64(uint32(i32(59696)))+16))
 				m.t0[uint(t20)].(func(int32))(t19)
 				mem = m.memory
 				{
@@ -3825,7 +3825,7 @@ func (m *Module) _redisReaderCreateWithFunctions(v0 int32) int32 {
 					{
 						t22 := int32(load32(mem, uint64(uint32(v1))+160))
 						t23 := int32(load32(mem, uint32(t22+v2)))
-						t24 := int32(load32(mem, uint64(uint32(i32(59632)))+16))
+						t24 := int32(load32(mem, uint64(uint32(i32(59696)))+16))
 						m.t0[uint(t24)].(func(int32))(t23)
 						mem = m.memory
 						v2 = v2 + i32(4)
@@ -3841,7 +3841,7 @@ func (m *Module) _redisReaderCreateWithFunctions(v0 int32) int32 {
 				v2 = t26
 			}
 		l6:
-			t27 := int32(load32(mem, uint64(uint32(i32(59632)))+16))
+			t27 := int32(load32(mem, uint64(uint32(i32(59696)))+16))
 			m.t0[uint(t27)].(func(int32))(v2)
 			mem = m.memory
 		}
@@ -3849,7 +3849,7 @@ func (m *Module) _redisReaderCreateWithFunctions(v0 int32) int32 {
 		t28 := int32(load32(mem, uint64(uint32(v1))+132))
 		m._sdsfree(t28)
 		mem = m.memory
-		t29 := int32(load32(mem, uint64(uint32(i32(59632)))+16))
+		t29 := int32(load32(mem, uint64(uint32(i32(59696)))+16))
 		m.t0[uint(t29)].(func(int32))(v1)
 	}
 l0:
@@ -3894,7 +3894,7 @@ func (m *Module) _redisReaderFree(v0 int32) {
 					goto l3
 				}
 				t5 := int32(load32(mem, uint32(v1)))
-				t6 := int32(load32(mem, uint64(uint32(i32(59632)))+16))
+				t6 := int32(load32(mem, uint64(uint32(i32(59696)))+16))
 				m.t0[uint(t6)].(func(int32))(t5)
 				mem = m.memory
 				{
@@ -3908,7 +3908,7 @@ func (m *Module) _redisReaderFree(v0 int32) {
 					{
 						t8 := int32(load32(mem, uint64(uint32(v0))+160))
 						t9 := int32(load32(mem, uint32(t8+v1)))
-						t10 := int32(load32(mem, uint64(uint32(i32(59632)))+16))
+						t10 := int32(load32(mem, uint64(uint32(i32(59696)))+16))
 						m.t0[uint(t10)].(func(int32))(t9)
 						mem = m.memory
 						v1 = v1 + i32(4)
@@ -3924,7 +3924,7 @@ func (m *Module) _redisReaderFree(v0 int32) {
 				v1 = t12
 			}
 		l3:
-			t13 := int32(load32(mem, uint64(uint32(i32(59632)))+16))
+			t13 := int32(load32(mem, uint64(uint32(i32(59696)))+16))
 			m.t0[uint(t13)].(func(int32))(v1)
 			mem = m.memory
 		}
@@ -3932,7 +3932,7 @@ func (m *Module) _redisReaderFree(v0 int32) {
 		t14 := int32(load32(mem, uint64(uint32(v0))+132))
 		m._sdsfree(t14)
 		mem = m.memory
-		t15 := int32(load32(mem, uint64(uint32(i32(59632)))+16))
+		t15 := int32(load32(mem, uint64(uint32(i32(59696)))+16))
 		m.t0[uint(t15)].(func(int32))(v0)
 	}
 }
@@ -4213,7 +4213,7 @@ l0:
 												goto l34
 											}
 										l31:
-											m.___assert_fail(i32(40492), i32(38069), i32(649), i32(30357))
+											m.___assert_fail(i32(40543), i32(38120), i32(649), i32(30408))
 											mem = m.memory
 											panic("unreachable")
 										}
@@ -4280,37 +4280,37 @@ l0:
 													fallthrough
 												case 27:
 													store32(mem, uint64(uint32(v2))+48, uint32(v5))
-													_ = m._snprintf(v2+i32(392), i32(8), i32(49970), v2+i32(48))
+													_ = m._snprintf(v2+i32(392), i32(8), i32(50021), v2+i32(48))
 													mem = m.memory
 													goto l28
 												case 3:
-													t17 := int32(mem[uint64(uint32(i32(0)))+49804])
+													t17 := int32(mem[uint64(uint32(i32(0)))+49855])
 													mem[uint32(v2+i32(396))] = byte(t17)
-													t18 := int32(load32(mem, uint64(uint32(i32(0)))+49800))
+													t18 := int32(load32(mem, uint64(uint32(i32(0)))+49851))
 													store32(mem, uint64(uint32(v2))+392, uint32(t18))
 													goto l28
 												case 6:
-													t19 := int32(mem[uint64(uint32(i32(0)))+49799])
+													t19 := int32(mem[uint64(uint32(i32(0)))+49850])
 													mem[uint32(v2+i32(396))] = byte(t19)
-													t20 := int32(load32(mem, uint64(uint32(i32(0)))+49795))
+													t20 := int32(load32(mem, uint64(uint32(i32(0)))+49846))
 													store32(mem, uint64(uint32(v2))+392, uint32(t20))
 													goto l28
 												case 2:
-													t21 := int32(mem[uint64(uint32(i32(0)))+49631])
+													t21 := int32(mem[uint64(uint32(i32(0)))+49682])
 													mem[uint32(v2+i32(396))] = byte(t21)
-													t22 := int32(load32(mem, uint64(uint32(i32(0)))+49627))
+													t22 := int32(load32(mem, uint64(uint32(i32(0)))+49678))
 													store32(mem, uint64(uint32(v2))+392, uint32(t22))
 													goto l28
 												case 0:
-													t23 := int32(mem[uint64(uint32(i32(0)))+49990])
+													t23 := int32(mem[uint64(uint32(i32(0)))+50041])
 													mem[uint32(v2+i32(396))] = byte(t23)
-													t24 := int32(load32(mem, uint64(uint32(i32(0)))+49986))
+													t24 := int32(load32(mem, uint64(uint32(i32(0)))+50037))
 													store32(mem, uint64(uint32(v2))+392, uint32(t24))
 													goto l28
 												case 1:
-													t25 := int32(mem[uint64(uint32(i32(0)))+49985])
+													t25 := int32(mem[uint64(uint32(i32(0)))+50036])
 													mem[uint32(v2+i32(396))] = byte(t25)
-													t26 := int32(load32(mem, uint64(uint32(i32(0)))+49981))
+													t26 := int32(load32(mem, uint64(uint32(i32(0)))+50032))
 													store32(mem, uint64(uint32(v2))+392, uint32(t26))
 													goto l28
 												}
@@ -4319,16 +4319,16 @@ l0:
 													goto l29
 												}
 												store32(mem, uint64(uint32(v2))+16, uint32(v5))
-												_ = m._snprintf(v2+i32(392), i32(8), i32(49976), v2+i32(16))
+												_ = m._snprintf(v2+i32(392), i32(8), i32(50027), v2+i32(16))
 												mem = m.memory
 												goto l28
 											l29:
 												store32(mem, uint64(uint32(v2))+32, uint32(v5&i32(255)))
-												_ = m._snprintf(v2+i32(392), i32(8), i32(49618), v2+i32(32))
+												_ = m._snprintf(v2+i32(392), i32(8), i32(49669), v2+i32(32))
 												mem = m.memory
 											l28:
 												store32(mem, uint32(v2), uint32(v2+i32(392)))
-												_ = m._snprintf(v2+i32(64), i32(128), i32(31861), v2)
+												_ = m._snprintf(v2+i32(64), i32(128), i32(31912), v2)
 												mem = m.memory
 												{
 													t30 := int32(load32(mem, uint32(v6)))
@@ -4461,11 +4461,11 @@ l0:
 												v3 = i32(-1)
 												store32(mem, uint64(uint32(v0))+168, uint32(i32(-1)))
 												mem[uint32(v0+i32(21))] = byte(i32(0))
-												t225 := int64(load64(mem, uint64(uint32(i32(0)))+31627))
+												t225 := int64(load64(mem, uint64(uint32(i32(0)))+31678))
 												store64(mem, uint32(v8), uint64(t225))
-												t226 := int64(load64(mem, uint64(uint32(i32(0)))+31635))
+												t226 := int64(load64(mem, uint64(uint32(i32(0)))+31686))
 												store64(mem, uint32(v8+i32(8)), uint64(t226))
-												t227 := int32(mem[uint64(uint32(i32(0)))+31643])
+												t227 := int32(mem[uint64(uint32(i32(0)))+31694])
 												mem[uint32(v8+i32(16))] = byte(t227)
 												goto l1
 											case 1:
@@ -4517,9 +4517,9 @@ l0:
 												v3 = i32(-1)
 												store32(mem, uint64(uint32(v0))+168, uint32(i32(-1)))
 												mem[uint64(uint32(v0))+17] = byte(i32(0))
-												t197 := int64(load64(mem, uint64(uint32(i32(0)))+31690))
+												t197 := int64(load64(mem, uint64(uint32(i32(0)))+31741))
 												store64(mem, uint32(v8), uint64(t197))
-												t198 := int64(load64(mem, uint64(uint32(i32(0)))+31695))
+												t198 := int64(load64(mem, uint64(uint32(i32(0)))+31746))
 												store64(mem, uint32(v8+i32(5)), uint64(t198))
 												goto l1
 											case 4:
@@ -4532,10 +4532,10 @@ l0:
 														default:
 															goto l98
 														case 0:
-															t210 := m._strcasecmp(v2+i32(64), i32(31567))
+															t210 := m._strcasecmp(v2+i32(64), i32(31618))
 															mem = m.memory
 															if t210 != 0 {
-																t212 := m._strcasecmp(v2+i32(64), i32(30137))
+																t212 := m._strcasecmp(v2+i32(64), i32(30188))
 																mem = m.memory
 																if t212 != 0 {
 																	goto l98
@@ -4546,10 +4546,10 @@ l0:
 															v22 = math.Float64frombits(0x7ff0000000000000)
 															goto l100
 														case 1:
-															t211 := m._strcasecmp(v2+i32(64), i32(31566))
+															t211 := m._strcasecmp(v2+i32(64), i32(31617))
 															mem = m.memory
 															if t211 != 0 {
-																t213 := m._strcasecmp(v2+i32(64), i32(30136))
+																t213 := m._strcasecmp(v2+i32(64), i32(30187))
 																mem = m.memory
 																if t213 != 0 {
 																	goto l98
@@ -4578,7 +4578,7 @@ l0:
 															}
 														}
 													l102:
-														m.___redisReaderSetError(v0, i32(4), i32(31728))
+														m.___redisReaderSetError(v0, i32(4), i32(31779))
 														mem = m.memory
 														goto l4
 													}
@@ -4629,13 +4629,13 @@ l0:
 												store64(mem, uint64(uint32(v0))+132, uint64(i64(0)))
 												store32(mem, uint64(uint32(v0))+168, uint32(i32(-1)))
 												mem[uint32(v0+i32(29))] = byte(i32(0))
-												t206 := int64(load64(mem, uint64(uint32(i32(0)))+34994))
+												t206 := int64(load64(mem, uint64(uint32(i32(0)))+35045))
 												store64(mem, uint32(v8), uint64(t206))
-												t207 := int64(load64(mem, uint64(uint32(i32(0)))+35002))
+												t207 := int64(load64(mem, uint64(uint32(i32(0)))+35053))
 												store64(mem, uint32(v8+i32(8)), uint64(t207))
-												t208 := int64(load64(mem, uint64(uint32(i32(0)))+35010))
+												t208 := int64(load64(mem, uint64(uint32(i32(0)))+35061))
 												store64(mem, uint32(v8+i32(16)), uint64(t208))
-												t209 := int32(mem[uint64(uint32(i32(0)))+35018])
+												t209 := int32(mem[uint64(uint32(i32(0)))+35069])
 												mem[uint32(v8+i32(24))] = byte(t209)
 												goto l4
 											case 5:
@@ -4645,7 +4645,7 @@ l0:
 													}
 													t180 := int32(int8(mem[uint32(v17)]))
 													v5 = t180
-													t181 := m._memchr(i32(40920), v5, i32(5))
+													t181 := m._memchr(i32(40971), v5, i32(5))
 													mem = m.memory
 													if t181 != 0 {
 														v15 = i32(8)
@@ -4702,9 +4702,9 @@ l0:
 												v3 = i32(-1)
 												store32(mem, uint64(uint32(v0))+168, uint32(i32(-1)))
 												mem[uint32(v0+i32(18))] = byte(i32(0))
-												t186 := int64(load64(mem, uint64(uint32(i32(0)))+0x7bbb))
+												t186 := int64(load64(mem, uint64(uint32(i32(0)))+31726))
 												store64(mem, uint32(v8), uint64(t186))
-												t187 := int64(load64(mem, uint64(uint32(i32(0)))+31681))
+												t187 := int64(load64(mem, uint64(uint32(i32(0)))+31732))
 												store64(mem, uint32(v8+i32(6)), uint64(t187))
 												goto l1
 											default:
@@ -4762,9 +4762,9 @@ l0:
 														v3 = i32(-1)
 														store32(mem, uint64(uint32(v0))+168, uint32(i32(-1)))
 														mem[uint32(v0+i32(20))] = byte(i32(0))
-														t54 := int64(load64(mem, uint64(uint32(i32(0)))+31658))
+														t54 := int64(load64(mem, uint64(uint32(i32(0)))+31709))
 														store64(mem, uint32(v8), uint64(t54))
-														t55 := int64(load64(mem, uint64(uint32(i32(0)))+31666))
+														t55 := int64(load64(mem, uint64(uint32(i32(0)))+31717))
 														store64(mem, uint32(v8+i32(8)), uint64(t55))
 														goto l1
 													}
@@ -4931,7 +4931,7 @@ l0:
 															v4 = i32(-1)
 															store32(mem, uint64(uint32(v0))+168, uint32(i32(-1)))
 															store32(mem, uint32(v0), uint32(i32(4)))
-															memory_copy(mem, uint32(v8), uint32(i32(46863)), uint32(i32(75)))
+															memory_copy(mem, uint32(v8), uint32(i32(46914)), uint32(i32(75)))
 															mem[uint64(uint32(v0))+79] = byte(i32(0))
 															goto l50
 														}
@@ -5034,7 +5034,7 @@ l0:
 														v21 = int64(v17)
 														if t116 != v21 {
 															if v20 <= v21 {
-																m.___assert_fail(i32(14032), i32(38069), i32(259), i32(30939))
+																m.___assert_fail(i32(14083), i32(38120), i32(259), i32(30990))
 																mem = m.memory
 																panic("unreachable")
 															}
@@ -5087,13 +5087,13 @@ l0:
 											v4 = i32(-1)
 											store32(mem, uint64(uint32(v0))+168, uint32(i32(-1)))
 											mem[uint64(uint32(v0))+35] = byte(i32(0))
-											t82 := int64(load64(mem, uint64(uint32(i32(0)))+35076))
+											t82 := int64(load64(mem, uint64(uint32(i32(0)))+35127))
 											store64(mem, uint32(v8), uint64(t82))
-											t83 := int64(load64(mem, uint64(uint32(i32(0)))+35084))
+											t83 := int64(load64(mem, uint64(uint32(i32(0)))+35135))
 											store64(mem, uint32(v9), uint64(t83))
-											t84 := int64(load64(mem, uint64(uint32(i32(0)))+35092))
+											t84 := int64(load64(mem, uint64(uint32(i32(0)))+35143))
 											store64(mem, uint32(v11), uint64(t84))
-											t85 := int64(load64(mem, uint64(uint32(i32(0)))+35099))
+											t85 := int64(load64(mem, uint64(uint32(i32(0)))+35150))
 											store64(mem, uint32(v12), uint64(t85))
 											goto l50
 										}
@@ -5127,11 +5127,11 @@ l0:
 										v4 = i32(-1)
 										store32(mem, uint64(uint32(v0))+168, uint32(i32(-1)))
 										mem[uint64(uint32(v0))+26] = byte(i32(0))
-										t74 := int64(load64(mem, uint64(uint32(i32(0)))+31065))
+										t74 := int64(load64(mem, uint64(uint32(i32(0)))+31116))
 										store64(mem, uint32(v8), uint64(t74))
-										t75 := int64(load64(mem, uint64(uint32(i32(0)))+31073))
+										t75 := int64(load64(mem, uint64(uint32(i32(0)))+31124))
 										store64(mem, uint32(v9), uint64(t75))
-										t76 := int64(load64(mem, uint64(uint32(i32(0)))+31079))
+										t76 := int64(load64(mem, uint64(uint32(i32(0)))+31130))
 										store64(mem, uint32(v10), uint64(t76))
 										goto l50
 									}
@@ -5164,7 +5164,7 @@ l0:
 										}
 										t119 := v3
 										v4 = v5 + i32(9)
-										t120 := int32(load32(mem, uint64(uint32(i32(59632)))+8))
+										t120 := int32(load32(mem, uint64(uint32(i32(59696)))+8))
 										t121 := m.t0[uint(t120)].(func(int32, int32) int32)(t119, v4<<2)
 										mem = m.memory
 										v3 = t121
@@ -5178,7 +5178,7 @@ l0:
 										}
 									l73:
 										{
-											t123 := int32(load32(mem, uint64(uint32(i32(59632)))+4))
+											t123 := int32(load32(mem, uint64(uint32(i32(59696)))+4))
 											t124 := m.t0[uint(t123)].(func(int32, int32) int32)(i32(1), i32(32))
 											mem = m.memory
 											v3 = t124
@@ -5322,11 +5322,11 @@ l0:
 								v4 = i32(-1)
 								store32(mem, uint64(uint32(v0))+168, uint32(i32(-1)))
 								mem[uint64(uint32(v0))+25] = byte(i32(0))
-								t151 := int64(load64(mem, uint64(uint32(i32(0)))+31043))
+								t151 := int64(load64(mem, uint64(uint32(i32(0)))+31094))
 								store64(mem, uint32(v8), uint64(t151))
-								t152 := int64(load64(mem, uint64(uint32(i32(0)))+31051))
+								t152 := int64(load64(mem, uint64(uint32(i32(0)))+31102))
 								store64(mem, uint32(v9), uint64(t152))
-								t153 := int64(load64(mem, uint64(uint32(i32(0)))+31056))
+								t153 := int64(load64(mem, uint64(uint32(i32(0)))+31107))
 								store64(mem, uint32(v8+i32(13)), uint64(t153))
 								goto l50
 							}
@@ -5380,13 +5380,13 @@ l0:
 								v4 = i32(-1)
 								store32(mem, uint64(uint32(v0))+168, uint32(i32(-1)))
 								mem[uint64(uint32(v0))+34] = byte(i32(0))
-								t161 := int64(load64(mem, uint64(uint32(i32(0)))+35045))
+								t161 := int64(load64(mem, uint64(uint32(i32(0)))+35096))
 								store64(mem, uint32(v8), uint64(t161))
-								t162 := int64(load64(mem, uint64(uint32(i32(0)))+35053))
+								t162 := int64(load64(mem, uint64(uint32(i32(0)))+35104))
 								store64(mem, uint32(v9), uint64(t162))
-								t163 := int64(load64(mem, uint64(uint32(i32(0)))+35061))
+								t163 := int64(load64(mem, uint64(uint32(i32(0)))+35112))
 								store64(mem, uint32(v11), uint64(t163))
-								t164 := int64(load64(mem, uint64(uint32(i32(0)))+35067))
+								t164 := int64(load64(mem, uint64(uint32(i32(0)))+35118))
 								store64(mem, uint32(v13), uint64(t164))
 								goto l50
 							}
@@ -5487,7 +5487,7 @@ l0:
 						}
 						goto l88
 					l67:
-						m.___assert_fail(i32(40560), i32(38069), i32(254), i32(30939))
+						m.___assert_fail(i32(40611), i32(38120), i32(254), i32(30990))
 						mem = m.memory
 						panic("unreachable")
 					l39:
@@ -5531,11 +5531,11 @@ l0:
 								v3 = i32(-1)
 								store32(mem, uint64(uint32(v0))+168, uint32(i32(-1)))
 								mem[uint32(v0+i32(27))] = byte(i32(0))
-								t237 := int64(load64(mem, uint64(uint32(i32(0)))+31704))
+								t237 := int64(load64(mem, uint64(uint32(i32(0)))+31755))
 								store64(mem, uint32(v8), uint64(t237))
-								t238 := int64(load64(mem, uint64(uint32(i32(0)))+31712))
+								t238 := int64(load64(mem, uint64(uint32(i32(0)))+31763))
 								store64(mem, uint32(v8+i32(8)), uint64(t238))
-								t239 := int64(load64(mem, uint64(uint32(i32(0)))+31719))
+								t239 := int64(load64(mem, uint64(uint32(i32(0)))+31770))
 								store64(mem, uint32(v8+i32(15)), uint64(t239))
 								goto l1
 							default:
@@ -5652,7 +5652,7 @@ l0:
 				goto l88
 			l114:
 				if v20 <= v21 {
-					m.___assert_fail(i32(14032), i32(38069), i32(259), i32(30939))
+					m.___assert_fail(i32(14083), i32(38120), i32(259), i32(30990))
 					panic("unreachable")
 				}
 				store64(mem, uint64(uint32(v4))+8, uint64(i64(-1)))
@@ -5757,7 +5757,7 @@ l1:
 	m.___stack_pointer = v2 + i32(400)
 	return v3
 l113:
-	m.___assert_fail(i32(40560), i32(38069), i32(254), i32(30939))
+	m.___assert_fail(i32(40611), i32(38120), i32(254), i32(30990))
 	panic("unreachable")
 }
 func (m *Module) _string2ll(v0, v1, v2 int32) int32 {
@@ -5933,7 +5933,7 @@ func (m *Module) _moveToNextTask(v0 int32) {
 		return
 	l3:
 		if v5 <= v6 {
-			m.___assert_fail(i32(14032), i32(38069), i32(259), i32(30939))
+			m.___assert_fail(i32(14083), i32(38120), i32(259), i32(30990))
 			panic("unreachable")
 		}
 		store64(mem, uint64(uint32(v4))+8, uint64(i64(-1)))
@@ -5942,7 +5942,7 @@ func (m *Module) _moveToNextTask(v0 int32) {
 	}
 	return
 l2:
-	m.___assert_fail(i32(40560), i32(38069), i32(254), i32(30939))
+	m.___assert_fail(i32(40611), i32(38120), i32(254), i32(30990))
 	panic("unreachable")
 }
 func (m *Module) ___redisReaderSetError(v0, v1, v2 int32) {
@@ -6027,14 +6027,14 @@ l0:
 			p4 = t3
 		}
 		v3 = p4
-		t5 := int32(load32(mem, uint32(v3<<2+i32(50376))))
+		t5 := int32(load32(mem, uint32(v3<<2+i32(50428))))
 		v4 = t5
 		v5 = t2 + v4 + i32(1)
 		if uint32(v5) <= uint32(v1) {
 			goto l1
 		}
 		v2 = i32(0)
-		t6 := int32(load32(mem, uint64(uint32(i32(0)))+59632))
+		t6 := int32(load32(mem, uint64(uint32(i32(0)))+59696))
 		t7 := m.t0[uint(t6)].(func(int32) int32)(v5)
 		mem = m.memory
 		v6 = t7
@@ -6095,7 +6095,7 @@ func (m *Module) _sdsempty() int32 {
 	var v0, v1 int32
 	v0 = i32(0)
 	{
-		t0 := int32(load32(m.memory, uint64(uint32(i32(0)))+59632))
+		t0 := int32(load32(m.memory, uint64(uint32(i32(0)))+59696))
 		t1 := m.t0[uint(t0)].(func(int32) int32)(i32(4))
 		v1 = t1
 		if v1 == 0 {
@@ -6121,11 +6121,11 @@ func (m *Module) _sdsfree(v0 int32) {
 			if uint32(v2) > uint32(i32(4)) {
 				goto l1
 			}
-			t1 := int32(load32(mem, uint32(v2<<2+i32(50396))))
+			t1 := int32(load32(mem, uint32(v2<<2+i32(50448))))
 			v1 = t1
 		}
 	l1:
-		t2 := int32(load32(mem, uint64(uint32(i32(59632)))+16))
+		t2 := int32(load32(mem, uint64(uint32(i32(59696)))+16))
 		m.t0[uint(t2)].(func(int32))(v0 + v1)
 	}
 }
@@ -6220,7 +6220,7 @@ l4:
 			if uint32(v4) > uint32(i32(4)) {
 				goto l12
 			}
-			t13 := int32(load32(mem, uint32(v4<<2+i32(50396))))
+			t13 := int32(load32(mem, uint32(v4<<2+i32(50448))))
 			v5 = t13
 		}
 	l12:
@@ -6291,7 +6291,7 @@ l4:
 				if v4 != v9 {
 					goto l19
 				}
-				t17 := int32(load32(mem, uint64(uint32(i32(59632)))+8))
+				t17 := int32(load32(mem, uint64(uint32(i32(59696)))+8))
 				t18 := m.t0[uint(t17)].(func(int32, int32) int32)(v1, v10)
 				mem = m.memory
 				v0 = t18
@@ -6305,7 +6305,7 @@ l4:
 			}
 		l19:
 			v3 = i32(0)
-			t20 := int32(load32(mem, uint64(uint32(i32(0)))+59632))
+			t20 := int32(load32(mem, uint64(uint32(i32(0)))+59696))
 			t21 := m.t0[uint(t20)].(func(int32) int32)(v10)
 			mem = m.memory
 			v4 = t21
@@ -6314,7 +6314,7 @@ l4:
 			}
 			v3 = v4 + v7
 			memory_copy(mem, uint32(v3), uint32(v0), uint32(v2+i32(1)))
-			t22 := int32(load32(mem, uint64(uint32(i32(59632)))+16))
+			t22 := int32(load32(mem, uint64(uint32(i32(59696)))+16))
 			m.t0[uint(t22)].(func(int32))(v1)
 			mem = m.memory
 			mem[uint32(v3+i32(-1))] = byte(v9)
@@ -6559,7 +6559,7 @@ func (m *Module) _rlk_client_new(v0, v1, v2, v3, v4, v5, v6 int32) int32 {
 				goto l1
 			}
 		l0:
-			t1 := m._rlk_error(v6, i32(-1), i32(29003), i32(0))
+			t1 := m._rlk_error(v6, i32(-1), i32(29054), i32(0))
 			mem = m.memory
 			v4 = t1
 			goto l2
@@ -6599,7 +6599,7 @@ func (m *Module) _rlk_client_new(v0, v1, v2, v3, v4, v5, v6 int32) int32 {
 				goto l4
 			}
 			store32(mem, uint32(v7), uint32(i32(32)))
-			t12 := m._rlk_error(v6, i32(-1), i32(16955), v7)
+			t12 := m._rlk_error(v6, i32(-1), i32(17006), v7)
 			mem = m.memory
 			v4 = t12
 			goto l2
@@ -6614,7 +6614,7 @@ func (m *Module) _rlk_client_new(v0, v1, v2, v3, v4, v5, v6 int32) int32 {
 		{
 			t14 := int32(load32(mem, uint64(uint32(v7))+76))
 			v4 = t14
-			p15 := i32(50664)
+			p15 := i32(50728)
 			if v4 != 0 {
 				p15 = v4
 			}
@@ -6724,7 +6724,7 @@ func (m *Module) _rlk_client_new(v0, v1, v2, v3, v4, v5, v6 int32) int32 {
 					}
 				}
 			l7:
-				t46 := m._rlk_error(v6, i32(-12), i32(15642), i32(0))
+				t46 := m._rlk_error(v6, i32(-12), i32(15693), i32(0))
 				mem = m.memory
 				v4 = t46
 				goto l9
@@ -6786,7 +6786,7 @@ func (m *Module) _rlk_client_new(v0, v1, v2, v3, v4, v5, v6 int32) int32 {
 					t59 := m._rlk_identity_write(v8)
 					mem = m.memory
 					store32(mem, uint64(uint32(v8))+248, uint32(t59))
-					t60 := m._rlk_format_key(v4, i32(29845), i32(19), i32(0))
+					t60 := m._rlk_format_key(v4, i32(29896), i32(19), i32(0))
 					mem = m.memory
 					t61 := m._rlk_calloc(v8, t60+i32(1))
 					mem = m.memory
@@ -6812,7 +6812,7 @@ func (m *Module) _rlk_client_new(v0, v1, v2, v3, v4, v5, v6 int32) int32 {
 				goto l9
 			}
 		l13:
-			_ = m._rlk_format_key(v4, i32(29845), i32(19), v1)
+			_ = m._rlk_format_key(v4, i32(29896), i32(19), v1)
 			mem = m.memory
 			store32(mem, uint64(uint32(v8))+220, uint32(i32(0)))
 			t67 := v8
@@ -6822,9 +6822,9 @@ func (m *Module) _rlk_client_new(v0, v1, v2, v3, v4, v5, v6 int32) int32 {
 			store64(mem, uint64(uint32(v8))+168, uint64(t68))
 			v2 = v8 + i32(256)
 			t70 := v2
-			p69 := i32(50676)
+			p69 := i32(50740)
 			if v11 != 0 {
-				p69 = i32(50720)
+				p69 = i32(50784)
 			}
 			t71 := int32(load32(mem, uint32(v3)))
 			t72 := int64(load64(mem, uint64(uint32(v7))+160))
@@ -6963,7 +6963,7 @@ func (m *Module) _warn_of_environment(v0, v1, v2 int32) {
 			goto l0
 		}
 		store32(m.memory, uint64(uint32(v3))+32, uint32(v3+i32(48)))
-		m._rlk_trace(v0+i32(256), i32(17878), v3+i32(32))
+		m._rlk_trace(v0+i32(256), i32(17929), v3+i32(32))
 		{
 			if v2 == 0 {
 				goto l1
@@ -6976,12 +6976,12 @@ func (m *Module) _warn_of_environment(v0, v1, v2 int32) {
 			}
 			store32(m.memory, uint64(uint32(v3))+16, uint32(v1))
 			store32(m.memory, uint64(uint32(v3))+20, uint32(v3+i32(48)))
-			_ = m._rlk_error(v2, i32(0), i32(17638), v3+i32(16))
+			_ = m._rlk_error(v2, i32(0), i32(17689), v3+i32(16))
 			goto l0
 		}
 	l1:
 		store32(m.memory, uint32(v3), uint32(v3+i32(48)))
-		_ = m._rlk_error(v2, i32(0), i32(18063), v3)
+		_ = m._rlk_error(v2, i32(0), i32(18114), v3)
 	}
 l0:
 	m.___stack_pointer = v3 + i32(688)
@@ -7486,7 +7486,7 @@ func (m *Module) _redlock_client_close(v0, v1, v2 int32) int32 {
 			{
 				t0 := int32(mem[uint32(v0+i32(61042))])
 				if t0 != 0 {
-					m.___assert_fail(i32(49805), i32(37972), i32(186), i32(32183))
+					m.___assert_fail(i32(49856), i32(38023), i32(186), i32(32234))
 					mem = m.memory
 					panic("unreachable")
 				}
@@ -7748,7 +7748,7 @@ l0:
 			l10:
 				t15 := int32(mem[uint32(v10)])
 				store32(mem, uint64(uint32(v5))+16, uint32(t15))
-				t16 := m._rlk_error(v4, i32(-1), i32(30369), v5+i32(16))
+				t16 := m._rlk_error(v4, i32(-1), i32(30420), v5+i32(16))
 				mem = m.memory
 				v7 = t16
 				if v7 != 0 {
@@ -7773,7 +7773,7 @@ l0:
 						goto l14
 					}
 					v7 = i32(0)
-					t18 := m._strcspn(v8, i32(50369))
+					t18 := m._strcspn(v8, i32(50420))
 					mem = m.memory
 					mem[uint32(v8+t18)] = byte(i32(0))
 					t19 := m._rlk_credentials_file_read(v5+i32(688), v8)
@@ -7789,7 +7789,7 @@ l0:
 					v7 = t20
 					store32(mem, uint64(uint32(v5))+4, uint32(v13))
 					store32(mem, uint32(v5), uint32(v7))
-					t21 := m._rlk_error(v4, i32(-1), i32(17835), v5)
+					t21 := m._rlk_error(v4, i32(-1), i32(17886), v5)
 					mem = m.memory
 					v7 = t21
 				}
@@ -7813,7 +7813,7 @@ l0:
 		l8:
 			store32(mem, uint64(uint32(v5))+36, uint32(v8))
 			store32(mem, uint64(uint32(v5))+32, uint32(v9))
-			t23 := m._rlk_error(v4, i32(-1), i32(16674), v5+i32(32))
+			t23 := m._rlk_error(v4, i32(-1), i32(16725), v5+i32(32))
 			mem = m.memory
 			v7 = t23
 			if v7 == 0 {
@@ -8035,7 +8035,7 @@ func (m *Module) _rlk_credentials_files_change(v0, v1, v2, v3, v4 int32) int32 {
 						l8:
 							{
 								{
-									t9 := m._strcspn(v8, i32(50369))
+									t9 := m._strcspn(v8, i32(50420))
 									mem = m.memory
 									v7 = t9
 									if v7 != v13 {
@@ -8127,7 +8127,7 @@ func (m *Module) _rlk_credentials_files_change(v0, v1, v2, v3, v4 int32) int32 {
 		l12:
 			t24 := int32(mem[uint32(v13)])
 			store32(mem, uint32(v5), uint32(t24))
-			t25 := m._rlk_error(v4, i32(-1), i32(30369), v5)
+			t25 := m._rlk_error(v4, i32(-1), i32(30420), v5)
 			mem = m.memory
 			v6 = t25
 			if v6 != 0 {
@@ -8291,7 +8291,7 @@ func (m *Module) _rlk_drain_strerror(v0, v1 int32) int32 {
 		if t1 != 0 {
 			goto l0
 		}
-		return i32(36913)
+		return i32(36964)
 	}
 l0:
 	t2 := m._redlock_strerror(v1)
@@ -8360,7 +8360,7 @@ func (m *Module) _rlk_error_code_from_text(v0 int32) int32 {
 			goto l0
 		}
 		{
-			t1 := m._rlk_error_pattern_find(i32(50416), i32(31), v0)
+			t1 := m._rlk_error_pattern_find(i32(50480), i32(31), v0)
 			v1 = t1
 			if v1 == 0 {
 				goto l1
@@ -8409,7 +8409,7 @@ func (m *Module) _rlk_explain_nodes(v0, v1 int32) {
 			mem = m.memory
 			v5 = t4
 			store32(mem, uint32(v2), uint32(v6))
-			_ = m._snprintf(v0+v5+i32(4), i32(1024)-v5, i32(18061), v2)
+			_ = m._snprintf(v0+v5+i32(4), i32(1024)-v5, i32(18112), v2)
 			mem = m.memory
 			t6 := int32(load32(mem, uint32(v0)))
 			v5 = t6
@@ -8607,12 +8607,12 @@ func (m *Module) _add_nodes(v0, v1, v2 int32) {
 			store32(mem, uint64(uint32(v3))+20, uint32(v10))
 			store32(mem, uint64(uint32(v3))+16, uint32(v11))
 			t10 := v3
-			p9 := i32(50373)
+			p9 := i32(50424)
 			if v12 != 0 {
-				p9 = i32(50166)
+				p9 = i32(50217)
 			}
 			store32(mem, uint64(uint32(t10))+24, uint32(p9))
-			_ = m._snprintf(v0+v4+i32(4), i32(1024)-v4, i32(17209), v3+i32(16))
+			_ = m._snprintf(v0+v4+i32(4), i32(1024)-v4, i32(17260), v3+i32(16))
 			mem = m.memory
 			t12 := int32(load32(mem, uint32(v1)))
 			v4 = t12
@@ -8631,7 +8631,7 @@ func (m *Module) _add_nodes(v0, v1, v2 int32) {
 		mem = m.memory
 		v6 = t13
 		store32(mem, uint32(v3), uint32(v8))
-		_ = m._snprintf(v7+v6, i32(1024)-v6, i32(36415), v3)
+		_ = m._snprintf(v7+v6, i32(1024)-v6, i32(36466), v3)
 	}
 l0:
 	m.___stack_pointer = v3 + i32(32)
@@ -8821,13 +8821,13 @@ func (m *Module) _add_next_step(v0, v1, v2 int32) int32 {
 		if v1 != 0 {
 			goto l0
 		}
-		v5 = i32(50101)
+		v5 = i32(50152)
 		goto l1
 	l0:
 		t3 := int32(m.memory[uint32(v1+v0+i32(3))])
-		p4 := i32(50101)
+		p4 := i32(50152)
 		if t3 == i32(46) {
-			p4 = i32(50102)
+			p4 = i32(50153)
 		}
 		v5 = p4
 	}
@@ -8844,7 +8844,7 @@ l1:
 		v6 = i32(0)
 		p6 := v5
 		if uint32(v4) > uint32(v1) {
-			p6 = i32(50088)
+			p6 = i32(50139)
 		}
 		v1 = p6
 		t7 := m._strlen(v1)
@@ -8854,7 +8854,7 @@ l1:
 		}
 		store32(m.memory, uint64(uint32(v3))+4, uint32(v2))
 		store32(m.memory, uint32(v3), uint32(v1))
-		_ = m._snprintf(v0+v4+i32(4), i32(1024)-v4, i32(17255), v3)
+		_ = m._snprintf(v0+v4+i32(4), i32(1024)-v4, i32(17306), v3)
 		v6 = i32(1)
 	}
 l2:
@@ -9280,7 +9280,7 @@ func (m *Module) _rlk_identity_write(v0 int32) int32 {
 				goto l2
 			}
 		l1:
-			t9 := m._fopen(i32(35752), i32(32374))
+			t9 := m._fopen(i32(35803), i32(32425))
 			mem = m.memory
 			v5 = t9
 			store32(mem, uint64(uint32(v1))+160, uint32(v4))
@@ -9298,7 +9298,7 @@ func (m *Module) _rlk_identity_write(v0 int32) int32 {
 				}
 				store32(mem, uint64(uint32(v1))+148, uint32(v1+i32(572)))
 				store32(mem, uint64(uint32(v1))+144, uint32(v1+i32(176)))
-				t12 := m._sscanf(v1+i32(576), i32(41429), v1+i32(144))
+				t12 := m._sscanf(v1+i32(576), i32(41480), v1+i32(144))
 				mem = m.memory
 				if t12 != i32(2) {
 					goto l4
@@ -9309,7 +9309,7 @@ func (m *Module) _rlk_identity_write(v0 int32) int32 {
 				}
 			}
 			store32(mem, uint64(uint32(v1))+128, uint32(v1+i32(176)))
-			_ = m._snprintf(v1+i32(256), i32(33), i32(18063), v1+i32(128))
+			_ = m._snprintf(v1+i32(256), i32(33), i32(18114), v1+i32(128))
 			mem = m.memory
 		l3:
 			_ = m._fclose(v5)
@@ -9338,51 +9338,51 @@ func (m *Module) _rlk_identity_write(v0 int32) int32 {
 				p18 = v5 + i32(1)
 			}
 			store32(mem, uint64(uint32(t19))+100, uint32(p18))
-			_ = m._snprintf(v1+i32(176), i32(65), i32(17036), v1+i32(96))
+			_ = m._snprintf(v1+i32(176), i32(65), i32(17087), v1+i32(96))
 			mem = m.memory
 		}
 	l6:
 		t21 := m._getpid()
 		mem = m.memory
 		store32(mem, uint64(uint32(v1))+80, uint32(t21))
-		_ = m._snprintf(v1+i32(576), i32(24), i32(36506), v1+i32(80))
+		_ = m._snprintf(v1+i32(576), i32(24), i32(36557), v1+i32(80))
 		mem = m.memory
 		t23 := int32(load32(mem, uint64(uint32(v0))+172))
 		t24 := m.___stpcpy(v3, t23)
 		mem = m.memory
 		v5 = t24
 		store32(mem, uint64(uint32(v1))+64, uint32(i32(10915)))
-		t25 := m._sprintf(v5, i32(41376), v1+i32(64))
+		t25 := m._sprintf(v5, i32(41427), v1+i32(64))
 		mem = m.memory
-		t26 := m._rlk_percent_write(v5+t25, v1+i32(304), i32(64), i32(47028))
+		t26 := m._rlk_percent_write(v5+t25, v1+i32(304), i32(64), i32(47079))
 		mem = m.memory
 		v5 = t26
-		store32(mem, uint64(uint32(v1))+48, uint32(i32(36510)))
-		t27 := m._sprintf(v5, i32(41376), v1+i32(48))
+		store32(mem, uint64(uint32(v1))+48, uint32(i32(36561)))
+		t27 := m._sprintf(v5, i32(41427), v1+i32(48))
 		mem = m.memory
-		t28 := m._rlk_percent_write(v5+t27, v1+i32(576), i32(24), i32(47028))
+		t28 := m._rlk_percent_write(v5+t27, v1+i32(576), i32(24), i32(47079))
 		mem = m.memory
 		v5 = t28
-		store32(mem, uint64(uint32(v1))+32, uint32(i32(28645)))
-		t29 := m._sprintf(v5, i32(41376), v1+i32(32))
+		store32(mem, uint64(uint32(v1))+32, uint32(i32(28696)))
+		t29 := m._sprintf(v5, i32(41427), v1+i32(32))
 		mem = m.memory
-		t30 := m._rlk_percent_write(v5+t29, v1+i32(256), i32(32), i32(47028))
+		t30 := m._rlk_percent_write(v5+t29, v1+i32(256), i32(32), i32(47079))
 		mem = m.memory
 		v5 = t30
-		store32(mem, uint64(uint32(v1))+16, uint32(i32(18140)))
-		t31 := m._sprintf(v5, i32(41376), v1+i32(16))
+		store32(mem, uint64(uint32(v1))+16, uint32(i32(18191)))
+		t31 := m._sprintf(v5, i32(41427), v1+i32(16))
 		mem = m.memory
 		t33 := v5 + t31
 		p32 := v1 + i32(176)
 		if v2 != 0 {
 			p32 = v2
 		}
-		t34 := m._rlk_percent_write(t33, p32, i32(64), i32(47028))
+		t34 := m._rlk_percent_write(t33, p32, i32(64), i32(47079))
 		mem = m.memory
 		v5 = t34
 		store32(mem, uint64(uint32(v1))+4, uint32(v0+i32(56160)))
 		store32(mem, uint32(v1), uint32(i32(10)))
-		_ = m._sprintf(v5, i32(16988), v1)
+		_ = m._sprintf(v5, i32(17039), v1)
 	}
 l0:
 	m.___stack_pointer = v1 + i32(1600)
@@ -10339,12 +10339,12 @@ func (m *Module) _rlk_parsed_nodes_read(v0, v1, v2, v3, v4 int32) int32 {
 								if v10 != 0 {
 									goto l7
 								}
-								v1 = i32(31413)
+								v1 = i32(31464)
 								goto l8
 							}
 						l4:
 							v9 = v9 + i32(1)
-							v1 = i32(31413)
+							v1 = i32(31464)
 							t8 := int32(load32(mem, uint32(v6)))
 							if t8 != i32(32) {
 								goto l8
@@ -10352,7 +10352,7 @@ func (m *Module) _rlk_parsed_nodes_read(v0, v1, v2, v3, v4 int32) int32 {
 						}
 					l6:
 						store32(mem, uint32(v5), uint32(i32(32)))
-						t9 := m._rlk_error(v4, i32(-1), i32(16955), v5)
+						t9 := m._rlk_error(v4, i32(-1), i32(17006), v5)
 						mem = m.memory
 						v1 = t9
 						goto l9
@@ -10424,7 +10424,7 @@ func (m *Module) _rlk_parsed_nodes_read(v0, v1, v2, v3, v4 int32) int32 {
 								l17:
 									store32(mem, uint64(uint32(v5))+32, uint32(v9))
 									store32(mem, uint64(uint32(v5))+36, uint32(v6+v10+i32(1408)))
-									t26 := m._rlk_error(v4, i32(-1), i32(16894), v5+i32(32))
+									t26 := m._rlk_error(v4, i32(-1), i32(16945), v5+i32(32))
 									mem = m.memory
 									v1 = t26
 									goto l16
@@ -10434,7 +10434,7 @@ func (m *Module) _rlk_parsed_nodes_read(v0, v1, v2, v3, v4 int32) int32 {
 								store32(mem, uint64(uint32(v5))+56, uint32(v6+v13*i32(1668)+i32(1408)))
 								store32(mem, uint64(uint32(v5))+52, uint32(v1))
 								store32(mem, uint64(uint32(v5))+48, uint32(v9))
-								t20 := m._rlk_error(v4, i32(-1), i32(35589), v5+i32(48))
+								t20 := m._rlk_error(v4, i32(-1), i32(35640), v5+i32(48))
 								mem = m.memory
 								v1 = t20
 								goto l16
@@ -10454,7 +10454,7 @@ func (m *Module) _rlk_parsed_nodes_read(v0, v1, v2, v3, v4 int32) int32 {
 			l8:
 				store32(mem, uint64(uint32(v5))+20, uint32(v1))
 				store32(mem, uint64(uint32(v5))+16, uint32(v9))
-				t12 := m._rlk_error(v4, i32(-1), i32(17665), v5+i32(16))
+				t12 := m._rlk_error(v4, i32(-1), i32(17716), v5+i32(16))
 				mem = m.memory
 				v1 = t12
 				goto l9
@@ -10472,7 +10472,7 @@ func (m *Module) _rlk_parsed_nodes_read(v0, v1, v2, v3, v4 int32) int32 {
 				goto l1
 			}
 		l3:
-			v0 = i32(49199)
+			v0 = i32(49250)
 			t29 := int32(load32(mem, uint64(uint32(v6))+4))
 			if t29 == 0 {
 				goto l18
@@ -10984,7 +10984,7 @@ func (m *Module) _rlk_clock_us() int64 {
 	m.___stack_pointer = v0
 	v1 = i64(0)
 	{
-		t1 := m._clock_gettime(i32(56888), v0)
+		t1 := m._clock_gettime(i32(56952), v0)
 		if t1 != 0 {
 			goto l0
 		}
@@ -11013,7 +11013,7 @@ func (m *Module) _now_us(v0 int32) int64 {
 	m.___stack_pointer = v1
 	v2 = i64(0)
 	{
-		t1 := m._clock_gettime(i32(56888), v1)
+		t1 := m._clock_gettime(i32(56952), v1)
 		if t1 != 0 {
 			goto l0
 		}
@@ -11034,7 +11034,7 @@ func (m *Module) _wall_us(v0 int32) int64 {
 	m.___stack_pointer = v1
 	v2 = i64(0)
 	{
-		t1 := m._clock_gettime(i32(56884), v1)
+		t1 := m._clock_gettime(i32(56948), v1)
 		if t1 != 0 {
 			goto l0
 		}
@@ -11076,7 +11076,7 @@ func (m *Module) _token(v0, v1 int32) int32 {
 		t3 := v0
 		v3 = v3 + i32(-8)
 		store32(mem, uint64(uint32(t3))+56696, uint32(v3))
-		_ = m._clock_gettime(i32(56884), v2)
+		_ = m._clock_gettime(i32(56948), v2)
 		mem = m.memory
 		v3 = v0 + v3 + i32(56184)
 		{
@@ -11097,52 +11097,52 @@ func (m *Module) _token(v0, v1 int32) int32 {
 		store64(mem, uint32(v1+i32(8)), uint64(t8))
 		mem[uint64(uint32(v1))+32] = byte(i32(0))
 		t9 := int32(mem[uint32(v3)])
-		t10 := int32(mem[uint32(int32(uint32(t9)>>4)+i32(50768))])
+		t10 := int32(mem[uint32(int32(uint32(t9)>>4)+i32(50832))])
 		mem[uint64(uint32(v1))+16] = byte(t10)
 		t11 := int32(mem[uint32(v3)])
-		t12 := int32(mem[uint32(t11&i32(15)+i32(50768))])
+		t12 := int32(mem[uint32(t11&i32(15)+i32(50832))])
 		mem[uint64(uint32(v1))+17] = byte(t12)
 		t13 := int32(mem[uint64(uint32(v3))+1])
-		t14 := int32(mem[uint32(int32(uint32(t13)>>4)+i32(50768))])
+		t14 := int32(mem[uint32(int32(uint32(t13)>>4)+i32(50832))])
 		mem[uint64(uint32(v1))+18] = byte(t14)
 		t15 := int32(mem[uint64(uint32(v3))+1])
-		t16 := int32(mem[uint32(t15&i32(15)+i32(50768))])
+		t16 := int32(mem[uint32(t15&i32(15)+i32(50832))])
 		mem[uint64(uint32(v1))+19] = byte(t16)
 		t17 := int32(mem[uint64(uint32(v3))+2])
-		t18 := int32(mem[uint32(int32(uint32(t17)>>4)+i32(50768))])
+		t18 := int32(mem[uint32(int32(uint32(t17)>>4)+i32(50832))])
 		mem[uint64(uint32(v1))+20] = byte(t18)
 		t19 := int32(mem[uint64(uint32(v3))+2])
-		t20 := int32(mem[uint32(t19&i32(15)+i32(50768))])
+		t20 := int32(mem[uint32(t19&i32(15)+i32(50832))])
 		mem[uint64(uint32(v1))+21] = byte(t20)
 		t21 := int32(mem[uint64(uint32(v3))+3])
-		t22 := int32(mem[uint32(int32(uint32(t21)>>4)+i32(50768))])
+		t22 := int32(mem[uint32(int32(uint32(t21)>>4)+i32(50832))])
 		mem[uint64(uint32(v1))+22] = byte(t22)
 		t23 := int32(mem[uint64(uint32(v3))+3])
-		t24 := int32(mem[uint32(t23&i32(15)+i32(50768))])
+		t24 := int32(mem[uint32(t23&i32(15)+i32(50832))])
 		mem[uint64(uint32(v1))+23] = byte(t24)
 		t25 := int32(mem[uint64(uint32(v3))+4])
-		t26 := int32(mem[uint32(int32(uint32(t25)>>4)+i32(50768))])
+		t26 := int32(mem[uint32(int32(uint32(t25)>>4)+i32(50832))])
 		mem[uint64(uint32(v1))+24] = byte(t26)
 		t27 := int32(mem[uint64(uint32(v3))+4])
-		t28 := int32(mem[uint32(t27&i32(15)+i32(50768))])
+		t28 := int32(mem[uint32(t27&i32(15)+i32(50832))])
 		mem[uint64(uint32(v1))+25] = byte(t28)
 		t29 := int32(mem[uint64(uint32(v3))+5])
-		t30 := int32(mem[uint32(int32(uint32(t29)>>4)+i32(50768))])
+		t30 := int32(mem[uint32(int32(uint32(t29)>>4)+i32(50832))])
 		mem[uint64(uint32(v1))+26] = byte(t30)
 		t31 := int32(mem[uint64(uint32(v3))+5])
-		t32 := int32(mem[uint32(t31&i32(15)+i32(50768))])
+		t32 := int32(mem[uint32(t31&i32(15)+i32(50832))])
 		mem[uint64(uint32(v1))+27] = byte(t32)
 		t33 := int32(mem[uint64(uint32(v3))+6])
-		t34 := int32(mem[uint32(int32(uint32(t33)>>4)+i32(50768))])
+		t34 := int32(mem[uint32(int32(uint32(t33)>>4)+i32(50832))])
 		mem[uint64(uint32(v1))+28] = byte(t34)
 		t35 := int32(mem[uint64(uint32(v3))+6])
-		t36 := int32(mem[uint32(t35&i32(15)+i32(50768))])
+		t36 := int32(mem[uint32(t35&i32(15)+i32(50832))])
 		mem[uint64(uint32(v1))+29] = byte(t36)
 		t37 := int32(mem[uint64(uint32(v3))+7])
-		t38 := int32(mem[uint32(int32(uint32(t37)>>4)+i32(50768))])
+		t38 := int32(mem[uint32(int32(uint32(t37)>>4)+i32(50832))])
 		mem[uint64(uint32(v1))+30] = byte(t38)
 		t39 := int32(mem[uint64(uint32(v3))+7])
-		t40 := int32(mem[uint32(t39&i32(15)+i32(50768))])
+		t40 := int32(mem[uint32(t39&i32(15)+i32(50832))])
 		mem[uint64(uint32(v1))+31] = byte(t40)
 		store64(mem, uint32(v3), uint64(i64(0)))
 		v4 = i32(1)
@@ -11325,7 +11325,7 @@ l8:
 		v16 = t11
 		v17 = v3 + v10
 		v18 = v17 + i32(56728)
-		store32(mem, uint32(v18), uint32(i32(50373)))
+		store32(mem, uint32(v18), uint32(i32(50424)))
 		v19 = v17 + i32(56720)
 		store64(mem, uint32(v19), uint64(v4))
 		store32(mem, uint32(v17+i32(0xdd88)), uint32(v15))
@@ -11342,7 +11342,7 @@ l8:
 				}
 				store64(mem, uint32(v19), uint64(i64(-1)))
 				v7 = i32(1)
-				v13 = i32(30110)
+				v13 = i32(30161)
 				goto l5
 			}
 		l4:
@@ -11568,7 +11568,7 @@ func (m *Module) _why_no_vote(v0, v1, v2, v3, v4 int32) {
 		}
 		t14 := int32(mem[uint32(t12+p13)])
 		if t14 == 0 {
-			store32(mem, uint64(uint32(v0))+4, uint32(i32(13319)))
+			store32(mem, uint64(uint32(v0))+4, uint32(i32(13370)))
 			store32(mem, uint32(v0), uint32(i32(8)))
 			goto l6
 		}
@@ -11585,7 +11585,7 @@ func (m *Module) _why_no_vote(v0, v1, v2, v3, v4 int32) {
 		store32(mem, uint32(v0), uint32(v2))
 		goto l6
 	case 1:
-		store32(mem, uint64(uint32(v0))+4, uint32(i32(34204)))
+		store32(mem, uint64(uint32(v0))+4, uint32(i32(34255)))
 		store32(mem, uint32(v0), uint32(i32(9)))
 		goto l6
 	case 3:
@@ -11635,18 +11635,18 @@ func (m *Module) _why_no_vote(v0, v1, v2, v3, v4 int32) {
 				goto l9
 			}
 			v3 = i32(53)
-			v6 = i32(29998)
+			v6 = i32(30049)
 			goto l10
 		}
 	l9:
-		v7 = i32(47228)
+		v7 = i32(47279)
 		v3 = i32(54)
-		v6 = i32(30025)
+		v6 = i32(30076)
 		switch v10 + i32(-1) {
 		case 0:
 			goto l11
 		case 1:
-			v7 = i32(34897)
+			v7 = i32(0x8884)
 			v3 = i32(55)
 			goto l11
 		default:
@@ -11657,14 +11657,14 @@ func (m *Module) _why_no_vote(v0, v1, v2, v3, v4 int32) {
 			v3 = p35
 		}
 	l10:
-		v7 = i32(50373)
+		v7 = i32(50424)
 	l11:
 		store32(mem, uint32(v5+i32(16)), uint32(v7))
 		store32(mem, uint64(uint32(v5))+4, uint32(v6))
 		t37 := v5
-		p36 := i32(50050)
+		p36 := i32(50101)
 		if v4 != 0 {
-			p36 = i32(50373)
+			p36 = i32(50424)
 		}
 		store32(mem, uint32(t37), uint32(p36))
 		t38 := v5
@@ -11676,13 +11676,13 @@ func (m *Module) _why_no_vote(v0, v1, v2, v3, v4 int32) {
 		t40 := int64(uint64(p39) / uint64(i64(1000000)))
 		store64(mem, uint64(uint32(t38))+8, uint64(t40+i64(1)))
 		v1 = v1 + v2*i32(96) + i32(57856)
-		_ = m._snprintf(v1, i32(96), i32(17260), v5)
+		_ = m._snprintf(v1, i32(96), i32(17311), v5)
 		mem = m.memory
 		store32(mem, uint64(uint32(v0))+4, uint32(v1))
 		store32(mem, uint32(v0), uint32(v3))
 		goto l6
 	default:
-		store32(mem, uint64(uint32(v0))+4, uint32(i32(50373)))
+		store32(mem, uint64(uint32(v0))+4, uint32(i32(50424)))
 		store32(mem, uint32(v0), uint32(i32(0)))
 	}
 l6:
@@ -11984,13 +11984,13 @@ func (m *Module) _rlk_report_set(v0, v1, v2 int32) {
 				v10 = t17
 				t18 := int64(load64(mem, uint32(v5)))
 				v11 = t18
-				store32(mem, uint32(v7), uint32(i32(50373)))
+				store32(mem, uint32(v7), uint32(i32(50424)))
 				t19 := int64(uint64(v16) / uint64(i64(1000000)))
 				store64(mem, uint64(uint32(v3))+8, uint64(t19+i64(1)))
 				t21 := v3
-				p20 := i32(29998)
+				p20 := i32(30049)
 				if v12 != 0 {
-					p20 = i32(30025)
+					p20 = i32(30076)
 				}
 				store32(mem, uint64(uint32(t21))+4, uint32(p20))
 				t22 := int64(uint64(v19*v10+i64(999)) / uint64(i64(1000)))
@@ -12013,12 +12013,12 @@ func (m *Module) _rlk_report_set(v0, v1, v2 int32) {
 					p28 = 1
 				}
 				v15 = p28
-				p29 := i32(50050)
+				p29 := i32(50101)
 				if v15 != 0 {
-					p29 = i32(50373)
+					p29 = i32(50424)
 				}
 				store32(mem, uint32(t23), uint32(p29))
-				_ = m._snprintf(v4, i32(96), i32(17260), v3)
+				_ = m._snprintf(v4, i32(96), i32(17311), v3)
 				mem = m.memory
 				store32(mem, uint32(v13), uint32(v4))
 				t32 := v0 + v9<<2 + i32(57728)
@@ -12728,7 +12728,7 @@ func (m *Module) _rlk_set_nodes_leave(v0, v1, v2 int32) int32 {
 			default:
 				goto l0
 			case 0:
-				_ = m._rlk_error(v2, i32(-5), i32(15826), i32(0))
+				_ = m._rlk_error(v2, i32(-5), i32(15877), i32(0))
 				t6 := int32(load32(m.memory, uint32(v5+i32(40))))
 				t7 := int32(load32(m.memory, uint64(uint32(v5))+36))
 				m._rlk_report_set(v0, t6|t7, v3+i32(8))
@@ -12739,7 +12739,7 @@ func (m *Module) _rlk_set_nodes_leave(v0, v1, v2 int32) int32 {
 				store32(m.memory, uint32(v2), uint32(i32(-6)))
 				goto l3
 			case 1:
-				_ = m._rlk_error(v2, i32(-6), i32(36659), i32(0))
+				_ = m._rlk_error(v2, i32(-6), i32(36710), i32(0))
 			}
 		}
 	l3:
@@ -12861,7 +12861,7 @@ func (m *Module) _set_nodes(v0, v1, v2, v3, v4, v5, v6 int32) int32 {
 					v1 = t19
 					goto l10
 				case 1:
-					t20 := m._rlk_error(v6, i32(-1), i32(49235), i32(0))
+					t20 := m._rlk_error(v6, i32(-1), i32(49286), i32(0))
 					mem = m.memory
 					v1 = t20
 				}
@@ -13097,11 +13097,11 @@ func (m *Module) _rlk_short_ttl_explain(v0, v1 int32) {
 			}
 		l1:
 			store32(mem, uint64(uint32(v2))+4, uint32(v0))
-			store32(mem, uint32(v2), uint32(i32(38164)))
+			store32(mem, uint32(v2), uint32(i32(38215)))
 			t13 := int64(uint64(v7+i64(999)) / uint64(i64(1000)))
 			store32(mem, uint64(uint32(v2))+8, uint32(t13))
 			v0 = v3 + v4*i32(96) + i32(57856)
-			_ = m._snprintf(v0, i32(96), i32(15322), v2)
+			_ = m._snprintf(v0, i32(96), i32(15373), v2)
 			mem = m.memory
 			goto l3
 		}
@@ -13121,9 +13121,9 @@ func (m *Module) _rlk_short_ttl_explain(v0, v1 int32) {
 		t17 := int64(uint64(v8+i64(999)) / uint64(i64(1000)))
 		store32(mem, uint64(uint32(v2))+24, uint32(t17))
 		store32(mem, uint64(uint32(v2))+20, uint32(v0))
-		store32(mem, uint64(uint32(v2))+16, uint32(i32(17041)))
+		store32(mem, uint64(uint32(v2))+16, uint32(i32(17092)))
 		v0 = v3 + v4*i32(96) + i32(57856)
-		_ = m._snprintf(v0, i32(96), i32(15322), v2+i32(16))
+		_ = m._snprintf(v0, i32(96), i32(15373), v2+i32(16))
 		mem = m.memory
 	}
 l3:
@@ -13209,7 +13209,7 @@ func (m *Module) _rlk_short_ttl_append(v0, v1, v2 int32) {
 		t16 := int32(uint32(v10) / uint32(i32(1000)))
 		store32(mem, uint64(uint32(v3))+4, uint32(t16))
 		store32(mem, uint32(v3), uint32(v2+i32(4)))
-		_ = m._rlk_error(v2, v1, i32(17684), v3)
+		_ = m._rlk_error(v2, v1, i32(17735), v3)
 	}
 l0:
 	m.___stack_pointer = v3 + i32(16)
@@ -13530,147 +13530,147 @@ l0:
 		if t3 != 0 {
 			goto l1
 		}
-		store32(mem, uint64(uint32(v4))+320, uint32(i32(30641)))
-		store32(mem, uint64(uint32(v4))+324, uint32(i32(46480)))
-		store32(mem, uint64(uint32(v4))+328, uint32(i32(30641)))
-		store32(mem, uint64(uint32(v4))+332, uint32(i32(28454)))
+		store32(mem, uint64(uint32(v4))+320, uint32(i32(30692)))
+		store32(mem, uint64(uint32(v4))+324, uint32(i32(46531)))
+		store32(mem, uint64(uint32(v4))+328, uint32(i32(30692)))
+		store32(mem, uint64(uint32(v4))+332, uint32(i32(28505)))
 		t4 := int64(load64(mem, uint64(uint32(v4))+336))
 		v5 = t4
-		m._put(v4+i32(480), i32(50191), v4+i32(320))
+		m._put(v4+i32(480), i32(50242), v4+i32(320))
 		mem = m.memory
-		m._line(v4+i32(480), i32(30641), i32(0), i32(0), i32(0), v5)
+		m._line(v4+i32(480), i32(30692), i32(0), i32(0), i32(0), v5)
 		mem = m.memory
-		store32(mem, uint64(uint32(v4))+304, uint32(i32(30656)))
-		store32(mem, uint64(uint32(v4))+308, uint32(i32(46738)))
-		store32(mem, uint64(uint32(v4))+312, uint32(i32(30656)))
-		store32(mem, uint64(uint32(v4))+316, uint32(i32(28454)))
+		store32(mem, uint64(uint32(v4))+304, uint32(i32(30707)))
+		store32(mem, uint64(uint32(v4))+308, uint32(i32(46789)))
+		store32(mem, uint64(uint32(v4))+312, uint32(i32(30707)))
+		store32(mem, uint64(uint32(v4))+316, uint32(i32(28505)))
 		t5 := int64(load64(mem, uint64(uint32(v4))+344))
 		v5 = t5
-		m._put(v4+i32(480), i32(50191), v4+i32(304))
+		m._put(v4+i32(480), i32(50242), v4+i32(304))
 		mem = m.memory
-		m._line(v4+i32(480), i32(30656), i32(0), i32(0), i32(0), v5)
+		m._line(v4+i32(480), i32(30707), i32(0), i32(0), i32(0), v5)
 		mem = m.memory
-		store32(mem, uint64(uint32(v4))+300, uint32(i32(28454)))
-		store32(mem, uint64(uint32(v4))+296, uint32(i32(30757)))
-		store32(mem, uint64(uint32(v4))+292, uint32(i32(46382)))
-		store32(mem, uint64(uint32(v4))+288, uint32(i32(30757)))
-		m._put(v4+i32(480), i32(50191), v4+i32(288))
+		store32(mem, uint64(uint32(v4))+300, uint32(i32(28505)))
+		store32(mem, uint64(uint32(v4))+296, uint32(i32(30808)))
+		store32(mem, uint64(uint32(v4))+292, uint32(i32(46433)))
+		store32(mem, uint64(uint32(v4))+288, uint32(i32(30808)))
+		m._put(v4+i32(480), i32(50242), v4+i32(288))
 		mem = m.memory
 		t6 := int64(load64(mem, uint64(uint32(v4))+352))
-		m._line(v4+i32(480), i32(30757), i32(0), i32(29325), i32(36441), t6)
+		m._line(v4+i32(480), i32(30808), i32(0), i32(29376), i32(36492), t6)
 		mem = m.memory
 		t7 := int64(load64(mem, uint64(uint32(v4))+360))
-		m._line(v4+i32(480), i32(30757), i32(0), i32(29325), i32(30244), t7)
+		m._line(v4+i32(480), i32(30808), i32(0), i32(29376), i32(30295), t7)
 		mem = m.memory
 		t8 := int64(load64(mem, uint64(uint32(v4))+368))
-		m._line(v4+i32(480), i32(30757), i32(0), i32(29325), i32(32057), t8)
+		m._line(v4+i32(480), i32(30808), i32(0), i32(29376), i32(32108), t8)
 		mem = m.memory
-		store32(mem, uint64(uint32(v4))+284, uint32(i32(28454)))
-		store32(mem, uint64(uint32(v4))+280, uint32(i32(30669)))
-		store32(mem, uint64(uint32(v4))+276, uint32(i32(46652)))
-		store32(mem, uint64(uint32(v4))+272, uint32(i32(30669)))
-		m._put(v4+i32(480), i32(50191), v4+i32(272))
+		store32(mem, uint64(uint32(v4))+284, uint32(i32(28505)))
+		store32(mem, uint64(uint32(v4))+280, uint32(i32(30720)))
+		store32(mem, uint64(uint32(v4))+276, uint32(i32(46703)))
+		store32(mem, uint64(uint32(v4))+272, uint32(i32(30720)))
+		m._put(v4+i32(480), i32(50242), v4+i32(272))
 		mem = m.memory
 		t9 := int64(load64(mem, uint64(uint32(v4))+376))
-		m._line(v4+i32(480), i32(30669), i32(0), i32(10100), i32(11754), t9)
+		m._line(v4+i32(480), i32(30720), i32(0), i32(10100), i32(11754), t9)
 		mem = m.memory
 		t10 := int64(load64(mem, uint64(uint32(v4))+384))
-		m._line(v4+i32(480), i32(30669), i32(0), i32(10100), i32(34046), t10)
+		m._line(v4+i32(480), i32(30720), i32(0), i32(10100), i32(34097), t10)
 		mem = m.memory
 		t11 := int64(load64(mem, uint64(uint32(v4))+392))
-		m._line(v4+i32(480), i32(30669), i32(0), i32(10100), i32(15806), t11)
+		m._line(v4+i32(480), i32(30720), i32(0), i32(10100), i32(15857), t11)
 		mem = m.memory
-		store32(mem, uint64(uint32(v4))+256, uint32(i32(30859)))
-		store32(mem, uint64(uint32(v4))+260, uint32(i32(46602)))
-		store32(mem, uint64(uint32(v4))+264, uint32(i32(30859)))
-		store32(mem, uint64(uint32(v4))+268, uint32(i32(28454)))
+		store32(mem, uint64(uint32(v4))+256, uint32(i32(30910)))
+		store32(mem, uint64(uint32(v4))+260, uint32(i32(46653)))
+		store32(mem, uint64(uint32(v4))+264, uint32(i32(30910)))
+		store32(mem, uint64(uint32(v4))+268, uint32(i32(28505)))
 		t12 := int64(load64(mem, uint64(uint32(v4))+400))
 		v5 = t12
-		m._put(v4+i32(480), i32(50191), v4+i32(256))
+		m._put(v4+i32(480), i32(50242), v4+i32(256))
 		mem = m.memory
-		m._line(v4+i32(480), i32(30859), i32(0), i32(0), i32(0), v5)
+		m._line(v4+i32(480), i32(30910), i32(0), i32(0), i32(0), v5)
 		mem = m.memory
-		store32(mem, uint64(uint32(v4))+240, uint32(i32(30843)))
-		store32(mem, uint64(uint32(v4))+244, uint32(i32(46171)))
-		store32(mem, uint64(uint32(v4))+248, uint32(i32(30843)))
-		store32(mem, uint64(uint32(v4))+252, uint32(i32(28454)))
+		store32(mem, uint64(uint32(v4))+240, uint32(i32(30894)))
+		store32(mem, uint64(uint32(v4))+244, uint32(i32(46222)))
+		store32(mem, uint64(uint32(v4))+248, uint32(i32(30894)))
+		store32(mem, uint64(uint32(v4))+252, uint32(i32(28505)))
 		t13 := int64(load64(mem, uint64(uint32(v4))+408))
 		v5 = t13
-		m._put(v4+i32(480), i32(50191), v4+i32(240))
+		m._put(v4+i32(480), i32(50242), v4+i32(240))
 		mem = m.memory
-		m._line(v4+i32(480), i32(30843), i32(0), i32(0), i32(0), v5)
+		m._line(v4+i32(480), i32(30894), i32(0), i32(0), i32(0), v5)
 		mem = m.memory
-		store32(mem, uint64(uint32(v4))+236, uint32(i32(28454)))
-		store32(mem, uint64(uint32(v4))+232, uint32(i32(30742)))
-		store32(mem, uint64(uint32(v4))+228, uint32(i32(46509)))
-		store32(mem, uint64(uint32(v4))+224, uint32(i32(30742)))
-		m._put(v4+i32(480), i32(50191), v4+i32(224))
+		store32(mem, uint64(uint32(v4))+236, uint32(i32(28505)))
+		store32(mem, uint64(uint32(v4))+232, uint32(i32(30793)))
+		store32(mem, uint64(uint32(v4))+228, uint32(i32(46560)))
+		store32(mem, uint64(uint32(v4))+224, uint32(i32(30793)))
+		m._put(v4+i32(480), i32(50242), v4+i32(224))
 		mem = m.memory
 		t14 := int64(load64(mem, uint64(uint32(v4))+416))
-		m._line(v4+i32(480), i32(30742), i32(0), i32(34196), i32(30954), t14)
+		m._line(v4+i32(480), i32(30793), i32(0), i32(34247), i32(31005), t14)
 		mem = m.memory
 		t15 := int64(load64(mem, uint64(uint32(v4))+424))
-		m._line(v4+i32(480), i32(30742), i32(0), i32(34196), i32(37039), t15)
+		m._line(v4+i32(480), i32(30793), i32(0), i32(34247), i32(37090), t15)
 		mem = m.memory
-		store32(mem, uint64(uint32(v4))+208, uint32(i32(30785)))
-		store32(mem, uint64(uint32(v4))+212, uint32(i32(46721)))
-		store32(mem, uint64(uint32(v4))+216, uint32(i32(30785)))
-		store32(mem, uint64(uint32(v4))+220, uint32(i32(28454)))
+		store32(mem, uint64(uint32(v4))+208, uint32(i32(30836)))
+		store32(mem, uint64(uint32(v4))+212, uint32(i32(46772)))
+		store32(mem, uint64(uint32(v4))+216, uint32(i32(30836)))
+		store32(mem, uint64(uint32(v4))+220, uint32(i32(28505)))
 		t16 := int64(load64(mem, uint64(uint32(v4))+432))
 		v5 = t16
-		m._put(v4+i32(480), i32(50191), v4+i32(208))
+		m._put(v4+i32(480), i32(50242), v4+i32(208))
 		mem = m.memory
-		m._line(v4+i32(480), i32(30785), i32(0), i32(0), i32(0), v5)
+		m._line(v4+i32(480), i32(30836), i32(0), i32(0), i32(0), v5)
 		mem = m.memory
-		store32(mem, uint64(uint32(v4))+192, uint32(i32(30772)))
-		store32(mem, uint64(uint32(v4))+196, uint32(i32(46443)))
-		store32(mem, uint64(uint32(v4))+200, uint32(i32(30772)))
-		store32(mem, uint64(uint32(v4))+204, uint32(i32(28454)))
+		store32(mem, uint64(uint32(v4))+192, uint32(i32(30823)))
+		store32(mem, uint64(uint32(v4))+196, uint32(i32(46494)))
+		store32(mem, uint64(uint32(v4))+200, uint32(i32(30823)))
+		store32(mem, uint64(uint32(v4))+204, uint32(i32(28505)))
 		t17 := int64(load64(mem, uint64(uint32(v4))+440))
 		v5 = t17
-		m._put(v4+i32(480), i32(50191), v4+i32(192))
+		m._put(v4+i32(480), i32(50242), v4+i32(192))
 		mem = m.memory
-		m._line(v4+i32(480), i32(30772), i32(0), i32(0), i32(0), v5)
+		m._line(v4+i32(480), i32(30823), i32(0), i32(0), i32(0), v5)
 		mem = m.memory
-		store32(mem, uint64(uint32(v4))+176, uint32(i32(15587)))
-		store32(mem, uint64(uint32(v4))+180, uint32(i32(46236)))
-		store32(mem, uint64(uint32(v4))+184, uint32(i32(15587)))
-		store32(mem, uint64(uint32(v4))+188, uint32(i32(34964)))
+		store32(mem, uint64(uint32(v4))+176, uint32(i32(15638)))
+		store32(mem, uint64(uint32(v4))+180, uint32(i32(46287)))
+		store32(mem, uint64(uint32(v4))+184, uint32(i32(15638)))
+		store32(mem, uint64(uint32(v4))+188, uint32(i32(35015)))
 		t18 := int64(load64(mem, uint64(uint32(v4))+448))
 		v5 = t18
-		m._put(v4+i32(480), i32(50191), v4+i32(176))
+		m._put(v4+i32(480), i32(50242), v4+i32(176))
 		mem = m.memory
-		m._line(v4+i32(480), i32(15587), i32(0), i32(0), i32(0), v5)
+		m._line(v4+i32(480), i32(15638), i32(0), i32(0), i32(0), v5)
 		mem = m.memory
-		store32(mem, uint64(uint32(v4))+160, uint32(i32(36435)))
-		store32(mem, uint64(uint32(v4))+164, uint32(i32(46698)))
-		store32(mem, uint64(uint32(v4))+168, uint32(i32(36435)))
-		store32(mem, uint64(uint32(v4))+172, uint32(i32(34964)))
+		store32(mem, uint64(uint32(v4))+160, uint32(i32(36486)))
+		store32(mem, uint64(uint32(v4))+164, uint32(i32(46749)))
+		store32(mem, uint64(uint32(v4))+168, uint32(i32(36486)))
+		store32(mem, uint64(uint32(v4))+172, uint32(i32(35015)))
 		t19 := int64(load64(mem, uint64(uint32(v4))+456))
 		v5 = t19
-		m._put(v4+i32(480), i32(50191), v4+i32(160))
+		m._put(v4+i32(480), i32(50242), v4+i32(160))
 		mem = m.memory
-		m._line(v4+i32(480), i32(36435), i32(0), i32(0), i32(0), v5)
+		m._line(v4+i32(480), i32(36486), i32(0), i32(0), i32(0), v5)
 		mem = m.memory
-		store32(mem, uint64(uint32(v4))+144, uint32(i32(31356)))
-		store32(mem, uint64(uint32(v4))+148, uint32(i32(46035)))
-		store32(mem, uint64(uint32(v4))+152, uint32(i32(31356)))
-		store32(mem, uint64(uint32(v4))+156, uint32(i32(34964)))
+		store32(mem, uint64(uint32(v4))+144, uint32(i32(31407)))
+		store32(mem, uint64(uint32(v4))+148, uint32(i32(46086)))
+		store32(mem, uint64(uint32(v4))+152, uint32(i32(31407)))
+		store32(mem, uint64(uint32(v4))+156, uint32(i32(35015)))
 		t20 := int64(load64(mem, uint64(uint32(v4))+464))
 		v5 = t20
-		m._put(v4+i32(480), i32(50191), v4+i32(144))
+		m._put(v4+i32(480), i32(50242), v4+i32(144))
 		mem = m.memory
-		m._line(v4+i32(480), i32(31356), i32(0), i32(0), i32(0), v5)
+		m._line(v4+i32(480), i32(31407), i32(0), i32(0), i32(0), v5)
 		mem = m.memory
-		store32(mem, uint64(uint32(v4))+128, uint32(i32(14618)))
-		store32(mem, uint64(uint32(v4))+132, uint32(i32(46797)))
-		store32(mem, uint64(uint32(v4))+136, uint32(i32(14618)))
-		store32(mem, uint64(uint32(v4))+140, uint32(i32(34964)))
+		store32(mem, uint64(uint32(v4))+128, uint32(i32(14669)))
+		store32(mem, uint64(uint32(v4))+132, uint32(i32(46848)))
+		store32(mem, uint64(uint32(v4))+136, uint32(i32(14669)))
+		store32(mem, uint64(uint32(v4))+140, uint32(i32(35015)))
 		t21 := int64(load64(mem, uint64(uint32(v4))+472))
 		v5 = t21
-		m._put(v4+i32(480), i32(50191), v4+i32(128))
+		m._put(v4+i32(480), i32(50242), v4+i32(128))
 		mem = m.memory
-		m._line(v4+i32(480), i32(14618), i32(0), i32(0), i32(0), v5)
+		m._line(v4+i32(480), i32(14669), i32(0), i32(0), i32(0), v5)
 		mem = m.memory
 		t22 := m._redlock_client_node_count(v0)
 		mem = m.memory
@@ -13678,11 +13678,11 @@ l0:
 		t23 := m._redlock_client_node_count(v0)
 		mem = m.memory
 		v3 = t23
-		store32(mem, uint64(uint32(v4))+112, uint32(i32(28995)))
-		store32(mem, uint64(uint32(v4))+116, uint32(i32(46093)))
-		store32(mem, uint64(uint32(v4))+120, uint32(i32(28995)))
-		store32(mem, uint64(uint32(v4))+124, uint32(i32(34964)))
-		m._put(v4+i32(480), i32(50191), v4+i32(112))
+		store32(mem, uint64(uint32(v4))+112, uint32(i32(29046)))
+		store32(mem, uint64(uint32(v4))+116, uint32(i32(46144)))
+		store32(mem, uint64(uint32(v4))+120, uint32(i32(29046)))
+		store32(mem, uint64(uint32(v4))+124, uint32(i32(35015)))
+		m._put(v4+i32(480), i32(50242), v4+i32(112))
 		mem = m.memory
 		if v3 == 0 {
 			goto l2
@@ -13738,7 +13738,7 @@ l0:
 					v7 = p37
 				}
 			l5:
-				m._line(v4+i32(480), i32(28995), v6, i32(0), i32(0), int64(uint32(v7)))
+				m._line(v4+i32(480), i32(29046), v6, i32(0), i32(0), int64(uint32(v7)))
 				mem = m.memory
 			}
 		l4:
@@ -13748,11 +13748,11 @@ l0:
 				goto l6
 			}
 		}
-		store32(mem, uint64(uint32(v4))+108, uint32(i32(34964)))
-		store32(mem, uint64(uint32(v4))+104, uint32(i32(31910)))
-		store32(mem, uint64(uint32(v4))+100, uint32(i32(46276)))
-		store32(mem, uint64(uint32(v4))+96, uint32(i32(31910)))
-		m._put(v4+i32(480), i32(50191), v4+i32(96))
+		store32(mem, uint64(uint32(v4))+108, uint32(i32(35015)))
+		store32(mem, uint64(uint32(v4))+104, uint32(i32(31961)))
+		store32(mem, uint64(uint32(v4))+100, uint32(i32(46327)))
+		store32(mem, uint64(uint32(v4))+96, uint32(i32(31961)))
+		m._put(v4+i32(480), i32(50242), v4+i32(96))
 		mem = m.memory
 		v2 = i32(0)
 	l9:
@@ -13773,7 +13773,7 @@ l0:
 			l7:
 				t42 := int32(load32(mem, uint64(uint32(v4))+504))
 				t43 := int64(load64(mem, uint64(uint32(v4))+760))
-				m._line(v4+i32(480), i32(31910), t42, i32(0), i32(0), t43)
+				m._line(v4+i32(480), i32(31961), t42, i32(0), i32(0), t43)
 				mem = m.memory
 			}
 		l8:
@@ -13785,11 +13785,11 @@ l0:
 			goto l10
 		}
 	l2:
-		store32(mem, uint64(uint32(v4))+92, uint32(i32(34964)))
-		store32(mem, uint64(uint32(v4))+88, uint32(i32(31910)))
-		store32(mem, uint64(uint32(v4))+84, uint32(i32(46276)))
-		store32(mem, uint64(uint32(v4))+80, uint32(i32(31910)))
-		m._put(v4+i32(480), i32(50191), v4+i32(80))
+		store32(mem, uint64(uint32(v4))+92, uint32(i32(35015)))
+		store32(mem, uint64(uint32(v4))+88, uint32(i32(31961)))
+		store32(mem, uint64(uint32(v4))+84, uint32(i32(46327)))
+		store32(mem, uint64(uint32(v4))+80, uint32(i32(31961)))
+		m._put(v4+i32(480), i32(50242), v4+i32(80))
 		mem = m.memory
 	l10:
 		v6 = i32(0)
@@ -13797,21 +13797,21 @@ l0:
 		{
 			t45 := v4
 			v2 = v6 << 4
-			t46 := int32(load32(mem, uint32(v2+i32(50868))))
+			t46 := int32(load32(mem, uint32(v2+i32(50932))))
 			store32(mem, uint64(uint32(t45))+76, uint32(t46))
-			t47 := int32(load32(mem, uint32(v2+i32(50864))))
+			t47 := int32(load32(mem, uint32(v2+i32(50928))))
 			t48 := v4
 			v3 = t47
 			store32(mem, uint64(uint32(t48))+72, uint32(v3))
-			t49 := int32(load32(mem, uint32(v2+i32(50872))))
+			t49 := int32(load32(mem, uint32(v2+i32(50936))))
 			store32(mem, uint64(uint32(v4))+68, uint32(t49))
 			store32(mem, uint64(uint32(v4))+64, uint32(v3))
-			m._put(v4+i32(480), i32(50191), v4+i32(64))
+			m._put(v4+i32(480), i32(50242), v4+i32(64))
 			mem = m.memory
 			if v1 == 0 {
 				goto l11
 			}
-			v7 = v2 + i32(50876)
+			v7 = v2 + i32(50940)
 			v2 = i32(0)
 		l12:
 			{
@@ -13832,11 +13832,11 @@ l0:
 			if v6 != i32(9) {
 				goto l13
 			}
-			store32(mem, uint64(uint32(v4))+60, uint32(i32(30456)))
-			store32(mem, uint64(uint32(v4))+56, uint32(i32(16840)))
-			store32(mem, uint64(uint32(v4))+52, uint32(i32(46329)))
-			store32(mem, uint64(uint32(v4))+48, uint32(i32(16840)))
-			m._put(v4+i32(480), i32(50191), v4+i32(48))
+			store32(mem, uint64(uint32(v4))+60, uint32(i32(30507)))
+			store32(mem, uint64(uint32(v4))+56, uint32(i32(16891)))
+			store32(mem, uint64(uint32(v4))+52, uint32(i32(46380)))
+			store32(mem, uint64(uint32(v4))+48, uint32(i32(16891)))
+			m._put(v4+i32(480), i32(50242), v4+i32(48))
 			mem = m.memory
 			v8 = v4 + i32(600)
 			v9 = i32(0)
@@ -13856,9 +13856,9 @@ l0:
 							if v2 != i32(19) {
 								goto l14
 							}
-							t57 := int32(mem[uint64(uint32(i32(0)))+31575])
+							t57 := int32(mem[uint64(uint32(i32(0)))+31626])
 							mem[uint64(uint32(v4))+772] = byte(t57)
-							t58 := int32(load32(mem, uint64(uint32(i32(0)))+31571))
+							t58 := int32(load32(mem, uint64(uint32(i32(0)))+31622))
 							store32(mem, uint64(uint32(v4))+768, uint32(t58))
 							goto l15
 						}
@@ -13874,7 +13874,7 @@ l0:
 					}
 				l15:
 					t62 := int32(load32(mem, uint64(uint32(v4))+504))
-					m._line(v4+i32(480), i32(13428), t62, i32(34940), v4+i32(768), v5)
+					m._line(v4+i32(480), i32(13479), t62, i32(34991), v4+i32(768), v5)
 					mem = m.memory
 					v3 = v3 + i32(8)
 					v2 = v2 + i32(1)
@@ -13882,7 +13882,7 @@ l0:
 						goto l16
 					}
 				}
-				m._put(v4+i32(480), i32(30215), i32(0))
+				m._put(v4+i32(480), i32(30266), i32(0))
 				mem = m.memory
 				t63 := int32(load32(mem, uint64(uint32(v4))+504))
 				m._put_labels(v4+i32(480), t63, i32(0), i32(0))
@@ -13894,7 +13894,7 @@ l0:
 				v11 = t66
 				store64(mem, uint64(uint32(t65))+16, uint64(v11))
 				store64(mem, uint64(uint32(v4))+24, uint64(v10-v11*i64(1000000)))
-				m._put(v4+i32(480), i32(50172), v4+i32(16))
+				m._put(v4+i32(480), i32(50223), v4+i32(16))
 				mem = m.memory
 				t67 := int32(load32(mem, uint64(uint32(v4))+504))
 				m._line(v4+i32(480), i32(11297), t67, i32(0), i32(0), v5)
@@ -13911,11 +13911,11 @@ l0:
 				goto l13
 			}
 		}
-		store32(mem, uint64(uint32(v4))+12, uint32(i32(30456)))
-		store32(mem, uint64(uint32(v4))+8, uint32(i32(16840)))
-		store32(mem, uint64(uint32(v4))+4, uint32(i32(46329)))
-		store32(mem, uint32(v4), uint32(i32(16840)))
-		m._put(v4+i32(480), i32(50191), v4)
+		store32(mem, uint64(uint32(v4))+12, uint32(i32(30507)))
+		store32(mem, uint64(uint32(v4))+8, uint32(i32(16891)))
+		store32(mem, uint64(uint32(v4))+4, uint32(i32(46380)))
+		store32(mem, uint32(v4), uint32(i32(16891)))
+		m._put(v4+i32(480), i32(50242), v4)
 		mem = m.memory
 	}
 l1:
@@ -13992,7 +13992,7 @@ func (m *Module) _line(v0, v1, v2, v3, v4 int32, v5 int64) {
 			p6 = v8
 		}
 		v8 = p6
-		memory_copy(mem, uint32(t5), uint32(i32(38170)), uint32(v8))
+		memory_copy(mem, uint32(t5), uint32(i32(38221)), uint32(v8))
 		t7 := int32(load32(mem, uint32(v0)))
 		t8 := int32(load32(mem, uint64(uint32(v0))+8))
 		mem[uint32(t7+(t8+v8))] = byte(i32(0))
@@ -14043,7 +14043,7 @@ l1:
 	m._put_labels(v0, v2, v3, v4)
 	mem = m.memory
 	store64(mem, uint32(v6), uint64(v5))
-	m._put(v0, i32(50185), v6)
+	m._put(v0, i32(50236), v6)
 	m.___stack_pointer = v6 + i32(16)
 }
 func (m *Module) _put_labels(v0, v1, v2, v3 int32) {
@@ -14056,7 +14056,7 @@ func (m *Module) _put_labels(v0, v1, v2, v3 int32) {
 	store32(mem, uint32(v4), uint32(i32(11754)))
 	store32(mem, uint64(uint32(v4))+16, uint32(v2))
 	store32(mem, uint64(uint32(v4))+12, uint32(v1))
-	store32(mem, uint64(uint32(v4))+8, uint32(i32(35435)))
+	store32(mem, uint64(uint32(v4))+8, uint32(i32(35486)))
 	t1 := int32(load32(mem, uint64(uint32(v0))+12))
 	t2 := v4
 	v5 = t1
@@ -14151,7 +14151,7 @@ l10:
 				p31 = v2
 			}
 			v2 = p31
-			memory_copy(mem, uint32(t30), uint32(i32(49994)), uint32(v2))
+			memory_copy(mem, uint32(t30), uint32(i32(50045)), uint32(v2))
 			t32 := int32(load32(mem, uint32(v0)))
 			t33 := int32(load32(mem, uint64(uint32(v0))+8))
 			mem[uint32(t32+(t33+v2))] = byte(i32(0))
@@ -14249,7 +14249,7 @@ l10:
 				p63 = 1
 			}
 			v2 = p63
-			memory_copy(mem, uint32(t62), uint32(i32(49995)), uint32(v2))
+			memory_copy(mem, uint32(t62), uint32(i32(50046)), uint32(v2))
 			t64 := int32(load32(mem, uint32(v0)))
 			t65 := int32(load32(mem, uint64(uint32(v0))+8))
 			mem[uint32(t64+(t65+v2))] = byte(i32(0))
@@ -14264,7 +14264,7 @@ l10:
 			p68 = v2
 		}
 		store32(mem, uint64(uint32(t67))+8, uint32(p68))
-		v6 = i32(47034)
+		v6 = i32(47085)
 	}
 l0:
 	{
@@ -14299,9 +14299,9 @@ l9:
 		}
 		t76 := int32(load32(mem, uint32(v0)))
 		t78 := t76 + v1
-		p77 := i32(50170)
+		p77 := i32(50221)
 		if v3 != 0 {
-			p77 = i32(49997)
+			p77 = i32(50048)
 		}
 		t79 := v2
 		v1 = v6 + (v1 ^ i32(-1))
@@ -14386,7 +14386,7 @@ func (m *Module) _put_value(v0, v1 int32) {
 					if v5&i32(192) != i32(128) {
 						goto l1
 					}
-					t3 := int32(mem[uint32(v8<<3+i32(50833))])
+					t3 := int32(mem[uint32(v8<<3+i32(50897))])
 					v5 = v5&i32(63) | v3&(t3^i32(255))<<6
 					if v6 != 0 {
 						goto l8
@@ -14417,7 +14417,7 @@ func (m *Module) _put_value(v0, v1 int32) {
 				if uint32(v5) > uint32(i32(1114111)) {
 					goto l1
 				}
-				t6 := int32(load32(mem, uint32(v8<<3+i32(50836))))
+				t6 := int32(load32(mem, uint32(v8<<3+i32(50900))))
 				if uint32(v5) < uint32(t6) {
 					goto l1
 				}
@@ -14471,9 +14471,9 @@ func (m *Module) _put_value(v0, v1 int32) {
 				}
 				mem[uint64(uint32(v2))+13] = byte(i32(120))
 				store16(mem, uint64(uint32(v2))+11, uint16(i32(23644)))
-				t22 := int32(mem[uint32(v3&i32(15)+i32(50800))])
+				t22 := int32(mem[uint32(v3&i32(15)+i32(50864))])
 				mem[uint64(uint32(v2))+15] = byte(t22)
-				t23 := int32(mem[uint32(int32(uint32(v3)>>4)+i32(50800))])
+				t23 := int32(mem[uint32(int32(uint32(v3)>>4)+i32(50864))])
 				mem[uint64(uint32(v2))+14] = byte(t23)
 				{
 					t24 := int32(load32(mem, uint64(uint32(v0))+4))
@@ -14507,14 +14507,14 @@ func (m *Module) _put_value(v0, v1 int32) {
 				goto l13
 			}
 		l11:
-			v6 = i32(30141)
+			v6 = i32(30192)
 			switch v3 {
 			case 0:
 				goto l13
 			default:
-				p34 := i32(38316)
+				p34 := i32(38367)
 				if v8 == i32(34) {
-					p34 = i32(49991)
+					p34 = i32(50042)
 				}
 				v6 = p34
 				fallthrough
@@ -14617,7 +14617,7 @@ func (m *Module) _rlk_client_open_tls(v0, v1, v2 int32) int32 {
 					goto l4
 				}
 				v5 = i32(0)
-				v6 = i32(54416)
+				v6 = i32(54480)
 			l7:
 				{
 					t8 := m._rlk_option_text(v5, v7)
@@ -14637,7 +14637,7 @@ func (m *Module) _rlk_client_open_tls(v0, v1, v2 int32) int32 {
 							if t10 != 0 {
 								goto l6
 							}
-							t11 := m._strstr(v4, i32(50064))
+							t11 := m._strstr(v4, i32(50115))
 							mem = m.memory
 							if t11 == 0 {
 								goto l5
@@ -14651,12 +14651,12 @@ func (m *Module) _rlk_client_open_tls(v0, v1, v2 int32) int32 {
 						v5 = t13
 						store32(mem, uint64(uint32(v3))+16, uint32(v6))
 						t15 := v3
-						p14 := i32(14019)
+						p14 := i32(14070)
 						if v5 != 0 {
-							p14 = i32(40325)
+							p14 = i32(40376)
 						}
 						store32(mem, uint64(uint32(t15))+20, uint32(p14))
-						_ = m._snprintf(v3+i32(64), i32(1024), i32(17419), v3+i32(16))
+						_ = m._snprintf(v3+i32(64), i32(1024), i32(17470), v3+i32(16))
 						mem = m.memory
 						goto l4
 					}
@@ -14676,7 +14676,7 @@ func (m *Module) _rlk_client_open_tls(v0, v1, v2 int32) int32 {
 				goto l8
 			}
 			store32(mem, uint32(v3), uint32(v3+i32(64)))
-			t17 := m._rlk_error(v2, v8, i32(18063), v3)
+			t17 := m._rlk_error(v2, v8, i32(18114), v3)
 			mem = m.memory
 			v6 = t17
 			goto l8
@@ -14754,11 +14754,11 @@ func (m *Module) _rlk_client_open_tls(v0, v1, v2 int32) int32 {
 					}
 				}
 			l11:
-				v4 = i32(15477)
+				v4 = i32(15528)
 				if v5&i32(1) == 0 {
 					goto l16
 				}
-				t31 := m._rlk_error(v2, i32(-1), i32(29376), i32(0))
+				t31 := m._rlk_error(v2, i32(-1), i32(29427), i32(0))
 				mem = m.memory
 				v6 = t31
 				if v6 != 0 {
@@ -14770,12 +14770,12 @@ func (m *Module) _rlk_client_open_tls(v0, v1, v2 int32) int32 {
 				}
 			}
 		l9:
-			v4 = i32(34319)
+			v4 = i32(34370)
 			t33 := int32(load32(mem, uint32(v0+i32(188))))
 			if t33 != 0 {
 				goto l16
 			}
-			v4 = i32(34288)
+			v4 = i32(34339)
 			t34 := int32(load32(mem, uint32(v0+i32(192))))
 			if t34 != 0 {
 				goto l16
@@ -14784,13 +14784,13 @@ func (m *Module) _rlk_client_open_tls(v0, v1, v2 int32) int32 {
 			goto l8
 		}
 	l16:
-		store32(mem, uint64(uint32(v3))+52, uint32(i32(51008)))
+		store32(mem, uint64(uint32(v3))+52, uint32(i32(51072)))
 		store32(mem, uint64(uint32(v3))+48, uint32(v4))
-		m._rlk_trace(v0+i32(256), i32(17853), v3+i32(48))
+		m._rlk_trace(v0+i32(256), i32(17904), v3+i32(48))
 		mem = m.memory
-		store32(mem, uint64(uint32(v3))+36, uint32(i32(51008)))
+		store32(mem, uint64(uint32(v3))+36, uint32(i32(51072)))
 		store32(mem, uint64(uint32(v3))+32, uint32(v4))
-		t35 := m._rlk_error(v2, i32(0), i32(17853), v3+i32(32))
+		t35 := m._rlk_error(v2, i32(0), i32(17904), v3+i32(32))
 		v6 = t35
 	}
 l8:
@@ -14840,7 +14840,7 @@ func (m *Module) _rlk_tls_check_change(v0, v1, v2, v3 int32) int32 {
 			}
 			t5 := int32(mem[uint32(v1+v6+i32(53388))])
 			store32(mem, uint32(v4), uint32(t5))
-			t6 := m._rlk_error(v3, i32(-1), i32(33859), v4)
+			t6 := m._rlk_error(v3, i32(-1), i32(33910), v4)
 			mem = m.memory
 			v8 = t6
 			goto l4
@@ -14920,7 +14920,7 @@ func (m *Module) _rlk_tls_check_change(v0, v1, v2, v3 int32) int32 {
 		if v6&i32(1) == 0 {
 			goto l4
 		}
-		t20 := m._rlk_error(v3, i32(-1), i32(29376), i32(0))
+		t20 := m._rlk_error(v3, i32(-1), i32(29427), i32(0))
 		v8 = t20
 	}
 l4:
@@ -14955,7 +14955,7 @@ func (m *Module) _rlk_environment_warning(v0, v1 int32) int32 {
 	v3 = i32(0)
 	mem := m.memory
 	mem[uint32(v0)] = byte(i32(0))
-	v4 = i32(54416)
+	v4 = i32(54480)
 l7:
 	{
 		t1 := int32(load32(mem, uint32(v4+i32(4))))
@@ -15005,13 +15005,13 @@ l7:
 			mem = m.memory
 			t9 := v2
 			v5 = t8
-			p10 := i32(50373)
+			p10 := i32(50424)
 			if v5 != 0 {
-				p10 = i32(50169)
+				p10 = i32(50220)
 			}
 			store32(mem, uint64(uint32(t9))+48, uint32(p10))
 			store32(mem, uint64(uint32(v2))+52, uint32(v2+i32(128)))
-			_ = m._snprintf(v0+v5, i32(640)-v5, i32(17255), v2+i32(48))
+			_ = m._snprintf(v0+v5, i32(640)-v5, i32(17306), v2+i32(48))
 			mem = m.memory
 		}
 	l1:
@@ -15027,7 +15027,7 @@ l7:
 		if t14 == 0 {
 			goto l0
 		}
-		t15 := m._memcmp(v2+i32(64), i32(38949), i32(15))
+		t15 := m._memcmp(v2+i32(64), i32(39000), i32(15))
 		mem = m.memory
 		if t15 == 0 {
 			goto l0
@@ -15044,7 +15044,7 @@ l7:
 				goto l4
 			}
 			store32(mem, uint64(uint32(v2))+32, uint32(v5))
-			_ = m._snprintf(v2+i32(192), i32(32), i32(15140), v2+i32(32))
+			_ = m._snprintf(v2+i32(192), i32(32), i32(15191), v2+i32(32))
 			mem = m.memory
 			v5 = v2 + i32(192)
 		}
@@ -15081,13 +15081,13 @@ l7:
 		mem = m.memory
 		t24 := v2
 		v5 = t23
-		p25 := i32(50373)
+		p25 := i32(50424)
 		if v5 != 0 {
-			p25 = i32(50169)
+			p25 = i32(50220)
 		}
 		store32(mem, uint64(uint32(t24))+16, uint32(p25))
 		store32(mem, uint64(uint32(v2))+20, uint32(v2+i32(64)))
-		_ = m._snprintf(v0+v5, i32(640)-v5, i32(17255), v2+i32(16))
+		_ = m._snprintf(v0+v5, i32(640)-v5, i32(17306), v2+i32(16))
 		mem = m.memory
 	}
 l0:
@@ -15109,14 +15109,14 @@ l0:
 		t28 := m._strlen(v0)
 		mem = m.memory
 		v4 = t28
-		store32(mem, uint64(uint32(v2))+4, uint32(i32(37346)))
+		store32(mem, uint64(uint32(v2))+4, uint32(i32(37397)))
 		t30 := v2
-		p29 := i32(50373)
+		p29 := i32(50424)
 		if v4 != 0 {
-			p29 = i32(50166)
+			p29 = i32(50217)
 		}
 		store32(mem, uint32(t30), uint32(p29))
-		_ = m._snprintf(v0+v4, i32(640)-v4, i32(17255), v2)
+		_ = m._snprintf(v0+v4, i32(640)-v4, i32(17306), v2)
 	}
 l9:
 	m.___stack_pointer = v2 + i32(352)
@@ -15129,7 +15129,7 @@ func (m *Module) _look_up(v0, v1 int32) int32 {
 	m.___stack_pointer = v2
 	mem := m.memory
 	store32(mem, uint32(v2), uint32(v1))
-	_ = m._snprintf(v0, i32(64), i32(17278), v2)
+	_ = m._snprintf(v0, i32(64), i32(17329), v2)
 	mem = m.memory
 	v1 = v0
 l2:
@@ -15201,7 +15201,7 @@ func (m *Module) _redlock_options_init_sized(v0, v1 int32) {
 		if uint32(v1) < uint32(i32(128)) {
 			p0 = v1
 		}
-		memory_copy(mem, uint32(t1), uint32(i32(55856)), uint32(p0))
+		memory_copy(mem, uint32(t1), uint32(i32(55920)), uint32(p0))
 		store32(mem, uint32(v0), uint32(v1))
 	}
 }
@@ -15261,7 +15261,7 @@ func (m *Module) _rlk_options_find_bad(v0, v1 int32) {
 	v2 = t0 - i32(176)
 	m.___stack_pointer = v2
 	v3 = i32(0)
-	v4 = i32(54416)
+	v4 = i32(54480)
 	mem := m.memory
 	{
 	l3:
@@ -15276,7 +15276,7 @@ func (m *Module) _rlk_options_find_bad(v0, v1 int32) {
 			memory_zero(mem, uint32(v0), uint32(i32(128)))
 			store32(mem, uint64(uint32(v0))+128, uint32(v1))
 			store32(mem, uint64(uint32(v2))+32, uint32(v2+i32(48)))
-			_ = m._snprintf(v0, i32(128), i32(18063), v2+i32(32))
+			_ = m._snprintf(v0, i32(128), i32(18114), v2+i32(32))
 			mem = m.memory
 			store32(mem, uint64(uint32(v0))+132, uint32(v3))
 			goto l1
@@ -15307,13 +15307,13 @@ func (m *Module) _rlk_options_find_bad(v0, v1 int32) {
 				goto l2
 			}
 			store32(mem, uint64(uint32(v2))+16, uint32(v5))
-			_ = m._snprintf(v2+i32(48), i32(128), i32(15412), v2+i32(16))
+			_ = m._snprintf(v2+i32(48), i32(128), i32(15463), v2+i32(16))
 			mem = m.memory
 			memory_zero(mem, uint32(v0), uint32(i32(128)))
-			t11 := int32(load32(mem, uint64(uint32(i32(54416)))+360))
+			t11 := int32(load32(mem, uint64(uint32(i32(54480)))+360))
 			store32(mem, uint64(uint32(v0))+128, uint32(t11))
 			store32(mem, uint32(v2), uint32(v2+i32(48)))
-			_ = m._snprintf(v0, i32(128), i32(18063), v2)
+			_ = m._snprintf(v0, i32(128), i32(18114), v2)
 			mem = m.memory
 			store32(mem, uint64(uint32(v0))+132, uint32(i32(6)))
 			goto l1
@@ -15366,23 +15366,23 @@ func (m *Module) _rlk_options_find_bad(v0, v1 int32) {
 				}
 			}
 		l4:
-			t16 := int32(load32(mem, uint64(uint32(i32(0)))+54416))
+			t16 := int32(load32(mem, uint64(uint32(i32(0)))+54480))
 			store32(mem, uint64(uint32(v0))+128, uint32(t16))
 			memory_zero(mem, uint32(v0+i32(52)), uint32(i32(76)))
 			store32(mem, uint64(uint32(v0))+132, uint32(i32(0)))
-			t17 := int32(load32(mem, uint64(uint32(i32(0)))+47302))
+			t17 := int32(load32(mem, uint64(uint32(i32(0)))+47353))
 			store32(mem, uint32(v0+i32(48)), uint32(t17))
-			t18 := int64(load64(mem, uint64(uint32(i32(0)))+47294))
+			t18 := int64(load64(mem, uint64(uint32(i32(0)))+47345))
 			store64(mem, uint32(v0+i32(40)), uint64(t18))
-			t19 := int64(load64(mem, uint64(uint32(i32(0)))+47286))
+			t19 := int64(load64(mem, uint64(uint32(i32(0)))+47337))
 			store64(mem, uint32(v0+i32(32)), uint64(t19))
-			t20 := int64(load64(mem, uint64(uint32(i32(0)))+47278))
+			t20 := int64(load64(mem, uint64(uint32(i32(0)))+47329))
 			store64(mem, uint32(v0+i32(24)), uint64(t20))
-			t21 := int64(load64(mem, uint64(uint32(i32(0)))+47270))
+			t21 := int64(load64(mem, uint64(uint32(i32(0)))+47321))
 			store64(mem, uint32(v0+i32(16)), uint64(t21))
-			t22 := int64(load64(mem, uint64(uint32(i32(0)))+47262))
+			t22 := int64(load64(mem, uint64(uint32(i32(0)))+47313))
 			store64(mem, uint32(v0+i32(8)), uint64(t22))
-			t23 := int64(load64(mem, uint64(uint32(i32(0)))+47254))
+			t23 := int64(load64(mem, uint64(uint32(i32(0)))+47305))
 			store64(mem, uint32(v0), uint64(t23))
 			goto l1
 		}
@@ -15393,19 +15393,19 @@ func (m *Module) _rlk_options_find_bad(v0, v1 int32) {
 			if uint32(t24) < uint32(i32(1025)) {
 				goto l10
 			}
-			t25 := int32(load32(mem, uint64(uint32(i32(0)))+54416))
+			t25 := int32(load32(mem, uint64(uint32(i32(0)))+54480))
 			store32(mem, uint64(uint32(v0))+128, uint32(t25))
 			memory_zero(mem, uint32(v0+i32(34)), uint32(i32(94)))
 			store32(mem, uint64(uint32(v0))+132, uint32(i32(0)))
-			t26 := int32(load16(mem, uint64(uint32(i32(0)))+15720))
+			t26 := int32(load16(mem, uint64(uint32(i32(0)))+15771))
 			store16(mem, uint32(v0+i32(32)), uint16(t26))
-			t27 := int64(load64(mem, uint64(uint32(i32(0)))+15712))
+			t27 := int64(load64(mem, uint64(uint32(i32(0)))+15763))
 			store64(mem, uint32(v0+i32(24)), uint64(t27))
-			t28 := int64(load64(mem, uint64(uint32(i32(0)))+15704))
+			t28 := int64(load64(mem, uint64(uint32(i32(0)))+15755))
 			store64(mem, uint32(v0+i32(16)), uint64(t28))
-			t29 := int64(load64(mem, uint64(uint32(i32(0)))+15696))
+			t29 := int64(load64(mem, uint64(uint32(i32(0)))+15747))
 			store64(mem, uint32(v0+i32(8)), uint64(t29))
-			t30 := int64(load64(mem, uint64(uint32(i32(0)))+15688))
+			t30 := int64(load64(mem, uint64(uint32(i32(0)))+15739))
 			store64(mem, uint32(v0), uint64(t30))
 			goto l1
 		}
@@ -15452,15 +15452,15 @@ func (m *Module) _rlk_options_find_bad(v0, v1 int32) {
 				}
 			l14:
 				store32(mem, uint64(uint32(v0))+132, uint32(i32(24)))
-				store32(mem, uint64(uint32(v0))+128, uint32(i32(18071)))
+				store32(mem, uint64(uint32(v0))+128, uint32(i32(18122)))
 				memory_zero(mem, uint32(v0+i32(32)), uint32(i32(96)))
-				t37 := int64(load64(mem, uint64(uint32(i32(0)))+37223))
+				t37 := int64(load64(mem, uint64(uint32(i32(0)))+37274))
 				store64(mem, uint32(v0+i32(24)), uint64(t37))
-				t38 := int64(load64(mem, uint64(uint32(i32(0)))+37215))
+				t38 := int64(load64(mem, uint64(uint32(i32(0)))+37266))
 				store64(mem, uint32(v0+i32(16)), uint64(t38))
-				t39 := int64(load64(mem, uint64(uint32(i32(0)))+37207))
+				t39 := int64(load64(mem, uint64(uint32(i32(0)))+37258))
 				store64(mem, uint32(v0+i32(8)), uint64(t39))
-				t40 := int64(load64(mem, uint64(uint32(i32(0)))+37199))
+				t40 := int64(load64(mem, uint64(uint32(i32(0)))+37250))
 				store64(mem, uint32(v0), uint64(t40))
 				goto l1
 			}
@@ -15482,33 +15482,33 @@ func (m *Module) _rlk_options_find_bad(v0, v1 int32) {
 					goto l1
 				}
 				store32(mem, uint64(uint32(v0))+132, uint32(i32(24)))
-				store32(mem, uint64(uint32(v0))+128, uint32(i32(34260)))
+				store32(mem, uint64(uint32(v0))+128, uint32(i32(34311)))
 				memory_zero(mem, uint32(v0+i32(20)), uint32(i32(108)))
-				t45 := int32(load32(mem, uint64(uint32(i32(0)))+28854))
+				t45 := int32(load32(mem, uint64(uint32(i32(0)))+28905))
 				store32(mem, uint32(v0+i32(16)), uint32(t45))
-				t46 := int64(load64(mem, uint64(uint32(i32(0)))+28846))
+				t46 := int64(load64(mem, uint64(uint32(i32(0)))+28897))
 				store64(mem, uint32(v0+i32(8)), uint64(t46))
-				t47 := int64(load64(mem, uint64(uint32(i32(0)))+28838))
+				t47 := int64(load64(mem, uint64(uint32(i32(0)))+28889))
 				store64(mem, uint32(v0), uint64(t47))
 				goto l1
 			}
 		}
 	l11:
-		t48 := int32(load32(mem, uint64(uint32(i32(54416)))+480))
+		t48 := int32(load32(mem, uint64(uint32(i32(54480)))+480))
 		store32(mem, uint64(uint32(v0))+128, uint32(t48))
 		memory_zero(mem, uint32(v0+i32(45)), uint32(i32(83)))
 		store32(mem, uint64(uint32(v0))+132, uint32(i32(8)))
-		t49 := int64(load64(mem, uint64(uint32(i32(0)))+16832))
+		t49 := int64(load64(mem, uint64(uint32(i32(0)))+16883))
 		store64(mem, uint32(v0+i32(37)), uint64(t49))
-		t50 := int64(load64(mem, uint64(uint32(i32(0)))+16827))
+		t50 := int64(load64(mem, uint64(uint32(i32(0)))+16878))
 		store64(mem, uint32(v0+i32(32)), uint64(t50))
-		t51 := int64(load64(mem, uint64(uint32(i32(0)))+16819))
+		t51 := int64(load64(mem, uint64(uint32(i32(0)))+16870))
 		store64(mem, uint32(v0+i32(24)), uint64(t51))
-		t52 := int64(load64(mem, uint64(uint32(i32(0)))+16811))
+		t52 := int64(load64(mem, uint64(uint32(i32(0)))+16862))
 		store64(mem, uint32(v0+i32(16)), uint64(t52))
-		t53 := int64(load64(mem, uint64(uint32(i32(0)))+16803))
+		t53 := int64(load64(mem, uint64(uint32(i32(0)))+16854))
 		store64(mem, uint32(v0+i32(8)), uint64(t53))
-		t54 := int64(load64(mem, uint64(uint32(i32(0)))+16795))
+		t54 := int64(load64(mem, uint64(uint32(i32(0)))+16846))
 		store64(mem, uint32(v0), uint64(t54))
 	}
 l1:
@@ -15517,7 +15517,7 @@ l1:
 func (m *Module) _rlk_options_copy(v0, v1, v2 int32) int32 {
 	var v3, v4 int32
 	mem := m.memory
-	memory_copy(mem, uint32(v0), uint32(i32(55856)), uint32(i32(128)))
+	memory_copy(mem, uint32(v0), uint32(i32(55920)), uint32(i32(128)))
 	v3 = i32(0)
 	{
 		if v1 == 0 {
@@ -15571,7 +15571,7 @@ func (m *Module) _rlk_options_import(v0, v1, v2 int32) int32 {
 	v3 = t0 - i32(144)
 	m.___stack_pointer = v3
 	mem := m.memory
-	memory_copy(mem, uint32(v0), uint32(i32(55856)), uint32(i32(128)))
+	memory_copy(mem, uint32(v0), uint32(i32(55920)), uint32(i32(128)))
 	{
 		{
 			if v1 == 0 {
@@ -15645,7 +15645,7 @@ func (m *Module) _rlk_options_import(v0, v1, v2 int32) int32 {
 		t9 := int32(load32(mem, uint64(uint32(v3))+136))
 		store32(mem, uint32(v3), uint32(t9))
 		store32(mem, uint64(uint32(v3))+4, uint32(v3+i32(8)))
-		t10 := m._rlk_error(v2, i32(-1), i32(17853), v3)
+		t10 := m._rlk_error(v2, i32(-1), i32(17904), v3)
 		v1 = t10
 	}
 l3:
@@ -15706,7 +15706,7 @@ func (m *Module) _rlk_lock_options_import(v0, v1 int32) int32 {
 				if v1 == 0 {
 					goto l3
 				}
-				v3 = i32(15658)
+				v3 = i32(15709)
 				t7 := int32(load32(mem, uint64(uint32(v0))+32))
 				v4 = t7
 				if uint32(v4+i32(-65)) < uint32(i32(-64)) {
@@ -15716,16 +15716,16 @@ func (m *Module) _rlk_lock_options_import(v0, v1 int32) int32 {
 					if v4 != i32(14) {
 						goto l4
 					}
-					t8 := m._memcmp(v1, i32(36898), i32(14))
+					t8 := m._memcmp(v1, i32(36949), i32(14))
 					mem = m.memory
 					if t8 != 0 {
 						goto l4
 					}
-					v3 = i32(0x7000)
+					v3 = i32(28723)
 					goto l1
 				}
 			l4:
-				v3 = i32(28736)
+				v3 = i32(28787)
 				t9 := int32(mem[uint64(uint32(v0))+60])
 				if t9 != 0 {
 					goto l1
@@ -15737,7 +15737,7 @@ func (m *Module) _rlk_lock_options_import(v0, v1 int32) int32 {
 			if t10 == 0 {
 				goto l5
 			}
-			v3 = i32(28858)
+			v3 = i32(28909)
 			t11 := int32(mem[uint64(uint32(v0))+25])
 			if t11 == 0 {
 				goto l5
@@ -15747,7 +15747,7 @@ func (m *Module) _rlk_lock_options_import(v0, v1 int32) int32 {
 		t12 := int32(load32(mem, uint64(uint32(v0))+56))
 		v1 = t12
 		store32(mem, uint32(v2), uint32(v3))
-		t13 := m._rlk_error(v1, i32(-1), i32(18063), v2)
+		t13 := m._rlk_error(v1, i32(-1), i32(18114), v2)
 		v1 = t13
 	}
 l5:
@@ -15832,7 +15832,7 @@ func (m *Module) _rlk_lock_ttl_check(v0, v1, v2 int32) int32 {
 			}
 			store32(mem, uint64(uint32(v3))+4, uint32(v4))
 			store32(mem, uint32(v3), uint32(v1))
-			t2 := m._rlk_error(v2, i32(-1), i32(16560), v3)
+			t2 := m._rlk_error(v2, i32(-1), i32(16611), v3)
 			mem = m.memory
 			v4 = t2
 			goto l1
@@ -15864,7 +15864,7 @@ func (m *Module) _rlk_lock_ttl_check(v0, v1, v2 int32) int32 {
 		}
 	l2:
 		store32(mem, uint64(uint32(v3))+16, uint32(v1))
-		t8 := m._rlk_error(v2, i32(-1), i32(15404), v3+i32(16))
+		t8 := m._rlk_error(v2, i32(-1), i32(15455), v3+i32(16))
 		v4 = t8
 	}
 l1:
@@ -15897,16 +15897,16 @@ func (m *Module) _rlk_settings_place(v0, v1 int32) {
 			t3 := int32(load32(mem, uint64(uint32(v2))+44))
 			store32(mem, uint64(uint32(v2))+40, uint32(t3))
 			store32(mem, uint64(uint32(v2))+32, uint32(v5))
-			t4 := int32(load32(mem, uint64(uint32(i32(54416)+v4*i32(60)))+4))
+			t4 := int32(load32(mem, uint64(uint32(i32(54480)+v4*i32(60)))+4))
 			store32(mem, uint64(uint32(v2))+36, uint32(t4))
-			_ = m._snprintf(v2+i32(48), i32(1024), i32(17819), v2+i32(32))
+			_ = m._snprintf(v2+i32(48), i32(1024), i32(17870), v2+i32(32))
 			mem = m.memory
 			t6 := int32(load32(mem, uint32(v1)))
 			v4 = t6
 			t7 := int32(load32(mem, uint32(v0+i32(1228))))
 			store32(mem, uint64(uint32(v2))+16, uint32(t7))
 			store32(mem, uint64(uint32(v2))+20, uint32(v2+i32(48)))
-			_ = m._rlk_error(v1, v4, i32(17853), v2+i32(16))
+			_ = m._rlk_error(v1, v4, i32(17904), v2+i32(16))
 			mem = m.memory
 			goto l0
 		}
@@ -15917,7 +15917,7 @@ func (m *Module) _rlk_settings_place(v0, v1 int32) {
 		t10 := int32(load32(mem, uint32(v1)))
 		v0 = t10
 		store32(mem, uint32(v2), uint32(v2+i32(48)))
-		_ = m._rlk_error(v1, v0, i32(18063), v2)
+		_ = m._rlk_error(v1, v0, i32(18114), v2)
 	}
 l0:
 	m.___stack_pointer = v2 + i32(1072)
@@ -15933,7 +15933,7 @@ func (m *Module) _redlock_settings_read_sized(v0, v1, v2 int32) int32 {
 			if v0 != 0 {
 				goto l0
 			}
-			t1 := m._rlk_error(v2, i32(-1), i32(40431), i32(0))
+			t1 := m._rlk_error(v2, i32(-1), i32(40482), i32(0))
 			mem = m.memory
 			v1 = t1
 			goto l1
@@ -15979,7 +15979,7 @@ func (m *Module) _redlock_settings_read_sized(v0, v1, v2 int32) int32 {
 			{
 				{
 					{
-						t8 := m._rlk_environment_get(i32(40905))
+						t8 := m._rlk_environment_get(i32(40956))
 						mem = m.memory
 						v1 = t8
 						if v1 != 0 {
@@ -15988,12 +15988,12 @@ func (m *Module) _redlock_settings_read_sized(v0, v1, v2 int32) int32 {
 							if t9 != 0 {
 								goto l5
 							}
-							t10 := m._rlk_error(v2, i32(-1), i32(34766), i32(0))
+							t10 := m._rlk_error(v2, i32(-1), i32(34817), i32(0))
 							mem = m.memory
 							v1 = t10
 							goto l6
 						}
-						v5 = i32(31548)
+						v5 = i32(31599)
 						goto l5
 					}
 				l5:
@@ -16015,7 +16015,7 @@ func (m *Module) _redlock_settings_read_sized(v0, v1, v2 int32) int32 {
 					t14 := m._open(v5, i32(0x4000000), i32(0))
 					mem = m.memory
 					v5 = t14
-					t15 := int32(load32(mem, uint32(m.___tls_base+i32(62696))))
+					t15 := int32(load32(mem, uint32(m.___tls_base+i32(62760))))
 					v6 = t15
 					{
 						var p16 int32
@@ -16038,7 +16038,7 @@ func (m *Module) _redlock_settings_read_sized(v0, v1, v2 int32) int32 {
 						if v7 != 0 {
 							goto l10
 						}
-						v1 = i32(30466)
+						v1 = i32(30517)
 						{
 							if v6 == i32(2) {
 								goto l11
@@ -16054,7 +16054,7 @@ func (m *Module) _redlock_settings_read_sized(v0, v1, v2 int32) int32 {
 						v5 = t19
 						store32(mem, uint64(uint32(v3))+68, uint32(v1))
 						store32(mem, uint64(uint32(v3))+64, uint32(v5))
-						t20 := m._rlk_error(v2, i32(-1), i32(17853), v3+i32(64))
+						t20 := m._rlk_error(v2, i32(-1), i32(17904), v3+i32(64))
 						mem = m.memory
 						v1 = t20
 						goto l6
@@ -16075,9 +16075,9 @@ func (m *Module) _redlock_settings_read_sized(v0, v1, v2 int32) int32 {
 						t24 := m._rlk_path_shown(v3+i32(832), v6)
 						mem = m.memory
 						v1 = t24
-						store32(mem, uint64(uint32(v3))+180, uint32(i32(31088)))
+						store32(mem, uint64(uint32(v3))+180, uint32(i32(31139)))
 						store32(mem, uint64(uint32(v3))+176, uint32(v1))
-						t25 := m._rlk_error(v2, i32(-1), i32(17853), v3+i32(176))
+						t25 := m._rlk_error(v2, i32(-1), i32(17904), v3+i32(176))
 						mem = m.memory
 						v1 = t25
 						goto l13
@@ -16104,7 +16104,7 @@ func (m *Module) _redlock_settings_read_sized(v0, v1, v2 int32) int32 {
 							if v1 > i32(-1) {
 								goto l15
 							}
-							t29 := int32(load32(mem, uint32(m.___tls_base+i32(62696))))
+							t29 := int32(load32(mem, uint32(m.___tls_base+i32(62760))))
 							t30 := m._strerror(t29)
 							mem = m.memory
 							v1 = t30
@@ -16114,7 +16114,7 @@ func (m *Module) _redlock_settings_read_sized(v0, v1, v2 int32) int32 {
 							v7 = t32
 							store32(mem, uint64(uint32(v3))+84, uint32(v1))
 							store32(mem, uint64(uint32(v3))+80, uint32(v7))
-							t33 := m._rlk_error(v2, i32(-1), i32(17853), v3+i32(80))
+							t33 := m._rlk_error(v2, i32(-1), i32(17904), v3+i32(80))
 							mem = m.memory
 							v1 = t33
 							goto l16
@@ -16128,9 +16128,9 @@ func (m *Module) _redlock_settings_read_sized(v0, v1, v2 int32) int32 {
 							t35 := m._rlk_path_shown(v3+i32(832), t34)
 							mem = m.memory
 							v1 = t35
-							store32(mem, uint64(uint32(v3))+100, uint32(i32(41169)))
+							store32(mem, uint64(uint32(v3))+100, uint32(i32(41220)))
 							store32(mem, uint64(uint32(v3))+96, uint32(v1))
-							t36 := m._rlk_error(v2, i32(-1), i32(17853), v3+i32(96))
+							t36 := m._rlk_error(v2, i32(-1), i32(17904), v3+i32(96))
 							mem = m.memory
 							v1 = t36
 							goto l16
@@ -16147,7 +16147,7 @@ func (m *Module) _redlock_settings_read_sized(v0, v1, v2 int32) int32 {
 							mem = m.memory
 							store32(mem, uint64(uint32(v3))+160, uint32(t39))
 							store32(mem, uint64(uint32(v3))+164, uint32(v3+i32(320)))
-							t40 := m._rlk_error(v2, i32(-1), i32(17853), v3+i32(160))
+							t40 := m._rlk_error(v2, i32(-1), i32(17904), v3+i32(160))
 							mem = m.memory
 							v1 = t40
 							goto l16
@@ -16178,10 +16178,10 @@ func (m *Module) _redlock_settings_read_sized(v0, v1, v2 int32) int32 {
 									goto l20
 								}
 								store32(mem, uint64(uint32(v3))+144, uint32(v7))
-								t45 := int32(load32(mem, uint64(uint32(i32(54416)+v1*i32(60)))+4))
+								t45 := int32(load32(mem, uint64(uint32(i32(54480)+v1*i32(60)))+4))
 								store32(mem, uint64(uint32(v3))+148, uint32(t45))
 								store32(mem, uint64(uint32(v3))+152, uint32(v3+i32(184)))
-								_ = m._snprintf(v3+i32(320), i32(512), i32(17819), v3+i32(144))
+								_ = m._snprintf(v3+i32(320), i32(512), i32(17870), v3+i32(144))
 								mem = m.memory
 								goto l21
 							}
@@ -16189,7 +16189,7 @@ func (m *Module) _redlock_settings_read_sized(v0, v1, v2 int32) int32 {
 							t47 := int32(load32(mem, uint64(uint32(v3))+312))
 							store32(mem, uint64(uint32(v3))+128, uint32(t47))
 							store32(mem, uint64(uint32(v3))+132, uint32(v3+i32(184)))
-							_ = m._snprintf(v3+i32(320), i32(512), i32(17853), v3+i32(128))
+							_ = m._snprintf(v3+i32(320), i32(512), i32(17904), v3+i32(128))
 							mem = m.memory
 						}
 					l21:
@@ -16198,7 +16198,7 @@ func (m *Module) _redlock_settings_read_sized(v0, v1, v2 int32) int32 {
 						mem = m.memory
 						store32(mem, uint64(uint32(v3))+112, uint32(t50))
 						store32(mem, uint64(uint32(v3))+116, uint32(v3+i32(320)))
-						t51 := m._rlk_error(v2, i32(-1), i32(17853), v3+i32(112))
+						t51 := m._rlk_error(v2, i32(-1), i32(17904), v3+i32(112))
 						mem = m.memory
 						v1 = t51
 					}
@@ -16264,7 +16264,7 @@ func (m *Module) _redlock_settings_read_sized(v0, v1, v2 int32) int32 {
 					goto l25
 				}
 			l9:
-				t60 := m._rlk_environment_get(i32(39090))
+				t60 := m._rlk_environment_get(i32(39141))
 				mem = m.memory
 				v1 = t60
 				store32(mem, uint64(uint32(v4))+1224, uint32(v4+i32(32)))
@@ -16277,7 +16277,7 @@ func (m *Module) _redlock_settings_read_sized(v0, v1, v2 int32) int32 {
 						if v1 == 0 {
 							goto l26
 						}
-						store32(mem, uint32(v4+i32(960)), uint32(i32(39090)))
+						store32(mem, uint32(v4+i32(960)), uint32(i32(39141)))
 						t63 := v4
 						v5 = v4 + i32(692)
 						store32(mem, uint64(uint32(t63))+1224, uint32(v5))
@@ -16293,7 +16293,7 @@ func (m *Module) _redlock_settings_read_sized(v0, v1, v2 int32) int32 {
 								if t65 != 0 {
 									goto l28
 								}
-								v1 = i32(46944)
+								v1 = i32(46995)
 								goto l27
 							}
 						l28:
@@ -16306,7 +16306,7 @@ func (m *Module) _redlock_settings_read_sized(v0, v1, v2 int32) int32 {
 						}
 					l27:
 						store32(mem, uint64(uint32(v3))+48, uint32(v1))
-						t67 := m._rlk_error(v2, i32(-1), i32(18048), v3+i32(48))
+						t67 := m._rlk_error(v2, i32(-1), i32(18099), v3+i32(48))
 						mem = m.memory
 						v1 = t67
 						goto l30
@@ -16325,16 +16325,16 @@ func (m *Module) _redlock_settings_read_sized(v0, v1, v2 int32) int32 {
 						if t70 != 0 {
 							goto l31
 						}
-						store32(mem, uint64(uint32(v3))+32, uint32(i32(15926)))
-						t71 := m._rlk_error(v2, i32(-1), i32(34682), v3+i32(32))
+						store32(mem, uint64(uint32(v3))+32, uint32(i32(15977)))
+						t71 := m._rlk_error(v2, i32(-1), i32(34733), v3+i32(32))
 						mem = m.memory
 						v1 = t71
 						goto l30
 					}
 				l31:
 					store32(mem, uint64(uint32(v3))+20, uint32(v5))
-					store32(mem, uint64(uint32(v3))+16, uint32(i32(15926)))
-					t72 := m._rlk_error(v2, i32(-1), i32(38964), v3+i32(16))
+					store32(mem, uint64(uint32(v3))+16, uint32(i32(15977)))
+					t72 := m._rlk_error(v2, i32(-1), i32(39015), v3+i32(16))
 					mem = m.memory
 					v1 = t72
 				}
@@ -16382,7 +16382,7 @@ func (m *Module) _redlock_settings_read_sized(v0, v1, v2 int32) int32 {
 				store32(mem, uint64(uint32(v3))+4, uint32(v5))
 				store32(mem, uint32(v3), uint32(v11))
 				v1 = i32(-1)
-				_ = m._rlk_error(v2, i32(-1), i32(17645), v3)
+				_ = m._rlk_error(v2, i32(-1), i32(17696), v3)
 				mem = m.memory
 				m._rlk_settings_place(v4, v2)
 				mem = m.memory
@@ -16531,7 +16531,7 @@ func (m *Module) _rlk_settings_for(v0, v1, v2 int32) int32 {
 			store32(mem, uint64(uint32(v3))+8, uint32(v4))
 			store32(mem, uint64(uint32(v3))+4, uint32(v6))
 			store32(mem, uint32(v3), uint32(v5))
-			t15 := m._rlk_error(v2, i32(-1), i32(16445), v3)
+			t15 := m._rlk_error(v2, i32(-1), i32(16496), v3)
 			mem = m.memory
 			v1 = t15
 			if v1 == 0 {
@@ -16582,7 +16582,7 @@ func (m *Module) _hand_out_list(v0, v1, v2, v3, v4 int32) int32 {
 					if t1 != 0 {
 						goto l1
 					}
-					v3 = i32(35386)
+					v3 = i32(35437)
 					goto l0
 				}
 			l1:
@@ -16596,7 +16596,7 @@ func (m *Module) _hand_out_list(v0, v1, v2, v3, v4 int32) int32 {
 		l0:
 			store32(mem, uint64(uint32(v5))+4, uint32(v3))
 			store32(mem, uint32(v5), uint32(v2))
-			t3 := m._rlk_error(v4, i32(-1), i32(17853), v5)
+			t3 := m._rlk_error(v4, i32(-1), i32(17904), v5)
 			mem = m.memory
 			v3 = t3
 			goto l3
@@ -16700,18 +16700,18 @@ func (m *Module) _redlock_nodes_parse(v0, v1, v2 int32) int32 {
 			}
 		l0:
 			t2 := v3
-			p1 := i32(16771)
+			p1 := i32(16822)
 			if v0 != 0 {
 				p1 = i32(10707)
 			}
 			store32(mem, uint32(t2), uint32(p1))
-			t3 := m._rlk_error(v2, i32(-1), i32(40446), v3)
+			t3 := m._rlk_error(v2, i32(-1), i32(40497), v3)
 			v0 = t3
 			goto l2
 		}
 	l1:
 		t4 := m._rlk_node_list_add(v3+i32(8), v1)
-		t5 := m._hand_out_list(v0, v3+i32(8), i32(16771), t4, v2)
+		t5 := m._hand_out_list(v0, v3+i32(8), i32(16822), t4, v2)
 		v0 = t5
 	}
 l2:
@@ -16761,7 +16761,7 @@ func (m *Module) _rlk_settings_parse(v0, v1, v2, v3, v4 int32) int32 {
 					v9 = v0 + i32(540)
 					v10 = v0 + i32(640)
 					v11 = v0 + i32(636)
-					t8 := int32(load32(mem, uint32(i32(54416)+i32(328))))
+					t8 := int32(load32(mem, uint32(i32(54480)+i32(328))))
 					v12 = t8
 					v13 = i32(0)
 					v14 = i32(0)
@@ -16851,7 +16851,7 @@ func (m *Module) _rlk_settings_parse(v0, v1, v2, v3, v4 int32) int32 {
 									}
 								l8:
 									v1 = v1 + v15
-									t22 := m._strncmp(v1, i32(47020), i32(2))
+									t22 := m._strncmp(v1, i32(47071), i32(2))
 									mem = m.memory
 									t23 := v1
 									var p24 int32
@@ -16932,7 +16932,7 @@ func (m *Module) _rlk_settings_parse(v0, v1, v2, v3, v4 int32) int32 {
 																	goto l20
 																}
 																if v16 == 0 {
-																	t35 := m._strncmp(v15, i32(47001), i32(8))
+																	t35 := m._strncmp(v15, i32(47052), i32(8))
 																	mem = m.memory
 																	t36 := v15
 																	var p37 int32
@@ -16940,7 +16940,7 @@ func (m *Module) _rlk_settings_parse(v0, v1, v2, v3, v4 int32) int32 {
 																		p37 = 1
 																	}
 																	v18 = t36 + p37<<3
-																	v2 = i32(54416) + i32(4)
+																	v2 = i32(54480) + i32(4)
 																	v19 = v17 + v13
 																	v1 = i32(0)
 																	v15 = v9
@@ -16959,9 +16959,9 @@ func (m *Module) _rlk_settings_parse(v0, v1, v2, v3, v4 int32) int32 {
 																				goto l25
 																			}
 																		l23:
-																			p39 := i32(35435)
+																			p39 := i32(35486)
 																			if v1 == i32(24) {
-																				p39 = i32(16771)
+																				p39 = i32(16822)
 																			}
 																			v16 = p39
 																		}
@@ -17044,7 +17044,7 @@ func (m *Module) _rlk_settings_parse(v0, v1, v2, v3, v4 int32) int32 {
 																								case 0, 2:
 																									goto l44
 																								default:
-																									v20 = i32(31947)
+																									v20 = i32(31998)
 																									v15 = v19 + v2
 																									t57 := int32(mem[uint32(v15)])
 																									if t57 == 0 {
@@ -17117,7 +17117,7 @@ func (m *Module) _rlk_settings_parse(v0, v1, v2, v3, v4 int32) int32 {
 																											if v2 == i32(59) {
 																												goto l54
 																											}
-																											v20 = i32(31969)
+																											v20 = i32(32020)
 																											goto l46
 																										}
 																										v2 = v2 + v17
@@ -17176,7 +17176,7 @@ func (m *Module) _rlk_settings_parse(v0, v1, v2, v3, v4 int32) int32 {
 																									if t74 != 0 {
 																										goto l58
 																									}
-																									v20 = i32(31645)
+																									v20 = i32(31696)
 																									goto l46
 																								}
 																							l58:
@@ -17253,7 +17253,7 @@ func (m *Module) _rlk_settings_parse(v0, v1, v2, v3, v4 int32) int32 {
 																													}
 																												}
 																											l65:
-																												v20 = i32(34331)
+																												v20 = i32(34382)
 																												if v1 != i32(92) {
 																													goto l61
 																												}
@@ -17263,7 +17263,7 @@ func (m *Module) _rlk_settings_parse(v0, v1, v2, v3, v4 int32) int32 {
 																												}
 																												goto l61
 																											}
-																											v20 = i32(31218)
+																											v20 = i32(31269)
 																											goto l61
 																										}
 																									}
@@ -17288,7 +17288,7 @@ func (m *Module) _rlk_settings_parse(v0, v1, v2, v3, v4 int32) int32 {
 																								}
 																							l66:
 																								{
-																									t97 := int32(load32(mem, uint64(uint32(i32(54416)+v18*i32(60)))+8))
+																									t97 := int32(load32(mem, uint64(uint32(i32(54480)+v18*i32(60)))+8))
 																									if t97 != i32(6) {
 																										goto l67
 																									}
@@ -17318,7 +17318,7 @@ func (m *Module) _rlk_settings_parse(v0, v1, v2, v3, v4 int32) int32 {
 																												}
 																											}
 																										l69:
-																											v20 = i32(34331)
+																											v20 = i32(34382)
 																											if v2 != i32(92) {
 																												goto l46
 																											}
@@ -17328,7 +17328,7 @@ func (m *Module) _rlk_settings_parse(v0, v1, v2, v3, v4 int32) int32 {
 																											}
 																											goto l6
 																										}
-																										v20 = i32(31218)
+																										v20 = i32(31269)
 																										goto l46
 																									}
 																								}
@@ -17342,14 +17342,14 @@ func (m *Module) _rlk_settings_parse(v0, v1, v2, v3, v4 int32) int32 {
 																								goto l70
 																							}
 																						l61:
-																							t103 := int32(load32(mem, uint64(uint32(i32(54416)+v18*i32(60)))+4))
+																							t103 := int32(load32(mem, uint64(uint32(i32(54480)+v18*i32(60)))+4))
 																							v1 = t103
 																							goto l71
 																						}
 																					l70:
-																						p104 := i32(35435)
+																						p104 := i32(35486)
 																						if v18 == i32(24) {
-																							p104 = i32(16771)
+																							p104 = i32(16822)
 																						}
 																						v1 = p104
 																					}
@@ -17360,12 +17360,12 @@ func (m *Module) _rlk_settings_parse(v0, v1, v2, v3, v4 int32) int32 {
 																					store32(mem, uint64(uint32(v5))+228, uint32(v1))
 																					store32(mem, uint64(uint32(v5))+224, uint32(v14))
 																					t107 := v5
-																					p106 := i32(50373)
+																					p106 := i32(50424)
 																					if v2 != 0 {
-																						p106 = i32(50166)
+																						p106 = i32(50217)
 																					}
 																					store32(mem, uint64(uint32(t107))+232, uint32(p106))
-																					_ = m._snprintf(v3, v4, i32(17193), v5+i32(224))
+																					_ = m._snprintf(v3, v4, i32(17244), v5+i32(224))
 																					mem = m.memory
 																					v1 = i32(0)
 																					goto l1
@@ -17423,20 +17423,20 @@ func (m *Module) _rlk_settings_parse(v0, v1, v2, v3, v4 int32) int32 {
 																				store32(mem, uint64(uint32(v5))+220, uint32(v17))
 																				store32(mem, uint64(uint32(v5))+208, uint32(v14))
 																				t50 := v5
-																				p49 := i32(35435)
+																				p49 := i32(35486)
 																				if v18 == i32(24) {
-																					p49 = i32(16771)
+																					p49 = i32(16822)
 																				}
 																				v1 = p49
 																				store32(mem, uint64(uint32(t50))+212, uint32(v1))
 																				t51 := int32(mem[uint32(v1)])
 																				t53 := v5
-																				p52 := i32(50373)
+																				p52 := i32(50424)
 																				if t51 != 0 {
-																					p52 = i32(50166)
+																					p52 = i32(50217)
 																				}
 																				store32(mem, uint64(uint32(t53))+216, uint32(p52))
-																				_ = m._snprintf(v3, v4, i32(17193), v5+i32(208))
+																				_ = m._snprintf(v3, v4, i32(17244), v5+i32(208))
 																				mem = m.memory
 																				v1 = i32(0)
 																				goto l1
@@ -17475,11 +17475,11 @@ func (m *Module) _rlk_settings_parse(v0, v1, v2, v3, v4 int32) int32 {
 							l7:
 								{
 									if v13&i32(255) == 0 {
-										store32(mem, uint64(uint32(v5))+92, uint32(i32(40331)))
-										store32(mem, uint64(uint32(v5))+88, uint32(i32(50373)))
-										store32(mem, uint64(uint32(v5))+84, uint32(i32(50373)))
+										store32(mem, uint64(uint32(v5))+92, uint32(i32(40382)))
+										store32(mem, uint64(uint32(v5))+88, uint32(i32(50424)))
+										store32(mem, uint64(uint32(v5))+84, uint32(i32(50424)))
 										store32(mem, uint64(uint32(v5))+80, uint32(v14))
-										_ = m._snprintf(v3, v4, i32(17193), v5+i32(80))
+										_ = m._snprintf(v3, v4, i32(17244), v5+i32(80))
 										mem = m.memory
 										v1 = i32(0)
 										goto l1
@@ -17535,20 +17535,20 @@ func (m *Module) _rlk_settings_parse(v0, v1, v2, v3, v4 int32) int32 {
 										goto l6
 									}
 									store32(mem, uint64(uint32(v5))+108, uint32(v17))
-									store32(mem, uint64(uint32(v5))+104, uint32(i32(50166)))
-									store32(mem, uint64(uint32(v5))+100, uint32(i32(16771)))
+									store32(mem, uint64(uint32(v5))+104, uint32(i32(50217)))
+									store32(mem, uint64(uint32(v5))+100, uint32(i32(16822)))
 									store32(mem, uint64(uint32(v5))+96, uint32(v14))
-									_ = m._snprintf(v3, v4, i32(17193), v5+i32(96))
+									_ = m._snprintf(v3, v4, i32(17244), v5+i32(96))
 									mem = m.memory
 									v1 = i32(0)
 									goto l1
 								}
 							l15:
 								store32(mem, uint64(uint32(v5))+112, uint32(v14))
-								store32(mem, uint64(uint32(v5))+116, uint32(i32(50373)))
-								store32(mem, uint64(uint32(v5))+120, uint32(i32(50373)))
-								store32(mem, uint64(uint32(v5))+124, uint32(i32(17315)))
-								_ = m._snprintf(v3, v4, i32(17193), v5+i32(112))
+								store32(mem, uint64(uint32(v5))+116, uint32(i32(50424)))
+								store32(mem, uint64(uint32(v5))+120, uint32(i32(50424)))
+								store32(mem, uint64(uint32(v5))+124, uint32(i32(17366)))
+								_ = m._snprintf(v3, v4, i32(17244), v5+i32(112))
 								mem = m.memory
 								v1 = i32(0)
 								goto l1
@@ -17583,23 +17583,23 @@ func (m *Module) _rlk_settings_parse(v0, v1, v2, v3, v4 int32) int32 {
 								}
 								t121 := int32(load32(mem, uint32(t120+p119+i32(540))))
 								v1 = t121
-								store32(mem, uint64(uint32(v5))+76, uint32(i32(38751)))
+								store32(mem, uint64(uint32(v5))+76, uint32(i32(38802)))
 								store32(mem, uint64(uint32(v5))+64, uint32(v1))
 								t123 := v5
-								p122 := i32(35435)
+								p122 := i32(35486)
 								if v2 != 0 {
-									p122 = i32(16771)
+									p122 = i32(16822)
 								}
 								v1 = p122
 								store32(mem, uint64(uint32(t123))+68, uint32(v1))
 								t124 := int32(mem[uint32(v1)])
 								t126 := v5
-								p125 := i32(50373)
+								p125 := i32(50424)
 								if t124 != 0 {
-									p125 = i32(50166)
+									p125 = i32(50217)
 								}
 								store32(mem, uint64(uint32(t126))+72, uint32(p125))
-								_ = m._snprintf(v3, v4, i32(17193), v5+i32(64))
+								_ = m._snprintf(v3, v4, i32(17244), v5+i32(64))
 								mem = m.memory
 								v1 = i32(0)
 								goto l1
@@ -17618,22 +17618,22 @@ func (m *Module) _rlk_settings_parse(v0, v1, v2, v3, v4 int32) int32 {
 											if v2 == 0 {
 												goto l82
 											}
-											t138 := int32(load32(mem, uint32(i32(54416)+i32(184))))
+											t138 := int32(load32(mem, uint32(i32(54480)+i32(184))))
 											v1 = t138
 											t139 := int32(mem[uint32(v1)])
 											v2 = t139
 											t140 := int32(load32(mem, uint32(v0+i32(552))))
 											v15 = t140
-											store32(mem, uint64(uint32(v5))+28, uint32(i32(29078)))
+											store32(mem, uint64(uint32(v5))+28, uint32(i32(29129)))
 											store32(mem, uint64(uint32(v5))+20, uint32(v1))
 											store32(mem, uint64(uint32(v5))+16, uint32(v15))
 											t142 := v5
-											p141 := i32(50373)
+											p141 := i32(50424)
 											if v2 != 0 {
-												p141 = i32(50166)
+												p141 = i32(50217)
 											}
 											store32(mem, uint64(uint32(t142))+24, uint32(p141))
-											_ = m._snprintf(v3, v4, i32(17193), v5+i32(16))
+											_ = m._snprintf(v3, v4, i32(17244), v5+i32(16))
 											mem = m.memory
 											v1 = i32(0)
 											goto l1
@@ -17641,22 +17641,22 @@ func (m *Module) _rlk_settings_parse(v0, v1, v2, v3, v4 int32) int32 {
 										if v2 != 0 {
 											goto l82
 										}
-										t132 := int32(load32(mem, uint32(i32(54416)+i32(124))))
+										t132 := int32(load32(mem, uint32(i32(54480)+i32(124))))
 										v1 = t132
 										t133 := int32(mem[uint32(v1)])
 										v2 = t133
 										t134 := int32(load32(mem, uint32(v0+i32(548))))
 										v15 = t134
-										store32(mem, uint64(uint32(v5))+44, uint32(i32(29059)))
+										store32(mem, uint64(uint32(v5))+44, uint32(i32(29110)))
 										store32(mem, uint64(uint32(v5))+36, uint32(v1))
 										store32(mem, uint64(uint32(v5))+32, uint32(v15))
 										t136 := v5
-										p135 := i32(50373)
+										p135 := i32(50424)
 										if v2 != 0 {
-											p135 = i32(50166)
+											p135 = i32(50217)
 										}
 										store32(mem, uint64(uint32(t136))+40, uint32(p135))
-										_ = m._snprintf(v3, v4, i32(17193), v5+i32(32))
+										_ = m._snprintf(v3, v4, i32(17244), v5+i32(32))
 										mem = m.memory
 										v1 = i32(0)
 										goto l1
@@ -17673,7 +17673,7 @@ func (m *Module) _rlk_settings_parse(v0, v1, v2, v3, v4 int32) int32 {
 										if v2 == 0 {
 											goto l83
 										}
-										t147 := int32(load32(mem, uint32(i32(54416)+i32(364))))
+										t147 := int32(load32(mem, uint32(i32(54480)+i32(364))))
 										v1 = t147
 										t148 := int32(mem[uint32(v1)])
 										v15 = t148
@@ -17681,18 +17681,18 @@ func (m *Module) _rlk_settings_parse(v0, v1, v2, v3, v4 int32) int32 {
 										t151 := v5
 										p150 := i32(11801)
 										if t149 != 0 {
-											p150 = i32(30537)
+											p150 = i32(30588)
 										}
 										store32(mem, uint64(uint32(t151))+12, uint32(p150))
 										store32(mem, uint64(uint32(v5))+4, uint32(v1))
 										store32(mem, uint32(v5), uint32(v2))
 										t153 := v5
-										p152 := i32(50373)
+										p152 := i32(50424)
 										if v15 != 0 {
-											p152 = i32(50166)
+											p152 = i32(50217)
 										}
 										store32(mem, uint64(uint32(t153))+8, uint32(p152))
-										_ = m._snprintf(v3, v4, i32(17193), v5)
+										_ = m._snprintf(v3, v4, i32(17244), v5)
 										mem = m.memory
 										v1 = i32(0)
 										goto l1
@@ -17704,7 +17704,7 @@ func (m *Module) _rlk_settings_parse(v0, v1, v2, v3, v4 int32) int32 {
 									goto l1
 								}
 								store32(mem, uint64(uint32(v5))+48, uint32(v2))
-								_ = m._snprintf(v3, v4, i32(18063), v5+i32(48))
+								_ = m._snprintf(v3, v4, i32(18114), v5+i32(48))
 								mem = m.memory
 								v1 = i32(0)
 								goto l1
@@ -17715,25 +17715,25 @@ func (m *Module) _rlk_settings_parse(v0, v1, v2, v3, v4 int32) int32 {
 					}
 				}
 			l35:
-				p156 := i32(35435)
+				p156 := i32(35486)
 				if v15 == i32(24) {
-					p156 = i32(16771)
+					p156 = i32(16822)
 				}
 				v1 = p156
 			}
 		l36:
 			t157 := int32(mem[uint32(v1)])
 			v2 = t157
-			store32(mem, uint64(uint32(v5))+252, uint32(i32(33984)))
+			store32(mem, uint64(uint32(v5))+252, uint32(i32(34035)))
 			store32(mem, uint64(uint32(v5))+244, uint32(v1))
 			store32(mem, uint64(uint32(v5))+240, uint32(v14))
 			t159 := v5
-			p158 := i32(50373)
+			p158 := i32(50424)
 			if v2 != 0 {
-				p158 = i32(50166)
+				p158 = i32(50217)
 			}
 			store32(mem, uint64(uint32(t159))+248, uint32(p158))
-			_ = m._snprintf(v3, v4, i32(17193), v5+i32(240))
+			_ = m._snprintf(v3, v4, i32(17244), v5+i32(240))
 			mem = m.memory
 			v1 = i32(0)
 			goto l1
@@ -17752,15 +17752,15 @@ func (m *Module) _rlk_settings_parse(v0, v1, v2, v3, v4 int32) int32 {
 						if uint32(v1) < uint32(i32(24)) {
 							goto l84
 						}
-						p162 := i32(35435)
+						p162 := i32(35486)
 						if v1 == i32(24) {
-							p162 = i32(16771)
+							p162 = i32(16822)
 						}
 						v7 = p162
 						goto l85
 					}
 				l84:
-					t163 := int32(load32(mem, uint64(uint32(i32(54416)+v1*i32(60)))+4))
+					t163 := int32(load32(mem, uint64(uint32(i32(54480)+v1*i32(60)))+4))
 					v7 = t163
 					if v7 == 0 {
 						goto l86
@@ -17906,20 +17906,20 @@ func (m *Module) _rlk_settings_parse(v0, v1, v2, v3, v4 int32) int32 {
 			if v19 != i32(26) {
 				goto l97
 			}
-			memory_copy(mem, uint32(v5+i32(256)), uint32(i32(51104)), uint32(i32(384)))
+			memory_copy(mem, uint32(v5+i32(256)), uint32(i32(51168)), uint32(i32(384)))
 			goto l98
 		l88:
-			memory_copy(mem, uint32(v5+i32(256)), uint32(i32(51104)), uint32(i32(384)))
+			memory_copy(mem, uint32(v5+i32(256)), uint32(i32(51168)), uint32(i32(384)))
 			if v7 != 0 {
 				goto l99
 			}
 		l98:
-			v16 = i32(16771)
-			v6 = i32(50373)
+			v16 = i32(16822)
+			v6 = i32(50424)
 			v1 = i32(4)
 		l101:
 			{
-				t183 := int32(load32(mem, uint32(i32(54416)+v1)))
+				t183 := int32(load32(mem, uint32(i32(54480)+v1)))
 				v15 = t183
 				if v15 == 0 {
 					goto l100
@@ -17929,9 +17929,9 @@ func (m *Module) _rlk_settings_parse(v0, v1, v2, v3, v4 int32) int32 {
 				v2 = t184
 				store32(mem, uint64(uint32(v5))+164, uint32(v16))
 				store32(mem, uint64(uint32(v5))+160, uint32(v6))
-				_ = m._snprintf(v2+(v5+i32(256)), i32(384)-v2, i32(17255), v5+i32(160))
+				_ = m._snprintf(v2+(v5+i32(256)), i32(384)-v2, i32(17306), v5+i32(160))
 				mem = m.memory
-				v6 = i32(50169)
+				v6 = i32(50220)
 				v16 = v15
 			}
 		l100:
@@ -17943,33 +17943,33 @@ func (m *Module) _rlk_settings_parse(v0, v1, v2, v3, v4 int32) int32 {
 			mem = m.memory
 			v1 = t186
 			store32(mem, uint64(uint32(v5))+144, uint32(v16))
-			_ = m._snprintf(v1+(v5+i32(256)), i32(384)-v1, i32(17630), v5+i32(144))
+			_ = m._snprintf(v1+(v5+i32(256)), i32(384)-v1, i32(17681), v5+i32(144))
 			mem = m.memory
-			store32(mem, uint64(uint32(v5))+136, uint32(i32(50373)))
-			store32(mem, uint64(uint32(v5))+132, uint32(i32(50373)))
+			store32(mem, uint64(uint32(v5))+136, uint32(i32(50424)))
+			store32(mem, uint64(uint32(v5))+132, uint32(i32(50424)))
 			store32(mem, uint64(uint32(v5))+128, uint32(v14))
 			store32(mem, uint64(uint32(v5))+140, uint32(v5+i32(256)))
-			_ = m._snprintf(v3, v4, i32(17193), v5+i32(128))
+			_ = m._snprintf(v3, v4, i32(17244), v5+i32(128))
 			mem = m.memory
 			v1 = i32(0)
 			goto l1
 		}
 	l99:
 		store32(mem, uint64(uint32(v5))+192, uint32(v7))
-		_ = m._snprintf(v5+i32(256), i32(384), i32(41283), v5+i32(192))
+		_ = m._snprintf(v5+i32(256), i32(384), i32(41334), v5+i32(192))
 		mem = m.memory
 		t190 := int32(mem[uint32(v18)])
 		v1 = t190
 		store32(mem, uint64(uint32(v5))+180, uint32(v18))
 		store32(mem, uint64(uint32(v5))+176, uint32(v14))
 		t192 := v5
-		p191 := i32(50373)
+		p191 := i32(50424)
 		if v1 != 0 {
-			p191 = i32(50166)
+			p191 = i32(50217)
 		}
 		store32(mem, uint64(uint32(t192))+184, uint32(p191))
 		store32(mem, uint64(uint32(v5))+188, uint32(v5+i32(256)))
-		_ = m._snprintf(v3, v4, i32(17193), v5+i32(176))
+		_ = m._snprintf(v3, v4, i32(17244), v5+i32(176))
 		v1 = i32(0)
 	}
 l1:
@@ -19531,7 +19531,7 @@ l1:
 		}
 		memory_zero(mem, uint32(v7), uint32(v6))
 		store32(mem, uint64(uint32(v7))+40, uint32(v0))
-		store32(mem, uint32(v7), uint32(i32(51488)))
+		store32(mem, uint32(v7), uint32(i32(51552)))
 		store32(mem, uint64(uint32(v7))+88, uint32(v7+v5))
 		t8 := int64(load64(mem, uint64(uint32(v0))+84))
 		store64(mem, uint64(uint32(v7))+68, uint64(t8))
@@ -19638,7 +19638,7 @@ func (m *Module) _give_back(v0, v1, v2 int32, v3 int64) int32 {
 		v5 = v4 + i32(113)
 		t0 := int32(mem[uint32(v5)])
 		if t0 != 0 {
-			m.___assert_fail(i32(36579), i32(37867), i32(385), i32(31016))
+			m.___assert_fail(i32(36630), i32(37918), i32(385), i32(31067))
 			panic("unreachable")
 		}
 		t1 := int32(load32(mem, uint64(uint32(v0))+40))
@@ -19916,7 +19916,7 @@ l0:
 		t13 := int32(load32(mem, uint64(uint32(v0))+32))
 		v4 = t13
 		if v4 == 0 {
-			m.___assert_fail(i32(15118), i32(37867), i32(46), i32(29915))
+			m.___assert_fail(i32(15169), i32(37918), i32(46), i32(29966))
 			panic("unreachable")
 		}
 		t14 := v0
@@ -20041,7 +20041,7 @@ l0:
 		t22 := int32(load32(mem, uint64(uint32(v0))+32))
 		v2 = t22
 		if v2 == 0 {
-			m.___assert_fail(i32(15118), i32(37867), i32(46), i32(29915))
+			m.___assert_fail(i32(15169), i32(37918), i32(46), i32(29966))
 			panic("unreachable")
 		}
 		t23 := v0
@@ -20302,7 +20302,7 @@ l1:
 		t11 := int32(load32(mem, uint32(v1+i32(-64))))
 		v0 = t11
 		if v0 == 0 {
-			m.___assert_fail(i32(15118), i32(37867), i32(46), i32(29915))
+			m.___assert_fail(i32(15169), i32(37918), i32(46), i32(29966))
 			panic("unreachable")
 		}
 		v1 = v1 + i32(-96)
@@ -20844,7 +20844,7 @@ l23:
 		}
 		v6 = p49
 		if uint32(t50) < uint32(v6) {
-			m.___assert_fail(i32(15118), i32(37867), i32(46), i32(29915))
+			m.___assert_fail(i32(15169), i32(37918), i32(46), i32(29966))
 			panic("unreachable")
 		}
 		t51 := v0
@@ -21866,7 +21866,7 @@ func (m *Module) _rlk_cluster_init(v0, v1, v2, v3, v4, v5 int32, v6 int64) {
 	mem := m.memory
 	{
 		if v6 == i64(0) {
-			m.___assert_fail(i32(45841), i32(37921), i32(94), i32(11851))
+			m.___assert_fail(i32(45892), i32(37972), i32(94), i32(11851))
 			panic("unreachable")
 		}
 		v8 = i32(0)
@@ -22208,7 +22208,7 @@ func (m *Module) _rlk_cluster_fini(v0 int32) {
 		if t0 == 0 {
 			goto l0
 		}
-		m.___assert_fail(i32(40374), i32(37921), i32(163), i32(31026))
+		m.___assert_fail(i32(40425), i32(37972), i32(163), i32(31077))
 		panic("unreachable")
 	}
 l0:
@@ -25263,7 +25263,7 @@ l1:
 		t32 := int32(load32(mem, uint64(uint32(v0))+4))
 		v0 = t32
 		t34 := v3 + i32(16)
-		p33 := i32(50373)
+		p33 := i32(50424)
 		if uint64(v8) < uint64(v9) {
 			p33 = i32(9775)
 		}
@@ -25271,7 +25271,7 @@ l1:
 		t35 := int64(uint64(v9-v2) / uint64(i64(1000)))
 		store64(mem, uint64(uint32(v3))+8, uint64(t35))
 		store32(mem, uint32(v3), uint32(v0+i32(1)))
-		m._rlk_trace(v1, i32(17123), v3)
+		m._rlk_trace(v1, i32(17174), v3)
 	}
 l2:
 	m.___stack_pointer = v3 + i32(32)
@@ -25702,7 +25702,7 @@ func (m *Module) _rlk_guard_admit(v0, v1 int32, v2 int64) {
 l0:
 	t15 := int32(load32(mem, uint32(v1)))
 	store32(mem, uint64(uint32(v3))+32, uint32(t15))
-	_ = m._snprintf(v6, i32(64), i32(18063), v3+i32(32))
+	_ = m._snprintf(v6, i32(64), i32(18114), v3+i32(32))
 	mem = m.memory
 	t17 := int32(load32(mem, uint32(v0)))
 	m._find_moved(t17, v2)
@@ -25769,7 +25769,7 @@ l2:
 			}
 			mem[uint64(uint32(v0))+14] = byte(i32(1))
 			store32(mem, uint64(uint32(v3))+16, uint32(v7))
-			_ = m._snprintf(v5, i32(192), i32(18063), v3+i32(16))
+			_ = m._snprintf(v5, i32(192), i32(18114), v3+i32(16))
 			mem = m.memory
 			goto l8
 		}
@@ -27119,7 +27119,7 @@ l1:
 	}
 	t10 := int64(uint64(p9) / uint64(i64(1000)))
 	store64(mem, uint32(t8), uint64(t10))
-	m._rlk_trace(v5, i32(15305), v2)
+	m._rlk_trace(v5, i32(15356), v2)
 	m.___stack_pointer = v2 + i32(16)
 }
 func (m *Module) _rlk_lease_is_long_enough(v0 int32, v1 int64) int32 {
@@ -29740,7 +29740,7 @@ func (m *Module) _rlk_lock_free(v0 int32) {
 		if t1 == 0 {
 			goto l0
 		}
-		m.___assert_fail(i32(37186), i32(0x9444), i32(200), i32(35331))
+		m.___assert_fail(i32(37237), i32(38007), i32(200), i32(35382))
 		mem = m.memory
 		panic("unreachable")
 	}
@@ -30544,7 +30544,7 @@ func (m *Module) _rlk_names_free(v0 int32) {
 	{
 		t0 := int32(load32(mem, uint32(v0+i32(208))))
 		if t0 != 0 {
-			m.___assert_fail(i32(45815), i32(37904), i32(138), i32(35316))
+			m.___assert_fail(i32(45866), i32(37955), i32(138), i32(35367))
 			panic("unreachable")
 		}
 		{
@@ -31133,7 +31133,7 @@ func (m *Module) _rlk_node_answer(v0, v1, v2 int32, v3 int64) {
 	{
 		t1 := int32(mem[uint64(uint32(v1))+23])
 		if t1&i32(1) == 0 {
-			m.___assert_fail(i32(11320), i32(38012), i32(286), i32(18144))
+			m.___assert_fail(i32(11320), i32(38063), i32(286), i32(18195))
 			panic("unreachable")
 		}
 		store64(mem, uint64(uint32(v0))+48, uint64(v3))
@@ -31195,7 +31195,7 @@ func (m *Module) _rlk_node_answer(v0, v1, v2 int32, v3 int64) {
 			v6 = t15
 			t16 := int32(load32(mem, uint64(uint32(v0))+4))
 			store32(mem, uint64(uint32(v4))+32, uint32(t16+i32(1)))
-			m._rlk_trace(v6, i32(29925), v4+i32(32))
+			m._rlk_trace(v6, i32(29976), v4+i32(32))
 			mem = m.memory
 			if v3 == i64(-1) {
 				goto l2
@@ -31237,7 +31237,7 @@ func (m *Module) _rlk_node_answer(v0, v1, v2 int32, v3 int64) {
 				}
 				t23 := int64(load64(mem, uint64(uint32(v2))+32))
 				store64(mem, uint64(uint32(v4))+16, uint64(i64_rotl(t23, i64(32))))
-				_ = m._snprintf(v6, i32(192), i32(17036), v4+i32(16))
+				_ = m._snprintf(v6, i32(192), i32(17087), v4+i32(16))
 				mem = m.memory
 				goto l5
 			}
@@ -31259,7 +31259,7 @@ func (m *Module) _rlk_node_answer(v0, v1, v2 int32, v3 int64) {
 			}
 			t28 := int64(load64(mem, uint64(uint32(v2))+32))
 			store64(mem, uint32(v4), uint64(i64_rotl(t28, i64(32))))
-			_ = m._snprintf(v0+i32(632), i32(192), i32(17036), v4)
+			_ = m._snprintf(v0+i32(632), i32(192), i32(17087), v4)
 			mem = m.memory
 			goto l8
 		}
@@ -31504,11 +31504,11 @@ l5:
 			if t26 != 0 {
 				goto l8
 			}
-			v5 = i32(50373)
+			v5 = i32(50424)
 			goto l9
 		}
 	l8:
-		v5 = i32(50153)
+		v5 = i32(50204)
 		t27 := int32(mem[uint64(uint32(v0))+15])
 		if t27 != 0 {
 			goto l9
@@ -31532,7 +31532,7 @@ l9:
 	store32(mem, uint64(uint32(v3))+8, uint32(v0+i32(632)))
 	store32(mem, uint64(uint32(v3))+4, uint32(v5))
 	store32(mem, uint32(v3), uint32(v4+i32(1)))
-	m._rlk_trace(v10, i32(17222), v3)
+	m._rlk_trace(v10, i32(17273), v3)
 	mem = m.memory
 	{
 		t32 := int32(mem[uint64(uint32(v1))+10])
@@ -32114,7 +32114,7 @@ func (m *Module) _rlk_node_lost(v0, v1 int32) {
 	v5 = t6
 	store32(mem, uint64(uint32(v2))+20, uint32(v1))
 	store32(mem, uint64(uint32(v2))+16, uint32(v5+i32(1)))
-	m._rlk_trace(v3, i32(17860), v2+i32(16))
+	m._rlk_trace(v3, i32(17911), v2+i32(16))
 	mem = m.memory
 	v6 = i64(0)
 	v7 = i32(0)
@@ -32205,7 +32205,7 @@ l0:
 		goto l6
 	}
 	store32(mem, uint32(v2), uint32(v1))
-	_ = m._snprintf(v5, i32(192), i32(18063), v2)
+	_ = m._snprintf(v5, i32(192), i32(18114), v2)
 	mem = m.memory
 l6:
 	m._rlk_guard_lost(v3, v4)
@@ -32253,7 +32253,7 @@ l6:
 			v5 = t27
 			t28 := int32(load32(mem, uint32(v5)))
 			t29 := int32(load32(mem, uint64(uint32(t28))+4))
-			m.t0[uint(t29)].(func(int32, int32, int32, int32))(v5, v0, v1, i32(51496))
+			m.t0[uint(t29)].(func(int32, int32, int32, int32))(v5, v0, v1, i32(51560))
 			mem = m.memory
 			t30 := int32(mem[uint64(uint32(v1))+22])
 			v5 = v1 + (i32(0)-t30)*i32(24)
@@ -32390,7 +32390,7 @@ l0:
 			v2 = t12
 			t13 := int32(load32(mem, uint32(v2)))
 			t14 := int32(load32(mem, uint64(uint32(t13))+4))
-			m.t0[uint(t14)].(func(int32, int32, int32, int32))(v2, v0, v1, i32(51496))
+			m.t0[uint(t14)].(func(int32, int32, int32, int32))(v2, v0, v1, i32(51560))
 			mem = m.memory
 			t15 := int32(mem[uint64(uint32(v1))+22])
 			v2 = v1 + (i32(0)-t15)*i32(24)
@@ -32563,7 +32563,7 @@ func (m *Module) _rlk_node_expire(v0 int32, v1 int64) {
 					v5 = t26
 					t27 := int32(load32(mem, uint32(v5)))
 					t28 := int32(load32(mem, uint64(uint32(t27))+4))
-					m.t0[uint(t28)].(func(int32, int32, int32, int32))(v5, v0, v3, i32(51536))
+					m.t0[uint(t28)].(func(int32, int32, int32, int32))(v5, v0, v3, i32(51600))
 					mem = m.memory
 					t29 := int32(mem[uint64(uint32(v3))+22])
 					v11 = v3 + (i32(0)-t29)*i32(24)
@@ -32611,7 +32611,7 @@ func (m *Module) _rlk_node_expire(v0 int32, v1 int64) {
 					t41 := int32(load32(mem, uint32(v11+i32(16))))
 					store32(mem, uint64(uint32(t40))+4, uint32(t41))
 					store32(mem, uint32(v2), uint32(v5+i32(1)))
-					m._rlk_trace(v11, i32(15375), v2)
+					m._rlk_trace(v11, i32(15426), v2)
 					mem = m.memory
 					t42 := int32(load32(mem, uint32(v0)))
 					v5 = t42
@@ -32631,7 +32631,7 @@ func (m *Module) _rlk_node_expire(v0 int32, v1 int64) {
 				v5 = t47
 				t48 := int32(load32(mem, uint32(v5)))
 				t49 := int32(load32(mem, uint64(uint32(t48))+4))
-				m.t0[uint(t49)].(func(int32, int32, int32, int32))(v5, v0, v3, i32(51536))
+				m.t0[uint(t49)].(func(int32, int32, int32, int32))(v5, v0, v3, i32(51600))
 				mem = m.memory
 			}
 		l7:
@@ -32660,7 +32660,7 @@ func (m *Module) _rlk_node_why_log_in_anew(v0 int32, v1 int64) int32 {
 			if t1 == 0 {
 				goto l1
 			}
-			v2 = i32(29948)
+			v2 = i32(29999)
 			t2 := int32(load32(mem, uint32(v0)))
 			t3 := int64(load32(mem, uint32(t2+i32(16))))
 			t4 := int64(load64(mem, uint64(uint32(v0))+24))
@@ -33352,15 +33352,15 @@ func (m *Module) _rlk_node_unsubscribed(v0, v1, v2 int32) {
 	}
 	store32(mem, uint64(uint32(t4))+20, uint32(p3))
 	store32(mem, uint64(uint32(v3))+16, uint32(v5+i32(1)))
-	m._rlk_trace(v4, i32(17777), v3+i32(16))
+	m._rlk_trace(v4, i32(17828), v3+i32(16))
 	mem = m.memory
 	t6 := v3
-	p5 := i32(50373)
+	p5 := i32(50424)
 	if v2 != 0 {
 		p5 = v2
 	}
 	store32(mem, uint32(t6), uint32(p5))
-	_ = m._snprintf(v0+i32(1016), i32(192), i32(18063), v3)
+	_ = m._snprintf(v0+i32(1016), i32(192), i32(18114), v3)
 	mem = m.memory
 	t9 := v0
 	p8 := i32(0)
@@ -34022,7 +34022,7 @@ func (m *Module) _rlk_node_queue_rejoin(v0, v1 int32) {
 				goto l0
 			}
 			t3 := int32(load32(mem, uint64(uint32(v1))+200))
-			m._rlk_trace(t3, i32(31485), i32(0))
+			m._rlk_trace(t3, i32(31536), i32(0))
 			mem = m.memory
 			v3 = i32(7)
 			goto l1
@@ -34393,7 +34393,7 @@ func (m *Module) _rlk_node_queue_heard(v0, v1, v2, v3, v4 int32) {
 				store64(mem, uint64(uint32(t16))+192, uint64(p17))
 				t18 := int64(load64(mem, uint64(uint32(v4))+32))
 				store64(mem, uint32(v5), uint64(i64_rotl(t18, i64(32))))
-				_ = m._snprintf(v7+i32(1016), i32(192), i32(17036), v5)
+				_ = m._snprintf(v7+i32(1016), i32(192), i32(17087), v5)
 				mem = m.memory
 				m._rlk_votes_note_failure(v1, v2, i32(6), v3)
 				mem = m.memory
@@ -34405,7 +34405,7 @@ func (m *Module) _rlk_node_queue_heard(v0, v1, v2, v3, v4 int32) {
 					goto l6
 				}
 				t22 := int32(load32(mem, uint64(uint32(v1))+200))
-				m._rlk_trace(t22, i32(31485), i32(0))
+				m._rlk_trace(t22, i32(31536), i32(0))
 				mem = m.memory
 				v8 = i64(7)
 				goto l6
@@ -36538,7 +36538,7 @@ func (m *Module) _carry_out(v0, v1, v2 int32) {
 						mem = m.memory
 						store32(mem, uint64(uint32(v3))+4, uint32(t35))
 						store32(mem, uint32(v3), uint32(v8))
-						m._rlk_trace(v7, i32(17757), v3)
+						m._rlk_trace(v7, i32(17808), v3)
 						mem = m.memory
 						t36 := int32(load32(mem, uint64(uint32(v1))+200))
 						v7 = t36
@@ -36820,7 +36820,7 @@ func (m *Module) _carry_out(v0, v1, v2 int32) {
 						t100 := m._redlock_strerror(v2)
 						mem = m.memory
 						store32(mem, uint64(uint32(t99))+16, uint32(t100))
-						m._rlk_trace(v4, i32(17960), v3+i32(16))
+						m._rlk_trace(v4, i32(18011), v3+i32(16))
 						mem = m.memory
 						{
 							t101 := int32(mem[uint64(uint32(v1))+212])
@@ -37657,10 +37657,10 @@ func (m *Module) _lose_lease(v0, v1 int32) {
 	t10 := v2
 	p9 := i32(10752)
 	if v1 == i32(-8) {
-		p9 = i32(13247)
+		p9 = i32(13298)
 	}
 	store32(mem, uint32(t10), uint32(p9))
-	m._rlk_trace(v3, i32(17768), v2)
+	m._rlk_trace(v3, i32(17819), v2)
 	mem = m.memory
 	{
 		{
@@ -38539,7 +38539,7 @@ func (m *Module) _rlk_survey_start(v0, v1, v2 int32) {
 	mem := m.memory
 	store32(mem, uint64(uint32(v0))+16, uint32(v2))
 	store32(mem, uint64(uint32(v0))+12, uint32(v1))
-	store32(mem, uint32(v0), uint32(i32(51576)))
+	store32(mem, uint32(v0), uint32(i32(51640)))
 	store32(mem, uint32(v0+i32(52)), uint32(i32(60)))
 	t0 := int32(load32(mem, uint64(uint32(v1))+64))
 	t1 := v0
@@ -39518,7 +39518,7 @@ func (m *Module) fn428(v0, v1, v2 int32) {
 			if t3 != i32(14) {
 				goto l1
 			}
-			t4 := m._memcmp(v4+i32(152), i32(36898), i32(14))
+			t4 := m._memcmp(v4+i32(152), i32(36949), i32(14))
 			mem = m.memory
 			if t4 == 0 {
 				return
@@ -39756,7 +39756,7 @@ func (m *Module) _find_rival(v0, v1 int32) int32 {
 						if t3 != i32(14) {
 							goto l2
 						}
-						t4 := m._memcmp(v3+i32(30), i32(36898), i32(14))
+						t4 := m._memcmp(v3+i32(30), i32(36949), i32(14))
 						mem = m.memory
 						if t4 == 0 {
 							goto l1
@@ -40397,7 +40397,7 @@ func (m *Module) _rlk_votes_open(v0 int32, v1 int64) {
 	{
 		t4 := int32(load32(mem, uint64(uint32(v3))+84))
 		if t4 == 0 {
-			m.___assert_fail(i32(45851), i32(31253), i32(50), i32(30060))
+			m.___assert_fail(i32(45902), i32(31304), i32(50), i32(30111))
 			panic("unreachable")
 		}
 		v5 = v3 + i32(84)
@@ -42975,7 +42975,7 @@ func (m *Module) _rlk_lock_create(v0, v1, v2, v3, v4 int32) int32 {
 				goto l1
 			}
 			t3 := int32(load32(mem, uint64(uint32(v5))+144))
-			t4 := m._rlk_error(t3, i32(-1), i32(37473), i32(0))
+			t4 := m._rlk_error(t3, i32(-1), i32(37524), i32(0))
 			mem = m.memory
 			v4 = t4
 			goto l0
@@ -42991,7 +42991,7 @@ func (m *Module) _rlk_lock_create(v0, v1, v2, v3, v4 int32) int32 {
 		l2:
 			store32(mem, uint32(v5), uint32(i32(16)))
 			t5 := int32(load32(mem, uint64(uint32(v5))+144))
-			t6 := m._rlk_error(t5, i32(-1), i32(37676), v5)
+			t6 := m._rlk_error(t5, i32(-1), i32(37727), v5)
 			mem = m.memory
 			v4 = t6
 			goto l0
@@ -43001,12 +43001,12 @@ func (m *Module) _rlk_lock_create(v0, v1, v2, v3, v4 int32) int32 {
 			if uint32(v3) < uint32(i32(2)) {
 				goto l4
 			}
-			v4 = i32(29252)
+			v4 = i32(29303)
 			t7 := int32(mem[uint64(uint32(v5))+113])
 			if t7 != 0 {
 				goto l5
 			}
-			v4 = i32(35517)
+			v4 = i32(35568)
 			t8 := int32(mem[uint64(uint32(v5))+136])
 			if t8 != 0 {
 				goto l5
@@ -43023,7 +43023,7 @@ func (m *Module) _rlk_lock_create(v0, v1, v2, v3, v4 int32) int32 {
 			if v8 != 0 {
 				goto l6
 			}
-			v4 = i32(40482)
+			v4 = i32(40533)
 			goto l5
 		}
 	l6:
@@ -43077,7 +43077,7 @@ func (m *Module) _rlk_lock_create(v0, v1, v2, v3, v4 int32) int32 {
 				if v11 != 0 {
 					goto l11
 				}
-				v4 = i32(35654)
+				v4 = i32(35705)
 				goto l5
 			}
 			t23 := int64(load64(mem, uint32(v4)))
@@ -43149,10 +43149,10 @@ func (m *Module) _rlk_lock_create(v0, v1, v2, v3, v4 int32) int32 {
 						if uint32(v3) < uint32(i32(2)) {
 							goto l18
 						}
-						v10 = i32(16777)
+						v10 = i32(16828)
 						goto l19
 					l18:
-						v10 = i32(30130)
+						v10 = i32(30181)
 						t36 := int32(load32(mem, uint64(uint32(v5))+116))
 						if t36 != 0 {
 							goto l17
@@ -43160,7 +43160,7 @@ func (m *Module) _rlk_lock_create(v0, v1, v2, v3, v4 int32) int32 {
 						t37 := int32(mem[uint64(uint32(v5))+136])
 						p38 := i32(0)
 						if t37 != 0 {
-							p38 = i32(36906)
+							p38 = i32(36957)
 						}
 						v10 = p38
 					}
@@ -43218,7 +43218,7 @@ func (m *Module) _rlk_lock_create(v0, v1, v2, v3, v4 int32) int32 {
 						}
 						store32(mem, uint64(uint32(v5))+64, uint32(v10))
 						t43 := int32(load32(mem, uint64(uint32(v5))+144))
-						t44 := m._rlk_error(t43, i32(-11), i32(35108), v5+i32(64))
+						t44 := m._rlk_error(t43, i32(-11), i32(35159), v5+i32(64))
 						mem = m.memory
 						v4 = t44
 						goto l26
@@ -43547,10 +43547,10 @@ func (m *Module) _rlk_lock_create(v0, v1, v2, v3, v4 int32) int32 {
 										if uint32(v4) < uint32(i32(6)) {
 											goto l50
 										}
-										v12 = i32(35582)
+										v12 = i32(35633)
 										t114 := int32(load32(mem, uint64(uint32(v5))+328))
 										v10 = t114 + v4
-										t115 := m._memcmp(v10+i32(-6), i32(35582), i32(6))
+										t115 := m._memcmp(v10+i32(-6), i32(35633), i32(6))
 										mem = m.memory
 										if t115 == 0 {
 											goto l51
@@ -43566,10 +43566,10 @@ func (m *Module) _rlk_lock_create(v0, v1, v2, v3, v4 int32) int32 {
 												if t117 != i64(8318822943511900730) {
 													goto l50
 												}
-												v12 = i32(15050)
+												v12 = i32(15101)
 												goto l51
 											}
-											v12 = i32(29906)
+											v12 = i32(29957)
 											goto l51
 										}
 									}
@@ -43583,7 +43583,7 @@ func (m *Module) _rlk_lock_create(v0, v1, v2, v3, v4 int32) int32 {
 								}
 							l51:
 								store32(mem, uint64(uint32(v5))+48, uint32(v12))
-								t119 := m._rlk_error(v13, i32(-1), i32(29172), v5+i32(48))
+								t119 := m._rlk_error(v13, i32(-1), i32(29223), v5+i32(48))
 								mem = m.memory
 								v4 = t119
 								if v4 != 0 {
@@ -43675,7 +43675,7 @@ func (m *Module) _rlk_lock_create(v0, v1, v2, v3, v4 int32) int32 {
 				store64(mem, uint64(uint32(v11))+16, uint64(t141))
 				t142 := int32(load32(mem, uint64(uint32(v5))+132))
 				store32(mem, uint64(uint32(v11))+64, uint32(t142))
-				m._rlk_lock_init(v11+i32(80), v1+i32(256), v9, v5+i32(296), i32(51584))
+				m._rlk_lock_init(v11+i32(80), v1+i32(256), v9, v5+i32(296), i32(51648))
 				mem = m.memory
 				store32(mem, uint32(v0), uint32(v11))
 				v4 = i32(0)
@@ -43683,13 +43683,13 @@ func (m *Module) _rlk_lock_create(v0, v1, v2, v3, v4 int32) int32 {
 			}
 		l13:
 			t25 := v5
-			p24 := i32(40455)
+			p24 := i32(40506)
 			if v0 != 0 {
-				p24 = i32(41317)
+				p24 = i32(41368)
 			}
 			store32(mem, uint64(uint32(t25))+32, uint32(p24))
 			t26 := int32(load32(mem, uint64(uint32(v5))+144))
-			t27 := m._rlk_error(t26, i32(-1), i32(18063), v5+i32(32))
+			t27 := m._rlk_error(t26, i32(-1), i32(18114), v5+i32(32))
 			mem = m.memory
 			v4 = t27
 			goto l0
@@ -43697,7 +43697,7 @@ func (m *Module) _rlk_lock_create(v0, v1, v2, v3, v4 int32) int32 {
 	l5:
 		store32(mem, uint64(uint32(v5))+16, uint32(v4))
 		t143 := int32(load32(mem, uint64(uint32(v5))+144))
-		t144 := m._rlk_error(t143, i32(-1), i32(18063), v5+i32(16))
+		t144 := m._rlk_error(t143, i32(-1), i32(18114), v5+i32(16))
 		v4 = t144
 	}
 l0:
@@ -43800,7 +43800,7 @@ func (m *Module) _redlock_lock_free(v0 int32) {
 		}
 		t0 := int32(mem[uint32(v0+i32(96))])
 		if t0 != 0 {
-			m.___assert_fail(i32(49863), i32(37940), i32(632), i32(35345))
+			m.___assert_fail(i32(49914), i32(37991), i32(632), i32(35396))
 			panic("unreachable")
 		}
 		{
@@ -43879,7 +43879,7 @@ l7:
 	m._rlk_lock_free(v0 + i32(80))
 	return
 l4:
-	m.___assert_fail(i32(49632), i32(37940), i32(633), i32(35345))
+	m.___assert_fail(i32(49683), i32(37991), i32(633), i32(35396))
 	panic("unreachable")
 }
 func (m *Module) _tell(v0, v1, v2 int32) {
@@ -44144,7 +44144,7 @@ l0:
 			goto l1
 		}
 		t3 := int32(load32(mem, uint64(uint32(v6))+92))
-		t4 := m._rlk_error(t3, i32(-1), i32(40466), i32(0))
+		t4 := m._rlk_error(t3, i32(-1), i32(40517), i32(0))
 		mem = m.memory
 		v5 = t4
 	}
@@ -44160,7 +44160,7 @@ l1:
 				if v1 != 0 {
 					goto l3
 				}
-				t6 := m._rlk_error(v5, i32(-1), i32(41317), i32(0))
+				t6 := m._rlk_error(v5, i32(-1), i32(41368), i32(0))
 				mem = m.memory
 				v5 = t6
 				goto l4
@@ -44641,7 +44641,7 @@ func (m *Module) _redlock_semaphore_free(v0 int32) {
 		{
 			t0 := int32(mem[uint64(uint32(v0))+65])
 			if t0 != 0 {
-				m.___assert_fail(i32(49914), i32(37991), i32(533), i32(35363))
+				m.___assert_fail(i32(49965), i32(38042), i32(533), i32(35414))
 				mem = m.memory
 				panic("unreachable")
 			}
@@ -44762,7 +44762,7 @@ func (m *Module) _redlock_semaphore_free(v0 int32) {
 	}
 	return
 l4:
-	m.___assert_fail(i32(49711), i32(37991), i32(534), i32(35363))
+	m.___assert_fail(i32(49762), i32(38042), i32(534), i32(35414))
 	panic("unreachable")
 }
 func (m *Module) _redlock_semaphore_acquire(v0 int32, v1 int64, v2, v3 int32) int32 {
@@ -45627,7 +45627,7 @@ func (m *Module) _on_acquired(v0, v1, v2, v3 int32) {
 					store32(mem, uint64(uint32(v3))+8, uint32(i32(0)))
 					v5 = v1 + i32(7)
 					if uint32(v5) < uint32(i32(4)) {
-						t6 := int32(load32(mem, uint32(v5<<2+i32(51592))))
+						t6 := int32(load32(mem, uint32(v5<<2+i32(51656))))
 						v5 = t6
 						{
 							t7 := int32(load32(mem, uint64(uint32(v0))+92))
@@ -45636,7 +45636,7 @@ func (m *Module) _on_acquired(v0, v1, v2, v3 int32) {
 							if uint32(v7) > uint32(i32(3)) {
 								goto l4
 							}
-							t8 := int32(load32(mem, uint32(v7<<2+i32(51592))))
+							t8 := int32(load32(mem, uint32(v7<<2+i32(51656))))
 							v2 = t8
 						}
 					l4:
@@ -45872,9 +45872,9 @@ func (m *Module) _rlk_admit(v0 int32) {
 		store64(mem, uint32(t8), uint64(v4*i64(1000)+t11+i64(2000)))
 		_ = m._snprintf(v1+i32(32), i32(24), i32(10604), v1)
 		mem = m.memory
-		store32(mem, uint64(uint32(v1))+28, uint32(i32(50373)))
+		store32(mem, uint64(uint32(v1))+28, uint32(i32(50424)))
 		store32(mem, uint64(uint32(v1))+24, uint32(v1+i32(32)))
-		m._rlk_restart_guard_run_script(v0, i32(77), i32(25500), v1+i32(24), i32(2))
+		m._rlk_restart_guard_run_script(v0, i32(77), i32(25551), v1+i32(24), i32(2))
 	}
 l1:
 	m.___stack_pointer = v1 + i32(64)
@@ -45982,9 +45982,9 @@ func (m *Module) _decide(v0 int32) {
 				store64(mem, uint32(t19), uint64(v8*i64(1000)+t22+i64(2000)))
 				_ = m._snprintf(v1+i32(32), i32(24), i32(10604), v1)
 				mem = m.memory
-				store32(mem, uint64(uint32(v1))+28, uint32(i32(43992)))
+				store32(mem, uint64(uint32(v1))+28, uint32(i32(44043)))
 				store32(mem, uint64(uint32(v1))+24, uint32(v1+i32(32)))
-				m._rlk_restart_guard_run_script(v7, i32(77), i32(25500), v1+i32(24), i32(2))
+				m._rlk_restart_guard_run_script(v7, i32(77), i32(25551), v1+i32(24), i32(2))
 				mem = m.memory
 				goto l3
 			}
@@ -46027,7 +46027,7 @@ func (m *Module) _on_judged(v0, v1, v2 int32) {
 			default:
 				goto l2
 			case 4:
-				m._refused(v0, v1, i32(13379))
+				m._refused(v0, v1, i32(13430))
 				mem = m.memory
 				goto l0
 			case 0:
@@ -46056,16 +46056,16 @@ func (m *Module) _on_judged(v0, v1, v2 int32) {
 					t11 := int32(load32(mem, uint64(uint32(v4))+300))
 					t12 := v3
 					v4 = t11
-					t13 := m._strstr(v4, i32(29845))
+					t13 := m._strstr(v4, i32(29896))
 					mem = m.memory
 					v5 = t13
 					v6 = v5 + i32(19)
 					store32(mem, uint64(uint32(t12))+52, uint32(v6))
 					store32(mem, uint64(uint32(v3))+48, uint32(v4))
-					store32(mem, uint64(uint32(v3))+44, uint32(i32(45870)))
-					store32(mem, uint64(uint32(v3))+40, uint32(i32(45870)))
-					store32(mem, uint64(uint32(v3))+36, uint32(i32(51616)))
-					store32(mem, uint64(uint32(v3))+32, uint32(i32(40512)))
+					store32(mem, uint64(uint32(v3))+44, uint32(i32(45921)))
+					store32(mem, uint64(uint32(v3))+40, uint32(i32(45921)))
+					store32(mem, uint64(uint32(v3))+36, uint32(i32(51680)))
+					store32(mem, uint64(uint32(v3))+32, uint32(i32(40563)))
 					store32(mem, uint64(uint32(v3))+16, uint32(v5-v4))
 					store64(mem, uint64(uint32(v3))+8, uint64(i64(0x100000001)))
 					store64(mem, uint32(v3), uint64(i64(0x2a400000004)))
@@ -46102,12 +46102,12 @@ func (m *Module) _on_judged(v0, v1, v2 int32) {
 						goto l5
 					}
 					t26 := int32(load32(mem, uint64(uint32(v4))+28))
-					t27 := m._strcmp(t26, i32(36633))
+					t27 := m._strcmp(t26, i32(36684))
 					mem = m.memory
 					if t27 != 0 {
 						goto l5
 					}
-					m._rlk_node_error_set(v0+i32(3804), i32(1), i32(36793), i32(0))
+					m._rlk_node_error_set(v0+i32(3804), i32(1), i32(36844), i32(0))
 					mem = m.memory
 					mem[uint32(v0+i32(3800))] = byte(i32(1))
 					m._rlk_restart_guard_finish(v0, i64(0), i64(0))
@@ -46126,7 +46126,7 @@ func (m *Module) _on_judged(v0, v1, v2 int32) {
 					goto l2
 				}
 				t32 := int32(load32(mem, uint64(uint32(v4))+28))
-				t33 := m._strcmp(t32, i32(15722))
+				t33 := m._strcmp(t32, i32(15773))
 				mem = m.memory
 				if t33 != 0 {
 					goto l2
@@ -46161,7 +46161,7 @@ func (m *Module) _refused(v0, v1, v2 int32) {
 			goto l0
 		}
 		t3 := int32(load32(mem, uint64(uint32(v1))+28))
-		t4 := m._strstr(t3, i32(35909))
+		t4 := m._strstr(t3, i32(35960))
 		mem = m.memory
 		if t4 == 0 {
 			goto l0
@@ -46169,7 +46169,7 @@ func (m *Module) _refused(v0, v1, v2 int32) {
 		store32(mem, uint64(uint32(v3))+4, uint32(i32(128)))
 		store32(mem, uint32(v3), uint32(v2))
 		store32(mem, uint64(uint32(v3))+8, uint32(v3+i32(152)|i32(4)))
-		m._rlk_node_error_set(v0+i32(3804), i32(25), i32(16997), v3)
+		m._rlk_node_error_set(v0+i32(3804), i32(25), i32(17048), v3)
 		mem = m.memory
 		goto l1
 	}
@@ -46203,7 +46203,7 @@ func (m *Module) _on_looked(v0, v1, v2 int32) {
 			default:
 				goto l2
 			case 4:
-				m._refused(v0, v1, i32(13490))
+				m._refused(v0, v1, i32(13541))
 				mem = m.memory
 				goto l0
 			case 0:
@@ -46223,7 +46223,7 @@ func (m *Module) _on_looked(v0, v1, v2 int32) {
 			}
 		}
 	l2:
-		m._rlk_link_unexpected(v0, i32(40512))
+		m._rlk_link_unexpected(v0, i32(40563))
 		mem = m.memory
 		goto l0
 	l4:
@@ -46245,7 +46245,7 @@ func (m *Module) _on_looked(v0, v1, v2 int32) {
 		{
 			t9 := int32(load32(mem, uint64(uint32(v1))+28))
 			v4 = t9
-			t10 := m._strcmp(v4, i32(45870))
+			t10 := m._strcmp(v4, i32(45921))
 			mem = m.memory
 			if t10 != 0 {
 				goto l6
@@ -46264,16 +46264,16 @@ func (m *Module) _on_looked(v0, v1, v2 int32) {
 		t14 := int32(load32(mem, uint64(uint32(v5))+300))
 		t15 := v3
 		v5 = t14
-		t16 := m._strstr(v5, i32(29845))
+		t16 := m._strstr(v5, i32(29896))
 		mem = m.memory
 		v6 = t16
 		v7 = v6 + i32(19)
 		store32(mem, uint64(uint32(t15))+52, uint32(v7))
 		store32(mem, uint64(uint32(v3))+48, uint32(v5))
 		store32(mem, uint64(uint32(v3))+44, uint32(v4))
-		store32(mem, uint64(uint32(v3))+40, uint32(i32(45870)))
-		store32(mem, uint64(uint32(v3))+36, uint32(i32(51616)))
-		store32(mem, uint64(uint32(v3))+32, uint32(i32(40512)))
+		store32(mem, uint64(uint32(v3))+40, uint32(i32(45921)))
+		store32(mem, uint64(uint32(v3))+36, uint32(i32(51680)))
+		store32(mem, uint64(uint32(v3))+32, uint32(i32(40563)))
 		store32(mem, uint64(uint32(v3))+8, uint32(i32(1)))
 		store64(mem, uint32(v3), uint64(i64(0x2a400000004)))
 		t17 := m._strlen(v4)
@@ -46360,7 +46360,7 @@ func (m *Module) _rlk_link_connect(v0 int32) {
 					}
 					store32(mem, uint64(uint32(v1))+4, uint32(v3))
 					store32(mem, uint32(v1), uint32(i32(63)))
-					_ = m._snprintf(v0+i32(2710), i32(64), i32(17036), v1)
+					_ = m._snprintf(v0+i32(2710), i32(64), i32(17087), v1)
 					mem = m.memory
 					goto l1
 				}
@@ -46463,7 +46463,7 @@ func (m *Module) _rlk_link_connect(v0 int32) {
 			v4 = t33
 			store32(mem, uint64(uint32(v1))+36, uint32(v3))
 			store32(mem, uint64(uint32(v1))+32, uint32(v4+i32(1)))
-			m._rlk_trace(v2, i32(14659), v1+i32(32))
+			m._rlk_trace(v2, i32(14710), v1+i32(32))
 			mem = m.memory
 			mem[uint64(uint32(v0))+2709] = byte(i32(1))
 			store32(mem, uint64(uint32(v0))+3740, uint32(i32(0)))
@@ -46475,7 +46475,7 @@ func (m *Module) _rlk_link_connect(v0 int32) {
 	l8:
 		store32(mem, uint64(uint32(v0))+3740, uint32(v4))
 		store32(mem, uint64(uint32(v1))+16, uint32(v3))
-		m._rlk_node_error_set(v2, i32(7), i32(17890), v1+i32(16))
+		m._rlk_node_error_set(v2, i32(7), i32(17941), v1+i32(16))
 		mem = m.memory
 		t34 := int32(load32(mem, uint64(uint32(v0))+5592))
 		m._rlk_link_fail(v0, t34, v0+i32(5596))
@@ -46563,7 +46563,7 @@ func (m *Module) _use_found(v0, v1 int32) {
 	}
 l1:
 	store32(mem, uint64(uint32(v2))+32, uint32(v1+i32(1028)))
-	_ = m._snprintf(v2+i32(48), i32(128), i32(18063), v2+i32(32))
+	_ = m._snprintf(v2+i32(48), i32(128), i32(18114), v2+i32(32))
 	mem = m.memory
 	m._rlk_link_forget_lookup(v0)
 	mem = m.memory
@@ -46590,7 +46590,7 @@ l1:
 			t11 := int32(load32(mem, uint64(uint32(v3))+4))
 			store32(mem, uint64(uint32(v2))+16, uint32(t11+i32(1)))
 			store32(mem, uint64(uint32(v2))+20, uint32(v2+i32(48)))
-			m._rlk_trace(v1, i32(14659), v2+i32(16))
+			m._rlk_trace(v1, i32(14710), v2+i32(16))
 			mem = m.memory
 			mem[uint32(v0+i32(2709))] = byte(i32(1))
 			store32(mem, uint32(v0+i32(3740)), uint32(i32(0)))
@@ -46599,7 +46599,7 @@ l1:
 	l3:
 		store32(mem, uint32(v0+i32(3740)), uint32(v1))
 		store32(mem, uint32(v2), uint32(v2+i32(48)))
-		m._rlk_node_error_set(v0+i32(5592), i32(7), i32(17890), v2)
+		m._rlk_node_error_set(v0+i32(5592), i32(7), i32(17941), v2)
 		mem = m.memory
 		t12 := int32(load32(mem, uint64(uint32(v0))+5592))
 		m._rlk_link_fail(v0, t12, v0+i32(5596))
@@ -46639,7 +46639,7 @@ func (m *Module) _connect_to_next(v0 int32) {
 l0:
 	mem[uint32(v0+i32(3744))] = byte(v1)
 	{
-		t5 := m._rlk_dial(v0, i32(52296), v0+i32(1960), v0+i32(5592))
+		t5 := m._rlk_dial(v0, i32(0xcc88), v0+i32(1960), v0+i32(5592))
 		mem = m.memory
 		v1 = t5
 		if v1 != 0 {
@@ -46840,9 +46840,9 @@ func (m *Module) _on_patience(v0 int32, v1 int64) {
 				v0 = t7
 				t8 := int32(load32(mem, uint64(uint32(v4))+4))
 				v4 = t8
-				store32(mem, uint64(uint32(v2))+20, uint32(i32(13337)))
+				store32(mem, uint64(uint32(v2))+20, uint32(i32(13388)))
 				store32(mem, uint64(uint32(v2))+16, uint32(v4+i32(1)))
-				m._rlk_trace(v0, i32(14659), v2+i32(16))
+				m._rlk_trace(v0, i32(14710), v2+i32(16))
 				mem = m.memory
 				mem[uint64(uint32(v3))+2709] = byte(i32(1))
 				store32(mem, uint64(uint32(v3))+3740, uint32(i32(0)))
@@ -46852,8 +46852,8 @@ func (m *Module) _on_patience(v0 int32, v1 int64) {
 			}
 		l2:
 			store32(mem, uint64(uint32(v3))+3740, uint32(v0))
-			store32(mem, uint32(v2), uint32(i32(13337)))
-			m._rlk_node_error_set(v3+i32(5592), i32(7), i32(17890), v2)
+			store32(mem, uint32(v2), uint32(i32(13388)))
+			m._rlk_node_error_set(v3+i32(5592), i32(7), i32(17941), v2)
 			mem = m.memory
 			t9 := int32(load32(mem, uint64(uint32(v3))+5592))
 			m._rlk_link_fail(v3, t9, v3+i32(5596))
@@ -46871,7 +46871,7 @@ func (m *Module) _on_patience(v0 int32, v1 int64) {
 				if t10 == 0 {
 					goto l4
 				}
-				m._rlk_node_error_set(v3+i32(5592), i32(1), i32(32119), i32(0))
+				m._rlk_node_error_set(v3+i32(5592), i32(1), i32(32170), i32(0))
 				mem = m.memory
 				goto l5
 			}
@@ -46927,7 +46927,7 @@ l3:
 }
 func (m *Module) _on_vanished(v0 int32) {
 	m._rlk_link_close(v0)
-	m._rlk_link_lost(v0, i32(52308))
+	m._rlk_link_lost(v0, i32(52372))
 }
 func (m *Module) _rlk_link_move(v0, v1, v2, v3 int32) {
 	mem := m.memory
@@ -47016,7 +47016,7 @@ func (m *Module) _rlk_credentials_file_read(v0, v1 int32) int32 {
 				mem = m.memory
 				v3 = t1
 				if v3 < i32(0) {
-					t5 := int32(load32(mem, uint32(m.___tls_base+i32(62696))))
+					t5 := int32(load32(mem, uint32(m.___tls_base+i32(62760))))
 					t6 := m._strerror(t5)
 					mem = m.memory
 					v4 = t6
@@ -47027,14 +47027,14 @@ func (m *Module) _rlk_credentials_file_read(v0, v1 int32) int32 {
 				if t2 == 0 {
 					goto l1
 				}
-				t3 := int32(load32(mem, uint32(m.___tls_base+i32(62696))))
+				t3 := int32(load32(mem, uint32(m.___tls_base+i32(62760))))
 				t4 := m._strerror(t3)
 				mem = m.memory
 				v4 = t4
 				goto l2
 			}
 		l1:
-			v4 = i32(29749)
+			v4 = i32(29800)
 			t7 := int32(load32(mem, uint64(uint32(v2))+24))
 			if t7&i32(57344) == i32(0x8000) {
 				goto l4
@@ -47071,14 +47071,14 @@ func (m *Module) _rlk_credentials_file_read(v0, v1 int32) int32 {
 				if v1 > i32(-1) {
 					goto l8
 				}
-				t12 := int32(load32(mem, uint32(m.___tls_base+i32(62696))))
+				t12 := int32(load32(mem, uint32(m.___tls_base+i32(62760))))
 				t13 := m._strerror(t12)
 				mem = m.memory
 				v4 = t13
 				goto l9
 			}
 		l8:
-			v4 = i32(52512)
+			v4 = i32(52576)
 			if uint32(v1) > uint32(i32(0x20000)) {
 				goto l9
 			}
@@ -47096,9 +47096,9 @@ func (m *Module) _rlk_credentials_file_read(v0, v1 int32) int32 {
 			t16 := m._strlen(v6)
 			mem = m.memory
 			v1 = t16
-			store32(mem, uint64(uint32(v0))+4, uint32(i32(50373)))
+			store32(mem, uint64(uint32(v0))+4, uint32(i32(50424)))
 			store32(mem, uint64(uint32(v0))+12, uint32(v1))
-			store32(mem, uint32(v0), uint32(i32(50373)))
+			store32(mem, uint32(v0), uint32(i32(50424)))
 		l16:
 			v7 = i32(0)
 			{
@@ -47144,7 +47144,7 @@ func (m *Module) _rlk_credentials_file_read(v0, v1 int32) int32 {
 					if t22 == 0 {
 						goto l15
 					}
-					v4 = i32(35802)
+					v4 = i32(35853)
 					goto l9
 				}
 			l15:
@@ -47179,7 +47179,7 @@ func (m *Module) _rlk_credentials_file_read(v0, v1 int32) int32 {
 			mem = m.memory
 			p29 := i32(0)
 			if uint32(t28) > uint32(i32(0xffff)) {
-				p29 = i32(52512)
+				p29 = i32(52576)
 			}
 			v4 = p29
 		}
@@ -47266,7 +47266,7 @@ func (m *Module) _redlock_credentials_set(v0, v1, v2 int32) int32 {
 		if t0 == 0 {
 			goto l0
 		}
-		p1 := i32(50373)
+		p1 := i32(50424)
 		if v1 != 0 {
 			p1 = v1
 		}
@@ -47439,8 +47439,8 @@ func (m *Module) _rlk_credentials_get(v0, v1, v2, v3, v4 int32) int32 {
 	v7 = v4 + i32(4)
 	store32(mem, uint64(uint32(t2))+20, uint32(v7))
 	store64(mem, uint64(uint32(v0))+12, uint64(i64(0)))
-	store32(mem, uint64(uint32(v0))+8, uint32(i32(50373)))
-	store32(mem, uint64(uint32(v0))+4, uint32(i32(50373)))
+	store32(mem, uint64(uint32(v0))+8, uint32(i32(50424)))
+	store32(mem, uint64(uint32(v0))+4, uint32(i32(50424)))
 	store32(mem, uint32(v0), uint32(v6))
 	{
 		{
@@ -47448,17 +47448,17 @@ func (m *Module) _rlk_credentials_get(v0, v1, v2, v3, v4 int32) int32 {
 			if t3 == 0 {
 				goto l0
 			}
-			t4 := int32(load16(mem, uint64(uint32(i32(0)))+32485))
+			t4 := int32(load16(mem, uint64(uint32(i32(0)))+32536))
 			store16(mem, uint32(v7+i32(40)), uint16(t4))
-			t5 := int64(load64(mem, uint64(uint32(i32(0)))+32477))
+			t5 := int64(load64(mem, uint64(uint32(i32(0)))+32528))
 			store64(mem, uint32(v7+i32(32)), uint64(t5))
-			t6 := int64(load64(mem, uint64(uint32(i32(0)))+32469))
+			t6 := int64(load64(mem, uint64(uint32(i32(0)))+32520))
 			store64(mem, uint32(v7+i32(24)), uint64(t6))
-			t7 := int64(load64(mem, uint64(uint32(i32(0)))+32461))
+			t7 := int64(load64(mem, uint64(uint32(i32(0)))+32512))
 			store64(mem, uint32(v7+i32(16)), uint64(t7))
-			t8 := int64(load64(mem, uint64(uint32(i32(0)))+32453))
+			t8 := int64(load64(mem, uint64(uint32(i32(0)))+32504))
 			store64(mem, uint32(v7+i32(8)), uint64(t8))
-			t9 := int64(load64(mem, uint64(uint32(i32(0)))+32445))
+			t9 := int64(load64(mem, uint64(uint32(i32(0)))+32496))
 			store64(mem, uint32(v7), uint64(t9))
 			t10 := int32(load32(mem, uint64(uint32(v1))+8))
 			t11 := int32(load32(mem, uint64(uint32(v1))+4))
@@ -47472,11 +47472,11 @@ func (m *Module) _rlk_credentials_get(v0, v1, v2, v3, v4 int32) int32 {
 		if v3 == 0 {
 			goto l2
 		}
-		t14 := int32(mem[uint64(uint32(i32(0)))+50126])
+		t14 := int32(mem[uint64(uint32(i32(0)))+50177])
 		mem[uint32(v7+i32(16))] = byte(t14)
-		t15 := int64(load64(mem, uint64(uint32(i32(0)))+50118))
+		t15 := int64(load64(mem, uint64(uint32(i32(0)))+50169))
 		store64(mem, uint32(v7+i32(8)), uint64(t15))
-		t16 := int64(load64(mem, uint64(uint32(i32(0)))+50110))
+		t16 := int64(load64(mem, uint64(uint32(i32(0)))+50161))
 		store64(mem, uint32(v7), uint64(t16))
 		v7 = i32(-1)
 		{
@@ -47522,7 +47522,7 @@ func (m *Module) _rlk_credentials_get(v0, v1, v2, v3, v4 int32) int32 {
 	l3:
 		store32(mem, uint64(uint32(v5))+4, uint32(v1))
 		store32(mem, uint32(v5), uint32(v3))
-		_ = m._snprintf(v5+i32(16), i32(512), i32(17853), v5)
+		_ = m._snprintf(v5+i32(16), i32(512), i32(17904), v5)
 		mem = m.memory
 		t25 := int32(load32(mem, uint64(uint32(v0))+20))
 		v1 = t25
@@ -47624,7 +47624,7 @@ func (m *Module) _rlk_credentials_explain(v0, v1 int32) {
 						if v6 == 0 {
 							goto l1
 						}
-						v7 = i32(35879)
+						v7 = i32(35930)
 						if v4 == 0 {
 							goto l2
 						}
@@ -47662,7 +47662,7 @@ func (m *Module) _rlk_credentials_explain(v0, v1 int32) {
 					if v6 == 0 {
 						goto l5
 					}
-					v7 = i32(34234)
+					v7 = i32(34285)
 					if v4 == 0 {
 						goto l2
 					}
@@ -47688,7 +47688,7 @@ func (m *Module) _rlk_credentials_explain(v0, v1 int32) {
 		store32(mem, uint32(v2), uint32(v7))
 		store32(mem, uint64(uint32(v2))+4, uint32(v2+i32(8)|i32(4)))
 		t12 := int32(load32(mem, uint64(uint32(v2))+8))
-		m._rlk_node_error_set(v1, t12, i32(17918), v2)
+		m._rlk_node_error_set(v1, t12, i32(17969), v2)
 	}
 l4:
 	m.___stack_pointer = v2 + i32(208)
@@ -47808,7 +47808,7 @@ func (m *Module) _rlk_decode(v0, v1, v2 int32) int32 {
 			t3 := v2
 			v1 = t2
 			store32(mem, uint64(uint32(t3))+32, uint32(v1))
-			t4 := m._rlk_wire_is_error(v1, i32(40937))
+			t4 := m._rlk_wire_is_error(v1, i32(40988))
 			mem = m.memory
 			v3 = t4
 			v1 = i32(1)
@@ -47841,7 +47841,7 @@ func (m *Module) _rlk_decode(v0, v1, v2 int32) int32 {
 					goto l9
 				}
 				t6 := int32(load32(mem, uint64(uint32(v1))+28))
-				t7 := m._strcmp(t6, i32(40525))
+				t7 := m._strcmp(t6, i32(40576))
 				mem = m.memory
 				if t7 == 0 {
 					goto l7
@@ -47849,7 +47849,7 @@ func (m *Module) _rlk_decode(v0, v1, v2 int32) int32 {
 			}
 		l9:
 			store32(mem, uint64(uint32(v2))+36, uint32(i32(16)))
-			store32(mem, uint64(uint32(v2))+32, uint32(i32(52592)))
+			store32(mem, uint64(uint32(v2))+32, uint32(i32(52656)))
 			store32(mem, uint32(v2), uint32(i32(6)))
 			goto l7
 		case 3:
@@ -47906,14 +47906,14 @@ func (m *Module) _rlk_decode(v0, v1, v2 int32) int32 {
 					}
 				l15:
 					store32(mem, uint64(uint32(v2))+36, uint32(i32(16)))
-					store32(mem, uint64(uint32(v2))+32, uint32(i32(52592)))
+					store32(mem, uint64(uint32(v2))+32, uint32(i32(52656)))
 					store32(mem, uint32(v2), uint32(i32(6)))
 					goto l7
 				}
 			}
 		l12:
 			store32(mem, uint64(uint32(v2))+36, uint32(i32(16)))
-			store32(mem, uint64(uint32(v2))+32, uint32(i32(52592)))
+			store32(mem, uint64(uint32(v2))+32, uint32(i32(52656)))
 			store32(mem, uint32(v2), uint32(i32(6)))
 			goto l7
 		case 1, 4, 6:
@@ -47954,7 +47954,7 @@ func (m *Module) _rlk_decode(v0, v1, v2 int32) int32 {
 						goto l7
 					l21:
 						store32(mem, uint64(uint32(v2))+36, uint32(i32(16)))
-						store32(mem, uint64(uint32(v2))+32, uint32(i32(52592)))
+						store32(mem, uint64(uint32(v2))+32, uint32(i32(52656)))
 						store32(mem, uint32(v2), uint32(i32(6)))
 						goto l7
 					}
@@ -47977,7 +47977,7 @@ func (m *Module) _rlk_decode(v0, v1, v2 int32) int32 {
 				goto l7
 			}
 			store32(mem, uint64(uint32(v2))+36, uint32(i32(16)))
-			store32(mem, uint64(uint32(v2))+32, uint32(i32(52592)))
+			store32(mem, uint64(uint32(v2))+32, uint32(i32(52656)))
 			store32(mem, uint32(v2), uint32(i32(6)))
 			goto l7
 		case 7:
@@ -48039,7 +48039,7 @@ func (m *Module) _rlk_decode(v0, v1, v2 int32) int32 {
 							goto l7
 						default:
 							store32(mem, uint64(uint32(v2))+36, uint32(i32(16)))
-							store32(mem, uint64(uint32(v2))+32, uint32(i32(52592)))
+							store32(mem, uint64(uint32(v2))+32, uint32(i32(52656)))
 							store32(mem, uint32(v2), uint32(i32(6)))
 							goto l7
 						}
@@ -48048,7 +48048,7 @@ func (m *Module) _rlk_decode(v0, v1, v2 int32) int32 {
 			}
 		l24:
 			store32(mem, uint64(uint32(v2))+36, uint32(i32(16)))
-			store32(mem, uint64(uint32(v2))+32, uint32(i32(52592)))
+			store32(mem, uint64(uint32(v2))+32, uint32(i32(52656)))
 			store32(mem, uint32(v2), uint32(i32(6)))
 			goto l7
 		}
@@ -48062,7 +48062,7 @@ func (m *Module) _rlk_decode(v0, v1, v2 int32) int32 {
 		}
 		t41 := int32(load32(mem, uint64(uint32(v2))+32))
 		var p42 int32
-		if t41 != i32(52592) {
+		if t41 != i32(52656) {
 			p42 = 1
 		}
 		v1 = p42
@@ -48103,7 +48103,7 @@ func (m *Module) _decode_fenced(v0, v1, v2 int32) {
 	}
 l0:
 	store32(mem, uint64(uint32(v2))+36, uint32(i32(16)))
-	store32(mem, uint64(uint32(v2))+32, uint32(i32(52592)))
+	store32(mem, uint64(uint32(v2))+32, uint32(i32(52656)))
 	store32(mem, uint32(v2), uint32(i32(6)))
 	return
 l1:
@@ -48156,7 +48156,7 @@ l2:
 		v7 = t14 + i64(4)
 		if uint64(v7) > uint64(i64(5)) {
 			store32(mem, uint64(uint32(v2))+36, uint32(i32(16)))
-			store32(mem, uint64(uint32(v2))+32, uint32(i32(52592)))
+			store32(mem, uint64(uint32(v2))+32, uint32(i32(52656)))
 			store32(mem, uint32(v2), uint32(i32(6)))
 			return
 		}
@@ -48175,13 +48175,13 @@ l2:
 			return
 		case 1:
 			store32(mem, uint64(uint32(v2))+36, uint32(i32(54)))
-			store32(mem, uint64(uint32(v2))+32, uint32(i32(52624)))
+			store32(mem, uint64(uint32(v2))+32, uint32(i32(52688)))
 			store32(mem, uint32(v2), uint32(i32(6)))
 			return
 		default:
 			if v0 != i32(3) {
 				store32(mem, uint64(uint32(v2))+36, uint32(i32(16)))
-				store32(mem, uint64(uint32(v2))+32, uint32(i32(52592)))
+				store32(mem, uint64(uint32(v2))+32, uint32(i32(52656)))
 				store32(mem, uint32(v2), uint32(i32(6)))
 				return
 			}
@@ -48198,7 +48198,7 @@ l8:
 		return
 	}
 	store32(mem, uint64(uint32(v2))+36, uint32(i32(16)))
-	store32(mem, uint64(uint32(v2))+32, uint32(i32(52592)))
+	store32(mem, uint64(uint32(v2))+32, uint32(i32(52656)))
 	store32(mem, uint32(v2), uint32(i32(6)))
 }
 func (m *Module) _read_place(v0, v1, v2 int32) int32 {
@@ -48367,7 +48367,7 @@ func (m *Module) _rlk_decode_native(v0, v1, v2 int32) int32 {
 							goto l9
 						default:
 							store32(mem, uint64(uint32(v2))+36, uint32(i32(16)))
-							store32(mem, uint64(uint32(v2))+32, uint32(i32(52592)))
+							store32(mem, uint64(uint32(v2))+32, uint32(i32(52656)))
 							v0 = i32(6)
 							store32(mem, uint32(v2), uint32(i32(6)))
 							goto l9
@@ -48405,7 +48405,7 @@ func (m *Module) _rlk_decode_native(v0, v1, v2 int32) int32 {
 							goto l13
 						}
 						t17 := int32(load32(mem, uint64(uint32(v1))+28))
-						t18 := m._strcmp(t17, i32(40525))
+						t18 := m._strcmp(t17, i32(40576))
 						mem = m.memory
 						if t18 != 0 {
 							goto l13
@@ -48421,7 +48421,7 @@ func (m *Module) _rlk_decode_native(v0, v1, v2 int32) int32 {
 					}
 				l13:
 					store32(mem, uint64(uint32(v2))+36, uint32(i32(16)))
-					store32(mem, uint64(uint32(v2))+32, uint32(i32(52592)))
+					store32(mem, uint64(uint32(v2))+32, uint32(i32(52656)))
 					v0 = i32(6)
 					store32(mem, uint32(v2), uint32(i32(6)))
 					v1 = i32(0)
@@ -48449,13 +48449,13 @@ func (m *Module) _rlk_decode_native(v0, v1, v2 int32) int32 {
 		}
 		t4 := int32(load32(mem, uint64(uint32(v1))+28))
 		v0 = t4
-		t5 := m._rlk_wire_is_error(v0, i32(39750))
+		t5 := m._rlk_wire_is_error(v0, i32(39801))
 		mem = m.memory
 		if t5 == 0 {
 			goto l3
 		}
 		v3 = i32(4)
-		t6 := m._strstr(v0, i32(49439))
+		t6 := m._strstr(v0, i32(49490))
 		mem = m.memory
 		if t6 == 0 {
 			goto l2
@@ -48536,7 +48536,7 @@ l1:
 			mem = m.memory
 			v2 = t9
 			store32(mem, uint32(v4), uint32(v0))
-			m._rlk_node_error_set(v3, v2, i32(18063), v4)
+			m._rlk_node_error_set(v3, v2, i32(18114), v4)
 			mem = m.memory
 			goto l3
 		}
@@ -48591,7 +48591,7 @@ func (m *Module) _rlk_dial_done(v0, v1, v2, v3, v4 int32) int32 {
 					goto l2
 				}
 			l1:
-				t2 := int32(load32(mem, uint32(m.___tls_base+i32(62696))))
+				t2 := int32(load32(mem, uint32(m.___tls_base+i32(62760))))
 				t3 := m._strerror(t2)
 				mem = m.memory
 				v2 = t3
@@ -48601,7 +48601,7 @@ func (m *Module) _rlk_dial_done(v0, v1, v2, v3, v4 int32) int32 {
 			mem = m.memory
 			v1 = t4
 			store32(mem, uint64(uint32(v5))+16, uint32(v2))
-			m._rlk_node_error_set(v4, v1, i32(18063), v5+i32(16))
+			m._rlk_node_error_set(v4, v1, i32(18114), v5+i32(16))
 			mem = m.memory
 			goto l3
 		}
@@ -48622,7 +48622,7 @@ func (m *Module) _rlk_dial_done(v0, v1, v2, v3, v4 int32) int32 {
 			t9 := int32(load32(mem, uint64(uint32(t8))+40))
 			v2 = t9
 			store32(mem, uint32(v5), uint32(v5+i32(32)))
-			m._rlk_trace(v2, i32(17976), v5)
+			m._rlk_trace(v2, i32(18027), v5)
 			mem = m.memory
 		}
 	l5:
@@ -48648,8 +48648,8 @@ l4:
 func (m *Module) _rlk_dial_hello_args(v0, v1, v2 int32) int32 {
 	var v3 int32
 	mem := m.memory
-	store32(mem, uint64(uint32(v2))+4, uint32(i32(42136)))
-	store32(mem, uint32(v2), uint32(i32(39425)))
+	store32(mem, uint64(uint32(v2))+4, uint32(i32(42187)))
+	store32(mem, uint32(v2), uint32(i32(39476)))
 	v3 = i32(2)
 	{
 		t0 := int32(load32(mem, uint64(uint32(v0))+8))
@@ -48657,7 +48657,7 @@ func (m *Module) _rlk_dial_hello_args(v0, v1, v2 int32) int32 {
 		if t1 == 0 {
 			goto l0
 		}
-		store32(mem, uint64(uint32(v2))+8, uint32(i32(40555)))
+		store32(mem, uint64(uint32(v2))+8, uint32(i32(40606)))
 		t2 := int32(load32(mem, uint64(uint32(v0))+4))
 		t3 := v2
 		v3 = t2
@@ -48673,7 +48673,7 @@ func (m *Module) _rlk_dial_hello_args(v0, v1, v2 int32) int32 {
 	}
 l0:
 	v2 = v2 + v3<<2
-	store32(mem, uint32(v2), uint32(i32(40952)))
+	store32(mem, uint32(v2), uint32(i32(41003)))
 	store32(mem, uint32(v2+i32(4)), uint32(v1))
 	return v3 + i32(2)
 }
@@ -48684,7 +48684,7 @@ func (m *Module) _rlk_dial_auth_args(v0, v1 int32) int32 {
 		t0 := int32(load32(mem, uint64(uint32(v0))+8))
 		t1 := int32(mem[uint32(t0)])
 		if t1 != 0 {
-			store32(mem, uint32(v1), uint32(i32(40555)))
+			store32(mem, uint32(v1), uint32(i32(40606)))
 			v2 = i32(1)
 			{
 				t2 := int32(load32(mem, uint64(uint32(v0))+4))
@@ -48715,7 +48715,7 @@ func (m *Module) _rlk_dial_lacks_hello(v0 int32) int32 {
 		t1 := int32(load32(m.memory, uint64(uint32(v0))+28))
 		v2 = t1
 		v3 = i32(0)
-		v0 = i32(52688)
+		v0 = i32(52752)
 	l1:
 		{
 			t2 := int32(load32(m.memory, uint32(v0)))
@@ -48759,14 +48759,14 @@ func (m *Module) _rlk_dial_lost(v0, v1, v2, v3, v4 int32) {
 			goto l0
 		}
 		v7 = v1 + i32(8)
-		p3 := i32(36652)
+		p3 := i32(36703)
 		if v6 != 0 {
 			p3 = v7
 		}
 		v2 = p3
 		t4 := m._strlen(v2)
 		m._rlk_server_text(v0, v5+i32(16), i32(192), v2, t4)
-		v2 = i32(50373)
+		v2 = i32(50424)
 		t5 := m._rlk_node_error_classify(v5 + i32(16))
 		v6 = t5
 		{
@@ -48786,18 +48786,18 @@ func (m *Module) _rlk_dial_lost(v0, v1, v2, v3, v4 int32) {
 				if t8 != i32(4) {
 					goto l2
 				}
-				t9 := m._strstr(v7, i32(41787))
+				t9 := m._strstr(v7, i32(41838))
 				if t9 == 0 {
 					goto l1
 				}
 			}
 		l2:
-			v2 = i32(45977)
+			v2 = i32(46028)
 		}
 	l1:
 		store32(m.memory, uint64(uint32(v5))+4, uint32(v2))
 		store32(m.memory, uint32(v5), uint32(v5+i32(16)))
-		m._rlk_node_error_set(v4, v6, i32(17238), v5)
+		m._rlk_node_error_set(v4, v6, i32(17289), v5)
 	}
 l0:
 	m.___stack_pointer = v5 + i32(208)
@@ -48815,7 +48815,7 @@ func (m *Module) _rlk_dial_silence(v0, v1, v2 int32) {
 		return
 	}
 l0:
-	m._rlk_node_error_set(v2, i32(9), i32(31380), i32(0))
+	m._rlk_node_error_set(v2, i32(9), i32(31431), i32(0))
 }
 func (m *Module) _rlk_wire_wipe(v0 int32) {
 	var v1, v2 int32
@@ -48881,7 +48881,7 @@ func (m *Module) _rlk_wire_script(v0 int32) int32 {
 			if uint32(v0) >= uint32(i32(5)) {
 				goto l1
 			}
-			t2 := int32(load32(mem, uint32(v0<<2+i32(52788))))
+			t2 := int32(load32(mem, uint32(v0<<2+i32(52852))))
 			return t2
 		}
 	l0:
@@ -48896,7 +48896,7 @@ func (m *Module) _rlk_wire_script(v0 int32) int32 {
 			if uint32(v2) >= uint32(i32(5)) {
 				goto l1
 			}
-			t5 := int32(load32(mem, uint32(v2<<2+i32(52808))))
+			t5 := int32(load32(mem, uint32(v2<<2+i32(52872))))
 			return t5
 		}
 	l2:
@@ -49485,13 +49485,13 @@ func (m *Module) _rlk_encode(v0, v1, v2 int32) int32 {
 				}
 				store32(mem, uint64(uint32(t5))+108, uint32(p4))
 				t7 := v3
-				p6 := i32(40512)
+				p6 := i32(40563)
 				if v5 != 0 {
-					p6 = i32(41219)
+					p6 = i32(41270)
 				}
 				store32(mem, uint64(uint32(t7))+20, uint32(p6))
 				t8 := v3 + i32(112)
-				v6 = i32(53392) + v4<<3
+				v6 = i32(53456) + v4<<3
 				p9 := v6
 				if v5 != 0 {
 					p9 = v6 + i32(4)
@@ -49725,9 +49725,9 @@ func (m *Module) _rlk_encode(v0, v1, v2 int32) int32 {
 					v2 = v3 + i32(8) + v2<<2
 					t53 := int32(load32(mem, uint32(v1)))
 					t55 := v2 + i32(12)
-					p54 := i32(45870)
+					p54 := i32(45921)
 					if t53 == i32(2) {
-						p54 = i32(43943)
+						p54 = i32(43994)
 					}
 					store32(mem, uint32(t55), uint32(p54))
 					store32(mem, uint32(v2+i32(100)), uint32(i32(1)))
@@ -49754,25 +49754,25 @@ func (m *Module) _rlk_encode(v0, v1, v2 int32) int32 {
 					t58 := int32(mem[uint64(uint32(v1))+56])
 					if t58 != i32(2) {
 						store32(mem, uint64(uint32(v3))+8, uint32(i32(1)))
-						store32(mem, uint64(uint32(v3))+20, uint32(i32(40892)))
+						store32(mem, uint64(uint32(v3))+20, uint32(i32(40943)))
 						v2 = i32(4)
 						v6 = i32(0)
 						goto l24
 					}
-					store32(mem, uint32(v3+i32(24)), uint32(i32(38631)))
+					store32(mem, uint32(v3+i32(24)), uint32(i32(38682)))
 					store64(mem, uint32(v3+i32(112)), uint64(i64(0x400000004)))
-					store32(mem, uint32(v3+i32(28)), uint32(i32(40942)))
-					store32(mem, uint32(v3+i32(32)), uint32(i32(30911)))
+					store32(mem, uint32(v3+i32(28)), uint32(i32(40993)))
+					store32(mem, uint32(v3+i32(32)), uint32(i32(30962)))
 					v2 = i32(6)
 					store32(mem, uint64(uint32(v3))+108, uint32(i32(6)))
-					store32(mem, uint64(uint32(v3))+20, uint32(i32(38905)))
+					store32(mem, uint64(uint32(v3))+20, uint32(i32(38956)))
 					store32(mem, uint64(uint32(v3))+8, uint32(i32(4)))
 					v6 = i32(3)
 					goto l24
 				case 0:
 					store32(mem, uint32(v3+i32(24)), uint32(v11+i32(64)))
 					store32(mem, uint64(uint32(v3))+108, uint32(i32(4)))
-					store32(mem, uint64(uint32(v3))+20, uint32(i32(39776)))
+					store32(mem, uint64(uint32(v3))+20, uint32(i32(39827)))
 					store32(mem, uint64(uint32(v3))+8, uint32(i32(2)))
 					t59 := int32(load32(mem, uint64(uint32(v11))+60))
 					v2 = t59
@@ -49782,15 +49782,15 @@ func (m *Module) _rlk_encode(v0, v1, v2 int32) int32 {
 					store32(mem, uint32(v3+i32(24)), uint32(v11+i32(64)))
 					t60 := int32(load32(mem, uint64(uint32(v1))+8))
 					store32(mem, uint32(v3+i32(28)), uint32(t60))
-					store32(mem, uint32(v3+i32(32)), uint32(i32(38420)))
-					store32(mem, uint32(v3+i32(36)), uint32(i32(38417)))
+					store32(mem, uint32(v3+i32(32)), uint32(i32(38471)))
+					store32(mem, uint32(v3+i32(36)), uint32(i32(38468)))
 					store32(mem, uint64(uint32(v3))+108, uint32(i32(3)))
 					t61 := int32(load32(mem, uint64(uint32(v11))+60))
 					store32(mem, uint32(v3+i32(112)), uint32(t61))
 					store64(mem, uint32(v3+i32(120)), uint64(i64(0x200000002)))
 					t62 := int32(load32(mem, uint64(uint32(v1))+12))
 					store32(mem, uint32(v3+i32(116)), uint32(t62))
-					store32(mem, uint64(uint32(v3))+20, uint32(i32(38912)))
+					store32(mem, uint64(uint32(v3))+20, uint32(i32(38963)))
 					store32(mem, uint64(uint32(v3))+8, uint32(i32(5)))
 					store32(mem, uint64(uint32(v3))+340, uint32(i32(1)))
 					t63 := int64(load32(mem, uint64(uint32(v1))+16))
@@ -49882,7 +49882,7 @@ func (m *Module) _rlk_encode(v0, v1, v2 int32) int32 {
 				store32(mem, uint32(v3+i32(8)+v6<<2+i32(100)), uint32(v2))
 				goto l32
 			}
-			m.___assert_fail(i32(30872), i32(38028), i32(480), i32(35506))
+			m.___assert_fail(i32(30923), i32(38079), i32(480), i32(35557))
 			mem = m.memory
 			panic("unreachable")
 		l2:
@@ -49900,13 +49900,13 @@ func (m *Module) _rlk_encode(v0, v1, v2 int32) int32 {
 				}
 				store32(mem, uint64(uint32(t190))+108, uint32(p189))
 				t192 := v3
-				p191 := i32(40512)
+				p191 := i32(40563)
 				if v5 != 0 {
-					p191 = i32(41219)
+					p191 = i32(41270)
 				}
 				store32(mem, uint64(uint32(t192))+20, uint32(p191))
 				t193 := v3 + i32(112)
-				v10 = i32(53392) + v4<<3
+				v10 = i32(53456) + v4<<3
 				p194 := v10
 				if v5 != 0 {
 					p194 = v10 + i32(4)
@@ -49918,7 +49918,7 @@ func (m *Module) _rlk_encode(v0, v1, v2 int32) int32 {
 				store32(mem, uint32(t193), uint32(t196))
 				store32(mem, uint32(v3+i32(24)), uint32(v10))
 				store32(mem, uint32(v3+i32(116)), uint32(i32(1)))
-				store32(mem, uint32(v3+i32(28)), uint32(i32(42136)))
+				store32(mem, uint32(v3+i32(28)), uint32(i32(42187)))
 				t197 := m._strlen(v6)
 				mem = m.memory
 				t198 := v3 + i32(120)
@@ -49926,7 +49926,7 @@ func (m *Module) _rlk_encode(v0, v1, v2 int32) int32 {
 				store32(mem, uint32(t198), uint32(v13))
 				store32(mem, uint32(v3+i32(32)), uint32(v6))
 				store32(mem, uint32(v3+i32(132)), uint32(i32(1)))
-				store32(mem, uint32(v3+i32(44)), uint32(i32(43943)))
+				store32(mem, uint32(v3+i32(44)), uint32(i32(43994)))
 				t199 := int32(load32(mem, uint64(uint32(v2))+16))
 				t200 := v3 + i32(136)
 				v2 = t199
@@ -49935,7 +49935,7 @@ func (m *Module) _rlk_encode(v0, v1, v2 int32) int32 {
 				store32(mem, uint32(t200), uint32(t201))
 				store32(mem, uint32(v3+i32(48)), uint32(v2))
 				v2 = i32(13)
-				v10 = i32(30918)
+				v10 = i32(30969)
 				goto l72
 			}
 			store32(mem, uint64(uint32(v3))+12, uint32(i32(0)))
@@ -49947,13 +49947,13 @@ func (m *Module) _rlk_encode(v0, v1, v2 int32) int32 {
 			}
 			store32(mem, uint64(uint32(t78))+108, uint32(p77))
 			t80 := v3
-			p79 := i32(40512)
+			p79 := i32(40563)
 			if v5 != 0 {
-				p79 = i32(41219)
+				p79 = i32(41270)
 			}
 			store32(mem, uint64(uint32(t80))+20, uint32(p79))
 			t81 := v3 + i32(112)
-			v6 = i32(53392) + v4<<3
+			v6 = i32(53456) + v4<<3
 			p82 := v6
 			if v5 != 0 {
 				p82 = v6 + i32(4)
@@ -49964,7 +49964,7 @@ func (m *Module) _rlk_encode(v0, v1, v2 int32) int32 {
 			mem = m.memory
 			store32(mem, uint32(t81), uint32(t84))
 			store32(mem, uint32(v3+i32(24)), uint32(v6))
-			v6 = i32(15050)
+			v6 = i32(15101)
 			{
 				t85 := int32(mem[uint64(uint32(v1))+54])
 				v16 = t85
@@ -49974,7 +49974,7 @@ func (m *Module) _rlk_encode(v0, v1, v2 int32) int32 {
 				if uint32(v4) > uint32(i32(9)) {
 					goto l35
 				}
-				v6 = i32(34045)
+				v6 = i32(34096)
 				if i32_shl(i32(1), v4)&i32(832) != 0 {
 					goto l34
 				}
@@ -49982,7 +49982,7 @@ func (m *Module) _rlk_encode(v0, v1, v2 int32) int32 {
 				t86 := int64(load64(mem, uint64(uint32(v1))+24))
 				p87 := i32(0)
 				if t86 != i64(0) {
-					p87 = i32(35582)
+					p87 = i32(35633)
 				}
 				p88 := i32(0)
 				if v4 != 0 {
@@ -50392,13 +50392,13 @@ func (m *Module) _rlk_encode(v0, v1, v2 int32) int32 {
 									t164 := int32(load32(mem, uint32(v1)))
 									t165 := v11 + i32(12)
 									v10 = t164
-									p166 := i32(45870)
+									p166 := i32(45921)
 									if v10 == i32(3) {
-										p166 = i32(42136)
+										p166 = i32(42187)
 									}
 									p167 := p166
 									if v10 == i32(2) {
-										p167 = i32(43943)
+										p167 = i32(43994)
 									}
 									store32(mem, uint32(t165), uint32(p167))
 									store32(mem, uint32(v11+i32(100)), uint32(i32(1)))
@@ -50433,9 +50433,9 @@ func (m *Module) _rlk_encode(v0, v1, v2 int32) int32 {
 							}
 							v2 = v3 + i32(8) + v14<<2
 							t157 := v2 + i32(12)
-							p156 := i32(45870)
+							p156 := i32(45921)
 							if v13 == i32(2) {
-								p156 = i32(43943)
+								p156 = i32(43994)
 							}
 							store32(mem, uint32(t157), uint32(p156))
 							store32(mem, uint32(v2+i32(100)), uint32(i32(1)))
@@ -50569,19 +50569,19 @@ func (m *Module) _rlk_encode(v0, v1, v2 int32) int32 {
 		v2 = t202
 		memory_zero(mem, uint32(v3+i32(8)|i32(4)), uint32(i32(400)))
 		store32(mem, uint64(uint32(v3))+108, uint32(i32(3)))
-		store32(mem, uint64(uint32(v3))+20, uint32(i32(38912)))
+		store32(mem, uint64(uint32(v3))+20, uint32(i32(38963)))
 		t203 := m._strlen(v2)
 		mem = m.memory
 		store32(mem, uint32(v3+i32(112)), uint32(t203))
 		store32(mem, uint32(v3+i32(24)), uint32(v2))
-		store32(mem, uint32(v3+i32(28)), uint32(i32(30918)))
+		store32(mem, uint32(v3+i32(28)), uint32(i32(30969)))
 		store64(mem, uint32(v3+i32(116)), uint64(i64(0x20000000d)))
-		store32(mem, uint32(v3+i32(32)), uint32(i32(38420)))
+		store32(mem, uint32(v3+i32(32)), uint32(i32(38471)))
 		v2 = i32(1)
 		v11 = i32(6)
-		v10 = i32(43943)
+		v10 = i32(43994)
 		v13 = i32(2)
-		v6 = i32(38417)
+		v6 = i32(38468)
 	}
 l72:
 	store32(mem, uint32(v3+i32(124)), uint32(v13))
@@ -50676,40 +50676,40 @@ func (m *Module) _add_ticket(v0, v1 int32) {
 	t19 := int32(load32(mem, uint64(uint32(t18))+8))
 	t20 := v0 + i32(391)
 	v2 = t19
-	t21 := int32(mem[uint32(v2&i32(15)+i32(52768))])
+	t21 := int32(mem[uint32(v2&i32(15)+i32(52832))])
 	mem[uint32(t20)] = byte(t21)
-	t22 := int32(mem[uint32(int32(uint32(v2)>>28)+i32(52768))])
+	t22 := int32(mem[uint32(int32(uint32(v2)>>28)+i32(52832))])
 	mem[uint32(v0+i32(384))] = byte(t22)
-	t23 := int32(mem[uint32(int32(uint32(v2)>>4)&i32(15)+i32(52768))])
+	t23 := int32(mem[uint32(int32(uint32(v2)>>4)&i32(15)+i32(52832))])
 	mem[uint32(v0+i32(390))] = byte(t23)
-	t24 := int32(mem[uint32(int32(uint32(v2)>>8)&i32(15)+i32(52768))])
+	t24 := int32(mem[uint32(int32(uint32(v2)>>8)&i32(15)+i32(52832))])
 	mem[uint32(v0+i32(389))] = byte(t24)
-	t25 := int32(mem[uint32(int32(uint32(v2)>>12)&i32(15)+i32(52768))])
+	t25 := int32(mem[uint32(int32(uint32(v2)>>12)&i32(15)+i32(52832))])
 	mem[uint32(v0+i32(388))] = byte(t25)
-	t26 := int32(mem[uint32(int32(uint32(v2)>>16)&i32(15)+i32(52768))])
+	t26 := int32(mem[uint32(int32(uint32(v2)>>16)&i32(15)+i32(52832))])
 	mem[uint32(v0+i32(387))] = byte(t26)
-	t27 := int32(mem[uint32(int32(uint32(v2)>>20)&i32(15)+i32(52768))])
+	t27 := int32(mem[uint32(int32(uint32(v2)>>20)&i32(15)+i32(52832))])
 	mem[uint32(v0+i32(386))] = byte(t27)
-	t28 := int32(mem[uint32(int32(uint32(v2)>>24)&i32(15)+i32(52768))])
+	t28 := int32(mem[uint32(int32(uint32(v2)>>24)&i32(15)+i32(52832))])
 	mem[uint32(v0+i32(385))] = byte(t28)
 	t29 := int32(load32(mem, uint32(v1+i32(40))))
 	t30 := v0 + i32(399)
 	v2 = t29
-	t31 := int32(mem[uint32(v2&i32(15)+i32(52768))])
+	t31 := int32(mem[uint32(v2&i32(15)+i32(52832))])
 	mem[uint32(t30)] = byte(t31)
-	t32 := int32(mem[uint32(int32(uint32(v2)>>28)+i32(52768))])
+	t32 := int32(mem[uint32(int32(uint32(v2)>>28)+i32(52832))])
 	mem[uint32(v0+i32(392))] = byte(t32)
-	t33 := int32(mem[uint32(int32(uint32(v2)>>4)&i32(15)+i32(52768))])
+	t33 := int32(mem[uint32(int32(uint32(v2)>>4)&i32(15)+i32(52832))])
 	mem[uint32(v0+i32(398))] = byte(t33)
-	t34 := int32(mem[uint32(int32(uint32(v2)>>8)&i32(15)+i32(52768))])
+	t34 := int32(mem[uint32(int32(uint32(v2)>>8)&i32(15)+i32(52832))])
 	mem[uint32(v0+i32(397))] = byte(t34)
-	t35 := int32(mem[uint32(int32(uint32(v2)>>12)&i32(15)+i32(52768))])
+	t35 := int32(mem[uint32(int32(uint32(v2)>>12)&i32(15)+i32(52832))])
 	mem[uint32(v0+i32(396))] = byte(t35)
-	t36 := int32(mem[uint32(int32(uint32(v2)>>16)&i32(15)+i32(52768))])
+	t36 := int32(mem[uint32(int32(uint32(v2)>>16)&i32(15)+i32(52832))])
 	mem[uint32(v0+i32(395))] = byte(t36)
-	t37 := int32(mem[uint32(int32(uint32(v2)>>20)&i32(15)+i32(52768))])
+	t37 := int32(mem[uint32(int32(uint32(v2)>>20)&i32(15)+i32(52832))])
 	mem[uint32(v0+i32(394))] = byte(t37)
-	t38 := int32(mem[uint32(int32(uint32(v2)>>24)&i32(15)+i32(52768))])
+	t38 := int32(mem[uint32(int32(uint32(v2)>>24)&i32(15)+i32(52832))])
 	mem[uint32(v0+i32(393))] = byte(t38)
 	t39 := int32(load32(mem, uint32(v0)))
 	t40 := v0
@@ -50816,21 +50816,21 @@ func (m *Module) _rlk_encode_native(v0, v1 int32) int32 {
 	m.___stack_pointer = v2
 	v3 = i32(0)
 	mem := m.memory
-	t1 := int64(load64(mem, uint64(uint32(i32(0)))+52728))
+	t1 := int64(load64(mem, uint64(uint32(i32(0)))+52792))
 	store64(mem, uint32(v2+i32(48)+i32(24)), uint64(t1))
-	t2 := int64(load64(mem, uint64(uint32(i32(0)))+52720))
+	t2 := int64(load64(mem, uint64(uint32(i32(0)))+52784))
 	store64(mem, uint32(v2+i32(48)+i32(16)), uint64(t2))
-	t3 := int64(load64(mem, uint64(uint32(i32(0)))+52712))
+	t3 := int64(load64(mem, uint64(uint32(i32(0)))+52776))
 	store64(mem, uint64(uint32(v2))+56, uint64(t3))
-	t4 := int64(load64(mem, uint64(uint32(i32(0)))+52704))
+	t4 := int64(load64(mem, uint64(uint32(i32(0)))+52768))
 	store64(mem, uint64(uint32(v2))+48, uint64(t4))
-	t5 := int64(load64(mem, uint64(uint32(i32(0)))+52760))
+	t5 := int64(load64(mem, uint64(uint32(i32(0)))+52824))
 	store64(mem, uint32(v2+i32(16)+i32(24)), uint64(t5))
-	t6 := int64(load64(mem, uint64(uint32(i32(0)))+52752))
+	t6 := int64(load64(mem, uint64(uint32(i32(0)))+52816))
 	store64(mem, uint32(v2+i32(16)+i32(16)), uint64(t6))
-	t7 := int64(load64(mem, uint64(uint32(i32(0)))+52744))
+	t7 := int64(load64(mem, uint64(uint32(i32(0)))+52808))
 	store64(mem, uint64(uint32(v2))+24, uint64(t7))
-	t8 := int64(load64(mem, uint64(uint32(i32(0)))+52736))
+	t8 := int64(load64(mem, uint64(uint32(i32(0)))+52800))
 	store64(mem, uint64(uint32(v2))+16, uint64(t8))
 	{
 		t9 := int32(mem[uint64(uint32(v1))+54])
@@ -50863,15 +50863,15 @@ func (m *Module) _rlk_encode_native(v0, v1 int32) int32 {
 		default:
 			goto l0
 		case 0, 2:
-			store32(mem, uint64(uint32(v2))+64, uint32(i32(38417)))
-			v6 = i32(38420)
-			store32(mem, uint64(uint32(v2))+60, uint32(i32(38420)))
+			store32(mem, uint64(uint32(v2))+64, uint32(i32(38468)))
+			v6 = i32(38471)
+			store32(mem, uint64(uint32(v2))+60, uint32(i32(38471)))
 			v3 = i32(5)
 			goto l5
 		case 1:
-			v6 = i32(39392)
-			store32(mem, uint64(uint32(v2))+60, uint32(i32(39392)))
-			store32(mem, uint64(uint32(v2))+68, uint32(i32(38417)))
+			v6 = i32(39443)
+			store32(mem, uint64(uint32(v2))+60, uint32(i32(39443)))
+			store32(mem, uint64(uint32(v2))+68, uint32(i32(38468)))
 			t15 := int32(load32(mem, uint64(uint32(v1))+8))
 			store32(mem, uint64(uint32(v2))+64, uint32(t15))
 			t16 := int32(load32(mem, uint64(uint32(v1))+20))
@@ -50885,9 +50885,9 @@ func (m *Module) _rlk_encode_native(v0, v1 int32) int32 {
 			v3 = i32(6)
 			goto l5
 		case 4:
-			v6 = i32(39392)
-			store32(mem, uint64(uint32(v2))+60, uint32(i32(39392)))
-			store32(mem, uint64(uint32(v2))+68, uint32(i32(38934)))
+			v6 = i32(39443)
+			store32(mem, uint64(uint32(v2))+60, uint32(i32(39443)))
+			store32(mem, uint64(uint32(v2))+68, uint32(i32(38985)))
 			t19 := int32(load32(mem, uint64(uint32(v1))+8))
 			store32(mem, uint64(uint32(v2))+64, uint32(t19))
 			v3 = i32(6)
@@ -50904,7 +50904,7 @@ func (m *Module) _rlk_encode_native(v0, v1 int32) int32 {
 			if t21 != i32(1) {
 				goto l6
 			}
-			store32(mem, uint32(v2+i32(48)+v7<<2), uint32(i32(38923)))
+			store32(mem, uint32(v2+i32(48)+v7<<2), uint32(i32(38974)))
 			v7 = v3 + i32(2)
 		}
 	l6:
@@ -51028,7 +51028,7 @@ func (m *Module) _create_bounded_array(v0, v1 int32) int32 {
 		}
 	}
 l0:
-	store32(mem, uint64(uint32(v2))+60, uint32(i32(14057)))
+	store32(mem, uint64(uint32(v2))+60, uint32(i32(14108)))
 	return i32(0)
 }
 func (m *Module) _create_bounded_string(v0, v1, v2 int32) int32 {
@@ -51041,7 +51041,7 @@ func (m *Module) _create_bounded_string(v0, v1, v2 int32) int32 {
 		t2 := m.t0[uint(t1)].(func(int32, int32, int32) int32)(v0, v1, v2)
 		return t2
 	}
-	store32(mem, uint64(uint32(v3))+60, uint32(i32(31331)))
+	store32(mem, uint64(uint32(v3))+60, uint32(i32(31382)))
 	return i32(0)
 }
 func (m *Module) _rlk_slots_free(v0 int32) {
@@ -51693,7 +51693,7 @@ l0:
 											if uint32(v5) < uint32(i32(5)) {
 												goto l3
 											}
-											t13 := m._memcmp(v8, i32(50365), i32(5))
+											t13 := m._memcmp(v8, i32(50416), i32(5))
 											mem = m.memory
 											if t13 != 0 {
 												goto l3
@@ -51701,10 +51701,10 @@ l0:
 											v5 = i32(5)
 											store32(mem, uint64(uint32(v0))+128, uint32(i32(5)))
 											store64(mem, uint64(uint32(v7))+4, uint64(i64(0)))
-											t14 := int32(mem[uint64(uint32(i32(0)))+40527])
+											t14 := int32(mem[uint64(uint32(i32(0)))+40578])
 											mem[uint32(v0+i32(178))] = byte(t14)
 											v8 = v0 + i32(176)
-											t15 := int32(load16(mem, uint64(uint32(i32(0)))+40525))
+											t15 := int32(load16(mem, uint64(uint32(i32(0)))+40576))
 											store16(mem, uint32(v8), uint16(t15))
 											store64(mem, uint32(v7+i32(12)), uint64(i64(0)))
 											store32(mem, uint32(v7+i32(20)), uint32(i32(0)))
@@ -51873,7 +51873,7 @@ l0:
 					l11:
 						t49 := int32(load32(mem, uint64(uint32(v6))+176))
 						t50 := int32(load32(mem, uint32(t49)))
-						t51 := m.t0[uint(t50)].(func(int32, int32, int32) int32)(v3+i32(16), i32(52832), i32(28))
+						t51 := m.t0[uint(t50)].(func(int32, int32, int32) int32)(v3+i32(16), i32(52896), i32(28))
 						mem = m.memory
 						t52 := v3
 						v7 = t51
@@ -51980,7 +51980,7 @@ l0:
 				l20:
 					store32(mem, uint32(v3), uint32(v5))
 					v6 = v0 + i32(568)
-					_ = m._snprintf(v6, i32(128), i32(18063), v3)
+					_ = m._snprintf(v6, i32(128), i32(18114), v3)
 					mem = m.memory
 					t78 := int32(load32(mem, uint64(uint32(v3))+12))
 					m._rlk_slots_free(t78)
@@ -52038,7 +52038,7 @@ l0:
 	l22:
 		p90 := i32(0)
 		if uint32(v7) > uint32(v6) {
-			p90 = i32(31331)
+			p90 = i32(31382)
 		}
 		v6 = p90
 	}
@@ -52357,7 +52357,7 @@ l14:
 		mem = m.memory
 		goto l14
 	l15:
-		t13 := int32(load32(mem, uint32(m.___tls_base+i32(62696))))
+		t13 := int32(load32(mem, uint32(m.___tls_base+i32(62760))))
 		v4 = t13
 		if v4 == i32(27) {
 			goto l14
@@ -52623,7 +52623,7 @@ func (m *Module) _send_all(v0 int32) {
 				t13 := m._strerror(v3)
 				mem = m.memory
 				store32(mem, uint32(v1), uint32(t13))
-				_ = m._snprintf(v2+i32(8), i32(128), i32(18063), v1)
+				_ = m._snprintf(v2+i32(8), i32(128), i32(18114), v1)
 				mem = m.memory
 			}
 		l7:
@@ -53190,7 +53190,7 @@ l1:
 			v5 = t26
 			store32(mem, uint64(uint32(v5))+4, uint32(i32(4)))
 			store32(mem, uint32(v1), uint32(v2))
-			_ = m._snprintf(v5+i32(8), i32(128), i32(18063), v1)
+			_ = m._snprintf(v5+i32(8), i32(128), i32(18114), v1)
 			mem = m.memory
 			t28 := int32(load32(mem, uint64(uint32(v0))+8))
 			m._redisAsyncHandleRead(t28)
@@ -53236,7 +53236,7 @@ func (m *Module) _rlk_link_fail(v0, v1, v2 int32) {
 		goto l0
 	}
 	store32(mem, uint32(v3), uint32(v2))
-	m._rlk_node_error_set(v0+i32(5592), v1, i32(18063), v3)
+	m._rlk_node_error_set(v0+i32(5592), v1, i32(18114), v3)
 	mem = m.memory
 l0:
 	mem[uint32(v0+i32(3784))] = byte(i32(1))
@@ -53306,11 +53306,11 @@ func (m *Module) _rlk_link_write_secret(v0, v1, v2 int32) {
 			}
 		}
 	l2:
-		if v0+i32(5596) == i32(31421) {
+		if v0+i32(5596) == i32(31472) {
 			goto l4
 		}
-		store32(mem, uint32(v3), uint32(i32(31421)))
-		m._rlk_node_error_set(v0+i32(5592), i32(1), i32(18063), v3)
+		store32(mem, uint32(v3), uint32(i32(31472)))
+		m._rlk_node_error_set(v0+i32(5592), i32(1), i32(18114), v3)
 		mem = m.memory
 	l4:
 		mem[uint32(v0+i32(3784))] = byte(i32(1))
@@ -53355,11 +53355,11 @@ func (m *Module) _rlk_link_ask(v0, v1, v2, v3, v4 int32) {
 			}
 		}
 	l0:
-		if v0+i32(5596) == i32(31421) {
+		if v0+i32(5596) == i32(31472) {
 			goto l2
 		}
-		store32(mem, uint32(v5), uint32(i32(31421)))
-		m._rlk_node_error_set(v0+i32(5592), i32(1), i32(18063), v5)
+		store32(mem, uint32(v5), uint32(i32(31472)))
+		m._rlk_node_error_set(v0+i32(5592), i32(1), i32(18114), v5)
 		mem = m.memory
 	l2:
 		mem[uint32(v0+i32(3784))] = byte(i32(1))
@@ -53410,7 +53410,7 @@ func (m *Module) _rlk_link_refused(v0, v1 int32) {
 		}
 		store32(mem, uint32(v2), uint32(v2+i32(8)|i32(4)))
 		t1 := int32(load32(mem, uint64(uint32(v2))+8))
-		m._rlk_node_error_set(v1, t1, i32(18063), v2)
+		m._rlk_node_error_set(v1, t1, i32(18114), v2)
 		mem = m.memory
 	}
 l0:
@@ -53427,7 +53427,7 @@ func (m *Module) _rlk_link_unexpected(v0, v1 int32) {
 	m.___stack_pointer = v2
 	mem := m.memory
 	store32(mem, uint32(v2), uint32(v1))
-	m._rlk_node_error_set(v0+i32(5592), i32(10), i32(0x4433), v2)
+	m._rlk_node_error_set(v0+i32(5592), i32(10), i32(0x4466), v2)
 	mem = m.memory
 	mem[uint32(v0+i32(3784))] = byte(i32(1))
 	t1 := int32(load32(mem, uint32(v0)))
@@ -53482,12 +53482,12 @@ func (m *Module) _on_reply(v0, v1, v2 int32) {
 				{
 					t6 := int32(load32(mem, uint64(uint32(v1))+28))
 					v5 = t6
-					t7 := m._rlk_wire_is_error(v5, i32(39750))
+					t7 := m._rlk_wire_is_error(v5, i32(39801))
 					mem = m.memory
 					if t7 == 0 {
 						goto l3
 					}
-					t8 := m._strstr(v5, i32(49521))
+					t8 := m._strstr(v5, i32(49572))
 					mem = m.memory
 					if t8 == 0 {
 						goto l3
@@ -53497,7 +53497,7 @@ func (m *Module) _on_reply(v0, v1, v2 int32) {
 				}
 			l3:
 				t9 := int32(load32(mem, uint64(uint32(v1))+28))
-				t10 := m._rlk_wire_is_error(t9, i32(38886))
+				t10 := m._rlk_wire_is_error(t9, i32(38937))
 				mem = m.memory
 				if t10 == 0 {
 					goto l2
@@ -53577,11 +53577,11 @@ func (m *Module) _on_reply(v0, v1, v2 int32) {
 						}
 					}
 				l9:
-					if v4+i32(5596) == i32(31421) {
+					if v4+i32(5596) == i32(31472) {
 						goto l10
 					}
-					store32(mem, uint32(v3), uint32(i32(31421)))
-					m._rlk_node_error_set(v4+i32(5592), i32(1), i32(18063), v3)
+					store32(mem, uint32(v3), uint32(i32(31472)))
+					m._rlk_node_error_set(v4+i32(5592), i32(1), i32(18114), v3)
 					mem = m.memory
 				l10:
 					mem[uint64(uint32(v4))+3784] = byte(i32(1))
@@ -53716,7 +53716,7 @@ func (m *Module) _on_reply(v0, v1, v2 int32) {
 					if v7 != 0 {
 						p64 = i32(1)
 					}
-					m._rlk_node_error_set(t65, p64, i32(18063), v3+i32(32))
+					m._rlk_node_error_set(t65, p64, i32(18114), v3+i32(32))
 					mem = m.memory
 				}
 			l16:
@@ -53822,10 +53822,10 @@ func (m *Module) _on_reply(v0, v1, v2 int32) {
 			m._rlk_timer_stop(t93+i32(96), v4+i32(3752))
 			mem = m.memory
 			t94 := int32(load32(mem, uint64(uint32(v4))+4))
-			m._rlk_error_codes_add(v4+i32(5788), t94, i32(52864))
+			m._rlk_error_codes_add(v4+i32(5788), t94, i32(52928))
 			mem = m.memory
 			t95 := int32(load32(mem, uint64(uint32(v4))+4))
-			m._rlk_node_down(t95, i32(52868))
+			m._rlk_node_down(t95, i32(52932))
 			mem = m.memory
 			goto l0
 		}
@@ -53837,22 +53837,22 @@ func (m *Module) _on_reply(v0, v1, v2 int32) {
 		{
 			t97 := int32(load32(mem, uint64(uint32(v1))+28))
 			v2 = t97
-			t98 := m._rlk_wire_is_error(v2, i32(38408))
+			t98 := m._rlk_wire_is_error(v2, i32(38459))
 			mem = m.memory
 			if t98 != 0 {
 				goto l23
 			}
-			t99 := m._rlk_wire_is_error(v2, i32(40897))
+			t99 := m._rlk_wire_is_error(v2, i32(40948))
 			mem = m.memory
 			if t99 != 0 {
 				goto l23
 			}
-			t100 := m._rlk_wire_is_error(v2, i32(39524))
+			t100 := m._rlk_wire_is_error(v2, i32(39575))
 			mem = m.memory
 			if t100 != 0 {
 				goto l23
 			}
-			t101 := m._rlk_wire_is_error(v2, i32(41117))
+			t101 := m._rlk_wire_is_error(v2, i32(41168))
 			mem = m.memory
 			if t101 != 0 {
 				goto l23
@@ -53861,12 +53861,12 @@ func (m *Module) _on_reply(v0, v1, v2 int32) {
 			v0 = t102
 			{
 				{
-					t103 := m._rlk_wire_is_error(v2, i32(41004))
+					t103 := m._rlk_wire_is_error(v2, i32(41055))
 					mem = m.memory
 					if t103 != 0 {
 						goto l24
 					}
-					t104 := m._rlk_wire_is_error(v2, i32(39512))
+					t104 := m._rlk_wire_is_error(v2, i32(39563))
 					mem = m.memory
 					if t104 == 0 {
 						goto l25
@@ -53922,7 +53922,7 @@ func (m *Module) _on_reply(v0, v1, v2 int32) {
 			if t120 != 0 {
 				goto l0
 			}
-			t121 := m._forbids(v2, i32(49439))
+			t121 := m._forbids(v2, i32(49490))
 			mem = m.memory
 			if t121 == 0 {
 				goto l0
@@ -53943,7 +53943,7 @@ func (m *Module) _on_reply(v0, v1, v2 int32) {
 				goto l28
 			}
 			store32(mem, uint64(uint32(v3))+16, uint32(v1))
-			m._rlk_node_error_set(v4+i32(5592), v2, i32(18063), v3+i32(16))
+			m._rlk_node_error_set(v4+i32(5592), v2, i32(18114), v3+i32(16))
 			mem = m.memory
 		}
 	l28:
@@ -53959,7 +53959,7 @@ func (m *Module) _forbids(v0, v1 int32) int32 {
 	var v2 int32
 	v2 = i32(0)
 	{
-		t0 := m._rlk_wire_is_error(v0, i32(39750))
+		t0 := m._rlk_wire_is_error(v0, i32(39801))
 		if t0 == 0 {
 			goto l0
 		}
@@ -54122,11 +54122,11 @@ l3:
 			}
 		}
 	l4:
-		if v0+i32(5596) == i32(31421) {
+		if v0+i32(5596) == i32(31472) {
 			goto l6
 		}
-		store32(mem, uint32(v2), uint32(i32(31421)))
-		m._rlk_node_error_set(v0+i32(5592), i32(1), i32(18063), v2)
+		store32(mem, uint32(v2), uint32(i32(31472)))
+		m._rlk_node_error_set(v0+i32(5592), i32(1), i32(18114), v2)
 		mem = m.memory
 	l6:
 		mem[uint32(v0+i32(3784))] = byte(i32(1))
@@ -54231,7 +54231,7 @@ func (m *Module) _on_next(v0 int32, v1 int64) {
 			if v4 != i32(1) {
 				goto l0
 			}
-			t2 := m._rlk_dial(v3, i32(53060), v0+i32(8), v2+i32(8))
+			t2 := m._rlk_dial(v3, i32(53124), v0+i32(8), v2+i32(8))
 			mem = m.memory
 			t3 := v0
 			v5 = t2
@@ -54353,7 +54353,7 @@ func (m *Module) fn599(v0 int32) {
 		if t0 == 0 {
 			return
 		}
-		t1 := m._rlk_io_command(v0, i32(104), i32(0), i32(53072), i32(14))
+		t1 := m._rlk_io_command(v0, i32(104), i32(0), i32(53136), i32(14))
 		mem = m.memory
 		if t1 != 0 {
 			return
@@ -54393,13 +54393,13 @@ func (m *Module) _on_pong(v0, v1, v2 int32) {
 				goto l3
 			case 1:
 				t2 := int32(load32(mem, uint64(uint32(v1))+28))
-				t3 := m._rlk_wire_is_error(t2, i32(40528))
+				t3 := m._rlk_wire_is_error(t2, i32(40579))
 				mem = m.memory
 				if t3 != 0 {
 					goto l1
 				}
 				t4 := int32(load32(mem, uint64(uint32(v1))+28))
-				t5 := m._rlk_wire_is_error(t4, i32(39750))
+				t5 := m._rlk_wire_is_error(t4, i32(39801))
 				mem = m.memory
 				if t5 == 0 {
 					goto l3
@@ -54504,7 +54504,7 @@ func (m *Module) _on_hello(v0, v1, v2 int32) {
 			t2 := int32(load32(m.memory, uint32(v1)))
 			switch t2 + i32(-2) {
 			default:
-				m._rlk_link_unexpected(v0, i32(39425))
+				m._rlk_link_unexpected(v0, i32(39476))
 				goto l0
 			case 0, 4:
 				{
@@ -54565,36 +54565,36 @@ func (m *Module) _send_facts(v0 int32) {
 		store32(mem, uint32(v1), uint32(v3))
 		_ = m._snprintf(v1+i32(80), i32(16), i32(10670), v1)
 		mem = m.memory
-		store32(mem, uint64(uint32(v1))+72, uint32(i32(38927)))
+		store32(mem, uint64(uint32(v1))+72, uint32(i32(38978)))
 		store32(mem, uint64(uint32(v1))+76, uint32(v1+i32(80)))
 		m._rlk_link_ask(v0, i32(108), i32(2), v1+i32(72), i32(0))
 		mem = m.memory
 	}
 l0:
-	store32(mem, uint64(uint32(v1))+68, uint32(i32(28269)))
-	store32(mem, uint64(uint32(v1))+64, uint32(i32(39507)))
+	store32(mem, uint64(uint32(v1))+68, uint32(i32(28320)))
+	store32(mem, uint64(uint32(v1))+64, uint32(i32(39558)))
 	m._rlk_link_ask(v0, i32(109), i32(2), v1+i32(64), i32(0))
 	mem = m.memory
 	store32(mem, uint64(uint32(v1))+60, uint32(i32(9473)))
-	store32(mem, uint64(uint32(v1))+56, uint32(i32(39507)))
+	store32(mem, uint64(uint32(v1))+56, uint32(i32(39558)))
 	m._rlk_link_ask(v0, i32(109), i32(2), v1+i32(56), i32(0))
 	mem = m.memory
-	store32(mem, uint64(uint32(v1))+52, uint32(i32(29865)))
-	store32(mem, uint64(uint32(v1))+48, uint32(i32(39507)))
+	store32(mem, uint64(uint32(v1))+52, uint32(i32(29916)))
+	store32(mem, uint64(uint32(v1))+48, uint32(i32(39558)))
 	m._rlk_link_ask(v0, i32(109), i32(2), v1+i32(48), i32(0))
 	mem = m.memory
-	store32(mem, uint64(uint32(v1))+44, uint32(i32(35570)))
-	store32(mem, uint64(uint32(v1))+40, uint32(i32(39507)))
+	store32(mem, uint64(uint32(v1))+44, uint32(i32(35621)))
+	store32(mem, uint64(uint32(v1))+40, uint32(i32(39558)))
 	m._rlk_link_ask(v0, i32(109), i32(2), v1+i32(40), i32(0))
 	mem = m.memory
-	store32(mem, uint64(uint32(v1))+36, uint32(i32(14624)))
-	store32(mem, uint64(uint32(v1))+32, uint32(i32(39507)))
+	store32(mem, uint64(uint32(v1))+36, uint32(i32(14675)))
+	store32(mem, uint64(uint32(v1))+32, uint32(i32(39558)))
 	m._rlk_link_ask(v0, i32(109), i32(2), v1+i32(32), i32(0))
 	mem = m.memory
-	store32(mem, uint64(uint32(v1))+28, uint32(i32(34399)))
-	store32(mem, uint64(uint32(v1))+24, uint32(i32(47040)))
-	store32(mem, uint64(uint32(v1))+20, uint32(i32(38923)))
-	store32(mem, uint64(uint32(v1))+16, uint32(i32(40913)))
+	store32(mem, uint64(uint32(v1))+28, uint32(i32(34450)))
+	store32(mem, uint64(uint32(v1))+24, uint32(i32(47091)))
+	store32(mem, uint64(uint32(v1))+20, uint32(i32(38974)))
+	store32(mem, uint64(uint32(v1))+16, uint32(i32(40964)))
 	t5 := v0
 	p4 := i32(3)
 	if uint32(v2) > uint32(i32(7)) {
@@ -54617,7 +54617,7 @@ func (m *Module) _on_auth(v0, v1, v2 int32) {
 			if uint32(v3+i32(-5)) < uint32(i32(2)) {
 				goto l1
 			}
-			m._rlk_link_unexpected(v0, i32(40555))
+			m._rlk_link_unexpected(v0, i32(40606))
 			return
 		}
 	l1:
@@ -54648,7 +54648,7 @@ func (m *Module) _on_select(v0, v1, v2 int32) {
 			if uint32(v3+i32(-5)) < uint32(i32(2)) {
 				goto l1
 			}
-			m._rlk_link_unexpected(v0, i32(38927))
+			m._rlk_link_unexpected(v0, i32(38978))
 			return
 		}
 	l1:
@@ -54657,7 +54657,7 @@ func (m *Module) _on_select(v0, v1, v2 int32) {
 				goto l2
 			}
 			t2 := int32(load32(m.memory, uint64(uint32(v1))+28))
-			t3 := m._strstr(t2, i32(35936))
+			t3 := m._strstr(t2, i32(35987))
 			if t3 == 0 {
 				goto l3
 			}
@@ -54683,7 +54683,7 @@ func (m *Module) _on_info(v0, v1, v2 int32) {
 			case 0:
 				goto l1
 			default:
-				m._rlk_link_unexpected(v0, i32(39507))
+				m._rlk_link_unexpected(v0, i32(39558))
 				return
 			case 5:
 				t2 := int32(load32(m.memory, uint64(uint32(v1))+28))
@@ -54719,7 +54719,7 @@ func (m *Module) _on_config(v0, v1, v2 int32) {
 			case 0:
 				goto l1
 			default:
-				m._rlk_link_unexpected(v0, i32(38916))
+				m._rlk_link_unexpected(v0, i32(38967))
 				return
 			case 4:
 				t2 := int32(load32(m.memory, uint64(uint32(v1))+28))
@@ -54770,7 +54770,7 @@ func (m *Module) _go_on(v0 int32) {
 				mem = m.memory
 				goto l0
 			}
-			m._rlk_node_error_set(v0+i32(3804), i32(33), i32(15557), i32(0))
+			m._rlk_node_error_set(v0+i32(3804), i32(33), i32(15608), i32(0))
 			mem = m.memory
 			goto l2
 		}
@@ -54811,7 +54811,7 @@ func (m *Module) _go_on(v0 int32) {
 				}
 			}
 		l5:
-			m._rlk_link_fail(v0, i32(7), i32(14725))
+			m._rlk_link_fail(v0, i32(7), i32(14776))
 			mem = m.memory
 			goto l0
 		}
@@ -54840,7 +54840,7 @@ func (m *Module) _go_on(v0 int32) {
 				mem = m.memory
 				v4 = t18
 				store32(mem, uint64(uint32(v1))+32, uint32(v3))
-				m._rlk_node_error_set(v2, v4, i32(28022), v1+i32(32))
+				m._rlk_node_error_set(v2, v4, i32(28073), v1+i32(32))
 				mem = m.memory
 				goto l6
 			}
@@ -54857,7 +54857,7 @@ func (m *Module) _go_on(v0 int32) {
 			v5 = t21
 			store32(mem, uint64(uint32(v1))+20, uint32(v3))
 			store32(mem, uint64(uint32(v1))+16, uint32(v5))
-			m._rlk_node_error_set(v2, v4, i32(18012), v1+i32(16))
+			m._rlk_node_error_set(v2, v4, i32(18063), v1+i32(16))
 			mem = m.memory
 		}
 	l6:
@@ -54890,9 +54890,9 @@ func (m *Module) _go_on(v0 int32) {
 				p28 = i32(0)
 			}
 			store32(mem, uint32(t29), uint32(p28))
-			_ = m._snprintf(v1+i32(48), i32(202), i32(17166), v1)
+			_ = m._snprintf(v1+i32(48), i32(202), i32(17217), v1)
 			mem = m.memory
-			store32(mem, uint64(uint32(v1))+40, uint32(i32(39776)))
+			store32(mem, uint64(uint32(v1))+40, uint32(i32(39827)))
 			store32(mem, uint64(uint32(v1))+44, uint32(v1+i32(48)))
 			m._rlk_link_ask(v0, i32(111), i32(2), v1+i32(40), i32(0))
 			mem = m.memory
@@ -54944,7 +54944,7 @@ func (m *Module) _on_tag_shard(v0, v1, v2 int32) {
 			case 0:
 				store32(mem, uint32(v3), uint32(i32(191)))
 				store32(mem, uint64(uint32(v3))+4, uint32(v0+i32(1404)))
-				_ = m._snprintf(v0+i32(4484), i32(192), i32(17036), v3)
+				_ = m._snprintf(v0+i32(4484), i32(192), i32(17087), v3)
 				goto l0
 			case 3:
 				m._rlk_server_error_shard(v0, v0+i32(4484), v1)
@@ -54973,7 +54973,7 @@ func (m *Module) _rlk_mismatch_args(v0, v1 int32) int32 {
 		t6 := v1
 		p5 := v3 + i32(344)
 		if t4 == i32(3) {
-			p5 = i32(50373)
+			p5 = i32(50424)
 		}
 		store32(m.memory, uint32(t6), uint32(p5))
 		t7 := int32(load32(m.memory, uint64(uint32(v3))+296))
@@ -54981,7 +54981,7 @@ func (m *Module) _rlk_mismatch_args(v0, v1 int32) int32 {
 	l1:
 		{
 			v4 = v3
-			t8 := m._strstr(v4, i32(41369))
+			t8 := m._strstr(v4, i32(41420))
 			v2 = t8
 			v3 = v2 + i32(1)
 			if v2 != 0 {
@@ -54989,16 +54989,16 @@ func (m *Module) _rlk_mismatch_args(v0, v1 int32) int32 {
 			}
 		}
 		store32(m.memory, uint64(uint32(v1))+4, uint32(v4))
-		v3 = i32(50373)
+		v3 = i32(50424)
 		{
 			t9 := int32(m.memory[uint32(v0+i32(3798))])
 			if t9 != 0 {
 				goto l2
 			}
 			t10 := m._rlk_server_info_is_cluster(v0)
-			p11 := i32(14088)
+			p11 := i32(14139)
 			if t10 != 0 {
-				p11 = i32(50373)
+				p11 = i32(50424)
 			}
 			v3 = p11
 		}
@@ -55020,7 +55020,7 @@ func (m *Module) _write_own_line(v0, v1 int32) int32 {
 l0:
 	{
 		v4 = v3
-		t2 := m._strstr(v4, i32(41369))
+		t2 := m._strstr(v4, i32(41420))
 		mem = m.memory
 		v5 = t2
 		v3 = v5 + i32(1)
@@ -55029,12 +55029,12 @@ l0:
 		}
 	}
 	v3 = v4 + i32(5)
-	t3 := m._strcspn(v3, i32(46025))
+	t3 := m._strcspn(v3, i32(46076))
 	mem = m.memory
 	v5 = t3
 	store32(mem, uint64(uint32(v2))+20, uint32(v3))
 	store32(mem, uint64(uint32(v2))+16, uint32(v5))
-	_ = m._snprintf(v2+i32(32), i32(72), i32(17036), v2+i32(16))
+	_ = m._snprintf(v2+i32(32), i32(72), i32(17087), v2+i32(16))
 	mem = m.memory
 	v5 = v0 + i32(344)
 	t5 := int32(load32(mem, uint64(uint32(v1))+4))
@@ -55072,7 +55072,7 @@ l3:
 	v3 = int32(uint32((int32(uint32(v3)>>4)+v3)&i32(252645135)*i32(16843009))>>24) + i32(1)
 l2:
 	store32(mem, uint32(v2), uint32(v3))
-	t10 := m._sprintf(v5, i32(50000), v2)
+	t10 := m._sprintf(v5, i32(50051), v2)
 	mem = m.memory
 	v7 = v0 + t10 + i32(344)
 	t11 := int32(load32(mem, uint64(uint32(v0))+40))
@@ -55826,13 +55826,13 @@ func (m *Module) _rlk_mismatch_on_reply(v0 int32, v1 int64, v2 int32) {
 									goto l40
 								}
 								t150 := v3
-								p149 := i32(50373)
+								p149 := i32(50424)
 								if v6 != 0 {
-									p149 = i32(50369)
+									p149 = i32(50420)
 								}
 								store32(mem, uint64(uint32(t150))+32, uint32(p149))
 								store32(mem, uint64(uint32(v3))+36, uint32(v3+i32(3280)))
-								_ = m._snprintf(v3+i32(528)+v6, i32(2048)-v6, i32(17255), v3+i32(32))
+								_ = m._snprintf(v3+i32(528)+v6, i32(2048)-v6, i32(17306), v3+i32(32))
 								mem = m.memory
 							}
 						l40:
@@ -55882,7 +55882,7 @@ func (m *Module) _rlk_mismatch_on_reply(v0 int32, v1 int64, v2 int32) {
 							v33 = v3 + i32(3280)
 						l55:
 							{
-								t163 := m._strcspn(v33, i32(50369))
+								t163 := m._strcspn(v33, i32(50420))
 								mem = m.memory
 								v44 = t163
 								if uint32(v25) <= uint32(v40) {
@@ -56118,12 +56118,12 @@ func (m *Module) _rlk_mismatch_on_reply(v0 int32, v1 int64, v2 int32) {
 			t202 := v8
 			t203 := v3 + i32(528)
 			v2 = v8 + i32(5196)
-			m._trace_lines(t202, i32(31244), t203, v2)
+			m._trace_lines(t202, i32(31295), t203, v2)
 			mem = m.memory
-			m._trace_lines(v8, i32(32311), v2, v3+i32(528))
+			m._trace_lines(v8, i32(32362), v2, v3+i32(528))
 			mem = m.memory
 			store32(mem, uint32(v3), uint32(v3+i32(528)))
-			_ = m._snprintf(v2, i32(2048), i32(18063), v3)
+			_ = m._snprintf(v2, i32(2048), i32(18114), v3)
 			mem = m.memory
 			{
 				t205 := int32(load32(mem, uint64(uint32(v8))+304))
@@ -56215,7 +56215,7 @@ l5:
 		if t2 == 0 {
 			goto l1
 		}
-		t3 := m._strcspn(v3, i32(50369))
+		t3 := m._strcspn(v3, i32(50420))
 		mem = m.memory
 		t4 := v0
 		v5 = v3 + t3
@@ -56328,7 +56328,7 @@ func (m *Module) _trace_lines(v0, v1, v2, v3 int32) {
 		}
 	l5:
 		{
-			t2 := m._strcspn(v2, i32(50369))
+			t2 := m._strcspn(v2, i32(50420))
 			mem = m.memory
 			v5 = t2
 			{
@@ -56341,7 +56341,7 @@ func (m *Module) _trace_lines(v0, v1, v2, v3 int32) {
 				l4:
 					{
 						{
-							t4 := m._strcspn(v6, i32(50369))
+							t4 := m._strcspn(v6, i32(50420))
 							mem = m.memory
 							v7 = t4
 							if v7 != v5 {
@@ -56374,7 +56374,7 @@ func (m *Module) _trace_lines(v0, v1, v2, v3 int32) {
 				store32(mem, uint64(uint32(v4))+8, uint32(v2))
 				store32(mem, uint64(uint32(v4))+4, uint32(v5))
 				store32(mem, uint32(v4), uint32(v1))
-				m._rlk_trace(v6, i32(17018), v4)
+				m._rlk_trace(v6, i32(17069), v4)
 				mem = m.memory
 			}
 		l3:
@@ -56512,7 +56512,7 @@ func (m *Module) _ask_all(v0 int32) {
 		if t2 == 0 {
 			goto l0
 		}
-		t3 := int32(load32(mem, uint64(uint32(i32(53392)))+40))
+		t3 := int32(load32(mem, uint64(uint32(i32(53456)))+40))
 		v3 = t3
 		v4 = i32(0)
 	l5:
@@ -56525,9 +56525,9 @@ func (m *Module) _ask_all(v0 int32) {
 			v5 = t5 + v4*i32(6576)
 			t6 := int32(load32(mem, uint32(v5)))
 			v6 = t6
-			store32(mem, uint64(uint32(v1))+8, uint32(i32(43943)))
+			store32(mem, uint64(uint32(v1))+8, uint32(i32(43994)))
 			store32(mem, uint64(uint32(v1))+4, uint32(v3))
-			store32(mem, uint32(v1), uint32(i32(40512)))
+			store32(mem, uint32(v1), uint32(i32(40563)))
 			t7 := int32(load32(mem, uint64(uint32(v6))+300))
 			store32(mem, uint64(uint32(v1))+12, uint32(t7))
 			{
@@ -56546,7 +56546,7 @@ func (m *Module) _ask_all(v0 int32) {
 				t13 := v1
 				p12 := v6 + i32(344)
 				if t11 == i32(3) {
-					p12 = i32(50373)
+					p12 = i32(50424)
 				}
 				store32(mem, uint64(uint32(t13))+16, uint32(p12))
 				t14 := int32(load32(mem, uint64(uint32(v6))+296))
@@ -56554,7 +56554,7 @@ func (m *Module) _ask_all(v0 int32) {
 			l2:
 				{
 					v8 = v2
-					t15 := m._strstr(v8, i32(41369))
+					t15 := m._strstr(v8, i32(41420))
 					mem = m.memory
 					v9 = t15
 					v2 = v9 + i32(1)
@@ -56563,7 +56563,7 @@ func (m *Module) _ask_all(v0 int32) {
 					}
 				}
 				store32(mem, uint64(uint32(v1))+20, uint32(v8))
-				v2 = i32(50373)
+				v2 = i32(50424)
 				{
 					t16 := int32(mem[uint32(v5+i32(3798))])
 					if t16 != 0 {
@@ -56571,9 +56571,9 @@ func (m *Module) _ask_all(v0 int32) {
 					}
 					t17 := m._rlk_server_info_is_cluster(v5)
 					mem = m.memory
-					p18 := i32(14088)
+					p18 := i32(14139)
 					if t17 != 0 {
-						p18 = i32(50373)
+						p18 = i32(50424)
 					}
 					v2 = p18
 				}
@@ -56826,7 +56826,7 @@ func (m *Module) _rlk_used_begin(v0, v1, v2 int32) int32 {
 	m.___stack_pointer = v3
 	mem := m.memory
 	store32(mem, uint64(uint32(v3))+16, uint32(v1))
-	t1 := m._sprintf(v0, i32(50000), v3+i32(16))
+	t1 := m._sprintf(v0, i32(50051), v3+i32(16))
 	mem = m.memory
 	v4 = v0 + t1
 	{
@@ -56884,17 +56884,17 @@ func (m *Module) _rlk_used_add(v0, v1, v2, v3 int32) int32 {
 	{
 		{
 			{
-				t1 := m._strncmp(v2, i32(46939), i32(4))
+				t1 := m._strncmp(v2, i32(46990), i32(4))
 				mem = m.memory
 				if t1 == 0 {
 					goto l0
 				}
-				t2 := m._strncmp(v2, i32(41449), i32(10))
+				t2 := m._strncmp(v2, i32(41500), i32(10))
 				mem = m.memory
 				if t2 == 0 {
 					goto l0
 				}
-				t3 := m._strncmp(v2, i32(41460), i32(6))
+				t3 := m._strncmp(v2, i32(41511), i32(6))
 				mem = m.memory
 				if t3 != 0 {
 					goto l1
@@ -56906,7 +56906,7 @@ func (m *Module) _rlk_used_add(v0, v1, v2, v3 int32) int32 {
 			v2 = t4
 			store32(mem, uint64(uint32(v4))+20, uint32(v3))
 			store32(mem, uint64(uint32(v4))+16, uint32(v2))
-			_ = m._snprintf(v4+i32(48), i32(1024), i32(17289), v4+i32(16))
+			_ = m._snprintf(v4+i32(48), i32(1024), i32(17340), v4+i32(16))
 			mem = m.memory
 			v2 = v4 + i32(48)
 			goto l2
@@ -56918,7 +56918,7 @@ func (m *Module) _rlk_used_add(v0, v1, v2, v3 int32) int32 {
 		}
 		store32(mem, uint64(uint32(v4))+36, uint32(v3))
 		store32(mem, uint64(uint32(v4))+32, uint32(v2))
-		_ = m._snprintf(v4+i32(48), i32(1024), i32(17298), v4+i32(32))
+		_ = m._snprintf(v4+i32(48), i32(1024), i32(17349), v4+i32(32))
 		mem = m.memory
 		v2 = v4 + i32(48)
 	}
@@ -56926,7 +56926,7 @@ l2:
 	v3 = v0 + i32(1)
 	{
 		{
-			t8 := m._rlk_percent_write(v4+i32(1072), v2, i32(1024), i32(49604))
+			t8 := m._rlk_percent_write(v4+i32(1072), v2, i32(1024), i32(49655))
 			mem = m.memory
 			v0 = t8 - (v4 + i32(1072))
 			if uint32(v0) > uint32(i32(72)) {
@@ -57282,19 +57282,19 @@ func (m *Module) _rlk_other_name(v0, v1 int32) {
 	mem := m.memory
 	t1 := int64(load64(mem, uint32(v1)))
 	store64(mem, uint64(uint32(v2))+40, uint64(t1))
-	m._read_part(v2+i32(40), i32(41370), v2+i32(192), i32(65))
+	m._read_part(v2+i32(40), i32(41421), v2+i32(192), i32(65))
 	mem = m.memory
 	t2 := int64(load64(mem, uint32(v1)))
 	store64(mem, uint64(uint32(v2))+32, uint64(t2))
-	m._read_part(v2+i32(32), i32(41414), v2+i32(176), i32(16))
+	m._read_part(v2+i32(32), i32(41465), v2+i32(176), i32(16))
 	mem = m.memory
 	t3 := int64(load64(mem, uint32(v1)))
 	store64(mem, uint64(uint32(v2))+24, uint64(t3))
-	m._read_part(v2+i32(24), i32(41386), v2+i32(128), i32(33))
+	m._read_part(v2+i32(24), i32(41437), v2+i32(128), i32(33))
 	mem = m.memory
 	t4 := int64(load64(mem, uint32(v1)))
 	store64(mem, uint64(uint32(v2))+16, uint64(t4))
-	m._read_part(v2+i32(16), i32(41381), v2+i32(48), i32(65))
+	m._read_part(v2+i32(16), i32(41432), v2+i32(48), i32(65))
 	mem = m.memory
 	{
 		{
@@ -57319,7 +57319,7 @@ l1:
 	store32(mem, uint64(uint32(v2))+8, uint32(v2+i32(176)))
 	store32(mem, uint64(uint32(v2))+4, uint32(v2+i32(48)))
 	store32(mem, uint32(v2), uint32(v2+i32(192)))
-	_ = m._snprintf(v0, i32(256), i32(47202), v2)
+	_ = m._snprintf(v0, i32(256), i32(47253), v2)
 l2:
 	m.___stack_pointer = v2 + i32(272)
 }
@@ -57696,7 +57696,7 @@ l13:
 		store32(mem, uint64(uint32(v4))+64, uint32(v1+i32(400)))
 		store32(mem, uint64(uint32(v4))+72, uint32(v4+i32(896)))
 		store32(mem, uint64(uint32(v4))+68, uint32(v4+i32(384)))
-		m._add_line(v2, v3, i32(16055), v4+i32(64))
+		m._add_line(v2, v3, i32(16106), v4+i32(64))
 		mem = m.memory
 		goto l19
 	}
@@ -57707,7 +57707,7 @@ l18:
 	store32(mem, uint64(uint32(v4))+88, uint32(v14))
 	store32(mem, uint64(uint32(v4))+84, uint32(v16))
 	store32(mem, uint64(uint32(v4))+80, uint32(v1+i32(400)))
-	m._add_line(v2, v3, i32(16170), v4+i32(80))
+	m._add_line(v2, v3, i32(16221), v4+i32(80))
 	mem = m.memory
 	goto l19
 l20:
@@ -57718,14 +57718,14 @@ l20:
 	store32(mem, uint64(uint32(v4))+104, uint32(v17))
 	store32(mem, uint64(uint32(v4))+100, uint32(v14))
 	store32(mem, uint64(uint32(v4))+96, uint32(v21))
-	m._add_line(v2, v3, i32(15935), v4+i32(96))
+	m._add_line(v2, v3, i32(15986), v4+i32(96))
 	mem = m.memory
 	goto l19
 l21:
 	store32(mem, uint64(uint32(v4))+120, uint32(v17))
 	store32(mem, uint64(uint32(v4))+116, uint32(v16))
 	store32(mem, uint64(uint32(v4))+112, uint32(v21))
-	m._add_line(v2, v3, i32(16293), v4+i32(112))
+	m._add_line(v2, v3, i32(16344), v4+i32(112))
 	mem = m.memory
 l19:
 	v14 = i32(2)
@@ -57806,7 +57806,7 @@ l8:
 		store32(mem, uint64(uint32(v4))+48, uint32(v1+i32(400)))
 		store32(mem, uint64(uint32(v4))+56, uint32(v4+i32(896)))
 		store32(mem, uint64(uint32(v4))+52, uint32(v4+i32(384)))
-		m._add_line(v2, v3, i32(13727), v4+i32(48))
+		m._add_line(v2, v3, i32(13778), v4+i32(48))
 		mem = m.memory
 		v14 = i32(2)
 	}
@@ -57830,12 +57830,12 @@ l23:
 		}
 		store32(mem, uint64(uint32(t58))+32, uint32(p61))
 		t63 := v4
-		p62 := i32(18064)
+		p62 := i32(18115)
 		if v20 != 0 {
-			p62 = i32(15474)
+			p62 = i32(15525)
 		}
 		store32(mem, uint64(uint32(t63))+36, uint32(p62))
-		_ = m._snprintf(v4+i32(384), i32(24), i32(17413), v4+i32(32))
+		_ = m._snprintf(v4+i32(384), i32(24), i32(17464), v4+i32(32))
 		mem = m.memory
 		t65 := int32(load32(mem, uint32(v0)))
 		t66 := v4
@@ -57844,9 +57844,9 @@ l23:
 		t68 := v21
 		v20 = t67
 		v19 = t68 - v20*i32(1000)
-		p69 := i32(18064)
+		p69 := i32(18115)
 		if v19 != 0 {
-			p69 = i32(15474)
+			p69 = i32(15525)
 		}
 		store32(mem, uint64(uint32(t66))+20, uint32(p69))
 		t71 := v4
@@ -57855,12 +57855,12 @@ l23:
 			p70 = v21
 		}
 		store32(mem, uint64(uint32(t71))+16, uint32(p70))
-		_ = m._snprintf(v4+i32(896), i32(24), i32(17413), v4+i32(16))
+		_ = m._snprintf(v4+i32(896), i32(24), i32(17464), v4+i32(16))
 		mem = m.memory
 		store32(mem, uint32(v4), uint32(v1+i32(400)))
 		store32(mem, uint64(uint32(v4))+8, uint32(v4+i32(896)))
 		store32(mem, uint64(uint32(v4))+4, uint32(v4+i32(384)))
-		m._add_line(v2, v3, i32(39848), v4)
+		m._add_line(v2, v3, i32(39899), v4)
 		v14 = i32(2)
 	}
 l30:
@@ -58050,28 +58050,28 @@ func (m *Module) _name_unpaired(v0, v1, v2, v3 int32) {
 				if v5 != 0 {
 					goto l5
 				}
-				v1 = i32(50373)
+				v1 = i32(50424)
 				goto l6
 			}
 		l5:
 			mem[uint32(v5)] = byte(i32(0))
-			v1 = i32(50039)
+			v1 = i32(50090)
 		l6:
 			store32(mem, uint64(uint32(v4))+8, uint32(v1))
 			t11 := v4
-			p10 := i32(50373)
+			p10 := i32(50424)
 			if v8 != 0 {
-				p10 = i32(50044)
+				p10 = i32(50095)
 			}
 			store32(mem, uint32(t11), uint32(p10))
 			t13 := v4
-			p12 := i32(50373)
+			p12 := i32(50424)
 			if v5 != 0 {
 				p12 = v5 + i32(1)
 			}
 			store32(mem, uint64(uint32(t13))+12, uint32(p12))
 			store32(mem, uint64(uint32(v4))+4, uint32(v4+i32(16)))
-			t14 := m._snprintf(v3+v8, i32(512)-v8, i32(17184), v4)
+			t14 := m._snprintf(v3+v8, i32(512)-v8, i32(17235), v4)
 			mem = m.memory
 			v8 = t14 + v8
 			t15 := int32(load32(mem, uint64(uint32(v0))+12))
@@ -58342,7 +58342,7 @@ func (m *Module) _rlk_objection(v0, v1, v2, v3, v4 int32) int32 {
 			if v17|v18 != 0 {
 				goto l17
 			}
-			p25 := i32(13961)
+			p25 := i32(14012)
 			if (v20|v15&i32(1))&i32(255) != 0 {
 				p25 = i32(11033)
 			}
@@ -58351,7 +58351,7 @@ func (m *Module) _rlk_objection(v0, v1, v2, v3, v4 int32) int32 {
 	l17:
 		store32(mem, uint64(uint32(v5))+20, uint32(v6))
 		store32(mem, uint64(uint32(v5))+16, uint32(v2))
-		m._add_line(v3, v4, i32(32487), v5+i32(16))
+		m._add_line(v3, v4, i32(32538), v5+i32(16))
 		mem = m.memory
 		goto l18
 	l13:
@@ -58392,14 +58392,14 @@ func (m *Module) _rlk_objection(v0, v1, v2, v3, v4 int32) int32 {
 		l22:
 			p28 := i32(10985)
 			if v19&i32(1) != 0 {
-				p28 = i32(13951)
+				p28 = i32(14002)
 			}
 			v6 = p28
 		}
 	l20:
 		store32(mem, uint64(uint32(v5))+4, uint32(v6))
 		store32(mem, uint32(v5), uint32(v11))
-		m._add_line(v3, v4, i32(35175), v5)
+		m._add_line(v3, v4, i32(35226), v5)
 	l18:
 		v6 = i32(1)
 	}
@@ -58448,10 +58448,10 @@ func (m *Module) _rlk_node_error_classify(v0 int32) int32 {
 	v1 = i32(-304)
 l1:
 	{
-		t0 := int32(load32(m.memory, uint32(v1+i32(53392))))
+		t0 := int32(load32(m.memory, uint32(v1+i32(53456))))
 		t1 := m._strstr(v0, t0)
 		if t1 != 0 {
-			t2 := int32(load32(m.memory, uint32(v1+i32(53396))))
+			t2 := int32(load32(m.memory, uint32(v1+i32(53460))))
 			return t2
 		}
 		v1 = v1 + i32(8)
@@ -58677,7 +58677,7 @@ func (m *Module) _rlk_restart_guard_finish(v0 int32, v1, v2 int64) {
 	store64(mem, uint64(uint32(v3))+8, uint64(v1))
 	store32(mem, uint32(v3), uint32(v4))
 	v4 = v0 + i32(5208)
-	_ = m._snprintf(v4, i32(160), i32(17304), v3)
+	_ = m._snprintf(v4, i32(160), i32(17355), v3)
 	mem = m.memory
 	store32(mem, uint32(v0+i32(5200)), uint32(v4))
 	store64(mem, uint64(uint32(v0))+5184, uint64(v2))
@@ -58782,7 +58782,7 @@ func (m *Module) _on_time(v0, v1, v2 int32) {
 		if v0 == i32(6) {
 			goto l3
 		}
-		m._rlk_link_unexpected(v4, i32(40947))
+		m._rlk_link_unexpected(v4, i32(40998))
 		mem = m.memory
 		goto l0
 	l3:
@@ -58831,7 +58831,7 @@ func (m *Module) _on_found(v0, v1, v2 int32) {
 					t7 := int32(load32(mem, uint64(uint32(v1))+28))
 					store32(mem, uint64(uint32(v3))+32, uint32(t7))
 					v4 = v0 + i32(4128)
-					_ = m._snprintf(v4, i32(160), i32(18063), v3+i32(32))
+					_ = m._snprintf(v4, i32(160), i32(18114), v3+i32(32))
 					mem = m.memory
 					t9 := m._strlen(v4)
 					mem = m.memory
@@ -58839,7 +58839,7 @@ func (m *Module) _on_found(v0, v1, v2 int32) {
 					if t9 == t10 {
 						goto l4
 					}
-					m._rlk_link_fail(v0, i32(1), i32(31745))
+					m._rlk_link_fail(v0, i32(1), i32(31796))
 					mem = m.memory
 					goto l0
 				}
@@ -58862,22 +58862,22 @@ func (m *Module) _on_found(v0, v1, v2 int32) {
 								store32(mem, uint32(v3+i32(16)), uint32(t19))
 								store64(mem, uint64(uint32(v3))+8, uint64(v6))
 								store32(mem, uint32(v3), uint32(v0+i32(5075)))
-								_ = m._snprintf(v3+i32(96), i32(160), i32(37665), v3)
+								_ = m._snprintf(v3+i32(96), i32(160), i32(37716), v3)
 								mem = m.memory
 								{
 									t21 := int32(mem[uint64(uint32(v0))+4120])
 									if t21 == 0 {
-										store32(mem, uint64(uint32(v3))+72, uint32(i32(38420)))
+										store32(mem, uint64(uint32(v3))+72, uint32(i32(38471)))
 										store32(mem, uint64(uint32(v3))+64, uint32(v1))
-										store32(mem, uint64(uint32(v3))+60, uint32(i32(38912)))
+										store32(mem, uint64(uint32(v3))+60, uint32(i32(38963)))
 										store32(mem, uint64(uint32(v3))+68, uint32(v3+i32(96)))
 										m._rlk_link_ask(v0, i32(114), i32(4), v3+i32(60), i32(0))
 										mem = m.memory
 										goto l0
 									}
-									store32(mem, uint64(uint32(v3))+88, uint32(i32(39392)))
+									store32(mem, uint64(uint32(v3))+88, uint32(i32(39443)))
 									store32(mem, uint64(uint32(v3))+80, uint32(v1))
-									store32(mem, uint64(uint32(v3))+76, uint32(i32(38912)))
+									store32(mem, uint64(uint32(v3))+76, uint32(i32(38963)))
 									store32(mem, uint64(uint32(v3))+92, uint32(v0+i32(4128)))
 									store32(mem, uint64(uint32(v3))+84, uint32(v3+i32(96)))
 									m._rlk_link_ask(v0, i32(114), i32(5), v3+i32(76), i32(0))
@@ -58914,14 +58914,14 @@ func (m *Module) _on_found(v0, v1, v2 int32) {
 					goto l0
 				}
 			default:
-				m._rlk_link_unexpected(v0, i32(38912))
+				m._rlk_link_unexpected(v0, i32(38963))
 				mem = m.memory
 				goto l0
 			case 5:
 				{
 					t22 := int32(load32(mem, uint64(uint32(v1))+28))
 					v4 = t22
-					t23 := m._strstr(v4, i32(18081))
+					t23 := m._strstr(v4, i32(18132))
 					if t23 != 0 {
 						goto l9
 					}
@@ -59139,23 +59139,23 @@ func (m *Module) _on_written(v0, v1, v2 int32) {
 				store64(mem, uint32(v0+i32(4008)), uint64(i64(0)))
 				t7 := int32(load32(mem, uint32(v0)))
 				v1 = t7
-				store32(mem, uint64(uint32(v3))+28, uint32(i32(40947)))
+				store32(mem, uint64(uint32(v3))+28, uint32(i32(40998)))
 				t8 := int32(load32(mem, uint64(uint32(v1))+300))
 				v1 = t8
 				m._rlk_link_ask(v0, i32(115), i32(1), v3+i32(28), i32(0))
 				mem = m.memory
-				store32(mem, uint64(uint32(v3))+20, uint32(i32(38923)))
-				store32(mem, uint64(uint32(v3))+16, uint32(i32(41343)))
-				store32(mem, uint64(uint32(v3))+12, uint32(i32(39392)))
-				store32(mem, uint64(uint32(v3))+8, uint32(i32(41343)))
+				store32(mem, uint64(uint32(v3))+20, uint32(i32(38974)))
+				store32(mem, uint64(uint32(v3))+16, uint32(i32(41394)))
+				store32(mem, uint64(uint32(v3))+12, uint32(i32(39443)))
+				store32(mem, uint64(uint32(v3))+8, uint32(i32(41394)))
 				store32(mem, uint64(uint32(v3))+4, uint32(v1))
-				store32(mem, uint32(v3), uint32(i32(38912)))
+				store32(mem, uint32(v3), uint32(i32(38963)))
 				m._rlk_link_ask(v0, i32(116), i32(6), v3, i32(0))
 				goto l0
 			}
 		}
 	l4:
-		m._rlk_link_unexpected(v0, i32(34943))
+		m._rlk_link_unexpected(v0, i32(34994))
 	}
 l0:
 	m.___stack_pointer = v3 + i32(32)
@@ -59183,7 +59183,7 @@ func (m *Module) _rlk_restart_guard_read_history(v0, v1 int32) {
 	t1 := int32(load32(mem, uint32(v1)))
 	v3 = t1
 	store32(mem, uint32(v2), uint32(v2+i32(56)))
-	v4 = i32(50373)
+	v4 = i32(50424)
 	{
 		if v3 != i32(1) {
 			goto l0
@@ -59193,7 +59193,7 @@ func (m *Module) _rlk_restart_guard_read_history(v0, v1 int32) {
 		t3 := m._strlen(v4)
 		mem = m.memory
 		t4 := int32(load32(mem, uint64(uint32(v1))+24))
-		p5 := i32(50373)
+		p5 := i32(50424)
 		if t3 == t4 {
 			p5 = v4
 		}
@@ -59205,7 +59205,7 @@ l0:
 l4:
 	{
 		{
-			t6 := m._strspn(v4, i32(41608))
+			t6 := m._strspn(v4, i32(41659))
 			mem = m.memory
 			v5 = t6
 			if uint32(v5+i32(-17)) < uint32(i32(-16)) {
@@ -59304,7 +59304,7 @@ l1:
 		}
 		t15 := int32(load32(mem, uint64(uint32(v5))+28))
 		store32(mem, uint64(uint32(v2))+32, uint32(t15))
-		_ = m._snprintf(v0+i32(5368), i32(64), i32(18063), v2+i32(32))
+		_ = m._snprintf(v0+i32(5368), i32(64), i32(18114), v2+i32(32))
 		mem = m.memory
 		t17 := int32(load32(mem, uint64(uint32(v1))+36))
 		v4 = t17
@@ -59357,17 +59357,17 @@ l3:
 			store32(mem, uint32(v2+i32(16)), uint32(v0+i32(5008)))
 			store32(mem, uint32(v2), uint32(v0+i32(5075)))
 			store64(mem, uint64(uint32(v2))+8, uint64(v3))
-			_ = m._snprintf(v2+i32(96), i32(160), i32(17304), v2)
+			_ = m._snprintf(v2+i32(96), i32(160), i32(17355), v2)
 			mem = m.memory
-			store32(mem, uint64(uint32(v2))+88, uint32(i32(45870)))
-			store32(mem, uint64(uint32(v2))+84, uint32(i32(43943)))
-			store32(mem, uint64(uint32(v2))+80, uint32(i32(41343)))
+			store32(mem, uint64(uint32(v2))+88, uint32(i32(45921)))
+			store32(mem, uint64(uint32(v2))+84, uint32(i32(43994)))
+			store32(mem, uint64(uint32(v2))+80, uint32(i32(41394)))
 			store32(mem, uint64(uint32(v2))+76, uint32(v1))
 			store32(mem, uint64(uint32(v2))+72, uint32(v1))
-			store32(mem, uint64(uint32(v2))+68, uint32(i32(42136)))
-			t33 := int32(load32(mem, uint64(uint32(i32(53392)))+8))
+			store32(mem, uint64(uint32(v2))+68, uint32(i32(42187)))
+			t33 := int32(load32(mem, uint64(uint32(i32(53456)))+8))
 			store32(mem, uint64(uint32(v2))+64, uint32(t33))
-			store32(mem, uint64(uint32(v2))+60, uint32(i32(40512)))
+			store32(mem, uint64(uint32(v2))+60, uint32(i32(40563)))
 			store32(mem, uint64(uint32(v2))+92, uint32(v2+i32(96)))
 			m._rlk_link_ask(v0, i32(117), i32(9), v2+i32(60), i32(0))
 			goto l2
@@ -59409,11 +59409,11 @@ func (m *Module) _on_checked(v0, v1, v2 int32) {
 			}
 			{
 				t5 := int32(load32(m.memory, uint64(uint32(v1))+28))
-				t6 := m._rlk_wire_is_error(t5, i32(41117))
+				t6 := m._rlk_wire_is_error(t5, i32(41168))
 				if t6 == 0 {
 					goto l5
 				}
-				m._rlk_node_error_set(v0+i32(3804), i32(38), i32(27965), i32(0))
+				m._rlk_node_error_set(v0+i32(3804), i32(38), i32(28016), i32(0))
 				goto l1
 			}
 		l5:
@@ -59421,7 +59421,7 @@ func (m *Module) _on_checked(v0, v1, v2 int32) {
 			if t7 != i32(6) {
 				goto l1
 			}
-			m._rlk_server_error_about(v0, v0+i32(3804), i32(13983), i32(38), v1, i32(1))
+			m._rlk_server_error_about(v0, v0+i32(3804), i32(14034), i32(38), v1, i32(1))
 		}
 	}
 l1:
@@ -59440,26 +59440,26 @@ func (m *Module) _rlk_restart_guard_run_script(v0, v1, v2, v3, v4 int32) {
 	store64(mem, uint64(uint32(v5))+176, uint64(i64(0)))
 	memory_zero(mem, uint32(v5+i32(80)), uint32(i32(88)))
 	store32(mem, uint64(uint32(v5))+36, uint32(v2))
-	store32(mem, uint64(uint32(v5))+32, uint32(i32(40512)))
+	store32(mem, uint64(uint32(v5))+32, uint32(i32(40563)))
 	store32(mem, uint64(uint32(v5))+48, uint32(v0+i32(5075)))
 	t1 := int32(load32(mem, uint32(v0)))
 	t2 := int32(load32(mem, uint64(uint32(t1))+300))
 	store32(mem, uint64(uint32(v5))+44, uint32(t2))
-	store32(mem, uint64(uint32(v5))+40, uint32(i32(43943)))
+	store32(mem, uint64(uint32(v5))+40, uint32(i32(43994)))
 	t3 := m._rlk_server_info_durable(v0)
 	mem = m.memory
 	t5 := v5
-	p4 := i32(45870)
+	p4 := i32(45921)
 	if t3 != 0 {
-		p4 = i32(43943)
+		p4 = i32(43994)
 	}
 	store32(mem, uint64(uint32(t5))+52, uint32(p4))
 	t6 := m._rlk_server_info_loaded_all(v0)
 	mem = m.memory
 	t8 := v5
-	p7 := i32(45870)
+	p7 := i32(45921)
 	if t6 != 0 {
-		p7 = i32(43943)
+		p7 = i32(43994)
 	}
 	store32(mem, uint64(uint32(t8))+56, uint32(p7))
 	store32(mem, uint64(uint32(v5))+64, uint32(v5+i32(80)))
@@ -59530,7 +59530,7 @@ l4:
 			goto l5
 		}
 		store32(mem, uint32(v5), uint32(v0+i32(5008)))
-		_ = m._snprintf(v5+i32(176), i32(16), i32(16982), v5)
+		_ = m._snprintf(v5+i32(176), i32(16), i32(17033), v5)
 	}
 l5:
 	m._rlk_link_ask(v0, v1, v4+i32(9), v5+i32(32), i32(0))
@@ -59541,7 +59541,7 @@ func (m *Module) _rlk_restart_guard_by_script(v0 int32) {
 	t0 := m.___stack_pointer
 	v1 = t0 - i32(16)
 	m.___stack_pointer = v1
-	t1 := int32(load32(m.memory, uint64(uint32(i32(53392)))+32))
+	t1 := int32(load32(m.memory, uint64(uint32(i32(53456)))+32))
 	t2 := m._rlk_mismatch_args(v0, v1+i32(4))
 	m._rlk_restart_guard_run_script(v0, i32(118), t1, v1+i32(4), t2)
 	m.___stack_pointer = v1 + i32(16)
@@ -59594,7 +59594,7 @@ func (m *Module) _on_enrolled(v0, v1, v2 int32) {
 				if t10 == 0 {
 					goto l3
 				}
-				m._rlk_server_error_about(v0, v0+i32(3804), i32(13972), i32(0), v1, i32(4))
+				m._rlk_server_error_about(v0, v0+i32(3804), i32(14023), i32(0), v1, i32(4))
 				mem = m.memory
 				t11 := int32(mem[uint32(v4+i32(59))])
 				if t11 != 0 {
@@ -59606,23 +59606,23 @@ func (m *Module) _on_enrolled(v0, v1, v2 int32) {
 				store32(mem, uint32(v1), uint32(t12+i32(1)))
 				t13 := int32(load32(mem, uint32(v0)))
 				v1 = t13
-				store32(mem, uint64(uint32(v3))+28, uint32(i32(40947)))
+				store32(mem, uint64(uint32(v3))+28, uint32(i32(40998)))
 				t14 := int32(load32(mem, uint64(uint32(v1))+300))
 				v1 = t14
 				m._rlk_link_ask(v0, i32(115), i32(1), v3+i32(28), i32(0))
 				mem = m.memory
-				store32(mem, uint64(uint32(v3))+24, uint32(i32(38923)))
-				store32(mem, uint64(uint32(v3))+20, uint32(i32(41343)))
-				store32(mem, uint64(uint32(v3))+16, uint32(i32(39392)))
-				store32(mem, uint64(uint32(v3))+12, uint32(i32(41343)))
+				store32(mem, uint64(uint32(v3))+24, uint32(i32(38974)))
+				store32(mem, uint64(uint32(v3))+20, uint32(i32(41394)))
+				store32(mem, uint64(uint32(v3))+16, uint32(i32(39443)))
+				store32(mem, uint64(uint32(v3))+12, uint32(i32(41394)))
 				store32(mem, uint64(uint32(v3))+8, uint32(v1))
-				store32(mem, uint64(uint32(v3))+4, uint32(i32(38912)))
+				store32(mem, uint64(uint32(v3))+4, uint32(i32(38963)))
 				m._rlk_link_ask(v0, i32(116), i32(6), v3+i32(4), i32(0))
 				mem = m.memory
 				goto l0
 			}
 		l3:
-			v5 = i32(35143)
+			v5 = i32(35194)
 			{
 				t15 := int32(mem[uint32(v4+i32(59))])
 				if t15 != 0 {
@@ -59636,7 +59636,7 @@ func (m *Module) _on_enrolled(v0, v1, v2 int32) {
 				if t17 != 0 {
 					goto l4
 				}
-				v5 = i32(35888)
+				v5 = i32(35939)
 			}
 		l5:
 			m._rlk_server_error_about(v0, v0+i32(3804), v5, i32(0), v1, i32(4))
@@ -59655,7 +59655,7 @@ func (m *Module) _rlk_quote(v0, v1, v2, v3, v4 int32) {
 	v5 = i32(0)
 	mem := m.memory
 	{
-		p0 := i32(53520)
+		p0 := i32(53584)
 		if v3 != 0 {
 			p0 = v2
 		}
@@ -59666,7 +59666,7 @@ func (m *Module) _rlk_quote(v0, v1, v2, v3, v4 int32) {
 			p1 = v3
 		}
 		v2 = p1
-		t3 := m._memmem(t2, v2, i32(53584), i32(26))
+		t3 := m._memmem(t2, v2, i32(53648), i32(26))
 		mem = m.memory
 		v7 = t3
 		p4 := v2
@@ -59677,7 +59677,7 @@ func (m *Module) _rlk_quote(v0, v1, v2, v3, v4 int32) {
 		if v8 == 0 {
 			goto l0
 		}
-		p5 := i32(53552)
+		p5 := i32(53616)
 		if v3 != 0 {
 			p5 = v4
 		}
@@ -59858,7 +59858,7 @@ func (m *Module) _rlk_rights_missing(v0, v1, v2 int32) {
 	{
 		{
 			{
-				t1 := m._strstr(v1, i32(13902))
+				t1 := m._strstr(v1, i32(13953))
 				mem = m.memory
 				if t1 == 0 {
 					goto l0
@@ -59867,7 +59867,7 @@ func (m *Module) _rlk_rights_missing(v0, v1, v2 int32) {
 				goto l1
 			}
 		l0:
-			t2 := m._strncmp(v1, i32(39750), i32(6))
+			t2 := m._strncmp(v1, i32(39801), i32(6))
 			mem = m.memory
 			v4 = t2
 			t3 := m._strstr(v1, i32(11207))
@@ -59883,7 +59883,7 @@ func (m *Module) _rlk_rights_missing(v0, v1, v2 int32) {
 		}
 	l1:
 		{
-			t4 := m._strstr(v1, i32(53611))
+			t4 := m._strstr(v1, i32(53675))
 			mem = m.memory
 			v4 = t4
 			if v4 == 0 {
@@ -59907,8 +59907,8 @@ func (m *Module) _rlk_rights_missing(v0, v1, v2 int32) {
 			if v6 > i32(32) {
 				goto l3
 			}
-			store32(mem, uint32(v3), uint32(i32(50373)))
-			t7 := m._snprintf(v0, i32(128), i32(47036), v3)
+			store32(mem, uint32(v3), uint32(i32(50424)))
+			t7 := m._snprintf(v0, i32(128), i32(47087), v3)
 			mem = m.memory
 			v7 = t7
 			if v6 == 0 {
@@ -59950,14 +59950,14 @@ func (m *Module) _rlk_rights_missing(v0, v1, v2 int32) {
 		}
 	l3:
 		{
-			t10 := m._strstr(v1, i32(30569))
+			t10 := m._strstr(v1, i32(30620))
 			mem = m.memory
 			if t10 == 0 {
 				goto l8
 			}
-			t11 := int64(load64(mem, uint64(uint32(i32(0)))+47057))
+			t11 := int64(load64(mem, uint64(uint32(i32(0)))+47108))
 			store64(mem, uint32(v0+i32(8)), uint64(t11))
-			t12 := int64(load64(mem, uint64(uint32(i32(0)))+47049))
+			t12 := int64(load64(mem, uint64(uint32(i32(0)))+47100))
 			store64(mem, uint32(v0), uint64(t12))
 			goto l2
 		}
@@ -59975,7 +59975,7 @@ func (m *Module) _rlk_rights_missing(v0, v1, v2 int32) {
 		if v2 == i32(16) {
 			goto l2
 		}
-		t14 := int32(load32(mem, uint32(i32(53392)+v2<<3)))
+		t14 := int32(load32(mem, uint32(i32(53456)+v2<<3)))
 		m._name_line(v0, v1, t14)
 	}
 l2:
@@ -59988,7 +59988,7 @@ func (m *Module) _name_line(v0, v1, v2 int32) {
 	m.___stack_pointer = v3
 	mem := m.memory
 	{
-		t1 := m._strstr(v1, i32(53621))
+		t1 := m._strstr(v1, i32(53685))
 		mem = m.memory
 		v1 = t1
 		if v1 == 0 {
@@ -60039,13 +60039,13 @@ func (m *Module) _name_line(v0, v1, v2 int32) {
 		if v1 == 0 {
 			goto l0
 		}
-		t7 := m._strcspn(v2, i32(50369))
+		t7 := m._strcspn(v2, i32(50420))
 		mem = m.memory
 		v1 = t7
 		if v1 == 0 {
 			goto l0
 		}
-		t8 := m._strstr(v2+i32(1), i32(53634))
+		t8 := m._strstr(v2+i32(1), i32(53698))
 		mem = m.memory
 		v5 = t8
 		if v5 == 0 {
@@ -60076,8 +60076,8 @@ func (m *Module) _name_line(v0, v1, v2 int32) {
 			if uint32(v7+i32(-81)) < uint32(i32(-129)) {
 				goto l0
 			}
-			store32(mem, uint64(uint32(v3))+16, uint32(i32(50373)))
-			t11 := m._snprintf(v3+i32(32), i32(128), i32(47036), v3+i32(16))
+			store32(mem, uint64(uint32(v3))+16, uint32(i32(50424)))
+			t11 := m._snprintf(v3+i32(32), i32(128), i32(47087), v3+i32(16))
 			mem = m.memory
 			v10 = t11
 			if v9 == 0 {
@@ -60159,12 +60159,12 @@ func (m *Module) _name_line(v0, v1, v2 int32) {
 				}
 			l8:
 				t21 := v3
-				p20 := i32(50373)
+				p20 := i32(50424)
 				if v7 != 0 {
-					p20 = i32(50012)
+					p20 = i32(50063)
 				}
 				store32(mem, uint32(t21), uint32(p20))
-				t22 := m._snprintf(v0+v7, i32(128)-v7, i32(47036), v3)
+				t22 := m._snprintf(v0+v7, i32(128)-v7, i32(47087), v3)
 				mem = m.memory
 				v7 = t22 + v7
 				if v9 == 0 {
@@ -60204,7 +60204,7 @@ func (m *Module) _name_line(v0, v1, v2 int32) {
 				mem[uint32(v0+v7)] = byte(i32(0))
 			}
 		l7:
-			t25 := m._strstr(v8, i32(53634))
+			t25 := m._strstr(v8, i32(53698))
 			mem = m.memory
 			v5 = t25
 			if v5 == 0 {
@@ -60280,12 +60280,12 @@ func (m *Module) _rlk_rights_note(v0, v1 int32) {
 		}
 		store32(mem, uint64(uint32(v2))+4, uint32(v1))
 		t10 := v2
-		p9 := i32(50373)
+		p9 := i32(50424)
 		if v3 != 0 {
-			p9 = i32(50170)
+			p9 = i32(50221)
 		}
 		store32(mem, uint32(t10), uint32(p9))
-		_ = m._snprintf(v0+v3, i32(128)-v3, i32(17255), v2)
+		_ = m._snprintf(v0+v3, i32(128)-v3, i32(17306), v2)
 	}
 l0:
 	m.___stack_pointer = v2 + i32(16)
@@ -60294,23 +60294,23 @@ func (m *Module) _rlk_rights_forbid(v0 int32) int32 {
 	var v1 int32
 	v1 = i32(1)
 	{
-		t0 := m._strncmp(v0, i32(39750), i32(6))
+		t0 := m._strncmp(v0, i32(39801), i32(6))
 		if t0 == 0 {
 			goto l0
 		}
-		t1 := m._strstr(v0, i32(32267))
+		t1 := m._strstr(v0, i32(32318))
 		if t1 != 0 {
 			goto l0
 		}
-		t2 := m._strstr(v0, i32(35909))
+		t2 := m._strstr(v0, i32(35960))
 		if t2 != 0 {
 			goto l0
 		}
-		t3 := m._strstr(v0, i32(14807))
+		t3 := m._strstr(v0, i32(14858))
 		if t3 != 0 {
 			goto l0
 		}
-		t4 := m._strstr(v0, i32(35936))
+		t4 := m._strstr(v0, i32(35987))
 		var p5 int32
 		if t4 != i32(0) {
 			p5 = 1
@@ -60324,20 +60324,20 @@ func (m *Module) _rlk_rights_forbid_scripts(v0 int32) int32 {
 	var v1 int32
 	v1 = i32(1)
 	{
-		t0 := m._strncmp(v0, i32(35932), i32(19))
+		t0 := m._strncmp(v0, i32(35983), i32(19))
 		if t0 == 0 {
 			goto l0
 		}
-		t1 := m._strncmp(v0, i32(34160), i32(35))
+		t1 := m._strncmp(v0, i32(34211), i32(35))
 		if t1 == 0 {
 			goto l0
 		}
 		v1 = i32(0)
-		t2 := m._strncmp(v0, i32(39750), i32(6))
+		t2 := m._strncmp(v0, i32(39801), i32(6))
 		if t2 != 0 {
 			goto l0
 		}
-		t3 := m._strstr(v0, i32(49439))
+		t3 := m._strstr(v0, i32(49490))
 		var p4 int32
 		if t3 != i32(0) {
 			p4 = 1
@@ -60360,7 +60360,7 @@ func (m *Module) _rlk_key_format_has_hash_tag(v0 int32) int32 {
 			v0 = i32(0)
 		l3:
 			{
-				t3 := m._strncmp(v1, i32(18063), i32(2))
+				t3 := m._strncmp(v1, i32(18114), i32(2))
 				mem = m.memory
 				if t3 == 0 {
 					goto l1
@@ -60465,7 +60465,7 @@ func (m *Module) _read_moved(v0, v1, v2 int32) {
 	m.___stack_pointer = v3
 	m.memory[uint32(v1)] = byte(i32(0))
 	{
-		t1 := m._strncmp(v2, i32(50081), i32(6))
+		t1 := m._strncmp(v2, i32(50132), i32(6))
 		if t1 != 0 {
 			goto l0
 		}
@@ -60474,7 +60474,7 @@ func (m *Module) _read_moved(v0, v1, v2 int32) {
 			goto l0
 		}
 		v2 = v2 + i32(6)
-		t3 := m._strspn(v2, i32(41608))
+		t3 := m._strspn(v2, i32(41659))
 		v2 = v2 + t3
 		t4 := m._strrchr(v2, i32(58))
 		v4 = t4
@@ -60486,7 +60486,7 @@ func (m *Module) _read_moved(v0, v1, v2 int32) {
 			goto l0
 		}
 		v2 = v2 + i32(1)
-		t6 := m._strspn(v2, i32(41467))
+		t6 := m._strspn(v2, i32(41518))
 		t7 := int32(m.memory[uint32(v2+t6)])
 		if t7 != 0 {
 			goto l0
@@ -60495,7 +60495,7 @@ func (m *Module) _read_moved(v0, v1, v2 int32) {
 		if t8 == 0 {
 			goto l0
 		}
-		t9 := m._strspn(v4+i32(1), i32(41608))
+		t9 := m._strspn(v4+i32(1), i32(41659))
 		t10 := int32(m.memory[uint32(t9+v4+i32(1))])
 		if t10 != 0 {
 			goto l0
@@ -60527,18 +60527,18 @@ func (m *Module) _read_moved(v0, v1, v2 int32) {
 			store32(m.memory, uint64(uint32(v3))+8, uint32(v2))
 			store32(m.memory, uint64(uint32(v3))+4, uint32(v5))
 			t16 := v3
-			p15 := i32(50373)
+			p15 := i32(50424)
 			if v0 != 0 {
-				p15 = i32(38309)
+				p15 = i32(38360)
 			}
 			store32(m.memory, uint64(uint32(t16))+12, uint32(p15))
 			t18 := v3
-			p17 := i32(50373)
+			p17 := i32(50424)
 			if v0 != 0 {
-				p17 = i32(38322)
+				p17 = i32(38373)
 			}
 			store32(m.memory, uint32(t18), uint32(p17))
-			t19 := m._snprintf(v1, i32(192), i32(17173), v3)
+			t19 := m._snprintf(v1, i32(192), i32(17224), v3)
 			if t19 < i32(192) {
 				goto l0
 			}
@@ -60607,7 +60607,7 @@ func (m *Module) fn659(v0, v1, v2, v3, v4 int32) {
 	t2 := int32(load32(mem, uint64(uint32(v2))+28))
 	t3 := v5 + i32(48)
 	v8 = t2
-	p4 := i32(50373)
+	p4 := i32(50424)
 	if v8 != 0 {
 		p4 = v8
 	}
@@ -60621,7 +60621,7 @@ func (m *Module) fn659(v0, v1, v2, v3, v4 int32) {
 			goto l0
 		}
 		store32(mem, uint64(uint32(v5))+32, uint32(v5+i32(48)))
-		_ = m._snprintf(v1+v7+i32(4), i32(192)-v7, i32(50127), v5+i32(32))
+		_ = m._snprintf(v1+v7+i32(4), i32(192)-v7, i32(50178), v5+i32(32))
 		mem = m.memory
 		t7 := m._strlen(v6)
 		mem = m.memory
@@ -60655,12 +60655,12 @@ l1:
 	{
 		{
 			{
-				t16 := m._strncmp(v3, i32(50081), i32(6))
+				t16 := m._strncmp(v3, i32(50132), i32(6))
 				mem = m.memory
 				if t16 != 0 {
 					goto l2
 				}
-				v4 = i32(41004)
+				v4 = i32(41055)
 				goto l3
 			}
 		l2:
@@ -60670,7 +60670,7 @@ l1:
 			if t17 != 0 {
 				goto l3
 			}
-			v4 = i32(38895)
+			v4 = i32(38946)
 			t18 := m._strstr(v3, i32(11275))
 			mem = m.memory
 			if t18 == 0 {
@@ -60694,7 +60694,7 @@ l1:
 				store32(mem, uint64(uint32(v5))+20, uint32(i32(4016)))
 				store32(mem, uint64(uint32(v5))+16, uint32(v4))
 				v7 = i32(50)
-				t22 := m._snprintf(v5+i32(176), i32(384), i32(17547), v5+i32(16))
+				t22 := m._snprintf(v5+i32(176), i32(384), i32(17598), v5+i32(16))
 				mem = m.memory
 				v0 = t22
 				goto l6
@@ -60715,7 +60715,7 @@ l1:
 			v0 = i32(0)
 		l9:
 			{
-				t27 := m._strncmp(v7, i32(18063), i32(2))
+				t27 := m._strncmp(v7, i32(18114), i32(2))
 				mem = m.memory
 				if t27 == 0 {
 					goto l4
@@ -60763,13 +60763,13 @@ l1:
 			if uint32(v0) > uint32(i32(64)) {
 				goto l4
 			}
-			m._rlk_quote(v5+i32(560), i32(65), v6, v0, i32(53552))
+			m._rlk_quote(v5+i32(560), i32(65), v6, v0, i32(53616))
 			mem = m.memory
 			store32(mem, uint32(v5), uint32(v4))
 			store32(mem, uint64(uint32(v5))+8, uint32(v5+i32(640)))
 			store32(mem, uint64(uint32(v5))+4, uint32(v5+i32(560)))
 			v7 = i32(49)
-			t35 := m._snprintf(v5+i32(176), i32(384), i32(0x444a), v5)
+			t35 := m._snprintf(v5+i32(176), i32(384), i32(17533), v5)
 			mem = m.memory
 			v0 = t35
 		}
@@ -60793,7 +60793,7 @@ func (m *Module) _rlk_server_error_about(v0, v1, v2, v3, v4, v5 int32) {
 	m.___stack_pointer = v6
 	mem := m.memory
 	store32(mem, uint32(v6), uint32(v2))
-	m._rlk_node_error_set(v1, v3, i32(50148), v6)
+	m._rlk_node_error_set(v1, v3, i32(50199), v6)
 	mem = m.memory
 	t1 := v6
 	v3 = v0 + i32(892)
@@ -60878,7 +60878,7 @@ func (m *Module) _rlk_server_error_note_right(v0, v1, v2 int32) {
 	t1 := int32(load32(m.memory, uint64(uint32(v1))+28))
 	t2 := v3
 	v1 = t1
-	p3 := i32(50373)
+	p3 := i32(50424)
 	if v1 != 0 {
 		p3 = v1
 	}
@@ -60890,19 +60890,19 @@ func (m *Module) _rlk_server_error_is_temporary(v0 int32) int32 {
 	var v1 int32
 	v1 = i32(1)
 	{
-		t0 := m._rlk_wire_is_error(v0, i32(38386))
+		t0 := m._rlk_wire_is_error(v0, i32(38437))
 		if t0 != 0 {
 			goto l0
 		}
-		t1 := m._rlk_wire_is_error(v0, i32(40897))
+		t1 := m._rlk_wire_is_error(v0, i32(40948))
 		if t1 != 0 {
 			goto l0
 		}
-		t2 := m._rlk_wire_is_error(v0, i32(39524))
+		t2 := m._rlk_wire_is_error(v0, i32(39575))
 		if t2 != 0 {
 			goto l0
 		}
-		t3 := m._rlk_wire_is_error(v0, i32(38408))
+		t3 := m._rlk_wire_is_error(v0, i32(38459))
 		v1 = t3
 	}
 l0:
@@ -60912,7 +60912,7 @@ func (m *Module) _rlk_server_info_is_no_master(v0 int32) int32 {
 	v0 = v0 + i32(4808)
 	t0 := int32(m.memory[uint32(v0)])
 	if t0 != 0 {
-		t1 := m._strcmp(v0, i32(28447))
+		t1 := m._strcmp(v0, i32(28498))
 		var p2 int32
 		if t1 != i32(0) {
 			p2 = 1
@@ -60922,7 +60922,7 @@ func (m *Module) _rlk_server_info_is_no_master(v0 int32) int32 {
 	return i32(0)
 }
 func (m *Module) _rlk_server_info_is_sentinel(v0 int32) int32 {
-	t0 := m._strcmp(v0+i32(4872), i32(0x7772))
+	t0 := m._strcmp(v0+i32(4872), i32(30629))
 	var p1 int32
 	if t0 == 0 {
 		p1 = 1
@@ -60930,7 +60930,7 @@ func (m *Module) _rlk_server_info_is_sentinel(v0 int32) int32 {
 	return p1
 }
 func (m *Module) _rlk_server_info_is_cluster(v0 int32) int32 {
-	t0 := m._strcmp(v0+i32(4872), i32(28403))
+	t0 := m._strcmp(v0+i32(4872), i32(28454))
 	var p1 int32
 	if t0 == 0 {
 		p1 = 1
@@ -60952,11 +60952,11 @@ func (m *Module) _rlk_server_info_info(v0, v1 int32) {
 		}
 		mem[uint32(v0+i32(5073))] = byte(i32(1))
 		t2 := int32(load32(mem, uint64(uint32(v1))+28))
-		_ = m._info_field(t2, i32(36572), v0+i32(5075))
+		_ = m._info_field(t2, i32(36623), v0+i32(5075))
 		mem = m.memory
 		{
 			t4 := int32(load32(mem, uint64(uint32(v1))+28))
-			t5 := m._info_field(t4, i32(16857), v2)
+			t5 := m._info_field(t4, i32(16908), v2)
 			mem = m.memory
 			if t5 == 0 {
 				goto l1
@@ -60970,18 +60970,18 @@ func (m *Module) _rlk_server_info_info(v0, v1 int32) {
 	l1:
 		{
 			t7 := int32(load32(mem, uint64(uint32(v1))+28))
-			t8 := m._info_field(t7, i32(29877), v2)
+			t8 := m._info_field(t7, i32(29928), v2)
 			mem = m.memory
 			if t8 == 0 {
 				goto l2
 			}
-			m._rlk_node_error_set(v0+i32(3804), i32(34), i32(37716), i32(0))
+			m._rlk_node_error_set(v0+i32(3804), i32(34), i32(37767), i32(0))
 			mem = m.memory
 		}
 	l2:
 		{
 			t9 := int32(load32(mem, uint64(uint32(v1))+28))
-			t10 := m._info_field(t9, i32(34255), v2)
+			t10 := m._info_field(t9, i32(34306), v2)
 			mem = m.memory
 			if t10 == 0 {
 				goto l3
@@ -60994,12 +60994,12 @@ func (m *Module) _rlk_server_info_info(v0, v1 int32) {
 	l3:
 		{
 			t12 := int32(load32(mem, uint64(uint32(v1))+28))
-			t13 := m._info_field(t12, i32(13360), v2)
+			t13 := m._info_field(t12, i32(13411), v2)
 			mem = m.memory
 			if t13 == 0 {
 				goto l4
 			}
-			t14 := m._memcmp(v2, i32(42183), i32(3))
+			t14 := m._memcmp(v2, i32(42234), i32(3))
 			mem = m.memory
 			t15 := v0 + i32(5003)
 			var p16 int32
@@ -61011,7 +61011,7 @@ func (m *Module) _rlk_server_info_info(v0, v1 int32) {
 	l4:
 		{
 			t17 := int32(load32(mem, uint64(uint32(v1))+28))
-			t18 := m._info_field(t17, i32(15625), v2)
+			t18 := m._info_field(t17, i32(15676), v2)
 			mem = m.memory
 			if t18 == 0 {
 				goto l5
@@ -61026,13 +61026,13 @@ func (m *Module) _rlk_server_info_info(v0, v1 int32) {
 		}
 	l5:
 		t22 := int32(load32(mem, uint64(uint32(v1))+28))
-		_ = m._info_field(t22, i32(36514), v0+i32(5008))
+		_ = m._info_field(t22, i32(36565), v0+i32(5008))
 		mem = m.memory
 		{
 			{
 				t24 := int32(load32(mem, uint64(uint32(v1))+28))
 				v4 = t24
-				t25 := m._info_field(v4, i32(37759), v2+i32(64))
+				t25 := m._info_field(v4, i32(37810), v2+i32(64))
 				mem = m.memory
 				if t25 != 0 {
 					goto l6
@@ -61042,12 +61042,12 @@ func (m *Module) _rlk_server_info_info(v0, v1 int32) {
 			}
 		l6:
 			v5 = i32(0)
-			t26 := m._memcmp(v2+i32(64), i32(42183), i32(3))
+			t26 := m._memcmp(v2+i32(64), i32(42234), i32(3))
 			mem = m.memory
 			if t26 != 0 {
 				goto l7
 			}
-			t27 := m._info_field(v4, i32(14635), v2+i32(64))
+			t27 := m._info_field(v4, i32(14686), v2+i32(64))
 			mem = m.memory
 			if t27 == 0 {
 				goto l7
@@ -61057,7 +61057,7 @@ func (m *Module) _rlk_server_info_info(v0, v1 int32) {
 				goto l7
 			}
 			v5 = i32(0)
-			t29 := m._info_field(v4, i32(36994), v2+i32(64))
+			t29 := m._info_field(v4, i32(37045), v2+i32(64))
 			mem = m.memory
 			if t29 == 0 {
 				goto l7
@@ -61074,16 +61074,16 @@ func (m *Module) _rlk_server_info_info(v0, v1 int32) {
 		t32 := int32(mem[uint32(v6)])
 		mem[uint32(v6)] = byte(t32 | v5)
 		v5 = v0 + i32(5006)
-		t33 := m._info_field(v4, i32(39740), v2+i32(64))
+		t33 := m._info_field(v4, i32(39791), v2+i32(64))
 		mem = m.memory
 		t34 := int32(mem[uint32(v5)])
 		mem[uint32(v5)] = byte(t33 | t34)
 		t35 := int32(load32(mem, uint64(uint32(v1))+28))
 		v4 = v0 + i32(4872)
-		_ = m._info_field(t35, i32(35440), v4)
+		_ = m._info_field(t35, i32(35491), v4)
 		mem = m.memory
 		t37 := int32(load32(mem, uint64(uint32(v1))+28))
-		_ = m._info_field(t37, i32(35451), v4)
+		_ = m._info_field(t37, i32(35502), v4)
 		mem = m.memory
 		t39 := int32(load32(mem, uint64(uint32(v1))+28))
 		_ = m._info_field(t39, i32(10048), v0+i32(4936))
@@ -61094,14 +61094,14 @@ func (m *Module) _rlk_server_info_info(v0, v1 int32) {
 			goto l0
 		}
 		t42 := int32(load32(mem, uint64(uint32(v1))+28))
-		t43 := m._info_field(t42, i32(29892), v4)
+		t43 := m._info_field(t42, i32(29943), v4)
 		mem = m.memory
 		if t43 == 0 {
 			goto l0
 		}
-		t44 := int32(load16(mem, uint64(uint32(i32(0)))+15619))
+		t44 := int32(load16(mem, uint64(uint32(i32(0)))+15670))
 		store16(mem, uint32(v0+i32(4684)), uint16(t44))
-		t45 := int32(load32(mem, uint64(uint32(i32(0)))+15615))
+		t45 := int32(load32(mem, uint64(uint32(i32(0)))+15666))
 		store32(mem, uint64(uint32(v0))+4680, uint32(t45))
 	}
 l0:
@@ -61132,11 +61132,11 @@ l2:
 			}
 			v4 = i32(1)
 			v0 = v6 + i32(1)
-			t4 := m._strcspn(v0, i32(50368))
+			t4 := m._strcspn(v0, i32(50419))
 			v6 = t4
 			store32(m.memory, uint64(uint32(v3))+4, uint32(v0))
 			store32(m.memory, uint32(v3), uint32(v6))
-			_ = m._snprintf(v2, i32(64), i32(17036), v3)
+			_ = m._snprintf(v2, i32(64), i32(17087), v3)
 			goto l0
 		}
 	l1:
@@ -61165,7 +61165,7 @@ func (m *Module) _note_role(v0, v1, v2 int32) {
 		if t1 == 0 {
 			goto l1
 		}
-		t2 := m._strcmp(v4, i32(28447))
+		t2 := m._strcmp(v4, i32(28498))
 		if t2 != 0 {
 			goto l0
 		}
@@ -61175,23 +61175,23 @@ l1:
 	default:
 		goto l5
 	case 1:
-		t3 := m._memcmp(i32(28447), v1, i32(6))
+		t3 := m._memcmp(i32(28498), v1, i32(6))
 		if t3 != 0 {
 			goto l5
 		}
-		t4 := int32(load32(m.memory, uint64(uint32(i32(0)))+28450))
+		t4 := int32(load32(m.memory, uint64(uint32(i32(0)))+28501))
 		store32(m.memory, uint32(v4+i32(3)), uint32(t4))
-		t5 := int32(load32(m.memory, uint64(uint32(i32(0)))+28447))
+		t5 := int32(load32(m.memory, uint64(uint32(i32(0)))+28498))
 		store32(m.memory, uint32(v4), uint32(t5))
 		goto l0
 	case 2:
-		t6 := m._memcmp(i32(38151), v1, v2)
+		t6 := m._memcmp(i32(38202), v1, v2)
 		if t6 != 0 {
 			goto l5
 		}
 		goto l6
 	case 0:
-		t7 := m._memcmp(i32(31616), v1, v2)
+		t7 := m._memcmp(i32(31667), v1, v2)
 		if t7 == 0 {
 			goto l6
 		}
@@ -61199,11 +61199,11 @@ l1:
 l5:
 	m._rlk_server_text(v0, v4, i32(64), v1, v2)
 	store32(m.memory, uint32(v3), uint32(v4))
-	m._rlk_node_error_set(v0+i32(3804), i32(32), i32(49405), v3)
+	m._rlk_node_error_set(v0+i32(3804), i32(32), i32(49456), v3)
 	goto l0
 l6:
 	store64(m.memory, uint64(uint32(v0))+4808, uint64(i64(27412377182954866)))
-	m._rlk_node_error_set(v0+i32(3804), i32(30), i32(28427), i32(0))
+	m._rlk_node_error_set(v0+i32(3804), i32(30), i32(28478), i32(0))
 l0:
 	m.___stack_pointer = v3 + i32(16)
 }
@@ -61253,7 +61253,7 @@ func (m *Module) _rlk_server_info_config(v0, v1 int32) {
 					goto l2
 				}
 				t11 := int32(load32(mem, uint64(uint32(v5))+28))
-				t12 := m._strcmp(t11, i32(15621))
+				t12 := m._strcmp(t11, i32(15672))
 				mem = m.memory
 				t13 := v0
 				var p14 int32
@@ -61265,13 +61265,13 @@ func (m *Module) _rlk_server_info_config(v0, v1 int32) {
 			}
 		l2:
 			{
-				t15 := m._strcmp(v4, i32(37704))
+				t15 := m._strcmp(v4, i32(37755))
 				mem = m.memory
 				if t15 != 0 {
 					goto l3
 				}
 				t16 := int32(load32(mem, uint64(uint32(v5))+28))
-				t17 := m._strcmp(t16, i32(13929))
+				t17 := m._strcmp(t16, i32(13980))
 				mem = m.memory
 				t18 := v0
 				var p19 int32
@@ -61283,13 +61283,13 @@ func (m *Module) _rlk_server_info_config(v0, v1 int32) {
 			}
 		l3:
 			{
-				t20 := m._strcmp(v4, i32(32009))
+				t20 := m._strcmp(v4, i32(32060))
 				mem = m.memory
 				if t20 != 0 {
 					goto l4
 				}
 				t21 := int32(load32(mem, uint64(uint32(v5))+28))
-				t22 := m._strcmp(t21, i32(29163))
+				t22 := m._strcmp(t21, i32(29214))
 				mem = m.memory
 				t23 := v0
 				var p24 int32
@@ -61300,7 +61300,7 @@ func (m *Module) _rlk_server_info_config(v0, v1 int32) {
 				goto l1
 			}
 		l4:
-			t25 := m._strcmp(v4, i32(34399))
+			t25 := m._strcmp(v4, i32(34450))
 			mem = m.memory
 			if t25 != 0 {
 				goto l1
@@ -61363,46 +61363,46 @@ func (m *Module) _rlk_server_info_hello(v0, v1 int32) {
 				{
 					t8 := int32(load32(mem, uint64(uint32(v10))+28))
 					v10 = t8
-					t9 := m._strcmp(v10, i32(28269))
+					t9 := m._strcmp(v10, i32(28320))
 					mem = m.memory
 					if t9 != 0 {
 						goto l2
 					}
 					t10 := int64(load64(mem, uint64(uint32(v9))+24))
 					store64(mem, uint32(v2), uint64(t10))
-					_ = m._snprintf(v3, i32(64), i32(17036), v2)
+					_ = m._snprintf(v3, i32(64), i32(17087), v2)
 					mem = m.memory
 					goto l1
 				}
 			l2:
 				{
-					t12 := m._strcmp(v10, i32(29898))
+					t12 := m._strcmp(v10, i32(29949))
 					mem = m.memory
 					if t12 != 0 {
 						goto l3
 					}
 					t13 := int64(load64(mem, uint64(uint32(v9))+24))
 					store64(mem, uint64(uint32(v2))+16, uint64(t13))
-					_ = m._snprintf(v4, i32(64), i32(17036), v2+i32(16))
+					_ = m._snprintf(v4, i32(64), i32(17087), v2+i32(16))
 					mem = m.memory
 					goto l1
 				}
 			l3:
 				{
-					t15 := m._strcmp(v10, i32(35501))
+					t15 := m._strcmp(v10, i32(35552))
 					mem = m.memory
 					if t15 != 0 {
 						goto l4
 					}
 					t16 := int64(load64(mem, uint64(uint32(v9))+24))
 					store64(mem, uint64(uint32(v2))+32, uint64(t16))
-					_ = m._snprintf(v5, i32(64), i32(17036), v2+i32(32))
+					_ = m._snprintf(v5, i32(64), i32(17087), v2+i32(32))
 					mem = m.memory
 					goto l1
 				}
 			l4:
 				{
-					t18 := m._strcmp(v10, i32(34255))
+					t18 := m._strcmp(v10, i32(34306))
 					mem = m.memory
 					if t18 != 0 {
 						goto l5
@@ -61414,12 +61414,12 @@ func (m *Module) _rlk_server_info_hello(v0, v1 int32) {
 					goto l1
 				}
 			l5:
-				t21 := m._strcmp(v10, i32(29877))
+				t21 := m._strcmp(v10, i32(29928))
 				mem = m.memory
 				if t21 != 0 {
 					goto l1
 				}
-				m._rlk_node_error_set(v6, i32(34), i32(37716), i32(0))
+				m._rlk_node_error_set(v6, i32(34), i32(37767), i32(0))
 				mem = m.memory
 			}
 		l1:
@@ -61547,9 +61547,9 @@ l2:
 }
 func (m *Module) _rlk_server_info_unnoticed(v0 int32) int32 {
 	t0 := int32(m.memory[uint32(v0+i32(5074))])
-	p1 := i32(15005)
+	p1 := i32(15056)
 	if t0 != 0 {
-		p1 = i32(0x3aaa)
+		p1 = i32(15069)
 	}
 	return p1
 }
@@ -61561,12 +61561,12 @@ func (m *Module) _rlk_server_info_unseen(v0 int32) int32 {
 		if t0 != 0 {
 			goto l0
 		}
-		v1 = i32(39452)
+		v1 = i32(39503)
 		t1 := int32(m.memory[uint32(v0+i32(5073))])
 		if t1 != 0 {
 			goto l0
 		}
-		v1 = i32(39497)
+		v1 = i32(39548)
 		t2 := int32(m.memory[uint64(uint32(v0))+5464])
 		if t2 == 0 {
 			goto l0
@@ -61579,14 +61579,14 @@ func (m *Module) _rlk_server_info_unseen(v0 int32) int32 {
 				if t3 != i32(5) {
 					goto l1
 				}
-				t4 := m._memcmp(v0, i32(29166), i32(5))
+				t4 := m._memcmp(v0, i32(29217), i32(5))
 				if t4 != 0 {
 					goto l1
 				}
-				return i32(39474)
+				return i32(39525)
 			}
 		l1:
-			t5 := m._strcspn(v0, i32(50170))
+			t5 := m._strcspn(v0, i32(50221))
 			v0 = v0 + t5
 			t6 := int32(m.memory[uint32(v0)])
 			t7 := v0
@@ -61622,14 +61622,14 @@ func (m *Module) _rlk_server_info_unseen_code(v0, v1 int32) int32 {
 				if t2 != i32(5) {
 					goto l1
 				}
-				t3 := m._memcmp(v0, i32(29166), i32(5))
+				t3 := m._memcmp(v0, i32(29217), i32(5))
 				if t3 != 0 {
 					goto l1
 				}
 				return i32(27)
 			}
 		l1:
-			t4 := m._strcspn(v0, i32(50170))
+			t4 := m._strcspn(v0, i32(50221))
 			v0 = v0 + t4
 			t5 := int32(m.memory[uint32(v0)])
 			t6 := v0
@@ -61676,18 +61676,18 @@ func (m *Module) _rlk_subscriber_open(v0 int32) {
 	{
 		t1 := int32(load32(mem, uint32(v0+i32(3740))))
 		if t1 == 0 {
-			m.___assert_fail(i32(45786), i32(38047), i32(310), i32(30040))
+			m.___assert_fail(i32(45837), i32(38098), i32(310), i32(30091))
 			panic("unreachable")
 		}
 		v2 = v0 + i32(0x888)
 		t2 := int32(load32(mem, uint32(v2)))
 		if t2 != 0 {
-			m.___assert_fail(i32(40397), i32(38047), i32(311), i32(30040))
+			m.___assert_fail(i32(40448), i32(38098), i32(311), i32(30091))
 			panic("unreachable")
 		}
 		t3 := int32(mem[uint32(v0+i32(2499))])
 		if t3 != 0 {
-			m.___assert_fail(i32(37026), i32(38047), i32(312), i32(30040))
+			m.___assert_fail(i32(37077), i32(38098), i32(312), i32(30091))
 			panic("unreachable")
 		}
 		t4 := int32(load32(mem, uint32(v0)))
@@ -61695,7 +61695,7 @@ func (m *Module) _rlk_subscriber_open(v0 int32) {
 		v3 = t5
 		mem[uint32(v0+i32(2498))] = byte(i32(0))
 		store32(mem, uint32(v1), uint32(v3+i32(312)))
-		_ = m._snprintf(v0+i32(2472), i32(26), i32(17367), v1)
+		_ = m._snprintf(v0+i32(2472), i32(26), i32(17418), v1)
 		mem = m.memory
 		t7 := v3 + i32(96)
 		v4 = v0 + i32(2440)
@@ -61715,7 +61715,7 @@ func (m *Module) _rlk_subscriber_open(v0 int32) {
 		m._rlk_timer_set(t7, t12, p14)
 		mem = m.memory
 		{
-			t15 := m._rlk_dial(v0, i32(53644), v0+i32(2188), v0+i32(2504))
+			t15 := m._rlk_dial(v0, i32(53708), v0+i32(2188), v0+i32(2504))
 			mem = m.memory
 			v3 = t15
 			if v3 != 0 {
@@ -61774,7 +61774,7 @@ func (m *Module) fn680(v0, v1 int32) {
 			t5 := int32(load32(mem, uint64(uint32(v2))+8))
 			v5 = t5
 			store32(mem, uint32(v2), uint32(v0))
-			m._rlk_node_error_set(v3+i32(320), v5, i32(18063), v2)
+			m._rlk_node_error_set(v3+i32(320), v5, i32(18114), v2)
 			mem = m.memory
 		}
 	l1:
@@ -61822,7 +61822,7 @@ func (m *Module) fn681(v0, v1 int32) {
 			t5 := int32(load32(mem, uint64(uint32(v2))+8))
 			v1 = t5
 			store32(mem, uint32(v2), uint32(v0))
-			m._rlk_node_error_set(v3+i32(320), v1, i32(18063), v2)
+			m._rlk_node_error_set(v3+i32(320), v1, i32(18114), v2)
 			mem = m.memory
 		}
 	l2:
@@ -61874,7 +61874,7 @@ func (m *Module) fn682(v0 int32) {
 				t9 := int32(load32(mem, uint64(uint32(v1))+56))
 				v4 = t9
 				store32(mem, uint64(uint32(v1))+32, uint32(v2))
-				m._rlk_node_error_set(v0+i32(320), v4, i32(18063), v1+i32(32))
+				m._rlk_node_error_set(v0+i32(320), v4, i32(18114), v1+i32(32))
 				mem = m.memory
 			}
 		l2:
@@ -61938,11 +61938,11 @@ func (m *Module) fn682(v0 int32) {
 				if t24 != 0 {
 					goto l7
 				}
-				if v0+i32(324) == i32(31421) {
+				if v0+i32(324) == i32(31472) {
 					goto l8
 				}
-				store32(mem, uint64(uint32(v1))+16, uint32(i32(31421)))
-				m._rlk_node_error_set(v0+i32(320), i32(1), i32(18063), v1+i32(16))
+				store32(mem, uint64(uint32(v1))+16, uint32(i32(31472)))
+				m._rlk_node_error_set(v0+i32(320), i32(1), i32(18114), v1+i32(16))
 				mem = m.memory
 			l8:
 				store16(mem, uint64(uint32(v0))+315, uint16(i32(1)))
@@ -61956,7 +61956,7 @@ func (m *Module) fn682(v0 int32) {
 			mem = m.memory
 		}
 	l5:
-		store32(mem, uint64(uint32(v1))+48, uint32(i32(40980)))
+		store32(mem, uint64(uint32(v1))+48, uint32(i32(41031)))
 		store32(mem, uint64(uint32(v1))+52, uint32(v0+i32(288)))
 		t27 := int32(mem[uint64(uint32(v0))+315])
 		if t27 != 0 {
@@ -61987,11 +61987,11 @@ func (m *Module) fn682(v0 int32) {
 			if t34 != 0 {
 				goto l10
 			}
-			if v0+i32(324) == i32(31421) {
+			if v0+i32(324) == i32(31472) {
 				goto l11
 			}
-			store32(mem, uint32(v1), uint32(i32(31421)))
-			m._rlk_node_error_set(v0+i32(320), i32(1), i32(18063), v1)
+			store32(mem, uint32(v1), uint32(i32(31472)))
+			m._rlk_node_error_set(v0+i32(320), i32(1), i32(18114), v1)
 			mem = m.memory
 		l11:
 			store16(mem, uint64(uint32(v0))+315, uint16(i32(1)))
@@ -62066,16 +62066,16 @@ func (m *Module) _on_greeted(v0, v1, v2 int32) {
 					goto l3
 				}
 				t13 := v0 + i32(324)
-				p12 := i32(39405)
+				p12 := i32(39456)
 				if v1 != 0 {
-					p12 = i32(40535)
+					p12 = i32(40586)
 				}
 				v1 = p12
 				if t13 == v1 {
 					goto l2
 				}
 				store32(mem, uint32(v3), uint32(v1))
-				m._rlk_node_error_set(v0+i32(320), i32(10), i32(18063), v3)
+				m._rlk_node_error_set(v0+i32(320), i32(10), i32(18114), v3)
 				mem = m.memory
 			}
 		l2:
@@ -62127,7 +62127,7 @@ func (m *Module) _on_subscribed(v0, v1, v2 int32) {
 						{
 							t6 := int32(load32(mem, uint64(uint32(v1))+28))
 							v0 = t6
-							t7 := m._strncmp(v0, i32(39750), i32(6))
+							t7 := m._strncmp(v0, i32(39801), i32(6))
 							mem = m.memory
 							if t7 != 0 {
 								goto l4
@@ -62136,7 +62136,7 @@ func (m *Module) _on_subscribed(v0, v1, v2 int32) {
 							goto l5
 						}
 					l4:
-						t8 := m._strstr(v0, i32(35936))
+						t8 := m._strstr(v0, i32(35987))
 						mem = m.memory
 						var p9 int32
 						if t8 != i32(0) {
@@ -62177,7 +62177,7 @@ func (m *Module) _on_subscribed(v0, v1, v2 int32) {
 						goto l2
 					}
 					t18 := int32(load32(mem, uint64(uint32(v1))+28))
-					t19 := m._memcmp(t18, i32(35701), i32(9))
+					t19 := m._memcmp(t18, i32(35752), i32(9))
 					mem = m.memory
 					if t19 != 0 {
 						goto l2
@@ -62219,11 +62219,11 @@ func (m *Module) _on_subscribed(v0, v1, v2 int32) {
 			if v4 != 0 {
 				goto l0
 			}
-			if v0+i32(324) == i32(0xa000) {
+			if v0+i32(324) == i32(41011) {
 				goto l7
 			}
-			store32(mem, uint32(v3), uint32(i32(0xa000)))
-			m._rlk_node_error_set(v0+i32(320), i32(10), i32(18063), v3)
+			store32(mem, uint32(v3), uint32(i32(41011)))
+			m._rlk_node_error_set(v0+i32(320), i32(10), i32(18114), v3)
 			mem = m.memory
 		l7:
 			store16(mem, uint64(uint32(v0))+315, uint16(i32(1)))
@@ -62308,7 +62308,7 @@ func (m *Module) _on_unasked(v0, v1, v2 int32) {
 					goto l2
 				}
 				t13 := int32(load32(mem, uint64(uint32(v1))+28))
-				t14 := m._memcmp(t13, i32(35308), i32(7))
+				t14 := m._memcmp(t13, i32(35359), i32(7))
 				mem = m.memory
 				if t14 != 0 {
 					goto l2
@@ -62331,7 +62331,7 @@ func (m *Module) _on_unasked(v0, v1, v2 int32) {
 				goto l4
 			}
 			store32(mem, uint32(v3), uint32(i32(11046)))
-			m._rlk_node_error_set(v0+i32(320), i32(1), i32(18063), v3)
+			m._rlk_node_error_set(v0+i32(320), i32(1), i32(18114), v3)
 			mem = m.memory
 		l4:
 			store16(mem, uint64(uint32(v0))+315, uint16(i32(1)))
@@ -62394,119 +62394,119 @@ func (m *Module) _on_unasked(v0, v1, v2 int32) {
 		}
 	l6:
 		t32 := int32(int8(mem[uint64(uint32(v4))+1]))
-		t33 := m._memchr(i32(53664), t32, i32(16))
+		t33 := m._memchr(i32(53728), t32, i32(16))
 		mem = m.memory
 		v6 = t33
 		if v6 == 0 {
 			goto l0
 		}
 		t34 := int32(int8(mem[uint64(uint32(v4))+2]))
-		t35 := m._memchr(i32(53664), t34, i32(16))
+		t35 := m._memchr(i32(53728), t34, i32(16))
 		mem = m.memory
 		v7 = t35
 		if v7 == 0 {
 			goto l0
 		}
 		t36 := int32(int8(mem[uint64(uint32(v4))+3]))
-		t37 := m._memchr(i32(53664), t36, i32(16))
+		t37 := m._memchr(i32(53728), t36, i32(16))
 		mem = m.memory
 		v8 = t37
 		if v8 == 0 {
 			goto l0
 		}
 		t38 := int32(int8(mem[uint64(uint32(v4))+4]))
-		t39 := m._memchr(i32(53664), t38, i32(16))
+		t39 := m._memchr(i32(53728), t38, i32(16))
 		mem = m.memory
 		v9 = t39
 		if v9 == 0 {
 			goto l0
 		}
 		t40 := int32(int8(mem[uint64(uint32(v4))+5]))
-		t41 := m._memchr(i32(53664), t40, i32(16))
+		t41 := m._memchr(i32(53728), t40, i32(16))
 		mem = m.memory
 		v10 = t41
 		if v10 == 0 {
 			goto l0
 		}
 		t42 := int32(int8(mem[uint64(uint32(v4))+6]))
-		t43 := m._memchr(i32(53664), t42, i32(16))
+		t43 := m._memchr(i32(53728), t42, i32(16))
 		mem = m.memory
 		v11 = t43
 		if v11 == 0 {
 			goto l0
 		}
 		t44 := int32(int8(mem[uint64(uint32(v4))+7]))
-		t45 := m._memchr(i32(53664), t44, i32(16))
+		t45 := m._memchr(i32(53728), t44, i32(16))
 		mem = m.memory
 		v12 = t45
 		if v12 == 0 {
 			goto l0
 		}
 		t46 := int32(int8(mem[uint64(uint32(v4))+8]))
-		t47 := m._memchr(i32(53664), t46, i32(16))
+		t47 := m._memchr(i32(53728), t46, i32(16))
 		mem = m.memory
 		v13 = t47
 		if v13 == 0 {
 			goto l0
 		}
-		store32(mem, uint64(uint32(v3))+20, uint32((v12-i32(53664)+(v11-i32(53664)+(v10-i32(53664)+(v9-i32(53664)+(v8-i32(53664)+(v7-i32(53664)+(v6-i32(53664))<<4)<<4)<<4)<<4)<<4)<<4)<<4-i32(53664)+v13))
+		store32(mem, uint64(uint32(v3))+20, uint32((v12-i32(53728)+(v11-i32(53728)+(v10-i32(53728)+(v9-i32(53728)+(v8-i32(53728)+(v7-i32(53728)+(v6-i32(53728))<<4)<<4)<<4)<<4)<<4)<<4)<<4-i32(53728)+v13))
 		t48 := int32(int8(mem[uint64(uint32(v4))+9]))
-		t49 := m._memchr(i32(53664), t48, i32(16))
+		t49 := m._memchr(i32(53728), t48, i32(16))
 		mem = m.memory
 		v6 = t49
 		if v6 == 0 {
 			goto l0
 		}
 		t50 := int32(int8(mem[uint64(uint32(v4))+10]))
-		t51 := m._memchr(i32(53664), t50, i32(16))
+		t51 := m._memchr(i32(53728), t50, i32(16))
 		mem = m.memory
 		v7 = t51
 		if v7 == 0 {
 			goto l0
 		}
 		t52 := int32(int8(mem[uint64(uint32(v4))+11]))
-		t53 := m._memchr(i32(53664), t52, i32(16))
+		t53 := m._memchr(i32(53728), t52, i32(16))
 		mem = m.memory
 		v8 = t53
 		if v8 == 0 {
 			goto l0
 		}
 		t54 := int32(int8(mem[uint64(uint32(v4))+12]))
-		t55 := m._memchr(i32(53664), t54, i32(16))
+		t55 := m._memchr(i32(53728), t54, i32(16))
 		mem = m.memory
 		v9 = t55
 		if v9 == 0 {
 			goto l0
 		}
 		t56 := int32(int8(mem[uint64(uint32(v4))+13]))
-		t57 := m._memchr(i32(53664), t56, i32(16))
+		t57 := m._memchr(i32(53728), t56, i32(16))
 		mem = m.memory
 		v10 = t57
 		if v10 == 0 {
 			goto l0
 		}
 		t58 := int32(int8(mem[uint64(uint32(v4))+14]))
-		t59 := m._memchr(i32(53664), t58, i32(16))
+		t59 := m._memchr(i32(53728), t58, i32(16))
 		mem = m.memory
 		v11 = t59
 		if v11 == 0 {
 			goto l0
 		}
 		t60 := int32(int8(mem[uint64(uint32(v4))+15]))
-		t61 := m._memchr(i32(53664), t60, i32(16))
+		t61 := m._memchr(i32(53728), t60, i32(16))
 		mem = m.memory
 		v12 = t61
 		if v12 == 0 {
 			goto l0
 		}
 		t62 := int32(int8(mem[uint64(uint32(v4))+16]))
-		t63 := m._memchr(i32(53664), t62, i32(16))
+		t63 := m._memchr(i32(53728), t62, i32(16))
 		mem = m.memory
 		v13 = t63
 		if v13 == 0 {
 			goto l0
 		}
-		store32(mem, uint64(uint32(v3))+24, uint32((v12-i32(53664)+(v11-i32(53664)+(v10-i32(53664)+(v9-i32(53664)+(v8-i32(53664)+(v7-i32(53664)+(v6-i32(53664))<<4)<<4)<<4)<<4)<<4)<<4)<<4-i32(53664)+v13))
+		store32(mem, uint64(uint32(v3))+24, uint32((v12-i32(53728)+(v11-i32(53728)+(v10-i32(53728)+(v9-i32(53728)+(v8-i32(53728)+(v7-i32(53728)+(v6-i32(53728))<<4)<<4)<<4)<<4)<<4)<<4)<<4-i32(53728)+v13))
 		{
 			if v5 != i32(121) {
 				goto l7
@@ -62521,7 +62521,7 @@ func (m *Module) _on_unasked(v0, v1, v2 int32) {
 				goto l0
 			}
 			t64 := int32(int8(mem[uint64(uint32(v4))+17]))
-			t65 := m._memchr(i32(53664), t64, i32(10))
+			t65 := m._memchr(i32(53728), t64, i32(10))
 			mem = m.memory
 			v5 = t65
 			if v5 == 0 {
@@ -62534,7 +62534,7 @@ func (m *Module) _on_unasked(v0, v1, v2 int32) {
 		l9:
 			{
 				t66 := v3
-				v4 = v4*i32(10) + (v5 - i32(53664))
+				v4 = v4*i32(10) + (v5 - i32(53728))
 				store32(mem, uint64(uint32(t66))+28, uint32(v4))
 				if v6 == v1 {
 					goto l8
@@ -62543,7 +62543,7 @@ func (m *Module) _on_unasked(v0, v1, v2 int32) {
 				v8 = v1 + i32(1)
 				v1 = v8
 				t67 := int32(int8(mem[uint32(v5)]))
-				t68 := m._memchr(i32(53664), t67, i32(10))
+				t68 := m._memchr(i32(53728), t67, i32(10))
 				mem = m.memory
 				v5 = t68
 				if v5 != 0 {
@@ -62626,7 +62626,7 @@ func (m *Module) _rlk_url_parse(v0, v1 int32) int32 {
 	v3 = i32(0)
 	mem := m.memory
 	memory_zero(mem, uint32(v0), uint32(i32(1668)))
-	v4 = i32(15728)
+	v4 = i32(15779)
 	{
 		t1 := int32(mem[uint32(v1)])
 		switch t1 + i32(-34) {
@@ -62634,25 +62634,25 @@ func (m *Module) _rlk_url_parse(v0, v1 int32) int32 {
 			goto l0
 		default:
 			{
-				t2 := m._strncasecmp(v1, i32(46018), i32(8))
+				t2 := m._strncasecmp(v1, i32(46069), i32(8))
 				mem = m.memory
 				if t2 != 0 {
 					v3 = i32(0)
 					{
-						t3 := m._strncasecmp(v1, i32(46008), i32(9))
+						t3 := m._strncasecmp(v1, i32(46059), i32(9))
 						mem = m.memory
 						if t3 != 0 {
-							t4 := m._strncasecmp(v1, i32(45885), i32(9))
+							t4 := m._strncasecmp(v1, i32(45936), i32(9))
 							mem = m.memory
 							if t4 != 0 {
-								t5 := m._strncasecmp(v1, i32(45966), i32(10))
+								t5 := m._strncasecmp(v1, i32(46017), i32(10))
 								mem = m.memory
 								if t5 != 0 {
-									t6 := m._strncasecmp(v1, i32(45958), i32(7))
+									t6 := m._strncasecmp(v1, i32(46009), i32(7))
 									mem = m.memory
 									if t6 != 0 {
-										v4 = i32(45895)
-										t7 := m._strcspn(v1, i32(41535))
+										v4 = i32(45946)
+										t7 := m._strcspn(v1, i32(41586))
 										mem = m.memory
 										v3 = t7
 										if uint32(v3) < uint32(i32(8)) {
@@ -62661,14 +62661,14 @@ func (m *Module) _rlk_url_parse(v0, v1 int32) int32 {
 										v5 = i32(8)
 									l9:
 										{
-											t8 := m._strncasecmp(v1+v5+i32(-8), i32(53736), i32(8))
+											t8 := m._strncasecmp(v1+v5+i32(-8), i32(53800), i32(8))
 											mem = m.memory
 											if t8 == 0 {
-												t9 := m._strncmp(v1+v3, i32(46023), i32(3))
+												t9 := m._strncmp(v1+v3, i32(46074), i32(3))
 												mem = m.memory
-												p10 := i32(38636)
+												p10 := i32(38687)
 												if t9 != 0 {
-													p10 = i32(45895)
+													p10 = i32(45946)
 												}
 												v4 = p10
 												goto l0
@@ -62700,14 +62700,14 @@ func (m *Module) _rlk_url_parse(v0, v1 int32) int32 {
 		l3:
 			t11 := v0
 			v4 = v4 << 3
-			t12 := int32(load32(mem, uint32(v4+i32(53700))))
+			t12 := int32(load32(mem, uint32(v4+i32(53764))))
 			v6 = t12
 			store32(mem, uint32(t11), uint32(v6))
-			t13 := int32(load32(mem, uint32(v4+i32(53696))))
+			t13 := int32(load32(mem, uint32(v4+i32(53760))))
 			t14 := m._strlen(t13)
 			mem = m.memory
 			v5 = v1 + t14
-			t15 := m._strcspn(v5, i32(49614))
+			t15 := m._strcspn(v5, i32(49665))
 			mem = m.memory
 			v1 = t15
 			{
@@ -62726,7 +62726,7 @@ func (m *Module) _rlk_url_parse(v0, v1 int32) int32 {
 					}
 				}
 			l10:
-				v4 = i32(41956)
+				v4 = i32(42007)
 				t18 := m._strchr(v5+v1, i32(64))
 				mem = m.memory
 				if t18 != 0 {
@@ -62753,7 +62753,7 @@ func (m *Module) _rlk_url_parse(v0, v1 int32) int32 {
 				v1 = t20
 				store32(mem, uint64(uint32(v2))+68, uint32(v3))
 				store32(mem, uint64(uint32(v2))+64, uint32(v5))
-				t21 := int64(load64(mem, uint64(uint32(i32(0)))+53752))
+				t21 := int64(load64(mem, uint64(uint32(i32(0)))+53816))
 				store64(mem, uint64(uint32(v2))+328, uint64(t21))
 				if v1 == 0 {
 					goto l14
@@ -62764,7 +62764,7 @@ func (m *Module) _rlk_url_parse(v0, v1 int32) int32 {
 			l14:
 				t22 := int64(load64(mem, uint64(uint32(v2))+64))
 				store64(mem, uint64(uint32(v2))+56, uint64(t22))
-				v4 = i32(47405)
+				v4 = i32(47456)
 				t23 := v2 + i32(56)
 				v1 = v0 + i32(372)
 				t24 := m._decode(t23, v1, i32(512))
@@ -62774,7 +62774,7 @@ func (m *Module) _rlk_url_parse(v0, v1 int32) int32 {
 				}
 				t25 := int64(load64(mem, uint64(uint32(v2))+328))
 				store64(mem, uint64(uint32(v2))+48, uint64(t25))
-				v4 = i32(47456)
+				v4 = i32(47507)
 				t26 := v2 + i32(48)
 				v6 = v0 + i32(884)
 				t27 := m._decode(t26, v6, i32(512))
@@ -62787,7 +62787,7 @@ func (m *Module) _rlk_url_parse(v0, v1 int32) int32 {
 					if t28 != 0 {
 						goto l15
 					}
-					v4 = i32(47069)
+					v4 = i32(47120)
 					if v3 != 0 {
 						goto l0
 					}
@@ -62795,14 +62795,14 @@ func (m *Module) _rlk_url_parse(v0, v1 int32) int32 {
 					if t29&i32(255) != 0 {
 						goto l0
 					}
-					v4 = i32(49574)
+					v4 = i32(49625)
 					goto l0
 				}
 			l15:
 				if v3 != 0 {
 					goto l16
 				}
-				v4 = i32(49574)
+				v4 = i32(49625)
 				goto l0
 			l16:
 				v5 = v5 + v3 + i32(1)
@@ -62812,7 +62812,7 @@ func (m *Module) _rlk_url_parse(v0, v1 int32) int32 {
 		l12:
 			{
 				if v6 != i32(2) {
-					t46 := m._strcspn(v5, i32(49614))
+					t46 := m._strcspn(v5, i32(49665))
 					mem = m.memory
 					t47 := v2
 					v3 = t46
@@ -62840,7 +62840,7 @@ func (m *Module) _rlk_url_parse(v0, v1 int32) int32 {
 									v7 = v4 + i32(1)
 									goto l27
 								}
-								v4 = i32(49531)
+								v4 = i32(49582)
 								goto l0
 							}
 						}
@@ -62861,7 +62861,7 @@ func (m *Module) _rlk_url_parse(v0, v1 int32) int32 {
 					if v1 != 0 {
 						t55 := int64(load64(mem, uint64(uint32(v2))+328))
 						store64(mem, uint64(uint32(v2))+40, uint64(t55))
-						v4 = i32(32377)
+						v4 = i32(32428)
 						t56 := v2 + i32(40)
 						v6 = v0 + i32(4)
 						t57 := m._decode(t56, v6, i32(256))
@@ -62869,7 +62869,7 @@ func (m *Module) _rlk_url_parse(v0, v1 int32) int32 {
 						if t57 == 0 {
 							goto l0
 						}
-						v4 = i32(41672)
+						v4 = i32(41723)
 						t58 := m._rlk_idna(v6, v2+i32(64), i32(256))
 						mem = m.memory
 						if t58 == 0 {
@@ -62887,7 +62887,7 @@ func (m *Module) _rlk_url_parse(v0, v1 int32) int32 {
 								t60 := _iscntrl(v1 & i32(255))
 								mem = m.memory
 								if t60 != 0 {
-									v4 = i32(28543)
+									v4 = i32(28594)
 									goto l0
 								}
 								t61 := int32(mem[uint32(v4)])
@@ -62900,7 +62900,7 @@ func (m *Module) _rlk_url_parse(v0, v1 int32) int32 {
 							}
 						}
 					l29:
-						v4 = i32(28543)
+						v4 = i32(28594)
 						t62 := m._strchr(v6, i32(32))
 						mem = m.memory
 						if t62 != 0 {
@@ -62913,14 +62913,14 @@ func (m *Module) _rlk_url_parse(v0, v1 int32) int32 {
 							if v3 == 0 {
 								goto l32
 							}
-							v4 = i32(49553)
+							v4 = i32(49604)
 							t63 := int32(mem[uint32(v7)])
 							if t63 != i32(58) {
 								goto l0
 							}
 							v1 = i32(0)
 							store32(mem, uint64(uint32(v0))+260, uint32(i32(0)))
-							v4 = i32(47127)
+							v4 = i32(47178)
 							v6 = v3 + i32(-1)
 							if v6 == 0 {
 								goto l0
@@ -62951,7 +62951,7 @@ func (m *Module) _rlk_url_parse(v0, v1 int32) int32 {
 						}
 					l32:
 						{
-							t66 := m._strpbrk(v5, i32(49615))
+							t66 := m._strpbrk(v5, i32(49666))
 							mem = m.memory
 							v1 = t66
 							if v1 == 0 {
@@ -62972,7 +62972,7 @@ func (m *Module) _rlk_url_parse(v0, v1 int32) int32 {
 								store32(mem, uint64(uint32(v0))+368, uint32(i32(0)))
 							l35:
 								{
-									v4 = i32(28973)
+									v4 = i32(29024)
 									t79 := int32(mem[uint32(v1)])
 									v6 = t79
 									if uint32((v6+i32(-58))&i32(255)) < uint32(i32(246)) {
@@ -62992,50 +62992,50 @@ func (m *Module) _rlk_url_parse(v0, v1 int32) int32 {
 									goto l35
 								}
 							}
-							v4 = i32(12976)
+							v4 = i32(13027)
 							t67 := int32(mem[uint32(v1)])
 							if t67 == i32(35) {
 								goto l0
 							}
-							v4 = i32(37046)
-							t68 := m._strstr(v1, i32(41351))
+							v4 = i32(37097)
+							t68 := m._strstr(v1, i32(41402))
 							mem = m.memory
 							if t68 != 0 {
 								goto l0
 							}
-							t69 := m._strstr(v1, i32(41360))
+							t69 := m._strstr(v1, i32(41411))
 							mem = m.memory
 							if t69 != 0 {
 								goto l0
 							}
-							v4 = i32(39280)
-							t70 := m._strstr(v1, i32(41419))
+							v4 = i32(39331)
+							t70 := m._strstr(v1, i32(41470))
 							mem = m.memory
 							if t70 != 0 {
 								goto l0
 							}
-							t71 := m._strstr(v1, i32(41424))
+							t71 := m._strstr(v1, i32(41475))
 							mem = m.memory
 							if t71 != 0 {
 								goto l0
 							}
-							v4 = i32(38462)
-							t72 := m._strstr(v1, i32(41392))
+							v4 = i32(38513)
+							t72 := m._strstr(v1, i32(41443))
 							mem = m.memory
 							if t72 != 0 {
 								goto l0
 							}
-							t73 := m._strstr(v1, i32(41403))
+							t73 := m._strstr(v1, i32(41454))
 							mem = m.memory
 							p74 := i32(11646)
 							if t73 != 0 {
-								p74 = i32(38462)
+								p74 = i32(38513)
 							}
 							v4 = p74
 							goto l0
 						}
 					}
-					v4 = i32(31407)
+					v4 = i32(31458)
 					goto l0
 				}
 				t31 := m._strchr(v5, i32(63))
@@ -63055,7 +63055,7 @@ func (m *Module) _rlk_url_parse(v0, v1 int32) int32 {
 				v1 = v3 - v5
 			l19:
 				store32(mem, uint64(uint32(v2))+68, uint32(v1))
-				v4 = i32(13452)
+				v4 = i32(13503)
 				if uint32(v1) < uint32(i32(2)) {
 					goto l0
 				}
@@ -63065,7 +63065,7 @@ func (m *Module) _rlk_url_parse(v0, v1 int32) int32 {
 				}
 				t34 := int64(load64(mem, uint64(uint32(v2))+64))
 				store64(mem, uint64(uint32(v2))+32, uint64(t34))
-				v4 = i32(32411)
+				v4 = i32(32462)
 				t35 := v2 + i32(32)
 				v1 = v0 + i32(264)
 				t36 := m._decode(t35, v1, i32(104))
@@ -63085,7 +63085,7 @@ func (m *Module) _rlk_url_parse(v0, v1 int32) int32 {
 						t38 := _iscntrl(v1 & i32(255))
 						mem = m.memory
 						if t38 != 0 {
-							v4 = i32(28508)
+							v4 = i32(28559)
 							goto l0
 						}
 						t39 := int32(mem[uint32(v4)])
@@ -63101,8 +63101,8 @@ func (m *Module) _rlk_url_parse(v0, v1 int32) int32 {
 				if v3 == 0 {
 					goto l23
 				}
-				v4 = i32(28462)
-				t40 := m._strncmp(v3, i32(41419), i32(4))
+				v4 = i32(28513)
+				t40 := m._strncmp(v3, i32(41470), i32(4))
 				mem = m.memory
 				if t40 != 0 {
 					goto l0
@@ -63127,7 +63127,7 @@ func (m *Module) _rlk_url_parse(v0, v1 int32) int32 {
 				store32(mem, uint64(uint32(v0))+368, uint32(i32(0)))
 			l24:
 				{
-					v4 = i32(28973)
+					v4 = i32(29024)
 					t44 := int32(mem[uint32(v1)])
 					v6 = t44
 					if uint32((v6+i32(-58))&i32(255)) < uint32(i32(246)) {
@@ -63164,7 +63164,7 @@ l23:
 				goto l37
 			}
 			store32(mem, uint32(v2), uint32(v0+i32(264)))
-			_ = m._snprintf(v1, i32(272), i32(18063), v2)
+			_ = m._snprintf(v1, i32(272), i32(18114), v2)
 			mem = m.memory
 			goto l38
 		}
@@ -63355,12 +63355,12 @@ func (m *Module) _rlk_url_is_local(v0 int32) int32 {
 		if t1 == 0 {
 			goto l0
 		}
-		t2 := m._strcmp(v2, i32(42138))
+		t2 := m._strcmp(v2, i32(42189))
 		if t2 == 0 {
 			goto l0
 		}
 		{
-			t3 := m._strncmp(v2, i32(46939), i32(4))
+			t3 := m._strncmp(v2, i32(46990), i32(4))
 			if t3 == 0 {
 				goto l1
 			}
@@ -63368,7 +63368,7 @@ func (m *Module) _rlk_url_is_local(v0 int32) int32 {
 		}
 	l1:
 		{
-			t4 := m._strspn(v2, i32(41608))
+			t4 := m._strspn(v2, i32(41659))
 			v3 = t4
 			if uint32(v3+i32(-4)) >= uint32(i32(-3)) {
 				goto l2
@@ -63392,7 +63392,7 @@ func (m *Module) _rlk_url_is_local(v0 int32) int32 {
 				goto l3
 			}
 			v1 = i32(0)
-			t6 := m._strncmp(v2, i32(41742), i32(3))
+			t6 := m._strncmp(v2, i32(41793), i32(3))
 			if t6 > i32(0) {
 				goto l0
 			}
@@ -63409,7 +63409,7 @@ func (m *Module) _rlk_url_is_local(v0 int32) int32 {
 	l5:
 		{
 			v2 = v0 + i32(5)
-			t8 := m._strspn(v2, i32(41608))
+			t8 := m._strspn(v2, i32(41659))
 			v0 = t8
 			if uint32(v0+i32(-4)) >= uint32(i32(-3)) {
 				goto l6
@@ -63433,7 +63433,7 @@ func (m *Module) _rlk_url_is_local(v0 int32) int32 {
 				goto l7
 			}
 			v1 = i32(0)
-			t10 := m._strncmp(v2, i32(41742), i32(3))
+			t10 := m._strncmp(v2, i32(41793), i32(3))
 			if t10 > i32(0) {
 				goto l0
 			}
@@ -63450,7 +63450,7 @@ func (m *Module) _rlk_url_is_local(v0 int32) int32 {
 	l9:
 		{
 			v2 = v0 + i32(1)
-			t12 := m._strspn(v2, i32(41608))
+			t12 := m._strspn(v2, i32(41659))
 			v0 = t12
 			if uint32(v0+i32(-4)) >= uint32(i32(-3)) {
 				goto l10
@@ -63474,7 +63474,7 @@ func (m *Module) _rlk_url_is_local(v0 int32) int32 {
 				goto l11
 			}
 			v1 = i32(0)
-			t14 := m._strncmp(v2, i32(41742), i32(3))
+			t14 := m._strncmp(v2, i32(41793), i32(3))
 			if t14 > i32(0) {
 				goto l0
 			}
@@ -63491,7 +63491,7 @@ func (m *Module) _rlk_url_is_local(v0 int32) int32 {
 	l13:
 		{
 			v2 = v0 + i32(1)
-			t16 := m._strspn(v2, i32(41608))
+			t16 := m._strspn(v2, i32(41659))
 			v0 = t16
 			if uint32(v0+i32(-4)) >= uint32(i32(-3)) {
 				goto l14
@@ -63512,7 +63512,7 @@ func (m *Module) _rlk_url_is_local(v0 int32) int32 {
 				goto l15
 			}
 			v1 = i32(0)
-			t18 := m._strncmp(v2, i32(41742), i32(3))
+			t18 := m._strncmp(v2, i32(41793), i32(3))
 			if t18 > i32(0) {
 				goto l0
 			}
@@ -63566,7 +63566,7 @@ func (m *Module) _rlk_warn_once(v0 int32, v1 int64, v2, v3 int32) {
 		store64(mem, uint32(v0+v6<<3+i32(9440)), uint64(v1))
 		store32(mem, uint64(uint32(v4))+4, uint32(v2))
 		store32(mem, uint32(v4), uint32(v3))
-		_ = m._snprintf(v4+i32(16), i32(1034), i32(17027), v4)
+		_ = m._snprintf(v4+i32(16), i32(1034), i32(17078), v4)
 		mem = m.memory
 		{
 			t5 := int32(mem[uint64(uint32(v4))+16])
@@ -63630,7 +63630,7 @@ func (m *Module) _rlk_warn_of_server(v0 int32) {
 		{
 			{
 				v3 = v0 + i32(4936)
-				t2 := m._strncmp(v3, i32(46992), i32(8))
+				t2 := m._strncmp(v3, i32(47043), i32(8))
 				mem = m.memory
 				if t2 != 0 {
 					goto l1
@@ -63639,7 +63639,7 @@ func (m *Module) _rlk_warn_of_server(v0 int32) {
 				goto l2
 			}
 		l1:
-			t3 := m._strncmp(v3, i32(47010), i32(9))
+			t3 := m._strncmp(v3, i32(47061), i32(9))
 			mem = m.memory
 			var p4 int32
 			if t3 == 0 {
@@ -63690,7 +63690,7 @@ l0:
 		mem = m.memory
 		store32(mem, uint64(uint32(v1))+32, uint32(v0+i32(1404)))
 		store32(mem, uint64(uint32(v1))+36, uint32(v1+i32(48)))
-		_ = m._snprintf(v1+i32(112), i32(1024), i32(29523), v1+i32(32))
+		_ = m._snprintf(v1+i32(112), i32(1024), i32(29574), v1+i32(32))
 		mem = m.memory
 		m._warn(v0, i32(0), v1+i32(112))
 		mem = m.memory
@@ -63718,7 +63718,7 @@ l3:
 			store32(mem, uint64(uint32(v1))+24, uint32(v3))
 			store32(mem, uint64(uint32(v1))+20, uint32(v0))
 			store32(mem, uint64(uint32(v1))+16, uint32(v2+i32(1)))
-			m._rlk_trace(v4, i32(18003), v1+i32(16))
+			m._rlk_trace(v4, i32(18054), v1+i32(16))
 			mem = m.memory
 			goto l4
 		}
@@ -63730,15 +63730,15 @@ l3:
 		mem = m.memory
 		v2 = t27
 		t29 := v1
-		p28 := i32(36542)
+		p28 := i32(36593)
 		if v4 == i32(27) {
-			p28 = i32(28622)
+			p28 = i32(28673)
 		}
 		store32(mem, uint64(uint32(t29))+12, uint32(p28))
 		store32(mem, uint64(uint32(v1))+8, uint32(v3))
 		store32(mem, uint64(uint32(v1))+4, uint32(v2))
 		store32(mem, uint32(v1), uint32(v0+i32(1404)))
-		_ = m._snprintf(v1+i32(112), i32(1024), i32(34524), v1)
+		_ = m._snprintf(v1+i32(112), i32(1024), i32(34575), v1)
 		m._warn(v0, i32(1), v1+i32(112))
 	}
 l4:
@@ -63845,7 +63845,7 @@ l1:
 		store64(mem, uint32(v4+v7<<3+i32(9440)), uint64(v6))
 		store32(mem, uint64(uint32(v3))+4, uint32(v2))
 		store32(mem, uint32(v3), uint32(v9))
-		_ = m._snprintf(v3+i32(16), i32(1034), i32(17027), v3)
+		_ = m._snprintf(v3+i32(16), i32(1034), i32(17078), v3)
 		mem = m.memory
 		{
 			t15 := int32(mem[uint64(uint32(v3))+16])
@@ -63957,7 +63957,7 @@ func (m *Module) _rlk_duration(v0 int32, v1 int64, v2 int32) int32 {
 	var v16 int32
 	var v17 int64
 	var v18 int32
-	v3 = i32(31595)
+	v3 = i32(31646)
 	mem := m.memory
 	{
 		t0 := int32(mem[uint32(v0)])
@@ -64125,13 +64125,13 @@ func (m *Module) _rlk_duration(v0 int32, v1 int64, v2 int32) int32 {
 						if t25&p26 != 0 {
 							goto l20
 						}
-						return i32(53760)
+						return i32(53824)
 					}
 					v3 = i32(-176)
 				l18:
 					v12 = i32(0)
 					{
-						t17 := int32(load32(mem, uint32(v3+i32(54032))))
+						t17 := int32(load32(mem, uint32(v3+i32(54096))))
 						v9 = t17
 						t18 := m._strlen(v9)
 						mem = m.memory
@@ -64161,7 +64161,7 @@ func (m *Module) _rlk_duration(v0 int32, v1 int64, v2 int32) int32 {
 						t21 := m._memcmp(v9, v18, v4)
 						mem = m.memory
 						if t21 == 0 {
-							t22 := int64(load64(mem, uint32(v3+i32(54040))))
+							t22 := int64(load64(mem, uint32(v3+i32(54104))))
 							t23 := v16
 							v13 = t22
 							var p24 int32
@@ -64171,7 +64171,7 @@ func (m *Module) _rlk_duration(v0 int32, v1 int64, v2 int32) int32 {
 							if t23&p24 != 0 {
 								goto l19
 							}
-							return i32(53760)
+							return i32(53824)
 						}
 					}
 				l16:
@@ -64179,7 +64179,7 @@ func (m *Module) _rlk_duration(v0 int32, v1 int64, v2 int32) int32 {
 					if v3 != 0 {
 						goto l18
 					}
-					return i32(53760)
+					return i32(53824)
 				}
 			l19:
 				v12 = v18 + v14
@@ -64188,7 +64188,7 @@ func (m *Module) _rlk_duration(v0 int32, v1 int64, v2 int32) int32 {
 					goto l21
 				}
 			l20:
-				v3 = i32(53760)
+				v3 = i32(53824)
 				if v7 != v0 {
 					goto l0
 				}
@@ -64225,7 +64225,7 @@ func (m *Module) _rlk_duration(v0 int32, v1 int64, v2 int32) int32 {
 				goto l23
 			}
 		}
-		v3 = i32(53824)
+		v3 = i32(53888)
 		if v8 == 0 {
 			goto l0
 		}
@@ -64396,11 +64396,11 @@ func (m *Module) _find_url_colon(v0 int32) int32 {
 		}
 	l1:
 		{
-			t6 := m._strstr(v2, i32(45882))
+			t6 := m._strstr(v2, i32(45933))
 			if t6 != 0 {
 				goto l3
 			}
-			t7 := m._strstr(v2, i32(38319))
+			t7 := m._strstr(v2, i32(38370))
 			if t7 != 0 {
 				goto l3
 			}
@@ -64434,13 +64434,13 @@ func (m *Module) _rlk_path_shown(v0, v1 int32) int32 {
 l1:
 	t2 := m._escape(v0, i32(488), v1, v3)
 	t4 := v0
-	p3 := i32(50373)
+	p3 := i32(50424)
 	if uint32(t2) < uint32(v3) {
-		p3 = i32(46988)
+		p3 = i32(47039)
 	}
 	p5 := p3
 	if v2 != 0 {
-		p5 = i32(54032)
+		p5 = i32(54096)
 	}
 	t6 := m._strcat(t4, p5)
 	return t6
@@ -64471,7 +64471,7 @@ l0:
 			if v4 == 0 {
 				goto l1
 			}
-			t4 := int32(load32(m.memory, uint32(v5+i32(62696))))
+			t4 := int32(load32(m.memory, uint32(v5+i32(62760))))
 			if t4 == i32(27) {
 				goto l0
 			}
@@ -64546,11 +64546,11 @@ func (m *Module) _rlk_file_normalize(v0, v1 int32) int32 {
 			}
 		l2:
 			v3 = v3 << 4
-			t6 := int32(load32(mem, uint32(v3+i32(54076))))
+			t6 := int32(load32(mem, uint32(v3+i32(54140))))
 			v4 = t6
-			t7 := int32(mem[uint32(v3+i32(54072))])
+			t7 := int32(mem[uint32(v3+i32(54136))])
 			v5 = t7
-			t8 := int32(load32(mem, uint32(v3+i32(54068))))
+			t8 := int32(load32(mem, uint32(v3+i32(54132))))
 			v6 = t8
 			goto l9
 		}
@@ -64752,7 +64752,7 @@ l36:
 					p44 = i32(1)
 				}
 				v7 = p44
-				t45 := int32(mem[uint32(v7+i32(54154))])
+				t45 := int32(mem[uint32(v7+i32(54218))])
 				t46 := v16
 				v3 = v7 * i32(6)
 				mem[uint32(t43)] = byte(t45 | i32_shr_u(t46, v3)&i32(63))
@@ -64824,7 +64824,7 @@ l36:
 			t50 := v9
 			t51 := v7
 			v3 = v5 * i32(6)
-			t52 := int32(mem[uint32(v5+i32(54154))])
+			t52 := int32(mem[uint32(v5+i32(54218))])
 			mem[uint32(t50)] = byte(i32_shr_u(t51, v3)&i32(63) | t52)
 			v15 = v5 + i32(-1)
 			v9 = v9 + i32(1)
@@ -65024,7 +65024,7 @@ func (m *Module) _rlk_idna(v0, v1, v2 int32) int32 {
 				if uint32(v1) > uint32(i32(1114111)) {
 					goto l1
 				}
-				t11 := int32(load32(mem, uint32(v2<<2+i32(54160))))
+				t11 := int32(load32(mem, uint32(v2<<2+i32(54224))))
 				if uint32(v1) < uint32(t11) {
 					goto l1
 				}
@@ -65446,7 +65446,7 @@ l18:
 						l27:
 							store32(mem, uint32(v0), uint32(v8+i32(1)))
 							t58 := int32(uint32(v6) % uint32(v5))
-							t59 := int32(mem[uint32(t58+v4+i32(41557))])
+							t59 := int32(mem[uint32(t58+v4+i32(41608))])
 							mem[uint32(v8)] = byte(t59)
 						}
 					l28:
@@ -65494,7 +65494,7 @@ l18:
 					}
 				l30:
 					store32(mem, uint32(v0), uint32(v7+i32(1)))
-					t68 := int32(mem[uint32(v6+i32(41557))])
+					t68 := int32(mem[uint32(v6+i32(41608))])
 					mem[uint32(v7)] = byte(t68)
 				}
 			l31:
@@ -65563,7 +65563,7 @@ func (m *Module) _rlk_next_step(v0 int32) int32 {
 		if uint32(v0) > uint32(i32(56)) {
 			goto l0
 		}
-		t0 := int32(load32(m.memory, uint32(v0<<2+i32(54176))))
+		t0 := int32(load32(m.memory, uint32(v0<<2+i32(54240))))
 		v1 = t0
 	}
 l0:
@@ -65574,10 +65574,10 @@ func (m *Module) _rlk_hide_password(v0, v1, v2 int32) int32 {
 	t0 := m.___stack_pointer
 	v3 = t0 - i32(32)
 	m.___stack_pointer = v3
-	t1 := m._strspn(v2, i32(38324))
+	t1 := m._strspn(v2, i32(38375))
 	t2 := v2
 	v4 = t1
-	t3 := m._strncmp(v2+v4, i32(46023), i32(3))
+	t3 := m._strncmp(v2+v4, i32(46074), i32(3))
 	p4 := v4 + i32(3)
 	if t3 != 0 {
 		p4 = i32(0)
@@ -65591,7 +65591,7 @@ func (m *Module) _rlk_hide_password(v0, v1, v2 int32) int32 {
 		p6 = v6 + i32(1)
 	}
 	v4 = p6
-	t7 := m._strspn(v4, i32(38243))
+	t7 := m._strspn(v4, i32(38294))
 	v7 = t7
 	mem := m.memory
 	{
@@ -65599,7 +65599,7 @@ func (m *Module) _rlk_hide_password(v0, v1, v2 int32) int32 {
 		if t8 != i32(91) {
 			goto l0
 		}
-		t9 := m._strspn(v4+i32(1), i32(41594))
+		t9 := m._strspn(v4+i32(1), i32(41645))
 		mem = m.memory
 		v7 = t9 + i32(1)
 		t10 := int32(mem[uint32(v4+v7)])
@@ -65618,7 +65618,7 @@ l0:
 			goto l1
 		}
 		v8 = v8 + i32(1)
-		t14 := m._strspn(v8, i32(41608))
+		t14 := m._strspn(v8, i32(41659))
 		mem = m.memory
 		v9 = t14
 		if uint32(v9+i32(-1)) > uint32(i32(4)) {
@@ -65667,7 +65667,7 @@ l1:
 				}
 			l6:
 				v8 = v4 + v7
-				t17 := m._strcmp(v8, i32(41535))
+				t17 := m._strcmp(v8, i32(41586))
 				mem = m.memory
 				if t17 == 0 {
 					goto l7
@@ -65679,37 +65679,37 @@ l1:
 				}
 				v9 = i32(1)
 				if v10 == i32(47) {
-					p20 := i32(50373)
+					p20 := i32(50424)
 					if v6 != 0 {
-						p20 = i32(41278)
+						p20 = i32(41329)
 					}
 					v6 = p20
 					v9 = i32(1)
-					t21 := m._strspn(v8+i32(1), i32(41608))
+					t21 := m._strspn(v8+i32(1), i32(41659))
 					mem = m.memory
 					t22 := int32(mem[uint32(t21+v8+i32(1))])
 					if t22 == 0 {
 						goto l10
 					}
 					v10 = v7
-					v8 = i32(47065)
+					v8 = i32(47116)
 					goto l9
 				}
 				v10 = v7
 			}
 		l5:
-			p19 := i32(50373)
+			p19 := i32(50424)
 			if v6 != 0 {
-				p19 = i32(41278)
+				p19 = i32(41329)
 			}
 			v6 = p19
-			v8 = i32(47065)
+			v8 = i32(47116)
 			goto l9
 		}
 	l7:
-		p23 := i32(50373)
+		p23 := i32(50424)
 		if v6 != 0 {
-			p23 = i32(41278)
+			p23 = i32(41329)
 		}
 		v6 = p23
 	}
@@ -65723,7 +65723,7 @@ l9:
 	store32(mem, uint64(uint32(v3))+8, uint32(v6))
 	store32(mem, uint64(uint32(v3))+4, uint32(v2))
 	store32(mem, uint32(v3), uint32(v5))
-	_ = m._snprintf(v0, v1, i32(17160), v3)
+	_ = m._snprintf(v0, v1, i32(17211), v3)
 	m.___stack_pointer = v3 + i32(32)
 	t25 := v9
 	var p26 int32
@@ -65793,19 +65793,19 @@ func (m *Module) _add_text(v0, v1, v2, v3 int32) int32 {
 		}
 	l2:
 		{
-			t8 := m._strspn(v3, i32(50371))
+			t8 := m._strspn(v3, i32(50422))
 			t9 := int32(m.memory[uint32(v3+t8)])
 			if t9 == i32(35) {
 				goto l3
 			}
 			{
-				t10 := m._strspn(v3, i32(50371))
+				t10 := m._strspn(v3, i32(50422))
 				v11 = v3 + t10
-				t11 := m._strncmp(v11, i32(38166), i32(3))
+				t11 := m._strncmp(v11, i32(38217), i32(3))
 				if t11 != 0 {
 					goto l4
 				}
-				t12 := m._strspn(v11+i32(3), i32(38179))
+				t12 := m._strspn(v11+i32(3), i32(38230))
 				t13 := int32(m.memory[uint32(t12+v11+i32(3))])
 				if t13 == 0 {
 					goto l3
@@ -65816,19 +65816,19 @@ func (m *Module) _add_text(v0, v1, v2, v3 int32) int32 {
 				{
 					{
 						{
-							t14 := m._behind_name(v3, i32(39090))
+							t14 := m._behind_name(v3, i32(39141))
 							v11 = t14
 							if v11 != 0 {
 								goto l5
 							}
-							t15 := m._behind_name(v3, i32(16771))
+							t15 := m._behind_name(v3, i32(16822))
 							v11 = t15
 							if v11 == 0 {
 								goto l6
 							}
 						}
 					l5:
-						v3 = i32(33939)
+						v3 = i32(33990)
 						if v10&i32(255) != 0 {
 							goto l7
 						}
@@ -65841,10 +65841,10 @@ func (m *Module) _add_text(v0, v1, v2, v3 int32) int32 {
 						goto l8
 					}
 				l6:
-					t17 := m._strspn(v3, i32(47023))
+					t17 := m._strspn(v3, i32(47074))
 					v11 = v3 + t17
 					{
-						t18 := m._strncmp(v11, i32(50004), i32(7))
+						t18 := m._strncmp(v11, i32(50055), i32(7))
 						t20 := v11
 						p19 := i32(7)
 						if t18 != 0 {
@@ -65853,7 +65853,7 @@ func (m *Module) _add_text(v0, v1, v2, v3 int32) int32 {
 						v11 = t20 + p19
 						t21 := int32(m.memory[uint32(v11)])
 						if t21 != i32(34) {
-							t23 := m._strspn(v11, i32(38179))
+							t23 := m._strspn(v11, i32(38230))
 							v12 = t23
 							if v12 != 0 {
 								t24 := int32(m.memory[uint32(v11+v12)])
@@ -65867,10 +65867,10 @@ func (m *Module) _add_text(v0, v1, v2, v3 int32) int32 {
 							goto l8
 						}
 						v11 = v11 + i32(1)
-						t22 := m._strspn(v11, i32(38179))
+						t22 := m._strspn(v11, i32(38230))
 						v12 = t22
 						if v12 != 0 {
-							t25 := m._strncmp(v11+v12, i32(41534), i32(2))
+							t25 := m._strncmp(v11+v12, i32(41585), i32(2))
 							if t25 == 0 {
 								goto l12
 							}
@@ -65885,7 +65885,7 @@ func (m *Module) _add_text(v0, v1, v2, v3 int32) int32 {
 					if t26 == 0 {
 						goto l3
 					}
-					v3 = i32(16875)
+					v3 = i32(16926)
 				}
 			l7:
 				t27 := m._complain(v4, v3, i32(0))
@@ -65920,7 +65920,7 @@ l1:
 }
 func (m *Module) _behind_name(v0, v1 int32) int32 {
 	var v2, v3, v4, v5 int32
-	t0 := m._strstr(v0, i32(46023))
+	t0 := m._strstr(v0, i32(46074))
 	v2 = t0
 	{
 		t1 := m._strstr(v0, v1)
@@ -65960,7 +65960,7 @@ func (m *Module) _behind_name(v0, v1 int32) int32 {
 		l3:
 			t6 := m._strlen(v1)
 			v3 = v3 + t6
-			t7 := m._strspn(v3, i32(49599))
+			t7 := m._strspn(v3, i32(49650))
 			v5 = t7
 			if v4 == 0 {
 				goto l4
@@ -66018,7 +66018,7 @@ func (m *Module) _complain(v0, v1, v2 int32) int32 {
 		}
 	l0:
 		store32(mem, uint32(v3), uint32(v0))
-		t3 := m._snprintf(v5, i32(256), i32(50091), v3)
+		t3 := m._snprintf(v5, i32(256), i32(50142), v3)
 		mem = m.memory
 		v0 = t3
 	}
@@ -66053,13 +66053,13 @@ l29:
 		{
 			t2 := int32(load32(mem, uint64(uint32(v2))+8))
 			v6 = t2
-			t3 := m._strspn(v6, i32(38179))
+			t3 := m._strspn(v6, i32(38230))
 			mem = m.memory
 			v5 = t3
 			if v5 == 0 {
 				goto l2
 			}
-			t4 := m._strncmp(v6+v5, i32(41534), i32(2))
+			t4 := m._strncmp(v6+v5, i32(41585), i32(2))
 			mem = m.memory
 			if t4 != 0 {
 				goto l2
@@ -66228,10 +66228,10 @@ l29:
 												goto l20
 											}
 											mem[uint32(v9)] = byte(i32(0))
-											t47 := m._strstr(v7, i32(46023))
+											t47 := m._strstr(v7, i32(46074))
 											mem = m.memory
 											if t47 != 0 {
-												t52 := m._strstr(v7, i32(46023))
+												t52 := m._strstr(v7, i32(46074))
 												mem = m.memory
 												v5 = t52 + i32(3)
 												t53 := m._strrchr(v5, i32(64))
@@ -66244,7 +66244,7 @@ l29:
 												v5 = p54
 												{
 													{
-														t55 := m._strcspn(v5, i32(45872))
+														t55 := m._strcspn(v5, i32(45923))
 														mem = m.memory
 														t56 := int32(mem[uint32(v5+t55)])
 														v5 = t56
@@ -66268,7 +66268,7 @@ l29:
 												l25:
 													m._free(v7)
 													mem = m.memory
-													t57 := m._complain(v0, i32(35400), i32(0))
+													t57 := m._complain(v0, i32(35451), i32(0))
 													mem = m.memory
 													v5 = t57
 													goto l17
@@ -66280,13 +66280,13 @@ l29:
 											m._free(v7)
 											mem = m.memory
 											if v5 == 0 {
-												t51 := m._complain(v0, i32(38852), i32(0))
+												t51 := m._complain(v0, i32(38903), i32(0))
 												mem = m.memory
 												v5 = t51
 												goto l17
 											}
 											store32(mem, uint32(v2), uint32(v2+i32(16)))
-											t49 := m._complain(v0, i32(38806), v2)
+											t49 := m._complain(v0, i32(38857), v2)
 											mem = m.memory
 											v5 = t49
 											goto l17
@@ -66319,7 +66319,7 @@ l29:
 				t32 := int32(load32(mem, uint64(uint32(v9))+264))
 				v7 = t32
 				if v7 == 0 {
-					t62 := m._complain(v0, i32(49199), i32(0))
+					t62 := m._complain(v0, i32(49250), i32(0))
 					mem = m.memory
 					v5 = t62
 					goto l1
@@ -66335,7 +66335,7 @@ l29:
 						if uint32(v8) >= uint32(v7) {
 							goto l12
 						}
-						t36 := m._complain(v0, i32(39104), i32(0))
+						t36 := m._complain(v0, i32(39155), i32(0))
 						mem = m.memory
 						v5 = t36
 						goto l1
@@ -66422,7 +66422,7 @@ func (m *Module) _rlk_node_list_end(v0 int32) int32 {
 		}
 		t4 := int32(load32(mem, uint32(v0+i32(132))))
 		store32(mem, uint64(uint32(v1))+4, uint32(t4))
-		t5 := m._complain(v1, i32(49199), i32(0))
+		t5 := m._complain(v1, i32(49250), i32(0))
 		v2 = t5
 	}
 l0:
@@ -66445,7 +66445,7 @@ func (m *Module) _rlk_node_list_explain(v0, v1, v2, v3 int32) {
 	store32(mem, uint64(uint32(v4))+68, uint32(v4+i32(72)))
 	{
 		{
-			t1 := m._sscanf(v1, i32(30196), v4+i32(64))
+			t1 := m._sscanf(v1, i32(30247), v4+i32(64))
 			mem = m.memory
 			if t1 != i32(1) {
 				goto l0
@@ -66503,13 +66503,13 @@ func (m *Module) _rlk_node_list_explain(v0, v1, v2, v3 int32) {
 		}
 	l0:
 		store32(mem, uint32(v4), uint32(v1))
-		_ = m._snprintf(v2, v3, i32(18063), v4)
+		_ = m._snprintf(v2, v3, i32(18114), v4)
 		mem = m.memory
 		goto l4
 	l3:
 		t13 := int32(load32(mem, uint64(uint32(v0))+268))
 		v6 = t13
-		p14 := i32(50373)
+		p14 := i32(50424)
 		if v6 != 0 {
 			p14 = v6
 		}
@@ -66522,7 +66522,7 @@ func (m *Module) _rlk_node_list_explain(v0, v1, v2, v3 int32) {
 				goto l5
 			}
 			store32(mem, uint64(uint32(v4))+48, uint32(v7))
-			_ = m._snprintf(v4+i32(80), i32(32), i32(50091), v4+i32(48))
+			_ = m._snprintf(v4+i32(80), i32(32), i32(50142), v4+i32(48))
 			mem = m.memory
 		}
 	l5:
@@ -66538,13 +66538,13 @@ func (m *Module) _rlk_node_list_explain(v0, v1, v2, v3 int32) {
 		store32(mem, uint64(uint32(v4))+28, uint32(t21))
 		store32(mem, uint32(v4+i32(32)), uint32(v4+i32(112)))
 		t23 := v4
-		p22 := i32(50373)
+		p22 := i32(50424)
 		if v8 != 0 {
-			p22 = i32(50166)
+			p22 = i32(50217)
 		}
 		store32(mem, uint64(uint32(t23))+20, uint32(p22))
 		store32(mem, uint64(uint32(v4))+24, uint32(v4+i32(80)))
-		_ = m._snprintf(v2, v3, i32(17383), v4+i32(16))
+		_ = m._snprintf(v2, v3, i32(17434), v4+i32(16))
 	}
 l4:
 	m.___stack_pointer = v4 + i32(272)
@@ -66675,7 +66675,7 @@ func (m *Module) _rlk_quote_at(v0 int32) int32 {
 				goto l0
 			}
 			v2 = i32(1)
-			t1 := m._memchr(i32(41345), v1, i32(6))
+			t1 := m._memchr(i32(41396), v1, i32(6))
 			if t1 != 0 {
 				goto l1
 			}
@@ -66709,13 +66709,13 @@ l1:
 func (m *Module) _rlk_starts_url(v0 int32) int32 {
 	var v1 int32
 	{
-		t0 := m._strspn(v0, i32(38324))
+		t0 := m._strspn(v0, i32(38375))
 		v1 = t0
 		if v1 != 0 {
 			v0 = v0 + v1
-			t1 := m._strncmp(v0, i32(46023), i32(3))
+			t1 := m._strncmp(v0, i32(46074), i32(3))
 			if t1 != 0 {
-				t2 := m._strncmp(v0, i32(45876), i32(5))
+				t2 := m._strncmp(v0, i32(45927), i32(5))
 				var p3 int32
 				if t2 == 0 {
 					p3 = 1
@@ -66764,7 +66764,7 @@ l33:
 				goto l2
 			}
 			{
-				t6 := m._memchr(i32(38311), v2<<24>>24, i32(5))
+				t6 := m._memchr(i32(38362), v2<<24>>24, i32(5))
 				mem = m.memory
 				if t6 == 0 {
 					goto l3
@@ -66802,19 +66802,19 @@ l33:
 					}
 				}
 			l4:
-				t14 := m._strspn(v2, i32(38324))
+				t14 := m._strspn(v2, i32(38375))
 				mem = m.memory
 				v7 = t14
 				if v7 == 0 {
 					goto l3
 				}
 				v2 = v2 + v7
-				t15 := m._strncmp(v2, i32(46023), i32(3))
+				t15 := m._strncmp(v2, i32(46074), i32(3))
 				mem = m.memory
 				if t15 == 0 {
 					goto l2
 				}
-				t16 := m._strncmp(v2, i32(45876), i32(5))
+				t16 := m._strncmp(v2, i32(45927), i32(5))
 				mem = m.memory
 				if t16 == 0 {
 					goto l2
@@ -66856,7 +66856,7 @@ l33:
 				goto l8
 			}
 			v9 = i32(-1)
-			t22 := m._memchr(i32(41345), v8<<24>>24, i32(6))
+			t22 := m._memchr(i32(41396), v8<<24>>24, i32(6))
 			mem = m.memory
 			if t22 != 0 {
 				goto l9
@@ -66875,7 +66875,7 @@ l33:
 					if v7 == 0 {
 						goto l11
 					}
-					t24 := m._memchr(i32(41345), v7, i32(6))
+					t24 := m._memchr(i32(41396), v7, i32(6))
 					mem = m.memory
 					if t24 != 0 {
 						goto l12
@@ -66905,7 +66905,7 @@ l33:
 				if v6 == 0 {
 					goto l13
 				}
-				t28 := m._memchr(i32(41345), v6, i32(6))
+				t28 := m._memchr(i32(41396), v6, i32(6))
 				mem = m.memory
 				if t28 != 0 {
 					goto l10
@@ -67164,11 +67164,11 @@ l33:
 		if v5 != 0 {
 			t80 := int32(load32(mem, uint32(v0)))
 			v2 = t80
-			t81 := m._strspn(v2, i32(41608))
+			t81 := m._strspn(v2, i32(41659))
 			mem = m.memory
 			v6 = t81
 			{
-				t82 := m._strspn(v2, i32(46027))
+				t82 := m._strspn(v2, i32(46078))
 				mem = m.memory
 				if uint32(t82) >= uint32(v5) {
 					goto l30
@@ -67240,7 +67240,7 @@ l4:
 				if t3 != 0 {
 					goto l0
 				}
-				t4 := m._memchr(i32(41345), v4, i32(6))
+				t4 := m._memchr(i32(41396), v4, i32(6))
 				if t4 != 0 {
 					goto l2
 				}
@@ -67311,7 +67311,7 @@ l0:
 			goto l2
 		}
 		v1 = v1 + i32(1)
-		t3 := m._strspn(v1, i32(41619))
+		t3 := m._strspn(v1, i32(41670))
 		v4 = v1 + t3
 		v1 = v4
 		{
@@ -67358,11 +67358,11 @@ func (m *Module) _rlk_option_parse(v0, v1, v2, v3, v4 int32) int32 {
 	store64(mem, uint32(v5), uint64(i64(0)))
 	t1 := v1
 	v6 = v0 * i32(60)
-	t2 := int32(load32(mem, uint32(v6+i32(54428))))
+	t2 := int32(load32(mem, uint32(v6+i32(54492))))
 	v7 = t1 + t2
 	{
 		{
-			t3 := int32(load32(mem, uint32(v6+i32(54424))))
+			t3 := int32(load32(mem, uint32(v6+i32(54488))))
 			v1 = t3
 			if uint32(v1+i32(-5)) > uint32(i32(2)) {
 				goto l0
@@ -67376,96 +67376,96 @@ func (m *Module) _rlk_option_parse(v0, v1, v2, v3, v4 int32) int32 {
 			case 3:
 				{
 					{
-						t9 := m.t0[uint(v4)].(func(int32, int32) int32)(i32(29163), v2)
+						t9 := m.t0[uint(v4)].(func(int32, int32) int32)(i32(29214), v2)
 						mem = m.memory
 						if t9 != 0 {
 							goto l11
 						}
-						v1 = i32(55984)
+						v1 = i32(56048)
 						v8 = i64(0)
 						goto l12
 					}
 				l11:
 					v8 = i64(1)
 					{
-						t10 := m.t0[uint(v4)].(func(int32, int32) int32)(i32(15621), v2)
+						t10 := m.t0[uint(v4)].(func(int32, int32) int32)(i32(15672), v2)
 						mem = m.memory
 						if t10 != 0 {
 							goto l13
 						}
-						v1 = i32(55988)
+						v1 = i32(56052)
 						goto l12
 					}
 				l13:
 					{
-						t11 := m.t0[uint(v4)].(func(int32, int32) int32)(i32(32212), v2)
+						t11 := m.t0[uint(v4)].(func(int32, int32) int32)(i32(32263), v2)
 						mem = m.memory
 						if t11 != 0 {
 							goto l14
 						}
-						v1 = i32(55992)
+						v1 = i32(56056)
 						v8 = i64(0)
 						goto l12
 					}
 				l14:
 					{
-						t12 := m.t0[uint(v4)].(func(int32, int32) int32)(i32(31622), v2)
+						t12 := m.t0[uint(v4)].(func(int32, int32) int32)(i32(31673), v2)
 						mem = m.memory
 						if t12 != 0 {
 							goto l15
 						}
-						v1 = i32(55996)
+						v1 = i32(56060)
 						goto l12
 					}
 				l15:
 					{
-						t13 := m.t0[uint(v4)].(func(int32, int32) int32)(i32(31576), v2)
+						t13 := m.t0[uint(v4)].(func(int32, int32) int32)(i32(31627), v2)
 						mem = m.memory
 						if t13 != 0 {
 							goto l16
 						}
-						v1 = i32(56000)
+						v1 = i32(56064)
 						v8 = i64(0)
 						goto l12
 					}
 				l16:
 					{
-						t14 := m.t0[uint(v4)].(func(int32, int32) int32)(i32(29912), v2)
+						t14 := m.t0[uint(v4)].(func(int32, int32) int32)(i32(29963), v2)
 						mem = m.memory
 						if t14 != 0 {
 							goto l17
 						}
-						v1 = i32(56004)
+						v1 = i32(56068)
 						goto l12
 					}
 				l17:
 					{
-						t15 := m.t0[uint(v4)].(func(int32, int32) int32)(i32(45870), v2)
+						t15 := m.t0[uint(v4)].(func(int32, int32) int32)(i32(45921), v2)
 						mem = m.memory
 						if t15 != 0 {
 							goto l18
 						}
-						v1 = i32(56008)
+						v1 = i32(56072)
 						v8 = i64(0)
 						goto l12
 					}
 				l18:
 					{
-						t16 := m.t0[uint(v4)].(func(int32, int32) int32)(i32(43943), v2)
+						t16 := m.t0[uint(v4)].(func(int32, int32) int32)(i32(43994), v2)
 						mem = m.memory
 						if t16 == 0 {
 							goto l19
 						}
-						v1 = i32(29098)
+						v1 = i32(29149)
 						v8 = i64(0)
 						goto l20
 					}
 				l19:
-					v1 = i32(56012)
+					v1 = i32(56076)
 				l12:
 					t17 := int32(load32(mem, uint32(v1)))
 					v6 = t17
-					p18 := i32(29098)
+					p18 := i32(29149)
 					if v6 != 0 {
 						p18 = i32(0)
 					}
@@ -67490,9 +67490,9 @@ func (m *Module) _rlk_option_parse(v0, v1, v2, v3, v4 int32) int32 {
 					if v1 != v2 {
 						t22 := int32(mem[uint32(v1)])
 						v2 = t22
-						p23 := i32(34970)
+						p23 := i32(35021)
 						if v2 != 0 {
-							p23 = i32(28949)
+							p23 = i32(29000)
 						}
 						v1 = p23
 						if v2 != 0 {
@@ -67504,12 +67504,12 @@ func (m *Module) _rlk_option_parse(v0, v1, v2, v3, v4 int32) int32 {
 						t24 := int64(load64(mem, uint32(v5)))
 						p25 := i32(0)
 						if uint64(t24) > uint64(i64(0xffffffff)) {
-							p25 = i32(34970)
+							p25 = i32(35021)
 						}
 						v1 = p25
 						goto l7
 					}
-					v1 = i32(28949)
+					v1 = i32(29000)
 					goto l7
 				}
 			default:
@@ -67524,17 +67524,17 @@ func (m *Module) _rlk_option_parse(v0, v1, v2, v3, v4 int32) int32 {
 				if !(t27 == 0) {
 					goto l7
 				}
-				v1 = i32(45613)
+				v1 = i32(45664)
 				goto l22
 			}
 		}
 		{
 			v1 = v0 * i32(60)
-			t4 := int32(load32(mem, uint32(v1+i32(54452))))
+			t4 := int32(load32(mem, uint32(v1+i32(54516))))
 			t5 := m.t0[uint(v4)].(func(int32, int32) int32)(t4, v2)
 			mem = m.memory
 			if t5 != 0 {
-				v1 = v1 + i32(54456)
+				v1 = v1 + i32(54520)
 				v8 = i64(0)
 			l6:
 				{
@@ -67542,7 +67542,7 @@ func (m *Module) _rlk_option_parse(v0, v1, v2, v3, v4 int32) int32 {
 					v6 = t6
 					if v6 == 0 {
 						store64(mem, uint32(v5), uint64(i64(-1)))
-						t8 := int32(load32(mem, uint32(v0*i32(60)+i32(54468))))
+						t8 := int32(load32(mem, uint32(v0*i32(60)+i32(54532))))
 						v1 = t8
 						goto l7
 					}
@@ -67603,19 +67603,19 @@ func (m *Module) _rlk_option_check(v0, v1, v2, v3 int32) int32 {
 		if i32_shr_u(i32(7644063), v0)&i32(1) != 0 {
 			goto l0
 		}
-		p1 := i32(50373)
+		p1 := i32(50424)
 		if v0&i32(-2) == i32(6) {
-			p1 = i32(15473)
+			p1 = i32(15524)
 		}
 		p2 := p1
 		if i32_shr_u(i32(127008), v0)&i32(1) != 0 {
-			p2 = i32(15473)
+			p2 = i32(15524)
 		}
 		v6 = p2
 		v7 = v0 * i32(60)
-		v8 = v7 + i32(54436)
+		v8 = v7 + i32(54500)
 		v5 = i32(1)
-		t3 := int32(load32(mem, uint32(v7+i32(54428))))
+		t3 := int32(load32(mem, uint32(v7+i32(54492))))
 		t4 := int32(load32(mem, uint32(v1+t3)))
 		v7 = t4
 		{
@@ -67625,11 +67625,11 @@ func (m *Module) _rlk_option_check(v0, v1, v2, v3 int32) int32 {
 				}
 				t5 := v1
 				v9 = v0 * i32(60)
-				t6 := int32(load32(mem, uint32(v9+i32(54448))))
+				t6 := int32(load32(mem, uint32(v9+i32(54512))))
 				t7 := int32(load32(mem, uint32(t5+t6)))
 				v0 = t7
 				{
-					t8 := int32(load32(mem, uint32(v9+i32(54440))))
+					t8 := int32(load32(mem, uint32(v9+i32(54504))))
 					if uint32(v7) < uint32(t8) {
 						goto l2
 					}
@@ -67644,7 +67644,7 @@ func (m *Module) _rlk_option_check(v0, v1, v2, v3 int32) int32 {
 				store32(mem, uint64(uint32(v4))+4, uint32(v0))
 				t9 := int32(load32(mem, uint32(v8)))
 				store32(mem, uint32(v4), uint32(t9))
-				_ = m._snprintf(v2, v3, i32(17103), v4)
+				_ = m._snprintf(v2, v3, i32(17154), v4)
 				mem = m.memory
 				goto l3
 			}
@@ -67652,11 +67652,11 @@ func (m *Module) _rlk_option_check(v0, v1, v2, v3 int32) int32 {
 			{
 				t11 := v7
 				v0 = v0 * i32(60)
-				t12 := int32(load32(mem, uint32(v0+i32(54440))))
+				t12 := int32(load32(mem, uint32(v0+i32(54504))))
 				if uint32(t11) < uint32(t12) {
 					goto l4
 				}
-				t13 := int32(load32(mem, uint32(v0+i32(54444))))
+				t13 := int32(load32(mem, uint32(v0+i32(54508))))
 				if uint32(v7) <= uint32(t13) {
 					goto l0
 				}
@@ -67665,7 +67665,7 @@ func (m *Module) _rlk_option_check(v0, v1, v2, v3 int32) int32 {
 			store32(mem, uint64(uint32(v4))+36, uint32(v6))
 			t14 := int32(load32(mem, uint32(v8)))
 			store32(mem, uint64(uint32(v4))+32, uint32(t14))
-			_ = m._snprintf(v2, v3, i32(17255), v4+i32(32))
+			_ = m._snprintf(v2, v3, i32(17306), v4+i32(32))
 		}
 	l3:
 		v5 = i32(0)
@@ -67693,11 +67693,11 @@ func (m *Module) _rlk_option_text(v0, v1 int32) int32 {
 	mem := m.memory
 	{
 		v0 = v0 * i32(60)
-		t0 := int32(load32(mem, uint32(v0+i32(54424))))
+		t0 := int32(load32(mem, uint32(v0+i32(54488))))
 		if uint32(t0+i32(-5)) > uint32(i32(2)) {
 			goto l0
 		}
-		t1 := int32(load32(mem, uint32(v0+i32(54428))))
+		t1 := int32(load32(mem, uint32(v0+i32(54492))))
 		t2 := int32(load32(mem, uint32(v1+t1)))
 		v2 = t2
 	}
@@ -67709,9 +67709,9 @@ func (m *Module) _rlk_option_equals(v0, v1, v2 int32) int32 {
 	mem := m.memory
 	{
 		v3 = v0 * i32(60)
-		t0 := int32(load32(mem, uint32(v3+i32(54424))))
+		t0 := int32(load32(mem, uint32(v3+i32(54488))))
 		if uint32(t0+i32(-5)) < uint32(i32(3)) {
-			t2 := int32(load32(mem, uint32(v3+i32(54428))))
+			t2 := int32(load32(mem, uint32(v3+i32(54492))))
 			t3 := v1
 			v3 = t2
 			t4 := int32(load32(mem, uint32(t3+v3)))
@@ -67732,12 +67732,12 @@ func (m *Module) _rlk_option_equals(v0, v1, v2 int32) int32 {
 			}
 			return p7
 		}
-		t1 := int32(load32(mem, uint32(v3+i32(54428))))
+		t1 := int32(load32(mem, uint32(v3+i32(54492))))
 		v3 = t1
 		goto l1
 	}
 l1:
-	t8 := int32(load32(mem, uint32(v0*i32(60)+i32(54432))))
+	t8 := int32(load32(mem, uint32(v0*i32(60)+i32(54496))))
 	t9 := m._memcmp(v1+v3, v2+v3, t8)
 	var p10 int32
 	if t9 == 0 {
@@ -67750,9 +67750,9 @@ func (m *Module) _rlk_option_is_default(v0, v1 int32) int32 {
 	mem := m.memory
 	{
 		v2 = v0 * i32(60)
-		t0 := int32(load32(mem, uint32(v2+i32(54424))))
+		t0 := int32(load32(mem, uint32(v2+i32(54488))))
 		if uint32(t0+i32(-5)) < uint32(i32(3)) {
-			t2 := int32(load32(mem, uint32(v2+i32(54428))))
+			t2 := int32(load32(mem, uint32(v2+i32(54492))))
 			t3 := v1
 			v2 = t2
 			t4 := int32(load32(mem, uint32(t3+v2)))
@@ -67760,7 +67760,7 @@ func (m *Module) _rlk_option_is_default(v0, v1 int32) int32 {
 			if v3 == 0 {
 				goto l1
 			}
-			t5 := int32(load32(mem, uint32(v2+i32(55856))))
+			t5 := int32(load32(mem, uint32(v2+i32(55920))))
 			v4 = t5
 			if v4 == 0 {
 				goto l1
@@ -67773,13 +67773,13 @@ func (m *Module) _rlk_option_is_default(v0, v1 int32) int32 {
 			}
 			return p7
 		}
-		t1 := int32(load32(mem, uint32(v2+i32(54428))))
+		t1 := int32(load32(mem, uint32(v2+i32(54492))))
 		v2 = t1
 		goto l1
 	}
 l1:
-	t8 := int32(load32(mem, uint32(v0*i32(60)+i32(54432))))
-	t9 := m._memcmp(v1+v2, v2+i32(55856), t8)
+	t8 := int32(load32(mem, uint32(v0*i32(60)+i32(54496))))
+	t9 := m._memcmp(v1+v2, v2+i32(55920), t8)
 	var p10 int32
 	if t9 == 0 {
 		p10 = 1
@@ -67791,9 +67791,9 @@ func (m *Module) _rlk_option_copy(v0, v1, v2 int32) {
 	t0 := v1
 	v0 = v0 * i32(60)
 	mem := m.memory
-	t1 := int32(load32(mem, uint32(v0+i32(54428))))
+	t1 := int32(load32(mem, uint32(v0+i32(54492))))
 	v3 = t1
-	t2 := int32(load32(mem, uint32(v0+i32(54432))))
+	t2 := int32(load32(mem, uint32(v0+i32(54496))))
 	memory_copy(mem, uint32(t0+v3), uint32(v2+v3), uint32(t2))
 }
 func (m *Module) _rlk_reason_about(v0, v1 int32) int32 {
@@ -67809,7 +67809,7 @@ func (m *Module) _rlk_reason_about(v0, v1 int32) int32 {
 			goto l0
 		}
 		v1 = v0 + v3
-		t4 := m._strncmp(v1, i32(50166), i32(2))
+		t4 := m._strncmp(v1, i32(50217), i32(2))
 		p5 := v1 + i32(2)
 		if t4 != 0 {
 			p5 = i32(0)
@@ -67821,7 +67821,7 @@ l0:
 }
 func (m *Module) _rlk_option_of_message(v0, v1 int32) int32 {
 	var v2, v3, v4, v5 int32
-	v2 = i32(54416)
+	v2 = i32(54480)
 	v3 = i32(0)
 l1:
 	{
@@ -67837,7 +67837,7 @@ l1:
 				goto l0
 			}
 			v4 = v0 + v5
-			t5 := m._strncmp(v4, i32(50166), i32(2))
+			t5 := m._strncmp(v4, i32(50217), i32(2))
 			if t5 != 0 {
 				goto l0
 			}
@@ -67892,7 +67892,7 @@ func (m *Module) _rlk_percent_write(v0, v1, v2, v3 int32) int32 {
 				goto l3
 			l2:
 				store32(mem, uint32(v4), uint32(v5&i32(255)))
-				t3 := m._sprintf(v0, i32(38423), v4)
+				t3 := m._sprintf(v0, i32(38474), v4)
 				mem = m.memory
 				v0 = v0 + t3
 			}
@@ -67945,13 +67945,13 @@ l3:
 		if v6 == 0 {
 			goto l1
 		}
-		t2 := m._memchr(i32(56032), v6, i32(17))
+		t2 := m._memchr(i32(56096), v6, i32(17))
 		mem = m.memory
 		v7 = t2
 		if v7 == 0 {
 			goto l1
 		}
-		if v7-i32(56032) < i32(0) {
+		if v7-i32(56096) < i32(0) {
 			goto l1
 		}
 		t3 := int32(int8(mem[uint64(uint32(v0))+2]))
@@ -67959,23 +67959,23 @@ l3:
 		if v7 == 0 {
 			goto l1
 		}
-		t4 := m._memchr(i32(56032), v7, i32(17))
+		t4 := m._memchr(i32(56096), v7, i32(17))
 		mem = m.memory
 		v7 = t4
 		if v7 == 0 {
 			goto l1
 		}
-		v7 = v7 - i32(56032)
+		v7 = v7 - i32(56096)
 		if v7 < i32(0) {
 			goto l1
 		}
-		t5 := m._memchr(i32(56032), v6, i32(17))
+		t5 := m._memchr(i32(56096), v6, i32(17))
 		mem = m.memory
 		t6 := v2 + v5
 		v4 = t5
 		p7 := i32(240)
 		if v4 != 0 {
-			p7 = (v4 - i32(56032)) << 4
+			p7 = (v4 - i32(56096)) << 4
 		}
 		mem[uint32(t6)] = byte(p7 + v7)
 		v0 = v0 + i32(3)
@@ -67999,13 +67999,13 @@ l0:
 }
 func (m *Module) _redlock_strerror(v0 int32) int32 {
 	var v1 int32
-	v1 = i32(13936)
+	v1 = i32(13987)
 	{
 		v0 = v0 + i32(16)
 		if uint32(v0) > uint32(i32(16)) {
 			goto l0
 		}
-		t0 := int32(load32(m.memory, uint32(v0<<2+i32(56164))))
+		t0 := int32(load32(m.memory, uint32(v0<<2+i32(56228))))
 		v1 = t0
 	}
 l0:
@@ -68013,13 +68013,13 @@ l0:
 }
 func (m *Module) _redlock_status_name(v0 int32) int32 {
 	var v1 int32
-	v1 = i32(29244)
+	v1 = i32(29295)
 	{
 		v0 = v0 + i32(16)
 		if uint32(v0) > uint32(i32(16)) {
 			goto l0
 		}
-		t0 := int32(load32(m.memory, uint32(v0<<2+i32(56096))))
+		t0 := int32(load32(m.memory, uint32(v0<<2+i32(56160))))
 		v1 = t0
 	}
 l0:
@@ -68027,12 +68027,12 @@ l0:
 }
 func (m *Module) _redlock_vote_name(v0 int32) int32 {
 	var v1 int32
-	v1 = i32(29244)
+	v1 = i32(29295)
 	{
 		if uint32(v0) > uint32(i32(7)) {
 			goto l0
 		}
-		t0 := int32(load32(m.memory, uint32(v0<<2+i32(56064))))
+		t0 := int32(load32(m.memory, uint32(v0<<2+i32(56128))))
 		v1 = t0
 	}
 l0:
@@ -68060,19 +68060,19 @@ func (m *Module) _rlk_error_of_status(v0, v1 int32) int32 {
 	t0 := m.___stack_pointer
 	v2 = t0 - i32(16)
 	m.___stack_pointer = v2
-	v3 = i32(13936)
+	v3 = i32(13987)
 	mem := m.memory
 	{
 		v4 = v1 + i32(16)
 		if uint32(v4) > uint32(i32(16)) {
 			goto l0
 		}
-		t1 := int32(load32(mem, uint32(v4<<2+i32(56164))))
+		t1 := int32(load32(mem, uint32(v4<<2+i32(56228))))
 		v3 = t1
 	}
 l0:
 	store32(mem, uint32(v2), uint32(v3))
-	t2 := m._rlk_error(v0, v1, i32(18063), v2)
+	t2 := m._rlk_error(v0, v1, i32(18114), v2)
 	v1 = t2
 	m.___stack_pointer = v2 + i32(16)
 	return v1
@@ -68085,7 +68085,7 @@ func (m *Module) Xrelease(v0 int32) {
 	m._free(v0)
 }
 func (m *Module) XerrorText() int32 {
-	return i32(59892)
+	return i32(59956)
 }
 func (m *Module) XstatusName(v0 int32) int32 {
 	t0 := m._redlock_status_name(v0)
@@ -68096,7 +68096,7 @@ func (m *Module) XstatusText(v0 int32) int32 {
 	return t0
 }
 func (m *Module) XerrorStatus() int32 {
-	t0 := int32(load32(m.memory, uint64(uint32(i32(0)))+59888))
+	t0 := int32(load32(m.memory, uint64(uint32(i32(0)))+59952))
 	return t0
 }
 func (m *Module) Xopen(v0, v1 int32) int32 {
@@ -68105,24 +68105,24 @@ func (m *Module) Xopen(v0, v1 int32) int32 {
 	v2 = t0 - i32(272)
 	m.___stack_pointer = v2
 	mem := m.memory
-	t1 := int32(mem[uint64(uint32(i32(61968)))+129])
+	t1 := int32(mem[uint64(uint32(i32(62032)))+129])
 	p2 := i32(0)
 	if t1 != 0 {
 		p2 = i32(126)
 	}
-	store32(mem, uint64(uint32(i32(61968)))+64, uint32(p2))
-	t3 := int32(mem[uint64(uint32(i32(61968)))+130])
+	store32(mem, uint64(uint32(i32(62032)))+64, uint32(p2))
+	t3 := int32(mem[uint64(uint32(i32(62032)))+130])
 	p4 := i32(0)
 	if t3 != 0 {
 		p4 = i32(127)
 	}
-	store32(mem, uint64(uint32(i32(61968)))+112, uint32(p4))
-	t5 := int32(mem[uint64(uint32(i32(61968)))+128])
+	store32(mem, uint64(uint32(i32(62032)))+112, uint32(p4))
+	t5 := int32(mem[uint64(uint32(i32(62032)))+128])
 	p6 := i32(0)
 	if t5 != 0 {
 		p6 = i32(128)
 	}
-	store32(mem, uint64(uint32(i32(61968)))+92, uint32(p6))
+	store32(mem, uint64(uint32(i32(62032)))+92, uint32(p6))
 	memory_zero(mem, uint32(v2), uint32(i32(264)))
 	{
 		{
@@ -68131,15 +68131,15 @@ func (m *Module) Xopen(v0, v1 int32) int32 {
 			}
 			t7 := _rlk_loop()
 			mem = m.memory
-			t8 := int32(mem[uint64(uint32(i32(61968)))+131])
-			t9 := m._rlk_client_new(i32(60916), t7, i32(0), i32(0), i32(61968), t8, i32(59888))
+			t8 := int32(mem[uint64(uint32(i32(62032)))+131])
+			t9 := m._rlk_client_new(i32(60980), t7, i32(0), i32(0), i32(62032), t8, i32(59952))
 			mem = m.memory
 			v0 = t9
 			if v0 != 0 {
 				goto l1
 			}
 			v0 = i32(0)
-			t10 := int32(load32(mem, uint64(uint32(i32(0)))+60916))
+			t10 := int32(load32(mem, uint64(uint32(i32(0)))+60980))
 			store32(mem, uint32(t10+i32(55040)), uint32(i32(129)))
 			goto l1
 		}
@@ -68170,20 +68170,20 @@ func (m *Module) Xopen(v0, v1 int32) int32 {
 			}
 			t13 := _rlk_loop()
 			mem = m.memory
-			t14 := int32(mem[uint64(uint32(i32(61968)))+131])
-			t15 := m._rlk_client_new(i32(60916), t13, v2, v3+i32(1), i32(61968), t14, i32(59888))
+			t14 := int32(mem[uint64(uint32(i32(62032)))+131])
+			t15 := m._rlk_client_new(i32(60980), t13, v2, v3+i32(1), i32(62032), t14, i32(59952))
 			mem = m.memory
 			v0 = t15
 			if v0 != 0 {
 				goto l1
 			}
 			v0 = i32(0)
-			t16 := int32(load32(mem, uint64(uint32(i32(0)))+60916))
+			t16 := int32(load32(mem, uint64(uint32(i32(0)))+60980))
 			store32(mem, uint32(t16+i32(55040)), uint32(i32(129)))
 			goto l1
 		}
 	l2:
-		t17 := m._redlock_nodes_parse(v2+i32(268), v0, i32(59888))
+		t17 := m._redlock_nodes_parse(v2+i32(268), v0, i32(59952))
 		mem = m.memory
 		v0 = t17
 		if v0 != 0 {
@@ -68198,14 +68198,14 @@ func (m *Module) Xopen(v0, v1 int32) int32 {
 		{
 			t21 := _rlk_loop()
 			mem = m.memory
-			t22 := int32(mem[uint64(uint32(i32(61968)))+131])
-			t23 := m._rlk_client_new(i32(60916), t21, v0, v1, i32(61968), t22, i32(59888))
+			t22 := int32(mem[uint64(uint32(i32(62032)))+131])
+			t23 := m._rlk_client_new(i32(60980), t21, v0, v1, i32(62032), t22, i32(59952))
 			mem = m.memory
 			v0 = t23
 			if v0 != 0 {
 				goto l4
 			}
-			t24 := int32(load32(mem, uint64(uint32(i32(0)))+60916))
+			t24 := int32(load32(mem, uint64(uint32(i32(0)))+60980))
 			store32(mem, uint32(t24+i32(55040)), uint32(i32(129)))
 		}
 	l4:
@@ -68256,10 +68256,10 @@ func (m *Module) _on_warning(v0, v1 int32) {
 }
 func (m *Module) Xwarning() int32 {
 	t0 := m._redlock_strerror(i32(0))
-	t1 := m._strcmp(i32(59892), t0)
+	t1 := m._strcmp(i32(59956), t0)
 	p2 := i32(0)
 	if t1 != 0 {
-		p2 = i32(59892)
+		p2 = i32(59956)
 	}
 	return p2
 }
@@ -68268,7 +68268,7 @@ func (m *Module) XisReady() int32 {
 	v0 = i32(0)
 	mem := m.memory
 	{
-		t0 := int32(load32(mem, uint64(uint32(i32(0)))+60916))
+		t0 := int32(load32(mem, uint64(uint32(i32(0)))+60980))
 		v1 = t0
 		if v1 == 0 {
 			goto l0
@@ -68285,16 +68285,16 @@ l0:
 }
 func (m *Module) Xclose() {
 	m._rlk_leases_leave_kept()
-	t0 := int32(load32(m.memory, uint64(uint32(i32(0)))+60916))
+	t0 := int32(load32(m.memory, uint64(uint32(i32(0)))+60980))
 	_ = m._redlock_client_close(t0, i32(130), i32(0))
 }
 func (m *Module) fn755(v0, v1, v2, v3 int32) {
 	m._host_notify(i32(0), i32(6), v1, i32(0))
 }
 func (m *Module) Xdrain(v0 int32) int32 {
-	t0 := int32(load32(m.memory, uint64(uint32(i32(0)))+60916))
+	t0 := int32(load32(m.memory, uint64(uint32(i32(0)))+60980))
 	t1 := m._redlock_client_drain(t0, i32(131), v0)
-	t2 := m._rlk_error_of_status(i32(59888), t1)
+	t2 := m._rlk_error_of_status(i32(59952), t1)
 	return t2
 }
 func (m *Module) fn757(v0, v1, v2, v3 int32) {
@@ -68313,8 +68313,8 @@ func (m *Module) XsetNodes(v0, v1, v2 int32) int32 {
 			}
 			m._rlk_environment_forget()
 			mem = m.memory
-			t1 := int32(load32(mem, uint64(uint32(i32(0)))+60916))
-			t2 := m._redlock_client_set_nodes(t1, i32(0), i32(0), i32(132), v2, i32(59888))
+			t1 := int32(load32(mem, uint64(uint32(i32(0)))+60980))
+			t2 := m._redlock_client_set_nodes(t1, i32(0), i32(0), i32(132), v2, i32(59952))
 			mem = m.memory
 			v0 = t2
 			goto l1
@@ -68345,25 +68345,25 @@ func (m *Module) XsetNodes(v0, v1, v2 int32) int32 {
 					goto l3
 				}
 			}
-			t5 := int32(load32(mem, uint64(uint32(i32(0)))+60916))
-			t6 := m._redlock_client_set_nodes(t5, v3, v4+i32(1), i32(132), v2, i32(59888))
+			t5 := int32(load32(mem, uint64(uint32(i32(0)))+60980))
+			t6 := m._redlock_client_set_nodes(t5, v3, v4+i32(1), i32(132), v2, i32(59952))
 			mem = m.memory
 			v0 = t6
 			goto l1
 		}
 	l2:
-		t7 := m._redlock_nodes_parse(v3+i32(268), v0, i32(59888))
+		t7 := m._redlock_nodes_parse(v3+i32(268), v0, i32(59952))
 		mem = m.memory
 		v0 = t7
 		if v0 != 0 {
 			goto l1
 		}
-		t8 := int32(load32(mem, uint64(uint32(i32(0)))+60916))
+		t8 := int32(load32(mem, uint64(uint32(i32(0)))+60980))
 		t9 := int32(load32(mem, uint64(uint32(v3))+268))
 		v0 = t9
 		t10 := int32(load32(mem, uint64(uint32(v0))+4))
 		t11 := int32(load32(mem, uint32(v0)))
-		t12 := m._redlock_client_set_nodes(t8, t10, t11, i32(132), v2, i32(59888))
+		t12 := m._redlock_client_set_nodes(t8, t10, t11, i32(132), v2, i32(59952))
 		mem = m.memory
 		v0 = t12
 		t13 := int32(load32(mem, uint64(uint32(v3))+268))
@@ -68377,7 +68377,7 @@ func (m *Module) _on_changed(v0, v1, v2, v3 int32) {
 	if v1 != i32(-9) {
 		goto l0
 	}
-	m._host_notify(v3, i32(9), i32(-9), i32(13645))
+	m._host_notify(v3, i32(9), i32(-9), i32(13696))
 	return
 l0:
 	m._rlk_notify(v3, i32(9), v1, i32(0))
@@ -68388,7 +68388,7 @@ func (m *Module) XleaveNodes(v0 int32) {
 	v1 = t0 - i32(1040)
 	m.___stack_pointer = v1
 	{
-		t1 := int32(load32(m.memory, uint64(uint32(i32(0)))+60916))
+		t1 := int32(load32(m.memory, uint64(uint32(i32(0)))+60980))
 		t2 := m._rlk_set_nodes_leave(t1, v0, v1+i32(8))
 		if t2 == 0 {
 			goto l0
@@ -68402,7 +68402,7 @@ l0:
 func (m *Module) Xmetrics(v0 int32) int32 {
 	var v1, v2 int32
 	{
-		t0 := int32(load32(m.memory, uint64(uint32(i32(0)))+60916))
+		t0 := int32(load32(m.memory, uint64(uint32(i32(0)))+60980))
 		t1 := m._redlock_client_stats_text(t0, v0, i32(0), i32(0))
 		v1 = t1 + i32(1)
 		t2 := m._malloc(v1)
@@ -68410,7 +68410,7 @@ func (m *Module) Xmetrics(v0 int32) int32 {
 		if v2 == 0 {
 			goto l0
 		}
-		t3 := int32(load32(m.memory, uint64(uint32(i32(0)))+60916))
+		t3 := int32(load32(m.memory, uint64(uint32(i32(0)))+60980))
 		_ = m._redlock_client_stats_text(t3, v0, v2, v1)
 	}
 l0:
@@ -68424,7 +68424,7 @@ func (m *Module) Xpeek(v0, v1, v2 int32) int32 {
 	mem := m.memory
 	{
 		{
-			t1 := int32(load32(mem, uint64(uint32(i32(0)))+60916))
+			t1 := int32(load32(mem, uint64(uint32(i32(0)))+60980))
 			t2 := m._redlock_peek(t1, v0, v1, i32(133), v2)
 			mem = m.memory
 			v0 = t2
@@ -68433,12 +68433,12 @@ func (m *Module) Xpeek(v0, v1, v2 int32) int32 {
 			}
 			store32(mem, uint64(uint32(v3))+4, uint32(v1))
 			store32(mem, uint32(v3), uint32(i32(65536)))
-			t3 := m._rlk_error(i32(59888), i32(-1), i32(10559), v3)
+			t3 := m._rlk_error(i32(59952), i32(-1), i32(10559), v3)
 			v1 = t3
 			goto l1
 		}
 	l0:
-		t4 := m._rlk_error_of_status(i32(59888), v0)
+		t4 := m._rlk_error_of_status(i32(59952), v0)
 		v1 = t4
 	}
 l1:
@@ -68462,7 +68462,7 @@ func (m *Module) _on_peeked(v0, v1, v2, v3 int32) {
 		v7 = i32(0)
 		goto l1
 	l0:
-		t2 := m._strcmp(v2+i32(16), i32(36898))
+		t2 := m._strcmp(v2+i32(16), i32(36949))
 		v6 = t2
 		_ = m._rlk_error_of_status(v4+i32(8), v1)
 		var p4 int32
@@ -68493,7 +68493,7 @@ func (m *Module) XlateTurn(v0 float64, v1 int32) float64 {
 	t1 := m._rlk_clock_us()
 	v3 = t1
 	mem := m.memory
-	t2 := int32(load32(mem, uint64(uint32(i32(0)))+60916))
+	t2 := int32(load32(mem, uint64(uint32(i32(0)))+60980))
 	v4 = t2
 	{
 		t3 := _rlk_loop()
@@ -68738,7 +68738,7 @@ func (m *Module) Xending(v0 int32) int32 {
 			}
 		}
 	l2:
-		t5 := int32(load32(mem, uint64(uint32(i32(0)))+60916))
+		t5 := int32(load32(mem, uint64(uint32(i32(0)))+60980))
 		_ = m._rlk_cluster_deliver(t5 + i32(256))
 		mem = m.memory
 		t7 := int32(load32(mem, uint64(uint32(v0))+56))
@@ -68844,15 +68844,15 @@ l2:
 		if v1 != i32(3) {
 			goto l6
 		}
-		_ = m._rlk_error(v4+i32(8), v2, i32(29332), i32(0))
+		_ = m._rlk_error(v4+i32(8), v2, i32(29383), i32(0))
 		mem = m.memory
 		goto l7
 	l6:
-		t16 := int32(load32(mem, uint64(uint32(i32(0)))+60916))
+		t16 := int32(load32(mem, uint64(uint32(i32(0)))+60980))
 		t17 := m._rlk_drain_strerror(t16, v2)
 		mem = m.memory
 		store32(mem, uint32(v4), uint32(t17))
-		_ = m._rlk_error(v4+i32(8), v2, i32(18063), v4)
+		_ = m._rlk_error(v4+i32(8), v2, i32(18114), v4)
 	}
 l7:
 	m._rlk_explain_nodes(v4+i32(8), v3)
@@ -68870,7 +68870,7 @@ func (m *Module) _rlk_leases_leave_kept() {
 	m.___stack_pointer = v0
 	mem := m.memory
 	{
-		t1 := int32(load32(mem, uint64(uint32(i32(0)))+60920))
+		t1 := int32(load32(mem, uint64(uint32(i32(0)))+60984))
 		v1 = t1
 		if v1 == 0 {
 			goto l0
@@ -68902,11 +68902,11 @@ func (m *Module) _rlk_leases_leave_kept() {
 				store32(mem, uint64(uint32(v1))+56, uint32(i32(-10)))
 				t6 := int32(load32(mem, uint64(uint32(v1))+8))
 				v3 = t6
-				t7 := int32(load32(mem, uint64(uint32(i32(0)))+60916))
+				t7 := int32(load32(mem, uint64(uint32(i32(0)))+60980))
 				t8 := m._rlk_drain_strerror(t7, i32(-10))
 				mem = m.memory
 				store32(mem, uint32(v0), uint32(t8))
-				_ = m._rlk_error(v0+i32(8), i32(-10), i32(18063), v0)
+				_ = m._rlk_error(v0+i32(8), i32(-10), i32(18114), v0)
 				mem = m.memory
 				m._rlk_explain_nodes(v0+i32(8), i32(0))
 				mem = m.memory
@@ -68937,7 +68937,7 @@ func (m *Module) Xlease(v0, v1, v2, v3 int32) int32 {
 				mem = m.memory
 				v5 = t1
 				if v5 == 0 {
-					_ = m._rlk_error_of_status(i32(59888), i32(-2))
+					_ = m._rlk_error_of_status(i32(59952), i32(-2))
 					mem = m.memory
 					v5 = i32(0)
 					goto l4
@@ -68999,11 +68999,11 @@ func (m *Module) Xlease(v0, v1, v2, v3 int32) int32 {
 	l1:
 		store32(mem, uint64(uint32(v5))+56, uint32(i32(-7)))
 		store32(mem, uint64(uint32(v5))+8, uint32(v0))
-		t11 := int64(load64(mem, uint32(i32(61968)+i32(208))))
+		t11 := int64(load64(mem, uint32(i32(62032)+i32(208))))
 		store64(mem, uint64(uint32(v5))+16, uint64(t11))
 		{
 			{
-				t12 := int32(load32(mem, uint32(i32(61968)+i32(216))))
+				t12 := int32(load32(mem, uint32(i32(62032)+i32(216))))
 				if t12 == 0 {
 					goto l6
 				}
@@ -69012,30 +69012,30 @@ func (m *Module) Xlease(v0, v1, v2, v3 int32) int32 {
 						if v3 != i32(1) {
 							goto l7
 						}
-						t13 := int32(load32(mem, uint32(i32(61968)+i32(164))))
+						t13 := int32(load32(mem, uint32(i32(62032)+i32(164))))
 						if t13 != 0 {
 							goto l7
 						}
-						t14 := int32(mem[uint32(i32(61968)+i32(184))])
+						t14 := int32(mem[uint32(i32(62032)+i32(184))])
 						if t14&i32(255) != 0 {
 							goto l7
 						}
-						t15 := int32(mem[uint32(i32(61968)+i32(197))])
+						t15 := int32(mem[uint32(i32(62032)+i32(197))])
 						if t15&i32(255) == 0 {
 							m._redlock_semaphore_options_init_sized(v4+i32(136), i32(56))
 							mem = m.memory
 							store32(mem, uint64(uint32(v4))+168, uint32(i32(134)))
 							store32(mem, uint64(uint32(v4))+164, uint32(i32(135)))
-							store32(mem, uint64(uint32(v4))+180, uint32(i32(59888)))
-							t17 := int64(load64(mem, uint32(i32(61968)+i32(140))))
+							store32(mem, uint64(uint32(v4))+180, uint32(i32(59952)))
+							t17 := int64(load64(mem, uint32(i32(62032)+i32(140))))
 							store64(mem, uint64(uint32(v4))+140, uint64(t17))
-							t18 := int64(load64(mem, uint32(i32(61968)+i32(152))))
+							t18 := int64(load64(mem, uint32(i32(62032)+i32(152))))
 							store64(mem, uint64(uint32(v4))+152, uint64(t18))
-							t19 := int32(load16(mem, uint32(i32(61968)+i32(160))))
+							t19 := int32(load16(mem, uint32(i32(62032)+i32(160))))
 							store16(mem, uint64(uint32(v4))+160, uint16(t19))
-							t20 := int64(load64(mem, uint32(i32(61968)+i32(200))))
+							t20 := int64(load64(mem, uint32(i32(62032)+i32(200))))
 							store64(mem, uint64(uint32(v4))+184, uint64(t20))
-							t21 := int32(mem[uint32(i32(61968)+i32(220))])
+							t21 := int32(mem[uint32(i32(62032)+i32(220))])
 							t23 := v4
 							p22 := i32(0)
 							if t21 != 0 {
@@ -69043,10 +69043,10 @@ func (m *Module) Xlease(v0, v1, v2, v3 int32) int32 {
 							}
 							store32(mem, uint64(uint32(t23))+176, uint32(p22))
 							store32(mem, uint64(uint32(v4))+172, uint32(v5))
-							t24 := int32(load32(mem, uint64(uint32(i32(0)))+60916))
+							t24 := int32(load32(mem, uint64(uint32(i32(0)))+60980))
 							t25 := int32(load32(mem, uint32(v4)))
 							t26 := int32(load32(mem, uint64(uint32(v4))+4))
-							t27 := int32(load32(mem, uint32(i32(61968)+i32(216))))
+							t27 := int32(load32(mem, uint32(i32(62032)+i32(216))))
 							t28 := m._redlock_semaphore_new(v5+i32(4), t24, t25, t26, t27, v4+i32(136))
 							mem = m.memory
 							v6 = t28
@@ -69054,7 +69054,7 @@ func (m *Module) Xlease(v0, v1, v2, v3 int32) int32 {
 						}
 					}
 				l7:
-					t16 := m._rlk_error(i32(59888), i32(-1), i32(36446), i32(0))
+					t16 := m._rlk_error(i32(59952), i32(-1), i32(36497), i32(0))
 					mem = m.memory
 					v6 = t16
 					goto l9
@@ -69062,33 +69062,33 @@ func (m *Module) Xlease(v0, v1, v2, v3 int32) int32 {
 			}
 		l6:
 			{
-				t29 := int32(mem[uint32(i32(61968)+i32(184))])
+				t29 := int32(mem[uint32(i32(62032)+i32(184))])
 				if t29 == 0 {
 					goto l10
 				}
-				t30 := int32(load32(mem, uint32(i32(61968)+i32(164))))
+				t30 := int32(load32(mem, uint32(i32(62032)+i32(164))))
 				if t30 == 0 {
 					goto l10
 				}
-				t31 := m._rlk_error(i32(59888), i32(-1), i32(47341), i32(0))
+				t31 := m._rlk_error(i32(59952), i32(-1), i32(47392), i32(0))
 				mem = m.memory
 				v6 = t31
 				goto l9
 			}
 		l10:
-			store32(mem, uint32(i32(61968)+i32(176)), uint32(i32(137)))
-			store32(mem, uint32(i32(61968)+i32(172)), uint32(i32(138)))
-			store32(mem, uint32(i32(61968)+i32(192)), uint32(i32(59888)))
-			store32(mem, uint32(i32(61968)+i32(180)), uint32(v5))
-			t32 := int32(mem[uint32(i32(61968)+i32(220))])
-			t34 := i32(61968) + i32(188)
+			store32(mem, uint32(i32(62032)+i32(176)), uint32(i32(137)))
+			store32(mem, uint32(i32(62032)+i32(172)), uint32(i32(138)))
+			store32(mem, uint32(i32(62032)+i32(192)), uint32(i32(59952)))
+			store32(mem, uint32(i32(62032)+i32(180)), uint32(v5))
+			t32 := int32(mem[uint32(i32(62032)+i32(220))])
+			t34 := i32(62032) + i32(188)
 			p33 := i32(0)
 			if t32 != 0 {
 				p33 = i32(139)
 			}
 			store32(mem, uint32(t34), uint32(p33))
-			t35 := int32(load32(mem, uint64(uint32(i32(0)))+60916))
-			t36 := m._redlock_lock_new_all(v5, t35, v4, v3, i32(61968)+i32(136))
+			t35 := int32(load32(mem, uint64(uint32(i32(0)))+60980))
+			t36 := m._redlock_lock_new_all(v5, t35, v4, v3, i32(62032)+i32(136))
 			mem = m.memory
 			v6 = t36
 		}
@@ -69106,7 +69106,7 @@ func (m *Module) Xlease(v0, v1, v2, v3 int32) int32 {
 		store32(mem, uint32(v5+i32(48)), uint32(v0))
 		t37 := int64(load64(mem, uint32(v5)))
 		store64(mem, uint32(v5+i32(40)), uint64(t37))
-		t38 := int32(mem[uint32(i32(61968)+i32(220))])
+		t38 := int32(mem[uint32(i32(62032)+i32(220))])
 		mem[uint64(uint32(v5))+30] = byte(t38)
 	}
 l4:
@@ -69325,7 +69325,7 @@ func (m *Module) Xstart(v0, v1 int32) int32 {
 					}
 				}
 			l2:
-				t6 := int32(load32(mem, uint64(uint32(i32(0)))+60916))
+				t6 := int32(load32(mem, uint64(uint32(i32(0)))+60980))
 				_ = m._rlk_cluster_deliver(t6 + i32(256))
 				mem = m.memory
 				t8 := int32(load32(mem, uint64(uint32(v0))+56))
@@ -69386,11 +69386,11 @@ func (m *Module) Xstart(v0, v1 int32) int32 {
 				goto l12
 			}
 		l3:
-			t21 := int32(load32(mem, uint64(uint32(i32(0)))+60916))
+			t21 := int32(load32(mem, uint64(uint32(i32(0)))+60980))
 			t22 := m._rlk_drain_strerror(t21, v3)
 			mem = m.memory
 			store32(mem, uint32(v2), uint32(t22))
-			t23 := m._rlk_error(i32(59888), v3, i32(18063), v2)
+			t23 := m._rlk_error(i32(59952), v3, i32(18114), v2)
 			mem = m.memory
 			v3 = t23
 			goto l13
@@ -69484,8 +69484,8 @@ func (m *Module) fn779(v0, v1, v2, v3 int32) {
 				goto l2
 			}
 			mem[uint64(uint32(v3))+28] = byte(i32(1))
-			store32(mem, uint64(uint32(v3))+64, uint32(i32(60920)))
-			t4 := int32(load32(mem, uint64(uint32(i32(0)))+60920))
+			store32(mem, uint64(uint32(v3))+64, uint32(i32(60984)))
+			t4 := int32(load32(mem, uint64(uint32(i32(0)))+60984))
 			t5 := v3
 			v4 = t4
 			store32(mem, uint64(uint32(t5))+60, uint32(v4))
@@ -69494,7 +69494,7 @@ func (m *Module) fn779(v0, v1, v2, v3 int32) {
 			}
 			store32(mem, uint64(uint32(v4))+64, uint32(v3+i32(60)))
 		l3:
-			store32(mem, uint64(uint32(i32(0)))+60920, uint32(v3))
+			store32(mem, uint64(uint32(i32(0)))+60984, uint32(v3))
 		}
 	l2:
 		t6 := int32(load32(mem, uint64(uint32(v3))+8))
@@ -69593,8 +69593,8 @@ func (m *Module) _on_extended_permit(v0, v1, v2, v3 int32) {
 				goto l2
 			}
 			mem[uint64(uint32(v3))+28] = byte(i32(1))
-			store32(mem, uint64(uint32(v3))+64, uint32(i32(60920)))
-			t4 := int32(load32(mem, uint64(uint32(i32(0)))+60920))
+			store32(mem, uint64(uint32(v3))+64, uint32(i32(60984)))
+			t4 := int32(load32(mem, uint64(uint32(i32(0)))+60984))
 			t5 := v3
 			v4 = t4
 			store32(mem, uint64(uint32(t5))+60, uint32(v4))
@@ -69603,7 +69603,7 @@ func (m *Module) _on_extended_permit(v0, v1, v2, v3 int32) {
 			}
 			store32(mem, uint64(uint32(v4))+64, uint32(v3+i32(60)))
 		l3:
-			store32(mem, uint64(uint32(i32(0)))+60920, uint32(v3))
+			store32(mem, uint64(uint32(i32(0)))+60984, uint32(v3))
 		}
 	l2:
 		t6 := int32(load32(mem, uint64(uint32(v3))+8))
@@ -69750,7 +69750,7 @@ func (m *Module) Xleave(v0 int32) int32 {
 			if t2 != 0 {
 				goto l2
 			}
-			t3 := int32(load32(mem, uint64(uint32(i32(0)))+60916))
+			t3 := int32(load32(mem, uint64(uint32(i32(0)))+60980))
 			_ = m._rlk_cluster_deliver(t3 + i32(256))
 			mem = m.memory
 			t5 := int32(load32(mem, uint64(uint32(v0))+56))
@@ -69765,7 +69765,7 @@ func (m *Module) Xleave(v0 int32) int32 {
 		v1 = t7
 	}
 l1:
-	t8 := m._rlk_error_of_status(i32(59888), v1)
+	t8 := m._rlk_error_of_status(i32(59952), v1)
 	return t8
 }
 func (m *Module) Xdrop(v0 int32) {
@@ -69901,7 +69901,7 @@ func (m *Module) Xtoken(v0 int32) int32 {
 	}
 }
 func _rlk_loop() int32 {
-	return i32(60924)
+	return i32(60988)
 }
 func (m *Module) _uv_prepare_init(v0, v1 int32) int32 {
 	store32(m.memory, uint64(uint32(v1))+4, uint32(v0))
@@ -69955,7 +69955,7 @@ func (m *Module) _uv_poll_init_socket(v0, v1, v2 int32) int32 {
 	v3 = i32(0)
 	store32(mem, uint64(uint32(v1))+24, uint32(i32(0)))
 	store32(mem, uint64(uint32(v1))+20, uint32(v2))
-	store32(mem, uint32(v2<<2+i32(60944)), uint32(v1))
+	store32(mem, uint32(v2<<2+i32(61008)), uint32(v1))
 l0:
 	return v3
 }
@@ -70005,7 +70005,7 @@ l1:
 	v3 = i32(-1024)
 l7:
 	{
-		v4 = v3 + i32(61968)
+		v4 = v3 + i32(62032)
 		t4 := int32(load32(mem, uint32(v4)))
 		if t4 != v0 {
 			goto l3
@@ -70014,7 +70014,7 @@ l7:
 	}
 l3:
 	{
-		v4 = v3 + i32(61972)
+		v4 = v3 + i32(62036)
 		t5 := int32(load32(mem, uint32(v4)))
 		if t5 != v0 {
 			goto l4
@@ -70023,7 +70023,7 @@ l3:
 	}
 l4:
 	{
-		v4 = v3 + i32(61976)
+		v4 = v3 + i32(62040)
 		t6 := int32(load32(mem, uint32(v4)))
 		if t6 != v0 {
 			goto l5
@@ -70032,7 +70032,7 @@ l4:
 	}
 l5:
 	{
-		v4 = v3 + i32(61980)
+		v4 = v3 + i32(62044)
 		t7 := int32(load32(mem, uint32(v4)))
 		if t7 != v0 {
 			goto l6
@@ -70061,7 +70061,7 @@ func (m *Module) Xready(v0, v1 int32) int32 {
 			goto l0
 		}
 		{
-			t0 := int32(load32(mem, uint32(v0<<2+i32(60944))))
+			t0 := int32(load32(mem, uint32(v0<<2+i32(61008))))
 			v3 = t0
 			if v3 != 0 {
 				goto l1
@@ -70091,7 +70091,7 @@ func (m *Module) Xflush() float64 {
 	var v0, v1, v2 int32
 	mem := m.memory
 	{
-		t0 := int32(load32(mem, uint64(uint32(i32(0)))+60924))
+		t0 := int32(load32(mem, uint64(uint32(i32(0)))+60988))
 		v0 = t0
 		if v0 == 0 {
 			goto l0
@@ -70102,14 +70102,14 @@ func (m *Module) Xflush() float64 {
 	}
 l0:
 	{
-		t2 := int32(load32(mem, uint64(uint32(i32(0)))+60936))
+		t2 := int32(load32(mem, uint64(uint32(i32(0)))+61000))
 		v0 = t2
 		if v0 == 0 {
 			goto l1
 		}
 	l4:
 		{
-			store32(mem, uint64(uint32(i32(0)))+60936, uint32(i32(0)))
+			store32(mem, uint64(uint32(i32(0)))+61000, uint32(i32(0)))
 		l3:
 			{
 				t3 := int32(load32(mem, uint64(uint32(v0))+12))
@@ -70129,7 +70129,7 @@ l0:
 					goto l3
 				}
 			}
-			t5 := int32(load32(mem, uint64(uint32(i32(0)))+60936))
+			t5 := int32(load32(mem, uint64(uint32(i32(0)))+61000))
 			v0 = t5
 			if v0 != 0 {
 				goto l4
@@ -70138,7 +70138,7 @@ l0:
 	}
 l1:
 	{
-		t6 := int32(load32(mem, uint64(uint32(i32(0)))+60932))
+		t6 := int32(load32(mem, uint64(uint32(i32(0)))+60996))
 		v0 = t6
 		if v0 != 0 {
 			t7 := math.Float64frombits(load64(mem, uint64(uint32(v0))+24))
@@ -70153,7 +70153,7 @@ func (m *Module) Xturn() float64 {
 	var v2, v3 int32
 	mem := m.memory
 	{
-		t0 := int32(load32(mem, uint64(uint32(i32(0)))+60932))
+		t0 := int32(load32(mem, uint64(uint32(i32(0)))+60996))
 		v0 = t0
 		if v0 == 0 {
 			goto l0
@@ -70175,7 +70175,7 @@ func (m *Module) Xturn() float64 {
 	}
 l0:
 	{
-		t4 := int32(load32(mem, uint64(uint32(i32(0)))+0xee00))
+		t4 := int32(load32(mem, uint64(uint32(i32(0)))+60992))
 		v0 = t4
 		if v0 == 0 {
 			goto l1
@@ -70186,7 +70186,7 @@ l0:
 	}
 l1:
 	{
-		t6 := int32(load32(mem, uint64(uint32(i32(0)))+60924))
+		t6 := int32(load32(mem, uint64(uint32(i32(0)))+60988))
 		v0 = t6
 		if v0 == 0 {
 			goto l2
@@ -70197,14 +70197,14 @@ l1:
 	}
 l2:
 	{
-		t8 := int32(load32(mem, uint64(uint32(i32(0)))+60936))
+		t8 := int32(load32(mem, uint64(uint32(i32(0)))+61000))
 		v0 = t8
 		if v0 == 0 {
 			goto l3
 		}
 	l6:
 		{
-			store32(mem, uint64(uint32(i32(0)))+60936, uint32(i32(0)))
+			store32(mem, uint64(uint32(i32(0)))+61000, uint32(i32(0)))
 		l5:
 			{
 				t9 := int32(load32(mem, uint64(uint32(v0))+12))
@@ -70224,7 +70224,7 @@ l2:
 					goto l5
 				}
 			}
-			t11 := int32(load32(mem, uint64(uint32(i32(0)))+60936))
+			t11 := int32(load32(mem, uint64(uint32(i32(0)))+61000))
 			v0 = t11
 			if v0 != 0 {
 				goto l6
@@ -70233,7 +70233,7 @@ l2:
 	}
 l3:
 	{
-		t12 := int32(load32(mem, uint64(uint32(i32(0)))+60932))
+		t12 := int32(load32(mem, uint64(uint32(i32(0)))+60996))
 		v0 = t12
 		if v0 != 0 {
 			t13 := math.Float64frombits(load64(mem, uint64(uint32(v0))+24))
@@ -70254,7 +70254,7 @@ func (m *Module) _rlk_socket_send(v0, v1, v2 int32) int32 {
 		if t0 == 0 {
 			goto l0
 		}
-		store32(m.memory, uint32(m.___tls_base+i32(62696)), uint32(i32(29)))
+		store32(m.memory, uint32(m.___tls_base+i32(62760)), uint32(i32(29)))
 		v2 = i32(-1)
 	}
 l0:
@@ -70322,13 +70322,13 @@ func (m *Module) _redisNetRead(v0, v1, v2 int32) int32 {
 			goto l0
 		case 6:
 			store32(mem, uint64(uint32(v0))+4, uint32(i32(3)))
-			t2 := int64(load64(mem, uint64(uint32(i32(0)))+29816))
+			t2 := int64(load64(mem, uint64(uint32(i32(0)))+29867))
 			store64(mem, uint64(uint32(v0))+8, uint64(t2))
-			t3 := int64(load64(mem, uint64(uint32(i32(0)))+29824))
+			t3 := int64(load64(mem, uint64(uint32(i32(0)))+29875))
 			store64(mem, uint32(v0+i32(16)), uint64(t3))
-			t4 := int64(load64(mem, uint64(uint32(i32(0)))+29832))
+			t4 := int64(load64(mem, uint64(uint32(i32(0)))+29883))
 			store64(mem, uint32(v0+i32(24)), uint64(t4))
-			t5 := int64(load64(mem, uint64(uint32(i32(0)))+29837))
+			t5 := int64(load64(mem, uint64(uint32(i32(0)))+29888))
 			store64(mem, uint32(v0+i32(29)), uint64(t5))
 			goto l3
 		default:
@@ -70430,12 +70430,12 @@ func _redisSetTcpNoDelay(v0 int32) int32 {
 }
 func (m *Module) XoptionName(v0 int32) int32 {
 	var v1 int32
-	v1 = i32(50373)
+	v1 = i32(50424)
 	{
 		if uint32(v0) > uint32(i32(39)) {
 			goto l0
 		}
-		t0 := int32(load32(m.memory, uint32(v0<<4+i32(56240))))
+		t0 := int32(load32(m.memory, uint32(v0<<4+i32(56304))))
 		v1 = t0
 	}
 l0:
@@ -70449,29 +70449,29 @@ func (m *Module) XoptionOfLock(v0 int32) int32 {
 	return p0
 }
 func (m *Module) Xbegin() {
-	memory_zero(m.memory, uint32(i32(61968)), uint32(i32(224)))
-	m._redlock_options_init_sized(i32(61968), i32(128))
-	m._redlock_lock_options_init_sized(i32(62104), i32(72))
-	store64(m.memory, uint64(uint32(i32(0)))+62176, uint64(i64(-1)))
+	memory_zero(m.memory, uint32(i32(62032)), uint32(i32(224)))
+	m._redlock_options_init_sized(i32(62032), i32(128))
+	m._redlock_lock_options_init_sized(i32(62168), i32(72))
+	store64(m.memory, uint64(uint32(i32(0)))+62240, uint64(i64(-1)))
 }
 func (m *Module) Xexpected(v0 int32) int32 {
 	var v1 int32
-	v1 = i32(34006)
+	v1 = i32(34057)
 	mem := m.memory
 	{
-		t0 := int32(load32(mem, uint32(v0<<4+i32(56244))))
+		t0 := int32(load32(mem, uint32(v0<<4+i32(56308))))
 		switch t0 {
 		case 1:
-			return i32(45633)
+			return i32(45684)
 		case 4:
-			t1 := int32(load32(mem, uint64(uint32(i32(54416)+v0*i32(60)))+56))
+			t1 := int32(load32(mem, uint64(uint32(i32(54480)+v0*i32(60)))+56))
 			return t1
 		case 2:
-			return i32(32204)
+			return i32(32255)
 		case 5:
-			return i32(29512)
+			return i32(29563)
 		default:
-			v1 = i32(31460)
+			v1 = i32(31511)
 			fallthrough
 		case 0:
 			return v1
@@ -70487,7 +70487,7 @@ func (m *Module) XsetText(v0, v1, v2 int32) int32 {
 				goto l0
 			}
 			v3 = i32(0)
-			t0 := m._rlk_option_parse(v0, i32(61968), v1, i32(0), i32(146))
+			t0 := m._rlk_option_parse(v0, i32(62032), v1, i32(0), i32(146))
 			mem = m.memory
 			if t0 == 0 {
 				goto l1
@@ -70497,23 +70497,23 @@ func (m *Module) XsetText(v0, v1, v2 int32) int32 {
 		if int32(i64_shr_u(i64(0x40000031f), int64(uint32(v0))))&i32(1) != 0 {
 			goto l2
 		}
-		v3 = i32(34006)
+		v3 = i32(34057)
 		{
-			t1 := int32(load32(mem, uint32(v0<<4+i32(56244))))
+			t1 := int32(load32(mem, uint32(v0<<4+i32(56308))))
 			switch t1 {
 			case 0:
 				goto l1
 			case 1:
-				return i32(45633)
+				return i32(45684)
 			case 4:
-				t2 := int32(load32(mem, uint64(uint32(i32(54416)+v0*i32(60)))+56))
+				t2 := int32(load32(mem, uint64(uint32(i32(54480)+v0*i32(60)))+56))
 				return t2
 			case 2:
-				return i32(32204)
+				return i32(32255)
 			case 5:
-				return i32(29512)
+				return i32(29563)
 			default:
-				return i32(31460)
+				return i32(31511)
 			}
 		}
 	l2:
@@ -70521,10 +70521,10 @@ func (m *Module) XsetText(v0, v1, v2 int32) int32 {
 			if v0 != i32(34) {
 				goto l8
 			}
-			store32(mem, uint64(uint32(i32(0)))+62136, uint32(v2))
+			store32(mem, uint64(uint32(i32(0)))+62200, uint32(v2))
 			goto l9
 		l8:
-			v3 = i32(28589)
+			v3 = i32(28640)
 			t3 := m._strlen(v1)
 			mem = m.memory
 			if t3 != v2 {
@@ -70532,8 +70532,8 @@ func (m *Module) XsetText(v0, v1, v2 int32) int32 {
 			}
 		}
 	l9:
-		t4 := int32(load32(mem, uint32(v0<<4+i32(56248))))
-		store32(mem, uint32(t4+i32(61968)), uint32(v1))
+		t4 := int32(load32(mem, uint32(v0<<4+i32(56312))))
+		store32(mem, uint32(t4+i32(62032)), uint32(v1))
 		v3 = i32(0)
 	}
 l1:
@@ -70573,23 +70573,23 @@ func (m *Module) XsetNumber(v0 int32, v1 float64) int32 {
 		if int32(i64_shr_u(i64(0x60e00000c0), v3))&i32(1) != 0 {
 			goto l0
 		}
-		v6 = i32(34006)
+		v6 = i32(34057)
 		{
-			t6 := int32(load32(mem, uint32(v0<<4+i32(56244))))
+			t6 := int32(load32(mem, uint32(v0<<4+i32(56308))))
 			switch t6 {
 			case 0:
 				goto l1
 			case 1:
-				return i32(45633)
+				return i32(45684)
 			case 4:
-				t7 := int32(load32(mem, uint64(uint32(i32(54416)+v0*i32(60)))+56))
+				t7 := int32(load32(mem, uint64(uint32(i32(54480)+v0*i32(60)))+56))
 				return t7
 			case 2:
-				return i32(32204)
+				return i32(32255)
 			case 5:
-				return i32(29512)
+				return i32(29563)
 			default:
-				return i32(31460)
+				return i32(31511)
 			}
 		}
 	l0:
@@ -70598,7 +70598,7 @@ func (m *Module) XsetNumber(v0 int32, v1 float64) int32 {
 		}
 		v6 = i32(0)
 		{
-			t8 := int32(load32(mem, uint32(v0<<4+i32(56248))))
+			t8 := int32(load32(mem, uint32(v0<<4+i32(56312))))
 			v7 = t8
 			switch v7 + i32(-200) {
 			case 0, 8:
@@ -70622,33 +70622,33 @@ func (m *Module) XsetNumber(v0 int32, v1 float64) int32 {
 			goto l10
 		}
 	l9:
-		v6 = i32(28932)
+		v6 = i32(28983)
 		if v4 < v1 {
 			goto l1
 		}
-		v6 = i32(34006)
+		v6 = i32(34057)
 		{
-			t9 := int32(load32(mem, uint32(v0<<4+i32(56244))))
+			t9 := int32(load32(mem, uint32(v0<<4+i32(56308))))
 			switch t9 {
 			case 0:
 				goto l1
 			case 1:
-				return i32(45633)
+				return i32(45684)
 			case 4:
-				t10 := int32(load32(mem, uint64(uint32(i32(54416)+v0*i32(60)))+56))
+				t10 := int32(load32(mem, uint64(uint32(i32(54480)+v0*i32(60)))+56))
 				return t10
 			case 2:
-				return i32(32204)
+				return i32(32255)
 			case 5:
-				return i32(29512)
+				return i32(29563)
 			default:
-				return i32(31460)
+				return i32(31511)
 			}
 		}
 	l10:
-		t11 := int32(load32(mem, uint32(v0<<4+i32(56248))))
-		t12 := int32(load32(mem, uint32(v0<<4+i32(56252))))
-		memory_copy(mem, uint32(t11+i32(61968)), uint32(v2+i32(8)), uint32(t12))
+		t11 := int32(load32(mem, uint32(v0<<4+i32(56312))))
+		t12 := int32(load32(mem, uint32(v0<<4+i32(56316))))
+		memory_copy(mem, uint32(t11+i32(62032)), uint32(v2+i32(8)), uint32(t12))
 		v6 = i32(0)
 	}
 l1:
@@ -70656,25 +70656,25 @@ l1:
 }
 func (m *Module) XsetFlag(v0, v1 int32) int32 {
 	var v2, v3 int32
-	v2 = i32(34006)
+	v2 = i32(34057)
 	mem := m.memory
 	{
 		v3 = v0 << 4
-		t0 := int32(load32(mem, uint32(v3+i32(56244))))
+		t0 := int32(load32(mem, uint32(v3+i32(56308))))
 		switch t0 {
 		case 1:
-			return i32(45633)
+			return i32(45684)
 		case 4:
-			t1 := int32(load32(mem, uint64(uint32(i32(54416)+v0*i32(60)))+56))
+			t1 := int32(load32(mem, uint64(uint32(i32(54480)+v0*i32(60)))+56))
 			return t1
 		case 5:
-			return i32(29512)
+			return i32(29563)
 		default:
-			return i32(31460)
+			return i32(31511)
 		case 2:
 			v2 = i32(0)
-			t2 := int32(load32(mem, uint32(v3+i32(56248))))
-			t3 := t2 + i32(61968)
+			t2 := int32(load32(mem, uint32(v3+i32(56312))))
+			t3 := t2 + i32(62032)
 			var p4 int32
 			if v1 != i32(0) {
 				p4 = 1
@@ -70688,24 +70688,24 @@ func (m *Module) XsetFlag(v0, v1 int32) int32 {
 }
 func (m *Module) XsetFunction(v0 int32) int32 {
 	var v1, v2 int32
-	v1 = i32(34006)
+	v1 = i32(34057)
 	mem := m.memory
 	{
 		v2 = v0 << 4
-		t0 := int32(load32(mem, uint32(v2+i32(56244))))
+		t0 := int32(load32(mem, uint32(v2+i32(56308))))
 		switch t0 {
 		case 1:
-			return i32(45633)
+			return i32(45684)
 		case 4:
-			t1 := int32(load32(mem, uint64(uint32(i32(54416)+v0*i32(60)))+56))
+			t1 := int32(load32(mem, uint64(uint32(i32(54480)+v0*i32(60)))+56))
 			return t1
 		case 2:
-			return i32(32204)
+			return i32(32255)
 		default:
-			return i32(31460)
+			return i32(31511)
 		case 5:
-			t2 := int32(load32(mem, uint32(v2+i32(56248))))
-			mem[uint32(t2+i32(61968))] = byte(i32(1))
+			t2 := int32(load32(mem, uint32(v2+i32(56312))))
+			mem[uint32(t2+i32(62032))] = byte(i32(1))
 			v1 = i32(0)
 			fallthrough
 		case 0:
@@ -70724,7 +70724,7 @@ func (m *Module) XmessageOption(v0 int32) int32 {
 		if v2 != i32(24) {
 			goto l0
 		}
-		t2 := m._rlk_reason_about(v0, i32(15477))
+		t2 := m._rlk_reason_about(v0, i32(15528))
 		p3 := i32(-1)
 		if t2 != 0 {
 			p3 = i32(24)
@@ -70751,7 +70751,7 @@ func (m *Module) XmessageReason(v0 int32) int32 {
 			goto l1
 		}
 	l0:
-		t3 := m._rlk_reason_about(v0, i32(15477))
+		t3 := m._rlk_reason_about(v0, i32(15528))
 		v0 = t3
 	}
 l1:
@@ -70890,7 +70890,7 @@ func (m *Module) Xresolved(v0, v1, v2 int32) {
 				goto l2
 			}
 			store32(mem, uint32(v3), uint32(v1))
-			_ = m._snprintf(v0+i32(1036), i32(128), i32(18063), v3)
+			_ = m._snprintf(v0+i32(1036), i32(128), i32(18114), v3)
 			mem = m.memory
 			t5 := v0 + i32(1164)
 			var p6 int32
@@ -70936,7 +70936,7 @@ func (m *Module) _clock_gettime(v0, v1 int32) int32 {
 	var v3 int64
 	{
 		{
-			if v0 != i32(56884) {
+			if v0 != i32(56948) {
 				goto l0
 			}
 			t0 := m._host_wall()
@@ -70999,7 +70999,7 @@ func (m *Module) _rlk_environment_forget() {
 	m._free(v0)
 }
 func (m *Module) _rlk_process_note(v0 int32) {
-	store32(m.memory, uint32(v0), uint32(i32(56880)))
+	store32(m.memory, uint32(v0), uint32(i32(56944)))
 	t0 := m._host_process()
 	store32(m.memory, uint64(uint32(v0))+4, uint32(t0))
 }
@@ -71031,7 +71031,7 @@ func (m *Module) ___assert_fail(v0, v1, v2, v3 int32) {
 	store32(mem, uint64(uint32(v4))+4, uint32(v1))
 	store32(mem, uint64(uint32(v4))+8, uint32(v2))
 	store32(mem, uint64(uint32(v4))+12, uint32(v3))
-	_ = m._snprintf(v4+i32(16), i32(256), i32(47511), v4)
+	_ = m._snprintf(v4+i32(16), i32(256), i32(47562), v4)
 	m._host_fail(v4 + i32(16))
 	panic("unreachable")
 }
@@ -71102,7 +71102,7 @@ func (m *Module) _rlk_tls_explain(v0, v1, v2, v3 int32) int32 {
 		mem = m.memory
 		v0 = t3
 		store32(mem, uint32(v4), uint32(v5))
-		m._rlk_node_error_set(v3, v0, i32(18040), v4)
+		m._rlk_node_error_set(v3, v0, i32(18091), v4)
 		v5 = i32(1)
 	}
 l0:
@@ -71128,27 +71128,27 @@ func (m *Module) _rlk_tls_waits(v0 int32) int32 {
 func (m *Module) _rlk_waiter_add(v0 int32) {
 	var v1 int32
 	mem := m.memory
-	t0 := int32(load32(mem, uint64(uint32(i32(0)))+62192))
+	t0 := int32(load32(mem, uint64(uint32(i32(0)))+62256))
 	store32(mem, uint64(uint32(v0))+20, uint32(t0))
 	{
-		t1 := int32(load32(mem, uint64(uint32(i32(0)))+62196))
+		t1 := int32(load32(mem, uint64(uint32(i32(0)))+62260))
 		v1 = t1
 		if v1 != 0 {
 			goto l0
 		}
-		t2 := int32(load32(mem, uint64(uint32(i32(0)))+60916))
+		t2 := int32(load32(mem, uint64(uint32(i32(0)))+60980))
 		t3 := m._rlk_clock_us()
 		mem = m.memory
-		m._rlk_timer_set(t2+i32(352), i32(59728), t3+i64(1000000))
+		m._rlk_timer_set(t2+i32(352), i32(59792), t3+i64(1000000))
 		mem = m.memory
-		t4 := int32(load32(mem, uint64(uint32(i32(0)))+62196))
+		t4 := int32(load32(mem, uint64(uint32(i32(0)))+62260))
 		v1 = t4
 	}
 l0:
 	store32(mem, uint32(v0), uint32(v1))
-	store32(mem, uint64(uint32(v0))+4, uint32(i32(62196)))
+	store32(mem, uint64(uint32(v0))+4, uint32(i32(62260)))
 	{
-		t5 := int32(load32(mem, uint64(uint32(i32(0)))+62196))
+		t5 := int32(load32(mem, uint64(uint32(i32(0)))+62260))
 		v1 = t5
 		if v1 == 0 {
 			goto l1
@@ -71156,7 +71156,7 @@ l0:
 		store32(mem, uint64(uint32(v1))+4, uint32(v0))
 	}
 l1:
-	store32(mem, uint64(uint32(i32(0)))+62196, uint32(v0))
+	store32(mem, uint64(uint32(i32(0)))+62260, uint32(v0))
 }
 func (m *Module) _rlk_waiter_remove(v0 int32) {
 	var v1 int32
@@ -71180,12 +71180,12 @@ func (m *Module) _rlk_waiter_remove(v0 int32) {
 		}
 	l1:
 		store32(mem, uint64(uint32(v0))+4, uint32(i32(0)))
-		t4 := int32(load32(mem, uint64(uint32(i32(0)))+62196))
+		t4 := int32(load32(mem, uint64(uint32(i32(0)))+62260))
 		if t4 != 0 {
 			return
 		}
-		t5 := int32(load32(mem, uint64(uint32(i32(0)))+60916))
-		m._rlk_timer_stop(t5+i32(352), i32(59728))
+		t5 := int32(load32(mem, uint64(uint32(i32(0)))+60980))
+		m._rlk_timer_stop(t5+i32(352), i32(59792))
 	}
 }
 func (m *Module) fn867(v0 int32, v1 int64) {
@@ -71194,18 +71194,18 @@ func (m *Module) fn867(v0 int32, v1 int64) {
 	v2 = t0 - i32(112)
 	m.___stack_pointer = v2
 	mem := m.memory
-	t1 := int32(load32(mem, uint64(uint32(i32(0)))+62192))
-	store32(mem, uint64(uint32(i32(0)))+62192, uint32(t1+i32(1)))
-	t2 := int32(load32(mem, uint64(uint32(i32(0)))+60916))
+	t1 := int32(load32(mem, uint64(uint32(i32(0)))+62256))
+	store32(mem, uint64(uint32(i32(0)))+62256, uint32(t1+i32(1)))
+	t2 := int32(load32(mem, uint64(uint32(i32(0)))+60980))
 	m._rlk_timer_set(t2+i32(352), v0, v1+i64(1000000))
 	mem = m.memory
 	{
-		t3 := int32(load32(mem, uint64(uint32(i32(0)))+62196))
+		t3 := int32(load32(mem, uint64(uint32(i32(0)))+62260))
 		v0 = t3
 		if v0 == 0 {
 			goto l0
 		}
-		t4 := int32(load32(mem, uint64(uint32(i32(0)))+62192))
+		t4 := int32(load32(mem, uint64(uint32(i32(0)))+62256))
 		v3 = t4
 		v4 = i32(0)
 		{
@@ -71234,7 +71234,7 @@ func (m *Module) fn867(v0 int32, v1 int64) {
 					t9 := m._rlk_wait_why(t8, v2+i32(8))
 					mem = m.memory
 					v7 = t9
-					t10 := int32(load32(mem, uint64(uint32(i32(0)))+62192))
+					t10 := int32(load32(mem, uint64(uint32(i32(0)))+62256))
 					v3 = t10
 					if v7 == i32(-1) {
 						goto l1
@@ -71298,7 +71298,7 @@ func (m *Module) fn867(v0 int32, v1 int64) {
 			if v5 == 0 {
 				goto l0
 			}
-			t16 := int32(load32(mem, uint64(uint32(i32(0)))+62192))
+			t16 := int32(load32(mem, uint64(uint32(i32(0)))+62256))
 			t17 := int32(load32(mem, uint64(uint32(v5))+20))
 			v0 = t16 - t17
 			if uint32(v0) < uint32(i32(2)) {
@@ -71391,74 +71391,74 @@ func (m *Module) _dlmalloc(v0 int32) int32 {
 	m.___stack_pointer = v1
 	mem := m.memory
 	{
-		t1 := int32(load32(mem, uint64(uint32(i32(0)))+62224))
+		t1 := int32(load32(mem, uint64(uint32(i32(0)))+62288))
 		if t1 != 0 {
 			goto l0
 		}
 		t2 := m._sbrk(i32(0))
 		mem = m.memory
-		v2 = t2 - i32(324928)
+		v2 = t2 - i32(324992)
 		if uint32(v2) < uint32(i32(89)) {
 			goto l0
 		}
 		v3 = i32(0)
 		{
-			t3 := int32(load32(mem, uint64(uint32(i32(0)))+62672))
+			t3 := int32(load32(mem, uint64(uint32(i32(0)))+62736))
 			v4 = t3
 			if v4 != 0 {
 				goto l1
 			}
-			store64(mem, uint64(uint32(i32(0)))+62684, uint64(i64(-1)))
-			store64(mem, uint64(uint32(i32(0)))+62676, uint64(i64(0x1000000010000)))
+			store64(mem, uint64(uint32(i32(0)))+62748, uint64(i64(-1)))
+			store64(mem, uint64(uint32(i32(0)))+62740, uint64(i64(0x1000000010000)))
 			v4 = (v1+i32(8))&i32(-16) ^ i32(0x55555558)
-			store32(mem, uint64(uint32(i32(0)))+62672, uint32(v4))
-			store32(mem, uint64(uint32(i32(0)))+62692, uint32(i32(0)))
-			store32(mem, uint64(uint32(i32(0)))+62644, uint32(i32(0)))
+			store32(mem, uint64(uint32(i32(0)))+62736, uint32(v4))
+			store32(mem, uint64(uint32(i32(0)))+62756, uint32(i32(0)))
+			store32(mem, uint64(uint32(i32(0)))+62708, uint32(i32(0)))
 		}
 	l1:
-		store32(mem, uint64(uint32(i32(0)))+62652, uint32(v2))
-		store32(mem, uint64(uint32(i32(0)))+62648, uint32(i32(324928)))
-		store32(mem, uint64(uint32(i32(0)))+62216, uint32(i32(324928)))
-		store32(mem, uint64(uint32(i32(0)))+62236, uint32(v4))
-		store32(mem, uint64(uint32(i32(0)))+62232, uint32(i32(-1)))
+		store32(mem, uint64(uint32(i32(0)))+62716, uint32(v2))
+		store32(mem, uint64(uint32(i32(0)))+62712, uint32(i32(324992)))
+		store32(mem, uint64(uint32(i32(0)))+62280, uint32(i32(324992)))
+		store32(mem, uint64(uint32(i32(0)))+62300, uint32(v4))
+		store32(mem, uint64(uint32(i32(0)))+62296, uint32(i32(-1)))
 	l2:
 		{
-			t4 := v3 + i32(62260)
-			v4 = v3 + i32(62248)
+			t4 := v3 + i32(62324)
+			v4 = v3 + i32(62312)
 			store32(mem, uint32(t4), uint32(v4))
 			t5 := v4
-			v5 = v3 + i32(62240)
+			v5 = v3 + i32(62304)
 			store32(mem, uint32(t5), uint32(v5))
-			store32(mem, uint32(v3+i32(62252)), uint32(v5))
-			t6 := v3 + i32(62268)
-			v5 = v3 + i32(62256)
+			store32(mem, uint32(v3+i32(62316)), uint32(v5))
+			t6 := v3 + i32(62332)
+			v5 = v3 + i32(62320)
 			store32(mem, uint32(t6), uint32(v5))
 			store32(mem, uint32(v5), uint32(v4))
-			t7 := v3 + i32(62276)
-			v4 = v3 + i32(62264)
+			t7 := v3 + i32(62340)
+			v4 = v3 + i32(62328)
 			store32(mem, uint32(t7), uint32(v4))
 			store32(mem, uint32(v4), uint32(v5))
-			store32(mem, uint32(v3+i32(62272)), uint32(v4))
+			store32(mem, uint32(v3+i32(62336)), uint32(v4))
 			v3 = v3 + i32(32)
 			if v3 != i32(256) {
 				goto l2
 			}
 		}
 		p8 := i32(0)
-		if (i32(324928)+i32(8))&i32(15) != 0 {
-			p8 = (i32(-8) - i32(324928)) & i32(15)
+		if (i32(324992)+i32(8))&i32(15) != 0 {
+			p8 = (i32(-8) - i32(324992)) & i32(15)
 		}
 		v3 = p8
-		v4 = i32(324928) + v3
+		v4 = i32(324992) + v3
 		t9 := v4 + i32(4)
 		v5 = v2 + i32(-56)
 		v3 = v5 - v3
 		store32(mem, uint32(t9), uint32(v3|i32(1)))
-		t10 := int32(load32(mem, uint64(uint32(i32(0)))+62688))
-		store32(mem, uint64(uint32(i32(0)))+62228, uint32(t10))
-		store32(mem, uint64(uint32(i32(0)))+62212, uint32(v3))
-		store32(mem, uint64(uint32(i32(0)))+62224, uint32(v4))
-		store32(mem, uint64(uint32(i32(324928)+v5))+4, uint32(i32(56)))
+		t10 := int32(load32(mem, uint64(uint32(i32(0)))+62752))
+		store32(mem, uint64(uint32(i32(0)))+62292, uint32(t10))
+		store32(mem, uint64(uint32(i32(0)))+62276, uint32(v3))
+		store32(mem, uint64(uint32(i32(0)))+62288, uint32(v4))
+		store32(mem, uint64(uint32(i32(324992)+v5))+4, uint32(i32(56)))
 	}
 l0:
 	{
@@ -71471,7 +71471,7 @@ l0:
 					}
 					v3 = v0 + i32(19)
 					v2 = v3 & i32(-16)
-					t58 := int32(load32(mem, uint64(uint32(i32(0)))+62204))
+					t58 := int32(load32(mem, uint64(uint32(i32(0)))+62268))
 					v7 = t58
 					if v7 == 0 {
 						goto l8
@@ -71501,7 +71501,7 @@ l0:
 					v4 = i32(0) - v2
 					{
 						{
-							t62 := int32(load32(mem, uint32(v11<<2+i32(62504))))
+							t62 := int32(load32(mem, uint32(v11<<2+i32(62568))))
 							v5 = t62
 							if v5 != 0 {
 								goto l24
@@ -71585,7 +71585,7 @@ l0:
 						t76 := t75 | v5
 						v3 = i32_shr_u(v3, v5)
 						v5 = int32(uint32(v3)>>1) & i32(1)
-						t77 := int32(load32(mem, uint32((t76|v5+i32_shr_u(v3, v5))<<2+i32(62504))))
+						t77 := int32(load32(mem, uint32((t76|v5+i32_shr_u(v3, v5))<<2+i32(62568))))
 						v3 = t77
 					}
 				l29:
@@ -71630,7 +71630,7 @@ l0:
 					if v8 == 0 {
 						goto l8
 					}
-					t84 := int32(load32(mem, uint64(uint32(i32(0)))+62208))
+					t84 := int32(load32(mem, uint64(uint32(i32(0)))+62272))
 					if uint32(v4) >= uint32(t84-v2) {
 						goto l8
 					}
@@ -71675,7 +71675,7 @@ l0:
 							store32(mem, uint32(v6), uint32(i32(0)))
 							goto l34
 						}
-						t87 := int32(load32(mem, uint64(uint32(i32(0)))+62216))
+						t87 := int32(load32(mem, uint64(uint32(i32(0)))+62280))
 						t88 := int32(load32(mem, uint64(uint32(v8))+8))
 						v3 = t88
 						var p89 int32
@@ -71689,7 +71689,7 @@ l0:
 					}
 				}
 				{
-					t11 := int32(load32(mem, uint64(uint32(i32(0)))+62200))
+					t11 := int32(load32(mem, uint64(uint32(i32(0)))+62264))
 					v6 = t11
 					t13 := v6
 					p12 := (v0 + i32(19)) & i32(-16)
@@ -71700,7 +71700,7 @@ l0:
 					v4 = int32(uint32(v2) >> 3)
 					v3 = i32_shr_u(t13, v4)
 					if v3&i32(3) == 0 {
-						t19 := int32(load32(mem, uint64(uint32(i32(0)))+62208))
+						t19 := int32(load32(mem, uint64(uint32(i32(0)))+62272))
 						t20 := v2
 						v7 = t19
 						if uint32(t20) <= uint32(v7) {
@@ -71708,7 +71708,7 @@ l0:
 						}
 						{
 							if v3 == 0 {
-								t34 := int32(load32(mem, uint64(uint32(i32(0)))+62204))
+								t34 := int32(load32(mem, uint64(uint32(i32(0)))+62268))
 								v9 = t34
 								if v9 == 0 {
 									goto l8
@@ -71727,7 +71727,7 @@ l0:
 								t38 := t37 | v4
 								v3 = i32_shr_u(v3, v4)
 								v4 = int32(uint32(v3)>>1) & i32(1)
-								t39 := int32(load32(mem, uint32((t38|v4+i32_shr_u(v3, v4))<<2+i32(62504))))
+								t39 := int32(load32(mem, uint32((t38|v4+i32_shr_u(v3, v4))<<2+i32(62568))))
 								v0 = t39
 								t40 := int32(load32(mem, uint64(uint32(v0))+4))
 								v4 = t40&i32(-8) - v2
@@ -71784,7 +71784,7 @@ l0:
 													store32(mem, uint32(v11), uint32(i32(0)))
 													goto l19
 												}
-												t51 := int32(load32(mem, uint64(uint32(i32(0)))+62216))
+												t51 := int32(load32(mem, uint64(uint32(i32(0)))+62280))
 												t52 := int32(load32(mem, uint64(uint32(v0))+8))
 												v3 = t52
 												var p53 int32
@@ -71842,17 +71842,17 @@ l0:
 								v4 = int32(uint32(v3)>>1) & i32(1)
 								v5 = t25 | v4 + i32_shr_u(v3, v4)
 								v0 = v5 << 3
-								t26 := int32(load32(mem, uint32(v0+i32(62248))))
+								t26 := int32(load32(mem, uint32(v0+i32(62312))))
 								v4 = t26
 								t27 := int32(load32(mem, uint64(uint32(v4))+8))
 								v3 = t27
 								t28 := v3
-								v0 = v0 + i32(62240)
+								v0 = v0 + i32(62304)
 								if t28 != v0 {
 									goto l10
 								}
 								v6 = v6 & i32_rotl(i32(-2), v5)
-								store32(mem, uint64(uint32(i32(0)))+62200, uint32(v6))
+								store32(mem, uint64(uint32(i32(0)))+62264, uint32(v6))
 								goto l11
 							}
 						l10:
@@ -71873,8 +71873,8 @@ l0:
 									goto l12
 								}
 								v8 = int32(uint32(v7) >> 3)
-								v2 = v8<<3 + i32(62240)
-								t31 := int32(load32(mem, uint64(uint32(i32(0)))+62220))
+								v2 = v8<<3 + i32(62304)
+								t31 := int32(load32(mem, uint64(uint32(i32(0)))+62284))
 								v4 = t31
 								{
 									{
@@ -71883,7 +71883,7 @@ l0:
 										if t32&v8 != 0 {
 											goto l13
 										}
-										store32(mem, uint64(uint32(i32(0)))+62200, uint32(v6|v8))
+										store32(mem, uint64(uint32(i32(0)))+62264, uint32(v6|v8))
 										v8 = v2
 										goto l14
 									}
@@ -71898,25 +71898,25 @@ l0:
 								store32(mem, uint64(uint32(v4))+8, uint32(v8))
 							}
 						l12:
-							store32(mem, uint64(uint32(i32(0)))+62220, uint32(v0))
-							store32(mem, uint64(uint32(i32(0)))+62208, uint32(v5))
+							store32(mem, uint64(uint32(i32(0)))+62284, uint32(v0))
+							store32(mem, uint64(uint32(i32(0)))+62272, uint32(v5))
 							goto l7
 						}
 					}
 					v5 = v3&i32(1) | v4 ^ i32(1)
 					v0 = v5 << 3
-					t14 := int32(load32(mem, uint32(v0+i32(62248))))
+					t14 := int32(load32(mem, uint32(v0+i32(62312))))
 					v4 = t14
 					v3 = v4 + i32(8)
 					{
 						t15 := int32(load32(mem, uint64(uint32(v4))+8))
 						v2 = t15
 						t16 := v2
-						v0 = v0 + i32(62240)
+						v0 = v0 + i32(62304)
 						if t16 != v0 {
 							goto l5
 						}
-						store32(mem, uint64(uint32(i32(0)))+62200, uint32(v6&i32_rotl(i32(-2), v5)))
+						store32(mem, uint64(uint32(i32(0)))+62264, uint32(v6&i32_rotl(i32(-2), v5)))
 						goto l6
 					}
 				l5:
@@ -71933,27 +71933,27 @@ l0:
 				}
 			l8:
 				{
-					t94 := int32(load32(mem, uint64(uint32(i32(0)))+62208))
+					t94 := int32(load32(mem, uint64(uint32(i32(0)))+62272))
 					v3 = t94
 					if uint32(v3) < uint32(v2) {
-						t97 := int32(load32(mem, uint64(uint32(i32(0)))+62212))
+						t97 := int32(load32(mem, uint64(uint32(i32(0)))+62276))
 						v0 = t97
 						if uint32(v0) <= uint32(v2) {
 							{
-								t100 := int32(load32(mem, uint64(uint32(i32(0)))+62672))
+								t100 := int32(load32(mem, uint64(uint32(i32(0)))+62736))
 								if t100 == 0 {
 									goto l42
 								}
-								t101 := int32(load32(mem, uint64(uint32(i32(0)))+62680))
+								t101 := int32(load32(mem, uint64(uint32(i32(0)))+62744))
 								v4 = t101
 								goto l43
 							}
 						l42:
-							store64(mem, uint64(uint32(i32(0)))+62684, uint64(i64(-1)))
-							store64(mem, uint64(uint32(i32(0)))+62676, uint64(i64(0x1000000010000)))
-							store32(mem, uint64(uint32(i32(0)))+62672, uint32((v1+i32(12))&i32(-16)^i32(0x55555558)))
-							store32(mem, uint64(uint32(i32(0)))+62692, uint32(i32(0)))
-							store32(mem, uint64(uint32(i32(0)))+62644, uint32(i32(0)))
+							store64(mem, uint64(uint32(i32(0)))+62748, uint64(i64(-1)))
+							store64(mem, uint64(uint32(i32(0)))+62740, uint64(i64(0x1000000010000)))
+							store32(mem, uint64(uint32(i32(0)))+62736, uint32((v1+i32(12))&i32(-16)^i32(0x55555558)))
+							store32(mem, uint64(uint32(i32(0)))+62756, uint32(i32(0)))
+							store32(mem, uint64(uint32(i32(0)))+62708, uint32(i32(0)))
 							v4 = i32(65536)
 						l43:
 							v3 = i32(0)
@@ -71966,13 +71966,13 @@ l0:
 								v8 = t103 & v11
 								if uint32(v8) > uint32(v2) {
 									{
-										t104 := int32(load32(mem, uint64(uint32(i32(0)))+62640))
+										t104 := int32(load32(mem, uint64(uint32(i32(0)))+62704))
 										v3 = t104
 										if v3 == 0 {
 											goto l45
 										}
 										{
-											t105 := int32(load32(mem, uint64(uint32(i32(0)))+62632))
+											t105 := int32(load32(mem, uint64(uint32(i32(0)))+62696))
 											v4 = t105
 											v5 = v4 + v8
 											if uint32(v5) <= uint32(v4) {
@@ -71984,23 +71984,23 @@ l0:
 										}
 									l46:
 										v3 = i32(0)
-										store32(mem, uint64(uint32(i32(0)))+62696, uint32(i32(48)))
+										store32(mem, uint64(uint32(i32(0)))+62760, uint32(i32(48)))
 										goto l7
 									}
 								l45:
-									t106 := int32(mem[uint64(uint32(i32(0)))+62644])
+									t106 := int32(mem[uint64(uint32(i32(0)))+62708])
 									if t106&i32(4) != 0 {
 										goto l47
 									}
 									{
 										{
 											{
-												t107 := int32(load32(mem, uint64(uint32(i32(0)))+62224))
+												t107 := int32(load32(mem, uint64(uint32(i32(0)))+62288))
 												v4 = t107
 												if v4 == 0 {
 													goto l48
 												}
-												v3 = i32(62648)
+												v3 = i32(62712)
 											l51:
 												{
 													{
@@ -72031,7 +72031,7 @@ l0:
 											}
 											v6 = v8
 											{
-												t112 := int32(load32(mem, uint64(uint32(i32(0)))+62676))
+												t112 := int32(load32(mem, uint64(uint32(i32(0)))+62740))
 												v3 = t112
 												v4 = v3 + i32(-1)
 												if v4&v0 == 0 {
@@ -72047,12 +72047,12 @@ l0:
 												goto l52
 											}
 											{
-												t113 := int32(load32(mem, uint64(uint32(i32(0)))+62640))
+												t113 := int32(load32(mem, uint64(uint32(i32(0)))+62704))
 												v3 = t113
 												if v3 == 0 {
 													goto l54
 												}
-												t114 := int32(load32(mem, uint64(uint32(i32(0)))+62632))
+												t114 := int32(load32(mem, uint64(uint32(i32(0)))+62696))
 												v4 = t114
 												v5 = v4 + v6
 												if uint32(v5) <= uint32(v4) {
@@ -72094,7 +72094,7 @@ l0:
 										goto l58
 									}
 									{
-										t119 := int32(load32(mem, uint64(uint32(i32(0)))+62680))
+										t119 := int32(load32(mem, uint64(uint32(i32(0)))+62744))
 										t120 := v7 - v6
 										v4 = t119
 										v4 = (t120 + v4) & (i32(0) - v4)
@@ -72120,23 +72120,23 @@ l0:
 									}
 									goto l52
 								}
-								store32(mem, uint64(uint32(i32(0)))+62696, uint32(i32(48)))
+								store32(mem, uint64(uint32(i32(0)))+62760, uint32(i32(48)))
 								goto l7
 							}
 						}
-						t98 := int32(load32(mem, uint64(uint32(i32(0)))+62224))
+						t98 := int32(load32(mem, uint64(uint32(i32(0)))+62288))
 						v3 = t98
 						v4 = v3 + v2
 						t99 := v4
 						v5 = v0 - v2
 						store32(mem, uint64(uint32(t99))+4, uint32(v5|i32(1)))
-						store32(mem, uint64(uint32(i32(0)))+62212, uint32(v5))
-						store32(mem, uint64(uint32(i32(0)))+62224, uint32(v4))
+						store32(mem, uint64(uint32(i32(0)))+62276, uint32(v5))
+						store32(mem, uint64(uint32(i32(0)))+62288, uint32(v4))
 						store32(mem, uint64(uint32(v3))+4, uint32(v2|i32(3)))
 						v3 = v3 + i32(8)
 						goto l7
 					}
-					t95 := int32(load32(mem, uint64(uint32(i32(0)))+62220))
+					t95 := int32(load32(mem, uint64(uint32(i32(0)))+62284))
 					v4 = t95
 					{
 						v5 = v3 - v2
@@ -72145,8 +72145,8 @@ l0:
 						}
 						v0 = v4 + v2
 						store32(mem, uint64(uint32(v0))+4, uint32(v5|i32(1)))
-						store32(mem, uint64(uint32(i32(0)))+62208, uint32(v5))
-						store32(mem, uint64(uint32(i32(0)))+62220, uint32(v0))
+						store32(mem, uint64(uint32(i32(0)))+62272, uint32(v5))
+						store32(mem, uint64(uint32(i32(0)))+62284, uint32(v0))
 						store32(mem, uint32(v4+v3), uint32(v5))
 						store32(mem, uint64(uint32(v4))+4, uint32(v2|i32(3)))
 						goto l40
@@ -72155,8 +72155,8 @@ l0:
 						v3 = v4 + v3
 						t96 := int32(load32(mem, uint64(uint32(v3))+4))
 						store32(mem, uint64(uint32(v3))+4, uint32(t96|i32(1)))
-						store32(mem, uint64(uint32(i32(0)))+62220, uint32(i32(0)))
-						store32(mem, uint64(uint32(i32(0)))+62208, uint32(i32(0)))
+						store32(mem, uint64(uint32(i32(0)))+62284, uint32(i32(0)))
+						store32(mem, uint64(uint32(i32(0)))+62272, uint32(i32(0)))
 					}
 				l40:
 					v3 = v4 + i32(8)
@@ -72167,8 +72167,8 @@ l0:
 					goto l56
 				}
 			l52:
-				t123 := int32(load32(mem, uint64(uint32(i32(0)))+62644))
-				store32(mem, uint64(uint32(i32(0)))+62644, uint32(t123|i32(4)))
+				t123 := int32(load32(mem, uint64(uint32(i32(0)))+62708))
+				store32(mem, uint64(uint32(i32(0)))+62708, uint32(t123|i32(4)))
 			}
 		l47:
 			if uint32(v8) > uint32(i32(0x7ffffffe)) {
@@ -72195,24 +72195,24 @@ l0:
 			}
 		}
 	l56:
-		t126 := int32(load32(mem, uint64(uint32(i32(0)))+62632))
+		t126 := int32(load32(mem, uint64(uint32(i32(0)))+62696))
 		v3 = t126 + v6
-		store32(mem, uint64(uint32(i32(0)))+62632, uint32(v3))
+		store32(mem, uint64(uint32(i32(0)))+62696, uint32(v3))
 		{
-			t127 := int32(load32(mem, uint64(uint32(i32(0)))+62636))
+			t127 := int32(load32(mem, uint64(uint32(i32(0)))+62700))
 			if uint32(v3) <= uint32(t127) {
 				goto l62
 			}
-			store32(mem, uint64(uint32(i32(0)))+62636, uint32(v3))
+			store32(mem, uint64(uint32(i32(0)))+62700, uint32(v3))
 		}
 	l62:
 		{
 			{
-				t128 := int32(load32(mem, uint64(uint32(i32(0)))+62224))
+				t128 := int32(load32(mem, uint64(uint32(i32(0)))+62288))
 				v4 = t128
 				if v4 == 0 {
 					{
-						t134 := int32(load32(mem, uint64(uint32(i32(0)))+62216))
+						t134 := int32(load32(mem, uint64(uint32(i32(0)))+62280))
 						v3 = t134
 						if v3 == 0 {
 							goto l67
@@ -72222,33 +72222,33 @@ l0:
 						}
 					}
 				l67:
-					store32(mem, uint64(uint32(i32(0)))+62216, uint32(v0))
+					store32(mem, uint64(uint32(i32(0)))+62280, uint32(v0))
 				l68:
 					v3 = i32(0)
-					store32(mem, uint64(uint32(i32(0)))+62652, uint32(v6))
-					store32(mem, uint64(uint32(i32(0)))+62648, uint32(v0))
-					store32(mem, uint64(uint32(i32(0)))+62232, uint32(i32(-1)))
-					t135 := int32(load32(mem, uint64(uint32(i32(0)))+62672))
-					store32(mem, uint64(uint32(i32(0)))+62236, uint32(t135))
-					store32(mem, uint64(uint32(i32(0)))+62660, uint32(i32(0)))
+					store32(mem, uint64(uint32(i32(0)))+62716, uint32(v6))
+					store32(mem, uint64(uint32(i32(0)))+62712, uint32(v0))
+					store32(mem, uint64(uint32(i32(0)))+62296, uint32(i32(-1)))
+					t135 := int32(load32(mem, uint64(uint32(i32(0)))+62736))
+					store32(mem, uint64(uint32(i32(0)))+62300, uint32(t135))
+					store32(mem, uint64(uint32(i32(0)))+62724, uint32(i32(0)))
 				l69:
 					{
-						t136 := v3 + i32(62260)
-						v4 = v3 + i32(62248)
+						t136 := v3 + i32(62324)
+						v4 = v3 + i32(62312)
 						store32(mem, uint32(t136), uint32(v4))
 						t137 := v4
-						v5 = v3 + i32(62240)
+						v5 = v3 + i32(62304)
 						store32(mem, uint32(t137), uint32(v5))
-						store32(mem, uint32(v3+i32(62252)), uint32(v5))
-						t138 := v3 + i32(62268)
-						v5 = v3 + i32(62256)
+						store32(mem, uint32(v3+i32(62316)), uint32(v5))
+						t138 := v3 + i32(62332)
+						v5 = v3 + i32(62320)
 						store32(mem, uint32(t138), uint32(v5))
 						store32(mem, uint32(v5), uint32(v4))
-						t139 := v3 + i32(62276)
-						v4 = v3 + i32(62264)
+						t139 := v3 + i32(62340)
+						v4 = v3 + i32(62328)
 						store32(mem, uint32(t139), uint32(v4))
 						store32(mem, uint32(v4), uint32(v5))
-						store32(mem, uint32(v3+i32(62272)), uint32(v4))
+						store32(mem, uint32(v3+i32(62336)), uint32(v4))
 						v3 = v3 + i32(32)
 						if v3 != i32(256) {
 							goto l69
@@ -72265,14 +72265,14 @@ l0:
 					v5 = v6 + i32(-56)
 					v3 = v5 - v3
 					store32(mem, uint64(uint32(t142))+4, uint32(v3|i32(1)))
-					t143 := int32(load32(mem, uint64(uint32(i32(0)))+62688))
-					store32(mem, uint64(uint32(i32(0)))+62228, uint32(t143))
-					store32(mem, uint64(uint32(i32(0)))+62212, uint32(v3))
-					store32(mem, uint64(uint32(i32(0)))+62224, uint32(v4))
+					t143 := int32(load32(mem, uint64(uint32(i32(0)))+62752))
+					store32(mem, uint64(uint32(i32(0)))+62292, uint32(t143))
+					store32(mem, uint64(uint32(i32(0)))+62276, uint32(v3))
+					store32(mem, uint64(uint32(i32(0)))+62288, uint32(v4))
 					store32(mem, uint64(uint32(v0+v5))+4, uint32(i32(56)))
 					goto l70
 				}
-				v3 = i32(62648)
+				v3 = i32(62712)
 			l65:
 				{
 					t129 := int32(load32(mem, uint32(v3)))
@@ -72299,16 +72299,16 @@ l0:
 						}
 						v5 = p145
 						v0 = t146 + v5
-						t147 := int32(load32(mem, uint64(uint32(i32(0)))+62212))
+						t147 := int32(load32(mem, uint64(uint32(i32(0)))+62276))
 						t148 := v0
 						v11 = t147 + v6
 						v5 = v11 - v5
 						store32(mem, uint64(uint32(t148))+4, uint32(v5|i32(1)))
 						store32(mem, uint64(uint32(v3))+4, uint32(v8+v6))
-						t149 := int32(load32(mem, uint64(uint32(i32(0)))+62688))
-						store32(mem, uint64(uint32(i32(0)))+62228, uint32(t149))
-						store32(mem, uint64(uint32(i32(0)))+62212, uint32(v5))
-						store32(mem, uint64(uint32(i32(0)))+62224, uint32(v0))
+						t149 := int32(load32(mem, uint64(uint32(i32(0)))+62752))
+						store32(mem, uint64(uint32(i32(0)))+62292, uint32(t149))
+						store32(mem, uint64(uint32(i32(0)))+62276, uint32(v5))
+						store32(mem, uint64(uint32(i32(0)))+62288, uint32(v0))
 						store32(mem, uint64(uint32(v4+v11))+4, uint32(i32(56)))
 						goto l70
 					}
@@ -72322,18 +72322,18 @@ l0:
 			}
 		l66:
 			{
-				t150 := int32(load32(mem, uint64(uint32(i32(0)))+62216))
+				t150 := int32(load32(mem, uint64(uint32(i32(0)))+62280))
 				t151 := v0
 				v8 = t150
 				if uint32(t151) >= uint32(v8) {
 					goto l71
 				}
-				store32(mem, uint64(uint32(i32(0)))+62216, uint32(v0))
+				store32(mem, uint64(uint32(i32(0)))+62280, uint32(v0))
 				v8 = v0
 			}
 		l71:
 			v5 = v0 + v6
-			v3 = i32(62648)
+			v3 = i32(62712)
 			{
 				{
 				l73:
@@ -72373,7 +72373,7 @@ l0:
 						v5 = t163 - v2
 						{
 							if v4 != v6 {
-								t165 := int32(load32(mem, uint64(uint32(i32(0)))+62220))
+								t165 := int32(load32(mem, uint64(uint32(i32(0)))+62284))
 								if t165 != v6 {
 									{
 										t167 := int32(load32(mem, uint64(uint32(v6))+4))
@@ -72391,7 +72391,7 @@ l0:
 												v4 = t168
 												t169 := v4
 												v8 = int32(uint32(v3) >> 3)
-												v0 = v8<<3 + i32(62240)
+												v0 = v8<<3 + i32(62304)
 												var p170 int32
 												if t169 == v0 {
 													p170 = 1
@@ -72410,8 +72410,8 @@ l0:
 														store32(mem, uint64(uint32(v4))+12, uint32(v3))
 														goto l85
 													}
-													t172 := int32(load32(mem, uint64(uint32(i32(0)))+62200))
-													store32(mem, uint64(uint32(i32(0)))+62200, uint32(t172&i32_rotl(i32(-2), v8)))
+													t172 := int32(load32(mem, uint64(uint32(i32(0)))+62264))
+													store32(mem, uint64(uint32(i32(0)))+62264, uint32(t172&i32_rotl(i32(-2), v8)))
 													goto l85
 												}
 											}
@@ -72479,7 +72479,7 @@ l0:
 												{
 													t183 := int32(load32(mem, uint64(uint32(v6))+28))
 													v4 = t183
-													v3 = v4<<2 + i32(62504)
+													v3 = v4<<2 + i32(62568)
 													t184 := int32(load32(mem, uint32(v3)))
 													if t184 != v6 {
 														goto l90
@@ -72488,8 +72488,8 @@ l0:
 													if v0 != 0 {
 														goto l91
 													}
-													t185 := int32(load32(mem, uint64(uint32(i32(0)))+62204))
-													store32(mem, uint64(uint32(i32(0)))+62204, uint32(t185&i32_rotl(i32(-2), v4)))
+													t185 := int32(load32(mem, uint64(uint32(i32(0)))+62268))
+													store32(mem, uint64(uint32(i32(0)))+62268, uint32(t185&i32_rotl(i32(-2), v4)))
 													goto l85
 												}
 											l90:
@@ -72554,9 +72554,9 @@ l0:
 									l96:
 										store32(mem, uint64(uint32(v2))+28, uint32(v3))
 										store64(mem, uint64(uint32(v2))+16, uint64(i64(0)))
-										v4 = v3<<2 + i32(62504)
+										v4 = v3<<2 + i32(62568)
 										{
-											t198 := int32(load32(mem, uint64(uint32(i32(0)))+62204))
+											t198 := int32(load32(mem, uint64(uint32(i32(0)))+62268))
 											v0 = t198
 											t199 := v0
 											v8 = i32_shl(i32(1), v3)
@@ -72592,7 +72592,7 @@ l0:
 												goto l80
 											}
 											store32(mem, uint32(v4), uint32(v2))
-											store32(mem, uint64(uint32(i32(0)))+62204, uint32(v0|v8))
+											store32(mem, uint64(uint32(i32(0)))+62268, uint32(v0|v8))
 											store32(mem, uint64(uint32(v2))+24, uint32(v4))
 											store32(mem, uint64(uint32(v2))+8, uint32(v2))
 											store32(mem, uint64(uint32(v2))+12, uint32(v2))
@@ -72600,17 +72600,17 @@ l0:
 										}
 									}
 									v4 = int32(uint32(v5) >> 3)
-									v3 = v4<<3 + i32(62240)
+									v3 = v4<<3 + i32(62304)
 									{
 										{
-											t192 := int32(load32(mem, uint64(uint32(i32(0)))+62200))
+											t192 := int32(load32(mem, uint64(uint32(i32(0)))+62264))
 											v5 = t192
 											t193 := v5
 											v4 = i32_shl(i32(1), v4)
 											if t193&v4 != 0 {
 												goto l94
 											}
-											store32(mem, uint64(uint32(i32(0)))+62200, uint32(v5|v4))
+											store32(mem, uint64(uint32(i32(0)))+62264, uint32(v5|v4))
 											v4 = v3
 											goto l95
 										}
@@ -72625,25 +72625,25 @@ l0:
 									store32(mem, uint64(uint32(v2))+8, uint32(v4))
 									goto l80
 								}
-								store32(mem, uint64(uint32(i32(0)))+62220, uint32(v2))
-								t166 := int32(load32(mem, uint64(uint32(i32(0)))+62208))
+								store32(mem, uint64(uint32(i32(0)))+62284, uint32(v2))
+								t166 := int32(load32(mem, uint64(uint32(i32(0)))+62272))
 								v3 = t166 + v5
-								store32(mem, uint64(uint32(i32(0)))+62208, uint32(v3))
+								store32(mem, uint64(uint32(i32(0)))+62272, uint32(v3))
 								store32(mem, uint64(uint32(v2))+4, uint32(v3|i32(1)))
 								store32(mem, uint32(v2+v3), uint32(v3))
 								goto l80
 							}
-							store32(mem, uint64(uint32(i32(0)))+62224, uint32(v2))
-							t164 := int32(load32(mem, uint64(uint32(i32(0)))+62212))
+							store32(mem, uint64(uint32(i32(0)))+62288, uint32(v2))
+							t164 := int32(load32(mem, uint64(uint32(i32(0)))+62276))
 							v3 = t164 + v5
-							store32(mem, uint64(uint32(i32(0)))+62212, uint32(v3))
+							store32(mem, uint64(uint32(i32(0)))+62276, uint32(v3))
 							store32(mem, uint64(uint32(v2))+4, uint32(v3|i32(1)))
 							goto l80
 						}
 					}
 				}
 			l74:
-				v3 = i32(62648)
+				v3 = i32(62712)
 			l78:
 				{
 					{
@@ -72680,18 +72680,18 @@ l0:
 							}
 							v8 = p211
 							store32(mem, uint64(uint32(v8))+4, uint32(i32(35)))
-							t212 := int32(load32(mem, uint64(uint32(i32(0)))+62688))
-							store32(mem, uint64(uint32(i32(0)))+62228, uint32(t212))
-							store32(mem, uint64(uint32(i32(0)))+62212, uint32(v3))
-							store32(mem, uint64(uint32(i32(0)))+62224, uint32(v11))
-							t213 := int64(load64(mem, uint64(uint32(i32(0)))+62656))
+							t212 := int32(load32(mem, uint64(uint32(i32(0)))+62752))
+							store32(mem, uint64(uint32(i32(0)))+62292, uint32(t212))
+							store32(mem, uint64(uint32(i32(0)))+62276, uint32(v3))
+							store32(mem, uint64(uint32(i32(0)))+62288, uint32(v11))
+							t213 := int64(load64(mem, uint64(uint32(i32(0)))+62720))
 							store64(mem, uint32(v8+i32(16)), uint64(t213))
-							t214 := int64(load64(mem, uint64(uint32(i32(0)))+62648))
+							t214 := int64(load64(mem, uint64(uint32(i32(0)))+62712))
 							store64(mem, uint64(uint32(v8))+8, uint64(t214))
-							store32(mem, uint64(uint32(i32(0)))+62656, uint32(v8+i32(8)))
-							store32(mem, uint64(uint32(i32(0)))+62652, uint32(v6))
-							store32(mem, uint64(uint32(i32(0)))+62648, uint32(v0))
-							store32(mem, uint64(uint32(i32(0)))+62660, uint32(i32(0)))
+							store32(mem, uint64(uint32(i32(0)))+62720, uint32(v8+i32(8)))
+							store32(mem, uint64(uint32(i32(0)))+62716, uint32(v6))
+							store32(mem, uint64(uint32(i32(0)))+62712, uint32(v0))
+							store32(mem, uint64(uint32(i32(0)))+62724, uint32(i32(0)))
 							v3 = v8 + i32(36)
 						l100:
 							{
@@ -72732,9 +72732,9 @@ l0:
 							l104:
 								store64(mem, uint64(uint32(v4))+16, uint64(i64(0)))
 								store32(mem, uint32(v4+i32(28)), uint32(v3))
-								v5 = v3<<2 + i32(62504)
+								v5 = v3<<2 + i32(62568)
 								{
-									t224 := int32(load32(mem, uint64(uint32(i32(0)))+62204))
+									t224 := int32(load32(mem, uint64(uint32(i32(0)))+62268))
 									v0 = t224
 									t225 := v0
 									v8 = i32_shl(i32(1), v3)
@@ -72770,7 +72770,7 @@ l0:
 										goto l70
 									}
 									store32(mem, uint32(v5), uint32(v4))
-									store32(mem, uint64(uint32(i32(0)))+62204, uint32(v0|v8))
+									store32(mem, uint64(uint32(i32(0)))+62268, uint32(v0|v8))
 									store32(mem, uint32(v4+i32(24)), uint32(v5))
 									store32(mem, uint64(uint32(v4))+8, uint32(v4))
 									store32(mem, uint64(uint32(v4))+12, uint32(v4))
@@ -72778,17 +72778,17 @@ l0:
 								}
 							}
 							v5 = int32(uint32(v6) >> 3)
-							v3 = v5<<3 + i32(62240)
+							v3 = v5<<3 + i32(62304)
 							{
 								{
-									t218 := int32(load32(mem, uint64(uint32(i32(0)))+62200))
+									t218 := int32(load32(mem, uint64(uint32(i32(0)))+62264))
 									v0 = t218
 									t219 := v0
 									v5 = i32_shl(i32(1), v5)
 									if t219&v5 != 0 {
 										goto l102
 									}
-									store32(mem, uint64(uint32(i32(0)))+62200, uint32(v0|v5))
+									store32(mem, uint64(uint32(i32(0)))+62264, uint32(v0|v5))
 									v5 = v3
 									goto l103
 								}
@@ -72831,26 +72831,26 @@ l0:
 			store32(mem, uint64(uint32(v4))+8, uint32(v3))
 		}
 	l70:
-		t233 := int32(load32(mem, uint64(uint32(i32(0)))+62212))
+		t233 := int32(load32(mem, uint64(uint32(i32(0)))+62276))
 		v3 = t233
 		if uint32(v3) <= uint32(v2) {
 			goto l61
 		}
-		t234 := int32(load32(mem, uint64(uint32(i32(0)))+62224))
+		t234 := int32(load32(mem, uint64(uint32(i32(0)))+62288))
 		v4 = t234
 		v5 = v4 + v2
 		t235 := v5
 		v3 = v3 - v2
 		store32(mem, uint64(uint32(t235))+4, uint32(v3|i32(1)))
-		store32(mem, uint64(uint32(i32(0)))+62212, uint32(v3))
-		store32(mem, uint64(uint32(i32(0)))+62224, uint32(v5))
+		store32(mem, uint64(uint32(i32(0)))+62276, uint32(v3))
+		store32(mem, uint64(uint32(i32(0)))+62288, uint32(v5))
 		store32(mem, uint64(uint32(v4))+4, uint32(v2|i32(3)))
 		v3 = v4 + i32(8)
 		goto l7
 	}
 l61:
 	v3 = i32(0)
-	store32(mem, uint64(uint32(i32(0)))+62696, uint32(i32(48)))
+	store32(mem, uint64(uint32(i32(0)))+62760, uint32(i32(48)))
 	goto l7
 l34:
 	{
@@ -72862,7 +72862,7 @@ l34:
 				t236 := int32(load32(mem, uint64(uint32(v8))+28))
 				t237 := v8
 				v5 = t236
-				v3 = v5<<2 + i32(62504)
+				v3 = v5<<2 + i32(62568)
 				t238 := int32(load32(mem, uint32(v3)))
 				if t237 != t238 {
 					goto l109
@@ -72872,7 +72872,7 @@ l34:
 					goto l110
 				}
 				v7 = v7 & i32_rotl(i32(-2), v5)
-				store32(mem, uint64(uint32(i32(0)))+62204, uint32(v7))
+				store32(mem, uint64(uint32(i32(0)))+62268, uint32(v7))
 				goto l108
 			}
 		l109:
@@ -72930,17 +72930,17 @@ l108:
 			goto l114
 		}
 		v4 = int32(uint32(v4) >> 3)
-		v3 = v4<<3 + i32(62240)
+		v3 = v4<<3 + i32(62304)
 		{
 			{
-				t246 := int32(load32(mem, uint64(uint32(i32(0)))+62200))
+				t246 := int32(load32(mem, uint64(uint32(i32(0)))+62264))
 				v5 = t246
 				t247 := v5
 				v4 = i32_shl(i32(1), v4)
 				if t247&v4 != 0 {
 					goto l115
 				}
-				store32(mem, uint64(uint32(i32(0)))+62200, uint32(v5|v4))
+				store32(mem, uint64(uint32(i32(0)))+62264, uint32(v5|v4))
 				v4 = v3
 				goto l116
 			}
@@ -72975,7 +72975,7 @@ l108:
 	l117:
 		store32(mem, uint64(uint32(v0))+28, uint32(v3))
 		store64(mem, uint64(uint32(v0))+16, uint64(i64(0)))
-		v5 = v3<<2 + i32(62504)
+		v5 = v3<<2 + i32(62568)
 		{
 			t252 := v7
 			v2 = i32_shl(i32(1), v3)
@@ -72983,7 +72983,7 @@ l108:
 				goto l118
 			}
 			store32(mem, uint32(v5), uint32(v0))
-			store32(mem, uint64(uint32(i32(0)))+62204, uint32(v7|v2))
+			store32(mem, uint64(uint32(i32(0)))+62268, uint32(v7|v2))
 			store32(mem, uint64(uint32(v0))+24, uint32(v5))
 			store32(mem, uint64(uint32(v0))+8, uint32(v0))
 			store32(mem, uint64(uint32(v0))+12, uint32(v0))
@@ -73041,7 +73041,7 @@ l19:
 				t259 := int32(load32(mem, uint64(uint32(v0))+28))
 				t260 := v0
 				v5 = t259
-				v3 = v5<<2 + i32(62504)
+				v3 = v5<<2 + i32(62568)
 				t261 := int32(load32(mem, uint32(v3)))
 				if t260 != t261 {
 					goto l122
@@ -73050,7 +73050,7 @@ l19:
 				if v8 != 0 {
 					goto l123
 				}
-				store32(mem, uint64(uint32(i32(0)))+62204, uint32(v9&i32_rotl(i32(-2), v5)))
+				store32(mem, uint64(uint32(i32(0)))+62268, uint32(v9&i32_rotl(i32(-2), v5)))
 				goto l121
 			}
 		l122:
@@ -73108,15 +73108,15 @@ l125:
 			goto l127
 		}
 		v8 = int32(uint32(v7) >> 3)
-		v2 = v8<<3 + i32(62240)
-		t269 := int32(load32(mem, uint64(uint32(i32(0)))+62220))
+		v2 = v8<<3 + i32(62304)
+		t269 := int32(load32(mem, uint64(uint32(i32(0)))+62284))
 		v3 = t269
 		{
 			v8 = i32_shl(i32(1), v8)
 			if v8&v6 != 0 {
 				goto l128
 			}
-			store32(mem, uint64(uint32(i32(0)))+62200, uint32(v8|v6))
+			store32(mem, uint64(uint32(i32(0)))+62264, uint32(v8|v6))
 			v8 = v2
 			goto l129
 		l128:
@@ -73130,8 +73130,8 @@ l125:
 		store32(mem, uint64(uint32(v3))+8, uint32(v8))
 	}
 l127:
-	store32(mem, uint64(uint32(i32(0)))+62220, uint32(v5))
-	store32(mem, uint64(uint32(i32(0)))+62208, uint32(v4))
+	store32(mem, uint64(uint32(i32(0)))+62284, uint32(v5))
+	store32(mem, uint64(uint32(i32(0)))+62272, uint32(v4))
 l126:
 	v3 = v0 + i32(8)
 l7:
@@ -73165,7 +73165,7 @@ func (m *Module) _dlfree(v0 int32) {
 			t3 := v1
 			v2 = t2
 			v1 = t3 - v2
-			t4 := int32(load32(mem, uint64(uint32(i32(0)))+62216))
+			t4 := int32(load32(mem, uint64(uint32(i32(0)))+62280))
 			t5 := v1
 			v4 = t4
 			if uint32(t5) < uint32(v4) {
@@ -73173,7 +73173,7 @@ func (m *Module) _dlfree(v0 int32) {
 			}
 			v0 = v2 + v0
 			{
-				t6 := int32(load32(mem, uint64(uint32(i32(0)))+62220))
+				t6 := int32(load32(mem, uint64(uint32(i32(0)))+62284))
 				if t6 == v1 {
 					t30 := int32(load32(mem, uint64(uint32(v3))+4))
 					v2 = t30
@@ -73181,7 +73181,7 @@ func (m *Module) _dlfree(v0 int32) {
 						goto l1
 					}
 					store32(mem, uint64(uint32(v3))+4, uint32(v2&i32(-2)))
-					store32(mem, uint64(uint32(i32(0)))+62208, uint32(v0))
+					store32(mem, uint64(uint32(i32(0)))+62272, uint32(v0))
 					store32(mem, uint32(v1+v0), uint32(v0))
 					store32(mem, uint64(uint32(v1))+4, uint32(v0|i32(1)))
 					return
@@ -73251,7 +73251,7 @@ func (m *Module) _dlfree(v0 int32) {
 							{
 								t22 := int32(load32(mem, uint64(uint32(v1))+28))
 								v4 = t22
-								v2 = v4<<2 + i32(62504)
+								v2 = v4<<2 + i32(62568)
 								t23 := int32(load32(mem, uint32(v2)))
 								if t23 != v1 {
 									goto l9
@@ -73260,8 +73260,8 @@ func (m *Module) _dlfree(v0 int32) {
 								if v6 != 0 {
 									goto l10
 								}
-								t24 := int32(load32(mem, uint64(uint32(i32(0)))+62204))
-								store32(mem, uint64(uint32(i32(0)))+62204, uint32(t24&i32_rotl(i32(-2), v4)))
+								t24 := int32(load32(mem, uint64(uint32(i32(0)))+62268))
+								store32(mem, uint64(uint32(i32(0)))+62268, uint32(t24&i32_rotl(i32(-2), v4)))
 								goto l1
 							}
 						l9:
@@ -73301,7 +73301,7 @@ func (m *Module) _dlfree(v0 int32) {
 					v4 = t7
 					t8 := v4
 					v5 = int32(uint32(v2) >> 3)
-					v6 = v5<<3 + i32(62240)
+					v6 = v5<<3 + i32(62304)
 					var p9 int32
 					if t8 == v6 {
 						p9 = 1
@@ -73320,8 +73320,8 @@ func (m *Module) _dlfree(v0 int32) {
 							store32(mem, uint64(uint32(v4))+12, uint32(v2))
 							goto l1
 						}
-						t11 := int32(load32(mem, uint64(uint32(i32(0)))+62200))
-						store32(mem, uint64(uint32(i32(0)))+62200, uint32(t11&i32_rotl(i32(-2), v5)))
+						t11 := int32(load32(mem, uint64(uint32(i32(0)))+62264))
+						store32(mem, uint64(uint32(i32(0)))+62264, uint32(t11&i32_rotl(i32(-2), v5)))
 						goto l1
 					}
 				}
@@ -73340,9 +73340,9 @@ func (m *Module) _dlfree(v0 int32) {
 			goto l12
 		}
 		{
-			t32 := int32(load32(mem, uint64(uint32(i32(0)))+62224))
+			t32 := int32(load32(mem, uint64(uint32(i32(0)))+62288))
 			if t32 != v3 {
-				t35 := int32(load32(mem, uint64(uint32(i32(0)))+62220))
+				t35 := int32(load32(mem, uint64(uint32(i32(0)))+62284))
 				if t35 != v3 {
 					v0 = v2&i32(-8) + v0
 					{
@@ -73354,7 +73354,7 @@ func (m *Module) _dlfree(v0 int32) {
 							v4 = t37
 							t38 := v4
 							v5 = int32(uint32(v2) >> 3)
-							v6 = v5<<3 + i32(62240)
+							v6 = v5<<3 + i32(62304)
 							var p39 int32
 							if t38 == v6 {
 								p39 = 1
@@ -73373,8 +73373,8 @@ func (m *Module) _dlfree(v0 int32) {
 									store32(mem, uint64(uint32(v4))+12, uint32(v2))
 									goto l17
 								}
-								t41 := int32(load32(mem, uint64(uint32(i32(0)))+62200))
-								store32(mem, uint64(uint32(i32(0)))+62200, uint32(t41&i32_rotl(i32(-2), v5)))
+								t41 := int32(load32(mem, uint64(uint32(i32(0)))+62264))
+								store32(mem, uint64(uint32(i32(0)))+62264, uint32(t41&i32_rotl(i32(-2), v5)))
 								goto l17
 							}
 						}
@@ -73387,7 +73387,7 @@ func (m *Module) _dlfree(v0 int32) {
 							if v6 == v3 {
 								goto l18
 							}
-							t45 := int32(load32(mem, uint64(uint32(i32(0)))+62216))
+							t45 := int32(load32(mem, uint64(uint32(i32(0)))+62280))
 							t46 := int32(load32(mem, uint64(uint32(v3))+8))
 							v2 = t46
 							var p47 int32
@@ -73442,7 +73442,7 @@ func (m *Module) _dlfree(v0 int32) {
 							{
 								t52 := int32(load32(mem, uint64(uint32(v3))+28))
 								v4 = t52
-								v2 = v4<<2 + i32(62504)
+								v2 = v4<<2 + i32(62568)
 								t53 := int32(load32(mem, uint32(v2)))
 								if t53 != v3 {
 									goto l22
@@ -73451,8 +73451,8 @@ func (m *Module) _dlfree(v0 int32) {
 								if v6 != 0 {
 									goto l23
 								}
-								t54 := int32(load32(mem, uint64(uint32(i32(0)))+62204))
-								store32(mem, uint64(uint32(i32(0)))+62204, uint32(t54&i32_rotl(i32(-2), v4)))
+								t54 := int32(load32(mem, uint64(uint32(i32(0)))+62268))
+								store32(mem, uint64(uint32(i32(0)))+62268, uint32(t54&i32_rotl(i32(-2), v4)))
 								goto l17
 							}
 						l22:
@@ -73490,32 +73490,32 @@ func (m *Module) _dlfree(v0 int32) {
 				l17:
 					store32(mem, uint32(v1+v0), uint32(v0))
 					store32(mem, uint64(uint32(v1))+4, uint32(v0|i32(1)))
-					t60 := int32(load32(mem, uint64(uint32(i32(0)))+62220))
+					t60 := int32(load32(mem, uint64(uint32(i32(0)))+62284))
 					if v1 != t60 {
 						goto l25
 					}
-					store32(mem, uint64(uint32(i32(0)))+62208, uint32(v0))
+					store32(mem, uint64(uint32(i32(0)))+62272, uint32(v0))
 					return
 				}
-				store32(mem, uint64(uint32(i32(0)))+62220, uint32(v1))
-				t36 := int32(load32(mem, uint64(uint32(i32(0)))+62208))
+				store32(mem, uint64(uint32(i32(0)))+62284, uint32(v1))
+				t36 := int32(load32(mem, uint64(uint32(i32(0)))+62272))
 				v0 = t36 + v0
-				store32(mem, uint64(uint32(i32(0)))+62208, uint32(v0))
+				store32(mem, uint64(uint32(i32(0)))+62272, uint32(v0))
 				store32(mem, uint64(uint32(v1))+4, uint32(v0|i32(1)))
 				store32(mem, uint32(v1+v0), uint32(v0))
 				return
 			}
-			store32(mem, uint64(uint32(i32(0)))+62224, uint32(v1))
-			t33 := int32(load32(mem, uint64(uint32(i32(0)))+62212))
+			store32(mem, uint64(uint32(i32(0)))+62288, uint32(v1))
+			t33 := int32(load32(mem, uint64(uint32(i32(0)))+62276))
 			v0 = t33 + v0
-			store32(mem, uint64(uint32(i32(0)))+62212, uint32(v0))
+			store32(mem, uint64(uint32(i32(0)))+62276, uint32(v0))
 			store32(mem, uint64(uint32(v1))+4, uint32(v0|i32(1)))
-			t34 := int32(load32(mem, uint64(uint32(i32(0)))+62220))
+			t34 := int32(load32(mem, uint64(uint32(i32(0)))+62284))
 			if v1 != t34 {
 				return
 			}
-			store32(mem, uint64(uint32(i32(0)))+62208, uint32(i32(0)))
-			store32(mem, uint64(uint32(i32(0)))+62220, uint32(i32(0)))
+			store32(mem, uint64(uint32(i32(0)))+62272, uint32(i32(0)))
+			store32(mem, uint64(uint32(i32(0)))+62284, uint32(i32(0)))
 			return
 		}
 	l12:
@@ -73527,17 +73527,17 @@ func (m *Module) _dlfree(v0 int32) {
 			goto l26
 		}
 		v2 = int32(uint32(v0) >> 3)
-		v0 = v2<<3 + i32(62240)
+		v0 = v2<<3 + i32(62304)
 		{
 			{
-				t61 := int32(load32(mem, uint64(uint32(i32(0)))+62200))
+				t61 := int32(load32(mem, uint64(uint32(i32(0)))+62264))
 				v4 = t61
 				t62 := v4
 				v2 = i32_shl(i32(1), v2)
 				if t62&v2 != 0 {
 					goto l27
 				}
-				store32(mem, uint64(uint32(i32(0)))+62200, uint32(v4|v2))
+				store32(mem, uint64(uint32(i32(0)))+62264, uint32(v4|v2))
 				v2 = v0
 				goto l28
 			}
@@ -73572,10 +73572,10 @@ func (m *Module) _dlfree(v0 int32) {
 	l29:
 		store64(mem, uint64(uint32(v1))+16, uint64(i64(0)))
 		store32(mem, uint32(v1+i32(28)), uint32(v2))
-		v4 = v2<<2 + i32(62504)
+		v4 = v2<<2 + i32(62568)
 		{
 			{
-				t67 := int32(load32(mem, uint64(uint32(i32(0)))+62204))
+				t67 := int32(load32(mem, uint64(uint32(i32(0)))+62268))
 				v6 = t67
 				t68 := v6
 				v3 = i32_shl(i32(1), v2)
@@ -73583,7 +73583,7 @@ func (m *Module) _dlfree(v0 int32) {
 					goto l30
 				}
 				store32(mem, uint32(v4), uint32(v1))
-				store32(mem, uint64(uint32(i32(0)))+62204, uint32(v6|v3))
+				store32(mem, uint64(uint32(i32(0)))+62268, uint32(v6|v3))
 				store32(mem, uint32(v1+i32(24)), uint32(v4))
 				store32(mem, uint64(uint32(v1))+8, uint32(v1))
 				store32(mem, uint64(uint32(v1))+12, uint32(v1))
@@ -73629,13 +73629,13 @@ func (m *Module) _dlfree(v0 int32) {
 			store32(mem, uint64(uint32(v1))+8, uint32(v0))
 		}
 	l31:
-		t75 := int32(load32(mem, uint64(uint32(i32(0)))+62232))
+		t75 := int32(load32(mem, uint64(uint32(i32(0)))+62296))
 		v1 = t75 + i32(-1)
 		p76 := i32(-1)
 		if v1 != 0 {
 			p76 = v1
 		}
-		store32(mem, uint64(uint32(i32(0)))+62232, uint32(p76))
+		store32(mem, uint64(uint32(i32(0)))+62296, uint32(p76))
 	}
 }
 func (m *Module) _calloc(v0, v1 int32) int32 {
@@ -73697,9 +73697,9 @@ func (m *Module) _realloc(v0, v1 int32) int32 {
 							v7 = v6 + v5
 							{
 								if uint32(v5) < uint32(v2) {
-									t5 := int32(load32(mem, uint64(uint32(i32(0)))+62224))
+									t5 := int32(load32(mem, uint64(uint32(i32(0)))+62288))
 									if t5 != v7 {
-										t7 := int32(load32(mem, uint64(uint32(i32(0)))+62220))
+										t7 := int32(load32(mem, uint64(uint32(i32(0)))+62284))
 										if t7 != v7 {
 											t11 := int32(load32(mem, uint64(uint32(v7))+4))
 											v8 = t11
@@ -73720,7 +73720,7 @@ func (m *Module) _realloc(v0, v1 int32) int32 {
 													v1 = t12
 													t13 := v1
 													v11 = int32(uint32(v8) >> 3)
-													v8 = v11<<3 + i32(62240)
+													v8 = v11<<3 + i32(62304)
 													var p14 int32
 													if t13 == v8 {
 														p14 = 1
@@ -73739,8 +73739,8 @@ func (m *Module) _realloc(v0, v1 int32) int32 {
 															store32(mem, uint64(uint32(v1))+12, uint32(v5))
 															goto l12
 														}
-														t16 := int32(load32(mem, uint64(uint32(i32(0)))+62200))
-														store32(mem, uint64(uint32(i32(0)))+62200, uint32(t16&i32_rotl(i32(-2), v11)))
+														t16 := int32(load32(mem, uint64(uint32(i32(0)))+62264))
+														store32(mem, uint64(uint32(i32(0)))+62264, uint32(t16&i32_rotl(i32(-2), v11)))
 														goto l12
 													}
 												}
@@ -73753,7 +73753,7 @@ func (m *Module) _realloc(v0, v1 int32) int32 {
 													if v8 == v7 {
 														goto l13
 													}
-													t20 := int32(load32(mem, uint64(uint32(i32(0)))+62216))
+													t20 := int32(load32(mem, uint64(uint32(i32(0)))+62280))
 													t21 := int32(load32(mem, uint64(uint32(v7))+8))
 													v1 = t21
 													var p22 int32
@@ -73808,7 +73808,7 @@ func (m *Module) _realloc(v0, v1 int32) int32 {
 													{
 														t27 := int32(load32(mem, uint64(uint32(v7))+28))
 														v5 = t27
-														v1 = v5<<2 + i32(62504)
+														v1 = v5<<2 + i32(62568)
 														t28 := int32(load32(mem, uint32(v1)))
 														if t28 != v7 {
 															goto l17
@@ -73817,8 +73817,8 @@ func (m *Module) _realloc(v0, v1 int32) int32 {
 														if v8 != 0 {
 															goto l18
 														}
-														t29 := int32(load32(mem, uint64(uint32(i32(0)))+62204))
-														store32(mem, uint64(uint32(i32(0)))+62204, uint32(t29&i32_rotl(i32(-2), v5)))
+														t29 := int32(load32(mem, uint64(uint32(i32(0)))+62268))
+														store32(mem, uint64(uint32(i32(0)))+62268, uint32(t29&i32_rotl(i32(-2), v5)))
 														goto l12
 													}
 												l17:
@@ -73873,7 +73873,7 @@ func (m *Module) _realloc(v0, v1 int32) int32 {
 												return v0
 											}
 										}
-										t8 := int32(load32(mem, uint64(uint32(i32(0)))+62208))
+										t8 := int32(load32(mem, uint64(uint32(i32(0)))+62272))
 										v5 = t8 + v5
 										if uint32(v5) < uint32(v2) {
 											goto l3
@@ -73902,20 +73902,20 @@ func (m *Module) _realloc(v0, v1 int32) int32 {
 											v2 = i32(0)
 										}
 									l9:
-										store32(mem, uint64(uint32(i32(0)))+62220, uint32(v2))
-										store32(mem, uint64(uint32(i32(0)))+62208, uint32(v1))
+										store32(mem, uint64(uint32(i32(0)))+62284, uint32(v2))
+										store32(mem, uint64(uint32(i32(0)))+62272, uint32(v1))
 										return v0
 									}
-									t6 := int32(load32(mem, uint64(uint32(i32(0)))+62212))
+									t6 := int32(load32(mem, uint64(uint32(i32(0)))+62276))
 									v5 = t6 + v5
 									if uint32(v5) <= uint32(v2) {
 										goto l3
 									}
 									store32(mem, uint32(v3), uint32(v2|v4&i32(1)|i32(2)))
 									v1 = v6 + v2
-									store32(mem, uint64(uint32(i32(0)))+62224, uint32(v1))
+									store32(mem, uint64(uint32(i32(0)))+62288, uint32(v1))
 									v2 = v5 - v2
-									store32(mem, uint64(uint32(i32(0)))+62212, uint32(v2))
+									store32(mem, uint64(uint32(i32(0)))+62276, uint32(v2))
 									store32(mem, uint64(uint32(v1))+4, uint32(v2|i32(1)))
 									return v0
 								}
@@ -73939,7 +73939,7 @@ func (m *Module) _realloc(v0, v1 int32) int32 {
 						if uint32(v5) < uint32(v2|i32(4)) {
 							goto l3
 						}
-						t3 := int32(load32(mem, uint64(uint32(i32(0)))+62680))
+						t3 := int32(load32(mem, uint64(uint32(i32(0)))+62744))
 						if uint32(v5-v2) <= uint32(t3<<1) {
 							goto l4
 						}
@@ -73977,7 +73977,7 @@ func (m *Module) _realloc(v0, v1 int32) int32 {
 			l4:
 				return v0
 			}
-			store32(mem, uint64(uint32(i32(0)))+62696, uint32(i32(48)))
+			store32(mem, uint64(uint32(i32(0)))+62760, uint32(i32(48)))
 			return i32(0)
 		}
 		t0 := m._dlmalloc(v1)
@@ -74002,7 +74002,7 @@ func (m *Module) _dispose_chunk(v0, v1 int32) {
 			v3 = t1
 			v1 = v3 + v1
 			{
-				t2 := int32(load32(mem, uint64(uint32(i32(0)))+62220))
+				t2 := int32(load32(mem, uint64(uint32(i32(0)))+62284))
 				v0 = v0 - v3
 				if t2 == v0 {
 					t25 := int32(load32(mem, uint64(uint32(v2))+4))
@@ -74011,7 +74011,7 @@ func (m *Module) _dispose_chunk(v0, v1 int32) {
 						goto l0
 					}
 					store32(mem, uint64(uint32(v2))+4, uint32(v3&i32(-2)))
-					store32(mem, uint64(uint32(i32(0)))+62208, uint32(v1))
+					store32(mem, uint64(uint32(i32(0)))+62272, uint32(v1))
 					store32(mem, uint32(v2), uint32(v1))
 					store32(mem, uint64(uint32(v0))+4, uint32(v1|i32(1)))
 					return
@@ -74026,7 +74026,7 @@ func (m *Module) _dispose_chunk(v0, v1 int32) {
 							if v6 == v0 {
 								goto l5
 							}
-							t10 := int32(load32(mem, uint64(uint32(i32(0)))+62216))
+							t10 := int32(load32(mem, uint64(uint32(i32(0)))+62280))
 							t11 := int32(load32(mem, uint64(uint32(v0))+8))
 							v3 = t11
 							var p12 int32
@@ -74081,7 +74081,7 @@ func (m *Module) _dispose_chunk(v0, v1 int32) {
 							{
 								t17 := int32(load32(mem, uint64(uint32(v0))+28))
 								v4 = t17
-								v3 = v4<<2 + i32(62504)
+								v3 = v4<<2 + i32(62568)
 								t18 := int32(load32(mem, uint32(v3)))
 								if t18 != v0 {
 									goto l9
@@ -74090,8 +74090,8 @@ func (m *Module) _dispose_chunk(v0, v1 int32) {
 								if v6 != 0 {
 									goto l10
 								}
-								t19 := int32(load32(mem, uint64(uint32(i32(0)))+62204))
-								store32(mem, uint64(uint32(i32(0)))+62204, uint32(t19&i32_rotl(i32(-2), v4)))
+								t19 := int32(load32(mem, uint64(uint32(i32(0)))+62268))
+								store32(mem, uint64(uint32(i32(0)))+62268, uint32(t19&i32_rotl(i32(-2), v4)))
 								goto l0
 							}
 						l9:
@@ -74131,7 +74131,7 @@ func (m *Module) _dispose_chunk(v0, v1 int32) {
 					v4 = t3
 					t4 := v4
 					v5 = int32(uint32(v3) >> 3)
-					v6 = v5<<3 + i32(62240)
+					v6 = v5<<3 + i32(62304)
 					var p5 int32
 					if t4 == v6 {
 						p5 = 1
@@ -74142,8 +74142,8 @@ func (m *Module) _dispose_chunk(v0, v1 int32) {
 					if v3 != v4 {
 						goto l4
 					}
-					t7 := int32(load32(mem, uint64(uint32(i32(0)))+62200))
-					store32(mem, uint64(uint32(i32(0)))+62200, uint32(t7&i32_rotl(i32(-2), v5)))
+					t7 := int32(load32(mem, uint64(uint32(i32(0)))+62264))
+					store32(mem, uint64(uint32(i32(0)))+62264, uint32(t7&i32_rotl(i32(-2), v5)))
 					goto l0
 				}
 			}
@@ -74165,9 +74165,9 @@ func (m *Module) _dispose_chunk(v0, v1 int32) {
 				goto l12
 			}
 			{
-				t28 := int32(load32(mem, uint64(uint32(i32(0)))+62224))
+				t28 := int32(load32(mem, uint64(uint32(i32(0)))+62288))
 				if t28 != v2 {
-					t31 := int32(load32(mem, uint64(uint32(i32(0)))+62220))
+					t31 := int32(load32(mem, uint64(uint32(i32(0)))+62284))
 					if t31 != v2 {
 						v1 = v3&i32(-8) + v1
 						{
@@ -74179,7 +74179,7 @@ func (m *Module) _dispose_chunk(v0, v1 int32) {
 								v4 = t33
 								t34 := v4
 								v5 = int32(uint32(v3) >> 3)
-								v6 = v5<<3 + i32(62240)
+								v6 = v5<<3 + i32(62304)
 								var p35 int32
 								if t34 == v6 {
 									p35 = 1
@@ -74198,8 +74198,8 @@ func (m *Module) _dispose_chunk(v0, v1 int32) {
 										store32(mem, uint64(uint32(v4))+12, uint32(v3))
 										goto l17
 									}
-									t37 := int32(load32(mem, uint64(uint32(i32(0)))+62200))
-									store32(mem, uint64(uint32(i32(0)))+62200, uint32(t37&i32_rotl(i32(-2), v5)))
+									t37 := int32(load32(mem, uint64(uint32(i32(0)))+62264))
+									store32(mem, uint64(uint32(i32(0)))+62264, uint32(t37&i32_rotl(i32(-2), v5)))
 									goto l17
 								}
 							}
@@ -74212,7 +74212,7 @@ func (m *Module) _dispose_chunk(v0, v1 int32) {
 								if v6 == v2 {
 									goto l18
 								}
-								t41 := int32(load32(mem, uint64(uint32(i32(0)))+62216))
+								t41 := int32(load32(mem, uint64(uint32(i32(0)))+62280))
 								t42 := int32(load32(mem, uint64(uint32(v2))+8))
 								v3 = t42
 								var p43 int32
@@ -74267,7 +74267,7 @@ func (m *Module) _dispose_chunk(v0, v1 int32) {
 								{
 									t48 := int32(load32(mem, uint64(uint32(v2))+28))
 									v4 = t48
-									v3 = v4<<2 + i32(62504)
+									v3 = v4<<2 + i32(62568)
 									t49 := int32(load32(mem, uint32(v3)))
 									if t49 != v2 {
 										goto l22
@@ -74276,8 +74276,8 @@ func (m *Module) _dispose_chunk(v0, v1 int32) {
 									if v6 != 0 {
 										goto l23
 									}
-									t50 := int32(load32(mem, uint64(uint32(i32(0)))+62204))
-									store32(mem, uint64(uint32(i32(0)))+62204, uint32(t50&i32_rotl(i32(-2), v4)))
+									t50 := int32(load32(mem, uint64(uint32(i32(0)))+62268))
+									store32(mem, uint64(uint32(i32(0)))+62268, uint32(t50&i32_rotl(i32(-2), v4)))
 									goto l17
 								}
 							l22:
@@ -74315,32 +74315,32 @@ func (m *Module) _dispose_chunk(v0, v1 int32) {
 					l17:
 						store32(mem, uint32(v0+v1), uint32(v1))
 						store32(mem, uint64(uint32(v0))+4, uint32(v1|i32(1)))
-						t56 := int32(load32(mem, uint64(uint32(i32(0)))+62220))
+						t56 := int32(load32(mem, uint64(uint32(i32(0)))+62284))
 						if v0 != t56 {
 							goto l25
 						}
-						store32(mem, uint64(uint32(i32(0)))+62208, uint32(v1))
+						store32(mem, uint64(uint32(i32(0)))+62272, uint32(v1))
 						return
 					}
-					store32(mem, uint64(uint32(i32(0)))+62220, uint32(v0))
-					t32 := int32(load32(mem, uint64(uint32(i32(0)))+62208))
+					store32(mem, uint64(uint32(i32(0)))+62284, uint32(v0))
+					t32 := int32(load32(mem, uint64(uint32(i32(0)))+62272))
 					v1 = t32 + v1
-					store32(mem, uint64(uint32(i32(0)))+62208, uint32(v1))
+					store32(mem, uint64(uint32(i32(0)))+62272, uint32(v1))
 					store32(mem, uint64(uint32(v0))+4, uint32(v1|i32(1)))
 					store32(mem, uint32(v0+v1), uint32(v1))
 					return
 				}
-				store32(mem, uint64(uint32(i32(0)))+62224, uint32(v0))
-				t29 := int32(load32(mem, uint64(uint32(i32(0)))+62212))
+				store32(mem, uint64(uint32(i32(0)))+62288, uint32(v0))
+				t29 := int32(load32(mem, uint64(uint32(i32(0)))+62276))
 				v1 = t29 + v1
-				store32(mem, uint64(uint32(i32(0)))+62212, uint32(v1))
+				store32(mem, uint64(uint32(i32(0)))+62276, uint32(v1))
 				store32(mem, uint64(uint32(v0))+4, uint32(v1|i32(1)))
-				t30 := int32(load32(mem, uint64(uint32(i32(0)))+62220))
+				t30 := int32(load32(mem, uint64(uint32(i32(0)))+62284))
 				if v0 != t30 {
 					return
 				}
-				store32(mem, uint64(uint32(i32(0)))+62208, uint32(i32(0)))
-				store32(mem, uint64(uint32(i32(0)))+62220, uint32(i32(0)))
+				store32(mem, uint64(uint32(i32(0)))+62272, uint32(i32(0)))
+				store32(mem, uint64(uint32(i32(0)))+62284, uint32(i32(0)))
 				return
 			}
 		}
@@ -74353,17 +74353,17 @@ func (m *Module) _dispose_chunk(v0, v1 int32) {
 			goto l26
 		}
 		v3 = int32(uint32(v1) >> 3)
-		v1 = v3<<3 + i32(62240)
+		v1 = v3<<3 + i32(62304)
 		{
 			{
-				t57 := int32(load32(mem, uint64(uint32(i32(0)))+62200))
+				t57 := int32(load32(mem, uint64(uint32(i32(0)))+62264))
 				v4 = t57
 				t58 := v4
 				v3 = i32_shl(i32(1), v3)
 				if t58&v3 != 0 {
 					goto l27
 				}
-				store32(mem, uint64(uint32(i32(0)))+62200, uint32(v4|v3))
+				store32(mem, uint64(uint32(i32(0)))+62264, uint32(v4|v3))
 				v3 = v1
 				goto l28
 			}
@@ -74398,9 +74398,9 @@ func (m *Module) _dispose_chunk(v0, v1 int32) {
 	l29:
 		store64(mem, uint64(uint32(v0))+16, uint64(i64(0)))
 		store32(mem, uint32(v0+i32(28)), uint32(v3))
-		v4 = v3<<2 + i32(62504)
+		v4 = v3<<2 + i32(62568)
 		{
-			t63 := int32(load32(mem, uint64(uint32(i32(0)))+62204))
+			t63 := int32(load32(mem, uint64(uint32(i32(0)))+62268))
 			v6 = t63
 			t64 := v6
 			v2 = i32_shl(i32(1), v3)
@@ -74408,7 +74408,7 @@ func (m *Module) _dispose_chunk(v0, v1 int32) {
 				goto l30
 			}
 			store32(mem, uint32(v4), uint32(v0))
-			store32(mem, uint64(uint32(i32(0)))+62204, uint32(v6|v2))
+			store32(mem, uint64(uint32(i32(0)))+62268, uint32(v6|v2))
 			store32(mem, uint32(v0+i32(24)), uint32(v4))
 			store32(mem, uint64(uint32(v0))+8, uint32(v0))
 			store32(mem, uint64(uint32(v0))+12, uint32(v0))
@@ -74474,7 +74474,7 @@ func (m *Module) _read(v0, v1, v2 int32) int32 {
 			if v0 == i32(76) {
 				p2 = i32(8)
 			}
-			store32(mem, uint64(uint32(i32(0)))+62696, uint32(p2))
+			store32(mem, uint64(uint32(i32(0)))+62760, uint32(p2))
 			v0 = i32(-1)
 			goto l1
 		}
@@ -74490,7 +74490,7 @@ func (m *Module) _close(v0 int32) int32 {
 	t0 := m.___wasi_fd_close(v0)
 	v0 = t0
 	if v0 != 0 {
-		store32(m.memory, uint64(uint32(i32(0)))+62696, uint32(v0))
+		store32(m.memory, uint64(uint32(i32(0)))+62760, uint32(v0))
 		return i32(-1)
 	}
 	return i32(0)
@@ -74511,7 +74511,7 @@ func (m *Module) _fstat(v0, v1 int32) int32 {
 			if v0 == 0 {
 				goto l0
 			}
-			store32(mem, uint64(uint32(i32(0)))+62696, uint32(v0))
+			store32(mem, uint64(uint32(i32(0)))+62760, uint32(v0))
 			v0 = i32(-1)
 			goto l1
 		}
@@ -74567,7 +74567,7 @@ func (m *Module) _fstat(v0, v1 int32) int32 {
 		if uint32(v9&i32(255)) > uint32(i32(6)) {
 			goto l1
 		}
-		t20 := int32(load32(mem, uint32(v9<<24>>24<<2+i32(56892))))
+		t20 := int32(load32(mem, uint32(v9<<24>>24<<2+i32(56956))))
 		store32(mem, uint32(v1+i32(24)), uint32(t20))
 	}
 l1:
@@ -74588,7 +74588,7 @@ func (m *Module) _sbrk(v0 int32) int32 {
 			if v0 != i32(-1) {
 				return v0 << 16
 			}
-			store32(m.memory, uint64(uint32(i32(0)))+62696, uint32(i32(48)))
+			store32(m.memory, uint64(uint32(i32(0)))+62760, uint32(i32(48)))
 			return i32(-1)
 		}
 	l1:
@@ -74614,13 +74614,13 @@ func (m *Module) _internal_register_preopened_fd(v0, v1 int32) int32 {
 			goto l0
 		}
 		{
-			t0 := int32(load32(mem, uint64(uint32(i32(0)))+62700))
+			t0 := int32(load32(mem, uint64(uint32(i32(0)))+62764))
 			v2 = t0
-			t1 := int32(load32(mem, uint64(uint32(i32(0)))+62708))
+			t1 := int32(load32(mem, uint64(uint32(i32(0)))+62772))
 			if v2 != t1 {
 				goto l7
 			}
-			t2 := int32(load32(mem, uint64(uint32(i32(0)))+62704))
+			t2 := int32(load32(mem, uint64(uint32(i32(0)))+62768))
 			v3 = t2
 			{
 				p3 := i32(4)
@@ -74640,8 +74640,8 @@ func (m *Module) _internal_register_preopened_fd(v0, v1 int32) int32 {
 			t5 := m._memcpy(v5, v3, v2<<3)
 			mem = m.memory
 			v2 = t5
-			store32(mem, uint64(uint32(i32(0)))+62708, uint32(v4))
-			store32(mem, uint64(uint32(i32(0)))+62704, uint32(v2))
+			store32(mem, uint64(uint32(i32(0)))+62772, uint32(v4))
+			store32(mem, uint64(uint32(i32(0)))+62768, uint32(v2))
 			m._free(v3)
 			mem = m.memory
 			m._assert_invariants()
@@ -74677,10 +74677,10 @@ func (m *Module) _internal_register_preopened_fd(v0, v1 int32) int32 {
 			mem = m.memory
 			v2 = t8
 			if v2 != 0 {
-				t9 := int32(load32(mem, uint64(uint32(i32(0)))+62700))
+				t9 := int32(load32(mem, uint64(uint32(i32(0)))+62764))
 				v1 = t9
-				store32(mem, uint64(uint32(i32(0)))+62700, uint32(v1+i32(1)))
-				t10 := int32(load32(mem, uint64(uint32(i32(0)))+62704))
+				store32(mem, uint64(uint32(i32(0)))+62764, uint32(v1+i32(1)))
+				t10 := int32(load32(mem, uint64(uint32(i32(0)))+62768))
 				v1 = t10 + v1<<3
 				store32(mem, uint64(uint32(v1))+4, uint32(v0))
 				store32(mem, uint32(v1), uint32(v2))
@@ -74698,15 +74698,15 @@ func (m *Module) _assert_invariants() {
 	var v0, v1, v2 int32
 	mem := m.memory
 	{
-		t0 := int32(load32(mem, uint64(uint32(i32(0)))+62700))
+		t0 := int32(load32(mem, uint64(uint32(i32(0)))+62764))
 		v0 = t0
-		t1 := int32(load32(mem, uint64(uint32(i32(0)))+62708))
+		t1 := int32(load32(mem, uint64(uint32(i32(0)))+62772))
 		t2 := v0
 		v1 = t1
 		if uint32(t2) > uint32(v1) {
 			goto l0
 		}
-		t3 := int32(load32(mem, uint64(uint32(i32(0)))+62704))
+		t3 := int32(load32(mem, uint64(uint32(i32(0)))+62768))
 		v2 = t3
 		if v1 == 0 {
 			goto l1
@@ -74789,12 +74789,12 @@ l0:
 	}
 	v4 = i32(0)
 	{
-		t1 := int32(load32(mem, uint64(uint32(i32(0)))+62700))
+		t1 := int32(load32(mem, uint64(uint32(i32(0)))+62764))
 		v5 = t1
 		if v5 == 0 {
 			goto l1
 		}
-		t2 := int32(load32(mem, uint64(uint32(i32(0)))+62704))
+		t2 := int32(load32(mem, uint64(uint32(i32(0)))+62768))
 		v6 = t2
 		v7 = i32(-1)
 	l8:
@@ -74878,7 +74878,7 @@ l0:
 				}
 			}
 			t13 := v2
-			p12 := i32(46990)
+			p12 := i32(47041)
 			if v3 != 0 {
 				p12 = v0
 			}
@@ -74887,7 +74887,7 @@ l0:
 		}
 	}
 l1:
-	store32(mem, uint64(uint32(i32(0)))+62696, uint32(i32(44)))
+	store32(mem, uint64(uint32(i32(0)))+62760, uint32(i32(44)))
 	return i32(-1)
 }
 func (m *Module) ___wasilibc_populate_preopens() {
@@ -74964,7 +74964,7 @@ func (m *Module) ___wasilibc_nocwd_openat_nomode(v0, v1, v2 int32) int32 {
 				goto l2
 			}
 		l0:
-			store32(mem, uint64(uint32(i32(0)))+62696, uint32(i32(28)))
+			store32(mem, uint64(uint32(i32(0)))+62760, uint32(i32(28)))
 			v4 = i32(-1)
 			goto l3
 		l1:
@@ -74987,7 +74987,7 @@ func (m *Module) ___wasilibc_nocwd_openat_nomode(v0, v1, v2 int32) int32 {
 			if v4 == 0 {
 				goto l4
 			}
-			store32(mem, uint64(uint32(i32(0)))+62696, uint32(v4))
+			store32(mem, uint64(uint32(i32(0)))+62760, uint32(v4))
 			v4 = i32(-1)
 			goto l3
 		}
@@ -75006,7 +75006,7 @@ func (m *Module) ___wasilibc_nocwd_openat_nomode(v0, v1, v2 int32) int32 {
 			if v2 == 0 {
 				goto l5
 			}
-			store32(mem, uint64(uint32(i32(0)))+62696, uint32(v2))
+			store32(mem, uint64(uint32(i32(0)))+62760, uint32(v2))
 			goto l3
 		}
 	l5:
@@ -75027,13 +75027,13 @@ func (m *Module) _open(v0, v1, v2 int32) int32 {
 			if i32(0) == 0 {
 				goto l0
 			}
-			t1 := _undefined_weak___wasilibc_find_relpath_alloc_o6k3e9(v0, v3+i32(12), i32(62712), i32(62716), i32(1))
+			t1 := _undefined_weak___wasilibc_find_relpath_alloc_o6k3e9(v0, v3+i32(12), i32(62776), i32(62780), i32(1))
 			v4 = t1
 			goto l1
 		}
 	l0:
-		t2 := int32(load32(m.memory, uint64(uint32(i32(0)))+62716))
-		t3 := m.___wasilibc_find_relpath(v0, v3+i32(12), i32(62712), t2)
+		t2 := int32(load32(m.memory, uint64(uint32(i32(0)))+62780))
+		t3 := m.___wasilibc_find_relpath(v0, v3+i32(12), i32(62776), t2)
 		v4 = t3
 	}
 l1:
@@ -75042,10 +75042,10 @@ l1:
 		if v4 != i32(-1) {
 			goto l2
 		}
-		store32(m.memory, uint64(uint32(i32(0)))+62696, uint32(i32(76)))
+		store32(m.memory, uint64(uint32(i32(0)))+62760, uint32(i32(76)))
 		goto l3
 	l2:
-		t4 := int32(load32(m.memory, uint64(uint32(i32(0)))+62712))
+		t4 := int32(load32(m.memory, uint64(uint32(i32(0)))+62776))
 		t5 := m.___wasilibc_nocwd_openat_nomode(v4, t4, v1)
 		v0 = t5
 	}
@@ -75063,13 +75063,13 @@ func (m *Module) ___wasilibc_open_nomode(v0, v1 int32) int32 {
 			if i32(0) == 0 {
 				goto l0
 			}
-			t1 := _undefined_weak___wasilibc_find_relpath_alloc_o6k3e9(v0, v2+i32(12), i32(62712), i32(62716), i32(1))
+			t1 := _undefined_weak___wasilibc_find_relpath_alloc_o6k3e9(v0, v2+i32(12), i32(62776), i32(62780), i32(1))
 			v3 = t1
 			goto l1
 		}
 	l0:
-		t2 := int32(load32(m.memory, uint64(uint32(i32(0)))+62716))
-		t3 := m.___wasilibc_find_relpath(v0, v2+i32(12), i32(62712), t2)
+		t2 := int32(load32(m.memory, uint64(uint32(i32(0)))+62780))
+		t3 := m.___wasilibc_find_relpath(v0, v2+i32(12), i32(62776), t2)
 		v3 = t3
 	}
 l1:
@@ -75078,10 +75078,10 @@ l1:
 		if v3 != i32(-1) {
 			goto l2
 		}
-		store32(m.memory, uint64(uint32(i32(0)))+62696, uint32(i32(76)))
+		store32(m.memory, uint64(uint32(i32(0)))+62760, uint32(i32(76)))
 		goto l3
 	l2:
-		t4 := int32(load32(m.memory, uint64(uint32(i32(0)))+62712))
+		t4 := int32(load32(m.memory, uint64(uint32(i32(0)))+62776))
 		t5 := m.___wasilibc_nocwd_openat_nomode(v3, t4, v1)
 		v0 = t5
 	}
@@ -75146,7 +75146,7 @@ func (m *Module) ___wasi_proc_exit(v0 int32) {
 	panic("unreachable")
 }
 func (m *Module) ___wasilibc_ensure_environ() {
-	t0 := int32(load32(m.memory, uint64(uint32(i32(0)))+59760))
+	t0 := int32(load32(m.memory, uint64(uint32(i32(0)))+59824))
 	if t0 != i32(-1) {
 		return
 	}
@@ -75168,7 +75168,7 @@ func (m *Module) ___wasilibc_initialize_environ() {
 			if v1 != 0 {
 				goto l1
 			}
-			store32(m.memory, uint64(uint32(i32(0)))+59760, uint32(i32(62720)))
+			store32(m.memory, uint64(uint32(i32(0)))+59824, uint32(i32(62784)))
 			goto l2
 		}
 	l1:
@@ -75205,43 +75205,43 @@ l0:
 	m.__Exit(i32(71))
 	panic("unreachable")
 l5:
-	store32(m.memory, uint64(uint32(i32(0)))+59760, uint32(v1))
+	store32(m.memory, uint64(uint32(i32(0)))+59824, uint32(v1))
 l2:
 	m.___stack_pointer = v0 + i32(16)
 }
 func (m *Module) ___wasilibc_deinitialize_environ() {
-	t0 := int32(load32(m.memory, uint64(uint32(i32(0)))+59760))
+	t0 := int32(load32(m.memory, uint64(uint32(i32(0)))+59824))
 	if t0 == i32(-1) {
 		return
 	}
 	_ = m._clearenv()
-	store32(m.memory, uint64(uint32(i32(0)))+59760, uint32(i32(-1)))
+	store32(m.memory, uint64(uint32(i32(0)))+59824, uint32(i32(-1)))
 }
 func (m *Module) ___wasilibc_get_environ() int32 {
 	m.___wasilibc_ensure_environ()
-	t0 := int32(load32(m.memory, uint64(uint32(i32(0)))+59760))
+	t0 := int32(load32(m.memory, uint64(uint32(i32(0)))+59824))
 	return t0
 }
 func (m *Module) _strerror(v0 int32) int32 {
 	var v1 int32
 	mem := m.memory
 	{
-		t0 := int32(load32(mem, uint64(uint32(i32(0)))+62748))
+		t0 := int32(load32(mem, uint64(uint32(i32(0)))+62812))
 		v1 = t0
 		if v1 != 0 {
 			goto l0
 		}
-		v1 = i32(62724)
-		store32(mem, uint64(uint32(i32(0)))+62748, uint32(i32(62724)))
+		v1 = i32(62788)
+		store32(mem, uint64(uint32(i32(0)))+62812, uint32(i32(62788)))
 	}
 l0:
 	p1 := v0
 	if uint32(v0) > uint32(i32(76)) {
 		p1 = i32(0)
 	}
-	t2 := int32(load16(mem, uint32(p1<<1+i32(58480))))
+	t2 := int32(load16(mem, uint32(p1<<1+i32(58544))))
 	t3 := int32(load32(mem, uint64(uint32(v1))+20))
-	t4 := ___lctrans(t2+i32(56920), t3)
+	t4 := ___lctrans(t2+i32(56984), t3)
 	return t4
 }
 func (m *Module) _inet_pton(v0, v1, v2 int32) int32 {
@@ -75452,7 +75452,7 @@ func (m *Module) _inet_pton(v0, v1, v2 int32) int32 {
 		v4 = p41
 		goto l3
 	default:
-		store32(mem, uint64(uint32(i32(0)))+62696, uint32(i32(5)))
+		store32(mem, uint64(uint32(i32(0)))+62760, uint32(i32(5)))
 		goto l3
 	case 1:
 		{
@@ -75878,9 +75878,9 @@ func (m *Module) _clearenv() int32 {
 	var v0, v1 int32
 	m.___wasilibc_ensure_environ()
 	mem := m.memory
-	t0 := int32(load32(mem, uint64(uint32(i32(0)))+59760))
+	t0 := int32(load32(mem, uint64(uint32(i32(0)))+59824))
 	v0 = t0
-	store32(mem, uint64(uint32(i32(0)))+59760, uint32(i32(0)))
+	store32(mem, uint64(uint32(i32(0)))+59824, uint32(i32(0)))
 	{
 		if v0 == 0 {
 			goto l0
@@ -75920,7 +75920,7 @@ func (m *Module) _getenv(v0 int32) int32 {
 				if t1 != 0 {
 					goto l1
 				}
-				t2 := int32(load32(mem, uint64(uint32(i32(0)))+59760))
+				t2 := int32(load32(mem, uint64(uint32(i32(0)))+59824))
 				v3 = t2
 				if v3 == 0 {
 					goto l1
@@ -76061,22 +76061,22 @@ func (m *Module) _fflush(v0 int32) int32 {
 	}
 	v1 = i32(0)
 	{
-		t0 := int32(load32(mem, uint64(uint32(i32(0)))+62752))
+		t0 := int32(load32(mem, uint64(uint32(i32(0)))+62816))
 		if t0 == 0 {
 			goto l1
 		}
-		t1 := int32(load32(mem, uint64(uint32(i32(0)))+62752))
+		t1 := int32(load32(mem, uint64(uint32(i32(0)))+62816))
 		t2 := m._fflush(t1)
 		mem = m.memory
 		v1 = t2
 	}
 l1:
 	{
-		t3 := int32(load32(mem, uint64(uint32(i32(0)))+59880))
+		t3 := int32(load32(mem, uint64(uint32(i32(0)))+59944))
 		if t3 == 0 {
 			goto l2
 		}
-		t4 := int32(load32(mem, uint64(uint32(i32(0)))+59880))
+		t4 := int32(load32(mem, uint64(uint32(i32(0)))+59944))
 		t5 := m._fflush(t4)
 		mem = m.memory
 		v1 = t5 | v1
@@ -76391,7 +76391,7 @@ func (m *Module) _fcntl(v0, v1, v2 int32) int32 {
 			v1 = v1 | i32(0x14000000)
 			goto l0
 		}
-		store32(mem, uint64(uint32(i32(0)))+62696, uint32(v1))
+		store32(mem, uint64(uint32(i32(0)))+62760, uint32(v1))
 		goto l6
 	case 3:
 		store32(mem, uint64(uint32(v3))+8, uint32(v2+i32(4)))
@@ -76401,14 +76401,14 @@ func (m *Module) _fcntl(v0, v1, v2 int32) int32 {
 			mem = m.memory
 			v1 = t5
 			if v1 != 0 {
-				store32(mem, uint64(uint32(i32(0)))+62696, uint32(v1))
+				store32(mem, uint64(uint32(i32(0)))+62760, uint32(v1))
 				goto l6
 			}
 			v1 = i32(0)
 			goto l0
 		}
 	default:
-		store32(mem, uint64(uint32(i32(0)))+62696, uint32(i32(28)))
+		store32(mem, uint64(uint32(i32(0)))+62760, uint32(i32(28)))
 	}
 l6:
 	v1 = i32(-1)
@@ -76443,7 +76443,7 @@ func (m *Module) ___isatty(v0 int32) int32 {
 	}
 l0:
 	v2 = i32(0)
-	store32(mem, uint64(uint32(i32(0)))+62696, uint32(v0))
+	store32(mem, uint64(uint32(i32(0)))+62760, uint32(v0))
 l1:
 	m.___stack_pointer = v1 + i32(32)
 	return v2
@@ -76464,7 +76464,7 @@ func (m *Module) ___lseek(v0 int32, v1 int64, v2 int32) int64 {
 			if v0 == i32(76) {
 				p2 = i32(70)
 			}
-			store32(m.memory, uint64(uint32(i32(0)))+62696, uint32(p2))
+			store32(m.memory, uint64(uint32(i32(0)))+62760, uint32(p2))
 			v1 = i64(-1)
 			goto l1
 		}
@@ -76492,7 +76492,7 @@ func (m *Module) _writev(v0, v1, v2 int32) int32 {
 		if v2 > i32(-1) {
 			goto l0
 		}
-		store32(mem, uint64(uint32(i32(0)))+62696, uint32(i32(28)))
+		store32(mem, uint64(uint32(i32(0)))+62760, uint32(i32(28)))
 		goto l1
 	l0:
 		{
@@ -76502,7 +76502,7 @@ func (m *Module) _writev(v0, v1, v2 int32) int32 {
 			if v2 == 0 {
 				goto l2
 			}
-			store32(mem, uint64(uint32(i32(0)))+62696, uint32(v2))
+			store32(mem, uint64(uint32(i32(0)))+62760, uint32(v2))
 			v4 = i32(-1)
 			goto l1
 		}
@@ -76632,7 +76632,7 @@ func (m *Module) _readv(v0, v1, v2 int32) int32 {
 		if v2 > i32(-1) {
 			goto l0
 		}
-		store32(mem, uint64(uint32(i32(0)))+62696, uint32(i32(28)))
+		store32(mem, uint64(uint32(i32(0)))+62760, uint32(i32(28)))
 		goto l1
 	l0:
 		{
@@ -76642,7 +76642,7 @@ func (m *Module) _readv(v0, v1, v2 int32) int32 {
 			if v2 == 0 {
 				goto l2
 			}
-			store32(mem, uint64(uint32(i32(0)))+62696, uint32(v2))
+			store32(mem, uint64(uint32(i32(0)))+62760, uint32(v2))
 			v4 = i32(-1)
 			goto l1
 		}
@@ -76758,13 +76758,13 @@ func (m *Module) ___fdopen(v0, v1 int32) int32 {
 		{
 			t1 := int32(int8(mem[uint32(v1)]))
 			v3 = t1
-			t2 := m._memchr(i32(38100), v3, i32(4))
+			t2 := m._memchr(i32(38151), v3, i32(4))
 			mem = m.memory
 			if t2 != 0 {
 				goto l0
 			}
 			v4 = i32(0)
-			store32(mem, uint64(uint32(i32(0)))+62696, uint32(i32(28)))
+			store32(mem, uint64(uint32(i32(0)))+62760, uint32(i32(28)))
 			goto l1
 		}
 	l0:
@@ -76863,7 +76863,7 @@ func (m *Module) _fopen(v0, v1 int32) int32 {
 	var v2 int32
 	{
 		t0 := int32(int8(m.memory[uint32(v1)]))
-		t1 := m._memchr(i32(38100), t0, i32(4))
+		t1 := m._memchr(i32(38151), t0, i32(4))
 		if t1 != 0 {
 			v2 = i32(0)
 			{
@@ -76884,12 +76884,12 @@ func (m *Module) _fopen(v0, v1 int32) int32 {
 		l1:
 			return v2
 		}
-		store32(m.memory, uint64(uint32(i32(0)))+62696, uint32(i32(28)))
+		store32(m.memory, uint64(uint32(i32(0)))+62760, uint32(i32(28)))
 		return i32(0)
 	}
 }
 func ___ofl_lock() int32 {
-	return i32(62756)
+	return i32(62820)
 }
 func ___ofl_unlock() {
 }
@@ -77722,7 +77722,7 @@ l7:
 					goto l14
 				}
 				v1 = v1 + i32(1)
-				t44 := int32(mem[uint32(v20+v25*i32(58)+i32(58575))])
+				t44 := int32(mem[uint32(v20+v25*i32(58)+i32(58639))])
 				v20 = t44
 				if uint32(v20+i32(-1)) < uint32(i32(8)) {
 					goto l43
@@ -78653,7 +78653,7 @@ l7:
 															if t272&i32(32) != 0 {
 																goto l181
 															}
-															_ = m.___fwritex(i32(46990), i32(1), v0)
+															_ = m.___fwritex(i32(47041), i32(1), v0)
 															mem = m.memory
 														}
 													l181:
@@ -78824,7 +78824,7 @@ l7:
 															if t294&i32(32) != 0 {
 																goto l197
 															}
-															_ = m.___fwritex(i32(46990), i32(1), v0)
+															_ = m.___fwritex(i32(47041), i32(1), v0)
 															mem = m.memory
 														}
 													l197:
@@ -78982,13 +78982,13 @@ l7:
 													goto l112
 												}
 												v20 = v31 & i32(32)
-												p137 := i32(39544)
+												p137 := i32(39595)
 												if v20 != 0 {
-													p137 = i32(30137)
+													p137 = i32(30188)
 												}
-												p138 := i32(40933)
+												p138 := i32(40984)
 												if v20 != 0 {
-													p138 = i32(31567)
+													p138 = i32(31618)
 												}
 												p139 := p138
 												if v35 != v35 {
@@ -79072,7 +79072,7 @@ l7:
 										v20 = v17
 										goto l83
 									case 44:
-										t84 := int32(load32(mem, uint64(uint32(i32(0)))+62696))
+										t84 := int32(load32(mem, uint64(uint32(i32(0)))+62760))
 										t85 := m._strerror(t84)
 										mem = m.memory
 										v21 = t85
@@ -79142,7 +79142,7 @@ l7:
 											l72:
 												{
 													v21 = v21 + i32(-1)
-													t60 := int32(mem[uint32(int32(v33)&i32(15)+i32(59104))])
+													t60 := int32(mem[uint32(int32(v33)&i32(15)+i32(59168))])
 													mem[uint32(v21)] = byte(t60 | v25)
 													var p61 int32
 													if uint64(v33) > uint64(i64(15)) {
@@ -79328,7 +79328,7 @@ l7:
 						l60:
 							t86 := int32(load32(mem, uint64(uint32(v5))+56))
 							v20 = t86
-							p87 := i32(47306)
+							p87 := i32(47357)
 							if v20 != 0 {
 								p87 = v20
 							}
@@ -79771,7 +79771,7 @@ l7:
 			goto l7
 		}
 	l14:
-		store32(mem, uint64(uint32(i32(0)))+62696, uint32(i32(28)))
+		store32(mem, uint64(uint32(i32(0)))+62760, uint32(i32(28)))
 		goto l90
 	l119:
 		v23 = v38 + v31<<26>>31&i32(9)
@@ -79882,7 +79882,7 @@ l7:
 		l234:
 			v21 = i32(-0x80000000)
 		l235:
-			t364 := int32(mem[uint32(v21+i32(59104))])
+			t364 := int32(mem[uint32(v21+i32(59168))])
 			mem[uint32(v20)] = byte(t364 | v22)
 			v35 = float64(float64(v35-float64(v21)) * float64(16))
 			v21 = v20 + i32(1)
@@ -80147,7 +80147,7 @@ l206:
 		goto l7
 	}
 l0:
-	store32(mem, uint64(uint32(i32(0)))+62696, uint32(i32(61)))
+	store32(mem, uint64(uint32(i32(0)))+62760, uint32(i32(61)))
 l90:
 	v19 = i32(-1)
 l21:
@@ -80354,7 +80354,7 @@ l0:
 	m.___stack_pointer = v5 + i32(256)
 }
 func (m *Module) _long_double_not_supported() {
-	_ = m._fputs(i32(50234), i32(59768))
+	_ = m._fputs(i32(50285), i32(59832))
 	_abort()
 	panic("unreachable")
 }
@@ -80389,7 +80389,7 @@ func (m *Module) _vsnprintf(v0, v1, v2, v3 int32) int32 {
 		if v1 > i32(-1) {
 			goto l0
 		}
-		store32(mem, uint64(uint32(i32(0)))+62696, uint32(i32(61)))
+		store32(mem, uint64(uint32(i32(0)))+62760, uint32(i32(61)))
 		goto l1
 	l0:
 		mem[uint32(v0)] = byte(i32(0))
@@ -80684,7 +80684,7 @@ func (m *Module) ___intscan(v0, v1, v2 int32, v3 int64) int64 {
 						}
 					l13:
 						v1 = i32(16)
-						t18 := int32(mem[uint32(v5+i32(59121))])
+						t18 := int32(mem[uint32(v5+i32(59185))])
 						if uint32(t18) < uint32(i32(16)) {
 							goto l14
 						}
@@ -80720,7 +80720,7 @@ func (m *Module) ___intscan(v0, v1, v2 int32, v3 int64) int64 {
 						p22 = v1
 					}
 					v1 = p22
-					t23 := int32(mem[uint32(v5+i32(59121))])
+					t23 := int32(mem[uint32(v5+i32(59185))])
 					if uint32(v1) > uint32(t23) {
 						goto l18
 					}
@@ -80736,7 +80736,7 @@ func (m *Module) ___intscan(v0, v1, v2 int32, v3 int64) int64 {
 				l19:
 					m.___shlim(v0, i64(0))
 					mem = m.memory
-					store32(mem, uint64(uint32(i32(0)))+62696, uint32(i32(28)))
+					store32(mem, uint64(uint32(i32(0)))+62760, uint32(i32(28)))
 					goto l17
 				}
 			l18:
@@ -80825,7 +80825,7 @@ func (m *Module) ___intscan(v0, v1, v2 int32, v3 int64) int64 {
 				v1 = i32(10)
 				goto l29
 			l0:
-				store32(mem, uint64(uint32(i32(0)))+62696, uint32(i32(28)))
+				store32(mem, uint64(uint32(i32(0)))+62760, uint32(i32(28)))
 				v3 = i64(0)
 				goto l17
 			l25:
@@ -80840,7 +80840,7 @@ func (m *Module) ___intscan(v0, v1, v2 int32, v3 int64) int64 {
 				}
 				v7 = i64(0)
 				{
-					t35 := int32(mem[uint32(v5+i32(59121))])
+					t35 := int32(mem[uint32(v5+i32(59185))])
 					t36 := v1
 					v10 = t35
 					if uint32(t36) <= uint32(v10) {
@@ -80870,7 +80870,7 @@ func (m *Module) ___intscan(v0, v1, v2 int32, v3 int64) int64 {
 				l34:
 					v2 = v10 + v2
 					{
-						t41 := int32(mem[uint32(v5+i32(59121))])
+						t41 := int32(mem[uint32(v5+i32(59185))])
 						t42 := v1
 						v10 = t41
 						if uint32(t42) <= uint32(v10) {
@@ -80916,7 +80916,7 @@ func (m *Module) ___intscan(v0, v1, v2 int32, v3 int64) int64 {
 					}
 				l38:
 					v7 = v9 + v11
-					t48 := int32(mem[uint32(v5+i32(59121))])
+					t48 := int32(mem[uint32(v5+i32(59185))])
 					t49 := v1
 					v10 = t48
 					if uint32(t49) <= uint32(v10) {
@@ -80931,11 +80931,11 @@ func (m *Module) ___intscan(v0, v1, v2 int32, v3 int64) int64 {
 					goto l39
 				}
 			l31:
-				t51 := int32(int8(mem[uint32(int32(uint32(v1*i32(23))>>5)&i32(7)+i32(59377))]))
+				t51 := int32(int8(mem[uint32(int32(uint32(v1*i32(23))>>5)&i32(7)+i32(59441))]))
 				v12 = t51
 				v7 = i64(0)
 				{
-					t52 := int32(mem[uint32(v5+i32(59121))])
+					t52 := int32(mem[uint32(v5+i32(59185))])
 					t53 := v1
 					v2 = t52
 					if uint32(t53) <= uint32(v2) {
@@ -80965,7 +80965,7 @@ func (m *Module) ___intscan(v0, v1, v2 int32, v3 int64) int64 {
 				l42:
 					v10 = v2 | v10
 					{
-						t58 := int32(mem[uint32(v5+i32(59121))])
+						t58 := int32(mem[uint32(v5+i32(59185))])
 						t59 := v1
 						v2 = t58
 						if uint32(t59) <= uint32(v2) {
@@ -81011,7 +81011,7 @@ func (m *Module) ___intscan(v0, v1, v2 int32, v3 int64) int64 {
 					}
 				l46:
 					v7 = v7 | v8
-					t64 := int32(mem[uint32(v5+i32(59121))])
+					t64 := int32(mem[uint32(v5+i32(59185))])
 					t65 := v1
 					v2 = t64
 					if uint32(t65) <= uint32(v2) {
@@ -81023,7 +81023,7 @@ func (m *Module) ___intscan(v0, v1, v2 int32, v3 int64) int64 {
 				}
 			}
 		l29:
-			t66 := int32(mem[uint32(v5+i32(59121))])
+			t66 := int32(mem[uint32(v5+i32(59185))])
 			if uint32(v1) <= uint32(t66) {
 				goto l30
 			}
@@ -81048,12 +81048,12 @@ func (m *Module) ___intscan(v0, v1, v2 int32, v3 int64) int64 {
 					v5 = t70
 				}
 			l49:
-				t71 := int32(mem[uint32(v5+i32(59121))])
+				t71 := int32(mem[uint32(v5+i32(59185))])
 				if uint32(v1) > uint32(t71) {
 					goto l50
 				}
 			}
-			store32(mem, uint64(uint32(i32(0)))+62696, uint32(i32(68)))
+			store32(mem, uint64(uint32(i32(0)))+62760, uint32(i32(68)))
 			p72 := i32(0)
 			if v3&i64(1) == 0 {
 				p72 = v6
@@ -81080,14 +81080,14 @@ func (m *Module) ___intscan(v0, v1, v2 int32, v3 int64) int64 {
 		if v6 != 0 {
 			goto l53
 		}
-		store32(mem, uint64(uint32(i32(0)))+62696, uint32(i32(68)))
+		store32(mem, uint64(uint32(i32(0)))+62760, uint32(i32(68)))
 		v3 = v3 + i64(-1)
 		goto l17
 	l53:
 		if uint64(v7) <= uint64(v3) {
 			goto l52
 		}
-		store32(mem, uint64(uint32(i32(0)))+62696, uint32(i32(68)))
+		store32(mem, uint64(uint32(i32(0)))+62760, uint32(i32(68)))
 		goto l17
 	l52:
 		t75 := v7
@@ -81305,7 +81305,7 @@ func (m *Module) ___floatscan(v0, v1, v2 int32) float64 {
 					}
 				l48:
 					if v2 == 0 {
-						store32(mem, uint64(uint32(i32(0)))+62696, uint32(i32(28)))
+						store32(mem, uint64(uint32(i32(0)))+62760, uint32(i32(28)))
 						m.___shlim(v0, i64(0))
 						mem = m.memory
 						goto l2
@@ -81613,7 +81613,7 @@ func (m *Module) ___floatscan(v0, v1, v2 int32) float64 {
 			store32(mem, uint32(v8), uint32(t70+i32(-1)))
 		}
 	l58:
-		store32(mem, uint64(uint32(i32(0)))+62696, uint32(i32(28)))
+		store32(mem, uint64(uint32(i32(0)))+62760, uint32(i32(28)))
 		m.___shlim(v0, i64(0))
 		mem = m.memory
 		goto l2
@@ -81932,7 +81932,7 @@ func (m *Module) ___floatscan(v0, v1, v2 int32) float64 {
 			goto l89
 		}
 	l88:
-		store32(mem, uint64(uint32(i32(0)))+62696, uint32(i32(28)))
+		store32(mem, uint64(uint32(i32(0)))+62760, uint32(i32(28)))
 		m.___shlim(v0, i64(0))
 		mem = m.memory
 		v7 = float64(0)
@@ -81970,14 +81970,14 @@ func (m *Module) ___floatscan(v0, v1, v2 int32) float64 {
 		if v12 <= int64(uint32(v4/i32(-2))) {
 			goto l93
 		}
-		store32(mem, uint64(uint32(i32(0)))+62696, uint32(i32(68)))
+		store32(mem, uint64(uint32(i32(0)))+62760, uint32(i32(68)))
 		v7 = float64(float64(float64(v9)*float64(0x1.fffffffffffffp+1023)) * float64(0x1.fffffffffffffp+1023))
 		goto l2
 	l93:
 		if v12 >= int64(v4+i32(-106)) {
 			goto l94
 		}
-		store32(mem, uint64(uint32(i32(0)))+62696, uint32(i32(68)))
+		store32(mem, uint64(uint32(i32(0)))+62760, uint32(i32(68)))
 		v7 = float64(float64(float64(v9)*float64(0x1p-1022)) * float64(0x1p-1022))
 		goto l2
 	l94:
@@ -82046,12 +82046,12 @@ func (m *Module) ___floatscan(v0, v1, v2 int32) float64 {
 						goto l102
 					}
 				l105:
-					t119 := int32(load32(mem, uint32(v16<<2+i32(59352))))
+					t119 := int32(load32(mem, uint32(v16<<2+i32(59416))))
 					v7 = float64(float64(float64(v9)*float64(uint32(v0))) * float64(t119))
 					goto l2
 				}
 				t116 := int32(load32(mem, uint32(v3)))
-				t117 := int32(load32(mem, uint32((i32(8)-v16)<<2+i32(59392))))
+				t117 := int32(load32(mem, uint32((i32(8)-v16)<<2+i32(59456))))
 				v7 = float64(float64(float64(v9)*float64(uint32(t116))) / float64(t117))
 				goto l2
 			}
@@ -82099,7 +82099,7 @@ func (m *Module) ___floatscan(v0, v1, v2 int32) float64 {
 				v1 = i32(0)
 				goto l110
 			l109:
-				t124 := int32(load32(mem, uint32((i32(8)-v21)<<2+i32(59392))))
+				t124 := int32(load32(mem, uint32((i32(8)-v21)<<2+i32(59456))))
 				v6 = t124
 				t125 := i32_div_s(i32(1000000000), v6)
 				v17 = t125
@@ -82499,7 +82499,7 @@ func (m *Module) ___floatscan(v0, v1, v2 int32) float64 {
 				}
 			}
 		l141:
-			store32(mem, uint64(uint32(i32(0)))+62696, uint32(i32(68)))
+			store32(mem, uint64(uint32(i32(0)))+62760, uint32(i32(68)))
 		}
 	l140:
 		t187 := _scalbn(v24, v0)
@@ -82790,7 +82790,7 @@ l15:
 			v9 = p35<<2 + v17 + i64(-32)
 			if v9 <= int64(uint32(i32(0)-v2)) {
 				if v9 < int64(v2+i32(-106)) {
-					store32(mem, uint64(uint32(i32(0)))+62696, uint32(i32(68)))
+					store32(mem, uint64(uint32(i32(0)))+62760, uint32(i32(68)))
 					return float64(float64(float64(v3)*float64(0x1p-1022)) * float64(0x1p-1022))
 				}
 				if v12 < i32(0) {
@@ -82870,14 +82870,14 @@ l15:
 					if v11 != float64(0) {
 						goto l44
 					}
-					store32(mem, uint64(uint32(i32(0)))+62696, uint32(i32(68)))
+					store32(mem, uint64(uint32(i32(0)))+62760, uint32(i32(68)))
 				}
 			l44:
 				t51 := _scalbn(v11, int32(v9))
 				mem = m.memory
 				return t51
 			}
-			store32(mem, uint64(uint32(i32(0)))+62696, uint32(i32(68)))
+			store32(mem, uint64(uint32(i32(0)))+62760, uint32(i32(68)))
 			return float64(float64(float64(v3)*float64(0x1.fffffffffffffp+1023)) * float64(0x1.fffffffffffffp+1023))
 		}
 		return float64(float64(v3) * float64(0))
@@ -84154,7 +84154,7 @@ l3:
 	return v6
 }
 func (m *Module) fn954() {
-	_ = m._fputs(i32(50234), i32(59768))
+	_ = m._fputs(i32(50285), i32(59832))
 	_abort()
 	panic("unreachable")
 }
@@ -86853,7 +86853,7 @@ func (m *Module) _mbrtowc(v0, v1, v2, v3 int32) int32 {
 	var v4, v5, v6, v7 int32
 	t0 := m.___stack_pointer
 	v4 = t0 - i32(16)
-	p1 := i32(62768)
+	p1 := i32(62832)
 	if v3 != 0 {
 		p1 = v3
 	}
@@ -86902,7 +86902,7 @@ func (m *Module) _mbrtowc(v0, v1, v2, v3 int32) int32 {
 			}
 		l5:
 			{
-				t6 := int32(load32(mem, uint64(uint32(i32(0)))+62724))
+				t6 := int32(load32(mem, uint64(uint32(i32(0)))+62788))
 				if t6 != 0 {
 					goto l6
 				}
@@ -86914,7 +86914,7 @@ func (m *Module) _mbrtowc(v0, v1, v2, v3 int32) int32 {
 			if uint32(v3) > uint32(i32(50)) {
 				goto l1
 			}
-			t7 := int32(load32(mem, uint32(v3<<2+i32(59424))))
+			t7 := int32(load32(mem, uint32(v3<<2+i32(59488))))
 			v3 = t7
 			v7 = v2 + i32(-1)
 			if v7 == 0 {
@@ -86954,7 +86954,7 @@ func (m *Module) _mbrtowc(v0, v1, v2, v3 int32) int32 {
 		}
 	}
 l1:
-	store32(mem, uint64(uint32(i32(0)))+62696, uint32(i32(25)))
+	store32(mem, uint64(uint32(i32(0)))+62760, uint32(i32(25)))
 	store32(mem, uint32(v5), uint32(i32(0)))
 	v6 = i32(-1)
 l2:
@@ -86988,7 +86988,7 @@ func (m *Module) _wcrtomb(v0, v1, v2 int32) int32 {
 	return i32(1)
 l1:
 	{
-		t0 := int32(load32(mem, uint64(uint32(i32(0)))+62724))
+		t0 := int32(load32(mem, uint64(uint32(i32(0)))+62788))
 		if t0 != 0 {
 			goto l2
 		}
@@ -86996,7 +86996,7 @@ l1:
 			mem[uint32(v0)] = byte(v1)
 			return i32(1)
 		}
-		store32(mem, uint64(uint32(i32(0)))+62696, uint32(i32(25)))
+		store32(mem, uint64(uint32(i32(0)))+62760, uint32(i32(25)))
 		goto l4
 	}
 l2:
@@ -87028,7 +87028,7 @@ l7:
 	mem[uint64(uint32(v0))+1] = byte(int32(uint32(v1)>>12)&i32(63) | i32(128))
 	return i32(4)
 l8:
-	store32(mem, uint64(uint32(i32(0)))+62696, uint32(i32(25)))
+	store32(mem, uint64(uint32(i32(0)))+62760, uint32(i32(25)))
 l4:
 	v3 = i32(-1)
 l0:
@@ -87493,4 +87493,4 @@ func table_init[T1, T2, T3 int | int32 | int64](tab, elems []any, dest T1, src T
 	copy(tab[x:y:len(tab)], elems[z:w:len(elems)])
 }
 
-const data0 = "\xfe\xff\x00\xff\xfe\x00\ufeff\x00»\x00\u202f\x00\u00ad\x00«\x00\u2029\x00\u2028\x00•\x00\u00a0\x00\u2060\x00\xe2\x80\x00\u3000\x00lacks the permission ~\x00,;\\()[]{}\x00-_.:/{}\x00local t = redis.call('TIME')\nlocal now = t[1] * 1000000 + t[2]\nlocal shown, came, others, history = string.format('%.0f', now)\nif ARGV[1] then\n  local key, may = ARGV[3], redis.acl_check_cmd\n  if key == '' or may and not may('SET', key, '') then key = KEYS[1] .. ':clients' end\n  local text, kept, mine = redis.pcall('GET', key), {}, nil\n  local function past(time) return time + 0 > now and shown or time end\n  for line in string.gmatch(type(text) == 'string' and text or '', '[^\\n]+') do\n    local first, seen, used, who = string.match(line, '^(%d+) (%d+) (%d+ %d+ %S+ %S+) (%S+)$')\n    if used == ARGV[1] then\n      mine = {came = past(first), ago = now - past(seen), last = not kept[1]}\n    elseif used and #kept < 8 and #line < 7000 and now - past(seen) < 86400000000 then\n      kept[#kept + 1] = table.concat({past(first), past(seen), used, who}, ' ')\n    end\n  end\n  came, others = shown, table.concat(kept, '\\n')\n  local all = #kept < 7\n  if ARGV[1] ~= '' then\n    local ttl = string.match(ARGV[1], ' (%d+)') * 1000\n    if mine and (mine.last or mine.ago < ttl) then came = mine.came end\n    if not mine or mine.ago > ttl / 8 then\n      kept[8] = nil\n      table.insert(kept, 1, table.concat({came, shown, ARGV[1], ARGV[2]}, ' '))\n      all = not redis.pcall('SET', key, table.concat(kept, '\\n'), 'PX', 86400000).err and all\n    end\n  end\n  if not all then others = others .. '\\n?' end\nend\nreturn {shown, came, others}\x00local line = KEYS[2]\nlocal owner = redis.pcall('GET', KEYS[1])\nif type(owner) == 'table' then return string.find(owner.err, 'WRONGTYPE', 1, true) and {0, '-1 0 1'} or owner end\nlocal left = redis.call('PTTL', KEYS[1])\nlocal life = math.max(redis.call('PTTL', line), math.max(left, 0) + ARGV[3])\nredis.call('PSETEX', KEYS[1] .. ':line:on', life, '')\nredis.call('ZADD', line, ARGV[2], ARGV[1])\nredis.call('PEXPIRE', line, life)\nif not owner then\nfor _ = 1, 128 do\n  local t = redis.pcall('ZPOPMIN', line)[1]\n  if not t then break end\n  local n = t == ARGV[1] or redis.pcall('PUBLISH', 'redlock:wake:' .. string.sub(t, 33, 44), 'y' .. string.sub(t, 49))\n  if (n == true or type(n) == 'number' and n > 0 and n ~= redis.pcall('PUBLISH', 'redlock:wake:000000000000', ''))\n      and not redis.pcall('PSETEX', KEYS[1], tonumber(string.sub(t, 45, 48)), string.sub(t, 1, 32)).err then\n    for i, s in ipairs(redis.pcall('ZRANGE', line, 0, 1)) do\n      redis.pcall('PUBLISH', 'redlock:wake:' .. string.sub(s, 33, 44), 'n' .. string.sub(s, 49) .. i * string.sub(t, 45, 48))\n    end\n    owner, left = string.sub(t, 1, 32), string.sub(t, 45, 48) + 0 break\n  end\nend\nend\nif owner == string.sub(ARGV[1], 1, 32) then\n  redis.call('ZREM', line, ARGV[1])\n  return {1, ''}\nend\nlocal foreign = owner and owner ~= 'redlock:shared' and (#owner ~= 32 or string.find(owner, '[^g-v]')) and 1 or 0\nreturn {0, string.format('%.0f ', left) .. (redis.call('ZRANK', line, ARGV[1]) or 0) .. ' ' .. foreign}\x00{redlock}\x00local owner = redis.call('GET', KEYS[1])\nlocal line = redis.pcall('ZRANGE', KEYS[2], 0, 999)\nlocal call = redis.pcall('PUBLISH', 'redlock:wake:', '')\nreturn {owner and string.sub(owner, 1, 256), redis.call('PTTL', KEYS[1]),\n  (line.err or type(call) ~= 'number') and -1 or #line}\x00local run, since, id = string.match(ARGV[3], '^([^:]*):(%d+):?(.*)$')\nif string.match(redis.call('GET', KEYS[2]) or '', '^(.*):') ~= run .. ':' .. since\n    or not string.find(redis.call('INFO', 'server'), run, 1, true)\n    or not string.find(redis.call('INFO', 'replication'), id, 1, true) then\n  return redis.error_reply('CHANGED another server answers here')\nend\nif redis.call('SET', KEYS[1], ARGV[1], 'NX', 'PX', ARGV[2]) then return {1, ''} end\nif redis.call('GET', KEYS[1]) ~= ARGV[1] then return {0, tostring(redis.call('PTTL', KEYS[1]))} end\nif redis.call('PTTL', KEYS[1]) < tonumber(ARGV[2]) then redis.call('PEXPIRE', KEYS[1], ARGV[2]) end\nreturn {1, ''}\x00local left\nfor _, key in ipairs(KEYS) do\n  local ms = redis.call('PTTL', key)\n  if ms ~= -2 and (ARGV[3] == '0' or redis.call('GET', key) ~= ARGV[1]) then\n    left = (ms < 0 or left == -1) and -1 or math.max(left or 0, ms)\n  end\nend\nif left then return {0, string.format('%.0f', left)} end\nfor _, key in ipairs(KEYS) do\n  if redis.call('PTTL', key) < tonumber(ARGV[2]) then redis.call('SET', key, ARGV[1], 'PX', ARGV[2]) end\nend\nreturn {1, ''}\x00local key, set, line = KEYS[1], KEYS[2], KEYS[1] .. ':line'\nlocal owner = redis.call('GET', key)\nlocal left = redis.call('PTTL', key)\nif owner and owner ~= 'redlock:shared' then return {0, tostring(left)} end\nlocal t = redis.call('TIME')\nlocal now = t[1] * 1000 + math.floor(t[2] / 1000)\nlocal ends = tonumber(redis.call('ZSCORE', set, ARGV[1]) or 0)\nif ARGV[3] == '0' then\n  if ends > now then return {0, tostring(ends - now)} end\n  if not owner and redis.pcall('ZRANGE', line, 0, 0)[1] then\nfor _ = 1, 128 do\n  local t = redis.pcall('ZPOPMIN', line)[1]\n  if not t then break end\n  local n = t == ARGV[1] or redis.pcall('PUBLISH', 'redlock:wake:' .. string.sub(t, 33, 44), 'y' .. string.sub(t, 49))\n  if (n == true or type(n) == 'number' and n > 0 and n ~= redis.pcall('PUBLISH', 'redlock:wake:000000000000', ''))\n      and not redis.pcall('PSETEX', KEYS[1], tonumber(string.sub(t, 45, 48)), string.sub(t, 1, 32)).err then\n    for i, s in ipairs(redis.pcall('ZRANGE', line, 0, 1)) do\n      redis.pcall('PUBLISH', 'redlock:wake:' .. string.sub(s, 33, 44), 'n' .. string.sub(s, 49) .. i * string.sub(t, 45, 48))\n    end\n    return {0, tostring(string.sub(t, 45, 48) + 0)}\n  end\nend\n  end\n  for _ = 1, 128 do\n    local s = redis.pcall('ZRANGE', line, 0, 0)[1]\n    if not s then break end\n    local n = redis.pcall('PUBLISH', 'redlock:wake:' .. string.sub(s, 33, 44), 'n' .. string.sub(s, 49) .. math.max(1, math.min(left, 9999999)))\n    if n ~= 0 and n ~= redis.pcall('PUBLISH', 'redlock:wake:000000000000', '') then return {0, tostring(left)} end\n    redis.call('ZREM', line, s)\n  end\nend\nredis.call('ZADD', set, math.max(ends, now + ARGV[2]), ARGV[1])\nredis.call('ZREMRANGEBYSCORE', set, 0, now)\nif not owner then redis.call('SET', key, 'redlock:shared', 'PX', ARGV[2]) end\nlocal last = redis.call('ZRANGE', set, -1, -1, 'WITHSCORES')[2]\nif last then\n  last = string.format('%.0f', last + 0)\n  redis.call('PEXPIREAT', key, last)\n  redis.call('PEXPIREAT', set, last)\nend\nreturn {1, ''}\x00local owner = redis.call('GET', KEYS[1])\nif owner and owner ~= ARGV[1] then return {0, tostring(redis.call('PTTL', KEYS[1]))} end\nif not owner then\n  redis.call('PSETEX', KEYS[1], ARGV[2], ARGV[1])\n  redis.pcall('ZREM', KEYS[2], ARGV[3])\nelseif redis.call('PTTL', KEYS[1]) < tonumber(ARGV[2]) then\n  redis.call('PEXPIRE', KEYS[1], ARGV[2])\nend\nreturn {1, ''}\x00if KEYS[3] then\nlocal run, since, id = string.match(ARGV[8], '^([^:]*):(%d+):?(.*)$')\nif string.match(redis.call('GET', KEYS[3]) or '', '^(.*):') ~= run .. ':' .. since\n    or not string.find(redis.call('INFO', 'server'), run, 1, true)\n    or not string.find(redis.call('INFO', 'replication'), id, 1, true) then\n  return redis.error_reply('CHANGED another server answers here')\nend\nend\nif ARGV[4] == '0' then return {-3, ''} end\nlocal t = redis.call('TIME')\nlocal now = t[1] * 1000000 + t[2]\nlocal owner = redis.call('GET', KEYS[1])\nif owner and owner ~= ARGV[1] then return {0, tostring(redis.call('PTTL', KEYS[1]))} end\nlocal T, delta = tonumber(ARGV[3]), tonumber(ARGV[5])\nlocal repair, advance = ARGV[7] == '1', ARGV[7] == '2'\nif advance and not owner then return {-4, ''} end\nlocal known = tonumber(redis.call('GET', KEYS[2]) or '0')\nlocal floor = math.max(known, tonumber(ARGV[4]) + delta)\nif known == 0 then floor = math.max(floor, now + delta - tonumber(ARGV[6]) * 1000) end\nif repair then\n  if T < known then return {-1, string.format('%.0f', known)} end\nelse\n  floor = math.max(floor, now - delta)\n  if T <= floor then return {-1, string.format('%.0f', math.max(floor, now))} end\n  if T > now + delta and T ~= known + 1 then return {-2, string.format('%.0f', now)} end\nend\nif not owner then\n  redis.call('SET', KEYS[1], ARGV[1], 'PX', ARGV[2])\nelseif redis.call('PTTL', KEYS[1]) < tonumber(ARGV[2]) then\n  redis.call('PEXPIRE', KEYS[1], ARGV[2])\nend\nredis.call('SET', KEYS[2], T < floor and string.format('%.0f', floor) or ARGV[3], 'PX', ARGV[6])\nreturn {1, ''}\x00,;\\()[]{}|\x00,|\x00 |\x00{\x00abcdefghijklmnopqrstuvwxyz\x00empty\x00its memory is full: raise maxmemory\x00too many unanswered requests, or out of memory\x00Out of memory\x00options: not set up by redlock_options_init(), or for a newer library\x00options: not set up by redlock_lock_options_init(), or for a newer library\x00options: not set up by redlock_semaphore_options_init(), or for a newer library\x00use a master whose INFO has a run_id, and that clients reach directly\x00, except early\x00unexpected reply\x00appendonly\x00ms allows only\x00use Redis or Valkey\x00tls-key\x00set tls-cert and tls-key to a certificate that the server accepts and its key\x00non-local key\x00non local key\x00use the key format of the other clients, or grant its ACL user access to the key\x00maxmemory_policy\x00an operation on this lock is under way\x00may have forgotten locks, because node %u of the list is not new: it will vote after the startup delay\x00in use, as the lock '%s' shows: it will vote after the startup delay\x00%s, so it cannot be distinguished from a restarted node: it will vote after the startup delay\x00day\x00%012llx\x00ERR syntax\x00ERR Syntax\x00hand_max\x00retryMax\x00reconnectMax\x00handMax\x00%.*s~%08x\x00\\x%02x\x00-+   0X0x\x00-0X+0X 0X-0x+0x 0x\x00renew\x00expected two lists of nodes at most: old | new\x00ghijklmnopqrstuv\x00resource: expected 1 to %d bytes, got %zu\x00%s %llu\x00%lu\x00%u.%06u\x00%s:%u\x00[%s]:%u\x00#%u\x00permits: expected 1 to %d, got %u\x00not a text file: save it as plain text\x00node-timeout\x00connectTimeout\x00nodeTimeout\x00the lease ran out\x00still held by another owner when the wait timed out\x00too many nodes: 32 at most\x00too many of them, 32 at most\x00connection lost\x00localhost\x00o route to host\x00node %u: removed, since it is no longer in any list\x00the new list\x00another list\x00same server as node %u of the list\x00the old list\x00a reply without a request\x00export\x00TLS: no answer to the handshake: perhaps no TLS on that port\x00write redis:// instead of rediss://, or give its TLS port\x00tls-cert\x00ACL failure in script\x00the handshake script\x00the extend script\x00accept\x00hash to the same slot\x00node_rtt_seconds_count\x00request->sent\x00a reply before its request was sent\x00invalid argument\x00credentials_file: each node has its own file, so add the new nodes and their files to the settings file, or create a new client\x00%u new nodes, and this client has room for %u more: create a new client\x00handed over to the next lock of this client\x00another client\x00query: not supported: remove the '?' and the parameters after it; timeouts and TLS files are options of the client\x00min_validity_percent\x00minValidityPercent\x00longer than max-ttl, which is a minute by default\x00rlk_cluster_init\x00wait for the startup delay. This happens once after a server starts or is first used, because clients cannot rule out that it has lost locks. For throw-away servers, set a short max-ttl, such as 10 s, in all clients. If no lock was ever acquired with this list of nodes, 'redlock admit' with the same options (in C, REDLOCK_GUARD_NEW) ends the wait\x00wait for the startup delay. This happens once after a server starts or is first used, because a server that has just started looks like one that crashed and lost its locks. For throw-away servers, set a short max-ttl, such as 10 s, in all clients. If no lock was ever acquired with this list of nodes, 'redlock admit' with the same options (in C, REDLOCK_GUARD_NEW) ends the wait\x00wait for the startup delay. This happens once after a server starts or is first used, because a single remote server may have just replaced one that held locks. For throw-away servers, set a short max-ttl, such as 10 s, in all clients. If no lock was ever acquired with this list of nodes, 'redlock admit' with the same options (in C, REDLOCK_GUARD_NEW) ends the wait\x00quorumWait\x00fragment: not supported: remove the '#' and what follows it\x00check that the host is up and that no firewall blocks it\x00check that the server is not stuck and that no firewall blocks it\x00enable this command on the server: rename-command or your provider may have disabled it\x00another client may have had it\x00max_in_flight\x00node_in_flight\x00maxInFlight\x00not connected yet\x00no answer from DNS yet\x00second_repl_offset\x00+time, +get or +set\x00no password is set\x00is Garnet\x00node_rtt_seconds_bucket\x00path: expected unix:///path/to/socket\x00+scan, +strlen or +get\x00__redisAsyncDisconnect\x00createArrayObject\x00createIntegerObject\x00createBoolObject\x00createNilObject\x00createStringObject\x00createDoubleObject\x00another list of servers was set before this one took effect\x00key_format\x00key-format\x00%s uses the key format '%s', and this client '%s': their locks do not exclude each other. Next: give all clients the same key format\x00in this cluster, the key format\x00keyFormat\x00executing the script can't\x00always\x00unknown status\x00two lists\x00both lists\x00no scripts\x00node_may_change: no INFO in scripts\x00its contents\x00cur->idx < prv->elements\x00a reply with too many elements\x00redlock:incarnation:clients\x00make all nodes available, or wait for the startup delay. This happens once after a server starts or is first used, because a majority alone cannot show that no locks were lost. For throw-away servers, set a short max-ttl, such as 10 s, in all clients\x00wait for the startup delay. This happens once after a server starts or is first used, because clients cannot rule out that it has lost locks. For throw-away servers, set a short max-ttl, such as 10 s, in all clients\x00max number of clients\x00permits\x00node_debts\x00errorstats\x00aof_rewrite_in_progress\x00node %u: cannot resolve the name: %s; trying its previous address\x00cannot resolve the name, and a different server is at the node's previous address\x00can't access\x00not supported by this build or by the servers\x00refuse_unseen_failovers\x00unseen-failovers\x00use a master whose INFO has a run_id, and that clients reach directly, or accept unseen failovers\x00restarts and failovers\x00refuseUnseenFailovers\x00:readers\x00raise maxclients on the server, or close other connections\x00attempt->pins >= pins\x00%.20sms\x00expected 1 ms to retry_max_ms\x00expected 1 ms to reconnect_max_ms\x00connect_timeout_ms\x00node_timeout_ms\x00retry_min_ms\x00reconnect_min_ms\x00expected 1 ms to max_ttl_ms\x00held for %llu ms\x00no answer in time: %s TTL of %u ms allows only %u ms\x00node %u: no answer for %u ms\x00ttl_ms: too short: drift and min_validity_percent leave nothing of %u ms\x00option tls\x00enable TLS 1.2 or newer in the server's tls-protocols\x00no credentials\x00is a Sentinel, which keeps no locks\x00redisProcessCallbacks\x00redis\x00yes\x00connected_slaves\x00no random bytes\x00token: expected 1 to 64 bytes\x00too long: the limit is 1024 bytes\x00votes\x00scheme: there is a quote in front of it; write the URL without quotes\x00wait_in_pauses\x00waitInPauses\x00too few of these nodes can vote yet, so the client keeps using the previous ones\x00oo many open files\x00no nodes\x00%s uses %u of the %u nodes of this client: two clients may hold one lock. Next: give all clients the same list of nodes\x00%s has %s in its list in place of %s: two clients may hold one lock. Next: give all clients the same list of nodes\x00%s uses %u nodes, and this client %u of them: two clients may hold one lock. Next: give all clients the same list of nodes\x00%s uses %u nodes, and this client %u, and not enough of them are the same: two clients may hold one lock. Next: give all clients the same list of nodes\x00ttl_ms: %u ms is above max-ttl, %u ms, of %s: line %u: ask for less, or raise max-ttl for all clients of the nodes\x00ttl_ms: %u is above the client's max_ttl_ms, %u ms: ask for less, or raise max_ttl_ms in all clients of the nodes\x00credentials_file: %zu files for %u nodes: give one for all, or one for each, in the order of the nodes\x00several resources\x00expected printable characters without spaces\x00node_rtt_seconds\x00uptime_in_seconds\x00expected only URLs\x00URL of node %u: %s is in both lists, but with different URLs\x00expected 1 to %d node URLs\x00+%.8s\x00/id=%.*s\x00lacks the permission %s: %.*s\x00warning: %.*s\x00the client's\x00called from a thread other than the event loop's\x00%s (%u%s), not %u%s\x00node %u: does not vote for %llu ms%s\x00%.*s%s%.*s%s\x00%s%.*s%s%s\x00%s%s%s%s\x00line %u: %s%s%s\x00; %s: %s%s%s\x00node %u: up%s%s\x00connection lost: %s%s\x00new %s%s %llu s%s\x00REDLOCK_%s\x00localhost%s@%s\x00%s:%llu:%s\x00expected NAME = VALUE, such as key-format = lock:%s\x00redlock:wake:%s\x00%s%s%sURL of node %zu (%s):%s\x00%u %s\x00%s: expected the path of a file, not %s\x00unexpected reply to %s\x00%s: in this cluster, the key format '%s' belongs to the shard %s\x00%s: a cluster needs a hash tag, and the key format '%s%%s' belongs to the shard %s\x00 and %s\x00%s; %s\x00URL of node %zu: %s\x00URL of node %u: %s\x00%s; an answer took %u ms, which is too long for a TTL of %u ms. Next: %s\x00attempt %u lost: %s\x00node %u: has no queue for this client: %s\x00line %u: %s: %s\x00credentials_file: %s: %s\x00node %u: down: %s\x00warning: %s\x00cannot resolve the name: %s\x00the %s begins or ends with whitespace: %s\x00not renewed: %s\x00TLS files have changed: %s\x00node %u: its %s may go unnoticed: %s\x00TLS: %s\x00REDLOCK_NODES: %s\x00hour\x00allocator\x00syntax error\x00Protocol error\x00__redisSetError\x00certificate is for\x00rlk_node_answer\x00local answer, fault = 1, nil\nfor _, key in ipairs(KEYS) do\nlocal owner = redis.pcall('GET', key)\nif type(owner) == 'table' and not string.find(owner.err, 'WRONGTYPE', 1, true) then fault = owner end\nlocal n = owner == ARGV[1] and redis.pcall('DEL', key, key .. ':line:on')\nif not n and answer ~= 0 then answer = owner and 0 or -1 end\nif n and n ~= 1 then\nlocal line, done = key .. ':line', 0\nif n == 2 then\ndone = 1\nfor _ = 1, 128 do\n  local t = redis.pcall('ZPOPMIN', line)[1]\n  if not t then break end\n  local n = t == ARGV[1] or redis.pcall('PUBLISH', 'redlock:wake:' .. string.sub(t, 33, 44), 'y' .. string.sub(t, 49))\n  if (n == true or type(n) == 'number' and n > 0 and n ~= redis.pcall('PUBLISH', 'redlock:wake:000000000000', ''))\n      and not redis.pcall('PSETEX', key, tonumber(string.sub(t, 45, 48)), string.sub(t, 1, 32)).err then\n    for i, s in ipairs(redis.pcall('ZRANGE', line, 0, 1)) do\n      redis.pcall('PUBLISH', 'redlock:wake:' .. string.sub(s, 33, 44), 'n' .. string.sub(s, 49) .. i * string.sub(t, 45, 48))\n    end\n    done = 2 break\n  end\nend\nelseif n then\n  done = redis.call('DEL', key)\nend\nlocal life = redis.pcall('PTTL', line)\nif life == -2 then\n  redis.pcall('DEL', key .. ':line:on')\nelseif type(life) == 'number' and life > 0 then\n  redis.pcall('PSETEX', key .. ':line:on', life, '')\nend\nif done == 2 and answer == 1 then answer = 2 end\nend\nend\nreturn fault or answer\x00use a longer TTL, which gives the servers more time to answer\x00no answer\x00local t = redis.call('TIME')\nlocal now = t[1] * 1000000 + t[2]\nlocal shown, came, others, history = string.format('%.0f', now)\nif ARGV[6] then\n  local key, may = ARGV[8], redis.acl_check_cmd\n  if key == '' or may and not may('SET', key, '') then key = KEYS[1] .. ':clients' end\n  local text, kept, mine = redis.pcall('GET', key), {}, nil\n  local function past(time) return time + 0 > now and shown or time end\n  for line in string.gmatch(type(text) == 'string' and text or '', '[^\\n]+') do\n    local first, seen, used, who = string.match(line, '^(%d+) (%d+) (%d+ %d+ %S+ %S+) (%S+)$')\n    if used == ARGV[6] then\n      mine = {came = past(first), ago = now - past(seen), last = not kept[1]}\n    elseif used and #kept < 8 and #line < 7000 and now - past(seen) < 86400000000 then\n      kept[#kept + 1] = table.concat({past(first), past(seen), used, who}, ' ')\n    end\n  end\n  came, others = shown, table.concat(kept, '\\n')\n  local all = #kept < 7\n  if ARGV[6] ~= '' then\n    local ttl = string.match(ARGV[6], ' (%d+)') * 1000\n    if mine and (mine.last or mine.ago < ttl) then came = mine.came end\n    if not mine or mine.ago > ttl / 8 then\n      kept[8] = nil\n      table.insert(kept, 1, table.concat({came, shown, ARGV[6], ARGV[7]}, ' '))\n      all = not redis.pcall('SET', key, table.concat(kept, '\\n'), 'PX', 86400000).err and all\n    end\n  end\n  if not all then others = others .. '\\n?' end\nend\nlocal old = redis.call('GET', KEYS[1]) or ''\nlocal run, was, synced = string.match(old, '^(.-):(%d+):(%d)$')\nif was and was + 0 > now then was = shown end\nif was and ARGV[1] == '' then return {was, shown, '', came, others} end\nlocal list, lives = redis.pcall('GET', KEYS[1] .. ':lives'), {}\nlocal allowed = type(list) ~= 'table'\nfor word in string.gmatch(was and allowed and list or '', '%S+') do lives[#lives + 1] = word end\nlocal first, count = table.remove(lives, 1), tonumber(table.remove(lives, 1) or 0)\nlocal process, last = string.sub(ARGV[1], 1, 8), lives[#lives]\nlocal life = process .. ARGV[4]\nlocal origin, number, seen, ago = string.match(ARGV[5], '^(%S+) (%d+) (%S+) ?(%d*)$')\nlocal back = origin and origin == first and\n  (number + 0 > count or (lives[#lives - count + number] or seen) ~= seen)\nlocal promoted = ARGV[4] ~= '' and allowed and\n  (not last or last ~= life and string.sub(last, 1, 8) == process)\nlocal whole = run == ARGV[1] or synced == '1' and ARGV[2] == '1' and ARGV[3] == '1'\nlocal goes_on = was and whole and not back and not promoted\nlocal born = goes_on and was or shown\nif was and not goes_on then count = math.max(count, 1) end\nif not goes_on or not first then first, lives = life, {} end\nif lives[#lives] ~= life then\n  count = count + 1\n  lives[#lives + 1] = life\n  if #lives > 8 then table.remove(lives, 1) end\nend\nlocal function may(...)\n  return not redis.acl_check_cmd or select(2, pcall(redis.acl_check_cmd, ...)) == true\nend\nlocal function gather(rewound)\n  local info = ''\n  for part in string.gmatch('server stats cpu commandstats', '%S+') do\n    local text = redis.pcall('INFO', part)\n    if type(text) ~= 'string' then return end\n    info = info .. text\n  end\n  for _, field in ipairs({'run_id:' .. ARGV[1], 'hz:', 'evicted_keys:'}) do\n    if not string.find(info, '\\n' .. field, 1, true) then return end\n  end\n  local function sum(names, before, after)\n    local total = 0\n    for name in string.gmatch(names, '%S+') do\n      local field = '\\n' .. (before or '') .. name .. (after or ':') .. '(%d+%.?%d*)'\n      total = total + (string.match(info, field) or 0)\n    end\n    return total\n  end\n  local function calls(names) return sum(names, 'cmdstat_', ':calls=') end\n  local cycles = sum('eventloop_cycles')\n  local idle = math.max(cycles - sum('total_reads_processed total_connections_received'), 0)\n  local numbers = {sum('uptime_in_seconds'), cycles > 0 and idle + 1 or 0,\n    sum('configured_hz'), math.max(sum('hz'), sum('clients_hz')),\n    sum('used_cpu_sys used_cpu_user') * 1e6,\n    sum('used_cpu_sys_main_thread used_cpu_user_main_thread') * 1e6,\n    calls('time'), calls('config|resetstat'),\n    calls('replicaof slaveof') + sum('total_net_repl_input_bytes') + #ARGV[4],\n    calls('flushall flushdb swapdb debug trimslots cluster|flushslot'),\n    sum('evicted_keys'), rewound and 1 or 0, was or 0}\n  for i, number in ipairs(numbers) do\n    numbers[i] = string.format('%.0f', math.min(number, 9e15))\n  end\n  return table.concat(numbers, ' ')\nend\nlocal ran, head = KEYS[1] .. ':ran', ARGV[1] .. ':' .. born .. ' '\nif allowed and ARGV[1] ~= '' and may('SET', ran, '') and may('GET', ran) then\n  local stored = redis.pcall('GET', ran)\n  if not goes_on then\n    local deleted = not was and (old ~= '' or list or stored)\n    history = may('INFO') and gather(deleted or back or seen == life) or nil\n  elseif type(stored) == 'string' and #stored < 400 and\n    string.sub(stored, 1, #head) == head then\n    history = string.sub(stored, #head + 1)\n  end\n  if history and seen and seen ~= life then\n    history = string.gsub(history, '%d+$', function(other)\n      return string.format('%.0f', math.max(other, now - (tonumber(ago) or 0)))\n    end)\n  end\n  if history and head .. history ~= stored then\n    if redis.pcall('SET', ran, head .. history, 'PX', 86400000).err then history = nil end\n  end\nend\nlocal text = ARGV[1] .. ':' .. born .. ':' .. ARGV[2]\nlocal listed = first .. ' ' .. count .. ' ' .. table.concat(lives, ' ')\nif text ~= old or allowed and listed ~= list then\n  local done = redis.pcall('SET', KEYS[1], text)\n  if done.err and not string.find(done.err, 'OOM', 1, true) then return done end\n  allowed = not redis.pcall('SET', KEYS[1] .. ':lives', listed).err\n  if not allowed then redis.pcall('SET', KEYS[1], text) end\nend\nlocal answer = {born, shown, allowed and first .. ' ' .. count .. ' ' .. life or ''}\nif came then answer[4], answer[5] = came, others end\nanswer[#answer + 1] = history\nreturn answer\x00local t = redis.call('TIME')\nlocal now = t[1] * 1000000 + t[2]\nlocal shown, came, others, history = string.format('%.0f', now)\nlocal old = redis.call('GET', KEYS[1]) or ''\nlocal run, was, synced = string.match(old, '^(.-):(%d+):(%d)$')\nif was and was + 0 > now then was = shown end\nif was and ARGV[1] == '' then return {was, shown, '', came, others} end\nlocal list, lives = redis.pcall('GET', KEYS[1] .. ':lives'), {}\nlocal allowed = type(list) ~= 'table'\nfor word in string.gmatch(was and allowed and list or '', '%S+') do lives[#lives + 1] = word end\nlocal first, count = table.remove(lives, 1), tonumber(table.remove(lives, 1) or 0)\nlocal process, last = string.sub(ARGV[1], 1, 8), lives[#lives]\nlocal life = process .. ARGV[4]\nlocal origin, number, seen, ago = string.match(ARGV[5], '^(%S+) (%d+) (%S+) ?(%d*)$')\nlocal back = origin and origin == first and\n  (number + 0 > count or (lives[#lives - count + number] or seen) ~= seen)\nlocal promoted = ARGV[4] ~= '' and allowed and\n  (not last or last ~= life and string.sub(last, 1, 8) == process)\nlocal whole = run == ARGV[1] or synced == '1' and ARGV[2] == '1' and ARGV[3] == '1'\nlocal goes_on = was and whole and not back and not promoted\nlocal born = goes_on and was or shown\nif was and not goes_on then count = math.max(count, 1) end\nif not goes_on or not first then first, lives = life, {} end\nif lives[#lives] ~= life then\n  count = count + 1\n  lives[#lives + 1] = life\n  if #lives > 8 then table.remove(lives, 1) end\nend\nif was and born + ARGV[6] <= now then return {'votes', shown, ''} end\nlocal changed = last and last ~= life and string.sub(last, 1, 8) == process\nif was and not goes_on or changed or count > #lives or not was and allowed and list then\n  return {'used', shown, ''}\nend\nif ARGV[7] == '' then return {'new', shown, ''} end\nborn = string.format('%.0f', now - ARGV[7])\nlocal text = ARGV[1] .. ':' .. born .. ':' .. ARGV[2]\nlocal listed = first .. ' ' .. count .. ' ' .. table.concat(lives, ' ')\nif text ~= old or allowed and listed ~= list then\n  local done = redis.pcall('SET', KEYS[1], text)\n  if done.err and not string.find(done.err, 'OOM', 1, true) then return done end\n  allowed = not redis.pcall('SET', KEYS[1] .. ':lives', listed).err\n  if not allowed then redis.pcall('SET', KEYS[1], text) end\nend\nlocal answer = {born, shown, allowed and first .. ' ' .. count .. ' ' .. life or ''}\nif came then answer[4], answer[5] = came, others end\nanswer[#answer + 1] = history\nreturn answer\x00node_may_change: INFO in scripts is about another server\x00node_may_change: %s, so it cannot be distinguished from another server\x00a single remote server\x00same server\x00stop the running script with SCRIPT KILL, or restart the server\x00correct the host name in its URL, or check that this machine reaches its DNS server\x00use a server that allows it, or turn off node-may-change in all clients and accept that two may hold one lock after a failover\x00cluster\x00is not a master\x00is a replica, not a master\x00counter\x00query: expected ?db=n, and no other parameter\x00path: contains a control character\x00host: contains a space or a control character\x00a string without a NUL character\x00grant +info to its ACL user\x00held by another owner\x00token: \"redlock:shared\" is reserved for readers, choose another\x00token, per_thread: not both, since two threads with the same owner token would not exclude each other\x00one needs the other\x00shared, fence: not both, since a fencing token identifies a single holder\x00a smaller number\x00expected a whole number\x00db: expected a number\x00node_up\x00expected a pointer that receives the client, and a loop\x00needs tls-key, too\x00needs tls-cert, too\x00expected yes or no\x00use a standalone server, with cluster-enabled no\x00+info\x00resource: its key may not end in \"%s\", as helper keys of other locks do\x00unknown\x00fence: only with one resource, since each has a fencing token of its own\x00reason\x00the lease was not renewed, and expires soon\x00option tls: no node has a rediss:// URL, so the password would be sent in clear text: write rediss:// in the URLs, or remove the option\x00a function\x00%s may evict locks when its memory is full (maxmemory-policy %s), and then two clients may hold one lock. Next: set its maxmemory-policy to noeviction\x00fix the source of the credentials, which is read again for each connection\x00not a regular file, so it cannot be read again for each connection\x00Server closed the connection\x00redlock:incarnation\x00replication\x00garnet_version\x00redis_version\x00:line:on\x00unpin\x00min\x00node %u: answers again\x00no answer; connecting again\x00retryMin\x00reconnectMin\x00server, votes in\x00restarted node, votes in\x00rlk_subscriber_open\x00rlk_round_open\x00no random bytes for an owner token\x00refused the fencing token\x00-nan\x00\\n\x00raise this program's limit on open files: ulimit -n\x00URL of node %zu:%n\x00redlock_node_rtt_seconds_sum\x00no_quorum\x00onQuorum\x00give your user write access to the socket: see the server's unixsocketperm\x00drift_ppm\x00driftPpm\x00processItem\x00credentials_file: the URL of node %u names a user or a password, too: keep one of them\x00histogram\x00Permission denied: make it readable by the user that runs this program\x00longer than max-ttl\x00maxTtl\x00tell\x00 channel\x00sentinel\x00is a Sentinel\x00node_timeouts_total\x00node_requests_total\x00attempts_total\x00grants_total\x00waits_total\x00node_disconnects_total\x00node_connects_total\x00node_errors_total\x00renewals_total\x00refusals_total\x00losses_total\x00releases_total\x00node_late_replies_total\x00node_replies_total\x00handed_on_total\x00called_total\x00id != RLK_SCRIPTS || !command->several\x00normal\x00redlock:trial\x00atRisk\x00moveToNextTask\x00ok\x00libredlock\x00in use, as the lock\x00__redisGetSubscribeCallback\x00give_back\x00rlk_cluster_fini\x00Bad multi-bulk length\x00Bad bulk string length\x00not read on Windows, where any user can create it: delete it, or move it to a protected folder and set REDLOCK_CONFIG to its path\x00expected an absolute path\x00mismatch\x00lib/core/round.h\x00it cannot write to its disk: free some space, or see its log\x00a reply that is too long\x00locks_waiting\x00onWaiting\x00no answer while connecting\x00host: missing\x00cannot send: out of memory, or closing\x00a string\x00is busy running\x00too few nodes have a queue: polling\x00a cluster needs a hash tag\x00/etc/redlock.conf\x00-inf\x00+Inf\x00off\x00cannot resolve\x00must not be negative\x00slave\x00true\x00Bad integer value\x00has no value\x00Bad bignum value\x00Bad bool value\x00Bad nil value\x00Bad simple string value\x00Bad double value\x00the key redlock:incarnation has an invalid value\x00expected a REDLOCK_MISMATCH_ value\x00expected a REDLOCK_GUARD_ value\x00Protocol error, got %s as reply type byte\x00minute\x00node_can_vote\x00too few nodes can vote\x00missing closing quote\x00unexpected text after the closing quote\x00no-appendfsync-on-rewrite\x00redisAsyncHandleWrite\x00late\x00renew the server's certificate\x00expected accept or refuse\x00some nodes have not answered, and may already be in use\x00purpose\x00redlock_client_close\x00true or false\x00a majority of the nodes no longer has this lease\x00ACL failure\x00expected tell, refuse or ignore\x00no mismatch any more\x00check that a Redis or Valkey server is there\x00host: too long, or a bad %-escape\x00path: too long, or a bad %-escape\x00no credentials: the program supplied none\x00%s lacks %s of nodes, and other clients may too. Next: give all clients both lists before any gets the new list alone\x00local key = KEYS[1]\nlocal owner = redis.call('GET', key)\nlocal n = owner == ARGV[1] and redis.pcall('DEL', key, key .. ':line:on')\nif n == 1 then return 1 end\nif not n and not ARGV[2] then return owner and 0 or -1 end\nlocal line, done = key .. ':line', 0\nif ARGV[2] then redis.pcall('ZREM', line, ARGV[2]) end\nif n == 2 then\ndone = 1\nfor _ = 1, 128 do\n  local t = redis.pcall('ZPOPMIN', line)[1]\n  if not t then break end\n  local n = t == ARGV[1] or redis.pcall('PUBLISH', 'redlock:wake:' .. string.sub(t, 33, 44), 'y' .. string.sub(t, 49))\n  if (n == true or type(n) == 'number' and n > 0 and n ~= redis.pcall('PUBLISH', 'redlock:wake:000000000000', ''))\n      and not redis.pcall('PSETEX', KEYS[1], tonumber(string.sub(t, 45, 48)), string.sub(t, 1, 32)).err then\n    for i, s in ipairs(redis.pcall('ZRANGE', line, 0, 1)) do\n      redis.pcall('PUBLISH', 'redlock:wake:' .. string.sub(s, 33, 44), 'n' .. string.sub(s, 49) .. i * string.sub(t, 45, 48))\n    end\n    done = 2 break\n  end\nend\nelseif n then\n  done = redis.call('DEL', key)\nend\nlocal life = redis.pcall('PTTL', line)\nif life == -2 then\n  redis.pcall('DEL', key .. ':line:on')\nelseif type(life) == 'number' and life > 0 then\n  redis.pcall('PSETEX', key .. ':line:on', life, '')\nend\nreturn done\x00URL of node %u: this client was created for nodes without TLS: create a new one\x00a second list of nodes begins here: keep one\x00given twice: keep one\x00a whole number, and not a negative one\x00:line\x00check that the host is up and reachable from this machine\x00check the clocks of the server and of this machine\x00ERR Could not find scripting engine\x00outcome\x00no answer in time\x00client_name\x00user name\x00clientName\x00role\x00tls_cert_file, tls_key_file\x00tls_cert_file\x00credentials_file\x00tls_ca_file\x00expected an absolute path, such as C:\\redlock\\file\x00credentials-file\x00preload-file\x00correct the user or password in its URL or credentials file\x00correct the password in its URL or credentials file\x00%s: its %s may go unnoticed: %s. After one, two clients may hold one lock. Next: %s, or accept the risk with 'unseen-failovers = accept' in the settings file\x00%s: set REDLOCK_NODES=URL,URL,..., or REDLOCK_CONFIG to the path of a settings file\x00REDLOCK_CONFIG: is set, but names no file\x00o such file\x00tlsKeyFile\x00tlsCertFile\x00credentialsFile\x00tlsCaFile\x00expected on, off or durable\x00, or once all nodes are available\x00unreachable\x00SET in the handshake\x00gauge\x00the number is too large\x00Double value is too large\x00DB index is out of range\x00Multi-bulk length out of range\x00Bulk string length out of range\x00%s: not supported by a client with node_may_change\x00node-may-change\x00%s has %s of nodes, and other clients may too. Next: give all clients the same list before the next step of the change\x00nodeMayChange\x00message\x00rlk_names_free\x00rlk_lock_free\x00redlock_lock_free\x00redlock_semaphore_free\x00names no node\x00expected redis:// in front of each node\x00redis_mode\x00server_mode\x00not allowed in cluster mode\x00protected mode\x00rlk_encode\x00shared: only with one resource\x00list each server once\x00persistence\x00:fence\x00URL of node %u: same server as node %u (%s); it would vote twice\x00resources: one of them is listed twice\x00trace\x00unsubscribe\x00252c90c30a9d74543e91a27d5ea561887425920e\x00/etc/passwd\x00without any password\x00invalid password\x00more than two lines: expected a password, or a user and, on the next line, a password\x00restart guard\x00second\x00can't run this command\x00ERR unknown command\x00list only that shard of the cluster, and keep the key format; see docs/deployments.md\x00give all clients a key format with a hash tag, such as '{redlock}%s', and then list only the shard that MOVED names; see docs/deployments.md\x00list independent masters instead, such as a separate Redis server on each Sentinel machine; see docs/deployments.md\x00list only that shard of the cluster, and give all clients the key format '{redlock}%s'; see docs/deployments.md\x00maxHold\x00; %zu more withheld\x00locks_held\x00permits: for one name, without token, shared and unlessHeld\x00%ld\x00pid\x00master_replid\x00not yet valid\x00use a server whose INFO has a run_id\x00!claim->owed\x00granted\x00connection refused\x00Connection refused\x00the client is closed\x00a held lock has not been renewed since the last change of nodes: the new list takes effect when it is renewed or released\x00has expired\x00was restarted since it was first used, and may have forgotten locks: it will vote once they have expired\x00redlock:shared\x00the client is closed to new locks, because it is draining or drained\x00self-signed\x00aof_rewrite_scheduled\x00cancelled\x00!subscriber->failed\x00query: not supported: remove the '?' and the parameters after it; family is not needed, since both IPv4 and IPv6 are tried\x00ermission denied\x00!lock->freed\x00calloc and free are both needed\x00go unnoticed\x00list a master that shares no data with other servers instead\x00it is a replica: list its master instead\x00ignored, since only REDLOCK_NODES and REDLOCK_CONFIG are read from the environment: use the settings file or an option instead\x00per_thread: only for redlock_mutex_new(), since the locks of a loop belong to its thread\x00redisAsyncHandleRead\x005571fc20bba34330b0241129692e6b2ef3da8e8d\x00b1abe10a364192f22a3eb5c12013dd865638422d\x00%s:%llu:%d\x00resources: expected 1 to %d\x00appendfsync\x00is Garnet, whose scripts may not be atomic\x00aof_last_rewrite_time_sec\x002a96d8550c04bdab9bcbf086da6b34def39de8dc\x00eed2a9aedb52c5879b77cdbd1393048c89ccf93c\x00lib/core/attempt.c\x00hiredis/hiredis.c\x00lib/core/names.c\x00lib/core/cluster.c\x00lib/lock/lock.c\x00lib/core/lock.c\x00lib/client/close.c\x00lib/lock/semaphore.c\x00lib/core/node.c\x00lib/redis/encode.c\x00lib/redis/subscribe.c\x00hiredis/read.c\x00hiredis/async.c\x00rwa\x00wait until the server has loaded its data\x00is a replica\x00tls-ca\x00```\x00redlock_\x00ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz0123456789_\x00abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ0123456789-._\x00]\x00,;|\\\x00\\\\\x00:\\\x00[\x00abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ\x00REDLOCK_EBUSY\x00REDLOCK_EENTROPY\x00READONLY\x00PX\x00NX\x00%%%02X\x00REDLOCK_ETIMEDOUT\x00REDLOCK_ELOST\x00query: not supported: remove the '?' and the parameters after it, and write the password as redis://:PASSWORD@HOST\x00put its password into its URL: redis://:PASSWORD@HOST\x00LIST\x00scheme: Sentinel is not supported, since a failover can lose a lock: list independent masters as redis://HOST:PORT\x00names no node: expected URLs such as redis://HOST:PORT\x00'%s' is not a URL: expected redis://HOST:PORT\x00expected a URL: redis://HOST:PORT\x00NOSCRIPT\x00CROSSSLOT\x00CLIENT\x00SET\x00CONFIG GET\x00SELECT\x00PXAT\x00WRONGPASS\x00REDLOCK_TTL_MS\x00%s: set REDLOCK_NODES=URL,URL,..., or write nodes = URL, URL, ... into %s. To try it: eval \"$(redlock cluster start)\"; export REDLOCK_NODES\x00more than one '|': expected OLD NODES | NEW NODES\x00NOREPLICAS\x00ret == REDIS_ERR\x00grant this permission to the user with ACL SETUSER\x00reply->element[2]->type == REDIS_REPLY_INTEGER\x00query: not supported: remove the '?' and the parameters after it, and write the database as redis://HOST/NUMBER\x00IFEQ\x00NOPROTO\x00unexpected reply to HELLO\x00type == REDIS_ERR_IO\x00no run_id in its INFO\x00no permission for INFO\x00it has no INFO\x00CLUSTERDOWN\x00MASTERDOWN\x00TRYAGAIN\x00NAN\x00REDLOCK_ENOQUORUM\x00task->type == REDIS_REPLY_ERROR || task->type == REDIS_REPLY_STATUS || task->type == REDIS_REPLY_STRING || task->type == REDIS_REPLY_VERB || task->type == REDIS_REPLY_BIGNUM\x00errorstat_NOPERM\x00OOM\x00REDLOCK_ENOMEM\x00PTTL\x00other clients use a different node list, key format or maximum TTL\x00%s uses a maximum TTL of %s, and this client %s: a restarted server may vote too early. Next: give all clients the same maximum TTL\x00set a password on the server, and put it into its URL\x00start the server there, or correct host and port in its URL\x00use one of the certificate's host names in its URL\x00start the server there, or correct the path in its URL\x00leave the database number out of its URL\x00leave the password out of its URL\x00correct the database number at the end of its URL\x00a URL\x00a URL without a name: expected nodes = URL\x00cluster->locks == NULL\x00subscriber->ac == NULL\x00cb != NULL\x00settings: NULL\x00%s: NULL\x00lock: NULL\x00semaphore: NULL\x00resource: NULL\x00REDLOCK_EINVAL\x00EVAL\x00REDLOCK_OK\x00NOAUTH\x00unexpected reply to AUTH\x00prv->type == REDIS_REPLY_ARRAY || prv->type == REDIS_REPLY_MAP || prv->type == REDIS_REPLY_SET || prv->type == REDIS_REPLY_PUSH\x00parent->type == REDIS_REPLY_ARRAY || parent->type == REDIS_REPLY_MAP || parent->type == REDIS_REPLY_SET || parent->type == REDIS_REPLY_PUSH\x00REDLOCK_EMISMATCH\x00reply->element[0]->type == REDIS_REPLY_STRING\x00PING\x00LOADING\x00REDLOCK_CONFIG\x00tTfF\x00MISCONF\x00INF\x00WRONGTYPE\x00TIME\x00SETNAME\x00unexpected reply to SUBSCRIBE\x00REDLOCK_EHELD\x00MOVED\x00REDLOCK_EUNSUPPORTED\x00REDLOCK_ECLOSED\x00REDLOCK_EEXPIRED\x00REDLOCK_EABANDONED\x00REDLOCK_ECANCELED\x00REDLOCK_EFORKED\x00CHANGED\x00c->flags & REDIS_SUBSCRIBED\x00REDLOCK_ETHREAD\x00too long for a settings file: the limit is 64 KiB\x00EVALSHA\x00set tls-ca to the certificate of its CA\x00unknown CA\x00***@\x00no such setting: did you mean %s?\x00client: NULL, is it closed?\x00\"'`<>\x00?family=\x00&family=\x00/host=\x00/%s=\x00for=\x00user=\x00?password=\x00&password=\x00pid=\x00?db=\x00&db=\x00%32[^:]:%*[^:]:%lu:\x00localhost:\x00[::1]:\x000123456789abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ-_.:\x00\":\x00expected at most 99\x00abcdefghijklmnopqrstuvwxyz0123456789\x00abcdefABCDEF:.0123456789\x00+-123456789\x00e8c12887319596723d95dddc56fb08103be9f709\x00host: too long, or not UTF-8\x00b97f33138464c78e6a1ce8c16f24e789f40a1b26\x00255\x0017760ad9ccc7a2b376134c23528f25fca0a03225\x00\\x15\x002da5d93741910c9440ed86d7d261e2065be611c4\x002bd9ee7c72f8f95dde65bdedf66606b1c34ded84\x001064b8ac1facbfc433907231153aaddb2ffc8a33\x00392cfaea54482b8b5bd28ed4636b455e17b76933\x00password: write / as %2F, ? as %3F and # as %23\x00b5456dd4ff5e9b48c52af078a78df512ec991803\x003e2cef5b15cf9386fc5e781101b3c10ef4fc6492\x00fb139420da957a0046098b4ed9af47313854d542\x00no TLS 1.2\x00::1\x00511708e3070649d3835942629178db0b0c445881\x00-1\x00expected at least 1\x00if ARGV[4] then\nlocal run, since, id = string.match(ARGV[4], '^([^:]*):(%d+):?(.*)$')\nif string.match(redis.call('GET', KEYS[#KEYS]) or '', '^(.*):') ~= run .. ':' .. since\n    or not string.find(redis.call('INFO', 'server'), run, 1, true)\n    or not string.find(redis.call('INFO', 'replication'), id, 1, true) then\n  return redis.error_reply('CHANGED another server answers here')\nend\nend\nlocal owner = redis.call('GET', KEYS[1])\nif not owner then return -1 end\nif owner ~= ARGV[1] then return 0 end\nif redis.call('PTTL', KEYS[1]) < tonumber(ARGV[2]) then redis.call('PEXPIRE', KEYS[1], ARGV[2]) end\nif ARGV[3] and ARGV[3] ~= '0' then redis.call('PEXPIRE', KEYS[2], ARGV[3]) end\nreturn 1\x00local all = true\nfor _, key in ipairs(KEYS) do\n  local owner = redis.call('GET', key)\n  if owner and owner ~= ARGV[1] then return 0 end\n  all = all and owner\nend\nif not all then return -1 end\nfor _, key in ipairs(KEYS) do\n  if redis.call('PTTL', key) < tonumber(ARGV[2]) then redis.call('PEXPIRE', key, ARGV[2]) end\nend\nreturn 1\x00local key, set = KEYS[1], KEYS[2]\nlocal owner = redis.call('GET', key)\nif owner and owner ~= 'redlock:shared' then redis.pcall('ZREM', set, ARGV[1]) return 0 end\nlocal t = redis.call('TIME')\nlocal now = t[1] * 1000 + math.floor(t[2] / 1000)\nlocal ends = owner and tonumber(redis.call('ZSCORE', set, ARGV[1]) or 0) or 0\nif ends <= now then redis.pcall('ZREM', set, ARGV[1]) return -1 end\nif ends < now + ARGV[2] then\n  redis.call('ZREMRANGEBYSCORE', set, 0, now)\n  redis.call('ZADD', set, now + ARGV[2], ARGV[1])\nend\nlocal last = redis.call('ZRANGE', set, -1, -1, 'WITHSCORES')[2]\nif last then\n  last = string.format('%.0f', last + 0)\n  redis.call('PEXPIREAT', key, last)\n  redis.call('PEXPIREAT', set, last)\nend\nreturn 1\x00expected at most 500000\x00expected 1 to 86400000\x00172800000000\x00local key, set = KEYS[1], KEYS[2]\nlocal t = redis.call('TIME')\nlocal now = t[1] * 1000 + math.floor(t[2] / 1000)\nredis.call('ZREMRANGEBYSCORE', set, 0, now)\nlocal was = redis.call('ZREM', set, ARGV[1])\nlocal owner = redis.call('GET', key)\nif owner ~= 'redlock:shared' then return owner and 0 or -1 end\nlocal last = redis.call('ZRANGE', set, -1, -1, 'WITHSCORES')[2]\nif last then\n  last = string.format('%.0f', last + 0)\n  redis.call('PEXPIREAT', key, last)\n  redis.call('PEXPIREAT', set, last)\nend\nif last then return was end\nlocal n = redis.pcall('DEL', key, key .. ':line:on')\nif n == 1 then return was end\nlocal line, done = key .. ':line', 0\nif n == 2 then\ndone = 1\nfor _ = 1, 128 do\n  local t = redis.pcall('ZPOPMIN', line)[1]\n  if not t then break end\n  local n = t == ARGV[1] or redis.pcall('PUBLISH', 'redlock:wake:' .. string.sub(t, 33, 44), 'y' .. string.sub(t, 49))\n  if (n == true or type(n) == 'number' and n > 0 and n ~= redis.pcall('PUBLISH', 'redlock:wake:000000000000', ''))\n      and not redis.pcall('PSETEX', KEYS[1], tonumber(string.sub(t, 45, 48)), string.sub(t, 1, 32)).err then\n    for i, s in ipairs(redis.pcall('ZRANGE', line, 0, 1)) do\n      redis.pcall('PUBLISH', 'redlock:wake:' .. string.sub(s, 33, 44), 'n' .. string.sub(s, 49) .. i * string.sub(t, 45, 48))\n    end\n    done = 2 break\n  end\nend\nelseif n then\n  done = redis.call('DEL', key)\nend\nlocal life = redis.pcall('PTTL', line)\nif life == -2 then\n  redis.pcall('DEL', key .. ':line:on')\nelseif type(life) == 'number' and life > 0 then\n  redis.pcall('PSETEX', key .. ':line:on', life, '')\nend\nreturn was == 1 and done or 0\x00must be more than 0\x00a whole number above 0\x00it refuses writes without its replicas: bring them back or, if it never fails over to one, run CONFIG SET min-replicas-to-write 0\x00link->connecting.address > 0\x00cluster->names.count == 0\x00seed != 0\x00lists->nodes[0] != 0\x00,|/\x00:\\/\\/\x00:/\x00valkey://\x00scheme: expected redis://, rediss://, valkey://, valkeys:// or unix://\x00valkeys://\x00; if that port uses TLS, write rediss://\x00redis://\x00-*=+_~.\x00Acquires under way.\x00Connections that were closed or lost.\x001 if the node is connected and answering, and its votes count.\x00Commands sent.\x00Leases handed over within the client.\x00Commands not answered yet.\x00Lock objects.\x00Answers that were errors.\x001 if the node is believed to be able to grant locks.\x00Time from sending a command to receiving its answer.\x00Attempts that failed, by reason.\x00Answers that came too late.\x00Leases that ended without a release.\x00Attempts to acquire a lease.\x00Lease extensions, by outcome.\x00Commands not answered in time.\x00Connections that became usable.\x00Leases acquired after a notification from a node.\x00Acquires that had to wait, by waiting method.\x00Leases that are valid.\x00Leases released.\x00Leases acquired.\x00Releases that the node has not confirmed.\x00Releases that a node has not confirmed.\x00Answers, errors included.\x00Verbatim string 4 bytes of content type are missing or incorrectly encoded.\x00127.\x00is set, but names no node: expected URL,URL,...\x00allkeys-\x00redlock-\x00volatile-\x00--\x00 \t{,\x00-_.:@+,\x00%s+\x00*append*\x00&redlock:wake:*\x00***\x00password: missing (user:password@host, or :password@host)\x00port: expected a number from 1 to 65535 (an IPv6 address goes in brackets)\x00%s (%s, process %s of %s)\x00 (a single remote server)\x00expected exactly one %s (and %% for a percent sign)\x00(null)\x00certificate (tls_cert_file)\x00token: not for readers (shared)\x00!(c->flags & REDIS_IN_CALLBACK)\x00user: too long, or a bad %-escape (write % as %25)\x00password: too long, or a bad %-escape (write % as %25)\x00%s, %s:%d, %s()\x00created by the parent process: create a client after fork() or daemon()\x00its thread exited without calling redlock_mutex_unlock()\x00local out, queue, readers = {}, {}, 0\nlocal function tell(kind, number, ms, token)\n  local ours = #token == 32 and not string.find(token, '[^g-v]')\n  local head = string.sub(token, 1, ours and 16 or math.min(8, math.floor(#token / 2)))\n  out[#out + 1] = string.format('%s %d %.0f %s %s', kind, number, ms,\n    string.sub(redis.sha1hex(token), 1, 8), (string.gsub(head, '[^!-~]', '?')))\nend\nlocal function look(kind, number, key)\n  local owner = redis.pcall('GET', key)\n  if type(owner) ~= 'string' then return owner end\n  local line = redis.pcall('ZRANGE', key .. ':line', 0, 999, 'WITHSCORES')\n  if not line.err and #line > #queue then queue = line end\n  if owner ~= 'redlock:shared' then tell(kind, number, redis.call('PTTL', key), owner) end\n  return owner\nend\nlocal key = KEYS[1]\nlocal owner = look('h', 0, key)\nif type(owner) == 'table' then return owner end\nif owner == 'redlock:shared' then\nlocal t = redis.call('TIME')\nlocal now = t[1] * 1000 + math.floor(t[2] / 1000)\n  local set = redis.call('ZRANGE', key .. ':readers', 0, 999, 'WITHSCORES')\n  for i = 1, #set, 2 do\n    if set[i + 1] - now > 0 then\n      readers = readers + 1\n      if readers <= 100 then tell('r', 0, set[i + 1] - now, set[i]) end\n    end\n  end\nend\nlocal at = #key - ARGV[1]\nfor i = 0, 63 do look('p', i, string.sub(key, 1, at) .. '#' .. i .. string.sub(key, at + 1)) end\nfor i = 1, math.min(#queue, 200), 2 do tell('w', 0, queue[i + 1], string.sub(queue[i], 1, 32)) end\nout[#out + 1] = string.format('n %d %d', readers, #queue / 2)\nreturn table.concat(out, '\\n')\x00expected nodes on both sides of '|'\x00these nodes share no majority with the current ones, so two clients could hold one lock: give both lists first, 'old | new'\x00give all clients the key format '{redlock}%s'\x00is not a master: its role is '%s'\x00'eval'\x00'accept' or 'refuse'\x00'tell', 'refuse' or 'ignore'\x00'on', 'off' or 'durable'\x00'evalsha'\x00host: '[' without ']'\x00host: text after ']'\x00user: missing before '@'\x00 \t\"'\x00-_.:/[]@%\x00/?#\x00\"\\x%02x\"\x00\"\\t\"\x00!rlk_is_elsewhere(lock->client) && \"from a thread other than the event loop's\"\x00!rlk_is_elsewhere(semaphore->client) && \"from a thread other than the event loop's\"\x00\"\\r\"\x00\"\\n\"\x00!client->closing.gone && \"this client was already closed\"\x00!lock->core.freed && \"this lock was already freed\"\x00!semaphore->freed && \"this semaphore was already freed\"\x00\"\\%c\"\x00\"%c\"\x00\"\\b\"\x00\"\\a\"\x00\\\"\x00=\"\x00} \x00%u \x00export \x00 or \x00lacks the permission \x00 of \x00 and \x00or restarted \x00-----BEGIN \x00ASK \x00MOVED \x00; \x00line %u: \x00. Next: \x00no credentials: \x00lacks the permission %s: \x00, cannot vote: \x00, \x00%llu.%06llu\n\x00%llu\n\x00# HELP redlock_%s %s\n# TYPE redlock_%s %s\n\x00Support for formatting long double values is currently disabled.\nTo enable it, add -lc-printscan-long-double to the link command.\n\x00+OK\r\n\x00 \t\x00\x00\x00\x01\x00\x00\x00\x03\x00\x00\x00\x05\x00\x00\x00\t\x00\x00\x00\x11\x00\x00\x00\xff\xff\xff\xff\xfd\xff\xff\xff\xfb\xff\xff\xff\xf7\xff\xff\xff\xef\xff\xff\xff\xf8x\x00\x00\x01\x00\x00\x00$6\x00\x001\x00\x00\x00!{\x00\x002\x00\x00\x00{w\x00\x00!\x00\x00\x00\xb6<\x00\x00\x12\x00\x00\x001\x04\x00\x00\x1a\x00\x00\x00a\xc3\x00\x00\x19\x00\x00\x002\x9a\x00\x00\x1b\x00\x00\x00o\x91\x00\x00$\x00\x00\x00\x9bm\x00\x00%\x00\x00\x00\xb36\x00\x00&\x00\x00\x00\xbdm\x00\x006\x00\x00\x00V\x88\x00\x007\x00\x00\x00?u\x00\x004\x00\x00\x00Iu\x00\x003\x00\x00\x00.u\x00\x005\x00\x00\x00\x02\x95\x00\x00\x1e\x00\x00\x00\xfbn\x00\x00 \x00\x00\x00j4\x00\x00\"\x00\x00\x00\xd4m\x00\x00#\x00\x00\x00>&\x00\x00\n\x00\x00\x00\\{\x00\x00\a\x00\x00\x00p+\x00\x00\v\x00\x00\x00\x8f\xa4\x00\x00\f\x00\x00\x00Ѹ\x00\x00\r\x00\x00\x00\xcdF\x00\x00\x0e\x00\x00\x003\xa1\x00\x00\x0f\x00\x00\x00v\x90\x00\x00\x0f\x00\x00\x00Z&\x00\x008\x00\x00\x00\xa6L\x00\x00\t\x00\x00\x00\a4\x00\x00\b\x00\x00\x00 \x00\x00\x00!\x00\x00\x00\x00\x00\x00\x00\"\x00\x00\x00#\x00\x00\x00$\x00\x00\x00%\x00\x00\x00&\x00\x00\x00'\x00\x00\x00(\x00\x00\x00)\x00\x00\x00*\x00\x00\x00+\x00\x00\x00\x00\x00\x00\x00\"\x00\x00\x00#\x00\x00\x00$\x00\x00\x00%\x00\x00\x00&\x00\x00\x00'\x00\x00\x00(\x00\x00\x00)\x00\x00\x00*\x00\x00\x00+\x00\x00\x00,\x00\x00\x00\x00\x00\x00\x00ghijklmnopqrstuv\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x000123456789abcdef\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x80\x00\x00\x00\x00\x00\x00\xc0\xe0\x00\x00\x80\x00\x00\x00\xe0\xf0\x00\x00\x00\b\x00\x00\xf0\xf8\x00\x00\x00\x00\x01\x00\x9dw\x00\x00&o\x00\x00L\xb4\x00\x00\b\x00\x00\x00hx\x00\x00&o\x00\x00\xf5\xb6\x00\x00\x10\x00\x00\x00\x04x\x00\x00&o\x00\x00\xaa\xb4\x00\x00\x18\x00\x00\x00\x89w\x00\x00&o\x00\x00˵\x00\x00 \x00\x00\x00Px\x00\x00&o\x00\x00O\xb5\x00\x00(\x00\x00\x00\xf0w\x00\x00&o\x00\x00\xea\xb5\x00\x000\x00\x00\x00\xd9w\x00\x00&o\x00\x00\xe7\xb3\x00\x008\x00\x00\x00\xec3\x00\x00\x94\x88\x00\x00\x81\xb4\x00\x00@\x00\x00\x00\x159\x00\x00\x94\x88\x00\x00\xa3\xb6\x00\x00H\x00\x00\x00no node has a rediss:// URL, so the TLS settings are ignored and connections are not encrypted\x00\x00no such setting: the settings are \x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x001\x00\x00\x002\x00\x00\x00\b\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\xff\xff\xff\xff\xff\xff\xff\xff\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\a\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\xff\xff\xff\xff\xff\xff\xff\xff\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00=\x00\x00\x00>\x00\x00\x00D\x00\x00\x00E\x00\x00\x00\x02\x00\x00\x00\x01\x00\x00\x00\x03\x00\x00\x00\x01\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00redis.call('STRLEN', ARGV[2] .. 'redlock:incarnation' .. ARGV[3])\nlocal found = redis.call('SCAN', ARGV[1], 'COUNT', 1000)\nfor _, key in ipairs(found[2]) do\n  local fenced = string.match(key, '^(.*):fence$')\n  local lock = fenced or key\n  local len = redis.pcall('STRLEN', key)\n  if string.sub(lock, 1, #ARGV[2]) == ARGV[2] and\n     string.sub(lock, #lock - #ARGV[3] + 1) == ARGV[3] and\n     (len == 14 or len == 16 or len == 32) then\n    local v = redis.call('GET', key)\n    if fenced and len == 16 and string.match(v, '^%d+$') or\n       len == 32 and string.match(v, '^[g-v]+$') or v == 'redlock:shared' then\n      return {found[1], lock}\n    end\n  end\nend\nreturn {found[1]}\x00\x00\x00\x00T\x00\x00\x00\x00\x00\x00\x00U\x00\x00\x00\x01\x00\x00\x00connection lost: the server answers only on other connections\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00too long for a user and a password: each must be shorter than 64 KiB\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00unexpected reply\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00start time unknown: it cannot vote for a fencing token\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\\\x8c\x00\x00\xe5\x99\x00\x00\x8e(\x00\x00\x99(\x00\x00\x00\x98\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x03\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x000123456789abcdef\x00\x00\x00\x00\n\x00\x00\x00\v\x00\x00\x00\n\x00\x00\x00\x10\x00\x00\x00\f\x00\x00\x00\r\x00\x00\x00\x0e\x00\x00\x00\r\x00\x00\x00\x10\x00\x00\x00\x0f\x00\x00\x00\x00\x00\x00\x00too many connections to list\x00\x00\x00\x00\n\x00\x00\x00unexpected reply\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00i\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00*1\r\n$4\r\nPING\r\n\x00\x00p+\x00\x00\v\x00\x00\x00v\x90\x00\x00\x0f\x00\x00\x00\xa3\x8a\x00\x00\x13\x00\x00\x00\xf78\x00\x00\x14\x00\x00\x00\x1b\x98\x00\x00\x15\x00\x00\x00ɋ\x00\x00\x16\x00\x00\x00P\x9e\x00\x00\x17\x00\x00\x00W4\x00\x00\x18\x00\x00\x00\xb4\x8b\x00\x00\x18\x00\x00\x00F\x9b\x00\x00\x19\x00\x00\x00\b\x96\x00\x00\x1f\x00\x00\x00d\x9a\x00\x00\x1f\x00\x00\x00\xc1\x9f\x00\x00'\x00\x00\x00\xedz\x00\x00(\x00\x00\x00ݟ\x00\x00)\x00\x00\x00M\x9b\x00\x00*\x00\x00\x00\xf2\x98\x00\x00+\x00\x00\x00\x87\x8a\x00\x00.\x00\x00\x00̈\x00\x00\x1d\x00\x00\x00\xef\x97\x00\x00/\x00\x00\x00\xe1&\x00\x000\x00\x00\x00\xa1\xc3\x00\x000\x00\x00\x00\x9c\xc3\x00\x00-\x00\x00\x00o\x9a\x00\x00-\x00\x00\x00X\x9a\x00\x00-\x00\x00\x00\xf3n\x00\x00-\x00\x00\x00`\x8c\x00\x00\x1c\x00\x00\x00\xaeF\x00\x00\n\x00\x00\x00\v\x8f\x00\x00\x02\x00\x00\x00\xf8\x8e\x00\x00\x02\x00\x00\x00\xf8\x87\x00\x00\x03\x00\x00\x001\x91\x00\x00\x04\x00\x00\x00s\x88\x00\x00\x05\x00\x00\x00\x98*\x00\x00\x05\x00\x00\x00\xad\x8f\x00\x00\x10\x00\x00\x00\xb0\x8e\x00\x00\x11\x00\x00\x00#>\x00\x00\x06\x00\x00\x00\xe9\x9f\x00\x00,\x00\x00\x00]\x7f\x00\x00\xbb\xa3\x00\x00ޤ\x00\x00\x7f\x8b\x00\x00O\x1e\x00\x00\x14\xa4\x00\x00\xd2\x10\x00\x00\xf8\x92\x00\x00\xb0L\x00\x00=\xa4\x00\x00Z\x04\x00\x00\x92\xa3\x00\x00\xba\x0f\x00\x00\u0093\x00\x00(\xba\x00\x00@\xa3\x00\x00\xed\t\x00\x00\x9f\xa2\x00\x00\xe8\x1c\x00\x00\x99\x93\x00\x00k\x13\x00\x00i\xa3\x00\x00\x8f\xa7\x00\x00\xe5\xa2\x00\x00\xf0F\x00\x00\x9e\xa4\x00\x00'\x15\x00\x00f\xa4\x00\x00ب\x00\x00\x12\xa3\x00\x00\xe5\xab\x00\x00ϒ\x00\x00an error without a message\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00, with args beginning with\x00run the '\x00user_script:\x00call('\x00\x00\x00\x00|\x00\x00\x00}\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x000123456789abcdef\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00³\x00\x00\x00\x00\x00\x00\xb8\xb3\x00\x00\x01\x00\x00\x00=\xb3\x00\x00\x00\x00\x00\x00\x8e\xb3\x00\x00\x01\x00\x00\x00\x86\xb3\x00\x00\x02\x00\x00\x00sentinel\x00\x00\x00\x00\x00\x00\x00\x00\xc5\xc4\x00\x00\x00\x00\x00\x00expected a duration: 500ms, 10s, 1m30s, 2h, 1d or plain seconds\x00the duration is too long\x00\x00\x00\x00\x00\x00\x00\x00r<\x00\x00\x00\x00\x00\x00\x01\x00\x00\x00\x00\x00\x00\x00\x90F\x00\x00\x00\x00\x00\x00\xe8\x03\x00\x00\x00\x00\x00\x00\x95\x93\x00\x00\x00\x00\x00\x00\xe8\x03\x00\x00\x00\x00\x00\x00>\x8c\x00\x00\x00\x00\x00\x00\xe8\x03\x00\x00\x00\x00\x00\x00Gw\x00\x00\x00\x00\x00\x00`\xea\x00\x00\x00\x00\x00\x00\xe1t\x00\x00\x00\x00\x00\x00`\xea\x00\x00\x00\x00\x00\x00\x9f|\x00\x00\x00\x00\x00\x00`\xea\x00\x00\x00\x00\x00\x00$z\x00\x00\x00\x00\x00\x00\x80\xee6\x00\x00\x00\x00\x00\x92F\x00\x00\x00\x00\x00\x00\x80\xee6\x00\x00\x00\x00\x00F\x93\x00\x00\x00\x00\x00\x00\x00\\&\x05\x00\x00\x00\x00\x82(\x00\x00\x00\x00\x00\x00\x00\\&\x05\x00\x00\x00\x00:... (a URL, not a path)\x00\x00\x00\x00\x00\x00\x00\x00\x80\xd3\x00\x00\x04\x00\x00\x00\x01\x00\x00\x00\x04\x00\x00\x00\x85\xd3\x00\x00\x04\x00\x00\x00\x00\x00\x00\x00\x04\x00\x00\x00\x06\x04\x00\x00\x01\x00\x00\x00\x01\x00\x00\x00\x03\x00\x00\x00\x03\x04\x00\x00\x02\x00\x00\x00\x01\x00\x00\x00\x02\x00\x00\x00\x00\x04\x00\x00\x02\x00\x00\x00\x00\x00\x00\x00\x02\x00\x00\x00\xff\xfe\x00\x00\x00\x00\x00\xfe\xff\x00\x00\xc0\xe0\xf0\x00\x00\x00\x00\x00\x00\x80\x00\x00\x00\x00\b\x00\x00\x00\x00\x01\x00\x00\x00\x00\x00\x00\x00\x00\x00b\x9c\x00\x00ќ\x00\x007v\x00\x00\x03\x85\x00\x00\xc0u\x00\x00 n\x00\x00\xec2\x00\x00%3\x00\x00L~\x00\x00\x84+\x00\x00\x80<\x00\x00\x85&\x00\x00\x9e\x9c\x00\x00\v\xa1\x00\x00>}\x00\x00=\x85\x00\x00\xeas\x00\x00,\x9c\x00\x00\xd3:\x00\x00l\x86\x00\x00\xa8\x86\x00\x00\xb1\x96\x00\x001\x9d\x00\x00\x0e\x99\x00\x00\xef&\x00\x00\xceo\x00\x00g3\x00\x00S\x9d\x00\x00ʑ\x00\x00\xb9\x91\x00\x00|\x91\x00\x00S\x8d\x00\x00i&\x00\x00܊\x00\x00;:\x00\x00\xe9%\x00\x00tn\x00\x00ؔ\x00\x00\xe0m\x00\x00&z\x00\x00\xa7$\x00\x00X\xb2\x00\x00\x00\x00\x00\x00\xbdq\x00\x00\b\x9d\x00\x00\xcf\xc0\x00\x00ƌ\x00\x00p\x8c\x00\x00Ǎ\x00\x00\\.\x00\x00\xb9/\x00\x00\x1f8\x00\x0051\x00\x00$7\x00\x00hL\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x895\x00\x00\x945\x00\x00\x05\x00\x00\x004\x00\x00\x00\x04\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x0f\x86\x00\x00\x0f\x95\x00\x00\x06\x00\x00\x00H\x00\x00\x00\x04\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\xf0\x85\x00\x00\xbe+\x00\x00\x06\x00\x00\x00L\x00\x00\x00\x04\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\xe3\x85\x00\x00}&\x00\x00\x06\x00\x00\x00P\x00\x00\x00\x04\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\xfe\x85\x00\x00N\x86\x00\x00\a\x00\x00\x00l\x00\x00\x00\x04\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\xbe;\x00\x00Uw\x00\x00\x01\x00\x00\x00\b\x00\x00\x00\x04\x00\x00\x00\xc1\xab\x00\x00\x01\x00\x00\x00\x00\\&\x05\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\xc2;\x00\x00Yw\x00\x00\x02\x00\x00\x00\x04\x00\x00\x00\x04\x00\x00\x00\xad;\x00\x00\x01\x00\x00\x00\x00\x00\x00\x00\b\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x7f;\x00\x00\xd8)\x00\x00\x02\x00\x00\x00\x10\x00\x00\x00\x04\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\xae\x85\x00\x00\x00\x00\x00\x00\x05\x00\x00\x008\x00\x00\x00\x04\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\xaf}\x00\x00\x00\x00\x00\x00\x05\x00\x00\x00h\x00\x00\x00\x04\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x82v\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\f\x00\x00\x00\x04\x00\x00\x00\xa9\xab\x00\x00\x00\x00\x00\x00 \xa1\a\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\xf1-\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x18\x00\x00\x00\x04\x00\x00\x00A\xa2\x00\x00\x00\x00\x00\x00c\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x8f;\x00\x00\x00\x00\x00\x00\x01\x00\x00\x00\x1c\x00\x00\x00\x04\x00\x00\x00,;\x00\x00\x01\x00\x00\x00\x00\x00\x00\x00 \x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00=;\x00\x00\x00\x00\x00\x00\x01\x00\x00\x00 \x00\x00\x00\x04\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x9c;\x00\x00\x00\x00\x00\x00\x01\x00\x00\x00$\x00\x00\x00\x04\x00\x00\x00J;\x00\x00\x01\x00\x00\x00\x00\x00\x00\x00(\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00[;\x00\x00\x00\x00\x00\x00\x01\x00\x00\x00(\x00\x00\x00\x04\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00l;\x00\x00\x00\x00\x00\x00\x01\x00\x00\x00\x14\x00\x00\x00\x04\x00\x00\x00ʤ\x00\x00\x01\x00\x00\x00\xff\xff\xff\xff\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\xde3\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00,\x00\x00\x00\x04\x00\x00\x00ʤ\x00\x00\x01\x00\x00\x00\xff\xff\xff\xff\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\xa4(\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00X\x00\x00\x00\x04\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x008\x8c\x00\x00\x00\x00\x00\x00\x04\x00\x00\x000\x00\x00\x00\x04\x00\x00\x00U|\x00\x00\x00\x00\x00\x00\x03\x00\x00\x00\x00\x00\x00\x00\xd8t\x00\x00X{\x00\x00I\x88\x00\x00\x00\x00\x00\x005\x88\x00\x00X\xc1\x00\x00G\x89\x00\x00W\x89\x00\x00\x03\x00\x00\x00T\x00\x00\x00\x01\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\xb6=\x00\x00\x00\x00\x00\x00\x03\x00\x00\x00U\x00\x00\x00\x01\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x12:\x00\x00*:\x00\x00\x03\x00\x00\x00d\x00\x00\x00\x01\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x04,\x00\x00p}\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00]}\x00\x00&\xc1\x00\x00\fz\x00\x00\fz\x00\x00\x04\x00\x00\x00x\x00\x00\x00\x04\x00\x00\x002|\x00\x00\x00\x00\x00\x00\x03\x00\x00\x00\x00\x00\x00\x00dw\x00\x00p}\x00\x000~\x00\x00\x00\x00\x00\x00\x17~\x00\x00;\xc1\x00\x00\x00\x00\x00\x00\x10'\x00\x00`\xea\x00\x00\x10'\x00\x00\x00\x00\x00\x00\xd0\a\x00\x00\x14\x00\x00\x00\x05\x00\x00\x00\xfa\x00\x00\x002\x00\x00\x00\x88\x13\x00\x00\x00\x00\x01\x00\x00\x00\x00\x00\x8fF\x00\x00\xedx\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x10\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\xebq\x00\x00\x05=\x00\x00\xd4}\x00\x00\x86{\x00\x00X{\x00\x00\xd8t\x00\x00.\xb3\x00\x00\xa7\xab\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x000123456789ABCDEF\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\xe2~\x00\x00\xf0\x8e\x00\x00Y\x8e\x00\x00\xb5z\x00\x00\xb7F\x00\x00<*\x00\x00s\x88\x00\x00J\x8e\x00\x00|\x9f\x00\x00h\xa0\x00\x00\xc1\xa0\x00\x00\x8d\xa0\x00\x00\xf7\x95\x00\x002\xa0\x00\x00G\xa0\x00\x00{\xa0\x00\x000\x96\x00\x00W\xa0\x00\x00\x1e\x96\x00\x00|\x9a\x00\x00\x1e\xa0\x00\x00\xe9\x95\x00\x00Q\x9b\x00\x001\x9e\x00\x00E\x9e\x00\x00e\x9b\x00\x00\xef\xb9\x00\x00\x9eB\x00\x00\xa7\xb9\x00\x00{u\x00\x00\xe49\x00\x00\x1e\x8f\x00\x00\x98\x90\x00\x00\xda}\x00\x00\x00*\x00\x00\x12*\x00\x00\xb4|\x00\x00\xeao\x00\x00Q'\x00\x00\xec$\x00\x00j,\x00\x00\xeax\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00D6\x00\x00\x03\x00\x00\x004\x00\x00\x00\x04\x00\x00\x00+\x88\x00\x00\x03\x00\x00\x00H\x00\x00\x00\x04\x00\x00\x00\x0f\x88\x00\x00\x03\x00\x00\x00L\x00\x00\x00\x04\x00\x00\x00\x04\x88\x00\x00\x03\x00\x00\x00P\x00\x00\x00\x04\x00\x00\x00\x1b\x88\x00\x00\x03\x00\x00\x00l\x00\x00\x00\x04\x00\x00\x00]w\x00\x00\x00\x00\x00\x00\b\x00\x00\x00\x04\x00\x00\x00Yw\x00\x00\x01\x00\x00\x00\x04\x00\x00\x00\x04\x00\x00\x00\xf4)\x00\x00\x01\x00\x00\x00\x10\x00\x00\x00\x04\x00\x00\x00ą\x00\x00\x03\x00\x00\x008\x00\x00\x00\x04\x00\x00\x00\xaf}\x00\x00\x03\x00\x00\x00h\x00\x00\x00\x04\x00\x00\x00\x8cv\x00\x00\x00\x00\x00\x00\f\x00\x00\x00\x04\x00\x00\x00\x06.\x00\x00\x00\x00\x00\x00\x18\x00\x00\x00\x04\x00\x00\x00\x18u\x00\x00\x00\x00\x00\x00\x1c\x00\x00\x00\x04\x00\x00\x00\xad(\x00\x00\x00\x00\x00\x00 \x00\x00\x00\x04\x00\x00\x00!u\x00\x00\x00\x00\x00\x00$\x00\x00\x00\x04\x00\x00\x00\xb6(\x00\x00\x00\x00\x00\x00(\x00\x00\x00\x04\x00\x00\x00\xe5)\x00\x00\x00\x00\x00\x00\x14\x00\x00\x00\x04\x00\x00\x00\xfb3\x00\x00\x00\x00\x00\x00,\x00\x00\x00\x04\x00\x00\x00\xc3(\x00\x00\x00\x00\x00\x00X\x00\x00\x00\x04\x00\x00\x008\x8c\x00\x00\x04\x00\x00\x000\x00\x00\x00\x04\x00\x00\x00މ\x00\x00\x02\x00\x00\x00T\x00\x00\x00\x01\x00\x00\x00\xc5=\x00\x00\x02\x00\x00\x00U\x00\x00\x00\x01\x00\x00\x00\xb4:\x00\x00\x02\x00\x00\x00d\x00\x00\x00\x01\x00\x00\x00\fz\x00\x00\x04\x00\x00\x00x\x00\x00\x00\x04\x00\x00\x00|<\x00\x00\x02\x00\x00\x00\x83\x00\x00\x00\x01\x00\x00\x00\xb9<\x00\x00\x05\x00\x00\x00\x80\x00\x00\x00\x01\x00\x00\x00m\x8b\x00\x00\x05\x00\x00\x00\x81\x00\x00\x00\x01\x00\x00\x00.v\x00\x00\x05\x00\x00\x00\x82\x00\x00\x00\x01\x00\x00\x00\xa02\x00\x00\x00\x00\x00\x00\xd0\x00\x00\x00\b\x00\x00\x00Yw\x00\x00\x01\x00\x00\x00\x8c\x00\x00\x00\x04\x00\x00\x00\xd4x\x00\x00\x01\x00\x00\x00\x90\x00\x00\x00\x04\x00\x00\x007\x8e\x00\x00\x01\x00\x00\x00\x98\x00\x00\x00\b\x00\x00\x00\xf9(\x00\x00\x02\x00\x00\x00\xa0\x00\x00\x00\x01\x00\x00\x00\xff\x8a\x00\x00\x02\x00\x00\x00\xa1\x00\x00\x00\x01\x00\x00\x00\xb2u\x00\x00\x03\x00\x00\x00\xa4\x00\x00\x00\x04\x00\x00\x00*\x90\x00\x00\x02\x00\x00\x00\xb8\x00\x00\x00\x01\x00\x00\x00\x8f\x8e\x00\x00\x02\x00\x00\x00\xc5\x00\x00\x00\x01\x00\x00\x00\xa52\x00\x00\x01\x00\x00\x00\xc8\x00\x00\x00\b\x00\x00\x00\r9\x00\x00\x01\x00\x00\x00\xd8\x00\x00\x00\x04\x00\x00\x00\x8az\x00\x00\x05\x00\x00\x00\xdc\x00\x00\x00\x01\x00\x00\x00\x01\x00\x00\x00\x00\x00\x00\x00\x01\x00\x00\x00\x00`\x00\x00\x00 \x00\x00\x00@\x00\x00\x00\x80\x00\x00\x00\xc0\x00\x00\x00\xc0\x00\x00\x00\xa0\x00\x00Success\x00Illegal byte sequence\x00Domain error\x00Result not representable\x00Not a tty\x00Permission denied\x00Operation not permitted\x00No such file or directory\x00No such process\x00File exists\x00Value too large for data type\x00No space left on device\x00Out of memory\x00Resource busy\x00Interrupted system call\x00Resource temporarily unavailable\x00Invalid seek\x00Cross-device link\x00Read-only file system\x00Directory not empty\x00Connection reset by peer\x00Operation timed out\x00Connection refused\x00Host is unreachable\x00Address in use\x00Broken pipe\x00I/O error\x00No such device or address\x00No such device\x00Not a directory\x00Is a directory\x00Text file busy\x00Exec format error\x00Invalid argument\x00Argument list too long\x00Symbolic link loop\x00Filename too long\x00Too many open files in system\x00No file descriptors available\x00Bad file descriptor\x00No child process\x00Bad address\x00File too large\x00Too many links\x00No locks available\x00Resource deadlock would occur\x00State not recoverable\x00Previous owner died\x00Operation canceled\x00Function not implemented\x00No message of desired type\x00Identifier removed\x00Link has been severed\x00Protocol error\x00Bad message\x00Not a socket\x00Destination address required\x00Message too large\x00Protocol wrong type for socket\x00Protocol not available\x00Protocol not supported\x00Not supported\x00Address family not supported by protocol\x00Address not available\x00Network is down\x00Network unreachable\x00Connection reset by network\x00Connection aborted\x00No buffer space available\x00Socket is connected\x00Socket not connected\x00Operation already in progress\x00Operation in progress\x00Stale file handle\x00Quota exceeded\x00Multihop attempted\x00Capabilities insufficient\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00u\x02N\x00\xd6\x01\xe2\x04\xb9\x04\x18\x01\x8e\x05\xed\x02\x16\x04\xf2\x00\x97\x03\x01\x038\x05\xaf\x01\x82\x01O\x03/\x04\x1e\x00\xd4\x05\xa2\x00\x12\x03\x1e\x03\xc2\x01\xde\x03\b\x00\xac\x05\x00\x01d\x02\xf1\x01e\x054\x02\x8c\x02\xcf\x02-\x03L\x04\xe3\x05\x9f\x02\xf8\x04\x1c\x05\b\x05\xb1\x02K\x05\x15\x02x\x00R\x02<\x03\xf1\x03\xe4\x00\xc3\x03}\x04\xcc\x00\xaa\x03y\x05$\x02n\x01m\x03\"\x04\xab\x04D\x00\xfb\x01\xae\x00\x83\x03`\x00\xe5\x01\a\x04\x94\x04^\x04+\x00X\x019\x01\x92\x00\xc2\x05\x9b\x01C\x02F\x01\xf6\x05\x00\x00\x00\x00\x00\x00\x19\x00\n\x00\x19\x19\x19\x00\x00\x00\x00\x05\x00\x00\x00\x00\x00\x00\t\x00\x00\x00\x00\v\x00\x00\x00\x00\x00\x00\x00\x00\x19\x00\x11\n\x19\x19\x19\x03\n\a\x00\x01\x1b\t\v\x18\x00\x00\t\x06\v\x00\x00\v\x00\x06\x19\x00\x00\x00\x19\x19\x19\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x0e\x00\x00\x00\x00\x00\x00\x00\x00\x19\x00\n\r\x19\x19\x19\x00\r\x00\x00\x02\x00\t\x0e\x00\x00\x00\t\x00\x0e\x00\x00\x0e\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\f\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x13\x00\x00\x00\x00\x13\x00\x00\x00\x00\t\f\x00\x00\x00\x00\x00\f\x00\x00\f\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x10\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x0f\x00\x00\x00\x04\x0f\x00\x00\x00\x00\t\x10\x00\x00\x00\x00\x00\x10\x00\x00\x10\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x12\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x11\x00\x00\x00\x00\x11\x00\x00\x00\x00\t\x12\x00\x00\x00\x00\x00\x12\x00\x00\x12\x00\x00\x1a\x00\x00\x00\x1a\x1a\x1a\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x1a\x00\x00\x00\x1a\x1a\x1a\x00\x00\x00\x00\x00\x00\t\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x14\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x17\x00\x00\x00\x00\x17\x00\x00\x00\x00\t\x14\x00\x00\x00\x00\x00\x14\x00\x00\x14\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x16\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x15\x00\x00\x00\x00\x15\x00\x00\x00\x00\t\x16\x00\x00\x00\x00\x00\x16\x00\x00\x16\x00\x000123456789ABCDEF\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\x00\x01\x02\x03\x04\x05\x06\a\b\t\xff\xff\xff\xff\xff\xff\xff\n\v\f\r\x0e\x0f\x10\x11\x12\x13\x14\x15\x16\x17\x18\x19\x1a\x1b\x1c\x1d\x1e\x1f !\"#\xff\xff\xff\xff\xff\xff\n\v\f\r\x0e\x0f\x10\x11\x12\x13\x14\x15\x16\x17\x18\x19\x1a\x1b\x1c\x1d\x1e\x1f !\"#\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\x00\x01\x02\x04\a\x03\x06\x05\x00\x00\x00\x00\x00\x00\x00\n\x00\x00\x00d\x00\x00\x00\xe8\x03\x00\x00\x10'\x00\x00\xa0\x86\x01\x00@B\x0f\x00\x80\x96\x98\x00\x00\xe1\xf5\x05\x02\x00\x00\xc0\x03\x00\x00\xc0\x04\x00\x00\xc0\x05\x00\x00\xc0\x06\x00\x00\xc0\a\x00\x00\xc0\b\x00\x00\xc0\t\x00\x00\xc0\n\x00\x00\xc0\v\x00\x00\xc0\f\x00\x00\xc0\r\x00\x00\xc0\x0e\x00\x00\xc0\x0f\x00\x00\xc0\x10\x00\x00\xc0\x11\x00\x00\xc0\x12\x00\x00\xc0\x13\x00\x00\xc0\x14\x00\x00\xc0\x15\x00\x00\xc0\x16\x00\x00\xc0\x17\x00\x00\xc0\x18\x00\x00\xc0\x19\x00\x00\xc0\x1a\x00\x00\xc0\x1b\x00\x00\xc0\x1c\x00\x00\xc0\x1d\x00\x00\xc0\x1e\x00\x00\xc0\x1f\x00\x00\xc0\x00\x00\x00\xb3\x01\x00\x00\xc3\x02\x00\x00\xc3\x03\x00\x00\xc3\x04\x00\x00\xc3\x05\x00\x00\xc3\x06\x00\x00\xc3\a\x00\x00\xc3\b\x00\x00\xc3\t\x00\x00\xc3\n\x00\x00\xc3\v\x00\x00\xc3\f\x00\x00\xc3\r\x00\x00\xd3\x0e\x00\x00\xc3\x0f\x00\x00\xc3\x00\x00\f\xbb\x01\x00\f\xc3\x02\x00\f\xc3\x03\x00\f\xc3\x04\x00\f\xdb\x00\x00\x00\x00\x01\x00\x00\x00\x02\x00\x00\x00\x03\x00\x00\x00\x04\x00\x00\x00\x05\x00\x00\x00\x06\x00\x00\x00\x00\x00\x00\x00\a\x00\x00\x00\b\x00\x00\x00\t\x00\x00\x00\n\x00\x00\x00\f\x00\x00\x00\r\x00\x00\x00\x0e\x00\x00\x00\x0f\x00\x00\x00\x10\x00\x00\x00\x11\x00\x00\x00\x12\x00\x00\x00\x13\x00\x00\x00\x00\x00\x00\x00\x14\x00\x00\x00\x15\x00\x00\x00\x16\x00\x00\x00\x17\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x94\x00\x00\x00\xff\xff\xff\xff\x00\x00\x00\x00\x05\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x98\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x96\x00\x00\x00\x95\x00\x00\x000\xf5\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x02\x00\x00\x00\x00\x00\x00\x00\xff\xff\xff\xff\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00x\xe9\x00\x00"
+const data0 = "\xfe\xff\x00\xff\xfe\x00\ufeff\x00»\x00\u202f\x00\u00ad\x00«\x00\u2029\x00\u2028\x00•\x00\u00a0\x00\u2060\x00\xe2\x80\x00\u3000\x00lacks the permission ~\x00,;\\()[]{}\x00-_.:/{}\x00local t = redis.call('TIME')\nlocal now = t[1] * 1000000 + t[2]\nlocal shown, came, others, history = string.format('%.0f', now)\nif ARGV[1] then\n  local key, may = ARGV[3], redis.acl_check_cmd\n  if key == '' or may and not may('SET', key, '') then key = KEYS[1] .. ':clients' end\n  local text, kept, mine = redis.pcall('GET', key), {}, nil\n  local function past(time) return time + 0 > now and shown or time end\n  for line in string.gmatch(type(text) == 'string' and text or '', '[^\\n]+') do\n    local first, seen, used, who = string.match(line, '^(%d+) (%d+) (%d+ %d+ %S+ %S+) (%S+)$')\n    if used == ARGV[1] then\n      mine = {came = past(first), ago = now - past(seen), last = not kept[1]}\n    elseif used and #kept < 8 and #line < 7000 and now - past(seen) < 86400000000 then\n      kept[#kept + 1] = table.concat({past(first), past(seen), used, who}, ' ')\n    end\n  end\n  came, others = shown, table.concat(kept, '\\n')\n  local all = #kept < 7\n  if ARGV[1] ~= '' then\n    local ttl = string.match(ARGV[1], ' (%d+)') * 1000\n    if mine and (mine.last or mine.ago < ttl) then came = mine.came end\n    if not mine or mine.ago > ttl / 8 then\n      kept[8] = nil\n      table.insert(kept, 1, table.concat({came, shown, ARGV[1], ARGV[2]}, ' '))\n      all = not redis.pcall('SET', key, table.concat(kept, '\\n'), 'PX', 86400000).err and all\n    end\n  end\n  if not all then others = others .. '\\n?' end\nend\nreturn {shown, came, others}\x00local line = KEYS[2]\nlocal owner = redis.pcall('GET', KEYS[1])\nif type(owner) == 'table' then return string.find(owner.err, 'WRONGTYPE', 1, true) and {0, '-1 0 1'} or owner end\nlocal left = redis.call('PTTL', KEYS[1])\nlocal life = math.max(redis.call('PTTL', line), math.max(left, 0) + ARGV[3])\nredis.call('PSETEX', KEYS[1] .. ':line:on', life, '')\nredis.call('ZADD', line, ARGV[2], ARGV[1])\nredis.call('PEXPIRE', line, life)\nif not owner then\nfor _ = 1, 128 do\n  local t = redis.pcall('ZPOPMIN', line)[1]\n  if not t then break end\n  local n = t == ARGV[1] or redis.pcall('PUBLISH', 'redlock:wake:' .. string.sub(t, 33, 44), 'y' .. string.sub(t, 49))\n  if (n == true or type(n) == 'number' and n > 0 and n ~= redis.pcall('PUBLISH', 'redlock:wake:000000000000', ''))\n      and not redis.pcall('PSETEX', KEYS[1], tonumber(string.sub(t, 45, 48)), string.sub(t, 1, 32)).err then\n    for i, s in ipairs(redis.pcall('ZRANGE', line, 0, 1)) do\n      redis.pcall('PUBLISH', 'redlock:wake:' .. string.sub(s, 33, 44), 'n' .. string.sub(s, 49) .. i * string.sub(t, 45, 48))\n    end\n    owner, left = string.sub(t, 1, 32), string.sub(t, 45, 48) + 0 break\n  end\nend\nend\nif owner == string.sub(ARGV[1], 1, 32) then\n  redis.call('ZREM', line, ARGV[1])\n  return {1, ''}\nend\nlocal foreign = owner and owner ~= 'redlock:shared' and (#owner ~= 32 or string.find(owner, '[^g-v]')) and 1 or 0\nreturn {0, string.format('%.0f ', left) .. (redis.call('ZRANK', line, ARGV[1]) or 0) .. ' ' .. foreign}\x00{redlock}\x00local owner = redis.call('GET', KEYS[1])\nlocal line = redis.pcall('ZRANGE', KEYS[2], 0, 999)\nlocal call = redis.pcall('PUBLISH', 'redlock:wake:', '')\nreturn {owner and string.sub(owner, 1, 256), redis.call('PTTL', KEYS[1]),\n  (line.err or type(call) ~= 'number') and -1 or #line}\x00local run, since, id = string.match(ARGV[3], '^([^:]*):(%d+):?(.*)$')\nif string.match(redis.call('GET', KEYS[2]) or '', '^(.*):') ~= run .. ':' .. since\n    or not string.find(redis.call('INFO', 'server'), run, 1, true)\n    or not string.find(redis.call('INFO', 'replication'), id, 1, true) then\n  return redis.error_reply('CHANGED another server answers here')\nend\nif redis.call('SET', KEYS[1], ARGV[1], 'NX', 'PX', ARGV[2]) then return {1, ''} end\nif redis.call('GET', KEYS[1]) ~= ARGV[1] then return {0, tostring(redis.call('PTTL', KEYS[1]))} end\nif redis.call('PTTL', KEYS[1]) < tonumber(ARGV[2]) then redis.call('PEXPIRE', KEYS[1], ARGV[2]) end\nreturn {1, ''}\x00local left\nfor _, key in ipairs(KEYS) do\n  local ms = redis.call('PTTL', key)\n  if ms ~= -2 and (ARGV[3] == '0' or redis.call('GET', key) ~= ARGV[1]) then\n    left = (ms < 0 or left == -1) and -1 or math.max(left or 0, ms)\n  end\nend\nif left then return {0, string.format('%.0f', left)} end\nfor _, key in ipairs(KEYS) do\n  if redis.call('PTTL', key) < tonumber(ARGV[2]) then redis.call('SET', key, ARGV[1], 'PX', ARGV[2]) end\nend\nreturn {1, ''}\x00local key, set, line = KEYS[1], KEYS[2], KEYS[1] .. ':line'\nlocal owner = redis.call('GET', key)\nlocal left = redis.call('PTTL', key)\nif owner and owner ~= 'redlock:shared' then return {0, tostring(left)} end\nlocal t = redis.call('TIME')\nlocal now = t[1] * 1000 + math.floor(t[2] / 1000)\nlocal ends = tonumber(redis.call('ZSCORE', set, ARGV[1]) or 0)\nif ARGV[3] == '0' then\n  if ends > now then return {0, tostring(ends - now)} end\n  if not owner and redis.pcall('ZRANGE', line, 0, 0)[1] then\nfor _ = 1, 128 do\n  local t = redis.pcall('ZPOPMIN', line)[1]\n  if not t then break end\n  local n = t == ARGV[1] or redis.pcall('PUBLISH', 'redlock:wake:' .. string.sub(t, 33, 44), 'y' .. string.sub(t, 49))\n  if (n == true or type(n) == 'number' and n > 0 and n ~= redis.pcall('PUBLISH', 'redlock:wake:000000000000', ''))\n      and not redis.pcall('PSETEX', KEYS[1], tonumber(string.sub(t, 45, 48)), string.sub(t, 1, 32)).err then\n    for i, s in ipairs(redis.pcall('ZRANGE', line, 0, 1)) do\n      redis.pcall('PUBLISH', 'redlock:wake:' .. string.sub(s, 33, 44), 'n' .. string.sub(s, 49) .. i * string.sub(t, 45, 48))\n    end\n    return {0, tostring(string.sub(t, 45, 48) + 0)}\n  end\nend\n  end\n  for _ = 1, 128 do\n    local s = redis.pcall('ZRANGE', line, 0, 0)[1]\n    if not s then break end\n    local n = redis.pcall('PUBLISH', 'redlock:wake:' .. string.sub(s, 33, 44), 'n' .. string.sub(s, 49) .. math.max(1, math.min(left, 9999999)))\n    if n ~= 0 and n ~= redis.pcall('PUBLISH', 'redlock:wake:000000000000', '') then return {0, tostring(left)} end\n    redis.call('ZREM', line, s)\n  end\nend\nredis.call('ZADD', set, math.max(ends, now + ARGV[2]), ARGV[1])\nredis.call('ZREMRANGEBYSCORE', set, 0, now)\nif not owner then redis.call('SET', key, 'redlock:shared', 'PX', ARGV[2]) end\nlocal last = redis.call('ZRANGE', set, -1, -1, 'WITHSCORES')[2]\nif last then\n  last = string.format('%.0f', last + 0)\n  redis.call('PEXPIREAT', key, last)\n  redis.call('PEXPIREAT', set, last)\nend\nreturn {1, ''}\x00local owner = redis.call('GET', KEYS[1])\nif owner and owner ~= ARGV[1] then return {0, tostring(redis.call('PTTL', KEYS[1]))} end\nif not owner then\n  redis.call('PSETEX', KEYS[1], ARGV[2], ARGV[1])\n  redis.pcall('ZREM', KEYS[2], ARGV[3])\nelseif redis.call('PTTL', KEYS[1]) < tonumber(ARGV[2]) then\n  redis.call('PEXPIRE', KEYS[1], ARGV[2])\nend\nreturn {1, ''}\x00if KEYS[3] then\nlocal run, since, id = string.match(ARGV[8], '^([^:]*):(%d+):?(.*)$')\nif string.match(redis.call('GET', KEYS[3]) or '', '^(.*):') ~= run .. ':' .. since\n    or not string.find(redis.call('INFO', 'server'), run, 1, true)\n    or not string.find(redis.call('INFO', 'replication'), id, 1, true) then\n  return redis.error_reply('CHANGED another server answers here')\nend\nend\nif ARGV[4] == '0' then return {-3, ''} end\nlocal t = redis.call('TIME')\nlocal now = t[1] * 1000000 + t[2]\nlocal owner = redis.call('GET', KEYS[1])\nif owner and owner ~= ARGV[1] then return {0, tostring(redis.call('PTTL', KEYS[1]))} end\nlocal T, delta = tonumber(ARGV[3]), tonumber(ARGV[5])\nlocal repair, advance = ARGV[7] == '1', ARGV[7] == '2'\nif advance and not owner then return {-4, ''} end\nlocal known = tonumber(redis.call('GET', KEYS[2]) or '0')\nlocal floor = math.max(known, tonumber(ARGV[4]) + delta)\nif known == 0 then floor = math.max(floor, now + delta - tonumber(ARGV[6]) * 1000) end\nif repair then\n  if T < known then return {-1, string.format('%.0f', known)} end\nelse\n  floor = math.max(floor, now - delta)\n  if T <= floor then return {-1, string.format('%.0f', math.max(floor, now))} end\n  if T > now + delta and T ~= known + 1 then return {-2, string.format('%.0f', now)} end\nend\nif not owner then\n  redis.call('SET', KEYS[1], ARGV[1], 'PX', ARGV[2])\nelseif redis.call('PTTL', KEYS[1]) < tonumber(ARGV[2]) then\n  redis.call('PEXPIRE', KEYS[1], ARGV[2])\nend\nredis.call('SET', KEYS[2], T < floor and string.format('%.0f', floor) or ARGV[3], 'PX', ARGV[6])\nreturn {1, ''}\x00,;\\()[]{}|\x00,|\x00 |\x00{\x00abcdefghijklmnopqrstuvwxyz\x00empty\x00its memory is full: raise maxmemory\x00too many unanswered requests, or out of memory\x00Out of memory\x00options: not set up by redlock_options_init(), or for a newer library\x00options: not set up by redlock_lock_options_init(), or for a newer library\x00options: not set up by redlock_semaphore_options_init(), or for a newer library\x00use a master whose INFO has a run_id, and that clients reach directly\x00, except early\x00unexpected reply\x00appendonly\x00ms allows only\x00use Redis or Valkey\x00tls-key\x00set tls-cert and tls-key to a certificate that the server accepts and its key\x00non-local key\x00non local key\x00use the key format of the other clients, or grant its ACL user access to the key\x00maxmemory_policy\x00an operation on this lock is under way\x00may have forgotten locks, because node %u of the list is not new: it will vote after the startup delay\x00in use, as the lock '%s' shows: it will vote after the startup delay\x00%s, so it cannot be distinguished from a restarted node: it will vote after the startup delay\x00day\x00%012llx\x00ERR syntax\x00ERR Syntax\x00hand_max\x00retryMax\x00reconnectMax\x00handMax\x00%.*s~%08x\x00\\x%02x\x00-+   0X0x\x00-0X+0X 0X-0x+0x 0x\x00renew\x00expected two lists of nodes at most: old | new\x00ghijklmnopqrstuv\x00resource: expected 1 to %d bytes, got %zu\x00%s %llu\x00%lu\x00%u.%06u\x00%s:%u\x00[%s]:%u\x00#%u\x00permits: expected 1 to %d, got %u\x00not a text file: save it as plain text\x00node-timeout\x00connectTimeout\x00nodeTimeout\x00the lease ran out\x00still held by another owner when the wait timed out\x00too many nodes: 32 at most\x00too many of them, 32 at most\x00connection lost\x00localhost\x00o route to host\x00node %u: removed, since it is no longer in any list\x00the new list\x00another list\x00same server as node %u of the list\x00the old list\x00a reply without a request\x00export\x00TLS: no answer to the handshake: perhaps no TLS on that port\x00write redis:// instead of rediss://, or give its TLS port\x00tls-cert\x00ACL failure in script\x00the handshake script\x00the extend script\x00accept\x00hash to the same slot\x00node_rtt_seconds_count\x00request->sent\x00a reply before its request was sent\x00invalid argument\x00credentials_file: each node has its own file, so add the new nodes and their files to the settings file, or create a new client\x00%u new nodes, and this client has room for %u more: create a new client\x00handed over to the next lock of this client\x00another client\x00query: not supported: remove the '?' and the parameters after it; timeouts and TLS files are options of the client\x00min_validity_percent\x00minValidityPercent\x00longer than max-ttl, which is a minute by default\x00rlk_cluster_init\x00wait for the startup delay. This happens once after a server starts or is first used, because clients cannot rule out that it has lost locks. For throw-away servers, set a short max-ttl, such as 10 s, in all clients. If no lock was ever acquired with this list of nodes, 'redlock admit' with the same options (in C, REDLOCK_GUARD_NEW) lets new clients skip the wait\x00wait for the startup delay. This happens once after a server starts or is first used, because a server that has just started looks like one that crashed and lost its locks. For throw-away servers, set a short max-ttl, such as 10 s, in all clients. If no lock was ever acquired with this list of nodes, 'redlock admit' with the same options (in C, REDLOCK_GUARD_NEW) lets new clients skip the wait\x00wait for the startup delay. This happens once after a server starts or is first used, because a single remote server may have just replaced one that held locks. For throw-away servers, set a short max-ttl, such as 10 s, in all clients. If no lock was ever acquired with this list of nodes, 'redlock admit' with the same options (in C, REDLOCK_GUARD_NEW) lets new clients skip the wait\x00quorumWait\x00fragment: not supported: remove the '#' and what follows it\x00check that the host is up and that no firewall blocks it\x00check that the server is not stuck and that no firewall blocks it\x00enable this command on the server: rename-command or your provider may have disabled it\x00another client may have had it\x00max_in_flight\x00node_in_flight\x00maxInFlight\x00not connected yet\x00no answer from DNS yet\x00second_repl_offset\x00+time, +get or +set\x00no password is set\x00is Garnet\x00node_rtt_seconds_bucket\x00path: expected unix:///path/to/socket\x00+scan, +strlen or +get\x00__redisAsyncDisconnect\x00createArrayObject\x00createIntegerObject\x00createBoolObject\x00createNilObject\x00createStringObject\x00createDoubleObject\x00another list of servers was set before this one took effect\x00key_format\x00key-format\x00%s uses the key format '%s', and this client '%s': their locks do not exclude each other. Next: give all clients the same key format\x00in this cluster, the key format\x00keyFormat\x00executing the script can't\x00always\x00unknown status\x00two lists\x00both lists\x00no scripts\x00node_may_change: no INFO in scripts\x00its contents\x00cur->idx < prv->elements\x00a reply with too many elements\x00redlock:incarnation:clients\x00make all nodes available, or wait for the startup delay. This happens once after a server starts or is first used, because a majority alone cannot show that no locks were lost. For throw-away servers, set a short max-ttl, such as 10 s, in all clients\x00wait for the startup delay. This happens once after a server starts or is first used, because clients cannot rule out that it has lost locks. For throw-away servers, set a short max-ttl, such as 10 s, in all clients\x00max number of clients\x00permits\x00node_debts\x00errorstats\x00aof_rewrite_in_progress\x00node %u: cannot resolve the name: %s; trying its previous address\x00cannot resolve the name, and a different server is at the node's previous address\x00can't access\x00not supported by this build or by the servers\x00refuse_unseen_failovers\x00unseen-failovers\x00use a master whose INFO has a run_id, and that clients reach directly, or accept unseen failovers\x00restarts and failovers\x00refuseUnseenFailovers\x00:readers\x00raise maxclients on the server, or close other connections\x00attempt->pins >= pins\x00%.20sms\x00expected 1 ms to retry_max_ms\x00expected 1 ms to reconnect_max_ms\x00connect_timeout_ms\x00node_timeout_ms\x00retry_min_ms\x00reconnect_min_ms\x00expected 1 ms to max_ttl_ms\x00held for %llu ms\x00no answer in time: %s TTL of %u ms allows only %u ms\x00node %u: no answer for %u ms\x00ttl_ms: too short: drift and min_validity_percent leave nothing of %u ms\x00option tls\x00enable TLS 1.2 or newer in the server's tls-protocols\x00no credentials\x00is a Sentinel, which keeps no locks\x00redisProcessCallbacks\x00redis\x00yes\x00connected_slaves\x00no random bytes\x00token: expected 1 to 64 bytes\x00too long: the limit is 1024 bytes\x00votes\x00scheme: there is a quote in front of it; write the URL without quotes\x00wait_in_pauses\x00waitInPauses\x00too few of these nodes can vote yet, so the client keeps using the previous ones\x00oo many open files\x00no nodes\x00%s uses %u of the %u nodes of this client: two clients may hold one lock. Next: give all clients the same list of nodes\x00%s has %s in its list in place of %s: two clients may hold one lock. Next: give all clients the same list of nodes\x00%s uses %u nodes, and this client %u of them: two clients may hold one lock. Next: give all clients the same list of nodes\x00%s uses %u nodes, and this client %u, and not enough of them are the same: two clients may hold one lock. Next: give all clients the same list of nodes\x00ttl_ms: %u ms is above max-ttl, %u ms, of %s: line %u: ask for less, or raise max-ttl for all clients of the nodes\x00ttl_ms: %u is above the client's max_ttl_ms, %u ms: ask for less, or raise max_ttl_ms in all clients of the nodes\x00credentials_file: %zu files for %u nodes: give one for all, or one for each, in the order of the nodes\x00several resources\x00expected printable characters without spaces\x00node_rtt_seconds\x00uptime_in_seconds\x00expected only URLs\x00URL of node %u: %s is in both lists, but with different URLs\x00expected 1 to %d node URLs\x00+%.8s\x00/id=%.*s\x00lacks the permission %s: %.*s\x00warning: %.*s\x00the client's\x00called from a thread other than the event loop's\x00%s (%u%s), not %u%s\x00node %u: does not vote for %llu ms%s\x00%.*s%s%.*s%s\x00%s%.*s%s%s\x00%s%s%s%s\x00line %u: %s%s%s\x00; %s: %s%s%s\x00node %u: up%s%s\x00connection lost: %s%s\x00new %s%s %llu s%s\x00REDLOCK_%s\x00localhost%s@%s\x00%s:%llu:%s\x00expected NAME = VALUE, such as key-format = lock:%s\x00redlock:wake:%s\x00%s%s%sURL of node %zu (%s):%s\x00%u %s\x00%s: expected the path of a file, not %s\x00unexpected reply to %s\x00%s: in this cluster, the key format '%s' belongs to the shard %s\x00%s: a cluster needs a hash tag, and the key format '%s%%s' belongs to the shard %s\x00 and %s\x00%s; %s\x00URL of node %zu: %s\x00URL of node %u: %s\x00%s; an answer took %u ms, which is too long for a TTL of %u ms. Next: %s\x00attempt %u lost: %s\x00node %u: has no queue for this client: %s\x00line %u: %s: %s\x00credentials_file: %s: %s\x00node %u: down: %s\x00warning: %s\x00cannot resolve the name: %s\x00the %s begins or ends with whitespace: %s\x00not renewed: %s\x00TLS files have changed: %s\x00node %u: its %s may go unnoticed: %s\x00TLS: %s\x00REDLOCK_NODES: %s\x00hour\x00allocator\x00syntax error\x00Protocol error\x00__redisSetError\x00certificate is for\x00rlk_node_answer\x00local answer, fault = 1, nil\nfor _, key in ipairs(KEYS) do\nlocal owner = redis.pcall('GET', key)\nif type(owner) == 'table' and not string.find(owner.err, 'WRONGTYPE', 1, true) then fault = owner end\nlocal n = owner == ARGV[1] and redis.pcall('DEL', key, key .. ':line:on')\nif not n and answer ~= 0 then answer = owner and 0 or -1 end\nif n and n ~= 1 then\nlocal line, done = key .. ':line', 0\nif n == 2 then\ndone = 1\nfor _ = 1, 128 do\n  local t = redis.pcall('ZPOPMIN', line)[1]\n  if not t then break end\n  local n = t == ARGV[1] or redis.pcall('PUBLISH', 'redlock:wake:' .. string.sub(t, 33, 44), 'y' .. string.sub(t, 49))\n  if (n == true or type(n) == 'number' and n > 0 and n ~= redis.pcall('PUBLISH', 'redlock:wake:000000000000', ''))\n      and not redis.pcall('PSETEX', key, tonumber(string.sub(t, 45, 48)), string.sub(t, 1, 32)).err then\n    for i, s in ipairs(redis.pcall('ZRANGE', line, 0, 1)) do\n      redis.pcall('PUBLISH', 'redlock:wake:' .. string.sub(s, 33, 44), 'n' .. string.sub(s, 49) .. i * string.sub(t, 45, 48))\n    end\n    done = 2 break\n  end\nend\nelseif n then\n  done = redis.call('DEL', key)\nend\nlocal life = redis.pcall('PTTL', line)\nif life == -2 then\n  redis.pcall('DEL', key .. ':line:on')\nelseif type(life) == 'number' and life > 0 then\n  redis.pcall('PSETEX', key .. ':line:on', life, '')\nend\nif done == 2 and answer == 1 then answer = 2 end\nend\nend\nreturn fault or answer\x00use a longer TTL, which gives the servers more time to answer\x00no answer\x00local t = redis.call('TIME')\nlocal now = t[1] * 1000000 + t[2]\nlocal shown, came, others, history = string.format('%.0f', now)\nif ARGV[6] then\n  local key, may = ARGV[8], redis.acl_check_cmd\n  if key == '' or may and not may('SET', key, '') then key = KEYS[1] .. ':clients' end\n  local text, kept, mine = redis.pcall('GET', key), {}, nil\n  local function past(time) return time + 0 > now and shown or time end\n  for line in string.gmatch(type(text) == 'string' and text or '', '[^\\n]+') do\n    local first, seen, used, who = string.match(line, '^(%d+) (%d+) (%d+ %d+ %S+ %S+) (%S+)$')\n    if used == ARGV[6] then\n      mine = {came = past(first), ago = now - past(seen), last = not kept[1]}\n    elseif used and #kept < 8 and #line < 7000 and now - past(seen) < 86400000000 then\n      kept[#kept + 1] = table.concat({past(first), past(seen), used, who}, ' ')\n    end\n  end\n  came, others = shown, table.concat(kept, '\\n')\n  local all = #kept < 7\n  if ARGV[6] ~= '' then\n    local ttl = string.match(ARGV[6], ' (%d+)') * 1000\n    if mine and (mine.last or mine.ago < ttl) then came = mine.came end\n    if not mine or mine.ago > ttl / 8 then\n      kept[8] = nil\n      table.insert(kept, 1, table.concat({came, shown, ARGV[6], ARGV[7]}, ' '))\n      all = not redis.pcall('SET', key, table.concat(kept, '\\n'), 'PX', 86400000).err and all\n    end\n  end\n  if not all then others = others .. '\\n?' end\nend\nlocal old = redis.call('GET', KEYS[1]) or ''\nlocal run, was, synced = string.match(old, '^(.-):(%d+):(%d)$')\nif was and was + 0 > now then was = shown end\nif was and ARGV[1] == '' then return {was, shown, '', came, others} end\nlocal list, lives = redis.pcall('GET', KEYS[1] .. ':lives'), {}\nlocal allowed = type(list) ~= 'table'\nfor word in string.gmatch(was and allowed and list or '', '%S+') do lives[#lives + 1] = word end\nlocal first, count = table.remove(lives, 1), tonumber(table.remove(lives, 1) or 0)\nlocal process, last = string.sub(ARGV[1], 1, 8), lives[#lives]\nlocal life = process .. ARGV[4]\nlocal origin, number, seen, ago = string.match(ARGV[5], '^(%S+) (%d+) (%S+) ?(%d*)$')\nlocal back = origin and origin == first and\n  (number + 0 > count or (lives[#lives - count + number] or seen) ~= seen)\nlocal promoted = ARGV[4] ~= '' and allowed and\n  (not last or last ~= life and string.sub(last, 1, 8) == process)\nlocal whole = run == ARGV[1] or synced == '1' and ARGV[2] == '1' and ARGV[3] == '1'\nlocal goes_on = was and whole and not back and not promoted\nlocal born = goes_on and was or shown\nif was and not goes_on then count = math.max(count, 1) end\nif not goes_on or not first then first, lives = life, {} end\nif lives[#lives] ~= life then\n  count = count + 1\n  lives[#lives + 1] = life\n  if #lives > 8 then table.remove(lives, 1) end\nend\nlocal function may(...)\n  return not redis.acl_check_cmd or select(2, pcall(redis.acl_check_cmd, ...)) == true\nend\nlocal function gather(rewound)\n  local info = ''\n  for part in string.gmatch('server stats cpu commandstats', '%S+') do\n    local text = redis.pcall('INFO', part)\n    if type(text) ~= 'string' then return end\n    info = info .. text\n  end\n  for _, field in ipairs({'run_id:' .. ARGV[1], 'hz:', 'evicted_keys:'}) do\n    if not string.find(info, '\\n' .. field, 1, true) then return end\n  end\n  local function sum(names, before, after)\n    local total = 0\n    for name in string.gmatch(names, '%S+') do\n      local field = '\\n' .. (before or '') .. name .. (after or ':') .. '(%d+%.?%d*)'\n      total = total + (string.match(info, field) or 0)\n    end\n    return total\n  end\n  local function calls(names) return sum(names, 'cmdstat_', ':calls=') end\n  local cycles = sum('eventloop_cycles')\n  local idle = math.max(cycles - sum('total_reads_processed total_connections_received'), 0)\n  local numbers = {sum('uptime_in_seconds'), cycles > 0 and idle + 1 or 0,\n    sum('configured_hz'), math.max(sum('hz'), sum('clients_hz')),\n    sum('used_cpu_sys used_cpu_user') * 1e6,\n    sum('used_cpu_sys_main_thread used_cpu_user_main_thread') * 1e6,\n    calls('time'), calls('config|resetstat'),\n    calls('replicaof slaveof') + sum('total_net_repl_input_bytes') + #ARGV[4],\n    calls('flushall flushdb swapdb debug trimslots cluster|flushslot'),\n    sum('evicted_keys'), rewound and 1 or 0, was or 0}\n  for i, number in ipairs(numbers) do\n    numbers[i] = string.format('%.0f', math.min(number, 9e15))\n  end\n  return table.concat(numbers, ' ')\nend\nlocal ran, head = KEYS[1] .. ':ran', ARGV[1] .. ':' .. born .. ' '\nif allowed and ARGV[1] ~= '' and may('SET', ran, '') and may('GET', ran) then\n  local stored = redis.pcall('GET', ran)\n  if not goes_on then\n    local deleted = not was and (old ~= '' or list or stored)\n    history = may('INFO') and gather(deleted or back or seen == life) or nil\n  elseif type(stored) == 'string' and #stored < 400 and\n    string.sub(stored, 1, #head) == head then\n    history = string.sub(stored, #head + 1)\n  end\n  if history and seen and seen ~= life then\n    history = string.gsub(history, '%d+$', function(other)\n      return string.format('%.0f', math.max(other, now - (tonumber(ago) or 0)))\n    end)\n  end\n  if history and head .. history ~= stored then\n    if redis.pcall('SET', ran, head .. history, 'PX', 86400000).err then history = nil end\n  end\nend\nlocal text = ARGV[1] .. ':' .. born .. ':' .. ARGV[2]\nlocal listed = first .. ' ' .. count .. ' ' .. table.concat(lives, ' ')\nif text ~= old or allowed and listed ~= list then\n  local done = redis.pcall('SET', KEYS[1], text)\n  if done.err and not string.find(done.err, 'OOM', 1, true) then return done end\n  allowed = not redis.pcall('SET', KEYS[1] .. ':lives', listed).err\n  if not allowed then redis.pcall('SET', KEYS[1], text) end\nend\nlocal answer = {born, shown, allowed and first .. ' ' .. count .. ' ' .. life or ''}\nif came then answer[4], answer[5] = came, others end\nanswer[#answer + 1] = history\nreturn answer\x00local t = redis.call('TIME')\nlocal now = t[1] * 1000000 + t[2]\nlocal shown, came, others, history = string.format('%.0f', now)\nlocal old = redis.call('GET', KEYS[1]) or ''\nlocal run, was, synced = string.match(old, '^(.-):(%d+):(%d)$')\nif was and was + 0 > now then was = shown end\nif was and ARGV[1] == '' then return {was, shown, '', came, others} end\nlocal list, lives = redis.pcall('GET', KEYS[1] .. ':lives'), {}\nlocal allowed = type(list) ~= 'table'\nfor word in string.gmatch(was and allowed and list or '', '%S+') do lives[#lives + 1] = word end\nlocal first, count = table.remove(lives, 1), tonumber(table.remove(lives, 1) or 0)\nlocal process, last = string.sub(ARGV[1], 1, 8), lives[#lives]\nlocal life = process .. ARGV[4]\nlocal origin, number, seen, ago = string.match(ARGV[5], '^(%S+) (%d+) (%S+) ?(%d*)$')\nlocal back = origin and origin == first and\n  (number + 0 > count or (lives[#lives - count + number] or seen) ~= seen)\nlocal promoted = ARGV[4] ~= '' and allowed and\n  (not last or last ~= life and string.sub(last, 1, 8) == process)\nlocal whole = run == ARGV[1] or synced == '1' and ARGV[2] == '1' and ARGV[3] == '1'\nlocal goes_on = was and whole and not back and not promoted\nlocal born = goes_on and was or shown\nif was and not goes_on then count = math.max(count, 1) end\nif not goes_on or not first then first, lives = life, {} end\nif lives[#lives] ~= life then\n  count = count + 1\n  lives[#lives + 1] = life\n  if #lives > 8 then table.remove(lives, 1) end\nend\nif was and born + ARGV[6] <= now then return {'votes', shown, ''} end\nlocal changed = last and last ~= life and string.sub(last, 1, 8) == process\nif was and not goes_on or changed or count > #lives or not was and allowed and list then\n  return {'used', shown, ''}\nend\nif ARGV[7] == '' then return {'new', shown, ''} end\nborn = string.format('%.0f', now - ARGV[7])\nlocal text = ARGV[1] .. ':' .. born .. ':' .. ARGV[2]\nlocal listed = first .. ' ' .. count .. ' ' .. table.concat(lives, ' ')\nif text ~= old or allowed and listed ~= list then\n  local done = redis.pcall('SET', KEYS[1], text)\n  if done.err and not string.find(done.err, 'OOM', 1, true) then return done end\n  allowed = not redis.pcall('SET', KEYS[1] .. ':lives', listed).err\n  if not allowed then redis.pcall('SET', KEYS[1], text) end\nend\nlocal answer = {born, shown, allowed and first .. ' ' .. count .. ' ' .. life or ''}\nif came then answer[4], answer[5] = came, others end\nanswer[#answer + 1] = history\nreturn answer\x00node_may_change: INFO in scripts is about another server\x00node_may_change: %s, so it cannot be distinguished from another server\x00a single remote server\x00same server\x00stop the running script with SCRIPT KILL, or restart the server\x00correct the host name in its URL, or check that this machine reaches its DNS server\x00use a server that allows it, or turn off node-may-change in all clients and accept that two may hold one lock after a failover\x00cluster\x00is not a master\x00is a replica, not a master\x00counter\x00query: expected ?db=n, and no other parameter\x00path: contains a control character\x00host: contains a space or a control character\x00a string without a NUL character\x00grant +info to its ACL user\x00held by another owner\x00token: \"redlock:shared\" is reserved for readers, choose another\x00token, per_thread: not both, since two threads with the same owner token would not exclude each other\x00one needs the other\x00shared, fence: not both, since a fencing token identifies a single holder\x00a smaller number\x00expected a whole number\x00db: expected a number\x00node_up\x00expected a pointer that receives the client, and a loop\x00needs tls-key, too\x00needs tls-cert, too\x00expected yes or no\x00use a standalone server, with cluster-enabled no\x00+info\x00resource: its key may not end in \"%s\", as helper keys of other locks do\x00unknown\x00fence: only with one resource, since each has a fencing token of its own\x00reason\x00the lease was not renewed, and expires soon\x00option tls: no node has a rediss:// URL, so the password would be sent in clear text: write rediss:// in the URLs, or remove the option\x00a function\x00%s may evict locks when its memory is full (maxmemory-policy %s), and then two clients may hold one lock. Next: set its maxmemory-policy to noeviction\x00fix the source of the credentials, which is read again for each connection\x00not a regular file, so it cannot be read again for each connection\x00Server closed the connection\x00redlock:incarnation\x00replication\x00garnet_version\x00redis_version\x00:line:on\x00unpin\x00min\x00node %u: answers again\x00no answer; connecting again\x00retryMin\x00reconnectMin\x00server, votes in\x00restarted node, votes in\x00rlk_subscriber_open\x00rlk_round_open\x00no random bytes for an owner token\x00refused the fencing token\x00-nan\x00\\n\x00raise this program's limit on open files: ulimit -n\x00URL of node %zu:%n\x00redlock_node_rtt_seconds_sum\x00no_quorum\x00onQuorum\x00give your user write access to the socket: see the server's unixsocketperm\x00drift_ppm\x00driftPpm\x00processItem\x00credentials_file: the URL of node %u names a user or a password, too: keep one of them\x00histogram\x00Permission denied: make it readable by the user that runs this program\x00longer than max-ttl\x00maxTtl\x00tell\x00 channel\x00sentinel\x00is a Sentinel\x00node_timeouts_total\x00node_requests_total\x00attempts_total\x00grants_total\x00waits_total\x00node_disconnects_total\x00node_connects_total\x00node_errors_total\x00renewals_total\x00refusals_total\x00losses_total\x00releases_total\x00node_late_replies_total\x00node_replies_total\x00handed_on_total\x00called_total\x00id != RLK_SCRIPTS || !command->several\x00normal\x00redlock:trial\x00atRisk\x00moveToNextTask\x00ok\x00libredlock\x00in use, as the lock\x00__redisGetSubscribeCallback\x00give_back\x00rlk_cluster_fini\x00Bad multi-bulk length\x00Bad bulk string length\x00not read on Windows, where any user can create it: delete it, or move it to a protected folder and set REDLOCK_CONFIG to its path\x00expected an absolute path\x00mismatch\x00lib/core/round.h\x00it cannot write to its disk: free some space, or see its log\x00a reply that is too long\x00locks_waiting\x00onWaiting\x00no answer while connecting\x00host: missing\x00cannot send: out of memory, or closing\x00a string\x00is busy running\x00too few nodes have a queue: polling\x00a cluster needs a hash tag\x00/etc/redlock.conf\x00-inf\x00+Inf\x00off\x00cannot resolve\x00must not be negative\x00slave\x00true\x00Bad integer value\x00has no value\x00Bad bignum value\x00Bad bool value\x00Bad nil value\x00Bad simple string value\x00Bad double value\x00the key redlock:incarnation has an invalid value\x00expected a REDLOCK_MISMATCH_ value\x00expected a REDLOCK_GUARD_ value\x00Protocol error, got %s as reply type byte\x00minute\x00node_can_vote\x00too few nodes can vote\x00missing closing quote\x00unexpected text after the closing quote\x00no-appendfsync-on-rewrite\x00redisAsyncHandleWrite\x00late\x00renew the server's certificate\x00expected accept or refuse\x00some nodes have not answered, and may already be in use\x00purpose\x00redlock_client_close\x00true or false\x00a majority of the nodes no longer has this lease\x00ACL failure\x00expected tell, refuse or ignore\x00no mismatch any more\x00check that a Redis or Valkey server is there\x00host: too long, or a bad %-escape\x00path: too long, or a bad %-escape\x00no credentials: the program supplied none\x00%s lacks %s of nodes, and other clients may too. Next: give all clients both lists before any gets the new list alone\x00local key = KEYS[1]\nlocal owner = redis.call('GET', key)\nlocal n = owner == ARGV[1] and redis.pcall('DEL', key, key .. ':line:on')\nif n == 1 then return 1 end\nif not n and not ARGV[2] then return owner and 0 or -1 end\nlocal line, done = key .. ':line', 0\nif ARGV[2] then redis.pcall('ZREM', line, ARGV[2]) end\nif n == 2 then\ndone = 1\nfor _ = 1, 128 do\n  local t = redis.pcall('ZPOPMIN', line)[1]\n  if not t then break end\n  local n = t == ARGV[1] or redis.pcall('PUBLISH', 'redlock:wake:' .. string.sub(t, 33, 44), 'y' .. string.sub(t, 49))\n  if (n == true or type(n) == 'number' and n > 0 and n ~= redis.pcall('PUBLISH', 'redlock:wake:000000000000', ''))\n      and not redis.pcall('PSETEX', KEYS[1], tonumber(string.sub(t, 45, 48)), string.sub(t, 1, 32)).err then\n    for i, s in ipairs(redis.pcall('ZRANGE', line, 0, 1)) do\n      redis.pcall('PUBLISH', 'redlock:wake:' .. string.sub(s, 33, 44), 'n' .. string.sub(s, 49) .. i * string.sub(t, 45, 48))\n    end\n    done = 2 break\n  end\nend\nelseif n then\n  done = redis.call('DEL', key)\nend\nlocal life = redis.pcall('PTTL', line)\nif life == -2 then\n  redis.pcall('DEL', key .. ':line:on')\nelseif type(life) == 'number' and life > 0 then\n  redis.pcall('PSETEX', key .. ':line:on', life, '')\nend\nreturn done\x00URL of node %u: this client was created for nodes without TLS: create a new one\x00a second list of nodes begins here: keep one\x00given twice: keep one\x00a whole number, and not a negative one\x00:line\x00check that the host is up and reachable from this machine\x00check the clocks of the server and of this machine\x00ERR Could not find scripting engine\x00outcome\x00no answer in time\x00client_name\x00user name\x00clientName\x00role\x00tls_cert_file, tls_key_file\x00tls_cert_file\x00credentials_file\x00tls_ca_file\x00expected an absolute path, such as C:\\redlock\\file\x00credentials-file\x00preload-file\x00correct the user or password in its URL or credentials file\x00correct the password in its URL or credentials file\x00%s: its %s may go unnoticed: %s. After one, two clients may hold one lock. Next: %s, or accept the risk with 'unseen-failovers = accept' in the settings file\x00%s: set REDLOCK_NODES=URL,URL,..., or REDLOCK_CONFIG to the path of a settings file\x00REDLOCK_CONFIG: is set, but names no file\x00o such file\x00tlsKeyFile\x00tlsCertFile\x00credentialsFile\x00tlsCaFile\x00expected on, off or durable\x00, or once all nodes are available\x00unreachable\x00SET in the handshake\x00gauge\x00the number is too large\x00Double value is too large\x00DB index is out of range\x00Multi-bulk length out of range\x00Bulk string length out of range\x00%s: not supported by a client with node_may_change\x00node-may-change\x00%s has %s of nodes, and other clients may too. Next: give all clients the same list before the next step of the change\x00nodeMayChange\x00message\x00rlk_names_free\x00rlk_lock_free\x00redlock_lock_free\x00redlock_semaphore_free\x00names no node\x00expected redis:// in front of each node\x00redis_mode\x00server_mode\x00not allowed in cluster mode\x00protected mode\x00rlk_encode\x00shared: only with one resource\x00list each server once\x00persistence\x00:fence\x00URL of node %u: same server as node %u (%s); it would vote twice\x00resources: one of them is listed twice\x00trace\x00unsubscribe\x00252c90c30a9d74543e91a27d5ea561887425920e\x00/etc/passwd\x00without any password\x00invalid password\x00more than two lines: expected a password, or a user and, on the next line, a password\x00restart guard\x00second\x00can't run this command\x00ERR unknown command\x00list only that shard of the cluster, and keep the key format; see docs/deployments.md\x00give all clients a key format with a hash tag, such as '{redlock}%s', and then list only the shard that MOVED names; see docs/deployments.md\x00list independent masters instead, such as a separate Redis server on each Sentinel machine; see docs/deployments.md\x00list only that shard of the cluster, and give all clients the key format '{redlock}%s'; see docs/deployments.md\x00maxHold\x00; %zu more withheld\x00locks_held\x00permits: for one name, without token, shared and unlessHeld\x00%ld\x00pid\x00master_replid\x00not yet valid\x00use a server whose INFO has a run_id\x00!claim->owed\x00granted\x00connection refused\x00Connection refused\x00the client is closed\x00a held lock has not been renewed since the last change of nodes: the new list takes effect when it is renewed or released\x00has expired\x00was restarted since it was first used, and may have forgotten locks: it will vote once they have expired\x00redlock:shared\x00the client is closed to new locks, because it is draining or drained\x00self-signed\x00aof_rewrite_scheduled\x00cancelled\x00!subscriber->failed\x00query: not supported: remove the '?' and the parameters after it; family is not needed, since both IPv4 and IPv6 are tried\x00ermission denied\x00!lock->freed\x00calloc and free are both needed\x00go unnoticed\x00list a master that shares no data with other servers instead\x00it is a replica: list its master instead\x00ignored, since only REDLOCK_NODES and REDLOCK_CONFIG are read from the environment: use the settings file or an option instead\x00per_thread: only for redlock_mutex_new(), since the locks of a loop belong to its thread\x00redisAsyncHandleRead\x005571fc20bba34330b0241129692e6b2ef3da8e8d\x00b1abe10a364192f22a3eb5c12013dd865638422d\x00%s:%llu:%d\x00resources: expected 1 to %d\x00appendfsync\x00is Garnet, whose scripts may not be atomic\x00aof_last_rewrite_time_sec\x002a96d8550c04bdab9bcbf086da6b34def39de8dc\x00eed2a9aedb52c5879b77cdbd1393048c89ccf93c\x00lib/core/attempt.c\x00hiredis/hiredis.c\x00lib/core/names.c\x00lib/core/cluster.c\x00lib/lock/lock.c\x00lib/core/lock.c\x00lib/client/close.c\x00lib/lock/semaphore.c\x00lib/core/node.c\x00lib/redis/encode.c\x00lib/redis/subscribe.c\x00hiredis/read.c\x00hiredis/async.c\x00rwa\x00wait until the server has loaded its data\x00is a replica\x00tls-ca\x00```\x00redlock_\x00ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz0123456789_\x00abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ0123456789-._\x00]\x00,;|\\\x00\\\\\x00:\\\x00[\x00abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ\x00REDLOCK_EBUSY\x00REDLOCK_EENTROPY\x00READONLY\x00PX\x00NX\x00%%%02X\x00REDLOCK_ETIMEDOUT\x00REDLOCK_ELOST\x00query: not supported: remove the '?' and the parameters after it, and write the password as redis://:PASSWORD@HOST\x00put its password into its URL: redis://:PASSWORD@HOST\x00LIST\x00scheme: Sentinel is not supported, since a failover can lose a lock: list independent masters as redis://HOST:PORT\x00names no node: expected URLs such as redis://HOST:PORT\x00'%s' is not a URL: expected redis://HOST:PORT\x00expected a URL: redis://HOST:PORT\x00NOSCRIPT\x00CROSSSLOT\x00CLIENT\x00SET\x00CONFIG GET\x00SELECT\x00PXAT\x00WRONGPASS\x00REDLOCK_TTL_MS\x00%s: set REDLOCK_NODES=URL,URL,..., or write nodes = URL, URL, ... into %s. To try it: eval \"$(redlock cluster start)\"; export REDLOCK_NODES\x00more than one '|': expected OLD NODES | NEW NODES\x00NOREPLICAS\x00ret == REDIS_ERR\x00grant this permission to the user with ACL SETUSER\x00reply->element[2]->type == REDIS_REPLY_INTEGER\x00query: not supported: remove the '?' and the parameters after it, and write the database as redis://HOST/NUMBER\x00IFEQ\x00NOPROTO\x00unexpected reply to HELLO\x00type == REDIS_ERR_IO\x00no run_id in its INFO\x00no permission for INFO\x00it has no INFO\x00CLUSTERDOWN\x00MASTERDOWN\x00TRYAGAIN\x00NAN\x00REDLOCK_ENOQUORUM\x00task->type == REDIS_REPLY_ERROR || task->type == REDIS_REPLY_STATUS || task->type == REDIS_REPLY_STRING || task->type == REDIS_REPLY_VERB || task->type == REDIS_REPLY_BIGNUM\x00errorstat_NOPERM\x00OOM\x00REDLOCK_ENOMEM\x00PTTL\x00other clients use a different node list, key format or maximum TTL\x00%s uses a maximum TTL of %s, and this client %s: a restarted server may vote too early. Next: give all clients the same maximum TTL\x00set a password on the server, and put it into its URL\x00start the server there, or correct host and port in its URL\x00use one of the certificate's host names in its URL\x00start the server there, or correct the path in its URL\x00leave the database number out of its URL\x00leave the password out of its URL\x00correct the database number at the end of its URL\x00a URL\x00a URL without a name: expected nodes = URL\x00cluster->locks == NULL\x00subscriber->ac == NULL\x00cb != NULL\x00settings: NULL\x00%s: NULL\x00lock: NULL\x00semaphore: NULL\x00resource: NULL\x00REDLOCK_EINVAL\x00EVAL\x00REDLOCK_OK\x00NOAUTH\x00unexpected reply to AUTH\x00prv->type == REDIS_REPLY_ARRAY || prv->type == REDIS_REPLY_MAP || prv->type == REDIS_REPLY_SET || prv->type == REDIS_REPLY_PUSH\x00parent->type == REDIS_REPLY_ARRAY || parent->type == REDIS_REPLY_MAP || parent->type == REDIS_REPLY_SET || parent->type == REDIS_REPLY_PUSH\x00REDLOCK_EMISMATCH\x00reply->element[0]->type == REDIS_REPLY_STRING\x00PING\x00LOADING\x00REDLOCK_CONFIG\x00tTfF\x00MISCONF\x00INF\x00WRONGTYPE\x00TIME\x00SETNAME\x00unexpected reply to SUBSCRIBE\x00REDLOCK_EHELD\x00MOVED\x00REDLOCK_EUNSUPPORTED\x00REDLOCK_ECLOSED\x00REDLOCK_EEXPIRED\x00REDLOCK_EABANDONED\x00REDLOCK_ECANCELED\x00REDLOCK_EFORKED\x00CHANGED\x00c->flags & REDIS_SUBSCRIBED\x00REDLOCK_ETHREAD\x00too long for a settings file: the limit is 64 KiB\x00EVALSHA\x00set tls-ca to the certificate of its CA\x00unknown CA\x00***@\x00no such setting: did you mean %s?\x00client: NULL, is it closed?\x00\"'`<>\x00?family=\x00&family=\x00/host=\x00/%s=\x00for=\x00user=\x00?password=\x00&password=\x00pid=\x00?db=\x00&db=\x00%32[^:]:%*[^:]:%lu:\x00localhost:\x00[::1]:\x000123456789abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ-_.:\x00\":\x00expected at most 99\x00abcdefghijklmnopqrstuvwxyz0123456789\x00abcdefABCDEF:.0123456789\x00+-123456789\x00e8c12887319596723d95dddc56fb08103be9f709\x00host: too long, or not UTF-8\x00b97f33138464c78e6a1ce8c16f24e789f40a1b26\x00255\x0017760ad9ccc7a2b376134c23528f25fca0a03225\x00\\x15\x002da5d93741910c9440ed86d7d261e2065be611c4\x002bd9ee7c72f8f95dde65bdedf66606b1c34ded84\x001064b8ac1facbfc433907231153aaddb2ffc8a33\x00392cfaea54482b8b5bd28ed4636b455e17b76933\x00password: write / as %2F, ? as %3F and # as %23\x00b5456dd4ff5e9b48c52af078a78df512ec991803\x003e2cef5b15cf9386fc5e781101b3c10ef4fc6492\x00fb139420da957a0046098b4ed9af47313854d542\x00no TLS 1.2\x00::1\x00511708e3070649d3835942629178db0b0c445881\x00-1\x00expected at least 1\x00if ARGV[4] then\nlocal run, since, id = string.match(ARGV[4], '^([^:]*):(%d+):?(.*)$')\nif string.match(redis.call('GET', KEYS[#KEYS]) or '', '^(.*):') ~= run .. ':' .. since\n    or not string.find(redis.call('INFO', 'server'), run, 1, true)\n    or not string.find(redis.call('INFO', 'replication'), id, 1, true) then\n  return redis.error_reply('CHANGED another server answers here')\nend\nend\nlocal owner = redis.call('GET', KEYS[1])\nif not owner then return -1 end\nif owner ~= ARGV[1] then return 0 end\nif redis.call('PTTL', KEYS[1]) < tonumber(ARGV[2]) then redis.call('PEXPIRE', KEYS[1], ARGV[2]) end\nif ARGV[3] and ARGV[3] ~= '0' then redis.call('PEXPIRE', KEYS[2], ARGV[3]) end\nreturn 1\x00local all = true\nfor _, key in ipairs(KEYS) do\n  local owner = redis.call('GET', key)\n  if owner and owner ~= ARGV[1] then return 0 end\n  all = all and owner\nend\nif not all then return -1 end\nfor _, key in ipairs(KEYS) do\n  if redis.call('PTTL', key) < tonumber(ARGV[2]) then redis.call('PEXPIRE', key, ARGV[2]) end\nend\nreturn 1\x00local key, set = KEYS[1], KEYS[2]\nlocal owner = redis.call('GET', key)\nif owner and owner ~= 'redlock:shared' then redis.pcall('ZREM', set, ARGV[1]) return 0 end\nlocal t = redis.call('TIME')\nlocal now = t[1] * 1000 + math.floor(t[2] / 1000)\nlocal ends = owner and tonumber(redis.call('ZSCORE', set, ARGV[1]) or 0) or 0\nif ends <= now then redis.pcall('ZREM', set, ARGV[1]) return -1 end\nif ends < now + ARGV[2] then\n  redis.call('ZREMRANGEBYSCORE', set, 0, now)\n  redis.call('ZADD', set, now + ARGV[2], ARGV[1])\nend\nlocal last = redis.call('ZRANGE', set, -1, -1, 'WITHSCORES')[2]\nif last then\n  last = string.format('%.0f', last + 0)\n  redis.call('PEXPIREAT', key, last)\n  redis.call('PEXPIREAT', set, last)\nend\nreturn 1\x00expected at most 500000\x00expected 1 to 86400000\x00172800000000\x00local key, set = KEYS[1], KEYS[2]\nlocal t = redis.call('TIME')\nlocal now = t[1] * 1000 + math.floor(t[2] / 1000)\nredis.call('ZREMRANGEBYSCORE', set, 0, now)\nlocal was = redis.call('ZREM', set, ARGV[1])\nlocal owner = redis.call('GET', key)\nif owner ~= 'redlock:shared' then return owner and 0 or -1 end\nlocal last = redis.call('ZRANGE', set, -1, -1, 'WITHSCORES')[2]\nif last then\n  last = string.format('%.0f', last + 0)\n  redis.call('PEXPIREAT', key, last)\n  redis.call('PEXPIREAT', set, last)\nend\nif last then return was end\nlocal n = redis.pcall('DEL', key, key .. ':line:on')\nif n == 1 then return was end\nlocal line, done = key .. ':line', 0\nif n == 2 then\ndone = 1\nfor _ = 1, 128 do\n  local t = redis.pcall('ZPOPMIN', line)[1]\n  if not t then break end\n  local n = t == ARGV[1] or redis.pcall('PUBLISH', 'redlock:wake:' .. string.sub(t, 33, 44), 'y' .. string.sub(t, 49))\n  if (n == true or type(n) == 'number' and n > 0 and n ~= redis.pcall('PUBLISH', 'redlock:wake:000000000000', ''))\n      and not redis.pcall('PSETEX', KEYS[1], tonumber(string.sub(t, 45, 48)), string.sub(t, 1, 32)).err then\n    for i, s in ipairs(redis.pcall('ZRANGE', line, 0, 1)) do\n      redis.pcall('PUBLISH', 'redlock:wake:' .. string.sub(s, 33, 44), 'n' .. string.sub(s, 49) .. i * string.sub(t, 45, 48))\n    end\n    done = 2 break\n  end\nend\nelseif n then\n  done = redis.call('DEL', key)\nend\nlocal life = redis.pcall('PTTL', line)\nif life == -2 then\n  redis.pcall('DEL', key .. ':line:on')\nelseif type(life) == 'number' and life > 0 then\n  redis.pcall('PSETEX', key .. ':line:on', life, '')\nend\nreturn was == 1 and done or 0\x00must be more than 0\x00a whole number above 0\x00it refuses writes without its replicas: bring them back or, if it never fails over to one, run CONFIG SET min-replicas-to-write 0\x00link->connecting.address > 0\x00cluster->names.count == 0\x00seed != 0\x00lists->nodes[0] != 0\x00,|/\x00:\\/\\/\x00:/\x00valkey://\x00scheme: expected redis://, rediss://, valkey://, valkeys:// or unix://\x00valkeys://\x00; if that port uses TLS, write rediss://\x00redis://\x00-*=+_~.\x00Acquires under way.\x00Connections that were closed or lost.\x001 if the node is connected and answering, and its votes count.\x00Commands sent.\x00Leases handed over within the client.\x00Commands not answered yet.\x00Lock objects.\x00Answers that were errors.\x001 if the node is believed to be able to grant locks.\x00Time from sending a command to receiving its answer.\x00Attempts that failed, by reason.\x00Answers that came too late.\x00Leases that ended without a release.\x00Attempts to acquire a lease.\x00Lease extensions, by outcome.\x00Commands not answered in time.\x00Connections that became usable.\x00Leases acquired after a notification from a node.\x00Acquires that had to wait, by waiting method.\x00Leases that are valid.\x00Leases released.\x00Leases acquired.\x00Releases that the node has not confirmed.\x00Releases that a node has not confirmed.\x00Answers, errors included.\x00Verbatim string 4 bytes of content type are missing or incorrectly encoded.\x00127.\x00is set, but names no node: expected URL,URL,...\x00allkeys-\x00redlock-\x00volatile-\x00--\x00 \t{,\x00-_.:@+,\x00%s+\x00*append*\x00&redlock:wake:*\x00***\x00password: missing (user:password@host, or :password@host)\x00port: expected a number from 1 to 65535 (an IPv6 address goes in brackets)\x00%s (%s, process %s of %s)\x00 (a single remote server)\x00expected exactly one %s (and %% for a percent sign)\x00(null)\x00certificate (tls_cert_file)\x00token: not for readers (shared)\x00!(c->flags & REDIS_IN_CALLBACK)\x00user: too long, or a bad %-escape (write % as %25)\x00password: too long, or a bad %-escape (write % as %25)\x00%s, %s:%d, %s()\x00created by the parent process: create a client after fork() or daemon()\x00its thread exited without calling redlock_mutex_unlock()\x00local out, queue, readers = {}, {}, 0\nlocal function tell(kind, number, ms, token)\n  local ours = #token == 32 and not string.find(token, '[^g-v]')\n  local head = string.sub(token, 1, ours and 16 or math.min(8, math.floor(#token / 2)))\n  out[#out + 1] = string.format('%s %d %.0f %s %s', kind, number, ms,\n    string.sub(redis.sha1hex(token), 1, 8), (string.gsub(head, '[^!-~]', '?')))\nend\nlocal function look(kind, number, key)\n  local owner = redis.pcall('GET', key)\n  if type(owner) ~= 'string' then return owner end\n  local line = redis.pcall('ZRANGE', key .. ':line', 0, 999, 'WITHSCORES')\n  if not line.err and #line > #queue then queue = line end\n  if owner ~= 'redlock:shared' then tell(kind, number, redis.call('PTTL', key), owner) end\n  return owner\nend\nlocal key = KEYS[1]\nlocal owner = look('h', 0, key)\nif type(owner) == 'table' then return owner end\nif owner == 'redlock:shared' then\nlocal t = redis.call('TIME')\nlocal now = t[1] * 1000 + math.floor(t[2] / 1000)\n  local set = redis.call('ZRANGE', key .. ':readers', 0, 999, 'WITHSCORES')\n  for i = 1, #set, 2 do\n    if set[i + 1] - now > 0 then\n      readers = readers + 1\n      if readers <= 100 then tell('r', 0, set[i + 1] - now, set[i]) end\n    end\n  end\nend\nlocal at = #key - ARGV[1]\nfor i = 0, 63 do look('p', i, string.sub(key, 1, at) .. '#' .. i .. string.sub(key, at + 1)) end\nfor i = 1, math.min(#queue, 200), 2 do tell('w', 0, queue[i + 1], string.sub(queue[i], 1, 32)) end\nout[#out + 1] = string.format('n %d %d', readers, #queue / 2)\nreturn table.concat(out, '\\n')\x00expected nodes on both sides of '|'\x00these nodes share no majority with the current ones, so two clients could hold one lock: give both lists first, 'old | new'\x00give all clients the key format '{redlock}%s'\x00is not a master: its role is '%s'\x00'eval'\x00'accept' or 'refuse'\x00'tell', 'refuse' or 'ignore'\x00'on', 'off' or 'durable'\x00'evalsha'\x00host: '[' without ']'\x00host: text after ']'\x00user: missing before '@'\x00 \t\"'\x00-_.:/[]@%\x00/?#\x00\"\\x%02x\"\x00\"\\t\"\x00!rlk_is_elsewhere(lock->client) && \"from a thread other than the event loop's\"\x00!rlk_is_elsewhere(semaphore->client) && \"from a thread other than the event loop's\"\x00\"\\r\"\x00\"\\n\"\x00!client->closing.gone && \"this client was already closed\"\x00!lock->core.freed && \"this lock was already freed\"\x00!semaphore->freed && \"this semaphore was already freed\"\x00\"\\%c\"\x00\"%c\"\x00\"\\b\"\x00\"\\a\"\x00\\\"\x00=\"\x00} \x00%u \x00export \x00 or \x00lacks the permission \x00 of \x00 and \x00or restarted \x00-----BEGIN \x00ASK \x00MOVED \x00; \x00line %u: \x00. Next: \x00no credentials: \x00lacks the permission %s: \x00, cannot vote: \x00, \x00%llu.%06llu\n\x00%llu\n\x00# HELP redlock_%s %s\n# TYPE redlock_%s %s\n\x00Support for formatting long double values is currently disabled.\nTo enable it, add -lc-printscan-long-double to the link command.\n\x00+OK\r\n\x00 \t\x00\x00\x00\x00\x01\x00\x00\x00\x03\x00\x00\x00\x05\x00\x00\x00\t\x00\x00\x00\x11\x00\x00\x00\xff\xff\xff\xff\xfd\xff\xff\xff\xfb\xff\xff\xff\xf7\xff\xff\xff\xef\xff\xff\xff\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00+y\x00\x00\x01\x00\x00\x00W6\x00\x001\x00\x00\x00T{\x00\x002\x00\x00\x00\xaew\x00\x00!\x00\x00\x00\xe9<\x00\x00\x12\x00\x00\x001\x04\x00\x00\x1a\x00\x00\x00\x94\xc3\x00\x00\x19\x00\x00\x00e\x9a\x00\x00\x1b\x00\x00\x00\xa2\x91\x00\x00$\x00\x00\x00\xcem\x00\x00%\x00\x00\x00\xe66\x00\x00&\x00\x00\x00\xf0m\x00\x006\x00\x00\x00\x89\x88\x00\x007\x00\x00\x00ru\x00\x004\x00\x00\x00|u\x00\x003\x00\x00\x00au\x00\x005\x00\x00\x005\x95\x00\x00\x1e\x00\x00\x00.o\x00\x00 \x00\x00\x00\x9d4\x00\x00\"\x00\x00\x00\an\x00\x00#\x00\x00\x00>&\x00\x00\n\x00\x00\x00\x8f{\x00\x00\a\x00\x00\x00p+\x00\x00\v\x00\x00\x00¤\x00\x00\f\x00\x00\x00\x04\xb9\x00\x00\r\x00\x00\x00\x00G\x00\x00\x0e\x00\x00\x00f\xa1\x00\x00\x0f\x00\x00\x00\xa9\x90\x00\x00\x0f\x00\x00\x00Z&\x00\x008\x00\x00\x00\xd9L\x00\x00\t\x00\x00\x00:4\x00\x00\b\x00\x00\x00 \x00\x00\x00!\x00\x00\x00\x00\x00\x00\x00\"\x00\x00\x00#\x00\x00\x00$\x00\x00\x00%\x00\x00\x00&\x00\x00\x00'\x00\x00\x00(\x00\x00\x00)\x00\x00\x00*\x00\x00\x00+\x00\x00\x00\x00\x00\x00\x00\"\x00\x00\x00#\x00\x00\x00$\x00\x00\x00%\x00\x00\x00&\x00\x00\x00'\x00\x00\x00(\x00\x00\x00)\x00\x00\x00*\x00\x00\x00+\x00\x00\x00,\x00\x00\x00\x00\x00\x00\x00ghijklmnopqrstuv\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x000123456789abcdef\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x80\x00\x00\x00\x00\x00\x00\xc0\xe0\x00\x00\x80\x00\x00\x00\xe0\xf0\x00\x00\x00\b\x00\x00\xf0\xf8\x00\x00\x00\x00\x01\x00\xd0w\x00\x00Yo\x00\x00\x7f\xb4\x00\x00\b\x00\x00\x00\x9bx\x00\x00Yo\x00\x00(\xb7\x00\x00\x10\x00\x00\x007x\x00\x00Yo\x00\x00ݴ\x00\x00\x18\x00\x00\x00\xbcw\x00\x00Yo\x00\x00\xfe\xb5\x00\x00 \x00\x00\x00\x83x\x00\x00Yo\x00\x00\x82\xb5\x00\x00(\x00\x00\x00#x\x00\x00Yo\x00\x00\x1d\xb6\x00\x000\x00\x00\x00\fx\x00\x00Yo\x00\x00\x1a\xb4\x00\x008\x00\x00\x00\x1f4\x00\x00ǈ\x00\x00\xb4\xb4\x00\x00@\x00\x00\x00H9\x00\x00ǈ\x00\x00ֶ\x00\x00H\x00\x00\x00no node has a rediss:// URL, so the TLS settings are ignored and connections are not encrypted\x00\x00no such setting: the settings are \x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x001\x00\x00\x002\x00\x00\x00\b\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\xff\xff\xff\xff\xff\xff\xff\xff\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\a\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\xff\xff\xff\xff\xff\xff\xff\xff\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00=\x00\x00\x00>\x00\x00\x00D\x00\x00\x00E\x00\x00\x00\x02\x00\x00\x00\x01\x00\x00\x00\x03\x00\x00\x00\x01\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00redis.call('STRLEN', ARGV[2] .. 'redlock:incarnation' .. ARGV[3])\nlocal found = redis.call('SCAN', ARGV[1], 'COUNT', 1000)\nfor _, key in ipairs(found[2]) do\n  local fenced = string.match(key, '^(.*):fence$')\n  local lock = fenced or key\n  local len = redis.pcall('STRLEN', key)\n  if string.sub(lock, 1, #ARGV[2]) == ARGV[2] and\n     string.sub(lock, #lock - #ARGV[3] + 1) == ARGV[3] and\n     (len == 14 or len == 16 or len == 32) then\n    local v = redis.call('GET', key)\n    if fenced and len == 16 and string.match(v, '^%d+$') or\n       len == 32 and string.match(v, '^[g-v]+$') or v == 'redlock:shared' then\n      return {found[1], lock}\n    end\n  end\nend\nreturn {found[1]}\x00\x00\x00\x00T\x00\x00\x00\x00\x00\x00\x00U\x00\x00\x00\x01\x00\x00\x00connection lost: the server answers only on other connections\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00too long for a user and a password: each must be shorter than 64 KiB\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00unexpected reply\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00start time unknown: it cannot vote for a fencing token\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x8f\x8c\x00\x00\x18\x9a\x00\x00\x8e(\x00\x00\x99(\x00\x003\x98\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x03\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x000123456789abcdef\x00\x00\x00\x00\n\x00\x00\x00\v\x00\x00\x00\n\x00\x00\x00\x10\x00\x00\x00\f\x00\x00\x00\r\x00\x00\x00\x0e\x00\x00\x00\r\x00\x00\x00\x10\x00\x00\x00\x0f\x00\x00\x00\x00\x00\x00\x00too many connections to list\x00\x00\x00\x00\n\x00\x00\x00unexpected reply\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00i\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00*1\r\n$4\r\nPING\r\n\x00\x00p+\x00\x00\v\x00\x00\x00\xa9\x90\x00\x00\x0f\x00\x00\x00֊\x00\x00\x13\x00\x00\x00*9\x00\x00\x14\x00\x00\x00N\x98\x00\x00\x15\x00\x00\x00\xfc\x8b\x00\x00\x16\x00\x00\x00\x83\x9e\x00\x00\x17\x00\x00\x00\x8a4\x00\x00\x18\x00\x00\x00\xe7\x8b\x00\x00\x18\x00\x00\x00y\x9b\x00\x00\x19\x00\x00\x00;\x96\x00\x00\x1f\x00\x00\x00\x97\x9a\x00\x00\x1f\x00\x00\x00\xf4\x9f\x00\x00'\x00\x00\x00 {\x00\x00(\x00\x00\x00\x10\xa0\x00\x00)\x00\x00\x00\x80\x9b\x00\x00*\x00\x00\x00%\x99\x00\x00+\x00\x00\x00\xba\x8a\x00\x00.\x00\x00\x00\xff\x88\x00\x00\x1d\x00\x00\x00\"\x98\x00\x00/\x00\x00\x00\xe1&\x00\x000\x00\x00\x00\xd4\xc3\x00\x000\x00\x00\x00\xcf\xc3\x00\x00-\x00\x00\x00\xa2\x9a\x00\x00-\x00\x00\x00\x8b\x9a\x00\x00-\x00\x00\x00&o\x00\x00-\x00\x00\x00\x93\x8c\x00\x00\x1c\x00\x00\x00\xe1F\x00\x00\n\x00\x00\x00>\x8f\x00\x00\x02\x00\x00\x00+\x8f\x00\x00\x02\x00\x00\x00+\x88\x00\x00\x03\x00\x00\x00d\x91\x00\x00\x04\x00\x00\x00\xa6\x88\x00\x00\x05\x00\x00\x00\x98*\x00\x00\x05\x00\x00\x00\xe0\x8f\x00\x00\x10\x00\x00\x00\xe3\x8e\x00\x00\x11\x00\x00\x00V>\x00\x00\x06\x00\x00\x00\x1c\xa0\x00\x00,\x00\x00\x00\x90\x7f\x00\x00\xee\xa3\x00\x00\x11\xa5\x00\x00\xb2\x8b\x00\x00O\x1e\x00\x00G\xa4\x00\x00\xd2\x10\x00\x00+\x93\x00\x00\xe3L\x00\x00p\xa4\x00\x00Z\x04\x00\x00ţ\x00\x00\xba\x0f\x00\x00\xf5\x93\x00\x00[\xba\x00\x00s\xa3\x00\x00\xed\t\x00\x00Ң\x00\x00\xe8\x1c\x00\x00̓\x00\x00k\x13\x00\x00\x9c\xa3\x00\x00§\x00\x00\x18\xa3\x00\x00#G\x00\x00Ѥ\x00\x00'\x15\x00\x00\x99\xa4\x00\x00\v\xa9\x00\x00E\xa3\x00\x00\x18\xac\x00\x00\x02\x93\x00\x00an error without a message\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00, with args beginning with\x00run the '\x00user_script:\x00call('\x00\x00\x00\x00|\x00\x00\x00}\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x000123456789abcdef\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\xf5\xb3\x00\x00\x00\x00\x00\x00\xeb\xb3\x00\x00\x01\x00\x00\x00p\xb3\x00\x00\x00\x00\x00\x00\xc1\xb3\x00\x00\x01\x00\x00\x00\xb9\xb3\x00\x00\x02\x00\x00\x00sentinel\x00\x00\x00\x00\x00\x00\x00\x00\xf8\xc4\x00\x00\x00\x00\x00\x00expected a duration: 500ms, 10s, 1m30s, 2h, 1d or plain seconds\x00the duration is too long\x00\x00\x00\x00\x00\x00\x00\x00\xa5<\x00\x00\x00\x00\x00\x00\x01\x00\x00\x00\x00\x00\x00\x00\xc3F\x00\x00\x00\x00\x00\x00\xe8\x03\x00\x00\x00\x00\x00\x00ȓ\x00\x00\x00\x00\x00\x00\xe8\x03\x00\x00\x00\x00\x00\x00q\x8c\x00\x00\x00\x00\x00\x00\xe8\x03\x00\x00\x00\x00\x00\x00zw\x00\x00\x00\x00\x00\x00`\xea\x00\x00\x00\x00\x00\x00\x14u\x00\x00\x00\x00\x00\x00`\xea\x00\x00\x00\x00\x00\x00\xd2|\x00\x00\x00\x00\x00\x00`\xea\x00\x00\x00\x00\x00\x00Wz\x00\x00\x00\x00\x00\x00\x80\xee6\x00\x00\x00\x00\x00\xc5F\x00\x00\x00\x00\x00\x00\x80\xee6\x00\x00\x00\x00\x00y\x93\x00\x00\x00\x00\x00\x00\x00\\&\x05\x00\x00\x00\x00\x82(\x00\x00\x00\x00\x00\x00\x00\\&\x05\x00\x00\x00\x00:... (a URL, not a path)\x00\x00\x00\x00\x00\x00\x00\x00\xc0\xd3\x00\x00\x04\x00\x00\x00\x01\x00\x00\x00\x04\x00\x00\x00\xc5\xd3\x00\x00\x04\x00\x00\x00\x00\x00\x00\x00\x04\x00\x00\x00\x06\x04\x00\x00\x01\x00\x00\x00\x01\x00\x00\x00\x03\x00\x00\x00\x03\x04\x00\x00\x02\x00\x00\x00\x01\x00\x00\x00\x02\x00\x00\x00\x00\x04\x00\x00\x02\x00\x00\x00\x00\x00\x00\x00\x02\x00\x00\x00\xff\xfe\x00\x00\x00\x00\x00\xfe\xff\x00\x00\xc0\xe0\xf0\x00\x00\x00\x00\x00\x00\x80\x00\x00\x00\x00\b\x00\x00\x00\x00\x01\x00\x00\x00\x00\x00\x00\x00\x00\x00\x95\x9c\x00\x00\x04\x9d\x00\x00jv\x00\x006\x85\x00\x00\xf3u\x00\x00Sn\x00\x00\x1f3\x00\x00X3\x00\x00\x7f~\x00\x00\x84+\x00\x00\xb3<\x00\x00\x85&\x00\x00ќ\x00\x00>\xa1\x00\x00q}\x00\x00p\x85\x00\x00\x1dt\x00\x00_\x9c\x00\x00\x06;\x00\x00\x9f\x86\x00\x00ۆ\x00\x00\xe4\x96\x00\x00d\x9d\x00\x00A\x99\x00\x00\xef&\x00\x00\x01p\x00\x00\x9a3\x00\x00\x86\x9d\x00\x00\xfd\x91\x00\x00\xec\x91\x00\x00\xaf\x91\x00\x00\x86\x8d\x00\x00i&\x00\x00\x0f\x8b\x00\x00n:\x00\x00\xe9%\x00\x00\xa7n\x00\x00\v\x95\x00\x00\x13n\x00\x00Yz\x00\x00\xa7$\x00\x00\x8b\xb2\x00\x00\x00\x00\x00\x00\xf0q\x00\x00;\x9d\x00\x00\x02\xc1\x00\x00\xf9\x8c\x00\x00\xa3\x8c\x00\x00\xfa\x8d\x00\x00\\.\x00\x00\xca/\x00\x00R8\x00\x00W1\x00\x00W7\x00\x00\x9bL\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\xbc5\x00\x00\xc75\x00\x00\x05\x00\x00\x004\x00\x00\x00\x04\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00B\x86\x00\x00B\x95\x00\x00\x06\x00\x00\x00H\x00\x00\x00\x04\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00#\x86\x00\x00\xbe+\x00\x00\x06\x00\x00\x00L\x00\x00\x00\x04\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x16\x86\x00\x00}&\x00\x00\x06\x00\x00\x00P\x00\x00\x00\x04\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x001\x86\x00\x00\x81\x86\x00\x00\a\x00\x00\x00l\x00\x00\x00\x04\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\xf1;\x00\x00\x88w\x00\x00\x01\x00\x00\x00\b\x00\x00\x00\x04\x00\x00\x00\xf4\xab\x00\x00\x01\x00\x00\x00\x00\\&\x05\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\xf5;\x00\x00\x8cw\x00\x00\x02\x00\x00\x00\x04\x00\x00\x00\x04\x00\x00\x00\xe0;\x00\x00\x01\x00\x00\x00\x00\x00\x00\x00\b\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\xb2;\x00\x00\xd8)\x00\x00\x02\x00\x00\x00\x10\x00\x00\x00\x04\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\xe1\x85\x00\x00\x00\x00\x00\x00\x05\x00\x00\x008\x00\x00\x00\x04\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\xe2}\x00\x00\x00\x00\x00\x00\x05\x00\x00\x00h\x00\x00\x00\x04\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\xb5v\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\f\x00\x00\x00\x04\x00\x00\x00ܫ\x00\x00\x00\x00\x00\x00 \xa1\a\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\xf1-\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x18\x00\x00\x00\x04\x00\x00\x00t\xa2\x00\x00\x00\x00\x00\x00c\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\xc2;\x00\x00\x00\x00\x00\x00\x01\x00\x00\x00\x1c\x00\x00\x00\x04\x00\x00\x00_;\x00\x00\x01\x00\x00\x00\x00\x00\x00\x00 \x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00p;\x00\x00\x00\x00\x00\x00\x01\x00\x00\x00 \x00\x00\x00\x04\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\xcf;\x00\x00\x00\x00\x00\x00\x01\x00\x00\x00$\x00\x00\x00\x04\x00\x00\x00};\x00\x00\x01\x00\x00\x00\x00\x00\x00\x00(\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x8e;\x00\x00\x00\x00\x00\x00\x01\x00\x00\x00(\x00\x00\x00\x04\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x9f;\x00\x00\x00\x00\x00\x00\x01\x00\x00\x00\x14\x00\x00\x00\x04\x00\x00\x00\xfd\xa4\x00\x00\x01\x00\x00\x00\xff\xff\xff\xff\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x114\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00,\x00\x00\x00\x04\x00\x00\x00\xfd\xa4\x00\x00\x01\x00\x00\x00\xff\xff\xff\xff\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\xa4(\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00X\x00\x00\x00\x04\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00k\x8c\x00\x00\x00\x00\x00\x00\x04\x00\x00\x000\x00\x00\x00\x04\x00\x00\x00\x88|\x00\x00\x00\x00\x00\x00\x03\x00\x00\x00\x00\x00\x00\x00\vu\x00\x00\x8b{\x00\x00|\x88\x00\x00\x00\x00\x00\x00h\x88\x00\x00\x8b\xc1\x00\x00z\x89\x00\x00\x8a\x89\x00\x00\x03\x00\x00\x00T\x00\x00\x00\x01\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\xe9=\x00\x00\x00\x00\x00\x00\x03\x00\x00\x00U\x00\x00\x00\x01\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00E:\x00\x00]:\x00\x00\x03\x00\x00\x00d\x00\x00\x00\x01\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x04,\x00\x00\xa3}\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x90}\x00\x00Y\xc1\x00\x00?z\x00\x00?z\x00\x00\x04\x00\x00\x00x\x00\x00\x00\x04\x00\x00\x00e|\x00\x00\x00\x00\x00\x00\x03\x00\x00\x00\x00\x00\x00\x00\x97w\x00\x00\xa3}\x00\x00c~\x00\x00\x00\x00\x00\x00J~\x00\x00n\xc1\x00\x00\x00\x00\x00\x00\x10'\x00\x00`\xea\x00\x00\x10'\x00\x00\x00\x00\x00\x00\xd0\a\x00\x00\x14\x00\x00\x00\x05\x00\x00\x00\xfa\x00\x00\x002\x00\x00\x00\x88\x13\x00\x00\x00\x00\x01\x00\x00\x00\x00\x00\xc2F\x00\x00 y\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x10\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x1er\x00\x008=\x00\x00\a~\x00\x00\xb9{\x00\x00\x8b{\x00\x00\vu\x00\x00a\xb3\x00\x00ګ\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x000123456789ABCDEF\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x15\x7f\x00\x00#\x8f\x00\x00\x8c\x8e\x00\x00\xe8z\x00\x00\xeaF\x00\x00<*\x00\x00\xa6\x88\x00\x00}\x8e\x00\x00\xaf\x9f\x00\x00\x9b\xa0\x00\x00\xf4\xa0\x00\x00\xc0\xa0\x00\x00*\x96\x00\x00e\xa0\x00\x00z\xa0\x00\x00\xae\xa0\x00\x00c\x96\x00\x00\x8a\xa0\x00\x00Q\x96\x00\x00\xaf\x9a\x00\x00Q\xa0\x00\x00\x1c\x96\x00\x00\x84\x9b\x00\x00d\x9e\x00\x00x\x9e\x00\x00\x98\x9b\x00\x00\"\xba\x00\x00\xd1B\x00\x00ڹ\x00\x00\xaeu\x00\x00\x17:\x00\x00Q\x8f\x00\x00ː\x00\x00\r~\x00\x00\x00*\x00\x00\x12*\x00\x00\xe7|\x00\x00\x1dp\x00\x00Q'\x00\x00\xec$\x00\x00j,\x00\x00\x1dy\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00w6\x00\x00\x03\x00\x00\x004\x00\x00\x00\x04\x00\x00\x00^\x88\x00\x00\x03\x00\x00\x00H\x00\x00\x00\x04\x00\x00\x00B\x88\x00\x00\x03\x00\x00\x00L\x00\x00\x00\x04\x00\x00\x007\x88\x00\x00\x03\x00\x00\x00P\x00\x00\x00\x04\x00\x00\x00N\x88\x00\x00\x03\x00\x00\x00l\x00\x00\x00\x04\x00\x00\x00\x90w\x00\x00\x00\x00\x00\x00\b\x00\x00\x00\x04\x00\x00\x00\x8cw\x00\x00\x01\x00\x00\x00\x04\x00\x00\x00\x04\x00\x00\x00\xf4)\x00\x00\x01\x00\x00\x00\x10\x00\x00\x00\x04\x00\x00\x00\xf7\x85\x00\x00\x03\x00\x00\x008\x00\x00\x00\x04\x00\x00\x00\xe2}\x00\x00\x03\x00\x00\x00h\x00\x00\x00\x04\x00\x00\x00\xbfv\x00\x00\x00\x00\x00\x00\f\x00\x00\x00\x04\x00\x00\x00\x06.\x00\x00\x00\x00\x00\x00\x18\x00\x00\x00\x04\x00\x00\x00Ku\x00\x00\x00\x00\x00\x00\x1c\x00\x00\x00\x04\x00\x00\x00\xad(\x00\x00\x00\x00\x00\x00 \x00\x00\x00\x04\x00\x00\x00Tu\x00\x00\x00\x00\x00\x00$\x00\x00\x00\x04\x00\x00\x00\xb6(\x00\x00\x00\x00\x00\x00(\x00\x00\x00\x04\x00\x00\x00\xe5)\x00\x00\x00\x00\x00\x00\x14\x00\x00\x00\x04\x00\x00\x00.4\x00\x00\x00\x00\x00\x00,\x00\x00\x00\x04\x00\x00\x00\xc3(\x00\x00\x00\x00\x00\x00X\x00\x00\x00\x04\x00\x00\x00k\x8c\x00\x00\x04\x00\x00\x000\x00\x00\x00\x04\x00\x00\x00\x11\x8a\x00\x00\x02\x00\x00\x00T\x00\x00\x00\x01\x00\x00\x00\xf8=\x00\x00\x02\x00\x00\x00U\x00\x00\x00\x01\x00\x00\x00\xe7:\x00\x00\x02\x00\x00\x00d\x00\x00\x00\x01\x00\x00\x00?z\x00\x00\x04\x00\x00\x00x\x00\x00\x00\x04\x00\x00\x00\xaf<\x00\x00\x02\x00\x00\x00\x83\x00\x00\x00\x01\x00\x00\x00\xec<\x00\x00\x05\x00\x00\x00\x80\x00\x00\x00\x01\x00\x00\x00\xa0\x8b\x00\x00\x05\x00\x00\x00\x81\x00\x00\x00\x01\x00\x00\x00av\x00\x00\x05\x00\x00\x00\x82\x00\x00\x00\x01\x00\x00\x00\xd32\x00\x00\x00\x00\x00\x00\xd0\x00\x00\x00\b\x00\x00\x00\x8cw\x00\x00\x01\x00\x00\x00\x8c\x00\x00\x00\x04\x00\x00\x00\ay\x00\x00\x01\x00\x00\x00\x90\x00\x00\x00\x04\x00\x00\x00j\x8e\x00\x00\x01\x00\x00\x00\x98\x00\x00\x00\b\x00\x00\x00\xf9(\x00\x00\x02\x00\x00\x00\xa0\x00\x00\x00\x01\x00\x00\x002\x8b\x00\x00\x02\x00\x00\x00\xa1\x00\x00\x00\x01\x00\x00\x00\xe5u\x00\x00\x03\x00\x00\x00\xa4\x00\x00\x00\x04\x00\x00\x00]\x90\x00\x00\x02\x00\x00\x00\xb8\x00\x00\x00\x01\x00\x00\x00\u008e\x00\x00\x02\x00\x00\x00\xc5\x00\x00\x00\x01\x00\x00\x00\xd82\x00\x00\x01\x00\x00\x00\xc8\x00\x00\x00\b\x00\x00\x00@9\x00\x00\x01\x00\x00\x00\xd8\x00\x00\x00\x04\x00\x00\x00\xbdz\x00\x00\x05\x00\x00\x00\xdc\x00\x00\x00\x01\x00\x00\x00\x01\x00\x00\x00\x00\x00\x00\x00\x01\x00\x00\x00\x00`\x00\x00\x00 \x00\x00\x00@\x00\x00\x00\x80\x00\x00\x00\xc0\x00\x00\x00\xc0\x00\x00\x00\xa0\x00\x00Success\x00Illegal byte sequence\x00Domain error\x00Result not representable\x00Not a tty\x00Permission denied\x00Operation not permitted\x00No such file or directory\x00No such process\x00File exists\x00Value too large for data type\x00No space left on device\x00Out of memory\x00Resource busy\x00Interrupted system call\x00Resource temporarily unavailable\x00Invalid seek\x00Cross-device link\x00Read-only file system\x00Directory not empty\x00Connection reset by peer\x00Operation timed out\x00Connection refused\x00Host is unreachable\x00Address in use\x00Broken pipe\x00I/O error\x00No such device or address\x00No such device\x00Not a directory\x00Is a directory\x00Text file busy\x00Exec format error\x00Invalid argument\x00Argument list too long\x00Symbolic link loop\x00Filename too long\x00Too many open files in system\x00No file descriptors available\x00Bad file descriptor\x00No child process\x00Bad address\x00File too large\x00Too many links\x00No locks available\x00Resource deadlock would occur\x00State not recoverable\x00Previous owner died\x00Operation canceled\x00Function not implemented\x00No message of desired type\x00Identifier removed\x00Link has been severed\x00Protocol error\x00Bad message\x00Not a socket\x00Destination address required\x00Message too large\x00Protocol wrong type for socket\x00Protocol not available\x00Protocol not supported\x00Not supported\x00Address family not supported by protocol\x00Address not available\x00Network is down\x00Network unreachable\x00Connection reset by network\x00Connection aborted\x00No buffer space available\x00Socket is connected\x00Socket not connected\x00Operation already in progress\x00Operation in progress\x00Stale file handle\x00Quota exceeded\x00Multihop attempted\x00Capabilities insufficient\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00u\x02N\x00\xd6\x01\xe2\x04\xb9\x04\x18\x01\x8e\x05\xed\x02\x16\x04\xf2\x00\x97\x03\x01\x038\x05\xaf\x01\x82\x01O\x03/\x04\x1e\x00\xd4\x05\xa2\x00\x12\x03\x1e\x03\xc2\x01\xde\x03\b\x00\xac\x05\x00\x01d\x02\xf1\x01e\x054\x02\x8c\x02\xcf\x02-\x03L\x04\xe3\x05\x9f\x02\xf8\x04\x1c\x05\b\x05\xb1\x02K\x05\x15\x02x\x00R\x02<\x03\xf1\x03\xe4\x00\xc3\x03}\x04\xcc\x00\xaa\x03y\x05$\x02n\x01m\x03\"\x04\xab\x04D\x00\xfb\x01\xae\x00\x83\x03`\x00\xe5\x01\a\x04\x94\x04^\x04+\x00X\x019\x01\x92\x00\xc2\x05\x9b\x01C\x02F\x01\xf6\x05\x00\x00\x00\x00\x00\x00\x19\x00\n\x00\x19\x19\x19\x00\x00\x00\x00\x05\x00\x00\x00\x00\x00\x00\t\x00\x00\x00\x00\v\x00\x00\x00\x00\x00\x00\x00\x00\x19\x00\x11\n\x19\x19\x19\x03\n\a\x00\x01\x1b\t\v\x18\x00\x00\t\x06\v\x00\x00\v\x00\x06\x19\x00\x00\x00\x19\x19\x19\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x0e\x00\x00\x00\x00\x00\x00\x00\x00\x19\x00\n\r\x19\x19\x19\x00\r\x00\x00\x02\x00\t\x0e\x00\x00\x00\t\x00\x0e\x00\x00\x0e\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\f\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x13\x00\x00\x00\x00\x13\x00\x00\x00\x00\t\f\x00\x00\x00\x00\x00\f\x00\x00\f\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x10\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x0f\x00\x00\x00\x04\x0f\x00\x00\x00\x00\t\x10\x00\x00\x00\x00\x00\x10\x00\x00\x10\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x12\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x11\x00\x00\x00\x00\x11\x00\x00\x00\x00\t\x12\x00\x00\x00\x00\x00\x12\x00\x00\x12\x00\x00\x1a\x00\x00\x00\x1a\x1a\x1a\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x1a\x00\x00\x00\x1a\x1a\x1a\x00\x00\x00\x00\x00\x00\t\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x14\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x17\x00\x00\x00\x00\x17\x00\x00\x00\x00\t\x14\x00\x00\x00\x00\x00\x14\x00\x00\x14\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x16\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x15\x00\x00\x00\x00\x15\x00\x00\x00\x00\t\x16\x00\x00\x00\x00\x00\x16\x00\x00\x16\x00\x000123456789ABCDEF\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\x00\x01\x02\x03\x04\x05\x06\a\b\t\xff\xff\xff\xff\xff\xff\xff\n\v\f\r\x0e\x0f\x10\x11\x12\x13\x14\x15\x16\x17\x18\x19\x1a\x1b\x1c\x1d\x1e\x1f !\"#\xff\xff\xff\xff\xff\xff\n\v\f\r\x0e\x0f\x10\x11\x12\x13\x14\x15\x16\x17\x18\x19\x1a\x1b\x1c\x1d\x1e\x1f !\"#\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\x00\x01\x02\x04\a\x03\x06\x05\x00\x00\x00\x00\x00\x00\x00\n\x00\x00\x00d\x00\x00\x00\xe8\x03\x00\x00\x10'\x00\x00\xa0\x86\x01\x00@B\x0f\x00\x80\x96\x98\x00\x00\xe1\xf5\x05\x02\x00\x00\xc0\x03\x00\x00\xc0\x04\x00\x00\xc0\x05\x00\x00\xc0\x06\x00\x00\xc0\a\x00\x00\xc0\b\x00\x00\xc0\t\x00\x00\xc0\n\x00\x00\xc0\v\x00\x00\xc0\f\x00\x00\xc0\r\x00\x00\xc0\x0e\x00\x00\xc0\x0f\x00\x00\xc0\x10\x00\x00\xc0\x11\x00\x00\xc0\x12\x00\x00\xc0\x13\x00\x00\xc0\x14\x00\x00\xc0\x15\x00\x00\xc0\x16\x00\x00\xc0\x17\x00\x00\xc0\x18\x00\x00\xc0\x19\x00\x00\xc0\x1a\x00\x00\xc0\x1b\x00\x00\xc0\x1c\x00\x00\xc0\x1d\x00\x00\xc0\x1e\x00\x00\xc0\x1f\x00\x00\xc0\x00\x00\x00\xb3\x01\x00\x00\xc3\x02\x00\x00\xc3\x03\x00\x00\xc3\x04\x00\x00\xc3\x05\x00\x00\xc3\x06\x00\x00\xc3\a\x00\x00\xc3\b\x00\x00\xc3\t\x00\x00\xc3\n\x00\x00\xc3\v\x00\x00\xc3\f\x00\x00\xc3\r\x00\x00\xd3\x0e\x00\x00\xc3\x0f\x00\x00\xc3\x00\x00\f\xbb\x01\x00\f\xc3\x02\x00\f\xc3\x03\x00\f\xc3\x04\x00\f\xdb\x00\x00\x00\x00\x01\x00\x00\x00\x02\x00\x00\x00\x03\x00\x00\x00\x04\x00\x00\x00\x05\x00\x00\x00\x06\x00\x00\x00\x00\x00\x00\x00\a\x00\x00\x00\b\x00\x00\x00\t\x00\x00\x00\n\x00\x00\x00\f\x00\x00\x00\r\x00\x00\x00\x0e\x00\x00\x00\x0f\x00\x00\x00\x10\x00\x00\x00\x11\x00\x00\x00\x12\x00\x00\x00\x13\x00\x00\x00\x00\x00\x00\x00\x14\x00\x00\x00\x15\x00\x00\x00\x16\x00\x00\x00\x17\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x94\x00\x00\x00\xff\xff\xff\xff\x00\x00\x00\x00\x05\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x98\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x96\x00\x00\x00\x95\x00\x00\x00p\xf5\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x02\x00\x00\x00\x00\x00\x00\x00\xff\xff\xff\xff\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\xb8\xe9\x00\x00"
