@@ -59,8 +59,8 @@ bool rlk_is_address(const char *host)
 /* ---- Waking the loop ------------------------------------------------------------------------- */
 
 /* libuv marks an async handle as busy during uv_async_send(), and a loop that finds the mark spins
- * until it is gone. In a forked child, no thread would ever remove it. So fork() has to wait for
- * the call to return, which takes a mutex for the whole process. */
+ * until it is gone. In a forked child, no thread would ever remove it. This mutex makes fork()
+ * wait for the call to return. It is global because fork handlers take no arguments. */
 static pthread_mutex_t waking = PTHREAD_MUTEX_INITIALIZER;
 static bool handlers_installed;
 

@@ -223,6 +223,7 @@ RIG_TEST(a_child_can_wake_its_loop_after_a_fork_at_the_end_of_a_lookup, rig_3_al
 	uv_async_t wakeup;
 	pid_t child;
 
+	/* Name only one host: a second lookup could not start until the stall was over. */
 	(void)snprintf(rig.urls[0], sizeof rig.urls[0], "redis://localhost:%u",
 		       rig.servers.at[0].port);
 	stall_threads = true;
