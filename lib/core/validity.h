@@ -42,6 +42,17 @@ static inline uint64_t rlk_valid_until_us(uint64_t start_us, uint32_t ttl_ms, ui
 	return ttl_us > drift_us ? rlk_later(start_us, ttl_us - drift_us) : start_us;
 }
 
+/* The length of a lease that is never renewed. @max_hold_ms is 0 if there is no limit. */
+static inline uint32_t rlk_term_ms(uint32_t ttl_ms, uint64_t max_hold_ms)
+{
+	return max_hold_ms != 0 && max_hold_ms < ttl_ms ? (uint32_t)max_hold_ms : ttl_ms;
+}
+
+static inline uint32_t rlk_default_at_risk_ms(uint32_t ttl_ms, uint64_t max_hold_ms)
+{
+	return rlk_term_ms(ttl_ms, max_hold_ms) / 3;
+}
+
 /* How long a key set now can live on a node, by our clock. */
 static inline uint64_t rlk_key_life_us(uint32_t ttl_ms, uint32_t drift_ppm)
 {
