@@ -48,6 +48,7 @@ struct rlk_attempt {
 	bool own_token : 1; /* A token that is not new for each attempt. */
 	bool shared : 1;    /* Of a reader. */
 	bool adopted : 1; /* Another process has acquired the lease, with these lists or others. */
+	bool disclosed : 1; /* The program has read the token, and may have passed it on. */
 	/* loss.c: */
 	bool deleted : 1; /* Our key is gone from a node that must still have it. */
 	bool taken : 1;	  /* Another client may have had the lease meanwhile. */

@@ -127,6 +127,10 @@ struct rlk_lock *rlk_local_queue_succeed(struct rlk_lock *lock, uint64_t now_us)
 	    has_token_of_its_own(heir) || is_spent(heir, now_us)) {
 		return NULL;
 	}
+	/* Whoever was given the token could adopt or release the next waiter's lease with it. */
+	if (lock->attempt->disclosed) {
+		return NULL;
+	}
 	/* The next waiter's TTL must not exceed the longest that the lease has had: an old
 	 * extension from a broken connection may still arrive, and on a node without scripts it
 	 * would shorten the key. */

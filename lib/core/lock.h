@@ -152,6 +152,22 @@ static inline bool rlk_lock_is_adopting(const struct rlk_lock *lock)
 	return lock->state == RLK_EXTENDING && atomic_load(&lock->valid_until_us) == 0;
 }
 
+/* Will the lease end because of max_hold_ms, so that no renewal can lengthen it? */
+static inline bool rlk_lock_is_at_max_hold(const struct rlk_lock *lock)
+{
+	uint64_t valid_us = atomic_load(&lock->valid_until_us);
+
+	return valid_us != 0 && valid_us >= lock->holding.hold_until_us;
+}
+
+/* The program has read the owner token of the current lease, so no later lease may use it. */
+static inline void rlk_lock_disclose_token(const struct rlk_lock *lock)
+{
+	if (atomic_load(&lock->valid_until_us) != 0) {
+		lock->attempt->disclosed = true;
+	}
+}
+
 static inline size_t rlk_lock_size(unsigned room, size_t token_len)
 {
 	return sizeof(struct rlk_lock) + room * sizeof(struct rlk_vote_note) + token_len;
