@@ -325,7 +325,9 @@ static struct rlk_lock_config config_of(const struct redlock_client *client,
 	uint32_t ttl_ms = ttl_of(client, options);
 	struct rlk_lock_config config = {
 		.ttl_ms = ttl_ms,
-		.at_risk_ms = options->at_risk_ms != 0 ? options->at_risk_ms : rlk_default_at_risk_ms(ttl_ms, options->max_hold_ms),
+		.at_risk_ms = options->at_risk_ms != 0
+				      ? options->at_risk_ms
+				      : rlk_default_at_risk_ms(ttl_ms, options->max_hold_ms),
 		.max_hold_ms = options->max_hold_ms,
 		.auto_renew = options->auto_renew,
 		.fence = options->fence,
