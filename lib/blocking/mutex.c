@@ -242,8 +242,8 @@ static void run_why(struct rlk_call *call)
 {
 	struct rlk_operation *operation = operation_of(call);
 	struct redlock_semaphore *semaphore = operation->mutex->semaphore;
-	struct redlock_lock *lock = semaphore == NULL ? operation->mutex->lock
-						      : semaphore->permits[semaphore->first].lock;
+	struct redlock_lock *lock =
+		semaphore == NULL ? operation->mutex->lock : rlk_first_slot_lock(semaphore);
 	struct redlock_report report;
 	int status = rlk_wait_why(lock, &report);
 

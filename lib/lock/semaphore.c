@@ -1,25 +1,7 @@
 /* semaphore.c - the public functions of a semaphore, which is built from one lock for each slot.
  *
- * A permit is the lease of a slot's lock, so nothing has to be counted, neither here nor on the
- * nodes. This file makes sure that a semaphore keeps at most one lease, and asks for the slots in
- * an order that costs little:
- *
- *   try ------ all slots are taken, and time is left ----> wait in the queue of every slot
- *    |                                                       |
- *    `--------- one slot is granted: the permit <------------'
- *
- * Try: ask for slots without waiting. The first slot is chosen at random, so that the permits of
- * several clients spread over the slots. It is asked for alone, since a free permit should cost no
- * more than a lock. The more slots were taken, the fewer are likely to be free among the next
- * ones, so the number asked for at once doubles: about one of them will be free, if any, and log2
- * rounds show that the semaphore is full.
- *
- * Wait: in the queues of all slots at once, since any of them may be released first. The node
- * notifies this client then.
- *
- * A slot that is not wanted any more may still be granted, as its callback may have been due
- * already: the slot is released in that callback. If the slot is wanted again before the callback,
- * it is asked for in the callback. */
+ * The core (core/slots.h) decides which slots to ask for. This file owns their locks, and turns the
+ * callbacks of those locks into the program's callbacks. */
 #include "semaphore.h"
 
 #include <assert.h>
@@ -34,7 +16,6 @@
 #include "../client/ports.h"
 #include "../client/report.h"
 #include "../config/options.h"
-#include "../core/backoff.h"
 #include "../core/validity.h"
 #include "../text/status.h"
 
@@ -42,6 +23,11 @@
 
 static void on_acquired(struct redlock_lock *lock, int status, const struct redlock_report *report,
 			void *data);
+
+static struct redlock_semaphore *semaphore_of(const struct rlk_slot *slot)
+{
+	return RLK_CONTAINER_OF(slot->slots, struct redlock_semaphore, slots);
+}
 
 static void destroy(struct redlock_semaphore *semaphore)
 {
@@ -81,220 +67,51 @@ static void report_event(struct redlock_semaphore *semaphore, const struct rlk_p
 	call_back(semaphore, &copy, status, report);
 }
 
-/* ---- Ending an acquire ----------------------------------------------------------------------- */
+/* ---- What the core asks for ------------------------------------------------------------------ */
 
-/* No slot is wanted any more: cancel the acquires of their locks. */
-static void cancel_slots(struct redlock_semaphore *semaphore)
+static int acquire_slot(struct rlk_slot *slot, uint64_t wait_ms)
 {
-	unsigned i;
+	int status = redlock_acquire(rlk_lock_of(slot->lock), wait_ms, on_acquired, slot);
 
-	for (i = 0; i < semaphore->count; i++) {
-		struct rlk_permit *permit = &semaphore->permits[i];
-
-		if (permit->state == RLK_PERMIT_ASKED && !semaphore->freed) {
-			/* Too late if it has been granted: then the callback will say so. */
-			(void)redlock_cancel(permit->lock);
-		}
-		if (permit->state == RLK_PERMIT_ASKED || permit->state == RLK_PERMIT_AWAITED) {
-			permit->state = RLK_PERMIT_LEAVING;
-		}
-	}
-	semaphore->asked = 0;
-}
-
-/* End the acquire, with the votes on the slot @witness as the report. */
-static void end_acquire(struct redlock_semaphore *semaphore, int status, struct rlk_permit *witness)
-{
-	struct redlock_report report;
-
-	semaphore->canceled = false;
-	cancel_slots(semaphore);
-	rlk_report(witness->lock, &report);
-	report.attempts = semaphore->attempts;
-	report.waited_ms = rlk_until(rlk_clock_us(), semaphore->asked_us) / 1000;
-	call_back(semaphore, &semaphore->acquire, status, &report);
-}
-
-/* ---- Asking for slots ------------------------------------------------------------------------ */
-
-static uint64_t left_ms(const struct redlock_semaphore *semaphore)
-{
-	uint64_t left_ms = rlk_until(semaphore->deadline_us, rlk_clock_us()) / 1000;
-
-	if (semaphore->deadline_us == RLK_NEVER) {
-		return REDLOCK_WAIT_FOREVER;
-	}
-	return left_ms > 0 ? left_ms : 1;
-}
-
-static int ask(struct rlk_permit *permit)
-{
-	struct redlock_semaphore *semaphore = permit->semaphore;
-	int status;
-
-	if (permit->state == RLK_PERMIT_LEAVING) {
-		permit->state = RLK_PERMIT_AWAITED;
-	} else {
-		status = redlock_acquire(permit->lock, semaphore->in_queue ? left_ms(semaphore) : 0,
-					 on_acquired, permit);
-		if (status != 0) {
-			return status;
-		}
-		permit->state = RLK_PERMIT_ASKED;
-		semaphore->due++;
-	}
-	semaphore->asked++;
-	return 0;
-}
-
-/* Ask for more slots. While trying: one more than all that were asked so far. In the queue: all. */
-static int ask_more(struct redlock_semaphore *semaphore)
-{
-	unsigned left = semaphore->count - semaphore->tried;
-	unsigned more = semaphore->tried + 1;
-	int status = 0;
-
-	more = semaphore->in_queue || more > left ? left : more;
-	while (status == 0 && more-- > 0) {
-		unsigned at = (semaphore->first + semaphore->tried++) % semaphore->count;
-
-		status = ask(&semaphore->permits[at]);
-	}
+	semaphore_of(slot)->due += status == 0;
 	return status;
 }
 
-/* Begin to try the slots, or to wait @in_queue. */
-static void begin_phase(struct redlock_semaphore *semaphore, bool in_queue)
+static void cancel_slot(struct rlk_slot *slot)
 {
-	semaphore->in_queue = in_queue;
-	semaphore->tried = semaphore->asked = 0;
-	semaphore->worst = 0;
-	semaphore->witness = NULL;
-}
-
-/* Begin an acquire; 0, or why the lock of the first slot refuses to begin. */
-static int begin_acquire(struct redlock_semaphore *semaphore, uint64_t wait_ms)
-{
-	uint64_t lot = rlk_random(&semaphore->client->cluster.random);
-
-	semaphore->asked_us = rlk_clock_us();
-	semaphore->deadline_us = wait_ms == 0 ? 0 : rlk_later(semaphore->asked_us, rlk_us(wait_ms));
-	semaphore->attempts = 0;
-	semaphore->first = (unsigned)(lot % semaphore->count);
-	begin_phase(semaphore, false);
-	return ask_more(semaphore);
-}
-
-/* ---- Grants and refusals --------------------------------------------------------------------- */
-
-static int failure_status(const struct redlock_semaphore *semaphore)
-{
-	bool waited = semaphore->deadline_us != 0;
-
-	return semaphore->worst == REDLOCK_EHELD && waited ? REDLOCK_ETIMEDOUT : semaphore->worst;
-}
-
-/* All that were asked have refused. */
-static void go_on(struct redlock_semaphore *semaphore, struct rlk_permit *last)
-{
-	bool all = semaphore->tried == semaphore->count;
-	int status;
-
-	if (all && (semaphore->in_queue || rlk_clock_us() >= semaphore->deadline_us)) {
-		end_acquire(semaphore, failure_status(semaphore), semaphore->witness);
-		return;
-	}
-	if (all) {
-		begin_phase(semaphore, true);
-	}
-	status = ask_more(semaphore);
-	if (status != 0) {
-		end_acquire(semaphore, status, last);
+	if (!semaphore_of(slot)->freed) {
+		/* Too late if it has been granted: then the callback will say so. */
+		(void)redlock_cancel(rlk_lock_of(slot->lock));
 	}
 }
 
-/* Which refusal to report: "held" is about one slot only, but too few votes are a fault of the
- * cluster, which the program has to hear of. 0: not a refusal, but a reason to give up at once. */
-static int weight_of(int status)
+/* End the acquire, with the votes on @slot as the report. */
+static void end_acquire(struct rlk_slot *slot, int status)
 {
-	switch (status) {
-	case REDLOCK_EHELD:
-	case REDLOCK_ETIMEDOUT:
-		return 1;
-	case REDLOCK_EEXPIRED:
-		return 2;
-	case REDLOCK_ENOQUORUM:
-		return 3;
-	default:
-		return 0;
-	}
-}
+	struct redlock_semaphore *semaphore = semaphore_of(slot);
+	struct redlock_report report;
 
-static void refused(struct rlk_permit *permit, int status)
-{
-	struct redlock_semaphore *semaphore = permit->semaphore;
-
-	permit->state = RLK_PERMIT_IDLE;
-	if (weight_of(status) == 0) {
-		end_acquire(semaphore, status, permit);
-		return;
-	}
-	if (weight_of(status) > weight_of(semaphore->worst)) {
-		semaphore->worst = status;
-		semaphore->witness = permit;
-	}
-	if (semaphore->asked == 0) {
-		go_on(semaphore, permit);
-	}
-}
-
-static void granted(struct rlk_permit *permit)
-{
-	struct redlock_semaphore *semaphore = permit->semaphore;
-
-	permit->state = RLK_PERMIT_HELD;
-	atomic_store(&semaphore->held, (int)(permit - semaphore->permits));
-	end_acquire(semaphore, 0, permit);
-}
-
-static void answered(struct rlk_permit *permit, int status, const struct redlock_report *report)
-{
-	permit->semaphore->asked--;
-	permit->semaphore->attempts += report->attempts;
 	if (status == 0) {
-		granted(permit);
-	} else {
-		refused(permit, status);
+		atomic_store(&semaphore->held, (int)(slot - semaphore->permits));
 	}
+	semaphore->canceled = false;
+	rlk_report(rlk_lock_of(slot->lock), &report);
+	report.attempts = semaphore->slots.attempts;
+	report.waited_ms = rlk_until(rlk_clock_us(), semaphore->slots.asked_us) / 1000;
+	call_back(semaphore, &semaphore->acquire, status, &report);
 }
+
+static const struct rlk_slots_user slots_user = {acquire_slot, cancel_slot, end_acquire};
 
 /* ---- Callbacks of the slots' locks ----------------------------------------------------------- */
 
-/* The lock of a slot is idle again: ask for it at once if the acquire waits for that. */
-static void reuse_slot(struct rlk_permit *permit)
-{
-	struct redlock_semaphore *semaphore = permit->semaphore;
-	bool awaited = permit->state == RLK_PERMIT_AWAITED;
-	int status;
-
-	permit->state = RLK_PERMIT_IDLE;
-	if (!awaited) {
-		return;
-	}
-	semaphore->asked--;
-	status = ask(permit);
-	if (status != 0) {
-		end_acquire(semaphore, status, permit);
-	}
-}
-
 /* The last call in each callback of a slot's lock. The semaphore may be gone afterwards. */
-static void end_callback(struct rlk_permit *permit)
+static void end_callback(struct rlk_slot *permit)
 {
-	struct redlock_semaphore *semaphore = permit->semaphore;
+	struct redlock_semaphore *semaphore = semaphore_of(permit);
 
 	if (semaphore->canceled) {
-		end_acquire(semaphore, REDLOCK_ECANCELED, permit);
+		end_acquire(permit, REDLOCK_ECANCELED);
 	}
 	semaphore->due--;
 	if (semaphore->freed && semaphore->due == 0) {
@@ -306,23 +123,21 @@ static void on_unwanted_released(struct redlock_lock *lock, int status,
 				 const struct redlock_report *report, void *data)
 {
 	(void)lock, (void)status, (void)report;
-	reuse_slot(data);
+	rlk_slot_vacated(data);
 	end_callback(data);
 }
 
 static void on_acquired(struct redlock_lock *lock, int status, const struct redlock_report *report,
 			void *data)
 {
-	struct rlk_permit *permit = data;
+	struct rlk_slot *permit = data;
 
-	if (permit->state == RLK_PERMIT_ASKED) {
-		answered(permit, status, report);
-	} else if (status != 0) {
-		reuse_slot(permit);
-	} else if (redlock_release(lock, on_unwanted_released, permit) == 0) {
-		permit->semaphore->due++; /* The slot is not wanted any more. */
-	} else {
-		return; /* Lost since it was granted: on_lost() follows, and does the rest. */
+	(void)report;
+	if (!rlk_slot_answered(permit, status)) {
+		if (redlock_release(lock, on_unwanted_released, permit) != 0) {
+			return; /* Lost since it was granted: on_lost() does the rest. */
+		}
+		semaphore_of(permit)->due++;
 	}
 	end_callback(permit);
 }
@@ -330,27 +145,28 @@ static void on_acquired(struct redlock_lock *lock, int status, const struct redl
 static void on_at_risk(struct redlock_lock *lock, int status, const struct redlock_report *report,
 		       void *data)
 {
-	struct rlk_permit *permit = data;
+	struct rlk_slot *permit = data;
 
 	(void)lock;
-	if (permit->state == RLK_PERMIT_HELD) {
-		permit->semaphore->due++; /* This callback. */
-		report_event(permit->semaphore, &permit->semaphore->at_risk, status, report);
+	if (permit->state == RLK_SLOT_HELD) {
+		semaphore_of(permit)->due++; /* This callback. */
+		report_event(semaphore_of(permit), &semaphore_of(permit)->at_risk, status, report);
 		end_callback(permit);
 	}
 }
 
-/* The semaphore waits for all slots, and reports the state of one. */
+/* The semaphore waits for several slots, and reports the state of one. */
 static void on_waiting(struct redlock_lock *lock, int status, const struct redlock_report *report,
 		       void *data)
 {
-	struct rlk_permit *permit = data;
-	struct redlock_semaphore *semaphore = permit->semaphore;
+	struct rlk_slot *permit = data;
+	struct redlock_semaphore *semaphore = semaphore_of(permit);
 	struct redlock_report told = *report;
 
 	(void)lock;
-	if (permit->state == RLK_PERMIT_ASKED && permit == &semaphore->permits[semaphore->first]) {
-		told.waited_ms = rlk_until(rlk_clock_us(), semaphore->asked_us) / 1000;
+	if (permit->state == RLK_SLOT_ASKED &&
+	    permit == &semaphore->permits[semaphore->slots.first]) {
+		told.waited_ms = rlk_until(rlk_clock_us(), semaphore->slots.asked_us) / 1000;
 		told.ahead = -1; /* In the queue for this slot; another one may be free first. */
 		semaphore->due++;
 		report_event(semaphore, &semaphore->waiting, status, &told);
@@ -361,17 +177,17 @@ static void on_waiting(struct redlock_lock *lock, int status, const struct redlo
 static void on_lost(struct redlock_lock *lock, int status, const struct redlock_report *report,
 		    void *data)
 {
-	struct rlk_permit *permit = data;
-	struct redlock_semaphore *semaphore = permit->semaphore;
+	struct rlk_slot *permit = data;
+	struct redlock_semaphore *semaphore = semaphore_of(permit);
 
 	(void)lock;
-	if (permit->state == RLK_PERMIT_HELD) {
+	if (permit->state == RLK_SLOT_HELD) {
 		semaphore->due++; /* This callback. */
-		permit->state = RLK_PERMIT_IDLE;
+		rlk_slot_vacated(permit);
 		atomic_store(&semaphore->held, -1);
 		report_event(semaphore, &semaphore->lost, status, report);
 	} else {
-		reuse_slot(permit); /* It was about to be released. */
+		rlk_slot_vacated(permit); /* It was about to be released. */
 	}
 	end_callback(permit);
 }
@@ -379,22 +195,22 @@ static void on_lost(struct redlock_lock *lock, int status, const struct redlock_
 static void on_extended(struct redlock_lock *lock, int status, const struct redlock_report *report,
 			void *data)
 {
-	struct rlk_permit *permit = data;
+	struct rlk_slot *permit = data;
 
 	(void)lock;
-	call_back(permit->semaphore, &permit->semaphore->extend, status, report);
+	call_back(semaphore_of(permit), &semaphore_of(permit)->extend, status, report);
 	end_callback(permit);
 }
 
 static void on_released(struct redlock_lock *lock, int status, const struct redlock_report *report,
 			void *data)
 {
-	struct rlk_permit *permit = data;
+	struct rlk_slot *permit = data;
 
 	(void)lock;
-	reuse_slot(permit);
-	permit->semaphore->releasing = false;
-	call_back(permit->semaphore, &permit->semaphore->release, status, report);
+	rlk_slot_vacated(permit);
+	semaphore_of(permit)->releasing = false;
+	call_back(semaphore_of(permit), &semaphore_of(permit)->release, status, report);
 	end_callback(permit);
 }
 
@@ -404,8 +220,8 @@ static void free_locks(struct redlock_semaphore *semaphore)
 {
 	unsigned i;
 
-	for (i = 0; i < semaphore->count; i++) {
-		redlock_lock_free(semaphore->permits[i].lock);
+	for (i = 0; i < semaphore->slots.count && semaphore->permits[i].lock != NULL; i++) {
+		redlock_lock_free(rlk_lock_of(semaphore->permits[i].lock));
 	}
 }
 
@@ -435,14 +251,15 @@ static int make_locks(struct redlock_semaphore *semaphore, char *name, size_t le
 	int status = 0;
 	unsigned i;
 
-	for (i = 0; i < semaphore->count && status == 0; i++) {
-		struct rlk_permit *permit = &semaphore->permits[i];
+	for (i = 0; i < semaphore->slots.count && status == 0; i++) {
+		struct rlk_slot *permit = &semaphore->permits[i];
 		int more = snprintf(name + len, SUFFIX_MAX + 1, "#%u", i);
+		struct redlock_lock *lock;
 
-		permit->semaphore = semaphore;
 		options.data = permit;
-		status = redlock_lock_new(&permit->lock, semaphore->client, name,
-					  len + (size_t)more, &options);
+		status = redlock_lock_new(&lock, semaphore->client, name, len + (size_t)more,
+					  &options);
+		permit->lock = status == 0 ? &lock->core : NULL;
 	}
 	return status;
 }
@@ -462,7 +279,8 @@ static int make(struct redlock_semaphore **out, struct redlock_client *client, c
 	semaphore->resource_len = len;
 	semaphore->client = client;
 	semaphore->allocator = client->allocator;
-	semaphore->count = permits;
+	rlk_slots_init(&semaphore->slots, &client->cluster, &slots_user, semaphore->permits,
+		       permits);
 	semaphore->at_risk = (struct rlk_permit_call){options->on_at_risk, options->data};
 	semaphore->lost = (struct rlk_permit_call){options->on_lost, options->data};
 	semaphore->waiting = (struct rlk_permit_call){options->on_waiting, options->data};
@@ -534,7 +352,7 @@ void redlock_semaphore_free(struct redlock_semaphore *semaphore)
 	assert(!rlk_is_elsewhere(semaphore->client) && "from a thread other than the event loop's");
 	semaphore->freed = true;
 	semaphore->canceled = semaphore->acquire.cb != NULL;
-	cancel_slots(semaphore);
+	rlk_slots_cancel(&semaphore->slots);
 	free_locks(semaphore);
 	if (semaphore->due == 0) {
 		destroy(semaphore);
@@ -543,7 +361,7 @@ void redlock_semaphore_free(struct redlock_semaphore *semaphore)
 
 /* ---- Operations ------------------------------------------------------------------------------ */
 
-static struct rlk_permit *permit_of(struct redlock_semaphore *semaphore)
+static struct rlk_slot *permit_of(struct redlock_semaphore *semaphore)
 {
 	int held = atomic_load(&semaphore->held);
 
@@ -578,7 +396,7 @@ int redlock_semaphore_acquire(struct redlock_semaphore *semaphore, uint64_t wait
 	    semaphore->extend.cb != NULL || semaphore->releasing) {
 		return REDLOCK_EBUSY;
 	}
-	status = begin_acquire(semaphore, wait_ms);
+	status = rlk_slots_acquire(&semaphore->slots, wait_ms);
 	if (status == 0) {
 		semaphore->acquire = (struct rlk_permit_call){cb, data};
 	}
@@ -588,7 +406,7 @@ int redlock_semaphore_acquire(struct redlock_semaphore *semaphore, uint64_t wait
 int redlock_semaphore_extend(struct redlock_semaphore *semaphore, redlock_semaphore_cb cb,
 			     void *data)
 {
-	struct rlk_permit *permit;
+	struct rlk_slot *permit;
 	int status;
 
 	if (semaphore == NULL || cb == NULL) {
@@ -596,7 +414,7 @@ int redlock_semaphore_extend(struct redlock_semaphore *semaphore, redlock_semaph
 	}
 	permit = permit_of(semaphore);
 	status = permit == NULL ? why_none(semaphore)
-				: redlock_extend(permit->lock, on_extended, permit);
+				: redlock_extend(rlk_lock_of(permit->lock), on_extended, permit);
 	if (status == 0) {
 		semaphore->extend = (struct rlk_permit_call){cb, data};
 		semaphore->due++;
@@ -607,7 +425,7 @@ int redlock_semaphore_extend(struct redlock_semaphore *semaphore, redlock_semaph
 int redlock_semaphore_release(struct redlock_semaphore *semaphore, redlock_semaphore_cb cb,
 			      void *data)
 {
-	struct rlk_permit *permit;
+	struct rlk_slot *permit;
 	int status;
 
 	if (semaphore == NULL) {
@@ -615,10 +433,10 @@ int redlock_semaphore_release(struct redlock_semaphore *semaphore, redlock_semap
 	}
 	permit = permit_of(semaphore);
 	status = permit == NULL ? why_none(semaphore)
-				: redlock_release(permit->lock, on_released, permit);
+				: redlock_release(rlk_lock_of(permit->lock), on_released, permit);
 	if (status == 0) {
 		atomic_store(&semaphore->held, -1);
-		permit->state = RLK_PERMIT_LEAVING;
+		permit->state = RLK_SLOT_LEAVING;
 		semaphore->releasing = true;
 		semaphore->release = (struct rlk_permit_call){cb, data};
 		semaphore->due++;
@@ -640,7 +458,7 @@ int redlock_semaphore_cancel(struct redlock_semaphore *semaphore)
 	if (semaphore->canceled) {
 		return REDLOCK_EINVAL;
 	}
-	cancel_slots(semaphore);
+	rlk_slots_cancel(&semaphore->slots);
 	semaphore->canceled = true;
 	return 0;
 }
@@ -661,7 +479,8 @@ int redlock_semaphore_slot(const struct redlock_semaphore *semaphore)
 {
 	int held = semaphore == NULL ? -1 : atomic_load(&semaphore->held);
 
-	return held >= 0 && redlock_lock_held(semaphore->permits[held].lock) ? held : -1;
+	return held >= 0 && redlock_lock_held(rlk_lock_of(semaphore->permits[held].lock)) ? held
+											  : -1;
 }
 
 const char *redlock_semaphore_token(const struct redlock_semaphore *semaphore, size_t *len)

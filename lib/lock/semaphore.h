@@ -5,20 +5,8 @@
 #include <redlock/semaphore.h>
 #include <stdatomic.h>
 
-enum rlk_permit_state {
-	RLK_PERMIT_IDLE,
-	RLK_PERMIT_ASKED,   /* The acquire waits for this slot. */
-	RLK_PERMIT_HELD,    /* The permit. */
-	RLK_PERMIT_LEAVING, /* Not wanted any more, but a callback of its lock is due. */
-	RLK_PERMIT_AWAITED  /* Leaving, but wanted again: that callback asks for it. */
-};
-
-/* A slot: one lock, for as long as the handle lives. */
-struct rlk_permit {
-	struct redlock_semaphore *semaphore;
-	struct redlock_lock *lock;
-	enum rlk_permit_state state;
-};
+#include "../client/lock_handle.h"
+#include "../core/slots.h"
 
 struct rlk_permit_call {
 	redlock_semaphore_cb cb; /* NULL: none is due. */
@@ -33,23 +21,13 @@ struct redlock_semaphore {
 	bool freed;	  /* The locks are gone, or about to; callbacks are due. */
 	unsigned due;	  /* Callbacks of locks. */
 	_Atomic int held; /* The slot of the permit, or -1. Read by any thread. */
-
-	/* The acquire under way; see the drawing in semaphore.c. */
-	bool canceled; /* Its callback is still due. */
-	bool in_queue;
-	unsigned first;		    /* The slot that is asked first. */
-	unsigned tried;		    /* How many were asked, from there on. */
-	unsigned asked;		    /* Those of them that have not answered. */
-	int worst;		    /* The refusal to report. */
-	struct rlk_permit *witness; /* The slot that it came from. */
-	uint32_t attempts;
-	uint64_t asked_us, deadline_us;
+	bool canceled;	  /* The acquire was canceled, and its callback is still due. */
+	struct rlk_slots slots;
 
 	struct redlock_mutex *mutex; /* The mutex that it belongs to, or NULL. */
 	const char *resource;	     /* Behind the permits. */
 	size_t resource_len;
-	unsigned count;
-	struct rlk_permit permits[];
+	struct rlk_slot permits[];
 };
 
 /* The lock of the permit that is held, or NULL. */
@@ -57,7 +35,13 @@ static inline struct redlock_lock *rlk_permit_lock(const struct redlock_semaphor
 {
 	int held = semaphore == NULL ? -1 : atomic_load(&semaphore->held);
 
-	return held < 0 ? NULL : semaphore->permits[held].lock;
+	return held < 0 ? NULL : rlk_lock_of(semaphore->permits[held].lock);
+}
+
+/* The lock whose state is reported while the semaphore waits. */
+static inline struct redlock_lock *rlk_first_slot_lock(const struct redlock_semaphore *semaphore)
+{
+	return rlk_lock_of(semaphore->permits[semaphore->slots.first].lock);
 }
 
 #endif

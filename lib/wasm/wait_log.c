@@ -45,8 +45,7 @@ static int why_it_waits(const struct rlk_waiter *waiter, struct redlock_report *
 	if (waited < GUARD_TICKS) {
 		return 0;
 	}
-	status = rlk_wait_why(permit != NULL ? permit->permits[permit->first].lock : waiter->lock,
-			      report);
+	status = rlk_wait_why(permit != NULL ? rlk_first_slot_lock(permit) : waiter->lock, report);
 	return status != REDLOCK_EINVAL && (waited >= OTHER_TICKS || has_withheld(report)) ? status
 											   : 0;
 }
