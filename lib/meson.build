@@ -31,8 +31,8 @@ redlock_sources = redlock_text_sources + files(
   'core/guard.c', 'core/history.c', 'core/holder.c', 'core/late.c', 'core/lease.c',
   'core/leave.c',
   'core/local_queue.c', 'core/lock.c', 'core/loss.c', 'core/names.c', 'core/node.c',
-  'core/node_queue.c', 'core/parts.c', 'core/pool.c', 'core/slots.c', 'core/steps.c',
-  'core/survey.c',
+  'core/node_queue.c', 'core/parts.c', 'core/pool.c', 'core/reconnect.c', 'core/slots.c',
+  'core/steps.c', 'core/survey.c',
   'core/taken.c', 'core/timers.c', 'core/told_ttl.c', 'core/trace.c', 'core/votes.c',
   'text/idna.c', 'text/status.c',
 )

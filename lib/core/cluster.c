@@ -10,6 +10,7 @@
 #include "leave.h"
 #include "lock.h"
 #include "node_queue.h"
+#include "reconnect.h"
 #include "round.h"
 
 /* ---- Events of nodes ------------------------------------------------------------------------- */
@@ -40,6 +41,9 @@ void rlk_node_down(struct rlk_node *node, const char *why)
 {
 	rlk_debts_broken(node);
 	rlk_node_lost(node, why);
+	if (node->fresh) { /* Else it has not worked lately. */
+		rlk_reconnect_if_needed(node->cluster);
+	}
 	subscribe(node->cluster);
 }
 

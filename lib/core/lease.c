@@ -18,6 +18,7 @@
 #include <inttypes.h>
 
 #include "lock_parts.h"
+#include "reconnect.h"
 #include "validity.h"
 #include "votes.h"
 
@@ -128,6 +129,7 @@ void rlk_lease_not_renewed(struct rlk_lock *lock)
 {
 	uint64_t now_us = rlk_now(lock->cluster);
 
+	rlk_reconnect_soon(lock->cluster);
 	if (lock->config.auto_renew && lock->holding.renew_us != RLK_NEVER) {
 		lock->holding.renew_us = rlk_later(now_us, rlk_lock_backoff_us(lock));
 	}
