@@ -55,6 +55,22 @@ static uint64_t hold_until_us(const struct rlk_lock *lock)
 		       : rlk_later(lock->round.start_us, rlk_us(lock->config.max_hold_ms));
 }
 
+/* The validity of a new lease. */
+static uint64_t whole_us(const struct rlk_lock *lock)
+{
+	return rlk_valid_until_us(0, lock->config.ttl_ms, lock->cluster->config.drift_ppm);
+}
+
+/* A third of the TTL after the keys were set, which was before the round if they were handed over.
+ */
+static uint64_t renewal_us(const struct rlk_lock *lock, uint64_t valid_us)
+{
+	uint64_t set_us = rlk_until(valid_us, whole_us(lock));
+
+	return rlk_later(set_us < lock->round.start_us ? set_us : lock->round.start_us,
+			 rlk_us(lock->config.ttl_ms) / 3);
+}
+
 void rlk_lease_go_on(struct rlk_lock *lock, uint64_t now_us)
 {
 	uint64_t valid_us = atomic_load(&lock->valid_until_us);
@@ -66,8 +82,7 @@ void rlk_lease_go_on(struct rlk_lock *lock, uint64_t now_us)
 	if (valid_us >= lock->holding.hold_until_us) {
 		atomic_store(&lock->valid_until_us, lock->holding.hold_until_us);
 	} else if (lock->config.auto_renew) {
-		lock->holding.renew_us =
-			rlk_later(lock->round.start_us, rlk_us(lock->config.ttl_ms) / 3);
+		lock->holding.renew_us = renewal_us(lock, valid_us);
 	}
 	rearm(lock);
 }
@@ -82,12 +97,17 @@ void rlk_lease_begin(struct rlk_lock *lock, uint64_t now_us)
 		  rlk_until(atomic_load(&lock->valid_until_us), now_us) / 1000);
 }
 
+/* Programs choose a TTL that is longer than their job, so a lease must start with nearly all of it.
+ * They are promised 98 %; the other percent is for the time until they hear of the lease. */
 bool rlk_lease_is_long_enough(const struct rlk_lock *lock, uint64_t left_us)
 {
-	uint64_t ttl_us = rlk_us(lock->config.ttl_ms);
+	uint64_t percent_us = rlk_us(lock->config.ttl_ms) / 100;
 
-	return left_us >= ttl_us / 2 &&
-	       left_us >= ttl_us / 100 * lock->cluster->config.min_validity_percent;
+	if (lock->config.max_hold_ms != 0 && left_us >= rlk_us(lock->config.max_hold_ms)) {
+		return true;
+	}
+	return left_us + percent_us >= whole_us(lock) &&
+	       left_us >= percent_us * lock->cluster->config.min_validity_percent;
 }
 
 void rlk_lease_warn(struct rlk_lock *lock)

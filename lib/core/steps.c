@@ -554,11 +554,12 @@ static void released(struct rlk_lock *lock, int status)
  * the next waiter as they are, without a command to the nodes, so no other client can come in
  * between.
  *
- * Two things may need a round first: an end that is too near, which is extended, and fencing. Two
- * holders must never share a fencing token, so the next waiter needs one of its own: a quorum has
- * to *advance* to it, which raises what the nodes remember and lengthens the key, if the key is
- * still ours. Until that round is won no lock holds the lease, and the round counts only inside the
- * old validity. If it is lost, the next waiter releases every key and tries for itself. */
+ * Two things may need a round first: a lease that is no longer whole, which is extended, and
+ * fencing. Two holders must never share a fencing token, so the next waiter needs one of its own: a
+ * quorum has to *advance* to it, which raises what the nodes remember and lengthens the key, if the
+ * key is still ours. Until that round is won no lock holds the lease, and the round counts only
+ * inside the old validity. If it is lost, the next waiter releases every key and tries for itself.
+ */
 
 /* The next waiter holds it from this moment on. @missing: nodes that perhaps do not have the key.
  */
