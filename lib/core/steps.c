@@ -370,12 +370,22 @@ static struct rlk_step lose_attempt(struct rlk_lock *lock, int status)
 	return rlk_step(RLK_STAY, 0);
 }
 
+/* The fencing token is chosen now, because other clients were granted theirs while this one waited.
+ */
+static struct rlk_step confirm(struct rlk_lock *lock)
+{
+	if (lock->config.fence) {
+		lock->attempt->fence = rlk_fence_propose(lock->cluster);
+	}
+	rlk_node_queue_confirm(lock);
+	return ask_for_votes(lock, RLK_OP_ACQUIRE);
+}
+
 /* A lock with a ticket keeps its attempt, and so the keys that are reserved for it. Any other lock
  * begins a new attempt. */
 static struct rlk_step try_other_fence(struct rlk_lock *lock)
 {
 	if (lock->attempt->ticket.seq != 0) {
-		lock->attempt->fence = rlk_fence_propose(lock->cluster);
 		return rlk_step(RLK_CONFIRM, 0);
 	}
 	abandon_attempt(lock);
@@ -740,8 +750,7 @@ static struct rlk_step carry_out(struct rlk_lock *lock, struct rlk_step step)
 	case RLK_TRY_OTHER_FENCE:
 		return try_other_fence(lock);
 	case RLK_CONFIRM:
-		rlk_node_queue_confirm(lock);
-		return ask_for_votes(lock, RLK_OP_ACQUIRE);
+		return confirm(lock);
 	case RLK_LOSE:
 		return lose_attempt(lock, step.status);
 	case RLK_BACK_OFF:
