@@ -462,13 +462,21 @@ void rlk_debts_broken(struct rlk_node *node)
 	node->sweep_us = RLK_NEVER;
 }
 
+/* A release is also sent where no key can be, for the sake of the node's vote. Only under a
+ * program's own token can there be a key on a node that this client has never reached. */
+static bool may_have_key(const struct rlk_node *node, const struct rlk_claim *debt)
+{
+	return (debt->state != RLK_CLAIM_NONE || debt->stray) &&
+	       (node->counts.ups > 0 || rlk_attempt_of(node, debt)->own_token);
+}
+
 unsigned rlk_debts_unanswered(const struct rlk_node *node)
 {
 	const struct rlk_claim *debt;
 	unsigned n = 0;
 
 	for (debt = node->debts; debt != NULL; debt = debt->next) {
-		n += !debt->answered;
+		n += !debt->answered && may_have_key(node, debt);
 	}
 	return n;
 }

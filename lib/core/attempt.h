@@ -98,7 +98,8 @@ void rlk_debts_up(struct rlk_node *node, uint64_t now_us);
 /* Drop the debts whose keys have expired, and ask again for the rest. */
 void rlk_debts_sweep(struct rlk_node *node, uint64_t now_us);
 /* How many debts have had no answer on this connection. A client waits for these before it closes.
- * It does not wait for a stray debt that was answered, which is repeated until its key expires. */
+ * It does not wait for a stray debt that was answered, which is repeated until its key expires,
+ * nor for a node that cannot have the key. */
 unsigned rlk_debts_unanswered(const struct rlk_node *node);
 /* Drop them all. */
 void rlk_debts_forget(struct rlk_node *node);
