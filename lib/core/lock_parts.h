@@ -160,6 +160,8 @@ struct rlk_step rlk_node_queue_rejoin(struct rlk_lock *lock);
 struct rlk_step rlk_node_queue_heard(struct rlk_lock *lock, unsigned node,
 				     const struct rlk_request *request,
 				     const struct rlk_answer *answer);
+/* How many clients were ahead when the lock last joined. */
+unsigned rlk_node_queue_rank(const struct rlk_lock *lock);
 /* The lock that a notification is for, or NULL. */
 struct rlk_lock *rlk_node_queue_find(struct rlk_cluster *cluster,
 				     const struct rlk_notification *call);

@@ -317,6 +317,13 @@ static unsigned rank_of(const struct rlk_lock *lock, bool *foreign)
 	return known == 0 ? 0 : (unsigned)rlk_kth(ranks, known, (known + 1) / 2);
 }
 
+unsigned rlk_node_queue_rank(const struct rlk_lock *lock)
+{
+	bool foreign;
+
+	return rank_of(lock, &foreign);
+}
+
 /* After a notification that is not believed, the client looks in a while, which is longer each
  * time. */
 static uint64_t look_after_call_us(const struct rlk_lock *lock)

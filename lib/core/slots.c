@@ -14,14 +14,30 @@
  * ones, so the number asked for at once doubles: about one of them will be free, if any, and log2
  * rounds show that the semaphore is full.
  *
- * Wait: in the queues of all slots at once, since any of them may be released first.
+ * Wait: in the queues of two slots at first. If every waiter joined every queue, the same one would
+ * be first in each, all free slots would be reserved for it, and the semaphore would grant no
+ * faster than a single lock. However, any slot may be released first, so the wait is *widened* step
+ * by step: quickly if the queues that were joined last had no other waiter ahead, and otherwise by
+ * one queue, the later the more waiters are ahead. Every ticket carries the time at which the
+ * acquire began. The oldest waiter is therefore soon first in all queues, and cannot starve.
+ *
+ * When the time is up, the slots whose queues were not joined get a last try.
  *
  * A slot that is not wanted any more may still be granted, as its callback may have been due
  * already: the slot is released in that callback. If the slot is wanted again before the callback,
  * it is asked for in the callback. */
 #include "slots.h"
 
+#include "lock_parts.h"
 #include "validity.h"
+
+#define FIRST_QUEUES 2
+#define GROWTH 3
+/* The time between two steps: enough to join a queue and to take over a free slot. */
+#define STEP_US 10000
+#define STEP_TRIPS 8
+/* Further waiters ahead do not delay the next step. */
+#define AHEAD_MAX 64
 
 /* ---- Ending an acquire ----------------------------------------------------------------------- */
 
@@ -29,6 +45,7 @@ void rlk_slots_cancel(struct rlk_slots *slots)
 {
 	unsigned i;
 
+	rlk_timer_stop(&slots->cluster->timers, &slots->widen);
 	for (i = 0; i < slots->count; i++) {
 		struct rlk_slot *slot = &slots->slot[i];
 
@@ -77,6 +94,8 @@ static int ask(struct rlk_slot *slot)
 			return status;
 		}
 		slot->state = RLK_SLOT_ASKED;
+		/* Its ticket and its wait for a quorum count from the start of the acquire. */
+		slot->lock->asked_us = slots->asked_us;
 	}
 	slots->asked++;
 	return 0;
@@ -93,6 +112,61 @@ static int ask_more(struct rlk_slots *slots, unsigned more)
 	return status;
 }
 
+static uint64_t step_us(const struct rlk_slots *slots)
+{
+	return STEP_US + STEP_TRIPS * rlk_nodes_rtt_us(slots->cluster);
+}
+
+static int join_queues(struct rlk_slots *slots, unsigned more)
+{
+	slots->joined = more;
+	slots->joined_us = rlk_now(slots->cluster);
+	if (slots->tried + more < slots->count) {
+		rlk_timer_set(&slots->cluster->timers, &slots->widen,
+			      rlk_later(slots->joined_us, step_us(slots)));
+	}
+	return ask_more(slots, more);
+}
+
+/* How many locks are known to wait ahead of this one, in this client and on the nodes. */
+static unsigned count_ahead(const struct rlk_lock *lock)
+{
+	unsigned ahead = 0;
+
+	if (lock->state == RLK_QUEUED) {
+		for (; lock->ahead != NULL && ahead < AHEAD_MAX; lock = lock->ahead) {
+			ahead++;
+		}
+		lock = lock->name->keeper;
+		ahead += lock != NULL && rlk_lock_wants(lock);
+	}
+	if (lock != NULL && lock->state == RLK_WAITING) {
+		ahead += rlk_node_queue_rank(lock);
+	}
+	return ahead < AHEAD_MAX ? ahead : AHEAD_MAX;
+}
+
+static void on_widen(struct rlk_timer *timer, uint64_t now_us)
+{
+	struct rlk_slots *slots = RLK_CONTAINER_OF(timer, struct rlk_slots, widen);
+	unsigned i, ahead, most = 0;
+	uint64_t due_us;
+
+	for (i = slots->tried - slots->joined; i < slots->tried; i++) {
+		ahead = count_ahead(nth_slot(slots, i)->lock);
+		most = ahead > most ? ahead : most;
+	}
+	due_us = rlk_later(slots->joined_us, most * step_us(slots));
+	if (now_us < due_us) {
+		rlk_timer_set(&slots->cluster->timers, timer, due_us);
+		return;
+	}
+	/* A client that refuses has also ended the acquires of the other slots, which report it. */
+	if (join_queues(slots, most == 0 ? GROWTH * slots->joined : 1) != 0) {
+		rlk_timer_stop(&slots->cluster->timers, timer);
+	}
+}
+
 /* Begin to try the slots, or to wait @in_queue. */
 static int begin_phase(struct rlk_slots *slots, bool in_queue)
 {
@@ -100,7 +174,7 @@ static int begin_phase(struct rlk_slots *slots, bool in_queue)
 	slots->tried = slots->asked = 0;
 	slots->worst = 0;
 	slots->witness = NULL;
-	return ask_more(slots, in_queue ? slots->count : 1);
+	return in_queue ? join_queues(slots, FIRST_QUEUES) : ask_more(slots, 1);
 }
 
 int rlk_slots_acquire(struct rlk_slots *slots, uint64_t wait_ms)
@@ -126,8 +200,9 @@ static void go_on(struct rlk_slots *slots, struct rlk_slot *last)
 {
 	int status = 0;
 
+	rlk_timer_stop(&slots->cluster->timers, &slots->widen);
 	if (slots->tried < slots->count) {
-		status = ask_more(slots, slots->tried + 1);
+		status = ask_more(slots, slots->in_queue ? slots->count : slots->tried + 1);
 	} else if (!slots->in_queue && left_ms(slots) > 0) {
 		status = begin_phase(slots, true);
 	} else {
@@ -160,7 +235,8 @@ static void refused(struct rlk_slot *slot, int status)
 	struct rlk_slots *slots = slot->slots;
 
 	slot->state = RLK_SLOT_IDLE;
-	if (weight_of(status) == 0) {
+	/* A wait that ends before its time has given up on a quorum, which all slots need. */
+	if (weight_of(status) == 0 || (slots->in_queue && left_ms(slots) > 0)) {
 		end_acquire(slot, status);
 		return;
 	}
@@ -214,6 +290,7 @@ void rlk_slots_init(struct rlk_slots *slots, struct rlk_cluster *cluster,
 	unsigned i;
 
 	*slots = (struct rlk_slots){.cluster = cluster, .user = user, .slot = slot, .count = count};
+	slots->widen.fire = on_widen;
 	for (i = 0; i < count; i++) {
 		slot[i].slots = slots;
 	}

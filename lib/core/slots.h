@@ -43,6 +43,9 @@ struct rlk_slots {
 	struct rlk_slot *witness; /* The slot that it came from. */
 	uint32_t attempts;
 	uint64_t asked_us, deadline_us;
+	unsigned joined;	/* How many queues the last step has joined... */
+	uint64_t joined_us;	/* ...and when. */
+	struct rlk_timer widen; /* The next step. */
 };
 
 /* @slot: a zeroed array of @count slots, whose locks the caller fills in. */
