@@ -5,6 +5,7 @@
 #include <time.h>
 
 #include "../redis/connect.h"
+#include "../redis/recheck.h"
 #include "client.h"
 #include "memory.h"
 
@@ -117,6 +118,12 @@ static void doubt_node(void *world, unsigned node)
 	rlk_liveness_begin(&client->link[node]);
 }
 
+static void recheck_node(void *world, unsigned node)
+{
+	struct redlock_client *client = world;
+	rlk_recheck_begin(&client->link[node]);
+}
+
 static void listen_to_node(void *world, unsigned node)
 {
 	struct redlock_client *client = world;
@@ -132,7 +139,7 @@ static void trace(void *world, const char *line)
 #define COMMON_PORTS                                                                               \
 	.now_us = now_us, .wall_us = wall_us, .token = token, .alloc = alloc, .free = release,     \
 	.connect = connect_node, .disconnect = disconnect_node, .send = send_command,              \
-	.doubt = doubt_node, .listen = listen_to_node
+	.doubt = doubt_node, .recheck = recheck_node, .listen = listen_to_node
 
 const struct rlk_ports rlk_client_ports = {COMMON_PORTS};
 const struct rlk_ports rlk_client_ports_traced = {COMMON_PORTS, .trace = trace};

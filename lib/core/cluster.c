@@ -7,6 +7,7 @@
 #include <string.h>
 
 #include "attempt.h"
+#include "guard.h"
 #include "leave.h"
 #include "lock.h"
 #include "node_queue.h"
@@ -67,6 +68,9 @@ static void on_node_alarm(struct rlk_timer *timer, uint64_t now_us)
 	if (rlk_leave_if_over(node, now_us)) {
 		subscribe(node->cluster);
 		return;
+	}
+	if (node->recheck_us <= now_us) {
+		rlk_guard_recheck(node, now_us);
 	}
 	if (node->listen_us <= now_us) {
 		node->listen_us = RLK_NEVER;

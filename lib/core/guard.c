@@ -5,6 +5,10 @@
  * time since which the node has kept its data. A restart breaks every connection, so each
  * connection is judged anew. early.c has the one exception.
  *
+ * An administrator may *admit* new nodes, which dates their born back. That breaks no connection,
+ * so a client reads born again every few seconds while the guard is on. If the node was admitted,
+ * the guard ends as if its time had run out: leases and rounds go on as they would then.
+ *
  * One server under two addresses would vote twice: the later address is excluded for as long as the
  * same server answers under both. An address that is down excludes no other, since it may lead
  * elsewhere by now. If addresses change places while a round is under way, or the first one goes
@@ -18,6 +22,8 @@
 
 #include "cluster.h"
 #include "validity.h"
+
+#define RECHECK_US 2000000
 
 /* When, by our clock, the longest lease that the node granted at @since_us of its own clock is
  * over. 0: it is over already. */
@@ -34,6 +40,15 @@ static uint64_t outlived_us(const struct rlk_config *config, const struct rlk_en
 	/* Its clock may run faster than ours: wait by ours a little longer. */
 	left_us = rlk_later(left_us, left_us * config->drift_ppm / 1000000 + 2000);
 	return rlk_later(now_us, left_us);
+}
+
+/* Without a run_id, a client cannot tell which process was admitted. */
+static void plan_recheck(struct rlk_node *node, uint64_t now_us)
+{
+	uint64_t at_us = rlk_later(now_us, RECHECK_US);
+
+	node->recheck_us =
+		rlk_node_guarded(node, at_us) && node->run_id[0] != '\0' ? at_us : RLK_NEVER;
 }
 
 void rlk_guard_set(struct rlk_node *node, const struct rlk_enrolment *enrolment, uint64_t now_us)
@@ -55,7 +70,50 @@ void rlk_guard_set(struct rlk_node *node, const struct rlk_enrolment *enrolment,
 		rlk_trace(node->cluster, "node %u: does not vote for %" PRIu64 " ms%s",
 			  node->index + 1, (node->guard_until_us - now_us) / 1000,
 			  node->young_until_us < node->guard_until_us ? ", except early" : "");
+		node->rechecks = false;
+		plan_recheck(node, now_us);
 	}
+}
+
+void rlk_guard_recheck(struct rlk_node *node, uint64_t now_us)
+{
+	plan_recheck(node, now_us);
+	if (!node->rechecks && !node->cluster->closing) {
+		node->rechecks = true;
+		node->cluster->ports->recheck(node->cluster->world, node->index);
+	}
+}
+
+/* An older born is no proof: old data may have come back, the clock may have been set back, or a
+ * full server may not have stored the born of our log-in. So the data must still be in the life
+ * that we logged in to, and born must be what an admission between the log-in and now has written.
+ */
+static bool was_admitted(const struct rlk_node *node, const struct rlk_recheck *found)
+{
+	uint64_t logged_in_us = node->up_since_us + node->clock_ahead_us;
+	uint64_t admitted_us = rlk_later(found->born_us, RLK_ADMITTED_AGE_US);
+
+	return node->tells_time && found->same_process && found->same_life &&
+	       logged_in_us <= admitted_us && admitted_us <= found->node_now_us;
+}
+
+bool rlk_guard_rechecked(struct rlk_node *node, const struct rlk_recheck *found)
+{
+	uint64_t now_us = rlk_now(node->cluster);
+
+	node->rechecks = false;
+	if (!was_admitted(node, found)) {
+		return false;
+	}
+	rlk_trace(node->cluster, "node %u: was admitted, and votes", node->index + 1);
+	node->recheck_us = RLK_NEVER;
+	if (rlk_node_guarded(node, now_us)) {
+		node->guard_until_us = now_us;
+	}
+	if (rlk_node_is_young(node, now_us)) {
+		node->young_until_us = now_us;
+	}
+	return true;
 }
 
 /* Another node under whose address the same server votes, or NULL. */

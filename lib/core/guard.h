@@ -4,6 +4,10 @@
 
 #include "node.h"
 
+/* How far back an admission dates born: longer than any lease, with its drift. Clients recognize an
+ * admission by this age, so it is part of the protocol. */
+#define RLK_ADMITTED_AGE_US UINT64_C(172800000000)
+
 /* The node has logged in. Bar it, so that it never votes on this connection, if the driver gives a
  * reason, or if another address of the list leads to the same server. */
 void rlk_guard_admit(struct rlk_node *node, const struct rlk_enrolment *enrolment, uint64_t now_us);
@@ -15,5 +19,10 @@ struct rlk_lists rlk_guard_lists(const struct rlk_cluster *cluster, const struct
 /* Set the restart guard: the node does not vote while a lease that it has forgotten may be
  * valid. */
 void rlk_guard_set(struct rlk_node *node, const struct rlk_enrolment *enrolment, uint64_t now_us);
+/* node->recheck_us has come: have the driver read the incarnation again. */
+void rlk_guard_recheck(struct rlk_node *node, uint64_t now_us);
+/* From the driver. Returns true if the node was admitted: its guard is over, and commands have to
+ * carry the new born from now on. */
+bool rlk_guard_rechecked(struct rlk_node *node, const struct rlk_recheck *found);
 
 #endif

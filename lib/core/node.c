@@ -416,7 +416,7 @@ void rlk_node_lost(struct rlk_node *node, const char *why)
 	node->fresh = at_once;
 	node->suspect = false;
 	node->guard_until_us = node->young_until_us = 0;
-	node->look_again_us = node->listen_us = node->join_us = RLK_NEVER;
+	node->look_again_us = node->recheck_us = node->listen_us = node->join_us = RLK_NEVER;
 	node->subscription = RLK_NOT_SUBSCRIBED;
 	if (why != node->error) {
 		snprintf(node->error, sizeof node->error, "%s", why);
@@ -444,7 +444,7 @@ void rlk_node_stop(struct rlk_node *node)
 	}
 	node->subscription = RLK_NOT_SUBSCRIBED;
 	node->reconnect_us = node->listen_us = node->join_us = RLK_NEVER;
-	node->sweep_us = node->look_again_us = RLK_NEVER;
+	node->sweep_us = node->look_again_us = node->recheck_us = RLK_NEVER;
 	rlk_timer_stop(&node->cluster->timers, &node->alarm);
 }
 
@@ -508,6 +508,7 @@ void rlk_node_rearm(struct rlk_node *node)
 	rlk_node_wake_by(node, node->sweep_us);
 	rlk_node_wake_by(node, node->reconnect_us);
 	rlk_node_wake_by(node, node->look_again_us);
+	rlk_node_wake_by(node, node->recheck_us);
 	rlk_node_wake_by(node, node->listen_us);
 	rlk_node_wake_by(node, node->join_us);
 	rlk_node_wake_by(node, node->leaves_us);
@@ -602,7 +603,7 @@ void rlk_node_init(struct rlk_node *node, struct rlk_cluster *cluster, unsigned 
 	node->cluster = cluster;
 	node->index = index;
 	node->fresh = true;
-	node->sweep_us = node->reconnect_us = node->look_again_us = RLK_NEVER;
+	node->sweep_us = node->reconnect_us = node->look_again_us = node->recheck_us = RLK_NEVER;
 	node->listen_us = node->join_us = node->leaves_us = RLK_NEVER;
 	node->reconnect.min_us = rlk_us(cluster->config.reconnect_min_ms);
 	node->reconnect.max_us = rlk_us(cluster->config.reconnect_max_ms);

@@ -75,6 +75,14 @@ struct rlk_enrolment {
 	struct rlk_history history;
 };
 
+/* What the driver reads later, on the same connection. A time that it has not read is 0. */
+struct rlk_recheck {
+	bool same_process; /* The incarnation has the run_id of the log-in. */
+	bool same_life;	   /* The lives of the data are those of the log-in. */
+	uint64_t born_us;
+	uint64_t node_now_us; /* Its clock, read after born. */
+};
+
 /* The driver collects requests, and writes them when the program returns to its loop. */
 struct rlk_flushes {
 	uint64_t asked_us; /* Of the first request since the last flush; or RLK_NEVER. */
@@ -117,6 +125,8 @@ struct rlk_node {
 	uint64_t leaves_us;	/* It is in no list any more: change.c. Else RLK_NEVER. */
 	bool left;		/* It has left: no lock refers to it, and its place is free. */
 	uint64_t look_again_us; /* Barred: when to log in anew. */
+	uint64_t recheck_us;	/* Guarded: when to see whether it was admitted. */
+	bool rechecks;		/* The driver is doing that. */
 	struct rlk_retry reconnect;
 	enum rlk_subscription subscription;
 	bool joins_when_trusted; /* Suspect when it subscribed: locks join once it answers. */

@@ -155,6 +155,9 @@ struct rlk_ports {
 	/* A node that is up is silent: find out whether it is the connection alone, and if so, end
 	 * it in rlk_node_down(). May be NULL. */
 	void (*doubt)(void *world, unsigned node);
+	/* Read the incarnation of a node that is up again. Ends in rlk_guard_rechecked(), unless
+	 * the connection goes or the node does not allow it. */
+	void (*recheck)(void *world, unsigned node);
 	/* Begin to subscribe at a node that is up; ends, later, in rlk_node_subscribed() or
 	 * rlk_node_unsubscribed(). Over when the node's connection goes. */
 	void (*listen)(void *world, unsigned node);

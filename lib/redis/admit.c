@@ -18,6 +18,7 @@
 #include <stdio.h>
 #include <string.h>
 
+#include "../core/guard.h"
 #include "../core/validity.h"
 #include "link.h"
 #include "phrases.h"
@@ -26,8 +27,6 @@
 #include "server_error.h"
 #include "server_info.h"
 
-/* Longer than any lease, with its drift. */
-#define AGE_US "172800000000"
 /* The name of the key, before the key format is applied. What surrounds it in the key also
  * surrounds the name of every lock. */
 #define INCARNATION "redlock:incarnation"
@@ -93,12 +92,15 @@ static void refused(struct rlk_link *link, const redisReply *reply, const char *
 
 static void on_judged(redisAsyncContext *ac, void *r, void *data);
 
-/* @age: how far back to date born, in us; "": write nothing. */
-static void judge(struct rlk_link *link, const char *age)
+/* @writes: date born back if the node looks new. */
+static void judge(struct rlk_link *link, bool writes)
 {
 	const struct rlk_config *config = &link->all->cluster->config;
-	char life[24];
+	char life[24], age[24] = "";
 
+	if (writes) {
+		snprintf(age, sizeof age, "%" PRIu64, RLK_ADMITTED_AGE_US);
+	}
 	snprintf(life, sizeof life, "%" PRIu64,
 		 rlk_key_life_us(config->max_ttl_ms, config->drift_ppm));
 	rlk_restart_guard_run_script(link, on_judged, RLK_TEXT_ADMIT, (const char *[]){life, age},
@@ -163,7 +165,7 @@ static void decide(struct rlk_links *all)
 		}
 		link->login.looks_new = false;
 		if (used == NULL) {
-			judge(link, AGE_US);
+			judge(link, true);
 			continue;
 		}
 		rlk_node_error_set(&link->login.excluded, REDLOCK_NODE_ERROR_OTHER,
@@ -239,6 +241,6 @@ void rlk_admit(struct rlk_link *link)
 				   unseen);
 		refuse(link);
 	} else {
-		judge(link, "");
+		judge(link, false);
 	}
 }

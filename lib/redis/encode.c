@@ -268,6 +268,15 @@ void rlk_encode_args(struct rlk_wire *wire, int argc, const char *const *argv, c
 	put_all(wire, &args);
 }
 
+void rlk_encode_get(struct rlk_wire *wire, const char *key, const char *suffix)
+{
+	struct args args = {.helper_at = 1, .suffix = suffix};
+
+	add_text(&args, "GET");
+	add_text(&args, key);
+	put_all(wire, &args);
+}
+
 static void add_plain(struct args *args, const struct rlk_command *command)
 {
 	const struct rlk_name *name = command->name;

@@ -60,6 +60,12 @@ void rlk_restart_guard_finish(struct rlk_link *link, uint64_t born_us, uint64_t 
 	rlk_node_up(link->node, &enrolment);
 }
 
+void rlk_restart_guard_set_born(struct rlk_link *link, uint64_t born_us)
+{
+	name_incarnation(link, born_us, link->guard.incarnation);
+	link->wire_node.born_us = born_us;
+}
+
 /* Exclude the node: @what the client needs, and the server's refusal as the reason. @script: what
  * was run. */
 static void exclude(struct rlk_link *link, const char *what, const redisReply *why,
@@ -188,6 +194,23 @@ static bool read_incarnation(const char *text, struct incarnation *was)
 	return was->born_us != 0 && was->born_us < RLK_WIRE_NUMBER_END;
 }
 
+static bool is_of_process(const struct rlk_link *link, const char *text, size_t run_len)
+{
+	return run_len == strlen(link->server.run_id) &&
+	       memcmp(text, link->server.run_id, run_len) == 0;
+}
+
+void rlk_restart_guard_read_again(const struct rlk_link *link, const redisReply *reply,
+				  struct rlk_recheck *found)
+{
+	struct incarnation is;
+
+	if (reply->type == REDIS_REPLY_STRING && read_incarnation(reply->str, &is)) {
+		found->same_process = is_of_process(link, reply->str, is.run_len);
+		found->born_us = rlk_server_info_born(link, is.born_us, link->login.node_now_us);
+	}
+}
+
 /* Find born, as the script does. True: the key can stay as it is. */
 static bool judge(const struct rlk_link *link, uint64_t *born_us)
 {
@@ -200,8 +223,7 @@ static bool judge(const struct rlk_link *link, uint64_t *born_us)
 		return false;
 	}
 	future = was.born_us > login->node_now_us; /* The clock was ahead: it counts as now. */
-	same = was.run_len == strlen(link->server.run_id) &&
-	       memcmp(login->was, link->server.run_id, was.run_len) == 0;
+	same = is_of_process(link, login->was, was.run_len);
 	if (!future && (same || (was.synced && rlk_server_info_durable(link) &&
 				 rlk_server_info_loaded_all(link)))) {
 		*born_us = was.born_us;
@@ -301,21 +323,32 @@ static void on_found(redisAsyncContext *ac, void *r, void *data)
 	}
 }
 
+uint64_t rlk_restart_guard_read_time(const redisReply *reply)
+{
+	uint64_t s, us;
+
+	if (reply->type == REDIS_REPLY_ARRAY && reply->elements == 2 &&
+	    rlk_wire_number(reply->element[0], &s) && rlk_wire_number(reply->element[1], &us) &&
+	    s > 0 && s < RLK_WIRE_NUMBER_END / 1000000 - 1 && us < 1000000) {
+		return s * 1000000 + us;
+	}
+	return 0;
+}
+
 static void on_time(redisAsyncContext *ac, void *r, void *data)
 {
 	const redisReply *reply = r;
 	struct rlk_link *link = rlk_link_answered(ac, reply);
-	uint64_t s, us;
 
 	(void)data;
 	if (link == NULL) {
 		return;
 	}
-	if (reply->type == REDIS_REPLY_ARRAY && reply->elements == 2 &&
-	    rlk_wire_number(reply->element[0], &s) && rlk_wire_number(reply->element[1], &us) &&
-	    s > 0 && s < RLK_WIRE_NUMBER_END / 1000000 - 1 && us < 1000000) {
-		link->login.node_now_us = s * 1000000 + us;
-	} else if (reply->type != REDIS_REPLY_ERROR) {
+	link->login.node_now_us = rlk_restart_guard_read_time(reply);
+	if (link->login.node_now_us != 0) {
+		return;
+	}
+	if (reply->type != REDIS_REPLY_ERROR) {
 		rlk_link_unexpected(link, "TIME");
 	} else if (!rlk_rights_forbid(reply->str)) {
 		rlk_link_refused(link, reply);

@@ -17,7 +17,8 @@ struct rlk_link;
 /* What a link keeps of the server's data beyond a login. */
 struct rlk_restart_guard {
 	char incarnation[RLK_INCARNATION_MAX]; /* As wire_node has it. */
-	char seen[RLK_SEEN_MAX]; /* The life of the server's data at the last login. */
+	char seen[RLK_SEEN_MAX];    /* The life of the server's data at the last login. */
+	struct rlk_recheck recheck; /* What recheck.c has read so far. */
 };
 
 /* Ask a node since when it has kept its data. Ends in rlk_restart_guard_finish(). */
@@ -33,7 +34,14 @@ void rlk_restart_guard_on_reply(struct rlk_link *link, const redisReply *reply);
 void rlk_restart_guard_native(struct rlk_link *link);
 /* Tell the core. @born_us: 0 if no incarnation is known. */
 void rlk_restart_guard_finish(struct rlk_link *link, uint64_t born_us, uint64_t node_now_us);
+/* The node was admitted since the login: its incarnation has @born_us now. */
+void rlk_restart_guard_set_born(struct rlk_link *link, uint64_t born_us);
 
+/* Set born_us and same_process of @found, if @reply is the value of the incarnation. */
+void rlk_restart_guard_read_again(const struct rlk_link *link, const redisReply *reply,
+				  struct rlk_recheck *found);
+/* The reply to TIME, in us; 0 if it is anything else. */
+uint64_t rlk_restart_guard_read_time(const redisReply *reply);
 /* Returns a history of zeros, which gives no early votes, unless @reply has exactly the numbers
  * that RLK_TEXT_HISTORY gathers. */
 struct rlk_history rlk_restart_guard_read_history(const redisReply *reply);

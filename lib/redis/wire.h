@@ -48,6 +48,8 @@ struct rlk_wire_node {
 
 /* Fill @wire with any command, of RLK_WIRE_ARGS_MAX arguments at most; without @lens, of texts. */
 void rlk_encode_args(struct rlk_wire *wire, int argc, const char *const *argv, const size_t *lens);
+/* Fill @wire with a GET of @key with @suffix behind it. */
+void rlk_encode_get(struct rlk_wire *wire, const char *key, const char *suffix);
 /* Fill @wire. Scripts go by digest if the connection has seen them, else with their text. Returns
  * the script, as rlk_wire_script(). */
 enum rlk_script_id rlk_encode(struct rlk_wire *wire, const struct rlk_command *command,

@@ -12,7 +12,7 @@
 #define SHORTEN ". For throw-away servers, set a short max-ttl, such as 10 s, in all clients"
 #define ADMIT                                                                                      \
 	". If no lock was ever acquired with this list of nodes, 'redlock admit' with the same "   \
-	"options (in C, REDLOCK_GUARD_NEW) lets new clients skip the wait"
+	"options (in C, REDLOCK_GUARD_NEW) ends the wait"
 #define MAY_HAVE_LOST "clients cannot rule out that it has lost locks"
 
 static const char *const steps[] = {

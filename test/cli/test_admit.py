@@ -5,8 +5,9 @@ import json
 
 import pytest
 
-from processes import redlock, take
+from processes import redlock, start, take, until
 from rewriting_proxy import RewritingProxy
+from servers import Server
 
 OWNER = "ghijklmnopqrstuvghijklmnopqrstuv"
 TAKE = "run -n job true"
@@ -29,6 +30,18 @@ def test_new_nodes_vote_from_then_on(three):
     script = "return string.match(redis.call('GET', KEYS[1]), '^%x+:%d+:[01]$') and 1 or 0"
     for server in three:
         assert server.ask("EVAL", script, 1, "redlock:incarnation") == 1
+
+
+def test_waiting_clients_get_their_locks_without_connecting_again(three: list[Server]) -> None:
+    kinds = ["", "--fence", "--node-may-change", "--shared", "--permits 2"]
+    tools = [start(f"run -vv -w 40s {kind} job{i} true") for i, kind in enumerate(kinds)]
+    until(lambda: all(tool.err.count("does not vote for") == 3 for tool in tools))
+    assert redlock("admit").code == 0
+    for tool in tools:
+        tool.wait()
+        assert tool.code == 0
+        assert "was admitted" in tool.err
+        assert ": down" not in tool.err and "warning" not in tool.err
 
 
 def test_an_emptied_node_is_not_vouched_for_while_others_are_in_use(three):

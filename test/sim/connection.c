@@ -306,3 +306,13 @@ void sim_conn_ask(struct sim_conn *conn, struct rlk_request *request,
 	message->request = request;
 	sim_command_fill(&message->command, command, conn->client->index);
 }
+
+void sim_conn_recheck(void *world, unsigned node)
+{
+	struct sim_client *client = world;
+	struct sim_conn *conn = client->links[node].conn;
+
+	if (!client->killed) {
+		sim_conn_push(conn, &conn->to_server, SIM_RECHECK, client->to_us[node]);
+	}
+}

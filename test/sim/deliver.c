@@ -1,6 +1,7 @@
 /* deliver.c - what a message does when it has arrived, at a node or at a client. */
 #include <string.h>
 
+#include "core/guard.h"
 #include "core/validity.h"
 #include "judge.h"
 #include "message.h"
@@ -32,6 +33,26 @@ static void log_in(struct sim_conn *conn, struct sim_server *server)
 	memcpy(message->run_id, server->run_id, sizeof server->run_id);
 	message->seen = seen;
 	message->enrolment = enrolment;
+}
+
+/* What lib/redis/recheck.c reads. */
+static void recheck(struct sim_conn *conn, const struct sim_server *server)
+{
+	const struct sim_seen *seen = &conn->client->links[conn->node].seen;
+	const struct sim_data *data = &server->data;
+
+	if (conn->detached || conn->ending) {
+		return;
+	}
+	sim_conn_tell(conn, SIM_RECHECKED)->recheck = (struct rlk_recheck){
+		.same_process = strcmp(data->incarnation, conn->run_id) == 0,
+		.same_life =
+			data->listed > 0 && data->life_count == seen->number &&
+			memcmp(&data->first, &seen->first, sizeof seen->first) == 0 &&
+			memcmp(&data->lives[data->listed - 1], &seen->last, sizeof seen->last) == 0,
+		.born_us = data->born_us,
+		.node_now_us = sim_clock_read(&server->clock),
+	};
 }
 
 static void ask(struct sim_conn *conn, struct sim_server *server, struct sim_message *asked)
@@ -70,6 +91,8 @@ void sim_arrive_at_server(struct sim_conn *conn, struct sim_message *message)
 		log_in(conn, server);
 	} else if (message->kind == SIM_LISTEN) {
 		sim_ear_arrive_at_server(conn);
+	} else if (message->kind == SIM_RECHECK) {
+		recheck(conn, server);
 	} else {
 		message->command.stray = conn->ended_us != 0;
 		message->command.born_us = conn->born_us;
@@ -126,6 +149,11 @@ void sim_arrive_at_client(struct sim_conn *conn, struct sim_message *message)
 		client->links[conn->node].ear = NULL;
 		sim_conn_detach(conn);
 		rlk_node_unsubscribed(node, true, "may not subscribe");
+		break;
+	case SIM_RECHECKED:
+		if (rlk_guard_rechecked(node, &message->recheck)) {
+			conn->born_us = message->recheck.born_us;
+		}
 		break;
 	case SIM_CALL:
 		rlk_node_notified(&client->cluster, conn->node, &message->call);

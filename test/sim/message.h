@@ -14,7 +14,9 @@ enum sim_message_kind {
 	SIM_LISTEN, /* May I? */
 	SIM_LISTENS,
 	SIM_MAY_NOT,
-	SIM_CALL
+	SIM_CALL,
+	SIM_RECHECK,
+	SIM_RECHECKED
 };
 
 /* Of a new one, only the first four are set. */
@@ -28,6 +30,7 @@ struct sim_message {
 	struct rlk_answer answer;
 	char text[RLK_TOKEN_MAX];
 	struct rlk_enrolment enrolment;
+	struct rlk_recheck recheck;
 	struct rlk_notification call;
 	char run_id[RLK_RUN_ID_MAX];
 	struct sim_seen seen;
@@ -38,6 +41,8 @@ struct sim_message *sim_conn_push(struct sim_conn *conn, struct sim_queue *queue
 				  enum sim_message_kind kind, uint64_t latency_us);
 /* Nothing comes from the server any more; the client will hear of it. */
 void sim_conn_end(struct sim_conn *conn);
+/* The core's port. */
+void sim_conn_recheck(void *world, unsigned node);
 /* deliver.c */
 void sim_arrive_at_server(struct sim_conn *conn, struct sim_message *message);
 void sim_arrive_at_client(struct sim_conn *conn, struct sim_message *message);

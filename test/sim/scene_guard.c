@@ -1,4 +1,5 @@
 /* scene_guard.c - nodes that forget, and the guard that keeps them from voting twice. */
+#include "core/guard.h"
 #include "scene.h"
 
 TEST(a_node_that_restarted_does_not_vote_for_max_ttl)
@@ -365,4 +366,100 @@ TEST(a_renewal_is_not_counted_twice_where_an_address_leads_to_another_node_unsee
 	sim_acquired(of_bob, 0);
 	ck_assert(!sim_held(of_alice) || !sim_held(of_bob));
 	ck_assert_uint_eq(sim->overlaps, 0);
+}
+
+/* ---- Nodes that are admitted while clients are connected ------------------------------------- */
+
+/* Three unused nodes. They have early votes unless they have @just_started. */
+static void enter_unused(bool just_started, bool may_change)
+{
+	unsigned i;
+
+	scene_new(3);
+	sim->config.max_ttl_ms = 60000;
+	sim->config.may_change = may_change;
+	for (i = 0; i < 3; i++) {
+		sim_never_used(i);
+		if (just_started) {
+			restarts(i, SIM_FORGETS_ALL);
+		}
+	}
+	scene_enter();
+}
+
+static void admit_all(void)
+{
+	const struct sim_word_given word = {61 * S, RLK_ADMITTED_AGE_US};
+	unsigned i;
+
+	for (i = 0; i < 3; i++) {
+		struct sim_server *server = &sim->servers[i];
+		struct sim_facts facts = sim_server_facts(server);
+		struct sim_seen seen = {0};
+
+		ck_assert_int_eq(sim_server_admit(server, &facts, &seen, &word), SIM_ADMITTED);
+		server->vouched_us = sim->now_us;
+	}
+}
+
+TEST(an_admission_ends_the_wait_of_a_connected_client)
+{
+	struct sim_lock *lock;
+	unsigned way, i;
+
+	for (way = 0; way < 4; way++) {
+		enter_unused(true, way & 1);
+		lock = scene_waiting(way & 2 ? scene_fenced(alice) : scene_lock(alice));
+		sim_run(5 * S);
+		ck_assert(!sim_held(lock));
+		admit_all();
+		sim_run(3 * S);
+		ck_assert(sim_held(lock));
+		for (i = 0; i < 3; i++) {
+			ck_assert_uint_eq(alice->nodes[i].counts.downs, 0);
+			ck_assert_uint_eq(alice->nodes[i].counts.errors, 0);
+		}
+	}
+}
+
+TEST(a_round_with_early_votes_goes_on_through_an_admission)
+{
+	struct sim_lock *lock;
+	uint64_t before_us;
+
+	for (before_us = 0; before_us < 20 * MS; before_us += MS) {
+		enter_unused(false, false);
+		admit_all();
+		scene_slow_answers(MS, 4 * MS);
+		sim_run(alice->nodes[0].recheck_us + 10 * MS - before_us - sim_client_now(alice));
+		lock = scene_holding(scene_renewed(alice));
+		ck_assert_uint_eq(lock->core->attempts, 1);
+		scene_stop(0, 1, SIM_KEEPS_ALL); /* A majority is enough now. */
+		sim_run(15 * S);
+		ck_assert(sim_held(lock));
+	}
+}
+
+TEST(an_older_born_that_is_no_admission_leaves_the_guard_on)
+{
+	enum { OLD_DATA, CLOCK_SET_BACK, OTHER_PROCESS, OTHER_LIFE, WHYS } why;
+
+	for (why = 0; why < WHYS; why++) {
+		struct sim_data *data;
+
+		enter_unused(true, false);
+		data = &sim->servers[0].data;
+		data->born_us = sim_clock_read(&sim->servers[0].clock) - RLK_ADMITTED_AGE_US;
+		if (why == OLD_DATA) {
+			data->born_us -= 10 * S;
+		} else if (why == CLOCK_SET_BACK) {
+			sim->servers[0].clock.base_us -= RLK_ADMITTED_AGE_US;
+		} else if (why == OTHER_PROCESS) {
+			data->incarnation[0] = '?';
+		} else {
+			data->life_count++;
+		}
+		sim_run(55 * S);
+		ck_assert(rlk_node_is_young(&alice->nodes[0], sim_client_now(alice)));
+	}
 }

@@ -321,7 +321,7 @@ TEST(the_restart_guard_is_explained_once_however_many_nodes_wait)
 			      error.text);
 		ck_assert_ptr_nonnull(strstr(error.text, "votes in 58 s"));
 		ck_assert_ptr_nonnull(strstr(once, "looks like one that crashed"));
-		ck_assert_ptr_nonnull(strstr(once, "lets new clients skip the wait"));
+		ck_assert_ptr_nonnull(strstr(once, "ends the wait"));
 	}
 }
 

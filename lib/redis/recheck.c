@@ -1,0 +1,114 @@
+/* recheck.c - reads the incarnation of a node again while its restart guard is on, so that the core
+ * can see whether the node was admitted (core/guard.c).
+ *
+ *   GET incarnation        usually as it was at the log-in, and then that is all
+ *   GET incarnation:lives  only if the log-in could read this key
+ *   TIME
+ *
+ * These commands write nothing and need no scripts. They are not requests of the core, so an error
+ * or a slow reply does not count against the node: its guard just goes on. */
+#include "recheck.h"
+
+#include <string.h>
+
+#include "../core/guard.h"
+#include "link.h"
+
+static void finish(struct rlk_link *link)
+{
+	if (rlk_guard_rechecked(link->node, &link->guard.recheck)) {
+		rlk_restart_guard_set_born(link, link->guard.recheck.born_us);
+	}
+}
+
+/* Send the command in the buffer of the links. */
+static void ask(struct rlk_link *link, redisCallbackFn *cb)
+{
+	const struct rlk_wire *wire = &link->all->wire;
+
+	if (wire->failed || !rlk_io_command(link->ac, cb, NULL, wire->bytes, wire->len)) {
+		finish(link);
+	}
+}
+
+/* Returns NULL if there is no use in asking again on this connection. */
+static struct rlk_link *answered(const redisAsyncContext *ac, const redisReply *reply)
+{
+	struct rlk_link *link = ac->data;
+
+	if (link == NULL || reply == NULL || link->connecting.failed) {
+		return NULL;
+	}
+	return reply->type == REDIS_REPLY_ERROR && rlk_rights_forbid(reply->str) ? NULL : link;
+}
+
+static void on_time(redisAsyncContext *ac, void *reply, void *data)
+{
+	struct rlk_link *link = answered(ac, reply);
+
+	(void)data;
+	if (link != NULL) {
+		link->guard.recheck.node_now_us = rlk_restart_guard_read_time(reply);
+		finish(link);
+	}
+}
+
+static void ask_time(struct rlk_link *link)
+{
+	rlk_encode_args(&link->all->wire, 1, (const char *[]){"TIME"}, NULL);
+	ask(link, on_time);
+}
+
+/* @seen is "first count last", and @lives has further lives before the last. */
+static bool is_as_seen(const char *lives, const char *seen)
+{
+	const char *last = strrchr(seen, ' ');
+
+	return last != NULL && strncmp(lives, seen, (size_t)(last + 1 - seen)) == 0 &&
+	       strcmp(strrchr(lives, ' '), last) == 0;
+}
+
+static void on_lives(redisAsyncContext *ac, void *r, void *data)
+{
+	const redisReply *reply = r;
+	struct rlk_link *link = answered(ac, reply);
+
+	(void)data;
+	if (link != NULL) {
+		link->guard.recheck.same_life = reply->type == REDIS_REPLY_STRING &&
+						is_as_seen(reply->str, link->guard.seen);
+		ask_time(link);
+	}
+}
+
+static void on_incarnation(redisAsyncContext *ac, void *r, void *data)
+{
+	const redisReply *reply = r;
+	struct rlk_link *link = answered(ac, reply);
+	struct rlk_recheck *found;
+
+	(void)data;
+	if (link == NULL) {
+		return;
+	}
+	found = &link->guard.recheck;
+	rlk_restart_guard_read_again(link, reply, found);
+	if (found->born_us == 0 || found->born_us >= link->wire_node.born_us) {
+		finish(link);
+	} else if (link->wire_node.native || link->guard.seen[0] == '\0') {
+		found->same_life = true; /* A log-in could not tell either. */
+		ask_time(link);
+	} else {
+		rlk_encode_get(&link->all->wire, link->all->incarnation_key, ":lives");
+		ask(link, on_lives);
+	}
+}
+
+void rlk_recheck_begin(struct rlk_link *link)
+{
+	if (link->ac != NULL && !link->connecting.failed) {
+		link->guard.recheck = (struct rlk_recheck){0};
+		rlk_encode_get(&link->all->wire, link->all->incarnation_key, "");
+		ask(link, on_incarnation);
+	}
+}
