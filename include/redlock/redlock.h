@@ -591,11 +591,12 @@ enum redlock_guard {
 	REDLOCK_GUARD_DURABLE = 2,
 	/* The program guarantees that no lock has ever been acquired on this list of nodes. The
 	 * client records this on the nodes, which then vote immediately for all clients that
-	 * connect afterward. This mode is intended for an administrative program that opens such a
-	 * client once, as "redlock admit" does. Nothing is recorded unless all nodes of the list
-	 * have answered and appear to be new. A node does not appear to be new if its guard has
-	 * expired, if it holds locks, or if it has lost data since a client first connected. In
-	 * that case, its error gives the reason. */
+	 * connect afterward, and within a few seconds for those that are connected. This mode is
+	 * intended for an administrative program that opens such a client once, as "redlock admit"
+	 * does. Nothing is recorded unless all nodes of the list have answered and appear to be
+	 * new. A node does not appear to be new if its guard has expired, if it holds locks, or if
+	 * it has lost data since a client first connected. In that case, its error gives the
+	 * reason. */
 	REDLOCK_GUARD_NEW = 3
 };
 

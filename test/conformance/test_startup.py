@@ -5,7 +5,8 @@ import re
 import pytest
 
 from processes import until
-from program import fails
+from program import Program, fails
+from servers import Server
 
 # The time left, that it happens once, and a remedy without the redlock command.
 EXPLANATION = re.compile(r"votes in \d+ s.* once .*max-ttl")
@@ -31,6 +32,18 @@ def test_unused_servers_that_have_run_for_max_ttl_grant_the_first_attempt(progra
     for group in [one], three:
         client = program.open([server.url for server in group], ttl=2000, max_ttl=2000, **PATIENT)
         client.acquire("first", wait=0)
+
+
+def test_an_admission_ends_the_wait_of_a_connected_client(program: Program, young: Server) -> None:
+    client = program.open([young.url], **PATIENT)
+    with fails("ENOQUORUM"):
+        client.acquire("job", wait=0)
+    # What `redlock admit` writes.
+    run_id, _, synced = young.ask("GET", "redlock:incarnation").split(":")
+    seconds, micros = map(int, young.ask("TIME"))
+    born = (seconds - 48 * 3600) * 1000000 + micros
+    young.ask("SET", "redlock:incarnation", f"{run_id}:{born}:{synced}")
+    assert client.acquire("job", wait=20000).held
 
 
 def test_the_error_of_each_kind_of_lock_explains_the_delay(program, young):

@@ -4,6 +4,7 @@
 #include <string.h>
 
 #include "chaos.h"
+#include "core/guard.h"
 #include "core/validity.h"
 
 static enum sim_memory any_memory(struct sim_dice *dice)
@@ -190,7 +191,7 @@ static void on_word(void *data)
 	bool same = server->runs == visit->runs;
 
 	if (answers(server) && (chaos->may_change || same) && server->wipes == visit->wipes &&
-	    ask(visit, 86400000000) == SIM_ADMITTED) {
+	    ask(visit, RLK_ADMITTED_AGE_US) == SIM_ADMITTED) {
 		sim_note("node %u is vouched for", server->index);
 		server->vouched_us = same && visit->is_true ? sim->now_us : server->vouched_us;
 	}

@@ -5,6 +5,7 @@
 
 #include "core/validity.h"
 #include "judge.h"
+#include "message.h"
 
 /* ---- Ports ----------------------------------------------------------------------------------- */
 
@@ -142,6 +143,7 @@ static struct rlk_ports ports = {
 	.free = release,
 	.connect = connect_node,
 	.disconnect = disconnect_node,
+	.recheck = sim_conn_recheck,
 	.listen = listen_to,
 	.send = send_command,
 };
