@@ -8,6 +8,7 @@
 #include "../core/early.h"
 #include "../core/sort.h"
 #include "../core/validity.h"
+#include "../core/votes.h"
 #include "../redis/phrases.h"
 #include "client.h"
 #include "lock_handle.h"
@@ -264,15 +265,20 @@ static bool is_about_to_know(const struct rlk_lock *core, uint64_t now_us)
 				  timeout_us + WAIT_LOOK_US);
 }
 
-static int why_it_waits(const struct rlk_lock *core)
+/* Returns 0 if the nodes are about to tell. */
+static int why_it_waits(const struct rlk_lock *core, uint64_t now_us)
 {
-	if (core->state == RLK_QUEUED) {
-		return core->name->why != 0 ? core->name->why : REDLOCK_EHELD;
+	int status = rlk_votes_why_waiting(core);
+
+	if (status == 0 && core->state == RLK_QUEUED && core->name->keeper != NULL) {
+		core = core->name->keeper;
+	}
+	if (is_about_to_know(core, now_us)) {
+		return 0;
 	}
 	/* If the first round is still open by now, too few nodes answer. */
-	return core->state == RLK_ACQUIRING && !core->acquiring.retries
-		       ? REDLOCK_ENOQUORUM
-		       : core->acquiring.last_status;
+	return core->state == RLK_ACQUIRING && !core->acquiring.retries ? REDLOCK_ENOQUORUM
+									: status;
 }
 
 /* The lock's position in the queue, as the median of the nodes; -1: it does not wait there. */
@@ -402,6 +408,12 @@ static void report_wait(struct redlock_lock *lock, int status, struct redlock_re
 
 	rlk_report(rlk_lock_of(asker), report);
 	for (i = 0; i < report->node_count; i++) {
+		/* The node may have failed since it refused. */
+		if (status == REDLOCK_ENOQUORUM && report->nodes[i].vote == REDLOCK_VOTE_HELD &&
+		    !rlk_node_may_vote(&lock->client->nodes[lock->client->shown[i]], now_us)) {
+			lock->client->report.nodes[i].vote = REDLOCK_VOTE_NONE;
+			lock->client->report.nodes[i].remaining_ms = -1;
+		}
 		bring_up_to_date(lock->client, lock->client->shown[i],
 				 &lock->client->report.nodes[i],
 				 rlk_until(now_us, asker->round.start_us), now_us);
@@ -428,12 +440,12 @@ static void on_wait_timer(struct rlk_timer *timer, uint64_t now_us)
 	if ((lock->core.events & 1U << RLK_ACQUIRED) != 0) {
 		return; /* It is over, and the program is about to be told. */
 	}
-	if (is_about_to_know(&lock->core, now_us)) {
+	status = why_it_waits(&lock->core, now_us);
+	if (status == 0) {
 		rlk_timer_set(timers, timer, rlk_later(now_us, WAIT_LOOK_US));
 		return;
 	}
 	rlk_timer_set(timers, timer, rlk_later(now_us, WAIT_REPORT_US));
-	status = why_it_waits(&lock->core);
 	report_wait(lock, status, &report);
 	/* The lock may be gone after this. */
 	wait->cb(lock, status, &report, lock->data[RLK_AT_RISK]);
@@ -442,12 +454,11 @@ static void on_wait_timer(struct rlk_timer *timer, uint64_t now_us)
 int rlk_wait_why(struct redlock_lock *lock, struct redlock_report *report)
 {
 	const struct rlk_lock *core = &lock->core;
-	int status;
+	int status = rlk_lock_wants(core) ? why_it_waits(core, rlk_clock_us()) : 0;
 
-	if (!rlk_lock_wants(core) || is_about_to_know(core, rlk_clock_us())) {
+	if (status == 0) {
 		return REDLOCK_EINVAL;
 	}
-	status = why_it_waits(core);
 	report_wait(lock, status, report);
 	return status;
 }

@@ -218,6 +218,7 @@ void rlk_acquire_heard(struct rlk_lock *lock, unsigned node, const struct rlk_re
 		rlk_votes_note_ours(lock, node, REDLOCK_VOTE_GRANTED, request);
 		break;
 	case RLK_NO:
+		lock->acquiring.refusers |= UINT32_C(1) << node;
 		rlk_votes_note_remaining(lock, node, answer->remaining_ms);
 		if (rlk_node_queue_may_notify_yet(lock, node)) {
 			break;
@@ -340,7 +341,8 @@ struct rlk_step rlk_acquire_alarm(struct rlk_lock *lock, uint64_t now_us)
 	if (step.next == RLK_STAY && now_us >= lock->round.until_us &&
 	    lock->round.verdict != RLK_NO_QUORUM && ends_too_early(lock, now_us)) {
 		/* This attempt was cut short: report the outcome of the one before. */
-		return rlk_step(RLK_LOSE, now_us >= lock->acquiring.deadline_us
+		return rlk_step(RLK_LOSE, now_us >= lock->acquiring.deadline_us &&
+							  lock->acquiring.last_status != 0
 						  ? lock->acquiring.last_status
 						  : REDLOCK_EEXPIRED);
 	}

@@ -49,7 +49,7 @@ void rlk_local_queue_keep(struct rlk_lock *lock)
 	if (lock->config.shared) {
 		return;
 	}
-	lock->name->why = 0;
+	lock->name->why = REDLOCK_EHELD;
 	if (lock->name->keeper == NULL) {
 		lock->name->keeper = lock;
 		begin_anew(lock->name, lock->round.start_us);
@@ -98,6 +98,9 @@ struct rlk_lock *rlk_local_queue_next(struct rlk_name *name)
 	rlk_queue_remove(&name->waiting, lock);
 	name->keeper = lock;
 	name->turns++;
+	if (name->why == REDLOCK_EHELD) {
+		lock->acquiring.last_status = REDLOCK_EHELD;
+	}
 	return lock;
 }
 

@@ -75,6 +75,7 @@ struct rlk_acquiring {
 	struct rlk_attempt *query;   /* Asks how long the other lease lasts. */
 	uint32_t may_notify;	     /* Nodes that refused, and may notify us yet. */
 	uint32_t notified;	     /* Nodes that have notified us. */
+	uint32_t refusers;	     /* Nodes that have refused since taken.c last looked. */
 	uint8_t probe_node;
 	bool probe_first;	     /* The last round began with the probe node. */
 	bool probe_open;	     /* It has not answered, so no other node is asked yet. */
@@ -85,7 +86,8 @@ struct rlk_acquiring {
 	bool preferred;		     /* Came back at once, with most votes of a split. */
 	bool awaits_admission;	     /* Other locks want to ask, too: admission.c. */
 	bool held_back;		     /* It begins no attempt for now: taken.c. */
-	int8_t last_status;	     /* Of the last attempt that was lost. */
+	bool blind;		     /* It is held back because the holder cannot be read. */
+	int8_t last_status;	     /* What the replies last showed; 0: nothing yet. */
 };
 
 /* While it has the lease. */

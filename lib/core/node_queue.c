@@ -216,7 +216,6 @@ void rlk_node_queue_join(struct rlk_lock *lock)
 	draw_ticket(lock);
 	lock->way = REDLOCK_WAY_LINE;
 	lock->acquiring.retries = true;
-	lock->acquiring.last_status = REDLOCK_EHELD;
 	join(lock);
 }
 
@@ -443,6 +442,7 @@ struct rlk_step rlk_node_queue_heard(struct rlk_lock *lock, unsigned node,
 		note->rank = (uint16_t)(answer->rank > UINT16_MAX ? UINT16_MAX : answer->rank);
 		note->foreign = answer->foreign;
 		rlk_votes_note(lock, node, RLK_VOTE_NO, REDLOCK_VOTE_HELD, request);
+		lock->acquiring.refusers |= UINT32_C(1) << node;
 		lock->name->contended = true;
 		break;
 	case RLK_ERROR:
@@ -454,6 +454,9 @@ struct rlk_step rlk_node_queue_heard(struct rlk_lock *lock, unsigned node,
 	}
 	if (step.next == RLK_STAY &&
 	    rlk_lists_agree(&lock->round.lists, lock->round.no | lock->round.yes)) {
+		if (lock->round.no != 0) {
+			rlk_votes_note_why(lock, REDLOCK_EHELD);
+		}
 		plan(lock);
 	}
 	return step;

@@ -62,7 +62,7 @@ struct rlk_name {
 	bool listed, passing;
 	uint8_t yields;	 /* How often its client has made room for others. */
 	bool contended;	 /* Other clients waited for it when we last heard of it. */
-	int8_t why;	 /* The status of the keeper's last lost attempt; 0: won, or none yet. */
+	int8_t why;	 /* What the replies last showed to the keeper; 0: nothing yet. */
 	uint8_t several; /* The number of resources, if there are several: parts.h. Else 0. */
 	/* Nodes whose stray debts have expired: a dead connection could still set the key there. */
 	uint32_t strays;

@@ -286,7 +286,6 @@ static bool wait_for_admission(struct rlk_lock *lock)
 	}
 	lock->state = RLK_PAUSING;
 	if (lock->attempts == 0) { /* It has found out nothing yet. */
-		lock->acquiring.last_status = REDLOCK_EHELD;
 		rlk_votes_clear(lock);
 	}
 	return true;
@@ -302,7 +301,8 @@ static struct rlk_step try_now(struct rlk_lock *lock)
 	}
 	rlk_acquire_drop_query(lock);
 	if ((lock->acquiring.queued_since_us != 0 || lock->name->contended) &&
-	    !lock->acquiring.left_queues && join_node_queue(lock)) {
+	    lock->acquiring.last_status != 0 && !lock->acquiring.left_queues &&
+	    join_node_queue(lock)) {
 		return rlk_step(RLK_STAY, 0);
 	}
 	return new_round(lock);
@@ -314,7 +314,7 @@ static void back_off(struct rlk_lock *lock, uint64_t now_us)
 	rlk_acquire_back_off(lock, now_us);
 }
 
-/* Waiting: no attempt begins after the deadline. */
+/* Waiting: no attempt but the first begins after the deadline. */
 static bool is_wait_over(const struct rlk_lock *lock, uint64_t now_us)
 {
 	return now_us >= lock->acquiring.deadline_us;
@@ -339,10 +339,7 @@ static struct rlk_step lose_attempt(struct rlk_lock *lock, int status)
 	lock->attempt = NULL;
 	lock->acquiring.inherited_until_us = lock->acquiring.confirm_until_us = 0;
 	lock->acquiring.probe_open = false;
-	lock->acquiring.last_status = (int8_t)status;
-	if (lock->name->keeper == lock) {
-		lock->name->why = lock->acquiring.last_status; /* For the local queue. */
-	}
+	rlk_votes_note_why(lock, status);
 	lock->acquiring.false_notifications =
 		(uint8_t)(lock->acquiring.false_notifications +
 			  (was_notified && lock->acquiring.false_notifications == 0));
@@ -407,10 +404,26 @@ static void begin_hold(struct rlk_lock *lock, uint64_t now_us)
 	rlk_lease_begin(lock, now_us);
 }
 
+/* If no reply has shown yet what is in the way, the lock makes its first attempt to find out, as
+ * one does that tries only once. */
+static void end_wait(struct rlk_lock *lock, uint64_t now_us)
+{
+	int status = rlk_votes_why_not_yet(lock);
+
+	if (status != 0) {
+		acquire_is_over(lock, wait_status(lock, status), now_us);
+	} else if (!lock->acquiring.awaits_admission) {
+		if (lock->state == RLK_QUEUED) {
+			rlk_local_queue_leave(lock);
+		}
+		rlk_lock_run(lock, rlk_step(RLK_TRY, 0));
+	}
+}
+
 static void on_wait_alarm(struct rlk_lock *lock, uint64_t now_us)
 {
 	if (is_wait_over(lock, now_us)) {
-		acquire_is_over(lock, wait_status(lock, rlk_votes_why_not_yet(lock)), now_us);
+		end_wait(lock, now_us);
 	} else if (lock->state != RLK_WAITING) {
 		rlk_lock_run(lock, rlk_step(RLK_TRY, 0));
 	} else if (!rlk_admission_wait(lock)) {
@@ -650,7 +663,6 @@ static struct rlk_step want(struct rlk_lock *lock)
 	if (waits && rlk_local_queue_join(lock)) {
 		lock->state = RLK_QUEUED;
 		lock->way = REDLOCK_WAY_CLIENT;
-		lock->acquiring.last_status = REDLOCK_EHELD;
 		rlk_votes_clear(lock);
 		rlk_lock_wake_at(lock, RLK_NEVER);
 		return rlk_step(RLK_STAY, 0);

@@ -247,22 +247,52 @@ uint64_t rlk_lock_backoff_us(struct rlk_lock *lock)
 	return pause_us;
 }
 
-/* A lock in the local queue has asked no node, so it reports what the keeper found. But if that was
- * an outage that is over now, it reports that the resource is held. */
-int rlk_votes_why_not_yet(const struct rlk_lock *lock)
+/* ---- Why a lock waits ------------------------------------------------------------------------ */
+
+void rlk_votes_note_why(struct rlk_lock *lock, int status)
 {
-	const struct rlk_cluster *cluster = lock->cluster;
-	bool enough = rlk_lists_agree(&cluster->lists, rlk_nodes_voters(cluster, rlk_now(cluster)));
-	int why = lock->name->why;
+	lock->acquiring.last_status = (int8_t)status;
+	if (lock->name->keeper == lock) {
+		lock->name->why = (int8_t)status;
+	}
+}
+
+static bool enough_may_vote(const struct rlk_cluster *cluster)
+{
+	return rlk_lists_agree(&cluster->lists, rlk_nodes_voters(cluster, rlk_now(cluster)));
+}
+
+/* A lock in the local queue has asked no node, so it reports what the keeper has found. */
+static int why_queued(const struct rlk_lock *lock)
+{
+	const struct rlk_lock *keeper = lock->name->keeper;
+
+	if (keeper != NULL && atomic_load(&keeper->valid_until_us) != 0) {
+		return REDLOCK_EHELD;
+	}
+	return enough_may_vote(lock->cluster) ? lock->name->why : REDLOCK_ENOQUORUM;
+}
+
+int rlk_votes_why_waiting(const struct rlk_lock *lock)
+{
+	int why = lock->state == RLK_QUEUED ? why_queued(lock) : lock->acquiring.last_status;
 
 	/* A lock in the nodes' queues has not asked them since it joined. */
-	if (lock->state == RLK_WAITING && !enough) {
+	if (lock->acquiring.blind ||
+	    (lock->state == RLK_WAITING && !enough_may_vote(lock->cluster))) {
 		return REDLOCK_ENOQUORUM;
 	}
-	if (lock->state != RLK_QUEUED || why == 0 || (why == REDLOCK_ENOQUORUM && enough)) {
-		return lock->acquiring.last_status;
-	}
-	return why;
+	return why == 0 && lock->acquiring.held_back ? REDLOCK_EHELD : why;
+}
+
+int rlk_votes_why_not_yet(const struct rlk_lock *lock)
+{
+	int why = rlk_votes_why_waiting(lock);
+	/* The outage that the keeper has found may be over. */
+	bool is_outdated = why == REDLOCK_ENOQUORUM && lock->state == RLK_QUEUED &&
+			   !lock->acquiring.held_back && enough_may_vote(lock->cluster);
+
+	return is_outdated ? 0 : why;
 }
 
 /* ---- Outages --------------------------------------------------------------------------------- */
@@ -290,6 +320,16 @@ static enum rlk_answer_kind what_is_wrong(const struct rlk_node *node, uint64_t 
 {
 	return node->state == RLK_UP ? rlk_node_refusal(node, RLK_OP_ACQUIRE, now_us)
 				     : RLK_UNREACHABLE;
+}
+
+void rlk_votes_explain_node(struct rlk_lock *lock, unsigned node, enum rlk_answer_kind kind)
+{
+	if (kind == RLK_YES) {
+		kind = what_is_wrong(&lock->cluster->nodes[node], rlk_now(lock->cluster));
+	}
+	if (kind != RLK_YES) {
+		lock->votes[node].vote = (uint8_t)why_no_vote(lock, node, kind);
+	}
 }
 
 void rlk_votes_explain_outage(struct rlk_lock *lock)

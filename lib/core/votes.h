@@ -42,7 +42,11 @@ void rlk_votes_note_ours(struct rlk_lock *lock, unsigned node, enum redlock_vote
 
 /* Why a round with the verdict RLK_REFUSED is lost: REDLOCK_EHELD or REDLOCK_ENOQUORUM. */
 int rlk_votes_why_refused(const struct rlk_lock *lock);
-/* The same for a lock whose wait ends between two rounds. */
+/* Replies have shown what keeps the lock, and those queued behind it, from the lease. */
+void rlk_votes_note_why(struct rlk_lock *lock, int status);
+/* What to report of a lock that goes on waiting; 0: nothing is known yet. */
+int rlk_votes_why_waiting(const struct rlk_lock *lock);
+/* The same for a lock whose wait ends between two rounds; 0: only an attempt can tell. */
 int rlk_votes_why_not_yet(const struct rlk_lock *lock);
 /* How long until enough of the nodes that refused are free, if they said so; or RLK_NEVER. */
 uint64_t rlk_votes_free_again_us(const struct rlk_lock *lock);
@@ -51,6 +55,9 @@ uint64_t rlk_votes_free_again_us(const struct rlk_lock *lock);
 bool rlk_votes_wait_for_rest(struct rlk_lock *lock);
 /* The acquire ends with REDLOCK_ENOQUORUM: note what is known of the nodes that have not voted. */
 void rlk_votes_explain_outage(struct rlk_lock *lock);
+/* Outside a round: report @kind as the reason why the node has no vote. RLK_YES: its present state
+ * is the reason, if there is any. */
+void rlk_votes_explain_node(struct rlk_lock *lock, unsigned node, enum rlk_answer_kind kind);
 /* The next pause, after one more failure. */
 uint64_t rlk_lock_backoff_us(struct rlk_lock *lock);
 

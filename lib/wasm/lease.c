@@ -16,6 +16,7 @@
 #include "../client/lock_handle.h"
 #include "../client/report.h"
 #include "../core/list.h"
+#include "../core/votes.h"
 #include "../text/status.h"
 #include "api.h"
 #include "host.h"
@@ -291,7 +292,7 @@ EXPORT(expire) void rlk_expire(struct rlk_lease *lease)
 	if (core != NULL && core->state == RLK_QUEUED) {
 		status = rlk_wait_why(lease->lock, &report);
 	} else if (core != NULL && rlk_lock_wants(core) &&
-		   core->acquiring.last_status == REDLOCK_ENOQUORUM) {
+		   rlk_votes_why_waiting(core) == REDLOCK_ENOQUORUM) {
 		status = REDLOCK_ENOQUORUM;
 	}
 	if (status == REDLOCK_ENOQUORUM || status == REDLOCK_EHELD) {

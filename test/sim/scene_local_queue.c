@@ -105,7 +105,7 @@ TEST(a_lock_that_waits_behind_another_one_is_not_told_of_an_outage_that_is_over)
 	ck_assert_uint_eq(scene_votes(lock, REDLOCK_VOTE_UNREACHABLE), 3);
 	scene_start(0, 3);
 	sim_run(10 * S);
-	ck_assert_int_eq(sim_acquired(lock, 100), REDLOCK_ETIMEDOUT);
+	ck_assert_int_eq(sim_acquired(lock, 100), REDLOCK_OK);
 }
 
 /* ---- Other clients --------------------------------------------------------------------------- */
@@ -262,7 +262,7 @@ TEST(a_lock_that_does_not_wait_is_behind_no_other)
 	ck_assert(sim_held(crowd[0]) && sim_held(crowd[1]) && sim_held(crowd[2]));
 }
 
-TEST(a_lock_that_waits_behind_may_leave_and_is_told_on_time)
+TEST(a_lock_that_waits_behind_may_leave_and_else_makes_its_first_attempt)
 {
 	unsigned i;
 
@@ -275,9 +275,8 @@ TEST(a_lock_that_waits_behind_may_leave_and_is_told_on_time)
 	ck_assert(sim_held(crowd[0]) && sim_held(crowd[3]));
 	ck_assert_int_eq(crowd[1]->status[RLK_ACQUIRED], REDLOCK_ECANCELED);
 	ck_assert_int_eq(crowd[2]->status[RLK_ACQUIRED], REDLOCK_ECANCELED);
-	ck_assert_int_eq(crowd[4]->status[RLK_ACQUIRED], REDLOCK_ETIMEDOUT);
-	ck_assert_uint_eq(crowd[4]->core->attempts, 0);
-	ck_assert_uint_eq(scene_votes(crowd[4], REDLOCK_VOTE_NONE), 5);
+	ck_assert(sim_held(crowd[4]));
+	ck_assert_uint_eq(crowd[4]->core->attempts, 1);
 	scene_of_crowd(CROWD);
 	sim_client_close(alice);
 	sim_run(10 * MS);
