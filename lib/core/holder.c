@@ -5,6 +5,7 @@
  * one. A node in its restart guard may have forgotten the key, so it counts as free only with
  * early votes, if all nodes of the list are free.
  * Where a server may be replaced behind a connection, TRY checks that this has not happened.
+ * Each answer is judged by the state that its node had when it answered.
  *
  * The nodes do not answer at the same moment, and a lease can move between them:
  *
@@ -16,7 +17,6 @@
  * a whole TTL. So "free" is reported only if a second survey finds the same. */
 #include "holder.h"
 
-#include "early.h"
 #include "validity.h"
 
 /* One survey of a query. It may outlive the query, since late answers refer to it. */
@@ -36,7 +36,7 @@ static struct pass *pass_of(struct rlk_survey *survey)
 /* A node that never votes is no evidence. */
 static bool says_held(const struct rlk_survey *survey, unsigned node)
 {
-	return survey->findings[node].held && !survey->cluster->nodes[node].barred;
+	return survey->findings[node].held && !survey->findings[node].barred;
 }
 
 uint32_t rlk_holder_nodes(const struct rlk_survey *survey, unsigned node)
@@ -53,29 +53,60 @@ uint32_t rlk_holder_nodes(const struct rlk_survey *survey, unsigned node)
 	return nodes;
 }
 
-uint32_t rlk_holder_unknown(const struct rlk_survey *survey)
+/* Has the answer come from the server that had logged in, and under this address only? */
+static bool is_authentic(const struct rlk_survey *survey, unsigned node)
 {
 	const struct rlk_cluster *cluster = survey->cluster;
-	uint64_t now_us = rlk_now(cluster);
+
+	return (survey->findings[node].tried || !cluster->config.may_change) &&
+	       cluster->nodes[node].moved_us < survey->start_us;
+}
+
+uint32_t rlk_holder_unknown(const struct rlk_survey *survey)
+{
 	uint32_t known = 0;
 	unsigned i;
 
-	for (i = 0; i < cluster->node_count; i++) {
+	for (i = 0; i < survey->node_count; i++) {
 		const struct rlk_finding *finding = &survey->findings[i];
-		bool is_known = finding->answered &&
-				(finding->tried || !cluster->config.may_change) &&
-				rlk_node_may_vote(&cluster->nodes[i], now_us);
+		bool is_known = finding->answered && finding->may_vote && is_authentic(survey, i);
 
 		known |= (uint32_t)is_known << i;
 	}
 	return ~known;
 }
 
+uint32_t rlk_holder_witnesses(const struct rlk_survey *survey)
+{
+	uint32_t witnesses = 0;
+	unsigned i;
+
+	for (i = 0; i < survey->node_count; i++) {
+		const struct rlk_finding *finding = &survey->findings[i];
+		bool is_read = finding->answered || finding->other_type;
+		bool remembers = !finding->barred && !finding->young;
+
+		witnesses |= (uint32_t)(is_read && remembers && is_authentic(survey, i)) << i;
+	}
+	return witnesses;
+}
+
+static uint32_t find_early(const struct rlk_survey *survey)
+{
+	uint32_t early = 0;
+	unsigned i;
+
+	for (i = 0; i < survey->node_count; i++) {
+		early |= (uint32_t)survey->findings[i].guarded << i;
+	}
+	return early;
+}
+
 /* With an even number of nodes, half of them are enough: they are a majority for a client that is
  * still to learn of a node that was added. */
 bool rlk_holder_may_hold(const struct rlk_survey *survey, uint32_t nodes)
 {
-	struct rlk_lists needed = rlk_early_needed(survey->cluster, rlk_now(survey->cluster));
+	struct rlk_lists needed = rlk_lists_needed(&survey->cluster->lists, find_early(survey));
 
 	return !rlk_lists_agree(&needed, ~(nodes | rlk_holder_unknown(survey)));
 }

@@ -34,6 +34,9 @@ int rlk_query_start(struct rlk_cluster *cluster, struct rlk_name *name,
 uint32_t rlk_holder_nodes(const struct rlk_survey *survey, unsigned node);
 /* The nodes whose answer is no evidence either way: any owner may have their vote. */
 uint32_t rlk_holder_unknown(const struct rlk_survey *survey);
+/* The nodes that have answered and have lost no data, even if they may not vote yet. A key that
+ * such a node no longer has was released or has expired. */
+uint32_t rlk_holder_witnesses(const struct rlk_survey *survey);
 /* May an owner that has the key on @nodes hold the lock? */
 bool rlk_holder_may_hold(const struct rlk_survey *survey, uint32_t nodes);
 

@@ -51,11 +51,32 @@ static void note(struct rlk_finding *finding, const struct rlk_answer *answer)
 	       answer->text_len < RLK_OWNER_MAX ? answer->text_len : RLK_OWNER_MAX);
 }
 
+/* Before Redis 7, the error of a script does not begin with its code. */
+static bool is_wrong_type(const struct rlk_answer *answer)
+{
+	static const char code[] = "WRONGTYPE";
+	size_t i;
+
+	for (i = 0; answer->kind == RLK_ERROR && i + sizeof code - 1 <= answer->text_len; i++) {
+		if (memcmp(answer->text + i, code, sizeof code - 1) == 0) {
+			return true;
+		}
+	}
+	return false;
+}
+
 static void note_look(struct rlk_survey *survey, const struct rlk_node *node,
 		      const struct rlk_answer *answer)
 {
 	struct rlk_finding *finding = &survey->findings[node->index];
+	uint64_t now_us = rlk_now(survey->cluster);
 
+	finding->barred = node->barred;
+	finding->young = rlk_node_is_young(node, now_us);
+	finding->guarded = rlk_node_guarded(node, now_us);
+	finding->may_vote = rlk_node_may_vote(node, now_us);
+	finding->other_type = is_wrong_type(answer);
+	finding->failed = answer->kind == RLK_ERROR && !finding->other_type;
 	if (answer->kind == RLK_VALUE || answer->kind == RLK_ERROR) {
 		finding->rtt_us = node->rtt_us;
 	}
@@ -161,8 +182,9 @@ void rlk_survey_start(struct rlk_survey *survey, struct rlk_cluster *cluster, st
 	survey->name = name;
 	survey->alarm.fire = on_alarm;
 	survey->node_count = survey->unsettled = cluster->node_count;
+	survey->start_us = rlk_now(cluster);
 	survey->deadline_us =
-		rlk_later(rlk_now(cluster), rlk_us(cluster->config.connect_timeout_ms));
+		rlk_later(survey->start_us, rlk_us(cluster->config.connect_timeout_ms));
 	RLK_LIST_ADD(cluster->surveys, survey);
 	/* Not at once: a callback that asks again must not keep the loop from turning. */
 	rlk_timer_set(&cluster->timers, &survey->alarm, rlk_later(rlk_now(cluster), 1));

@@ -11,7 +11,12 @@
 
 struct rlk_finding {
 	bool asked, answered, held;
-	bool tried;   /* It has answered TRY, so it was still the server that had logged in. */
+	bool tried;	 /* It has answered TRY, so it was still the server that had logged in. */
+	bool failed;	 /* It has answered with an error. */
+	bool other_type; /* The key exists, but is no string, so it has no owner to read. */
+	/* The node's state when it answered. A lost connection or a later log-in says nothing about
+	 * the server that gave the answer. */
+	bool barred, young, guarded, may_vote;
 	uint8_t open; /* Requests whose answer the result waits for. */
 	uint32_t rtt_us;
 	int64_t remaining_ms;
@@ -26,7 +31,7 @@ struct rlk_survey {
 	struct rlk_cluster *cluster;
 	struct rlk_name *name; /* NULL: the nodes alone. */
 	struct rlk_timer alarm;
-	uint64_t deadline_us;
+	uint64_t start_us, deadline_us;
 	unsigned node_count; /* Of those that there were at its start. */
 	unsigned unanswered; /* Requests that are still to be heard of. */
 	unsigned unsettled;  /* Nodes that the result waits for. */

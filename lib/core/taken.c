@@ -20,23 +20,22 @@
  * never be sure of that, and gives up only for a rival that has outlasted the longest TTL.
  *
  * In the third case the rival may have held the lock and run the job while some nodes were down or
- * had restarted. To win the lock afterwards would run the job again. */
+ * had restarted. To win the lock afterwards would run the job again.
+ *
+ * For the same reason, a look that fails does not mean that there is no rival. If too few nodes
+ * show what has refused the lock, or what has become of the rival, the lock is *blind*. It is held
+ * back until a look succeeds, and fails with REDLOCK_ENOQUORUM if that has taken much of a TTL and
+ * the keys are gone. It also fails if the nodes answer with errors for a node timeout, since a
+ * missing permission, for example, does not go away by waiting. */
 #include "taken.h"
 
 #include "holder.h"
 #include "validity.h"
+#include "votes.h"
 
 /* Pauses between two looks at the nodes. */
 #define LOOK_MIN_US 2000
 #define LOOK_MAX_US 500000
-
-/* One look at all nodes. It may outlive the acquire, since late answers refer to it. */
-struct rlk_taken_look {
-	struct rlk_taken *taken; /* NULL: the acquire is over. */
-	uint64_t start_us;
-	bool has_withdrawn;	  /* At the start, our keys could no longer make a quorum. */
-	struct rlk_survey survey; /* Last: it ends in an array. */
-};
 
 static struct rlk_taken_look *look_of(struct rlk_survey *survey)
 {
@@ -157,63 +156,145 @@ static void meet_rival(struct rlk_taken *taken, const struct rlk_taken_look *loo
 			.key = survey->findings[node],
 			.nodes = rlk_holder_nodes(survey, node),
 			.voters = find_voters(survey, node),
-			.asked_us = look->start_us,
+			.asked_us = taken->lock->acquiring.blind ? taken->blind_us
+								 : look->survey.start_us,
 			.seen_us = rlk_now(survey->cluster),
 		};
 		taken->pause_us = LOOK_MIN_US;
 	}
-	rlk_lock_hold_back(taken->lock, taken->rival.key.held);
 }
 
-static void see_rival_again(struct rlk_taken *taken, const struct rlk_taken_look *look,
+/* Returns whether the rival has won. */
+static bool see_rival_again(struct rlk_taken *taken, const struct rlk_taken_look *look,
 			    unsigned node)
 {
 	struct rlk_rival *rival = &taken->rival;
 	const struct rlk_config *config = &look->survey.cluster->config;
 	uint32_t before = rival->voters;
 	/* Only a winner renews its keys. */
-	bool has_won = rlk_until(look->start_us, rival->seen_us) >
+	bool has_won = rlk_until(look->survey.start_us, rival->seen_us) >
 		       rlk_key_life_us(config->max_ttl_ms, config->drift_ppm);
 
 	rival->nodes = rlk_holder_nodes(&look->survey, node);
 	rival->voters = find_voters(&look->survey, node);
-	rival->lasted = look->start_us >= lasted_us(taken);
-	if (rival->lasted && (look->has_withdrawn || has_won) &&
-	    is_quorum(look, before & rival->voters)) {
-		rlk_lock_end(taken->lock, REDLOCK_EHELD);
-	}
+	rival->lasted = look->survey.start_us >= lasted_us(taken);
+	return rival->lasted && (look->has_withdrawn || has_won) &&
+	       is_quorum(look, before & rival->voters);
 }
 
-/* The rival is gone. Was it a lease? It may have been, too, if we have not been able to look for
- * much of a TTL. */
-static bool may_have_held(const struct rlk_taken *taken)
+/* May a lease have come and gone since then? */
+static bool is_long_ago(const struct rlk_lock *lock, uint64_t then_us)
+{
+	return rlk_until(rlk_now(lock->cluster), then_us) >= rlk_us(lock->config.ttl_ms) / 2;
+}
+
+enum sight {
+	SIGHT_CLEAR,	    /* taken->rival is up to date. */
+	SIGHT_BLIND,	    /* The nodes that answered cannot tell. */
+	SIGHT_HELD,	    /* The rival has won. */
+	SIGHT_MAY_HAVE_HELD /* What is gone now may have been a lease. */
+};
+
+static enum sight seek_rival(struct rlk_taken *taken, const struct rlk_taken_look *look)
 {
 	const struct rlk_lock *lock = taken->lock;
+	uint32_t witnesses = rlk_holder_witnesses(&look->survey);
 
-	return taken->rival.lasted || rlk_until(rlk_now(lock->cluster), taken->rival.asked_us) >=
-					      rlk_us(lock->config.ttl_ms) / 2;
+	meet_rival(taken, look);
+	if (taken->rival.key.held) {
+		return SIGHT_CLEAR;
+	}
+	if ((taken->unread & ~witnesses) != 0 &&
+	    !rlk_lists_agree(&lock->cluster->lists, witnesses)) {
+		return SIGHT_BLIND;
+	}
+	return lock->acquiring.blind && is_long_ago(lock, taken->blind_us) ? SIGHT_MAY_HAVE_HELD
+									   : SIGHT_CLEAR;
+}
+
+static enum sight follow_rival(struct rlk_taken *taken, const struct rlk_taken_look *look)
+{
+	struct rlk_rival *rival = &taken->rival;
+	unsigned node = find_rival(look, &rival->key);
+
+	if (node != RLK_NODES_MAX) {
+		return see_rival_again(taken, look, node) ? SIGHT_HELD : SIGHT_CLEAR;
+	}
+	if ((rival->nodes & rlk_holder_witnesses(&look->survey)) == 0 &&
+	    rlk_holder_may_hold(&look->survey, 0)) {
+		rival->voters = 0;
+		return SIGHT_BLIND;
+	}
+	if (rival->lasted || is_long_ago(taken->lock, rival->asked_us)) {
+		return SIGHT_MAY_HAVE_HELD;
+	}
+	return seek_rival(taken, look);
+}
+
+/* Have errors kept all looks from a quorum for a node timeout? A node that cannot vote either, for
+ * example because it is loading its data, is part of an outage, which may pass. */
+static bool errors_persist(struct rlk_taken *taken, const struct rlk_survey *survey)
+{
+	const struct rlk_cluster *cluster = survey->cluster;
+	uint32_t failed = 0, witnesses = rlk_holder_witnesses(survey);
+	unsigned i;
+
+	for (i = 0; i < survey->node_count; i++) {
+		failed |= (uint32_t)(survey->findings[i].failed && survey->findings[i].may_vote)
+			  << i;
+	}
+	if (rlk_lists_agree(&cluster->lists, witnesses) ||
+	    !rlk_lists_agree(&cluster->lists, witnesses | failed)) {
+		taken->errors_us = RLK_NEVER;
+	} else if (taken->errors_us == RLK_NEVER) {
+		taken->errors_us = survey->start_us;
+	}
+	return rlk_until(survey->start_us, taken->errors_us) >=
+	       rlk_us(cluster->config.node_timeout_ms);
+}
+
+/* Replace the votes of the last attempt by what the look has found, so that the report names the
+ * nodes that could not be read, and why. */
+static void report_look(struct rlk_lock *lock, const struct rlk_survey *survey)
+{
+	unsigned i;
+
+	rlk_votes_clear(lock);
+	for (i = 0; i < survey->node_count; i++) {
+		const struct rlk_finding *finding = &survey->findings[i];
+
+		lock->votes[i].rtt_us = finding->rtt_us;
+		if (finding->held) {
+			lock->votes[i].vote = REDLOCK_VOTE_HELD;
+			rlk_votes_note_remaining(lock, i, finding->remaining_ms);
+		}
+		rlk_votes_explain_node(lock, i, finding->failed ? RLK_ERROR : RLK_YES);
+	}
 }
 
 static void decide(struct rlk_taken *taken, const struct rlk_taken_look *look)
 {
-	struct rlk_rival *rival = &taken->rival;
-	unsigned node;
+	struct rlk_lock *lock = taken->lock;
+	enum sight sight =
+		taken->rival.key.held ? follow_rival(taken, look) : seek_rival(taken, look);
+	bool was_blind = lock->acquiring.blind, is_blind = sight == SIGHT_BLIND;
+	bool holds_back = is_blind || taken->rival.key.held;
+	bool is_unreadable = errors_persist(taken, &look->survey) && holds_back;
+	bool reports = is_unreadable || is_blind || (was_blind && sight != SIGHT_MAY_HAVE_HELD);
 
-	if (!rival->key.held) {
-		meet_rival(taken, look);
-		return;
-	}
-	node = find_rival(look, &rival->key);
-	if (node != RLK_NODES_MAX) {
-		see_rival_again(taken, look, node);
-	} else if ((rival->nodes & ~rlk_holder_unknown(&look->survey)) == 0 &&
-		   rlk_holder_may_hold(&look->survey, 0)) {
-		rival->voters = 0; /* The nodes that answered cannot tell. */
-	} else if (may_have_held(taken)) {
-		taken->lock->reason = REDLOCK_EHELD;
-		rlk_lock_end(taken->lock, REDLOCK_ENOQUORUM);
+	if (sight == SIGHT_HELD) {
+		rlk_lock_end(lock, REDLOCK_EHELD);
+	} else if (sight == SIGHT_MAY_HAVE_HELD || is_unreadable) {
+		lock->reason = REDLOCK_EHELD;
+		rlk_lock_end(lock, REDLOCK_ENOQUORUM);
 	} else {
-		meet_rival(taken, look);
+		taken->blind_us = was_blind ? taken->blind_us : look->survey.start_us;
+		taken->unread = is_blind ? taken->unread : 0;
+		lock->acquiring.blind = is_blind;
+		rlk_lock_hold_back(lock, holds_back);
+	}
+	if (reports && lock->state != RLK_ACQUIRING) {
+		report_look(lock, &look->survey);
 	}
 }
 
@@ -231,13 +312,30 @@ static void plan_look(struct rlk_taken *taken)
 	rlk_timer_set(&cluster->timers, &taken->timer, at_us);
 }
 
+/* A node that hangs must not take so long that a split vote looks like a lease that has come and
+ * gone. Once a rival has lasted, however, a slow node may be needed to confirm it. */
+static void limit_look(struct rlk_taken *taken, const struct rlk_survey *survey)
+{
+	struct rlk_cluster *cluster = survey->cluster;
+
+	if (!taken->timer.armed && !(taken->rival.key.held && taken->rival.lasted) &&
+	    rlk_lists_agree(&cluster->lists, rlk_holder_witnesses(survey))) {
+		rlk_timer_set(&cluster->timers, &taken->timer,
+			      rlk_later(rlk_now(cluster), rlk_us(taken->lock->config.ttl_ms) / 8));
+	}
+}
+
 /* A node that hangs must not hold up what the others know. */
 static void heard(struct rlk_survey *survey, unsigned node, const struct rlk_answer *answer)
 {
 	struct rlk_taken_look *look = look_of(survey);
 
 	(void)answer;
-	if (look->taken != NULL && is_another(look, node) &&
+	if (look->taken == NULL) {
+		return;
+	}
+	limit_look(look->taken, survey);
+	if (is_another(look, node) &&
 	    rlk_lists_agree(&survey->cluster->lists,
 			    find_voters(survey, node) &
 				    (look->taken->rival.key.held ? look->taken->rival.voters
@@ -267,6 +365,19 @@ static void gone(struct rlk_survey *survey)
 	survey->cluster->ports->free(survey->cluster->world, look_of(survey));
 }
 
+/* Only a look that begins after a refusal can explain it. A lock in the local queue is refused
+ * together with the keeper, or by it. */
+static void take_refusals(struct rlk_taken *taken)
+{
+	struct rlk_lock *lock = taken->lock;
+
+	taken->unread |= lock->acquiring.refusers;
+	lock->acquiring.refusers = 0;
+	if (lock->state == RLK_QUEUED && lock->name->why == REDLOCK_EHELD) {
+		taken->unread |= rlk_lists_nodes(&lock->cluster->lists);
+	}
+}
+
 /* Returns false without memory. */
 static bool start_look(struct rlk_taken *taken)
 {
@@ -278,7 +389,7 @@ static bool start_look(struct rlk_taken *taken)
 		return false;
 	}
 	look->taken = taken;
-	look->start_us = rlk_now(cluster);
+	take_refusals(taken);
 	look->has_withdrawn = has_withdrawn(taken);
 	look->survey.tries = cluster->config.may_change;
 	look->survey.heard = heard;
@@ -299,7 +410,11 @@ static void on_timer(struct rlk_timer *timer, uint64_t now_us)
 	if (!rlk_lock_wants(lock)) {
 		return;
 	}
-	if (lock->acquiring.last_status == 0 || !start_look(taken)) {
+	if (taken->look != NULL) {
+		rlk_survey_settle(&taken->look->survey);
+	} else if ((lock->state != RLK_QUEUED && lock->acquiring.last_status == 0 &&
+		    !lock->acquiring.held_back) ||
+		   !start_look(taken)) {
 		rlk_timer_set(&lock->cluster->timers, timer, rlk_later(now_us, taken->pause_us));
 	}
 }
@@ -315,6 +430,8 @@ void rlk_taken_begin(struct rlk_taken *taken)
 {
 	taken->pause_us = LOOK_MIN_US;
 	taken->rival.key.held = false;
+	taken->unread = 0;
+	taken->errors_us = RLK_NEVER;
 	if (taken->lock->state != RLK_QUEUED) {
 		taken->lock->name->strays = 0; /* They were of earlier acquires. */
 	}

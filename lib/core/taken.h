@@ -15,12 +15,23 @@ struct rlk_rival {
 	bool lasted;		/* It was still there a node timeout after that. */
 };
 
+/* One look at all nodes. It may outlive the acquire, since late answers refer to it. */
+struct rlk_taken_look {
+	struct rlk_taken *taken;  /* NULL: the acquire is over. */
+	bool has_withdrawn;	  /* At the start, our keys could no longer make a quorum. */
+	struct rlk_survey survey; /* Last: it ends in an array. */
+};
+
 struct rlk_taken {
 	struct rlk_timer timer;
 	struct rlk_lock *lock;
 	struct rlk_name *key;	     /* Of the first resource that the program has named. */
 	struct rlk_taken_look *look; /* Under way; NULL: none is. */
 	uint64_t pause_us;
+	uint32_t unread;   /* Nodes that have refused, and have not shown their key since. */
+	uint64_t blind_us; /* While the lock is blind: when the first such look began. */
+	uint64_t
+		errors_us; /* Since when errors have kept every look from a quorum; or RLK_NEVER. */
 	struct rlk_rival rival;
 };
 
