@@ -5,6 +5,7 @@
 #include "job.h"
 
 #define JOBS_PERCENT 30
+#define NO_LOOKS_PERCENT 10 /* Of the schedules with jobs. */
 #define JOBS_MAX 3
 
 static struct start {
@@ -58,6 +59,13 @@ static void plan(unsigned number, struct sim_dice *dice)
 	}
 }
 
+static void forbid_looks(struct sim_dice *dice)
+{
+	for (unsigned i = 0; i < sim->node_count; i++) {
+		sim->servers[i].no_looks = dice_chance(dice, 75);
+	}
+}
+
 void chaos_jobs_start(void)
 {
 	struct sim_dice dice = dice_for(sim->seed, CHAOS_JOBS);
@@ -67,6 +75,9 @@ void chaos_jobs_start(void)
 	if (!chaos->patient && dice_chance(&dice, JOBS_PERCENT)) {
 		for (i = 0; i < JOBS_MAX; i++) {
 			plan(i, &dice);
+		}
+		if (dice_chance(&dice, NO_LOOKS_PERCENT)) {
+			forbid_looks(&dice);
 		}
 	}
 }

@@ -221,6 +221,7 @@ void sim_client_turn(struct sim_client *client)
 	sim_drain_look(client);
 	flush(cluster);
 	sim_rules_turn(client);
+	sim_replies_turn(client);
 	if (client->closing && may_stop(client)) {
 		rlk_timer_stop(&cluster->timers, &client->grace);
 		rlk_cluster_stop(cluster);

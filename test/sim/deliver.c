@@ -160,6 +160,7 @@ void sim_arrive_at_client(struct sim_conn *conn, struct sim_message *message)
 		break;
 	default:
 		sim_outage_answered(conn, message);
+		sim_replies_answered(conn, message);
 		sim_job_answered(conn, message);
 		rlk_lock_look_ahead(message->request); /* As a connection does. */
 		rlk_node_answer(node, message->request, &message->answer,

@@ -155,6 +155,7 @@ static void changed(struct sim_lock *lock, uint64_t until_us)
 
 	if (lock->seen_until_us == 0) {
 		begin(lock);
+		sim_replies_begun(lock);
 		sim_rules_begun(lock, until_us);
 	} else {
 		sim->tally.extends += until_us > lock->seen_until_us;
@@ -323,6 +324,7 @@ void sim_judge_told(struct sim_lock *lock, enum rlk_event news, int status)
 		    "client %u is told of operation %d that it did not start", lock->client->index,
 		    (int)news);
 	lock->pending[news]--;
+	sim_replies_told(lock, news, status);
 	sim_rules_told(lock, news, status);
 	if (status == REDLOCK_ENOQUORUM) {
 		sim_outage_told(lock, news);

@@ -4,7 +4,7 @@ sim_sources = files(
   'judge_nodes.c', 'judge_outage.c', 'judge_rules.c', 'message.c', 'peek.c', 'server.c',
   'server_history.c', 'server_lifecycle.c', 'server_native.c', 'server_queue.c',
   'server_restart_guard.c', 'server_set.c', 'server_several.c', 'server_shared.c', 'set_nodes.c',
-  'subscriber.c', 'user.c', 'world.c',
+  'judge_replies.c', 'subscriber.c', 'user.c', 'world.c',
 )
 sim_lib = static_library('sim', sim_sources, '../../cli/run/min_hold.c',
   dependencies: [redlock_core_dep, check_dep])
@@ -17,7 +17,7 @@ scene_sources = files(
   'scene_local_queue.c', 'scene_loss.c', 'scene_node.c', 'scene_node_queue.c',
   'scene_node_queue_faults.c', 'scene_peek.c', 'scene_pending_release.c', 'scene_removed_nodes.c',
   'scene_repair.c', 'scene_several.c', 'scene_shared.c', 'scene_token.c', 'scene_vote.c',
-  'scene_wait.c',
+  'scene_replies.c', 'scene_wait.c',
 )
 test_sim_scenes = executable('test_sim_scenes', scene_sources, dependencies: sim_dep)
 test('scenes', test_sim_scenes,

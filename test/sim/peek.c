@@ -42,6 +42,7 @@ static void answered(const struct rlk_query *query, const struct rlk_survey *sur
 		sim_note("client %u is told that %s is free", client->index, question->about->name);
 		sim->tally.frees++;
 		check_free(question);
+		sim_replies_free(client, question->about->name, question->asked_us);
 	}
 	sim->surveys--;
 	free(question);

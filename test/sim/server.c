@@ -369,6 +369,10 @@ void sim_server_execute(struct sim_server *server, const struct sim_command *com
 		*answer = error_of("READONLY You can't write against a read only replica.");
 		return;
 	}
+	if (server->no_looks && command->op == RLK_OP_INSPECT) {
+		*answer = error_of("NOPERM No permissions to access a key");
+		return;
+	}
 	/* A script may fail after its first write: an error does not mean that nothing was done. */
 	if (!error || (!server->no_line && dice_chance(&server->dice, 50))) {
 		bool had = command->op == RLK_OP_EXTEND && sim_server_has(server, command);

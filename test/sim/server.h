@@ -136,6 +136,7 @@ struct sim_server {
 	bool mute;			   /* No client may subscribe there. */
 	bool no_line;			   /* No client may wait in its queue. */
 	bool no_scripts;		   /* Its users have no right to them. */
+	bool no_looks;			   /* Locks work, but the holder cannot be read. */
 	bool is_local;			   /* Clients reach it by a loopback address. */
 	bool counts_no_wakeups;		   /* As before Redis 7.2. */
 	bool hides_commands;		   /* Its statistics count none. */

@@ -42,6 +42,7 @@ static inline uint64_t sim_clock_at(const struct sim_clock *clock, uint64_t at_u
 	return clock->base_us + (uint64_t)(passed_us + passed_us * clock->ppm / 1000000);
 }
 
+#include "judge_replies.h"
 #include "server.h"
 
 /* ---- Connections ----------------------------------------------------------------------------- */
@@ -140,6 +141,7 @@ struct sim_client {
 	/* peek.c */
 	enum sim_answer answer; /* To its last query. */
 	bool drained;
+	struct sim_read reads[SIM_KEYS_MAX][SIM_NODES_MAX]; /* In the order of sim->resources. */
 
 	/* set_nodes.c */
 	bool moves;	   /* A change of its lists of nodes is pending. */
@@ -242,6 +244,7 @@ struct sim_lock {
 	bool held_since_asked;
 	bool endless; /* It is waited for until it is had. */
 	struct sim_rules rules;
+	struct sim_replies replies;
 	bool handed_over; /* Another client goes on with its token: it claims nothing any more. */
 };
 

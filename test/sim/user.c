@@ -196,6 +196,7 @@ int sim_acquire(struct sim_lock *lock, uint64_t wait_ms)
 	}
 	expect(lock, RLK_ACQUIRED, status);
 	if (status == 0) {
+		sim_replies_asked(lock);
 		sim_rules_asked(lock, wait_ms);
 		lock->held_since_asked = false;
 		lock->endless = wait_ms == UINT64_MAX;

@@ -1,0 +1,195 @@
+/* judge_replies.c - an error is not an answer: what a client concludes needs replies that say so.
+ *
+ *   1. "Held by another owner", as an outcome or while waiting, needs a refusal, a key that was
+ *      read, or a lease of the same client. Locks that want a resource together share this.
+ *   2. "Free" needs replies from enough nodes that could vote when they replied.
+ *   3. With unless_held, a refused lock does not try again while all its looks fail.
+ *   4. Nor does it go on waiting for a rival whose keys the nodes have reported as gone. */
+#include "core/votes.h"
+#include "judge.h"
+#include "message.h"
+
+/* Of three consecutive looks, the second has both begun and been evaluated in between. */
+#define LOOKS 3
+
+static size_t index_of(const char *resource)
+{
+	return (size_t)(sim_resource(resource) - sim->resources);
+}
+
+/* ---- Held ------------------------------------------------------------------------------------ */
+
+static void note_held(const struct sim_client *client, const struct rlk_name *name)
+{
+	struct sim_lock *lock;
+
+	for (lock = client->locks; lock != NULL; lock = lock->next_live) {
+		lock->replies.held |= lock->core->name == name;
+	}
+}
+
+void sim_replies_asked(struct sim_lock *lock)
+{
+	const struct sim_lock *other;
+
+	lock->replies = (struct sim_replies){0};
+	for (other = lock->client->locks; other != NULL; other = other->next_live) {
+		lock->replies.held |= other->replies.held && other->core->state != RLK_IDLE &&
+				      other->core->name == lock->core->name;
+	}
+}
+
+void sim_replies_turn(const struct sim_client *client)
+{
+	const struct sim_lock *lock;
+
+	for (lock = client->locks; lock != NULL; lock = lock->next_live) {
+		sim_fail_if(
+			!lock->replies.held && rlk_lock_wants(lock->core) &&
+				rlk_votes_why_waiting(lock->core) == REDLOCK_EHELD,
+			"client %u reports that it waits for a holder of %s, and no reply says so",
+			client->index, lock->resource);
+	}
+}
+
+void sim_replies_told(const struct sim_lock *lock, enum rlk_event news, int status)
+{
+	sim_fail_if(news == RLK_ACQUIRED && !lock->replies.held &&
+			    (status == REDLOCK_EHELD || status == REDLOCK_ETIMEDOUT),
+		    "client %u is told that %s is held, and no reply says so", lock->client->index,
+		    lock->resource);
+}
+
+/* ---- Free ------------------------------------------------------------------------------------ */
+
+static bool remembers(const struct sim_conn *conn)
+{
+	const struct rlk_node *node = &conn->client->nodes[conn->node];
+
+	return !node->barred && node->young_until_us <= sim_client_now(conn->client);
+}
+
+static void note_read(const struct sim_conn *conn, const struct rlk_name *name)
+{
+	struct sim_client *client = conn->client;
+	struct sim_read *read = &client->reads[index_of(name->bytes)][conn->node];
+
+	read->early_us = sim->now_us;
+	if (client->nodes[conn->node].guard_until_us <= sim_client_now(client)) {
+		read->ordinary_us = sim->now_us;
+	}
+}
+
+void sim_replies_free(const struct sim_client *client, const char *resource, uint64_t asked_us)
+{
+	const struct sim_read *reads = client->reads[index_of(resource)];
+	const struct rlk_lists *lists = &client->cluster.lists;
+	uint32_t early = 0, ordinary = 0;
+	unsigned i;
+
+	for (i = 0; i < client->cluster.node_count; i++) {
+		early |= (uint32_t)(reads[i].early_us >= asked_us) << i;
+		ordinary |= (uint32_t)(reads[i].ordinary_us >= asked_us) << i;
+	}
+	for (i = 0; i < RLK_LISTS_MAX; i++) {
+		sim_fail_if(rlk_count(lists->nodes[i] & ordinary) < lists->quorum[i] &&
+				    (lists->nodes[i] & ~early) != 0,
+			    "client %u is told that %s is free, and too few replies say so",
+			    client->index, resource);
+	}
+}
+
+/* ---- Rivals ---------------------------------------------------------------------------------- */
+
+void sim_replies_begun(const struct sim_lock *lock)
+{
+	note_held(lock->client, lock->core->name);
+	sim_fail_if(lock->replies.blind_us != 0 &&
+			    lock->core->round.start_us > lock->replies.blind_us,
+		    "client %u gets %s after a refusal, and no reply says that it has no rival",
+		    lock->client->index, lock->resource);
+}
+
+static void check_rival_is_gone(const struct sim_lock *lock)
+{
+	uint32_t empty = 0;
+	unsigned i;
+
+	/* A reply may not count if another server can be behind the address. */
+	if (sim->config.may_change || lock->client->cluster.moved_us >= lock->core->asked_us) {
+		return;
+	}
+	for (i = 0; i < SIM_NODES_MAX; i++) {
+		empty |= (uint32_t)(lock->replies.empty[i] >= LOOKS) << i;
+	}
+	sim_fail_if(lock->taken->rival.key.held && (lock->replies.shown & ~empty) == 0,
+		    "client %u waits for a rival on %s, and the replies say that it is gone",
+		    lock->client->index, lock->resource);
+}
+
+static void note_look(struct sim_lock *lock, const struct sim_conn *conn,
+		      const struct sim_message *message)
+{
+	struct sim_replies *replies = &lock->replies;
+
+	if (message->answer.kind != RLK_VALUE) {
+		if (replies->refused_us != 0 && message->sent_us > replies->refused_us &&
+		    ++replies->errors[conn->node] == LOOKS && replies->blind_us == 0) {
+			replies->blind_us = sim_client_now(lock->client);
+		}
+		return;
+	}
+	replies->refused_us = replies->blind_us = 0;
+	memset(replies->errors, 0, sizeof replies->errors);
+	if (message->answer.held) {
+		replies->shown |= UINT32_C(1) << conn->node;
+		memset(replies->empty, 0, sizeof replies->empty);
+	} else if (remembers(conn)) {
+		replies->empty[conn->node]++;
+		check_rival_is_gone(lock);
+	}
+}
+
+static void note_unless_held(struct sim_lock *lock, const struct sim_conn *conn,
+			     const struct sim_message *message)
+{
+	const struct rlk_request *request = message->request;
+	const struct rlk_taken_look *look = lock->taken->look;
+
+	if (look != NULL && request->asker == &look->survey.asker) {
+		note_look(lock, conn, message);
+	} else if (request->op == RLK_OP_ACQUIRE && lock->core->state == RLK_ACQUIRING &&
+		   request->round == lock->core->round.serial && lock->replies.refused_us == 0) {
+		lock->replies.refused_us = sim->now_us;
+	}
+}
+
+/* ---- A reply --------------------------------------------------------------------------------- */
+
+void sim_replies_answered(const struct sim_conn *conn, const struct sim_message *message)
+{
+	const struct rlk_answer *answer = &message->answer;
+	enum rlk_op op = (enum rlk_op)message->request->op;
+	bool refuses = answer->kind == RLK_NO && (rlk_is_vote(op) || op == RLK_OP_JOIN);
+	const struct rlk_name *name;
+	struct sim_lock *lock;
+
+	if (!refuses && op != RLK_OP_INSPECT) {
+		return;
+	}
+	name = rlk_request_describe(message->request).name;
+	if (refuses || answer->held) {
+		note_held(conn->client, name);
+	}
+	if (name == NULL || message->request->late) {
+		return;
+	}
+	if (answer->kind == RLK_VALUE && !rlk_is_several(name) && remembers(conn)) {
+		note_read(conn, name);
+	}
+	for (lock = conn->client->locks; lock != NULL; lock = lock->next_live) {
+		if (lock->taken != NULL && rlk_lock_wants(lock->core)) {
+			note_unless_held(lock, conn, message);
+		}
+	}
+}
