@@ -218,6 +218,9 @@ int redlock_leave(struct redlock_lock *lock)
 	if (status == 0) {
 		cancel_pending(lock, RLK_EXTENDED);
 	}
+	if (status == 0 || status == REDLOCK_EEXPIRED) {
+		rlk_client_wake(lock->client);
+	}
 	return status;
 }
 
