@@ -90,6 +90,7 @@ static void on_check(uv_check_t *check)
 {
 	struct redlock_client *client = check->data;
 	uint64_t now_us;
+	bool told;
 
 	atomic_store_explicit(&client->loop_state.sleeping, false, memory_order_relaxed);
 	client->loop_state.turning = true;
@@ -105,11 +106,12 @@ static void on_check(uv_check_t *check)
 		rlk_ios_flush(&client->links.ios);
 	}
 	rlk_timers_run(&client->cluster.timers, now_us);
-	turn(client);
+	told = turn(client);
 	client->loop_state.turning = false;
 	if (!client->closing.stopped) {
-		/* A program that sleeps in a loop of its own asks uv_backend_timeout() next. */
-		rlk_client_set_timer(client, false);
+		/* A program that sleeps in a loop of its own asks uv_backend_timeout() next, and
+		 * a callback may have started something that this turn had already looked for. */
+		rlk_client_set_timer(client, told);
 	}
 }
 
@@ -164,15 +166,17 @@ static void open_handles(struct redlock_client *client)
 	uv_prepare_init(client->loop, &client->loop_state.prepare);
 	uv_check_init(client->loop, &client->loop_state.check);
 	uv_timer_init(client->loop, &client->loop_state.timer);
+	uv_idle_init(client->loop, &client->loop_state.idle);
 	client->loop_state.prepare.data = client->loop_state.check.data =
-		client->loop_state.timer.data = client;
-	client->closing.handles = 3;
+		client->loop_state.timer.data = client->loop_state.idle.data = client;
+	client->closing.handles = 4;
 	client->loop_state.timer_us = RLK_NEVER;
 	uv_prepare_start(&client->loop_state.prepare, on_prepare);
 	uv_check_start(&client->loop_state.check, on_check);
-	/* One handle keeps the loop alive for all three: see rlk_client_keep_loop(). */
+	/* One handle keeps the loop alive for all four: see rlk_client_keep_loop(). */
 	uv_unref((uv_handle_t *)&client->loop_state.check);
 	uv_unref((uv_handle_t *)&client->loop_state.timer);
+	uv_unref((uv_handle_t *)&client->loop_state.idle);
 }
 
 /* Also make room for nodes that are added while the client runs. */

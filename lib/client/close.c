@@ -97,6 +97,7 @@ static void stop(struct redlock_client *client)
 	uv_close((uv_handle_t *)&client->loop_state.prepare, on_handle_closed);
 	uv_close((uv_handle_t *)&client->loop_state.check, on_handle_closed);
 	uv_close((uv_handle_t *)&client->loop_state.timer, on_handle_closed);
+	uv_close((uv_handle_t *)&client->loop_state.idle, on_handle_closed);
 }
 
 void rlk_client_close_when_ready(struct redlock_client *client)

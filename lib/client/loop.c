@@ -82,14 +82,23 @@ void redlock_client_unref(struct redlock_client *client)
 
 /* ---- The timer ------------------------------------------------------------------------------- */
 
+static void on_idle(uv_idle_t *idle)
+{
+	(void)idle; /* The turn that follows does the work. */
+}
+
+/* Keep the loop from sleeping until a turn has set the timer again. A timer of 0 ms cannot do that:
+ * since libuv 1.45, uv_run() may return between the timer and the turn, and in earlier versions a
+ * timer that restarts itself with 0 ms never lets the loop continue. */
+static void stay_awake(struct redlock_client *client)
+{
+	client->loop_state.timer_us = 0;
+	uv_idle_start(&client->loop_state.idle, on_idle);
+}
+
 static void on_timer(uv_timer_t *timer)
 {
-	struct redlock_client *client = timer->data;
-
-	/* The turn that follows does the work. Since libuv 1.45 it comes when the loop runs next:
-	 * without a timer, uv_backend_timeout() would let a loop that has ours in it sleep. */
-	client->loop_state.timer_us = 0;
-	uv_timer_start(timer, on_timer, 1, 0);
+	stay_awake(timer->data);
 }
 
 /* Is the callback of a drain due? */
@@ -108,6 +117,11 @@ void rlk_client_set_timer(struct redlock_client *client, bool at_once)
 	if (next_us == client->loop_state.timer_us) {
 		return;
 	}
+	if (next_us == 0) {
+		stay_awake(client);
+		return;
+	}
+	uv_idle_stop(&client->loop_state.idle);
 	client->loop_state.timer_us = next_us;
 	if (next_us == RLK_NEVER) {
 		uv_timer_stop(&client->loop_state.timer);
@@ -128,7 +142,6 @@ void rlk_client_wake(struct redlock_client *client)
 	}
 	if (!client->loop_state.turning && !client->closing.stopped &&
 	    client->loop_state.timer_us != 0) {
-		client->loop_state.timer_us = 0;
-		uv_timer_start(&client->loop_state.timer, on_timer, 0, 0);
+		stay_awake(client);
 	}
 }

@@ -10,7 +10,8 @@ struct rlk_loop_state {
 	uv_prepare_t prepare;
 	uv_check_t check;
 	uv_timer_t timer;
-	uint64_t timer_us;     /* When the timer fires; RLK_NEVER if it is not set. */
+	uv_idle_t idle;	       /* Active while a turn is due at once. */
+	uint64_t timer_us;     /* When the next turn is due: 0 for at once, or RLK_NEVER. */
 	bool turning;	       /* Callbacks are running; the timer is set after them. */
 	bool lets_loop_end;    /* An idle client does not keep the loop alive. */
 	_Atomic bool sleeping; /* The loop is waiting for events. */
@@ -26,7 +27,7 @@ int rlk_resource_refusal(const struct redlock_client *client, const void *resour
 /* After redlock_client_unref(): keep the loop alive only if @busy is true or the client has work
  * to do. */
 void rlk_client_keep_loop(struct redlock_client *client, bool busy);
-/* Set the timer for the next deadline, or to fire @at_once. */
+/* Set the timer for the next deadline, or ask for another turn @at_once. */
 void rlk_client_set_timer(struct redlock_client *client, bool at_once);
 /* The program has started an operation: have the loop run once more before it sleeps. */
 void rlk_client_wake(struct redlock_client *client);

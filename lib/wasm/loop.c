@@ -70,6 +70,25 @@ int uv_timer_stop(uv_timer_t *handle)
 	return 0;
 }
 
+int uv_idle_init(uv_loop_t *on, uv_idle_t *handle)
+{
+	handle->loop = on;
+	return 0;
+}
+
+int uv_idle_start(uv_idle_t *handle, uv_idle_cb cb)
+{
+	(void)cb; /* The client uses the handle only to keep the loop from sleeping. */
+	handle->loop->idle = handle;
+	return 0;
+}
+
+int uv_idle_stop(uv_idle_t *handle)
+{
+	handle->loop->idle = NULL;
+	return 0;
+}
+
 void uv_update_time(uv_loop_t *on)
 {
 	(void)on; /* The clock is read for each timer. */
@@ -112,6 +131,8 @@ void uv_close(uv_handle_t *handle, uv_close_cb cb)
 		on->check = NULL;
 	} else if (handle == (uv_handle_t *)on->timer) {
 		on->timer = NULL;
+	} else if (handle == (uv_handle_t *)on->idle) {
+		on->idle = NULL;
 	}
 	for (i = 0; i < POLLS_MAX; i++) {
 		if ((uv_handle_t *)polls[i] == handle) {
@@ -138,7 +159,7 @@ EXPORT(ready) int rlk_ready(int fd, int events)
 	return 1;
 }
 
-/* Returns when the next timer is due; -1: none is. */
+/* Returns when the next turn is due; -1: none is. */
 static double end_phase(void)
 {
 	uv_handle_t *handle, *next;
@@ -151,6 +172,9 @@ static double end_phase(void)
 				handle->on_closed(handle);
 			}
 		}
+	}
+	if (loop.idle != NULL) {
+		return host_clock();
 	}
 	return loop.timer == NULL ? -1 : loop.timer->due_ms;
 }

@@ -48,7 +48,7 @@ foreach theme : ['acl', 'acquire', 'blocking', 'blocking_nodes', 'causes', 'comm
     'queue_processes', 'quorum', 'random_calls', 'resolve', 'restart_guard', 'restart_guard_vs_sim',
     'scripts_gone', 'semaphore', 'semaphore_handle', 'semaphore_random', 'set_nodes', 'settings',
     'shared', 'shared_contention', 'stalled_loop', 'stats', 'subscribe', 'two_lists', 'unless_held',
-    'url', 'warnings', 'without_scripts', 'without_scripts_handover']
+    'url', 'wakeups', 'warnings', 'without_scripts', 'without_scripts_handover']
   test('live ' + theme,
     executable('test_live_' + theme, 'test_' + theme + '.c',
       link_with: live_rig,

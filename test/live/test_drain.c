@@ -131,7 +131,7 @@ RIG_TEST(the_loop_turns_for_a_client_that_is_drained_again_and_again, rig_3)
 	uv_timer_start(&timer, on_timer, 20, 0);
 	ck_assert_int_eq(redlock_client_drain(rig.client, drain_again, &drained), 0);
 	while (!fired || drained.calls < 3) {
-		ck_assert_int_le(uv_backend_timeout(&rig.loop), 1);
+		ck_assert_int_eq(uv_backend_timeout(&rig.loop), 0);
 		uv_run(&rig.loop, UV_RUN_NOWAIT);
 	}
 	close_sync(&rig.loop, rig.client);

@@ -13,11 +13,13 @@ typedef struct uv_handle_s uv_handle_t;
 typedef struct uv_prepare_s uv_prepare_t;
 typedef struct uv_check_s uv_check_t;
 typedef struct uv_timer_s uv_timer_t;
+typedef struct uv_idle_s uv_idle_t;
 typedef struct uv_poll_s uv_poll_t;
 typedef void (*uv_close_cb)(uv_handle_t *handle);
 typedef void (*uv_prepare_cb)(uv_prepare_t *handle);
 typedef void (*uv_check_cb)(uv_check_t *handle);
 typedef void (*uv_timer_cb)(uv_timer_t *handle);
+typedef void (*uv_idle_cb)(uv_idle_t *handle);
 typedef void (*uv_poll_cb)(uv_poll_t *handle, int status, int events);
 
 #define RLK_UV_HANDLE                                                                              \
@@ -42,6 +44,9 @@ struct uv_timer_s {
 	uv_timer_cb cb;
 	double due_ms; /* -1: it is not set. */
 };
+struct uv_idle_s {
+	RLK_UV_HANDLE
+};
 struct uv_poll_s {
 	RLK_UV_HANDLE
 	uv_poll_cb cb;
@@ -52,6 +57,7 @@ struct uv_loop_s {
 	uv_prepare_t *prepare;
 	uv_check_t *check;
 	uv_timer_t *timer;
+	uv_idle_t *idle; /* NULL unless it is active. */
 	uv_handle_t *closing;
 };
 
@@ -62,6 +68,9 @@ int uv_check_start(uv_check_t *handle, uv_check_cb cb);
 int uv_timer_init(uv_loop_t *loop, uv_timer_t *handle);
 int uv_timer_start(uv_timer_t *handle, uv_timer_cb cb, uint64_t timeout_ms, uint64_t repeat_ms);
 int uv_timer_stop(uv_timer_t *handle);
+int uv_idle_init(uv_loop_t *loop, uv_idle_t *handle);
+int uv_idle_start(uv_idle_t *handle, uv_idle_cb cb);
+int uv_idle_stop(uv_idle_t *handle);
 void uv_update_time(uv_loop_t *loop);
 int uv_poll_init_socket(uv_loop_t *loop, uv_poll_t *handle, int fd);
 int uv_poll_start(uv_poll_t *handle, int events, uv_poll_cb cb);
