@@ -27,11 +27,18 @@ void sim_judge_cut_short(struct sim_contender *contender)
 	}
 }
 
+/* A lease that the machine gave up by choice does not count as expired. */
+static bool has_expired(const struct sim_lock *lock)
+{
+	return !lock->freed && sim->now_us >= lease_until_us(lock);
+}
+
 static bool protects(struct sim_contender *contender)
 {
 	const struct sim_client *client = contender->lock->client;
 
-	if (client->killed || client->paused) {
+	/* A client that has just been resumed may not have been told of the loss yet. */
+	if (client->killed || client->paused || has_expired(contender->lock)) {
 		sim_judge_cut_short(contender);
 	}
 	/* Closing a client releases its locks. */

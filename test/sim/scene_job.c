@@ -120,6 +120,31 @@ TEST(a_job_is_protected_for_the_time_of_once_and_no_longer)
 	ck_assert_uint_eq(scene_keys(), 0);
 }
 
+/* Alice runs again just before Bob wins, but her loop may not have told her of the loss yet. */
+TEST(a_job_is_not_protected_by_a_lease_that_expired_during_a_pause)
+{
+	struct sim_contender *first, *second;
+	struct sim_job *job;
+	unsigned i, untold = 0;
+
+	for (i = 0; i < 8; i++) {
+		scene(3);
+		job = job_once(30000);
+		first = sim_job_start(job, 0, alice, 60000);
+		sim_run(1 * S);
+		sim_client_pause(alice);
+		sim_run(10 * S);
+		second = sim_job_start(job, 1, bob, 60000);
+		scene_until(sim_held(second->lock));
+		alice->dice = dice_for(i, 0); /* They decide when her loop turns. */
+		sim_client_resume(alice);
+		scene_until(job->runs == 2);
+		untold += first->lock->told[RLK_LOST] == 0;
+		ck_assert(!sim_held(first->lock));
+	}
+	ck_assert_uint_gt(untold, 0);
+}
+
 TEST(a_signal_after_the_job_leaves_its_lease_in_place)
 {
 	struct sim_job *job;
