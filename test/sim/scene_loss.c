@@ -143,6 +143,20 @@ TEST(a_lost_key_that_is_set_again_is_no_vote_while_others_are_silent)
 	ck_assert_uint_lt(lock->told_us[RLK_LOST], until_us - 8 * S);
 }
 
+/* Node 1 answers the renewal before its key is deleted, and node 0 is given the key again only
+ * after Bob has had both. So that renewal does not clear node 0 of suspicion. */
+TEST(a_node_is_not_trusted_by_the_renewal_that_set_its_key_again)
+{
+	struct sim_lock *lock = alice_holds(3, scene_lock);
+
+	sim_cut(alice, 0, 100 * MS);
+	ck_assert_int_eq(sim_extended(lock), REDLOCK_OK);
+	delete_at(3);
+	bob_holds_and_releases();
+	ck_assert_uint_eq(scene_keys_after(200 * MS), 2);
+	ck_assert_int_eq(sim_extended(lock), REDLOCK_ELOST);
+}
+
 TEST(nothing_is_set_again_for_a_lost_lease)
 {
 	struct sim_lock *lock = alice_holds(5, scene_lock);
