@@ -18,6 +18,7 @@
  * node that hangs: if the probe node takes longer than a healthy one, the others are asked. */
 #include <inttypes.h>
 
+#include "early.h"
 #include "lock_parts.h"
 #include "parts.h"
 #include "validity.h"
@@ -99,6 +100,16 @@ static bool was_cut_off(const struct rlk_lock *lock)
 	       rlk_lists_agree(&lock->cluster->lists, rlk_nodes_voters(lock->cluster, start_us));
 }
 
+/* If a guard ends during the round, the early votes stay early, but nodes that are asked afterward
+ * no longer give the ones that would complete them. A new round gets ordinary votes. */
+static bool has_outlasted_a_guard(const struct rlk_lock *lock)
+{
+	uint32_t ended = rlk_early_guarded(lock->cluster, lock->round.start_us) &
+			 ~rlk_early_guarded(lock->cluster, rlk_now(lock->cluster));
+
+	return ended != 0 && (lock->acquiring.deadline_us == 0 || lock->acquiring.probe_first);
+}
+
 /* A client that is one vote short of a quorum has more votes than any other client, or as many as
  * one other. It tries again at once, while clients with fewer votes pause. It does so only once
  * between two pauses, since the keys that refuse it may be those of dead clients. */
@@ -171,7 +182,7 @@ static struct rlk_step win(struct rlk_lock *lock)
  * the report has them all. */
 static struct rlk_step fail(struct rlk_lock *lock, int status)
 {
-	if (status == REDLOCK_ENOQUORUM && was_cut_off(lock)) {
+	if (status == REDLOCK_ENOQUORUM && (was_cut_off(lock) || has_outlasted_a_guard(lock))) {
 		return rlk_step(RLK_TRY_AGAIN, status); /* Nothing is to be reported yet. */
 	}
 	if (status == REDLOCK_ENOQUORUM && rlk_votes_wait_for_rest(lock)) {

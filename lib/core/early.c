@@ -13,6 +13,11 @@
  * is over, its vote is *early*: it counts only if all nodes of the list say yes. Another client's
  * lease stands on a majority, so one of them refuses, unless a majority was replaced.
  *
+ * A vote for a new lease stays early even if the guard ends before the round does. The node may
+ * have restarted since it voted, unnoticed by us, and the holder whom it had forgotten may have set
+ * its key there again and renewed its lease. A lease that is valid has no such rival, so its votes
+ * are judged by the present time.
+ *
  * A list with one node has no such protection, and has early votes only if the server is on this
  * machine. Where a majority of a list has ordinary votes, early ones add nothing and are not asked
  * for. */

@@ -37,10 +37,17 @@ void rlk_votes_open(struct rlk_lock *lock, uint64_t now_us)
 	rlk_votes_clear(lock);
 }
 
+/* The time by which a node's guard must be over for its vote to be an ordinary one: see early.c. */
+static uint64_t judged_us(const struct rlk_lock *lock, uint64_t now_us)
+{
+	return now_us < atomic_load(&lock->valid_until_us) ? now_us : lock->round.start_us;
+}
+
 /* Repair: a node inside its guard has an ordinary vote only for a lease that had one there when it
  * went down, since it had not granted the lease to another client then. */
-static inline bool is_early(const struct rlk_attempt *attempt, unsigned node)
+static inline bool is_early(const struct rlk_lock *lock, unsigned node)
 {
+	const struct rlk_attempt *attempt = lock->attempt;
 	const struct rlk_node *at = &attempt->cluster->nodes[node];
 	uint64_t now_us;
 
@@ -48,17 +55,19 @@ static inline bool is_early(const struct rlk_attempt *attempt, unsigned node)
 		return false;
 	}
 	now_us = rlk_now(attempt->cluster);
-	return rlk_node_guarded(at, now_us) &&
+	return rlk_node_guarded(at, judged_us(lock, now_us)) &&
 	       ((attempt->early >> node & 1) != 0 || !rlk_loss_is_granted(attempt, node, now_us));
 }
 
 /* A node that is withheld still votes for the leases whose key it had. */
-static bool may_vote_early(const struct rlk_attempt *attempt, unsigned node)
+static bool may_vote_early(const struct rlk_lock *lock, unsigned node)
 {
-	uint64_t now_us = rlk_now(attempt->cluster);
+	const struct rlk_node *at = &lock->cluster->nodes[node];
+	uint64_t now_us = rlk_now(lock->cluster);
 
-	return rlk_loss_is_granted(attempt, node, now_us) ||
-	       !rlk_early_withholds(&attempt->cluster->nodes[node], now_us);
+	return rlk_loss_is_granted(lock->attempt, node, now_us) ||
+	       !rlk_early_withholds(at, now_us) ||
+	       !rlk_early_withholds(at, judged_us(lock, now_us));
 }
 
 bool rlk_votes_count(struct rlk_lock *lock, unsigned node)
@@ -70,9 +79,9 @@ bool rlk_votes_count(struct rlk_lock *lock, unsigned node)
 	if (attempt->claims[node].blocks) {
 		return false;
 	}
-	if (!is_early(attempt, node)) {
+	if (!is_early(lock, node)) {
 		attempt->early &= ~bit;
-	} else if (may_vote_early(attempt, node)) {
+	} else if (may_vote_early(lock, node)) {
 		attempt->early |= bit;
 	} else {
 		return false;
@@ -96,18 +105,18 @@ static void withdraw_moved(struct rlk_lock *lock)
 	round->yes &= ~moved;
 }
 
-/* An early vote becomes an ordinary one if the node's guard ends during the round. From then on the
- * other nodes may not be asked early any more. */
+/* An early vote for a valid lease becomes an ordinary one if the node's guard ends during the
+ * round. From then on the other nodes may not be asked early any more. */
 static void promote_early(struct rlk_lock *lock)
 {
-	uint64_t now_us = rlk_now(lock->cluster);
+	uint64_t by_us = judged_us(lock, rlk_now(lock->cluster));
 	unsigned i;
 
 	for (i = 0; i < lock->cluster->node_count; i++) {
 		const struct rlk_node *node = &lock->cluster->nodes[i];
 		bool is_same = node->state == RLK_UP && node->up_since_us < lock->round.start_us;
 
-		lock->round.early &= ~((uint32_t)(is_same && !rlk_node_guarded(node, now_us)) << i);
+		lock->round.early &= ~((uint32_t)(is_same && !rlk_node_guarded(node, by_us)) << i);
 	}
 }
 
@@ -178,7 +187,7 @@ void rlk_votes_note_failure(struct rlk_lock *lock, unsigned node, enum rlk_answe
 void rlk_votes_note_refusal(struct rlk_lock *lock, unsigned node, enum redlock_vote vote,
 			    const struct rlk_request *request)
 {
-	lock->round.early |= (uint32_t)is_early(lock->attempt, node) << node;
+	lock->round.early |= (uint32_t)is_early(lock, node) << node;
 	rlk_votes_note(lock, node, RLK_VOTE_NO, vote, request);
 }
 

@@ -133,6 +133,21 @@ void sim_nodes_looked(struct sim_server *server, const struct sim_command *comma
 	end_words(promise->given, SIM_READERS, now_ms);
 }
 
+/* No client can tell that a server was replaced lately, unless it has been told to expect that. */
+static bool looks_intact(const struct sim_server *server)
+{
+	return server->replaced_us != 0 && !sim->config.may_change &&
+	       sim->now_us < server->replaced_us + 2 * rlk_us(sim->config.max_ttl_ms);
+}
+
+/* A promise that a replaced server gave in breach of an older one does not bind it against the
+ * older one. That is safe only because find_flaw() lets no new lease rely on the later promise: see
+ * OVERRULED and PROMOTE in docs/model/early.pml. */
+static bool overrules(const struct sim_word *word, const struct sim_word *other)
+{
+	return other->in_breach && word->since_run < other->since_run;
+}
+
 static uint64_t broken_until_us(const struct sim_promise *promise, const struct sim_word *word,
 				uint64_t now_ms)
 {
@@ -142,7 +157,8 @@ static uint64_t broken_until_us(const struct sim_promise *promise, const struct 
 	for (i = 0; i < SIM_WORDS; i++) {
 		const struct sim_word *other = &promise->forgotten[i];
 		uint64_t left_us = rlk_us(rlk_until(other->until_ms, now_ms));
-		if (left_us != 0 && !go_together(other, word) && sim->now_us + left_us > until_us) {
+		if (left_us != 0 && !go_together(other, word) && !overrules(word, other) &&
+		    sim->now_us + left_us > until_us) {
 			until_us = sim->now_us + left_us;
 		}
 	}
@@ -160,6 +176,7 @@ void sim_nodes_voted(struct sim_server *server, const struct sim_command *comman
 	take_back(promise, &word, now_ms);
 	word.until_ms = until_ms;
 	word.broken_until_us = broken_until_us(promise, &word, now_ms);
+	word.in_breach = word.broken_until_us != 0 && looks_intact(server);
 	*first_to_end(promise->given, SIM_READERS) = word;
 }
 
@@ -184,8 +201,9 @@ static const char *find_flaw(const struct sim_lock *lock, const struct sim_resou
 	if (word == NULL) {
 		return NULL;
 	}
-	/* A vote that is heard of when what was forgotten is over does no harm. */
-	if (sim->now_us < word->broken_until_us) {
+	/* A vote that is heard of when what was forgotten is over does no harm, unless it is for a
+	 * new lease: the older promise may have overruled it meanwhile. */
+	if (sim->now_us < word->broken_until_us || (word->in_breach && lock->seen_until_us == 0)) {
 		return "had promised";
 	}
 	if (server->lost_us > server->vouched_us &&
@@ -194,13 +212,6 @@ static const char *find_flaw(const struct sim_lock *lock, const struct sim_resou
 		return "may have promised";
 	}
 	return NULL;
-}
-
-/* No client can tell that a server was replaced lately, unless it has been told to expect that. */
-static bool looks_intact(const struct sim_server *server)
-{
-	return server->replaced_us != 0 && !sim->config.may_change &&
-	       sim->now_us < server->replaced_us + 2 * rlk_us(sim->config.max_ttl_ms);
 }
 
 static void check_counted(const struct sim_lock *lock, const struct sim_resource *about)

@@ -170,6 +170,22 @@ TEST(a_round_is_won_though_the_guard_of_a_majority_ends_while_it_is_under_way)
 	scene_holding(scene_lock(alice));
 }
 
+/* When Carol has connected to node 2, its early vote is no longer asked for. */
+TEST(an_attempt_is_repeated_if_the_end_of_a_guard_has_cost_it_a_vote)
+{
+	struct sim_client *carol;
+
+	enter_unused(3, false);
+	sim_client_pause(alice);
+	sim_client_pause(bob);
+	sim_replace(2, SIM_FORGETS_ALL, HOUR_US);
+	sim_run(10 * S);
+	carol = sim_client_new();
+	carol->to_us[2] = 300 * MS;
+	sim_client_start(carol);
+	ck_assert_int_eq(sim_acquired(scene_lock(carol), 0), REDLOCK_OK);
+}
+
 TEST(an_early_lease_outlives_the_restart_of_all_nodes)
 {
 	struct sim_lock *lock;
@@ -273,6 +289,95 @@ TEST(early_nodes_tell_whether_a_lock_is_free_and_whether_a_job_has_an_owner)
 	ck_assert_uint_lt(scene_took_us(lock, RLK_ACQUIRED), 1 * S);
 }
 
+/* ---- A replaced node that loses its data again ----------------------------------------------- */
+
+/* Alice has nodes 0 and 1, and node 0 is replaced while she is paused. */
+static struct sim_lock *hold_on_a_replaced_node(void)
+{
+	struct sim_lock *lock;
+
+	scene_guarded(3);
+	sim_client_pause(bob);
+	sim_cut(alice, 2, HOUR_US);
+	lock = scene_holding(scene_lock(alice));
+	sim_client_pause(alice);
+	sim_replace(0, SIM_FORGETS_ALL, HOUR_US);
+	return lock;
+}
+
+/* Carol cannot reach node 1, so she asks node 0 for an early vote. */
+static struct sim_client *patient_newcomer(void)
+{
+	struct sim_client *carol;
+
+	sim->config.node_timeout_ms = 5000;
+	sim->config.connect_timeout_ms = 20000;
+	carol = sim_client_new();
+	sim_cut(carol, 1, HOUR_US);
+	sim_client_start(carol);
+	sim_run(10 * MS);
+	return carol;
+}
+
+/* Carol's early vote is worth nothing without node 1, which is young after it has lost the key. */
+TEST(a_lease_is_renewed_on_a_node_that_has_forgotten_an_early_vote_for_another)
+{
+	struct sim_lock *lock = hold_on_a_replaced_node(), *of_carol;
+
+	sim_wipe(2, SIM_EVICTION);
+	sim_pause(2);
+	of_carol = scene_waiting(scene_lock(patient_newcomer()));
+	sim_run(10 * MS);
+	ck_assert_uint_eq(scene_keys_of(of_carol), 1);
+	sim_replace(0, SIM_FORGETS_ALL, HOUR_US);
+	sim_replace_by_replica(1, SIM_FORGETS_ALL, HOUR_US);
+	sim_client_resume(alice);
+	sim_run(200 * MS);
+	ck_assert_int_eq(sim_extended(lock), REDLOCK_OK);
+	sim_resume(2);
+	sim_run(9 * S);
+	ck_assert(sim_held(lock) && !sim_held(of_carol));
+}
+
+/* Nodes 0 and 2 say yes to Carol, but one answer arrives only after the guard of node 0. By then,
+ * node 0 has restarted without her noticing, and Alice has renewed her lease there. */
+TEST(an_early_vote_for_a_new_lease_stays_early_when_the_guard_ends)
+{
+	struct sim_lock *lock, *of_carol;
+	unsigned slow;
+
+	for (slow = 0; slow <= 2; slow += 2) {
+		lock = hold_on_a_replaced_node();
+		of_carol = scene_lock(patient_newcomer());
+		sim_run(9 * S);
+		of_carol->client->from_us[slow] = 2 * S;
+		scene_waiting(of_carol);
+		sim_run(10 * MS);
+		ck_assert_uint_eq(scene_keys_of(of_carol), 2);
+		sim_stop(0, SIM_FORGETS_ALL, true);
+		sim_start(0);
+		sim_client_resume(alice);
+		sim_run(200 * MS);
+		ck_assert_int_eq(sim_extended(lock), REDLOCK_OK);
+		sim_run(3 * S);
+		ck_assert(sim_held(lock) && !sim_held(of_carol));
+	}
+}
+
+/* A client forgets the guard of a node along with the connection. */
+TEST(an_early_vote_for_a_renewal_stays_early_when_its_connection_breaks)
+{
+	struct sim_lock *lock;
+
+	enter_unused(3, false);
+	lock = scene_holding(scene_lock(alice));
+	sim_pause(2);
+	ck_assert_int_eq(sim_extend(lock), 0);
+	sim_run(10 * MS);
+	scene_stop(0, 2, SIM_KEEPS_ALL);
+	ck_assert_int_eq(sim_heard(lock, RLK_EXTENDED), REDLOCK_ENOQUORUM);
+}
+
 /* ---- Two lists ------------------------------------------------------------------------------- */
 
 TEST(each_of_two_lists_needs_an_ordinary_majority_or_all_its_nodes)
@@ -288,6 +393,22 @@ TEST(each_of_two_lists_needs_an_ordinary_majority_or_all_its_nodes)
 		scene_stop(down, down + 1, SIM_KEEPS_ALL);
 		ck_assert_int_eq(sim_acquired(scene_lock(scene_client()), 0),
 				 down < 3 ? REDLOCK_OK : REDLOCK_ENOQUORUM);
+	}
+}
+
+TEST(one_refusal_outweighs_the_early_votes_of_either_list)
+{
+	unsigned first, i;
+
+	for (first = 0; first < 6; first += 3) {
+		scene_new(6);
+		sim->lists = sim_lists(OLD, NEW);
+		for (i = first; i < first + 3; i++) {
+			sim_never_used(i);
+		}
+		scene_enter();
+		scene_taken(first, first + 1, 5000);
+		ck_assert_int_eq(sim_acquired(scene_lock(alice), 0), REDLOCK_EHELD);
 	}
 }
 
