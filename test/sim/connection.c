@@ -72,6 +72,7 @@ void sim_conn_detach(struct sim_conn *conn)
 	conn->detached = true;
 	sim_queue_flush(&conn->to_client);
 	orphan(conn);
+	conn->client->has_strays[conn->node] |= conn->to_server.first != NULL;
 }
 
 void sim_conn_break(struct sim_conn *conn)
@@ -175,13 +176,21 @@ static bool is_too_late(const struct sim_conn *conn)
 /* What survived an earlier connection of the same pair is read first, when it does most harm. */
 static void pounce(const struct sim_conn *conn)
 {
+	bool *has_strays = &conn->client->has_strays[conn->node];
 	struct sim_conn *old;
 	struct sim_message *message;
 
+	if (!*has_strays) {
+		return;
+	}
+	*has_strays = false;
 	for (old = sim->conns; old != NULL; old = old->next) {
-		if (old->client == conn->client && old->node == conn->node &&
-		    old->server == conn->server && old->detached && !old->dead &&
-		    old->to_server.first != NULL && !is_too_late(old)) {
+		if (old->client != conn->client || old->node != conn->node || !old->detached ||
+		    old->to_server.first == NULL) {
+			continue;
+		}
+		*has_strays = true;
+		if (old->server == conn->server && !old->dead && !is_too_late(old)) {
 			message = sim_queue_pop(&old->to_server);
 			sim_arrive_at_server(old, message);
 			sim_message_free(message);

@@ -138,6 +138,9 @@ struct sim_client {
 	struct sim_dice dice;
 	unsigned conns[SIM_NODES_MAX]; /* How many there were to each node. */
 
+	/* connection.c */
+	bool has_strays[SIM_NODES_MAX]; /* A closed connection may still have commands under way. */
+
 	/* peek.c */
 	enum sim_answer answer; /* To its last query. */
 	bool drained;
