@@ -1,10 +1,11 @@
 """`run --once` while servers are new, restarted or down."""
 
 import contextlib
+from collections.abc import Callable
 
 from once_helpers import JOB, ONCE, end, winner_of
 from processes import redlock, start, until
-from servers import ServerError, count
+from servers import Server, ServerError, count
 
 
 def test_new_servers_are_waited_for_without_output(new_nodes):
@@ -65,3 +66,14 @@ def test_a_lock_that_is_lost_after_the_command_is_acquired_again(new_nodes):
     assert (late.code, late.out, late.err) == (0, "", "")
     assert (first.end().code, first.out) == (0, "ran\n")
     assert count(servers, "kept") >= 2
+
+
+def test_a_machine_that_cannot_read_the_holder_reports_why_and_does_not_run_the_job(
+    new_nodes: Callable[..., list[Server]],
+) -> None:
+    (server,) = new_nodes(1, old=True)
+    server.ask("SET", "unread", "another-machine", "PX", 60000)
+    server.ask("ACL", "SETUSER", "default", "resetkeys", "~unread", "~redlock:*")
+    result = redlock(f"{ONCE} unread echo again")
+    assert (result.code, result.out) == (69, "")
+    assert "not run here" in result.err and "NOPERM" in result.err

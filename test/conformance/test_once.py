@@ -1,10 +1,12 @@
 """A job that only one of several machines runs: unless_held and keep."""
 
+from collections.abc import Callable
+
 import pytest
 
 from processes import until
-from program import Failure, fails
-from servers import count
+from program import Client, Failure, fails
+from servers import Server, count
 
 ONCE = {"ttl": 60000, "unless_held": True, "keep": True}
 only_with_work = pytest.mark.skip_in(c="C has no function that runs work under a lock")
@@ -61,3 +63,16 @@ def test_an_outage_is_not_mistaken_for_a_job_that_runs_elsewhere(connect, server
     with fails("ENOQUORUM") as caught:
         client.acquire("job", unless_held=True, quorum_wait=500)
     assert "EHELD" not in caught.value.codes
+
+
+def test_a_holder_that_cannot_be_read_is_an_error_that_names_the_cause(
+    connect: Callable[..., Client], rival: Client, servers: list[Server]
+) -> None:
+    rival.acquire("job", ttl=60000)
+    until(lambda: count(servers, "job") == 3)
+    for server in servers:
+        server.ask("ACL", "SETUSER", "default", "resetkeys", "~job", "~redlock:*")
+    with fails("ENOQUORUM") as caught:
+        connect(node_timeout=250).acquire("job", unless_held=True)
+    assert "EHELD" not in caught.value.codes
+    assert "NOPERM" in caught.value.text

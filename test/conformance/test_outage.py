@@ -2,12 +2,13 @@
 learns in time that a majority is gone."""
 
 import re
+from collections.abc import Callable
 
 import pytest
 
 from processes import until
-from program import fails
-from servers import count, renewed
+from program import Client, Failure, fails
+from servers import Server, count, renewed
 
 # A client that waits for a server with these timeouts takes longer than a scenario may.
 FOR_EVER = {"node_timeout": 50000, "connect_timeout": 50000, "ttl": 60000}
@@ -162,3 +163,15 @@ def test_an_outage_is_logged_once_and_other_waits_are_not(program, client, rival
     assert re.search("lock .job.: too few nodes can vote.*; waiting for [0-9]+ s$", line)
     assert all(f"{path}: unreachable" in line for path in missing)
     assert {"nodejs": "RedlockWarning: ", "go": "redlock: "}.get(program.family, "") in line
+
+
+def test_a_wait_behind_another_one_does_not_take_an_outage_for_a_holder(
+    connect: Callable[..., Client], servers: list[Server]
+) -> None:
+    for server in servers:
+        server.freeze()
+    client = connect(node_timeout=300, connect_timeout=300)
+    for request in [client.start_acquire("job", wait=100) for _ in range(2)]:
+        with pytest.raises(Failure) as caught:
+            request.result()
+        assert "EHELD" not in caught.value.codes and "held" not in caught.value.text
