@@ -1587,8 +1587,9 @@ struct redlock_lock_options {
 	 * while too few nodes can vote. It fails with REDLOCK_ENOQUORUM if another owner may have
 	 * held the lock in the meantime, because the work may already have been done. Readers do
 	 * not count as another owner, and for a lock on several resources only the first resource
-	 * is considered. Identifying the owner requires permission to run scripts on the nodes.
-	 * Default: false. */
+	 * is considered. Identifying the owner requires permission to run scripts on the nodes. If
+	 * the lock is refused and the owner cannot be read, it also fails with REDLOCK_ENOQUORUM,
+	 * and the report has the errors of the nodes. Default: false. */
 	bool unless_held;
 	/* Encodes the TTL in the owner token, where it replaces half of the random characters. Use
 	 * this for a lease that another process will take over. That process sets both this option
@@ -1740,9 +1741,10 @@ REDLOCK_API void redlock_lock_set_data(struct redlock_lock *lock, void *data);
  *
  * Locks of the same client that wait for the same resource form a local queue. Only the first of
  * them waits on the nodes, and the others follow in the order of their calls. A wait can therefore
- * time out before the lock has contacted any node. The same can happen when a very large number of
- * locks start waiting at the same time, because they take turns sending their requests. Readers do
- * not queue; each of them polls.
+ * time out before the lock has contacted any node. If no reply has shown by then what is in the
+ * way, the lock makes one attempt to find out, so the result can come after @wait_ms. The same
+ * applies when a very large number of locks start waiting at the same time, because they take turns
+ * sending their requests. Readers do not queue; each of them polls.
  *
  * While the lock is waiting, its on_waiting callback receives the reason, together with the answer
  * of each node. The callback is first called after one second, and then about once a second until
