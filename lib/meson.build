@@ -25,7 +25,7 @@ redlock_sources = redlock_text_sources + files(
   'redis/encode.c', 'redis/inbox.c', 'redis/io.c', 'redis/link.c', 'redis/liveness.c',
   'redis/login.c', 'redis/mismatch.c', 'redis/mismatch_rules.c', 'redis/node_error.c',
   'redis/restart_guard.c', 'redis/script.c', 'redis/server_error.c', 'redis/server_info.c',
-  'redis/recheck.c', 'redis/subscribe.c', 'redis/url.c', 'redis/warnings.c',
+  'redis/key_type.c', 'redis/recheck.c', 'redis/subscribe.c', 'redis/url.c', 'redis/warnings.c',
   'core/acquire.c', 'core/admission.c', 'core/attempt.c', 'core/backoff.c', 'core/change.c',
   'core/cluster.c', 'core/copies.c', 'core/early.c', 'core/events.c', 'core/fence.c',
   'core/guard.c', 'core/history.c', 'core/holder.c', 'core/late.c', 'core/lease.c',

@@ -47,7 +47,7 @@ static bool is_callers(const struct explain *explain, const struct redlock_holde
 	       is_word_of(holder->owner, holder->owner_len, getenv("REDLOCK_TOKEN"));
 }
 
-/* A hash, a list...; or a value without end, which no lock has. */
+/* A key that never expires is no lock. Only such a key makes an inspection fail with WRONGTYPE. */
 static bool is_data(const struct redlock_node_status *node, enum redlock_node_error code)
 {
 	return code == REDLOCK_NODE_ERROR_WRONGTYPE ||

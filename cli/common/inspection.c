@@ -1,6 +1,7 @@
 /* inspection.c - what an inspection of the nodes found, kept after its callback. */
 #include "inspection.h"
 
+#include "../../lib/text/other_type.h"
 #include "../args/args.h"
 
 #include <stdio.h>
@@ -22,6 +23,11 @@ static void abbreviate(struct inspection_node *node, const struct redlock_node_s
 	char start[40];
 	if (is_readers_token(from->owner, from->owner_len)) {
 		snprintf(node->owner_shown, sizeof node->owner_shown, "readers");
+		return;
+	}
+	if (from->owner_len == strlen(RLK_OWNER_OTHER_TYPE) &&
+	    memcmp(from->owner, RLK_OWNER_OTHER_TYPE, from->owner_len) == 0) {
+		snprintf(node->owner_shown, sizeof node->owner_shown, "another library");
 		return;
 	}
 	out_escape(start, sizeof start, from->owner, shown);

@@ -18,8 +18,6 @@
 #define PATIENCE_MS 3000
 /* The restart guard is explained sooner, with the second report of a wait. */
 #define GUARD_PATIENCE_MS 1500
-/* Back to the first column, and clear the line. */
-#define CLEAR "\r\033[K"
 
 /* ---- The line -------------------------------------------------------------------------------- */
 
@@ -153,14 +151,14 @@ static void show(struct progress *progress, int status, const struct redlock_rep
 		 report->waited_ms / 1000, why);
 	/* A line that is too long would leave its first half behind. */
 	size_t most = columns() - 1;
-	fprintf(stderr, CLEAR "%.*s", (int)(most < sizeof line ? most : sizeof line), line);
+	out_show_line(line, most < sizeof line ? most : sizeof line);
 	progress->shown = true;
 }
 
 void progress_hide(struct progress *progress)
 {
 	if (progress->shown) {
-		fputs(CLEAR, stderr);
+		out_hide_line();
 		progress->shown = false;
 	}
 }

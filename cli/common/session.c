@@ -8,6 +8,7 @@
 #include <string.h>
 #include <unistd.h>
 
+#include "../../lib/text/other_type.h"
 #include "../../lib/text/resource_name.h"
 #include "../tool.h"
 
@@ -44,11 +45,17 @@ static void purpose_of(const struct args *args, char *text, size_t size)
 	}
 }
 
+/* The library's other warnings are also in its reports, from which the command words its own. */
 static void on_trace(struct redlock_client *client, const char *line, void *data)
 {
+	static const char of_type[] = "warning: " RLK_WARNING_OTHER_TYPE;
 	(void)client;
 	(void)data;
-	fprintf(stderr, "redlock: trace: %s\n", line);
+	if (out_verbose(2)) {
+		fprintf(stderr, "redlock: trace: %s\n", line);
+	} else if (strncmp(line, of_type, sizeof of_type - 1) == 0) {
+		out_note(NULL, "%s", line);
+	}
 }
 
 static void choose_options(struct redlock_options *options, const struct args *args)
@@ -63,9 +70,7 @@ static void choose_options(struct redlock_options *options, const struct args *a
 		options->guard = REDLOCK_GUARD_NEW;
 		options->connect_timeout_ms = ADMIT_MS;
 	}
-	if (out_verbose(2)) {
-		options->trace = on_trace;
-	}
+	options->trace = on_trace;
 }
 
 /* ---- Errors and warnings of the library ------------------------------------------------------ */

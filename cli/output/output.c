@@ -25,6 +25,25 @@ bool out_verbose(int level)
 	return !manner.quiet && manner.verbose >= level;
 }
 
+/* Back to the first column, and clear the line. */
+#define CLEAR "\r\033[K"
+
+static bool line_shown;
+
+void out_show_line(const char *line, size_t most)
+{
+	fprintf(stderr, CLEAR "%.*s", (int)most, line);
+	line_shown = true;
+}
+
+void out_hide_line(void)
+{
+	if (line_shown) {
+		fputs(CLEAR, stderr);
+		line_shown = false;
+	}
+}
+
 /* One call to stdio for one message: lines of several processes stay whole. A message is
  * one line, whatever the paths and options in it contain. */
 OUT_FORMAT(2, 0)
@@ -37,6 +56,7 @@ static void say(const char *name, const char *format, va_list values)
 	if (name != NULL) {
 		out_escape_string(shown, sizeof shown, name);
 	}
+	out_hide_line();
 	fprintf(stderr, "redlock: %s%s%s\n", shown, name != NULL ? ": " : "", message);
 }
 

@@ -41,6 +41,10 @@ void out_detail(const char *name, const char *format, ...) OUT_FORMAT(2, 3);
  * Returns CODE_USAGE. */
 int out_usage(const char *verb, const char *format, ...) OUT_FORMAT(2, 3);
 
+/* Show up to @most bytes of @line on the terminal, until the next message or out_hide_line(). */
+void out_show_line(const char *line, size_t most);
+void out_hide_line(void);
+
 /* Bytes as text that cannot upset a terminal: \xNN for what is not printable
  * ASCII. Always terminated; cut if @size is too small. */
 void out_escape(char *text, size_t size, const void *bytes, size_t length);

@@ -111,6 +111,7 @@ static void connect_to_next(struct rlk_link *link)
 	link->ac = ac;
 	ac->data = link;
 	link->wire_node = (struct rlk_wire_node){0};
+	link->key_type = (struct rlk_key_type){0};
 	link->login.greeted = false;
 	redisAsyncSetDisconnectCallback(ac, on_disconnect);
 	redisAsyncSetConnectCallback(ac, on_connect);

@@ -138,6 +138,12 @@ static void decode_integer(enum rlk_op op, const redisReply *reply, struct rlk_a
 	}
 }
 
+/* The fourth element of an inspection is the type of a key that is not a string. */
+static bool names_type(const redisReply *reply)
+{
+	return reply->elements == 4 && reply->element[3]->type == REDIS_REPLY_STRING;
+}
+
 static void decode_inspect(const redisReply *reply, struct rlk_answer *answer)
 {
 	const redisReply *owner;
@@ -153,7 +159,7 @@ static void decode_inspect(const redisReply *reply, struct rlk_answer *answer)
 		answer->text_len = (size_t)reply->len;
 		return;
 	}
-	if (reply->type != REDIS_REPLY_ARRAY || reply->elements != 3 ||
+	if (reply->type != REDIS_REPLY_ARRAY || (reply->elements != 3 && !names_type(reply)) ||
 	    reply->element[1]->type != REDIS_REPLY_INTEGER ||
 	    reply->element[2]->type != REDIS_REPLY_INTEGER) {
 		unexpected(answer);

@@ -262,9 +262,12 @@ static void on_reply(redisAsyncContext *ac, void *r, void *data)
 	rlk_lock_look_ahead(request);
 	makes_sense = link->wire_node.native ? decode_native(request, reply, &given)
 					     : rlk_decode((enum rlk_op)request->op, reply, &given);
-	if (given.kind == RLK_ERROR) {
+	if (given.kind == RLK_YES) {
+		rlk_node_answer(link->node, request, &given, came_us(link->all));
+	} else if (given.kind == RLK_ERROR) {
 		answer_error(link, request, reply, makes_sense, &given);
 	} else {
+		rlk_key_type_heard(link, request, reply, &given);
 		rlk_node_answer(link->node, request, &given, came_us(link->all));
 	}
 	if (link->ac != ac) {

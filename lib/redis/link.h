@@ -13,6 +13,7 @@
 #include "connect.h"
 #include "credentials.h"
 #include "io.h"
+#include "key_type.h"
 #include "liveness.h"
 #include "login.h"
 #include "mismatch.h"
@@ -67,6 +68,7 @@ struct rlk_link {
 	char lacks[RLK_RIGHTS_MAX];  /* Rights that were found missing since it logged in. */
 	struct rlk_node_error error; /* Why the last connection or address failed. */
 	struct rlk_error_codes codes;
+	struct rlk_key_type key_type;
 };
 
 /* ---- Commands -------------------------------------------------------------------------------- */

@@ -5,6 +5,7 @@
 
 #include <redlock/redlock.h>
 
+#include "../text/other_type.h"
 #include "restart_guard_lua.h"
 
 /* Pass @key on to the first waiting client that is subscribed, then run @heir. PUBLISH also counts
@@ -66,6 +67,18 @@
 	"  last = string.format('%.0f', last + 0)\n" \
 	"  redis.call('PEXPIREAT', key, last)\n" \
 	"  redis.call('PEXPIREAT', set, last)\n" \
+	"end\n"
+
+/* Defines owner_of(key), which returns what GET does, errors included. For a key of another type
+ * that expires, it returns RLK_OWNER_OTHER_TYPE and the type, or '' if the user may not see that.
+ * The permission is checked first, as in restart_guard_lua.h. */
+#define OWNER_OF \
+	"local function owner_of(key)\n" \
+	"  local owner, may = redis.pcall('GET', key), redis.acl_check_cmd\n" \
+	"  if type(owner) ~= 'table' or not string.find(owner.err, 'WRONGTYPE', 1, true)\n" \
+	"    or redis.call('PTTL', key) < 0 then return owner end\n" \
+	"  may = not may or select(2, pcall(may, 'TYPE', key)) == true\n" \
+	"  return '" RLK_OWNER_OTHER_TYPE "', may and redis.pcall('TYPE', key).ok or ''\n" \
 	"end\n"
 
 const struct rlk_script rlk_scripts[RLK_SCRIPTS] = {
@@ -169,14 +182,17 @@ const struct rlk_script rlk_scripts[RLK_SCRIPTS] = {
 	},
 	/* Look at a lock. KEYS lock, queue.
 	 * Answers {the first 256 bytes of the owner token, or nil; pttl; the number of waiting
-	 * clients, at most 1000, or -1 if the user has no right to the queue}. */
+	 * clients, at most 1000, or -1 if the user has no right to the queue [; the type, as
+	 * OWNER_OF has it]}. A GET that has failed is repeated, so that the error names its line. */
 	[RLK_SCRIPT_INSPECT] = {
-		"local owner = redis.call('GET', KEYS[1])\n"
+		OWNER_OF
+		"local owner, kind = owner_of(KEYS[1])\n"
+		"if type(owner) == 'table' then owner = redis.call('GET', KEYS[1]) end\n"
 		"local line = redis.pcall('ZRANGE', KEYS[2], 0, 999)\n"
 		"local call = redis.pcall('PUBLISH', 'redlock:wake:', '')\n"
 		"return {owner and string.sub(owner, 1, 256), redis.call('PTTL', KEYS[1]),\n"
-		"  (line.err or type(call) ~= 'number') and -1 or #line}",
-		"eed2a9aedb52c5879b77cdbd1393048c89ccf93c",
+		"  (line.err or type(call) ~= 'number') and -1 or #line, kind}",
+		"ae6564a98250a3a7ddeed27be365467cc5c98037",
 	},
 	/* List the clients that hold the resource or wait for it. Of the queues of the lock and the
 	 * permits the longest counts, since a client that waits for a permit waits in each.
@@ -189,6 +205,7 @@ const struct rlk_script rlk_scripts[RLK_SCRIPTS] = {
 	 * No token is shown whole. The digest, 8 digits of its SHA-1, tells two leases apart. The
 	 * head is its first 16 letters (identity.h); of a foreign token, half of it, at most 8. */
 	[RLK_SCRIPT_HOLDERS] = {
+		OWNER_OF
 		"local out, queue, readers = {}, {}, 0\n"
 		"local function tell(kind, number, ms, token)\n"
 		"  local ours = #token == 32 and not string.find(token, '[^g-v]')\n"
@@ -197,7 +214,7 @@ const struct rlk_script rlk_scripts[RLK_SCRIPTS] = {
 		"    string.sub(redis.sha1hex(token), 1, 8), (string.gsub(head, '[^!-~]', '?')))\n"
 		"end\n"
 		"local function look(kind, number, key)\n"
-		"  local owner = redis.pcall('GET', key)\n"
+		"  local owner = owner_of(key)\n"
 		"  if type(owner) ~= 'string' then return owner end\n"
 		"  local line = redis.pcall('ZRANGE', key .. ':line', 0, 999, 'WITHSCORES')\n"
 		"  if not line.err and #line > #queue then queue = line end\n"
@@ -222,7 +239,7 @@ const struct rlk_script rlk_scripts[RLK_SCRIPTS] = {
 		"for i = 1, math.min(#queue, 200), 2 do tell('w', 0, queue[i + 1], string.sub(queue[i], 1, 32)) end\n"
 		"out[#out + 1] = string.format('n %d %d', readers, #queue / 2)\n"
 		"return table.concat(out, '\\n')",
-		"2da5d93741910c9440ed86d7d261e2065be611c4",
+		"7de45c6dd70f1b6cf276720a831b393d5d1289b3",
 	},
 	/* Join the queue. If the key is free, pass it on to the first waiting client.
 	 * KEYS lock, queue. ARGV ticket, since (us), ms by which the queue outlives the key.
@@ -385,6 +402,16 @@ const struct rlk_script rlk_scripts[RLK_SCRIPTS] = {
 		GIVE_UP("KEYS[1]")
 		"return was == 1 and done or 0",
 		"5571fc20bba34330b0241129692e6b2ef3da8e8d",
+	},
+	/* Find a key of another type that expires. KEYS locks.
+	 * Answers {the first 256 bytes of the key; the type, as OWNER_OF has it}, or nil. */
+	[RLK_SCRIPT_TYPE] = {
+		OWNER_OF
+		"for _, key in ipairs(KEYS) do\n"
+		"  local _, kind = owner_of(key)\n"
+		"  if kind then return {string.sub(key, 1, 256), kind} end\n"
+		"end",
+		"4f43ce7f1d3723ac9a78fa95152129b3fed0ece0",
 	},
 };
 /* clang-format on */

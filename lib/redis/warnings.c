@@ -1,4 +1,5 @@
-/* warnings.c - warns of servers and other clients that may give a lock two holders.
+/* warnings.c - warns of servers and other clients that may give a lock two holders, and of
+ * keys that may not be locks.
  *
  * Every language writes these lines to its log as they are, so they name no option of C and no flag
  * of the command. mismatch_rules.c has the words about other clients. */
@@ -9,6 +10,7 @@
 
 #include "../text/digest.h"
 #include "../text/eviction.h"
+#include "../text/other_type.h"
 #include "link.h"
 #include "server_error.h"
 #include "server_info.h"
@@ -114,4 +116,34 @@ void rlk_warn_of_server(struct rlk_link *link)
 	} else if (unseen != NULL) {
 		warn_of_failovers(link, unseen);
 	}
+}
+
+/* ---- Keys ------------------------------------------------------------------------------------ */
+
+/* A program may use any number of names, and must still get the warnings about servers. */
+#define KEYS_MAX 16
+
+void rlk_warn_of_type(struct rlk_link *link, const char *key, size_t key_len, const char *type)
+{
+	struct rlk_warnings *warnings = &link->all->warnings;
+	char line[TEXT_MAX], shown[RLK_KEY_SHOWN_MAX + 1], word[RLK_WORD_MAX] = "";
+	unsigned before = warnings->count;
+	bool known = type[0] != '\0';
+
+	if (warnings->key_count == KEYS_MAX) {
+		return;
+	}
+	key_len = key_len < RLK_KEY_SHOWN_MAX ? key_len : RLK_KEY_SHOWN_MAX;
+	rlk_server_text(link, shown, sizeof shown, key, key_len);
+	if (known) {
+		rlk_server_text(link, word, sizeof word, type, strlen(type));
+	}
+	snprintf(line, sizeof line,
+		 RLK_WARNING_OTHER_TYPE
+		 "%s' %s%s and expires, so it is treated as a lock that another library holds%s",
+		 shown, known ? "has the type " : "is not a string", word,
+		 known ? "" : " (to see its type, grant +type to the ACL user)");
+	/* The complement keeps a key apart from a server with the same name. */
+	rlk_warn_once(link->all, ~rlk_digest(key, key_len), line, strlen(line));
+	warnings->key_count += warnings->count - before;
 }

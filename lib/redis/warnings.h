@@ -1,4 +1,5 @@
-/* warnings.h - warns of servers and other clients that may give a lock two holders. */
+/* warnings.h - warns of servers and other clients that may give a lock two holders, and of
+ * keys that may not be locks. */
 #ifndef RLK_REDIS_WARNINGS_H
 #define RLK_REDIS_WARNINGS_H
 
@@ -20,12 +21,15 @@ struct rlk_warnings {
 	void *data;
 	bool accepts_unseen; /* No warning of failovers that may go unnoticed. */
 	unsigned count;
+	unsigned key_count;		   /* Those of them that are about keys. */
 	uint64_t causes[RLK_WARNINGS_MAX]; /* A digest for each warning so far. */
 };
 
 /* A log-in is over: note for reports whether the server may evict keys or fail over unnoticed, and
  * warn of that once. */
 void rlk_warn_of_server(struct rlk_link *link);
+/* A key that expires is not a string: warn of that once. @type: "" if it is not known. */
+void rlk_warn_of_type(struct rlk_link *link, const char *key, size_t key_len, const char *type);
 /* Warn with the @len bytes at @line, unless that was done for the same @cause, a digest. */
 void rlk_warn_once(struct rlk_links *all, uint64_t cause, const char *line, size_t len);
 

@@ -20,7 +20,8 @@ if have_cli and pytest.found()
   tool_client = executable('tool_client', 'client.c', dependencies: redlock_dep)
   # Those that take longest come first.
   foreach theme : ['cron', 'guardian', 'reload', 'wait_messages', 'run', 'once', 'once_outages',
-      'early_votes', 'alarms', 'status_warnings', 'credentials', 'admit', 'sentinel_and_shards',
+      'early_votes', 'alarms', 'status_warnings', 'credentials', 'admit', 'other_types',
+      'sentinel_and_shards',
       'lock', 'mismatch', 'cluster', 'restart_guard', 'usage', 'settings', 'terminal', 'tls',
       'run_without_command', 'status', 'status_output', 'two_lists', 'recipes']
     test('cli ' + theme, pytest,

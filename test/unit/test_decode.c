@@ -136,6 +136,8 @@ static const struct {
 	{0, RLK_OP_INSPECT, "*3|$1|t|:5|:4|", "value, 5 ms, held by t, 4 in the queue"},
 	{0, RLK_OP_INSPECT, "*3|$1|t|:-7|:-1|", "value, held by t"},
 	{0, RLK_OP_INSPECT, "*3|$-1|:-2|:-1|", "value"},
+	{0, RLK_OP_INSPECT, "*4|$1|t|:5|:-1|$4|hash|", "value, 5 ms, held by t"},
+	{0, RLK_OP_INSPECT, "*4|$1|t|:5|:-1|:1|", "nonsense"},
 	{0, RLK_OP_INSPECT, "-WRONGTYPE x|", "error"},
 	{0, RLK_OP_INSPECT, "*2|$1|t|:5|", "nonsense"},
 	{0, RLK_OP_INSPECT, "*3|:1|:1|:0|", "nonsense"},
