@@ -53,10 +53,11 @@ struct redlock_completion {
 	struct redlock_error error;   /* The status and its message. */
 	struct redlock_holder holder; /* The result of a successful redlock_peek_start(). */
 	/* Warnings for the program's log, separated by "\n", or NULL if there are none. They report
-	 * other clients with conflicting settings, and nodes that may evict locks or fail over
-	 * unnoticed. A client delivers each warning once, with its next result at the latest, so a
-	 * warning may be unrelated to this operation. The string is valid until the next
-	 * redlock_completions_take() or redlock_completions_free() on the same queue. */
+	 * other clients with conflicting settings, keys that are not strings, and nodes that may
+	 * evict locks or fail over unnoticed. A client delivers each warning once, with its next
+	 * result at the latest, so a warning may be unrelated to this operation. The string is
+	 * valid until the next redlock_completions_take() or redlock_completions_free() on the same
+	 * queue. */
 	const char *warnings;
 };
 

@@ -388,7 +388,7 @@ enum redlock_node_error {
 	REDLOCK_NODE_ERROR_OOM,
 	/* The server has too few replicas to accept writes. */
 	REDLOCK_NODE_ERROR_NOREPLICAS,
-	/* The key holds a value of a different type. */
+	/* The key holds a value of a different type, and never expires. */
 	REDLOCK_NODE_ERROR_WRONGTYPE,
 	/* A Redis Cluster returned an error that has no more specific code. */
 	REDLOCK_NODE_ERROR_CLUSTER,
@@ -627,8 +627,8 @@ enum redlock_mismatch {
  * no trailing newline, and never contains a password or an owner token.
  *
  * Lines that begin with "warning: " are intended for the program's log. The client warns once about
- * each conflict with the settings of other clients, each node that may evict locks, and each node
- * whose failovers may go unnoticed. */
+ * each conflict with the settings of other clients, each node that may evict locks, each node
+ * whose failovers may go unnoticed, and up to 16 keys that hold a lock but are not strings. */
 typedef void (*redlock_trace_cb)(struct redlock_client *client, const char *line, void *data);
 
 struct redlock_credentials;
@@ -1242,7 +1242,8 @@ struct redlock_holder {
 	int64_t remaining_ms;
 	/* The NUL-terminated owner token, or REDLOCK_OWNER_READERS. A longer token, which another
 	 * library may have set, is truncated. Keep the token secret, because any client that knows
-	 * it can release the lock. */
+	 * it can release the lock. A key that expires but is not a string, such as the lock of
+	 * Redisson, has no token and is reported as "redlock:other-type". */
 	char owner[REDLOCK_TOKEN_MAX + 1];
 	/* The length of the owner token before any truncation, in bytes. */
 	size_t owner_len;

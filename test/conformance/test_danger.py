@@ -1,9 +1,13 @@
 """Danger is logged by default, once, in the usual log of the language."""
 
+from collections.abc import Callable
+
 import pytest
 
 from processes import until
+from program import Client, fails
 from rewriting_proxy import RewritingProxy
+from servers import Server
 
 
 def cycle(client):
@@ -93,3 +97,23 @@ def test_unseen_failovers_that_the_settings_accept_stay_silent(start, hidden, pl
     client = program.open(guard="durable", node_timeout=5000, wait_in_pauses=True)
     reconnect(client, [hidden.server])
     assert closed_log(client) == ""
+
+
+def test_an_expiring_key_of_another_type_is_a_holder_and_is_logged_once(
+    connect: Callable[..., Client], servers: list[Server]
+) -> None:
+    for server in servers:
+        server.ask("HSET", "theirs", "thread", 1)
+        server.ask("PEXPIRE", "theirs", 120000)
+    client = connect(node_timeout=1000)
+    waiting = client.start_acquire("theirs")
+    logged(client, "'theirs' has the type hash")
+    assert client.peek("theirs") > 0
+    assert not waiting.done
+    for server in servers:
+        server.ask("RENAME", "theirs", "once")
+    assert waiting.result().held
+    with fails("EHELD"):
+        client.acquire("once", unless_held=True)
+    client.close()
+    assert len(client.program.warnings("'theirs' has the type")) == 1
