@@ -178,6 +178,30 @@ static struct rlk_step win(struct rlk_lock *lock)
 	return rlk_step(RLK_HOLD, 0);
 }
 
+/* Under a program's own token, a node is not asked until it has answered the release of the last
+ * attempt. If only that has cost the quorum, there is no outage, and the last refusal stands. */
+static bool was_too_soon(const struct rlk_lock *lock)
+{
+	uint32_t healthy, unasked = 0;
+	unsigned i;
+
+	if (lock->config.token_len == 0 || lock->acquiring.last_status != REDLOCK_EHELD) {
+		return false;
+	}
+	healthy = rlk_nodes_voters(lock->cluster, rlk_now(lock->cluster));
+	for (i = 0; i < lock->cluster->node_count; i++) {
+		healthy &= ~((uint32_t)lock->votes[i].failed << i);
+		unasked |= (uint32_t)(lock->votes[i].vote == REDLOCK_VOTE_ERROR) << i;
+	}
+	return (healthy & unasked & lock->round.fault) != 0 &&
+	       rlk_round_is_enough(&lock->round, healthy);
+}
+
+static struct rlk_step lose(const struct rlk_lock *lock, int status)
+{
+	return rlk_step(RLK_LOSE, was_too_soon(lock) ? REDLOCK_EHELD : status);
+}
+
 /* A refusal is reported at once. For an outage the lock waits a moment for the other nodes, so that
  * the report has them all. */
 static struct rlk_step fail(struct rlk_lock *lock, int status)
@@ -188,7 +212,7 @@ static struct rlk_step fail(struct rlk_lock *lock, int status)
 	if (status == REDLOCK_ENOQUORUM && rlk_votes_wait_for_rest(lock)) {
 		return rlk_step(RLK_STAY, 0);
 	}
-	return rlk_step(RLK_LOSE, status);
+	return lose(lock, status);
 }
 
 /* Does the deadline of the wait cut this attempt short? The first attempt, with its immediate
@@ -302,7 +326,7 @@ struct rlk_step rlk_acquire_decide(struct rlk_lock *lock)
 		/* The time is up. A retry with another fencing token may have waited only for the
 		 * missing answers. */
 		return rlk_fence_mend(lock) ? rlk_step(RLK_TRY_OTHER_FENCE, 0)
-					    : rlk_step(RLK_LOSE, rlk_votes_why_refused(lock));
+					    : lose(lock, rlk_votes_why_refused(lock));
 	}
 	if (lock->acquiring.probe_open) {
 		return lock->votes[lock->acquiring.probe_node].vote == REDLOCK_VOTE_HELD

@@ -278,3 +278,13 @@ TEST(a_lease_that_is_gone_on_with_is_released_where_its_renewal_has_not_left)
 		ck_assert_int_eq((int)bob->nodes[2].state, RLK_UP);
 	}
 }
+
+/* The second round cannot ask node 0, which has yet to answer the release of the first. */
+TEST(a_split_vote_under_an_own_token_is_no_outage)
+{
+	scene(3);
+	scene_stop(2, 3, SIM_KEEPS_ALL);
+	scene_taken(1, 2, 1000);
+	sim_run(10 * MS);
+	ck_assert_int_eq(sim_acquired(scene_ours(alice), 0), REDLOCK_EHELD);
+}
