@@ -22,6 +22,9 @@
  *   FILL                        attempt 0 may give the key to nodes without it once it has
  *                               a quorum, whatever their fence: to keep others out
  *   FILLED_COUNT                ... and such a node votes for its renewal
+ *   OUTBID                      attempt 0 may advance the other nodes to a greater token. If a
+ *                               quorum agrees, nodes with a fence up to that vote again
+ *   OUTBID_BY_FEW               ... if one node agrees
  *   CRASHES=n                   so many times a node restarts empty
  *   SNAPSHOT                    ... or with an older fence, and no key
  *   CLOCK=n, DELTA=n            a node refuses tokens more than DELTA ahead of its
@@ -74,6 +77,8 @@ byte before[A];         /* Greatest token of the successes when it began. */
 byte advance, advanced, next;
 byte extend, extended;
 byte fill, blocks;      /* Nodes that have granted more than its token only keep others out. */
+byte blocked[N];        /* The fence under which they do. */
+byte bid;               /* The token that a quorum has advanced to, for the same lease. */
 byte best;              /* Greatest token of any success. */
 byte used;              /* Set of tokens that successes had. */
 
@@ -100,7 +105,7 @@ byte used;              /* Set of tokens that successes had. */
 #define MAY_ADVANCE(n) (next > fence[n] && NEAR(next, n))
 #endif
 #ifdef LOOK
-#define MAY_REPAIR(n) (token[0] >= fence[n])
+#define MAY_REPAIR(n) (token[0] >= fence[n] || bid >= fence[n])
 #else
 #define MAY_REPAIR(n) true
 #endif
@@ -108,7 +113,12 @@ byte used;              /* Set of tokens that successes had. */
 #ifdef FILLED_COUNT
 #define VOTES(n) true
 #else
-#define VOTES(n) !(blocks & BIT(n))
+#define VOTES(n) (!(blocks & BIT(n)) || (bid > 0 && blocked[n] <= bid))
+#endif
+#ifdef OUTBID_BY_FEW
+#define BIDDERS 1
+#else
+#define BIDDERS QUORUM
 #endif
 
 inline success(a, t, since) {
@@ -142,7 +152,7 @@ inline run_acquire(a, n) {
 inline run_advance(n) {
 	advance = advance & ~BIT(n);
 	if
-	:: owner[n] == 1 && MAY_ADVANCE(n) ->
+	:: owner[n] == 1 && MAY_ADVANCE(n) && VOTES(n) ->
 		fence[n] = next;
 		advanced = advanced | BIT(n);
 		printf("node %d advances to %d\n", n, next)
@@ -156,7 +166,10 @@ inline run_fill(n) {
 	:: owner[n] == 0 ->
 		owner[n] = 1;
 		if
-		:: fence[n] > token[0] -> blocks = blocks | BIT(n)
+		:: fence[n] > token[0] -> blocks = blocks | BIT(n);
+#ifdef OUTBID
+			blocked[n] = fence[n]
+#endif
 		:: else -> fence[n] = token[0]
 		fi;
 		printf("node %d is filled, fence %d\n", n, fence[n])
@@ -199,7 +212,7 @@ end:	do
 #if A > 2
 	:: d_step { acquire[2] & BIT(n) -> run_acquire(2, n) }
 #endif
-#if ADVANCE > 0
+#if ADVANCE > 0 || defined(OUTBID)
 	:: d_step { advance & BIT(n) -> run_advance(n) }
 #endif
 #ifdef FILL
@@ -282,6 +295,11 @@ proctype Attempt(byte a) {
 	:: a == 0 -> fill = ALL; printf("attempt 0 fills up\n")
 	:: else
 	fi;
+#endif
+#ifdef OUTBID
+	a == 0;
+	atomic { choose(next); advance = ALL; printf("attempt 0 bids %d\n", next) }
+	d_step { COUNT(advanced) >= BIDDERS -> bid = next }
 #endif
 #ifdef EXTEND
 	a == 0;

@@ -143,11 +143,20 @@ static bool is_undone(const struct rlk_attempt *attempt, const struct rlk_reques
 	       (attempt->owner == NULL || attempt->claims[request->node].owed);
 }
 
-/* Is this a repair that only blocks other clients? It is no vote, so it need not carry the lease's
- * own fencing token. */
-static bool is_to_block(const struct rlk_attempt *attempt, const struct rlk_request *request)
+/* A repair that only blocks other clients is no vote, so it need not carry the lease's own fencing
+ * token. Any other repair may go as high as the lease has bid. */
+static uint64_t fence_of(const struct rlk_attempt *attempt, const struct rlk_request *request)
 {
-	return request->op == RLK_OP_REPAIR && attempt->claims[request->node].blocks;
+	const struct rlk_claim *claim = &attempt->claims[request->node];
+
+	if (request->op != RLK_OP_REPAIR) {
+		return rlk_is_bid(request) ? attempt->bid.fence : attempt->fence;
+	}
+	if (claim->blocks) {
+		return claim->block_fence;
+	}
+	return attempt->fence != 0 && attempt->bid.won > attempt->fence ? attempt->bid.won
+									: attempt->fence;
 }
 
 static void describe(struct rlk_asker *asker, const struct rlk_request *request,
@@ -162,8 +171,7 @@ static void describe(struct rlk_asker *asker, const struct rlk_request *request,
 	/* Other processes may have the same token, and may have set any TTL that is allowed. */
 	command->longest_ms =
 		attempt->own_token ? attempt->cluster->config.max_ttl_ms : attempt->longest_ms;
-	command->fence = is_to_block(attempt, request) ? attempt->claims[request->node].block_fence
-						       : attempt->fence;
+	command->fence = fence_of(attempt, request);
 	command->ticket = attempt->ticket;
 	command->caller = attempt->cluster->caller;
 	command->checked = attempt->cluster->config.may_change;
@@ -225,11 +233,6 @@ static void note_extended(struct rlk_claim *claim, enum rlk_answer_kind kind, bo
 	}
 }
 
-static bool is_final(const struct rlk_request *request, const struct rlk_answer *answer)
-{
-	return answer->kind != RLK_SILENT || !request->sent;
-}
-
 static void note(struct rlk_attempt *attempt, struct rlk_node *node,
 		 const struct rlk_request *request, const struct rlk_answer *answer)
 {
@@ -242,6 +245,9 @@ static void note(struct rlk_attempt *attempt, struct rlk_node *node,
 		note_set(claim, request, answer->kind, in_line);
 		break;
 	case RLK_OP_ADVANCE:
+		if (rlk_is_bid(request)) {
+			break; /* It sets no key, and a repair may be on its way behind it. */
+		}
 		if (claim->blocks && answer->kind == RLK_YES && !claim->stray && !claim->owed) {
 			/* The node has granted the new holder's fencing token, and no command of
 			 * the old holder can follow. */
@@ -262,7 +268,7 @@ static void note(struct rlk_attempt *attempt, struct rlk_node *node,
 		break;
 	case RLK_OP_RELEASE:
 		/* A broken connection is rlk_debts_broken()'s business. */
-		if (claim->owed && is_final(request, answer) && answer->kind != RLK_BROKEN) {
+		if (claim->owed && rlk_is_final(request, answer) && answer->kind != RLK_BROKEN) {
 			release_answered(node, claim,
 					 answer->kind == RLK_YES || answer->kind == RLK_NO);
 		}
@@ -279,7 +285,7 @@ static void heard(struct rlk_asker *asker, struct rlk_node *node, const struct r
 {
 	struct rlk_attempt *attempt = (struct rlk_attempt *)asker;
 	/* A release is pinned by its debt. */
-	bool over = is_final(request, answer) && request->op != RLK_OP_RELEASE;
+	bool over = rlk_is_final(request, answer) && request->op != RLK_OP_RELEASE;
 
 	attempt->pins++; /* Keep it until this function ends. */
 	attempt->claims[node->index].unanswered =

@@ -37,6 +37,26 @@ struct rlk_claim {
 	uint16_t unanswered; /* Requests other than releases. */
 };
 
+/* A fencing token above that of the lease: outbid.c. */
+struct rlk_bid {
+	uint64_t fence;
+	uint64_t won;	     /* The last one that a quorum has agreed to, or 0. */
+	uint32_t asked, yes; /* Sets of nodes. */
+	uint32_t open;	     /* Nodes that have yet to answer this bid or an earlier one. */
+	bool needed;	     /* A claim may block. */
+};
+
+static inline bool rlk_is_bid(const struct rlk_request *request)
+{
+	return request->op == RLK_OP_ADVANCE && request->round == 0;
+}
+
+/* Is this the last that is heard of the request? */
+static inline bool rlk_is_final(const struct rlk_request *request, const struct rlk_answer *answer)
+{
+	return answer->kind != RLK_SILENT || !request->sent;
+}
+
 struct rlk_attempt {
 	struct rlk_asker asker;
 	void *owner; /* The attempt's lock; NULL once only its debts remain. */
@@ -61,6 +81,7 @@ struct rlk_attempt {
 	uint32_t absent_before; /* Of those, when the renewal under way began. */
 	struct rlk_lists lists; /* Majorities of them have granted the lease, or are to do so. */
 	uint64_t fence;
+	struct rlk_bid bid;
 	char *token;		   /* Behind the claims. */
 	struct rlk_claim claims[]; /* One for each node. */
 };

@@ -14,7 +14,8 @@
  * A node that has granted a greater fencing token meanwhile, to an attempt that was lost, may not
  * vote for this lease any more: if the token's owner had won after all, and its key had been lost,
  * we would go on with a lease that is superseded. But our key may keep others out there. So it is
- * set under the node's own fencing token, and whatever the node says of it later is no vote.
+ * set under the node's own fencing token, and whatever the node says of it later is no vote,
+ * until the lease has outbid that token (outbid.c).
  *
  * None of this is done under a program's own token: another process that goes on with the lease
  * could not know which nodes only keep others out, and could release it there without our

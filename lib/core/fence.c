@@ -97,8 +97,10 @@ void rlk_fence_blocks(struct rlk_lock *lock, unsigned node, uint64_t fence)
 	if (fence == 0 || fence >= FENCE_MAX || lock->config.token_len > 0 || claim->owed) {
 		return;
 	}
+	/* A repair under the earlier token may still arrive. */
+	claim->block_fence =
+		claim->blocks && claim->block_fence > fence ? claim->block_fence : fence;
 	claim->blocks = true;
-	claim->block_fence = fence;
 }
 
 void rlk_fence_note_floor(struct rlk_cluster *cluster, uint64_t floor)

@@ -1,7 +1,7 @@
 /* lock_parts.h - what the files of the lock share with each other, and with no other file.
  *
- * Calls go down: lock.c; steps.c; acquire.c and lease.c; node_queue.c and copies.c; fence.c;
- * votes.c and events.c. A file never calls one above it: it returns the next step instead. */
+ * Calls go down: lock.c; steps.c; acquire.c and lease.c; node_queue.c, copies.c and outbid.c;
+ * fence.c; votes.c and events.c. A file never calls one above it, but returns the next step. */
 #ifndef RLK_LOCK_PARTS_H
 #define RLK_LOCK_PARTS_H
 
@@ -95,6 +95,11 @@ bool rlk_copies_heard(struct rlk_lock *lock, unsigned node, const struct rlk_ans
 uint32_t rlk_copies_missing(const struct rlk_lock *lock);
 /* Ask these nodes, and plan the next try. */
 void rlk_copies_set(struct rlk_lock *lock, uint64_t now_us);
+
+/* outbid.c: win back the votes of nodes where our key only keeps others out. */
+void rlk_outbid_begin(struct rlk_lock *lock);
+void rlk_outbid_heard(struct rlk_lock *lock, unsigned node, const struct rlk_request *request,
+		      const struct rlk_answer *answer);
 
 /* fence.c: fencing tokens. */
 uint64_t rlk_fence_propose(struct rlk_cluster *cluster);

@@ -66,6 +66,9 @@ static void on_answer(void *owner, unsigned node, const struct rlk_request *requ
 	struct rlk_lock *lock = owner;
 
 	if (request->round != lock->round.serial) {
+		if (rlk_is_bid(request)) {
+			rlk_outbid_heard(lock, node, request, answer);
+		}
 		end_if_lost(lock);
 		return;
 	}
@@ -393,6 +396,7 @@ static struct rlk_step try_again(struct rlk_lock *lock, int status)
 {
 	rlk_count_loss(&lock->cluster->counts, status);
 	abandon_attempt(lock);
+	lock->acquiring.last_status = (int8_t)status;
 	lock->acquiring.retries = true;
 	return new_round(lock);
 }

@@ -116,14 +116,15 @@ TEST(a_client_that_waits_is_told_that_its_token_was_refused)
 }
 
 /* Node 0 has granted a greater token: its owner may have had the lock since, if keys were lost. So
- * neither Alice nor the next lock of her client can do with node 0 and one more. */
+ * neither Alice nor the next lock of her client can do with node 0 and one more. The token is too
+ * great to be outbid. */
 TEST(a_key_that_only_keeps_others_out_is_no_vote)
 {
 	struct sim_lock *first, *next;
 	char token[RLK_TOKEN_LEN];
 
 	scene(3);
-	sim_key_find_or_make(&sim->servers[0], JOB, strlen(JOB))->fence = SIM_WALL_US + 30 * S;
+	sim_key_find_or_make(&sim->servers[0], JOB, strlen(JOB))->fence = SIM_WALL_US + 59 * S;
 	first = scene_holding(scene_fenced(alice));
 	ck_assert_uint_eq(scene_keys_after(200 * MS), 3);
 	ck_assert(first->core->attempt->claims[0].blocks);
@@ -417,9 +418,31 @@ TEST(a_node_that_granted_a_greater_token_to_no_client_keeps_others_out)
 	}
 }
 
-TEST(and_does_not_vote_for_the_lesser_one)
+TEST(and_votes_again_once_the_holder_has_outbid_that_token)
 {
 	struct sim_lock *lock = scene_outbid(10 * S);
+	uint64_t fence = sim_fence(lock);
+
+	sim_run(100 * MS);
+	ck_assert_uint_ge(sim_key(0, JOB)->fence, sim_key(4, JOB)->fence);
+	scene_stop(0, 2, SIM_KEEPS_ALL);
+	ck_assert_int_eq(sim_extended(lock), REDLOCK_OK);
+	ck_assert_uint_eq(sim_fence(lock), fence);
+}
+
+TEST(a_bid_needs_a_quorum_of_the_other_nodes)
+{
+	struct sim_lock *lock = scene_outbid(10 * S);
+
+	sim_pause(0);
+	sim_run(100 * MS);
+	ck_assert_uint_eq(scene_asked_in_all(RLK_OP_ADVANCE), 2);
+	ck_assert_int_eq(sim_extended(lock), REDLOCK_ENOQUORUM);
+}
+
+TEST(a_node_that_cannot_be_outbid_does_not_vote_for_the_lesser_token)
+{
+	struct sim_lock *lock = scene_outbid(59 * S);
 
 	sim_run(100 * MS);
 	sim->forgot = true;
@@ -437,4 +460,17 @@ TEST(but_votes_for_the_next_waiter_whose_token_is_greater)
 	sim_run(5 * MS);
 	scene_taken(2, 3, 60000);
 	ck_assert_int_eq(sim_extended(next), REDLOCK_OK);
+}
+
+/* The first waiter is granted a token that is newer than the ticket of the second. */
+TEST(a_fenced_handover_between_clients_takes_two_round_trips)
+{
+	struct sim_lock *holder = alice_holds(3, scene_fenced);
+	struct sim_lock *heir = scene_waiting(scene_fenced(alice));
+	struct sim_lock *waiter = scene_in_line(scene_fenced(bob));
+
+	scene_let_go(holder);
+	scene_until_had_us(heir);
+	scene_let_go(heir);
+	ck_assert_uint_eq(scene_until_had_us(waiter), 4 * MS);
 }
