@@ -1,5 +1,6 @@
 /* chaos.c - random schedules of users and trouble, each from a seed, under the judge's eyes.
  *
+ *   --calm        calm schedules, in which a majority is always healthy: see calm.h
  *   --seeds N     how many (SIM_SCHEDULES)
  *   --seed FIRST  the first one's seed (SIM_SEED); without --seeds, it is the only one
  *   --jobs J      in so many processes; as a rule, one for each processor
@@ -16,6 +17,7 @@
 #include "chaos_workers.h"
 
 #define SEEDS 20000
+#define CALM_SEEDS 4000
 
 const char *const chaos_troubles[] = {
 #define CHAOS_TEXT(name, text) text,
@@ -47,9 +49,13 @@ static uint64_t number_of(const char *name, uint64_t fallback)
 static struct options read_options(int argc, char **argv)
 {
 	static const struct option known[] = {
-		{"seeds", required_argument, NULL, 'n'}, {"seed", required_argument, NULL, 's'},
-		{"jobs", required_argument, NULL, 'j'},	 {"trace", no_argument, NULL, 't'},
-		{"as-it-is", no_argument, NULL, 'a'},	 {0},
+		{"seeds", required_argument, NULL, 'n'},
+		{"seed", required_argument, NULL, 's'},
+		{"jobs", required_argument, NULL, 'j'},
+		{"trace", no_argument, NULL, 't'},
+		{"as-it-is", no_argument, NULL, 'a'},
+		{"calm", no_argument, NULL, 'c'},
+		{0},
 	};
 	long processors = sysconf(_SC_NPROCESSORS_ONLN);
 	struct options options = {
@@ -76,16 +82,19 @@ static struct options read_options(int argc, char **argv)
 		case 'a':
 			options.as_it_is = true;
 			break;
+		case 'c':
+			chaos_plays_calm = true;
+			break;
 		default:
 			fprintf(stderr,
 				"usage: %s [--seeds N] [--seed FIRST] [--jobs J] [--trace] "
-				"[--as-it-is]\n",
+				"[--as-it-is] [--calm]\n",
 				argv[0]);
 			exit(2);
 		}
 	}
 	if (options.seeds == 0) {
-		options.seeds = options.first == 0 ? SEEDS : 1;
+		options.seeds = options.first == 0 ? (chaos_plays_calm ? CALM_SEEDS : SEEDS) : 1;
 	}
 	options.jobs = options.jobs < 1 ? 1 : options.jobs;
 	options.jobs = options.jobs > CHAOS_JOBS_MAX ? CHAOS_JOBS_MAX : options.jobs;
@@ -148,7 +157,8 @@ static void name_failure(FILE *to, const struct chaos_failure *failure)
 {
 	fprintf(to, "VIOLATION in seed %" PRIu64 " at %.3f ms: %s\n", failure->seed,
 		(double)failure->at_us / 1000, failure->text);
-	fprintf(to, "to see it: ./dev sim --seed %" PRIu64 " --trace\n", failure->seed);
+	fprintf(to, "to see it: ./dev sim%s --seed %" PRIu64 " --trace\n",
+		chaos_plays_calm ? " --calm" : "", failure->seed);
 }
 
 int main(int argc, char **argv)

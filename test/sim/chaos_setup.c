@@ -4,15 +4,6 @@
 
 #include "chaos.h"
 
-static uint32_t pick(struct sim_dice *dice, const uint32_t *values, size_t count)
-{
-	return values[dice_between(dice, 0, count - 1)];
-}
-
-#define PICK(dice, ...)                                                                            \
-	pick((dice), (const uint32_t[]){__VA_ARGS__},                                              \
-	     sizeof((const uint32_t[]){__VA_ARGS__}) / sizeof(uint32_t))
-
 /* Is the schedule to be this odd? Asked once for each. */
 static bool is_odd(enum chaos_oddity oddity)
 {

@@ -14,8 +14,12 @@
 #include <time.h>
 #include <unistd.h>
 
+#include "calm.h"
+
 #define STUCK_S 120
 #define BLOCK 32
+
+bool chaos_plays_calm;
 
 void *chaos_share(size_t size)
 {
@@ -190,7 +194,11 @@ void chaos_work_one(struct chaos_worker *worker, uint64_t seed, struct tape *tap
 	signal(SIGABRT, on_signal);
 	signal(SIGSEGV, on_signal);
 	signal(SIGPROF, on_signal);
-	chaos_play(seed);
+	if (chaos_plays_calm) {
+		calm_play(seed);
+	} else {
+		chaos_play(seed);
+	}
 	note(&worker->sum);
 	sim_end();
 }

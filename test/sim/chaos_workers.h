@@ -44,6 +44,9 @@ struct chaos_work {
 	struct chaos_worker workers[CHAOS_JOBS_MAX];
 };
 
+/* Play calm schedules (calm.h) instead of the ordinary ones? */
+extern bool chaos_plays_calm;
+
 /* Memory that processes share. */
 void *chaos_share(size_t size);
 /* From now on: more is a failure. */

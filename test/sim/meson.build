@@ -1,10 +1,10 @@
 # The core alone, on a simulated network and clock: see sim.h.
 sim_sources = files(
   'client.c', 'connection.c', 'deliver.c', 'job.c', 'judge.c', 'judge_change.c', 'judge_job.c',
-  'judge_nodes.c', 'judge_outage.c', 'judge_rules.c', 'message.c', 'peek.c', 'server.c',
-  'server_history.c', 'server_lifecycle.c', 'server_native.c', 'server_queue.c',
-  'server_restart_guard.c', 'server_set.c', 'server_several.c', 'server_shared.c', 'set_nodes.c',
-  'judge_replies.c', 'subscriber.c', 'user.c', 'world.c',
+  'judge_nodes.c', 'judge_outage.c', 'judge_replies.c', 'judge_rules.c', 'message.c', 'peek.c',
+  'permit.c', 'server.c', 'server_history.c', 'server_lifecycle.c', 'server_native.c',
+  'server_queue.c', 'server_restart_guard.c', 'server_set.c', 'server_several.c', 'server_shared.c',
+  'set_nodes.c', 'subscriber.c', 'user.c', 'world.c',
 )
 sim_lib = static_library('sim', sim_sources, '../../cli/run/min_hold.c',
   dependencies: [redlock_core_dep, check_dep])
@@ -13,11 +13,11 @@ sim_dep = declare_dependency(link_with: sim_lib, dependencies: [redlock_core_dep
 # What is to happen, in the words of the test.
 scene_sources = files(
   'scene.c', 'scene_clock.c', 'scene_early.c', 'scene_fence.c', 'scene_free_and_close.c',
-  'scene_guard.c', 'scene_handoff.c', 'scene_hold.c', 'scene_job.c', 'scene_lists.c',
-  'scene_local_queue.c', 'scene_loss.c', 'scene_node.c', 'scene_node_queue.c',
-  'scene_node_queue_faults.c', 'scene_peek.c', 'scene_pending_release.c', 'scene_removed_nodes.c',
-  'scene_repair.c', 'scene_several.c', 'scene_shared.c', 'scene_token.c', 'scene_vote.c',
-  'scene_replies.c', 'scene_wait.c',
+  'scene_guard.c', 'scene_handoff.c', 'scene_hold.c', 'scene_job.c', 'scene_late.c',
+  'scene_lists.c', 'scene_local_queue.c', 'scene_loss.c', 'scene_node.c', 'scene_node_queue.c',
+  'scene_node_queue_faults.c', 'scene_peek.c', 'scene_pending_release.c', 'scene_permit.c',
+  'scene_reconnect.c', 'scene_removed_nodes.c', 'scene_repair.c', 'scene_replies.c',
+  'scene_several.c', 'scene_shared.c', 'scene_token.c', 'scene_vote.c', 'scene_wait.c',
 )
 test_sim_scenes = executable('test_sim_scenes', scene_sources, dependencies: sim_dep)
 test('scenes', test_sim_scenes,
@@ -27,12 +27,17 @@ test('scenes', test_sim_scenes,
 
 # Whatever happens: see chaos.c.
 chaos_sources = files(
-  'chaos.c', 'chaos_deleted.c', 'chaos_faults.c', 'chaos_foreign.c', 'chaos_jobs.c',
-  'chaos_lists.c', 'chaos_marks.c', 'chaos_memory.c', 'chaos_minority.c', 'chaos_play.c',
-  'chaos_recovery.c', 'chaos_setup.c', 'chaos_shrink.c', 'chaos_users.c', 'chaos_workers.c',
+  'calm.c', 'calm_judge.c', 'calm_worker.c', 'chaos.c', 'chaos_deleted.c', 'chaos_faults.c',
+  'chaos_foreign.c', 'chaos_jobs.c', 'chaos_lists.c', 'chaos_marks.c', 'chaos_memory.c',
+  'chaos_minority.c', 'chaos_play.c', 'chaos_recovery.c', 'chaos_setup.c', 'chaos_shrink.c',
+  'chaos_users.c', 'chaos_workers.c',
 )
 test_sim_chaos = executable('test_sim_chaos', chaos_sources, dependencies: sim_dep)
 test('chaos', test_sim_chaos,
+  suite: 'sim',
+  timeout: 60)
+test('calm', test_sim_chaos,
+  args: '--calm',
   suite: 'sim',
   timeout: 60)
 

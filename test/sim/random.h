@@ -4,6 +4,7 @@
 
 #include <assert.h>
 #include <stdbool.h>
+#include <stddef.h>
 #include <stdint.h>
 
 /* Splitmix64. Everything that is left to chance has dice of its own, so that one
@@ -53,5 +54,14 @@ static inline bool dice_chance(struct sim_dice *dice, unsigned percent)
 {
 	return percent > 0 && dice_between(dice, 0, 99) < percent;
 }
+
+static inline uint32_t dice_pick(struct sim_dice *dice, const uint32_t *values, size_t count)
+{
+	return values[dice_between(dice, 0, count - 1)];
+}
+
+#define PICK(dice, ...)                                                                            \
+	dice_pick((dice), (const uint32_t[]){__VA_ARGS__},                                         \
+		  sizeof((const uint32_t[]){__VA_ARGS__}) / sizeof(uint32_t))
 
 #endif

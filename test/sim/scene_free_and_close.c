@@ -304,3 +304,22 @@ TEST(nor_for_a_key_to_die)
 	ck_assert_uint_lt(sim->now_us - start_us, 100 * MS);
 	ck_assert_uint_eq(scene_keys(), 0);
 }
+
+/* Bob first waits in the queues, so his attempt has a ticket. */
+TEST(closing_does_not_wait_for_a_node_that_was_never_sent_anything)
+{
+	struct sim_lock *first, *second;
+
+	scene_new(3);
+	sim_pause(2);
+	scene_enter();
+	first = scene_holding(scene_lock(alice));
+	second = scene_waiting(scene_lock(bob));
+	scene_until(second->core->state == RLK_WAITING);
+	ck_assert_int_eq(sim_released(first), REDLOCK_OK);
+	sim_client_close(alice);
+	ck_assert_int_eq(sim_heard(second, RLK_ACQUIRED), REDLOCK_OK);
+	sim_client_close(bob);
+	sim_run(5 * MS);
+	ck_assert(alice->stopped && bob->stopped);
+}

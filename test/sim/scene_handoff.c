@@ -45,6 +45,30 @@ TEST(a_lease_is_handed_over_without_a_word_to_the_nodes)
 	ck_assert_uint_eq(scene_keys(), 0);
 }
 
+TEST(a_token_that_the_program_has_read_is_not_handed_over)
+{
+	char token[RLK_TOKEN_LEN];
+
+	alice_has_two(scene_lock, scene_lock);
+	memcpy(token, first->core->attempt->token, sizeof token);
+	rlk_lock_disclose_token(first->core);
+	scene_let_go(first);
+	ck_assert_uint_le(scene_until_had_us(second), 3 * MS);
+	ck_assert_mem_ne(second->core->attempt->token, token, sizeof token);
+}
+
+TEST(a_handover_does_not_postpone_the_renewal)
+{
+	uint64_t renew_us;
+
+	alice_has_two(scene_renewed, scene_renewed);
+	renew_us = first->core->holding.renew_us;
+	sim_run(90 * MS);
+	scene_let_go(first);
+	ck_assert(sim_held(second));
+	ck_assert_uint_eq(second->core->holding.renew_us, renew_us);
+}
+
 TEST(a_callers_own_token_is_not_handed_over)
 {
 	alice_has_two(scene_lock, scene_ours);
@@ -116,10 +140,10 @@ TEST(a_long_lock_does_not_take_over_a_short_lease)
 
 /* ---- By a vote, since too little is left ----------------------------------------------------- */
 
-TEST(a_lease_that_is_nearly_over_is_extended_before_it_changes_hands)
+TEST(a_lease_that_is_no_longer_whole_is_extended_before_it_changes_hands)
 {
-	/* Of the first, more than half is left; but less than a win has to leave. */
-	static const unsigned least_percent[] = {80, 20}, after_s[] = {3, 6};
+	/* The first is whole, but has less left than a win has to leave. */
+	static const unsigned least_percent[] = {98, 20}, after_ms[] = {97, 200};
 	unsigned i;
 
 	for (i = 0; i < 2; i++) {
@@ -127,7 +151,7 @@ TEST(a_lease_that_is_nearly_over_is_extended_before_it_changes_hands)
 		sim->config.min_validity_percent = least_percent[i];
 		scene_enter();
 		hold_and_wait(scene_lock(alice), scene_lock(alice));
-		sim_run(after_s[i] * S);
+		sim_run(after_ms[i] * MS);
 		scene_let_go(first);
 		ck_assert(!sim_held(first) && !sim_held(second));
 		ck_assert_uint_le(scene_until_had_us(second), 3 * MS);

@@ -200,7 +200,7 @@ TEST(a_node_that_answers_with_an_error_is_not_asked_again_and_again)
 	scene(5);
 	sim->servers[0].error_percent = sim->servers[4].error_percent = 100;
 	first = scene_holding(scene_lock(alice));
-	sim_run(1 * S);
+	sim_run(90 * MS);
 	second = scene_waiting(scene_lock(alice));
 	scene_let_go(first);
 	ck_assert(sim_held(second));

@@ -183,7 +183,7 @@ TEST(locks_of_one_client_for_the_same_resources_form_a_queue)
 
 	second = scene_waiting(lock_for(alice, CASH, SAVINGS));
 	other = scene_waiting(lock_for(alice, CASH, LOAN));
-	sim_run(100 * MS);
+	sim_run(70 * MS);
 	ck_assert_int_eq(second->core->state, RLK_QUEUED);
 	ck_assert_int_eq(other->core->state, RLK_PAUSING);
 	scene_let_go(first);

@@ -116,7 +116,7 @@ TEST(a_reader_is_not_handed_what_a_writer_of_its_client_has)
 	next = scene_waiting(scene_lock(alice));
 	ck_assert_int_eq(lock->core->state, RLK_ACQUIRING);
 	ck_assert_int_eq(next->core->state, RLK_QUEUED);
-	sim_run(100 * MS);
+	sim_run(70 * MS);
 	ck_assert_int_eq(lock->core->state, RLK_PAUSING);
 	scene_let_go(writer);
 	ck_assert(sim_held(next));

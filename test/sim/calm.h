@@ -1,0 +1,76 @@
+/* calm.h - a calm schedule: ordinary programs take turns, and a majority of the nodes is always
+ * healthy. Where chaos.h asks whether anything unsafe happens, this asks what a program gets. */
+#ifndef REDLOCK_TEST_CALM_H
+#define REDLOCK_TEST_CALM_H
+
+#include "chaos.h"
+#include "permit.h"
+
+#define CALM_WORKERS_MAX 10
+#define CALM_JOBS_MAX 4
+
+enum calm_outage {
+	CALM_NONE,
+	CALM_STOPPED, /* A minority refuses connections, from some moment on. */
+	CALM_FROZEN,  /* A minority does not answer, from some moment on. */
+	CALM_ROLLING  /* Durable nodes are restarted, each as soon as the last one is back. */
+};
+
+enum calm_activity { CALM_RESTS, CALM_WAITS, CALM_WORKS, CALM_RELEASES };
+
+/* A thread of a program, which runs one job after another under a lock or a permit. Times are the
+ * world's. */
+struct calm_worker {
+	unsigned index;
+	struct sim_client *client;
+	struct rlk_lock_config config;
+	bool has_default_warning;
+	unsigned resources;    /* A set of the schedule's two; 0: it uses the semaphore. */
+	struct sim_lock *lock; /* With the semaphore: the lock of its last permit. */
+	struct sim_permit permit;
+	struct sim_dice dice; /* Of its current job. */
+	unsigned jobs_left;
+	enum calm_activity activity;
+	uint64_t asked_us, begun_us, done_us;
+
+	/* The judge's notes. */
+	uint64_t asking_us;	/* How long the round took that won its lease. */
+	uint64_t free_since_us; /* What it waits for is unused; 0: it is in use. */
+	uint64_t rests_since_us;
+	bool lacks_voters; /* Its lease is at risk for a reason that the manual states. */
+};
+
+struct calm {
+	enum calm_outage outage;
+	unsigned restarts;  /* So far. */
+	uint64_t outage_us; /* When a node last went away. */
+	uint32_t ttl_ms;
+	uint64_t trip_us; /* The longest round trip to a healthy node. */
+	unsigned permits; /* 0: the workers use locks. */
+	bool short_jobs;
+	unsigned worker_count, unfinished;
+	struct calm_worker workers[CALM_WORKERS_MAX];
+
+	/* The judge's notes: the generated tokens that programs have read. */
+	unsigned read_count;
+	char read[CALM_WORKERS_MAX * CALM_JOBS_MAX][RLK_TOKEN_LEN];
+};
+
+extern struct calm calm;
+
+/* calm.c: play the calm schedule of @seed to its end. */
+void calm_play(uint64_t seed);
+
+/* calm_worker.c */
+void calm_worker_start(struct calm_worker *worker);
+
+/* calm_judge.c */
+/* Call before the worker acts on the event. */
+void calm_judge_told(struct calm_worker *worker, enum rlk_event news, int status);
+void calm_judge_token_read(const struct calm_worker *worker);
+/* Call whenever the activity of a worker has changed. */
+void calm_judge_use(void);
+/* The job that all clients have started is over. */
+void calm_judge_job(const struct sim_job *job);
+
+#endif

@@ -1,0 +1,214 @@
+/* calm_judge.c - what a program can expect while a majority of the nodes is healthy.
+ *
+ *   1. A lease starts with 98 % of its TTL, or of max_hold if that is shorter, less the drift
+ *      allowance and the time spent asking.
+ *   2. It is neither at risk nor lost before its time, which for a renewing lease is max_hold.
+ *   3. No lease has a token that a program has read from an earlier one.
+ *   4. A lock or permit does not stay unused for long while a worker waits for it.
+ *   5. An acquire fails only because of other workers, and a job that is to run once does.
+ *
+ * The judges of all other schedules look on, too. */
+#include <inttypes.h>
+#include <string.h>
+
+#include "calm.h"
+#include "core/validity.h"
+#include "job.h"
+
+/* Alarms ring a little early, and the clocks of clients differ from the world's. */
+#define SLACK_US 6000
+#define RECONNECT_US 200000
+/* See unused_limit_us(). */
+#define HANDOVER_TRIPS 16
+#define SLOT_TRIPS 8
+#define SLOT_US 10000
+#define SPLIT_US 300000
+
+/* ---- Leases ---------------------------------------------------------------------------------- */
+
+static uint64_t term_us(const struct rlk_lock_config *config)
+{
+	bool is_capped = config->max_hold_ms != 0 && config->max_hold_ms < config->ttl_ms;
+
+	return rlk_us(is_capped ? config->max_hold_ms : config->ttl_ms);
+}
+
+static uint64_t whole_us(const struct calm_worker *worker)
+{
+	return rlk_until(term_us(&worker->config) / 100 * 98,
+			 rlk_drift_us(worker->config.ttl_ms, sim->config.drift_ppm) +
+				 worker->asking_us);
+}
+
+static void check_whole(struct calm_worker *worker)
+{
+	const struct rlk_lock *core = worker->lock->core;
+	uint64_t now_us = sim_client_now(worker->client);
+	uint64_t left_us = rlk_until(atomic_load(&core->valid_until_us), now_us);
+
+	worker->asking_us = now_us - core->round.start_us;
+	sim_fail_if(!worker->config.auto_renew && left_us < whole_us(worker),
+		    "worker %u starts with %" PRIu64 " of %" PRIu64 " ms", worker->index,
+		    left_us / 1000, term_us(&worker->config) / 1000);
+}
+
+/* A node that has granted a greater fencing token has no vote until the holder has outbid it, which
+ * takes a quorum of the others. */
+static bool had_no_time_to_outbid(const struct calm_worker *worker)
+{
+	return worker->lock->core->attempt->bid.needed && calm.outage_us != 0 &&
+	       calm.outage_us < worker->begun_us + rlk_us(calm.ttl_ms) / 2;
+}
+
+static void check_undisturbed(const struct calm_worker *worker, enum rlk_event news)
+{
+	const struct rlk_lock_config *config = &worker->config;
+	uint64_t held_us = sim->now_us - worker->begun_us, due_us = whole_us(worker);
+
+	if (config->auto_renew) {
+		due_us = config->max_hold_ms == 0
+				 ? RLK_NEVER
+				 : rlk_until(rlk_us(config->max_hold_ms), worker->asking_us);
+	}
+	if (news == RLK_AT_RISK) {
+		due_us =
+			rlk_until(due_us, worker->has_default_warning ? term_us(config) / 3
+								      : rlk_us(config->at_risk_ms));
+	}
+	sim_fail_if(held_us + SLACK_US < due_us,
+		    "the lease of worker %u is %s after %" PRIu64 " ms", worker->index,
+		    news == RLK_LOST ? "lost" : "at risk", held_us / 1000);
+}
+
+/* ---- Tokens ---------------------------------------------------------------------------------- */
+
+void calm_judge_token_read(const struct calm_worker *worker)
+{
+	if (worker->config.token_len == 0) {
+		memcpy(calm.read[calm.read_count++], worker->lock->core->attempt->token,
+		       RLK_TOKEN_LEN);
+	}
+}
+
+static void check_token(const struct calm_worker *worker)
+{
+	for (unsigned i = 0; i < calm.read_count; i++) {
+		sim_fail_if(memcmp(calm.read[i], worker->lock->core->attempt->token,
+				   RLK_TOKEN_LEN) == 0,
+			    "worker %u has a token that an earlier holder has read", worker->index);
+	}
+}
+
+/* ---- Waiting --------------------------------------------------------------------------------- */
+
+static bool competes(const struct calm_worker *a, const struct calm_worker *b)
+{
+	return a != b && (calm.permits > 0 || (a->resources & b->resources) != 0);
+}
+
+static bool is_free_for(const struct calm_worker *worker)
+{
+	unsigned holders = 0;
+
+	for (unsigned i = 0; i < calm.worker_count; i++) {
+		holders += competes(worker, &calm.workers[i]) &&
+			   calm.workers[i].activity == CALM_WORKS;
+	}
+	return holders == 0 || holders < calm.permits;
+}
+
+static bool polls(const struct calm_worker *worker)
+{
+	return sim->config.in_pauses || worker->config.shared || worker->config.token_len > 0 ||
+	       rlk_count(worker->resources) > 1;
+}
+
+/* A handover takes two round trips. The limit leaves room for what may come on top of that. */
+static uint64_t unused_limit_us(void)
+{
+	uint64_t limit_us = HANDOVER_TRIPS * calm.trip_us + SLACK_US;
+	bool any_polls = false;
+
+	/* A waiter joins the queues of a semaphore's slots little by little. */
+	limit_us += 2 * (SLOT_TRIPS * calm.trip_us + SLOT_US) * calm.permits;
+	/* Clients may split the votes, and then pause or wait for a reservation to expire. */
+	limit_us += sim->client_count > 1 || calm.permits > 0 ? SPLIT_US : 0;
+	for (unsigned i = 0; i < calm.worker_count; i++) {
+		any_polls |= polls(&calm.workers[i]);
+	}
+	limit_us += any_polls ? 4 * rlk_us(sim->config.retry_max_ms) : 0;
+	limit_us += calm.outage != CALM_NONE ? 3 * rlk_us(sim->config.node_timeout_ms) : 0;
+	return limit_us;
+}
+
+void calm_judge_use(void)
+{
+	for (unsigned i = 0; i < calm.worker_count; i++) {
+		struct calm_worker *worker = &calm.workers[i];
+
+		sim_fail_if(worker->free_since_us != 0 &&
+				    sim->now_us - worker->free_since_us > unused_limit_us(),
+			    "worker %u waits for %" PRIu64 " ms for what is free", i,
+			    (sim->now_us - worker->free_since_us) / 1000);
+		if (worker->activity != CALM_WAITS || !is_free_for(worker)) {
+			worker->free_since_us = 0;
+		} else if (worker->free_since_us == 0) {
+			worker->free_since_us = sim->now_us;
+		}
+	}
+}
+
+/* ---- Outcomes -------------------------------------------------------------------------------- */
+
+static void check_refusal(const struct calm_worker *worker, int status)
+{
+	/* Keys outlast a lease that has run out by the drift allowance. */
+	uint64_t linger_us = rlk_drift_us(calm.ttl_ms, sim->config.drift_ppm) + unused_limit_us();
+	bool has_rival = worker->config.token_len > 0 && worker->lock->told[RLK_LOST] > 0;
+
+	for (unsigned i = 0; i < calm.worker_count; i++) {
+		const struct calm_worker *other = &calm.workers[i];
+
+		has_rival |= competes(worker, other) &&
+			     (other->activity != CALM_RESTS ||
+			      other->rests_since_us + linger_us >= worker->asked_us);
+	}
+	sim_fail_if(status != REDLOCK_EHELD && status != REDLOCK_ETIMEDOUT,
+		    "worker %u cannot acquire: %s", worker->index, redlock_strerror(status));
+	sim_fail_if(!has_rival, "worker %u is refused, and has no rival", worker->index);
+}
+
+void calm_judge_told(struct calm_worker *worker, enum rlk_event news, int status)
+{
+	if (news == RLK_ACQUIRED && status == 0) {
+		worker->lacks_voters = false;
+		check_whole(worker);
+		check_token(worker);
+	} else if (status == REDLOCK_ENOQUORUM && calm.outage == CALM_ROLLING &&
+		   sim->now_us < calm.outage_us + RECONNECT_US) {
+		return; /* The client could not know yet that the last node is back. */
+	} else if (news == RLK_ACQUIRED) {
+		check_refusal(worker, status);
+	} else if (news == RLK_RELEASED) {
+		sim_fail_if(status != 0, "worker %u cannot release: %s", worker->index,
+			    redlock_strerror(status));
+	} else if (news == RLK_AT_RISK && had_no_time_to_outbid(worker)) {
+		worker->lacks_voters = true;
+	} else if (!worker->lacks_voters) {
+		check_undisturbed(worker, news);
+	}
+}
+
+void calm_judge_job(const struct sim_job *job)
+{
+	sim_judge_job(job);
+	sim_fail_if(job->runs != 1, "%s has run %u times", job->name, job->runs);
+	for (unsigned i = 0; i < sim->client_count; i++) {
+		const struct sim_contender *contender = &job->contenders[i];
+
+		sim_fail_if(contender->fate != SIM_RUNS && contender->fate != SIM_SKIPS,
+			    "client %u neither runs nor skips %s", i, job->name);
+		sim_fail_if(contender->lock->told[RLK_LOST] != 0, "client %u loses %s", i,
+			    job->name);
+	}
+}

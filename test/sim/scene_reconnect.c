@@ -1,0 +1,51 @@
+/* scene_reconnect.c - a node is back long before the client would have connected to it again. */
+#include "scene.h"
+
+/* Node 0 of three is down, and Alice will not try it for seconds. */
+static struct sim_lock *alice_holds_without_node_0(void)
+{
+	struct sim_lock *lock;
+
+	scene_new(3);
+	sim->config.durable = true;
+	sim->config.reconnect_max_ms = 20000;
+	scene_enter();
+	lock = scene_holding(scene_renewed(alice));
+	scene_stop(0, 1, SIM_KEEPS_ALL);
+	scene_until(alice->nodes[0].state == RLK_DOWN &&
+		    alice->nodes[0].reconnect_us > sim_client_now(alice) + 10 * S);
+	return lock;
+}
+
+TEST(a_client_that_loses_its_quorum_connects_to_the_other_nodes_at_once)
+{
+	alice_holds_without_node_0();
+	sim_start(0);
+	scene_stop(1, 2, SIM_KEEPS_ALL);
+	sim_run(10 * MS);
+	ck_assert_int_eq(sim_acquired(scene_other(alice), 0), REDLOCK_OK);
+}
+
+TEST(a_failed_renewal_brings_the_next_connection_forward)
+{
+	struct sim_lock *lock = alice_holds_without_node_0();
+
+	sim_start(0);
+	sim_pause(1);
+	sim_run(10 * S);
+	ck_assert(sim_held(lock));
+	ck_assert_uint_eq(lock->told[RLK_AT_RISK], 0);
+}
+
+TEST(the_pauses_are_long_again_once_the_lease_has_expired)
+{
+	struct sim_lock *lock = alice_holds_without_node_0();
+	unsigned before;
+
+	scene_stop(1, 2, SIM_KEEPS_ALL);
+	ck_assert_int_eq(sim_heard(lock, RLK_LOST), REDLOCK_EEXPIRED);
+	before = alice->conns[0];
+	scene_waiting(lock);
+	sim_run(9 * S);
+	ck_assert_uint_le(alice->conns[0] - before, 1);
+}
