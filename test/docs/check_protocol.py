@@ -116,7 +116,7 @@ def scripts_in(root):
     """Text and digest of each script, by name."""
     header = (root / "include/redlock/redlock.h").read_text(encoding="utf-8")
     source = re.search(r"^#define REDLOCK_OWNER_READERS .*\n", header, re.MULTILINE)[0]
-    for part in "restart_guard_lua.h", "script.c":
+    for part in "../text/other_type.h", "restart_guard_lua.h", "script.c":
         source += (root / "lib/redis" / part).read_text(encoding="utf-8")
     return {name: (text, digest) for name, text, digest in scripts_of(source)}
 
