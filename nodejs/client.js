@@ -205,8 +205,12 @@ class Client {
   validity(id) { return this.#machine.call('validity', this.#leases.get(id)); }
   fence(id) { return this.#machine.call('fence', this.#leases.get(id)); }
   permit(id) { return this.#machine.call('permit', this.#leases.get(id)); }
-  token(id) {
-    const at = this.#machine.call('token', this.#leases.get(id));
+  /** For the program, so no later lease will have this token. */
+  token(id) { return this.#text('token', id); }
+  /** For a copy. If the program reads it, call token() before the release. */
+  undisclosedToken(id) { return this.#text('undisclosedToken', id); }
+  #text(getter, id) {
+    const at = this.#machine.call(getter, this.#leases.get(id));
     return at > 0 ? this.#machine.text(at) : undefined;
   }
 

@@ -161,7 +161,15 @@ class Client {
   validity(id) { return Math.max(0, Math.floor((this.#lease(id)?.until ?? 0) - commonClock())); }
   fence(id) { return this.#valid(id)?.fence ?? 0; }
   permit(id) { return this.#valid(id)?.permit ?? -1; }
-  token(id) { return this.#valid(id)?.token; }
+  /** The library learns of the read before the release, since messages keep their order and a released lock does not ask. */
+  token(id) {
+    const lease = this.#valid(id);
+    if (lease && !lease.isDisclosed) {
+      this.#post('token', id);
+      lease.isDisclosed = true;
+    }
+    return lease?.token;
+  }
   peek(id, name) { this.#post('peek', id, name); }
   metrics(id, label) { this.#post('metrics', id, label); }
   drain(id) { this.#post('drain', id); }

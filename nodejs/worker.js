@@ -35,7 +35,7 @@ function tellLease(id, more = {}) {
 
 function report(id, event, why, answer) {
   if ((event === 'acquired' || event === 'extended') && why === undefined) {
-    tellLease(id, { fence: client.fence(id), permit: client.permit(id), token: client.token(id) });
+    tellLease(id, { fence: client.fence(id), permit: client.permit(id), token: client.undisclosedToken(id) });
     if (renewed.has(id)) look(id);
   } else if (held.has(id) && client.ending(id)) { // Before any event that tells of it.
     forget(id);

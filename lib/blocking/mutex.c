@@ -9,6 +9,7 @@
 #include "../client/client.h"
 #include "../client/explain.h"
 #include "../client/report.h"
+#include "../lock/lock.h"
 #include "../lock/semaphore.h"
 #include "../text/status.h"
 #include "call.h"
@@ -27,15 +28,29 @@ static struct rlk_operation *operation_of(struct rlk_call *call)
 static void note_tokens(struct redlock_mutex *mutex, uint64_t fence)
 {
 	size_t len = 0;
-	const char *token = mutex->lock != NULL ? redlock_lock_token(mutex->lock, &len)
-						: redlock_semaphore_token(mutex->semaphore, &len);
+	const char *token = rlk_undisclosed_token(rlk_mutex_core(mutex), &len);
 
 	atomic_store(&mutex->fence, fence);
-	if (token != NULL) {
+	/* An extension changes neither the token nor the fact that it was read. */
+	if (token != NULL && atomic_load(&mutex->token_state) == RLK_TOKEN_SEALED) {
 		memcpy(mutex->token, token, len);
+		mutex->token[len] = '\0';
+		mutex->token_len = len;
+		atomic_store(&mutex->token_state, RLK_TOKEN_UNREAD);
 	}
-	mutex->token[len] = '\0';
-	mutex->token_len = len;
+}
+
+/* Before a release: allow no more reads of the token, and report any earlier one to the core.
+ * Returns the previous state. */
+static int seal_token(struct redlock_mutex *mutex)
+{
+	int state = atomic_exchange(&mutex->token_state, RLK_TOKEN_SEALED);
+	const struct rlk_lock *core = state == RLK_TOKEN_READ ? rlk_mutex_core(mutex) : NULL;
+
+	if (core != NULL) {
+		rlk_lock_disclose_token(core);
+	}
+	return state;
 }
 
 /* Write an error message that names the lock. @client is NULL on other threads. */
@@ -140,6 +155,7 @@ static void run_acquire(struct rlk_call *call)
 	if (status == 0) {
 		rlk_mutex_forget_lease(mutex);
 		atomic_store(&mutex->fence, 0); /* It was another lease's. */
+		atomic_store(&mutex->token_state, RLK_TOKEN_SEALED);
 	}
 	fail_if_refused(operation, status);
 }
@@ -197,14 +213,18 @@ static void run_release(struct rlk_call *call)
 {
 	struct rlk_operation *operation = operation_of(call);
 	struct redlock_mutex *mutex = operation->mutex;
-	int status;
+	int status, token_state;
 
 	if (rlk_mutex_postpone(operation)) {
 		return;
 	}
+	token_state = seal_token(mutex);
 	status = mutex->lock != NULL ? redlock_release(mutex->lock, on_released, operation)
 				     : redlock_semaphore_release(mutex->semaphore,
 								 on_permit_released, operation);
+	if (status != 0) {
+		atomic_store(&mutex->token_state, token_state);
+	}
 	mutex->releasing = status == 0;
 	fail_if_refused(operation, given_up(mutex, status));
 }
@@ -493,9 +513,9 @@ int redlock_mutex_start(struct redlock_mutex *mutex, enum redlock_operation oper
 /* ---- The lease that this thread holds -------------------------------------------------------- */
 
 /* NULL: this thread does not hold it. */
-static const struct redlock_mutex *held_one(const struct redlock_mutex *mutex)
+static struct redlock_mutex *held_one(const struct redlock_mutex *mutex)
 {
-	const struct redlock_mutex *own = rlk_thread_mutex(mutex);
+	struct redlock_mutex *own = rlk_thread_mutex(mutex);
 	bool held = own != NULL && !rlk_blocking_is_forked(own->client) && rlk_mutex_is_valid(own);
 
 	return held ? own : NULL;
@@ -526,9 +546,14 @@ uint64_t redlock_mutex_fence(const struct redlock_mutex *mutex)
 
 const char *redlock_mutex_token(const struct redlock_mutex *mutex, size_t *len)
 {
-	const struct redlock_mutex *own = held_one(mutex);
+	struct redlock_mutex *own = held_one(mutex);
+	int state = RLK_TOKEN_UNREAD;
 
 	if (own == NULL) {
+		return NULL;
+	}
+	atomic_compare_exchange_strong(&own->token_state, &state, RLK_TOKEN_READ);
+	if (state == RLK_TOKEN_SEALED) {
 		return NULL;
 	}
 	if (len != NULL) {

@@ -23,6 +23,15 @@
 
 struct rlk_pattern;
 
+/* The state of a mutex's copy of the owner token. A thread may read the copy while the client's
+ * thread releases the lease. Each changes this state atomically, so either the release learns of
+ * the read, or the reader gets no token. */
+enum rlk_token_state {
+	RLK_TOKEN_SEALED, /* There is no copy yet, or the next waiter may have inherited it. */
+	RLK_TOKEN_UNREAD,
+	RLK_TOKEN_READ
+};
+
 struct redlock_mutex {
 	struct redlock_blocking *client;
 	_Atomic unsigned users;	   /* The program, and each operation that has been begun. */
@@ -42,6 +51,7 @@ struct redlock_mutex {
 
 	/* Of the last lease. Only the thread that acquired it may ask for the owner token. */
 	_Atomic uint64_t fence;
+	_Atomic int token_state; /* enum rlk_token_state */
 	size_t token_len;
 	char token[REDLOCK_TOKEN_MAX + 1];
 

@@ -294,10 +294,8 @@ const char *redlock_lock_token(const struct redlock_lock *lock, size_t *len)
 	if (!redlock_lock_held(lock)) {
 		return NULL;
 	}
-	if (len != NULL) {
-		*len = lock->core.attempt->token_len;
-	}
-	return lock->core.attempt->token;
+	rlk_lock_disclose_token(&lock->core);
+	return rlk_undisclosed_token(&lock->core, len);
 }
 
 uint64_t redlock_lock_fence(const struct redlock_lock *lock)

@@ -17,6 +17,8 @@
 #include "../client/report.h"
 #include "../core/list.h"
 #include "../core/votes.h"
+#include "../lock/lock.h"
+#include "../lock/semaphore.h"
 #include "../text/status.h"
 #include "api.h"
 #include "host.h"
@@ -343,7 +345,17 @@ EXPORT(permit) int rlk_permit_number(const struct rlk_lease *lease)
 	return lease->lock != NULL ? -1 : redlock_semaphore_slot(lease->permit);
 }
 
-/* NULL: the lock is not held. */
+/* For a host that keeps a copy of the token. If the program reads that copy, the host must call
+ * token() before it starts the release. */
+EXPORT(undisclosedToken) const char *rlk_token_to_copy(const struct rlk_lease *lease)
+{
+	const struct redlock_lock *lock =
+		lease->lock != NULL ? lease->lock : rlk_permit_lock(lease->permit);
+
+	return lock != NULL ? rlk_undisclosed_token(&lock->core, NULL) : NULL;
+}
+
+/* For the program, so no later lease will have this token. NULL: the lock is not held. */
 EXPORT(token) const char *rlk_token(const struct rlk_lease *lease)
 {
 	return lease->lock != NULL ? redlock_lock_token(lease->lock, NULL)

@@ -499,10 +499,16 @@ class BaseLock(Unsent):
 
     @property
     def token(self) -> Optional[bytes]:
-        """The owner token, or None if the lock is not held. Keep it secret."""
-        mutex, length = self._mine(), ctypes.c_size_t()
-        at = None if mutex is None else lib.mutex_token(mutex.handle, lib.by(length))
-        return ctypes.string_at(at, length.value) if at else None
+        """The owner token, or None if the lock is not held. Keep it secret.
+
+        A generated token that you have read here gives no control over any later lease.
+        """
+        mutex = self._mine()
+        # The call itself copies the token. After it, another thread could reuse the mutex.
+        token: Optional[bytes] = None if mutex is None else lib.mutex_token(mutex.handle, None)
+        if token is not None and self._own_token:  # It may contain a NUL.
+            return self._token.raw[:-1]
+        return token
 
     @property
     def permit(self) -> int:

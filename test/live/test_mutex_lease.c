@@ -1,5 +1,6 @@
 /* test_mutex_lease.c - what else a thread may do with a lease: leave it to another process, have
  * one of several permits, and see where it stands. */
+#include <redlock/completions.h>
 #include <stdlib.h>
 
 #include "blocking.h"
@@ -154,4 +155,39 @@ RIG_TEST(an_inspection_is_kept_after_its_client, rig_3)
 	ck_assert_uint_eq(owned, 3);
 	ck_assert_uint_eq(inspection->voters, 2);
 	free(inspection);
+}
+
+static uint64_t handovers(struct redlock_blocking *client)
+{
+	struct redlock_stats stats;
+
+	ck_assert_int_eq(redlock_blocking_stats(client, &stats), 0);
+	return stats.handed_on;
+}
+
+/* Two mutexes take turns, so each has leases whose token is read and leases whose token is not. */
+RIG_TEST(reading_the_token_prevents_the_handover_of_that_lease_only, rig_3)
+{
+	struct redlock_blocking *client = opened();
+	struct redlock_mutex *mutexes[2] = {mutex_of(client), mutex_of(client)};
+
+	ck_assert_int_eq(redlock_mutex_lock(mutexes[0], LOOP_DEADLINE_MS, NULL), 0);
+	for (unsigned turn = 0; turn < 4; turn++) {
+		struct redlock_mutex *holder = mutexes[turn % 2], *next = mutexes[1 - turn % 2];
+		uint64_t before = handovers(client);
+		bool reads = turn % 3 == 0;
+
+		ck_assert_int_eq(
+			redlock_mutex_start(next, REDLOCK_LOCK, LOOP_DEADLINE_MS, NULL, NULL), 0);
+		ck_assert(!reads || redlock_mutex_token(holder, NULL) != NULL);
+		ck_assert_int_eq(redlock_mutex_unlock(holder, NULL), 0);
+		ck_assert_ptr_null(redlock_mutex_token(holder, NULL));
+		ck_assert_uint_eq(handovers(client) - before, !reads);
+		while (redlock_mutex_extend(next, NULL) == REDLOCK_EBUSY) {
+			nap_ms(1);
+		}
+	}
+	redlock_mutex_free(mutexes[0]);
+	redlock_mutex_free(mutexes[1]);
+	ck_assert_int_eq(redlock_blocking_close(client), 0);
 }

@@ -98,7 +98,7 @@ RIG_TEST(a_waiter_hears_how_many_are_ahead_of_it, rig_5)
 	close_sync(&rig.loop, other);
 }
 
-RIG_TEST(a_waiter_behind_a_lock_of_its_own_client_hears_that_and_gets_the_lease_as_it_is, rig_5)
+RIG_TEST(a_waiter_behind_a_lock_of_its_own_client_hears_that_and_gets_no_token_that_was_read, rig_5)
 {
 	struct redlock_lock *holder = rig_lock(NAME);
 	char token[REDLOCK_TOKEN_MAX + 1];
@@ -112,8 +112,7 @@ RIG_TEST(a_waiter_behind_a_lock_of_its_own_client_hears_that_and_gets_the_lease_
 	ck_assert_int_eq(heard.report.way, REDLOCK_WAY_CLIENT);
 	rig_release(holder);
 	expect_won(&waiter);
-	ck_assert_uint_eq(waiter.outcome.report.attempts, 0);
-	ck_assert_str_eq(redlock_lock_token(waiter.lock, NULL), token);
+	ck_assert_str_ne(redlock_lock_token(waiter.lock, NULL), token);
 	finish(&waiter);
 	redlock_lock_free(holder);
 }
