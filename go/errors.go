@@ -24,8 +24,8 @@ const (
 	ErrEntropy     Status = -12 // The system could not provide random bytes.
 	ErrMismatch    Status = -16 // Other clients use different servers, KeyFormat or MaxTTL. See Options.Mismatch.
 
-	// ErrAtRisk means that the lease was not renewed and is about to expire. It is the cause with which Lock.Context is
-	// canceled, and Do may return it.
+	// ErrAtRisk means that the lease is about to expire, because it was not renewed or because of Options.MaxHold. It is
+	// the cause with which Lock.Context is canceled, and Do may return it.
 	ErrAtRisk Status = 1
 
 	// Programs get the error of the context in place of these two.

@@ -398,7 +398,7 @@ func (lock *Lock) Permit() int {
 }
 
 // Token returns the owner token, or "" if the lock is not held. Keep the token secret, because any process that knows
-// it can adopt the lock.
+// it can adopt the lock. A generated token that Token has returned gives no control over any later lease.
 func (lock *Lock) Token() string {
 	token := ""
 	lock.engine.ask(func() {

@@ -138,7 +138,8 @@ type Options struct {
 	// UnlessHeld stops the wait with ErrHeld as soon as another client is known to hold the lock. Use it for work that
 	// only one of several processes should do.
 	UnlessHeld bool
-	// AtRisk is how much of the lease is left when Lock.Context is canceled. The default is a third of the TTL.
+	// AtRisk is how much of the lease is left when Lock.Context is canceled. The default is a third of the TTL, or of
+	// MaxHold if that is shorter.
 	AtRisk time.Duration
 	// OnWaiting is called about once a second while the lock waits, with an error that explains why, such as ErrHeld or
 	// ErrNoQuorum. If it is set, Logger receives no warnings about this wait.

@@ -309,7 +309,10 @@ export interface LockOptions {
    * false.
    */
   unlessHeld?: boolean;
-  /** How much of the lease is left when `lock.signal` fires. Default: a third of `ttl`. */
+  /**
+   * How much of the lease is left when `lock.signal` fires. Default: a third of `ttl`, or of
+   * `maxHold` if that is shorter.
+   */
   atRisk?: number;
   /**
    * Called about once a second while the lock waits, with an error that explains why.
@@ -365,7 +368,8 @@ export class Lock {
   readonly permit: number;
   /**
    * The owner token, or undefined if the lock is not held. Keep it secret, because any process that
-   * knows it can `adopt()` the lock.
+   * knows it can `adopt()` the lock. A generated token that you have read here gives no control
+   * over any later lease.
    *
    * If the `token` option contained bytes that are not valid UTF-8, this is a Uint8Array with those
    * bytes, despite its declared type.

@@ -1535,13 +1535,16 @@ REDLOCK_API size_t redlock_client_stats_text(const struct redlock_client *client
 struct redlock_lock_options {
 	/* The size of the structure, which redlock_lock_options_init() sets. Do not change it. */
 	size_t size;
-	/* The duration of a lease. Default: 0, which selects the client's TTL. */
+	/* The duration of a lease. Without auto_renew, a lease starts with at least 98% of this
+	 * time (or of max_hold_ms, if that is shorter), less the drift allowance and the time that
+	 * the nodes took to answer. Default: 0, which selects the client's TTL. */
 	uint32_t ttl_ms;
 	/* The remaining validity below which on_at_risk is called. Default: 0, which selects one
-	 * third of the TTL. */
+	 * third of the TTL, or of max_hold_ms if that is shorter. */
 	uint32_t at_risk_ms;
 	/* The maximum time for which the lock is held. The lease expires after this time, no matter
-	 * how often it is renewed. Default: 0, which means no limit. */
+	 * how often it is renewed. It must be more than 2 ms, and longer than the nodes take to
+	 * answer. Default: 0, which means no limit. */
 	uint64_t max_hold_ms;
 	/* Renews the lease automatically, every third of its TTL, until it is released.
 	 * Default: false. */
@@ -1557,7 +1560,8 @@ struct redlock_lock_options {
 	 * or just before on_lost if a renewal finds that the keys were deleted. It is skipped if
 	 * the lease has already expired, for example while the process was paused, so stop the work
 	 * in on_lost too. The status is always 0. In the report, validity_ms is the time that
-	 * remains, and @reason is the error code of the last renewal. Default: NULL. */
+	 * remains, and @reason is the error code of the last renewal. If the lease is about to
+	 * reach max_hold_ms, redlock_report_text() names that option. Default: NULL. */
 	redlock_lock_cb on_at_risk;
 	/* A callback that is called when the program loses a lease that it has not released. The
 	 * status is REDLOCK_EEXPIRED if the lease expired, REDLOCK_ELOST if a renewal found that
@@ -1847,7 +1851,8 @@ REDLOCK_API int redlock_extend(struct redlock_lock *lock, redlock_lock_cb cb, vo
  * lock instead, and the status is 0. The next lock receives its own fencing token if it requests
  * one. So that other clients get their turn, the lease is nevertheless released on the nodes after
  * one TTL, or after hand_max handovers (see redlock_client_new()). Readers do not hand over their
- * leases.
+ * leases, and neither does a lock whose token the program has read with redlock_lock_token().
+ * Unless nearly all of the next lock's TTL is left, the lease is extended before that lock gets it.
  *
  * If the lock has a caller-supplied token, the release is sent to the nodes even if @lock holds no
  * lease, and the function does not return REDLOCK_EEXPIRED.
@@ -1936,6 +1941,10 @@ REDLOCK_API uint64_t redlock_lock_validity_ms(const struct redlock_lock *lock);
  *
  * The owner token is the value that is stored in the lock's key to identify the holder. Keep it
  * secret, because any client that knows it can release the lock.
+ *
+ * A generated token that this function has returned gives no control over any later lease. To
+ * ensure that, redlock_release() then releases the lease on the nodes instead of handing it over to
+ * the client's next waiter, which costs that waiter a round trip.
  *
  * The string is NUL-terminated, and is valid until the next operation on the lock. Unless @len is
  * NULL, its length is stored in *@len.

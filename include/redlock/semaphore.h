@@ -48,7 +48,7 @@ struct redlock_semaphore_options {
 	/* TTL of a lease, in milliseconds. The default, 0, uses the client's TTL. */
 	uint32_t ttl_ms;
 	/* on_at_risk is called when less than this many milliseconds of the lease remain. The
-	 * default, 0, means a third of the lease. */
+	 * default, 0, means a third of the TTL, or of max_hold_ms if that is shorter. */
 	uint32_t at_risk_ms;
 	/* Maximum time for which a permit can be held, in milliseconds, however often it is
 	 * renewed. The default, 0, means no limit. */

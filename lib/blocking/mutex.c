@@ -402,6 +402,13 @@ static struct started *started_of(struct rlk_call *call)
 	return RLK_CONTAINER_OF(call, struct started, operation.call);
 }
 
+static bool is_at_max_hold(const struct redlock_mutex *mutex)
+{
+	const struct rlk_lock *core = rlk_mutex_core(mutex);
+
+	return core != NULL && rlk_lock_is_at_max_hold(core);
+}
+
 static void on_watch_over(struct rlk_watch *watch, int status)
 {
 	struct started *started = RLK_CONTAINER_OF(watch, struct started, watch);
@@ -409,6 +416,8 @@ static void on_watch_over(struct rlk_watch *watch, int status)
 
 	if (status != 0 && !mutex->ended) {
 		explain(mutex, NULL, started->operation.error, status, NULL);
+	} else if (!mutex->ended && is_at_max_hold(mutex)) {
+		rlk_error(started->operation.error, 0, RLK_MAX_HOLD_WARNING);
 	}
 	rlk_call_done(&started->operation.call, status);
 }

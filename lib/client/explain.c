@@ -228,8 +228,11 @@ int rlk_explain(struct redlock_error *error, const struct redlock_client *client
 	}
 	len = strlen(error->text);
 	if (status == 0 && report != NULL && report->validity_ms > 0) {
-		snprintf(error->text + len, sizeof error->text - len, "held for %" PRIu64 " ms",
-			 report->validity_ms);
+		snprintf(error->text + len, sizeof error->text - len, "held for %" PRIu64 " ms%s",
+			 report->validity_ms,
+			 client != NULL && client->report.warns_of_max_hold
+				 ? "; " RLK_MAX_HOLD_WARNING
+				 : "");
 	} else if (status == REDLOCK_ENOQUORUM && reason_of(report) == REDLOCK_EHELD) {
 		snprintf(
 			error->text + len, sizeof error->text - len,

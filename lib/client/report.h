@@ -8,6 +8,7 @@
 #include "../core/node.h"
 
 #define RLK_WITHHELD_MAX 96
+#define RLK_MAX_HOLD_WARNING "the lease expires soon, because max_hold_ms allows no further renewal"
 
 /* What a report points to. It is lent to one callback at a time. */
 struct rlk_report_buffer {
@@ -17,6 +18,7 @@ struct rlk_report_buffer {
 	struct redlock_list lists[RLK_LISTS_MAX];
 	uint32_t list_nodes[RLK_LISTS_MAX]; /* The sets of nodes that lists was computed for. */
 	uint32_t ttl_ms;		    /* Of the lock, if the report is about one. */
+	bool warns_of_max_hold; /* on_at_risk is running, and max_hold_ms is the reason. */
 };
 
 enum redlock_node_state rlk_node_state_of(const struct rlk_node *node);

@@ -66,6 +66,17 @@ static int status_now(struct redlock_lock *lock, enum rlk_event news, int status
 	return refusal != 0 ? refusal : REDLOCK_EEXPIRED;
 }
 
+/* The client outlives the callback, because a lock is not freed while its events are delivered. */
+static void warn(struct redlock_lock *lock, int status, struct redlock_report *report)
+{
+	struct rlk_report_buffer *buffer = &lock->client->report;
+
+	report->reason = lock->core.reason;
+	buffer->warns_of_max_hold = rlk_lock_is_at_max_hold(&lock->core);
+	lock->cb[RLK_AT_RISK](lock, status, report, lock->data[RLK_AT_RISK]);
+	buffer->warns_of_max_hold = false;
+}
+
 static void tell(struct rlk_lock *core, enum rlk_event news, int status)
 {
 	struct redlock_lock *lock = rlk_lock_of(core);
@@ -87,10 +98,14 @@ static void tell(struct rlk_lock *core, enum rlk_event news, int status)
 	if (succeeded) {
 		rlk_lock_told(core, news, status);
 	}
-	if (news == RLK_AT_RISK || news == RLK_ACQUIRED) {
+	if (news == RLK_AT_RISK) {
+		warn(lock, status, &report);
+		return;
+	}
+	if (news == RLK_ACQUIRED) {
 		report.reason = core->reason;
 	}
-	if (news != RLK_AT_RISK && news != RLK_LOST) {
+	if (news != RLK_LOST) {
 		lock->cb[news] = NULL; /* First: the callback may begin the next operation. */
 		lock->cancelled = (uint8_t)(lock->cancelled & ~(1U << news));
 	}
@@ -405,6 +420,13 @@ static int check(const struct redlock_client *client, const struct redlock_resou
 	}
 	if (status == 0) {
 		status = rlk_lock_ttl_check(&client->options, ttl_ms, options->error);
+	}
+	/* The core counts so short a lease as expired, so the lock would wait forever. */
+	if (status == 0 && options->max_hold_ms != 0 &&
+	    options->max_hold_ms <= RLK_EARLY_US / 1000) {
+		return rlk_error(options->error, REDLOCK_EINVAL,
+				 "max_hold_ms: too short: a lease must last longer than %d ms",
+				 RLK_EARLY_US / 1000);
 	}
 	if (status == 0 && rlk_client_end(client) != 0) {
 		return rlk_error_of_status(options->error, rlk_client_end(client));

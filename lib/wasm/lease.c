@@ -94,7 +94,10 @@ void rlk_notify(uint32_t number, enum rlk_notice event, int status,
 		host_list(list->node_count, list->quorum, list->agree);
 	}
 	if (event == AT_RISK) {
-		rlk_error(&why, status, "the lease was not renewed, and expires soon");
+		rlk_error(&why, status, "%s",
+			  rlk_client_here->report.warns_of_max_hold
+				  ? RLK_MAX_HOLD_WARNING
+				  : "the lease was not renewed, and expires soon");
 	} else {
 		rlk_error(&why, status, "%s", rlk_drain_strerror(rlk_client_here, status));
 	}

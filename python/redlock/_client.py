@@ -246,6 +246,7 @@ class BaseClient(Unsent, Generic[Kind]):
         max_hold: let the lease expire after this total time, even if it is being renewed; by
             default, there is no limit
         at_risk: call on_at_risk when this much of the lease is left; by default, a third of the TTL
+            or of max_hold, whichever is shorter
         on_at_risk: callback that receives the lock when its lease is about to expire. If a majority
             of the servers no longer has the lock, it is called immediately before on_lost.
         on_lost: callback that receives the lock when its lease expires or is lost before a release

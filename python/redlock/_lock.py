@@ -520,6 +520,8 @@ class BaseLock(Unsent):
 class Watch(Operation):
     """Calls the program when a lease is at risk, or lost."""
 
+    always_has_text = True
+
     def __init__(
         self, lock: BaseLock, use: Use, mutex: Mutex, until: int, callback: Callable[[Any], object]
     ) -> None:
@@ -538,6 +540,10 @@ class Watch(Operation):
             self.watched._host.start(self.tell)
 
     def tell(self) -> None:
+        if self.status == 0 and self.text not in (b"", lib.strerror(0)):
+            # on_at_risk receives only the lock, so the reason goes to the log.
+            reason = self.text.decode().replace("max_hold_ms", "max_hold")
+            log.warning("lock %s: %s", _errors.quoted(self.watched.name), reason)
         lock, me, latest = self.watched, self.watched._host.me(), self.watched._uses.latest
         before, lock._uses.contended = latest.pop(me, None), True
         # The callback asks about this lease, or about none if it is gone.

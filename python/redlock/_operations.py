@@ -33,6 +33,8 @@ _numbers = itertools.count(1)
 class Operation:
     """An operation, under way or over. In end(), subclasses wake the thread or task that waits."""
 
+    always_has_text = False  # Else only if it fails.
+
     def __init__(self, lock: Optional[BaseLock] = None, mutex: Optional[Mutex] = None) -> None:
         self.lock, self.mutex = lock, mutex  # If it acquires a lock.
         self.over, self.status, self.text = False, 0, b""
@@ -115,7 +117,7 @@ class Completions:
             operation = self.operations.pop(over.data, None)
             if operation is not None and not operation.over:  # Else nothing waits for it any more.
                 operation.status = status = over.error.status
-                if status != 0:
+                if status != 0 or operation.always_has_text:
                     operation.text = over.error.text
                 elif over.holder.held:
                     operation.holder = lib.Holder.from_buffer_copy(over.holder)

@@ -1,9 +1,9 @@
 # Each scenario runs in each language: see README.md.
 
 conformance_topics = [
-  'acquire', 'addresses', 'arguments', 'credentials', 'danger', 'errors', 'exit', 'handover',
-  'hostile_servers', 'leases', 'lifetime', 'once', 'options', 'outage', 'secrets', 'service',
-  'set_nodes', 'startup', 'tls', 'waiting', 'work', 'wrong_values',
+  'acquire', 'addresses', 'arguments', 'at_risk', 'credentials', 'danger', 'errors', 'exit',
+  'handover', 'hostile_servers', 'leases', 'lifetime', 'next_waiter', 'once', 'options', 'outage',
+  'secrets', 'service', 'set_nodes', 'startup', 'tls', 'waiting', 'work', 'wrong_values',
 ]
 
 # The driver for C also plays the other program in scenarios of all languages.

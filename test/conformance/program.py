@@ -262,14 +262,14 @@ class Lock(Subject):
         """Let the program forget the lock, without releasing it."""
         self.start("drop").result()
 
-    def state(self):
-        return self.start("state").result()
+    def state(self, **arguments):
+        return self.start("state", **arguments).result()
 
     held = property(lambda self: self.state().held == "1")
     validity = property(lambda self: float(self.state().validity))
     fence = property(lambda self: int(self.state().fence))
     permit = property(lambda self: int(self.state().permit))
-    token = property(lambda self: self.state().fields["token"])
+    token = property(lambda self: self.state(with_token=True).fields["token"])
     shown = property(lambda self: self.state().shown)
 
 

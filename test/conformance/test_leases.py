@@ -20,7 +20,7 @@ def change_keys(servers, command, key, *arguments):
 
 
 def assert_over(lock, code, state=None):
-    state = state or lock.state()
+    state = state or lock.state(with_token=True)
     assert (state.held, float(state.validity), state.fence, state.token) == ("0", 0, "0", "")
     for operation in lock.extend, lock.release:
         with fails(code):
@@ -48,7 +48,7 @@ def test_a_lease_at_risk_is_still_held_and_can_be_extended(client, family):
 
 
 def test_a_risk_that_is_there_from_the_start_is_reported_once(client):
-    lock = client.acquire("job", ttl=60000, max_hold=15000, alarms=True)
+    lock = client.acquire("job", ttl=60000, max_hold=15000, at_risk=20000, alarms=True)
     assert lock.event("alarm").codes == {"EATRISK"}
     client.acquire("later").release()
     assert lock.held and len(lock.events("alarm")) == 1
@@ -80,7 +80,7 @@ def test_a_lease_that_expires_while_the_process_is_stopped_is_not_held(program, 
     lock = client.acquire("job", ttl=1000, renew=True, fence=True, alarms=True)
     program.process.send_signal(signal.SIGSTOP)
     rival.acquire("job")
-    first_look = lock.start("state")
+    first_look = lock.start("state", with_token=True)
     program.process.send_signal(signal.SIGCONT)
     assert_over(lock, "EEXPIRED", first_look.result())
     lock.event("alarm")

@@ -20,7 +20,7 @@ def collected(program, condition):
 def test_a_lock_is_not_held_once_it_is_given_up(client, how):
     lock = client.acquire("job", fence=True, renew=True)
     getattr(client if how == "close" else lock, how)()
-    state = lock.state()
+    state = lock.state(with_token=True)
     assert (state.held, float(state.validity), state.fence, state.token) == ("0", 0, "0", "")
 
 

@@ -339,6 +339,7 @@ RIG_TEST(a_risk_that_came_before_the_watch_is_reported_once, rig_completions)
 
 	redlock_lock_options_init(&options);
 	options.max_hold_ms = rig.options.ttl_ms / 4;
+	options.at_risk_ms = rig.options.ttl_ms / 3;
 	options.on_at_risk = note_risk;
 	options.data = (void *)&is_at_risk;
 	mutex = mutex_with(client, &options);

@@ -25,7 +25,9 @@ RIG_TEST(a_lock_with_a_shorter_ttl_shortens_no_key_that_it_is_handed, rig_plain_
 	if (rig.client == NULL) {
 		return; /* Only a script can extend here. */
 	}
-	first = rig_held(); /* For a minute. */
+	first = rig_lock(NAME); /* For a minute. Reading its token would prevent the handover. */
+	rig_acquire(first);
+	rig_until_heard(rig.client);
 	second = rig_lock_for(NAME, SHORT_TTL_MS);
 	ck_assert_int_eq(redlock_acquire(second, LOOP_DEADLINE_MS, outcome_take, &outcome),
 			 REDLOCK_OK);

@@ -343,8 +343,10 @@ static int do_show(struct request *request)
 static void on_at_risk(struct redlock_lock *lock, int status, const struct redlock_report *report,
 		       void *data)
 {
-	(void)lock, (void)status, (void)report;
-	event("alarm", data, "EATRISK", "text", "");
+	struct redlock_error why;
+
+	(void)lock;
+	event("alarm", data, "EATRISK", "text", redlock_report_text(report, status, &why));
 }
 
 static void on_lost(struct redlock_lock *lock, int status, const struct redlock_report *report,
@@ -476,7 +478,8 @@ static int do_state(struct request *request)
 {
 	const struct redlock_mutex *mutex = subject(request, "lock")->mutex;
 	size_t len = 0;
-	const char *token = redlock_mutex_token(mutex, &len);
+	const char *token =
+		number_of(request, "with_token") ? redlock_mutex_token(mutex, &len) : NULL;
 
 	fprintf(request->reply, " held=%d validity=%" PRIu64 " fence=%" PRIu64 " permit=%d",
 		redlock_mutex_held(mutex), redlock_mutex_validity_ms(mutex),

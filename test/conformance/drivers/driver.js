@@ -95,8 +95,9 @@ const verbs = {
   extend: ({ lock }) => locks.get(lock).extend(),
   release: ({ lock }) => locks.get(lock).release(),
   leave: ({ lock }) => locks.get(lock).leave(),
-  state({ lock }) {
-    const { held, validity, fence, permit, token = '' } = locks.get(lock);
+  state({ lock, withToken }) {
+    const { held, validity, fence, permit } = locks.get(lock);
+    const token = withToken ? locks.get(lock).token ?? '' : '';
     return { held: +held, validity, fence, permit, token, shown: show(locks.get(lock)) };
   },
   async peek({ client, name }) {

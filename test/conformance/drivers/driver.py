@@ -178,11 +178,12 @@ async def do_leave(lock):
     locks[lock].leave()
 
 
-async def do_state(lock):
+async def do_state(lock, with_token=False):
     held = locks[lock]
+    token = held.token if with_token else None
     return {
         "held": +held.held, "validity": held.validity * 1000, "fence": held.fence,
-        "permit": held.permit, "token": held.token or b"", "shown": f"{held!r} {held}",
+        "permit": held.permit, "token": token or b"", "shown": f"{held!r} {held}",
     }
 
 

@@ -250,9 +250,12 @@ func (r request) serve(verb string) (fields, error) {
 	case "leave":
 		return nil, r.lock().Leave()
 	case "state":
-		lock := r.lock()
+		lock, token := r.lock(), ""
+		if r["with_token"] != nil {
+			token = lock.Token()
+		}
 		return fields{"held": lock.Held(), "validity": lock.Validity().Seconds() * 1000, "fence": lock.Fence(), "permit": lock.Permit(),
-			"token": lock.Token(), "shown": show(lock)}, nil
+			"token": token, "shown": show(lock)}, nil
 	case "peek":
 		return r.peek()
 	case "metrics":
