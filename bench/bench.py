@@ -27,6 +27,7 @@ import outage_timeline
 import output
 from compare_libraries import busy, peers
 from compare_python import python, waiting
+from saturation import saturation
 from tables import (
     Form, Length, Rows, Series, add, cell, compared, in_turns, medians, micros, print_table,
     unit, whole, without_empty_columns,
@@ -317,6 +318,8 @@ def contend(asked: argparse.Namespace, testbed: Testbed) -> None:
     heading = ["Processes", "Waiters", "handovers/s", "polling", "ideal", "wait p99", "polling"]
     print_table(*without_empty_columns([*heading, "fairness", "commands", "polling"], rows))
     length.print_caption()
+    if asked.mode == "contend":  # The report has a separate section for these tables.
+        saturation(asked, testbed)
 
 
 def growth(asked: argparse.Namespace, testbed: Testbed) -> None:
@@ -357,7 +360,8 @@ def picture(asked: argparse.Namespace, _testbed: Testbed) -> None:
 TABLES = {
     each.__name__: each
     for each in (
-        latency, tls, peers, busy, python, waiting, conditions, picture, steps, contend, growth,
+        latency, tls, peers, busy, python, waiting, conditions, picture, steps, contend,
+        saturation, growth,
     )
 }  # fmt: skip
 MODES = {

@@ -27,6 +27,8 @@ redlock_bench = executable(
 	export_dynamic: true,
 )
 
+delay_relay = executable('delay-relay', 'c/delay_relay.c', c_args: c_args_warn + ['-D_GNU_SOURCE'])
+
 # Without the patch level of OpenSSL, which each security update changes: a plain cycle runs none of
 # its code.
 bench_tls = 'none'
@@ -56,7 +58,7 @@ if is_variable('chaos_proxy')
 		'benchmarks run',
 		python,
 		args: [files('test_bench.py'), meson.project_build_root()],
-		depends: [redlock_bench, chaos_proxy],
+		depends: [redlock_bench, delay_relay, chaos_proxy],
 		suite: 'bench',
 		timeout: 600,
 	)

@@ -18,6 +18,7 @@ from xml.etree import ElementTree
 os.environ["BENCH_BUILD"] = sys.argv[1]
 os.environ["REDLOCK_CONFIG"] = "/dev/null"
 import instructions  # noqa: E402
+import saturation  # noqa: E402
 from compare_libraries import play_script, scripts  # noqa: E402
 from contended_lock import hand_overs_us  # noqa: E402
 from testbed import (  # noqa: E402
@@ -62,6 +63,17 @@ def test_contention(testbed):
     for who in ("polling", "contend"):
         figures = testbed.play(who, "hung1", processes=3, waiters=7, ms=500)
         assert 1 / 7 <= figures["jain"] <= 1.0001 and figures["wait_p50_us"] > 0, figures
+
+
+def test_saturated_locks_and_semaphores_stay_within_their_limits(testbed: Testbed) -> None:
+    assert round(saturation.SEMAPHORES[-1].limits["in_use_limit"], 1) == 61.5
+    with saturation.delayed(testbed) as urls:
+        for kind, permits in (("fenced", 1), ("semaphore", 3)):
+            figures = saturation.play(testbed, urls, saturation.Setting(kind, permits, 6, 20), 1)
+            assert 0 < figures["in_use"] <= permits and figures["scripts_per_grant"] > 0, figures
+            # Nothing comes sooner than the relay lets it through.
+            assert figures["wait_max_us"] >= 1000 * saturation.ROUND_TRIP_MS, figures
+            assert ("handover_trips" in figures) == (kind == "fenced"), figures
 
 
 def test_two_holders_at_once_are_seen(testbed):
@@ -320,9 +332,9 @@ def test_each_that_waits_in_python_has_its_turn(_testbed):
 
 
 def test_the_report_has_the_tables_of_the_document(_testbed):
-    names = "peers conditions steps contend growth".split()
+    names = "peers conditions steps contend saturation growth".split()
     said = bench("report", "--quick", *names, *["latency"] * bool(shutil.which("gnuplot")))
-    assert said.returncode == 0 and len(documented(said)) >= 6
+    assert said.returncode == 0 and len(documented(said)) >= 8
 
 
 def main():

@@ -43,14 +43,20 @@ static void print(const struct contend_shared *shared, const struct plan *plan)
 			memcpy(sum.first_error, process->first_error, sizeof(sum.first_error));
 		}
 		sum.errors += process->errors;
+		sum.held_ns += process->held_ns;
+		if (process->wait_max_ns > sum.wait_max_ns) {
+			sum.wait_max_ns = process->wait_max_ns;
+		}
 	}
 	/* Two holders at once are worse than any error. */
 	printf("{\"errors\": %" PRIu64 ", \"first_error\": \"%s\", \"cycles\": %" PRIu64
-	       ", \"figures\": {",
+	       ", \"overlaps\": %" PRIu64 ", \"figures\": {",
 	       overlaps + sum.errors, overlaps ? "TWO HELD THE LOCK AT ONCE" : sum.first_error,
-	       sum.wait.count);
+	       sum.wait.count, overlaps);
 	driver_print_percentiles("wait", &sum.wait);
 	driver_print_percentiles("handover", &sum.handover);
+	printf("\"wait_max_us\": %.6g, \"in_use\": %.6g, ", (double)sum.wait_max_ns / 1e3,
+	       (double)sum.held_ns / (double)(plan->ms * NS_PER_MS));
 	printf("\"jain\": %.6g, \"handovers_per_s\": %.6g}}\n",
 	       jain_index(shared->grants, plan->waiters), (double)sum.wait.count * 1000 / plan->ms);
 }
@@ -78,7 +84,10 @@ static void let_them_contend(const struct plan *plan, struct contend_shared *sha
 	driver_wait("begin");
 	begin_ns = now_ns() + HEAD_START_NS;
 	atomic_store(&shared->begin_ns, begin_ns);
-	sleep_until(begin_ns + plan->ms * NS_PER_MS);
+	sleep_until(begin_ns + plan->ramp_ms * NS_PER_MS);
+	driver_wait("steady");
+	sleep_until(begin_ns + (plan->ramp_ms + plan->ms) * NS_PER_MS);
+	driver_wait("stop");
 	if (plan->silent > 0) {
 		driver_wait("heal");
 	}
@@ -88,7 +97,7 @@ int contend(const struct plan *plan, bool (*play)(void *shared, void *data))
 {
 	struct contend_part parts[PROCESSES_MAX];
 	pid_t pids[PROCESSES_MAX];
-	uint64_t until_ns = now_ns() + (PATIENCE_MS + plan->ms) * NS_PER_MS;
+	uint64_t until_ns = now_ns() + (PATIENCE_MS + plan->ramp_ms + plan->ms) * NS_PER_MS;
 	struct contend_shared *shared;
 	struct shared_memory memory;
 	uint32_t first = 0;

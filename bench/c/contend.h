@@ -12,6 +12,8 @@
 struct contend_process {
 	struct histogram wait;
 	struct histogram handover;
+	uint64_t held_ns;     /* Of all its waiters, during the measurement. */
+	uint64_t wait_max_ns; /* Includes the ramp-up, and waits that never succeeded. */
 	uint64_t errors;
 	char first_error[RUN_ERROR_MAX];
 	char why[WHY_MAX];
@@ -21,7 +23,7 @@ struct contend_process {
 struct contend_shared {
 	atomic_uint ready;
 	atomic_ullong begin_ns; /* 0: not all are ready. */
-	/* The resource itself: a waiter that is in there must be alone. */
+	/* The resource itself: it has room for one waiter, or for one per permit. */
 	atomic_uint inside;
 	atomic_ullong overlaps;
 	/* When it was released while others wanted it; 0: it was not. */
@@ -60,6 +62,7 @@ enum waiter_state { WAITER_THINKS, WAITER_WANTS, WAITER_HOLDS, WAITER_LEAVES };
 struct waiter {
 	enum waiter_state state;
 	uint64_t asked_ns;
+	uint64_t granted_ns;
 	uint64_t alarm_ns; /* UINT64_MAX: none. */
 };
 
@@ -71,6 +74,7 @@ struct waiters {
 	int clock; /* Readable when an alarm is due: finer than the milliseconds of libuv. */
 	uint64_t clock_ns; /* When it will be. */
 	unsigned seed;
+	uint64_t from_ns; /* When the measurement begins. */
 	uint64_t until_ns;
 	bool over; /* No waiter wants it any more. */
 	void *owner;

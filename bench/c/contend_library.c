@@ -1,28 +1,27 @@
-/* contend_library.c - the waiters of one process with the library: a lock each, of one client. */
+/* contend_library.c - the waiters of one process with the library: they share a client, and each
+ * has its own lock or semaphore handle. */
 #include <redlock/redlock.h>
+#include <redlock/semaphore.h>
 #include <stdlib.h>
-#include <string.h>
 #include <uv.h>
 
 #include "contend.h"
 #include "library_session.h"
 
+/* A waiter has either a lock or a semaphore. */
+struct handle {
+	struct library_waiters *library;
+	uint32_t who;
+	struct redlock_lock *lock;
+	struct redlock_semaphore *semaphore;
+};
+
 struct library_waiters {
 	struct waiters waiters;
 	struct session session;
-	struct redlock_lock *locks[WAITERS_MAX];
+	struct handle handles[WAITERS_MAX];
 	uv_poll_t clock;
 };
-
-static uint32_t who_has(const struct library_waiters *library, const struct redlock_lock *lock)
-{
-	uint32_t i = 0;
-
-	while (library->locks[i] != lock) {
-		i++;
-	}
-	return i;
-}
 
 static void stop_if_done(struct library_waiters *library)
 {
@@ -31,64 +30,87 @@ static void stop_if_done(struct library_waiters *library)
 	}
 }
 
-static void on_acquired(struct redlock_lock *lock, int status, const struct redlock_report *report,
-			void *data)
+static void acquired(const struct handle *handle, int status)
 {
-	struct library_waiters *library = data;
-	uint32_t who = who_has(library, lock);
+	struct waiters *waiters = &handle->library->waiters;
 
-	(void)report;
 	if (status == REDLOCK_OK) {
-		waiters_granted(&library->waiters, who);
+		waiters_granted(waiters, handle->who);
 	} else {
 		if (status != REDLOCK_ECANCELED) {
-			waiters_failed(&library->waiters, "acquire", redlock_status_name(status));
+			waiters_failed(waiters, "acquire", redlock_status_name(status));
 		}
-		waiters_gave_up(&library->waiters, who);
+		waiters_gave_up(waiters, handle->who);
 	}
-	stop_if_done(library);
+	stop_if_done(handle->library);
+}
+
+static void released(const struct handle *handle, int status)
+{
+	struct waiters *waiters = &handle->library->waiters;
+
+	if (status != REDLOCK_OK) {
+		waiters_failed(waiters, "release", redlock_status_name(status));
+	}
+	waiters_left(waiters, handle->who);
+	stop_if_done(handle->library);
+}
+
+static void completed(const struct handle *handle, int status)
+{
+	if (handle->library->waiters.all[handle->who].state == WAITER_WANTS) {
+		acquired(handle, status);
+	} else {
+		released(handle, status);
+	}
+}
+
+static void on_lock(struct redlock_lock *lock, int status, const struct redlock_report *report,
+		    void *handle)
+{
+	(void)lock, (void)report;
+	completed(handle, status);
+}
+
+static void on_permit(struct redlock_semaphore *semaphore, int status,
+		      const struct redlock_report *report, void *handle)
+{
+	(void)semaphore, (void)report;
+	completed(handle, status);
 }
 
 static void want(void *owner, uint32_t who)
 {
-	struct library_waiters *library = owner;
-	int rv = redlock_acquire(library->locks[who], REDLOCK_WAIT_FOREVER, on_acquired, library);
+	struct handle *handle = &((struct library_waiters *)owner)->handles[who];
+	int rv = handle->lock ? redlock_acquire(handle->lock, REDLOCK_WAIT_FOREVER, on_lock, handle)
+			      : redlock_semaphore_acquire(handle->semaphore, REDLOCK_WAIT_FOREVER,
+							  on_permit, handle);
 
 	if (rv != REDLOCK_OK) {
-		waiters_failed(&library->waiters, "acquire", redlock_status_name(rv));
-		waiters_gave_up(&library->waiters, who);
+		acquired(handle, rv);
 	}
-}
-
-static void on_released(struct redlock_lock *lock, int status, const struct redlock_report *report,
-			void *data)
-{
-	struct library_waiters *library = data;
-
-	(void)report;
-	if (status != REDLOCK_OK) {
-		waiters_failed(&library->waiters, "release", redlock_status_name(status));
-	}
-	waiters_left(&library->waiters, who_has(library, lock));
-	stop_if_done(library);
 }
 
 static void leave(void *owner, uint32_t who)
 {
-	struct library_waiters *library = owner;
-	int rv = redlock_release(library->locks[who], on_released, library);
+	struct handle *handle = &((struct library_waiters *)owner)->handles[who];
+	int rv = handle->lock ? redlock_release(handle->lock, on_lock, handle)
+			      : redlock_semaphore_release(handle->semaphore, on_permit, handle);
 
 	if (rv != REDLOCK_OK) {
-		waiters_failed(&library->waiters, "release", redlock_status_name(rv));
-		waiters_left(&library->waiters, who);
+		released(handle, rv);
 	}
 }
 
 static void stop(void *owner, uint32_t who)
 {
-	struct library_waiters *library = owner;
+	struct handle *handle = &((struct library_waiters *)owner)->handles[who];
 
-	redlock_cancel(library->locks[who]);
+	if (handle->lock) {
+		redlock_cancel(handle->lock);
+	} else {
+		redlock_semaphore_cancel(handle->semaphore);
+	}
 }
 
 /* ---- A process ------------------------------------------------------------------------------- */
@@ -116,6 +138,23 @@ static void run(struct library_waiters *library)
 	uv_close((uv_handle_t *)&library->clock, NULL);
 }
 
+static int open_handle(struct library_waiters *library, uint32_t who)
+{
+	const struct plan *plan = library->waiters.part->plan;
+	struct redlock_client *client = library->session.client;
+	struct handle *handle = &library->handles[who];
+	struct redlock_lock_options options;
+
+	*handle = (struct handle){.library = library, .who = who};
+	if (plan->permits > 0) {
+		return redlock_semaphore_new(&handle->semaphore, client, CONTEND_RESOURCE,
+					     REDLOCK_TEXT, plan->permits, NULL);
+	}
+	redlock_lock_options_init(&options);
+	options.fence = plan->fence != 0;
+	return redlock_lock_new(&handle->lock, client, CONTEND_RESOURCE, REDLOCK_TEXT, &options);
+}
+
 bool contend_library(void *shared, void *data)
 {
 	static struct library_waiters library;
@@ -134,14 +173,14 @@ bool contend_library(void *shared, void *data)
 		return false;
 	}
 	for (i = 0; i < part->count; i++) {
-		if (redlock_lock_new(&library.locks[i], library.session.client, CONTEND_RESOURCE,
-				     strlen(CONTEND_RESOURCE), NULL) != REDLOCK_OK) {
+		if (open_handle(&library, i) != REDLOCK_OK) {
 			return false;
 		}
 	}
 	run(&library);
 	for (i = 0; i < part->count; i++) {
-		redlock_lock_free(library.locks[i]);
+		redlock_lock_free(library.handles[i].lock);
+		redlock_semaphore_free(library.handles[i].semaphore);
 	}
 	session_close(&library.session);
 	waiters_close(&library.waiters);

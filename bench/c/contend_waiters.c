@@ -8,7 +8,7 @@
 #include "clock.h"
 #include "contend.h"
 
-#define LOOK_NS 200000
+#define LOOK_NS 10000000 /* Shorter than the head start in contend.c. */
 #define READY_MS 30000
 #define NEVER UINT64_MAX
 
@@ -84,34 +84,34 @@ void waiters_wake(struct waiters *waiters, uint32_t who, uint64_t at_ns)
 
 /* ---- A turn ---------------------------------------------------------------------------------- */
 
-static void think(struct waiters *waiters, uint32_t who, uint64_t least_ms)
+static uint64_t think_ns(struct waiters *waiters, uint64_t least_ms)
 {
-	uint64_t most_ms = waiters->part->plan->think_max_ms;
-
-	waiters->all[who].state = WAITER_THINKS;
-	if (!waiters->over) {
-		waiters_wake(waiters, who,
-			     now_ns() + waiters_draw(waiters, least_ms * NS_PER_MS,
-						     most_ms * NS_PER_MS));
-	}
+	return waiters_draw(waiters, least_ms * NS_PER_MS,
+			    waiters->part->plan->think_max_ms * NS_PER_MS);
 }
 
 void waiters_begin(struct waiters *waiters)
 {
+	const struct contend_part *part = waiters->part;
 	uint64_t give_up_ns = now_ns() + READY_MS * NS_PER_MS;
+	uint64_t ramp_ns = part->plan->ramp_ms * NS_PER_MS;
 	uint64_t begin_ns = 0;
 	uint32_t i;
 
 	atomic_fetch_add(&waiters->shared->ready, 1);
-	while ((begin_ns == 0 || now_ns() < begin_ns) && now_ns() < give_up_ns) {
+	while (begin_ns == 0 && now_ns() < give_up_ns) {
 		sleep_ns(LOOK_NS);
 		begin_ns = atomic_load(&waiters->shared->begin_ns);
 	}
-	waiters->until_ns = begin_ns + waiters->part->plan->ms * NS_PER_MS;
-	for (i = 0; i < waiters->part->count; i++) {
-		think(waiters, i, 0); /* The first time, so that they do not come together. */
+	waiters->from_ns = begin_ns + ramp_ns;
+	waiters->until_ns = waiters->from_ns + part->plan->ms * NS_PER_MS;
+	/* They arrive one after another, or they would keep releasing their permits together. */
+	for (i = 0; i < part->count; i++) {
+		uint64_t arrival_ns = ramp_ns / 2 * (part->first + i) / part->plan->waiters;
+
+		waiters_wake(waiters, i, begin_ns + arrival_ns + think_ns(waiters, 0));
 	}
-	waiters_wake(waiters, waiters->part->count, waiters->until_ns);
+	waiters_wake(waiters, part->count, waiters->until_ns);
 }
 
 static void want(struct waiters *waiters, uint32_t who)
@@ -122,31 +122,55 @@ static void want(struct waiters *waiters, uint32_t who)
 	waiters->want(waiters->owner, who);
 }
 
+static void end_wait(struct waiters *waiters, uint32_t who, uint64_t now)
+{
+	uint64_t wait_ns = now - waiters->all[who].asked_ns;
+
+	atomic_fetch_sub(&waiters->shared->wanting, 1);
+	if (wait_ns > waiters->own->wait_max_ns) {
+		waiters->own->wait_max_ns = wait_ns;
+	}
+}
+
 void waiters_granted(struct waiters *waiters, uint32_t who)
 {
 	struct waiter *waiter = &waiters->all[who];
 	uint64_t now = now_ns();
 	uint64_t released_ns = atomic_exchange(&waiters->shared->released_ns, 0);
+	uint32_t permits = waiters->part->plan->permits;
 
-	if (atomic_fetch_add(&waiters->shared->inside, 1) != 0) {
+	if (atomic_fetch_add(&waiters->shared->inside, 1) >= (permits > 0 ? permits : 1)) {
 		atomic_fetch_add(&waiters->shared->overlaps, 1);
 	}
 	waiter->state = WAITER_HOLDS;
-	atomic_fetch_sub(&waiters->shared->wanting, 1);
-	if (now < waiters->until_ns) {
+	waiter->granted_ns = now;
+	end_wait(waiters, who, now);
+	if (now >= waiters->from_ns && now < waiters->until_ns) {
 		waiters->shared->grants[waiters->part->first + who]++;
 		histogram_add(&waiters->own->wait, now - waiter->asked_ns);
-		if (released_ns > 0 && released_ns <= now) {
+		/* With several permits, the last release may be that of another one. */
+		if (permits <= 1 && released_ns > 0 && released_ns <= now) {
 			histogram_add(&waiters->own->handover, now - released_ns);
 		}
 	}
 	waiters_wake(waiters, who, now + waiters->part->plan->hold_ms * NS_PER_MS);
 }
 
+/* Returns the moment within the measurement that is nearest to @at_ns. */
+static uint64_t clamp(const struct waiters *waiters, uint64_t at_ns)
+{
+	if (at_ns < waiters->from_ns) {
+		return waiters->from_ns;
+	}
+	return at_ns < waiters->until_ns ? at_ns : waiters->until_ns;
+}
+
 static void leave(struct waiters *waiters, uint32_t who)
 {
 	bool wanted = atomic_load(&waiters->shared->wanting) > 0;
 
+	waiters->own->held_ns +=
+		clamp(waiters, now_ns()) - clamp(waiters, waiters->all[who].granted_ns);
 	waiters->all[who].state = WAITER_LEAVES;
 	atomic_store(&waiters->shared->released_ns, wanted ? now_ns() : 0);
 	atomic_fetch_sub(&waiters->shared->inside, 1);
@@ -155,12 +179,16 @@ static void leave(struct waiters *waiters, uint32_t who)
 
 void waiters_left(struct waiters *waiters, uint32_t who)
 {
-	think(waiters, who, waiters->part->plan->think_min_ms);
+	waiters->all[who].state = WAITER_THINKS;
+	if (!waiters->over) {
+		waiters_wake(waiters, who,
+			     now_ns() + think_ns(waiters, waiters->part->plan->think_min_ms));
+	}
 }
 
 void waiters_gave_up(struct waiters *waiters, uint32_t who)
 {
-	atomic_fetch_sub(&waiters->shared->wanting, 1);
+	end_wait(waiters, who, now_ns());
 	waiters_left(waiters, who);
 }
 

@@ -8,6 +8,8 @@
  *
  *   hurt   stop the nodes that are to be silent
  *   begin  what is measured begins: read the accounts of the nodes
+ *   steady the ramp-up of competing waiters is over
+ *   stop   their time is up, and they begin to leave
  *   heal   let them go on
  *   end    it is over: read their accounts again */
 void driver_wait(const char *moment);

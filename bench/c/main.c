@@ -9,6 +9,7 @@
  * The result is a line of JSON. The contender is connected and warm when nodes are stopped, and has
  * as many cycles to get used to that. Only then its clock starts. */
 #include <inttypes.h>
+#include <redlock/semaphore.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -37,14 +38,25 @@ static const struct {
 	uint32_t usual;
 	uint32_t max;
 } numbers[] = {
-	{AT(ttl_ms), 30000, 3600000},	   {AT(node_timeout_ms), 5000, 600000},
-	{AT(in_flight), 1, IN_FLIGHT_MAX}, {AT(others), 0, IN_FLIGHT_MAX},
-	{AT(warmup), 200, 1000000000},	   {AT(cycles), 0, 1000000000},
-	{AT(ms), 1000, 3600000},	   {AT(silent), 0, 2},
-	{AT(interval_ms), 0, 60000},	   {AT(settle_us), 0, 100000},
-	{AT(processes), 1, PROCESSES_MAX}, {AT(waiters), 2, WAITERS_MAX},
-	{AT(hold_ms), 1, 10000},	   {AT(think_min_ms), 10, 60000},
-	{AT(think_max_ms), 30, 60000},	   {AT(absent), 0, NODES_MAX},
+	{AT(ttl_ms), 30000, 3600000},
+	{AT(node_timeout_ms), 5000, 600000},
+	{AT(in_flight), 1, IN_FLIGHT_MAX},
+	{AT(others), 0, IN_FLIGHT_MAX},
+	{AT(warmup), 200, 1000000000},
+	{AT(cycles), 0, 1000000000},
+	{AT(ms), 1000, 3600000},
+	{AT(silent), 0, 2},
+	{AT(interval_ms), 0, 60000},
+	{AT(settle_us), 0, 100000},
+	{AT(processes), 1, PROCESSES_MAX},
+	{AT(waiters), 2, WAITERS_MAX},
+	{AT(hold_ms), 1, 10000},
+	{AT(think_min_ms), 10, 60000},
+	{AT(think_max_ms), 30, 60000},
+	{AT(absent), 0, NODES_MAX},
+	{AT(permits), 0, REDLOCK_PERMITS_MAX},
+	{AT(fence), 0, 1},
+	{AT(ramp_ms), 0, 3600000},
 };
 
 #define NUMBERS (sizeof(numbers) / sizeof(numbers[0]))

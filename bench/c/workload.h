@@ -11,7 +11,7 @@
 
 #define NODES_MAX REDLOCK_NODES_MAX
 #define IN_FLIGHT_MAX 100000
-#define PROCESSES_MAX 16
+#define PROCESSES_MAX 128
 #define WAITERS_MAX 512
 #define WHY_MAX 256
 
@@ -40,6 +40,9 @@ struct plan {
 	uint32_t hold_ms;
 	uint32_t think_min_ms; /* After a release, before it wants the lock again. */
 	uint32_t think_max_ms;
+	uint32_t permits; /* 0: the resource is a lock, not a semaphore. */
+	uint32_t fence;	  /* 1: the lock has fencing tokens. */
+	uint32_t ramp_ms; /* How long they compete before the measurement begins. */
 };
 
 /* How one contender is opened, put under load and closed. open() returns NULL with the reason in

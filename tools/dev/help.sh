@@ -129,7 +129,7 @@ Other modes, and what they measure:
                                        latency when servers fail or are far away
 ./dev bench tls                        the same servers with and without TLS
 ./dev bench steps                      renewal and handover
-./dev bench contend                    many waiters in several processes competing for one lock
+./dev bench contend                    many processes competing for a lock, fenced lock or semaphore
 ./dev bench growth                     many locks in one client
 ./dev bench peers [--in-flight LIST]   the Node.js and Go packages, and other lock libraries
 ./dev bench python [--waiting]         the Python package and redis-py; with --waiting, thousands of

@@ -18,6 +18,9 @@ bench_prepare()
 	if wants report "$@" || [[ " $* " = *" --condition"* || " $* " = *" steps "* ]]; then
 		ninja -C build test/soak/chaos_proxy
 	fi
+	if wants report "$@" || wants contend "$@"; then
+		ninja -C build bench/delay-relay
+	fi
 	if wants report "$@" || [[ " $* " = *" --svg"* ]]; then
 		have gnuplot || wanted+=(gnuplot-nox)
 	fi
