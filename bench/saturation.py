@@ -7,6 +7,7 @@ next waiter, and one for that waiter's confirmation. The limits follow from that
 import argparse
 import contextlib
 import subprocess
+import time
 from collections.abc import Iterator
 from typing import NamedTuple
 
@@ -52,6 +53,15 @@ def delayed(testbed: Testbed) -> Iterator[list[str]]:
         yield [f"redis://127.0.0.1:{int(relay.stdout.readline())}" for _ in ports]
 
 
+def backdate(testbed: Testbed) -> None:
+    """Make the servers look as if they had kept their data for an hour. During their first minute
+    they require fencing tokens that are ahead of the clock, which is not the usual case."""
+    born_us = int(1e6 * (time.time() - 3600))
+    for node in range(len(testbed.urls)):
+        run_id = testbed.servers.facts(node, "server")["run_id"]
+        testbed.servers.ask(node, "SET", "redlock:incarnation", f"{run_id}:{born_us}:0")
+
+
 def scripts_per_server(testbed: Testbed) -> float:
     calls = [
         int(stats.split(",")[0].removeprefix("calls="))
@@ -81,6 +91,7 @@ def play(testbed: Testbed, urls: list[str], setting: Setting, seconds: float) ->
         scripts.append(scripts_per_server(testbed))
 
     command = [BENCH, "contend", *urls, *(f"{name}={value}" for name, value in numbers.items())]
+    backdate(testbed)
     told = converse(command, {"steady": count_scripts, "stop": count_scripts})
     testbed.repair(range(0), dead=False)
     if told["overlaps"]:
