@@ -35,14 +35,14 @@ if have_cli and pytest.found()
       priority: theme == 'cron' ? 1 : 0, # It mostly waits: see ../live.
       timeout: 60)
   endforeach
-  # It builds the previous release first, so it has a suite of its own.
+  # It builds earlier releases first, so it has a suite of its own.
   test('beside the previous release', find_program('../../tools/test/with_previous_release.sh'),
     args: [meson.project_build_root(), pytest.full_path(), '--tb=short', '-rfEs',
       '-p', 'no:cacheprovider', files('test_released.py')],
     env: {'REDLOCK_TOOL': redlock_tool.full_path(), 'PYTHONPATH': root / 'test/support'},
     depends: [redlock_tool] + nodejs_package,
     suite: 'released',
-    timeout: 60)
+    timeout: 90)
 elif have_cli
   test('cli (install python3-pytest first)', find_program('sh'), suite: 'cli',
     args: ['-c', 'echo "pytest is missing: install python3-pytest"; exit 77'])

@@ -1,9 +1,9 @@
 """The previous release beside the current code, on the same servers.
 
 Its sample programs run unchanged on the current library and packages, and exclude and are excluded
-by the other version. Its `redlock` command, which has no early votes, runs beside the current one
-on servers that have run for longer than the longest TTL. tools/test/with_previous_release.sh builds
-that release, and starts these tests.
+by the other version. The `redlock` commands of the previous release and of the first one, which has
+no early votes, run beside the current one on servers that have run for longer than the longest TTL.
+tools/test/with_previous_release.sh builds both releases, and starts these tests.
 """
 
 import itertools
@@ -45,6 +45,8 @@ class Version(NamedTuple):
 
 ROOM = pathlib.Path(os.environ["REDLOCK_RELEASED"])
 PREVIOUS = Version(ROOM / "tree", ROOM / "build")
+FIRST_ROOM = pathlib.Path(os.environ["REDLOCK_FIRST_RELEASE"])
+FIRST = Version(FIRST_ROOM / "tree", FIRST_ROOM / "build")
 CURRENT = Version(
     pathlib.Path(__file__).resolve().parents[2],
     pathlib.Path(os.environ["REDLOCK_BUILT"]).parents[1],
@@ -155,7 +157,7 @@ class Sample(NamedTuple):
 
 
 ON_THE_LIBRARY = [
-    Sample("examples/embedding.c", "nightly-report", True, "acquired", "work done"),
+    Sample("examples/async.c", "report", True, "acquired", "step 5"),
     Sample("examples/epoll.c", "nightly-report", True, "acquired", "step 5"),
     Sample("examples/many.c", "account:0", True, "account:0: ok", "account:0: ok"),
     Sample("examples/threads.c", "reports", True, ": done", ": done"),
@@ -211,9 +213,9 @@ def test_the_service_waits_for_the_other_version_and_finishes_its_job(
     holder = hold(setup.rival, "job:1")
     service = Program(*command)
     wait_for_queue(service, "job:1")
-    assert "begun" not in service.out
+    assert "started" not in service.out
     holder.end()
-    until(lambda: "job:1: begun" in service.out)
+    until(lambda: "job:1: started" in service.out)
     assert service.end().code == 0
     assert "job:1: done" in service.out
 
@@ -226,6 +228,16 @@ def test_the_python_worker_skips_the_account_of_the_other_version(
     worker = Program(*prepare("examples/python/accounts.py", setup), "a", "b", "c").wait()
     assert (worker.code, worker.out.split()) == (1, ["a", "c"])
     assert "with others: b" in worker.err
+
+
+def test_the_go_job_runs_only_if_the_released_command_does_not_hold_it(urls: list[str]) -> None:
+    command = prepare("go/examples/once/main.go", REBUILT)
+    holder = hold(PREVIOUS.command, "nightly")
+    skipped = Program(*command).wait()
+    assert (skipped.code, skipped.out) == (0, "")
+    holder.end()
+    assert Program(*command).wait().out == "The job runs.\n"
+    assert Program(*PREVIOUS.command, "run", "-n", "nightly", "true").wait().code == 75
 
 
 def test_sellers_on_both_libraries_sell_each_item_once(
@@ -256,12 +268,52 @@ def test_the_handover_script_passes_a_lease_between_the_versions(
     assert [try_lock(one), step(other, "end"), try_lock(one)] == [75, 0, 0]
 
 
+# ---- Semaphores ----------------------------------------------------------------------------------
+
+PERMITS = 6
+# Asks for a permit again and again, and logs its name when it gets one and before it releases it.
+PERMIT_WORKER = f"""
+import os, sys, time, redlock
+with redlock.Client() as client, open("log", "a", buffering=1) as log:
+    while not os.path.exists("stop"):
+        with client.lock("pool", permits={PERMITS}):
+            log.write("in %s\\n" % sys.argv[1])
+            time.sleep(0.1)
+            log.write("out %s\\n" % sys.argv[1])
+"""
+
+
+@pytest.mark.parametrize("many, few", [(PREVIOUS, CURRENT), (CURRENT, PREVIOUS)])
+def test_waiters_of_both_versions_get_their_turn_at_a_saturated_semaphore(
+    many: Version, few: Version, urls: list[str]
+) -> None:
+    def start(version: Version, number: int) -> Program:
+        python = [f"PYTHONPATH={version.tree}/python", "python3", "-B", "-c"]
+        return Program(*version.with_library, *python, PERMIT_WORKER, str(number))
+
+    def wait_for_turns(count: int) -> None:
+        """No worker stops meanwhile, so none gets its turn only because the others are done."""
+        begin = len(read("log"))
+        lines = [f"in {number}\n" for number in range(len(workers))]
+        until(lambda: min(map(read("log")[begin:].count, lines)) >= count)
+
+    workers = [start(many, number) for number in range(2 * PERMITS)]
+    wait_for_turns(1)
+    workers += [start(few, 2 * PERMITS + number) for number in range(2)]
+    wait_for_turns(3)
+    pathlib.Path("stop").touch()
+    assert {worker.wait().code for worker in workers} == {0}
+    changes = [1 if line.startswith("in") else -1 for line in read("log").splitlines()]
+    assert max(itertools.accumulate(changes)) <= PERMITS
+
+
 # ---- The command, and early votes ----------------------------------------------------------------
 
 
 @pytest.fixture
 def released() -> Command:
-    return PREVIOUS.command
+    """A release without early votes."""
+    return FIRST.command
 
 
 @pytest.fixture(scope="module")
@@ -322,6 +374,7 @@ def turns() -> list[int]:
     return [int(at_us) for _, _, at_us in ins]
 
 
+@pytest.mark.parametrize("released", [FIRST.command, PREVIOUS.command], ids=["first", "previous"])
 def test_an_early_lease_excludes_the_released_command_and_then_both_take_turns(
     released: Command, today: Command, keys: Keys
 ) -> None:
