@@ -12,6 +12,8 @@
  *   it is gone before a node timeout has passed                        try again
  *   it is gone later, without having been seen on a quorum             REDLOCK_ENOQUORUM
  *
+ * On nodes in their restart guard, the last two rows allow a connect timeout more.
+ *
  * Keys on a quorum prove an attempt, not a win: the answers may have come too late. A lost attempt
  * is normally released within a node timeout, but a release can be delayed for any time. Therefore
  * a lock gives up only if its own keys could no longer make a quorum when the deciding look began.
@@ -171,21 +173,24 @@ static bool see_rival_again(struct rlk_taken *taken, const struct rlk_taken_look
 	struct rlk_rival *rival = &taken->rival;
 	const struct rlk_config *config = &look->survey.cluster->config;
 	uint32_t before = rival->voters;
+	/* An attempt with early votes needs every node, and waits for those that are connecting. */
+	uint64_t connect_us =
+		look->survey.findings[node].guarded ? rlk_us(config->connect_timeout_ms) : 0;
 	/* Only a winner renews its keys. */
 	bool has_won = rlk_until(look->survey.start_us, rival->seen_us) >
 		       rlk_key_life_us(config->max_ttl_ms, config->drift_ppm);
 
 	rival->nodes = rlk_holder_nodes(&look->survey, node);
 	rival->voters = find_voters(&look->survey, node);
-	rival->lasted = look->survey.start_us >= lasted_us(taken);
-	return rival->lasted && (look->has_withdrawn || has_won) &&
+	rival->lasted |= look->survey.start_us >= rlk_later(lasted_us(taken), connect_us);
+	return look->survey.start_us >= lasted_us(taken) && (look->has_withdrawn || has_won) &&
 	       is_quorum(look, before & rival->voters);
 }
 
-/* May a lease have come and gone since then? */
-static bool is_long_ago(const struct rlk_lock *lock, uint64_t then_us)
+/* May a lease have come and gone between then and the answers of this look? */
+static bool is_long_ago(const struct rlk_taken_look *look, uint64_t then_us)
 {
-	return rlk_until(rlk_now(lock->cluster), then_us) >= rlk_us(lock->config.ttl_ms) / 2;
+	return rlk_until(look->read_us, then_us) >= rlk_us(look->taken->lock->config.ttl_ms) / 2;
 }
 
 enum sight {
@@ -208,7 +213,7 @@ static enum sight seek_rival(struct rlk_taken *taken, const struct rlk_taken_loo
 	    !rlk_lists_agree(&lock->cluster->lists, witnesses)) {
 		return SIGHT_BLIND;
 	}
-	return lock->acquiring.blind && is_long_ago(lock, taken->blind_us) ? SIGHT_MAY_HAVE_HELD
+	return lock->acquiring.blind && is_long_ago(look, taken->blind_us) ? SIGHT_MAY_HAVE_HELD
 									   : SIGHT_CLEAR;
 }
 
@@ -225,7 +230,7 @@ static enum sight follow_rival(struct rlk_taken *taken, const struct rlk_taken_l
 		rival->voters = 0;
 		return SIGHT_BLIND;
 	}
-	if (rival->lasted || is_long_ago(taken->lock, rival->asked_us)) {
+	if (rival->lasted || is_long_ago(look, rival->asked_us)) {
 		return SIGHT_MAY_HAVE_HELD;
 	}
 	return seek_rival(taken, look);
@@ -330,9 +335,11 @@ static void heard(struct rlk_survey *survey, unsigned node, const struct rlk_ans
 {
 	struct rlk_taken_look *look = look_of(survey);
 
-	(void)answer;
 	if (look->taken == NULL) {
 		return;
+	}
+	if (answer->kind == RLK_VALUE || answer->kind == RLK_ERROR) {
+		look->read_us = rlk_now(survey->cluster);
 	}
 	limit_look(look->taken, survey);
 	if (is_another(look, node) &&

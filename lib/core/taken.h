@@ -12,12 +12,13 @@ struct rlk_rival {
 	uint32_t voters;	/* The nodes that had it in the last look, and may vote. */
 	uint64_t asked_us;	/* When the look began that first found it... */
 	uint64_t seen_us;	/* ...and when that look ended. */
-	bool lasted;		/* It was still there a node timeout after that. */
+	bool lasted;		/* It has stayed for longer than a lost attempt does. */
 };
 
 /* One look at all nodes. It may outlive the acquire, since late answers refer to it. */
 struct rlk_taken_look {
 	struct rlk_taken *taken;  /* NULL: the acquire is over. */
+	uint64_t read_us;	  /* When the last node answered that did not time out. */
 	bool has_withdrawn;	  /* At the start, our keys could no longer make a quorum. */
 	struct rlk_survey survey; /* Last: it ends in an array. */
 };
