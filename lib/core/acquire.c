@@ -346,7 +346,7 @@ struct rlk_step rlk_acquire_decide(struct rlk_lock *lock)
 			return rlk_step(RLK_TRY_OTHER_FENCE, 0);
 		}
 		if (is_split(lock)) {
-			return rlk_step(RLK_TRY_AGAIN, REDLOCK_EHELD);
+			return rlk_step(RLK_TRY_AGAIN, rlk_votes_why_refused(lock));
 		}
 		return fail(lock, rlk_votes_why_refused(lock));
 	case RLK_NO_QUORUM:
