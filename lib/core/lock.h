@@ -37,6 +37,7 @@ struct rlk_vote_note {
 	bool left_out : 1; /* The node was too busy for the lock to join its queue. */
 	bool failed : 1;   /* It answered with an error, or must not vote. */
 	bool vanished : 1; /* Release: the key is missing, and no restart explains that. */
+	bool outdated : 1; /* The key may have changed hands since the lock joined. */
 	uint16_t rank;	   /* The position in the node's queue. */
 	uint32_t rtt_us;
 	union {

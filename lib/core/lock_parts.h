@@ -32,9 +32,10 @@ enum rlk_next {
 	RLK_TRY_AGAIN,	     /* At once: the attempt was lost for this status, and by bad luck. */
 	RLK_TRY_OTHER_FENCE, /* At once, with another fencing token. */
 	RLK_CONFIRM,	     /* A node keeps the key for us: ask all for their votes. */
-	RLK_LOSE,	     /* The attempt is lost, for this status. */
-	RLK_BACK_OFF,	     /* Leave the queues of the nodes, and try again in growing pauses. */
-	RLK_HOLD,	     /* A quorum has granted the lease, at lock->decided_us. */
+	RLK_REQUEUE,  /* Too few do: give those keys back, and keep the place in the queues. */
+	RLK_LOSE,     /* The attempt is lost, for this status. */
+	RLK_BACK_OFF, /* Leave the queues of the nodes, and try again in growing pauses. */
+	RLK_HOLD,     /* A quorum has granted the lease, at lock->decided_us. */
 	/* While it has the lease: */
 	RLK_RENEW,
 	RLK_RENEWED,	  /* A quorum has lengthened it. */

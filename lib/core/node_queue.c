@@ -22,6 +22,11 @@
  * all nodes. But not every node that votes has a queue for us. Where such nodes and those that keep
  * the key are a quorum, nothing short of a vote can tell, so there is one.
  *
+ * Reservations that are no quorum must not be in the way. If a lease on the other nodes rules out a
+ * quorum, the client does not join again while that lasts, because every join renews a reservation
+ * on a node that the holder may need. Otherwise waiters have split the reservations, and each gives
+ * its own back, so that they all pass to the oldest ticket.
+ *
  * Notifications come on a second connection to each node, which is opened when a lock wants to wait
  * in a queue for the first time, and again whenever it breaks. Without it the node cannot notify
  * us, so no lock waits there; and what the node sent before has to be asked for. */
@@ -243,6 +248,47 @@ static uint32_t not_joined(const struct rlk_lock *lock)
 	return nodes;
 }
 
+/* The nodes that have shown a lease, which is longer than a reservation; none if one of them may
+ * have been freed since. @until_us is lowered to when the first of those keys expires. */
+static uint32_t find_leased(const struct rlk_lock *lock, uint64_t now_us, uint64_t *until_us)
+{
+	uint32_t nodes = 0;
+	uint64_t end_us;
+	unsigned i;
+
+	for (i = 0; i < lock->cluster->node_count; i++) {
+		const struct rlk_vote_note *note = &lock->votes[i];
+
+		if (note->vote != REDLOCK_VOTE_HELD ||
+		    !rlk_node_may_notify(&lock->cluster->nodes[i], now_us) ||
+		    note->remaining_ms <= 2 * (int64_t)lock->attempt->ticket.keep_ms) {
+			continue;
+		}
+		end_us = rlk_later(lock->round.start_us, rlk_us((uint64_t)note->remaining_ms));
+		if (note->outdated || note->foreign || end_us <= now_us ||
+		    (lock->acquiring.notified >> i & 1) != 0) {
+			return 0;
+		}
+		nodes |= UINT32_C(1) << i;
+		*until_us = end_us < *until_us ? end_us : *until_us;
+	}
+	return nodes;
+}
+
+/* Wait on without joining, if there is a holder that may need the remaining nodes. */
+static bool stand_back(struct rlk_lock *lock)
+{
+	uint64_t now_us = rlk_now(lock->cluster), until_us = rlk_later(now_us, UNKNOWN_US);
+	uint32_t others =
+		rlk_nodes_voters(lock->cluster, now_us) & ~find_leased(lock, now_us, &until_us);
+
+	if (others == 0 || rlk_lists_agree(&lock->cluster->lists, others)) {
+		return false;
+	}
+	rlk_lock_wake_at(lock, until_us);
+	return true;
+}
+
 struct rlk_step rlk_node_queue_rejoin(struct rlk_lock *lock)
 {
 	uint32_t notified = lock->acquiring.notified;
@@ -253,6 +299,12 @@ struct rlk_step rlk_node_queue_rejoin(struct rlk_lock *lock)
 	if (notified != 0 && rlk_lists_agree(&lock->cluster->lists, notified | not_joined(lock))) {
 		return rlk_step(RLK_CONFIRM, 0);
 	}
+	if (stand_back(lock)) {
+		return rlk_step(RLK_STAY, 0);
+	}
+	if (notified != 0) {
+		return rlk_step(RLK_REQUEUE, 0);
+	}
 	join(lock);
 	return rlk_step(RLK_STAY, 0);
 }
@@ -262,7 +314,11 @@ static void join_all(struct rlk_node *node, uint64_t now_us)
 	struct rlk_lock *lock;
 
 	for (lock = node->cluster->locks; lock != NULL; lock = lock->next) {
-		if (lock->state == RLK_WAITING && !rlk_admission_wait(lock)) {
+		if (lock->state != RLK_WAITING) {
+			continue;
+		}
+		lock->votes[node->index].outdated = true;
+		if (!rlk_admission_wait(lock)) {
 			join_at(lock, node, now_us);
 		}
 	}
@@ -561,6 +617,7 @@ struct rlk_step rlk_node_queue_notified(struct rlk_lock *lock, unsigned node,
 		return is_kept(lock, node);
 	}
 	if (lock->state == RLK_WAITING) {
+		lock->votes[node].outdated = true;
 		/* A node that notifies us again and again must not make us ask all the time. */
 		earliest_us =
 			rlk_later(lock->round.start_us, rlk_us(lock->attempt->ticket.keep_ms));

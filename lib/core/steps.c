@@ -281,6 +281,18 @@ static bool join_node_queue(struct rlk_lock *lock)
 	return true;
 }
 
+/* Join before the reservations are released, so that they can pass to this lock again. */
+static struct rlk_step requeue(struct rlk_lock *lock)
+{
+	struct rlk_attempt *attempt = lock->attempt;
+	bool queued;
+
+	lock->attempt = NULL;
+	queued = join_node_queue(lock);
+	rlk_attempt_abandon(attempt);
+	return rlk_step(queued ? RLK_STAY : RLK_BACK_OFF, 0);
+}
+
 /* Other locks that wait want to ask, too: wait until it is this one's turn. */
 static bool wait_for_admission(struct rlk_lock *lock)
 {
@@ -396,7 +408,7 @@ static struct rlk_step try_again(struct rlk_lock *lock, int status)
 {
 	rlk_count_loss(&lock->cluster->counts, status);
 	abandon_attempt(lock);
-	lock->acquiring.last_status = (int8_t)status;
+	lock->acquiring.last_status = (int8_t)rlk_votes_why_refused(lock);
 	lock->acquiring.retries = true;
 	return new_round(lock);
 }
@@ -767,6 +779,8 @@ static struct rlk_step carry_out(struct rlk_lock *lock, struct rlk_step step)
 		return try_other_fence(lock);
 	case RLK_CONFIRM:
 		return confirm(lock);
+	case RLK_REQUEUE:
+		return requeue(lock);
 	case RLK_LOSE:
 		return lose_attempt(lock, step.status);
 	case RLK_BACK_OFF:

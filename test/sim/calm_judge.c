@@ -201,12 +201,16 @@ void calm_judge_told(struct calm_worker *worker, enum rlk_event news, int status
 
 void calm_judge_job(const struct sim_job *job)
 {
+	/* A node that goes away may take with it the proof that the runner has a quorum. */
+	bool may_be_hidden = calm.outage_us > SIM_START_US;
+
 	sim_judge_job(job);
 	sim_fail_if(job->runs != 1, "%s has run %u times", job->name, job->runs);
 	for (unsigned i = 0; i < sim->client_count; i++) {
 		const struct sim_contender *contender = &job->contenders[i];
 
-		sim_fail_if(contender->fate != SIM_RUNS && contender->fate != SIM_SKIPS,
+		sim_fail_if(contender->fate != SIM_RUNS && contender->fate != SIM_SKIPS &&
+				    !may_be_hidden,
 			    "client %u neither runs nor skips %s", i, job->name);
 		sim_fail_if(contender->lock->told[RLK_LOST] != 0, "client %u loses %s", i,
 			    job->name);

@@ -237,7 +237,8 @@ TEST(a_client_that_waits_is_served_by_a_majority_in_which_one_node_has_no_queue)
 		first = scene_waiting(scene_lock(alice));
 		sim_run(60 * S);
 		sim_start(0);
-		ck_assert_uint_le(scene_until_had_us(first), 2 * S);
+		scene_until(alice->nodes[0].state == RLK_UP);
+		ck_assert_uint_le(scene_until_had_us(first), 1100 * MS);
 	}
 }
 
@@ -305,4 +306,27 @@ TEST(behind_another_library_the_next_one_polls_when_the_first_is_gone)
 		}
 		ck_assert_uint_le(scene_until_had_us(second), 600 * MS);
 	}
+}
+
+/* Each waiter is nearer to one of the two nodes that are left, and gets that node's reservation. */
+TEST(waiters_that_have_split_the_reservations_agree_on_the_older_one)
+{
+	struct sim_lock *waiters[2];
+	unsigned i;
+
+	scene(3);
+	scene_stop(2, 3, SIM_KEEPS_ALL);
+	scene_taken(0, 2, 1000);
+	for (i = 0; i < 2; i++) {
+		waiters[i] = scene_waiting(scene_lock(i == 0 ? alice : bob));
+		sim_run(50 * MS);
+	}
+	scene_taken(0, 2, 0);
+	for (i = 0; i < 2; i++) {
+		sim_key_find_or_make(&sim->servers[i], JOB, strlen(JOB))->places = 0;
+		waiters[i]->client->to_us[i] = 2 * MS;
+		waiters[i]->core->acquiring.false_notifications = 1;
+		rlk_node_queue_rejoin(waiters[i]->core);
+	}
+	ck_assert_uint_le(scene_until_had_us(waiters[0]), 50 * MS);
 }

@@ -49,3 +49,22 @@ TEST(the_pauses_are_long_again_once_the_lease_has_expired)
 	sim_run(9 * S);
 	ck_assert_uint_le(alice->conns[0] - before, 1);
 }
+
+/* Node 0 is back without the key, and offers it to one waiter after another. */
+TEST(a_crowd_of_waiters_leaves_a_node_that_is_back_to_the_holder)
+{
+	for (unsigned phase = 0; phase < 10; phase++) {
+		struct sim_lock *lock = alice_holds_without_node_0();
+
+		sim->latency_us = 100; /* The waiters are nearer than the holder. */
+		for (unsigned i = 0; i < SIM_PLACES; i++) {
+			scene_waiting(scene_lock(scene_client()));
+			sim_run(70 * MS);
+		}
+		sim_run(12 * S + phase * S / 3);
+		sim_start(0);
+		scene_stop(1, 2, SIM_KEEPS_ALL);
+		sim_run(10 * S);
+		ck_assert_uint_eq(lock->told[RLK_AT_RISK], 0);
+	}
+}
