@@ -23,6 +23,7 @@ TEST(a_late_turn_begins_a_renewal_and_does_not_blame_the_nodes)
 	read_us = sim_client_now(alice);
 	sim_run(1 * S);
 	ck_assert_uint_eq(scene_asked_in_all(RLK_OP_EXTEND), 3);
+	rlk_node_wake_by(&alice->nodes[0], read_us);
 	turn_late(read_us, true);
 	ck_assert_int_eq(lock->core->state, RLK_EXTENDING);
 	ck_assert(!alice->nodes[0].suspect);

@@ -32,7 +32,7 @@ compose      compose|^(\.env|dev|README|test/cluster/|tools/dev/(common|load)|to
 bench        ^bench/|^docs/benchmarks|^tools/test/bench  that the benchmarks run, including on servers with passwords
 servers      ^lib/(redis/|text/idna)|^tools/test/other_servers  other server versions
 released     ^(include|lib|cli|python|nodejs|go)/|^test/cli/test_released|^tools/test/with_previous  the command and the sample programs of the previous release, beside this one
-schedules    ^lib/core/|^test/sim/[^/]+$          200,000 random schedules in the simulator
+schedules    ^lib/core/|^test/sim/[^/]+$          200,000 random and 100,000 calm schedules in the simulator
 mutants      ^(lib/core|test/sim)/                mutants of the safety rules, each of which a test must detect
 cleartext    ^lib/(redis/|text/idna)|^test/live/tls/  mutants that send clear text to a rediss:// node
 coverage     ^(lib/core|test/unit)/|^test/sim/[^/]+$  test coverage of the core
@@ -291,6 +291,7 @@ check_released()
 check_schedules()
 {
 	step "200,000 random schedules" ./dev sim "${schedules_seed[@]}" --seeds 200000 || true
+	step "100,000 calm schedules" ./dev sim --calm "${schedules_seed[@]}" --seeds 100000 || true
 }
 
 check_mutants()

@@ -87,8 +87,9 @@ DETAILS
 		;;
 	sim)
 		cat <<'DETAILS'
-./dev sim [--seeds N] [--seed FIRST] [--jobs J] [--trace]
+./dev sim [--calm] [--seeds N] [--seed FIRST] [--jobs J] [--trace]
 Without --seed, each run uses different schedules. A failing schedule is shortened and printed.
+		With --calm, a majority of the servers stays healthy, and no job may be disturbed.
 DETAILS
 		;;
 	mutants) echo "./dev mutants [NAME...]   run all the mutants in test/sim/mutants, or only these" ;;
