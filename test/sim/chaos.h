@@ -83,7 +83,8 @@ enum chaos_actors {
 	CHAOS_FATES = 2,
 	CHAOS_FOREIGNER = CHAOS_FATE + CHAOS_FATES,
 	CHAOS_LISTS,
-	CHAOS_JOBS
+	CHAOS_JOBS,
+	CHAOS_RIVAL
 };
 
 /* What a user does most. */
@@ -117,10 +118,11 @@ struct chaos {
 	uint32_t ttl_ms;
 	uint64_t pace_us; /* How fast things happen: the TTL, or much less. */
 	uint64_t end_us;
-	bool over;	  /* Users and trouble have stopped. */
-	bool serving;	  /* Each client releases every lock that it gets. */
-	bool patient;	  /* The TTL is long: what is left behind stays there. */
-	unsigned trouble; /* Bit set of enum chaos_trouble. */
+	uint64_t quiet_until_us; /* No random actions or faults before then. */
+	bool over;		 /* Users and trouble have stopped. */
+	bool serving;		 /* Each client releases every lock that it gets. */
+	bool patient;		 /* The TTL is long: what is left behind stays there. */
+	unsigned trouble;	 /* Bit set of enum chaos_trouble. */
 	bool closes;
 	bool fenced; /* Some locks are. */
 	bool shared; /* Some locks are readers. */
@@ -131,8 +133,9 @@ struct chaos {
 	bool may_change; /* Votes are checked: servers may take over unseen. */
 	uint64_t clock_set_us[SIM_NODES_MAX];
 	bool client_rates, client_clocks, uneven;
-	uint32_t replaceable; /* Nodes that may be replaced without a trace. */
-	bool durable;	      /* Every node keeps its data. */
+	uint32_t replaceable;	      /* Nodes that may be replaced without a trace. */
+	bool durable;		      /* Every node keeps its data. */
+	bool stages_rival, has_rival; /* See chaos_rival.c. */
 	unsigned client_count, slot_count;
 	struct sim_client *clients[CHAOS_CLIENTS_MAX];
 	struct chaos_slot slots[CHAOS_SLOTS_MAX];
@@ -189,6 +192,13 @@ void chaos_admit(struct sim_dice *dice);
 void chaos_draw_histories(void);
 /* The nodes are new, and an administrator vouches for them in a moment. */
 void chaos_new_nodes(void);
+
+/* chaos_rival.c: two clients compete for the vote of a replaced server. */
+/* Decide whether the schedule is staged for that, before there are clients; and stage it. */
+void chaos_rival_draw(void);
+void chaos_rival_stage(void);
+/* The node has just been replaced without a trace. */
+void chaos_rival_start(unsigned node, struct sim_dice *dice);
 
 /* chaos_lists.c: clients change their lists of nodes. */
 /* Draw the lists. Returns how many nodes there are. */

@@ -124,6 +124,9 @@ void chaos_replace(unsigned node, struct sim_dice *dice)
 		for (i = 0; i < chaos->client_count; i++) {
 			forget_server(chaos->clients[i], node);
 		}
+		if (!chaos->may_change && dice_chance(dice, 70)) {
+			chaos_rival_start(node, dice);
+		}
 	} else if (dice_chance(dice, 50)) {
 		sim_replace_by_replica(node, SIM_FORGETS_ALL, any_age_us(dice));
 	} else {

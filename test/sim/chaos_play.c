@@ -9,10 +9,17 @@
 
 struct chaos *chaos;
 
+static bool is_quiet(unsigned actor)
+{
+	return sim->now_us < chaos->quiet_until_us && actor >= CHAOS_USER &&
+	       actor < CHAOS_FOREIGNER;
+}
+
 bool chaos_decide(unsigned actor, uint32_t ordinal, struct sim_dice *dice)
 {
 	*dice = dice_for(sim->seed ^ UINT64_C(0x5851f42d4c957f2d) * (actor + 1), ordinal);
-	return chaos->tape == NULL || tape_pass(chaos->tape, actor, ordinal, sim->now_us);
+	return (chaos->tape == NULL || tape_pass(chaos->tape, actor, ordinal, sim->now_us)) &&
+	       !is_quiet(actor);
 }
 
 void chaos_next(unsigned actor, uint32_t ordinal, uint64_t at_us, sim_event_fn *run, void *data)
@@ -39,6 +46,7 @@ void chaos_play(uint64_t seed)
 	sim->thorough = seed / 10 % 64 == 0;
 	chaos_cast();
 	chaos_users_start();
+	chaos_rival_stage();
 	chaos_jobs_start();
 	chaos_trouble_start();
 	if (chaos->moves) {

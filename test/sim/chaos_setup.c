@@ -332,6 +332,7 @@ void chaos_cast(void)
 	chaos->client_clocks = is_odd(CHAOS_CLIENT_CLOCKS);
 	chaos->uneven = is_odd(CHAOS_UNEVEN);
 	draw_times();
+	chaos_rival_draw();
 	draw_nodes();
 	chaos->client_count = (unsigned)dice_between(dice, 2, dice_chance(dice, 60) ? 3 : 4);
 	for (i = 0; i < chaos->client_count; i++) {

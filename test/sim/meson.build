@@ -29,8 +29,8 @@ test('scenes', test_sim_scenes,
 chaos_sources = files(
   'calm.c', 'calm_judge.c', 'calm_worker.c', 'chaos.c', 'chaos_deleted.c', 'chaos_faults.c',
   'chaos_foreign.c', 'chaos_jobs.c', 'chaos_lists.c', 'chaos_marks.c', 'chaos_memory.c',
-  'chaos_minority.c', 'chaos_play.c', 'chaos_recovery.c', 'chaos_setup.c', 'chaos_shrink.c',
-  'chaos_users.c', 'chaos_workers.c',
+  'chaos_minority.c', 'chaos_play.c', 'chaos_recovery.c', 'chaos_rival.c', 'chaos_setup.c',
+  'chaos_shrink.c', 'chaos_users.c', 'chaos_workers.c',
 )
 test_sim_chaos = executable('test_sim_chaos', chaos_sources, dependencies: sim_dep)
 test('chaos', test_sim_chaos,
