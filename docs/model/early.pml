@@ -10,6 +10,9 @@
  * Attempt 0 has a short TTL, and renews once, with repair. Attempt 1 has the longest TTL. A command
  * is executed at any time while its round is open. At the start, any number of nodes are unused.
  *
+ * An early vote for a renewal becomes an ordinary one when the guard under which it was given ends.
+ * The client goes by its own countdown, because it may not notice that the node has restarted since.
+ *
  * Checked: no client acquires or renews the lease while another client's is valid.
  *
  *   N=n          nodes, 1 to 3
@@ -17,16 +20,22 @@
  *   CRASHES=n    how often a node restarts empty
  *   REPLACED=n   how often a node loses its keys and still looks old: a running server takes its
  *                place, its clock is set forward after a restart, or its data goes without a trace
+ *   SAME         only node 0 is replaced
  *   NO_EARLY     there are no early votes
  *   MAJORITY     early votes count like any other, so the uptime alone decides
  *   ANY_REPAIR   an early vote counts as an ordinary one when the lease is renewed
+ *   PROMOTE      an early vote for a new lease also becomes an ordinary one
+ *   SHORT=n      the TTL of attempt 0
+ *   OVERRULED    fails if a renewal can count a node whose early vote the other attempt still has
  *   YOUNG=n      a restarted node is young for n ticks
  *   PROGRESS     fails if unused nodes can grant a lease before the first tick */
 #ifndef N
 #define N 3
 #endif
 #define MAX 3
+#ifndef SHORT
 #define SHORT 2
+#endif
 #ifndef CRASHES
 #define CRASHES 0
 #endif
@@ -60,12 +69,23 @@
 #else
 #define ASKED(n) (guard[n] == 0 || young[n] == 0)
 #endif
+#ifdef PROMOTE
+#define PROMOTES(a) true
+#else
+#define PROMOTES(a) (phase[a] == RENEWING)
+#endif
+#ifdef SAME
+#define REPLACEABLE(n) ((n) == 0)
+#else
+#define REPLACEABLE(n) true
+#endif
 #define MATTERS (phase[0] != OVER && phase[1] != OVER)
 
 byte owner[N], life[N], young[N], guard[N], crashes, replaced;
 byte phase[2], age[2], valid[2];
 byte got[2], early[2];  /* Sets: the nodes that have voted, and those whose vote is early. */
 byte sure[N];   /* Attempt 0: ticks for which its last vote there binds the node. */
+byte wait[2 * N];       /* By attempt and node: ticks until its early vote becomes ordinary. */
 bit renewed, began_used;
 hidden byte i;
 
@@ -91,6 +111,7 @@ inline vote(a, n) {
 		:: else
 		fi;
 		if :: a == 0 && (got[0] & BIT(n)) -> sure[n] = SHORT - age[0] :: else fi;
+		if :: PROMOTES(a) && (got[a] & early[a] & BIT(n)) -> wait[a * N + n] = guard[n] :: else fi;
 		printf("node %d grants attempt %d: votes %d, early %d\n", n, a, got[a], early[a])
 	:: else
 	fi
@@ -102,6 +123,10 @@ inline win(a) {
 #ifdef PROGRESS
 	assert(began_used);
 #endif
+#ifdef OVERRULED
+	assert(phase[a] != RENEWING || (got[0] & ~early[0] & got[1] & early[1]) == 0);
+#endif
+	for (i : 0 .. N - 1) { wait[a * N + i] = 0 }
 	valid[a] = TTL(a) - age[a];
 	phase[a] = HELD; got[a] = 0; age[a] = 0;
 	if :: a == 1 -> early[1] = 0 :: else fi
@@ -111,13 +136,11 @@ inline tick() {
 	for (i : 0 .. N - 1) {
 		LESS(life[i]); LESS(young[i]); LESS(sure[i]);
 		if :: life[i] == 0 -> owner[i] = 0 :: else fi;
-		if :: guard[i] != UNSEEN -> LESS(guard[i]) :: else fi;
-		/* A vote is judged when its answer comes, which may be now. */
-		if
-		:: guard[i] == 0 ->
-			early[0] = early[0] & ~(got[0] & BIT(i)); early[1] = early[1] & ~BIT(i)
-		:: else
-		fi
+		if :: guard[i] != UNSEEN -> LESS(guard[i]) :: else fi
+	}
+	for (i : 0 .. 2 * N - 1) {
+		if :: wait[i] == 1 -> early[i / N] = early[i / N] & ~BIT(i % N) :: else fi;
+		LESS(wait[i])
 	}
 	for (i : 0 .. 1) {
 		LESS(valid[i]);
@@ -142,7 +165,8 @@ end:	do
 	:: d_step { MATTERS && guard[n] == UNSEEN -> guard[n] = MAX }
 	:: d_step { MATTERS && crashes < CRASHES -> crashes++; forget(n); young[n] = YOUNG;
 		printf("node %d restarts\n", n) }
-	:: d_step { MATTERS && replaced < REPLACED -> replaced++; forget(n); young[n] = 0;
+	:: d_step { MATTERS && replaced < REPLACED && REPLACEABLE(n) ->
+		replaced++; forget(n); young[n] = 0;
 		printf("node %d is replaced\n", n) }
 	od
 }
