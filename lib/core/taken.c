@@ -12,7 +12,7 @@
  *   it is gone before a node timeout has passed                        try again
  *   it is gone later, without having been seen on a quorum             REDLOCK_ENOQUORUM
  *
- * On nodes in their restart guard, the last two rows allow a connect timeout more.
+ * If the rival may have early votes, the last two rows allow a connect timeout more.
  *
  * Keys on a quorum prove an attempt, not a win: the answers may have come too late. A lost attempt
  * is normally released within a node timeout, but a release can be delayed for any time. Therefore
@@ -166,6 +166,27 @@ static void meet_rival(struct rlk_taken *taken, const struct rlk_taken_look *loo
 	}
 }
 
+/* An attempt with early votes needs every node, and waits for one that is connecting, even if the
+ * guard ends meanwhile. A client that has only just started cannot know that there was a guard, but
+ * is then waiting for the same node. */
+static bool may_be_early(const struct rlk_taken *taken)
+{
+	const struct rlk_cluster *cluster = taken->lock->cluster;
+	uint64_t began_us =
+		rlk_until(taken->rival.asked_us, rlk_us(cluster->config.connect_timeout_ms));
+	unsigned i;
+
+	for (i = 0; i < cluster->node_count; i++) {
+		const struct rlk_node *node = &cluster->nodes[i];
+
+		if (((taken->rival.nodes >> i & 1) != 0 && rlk_node_guarded(node, began_us)) ||
+		    (node->state == RLK_CONNECTING && node->counts.ups == 0)) {
+			return true;
+		}
+	}
+	return false;
+}
+
 /* Returns whether the rival has won. */
 static bool see_rival_again(struct rlk_taken *taken, const struct rlk_taken_look *look,
 			    unsigned node)
@@ -173,9 +194,7 @@ static bool see_rival_again(struct rlk_taken *taken, const struct rlk_taken_look
 	struct rlk_rival *rival = &taken->rival;
 	const struct rlk_config *config = &look->survey.cluster->config;
 	uint32_t before = rival->voters;
-	/* An attempt with early votes needs every node, and waits for those that are connecting. */
-	uint64_t connect_us =
-		look->survey.findings[node].guarded ? rlk_us(config->connect_timeout_ms) : 0;
+	uint64_t connect_us = may_be_early(taken) ? rlk_us(config->connect_timeout_ms) : 0;
 	/* Only a winner renews its keys. */
 	bool has_won = rlk_until(look->survey.start_us, rival->seen_us) >
 		       rlk_key_life_us(config->max_ttl_ms, config->drift_ppm);

@@ -192,14 +192,22 @@ TEST(a_job_sees_an_attempt_go_on_nodes_that_may_not_vote_yet)
 	ck_assert_int_eq(sim_heard(lock, RLK_ACQUIRED), REDLOCK_OK);
 }
 
+static void unused_with_a_silent_node(void)
+{
+	scene_new(3);
+	sim->config.max_ttl_ms = 10000;
+	for (unsigned i = 0; i < 3; i++) {
+		sim_never_used(i);
+	}
+	scene_pause(2, 3);
+}
+
 TEST(a_silent_node_does_not_make_an_attempt_look_like_a_short_lease)
 {
 	struct sim_lock *lock;
 
-	scene(3);
-	scene_pause(2, 3);
-	scene_taken(0, 1, 600);
-	sim_plant(1, JOB, "a third", 600);
+	unused_with_a_silent_node();
+	scene_taken(0, 1, 100);
 	lock = unless_held(scene_lock_ttl(scene_client(), 2000), 60000);
 	ck_assert_int_eq(sim_heard(lock, RLK_ACQUIRED), REDLOCK_OK);
 }
@@ -210,17 +218,26 @@ TEST(an_attempt_that_waits_for_its_last_early_vote_is_not_taken_for_a_lease)
 	for (uint64_t later_us = 10 * MS; later_us < 2 * S; later_us += 200 * MS) {
 		struct sim_lock *newcomer, *job;
 
-		scene_new(3);
-		sim->config.max_ttl_ms = 10000;
-		for (unsigned i = 0; i < 3; i++) {
-			sim_never_used(i);
-		}
-		scene_pause(2, 3);
+		unused_with_a_silent_node();
 		job = unless_held(scene_lock(scene_client()), 60000);
 		sim_run(2 * S + later_us);
 		newcomer = scene_lock(scene_client());
 		ck_assert_int_eq(sim_acquired(newcomer, 0), REDLOCK_ENOQUORUM);
 		scene_until(job->told[RLK_ACQUIRED] > 0);
 		ck_assert_int_eq(job->status[RLK_ACQUIRED], REDLOCK_OK);
+	}
+}
+
+TEST(nor_is_such_an_attempt_if_the_restart_guard_ends_meanwhile)
+{
+	for (uint64_t start_us = 9 * S; start_us < 10500 * MS; start_us += 100 * MS) {
+		struct sim_lock *job;
+
+		unused_with_a_silent_node();
+		scene_client();
+		sim_run(start_us);
+		scene_taken(0, 1, 1900);
+		job = unless_held(scene_lock(scene_client()), 60000);
+		ck_assert_int_eq(sim_heard(job, RLK_ACQUIRED), REDLOCK_OK);
 	}
 }
