@@ -697,7 +697,8 @@ struct redlock_options {
 	/* The minimum delay before the client reconnects to a node. The delays are random, and grow
 	 * up to reconnect_max_ms. Default: 50. */
 	uint32_t reconnect_min_ms;
-	/* The maximum delay before the client reconnects to a node. Default: 5000. */
+	/* The maximum delay before the client reconnects to a node. A delay is cut short when the
+	 * client loses its quorum or a renewal fails. Default: 5000. */
 	uint32_t reconnect_max_ms;
 	/* The maximum number of unanswered requests per node. Default: 65536. */
 	uint32_t max_in_flight;

@@ -14,9 +14,10 @@
  *            redlock_semaphore_held(), redlock_semaphore_validity_ms() and
  *            redlock_semaphore_slot(), which any thread may call.
  *   Cost     Acquiring a free permit costs as much as acquiring a lock. When all permits are held,
- *            the client has to try every slot, so a failed attempt or a wait in the queue costs as
- *            much as it would for N locks. A handle that waits behind another handle of the same
- *            client costs nothing.
+ *            the client has to try every slot, so a failed attempt costs as much as it would for N
+ *            locks. Waiting costs as much as for one lock for each queue that the handle joins.
+ *   Order    Permits are granted roughly in the order in which clients began to wait. A later
+ *            waiter may overtake an earlier one, but no waiter in the queues starves.
  */
 #ifndef REDLOCK_SEMAPHORE_H
 #define REDLOCK_SEMAPHORE_H
@@ -127,10 +128,14 @@ REDLOCK_API void redlock_semaphore_free(struct redlock_semaphore *semaphore);
  * seven round trips. This first pass always runs to completion, even if it takes longer than
  * @wait_ms.
  *
- * If all permits are held, the client waits in the queues of all slots simultaneously, in the same
- * way as redlock_acquire(). The first slot to be granted becomes the permit. If a second slot is
- * granted at the same moment, the client releases it again. For one round trip, other clients may
- * therefore find all permits held although one is free.
+ * If all permits are held, the client waits in the queues of two slots, in the same way as
+ * redlock_acquire(), and joins more queues over time. If no other waiter is ahead of it, it is in
+ * all queues after at most 24 round trips and 30 ms. When @wait_ms has passed, the slots whose
+ * queues it has not joined are tried once more.
+ *
+ * The first slot to be granted becomes the permit. If a second slot is granted at the same moment,
+ * the client releases it again. For one round trip, other clients may therefore find all permits
+ * held although one is free.
  *
  * Returns 0 if the operation was started. Otherwise @cb is never called, and the function returns
  * one of these errors:

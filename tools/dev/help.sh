@@ -89,7 +89,7 @@ DETAILS
 		cat <<'DETAILS'
 ./dev sim [--calm] [--seeds N] [--seed FIRST] [--jobs J] [--trace]
 Without --seed, each run uses different schedules. A failing schedule is shortened and printed.
-		With --calm, a majority of the servers stays healthy, and no job may be disturbed.
+With --calm, a majority of the servers stays healthy, and no job may be disturbed.
 DETAILS
 		;;
 	mutants) echo "./dev mutants [NAME...]   run all the mutants in test/sim/mutants, or only these" ;;
