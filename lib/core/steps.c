@@ -408,7 +408,10 @@ static struct rlk_step try_again(struct rlk_lock *lock, int status)
 {
 	rlk_count_loss(&lock->cluster->counts, status);
 	abandon_attempt(lock);
-	lock->acquiring.last_status = (int8_t)rlk_votes_why_refused(lock);
+	/* A round that is repeated at once shows no outage, so an earlier refusal stands. */
+	if (lock->acquiring.last_status != REDLOCK_EHELD) {
+		lock->acquiring.last_status = (int8_t)rlk_votes_why_refused(lock);
+	}
 	lock->acquiring.retries = true;
 	return new_round(lock);
 }
