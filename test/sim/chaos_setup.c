@@ -88,6 +88,9 @@ static void draw_nodes(void)
 	 */
 	if (clocks && chaos->fenced && sim->config.retry_max_ms >= 100 && dice_chance(dice, 20)) {
 		sim->servers[0].clock.base_us += dice_between(dice, 60000000, 80000000);
+		/* Each attempt also leaves a release to repeat on a node that answers with errors.
+		 */
+		sim->extra_events = 19000000;
 	}
 }
 

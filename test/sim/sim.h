@@ -318,6 +318,7 @@ struct sim_event {
 
 struct sim {
 	uint64_t now_us, serial, seed, event_count;
+	uint64_t extra_events;	  /* Allowed beyond a million. */
 	struct sim_event *events; /* A heap. */
 	size_t count, room;
 	unsigned node_count, client_count;

@@ -93,7 +93,8 @@ bool sim_step(void)
 	}
 	event = take_first();
 	sim->now_us = event.at_us;
-	sim_fail_if(++sim->event_count > 1000000, "a million events: something turns in circles");
+	sim_fail_if(++sim->event_count > 1000000 + sim->extra_events,
+		    "too many events: something turns in circles");
 	if (sim->now_us >= sim->watch_us) {
 		sim_judge_ends();
 	}
