@@ -148,13 +148,21 @@ struct rlk_step rlk_lease_alarm(struct rlk_lock *lock, uint64_t now_us)
 
 /* ---- Renewal --------------------------------------------------------------------------------- */
 
+/* A node that has refused may be free only for moments, between the attempts of other clients. */
+static uint64_t retry_pause_us(struct rlk_lock *lock)
+{
+	uint64_t pause_us = rlk_lock_backoff_us(lock), most_us = rlk_us(lock->config.ttl_ms) / 100;
+
+	return lock->round.no != 0 && pause_us > most_us ? most_us : pause_us;
+}
+
 void rlk_lease_not_renewed(struct rlk_lock *lock)
 {
 	uint64_t now_us = rlk_now(lock->cluster);
 
 	rlk_reconnect_soon(lock->cluster);
 	if (lock->config.auto_renew && lock->holding.renew_us != RLK_NEVER) {
-		lock->holding.renew_us = rlk_later(now_us, rlk_lock_backoff_us(lock));
+		lock->holding.renew_us = rlk_later(now_us, retry_pause_us(lock));
 	}
 	rlk_copies_begin(lock, now_us);
 	rearm(lock);

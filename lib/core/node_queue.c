@@ -265,7 +265,7 @@ static uint32_t find_leased(const struct rlk_lock *lock, uint64_t now_us, uint64
 			continue;
 		}
 		end_us = rlk_later(lock->round.start_us, rlk_us((uint64_t)note->remaining_ms));
-		if (note->outdated || note->foreign || end_us <= now_us ||
+		if (note->outdated || end_us <= now_us ||
 		    (lock->acquiring.notified >> i & 1) != 0) {
 			return 0;
 		}
@@ -275,15 +275,22 @@ static uint32_t find_leased(const struct rlk_lock *lock, uint64_t now_us, uint64
 	return nodes;
 }
 
-/* Wait on without joining, if there is a holder that may need the remaining nodes. */
+/* If there is a holder that may need the remaining nodes, wait on without joining there. */
 static bool stand_back(struct rlk_lock *lock)
 {
 	uint64_t now_us = rlk_now(lock->cluster), until_us = rlk_later(now_us, UNKNOWN_US);
-	uint32_t others =
-		rlk_nodes_voters(lock->cluster, now_us) & ~find_leased(lock, now_us, &until_us);
+	uint32_t leased = find_leased(lock, now_us, &until_us);
+	uint32_t others = rlk_nodes_voters(lock->cluster, now_us) & ~leased;
+	unsigned i;
 
 	if (others == 0 || rlk_lists_agree(&lock->cluster->lists, others)) {
 		return false;
+	}
+	/* A foreign holder may release without a notification. */
+	for (i = 0; i < lock->cluster->node_count; i++) {
+		if ((leased >> i & 1) != 0 && lock->votes[i].foreign) {
+			join_at(lock, &lock->cluster->nodes[i], now_us);
+		}
 	}
 	rlk_lock_wake_at(lock, until_us);
 	return true;

@@ -23,11 +23,13 @@ static uint64_t draw_duration_us(struct sim_dice *dice)
 static void rest(struct calm_worker *worker)
 {
 	struct sim_dice *dice = &worker->dice;
+	/* A program's own token cannot be used on a node until its release was answered there. */
+	uint64_t from_us = sim->now_us + (worker->config.token_len > 0 ? calm.trip_us : 0);
 
 	set_activity(worker, CALM_RESTS);
 	while (worker->jobs_left > 0) {
 		if (chaos_decide(CHAOS_USER + worker->index, --worker->jobs_left, dice)) {
-			sim_at(sim->now_us + (dice_chance(dice, 70) ? 0 : draw_duration_us(dice)),
+			sim_at(from_us + (dice_chance(dice, 70) ? 0 : draw_duration_us(dice)),
 			       on_job, worker);
 			return;
 		}

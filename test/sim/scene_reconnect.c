@@ -2,7 +2,7 @@
 #include "scene.h"
 
 /* Node 0 of three is down, and Alice will not try it for seconds. */
-static struct sim_lock *alice_holds_without_node_0(void)
+static struct sim_lock *alice_holds_without_node_0(scene_make *make)
 {
 	struct sim_lock *lock;
 
@@ -10,7 +10,7 @@ static struct sim_lock *alice_holds_without_node_0(void)
 	sim->config.durable = true;
 	sim->config.reconnect_max_ms = 20000;
 	scene_enter();
-	lock = scene_holding(scene_renewed(alice));
+	lock = scene_holding(make(alice));
 	scene_stop(0, 1, SIM_KEEPS_ALL);
 	scene_until(alice->nodes[0].state == RLK_DOWN &&
 		    alice->nodes[0].reconnect_us > sim_client_now(alice) + 10 * S);
@@ -19,7 +19,7 @@ static struct sim_lock *alice_holds_without_node_0(void)
 
 TEST(a_client_that_loses_its_quorum_connects_to_the_other_nodes_at_once)
 {
-	alice_holds_without_node_0();
+	alice_holds_without_node_0(scene_renewed);
 	sim_start(0);
 	scene_stop(1, 2, SIM_KEEPS_ALL);
 	sim_run(10 * MS);
@@ -28,7 +28,7 @@ TEST(a_client_that_loses_its_quorum_connects_to_the_other_nodes_at_once)
 
 TEST(a_failed_renewal_brings_the_next_connection_forward)
 {
-	struct sim_lock *lock = alice_holds_without_node_0();
+	struct sim_lock *lock = alice_holds_without_node_0(scene_renewed);
 
 	sim_start(0);
 	sim_pause(1);
@@ -39,7 +39,7 @@ TEST(a_failed_renewal_brings_the_next_connection_forward)
 
 TEST(the_pauses_are_long_again_once_the_lease_has_expired)
 {
-	struct sim_lock *lock = alice_holds_without_node_0();
+	struct sim_lock *lock = alice_holds_without_node_0(scene_renewed);
 	unsigned before;
 
 	scene_stop(1, 2, SIM_KEEPS_ALL);
@@ -50,11 +50,21 @@ TEST(the_pauses_are_long_again_once_the_lease_has_expired)
 	ck_assert_uint_le(alice->conns[0] - before, 1);
 }
 
+/* Waiters poll behind such a holder. */
+static struct sim_lock *with_own_token(struct sim_client *client)
+{
+	struct sim_lock *lock = scene_ours(client);
+
+	lock->core->config.auto_renew = true;
+	return lock;
+}
+
 /* Node 0 is back without the key, and offers it to one waiter after another. */
 TEST(a_crowd_of_waiters_leaves_a_node_that_is_back_to_the_holder)
 {
 	for (unsigned phase = 0; phase < 10; phase++) {
-		struct sim_lock *lock = alice_holds_without_node_0();
+		struct sim_lock *lock =
+			alice_holds_without_node_0(phase % 2 == 0 ? scene_renewed : with_own_token);
 
 		sim->latency_us = 100; /* The waiters are nearer than the holder. */
 		for (unsigned i = 0; i < SIM_PLACES; i++) {
