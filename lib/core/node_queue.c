@@ -248,42 +248,56 @@ static uint32_t not_joined(const struct rlk_lock *lock)
 	return nodes;
 }
 
-/* The nodes that have shown a lease, which is longer than a reservation; none if one of them may
- * have been freed since. @until_us is lowered to when the first of those keys expires. */
+/* A lease is longer than a reservation. */
+static bool shows_lease(const struct rlk_lock *lock, unsigned node)
+{
+	return lock->votes[node].vote == REDLOCK_VOTE_HELD &&
+	       lock->votes[node].remaining_ms > 2 * (int64_t)lock->attempt->ticket.keep_ms;
+}
+
+/* The nodes that have shown a lease, and no change since.
+ * @until_us is lowered to when the first of those keys expires. */
 static uint32_t find_leased(const struct rlk_lock *lock, uint64_t now_us, uint64_t *until_us)
 {
 	uint32_t nodes = 0;
-	uint64_t end_us;
 	unsigned i;
 
 	for (i = 0; i < lock->cluster->node_count; i++) {
 		const struct rlk_vote_note *note = &lock->votes[i];
+		uint64_t end_us =
+			rlk_later(lock->round.start_us, rlk_us((uint64_t)note->remaining_ms));
 
-		if (note->vote != REDLOCK_VOTE_HELD ||
-		    !rlk_node_may_notify(&lock->cluster->nodes[i], now_us) ||
-		    note->remaining_ms <= 2 * (int64_t)lock->attempt->ticket.keep_ms) {
-			continue;
+		if (shows_lease(lock, i) && !note->outdated && end_us > now_us &&
+		    rlk_node_may_notify(&lock->cluster->nodes[i], now_us)) {
+			nodes |= UINT32_C(1) << i;
+			*until_us = end_us < *until_us ? end_us : *until_us;
 		}
-		end_us = rlk_later(lock->round.start_us, rlk_us((uint64_t)note->remaining_ms));
-		if (note->outdated || end_us <= now_us ||
-		    (lock->acquiring.notified >> i & 1) != 0) {
-			return 0;
-		}
-		nodes |= UINT32_C(1) << i;
-		*until_us = end_us < *until_us ? end_us : *until_us;
 	}
-	return nodes;
+	return nodes & ~lock->acquiring.notified;
 }
 
-/* If there is a holder that may need the remaining nodes, wait on without joining there. */
-static bool stand_back(struct rlk_lock *lock)
+/* Do the keys on @leased rule out a quorum for us, while their owner lacks other nodes? If they
+ * are a quorum, that must have been so when we joined: a later change means a release. */
+static bool holder_needs_others(const struct rlk_lock *lock, uint32_t leased, uint64_t now_us)
 {
-	uint64_t now_us = rlk_now(lock->cluster), until_us = rlk_later(now_us, UNKNOWN_US);
-	uint32_t leased = find_leased(lock, now_us, &until_us);
+	const struct rlk_lists *lists = &lock->cluster->lists;
 	uint32_t others = rlk_nodes_voters(lock->cluster, now_us) & ~leased;
+	bool lacks_nodes = !rlk_lists_agree(lists, leased);
 	unsigned i;
 
-	if (others == 0 || rlk_lists_agree(&lock->cluster->lists, others)) {
+	for (i = 0; i < lock->cluster->node_count; i++) {
+		lacks_nodes |= (others >> i & 1) != 0 && lock->votes[i].vote != REDLOCK_VOTE_NONE &&
+			       !shows_lease(lock, i);
+	}
+	return leased != 0 && lacks_nodes && !rlk_lists_agree(lists, others);
+}
+
+/* If the holder needs the other nodes, wait on without joining there. */
+static bool stand_back(struct rlk_lock *lock, uint32_t leased, uint64_t now_us)
+{
+	unsigned i;
+
+	if (!holder_needs_others(lock, leased, now_us)) {
 		return false;
 	}
 	/* A foreign holder may release without a notification. */
@@ -292,13 +306,13 @@ static bool stand_back(struct rlk_lock *lock)
 			join_at(lock, &lock->cluster->nodes[i], now_us);
 		}
 	}
-	rlk_lock_wake_at(lock, until_us);
 	return true;
 }
 
 struct rlk_step rlk_node_queue_rejoin(struct rlk_lock *lock)
 {
-	uint32_t notified = lock->acquiring.notified;
+	uint64_t now_us = rlk_now(lock->cluster), until_us = rlk_later(now_us, UNKNOWN_US);
+	uint32_t notified = lock->acquiring.notified, leased = find_leased(lock, now_us, &until_us);
 
 	if (!enough_notify(lock->cluster)) {
 		return leave_queues(lock);
@@ -306,7 +320,8 @@ struct rlk_step rlk_node_queue_rejoin(struct rlk_lock *lock)
 	if (notified != 0 && rlk_lists_agree(&lock->cluster->lists, notified | not_joined(lock))) {
 		return rlk_step(RLK_CONFIRM, 0);
 	}
-	if (stand_back(lock)) {
+	if (stand_back(lock, leased, now_us)) {
+		rlk_lock_wake_at(lock, until_us);
 		return rlk_step(RLK_STAY, 0);
 	}
 	if (notified != 0) {
@@ -452,13 +467,14 @@ static void plan(struct rlk_lock *lock)
 	}
 }
 
-/* A node has reserved the key: confirm at once. After a false notification, confirm only if a
- * quorum has notified us, and else look again after a while. */
+/* A node has reserved the key: confirm at once. After a false notification, or if the holder may
+ * need that node, confirm only if a quorum has notified us, and else look again after a while. */
 static struct rlk_step consider(struct rlk_lock *lock)
 {
-	uint64_t at_us;
+	uint64_t now_us = rlk_now(lock->cluster), at_us = RLK_NEVER;
 
-	if (lock->acquiring.false_notifications == 0 ||
+	if ((lock->acquiring.false_notifications == 0 &&
+	     !holder_needs_others(lock, find_leased(lock, now_us, &at_us), now_us)) ||
 	    rlk_lists_agree(&lock->round.lists, lock->acquiring.notified)) {
 		return rlk_step(RLK_CONFIRM, 0);
 	}
