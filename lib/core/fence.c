@@ -212,6 +212,25 @@ static uint64_t fit_window(const struct rlk_lock *lock, const struct fence_count
 	return count->high != 0 ? 0 : floor;
 }
 
+/* A node that had another client's key has not judged the token. Keep below its ceiling, too, if a
+ * node whose clock shows @clock_us accepts that. */
+static uint64_t fit_busy_nodes(const struct rlk_lock *lock, uint64_t clock_us)
+{
+	uint64_t fit_us = clock_us, now_us = rlk_now(lock->cluster);
+	unsigned i;
+
+	for (i = 0; i < lock->cluster->node_count; i++) {
+		const struct rlk_node *node = &lock->cluster->nodes[i];
+		uint64_t top = ceiling_of(node, now_us) - MARGIN_US;
+
+		if (lock->votes[i].vote == REDLOCK_VOTE_HELD && node->tells_time && top < fit_us &&
+		    clock_us - top < RLK_FENCE_DELTA_US) {
+			fit_us = top;
+		}
+	}
+	return fit_us;
+}
+
 /* If a quorum would have granted another fencing token, choose that: above the lowest floor that
  * makes a quorum, or by the slowest clock that a quorum needs. The floor of a minority is not
  * followed here, since one faulty node could drive tokens out of reach of all others; if it is
@@ -237,6 +256,7 @@ bool rlk_fence_mend(struct rlk_lock *lock)
 	} else if (count.high != 0) {
 		uint64_t clock_us = rlk_lists_kth_largest(&count.needed, count.limits, count.high);
 
+		clock_us = fit_busy_nodes(lock, clock_us);
 		cluster->proposed_fence = cluster->fence_floor = 0; /* It was out of reach. */
 		cluster->fence_skew_us =
 			(int64_t)(clock_us - cluster->ports->wall_us(cluster->world));

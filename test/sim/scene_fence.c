@@ -474,3 +474,16 @@ TEST(a_fenced_handover_between_clients_takes_two_round_trips)
 	scene_let_go(heir);
 	ck_assert_uint_eq(scene_until_had_us(waiter), 4 * MS);
 }
+
+/* Alice's clock is far ahead, and only the two fast nodes tell her theirs. A token by those clocks
+ * would raise their floors above the ceiling of node 0. */
+TEST(a_token_stays_below_the_ceiling_of_a_node_that_was_busy)
+{
+	scene_new(3);
+	sim->servers[1].clock.base_us += 70 * S;
+	sim->servers[2].clock.base_us += 70 * S;
+	scene_enter();
+	alice->wall.base_us += 3600 * S;
+	scene_taken(0, 1, 100);
+	ck_assert_uint_lt(sim_fence(scene_holding(scene_fenced(alice))), SIM_WALL_US + 60 * S);
+}
