@@ -148,12 +148,10 @@ struct rlk_step rlk_lease_alarm(struct rlk_lock *lock, uint64_t now_us)
 
 /* ---- Renewal --------------------------------------------------------------------------------- */
 
-/* A node that has refused may be free only for moments, between the attempts of other clients. It
- * is then asked again after a thousandth of the TTL. */
+/* A node that has refused may be free only for moments, between the attempts of other clients. */
 static uint64_t retry_pause_us(struct rlk_lock *lock)
 {
-	uint64_t pause_us = rlk_lock_backoff_us(lock),
-		 most_us = rlk_us(lock->config.ttl_ms / 1000 + 1);
+	uint64_t pause_us = rlk_lock_backoff_us(lock), most_us = rlk_us(lock->config.ttl_ms) / 100;
 
 	return lock->round.no != 0 && pause_us > most_us ? most_us : pause_us;
 }

@@ -30,14 +30,16 @@ static void on_outage(void *data)
 
 static void on_restart(void *data);
 
-/* As docs/operations.md says, fenced locks and those with a program's own token need time before
- * the next node is stopped. */
+/* As docs/operations.md says, some kinds of lock need time before the next node is stopped. */
 static void on_back(void *data)
 {
 	uint64_t pause_ms = 0;
 
 	for (unsigned i = 0; i < calm.worker_count; i++) {
-		if (calm.workers[i].config.fence || calm.workers[i].config.token_len > 0) {
+		const struct rlk_lock_config *config = &calm.workers[i].config;
+
+		if (config->fence || config->token_len > 0 ||
+		    (config->shared && calm.worker_count == CALM_WORKERS_MAX)) {
 			pause_ms = sim->config.reconnect_max_ms + 2 * (uint64_t)calm.ttl_ms;
 		}
 	}
