@@ -4,8 +4,8 @@
  * the other nodes are a quorum. In a rolling restart, however, the next node is stopped as soon as
  * the last one is back, and a lease would be at risk before the client had noticed that.
  *
- * The pauses are not reset. They are cut short once when the quorum is lost, and after each failed
- * renewal, so a long outage causes additional connections only until the leases have expired. */
+ * The pauses are cut short once when the quorum is lost, and after each failed renewal, so a long
+ * outage causes additional connections only until the leases have expired. */
 #include "reconnect.h"
 
 #include "validity.h"
@@ -38,7 +38,14 @@ void rlk_reconnect_if_needed(struct rlk_cluster *cluster)
 	for (i = 0; i < cluster->node_count; i++) {
 		up |= (uint32_t)(cluster->nodes[i].state == RLK_UP) << i;
 	}
-	if (!rlk_lists_agree(&cluster->lists, up)) {
-		reconnect_by(cluster, rlk_now(cluster));
+	if (rlk_lists_agree(&cluster->lists, up)) {
+		return;
+	}
+	reconnect_by(cluster, rlk_now(cluster));
+	/* A connection that is under way may have begun before the node was back. */
+	for (i = 0; i < cluster->node_count; i++) {
+		if (cluster->nodes[i].state == RLK_CONNECTING && !cluster->nodes[i].fresh) {
+			rlk_retry_reset(&cluster->nodes[i].reconnect);
+		}
 	}
 }

@@ -26,6 +26,18 @@ TEST(a_client_that_loses_its_quorum_connects_to_the_other_nodes_at_once)
 	ck_assert_int_eq(sim_acquired(scene_other(alice), 0), REDLOCK_OK);
 }
 
+TEST(a_connection_that_was_refused_just_before_is_soon_repeated)
+{
+	alice_holds_without_node_0(scene_renewed);
+	alice->from_us[0] = 10 * MS;
+	scene_until(alice->nodes[0].state == RLK_CONNECTING);
+	sim_run(2 * MS);
+	sim_start(0);
+	scene_stop(1, 2, SIM_KEEPS_ALL);
+	sim_run(100 * MS);
+	ck_assert_int_eq(alice->nodes[0].state, RLK_UP);
+}
+
 TEST(a_failed_renewal_brings_the_next_connection_forward)
 {
 	struct sim_lock *lock = alice_holds_without_node_0(scene_renewed);
