@@ -140,9 +140,9 @@ static bool looks_intact(const struct sim_server *server)
 	       sim->now_us < server->replaced_us + 2 * rlk_us(sim->config.max_ttl_ms);
 }
 
-/* A promise that a replaced server gave in breach of an older one does not bind it against the
- * older one. That is safe only because find_flaw() lets no new lease rely on the later promise: see
- * OVERRULED and PROMOTE in docs/model/early.pml. */
+/* A promise that a replaced or restored server gave in breach of an older one does not bind it
+ * against the older one. That is safe only because find_flaw() lets no new lease rely on the later
+ * promise: see OVERRULED and PROMOTE in docs/model/early.pml. */
 static bool overrules(const struct sim_word *word, const struct sim_word *other)
 {
 	return other->in_breach && word->since_run < other->since_run;
@@ -170,13 +170,14 @@ void sim_nodes_voted(struct sim_server *server, const struct sim_command *comman
 {
 	struct sim_promise *promise = promise_of(server, command);
 	uint64_t now_ms = sim_clock_read(&server->clock) / 1000;
-	struct sim_word word;
+	struct sim_word word = renewed(promise, command, server->runs);
+	/* Old data has brought back a key that was released, and a client tries to adopt it. */
+	bool is_revived = command->op == RLK_OP_EXTEND && word.until_ms == 0;
 
-	word = renewed(promise, command, server->runs);
 	take_back(promise, &word, now_ms);
 	word.until_ms = until_ms;
 	word.broken_until_us = broken_until_us(promise, &word, now_ms);
-	word.in_breach = word.broken_until_us != 0 && looks_intact(server);
+	word.in_breach = word.broken_until_us != 0 && (looks_intact(server) || is_revived);
 	*first_to_end(promise->given, SIM_READERS) = word;
 }
 

@@ -288,3 +288,17 @@ TEST(a_split_vote_under_an_own_token_is_no_outage)
 	sim_run(10 * MS);
 	ck_assert_int_eq(sim_acquired(scene_ours(alice), 0), REDLOCK_EHELD);
 }
+
+/* The node lengthens the revived key inside its guard, which is no vote and so binds nobody. */
+TEST(a_failed_adoption_of_a_key_from_old_data_does_not_end_the_next_lease)
+{
+	struct sim_lock *old = alice_holds(1, scene_ours), *next;
+
+	sim_save(0);
+	ck_assert_int_eq(sim_released(old), REDLOCK_OK);
+	next = scene_holding(scene_lock(bob));
+	scene_restart(0, 1, SIM_FORGETS_SOME);
+	ck_assert_int_eq(sim_extended(old), REDLOCK_ENOQUORUM);
+	scene_restart(0, 1, SIM_FORGETS_ALL);
+	ck_assert_int_eq(sim_extended(next), REDLOCK_OK);
+}
