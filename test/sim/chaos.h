@@ -220,8 +220,8 @@ void chaos_foreigner_end(void);
 void chaos_deleted(void);
 
 /* chaos_recovery.c: let go of everything, and look at what is left. */
-void chaos_calm(void);
-void chaos_calm_told(struct sim_lock *lock, enum rlk_event news, int status);
+void chaos_recover(void);
+void chaos_recovery_told(struct sim_lock *lock, enum rlk_event news, int status);
 /* How far the clocks of the nodes are apart. */
 uint64_t chaos_spread_ms(void);
 /* No client keeps a lock: each waiting client has had its turn soon. */

@@ -56,5 +56,5 @@ void chaos_play(uint64_t seed)
 		chaos_foreigner_start();
 	}
 	sim_run(chaos->end_us - sim->now_us);
-	chaos_calm();
+	chaos_recover();
 }

@@ -37,7 +37,7 @@ static unsigned waiting(void)
 	return n;
 }
 
-void chaos_calm_told(struct sim_lock *lock, enum rlk_event news, int status)
+void chaos_recovery_told(struct sim_lock *lock, enum rlk_event news, int status)
 {
 	if (news != RLK_ACQUIRED || lock->freed || lock->client->closing || lock->client->killed) {
 		return;
@@ -215,7 +215,7 @@ static void check_memory(const struct sim_client *client)
 		    "client %u has %ld blocks in use", client->index, client->blocks - spare);
 }
 
-void chaos_calm(void)
+void chaos_recover(void)
 {
 	struct sim_client *client;
 	struct sim_lock *lock;

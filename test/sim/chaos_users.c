@@ -158,7 +158,7 @@ static void on_tell(struct sim_lock *lock, enum rlk_event news, int status)
 	bool again = news == RLK_EXTENDED && status != 0 && dice_chance(&dice, 30);
 
 	if (chaos->serving) {
-		chaos_calm_told(lock, news, status);
+		chaos_recovery_told(lock, news, status);
 	}
 	if (chaos->over || lock->freed) {
 		return;
