@@ -65,6 +65,10 @@ static bool may_vote_early(const struct rlk_lock *lock, unsigned node)
 	const struct rlk_node *at = &lock->cluster->nodes[node];
 	uint64_t now_us = rlk_now(lock->cluster);
 
+	/* Unlike an acquire, an adoption is sent to young nodes, too. */
+	if (rlk_lock_is_adopting(lock) && rlk_early_withholds(at, lock->round.start_us)) {
+		return false;
+	}
 	return rlk_loss_is_granted(lock->attempt, node, now_us) ||
 	       !rlk_early_withholds(at, now_us) ||
 	       !rlk_early_withholds(at, judged_us(lock, now_us));

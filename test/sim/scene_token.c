@@ -302,3 +302,30 @@ TEST(a_failed_adoption_of_a_key_from_old_data_does_not_end_the_next_lease)
 	scene_restart(0, 1, SIM_FORGETS_ALL);
 	ck_assert_int_eq(sim_extended(next), REDLOCK_OK);
 }
+
+/* The answer arrives after the guard. By then the node has restarted again, and votes for Bob. */
+TEST(a_young_node_does_not_vote_for_an_adoption_by_answering_late)
+{
+	struct sim_lock *old, *next;
+
+	scene_new(1);
+	sim->config.max_ttl_ms = 10000;
+	sim->config.node_timeout_ms = 5000;
+	scene_enter();
+	old = scene_holding(scene_ours(alice));
+	sim_save(0);
+	ck_assert_int_eq(sim_released(old), REDLOCK_OK);
+	next = scene_holding(scene_lock(bob));
+	scene_restart(0, 1, SIM_FORGETS_SOME);
+	sim_run(9 * S);
+	scene_slow_answers(2 * S, 0);
+	ck_assert_int_eq(sim_extend(old), 0);
+	sim_run(10 * MS);
+	sim_stop(0, SIM_FORGETS_ALL, true);
+	sim_start(0);
+	sim_break(bob, 0);
+	sim_run(200 * MS);
+	ck_assert_int_eq(sim_extended(next), REDLOCK_OK);
+	ck_assert_int_eq(sim_heard(old, RLK_EXTENDED), REDLOCK_ENOQUORUM);
+	ck_assert(sim_held(next));
+}
