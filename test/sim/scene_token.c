@@ -323,6 +323,7 @@ TEST(a_young_node_does_not_vote_for_an_adoption_by_answering_late)
 	sim_run(10 * MS);
 	sim_stop(0, SIM_FORGETS_ALL, true);
 	sim_start(0);
+	sim_silence(alice, 0, SIM_TO_SERVER, 3 * S); /* Else her connection would be reset. */
 	sim_break(bob, 0);
 	sim_run(200 * MS);
 	ck_assert_int_eq(sim_extended(next), REDLOCK_OK);
