@@ -36,7 +36,7 @@ describe('a program ends by itself', { concurrency: true }, () => {
       await other.using('idle 7', () => {});`,
     'that has finished its work': 'await client.using("idle 8", () => {}); await client.drain();',
     'that nobody refers to': 'new Redlock().using("idle 4", () => {});',
-    'whose lock was left to others': `const lock = await client.acquire('idle 5', { ttl: 300 });
+    'whose lock was left to others': `const lock = await client.acquire('idle 5', ${LONG});
       await lock.leave();`,
     'whose wait was canceled': `const lock = await client.acquire('idle 6');
       await client.acquire('idle 6', { signal: AbortSignal.timeout(50) }).catch(() => {});

@@ -62,6 +62,6 @@ describe('an option that keeps JavaScript busy', () => {
     }
     assert.equal(lock.signal.aborted, false);
     await lock.release();
-    assert.equal(await count(servers, 'worker'), 0);
+    assert.ok(await count(servers, 'worker') < servers.length / 2); // It returns at a quorum.
   });
 });

@@ -3,7 +3,7 @@
 
 const assert = require('node:assert/strict');
 const { before, describe, it } = require('node:test');
-const { block, clientOf, count, javascript, startServers, together, urlsOf } =
+const { block, clientOf, count, javascript, startServers, together, until, urlsOf } =
   require('./support.js');
 
 let servers;
@@ -28,6 +28,16 @@ describe('when two leases end at once', together, () => {
   });
 });
 
+/** acquire() returns at a quorum. An extension sets the key on a server that connected later. */
+async function acquireEverywhere(client, name) {
+  const lock = await client.acquire(name, { ttl: 60000 });
+  await until(async () => {
+    await lock.extend();
+    return await count(servers, name) === servers.length;
+  });
+  return lock;
+}
+
 describe('a signal that fires while a lock is adopted', together, () => {
   for (const worker of [false, true]) {
     const where = worker ? 'in a thread' : 'here';
@@ -37,7 +47,7 @@ describe('a signal that fires while a lock is adopted', together, () => {
       await (await adopter.acquire(`other ${where}`)).release();
       for (let turns = 0; turns < 10; turns++) {
         const name = `adopted ${where} ${turns}`;
-        const { token } = await holder.acquire(name, { ttl: 60000 });
+        const { token } = await acquireEverywhere(holder, name);
         const controller = new AbortController();
         const adopted = adopter.adopt(name, { ttl: 60000, token, signal: controller.signal });
         adopted.catch(() => {});

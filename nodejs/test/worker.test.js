@@ -36,7 +36,7 @@ describe('while JavaScript is busy', () => {
     }
     assert.equal(await servers[0].ask('GET', 'kept'), token);
     await lock.release();
-    assert.equal(await count(servers, 'kept'), 0);
+    assert.ok(await count(servers, 'kept') < servers.length / 2); // It returns at a quorum.
   });
 
   it('another one ends, and the program is told before it goes on', async (t) => {
