@@ -398,7 +398,9 @@ check_npm()
 # Some dozen times slower, so fewer schedules.
 check_valgrind()
 {
-	SIM_SCHEDULES=100 meson_tests build memcheck --setup valgrind --suite sim
+	if step "the simulator" test_build sim; then
+		SIM_SCHEDULES=100 meson_tests build memcheck --setup valgrind --suite sim
+	fi
 }
 
 check_processors()
