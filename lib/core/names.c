@@ -10,17 +10,12 @@
 #include <string.h>
 
 #include "cluster.h"
+#include "hash.h"
 
 /* FNV-1a, from a start that no one outside can know. */
 static uint64_t hash_of(const struct rlk_cluster *cluster, const struct rlk_name *name)
 {
-	uint64_t hash = cluster->names_seed;
-	size_t i;
-
-	for (i = 0; i < name->len; i++) {
-		hash = (hash ^ (unsigned char)name->bytes[i]) * UINT64_C(0x100000001b3);
-	}
-	return hash ^ (hash >> 32);
+	return rlk_hash(cluster->names_seed, name->bytes, name->len);
 }
 
 static struct rlk_name **bucket_of(struct rlk_names *names, uint64_t hash)

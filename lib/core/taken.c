@@ -14,6 +14,10 @@
  *
  * If the rival may have early votes, the last two rows allow a connect timeout more.
  *
+ * While nodes are down, the keys of several owners may each be a quorum. The lock records the age
+ * of all these *candidates* and takes the oldest as its rival, because a series of short attempts
+ * could otherwise hide a lease for as long as it lasts.
+ *
  * Keys on a quorum prove an attempt, not a win: the answers may have come too late. A lost attempt
  * is normally released within a node timeout, but a release can be delayed for any time. Therefore
  * a lock gives up only if its own keys could no longer make a quorum when the deciding look began.
@@ -31,6 +35,7 @@
  * missing permission, for example, does not go away by waiting. */
 #include "taken.h"
 
+#include "hash.h"
 #include "holder.h"
 #include "validity.h"
 #include "votes.h"
@@ -83,22 +88,51 @@ static uint32_t find_voters(const struct rlk_survey *survey, unsigned node)
 	return rlk_holder_nodes(survey, node) & ~rlk_holder_unknown(survey);
 }
 
-/* A node with the key of another owner that may have a quorum, or RLK_NODES_MAX. @like: only this
- * owner, unless it is NULL. */
+static void update_candidates(struct rlk_taken *taken, const struct rlk_taken_look *look)
+{
+	const struct rlk_survey *survey = &look->survey;
+	struct rlk_candidate found = {
+		.asked_us = taken->lock->acquiring.blind ? taken->blind_us : survey->start_us,
+		.seen_us = rlk_now(survey->cluster),
+	};
+	uint32_t before = taken->candidate_nodes;
+	unsigned i;
+
+	taken->candidate_nodes = 0;
+	for (i = 0; i < survey->node_count; i++) {
+		const struct rlk_finding *key = &survey->findings[i];
+		size_t len = key->owner_len < RLK_OWNER_MAX ? key->owner_len : RLK_OWNER_MAX;
+
+		if (!is_another(look, i) || key->barred ||
+		    !rlk_holder_may_hold(survey, rlk_holder_nodes(survey, i))) {
+			continue;
+		}
+		found.owner = rlk_hash(survey->cluster->names_seed, key->owner, len);
+		if ((before >> i & 1) == 0 || taken->candidates[i].owner != found.owner) {
+			taken->candidates[i] = found;
+		}
+		taken->candidate_nodes |= UINT32_C(1) << i;
+	}
+}
+
+/* Returns the node with the oldest candidate, or RLK_NODES_MAX. Among equals, the owner with the
+ * most keys comes first. @like: only this owner, unless it is NULL. */
 static unsigned find_rival(const struct rlk_taken_look *look, const struct rlk_finding *like)
 {
 	const struct rlk_survey *survey = &look->survey;
-	uint32_t nodes, most = 0;
-	unsigned i, rival = RLK_NODES_MAX;
+	uint64_t seen_us, oldest_us = RLK_NEVER;
+	unsigned i, keys, most = 0, rival = RLK_NODES_MAX;
 
 	for (i = 0; i < survey->node_count; i++) {
-		if (!is_another(look, i) ||
+		if ((look->taken->candidate_nodes >> i & 1) == 0 ||
 		    (like != NULL && !rlk_is_same_owner(&survey->findings[i], like))) {
 			continue;
 		}
-		nodes = rlk_holder_nodes(survey, i);
-		if (rlk_count(nodes) > rlk_count(most) && rlk_holder_may_hold(survey, nodes)) {
-			most = nodes;
+		seen_us = look->taken->candidates[i].seen_us;
+		keys = rlk_count(rlk_holder_nodes(survey, i));
+		if (seen_us < oldest_us || (seen_us == oldest_us && keys > most)) {
+			oldest_us = seen_us;
+			most = keys;
 			rival = i;
 		}
 	}
@@ -147,25 +181,6 @@ static uint64_t lasted_us(const struct rlk_taken *taken)
 			 rlk_us(taken->lock->cluster->config.node_timeout_ms));
 }
 
-static void meet_rival(struct rlk_taken *taken, const struct rlk_taken_look *look)
-{
-	const struct rlk_survey *survey = &look->survey;
-	unsigned node = find_rival(look, NULL);
-
-	taken->rival.key.held = false;
-	if (node != RLK_NODES_MAX) {
-		taken->rival = (struct rlk_rival){
-			.key = survey->findings[node],
-			.nodes = rlk_holder_nodes(survey, node),
-			.voters = find_voters(survey, node),
-			.asked_us = taken->lock->acquiring.blind ? taken->blind_us
-								 : look->survey.start_us,
-			.seen_us = rlk_now(survey->cluster),
-		};
-		taken->pause_us = LOOK_MIN_US;
-	}
-}
-
 /* An attempt with early votes needs every node, and waits for one that is connecting, even if the
  * guard ends meanwhile. A client that has only just started cannot know that there was a guard, but
  * is then waiting for the same node. */
@@ -187,6 +202,33 @@ static bool may_be_early(const struct rlk_taken *taken)
 	return false;
 }
 
+static bool has_lasted(const struct rlk_taken *taken, const struct rlk_taken_look *look)
+{
+	const struct rlk_config *config = &look->survey.cluster->config;
+	uint64_t connect_us = may_be_early(taken) ? rlk_us(config->connect_timeout_ms) : 0;
+
+	return look->survey.start_us >= rlk_later(lasted_us(taken), connect_us);
+}
+
+static void meet_rival(struct rlk_taken *taken, const struct rlk_taken_look *look)
+{
+	const struct rlk_survey *survey = &look->survey;
+	unsigned node = find_rival(look, NULL);
+
+	taken->rival.key.held = false;
+	if (node != RLK_NODES_MAX) {
+		taken->rival = (struct rlk_rival){
+			.key = survey->findings[node],
+			.nodes = rlk_holder_nodes(survey, node),
+			.voters = find_voters(survey, node),
+			.asked_us = taken->candidates[node].asked_us,
+			.seen_us = taken->candidates[node].seen_us,
+		};
+		taken->rival.lasted = has_lasted(taken, look);
+		taken->pause_us = LOOK_MIN_US;
+	}
+}
+
 /* Returns whether the rival has won. */
 static bool see_rival_again(struct rlk_taken *taken, const struct rlk_taken_look *look,
 			    unsigned node)
@@ -194,14 +236,13 @@ static bool see_rival_again(struct rlk_taken *taken, const struct rlk_taken_look
 	struct rlk_rival *rival = &taken->rival;
 	const struct rlk_config *config = &look->survey.cluster->config;
 	uint32_t before = rival->voters;
-	uint64_t connect_us = may_be_early(taken) ? rlk_us(config->connect_timeout_ms) : 0;
 	/* Only a winner renews its keys. */
 	bool has_won = rlk_until(look->survey.start_us, rival->seen_us) >
 		       rlk_key_life_us(config->max_ttl_ms, config->drift_ppm);
 
 	rival->nodes = rlk_holder_nodes(&look->survey, node);
 	rival->voters = find_voters(&look->survey, node);
-	rival->lasted |= look->survey.start_us >= rlk_later(lasted_us(taken), connect_us);
+	rival->lasted |= has_lasted(taken, look);
 	return look->survey.start_us >= lasted_us(taken) && (look->has_withdrawn || has_won) &&
 	       is_quorum(look, before & rival->voters);
 }
@@ -379,6 +420,7 @@ static void done(struct rlk_survey *survey, bool closed)
 		return;
 	}
 	if (!closed && rlk_lock_wants(taken->lock)) {
+		update_candidates(taken, look);
 		decide(taken, look);
 		plan_look(taken);
 	}
@@ -456,6 +498,7 @@ void rlk_taken_begin(struct rlk_taken *taken)
 {
 	taken->pause_us = LOOK_MIN_US;
 	taken->rival.key.held = false;
+	taken->candidate_nodes = 0;
 	taken->unread = 0;
 	taken->errors_us = RLK_NEVER;
 	if (taken->lock->state != RLK_QUEUED) {

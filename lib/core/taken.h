@@ -15,6 +15,12 @@ struct rlk_rival {
 	bool lasted;		/* It has stayed for longer than a lost attempt does. */
 };
 
+/* A key on one node that may be part of a lease, and has been in every look since it was found. */
+struct rlk_candidate {
+	uint64_t owner;		    /* A hash of its value. */
+	uint64_t asked_us, seen_us; /* As for a rival. */
+};
+
 /* One look at all nodes. It may outlive the acquire, since late answers refer to it. */
 struct rlk_taken_look {
 	struct rlk_taken *taken;  /* NULL: the acquire is over. */
@@ -34,6 +40,8 @@ struct rlk_taken {
 	uint64_t
 		errors_us; /* Since when errors have kept every look from a quorum; or RLK_NEVER. */
 	struct rlk_rival rival;
+	uint32_t candidate_nodes; /* The entries of @candidates that are in use. */
+	struct rlk_candidate candidates[RLK_NODES_MAX];
 };
 
 /* @taken: zeroed memory. @key stays the caller's. This changes nothing of the cluster, so any

@@ -89,6 +89,27 @@ TEST(a_job_that_waited_behind_a_possible_lease_does_not_run)
 	ck_assert_uint_eq(job->runs, 1);
 }
 
+/* The lease is on nodes 1 and 2, and node 2 is down. The keys on node 0 could be a lease just as
+ * well, but none of them lasts a node timeout. */
+TEST(a_possible_lease_is_not_hidden_by_a_series_of_attempts)
+{
+	static const char *const attempts[] = {"first", "second", "third"};
+	struct sim_lock *lock;
+	unsigned i;
+
+	scene(3);
+	scene_taken(1, 3, 700);
+	scene_stop(2, 3, SIM_KEEPS_ALL);
+	lock = unless_held(bob);
+	ck_assert_int_eq(sim_acquire(lock, 60000), 0);
+	for (i = 0; i < COUNT(attempts); i++) {
+		sim_plant(0, JOB, attempts[i], 250);
+		sim_run(240 * MS);
+	}
+	ck_assert_int_eq(sim_heard(lock, RLK_ACQUIRED), REDLOCK_ENOQUORUM);
+	ck_assert_int_eq(lock->core->reason, REDLOCK_EHELD);
+}
+
 /* Bob has seen the other owner once, and is then cut off until its keys have expired. */
 TEST(nor_does_a_job_that_could_not_look_for_long)
 {
