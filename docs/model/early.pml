@@ -15,7 +15,9 @@
  *
  * Checked: no client acquires or renews the lease while another client's is valid.
  *
- *   N=n          nodes, 1 to 3
+ *   N=n          nodes, 1 to 4
+ *   LIST0=set    the nodes that attempt 0 uses, as a bit mask; by default all
+ *   LIST1=set    the same for attempt 1
  *   LOCAL        a single node is on the clients' machine; otherwise it has no early votes
  *   CRASHES=n    how often a node restarts empty
  *   REPLACED=n   how often a node loses its keys and still looks old: a running server takes its
@@ -48,7 +50,14 @@
 #define UNSEEN (MAX + 1)        /* As a guard: no client has logged in yet. */
 #define ALL ((1 << N) - 1)
 #define BIT(n) (1 << (n))
-#define COUNT(set) (((set) & 1) + (((set) >> 1) & 1) + (((set) >> 2) & 1))
+#define COUNT(set) (((set) & 1) + (((set) >> 1) & 1) + (((set) >> 2) & 1) + (((set) >> 3) & 1))
+#ifndef LIST0
+#define LIST0 ALL
+#endif
+#ifndef LIST1
+#define LIST1 ALL
+#endif
+#define LIST(a) ((a) == 0 -> LIST0 : LIST1)
 #define TTL(a) ((a) == 0 -> SHORT : MAX)
 #define LESS(x) if :: x > 0 -> x-- :: else fi
 
@@ -63,7 +72,7 @@
 #else
 #define EARLY(a) early[a]
 #endif
-#define ENOUGH(a) (COUNT(got[a] & ~EARLY(a)) > N / 2 || got[a] == ALL)
+#define ENOUGH(a) (COUNT(got[a] & ~EARLY(a)) > COUNT(LIST(a)) / 2 || got[a] == LIST(a))
 #if defined(NO_EARLY) || (N == 1 && !defined(LOCAL))
 #define ASKED(n) (guard[n] == 0)
 #else
@@ -156,7 +165,8 @@ inline tick() {
 	printf("-- tick --\n")
 }
 
-#define OPEN(a, n) (MATTERS && (phase[a] == ASKING || phase[a] == RENEWING) && !(got[a] & BIT(n)))
+#define OPEN(a, n) \
+	(MATTERS && (phase[a] == ASKING || phase[a] == RENEWING) && (LIST(a) & ~got[a] & BIT(n)))
 
 proctype Node(byte n) {
 end:	do

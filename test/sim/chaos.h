@@ -208,6 +208,9 @@ struct sim_client *chaos_lists_client(unsigned index);
 void chaos_lists_start(void);
 /* Is a majority of each list left without them? */
 bool chaos_lists_can_do_without(uint32_t nodes);
+/* The nodes that are half of a list, while clients may have no list in common. The assumptions do
+ * not allow them to be replaced without a trace: see LIST1 in docs/model/early.pml. */
+uint32_t chaos_lists_irreplaceable(void);
 
 /* chaos_jobs.c */
 void chaos_jobs_start(void);

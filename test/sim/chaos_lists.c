@@ -58,6 +58,16 @@ bool chaos_lists_can_do_without(uint32_t nodes)
 	return rlk_lists_agree(&change.lists[BOTH], ~nodes);
 }
 
+uint32_t chaos_lists_irreplaceable(void)
+{
+	uint32_t old = change.lists[OLD].nodes[0], new = change.lists[NEW].nodes[0];
+
+	if (old == new || !rlk_sets_meet(old, new)) {
+		return 0;
+	}
+	return rlk_count(old) == 2 || rlk_count(new) == 2 ? old & new : 0;
+}
+
 static bool check_names_a_client(void)
 {
 	const struct sim_client *client;

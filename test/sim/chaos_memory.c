@@ -78,6 +78,9 @@ void chaos_draw_histories(void)
 	for (i = 0; i < most; i++) {
 		chaos->replaceable |= UINT32_C(1) << dice_between(&dice, 0, sim->node_count - 1);
 	}
+	if (chaos->moves) {
+		chaos->replaceable &= ~chaos_lists_irreplaceable();
+	}
 	for (i = 0; i < sim->node_count; i++) {
 		struct sim_server *server = &sim->servers[i];
 

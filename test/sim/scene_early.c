@@ -419,6 +419,27 @@ TEST(a_single_remote_node_does_not_vote_early_beside_another_list)
 	ck_assert_int_eq(sim_acquired(scene_lock(scene_client()), 0), REDLOCK_ENOQUORUM);
 }
 
+/* Alice has five nodes and a lease on the last three. A newcomer with only the first four can see
+ * two of her keys. Replacing both of these nodes violates the assumptions of docs/design.md. */
+TEST(early_votes_exclude_a_client_with_another_list_unless_half_the_nodes_are_replaced)
+{
+	unsigned replaced, i;
+
+	for (replaced = 1; replaced <= 2; replaced++) {
+		scene_new(5);
+		alice = newcomer();
+		scene_taken(0, 2, 5);
+		scene_holding(scene_lock(alice));
+		sim_client_pause(alice);
+		for (i = 0; i < replaced; i++) {
+			sim_replace(2 + i, SIM_FORGETS_ALL, HOUR_US);
+		}
+		sim->loose = replaced == 2;
+		sim->lists = sim_lists(15, NOTHING);
+		ck_assert_int_eq(sim_acquired(scene_lock(newcomer()), 0) == REDLOCK_OK, sim->loose);
+	}
+}
+
 TEST(a_change_of_the_lists_waits_for_ordinary_votes)
 {
 	new_unused(4, false);
