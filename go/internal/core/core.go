@@ -24,7 +24,7 @@ func New(v0 Xhost, v1 Xwasi_snapshot_preview1) *Module {
 	m._wasi_snapshot_preview1 = v1
 	m.t0 = make([]any, 167)
 	m.memory = make([]byte, 0x80000)
-	m.elements = [][]any{{m._malloc, m._calloc, m._realloc, m._strdup, m._free, m._callbackHash, m._callbackValDup, m._callbackKeyCompare, m._callbackKeyDestructor, m._callbackValDestructor, m._redisPushAutoFree, m._createStringObject, m._createArrayObject, m._createIntegerObject, m._createDoubleObject, m._createNilObject, m._createBoolObject, m._freeReplyObject, m._redisNetClose, m._redisAsyncRead, m._redisAsyncWrite, m._redisNetRead, m._redisNetWrite, m._rlk_client_io_closed, m._on_prepare, m._on_check, m._on_handle_closed, m._on_grace, m._on_drained, _on_timer, m.fn128, _on_idle, m._libc_calloc, m._libc_free, m._now_us, m._wall_us, m._token, m._alloc, m._release, m._connect_node, m._disconnect_node, m._doubt_node, m._recheck_node, m._listen_to_node, m._send_command, m._trace, m._on_wait_timer, m._on_over, m._strcasecmp, m._heard_remaining, m._describe, m._heard, fn250, m._on_node_alarm, m._gone, m._done, m.fn306, m._on_alarm, m._on_widen, m._on_answer, m._on_admission_alarm, m.fn438, m.fn440, m.fn443, m.fn444, m.fn446, m.fn447, m.fn448, m.fn449, m.fn485, m._tell, m.fn500, m._on_lost, m._on_at_risk, m._on_waiting, m._on_extended, m._on_released, m._on_acquired, m._on_unwanted_released, m._acquire_slot, m._cancel_slot, m._end_acquire, m._on_judged, m._on_looked, m._on_lookups_answered, m._on_disconnect, m._on_connect, m._on_patience, m._on_vanished, m._on_ready, m._rlk_link_heard_list, m._create_bounded_array, m._create_bounded_string, m._rlk_slots_free, m._create_array, m._create_string, m._create_nil, m._create_integer, m._on_poll, m._io_cleanup, _del_write, m._add_write, m._del_read, m._add_read, m._on_closed, m._on_ttl, m._on_type, m._on_found, m._on_reply, m._on_next, m.fn629, m.fn630, m._on_pong, m.fn631, m._on_hello, m._on_auth, m._on_select, m._on_info, m._on_config, m._on_tag_shard, m.fn648, m._on_told, m._on_incarnation, m._on_time, m._on_lives, m._on_written, m.fn677, m.fn678, m._on_checked, m._on_enrolled, m.fn719, m.fn720, m._on_greeted, m._on_subscribed, m.fn726, m.fn721, m._on_unasked, m._on_trace, m._on_quorum, m._on_credentials, m._on_warning, m.fn795, m.fn797, m._on_changed, m._on_peeked, m._on_lost_permit, m._on_at_risk_permit, m._on_waiting_permit, m.fn814, m.fn815, m.fn816, m.fn818, m.fn819, m.fn820, m._on_acquired_permit, m._on_extended_permit, m._on_released_permit, m._strcmp, m.fn879, m.fn911, m.___stdio_seek, m.___stdio_write, m.___stdio_read, m.___stdio_close, m._sn_write, m._string_read}}
+	m.elements = [][]any{{m._malloc, m._calloc, m._realloc, m._strdup, m._free, m._callbackHash, m._callbackValDup, m._callbackKeyCompare, m._callbackKeyDestructor, m._callbackValDestructor, m._redisPushAutoFree, m._createStringObject, m._createArrayObject, m._createIntegerObject, m._createDoubleObject, m._createNilObject, m._createBoolObject, m._freeReplyObject, m._redisNetClose, m._redisAsyncRead, m._redisAsyncWrite, m._redisNetRead, m._redisNetWrite, m._rlk_client_io_closed, m._on_prepare, m._on_check, m._on_handle_closed, m._on_grace, m._on_drained, _on_timer, m.fn128, _on_idle, m._libc_calloc, m._libc_free, m._now_us, m._wall_us, m._token, m._alloc, m._release, m._connect_node, m._disconnect_node, m._doubt_node, m._recheck_node, m._listen_to_node, m._send_command, m._trace, m._on_wait_timer, m._on_over, m._strcasecmp, m._heard_remaining, m._describe, m._heard, fn250, m._on_node_alarm, m._gone, m._done, m.fn306, m._on_alarm, m._on_widen, m._on_answer, m._on_admission_alarm, m.fn438, m.fn440, m.fn443, m.fn444, m.fn446, m.fn447, m.fn448, m.fn449, m.fn484, m._tell, m.fn499, m._on_lost, m._on_at_risk, m._on_waiting, m._on_extended, m._on_released, m._on_acquired, m._on_unwanted_released, m._acquire_slot, m._cancel_slot, m._end_acquire, m._on_judged, m._on_looked, m._on_lookups_answered, m._on_disconnect, m._on_connect, m._on_patience, m._on_vanished, m._on_ready, m._rlk_link_heard_list, m._create_bounded_array, m._create_bounded_string, m._rlk_slots_free, m._create_array, m._create_string, m._create_nil, m._create_integer, m._on_poll, m._io_cleanup, _del_write, m._add_write, m._del_read, m._add_read, m._on_closed, m._on_ttl, m._on_type, m._on_found, m._on_reply, m._on_next, m.fn628, m.fn629, m._on_pong, m.fn630, m._on_hello, m._on_auth, m._on_select, m._on_info, m._on_config, m._on_tag_shard, m.fn647, m._on_told, m._on_incarnation, m._on_time, m._on_lives, m._on_written, m.fn676, m.fn677, m._on_checked, m._on_enrolled, m.fn718, m.fn719, m._on_greeted, m._on_subscribed, m.fn725, m.fn720, m._on_unasked, m._on_trace, m._on_quorum, m._on_credentials, m._on_warning, m.fn794, m.fn796, m._on_changed, m._on_peeked, m._on_lost_permit, m._on_at_risk_permit, m._on_waiting_permit, m.fn813, m.fn814, m.fn815, m.fn817, m.fn818, m.fn819, m._on_acquired_permit, m._on_extended_permit, m._on_released_permit, m._strcmp, m.fn878, m.fn910, m.___stdio_seek, m.___stdio_write, m.___stdio_read, m.___stdio_close, m._sn_write, m._string_read}}
 	table_init(m.t0, m.elements[0], i32(1), 0, len(m.elements[0]))
 	m.elements[0] = nil
 	memory_init(m.memory, data0, uint32(i32(1024)), 0, len(data0))
@@ -31413,7 +31413,7 @@ func (m *Module) _rlk_names_free(v0 int32) {
 	{
 		t0 := int32(load32(mem, uint32(v0+i32(208))))
 		if t0 != 0 {
-			m.___assert_fail(i32(47040), i32(39060), i32(138), i32(36018))
+			m.___assert_fail(i32(47040), i32(39060), i32(133), i32(36018))
 			panic("unreachable")
 		}
 		{
@@ -42461,12 +42461,14 @@ func (m *Module) fn447(v0 int32) {
 }
 func (m *Module) fn448(v0, v1 int32) {
 	var v2, v3, v4, v5 int32
-	var v6 int64
-	var v7, v8, v9, v10 int32
-	var v11, v12 int64
-	var v13, v14, v15 int32
-	var v16, v17, v18, v19, v20 int64
-	var v21, v22, v23 int32
+	var v6, v7 int64
+	var v8, v9, v10, v11, v12, v13 int32
+	var v14 int64
+	var v15, v16, v17, v18, v19 int32
+	var v20, v21 int64
+	var v22 int32
+	var v23, v24, v25 int64
+	var v26 int32
 	mem := m.memory
 	{
 		v2 = v0 + i32(-24)
@@ -42480,682 +42482,906 @@ func (m *Module) fn448(v0, v1 int32) {
 				goto l1
 			}
 			t1 := int32(load32(mem, uint64(uint32(v3))+32))
-			v4 = t1
-			t2 := int32(mem[uint64(uint32(v4))+220])
+			v1 = t1
+			t2 := int32(mem[uint64(uint32(v1))+220])
 			if uint32((t2+i32(-1))&i32(255)) > uint32(i32(3)) {
 				goto l1
 			}
+			v4 = v3 + i32(64)
+			t3 := v4
+			v5 = v2 + i32(80)
+			t4 := int32(mem[uint32(v1+i32(162))])
+			p5 := v5
+			if t4 != 0 {
+				p5 = t3
+			}
+			t6 := int64(load64(mem, uint32(p5)))
+			v6 = t6
+			t7 := int32(load32(mem, uint64(uint32(v2))+36))
+			v1 = t7
+			t8 := int32(load32(mem, uint64(uint32(v1))+4))
+			t9 := int32(load32(mem, uint32(v1)))
+			t10 := int32(load32(mem, uint32(t9)))
+			t11 := m.t0[uint(t10)].(func(int32) int64)(t8)
+			mem = m.memory
+			v7 = t11
+			t12 := int32(load32(mem, uint64(uint32(v3))+400))
+			v8 = t12
+			v1 = i32(0)
+			store32(mem, uint64(uint32(v3))+400, uint32(i32(0)))
+			v9 = v2 + i32(24)
 			{
 				{
 					{
-						t3 := int32(mem[uint32(v3+i32(82))])
-						if t3 == 0 {
-							goto l2
-						}
 						{
 							{
-								t4 := m._find_rival(v2, v3+i32(80))
-								mem = m.memory
-								v5 = t4
-								if v5 == i32(32) {
-									goto l3
-								}
-								v6 = i64(0)
-								v7 = v2 + i32(24)
-								v8 = v3 + i32(372)
-								t5 := int32(load32(mem, uint64(uint32(v2))+36))
-								v9 = t5
 								{
-									t6 := int32(load32(mem, uint64(uint32(v3))+32))
-									t7 := int32(load32(mem, uint64(uint32(t6))+208))
-									v1 = t7
-									t8 := int32(load32(mem, uint64(uint32(v1))+64))
-									v10 = t8
-									if v10 == 0 {
-										goto l4
+									t13 := int32(load32(mem, uint64(uint32(v2))+96))
+									if t13 == 0 {
+										goto l2
 									}
-									t9 := int64(load64(mem, uint32(v3+i32(376))))
-									v11 = t9
-									t10 := int64(load32(mem, uint32(v1+i32(20))))
-									v12 = v11 - t10*i64(1000)
-									p11 := v12
-									if uint64(v12) > uint64(v11) {
-										p11 = i64(0)
-									}
-									v11 = p11
-									t12 := int32(load32(mem, uint64(uint32(v1))+60))
-									v1 = t12 + i32(336)
-									t13 := int32(load32(mem, uint32(v3+i32(368))))
-									v13 = t13
-									v14 = i32(0)
-									v15 = i32(1)
-								l8:
-									{
-										{
-											if i32_shr_u(v13, v14)&i32(1) == 0 {
-												goto l5
-											}
-											t14 := int64(load64(mem, uint32(v1+i32(-280))))
-											if uint64(t14) > uint64(v11) {
-												goto l6
-											}
-										}
-									l5:
-										{
-											t15 := int32(load32(mem, uint32(v1+i32(-328))))
-											if t15 != i32(1) {
-												goto l7
-											}
-											t16 := int64(load64(mem, uint32(v1)))
-											if t16 == 0 {
-												goto l6
-											}
-										}
-									l7:
-										v1 = v1 + i32(1416)
-										v14 = v14 + i32(1)
-										var p17 int32
-										if uint32(v14) < uint32(v10) {
-											p17 = 1
-										}
-										v15 = p17
-										if v10 != v14 {
-											goto l8
-										}
-									}
-								l6:
-									if v15&i32(1) == 0 {
-										goto l4
-									}
-									t18 := int64(load32(mem, uint32(v9+i32(20))))
-									v6 = t18 * i64(1000)
-								}
-							l4:
-								t19 := int32(load32(mem, uint32(v8)))
-								v10 = t19
-								t20 := int64(load32(mem, uint32(v9+i32(12))))
-								v16 = t20
-								v1 = v3 + i32(384)
-								t21 := int64(load64(mem, uint32(v1)))
-								v17 = t21
-								t22 := int64(load32(mem, uint64(uint32(v9))+8))
-								v18 = t22
-								t23 := int64(load64(mem, uint64(uint32(v2))+80))
-								v19 = t23
-								t24 := m._rlk_holder_nodes(v7, v5)
-								mem = m.memory
-								store32(mem, uint32(v3+i32(368)), uint32(t24))
-								t25 := m._rlk_holder_nodes(v7, v5)
-								mem = m.memory
-								t26 := m._rlk_holder_unknown(v7)
-								mem = m.memory
-								t27 := v3
-								v15 = t25 & (t26 ^ i32(-1))
-								store32(mem, uint64(uint32(t27))+372, uint32(v15))
-								v14 = v3 + i32(392)
-								t28 := int32(mem[uint32(v14)])
-								t29 := int64(load64(mem, uint64(uint32(v2))+80))
-								t30 := v14
-								v12 = t29
-								t31 := int64(load64(mem, uint32(v1)))
-								t32 := v12
-								v11 = t31
-								t33 := int32(load32(mem, uint64(uint32(v3))+32))
-								t34 := int32(load32(mem, uint64(uint32(t33))+208))
-								t35 := int64(load32(mem, uint32(t34+i32(16))))
-								v20 = v11 + t35*i64(1000)
-								p36 := v20
-								if uint64(v20) < uint64(v11) {
-									p36 = i64(-1)
-								}
-								v11 = p36
-								v6 = v11 + v6
-								p37 := v6
-								if uint64(v6) < uint64(v11) {
-									p37 = i64(-1)
-								}
-								var p38 int32
-								if uint64(t32) >= uint64(p37) {
-									p38 = 1
-								}
-								mem[uint32(t30)] = byte(t28 | p38)
-								if uint64(v12) >= uint64(v11) {
-									t39 := int64(uint64(v16*v18+i64(999)) / uint64(i64(1000)))
-									v11 = t39
-									{
-										t40 := int32(mem[uint64(uint32(v2))+16])
-										if t40 != 0 {
-											goto l11
-										}
-										v6 = v19 - v17
-										p41 := v6
-										if uint64(v6) > uint64(v19) {
-											p41 = i64(0)
-										}
-										if uint64(p41) > uint64(v18*i64(1000)+v11+i64(2000)) {
-											goto l11
-										}
-										v7 = i32(0)
-										goto l10
-									}
+									v10 = v0 + i32(136)
+									v11 = v0
 								l11:
 									{
 										{
-											t42 := int32(load32(mem, uint64(uint32(v2))+36))
-											v1 = t42
-											t43 := int32(load32(mem, uint64(uint32(v1))+84))
-											v13 = v15 & v10
-											v14 = t43 & v13
-											v14 = v14 - int32(uint32(v14)>>1)&i32(0x55555555)
-											v14 = int32(uint32(v14)>>2)&i32(0x33333333) + v14&i32(0x33333333)
-											v14 = int32(uint32((int32(uint32(v14)>>4)+v14)&i32(252645135)*i32(16843009)) >> 24)
-											t44 := int32(mem[uint32(v1+i32(92))])
-											t45 := v14
-											v10 = t44
-											if uint32(t45) < uint32(v10) {
-												goto l12
+											v12 = v2 + v1*i32(288)
+											t14 := int32(mem[uint32(v12+i32(130))])
+											if t14 == 0 {
+												goto l3
 											}
-											t46 := int32(load32(mem, uint32(v1+i32(88))))
-											v15 = t46
-											if v15 == 0 {
-												goto l13
+											t15 := int64(load64(mem, uint32(v12+i32(144))))
+											if t15 < i64(0) {
+												goto l3
 											}
-											v15 = v15 & v13
-											v15 = v15 - int32(uint32(v15)>>1)&i32(0x55555555)
-											v15 = int32(uint32(v15)>>2)&i32(0x33333333) + v15&i32(0x33333333)
-											t47 := int32(mem[uint32(v1+i32(93))])
-											if uint32(int32(uint32((int32(uint32(v15)>>4)+v15)&i32(252645135)*i32(16843009))>>24)) >= uint32(t47) {
-												goto l13
-											}
-										}
-									l12:
-										{
-											t48 := int32(load32(mem, uint64(uint32(v2))+96))
-											if t48 == 0 {
-												goto l14
-											}
-											v1 = v0 + i32(136)
-											v14 = i32(0)
-										l16:
 											{
+												t16 := int32(load32(mem, uint32(v12+i32(156))))
+												v13 = t16
+												if v13 != i32(14) {
+													goto l4
+												}
+												t17 := m._memcmp(v12+i32(160), i32(38095), i32(14))
+												mem = m.memory
+												if t17 == 0 {
+													goto l3
+												}
+											}
+										l4:
+											t18 := m._is_ours(v2, v1)
+											mem = m.memory
+											if t18 != 0 {
+												goto l3
+											}
+											t19 := int32(mem[uint32(v12+i32(134))])
+											if t19 != 0 {
+												goto l3
+											}
+											t20 := m._rlk_holder_nodes(v9, v1)
+											mem = m.memory
+											t21 := m._rlk_holder_may_hold(v9, t20)
+											mem = m.memory
+											if t21 == 0 {
+												goto l3
+											}
+											t22 := int32(load32(mem, uint64(uint32(v2))+36))
+											t23 := int64(load64(mem, uint64(uint32(t22))+280))
+											v14 = t23
+											{
+												p24 := i32(256)
+												if uint32(v13) < uint32(i32(256)) {
+													p24 = v13
+												}
+												v12 = p24
+												if v12 == 0 {
+													goto l5
+												}
+												v15 = v12 & i32(3)
+												v13 = i32(0)
+												if uint32(v12+i32(-1)) < uint32(i32(3)) {
+													goto l6
+												}
+												v16 = v12 & i32(508)
+												v13 = i32(0)
+											l7:
 												{
-													t49 := int32(mem[uint32(v1+i32(-30))])
-													if t49 == 0 {
-														goto l15
-													}
-													t50 := m._is_ours(v2, v14)
-													mem = m.memory
-													if t50 != 0 {
-														goto l15
-													}
-													v7 = i32(0)
-													t51 := int32(load32(mem, uint32(v1+i32(-4))))
-													v10 = t51
-													t52 := int32(load32(mem, uint32(v2)))
-													t53 := v10
-													v15 = t52
-													t54 := int32(load32(mem, uint32(v15+i32(108))))
-													if t53 != t54 {
-														goto l10
-													}
-													t56 := v1
-													t57 := v15 + i32(112)
-													p55 := i32(256)
-													if uint32(v10) < uint32(i32(256)) {
-														p55 = v10
-													}
-													t58 := m._memcmp(t56, t57, p55)
-													mem = m.memory
-													if t58 != 0 {
-														goto l10
+													t25 := v14
+													v12 = v11 + v13
+													t26 := int64(mem[uint32(v12+i32(136))])
+													t27 := int64(mem[uint32(v12+i32(137))])
+													t28 := int64(mem[uint32(v12+i32(138))])
+													t29 := int64(mem[uint32(v12+i32(139))])
+													v14 = ((((t25^t26)*i64(0x100000001b3)^t27)*i64(0x100000001b3)^t28)*i64(0x100000001b3) ^ t29) * i64(0x100000001b3)
+													t30 := v16
+													v13 = v13 + i32(4)
+													if t30 != v13 {
+														goto l7
 													}
 												}
-											l15:
-												v1 = v1 + i32(288)
-												v14 = v14 + i32(1)
-												t59 := int32(load32(mem, uint64(uint32(v2))+96))
-												if uint32(v14) < uint32(t59) {
-													goto l16
+											l6:
+												if v15 == 0 {
+													goto l5
+												}
+												v12 = v10 + v13
+											l8:
+												{
+													t31 := int64(mem[uint32(v12)])
+													v14 = (v14 ^ t31) * i64(0x100000001b3)
+													v12 = v12 + i32(1)
+													v15 = v15 + i32(-1)
+													if v15 != 0 {
+														goto l8
+													}
 												}
 											}
-											t60 := int32(load32(mem, uint64(uint32(v2))+36))
-											v1 = t60
-											t61 := int32(load32(mem, uint64(uint32(v1))+84))
-											v14 = t61 & v13
-											v14 = v14 - int32(uint32(v14)>>1)&i32(0x55555555)
-											v14 = int32(uint32(v14)>>2)&i32(0x33333333) + v14&i32(0x33333333)
-											v14 = int32(uint32((int32(uint32(v14)>>4)+v14)&i32(252645135)*i32(16843009)) >> 24)
-											t62 := int32(mem[uint32(v1+i32(92))])
-											v10 = t62
-										}
-									l14:
-										if uint32(v14) >= uint32(v10) {
-											goto l13
-										}
-										{
-											t63 := int32(load32(mem, uint32(v1+i32(88))))
-											v14 = t63
-											if v14 != 0 {
-												goto l17
+										l5:
+											v14 = int64(uint64(v14)>>32) ^ v14
+											{
+												v13 = i32_shl(i32(1), v1)
+												if v13&v8 == 0 {
+													goto l9
+												}
+												t32 := int64(load64(mem, uint32(v3+v1*i32(24)+i32(408))))
+												if t32 == v14 {
+													goto l10
+												}
 											}
-											v7 = i32(0)
-											goto l10
+										l9:
+											v12 = v3 + v1*i32(24)
+											store64(mem, uint32(v12+i32(424)), uint64(v7))
+											store64(mem, uint32(v12+i32(416)), uint64(v6))
+											store64(mem, uint32(v12+i32(408)), uint64(v14))
+										l10:
+											t33 := int32(load32(mem, uint64(uint32(v3))+400))
+											store32(mem, uint64(uint32(v3))+400, uint32(t33|v13))
 										}
-									l17:
-										v7 = i32(0)
-										v14 = v14 & v13
-										v14 = v14 - int32(uint32(v14)>>1)&i32(0x55555555)
-										v14 = int32(uint32(v14)>>2)&i32(0x33333333) + v14&i32(0x33333333)
-										t64 := int32(mem[uint32(v1+i32(93))])
-										if uint32(int32(uint32((int32(uint32(v14)>>4)+v14)&i32(252645135)*i32(16843009))>>24)) < uint32(t64) {
-											goto l10
+									l3:
+										v10 = v10 + i32(288)
+										v11 = v11 + i32(288)
+										v1 = v1 + i32(1)
+										t34 := int32(load32(mem, uint64(uint32(v2))+96))
+										t35 := v1
+										v12 = t34
+										if uint32(t35) < uint32(v12) {
+											goto l11
 										}
 									}
-								l13:
-									v7 = i32(2)
-									goto l10
+									t36 := int32(load32(mem, uint64(uint32(v3))+32))
+									v13 = t36
+									v17 = v3 + i32(82)
+									t37 := int32(mem[uint32(v17)])
+									if t37 == 0 {
+										goto l12
+									}
+									if v12 == 0 {
+										goto l13
+									}
+									v12 = v0 + i32(136)
+									v16 = v3 + i32(112)
+									v6 = i64(-1)
+									v18 = i32(0)
+									v8 = i32(32)
+									v11 = i32(424)
+									v1 = i32(0)
+								l16:
+									{
+										{
+											t38 := int32(load32(mem, uint32(v2)))
+											v15 = t38
+											t39 := int32(load32(mem, uint64(uint32(v15))+400))
+											if i32_shr_u(t39, v1)&i32(1) == 0 {
+												goto l14
+											}
+											t40 := int32(load32(mem, uint32(v12+i32(-4))))
+											v10 = t40
+											t41 := int32(load32(mem, uint64(uint32(v3))+108))
+											if v10 != t41 {
+												goto l14
+											}
+											t43 := v12
+											t44 := v16
+											p42 := i32(256)
+											if uint32(v10) < uint32(i32(256)) {
+												p42 = v10
+											}
+											t45 := m._memcmp(t43, t44, p42)
+											mem = m.memory
+											if t45 != 0 {
+												goto l14
+											}
+											t46 := int64(load64(mem, uint32(v15+v11)))
+											v14 = t46
+											t47 := m._rlk_holder_nodes(v9, v1)
+											mem = m.memory
+											v10 = t47
+											v10 = v10 - int32(uint32(v10)>>1)&i32(0x55555555)
+											v10 = int32(uint32(v10)>>2)&i32(0x33333333) + v10&i32(0x33333333)
+											v10 = int32(uint32((int32(uint32(v10)>>4)+v10)&i32(252645135)*i32(16843009)) >> 24)
+											if uint64(v14) < uint64(v6) {
+												goto l15
+											}
+											if v14 != v6 {
+												goto l14
+											}
+											if uint32(v10) <= uint32(v18) {
+												goto l14
+											}
+										l15:
+											v6 = v14
+											v18 = v10
+											v8 = v1
+										}
+									l14:
+										v12 = v12 + i32(288)
+										v11 = v11 + i32(24)
+										v1 = v1 + i32(1)
+										t48 := int32(load32(mem, uint64(uint32(v2))+96))
+										if uint32(v1) < uint32(t48) {
+											goto l16
+										}
+									}
+									if v8 == i32(32) {
+										goto l13
+									}
+									v1 = v3 + i32(372)
+									t49 := int32(load32(mem, uint32(v1)))
+									v19 = t49
+									t50 := int32(load32(mem, uint64(uint32(v2))+36))
+									v12 = t50
+									t51 := int64(load32(mem, uint32(v12+i32(12))))
+									v14 = t51
+									t52 := int64(load64(mem, uint32(v3+i32(384))))
+									v20 = t52
+									t53 := int64(load32(mem, uint64(uint32(v12))+8))
+									v7 = t53
+									t54 := int64(load64(mem, uint64(uint32(v2))+80))
+									v21 = t54
+									t55 := m._rlk_holder_nodes(v9, v8)
+									mem = m.memory
+									store32(mem, uint32(v3+i32(368)), uint32(t55))
+									t56 := m._rlk_holder_nodes(v9, v8)
+									mem = m.memory
+									t57 := m._rlk_holder_unknown(v9)
+									mem = m.memory
+									t58 := v1
+									v22 = t56 & (t57 ^ i32(-1))
+									store32(mem, uint32(t58), uint32(v22))
+									t59 := int64(uint64(v14*v7+i64(999)) / uint64(i64(1000)))
+									v23 = t59
+									t60 := int32(load32(mem, uint64(uint32(v2))+36))
+									v18 = t60
+									v6 = i64(0)
+									{
+										t61 := int32(load32(mem, uint64(uint32(v3))+32))
+										t62 := int32(load32(mem, uint64(uint32(t61))+208))
+										v16 = t62
+										t63 := int32(load32(mem, uint64(uint32(v16))+64))
+										v11 = t63
+										if v11 == 0 {
+											goto l17
+										}
+										t64 := int64(load64(mem, uint32(v3+i32(376))))
+										v14 = t64
+										t65 := int64(load32(mem, uint32(v16+i32(20))))
+										v6 = v14 - t65*i64(1000)
+										p66 := v6
+										if uint64(v6) > uint64(v14) {
+											p66 = i64(0)
+										}
+										v14 = p66
+										t67 := int32(load32(mem, uint64(uint32(v16))+60))
+										v1 = t67 + i32(336)
+										t68 := int32(load32(mem, uint64(uint32(v3))+368))
+										v15 = t68
+										v12 = i32(0)
+										v10 = i32(1)
+									l21:
+										{
+											{
+												if i32_shr_u(v15, v12)&i32(1) == 0 {
+													goto l18
+												}
+												t69 := int64(load64(mem, uint32(v1+i32(-280))))
+												if uint64(t69) > uint64(v14) {
+													goto l19
+												}
+											}
+										l18:
+											{
+												t70 := int32(load32(mem, uint32(v1+i32(-328))))
+												if t70 != i32(1) {
+													goto l20
+												}
+												t71 := int64(load64(mem, uint32(v1)))
+												if t71 == 0 {
+													goto l19
+												}
+											}
+										l20:
+											v1 = v1 + i32(1416)
+											v12 = v12 + i32(1)
+											var p72 int32
+											if uint32(v12) < uint32(v11) {
+												p72 = 1
+											}
+											v10 = p72
+											if v11 != v12 {
+												goto l21
+											}
+										}
+									l19:
+										v6 = i64(0)
+										if v10&i32(1) == 0 {
+											goto l17
+										}
+										t73 := int64(load32(mem, uint32(v18+i32(20))))
+										v6 = t73 * i64(1000)
+									}
+								l17:
+									v1 = v3 + i32(392)
+									t74 := int32(mem[uint32(v1)])
+									t75 := int64(load64(mem, uint32(v5)))
+									t76 := v1
+									v24 = t75
+									t77 := int64(load64(mem, uint64(uint32(v3))+384))
+									t78 := v24
+									v14 = t77
+									t79 := int64(load32(mem, uint32(v16+i32(16))))
+									v25 = v14 + t79*i64(1000)
+									p80 := v25
+									if uint64(v25) < uint64(v14) {
+										p80 = i64(-1)
+									}
+									v14 = p80
+									v6 = v14 + v6
+									p81 := v6
+									if uint64(v6) < uint64(v14) {
+										p81 = i64(-1)
+									}
+									var p82 int32
+									if uint64(t78) >= uint64(p81) {
+										p82 = 1
+									}
+									mem[uint32(t76)] = byte(t74 | p82)
+									v8 = i32(0)
+									if uint64(v24) < uint64(v14) {
+										goto l22
+									}
+									{
+										t83 := int32(mem[uint64(uint32(v2))+16])
+										if t83 != 0 {
+											goto l23
+										}
+										v14 = v21 - v20
+										p84 := v14
+										if uint64(v14) > uint64(v21) {
+											p84 = i64(0)
+										}
+										if uint64(p84) <= uint64(v7*i64(1000)+v23+i64(2000)) {
+											goto l22
+										}
+									}
+								l23:
+									{
+										{
+											t85 := int32(load32(mem, uint64(uint32(v18))+84))
+											v15 = v22 & v19
+											v1 = t85 & v15
+											v1 = v1 - int32(uint32(v1)>>1)&i32(0x55555555)
+											v1 = int32(uint32(v1)>>2)&i32(0x33333333) + v1&i32(0x33333333)
+											v1 = int32(uint32((int32(uint32(v1)>>4)+v1)&i32(252645135)*i32(16843009)) >> 24)
+											t86 := int32(mem[uint32(v18+i32(92))])
+											t87 := v1
+											v12 = t86
+											if uint32(t87) < uint32(v12) {
+												goto l24
+											}
+											t88 := int32(load32(mem, uint32(v18+i32(88))))
+											v11 = t88
+											if v11 == 0 {
+												goto l25
+											}
+											v11 = v11 & v15
+											v11 = v11 - int32(uint32(v11)>>1)&i32(0x55555555)
+											v11 = int32(uint32(v11)>>2)&i32(0x33333333) + v11&i32(0x33333333)
+											t89 := int32(mem[uint32(v18+i32(93))])
+											if uint32(int32(uint32((int32(uint32(v11)>>4)+v11)&i32(252645135)*i32(16843009))>>24)) >= uint32(t89) {
+												goto l25
+											}
+										}
+									l24:
+										{
+											t90 := int32(load32(mem, uint64(uint32(v2))+96))
+											if t90 == 0 {
+												goto l26
+											}
+											v1 = v0 + i32(136)
+											v12 = i32(0)
+										l29:
+											{
+												{
+													t91 := int32(mem[uint32(v1+i32(-30))])
+													if t91 == 0 {
+														goto l27
+													}
+													t92 := m._is_ours(v2, v12)
+													mem = m.memory
+													if t92 != 0 {
+														goto l27
+													}
+													{
+														t93 := int32(load32(mem, uint32(v1+i32(-4))))
+														v11 = t93
+														t94 := int32(load32(mem, uint32(v2)))
+														t95 := v11
+														v10 = t94
+														t96 := int32(load32(mem, uint32(v10+i32(108))))
+														if t95 == t96 {
+															t98 := v1
+															t99 := v10 + i32(112)
+															p97 := i32(256)
+															if uint32(v11) < uint32(i32(256)) {
+																p97 = v11
+															}
+															t100 := m._memcmp(t98, t99, p97)
+															mem = m.memory
+															if t100 == 0 {
+																goto l27
+															}
+															v8 = i32(0)
+															goto l22
+														}
+														v8 = i32(0)
+														goto l22
+													}
+												}
+											l27:
+												v1 = v1 + i32(288)
+												v12 = v12 + i32(1)
+												t101 := int32(load32(mem, uint64(uint32(v2))+96))
+												if uint32(v12) < uint32(t101) {
+													goto l29
+												}
+											}
+											t102 := int32(load32(mem, uint64(uint32(v2))+36))
+											v18 = t102
+											t103 := int32(load32(mem, uint64(uint32(v18))+84))
+											v1 = t103 & v15
+											v1 = v1 - int32(uint32(v1)>>1)&i32(0x55555555)
+											v1 = int32(uint32(v1)>>2)&i32(0x33333333) + v1&i32(0x33333333)
+											v1 = int32(uint32((int32(uint32(v1)>>4)+v1)&i32(252645135)*i32(16843009)) >> 24)
+											t104 := int32(mem[uint32(v18+i32(92))])
+											v12 = t104
+										}
+									l26:
+										if uint32(v1) >= uint32(v12) {
+											goto l25
+										}
+										t105 := int32(load32(mem, uint32(v18+i32(88))))
+										v1 = t105
+										if v1 == 0 {
+											goto l22
+										}
+										v1 = v1 & v15
+										v1 = v1 - int32(uint32(v1)>>1)&i32(0x55555555)
+										v1 = int32(uint32(v1)>>2)&i32(0x33333333) + v1&i32(0x33333333)
+										t106 := int32(mem[uint32(v18+i32(93))])
+										if uint32(int32(uint32((int32(uint32(v1)>>4)+v1)&i32(252645135)*i32(16843009))>>24)) < uint32(t106) {
+											goto l22
+										}
+									}
+								l25:
+									v8 = i32(2)
+									goto l22
 								}
-								v7 = i32(0)
-								goto l10
+							l2:
+								t107 := int32(load32(mem, uint64(uint32(v3))+32))
+								v13 = t107
+								v17 = v3 + i32(82)
+								t108 := int32(mem[uint32(v17)])
+								if t108 == 0 {
+									goto l12
+								}
 							}
-						l3:
+						l13:
 							{
-								t65 := int32(load32(mem, uint32(v3+i32(368))))
-								v1 = v2 + i32(24)
-								t66 := m._rlk_holder_witnesses(v1)
+								t109 := int32(load32(mem, uint32(v3+i32(368))))
+								t110 := m._rlk_holder_witnesses(v9)
 								mem = m.memory
-								if t65&t66 != 0 {
-									goto l18
+								if t109&t110 != 0 {
+									goto l30
 								}
-								t67 := m._rlk_holder_may_hold(v1, i32(0))
+								t111 := m._rlk_holder_may_hold(v9, i32(0))
 								mem = m.memory
-								if t67 == 0 {
-									goto l18
+								if t111 == 0 {
+									goto l30
 								}
 								store32(mem, uint32(v3+i32(372)), uint32(i32(0)))
-								t68 := int32(mem[uint32(v4+i32(162))])
-								var p69 int32
-								if t68 != i32(0) {
-									p69 = 1
+								v26 = v13 + i32(162)
+								t112 := int32(mem[uint32(v26)])
+								var p113 int32
+								if t112 != i32(0) {
+									p113 = 1
 								}
-								v21 = p69
-								v8 = i32(1)
-								goto l19
+								v19 = p113
+								v18 = i32(1)
+								goto l31
 							}
-						l18:
-							v7 = i32(3)
-							t70 := int32(mem[uint32(v3+i32(392))])
-							if t70 != 0 {
-								goto l10
+						l30:
+							v8 = i32(3)
+							t114 := int32(mem[uint32(v3+i32(392))])
+							if t114 != 0 {
+								goto l22
 							}
-							t71 := int64(load64(mem, uint64(uint32(v2))+8))
-							v11 = t71
-							t72 := int64(load64(mem, uint32(v3+i32(376))))
-							v6 = v11 - t72
-							p73 := v6
-							if uint64(v6) > uint64(v11) {
-								p73 = i64(0)
+							t115 := int64(load64(mem, uint64(uint32(v2))+8))
+							v14 = t115
+							t116 := int64(load64(mem, uint32(v3+i32(376))))
+							v6 = v14 - t116
+							p117 := v6
+							if uint64(v6) > uint64(v14) {
+								p117 = i64(0)
 							}
-							t74 := int32(load32(mem, uint32(v2)))
-							t75 := int32(load32(mem, uint64(uint32(t74))+32))
-							t76 := int64(load32(mem, uint32(t75+i32(84))))
-							if uint64(p73) < uint64(int64(uint64(t76*i64(1000))>>1)) {
-								goto l2
+							t118 := int32(load32(mem, uint32(v2)))
+							t119 := int32(load32(mem, uint64(uint32(t118))+32))
+							t120 := int64(load32(mem, uint32(t119+i32(84))))
+							if uint64(p117) < uint64(int64(uint64(t120*i64(1000))>>1)) {
+								goto l12
 							}
 						}
-					l10:
-						t77 := int32(mem[uint32(v4+i32(162))])
-						var p78 int32
-						if t77 != i32(0) {
-							p78 = 1
+					l22:
+						v26 = v13 + i32(162)
+						t121 := int32(mem[uint32(v26)])
+						var p122 int32
+						if t121 != i32(0) {
+							p122 = 1
 						}
-						v21 = p78
-						goto l20
+						v19 = p122
+						goto l32
 					}
-				l2:
-					t79 := m._seek_rival(v3, v2)
+				l12:
+					t123 := m._seek_rival(v3, v2)
 					mem = m.memory
-					v7 = t79
-					t80 := int32(mem[uint32(v4+i32(162))])
-					var p81 int32
-					if t80 != i32(0) {
-						p81 = 1
+					v8 = t123
+					v26 = v13 + i32(162)
+					t124 := int32(mem[uint32(v26)])
+					var p125 int32
+					if t124 != i32(0) {
+						p125 = 1
 					}
-					v21 = p81
-					v8 = i32(1)
-					if v7 != i32(1) {
-						goto l20
+					v19 = p125
+					v18 = i32(1)
+					if v8 != i32(1) {
+						goto l32
 					}
 				}
-			l19:
-				v7 = i32(1)
-				v22 = i32(1)
-				goto l21
-			l20:
-				v8 = i32(0)
-				t82 := int32(mem[uint64(uint32(v3))+82])
-				var p83 int32
-				if t82 != i32(0) {
-					p83 = 1
+			l31:
+				v8 = i32(1)
+				v17 = i32(1)
+				goto l33
+			l32:
+				v18 = i32(0)
+				t126 := int32(mem[uint32(v17)])
+				var p127 int32
+				if t126 != i32(0) {
+					p127 = 1
 				}
-				v22 = p83
+				v17 = p127
 			}
-		l21:
-			t84 := int32(load32(mem, uint64(uint32(v2))+36))
-			v5 = t84
-			t85 := m._rlk_holder_witnesses(v2 + i32(24))
+		l33:
+			t128 := int32(load32(mem, uint64(uint32(v2))+36))
+			v16 = t128
+			t129 := m._rlk_holder_witnesses(v9)
 			mem = m.memory
-			v9 = t85
+			v9 = t129
 			{
-				t86 := int32(load32(mem, uint64(uint32(v2))+96))
-				v14 = t86
-				if v14 != 0 {
-					goto l22
+				t130 := int32(load32(mem, uint64(uint32(v2))+96))
+				v12 = t130
+				if v12 != 0 {
+					goto l34
 				}
-				v15 = i32(0)
-				goto l23
+				v10 = i32(0)
+				goto l35
 			}
-		l22:
-			v23 = v14 & i32(1)
-			if v14 != i32(1) {
-				goto l24
+		l34:
+			v22 = v12 & i32(1)
+			if v12 != i32(1) {
+				goto l36
 			}
-			v14 = i32(0)
-			v15 = i32(0)
-			goto l25
-		l24:
-			v1 = v0 + i32(396)
-			v13 = v14 & i32(-2)
-			v14 = i32(0)
-			v15 = i32(0)
-		l29:
+			v12 = i32(0)
 			v10 = i32(0)
+			goto l37
+		l36:
+			v1 = v0 + i32(396)
+			v15 = v12 & i32(-2)
+			v12 = i32(0)
+			v10 = i32(0)
+		l41:
+			v11 = i32(0)
 			{
-				t87 := int32(mem[uint32(v1+i32(-288))])
-				if t87 == 0 {
-					goto l26
+				t131 := int32(mem[uint32(v1+i32(-288))])
+				if t131 == 0 {
+					goto l38
 				}
-				t88 := int32(mem[uint32(v1+i32(-283))])
-				v10 = t88
+				t132 := int32(mem[uint32(v1+i32(-283))])
+				v11 = t132
 			}
-		l26:
-			v15 = i32_shl(v10, v14) | v15
+		l38:
+			v11 = i32_shl(v11, v12) | v10
 			{
 				{
-					t89 := int32(mem[uint32(v1)])
-					if t89 != 0 {
-						goto l27
+					t133 := int32(mem[uint32(v1)])
+					if t133 != 0 {
+						goto l39
 					}
 					v10 = i32(0)
-					goto l28
+					goto l40
 				}
-			l27:
-				t90 := int32(mem[uint32(v1+i32(5))])
-				v10 = t90
+			l39:
+				t134 := int32(mem[uint32(v1+i32(5))])
+				v10 = t134
 			}
-		l28:
+		l40:
 			v1 = v1 + i32(576)
-			v15 = i32_shl(v10, v14+i32(1)) | v15
-			v14 = v14 + i32(2)
-			if v14 != v13 {
-				goto l29
-			}
-		l25:
-			if v23 == 0 {
-				goto l23
-			}
-			{
-				{
-					v1 = v2 + v14*i32(288)
-					t91 := int32(mem[uint32(v1+i32(132))])
-					if t91 != 0 {
-						goto l30
-					}
-					v1 = i32(0)
-					goto l31
-				}
-			l30:
-				t92 := int32(mem[uint32(v1+i32(137))])
-				v1 = t92
-			}
-		l31:
-			v15 = i32_shl(v1, v14) | v15
-		l23:
-			{
-				{
-					{
-						t93 := int32(load32(mem, uint64(uint32(v5))+84))
-						v14 = t93
-						v1 = v14 & v9
-						v1 = v1 - int32(uint32(v1)>>1)&i32(0x55555555)
-						v1 = int32(uint32(v1)>>2)&i32(0x33333333) + v1&i32(0x33333333)
-						t94 := int32(mem[uint32(v5+i32(92))])
-						t95 := int32(uint32((int32(uint32(v1)>>4)+v1)&i32(252645135)*i32(16843009)) >> 24)
-						v1 = t94
-						if uint32(t95) < uint32(v1) {
-							goto l32
-						}
-						t96 := int32(load32(mem, uint32(v5+i32(88))))
-						v10 = t96
-						if v10 == 0 {
-							goto l33
-						}
-						v10 = v10 & v9
-						v10 = v10 - int32(uint32(v10)>>1)&i32(0x55555555)
-						v10 = int32(uint32(v10)>>2)&i32(0x33333333) + v10&i32(0x33333333)
-						t97 := int32(mem[uint32(v5+i32(93))])
-						if uint32(int32(uint32((int32(uint32(v10)>>4)+v10)&i32(252645135)*i32(16843009))>>24)) >= uint32(t97) {
-							goto l33
-						}
-					}
-				l32:
-					t98 := v14
-					v10 = v15 | v9
-					v14 = t98 & v10
-					v14 = v14 - int32(uint32(v14)>>1)&i32(0x55555555)
-					v14 = int32(uint32(v14)>>2)&i32(0x33333333) + v14&i32(0x33333333)
-					if uint32(int32(uint32((int32(uint32(v14)>>4)+v14)&i32(252645135)*i32(16843009))>>24)) < uint32(v1) {
-						goto l33
-					}
-					t99 := int32(load32(mem, uint32(v5+i32(88))))
-					v1 = t99
-					if v1 == 0 {
-						goto l34
-					}
-					v1 = v1 & v10
-					v1 = v1 - int32(uint32(v1)>>1)&i32(0x55555555)
-					v1 = int32(uint32(v1)>>2)&i32(0x33333333) + v1&i32(0x33333333)
-					t100 := int32(mem[uint32(v5+i32(93))])
-					if uint32(int32(uint32((int32(uint32(v1)>>4)+v1)&i32(252645135)*i32(16843009))>>24)) >= uint32(t100) {
-						goto l34
-					}
-				}
-			l33:
-				v11 = i64(-1)
-				goto l35
-			l34:
-				t101 := int64(load64(mem, uint64(uint32(v3))+72))
-				v11 = t101
-				if v11 != i64(-1) {
-					goto l36
-				}
-				t102 := int64(load64(mem, uint64(uint32(v2))+80))
-				v11 = t102
-			}
-		l35:
-			store64(mem, uint64(uint32(v3))+72, uint64(v11))
-		l36:
-			v1 = i32(1)
-			{
-				t103 := int64(load64(mem, uint64(uint32(v2))+80))
-				t104 := v8
-				v6 = t103
-				v11 = v6 - v11
-				p105 := v11
-				if uint64(v11) > uint64(v6) {
-					p105 = i64(0)
-				}
-				t106 := int64(load32(mem, uint32(v5+i32(16))))
-				var p107 int32
-				if uint64(p105) >= uint64(t106*i64(1000)) {
-					p107 = 1
-				}
-				v14 = p107 & v22
-				if t104|v14 != 0 {
-					goto l37
-				}
-				t108 := v21
-				var p109 int32
-				if v7 != i32(3) {
-					p109 = 1
-				}
-				v1 = t108 & p109
+			v10 = i32_shl(v10, v12+i32(1)) | v11
+			v12 = v12 + i32(2)
+			if v12 != v15 {
+				goto l41
 			}
 		l37:
+			if v22 == 0 {
+				goto l35
+			}
 			{
-				switch v7 + i32(-2) {
-				case 0:
-					m._rlk_lock_end(v4, i32(-4))
-					mem = m.memory
-					goto l41
-				default:
-					if v14 == 0 {
+				{
+					v1 = v2 + v12*i32(288)
+					t135 := int32(mem[uint32(v1+i32(132))])
+					if t135 != 0 {
 						goto l42
 					}
-					fallthrough
-				case 1:
-					mem[uint64(uint32(v4))+171] = byte(i32(252))
-					m._rlk_lock_end(v4, i32(-5))
-					mem = m.memory
-					goto l41
+					v1 = i32(0)
+					goto l43
 				}
 			l42:
-				t111 := v3
-				p110 := v2 + i32(80)
-				if v21 != 0 {
-					p110 = v3 + i32(64)
-				}
-				t112 := int64(load64(mem, uint32(p110)))
-				store64(mem, uint64(uint32(t111))+64, uint64(t112))
-				v14 = i32(0)
-				{
-					if v8 == 0 {
-						goto l43
-					}
-					t113 := int32(load32(mem, uint64(uint32(v3))+56))
-					v14 = t113
-				}
-			l43:
-				store32(mem, uint64(uint32(v3))+56, uint32(v14))
-				mem[uint64(uint32(v4))+162] = byte(v8)
-				m._rlk_lock_hold_back(v4, v22)
-				mem = m.memory
+				t136 := int32(mem[uint32(v1+i32(137))])
+				v1 = t136
 			}
-		l41:
+		l43:
+			v10 = i32_shl(v1, v12) | v10
+		l35:
 			{
-				if v1 == 0 {
-					goto l44
-				}
-				t114 := int32(mem[uint64(uint32(v4))+220])
-				if t114 == i32(2) {
-					goto l44
-				}
-				m._rlk_votes_clear(v4)
-				mem = m.memory
-				t115 := int32(load32(mem, uint64(uint32(v2))+96))
-				if t115 == 0 {
-					goto l44
-				}
-				v14 = v4 + i32(280)
-				v1 = v0 + i32(120)
-				v10 = i32(0)
-			l46:
 				{
-					t116 := int32(load32(mem, uint32(v1+i32(-4))))
-					store32(mem, uint32(v14+i32(4)), uint32(t116))
 					{
-						t117 := int32(mem[uint32(v1+i32(-14))])
-						if t117 == 0 {
+						t137 := int32(load32(mem, uint64(uint32(v16))+84))
+						v12 = t137
+						v1 = v12 & v9
+						v1 = v1 - int32(uint32(v1)>>1)&i32(0x55555555)
+						v1 = int32(uint32(v1)>>2)&i32(0x33333333) + v1&i32(0x33333333)
+						t138 := int32(mem[uint32(v16+i32(92))])
+						t139 := int32(uint32((int32(uint32(v1)>>4)+v1)&i32(252645135)*i32(16843009)) >> 24)
+						v1 = t138
+						if uint32(t139) < uint32(v1) {
+							goto l44
+						}
+						t140 := int32(load32(mem, uint32(v16+i32(88))))
+						v11 = t140
+						if v11 == 0 {
 							goto l45
 						}
-						mem[uint32(v14)] = byte(i32(2))
-						t118 := int64(load64(mem, uint32(v1)))
-						m._rlk_votes_note_remaining(v4, v10, t118)
-						mem = m.memory
+						v11 = v11 & v9
+						v11 = v11 - int32(uint32(v11)>>1)&i32(0x55555555)
+						v11 = int32(uint32(v11)>>2)&i32(0x33333333) + v11&i32(0x33333333)
+						t141 := int32(mem[uint32(v16+i32(93))])
+						if uint32(int32(uint32((int32(uint32(v11)>>4)+v11)&i32(252645135)*i32(16843009))>>24)) >= uint32(t141) {
+							goto l45
+						}
 					}
-				l45:
-					t119 := int32(mem[uint32(v1+i32(-12))])
-					t121 := v4
-					t122 := v10
-					p120 := i32(0)
-					if t119 != 0 {
-						p120 = i32(6)
+				l44:
+					t142 := v12
+					v11 = v10 | v9
+					v12 = t142 & v11
+					v12 = v12 - int32(uint32(v12)>>1)&i32(0x55555555)
+					v12 = int32(uint32(v12)>>2)&i32(0x33333333) + v12&i32(0x33333333)
+					if uint32(int32(uint32((int32(uint32(v12)>>4)+v12)&i32(252645135)*i32(16843009))>>24)) < uint32(v1) {
+						goto l45
 					}
-					m._rlk_votes_explain_node(t121, t122, p120)
-					mem = m.memory
-					v14 = v14 + i32(16)
-					v1 = v1 + i32(288)
-					v10 = v10 + i32(1)
-					t123 := int32(load32(mem, uint64(uint32(v2))+96))
-					if uint32(v10) < uint32(t123) {
+					t143 := int32(load32(mem, uint32(v16+i32(88))))
+					v1 = t143
+					if v1 == 0 {
+						goto l46
+					}
+					v1 = v1 & v11
+					v1 = v1 - int32(uint32(v1)>>1)&i32(0x55555555)
+					v1 = int32(uint32(v1)>>2)&i32(0x33333333) + v1&i32(0x33333333)
+					t144 := int32(mem[uint32(v16+i32(93))])
+					if uint32(int32(uint32((int32(uint32(v1)>>4)+v1)&i32(252645135)*i32(16843009))>>24)) >= uint32(t144) {
 						goto l46
 					}
 				}
-			}
-		l44:
-			t124 := int32(load32(mem, uint64(uint32(v3))+32))
-			t125 := int32(load32(mem, uint64(uint32(t124))+208))
-			v1 = t125
-			t126 := int32(load32(mem, uint64(uint32(v1))+4))
-			t127 := int32(load32(mem, uint32(v1)))
-			t128 := int32(load32(mem, uint32(t127)))
-			t129 := m.t0[uint(t128)].(func(int32) int64)(t126)
-			mem = m.memory
-			v6 = t129
-			t130 := int64(load64(mem, uint64(uint32(v3))+48))
-			t131 := v6
-			v12 = t130
-			v11 = t131 + v12
-			p132 := v11
-			if uint64(v11) < uint64(v6) {
-				p132 = i64(-1)
-			}
-			v11 = p132
-			{
-				t133 := int32(mem[uint64(uint32(v3))+82])
-				if t133 == 0 {
-					goto l47
+			l45:
+				v14 = i64(-1)
+				goto l47
+			l46:
+				t145 := int64(load64(mem, uint64(uint32(v3))+72))
+				v14 = t145
+				if v14 != i64(-1) {
+					goto l48
 				}
-				t134 := int64(load64(mem, uint32(v3+i32(384))))
-				v20 = t134
-				t135 := int32(load32(mem, uint64(uint32(v3))+32))
-				t136 := int32(load32(mem, uint64(uint32(t135))+208))
-				t137 := int64(load32(mem, uint32(t136+i32(16))))
-				v18 = v20 + t137*i64(1000)
-				p138 := v18
-				if uint64(v18) < uint64(v20) {
-					p138 = i64(-1)
-				}
-				v20 = p138
-				p139 := v11
-				if uint64(v20) < uint64(v11) {
-					p139 = v20
-				}
-				p140 := v11
-				if uint64(v6) < uint64(v20) {
-					p140 = p139
-				}
-				v11 = p140
+				t146 := int64(load64(mem, uint32(v5)))
+				v14 = t146
 			}
 		l47:
-			t141 := v3
-			v6 = v12 << 1
-			p142 := i64(500000)
-			if uint64(v6) < uint64(i64(500000)) {
-				p142 = v6
+			store64(mem, uint64(uint32(v3))+72, uint64(v14))
+		l48:
+			v1 = i32(1)
+			{
+				t147 := int64(load64(mem, uint32(v5)))
+				t148 := v18
+				v6 = t147
+				v14 = v6 - v14
+				p149 := v14
+				if uint64(v14) > uint64(v6) {
+					p149 = i64(0)
+				}
+				t150 := int64(load32(mem, uint32(v16+i32(16))))
+				var p151 int32
+				if uint64(p149) >= uint64(t150*i64(1000)) {
+					p151 = 1
+				}
+				v12 = p151 & v17
+				if t148|v12 != 0 {
+					goto l49
+				}
+				t152 := v19
+				var p153 int32
+				if v8 != i32(3) {
+					p153 = 1
+				}
+				v1 = t152 & p153
 			}
-			store64(mem, uint64(uint32(t141))+48, uint64(p142))
-			m._rlk_timer_set(v1+i32(96), v3, v11)
+		l49:
+			{
+				switch v8 + i32(-2) {
+				case 0:
+					m._rlk_lock_end(v13, i32(-4))
+					mem = m.memory
+					goto l53
+				default:
+					if v12 == 0 {
+						goto l54
+					}
+					fallthrough
+				case 1:
+					mem[uint64(uint32(v13))+171] = byte(i32(252))
+					m._rlk_lock_end(v13, i32(-5))
+					mem = m.memory
+					goto l53
+				}
+			l54:
+				t155 := v4
+				p154 := v5
+				if v19 != 0 {
+					p154 = v4
+				}
+				t156 := int64(load64(mem, uint32(p154)))
+				store64(mem, uint32(t155), uint64(t156))
+				v12 = i32(0)
+				{
+					if v18 == 0 {
+						goto l55
+					}
+					t157 := int32(load32(mem, uint64(uint32(v3))+56))
+					v12 = t157
+				}
+			l55:
+				store32(mem, uint64(uint32(v3))+56, uint32(v12))
+				mem[uint32(v26)] = byte(v18)
+				m._rlk_lock_hold_back(v13, v17)
+				mem = m.memory
+			}
+		l53:
+			{
+				if v1 == 0 {
+					goto l56
+				}
+				t158 := int32(mem[uint64(uint32(v13))+220])
+				if t158 == i32(2) {
+					goto l56
+				}
+				m._rlk_votes_clear(v13)
+				mem = m.memory
+				t159 := int32(load32(mem, uint64(uint32(v2))+96))
+				if t159 == 0 {
+					goto l56
+				}
+				v12 = v13 + i32(280)
+				v1 = v0 + i32(120)
+				v11 = i32(0)
+			l58:
+				{
+					t160 := int32(load32(mem, uint32(v1+i32(-4))))
+					store32(mem, uint32(v12+i32(4)), uint32(t160))
+					{
+						t161 := int32(mem[uint32(v1+i32(-14))])
+						if t161 == 0 {
+							goto l57
+						}
+						mem[uint32(v12)] = byte(i32(2))
+						t162 := int64(load64(mem, uint32(v1)))
+						m._rlk_votes_note_remaining(v13, v11, t162)
+						mem = m.memory
+					}
+				l57:
+					t163 := int32(mem[uint32(v1+i32(-12))])
+					t165 := v13
+					t166 := v11
+					p164 := i32(0)
+					if t163 != 0 {
+						p164 = i32(6)
+					}
+					m._rlk_votes_explain_node(t165, t166, p164)
+					mem = m.memory
+					v12 = v12 + i32(16)
+					v1 = v1 + i32(288)
+					v11 = v11 + i32(1)
+					t167 := int32(load32(mem, uint64(uint32(v2))+96))
+					if uint32(v11) < uint32(t167) {
+						goto l58
+					}
+				}
+			}
+		l56:
+			t168 := int32(load32(mem, uint64(uint32(v3))+32))
+			t169 := int32(load32(mem, uint64(uint32(t168))+208))
+			v1 = t169
+			t170 := int32(load32(mem, uint64(uint32(v1))+4))
+			t171 := int32(load32(mem, uint32(v1)))
+			t172 := int32(load32(mem, uint32(t171)))
+			t173 := m.t0[uint(t172)].(func(int32) int64)(t170)
+			mem = m.memory
+			v6 = t173
+			t174 := int64(load64(mem, uint64(uint32(v3))+48))
+			t175 := v6
+			v7 = t174
+			v14 = t175 + v7
+			p176 := v14
+			if uint64(v14) < uint64(v6) {
+				p176 = i64(-1)
+			}
+			v14 = p176
+			{
+				t177 := int32(mem[uint64(uint32(v3))+82])
+				if t177 == 0 {
+					goto l59
+				}
+				t178 := int64(load64(mem, uint32(v3+i32(384))))
+				v24 = t178
+				t179 := int32(load32(mem, uint64(uint32(v3))+32))
+				t180 := int32(load32(mem, uint64(uint32(t179))+208))
+				t181 := int64(load32(mem, uint32(t180+i32(16))))
+				v25 = v24 + t181*i64(1000)
+				p182 := v25
+				if uint64(v25) < uint64(v24) {
+					p182 = i64(-1)
+				}
+				v24 = p182
+				p183 := v14
+				if uint64(v24) < uint64(v14) {
+					p183 = v24
+				}
+				p184 := v14
+				if uint64(v6) < uint64(v24) {
+					p184 = p183
+				}
+				v14 = p184
+			}
+		l59:
+			t185 := v3
+			v6 = v7 << 1
+			p186 := i64(500000)
+			if uint64(v6) < uint64(i64(500000)) {
+				p186 = v6
+			}
+			store64(mem, uint64(uint32(t185))+48, uint64(p186))
+			m._rlk_timer_set(v1+i32(96), v3, v14)
 			mem = m.memory
 		}
 	l1:
@@ -43332,6 +43558,7 @@ func (m *Module) _rlk_taken_begin(v0 int32) {
 	var v1 int32
 	var v2, v3, v4, v5, v6 int64
 	mem := m.memory
+	store32(mem, uint64(uint32(v0))+400, uint32(i32(0)))
 	store64(mem, uint64(uint32(v0))+48, uint64(i64(2000)))
 	store64(mem, uint64(uint32(v0))+72, uint64(i64(-1)))
 	store32(mem, uint64(uint32(v0))+56, uint32(i32(0)))
@@ -43481,115 +43708,12 @@ l3:
 	t16 := m._rlk_attempt_owed_part(t14+v1*i32(1416), t15, v0+v1*i32(288)+i32(160), v4)
 	return t16
 }
-func (m *Module) _find_rival(v0, v1 int32) int32 {
-	var v2, v3, v4, v5, v6, v7, v8, v9 int32
-	mem := m.memory
-	{
-		t0 := int32(load32(mem, uint32(v0+i32(96))))
-		if t0 != 0 {
-			v2 = v0 + i32(24)
-			v3 = v0 + i32(130)
-			v4 = i32(32)
-			v5 = v1 + i32(32)
-			v6 = i32(0)
-			v7 = i32(0)
-		l4:
-			{
-				{
-					t1 := int32(mem[uint32(v3)])
-					if t1 == 0 {
-						goto l1
-					}
-					t2 := int64(load64(mem, uint32(v3+i32(14))))
-					if t2 < i64(0) {
-						goto l1
-					}
-					{
-						v8 = v3 + i32(26)
-						t3 := int32(load32(mem, uint32(v8)))
-						if t3 != i32(14) {
-							goto l2
-						}
-						t4 := m._memcmp(v3+i32(30), i32(38095), i32(14))
-						mem = m.memory
-						if t4 == 0 {
-							goto l1
-						}
-					}
-				l2:
-					t5 := m._is_ours(v0, v6)
-					mem = m.memory
-					if t5 != 0 {
-						goto l1
-					}
-					{
-						if v1 == 0 {
-							goto l3
-						}
-						t6 := int32(load32(mem, uint32(v8)))
-						v8 = t6
-						t7 := int32(load32(mem, uint64(uint32(v1))+28))
-						if v8 != t7 {
-							goto l1
-						}
-						t9 := v3 + i32(30)
-						t10 := v5
-						p8 := i32(256)
-						if uint32(v8) < uint32(i32(256)) {
-							p8 = v8
-						}
-						t11 := m._memcmp(t9, t10, p8)
-						mem = m.memory
-						if t11 != 0 {
-							goto l1
-						}
-					}
-				l3:
-					t12 := m._rlk_holder_nodes(v2, v6)
-					mem = m.memory
-					v8 = t12
-					v9 = v8 - int32(uint32(v8)>>1)&i32(0x55555555)
-					v9 = int32(uint32(v9)>>2)&i32(0x33333333) + v9&i32(0x33333333)
-					t13 := int32(uint32((int32(uint32(v9)>>4)+v9)&i32(252645135)*i32(16843009)) >> 24)
-					v9 = v7 - int32(uint32(v7)>>1)&i32(0x55555555)
-					v9 = int32(uint32(v9)>>2)&i32(0x33333333) + v9&i32(0x33333333)
-					if uint32(t13) <= uint32(int32(uint32((int32(uint32(v9)>>4)+v9)&i32(252645135)*i32(16843009))>>24)) {
-						goto l1
-					}
-					t14 := m._rlk_holder_may_hold(v2, v8)
-					mem = m.memory
-					t15 := v6
-					t16 := v4
-					v9 = t14
-					p17 := t16
-					if v9 != 0 {
-						p17 = t15
-					}
-					v4 = p17
-					p18 := v7
-					if v9 != 0 {
-						p18 = v8
-					}
-					v7 = p18
-				}
-			l1:
-				v3 = v3 + i32(288)
-				v6 = v6 + i32(1)
-				t19 := int32(load32(mem, uint64(uint32(v0))+96))
-				if uint32(v6) < uint32(t19) {
-					goto l4
-				}
-			}
-			return v4
-		}
-		return i32(32)
-	}
-}
 func (m *Module) _seek_rival(v0, v1 int32) int32 {
-	var v2, v3, v4, v5, v6, v7, v8 int32
-	var v9 int64
-	var v10 int32
-	var v11 int64
+	var v2, v3, v4, v5 int32
+	var v6 int64
+	var v7, v8, v9, v10, v11 int32
+	var v12, v13, v14 int64
+	var v15 int32
 	t0 := m.___stack_pointer
 	v2 = t0 - i32(288)
 	m.___stack_pointer = v2
@@ -43600,111 +43724,240 @@ func (m *Module) _seek_rival(v0, v1 int32) int32 {
 	t2 := m._rlk_holder_witnesses(v4)
 	mem = m.memory
 	v5 = t2
-	v6 = i32(0)
-	t3 := m._find_rival(v1, i32(0))
-	mem = m.memory
-	v7 = t3
-	mem[uint32(v0+i32(82))] = byte(i32(0))
 	{
 		{
-			if v7 == i32(32) {
-				goto l0
+			{
+				t3 := int32(load32(mem, uint32(v1+i32(96))))
+				if t3 != 0 {
+					goto l0
+				}
+				mem[uint32(v0+i32(82))] = byte(i32(0))
+				goto l1
 			}
-			memory_copy(mem, uint32(v2), uint32(v1+v7*i32(288)+i32(128)), uint32(i32(288)))
-			t4 := m._rlk_holder_nodes(v4, v7)
-			mem = m.memory
-			v8 = t4
-			t5 := m._rlk_holder_nodes(v4, v7)
-			mem = m.memory
-			v7 = t5
-			t6 := m._rlk_holder_unknown(v4)
-			mem = m.memory
-			v4 = t6
-			t7 := int32(load32(mem, uint64(uint32(v0))+32))
-			t8 := int32(mem[uint32(t7+i32(162))])
-			p9 := v1 + i32(80)
-			if t8 != 0 {
-				p9 = v0 + i32(64)
+		l0:
+			v6 = i64(-1)
+			v7 = i32(0)
+			v8 = i32(32)
+			v9 = i32(424)
+			v10 = i32(0)
+		l4:
+			{
+				{
+					t4 := int32(load32(mem, uint32(v1)))
+					v11 = t4
+					t5 := int32(load32(mem, uint64(uint32(v11))+400))
+					if i32_shr_u(t5, v10)&i32(1) == 0 {
+						goto l2
+					}
+					t6 := int64(load64(mem, uint32(v11+v9)))
+					v12 = t6
+					t7 := m._rlk_holder_nodes(v4, v10)
+					mem = m.memory
+					v11 = t7
+					v11 = v11 - int32(uint32(v11)>>1)&i32(0x55555555)
+					v11 = int32(uint32(v11)>>2)&i32(0x33333333) + v11&i32(0x33333333)
+					v11 = int32(uint32((int32(uint32(v11)>>4)+v11)&i32(252645135)*i32(16843009)) >> 24)
+					if uint64(v12) < uint64(v6) {
+						goto l3
+					}
+					if v12 != v6 {
+						goto l2
+					}
+					if uint32(v11) <= uint32(v7) {
+						goto l2
+					}
+				l3:
+					v6 = v12
+					v7 = v11
+					v8 = v10
+				}
+			l2:
+				v9 = v9 + i32(24)
+				v10 = v10 + i32(1)
+				t8 := int32(load32(mem, uint64(uint32(v1))+96))
+				if uint32(v10) < uint32(t8) {
+					goto l4
+				}
 			}
-			t10 := int64(load64(mem, uint32(p9)))
-			v9 = t10
-			t11 := int32(load32(mem, uint32(v1+i32(36))))
-			v10 = t11
-			t12 := int32(load32(mem, uint64(uint32(v10))+4))
-			t13 := int32(load32(mem, uint32(v10)))
-			t14 := int32(load32(mem, uint32(t13)))
-			t15 := m.t0[uint(t14)].(func(int32) int64)(t12)
+			mem[uint32(v0+i32(82))] = byte(i32(0))
+			if v8 == i32(32) {
+				goto l1
+			}
+			memory_copy(mem, uint32(v2), uint32(v1+v8*i32(288)+i32(128)), uint32(i32(288)))
+			t9 := m._rlk_holder_nodes(v4, v8)
 			mem = m.memory
-			v11 = t15
+			v7 = t9
+			t10 := m._rlk_holder_nodes(v4, v8)
+			mem = m.memory
+			v10 = t10
+			t11 := m._rlk_holder_unknown(v4)
+			mem = m.memory
+			v9 = t11
+			v11 = v0 + v8*i32(24)
+			t12 := int64(load64(mem, uint32(v11+i32(416))))
+			v12 = t12
+			t13 := int64(load64(mem, uint32(v11+i32(424))))
+			v6 = t13
 			memory_copy(mem, uint32(v0+i32(80)), uint32(v2), uint32(i32(288)))
 			mem[uint32(v0+i32(392))] = byte(i32(0))
-			store64(mem, uint32(v0+i32(384)), uint64(v11))
-			store64(mem, uint32(v0+i32(376)), uint64(v9))
-			store32(mem, uint32(v0+i32(372)), uint32(v7&(v4^i32(-1))))
-			store32(mem, uint32(v0+i32(368)), uint32(v8))
+			store64(mem, uint32(v0+i32(384)), uint64(v6))
+			store64(mem, uint32(v0+i32(376)), uint64(v12))
+			store32(mem, uint32(v0+i32(372)), uint32(v10&(v9^i32(-1))))
+			store32(mem, uint32(v0+i32(368)), uint32(v7))
+			v13 = i64(0)
+			{
+				t14 := int32(load32(mem, uint64(uint32(v0))+32))
+				t15 := int32(load32(mem, uint64(uint32(t14))+208))
+				v8 = t15
+				t16 := int32(load32(mem, uint64(uint32(v8))+64))
+				v11 = t16
+				if v11 == 0 {
+					goto l5
+				}
+				t17 := int64(load32(mem, uint32(v8+i32(20))))
+				v14 = v12 - t17*i64(1000)
+				p18 := v14
+				if uint64(v14) > uint64(v12) {
+					p18 = i64(0)
+				}
+				v12 = p18
+				t19 := int32(load32(mem, uint32(v1+i32(36))))
+				v15 = t19
+				t20 := int32(load32(mem, uint64(uint32(v8))+60))
+				v10 = t20 + i32(336)
+				v9 = i32(0)
+				v4 = i32(1)
+			l9:
+				{
+					{
+						if i32_shr_u(v7, v9)&i32(1) == 0 {
+							goto l6
+						}
+						t21 := int64(load64(mem, uint32(v10+i32(-280))))
+						if uint64(t21) > uint64(v12) {
+							goto l7
+						}
+					}
+				l6:
+					{
+						t22 := int32(load32(mem, uint32(v10+i32(-328))))
+						if t22 != i32(1) {
+							goto l8
+						}
+						t23 := int64(load64(mem, uint32(v10)))
+						if t23 == 0 {
+							goto l7
+						}
+					}
+				l8:
+					v10 = v10 + i32(1416)
+					v9 = v9 + i32(1)
+					var p24 int32
+					if uint32(v9) < uint32(v11) {
+						p24 = 1
+					}
+					v4 = p24
+					if v11 != v9 {
+						goto l9
+					}
+				}
+			l7:
+				if v4&i32(1) == 0 {
+					goto l5
+				}
+				t25 := int64(load32(mem, uint32(v15+i32(20))))
+				v13 = t25 * i64(1000)
+			}
+		l5:
+			t26 := int64(load64(mem, uint32(v1+i32(80))))
+			v12 = t26
 			store64(mem, uint64(uint32(v0))+48, uint64(i64(2000)))
-			t16 := int32(mem[uint64(uint32(v0))+82])
-			if t16 != 0 {
-				goto l1
+			t27 := int64(load32(mem, uint32(v8+i32(16))))
+			t28 := v0
+			t29 := v12
+			v14 = v6 + t27*i64(1000)
+			p30 := v14
+			if uint64(v14) < uint64(v6) {
+				p30 = i64(-1)
+			}
+			v6 = p30
+			v13 = v6 + v13
+			p31 := v13
+			if uint64(v13) < uint64(v6) {
+				p31 = i64(-1)
+			}
+			var p32 int32
+			if uint64(t29) >= uint64(p31) {
+				p32 = 1
+			}
+			mem[uint64(uint32(t28))+392] = byte(p32)
+			v10 = i32(0)
+			t33 := int32(mem[uint64(uint32(v0))+82])
+			if t33 != 0 {
+				goto l10
 			}
 		}
-	l0:
+	l1:
 		{
-			t17 := int32(load32(mem, uint64(uint32(v0))+56))
-			if t17&(v5^i32(-1)) == 0 {
-				goto l2
+			t34 := int32(load32(mem, uint64(uint32(v0))+56))
+			if t34&(v5^i32(-1)) == 0 {
+				goto l11
 			}
-			v6 = i32(1)
-			t18 := int32(load32(mem, uint64(uint32(v3))+208))
-			v7 = t18
-			t19 := int32(load32(mem, uint64(uint32(v7))+84))
-			v4 = t19 & v5
-			v4 = v4 - int32(uint32(v4)>>1)&i32(0x55555555)
-			v4 = int32(uint32(v4)>>2)&i32(0x33333333) + v4&i32(0x33333333)
-			t20 := int32(mem[uint32(v7+i32(92))])
-			if uint32(int32(uint32((int32(uint32(v4)>>4)+v4)&i32(252645135)*i32(16843009))>>24)) < uint32(t20) {
-				goto l1
+			v10 = i32(1)
+			t35 := int32(load32(mem, uint64(uint32(v3))+208))
+			v9 = t35
+			t36 := int32(load32(mem, uint64(uint32(v9))+84))
+			v11 = t36 & v5
+			v11 = v11 - int32(uint32(v11)>>1)&i32(0x55555555)
+			v11 = int32(uint32(v11)>>2)&i32(0x33333333) + v11&i32(0x33333333)
+			t37 := int32(mem[uint32(v9+i32(92))])
+			if uint32(int32(uint32((int32(uint32(v11)>>4)+v11)&i32(252645135)*i32(16843009))>>24)) < uint32(t37) {
+				goto l10
 			}
-			t21 := int32(load32(mem, uint32(v7+i32(88))))
-			v4 = t21
-			if v4 == 0 {
-				goto l2
+			t38 := int32(load32(mem, uint32(v9+i32(88))))
+			v11 = t38
+			if v11 == 0 {
+				goto l11
 			}
-			v6 = i32(1)
-			v4 = v4 & v5
-			v4 = v4 - int32(uint32(v4)>>1)&i32(0x55555555)
-			v4 = int32(uint32(v4)>>2)&i32(0x33333333) + v4&i32(0x33333333)
-			t22 := int32(mem[uint32(v7+i32(93))])
-			if uint32(int32(uint32((int32(uint32(v4)>>4)+v4)&i32(252645135)*i32(16843009))>>24)) < uint32(t22) {
-				goto l1
+			v10 = i32(1)
+			v11 = v11 & v5
+			v11 = v11 - int32(uint32(v11)>>1)&i32(0x55555555)
+			v11 = int32(uint32(v11)>>2)&i32(0x33333333) + v11&i32(0x33333333)
+			t39 := int32(mem[uint32(v9+i32(93))])
+			if uint32(int32(uint32((int32(uint32(v11)>>4)+v11)&i32(252645135)*i32(16843009))>>24)) < uint32(t39) {
+				goto l10
 			}
 		}
-	l2:
-		v6 = i32(0)
-		t23 := int32(mem[uint32(v3+i32(162))])
-		if t23 == 0 {
-			goto l1
+	l11:
+		{
+			t40 := int32(mem[uint32(v3+i32(162))])
+			if t40 != 0 {
+				goto l12
+			}
+			v10 = i32(0)
+			goto l10
 		}
-		t24 := int64(load64(mem, uint64(uint32(v1))+8))
-		v9 = t24
-		t25 := int64(load64(mem, uint64(uint32(v0))+64))
-		v11 = v9 - t25
-		p26 := v11
-		if uint64(v11) > uint64(v9) {
-			p26 = i64(0)
+	l12:
+		t41 := int64(load64(mem, uint64(uint32(v1))+8))
+		v12 = t41
+		t42 := int64(load64(mem, uint64(uint32(v0))+64))
+		v6 = v12 - t42
+		p43 := v6
+		if uint64(v6) > uint64(v12) {
+			p43 = i64(0)
 		}
-		t27 := int32(load32(mem, uint32(v1)))
-		t28 := int32(load32(mem, uint64(uint32(t27))+32))
-		t29 := int64(load32(mem, uint32(t28+i32(84))))
-		p30 := i32(3)
-		if uint64(p26) < uint64(int64(uint64(t29*i64(1000))>>1)) {
-			p30 = i32(0)
+		t44 := int32(load32(mem, uint32(v1)))
+		t45 := int32(load32(mem, uint64(uint32(t44))+32))
+		t46 := int64(load32(mem, uint32(t45+i32(84))))
+		p47 := i32(3)
+		if uint64(p43) < uint64(int64(uint64(t46*i64(1000))>>1)) {
+			p47 = i32(0)
 		}
-		v6 = p30
+		v10 = p47
 	}
-l1:
+l10:
 	m.___stack_pointer = v2 + i32(288)
-	return v6
+	return v10
 }
 func (m *Module) _rlk_timer_stop(v0, v1 int32) {
 	var v2, v3, v4, v5, v6, v7 int32
@@ -44691,7 +44944,7 @@ l9:
 						}
 					l18:
 						v5 = i32(1)
-						t58 := m.fn468(v0+i32(224), v3)
+						t58 := m.fn467(v0+i32(224), v3)
 						mem = m.memory
 						if t58 != 0 {
 							goto l20
@@ -44736,7 +44989,7 @@ l9:
 					goto l24
 				l22:
 					v5 = i32(0)
-					t66 := m.fn468(v0+i32(224), v3)
+					t66 := m.fn467(v0+i32(224), v3)
 					mem = m.memory
 					if t66 != 0 {
 						goto l20
@@ -44776,7 +45029,7 @@ l9:
 			}
 		l25:
 			v5 = i32(3)
-			t73 := m.fn468(v0+i32(224), v3)
+			t73 := m.fn467(v0+i32(224), v3)
 			mem = m.memory
 			if t73 == 0 {
 				goto l20
@@ -44788,7 +45041,7 @@ l9:
 		mem[uint64(uint32(v0))+272] = byte(v5)
 	}
 }
-func (m *Module) fn468(v0, v1 int32) int32 {
+func (m *Module) fn467(v0, v1 int32) int32 {
 	var v2, v3, v4, v5, v6, v7 int32
 	mem := m.memory
 	t0 := int32(mem[uint32(v0+i32(45))])
@@ -45196,7 +45449,7 @@ func (m *Module) _rlk_votes_why_refused(v0 int32) int32 {
 			}
 		l6:
 			v1 = i32(-4)
-			t24 := m.fn468(v0+i32(224), v5)
+			t24 := m.fn467(v0+i32(224), v5)
 			if t24 != 0 {
 				goto l0
 			}
@@ -46572,7 +46825,7 @@ l1:
 	m.___stack_pointer = v5 + i32(16)
 	return v3
 }
-func (m *Module) fn485(v0, v1, v2 int32) {
+func (m *Module) fn484(v0, v1, v2 int32) {
 	var v3, v4 int32
 	mem := m.memory
 	t0 := int32(load32(mem, uint64(uint32(v0))+8))
@@ -47783,7 +48036,7 @@ func (m *Module) _rlk_lock_create(v0, v1, v2, v3, v4 int32) int32 {
 								goto l56
 							}
 							t124 := int32(load32(mem, uint32(v11)))
-							t125 := m._rlk_calloc(t124, i32(400))
+							t125 := m._rlk_calloc(t124, i32(1176))
 							mem = m.memory
 							t126 := v11
 							v4 = t125
@@ -48285,7 +48538,7 @@ l0:
 l1:
 	m.___stack_pointer = v3 + i32(112)
 }
-func (m *Module) fn500(v0 int32) {
+func (m *Module) fn499(v0 int32) {
 	var v1, v2, v3 int32
 	v1 = v0 + i32(-80)
 	mem := m.memory
@@ -58485,7 +58738,7 @@ func (m *Module) _on_next(v0 int32, v1 int64) {
 l2:
 	m.___stack_pointer = v2 + i32(208)
 }
-func (m *Module) fn629(v0, v1 int32) {
+func (m *Module) fn628(v0, v1 int32) {
 	var v2 int32
 	mem := m.memory
 	{
@@ -58505,7 +58758,7 @@ func (m *Module) fn629(v0, v1 int32) {
 		m._rlk_timer_set(v2+i32(96), v0+i32(232), t6)
 	}
 }
-func (m *Module) fn630(v0, v1 int32) {
+func (m *Module) fn629(v0, v1 int32) {
 	var v2, v3, v4 int32
 	t0 := m.___stack_pointer
 	v2 = t0 - i32(208)
@@ -58540,7 +58793,7 @@ func (m *Module) fn630(v0, v1 int32) {
 l0:
 	m.___stack_pointer = v2 + i32(208)
 }
-func (m *Module) fn631(v0 int32) {
+func (m *Module) fn630(v0 int32) {
 	var v1 int32
 	mem := m.memory
 	{
@@ -60639,7 +60892,7 @@ func (m *Module) _rlk_mismatch_refresh(v0 int32) {
 l0:
 	m._rlk_timer_set(v1+i32(96), v0+i32(312), v2)
 }
-func (m *Module) fn648(v0 int32, v1 int64) {
+func (m *Module) fn647(v0 int32, v1 int64) {
 	var v2 int32
 	var v3, v4 int64
 	mem := m.memory
@@ -63394,7 +63647,7 @@ l0:
 	m.___stack_pointer = v1 + i32(16)
 	return v2
 }
-func (m *Module) fn677(v0, v1, v2 int32) {
+func (m *Module) fn676(v0, v1, v2 int32) {
 	var v3, v4 int32
 	var v5, v6 int64
 	t0 := m.___stack_pointer
@@ -63473,7 +63726,7 @@ func (m *Module) fn677(v0, v1, v2 int32) {
 l0:
 	m.___stack_pointer = v3 + i32(16)
 }
-func (m *Module) fn678(v0, v1, v2 int32) {
+func (m *Module) fn677(v0, v1, v2 int32) {
 	var v3, v4, v5 int32
 	var v6 int64
 	t0 := m.___stack_pointer
@@ -63524,7 +63777,7 @@ func (m *Module) fn678(v0, v1, v2 int32) {
 				{
 					t11 := int64(load64(mem, uint32(v0+i32(4008))))
 					if t11 != i64(0) {
-						t14 := m.fn679(v0, v3+i32(48))
+						t14 := m.fn678(v0, v3+i32(48))
 						mem = m.memory
 						v1 = t14
 						t15 := int64(load64(mem, uint64(uint32(v3))+48))
@@ -63618,7 +63871,7 @@ func (m *Module) fn678(v0, v1, v2 int32) {
 l0:
 	m.___stack_pointer = v3 + i32(256)
 }
-func (m *Module) fn679(v0, v1 int32) int32 {
+func (m *Module) fn678(v0, v1 int32) int32 {
 	var v2, v3, v4, v5, v6, v7, v8, v9 int32
 	var v10, v11 int64
 	mem := m.memory
@@ -63796,7 +64049,7 @@ func (m *Module) _on_written(v0, v1, v2 int32) {
 				mem = m.memory
 				goto l0
 			case 1:
-				_ = m.fn679(v0, v3)
+				_ = m.fn678(v0, v3)
 				mem = m.memory
 				t4 := int64(load64(mem, uint32(v3)))
 				v4 = t4
@@ -65269,10 +65522,10 @@ l0:
 	}
 l1:
 	store32(mem, uint32(v4+i32(28)), uint32(v5))
-	m.fn698(v0, v1, v2, v3, v4+i32(8))
+	m.fn697(v0, v1, v2, v3, v4+i32(8))
 	m.___stack_pointer = v4 + i32(32)
 }
-func (m *Module) fn698(v0, v1, v2, v3, v4 int32) {
+func (m *Module) fn697(v0, v1, v2, v3, v4 int32) {
 	var v5, v6, v7, v8 int32
 	t0 := m.___stack_pointer
 	v5 = t0 - i32(832)
@@ -65508,7 +65761,7 @@ l0:
 	}
 l1:
 	store32(mem, uint32(v6+i32(28)), uint32(v2))
-	m.fn698(v0, v1, v4, v5, v6+i32(8))
+	m.fn697(v0, v1, v4, v5, v6+i32(8))
 	m.___stack_pointer = v6 + i32(32)
 }
 func (m *Module) _rlk_server_error(v0, v1, v2, v3 int32) {
@@ -65544,7 +65797,7 @@ func (m *Module) _rlk_server_error(v0, v1, v2, v3 int32) {
 	}
 l0:
 	store32(mem, uint32(v4+i32(28)), uint32(v5))
-	m.fn698(v0, v1, v2, v6, v4+i32(8))
+	m.fn697(v0, v1, v2, v6, v4+i32(8))
 	m.___stack_pointer = v4 + i32(32)
 }
 func (m *Module) _rlk_server_error_note_right(v0, v1, v2 int32) {
@@ -66419,7 +66672,7 @@ func (m *Module) _rlk_subscriber_open(v0 int32) {
 		return
 	}
 }
-func (m *Module) fn719(v0, v1 int32) {
+func (m *Module) fn718(v0, v1 int32) {
 	var v2, v3, v4, v5 int32
 	t0 := m.___stack_pointer
 	v2 = t0 - i32(208)
@@ -66463,7 +66716,7 @@ func (m *Module) fn719(v0, v1 int32) {
 l0:
 	m.___stack_pointer = v2 + i32(208)
 }
-func (m *Module) fn720(v0, v1 int32) {
+func (m *Module) fn719(v0, v1 int32) {
 	var v2, v3, v4 int32
 	t0 := m.___stack_pointer
 	v2 = t0 - i32(208)
@@ -66511,7 +66764,7 @@ func (m *Module) fn720(v0, v1 int32) {
 l0:
 	m.___stack_pointer = v2 + i32(208)
 }
-func (m *Module) fn721(v0 int32) {
+func (m *Module) fn720(v0 int32) {
 	var v1, v2, v3, v4, v5 int32
 	t0 := m.___stack_pointer
 	v1 = t0 - i32(288)
@@ -67244,7 +67497,7 @@ l0:
 func (m *Module) _rlk_subscriber_init(v0 int32) {
 	store32(m.memory, uint32(v0+i32(284)), uint32(i32(135)))
 }
-func (m *Module) fn726(v0 int32, v1 int64) {
+func (m *Module) fn725(v0 int32, v1 int64) {
 	var v2, v3, v4, v5, v6 int32
 	t0 := m.___stack_pointer
 	v2 = t0 - i32(208)
@@ -73164,7 +73417,7 @@ func (m *Module) Xclose() {
 	t0 := int32(load32(m.memory, uint64(uint32(i32(0)))+62612))
 	_ = m._redlock_client_close(t0, i32(142), i32(0))
 }
-func (m *Module) fn795(v0, v1, v2, v3 int32) {
+func (m *Module) fn794(v0, v1, v2, v3 int32) {
 	m._host_notify(i32(0), i32(6), v1, i32(0))
 }
 func (m *Module) Xdrain(v0 int32) int32 {
@@ -73173,7 +73426,7 @@ func (m *Module) Xdrain(v0 int32) int32 {
 	t2 := m._rlk_error_of_status(i32(61584), t1)
 	return t2
 }
-func (m *Module) fn797(v0, v1, v2, v3 int32) {
+func (m *Module) fn796(v0, v1, v2, v3 int32) {
 	m._rlk_notify(v3, i32(8), v1, i32(0))
 }
 func (m *Module) XsetNodes(v0, v1, v2 int32) int32 {
@@ -73905,7 +74158,7 @@ func (m *Module) _on_waiting_permit(v0, v1, v2, v3 int32) {
 		m._rlk_notify(t2, i32(5), v1, v2)
 	}
 }
-func (m *Module) fn814(v0, v1, v2, v3 int32) {
+func (m *Module) fn813(v0, v1, v2, v3 int32) {
 	mem := m.memory
 	{
 		{
@@ -73927,7 +74180,7 @@ func (m *Module) fn814(v0, v1, v2, v3 int32) {
 		m._rlk_notify(t2, i32(4), v1, v2)
 	}
 }
-func (m *Module) fn815(v0, v1, v2, v3 int32) {
+func (m *Module) fn814(v0, v1, v2, v3 int32) {
 	var v4 int32
 	mem := m.memory
 	{
@@ -73972,7 +74225,7 @@ func (m *Module) fn815(v0, v1, v2, v3 int32) {
 		m._rlk_notify(t6, i32(3), v1, v2)
 	}
 }
-func (m *Module) fn816(v0, v1, v2, v3 int32) {
+func (m *Module) fn815(v0, v1, v2, v3 int32) {
 	mem := m.memory
 	{
 		{
@@ -74122,7 +74375,7 @@ l13:
 	m.___stack_pointer = v2 + i32(16)
 	return v3
 }
-func (m *Module) fn818(v0, v1, v2, v3 int32) {
+func (m *Module) fn817(v0, v1, v2, v3 int32) {
 	mem := m.memory
 	t0 := int32(load32(mem, uint64(uint32(v3))+24))
 	store32(mem, uint64(uint32(v3))+24, uint32(t0+i32(-1)))
@@ -74158,7 +74411,7 @@ func (m *Module) fn818(v0, v1, v2, v3 int32) {
 		m._rlk_notify(t4, i32(0), v1, v2)
 	}
 }
-func (m *Module) fn819(v0, v1, v2, v3 int32) {
+func (m *Module) fn818(v0, v1, v2, v3 int32) {
 	var v4 int32
 	mem := m.memory
 	t0 := int32(load32(mem, uint64(uint32(v3))+24))
@@ -74205,7 +74458,7 @@ func (m *Module) fn819(v0, v1, v2, v3 int32) {
 		m._rlk_notify(t6, i32(1), v1, v2)
 	}
 }
-func (m *Module) fn820(v0, v1, v2, v3 int32) {
+func (m *Module) fn819(v0, v1, v2, v3 int32) {
 	var v4 int32
 	mem := m.memory
 	t0 := int32(load32(mem, uint64(uint32(v3))+24))
@@ -75585,7 +75838,7 @@ l0:
 func (m *Module) _rlk_resolver_close(v0 int32) {
 	m._uv_close(v0, i32(159))
 }
-func (m *Module) fn879(v0 int32) {
+func (m *Module) fn878(v0 int32) {
 	var v1 int32
 	mem := m.memory
 	t0 := int32(load32(mem, uint64(uint32(v0))+16))
@@ -75969,7 +76222,7 @@ func (m *Module) _rlk_waiter_remove(v0 int32) {
 		m._rlk_timer_stop(t5+i32(368), i32(61424))
 	}
 }
-func (m *Module) fn911(v0 int32, v1 int64) {
+func (m *Module) fn910(v0 int32, v1 int64) {
 	var v2, v3, v4, v5, v6, v7, v8, v9, v10 int32
 	t0 := m.___stack_pointer
 	v2 = t0 - i32(112)
@@ -80750,7 +81003,7 @@ func (m *Module) _getenv(v0 int32) int32 {
 		return i32(0)
 	}
 }
-func fn955(v0 int32) {
+func fn954(v0 int32) {
 }
 func (m *Module) _fclose(v0 int32) int32 {
 	var v1, v2, v3, v4, v5 int32
@@ -80766,7 +81019,7 @@ func (m *Module) _fclose(v0 int32) int32 {
 		if t3&i32(1) != 0 {
 			goto l0
 		}
-		fn955(v0)
+		fn954(v0)
 		mem = m.memory
 		t4 := ___ofl_lock()
 		mem = m.memory
@@ -88404,7 +88657,7 @@ l118:
 									store64(mem, uint32(v12), math.Float64bits(v20))
 									goto l54
 								case 2:
-									m.fn998()
+									m.fn997()
 									mem = m.memory
 									panic("unreachable")
 								}
@@ -88940,7 +89193,7 @@ l3:
 	m.___stack_pointer = v3 + i32(304)
 	return v6
 }
-func (m *Module) fn998() {
+func (m *Module) fn997() {
 	_ = m._fputs(i32(51882), i32(61464))
 	_abort()
 	panic("unreachable")
@@ -91545,11 +91798,11 @@ l2:
 	m.___stack_pointer = v2 + i32(1056)
 	return v8
 }
-func fn1031(v0, v1 int32) int32 {
+func fn1030(v0, v1 int32) int32 {
 	return v0
 }
 func ___lctrans(v0, v1 int32) int32 {
-	t0 := fn1031(v0, v1)
+	t0 := fn1030(v0, v1)
 	return t0
 }
 func (m *Module) _strtod(v0, v1 int32) float64 {
