@@ -172,10 +172,11 @@ void sim_nodes_voted(struct sim_server *server, const struct sim_command *comman
 	uint64_t now_ms = sim_clock_read(&server->clock) / 1000;
 	struct sim_word word = renewed(promise, command, server->runs);
 	/* Old data has brought back a key that was released, and a client tries to adopt it. */
-	bool is_revived = command->op == RLK_OP_EXTEND && word.until_ms == 0;
+	bool is_revived = command->op == RLK_OP_EXTEND && (word.until_ms == 0 || word.revived);
 
 	take_back(promise, &word, now_ms);
 	word.until_ms = until_ms;
+	word.revived = is_revived;
 	word.broken_until_us = broken_until_us(promise, &word, now_ms);
 	word.in_breach = word.broken_until_us != 0 && (looks_intact(server) || is_revived);
 	*first_to_end(promise->given, SIM_READERS) = word;

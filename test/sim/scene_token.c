@@ -299,6 +299,7 @@ TEST(a_failed_adoption_of_a_key_from_old_data_does_not_end_the_next_lease)
 	next = scene_holding(scene_lock(bob));
 	scene_restart(0, 1, SIM_FORGETS_SOME);
 	ck_assert_int_eq(sim_extended(old), REDLOCK_ENOQUORUM);
+	ck_assert_int_eq(sim_extended(old), REDLOCK_ENOQUORUM); /* Nor does a second try. */
 	scene_restart(0, 1, SIM_FORGETS_ALL);
 	ck_assert_int_eq(sim_extended(next), REDLOCK_OK);
 }

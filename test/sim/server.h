@@ -110,7 +110,8 @@ struct sim_word {
 	/* By then what was promised to others is over, of what it had forgotten when it gave this.
 	 */
 	uint64_t broken_until_us;
-	bool in_breach; /* There was such a promise, and the server was replaced without a trace. */
+	bool in_breach; /* There was such a promise, and the server was replaced or restored. */
+	bool revived;	/* It is for a released key that old data has brought back. */
 };
 
 #define SIM_WORDS 4
