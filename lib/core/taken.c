@@ -88,6 +88,17 @@ static uint32_t find_voters(const struct rlk_survey *survey, unsigned node)
 	return rlk_holder_nodes(survey, node) & ~rlk_holder_unknown(survey);
 }
 
+/* A key that is missing has not necessarily been released. If the node has lost its data since the
+ * key was seen, the holder will restore it. */
+static bool may_return(const struct rlk_taken_look *look, unsigned node)
+{
+	const struct rlk_finding *finding = &look->survey.findings[node];
+	uint64_t guard_until_us = look->survey.cluster->nodes[node].guard_until_us;
+
+	return !finding->answered ||
+	       (finding->guarded && guard_until_us != look->taken->candidates[node].guard_until_us);
+}
+
 static void update_candidates(struct rlk_taken *taken, const struct rlk_taken_look *look)
 {
 	const struct rlk_survey *survey = &look->survey;
@@ -95,19 +106,21 @@ static void update_candidates(struct rlk_taken *taken, const struct rlk_taken_lo
 		.asked_us = taken->lock->acquiring.blind ? taken->blind_us : survey->start_us,
 		.seen_us = rlk_now(survey->cluster),
 	};
-	uint32_t before = taken->candidate_nodes;
+	uint32_t before = taken->candidate_nodes | taken->missing_nodes;
 	unsigned i;
 
-	taken->candidate_nodes = 0;
+	taken->candidate_nodes = taken->missing_nodes = 0;
 	for (i = 0; i < survey->node_count; i++) {
 		const struct rlk_finding *key = &survey->findings[i];
 		size_t len = key->owner_len < RLK_OWNER_MAX ? key->owner_len : RLK_OWNER_MAX;
 
 		if (!is_another(look, i) || key->barred ||
 		    !rlk_holder_may_hold(survey, rlk_holder_nodes(survey, i))) {
+			taken->missing_nodes |= before & (uint32_t)may_return(look, i) << i;
 			continue;
 		}
 		found.owner = rlk_hash(survey->cluster->names_seed, key->owner, len);
+		found.guard_until_us = survey->cluster->nodes[i].guard_until_us;
 		if ((before >> i & 1) == 0 || taken->candidates[i].owner != found.owner) {
 			taken->candidates[i] = found;
 		}
@@ -498,7 +511,7 @@ void rlk_taken_begin(struct rlk_taken *taken)
 {
 	taken->pause_us = LOOK_MIN_US;
 	taken->rival.key.held = false;
-	taken->candidate_nodes = 0;
+	taken->candidate_nodes = taken->missing_nodes = 0;
 	taken->unread = 0;
 	taken->errors_us = RLK_NEVER;
 	if (taken->lock->state != RLK_QUEUED) {

@@ -15,10 +15,11 @@ struct rlk_rival {
 	bool lasted;		/* It has stayed for longer than a lost attempt does. */
 };
 
-/* A key on one node that may be part of a lease, and has been in every look since it was found. */
+/* A key on one node that may be part of a lease. */
 struct rlk_candidate {
 	uint64_t owner;		    /* A hash of its value. */
 	uint64_t asked_us, seen_us; /* As for a rival. */
+	uint64_t guard_until_us;    /* The node's, at that time. */
 };
 
 /* One look at all nodes. It may outlive the acquire, since late answers refer to it. */
@@ -40,7 +41,8 @@ struct rlk_taken {
 	uint64_t
 		errors_us; /* Since when errors have kept every look from a quorum; or RLK_NEVER. */
 	struct rlk_rival rival;
-	uint32_t candidate_nodes; /* The entries of @candidates that are in use. */
+	uint32_t candidate_nodes; /* The nodes that had a candidate in the last look. */
+	uint32_t missing_nodes;	  /* Those whose candidate was not there, but may return. */
 	struct rlk_candidate candidates[RLK_NODES_MAX];
 };
 

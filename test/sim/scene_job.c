@@ -110,6 +110,24 @@ TEST(a_possible_lease_is_not_hidden_by_a_series_of_attempts)
 	ck_assert_int_eq(lock->core->reason, REDLOCK_EHELD);
 }
 
+/* The key is visible only briefly before the node is replaced, and again after its repair. */
+TEST(a_possible_lease_keeps_its_age_while_a_node_has_lost_its_key)
+{
+	struct sim_lock *lock;
+
+	scene_guarded(1);
+	scene_taken(0, 1, 10000);
+	lock = unless_held(bob);
+	ck_assert_int_eq(sim_acquire(lock, 60000), 0);
+	sim_run(100 * MS);
+	sim_replace(0, SIM_FORGETS_ALL, 3600 * S);
+	bob->links[0].seen.number = 0; /* Bob does not recognize the replacement. */
+	sim_run(6 * S);
+	scene_taken(0, 1, 600);
+	ck_assert_int_eq(sim_heard(lock, RLK_ACQUIRED), REDLOCK_ENOQUORUM);
+	ck_assert_int_eq(lock->core->reason, REDLOCK_EHELD);
+}
+
 /* Bob has seen the other owner once, and is then cut off until its keys have expired. */
 TEST(nor_does_a_job_that_could_not_look_for_long)
 {
