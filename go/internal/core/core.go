@@ -42462,12 +42462,14 @@ func (m *Module) fn447(v0 int32) {
 func (m *Module) fn448(v0, v1 int32) {
 	var v2, v3, v4, v5 int32
 	var v6, v7 int64
-	var v8, v9, v10, v11, v12, v13 int32
-	var v14 int64
-	var v15, v16, v17, v18, v19 int32
-	var v20, v21 int64
-	var v22 int32
-	var v23, v24, v25 int64
+	var v8, v9, v10, v11, v12, v13, v14 int32
+	var v15 int64
+	var v16, v17 int32
+	var v18 int64
+	var v19, v20 int32
+	var v21, v22 int64
+	var v23 int32
+	var v24, v25 int64
 	var v26 int32
 	mem := m.memory
 	{
@@ -42505,10 +42507,11 @@ func (m *Module) fn448(v0, v1 int32) {
 			t11 := m.t0[uint(t10)].(func(int32) int64)(t8)
 			mem = m.memory
 			v7 = t11
-			t12 := int32(load32(mem, uint64(uint32(v3))+400))
-			v8 = t12
-			v1 = i32(0)
-			store32(mem, uint64(uint32(v3))+400, uint32(i32(0)))
+			t12 := int32(load32(mem, uint64(uint32(v3))+404))
+			v1 = t12
+			t13 := int32(load32(mem, uint64(uint32(v3))+400))
+			v8 = t13
+			store64(mem, uint64(uint32(v3))+400, uint64(i64(0)))
 			v9 = v2 + i32(24)
 			{
 				{
@@ -42516,872 +42519,919 @@ func (m *Module) fn448(v0, v1 int32) {
 						{
 							{
 								{
-									t13 := int32(load32(mem, uint64(uint32(v2))+96))
-									if t13 == 0 {
+									t14 := int32(load32(mem, uint64(uint32(v2))+96))
+									if t14 == 0 {
 										goto l2
 									}
-									v10 = v0 + i32(136)
-									v11 = v0
-								l11:
-									{
-										{
-											v12 = v2 + v1*i32(288)
-											t14 := int32(mem[uint32(v12+i32(130))])
-											if t14 == 0 {
-												goto l3
-											}
-											t15 := int64(load64(mem, uint32(v12+i32(144))))
-											if t15 < i64(0) {
-												goto l3
-											}
-											{
-												t16 := int32(load32(mem, uint32(v12+i32(156))))
-												v13 = t16
-												if v13 != i32(14) {
-													goto l4
-												}
-												t17 := m._memcmp(v12+i32(160), i32(38095), i32(14))
-												mem = m.memory
-												if t17 == 0 {
-													goto l3
-												}
-											}
-										l4:
-											t18 := m._is_ours(v2, v1)
-											mem = m.memory
-											if t18 != 0 {
-												goto l3
-											}
-											t19 := int32(mem[uint32(v12+i32(134))])
-											if t19 != 0 {
-												goto l3
-											}
-											t20 := m._rlk_holder_nodes(v9, v1)
-											mem = m.memory
-											t21 := m._rlk_holder_may_hold(v9, t20)
-											mem = m.memory
-											if t21 == 0 {
-												goto l3
-											}
-											t22 := int32(load32(mem, uint64(uint32(v2))+36))
-											t23 := int64(load64(mem, uint64(uint32(t22))+280))
-											v14 = t23
-											{
-												p24 := i32(256)
-												if uint32(v13) < uint32(i32(256)) {
-													p24 = v13
-												}
-												v12 = p24
-												if v12 == 0 {
-													goto l5
-												}
-												v15 = v12 & i32(3)
-												v13 = i32(0)
-												if uint32(v12+i32(-1)) < uint32(i32(3)) {
-													goto l6
-												}
-												v16 = v12 & i32(508)
-												v13 = i32(0)
-											l7:
-												{
-													t25 := v14
-													v12 = v11 + v13
-													t26 := int64(mem[uint32(v12+i32(136))])
-													t27 := int64(mem[uint32(v12+i32(137))])
-													t28 := int64(mem[uint32(v12+i32(138))])
-													t29 := int64(mem[uint32(v12+i32(139))])
-													v14 = ((((t25^t26)*i64(0x100000001b3)^t27)*i64(0x100000001b3)^t28)*i64(0x100000001b3) ^ t29) * i64(0x100000001b3)
-													t30 := v16
-													v13 = v13 + i32(4)
-													if t30 != v13 {
-														goto l7
-													}
-												}
-											l6:
-												if v15 == 0 {
-													goto l5
-												}
-												v12 = v10 + v13
-											l8:
-												{
-													t31 := int64(mem[uint32(v12)])
-													v14 = (v14 ^ t31) * i64(0x100000001b3)
-													v12 = v12 + i32(1)
-													v15 = v15 + i32(-1)
-													if v15 != 0 {
-														goto l8
-													}
-												}
-											}
-										l5:
-											v14 = int64(uint64(v14)>>32) ^ v14
-											{
-												v13 = i32_shl(i32(1), v1)
-												if v13&v8 == 0 {
-													goto l9
-												}
-												t32 := int64(load64(mem, uint32(v3+v1*i32(24)+i32(408))))
-												if t32 == v14 {
-													goto l10
-												}
-											}
-										l9:
-											v12 = v3 + v1*i32(24)
-											store64(mem, uint32(v12+i32(424)), uint64(v7))
-											store64(mem, uint32(v12+i32(416)), uint64(v6))
-											store64(mem, uint32(v12+i32(408)), uint64(v14))
-										l10:
-											t33 := int32(load32(mem, uint64(uint32(v3))+400))
-											store32(mem, uint64(uint32(v3))+400, uint32(t33|v13))
-										}
-									l3:
-										v10 = v10 + i32(288)
-										v11 = v11 + i32(288)
-										v1 = v1 + i32(1)
-										t34 := int32(load32(mem, uint64(uint32(v2))+96))
-										t35 := v1
-										v12 = t34
-										if uint32(t35) < uint32(v12) {
-											goto l11
-										}
-									}
-									t36 := int32(load32(mem, uint64(uint32(v3))+32))
-									v13 = t36
-									v17 = v3 + i32(82)
-									t37 := int32(mem[uint32(v17)])
-									if t37 == 0 {
-										goto l12
-									}
-									if v12 == 0 {
-										goto l13
-									}
-									v12 = v0 + i32(136)
-									v16 = v3 + i32(112)
-									v6 = i64(-1)
-									v18 = i32(0)
-									v8 = i32(32)
-									v11 = i32(424)
+									v10 = v1 | v8
+									v11 = v0 + i32(136)
 									v1 = i32(0)
+									v12 = v0
 								l16:
 									{
 										{
-											t38 := int32(load32(mem, uint32(v2)))
-											v15 = t38
-											t39 := int32(load32(mem, uint64(uint32(v15))+400))
-											if i32_shr_u(t39, v1)&i32(1) == 0 {
-												goto l14
+											{
+												{
+													v8 = v2 + v1*i32(288)
+													t15 := int32(mem[uint32(v8+i32(130))])
+													if t15 == 0 {
+														goto l3
+													}
+													t16 := int64(load64(mem, uint32(v8+i32(144))))
+													if t16 < i64(0) {
+														goto l3
+													}
+													{
+														t17 := int32(load32(mem, uint32(v8+i32(156))))
+														v13 = t17
+														if v13 != i32(14) {
+															goto l4
+														}
+														t18 := m._memcmp(v8+i32(160), i32(38095), i32(14))
+														mem = m.memory
+														if t18 == 0 {
+															goto l3
+														}
+													}
+												l4:
+													t19 := m._is_ours(v2, v1)
+													mem = m.memory
+													if t19 != 0 {
+														goto l3
+													}
+													t20 := int32(mem[uint32(v8+i32(134))])
+													if t20 != 0 {
+														goto l3
+													}
+													t21 := m._rlk_holder_nodes(v9, v1)
+													mem = m.memory
+													t22 := m._rlk_holder_may_hold(v9, t21)
+													mem = m.memory
+													if t22 != 0 {
+														goto l5
+													}
+												}
+											l3:
+												{
+													{
+														t23 := int32(mem[uint32(v8+i32(129))])
+														if t23 != 0 {
+															goto l6
+														}
+														v8 = i32(1)
+														goto l7
+													}
+												l6:
+													{
+														t24 := int32(mem[uint32(v8+i32(136))])
+														if t24 != 0 {
+															goto l8
+														}
+														v8 = i32(0)
+														goto l7
+													}
+												l8:
+													t25 := int32(load32(mem, uint64(uint32(v2))+36))
+													t26 := int32(load32(mem, uint64(uint32(t25))+60))
+													t27 := int64(load64(mem, uint64(uint32(t26+v1*i32(1416)))+56))
+													t28 := int32(load32(mem, uint32(v2)))
+													t29 := int64(load64(mem, uint32(t28+v1<<5+i32(432))))
+													var p30 int32
+													if t27 != t29 {
+														p30 = 1
+													}
+													v8 = p30
+												}
+											l7:
+												t31 := int32(load32(mem, uint64(uint32(v3))+404))
+												store32(mem, uint64(uint32(v3))+404, uint32(i32_shl(v8, v1)&v10|t31))
+												goto l9
 											}
-											t40 := int32(load32(mem, uint32(v12+i32(-4))))
-											v10 = t40
-											t41 := int32(load32(mem, uint64(uint32(v3))+108))
-											if v10 != t41 {
-												goto l14
+										l5:
+											t32 := int32(load32(mem, uint64(uint32(v2))+36))
+											v14 = t32
+											t33 := int64(load64(mem, uint64(uint32(v14))+280))
+											v15 = t33
+											{
+												p34 := i32(256)
+												if uint32(v13) < uint32(i32(256)) {
+													p34 = v13
+												}
+												v8 = p34
+												if v8 == 0 {
+													goto l10
+												}
+												v16 = v8 & i32(3)
+												v13 = i32(0)
+												if uint32(v8+i32(-1)) < uint32(i32(3)) {
+													goto l11
+												}
+												v17 = v8 & i32(508)
+												v13 = i32(0)
+											l12:
+												{
+													t35 := v15
+													v8 = v12 + v13
+													t36 := int64(mem[uint32(v8+i32(136))])
+													t37 := int64(mem[uint32(v8+i32(137))])
+													t38 := int64(mem[uint32(v8+i32(138))])
+													t39 := int64(mem[uint32(v8+i32(139))])
+													v15 = ((((t35^t36)*i64(0x100000001b3)^t37)*i64(0x100000001b3)^t38)*i64(0x100000001b3) ^ t39) * i64(0x100000001b3)
+													t40 := v17
+													v13 = v13 + i32(4)
+													if t40 != v13 {
+														goto l12
+													}
+												}
+											l11:
+												if v16 == 0 {
+													goto l10
+												}
+												v8 = v11 + v13
+											l13:
+												{
+													t41 := int64(mem[uint32(v8)])
+													v15 = (v15 ^ t41) * i64(0x100000001b3)
+													v8 = v8 + i32(1)
+													v16 = v16 + i32(-1)
+													if v16 != 0 {
+														goto l13
+													}
+												}
 											}
-											t43 := v12
-											t44 := v16
-											p42 := i32(256)
-											if uint32(v10) < uint32(i32(256)) {
-												p42 = v10
+										l10:
+											v15 = int64(uint64(v15)>>32) ^ v15
+											t42 := int32(load32(mem, uint64(uint32(v14))+60))
+											t43 := int64(load64(mem, uint64(uint32(t42+v1*i32(1416)))+56))
+											v18 = t43
+											{
+												v13 = i32_shl(i32(1), v1)
+												if v13&v10 == 0 {
+													goto l14
+												}
+												t44 := int64(load64(mem, uint32(v3+v1<<5+i32(408))))
+												if t44 == v15 {
+													goto l15
+												}
 											}
-											t45 := m._memcmp(t43, t44, p42)
-											mem = m.memory
-											if t45 != 0 {
-												goto l14
-											}
-											t46 := int64(load64(mem, uint32(v15+v11)))
-											v14 = t46
-											t47 := m._rlk_holder_nodes(v9, v1)
-											mem = m.memory
-											v10 = t47
-											v10 = v10 - int32(uint32(v10)>>1)&i32(0x55555555)
-											v10 = int32(uint32(v10)>>2)&i32(0x33333333) + v10&i32(0x33333333)
-											v10 = int32(uint32((int32(uint32(v10)>>4)+v10)&i32(252645135)*i32(16843009)) >> 24)
-											if uint64(v14) < uint64(v6) {
-												goto l15
-											}
-											if v14 != v6 {
-												goto l14
-											}
-											if uint32(v10) <= uint32(v18) {
-												goto l14
-											}
+										l14:
+											v8 = v3 + v1<<5
+											store64(mem, uint32(v8+i32(432)), uint64(v18))
+											store64(mem, uint32(v8+i32(424)), uint64(v7))
+											store64(mem, uint32(v8+i32(416)), uint64(v6))
+											store64(mem, uint32(v8+i32(408)), uint64(v15))
 										l15:
-											v6 = v14
-											v18 = v10
-											v8 = v1
+											t45 := int32(load32(mem, uint64(uint32(v3))+400))
+											store32(mem, uint64(uint32(v3))+400, uint32(t45|v13))
 										}
-									l14:
+									l9:
+										v11 = v11 + i32(288)
 										v12 = v12 + i32(288)
-										v11 = v11 + i32(24)
 										v1 = v1 + i32(1)
-										t48 := int32(load32(mem, uint64(uint32(v2))+96))
-										if uint32(v1) < uint32(t48) {
+										t46 := int32(load32(mem, uint64(uint32(v2))+96))
+										t47 := v1
+										v8 = t46
+										if uint32(t47) < uint32(v8) {
 											goto l16
 										}
 									}
-									if v8 == i32(32) {
-										goto l13
+									t48 := int32(load32(mem, uint64(uint32(v3))+32))
+									v10 = t48
+									v19 = v3 + i32(82)
+									t49 := int32(mem[uint32(v19)])
+									if t49 == 0 {
+										goto l17
 									}
-									v1 = v3 + i32(372)
-									t49 := int32(load32(mem, uint32(v1)))
-									v19 = t49
-									t50 := int32(load32(mem, uint64(uint32(v2))+36))
-									v12 = t50
-									t51 := int64(load32(mem, uint32(v12+i32(12))))
-									v14 = t51
-									t52 := int64(load64(mem, uint32(v3+i32(384))))
-									v20 = t52
-									t53 := int64(load32(mem, uint64(uint32(v12))+8))
-									v7 = t53
-									t54 := int64(load64(mem, uint64(uint32(v2))+80))
-									v21 = t54
-									t55 := m._rlk_holder_nodes(v9, v8)
-									mem = m.memory
-									store32(mem, uint32(v3+i32(368)), uint32(t55))
-									t56 := m._rlk_holder_nodes(v9, v8)
-									mem = m.memory
-									t57 := m._rlk_holder_unknown(v9)
-									mem = m.memory
-									t58 := v1
-									v22 = t56 & (t57 ^ i32(-1))
-									store32(mem, uint32(t58), uint32(v22))
-									t59 := int64(uint64(v14*v7+i64(999)) / uint64(i64(1000)))
-									v23 = t59
-									t60 := int32(load32(mem, uint64(uint32(v2))+36))
-									v18 = t60
-									v6 = i64(0)
-									{
-										t61 := int32(load32(mem, uint64(uint32(v3))+32))
-										t62 := int32(load32(mem, uint64(uint32(t61))+208))
-										v16 = t62
-										t63 := int32(load32(mem, uint64(uint32(v16))+64))
-										v11 = t63
-										if v11 == 0 {
-											goto l17
-										}
-										t64 := int64(load64(mem, uint32(v3+i32(376))))
-										v14 = t64
-										t65 := int64(load32(mem, uint32(v16+i32(20))))
-										v6 = v14 - t65*i64(1000)
-										p66 := v6
-										if uint64(v6) > uint64(v14) {
-											p66 = i64(0)
-										}
-										v14 = p66
-										t67 := int32(load32(mem, uint64(uint32(v16))+60))
-										v1 = t67 + i32(336)
-										t68 := int32(load32(mem, uint64(uint32(v3))+368))
-										v15 = t68
-										v12 = i32(0)
-										v10 = i32(1)
-									l21:
-										{
-											{
-												if i32_shr_u(v15, v12)&i32(1) == 0 {
-													goto l18
-												}
-												t69 := int64(load64(mem, uint32(v1+i32(-280))))
-												if uint64(t69) > uint64(v14) {
-													goto l19
-												}
-											}
-										l18:
-											{
-												t70 := int32(load32(mem, uint32(v1+i32(-328))))
-												if t70 != i32(1) {
-													goto l20
-												}
-												t71 := int64(load64(mem, uint32(v1)))
-												if t71 == 0 {
-													goto l19
-												}
-											}
-										l20:
-											v1 = v1 + i32(1416)
-											v12 = v12 + i32(1)
-											var p72 int32
-											if uint32(v12) < uint32(v11) {
-												p72 = 1
-											}
-											v10 = p72
-											if v11 != v12 {
-												goto l21
-											}
-										}
-									l19:
-										v6 = i64(0)
-										if v10&i32(1) == 0 {
-											goto l17
-										}
-										t73 := int64(load32(mem, uint32(v18+i32(20))))
-										v6 = t73 * i64(1000)
+									if v8 == 0 {
+										goto l18
 									}
-								l17:
-									v1 = v3 + i32(392)
-									t74 := int32(mem[uint32(v1)])
-									t75 := int64(load64(mem, uint32(v5)))
-									t76 := v1
-									v24 = t75
-									t77 := int64(load64(mem, uint64(uint32(v3))+384))
-									t78 := v24
-									v14 = t77
-									t79 := int64(load32(mem, uint32(v16+i32(16))))
-									v25 = v14 + t79*i64(1000)
-									p80 := v25
-									if uint64(v25) < uint64(v14) {
-										p80 = i64(-1)
-									}
-									v14 = p80
-									v6 = v14 + v6
-									p81 := v6
-									if uint64(v6) < uint64(v14) {
-										p81 = i64(-1)
-									}
-									var p82 int32
-									if uint64(t78) >= uint64(p81) {
-										p82 = 1
-									}
-									mem[uint32(t76)] = byte(t74 | p82)
-									v8 = i32(0)
-									if uint64(v24) < uint64(v14) {
-										goto l22
-									}
-									{
-										t83 := int32(mem[uint64(uint32(v2))+16])
-										if t83 != 0 {
-											goto l23
-										}
-										v14 = v21 - v20
-										p84 := v14
-										if uint64(v14) > uint64(v21) {
-											p84 = i64(0)
-										}
-										if uint64(p84) <= uint64(v7*i64(1000)+v23+i64(2000)) {
-											goto l22
-										}
-									}
-								l23:
+									v8 = v0 + i32(136)
+									v16 = v3 + i32(112)
+									v6 = i64(-1)
+									v14 = i32(0)
+									v12 = i32(424)
+									v17 = i32(32)
+									v1 = i32(0)
+								l21:
 									{
 										{
-											t85 := int32(load32(mem, uint64(uint32(v18))+84))
-											v15 = v22 & v19
-											v1 = t85 & v15
-											v1 = v1 - int32(uint32(v1)>>1)&i32(0x55555555)
-											v1 = int32(uint32(v1)>>2)&i32(0x33333333) + v1&i32(0x33333333)
-											v1 = int32(uint32((int32(uint32(v1)>>4)+v1)&i32(252645135)*i32(16843009)) >> 24)
-											t86 := int32(mem[uint32(v18+i32(92))])
-											t87 := v1
-											v12 = t86
-											if uint32(t87) < uint32(v12) {
-												goto l24
+											t50 := int32(load32(mem, uint32(v2)))
+											v13 = t50
+											t51 := int32(load32(mem, uint64(uint32(v13))+400))
+											if i32_shr_u(t51, v1)&i32(1) == 0 {
+												goto l19
 											}
-											t88 := int32(load32(mem, uint32(v18+i32(88))))
-											v11 = t88
-											if v11 == 0 {
-												goto l25
+											t52 := int32(load32(mem, uint32(v8+i32(-4))))
+											v11 = t52
+											t53 := int32(load32(mem, uint64(uint32(v3))+108))
+											if v11 != t53 {
+												goto l19
 											}
-											v11 = v11 & v15
+											t55 := v8
+											t56 := v16
+											p54 := i32(256)
+											if uint32(v11) < uint32(i32(256)) {
+												p54 = v11
+											}
+											t57 := m._memcmp(t55, t56, p54)
+											mem = m.memory
+											if t57 != 0 {
+												goto l19
+											}
+											t58 := int64(load64(mem, uint32(v13+v12)))
+											v15 = t58
+											t59 := m._rlk_holder_nodes(v9, v1)
+											mem = m.memory
+											v11 = t59
 											v11 = v11 - int32(uint32(v11)>>1)&i32(0x55555555)
 											v11 = int32(uint32(v11)>>2)&i32(0x33333333) + v11&i32(0x33333333)
-											t89 := int32(mem[uint32(v18+i32(93))])
-											if uint32(int32(uint32((int32(uint32(v11)>>4)+v11)&i32(252645135)*i32(16843009))>>24)) >= uint32(t89) {
-												goto l25
+											v11 = int32(uint32((int32(uint32(v11)>>4)+v11)&i32(252645135)*i32(16843009)) >> 24)
+											if uint64(v15) < uint64(v6) {
+												goto l20
+											}
+											if v15 != v6 {
+												goto l19
+											}
+											if uint32(v11) <= uint32(v14) {
+												goto l19
+											}
+										l20:
+											v6 = v15
+											v14 = v11
+											v17 = v1
+										}
+									l19:
+										v8 = v8 + i32(288)
+										v12 = v12 + i32(32)
+										v1 = v1 + i32(1)
+										t60 := int32(load32(mem, uint64(uint32(v2))+96))
+										if uint32(v1) < uint32(t60) {
+											goto l21
+										}
+									}
+									if v17 == i32(32) {
+										goto l18
+									}
+									v1 = v3 + i32(372)
+									t61 := int32(load32(mem, uint32(v1)))
+									v20 = t61
+									t62 := int32(load32(mem, uint64(uint32(v2))+36))
+									v8 = t62
+									t63 := int64(load32(mem, uint32(v8+i32(12))))
+									v15 = t63
+									t64 := int64(load64(mem, uint32(v3+i32(384))))
+									v21 = t64
+									t65 := int64(load32(mem, uint64(uint32(v8))+8))
+									v7 = t65
+									t66 := int64(load64(mem, uint64(uint32(v2))+80))
+									v22 = t66
+									t67 := m._rlk_holder_nodes(v9, v17)
+									mem = m.memory
+									store32(mem, uint32(v3+i32(368)), uint32(t67))
+									t68 := m._rlk_holder_nodes(v9, v17)
+									mem = m.memory
+									t69 := m._rlk_holder_unknown(v9)
+									mem = m.memory
+									t70 := v1
+									v23 = t68 & (t69 ^ i32(-1))
+									store32(mem, uint32(t70), uint32(v23))
+									t71 := int64(uint64(v15*v7+i64(999)) / uint64(i64(1000)))
+									v24 = t71
+									t72 := int32(load32(mem, uint64(uint32(v2))+36))
+									v14 = t72
+									v6 = i64(0)
+									{
+										t73 := int32(load32(mem, uint64(uint32(v3))+32))
+										t74 := int32(load32(mem, uint64(uint32(t73))+208))
+										v16 = t74
+										t75 := int32(load32(mem, uint64(uint32(v16))+64))
+										v12 = t75
+										if v12 == 0 {
+											goto l22
+										}
+										t76 := int64(load64(mem, uint32(v3+i32(376))))
+										v15 = t76
+										t77 := int64(load32(mem, uint32(v16+i32(20))))
+										v6 = v15 - t77*i64(1000)
+										p78 := v6
+										if uint64(v6) > uint64(v15) {
+											p78 = i64(0)
+										}
+										v15 = p78
+										t79 := int32(load32(mem, uint64(uint32(v16))+60))
+										v1 = t79 + i32(336)
+										t80 := int32(load32(mem, uint64(uint32(v3))+368))
+										v13 = t80
+										v8 = i32(0)
+										v11 = i32(1)
+									l26:
+										{
+											{
+												if i32_shr_u(v13, v8)&i32(1) == 0 {
+													goto l23
+												}
+												t81 := int64(load64(mem, uint32(v1+i32(-280))))
+												if uint64(t81) > uint64(v15) {
+													goto l24
+												}
+											}
+										l23:
+											{
+												t82 := int32(load32(mem, uint32(v1+i32(-328))))
+												if t82 != i32(1) {
+													goto l25
+												}
+												t83 := int64(load64(mem, uint32(v1)))
+												if t83 == 0 {
+													goto l24
+												}
+											}
+										l25:
+											v1 = v1 + i32(1416)
+											v8 = v8 + i32(1)
+											var p84 int32
+											if uint32(v8) < uint32(v12) {
+												p84 = 1
+											}
+											v11 = p84
+											if v12 != v8 {
+												goto l26
 											}
 										}
 									l24:
+										v6 = i64(0)
+										if v11&i32(1) == 0 {
+											goto l22
+										}
+										t85 := int64(load32(mem, uint32(v14+i32(20))))
+										v6 = t85 * i64(1000)
+									}
+								l22:
+									v1 = v3 + i32(392)
+									t86 := int32(mem[uint32(v1)])
+									t87 := int64(load64(mem, uint32(v5)))
+									t88 := v1
+									v18 = t87
+									t89 := int64(load64(mem, uint64(uint32(v3))+384))
+									t90 := v18
+									v15 = t89
+									t91 := int64(load32(mem, uint32(v16+i32(16))))
+									v25 = v15 + t91*i64(1000)
+									p92 := v25
+									if uint64(v25) < uint64(v15) {
+										p92 = i64(-1)
+									}
+									v15 = p92
+									v6 = v15 + v6
+									p93 := v6
+									if uint64(v6) < uint64(v15) {
+										p93 = i64(-1)
+									}
+									var p94 int32
+									if uint64(t90) >= uint64(p93) {
+										p94 = 1
+									}
+									mem[uint32(t88)] = byte(t86 | p94)
+									v17 = i32(0)
+									if uint64(v18) < uint64(v15) {
+										goto l27
+									}
+									{
+										t95 := int32(mem[uint64(uint32(v2))+16])
+										if t95 != 0 {
+											goto l28
+										}
+										v15 = v22 - v21
+										p96 := v15
+										if uint64(v15) > uint64(v22) {
+											p96 = i64(0)
+										}
+										if uint64(p96) <= uint64(v7*i64(1000)+v24+i64(2000)) {
+											goto l27
+										}
+									}
+								l28:
+									{
 										{
-											t90 := int32(load32(mem, uint64(uint32(v2))+96))
-											if t90 == 0 {
-												goto l26
-											}
-											v1 = v0 + i32(136)
-											v12 = i32(0)
-										l29:
-											{
-												{
-													t91 := int32(mem[uint32(v1+i32(-30))])
-													if t91 == 0 {
-														goto l27
-													}
-													t92 := m._is_ours(v2, v12)
-													mem = m.memory
-													if t92 != 0 {
-														goto l27
-													}
-													{
-														t93 := int32(load32(mem, uint32(v1+i32(-4))))
-														v11 = t93
-														t94 := int32(load32(mem, uint32(v2)))
-														t95 := v11
-														v10 = t94
-														t96 := int32(load32(mem, uint32(v10+i32(108))))
-														if t95 == t96 {
-															t98 := v1
-															t99 := v10 + i32(112)
-															p97 := i32(256)
-															if uint32(v11) < uint32(i32(256)) {
-																p97 = v11
-															}
-															t100 := m._memcmp(t98, t99, p97)
-															mem = m.memory
-															if t100 == 0 {
-																goto l27
-															}
-															v8 = i32(0)
-															goto l22
-														}
-														v8 = i32(0)
-														goto l22
-													}
-												}
-											l27:
-												v1 = v1 + i32(288)
-												v12 = v12 + i32(1)
-												t101 := int32(load32(mem, uint64(uint32(v2))+96))
-												if uint32(v12) < uint32(t101) {
-													goto l29
-												}
-											}
-											t102 := int32(load32(mem, uint64(uint32(v2))+36))
-											v18 = t102
-											t103 := int32(load32(mem, uint64(uint32(v18))+84))
-											v1 = t103 & v15
+											t97 := int32(load32(mem, uint64(uint32(v14))+84))
+											v13 = v23 & v20
+											v1 = t97 & v13
 											v1 = v1 - int32(uint32(v1)>>1)&i32(0x55555555)
 											v1 = int32(uint32(v1)>>2)&i32(0x33333333) + v1&i32(0x33333333)
 											v1 = int32(uint32((int32(uint32(v1)>>4)+v1)&i32(252645135)*i32(16843009)) >> 24)
-											t104 := int32(mem[uint32(v18+i32(92))])
-											v12 = t104
+											t98 := int32(mem[uint32(v14+i32(92))])
+											t99 := v1
+											v8 = t98
+											if uint32(t99) < uint32(v8) {
+												goto l29
+											}
+											t100 := int32(load32(mem, uint32(v14+i32(88))))
+											v12 = t100
+											if v12 == 0 {
+												goto l30
+											}
+											v12 = v12 & v13
+											v12 = v12 - int32(uint32(v12)>>1)&i32(0x55555555)
+											v12 = int32(uint32(v12)>>2)&i32(0x33333333) + v12&i32(0x33333333)
+											t101 := int32(mem[uint32(v14+i32(93))])
+											if uint32(int32(uint32((int32(uint32(v12)>>4)+v12)&i32(252645135)*i32(16843009))>>24)) >= uint32(t101) {
+												goto l30
+											}
 										}
-									l26:
-										if uint32(v1) >= uint32(v12) {
-											goto l25
+									l29:
+										{
+											t102 := int32(load32(mem, uint64(uint32(v2))+96))
+											if t102 == 0 {
+												goto l31
+											}
+											v1 = v0 + i32(136)
+											v8 = i32(0)
+										l34:
+											{
+												{
+													t103 := int32(mem[uint32(v1+i32(-30))])
+													if t103 == 0 {
+														goto l32
+													}
+													t104 := m._is_ours(v2, v8)
+													mem = m.memory
+													if t104 != 0 {
+														goto l32
+													}
+													{
+														t105 := int32(load32(mem, uint32(v1+i32(-4))))
+														v12 = t105
+														t106 := int32(load32(mem, uint32(v2)))
+														t107 := v12
+														v11 = t106
+														t108 := int32(load32(mem, uint32(v11+i32(108))))
+														if t107 == t108 {
+															t110 := v1
+															t111 := v11 + i32(112)
+															p109 := i32(256)
+															if uint32(v12) < uint32(i32(256)) {
+																p109 = v12
+															}
+															t112 := m._memcmp(t110, t111, p109)
+															mem = m.memory
+															if t112 == 0 {
+																goto l32
+															}
+															v17 = i32(0)
+															goto l27
+														}
+														v17 = i32(0)
+														goto l27
+													}
+												}
+											l32:
+												v1 = v1 + i32(288)
+												v8 = v8 + i32(1)
+												t113 := int32(load32(mem, uint64(uint32(v2))+96))
+												if uint32(v8) < uint32(t113) {
+													goto l34
+												}
+											}
+											t114 := int32(load32(mem, uint64(uint32(v2))+36))
+											v14 = t114
+											t115 := int32(load32(mem, uint64(uint32(v14))+84))
+											v1 = t115 & v13
+											v1 = v1 - int32(uint32(v1)>>1)&i32(0x55555555)
+											v1 = int32(uint32(v1)>>2)&i32(0x33333333) + v1&i32(0x33333333)
+											v1 = int32(uint32((int32(uint32(v1)>>4)+v1)&i32(252645135)*i32(16843009)) >> 24)
+											t116 := int32(mem[uint32(v14+i32(92))])
+											v8 = t116
 										}
-										t105 := int32(load32(mem, uint32(v18+i32(88))))
-										v1 = t105
+									l31:
+										if uint32(v1) >= uint32(v8) {
+											goto l30
+										}
+										t117 := int32(load32(mem, uint32(v14+i32(88))))
+										v1 = t117
 										if v1 == 0 {
-											goto l22
+											goto l27
 										}
-										v1 = v1 & v15
+										v1 = v1 & v13
 										v1 = v1 - int32(uint32(v1)>>1)&i32(0x55555555)
 										v1 = int32(uint32(v1)>>2)&i32(0x33333333) + v1&i32(0x33333333)
-										t106 := int32(mem[uint32(v18+i32(93))])
-										if uint32(int32(uint32((int32(uint32(v1)>>4)+v1)&i32(252645135)*i32(16843009))>>24)) < uint32(t106) {
-											goto l22
+										t118 := int32(mem[uint32(v14+i32(93))])
+										if uint32(int32(uint32((int32(uint32(v1)>>4)+v1)&i32(252645135)*i32(16843009))>>24)) < uint32(t118) {
+											goto l27
 										}
 									}
-								l25:
-									v8 = i32(2)
-									goto l22
+								l30:
+									v17 = i32(2)
+									goto l27
 								}
 							l2:
-								t107 := int32(load32(mem, uint64(uint32(v3))+32))
-								v13 = t107
-								v17 = v3 + i32(82)
-								t108 := int32(mem[uint32(v17)])
-								if t108 == 0 {
-									goto l12
+								t119 := int32(load32(mem, uint64(uint32(v3))+32))
+								v10 = t119
+								v19 = v3 + i32(82)
+								t120 := int32(mem[uint32(v19)])
+								if t120 == 0 {
+									goto l17
 								}
 							}
-						l13:
+						l18:
 							{
-								t109 := int32(load32(mem, uint32(v3+i32(368))))
-								t110 := m._rlk_holder_witnesses(v9)
+								t121 := int32(load32(mem, uint32(v3+i32(368))))
+								t122 := m._rlk_holder_witnesses(v9)
 								mem = m.memory
-								if t109&t110 != 0 {
-									goto l30
+								if t121&t122 != 0 {
+									goto l35
 								}
-								t111 := m._rlk_holder_may_hold(v9, i32(0))
+								t123 := m._rlk_holder_may_hold(v9, i32(0))
 								mem = m.memory
-								if t111 == 0 {
-									goto l30
+								if t123 == 0 {
+									goto l35
 								}
 								store32(mem, uint32(v3+i32(372)), uint32(i32(0)))
-								v26 = v13 + i32(162)
-								t112 := int32(mem[uint32(v26)])
-								var p113 int32
-								if t112 != i32(0) {
-									p113 = 1
+								v26 = v10 + i32(162)
+								t124 := int32(mem[uint32(v26)])
+								var p125 int32
+								if t124 != i32(0) {
+									p125 = 1
 								}
-								v19 = p113
-								v18 = i32(1)
-								goto l31
+								v20 = p125
+								v14 = i32(1)
+								goto l36
 							}
-						l30:
-							v8 = i32(3)
-							t114 := int32(mem[uint32(v3+i32(392))])
-							if t114 != 0 {
-								goto l22
+						l35:
+							v17 = i32(3)
+							t126 := int32(mem[uint32(v3+i32(392))])
+							if t126 != 0 {
+								goto l27
 							}
-							t115 := int64(load64(mem, uint64(uint32(v2))+8))
-							v14 = t115
-							t116 := int64(load64(mem, uint32(v3+i32(376))))
-							v6 = v14 - t116
-							p117 := v6
-							if uint64(v6) > uint64(v14) {
-								p117 = i64(0)
+							t127 := int64(load64(mem, uint64(uint32(v2))+8))
+							v15 = t127
+							t128 := int64(load64(mem, uint32(v3+i32(376))))
+							v6 = v15 - t128
+							p129 := v6
+							if uint64(v6) > uint64(v15) {
+								p129 = i64(0)
 							}
-							t118 := int32(load32(mem, uint32(v2)))
-							t119 := int32(load32(mem, uint64(uint32(t118))+32))
-							t120 := int64(load32(mem, uint32(t119+i32(84))))
-							if uint64(p117) < uint64(int64(uint64(t120*i64(1000))>>1)) {
-								goto l12
+							t130 := int32(load32(mem, uint32(v2)))
+							t131 := int32(load32(mem, uint64(uint32(t130))+32))
+							t132 := int64(load32(mem, uint32(t131+i32(84))))
+							if uint64(p129) < uint64(int64(uint64(t132*i64(1000))>>1)) {
+								goto l17
 							}
 						}
-					l22:
-						v26 = v13 + i32(162)
-						t121 := int32(mem[uint32(v26)])
-						var p122 int32
-						if t121 != i32(0) {
-							p122 = 1
+					l27:
+						v26 = v10 + i32(162)
+						t133 := int32(mem[uint32(v26)])
+						var p134 int32
+						if t133 != i32(0) {
+							p134 = 1
 						}
-						v19 = p122
-						goto l32
+						v20 = p134
+						goto l37
 					}
-				l12:
-					t123 := m._seek_rival(v3, v2)
+				l17:
+					t135 := m._seek_rival(v3, v2)
 					mem = m.memory
-					v8 = t123
-					v26 = v13 + i32(162)
-					t124 := int32(mem[uint32(v26)])
-					var p125 int32
-					if t124 != i32(0) {
-						p125 = 1
+					v17 = t135
+					v26 = v10 + i32(162)
+					t136 := int32(mem[uint32(v26)])
+					var p137 int32
+					if t136 != i32(0) {
+						p137 = 1
 					}
-					v19 = p125
-					v18 = i32(1)
-					if v8 != i32(1) {
-						goto l32
+					v20 = p137
+					v14 = i32(1)
+					if v17 != i32(1) {
+						goto l37
 					}
 				}
-			l31:
-				v8 = i32(1)
+			l36:
 				v17 = i32(1)
-				goto l33
-			l32:
-				v18 = i32(0)
-				t126 := int32(mem[uint32(v17)])
-				var p127 int32
-				if t126 != i32(0) {
-					p127 = 1
+				v19 = i32(1)
+				goto l38
+			l37:
+				v14 = i32(0)
+				t138 := int32(mem[uint32(v19)])
+				var p139 int32
+				if t138 != i32(0) {
+					p139 = 1
 				}
-				v17 = p127
-			}
-		l33:
-			t128 := int32(load32(mem, uint64(uint32(v2))+36))
-			v16 = t128
-			t129 := m._rlk_holder_witnesses(v9)
-			mem = m.memory
-			v9 = t129
-			{
-				t130 := int32(load32(mem, uint64(uint32(v2))+96))
-				v12 = t130
-				if v12 != 0 {
-					goto l34
-				}
-				v10 = i32(0)
-				goto l35
-			}
-		l34:
-			v22 = v12 & i32(1)
-			if v12 != i32(1) {
-				goto l36
-			}
-			v12 = i32(0)
-			v10 = i32(0)
-			goto l37
-		l36:
-			v1 = v0 + i32(396)
-			v15 = v12 & i32(-2)
-			v12 = i32(0)
-			v10 = i32(0)
-		l41:
-			v11 = i32(0)
-			{
-				t131 := int32(mem[uint32(v1+i32(-288))])
-				if t131 == 0 {
-					goto l38
-				}
-				t132 := int32(mem[uint32(v1+i32(-283))])
-				v11 = t132
+				v19 = p139
 			}
 		l38:
-			v11 = i32_shl(v11, v12) | v10
+			t140 := int32(load32(mem, uint64(uint32(v2))+36))
+			v16 = t140
+			t141 := m._rlk_holder_witnesses(v9)
+			mem = m.memory
+			v9 = t141
 			{
-				{
-					t133 := int32(mem[uint32(v1)])
-					if t133 != 0 {
-						goto l39
-					}
-					v10 = i32(0)
-					goto l40
+				t142 := int32(load32(mem, uint64(uint32(v2))+96))
+				v8 = t142
+				if v8 != 0 {
+					goto l39
 				}
-			l39:
-				t134 := int32(mem[uint32(v1+i32(5))])
-				v10 = t134
+				v11 = i32(0)
+				goto l40
 			}
-		l40:
-			v1 = v1 + i32(576)
-			v10 = i32_shl(v10, v12+i32(1)) | v11
-			v12 = v12 + i32(2)
-			if v12 != v15 {
+		l39:
+			v23 = v8 & i32(1)
+			if v8 != i32(1) {
 				goto l41
 			}
-		l37:
-			if v22 == 0 {
-				goto l35
+			v8 = i32(0)
+			v11 = i32(0)
+			goto l42
+		l41:
+			v1 = v0 + i32(396)
+			v13 = v8 & i32(-2)
+			v8 = i32(0)
+			v11 = i32(0)
+		l46:
+			v12 = i32(0)
+			{
+				t143 := int32(mem[uint32(v1+i32(-288))])
+				if t143 == 0 {
+					goto l43
+				}
+				t144 := int32(mem[uint32(v1+i32(-283))])
+				v12 = t144
+			}
+		l43:
+			v12 = i32_shl(v12, v8) | v11
+			{
+				{
+					t145 := int32(mem[uint32(v1)])
+					if t145 != 0 {
+						goto l44
+					}
+					v11 = i32(0)
+					goto l45
+				}
+			l44:
+				t146 := int32(mem[uint32(v1+i32(5))])
+				v11 = t146
+			}
+		l45:
+			v1 = v1 + i32(576)
+			v11 = i32_shl(v11, v8+i32(1)) | v12
+			v8 = v8 + i32(2)
+			if v8 != v13 {
+				goto l46
+			}
+		l42:
+			if v23 == 0 {
+				goto l40
 			}
 			{
 				{
-					v1 = v2 + v12*i32(288)
-					t135 := int32(mem[uint32(v1+i32(132))])
-					if t135 != 0 {
-						goto l42
+					v1 = v2 + v8*i32(288)
+					t147 := int32(mem[uint32(v1+i32(132))])
+					if t147 != 0 {
+						goto l47
 					}
 					v1 = i32(0)
-					goto l43
+					goto l48
 				}
-			l42:
-				t136 := int32(mem[uint32(v1+i32(137))])
-				v1 = t136
+			l47:
+				t148 := int32(mem[uint32(v1+i32(137))])
+				v1 = t148
 			}
-		l43:
-			v10 = i32_shl(v1, v12) | v10
-		l35:
+		l48:
+			v11 = i32_shl(v1, v8) | v11
+		l40:
 			{
 				{
 					{
-						t137 := int32(load32(mem, uint64(uint32(v16))+84))
-						v12 = t137
-						v1 = v12 & v9
+						t149 := int32(load32(mem, uint64(uint32(v16))+84))
+						v8 = t149
+						v1 = v8 & v9
 						v1 = v1 - int32(uint32(v1)>>1)&i32(0x55555555)
 						v1 = int32(uint32(v1)>>2)&i32(0x33333333) + v1&i32(0x33333333)
-						t138 := int32(mem[uint32(v16+i32(92))])
-						t139 := int32(uint32((int32(uint32(v1)>>4)+v1)&i32(252645135)*i32(16843009)) >> 24)
-						v1 = t138
-						if uint32(t139) < uint32(v1) {
-							goto l44
+						t150 := int32(mem[uint32(v16+i32(92))])
+						t151 := int32(uint32((int32(uint32(v1)>>4)+v1)&i32(252645135)*i32(16843009)) >> 24)
+						v1 = t150
+						if uint32(t151) < uint32(v1) {
+							goto l49
 						}
-						t140 := int32(load32(mem, uint32(v16+i32(88))))
-						v11 = t140
-						if v11 == 0 {
-							goto l45
+						t152 := int32(load32(mem, uint32(v16+i32(88))))
+						v12 = t152
+						if v12 == 0 {
+							goto l50
 						}
-						v11 = v11 & v9
-						v11 = v11 - int32(uint32(v11)>>1)&i32(0x55555555)
-						v11 = int32(uint32(v11)>>2)&i32(0x33333333) + v11&i32(0x33333333)
-						t141 := int32(mem[uint32(v16+i32(93))])
-						if uint32(int32(uint32((int32(uint32(v11)>>4)+v11)&i32(252645135)*i32(16843009))>>24)) >= uint32(t141) {
-							goto l45
+						v12 = v12 & v9
+						v12 = v12 - int32(uint32(v12)>>1)&i32(0x55555555)
+						v12 = int32(uint32(v12)>>2)&i32(0x33333333) + v12&i32(0x33333333)
+						t153 := int32(mem[uint32(v16+i32(93))])
+						if uint32(int32(uint32((int32(uint32(v12)>>4)+v12)&i32(252645135)*i32(16843009))>>24)) >= uint32(t153) {
+							goto l50
 						}
 					}
-				l44:
-					t142 := v12
-					v11 = v10 | v9
-					v12 = t142 & v11
-					v12 = v12 - int32(uint32(v12)>>1)&i32(0x55555555)
-					v12 = int32(uint32(v12)>>2)&i32(0x33333333) + v12&i32(0x33333333)
-					if uint32(int32(uint32((int32(uint32(v12)>>4)+v12)&i32(252645135)*i32(16843009))>>24)) < uint32(v1) {
-						goto l45
+				l49:
+					t154 := v8
+					v12 = v11 | v9
+					v8 = t154 & v12
+					v8 = v8 - int32(uint32(v8)>>1)&i32(0x55555555)
+					v8 = int32(uint32(v8)>>2)&i32(0x33333333) + v8&i32(0x33333333)
+					if uint32(int32(uint32((int32(uint32(v8)>>4)+v8)&i32(252645135)*i32(16843009))>>24)) < uint32(v1) {
+						goto l50
 					}
-					t143 := int32(load32(mem, uint32(v16+i32(88))))
-					v1 = t143
+					t155 := int32(load32(mem, uint32(v16+i32(88))))
+					v1 = t155
 					if v1 == 0 {
-						goto l46
+						goto l51
 					}
-					v1 = v1 & v11
+					v1 = v1 & v12
 					v1 = v1 - int32(uint32(v1)>>1)&i32(0x55555555)
 					v1 = int32(uint32(v1)>>2)&i32(0x33333333) + v1&i32(0x33333333)
-					t144 := int32(mem[uint32(v16+i32(93))])
-					if uint32(int32(uint32((int32(uint32(v1)>>4)+v1)&i32(252645135)*i32(16843009))>>24)) >= uint32(t144) {
-						goto l46
+					t156 := int32(mem[uint32(v16+i32(93))])
+					if uint32(int32(uint32((int32(uint32(v1)>>4)+v1)&i32(252645135)*i32(16843009))>>24)) >= uint32(t156) {
+						goto l51
 					}
 				}
-			l45:
-				v14 = i64(-1)
-				goto l47
-			l46:
-				t145 := int64(load64(mem, uint64(uint32(v3))+72))
-				v14 = t145
-				if v14 != i64(-1) {
-					goto l48
+			l50:
+				v15 = i64(-1)
+				goto l52
+			l51:
+				t157 := int64(load64(mem, uint64(uint32(v3))+72))
+				v15 = t157
+				if v15 != i64(-1) {
+					goto l53
 				}
-				t146 := int64(load64(mem, uint32(v5)))
-				v14 = t146
+				t158 := int64(load64(mem, uint32(v5)))
+				v15 = t158
 			}
-		l47:
-			store64(mem, uint64(uint32(v3))+72, uint64(v14))
-		l48:
+		l52:
+			store64(mem, uint64(uint32(v3))+72, uint64(v15))
+		l53:
 			v1 = i32(1)
 			{
-				t147 := int64(load64(mem, uint32(v5)))
-				t148 := v18
-				v6 = t147
-				v14 = v6 - v14
-				p149 := v14
-				if uint64(v14) > uint64(v6) {
-					p149 = i64(0)
+				t159 := int64(load64(mem, uint32(v5)))
+				t160 := v14
+				v6 = t159
+				v15 = v6 - v15
+				p161 := v15
+				if uint64(v15) > uint64(v6) {
+					p161 = i64(0)
 				}
-				t150 := int64(load32(mem, uint32(v16+i32(16))))
-				var p151 int32
-				if uint64(p149) >= uint64(t150*i64(1000)) {
-					p151 = 1
+				t162 := int64(load32(mem, uint32(v16+i32(16))))
+				var p163 int32
+				if uint64(p161) >= uint64(t162*i64(1000)) {
+					p163 = 1
 				}
-				v12 = p151 & v17
-				if t148|v12 != 0 {
-					goto l49
+				v8 = p163 & v19
+				if t160|v8 != 0 {
+					goto l54
 				}
-				t152 := v19
-				var p153 int32
-				if v8 != i32(3) {
-					p153 = 1
+				t164 := v20
+				var p165 int32
+				if v17 != i32(3) {
+					p165 = 1
 				}
-				v1 = t152 & p153
+				v1 = t164 & p165
 			}
-		l49:
+		l54:
 			{
-				switch v8 + i32(-2) {
+				switch v17 + i32(-2) {
 				case 0:
-					m._rlk_lock_end(v13, i32(-4))
+					m._rlk_lock_end(v10, i32(-4))
 					mem = m.memory
-					goto l53
+					goto l58
 				default:
-					if v12 == 0 {
-						goto l54
+					if v8 == 0 {
+						goto l59
 					}
 					fallthrough
 				case 1:
-					mem[uint64(uint32(v13))+171] = byte(i32(252))
-					m._rlk_lock_end(v13, i32(-5))
+					mem[uint64(uint32(v10))+171] = byte(i32(252))
+					m._rlk_lock_end(v10, i32(-5))
 					mem = m.memory
-					goto l53
+					goto l58
 				}
-			l54:
-				t155 := v4
-				p154 := v5
-				if v19 != 0 {
-					p154 = v4
+			l59:
+				t167 := v4
+				p166 := v5
+				if v20 != 0 {
+					p166 = v4
 				}
-				t156 := int64(load64(mem, uint32(p154)))
-				store64(mem, uint32(t155), uint64(t156))
-				v12 = i32(0)
+				t168 := int64(load64(mem, uint32(p166)))
+				store64(mem, uint32(t167), uint64(t168))
+				v8 = i32(0)
 				{
-					if v18 == 0 {
-						goto l55
+					if v14 == 0 {
+						goto l60
 					}
-					t157 := int32(load32(mem, uint64(uint32(v3))+56))
-					v12 = t157
+					t169 := int32(load32(mem, uint64(uint32(v3))+56))
+					v8 = t169
 				}
-			l55:
-				store32(mem, uint64(uint32(v3))+56, uint32(v12))
-				mem[uint32(v26)] = byte(v18)
-				m._rlk_lock_hold_back(v13, v17)
+			l60:
+				store32(mem, uint64(uint32(v3))+56, uint32(v8))
+				mem[uint32(v26)] = byte(v14)
+				m._rlk_lock_hold_back(v10, v19)
 				mem = m.memory
 			}
-		l53:
+		l58:
 			{
 				if v1 == 0 {
-					goto l56
+					goto l61
 				}
-				t158 := int32(mem[uint64(uint32(v13))+220])
-				if t158 == i32(2) {
-					goto l56
+				t170 := int32(mem[uint64(uint32(v10))+220])
+				if t170 == i32(2) {
+					goto l61
 				}
-				m._rlk_votes_clear(v13)
+				m._rlk_votes_clear(v10)
 				mem = m.memory
-				t159 := int32(load32(mem, uint64(uint32(v2))+96))
-				if t159 == 0 {
-					goto l56
+				t171 := int32(load32(mem, uint64(uint32(v2))+96))
+				if t171 == 0 {
+					goto l61
 				}
-				v12 = v13 + i32(280)
+				v8 = v10 + i32(280)
 				v1 = v0 + i32(120)
-				v11 = i32(0)
-			l58:
+				v12 = i32(0)
+			l63:
 				{
-					t160 := int32(load32(mem, uint32(v1+i32(-4))))
-					store32(mem, uint32(v12+i32(4)), uint32(t160))
+					t172 := int32(load32(mem, uint32(v1+i32(-4))))
+					store32(mem, uint32(v8+i32(4)), uint32(t172))
 					{
-						t161 := int32(mem[uint32(v1+i32(-14))])
-						if t161 == 0 {
-							goto l57
+						t173 := int32(mem[uint32(v1+i32(-14))])
+						if t173 == 0 {
+							goto l62
 						}
-						mem[uint32(v12)] = byte(i32(2))
-						t162 := int64(load64(mem, uint32(v1)))
-						m._rlk_votes_note_remaining(v13, v11, t162)
+						mem[uint32(v8)] = byte(i32(2))
+						t174 := int64(load64(mem, uint32(v1)))
+						m._rlk_votes_note_remaining(v10, v12, t174)
 						mem = m.memory
 					}
-				l57:
-					t163 := int32(mem[uint32(v1+i32(-12))])
-					t165 := v13
-					t166 := v11
-					p164 := i32(0)
-					if t163 != 0 {
-						p164 = i32(6)
+				l62:
+					t175 := int32(mem[uint32(v1+i32(-12))])
+					t177 := v10
+					t178 := v12
+					p176 := i32(0)
+					if t175 != 0 {
+						p176 = i32(6)
 					}
-					m._rlk_votes_explain_node(t165, t166, p164)
+					m._rlk_votes_explain_node(t177, t178, p176)
 					mem = m.memory
-					v12 = v12 + i32(16)
+					v8 = v8 + i32(16)
 					v1 = v1 + i32(288)
-					v11 = v11 + i32(1)
-					t167 := int32(load32(mem, uint64(uint32(v2))+96))
-					if uint32(v11) < uint32(t167) {
-						goto l58
+					v12 = v12 + i32(1)
+					t179 := int32(load32(mem, uint64(uint32(v2))+96))
+					if uint32(v12) < uint32(t179) {
+						goto l63
 					}
 				}
 			}
-		l56:
-			t168 := int32(load32(mem, uint64(uint32(v3))+32))
-			t169 := int32(load32(mem, uint64(uint32(t168))+208))
-			v1 = t169
-			t170 := int32(load32(mem, uint64(uint32(v1))+4))
-			t171 := int32(load32(mem, uint32(v1)))
-			t172 := int32(load32(mem, uint32(t171)))
-			t173 := m.t0[uint(t172)].(func(int32) int64)(t170)
+		l61:
+			t180 := int32(load32(mem, uint64(uint32(v3))+32))
+			t181 := int32(load32(mem, uint64(uint32(t180))+208))
+			v1 = t181
+			t182 := int32(load32(mem, uint64(uint32(v1))+4))
+			t183 := int32(load32(mem, uint32(v1)))
+			t184 := int32(load32(mem, uint32(t183)))
+			t185 := m.t0[uint(t184)].(func(int32) int64)(t182)
 			mem = m.memory
-			v6 = t173
-			t174 := int64(load64(mem, uint64(uint32(v3))+48))
-			t175 := v6
-			v7 = t174
-			v14 = t175 + v7
-			p176 := v14
-			if uint64(v14) < uint64(v6) {
-				p176 = i64(-1)
+			v6 = t185
+			t186 := int64(load64(mem, uint64(uint32(v3))+48))
+			t187 := v6
+			v7 = t186
+			v15 = t187 + v7
+			p188 := v15
+			if uint64(v15) < uint64(v6) {
+				p188 = i64(-1)
 			}
-			v14 = p176
+			v15 = p188
 			{
-				t177 := int32(mem[uint64(uint32(v3))+82])
-				if t177 == 0 {
-					goto l59
+				t189 := int32(mem[uint64(uint32(v3))+82])
+				if t189 == 0 {
+					goto l64
 				}
-				t178 := int64(load64(mem, uint32(v3+i32(384))))
-				v24 = t178
-				t179 := int32(load32(mem, uint64(uint32(v3))+32))
-				t180 := int32(load32(mem, uint64(uint32(t179))+208))
-				t181 := int64(load32(mem, uint32(t180+i32(16))))
-				v25 = v24 + t181*i64(1000)
-				p182 := v25
-				if uint64(v25) < uint64(v24) {
-					p182 = i64(-1)
+				t190 := int64(load64(mem, uint32(v3+i32(384))))
+				v18 = t190
+				t191 := int32(load32(mem, uint64(uint32(v3))+32))
+				t192 := int32(load32(mem, uint64(uint32(t191))+208))
+				t193 := int64(load32(mem, uint32(t192+i32(16))))
+				v25 = v18 + t193*i64(1000)
+				p194 := v25
+				if uint64(v25) < uint64(v18) {
+					p194 = i64(-1)
 				}
-				v24 = p182
-				p183 := v14
-				if uint64(v24) < uint64(v14) {
-					p183 = v24
+				v18 = p194
+				p195 := v15
+				if uint64(v18) < uint64(v15) {
+					p195 = v18
 				}
-				p184 := v14
-				if uint64(v6) < uint64(v24) {
-					p184 = p183
+				p196 := v15
+				if uint64(v6) < uint64(v18) {
+					p196 = p195
 				}
-				v14 = p184
+				v15 = p196
 			}
-		l59:
-			t185 := v3
+		l64:
+			t197 := v3
 			v6 = v7 << 1
-			p186 := i64(500000)
+			p198 := i64(500000)
 			if uint64(v6) < uint64(i64(500000)) {
-				p186 = v6
+				p198 = v6
 			}
-			store64(mem, uint64(uint32(t185))+48, uint64(p186))
-			m._rlk_timer_set(v1+i32(96), v3, v14)
+			store64(mem, uint64(uint32(t197))+48, uint64(p198))
+			m._rlk_timer_set(v1+i32(96), v3, v15)
 			mem = m.memory
 		}
 	l1:
@@ -43558,8 +43608,8 @@ func (m *Module) _rlk_taken_begin(v0 int32) {
 	var v1 int32
 	var v2, v3, v4, v5, v6 int64
 	mem := m.memory
-	store32(mem, uint64(uint32(v0))+400, uint32(i32(0)))
 	store64(mem, uint64(uint32(v0))+48, uint64(i64(2000)))
+	store64(mem, uint64(uint32(v0))+400, uint64(i64(0)))
 	store64(mem, uint64(uint32(v0))+72, uint64(i64(-1)))
 	store32(mem, uint64(uint32(v0))+56, uint32(i32(0)))
 	mem[uint32(v0+i32(82))] = byte(i32(0))
@@ -43737,8 +43787,8 @@ func (m *Module) _seek_rival(v0, v1 int32) int32 {
 		l0:
 			v6 = i64(-1)
 			v7 = i32(0)
-			v8 = i32(32)
-			v9 = i32(424)
+			v8 = i32(424)
+			v9 = i32(32)
 			v10 = i32(0)
 		l4:
 			{
@@ -43749,7 +43799,7 @@ func (m *Module) _seek_rival(v0, v1 int32) int32 {
 					if i32_shr_u(t5, v10)&i32(1) == 0 {
 						goto l2
 					}
-					t6 := int64(load64(mem, uint32(v11+v9)))
+					t6 := int64(load64(mem, uint32(v11+v8)))
 					v12 = t6
 					t7 := m._rlk_holder_nodes(v4, v10)
 					mem = m.memory
@@ -43769,10 +43819,10 @@ func (m *Module) _seek_rival(v0, v1 int32) int32 {
 				l3:
 					v6 = v12
 					v7 = v11
-					v8 = v10
+					v9 = v10
 				}
 			l2:
-				v9 = v9 + i32(24)
+				v8 = v8 + i32(32)
 				v10 = v10 + i32(1)
 				t8 := int32(load32(mem, uint64(uint32(v1))+96))
 				if uint32(v10) < uint32(t8) {
@@ -43780,20 +43830,20 @@ func (m *Module) _seek_rival(v0, v1 int32) int32 {
 				}
 			}
 			mem[uint32(v0+i32(82))] = byte(i32(0))
-			if v8 == i32(32) {
+			if v9 == i32(32) {
 				goto l1
 			}
-			memory_copy(mem, uint32(v2), uint32(v1+v8*i32(288)+i32(128)), uint32(i32(288)))
-			t9 := m._rlk_holder_nodes(v4, v8)
+			memory_copy(mem, uint32(v2), uint32(v1+v9*i32(288)+i32(128)), uint32(i32(288)))
+			t9 := m._rlk_holder_nodes(v4, v9)
 			mem = m.memory
 			v7 = t9
-			t10 := m._rlk_holder_nodes(v4, v8)
+			t10 := m._rlk_holder_nodes(v4, v9)
 			mem = m.memory
 			v10 = t10
 			t11 := m._rlk_holder_unknown(v4)
 			mem = m.memory
-			v9 = t11
-			v11 = v0 + v8*i32(24)
+			v8 = t11
+			v11 = v0 + v9<<5
 			t12 := int64(load64(mem, uint32(v11+i32(416))))
 			v12 = t12
 			t13 := int64(load64(mem, uint32(v11+i32(424))))
@@ -43802,19 +43852,19 @@ func (m *Module) _seek_rival(v0, v1 int32) int32 {
 			mem[uint32(v0+i32(392))] = byte(i32(0))
 			store64(mem, uint32(v0+i32(384)), uint64(v6))
 			store64(mem, uint32(v0+i32(376)), uint64(v12))
-			store32(mem, uint32(v0+i32(372)), uint32(v10&(v9^i32(-1))))
+			store32(mem, uint32(v0+i32(372)), uint32(v10&(v8^i32(-1))))
 			store32(mem, uint32(v0+i32(368)), uint32(v7))
 			v13 = i64(0)
 			{
 				t14 := int32(load32(mem, uint64(uint32(v0))+32))
 				t15 := int32(load32(mem, uint64(uint32(t14))+208))
-				v8 = t15
-				t16 := int32(load32(mem, uint64(uint32(v8))+64))
+				v9 = t15
+				t16 := int32(load32(mem, uint64(uint32(v9))+64))
 				v11 = t16
 				if v11 == 0 {
 					goto l5
 				}
-				t17 := int64(load32(mem, uint32(v8+i32(20))))
+				t17 := int64(load32(mem, uint32(v9+i32(20))))
 				v14 = v12 - t17*i64(1000)
 				p18 := v14
 				if uint64(v14) > uint64(v12) {
@@ -43823,14 +43873,14 @@ func (m *Module) _seek_rival(v0, v1 int32) int32 {
 				v12 = p18
 				t19 := int32(load32(mem, uint32(v1+i32(36))))
 				v15 = t19
-				t20 := int32(load32(mem, uint64(uint32(v8))+60))
+				t20 := int32(load32(mem, uint64(uint32(v9))+60))
 				v10 = t20 + i32(336)
-				v9 = i32(0)
+				v8 = i32(0)
 				v4 = i32(1)
 			l9:
 				{
 					{
-						if i32_shr_u(v7, v9)&i32(1) == 0 {
+						if i32_shr_u(v7, v8)&i32(1) == 0 {
 							goto l6
 						}
 						t21 := int64(load64(mem, uint32(v10+i32(-280))))
@@ -43851,13 +43901,13 @@ func (m *Module) _seek_rival(v0, v1 int32) int32 {
 					}
 				l8:
 					v10 = v10 + i32(1416)
-					v9 = v9 + i32(1)
+					v8 = v8 + i32(1)
 					var p24 int32
-					if uint32(v9) < uint32(v11) {
+					if uint32(v8) < uint32(v11) {
 						p24 = 1
 					}
 					v4 = p24
-					if v11 != v9 {
+					if v11 != v8 {
 						goto l9
 					}
 				}
@@ -43872,7 +43922,7 @@ func (m *Module) _seek_rival(v0, v1 int32) int32 {
 			t26 := int64(load64(mem, uint32(v1+i32(80))))
 			v12 = t26
 			store64(mem, uint64(uint32(v0))+48, uint64(i64(2000)))
-			t27 := int64(load32(mem, uint32(v8+i32(16))))
+			t27 := int64(load32(mem, uint32(v9+i32(16))))
 			t28 := v0
 			t29 := v12
 			v14 = v6 + t27*i64(1000)
@@ -43905,16 +43955,16 @@ func (m *Module) _seek_rival(v0, v1 int32) int32 {
 			}
 			v10 = i32(1)
 			t35 := int32(load32(mem, uint64(uint32(v3))+208))
-			v9 = t35
-			t36 := int32(load32(mem, uint64(uint32(v9))+84))
+			v8 = t35
+			t36 := int32(load32(mem, uint64(uint32(v8))+84))
 			v11 = t36 & v5
 			v11 = v11 - int32(uint32(v11)>>1)&i32(0x55555555)
 			v11 = int32(uint32(v11)>>2)&i32(0x33333333) + v11&i32(0x33333333)
-			t37 := int32(mem[uint32(v9+i32(92))])
+			t37 := int32(mem[uint32(v8+i32(92))])
 			if uint32(int32(uint32((int32(uint32(v11)>>4)+v11)&i32(252645135)*i32(16843009))>>24)) < uint32(t37) {
 				goto l10
 			}
-			t38 := int32(load32(mem, uint32(v9+i32(88))))
+			t38 := int32(load32(mem, uint32(v8+i32(88))))
 			v11 = t38
 			if v11 == 0 {
 				goto l11
@@ -43923,7 +43973,7 @@ func (m *Module) _seek_rival(v0, v1 int32) int32 {
 			v11 = v11 & v5
 			v11 = v11 - int32(uint32(v11)>>1)&i32(0x55555555)
 			v11 = int32(uint32(v11)>>2)&i32(0x33333333) + v11&i32(0x33333333)
-			t39 := int32(mem[uint32(v9+i32(93))])
+			t39 := int32(mem[uint32(v8+i32(93))])
 			if uint32(int32(uint32((int32(uint32(v11)>>4)+v11)&i32(252645135)*i32(16843009))>>24)) < uint32(t39) {
 				goto l10
 			}
@@ -48036,7 +48086,7 @@ func (m *Module) _rlk_lock_create(v0, v1, v2, v3, v4 int32) int32 {
 								goto l56
 							}
 							t124 := int32(load32(mem, uint32(v11)))
-							t125 := m._rlk_calloc(t124, i32(1176))
+							t125 := m._rlk_calloc(t124, i32(1432))
 							mem = m.memory
 							t126 := v11
 							v4 = t125
