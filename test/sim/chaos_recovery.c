@@ -52,14 +52,18 @@ void chaos_recovery_told(struct sim_lock *lock, enum rlk_event news, int status)
 	}
 }
 
+/* Debts that may be stray stay for a TTL, and count as commands that are under way. */
+static bool is_narrow(void)
+{
+	return sim->config.max_in_flight < 1000;
+}
+
 /* The time within which each waiting client has had its turn, once no client keeps a lock: the time
  * to give up a connection and to sweep for debts; where keys may have been left behind, their TTL,
  * and that of what is stray, and the restart guard; the spread of clocks; and two seconds each. */
 static uint64_t bound_us(void)
 {
-	/* Debts that may be stray stay for a TTL, and count as commands that are under way. */
-	bool narrow = sim->config.max_in_flight < 1000;
-	uint64_t left_us = chaos->patient && !narrow ? 0 : 4000 * (uint64_t)chaos->ttl_ms;
+	uint64_t left_us = chaos->patient && !is_narrow() ? 0 : 4000 * (uint64_t)chaos->ttl_ms;
 
 	return 8000000 + left_us + 2000 * chaos_spread_ms() + 2000000 * waiting();
 }
@@ -69,6 +73,9 @@ void chaos_serve(const char *though)
 	uint64_t until_us = sim->now_us + bound_us();
 	unsigned i;
 
+	if (chaos->patient && is_narrow()) {
+		sim->extra_events += 4000000; /* Locks may poll in short pauses for a minute. */
+	}
 	chaos->serving = true;
 	for (i = 0; i < chaos->slot_count; i++) {
 		if (!is_waiting(chaos->slots[i].lock)) {
