@@ -99,6 +99,23 @@ static bool may_return(const struct rlk_taken_look *look, unsigned node)
 	       (finding->guarded && guard_until_us != look->taken->candidates[node].guard_until_us);
 }
 
+/* A lease may show on one node first, and on another one later. */
+static void inherit_age(struct rlk_taken *taken, unsigned node, uint32_t known)
+{
+	struct rlk_candidate *candidate = &taken->candidates[node];
+	unsigned i;
+
+	for (i = 0; i < RLK_NODES_MAX; i++) {
+		const struct rlk_candidate *other = &taken->candidates[i];
+
+		if ((known >> i & 1) != 0 && other->owner == candidate->owner &&
+		    other->seen_us < candidate->seen_us) {
+			candidate->asked_us = other->asked_us;
+			candidate->seen_us = other->seen_us;
+		}
+	}
+}
+
 static void update_candidates(struct rlk_taken *taken, const struct rlk_taken_look *look)
 {
 	const struct rlk_survey *survey = &look->survey;
@@ -123,6 +140,7 @@ static void update_candidates(struct rlk_taken *taken, const struct rlk_taken_lo
 		found.guard_until_us = survey->cluster->nodes[i].guard_until_us;
 		if ((before >> i & 1) == 0 || taken->candidates[i].owner != found.owner) {
 			taken->candidates[i] = found;
+			inherit_age(taken, i, before);
 		}
 		taken->candidate_nodes |= UINT32_C(1) << i;
 	}

@@ -128,6 +128,24 @@ TEST(a_possible_lease_keeps_its_age_while_a_node_has_lost_its_key)
 	ck_assert_int_eq(lock->core->reason, REDLOCK_EHELD);
 }
 
+/* Node 2 is down. The key is lost with node 1, and much later the holder restores it on node 0. */
+TEST(a_possible_lease_keeps_its_age_when_its_key_appears_on_another_node)
+{
+	struct sim_lock *lock;
+
+	scene_guarded(3);
+	scene_taken(1, 3, 10000);
+	scene_stop(2, 3, SIM_KEEPS_ALL);
+	lock = unless_held(bob);
+	ck_assert_int_eq(sim_acquire(lock, 60000), 0);
+	sim_run(100 * MS);
+	sim_replace(1, SIM_FORGETS_ALL, 3600 * S);
+	bob->links[1].seen.number = 0;
+	sim_run(6 * S);
+	scene_taken(0, 1, 510);
+	ck_assert_int_eq(sim_heard(lock, RLK_ACQUIRED), REDLOCK_ENOQUORUM);
+}
+
 /* Bob has seen the other owner once, and is then cut off until its keys have expired. */
 TEST(nor_does_a_job_that_could_not_look_for_long)
 {
