@@ -42462,14 +42462,14 @@ func (m *Module) fn447(v0 int32) {
 func (m *Module) fn448(v0, v1 int32) {
 	var v2, v3, v4, v5 int32
 	var v6, v7 int64
-	var v8, v9, v10, v11, v12, v13, v14 int32
-	var v15 int64
-	var v16, v17 int32
-	var v18 int64
-	var v19, v20 int32
-	var v21, v22 int64
-	var v23 int32
-	var v24, v25 int64
+	var v8, v9, v10, v11, v12, v13, v14, v15 int32
+	var v16 int64
+	var v17, v18 int32
+	var v19, v20 int64
+	var v21 int32
+	var v22, v23 int64
+	var v24 int32
+	var v25 int64
 	var v26 int32
 	mem := m.memory
 	{
@@ -42524,10 +42524,11 @@ func (m *Module) fn448(v0, v1 int32) {
 										goto l2
 									}
 									v10 = v1 | v8
-									v11 = v0 + i32(136)
+									v11 = v3 + i32(424)
+									v12 = v0 + i32(136)
 									v1 = i32(0)
-									v12 = v0
-								l16:
+									v13 = v0
+								l18:
 									{
 										{
 											{
@@ -42543,8 +42544,8 @@ func (m *Module) fn448(v0, v1 int32) {
 													}
 													{
 														t17 := int32(load32(mem, uint32(v8+i32(156))))
-														v13 = t17
-														if v13 != i32(14) {
+														v14 = t17
+														if v14 != i32(14) {
 															goto l4
 														}
 														t18 := m._memcmp(v8+i32(160), i32(38095), i32(14))
@@ -42609,829 +42610,859 @@ func (m *Module) fn448(v0, v1 int32) {
 											}
 										l5:
 											t32 := int32(load32(mem, uint64(uint32(v2))+36))
-											v14 = t32
-											t33 := int64(load64(mem, uint64(uint32(v14))+280))
-											v15 = t33
+											v15 = t32
+											t33 := int64(load64(mem, uint64(uint32(v15))+280))
+											v16 = t33
 											{
 												p34 := i32(256)
-												if uint32(v13) < uint32(i32(256)) {
-													p34 = v13
+												if uint32(v14) < uint32(i32(256)) {
+													p34 = v14
 												}
 												v8 = p34
 												if v8 == 0 {
 													goto l10
 												}
-												v16 = v8 & i32(3)
-												v13 = i32(0)
+												v17 = v8 & i32(3)
+												v14 = i32(0)
 												if uint32(v8+i32(-1)) < uint32(i32(3)) {
 													goto l11
 												}
-												v17 = v8 & i32(508)
-												v13 = i32(0)
+												v18 = v8 & i32(508)
+												v14 = i32(0)
 											l12:
 												{
-													t35 := v15
-													v8 = v12 + v13
+													t35 := v16
+													v8 = v13 + v14
 													t36 := int64(mem[uint32(v8+i32(136))])
 													t37 := int64(mem[uint32(v8+i32(137))])
 													t38 := int64(mem[uint32(v8+i32(138))])
 													t39 := int64(mem[uint32(v8+i32(139))])
-													v15 = ((((t35^t36)*i64(0x100000001b3)^t37)*i64(0x100000001b3)^t38)*i64(0x100000001b3) ^ t39) * i64(0x100000001b3)
-													t40 := v17
-													v13 = v13 + i32(4)
-													if t40 != v13 {
+													v16 = ((((t35^t36)*i64(0x100000001b3)^t37)*i64(0x100000001b3)^t38)*i64(0x100000001b3) ^ t39) * i64(0x100000001b3)
+													t40 := v18
+													v14 = v14 + i32(4)
+													if t40 != v14 {
 														goto l12
 													}
 												}
 											l11:
-												if v16 == 0 {
+												if v17 == 0 {
 													goto l10
 												}
-												v8 = v11 + v13
+												v8 = v12 + v14
 											l13:
 												{
 													t41 := int64(mem[uint32(v8)])
-													v15 = (v15 ^ t41) * i64(0x100000001b3)
+													v16 = (v16 ^ t41) * i64(0x100000001b3)
 													v8 = v8 + i32(1)
-													v16 = v16 + i32(-1)
-													if v16 != 0 {
+													v17 = v17 + i32(-1)
+													if v17 != 0 {
 														goto l13
 													}
 												}
 											}
 										l10:
-											v15 = int64(uint64(v15)>>32) ^ v15
-											t42 := int32(load32(mem, uint64(uint32(v14))+60))
+											v16 = int64(uint64(v16)>>32) ^ v16
+											t42 := int32(load32(mem, uint64(uint32(v15))+60))
 											t43 := int64(load64(mem, uint64(uint32(t42+v1*i32(1416)))+56))
-											v18 = t43
+											v19 = t43
 											{
-												v13 = i32_shl(i32(1), v1)
-												if v13&v10 == 0 {
+												v15 = i32_shl(i32(1), v1)
+												if v15&v10 == 0 {
 													goto l14
 												}
 												t44 := int64(load64(mem, uint32(v3+v1<<5+i32(408))))
-												if t44 == v15 {
+												if t44 == v16 {
 													goto l15
 												}
 											}
 										l14:
 											v8 = v3 + v1<<5
-											store64(mem, uint32(v8+i32(432)), uint64(v18))
-											store64(mem, uint32(v8+i32(424)), uint64(v7))
-											store64(mem, uint32(v8+i32(416)), uint64(v6))
-											store64(mem, uint32(v8+i32(408)), uint64(v15))
+											store64(mem, uint32(v8+i32(432)), uint64(v19))
+											v17 = v8 + i32(424)
+											store64(mem, uint32(v17), uint64(v7))
+											v18 = v8 + i32(416)
+											store64(mem, uint32(v18), uint64(v6))
+											store64(mem, uint32(v8+i32(408)), uint64(v16))
+											v14 = i32(0)
+											v8 = v11
+											v20 = v7
+										l17:
+											{
+												if i32_shr_u(v10, v14)&i32(1) == 0 {
+													goto l16
+												}
+												t45 := int64(load64(mem, uint32(v8+i32(-16))))
+												if t45 != v16 {
+													goto l16
+												}
+												t46 := int64(load64(mem, uint32(v8)))
+												v19 = t46
+												if uint64(v19) >= uint64(v20) {
+													goto l16
+												}
+												store64(mem, uint32(v17), uint64(v19))
+												t47 := int64(load64(mem, uint32(v8+i32(-8))))
+												store64(mem, uint32(v18), uint64(t47))
+												v20 = v19
+											}
+										l16:
+											v8 = v8 + i32(32)
+											v14 = v14 + i32(1)
+											if v14 != i32(32) {
+												goto l17
+											}
 										l15:
-											t45 := int32(load32(mem, uint64(uint32(v3))+400))
-											store32(mem, uint64(uint32(v3))+400, uint32(t45|v13))
+											t48 := int32(load32(mem, uint64(uint32(v3))+400))
+											store32(mem, uint64(uint32(v3))+400, uint32(t48|v15))
 										}
 									l9:
-										v11 = v11 + i32(288)
 										v12 = v12 + i32(288)
+										v13 = v13 + i32(288)
 										v1 = v1 + i32(1)
-										t46 := int32(load32(mem, uint64(uint32(v2))+96))
-										t47 := v1
-										v8 = t46
-										if uint32(t47) < uint32(v8) {
-											goto l16
+										t49 := int32(load32(mem, uint64(uint32(v2))+96))
+										t50 := v1
+										v8 = t49
+										if uint32(t50) < uint32(v8) {
+											goto l18
 										}
 									}
-									t48 := int32(load32(mem, uint64(uint32(v3))+32))
-									v10 = t48
-									v19 = v3 + i32(82)
-									t49 := int32(mem[uint32(v19)])
-									if t49 == 0 {
-										goto l17
+									t51 := int32(load32(mem, uint64(uint32(v3))+32))
+									v14 = t51
+									v11 = v3 + i32(82)
+									t52 := int32(mem[uint32(v11)])
+									if t52 == 0 {
+										goto l19
 									}
 									if v8 == 0 {
-										goto l18
+										goto l20
 									}
 									v8 = v0 + i32(136)
-									v16 = v3 + i32(112)
-									v6 = i64(-1)
-									v14 = i32(0)
-									v12 = i32(424)
-									v17 = i32(32)
+									v17 = v3 + i32(112)
+									v19 = i64(-1)
+									v15 = i32(0)
+									v13 = i32(424)
+									v18 = i32(32)
 									v1 = i32(0)
-								l21:
+								l23:
 									{
 										{
-											t50 := int32(load32(mem, uint32(v2)))
-											v13 = t50
-											t51 := int32(load32(mem, uint64(uint32(v13))+400))
-											if i32_shr_u(t51, v1)&i32(1) == 0 {
-												goto l19
+											t53 := int32(load32(mem, uint32(v2)))
+											v10 = t53
+											t54 := int32(load32(mem, uint64(uint32(v10))+400))
+											if i32_shr_u(t54, v1)&i32(1) == 0 {
+												goto l21
 											}
-											t52 := int32(load32(mem, uint32(v8+i32(-4))))
-											v11 = t52
-											t53 := int32(load32(mem, uint64(uint32(v3))+108))
-											if v11 != t53 {
-												goto l19
+											t55 := int32(load32(mem, uint32(v8+i32(-4))))
+											v12 = t55
+											t56 := int32(load32(mem, uint64(uint32(v3))+108))
+											if v12 != t56 {
+												goto l21
 											}
-											t55 := v8
-											t56 := v16
-											p54 := i32(256)
-											if uint32(v11) < uint32(i32(256)) {
-												p54 = v11
+											t58 := v8
+											t59 := v17
+											p57 := i32(256)
+											if uint32(v12) < uint32(i32(256)) {
+												p57 = v12
 											}
-											t57 := m._memcmp(t55, t56, p54)
+											t60 := m._memcmp(t58, t59, p57)
 											mem = m.memory
-											if t57 != 0 {
-												goto l19
+											if t60 != 0 {
+												goto l21
 											}
-											t58 := int64(load64(mem, uint32(v13+v12)))
-											v15 = t58
-											t59 := m._rlk_holder_nodes(v9, v1)
+											t61 := int64(load64(mem, uint32(v10+v13)))
+											v16 = t61
+											t62 := m._rlk_holder_nodes(v9, v1)
 											mem = m.memory
-											v11 = t59
-											v11 = v11 - int32(uint32(v11)>>1)&i32(0x55555555)
-											v11 = int32(uint32(v11)>>2)&i32(0x33333333) + v11&i32(0x33333333)
-											v11 = int32(uint32((int32(uint32(v11)>>4)+v11)&i32(252645135)*i32(16843009)) >> 24)
-											if uint64(v15) < uint64(v6) {
-												goto l20
+											v12 = t62
+											v12 = v12 - int32(uint32(v12)>>1)&i32(0x55555555)
+											v12 = int32(uint32(v12)>>2)&i32(0x33333333) + v12&i32(0x33333333)
+											v12 = int32(uint32((int32(uint32(v12)>>4)+v12)&i32(252645135)*i32(16843009)) >> 24)
+											if uint64(v16) < uint64(v19) {
+												goto l22
 											}
-											if v15 != v6 {
-												goto l19
+											if v16 != v19 {
+												goto l21
 											}
-											if uint32(v11) <= uint32(v14) {
-												goto l19
+											if uint32(v12) <= uint32(v15) {
+												goto l21
 											}
-										l20:
-											v6 = v15
-											v14 = v11
-											v17 = v1
+										l22:
+											v19 = v16
+											v15 = v12
+											v18 = v1
 										}
-									l19:
+									l21:
 										v8 = v8 + i32(288)
-										v12 = v12 + i32(32)
+										v13 = v13 + i32(32)
 										v1 = v1 + i32(1)
-										t60 := int32(load32(mem, uint64(uint32(v2))+96))
-										if uint32(v1) < uint32(t60) {
-											goto l21
+										t63 := int32(load32(mem, uint64(uint32(v2))+96))
+										if uint32(v1) < uint32(t63) {
+											goto l23
 										}
 									}
-									if v17 == i32(32) {
-										goto l18
+									if v18 == i32(32) {
+										goto l20
 									}
 									v1 = v3 + i32(372)
-									t61 := int32(load32(mem, uint32(v1)))
-									v20 = t61
-									t62 := int32(load32(mem, uint64(uint32(v2))+36))
-									v8 = t62
-									t63 := int64(load32(mem, uint32(v8+i32(12))))
-									v15 = t63
-									t64 := int64(load64(mem, uint32(v3+i32(384))))
+									t64 := int32(load32(mem, uint32(v1)))
 									v21 = t64
-									t65 := int64(load32(mem, uint64(uint32(v8))+8))
-									v7 = t65
-									t66 := int64(load64(mem, uint64(uint32(v2))+80))
-									v22 = t66
-									t67 := m._rlk_holder_nodes(v9, v17)
+									t65 := int32(load32(mem, uint64(uint32(v2))+36))
+									v8 = t65
+									t66 := int64(load32(mem, uint32(v8+i32(12))))
+									v16 = t66
+									t67 := int64(load64(mem, uint32(v3+i32(384))))
+									v22 = t67
+									t68 := int64(load32(mem, uint64(uint32(v8))+8))
+									v20 = t68
+									t69 := int64(load64(mem, uint64(uint32(v2))+80))
+									v23 = t69
+									t70 := m._rlk_holder_nodes(v9, v18)
 									mem = m.memory
-									store32(mem, uint32(v3+i32(368)), uint32(t67))
-									t68 := m._rlk_holder_nodes(v9, v17)
+									store32(mem, uint32(v3+i32(368)), uint32(t70))
+									t71 := m._rlk_holder_nodes(v9, v18)
 									mem = m.memory
-									t69 := m._rlk_holder_unknown(v9)
+									t72 := m._rlk_holder_unknown(v9)
 									mem = m.memory
-									t70 := v1
-									v23 = t68 & (t69 ^ i32(-1))
-									store32(mem, uint32(t70), uint32(v23))
-									t71 := int64(uint64(v15*v7+i64(999)) / uint64(i64(1000)))
-									v24 = t71
-									t72 := int32(load32(mem, uint64(uint32(v2))+36))
-									v14 = t72
-									v6 = i64(0)
+									t73 := v1
+									v24 = t71 & (t72 ^ i32(-1))
+									store32(mem, uint32(t73), uint32(v24))
+									t74 := int64(uint64(v16*v20+i64(999)) / uint64(i64(1000)))
+									v25 = t74
+									t75 := int32(load32(mem, uint64(uint32(v2))+36))
+									v15 = t75
+									v19 = i64(0)
 									{
-										t73 := int32(load32(mem, uint64(uint32(v3))+32))
-										t74 := int32(load32(mem, uint64(uint32(t73))+208))
-										v16 = t74
-										t75 := int32(load32(mem, uint64(uint32(v16))+64))
-										v12 = t75
-										if v12 == 0 {
-											goto l22
+										t76 := int32(load32(mem, uint64(uint32(v3))+32))
+										t77 := int32(load32(mem, uint64(uint32(t76))+208))
+										v17 = t77
+										t78 := int32(load32(mem, uint64(uint32(v17))+64))
+										v13 = t78
+										if v13 == 0 {
+											goto l24
 										}
-										t76 := int64(load64(mem, uint32(v3+i32(376))))
-										v15 = t76
-										t77 := int64(load32(mem, uint32(v16+i32(20))))
-										v6 = v15 - t77*i64(1000)
-										p78 := v6
-										if uint64(v6) > uint64(v15) {
-											p78 = i64(0)
+										t79 := int64(load64(mem, uint32(v3+i32(376))))
+										v16 = t79
+										t80 := int64(load32(mem, uint32(v17+i32(20))))
+										v19 = v16 - t80*i64(1000)
+										p81 := v19
+										if uint64(v19) > uint64(v16) {
+											p81 = i64(0)
 										}
-										v15 = p78
-										t79 := int32(load32(mem, uint64(uint32(v16))+60))
-										v1 = t79 + i32(336)
-										t80 := int32(load32(mem, uint64(uint32(v3))+368))
-										v13 = t80
+										v16 = p81
+										t82 := int32(load32(mem, uint64(uint32(v17))+60))
+										v1 = t82 + i32(336)
+										t83 := int32(load32(mem, uint64(uint32(v3))+368))
+										v10 = t83
 										v8 = i32(0)
-										v11 = i32(1)
-									l26:
+										v12 = i32(1)
+									l28:
 										{
 											{
-												if i32_shr_u(v13, v8)&i32(1) == 0 {
-													goto l23
-												}
-												t81 := int64(load64(mem, uint32(v1+i32(-280))))
-												if uint64(t81) > uint64(v15) {
-													goto l24
-												}
-											}
-										l23:
-											{
-												t82 := int32(load32(mem, uint32(v1+i32(-328))))
-												if t82 != i32(1) {
+												if i32_shr_u(v10, v8)&i32(1) == 0 {
 													goto l25
 												}
-												t83 := int64(load64(mem, uint32(v1)))
-												if t83 == 0 {
-													goto l24
+												t84 := int64(load64(mem, uint32(v1+i32(-280))))
+												if uint64(t84) > uint64(v16) {
+													goto l26
 												}
 											}
 										l25:
+											{
+												t85 := int32(load32(mem, uint32(v1+i32(-328))))
+												if t85 != i32(1) {
+													goto l27
+												}
+												t86 := int64(load64(mem, uint32(v1)))
+												if t86 == 0 {
+													goto l26
+												}
+											}
+										l27:
 											v1 = v1 + i32(1416)
 											v8 = v8 + i32(1)
-											var p84 int32
-											if uint32(v8) < uint32(v12) {
-												p84 = 1
+											var p87 int32
+											if uint32(v8) < uint32(v13) {
+												p87 = 1
 											}
-											v11 = p84
-											if v12 != v8 {
-												goto l26
+											v12 = p87
+											if v13 != v8 {
+												goto l28
 											}
 										}
-									l24:
-										v6 = i64(0)
-										if v11&i32(1) == 0 {
-											goto l22
+									l26:
+										v19 = i64(0)
+										if v12&i32(1) == 0 {
+											goto l24
 										}
-										t85 := int64(load32(mem, uint32(v14+i32(20))))
-										v6 = t85 * i64(1000)
+										t88 := int64(load32(mem, uint32(v15+i32(20))))
+										v19 = t88 * i64(1000)
 									}
-								l22:
+								l24:
 									v1 = v3 + i32(392)
-									t86 := int32(mem[uint32(v1)])
-									t87 := int64(load64(mem, uint32(v5)))
-									t88 := v1
-									v18 = t87
-									t89 := int64(load64(mem, uint64(uint32(v3))+384))
-									t90 := v18
-									v15 = t89
-									t91 := int64(load32(mem, uint32(v16+i32(16))))
-									v25 = v15 + t91*i64(1000)
-									p92 := v25
-									if uint64(v25) < uint64(v15) {
-										p92 = i64(-1)
+									t89 := int32(mem[uint32(v1)])
+									t90 := int64(load64(mem, uint32(v5)))
+									t91 := v1
+									v7 = t90
+									t92 := int64(load64(mem, uint64(uint32(v3))+384))
+									t93 := v7
+									v16 = t92
+									t94 := int64(load32(mem, uint32(v17+i32(16))))
+									v6 = v16 + t94*i64(1000)
+									p95 := v6
+									if uint64(v6) < uint64(v16) {
+										p95 = i64(-1)
 									}
-									v15 = p92
-									v6 = v15 + v6
-									p93 := v6
-									if uint64(v6) < uint64(v15) {
-										p93 = i64(-1)
+									v16 = p95
+									v19 = v16 + v19
+									p96 := v19
+									if uint64(v19) < uint64(v16) {
+										p96 = i64(-1)
 									}
-									var p94 int32
-									if uint64(t90) >= uint64(p93) {
-										p94 = 1
+									var p97 int32
+									if uint64(t93) >= uint64(p96) {
+										p97 = 1
 									}
-									mem[uint32(t88)] = byte(t86 | p94)
-									v17 = i32(0)
-									if uint64(v18) < uint64(v15) {
-										goto l27
+									mem[uint32(t91)] = byte(t89 | p97)
+									v18 = i32(0)
+									if uint64(v7) < uint64(v16) {
+										goto l29
 									}
 									{
-										t95 := int32(mem[uint64(uint32(v2))+16])
-										if t95 != 0 {
-											goto l28
-										}
-										v15 = v22 - v21
-										p96 := v15
-										if uint64(v15) > uint64(v22) {
-											p96 = i64(0)
-										}
-										if uint64(p96) <= uint64(v7*i64(1000)+v24+i64(2000)) {
-											goto l27
-										}
-									}
-								l28:
-									{
-										{
-											t97 := int32(load32(mem, uint64(uint32(v14))+84))
-											v13 = v23 & v20
-											v1 = t97 & v13
-											v1 = v1 - int32(uint32(v1)>>1)&i32(0x55555555)
-											v1 = int32(uint32(v1)>>2)&i32(0x33333333) + v1&i32(0x33333333)
-											v1 = int32(uint32((int32(uint32(v1)>>4)+v1)&i32(252645135)*i32(16843009)) >> 24)
-											t98 := int32(mem[uint32(v14+i32(92))])
-											t99 := v1
-											v8 = t98
-											if uint32(t99) < uint32(v8) {
-												goto l29
-											}
-											t100 := int32(load32(mem, uint32(v14+i32(88))))
-											v12 = t100
-											if v12 == 0 {
-												goto l30
-											}
-											v12 = v12 & v13
-											v12 = v12 - int32(uint32(v12)>>1)&i32(0x55555555)
-											v12 = int32(uint32(v12)>>2)&i32(0x33333333) + v12&i32(0x33333333)
-											t101 := int32(mem[uint32(v14+i32(93))])
-											if uint32(int32(uint32((int32(uint32(v12)>>4)+v12)&i32(252645135)*i32(16843009))>>24)) >= uint32(t101) {
-												goto l30
-											}
-										}
-									l29:
-										{
-											t102 := int32(load32(mem, uint64(uint32(v2))+96))
-											if t102 == 0 {
-												goto l31
-											}
-											v1 = v0 + i32(136)
-											v8 = i32(0)
-										l34:
-											{
-												{
-													t103 := int32(mem[uint32(v1+i32(-30))])
-													if t103 == 0 {
-														goto l32
-													}
-													t104 := m._is_ours(v2, v8)
-													mem = m.memory
-													if t104 != 0 {
-														goto l32
-													}
-													{
-														t105 := int32(load32(mem, uint32(v1+i32(-4))))
-														v12 = t105
-														t106 := int32(load32(mem, uint32(v2)))
-														t107 := v12
-														v11 = t106
-														t108 := int32(load32(mem, uint32(v11+i32(108))))
-														if t107 == t108 {
-															t110 := v1
-															t111 := v11 + i32(112)
-															p109 := i32(256)
-															if uint32(v12) < uint32(i32(256)) {
-																p109 = v12
-															}
-															t112 := m._memcmp(t110, t111, p109)
-															mem = m.memory
-															if t112 == 0 {
-																goto l32
-															}
-															v17 = i32(0)
-															goto l27
-														}
-														v17 = i32(0)
-														goto l27
-													}
-												}
-											l32:
-												v1 = v1 + i32(288)
-												v8 = v8 + i32(1)
-												t113 := int32(load32(mem, uint64(uint32(v2))+96))
-												if uint32(v8) < uint32(t113) {
-													goto l34
-												}
-											}
-											t114 := int32(load32(mem, uint64(uint32(v2))+36))
-											v14 = t114
-											t115 := int32(load32(mem, uint64(uint32(v14))+84))
-											v1 = t115 & v13
-											v1 = v1 - int32(uint32(v1)>>1)&i32(0x55555555)
-											v1 = int32(uint32(v1)>>2)&i32(0x33333333) + v1&i32(0x33333333)
-											v1 = int32(uint32((int32(uint32(v1)>>4)+v1)&i32(252645135)*i32(16843009)) >> 24)
-											t116 := int32(mem[uint32(v14+i32(92))])
-											v8 = t116
-										}
-									l31:
-										if uint32(v1) >= uint32(v8) {
+										t98 := int32(mem[uint64(uint32(v2))+16])
+										if t98 != 0 {
 											goto l30
 										}
-										t117 := int32(load32(mem, uint32(v14+i32(88))))
-										v1 = t117
-										if v1 == 0 {
-											goto l27
+										v16 = v23 - v22
+										p99 := v16
+										if uint64(v16) > uint64(v23) {
+											p99 = i64(0)
 										}
-										v1 = v1 & v13
-										v1 = v1 - int32(uint32(v1)>>1)&i32(0x55555555)
-										v1 = int32(uint32(v1)>>2)&i32(0x33333333) + v1&i32(0x33333333)
-										t118 := int32(mem[uint32(v14+i32(93))])
-										if uint32(int32(uint32((int32(uint32(v1)>>4)+v1)&i32(252645135)*i32(16843009))>>24)) < uint32(t118) {
-											goto l27
+										if uint64(p99) <= uint64(v20*i64(1000)+v25+i64(2000)) {
+											goto l29
 										}
 									}
 								l30:
-									v17 = i32(2)
-									goto l27
+									{
+										{
+											t100 := int32(load32(mem, uint64(uint32(v15))+84))
+											v10 = v24 & v21
+											v1 = t100 & v10
+											v1 = v1 - int32(uint32(v1)>>1)&i32(0x55555555)
+											v1 = int32(uint32(v1)>>2)&i32(0x33333333) + v1&i32(0x33333333)
+											v1 = int32(uint32((int32(uint32(v1)>>4)+v1)&i32(252645135)*i32(16843009)) >> 24)
+											t101 := int32(mem[uint32(v15+i32(92))])
+											t102 := v1
+											v8 = t101
+											if uint32(t102) < uint32(v8) {
+												goto l31
+											}
+											t103 := int32(load32(mem, uint32(v15+i32(88))))
+											v13 = t103
+											if v13 == 0 {
+												goto l32
+											}
+											v13 = v13 & v10
+											v13 = v13 - int32(uint32(v13)>>1)&i32(0x55555555)
+											v13 = int32(uint32(v13)>>2)&i32(0x33333333) + v13&i32(0x33333333)
+											t104 := int32(mem[uint32(v15+i32(93))])
+											if uint32(int32(uint32((int32(uint32(v13)>>4)+v13)&i32(252645135)*i32(16843009))>>24)) >= uint32(t104) {
+												goto l32
+											}
+										}
+									l31:
+										{
+											t105 := int32(load32(mem, uint64(uint32(v2))+96))
+											if t105 == 0 {
+												goto l33
+											}
+											v1 = v0 + i32(136)
+											v8 = i32(0)
+										l36:
+											{
+												{
+													t106 := int32(mem[uint32(v1+i32(-30))])
+													if t106 == 0 {
+														goto l34
+													}
+													t107 := m._is_ours(v2, v8)
+													mem = m.memory
+													if t107 != 0 {
+														goto l34
+													}
+													{
+														t108 := int32(load32(mem, uint32(v1+i32(-4))))
+														v13 = t108
+														t109 := int32(load32(mem, uint32(v2)))
+														t110 := v13
+														v12 = t109
+														t111 := int32(load32(mem, uint32(v12+i32(108))))
+														if t110 == t111 {
+															t113 := v1
+															t114 := v12 + i32(112)
+															p112 := i32(256)
+															if uint32(v13) < uint32(i32(256)) {
+																p112 = v13
+															}
+															t115 := m._memcmp(t113, t114, p112)
+															mem = m.memory
+															if t115 == 0 {
+																goto l34
+															}
+															v18 = i32(0)
+															goto l29
+														}
+														v18 = i32(0)
+														goto l29
+													}
+												}
+											l34:
+												v1 = v1 + i32(288)
+												v8 = v8 + i32(1)
+												t116 := int32(load32(mem, uint64(uint32(v2))+96))
+												if uint32(v8) < uint32(t116) {
+													goto l36
+												}
+											}
+											t117 := int32(load32(mem, uint64(uint32(v2))+36))
+											v15 = t117
+											t118 := int32(load32(mem, uint64(uint32(v15))+84))
+											v1 = t118 & v10
+											v1 = v1 - int32(uint32(v1)>>1)&i32(0x55555555)
+											v1 = int32(uint32(v1)>>2)&i32(0x33333333) + v1&i32(0x33333333)
+											v1 = int32(uint32((int32(uint32(v1)>>4)+v1)&i32(252645135)*i32(16843009)) >> 24)
+											t119 := int32(mem[uint32(v15+i32(92))])
+											v8 = t119
+										}
+									l33:
+										if uint32(v1) >= uint32(v8) {
+											goto l32
+										}
+										t120 := int32(load32(mem, uint32(v15+i32(88))))
+										v1 = t120
+										if v1 == 0 {
+											goto l29
+										}
+										v1 = v1 & v10
+										v1 = v1 - int32(uint32(v1)>>1)&i32(0x55555555)
+										v1 = int32(uint32(v1)>>2)&i32(0x33333333) + v1&i32(0x33333333)
+										t121 := int32(mem[uint32(v15+i32(93))])
+										if uint32(int32(uint32((int32(uint32(v1)>>4)+v1)&i32(252645135)*i32(16843009))>>24)) < uint32(t121) {
+											goto l29
+										}
+									}
+								l32:
+									v18 = i32(2)
+									goto l29
 								}
 							l2:
-								t119 := int32(load32(mem, uint64(uint32(v3))+32))
-								v10 = t119
-								v19 = v3 + i32(82)
-								t120 := int32(mem[uint32(v19)])
-								if t120 == 0 {
-									goto l17
+								t122 := int32(load32(mem, uint64(uint32(v3))+32))
+								v14 = t122
+								v11 = v3 + i32(82)
+								t123 := int32(mem[uint32(v11)])
+								if t123 == 0 {
+									goto l19
 								}
 							}
-						l18:
+						l20:
 							{
-								t121 := int32(load32(mem, uint32(v3+i32(368))))
-								t122 := m._rlk_holder_witnesses(v9)
+								t124 := int32(load32(mem, uint32(v3+i32(368))))
+								t125 := m._rlk_holder_witnesses(v9)
 								mem = m.memory
-								if t121&t122 != 0 {
-									goto l35
+								if t124&t125 != 0 {
+									goto l37
 								}
-								t123 := m._rlk_holder_may_hold(v9, i32(0))
+								t126 := m._rlk_holder_may_hold(v9, i32(0))
 								mem = m.memory
-								if t123 == 0 {
-									goto l35
+								if t126 == 0 {
+									goto l37
 								}
 								store32(mem, uint32(v3+i32(372)), uint32(i32(0)))
-								v26 = v10 + i32(162)
-								t124 := int32(mem[uint32(v26)])
-								var p125 int32
-								if t124 != i32(0) {
-									p125 = 1
+								v26 = v14 + i32(162)
+								t127 := int32(mem[uint32(v26)])
+								var p128 int32
+								if t127 != i32(0) {
+									p128 = 1
 								}
-								v20 = p125
-								v14 = i32(1)
-								goto l36
+								v21 = p128
+								v15 = i32(1)
+								goto l38
 							}
-						l35:
-							v17 = i32(3)
-							t126 := int32(mem[uint32(v3+i32(392))])
-							if t126 != 0 {
-								goto l27
+						l37:
+							v18 = i32(3)
+							t129 := int32(mem[uint32(v3+i32(392))])
+							if t129 != 0 {
+								goto l29
 							}
-							t127 := int64(load64(mem, uint64(uint32(v2))+8))
-							v15 = t127
-							t128 := int64(load64(mem, uint32(v3+i32(376))))
-							v6 = v15 - t128
-							p129 := v6
-							if uint64(v6) > uint64(v15) {
-								p129 = i64(0)
+							t130 := int64(load64(mem, uint64(uint32(v2))+8))
+							v16 = t130
+							t131 := int64(load64(mem, uint32(v3+i32(376))))
+							v19 = v16 - t131
+							p132 := v19
+							if uint64(v19) > uint64(v16) {
+								p132 = i64(0)
 							}
-							t130 := int32(load32(mem, uint32(v2)))
-							t131 := int32(load32(mem, uint64(uint32(t130))+32))
-							t132 := int64(load32(mem, uint32(t131+i32(84))))
-							if uint64(p129) < uint64(int64(uint64(t132*i64(1000))>>1)) {
-								goto l17
+							t133 := int32(load32(mem, uint32(v2)))
+							t134 := int32(load32(mem, uint64(uint32(t133))+32))
+							t135 := int64(load32(mem, uint32(t134+i32(84))))
+							if uint64(p132) < uint64(int64(uint64(t135*i64(1000))>>1)) {
+								goto l19
 							}
 						}
-					l27:
-						v26 = v10 + i32(162)
-						t133 := int32(mem[uint32(v26)])
-						var p134 int32
-						if t133 != i32(0) {
-							p134 = 1
+					l29:
+						v26 = v14 + i32(162)
+						t136 := int32(mem[uint32(v26)])
+						var p137 int32
+						if t136 != i32(0) {
+							p137 = 1
 						}
-						v20 = p134
-						goto l37
+						v21 = p137
+						goto l39
 					}
-				l17:
-					t135 := m._seek_rival(v3, v2)
+				l19:
+					t138 := m._seek_rival(v3, v2)
 					mem = m.memory
-					v17 = t135
-					v26 = v10 + i32(162)
-					t136 := int32(mem[uint32(v26)])
-					var p137 int32
-					if t136 != i32(0) {
-						p137 = 1
+					v18 = t138
+					v26 = v14 + i32(162)
+					t139 := int32(mem[uint32(v26)])
+					var p140 int32
+					if t139 != i32(0) {
+						p140 = 1
 					}
-					v20 = p137
-					v14 = i32(1)
-					if v17 != i32(1) {
-						goto l37
+					v21 = p140
+					v15 = i32(1)
+					if v18 != i32(1) {
+						goto l39
 					}
 				}
-			l36:
-				v17 = i32(1)
-				v19 = i32(1)
-				goto l38
-			l37:
-				v14 = i32(0)
-				t138 := int32(mem[uint32(v19)])
-				var p139 int32
-				if t138 != i32(0) {
-					p139 = 1
-				}
-				v19 = p139
-			}
-		l38:
-			t140 := int32(load32(mem, uint64(uint32(v2))+36))
-			v16 = t140
-			t141 := m._rlk_holder_witnesses(v9)
-			mem = m.memory
-			v9 = t141
-			{
-				t142 := int32(load32(mem, uint64(uint32(v2))+96))
-				v8 = t142
-				if v8 != 0 {
-					goto l39
-				}
-				v11 = i32(0)
+			l38:
+				v18 = i32(1)
+				v11 = i32(1)
 				goto l40
-			}
-		l39:
-			v23 = v8 & i32(1)
-			if v8 != i32(1) {
-				goto l41
-			}
-			v8 = i32(0)
-			v11 = i32(0)
-			goto l42
-		l41:
-			v1 = v0 + i32(396)
-			v13 = v8 & i32(-2)
-			v8 = i32(0)
-			v11 = i32(0)
-		l46:
-			v12 = i32(0)
-			{
-				t143 := int32(mem[uint32(v1+i32(-288))])
-				if t143 == 0 {
-					goto l43
+			l39:
+				v15 = i32(0)
+				t141 := int32(mem[uint32(v11)])
+				var p142 int32
+				if t141 != i32(0) {
+					p142 = 1
 				}
-				t144 := int32(mem[uint32(v1+i32(-283))])
-				v12 = t144
+				v11 = p142
 			}
-		l43:
-			v12 = i32_shl(v12, v8) | v11
+		l40:
+			t143 := int32(load32(mem, uint64(uint32(v2))+36))
+			v17 = t143
+			t144 := m._rlk_holder_witnesses(v9)
+			mem = m.memory
+			v9 = t144
 			{
-				{
-					t145 := int32(mem[uint32(v1)])
-					if t145 != 0 {
-						goto l44
-					}
-					v11 = i32(0)
+				t145 := int32(load32(mem, uint64(uint32(v2))+96))
+				v8 = t145
+				if v8 != 0 {
+					goto l41
+				}
+				v12 = i32(0)
+				goto l42
+			}
+		l41:
+			v24 = v8 & i32(1)
+			if v8 != i32(1) {
+				goto l43
+			}
+			v8 = i32(0)
+			v12 = i32(0)
+			goto l44
+		l43:
+			v1 = v0 + i32(396)
+			v10 = v8 & i32(-2)
+			v8 = i32(0)
+			v12 = i32(0)
+		l48:
+			v13 = i32(0)
+			{
+				t146 := int32(mem[uint32(v1+i32(-288))])
+				if t146 == 0 {
 					goto l45
 				}
-			l44:
-				t146 := int32(mem[uint32(v1+i32(5))])
-				v11 = t146
+				t147 := int32(mem[uint32(v1+i32(-283))])
+				v13 = t147
 			}
 		l45:
-			v1 = v1 + i32(576)
-			v11 = i32_shl(v11, v8+i32(1)) | v12
-			v8 = v8 + i32(2)
-			if v8 != v13 {
-				goto l46
+			v13 = i32_shl(v13, v8) | v12
+			{
+				{
+					t148 := int32(mem[uint32(v1)])
+					if t148 != 0 {
+						goto l46
+					}
+					v12 = i32(0)
+					goto l47
+				}
+			l46:
+				t149 := int32(mem[uint32(v1+i32(5))])
+				v12 = t149
 			}
-		l42:
-			if v23 == 0 {
-				goto l40
+		l47:
+			v1 = v1 + i32(576)
+			v12 = i32_shl(v12, v8+i32(1)) | v13
+			v8 = v8 + i32(2)
+			if v8 != v10 {
+				goto l48
+			}
+		l44:
+			if v24 == 0 {
+				goto l42
 			}
 			{
 				{
 					v1 = v2 + v8*i32(288)
-					t147 := int32(mem[uint32(v1+i32(132))])
-					if t147 != 0 {
-						goto l47
+					t150 := int32(mem[uint32(v1+i32(132))])
+					if t150 != 0 {
+						goto l49
 					}
 					v1 = i32(0)
-					goto l48
+					goto l50
 				}
-			l47:
-				t148 := int32(mem[uint32(v1+i32(137))])
-				v1 = t148
+			l49:
+				t151 := int32(mem[uint32(v1+i32(137))])
+				v1 = t151
 			}
-		l48:
-			v11 = i32_shl(v1, v8) | v11
-		l40:
+		l50:
+			v12 = i32_shl(v1, v8) | v12
+		l42:
 			{
 				{
 					{
-						t149 := int32(load32(mem, uint64(uint32(v16))+84))
-						v8 = t149
+						t152 := int32(load32(mem, uint64(uint32(v17))+84))
+						v8 = t152
 						v1 = v8 & v9
 						v1 = v1 - int32(uint32(v1)>>1)&i32(0x55555555)
 						v1 = int32(uint32(v1)>>2)&i32(0x33333333) + v1&i32(0x33333333)
-						t150 := int32(mem[uint32(v16+i32(92))])
-						t151 := int32(uint32((int32(uint32(v1)>>4)+v1)&i32(252645135)*i32(16843009)) >> 24)
-						v1 = t150
-						if uint32(t151) < uint32(v1) {
-							goto l49
+						t153 := int32(mem[uint32(v17+i32(92))])
+						t154 := int32(uint32((int32(uint32(v1)>>4)+v1)&i32(252645135)*i32(16843009)) >> 24)
+						v1 = t153
+						if uint32(t154) < uint32(v1) {
+							goto l51
 						}
-						t152 := int32(load32(mem, uint32(v16+i32(88))))
-						v12 = t152
-						if v12 == 0 {
-							goto l50
+						t155 := int32(load32(mem, uint32(v17+i32(88))))
+						v13 = t155
+						if v13 == 0 {
+							goto l52
 						}
-						v12 = v12 & v9
-						v12 = v12 - int32(uint32(v12)>>1)&i32(0x55555555)
-						v12 = int32(uint32(v12)>>2)&i32(0x33333333) + v12&i32(0x33333333)
-						t153 := int32(mem[uint32(v16+i32(93))])
-						if uint32(int32(uint32((int32(uint32(v12)>>4)+v12)&i32(252645135)*i32(16843009))>>24)) >= uint32(t153) {
-							goto l50
+						v13 = v13 & v9
+						v13 = v13 - int32(uint32(v13)>>1)&i32(0x55555555)
+						v13 = int32(uint32(v13)>>2)&i32(0x33333333) + v13&i32(0x33333333)
+						t156 := int32(mem[uint32(v17+i32(93))])
+						if uint32(int32(uint32((int32(uint32(v13)>>4)+v13)&i32(252645135)*i32(16843009))>>24)) >= uint32(t156) {
+							goto l52
 						}
 					}
-				l49:
-					t154 := v8
-					v12 = v11 | v9
-					v8 = t154 & v12
+				l51:
+					t157 := v8
+					v13 = v12 | v9
+					v8 = t157 & v13
 					v8 = v8 - int32(uint32(v8)>>1)&i32(0x55555555)
 					v8 = int32(uint32(v8)>>2)&i32(0x33333333) + v8&i32(0x33333333)
 					if uint32(int32(uint32((int32(uint32(v8)>>4)+v8)&i32(252645135)*i32(16843009))>>24)) < uint32(v1) {
-						goto l50
+						goto l52
 					}
-					t155 := int32(load32(mem, uint32(v16+i32(88))))
-					v1 = t155
+					t158 := int32(load32(mem, uint32(v17+i32(88))))
+					v1 = t158
 					if v1 == 0 {
-						goto l51
+						goto l53
 					}
-					v1 = v1 & v12
+					v1 = v1 & v13
 					v1 = v1 - int32(uint32(v1)>>1)&i32(0x55555555)
 					v1 = int32(uint32(v1)>>2)&i32(0x33333333) + v1&i32(0x33333333)
-					t156 := int32(mem[uint32(v16+i32(93))])
-					if uint32(int32(uint32((int32(uint32(v1)>>4)+v1)&i32(252645135)*i32(16843009))>>24)) >= uint32(t156) {
-						goto l51
+					t159 := int32(mem[uint32(v17+i32(93))])
+					if uint32(int32(uint32((int32(uint32(v1)>>4)+v1)&i32(252645135)*i32(16843009))>>24)) >= uint32(t159) {
+						goto l53
 					}
 				}
-			l50:
-				v15 = i64(-1)
-				goto l52
-			l51:
-				t157 := int64(load64(mem, uint64(uint32(v3))+72))
-				v15 = t157
-				if v15 != i64(-1) {
-					goto l53
+			l52:
+				v16 = i64(-1)
+				goto l54
+			l53:
+				t160 := int64(load64(mem, uint64(uint32(v3))+72))
+				v16 = t160
+				if v16 != i64(-1) {
+					goto l55
 				}
-				t158 := int64(load64(mem, uint32(v5)))
-				v15 = t158
-			}
-		l52:
-			store64(mem, uint64(uint32(v3))+72, uint64(v15))
-		l53:
-			v1 = i32(1)
-			{
-				t159 := int64(load64(mem, uint32(v5)))
-				t160 := v14
-				v6 = t159
-				v15 = v6 - v15
-				p161 := v15
-				if uint64(v15) > uint64(v6) {
-					p161 = i64(0)
-				}
-				t162 := int64(load32(mem, uint32(v16+i32(16))))
-				var p163 int32
-				if uint64(p161) >= uint64(t162*i64(1000)) {
-					p163 = 1
-				}
-				v8 = p163 & v19
-				if t160|v8 != 0 {
-					goto l54
-				}
-				t164 := v20
-				var p165 int32
-				if v17 != i32(3) {
-					p165 = 1
-				}
-				v1 = t164 & p165
+				t161 := int64(load64(mem, uint32(v5)))
+				v16 = t161
 			}
 		l54:
+			store64(mem, uint64(uint32(v3))+72, uint64(v16))
+		l55:
+			v1 = i32(1)
 			{
-				switch v17 + i32(-2) {
+				t162 := int64(load64(mem, uint32(v5)))
+				t163 := v15
+				v19 = t162
+				v16 = v19 - v16
+				p164 := v16
+				if uint64(v16) > uint64(v19) {
+					p164 = i64(0)
+				}
+				t165 := int64(load32(mem, uint32(v17+i32(16))))
+				var p166 int32
+				if uint64(p164) >= uint64(t165*i64(1000)) {
+					p166 = 1
+				}
+				v8 = p166 & v11
+				if t163|v8 != 0 {
+					goto l56
+				}
+				t167 := v21
+				var p168 int32
+				if v18 != i32(3) {
+					p168 = 1
+				}
+				v1 = t167 & p168
+			}
+		l56:
+			{
+				switch v18 + i32(-2) {
 				case 0:
-					m._rlk_lock_end(v10, i32(-4))
+					m._rlk_lock_end(v14, i32(-4))
 					mem = m.memory
-					goto l58
+					goto l60
 				default:
 					if v8 == 0 {
-						goto l59
+						goto l61
 					}
 					fallthrough
 				case 1:
-					mem[uint64(uint32(v10))+171] = byte(i32(252))
-					m._rlk_lock_end(v10, i32(-5))
+					mem[uint64(uint32(v14))+171] = byte(i32(252))
+					m._rlk_lock_end(v14, i32(-5))
 					mem = m.memory
-					goto l58
+					goto l60
 				}
-			l59:
-				t167 := v4
-				p166 := v5
-				if v20 != 0 {
-					p166 = v4
+			l61:
+				t170 := v4
+				p169 := v5
+				if v21 != 0 {
+					p169 = v4
 				}
-				t168 := int64(load64(mem, uint32(p166)))
-				store64(mem, uint32(t167), uint64(t168))
+				t171 := int64(load64(mem, uint32(p169)))
+				store64(mem, uint32(t170), uint64(t171))
 				v8 = i32(0)
 				{
-					if v14 == 0 {
-						goto l60
+					if v15 == 0 {
+						goto l62
 					}
-					t169 := int32(load32(mem, uint64(uint32(v3))+56))
-					v8 = t169
+					t172 := int32(load32(mem, uint64(uint32(v3))+56))
+					v8 = t172
 				}
-			l60:
+			l62:
 				store32(mem, uint64(uint32(v3))+56, uint32(v8))
-				mem[uint32(v26)] = byte(v14)
-				m._rlk_lock_hold_back(v10, v19)
+				mem[uint32(v26)] = byte(v15)
+				m._rlk_lock_hold_back(v14, v11)
 				mem = m.memory
 			}
-		l58:
+		l60:
 			{
 				if v1 == 0 {
-					goto l61
+					goto l63
 				}
-				t170 := int32(mem[uint64(uint32(v10))+220])
-				if t170 == i32(2) {
-					goto l61
+				t173 := int32(mem[uint64(uint32(v14))+220])
+				if t173 == i32(2) {
+					goto l63
 				}
-				m._rlk_votes_clear(v10)
+				m._rlk_votes_clear(v14)
 				mem = m.memory
-				t171 := int32(load32(mem, uint64(uint32(v2))+96))
-				if t171 == 0 {
-					goto l61
+				t174 := int32(load32(mem, uint64(uint32(v2))+96))
+				if t174 == 0 {
+					goto l63
 				}
-				v8 = v10 + i32(280)
+				v8 = v14 + i32(280)
 				v1 = v0 + i32(120)
-				v12 = i32(0)
-			l63:
+				v13 = i32(0)
+			l65:
 				{
-					t172 := int32(load32(mem, uint32(v1+i32(-4))))
-					store32(mem, uint32(v8+i32(4)), uint32(t172))
+					t175 := int32(load32(mem, uint32(v1+i32(-4))))
+					store32(mem, uint32(v8+i32(4)), uint32(t175))
 					{
-						t173 := int32(mem[uint32(v1+i32(-14))])
-						if t173 == 0 {
-							goto l62
+						t176 := int32(mem[uint32(v1+i32(-14))])
+						if t176 == 0 {
+							goto l64
 						}
 						mem[uint32(v8)] = byte(i32(2))
-						t174 := int64(load64(mem, uint32(v1)))
-						m._rlk_votes_note_remaining(v10, v12, t174)
+						t177 := int64(load64(mem, uint32(v1)))
+						m._rlk_votes_note_remaining(v14, v13, t177)
 						mem = m.memory
 					}
-				l62:
-					t175 := int32(mem[uint32(v1+i32(-12))])
-					t177 := v10
-					t178 := v12
-					p176 := i32(0)
-					if t175 != 0 {
-						p176 = i32(6)
+				l64:
+					t178 := int32(mem[uint32(v1+i32(-12))])
+					t180 := v14
+					t181 := v13
+					p179 := i32(0)
+					if t178 != 0 {
+						p179 = i32(6)
 					}
-					m._rlk_votes_explain_node(t177, t178, p176)
+					m._rlk_votes_explain_node(t180, t181, p179)
 					mem = m.memory
 					v8 = v8 + i32(16)
 					v1 = v1 + i32(288)
-					v12 = v12 + i32(1)
-					t179 := int32(load32(mem, uint64(uint32(v2))+96))
-					if uint32(v12) < uint32(t179) {
-						goto l63
+					v13 = v13 + i32(1)
+					t182 := int32(load32(mem, uint64(uint32(v2))+96))
+					if uint32(v13) < uint32(t182) {
+						goto l65
 					}
 				}
 			}
-		l61:
-			t180 := int32(load32(mem, uint64(uint32(v3))+32))
-			t181 := int32(load32(mem, uint64(uint32(t180))+208))
-			v1 = t181
-			t182 := int32(load32(mem, uint64(uint32(v1))+4))
-			t183 := int32(load32(mem, uint32(v1)))
-			t184 := int32(load32(mem, uint32(t183)))
-			t185 := m.t0[uint(t184)].(func(int32) int64)(t182)
+		l63:
+			t183 := int32(load32(mem, uint64(uint32(v3))+32))
+			t184 := int32(load32(mem, uint64(uint32(t183))+208))
+			v1 = t184
+			t185 := int32(load32(mem, uint64(uint32(v1))+4))
+			t186 := int32(load32(mem, uint32(v1)))
+			t187 := int32(load32(mem, uint32(t186)))
+			t188 := m.t0[uint(t187)].(func(int32) int64)(t185)
 			mem = m.memory
-			v6 = t185
-			t186 := int64(load64(mem, uint64(uint32(v3))+48))
-			t187 := v6
-			v7 = t186
-			v15 = t187 + v7
-			p188 := v15
-			if uint64(v15) < uint64(v6) {
-				p188 = i64(-1)
+			v19 = t188
+			t189 := int64(load64(mem, uint64(uint32(v3))+48))
+			t190 := v19
+			v20 = t189
+			v16 = t190 + v20
+			p191 := v16
+			if uint64(v16) < uint64(v19) {
+				p191 = i64(-1)
 			}
-			v15 = p188
+			v16 = p191
 			{
-				t189 := int32(mem[uint64(uint32(v3))+82])
-				if t189 == 0 {
-					goto l64
+				t192 := int32(mem[uint64(uint32(v3))+82])
+				if t192 == 0 {
+					goto l66
 				}
-				t190 := int64(load64(mem, uint32(v3+i32(384))))
-				v18 = t190
-				t191 := int32(load32(mem, uint64(uint32(v3))+32))
-				t192 := int32(load32(mem, uint64(uint32(t191))+208))
-				t193 := int64(load32(mem, uint32(t192+i32(16))))
-				v25 = v18 + t193*i64(1000)
-				p194 := v25
-				if uint64(v25) < uint64(v18) {
-					p194 = i64(-1)
+				t193 := int64(load64(mem, uint32(v3+i32(384))))
+				v7 = t193
+				t194 := int32(load32(mem, uint64(uint32(v3))+32))
+				t195 := int32(load32(mem, uint64(uint32(t194))+208))
+				t196 := int64(load32(mem, uint32(t195+i32(16))))
+				v6 = v7 + t196*i64(1000)
+				p197 := v6
+				if uint64(v6) < uint64(v7) {
+					p197 = i64(-1)
 				}
-				v18 = p194
-				p195 := v15
-				if uint64(v18) < uint64(v15) {
-					p195 = v18
+				v7 = p197
+				p198 := v16
+				if uint64(v7) < uint64(v16) {
+					p198 = v7
 				}
-				p196 := v15
-				if uint64(v6) < uint64(v18) {
-					p196 = p195
+				p199 := v16
+				if uint64(v19) < uint64(v7) {
+					p199 = p198
 				}
-				v15 = p196
+				v16 = p199
 			}
-		l64:
-			t197 := v3
-			v6 = v7 << 1
-			p198 := i64(500000)
-			if uint64(v6) < uint64(i64(500000)) {
-				p198 = v6
+		l66:
+			t200 := v3
+			v19 = v20 << 1
+			p201 := i64(500000)
+			if uint64(v19) < uint64(i64(500000)) {
+				p201 = v19
 			}
-			store64(mem, uint64(uint32(t197))+48, uint64(p198))
-			m._rlk_timer_set(v1+i32(96), v3, v15)
+			store64(mem, uint64(uint32(t200))+48, uint64(p201))
+			m._rlk_timer_set(v1+i32(96), v3, v16)
 			mem = m.memory
 		}
 	l1:
