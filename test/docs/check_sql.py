@@ -39,6 +39,19 @@ def expect(got, wanted):
         sys.exit(f"expected {wanted!r}, not {got!r}")
 
 
+def find_programs(prefix):
+    found = sorted(prefix.glob("usr/lib/postgresql/*/bin/initdb"))
+    return found[-1].parent if found else None
+
+
+def copy_programs(unpacked, home):
+    """The database's user may have no access to the checkout, where ./dev unpacks PostgreSQL."""
+    for part in "usr/lib/postgresql", "usr/share/postgresql":
+        shutil.copytree(unpacked / part, home / part, symlinks=True,
+                        ignore=shutil.ignore_patterns("bitcode", "man"))
+    return find_programs(home)
+
+
 @contextlib.contextmanager
 def database(programs, home):
     """With a socket in its own folder, and no port. It refuses to run as root."""
@@ -95,19 +108,19 @@ def a_late_write_is_refused(blocks):
 
 def main():
     root, tool = (pathlib.Path(name).resolve() for name in sys.argv[1:3])
-    found = sorted(pathlib.Path("/usr/lib/postgresql").glob("*/bin/initdb"))
-    if not found or not program():
+    unpacked = root / "build/unpacked"
+    if not (find_programs(pathlib.Path("/")) or find_programs(unpacked)) or not program():
         print("skipped: PostgreSQL or Redis is not installed")
         sys.exit(SKIP)
-    programs = found[-1].parent
     blocks = dict(BLOCK.findall((root / "docs/which-lock.md").read_text(encoding="utf-8")))
     for name in [name for name in os.environ if name.startswith("PG")]:
         del os.environ[name]  # The databases of this machine are not for tests.
-    os.environ["PATH"] = f"{programs}:{os.environ['PATH']}"
     # TMPDIR may be closed to the user of the database.
     with tempfile.TemporaryDirectory(prefix="redlock-sql-", dir="/tmp") as name:
         home = pathlib.Path(name)
         os.chdir(home)
+        programs = find_programs(pathlib.Path("/")) or copy_programs(unpacked, home)
+        os.environ["PATH"] = f"{programs}:{os.environ['PATH']}"
         with running(Runner(root, tool, home)), database(programs, home):
             a_payment_is_recorded_once(blocks)
             two_workers_get_different_jobs(blocks)

@@ -119,12 +119,6 @@ missing_neighbours()
 	missing_modules redis.lock=python3-redis
 }
 
-# For the SQL of the documents.
-missing_database()
-{
-	compgen -G '/usr/lib/postgresql/*/bin/initdb' >/dev/null || echo postgresql
-}
-
 # The frameworks in which the Python package is tested. The system's own Python runs them.
 missing_frameworks()
 {
@@ -144,87 +138,40 @@ as_root()
 	fi
 }
 
-# Debian starts a service as soon as it is installed; we want the program only. An existing policy
-# is the machine's own, and stays.
-policy=/usr/sbin/policy-rc.d
-
-forbid_services()
+# stop_unless_installing PACKAGE... - with REDLOCK_NO_INSTALL, print the packages and exit.
+stop_unless_installing()
 {
-	if [ -e "$policy" ]; then
-		return 1
+	if [ "${REDLOCK_NO_INSTALL:-0}" != 0 ]; then
+		warn "REDLOCK_NO_INSTALL is set, and these Debian packages are missing:"
+		echo "$*"
+		exit 1
 	fi
-	printf '#!/bin/sh\nexit 101\n' | as_root tee "$policy" >/dev/null
-	as_root chmod 755 "$policy"
 }
 
-apt_get_install()
-{
-	as_root env DEBIAN_FRONTEND=noninteractive apt-get -o DPkg::Lock::Timeout=300 \
-		install -y -q --no-install-recommends "$@"
-}
-
-# What an installation that was cut off has left behind keeps every later one from starting; apt-get
-# names the remedy.
-apt_repair()
-{
-	as_root env DEBIAN_FRONTEND=noninteractive dpkg --force-confold --configure -a
-}
-
+# Without NEEDRESTART_SUSPEND, Ubuntu restarts services after any installation.
 apt_install()
 {
-	local status=0 forbidden=no
 	as_root apt-get update -q || warn "the package lists could not be renewed; going on"
-	if forbid_services; then
-		forbidden=yes
-		trap 'as_root rm -f "$policy"' EXIT
-	fi
-	if ! apt_get_install "$@"; then
-		warn "once more, after dpkg --configure -a"
-		{ apt_repair && apt_get_install "$@"; } || status=$?
-	fi
-	if [ "$forbidden" = yes ]; then
-		as_root rm -f "$policy"
-		trap - EXIT
-	fi
-	return "$status"
+	as_root env DEBIAN_FRONTEND=noninteractive NEEDRESTART_SUSPEND=1 \
+		apt-get -o DPkg::Lock::Timeout=300 install -y -q --no-install-recommends --no-remove "$@"
 }
 
-disable_new_service()
-{
-	if [ -d /run/systemd/system ] && have systemctl; then
-		as_root systemctl disable --quiet "$1.service" || true
-	fi
-}
-
-# A server to try things out, and for tests. Debian's package redis-server also has a service: whether
-# that runs, and starts with the machine, is for the administrator to say. The program is in redis-tools,
-# where redis-check-rdb is its other name.
-install_server()
-{
-	if ! have redis-server && have redis-check-rdb; then
-		say "linking /usr/local/bin/redis-server to the program in redis-tools"
-		as_root ln -sf "$(command -v redis-check-rdb)" /usr/local/bin/redis-server
-	fi
-}
-
+# install_packages [PACKAGE...] - for a package that has a service, use unpack_packages instead.
 install_packages()
 {
-	local wanted=("$@") service
-	if [ ${#wanted[@]} = 0 ]; then
+	if [ $# = 0 ]; then
 		return 0
 	fi
+	stop_unless_installing "$@"
 	if ! have apt-get; then
-		die "this needs, under your system's names for them: ${wanted[*]}"
+		die "this needs, under your system's names for them: $*"
 	fi
 	if [ "$(id -u)" != 0 ] && ! have sudo; then
-		die "run this as root first: apt-get install ${wanted[*]}"
+		die "run this as root first: apt-get install $*"
 	fi
-	say "installing ${wanted[*]} (apt-get)"
-	apt_install "${wanted[@]}" || die "apt-get could not install ${wanted[*]}"
-	# The checks of CI want their programs. Their services are not to start with the machine from now on.
-	for service in prometheus postgresql; do
-		[[ " ${wanted[*]} " != *" $service "* ]] || disable_new_service "$service"
-	done
+	say "installing $* (apt-get)"
+	apt_install "$@" || die "apt-get could not install $*
+If it reports that dpkg was interrupted, run 'dpkg --configure -a' as root, and try again."
 }
 
 # install_missing [FUNCTION] - install the packages that the function names, by default missing_packages.
@@ -239,20 +186,18 @@ install_missing()
 		fi
 		install_packages "${wanted[@]}"
 	done
-	install_server
+	[ "${1:-}" = missing_build_packages ] || link_server
 }
 
 # Where this machine gets its Debian packages from; nothing, if it does not.
 debian_site()
 {
-	local pass site
+	local sites query=(indextargets --format '$(SITE)' 'Created-By: Packages' 'Origin: Debian')
 	have apt-get || return 0
-	for pass in 1 2; do
-		site=$(apt-get indextargets --format '$(SITE)' 'Created-By: Packages' 'Origin: Debian' \
-			2>/dev/null | grep -v security | sed -n 1p)
-		# It is not known before there are lists.
-		[ -z "$site" ] && [ $pass = 1 ] || break
-		as_root apt-get update -q >/dev/null 2>&1 || break
-	done
-	echo "$site"
+	sites=$(apt-get "${query[@]}" 2>/dev/null)
+	# It is not known before there are lists.
+	if [ -z "$sites" ] && private_apt_update >/dev/null 2>&1; then
+		sites=$(private_apt "${query[@]}")
+	fi
+	sed /security/d <<<"$sites" | sed -n 1p
 }

@@ -455,13 +455,14 @@ checks_install()
 	mapfile -t tools < <(
 		missing_programs gcc=gcc g++=g++ clang=clang clang-format=clang-format valgrind=valgrind git=git \
 			gcovr=gcovr spin=spin scdoc=scdoc mandoc=mandoc abidiff=abigail-tools zsh=zsh fish=fish \
-			promtool=prometheus node=nodejs
+			node=nodejs
 		missing_neighbours
-		missing_database
 	)
 	install_packages "${tools[@]}"
 	mapfile -t tools < <(fuzz_runtime && missing_wasm)
 	install_packages "${tools[@]}"
+	have promtool || unpack_packages prometheus
+	unpack_database
 }
 
 # checks_open - before the first check; checks_close says what failed, and why.

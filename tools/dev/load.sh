@@ -5,6 +5,7 @@
 . tools/dev/common.sh
 . tools/dev/apt.sh
 need_recent_bash
+. tools/dev/unpack.sh
 . tools/test/compose.sh
 . tools/test/tests.sh
 . tools/test/other_hiredis.sh

@@ -143,9 +143,9 @@ try_build()
 	local dir=$1 name=$2
 	mkdir -p "$dir/try"
 	source_tree "$dir/try" "$name"
-	clean_run "$dir" bash -euc 'PATH=/usr/local/bin:$PATH && apt-get purge -y redis-server redis-tools && cd "$1" &&
-		. tools/dev/common.sh && . tools/dev/apt.sh && install_missing missing_build_packages && configure_build disabled &&
-		ninja -C build docs/man/redlock.1 && redis-server --version && ! dpkg -s redis-server
+	clean_run "$dir" bash -euc 'apt-get purge -y redis-server redis-tools && cd "$1" && ./dev build &&
+		ls build/docs/man/redlock.1 && ! dpkg -s redis-server && [ -z "$(ls /usr/local/bin)" ] &&
+		build/cli/redlock cluster start --nodes 1 --port 23990 && build/cli/redlock cluster stop
 		' bash "/try/$name" >"$package_dir/try_build.log" 2>&1
 }
 

@@ -24,8 +24,9 @@ soak_compose()
 {
 	local status=0 tools
 	compose_needs_docker
-	mapfile -t tools < <(missing_programs nft=nftables ip=iproute2)
+	mapfile -t tools < <(missing_programs ip=iproute2)
 	install_packages "${tools[@]}"
+	have nft || unpack_packages nftables
 	compose_take_turn
 	compose_needs_ports
 	[ -z "$(compose_containers)" ] || die "the cluster is up: ./dev cluster down first"
@@ -37,9 +38,9 @@ soak_compose()
 	trap 'exit 143' TERM
 	compose_up || die "the containers did not come up"
 	say "what the faults do in containers"
-	as_root python3 test/soak/check_faults.py build --room "$CHAOS_ROOM" || die "a fault does not bite"
+	as_root env PATH="$PATH" python3 test/soak/check_faults.py build --room "$CHAOS_ROOM" || die "a fault does not bite"
 	say "chaos"
-	as_root python3 test/soak/soak.py "$@" --build build --room "$CHAOS_ROOM" || status=$?
+	as_root env PATH="$PATH" python3 test/soak/soak.py "$@" --build build --room "$CHAOS_ROOM" || status=$?
 	exit $status
 }
 
