@@ -67,21 +67,40 @@ static void say_not_started(const char *chosen, int error)
 	}
 }
 
+/* Start a server with @chosen, or else with the first program that is installed. Returns 0 or an
+ * errno. Debian's redis-tools and valkey-tools contain the server only as the RDB checker: it is
+ * the same executable, and its argv[0] decides what it does. */
+static int launch_one(struct server *server, const char *chosen)
+{
+	static const struct {
+		const char *program;
+		const char *name;
+	} known[] = {
+		{"redis-server", "redis-server"},
+		{"valkey-server", "valkey-server"},
+		{"redis-check-rdb", "redis-server"},
+		{"valkey-check-rdb", "valkey-server"},
+	};
+	int error = ENOENT;
+	if (chosen != NULL) {
+		return server_launch(server, chosen, chosen);
+	}
+	for (size_t i = 0; i < sizeof known / sizeof *known && error == ENOENT; i++) {
+		error = server_launch(server, known[i].program, known[i].name);
+	}
+	return error;
+}
+
 /* Start what is not running yet. Says what is wrong; 0 or an exit code. */
 static int launch(struct servers *servers, const char *chosen)
 {
-	static const char *const programs[] = {"redis-server", "valkey-server"};
-	size_t tries = chosen != NULL ? 1 : 2;
 	int code = await_ports(servers);
 	if (code != 0) {
 		return code;
 	}
 	for (size_t i = 0; i < servers->count; i++) {
 		struct server *server = &servers->at[i];
-		int error = is_missing(server) ? ENOENT : 0;
-		for (size_t k = 0; k < tries && error == ENOENT; k++) {
-			error = server_launch(server, chosen != NULL ? chosen : programs[k]);
-		}
+		int error = is_missing(server) ? launch_one(server, chosen) : 0;
 		if (error != 0) {
 			say_not_started(chosen, error);
 			return CODE_NO_QUORUM;

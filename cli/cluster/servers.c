@@ -138,7 +138,8 @@ static void let_go(int keep_fd)
 	setsid();
 }
 
-static _Noreturn void become(const struct server *server, const char *program, int refusal_fd)
+static _Noreturn void become(const struct server *server, const char *program, const char *name,
+			     int refusal_fd)
 {
 	char port[16];
 	char pidfile[PATH_MAX + 16];
@@ -146,7 +147,7 @@ static _Noreturn void become(const struct server *server, const char *program, i
 	snprintf(port, sizeof port, "%u", server->port);
 	file_in(server, "redis.pid", pidfile, sizeof pidfile);
 	file_in(server, "redis.log", log, sizeof log);
-	const char *argv[] = {program,	   "--port",	    port,	 "--bind",
+	const char *argv[] = {name,	   "--port",	    port,	 "--bind",
 			      "127.0.0.1", "--dir",	    server->dir, "--pidfile",
 			      pidfile,	   "--logfile",	    log,	 "--daemonize",
 			      "no",	   "--save",	    "",		 "--appendonly",
@@ -175,7 +176,7 @@ static int seed(const struct server *server)
 	return close(fd) == 0 && written ? 0 : EIO;
 }
 
-int server_launch(struct server *server, const char *program)
+int server_launch(struct server *server, const char *program, const char *name)
 {
 	int refusal[2];
 	int error = 0;
@@ -193,7 +194,7 @@ int server_launch(struct server *server, const char *program)
 	pid_t pid = fork();
 	if (pid == 0) {
 		let_go(refusal[1]);
-		become(server, program, refusal[1]);
+		become(server, program, name, refusal[1]);
 	}
 	close(refusal[1]);
 	if (pid < 0 || read(refusal[0], &error, sizeof error) != (ssize_t)sizeof error) {

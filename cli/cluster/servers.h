@@ -28,8 +28,8 @@ pid_t server_pid(const struct server *server);
 /* Can a server listen on its port? */
 bool server_port_free(const struct server *server);
 
-/* Start @program. Returns 0 or an errno. */
-int server_launch(struct server *server, const char *program);
+/* Start @program, with @name as its argv[0]. Returns 0 or an errno. */
+int server_launch(struct server *server, const char *program, const char *name);
 
 /* Has a server that this process launched ended already? */
 bool server_failed(struct server *server);

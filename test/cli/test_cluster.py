@@ -56,6 +56,18 @@ def test_start_prints_one_line_for_eval():
     assert (result.code, result.out, result.err) == (0, urls + "\n", "")
 
 
+@pytest.mark.skipif(not shutil.which("redis-check-rdb"), reason="there is no redis-check-rdb")
+def test_the_redis_tools_package_is_enough():
+    os.mkdir("bin")
+    os.symlink(shutil.which("redis-check-rdb"), "bin/redis-check-rdb")
+    result = shell(f'PATH=$PWD/bin exec "$REDLOCK_TOOL" {start_line(1)}').wait()
+    assert (result.code, result.err) == (0, "")
+    server = pid()
+    assert lives(server)
+    assert stop() == 0
+    assert not lives(server)
+
+
 def test_starting_twice_is_starting_once():
     begin(3)
     first, second = pid(0), pid(1)
