@@ -61,9 +61,23 @@ have_cli = own['cli'].allowed()
 have_tests = check_dep.found()
 have_bench = own['bench'].allowed()
 have_examples = own['examples'].allowed()
+# Without this, nothing looks for Go, Node.js or a WebAssembly compiler.
+have_bindings = get_option('bindings').disable_auto_if(not own['examples'].enabled()).allowed()
 have_docs = own['docs'].allowed()
 scdoc = find_program('scdoc', required: own['man'])
 have_man = scdoc.found()
+
+if have_cli or have_man or have_tests
+  # The interpreter itself, because a version manager's shim is slower than most of the scripts.
+  python = find_program(run_command(find_program('python3'), '-c', 'import sys; print(sys.executable)',
+    check: true).stdout().strip())
+endif
+if have_tests or have_bindings
+  bash = find_program('bash', required: false)
+  # Tests find redis-server here if the system has it only under another name.
+  server_dir = meson.project_build_root() / 'test-bin'
+  have_server = run_command('tools/test/link_server.sh', server_dir, check: false).returncode() == 0
+endif
 
 # Outside the loader's path the tool finds the library beside itself, wherever both are moved. Packages
 # of a system install into /usr, and want no such path.
@@ -73,6 +87,7 @@ if get_option('prefix') != '/usr'
 endif
 
 subdir('lib')
+subdir('tools/package/cmake')
 subdir('cli/help')
 if have_man
   subdir('docs/man')
@@ -85,6 +100,8 @@ nodejs_package = []
 have_go = false
 if have_examples
   subdir('examples')
+endif
+if have_bindings
   subdir('python')
   subdir('nodejs')
   subdir('go')
@@ -105,6 +122,7 @@ summary({
   'tests': have_tests,
   'bench': have_bench,
   'examples': have_examples,
+  'bindings': have_bindings,
   'docs': have_docs,
   'manual pages': have_man,
 }, section: 'Features', bool_yn: true)

@@ -1,7 +1,7 @@
 help_pages = custom_target('help_pages.c',
   input: help_files,
   output: 'help_pages.c',
-  command: [find_program('python3'), files('embed_help.py'), '@INPUT@'],
+  command: [python, files('embed_help.py'), '@INPUT@'],
   capture: true)
 
 cli_c_args = ['-D_GNU_SOURCE'] + c_args_warn

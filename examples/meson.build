@@ -51,6 +51,3 @@ if have_cpp
 		override_options: ['cpp_std=c++11'],
 	)
 endif
-
-# For the tests of these programs, and of the packages for Python, Node.js and Go.
-have_server = find_program('redis-server', 'valkey-server', required: false).found()

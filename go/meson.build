@@ -3,8 +3,12 @@
 go = find_program('go', required: false)
 go_missing = 'Go 1.19'
 if go.found() and bash.found()
-  go_version = run_command(go, 'env', 'GOVERSION', check: true).stdout().strip().split('go')[1]
-  if go_version.version_compare('>=1.19')
+  # A version manager's shim fails while no version is selected.
+  go_env = run_command(go, 'env', 'GOVERSION', check: false)
+  go_version = go_env.stdout().strip().split('go')[-1]
+  if go_env.returncode() != 0
+    go_missing += ', but "go env" fails'
+  elif go_version.version_compare('>=1.19')
     go_missing = ''
   else
     go_missing += ', not ' + go_version

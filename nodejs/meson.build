@@ -2,7 +2,6 @@
 # to be published is made by tools/package/npm.sh, with the same compiler on each machine.
 
 node = find_program('node', 'nodejs', version: '>= 18', required: false)
-bash = find_program('bash', required: false)
 # ./dev test nodejs has it there.
 nodejs_hiredis = '../build-hiredis/1.2.0/src'
 nodejs_missing = 'Node.js 18 or bash'

@@ -1,12 +1,18 @@
 # Each folder is the suite of its name. README.md describes them.
 
-python = find_program('python3')
 root = meson.project_source_root()
 # check ends a test after four seconds, which a busy machine can take.
 patient = ['CK_DEFAULT_TIMEOUT=120']
 # For scripts that import from support/. Those that people or ./dev also run find it by themselves.
 python_env = {'PYTHONPATH': root / 'test/support'}
 cxx_args = have_cpp ? ['--'] + meson.get_compiler('cpp').cmd_array() : []
+# For test code that mostly waits for servers: optimizing it takes longer than running it. The library
+# under test keeps the options of the build.
+unoptimized = ['c_std=gnu11', 'optimization=0']
+
+if not have_server
+  warning('most tests need redis-server or valkey-server (on Debian, the package redis-tools)')
+endif
 
 subdir('tree')
 subdir('docs')
@@ -27,17 +33,25 @@ endif
 subdir('interop')
 subdir('cluster')
 subdir('fuzz')
-if have_examples
+if have_bindings
   subdir('conformance')
+endif
+if have_examples
   subdir('examples')
 endif
 
 # The settings of this machine are not for tests.
-no_settings = 'REDLOCK_CONFIG=/dev/null'
+test_env = environment({'REDLOCK_CONFIG': '/dev/null'})
+test_env.append('PATH', server_dir)
+valgrind_env = test_env
+valgrind_env.set('CK_TIMEOUT_MULTIPLIER', '30')
+valgrind_env.set('SIM_SCHEDULES', '200')
 
 # A limit is for a test that hangs, so it is ten times what meson and these files say: five minutes where
-# they say nothing. A busy machine needs no more.
-add_test_setup('default', is_default: true, timeout_multiplier: 10, env: no_settings)
+# they say nothing. A busy machine needs no more. The excluded suites need other languages or minutes of
+# an idle machine, so they run only when --suite names them.
+add_test_setup('default', is_default: true, timeout_multiplier: 10, env: test_env,
+  exclude_suites: ['bench', 'examples', 'interop', 'released', 'soak'])
 
 # meson test --setup valgrind --suite unit --suite sim
 valgrind = find_program('valgrind', required: false)
@@ -45,7 +59,7 @@ if valgrind.found()
   add_test_setup('valgrind',
     exe_wrapper: [valgrind, '--quiet', '--error-exitcode=99', '--leak-check=full',
       '--errors-for-leak-kinds=definite,indirect'],
-    env: [no_settings, 'CK_TIMEOUT_MULTIPLIER=30', 'SIM_SCHEDULES=200'],
+    env: valgrind_env,
     timeout_multiplier: 30,
     exclude_suites: ['tree', 'docs', 'install', 'cli', 'soak', 'cluster', 'bench', 'examples',
       'conformance'])

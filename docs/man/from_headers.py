@@ -1,9 +1,10 @@
 #!/usr/bin/env python3
 """Generate the library's manual pages from the comments in its headers.
 
-usage: from_headers.py names HEADER...        list each page and its functions, one page per line
-       from_headers.py page NAME HEADER...    print the scdoc source of a page
-       from_headers.py roff SCDOC SOURCE      convert scdoc source to roff, without hyphenation
+usage: from_headers.py names HEADER...
+           list each page and its functions, one page per line
+       from_headers.py write SCDOC VERSION DIRECTORY FILE...
+           write the pages of the given headers and .scd files to DIRECTORY, as roff
 
 A comment of the following form starts a new page:
 
@@ -379,10 +380,20 @@ def sources(headers: list[pathlib.Path]) -> dict[str, str]:
     return {page.name: str(Writer(page, pages)) for page in pages}
 
 
-def roff(scdoc: str, source: pathlib.Path) -> bytes:
+def roff(scdoc: str, source: str) -> bytes:
     """scdoc turns hyphenation off before .TH, where groff turns it on again and splits names."""
-    page = subprocess.check_output([scdoc], input=source.read_bytes())
+    page = subprocess.check_output([scdoc], input=source.encode())
     return re.sub(rb"(?m)^\.TH .*\n", rb"\g<0>.nh\n.ad l\n", page, count=1)
+
+
+def write(scdoc: str, version: str, directory: pathlib.Path, files: list[pathlib.Path]) -> None:
+    headers = [file for file in files if file.suffix != ".scd"]
+    pages = {f"{name}.3": source for name, source in sources(headers).items()}
+    pages |= {file.stem: file.read_text(encoding="utf-8") for file in files if file not in headers}
+    for name, source in pages.items():
+        # The second word of scdoc's first line becomes the left part of the footer.
+        with_footer = source.replace("\n", f' "libredlock {version}"\n', 1)
+        (directory / name).write_bytes(roff(scdoc, with_footer))
 
 
 def main() -> None:
@@ -390,10 +401,9 @@ def main() -> None:
         for header in sys.argv[2:]:
             for page in read(pathlib.Path(header)):
                 print(*dict.fromkeys([page.name, *page.functions()]))
-    elif sys.argv[1] == "roff":
-        sys.stdout.buffer.write(roff(sys.argv[2], pathlib.Path(sys.argv[3])))
     else:
-        print(sources([pathlib.Path(header) for header in sys.argv[3:]])[sys.argv[2]], end="")
+        directory, *files = map(pathlib.Path, sys.argv[4:])
+        write(sys.argv[2], sys.argv[3], directory, files)
 
 
 if __name__ == "__main__":

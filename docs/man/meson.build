@@ -7,25 +7,22 @@ headers = files('../../include/redlock/redlock.h', '../../include/redlock/blocki
   '../../include/redlock/redlock.hpp', '../../include/redlock/client.hpp',
   '../../include/redlock/guards.hpp', '../../include/redlock/lock.hpp',
   '../../include/redlock/options.hpp')
-from_headers = [find_program('python3'), files('from_headers.py')]
+from_headers = [python, files('from_headers.py')]
 
-sources = {'redlock.1': custom_target('redlock.1.whole.scd',
-  input: ['redlock.1.scd', help_files],
-  output: 'redlock.1.whole.scd',
-  command: [find_program('python3'), files('from_help.py'), '@INPUT@'],
-  capture: true)}
-foreach page : ['redlock.conf.5', 'redlock.7']
-  sources += {page: files(page + '.scd')}
-endforeach
+sources = [
+  custom_target('redlock.1.scd',
+    input: ['redlock.1.scd', help_files],
+    output: 'redlock.1.scd',
+    command: [python, files('from_help.py'), '@INPUT@'],
+    capture: true),
+  files('redlock.conf.5.scd', 'redlock.7.scd'),
+]
+pages = ['redlock.1', 'redlock.conf.5', 'redlock.7']
 made = run_command(from_headers, 'names', headers, check: true).stdout().strip().split('\n')
 foreach line : made
   names = line.split()
   page = names[0]
-  sources += {page + '.3': custom_target(page + '.3.scd',
-    input: headers,
-    output: page + '.3.scd',
-    command: [from_headers, 'page', page, '@INPUT@'],
-    capture: true)}
+  pages += page + '.3'
   foreach other : names
     if other != page
       configure_file(input: 'link.in', output: other + '.3',
@@ -36,16 +33,14 @@ foreach line : made
   endforeach
 endforeach
 
-man_pages = []
-# The second word of scdoc's first line becomes the left part of the footer.
-foreach page, source : sources
-  man_pages += custom_target(page,
-    input: source,
-    output: page,
-    command: ['sh', '-c', 'sed "1s/$/ $1/" "$2" | (shift 2 && "$@")', 'sh',
-      '"libredlock @0@"'.format(meson.project_version()), '@INPUT@',
-      from_headers, 'roff', scdoc, '/dev/stdin'],
-    capture: true,
-    install: true,
-    install_dir: get_option('mandir') / 'man' + page.substring(-1))
+page_dirs = []
+foreach page : pages
+  page_dirs += get_option('mandir') / 'man' + page.substring(-1)
 endforeach
+
+man_pages = [custom_target('manual pages',
+  input: [sources, headers],
+  output: pages,
+  command: [from_headers, 'write', scdoc, meson.project_version(), '@OUTDIR@', '@INPUT@'],
+  install: true,
+  install_dir: page_dirs)]

@@ -7,7 +7,8 @@ foreach theme : have_cli ? ['args', 'deadlines', 'guardian_control', 'majority',
       link_with: cli_parts,
       include_directories: include_directories('../../cli', '../../lib', '../support'),
       c_args: ['-D_GNU_SOURCE'],
-      dependencies: [redlock_dep, uv_dep, check_dep]),
+      dependencies: [redlock_dep, uv_dep, check_dep],
+      override_options: unoptimized),
     suite: 'cli')
 endforeach
 

@@ -4,9 +4,9 @@ there; C and C++ blocks, and the programs in the headers, compile; shell blocks 
 are marked "sh run" run, and so do Python blocks without a file name and all JavaScript and Go
 blocks, with the tool in the path and five servers in REDLOCK_NODES. JavaScript needs the package in
 build/nodejs. A block marked "console run" must print what it shows, apart from the numbers, and one
-marked "c from FILE" must be a part of that file.
+marked "c from FILE" must be a part of that file. --no-bindings leaves out JavaScript and Go.
 
-usage: check_docs.py SOURCE_ROOT [REDLOCK] [-- CC... [-- CXX...]]
+usage: check_docs.py [--no-bindings] SOURCE_ROOT [REDLOCK] [-- CC... [-- CXX...]]
 """
 
 import importlib
@@ -108,7 +108,7 @@ class Runner:
         self.servers = Servers(work / "nodes")
         self.can = bool(tool and program())
         self.package = root / "build/nodejs"
-        self.can_node = bool(shutil.which("node") and (self.package / "redlock.wasm").exists())
+        self.can_node = bool((self.package / "redlock.wasm").exists() and shutil.which("node"))
 
     def start(self):
         self.servers.up()
@@ -186,7 +186,7 @@ def block_fault(language, rest, code, compilers, include, runner):
     if language == "sh":
         return shell_fault(code) or (runner.run(code, "sh", "-eu") if rest == "run" else None)
     if language == "python" and not rest:
-        return runner.run(code, "python3", "-W", "error", "-")
+        return runner.run(code, sys.executable, "-W", "error", "-")
     if rest and runner.can:
         runner.save(rest, code)
     if language == "js":
@@ -197,7 +197,8 @@ def block_fault(language, rest, code, compilers, include, runner):
 
 
 def main():
-    parts = " ".join(sys.argv[1:]).split(" -- ")
+    bindings = sys.argv[1] != "--no-bindings"
+    parts = " ".join(sys.argv[1 if bindings else 2:]).split(" -- ")
     root, *tool = (pathlib.Path(name).resolve() for name in parts[0].split())
     compilers = {name: part.split() for name, part in zip(("c", "c++"), parts[1:] or ["cc"])}
     paths = [path for path in tracked(root) if path.suffix in (".md", ".scd") and path.is_file()]
@@ -214,6 +215,8 @@ def main():
             for path, text in documents.items():
                 found = [*link_faults(path, text)] if path.suffix == ".md" else []
                 for language, rest, code in blocks(path, text):
+                    if language in ("js", "go") and not bindings:
+                        continue
                     count += 1
                     if language == "go":
                         programs.add(path, runner.here(code))
@@ -222,7 +225,7 @@ def main():
                     if fault:
                         found.append(f"{language} block '{code.splitlines()[0]}' {fault}")
                 faults += [(path, fault) for fault in found]
-            faults += programs.faults(runner.run)
+            faults += programs.faults(runner.run) if bindings else []
         finally:
             runner.stop()
     for path, fault in faults:

@@ -45,8 +45,10 @@ def obstacle():
     """Why no Go can be built here, or nothing."""
     if not shutil.which("go"):
         return "no go"
-    version = subprocess.run(["go", "version"], capture_output=True, text=True, check=True).stdout
-    number = re.search(r"\bgo1\.(\d+)", version)
+    version = subprocess.run(["go", "version"], capture_output=True, text=True, check=False)
+    if version.returncode != 0:
+        return "go version fails"
+    number = re.search(r"\bgo1\.(\d+)", version.stdout)
     return f"a Go older than 1.{OLDEST}" if number and int(number[1]) < OLDEST else ""
 
 

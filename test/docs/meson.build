@@ -9,8 +9,9 @@ test('manual pages', python, suite: 'docs',
 test('api reference', python, suite: 'docs',
   args: [root / 'docs/man/api_reference.py', '--check', root / 'include/redlock',
     root / 'docs/api.md'])
-test('documents', python, suite: 'docs',
-  args: [files('check_docs.py'), root] + tool_if_built + ['--'] + cc.cmd_array() + cxx_args)
+test('documents', python, suite: 'docs', priority: 2,
+  args: [files('check_docs.py')] + (have_bindings ? [] : ['--no-bindings']) + [root] + tool_if_built +
+    ['--'] + cc.cmd_array() + cxx_args)
 if have_cli
   test('shell examples', python, suite: 'docs', env: python_env,
     args: [files('check_shell_examples.py'), root, redlock_tool])

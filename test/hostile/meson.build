@@ -2,7 +2,7 @@
 hostile_fakes = static_library('hostile_fakes', 'fixture.c', 'fake_server.c', 'scenario.c',
   include_directories: include_directories('../live'),
   dependencies: live_support_dep,
-  override_options: ['c_std=gnu11'])
+  override_options: unoptimized)
 
 # Those that listen look at what the driver tells the core, in a program that has the library in it.
 listening = ['notifications', 'subscribe']
@@ -13,6 +13,6 @@ foreach theme : listening + ['liars', 'logins', 'replies', 'queue', 'unsolicited
       include_directories: include_directories('../live'),
       link_with: [hostile_fakes, live_rig],
       dependencies: listening.contains(theme) ? [ear_dep, live_support_dep] : live_support_dep,
-      override_options: ['c_std=gnu11']),
+      override_options: unoptimized),
     suite: 'hostile')
 endforeach

@@ -35,7 +35,7 @@ built()
 
 for kind in static shared; do
 	meson setup "$dir/$kind" "$dir" --wrap-mode=forcefallback -Ddefault_library=$kind \
-		>"$dir/log" 2>&1 || fail "$kind: meson setup"
+		--buildtype plain >"$dir/log" 2>&1 || fail "$kind: meson setup"
 	[ "$(built $kind)" = "executable,$kind library" ] || fail "$kind: builds $(built $kind)"
 	tests=$(meson introspect "$dir/$kind" --tests | grep -o '"name"' | wc -l)
 	[ "$tests" = 1 ] || fail "$kind: the parent has $tests tests, not its own one"

@@ -1,7 +1,7 @@
 # The library through its public header, against servers that the tests start themselves.
 live_rig = static_library('live_rig', 'cases.c', 'queue.c', 'main.c', 'process.c', 'rig.c',
   dependencies: live_support_dep,
-  override_options: ['c_std=gnu11'])
+  override_options: unoptimized)
 
 # What the driver tells the core of calls is looked at on its way, in a program that has the library
 # in it.
@@ -9,7 +9,7 @@ ear_dep = declare_dependency(
   link_whole: [redlock_lib.get_static_lib(), static_library('live_ear', 'subscribe_spy.c',
     include_directories: redlock_lib_inc,
     dependencies: live_support_dep,
-    override_options: ['c_std=gnu11'])],
+    override_options: unoptimized)],
   link_args: ['-Wl,--wrap=rlk_node_notified', '-Wl,--wrap=rlk_node_subscribed',
     '-Wl,--wrap=rlk_node_unsubscribed'],
   include_directories: [redlock_lib_inc, include_directories('.')],
@@ -19,7 +19,7 @@ ear_dep = declare_dependency(
 twin_dep = declare_dependency(
   link_with: static_library('live_twin', 'twin.c', 'twin_keys.c', 'twin_play.c',
     dependencies: [sim_dep, live_support_dep],
-    override_options: ['c_std=gnu11']),
+    override_options: unoptimized),
   dependencies: [sim_dep, live_support_dep])
 
 # Those that depend on what kind of server it is, and on its version.
@@ -52,7 +52,7 @@ foreach theme : ['acl', 'acquire', 'blocking', 'blocking_nodes', 'causes', 'comm
   test('live ' + theme,
     executable('test_live_' + theme, 'test_' + theme + '.c',
       link_with: live_rig,
-      override_options: ['c_std=gnu11'],
+      override_options: unoptimized,
       kwargs: needs.get(theme, {'dependencies': live_support_dep})),
     suite: by_server.contains(theme) ? ['live', 'servers'] : 'live',
     # These mostly wait, so they start beside the tests that keep the processors busy.
@@ -68,7 +68,7 @@ if have_cpp
       executable('test_live_' + theme, 'test_' + theme + '.cpp',
         link_with: live_rig,
         dependencies: live_support_dep,
-        override_options: ['cpp_std=' + std]),
+        override_options: unoptimized + ['cpp_std=' + std]),
       suite: 'live')
   endforeach
 endif

@@ -19,7 +19,8 @@ scene_sources = files(
   'scene_reconnect.c', 'scene_removed_nodes.c', 'scene_repair.c', 'scene_replies.c',
   'scene_several.c', 'scene_shared.c', 'scene_token.c', 'scene_vote.c', 'scene_wait.c',
 )
-test_sim_scenes = executable('test_sim_scenes', scene_sources, dependencies: sim_dep)
+test_sim_scenes = executable('test_sim_scenes', scene_sources, dependencies: sim_dep,
+  override_options: unoptimized)
 test('scenes', test_sim_scenes,
   suite: 'sim',
   env: patient,

@@ -186,7 +186,7 @@ portable_build()
 {
 	local imports
 	build_in "$1" clang for unit live hostile python -- -Dc_args=-DRLK_PORTABLE -Dtls=enabled -Dload_openssl=true \
-		-Ddebug=false -Dfuzz=disabled -Dbench=disabled -Ddocs=disabled -Dman=disabled ||
+		-Ddebug=false -Dbindings=enabled -Dfuzz=disabled -Dbench=disabled -Ddocs=disabled -Dman=disabled ||
 		return 1
 	imports=$(nm -D --undefined-only "$1/lib/libredlock.so") || return 1
 	! grep -E ' (eventfd|madvise|SSL_)' <<<"$imports"

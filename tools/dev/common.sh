@@ -53,15 +53,17 @@ configure()
 	fi
 }
 
-# configure_build [disabled] - configure build/ with the tests, benchmarks and examples, or without them.
-# They have to be switched off, not merely left unbuilt: meson install first builds every configured test.
+# configure_build [disabled] - configure build/ with the tests, benchmarks, examples and bindings, or
+# without them. They have to be switched off, not merely left unbuilt: meson install first builds every
+# configured test.
 configure_build()
 {
 	local state=${1:-auto} part options=() differs=no
 	if [ "$state" != disabled ] && [ "$(uname -s)" != Linux ]; then
 		die "the redlock command, the demo and the tests need Linux; ./dev build builds the library"
 	fi
-	for part in tests bench examples; do
+	for part in tests bench examples bindings; do
+		[ $part != bindings ] || state=${1:-enabled}
 		options+=("-D$part=$state")
 		grep -qs "\"name\": \"$part\", \"value\": \"$state\"" build/meson-info/intro-buildoptions.json ||
 			differs=yes

@@ -106,7 +106,7 @@ go_try()
 go_try_verb()
 {
 	install_missing
-	configure build
+	configure_build
 	ninja -C build cli/redlock # It starts the servers.
 	GOROOT=$(go env GOROOT)
 	export GOROOT

@@ -110,7 +110,7 @@ node_verb()
 {
 	if [ "${1:-}" = try ]; then
 		install_missing
-		configure build
+		configure_build
 		ninja -C build cli/redlock # It starts the servers.
 	fi
 	package_dir=build-package/node

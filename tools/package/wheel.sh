@@ -154,7 +154,7 @@ wheel_verb()
 	install_missing
 	mapfile -t wanted < <(missing_programs openssl=openssl) # For the certificates of the test.
 	install_packages "${wanted[@]}"
-	configure build
+	configure_build
 	ninja -C build cli/redlock # It starts the servers.
 	package_dir=build-package/wheel
 	package_start wheel

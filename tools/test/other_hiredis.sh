@@ -19,7 +19,8 @@ hiredis_from_debian()
 	for suite in "${hiredis_suites[@]}"; do
 		echo "deb-src $site $suite main"
 	done >"$lists/sources.list"
-	local apt=(-q -o "Dir::Etc::sourcelist=$lists/sources.list" -o Dir::Etc::sourceparts=/dev/null
+	local apt=(-q -c "$PWD/tools/dev/apt_without_hooks.conf"
+		-o "Dir::Etc::sourcelist=$lists/sources.list" -o Dir::Etc::sourceparts=/dev/null
 		-o "Dir::State::lists=$lists/lists" -o "Dir::Cache=$lists/cache"
 		-o Acquire::Check-Valid-Until=false -o "APT::Sandbox::User=$(id -un)")
 	apt-get "${apt[@]}" update >"$lists/log" 2>&1 || return 1

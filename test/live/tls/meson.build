@@ -11,7 +11,7 @@ tls_rig_dep = declare_dependency(
     link_with: live_rig,
     dependencies: live_support_dep,
     c_args: '-DMAKE_CERTS="@0@"'.format(meson.current_source_dir() / 'make_certs.sh'),
-    override_options: ['c_std=gnu11']),
+    override_options: unoptimized),
   include_directories: include_directories('..'),
   dependencies: live_support_dep)
 
@@ -20,7 +20,7 @@ foreach theme, more : {'subscribe': [], 'cleartext': ['mock.c']}
     executable('test_tls_' + theme, 'test_' + theme + '.c', more,
       dependencies: [ear_dep, tls_rig_dep, openssl_dep],
       c_args: '-DRLK_HAVE_TLS',
-      override_options: ['c_std=gnu11']),
+      override_options: unoptimized),
     suite: ['live', 'tls'])
 endforeach
 
@@ -30,7 +30,7 @@ foreach theme : ['credentials', 'failures', 'features', 'files', 'host_names',
     executable('test_tls_' + theme, 'test_' + theme + '.c',
       dependencies: [tls_rig_dep, redlock_core_dep, openssl_dep],
       c_args: '-DRLK_HAVE_TLS',
-      override_options: ['c_std=gnu11']),
+      override_options: unoptimized),
     suite: ['live', 'tls'],
     env: ['LD_BIND_NOW=1'], # As in ..
     timeout: 300)
