@@ -41,27 +41,29 @@ consumer()
 	"$dir/consumer"
 }
 
-# by_cmake COMPILER - the CMakeLists.txt of the document, which needs no more than the prefix.
+# The CMakeLists.txt of the document needs no more than the prefix, even if that has been moved.
 by_cmake()
 {
 	mkdir "$dir/cmake"
 	awk '/^```$/ { shown = 0 } shown; /^```cmake / { shown = 1 }' \
 		"$source/docs/c.md" >"$dir/cmake/CMakeLists.txt"
-	cat >"$dir/cmake/lock.c" <<'END'
-#include <redlock/blocking.h>
-#include <stdio.h>
-int main(void)
-{
-	return puts(redlock_version()) < 0;
-}
+	cp "$here/consumer.c" "$dir/cmake/lock.c"
+	cat >>"$dir/cmake/CMakeLists.txt" <<'END'
+find_package(redlock 0.1 REQUIRED)
+find_package(redlock 99 QUIET)
+if(redlock_FOUND)
+  message(FATAL_ERROR "a later version than the installed one was found")
+endif()
 END
+	mv "$tree" "$dir/moved"
 	if ! (unset PKG_CONFIG_PATH &&
-		cmake -S "$dir/cmake" -B "$dir/cmake/build" -DCMAKE_PREFIX_PATH="$tree" &&
+		cmake -S "$dir/cmake" -B "$dir/cmake/build" -DCMAKE_PREFIX_PATH="$dir/moved" &&
 		cmake --build "$dir/cmake/build") >"$dir/log" 2>&1; then
 		tail -n 50 "$dir/log"
 		return 1
 	fi
 	"$dir/cmake/build/lock"
+	mv "$dir/moved" "$tree"
 }
 
 links_lead_somewhere()

@@ -44,6 +44,8 @@ def check(lock: str, job: str, good: Server, wrong: Server) -> None:
     refused = [Program("env", f"NODE={wrong.url}", lock), Program(job, wrong.url)]
     once = Program("env", f"NODE={good.url}", lock).wait()
     assert once.code == 0 and once.out.startswith("acquired")
+    no_url = Program("env", f"NODE={good.address}", lock).wait()
+    assert no_url.code == 1 and "redis://" in no_url.err
     long = Program(job, good.url)
     until(lambda: "acquired" in long.out)
     assert renewed(good, "report")
