@@ -26,7 +26,7 @@ if have_cli and pytest.found()
       'lock', 'mismatch', 'cluster', 'restart_guard', 'usage', 'settings', 'terminal', 'tls',
       'run_without_command', 'status', 'status_output', 'two_lists', 'recipes']
     test('cli ' + theme, pytest,
-      args: ['--tb=short', '-p', 'no:cacheprovider', files('test_' + theme + '.py')],
+      args: ['--tb=short', '-rfEs', '-p', 'no:cacheprovider', files('test_' + theme + '.py')],
       env: {'REDLOCK_TOOL': redlock_tool.full_path(), 'WALL_CLOCK': wall_clock.full_path(),
         'REDLOCK_CLIENT': tool_client.full_path(),
         'REDLOCK_HAS_TLS': have_tls and openssl.found() ? 'yes' : '',

@@ -11,9 +11,13 @@ name of one that failed comes what it said about that, with a tab before each li
 import json
 import re
 import sys
+from collections import Counter
 
 SUMMARY = re.compile(r"^\d+%: Checks: (\d+), Failures: (\d+), Errors: (\d+)$", re.MULTILINE)
 PYTEST_SUMMARY = re.compile(r"^=* ?(\d+ \w+.*) in [\d.]+s\b", re.MULTILINE)
+# From test/support/servers.c. Check counts such a test as passed.
+CHECK_SKIP = re.compile(r"^skipped (test|part): (.*)$", re.MULTILINE)
+PYTEST_SKIP = re.compile(r"^SKIPPED \[(\d+)\] (.*)$", re.MULTILINE)
 GOOD = ("OK", "EXPECTEDFAIL")
 # The line of a test that failed in Check or pytest, a claim that does not hold (of a C or shell
 # test, of the demo).
@@ -50,18 +54,27 @@ def made_and_failed(said):
         yield counts.get("passed", 0) + failed, failed
 
 
+def skips(name, said):
+    """The tally's entries for single tests, or parts of them, that a program has skipped."""
+    reasons = Counter(reason for _, reason in CHECK_SKIP.findall(said))
+    reasons.update({reason: int(count) for count, reason in PYTEST_SKIP.findall(said)})
+    return [("skipped", count, f"{name}: {reason}") for reason, count in reasons.items()]
+
+
 def judge(test):
     """What one test of meson's comes to: (word, count, name) for each word of the tally."""
     name, result = test["name"], test["result"]
     if result == "SKIP":
         return [("skipped", 1, f"{name}: {first_line(test.get('stdout', ''))}")]
-    sums = list(made_and_failed(test.get("stdout", "")))
+    said = test.get("stdout", "")
+    sums, skipped = list(made_and_failed(said)), skips(name, said)
     checks, failed = (sum(each[part] for each in sums) for part in (0, 1))
+    checks -= sum(kind == "test" for kind, _ in CHECK_SKIP.findall(said))
     if result in GOOD and failed == 0:
-        return [("passed", max(checks, 1), name)]
+        return [("passed", checks if skipped else max(checks, 1), name), *skipped]
     # It may also have crashed, or run out of time, after all that it says.
     reason = f"{name} ({result}){complaints(test)}"
-    return [("passed", checks - failed, name), ("failed", max(failed, 1), reason)]
+    return [("passed", checks - failed, name), ("failed", max(failed, 1), reason), *skipped]
 
 
 def log(path):
