@@ -46,7 +46,9 @@ def test_the_votes_of_each_list_are_counted_and_shown(lists):
     assert result.code == 69
     assert "; 2 of 3 old and 3 of 5 new needed)" in told["message"]
     assert [(part["needed"], len(part["addresses"])) for part in told["lists"]] == [(2, 3), (3, 5)]
-    assert told["lists"][0]["agree"] == 1
+    # The attempt may be lost before the remaining old server has answered.
+    granted = [node["vote"] == "granted" for node in told["nodes"]]
+    assert [part["agree"] for part in told["lists"]] == [sum(granted[:3]), sum(granted[3:])]
     assert told["lists"][1]["addresses"] == [server.address for server in new]
 
 
