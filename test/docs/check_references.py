@@ -16,7 +16,7 @@ import sys
 from source_files import tracked
 
 SOURCES = ("include", "lib", "cli", "python", "test", "examples", "bench", "tools")
-SUFFIXES = (".c", ".h", ".cc", ".hpp", ".js", ".py", ".sh", ".pml", ".build", ".def")
+SUFFIXES = (".c", ".h", ".cc", ".hpp", ".js", ".py", ".sh", ".pml", ".build", ".def", ".in")
 FENCE = re.compile(r"^```.*?^```", re.MULTILINE | re.DOTALL)
 TICKED = re.compile(r"`([^`\n]+)`")
 IDENTIFIER = re.compile(r"[A-Za-z][A-Za-z0-9]*(_[A-Za-z0-9]+)+(\(\))?")
