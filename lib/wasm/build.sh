@@ -33,11 +33,9 @@ xargs -P "$(nproc)" -I{} sh -euc '
 	objects=$1 launcher=$2 source=$3
 	warnings=-Wall\ -Wextra\ -Werror
 	case $source in */include/hiredis/*) warnings=-w ;; esac
-	exec $launcher clang --target=wasm32-wasi -isystem /usr/include/wasm32-wasi -std=gnu11 -O2 -g0 $warnings \
+	exec $launcher clang --config lib/wasm/clang.cfg -O2 -g0 $warnings \
 		-ftls-model=local-exec -fvisibility=hidden -ffunction-sections -fdata-sections -mbulk-memory -mnontrapping-fptoint \
-		-fmacro-prefix-map="$objects/include/"= -DRLK_HAVE_TLS \
-		-D_WASI_EMULATED_SIGNAL -D_WASI_EMULATED_MMAN -D_WASI_EMULATED_GETPID \
-		-Ilib/wasm/include -Iinclude -Ilib -isystem "$objects/include" \
+		-fmacro-prefix-map="$objects/include/"= -isystem "$objects/include" \
 		-c "$source" -o "$objects/$(echo "${source#"$objects/"}" | tr / _).o"' sh "$objects" "$launcher" {} \
 	<"$objects/sources"
 

@@ -47,7 +47,7 @@ lint_with()
 		echo "$name: no new files"
 		return 0
 	fi
-	echo "$name: ${files[*]}"
+	echo "$name: ${#files[@]} files"
 	"$@" "${files[@]}"
 }
 
@@ -57,18 +57,33 @@ lint_go()
 	local folder bad=0
 	while read -r folder; do
 		echo "go vet: $folder"
-		(cd "$folder" && go vet ./... && [ -z "$(gofmt -l . | tee -a /dev/stderr)" ]) || bad=1
+		(cd "$folder" && go vet -tags etcd ./... && [ -z "$(gofmt -l . | tee -a /dev/stderr)" ]) || bad=1
 	done < <(git ls-files --cached --others --exclude-standard '*go.mod' | xargs dirname)
 	return $bad
 }
 
-# Node.js reads one file at a time.
+# NODE_PATH lets a Node.js that is not Debian's find the modules of Debian's eslint.
 lint_js()
 {
-	local file bad=0
-	for file in "$@"; do
-		node --check "$file" || bad=1
-	done
+	NODE_PATH=/usr/share/nodejs eslint --format unix "$@"
+}
+
+# lint_c FILE... - findings in headers count unless the header is exempt.
+lint_c()
+{
+	local headers files database=build/lint bad=0
+	install_missing && wasm_prepare || return 1
+	# Nothing is compiled there. With these options, it has a command for every native file.
+	configure $database -Dbindings=enabled -Dload_openssl=true >/dev/null &&
+		ninja -C $database build.ninja test/soak/round.h >/dev/null || return 1
+	headers=$(lint_files '*.h' '*.hpp' | sed 's,.*/,,; s,\.,\\.,' | paste -sd '|')
+	local tidy=(xargs -r -P "$(nproc)" -I{} clang-tidy --quiet --extra-arg=-fno-caret-diagnostics
+		"--header-filter=/($headers)$" {})
+	files=$(printf '%s\n' "$@")
+	sed '\,^lib/wasm/,d' <<<"$files" | "${tidy[@]}" -p $database || bad=1
+	ln -sfn "$(realpath "$hiredis_home/1.2.0/src")" $database/hiredis
+	sed '\,^lib/wasm/,!d' <<<"$files" |
+		"${tidy[@]}" -- --config lib/wasm/clang.cfg -isystem $database || bad=1
 	return $bad
 }
 
@@ -84,7 +99,7 @@ lint()
 {
 	local wanted bad=0
 	mapfile -t wanted < <(missing_programs shellcheck=shellcheck flake8=flake8 mypy=mypy node=nodejs \
-		yamllint=yamllint)
+		yamllint=yamllint eslint=eslint clang-tidy=clang-tidy)
 	install_packages "${wanted[@]}"
 	{
 		lint_files '*.sh'
@@ -93,7 +108,8 @@ lint()
 		shellcheck --external-sources --source-path SCRIPTDIR --exclude "$lint_sourced" || bad=1
 	lint_files '*.py' | lint_with flake8 flake8 --max-line-length 100 || bad=1
 	lint_files '*.py' ':!test/*' ':!*/test_*' ':!*/tests/*' | lint_with mypy mypy --strict --ignore-missing-imports || bad=1
-	lint_files '*.js' '*.mjs' | lint_with "node --check" lint_js || bad=1
+	lint_files '*.js' '*.mjs' | lint_with eslint lint_js || bad=1
+	lint_files '*.c' '*.cc' '*.cpp' | lint_with clang-tidy lint_c || bad=1
 	lint_files '.github/*.yml' | lint_with yamllint yamllint --strict --config-data "$lint_yaml" || bad=1
 	if have actionlint; then # Debian does not have it.
 		lint_files '.github/workflows/*.yml' | lint_with actionlint actionlint || bad=1

@@ -44,5 +44,6 @@ wasm_prepare()
 wasm_target()
 {
 	"$1/lib/wasm/build.sh" "$1/$2" "$3"
-	find "$1/lib" "$1/include" \( -name '*.[ch]' -o -name '*.def' -o -name build.sh \) -exec echo "$3:" {} + >"$4"
+	find "$1/lib" "$1/include" \( -name '*.[ch]' -o -name '*.def' -o -name build.sh -o -name clang.cfg \) \
+		-exec echo "$3:" {} + >"$4"
 }
