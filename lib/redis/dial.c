@@ -116,10 +116,12 @@ int rlk_dial_auth_args(const struct redlock_credentials *credentials,
 	return argc;
 }
 
+/* Redis 6.0 refuses HELLO unless the default user may run it, but it always accepts AUTH. */
 bool rlk_dial_lacks_hello(const redisReply *reply)
 {
-	static const char *const words[] = {"ERR unknown command", "NOPROTO", "ERR syntax",
-					    "ERR Syntax"};
+	static const char *const words[] = {
+		"ERR unknown command", "NOPROTO", "ERR syntax", "ERR Syntax",
+		"NOPERM this user has no permissions to run the 'hello'"};
 	size_t i;
 
 	for (i = 0; reply->type == REDIS_REPLY_ERROR && i < sizeof words / sizeof words[0]; i++) {

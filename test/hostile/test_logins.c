@@ -86,6 +86,9 @@ static const struct hostility lies[] = {
 	FINE(AT_HELLO, "a version of 10 kB",
 	     MANNER = SAYS_MANY("*2\r\n$7\r\nversion\r\n$10000\r\n", "9", 10000, "\r\n")),
 	FINE(AT_HELLO, "no HELLO", MANNER = PARROT),
+	FINE(AT_HELLO, "no permission for HELLO, as in Redis 6.0",
+	     MANNER = SAYS("-NOPERM this user has no permissions to run the 'hello' command or its "
+			   "subcommand\r\n")),
 	FINE(AT_INFO, "no right to INFO", MANNER = SAYS("-NOPERM no\r\n")),
 	FINE(AT_INFO, "an INFO of NULs", MANNER = SAYS_BYTES("$6\r\nrun\0id\r\n")),
 	FINE(AT_CONFIG, "no right to CONFIG", MANNER = SAYS("-NOPERM no\r\n")),
