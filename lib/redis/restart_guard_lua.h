@@ -56,11 +56,14 @@
 
 /* Write this client's line of settings, and read the lines of other clients: mismatch_rules.h has
  * the format, and calls the three arguments used, client and common. Sets came and others to the
- * two answers. A line that is fresh is left as it is, so that most log-ins write nothing. */
+ * two answers. A line that is fresh is left as it is, so that most log-ins write nothing.
+ * Before Redis 7, the only way to check the permission for a key is to try it. */
 #define RLK_TEXT_CLIENTS(ours, name, common) \
 	"if " ours " then\n" \
 	"  local key, may = " common ", redis.acl_check_cmd\n" \
-	"  if key == '' or may and not may('SET', key, '') then key = KEYS[1] .. ':clients' end\n" \
+	"  if key == '' or may and not may('SET', key, '') or not may and " \
+	"string.find((redis.pcall('GET', key) or {}).err or '', 'access') " \
+	"then key = KEYS[1] .. ':clients' end\n" \
 	"  local text, kept, mine = redis.pcall('GET', key), {}, nil\n" \
 	"  local function past(time) return time + 0 > now and shown or time end\n" \
 	"  for line in string.gmatch(type(text) == 'string' and text or '', '[^\\n]+') do\n" \

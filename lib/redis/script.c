@@ -170,7 +170,7 @@ const struct rlk_script rlk_scripts[RLK_SCRIPTS] = {
 	[RLK_SCRIPT_ENROL] = {
 		RLK_TEXT_CLOCK RLK_TEXT_CLIENTS("ARGV[6]", "ARGV[7]", "ARGV[8]")
 		RLK_TEXT_JUDGE RLK_TEXT_HISTORY RLK_TEXT_REMEMBER,
-		"3e2cef5b15cf9386fc5e781101b3c10ef4fc6492",
+		"5e74b205054f638d7f491d1d9b9fee221eb791e8",
 	},
 	/* Refresh this client's line of settings, and read those of other clients: see
 	 * mismatch_rules.h.
@@ -178,7 +178,7 @@ const struct rlk_script rlk_scripts[RLK_SCRIPTS] = {
 	[RLK_SCRIPT_CLIENTS] = {
 		RLK_TEXT_CLOCK RLK_TEXT_CLIENTS("ARGV[1]", "ARGV[2]", "ARGV[3]")
 		"return {shown, came, others}",
-		"1064b8ac1facbfc433907231153aaddb2ffc8a33",
+		"87beeec59afb8666290a2b6545a963fed0feaa0e",
 	},
 	/* Look at a lock. KEYS lock, queue.
 	 * Answers {the first 256 bytes of the owner token, or nil; pttl; the number of waiting
