@@ -132,6 +132,10 @@ static bool name_command(char *out, const char *text)
 		return false;
 	}
 	add_command(out, 0, from, (size_t)(to - from));
+	/* Redis 6 does not name the subcommand, and "+config" would allow CONFIG SET too. */
+	if (strcmp(out, "+config") == 0) {
+		snprintf(out, RLK_RIGHTS_MAX, "+config|get");
+	}
 	return true;
 }
 

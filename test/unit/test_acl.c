@@ -23,6 +23,8 @@ static const struct {
 	{"NOPERM No permissions to access a key", "~", RLK_SCRIPTS},
 	{"NOPERM this user has no permissions to access one of the channels used as arguments",
 	 "&redlock:wake:*", RLK_SCRIPTS},
+	{"NOPERM this user has no permissions to run the 'config' command or its subcommand",
+	 "+config|get", RLK_SCRIPTS},
 	{"NOPERM No permissions to access a channel", "&redlock:wake:*", RLK_SCRIPTS},
 	{"ERR ACL failure in script: User app has no permissions to run the 'pexpire' command "
 	 "script: 100990f617834313f13337d81c5ef537f7397c17, on @user_script:8.",
