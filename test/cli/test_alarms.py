@@ -12,6 +12,7 @@ import time
 import pytest
 
 from processes import PATIENCE_S, read, redlock, start, until
+from servers import holding_writes
 
 OPERATIONS = pathlib.Path(__file__).parents[2] / "docs/operations.md"
 TABLE = OPERATIONS.read_text(encoding="utf-8").partition("### Alerts")[2].partition("\n### ")[0]
@@ -232,14 +233,9 @@ def test_a_server_that_does_not_answer_rings(nodes, client):
 def test_servers_that_grant_too_slowly_ring(nodes, client):
     program = client(ttl_ms=1000)
     prometheus = Prometheus(program).scrape()
-    for server in nodes:
-        server.ask("CLIENT", "PAUSE", 60000, "WRITE")
-    try:
+    with holding_writes(nodes):
         assert program.do("lock 0") == "REDLOCK_ENOQUORUM"
         prometheus.scrape().expect(NO_QUORUM)
-    finally:
-        for server in nodes:
-            server.ask("CLIENT", "UNPAUSE")
 
 
 @contextlib.contextmanager

@@ -114,7 +114,10 @@ def test_servers_that_lost_their_data_are_reported_and_do_not_vote_yet():
     begin(1)
     assert stop() == 0
     for kept in pathlib.Path(f"other/{PORT}").glob("appendonly*"):
-        shutil.rmtree(kept)
+        if kept.is_dir():
+            shutil.rmtree(kept)
+        else:
+            kept.unlink()
     result = begin(1)
     assert "0 of 1 servers can vote now" in result.err
     assert result.out.count("\n") == 1

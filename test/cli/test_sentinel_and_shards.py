@@ -157,7 +157,7 @@ def test_a_server_without_select_does_not_vote_in_another_database(place: Path) 
     server = Server(place / "server", 'rename-command SELECT ""', port=free_ports(1))
     try:
         result = redlock(f"{RUN} --node {server.url}/2 job true")
-        assert result.code == 69 and "unknown command 'SELECT'" in result.err
+        assert result.code == 69 and re.search("unknown command ['`]SELECT['`]", result.err)
         assert server.ask("DBSIZE") == 0
     finally:
         server.end()

@@ -11,7 +11,7 @@ import pytest
 from free_ports import free_ports
 from processes import Program, redlock, until
 from server_faults import with_clock
-from servers import write_clock
+from servers import supports, translate, write_clock
 
 OPERATIONS = pathlib.Path(__file__).parents[2] / "docs/operations.md"
 
@@ -98,7 +98,11 @@ def test_a_server_that_grants_no_lock_has_no_vote(
     assert before == [writes(server) for server in three]
     # Those clients write down something else at log-in, so they may get no connection at all.
     checked = redlock(f"status --node-may-change {line}")
-    assert checked.code == code and said in checked.out and advice in checked.out
+    if said == "NOREPLICAS" and not supports("min-replicas-to-write in scripts"):
+        # They acquire with a script, which such a server still grants.
+        assert checked.code == 0 and said not in checked.out
+    else:
+        assert checked.code == code and said in checked.out and advice in checked.out
     result = redlock(f"run -n {line} job true")
     assert result.code == code and (code == 0 or said in result.err and advice in result.err)
 
@@ -176,7 +180,7 @@ def test_a_node_in_cluster_mode_is_told_with_slots_and_without(new_nodes, three)
     # Between two log-ins, which fail, the mode is not known.
     [warning] = until(lambda: warnings(status))
     assert warning.startswith(f"{clustered.address}: ") and "cluster mode" in warning
-    clustered.ask("CLUSTER", "ADDSLOTSRANGE", 0, 16383)
+    clustered.ask("CLUSTER", "ADDSLOTS", *range(16384))
     # It takes a moment until it serves them.
     until(lambda: "does not vote until " in redlock(status).out)
     assert "cluster mode" in redlock(status).out
@@ -265,7 +269,7 @@ def test_the_advice_fits_the_server(
 def test_a_sentinel_is_named_as_such(place):
     port = free_ports(1)
     lines = f"port {port}\nbind 127.0.0.1\nsentinel resolve-hostnames no\n"
-    (place / "sentinel.conf").write_text(lines, encoding="utf-8")
+    (place / "sentinel.conf").write_text(translate(lines), encoding="utf-8")
     Program("redis-server", "sentinel.conf", "--sentinel")
     status = f"status --node redis://127.0.0.1:{port}"
     until(lambda: "refused" not in redlock(status).out)

@@ -24,5 +24,6 @@ void rig_add(const char *name, const TTest *test, SFun setup, int first, int end
 
 int rig_run(Suite *suite)
 {
+	(void)servers_version(); /* Once, rather than in the process of each test. */
 	return sandbox_run(suite == NULL ? of_this_program : suite);
 }

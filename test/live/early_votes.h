@@ -8,6 +8,7 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
+#include <sys/time.h>
 
 #define INCARNATION "redlock:incarnation"
 #define LIVES INCARNATION ":lives"
@@ -38,7 +39,13 @@ static inline long long info_number(struct server *server, const char *field)
 /* The server's clock, without a call of TIME, which would look like a log-in. */
 static inline long long server_now_us(struct server *server)
 {
-	return info_number(server, "server_time_usec");
+	struct timeval now;
+
+	if (servers_have(SERVER_TIME_IN_INFO)) {
+		return info_number(server, "server_time_usec");
+	}
+	ck_assert_int_eq(gettimeofday(&now, NULL), 0); /* It runs on this machine. */
+	return now.tv_sec * 1000000LL + now.tv_usec;
 }
 
 /* A client of one server, with the rig's options. */

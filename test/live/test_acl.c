@@ -62,7 +62,7 @@ static const struct redlock_node_status *look(void)
 	return &now.nodes[1];
 }
 
-/* At all of them; the tests' own PING does not count. */
+/* At all of them. */
 static void expect_no_refusal(void)
 {
 	for (size_t i = 0; i < rig.servers.count; i++) {
@@ -71,7 +71,7 @@ static void expect_no_refusal(void)
 		for (size_t j = 0; j < log->elements; j++) {
 			const char *what = log->element[j]->element[7]->str;
 
-			ck_assert_msg(strcmp(what, "ping") == 0, "refused: %s", what);
+			ck_assert_msg(server_refusal_is_harmless(what), "refused: %s", what);
 		}
 		freeReplyObject(log);
 	}
@@ -213,7 +213,7 @@ RIG_TESTS(a_right_that_is_missing_is_named, rig_paper, 0, COUNT(lacking))
 RIG_TEST(what_a_log_in_goes_on_without_is_named, rig_paper)
 {
 	forbid("-info");
-	forbid("-config|get");
+	forbid(servers_have(SERVER_DENY_SUBCOMMAND) ? "-config|get" : "-config");
 	rig_connect();
 	ck_assert_int_eq(look()->state, REDLOCK_NODE_UP);
 	ck_assert_str_eq(look()->lacks, "+info +config|get");
@@ -255,6 +255,9 @@ RIG_TESTS(what_waiting_in_the_queue_lacks_is_named, rig_paper, 0, COUNT(to_wait)
 	static struct waiter waiter;
 	char right[32];
 
+	if (to_wait[_i][1][0] == '&' && servers_skip_without(SERVER_CHANNEL_ACL, NULL)) {
+		return;
+	}
 	(void)snprintf(right, sizeof right, "%s", to_wait[_i][1]);
 	forbid(to_wait[_i][0]);
 	for (size_t i = 0; i < 3; i++) {

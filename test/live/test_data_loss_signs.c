@@ -299,12 +299,19 @@ static void be_user(struct scene *scene)
 
 /* A refusal would make a durable server wait after its restart: see "loaded" in
  * restart_guard_lua.h. */
+static void expect_no_refusal(struct server *server)
+{
+	if (!servers_skip_without(SERVER_ACL_CHECK, "no command is refused")) {
+		ck_assert_str_eq(info_text(server, "errorstat_NOPERM"), "");
+		ck_assert_int_eq(info_number(server, "total_error_replies"), 0);
+	}
+}
+
 static void be_user_and_never_refused(struct scene *scene)
 {
 	be_user(scene);
 	log_in(scene);
-	ck_assert_str_eq(info_text(scene->server, "errorstat_NOPERM"), "");
-	ck_assert_int_eq(info_number(scene->server, "total_error_replies"), 0);
+	expect_no_refusal(scene->server);
 }
 
 static void be_user_of_manual(struct scene *scene)
@@ -322,7 +329,7 @@ static void enrol_as_user(struct scene *scene)
 	server_do(scene->server, "EVAL %s 1 " INCARNATION " %s 0 0 %s %s",
 		  RLK_TEXT_CLOCK RLK_TEXT_JUDGE RLK_TEXT_HISTORY RLK_TEXT_REMEMBER, run_id, "", "");
 	server_do(scene->server, "AUTH keeper any");
-	ck_assert_int_eq(info_number(scene->server, "total_error_replies"), 0);
+	expect_no_refusal(scene->server);
 }
 
 static void make_shard(struct scene *scene)
@@ -389,6 +396,27 @@ static const struct row rows[] = {
 	{"a shard of a cluster", true, own_one_slot, NULL, NULL, make_shard},
 };
 
+/* docs/design.md lists the unnoticed reset among the limits of older servers. */
+static bool skips(const struct row *row)
+{
+	static const struct {
+		const char *what;
+		enum server_feature feature;
+	} needs[] = {
+		{"statistics were reset", SERVER_SUBCOMMAND_STATS},
+		{"replication input", SERVER_FAILOVER},
+		{"permission only to write it", SERVER_READ_WRITE_ACL},
+		{"permission only to read it", SERVER_READ_WRITE_ACL},
+	};
+
+	for (size_t i = 0; i < COUNT(needs); i++) {
+		if (strcmp(row->what, needs[i].what) == 0) {
+			return servers_skip_without(needs[i].feature, row->what);
+		}
+	}
+	return false;
+}
+
 RIG_TEST(the_wait_counts_from_the_start_of_a_server_unless_it_shows_a_sign_of_lost_data, NULL)
 {
 	static struct scene scenes[COUNT(rows)];
@@ -396,10 +424,14 @@ RIG_TEST(the_wait_counts_from_the_start_of_a_server_unless_it_shows_a_sign_of_lo
 	rig_open(1, &(struct server_options){.acl = "repl-diskless-sync-delay 0"});
 	rig.options.guard = REDLOCK_GUARD_ON;
 	for (size_t i = 0; i < COUNT(rows); i++) {
-		start(&scenes[i], &rows[i]);
+		if (!skips(&rows[i])) {
+			start(&scenes[i], &rows[i]);
+		}
 	}
 	for (size_t i = 0; i < COUNT(rows); i++) {
-		play_one(&scenes[i], &rows[i]);
+		if (scenes[i].server != NULL) {
+			play_one(&scenes[i], &rows[i]);
+		}
 		servers_finish(&scenes[i].own);
 	}
 }

@@ -331,6 +331,8 @@ static long long refusals(struct server *server)
  */
 RIG_TEST(a_user_with_a_right_to_some_keys_is_refused_nothing, rig_short)
 {
+	bool may_be_refused = servers_skip_without(SERVER_ACL_CHECK, "no command is refused");
+
 	rig_do("ACL SETUSER worker on >secret ~lock:* &* +@all");
 	rig_do("ACL SETUSER default resetkeys ~lock:*");
 	rig.options.key_format = "lock:%s";
@@ -339,7 +341,7 @@ RIG_TEST(a_user_with_a_right_to_some_keys_is_refused_nothing, rig_short)
 	other = client_of(5);
 	expect_mismatch(other, "uses 3 of the 5 nodes of this client");
 	for (size_t i = 0; i < 5; i++) {
-		ck_assert_int_eq(refusals(&rig.servers.at[i]), 0);
+		ck_assert(may_be_refused || refusals(&rig.servers.at[i]) == 0);
 		ck_assert(server_has(&rig.servers.at[i], COMMON, NULL));
 		ck_assert(!server_has(&rig.servers.at[i], "lock:" COMMON, NULL));
 	}

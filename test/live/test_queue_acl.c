@@ -51,7 +51,7 @@ static struct redlock_client *client_as(const char *user)
 	return line_client();
 }
 
-/* Whatever a user may not do is noted, be it in a script. The tests' own PING does not count. */
+/* Whatever a user may not do is noted, be it in a script. */
 static size_t count_refusals(void)
 {
 	size_t count = 0;
@@ -60,7 +60,7 @@ static size_t count_refusals(void)
 		redisReply *reply = server_command(&rig.servers.at[i], "ACL LOG");
 
 		for (size_t j = 0; j < reply->elements; j++) {
-			count += strcmp(reply->element[j]->element[7]->str, "ping") != 0;
+			count += !server_refusal_is_harmless(reply->element[j]->element[7]->str);
 		}
 		freeReplyObject(reply);
 	}
@@ -75,6 +75,12 @@ static bool one_has_it(void *data)
 
 RIG_TESTS(where_one_client_lacks_a_right_all_still_get_the_lock, rig_users, 0, COUNT(rows))
 {
+	bool denies_channels = strcmp(rows[_i].users[0], "dumb") == 0 ||
+			       (rows[_i].right && strcmp(rows[_i].right, "resetchannels") == 0);
+
+	if (denies_channels && servers_skip_without(SERVER_CHANNEL_ACL, NULL)) {
+		return;
+	}
 	for (size_t i = 0; i < 3; i++) {
 		if (rows[_i].right) {
 			server_do(&rig.servers.at[i], "ACL SETUSER tried %s", rows[_i].right);

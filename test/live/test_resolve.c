@@ -242,10 +242,10 @@ RIG_TEST(the_master_is_found_behind_a_replica_of_the_same_name, five_nodes)
 {
 	struct redlock_lock *lock;
 	struct servers masters;
+	char address[64];
 
-	servers_start(&masters, 1, NULL);
-	server_do(&masters.at[0], "CONFIG SET bind 127.0.0.2");
-	server_do(&masters.at[0], "CONFIG SET port %u", rig.servers.at[0].port);
+	(void)snprintf(address, sizeof address, "bind 127.0.0.2\nport %u", rig.servers.at[0].port);
+	servers_start(&masters, 1, &(struct server_options){.acl = address});
 	server_do(&rig.servers.at[0], "REPLICAOF 127.0.0.1 1");
 	name_nodes(0);
 	name_node(0, "pair");

@@ -102,6 +102,9 @@ static const struct {
 
 RIG_TESTS(a_user_without_the_right_to_the_channels_is_refused_for_good, rig_secret, 0, COUNT(users))
 {
+	if (strcmp(users[_i].name, "mute") == 0 && servers_skip_without(SERVER_CHANNEL_ACL, NULL)) {
+		return;
+	}
 	(void)snprintf(rig.urls[0], sizeof rig.urls[0], "redis://%s:%s@%s", users[_i].name,
 		       PASSWORD_ENCODED, rig.servers.at[0].address);
 	rig_connect();

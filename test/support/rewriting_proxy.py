@@ -35,8 +35,14 @@ class RewritingProxy:
                 with server.makefile("rb") as replies:
                     while True:
                         command = read(commands)
-                        server.sendall(encode(command, {}))
+                        server.sendall(encode(self.for_server(command), {}))
                         client.sendall(encode(self.complete(command, read(replies)), self.edits))
+
+    def for_server(self, command):
+        """Leave out our own settings, because older servers accept only one pattern."""
+        if command[:2] == ["CONFIG", "GET"]:
+            return command[:3] + [name for name in command[3:] if name not in self.settings]
+        return command
 
     def complete(self, command, reply):
         for name, value in self.settings.items():

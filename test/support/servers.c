@@ -19,6 +19,111 @@
 
 #define START_TRIES 5
 #define START_DEADLINE_MS 20000
+#define CONFIGURATION_MAX 4096
+
+/* ---- Versions -------------------------------------------------------------------------------- */
+
+static const struct {
+	unsigned since;
+	const char *name;
+} features[] = {
+	[SERVER_OPTIONAL_BIND] = {602, "optional bind addresses"},
+	[SERVER_TIME_IN_INFO] = {602, "server_time_usec in INFO"},
+	[SERVER_CHANNEL_ACL] = {602, "channel permissions"},
+	[SERVER_PAUSE_WRITE] = {602, "CLIENT PAUSE WRITE"},
+	[SERVER_FAILOVER] = {602, "FAILOVER"},
+	[SERVER_DENY_SUBCOMMAND] = {700, "denying a subcommand"},
+	[SERVER_READ_WRITE_ACL] = {700, "read-only and write-only key permissions"},
+	[SERVER_ACL_CHECK] = {700, "redis.acl_check_cmd()"},
+	[SERVER_HELLO_FOR_ALL] = {700, "HELLO without a permission"},
+	[SERVER_SUBCOMMAND_STATS] = {700, "statistics of subcommands"},
+	[SERVER_DEBUG_SETTING] = {700, "enable-debug-command"},
+	[SERVER_CLUSTER_PORT] = {700, "cluster-port"},
+};
+
+/* What to delete for a server without the feature: @start, and the rest up to one of @ends. */
+static const struct {
+	enum server_feature feature;
+	const char *start, *ends;
+} newer_words[] = {
+	{SERVER_CHANNEL_ACL, " &", " \n"},
+	{SERVER_CHANNEL_ACL, " allchannels", " \n"},
+	{SERVER_CHANNEL_ACL, " resetchannels", " \n"},
+	{SERVER_DEBUG_SETTING, "enable-debug-command ", "\n"},
+	{SERVER_CLUSTER_PORT, "cluster-port ", "\n"},
+};
+
+static void exec_server(const char *argument)
+{
+	const char *binary = getenv("REDLOCK_TEST_SERVER");
+
+	binary = binary ? binary : "redis-server";
+	(void)execlp(binary, binary, argument, (char *)NULL);
+	_exit(127);
+}
+
+unsigned servers_version(void)
+{
+	static unsigned version;
+	char line[256] = "", *at;
+	int ends[2];
+	pid_t pid;
+
+	if (version != 0 || pipe(ends) != 0) {
+		return version;
+	}
+	pid = fork();
+	if (pid == 0) {
+		(void)dup2(ends[1], STDOUT_FILENO);
+		exec_server("--version");
+	}
+	(void)close(ends[1]);
+	if (pid > 0 && waitpid(pid, NULL, 0) == pid && read(ends[0], line, sizeof line - 1) > 0) {
+		at = strstr(line, " v=");
+		if (at != NULL) {
+			version = 100 * (unsigned)strtoul(at + strlen(" v="), &at, 10);
+			version += (unsigned)strtoul(at + 1, NULL, 10);
+		}
+	}
+	(void)close(ends[0]);
+	return version;
+}
+
+bool servers_have(enum server_feature feature)
+{
+	ck_assert_msg(servers_version() != 0, "cannot run redis-server --version");
+	return servers_version() >= features[feature].since;
+}
+
+/* tools/test/tally.py reads these lines. */
+bool servers_skip_without(enum server_feature feature, const char *part)
+{
+	if (servers_have(feature)) {
+		return false;
+	}
+	(void)printf("skipped %s: %s: needs Redis %u.%u for %s\n", part ? "part" : "test",
+		     part ? part : tcase_name(), features[feature].since / 100,
+		     features[feature].since % 100, features[feature].name);
+	(void)fflush(stdout);
+	return true;
+}
+
+static const char *translate(const char *text, char out[CONFIGURATION_MAX])
+{
+	ck_assert_int_lt(snprintf(out, CONFIGURATION_MAX, "%s", text), CONFIGURATION_MAX);
+	for (size_t i = 0; i < sizeof newer_words / sizeof newer_words[0]; i++) {
+		const char *start = newer_words[i].start;
+		char *at = out;
+
+		while (!servers_have(newer_words[i].feature) && (at = strstr(at, start)) != NULL) {
+			const char *rest = at + strlen(start);
+
+			rest += strcspn(rest, newer_words[i].ends);
+			memmove(at, rest, strlen(rest) + 1);
+		}
+	}
+	return out;
+}
 
 /* ---- Start ----------------------------------------------------------------------------------- */
 
@@ -42,30 +147,36 @@ static void seed(struct server *server)
 
 static void configure(const struct server *server)
 {
-	char path[128];
+	char path[128], text[CONFIGURATION_MAX];
 	FILE *file;
 
 	(void)snprintf(path, sizeof path, "%s/redis.conf", server->dir);
 	file = fopen(path, "w");
 	ck_assert_ptr_nonnull(file);
-	(void)fprintf(file, "bind 127.0.0.1 -::1\nport %u\nunixsocket %s\ndir %s\nlogfile log\n",
-		      server->port, server->socket_path, server->dir);
-	(void)fprintf(file, "save \"\"\nuser keeper on nopass ~* &* +@all\n");
+	/* Older servers treat every address as optional. */
+	(void)fprintf(file, "bind 127.0.0.1 %s::1\n",
+		      servers_have(SERVER_OPTIONAL_BIND) ? "-" : "");
+	(void)fprintf(file, "port %u\nunixsocket %s\ndir %s\nlogfile log\n", server->port,
+		      server->socket_path, server->dir);
+	(void)fprintf(file, "save \"\"\n%s\n",
+		      translate("user keeper on nopass ~* &* +@all", text));
 	if (server->options.durable) {
 		(void)fprintf(file, "appendonly yes\nappendfsync always\n");
+	}
+	if (server->options.tls) {
+		(void)fprintf(file, "tls-port %u\n", server->tls_port);
 	}
 	if (server->options.password) {
 		(void)fprintf(file, "requirepass \"%s\"\n", server->options.password);
 	}
 	if (server->options.acl) {
-		(void)fprintf(file, "%s\n", server->options.acl);
+		(void)fprintf(file, "%s\n", translate(server->options.acl, text));
 	}
 	ck_assert_int_eq(fclose(file), 0);
 }
 
 static void become_server(const struct server *server, pid_t parent)
 {
-	const char *binary = getenv("REDLOCK_TEST_SERVER");
 	char path[128];
 	int null = open("/dev/null", O_RDWR);
 
@@ -77,9 +188,7 @@ static void become_server(const struct server *server, pid_t parent)
 		(void)dup2(null, fd);
 	}
 	(void)snprintf(path, sizeof path, "%s/redis.conf", server->dir);
-	binary = binary ? binary : "redis-server";
-	(void)execlp(binary, binary, path, (char *)NULL);
-	_exit(127);
+	exec_server(path);
 }
 
 static void launch(struct server *server)
@@ -156,6 +265,7 @@ static bool wait_for_pong(struct server *server)
 static void choose_port(struct server *server)
 {
 	server->port = sandbox_port();
+	server->tls_port = server->options.tls ? sandbox_port() : 0;
 	(void)snprintf(server->address, sizeof server->address, "127.0.0.1:%u", server->port);
 }
 
@@ -271,8 +381,12 @@ void server_continue(struct server *server)
 
 static redisReply *command_va(struct server *server, const char *format, va_list args)
 {
+	char text[CONFIGURATION_MAX];
 	redisReply *reply;
 
+	if (strstr(format, "ACL SETUSER ") == format) {
+		format = translate(format, text);
+	}
 	ck_assert_msg(server->pid && !server->stopped, "asked a server that is not there");
 	if (!server->control) {
 		ck_assert_msg(call_up(server), "no connection to a server of the test");
@@ -335,6 +449,12 @@ bool server_sets_if_equal(struct server *server)
 	ck_assert(knows || strstr(reply->str, "syntax error"));
 	freeReplyObject(reply);
 	return knows;
+}
+
+bool server_refusal_is_harmless(const char *command)
+{
+	return strcmp(command, "ping") == 0 ||
+	       (strcmp(command, "hello") == 0 && !servers_have(SERVER_HELLO_FOR_ALL));
 }
 
 bool server_has(struct server *server, const char *key, const char *value)

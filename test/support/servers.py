@@ -2,9 +2,12 @@
 
 Server is one process, with or without TLS. Servers is a group of them, numbered from 0, with the
 faults that the soak and the benchmarks need. Proxy puts a bad network in front of a group.
+
+Write configurations and ACL SETUSER commands for Redis 7.0: Server translates them for older ones.
 """
 
 import contextlib
+import functools
 import os
 import pathlib
 import re
@@ -27,12 +30,62 @@ SEED = f"*3\r\n$3\r\nSET\r\n$19\r\n{INCARNATION}\r\n$8\r\nseed:1:1\r\n"
 DURABLE = ["appendonly yes", "appendfsync always"]
 # What faults need: see test/soak/faults.py.
 HURTABLE = ["enable-debug-command yes", "loading-process-events-interval-bytes 1024"]
+# What the tests use, but Redis 6.0 does not have, and the version that introduced it.
+FEATURES = {
+    "optional bind addresses": (6, 2),
+    "channel permissions": (6, 2),
+    "CLIENT PAUSE WRITE": (6, 2),
+    "Sentinel host names": (6, 2),
+    "Sentinel users": (6, 2),
+    "the event interval while loading": (7, 0),
+    "denying a subcommand": (7, 0),
+    "enable-debug-command": (7, 0),
+    "PEXPIRETIME": (7, 0),
+    "min-replicas-to-write in scripts": (7, 0),
+}
+# A pattern and its replacement for servers without the feature. To these, every address is
+# optional, and all channels and DEBUG are allowed.
+TRANSLATIONS = {
+    "optional bind addresses": (r" -::", " ::"),
+    "channel permissions": (r"(^| )(&\S+|allchannels|resetchannels)", ""),
+    "Sentinel host names": (r"^sentinel resolve-hostnames no$", ""),
+    "the event interval while loading": (r"^loading-process-events-interval-bytes .*", ""),
+    "denying a subcommand": (r"((^| )-\w+)\|\w+", r"\1"),
+    "enable-debug-command": (r"^enable-debug-command yes$", ""),
+}
+# PEXPIRETIME for older servers. The sum is exact if the clock has not ticked in between.
+EXPIRY = """
+local function now() local t = redis.call('TIME') return t[1] * 1000 + math.floor(t[2] / 1000) end
+while true do
+  local before, ttl = now(), redis.call('PTTL', KEYS[1])
+  if ttl <= 0 then return ttl == -1 and -1 or -2 end
+  if now() == before then return before + ttl end
+end
+"""
 
 
 def program():
     """The server to run; None where there is none."""
     names = os.environ.get("REDLOCK_TEST_SERVER", ""), "redis-server", "valkey-server"
     return next(filter(None, map(shutil.which, names)), None)
+
+
+@functools.cache
+def version():
+    """The major and minor version of program()."""
+    return tuple(map(int, re.search(r" v=(\d+)\.(\d+)", run(program(), "--version")).groups()))
+
+
+def supports(feature):
+    return version() >= FEATURES[feature]
+
+
+def translate(text):
+    """Rewrite configuration lines or ACL rules for the version of program()."""
+    for feature, (pattern, replacement) in TRANSLATIONS.items():
+        if not supports(feature):
+            text = re.sub(pattern, replacement, text, flags=re.MULTILINE)
+    return text
 
 
 def now_us():
@@ -149,7 +202,7 @@ class Server:
             *configuration,
         ]
         self.place.mkdir(exist_ok=True)
-        (self.place / "redis.conf").write_text("\n".join(lines), encoding="utf-8")
+        (self.place / "redis.conf").write_text(translate("\n".join(lines)), encoding="utf-8")
         self.start()
 
     def start(self, **environment):
@@ -171,15 +224,26 @@ class Server:
         except (OSError, ServerError):
             return False
 
+    def log_in(self, connection):
+        connection.ask("AUTH", "keeper", "any")
+
     @contextlib.contextmanager
     def connect(self):
         with Connection(self.path) as connection:
-            connection.ask("AUTH", "keeper", "any")
+            self.log_in(connection)
             yield connection
 
     def ask(self, *words):
+        if words[:2] == ("ACL", "SETUSER"):
+            words = (*words[:3], *filter(None, map(translate, words[3:])))
         with self.connect() as connection:
             return connection.ask(*words)
+
+    def expiry(self, key):
+        """The result of PEXPIRETIME, on any server."""
+        if supports("PEXPIRETIME"):
+            return self.ask("PEXPIRETIME", key)
+        return self.ask("EVAL", EXPIRY, 1, key)
 
     def vote_at_once(self, key=INCARNATION):
         """As if the server had been running for longer than any lease."""
@@ -207,6 +271,15 @@ class Server:
 class Sentinel(Server):
     arguments = ("--sentinel",)
 
+    def log_in(self, connection):
+        """An older Sentinel has only the default user."""
+        if supports("Sentinel users"):
+            super().log_in(connection)
+            return
+        lines = (self.place / "redis.conf").read_text(encoding="utf-8")
+        if password := re.search(r'^requirepass "?(\w+)', lines, re.MULTILINE):
+            connection.ask("AUTH", password[1])
+
 
 @contextlib.contextmanager
 def running(count):
@@ -219,6 +292,20 @@ def running(count):
             server.end()
 
 
+@contextlib.contextmanager
+def holding_writes(servers):
+    """Delay all writes until the block is left. Older servers delay other commands too."""
+    with contextlib.ExitStack() as undo:
+        for server in servers:
+            if supports("CLIENT PAUSE WRITE"):
+                server.ask("CLIENT", "PAUSE", 60000, "WRITE")
+                undo.callback(server.ask, "CLIENT", "UNPAUSE")
+            else:
+                server.freeze()
+                undo.callback(server.thaw)
+        yield
+
+
 def count(servers, key):
     """How many of the servers have the key? Frozen servers are not asked."""
     return sum(server.ask("EXISTS", key) for server in servers if not server.frozen)
@@ -226,8 +313,8 @@ def count(servers, key):
 
 def renewed(server, key):
     """Wait until the expiry of a key has been extended. Does it still have the same owner?"""
-    owner, end = server.ask("GET", key), server.ask("PEXPIRETIME", key)
-    until(lambda: server.ask("PEXPIRETIME", key) > end)
+    owner, end = server.ask("GET", key), server.expiry(key)
+    until(lambda: server.expiry(key) > end)
     return owner is not None and server.ask("GET", key) == owner
 
 

@@ -131,6 +131,9 @@ RIG_TEST(a_full_socket_is_written_to_when_it_has_room, tls_certs)
 	struct server *server = &rig.servers.at[0];
 
 	tls_open(1, "server", NULL);
+	if (servers_skip_without(SERVER_PAUSE_WRITE, NULL)) {
+		return;
+	}
 	rig.options.node_timeout_ms = 15000;
 	rig_connect();
 	expect_few_turns();

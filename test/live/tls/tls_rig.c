@@ -8,8 +8,6 @@
 
 #define NAME "orders:17"
 
-static unsigned ports[SERVERS_MAX];
-
 const char *tls_file(const char *name)
 {
 	static char paths[8][160];
@@ -32,13 +30,14 @@ void tls_certs(void)
 void tls_use_host(const char *host)
 {
 	for (size_t i = 0; i < rig.servers.count; i++) {
-		(void)snprintf(rig.urls[i], sizeof rig.urls[i], "rediss://%s:%u", host, ports[i]);
+		(void)snprintf(rig.urls[i], sizeof rig.urls[i], "rediss://%s:%u", host,
+			       tls_port(i));
 	}
 }
 
 unsigned tls_port(size_t node)
 {
-	return ports[node];
+	return rig.servers.at[node].tls_port;
 }
 
 void tls_open(size_t count, const char *cert, const char *more)
@@ -50,11 +49,7 @@ void tls_open(size_t count, const char *cert, const char *more)
 		       "tls-cert-file %s/certs/%s.crt\ntls-key-file %s/certs/%s.key\n"
 		       "tls-ca-cert-file %s/certs/ca.crt\ntls-auth-clients no\n%s",
 		       root, cert, root, cert, root, more ? more : "");
-	rig_open(count, &(struct server_options){.acl = config});
-	for (size_t i = 0; i < count; i++) {
-		ports[i] = sandbox_port();
-		server_do(&rig.servers.at[i], "CONFIG SET tls-port %u", ports[i]);
-	}
+	rig_open(count, &(struct server_options){.acl = config, .tls = true});
 	rig.options.tls_ca_file = tls_file("ca.crt");
 	tls_use_host("localhost");
 }
