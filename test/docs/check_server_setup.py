@@ -16,9 +16,11 @@ import sys
 import tempfile
 
 from free_ports import free_ports
+from servers import translate
 
 SKIP = 77
 NODES = 3
+START_TRIES = 5
 
 
 def block(page, first):
@@ -40,12 +42,13 @@ def run(*command, code=0, **options):
 
 def configuration(page, home, port, tls):
     """What the page adds to a server's own file; all of them are on this machine."""
-    text = block(page, "bind *").replace("lock1", "localhost").replace("/etc/redis", str(home))
+    text = block(page, "bind 0.0.0.0").replace("0.0.0.0", "127.0.0.1")
+    text = text.replace("lock1", "localhost").replace("/etc/redis", str(home))
     if tls:
         text = text.replace("tls-port 6379", f"tls-port {port}")
     else:
         text = re.sub(r"^(tls-.*|port 0)\n", "", text, flags=re.MULTILINE) + f"port {port}\n"
-    return f"{text}bind 127.0.0.1\ndir {home}/{port}\n"
+    return f"{text}dir {home}/{port}\n"
 
 
 def cli(home, port, tls):
@@ -81,19 +84,20 @@ def fill(page, home, port, processes):
 
 def start(page, home, tls, processes):
     """Returns the port of a server that has its user, too."""
-    while True:
+    for _ in range(START_TRIES):
         port = free_ports(1)
         (home / str(port)).mkdir(exist_ok=True)
         text = configuration(page, home, port, tls)
         if fill(page, home, port, processes) and launch(home, port, tls, text, processes):
             if run(*cli(home, port, tls), "GET", "customer:1") != "important\n":
                 sys.exit("the server has lost its data")
-            rights = block(page, "ACL SETUSER lock on")
+            rights = translate(block(page, "ACL SETUSER lock on"))
             answers = run(*cli(home, port, tls), input=rights)
             if answers.split() != ["OK"] * rights.count("\n"):
                 sys.exit("the server does not take these lines")
             return port
         print(f"no server on port {port}: another one after all?")
+    sys.exit("the server does not start with the configuration of docs/operations.md")
 
 
 def write_settings(page, home, ports, tls):
