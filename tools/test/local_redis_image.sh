@@ -1,10 +1,12 @@
 #!/usr/bin/env bash
-# tools/test/local_redis_image.sh TAG - make a container image of the redis-server (or valkey-server) that this
+# tools/test/local_redis_image.sh TAG [DIR] - make a container image of the redis-server (or valkey-server) that this
 # machine has installed: the server, its client, a shell, and the libraries that they load.
 # For machines that cannot pull one. About 18 MB; nothing is downloaded.
+# With DIR, an absolute path, use the server that other_servers.sh has unpacked there instead.
 set -euo pipefail
 
-tag=${1:?usage: tools/test/local_redis_image.sh TAG}
+tag=${1:?usage: tools/test/local_redis_image.sh TAG [DIR]}
+unpacked=${2:-}
 root=$(mktemp -d /tmp/redlock-image-XXXXXX)
 trap 'rm -rf "$root"' EXIT
 
@@ -45,8 +47,15 @@ mkdir -p "$root/usr/bin" "$root/etc" "$root/data" "$root/tmp"
 chmod 1777 "$root/tmp"
 ln -s usr/bin "$root/bin"
 add_program sh
-add_tool server
-add_tool cli
+if [ -n "$unpacked" ]; then
+	# These programs find their loader and libraries by absolute paths.
+	mkdir -p "$root$unpacked"
+	cp -a "$unpacked/tree" "$root$unpacked/"
+	cp -a "$unpacked"/bin/* "$root/usr/bin/"
+else
+	add_tool server
+	add_tool cli
+fi
 printf 'root:x:0:0:root:/:/bin/sh\n' >"$root/etc/passwd"
 printf 'root:x:0:\n' >"$root/etc/group"
 if [ -e /etc/ld.so.cache ]; then

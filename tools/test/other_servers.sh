@@ -10,6 +10,7 @@ servers_keyring=/usr/share/keyrings/debian-archive-keyring.gpg
 
 # Name, which is the version that is expected; Debian's release, or several; package.
 servers_table='
+redis-6.0   bullseye          redis-tools
 redis-7.0   bookworm          redis-tools
 redis-8.0   trixie            redis-tools
 redis-8.6   sid+experimental  redis-tools/experimental
@@ -63,23 +64,22 @@ servers_lists()
 	servers_apt "$release" update
 }
 
-# servers_program NEW NAME KIND - the server in what is unpacked there, with its own libraries. In Debian's
-# packages it is the program that checks its files; which of the two it is to be, it learns from its name.
+# servers_program NEW NAME KIND server|cli FILE - make an unpacked program run with its own libraries.
 servers_program()
 {
-	local new=$1 at=$servers_dir/$2/tree kind=$3 loader libraries
+	local new=$1 at=$servers_dir/$2/tree kind=$3 role=$4 loader libraries
 	loader=$(cd "$new/tree" && find . -name 'ld-linux*.so.*' | sort | sed -n 1p)
 	libraries=$(cd "$new/tree" && find . -path ./usr/share -prune -o -name 'lib*.so.*' -printf '%h\n' | sort -u)
 	[ -n "$loader" ] || return 1
-	cp "$new/tree/usr/bin/$kind-check-rdb" "$new/tree/$kind-server" || return 1
-	tools/test/set_elf_interpreter.py "$new/tree/$kind-server" "$at/$loader" || return 1
-	cat >"$new/bin/redis-server" <<END
+	cp "$new/tree/usr/bin/$kind-$5" "$new/tree/$kind-$role" || return 1
+	tools/test/set_elf_interpreter.py "$new/tree/$kind-$role" "$at/$loader" || return 1
+	cat >"$new/bin/redis-$role" <<END
 #!/bin/sh
 export LD_LIBRARY_PATH="$(sed "s|^.|$at|" <<<"$libraries" | paste -sd:)"
-exec "$at/$kind-server" "\$@"
+exec "$at/$kind-$role" "\$@"
 END
-	chmod 755 "$new/bin/redis-server"
-	ln -s redis-server "$new/bin/valkey-server"
+	chmod 755 "$new/bin/redis-$role"
+	ln -s "redis-$role" "$new/bin/valkey-$role"
 }
 
 # servers_fetch NAME - get the packages and unpack them; what is there already stays. Under both names,
@@ -87,7 +87,7 @@ END
 servers_fetch()
 {
 	local name=$1 to=$servers_dir/$1 new=$servers_dir/$1.new release package each
-	[ ! -e "$to/bin/redis-server" ] || return 0
+	[ ! -e "$to/bin/redis-cli" ] || return 0
 	have apt-get && have dpkg-deb || die "servers of other versions are Debian's packages: apt-get and dpkg-deb are needed"
 	[ -e "$servers_keyring" ] || install_packages debian-archive-keyring
 	read -r release package <<<"$(servers_line "$name")"
@@ -101,7 +101,9 @@ servers_fetch()
 		dpkg-deb -x "$each" "$new/tree" || return 1
 	done
 	rm -rf "$new/packages"
-	servers_program "$new" "$name" "${package%%-*}" || return 1
+	# The server is the program that checks its files: the name that it is started with decides.
+	servers_program "$new" "$name" "${package%%-*}" server check-rdb || return 1
+	servers_program "$new" "$name" "${package%%-*}" cli cli || return 1
 	rm -rf "$to"
 	mv "$new" "$to"
 }
@@ -198,4 +200,37 @@ servers_test()
 	done
 	printf '%-14s %7s %7s %8s %8s\n' server passed failed skipped time
 	cat "$servers_dir/table"
+}
+
+# servers_as_installed NAME SUITE... - run suites as on a machine whose redis-server and redis-cli are
+# that version. The compose cluster runs it too.
+servers_as_installed()
+{
+	local name=$1 at=$servers_dir/$1 cluster=yes
+	shift
+	if ! servers_fetch "$name" || [[ $(servers_told "$name") != "$name".* ]]; then
+		tally_add failed "$name: it could not be fetched, or is another version"
+		return
+	fi
+	# Build first, so that Meson does not remember this server.
+	if ! test_build "$@"; then
+		tally_add failed "the build"
+		return
+	fi
+	local -x PATH=$at/bin:$PATH REDLOCK_TEST_SERVER=$at/bin/redis-server
+	# A separate project has its own volumes: an old server cannot read a newer one's data.
+	local -x REDLOCK_REDIS_IMAGE=libredlock/redis:$name COMPOSE_PROJECT_NAME=libredlock-${name/./-}
+	if wants cluster "$@" && [ -z "$(compose_obstacle)" ]; then
+		compose_take_turn
+		if [ -n "$(compose_containers)" ]; then
+			tally_add skipped "$name in containers: a cluster exists (./dev cluster down removes it)"
+			cluster=no
+		elif ! tools/test/local_redis_image.sh "$REDLOCK_REDIS_IMAGE" "$at"; then
+			tally_add failed "$name: the container image could not be created"
+			cluster=no
+		fi
+		compose_end_turn
+	fi
+	say "tests of the suites $* with $name as this machine's server"
+	here_tests $cluster "$@"
 }
