@@ -56,10 +56,10 @@ def python_with(module: str) -> str | None:
 
 def play(rows: Rows, key: tuple[str, ...], python: str | None, program: str, *words: str) -> None:
     """With the package and the library of this tree, if the environment names no other ones."""
-    os.environ.setdefault("PYTHONPATH", str(ROOT / "python"))
-    os.environ.setdefault("REDLOCK_LIBRARY", str(BUILD / "lib/libredlock.so.0"))
+    env = {"REDLOCK_LIBRARY": str(BUILD / "lib/libredlock.so.0"), **os.environ}
+    env["PYTHONPATH"] = os.pathsep.join(filter(None, [env.get("PYTHONPATH"), str(ROOT / "python")]))
     if python:
-        add(rows, key, converse([python, str(PROGRAMS / program), *words], {})["figures"])
+        add(rows, key, converse([python, str(PROGRAMS / program), *words], {}, env=env)["figures"])
 
 
 def python(asked: argparse.Namespace, testbed: Testbed) -> None:

@@ -317,7 +317,7 @@ def test_a_plain_cycle_may_not_pay_for_tls(_testbed):
 
 
 def test_python_beside_redis_py(_testbed):
-    said = bench("python", "--quick")
+    said = bench("python", "--quick", PYTHONPATH="/unrelated")
     rows = [line for line in said.stdout.splitlines() if "libredlock, " in line]
     assert said.returncode == 0 and "errors" not in said.stderr
     assert len(rows) == 8 and all(" µs" in row or " ms" in row for row in rows), rows
