@@ -3,7 +3,7 @@
 
 Contenders take turns, each for a moment and in a process of its own, so that all of them meet the
 same background load. Each figure is the median of the rounds, and each ratio is that of two such
-medians.
+medians. Both are printed with their spread between the rounds.
 """
 
 import argparse
@@ -28,9 +28,10 @@ import output
 from compare_libraries import busy, peers
 from compare_python import python, waiting
 from saturation import saturation
+from spread import Series
 from tables import (
-    Form, Length, Rows, Series, add, cell, compared, in_turns, medians, micros, print_table,
-    unit, whole, without_empty_columns,
+    Form, Length, Rows, add, beside, cell, compared, digits, in_turns, medians, micros,
+    print_table, unit, whole, without_empty_columns,
 )  # fmt: skip
 from testbed import (
     BENCH, BUILD, CLUSTER, ROOT, Failure, Testbed, add_tls_ports, given_testbed, local_testbed,
@@ -129,7 +130,7 @@ def describe(testbed: Testbed) -> None:
 
 def summary(asked: argparse.Namespace, testbed: Testbed) -> None:
     """The answer to the one question that most people have."""
-    length, levels = Length(asked, 3, 0.5), asked.in_flight or ["1", "64", "1024"]
+    length, levels = Length(asked, 5, 0.3), asked.in_flight or ["1", "64", "1024"]
     found = measure_load(asked, testbed, length, levels)
     rows = []
     for level in levels:
@@ -308,12 +309,14 @@ def contend(asked: argparse.Namespace, testbed: Testbed) -> None:
     length.record("contend", ("processes", "waiters", "client"), found)
     rows = []
     for place in places:
-        both = [found[*place, who] for who in ("contend", "polling")]
+        ours, polling = (found[*place, who] for who in ("contend", "polling"))
+
+        def both(figure: str, form: Form) -> list[str]:
+            return [cell(ours[figure], form), beside(polling[figure], ours[figure], form)]
+
         ideal: Series = [possible_handovers(int(place[1]))]
-        cells = [cell(each["handovers_per_s"], whole) for each in both] + [cell(ideal, whole)]
-        cells += [cell(each["wait_p99_us"], micros) for each in both]
-        cells += [cell(both[0]["jain"])]
-        cells += [cell(each["commands_per_cycle"]) for each in both]
+        cells = [*both("handovers_per_s", whole), cell(ideal, whole), *both("wait_p99_us", micros)]
+        cells += [cell(ours["jain"]), *both("commands_per_cycle", digits)]
         rows.append([*place, *cells])
     heading = ["Processes", "Waiters", "handovers/s", "polling", "ideal", "wait p99", "polling"]
     print_table(*without_empty_columns([*heading, "fairness", "commands", "polling"], rows))

@@ -11,8 +11,9 @@ from typing import Any
 
 import contended_lock
 from output import note
+from spread import Series
 from tables import (
-    Form, Length, Rows, add, cell, in_turns, micros, print_table, unit, whole, with_ratio,
+    Form, Length, Rows, add, beside, cell, in_turns, micros, print_table, unit, whole, with_ratio,
 )  # fmt: skip
 from testbed import BENCH, BUILD, PEERS, Figures, Testbed, have_peers, hosts, play_peer
 
@@ -167,6 +168,12 @@ def busy(asked: argparse.Namespace, testbed: Testbed) -> None:
     print(f"\nTotals of all rounds, each of {length.seconds} s.\n")
 
 
+def cycle_cells(row: dict[str, Series], ours: dict[str, Series]) -> list[str]:
+    """The FIGURES of one client, compared with those of libredlock in C."""
+    cells = [beside(row[figure], ours[figure], form) for figure, form in FIGURES.items()]
+    return [with_ratio(row["acquire_p50_us"], ours["acquire_p50_us"]), *cells[1:]]
+
+
 def peers(asked: argparse.Namespace, testbed: Testbed) -> None:
     """Five nodes for those that implement Redlock, one for the one that is made for it.
 
@@ -195,12 +202,9 @@ def peers(asked: argparse.Namespace, testbed: Testbed) -> None:
     for level in levels:
         first = level
         for _, words, titles in fields:
-            ours = found[level, C["ours"] + words]["acquire_p50_us"]
+            ours = found[level, C["ours"] + words]
             for title in titles.values():
-                mine = found[level, title + words]
-                cells = [cell(mine[figure], form) for figure, form in FIGURES.items()]
-                cells[0] = with_ratio(mine["acquire_p50_us"], ours)
-                rows.append([first, title + words, *cells])
+                rows.append([first, title + words, *cycle_cells(found[level, title + words], ours)])
                 first = ""
     heading = ["In flight", "Client", "acquire p50", "p99", "cycles/s"]
     print_table([*heading, "client CPU", "memory"], rows)

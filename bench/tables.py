@@ -3,21 +3,21 @@
 import argparse
 import collections
 import math
-import statistics
 import sys
 from collections.abc import Callable, Iterator
 from typing import TypeVar
 
 import output
+from spread import Series, ratio_of, spread_of, within_spread
 from testbed import Figures
 
-# A figure in each round; None where it is not known.
-Series = list[float | None]
 Rows = dict[tuple[str, ...], dict[str, Series]]
 Form = Callable[[float], str]
 Block = TypeVar("Block")
 # The names of contenders in JSON, where they differ from those of redlock-bench.
 CLIENTS = {"floor": "baseline", "ours": "libredlock", "extend-floor": "extend-baseline"}
+LEGEND = """±: the spread; every round was this close to the median.
+~: the difference is within the spread (the rounds of the two overlap), so it may be noise."""
 
 
 def digits(value: float) -> str:
@@ -40,36 +40,60 @@ def unit(words: str, form: Form = digits) -> Form:
     return lambda value: f"{form(value)} {words}"
 
 
-def median(series: Series) -> float | None:
-    known = [value for value in series if value is not None]
-    return statistics.median(known) if known else None
-
-
 def medians(row: dict[str, Series]) -> Figures:
-    return {name: value for name, series in row.items() if (value := median(series)) is not None}
+    return {name: each.median for name, series in row.items() if (each := spread_of(series))}
+
+
+def ranges(row: dict[str, Series]) -> dict[str, dict[str, float]]:
+    return {
+        name: {"min": each.low, "max": each.high}
+        for name, series in row.items()
+        if (each := spread_of(series)) and each.rounds > 1
+    }
 
 
 def cell(series: Series, form: Form = digits) -> str:
-    value = median(series)
-    return "" if value is None else form(value)
+    """The median, and the spread if the rounds differ."""
+    spread = spread_of(series)
+    if not spread:
+        return ""
+    if not spread.deviation:
+        return form(spread.median)
+    if not spread.median:
+        return f"{form(0)} ±{form(spread.deviation)}"
+    return f"{form(spread.median)} ±{math.ceil(100 * spread.deviation / spread.median)}%"
+
+
+def mark(series: Series, reference: Series) -> str:
+    return "~" if series is not reference and within_spread(series, reference) else ""
+
+
+def beside(series: Series, reference: Series, form: Form = digits) -> str:
+    """A figure that readers compare with another, although no ratio is printed."""
+    return mark(series, reference) + cell(series, form)
+
+
+def factor(value: float) -> str:
+    if 0 < value < 0.1:
+        return f"{value:.{1 - math.floor(math.log10(value))}f}"  # Two significant digits.
+    return digits(value)
 
 
 def ratio(ones: Series, others: Series) -> str:
     """Of the two medians, so that it agrees with the figures that are printed beside it."""
-    one, other = median(ones), median(others)
-    if not one or not other:
+    times = ratio_of(ones, others)
+    if not times:
         return ""
-    quotient = one / other
-    if quotient >= 0.1:
-        return digits(quotient)
-    return f"{quotient:.{1 - math.floor(math.log10(quotient))}f}"  # Two significant digits.
+    extremes = f" ({factor(times.low)}–{factor(times.high)})" if times.rounds > 1 else ""
+    return mark(ones, others) + factor(times.median) + extremes
 
 
 def with_ratio(series: Series, reference: Series) -> str:
     """A time and its ratio to one in another row. In a column of its own, that ratio would seem to
     be about its neighbours."""
-    times = ratio(series, reference)
-    return cell(series, micros) + (f" ({times}×)" if times else "")
+    times = ratio_of(series, reference)
+    suffix = f" ({mark(series, reference)}{factor(times.median)}×)" if times else ""
+    return cell(series, micros) + suffix
 
 
 def compared(ours: Series, baseline: Series, form: Form = micros) -> list[str]:
@@ -108,13 +132,17 @@ class Length:
         for key, row in found.items():
             parts = [int(part) if part.isdecimal() else CLIENTS.get(part, part) for part in key]
             if figures := medians(row):
-                results.append(dict([*zip(labels, parts), ("figures", figures)]))
+                measured = ("figures", figures), ("spread", ranges(row))
+                results.append(dict([*zip(labels, parts), *measured]))
         entry = {"rounds": self.rounds, "seconds": self.seconds, "results": results}
         output.document["tables"][table] = entry
 
     def print_caption(self) -> None:
-        rounds = f"Medians of {self.rounds} rounds" if self.rounds > 1 else "One round"
-        print(f"\n{rounds}, in which the clients take turns.\n")
+        if self.rounds > 1:
+            print(f"\nMedians of {self.rounds} rounds, in which the clients take turns.")
+            print(LEGEND, end="\n\n")
+        else:
+            print("\nOne round, in which the clients take turns. The spread is unknown.\n")
 
 
 def in_turns(length: Length, groups: list[list[Block]]) -> Iterator[Block]:

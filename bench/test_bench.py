@@ -21,6 +21,7 @@ import instructions  # noqa: E402
 import saturation  # noqa: E402
 from compare_libraries import play_script, scripts  # noqa: E402
 from contended_lock import hand_overs_us  # noqa: E402
+from tables import beside, compared, with_ratio  # noqa: E402
 from testbed import (  # noqa: E402
     BUILD, Testbed, add_tls_ports, certificates, converse, local_testbed,
 )  # fmt: skip
@@ -117,7 +118,8 @@ def tables(text):
 
 def bounds(cell):
     """Of the values that are rounded to this."""
-    number, _, unit = cell.replace(",", "").partition(" ")
+    median = re.sub(r"[~,]| [±(].*", "", cell)
+    number, _, unit = median.partition(" ")
     error = 0.5 * 10 ** -len(number.partition(".")[2])
     return [(float(number) + each) * UNITS.get(unit, 1) for each in (-error, error)]
 
@@ -146,6 +148,29 @@ def documented(said):
 def test_ratios_agree_with_the_figures_beside_them(_testbed):
     assert all(check_ratios(page.read_text(encoding="utf-8")) for page in PAGES)
     assert check_ratios(bench("load", "--rounds", "3", "--seconds", "0.02").stdout) == 21
+
+
+def test_a_difference_is_marked_if_the_rounds_overlap(_testbed: Testbed) -> None:
+    base: list[float | None] = [100, 80, None, 110]
+    assert compared([150, 105, 120], base) == ["120 µs ±25%", "100 µs ±20%", "~1.20 (0.95–1.88)"]
+    assert compared([150, 111, 120], base)[2] == "1.20 (1.01–1.88)"
+    assert compared([40, 50, 79], base)[2] == "0.50 (0.36–0.99)"
+    assert with_ratio([40, 50, 80], base) == "50.0 µs ±60% (~0.50×)"
+    assert beside([90, 90], base) == "~90.0" and beside(base, base) == "100 ±20%"
+    assert compared([100], [100]) == ["100 µs", "100 µs", "1.00"]
+    assert compared([0, 0, 2], []) == ["0.00 µs ±2.00 µs", "", ""]
+    assert compared([0, 1, 1], [0, 1, 1])[2] == "~1.00 (0.00–inf)"
+
+
+def test_the_spread_is_reported_if_there_are_several_rounds(_testbed: Testbed) -> None:
+    words = "--in-flight", "1", "--seconds", "0.02"
+    said = bench(*words).stdout
+    assert re.search(r"±\d+% \| ~?[\d.]+ \([\d.]+–[\d.]+\)", said) and "within the spread" in said
+    said = bench(*words, "--rounds", "1").stdout
+    assert "±" not in said and "spread is unknown" in said
+    for result in json.loads(bench(*words, "--json").stdout)["tables"]["summary"]["results"]:
+        for name, median in result["figures"].items():
+            assert result["spread"][name]["min"] <= median <= result["spread"][name]["max"]
 
 
 def test_nodes_of_others_are_left_alone(testbed):
