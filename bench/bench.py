@@ -30,7 +30,7 @@ from compare_python import python, waiting
 from saturation import saturation
 from spread import Series
 from tables import (
-    Form, Length, Rows, add, beside, cell, compared, digits, in_turns, medians, micros,
+    CLIENTS, Form, Length, Rows, add, beside, cell, compared, digits, in_turns, medians, micros,
     print_table, unit, whole, without_empty_columns,
 )  # fmt: skip
 from testbed import (
@@ -51,10 +51,17 @@ Block = tuple[tuple[str, ...], Testbed, str, str, dict[str, int]]
 BOTH_AND_PING = ("ours", "floor", "ping")
 COMPARED = ["libredlock", "baseline", "ratio"]
 ENOUGH_FOR_P99 = 100
+SUMMARY_FIGURES = {
+    "p50": "acquire_p50_us",
+    "p99": "acquire_p99_us",
+    "start delay": "start_delay_p50_us",
+}
 LOAD_FIGURES: dict[str, tuple[str, Form]] = {
     "acquire p50": ("acquire_p50_us", micros),
     "acquire p99": ("acquire_p99_us", micros),
     "acquire p99.9": ("acquire_p999_us", micros),
+    "start delay p50": ("start_delay_p50_us", micros),
+    "start delay p99": ("start_delay_p99_us", micros),
     "cycles per second": ("cycles_per_s", whole),
     "client CPU per cycle": ("client_cpu_us_per_cycle", micros),
     "server CPU per cycle": ("server_cpu_us_per_cycle", micros),
@@ -66,11 +73,26 @@ TLS_FIGURES = {**LOAD_FIGURES, "client instructions per cycle": ("instructions_p
 # ---- Measuring -----------------------------------------------------------------------------------
 
 
+def warn_of_backlogs(length: Length, rows: Rows) -> None:
+    """The warnings also go below the table, which is misleading without them."""
+    for (case, who), row in rows.items():
+        if failed := row["sustained"].count(0):
+            where = CONDITIONS.get(case, f"{length.in_flight(case)} in flight")
+            warning = (
+                f"{CLIENTS.get(who, who)} ({where}) did not sustain {length.rate:,} acquires per "
+                f"second in {failed} of {length.rounds} rounds; lower --rate or raise --in-flight"
+            )
+            length.warnings.append(warning)
+            output.note(warning)
+
+
 def measure(length: Length, groups: list[list[Block]]) -> Rows:
     rows: Rows = {}
     for key, testbed, who, condition, numbers in in_turns(length, groups):
-        numbers = {"ms": int(1000 * length.seconds), **numbers}
+        numbers = {"ms": int(1000 * length.seconds), "rate": length.rate or 0, **numbers}
         add(rows, key, testbed.play(who, condition, **numbers))
+    if length.rate:
+        warn_of_backlogs(length, rows)
     return rows
 
 
@@ -89,7 +111,8 @@ def measure_load(
     found = measure(length, load_groups(testbed, levels))
     length.record(asked.mode, ("in_flight", "client"), found)
     pairs = {
-        f"{level} in flight": (medians(found[level, "ours"]), medians(found[level, "floor"]))
+        f"{length.in_flight(level)} in flight":
+            (medians(found[level, "ours"]), medians(found[level, "floor"]))
         for level in levels
     }
     if any("acquire_p50_us" not in ours for ours, _ in pairs.values()):
@@ -98,7 +121,8 @@ def measure_load(
     if fewest < ENOUGH_FOR_P99:
         output.note(f"a turn had only {fewest:.0f} acquires; raise --seconds for a reliable p99")
     if asked.svg:
-        chart.distribution(f"Acquire latency on {len(testbed.nodes)} nodes", pairs, asked.svg)
+        pace = f" at {length.rate:,} per second" if length.rate else ""
+        chart.distribution(f"Acquire latency on {len(testbed.nodes)} nodes{pace}", pairs, asked.svg)
     return found
 
 
@@ -130,13 +154,17 @@ def describe(testbed: Testbed) -> None:
 
 def summary(asked: argparse.Namespace, testbed: Testbed) -> None:
     """The answer to the one question that most people have."""
-    length, levels = Length(asked, 5, 0.3), asked.in_flight or ["1", "64", "1024"]
+    length = Length(asked, 5, 1 if asked.rate else 0.3)
+    levels = asked.in_flight or ["1", "64", "1024"]
     found = measure_load(asked, testbed, length, levels)
     rows = []
     for level in levels:
-        for rank in ("p50", "p99"):
-            ours, floor, ping = (found[level, who][f"acquire_{rank}_us"] for who in BOTH_AND_PING)
-            rows.append([level * (rank == "p50"), rank, *compared(ours, floor), cell(ping, micros)])
+        first = length.in_flight(level)
+        for words, key in SUMMARY_FIGURES.items():
+            ours, floor, ping = (found[level, who][key] for who in BOTH_AND_PING)
+            if ours:
+                rows.append([first, words, *compared(ours, floor), cell(ping, micros)])
+                first = ""
     heading, rows = without_empty_columns(["In flight", "Acquire", *COMPARED, "PING"], rows)
     print_table(heading, rows)
     length.print_caption()
@@ -144,13 +172,15 @@ def summary(asked: argparse.Namespace, testbed: Testbed) -> None:
         print("baseline: a minimal client that sends the same commands on bare sockets.")
     if "PING" in heading:
         print("PING: sent to all nodes, and timed until a quorum has answered.")
+    if length.rate:
+        print("start delay: the median time until a due acquire started; p50 and p99 include it.")
     print("For throughput, CPU time and memory, use the mode load.")
 
 
-def print_load(found: Rows, levels: list[str], *prefix: str) -> None:
+def print_load(length: Length, found: Rows, levels: list[str], *prefix: str) -> None:
     rows = []
     for level in levels:
-        first = level
+        first = length.in_flight(level)
         for words, (key, form) in LOAD_FIGURES.items():
             ours, floor, ping = (found[(*prefix, level, who)][key] for who in BOTH_AND_PING)
             if ours:
@@ -164,7 +194,7 @@ def load(asked: argparse.Namespace, testbed: Testbed) -> None:
         conditions(asked, testbed)
         return
     length, levels = Length(asked, 5, 1), asked.in_flight or ["1", "64", "1024"]
-    print_load(measure_load(asked, testbed, length, levels), levels)
+    print_load(length, measure_load(asked, testbed, length, levels), levels)
     length.print_caption()
 
 
@@ -185,7 +215,7 @@ def latency(asked: argparse.Namespace, testbed: Testbed) -> None:
     length.record("latency", ("servers", "in_flight", "client"), found)
     for name in testbeds:
         print(f"Servers: {name}\n")
-        print_load(found, levels, name)
+        print_load(length, found, levels, name)
         print()
     length.print_caption()
     pairs = {
@@ -218,12 +248,12 @@ def tls(asked: argparse.Namespace, testbed: Testbed) -> None:
          for name, each in testbeds.items()]
         for level in levels
     ])  # fmt: skip
-    if not asked.quick:
+    if not asked.quick and not asked.rate:
         count_instructions(found)
     length.record("tls", ("in_flight", "connection"), found)
     rows = []
     for level in levels:
-        first = level
+        first = length.in_flight(level)
         for words, (key, form) in TLS_FIGURES.items():
             encrypted, plain = (found[level, name][key] for name in testbeds)
             if encrypted:

@@ -13,6 +13,9 @@ client that sends the same commands on bare sockets. By default, the benchmark s
 without persistence on this machine. An option whose description begins with a mode applies to that
 mode."""
 MAY_HOLD_PASSWORD = re.compile(r"://|@")
+RATE_MAX = 1_000_000  # As in c/workload.h.
+RATE_MODES = "summary", "load", "tls"
+RATE_IN_FLIGHT = "1024"
 
 
 def positive(text: str) -> int:
@@ -25,6 +28,14 @@ def seconds(text: str) -> float:
     if not 0.001 <= float(text) <= 3600:
         raise argparse.ArgumentTypeError("expected 0.001 to 3600 seconds")
     return float(text)
+
+
+def rate(text: str) -> int:
+    if not text.isdecimal() or not 1 <= int(text) <= RATE_MAX:
+        raise argparse.ArgumentTypeError(
+            f"expected a whole number of acquires per second, from 1 to {RATE_MAX}"
+        )
+    return int(text)
 
 
 def numbers(text: str) -> list[str]:
@@ -79,6 +90,10 @@ def make_parser(modes: Collection[str], tables: Collection[str],
     add("--in-flight", type=numbers, metavar="LIST",
         help="numbers of concurrent acquires, such as 1,64; in growth, numbers of other locks "
         "in the client")  # fmt: skip
+    add("--rate", type=rate, metavar="N",
+        help=f"{', '.join(RATE_MODES)}: start N acquires per second on a fixed schedule, and time "
+        "each from when it was due; --in-flight is then an upper limit "
+        f"(default: {RATE_IN_FLIGHT})")  # fmt: skip
     add("--condition", type=lambda text: text.split(","), metavar="LIST",
         help=f"load, steps: server conditions, any of {','.join(conditions)}")  # fmt: skip
     add("--cycles", type=positive, metavar="N", help="growth: number of cycles per turn")
@@ -125,6 +140,10 @@ def parse(modes: Collection[str], tables: Collection[str],
     if (asked.cluster or nodes is not None) and asked.mode == "tls":
         parser.error("tls starts its own servers; to measure yours over TLS, leave out the mode "
                      "and give --nodes their rediss:// URLs")  # fmt: skip
+    if asked.rate and asked.mode not in RATE_MODES:
+        parser.error(f"--rate works with the modes {', '.join(RATE_MODES)}")
+    if asked.rate and not asked.in_flight:
+        asked.in_flight = [RATE_IN_FLIGHT]
     if asked.svg and (problem := chart_problem(asked)):
         parser.error(problem)
     return asked

@@ -1,6 +1,7 @@
 # One contender at work; bench.py starts the nodes, and makes tables. Its test times nothing.
 redlock_bench = executable(
 	'redlock-bench',
+	'c/alarm.c',
 	'c/background_locks.c',
 	'c/baseline_cycles.c',
 	'c/baseline_io.c',

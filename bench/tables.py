@@ -120,11 +120,16 @@ def print_table(heading: list[str], rows: list[list[str]]) -> None:
 
 
 class Length:
-    """How many rounds, and how long a block is."""
+    """How many rounds, how long a block is, and the rate of its acquires if that is fixed."""
 
     def __init__(self, asked: argparse.Namespace, rounds: int, seconds: float) -> None:
         self.rounds = asked.rounds or (1 if asked.quick else rounds)
         self.seconds = asked.seconds or (0.1 if asked.quick else seconds)
+        self.rate: int | None = asked.rate
+        self.warnings: list[str] = []
+
+    def in_flight(self, level: str) -> str:
+        return f"up to {level}" if self.rate else level
 
     def record(self, table: str, labels: tuple[str, ...], found: Rows) -> None:
         """Keep the figures of a table for --json. The labels name the parts of a row's key."""
@@ -135,9 +140,15 @@ class Length:
                 measured = ("figures", figures), ("spread", ranges(row))
                 results.append(dict([*zip(labels, parts), *measured]))
         entry = {"rounds": self.rounds, "seconds": self.seconds, "results": results}
+        if self.rate:
+            entry["rate"] = self.rate
         output.document["tables"][table] = entry
 
     def print_caption(self) -> None:
+        if self.rate:
+            print(f"\nAcquires were due at {self.rate:,} per second, and are timed from then.")
+        for warning in self.warnings:
+            print(f"Warning: {warning}.")
         if self.rounds > 1:
             print(f"\nMedians of {self.rounds} rounds, in which the clients take turns.")
             print(LEGEND, end="\n\n")

@@ -12,6 +12,7 @@ import shutil
 import subprocess
 import sys
 import tempfile
+import threading
 from unittest import mock
 from xml.etree import ElementTree
 
@@ -23,7 +24,7 @@ from compare_libraries import play_script, scripts  # noqa: E402
 from contended_lock import hand_overs_us  # noqa: E402
 from tables import beside, compared, with_ratio  # noqa: E402
 from testbed import (  # noqa: E402
-    BUILD, Testbed, add_tls_ports, certificates, converse, local_testbed,
+    BENCH, BUILD, Figures, Testbed, add_tls_ports, certificates, converse, local_testbed,
 )  # fmt: skip
 
 HERE = pathlib.Path(__file__).resolve().parent
@@ -171,6 +172,67 @@ def test_the_spread_is_reported_if_there_are_several_rounds(_testbed: Testbed) -
     for result in json.loads(bench(*words, "--json").stdout)["tables"]["summary"]["results"]:
         for name, median in result["figures"].items():
             assert result["spread"][name]["min"] <= median <= result["spread"][name]["max"]
+
+
+def test_a_rate_starts_the_scheduled_acquires_and_none_early(testbed: Testbed) -> None:
+    for who in ("ours", "floor", "ping"):
+        figures = testbed.play(who, rate=50, ms=500, in_flight=8)
+        assert figures["cycles"] == figures["scheduled"] == 25, figures
+        assert figures["cycles_per_s"] <= 50, figures
+        assert figures["start_delay_p50_us"] <= figures["acquire_p50_us"], figures
+
+
+def stalled(testbed: Testbed, who: str, stall_s: float, *words: str) -> Figures:
+    """A run at 100 per second, at whose beginning a majority of the servers is frozen."""
+    def freeze() -> None:
+        for server in testbed.servers.servers[:3]:
+            server.freeze()
+            threading.Timer(stall_s, server.thaw).start()
+
+    told = converse([BENCH, who, *testbed.urls, "rate=100", *words], {"begin": freeze})
+    assert told["errors"] == 0, told
+    figures: Figures = told["figures"]
+    return figures
+
+
+def test_a_stall_is_charged_to_every_acquire_that_was_due(testbed: Testbed) -> None:
+    """Half of them are due during the stall, so a quarter wait for at least half of it."""
+    for who in ("ours", "floor"):
+        for limit in (1, 200):
+            figures = stalled(testbed, who, 1, "ms=2000", f"in_flight={limit}")
+            assert figures["cycles"] == 200 and figures["sustained"], figures
+            assert figures["acquire_p75_us"] > 300e3, figures
+            # Below the limit, acquires start without waiting for the earlier ones.
+            waited = figures["start_delay_p99_us"] > 0.9 * figures["acquire_p99_us"]
+            assert waited == (limit == 1), figures
+
+
+def test_a_stall_is_charged_to_acquires_that_never_started(testbed: Testbed) -> None:
+    for who in ("ours", "floor"):
+        figures = stalled(testbed, who, 2, "ms=300", "in_flight=1")
+        assert figures["cycles"] == 1 and not figures["sustained"], figures
+        assert 1e6 < figures["acquire_p1_us"] < figures["acquire_p99_us"], figures
+
+
+def test_a_rate_that_is_not_sustained_is_reported(testbed: Testbed) -> None:
+    said = bench("--quick", "--rate", "1000000", "--in-flight", "1")
+    for client in ("libredlock", "baseline"):
+        warning = f"{client} (up to 1 in flight) did not sustain 1,000,000 acquires per second"
+        assert said.returncode == 0 and warning in said.stdout and warning in said.stderr
+    # A cycle takes 12 ms here, so the backlog grows, although it is cleared soon after the end.
+    assert not testbed.play("ours", "rtt", rate=120, ms=500)["sustained"]
+
+
+def test_the_rate_option_is_applied_or_refused(_testbed: Testbed) -> None:
+    for words in (["summary"], ["load"], ["load", "--condition", "hung1"]):
+        said = bench(*words, "--quick", "--json", "--rate", "70")
+        (table,) = json.loads(said.stdout)["tables"].values()
+        assert table["rate"] == 70
+        assert {result["figures"]["cycles"] for result in table["results"]} == {7}
+    for value in ("0", "-1", "0.5", "nan", "", "1,2", "1000001"):
+        said = bench("--quick", "--rate", value)
+        assert said.returncode == 2 and "acquires per second, from 1 to" in said.stderr, value
+    assert "--rate works with the modes" in bench("steps", "--quick", "--rate", "1").stderr
 
 
 def test_nodes_of_others_are_left_alone(testbed):

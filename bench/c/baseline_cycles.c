@@ -2,7 +2,9 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
+#include <sys/epoll.h>
 
+#include "alarm.h"
 #include "baseline.h"
 #include "clock.h"
 
@@ -37,6 +39,7 @@ struct baseline_cycles {
 	uint64_t random;
 	struct slot *slots;
 	struct run *run;
+	struct alarm alarm; /* For the next cycle of a schedule. */
 };
 
 static void fill_up(struct baseline_cycles *workload);
@@ -140,6 +143,7 @@ static void fill_up(struct baseline_cycles *workload)
 		workload->slots[which].due_ns = due_ns;
 		ask_all(workload, which, false);
 	}
+	alarm_set(&workload->alarm, which != NONE ? run_next_due_ns(workload->run) : 0);
 }
 
 static bool turn(struct baseline_cycles *workload, struct run *run)
@@ -160,6 +164,7 @@ static void run_workload(void *self, struct run *run)
 	run_begin(run);
 	fill_up(workload);
 	while (!run_is_done(run) && turn(workload, run)) {
+		fill_up(workload);
 	}
 	while (!run->leave_open && baseline_conns_owed(&workload->conns) > 0 &&
 	       turn(workload, run)) {
@@ -248,6 +253,7 @@ static void close_workload(void *self)
 {
 	struct baseline_cycles *workload = self;
 
+	alarm_close(&workload->alarm);
 	baseline_conns_close(&workload->conns);
 	free(workload->slots);
 	free(workload);
@@ -269,10 +275,13 @@ static void *open_workload(int kind, const struct plan *plan, char *why, size_t 
 	workload->quorum = plan->node_count / 2 + 1;
 	workload->conns.owner = workload;
 	workload->conns.answered = answered;
+	alarm_open(&workload->alarm);
 	if (!baseline_conns_open(&workload->conns, plan, scripts[kind], sha, why, why_len)) {
 		close_workload(workload);
 		return NULL;
 	}
+	epoll_ctl(workload->conns.epoll, EPOLL_CTL_ADD, workload->alarm.fd,
+		  &(struct epoll_event){.events = EPOLLIN});
 	build_requests(workload, plan, sha);
 	if (kind == BASELINE_EXTENDS && !set_keys(workload, plan)) {
 		snprintf(why, why_len, "it cannot set its keys");

@@ -6,6 +6,7 @@
 #include <string.h>
 #include <uv.h>
 
+#include "alarm.h"
 #include "background_locks.h"
 #include "clock.h"
 #include "library_session.h"
@@ -39,6 +40,8 @@ struct library_cycles {
 	struct slot *slots;
 	struct slot *idle;
 	struct run *run;
+	struct alarm alarm; /* For the next cycle of a schedule. */
+	uv_poll_t alarm_poll;
 	struct background_locks background; /* Its other locks; or those that are extended. */
 	struct other_client *other;
 	size_t heap_bytes;
@@ -47,16 +50,30 @@ struct library_cycles {
 
 static void fill_up(struct library_cycles *workload);
 
+static void advance(struct library_cycles *workload)
+{
+	fill_up(workload);
+	if (run_is_done(workload->run)) {
+		uv_stop(&workload->session.loop);
+	}
+}
+
+static void on_alarm(uv_poll_t *poll, int status, int events)
+{
+	struct library_cycles *workload = poll->data;
+
+	(void)status;
+	(void)events;
+	advance(workload);
+}
+
 static void finish(struct slot *slot)
 {
 	struct library_cycles *workload = slot->workload;
 
 	slot->next_idle = workload->idle;
 	workload->idle = slot;
-	fill_up(workload);
-	if (run_is_done(workload->run)) {
-		uv_stop(&workload->session.loop);
-	}
+	advance(workload);
 }
 
 static void fail(struct slot *slot, const char *step, int status)
@@ -133,10 +150,11 @@ static void fill_up(struct library_cycles *workload)
 		if (rv != REDLOCK_OK) {
 			fail(slot, "start", rv);
 			workload->run->over = true; /* It would be so for ever. */
-			return;
+			break;
 		}
 		workload->idle = slot->next_idle;
 	}
+	alarm_set(&workload->alarm, slot ? run_next_due_ns(workload->run) : 0);
 }
 
 /* ---- A run ----------------------------------------------------------------------------------- */
@@ -181,7 +199,9 @@ static void close_workload(void *self)
 		redlock_lock_free(workload->slots[i].lock);
 	}
 	background_locks_close(&workload->background);
+	uv_close((uv_handle_t *)&workload->alarm_poll, NULL);
 	session_close(&workload->session);
+	alarm_close(&workload->alarm);
 	if (workload->other) {
 		other_client_stop(workload->other);
 	}
@@ -256,6 +276,14 @@ static void counting_free(void *block, void *data)
 	free(block);
 }
 
+static void watch_alarm(struct library_cycles *workload)
+{
+	alarm_open(&workload->alarm);
+	uv_poll_init(&workload->session.loop, &workload->alarm_poll, workload->alarm.fd);
+	workload->alarm_poll.data = workload;
+	uv_poll_start(&workload->alarm_poll, UV_READABLE, on_alarm);
+}
+
 static void *open_workload(int kind, const struct plan *plan, char *why, size_t why_len)
 {
 	struct library_cycles *workload = calloc(1, sizeof(*workload));
@@ -282,6 +310,7 @@ static void *open_workload(int kind, const struct plan *plan, char *why, size_t 
 		free(workload);
 		return NULL;
 	}
+	watch_alarm(workload);
 	if (!make_background_locks(workload, plan) || !make_slots(workload, plan)) {
 		snprintf(why, why_len, "the library does not get the locks that it is to have");
 		close_workload(workload);

@@ -23,6 +23,7 @@
 
 #define EXIT_USAGE 64
 #define PATIENCE_MS 300000
+#define RATE_WARM_UP_MS 100
 
 static const struct workload *const workloads[] = {
 	&workload_baseline,	   &workload_ping,	     &workload_library,
@@ -41,6 +42,7 @@ static const struct {
 	{AT(ttl_ms), 30000, 3600000},
 	{AT(node_timeout_ms), 5000, 600000},
 	{AT(in_flight), 1, IN_FLIGHT_MAX},
+	{AT(rate), 0, RATE_MAX},
 	{AT(others), 0, IN_FLIGHT_MAX},
 	{AT(warmup), 200, 1000000000},
 	{AT(cycles), 0, 1000000000},
@@ -102,6 +104,10 @@ static void warm_up(struct block *block, void *contender)
 	const struct plan *plan = block->plan;
 
 	block->run.cycles = plan->warmup > 2 * plan->in_flight ? plan->warmup : 2 * plan->in_flight;
+	if (plan->rate > 0) { /* The servers get no more load than the user asked for. */
+		block->run.rate = plan->rate;
+		block->run.duration_ns = RATE_WARM_UP_MS * NS_PER_MS;
+	}
 	block->workload->run(contender, &block->run);
 }
 
@@ -148,6 +154,11 @@ static void print(const struct run *run, uint64_t errors)
 	driver_print_distribution("acquire", &run->acquire);
 	driver_print_percentiles("release", &run->release);
 	driver_print_percentiles("cycle", &run->cycle);
+	if (run->rate > 0) {
+		driver_print_percentiles("start_delay", &run->start_delay);
+		printf("\"scheduled\": %" PRIu64 ", \"sustained\": %d, ", run->scheduled,
+		       run_sustained(run));
+	}
 	if (run->finished > 0) {
 		printf("\"cycles_per_s\": %.6g, \"client_cpu_us_per_cycle\": %.6g, ",
 		       cycles * 1e9 / took_ns, (double)run->cpu_ns / cycles / 1e3);

@@ -2,7 +2,11 @@
  *
  * A cycle starts when another one ends. A run begins and ends with nothing in flight, and with
  * every reply read: all that is counted happened inside it. Where a node is silent that would be
- * its time rather than the contender's: then the run leaves its answers open. */
+ * its time rather than the contender's: then the run leaves its answers open.
+ *
+ * With a rate, cycles are due on a fixed schedule instead, and are timed from when they were due. A
+ * cycle that cannot start then, because the client is stalled or has too many in flight, starts as
+ * soon as it can. The backlog needs no memory, since a cycle's number determines when it is due. */
 #ifndef BENCH_TIMED_RUN_H
 #define BENCH_TIMED_RUN_H
 
@@ -20,6 +24,7 @@ struct run {
 	uint64_t duration_ns; /* Of starting cycles, if by time. */
 	bool leave_open;      /* End with the last cycle, although answers are still due. */
 	uint64_t interval_ns; /* Of a timeline; 0: none. */
+	uint32_t rate;	      /* Cycles that are due per second; 0: there is no schedule. */
 	/* Seen. */
 	uint64_t begin_ns;
 	uint64_t end_ns;
@@ -34,6 +39,11 @@ struct run {
 	struct histogram acquire;
 	struct histogram release;
 	struct histogram cycle;
+	/* Only with a rate. */
+	uint64_t scheduled;
+	uint64_t fastest_ns;	      /* Of all acquires. */
+	uint64_t fastest_at_end_ns;   /* Of those in the last tenth of the schedule. */
+	struct histogram start_delay; /* From when a cycle was due until it started. */
 };
 
 /** Empty it, keep what is asked for, start its clock. */
@@ -41,6 +51,12 @@ void run_begin(struct run *run);
 
 /** May another cycle start? Counts it if so, and tells since when its time counts. */
 bool run_next(struct run *run, uint64_t *due_ns);
+
+/** When the next cycle is due; 0 if there is no schedule, or nothing is left of it. */
+uint64_t run_next_due_ns(const struct run *run);
+
+/** Did all scheduled cycles succeed, without a backlog that lasted until the end? */
+bool run_sustained(const struct run *run);
 
 /** Is all done that was started, and nothing more to come? */
 bool run_is_done(const struct run *run);

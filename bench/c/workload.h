@@ -11,6 +11,7 @@
 
 #define NODES_MAX REDLOCK_NODES_MAX
 #define IN_FLIGHT_MAX 100000
+#define RATE_MAX 1000000 /* An hour of it fits into one bucket of a histogram. */
 #define PROCESSES_MAX 128
 #define WAITERS_MAX 512
 #define WHY_MAX 256
@@ -27,6 +28,7 @@ struct plan {
 	uint32_t ttl_ms;
 	uint32_t node_timeout_ms;
 	uint32_t in_flight;
+	uint32_t rate;	 /* Cycles to start per second; 0: a closed loop. See timed_run.h. */
 	uint32_t others; /* Other locks of the client, for those contenders that have them. */
 	uint32_t warmup; /* Cycles before the clock starts; each in flight has two at least. */
 	uint32_t cycles; /* 0: by time. */
