@@ -25,7 +25,8 @@ import command_line
 import instructions
 import outage_timeline
 import output
-from compare_libraries import busy, peers
+from compare_etcd import etcd
+from compare_libraries import busy, libraries
 from compare_python import python, waiting
 from saturation import saturation
 from spread import Series
@@ -384,6 +385,12 @@ def growth(asked: argparse.Namespace, testbed: Testbed) -> None:
     length.print_caption()
 
 
+def peers(asked: argparse.Namespace, testbed: Testbed) -> None:
+    libraries(asked, testbed)
+    if asked.mode == "peers":  # The report has a separate section for this table.
+        etcd(asked, testbed)
+
+
 def picture(asked: argparse.Namespace, _testbed: Testbed) -> None:
     outage_timeline.draw(2 if asked.quick else 10, picture_path(asked, "timeline.svg"))
 
@@ -393,7 +400,7 @@ def picture(asked: argparse.Namespace, _testbed: Testbed) -> None:
 TABLES = {
     each.__name__: each
     for each in (
-        latency, tls, peers, busy, python, waiting, conditions, picture, steps, contend,
+        latency, tls, peers, etcd, busy, python, waiting, conditions, picture, steps, contend,
         saturation, growth,
     )
 }  # fmt: skip

@@ -174,7 +174,7 @@ def cycle_cells(row: dict[str, Series], ours: dict[str, Series]) -> list[str]:
     return [with_ratio(row["acquire_p50_us"], ours["acquire_p50_us"]), *cells[1:]]
 
 
-def peers(asked: argparse.Namespace, testbed: Testbed) -> None:
+def libraries(asked: argparse.Namespace, testbed: Testbed) -> None:
     """Five nodes for those that implement Redlock, one for the one that is made for it.
 
     --in-flight without --waiters asks for the first table alone."""

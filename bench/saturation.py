@@ -5,15 +5,13 @@ next waiter, and one for that waiter's confirmation. The limits follow from that
 """
 
 import argparse
-import contextlib
-import subprocess
 import time
-from collections.abc import Iterator
 from typing import NamedTuple
 
 from output import note
+from relay import delayed_urls
 from tables import Length, Rows, add, cell, compared, digits, in_turns, micros, print_table
-from testbed import BENCH, BUILD, Failure, Figures, Testbed, converse
+from testbed import BENCH, Failure, Figures, Testbed, converse
 
 ROUND_TRIP_MS = 10
 HANDOVER_TRIPS = 2
@@ -41,16 +39,6 @@ class Setting(NamedTuple):
 LOCKS = [Setting("plain", 1, 10, 10), Setting("fenced", 1, 10, 10)]
 SEMAPHORES = [Setting("semaphore", 10, 20, 50), Setting("semaphore", 64, 100, 500)]
 QUICK_SEMAPHORES = [Setting("semaphore", 3, 6, 10)]
-
-
-@contextlib.contextmanager
-def delayed(testbed: Testbed) -> Iterator[list[str]]:
-    """URLs at which each of the benchmark's own servers is ROUND_TRIP_MS away."""
-    ports = [url.rpartition(":")[2] for url in testbed.urls]
-    command = [str(BUILD / "bench/delay-relay"), str(1000 * ROUND_TRIP_MS), *ports]
-    with subprocess.Popen(command, stdin=subprocess.PIPE, stdout=subprocess.PIPE) as relay:
-        assert relay.stdout
-        yield [f"redis://127.0.0.1:{int(relay.stdout.readline())}" for _ in ports]
 
 
 def backdate(testbed: Testbed) -> None:
@@ -140,7 +128,7 @@ def saturation(asked: argparse.Namespace, testbed: Testbed) -> None:
     length = Length(asked, 3, 4)
     semaphores = QUICK_SEMAPHORES if asked.quick else SEMAPHORES
     found: Rows = {}
-    with delayed(testbed) as urls:
+    with delayed_urls(testbed.urls, ROUND_TRIP_MS) as urls:
         for setting in in_turns(length, [LOCKS, semaphores]):
             add(found, setting.key, play(testbed, urls, setting, length.seconds))
     length.record("saturation", Setting._fields, found)

@@ -18,10 +18,12 @@ from xml.etree import ElementTree
 
 os.environ["BENCH_BUILD"] = sys.argv[1]
 os.environ["REDLOCK_CONFIG"] = "/dev/null"
+import compare_etcd  # noqa: E402
 import instructions  # noqa: E402
 import saturation  # noqa: E402
 from compare_libraries import play_script, scripts  # noqa: E402
 from contended_lock import hand_overs_us  # noqa: E402
+from relay import delayed_urls  # noqa: E402
 from tables import beside, compared, with_ratio  # noqa: E402
 from testbed import (  # noqa: E402
     BENCH, BUILD, Figures, Testbed, add_tls_ports, certificates, converse, local_testbed,
@@ -69,7 +71,7 @@ def test_contention(testbed):
 
 def test_saturated_locks_and_semaphores_stay_within_their_limits(testbed: Testbed) -> None:
     assert round(saturation.SEMAPHORES[-1].limits["in_use_limit"], 1) == 61.5
-    with saturation.delayed(testbed) as urls:
+    with delayed_urls(testbed.urls, saturation.ROUND_TRIP_MS) as urls:
         for kind, permits in (("fenced", 1), ("semaphore", 3)):
             figures = saturation.play(testbed, urls, saturation.Setting(kind, permits, 6, 20), 1)
             assert 0 < figures["in_use"] <= permits and figures["scripts_per_grant"] > 0, figures
@@ -416,6 +418,31 @@ def test_each_that_waits_in_python_has_its_turn(_testbed):
     assert said.returncode == 0 and "errors" not in said.stderr
     assert re.search(r"turn within.*\| 20 \|", said.stdout), said.stdout
     assert len(documented(said)) == 1
+
+
+def test_etcd_is_delayed_on_every_link(testbed: Testbed) -> None:
+    if why := compare_etcd.obstacle(testbed):
+        print(f"# etcd is skipped: {why}")
+        return
+    # With this variable, etcd would refuse to start.
+    said = bench("peers", "--quick", "--seconds", "0.3", "--in-flight", "2", ETCD_NAME="other")
+    assert compare_etcd.HEADING in documented(said) and "etcd had" not in said.stderr
+    delayed = list(tables(said.stdout))[-1][-4:]
+    assert tuple(row[2] for row in delayed) == compare_etcd.CLIENTS
+    for row, round_trips in zip(delayed, (1, 1, 2, 3)):
+        assert bounds(row[3])[1] >= round_trips * 10e3, row
+
+
+def test_etcd_is_left_out_with_a_reason(testbed: Testbed) -> None:
+    assert "own servers" in str(compare_etcd.obstacle(Testbed(testbed.urls)))
+    if compare_etcd.obstacle(testbed):
+        return
+    with tempfile.TemporaryDirectory() as folder:
+        broken = pathlib.Path(folder, "etcd")
+        broken.write_text("#!/bin/sh\necho the disk is full; exit 1\n")
+        broken.chmod(0o755)
+        said = bench("report", "etcd", "--quick", PATH=f"{folder}:{os.environ['PATH']}")
+    assert said.returncode == 0 and re.search("etcd is left out: .*disk is full", said.stderr)
 
 
 def test_the_report_has_the_tables_of_the_document(_testbed):

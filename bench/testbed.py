@@ -23,6 +23,7 @@ from servers import (  # noqa: E402
 BUILD = pathlib.Path(os.environ.get("BENCH_BUILD", ROOT / "build"))
 BENCH = str(BUILD / "bench/redlock-bench")
 PEERS = BUILD / "bench/go/peers"
+ON_DISK = "/var/tmp"  # /tmp is often in memory, where fsync costs nothing.
 CLUSTER = [f"redis://127.0.0.1:{port}" for port in range(6401, 6406)]
 # Contenders that do not use the library: the one that shows whether they can run, and its name.
 BASELINES = {
@@ -215,8 +216,7 @@ class Testbed:
 
 @contextlib.contextmanager
 def durable_servers() -> Iterator[Any]:
-    # /tmp is often in memory, where fsync costs nothing.
-    with tempfile.TemporaryDirectory(prefix="redlock-servers-", dir="/var/tmp") as room:
+    with tempfile.TemporaryDirectory(prefix="redlock-servers-", dir=ON_DISK) as room:
         with Servers(room) as servers:
             yield servers
 
@@ -270,9 +270,9 @@ def given_testbed(nodes: str) -> Testbed:
 # ---- Other libraries -----------------------------------------------------------------------------
 
 
-def have_peers() -> bool:
+def have_peers(path: pathlib.Path = PEERS, tags: str = "") -> bool:
     """Build them. Exit code 77: this machine has no Go, or Go does not get their modules."""
-    command = [ROOT / "bench/go/build.sh", PEERS]
+    command = [str(ROOT / "bench/go/build.sh"), str(path), tags]
     code = subprocess.run(command, check=False, stdout=sys.stderr).returncode
     if code not in (0, 77):
         sys.exit(code)

@@ -87,10 +87,15 @@ static void accept_client(int listener)
 	int server = socket(AF_INET, SOCK_STREAM, 0);
 	int on = 1;
 
+	require(client >= 0 && server >= 0, "open another file descriptor");
+	/* The members of a cluster call each other before all of them listen. */
+	if (connect(server, (struct sockaddr *)&address, sizeof(address)) != 0) {
+		close(client);
+		close(server);
+		return;
+	}
 	watch(client, (struct endpoint){.peer = server});
 	watch(server, (struct endpoint){.peer = client});
-	require(connect(server, (struct sockaddr *)&address, sizeof(address)) == 0,
-		"connect to a server");
 	setsockopt(client, IPPROTO_TCP, TCP_NODELAY, &on, sizeof(on));
 	setsockopt(server, IPPROTO_TCP, TCP_NODELAY, &on, sizeof(on));
 }

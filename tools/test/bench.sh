@@ -10,6 +10,14 @@ bench_nodejs()
 		ninja -C build nodejs/redlock.wasm nodejs/package.json
 }
 
+# The package is only unpacked, because installing it would start a service. Its client needs Go.
+bench_etcd()
+{
+	if have go; then
+		have etcd || (unpack_packages etcd-server) || warn "there is no package for etcd"
+	fi
+}
+
 # bench_prepare ARG... - the arguments of the benchmark.
 bench_prepare()
 {
@@ -18,7 +26,7 @@ bench_prepare()
 	if wants report "$@" || [[ " $* " = *" --condition"* || " $* " = *" steps "* ]]; then
 		ninja -C build test/soak/chaos_proxy
 	fi
-	if wants report "$@" || wants contend "$@"; then
+	if wants report "$@" || wants contend "$@" || wants peers "$@"; then
 		ninja -C build bench/delay-relay
 	fi
 	if wants report "$@" || [[ " $* " = *" --svg"* ]]; then
@@ -35,6 +43,9 @@ bench_prepare()
 	install_packages "${wanted[@]}"
 	if wants report "$@" || wants peers "$@"; then
 		(bench_nodejs) || warn "there is no package for Node.js in build/nodejs"
+		if ! wants --cluster "$@" && [[ " $* " != *" --nodes"* ]]; then
+			bench_etcd
+		fi
 	fi
 }
 
