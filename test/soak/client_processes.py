@@ -6,10 +6,10 @@ import threading
 import time
 
 from judge import judge
+from leftovers import find_leftovers
 from servers import now_us, start
 
 LATE_S = 20  # A client that has not ended by then does not end.
-QUIET_S = 60  # A queue is kept for 30 s longer than its key.
 
 
 class Journal:
@@ -65,14 +65,5 @@ class ClientProcesses:
             client.kill()
             client.wait()
 
-    def leftovers(self, servers):
-        """Keys of locks and queues when all is over, or has had the time to be."""
-        end = time.monotonic() + QUIET_S
-        while left := servers.leftovers(self.prefix):
-            if time.monotonic() > end or any(ttl_ms == -1 for *_, ttl_ms in left):
-                break
-            time.sleep(0.2)
-        return left
-
     def verdict(self, servers):
-        return judge(self.out, self.leftovers(servers))
+        return judge(self.out, find_leftovers(servers, self.prefix))

@@ -338,8 +338,8 @@ def judge(directory, left=()):
         findings.waits_ms += client.waits_ms
     excused, tokens = judge_leases(findings, faults)
     taken, refused = judge_store(directory / "store.log", findings)
-    for node, key, kind, ttl_ms in left:
-        text = f"node {node} keeps {kind} {key} (PTTL {ttl_ms}) after all is over"
+    for node, key, kind, _ in left:
+        text = f"node {node} keeps {kind} {key} after all is over"
         findings.accuse(faults.end_us, text)
     for at_us, what in faults.failed:
         findings.accuse(at_us, f"the driver: {what}")

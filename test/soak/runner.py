@@ -9,6 +9,7 @@ import time
 
 import faults
 from client_processes import ClientProcesses
+from leftovers import provoke_partial_grants
 from servers import NODES, Proxy, slept_us, start, write_clock
 
 CLIENTS = 6
@@ -19,6 +20,9 @@ POLLING = 4
 # These are programs in other languages, if asked for. The one in Go sees no wrong clock.
 FOREIGN = {0: "node, in a thread", 1: "node", 2: "python", 3: "go"}
 APART_S = 2.5  # Longer than any TTL.
+# By then clients have reconnected, and the keys of killed clients have expired, even on a node
+# whose clock was set back.
+SETTLE_S = faults.CLOCK_S + APART_S
 
 
 class Runner:
@@ -34,6 +38,7 @@ class Runner:
         # On a busy machine a lane comes late, and must not meet the other one at the same node.
         self.nodes = [threading.Lock() for _ in range(NODES)]
         self.broken_word, self.broken_s = threading.Lock(), 0.0
+        self.healed_s = 0.0
         self.threads = []
         self.proxy = self.store = None
 
@@ -132,6 +137,7 @@ class Runner:
         else:
             self.hurt_nodes(event)
         self.journal.say(f"heal {who} {event.kind}")
+        self.healed_s = time.monotonic()
 
     def run_lane(self, events, begin):
         for event in events:
@@ -162,6 +168,15 @@ class Runner:
         for node in range(NODES):
             self.ground.wait_up(node)
         self.journal.say("end")
+
+    def finish(self):
+        """Stop the clients once no fault can excuse a leftover key, and return the verdict."""
+        time.sleep(max(0, self.healed_s + SETTLE_S - time.monotonic()))
+        # The other runs have no resource "d", or have clients that are broken on purpose.
+        if self.options.scenario != "majority" and not self.options.plant:
+            provoke_partial_grants(self.clients, self.ground, "d")
+        self.clients.end()
+        return self.clients.verdict(self.ground)
 
     def down(self):
         self.over.set()

@@ -135,8 +135,7 @@ def play(options, room):
         runner.up()
         server = ground.product()
         runner.run(events, options.duration)
-        runner.clients.end()
-        verdict = runner.clients.verdict(ground)
+        verdict = runner.finish()
     finally:
         runner.down()
     others = ", ".join(options.languages)
@@ -154,7 +153,8 @@ def conclude(options, verdict):
     """What the run was for. The last line says it."""
     violations, excused = len(verdict["violations"]), len(verdict["excused"])
     if options.plant:
-        good = any(not text.startswith("the driver") for _, text in verdict["violations"])
+        unrelated = "the driver", "node "  # A failed injection, or a leftover key.
+        good = any(not text.startswith(unrelated) for _, text in verdict["violations"])
         what = "noticed" if good else "NOT noticed"
         print(f"planted {options.plant}: {what}, {violations} violations")
     elif options.scenario == "majority":
