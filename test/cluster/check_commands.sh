@@ -3,7 +3,10 @@
 # ./dev manage one cluster, the README's program locks on it with the installed shared library, and
 # ./dev test cluster and ./dev bench --cluster leave it as they found it.
 #
-# It needs Docker, and no cluster may exist yet.
+# usage: check_commands.sh [COMPOSE_VERSION]
+#
+# It needs Docker, and no cluster may exist yet. Given a version, it also checks that this version of
+# Compose created the containers.
 set -euo pipefail
 cd "$(dirname "$0")/../.."
 . tools/dev/common.sh
@@ -11,6 +14,7 @@ cd "$(dirname "$0")/../.."
 . tools/test/compose.sh
 . tools/package/debian.sh
 
+version=${1:-}
 [ -z "$(compose_containers)" ] || die "the cluster is up: run ./dev cluster down first"
 compose_choose_image
 image=$REDLOCK_REDIS_IMAGE
@@ -59,6 +63,15 @@ ask()
 	docker exec "libredlock-node$1" redis-cli "${@:2}"
 }
 
+# used_version WHO - Compose labels each container with its own version.
+used_version()
+{
+	local label
+	[ -n "$version" ] || return 0
+	label=$(compose_fact '{{index .Config.Labels "com.docker.compose.version"}}')
+	holds "$1 used Compose $version" "${label%%[!0-9.]*}" = "$version"
+}
+
 volumes()
 {
 	docker volume ls -q --filter name=^libredlock_ | wc -l
@@ -71,6 +84,7 @@ quietly meson install -C build --destdir "$work/root"
 holds "meson install has nothing left to build" "$(grep -c 'no work to do' "$work/log")" = 1
 
 plain_compose up -d
+used_version "the README's command"
 containers=$(compose_containers | sort)
 holds "./dev lists the nodes that plain Compose started" "$(./dev cluster status | grep -c node)" = 5
 quietly ./dev cluster up
@@ -88,7 +102,8 @@ docker stop libredlock-node4 >/dev/null
 docker pause libredlock-node5 >/dev/null
 before=$(snapshot)
 quietly ./dev test cluster
-holds "./dev test cluster prints its checks" "$(grep -c '^ok - ' "$work/log")" = 17
+checks=$(($(grep -c '^TEST(' test/cluster/test_quorum.c) + 17))
+holds "./dev test cluster prints its checks" "$(grep -c '^ok - ' "$work/log")" = "$checks"
 holds "and leaves a stopped and a frozen node as they were" "$(snapshot)" = "$before"
 holds "and keeps the user's keys, but none of its own" \
 	"$(ask 1 keys '*' | grep -v '^redlock:')" = mine
@@ -109,3 +124,6 @@ quietly ./dev cluster down
 holds "./dev cluster down removes what plain Compose started" "$(compose_containers)$(volumes)" = 0
 quietly ./dev bench --cluster --quick --in-flight 1
 holds "a cluster that the benchmark created leaves nothing" "$(compose_containers)$(volumes)" = 0
+
+quietly ./dev cluster up
+used_version "./dev cluster up"

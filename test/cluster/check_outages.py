@@ -4,42 +4,55 @@ away, clients get their locks; without a majority they are told so, and none get
 nodes are back, all goes on. The judge of the soak reads what the clients write down: no two of them
 hold a lock at once, no wait is without an end, nothing is left behind.
 
-usage: check_outages.py BUILD          after ./dev cluster up
+usage: REDLOCK_TEST_CLUSTER=1 check_outages.py BUILD          after ./dev cluster up
 
-Without the containers there is nothing to run: that is exit code 77, or a failure where
-REDLOCK_CLUSTER_REQUIRED says that they ought to be there.
+Without that variable it leaves the containers alone, and exits with status 77.
 """
 
+import concurrent.futures
 import contextlib
 import os
 import pathlib
+import re
 import sys
 import tempfile
 import time
 
 from client_processes import ClientProcesses
 from isolated_servers import Containers
+from leftovers import provoke_partial_grants
+from processes import until
 from servers import NODES, run
 
 CLIENTS = 3
 PATIENCE_S = 60
 ENOUGH = 30  # More grants than were on their way.
+# Killing comes last because it also discards requests that a partition has delayed, which could
+# otherwise set a key after the clients have exited.
 OUTAGES = {
     "stopped": (Containers.stop, Containers.start),
-    "killed": (Containers.kill, Containers.start),
     "frozen": (Containers.pause, Containers.unpause),
     "partitioned": (Containers.disconnect, Containers.reconnect),
+    "killed": (Containers.kill, Containers.start),
 }
 passed = []
 
 
-def make_good(nodes):
-    """Whatever was done to them; a step is refused where there is nothing to make good."""
-    for node in range(NODES):
-        for heal in (Containers.unpause, Containers.reconnect, Containers.start):
-            with contextlib.suppress(RuntimeError):
-                heal(nodes, node)
-        nodes.wait_up(node)
+def in_parallel(action, nodes, numbers):
+    with concurrent.futures.ThreadPoolExecutor() as pool:
+        list(pool.map(lambda node: action(nodes, node), numbers))
+
+
+def restore(nodes, node):
+    """Undo any outage. Docker refuses the steps that are not needed."""
+    for heal in (Containers.unpause, Containers.reconnect, Containers.start):
+        with contextlib.suppress(RuntimeError):
+            heal(nodes, node)
+    nodes.wait_up(node)
+
+
+def connected_clients(nodes, node):
+    return len(set(re.findall(r" name=(chaos\S*) .* sub=0 ", nodes.ask(node, "CLIENT", "LIST"))))
 
 
 def count(clients, words):
@@ -57,14 +70,13 @@ def wait_for(clients, words, what):
     """Until the clients have written that often enough from now on."""
     before, end = count(clients, words), time.monotonic() + PATIENCE_S
     while count(clients, words) < before + ENOUGH and time.monotonic() < end:
-        time.sleep(0.1)
+        time.sleep(0.02)
     report(what, count(clients, words) >= before + ENOUGH)
 
 
 def play(clients, nodes):
     for name, (hurt, heal) in OUTAGES.items():
-        for node in (0, 1):
-            hurt(nodes, node)
+        in_parallel(hurt, nodes, (0, 1))
         wait_for(clients, " won ", f"nodes 1 and 2 {name}: clients still acquire locks")
         hurt(nodes, 2)
         clients.journal.say("away")
@@ -73,14 +85,14 @@ def play(clients, nodes):
         clients.journal.say("back")
         heal(nodes, 2)
         wait_for(clients, " won ", "node 3 back: clients acquire locks again")
-        for node in (0, 1):
-            heal(nodes, node)
+        in_parallel(heal, nodes, (0, 1))
         # Those that were away are needed.
-        for node in (3, 4):
-            hurt(nodes, node)
+        in_parallel(hurt, nodes, (3, 4))
         wait_for(clients, " won ", f"nodes 1 and 2 back, 4 and 5 {name}: the recovered nodes vote")
-        for node in (3, 4):
-            heal(nodes, node)
+        in_parallel(heal, nodes, (3, 4))
+    # A client can release its keys on a restarted node only after it has reconnected.
+    until(lambda: all(connected_clients(nodes, node) >= CLIENTS for node in range(NODES)))
+    provoke_partial_grants(clients, nodes, "d")
 
 
 def delete_keys(nodes, prefix):
@@ -93,14 +105,13 @@ def delete_keys(nodes, prefix):
 
 def main():
     build, nodes, begin = pathlib.Path(sys.argv[1]), Containers(""), time.monotonic()
-    try:
-        run("docker", "inspect", *map(nodes.container, range(NODES)))
-    except (OSError, RuntimeError):
-        print("skipped: the compose cluster is not up (./dev cluster up)")
-        sys.exit(1 if os.environ.get("REDLOCK_CLUSTER_REQUIRED") else 77)
+    if not os.environ.get("REDLOCK_TEST_CLUSTER"):
+        print("skipped: it needs the compose cluster (./dev test cluster)")
+        sys.exit(77)
+    run("docker", "inspect", *map(nodes.container, range(NODES)))
     with tempfile.TemporaryDirectory(prefix="redlock-cluster-") as place:
         clients = ClientProcesses(pathlib.Path(place), f"cluster:{os.getpid()}:")
-        make_good(nodes)
+        in_parallel(restore, nodes, range(NODES))
         try:
             for number in range(CLIENTS):
                 command = [build / "test/soak/chaos_client"]
@@ -114,7 +125,7 @@ def main():
             verdict = clients.verdict(nodes)
         finally:
             clients.down()
-            make_good(nodes)
+            in_parallel(restore, nodes, range(NODES))
             delete_keys(nodes, clients.prefix)
     for at_s, text in verdict["violations"]:
         print(f"not ok - {at_s:.3f} s: {text}")

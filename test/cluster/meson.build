@@ -1,7 +1,18 @@
-# The quorum on the five containers of docker-compose.yml. Skipped while they are not up.
+# The quorum on five nodes. The tests use the containers of docker-compose.yml only if
+# REDLOCK_TEST_CLUSTER is set, as ./dev test does. They share those, so flock makes them take turns.
+flock = find_program('flock')
+
+test_quorum = executable('test_quorum', 'test_quorum.c', 'fixture.c',
+  dependencies: live_support_dep,
+  override_options: ['c_std=gnu11'])
+test('cluster quorum', flock, suite: 'cluster', timeout: 90, priority: 3,
+  args: [meson.current_build_dir(), test_quorum],
+  depends: test_quorum)
+
 if is_variable('chaos_client')
-  test('cluster quorum', python, suite: 'cluster', timeout: 60, priority: 1,
-    args: [files('check_outages.py'), meson.project_build_root()],
+  test('cluster outages', flock, suite: ['cluster', 'containers'], timeout: 90, priority: 2,
+    args: [meson.current_build_dir(), python.full_path(), files('check_outages.py'),
+      meson.project_build_root()],
     env: {'PYTHONPATH': root / 'test/support' + ':' + root / 'test/soak'},
     depends: chaos_client)
 endif

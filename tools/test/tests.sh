@@ -64,11 +64,11 @@ compose_for_tests()
 		obstacle=$(compose_port_obstacle)
 	fi
 	if [ -n "$obstacle" ]; then
-		tally_add skipped "cluster quorum: $obstacle"
+		tally_add skipped "cluster outages: $obstacle"
 		return 1
 	fi
 	if ! compose_borrow; then
-		tally_add failed "cluster quorum: the containers did not come up"
+		tally_add failed "cluster outages: the containers did not come up"
 		return 1
 	fi
 }
@@ -143,26 +143,31 @@ test_usage()
 # here_tests yes|no SUITE... - the first word: whether the containers may be used.
 here_tests()
 {
-	local cluster=$1 each suites=() manner=(--num-processes "$test_processes")
+	local cluster=$1 each containers='' suites=() manner=(--num-processes "$test_processes")
 	shift
 	if ! test_build "$@"; then
 		tally_add failed "the build"
 		return
 	fi
 	for each in "$@"; do
-		if [ "$each" = cluster ] && [ "$cluster" = no ]; then
-			tally_add skipped "cluster quorum: --no-cluster"
-		elif [ "$each" != cluster ] || compose_for_tests; then
-			suites+=(--suite "$each")
-		fi
+		suites+=(--suite "$each")
 	done
+	if wants cluster "$@"; then
+		if [ "$cluster" = no ]; then
+			tally_add skipped "cluster outages: --no-cluster"
+		elif compose_for_tests; then
+			containers=1
+		fi
+		if [ -z "$containers" ]; then
+			say "the quorum tests use five local servers instead of the compose cluster"
+			suites+=(--no-suite containers)
+		fi
+	fi
 	if [ "$*" = cluster ]; then
 		# Meson shows the output of a test as it comes only if nothing runs beside it.
 		manner=(--verbose --num-processes 1)
 	fi
-	if [ ${#suites[@]} -gt 0 ]; then
-		REDLOCK_CLUSTER_REQUIRED=1 meson_tests build testlog "${manner[@]}" "${suites[@]}"
-	fi
+	REDLOCK_TEST_CLUSTER=$containers meson_tests build testlog "${manner[@]}" "${suites[@]}"
 	tidy_compose
 }
 
