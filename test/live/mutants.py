@@ -10,9 +10,7 @@ notice, and the server, if the machine's own does not show it: one of build-serv
 two. Fails if a test notices nothing, or fails where nothing is broken.
 """
 
-import os
 import pathlib
-import subprocess
 import sys
 
 HERE = pathlib.Path(__file__).resolve().parent
@@ -22,18 +20,14 @@ from mutation import ROOT, Unavailable, main  # noqa: E402
 
 
 def passes(copy, program, test, server=None):
-    env = dict(os.environ, CK_RUN_CASE=test)
+    env = {}
     if server:
         path = ROOT / "build-servers" / server / "bin/redis-server"
         if not path.exists():
             raise Unavailable(f"there is no {path}")
         env["REDLOCK_TEST_SERVER"] = str(path)
     program = f"test/live/{'tls/' if program.startswith('test_tls_') else ''}{program}"
-    copy.make(program)
-    done = subprocess.run(copy.build / program, env=env, capture_output=True, text=True)
-    if "Checks: " not in done.stdout or "Checks: 0" in done.stdout:
-        sys.exit(f"{test}: {done.stdout}{done.stderr}")
-    return done.returncode == 0
+    return copy.passes_check(program, test, **env)
 
 
 if __name__ == "__main__":

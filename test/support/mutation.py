@@ -3,6 +3,7 @@
 The first line of a patch says what it breaks. The second one names the test that has to fail.
 """
 
+import os
 import pathlib
 import shutil
 import subprocess
@@ -47,6 +48,15 @@ class Copy:
 
     def make(self, *targets):
         do("ninja", *targets, cwd=self.build)
+
+    def passes_check(self, program, test, **variables):
+        """Build a program of Check tests, and return whether this one of its tests passes."""
+        self.make(program)
+        env = dict(os.environ, CK_RUN_CASE=test, **variables)
+        done = subprocess.run(self.build / program, env=env, capture_output=True, text=True)
+        if "Checks: " not in done.stdout or "Checks: 0" in done.stdout:
+            sys.exit(f"{test}: {done.stdout}{done.stderr}")
+        return done.returncode == 0
 
 
 def main(usage, patches, passes):
