@@ -12,6 +12,7 @@ import (
 )
 
 // nothingLeft waits until no server has a key of the lock. What is released may go away later.
+// The TTL of the lock must be longer than that wait.
 func nothingLeft(t *testing.T, name string) {
 	t.Helper()
 	for _, each := range cluster(t) {
@@ -59,14 +60,14 @@ func TestOnWaitingGetsTheAnswersInTheGoroutineThatWaits(t *testing.T) {
 func TestAPanicInOnWaitingEndsTheWait(t *testing.T) {
 	t.Parallel()
 	one, two := connected(t), connected(t)
-	lock := taken(t, one, "panic", nil)
+	lock := taken(t, one, "panic", &Options{TTL: time.Minute})
 	func() {
 		defer func() {
 			if why := recover(); why != "its own" {
 				t.Error(why)
 			}
 		}()
-		_, err := two.Lock(context.Background(), "panic", &Options{OnWaiting: func(error) { panic("its own") }})
+		_, err := two.Lock(context.Background(), "panic", &Options{TTL: time.Minute, OnWaiting: func(error) { panic("its own") }})
 		t.Error("it came back", err)
 	}()
 	awaitWaits(t, two, "0")

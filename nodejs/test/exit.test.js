@@ -49,7 +49,8 @@ describe('locks are released at once', { concurrency: true }, () => {
   it('at whatever moment the program ends', async () => {
     const moments = [0, 0.3, 0.6, 1, 2, 4, 8];
     await Promise.all(moments.map((ms, i) => play(`
-      await client.acquire('warm ' + words[0]).then((lock) => words[0] % 2 && lock.release());
+      await client.acquire('warm ' + words[0], ${LONG})
+        .then((lock) => words[0] % 2 && lock.release());
       client.acquire('moment ' + words[0], ${LONG});
       const end = performance.now() + ${ms};
       const look = () => performance.now() < end ? setImmediate(look) : process.exit();

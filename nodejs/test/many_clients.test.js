@@ -59,7 +59,7 @@ describe('a program prints its own words alone', { concurrency: true }, () => {
 
 describe('ten thousand waits for one lock', () => {
   it('come to their end, one after the other', async (t) => {
-    const client = clientOf(t, servers);
+    const client = clientOf(t, servers, { ttl: 60000 });
     const first = await clientOf(t, servers).acquire('crowd', { ttl: 60000 });
     let inside = 0, most = 0, done = 0;
     const waits = Array.from({ length: 10000 }, () => client.using('crowd', async () => {

@@ -5,7 +5,7 @@ const assert = require('node:assert/strict');
 const fs = require('node:fs');
 const path = require('node:path');
 const { before, describe, it } = require('node:test');
-const { clientOf, count, sleep, startServers } = require('./support.js');
+const { clientOf, released, sleep, startServers } = require('./support.js');
 
 const root = path.join(__dirname, '../..');
 let servers;
@@ -62,6 +62,6 @@ describe('an option that keeps JavaScript busy', () => {
     }
     assert.equal(lock.signal.aborted, false);
     await lock.release();
-    assert.ok(await count(servers, 'worker') < servers.length / 2); // It returns at a quorum.
+    await released(servers, 'worker');
   });
 });

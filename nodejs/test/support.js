@@ -206,6 +206,10 @@ async function serversOf(t, many, ...lines) {
 const count = async (list, key) =>
   (await Promise.all(list.map((server) => server.ask('EXISTS', key)))).reduce((a, b) => a + b);
 
+/** Wait until no server has this key. It gets a TTL that outlasts the wait, so it cannot expire. */
+const released = (list, key) => until(async () =>
+  !(await Promise.all(list.map((server) => server.ask('EXPIRE', key, 60)))).includes(1));
+
 /** Wait until so many clients are in the queue for this lock, at a majority of the servers. */
 const queued = (list, name, many) => until(async () => {
   const lengths = await Promise.all(list.map((server) => server.ask('ZCARD', `${name}:line`)));
@@ -244,5 +248,5 @@ function javascript(text, words = [], environment = {}) {
 
 module.exports = {
   ...require(folder), Server, startServers, serversOf, urlsOf, clientOf, count, queued, until,
-  block, sleep, together, javascript, place, folder,
+  released, block, sleep, together, javascript, place, folder,
 };

@@ -5,8 +5,9 @@ const assert = require('node:assert/strict');
 const fs = require('node:fs');
 const path = require('node:path');
 const { before, describe, it } = require('node:test');
-const { clientOf, count, javascript, place, Redlock, RedlockError, startServers, until, urlsOf } =
-  require('./support.js');
+const {
+  clientOf, count, javascript, place, Redlock, RedlockError, released, startServers, until, urlsOf,
+} = require('./support.js');
 
 let servers;
 let environment;
@@ -36,7 +37,7 @@ describe('while JavaScript is busy', () => {
     }
     assert.equal(await servers[0].ask('GET', 'kept'), token);
     await lock.release();
-    assert.ok(await count(servers, 'kept') < servers.length / 2); // It returns at a quorum.
+    await released(servers, 'kept');
   });
 
   it('another one ends, and the program is told before it goes on', async (t) => {

@@ -184,7 +184,7 @@ if child == 0:
     told = threading.Event()
     client.lock("child", wait=20, ttl=1, on_lost=lambda _: told.set()).acquire()
     print("child", told.wait(30), lock.held)
-    client.lock("left at the end").acquire()
+    client.lock("left at the end", ttl=60).acquire()
     sys.exit(0)
 print(os.waitpid(child, 0)[1], is_alone(), client.lock("left at the end").acquire(timeout=20))
 """, ["0", "False", "True", "True", "True", "child"])  # fmt: skip

@@ -18,12 +18,12 @@ def limit(seconds):
 def try_it():
     try:
         with limit(0.1):
-            new("limit", renew=True).acquire()
+            new("limit", ttl=60, renew=True).acquire()
     except BaseException as over:
         return type(over).__name__
-with new("limit"):
+with new("limit", ttl=60):
     print(try_it())
-    task = spawn(new("limit", renew=True).acquire)
+    task = spawn(new("limit", ttl=60, renew=True).acquire)
     sleep(0.1)
     task.kill()
 print(new("limit").acquire(timeout=20))
@@ -107,7 +107,7 @@ lock = client.lock(sys.argv[1], renew=True, ttl=60)
 lock.acquire()
 for _ in range(20):
     spawn(work)
-    spawn(client.lock(sys.argv[1]).acquire)
+    spawn(client.lock(sys.argv[1], ttl=60).acquire)
 sleep(0.2)
 print("has it")
 """, "has it\n")  # fmt: skip

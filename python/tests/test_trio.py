@@ -95,12 +95,12 @@ class Trio(unittest.TestCase):
     @in_trio
     async def test_a_time_limit_ends_a_wait_that_then_holds_nothing(self, client):
         for seconds in (0, 0.0005, 0.002, 0.1):
-            async with client.lock("limit", wait=20):
+            async with client.lock("limit", ttl=60, wait=20):
                 with trio.move_on_after(seconds) as limit:
-                    await client.lock("limit", renew=True).acquire()
+                    await client.lock("limit", ttl=60, renew=True).acquire()
                 self.assertTrue(limit.cancelled_caught)
             with trio.move_on_after(seconds) as limit:
-                async with client.lock("limit", renew=True):
+                async with client.lock("limit", ttl=60, renew=True):
                     await trio.sleep(30)
         self.assertIs(await client.lock("limit").acquire(timeout=20), True)
 

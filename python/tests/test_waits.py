@@ -60,7 +60,7 @@ def interrupt(number, work, *arguments):
 
 class Threads(unittest.TestCase):
     def setUp(self):
-        self.client = redlock.Client(URLS)
+        self.client = redlock.Client(URLS, ttl=60)  # Outlasts each wait.
         self.addCleanup(self.client.close)
 
     def test_an_exception_from_another_thread_ends_a_wait(self):
@@ -138,10 +138,10 @@ class Threads(unittest.TestCase):
 import resource, threading, time
 client = redlock.Client()
 threading.Thread(target=int).start()  # The end of the first thread may need a file.
-lock = client.lock("files", renew=True)
+lock = client.lock("files", ttl=60, renew=True)
 lock.acquire()
 def wait():
-    with client.lock("files"):
+    with client.lock("files", wait=20):
         print("the next one has it")
 thread = threading.Thread(target=wait)
 thread.start()
@@ -167,7 +167,7 @@ thread.join()
 
 class Loop(unittest.IsolatedAsyncioTestCase):
     async def asyncSetUp(self):
-        self.client = redlock.asyncio.Client(URLS)
+        self.client = redlock.asyncio.Client(URLS, ttl=60)  # Outlasts each wait.
         self.addAsyncCleanup(self.client.close)
 
     async def test_tasks_cancelled_at_random_leave_nothing_held(self):

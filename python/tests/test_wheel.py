@@ -25,10 +25,10 @@ with redlock.Client({}, **{}) as client, client.lock("openssl", wait=30):
 class Wheel(unittest.TestCase):
     def test_a_lock_is_held_by_one_client(self):
         with redlock.Client(URLS) as nodes, redlock.Client(URLS) as others:
-            with nodes.lock("wheel") as lock:
+            with nodes.lock("wheel", ttl=60) as lock:
                 self.assertTrue(lock.held)
                 self.assertFalse(others.lock("wheel").acquire(blocking=False))
-            self.assertTrue(others.lock("wheel").acquire(timeout=60))
+            self.assertTrue(others.lock("wheel").acquire(timeout=20))
 
 
 class OpenSSL(unittest.TestCase):

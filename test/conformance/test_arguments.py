@@ -4,6 +4,7 @@ import pytest
 
 from processes import until
 from program import Failure, Native, fails
+from releases import await_release
 from servers import count, renewed
 
 CLIENT_OPTIONS = """client_name connect_timeout credentials credentials_file drift_ppm guard
@@ -29,7 +30,7 @@ def test_work_is_renewed_and_released_if_its_options_have_no_value(client, serve
     until(lambda: count(servers, "job") == 3)
     assert renewed(servers[0], "job")
     work.finish()
-    until(lambda: count(servers, "job") == 0)
+    await_release(servers, "job")
 
 
 def test_the_restart_guard_is_on_if_its_option_has_no_value(program, new_servers):

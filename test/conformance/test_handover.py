@@ -9,6 +9,7 @@ import pytest
 from conftest import BUILD
 from processes import PATIENCE_S, until
 from program import Failure, fails
+from releases import await_release
 from servers import count, renewed
 
 
@@ -31,7 +32,7 @@ def test_a_lease_passes_to_another_program_and_back(client, servers, start, urls
         assert lock.held and lock.token == token and lock.validity > 30000
     assert not lock.events("alarm")
     lock.release()
-    until(lambda: count(servers, "job") == 0)
+    await_release(servers, "job")
 
 
 def test_a_lease_passes_between_a_program_and_the_command(client, servers, urls):
@@ -64,7 +65,7 @@ def test_a_lease_is_adopted_only_with_its_token(client, servers, rival):
         with fails("ELOST"):
             client.adopt("job", "another token")
         client.adopt("job", token).release()
-        until(lambda: count(servers, "job") == 0)
+        await_release(servers, "job")
         with fails("ELOST"):
             client.adopt("job", token)
 
@@ -113,7 +114,7 @@ def test_an_adopted_lease_is_renewed_and_released_like_any_other(client, servers
     client.adopt("job", "own", ttl=4000, renew=True)
     assert renewed(servers[0], "job") and renewed(servers[0], "job")
     client.close()
-    until(lambda: count(servers, "job") == 0)
+    await_release(servers, "job")
 
 
 @pytest.mark.parametrize("how, code", [("cancel", "ECANCELED"), ("close", "ECLOSED")])

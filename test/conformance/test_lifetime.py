@@ -4,6 +4,7 @@ import pytest
 
 from processes import until
 from program import fails
+from releases import await_release
 from servers import count, renewed
 
 
@@ -83,4 +84,4 @@ def test_a_lock_keeps_working_after_its_client_was_dropped(program, client, serv
     program.ask("collect")
     lock.extend()
     lock.release()
-    until(lambda: count(servers, "job") == 0)
+    await_release(servers, "job")

@@ -8,6 +8,7 @@ import pytest
 
 from processes import until
 from program import Client, Failure, fails
+from releases import await_release
 from servers import Server, count, renewed
 
 # A client that waits for a server with these timeouts takes longer than a scenario may.
@@ -60,7 +61,7 @@ def test_a_server_that_hangs_is_not_waited_for(connect, servers):
     assert lock.held and not lock.events("alarm")
     lock.release()
     # What the server grants late is released, too.
-    until(lambda: not any(count(servers, name) for name in ("held", "old client", "new client")))
+    await_release(servers, "held", "old client", "new client")
 
 
 @pytest.mark.parametrize("fault", ["freeze", "end"])
@@ -105,7 +106,7 @@ def test_a_majority_that_hangs_ends_leases_and_waits_until_it_returns(connect, s
         server.thaw()
     after.result().release()
     client.acquire("held").release()
-    until(lambda: not any(count(servers, name) for name in ("held", "refused", "after")))
+    await_release(servers, "held", "refused", "after")
 
 
 def test_a_canceled_wait_does_not_wait_for_servers_that_hang(connect, servers):
@@ -120,7 +121,7 @@ def test_a_canceled_wait_does_not_wait_for_servers_that_hang(connect, servers):
         wait.result()
     for server in servers[:2]:
         server.thaw()
-    until(lambda: count(servers, "job") == 0)
+    await_release(servers, "job")
 
 
 def test_each_operation_fails_without_a_majority_and_a_release_still_counts(client, servers):

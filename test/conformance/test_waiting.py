@@ -6,6 +6,7 @@ import pytest
 
 from processes import until
 from program import Failure, fails
+from releases import await_release
 from servers import count
 
 
@@ -25,10 +26,6 @@ def await_waits(client, number):
     until(lambda: f"redlock_locks_waiting {number}\n" in client.metrics())
 
 
-def await_no_keys(servers):
-    until(lambda: not any(server.ask("KEYS", "job*") for server in servers))
-
-
 @pytest.mark.parametrize("wait", [None, 9 * 10**12], ids=["no limit", "centuries"])
 def test_a_wait_ends_with_the_lock_when_that_is_released(client, servers, holder, wait):
     request = client.start_acquire("job", wait=wait)
@@ -37,7 +34,7 @@ def test_a_wait_ends_with_the_lock_when_that_is_released(client, servers, holder
     holder.release()
     assert request.result().held
     request.result().release()
-    await_no_keys(servers)
+    await_release(servers, "job*")
 
 
 def test_a_wait_ends_with_the_lock_when_the_other_lease_expires(client, connect):
@@ -56,7 +53,7 @@ def test_each_client_in_the_queue_gets_its_turn(connect, servers, holder):
         [request] = until(lambda: [each for each in requests if each.done])
         requests.remove(request)
         request.result().release()
-    await_no_keys(servers)
+    await_release(servers, "job*")
 
 
 def test_a_wait_fails_when_its_time_is_over_and_not_before(client, servers, holder):
@@ -67,7 +64,7 @@ def test_a_wait_fails_when_its_time_is_over_and_not_before(client, servers, hold
     assert time.monotonic() - begin >= 0.99
     assert "held" in caught.value.text
     holder.release()
-    await_no_keys(servers)
+    await_release(servers, "job*")
 
 
 def test_a_wait_reports_again_and_again_why_it_lasts(client, holder, family):
@@ -88,7 +85,7 @@ def test_a_wait_can_be_cancelled(client, servers, holder, name):
     await_waits(client, 0)
     holder.extend()
     holder.release()
-    await_no_keys(servers)
+    await_release(servers, "job*")
 
 
 def test_cancelling_a_wait_that_is_over_leaves_the_lock_alone(client):
@@ -115,4 +112,4 @@ def test_waits_that_end_at_any_moment_leave_nothing(client, connect, servers):
                 assert failure.codes & ({"ETIMEDOUT", "ENOQUORUM"} if wait else {"ECANCELED"})
             else:
                 lock.release()
-    await_no_keys(servers)
+    await_release(servers, "job*")

@@ -7,6 +7,7 @@ import pytest
 
 from processes import until
 from program import Failure, fails
+from releases import await_release
 from servers import count, renewed
 
 INTERRUPTED = "EATRISK", "EEXPIRED", "ELOST"
@@ -31,7 +32,7 @@ def test_work_holds_the_lock_and_releases_it(client, servers, rival):
         rival.acquire("job", wait=0)
     work.finish()
     assert not work.held
-    until(lambda: count(servers, "job") == 0)
+    await_release(servers, "job")
 
 
 def test_the_lease_is_renewed_while_the_work_runs(client, servers):
@@ -46,7 +47,7 @@ def test_work_that_fails_releases_the_lock_and_keeps_its_own_error(client, serve
     with pytest.raises(Failure, match="the work has failed") as caught:
         work.finish("throw")
     assert caught.value.has_work and not caught.value.codes
-    until(lambda: count(servers, "job") == 0)
+    await_release(servers, "job")
 
 
 def test_interrupted_work_fails_though_it_returns_normally(client, servers):
@@ -73,7 +74,7 @@ def test_interrupted_work_fails_though_the_lease_is_renewed_after_all(connect, s
     until(lambda: work.validity > 6000)
     with fails("EATRISK"):
         work.finish("return")
-    until(lambda: count(servers, "job") == 0)
+    await_release(servers, "job")
 
 
 def test_work_fails_if_its_keys_were_deleted_even_before_it_is_told(client, servers):
@@ -104,7 +105,7 @@ def test_both_errors_are_visible_if_the_release_finds_the_lock_of_failed_work_lo
 @pytest.mark.skip_in(python="as with threading.Lock, a block must not release its own lock")
 def test_work_that_releases_the_lock_itself_succeeds(client, servers):
     client.run("job").finish("release")
-    until(lambda: count(servers, "job") == 0)
+    await_release(servers, "job")
 
 
 def test_work_that_leaves_the_lock_succeeds_and_the_keys_stay(client, rival):

@@ -93,8 +93,19 @@ void rig_connect(void)
 	rig.client = rig_connected_client();
 }
 
+/* Let the key outlive any wait, so that its expiry is not mistaken for a release. */
+static void pin(struct server *server, const char *key)
+{
+	long long ttl_ms = server_pttl(server, key);
+
+	if (ttl_ms >= 0 && ttl_ms < LONG_TTL_MS / 2) {
+		server_do(server, "PEXPIRE %s %d", key, LONG_TTL_MS);
+	}
+}
+
 static bool is_clean(void *server)
 {
+	pin(server, NAME);
 	return server_leftovers(server) == 0;
 }
 
@@ -366,6 +377,11 @@ static bool so_many_have(void *data)
 {
 	const struct wanted *wanted = data;
 
+	for (size_t i = 0; i < rig.servers.count; i++) {
+		if (wanted->value == NULL && answers(&rig.servers.at[i])) {
+			pin(&rig.servers.at[i], wanted->key);
+		}
+	}
 	return rig_count(wanted->key, wanted->value) == wanted->count;
 }
 

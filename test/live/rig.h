@@ -88,7 +88,8 @@ void rig_stranger(size_t node, const char *key);
 void rig_stranger_for(size_t node, const char *key, unsigned ttl_ms);
 /* Do so many of the nodes that run have @key with @value? NULL: not have it? */
 size_t rig_count(const char *key, const char *value);
-/* Run until no node that runs has @key; or all have it with @value, and rig.client knows it. */
+/* Run until no node that runs has @key; or all have it with @value, and rig.client knows it.
+ * A key that is to be gone must be deleted: it is kept from expiring. */
 void rig_until_gone(const char *key);
 void rig_until_everywhere(const char *key, const char *value);
 /* The same for exactly so many of them. */
