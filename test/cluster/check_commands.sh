@@ -15,6 +15,8 @@ cd "$(dirname "$0")/../.."
 . tools/package/debian.sh
 
 version=${1:-}
+compose_take_turn
+export REDLOCK_HAS_CLUSTER_TURN=1
 [ -z "$(compose_containers)" ] || die "the cluster is up: run ./dev cluster down first"
 compose_choose_image
 image=$REDLOCK_REDIS_IMAGE

@@ -151,6 +151,7 @@ compose_heal()
 # checkouts, take turns. Where there can be no such file, there is no such promise.
 compose_take_turn()
 {
+	[ -z "${REDLOCK_HAS_CLUSTER_TURN:-}" ] || return 0 # A parent process holds the lock.
 	if ! have flock || ! { exec 9>>"$compose_lock"; } 2>/dev/null; then
 		return 0
 	fi

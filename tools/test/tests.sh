@@ -174,7 +174,7 @@ here_tests()
 # test_verb [--no-cluster] [--hiredis VERSION | --root SUITE | --server NAME|all]... [all | SUITE...]
 test_verb()
 {
-	local cluster=yes suites=() others=() servers='' named each where= what=
+	local cluster=yes suites=() others=() servers='' named each where='' what=''
 	while [ $# -gt 0 ]; do
 		case "$1" in
 		--no-cluster) cluster=no ;;
