@@ -1,5 +1,5 @@
 #!/bin/sh
-# ./dev on a system that is not Debian: a PATH without apt-get, nproc and readlink, in which meson,
+# ./dev on other systems, with and without apt-get: a PATH without nproc and readlink, in which meson,
 # ninja and pkg-config are stand-ins. OLD_BASH may name a real bash 3.2.
 # usage: check_dev.sh SOURCE_ROOT
 set -eu
@@ -76,6 +76,25 @@ for system in Linux Darwin; do
 done
 expect 1 tree/dev demo
 says 'need Linux'
+
+# On Debian, an ordinary user needs root only for apt-get, and only if a package is missing.
+stand_in uname 'echo Linux'
+stand_in id 'echo 1000'
+stand_in apt-get :
+stand_in pkg-config :
+stand_in sudo "echo \"\$*\" >>'$dir/as_root'; exit 1"
+ln -s "$(command -v ln)" "$(command -v mkdir)" "$dir/bin"
+mv "$dir/bin/redis-server" "$dir/bin/redis-check-rdb"
+expect 0 tree/dev build
+expect 0 bash -ec 'cd tree; . tools/dev/load.sh; install_missing; redis-server --version'
+says 'ran redis-server --version'
+rm "$dir/bin/scdoc" "$dir/bin/ninja"
+expect 1 REDLOCK_NO_INSTALL=1 tree/dev build
+says '^ninja-build scdoc$'
+[ ! -e "$dir/as_root" ] || fail "it ran as root: $(cat "$dir/as_root")"
+expect 1 tree/dev build
+says 'installing ninja-build scdoc' 'dpkg --configure -a'
+! grep -v 'apt-get ' "$dir/as_root" || fail "it ran more than apt-get as root"
 
 # BASH_VERSINFO is read-only, so the copy reads another variable.
 if [ -z "${OLD_BASH:-}" ]; then

@@ -3,7 +3,7 @@
 # tests" in test/README.md.
 cd "$1" || exit 1
 status=0
-for file in test/sim/mutants/*.patch test/live/mutants/*.patch test/conformance/mutants/*.patch; do
+for file in test/*/mutants/*.patch; do
 	patch -p1 --dry-run --batch --forward <"$file" >/dev/null || {
 		echo "$file no longer applies"
 		status=1
