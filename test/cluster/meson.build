@@ -4,7 +4,7 @@ flock = find_program('flock')
 
 test_quorum = executable('test_quorum', 'test_quorum.c', 'fixture.c',
   dependencies: live_support_dep,
-  override_options: ['c_std=gnu11'])
+  override_options: unoptimized)
 test('cluster quorum', flock, suite: 'cluster', timeout: 90, priority: 3,
   args: [meson.current_build_dir(), test_quorum],
   depends: test_quorum)

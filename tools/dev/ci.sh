@@ -1,12 +1,8 @@
 # shellcheck shell=bash
-# tools/dev/ci.sh - what a change has to pass beyond `./dev test`: CI runs the checks that the changed
-# files call for, `./dev nightly` all of them, for longer. Sourced after the files of tools/test and
-# tools/package.
+# tools/dev/ci.sh - the checks beyond `./dev test`. CI runs a fixed set of them, and `./dev nightly` runs
+# all. Sourced after the files of tools/test and tools/package.
 
-# CI has a quarter of an hour; ./dev nightly has the whole suites, and longer.
-fuzz_seconds=10
-hiredis_tested=(--suite unit --suite tls)
-servers_suite=servers
+fuzz_seconds=300
 # CI plays the same schedules each time, so that a failure comes from the change. Nightly plays new ones.
 schedules_seed=(--seed 1)
 
@@ -14,69 +10,57 @@ schedules_seed=(--seed 1)
 checks_home=build-ci
 failures=$checks_home/failures.log
 
-# In the order in which CI runs them, the likeliest to fail first. A check; the changed files that call
-# for it in CI, as an extended regular expression over paths, or - for nightly alone; what it does.
-checks_table='
-clang        ^(include|lib|cli|test)/|meson       clang, without assertions and without TLS, warnings as errors; unit and sim
-release      ^(include|lib|cli)/|meson            gcc, optimized, with warnings as errors
-sanitizers   ^(include|lib|test)/                 address and undefined-behavior sanitizers, on every suite that runs the library
-threads      ^(include|lib)/                      thread sanitizer, on the blocking API
-hiredis      ^(lib|test/live/tls)/|^tools/test/other_hiredis  a newer hiredis, 1.2.0
-conformance  ^(python|nodejs|go|include|lib|test/(conformance|support))/  the same scenarios in C, Python, Node.js and Go
-python       ^(python|include|lib)/|^test/support/tls_servers  the Python package, also in gunicorn, Celery and Django
-portable     ^(include|lib|python)/|^test/support/tls_servers  the library and the Python package on the code paths of macOS and FreeBSD, with OpenSSL loaded at run time
-nodejs       ^(nodejs|include|lib)/               the Node.js package
-golang       ^(go|include|lib)/|^tools/package/(go|wasm)|^test/examples/test_go  the Go package: an up-to-date core; other versions and platforms; an empty system
-examples     ^(examples|test/examples|cli)/|^README|^test/support/harness\.sh  the demo and the example programs
-compose      compose|^(\.env|dev|README|test/cluster/|tools/dev/(common|load)|tools/test/(bench|tests))  the README in a renamed checkout, with Compose, ./dev and the installed library
-bench        ^bench/|^docs/benchmarks|^tools/test/bench  that the benchmarks run, including on servers with passwords
-servers      ^lib/(redis/|text/idna)|^tools/test/other_servers  other server versions
-released     ^(include|lib|cli|python|nodejs|go)/|^test/cli/test_released|^tools/test/with_previous  the command and the sample programs of the previous release, beside this one
-schedules    ^lib/core/|^test/sim/[^/]+$          200,000 random and 100,000 calm schedules in the simulator
-mutants      ^(lib/core|test/sim)/                mutants of the safety rules, each of which a test must detect
-cleartext    ^lib/(redis/|text/idna)|^test/live/tls/  mutants that send clear text to a rediss:// node
-coverage     ^(lib/core|test/unit)/|^test/sim/[^/]+$  test coverage of the core
-fuzz         ^(lib/(redis|config|text)|test/fuzz)/|^tools/test/fuzz  the fuzzers, including 32-bit builds for replies
-instructions ^(lib|bench)/                        instructions per cycle, compared with the committed counts
-models       ^docs/model/                         the models of the safety rules
-packages     ^debian/|^tools/(package/debian|dev/apt)|three.servers  Debian packages, built in a clean system and tested in another; docs/three-servers.md
-npm          ^(nodejs|lib/wasm|examples/nodejs)/|^tools/(package/(npm|wasm|debian)|dev/apt)  a reproducible build of the Node.js package, tested with npm on Debian
-wheel        ^python/|^test/support/tls_servers|^tools/package/wheel|meson|^lib/redlock.map  self-contained Python wheels, tested with each Python version in Debian
-commands     -                                    mutants of the commands that the library sends to servers
-promises     -                                    mutants of the language packages, which the conformance suite must detect
-valgrind     -                                    the simulator in valgrind
-processors   -                                    unit and sim on 32-bit ARM, on s390x, and with musl
-chaos        -                                    soak tests: clients compete for locks while servers and the network fail
+# Each line has the name of a check, and what it does.
+ci_checks='
+generated    that the core of the Go package is up to date; ./dev test checks the other generated files
+sanitizers   address and undefined-behavior sanitizers, on every suite that runs the library
+threads      thread sanitizer, on the blocking API
+conformance  the same scenarios in C, Python, Node.js and Go
+python       the Python package, also in gunicorn, Celery and Django
+nodejs       the Node.js package
+go           the Go package
+released     the command and the sample programs of the previous release, beside this one
+schedules    200,000 random and 100,000 calm schedules in the simulator
+'
+nightly_checks='
+clang        clang, without assertions and without TLS, warnings as errors; unit and sim
+release      gcc, optimized, with warnings as errors
+hiredis      a newer hiredis, 1.2.0
+portable     the library and the Python package on the code paths of macOS and FreeBSD, with OpenSSL loaded at run time
+golang       the Go package with other versions, on other platforms, and in an empty system
+examples     the demo and the example programs
+compose      the README in a renamed checkout, with Compose, ./dev and the installed library
+bench        that the benchmarks run, including on servers with passwords
+servers      other server versions
+mutants      mutants of the safety rules, each of which a test must detect
+cleartext    mutants that send clear text to a rediss:// node
+coverage     test coverage of the core
+fuzz         the fuzzers, including 32-bit builds for replies
+instructions instructions per cycle, compared with the committed counts
+models       the models of the safety rules
+packages     Debian packages, built in a clean system and tested in another; docs/three-servers.md
+npm          a reproducible build of the Node.js package, tested with npm on Debian
+wheel        self-contained Python wheels, tested with each Python version in Debian
+commands     mutants of the commands that the library sends to servers
+promises     mutants of the language packages, which the conformance suite must detect
+valgrind     the simulator in valgrind
+processors   unit and sim on 32-bit ARM, on s390x, and with musl
+chaos        soak tests: clients compete for locks while servers and the network fail
+redis6       the suites of ./dev test on Redis 6.0, in the containers too
+compose2     the README and the cluster suite with Compose v2
+quorum       mutants of the algorithm, which the quorum tests must detect
 '
 
 list_checks()
 {
-	grep . <<<"$checks_table" | awk '{ $2 = ""; sub(/  /, " "); printf "  %-13s", $1; $1 = ""; print $0 }'
+	printf '%s\n' '' "In CI too:${ci_checks//$'\n'/$'\n'  }" "Only nightly:${nightly_checks//$'\n'/$'\n'  }" |
+		sed 's/ *$//'
 }
 
-# checks_for FILE... - those that the changed files call for. All of the names are read: a pipe that is
-# closed early would end as a failure.
-checks_for()
+# check_names TABLE
+check_names()
 {
-	local name pattern _
-	while read -r name pattern _; do
-		if [ -n "$name" ] && [ "$pattern" != - ] && printf '%s\n' "$@" | grep -E "$pattern" >/dev/null; then
-			echo "$name"
-		fi
-	done <<<"$checks_table"
-}
-
-# What has changed since the commit in REDLOCK_BASE, or else in the last day: CI may see many commits at
-# once. Where that cannot be told, everything has.
-changed_files()
-{
-	local base=${REDLOCK_BASE:-}
-	[ -n "$base" ] || base=$(git rev-list -1 --before='24 hours ago' HEAD 2>/dev/null)
-	if [ -n "$base" ] && git cat-file -e "$base^{commit}" 2>/dev/null; then
-		git diff --name-only "$base" HEAD
-	else
-		git ls-files
-	fi
+	awk 'NF { print $1 }' <<<"$1"
 }
 
 # dev_test [ARG...] - ./dev test, whose tally becomes a part of ours: our last lines tell what failed in it.
@@ -140,7 +124,7 @@ check_clang()
 {
 	local dir=$checks_home/clang
 	if step "clang -Werror, without assertions and TLS" build_in "$dir" clang -- -Db_ndebug=true \
-		-Dtls=disabled -Dfuzz=disabled -Dbench=disabled -Dexamples=disabled; then
+		-Dtls=disabled -Dfuzz=disabled; then
 		meson_tests "$dir" testlog --suite unit --suite sim
 	fi
 }
@@ -155,10 +139,10 @@ check_sanitizers()
 {
 	local dir=$checks_home/sanitizers
 	export UBSAN_OPTIONS=print_stacktrace=1:halt_on_error=1
-	if step "gcc with ASan and UBSan" build_in "$dir" gcc for unit fuzz sim live hostile -- -Db_sanitize=address,undefined \
+	if step "gcc with ASan and UBSan" build_in "$dir" gcc for unit fuzz sim live hostile cluster -- -Db_sanitize=address,undefined \
 		-Dc_args=-fno-sanitize-recover=all -Dbench=disabled -Dexamples=disabled; then
 		meson_tests "$dir" testlog --num-processes "$test_processes" --suite unit --suite fuzz --suite sim \
-			--suite live --suite hostile
+			--suite live --suite hostile --suite cluster
 	fi
 }
 
@@ -178,7 +162,7 @@ check_threads()
 # Debian 12 has hiredis 0.14, so the other checks do not cover a newer one.
 check_hiredis()
 {
-	hiredis_tests 1.2.0 "${hiredis_tested[@]}"
+	hiredis_tests 1.2.0 --suite unit --suite hostile --suite live
 }
 
 # portable_build DIR - fails if the library still calls what this build is meant to do without.
@@ -247,16 +231,32 @@ check_examples()
 	fi
 }
 
-check_compose()
+# compose_step NAME COMMAND... - a step that creates the cluster itself.
+compose_step()
 {
-	local name="the README on the compose cluster" obstacle
+	local name=$1 obstacle
 	obstacle=$(compose_obstacle)
 	[ -n "$obstacle" ] || obstacle=$(compose_port_obstacle)
 	if [ -n "$obstacle" ] || [ -n "$(compose_containers)" ]; then
 		tally_add skipped "$name: ${obstacle:-a cluster is already up}"
 	else
-		step "$name" test/cluster/check_commands.sh || true
+		step "$@" || true
 	fi
+}
+
+check_compose()
+{
+	compose_step "the README on the compose cluster" test/cluster/check_commands.sh
+}
+
+check_compose2()
+{
+	compose_step "the README with Compose v2" compose_v2_test
+}
+
+check_quorum()
+{
+	step "mutants of the algorithm" test/cluster/mutants.py build || true
 }
 
 check_bench()
@@ -272,13 +272,19 @@ bench_build()
 	local wanted
 	mapfile -t wanted < <(missing_programs gnuplot=gnuplot-nox && missing_neighbours)
 	install_packages "${wanted[@]}"
+	bench_etcd
 	test_build bench
 }
 
 check_servers()
 {
 	test_build live
-	servers_test "$(servers_names | xargs)" "$servers_suite"
+	servers_test "$(servers_names | xargs)" live
+}
+
+check_redis6()
+{
+	servers_as_installed redis-6.0 "${test_suites[@]}"
 }
 
 check_released()
@@ -447,19 +453,19 @@ check_lint()
 	fi
 }
 
-# All at once, so that a machine that cannot have them says so in the first minute.
+# checks_install [PROGRAM=PACKAGE...] - all at once, so that a machine that cannot have them says so in the
+# first minute.
 checks_install()
 {
 	local tools
 	install_missing
 	mapfile -t tools < <(
-		missing_programs gcc=gcc g++=g++ clang=clang clang-format=clang-format valgrind=valgrind git=git \
-			gcovr=gcovr spin=spin scdoc=scdoc mandoc=mandoc abidiff=abigail-tools zsh=zsh fish=fish \
-			node=nodejs
+		missing_programs gcc=gcc g++=g++ clang=clang clang-format=clang-format cmake=cmake git=git \
+			mandoc=mandoc abidiff=abigail-tools zsh=zsh fish=fish node=nodejs "$@"
 		missing_neighbours
 	)
 	install_packages "${tools[@]}"
-	mapfile -t tools < <(fuzz_runtime && missing_wasm)
+	mapfile -t tools < <(missing_wasm)
 	install_packages "${tools[@]}"
 	have promtool || unpack_packages prometheus
 	unpack_database
@@ -494,15 +500,12 @@ run_checks()
 nightly_verb()
 {
 	local all name
-	mapfile -t all < <(list_checks | awk '{ print $1 }')
+	mapfile -t all < <(check_names "$ci_checks$nightly_checks")
 	for name in "$@"; do
 		wants "$name" "${all[@]}" || die "there is no check '$name': ./dev help nightly lists them"
 	done
-	fuzz_seconds=300
-	hiredis_tested=(--suite unit --suite hostile --suite live)
-	servers_suite=live
 	schedules_seed=()
-	checks_install
+	checks_install valgrind=valgrind gcovr=gcovr spin=spin
 	checks_open
 	if [ $# = 0 ]; then
 		run_checks format lint

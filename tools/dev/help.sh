@@ -31,12 +31,13 @@ Package
 
 Maintain
   format     format all C files with clang-format
-  lint       run shellcheck, flake8, mypy, yamllint, node and go vet on new files
+  lint       run clang-tidy, eslint, shellcheck, flake8, mypy, yamllint and go vet on new files
   docs       check the manual's links and examples, or regenerate the API reference
   generate   regenerate the files that are derived from the version, the options and the headers
   clean      remove build/
 
 Each verb installs any missing Debian packages with apt-get, and reports when it does so.
+With REDLOCK_NO_INSTALL=1, it prints them and stops instead.
 LIST
 }
 
@@ -81,7 +82,7 @@ DETAILS
 	nightly)
 		cat <<'DETAILS'
 ./dev nightly            run ./dev test all, then every check below
-./dev nightly CHECK...   run only the given checks:
+./dev nightly CHECK...   run only the given checks
 DETAILS
 		list_checks
 		;;
@@ -121,6 +122,7 @@ DETAILS
 ./dev bench                            measure acquire latency on five local servers
 ./dev bench --cluster                  measure it on the compose cluster
 ./dev bench --nodes LIST               measure it on your own servers (URLs as in REDLOCK_NODES)
+./dev bench --rate N                   start N acquires per second on a fixed schedule
 ./dev bench --json                     print JSON instead of tables
 ./dev bench --svg FILE                 also write a chart of the latency distribution
 ./dev bench --help                     list all options
@@ -132,14 +134,14 @@ Other modes, and what they measure:
 ./dev bench steps                      renewal and handover
 ./dev bench contend                    many processes competing for a lock, fenced lock or semaphore
 ./dev bench growth                     many locks in one client
-./dev bench peers [--in-flight LIST]   the Node.js and Go packages, and other lock libraries
+./dev bench peers [--in-flight LIST]   the Node.js and Go packages, other lock libraries, and etcd
 ./dev bench python [--waiting]         the Python package and redis-py; with --waiting, thousands of
                                        tasks waiting for one lock
 ./dev bench instructions [--update]    instructions per cycle (callgrind), compared with
                                        bench/instructions.json and with a build without TLS
 ./dev bench report [--quick] [TABLE...]
                                        the tables in docs/benchmarks.md and bench/README.md, which
-                                       takes about 25 minutes
+                                       takes about half an hour
 DETAILS
 		;;
 	package)

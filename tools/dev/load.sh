@@ -15,6 +15,7 @@ need_recent_bash
 . tools/test/coverage.sh
 . tools/test/soak.sh
 . tools/test/other_servers.sh
+. tools/test/compose_v2.sh
 . tools/package/debian.sh
 . tools/package/wheel.sh
 . tools/package/wasm.sh

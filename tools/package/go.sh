@@ -170,18 +170,33 @@ go_test_again()
 		go/run_tests.sh "$PWD/build" 27700 "$tests" -test.shuffle=on
 }
 
-check_golang()
+check_go()
 {
-	local obstacle
 	if step "the tests of the Go package are built" test_build go; then
 		meson_tests build testlog --num-processes "$test_processes" --suite go
 	fi
+}
+
+check_generated()
+{
+	local name="the core of the Go package is what lib/ gives" obstacle
+	obstacle=$(go_obstacle)
+	if [ -z "$obstacle" ]; then
+		step "$name" ./dev package go check || true
+	else
+		tally_add skipped "$name: $obstacle"
+	fi
+}
+
+check_golang()
+{
+	local obstacle
 	obstacle=$(go_obstacle)
 	if [ -n "$obstacle" ]; then
 		tally_add skipped "the Go package elsewhere: $obstacle"
 		return
 	fi
-	step "the core of the Go package is what lib/ gives" ./dev package go check || true
+	step "the tests of the Go package are built" test_build go || return 0
 	step "the Go package without cgo, and with Debian's Go" go_test_again || true
 	step "the Go package on other systems" go_fits || true
 	obstacle=$(package_obstacle)
