@@ -133,7 +133,7 @@ class client
 	~client()
 	{
 		if (redlock_blocking_close(handle_) != 0)
-			functions_.release(); // Inside a callback: the client still needs them.
+			(void)functions_.release(); // In a callback: the client still needs them.
 	}
 
 	// Checks whether any client holds the lock @name, and for how much longer. The holder can

@@ -54,6 +54,7 @@ class listener : public std::enable_shared_from_this<listener>
 
     private:
 	template <class Handle, handler lock_functions::*Which>
+	// NOLINTNEXTLINE(*-exception-escape): shared_from_this() cannot fail here.
 	static void call(Handle *, int status, const redlock_report *report, void *data) noexcept
 	{
 		const std::shared_ptr<listener> self =

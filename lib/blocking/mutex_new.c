@@ -206,6 +206,7 @@ static int new_for_threads(struct redlock_mutex **out, struct redlock_mutex *fir
 		rlk_mutex_end(first, false);
 		return rlk_error_of_status(making->options->error, REDLOCK_ENOMEM);
 	}
+	/* NOLINTNEXTLINE(*NullDereference): new_one() has succeeded, so @first is set. */
 	mutex->client = first->client;
 	first->whole = mutex->whole = mutex;
 	rlk_threads_watch();
@@ -241,6 +242,7 @@ int redlock_mutex_new_all(struct redlock_mutex **out, struct redlock_blocking *c
 	if (per_thread) {
 		return new_for_threads(out, first, &making);
 	}
+	/* NOLINTNEXTLINE(*NullDereference): new_one() fails if @out is NULL. */
 	*out = first;
 	return 0;
 }

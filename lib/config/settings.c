@@ -359,6 +359,7 @@ int rlk_settings_for(struct redlock_settings **settings, const struct redlock_op
 	if (status != 0) {
 		return status;
 	}
+	/* NOLINTNEXTLINE(*uninitialized.Assign): it is set whenever the status is 0. */
 	found = (struct found *)seen;
 	merge_options(&found->settings, &options);
 	options.size = sizeof options;

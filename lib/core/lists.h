@@ -111,6 +111,7 @@ static inline uint64_t rlk_lists_kth(const struct rlk_lists *lists, const uint64
 	for (list = 0; list < RLK_LISTS_MAX; list++) {
 		for (i = n = 0; i < 32; i++) {
 			if ((known & lists->nodes[list]) >> i & 1) {
+				/* NOLINTNEXTLINE(*uninitialized.Assign): set for @known. */
 				some[n++] = values[i];
 			}
 		}

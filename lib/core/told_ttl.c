@@ -38,6 +38,7 @@ uint32_t rlk_told_ttl_read(const char *token, size_t len)
 		return 0;
 	}
 	for (i = 0; i < CODE_LEN; i++) {
+		/* NOLINTNEXTLINE(*-not-null-terminated-result): NUL must not match. */
 		letter = memchr(RLK_TOKEN_LETTERS, token[TELLS_AT + SIGN_LEN + i], 16);
 		if (letter == NULL) {
 			return 0;

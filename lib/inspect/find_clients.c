@@ -263,12 +263,13 @@ static bool list_parties(struct parties *parties, struct redlock_clients *client
 	size_t i, count = sort(parties);
 	struct party *party;
 
+	/* NOLINTNEXTLINE(*-sizeof-expression): it is an array of pointers. */
 	list = rlk_calloc(parties->client, (count + 1) * sizeof *list);
 	clients->clients = list;
 	if (list == NULL) {
 		return false;
 	}
-	for (i = 0, party = parties->first; i < count; i++, party = party->next) {
+	for (i = 0, party = parties->first; i < count && party != NULL; i++, party = party->next) {
 		complete(parties, party);
 		list[i] = &party->info;
 		clients->permits += party->info.role == REDLOCK_ROLE_PERMIT;

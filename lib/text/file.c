@@ -118,6 +118,7 @@ static char *decode(char *to, const char *bytes, size_t length, const struct cod
 static void end_lines(char *text)
 {
 	char *to = text;
+	/* NOLINTNEXTLINE(*UndefinedBinaryOperatorResult): the caller terminates the text. */
 	for (const char *at = text; *at != '\0'; at++) {
 		if (*at == '\r') {
 			at += at[1] == '\n';

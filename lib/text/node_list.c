@@ -100,6 +100,7 @@ __attribute__((format(printf, 2, 3))) static const char *complain(struct reader 
 		used = (size_t)snprintf(wrong, size, "line %u: ", reader->line);
 	}
 	va_start(values, format);
+	/* NOLINTNEXTLINE(*valist.Uninitialized): clang-tidy 14 misses the va_start(). */
 	vsnprintf(wrong + used, size - used, format, values);
 	va_end(values);
 	return wrong;

@@ -136,6 +136,7 @@ void rlk_leases_leave_kept(void)
 {
 	struct rlk_lease *lease;
 
+	/* NOLINTNEXTLINE(*unix.Malloc): notify() frees only dropped leases, never kept ones. */
 	for (lease = kept; lease != NULL; lease = lease->next) {
 		if (redlock_leave(lease->lock) == 0) {
 			notify(lease, LOST, REDLOCK_ECLOSED, NULL);

@@ -18,7 +18,7 @@ static bool goes_on(int status, unsigned seconds)
 		.quorum = 2,
 		.nodes = nodes,
 		.error_codes = codes,
-		.waited_ms = seconds * 1000,
+		.waited_ms = seconds * UINT64_C(1000),
 		.list_count = 1,
 		.lists = &list,
 	};

@@ -492,7 +492,7 @@ RIG_TEST(each_thread_may_have_completions_of_its_own, rig_completions)
 	for (i = 0; i < THREADS; i++) {
 		pthread_join(threads[i], NULL);
 	}
-	ck_assert_uint_eq(sum, THREADS * TURNS);
+	ck_assert_uint_eq(sum, (uint64_t)THREADS * TURNS);
 	finish();
 }
 

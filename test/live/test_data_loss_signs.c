@@ -484,7 +484,7 @@ RIG_TEST(the_history_has_the_uptime_ticks_and_cpu_time_of_the_server, NULL)
 	ck_assert_int_eq(recorded[WAKEUPS] > 0, info_number(other, "eventloop_cycles") > 0);
 	/* Some servers have two timers. */
 	ck_assert_uint_le((uint64_t)recorded[WAKEUPS],
-			  20 + 2 * 20 * (loop_clock_ms() - since_ms) / 1000);
+			  20 + (loop_clock_ms() - since_ms) * 2 * 20 / 1000);
 	ck_assert_int_eq(recorded[LEAST_HZ], 20);
 	ck_assert_int_eq(recorded[TOP_HZ], 20);
 	ck_assert_int_eq(recorded[TIME_CALLS], 1);

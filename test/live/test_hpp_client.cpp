@@ -157,6 +157,7 @@ START_TEST(a_client_that_was_moved_from_says_so)
 
 	for (int i = 0; i < 4; i++) {
 		try {
+			// NOLINTNEXTLINE(*-move,*.Move): this tests the moved-from object.
 			i == 0	 ? (void)nodes.peek(resource)
 			: i == 1 ? (void)nodes.inspect()
 			: i == 2 ? (void)nodes.stats()

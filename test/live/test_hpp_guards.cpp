@@ -73,6 +73,7 @@ START_TEST(a_unique_lock_over_it_ends_and_moves_and_leads_to_it)
 		ck_assert(!first.owns_lock());
 		ck_assert(first.try_lock_for(std::chrono::minutes(1)));
 		guard = std::move(first);
+		// NOLINTNEXTLINE(*-move,*.Move): this tests the moved-from object.
 		ck_assert(guard.owns_lock() && guard.mutex() == &lock && !first.mutex());
 		ck_assert(lock.owns_lock());
 		now.reset(new outage);

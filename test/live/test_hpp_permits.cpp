@@ -9,6 +9,7 @@
 namespace
 {
 
+// NOLINTNEXTLINE(cert-err58-cpp): an exception here fails the test.
 const redlock::semaphore two("convert", 2);
 using std::chrono::milliseconds;
 
@@ -45,6 +46,7 @@ START_TEST(a_permit_has_options_and_moves)
 	redlock::unique_lock permit(nodes, two, given);
 	ck_assert_uint_gt(permit.fence(), 0);
 	redlock::unique_lock other(std::move(permit));
+	// NOLINTNEXTLINE(*-move,*.Move): this tests the moved-from object.
 	ck_assert(other && !permit);
 	permit = redlock::unique_lock(nodes, two, std::try_to_lock, given);
 	ck_assert(permit && permit.slot() != other.slot());

@@ -17,6 +17,7 @@ void *calloc(size_t count, size_t size)
 
 	calls_left -= calls_left != 0 && calls_left != -1u;
 	__asm__ volatile("" : "+r"(block)); /* Else compilers make one call of both: this one. */
+	/* NOLINTNEXTLINE(*unix.Malloc): the asm statement leaves the pointer unchanged. */
 	return block == NULL ? NULL : memset(block, 0, count * size);
 }
 

@@ -146,7 +146,7 @@ RIG_TESTS(threads_do_anything_with_mutexes_at_any_moment, rig_3, 0, ROUNDS)
 		ck_assert_int_eq(pthread_create(&users[i].thread, NULL, use, &users[i]), 0);
 	}
 	if (_i % 3 == 0) {
-		nap_ms(20 * _i);
+		nap_ms(20L * _i);
 		ck_assert_int_eq(redlock_blocking_close(client), 0);
 	}
 	for (i = 0; i < THREADS; i++) {

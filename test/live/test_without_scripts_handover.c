@@ -38,7 +38,7 @@ RIG_TEST(a_lock_with_a_shorter_ttl_shortens_no_key_that_it_is_handed, rig_plain_
 	ck_assert_int_eq(extend_sync(&rig.loop, second, NULL), REDLOCK_OK);
 	rig_until_heard(rig.client);
 	for (size_t i = 0; i < 3; i++) {
-		ck_assert_int_gt(server_pttl(&rig.servers.at[i], NAME), 2 * SHORT_TTL_MS);
+		ck_assert_int_gt(server_pttl(&rig.servers.at[i], NAME), 2LL * SHORT_TTL_MS);
 	}
 	redlock_lock_free(first);
 	rig_give_back(second);

@@ -14,7 +14,7 @@
 /* Servers read their clock once for a command. */
 #define GRAIN_MS 10
 /* More than that may be forgotten. */
-#define LONG_AGO_US (2 * 86400 * SECOND_US)
+#define LONG_AGO_US (SECOND_US * 86400 * 2)
 
 /* ---- A new pair ------------------------------------------------------------------------------ */
 

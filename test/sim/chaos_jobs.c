@@ -84,7 +84,7 @@ static void on_start(void *data)
 		chaos_trouble_soon(client, &dice);
 	}
 	contender = sim_job_start(start->job, start->client, client,
-				  dice_between(&dice, chaos->ttl_ms, 6 * chaos->ttl_ms));
+				  dice_between(&dice, chaos->ttl_ms, UINT64_C(6) * chaos->ttl_ms));
 	if (dice_chance(&dice, 20)) {
 		sim_at(sim->now_us + dice_between(&dice, 0, chaos->pace_us), on_signal, contender);
 	}
@@ -94,7 +94,7 @@ static void plan(unsigned number, struct sim_dice *dice)
 {
 	static const char *const names[JOBS_MAX] = {"backup", "report", "upgrade"};
 	uint64_t at_us = dice_between(dice, sim->now_us, chaos->end_us);
-	uint64_t once_ms = dice_between(dice, chaos->ttl_ms, 3 * chaos->ttl_ms);
+	uint64_t once_ms = dice_between(dice, chaos->ttl_ms, UINT64_C(3) * chaos->ttl_ms);
 	struct sim_job *job =
 		sim_job_new(names[number], chaos->ttl_ms, dice_chance(dice, 70) ? once_ms : 0,
 			    dice_between(dice, 0, chaos->pace_us / 4));

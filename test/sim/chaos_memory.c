@@ -221,7 +221,7 @@ static struct visit *log_in(struct sim_server *server, bool is_true)
 /* @is_true: no lock was ever taken with these nodes. */
 static void look_at_all(struct sim_dice *dice, bool is_true)
 {
-	struct visit *visits[SIM_NODES_MAX];
+	struct visit *visits[SIM_NODES_MAX] = {0};
 	unsigned i, new = 0;
 
 	for (i = 0; i < sim->node_count; i++) {

@@ -17,7 +17,7 @@ static void expect_full_lease(const struct sim_lock *lock)
 /* Leases were measured by the wall clock, or keys set to expire at a time by the client's. */
 TEST(a_wall_clock_that_is_wrong_or_stepped_changes_no_lease)
 {
-	static const int64_t steps_s[] = {0, 3600, -3600, 86400 * 365, -86400 * 365};
+	static const int64_t steps_s[] = {0, 3600, -3600, 86400LL * 365, -86400LL * 365};
 	struct sim_lock *lock;
 	unsigned i;
 

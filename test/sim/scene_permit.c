@@ -48,7 +48,7 @@ static void take_turns(struct sim_permit *permit, enum rlk_event news, int statu
 
 TEST(a_saturated_semaphore_keeps_its_permits_in_use_and_is_fair)
 {
-	const uint64_t most = PERMITS * 2 * S / (HOLD_US + 2 * TRIP_US);
+	const uint64_t most = 2 * S * PERMITS / (HOLD_US + 2 * TRIP_US);
 	unsigned i, all = 0;
 
 	scene(3);

@@ -105,7 +105,7 @@ TEST(a_list_without_nodes_is_an_error)
 	for (i = 0; i < sizeof long_list; i++) {
 		long_list[i] = "redis://a "[i % 10];
 	}
-	ck_assert_int_eq(read_text(long_list, 33 * 10), REDLOCK_EINVAL);
+	ck_assert_int_eq(read_text(long_list, (size_t)33 * 10), REDLOCK_EINVAL);
 	ck_assert_ptr_nonnull(strstr(error.text, "too many nodes"));
 	ck_assert_int_eq(read_text(long_list, sizeof long_list), REDLOCK_EINVAL);
 }

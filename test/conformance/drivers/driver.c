@@ -539,6 +539,8 @@ int main(void)
 		pthread_t thread;
 
 		if (request == NULL || getline(&line, &size, stdin) < 0) {
+			free(request);
+			free(line);
 			return 0;
 		}
 		parse(request, line);
