@@ -18,15 +18,21 @@ def test_new_servers_are_waited_for_without_output(new_nodes):
 
 
 # For six seconds: other trouble ends the wait before that.
+def is_loading(server):
+    with contextlib.suppress(OSError, ServerError):
+        return "\nloading:1" in server.ask("INFO", "persistence")
+
+
 def test_servers_that_load_their_data_are_waited_for(new_nodes):
     servers = new_nodes(3, "key-load-delay 2000", "loading-process-events-interval-bytes 1024")
     for server in servers:
-        fill = "for i = 1, 3000 do redis.call('SET', i, ARGV[1]) end"
+        fill = "for i = 1, 1500 do redis.call('SET', i, ARGV[1]) end"
         server.ask("EVAL", fill, 0, 100 * "x")
         server.ask("SAVE")
     for server in servers:
-        with contextlib.suppress(ServerError):  # It answers that it is loading.
-            server.restart()
+        server.end()
+        server.launch()
+        until(lambda: is_loading(server))
     machine = start(f"{ONCE} --no-restart-guard load {JOB}")
     end(machine)
     assert machine.err == ""

@@ -207,13 +207,16 @@ class Server:
 
     def start(self, **environment):
         """Returns when the server answers, and has loaded its data."""
+        self.launch(**environment)
+        until(self.answers)
+
+    def launch(self, **environment):
         variables = [f"{name}={value}" for name, value in environment.items()]
         command = [*self.wrapper, "env", *variables, program(), "redis.conf", *self.arguments]
         with open(self.place / "log", "ab") as log:
             files = {"stdin": subprocess.DEVNULL, "stdout": log, "stderr": log}
             self.process = start(command, cwd=self.place, **files)
         self.pid, self.frozen = self.process.pid, False
-        until(self.answers)
 
     def answers(self):
         if self.process.poll() is not None:
