@@ -4,7 +4,8 @@ home = get_option('datadir') / 'doc' / 'redlock'
 foreach name : ['README.md', 'CHANGELOG.md', 'CONTRIBUTING.md', 'LICENSE', 'SECURITY.md',
   'bench/README.md', 'docker-compose.yml', 'go/examples/once/main.go', 'lib/README.md',
   'nodejs/index.d.ts', 'python/tests/frameworks/tasks.py', 'test/README.md',
-  'test/conformance/README.md', 'test/docs/conversations.md', 'test/known_bugs.txt', 'test/rules.txt']
+  'test/cluster/test_quorum.c', 'test/conformance/README.md', 'test/docs/conversations.md',
+  'test/known_bugs.txt', 'test/rules.txt']
   install_data('..' / name, rename: name, install_dir: home)
 endforeach
 
