@@ -17,7 +17,7 @@ SUMMARY = re.compile(r"^\d+%: Checks: (\d+), Failures: (\d+), Errors: (\d+)$", r
 PYTEST_SUMMARY = re.compile(r"^=* ?(\d+ \w+.*) in [\d.]+s\b", re.MULTILINE)
 # From test/support/servers.c. Check counts such a test as passed.
 CHECK_SKIP = re.compile(r"^skipped (test|part): (.*)$", re.MULTILINE)
-PYTEST_SKIP = re.compile(r"^SKIPPED \[(\d+)\] (.*)$", re.MULTILINE)
+PYTEST_SKIP = re.compile(r"^SKIPPED \[(\d+)\] (?:\S+: )?(.*)$", re.MULTILINE)
 GOOD = ("OK", "EXPECTEDFAIL")
 # The line of a test that failed in Check or pytest, a claim that does not hold (of a C or shell
 # test, of the demo).
@@ -57,7 +57,8 @@ def made_and_failed(said):
 def skips(name, said):
     """The tally's entries for single tests, or parts of them, that a program has skipped."""
     reasons = Counter(reason for _, reason in CHECK_SKIP.findall(said))
-    reasons.update({reason: int(count) for count, reason in PYTEST_SKIP.findall(said)})
+    for count, reason in PYTEST_SKIP.findall(said):
+        reasons[reason] += int(count)
     return [("skipped", count, f"{name}: {reason}") for reason, count in reasons.items()]
 
 
