@@ -19,6 +19,8 @@ if have_cli and pytest.found()
   wall_clock = shared_module('tool_wall_clock', files('../soak/wall_clock.c'), name_prefix: '')
   # Takes a lock as any program does, and tells its numbers.
   tool_client = executable('tool_client', 'client.c', dependencies: redlock_dep)
+  mostly_waiting = ['cron', 'guardian', 'reload', 'wait_messages', 'run', 'once', 'once_outages',
+    'early_votes', 'alarms', 'admit']
   # Those that take longest come first.
   foreach theme : ['cron', 'guardian', 'reload', 'wait_messages', 'run', 'once', 'once_outages',
       'early_votes', 'alarms', 'status_warnings', 'credentials', 'admit', 'other_types',
@@ -33,7 +35,7 @@ if have_cli and pytest.found()
         'PYTHONPATH': root / 'test/support', 'COLUMNS': '200'},
       depends: [redlock_tool, tool_client, wall_clock],
       suite: 'cli',
-      priority: theme == 'cron' ? 1 : 0, # It mostly waits: see ../live.
+      priority: mostly_waiting.contains(theme) ? 1 : 0, # See ../live.
       timeout: 60)
   endforeach
   # It builds earlier releases first, so it has a suite of its own.

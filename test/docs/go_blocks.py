@@ -76,8 +76,11 @@ class Programs:
         """Returns what is wrong, if anything."""
         (self.folder / "src/go.mod").write_text(MODULE.format(self.package), encoding="utf-8")
         env = {"CGO_ENABLED": "0", "GOTOOLCHAIN": "local", "GOFLAGS": "-buildvcs=false"}
+        # These halve the time that it takes to compile the core with an empty cache.
+        env["GOGC"] = "400"
+        quick = ["-gcflags=all=-l -dwarf=false", "-ldflags=-s -w"]
         done = subprocess.run(
-            ["go", "build", "-o", f"{self.folder}/", "./..."], cwd=self.folder / "src",
+            ["go", "build", *quick, "-o", f"{self.folder}/", "./..."], cwd=self.folder / "src",
             capture_output=True, text=True, env={**os.environ, **env}, check=False,
         )
         return done.stderr if done.returncode != 0 else None

@@ -14,7 +14,7 @@ test('versions', python, suite: 'tree',
 test('compose file', python, suite: 'tree', args: [files('check_compose_file.py'), root])
 test('generated options', python, suite: 'tree', workdir: root,
   args: [root / 'tools/dev/generate_options.py', '--check'])
-test('public headers', find_program('check_public_headers.sh'), suite: 'tree',
+test('public headers', find_program('check_public_headers.sh'), suite: 'tree', priority: 1,
   args: [root / 'include'] + cc.cmd_array() + cxx_args)
 test('without assertions', find_program('check_ndebug.sh'), suite: 'tree',
   args: [root] + cc.cmd_array())

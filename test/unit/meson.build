@@ -6,5 +6,6 @@ foreach part : ['acl', 'arithmetic', 'cluster', 'decode', 'encode', 'error', 'es
     executable('test_unit_' + part, 'test_' + part + '.c',
       include_directories: include_directories('../support'),
       dependencies: [redlock_core_dep, check_dep]),
-    suite: 'unit', timeout: 60)
+    suite: 'unit', timeout: 60,
+    priority: -1) # They use the processors while the last tests of other suites wait.
 endforeach
